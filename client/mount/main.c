@@ -771,6 +771,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	if (status == EXIT_SUCCESS &&
 	    add_defaults(args, options, mount.anonymous) != 0)
 		status = EXIT_FAILURE;
+	overlay_init(&mount.overlay, mount.fs, &mount.files);
 	lockops_init(&mount);
 	mount.orphans.locks = &mount.locks;
 	atime_init(&mount.atime, &mount.cache, &mount.files);

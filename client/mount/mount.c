@@ -57,15 +57,32 @@ enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
 	return orphans_look_again(err);
 }
 
+static enum rfs_err get_committed(void *mount, uint64_t ino,
+				  struct raftfs_attr *attr)
+{
+	return mount_getattr(mount, ino, attr);
+}
+
+bool mount_overlay(struct mount *mount, uint64_t ino, struct raftfs_attr *attr)
+{
+	return overlay_getattr(&mount->overlay, ino, get_committed, mount, attr);
+}
+
 enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
 {
+	struct raftfs_attr shown;
 	bool wrote;
 
 	if (deleg_getattr(&mount->deleg, attr->ino, attr))
 		return RFS_ERR_OK;
+	if (mount_overlay(mount, attr->ino, &shown)) {
+		*attr = shown;
+		return RFS_ERR_OK;
+	}
 	/* A failed write is for the writer's flush to tell, not for a look. */
 	(void)files_drain(&mount->files, mount->fs, attr->ino, &wrote);
-	if (!wrote)
+	/* A write-back of data that was shown may have ended meanwhile. */
+	if (!wrote && !overlay_is_right(&mount->overlay, attr->ino))
 		return RFS_ERR_OK;
 	return orphans_look_again(
 		cache_getattr(&mount->cache, attr->ino, attr));
@@ -118,6 +135,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->invalidate.is_delegated = is_delegated;
 	mount->invalidate.ctx = &mount->deleg;
 	mount->invalidate.pages = &mount->pages;
+	mount->invalidate.overlay = &mount->overlay;
 	slow_reads_init(&mount->slow_reads);
 	invalidate_start(&mount->invalidate, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
@@ -135,6 +153,7 @@ void mount_destroy(void *userdata)
 	slow_reads_stop(&mount->slow_reads);
 	worker_thread_stop(&mount->committer);
 	invalidate_stop(&mount->invalidate);
+	overlay_stop(&mount->overlay);
 	page_cache_stop(&mount->pages);
 	atime_stop(&mount->atime);
 	locks_stop(&mount->locks);

@@ -6,7 +6,7 @@
  * cached by the kernel alone, and that is checked at every read: the kernel
  * asks for the attributes and drops its pages when mtime or size moved; where
  * that is not enough, the version decides (page_cache.h). Writes may wait in an
- * open file (write_buffer.h) until anything looks at it.
+ * open file (write_cache.h) until anything looks at it.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_MOUNT_H
 #define RAFTFS_CLIENT_MOUNT_MOUNT_H
@@ -30,6 +30,7 @@
 #include "client/mount/lock/locks.h"
 #include "client/mount/cache/chunk_fds.h"
 #include "client/mount/file/orphans.h"
+#include "client/mount/file/overlay.h"
 #include "client/mount/file/slow_reads.h"
 #include "client/mount/cache/page_cache.h"
 #include "client/mount/setup/readahead.h"
@@ -43,6 +44,7 @@ struct mount {
 	struct invalidate invalidate;
 	struct event_replay event_replay;
 	struct files files;
+	struct overlay overlay;
 	struct deleg_state deleg;
 	struct leases leases;
 	struct suspend suspend;
@@ -97,8 +99,13 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
 					struct raftfs_attr *attr);
 
-/* Attributes as they are once what waits in an open file is written: drains
- * and asks again when there is something. *attr is replaced on RFS_ERR_OK. */
+/* The same with the data that waits in an open file (Q2). False: commit that
+ * data first; *attr is undefined. */
+RFS_MUST_USE bool mount_overlay(struct mount *mount, uint64_t ino,
+				struct raftfs_attr *attr);
+
+/* Adds to *attr the data that waits in an open file: by the overlay, or by a
+ * commit. *attr is valid only after RFS_ERR_OK. */
 RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount,
 				      struct raftfs_attr *attr);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/bytes.h"
 #include "common/err.h"
 #include "tests/client/fake_server.h"
 
@@ -40,6 +41,10 @@ struct tree {
 	_Atomic int setattrs;
 	_Atomic int requests;
 	_Atomic uint32_t refuse_writes; /* err */
+	_Atomic uint32_t refuse_ranges; /* err; an older node: NOTSUP */
+	_Atomic int range_writes;	/* also those that were refused */
+	_Atomic int64_t stamp_ns;	/* of the latest of them */
+	_Atomic int holes;		/* writes that began after the end */
 	_Atomic uint64_t largest_write;
 	_Atomic bool crossed_window;
 	_Atomic bool hold_writes;    /* do not answer them yet */
@@ -150,6 +155,15 @@ static inline void tree_append_stored(struct tree *tree,
 		      (inode->size - before) % tree->record_bytes != 0;
 }
 
+static inline void tree_put(struct tree *tree, struct tree_inode *inode,
+			    uint64_t offset, const uint8_t *data, size_t bytes)
+{
+	tree->holes += offset > inode->size;
+	memcpy(inode->data + offset, data, bytes);
+	if (offset + bytes > inode->size)
+		inode->size = offset + bytes;
+}
+
 static inline void tree_write(struct tree *tree,
 			      const DistributedFs__FileRequest *request,
 			      DistributedFs__FileReply *reply)
@@ -174,9 +188,40 @@ static inline void tree_write(struct tree *tree,
 	reply->err = tree->refuse_writes;
 	if (reply->err != 0)
 		return;
-	memcpy(inode->data + offset, request->data.data, request->data.len);
-	if (offset + request->data.len > inode->size)
-		inode->size = offset + request->data.len;
+	tree_put(tree, inode, offset, request->data.data, request->data.len);
+	tree_attr(tree, request->ino, reply);
+}
+
+static inline void tree_write_ranges(struct tree *tree,
+				     const DistributedFs__FileRequest *request,
+				     DistributedFs__FileReply *reply)
+{
+	const uint8_t *data = request->data.data;
+	struct reader r;
+
+	tree->range_writes++;
+	reply->err = tree->refuse_ranges;
+	if (reply->err != 0)
+		return;
+	tree->stamp_ns = request->attr != NULL ? request->attr->mtime_ns : 0;
+	if (request->ranges.len == 0) {
+		tree_write(tree, request, reply);
+		return;
+	}
+	tree->writes++;
+	while (tree->hold_writes)
+		usleep(1000);
+	reply->err = tree->refuse_writes;
+	if (reply->err != 0)
+		return;
+	reader_init(&r, request->ranges.data, request->ranges.len);
+	while (reader_left(&r) > 0) {
+		const uint64_t offset = reader_u64le(&r);
+		const uint32_t bytes = reader_u32le(&r);
+
+		tree_put(tree, &tree->inode[request->ino], offset, data, bytes);
+		data += bytes;
+	}
 	tree_attr(tree, request->ino, reply);
 }
 
@@ -269,6 +314,9 @@ tree_answer(void *ctx, const DistributedFs__FileRequest *request,
 			tree_append_stored(tree, request, reply);
 		else
 			tree_write(tree, request, reply);
+		break;
+	case DISTRIBUTED_FS__FILE_OP__OP_WRITE_RANGES:
+		tree_write_ranges(tree, request, reply);
 		break;
 	case DISTRIBUTED_FS__FILE_OP__OP_MKDIR:
 		tree_make(tree, request, reply, S_IFDIR);

@@ -32,11 +32,11 @@ MUTANTS = {
                         'true)'),
     'lock-doubt': ('client/lib/core/applock.c',
                    'if (err == RFS_ERR_UNKNOWN) doubt(step);', ''),
-    'lock-fence': ('client/mount/file/write_buffer.c',
-                   'session_fence(buffer->session);', ''),
+    'lock-fence': ('client/mount/file/write_cache.c',
+                   'session_fence(cache->session);', ''),
 }
 
 ASKED = {name: 'storaged/core/session/locks_test' for name in MUTANTS}
-ASKED['lock-fence'] = 'client/mount/file/write_buffer_test'
+ASKED['lock-fence'] = 'client/mount/file/write_cache_test'
 for name in ('lock-fence-file', 'lock-fence-name', 'lock-doubt'):
     ASKED[name] = 'client/lib/filelock_test'

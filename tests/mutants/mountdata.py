@@ -16,10 +16,10 @@ MUTANTS = {
     'record-first-page': ('client/mount/file/record.c',
                           '(!part->direct && part->offset',
                           '(part->direct && part->offset'),
-    'record-sent-while-open': ('client/mount/file/write_buffer.c',
-                               'if (has_open_record(buffer)) { if (buffer->record_at',
-                               'if (buffer->taking) { if (buffer->record_at'),
-    'write-through-waits': ('client/mount/file/write_buffer.c',
+    'record-sent-while-open': ('client/mount/file/write_cache.c',
+                               'if (has_open_record(cache) && cache->dirty.count == 0)',
+                               'if (cache->taking && cache->dirty.count == 0)'),
+    'write-through-waits': ('client/mount/file/write_cache.c',
                             'if (write->through) return',
                             'if (write->through && write->bytes == 0) return'),
 }
@@ -29,6 +29,6 @@ ASKED = {
     'stored-unchecked': 'storaged/server/mutation_test',
     'record-ended-by-anybody': 'client/mount/file/record_test',
     'record-first-page': 'client/mount/file/record_test',
-    'record-sent-while-open': 'client/mount/file/write_buffer_test',
-    'write-through-waits': 'client/mount/file/write_buffer_test',
+    'record-sent-while-open': 'client/mount/file/write_cache_test',
+    'write-through-waits': 'client/mount/file/write_cache_test',
 }

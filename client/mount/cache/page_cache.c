@@ -148,6 +148,26 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 	return state;
 }
 
+bool page_cache_keep(struct page_cache *pages, uint64_t version,
+		     struct raftfs_attr *attr)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, attr->ino);
+
+	if (entry == NULL)
+		return true;
+	struct inodes_pages *known = &entry->pages;
+	/* The kernel must take a smaller size, so no drop may overtake it. */
+	const bool shrinks = attr->size < known->size;
+	const bool keeps = !shrinks && known->version >= version;
+
+	if (keeps) {
+		raise_version(known, attr->version);
+		attr->mtime_ns = known->told_mtime_ns;
+	}
+	inodes_unlock(pages->inodes, entry);
+	return keeps || shrinks;
+}
+
 void page_cache_resize(struct page_cache *pages, const struct raftfs_attr *attr)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, attr->ino);

@@ -98,6 +98,12 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 				      const struct raftfs_attr *attr,
 				      enum page_cache_request request);
 
+/* All changes of the file after this version came through this kernel. If its
+ * pages are right, *attr gets the modification time that keeps them. False:
+ * they may be older than that version; refresh them before the reply. */
+bool page_cache_keep(struct page_cache *pages, uint64_t version,
+		     struct raftfs_attr *attr);
+
 /* The kernel gets this size without the dropper: by a reply, or by O_TRUNC. */
 void page_cache_resize(struct page_cache *pages,
 		       const struct raftfs_attr *attr);

@@ -15,6 +15,8 @@ void recall_request(const struct recall *recall,
 		request->flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_HOLDS;
 	else if (recall->kind == RECALL_LEASE)
 		request->flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_LEASE;
+	else if (recall->kind == RECALL_FILES)
+		request->flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES;
 	else
 		request->cookie = recall->index;
 }
@@ -31,6 +33,7 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 	if (recall->kind != RECALL_LOCKS) {
 		notice->object = reply->value;
 		notice->recalled = reply->value != 0;
+		notice->wanted = reply->locks_ino;
 	} else {
 		notice->object = reply->locks_ino;
 		notice->recalled = reply->locks_lent;
@@ -40,6 +43,8 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 	if (recall->kind == RECALL_LEASE)
 		return 0;
 	recall->recalled = notice->recalled ? notice->object : 0;
+	if (recall->kind == RECALL_FILES && notice->wanted != 0)
+		recall->recalled = notice->wanted;
 	return before != 0 && before == recall->recalled ? REPEATED_NS : 0;
 }
 

@@ -1,4 +1,4 @@
-/* The holder's side of a recall, for lock delegations, holds and leases.
+/* The holder's side of a recall, for all kinds of delegation and leases.
  *
  * A session that has a delegation keeps one poll open (OP_LOCK_EVENTS). Its
  * node answers when another session wants the delegation, or with nothing after
@@ -23,7 +23,7 @@
 /* The time limit of a poll. */
 #define RECALL_POLL_LIMIT_NS (5 * NS_PER_SEC)
 
-enum recall_kind { RECALL_LOCKS = 0, RECALL_HOLDS, RECALL_LEASE };
+enum recall_kind { RECALL_LOCKS = 0, RECALL_HOLDS, RECALL_LEASE, RECALL_FILES };
 
 struct recall_notice {
 	/* The inode of a lock table, or the number of a delegation. 0: no news.
@@ -31,6 +31,7 @@ struct recall_notice {
 	uint64_t object;
 	/* False, for locks only: a lock of the inode may have been granted. */
 	bool recalled;
+	uint64_t wanted; /* of a file delegation: the file; 0: all */
 };
 
 /* Zero at first, except for the kind. */

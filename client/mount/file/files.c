@@ -31,7 +31,7 @@ void files_fini(struct files *files)
 
 static bool has_untold(const struct file *file)
 {
-	const struct errseq *failures = &file->buffer.failures;
+	const struct errseq *failures = &file->cache.failures;
 
 	return errseq_begin(failures) != failures->count;
 }
@@ -43,7 +43,7 @@ static void keep_untold(struct files *files, const struct file *file)
 
 	if (entry == NULL)
 		return;
-	entry->untold = (uint16_t)file->buffer.failures.last;
+	entry->untold = (uint16_t)file->cache.failures.last;
 	inodes_unlock(files->inodes, entry);
 }
 
@@ -53,11 +53,11 @@ static void take_over_untold(struct files *files, struct file *file)
 
 	if (entry == NULL)
 		return;
-	errseq_add(&file->buffer.failures, (enum rfs_err)entry->untold);
+	errseq_add(&file->cache.failures, (enum rfs_err)entry->untold);
 	entry->untold = RFS_ERR_OK;
 	inodes_unlock(files->inodes, entry);
-	file->forgotten = file->buffer.failures.count;
-	file->reported = file->buffer.failures.count;
+	file->forgotten = file->cache.failures.count;
+	file->reported = file->cache.failures.count;
 }
 
 static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino)
@@ -74,7 +74,7 @@ static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino)
 	file->flush.kind = FLUSH_DATA;
 	file->flush.key = ino;
 	pthread_mutex_init(&file->lock, NULL);
-	write_buffer_init(&file->buffer, fs, ino);
+	write_cache_init(&file->cache, fs, ino);
 	take_over_untold(files, file);
 	files->count++;
 	return file;
@@ -93,7 +93,7 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 	if (file == NULL)
 		file = add(files, fs, ino);
 	if (file != NULL && file->opens++ == 0)
-		file->buffer.seen_index = seen_index;
+		file->cache.seen_index = seen_index;
 	handle->number = ++files->handles_made;
 	pthread_mutex_unlock(&files->lock);
 	if (file == NULL) {
@@ -101,7 +101,7 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 		return NULL;
 	}
 	handle->file = file;
-	write_buffer_tell_from_now(&file->buffer, &handle->told);
+	write_cache_tell_from_now(&file->cache, &handle->told);
 	return handle;
 }
 
@@ -110,7 +110,7 @@ static void destroy(struct raftfs *fs, struct file *file)
 	/* If this fails the end of the session frees it. */
 	if (file->pinned)
 		(void)!raftfs_unpin(fs, file->ino);
-	write_buffer_fini(&file->buffer);
+	write_cache_fini(&file->cache);
 	pthread_mutex_destroy(&file->lock);
 	free(file);
 }
@@ -118,7 +118,7 @@ static void destroy(struct raftfs *fs, struct file *file)
 /* True: the file had a failure that is reported only now. */
 static bool take_unreported(struct file *file)
 {
-	const uint64_t failures = write_buffer_failures(&file->buffer);
+	const uint64_t failures = write_cache_failures(&file->cache);
 
 	return atomic_exchange(&file->reported, failures) != failures;
 }
@@ -138,7 +138,7 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 
 static void forget_unwritten(struct files *files, struct file *file)
 {
-	uint64_t failures = write_buffer_failures(&file->buffer);
+	uint64_t failures = write_cache_failures(&file->cache);
 
 	if (file->forgotten == failures)
 		return;
@@ -151,7 +151,7 @@ bool files_show_unwritten(struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	return file->forgotten != write_buffer_failures(&file->buffer);
+	return file->forgotten != write_cache_failures(&file->cache);
 }
 
 /* The write of what waits comes before the file leaves the table: a look from
@@ -160,7 +160,7 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	(void)write_buffer_drain(&file->buffer);
+	(void)write_cache_drain(&file->cache);
 	forget_unwritten(files, file);
 	pthread_mutex_lock(&files->lock);
 	CHECK(file->opens > 0);
@@ -208,7 +208,7 @@ static struct file *use(struct files *files, uint64_t ino)
 
 static void unuse(struct files *files, struct file *file)
 {
-	struct raftfs *fs = file->buffer.fs;
+	struct raftfs *fs = file->cache.fs;
 
 	pthread_mutex_lock(&files->lock);
 	file->users--;
@@ -224,10 +224,10 @@ static void unuse(struct files *files, struct file *file)
 /* After a failure the kernel's pages are dropped at once. INT64_MAX: never. */
 static int64_t due_raw_ns(struct file *file)
 {
-	if (write_buffer_failures(&file->buffer) != file->forgotten)
+	if (write_cache_failures(&file->cache) != file->forgotten)
 		return 0;
 	const int64_t due_ns =
-		write_buffer_due_raw_ns(&file->buffer, FILES_DELAY_NS);
+		write_cache_due_raw_ns(&file->cache, FILES_DELAY_NS);
 
 	return due_ns != 0 ? due_ns : INT64_MAX;
 }
@@ -257,11 +257,11 @@ static void write_back(void *ctx, const uint64_t *inos, size_t count)
 
 	for (size_t i = 0; i < count; i++)
 		if ((due[i] = use_if_due(files, inos[i])) != NULL)
-			write_buffer_push(&due[i]->buffer);
+			write_cache_push(&due[i]->cache);
 	for (size_t i = 0; i < count; i++) {
 		if (due[i] == NULL)
 			continue;
-		write_buffer_settle(&due[i]->buffer);
+		write_cache_settle(&due[i]->cache);
 		forget_unwritten(files, due[i]);
 		queue_flush(files, due[i]);
 		unuse(files, due[i]);
@@ -269,11 +269,11 @@ static void write_back(void *ctx, const uint64_t *inos, size_t count)
 }
 
 enum rfs_err files_write(struct files *files, struct handle *handle,
-			 const struct write_buffer_write *write)
+			 const struct write_cache_write *write)
 {
 	struct file *file = handle->file;
 	enum rfs_err err =
-		write_buffer_write(&file->buffer, &handle->told, write);
+		write_cache_write(&file->cache, &handle->told, write);
 
 	if (!file->flush.is_queued)
 		queue_flush(files, file);
@@ -284,7 +284,7 @@ enum rfs_err files_report(struct files *files, struct handle *handle, bool take)
 {
 	struct file *file = handle->file;
 	enum rfs_err err =
-		write_buffer_report(&file->buffer, &handle->told, take);
+		write_cache_report(&file->cache, &handle->told, take);
 
 	if (err != RFS_ERR_OK)
 		(void)take_unreported(file);
@@ -302,9 +302,9 @@ enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
 	*wrote = false;
 	if (file == NULL)
 		return RFS_ERR_OK;
-	*wrote = write_buffer_since(&file->buffer) != 0;
+	*wrote = write_cache_since(&file->cache) != 0;
 	if (*wrote)
-		err = write_buffer_drain(&file->buffer);
+		err = write_cache_drain(&file->cache);
 	if (err != RFS_ERR_OK)
 		queue_flush(files, file);
 	unuse(files, file);
@@ -317,7 +317,7 @@ void files_announce(struct files *files, uint64_t ino, pid_t thread)
 
 	if (file == NULL)
 		return;
-	write_buffer_announce(&file->buffer, thread);
+	write_cache_announce(&file->cache, thread);
 	unuse(files, file);
 }
 
@@ -327,10 +327,63 @@ bool files_has_dirty(struct files *files, uint64_t ino)
 
 	if (file == NULL)
 		return false;
-	bool waits = write_buffer_since(&file->buffer) != 0;
+	bool waits = write_cache_since(&file->cache) != 0;
 
 	unuse(files, file);
 	return waits;
+}
+
+bool files_is_read_back(struct files *files, uint64_t ino)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return false;
+	const bool is_again =
+		write_cache_since(&file->cache) != 0 && file->read_backs++ > 0;
+
+	unuse(files, file);
+	return is_again;
+}
+
+void files_send_stamps(struct files *files, uint64_t ino)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return;
+	write_cache_send_stamps(&file->cache);
+	unuse(files, file);
+}
+
+/* After a failure, files_show() must first drop the kernel's pages (F11). */
+bool files_view(struct files *files, uint64_t ino,
+		struct write_cache_view *view)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return false;
+	if (!file->cache.sends_stamps) /* opened again under the delegation */
+		write_cache_send_stamps(&file->cache);
+	const bool shows =
+		file->forgotten == write_cache_failures(&file->cache) &&
+		write_cache_view(&file->cache, view);
+
+	unuse(files, file);
+	return shows;
+}
+
+uint64_t files_progress(struct files *files, uint64_t ino)
+{
+	struct file *file = use(files, ino);
+
+	if (file == NULL)
+		return UINT64_MAX;
+	const uint64_t progress = write_cache_progress(&file->cache);
+
+	unuse(files, file);
+	return progress;
 }
 
 enum rfs_err files_set(struct files *files, uint64_t ino,
@@ -343,8 +396,8 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 	*done = false;
 	if (file == NULL)
 		return RFS_ERR_OK;
-	if (write_buffer_since(&file->buffer) != 0)
-		err = write_buffer_set(&file->buffer, set, attr, done);
+	if (write_cache_since(&file->cache) != 0)
+		err = write_cache_set(&file->cache, set, attr, done);
 	if (err != RFS_ERR_OK)
 		queue_flush(files, file);
 	unuse(files, file);
@@ -358,7 +411,7 @@ bool files_set_late(struct files *files, uint64_t ino,
 
 	if (file == NULL)
 		return false;
-	const bool waits = write_buffer_set_late(&file->buffer, set, attr);
+	const bool waits = write_cache_set_late(&file->cache, set, attr);
 
 	unuse(files, file);
 	return waits;
@@ -370,8 +423,8 @@ void files_show(struct files *files, uint64_t ino)
 
 	if (file == NULL)
 		return;
-	if (write_buffer_since(&file->buffer) != 0)
-		(void)write_buffer_drain(&file->buffer);
+	if (write_cache_since(&file->cache) != 0)
+		(void)write_cache_drain(&file->cache);
 	forget_unwritten(files, file);
 	unuse(files, file);
 }
@@ -400,14 +453,14 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 
 		if (file == NULL)
 			continue;
-		const enum rfs_err err = write_buffer_drain(&file->buffer);
+		const enum rfs_err err = write_cache_drain(&file->cache);
 
 		if (err != RFS_ERR_OK)
 			queue_flush(files, file);
 		if (is_no_answer(err))
 			answered = false;
 		if (!answered && ending)
-			raftfs_set_timeout(file->buffer.fs, LAST_TRY_NS);
+			raftfs_set_timeout(file->cache.fs, LAST_TRY_NS);
 		/* A flush may have come from a child that knows no writes. */
 		found += lost != NULL && (take_unreported(file) ||
 					  (ending && has_untold(file)));
@@ -503,7 +556,7 @@ size_t files_seen(struct files *files, struct files_seen **seen)
 		table_for_each (&files->by_ino, file)
 			(*seen)[count++] = (struct files_seen){
 				.ino = file->ino,
-				.index = file->buffer.seen_index};
+				.index = file->cache.seen_index};
 	pthread_mutex_unlock(&files->lock);
 	return count;
 }
@@ -512,7 +565,7 @@ bool files_has_seen(struct files *files, uint64_t ino, uint64_t index)
 {
 	pthread_mutex_lock(&files->lock);
 	const struct file *file = table_find(&files->by_ino, ino);
-	const bool seen = file != NULL && index <= file->buffer.seen_index;
+	const bool seen = file != NULL && index <= file->cache.seen_index;
 
 	pthread_mutex_unlock(&files->lock);
 	return seen;
@@ -524,10 +577,10 @@ bool files_saw(struct files *files, uint64_t ino, uint64_t index)
 
 	if (file == NULL)
 		return false;
-	bool news = index > file->buffer.seen_index;
+	bool news = index > file->cache.seen_index;
 
 	if (news)
-		file->buffer.seen_index = index;
+		file->cache.seen_index = index;
 	unuse(files, file);
 	return news;
 }

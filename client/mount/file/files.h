@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "client/mount/core/losses.h"
-#include "client/mount/file/write_buffer.h"
+#include "client/mount/file/write_cache.h"
 #include "client/mount/file/headroom.h"
 #include "client/mount/cache/inodes.h"
 #include "client/mount/file/flush_queue.h"
@@ -23,10 +23,11 @@ struct file {
 	uint64_t ino;
 	unsigned int opens; /* under files.lock, as are the next two */
 	unsigned int users; /* looking at it without an open description */
-	_Atomic unsigned int readers; /* descriptions that can read */
+	_Atomic unsigned int readers;	 /* descriptions that can read */
+	_Atomic unsigned int read_backs; /* of uncommitted data */
 	struct table_link in_table;
 	struct flush_item flush;
-	struct write_buffer buffer;
+	struct write_cache cache;
 	struct headroom headroom;
 	_Atomic uint64_t forgotten; /* failures whose pages are dropped */
 	_Atomic uint64_t reported;  /* those that a program or unmount heard */
@@ -45,7 +46,7 @@ struct handle {
 	bool direct;	 /* opened with direct_io */
 	bool writable;	 /* only then close(2) tells of failed writes */
 	bool readable;	 /* counted in file.readers */
-	struct write_buffer_told told;
+	struct write_cache_told told;
 	struct loss_cursor losses; /* of held changes */
 };
 
@@ -84,12 +85,12 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 /* The kernel may hold pages that show data which could not be written. */
 bool files_show_unwritten(struct handle *handle);
 
-/* As write_buffer_write(); what waits is written back after FILES_DELAY_NS. */
+/* As write_cache_write(); what waits is written back after FILES_DELAY_NS. */
 RFS_MUST_USE enum rfs_err files_write(struct files *files,
 				      struct handle *handle,
-				      const struct write_buffer_write *write);
+				      const struct write_cache_write *write);
 
-/* As write_buffer_report(): for fsync (take) and flush. Before it tells of a
+/* As write_cache_report(): for fsync (take) and flush. Before it tells of a
  * failure the kernel has dropped what could not be written. */
 RFS_MUST_USE enum rfs_err files_report(struct files *files,
 				       struct handle *handle, bool take);
@@ -105,11 +106,22 @@ bool files_is_open(struct files *files, uint64_t ino);
 /* Is ino open for reading? */
 bool files_has_reader(struct files *files, uint64_t ino);
 
-/* write_buffer_announce(), if ino is open. */
+/* write_cache_announce(), if ino is open. */
 void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
 /* Does data wait in ino? */
 bool files_has_dirty(struct files *files, uint64_t ino);
+
+/* Counts a read of ino if data waits in it. True: data waits, and this is not
+ * the first such read. Many programs call fstat(2) once before they close a
+ * file, and a delegation would only cost them a commit. */
+bool files_is_read_back(struct files *files, uint64_t ino);
+
+/* The calls of write_cache.h, if ino is open. */
+void files_send_stamps(struct files *files, uint64_t ino);
+RFS_MUST_USE bool files_view(struct files *files, uint64_t ino,
+			     struct write_cache_view *view);
+uint64_t files_progress(struct files *files, uint64_t ino);
 
 /* If data waits in ino, write it and set attributes in one step. *done false:
  * they still have to be set, after files_drain(). */
@@ -117,7 +129,7 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 		       const struct change_set *set, struct raftfs_attr *attr,
 		       bool *done);
 
-/* write_buffer_set_late(), if ino is open. */
+/* write_cache_set_late(), if ino is open. */
 bool files_set_late(struct files *files, uint64_t ino,
 		    const struct change_set *set, struct raftfs_attr *attr);
 

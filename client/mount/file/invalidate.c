@@ -20,6 +20,7 @@ static void look_at(struct invalidate *invalidate,
 		    const struct files_seen *seen)
 {
 	struct raftfs_attr attr;
+	uint64_t version;
 
 	if (invalidate->is_delegated != NULL &&
 	    invalidate->is_delegated(invalidate->ctx, seen->ino)) {
@@ -29,6 +30,12 @@ static void look_at(struct invalidate *invalidate,
 	}
 	if (cache_getattr(invalidate->cache, seen->ino, &attr) != RFS_ERR_OK)
 		return;
+	if (invalidate->overlay != NULL &&
+	    overlay_is_alone(invalidate->overlay, seen->ino, &version) &&
+	    seen->index >= version) {
+		(void)files_saw(invalidate->files, seen->ino, attr.version);
+		return;
+	}
 	if (attr.version > seen->index &&
 	    !page_cache_may_drop(invalidate->pages, seen->ino, attr.version,
 				 seen->index)) {

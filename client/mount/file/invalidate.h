@@ -6,7 +6,7 @@
  * coherence page (shm/coherence.h), and makes the kernel drop its pages of an
  * open file that another node has changed. That takes some 40 ms after the
  * change (page_cache_may_drop()); no request waits for it. Changes made through
- * this mount are in the kernel's pages already (write_buffer.h).
+ * this mount are in the kernel's pages already (write_cache.h).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_INVALIDATE_H
 #define RAFTFS_CLIENT_MOUNT_FILE_INVALIDATE_H
@@ -15,7 +15,7 @@
 #include <stdbool.h>
 
 #include "client/mount/cache/cache.h"
-#include "client/mount/file/files.h"
+#include "client/mount/file/overlay.h"
 #include "client/mount/cache/page_cache.h"
 
 struct invalidate {
@@ -25,6 +25,7 @@ struct invalidate {
 	bool (*is_delegated)(void *ctx, uint64_t ino);
 	void *ctx;
 	bool polls; /* there is no page: ask about each file, once a second */
+	struct overlay *overlay; /* may be NULL */
 	struct page_cache *pages;
 	bool looks_again; /* a drop was put off */
 	pthread_t thread;

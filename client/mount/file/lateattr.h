@@ -1,5 +1,5 @@
 /* Option attr_writeback: mode, owner and times that wait with the data of an
- * open file (write_buffer.h), so that one log entry carries all of them. No
+ * open file (write_cache.h), so that one log entry carries all of them. No
  * I/O.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_LATEATTR_H

@@ -23,7 +23,7 @@ _Static_assert(FUSE_SET_ATTR_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
 	 RAFTFS_SET_ATIME | RAFTFS_SET_MTIME | RAFTFS_SET_ATIME_NOW |          \
 	 RAFTFS_SET_MTIME_NOW)
 
-/* As write_buffer_set_late(). A new mode would also change an ACL, so the file
+/* As write_cache_set_late(). A new mode would also change an ACL, so the file
  * must have no extended attributes. */
 static bool set_late(struct mount *mount, uint64_t ino,
 		     const struct change_set *change, struct raftfs_attr *attr)
@@ -46,6 +46,13 @@ static void answer_at_gate(void *req, const struct raftfs_attr *attr)
 		fuse_reply_err(req, EIO);
 }
 
+static void note_reader(const struct raftfs_attr *attr,
+			const struct fuse_file_info *fi)
+{
+	if (fi != NULL && S_ISREG(attr->mode))
+		((struct handle *)(uintptr_t)fi->fh)->is_read = true;
+}
+
 void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 {
 	const uint64_t ino = dentries_ino(node_id);
@@ -54,6 +61,11 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 	struct lend lend;
 
 	if (set_late(mount, ino, NULL, &attr)) {
+		reply_getattr(req, &attr, 0, fi);
+		return;
+	}
+	if (mount_overlay(mount, ino, &attr)) {
+		note_reader(&attr, fi);
 		reply_getattr(req, &attr, 0, fi);
 		return;
 	}
@@ -68,8 +80,7 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 	if (!gate_pass(&lend, &attr, fuse_req_ctx(req)->pid, answer_at_gate,
 		       req))
 		return;
-	if (fi != NULL && S_ISREG(attr.mode))
-		((struct handle *)(uintptr_t)fi->fh)->is_read = true;
+	note_reader(&attr, fi);
 	const double timeout_s =
 		mount->leases.is_enabled
 			? lend_attr(&lend, &attr)

@@ -1,5 +1,5 @@
 /* Committing everything that waits in the mount: changes under a delegation
- * (deleg.h), and data and attributes of open files (write_buffer.h). */
+ * (deleg.h), and data and attributes of open files (write_cache.h). */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_COMMIT_H
 #define RAFTFS_CLIENT_MOUNT_OPS_COMMIT_H
 

@@ -5,8 +5,10 @@
 #include <linux/falloc.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/answer.h"
+#include "client/lib/session.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/may_open.h"
@@ -15,6 +17,7 @@
 #include "client/mount/ops/reply.h"
 #include "client/mount/base/fuse_compat.h"
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "common/pastino.h"
 
 /* How often a create may lose against both a create and a removal elsewhere. */
@@ -499,6 +502,43 @@ static enum rfs_err read_part(struct mount *mount, struct part *part,
 	return err;
 }
 
+/* False: the file's data must be committed first. */
+static bool read_overlaid(struct mount *mount, struct part *part,
+			  unsigned int flags, enum rfs_err *err)
+{
+	struct write_cache_view view = {.offset = part->offset,
+					.bytes = part->bytes};
+	struct part read = *part;
+
+	if (part->bytes == 0 ||
+	    !overlay_begin(&mount->overlay, part->ino, &view))
+		return false;
+	const size_t dirty_end =
+		view.end > view.offset ? MIN(view.end - view.offset, view.bytes)
+				       : 0;
+
+	read.data = read.room;
+	*err = view.data.bytes < view.bytes ? read_part(mount, &read, flags)
+					    : RFS_ERR_OK;
+	if (*err == RFS_ERR_OK &&
+	    (view.data.count > 0 || read.bytes < dirty_end)) {
+		if (read.data != read.room)
+			memmove(read.room, read.data, read.bytes);
+		if (read.bytes < dirty_end)
+			memset(read.room + read.bytes, 0,
+			       dirty_end - read.bytes);
+		read.data = read.room;
+		read.bytes = MAX(read.bytes, dirty_end);
+		rangeset_lay_over(&view.data, read.offset, read.room,
+				  read.bytes);
+	}
+	write_cache_view_fini(&view);
+	if (*err == RFS_ERR_OK && !overlay_is_right(&mount->overlay, part->ino))
+		return false;
+	*part = read;
+	return true;
+}
+
 /* Once for each version of the file. */
 static void note_access(struct mount *mount, struct handle *handle,
 			const struct part *part)
@@ -536,7 +576,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		.bytes = bytes,
 		.room = thread_room(),
 	};
-	bool wrote;
+	enum rfs_err err;
 
 	if (part.room == NULL || bytes > RAFTFS_WINDOW_BYTES) {
 		fuse_reply_err(req, part.room == NULL ? ENOMEM : EINVAL);
@@ -553,12 +593,13 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		fuse_reply_buf(req, (const char *)part.room, part.bytes);
 		return true;
 	}
-	/* If a write fails, what is there instead is read. */
-	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-	if (!handle->is_read && !handle->direct && !pastino_is(ino))
-		leases_await(&mount->leases, ino);
-	enum rfs_err err = read_part(mount, &part, flags);
-
+	if (!read_overlaid(mount, &part, flags, &err)) {
+		/* If a write fails, what is there instead is read. */
+		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+		if (!handle->is_read && !handle->direct && !pastino_is(ino))
+			leases_await(&mount->leases, ino);
+		err = read_part(mount, &part, flags);
+	}
 	if (err == RFS_ERR_BUSY && (flags & WINDOW_NO_WAIT))
 		return false;
 	if (err != RFS_ERR_OK) {
@@ -634,15 +675,25 @@ static enum rfs_err commit_delegated(struct mount *mount, struct handle *handle)
 				 : deleg_report(&mount->deleg, &handle->losses);
 }
 
-/* Fills in ctx, a struct write_buffer_write. */
+/* Without the node's pages, the time follows from the last change. */
+static int64_t file_now_ns(struct mount *mount)
+{
+	int64_t now_ns = nodepages_file_ns(&mount->cache.pages);
+
+	if (now_ns == 0)
+		now_ns = session_file_ns(mount->fs);
+	return now_ns != 0 ? now_ns : clock_wall_ns();
+}
+
+/* Fills in ctx, a struct write_cache_write. */
 static enum rfs_err prepare_write(struct change *change)
 {
 	struct mount *mount = change->mount;
 	const struct command *command = &change->command;
 	struct handle *handle = handle_of(change->fi);
-	struct write_buffer_write *write = change->ctx;
+	struct write_cache_write *write = change->ctx;
 
-	*write = (struct write_buffer_write){
+	*write = (struct write_cache_write){
 		.who = change->who,
 		.thread = fuse_req_ctx(change->req)->pid,
 		.session = locks_session(&mount->locks, command->ino),
@@ -650,6 +701,7 @@ static enum rfs_err prepare_write(struct change *change)
 		.append = (command->flags & COMMAND_APPEND) != 0,
 		.direct = handle->direct,
 		.through = must_be_durable(mount, change->fi),
+		.stamp_ns = file_now_ns(mount),
 		.data = command->data.data,
 		.bytes = command->data.bytes,
 	};
@@ -658,19 +710,19 @@ static enum rfs_err prepare_write(struct change *change)
 	const enum rfs_err err = deleg_check(&mount->deleg, &handle->losses);
 
 	/* The delegation could end between two parts of the record. */
-	if (err == RFS_ERR_OK && write_buffer_may_go_on(write))
+	if (err == RFS_ERR_OK && write_cache_may_go_on(write))
 		deleg_send_away(&mount->deleg, command->ino);
 	return err;
 }
 
-/* The data waits in the file's write buffer if it may (F10). */
+/* The data waits in the file's write cache if it may (F10). */
 static enum rfs_err write_at_node(struct change *change)
 {
 	struct mount *mount = change->mount;
 	struct handle *handle = handle_of(change->fi);
-	struct write_buffer_write *write = change->ctx;
+	struct write_cache_write *write = change->ctx;
 	struct file *file = handle->file;
-	const uint64_t failures = write_buffer_failures(&file->buffer);
+	const uint64_t failures = write_cache_failures(&file->cache);
 
 	if (!write->through)
 		write->through = !headroom_lets_wait(
@@ -679,7 +731,7 @@ static enum rfs_err write_at_node(struct change *change)
 	const enum rfs_err err = files_write(&mount->files, handle, write);
 
 	if (err == RFS_ERR_OK && write->through &&
-	    write_buffer_since(&file->buffer) == 0)
+	    write_cache_since(&file->cache) == 0)
 		headroom_succeeded(&file->headroom, failures);
 	return err;
 }
@@ -687,7 +739,7 @@ static enum rfs_err write_at_node(struct change *change)
 static void note_written(const struct change *change)
 {
 	const struct handle *handle = handle_of(change->fi);
-	const struct write_buffer_write *write = change->ctx;
+	const struct write_cache_write *write = change->ctx;
 
 	page_cache_wrote(&change->mount->pages,
 			 &(struct page_cache_write){
@@ -695,7 +747,7 @@ static void note_written(const struct change *change)
 				 .offset = write->offset,
 				 .bytes = write->bytes,
 				 .is_append = write->append,
-				 .may_go_on = write_buffer_may_go_on(write),
+				 .may_go_on = write_cache_may_go_on(write),
 				 .has_reader = handle->file->readers >
 					       (unsigned int)handle->readable,
 			 });
@@ -725,7 +777,7 @@ static const struct change_kind write_kind = {
 void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		off_t offset, struct fuse_file_info *fi)
 {
-	struct write_buffer_write write;
+	struct write_cache_write write;
 	struct change change = {
 		.kind = &write_kind,
 		.command = {.op = COMMAND_WRITE,
@@ -781,7 +833,7 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
-	write_buffer_end_record(&handle->file->buffer);
+	write_cache_end_record(&handle->file->cache);
 	enum rfs_err err = commit_written(mount, handle, true);
 
 	if (err == RFS_ERR_OK)
@@ -792,14 +844,55 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 
+/* A range of zeros beyond the end only makes the file longer, as does a write
+ * of its last byte. So that can wait in the write cache, unless it might not
+ * fit. A plain allocation cannot: it must destroy nothing if the delegation
+ * breaks. */
+static bool zeroes_by_write(const struct change *change, enum rfs_err *err)
+{
+	static const uint8_t zero = 0;
+	const struct command *command = &change->command;
+	struct mount *mount = change->mount;
+	struct handle *handle = handle_of(change->fi);
+	struct raftfs_attr attr;
+	struct write_cache_write write = {
+		.who = change->who,
+		.session = locks_session(&mount->locks, command->ino),
+		.offset = command->offset + command->length - 1,
+		.stamp_ns = file_now_ns(mount),
+		.data = &zero,
+		.bytes = 1,
+	};
+
+	if (command->flags != COMMAND_ZERO ||
+	    command->length > HEADROOM_MARGIN_BYTES ||
+	    locks_are_lost(&mount->locks, command->ino) ||
+	    !mount_overlay(mount, command->ino, &attr) ||
+	    command->offset < attr.size ||
+	    !headroom_lets_wait(&handle->file->headroom, mount->fs,
+				command->ino, command->length,
+				write_cache_failures(&handle->file->cache),
+				&write.room_bytes))
+		return false;
+	*err = files_write(&mount->files, handle, &write);
+	if (*err == RFS_ERR_OK)
+		page_cache_wrote(&mount->pages, &(struct page_cache_write){
+							.ino = command->ino,
+							.offset = write.offset,
+							.bytes = write.bytes});
+	return true;
+}
+
 static enum rfs_err fallocate_at_node(struct change *change)
 {
 	struct mount *mount = change->mount;
 	const struct command *command = &change->command;
-	/* Earlier writes must not land after this. */
-	enum rfs_err err =
-		files_drain(&mount->files, mount->fs, command->ino, &(bool){0});
+	enum rfs_err err;
 
+	if (zeroes_by_write(change, &err))
+		return of_handle(err);
+	/* Earlier writes must not land after this. */
+	err = files_drain(&mount->files, mount->fs, command->ino, &(bool){0});
 	if (err == RFS_ERR_OK)
 		err = raftfs_fallocate(mount->fs, change->who, command->ino,
 				       command->offset, command->length,

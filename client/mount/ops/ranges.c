@@ -5,6 +5,58 @@
 
 #include "client/mount/ops/changes.h"
 
+/* Each costs a request; after so many, a commit is cheaper. */
+#define JOINS_MAX 32u
+
+/* The first data at or after the offset, in the cluster or in the write cache.
+ * False: the file's data must be committed first. */
+static bool next_overlaid(struct mount *mount, uint64_t ino, uint64_t offset,
+			  struct raftfs_stretch *next)
+{
+	/* One byte, because a view has no place for appends. */
+	struct write_cache_view view = {.offset = offset, .bytes = 1};
+
+	if (!overlay_begin(&mount->overlay, ino, &view))
+		return false;
+	write_cache_view_fini(&view);
+	if (raftfs_next_data(mount->fs, ino, offset, next) != RFS_ERR_OK)
+		return false;
+	if (view.next.end > 0 &&
+	    (next->end == 0 || view.next.start < next->start))
+		*next = view.next;
+	return overlay_is_right(&mount->overlay, ino);
+}
+
+/* Dirty and committed stretches can touch each other, so one that covers the
+ * offset is followed to its end. False: as above. */
+static bool join_overlaid(struct mount *mount, uint64_t ino, uint64_t offset,
+			  struct raftfs_stretch *next)
+{
+	struct raftfs_stretch more;
+
+	if (!next_overlaid(mount, ino, offset, next))
+		return false;
+	if (next->end == 0 || next->start > offset)
+		return true;
+	for (unsigned int i = 0; i < JOINS_MAX; i++) {
+		if (!next_overlaid(mount, ino, next->end, &more))
+			return false;
+		if (more.end == 0 || more.start > next->end)
+			return true;
+		next->end = more.end;
+	}
+	return false;
+}
+
+static enum rfs_err next_data(struct mount *mount, uint64_t ino,
+			      uint64_t offset, struct raftfs_stretch *next)
+{
+	if (join_overlaid(mount, ino, offset, next))
+		return RFS_ERR_OK;
+	(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	return raftfs_next_data(mount->fs, ino, offset, next);
+}
+
 /* Find the next data, or the next hole, from offset on. The end of the file
  * counts as a hole. */
 static enum rfs_err seek(struct mount *mount, uint64_t ino, uint64_t offset,
@@ -12,12 +64,16 @@ static enum rfs_err seek(struct mount *mount, uint64_t ino, uint64_t offset,
 {
 	struct raftfs_stretch next;
 	struct raftfs_attr attr;
-	enum rfs_err err = cache_getattr(&mount->cache, ino, &attr);
+	enum rfs_err err = RFS_ERR_OK;
 
+	if (!mount_overlay(mount, ino, &attr)) {
+		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+		err = cache_getattr(&mount->cache, ino, &attr);
+	}
 	if (err == RFS_ERR_OK && offset >= attr.size)
 		return RFS_ERR_NODATA;
 	if (err == RFS_ERR_OK)
-		err = raftfs_next_data(mount->fs, ino, offset, &next);
+		err = next_data(mount, ino, offset, &next);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (data && next.end == 0)
@@ -35,14 +91,12 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 {
 	struct mount *mount = mount_of(req);
 	uint64_t found;
-	bool wrote;
 
 	(void)fi;
 	if ((whence != SEEK_DATA && whence != SEEK_HOLE) || offset < 0) {
 		fuse_reply_err(req, offset < 0 ? ENXIO : EINVAL);
 		return;
 	}
-	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
 	enum rfs_err err =
 		seek(mount, ino, (uint64_t)offset, whence == SEEK_DATA, &found);
 

@@ -166,17 +166,28 @@ static void send_after_drop(struct mount *mount, const struct raftfs_attr *attr,
 			   copy);
 }
 
+/* The kernel drops all pages for a new modification time, also that of its own
+ * write. No program sees the time in a reply for read(2) or lseek(2) that is
+ * not kept. So it stays as it was while only this mount changes the file (Q2).
+ */
 void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 		   double timeout_s, const struct fuse_file_info *fi)
 {
 	struct mount *mount = fuse_req_userdata(req);
 	struct told told = {.req = req, .timeout_s = timeout_s};
+	struct raftfs_attr shown = *attr;
+	uint64_t version;
+	const bool is_alone =
+		fi != NULL && timeout_s == 0 && attr->version != 0 &&
+		overlay_is_alone(&mount->overlay, attr->ino, &version);
+	const bool has_foreign_pages =
+		is_alone && !page_cache_keep(&mount->pages, version, &shown);
 	const enum page_cache_state state =
-		tell(mount, attr,
+		tell(mount, &shown,
 		     fi != NULL ? PAGE_CACHE_BY_DESCRIPTOR : PAGE_CACHE_BY_NAME,
 		     &told.st, &told.timeout_s);
 
-	if (state == PAGE_CACHE_GROWN ||
+	if (state == PAGE_CACHE_GROWN || has_foreign_pages ||
 	    (state == PAGE_CACHE_OLD && fi != NULL))
 		send_after_drop(mount, attr, &told);
 	else

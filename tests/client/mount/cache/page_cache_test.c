@@ -448,6 +448,43 @@ static void a_write_outlasts_a_drop_that_hangs(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
+static void a_holders_own_writes_keep_the_pages(void **state)
+{
+	struct raftfs_attr attr = {
+		.ino = INO, .version = 12, .mtime_ns = 2000, .size = 8};
+
+	(void)state;
+	(void)refresh(10);
+	assert_true(page_cache_keep(&pages, 10, &attr));
+	assert_int_equal(attr.mtime_ns, 1000);
+	assert_int_equal(getattr(12, 1000), PAGE_CACHE_RIGHT);
+}
+
+static void pages_from_before_the_delegation_are_not_kept(void **state)
+{
+	struct raftfs_attr attr = {
+		.ino = INO, .version = 12, .mtime_ns = 2000, .size = 8};
+
+	(void)state;
+	(void)refresh(10);
+	assert_false(page_cache_keep(&pages, 11, &attr));
+	assert_int_equal(attr.mtime_ns, 2000);
+	assert_int_equal(refresh(12), 1);
+	assert_true(page_cache_keep(&pages, 11, &attr));
+}
+
+static void a_holders_smaller_size_comes_with_the_true_time(void **state)
+{
+	struct raftfs_attr attr = {
+		.ino = INO, .version = 12, .mtime_ns = 2000, .size = 7};
+
+	(void)state;
+	(void)refresh(10);
+	assert_true(page_cache_keep(&pages, 11, &attr));
+	assert_true(page_cache_keep(&pages, 10, &attr));
+	assert_int_equal(attr.mtime_ns, 2000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -478,6 +515,9 @@ int main(void)
 		TEST(the_size_does_not_rise_during_an_append),
 		TEST(readers_wait_for_an_append_that_began_before),
 		TEST(a_write_outlasts_a_drop_that_hangs),
+		TEST(a_holders_own_writes_keep_the_pages),
+		TEST(pages_from_before_the_delegation_are_not_kept),
+		TEST(a_holders_smaller_size_comes_with_the_true_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -70,7 +70,7 @@ static int tear_down(void **state)
 static enum rfs_err put_at(struct scene *scene, struct handle *handle,
 			   uint64_t offset, const char *text)
 {
-	const struct write_buffer_write write = {
+	const struct write_cache_write write = {
 		.who = root,
 		.offset = offset,
 		.data = text,

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "client/lib/session.h"
-#include "client/mount/file/write_buffer.h"
+#include "client/mount/file/write_cache.h"
 #include "storaged/core/record/inode.h"
 #include "tests/client/fake_tree.h"
 
@@ -17,8 +17,8 @@ struct scene {
 	struct tree tree;
 	struct fake_server fake;
 	struct raftfs *fs;
-	struct write_buffer buffer;
-	struct write_buffer_told
+	struct write_cache cache;
+	struct write_cache_told
 		told; /* of the description that put() writes by */
 	uint64_t ino;
 	_Atomic bool stop;
@@ -36,8 +36,8 @@ static int set_up(void **state)
 	    raftfs_create(scene->fs, 1, "f", &as, &attr) != RFS_ERR_OK)
 		return -1;
 	scene->ino = attr.ino;
-	write_buffer_init(&scene->buffer, scene->fs, attr.ino);
-	write_buffer_tell_from_now(&scene->buffer, &scene->told);
+	write_cache_init(&scene->cache, scene->fs, attr.ino);
+	write_cache_tell_from_now(&scene->cache, &scene->told);
 	*state = scene;
 	return 0;
 }
@@ -46,7 +46,7 @@ static int tear_down(void **state)
 {
 	struct scene *scene = *state;
 
-	write_buffer_fini(&scene->buffer);
+	write_cache_fini(&scene->cache);
 	raftfs_close(scene->fs);
 	fake_stop(&scene->fake);
 	tree_fini(&scene->tree);
@@ -57,7 +57,7 @@ static int tear_down(void **state)
 static enum rfs_err put_bytes(struct scene *scene, uint64_t offset, bool append,
 			      const void *data, size_t bytes)
 {
-	const struct write_buffer_write write = {
+	const struct write_cache_write write = {
 		.who = root,
 		.offset = offset,
 		.append = append,
@@ -65,7 +65,7 @@ static enum rfs_err put_bytes(struct scene *scene, uint64_t offset, bool append,
 		.bytes = bytes,
 	};
 
-	return write_buffer_write(&scene->buffer, &scene->told, &write);
+	return write_cache_write(&scene->cache, &scene->told, &write);
 }
 
 static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
@@ -75,7 +75,7 @@ static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
 
 static enum rfs_err drain(struct scene *scene)
 {
-	return write_buffer_drain(&scene->buffer);
+	return write_cache_drain(&scene->cache);
 }
 
 /* A write that the cluster refuses after the program has gone on. */
@@ -106,56 +106,58 @@ static void nothing_is_sent_before_it_must_be(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(write_buffer_since(&scene->buffer), 0);
+	assert_int_equal(write_cache_since(&scene->cache), 0);
 	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
 	assert_int_equal(scene->tree.writes, 0);
-	assert_int_not_equal(write_buffer_since(&scene->buffer), 0);
+	assert_int_not_equal(write_cache_since(&scene->cache), 0);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.writes, 1);
-	assert_int_equal(write_buffer_since(&scene->buffer), 0);
+	assert_int_equal(write_cache_since(&scene->cache), 0);
 }
 
-static void a_gap_starts_another_write(void **state)
+static void scattered_writes_travel_as_one(void **state)
 {
 	struct scene *scene = *state;
 
 	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
 	assert_int_equal(put(scene, 10, "def"), RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
-	assert_int_equal(scene->tree.writes, 2);
+	assert_int_equal(scene->tree.writes, 1);
 	assert_memory_equal(scene->tree.inode[scene->ino].data,
 			    "abc\0\0\0\0\0\0\0def", 13);
 }
 
-/* Gaps make each write a request. Returns how many are in flight afterwards. */
-static unsigned int scatter(struct write_buffer *buffer)
+/* Sends each write as a request. Returns how many are in flight afterwards. */
+static unsigned int scatter(struct write_cache *buffer)
 {
-	struct write_buffer_write write = {.data = "x", .bytes = 1};
-	struct write_buffer_told told;
+	struct write_cache_write write = {.data = "x", .bytes = 1};
+	struct write_cache_told told;
 	unsigned int count = 0;
 
-	write_buffer_tell_from_now(buffer, &told);
-	for (; write.offset < 100; write.offset += 2)
-		assert_int_equal(write_buffer_write(buffer, &told, &write),
+	write_cache_tell_from_now(buffer, &told);
+	for (; write.offset < 100; write.offset += 2) {
+		assert_int_equal(write_cache_write(buffer, &told, &write),
 				 RFS_ERR_OK);
-	for (size_t i = 0; i < WRITE_BUFFER_WIDTH; i++)
-		count += buffer->sent[i].state != WRITE_BUFFER_FREE;
+		write_cache_push(buffer);
+	}
+	for (size_t i = 0; i < WRITE_CACHE_WIDTH; i++)
+		count += buffer->sent[i].state != WRITE_CACHE_FREE;
 	return count;
 }
 
 static void only_a_lone_writer_exceeds_its_share(void **state)
 {
 	struct scene *scene = *state;
-	struct write_buffer other;
+	struct write_cache other;
 
-	write_buffer_init(&other, scene->fs, scene->ino);
-	assert_int_equal(scatter(&scene->buffer), WRITE_BUFFER_WIDTH);
-	assert_int_equal(scatter(&other), WRITE_BUFFER_SHARE);
+	write_cache_init(&other, scene->fs, scene->ino);
+	assert_int_equal(scatter(&scene->cache), WRITE_CACHE_WIDTH);
+	assert_int_equal(scatter(&other), WRITE_CACHE_SHARE);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
-	assert_int_equal(write_buffer_drain(&other), RFS_ERR_OK);
-	assert_int_equal(scatter(&other), WRITE_BUFFER_WIDTH);
-	assert_int_equal(write_buffer_drain(&other), RFS_ERR_OK);
-	write_buffer_fini(&other);
+	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
+	assert_int_equal(scatter(&other), WRITE_CACHE_WIDTH);
+	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
+	write_cache_fini(&other);
 }
 
 static void the_later_of_two_overlapping_writes_wins(void **state)
@@ -210,7 +212,7 @@ static void append_in_parts(struct scene *scene, uint64_t offset,
 	size_t part =
 		offset % 4096 ? 4096 - offset % 4096 : RAFTFS_WINDOW_BYTES;
 
-	write_buffer_announce(&scene->buffer, 0);
+	write_cache_announce(&scene->cache, 0);
 	while (bytes > 0) {
 		if (part > bytes)
 			part = bytes;
@@ -376,65 +378,63 @@ a_program_writes_on_while_another_waits_for_the_cluster(void **state)
 static void every_description_is_told_of_a_failure_once(void **state)
 {
 	struct scene *scene = *state;
-	struct write_buffer *buffer = &scene->buffer;
-	struct write_buffer_told other;
+	struct write_cache *buffer = &scene->cache;
+	struct write_cache_told other;
 
-	write_buffer_tell_from_now(buffer, &other);
+	write_cache_tell_from_now(buffer, &other);
 	fail_a_write(scene);
 	/* A child that ends closes its copy of the descriptor. */
-	assert_int_equal(write_buffer_report(buffer, &scene->told, false),
+	assert_int_equal(write_cache_report(buffer, &scene->told, false),
 			 RFS_ERR_NOSPC);
-	assert_int_equal(write_buffer_report(buffer, &scene->told, true),
+	assert_int_equal(write_cache_report(buffer, &scene->told, true),
 			 RFS_ERR_NOSPC);
-	assert_int_equal(write_buffer_report(buffer, &scene->told, true),
+	assert_int_equal(write_cache_report(buffer, &scene->told, true),
 			 RFS_ERR_OK);
-	assert_int_equal(write_buffer_report(buffer, &scene->told, false),
+	assert_int_equal(write_cache_report(buffer, &scene->told, false),
 			 RFS_ERR_OK);
-	assert_int_equal(write_buffer_report(buffer, &other, true),
+	assert_int_equal(write_cache_report(buffer, &other, true),
 			 RFS_ERR_NOSPC);
-	assert_int_equal(write_buffer_report(buffer, &other, true), RFS_ERR_OK);
+	assert_int_equal(write_cache_report(buffer, &other, true), RFS_ERR_OK);
 }
 
 static void a_later_description_hears_only_what_nobody_was_told(void **state)
 {
 	struct scene *scene = *state;
-	struct write_buffer *buffer = &scene->buffer;
-	struct write_buffer_told later;
+	struct write_cache *buffer = &scene->cache;
+	struct write_cache_told later;
 
 	fail_a_write(scene);
-	assert_int_equal(write_buffer_report(buffer, &scene->told, false),
+	assert_int_equal(write_cache_report(buffer, &scene->told, false),
 			 RFS_ERR_NOSPC);
-	write_buffer_tell_from_now(buffer, &later);
-	assert_int_equal(write_buffer_report(buffer, &later, false),
-			 RFS_ERR_OK);
-	assert_int_equal(write_buffer_report(buffer, &later, true),
+	write_cache_tell_from_now(buffer, &later);
+	assert_int_equal(write_cache_report(buffer, &later, false), RFS_ERR_OK);
+	assert_int_equal(write_cache_report(buffer, &later, true),
 			 RFS_ERR_NOSPC);
-	write_buffer_tell_from_now(buffer, &later);
-	assert_int_equal(write_buffer_report(buffer, &later, true), RFS_ERR_OK);
-	assert_int_equal(write_buffer_report(buffer, &scene->told, true),
+	write_cache_tell_from_now(buffer, &later);
+	assert_int_equal(write_cache_report(buffer, &later, true), RFS_ERR_OK);
+	assert_int_equal(write_cache_report(buffer, &scene->told, true),
 			 RFS_ERR_NOSPC);
 }
 
 static void a_writer_is_told_by_its_next_write_and_can_go_on(void **state)
 {
 	struct scene *scene = *state;
-	struct write_buffer_told other;
+	struct write_cache_told other;
 
-	write_buffer_tell_from_now(&scene->buffer, &other);
+	write_cache_tell_from_now(&scene->cache, &other);
 	fail_a_write(scene);
 	assert_int_equal(put(scene, 3, "def"), RFS_ERR_NOSPC);
 	assert_int_equal(put(scene, 0, "ghi"), RFS_ERR_OK);
 	/* This description lost nothing, so its first write succeeds. */
-	assert_int_equal(write_buffer_write(&scene->buffer, &other,
-					    &(struct write_buffer_write){
-						    .offset = 3,
-						    .data = "jkl",
-						    .bytes = 3,
-					    }),
+	assert_int_equal(write_cache_write(&scene->cache, &other,
+					   &(struct write_cache_write){
+						   .offset = 3,
+						   .data = "jkl",
+						   .bytes = 3,
+					   }),
 			 RFS_ERR_OK);
-	assert_int_equal(
-		write_buffer_report(&scene->buffer, &scene->told, true),
-		RFS_ERR_NOSPC);
+	assert_int_equal(write_cache_report(&scene->cache, &scene->told, true),
+			 RFS_ERR_NOSPC);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "ghijkl", 6);
 }
 
@@ -442,7 +442,7 @@ static enum rfs_err append_through(struct scene *scene, uint64_t offset,
 				   size_t bytes, uint64_t room_bytes)
 {
 	static const char data[8192];
-	const struct write_buffer_write write = {
+	const struct write_cache_write write = {
 		.offset = offset,
 		.append = true,
 		.through = true,
@@ -451,7 +451,7 @@ static enum rfs_err append_through(struct scene *scene, uint64_t offset,
 		.bytes = bytes,
 	};
 
-	return write_buffer_write(&scene->buffer, &scene->told, &write);
+	return write_cache_write(&scene->cache, &scene->told, &write);
 }
 
 static void a_write_through_fails_itself_and_only_once(void **state)
@@ -464,9 +464,8 @@ static void a_write_through_fails_itself_and_only_once(void **state)
 	assert_int_equal(append_through(scene, 100, 100, 0), RFS_ERR_DQUOT);
 	/* This one ends at a page boundary, as if more of it came. */
 	assert_int_equal(append_through(scene, 100, 3996, 0), RFS_ERR_DQUOT);
-	assert_int_equal(
-		write_buffer_report(&scene->buffer, &scene->told, true),
-		RFS_ERR_OK);
+	assert_int_equal(write_cache_report(&scene->cache, &scene->told, true),
+			 RFS_ERR_OK);
 }
 
 static void a_record_stays_whole_when_it_is_written_through(void **state)
@@ -500,12 +499,12 @@ static void the_write_back_leaves_an_open_record(void **state)
 
 	assert_int_equal(put_bytes(scene, 0, true, data, 100), RFS_ERR_OK);
 	assert_int_equal(put_bytes(scene, 100, true, data, 3996), RFS_ERR_OK);
-	scene->buffer.record.open_until_raw_ns = INT64_MAX;
-	write_buffer_push(&scene->buffer);
-	write_buffer_settle(&scene->buffer);
+	scene->cache.record.open_until_raw_ns = INT64_MAX;
+	write_cache_push(&scene->cache);
+	write_cache_settle(&scene->cache);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
-	assert_int_equal(write_buffer_due_raw_ns(&scene->buffer, 1), INT64_MAX);
-	write_buffer_end_record(&scene->buffer);
+	assert_int_equal(write_cache_due_raw_ns(&scene->cache, 1), INT64_MAX);
+	write_cache_end_record(&scene->cache);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 4096);
 }
@@ -520,38 +519,312 @@ static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
 	assert_int_equal(put(scene, RAFTFS_FILE_BYTES_MAX - 2, "abc"),
 			 RFS_ERR_FBIG);
 	assert_int_equal(put(scene, UINT64_MAX - 1, "abc"), RFS_ERR_FBIG);
-	assert_int_equal(write_buffer_since(&scene->buffer), 0);
-	assert_int_equal(
-		write_buffer_report(&scene->buffer, &scene->told, true),
-		RFS_ERR_OK);
+	assert_int_equal(write_cache_since(&scene->cache), 0);
+	assert_int_equal(write_cache_report(&scene->cache, &scene->told, true),
+			 RFS_ERR_OK);
 }
 
 static void a_write_under_a_lock_ends_with_its_session(void **state)
 {
 	struct scene *scene = *state;
-	struct write_buffer_write write = {.data = "old",
-					   .bytes = 3,
-					   .session =
-						   session_in_use(scene->fs)};
+	struct write_cache_write write = {.data = "old",
+					  .bytes = 3,
+					  .session = session_in_use(scene->fs)};
 
-	assert_int_equal(
-		write_buffer_write(&scene->buffer, &scene->told, &write),
-		RFS_ERR_OK);
+	assert_int_equal(write_cache_write(&scene->cache, &scene->told, &write),
+			 RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	write.data = "new";
-	assert_int_equal(
-		write_buffer_write(&scene->buffer, &scene->told, &write),
-		RFS_ERR_OK);
+	assert_int_equal(write_cache_write(&scene->cache, &scene->told, &write),
+			 RFS_ERR_OK);
 	/* As after a long pause: the library has opened another session. */
 	pthread_mutex_lock(&scene->fs->channel.lock);
 	scene->fs->channel.inflight.session.id++;
 	pthread_mutex_unlock(&scene->fs->channel.lock);
-	assert_int_equal(
-		write_buffer_report(&scene->buffer, &scene->told, true),
-		RFS_ERR_IO);
+	assert_int_equal(write_cache_report(&scene->cache, &scene->told, true),
+			 RFS_ERR_IO);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "old", 3);
 	assert_int_equal(put(scene, 0, "any"), RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
+}
+
+/* --- ranges --- */
+
+#define WINDOW RANGESET_WINDOW_BYTES
+
+static uint8_t zeros[WINDOW];
+
+static void must_put(struct scene *scene, uint64_t offset, const char *text)
+{
+	assert_int_equal(put(scene, offset, text), RFS_ERR_OK);
+}
+
+static void assert_committed(struct scene *scene, const char *text,
+			     size_t bytes)
+{
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, bytes);
+	assert_memory_equal(scene->tree.inode[scene->ino].data, text, bytes);
+}
+
+static void write_to(struct write_cache *cache, struct write_cache_write write)
+{
+	struct write_cache_told told;
+
+	write_cache_tell_from_now(cache, &told);
+	assert_int_equal(write_cache_write(cache, &told, &write), RFS_ERR_OK);
+}
+
+#define WRITE_TO(cache, ...)                                                   \
+	write_to(cache, (struct write_cache_write){__VA_ARGS__})
+
+static void writes_of_two_users_share_no_command(void **state)
+{
+	struct scene *scene = *state;
+
+	must_put(scene, 0, "a");
+	WRITE_TO(&scene->cache, .who.uid = 7, .offset = 2, .data = "b",
+		 .bytes = 1);
+	assert_committed(scene, "a\0b", 3);
+	assert_int_equal(scene->tree.writes, 2);
+}
+
+/* The first command is repeated range by range when its answer is fetched. */
+static void a_write_waits_for_one_in_flight_that_it_overlaps(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.refuse_ranges = RFS_ERR_LIMIT;
+	must_put(scene, 0, "old");
+	must_put(scene, 4, "old");
+	write_cache_push(&scene->cache);
+	must_put(scene, 5, "new");
+	assert_committed(scene, "old\0onew", 8);
+}
+
+static void after_limit_only_that_command_is_divided(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.refuse_ranges = RFS_ERR_LIMIT;
+	for (uint64_t i = 0; i < 20; i++)
+		must_put(scene, 2 * i, "x");
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 20);
+	scene->tree.refuse_ranges = 0;
+	for (uint64_t i = 0; i < 20; i++)
+		must_put(scene, 2 * i + 1, "y");
+	assert_committed(scene, "xyxyxyxyxyxyxyxyxyxyxyxyxyxyxyxyxyxyxyxy", 40);
+	assert_int_equal(scene->tree.writes, 21);
+}
+
+static void other_failures_of_ranges_are_reported(void **state)
+{
+	struct scene *scene = *state;
+
+	must_put(scene, 0, "a");
+	must_put(scene, 2, "b");
+	scene->tree.refuse_ranges = RFS_ERR_DQUOT;
+	assert_int_equal(drain(scene), RFS_ERR_DQUOT);
+	assert_int_equal(scene->tree.writes, 0);
+}
+
+static void a_divided_command_reports_its_failure(void **state)
+{
+	struct scene *scene = *state;
+
+	must_put(scene, 0, "a");
+	must_put(scene, 2, "b");
+	scene->tree.refuse_ranges = RFS_ERR_LIMIT;
+	scene->tree.refuse_writes = RFS_ERR_NOSPC;
+	assert_int_equal(drain(scene), RFS_ERR_NOSPC);
+}
+
+static void a_growing_file_is_sent_without_holes(void **state)
+{
+	struct scene *scene = *state;
+
+	must_put(scene, 0, "head");
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	for (uint64_t i = 0; i < 4 * 3; i++)
+		WRITE_TO(&scene->cache, .offset = 4 + i * (WINDOW / 4),
+			 .data = zeros, .bytes = WINDOW / 4);
+	assert_int_equal(scene->cache.dirty.bytes, 4);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.inode[scene->ino].size, 4 + 3 * WINDOW);
+	assert_int_equal(scene->tree.holes, 0);
+}
+
+static void a_file_keeps_a_limited_number_of_ranges(void **state)
+{
+	struct scene *scene = *state;
+
+	for (uint64_t i = 0; i < WRITE_CACHE_FILE_RANGES; i++)
+		must_put(scene, 2 * i, "x");
+	assert_int_equal(scene->cache.number, 0);
+	must_put(scene, 2 * (uint64_t)WRITE_CACHE_FILE_RANGES, "x");
+	assert_int_equal(scene->cache.number, 1);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes,
+			 WRITE_CACHE_FILE_RANGES / COMMAND_RANGES_MAX + 1);
+	for (uint64_t i = 0; i <= WRITE_CACHE_FILE_RANGES; i++)
+		assert_int_equal(scene->tree.inode[scene->ino].data[2 * i],
+				 'x');
+}
+
+/* No window is full, so only a limit sends these. */
+static void nearly_fill(struct write_cache *cache, uint64_t windows)
+{
+	for (uint64_t i = 0; i < windows; i++)
+		WRITE_TO(cache, .offset = i * WINDOW, .data = zeros,
+			 .bytes = WINDOW - 1);
+}
+
+static void a_file_keeps_a_limited_number_of_bytes(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.refuse_writes = RFS_ERR_NOSPC; /* its files are smaller */
+	nearly_fill(&scene->cache, WRITE_CACHE_FILE_BYTES / WINDOW + 1);
+	assert_int_equal(scene->cache.number, 1);
+	assert_in_range(scene->cache.dirty.bytes, 1, WRITE_CACHE_FILE_BYTES);
+	assert_int_equal(drain(scene), RFS_ERR_NOSPC);
+}
+
+static void all_files_together_keep_a_limited_number_of_bytes(void **state)
+{
+	struct scene *scene = *state;
+	struct write_cache
+		others[WRITE_CACHE_MOUNT_BYTES / WRITE_CACHE_FILE_BYTES];
+	const size_t count = sizeof(others) / sizeof(others[0]);
+
+	for (size_t i = 0; i < count; i++) {
+		write_cache_init(&others[i], scene->fs, scene->ino);
+		nearly_fill(&others[i], WRITE_CACHE_FILE_BYTES / WINDOW);
+	}
+	assert_int_equal(scene->tree.writes, 0);
+	nearly_fill(&scene->cache, 1);
+	assert_int_equal(write_cache_since(&scene->cache), 0);
+	for (size_t i = 0; i < count; i++) {
+		assert_int_equal(write_cache_drain(&others[i]), RFS_ERR_OK);
+		write_cache_fini(&others[i]);
+	}
+	nearly_fill(&scene->cache, 1);
+	assert_int_not_equal(write_cache_since(&scene->cache), 0);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+}
+
+/* --- views and stamps --- */
+
+static void a_view_has_data_in_flight_under_newer_data(void **state)
+{
+	struct scene *scene = *state;
+	struct write_cache_view view = {.offset = 1, .bytes = 8};
+	uint8_t seen[] = "........";
+
+	write_cache_send_stamps(&scene->cache);
+	must_put(scene, 0, "abcd");
+	must_put(scene, 20, "end");
+	write_cache_push(&scene->cache);
+	must_put(scene, 3, "XY");
+	assert_true(write_cache_view(&scene->cache, &view));
+	rangeset_lay_over(&view.data, 1, seen, 8);
+	write_cache_view_fini(&view);
+	assert_string_equal((char *)seen, "bcXY....");
+	assert_int_equal(view.end, 23);
+	assert_int_equal(scene->cache.number, 1);
+
+	view = (struct write_cache_view){.offset = 5};
+	assert_true(write_cache_view(&scene->cache, &view));
+	assert_int_equal(view.next.start, 20);
+	assert_int_equal(view.next.end, 23);
+	assert_int_equal(view.progress, write_cache_progress(&scene->cache));
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_not_equal(view.progress,
+			     write_cache_progress(&scene->cache));
+	assert_false(write_cache_view(&scene->cache,
+				      &(struct write_cache_view){.bytes = 8}));
+}
+
+static void a_view_has_only_the_size_of_appends_that_wait(void **state)
+{
+	struct scene *scene = *state;
+	struct write_cache_view view = {.bytes = 0};
+
+	write_cache_send_stamps(&scene->cache);
+	assert_int_equal(put_bytes(scene, 0, true, "abc", 3), RFS_ERR_OK);
+	assert_true(write_cache_view(&scene->cache, &view));
+	assert_int_equal(view.appended_bytes, 3);
+	assert_false(write_cache_view(&scene->cache,
+				      &(struct write_cache_view){.bytes = 1}));
+	write_cache_end_record(&scene->cache);
+	write_cache_push(&scene->cache);
+	assert_int_not_equal(view.progress,
+			     write_cache_progress(&scene->cache));
+	assert_int_equal(put_bytes(scene, 3, true, "def", 3), RFS_ERR_OK);
+	assert_false(write_cache_view(&scene->cache,
+				      &(struct write_cache_view){.bytes = 0}));
+	assert_committed(scene, "abcdef", 6);
+}
+
+static void a_commit_carries_the_stamp_that_a_view_showed(void **state)
+{
+	struct scene *scene = *state;
+	struct write_cache_view view = {.bytes = 0};
+
+	WRITE_TO(&scene->cache, .data = "a", .bytes = 1, .stamp_ns = 500);
+	assert_false(write_cache_view(&scene->cache,
+				      &(struct write_cache_view){.bytes = 0}));
+	write_cache_push(&scene->cache);
+	write_cache_send_stamps(&scene->cache);
+	assert_int_equal(write_cache_since(&scene->cache), 0);
+	assert_int_equal(scene->tree.range_writes, 0);
+
+	/* A clock that goes back must not hide a write. */
+	WRITE_TO(&scene->cache, .data = "b", .bytes = 1, .stamp_ns = 400);
+	assert_true(write_cache_view(&scene->cache, &view));
+	assert_int_equal(view.stamp_ns, 501);
+	assert_committed(scene, "b", 1);
+	assert_int_equal(scene->tree.stamp_ns, 501);
+}
+
+/* This test comes last, because the process remembers the refusal. */
+static void an_older_node_gets_plain_writes(void **state)
+{
+	struct scene *scene = *state;
+	struct write_cache other, remote, appender;
+
+	write_cache_init(&appender, scene->fs, scene->ino);
+	write_cache_send_stamps(&appender);
+	write_cache_init(&other, scene->fs, scene->ino);
+	write_cache_init(&remote, scene->fs, scene->ino);
+	WRITE_TO(&remote, .offset = 5, .data = "f", .bytes = 1);
+	WRITE_TO(&remote, .offset = 7, .data = "h", .bytes = 1);
+	WRITE_TO(&other, .offset = 1, .data = "b", .bytes = 1);
+	WRITE_TO(&other, .offset = 3, .data = "d", .bytes = 1);
+	must_put(scene, 0, "a");
+	must_put(scene, 2, "c");
+	WRITE_TO(&appender, .append = true, .data = "e", .bytes = 1);
+	scene->tree.refuse_ranges = RFS_ERR_NOTSUP;
+	write_cache_end_record(&appender);
+	write_cache_push(&appender);
+	assert_committed(scene, "a\0c", 3);
+	scene->tree.refuse_ranges = RFS_ERR_INVALID;
+	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
+	assert_int_equal(write_cache_drain(&appender), RFS_ERR_OK);
+	scene->tree.refuse_ranges = RFS_ERR_PERM;
+	assert_int_equal(write_cache_drain(&remote), RFS_ERR_OK);
+	assert_committed(scene, "abcdef\0h", 8);
+	assert_int_equal(scene->tree.range_writes, 4);
+
+	write_cache_send_stamps(&scene->cache);
+	must_put(scene, 0, "A");
+	must_put(scene, 2, "C");
+	assert_committed(scene, "AbCdef\0h", 8);
+	assert_int_equal(scene->tree.range_writes, 4);
+	write_cache_fini(&remote);
+	write_cache_fini(&other);
+	write_cache_fini(&appender);
 }
 
 int main(void)
@@ -561,7 +834,7 @@ int main(void)
 		IN_SCENE(small_sequential_writes_travel_as_one),
 		IN_SCENE(nothing_is_sent_before_it_must_be),
 		IN_SCENE(a_write_under_a_lock_ends_with_its_session),
-		IN_SCENE(a_gap_starts_another_write),
+		IN_SCENE(scattered_writes_travel_as_one),
 		IN_SCENE(only_a_lone_writer_exceeds_its_share),
 		IN_SCENE(the_later_of_two_overlapping_writes_wins),
 		IN_SCENE(writes_are_cut_at_windows),
@@ -583,6 +856,19 @@ int main(void)
 		IN_SCENE(the_rest_of_a_record_that_failed_is_refused),
 		IN_SCENE(the_write_back_leaves_an_open_record),
 		IN_SCENE(a_write_beyond_the_largest_file_is_refused_at_once),
+		IN_SCENE(writes_of_two_users_share_no_command),
+		IN_SCENE(a_write_waits_for_one_in_flight_that_it_overlaps),
+		IN_SCENE(after_limit_only_that_command_is_divided),
+		IN_SCENE(other_failures_of_ranges_are_reported),
+		IN_SCENE(a_divided_command_reports_its_failure),
+		IN_SCENE(a_growing_file_is_sent_without_holes),
+		IN_SCENE(a_file_keeps_a_limited_number_of_ranges),
+		IN_SCENE(a_file_keeps_a_limited_number_of_bytes),
+		IN_SCENE(all_files_together_keep_a_limited_number_of_bytes),
+		IN_SCENE(a_view_has_data_in_flight_under_newer_data),
+		IN_SCENE(a_view_has_only_the_size_of_appends_that_wait),
+		IN_SCENE(a_commit_carries_the_stamp_that_a_view_showed),
+		IN_SCENE(an_older_node_gets_plain_writes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

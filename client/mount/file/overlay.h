@@ -1,0 +1,51 @@
+/* Answers reads of a file with uncommitted data, and commits nothing for them
+ * (rules Q2 and Q5, SAFETY.md):
+ *
+ *	1. overlay_begin() copies what the write cache has
+ *	2. the caller reads the cluster's state
+ *	3. overlay_is_right(); then the caller lays the copy over that state
+ *
+ * In this order, data that is committed meanwhile is in both. If step 1 or 3
+ * says no, the caller commits the file's data and reads the cluster alone.
+ *
+ * This module drives core/file_deleg.h. Thread-safe.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_FILE_OVERLAY_H
+#define RAFTFS_CLIENT_MOUNT_FILE_OVERLAY_H
+
+#include "client/mount/base/recall_listener.h"
+#include "client/mount/core/file_deleg.h"
+#include "client/mount/file/files.h"
+
+struct overlay {
+	struct raftfs *fs;
+	struct files *files;
+	struct recall_listener listener;
+	_Atomic bool is_in_use; /* a delegation was asked for */
+	pthread_mutex_t lock;
+	struct file_deleg deleg;
+};
+
+void overlay_init(struct overlay *overlay, struct raftfs *fs,
+		  struct files *files);
+/* The end of the session returns the delegations. */
+void overlay_stop(struct overlay *overlay);
+
+/* The caller sets view->offset and view->bytes, and zeroes the rest. It may
+ * wait for the cluster. After true, call write_cache_view_fini(). */
+RFS_MUST_USE bool overlay_begin(struct overlay *overlay, uint64_t ino,
+				struct write_cache_view *view);
+RFS_MUST_USE bool overlay_is_right(struct overlay *overlay, uint64_t ino);
+
+/* Steps 1 to 3 for attributes; get() is step 2. False: *attr is undefined. */
+typedef enum rfs_err overlay_get(void *ctx, uint64_t ino,
+				 struct raftfs_attr *attr);
+RFS_MUST_USE bool overlay_getattr(struct overlay *overlay, uint64_t ino,
+				  overlay_get *get, void *ctx,
+				  struct raftfs_attr *attr);
+
+/* True: so far, only this mount has changed the file after *version. */
+RFS_MUST_USE bool overlay_is_alone(struct overlay *overlay, uint64_t ino,
+				   uint64_t *version);
+
+#endif
