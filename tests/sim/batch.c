@@ -37,6 +37,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_COPIES] = "copies",
 	[SCENARIO_IMAGES] = "images",
 	[SCENARIO_DIVERGE] = "diverge",
+	[SCENARIO_CACHE] = "cache",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)
@@ -205,6 +206,13 @@ static bool is_due_of_copies(const struct batch *batch, uint32_t row)
 	       row >= COVER_COPIES_DECAYED && row <= COVER_LEFT_DEAD;
 }
 
+/* Nor is `cache`. */
+static bool is_due_of_cache(const struct batch *batch, uint32_t row)
+{
+	return batch->scenario == SCENARIO_CACHE && batch->started >= 6 &&
+	       row >= COVER_CACHE_TAKES && row <= COVER_CACHE_KILLED;
+}
+
 /* Essential rows must have happened at least once in a set of mixed seeds
  * large enough to expect them. */
 static bool sum_up(const struct batch *batch)
@@ -229,7 +237,8 @@ static bool sum_up(const struct batch *batch)
 		       rows[row].text);
 		if (total == 0 && ((rows[row].essential && demanding) ||
 				   is_due_of_objects(batch, row) ||
-				   is_due_of_copies(batch, row))) {
+				   is_due_of_copies(batch, row) ||
+				   is_due_of_cache(batch, row))) {
 			printf("never exercised: %s\n", rows[row].text);
 			complete = false;
 		}

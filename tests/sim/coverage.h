@@ -9,6 +9,7 @@
 #define RAFTFS_TESTS_SIM_COVERAGE_H
 
 #include "raftd/core/raft.h"
+#include "tests/sim/client/cache_counters.h"
 #include "tests/sim/client/deleg_counters.h"
 #include "tests/sim/client/lease_counters.h"
 #include "tests/sim/daemon/counters.h"
@@ -115,6 +116,7 @@ struct node;
 	DAEMON_COVERAGE_MAP(X)                                                 \
 	DELEG_COVERAGE_MAP(X)                                                  \
 	LEASE_COVERAGE_MAP(X)                                                  \
+	CACHE_COVERAGE_MAP(X)                                                  \
 	X(OUTAGES, "outages of all machines", true)                            \
 	X(COLD_STARTS, "timelines opened after a reboot of their quorum", true) \
 	X(TIME_LOST, "timelines that began behind after a reboot", false)      \

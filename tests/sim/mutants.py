@@ -22,7 +22,6 @@ current, so it can be interrupted and resumed. Remove that folder to start anew.
 """
 
 import concurrent.futures
-import contextlib
 import glob
 import hashlib
 import importlib.util
@@ -35,7 +34,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import threading
 import time
 
 B = os.environ.get('B', 'build')
@@ -44,9 +42,6 @@ MAKE = ['make', '--no-print-directory', f'B={B}']
 BATCHES = ((1, 10), (11, 30), (41, 60), (101, 100))
 LIMIT_S = 300
 KILLED = pathlib.Path(B, 'mutants', 'killed')
-STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-GROUPS: set[int] = set()  # the process groups of the mutants that run
-GROUPS_LOCK = threading.RLock()
 
 MUTANTS = {
     # Leases (LeaseGuard): the rules of docs/internals/SAFETY.md by their numbers.
@@ -351,6 +346,8 @@ ASKED = {
         'change-before-commit change-before-own-term change-not-undone '
         'change-not-in-snapshot snapshot-changes-nothing').split(),
         ['--scenario', 'changes']),
+    'joint-ends-early':
+        ['--scenario', 'changes', '--skip', 'one-change,joint'],
     **dict.fromkeys((
         'joiner-votes joiner-vouches forgotten-votes removed-never-stands '
         'removed-is-granted transfer-to-learner p '
@@ -362,11 +359,10 @@ ASKED = {
         'prevote-beside-a-leader check-quorum unfit-successor unfit-again '
         'unfit-all-slow unfit-one-contradicts unfit-no-clock unfit-unreported '
         'repair-not-told repair-not-heard g6 i7-ages i10-not-its-own '
-        'k joint-ends-early').split(), 'story_test'),
+        'k').split(), 'story_test'),
     **dict.fromkeys((
         'younger-margin i9-records i5-younger').split(), 'lease_test'),
     'detector-accident': 'detector_test',
-    'exchange-across-break': 'timesyncd/peer_test',
     **dict.fromkeys((
         'vote-forgotten vote-not-durable').split(),
         ['--scenario', 'forget', '--skip', 'promises,hard-state']),
@@ -443,49 +439,17 @@ def build(name):
     return mutant
 
 
-def signal_group(group: int, number: int) -> None:
-    """Send a signal to a process group, which may have ended."""
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(group, number)
-
-
-def stop(number: int, _frame: object) -> None:
-    """Pass a signal on to the mutants, which are outside our process group, and die of it."""
-    with GROUPS_LOCK:
-        for group in GROUPS:
-            signal_group(group, number)
-        signal.signal(number, signal.SIG_DFL)
-        signal.raise_signal(number)
-
-
-def run_limited(command: list[str], limit_s: float) -> subprocess.CompletedProcess[str]:
-    """Run a mutant. At the limit, kill it with its children and raise TimeoutExpired."""
-    with GROUPS_LOCK:
-        process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                   text=True, start_new_session=True)
-        GROUPS.add(process.pid)
-    with process:
-        try:
-            out, err = process.communicate(timeout=limit_s)
-        except subprocess.TimeoutExpired:
-            signal_group(process.pid, signal.SIGKILL)
-            raise
-        finally:
-            with GROUPS_LOCK:
-                GROUPS.remove(process.pid)
-    return subprocess.CompletedProcess(command, process.returncode, out, err)
-
-
 def failed_test(mutant):
     """The test or story that fails, or None."""
     try:
-        out = run_limited([mutant], LIMIT_S)
+        out = subprocess.run([mutant], check=False, capture_output=True,
+                             text=True, timeout=LIMIT_S)
     except subprocess.TimeoutExpired:
         return 'the tests do not end'
     found = re.search(r'FAILED  \] ([a-z]\S+)', out.stdout + out.stderr)
     if found:
         return f'test {found[1]} failed'
-    if -out.returncode in STOP_SIGNALS:
+    if -out.returncode in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         return None  # the run was interrupted
     return 'a CHECK failed' if out.returncode < 0 else None
 
@@ -495,11 +459,12 @@ def violated(mutant, arguments):
     end = time.monotonic() + LIMIT_S
     for first, count in BATCHES:
         try:
-            out = run_limited(
+            out = subprocess.run(
                 [mutant, '--seed', str(first), '--seeds', str(count),
                  '--minutes', '2', '--tail', '0', '--jobs', '1', '--stop',
                  *arguments],
-                max(end - time.monotonic(), 1)).stdout
+                check=False, capture_output=True, text=True,
+                timeout=max(end - time.monotonic(), 1)).stdout
         except subprocess.TimeoutExpired:
             return None
         found = re.search(r'^seed (\d+): violated (\S+)', out, re.M)
@@ -597,9 +562,6 @@ def main():
     if not sound(pending):
         print('0 passed, 1 failed')
         return 1
-    for number in STOP_SIGNALS:
-        if signal.getsignal(number) != signal.SIG_IGN:
-            signal.signal(number, stop)
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
         verdicts = dict(zip(pending, pool.map(judge, pending)))
     survivors = [name for name in pending if not verdicts[name]]

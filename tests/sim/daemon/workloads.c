@@ -2,6 +2,7 @@
 #include "tests/sim/daemon/workloads.h"
 
 #include "common/check.h"
+#include "tests/sim/client/cache_workload.h"
 #include "tests/sim/client/deleg_workload.h"
 #include "tests/sim/client/lease_workload.h"
 #include "tests/sim/daemon/diverge.h"
@@ -47,6 +48,12 @@ static const struct workload *const leases[WORKLOADS_MAX + 1] = {
 	NULL,
 };
 
+/* The mount's write cache and its file delegations. */
+static const struct workload *const cache[WORKLOADS_MAX + 1] = {
+	&cache_workload,
+	NULL,
+};
+
 const struct workload *const *workloads_of(enum sim_scenario scenario)
 {
 	if (scenario == SCENARIO_FILES || scenario == SCENARIO_OBJECTS ||
@@ -60,6 +67,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 		return locks;
 	if (scenario == SCENARIO_LEASES)
 		return leases;
+	if (scenario == SCENARIO_CACHE)
+		return cache;
 	CHECK(scenario == SCENARIO_DELEGATIONS);
 	return delegations;
 }

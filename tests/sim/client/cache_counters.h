@@ -1,0 +1,19 @@
+/* The rows of tests/sim/coverage.h for the write cache. The scenario `cache`
+ * demands all of them; mixed seeds demand none. */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_COUNTERS_H
+#define RAFTFS_TESTS_SIM_CLIENT_CACHE_COUNTERS_H
+
+#define CACHE_COVERAGE_MAP(X)                                                  \
+	X(CACHE_TAKES, "file delegations taken", false)                        \
+	X(CACHE_CONFIRMS, "file delegations confirmed", false)                 \
+	X(CACHE_RECALLS, "recalls of file delegations heard", false)           \
+	X(CACHE_BREAKS, "file delegations broken", false)                      \
+	X(CACHE_OVERLAYS, "reads that showed uncommitted data", false)         \
+	X(CACHE_FOLLOWED, "reads that had to see such data elsewhere", false)  \
+	X(CACHE_TIMES, "times compared before and after a commit", false)      \
+	X(CACHE_SCATTERED, "commands with several ranges", false)              \
+	X(CACHE_LATE, "write-backs committed after a break", false)            \
+	X(CACHE_SYNCS, "write caches synced", false)                           \
+	X(CACHE_KILLED, "mounts with a write cache killed", false)
+
+#endif

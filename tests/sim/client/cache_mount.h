@@ -1,0 +1,89 @@
+/* A simulated mount with a write cache. It drives client/mount/core/rangeset.h
+ * and file_deleg.h as client/mount/file/overlay.c and write_cache.c do, but
+ * with one command in flight for each file. It serves one program.
+ *
+ * A mount whose write-back fails is killed, because its data may still commit
+ * after newer data.
+ *
+ *	stale-overlay	whenever a mount would show uncommitted data, the
+ *			cluster has its delegation (Q6)
+ *	time-changed	under a delegation, only a write changes the mtime that
+ *			a program has seen (Q4)
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_MOUNT_H
+#define RAFTFS_TESTS_SIM_CLIENT_CACHE_MOUNT_H
+
+#include "client/mount/core/file_deleg.h"
+#include "client/mount/core/rangeset.h"
+#include "tests/sim/client/cache_truth.h"
+#include "tests/sim/client/library.h"
+
+struct cache_group {
+	struct cache_truth truth;
+	bool stalls; /* mounts and their listeners stop at critical moments */
+	int64_t file_ns; /* the latest time of a file, as the cluster's clock */
+};
+
+struct cache_file {
+	struct cache_mount *mount;
+	struct cache_truth_file *truth;
+	struct rangeset dirty;
+	struct rangeset_batch sent;
+	DistributedFs__FileAttr sent_times;
+	int64_t stamp_ns;
+	/* Of the program's writes. */
+	uint64_t write_count, sent_count, committed_count;
+	struct cache_waiter *waiters;
+
+	uint64_t session; /* that took the delegation last */
+	struct cache_seen {
+		uint64_t version; /* of the delegation */
+		int64_t stamp_ns, mtime_ns;
+		bool is_overlaid;
+	} seen;
+};
+
+struct cache_mount {
+	struct cache_group *group;
+	struct world *world;
+	struct library *library;
+	uint32_t stripe;
+	bool is_dead;
+	struct cache_file files[CACHE_FILES];
+	struct file_deleg deleg;
+
+	/* The program's request. */
+	struct cache_file *file;
+	void (*done)(void *ctx, enum rfs_err err);
+	void *ctx;
+	int64_t began_ns; /* of a take or a confirmation */
+	DistributedFs__FileReply taken;
+	DistributedFs__FileAttr taken_attr;
+	struct rangeset view;
+	struct cache_read read;
+
+	/* The listener. */
+	bool is_listening;
+	struct recall recall;
+	struct file_deleg_return returning;
+	size_t drained_count;
+	uint8_t runs[CACHE_FILES * COMMAND_RUN_BYTES];
+};
+
+struct cache_mount *cache_mount_new(struct cache_group *group,
+				    struct library *library, uint32_t stripe);
+void cache_mount_kill(struct cache_mount *mount);
+/* The invariant `stale-overlay`. */
+void cache_mount_check(struct cache_mount *mount);
+
+/* Write cells of the mount's stripe, counted from its beginning. */
+void cache_mount_write(struct cache_mount *mount, uint32_t file, uint32_t first,
+		       uint32_t count);
+
+/* Read a whole file into mount->read, or fsync it. Both report to the truth. */
+void cache_mount_read(struct cache_mount *mount, uint32_t file,
+		      void (*done)(void *ctx, enum rfs_err err), void *ctx);
+void cache_mount_sync(struct cache_mount *mount, uint32_t file,
+		      void (*done)(void *ctx, enum rfs_err err), void *ctx);
+
+#endif
