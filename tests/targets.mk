@@ -11,6 +11,7 @@ help:
 	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
 	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
 	@echo 'make check-kernels  tests of the mount on Linux 6.1 and 6.12 in qemu (KERNELS)'
+	@echo 'make check-databases  SQLite and PostgreSQL while leaders and mounts are killed (FSX)'
 	@echo 'make check-objects  file data in a real S3 server (TESTS; FULL=1: 10 GiB)'
 	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
@@ -81,6 +82,11 @@ check-kernels: deps
 	@sh tests/deps.sh $(KERNEL_DEPS)
 	@$(MAKE) --no-print-directory -j2 all
 	@B=$B bash tests/kernels/run.sh
+
+.PHONY: check-databases
+check-databases: all
+	@RUNLEVEL=1 sh tests/deps.sh postgresql sqlite3
+	@B=$B FSX='$(FSX)' bash tests/system/mount/databases.sh
 
 # A real S3 server: docs/OBJECTS.md.
 .PHONY: check-objects objects-server
