@@ -32,6 +32,7 @@ LOOKS="stat list git_status open"
 CHANGES="chmod rename unlink mkdir"
 TREES="create create8 untar git_commit rm_r"
 DATA="randread sync sqlite first read"
+PROGRAMS="bulk mke2fs link qcow2 random sync8 pg_init pg_clients"
 OTHERS="gluster moosefs bindfs"
 declare -A table=( # further options | works | peers
 	[warm]="|$LOOKS|$OTHERS"
@@ -40,11 +41,12 @@ declare -A table=( # further options | works | peers
 	[durable]="|$CHANGES|floor $OTHERS"
 	[write]="|write|dd $OTHERS"
 	[shared]="|shared|nolease"
+	[programs]="nolease|$PROGRAMS|gluster moosefs"
 	[rest]="|$TREES $DATA|$OTHERS"
 	[plain]="|$LOOKS $CHANGES $TREES write $DATA|$OTHERS"
 )
 [ -z "${WORKS:-}${PEERS:-}${OPTIONS+set}" ] || ROWS=${ROWS:-plain}
-ROWS=${ROWS:-warm remote commit durable write shared rest}
+ROWS=${ROWS:-warm remote commit durable write shared programs rest}
 
 read_row() { # row; sets options, works and peers
 	if [ -z "${table[$1]:-}" ]; then
@@ -52,7 +54,7 @@ read_row() { # row; sets options, works and peers
 		exit 2
 	fi
 	IFS='|' read -r options works peers <<<"${table[$1]}"
-	options=${OPTIONS-lease}${options:+,$options}
+	[ "$options" = nolease ] || options=${OPTIONS-lease}${options:+,$options}
 	options=${options#,}
 	works=${WORKS:-$works}
 	peers=${PEERS:-$peers}
@@ -64,6 +66,7 @@ install_packages() {
 		read_row "$row"
 		[[ $peers != *gluster* ]] || packages+=(glusterfs-{server,client})
 		[[ $peers != *moosefs* ]] || packages+=(moosefs-{master,chunkserver,client})
+		[ "$row" != programs ] || packages+=(e2fsprogs fio postgresql qemu-utils)
 		[[ $peers != *bindfs* ]] || packages+=(bindfs)
 	done
 	RUNLEVEL=1 sh tests/deps.sh "${packages[@]}"
@@ -94,9 +97,12 @@ export RAFTFS_NOSUSPEND=1 # no sleep hook reaches these namespaces
 . tests/bench/fs_remote.sh
 # shellcheck source=tests/bench/fs_works.sh
 . tests/bench/fs_works.sh
+# shellcheck source=tests/bench/fs_programs.sh
+. tests/bench/fs_programs.sh
 
 finish() {
 	local status=$?
+	rm -rf /tmp/raftfs-bench-$$-*
 	umount -icl "$D"/{mnt,second,whole}/* "$D/remote.net" 2>/dev/null || true
 	"$B/raftfs" cluster down --dir "$D/cluster" >/dev/null 2>&1
 	rm -rf "$D"
@@ -188,6 +194,7 @@ run_row() {
 		awk -f tests/bench/figures.awk "$D/values" |
 			awk -f tests/bench/targets.awk tests/bench/targets.txt -
 	done
+	stop_postgres
 	unmount_raftfs
 }
 

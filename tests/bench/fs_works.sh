@@ -5,6 +5,7 @@ load=$B/tests/bench/fsload
 now_us() { echo "${EPOCHREALTIME/./}"; }
 
 # --- works of whole programs; each prints how often a second ---
+# The sync of a directory waits for the changes that a mount with commit= has kept.
 
 per_second() { # start_us count
 	awk -v us="$(($(now_us) - $1))" -v n="$2" 'BEGIN { printf "%.3f\n", n * 1e6 / us }'
@@ -16,6 +17,7 @@ work_untar() { # a tree of small files
 	mkdir "$1/tree"
 	start=$(now_us)
 	tar -C "$1/tree" -xf "$D/tree.tar"
+	sync "$1"
 	per_second "$start" 1
 }
 
@@ -24,6 +26,7 @@ work_rm_r() {
 	[ -d "$1/tree" ] || work_untar "$1" >/dev/null
 	start=$(now_us)
 	rm -r "$1/tree"
+	sync "$1"
 	per_second "$start" 1
 }
 
@@ -38,6 +41,7 @@ work_git_commit() {
 	start=$(now_us)
 	in_repository "$1" add .
 	in_repository "$1" commit -q -m bench
+	sync "$1"
 	per_second "$start" 1
 }
 
@@ -92,6 +96,9 @@ once() { # work system
 	floor:*) "$B/tests/bench/commitfloor" "$D" "$EACH" ;;
 	dd:*) three_dd ;;
 	*:untar | *:rm_r | *:git_* | *:sqlite | *:shared) "work_$1" "$directory" ;;
+	*:bulk | *:mke2fs | *:link | *:qcow2 | *:random | *:sync8 | *:pg_*)
+		"program_$1" "$directory"
+		;;
 	*:write) "$load" "$directory" write "$MIB" ;;
 	*:first | *:read)
 		[ -e "$directory/large" ] || "$load" "$directory" write "$MIB" >/dev/null
