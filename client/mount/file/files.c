@@ -1,4 +1,4 @@
-/* The table of open inodes, and the write-back of their buffers. */
+/* The table of open inodes, and the write-back of their caches. */
 #include "client/mount/file/files.h"
 
 #include <stdatomic.h>

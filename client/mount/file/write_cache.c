@@ -432,7 +432,7 @@ static void send_complete(struct write_cache *cache)
 	}
 }
 
-static void send_buffer(struct write_cache *cache)
+static void send_in_turn(struct write_cache *cache)
 {
 	await_turn(cache);
 	send_complete(cache);
@@ -458,7 +458,7 @@ static enum rfs_err drain(struct write_cache *cache)
 {
 	const uint64_t failures = cache->failures.count;
 
-	send_buffer(cache);
+	send_in_turn(cache);
 	settle_until(cache, cache->number);
 	return errseq_look(&cache->failures, failures);
 }
@@ -575,7 +575,7 @@ static enum rfs_err take_at(struct write_cache *cache,
 		/* A record that is being taken comes first, too. */
 		if (cache->taking ||
 		    (holds_data(cache) && !joins(cache, &write))) {
-			send_buffer(cache);
+			send_in_turn(cache);
 			continue;
 		}
 		if (prepare(cache, &write) != RFS_ERR_OK ||
@@ -657,7 +657,7 @@ static enum rfs_err take_record(struct write_cache *cache,
 				const struct write_cache_write *write)
 {
 	while (holds_data(cache) && !joins(cache, write))
-		send_buffer(cache);
+		send_in_turn(cache);
 	if (prepare(cache, write) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;
 	cache->record_at = cache->bytes;

@@ -82,7 +82,7 @@ struct write_cache {
 	int64_t since_raw_ns; /* when the oldest of that data was written */
 	int64_t stamp_ns;     /* of the latest write */
 	_Atomic bool sends_stamps; /* programs may have seen them */
-	struct change_set late;	   /* follows the buffer (lateattr.h) */
+	struct change_set late;	   /* follows the data (lateattr.h) */
 	struct record record;
 	size_t record_at;     /* where it begins in the buffer */
 	bool taking;	      /* its next part is being taken */
@@ -163,14 +163,14 @@ int64_t write_cache_since(struct write_cache *cache);
  * before the end of a record that waits alone. 0: nothing waits. */
 int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns);
 
-/* Send what waits in the buffer, except an open record. It does not wait for
+/* Send the data that waits, except an open record. It does not wait for
  * the answer unless attributes go with the data. */
 void write_cache_push(struct write_cache *cache);
 
 /* Wait for the answers to all that was sent. */
 void write_cache_settle(struct write_cache *cache);
 
-/* Commit what waits in the buffer together with attributes that are set now, in
+/* Commit a single dirty range together with attributes that are set now, in
  * one step. *done false: they still have to be set, after write_cache_drain().
  */
 RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
@@ -179,7 +179,7 @@ RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
 
 /* Let a change of attributes wait with the data; NULL: only look. *attr comes
  * from the cluster, and gets all that waits. False: no attributes wait, or this
- * change cannot. It can while all written data is in the buffer. */
+ * change cannot. It can while all written data is one dirty range. */
 bool write_cache_set_late(struct write_cache *cache,
 			  const struct change_set *set,
 			  struct raftfs_attr *attr);
