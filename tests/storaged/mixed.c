@@ -237,6 +237,33 @@ static void draw_change(struct mixed *m, struct command *c)
 		c->target = mixed_past(m, one_in(m, 2) ? c->ino : c->target);
 }
 
+/* Cuts the content into ranges with gaps between them. */
+static void draw_ranges(struct mixed *m, struct command *c)
+{
+	static uint8_t table[4 * COMMAND_RANGE_BYTES];
+	struct writer w;
+
+	draw_range(m, c);
+	draw_content(m, c);
+	c->set_mask = COMMAND_SET_MTIME;
+	c->mtime_ns = m->fs->ts_ns;
+	uint64_t left = command_content_bytes(c);
+
+	if (c->piece_count > 1 || left == 0)
+		return;
+	writer_init(&w, table, sizeof(table));
+	for (uint32_t i = 1; left > 0; i++) {
+		const uint64_t bytes = i == 4 ? left : 1 + below(m, left);
+
+		command_range_write(
+			&w, (struct command_range){c->offset, (uint32_t)bytes});
+		c->offset += bytes + below(m, 200);
+		left -= bytes;
+	}
+	c->offset = 0;
+	c->ranges = (struct bytes){table, writer_bytes(&w)};
+}
+
 static void draw_xattr(struct mixed *m, struct command *c)
 {
 	/* Owner, user 2, group, mask, others. */
@@ -360,7 +387,8 @@ static void draw_lease(struct mixed *m, struct command *c)
 	}
 	c->data = (struct bytes){m->data, writer_bytes(&w)};
 	if (c->op == COMMAND_LEASE_RETURN)
-		c->flags = ONE_OF(m, 0, COMMAND_HOLD_END);
+		c->flags = ONE_OF(m, 0, COMMAND_HOLD_END, COMMAND_HOLD_FILES,
+				  COMMAND_HOLD_FILES | COMMAND_HOLD_END);
 	else
 		c->yields = c->data.bytes > COMMAND_RUN_BYTES;
 }
@@ -511,6 +539,7 @@ static const struct choice {
 	{COMMAND_SETATTR, 10, draw_change},
 	{COMMAND_WRITE, 12, draw_change},
 	{COMMAND_WRITE_SET, 4, draw_change},
+	{COMMAND_WRITE_RANGES, 8, draw_ranges},
 	{COMMAND_FALLOCATE, 16, draw_change},
 	{COMMAND_COPY, 10, draw_change},
 	{COMMAND_COMPACT, 10, NULL},
@@ -534,6 +563,7 @@ static const struct choice {
 	{COMMAND_BATCH, 24, draw_batch},
 	{COMMAND_LEASE, 2, draw_lease},
 	{COMMAND_LEASE_RETURN, 6, draw_lease},
+	{COMMAND_HOLD_FILE, 1, draw_range},
 	{COMMAND_LEASE_BREAK, 8, draw_other},
 	{COMMAND_CATALOG, 6, draw_order},
 	{COMMAND_OBJECT, 14, draw_order},
