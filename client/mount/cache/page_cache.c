@@ -160,7 +160,8 @@ bool page_cache_keep(struct page_cache *pages, uint64_t version,
 	const bool shrinks = attr->size < known->size;
 	const bool keeps = !shrinks && known->version >= version;
 
-	if (keeps) {
+	/* An append can leave a page at a wrong offset (M6). */
+	if (keeps && !known->is_appended) {
 		raise_version(known, attr->version);
 		attr->mtime_ns = known->told_mtime_ns;
 	}

@@ -460,6 +460,18 @@ static void a_holders_own_writes_keep_the_pages(void **state)
 	assert_int_equal(getattr(12, 1000), PAGE_CACHE_RIGHT);
 }
 
+static void a_holders_appends_come_with_the_true_time(void **state)
+{
+	struct raftfs_attr attr = {
+		.ino = INO, .version = 12, .mtime_ns = 2000, .size = 8};
+
+	(void)state;
+	(void)refresh(10);
+	page_cache_expect_append(&pages, INO);
+	assert_true(page_cache_keep(&pages, 10, &attr));
+	assert_int_equal(attr.mtime_ns, 2000);
+}
+
 static void pages_from_before_the_delegation_are_not_kept(void **state)
 {
 	struct raftfs_attr attr = {
@@ -516,6 +528,7 @@ int main(void)
 		TEST(readers_wait_for_an_append_that_began_before),
 		TEST(a_write_outlasts_a_drop_that_hangs),
 		TEST(a_holders_own_writes_keep_the_pages),
+		TEST(a_holders_appends_come_with_the_true_time),
 		TEST(pages_from_before_the_delegation_are_not_kept),
 		TEST(a_holders_smaller_size_comes_with_the_true_time),
 	};
