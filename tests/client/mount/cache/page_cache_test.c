@@ -347,6 +347,17 @@ static void a_truncation_above_the_kernels_size_cancels_a_growth(void **state)
 	assert_int_equal(raised_size, 0);
 }
 
+static void an_open_that_truncates_cancels_a_growth(void **state)
+{
+	(void)state;
+	page_cache_refresh(&pages, goal(11, 20), done, &finished);
+	page_cache_resize(&pages,
+			  &(struct raftfs_attr){.ino = INO, .version = 12});
+	allow_drops();
+	sem_wait(&finished);
+	assert_int_equal(raised_size, 0);
+}
+
 static void a_truncation_cancels_an_earlier_growth(void **state)
 {
 	(void)state;
@@ -520,6 +531,7 @@ int main(void)
 		TEST(lseek_gets_the_size_despite_new_permissions),
 		TEST(the_kernel_has_the_permissions_of_its_own_chmod),
 		TEST(a_truncation_above_the_kernels_size_cancels_a_growth),
+		TEST(an_open_that_truncates_cancels_a_growth),
 		TEST(a_truncation_cancels_an_earlier_growth),
 		TEST(the_size_follows_unasked_only_if_it_is_larger),
 		TEST(an_append_finds_no_last_page),
