@@ -50,7 +50,7 @@ size_t rangeset_find(const struct rangeset *set, uint64_t offset);
 /* The end of the last range; 0: there is none. */
 uint64_t rangeset_end(const struct rangeset *set);
 
-/* Where the ranges begin that reach the one at this index without a gap. */
+/* Returns the first offset of the gapless run that ends at this index. */
 uint64_t rangeset_run_start(const struct rangeset *set, size_t index);
 
 bool rangeset_overlap(const struct rangeset *a, const struct rangeset *b);

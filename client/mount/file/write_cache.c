@@ -340,7 +340,7 @@ static void send_ranges(struct write_cache *cache, uint64_t from, uint64_t to)
 	}
 }
 
-/* What is left afterwards was written during this call. */
+/* Ranges that remain afterwards were written during this call. */
 static void send_all_ranges(struct write_cache *cache)
 {
 	const int64_t began_raw_ns = clock_raw_ns();

@@ -1,4 +1,4 @@
-/* What reads of a few shared files must show, and who has their delegations.
+/* The expected content of a few shared files, and their delegations' holders.
  *
  * A file is a row of cells. Each mount writes only its own stripe of them, and
  * numbers the writes to each cell. So a higher number is a later write.
