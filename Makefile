@@ -97,7 +97,7 @@ $B/%.o: %.c | $(PROTO_HDR)
 	@mkdir -p $(@D)
 	$(call say,CC)$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
-$B/proto/%.pb-c.o: $B/proto/%.pb-c.c
+$B/proto/%.pb-c.o: $B/proto/%.pb-c.c | $(PROTO_HDR)
 	$(call say,CC)$(CC) $(ALL_CFLAGS) -Wno-error -w -c -o $@ $<
 
 # Everything else is built after this: say what to do if the packages are missing.
