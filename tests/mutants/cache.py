@@ -62,6 +62,10 @@ MUTANTS = {
                   '(void)version;'),
     'pages-append': ('client/mount/cache/page_cache.c', 'return is_announced;',
                      'return false;'),
+    'pages-hold-readers': ('client/mount/cache/page_cache.c',
+                           'is_doubtful ? known->append_until_raw_ns : 0;', '0;'),
+    'pages-meet-reader': ('client/mount/cache/page_cache.c', 'if (meets_reader)',
+                          'if (meets_reader && is_alone)'),
     'pages-tail': ('client/mount/cache/page_cache.c', 'write->is_append && has_tail(known)',
                    'false'),
 }

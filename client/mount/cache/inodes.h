@@ -37,6 +37,10 @@ struct inodes_pages {
 	uint64_t size;	      /* that the kernel has */
 	uint64_t cut_version; /* with which that size last became smaller */
 	int64_t append_until_raw_ns; /* an announced append is under way */
+	int64_t turn_until_raw_ns;   /* new readers wait for it */
+	int64_t read_until_raw_ns;   /* a read(2) may be under way */
+	pid_t appender;		     /* 0: unknown */
+	pid_t reader;		     /* 0: unknown, or several */
 	uint32_t told_access; /* a hash of mode and owners; 0: no reply */
 	uint32_t raises;      /* of the size, whose jobs have not ended */
 	uint32_t appends;     /* that have ended */

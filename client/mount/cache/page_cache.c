@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/lib/asker.h"
 #include "client/mount/base/condwait.h"
 #include "common/check.h"
 #include "common/list.h"
@@ -16,12 +17,13 @@
 
 /* The steps of a job with a goal. It ends after the first if the size is right.
  *
- *	DROP ---> RAISE ---> SETTLE
+ *	DROP ---> RAISE ---> SETTLE ---> DONE
  */
 enum step {
 	STEP_DROP,
 	STEP_RAISE,  /* waits until no append is under way */
 	STEP_SETTLE, /* waits for one that began just before; drops again */
+	STEP_DONE,   /* a reader may still wait for an append */
 };
 
 /* Work for the dropper. */
@@ -43,6 +45,38 @@ static void raise_version(struct inodes_pages *known, uint64_t version)
 {
 	if (version != PAGE_CACHE_VERSION_UNKNOWN && version > known->version)
 		known->version = version;
+}
+
+/* --- readers and appends take turns --- */
+
+static bool is_same_thread(pid_t thread, pid_t other)
+{
+	return thread != 0 && thread == other;
+}
+
+static bool holds_readers(const struct inodes_pages *known)
+{
+	return known->turn_until_raw_ns != 0 &&
+	       clock_raw_ns() < known->turn_until_raw_ns;
+}
+
+static bool has_other_reader(const struct inodes_pages *known, pid_t thread)
+{
+	return !is_same_thread(thread, known->reader) &&
+	       clock_raw_ns() < known->read_until_raw_ns;
+}
+
+static void let_reader_pass(const struct page_cache *pages,
+			    struct inodes_pages *known, pid_t thread)
+{
+	known->reader = has_other_reader(known, thread) ? 0 : thread;
+	known->read_until_raw_ns = clock_raw_ns() + pages->run_ns;
+}
+
+static void end_append(struct inodes_pages *known)
+{
+	known->append_until_raw_ns = 0;
+	known->turn_until_raw_ns = 0;
 }
 
 /* --- replies --- */
@@ -126,6 +160,8 @@ static enum page_cache_state tell_known(struct inodes_pages *known,
 		known->was_ignored = true;
 		return PAGE_CACHE_GROWN;
 	}
+	if (request == PAGE_CACHE_BY_DESCRIPTOR && holds_readers(known))
+		return PAGE_CACHE_OLD;
 	if (!known->unnoticed || attr->version <= known->version)
 		return PAGE_CACHE_RIGHT;
 	return resized ? PAGE_CACHE_RESIZED : PAGE_CACHE_OLD;
@@ -141,9 +177,14 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 
 	if (entry == NULL)
 		return PAGE_CACHE_RIGHT;
+	/* A truncation or chown is announced too, and no WRITE follows. */
+	if (is_same_thread(asker_thread(), entry->pages.appender))
+		end_append(&entry->pages);
 	const enum page_cache_state state =
 		tell_known(&entry->pages, attr, request);
 
+	if (request == PAGE_CACHE_BY_DESCRIPTOR && entry->pages.is_appended)
+		let_reader_pass(pages, &entry->pages, asker_thread());
 	inodes_unlock(pages->inodes, entry);
 	return state;
 }
@@ -208,7 +249,10 @@ void page_cache_read(struct page_cache *pages, uint64_t ino,
 		return;
 	if (entry->pages.opener == description)
 		raise_version(&entry->pages, entry->pages.opened_version);
-	entry->pages.tail_reads += end > entry->pages.size;
+	/* The first part of an append has raised that size, but not the
+	 * kernel's. */
+	entry->pages.tail_reads += end > entry->pages.size ||
+				   entry->pages.append_until_raw_ns != 0;
 	inodes_unlock(pages->inodes, entry);
 }
 
@@ -344,7 +388,8 @@ static bool approach_goal(struct page_cache *pages, struct page_cache_job *job)
 	const struct page_cache_goal *goal = &job->goal;
 	struct inodes_pages known;
 
-	if (job->step != STEP_SETTLE && is_reached(pages, goal))
+	if (job->step == STEP_DONE ||
+	    (job->step != STEP_SETTLE && is_reached(pages, goal)))
 		return true;
 	if (job->step == STEP_DROP) {
 		drop_all(pages, goal->ino, goal->version);
@@ -362,13 +407,34 @@ static bool approach_goal(struct page_cache *pages, struct page_cache_job *job)
 	if (waits_for_append(pages, job))
 		return false;
 	end_growth(pages, goal);
+	begin_step(pages, job, STEP_DONE);
 	return true;
+}
+
+/* Its caller may be a reader, which goes on now. False: an append is under way.
+ */
+static bool release_caller(struct page_cache *pages,
+			   const struct page_cache_job *job)
+{
+	struct inodes_entry *entry =
+		job->done != NULL
+			? inodes_lock_file(pages->inodes, job->goal.ino)
+			: NULL;
+
+	if (entry == NULL)
+		return true;
+	const bool may_pass = !holds_readers(&entry->pages);
+
+	if (may_pass)
+		let_reader_pass(pages, &entry->pages, 0);
+	inodes_unlock(pages->inodes, entry);
+	return may_pass;
 }
 
 static bool perform(struct page_cache *pages, struct page_cache_job *job)
 {
 	if (job->has_goal)
-		return approach_goal(pages, job);
+		return approach_goal(pages, job) && release_caller(pages, job);
 	if (job->range.bytes == 0)
 		drop_all(pages, job->goal.ino, 0);
 	else
@@ -433,7 +499,8 @@ void page_cache_refresh(struct page_cache *pages, struct page_cache_goal goal,
 {
 	struct page_cache_job asked = {
 		.goal = goal, .has_goal = true, .done = done, .ctx = ctx};
-	const bool reached = is_reached(pages, &goal);
+	const bool reached =
+		is_reached(pages, &goal) && release_caller(pages, &asked);
 	struct page_cache_job *job = reached ? NULL : malloc(sizeof(*job));
 
 	if (job == NULL) {
@@ -519,9 +586,9 @@ void page_cache_expect_append(struct page_cache *pages, uint64_t ino)
 	inodes_unlock(pages->inodes, entry);
 }
 
-/* The append may have an offset below the raised size, where readers would see
- * its data at once. New readers wait for the raise's job. Those that have
- * passed GETATTR before must finish, and leave no page. */
+/* A reader that fetches the last page now would keep it, with the append's data
+ * in it. New readers wait for the append. Those that have passed GETATTR before
+ * must finish, and leave no page. */
 static void outwait_readers(struct page_cache *pages, uint64_t ino)
 {
 	struct inodes_pages known;
@@ -535,7 +602,7 @@ static void outwait_readers(struct page_cache *pages, uint64_t ino)
 	}
 }
 
-void page_cache_announce(struct page_cache *pages, uint64_t ino)
+void page_cache_announce(struct page_cache *pages, uint64_t ino, bool is_alone)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
 
@@ -543,12 +610,21 @@ void page_cache_announce(struct page_cache *pages, uint64_t ino)
 		return;
 	struct inodes_pages *known = &entry->pages;
 	const bool drops = known->is_appended && has_tail(known);
-	const bool follows_raise = known->is_appended && known->raises > 0;
+	const bool is_doubtful =
+		known->is_appended && (!is_alone || known->raises > 0);
+	const bool meets_reader =
+		is_doubtful &&
+		(known->raises > 0 || has_other_reader(known, asker_thread()));
 
-	if (known->is_appended)
+	if (known->is_appended) {
 		known->append_until_raw_ns = clock_raw_ns() + pages->wait_ns;
+		known->appender = asker_thread();
+		known->turn_until_raw_ns =
+			is_doubtful ? known->append_until_raw_ns : 0;
+		known->read_until_raw_ns = 0;
+	}
 	inodes_unlock(pages->inodes, entry);
-	if (follows_raise)
+	if (meets_reader)
 		outwait_readers(pages, ino);
 	else if (drops)
 		await_drop(pages, ino, ALL_PAGES, pages->wait_ns);
@@ -567,16 +643,22 @@ unlocked_pages(const struct page_cache_write *write)
 		end > first ? (end - first) * page_bytes : 0};
 }
 
-static void note_write(struct inodes_pages *known,
+/* A write(2) that may go on does so at once, or it has ended. */
+static void note_write(const struct page_cache *pages,
+		       struct inodes_pages *known,
 		       const struct page_cache_write *write)
 {
 	if (write->offset + write->bytes > known->size)
 		known->size = write->offset + write->bytes;
 	known->is_appended = write->is_append;
-	if (write->may_go_on)
+	if (write->may_go_on) {
+		if (known->turn_until_raw_ns != 0)
+			known->turn_until_raw_ns =
+				clock_raw_ns() + pages->run_ns;
 		return;
+	}
 	known->appends++;
-	known->append_until_raw_ns = 0;
+	end_append(known);
 }
 
 void page_cache_wrote(struct page_cache *pages,
@@ -595,7 +677,7 @@ void page_cache_wrote(struct page_cache *pages,
 	const bool ends_now = !drops_all && !drops_range;
 
 	if (ends_now)
-		note_write(known, write);
+		note_write(pages, known, write);
 	inodes_unlock(pages->inodes, entry);
 	if (ends_now)
 		return;
@@ -606,7 +688,7 @@ void page_cache_wrote(struct page_cache *pages,
 	entry = inodes_lock_file(pages->inodes, write->ino);
 	if (entry == NULL)
 		return;
-	note_write(&entry->pages, write);
+	note_write(pages, &entry->pages, write);
 	inodes_unlock(pages->inodes, entry);
 }
 
@@ -618,6 +700,7 @@ void page_cache_init(struct page_cache *pages, struct inodes *inodes,
 		.kernel = *kernel,
 		.wait_ns = PAGE_CACHE_WAIT_NS,
 		.announce_ns = PAGE_CACHE_ANNOUNCE_NS,
+		.run_ns = PAGE_CACHE_RUN_NS,
 	};
 	pthread_mutex_init(&pages->lock, NULL);
 	pthread_cond_init(&pages->job_ended, NULL);

@@ -35,6 +35,8 @@ typedef void page_cache_done(void *ctx);
 #define PAGE_CACHE_WAIT_NS NS_PER_SEC
 /* From the start of a write(2) until its announcement reaches the mount. */
 #define PAGE_CACHE_ANNOUNCE_NS (2 * NS_PER_MS)
+/* From a reply until its program has had a processor. */
+#define PAGE_CACHE_RUN_NS (50 * NS_PER_MS)
 
 struct page_cache_range {
 	uint64_t offset;
@@ -52,8 +54,9 @@ struct page_cache_kernel {
 struct page_cache {
 	struct inodes *inodes;
 	struct page_cache_kernel kernel;
-	int64_t wait_ns; /* these two: the constants, except in tests */
+	int64_t wait_ns; /* these three: the constants, except in tests */
 	int64_t announce_ns;
+	int64_t run_ns;
 	pthread_mutex_t lock;
 	pthread_cond_t job_ended;
 	/* Under lock; at most one for each request and each change of an open
@@ -160,8 +163,8 @@ void page_cache_follow_size(struct page_cache *pages,
 void page_cache_await(struct page_cache *pages, struct page_cache_goal goal);
 
 /* The kernel announces a buffered write(2), and has touched no page yet
- * (record.h). */
-void page_cache_announce(struct page_cache *pages, uint64_t ino);
+ * (record.h). is_alone: no other host can write the file now. */
+void page_cache_announce(struct page_cache *pages, uint64_t ino, bool is_alone);
 
 struct page_cache_write {
 	uint64_t ino;

@@ -178,7 +178,8 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 	}
 	if (strcmp(name, CAPABILITY) == 0 && bytes == 0) {
 		files_announce(&mount->files, ino, fuse_req_ctx(req)->pid);
-		page_cache_announce(&mount->pages, ino);
+		page_cache_announce(&mount->pages, ino,
+				    overlay_is_right(&mount->overlay, ino));
 	}
 	if (strcmp(name, CAPABILITY) == 0 &&
 	    files_has_dirty(&mount->files, ino)) {

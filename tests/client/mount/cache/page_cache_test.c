@@ -9,6 +9,7 @@
 #include <semaphore.h>
 #include <unistd.h>
 
+#include "client/lib/asker.h"
 #include "client/mount/cache/page_cache.h"
 
 #define INO  7u
@@ -92,6 +93,7 @@ static int set_up(void **state)
 {
 	(void)state;
 	drops = 0;
+	asker_set(0, 0, 0);
 	sem_init(&may_drop, 0, 0);
 	sem_init(&finished, 0, 0);
 	inodes_init(&inodes);
@@ -281,7 +283,7 @@ static void own_writes_raise_the_size_without_a_drop(void **state)
 	(void)state;
 	allow_drops();
 	page_cache_read(&pages, INO, 1, PAGE);
-	page_cache_announce(&pages, INO);
+	page_cache_announce(&pages, INO, false);
 	page_cache_wrote(&pages,
 			 &(struct page_cache_write){.ino = INO,
 						    .offset = 8,
@@ -389,10 +391,10 @@ static void an_append_finds_no_last_page(void **state)
 	allow_drops();
 	page_cache_expect_append(&pages, INO);
 	page_cache_read(&pages, INO, 1, PAGE);
-	page_cache_announce(&pages, INO);
+	page_cache_announce(&pages, INO, false);
 	assert_int_equal(drops, 1);
 	append(8, 8, true);
-	page_cache_announce(&pages, INO);
+	page_cache_announce(&pages, INO, false);
 	assert_int_equal(drops, 1);
 	/* A reader comes between the announcement and the WRITE. */
 	page_cache_read(&pages, INO, 1, PAGE);
@@ -406,7 +408,7 @@ static void whole_pages_of_an_append_go_only_for_a_reader(void **state)
 	allow_drops();
 	append(0, 2 * PAGE, false);
 	page_cache_read(&pages, INO, 1, PAGE);
-	page_cache_announce(&pages, INO);
+	page_cache_announce(&pages, INO, false);
 	assert_int_equal(drops, 0);
 	append(2 * PAGE, 3 * PAGE + 1, true);
 	assert_int_equal(drops, 1);
@@ -420,7 +422,7 @@ static void the_size_does_not_rise_during_an_append(void **state)
 	allow_drops();
 	pages.announce_ns = 0;
 	page_cache_expect_append(&pages, INO);
-	page_cache_announce(&pages, INO);
+	page_cache_announce(&pages, INO, false);
 	page_cache_refresh(&pages, goal(11, 100), done, &finished);
 	pass_dropper();
 	assert_int_equal(raised_size, 0);
@@ -439,9 +441,93 @@ static void readers_wait_for_an_append_that_began_before(void **state)
 	pass_dropper();
 	assert_int_equal(raised_size, 100);
 	assert_int_equal(sem_trywait(&finished), -1);
-	page_cache_announce(&pages, INO);
+	page_cache_announce(&pages, INO, false);
 	append(8, 8, true);
 	sem_wait(&finished);
+	assert_int_equal(drops, 2);
+}
+
+static enum page_cache_state begin_read(pid_t thread)
+{
+	const struct raftfs_attr attr = {.ino = INO,
+					 .mode = S_IFREG,
+					 .version = 10,
+					 .mtime_ns = 1000,
+					 .size = 8};
+
+	asker_set(0, 0, thread);
+	return page_cache_tell(&pages, &attr, PAGE_CACHE_BY_DESCRIPTOR);
+}
+
+static void announce(pid_t thread, bool is_alone)
+{
+	asker_set(0, 0, thread);
+	page_cache_expect_append(&pages, INO);
+	page_cache_announce(&pages, INO, is_alone);
+}
+
+static void a_reader_waits_for_an_append_of_another_thread(void **state)
+{
+	(void)state;
+	allow_drops();
+	announce(1, false);
+	assert_int_equal(begin_read(2), PAGE_CACHE_OLD);
+	page_cache_refresh(&pages, goal(10, 8), done, &finished);
+	pass_dropper();
+	assert_int_equal(sem_trywait(&finished), -1);
+	append(8, 8, true);
+	sem_wait(&finished);
+}
+
+static void no_reader_waits_if_the_offset_is_certain(void **state)
+{
+	(void)state;
+	announce(1, true);
+	assert_int_equal(begin_read(2), PAGE_CACHE_RIGHT);
+}
+
+static void an_announcement_ends_when_its_thread_reads(void **state)
+{
+	(void)state;
+	announce(1, false);
+	assert_int_equal(begin_read(1), PAGE_CACHE_RIGHT);
+	assert_int_equal(begin_read(2), PAGE_CACHE_RIGHT);
+}
+
+static void a_page_that_is_read_between_two_parts_goes(void **state)
+{
+	(void)state;
+	allow_drops();
+	announce(1, false);
+	page_cache_wrote(&pages, &(struct page_cache_write){.ino = INO,
+							    .offset = 8,
+							    .bytes = PAGE - 8,
+							    .is_append = true,
+							    .may_go_on = true});
+	page_cache_read(&pages, INO, 1, PAGE);
+	append(PAGE, 8, true);
+	assert_int_equal(drops, 1);
+}
+
+/* The reader was woken by its first READ, and finds the page gone. */
+static void drop_and_read_again(void *ctx, uint64_t ino,
+				struct page_cache_range range)
+{
+	drop(ctx, ino, range);
+	if (drops == 1)
+		page_cache_read(&pages, INO, 1, PAGE);
+}
+
+static void an_append_waits_for_a_reader_under_way(void **state)
+{
+	(void)state;
+	allow_drops();
+	pages.kernel.drop = drop_and_read_again;
+	pages.run_ns = pages.wait_ns;
+	page_cache_expect_append(&pages, INO);
+	assert_int_equal(begin_read(2), PAGE_CACHE_RIGHT);
+	page_cache_read(&pages, INO, 1, PAGE);
+	announce(1, false);
 	assert_int_equal(drops, 2);
 }
 
@@ -538,6 +624,11 @@ int main(void)
 		TEST(whole_pages_of_an_append_go_only_for_a_reader),
 		TEST(the_size_does_not_rise_during_an_append),
 		TEST(readers_wait_for_an_append_that_began_before),
+		TEST(a_reader_waits_for_an_append_of_another_thread),
+		TEST(no_reader_waits_if_the_offset_is_certain),
+		TEST(an_announcement_ends_when_its_thread_reads),
+		TEST(a_page_that_is_read_between_two_parts_goes),
+		TEST(an_append_waits_for_a_reader_under_way),
 		TEST(a_write_outlasts_a_drop_that_hangs),
 		TEST(a_holders_own_writes_keep_the_pages),
 		TEST(a_holders_appends_come_with_the_true_time),
