@@ -512,7 +512,7 @@ void channel_send(struct channel *channel, const struct call *call)
 	if (channel->inflight.sending == NULL)
 		send_due(channel, call->begun_ns);
 	/* The pumping thread may have planned to wait longer for this node. */
-	if (channel->pumping && inflight_is_urgent(&channel->inflight, call))
+	if (channel->pumping && inflight_is_urgent(call))
 		wake(channel);
 }
 

@@ -434,9 +434,9 @@ int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns)
 	return inflight->connected ? due_ns : MIN(due_ns, inflight->connect_ns);
 }
 
-bool inflight_is_urgent(const struct inflight *inflight,
-			const struct call *call)
+bool inflight_is_urgent(const struct call *call)
 {
 	return call->state != CALL_SENT ||
-	       share_ns(inflight, PATIENCE_MIN_NS) < PATIENCE_MIN_NS;
+	       call->deadline_ns - call->begun_ns <
+		       NODES_IN_TIME * PATIENCE_MIN_NS;
 }

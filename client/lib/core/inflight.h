@@ -79,8 +79,7 @@ bool inflight_expire(struct inflight *inflight, int64_t now_ns);
 int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns);
 
 /* Does a call that was just added bring that time forward? */
-bool inflight_is_urgent(const struct inflight *inflight,
-			const struct call *call);
+bool inflight_is_urgent(const struct call *call);
 
 /* --- sending --- */
 
