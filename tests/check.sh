@@ -27,6 +27,7 @@ IDLE_LIMIT_S=3600 # a busy host has little idle time
 # The mount's tests that run under sanitizers: as they are, and with lease,commit=5.
 SANITIZED=(commit lock_owners mount_data)
 GENERAL=(mount_cache mount mount_data mount_inodes whole model)
+SLOW_LINTERS=(lint-c lint-sh) # ten minutes of a processor, so they are in the part "long"
 SANITIZED_JOBS=3 # they mostly wait, so together they take one place of a job that computes
 
 # A plain `make` lets warnings pass. Remove what was compiled since the last build
@@ -80,9 +81,9 @@ short_waits() {
 
 short_computes() {
 	local linter
-	compute step lint-c "${MAKE[@]}" lint-c
 	for linter in $("${MAKE[@]}" linters); do
-		[ "$linter" = lint-c ] || compute step "$linter" "${MAKE[@]}" "$linter"
+		[[ " ${SLOW_LINTERS[*]} " = *" $linter "* ]] ||
+			compute step "$linter" "${MAKE[@]}" "$linter"
 	done
 	compute tally sim "$B/raftfs-sim" --seeds 40
 	compute tally sim-objects "$B/raftfs-sim" --scenario objects --decay-objects --seeds 12
@@ -118,9 +119,13 @@ asan_mounts() {
 
 # From 50 seeds on, the simulator also demands that each rule was exercised.
 long_computes() {
+	local linter
 	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
 	build build-asan-mount "${ASAN[@]}" "$B/asan/raftfs-mount" &&
 		lane "$SANITIZED_JOBS" asan_mounts
+	for linter in "${SLOW_LINTERS[@]}"; do
+		compute step "$linter" "${MAKE[@]}" "$linter"
+	done
 }
 
 builds_waits() { :; }

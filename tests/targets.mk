@@ -4,8 +4,8 @@ help:
 	@echo 'make            build everything under $B/'
 	@echo 'make run        a three-node cluster on loopback that holds real'
 	@echo '                files, with a tour; stays up (ONCE=1: tour, exit)'
-	@echo 'make check      linters and most tests; last line counts them'
-	@echo 'make check-long long runs, and the mount under AddressSanitizer'
+	@echo 'make check      most tests and linters; last line counts them'
+	@echo 'make check-long long runs, slow linters, and the mount under AddressSanitizer'
 	@echo 'make check-builds  unit tests under AddressSanitizer, ThreadSanitizer, clang'
 	@echo 'make check-full all three, check-mount, ThreadSanitizer, more seeds, fuzzing'
 	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
@@ -108,7 +108,7 @@ check-arm64:
 tidy: | $(filter all unit pure,$(MAKECMDGOALS))
 	@python3 tests/tidy.py; status=$$?; B=$B python3 tests/linkcheck.py && exit $$status
 
-# `make check` asks for this list, and runs each as a job.
+# check.sh asks for this list, and runs each as a job.
 LINTERS := lint-c lint-sh lint-py lint-format lint-man lint-symbols
 .PHONY: lint linters $(LINTERS)
 lint: $(LINTERS)
