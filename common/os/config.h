@@ -24,7 +24,7 @@
 #define CONFIG_NAME_MAX  32
 #define CONFIG_PATH_MAX  256
 #define CONFIG_KEY_BYTES 32
-#define CONFIG_SERVERS_MAX 4
+#define CONFIG_SERVERS_MAX 8
 #define CONFIG_CLIENTS_MAX 128
 /* In data_dir: the node may begin its cluster although `founded` is set. */
 #define CONFIG_FIRST_START "first-start"
@@ -142,11 +142,14 @@ struct config {
 		int64_t max_rtt_ns;
 		enum config_reference reference;
 		struct config_servers servers;
+		char refclocks[CONFIG_PATH_MAX];
 		char nts_ca[CONFIG_PATH_MAX]; /* empty: the system's */
 		bool nts_bootstrap;
 		uint16_t serve_ntp; /* UDP port; 0: off */
 		bool discipline_system_clock;
 		bool follow_wall_clock;
+		char vmclock[CONFIG_PATH_MAX];	  /* empty: off */
+		char clockbound[CONFIG_PATH_MAX]; /* empty: off */
 		char site[CONFIG_NAME_MAX]; /* of this host; "": none */
 	} time_sync;
 

@@ -109,7 +109,7 @@ bool config_servers_parse(const char *text, struct config_servers *place,
 		const char *fault;
 
 		if (servers.count == CONFIG_SERVERS_MAX)
-			return refuse(reason, "", "more than four servers");
+			return refuse(reason, "", "more than eight servers");
 		server = &servers.list[servers.count++];
 		fault = parse_server(word, server);
 		if (fault == NULL && repeats_nts(&servers, server))

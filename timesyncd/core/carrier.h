@@ -43,7 +43,7 @@
 #include "common/units.h"
 #include "timesyncd/core/timesync.h"
 
-#define CARRIER_NODES_MAX (TIMESYNC_PEERS_MAX + 1)
+#define CARRIER_NODES_MAX 15
 #define CARRIER_SETTLE_NS (500 * NS_PER_MS)
 #define CARRIER_START_NS  (2500 * NS_PER_MS)
 #define CARRIER_RETURN_NS (10 * NS_PER_SEC)

@@ -23,7 +23,7 @@
 #include "common/story.h"
 
 /* Other nodes, and references outside the cluster. */
-#define TIMESYNC_PEERS_MAX 14
+#define TIMESYNC_PEERS_MAX 20
 
 struct timesync;
 
