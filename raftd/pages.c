@@ -10,16 +10,9 @@
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 
-/* The epoch of external references (timesyncd/core/reference.h). */
-#define UTC_EPOCH (UINT64_C(1) << 62)
-/* timesyncd has followed any step of UTC by then (timesyncd/core/utc.h). */
-#define UTC_STEP_NS (45 * NS_PER_SEC)
-#define WRITER_ALIVE_NS (2 * NS_PER_SEC)
-
 struct pages {
 	const struct clockpage *clock;
 	uint32_t disruptions; /* last read: stays when the page goes */
-	int64_t utc_raw_ns;   /* when the page last had a bound for UTC; 0: never */
 	int64_t slept_ns;     /* as it was first read since the last suspend */
 	int64_t last_raw_ns;
 	struct conspage *consensus;
@@ -94,17 +87,6 @@ static bool is_from_before_suspend(const struct clock_sample *sample,
 	       slept_ns - sample->slept_ns > CLOCK_SLEEP_UNSEEN_NS;
 }
 
-/* UTC has no bound for a while after its references step. No lease rests on UTC,
- * and timesyncd still watches the raw clock, so that is no reason to hand over. */
-static bool awaits_utc(const struct pages *pages,
-		       const struct clock_sample *sample, int64_t raw_ns)
-{
-	return sample->epoch == UTC_EPOCH &&
-	       sample->quality != CLOCK_DISRUPTED && pages->utc_raw_ns != 0 &&
-	       raw_ns - pages->utc_raw_ns < UTC_STEP_NS &&
-	       raw_ns - sample->asof_ns < WRITER_ALIVE_NS;
-}
-
 void pages_now(struct pages *pages, struct raft_now *now)
 {
 	struct clock_sample sample;
@@ -120,20 +102,18 @@ void pages_now(struct pages *pages, struct raft_now *now)
 	if (clock_slept_since(pages->slept_ns))
 		pages->slept_ns = clock_slept_ns();
 	now->slept_ns = pages->slept_ns;
-	if (have && sample.disruptions != pages->disruptions)
-		pages->utc_raw_ns = 0;
 	if (have)
 		pages->disruptions = sample.disruptions;
 	now->disruptions = pages->disruptions;
 	if (!have || is_from_before_suspend(&sample, pages->slept_ns))
 		return;
+	const struct interval utc = clock_sample_utc_at(&sample, now->raw_ns);
+
+	if (!interval_is_empty(utc))
+		now->utc_ns = utc.high_ns;
 	now->cluster = clock_sample_at(&sample, now->raw_ns);
-	if (interval_is_empty(now->cluster)) {
-		now->usable = awaits_utc(pages, &sample, now->raw_ns);
+	if (interval_is_empty(now->cluster))
 		return;
-	}
-	if (sample.epoch == UTC_EPOCH)
-		pages->utc_raw_ns = now->raw_ns;
 	now->usable = true;
 	now->epoch = sample.epoch;
 	now->exchange_ns = 2 * sample.part_delay_ns;

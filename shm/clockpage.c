@@ -1,6 +1,9 @@
 /* Reading and publishing the clock page. */
 #include "shm/clockpage.h"
 
+#include <stdlib.h>
+#include <sys/param.h>
+
 #include "common/check.h"
 #include "common/units.h"
 #include "shm/seqlock.h"
@@ -25,6 +28,15 @@ static void read_tsc(const struct clockpage *page, struct clock_tsc *tsc)
 	tsc->raw_mult = SEQLOCK_GET(page->tsc_raw_mult);
 }
 
+static void read_utc(const struct clockpage *page, struct clock_utc *utc)
+{
+	utc->quality = (enum clock_quality)SEQLOCK_GET(page->utc_quality);
+	utc->offset_ns = SEQLOCK_GET(page->utc_offset_ns);
+	utc->bound_ns = SEQLOCK_GET(page->utc_bound_ns);
+	utc->growth_ppb = SEQLOCK_GET(page->utc_growth_ppb);
+	utc->life_ms = SEQLOCK_GET(page->utc_life_ms);
+}
+
 static void read_fields(const struct clockpage *page, struct clock_sample *s)
 {
 	s->quality = (enum clock_quality)SEQLOCK_GET(page->quality);
@@ -47,6 +59,7 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	s->low_inset_ppb = SEQLOCK_GET(page->low_inset_ppb);
 	s->high_inset_ppb = SEQLOCK_GET(page->high_inset_ppb);
 	read_tsc(page, &s->tsc);
+	read_utc(page, &s->utc);
 }
 
 enum rfs_err clockpage_read(const struct clockpage *page,
@@ -91,6 +104,15 @@ static void write_tsc(struct clockpage *page, const struct clock_tsc *tsc)
 	SEQLOCK_PUT(page->tsc_raw_mult, tsc->raw_mult);
 }
 
+static void write_utc(struct clockpage *page, const struct clock_utc *utc)
+{
+	SEQLOCK_PUT(page->utc_quality, (uint32_t)utc->quality);
+	SEQLOCK_PUT(page->utc_offset_ns, utc->offset_ns);
+	SEQLOCK_PUT(page->utc_bound_ns, utc->bound_ns);
+	SEQLOCK_PUT(page->utc_growth_ppb, utc->growth_ppb);
+	SEQLOCK_PUT(page->utc_life_ms, utc->life_ms);
+}
+
 void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 {
 	int64_t slowest_ppb = s->drift_ppb - (int64_t)s->growth_ppb;
@@ -125,6 +147,7 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	SEQLOCK_PUT(page->low_inset_ppb, s->low_inset_ppb);
 	SEQLOCK_PUT(page->high_inset_ppb, s->high_inset_ppb);
 	write_tsc(page, &s->tsc);
+	write_utc(page, &s->utc);
 	seqlock_write_end(&page->seq, odd);
 }
 
@@ -166,4 +189,51 @@ struct interval clock_sample_ends_at(const struct clock_sample *s,
 	at.low_ns += s->low_inset_ns + scale(age_ns, s->low_inset_ppb);
 	at.high_ns -= s->high_inset_ns + scale(age_ns, s->high_inset_ppb);
 	return at;
+}
+
+static int64_t line_at(const struct clock_sample *s, int64_t raw_ns)
+{
+	return raw_ns + s->offset_ns + scale(raw_ns - s->asof_ns, s->drift_ppb);
+}
+
+/* The two samples are compared at the later asof. The bound grows from the
+ * sample's own, so it is true from that later one on. */
+void clock_sample_set_utc(struct clock_sample *s, const struct clock_sample *utc)
+{
+	const int64_t raw_ns = MAX(s->asof_ns, utc->asof_ns);
+	const struct interval at = clock_sample_at(utc, raw_ns);
+	const int64_t growth_ppb =
+		utc->growth_ppb + llabs((int64_t)utc->drift_ppb - s->drift_ppb);
+
+	s->utc = (struct clock_utc){.quality = CLOCK_UNSYNCED};
+	if (interval_is_empty(at) || at.high_ns - at.low_ns > UINT32_MAX)
+		return;
+	const int64_t half_ns = (at.high_ns - at.low_ns) / 2;
+	const int64_t bound_ns =
+		half_ns + ROUNDING_NS - scale(raw_ns - s->asof_ns, growth_ppb);
+	const int64_t life_ms = (utc->void_after_ns - s->asof_ns) / NS_PER_MS;
+
+	s->utc = (struct clock_utc){
+		.quality = utc->quality,
+		.offset_ns = at.low_ns + half_ns - line_at(s, raw_ns),
+		.bound_ns = (uint32_t)MAX(bound_ns, 0),
+		.growth_ppb = (uint32_t)growth_ppb,
+		.life_ms = (uint32_t)MIN(life_ms, UINT32_MAX),
+	};
+}
+
+struct interval clock_sample_utc_at(const struct clock_sample *s, int64_t raw_ns)
+{
+	const struct clock_sample utc = {
+		.quality = s->utc.quality,
+		.asof_ns = s->asof_ns,
+		.offset_ns = units_add_sat(s->offset_ns, s->utc.offset_ns),
+		.bound_ns = s->utc.bound_ns,
+		.drift_ppb = s->drift_ppb,
+		.growth_ppb = s->utc.growth_ppb,
+		.void_after_ns =
+			units_add_sat(s->asof_ns, s->utc.life_ms * NS_PER_MS),
+	};
+
+	return clock_sample_at(&utc, raw_ns);
 }

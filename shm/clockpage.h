@@ -63,6 +63,20 @@ struct clock_tsc {
 	uint64_t shift;	  /* c is the counter << shift; 0 from 1.25 GHz on */
 };
 
+/* The tie to UTC. For a raw reading t taken after the page was read, and age =
+ * t - asof_ns below life_ms, whatever the quality of cluster(t) is:
+ *
+ *	|cluster(t) + offset_ns - UTC(t)| <= bound_ns + growth_ppb * age / 1e9
+ *
+ * All zero: no bound to UTC. Writers before 0.9.0 leave it so. */
+struct clock_utc {
+	enum clock_quality quality;
+	int64_t offset_ns;
+	uint32_t bound_ns;
+	uint32_t growth_ppb;
+	uint32_t life_ms;
+};
+
 /* A copy of the published clock, for readers. */
 struct clock_sample {
 	enum clock_quality quality;
@@ -86,6 +100,7 @@ struct clock_sample {
 	uint32_t low_inset_ns, high_inset_ns;
 	uint32_t low_inset_ppb, high_inset_ppb;
 	struct clock_tsc tsc;
+	struct clock_utc utc;
 };
 
 /* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION,
@@ -133,7 +148,12 @@ struct clockpage {
 	_Atomic uint32_t high_inset_ns;
 	_Atomic uint32_t low_inset_ppb;
 	_Atomic uint32_t high_inset_ppb;
-	uint8_t reserved1[24];
+	/* offset 296: struct clock_utc */
+	_Atomic int64_t utc_offset_ns;
+	_Atomic uint32_t utc_bound_ns;
+	_Atomic uint32_t utc_growth_ppb;
+	_Atomic uint32_t utc_life_ms;
+	_Atomic uint32_t utc_quality;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 320, "five cache lines");
@@ -145,6 +165,7 @@ _Static_assert(offsetof(struct clockpage, low_ns) == 128, "layout v2");
 _Static_assert(offsetof(struct clockpage, tsc_base) == 192, "layout v2");
 _Static_assert(offsetof(struct clockpage, tsc_error_ns) == 256, "layout v2");
 _Static_assert(offsetof(struct clockpage, slept_ns) == 272, "layout v2");
+_Static_assert(offsetof(struct clockpage, utc_offset_ns) == 296, "layout v2");
 _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "readers must not take a lock");
 
 /* Copy one consistent sample out of a mapped page.
@@ -173,5 +194,13 @@ struct interval clock_sample_at(const struct clock_sample *sample,
 /* The same, as narrow as is proven. Its middle is no estimate, and may go back. */
 struct interval clock_sample_ends_at(const struct clock_sample *sample,
 				     int64_t raw_ns);
+
+/* Sets sample->utc from a sample whose line is UTC. */
+void clock_sample_set_utc(struct clock_sample *sample,
+			  const struct clock_sample *utc);
+
+/* UTC at raw_ns, which was read after the page; empty without a bound. */
+struct interval clock_sample_utc_at(const struct clock_sample *sample,
+				    int64_t raw_ns);
 
 #endif

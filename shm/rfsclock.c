@@ -527,6 +527,24 @@ int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now)
 	return err;
 }
 
+int rfsclock_utc(struct rfsclock *clock, struct rfsclock_interval *now)
+{
+	struct clock_sample sample = {.quality = CLOCK_UNSYNCED};
+	int err = read_sample(clock, &sample);
+	int64_t raw_ns = clock_raw_ns();
+	struct interval utc = clock_sample_utc_at(&sample, raw_ns);
+
+	fill_interval(clock, now, &sample, raw_ns);
+	if (now->earliest_ns == INT64_MIN)
+		return err;
+	bool bounded = !interval_is_empty(utc);
+
+	now->earliest_ns = bounded ? utc.low_ns : INT64_MIN;
+	now->latest_ns = bounded ? utc.high_ns : INT64_MAX;
+	now->quality = bounded ? (uint32_t)sample.utc.quality : RFSCLOCK_UNSYNCED;
+	return err;
+}
+
 int rfsclock_use_tsc(struct rfsclock *clock, bool use)
 {
 	if (use && !tsc_is_invariant())

@@ -88,6 +88,10 @@ int rfsclock_status(struct rfsclock *clock, struct rfsclock_status *status);
  * middle of this interval is no estimate of the time, and may go back. */
 int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now);
 
+/* As rfsclock_now(), but slower, and the interval contains UTC. It is UNSYNCED
+ * without an external reference, and while cluster time goes on without it. */
+int rfsclock_utc(struct rfsclock *clock, struct rfsclock_interval *now);
+
 #ifdef __cplusplus
 }
 #endif

@@ -74,8 +74,7 @@ static inline uint32_t runtime_leader(const struct runtime *rt, uint64_t *term)
 }
 
 /* The stamp that this leader would give an entry now; on other nodes, that of
- * the last entry. The clock page does not tell: it may show an external
- * reference. */
+ * the last entry. */
 static inline int64_t runtime_log_now_ns(const struct runtime *rt,
 					 int64_t last_ts_ns)
 {

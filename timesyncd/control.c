@@ -7,6 +7,7 @@
 #include "common/os/confine.h"
 #include "common/units.h"
 #include "proto/activity.h"
+#include "timesyncd/core/reference.h"
 #include "timesyncd/daemon.h"
 
 static const char *const quality_names[] = {
@@ -114,9 +115,7 @@ static void fill_clock(DistributedFs__TimesyncStatus *status,
 	struct interval now = timesync_clock_at(clock, raw_ns);
 
 	status->quality = (char *)quality_names[clock->quality];
-	status->why = (char *)shown_why(&daemon->shown,
-					timesync_clock(daemon->timesync),
-					timesync_why(daemon->timesync));
+	status->why = (char *)shown_why(&daemon->shown, &daemon->layers);
 	status->epoch = clock->epoch;
 	status->leader = daemon->watch.leader;
 	status->offset_ns = clock->offset_ns;
@@ -137,6 +136,25 @@ static void fill_clock(DistributedFs__TimesyncStatus *status,
 	/* The growth of the bound since asof counts as age, too. */
 	status->part_drift_ns += status->bound_ns - clock->bound_ns;
 	status->cluster_ns = now.low_ns + (now.high_ns - now.low_ns) / 2;
+}
+
+/* After fill_clock(), and with the rows of the references. */
+static void fill_utc(DistributedFs__TimesyncStatus *status,
+		     const struct daemon *daemon, int64_t raw_ns)
+{
+	const struct timesync_clock *utc = shown_utc_clock(&daemon->shown);
+
+	if (daemon->layers.utc == NULL && utc->epoch != REFERENCE_EPOCH)
+		return;
+	status->utc_quality = (char *)quality_names[utc->quality];
+	status->utc_why = (char *)timesync_why(daemon->timesync);
+	status->utc_bound_ns = interval_is_empty(timesync_clock_at(utc, raw_ns))
+				       ? -1
+				       : status->bound_ns;
+	for (size_t i = 0; i < status->n_peers; i++)
+		status->utc_sources +=
+			reference_is_id(status->peers[i]->node) &&
+			status->peers[i]->truechimer;
 }
 
 static void fill_corrections(DistributedFs__TimesyncStatus *status,
@@ -265,6 +283,7 @@ enum rfs_err control_answer_status(void *ctx,
 	answer.status.n_peers =
 		fill_references(&answer, count, daemon->references);
 	answer.status.peers = answer.row_pointers;
+	fill_utc(&answer.status, daemon, raw_ns);
 	tiers_status(daemon->tiers, &answer.status);
 	reply->timesync = &answer.status;
 	reply->activity = activity_begin();

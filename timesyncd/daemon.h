@@ -14,7 +14,7 @@
 #include "timesyncd/boundlog.h"
 #include "timesyncd/complaints.h"
 #include "timesyncd/core/carrier.h"
-#include "timesyncd/core/timesync.h"
+#include "timesyncd/core/layers.h"
 #include "timesyncd/demand.h"
 #include "timesyncd/history.h"
 #include "timesyncd/ntpserve.h"
@@ -33,6 +33,8 @@ struct daemon {
 	struct config config;
 	const struct node_key *key; /* borrowed */
 	struct timesync_config settings;
+	struct layers layers;
+	/* The layer that has all sources: UTC, or else the timeline. */
 	struct timesync *timesync;
 	struct peers *peers;
 	struct tiers *tiers;
@@ -47,6 +49,7 @@ struct daemon {
 	struct paths paths; /* TCP's round trips, where the probes count */
 	struct stamps last; /* cross-reading, by the second timer */
 	struct timesync_clock after_suspend; /* host_clock() */
+	struct timesync_clock served;	     /* to followers */
 	struct control_server *control;
 	struct history history; /* of what was published */
 	struct latency exchange_rtt;
@@ -58,7 +61,7 @@ struct daemon {
 	bool ready;
 	bool paths_told; /* that there are none */
 
-	bool meshed; /* no raftd, no reference: carrier.h decides */
+	bool meshed; /* no raftd: carrier.h decides */
 	struct carrier carrier;
 	uint64_t epoch_saved; /* as in the epoch file */
 	struct boundlog boundlog;

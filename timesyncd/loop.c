@@ -59,6 +59,37 @@ static const struct timesync_clock *host_clock(void *ctx)
 	return awake(daemon, timesync_clock(daemon->timesync));
 }
 
+static const struct timesync_clock *host_timeline(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	return awake(daemon, timesync_clock(daemon->layers.timeline));
+}
+
+static const struct timesync_clock *host_served_clock(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	daemon->served = fallback_served(&daemon->shown.fallback,
+					 timesync_clock(daemon->layers.timeline),
+					 layers_utc(&daemon->layers));
+	return awake(daemon, &daemon->served);
+}
+
+static const struct shiftline_promise *host_served_promise(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	return shown_served_promise(&daemon->shown, &daemon->layers);
+}
+
+static const struct timesync_clock *host_shown_utc(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	return awake(daemon, shown_utc_clock(&daemon->shown));
+}
+
 static const struct timesync_clock *host_shown(void *ctx)
 {
 	struct daemon *daemon = ctx;
@@ -77,8 +108,8 @@ static void host_promised(void *ctx, const struct shiftline_promise *promise)
 {
 	struct daemon *daemon = ctx;
 
-	if (scale_learn(&daemon->shown.scale, timesync_clock(daemon->timesync),
-			promise))
+	if (scale_learn(&daemon->shown.scale,
+			timesync_clock(daemon->layers.timeline), promise))
 		step_publish(daemon);
 }
 
@@ -93,7 +124,7 @@ static void host_asked_by(void *ctx, uint32_t peer)
 {
 	struct daemon *daemon = ctx;
 
-	timesync_asked_by(daemon->timesync, peer);
+	timesync_asked_by(daemon->layers.timeline, peer);
 }
 
 /* The round trip without the time that the peer took to answer. The peer's
@@ -140,7 +171,8 @@ static bool host_wants_follow_up(void *ctx, uint32_t peer)
 {
 	const struct daemon *daemon = ctx;
 
-	return timesync_wants_follow_up(daemon->timesync, peer);
+	return timesync_wants_follow_up(daemon->layers.timeline, peer) ||
+	       timesync_wants_follow_up(daemon->timesync, peer);
 }
 
 static void host_followed_up(void *ctx,
@@ -249,7 +281,7 @@ static void on_look(struct ev_loop *loop, ev_timer *timer, int events)
 		step_core(daemon, &(struct timesync_event){
 					  .type = TIMESYNC_EV_DEMAND,
 					  .busy = daemon->demand.busy});
-	if (shown_look(&daemon->shown, timesync_clock(daemon->timesync)))
+	if (shown_look(&daemon->shown, timesync_clock(daemon->layers.timeline)))
 		step_publish(daemon);
 	if (daemon->steer.sysclock.hurry)
 		step_steer(daemon);
@@ -294,7 +326,8 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 	refusals_tell();
 	history_add(&daemon->history, clock_raw_ns(), clock_wall_ns(),
 		    daemon->timesync, shown_clock(&daemon->shown));
-	if (shown_wants_promise(&daemon->shown, timesync_clock(daemon->timesync),
+	if (shown_wants_promise(&daemon->shown,
+				timesync_clock(daemon->layers.timeline),
 				clock_raw_ns()))
 		peers_ask_shift(daemon->peers, daemon->watch.leader);
 	look_for_paths(daemon);
@@ -383,9 +416,7 @@ static void open_mesh(struct daemon *daemon)
 {
 	uint32_t ids[CONFIG_NODES_MAX];
 
-	daemon->meshed = daemon->alone && daemon->followed == NULL &&
-			 daemon->config.time_sync.reference ==
-				 CONFIG_REFERENCE_CLUSTER;
+	daemon->meshed = daemon->alone && daemon->followed == NULL;
 	if (!daemon->meshed)
 		return;
 	for (uint32_t i = 0; i < daemon->config.node_count; i++)
@@ -421,7 +452,7 @@ static enum rfs_err open_outside(struct daemon *daemon)
 {
 	const struct ntpserve_host ntpserve = {
 		.ctx = daemon,
-		.clock = host_shown,
+		.clock = host_shown_utc,
 		.identify = host_identify,
 	};
 	uint16_t port = daemon->config.time_sync.serve_ntp;
@@ -437,7 +468,7 @@ static enum rfs_err open_outside(struct daemon *daemon)
 static enum rfs_err open_tiers(struct daemon *daemon,
 			       const struct peers_host *exchanges)
 {
-	const struct tiers_host host = {
+	struct tiers_host host = {
 		.loop = daemon->loop,
 		.key = daemon->key,
 		.peers = daemon->peers,
@@ -448,6 +479,8 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 		.tick = step_tick,
 	};
 
+	host.exchanges.clock = host_served_clock;
+	host.exchanges.promise = host_served_promise;
 	daemon->tiers = tiers_new(&host);
 	if (daemon->tiers == NULL)
 		return RFS_ERR_NOMEM;
@@ -461,11 +494,30 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 	return RFS_ERR_OK;
 }
 
+static bool has_reference(const struct daemon *daemon)
+{
+	return daemon->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER;
+}
+
+static enum rfs_err open_layers(struct daemon *daemon)
+{
+	struct layers *layers = &daemon->layers;
+
+	if (layers_init(layers, &daemon->settings, has_reference(daemon),
+			clock_raw_ns()) != RFS_ERR_OK)
+		return RFS_ERR_NOMEM;
+	daemon->timesync = layers->utc != NULL ? layers->utc : layers->timeline;
+	open_mesh(daemon);
+	daemon->shown.plain = daemon->meshed;
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err open_all(struct daemon *daemon)
 {
 	const struct peers_host host = {
 		.ctx = daemon,
-		.clock = host_clock,
+		.clock = host_timeline,
+		.utc = has_reference(daemon) ? host_clock : NULL,
 		.hears = host_hears,
 		.asked_by = host_asked_by,
 		.replied = host_replied,
@@ -487,13 +539,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 	randombytes_buf(&daemon->settings.seed, sizeof(daemon->settings.seed));
 	open_drift_file(daemon);
 	stamps_read(&daemon->last);
-	daemon->timesync = timesync_new(&daemon->settings, clock_raw_ns());
-	if (daemon->timesync == NULL)
+	if (open_layers(daemon) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;
-	open_mesh(daemon);
-	daemon->shown.plain =
-		daemon->meshed ||
-		daemon->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER;
 	if (daemon->config.time_sync.discipline_system_clock)
 		steer_init(&daemon->steer, daemon->settings.max_slew_ppb,
 			   daemon->settings.story, NULL);
@@ -518,7 +565,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 static void close_all(struct daemon *daemon)
 {
 	if (daemon->timesync != NULL) {
-		steer_leave(&daemon->steer, shown_clock(&daemon->shown));
+		steer_leave(&daemon->steer, shown_utc_clock(&daemon->shown));
 		save_drifts(daemon);
 	}
 	if (ev_is_active(&daemon->breaks))
@@ -529,7 +576,7 @@ static void close_all(struct daemon *daemon)
 	references_free(daemon->references);
 	tiers_free(daemon->tiers);
 	peers_close(daemon->peers);
-	timesync_free(daemon->timesync);
+	layers_fini(&daemon->layers);
 	watch_fini(&daemon->watch);
 	shown_fini(&daemon->shown);
 	paths_fini(&daemon->paths);
@@ -567,8 +614,7 @@ int daemon_run(struct daemon *daemon, const struct node_key *key)
 			   peers_kernel_stamps(daemon->peers) ? "kernel" :
 								"user");
 		step_core(daemon, &first);
-		if (daemon->config.time_sync.reference !=
-		    CONFIG_REFERENCE_CLUSTER)
+		if (has_reference(daemon))
 			step_core(daemon, &utc);
 		/* A page that says UNSYNCED is an answer too. */
 		step_publish(daemon);

@@ -26,13 +26,15 @@ void packet_follow_up(uint8_t packet[TIMEPACKET_BYTES],
 void packet_bare(uint8_t packet[TIMEPACKET_BYTES],
 		 struct timepacket_head *head);
 
-/* Likewise a reply. */
+/* Likewise a reply. With has_utc, cluster_ns and rtt_ns are not sent. */
 struct packet_answer {
 	int64_t t2_ns;
 	int64_t t3_ns;
 	int64_t cluster_ns; /* 0: unsynced */
 	int64_t rtt_ns;	    /* towards the asker; 0: never measured */
 	struct timesync_clock clock;
+	bool has_utc;
+	struct timesync_clock utc; /* only 16 bits of its disruptions arrive */
 	uint32_t hears; /* core/carrier.h */
 	/* T3 by the kernel of the answer to previous_nonce; 0: not known */
 	uint64_t previous_nonce;
@@ -49,7 +51,7 @@ void packet_reply(uint8_t packet[TIMEPACKET_BYTES],
 /* INVALID: no such message in the body. */
 RFS_MUST_USE enum rfs_err packet_parse_request(const uint8_t *packet,
 					       const struct timepacket_head *head,
-					       bool *follow_up);
+					       bool *follow_up, bool *layered);
 RFS_MUST_USE enum rfs_err
 packet_parse_follow_up(const uint8_t *packet,
 		       const struct timepacket_head *head, int64_t *t3_ns);

@@ -72,6 +72,8 @@ struct peer_link {
 	/* Its last answer to us. */
 	uint64_t last_nonce; /* 0: none, or nothing better to learn of it */
 	struct timesync_exchange last;
+	bool has_utc;
+	struct timesync_clock utc;
 	bool asks_follow_up;	  /* in the request under way */
 	uint64_t follow_up_nonce; /* 0: none awaited; else last_nonce */
 	uint64_t shift_nonce;	  /* 0: none awaited */
@@ -272,8 +274,23 @@ static void remember_served(struct peer_link *link, uint64_t nonce,
 	};
 }
 
+/* A node before 0.9.0 with a reference knows no other clock than UTC. */
+static void tell_utc(const struct peers_host *host, bool layered,
+		     struct packet_answer *answer)
+{
+	if (host->utc == NULL)
+		return;
+	answer->has_utc = layered;
+	answer->utc = *host->utc(host->ctx);
+	if (layered)
+		return;
+	answer->clock = answer->utc;
+	answer->hears = 0;
+}
+
 static void send_reply(struct peer_link *link,
-		       const struct timepacket_head *request, int64_t t2_ns)
+		       const struct timepacket_head *request, int64_t t2_ns,
+		       bool layered)
 {
 	uint8_t packet[TIMEPACKET_BYTES];
 	struct timepacket_head head =
@@ -295,6 +312,7 @@ static void send_reply(struct peer_link *link,
 	link->answered_nonce = request->nonce;
 	link->answered_departed_ns = 0;
 	tell_asked(link, &answer);
+	tell_utc(host, layered, &answer);
 
 	answer.t3_ns = clock_raw_ns();
 	link->answered_t3_ns = answer.t3_ns;
@@ -355,6 +373,7 @@ static void on_request(struct peer_link *link,
 		       const uint8_t *packet, int64_t t2_ns)
 {
 	struct peers *peers = link->peers;
+	bool layered;
 
 	if (!knows(link, head) || !is_for_this_boot(peers, head)) {
 		on_hello(link, head);
@@ -364,12 +383,12 @@ static void on_request(struct peer_link *link,
 		peers->counters.refused_replay++;
 		return;
 	}
-	if (packet_parse_request(packet, head, &link->owes_follow_up) !=
-	    RFS_ERR_OK) {
+	if (packet_parse_request(packet, head, &link->owes_follow_up,
+				 &layered) != RFS_ERR_OK) {
 		peers->counters.refused_other++;
 		return;
 	}
-	send_reply(link, head, t2_ns);
+	send_reply(link, head, t2_ns, layered);
 }
 
 static void learn_boot(struct peer_link *link,
@@ -510,6 +529,8 @@ static void on_reply(struct peer_link *link, const struct timepacket_head *head,
 	memcpy(&exchange.server_boot, head->from_boot,
 	       sizeof(exchange.server_boot));
 	refine(link, &answer);
+	link->has_utc = answer.has_utc;
+	link->utc = answer.utc;
 	learn_served(link, &answer, &exchange);
 	link->last_nonce = head->nonce;
 	link->follow_up_nonce = link->asks_follow_up ? head->nonce : 0;
@@ -821,6 +842,13 @@ void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns)
 		send_request(link);
 	else
 		send_hello(link);
+}
+
+const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer)
+{
+	const struct peer_link *link = find_link(peers, peer);
+
+	return link != NULL && link->has_utc ? &link->utc : NULL;
 }
 
 void peers_ask_shift(struct peers *peers, uint32_t peer)

@@ -26,6 +26,8 @@ struct peers_host {
 	void *ctx;
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
+	/* The same for UTC (core/layers.h). NULL: there is no reference. */
+	const struct timesync_clock *(*utc)(void *ctx);
 	/* The nodes that this node hears, for the answer (core/carrier.h). */
 	uint32_t (*hears)(void *ctx);
 	/* A request of this node is being answered. May be NULL. */
@@ -78,6 +80,10 @@ RFS_MUST_USE enum rfs_err peers_configure(struct peers *peers,
 
 /* Begin one exchange; exactly one of replied and timed_out follows. */
 void peers_ask(struct peers *peers, uint32_t peer, int64_t timeout_ns);
+
+/* The UTC that came with the exchange that is being reported for this peer.
+ * NULL: the answer had one clock only, or the peer is no node. */
+const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer);
 
 /* Nothing is sent to a peer that has not answered yet. There is no timeout. */
 void peers_ask_shift(struct peers *peers, uint32_t peer);

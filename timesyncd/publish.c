@@ -8,6 +8,7 @@
 #include "common/os/clock.h"
 #include "common/os/config.h"
 #include "common/os/log.h"
+#include "timesyncd/core/reference.h"
 
 _Static_assert((int)TIMESYNC_UNSYNCED == (int)CLOCK_UNSYNCED, "same values");
 _Static_assert((int)TIMESYNC_HOLDOVER == (int)CLOCK_HOLDOVER, "same values");
@@ -135,18 +136,31 @@ static struct clock_sample sample_of(const struct publish *publish,
 	};
 }
 
+static void add_utc(const struct publish *publish, struct clock_sample *sample,
+		    const struct timesync_clock *utc)
+{
+	if (utc == NULL || utc->epoch != REFERENCE_EPOCH)
+		return;
+	const struct clock_sample whole = sample_of(publish, utc, 0, 0);
+
+	clock_sample_set_utc(sample, &whole);
+}
+
 /* The daemons read raw, so only the file needs a line over the TSC. */
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,
+		    const struct timesync_clock *utc,
 		    const struct timesync_clock *shown, int64_t slept_ns)
 {
 	const int64_t wall_offset_ns = clock_wall_ns() - clock_raw_ns();
 	struct clock_sample sample =
 		sample_of(publish, timeline, wall_offset_ns, slept_ns);
 
+	add_utc(publish, &sample, utc);
 	if (publish->page != NULL)
 		clockpage_write(publish->page, &sample);
 	sample = sample_of(publish, shown, wall_offset_ns, slept_ns);
+	add_utc(publish, &sample, shown);
 	if (publish->page != NULL)
 		fastline_add(&publish->fast, &sample);
 	if (publish->view != NULL)
@@ -156,5 +170,5 @@ void publish_clocks(struct publish *publish,
 void publish_clock(struct publish *publish, const struct timesync_clock *clock,
 		   int64_t slept_ns)
 {
-	publish_clocks(publish, clock, clock, slept_ns);
+	publish_clocks(publish, clock, NULL, clock, slept_ns);
 }

@@ -37,10 +37,12 @@ void publish_fini(struct publish *publish);
 uint32_t publish_disruptions(const struct publish *publish,
 			     const struct timesync_clock *clock);
 
-/* The daemons' page gets the timeline of the stamps, and the file gets cluster
- * time. slept_ns: clock_slept_ns() up to which they account for suspends. */
+/* The daemons' page gets the timeline of the stamps and utc, which may be NULL.
+ * The file gets cluster time.
+ * slept_ns: clock_slept_ns() up to which they account for suspends. */
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,
+		    const struct timesync_clock *utc,
 		    const struct timesync_clock *shown, int64_t slept_ns);
 
 /* The same, where the two are one. */

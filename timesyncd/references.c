@@ -17,8 +17,6 @@
 #include "common/os/ports.h"
 #include "common/units.h"
 #include "proto/address.h"
-#include "timesyncd/core/exchange.h"
-#include "timesyncd/core/kernelclock.h"
 #include "timesyncd/core/ntp.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/upstream.h"
@@ -27,6 +25,8 @@
 #include "timesyncd/stamps.h"
 #include "timesyncd/udp.h"
 
+/* Half the round trip to an NTP server on another continent, and its own error. */
+#define UNSTATED_ERROR_NS (200 * NS_PER_MS)
 #define DATAGRAMS_PER_WAKEUP 16
 
 struct server {
@@ -41,12 +41,14 @@ struct server {
 
 	bool asked;
 	bool held; /* the request waits for an address or keys */
+	bool has_base; /* UTC minus our raw as first heard, for small numbers */
+	int64_t base_ns;
 	uint64_t nonce; /* 0: none awaited */
 	uint64_t expired_nonce; /* of the last question that timed out */
 	int64_t t1_ns;
 	struct upstream upstream;
 	bool complained; /* of it, in the log */
-	const char *fault_told; /* of NTS or the kernel, since the last good answer */
+	const char *fault_told; /* of NTS, since the last good answer */
 	ev_timer timeout;
 	uint8_t stratum; /* 0: never heard */
 	uint32_t refid;
@@ -54,7 +56,6 @@ struct server {
 
 struct references {
 	struct ev_loop *loop;
-	const struct config *config;
 	struct references_host host;
 	struct servers *finder; /* NULL: the reference is not NTP */
 	struct lineup *lineup;	/* the finder's */
@@ -67,7 +68,11 @@ _Static_assert(sizeof(((struct udp_datagram *)NULL)->data) >= NTS_PACKET_BYTES,
 
 static const struct lineup_name *name_of(const struct server *server)
 {
-	return &server->references->lineup->entries[server->seat->entry].name;
+	static const struct lineup_name system = { .host = "system" };
+	const struct lineup *lineup = server->references->lineup;
+
+	return server->seat != NULL ? &lineup->entries[server->seat->entry].name :
+				      &system;
 }
 
 /* -- answers --------------------------------------------------------------- */
@@ -79,34 +84,6 @@ static void end_exchange(struct server *server)
 	ev_timer_stop(server->references->loop, &server->timeout);
 }
 
-/* Tells the lineup what the answer proves. One that the core refuses, because it
- * is too slow or its stamps are wrong, is a miss. */
-static void rate(struct server *server, const struct timesync_exchange *exchange)
-{
-	const struct config *config = server->references->config;
-	const struct timesync_clock *clock = &exchange->server_clock;
-	const struct exchange_limits limits = {
-		.rho_ppb = (int64_t)(config->time_sync.max_rate_ppm * 1000),
-		.precision_ns = NS_PER_US,
-		.max_rtt_ns = config->time_sync.max_rtt_ns,
-	};
-	struct lineup *lineup = server->references->lineup;
-	struct exchange_sample sample;
-
-	if (exchange_measure(&limits, exchange->t1_ns, exchange->t2_ns,
-			     exchange->t3_ns, exchange->t4_ns,
-			     &sample) != RFS_ERR_OK) {
-		lineup_missed(lineup, server->seat);
-		return;
-	}
-	lineup->rho_ppb = limits.rho_ppb;
-	lineup_answered(
-		lineup, server->seat,
-		interval_widen(interval_shift(sample.proven, clock->offset_ns),
-			       clock->bound_ns),
-		sample.at_ns);
-}
-
 static void report(struct server *server,
 		   const struct timesync_exchange *exchange)
 {
@@ -114,11 +91,9 @@ static void report(struct server *server,
 
 	end_exchange(server);
 	if (server->seat != NULL)
-		rate(server, exchange);
+		lineup_answered(server->seat);
 	server->fault_told = NULL;
 	references->host.replied(references->host.ctx, exchange);
-	if (server->seat != NULL)
-		servers_tend(references->finder);
 }
 
 static void fail(struct server *server)
@@ -129,7 +104,6 @@ static void fail(struct server *server)
 
 	if (server->held) {
 		why = lineup_obstacle(lineup, server->seat);
-		lineup_held(server->seat);
 	} else if (server->seat != NULL) {
 		lineup_missed(lineup, server->seat);
 		if (why == NULL)
@@ -149,8 +123,9 @@ static void note(struct server *server, enum ntp_verdict verdict,
 	int64_t gap_ns = server->upstream.gap_ns;
 
 	if (upstream_note(&server->upstream, verdict, answer))
-		log_warn("NTP server %s: %s", name_of(server)->host,
-			 ntp_verdict_text(verdict));
+		log_warn("%s %s: %s",
+			 server->seat == NULL ? "reference" : "NTP server",
+			 name_of(server)->host, ntp_verdict_text(verdict));
 	if (verdict == NTP_UNWELCOME)
 		lineup_denied(server->references->lineup, server->seat);
 	if (server->upstream.gap_ns == gap_ns)
@@ -188,9 +163,9 @@ static uint32_t refid_of(const struct sockaddr_storage *address)
 
 static enum ntp_verdict examine(struct server *server,
 				const struct ntp_packet *answer,
+				int64_t wall_ns,
 				struct timesync_exchange *exchange)
 {
-	struct upstream trial = server->upstream;
 	enum ntp_verdict verdict;
 
 	if (server->expired_nonce != 0 &&
@@ -198,28 +173,28 @@ static enum ntp_verdict examine(struct server *server,
 		return NTP_LATE;
 	if (server->nonce == 0)
 		return NTP_FOREIGN;
-	/* The base changes only with an answer that is taken. */
-	upstream_rebase(&trial, ntp_unix_ns(answer->receive) - server->t1_ns);
+	if (!server->has_base)
+		server->base_ns =
+			ntp_unix_ns(answer->receive, wall_ns) - server->t1_ns;
 	exchange->t1_ns = server->t1_ns;
-	verdict = ntp_take(answer, server->nonce, trial.base_ns, exchange);
-	if (verdict != NTP_TAKEN)
-		return verdict;
-	if (ntp_is_loop(answer, server->references->own_refid))
+	verdict = ntp_take(answer, server->nonce, server->base_ns, wall_ns,
+			   exchange);
+	if (verdict == NTP_TAKEN &&
+	    ntp_is_loop(answer, server->references->own_refid))
 		return NTP_LOOP;
-	server->upstream = trial;
-	exchange->server_boot = trial.bases;
-	return NTP_TAKEN;
+	return verdict;
 }
 
 /* False: the datagram must not be used. */
 static bool passes_nts(struct server *server,
-		       const struct udp_datagram *datagram)
+		       const struct udp_datagram *datagram, int64_t wall_ns)
 {
 	struct keyring *ring = &server->seat->ring;
 
 	if (!name_of(server)->nts ||
 	    keyring_accepts(ring, &siv_cipher,
-			    (struct bytes){ datagram->data, datagram->bytes }))
+			    (struct bytes){ datagram->data, datagram->bytes },
+			    wall_ns))
 		return true;
 	if (ring->fault != NULL && ring->fault != server->fault_told)
 		log_warn("NTP server %s: %s", name_of(server)->host, ring->fault);
@@ -239,14 +214,15 @@ static void take(struct server *server, const struct udp_datagram *datagram)
 			     &exchange.t4_ns);
 	server->last = now;
 	if (!udp_same_address(&datagram->from, &server->address) ||
-	    !passes_nts(server, datagram))
+	    !passes_nts(server, datagram, now.wall_ns))
 		return;
 	if (ntp_decode(datagram->data, datagram->bytes, &answer) == RFS_ERR_OK)
-		verdict = examine(server, &answer, &exchange);
+		verdict = examine(server, &answer, now.wall_ns, &exchange);
 	if (verdict == NTP_FOREIGN && server->nonce == 0)
 		return; /* a duplicate */
 	note(server, verdict, &answer);
 	if (verdict == NTP_TAKEN) {
+		server->has_base = true;
 		server->stratum = answer.stratum;
 		report(server, &exchange);
 	} else if (verdict >= NTP_UNSYNCHRONISED) {
@@ -271,13 +247,37 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 
 /* -- the host's clock ------------------------------------------------------ */
 
+/* systemd-timesyncd sets maxerror and esterror to 0 whatever its error is. The
+ * kernel then adds 500 us to maxerror each second. */
+static int64_t system_error_ns(struct server *server, const struct timex *kernel)
+{
+	/* in us, and as of the kernel's last second */
+	int64_t error_ns = (int64_t)kernel->maxerror * NS_PER_US + 1500;
+	int64_t unslewed_ns = llabs(kernel->offset) *
+			      (kernel->status & STA_NANO ? 1 : NS_PER_US);
+
+	if (kernel->esterror != 0 || kernel->maxerror % 500 != 0)
+		return error_ns;
+	if (is_first_complaint(server))
+		log_notice("this host's time daemon states no error: assuming "
+			   "%d ms; chronyd or reference = ntp give a real bound",
+			   (int)(UNSTATED_ERROR_NS / NS_PER_MS));
+	return error_ns + unslewed_ns + UNSTATED_ERROR_NS;
+}
+
+static enum timesync_leap system_leap(int state)
+{
+	if (state == TIME_INS || state == TIME_OOP)
+		return TIMESYNC_LEAP_INSERT;
+	return state == TIME_DEL ? TIMESYNC_LEAP_DELETE : TIMESYNC_LEAP_NONE;
+}
+
 /* The kernel's clock against raw, as one exchange without a network. False:
  * whoever keeps it says that it is not synchronised. */
 static bool read_system(struct server *server,
 			struct timesync_exchange *exchange)
 {
 	struct timex kernel = { .modes = 0 };
-	struct kernelclock clock;
 	struct stamps now;
 	int state = adjtimex(&kernel);
 
@@ -285,35 +285,32 @@ static bool read_system(struct server *server,
 		log_warn("reference = system: adjtimex: %s; following the other "
 			 "nodes", strerror(errno));
 	stamps_read(&now);
-	clock = kernelclock_judge(state, &kernel);
-	if (clock.fault != NULL) {
-		if (clock.fault != server->fault_told)
-			log_warn("reference = system: %s", clock.fault);
-		server->upstream.why = server->fault_told = clock.fault;
+	if (state < 0 || state == TIME_ERROR ||
+	    (kernel.status & STA_UNSYNC) != 0 || kernel.maxerror < 0 ||
+	    kernel.maxerror >= NS_PER_SEC / 1000) {
+		note(server, NTP_UNSYNCHRONISED, NULL);
 		return false;
 	}
-	if (clock.assumed && is_first_complaint(server))
-		log_notice("this host's time daemon states no error: assuming "
-			   "%d ms; chronyd or reference = ntp give a real bound",
-			   (int)(KERNELCLOCK_ASSUMED_NS / NS_PER_MS));
-	upstream_rebase(&server->upstream, now.wall_ns - now.raw_ns);
+	if (!server->has_base)
+		server->base_ns = now.wall_ns - now.raw_ns;
+	server->has_base = true;
 	*exchange = (struct timesync_exchange){
 		.peer = server->id,
 		.t1_ns = now.raw_ns,
-		.t2_ns = now.wall_ns - server->upstream.base_ns,
-		.t3_ns = now.wall_ns - server->upstream.base_ns,
+		.t2_ns = now.wall_ns - server->base_ns,
+		.t3_ns = now.wall_ns - server->base_ns,
 		.t4_ns = now.raw_after_ns,
 		.server_clock = {
 			.quality = TIMESYNC_SYNCED,
 			.epoch = REFERENCE_EPOCH,
-			.asof_ns = now.wall_ns - server->upstream.base_ns,
-			.offset_ns = server->upstream.base_ns,
-			.bound_ns = clock.error_ns,
+			.asof_ns = now.wall_ns - server->base_ns,
+			.offset_ns = server->base_ns,
+			.bound_ns = system_error_ns(server, &kernel),
 			.void_after_ns = INT64_MAX,
 			.stratum = 1,
-			.leap = clock.leap,
+			.leap = system_leap(state),
 		},
-		.server_boot = server->upstream.bases,
+		.server_boot = 1,
 	};
 	return true;
 }
@@ -590,7 +587,6 @@ struct references *references_new(struct ev_loop *loop,
 		return NULL;
 	}
 	references->loop = loop;
-	references->config = config;
 	references->host = *host;
 	if (config->time_sync.reference == CONFIG_REFERENCE_SYSTEM)
 		renew(references, &references->servers[0], REFERENCE_SYSTEM_ID);

@@ -33,7 +33,7 @@ struct references_host {
 };
 
 /* NULL: logged. config is borrowed for the references' life. No function of the
- * host is called before the loop runs or references_ask() is called. */
+ * host is called before the first references_ask(). */
 struct references *references_new(struct ev_loop *loop,
 				  const struct config *config,
 				  const struct references_host *host);

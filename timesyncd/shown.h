@@ -1,16 +1,20 @@
-/* The clock that users read (core/scale.h), and where its shift comes from:
+/* The clock that users read (core/scale.h, core/fallback.h), and where its shift comes from:
  * this node's storaged, the leader's timesyncd, or a follower's sources. */
 #ifndef RAFTFS_TIMESYNCD_SHOWN_H
 #define RAFTFS_TIMESYNCD_SHOWN_H
 
 #include "shm/shiftpage.h"
+#include "timesyncd/core/fallback.h"
+#include "timesyncd/core/layers.h"
 #include "timesyncd/core/scale.h"
 
 /* All zero at first. */
 struct shown {
 	struct scale scale;
+	struct fallback fallback;
+	struct timesync_clock unsynced; /* for shown_utc_clock() */
 	const struct shiftpage *page; /* NULL: none handed out yet */
-	bool plain;	    /* the timeline is cluster time: a mesh, or UTC */
+	bool plain;	    /* the timeline is cluster time: a mesh */
 	int64_t ask_raw_ns; /* the leader is not asked before this */
 };
 
@@ -22,19 +26,35 @@ void shown_fini(struct shown *shown);
 bool shown_look(struct shown *shown, const struct timesync_clock *timeline);
 
 /* Cluster time as of now; borrowed until the next call. */
-const struct timesync_clock *
-shown_update(struct shown *shown, const struct timesync_clock *timeline);
+const struct timesync_clock *shown_update(struct shown *shown,
+					  const struct layers *layers);
 
 static inline const struct timesync_clock *
 shown_clock(const struct shown *shown)
 {
-	return &shown->scale.shown;
+	return &shown->fallback.shown;
 }
 
-/* Why the quality is below the timeline's; `otherwise` if it is not. */
-const char *shown_why(const struct shown *shown,
-		      const struct timesync_clock *timeline,
-		      const char *otherwise);
+/* True: cluster time should be UTC, but has fallen back to the timeline. */
+static inline bool shown_lacks_utc(const struct shown *shown)
+{
+	return shown->fallback.lost;
+}
+
+/* As shown_clock(), but UNSYNCED while shown_lacks_utc(). For faces that cannot
+ * state an epoch, and so claim UTC: NTP, ClockBound, the host's clock. */
+static inline const struct timesync_clock *
+shown_utc_clock(const struct shown *shown)
+{
+	return shown_lacks_utc(shown) ? &shown->unsynced : shown_clock(shown);
+}
+
+/* Why the quality of shown_clock() is what it is; static text. */
+const char *shown_why(const struct shown *shown, const struct layers *layers);
+
+/* The promise that goes with fallback_served(). */
+const struct shiftline_promise *
+shown_served_promise(const struct shown *shown, const struct layers *layers);
 
 /* Call once a second. True: ask the leader for its promise now. */
 bool shown_wants_promise(struct shown *shown,

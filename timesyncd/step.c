@@ -16,9 +16,7 @@ static void tell_supervisor(struct daemon *daemon,
 {
 	static const char *const names[] = {"unsynced", "holdover", "synced",
 					    "disrupted"};
-	const char *why =
-		shown_why(&daemon->shown, timesync_clock(daemon->timesync),
-			  timesync_why(daemon->timesync));
+	const char *why = shown_why(&daemon->shown, &daemon->layers);
 	char line[192];
 
 	if (clock->quality == daemon->quality)
@@ -42,7 +40,7 @@ static void steer_host_clock(struct daemon *daemon,
 
 void step_steer(struct daemon *daemon)
 {
-	const struct timesync_clock *clock = shown_clock(&daemon->shown);
+	const struct timesync_clock *clock = shown_utc_clock(&daemon->shown);
 
 	if (!daemon->steer.on)
 		return;
@@ -53,15 +51,14 @@ void step_steer(struct daemon *daemon)
 /* raftd's leases get the timeline; every other face shows cluster time. */
 void step_publish(struct daemon *daemon)
 {
-	const struct timesync_clock *timeline =
-		timesync_clock(daemon->timesync);
+	const struct layers *layers = &daemon->layers;
 	const struct timesync_clock *clock =
-		shown_update(&daemon->shown, timeline);
+		shown_update(&daemon->shown, layers);
 
-	publish_clocks(&daemon->publish, timeline, clock,
-		       daemon->last.slept_ns);
-	steer_host_clock(daemon, clock);
-	boundlog_add(&daemon->boundlog, clock);
+	publish_clocks(&daemon->publish, timesync_clock(layers->timeline),
+		       layers_utc(layers), clock, daemon->last.slept_ns);
+	steer_host_clock(daemon, shown_utc_clock(&daemon->shown));
+	boundlog_add(&daemon->boundlog, shown_utc_clock(&daemon->shown));
 	tell_supervisor(daemon, clock);
 	tiers_shown(daemon->tiers);
 }
@@ -77,6 +74,19 @@ static void ask(struct daemon *daemon, uint32_t id)
 		peers_ask(daemon->peers, id, daemon->settings.timeout_ns);
 }
 
+/* The second clock of the answer that the event reports; NULL: none. */
+static const struct timesync_clock *utc_with(struct daemon *daemon,
+					     const struct timesync_event *event)
+{
+	const bool is_exchange = event->type == TIMESYNC_EV_REPLY ||
+				 event->type == TIMESYNC_EV_REFINED ||
+				 event->type == TIMESYNC_EV_FOLLOW_UP ||
+				 event->type == TIMESYNC_EV_SERVED;
+
+	return is_exchange ? peers_utc_of(daemon->peers, event->reply.peer)
+			   : NULL;
+}
+
 void step_core(struct daemon *daemon, struct timesync_event *event)
 {
 	struct timesync_effects effects;
@@ -86,7 +96,7 @@ void step_core(struct daemon *daemon, struct timesync_event *event)
 	if (event->type != TIMESYNC_EV_DISRUPTION)
 		step_poll_clocks(daemon);
 	event->raw_ns = clock_raw_ns();
-	timesync_step(daemon->timesync, event, &effects);
+	layers_step(&daemon->layers, event, utc_with(daemon, event), &effects);
 	if (effects.publish)
 		step_publish(daemon);
 	for (uint32_t i = 0; i < effects.ask_count; i++)
@@ -120,12 +130,15 @@ static void remember_epoch(struct daemon *daemon)
 void step_poll_mesh(struct daemon *daemon)
 {
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
-	uint32_t count = timesync_peers(daemon->timesync, views);
+	const struct timesync *timeline = daemon->layers.timeline;
+	uint32_t count = timesync_peers(timeline, views);
+	const int64_t raw_ns = clock_raw_ns();
 	struct timesync_event event;
 
-	if (!carrier_step(&daemon->carrier, clock_raw_ns(), clock_wall_ns(),
-			  timesync_clock(daemon->timesync), views, count,
-			  &event))
+	if (!carrier_step(&daemon->carrier, raw_ns, clock_wall_ns(),
+			  timesync_clock(timeline), views, count, &event) &&
+	    !carrier_follow_utc(&daemon->carrier, raw_ns, clock_wall_ns(),
+				layers_utc(&daemon->layers), &event))
 		return;
 	remember_epoch(daemon);
 	step_core(daemon, &event);
@@ -133,12 +146,10 @@ void step_poll_mesh(struct daemon *daemon)
 
 void step_poll_consensus(struct daemon *daemon)
 {
-	const struct timesync_clock *clock = timesync_clock(daemon->timesync);
+	const struct timesync_clock *clock =
+		timesync_clock(daemon->layers.timeline);
 	struct timesync_event event;
 
-	/* Leaders carry a timeline only where there is no other. */
-	if (daemon->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER)
-		return;
 	if (watch_poll(&daemon->watch,
 		       publish_disruptions(&daemon->publish, clock), &event))
 		step_core(daemon, &event);

@@ -44,12 +44,9 @@ static bool has_page(const struct raft *raft)
 	       !interval_is_empty(raft->now.cluster);
 }
 
-/* A page of an epoch that is no term shows UTC: a better wall clock. */
 static int64_t wall_ns(const struct raft *raft)
 {
-	if (has_page(raft) && raft->now.epoch > raft->term)
-		return raft->now.cluster.high_ns;
-	return raft->now.wall_ns;
+	return raft->now.utc_ns != 0 ? raft->now.utc_ns : raft->now.wall_ns;
 }
 
 static bool is_lead(int64_t lead_ns)

@@ -366,7 +366,7 @@ static void raft_take_now(struct raft *raft, const struct raft_now *now)
 		readers_begin_session(raft);
 	}
 	present_take_now(raft, disrupted, slept);
-	/* An epoch above all terms is UTC, on which no entry is stamped. */
+	/* No entry here is stamped in an epoch above the term. */
 	if (now->usable && now->epoch != 0 && now->epoch <= raft->term &&
 	    now->epoch != raft->timeline.epoch &&
 	    !interval_is_empty(now->cluster))

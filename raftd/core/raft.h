@@ -158,13 +158,13 @@ raft_membership_find(const struct raft_membership *membership, uint32_t id);
 /* "Now". Every event carries it; within one raft, raw_ns never goes back.
  * The cluster clock part is what the clock page says at raw_ns: cluster time
  * of that epoch is certainly inside the interval. usable = false: the page is
- * UNSYNCED, DISRUPTED or unreadable; nothing but raw_ns counts then. While
- * UTC is followed through a step, usable stays true with an empty interval. */
+ * UNSYNCED, DISRUPTED or unreadable; nothing but raw_ns counts then. */
 struct raft_now {
 	int64_t raw_ns;	 /* CLOCK_MONOTONIC_RAW of this node */
 	int64_t wall_ns; /* CLOCK_REALTIME; seeds the very first timeline, and
 			  * that of a cold start (I4). A living timeline never
 			  * sees it */
+	int64_t utc_ns;	 /* a better seed, by the reference; 0: none */
 	bool usable;
 	uint64_t epoch;
 	struct interval cluster;

@@ -59,16 +59,14 @@ static const char *state_of(struct kv *kv, const struct client_record *record,
 	return ts_ns < invitation.expires_ns ? "invited" : "expired";
 }
 
-/* The last entry of an idle cluster may be old. With an external reference the
- * clock page shows no stamps, and an expired token may be listed as open. */
+/* The last entry of an idle cluster may be old. */
 static int64_t present_stamp(const struct runtime *rt, struct kv *kv)
 {
 	struct interval now = {1, 0};
 	struct clock_sample clock;
 	struct query_state state;
 
-	if (rt->config->time_sync.reference == CONFIG_REFERENCE_CLUSTER &&
-	    runtime_read_clock(rt, &clock))
+	if (runtime_read_clock(rt, &clock))
 		now = clock_sample_at(&clock, clock_raw_ns());
 	if (!interval_is_empty(now))
 		return now.low_ns;

@@ -104,7 +104,6 @@ static void mark_received(struct mountpages *pages, uint64_t last)
 	marks->index = last;
 }
 
-/* With an external reference the clock page shows UTC, which needs no shift. */
 static void publish_time(struct mountpages *pages)
 {
 	const struct mountpages_deps *deps = &pages->deps;
@@ -112,8 +111,7 @@ static void publish_time(struct mountpages *pages)
 	struct kv kv;
 
 	pages->time_shifted = false;
-	if (deps->rt->config->time_sync.reference != CONFIG_REFERENCE_CLUSTER ||
-	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	if (query_state(&kv, &state) == RFS_ERR_OK)
 		coherence_set_time(pages->page, state.filetime, state.ts_ns);

@@ -192,8 +192,7 @@ static enum rfs_err give_target(struct answer *a)
 
 /* --- times --- */
 
-/* Cluster time, or the external reference that it follows. False: this node has
- * no such clock. */
+/* File time. False: this node has no bound for the timeline. */
 static bool read_clock(const struct answer *a, struct interval *now)
 {
 	const struct snapshot_dirs_deps *deps = a->deps;
@@ -205,8 +204,6 @@ static bool read_clock(const struct answer *a, struct interval *now)
 	*now = clock_sample_at(&clock, clock_raw_ns());
 	if (interval_is_empty(*now))
 		return false;
-	if (deps->rt->config->time_sync.reference != CONFIG_REFERENCE_CLUSTER)
-		return true;
 	now->low_ns = filetime_at(meta->filetime, meta->ts_ns, now->low_ns);
 	now->high_ns = filetime_at(meta->filetime, meta->ts_ns, now->high_ns);
 	return true;
@@ -219,8 +216,7 @@ static int64_t clock_error_ns(const struct answer *a)
 	const int64_t before_ns = clock_wall_ns();
 	struct interval now;
 
-	if (deps->rt->config->time_sync.reference != CONFIG_REFERENCE_CLUSTER ||
-	    !read_clock(a, &now))
+	if (!read_clock(a, &now))
 		return leadertime_errors(deps->leadertime).system_ns;
 	const int64_t ahead_ns = units_add_sat(now.high_ns, -before_ns);
 	const int64_t behind_ns = units_add_sat(clock_wall_ns(), -now.low_ns);

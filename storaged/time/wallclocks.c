@@ -22,6 +22,10 @@
 #define STEERED_NS NS_PER_SEC
 /* A majority may undo the jump of a cold start for this long. */
 #define UNDO_NS		 (60 * NS_PER_SEC)
+/* The references get this long to answer before a wall clock stands in. */
+#define REFERENCE_PATIENCE_NS (20 * NS_PER_SEC)
+/* Other nodes may lack UTC for this long after this node got it. */
+#define UTC_SPREADS_NS (60 * NS_PER_SEC)
 #define READABLE_EVERY_S 0.002
 
 /* A voter that hangs keeps its place, and gets no further question. */
@@ -35,6 +39,9 @@ struct wallclocks {
 	struct wallclocks_deps deps;
 	int64_t wall_offset_ns; /* wall minus raw at the last reading */
 	bool set_back;
+	int64_t started_raw_ns;
+	bool had_utc;
+	int64_t lacked_utc_raw_ns; /* the last reading without UTC, or the start */
 	bool proposing;
 	bool unsure; /* the last order may still be on its way into the log */
 	struct wallsteer steer;
@@ -89,19 +96,16 @@ static bool read_state(const struct wallclocks_deps *deps,
 	return err == RFS_ERR_OK;
 }
 
-/* A host's clock that timesyncd steers only repeats file time. Its vote would
- * keep up any error of the rate. A caller that is reading the state passes it
- * as `known`, because reads do not nest; others pass NULL. */
-static bool is_steered(const struct wallclocks_deps *deps,
-		       const struct query_state *known, int64_t wall_ns)
+/* True also if this node cannot tell. A caller that is reading the state passes
+ * it as `known`, because reads do not nest; others pass NULL. */
+static bool is_near_file_time(const struct wallclocks_deps *deps,
+			      const struct query_state *known, int64_t wall_ns,
+			      int64_t within_ns)
 {
 	struct clock_sample sample;
 	struct query_state state;
 	struct interval now;
 
-	if (!deps->rt->config->time_sync.discipline_system_clock ||
-	    has_reference(deps->rt))
-		return false;
 	if (known != NULL)
 		state = *known;
 	else if (!read_state(deps, &state))
@@ -111,47 +115,68 @@ static bool is_steered(const struct wallclocks_deps *deps,
 	now = clock_sample_at(&sample, clock_raw_ns());
 	return interval_is_empty(now) ||
 	       llabs(filetime_at(state.filetime, state.ts_ns, now.low_ns) -
-		     wall_ns) <= STEERED_NS;
+		     wall_ns) <= within_ns;
 }
 
 struct interval wallclocks_reference(const struct runtime *rt)
 {
 	struct clock_sample sample;
 
-	if (!has_reference(rt) || !runtime_read_clock(rt, &sample))
+	if (!runtime_read_clock(rt, &sample))
 		return (struct interval){1, 0};
-	return clock_sample_at(&sample, clock_raw_ns());
+	return clock_sample_utc_at(&sample, clock_raw_ns());
 }
 
-/* With an external reference, the clock page knows UTC better than the host.
- * 0: unknown. */
-static int64_t read_utc_ns(const struct runtime *rt)
+/* Without UTC the shift keeps its rate, which is better than a wall clock that
+ * nothing keeps. That clock votes only where file time is wrong and this
+ * process has never seen UTC. 0: no vote. */
+static int64_t vote_by_reference_ns(struct wallclocks *clocks,
+				    const struct query_state *known)
 {
-	if (!has_reference(rt))
-		return clock_wall_ns();
-	const struct interval now = wallclocks_reference(rt);
+	const struct interval utc = wallclocks_reference(clocks->deps.rt);
+	const int64_t raw_ns = clock_raw_ns(), wall_ns = clock_wall_ns();
 
-	if (interval_is_empty(now))
+	if (!interval_is_empty(utc)) {
+		clocks->had_utc = true;
+		return utc.low_ns + (utc.high_ns - utc.low_ns) / 2;
+	}
+	clocks->lacked_utc_raw_ns = raw_ns;
+	if (clocks->had_utc ||
+	    raw_ns - clocks->started_raw_ns < REFERENCE_PATIENCE_NS ||
+	    is_near_file_time(&clocks->deps, known, wall_ns, FILETIME_WRONG_NS))
 		return 0;
-	return now.low_ns + (now.high_ns - now.low_ns) / 2;
+	return wall_ns;
+}
+
+/* A host's clock that timesyncd steers only repeats file time. Its vote would
+ * keep up any error of the rate. 0: no vote. */
+static int64_t vote_by_host_ns(struct wallclocks *clocks,
+			       const struct query_state *known)
+{
+	const int64_t wall_ns = clock_wall_ns();
+	const int64_t offset_ns = wall_ns - clock_raw_ns();
+
+	if (wall_ns < WALL_LEAST_NS)
+		return 0;
+	if (offset_ns < clocks->wall_offset_ns - NS_PER_SEC)
+		clocks->set_back = true;
+	clocks->wall_offset_ns = offset_ns;
+	if (clocks->deps.rt->config->time_sync.discipline_system_clock &&
+	    is_near_file_time(&clocks->deps, known, wall_ns, STEERED_NS))
+		return 0;
+	return wall_ns;
 }
 
 /* 0: this node abstains. */
 static int64_t read_wall_ns(struct wallclocks *clocks,
 			    const struct query_state *known)
 {
-	const int64_t wall_ns = read_utc_ns(clocks->deps.rt);
-	const int64_t offset_ns = wall_ns - clock_raw_ns();
+	const struct runtime *rt = clocks->deps.rt;
+	const int64_t wall_ns = has_reference(rt)
+					? vote_by_reference_ns(clocks, known)
+					: vote_by_host_ns(clocks, known);
 
-	if (wall_ns < WALL_LEAST_NS)
-		return 0;
-	/* Clock pages follow a reference that steps back, and so must files. */
-	if (offset_ns < clocks->wall_offset_ns - NS_PER_SEC &&
-	    !has_reference(clocks->deps.rt))
-		clocks->set_back = true;
-	clocks->wall_offset_ns = offset_ns;
-	if (!clocks->deps.rt->config->time_sync.follow_wall_clock ||
-	    is_steered(&clocks->deps, known, wall_ns))
+	if (wall_ns < WALL_LEAST_NS || !rt->config->time_sync.follow_wall_clock)
 		return 0;
 	return wall_ns;
 }
@@ -297,6 +322,16 @@ static void propose_order(struct wallclocks *clocks, const struct present *now,
 	propose(clocks, &command);
 }
 
+/* A node without UTC shows the shift, and relies on a promise. Orders are
+ * announced until the last such promise has ended. */
+static bool all_show_utc(const struct wallclocks *clocks,
+			 const struct present *now)
+{
+	return has_reference(clocks->deps.rt) &&
+	       now->raw_ns - clocks->lacked_utc_raw_ns >
+		       UTC_SPREADS_NS + SHIFTLINE_LEAD_NS;
+}
+
 static void decide_order(struct wallclocks *clocks, const struct present *now)
 {
 	const struct wallsteer_round round = {
@@ -304,7 +339,7 @@ static void decide_order(struct wallclocks *clocks, const struct present *now)
 		.count = clocks->round.vote_count,
 		.voter_count = clocks->round.voter_count,
 		.ts_ns = clocks->round.began_ts_ns,
-		.of_reference = has_reference(clocks->deps.rt),
+		.of_reference = all_show_utc(clocks, now),
 		.floor_ns = now->raw_ns - clocks->later_raw_ns < UNDO_NS
 				    ? clocks->found_ns
 				    : INT64_MAX,
@@ -538,6 +573,8 @@ struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps)
 	if (!clocks)
 		return NULL;
 	clocks->deps = *deps;
+	clocks->started_raw_ns = clock_raw_ns();
+	clocks->lacked_utc_raw_ns = clocks->started_raw_ns;
 	clocks->found_ns = INT64_MAX;
 	if (read_state(deps, &state)) {
 		clocks->found_epoch = state.epoch;

@@ -905,8 +905,11 @@ static void servers_that_cannot_be_are_refused(void **state)
 {
 	static struct config c;
 	static const char *const wrong[] = {
-		"time..example.net", "192.0.2.1:0",	  "192.0.2.1:123x",
-		"[2001:db8::1",	     "a b c d e f g h i",
+		"time..example.net",
+		"192.0.2.1:0",
+		"192.0.2.1:123x",
+		"[2001:db8::1",
+		"1.1.1.1 1.1.1.2 1.1.1.3 1.1.1.4 1.1.1.5",
 	};
 
 	(void)state;

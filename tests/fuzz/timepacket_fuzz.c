@@ -116,7 +116,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 		/* Nobody sealed it. */
 		if (auth_check(&auth, &head, data) == RFS_ERR_OK)
 			abort();
-		(void)!packet_parse_request(data, &head, &follow_up);
+		(void)!packet_parse_request(data, &head, &follow_up,
+					    &(bool){false});
 		(void)!packet_parse_follow_up(data, &head, &answer.t3_ns);
 		(void)!packet_parse_reply(data, &head, &answer);
 		show_shift((struct bytes){data + TIMEPACKET_BODY_AT,

@@ -89,37 +89,27 @@ static void cluster_time_from_before_a_suspend_is_not_used(void **state)
 	assert_true(now.usable);
 }
 
-static bool is_usable_at(struct fixture *f, uint64_t epoch,
-			 enum clock_quality quality, uint32_t disruptions)
+static void utc_is_a_seed_and_no_cluster_time(void **state)
 {
+	struct fixture *f = *state;
 	struct clock_sample sample = {
-		.quality = quality,
-		.disruptions = disruptions,
-		.epoch = epoch,
 		.asof_ns = clock_raw_ns(),
 		.void_after_ns = INT64_MAX,
+		.utc = {CLOCK_SYNCED, NS_PER_SEC, .life_ms = UINT32_MAX},
 	};
 	struct raft_now now;
 
 	clockpage_write(f->clock, &sample);
 	pages_now(f->pages, &now);
-	assert_int_equal(interval_is_empty(now.cluster),
-			 quality != CLOCK_SYNCED);
-	return now.usable;
-}
+	assert_false(now.usable);
+	assert_in_range(now.utc_ns - now.raw_ns, NS_PER_SEC, NS_PER_SEC + 2);
 
-static void a_step_of_utc_leaves_the_clock_usable(void **state)
-{
-	const uint64_t utc = UINT64_C(1) << 62;
-	struct fixture *f = *state;
-
-	assert_true(is_usable_at(f, 1, CLOCK_SYNCED, 1));
-	assert_false(is_usable_at(f, 1, CLOCK_UNSYNCED, 1));
-	assert_false(is_usable_at(f, utc, CLOCK_UNSYNCED, 1));
-	assert_true(is_usable_at(f, utc, CLOCK_SYNCED, 1));
-	assert_true(is_usable_at(f, utc, CLOCK_UNSYNCED, 1));
-	assert_false(is_usable_at(f, utc, CLOCK_DISRUPTED, 1));
-	assert_false(is_usable_at(f, utc, CLOCK_UNSYNCED, 2));
+	sample.quality = CLOCK_SYNCED;
+	sample.utc = (struct clock_utc){0};
+	clockpage_write(f->clock, &sample);
+	pages_now(f->pages, &now);
+	assert_true(now.usable);
+	assert_int_equal(now.utc_ns, 0);
 }
 
 static void timesyncd_is_not_told_a_hidden_epoch(void **state)
@@ -153,7 +143,7 @@ int main(void)
 			cluster_time_from_before_a_suspend_is_not_used, begin,
 			end),
 		cmocka_unit_test_setup_teardown(
-			a_step_of_utc_leaves_the_clock_usable, begin, end),
+			utc_is_a_seed_and_no_cluster_time, begin, end),
 		cmocka_unit_test_setup_teardown(
 			timesyncd_is_not_told_a_hidden_epoch, begin, end),
 	};

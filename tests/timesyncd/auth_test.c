@@ -68,7 +68,8 @@ static void what_one_seals_the_other_accepts(void **state)
 	assert_int_equal(head.counter, 77);
 	assert_int_equal(head.nonce, 0x1122334455667788);
 	assert_int_equal(auth_check(&pair.b, &head, packet), RFS_ERR_OK);
-	assert_int_equal(packet_parse_request(packet, &head, &(bool){false}),
+	assert_int_equal(packet_parse_request(packet, &head, &(bool){false},
+					      &(bool){false}),
 			 RFS_ERR_OK);
 }
 

@@ -7,8 +7,6 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include <time.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -565,12 +563,6 @@ static void other_announcements_are_ignored(void **state)
 	begin();
 	assert_int_equal(clock_of(0)->leap, TIMESYNC_LEAP_NONE);
 
-	plan(1, 3); /* for 30 November, when none is made */
-	w.start_ns -= 31 * 86400 * S;
-	announce(3, TIMESYNC_LEAP_INSERT);
-	begin();
-	assert_int_equal(clock_of(0)->leap, TIMESYNC_LEAP_NONE);
-
 	plan(3, 1); /* withdrawn */
 	announce(1, TIMESYNC_LEAP_INSERT);
 	begin();
@@ -643,23 +635,20 @@ static void the_majority_decides_between_smear_and_step(void **state)
 	assert_true(w.widest_ns < 10 * NS_PER_MS);
 }
 
-static void only_june_and_december_end_with_a_leap(void **state)
+static void months_end_where_the_calendar_says(void **state)
 {
 	const int64_t day_ns = 86400 * S;
+	const int64_t march_2028_ns = NEW_YEAR_NS + (365 + 31 + 29) * day_ns;
 
 	(void)state;
-	for (int64_t day = 0; day < 140 * 366; day++) {
-		time_t tomorrow_s = (day + 1) * 86400;
-		const struct tm *date = gmtime(&tomorrow_s);
-		bool leaps = date->tm_mday == 1 && date->tm_mon % 6 == 0;
-		int64_t midnight_ns = leaps ? tomorrow_s * S : 0;
-
-		assert_int_equal(leap_midnight_ns(day * day_ns), midnight_ns);
-		assert_int_equal(leap_midnight_ns(tomorrow_s * S - 1),
-				 midnight_ns);
-	}
-	assert_int_equal(leap_midnight_ns(-1), 0);
-	assert_int_equal(leap_midnight_ns(INT64_MAX), 0);
+	assert_int_equal(leap_month_end_ns(NEW_YEAR_NS - 1), NEW_YEAR_NS);
+	assert_int_equal(leap_month_end_ns(NEW_YEAR_NS - day_ns), NEW_YEAR_NS);
+	assert_int_equal(leap_month_end_ns(NEW_YEAR_NS - day_ns - 1), 0);
+	assert_int_equal(leap_month_end_ns(NEW_YEAR_NS), 0);
+	assert_int_equal(leap_month_end_ns(march_2028_ns - 1), march_2028_ns);
+	assert_int_equal(leap_month_end_ns(march_2028_ns - day_ns - 1), 0);
+	assert_int_equal(leap_month_end_ns(-1), 0);
+	assert_int_equal(leap_month_end_ns(INT64_MAX), 0);
 }
 
 int main(void)
@@ -683,7 +672,7 @@ int main(void)
 			a_page_that_nobody_rewrites_ends_before_the_leap),
 		cmocka_unit_test(a_node_may_start_during_the_leap),
 		cmocka_unit_test(the_majority_decides_between_smear_and_step),
-		cmocka_unit_test(only_june_and_december_end_with_a_leap),
+		cmocka_unit_test(months_end_where_the_calendar_says),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, clear);

@@ -265,8 +265,7 @@ static int64_t upper_ns(const struct timesync_clock *clock, int64_t raw_ns)
 	       units_scale_ppb(age_ns, pace_ppb) + rounding_ns;
 }
 
-static bool take_over(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
-		      struct timesync_event *event)
+static void begin_round(struct carrier *c, int64_t wall_ns)
 {
 	uint64_t highest = c->epoch > c->highest ? c->epoch : c->highest;
 	uint64_t round = highest / RANKS + 1;
@@ -276,6 +275,12 @@ static bool take_over(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 		round = by_wall;
 	c->epoch = round * RANKS + c->rank + 1;
 	c->highest = c->epoch;
+}
+
+static bool take_over(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
+		      struct timesync_event *event)
+{
+	begin_round(c, wall_ns);
 	c->leads = true;
 	c->hopeful = false;
 	c->anchor_raw_ns = raw_ns;
@@ -283,6 +288,27 @@ static bool take_over(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	story(&c->story, "carries the timeline from now on, epoch %" PRIu64
 	      ", %s", c->epoch, c->remembers ? "continued" :
 					       "seeded from the wall clock");
+	return tell(c, raw_ns, event);
+}
+
+bool carrier_follow_utc(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
+			const struct timesync_clock *utc,
+			struct timesync_event *event)
+{
+	if (utc == NULL || utc->quality != TIMESYNC_SYNCED || !c->leads ||
+	    raw_ns - c->anchor_raw_ns < CARRIER_START_NS)
+		return false;
+	const struct interval now = timesync_clock_at(utc, raw_ns);
+
+	if (interval_is_empty(now) ||
+	    interval_contains(interval_widen(now, CARRIER_ASTRAY_NS),
+			      c->anchor_ts_ns + (raw_ns - c->anchor_raw_ns)))
+		return false;
+	begin_round(c, wall_ns);
+	c->anchor_raw_ns = raw_ns;
+	c->anchor_ts_ns = now.low_ns + (now.high_ns - now.low_ns) / 2;
+	story(&c->story, "begins the timeline anew at UTC, epoch %" PRIu64,
+	      c->epoch);
 	return tell(c, raw_ns, event);
 }
 

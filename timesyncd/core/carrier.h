@@ -47,6 +47,7 @@
 #define CARRIER_SETTLE_NS (500 * NS_PER_MS)
 #define CARRIER_START_NS  (2500 * NS_PER_MS)
 #define CARRIER_RETURN_NS (10 * NS_PER_SEC)
+#define CARRIER_ASTRAY_NS (100 * NS_PER_MS)
 
 /* What another node said in its last answer. */
 struct carrier_report {
@@ -102,6 +103,13 @@ bool carrier_step(struct carrier *carrier, int64_t raw_ns, int64_t wall_ns,
 		  const struct timesync_clock *clock,
 		  const struct timesync_peer_view *views, uint32_t view_count,
 		  struct timesync_event *event);
+
+/* A mesh has no shift. So while UTC has a bound, the carrier begins a new epoch
+ * at UTC whenever the timeline is CARRIER_ASTRAY_NS from it; nobody reads the
+ * timeline then. utc may be NULL. The result is as that of carrier_step(). */
+bool carrier_follow_utc(struct carrier *carrier, int64_t raw_ns,
+			int64_t wall_ns, const struct timesync_clock *utc,
+			struct timesync_event *event);
 
 /* The node that carries an epoch; 0: no such number. */
 uint32_t carrier_of(const struct carrier *carrier, uint64_t epoch);

@@ -260,7 +260,7 @@ static void show_shifted(struct scale *scale,
 		show_nothing(scale, timeline, raw_ns);
 }
 
-/* A mesh, an external reference, or a leader of an earlier release. */
+/* A mesh, UTC on a follower, or a leader of an earlier release. */
 static bool is_plain(const struct shiftline_promise *promise)
 {
 	return promise->line.serial == 0 && promise->until_ts_ns == INT64_MAX;

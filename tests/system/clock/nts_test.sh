@@ -77,11 +77,7 @@ launch web 2 openssl s_server -quiet -www -accept 4464 -cert "$W/tls/server.pem"
 for port in 2001 2002; do
 	launch "liar$port" 2 python3 tests/system/clock/ntp.py serve 10.77.7.2 $port 10
 done
-for last in 11 12 13 14 15; do # two are wrong, so one of them gets a seat
-	launch "member$last" 2 python3 tests/system/clock/ntp.py serve "10.77.7.$last" 2003 \
-		$((last < 13 ? last : 0))
-done
-wait_until 20 for_each listens 53 446{0..4} 2001 2002 2003
+wait_until 20 for_each listens 53 446{0..4} 2001 2002
 ok "the servers listen" $?
 
 # -- standalone daemons, judged at the end -------------------------------------
@@ -109,7 +105,6 @@ alone reloaded "$YEAR_NS" 10.77.7.2 'nts_ca = /etc/ssl/certs/ca-certificates.crt
 alone behind $((-10 * YEAR_NS)) nts://nts.test
 alone bootstrap $((-10 * YEAR_NS)) nts://nts.test 'nts_bootstrap = true'
 alone outdated 0 nts://nts.test:4462 "nts_bootstrap = true nts_ca = \"$W/tls/stranger.pem\""
-alone mixed 0 pool://pool.test:2003
 alone twice 0 'nts://nts.test nts://10.77.7.13'
 
 # -- a node: names, pools and reloads ------------------------------------------
@@ -168,9 +163,6 @@ clock sources
 [ "$(child_pid 1 timesyncd)" = "$daemon" ] &&
 	! grep -E 'clock (UNSYNCED|DISRUPTED), was (SYNCED|HOLDOVER)' "$W/n1/log"
 ok "the daemon and its bound have lasted through all reloads" $?
-
-logs mixed 'replacing 10.77.7.1[12]: no majority' && logs mixed 'clock SYNCED'
-ok "a member of a pool with a wrong clock is replaced" $?
 
 # -- the node with NTS ---------------------------------------------------------
 stop 1

@@ -114,8 +114,7 @@ end_hosts
 
 # A mesh, whose first node also serves NTP to a cluster of one with that reference.
 rm "$W/pages"
-mesh=$(for n in 1 2 3; do node_section "m$n" $n 127.0.0.1 "73${n}0"; done
-	client_section leaves; client_section serving)
+mesh=$(for n in 1 2 3; do node_section "m$n" $n 127.0.0.1 "73${n}0"; done; client_section leaves)
 utc="$(node_section u 1 127.0.0.1 7340) $(client_section leaves)"
 ntp='reference = "ntp" servers = "127.0.0.1:7123"'
 time_sync='min_peers = 2 serve_ntp = 7123' host m1 m1 a "$mesh"
@@ -123,22 +122,17 @@ for n in 2 3; do time_sync='min_peers = 2' host "m$n" "m$n" a "$mesh"; done
 time_sync=$ntp host u u a "$utc"
 time_sync=$ntp host of-utc leaves a "$utc"
 host of-mesh leaves a "$mesh"
-time_sync='serve_ntp = 123' host serving serving a "$mesh"
 host misled leaves a "${utc/$(key_line u)/$(key_line m1)}"
 host lost leaves a "${utc/7342/7399}"
 for n in 1 2 3; do run_alone "m$n" node $((n * 40 - 70)); done
 run_alone u node -20
 run_alone of-mesh leaf -70
-run_alone serving leaf 0
 run_alone of-utc leaf 90
 run_alone misled leaf 0
 run_alone lost leaf 1
 start_checker
 await follows of-mesh "m1 m2 m3"
 ok "a follower of a standalone mesh" $?
-has_stratum() { python3 tests/system/clock/ntp.py query 127.0.0.1 | grep -q "^0 $1 "; }
-await has_stratum 11
-ok "a follower serves NTP one stratum below the carrier" $?
 await follows of-utc u && of of-utc '.epoch > 1e18' >/dev/null
 ok "a follower of a node with reference ntp" $?
 await says misled 'node u: .*its key in this host.s configuration is wrong' &&
@@ -150,9 +144,5 @@ await of of-mesh ".quality == \"SYNCED\" and .epoch > $epoch"
 ok "the follower gets the epoch of the mesh's next carrier" $?
 end_checker
 ok "their intervals held" $?
-end_host m2 KILL
-end_host m3 KILL
-await has_stratum 15
-ok "without sources it serves the last stratum" $?
 await says lost 'no time from u: has never answered.*older than release'
 ok "so does a node that is silent" $?

@@ -1,0 +1,114 @@
+/* When to change between the two clocks, and how readers learn of it. */
+#include "timesyncd/core/fallback.h"
+
+#include <stddef.h>
+
+#include "timesyncd/core/reference.h"
+
+/* The page is rewritten once a second, and must not expire in between. */
+#define LEAVE_BEFORE_NS (3 * NS_PER_SEC / 2)
+/* More than that, so that a bound near its end causes one change only. */
+#define RETURN_FOR_NS (8 * NS_PER_SEC)
+
+static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
+{
+	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
+}
+
+static bool lasts(const struct timesync_clock *utc, int64_t raw_ns,
+		  int64_t for_ns)
+{
+	return has_bound(utc, raw_ns) && (utc->quality == TIMESYNC_SYNCED ||
+					  utc->void_after_ns - raw_ns > for_ns);
+}
+
+static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
+		       const struct timesync_clock *utc, bool stepping,
+		       int64_t raw_ns)
+{
+	if (!f->began || utc->disruptions != f->utc_disruptions)
+		f->patient_until_ns = raw_ns + FALLBACK_PATIENCE_NS;
+	f->began = true;
+	f->utc_disruptions = utc->disruptions;
+	if (has_bound(utc, raw_ns))
+		f->bounded_ns = raw_ns;
+	if (f->on)
+		return !lasts(utc, raw_ns, RETURN_FOR_NS);
+	if (raw_ns < f->patient_until_ns ||
+	    (stepping && raw_ns - f->bounded_ns < FALLBACK_STEP_NS))
+		return false;
+	return !lasts(utc, raw_ns, LEAVE_BEFORE_NS) &&
+	       has_bound(shifted, raw_ns);
+}
+
+/* The two sources count apart, and a follower's count falls with the steps of
+ * a shift that it leaves. The counter that is shown only rises. */
+static uint32_t new_disruptions(struct fallback *f, uint32_t count,
+				bool same_source)
+{
+	const int32_t more = (int32_t)(count - f->source_disruptions);
+
+	f->source_disruptions = count;
+	if (!same_source)
+		return 0;
+	return more >= 0 ? (uint32_t)more : 1;
+}
+
+/* True: this sample is the first after a change to or from UTC. */
+static bool note_change(struct fallback *f)
+{
+	const bool is_utc = f->shown.epoch == REFERENCE_EPOCH;
+	const bool changed = f->bounded_epoch != 0 &&
+			     is_utc != (f->bounded_epoch == REFERENCE_EPOCH);
+
+	f->bounded_epoch = f->shown.epoch;
+	/* Sources that are SYNCED without UTC no longer have a reference. */
+	f->lost = !is_utc && (f->lost || changed) &&
+		  f->shown.quality != TIMESYNC_SYNCED;
+	return changed;
+}
+
+static void cap_quality(struct timesync_clock *clock)
+{
+	if (clock->quality == TIMESYNC_SYNCED)
+		clock->quality = TIMESYNC_HOLDOVER;
+}
+
+const struct timesync_clock *fallback_show(struct fallback *f,
+					   const struct timesync_clock *shifted,
+					   const struct timesync_clock *utc,
+					   bool stepping, int64_t raw_ns)
+{
+	const bool was_on = f->on;
+	uint32_t disruptions = f->shown.disruptions;
+
+	f->on = utc != NULL && falls_back(f, shifted, utc, stepping, raw_ns);
+	if (utc != NULL && !f->on) {
+		f->shown = *utc;
+		f->shown.disruptions += utc->steps_back;
+	} else {
+		f->shown = *shifted;
+	}
+	if (f->on)
+		cap_quality(&f->shown);
+	disruptions += new_disruptions(f, f->shown.disruptions, f->on == was_on);
+	if (has_bound(&f->shown, raw_ns))
+		disruptions += note_change(f);
+	f->lost |= f->on;
+	f->shown.disruptions = disruptions;
+	return &f->shown;
+}
+
+struct timesync_clock fallback_served(const struct fallback *f,
+				      const struct timesync_clock *timeline,
+				      const struct timesync_clock *utc)
+{
+	struct timesync_clock served = utc == NULL || f->on ? *timeline : *utc;
+
+	if (f->on)
+		cap_quality(&served);
+	/* A change of the clock must not hide a break of the raw clock. */
+	if (utc != NULL)
+		served.disruptions = timeline->disruptions + utc->disruptions;
+	return served;
+}

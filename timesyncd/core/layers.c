@@ -1,0 +1,184 @@
+/* Routes events to the two instances, and merges their requests. */
+#include "timesyncd/core/layers.h"
+
+#include <sys/param.h>
+
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/state.h"
+
+static void tell_of_timeline(void *ctx, const char *text)
+{
+	const struct layers *layers = ctx;
+
+	story(&layers->story, "timeline: %s", text);
+}
+
+static struct timesync_config
+timeline_config(struct layers *layers, const struct timesync_config *config)
+{
+	struct timesync_config own = *config;
+
+	while (own.peer_count > 0 &&
+	       reference_is_id(own.peers[own.peer_count - 1]))
+		own.peer_count--;
+	layers->story = config->story;
+	if (layers->utc != NULL)
+		own.story = (struct story){.line = tell_of_timeline,
+					   .ctx = layers};
+	return own;
+}
+
+enum rfs_err layers_init(struct layers *layers,
+			 const struct timesync_config *config,
+			 bool has_reference, int64_t raw_ns)
+{
+	struct timesync_config own = *config;
+
+	*layers = (struct layers){0};
+	if (has_reference) {
+		layers->utc = timesync_new(config, raw_ns);
+		if (layers->utc == NULL)
+			return RFS_ERR_NOMEM;
+		own = timeline_config(layers, config);
+	}
+	layers->timeline = timesync_new(&own, raw_ns);
+	return layers->timeline != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
+}
+
+void layers_fini(struct layers *layers)
+{
+	timesync_free(layers->timeline);
+	timesync_free(layers->utc);
+	*layers = (struct layers){0};
+}
+
+void layers_configure(struct layers *layers,
+		      const struct timesync_config *config)
+{
+	struct timesync_config own = *config;
+
+	if (layers->utc != NULL) {
+		timesync_configure(layers->utc, config);
+		own = timeline_config(layers, config);
+	}
+	timesync_configure(layers->timeline, &own);
+}
+
+/* -- events ---------------------------------------------------------------- */
+
+/* The exchange still measures the node's raw clock, but has no claim. */
+static struct timesync_clock without_claim(const struct timesync_clock *clock)
+{
+	return (struct timesync_clock){
+		.quality = clock->quality == TIMESYNC_DISRUPTED
+				   ? TIMESYNC_DISRUPTED
+				   : TIMESYNC_UNSYNCED,
+		.disruptions = clock->disruptions,
+	};
+}
+
+static void split_clocks(const struct timesync_clock *server_utc,
+			 struct timesync_clock *timeline,
+			 struct timesync_clock *utc)
+{
+	if (server_utc != NULL)
+		*utc = *server_utc;
+	else if (timeline->epoch == REFERENCE_EPOCH)
+		*timeline = without_claim(timeline);
+	else
+		*utc = without_claim(utc);
+}
+
+/* Both begin as copies of one event. An instance that it does not concern gets
+ * a TICK, which renews its deadline. */
+static void route(const struct timesync_clock *server_utc,
+		  struct timesync_event *timeline, struct timesync_event *utc)
+{
+	switch (timeline->type) {
+	case TIMESYNC_EV_REPLY:
+	case TIMESYNC_EV_REFINED:
+	case TIMESYNC_EV_FOLLOW_UP:
+	case TIMESYNC_EV_SERVED:
+		if (reference_is_id(timeline->reply.peer))
+			timeline->type = TIMESYNC_EV_TICK;
+		else
+			split_clocks(server_utc, &timeline->reply.server_clock,
+				     &utc->reply.server_clock);
+		break;
+	case TIMESYNC_EV_TIMEOUT:
+		if (reference_is_id(timeline->peer))
+			timeline->type = TIMESYNC_EV_TICK;
+		break;
+	case TIMESYNC_EV_EPOCH:
+		if (timeline->epoch.epoch == REFERENCE_EPOCH)
+			timeline->type = TIMESYNC_EV_TICK;
+		else
+			utc->type = TIMESYNC_EV_TICK;
+		break;
+	case TIMESYNC_EV_HURRY:
+	case TIMESYNC_EV_ASK_ALL:
+		utc->type = TIMESYNC_EV_TICK;
+		break;
+	default:
+		break;
+	}
+}
+
+/* -- requests -------------------------------------------------------------- */
+
+/* Makes `t` await an answer that the other instance has asked for. False: it
+ * has asked itself. */
+static bool await_too(struct timesync *t, uint32_t id, int64_t raw_ns)
+{
+	struct peer *peer = state_peer(t, id);
+
+	if (peer == NULL)
+		return true;
+	if (peer->schedule.outstanding)
+		return false;
+	schedule_sent(&peer->schedule, raw_ns);
+	return true;
+}
+
+/* The timeline chooses the max_peers nodes for both. */
+static void share_choice(struct layers *layers)
+{
+	for (uint32_t i = 0; i < layers->timeline->peer_count; i++) {
+		const struct peer *own = &layers->timeline->peers[i];
+		struct peer *other = state_peer(layers->utc, own->id);
+
+		if (other != NULL)
+			other->chosen = own->chosen;
+	}
+}
+
+void layers_step(struct layers *layers, const struct timesync_event *event,
+		 const struct timesync_clock *server_utc,
+		 struct timesync_effects *effects)
+{
+	struct timesync_event for_timeline, for_utc;
+	struct timesync_effects of_utc;
+
+	if (layers->utc == NULL) {
+		timesync_step(layers->timeline, event, effects);
+		return;
+	}
+	for_timeline = for_utc = *event;
+	route(server_utc, &for_timeline, &for_utc);
+	timesync_step(layers->timeline, &for_timeline, effects);
+	share_choice(layers);
+	timesync_step(layers->utc, &for_utc, &of_utc);
+
+	for (uint32_t i = 0; i < effects->ask_count; i++)
+		(void)await_too(layers->utc, effects->ask[i], event->raw_ns);
+	for (uint32_t i = 0; i < of_utc.ask_count; i++)
+		if (await_too(layers->timeline, of_utc.ask[i], event->raw_ns))
+			effects->ask[effects->ask_count++] = of_utc.ask[i];
+	effects->publish |= of_utc.publish;
+	effects->deadline_ns = MIN(effects->deadline_ns, of_utc.deadline_ns);
+}
+
+bool layers_utc_is_stepping(const struct layers *layers)
+{
+	return layers->utc != NULL && layers->utc->discipline.catching_up;
+}
