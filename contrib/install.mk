@@ -16,6 +16,7 @@ D_SLEEP    = $(DESTDIR)/usr/lib/systemd/system-sleep
 # systemd reads units, and ld.so libraries, from some prefixes only.
 IN_USR    := $(filter /usr /usr/local,$(PREFIX))
 D_SYSTEMD  = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib/systemd/system,/etc/systemd/system)
+D_UDEV     = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib,/etc)/udev/rules.d
 
 EXTRA_CFLAGS += -DRAFTFS_VERSION='"$(VERSION)"' \
 	-DRAFTFS_SBINDIR='"$(PREFIX)/sbin"'
@@ -111,9 +112,10 @@ install-doc: install-systemd
 install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
 	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
-		raftfs-follower.service; do \
+		raftfs-follower.service raftfs-time-wait.service; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
+	$(INSTALL) -D -m 644 -t $(D_UDEV) contrib/systemd/45-raftfs.rules
 	$(INSTALL) -d $(D_SYSTEMD)/raftfs.service.wants
 	for job in raftfs-backup raftfs-snapshot; do \
 		$(in_place) contrib/systemd/$$job.service >$(D_SYSTEMD)/$$job.service && \

@@ -10,6 +10,7 @@
 #include "common/os/logfile.h"
 #include "common/os/names.h"
 #include "common/os/process.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 
 /* A daemon that lost its supervisor is about to stop. */
@@ -47,6 +48,8 @@ static enum rfs_err take_early(struct supervised *supervised,
 	*started = handout.kind == HANDOUT_START;
 	if (handout.kind == HANDOUT_CONFIG) {
 		err = load(fd, config);
+		if (err == RFS_ERR_OK)
+			vmclock_watch(config->time_sync.vmclock);
 		supervised->config = config;
 	} else if (handout.kind == HANDOUT_NAMES) {
 		names_import(fd);

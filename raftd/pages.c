@@ -6,6 +6,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
@@ -14,6 +15,7 @@ struct pages {
 	const struct clockpage *clock;
 	uint32_t disruptions; /* last read: stays when the page goes */
 	int64_t slept_ns;     /* as it was first read since the last suspend */
+	uint64_t vm_marker;   /* as it was last read */
 	int64_t last_raw_ns;
 	struct conspage *consensus;
 	struct cons_sample written;
@@ -28,6 +30,7 @@ struct pages *pages_new(uint32_t node, uint64_t incarnation)
 	pages->written.node = node;
 	pages->written.incarnation = incarnation;
 	pages->slept_ns = clock_slept_ns();
+	pages->vm_marker = vmclock_marker();
 	return pages;
 }
 
@@ -101,11 +104,19 @@ void pages_now(struct pages *pages, struct raft_now *now)
 	/* After the raw clock, see clock_slept_ns(). */
 	if (clock_slept_since(pages->slept_ns))
 		pages->slept_ns = clock_slept_ns();
+	/* A migration is a suspend of unknown length. Any change tells the core.
+	 */
+	if (vmclock_moved_since(pages->vm_marker)) {
+		pages->vm_marker = vmclock_marker();
+		pages->slept_ns++;
+	}
 	now->slept_ns = pages->slept_ns;
 	if (have)
 		pages->disruptions = sample.disruptions;
 	now->disruptions = pages->disruptions;
 	if (!have || is_from_before_suspend(&sample, pages->slept_ns))
+		return;
+	if (vmclock_moved_since(sample.vm_marker))
 		return;
 	const struct interval utc = clock_sample_utc_at(&sample, now->raw_ns);
 

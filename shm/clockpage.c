@@ -50,6 +50,7 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	s->disruptions = SEQLOCK_GET(page->disruptions);
 	s->wall_offset_ns = SEQLOCK_GET(page->wall_offset_ns);
 	s->slept_ns = SEQLOCK_GET(page->slept_ns);
+	s->vm_marker = SEQLOCK_GET(page->vm_marker);
 	s->part_delay_ns = SEQLOCK_GET(page->part_delay_ns);
 	s->part_dispersion_ns = SEQLOCK_GET(page->part_dispersion_ns);
 	s->part_drift_ns = SEQLOCK_GET(page->part_drift_ns);
@@ -134,6 +135,7 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	SEQLOCK_PUT(page->disruptions, s->disruptions);
 	SEQLOCK_PUT(page->wall_offset_ns, s->wall_offset_ns);
 	SEQLOCK_PUT(page->slept_ns, s->slept_ns);
+	SEQLOCK_PUT(page->vm_marker, s->vm_marker);
 	SEQLOCK_PUT(page->part_delay_ns, s->part_delay_ns);
 	SEQLOCK_PUT(page->part_dispersion_ns, s->part_dispersion_ns);
 	SEQLOCK_PUT(page->part_drift_ns, s->part_drift_ns);

@@ -12,7 +12,8 @@
  * Raft leader of that term. Sign: offset_ns > 0 means the cluster is ahead of
  * this node's raw clock. From void_after_ns on, and while quality is UNSYNCED
  * or DISRUPTED, there is no bound. Nor is there one when the machine was
- * suspended since slept_ns: raw stood still meanwhile. Layout:
+ * suspended since slept_ns: raw stood still meanwhile. The same holds after a
+ * migration, when VMClock's marker is no longer vm_marker. Layout:
  * raftfs-clockpage(5).
  */
 #ifndef RAFTFS_SHM_CLOCKPAGE_H
@@ -70,11 +71,11 @@ struct clock_tsc {
  *
  * All zero: no bound to UTC. Writers before 0.9.0 leave it so. */
 struct clock_utc {
-	enum clock_quality quality;
 	int64_t offset_ns;
 	uint32_t bound_ns;
 	uint32_t growth_ppb;
 	uint32_t life_ms;
+	enum clock_quality quality;
 };
 
 /* A copy of the published clock, for readers. */
@@ -91,6 +92,7 @@ struct clock_sample {
 	int64_t wall_offset_ns; /* wall - raw at asof, for humans */
 	int64_t slept_ns; /* clock_slept_ns() up to which the sample accounts for
 			   * suspends; 0: unknown */
+	uint64_t vm_marker; /* vmclock_marker(), likewise for migrations */
 	int64_t part_delay_ns;
 	int64_t part_dispersion_ns;
 	int64_t part_drift_ns;
@@ -154,9 +156,13 @@ struct clockpage {
 	_Atomic uint32_t utc_growth_ppb;
 	_Atomic uint32_t utc_life_ms;
 	_Atomic uint32_t utc_quality;
+	/* offset 320: zero in the pages of writers before 0.9.0 */
+	_Atomic uint64_t vm_marker;
+	uint8_t reserved1[56];
 } __attribute__((aligned(64)));
 
-_Static_assert(sizeof(struct clockpage) == 320, "five cache lines");
+_Static_assert(sizeof(struct clockpage) == 384, "six cache lines");
+_Static_assert(offsetof(struct clockpage, vm_marker) == 320, "layout v2");
 _Static_assert(offsetof(struct clockpage, seq) == 64, "layout v2");
 _Static_assert(offsetof(struct clockpage, epoch) == 72, "layout v2");
 _Static_assert(offsetof(struct clockpage, asof_ns) == 80, "layout v2");

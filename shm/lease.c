@@ -2,6 +2,7 @@
 #include "shm/lease.h"
 
 #include "common/os/clock.h"
+#include "common/os/vmclock.h"
 
 bool lease_holds(const struct cons_sample *cons,
 		 const struct clock_sample *clock, int64_t raw_now_ns,
@@ -29,6 +30,10 @@ bool lease_check(const struct conspage *cons_page,
 	int64_t now_ns = clock_raw_ns();
 	bool slept = clock_slept_since(cons.lease_slept_ns);
 
+	/* Once timesyncd has seen a migration, its count of disruptions ends the
+	 * lease. A process that lacks timesyncd's device has no lease at all. */
+	if (clock.vm_marker != 0 && clock.vm_marker != vmclock_marker())
+		return false;
 	if (!lease_holds(&cons, &clock, now_ns, slept))
 		return false;
 	*point = (struct lease_point){

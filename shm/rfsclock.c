@@ -14,6 +14,7 @@
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/tsc.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 #include "shm/clockpage.h"
 #include "shm/clockuse.h"
@@ -178,6 +179,7 @@ static int map_path(const char *path, struct stat *file,
 	close(fd);
 	if (err != 0)
 		return err;
+	vmclock_watch_beside(path);
 	*file = found;
 	*page = map;
 	return 0;
@@ -394,7 +396,8 @@ static void fill_interval(struct rfsclock *clock, struct rfsclock_interval *now,
 			  const struct clock_sample *sample, int64_t raw_ns)
 {
 	struct interval at = clock_sample_at(sample, raw_ns);
-	bool slept = clock_slept_since(sample->slept_ns);
+	bool slept = clock_slept_since(sample->slept_ns) ||
+		     vmclock_moved_since(sample->vm_marker);
 	bool usable = !interval_is_empty(at) && !atomic_load(&clock->alien) &&
 		      !slept;
 
@@ -462,6 +465,26 @@ static inline bool was_awake(struct rfsclock *clock,
 	       is_awake(clock, page, seq, raw_ns);
 }
 
+static __attribute__((noinline)) int
+confirm_marker(struct rfsclock *clock, const struct clockpage *page,
+	       uint64_t seq, struct rfsclock_interval *now)
+{
+	/* The marker must belong to the sample that was read. */
+	if (!vmclock_moved_since(SEQLOCK_GET(page->vm_marker)) &&
+	    seqlock_read_end(&page->seq, (uint32_t)seq))
+		return 0;
+	return now_slowly(clock, now);
+}
+
+/* Ends each fast reading. After a migration neither raw nor the TSC is right. */
+ALWAYS_INLINE int confirm(struct rfsclock *clock, const struct clockpage *page,
+			  uint64_t seq, struct rfsclock_interval *now)
+{
+	return LIKELY(!vmclock_is_watched())
+		       ? 0
+		       : confirm_marker(clock, page, seq, now);
+}
+
 static int now_by_raw(struct rfsclock *clock, struct rfsclock_interval *now)
 {
 	struct timespec raw;
@@ -473,7 +496,7 @@ static int now_by_raw(struct rfsclock *clock, struct rfsclock_interval *now)
 
 	if (read_bounds(page, seq, &raw, now) && still(clock, page) &&
 	    was_awake(clock, page, seq, &raw))
-		return 0;
+		return confirm(clock, page, seq, now);
 	return now_slowly(clock, now);
 }
 
@@ -488,7 +511,7 @@ now_by_slow_tsc(struct rfsclock *clock, uint64_t cycles,
 
 	cycles <<= SEQLOCK_GET(page->tsc_shift) % 64;
 	if (read_line(page, seq, cycles, now) && still(clock, page))
-		return 0;
+		return confirm(clock, page, seq, now);
 	return now_by_raw(clock, now);
 }
 
@@ -503,7 +526,7 @@ now_at_once(struct rfsclock *clock, struct rfsclock_interval *now)
 	uint64_t seq = SEQLOCK_GET(clock->line_seq);
 
 	if (read_line(page, seq, cycles, now) && still(clock, page))
-		return 0;
+		return confirm(clock, page, seq, now);
 	return now_by_slow_tsc(clock, cycles, now);
 }
 

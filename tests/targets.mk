@@ -30,6 +30,7 @@ help:
 	@echo 'make bench-scale FILES=N GIB=N          very many files, and a very large one'
 	@echo 'make bench-storm MINUTES=N              elections while the host is too busy'
 	@echo 'make bench-hierarchy                   the clock on 100 daemons in three tiers'
+	@echo 'make bench-utc CLKNETSIM=DIR           requests and error to UTC, beside chronyd'
 	@echo 'make bench-races                       rare races of the kernel, with leases and without'
 	@echo 'make bench-idle                        cost and fail-over of an idle cluster'
 	@echo 'make bench-compact                     space and reads after compaction'
@@ -72,7 +73,7 @@ check-full: deps
 .PHONY: check-hosts
 check-hosts: objects-server
 	@sh tests/deps.sh $(BUILD_DEPS) $(HOSTS_DEPS) \
-		$(if $(filter kernel,$(or $(PARTS),kernel)),$(KERNEL_DEPS))
+		$(if $(filter kernel clock,$(or $(PARTS),kernel)),$(KERNEL_DEPS))
 	@$(MAKE) --no-print-directory -j2 $B/raftfs
 	@B=$B bash tests/hosts/run.sh
 

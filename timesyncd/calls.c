@@ -6,8 +6,11 @@
 #include <libgen.h>
 #include <stdio.h>
 
+#include "common/os/config_refclocks.h"
+#include "common/os/config_solo.h"
 #include "common/os/confine.h"
 #include "common/os/resolver.h"
+#include "timesyncd/leaplist.h"
 
 #define CALLS                                                                  \
 	"@epoll", "@receive", "@send", "@read", "@write", "@seek", "@open",    \
@@ -17,14 +20,29 @@
 /* A reload may bring names, so the resolver starts without any. */
 static void confine_paths(const struct config *config)
 {
-	char own[CONFIG_PATH_MAX + 16];
-	struct confine_path paths[CONFINE_AUTHORITIES + 3] = {
-		{own, CONFINE_ALL}};
+	char own[CONFIG_PATH_MAX + 16], path[CONFIG_PATH_MAX];
+	const struct config_refclocks refclocks = config_refclocks_of(config);
+	struct confine_path paths[CONFINE_AUTHORITIES + CONFIG_REFCLOCKS_MAX +
+				  6] = {{own, CONFINE_ALL}};
 	struct confine_path *next = paths + 1;
 
 	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
 	if (config->time_sync.reference == CONFIG_REFERENCE_NTP)
 		resolver_start_helper();
+	for (uint32_t i = 0; i < refclocks.count; i++) {
+		if (refclocks.list[i].kind == CONFIG_REFCLOCK_PHC)
+			*next++ = (struct confine_path){refclocks.list[i].path,
+							CONFINE_READ};
+	}
+	if (config->time_sync.discipline_system_clock || refclocks.count > 0)
+		*next++ = (struct confine_path){LEAPLIST_DIR, CONFINE_READ};
+	/* It has no supervisor, and reads its file itself at a reload. */
+	if (config_is_solo(config)) {
+		snprintf(path, sizeof(path), "%s", config->path);
+		*next++ = (struct confine_path){dirname(path), CONFINE_READ};
+		*next++ =
+			(struct confine_path){config->run_dir, CONFINE_SOCKETS};
+	}
 	if (config_uses_nts(config)) {
 		confine_authorities(next);
 		next += CONFINE_AUTHORITIES;
@@ -42,7 +60,11 @@ void calls_confine_timesyncd(const struct config *config)
 	 * TCP no storage port. */
 	const char *const calls[] = {
 		CALLS,
+		/* Naming a family twice does no harm. */
+		config->time_sync.refclocks[0] != '\0' ? "@chmod" : "@stat",
 		config_uses_nts(config) ? CONFINE_INTERNET : CONFINE_DATAGRAMS,
+		config_is_solo(config) ? "@poll" : "@stat",
+		config_is_solo(config) ? "@readdir" : "@stat",
 		adjusts ? "@adjtime" : NULL,
 		NULL,
 	};
@@ -69,6 +91,7 @@ void calls_confine_follower(const struct config *config)
 		{own, CONFINE_ALL},
 		{config->run_dir, CONFINE_SOCKETS},
 		{dirname(path), CONFINE_READ},
+		{LEAPLIST_DIR, CONFINE_READ},
 		{.path = NULL}});
 	confine_calls(calls);
 }

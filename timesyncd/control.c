@@ -5,6 +5,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/confine.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 #include "proto/activity.h"
 #include "timesyncd/core/reference.h"
@@ -284,6 +285,11 @@ enum rfs_err control_answer_status(void *ctx,
 		fill_references(&answer, count, daemon->references);
 	answer.status.peers = answer.row_pointers;
 	fill_utc(&answer.status, daemon, raw_ns);
+	answer.status.vmclock_fault = (char *)vmclock_fault();
+	answer.status.clockbound_fault =
+		(char *)clockbound_fault(&daemon->clockbound);
+	steer_status(&daemon->steer, shown_utc_clock(&daemon->shown),
+		     &answer.status);
 	tiers_status(daemon->tiers, &answer.status);
 	reply->timesync = &answer.status;
 	reply->activity = activity_begin();

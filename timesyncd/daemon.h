@@ -12,6 +12,7 @@
 #include "proto/control_server.h"
 #include "proto/supervised.h"
 #include "timesyncd/boundlog.h"
+#include "timesyncd/clockbound.h"
 #include "timesyncd/complaints.h"
 #include "timesyncd/core/carrier.h"
 #include "timesyncd/core/layers.h"
@@ -43,6 +44,7 @@ struct daemon {
 	struct references *references;
 	struct ntpserve *ntpserve; /* NULL: off */
 	struct publish publish;
+	struct clockbound clockbound;
 	struct shown shown;
 	struct watch watch;
 	struct demand demand;
@@ -88,6 +90,8 @@ void daemon_settings(struct timesync_config *settings,
 RFS_MUST_USE enum rfs_err standalone_init(struct daemon *daemon,
 					  const char *config_path);
 RFS_MUST_USE enum rfs_err standalone_publish(struct daemon *daemon);
+/* False, and logged: this is a simulator without them. */
+bool standalone_has_unix_sockets(void);
 /* Reloads the configuration if SIGHUP has come, and applies the members that a
  * follower has learned. */
 void standalone_look(struct daemon *daemon);

@@ -64,7 +64,7 @@ static void reload(void *ctx, const struct config *config)
 	tiers_configure(daemon->tiers,
 			daemon->followed ? daemon->followed : &daemon->config,
 			&daemon->settings);
-	timesync_configure(daemon->timesync, &daemon->settings);
+	layers_configure(&daemon->layers, &daemon->settings);
 	log_notice("configuration reloaded, %u other nodes",
 		   daemon->config.node_count - 1);
 }

@@ -30,7 +30,9 @@ static void identify_by_references(const struct daemon *daemon,
 		uint8_t stratum;
 		uint32_t refid;
 
-		if (views[i].truechimer && views[i].id == REFERENCE_SYSTEM_ID)
+		/* The stratum of what another program or node asks is unknown. */
+		if ((views[i].truechimer && views[i].id == REFERENCE_SYSTEM_ID) ||
+		    views[i].shared)
 			identity->stratum = STRATUM_LOCAL;
 		if (!views[i].truechimer ||
 		    !references_rank(daemon->references, views[i].id, &stratum,
@@ -42,11 +44,12 @@ static void identify_by_references(const struct daemon *daemon,
 	}
 }
 
+/* A follower is no node, and has no vote of its own. */
 static bool most_nodes_agree(const struct daemon *daemon)
 {
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
 	uint32_t count = timesync_peers(daemon->timesync, views);
-	uint32_t asked = 1, agreeing = 1;
+	uint32_t asked = daemon->followed == NULL, agreeing = asked;
 
 	for (uint32_t i = 0; i < count; i++) {
 		asked += views[i].chosen;
@@ -78,8 +81,8 @@ void identity_fill(const struct daemon *daemon, struct ntp_identity *identity)
 	*identity = (struct ntp_identity){
 		.stratum = NTP_STRATUM_MAX,
 		.refid = REFID_LOCAL,
-		.precision = (int8_t)ilogb(
-			(double)daemon->settings.precision_ns / 1e9),
+		.precision = (int8_t)ceil(
+			log2((double)daemon->settings.precision_ns / 1e9)),
 	};
 	if (daemon->config.time_sync.reference == CONFIG_REFERENCE_CLUSTER)
 		identify_by_cluster(daemon, identity);

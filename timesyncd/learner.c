@@ -9,9 +9,10 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-/* After a fetch that brought nothing: the nodes may be out of a leaf's reach.
- */
-#define RETRY_NS (2 * NS_PER_SEC)
+/* After a fetch that brought nothing. The nodes may be out of a leaf's reach,
+ * or lack its key, so the pause for hints of relays doubles each time. */
+#define RETRY_NS      (2 * NS_PER_SEC)
+#define RETRY_MOST_NS (3600 * NS_PER_SEC)
 
 void learner_configure(struct learner *learner, struct sources *sources,
 		       struct config *config)
@@ -70,13 +71,20 @@ static uint32_t next_node(struct learner *learner)
 void learner_hinted(struct learner *learner, uint32_t id, uint64_t index,
 		    uint64_t cluster)
 {
+	const bool by_relay = sources_find(learner->sources, id)->is_relay;
+
 	if (learner->asked != 0 ||
-	    clock_raw_ns() < learner->quiet_until_raw_ns ||
 	    !membership_replaces(index, cluster, &learner->learned))
 		return;
-	learner->asked = sources_find(learner->sources, id)->is_relay
-				 ? next_node(learner)
-				 : id;
+	/* The node sections name founders. If the relays fail, one of those
+	 * tells the others. */
+	if (by_relay && index == 0 && learner->learned.count == 0)
+		return;
+	if (learner->pause_ns > 0 &&
+	    clock_raw_ns() - learner->failed_raw_ns <
+		    (by_relay ? learner->pause_ns : RETRY_NS))
+		return;
+	learner->asked = by_relay ? next_node(learner) : id;
 	learner->image.bytes = 0;
 	if (learner->asked != 0)
 		sources_fetch(learner->sources, learner->asked, 0,
@@ -130,6 +138,13 @@ void learner_fetched(struct learner *learner, uint32_t id,
 		return;
 	}
 	learner->asked = 0;
-	if (!added || !take_image(learner))
-		learner->quiet_until_raw_ns = clock_raw_ns() + RETRY_NS;
+	if (added && take_image(learner)) {
+		learner->pause_ns = 0;
+		return;
+	}
+	learner->failed_raw_ns = clock_raw_ns();
+	learner->pause_ns =
+		learner->pause_ns > 0 ? 2 * learner->pause_ns : RETRY_NS;
+	if (learner->pause_ns > RETRY_MOST_NS)
+		learner->pause_ns = RETRY_MOST_NS;
 }

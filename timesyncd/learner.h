@@ -2,7 +2,9 @@
  *
  * Each answer of a source has the numbers of the membership that it knows. If
  * they are news, the follower fetches the image from a node, in parts. A relay
- * is only a client, so its word is a hint and never the image.
+ * is only a client, so its word is a hint and never the image. The nodes' load
+ * must not grow with the leaves, so such a hint costs one fetch for each change
+ * of the members, and ever rarer ones if that fails.
  */
 #ifndef RAFTFS_TIMESYNCD_LEARNER_H
 #define RAFTFS_TIMESYNCD_LEARNER_H
@@ -19,7 +21,8 @@ struct learner {
 	bool has_news; /* since learner_configure() */
 
 	int64_t timeout_ns;
-	int64_t quiet_until_raw_ns; /* no fetch begins before */
+	int64_t failed_raw_ns; /* when the last fetch ended without news */
+	int64_t pause_ns; /* after that; 0: it did not fail */
 	uint32_t turn;		    /* of the nodes, after hints of relays */
 	uint32_t asked;		    /* the node's id; 0: none */
 	struct membership_image image;

@@ -9,10 +9,12 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
+#include "common/os/config_solo.h"
 #include "common/os/log.h"
 #include "common/os/names.h"
 #include "common/os/process.h"
 #include "common/os/refusals.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 #include "proto/handout.h"
 #include "proto/sockets.h"
@@ -44,7 +46,8 @@ static volatile sig_atomic_t stop_asked;
 static const struct timesync_clock *awake(struct daemon *daemon,
 					  const struct timesync_clock *clock)
 {
-	if (!clock_slept_since(daemon->last.slept_ns))
+	if (!clock_slept_since(daemon->last.slept_ns) &&
+	    !vmclock_moved_since(daemon->last.vm_marker))
 		return clock;
 	daemon->after_suspend = *clock;
 	daemon->after_suspend.quality = TIMESYNC_DISRUPTED;
@@ -448,8 +451,20 @@ static enum rfs_err open_references(struct daemon *daemon)
 	return RFS_ERR_OK;
 }
 
+static int64_t host_pace_ppb(void *ctx)
+{
+	const struct daemon *daemon = ctx;
+
+	return daemon->steer.on ? sysclock_pace_ppb(&daemon->steer.sysclock) : 0;
+}
+
 static enum rfs_err open_outside(struct daemon *daemon)
 {
+	const struct clockbound_host clockbound = {
+		.ctx = daemon,
+		.clock = host_shown_utc,
+		.pace_ppb = host_pace_ppb,
+	};
 	const struct ntpserve_host ntpserve = {
 		.ctx = daemon,
 		.clock = host_shown_utc,
@@ -457,6 +472,8 @@ static enum rfs_err open_outside(struct daemon *daemon)
 	};
 	uint16_t port = daemon->config.time_sync.serve_ntp;
 
+	clockbound_open(&daemon->clockbound, daemon->loop,
+			daemon->config.time_sync.clockbound, &clockbound);
 	if (port == 0)
 		return RFS_ERR_OK;
 	daemon->ntpserve =
@@ -550,7 +567,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 		return RFS_ERR_IO;
 	if (open_outside(daemon) != RFS_ERR_OK)
 		return RFS_ERR_IO;
-	if (daemon->alone && daemon->followed == NULL)
+	if (daemon->alone && !standalone_has_unix_sockets())
 		return standalone_publish(daemon);
 	snprintf(path, sizeof(path), "%s/%s", daemon->config.run_dir,
 		 SOCKETS_TIMESYNCD);
@@ -564,8 +581,9 @@ static enum rfs_err open_all(struct daemon *daemon)
 
 static void close_all(struct daemon *daemon)
 {
+	clockbound_close(&daemon->clockbound);
 	if (daemon->timesync != NULL) {
-		steer_leave(&daemon->steer, shown_utc_clock(&daemon->shown));
+		steer_leave(&daemon->steer);
 		save_drifts(daemon);
 	}
 	if (ev_is_active(&daemon->breaks))
@@ -618,8 +636,10 @@ int daemon_run(struct daemon *daemon, const struct node_key *key)
 			step_core(daemon, &utc);
 		/* A page that says UNSYNCED is an answer too. */
 		step_publish(daemon);
-		/* Alone it may run anywhere, even in a simulator. */
-		if (!daemon->alone)
+		/* Alone it may run anywhere, even in a simulator. There it has
+		 * no control socket. */
+		if (!daemon->alone || (config_is_solo(&daemon->config) &&
+				       daemon->control != NULL))
 			calls_confine_timesyncd(&daemon->config);
 		else if (daemon->followed != NULL)
 			calls_confine_follower(&daemon->config);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/os/about.h"
+#include "common/os/config_solo.h"
 #include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
@@ -19,8 +20,8 @@ static const char usage[] =
 	"       raftfs-timesyncd --foreground --config FILE [--bound-log FILE]\n"
 	"Keeps cluster time. In the first form raftfs-supervisor(8) starts it and\n"
 	"hands it configuration and pages on descriptor 3. In the second it runs\n"
-	"alone: in a cluster of clocks without files, or as a follower if `self`\n"
-	"names a client section. See raftfs-timesyncd(8).\n";
+	"alone: on a single host, in a cluster of clocks without files, or as a\n"
+	"follower if `self` names a client section. See raftfs-timesyncd(8).\n";
 
 struct options {
 	bool foreground;
@@ -96,6 +97,9 @@ static enum rfs_err load_key(const struct daemon *daemon, bool alone,
 
 	if (!alone)
 		return keys_load(config->key_file, key);
+	/* No other host knows a single one, so any key will do. */
+	if (config_is_solo(config))
+		return keys_generate(key);
 	return keys_load_own(config->key_file, config_self(config)->key, key);
 }
 

@@ -75,8 +75,9 @@ static void answer(struct ntpserve *serve, const struct udp_datagram *datagram,
 	uint8_t data[NTP_BYTES];
 
 	host->identify(host->ctx, &identity);
-	ntp_answer(question, host->clock(host->ctx), &identity, receive_raw_ns,
-		   clock_raw_ns(), clock_wall_ns(), &packet);
+	if (!ntp_answer(question, host->clock(host->ctx), &identity,
+			receive_raw_ns, clock_raw_ns(), clock_wall_ns(), &packet))
+		return;
 	ntp_encode(&packet, data);
 	if (udp_answer(serve->fd, data, sizeof(data), datagram))
 		serve->counters.answered++;

@@ -6,6 +6,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 #include "timesyncd/core/guard.h"
 
@@ -35,7 +36,7 @@ void paths_fini(struct paths *paths)
 void paths_least(const struct paths *paths, uint32_t node, int64_t *rtt_ns,
 		 int64_t *age_ns)
 {
-	int64_t now_ns = clock_boot_ns();
+	int64_t now_ns = clock_boot_ns() - vmclock_leap_ns();
 
 	*rtt_ns = 0;
 	*age_ns = 0;

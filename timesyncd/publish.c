@@ -8,6 +8,7 @@
 #include "common/os/clock.h"
 #include "common/os/config.h"
 #include "common/os/log.h"
+#include "common/os/vmclock.h"
 #include "timesyncd/core/reference.h"
 
 _Static_assert((int)TIMESYNC_UNSYNCED == (int)CLOCK_UNSYNCED, "same values");
@@ -21,6 +22,11 @@ static void make_view(struct publish *publish, uint64_t generation,
 	char path[CONFIG_PATH_MAX + sizeof(PUBLISH_FILE) + 1];
 	void *map;
 
+	/* Readers look for the link when they open the page. */
+	vmclock_link(run_dir);
+	publish->vm_marker = vmclock_marker();
+	if (vmclock_fault()[0] != '\0')
+		log_warn("time_sync.vmclock: %s", vmclock_fault());
 	snprintf(path, sizeof(path), "%s/%s", run_dir, PUBLISH_FILE);
 	if (page_create_file(path, CLOCKPAGE_MAGIC, CLOCKPAGE_VERSION,
 			     generation, &map) == RFS_ERR_OK)
@@ -125,6 +131,7 @@ static struct clock_sample sample_of(const struct publish *publish,
 		.void_after_ns = clock->void_after_ns,
 		.wall_offset_ns = wall_offset_ns,
 		.slept_ns = slept_ns,
+		.vm_marker = publish->vm_marker,
 		.part_delay_ns = clock->part_delay_ns,
 		.part_dispersion_ns = clock->part_dispersion_ns,
 		.part_drift_ns = clock->part_drift_ns,

@@ -18,6 +18,7 @@ struct publish {
 	struct clockpage *page; /* NULL: none handed out yet */
 	struct clockpage *view; /* NULL: could not be made */
 	uint32_t disruptions_base;
+	uint64_t vm_marker; /* the last one that the clocks account for */
 	struct fastline fast;
 };
 

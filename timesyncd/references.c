@@ -1,6 +1,7 @@
 /* NTP client and reader of the host's clock. */
 #include "timesyncd/references.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <openssl/evp.h>
@@ -17,16 +18,18 @@
 #include "common/os/ports.h"
 #include "common/units.h"
 #include "proto/address.h"
+#include "timesyncd/core/exchange.h"
+#include "timesyncd/core/kernelclock.h"
 #include "timesyncd/core/ntp.h"
+#include "timesyncd/core/polling.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/upstream.h"
+#include "timesyncd/refclocks.h"
 #include "timesyncd/servers.h"
 #include "timesyncd/siv.h"
 #include "timesyncd/stamps.h"
 #include "timesyncd/udp.h"
 
-/* Half the round trip to an NTP server on another continent, and its own error. */
-#define UNSTATED_ERROR_NS (200 * NS_PER_MS)
 #define DATAGRAMS_PER_WAKEUP 16
 
 struct server {
@@ -39,16 +42,15 @@ struct server {
 	ev_io readable;
 	struct stamps last;
 
+	bool is_public; /* core/polling.h; false until it can be asked */
 	bool asked;
 	bool held; /* the request waits for an address or keys */
-	bool has_base; /* UTC minus our raw as first heard, for small numbers */
-	int64_t base_ns;
 	uint64_t nonce; /* 0: none awaited */
 	uint64_t expired_nonce; /* of the last question that timed out */
 	int64_t t1_ns;
 	struct upstream upstream;
 	bool complained; /* of it, in the log */
-	const char *fault_told; /* of NTS, since the last good answer */
+	const char *fault_told; /* of NTS or the kernel, since the last good answer */
 	ev_timer timeout;
 	uint8_t stratum; /* 0: never heard */
 	uint32_t refid;
@@ -56,10 +58,12 @@ struct server {
 
 struct references {
 	struct ev_loop *loop;
+	const struct config *config;
 	struct references_host host;
 	struct servers *finder; /* NULL: the reference is not NTP */
 	struct lineup *lineup;	/* the finder's */
 	struct server servers[LINEUP_SEATS]; /* one for each seat */
+	struct refclocks *refclocks;
 	uint32_t own_refid; /* 0: this node serves no NTP */
 };
 
@@ -68,11 +72,7 @@ _Static_assert(sizeof(((struct udp_datagram *)NULL)->data) >= NTS_PACKET_BYTES,
 
 static const struct lineup_name *name_of(const struct server *server)
 {
-	static const struct lineup_name system = { .host = "system" };
-	const struct lineup *lineup = server->references->lineup;
-
-	return server->seat != NULL ? &lineup->entries[server->seat->entry].name :
-				      &system;
+	return &server->references->lineup->entries[server->seat->entry].name;
 }
 
 /* -- answers --------------------------------------------------------------- */
@@ -84,6 +84,34 @@ static void end_exchange(struct server *server)
 	ev_timer_stop(server->references->loop, &server->timeout);
 }
 
+/* Tells the lineup what the answer proves. One that the core refuses, because it
+ * is too slow or its stamps are wrong, is a miss. */
+static void rate(struct server *server, const struct timesync_exchange *exchange)
+{
+	const struct config *config = server->references->config;
+	const struct timesync_clock *clock = &exchange->server_clock;
+	const struct exchange_limits limits = {
+		.rho_ppb = (int64_t)(config->time_sync.max_rate_ppm * 1000),
+		.precision_ns = NS_PER_US,
+		.max_rtt_ns = config->time_sync.max_rtt_ns,
+	};
+	struct lineup *lineup = server->references->lineup;
+	struct exchange_sample sample;
+
+	if (exchange_measure(&limits, exchange->t1_ns, exchange->t2_ns,
+			     exchange->t3_ns, exchange->t4_ns,
+			     &sample) != RFS_ERR_OK) {
+		lineup_missed(lineup, server->seat);
+		return;
+	}
+	lineup->rho_ppb = limits.rho_ppb;
+	lineup_answered(
+		lineup, server->seat,
+		interval_widen(interval_shift(sample.proven, clock->offset_ns),
+			       clock->bound_ns),
+		sample.at_ns);
+}
+
 static void report(struct server *server,
 		   const struct timesync_exchange *exchange)
 {
@@ -91,9 +119,11 @@ static void report(struct server *server,
 
 	end_exchange(server);
 	if (server->seat != NULL)
-		lineup_answered(server->seat);
+		rate(server, exchange);
 	server->fault_told = NULL;
 	references->host.replied(references->host.ctx, exchange);
+	if (server->seat != NULL)
+		servers_tend(references->finder);
 }
 
 static void fail(struct server *server)
@@ -104,6 +134,7 @@ static void fail(struct server *server)
 
 	if (server->held) {
 		why = lineup_obstacle(lineup, server->seat);
+		lineup_held(server->seat);
 	} else if (server->seat != NULL) {
 		lineup_missed(lineup, server->seat);
 		if (why == NULL)
@@ -123,9 +154,8 @@ static void note(struct server *server, enum ntp_verdict verdict,
 	int64_t gap_ns = server->upstream.gap_ns;
 
 	if (upstream_note(&server->upstream, verdict, answer))
-		log_warn("%s %s: %s",
-			 server->seat == NULL ? "reference" : "NTP server",
-			 name_of(server)->host, ntp_verdict_text(verdict));
+		log_warn("NTP server %s: %s", name_of(server)->host,
+			 ntp_verdict_text(verdict));
 	if (verdict == NTP_UNWELCOME)
 		lineup_denied(server->references->lineup, server->seat);
 	if (server->upstream.gap_ns == gap_ns)
@@ -163,9 +193,9 @@ static uint32_t refid_of(const struct sockaddr_storage *address)
 
 static enum ntp_verdict examine(struct server *server,
 				const struct ntp_packet *answer,
-				int64_t wall_ns,
 				struct timesync_exchange *exchange)
 {
+	struct upstream trial = server->upstream;
 	enum ntp_verdict verdict;
 
 	if (server->expired_nonce != 0 &&
@@ -173,28 +203,28 @@ static enum ntp_verdict examine(struct server *server,
 		return NTP_LATE;
 	if (server->nonce == 0)
 		return NTP_FOREIGN;
-	if (!server->has_base)
-		server->base_ns =
-			ntp_unix_ns(answer->receive, wall_ns) - server->t1_ns;
+	/* The base changes only with an answer that is taken. */
+	upstream_rebase(&trial, ntp_unix_ns(answer->receive) - server->t1_ns);
 	exchange->t1_ns = server->t1_ns;
-	verdict = ntp_take(answer, server->nonce, server->base_ns, wall_ns,
-			   exchange);
-	if (verdict == NTP_TAKEN &&
-	    ntp_is_loop(answer, server->references->own_refid))
+	verdict = ntp_take(answer, server->nonce, trial.base_ns, exchange);
+	if (verdict != NTP_TAKEN)
+		return verdict;
+	if (ntp_is_loop(answer, server->references->own_refid))
 		return NTP_LOOP;
-	return verdict;
+	server->upstream = trial;
+	exchange->server_boot = trial.bases;
+	return NTP_TAKEN;
 }
 
 /* False: the datagram must not be used. */
 static bool passes_nts(struct server *server,
-		       const struct udp_datagram *datagram, int64_t wall_ns)
+		       const struct udp_datagram *datagram)
 {
 	struct keyring *ring = &server->seat->ring;
 
 	if (!name_of(server)->nts ||
 	    keyring_accepts(ring, &siv_cipher,
-			    (struct bytes){ datagram->data, datagram->bytes },
-			    wall_ns))
+			    (struct bytes){ datagram->data, datagram->bytes }))
 		return true;
 	if (ring->fault != NULL && ring->fault != server->fault_told)
 		log_warn("NTP server %s: %s", name_of(server)->host, ring->fault);
@@ -214,15 +244,14 @@ static void take(struct server *server, const struct udp_datagram *datagram)
 			     &exchange.t4_ns);
 	server->last = now;
 	if (!udp_same_address(&datagram->from, &server->address) ||
-	    !passes_nts(server, datagram, now.wall_ns))
+	    !passes_nts(server, datagram))
 		return;
 	if (ntp_decode(datagram->data, datagram->bytes, &answer) == RFS_ERR_OK)
-		verdict = examine(server, &answer, now.wall_ns, &exchange);
+		verdict = examine(server, &answer, &exchange);
 	if (verdict == NTP_FOREIGN && server->nonce == 0)
 		return; /* a duplicate */
 	note(server, verdict, &answer);
 	if (verdict == NTP_TAKEN) {
-		server->has_base = true;
 		server->stratum = answer.stratum;
 		report(server, &exchange);
 	} else if (verdict >= NTP_UNSYNCHRONISED) {
@@ -247,37 +276,13 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 
 /* -- the host's clock ------------------------------------------------------ */
 
-/* systemd-timesyncd sets maxerror and esterror to 0 whatever its error is. The
- * kernel then adds 500 us to maxerror each second. */
-static int64_t system_error_ns(struct server *server, const struct timex *kernel)
-{
-	/* in us, and as of the kernel's last second */
-	int64_t error_ns = (int64_t)kernel->maxerror * NS_PER_US + 1500;
-	int64_t unslewed_ns = llabs(kernel->offset) *
-			      (kernel->status & STA_NANO ? 1 : NS_PER_US);
-
-	if (kernel->esterror != 0 || kernel->maxerror % 500 != 0)
-		return error_ns;
-	if (is_first_complaint(server))
-		log_notice("this host's time daemon states no error: assuming "
-			   "%d ms; chronyd or reference = ntp give a real bound",
-			   (int)(UNSTATED_ERROR_NS / NS_PER_MS));
-	return error_ns + unslewed_ns + UNSTATED_ERROR_NS;
-}
-
-static enum timesync_leap system_leap(int state)
-{
-	if (state == TIME_INS || state == TIME_OOP)
-		return TIMESYNC_LEAP_INSERT;
-	return state == TIME_DEL ? TIMESYNC_LEAP_DELETE : TIMESYNC_LEAP_NONE;
-}
-
 /* The kernel's clock against raw, as one exchange without a network. False:
  * whoever keeps it says that it is not synchronised. */
 static bool read_system(struct server *server,
 			struct timesync_exchange *exchange)
 {
 	struct timex kernel = { .modes = 0 };
+	struct kernelclock clock;
 	struct stamps now;
 	int state = adjtimex(&kernel);
 
@@ -285,32 +290,35 @@ static bool read_system(struct server *server,
 		log_warn("reference = system: adjtimex: %s; following the other "
 			 "nodes", strerror(errno));
 	stamps_read(&now);
-	if (state < 0 || state == TIME_ERROR ||
-	    (kernel.status & STA_UNSYNC) != 0 || kernel.maxerror < 0 ||
-	    kernel.maxerror >= NS_PER_SEC / 1000) {
-		note(server, NTP_UNSYNCHRONISED, NULL);
+	clock = kernelclock_judge(state, &kernel);
+	if (clock.fault != NULL) {
+		if (clock.fault != server->fault_told)
+			log_warn("reference = system: %s", clock.fault);
+		server->upstream.why = server->fault_told = clock.fault;
 		return false;
 	}
-	if (!server->has_base)
-		server->base_ns = now.wall_ns - now.raw_ns;
-	server->has_base = true;
+	if (clock.assumed && is_first_complaint(server))
+		log_notice("this host's time daemon states no error: assuming "
+			   "%d ms; chronyd or reference = ntp give a real bound",
+			   (int)(KERNELCLOCK_ASSUMED_NS / NS_PER_MS));
+	upstream_rebase(&server->upstream, now.wall_ns - now.raw_ns);
 	*exchange = (struct timesync_exchange){
 		.peer = server->id,
 		.t1_ns = now.raw_ns,
-		.t2_ns = now.wall_ns - server->base_ns,
-		.t3_ns = now.wall_ns - server->base_ns,
+		.t2_ns = now.wall_ns - server->upstream.base_ns,
+		.t3_ns = now.wall_ns - server->upstream.base_ns,
 		.t4_ns = now.raw_after_ns,
 		.server_clock = {
 			.quality = TIMESYNC_SYNCED,
 			.epoch = REFERENCE_EPOCH,
-			.asof_ns = now.wall_ns - server->base_ns,
-			.offset_ns = server->base_ns,
-			.bound_ns = system_error_ns(server, &kernel),
+			.asof_ns = now.wall_ns - server->upstream.base_ns,
+			.offset_ns = server->upstream.base_ns,
+			.bound_ns = clock.error_ns,
 			.void_after_ns = INT64_MAX,
 			.stratum = 1,
-			.leap = system_leap(state),
+			.leap = clock.leap,
 		},
-		.server_boot = 1,
+		.server_boot = server->upstream.bases,
 	};
 	return true;
 }
@@ -398,6 +406,10 @@ void references_ask(struct references *references, uint32_t id,
 {
 	struct server *server = server_by_id(references, id);
 
+	if (refclock_is_id(id)) {
+		refclocks_ask(references->refclocks, id);
+		return;
+	}
 	CHECK(server != NULL);
 	CHECK(!server->asked);
 	server->asked = true;
@@ -419,7 +431,7 @@ void references_settings(const struct references *references,
 	/* References come last. */
 	while (settings->peer_count > 0 &&
 	       reference_is_id(settings->peers[settings->peer_count - 1]))
-		settings->peer_count--;
+		settings->peer_public[--settings->peer_count] = false;
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
 		const struct server *server = &references->servers[i];
 		uint32_t at = settings->peer_count;
@@ -430,10 +442,12 @@ void references_settings(const struct references *references,
 		settings->peer_count++;
 		settings->peers[at] = server->id;
 		settings->peer_drift_ppb[at] = 0;
+		settings->peer_public[at] = server->is_public;
 		settings->peer_gap_ns[at] = server->seat != NULL ?
 						    server->upstream.gap_ns :
 						    REFERENCE_SYSTEM_GAP_NS;
 	}
+	refclocks_settings(references->refclocks, settings);
 }
 
 static void describe(const struct lineup *lineup, const struct lineup_seat *seat,
@@ -475,7 +489,7 @@ uint32_t references_rows(const struct references *references,
 				.name = lineup->entries[i].name.host,
 				.why = "not used: it has no NTS, and others have",
 			};
-	return count;
+	return count + refclocks_rows(references->refclocks, rows + count);
 }
 
 bool references_rank(const struct references *references, uint32_t id,
@@ -490,7 +504,7 @@ bool references_rank(const struct references *references, uint32_t id,
 		*refid = server->refid;
 		return true;
 	}
-	return false;
+	return refclocks_rank(references->refclocks, id, stratum, refid);
 }
 
 /* -- life ------------------------------------------------------------------ */
@@ -512,7 +526,23 @@ static void renew(struct references *references, struct server *server,
 	server->timeout.data = server;
 }
 
-/* True: the ids have changed. */
+/* Members of a pool are other people's servers, whatever their addresses. */
+static bool is_public(const struct server *server)
+{
+	const char *text = server->seat->target.address;
+	uint8_t address[16];
+
+	if (lineup_obstacle(server->references->lineup, server->seat) != NULL)
+		return false;
+	if (name_of(server)->pool)
+		return true;
+	if (inet_pton(AF_INET, text, address) == 1)
+		return polling_is_public_address(address, 4);
+	return inet_pton(AF_INET6, text, address) == 1 &&
+	       polling_is_public_address(address, 16);
+}
+
+/* True: the settings have changed. */
 static bool follow_seats(struct references *references)
 {
 	bool changed = false;
@@ -532,6 +562,8 @@ static bool follow_seats(struct references *references)
 			ev_timer_again(references->loop, &server->timeout);
 			ask_server(server);
 		}
+		if (id != 0 && !server->is_public && is_public(server))
+			changed = server->is_public = true;
 	}
 	return changed;
 }
@@ -587,7 +619,14 @@ struct references *references_new(struct ev_loop *loop,
 		return NULL;
 	}
 	references->loop = loop;
+	references->config = config;
 	references->host = *host;
+	references->refclocks = refclocks_new(loop, config, host);
+	if (references->refclocks == NULL) {
+		log_error("reference clocks: out of memory");
+		free(references);
+		return NULL;
+	}
 	if (config->time_sync.reference == CONFIG_REFERENCE_SYSTEM)
 		renew(references, &references->servers[0], REFERENCE_SYSTEM_ID);
 	if (config->time_sync.reference != CONFIG_REFERENCE_NTP)
@@ -596,7 +635,7 @@ struct references *references_new(struct ev_loop *loop,
 	references->finder = servers_new(loop, config, &finder_host);
 	if (references->finder == NULL) {
 		log_error("NTP servers: out of memory");
-		free(references);
+		references_free(references);
 		return NULL;
 	}
 	references->lineup = servers_lineup(references->finder);
@@ -611,5 +650,6 @@ void references_free(struct references *references)
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
 		renew(references, &references->servers[i], 0);
 	servers_free(references->finder);
+	refclocks_free(references->refclocks);
 	free(references);
 }

@@ -14,26 +14,16 @@
 #include <stdint.h>
 
 #include "common/os/config.h"
+#include "common/os/config_refclocks.h"
 #include "timesyncd/core/timesync.h"
+#include "timesyncd/references_host.h"
 
-#define REFERENCES_ROWS_MAX (2 * CONFIG_SERVERS_MAX)
+#define REFERENCES_ROWS_MAX (2 * CONFIG_SERVERS_MAX + CONFIG_REFCLOCKS_MAX)
 
 struct references;
 
-struct references_host {
-	void *ctx;
-	/* As of struct peers_host. Never called from within references_ask(). */
-	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
-	/* No usable answer. why: static text, or NULL for silence. */
-	void (*failed)(void *ctx, uint32_t id, const char *why);
-	/* references_settings() has other ids or gaps; the core must get them
-	 * before its next step. */
-	void (*changed)(void *ctx);
-	const struct timesync_clock *(*clock)(void *ctx);
-};
-
 /* NULL: logged. config is borrowed for the references' life. No function of the
- * host is called before the first references_ask(). */
+ * host is called before the loop runs or references_ask() is called. */
 struct references *references_new(struct ev_loop *loop,
 				  const struct config *config,
 				  const struct references_host *host);
@@ -58,15 +48,6 @@ void references_ask(struct references *references, uint32_t id,
 bool references_rank(const struct references *references, uint32_t id,
 		     uint8_t *stratum, uint32_t *refid);
 
-/* For `raftfs clock`. */
-struct references_row {
-	uint32_t id;	  /* 0: configured, but no peer of the core */
-	const char *name; /* as configured, or "system"; until the next event */
-	bool nts;
-	uint32_t cookies;
-	char address[64]; /* with the port; "": none */
-	char why[320];	  /* "": the core's reason stands */
-};
 uint32_t references_rows(const struct references *references,
 			 struct references_row rows[REFERENCES_ROWS_MAX]);
 

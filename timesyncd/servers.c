@@ -30,6 +30,7 @@ struct servers {
 	struct resolver *resolver;
 	struct keyfetch_trust *trust; /* NULL: no NTS so far */
 	struct jobs jobs[LINEUP_SEATS];
+	ev_timer due;
 	int64_t passed_s; /* the last cluster time with a bound; 0: none */
 };
 
@@ -112,6 +113,29 @@ static void begin_fetch(struct servers *servers, struct jobs *jobs,
 				    "cannot set up TLS");
 }
 
+/* Servers may be asked only every few minutes, so lookups do not wait for that.
+ */
+static void set_timer(struct servers *servers, int64_t raw_ns)
+{
+	int64_t due_ns = lineup_due_ns(&servers->lineup);
+
+	ev_timer_stop(servers->loop, &servers->due);
+	if (due_ns == INT64_MAX)
+		return;
+	ev_timer_set(&servers->due,
+		     (due_ns > raw_ns ? (double)(due_ns - raw_ns) / 1e9 : 0) +
+			     1e-3,
+		     0);
+	ev_timer_start(servers->loop, &servers->due);
+}
+
+static void on_due(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	servers_tend(timer->data);
+}
+
 void servers_tend(struct servers *servers)
 {
 	struct lineup *lineup = &servers->lineup;
@@ -127,6 +151,7 @@ void servers_tend(struct servers *servers)
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
 		if (lineup_begin_fetch(lineup, &lineup->seats[i], raw_ns))
 			begin_fetch(servers, &servers->jobs[i], now);
+	set_timer(servers, raw_ns);
 }
 
 void servers_configure(struct servers *servers)
@@ -157,6 +182,7 @@ void servers_configure(struct servers *servers)
 		keyfetch_cancel(jobs->fetch);
 		jobs->fetch = NULL;
 	}
+	set_timer(servers, clock_raw_ns());
 }
 
 struct lineup *servers_lineup(struct servers *servers)
@@ -180,6 +206,8 @@ struct servers *servers_new(struct ev_loop *loop, const struct config *config,
 	servers->loop = loop;
 	servers->config = config;
 	servers->host = *host;
+	ev_init(&servers->due, on_due);
+	servers->due.data = servers;
 	servers->lineup.story.line = story_line;
 	servers->resolver = resolver_new(loop);
 	if (servers->resolver == NULL) {
@@ -199,6 +227,7 @@ void servers_free(struct servers *servers)
 		return;
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
 		keyfetch_cancel(servers->jobs[i].fetch);
+	ev_timer_stop(servers->loop, &servers->due);
 	resolver_free(servers->resolver);
 	keyfetch_trust_free(servers->trust);
 	explicit_bzero(servers, sizeof(*servers));

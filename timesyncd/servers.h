@@ -34,8 +34,8 @@ void servers_free(struct servers *servers); /* may be NULL */
 /* The configuration has changed. `changed` is not called for this. */
 void servers_configure(struct servers *servers);
 
-/* Begin what is due. Call it with each exchange: a seat without an address is
- * asked too, and times out. */
+/* Begin what is due. Call it after each change of the lineup; a timer does the
+ * rest. */
 void servers_tend(struct servers *servers);
 
 struct lineup *servers_lineup(struct servers *servers);

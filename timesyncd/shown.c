@@ -52,16 +52,16 @@ static void tell_change(bool lacks_utc)
 const struct timesync_clock *shown_update(struct shown *shown,
 					  const struct layers *layers)
 {
-	const struct timesync_clock *timeline = timesync_clock(layers->timeline);
+	const struct timesync_clock *timeline =
+		timesync_clock(layers->timeline);
 	const int64_t raw_ns = clock_raw_ns();
 	const bool lacked_utc = shown_lacks_utc(shown);
 	const struct timesync_clock *clock;
 
 	(void)shown_look(shown, timeline);
-	clock = fallback_show(&shown->fallback,
-			      scale_show(&shown->scale, timeline, raw_ns),
-			      layers_utc(layers),
-			      layers_utc_is_stepping(layers), raw_ns);
+	clock = fallback_show(
+		&shown->fallback, scale_show(&shown->scale, timeline, raw_ns),
+		layers_utc(layers), layers_utc_is_stepping(layers), raw_ns);
 	if (shown_lacks_utc(shown) != lacked_utc)
 		tell_change(!lacked_utc);
 	shown->unsynced = (struct timesync_clock){
@@ -86,6 +86,9 @@ const char *shown_why(const struct shown *shown, const struct layers *layers)
 {
 	const enum timesync_quality quality = shown->scale.shown.quality;
 
+	if (shown_clock(shown)->quality == TIMESYNC_SYNCED &&
+	    timesync_clock(layers->timeline)->quality == TIMESYNC_UNSYNCED)
+		return "the cluster's own timeline has no bound here";
 	if (shows_utc_layer(shown, layers))
 		return timesync_why(layers->utc);
 	if (shown->scale.waiting)

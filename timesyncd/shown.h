@@ -1,5 +1,6 @@
-/* The clock that users read (core/scale.h, core/fallback.h), and where its shift comes from:
- * this node's storaged, the leader's timesyncd, or a follower's sources. */
+/* The clock that users read (core/scale.h, core/fallback.h), and where its
+ * shift comes from: this node's storaged, the leader's timesyncd, or a
+ * follower's sources. */
 #ifndef RAFTFS_TIMESYNCD_SHOWN_H
 #define RAFTFS_TIMESYNCD_SHOWN_H
 
@@ -13,7 +14,7 @@ struct shown {
 	struct scale scale;
 	struct fallback fallback;
 	struct timesync_clock unsynced; /* for shown_utc_clock() */
-	const struct shiftpage *page; /* NULL: none handed out yet */
+	const struct shiftpage *page;	/* NULL: none handed out yet */
 	bool plain;	    /* the timeline is cluster time: a mesh */
 	int64_t ask_raw_ns; /* the leader is not asked before this */
 };

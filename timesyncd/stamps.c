@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 
 /* Kernel stamps are used up to this slew: twice the limit of ntpd. */
@@ -51,6 +52,7 @@ void stamps_read(struct stamps *now)
 			best = try;
 	}
 	best.slept_ns = clock_slept_ns();
+	best.vm_marker = vmclock_marker();
 	*now = best;
 }
 
@@ -82,7 +84,8 @@ enum stamps_finding stamps_compare(const struct stamps *last,
 			   (now->raw_after_ns - now->raw_ns) +
 			   (last->raw_after_ns - last->raw_ns);
 
-	if (now->slept_ns - last->slept_ns > CLOCK_SLEEP_UNSEEN_NS)
+	if (now->slept_ns - last->slept_ns > CLOCK_SLEEP_UNSEEN_NS ||
+	    now->vm_marker != last->vm_marker)
 		return STAMPS_RAW_DISRUPTED;
 	/* Without the time slept, a fast slew cannot be told from a suspend. */
 	if (now->slept_ns != 0)
@@ -136,6 +139,47 @@ bool stamps_departure(const struct stamps *last, const struct stamps *now,
 	*raw_ns = now->raw_ns - age_ns -
 		  units_scale_ppb(age_ns, SLEW_MAX_PPB) - 1;
 	return true;
+}
+
+static int64_t width_ns(const struct stamps *stamps)
+{
+	return stamps->raw_after_ns - stamps->raw_ns;
+}
+
+bool stamps_wall_jumped(const struct stamps *last, const struct stamps *now)
+{
+	int64_t wall_ns = now->wall_ns - last->wall_ns;
+	int64_t boot_ns = now->boot_ns - last->boot_ns;
+	int64_t slack_ns = 2 * (width_ns(last) + width_ns(now)) + NS_PER_US;
+
+	/* Without boot time, raw stands in for it and is not slewed. */
+	if (now->slept_ns == 0)
+		slack_ns += units_scale_ppb(boot_ns, SLEW_FAST_PPB);
+	return magnitude(wall_ns - boot_ns) > slack_ns ||
+	       now->slept_ns - last->slept_ns > CLOCK_SLEEP_UNSEEN_NS;
+}
+
+int64_t stamps_raw_of(const struct stamps *last, const struct stamps *now,
+		      int64_t wall_ns, int64_t *error_ns)
+{
+	/* The wall clock is the second of four readings. */
+	int64_t now_raw_ns = now->raw_ns + width_ns(now) / 3;
+	int64_t last_raw_ns = last->raw_ns + width_ns(last) / 3;
+	int64_t span_ns = now->wall_ns - last->wall_ns;
+	int64_t age_ns = now->wall_ns - wall_ns;
+	int64_t slewed_ns = 0;
+
+	/* The mean rate since `last` estimates the slew, and counts as error. */
+	if (span_ns > 0 && span_ns >= magnitude(age_ns))
+		slewed_ns = (int64_t)((__int128)age_ns *
+				      (span_ns - (now_raw_ns - last_raw_ns)) /
+				      span_ns);
+	*error_ns = width_ns(now) + magnitude(slewed_ns) + 1 +
+		    units_scale_ppb(magnitude(age_ns),
+				    disbelieved || now->raw_ns < slewed_until_raw_ns
+					    ? SLEW_FAST_PPB + SLEW_FAST_PPB / 8
+					    : SLEW_MAX_PPB);
+	return now_raw_ns - age_ns + slewed_ns;
 }
 
 int64_t stamps_precision_ns(void)

@@ -20,6 +20,7 @@ struct stamps {
 	int64_t wall_ns;
 	int64_t boot_ns;
 	int64_t slept_ns; /* clock_slept_ns() */
+	uint64_t vm_marker; /* vmclock_marker() */
 };
 
 void stamps_read(struct stamps *now);
@@ -47,6 +48,15 @@ enum stamps_finding {
 };
 enum stamps_finding stamps_compare(const struct stamps *last,
 				   const struct stamps *now);
+
+/* Whether the wall clock was set, or the machine was suspended, between two
+ * cross-readings. This process's own corrections count too. */
+bool stamps_wall_jumped(const struct stamps *last, const struct stamps *now);
+
+/* Returns the raw instant at which the wall clock showed wall_ns, shortly before
+ * `now`, and its error in *error_ns. The wall clock has not jumped since `last`. */
+int64_t stamps_raw_of(const struct stamps *last, const struct stamps *now,
+		      int64_t wall_ns, int64_t *error_ns);
 
 /* After STAMPS_WALL_SLEWED: use no kernel stamps for a second. */
 void stamps_note_slew(const struct stamps *now);

@@ -5,14 +5,18 @@
  * references, so that only tiers.c deals with sources. daemon->followed holds
  * the file as it is.
  */
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "common/os/log.h"
 #include "common/os/ports.h"
 #include "common/os/process.h"
+#include "common/os/vmclock.h"
 #include "timesyncd/daemon.h"
 #include "timesyncd/lookups.h"
 #include "timesyncd/sources.h"
@@ -67,6 +71,7 @@ enum rfs_err standalone_init(struct daemon *daemon, const char *config_path)
 
 	if (err != RFS_ERR_OK)
 		return err;
+	vmclock_watch(daemon->config.time_sync.vmclock);
 	names_await(&daemon->config);
 	if (daemon->config.is_client) {
 		followed = daemon->config;
@@ -86,6 +91,19 @@ enum rfs_err standalone_init(struct daemon *daemon, const char *config_path)
 enum rfs_err standalone_publish(struct daemon *daemon)
 {
 	return publish_init_file(&daemon->publish, daemon->config.run_dir);
+}
+
+bool standalone_has_unix_sockets(void)
+{
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	if (fd >= 0)
+		close(fd);
+	if (fd >= 0 || (errno != EINVAL && errno != EAFNOSUPPORT))
+		return true;
+	log_notice("there are no unix sockets here, so \"raftfs clock\" gets "
+		   "no answer");
+	return false;
 }
 
 static bool same_nodes(const struct config *a, const struct config *b)

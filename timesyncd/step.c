@@ -45,6 +45,7 @@ void step_steer(struct daemon *daemon)
 	if (!daemon->steer.on)
 		return;
 	steer_host_clock(daemon, clock);
+	clockbound_update(&daemon->clockbound);
 	boundlog_add(&daemon->boundlog, clock);
 }
 
@@ -59,6 +60,7 @@ void step_publish(struct daemon *daemon)
 		       layers_utc(layers), clock, daemon->last.slept_ns);
 	steer_host_clock(daemon, shown_utc_clock(&daemon->shown));
 	boundlog_add(&daemon->boundlog, shown_utc_clock(&daemon->shown));
+	clockbound_update(&daemon->clockbound);
 	tell_supervisor(daemon, clock);
 	tiers_shown(daemon->tiers);
 }
@@ -183,6 +185,7 @@ void step_poll_clocks(struct daemon *daemon)
 	if (finding != STAMPS_RAW_DISRUPTED)
 		now.slept_ns = daemon->last.slept_ns;
 	daemon->last = now;
+	daemon->publish.vm_marker = now.vm_marker;
 	if (finding == STAMPS_RAW_DISRUPTED)
 		step_core(daemon, &event);
 }

@@ -76,6 +76,8 @@ static struct follower_offer own_offer(void *ctx)
 	struct follower_offer offer = follower_offer(
 		tiers->follows ? &tiers->follower : NULL, tiers->host.timesync);
 
+	offer.quality = own_clock(ctx)->quality;
+	offer.epoch = own_clock(ctx)->epoch;
 	offer.site = tiers->site_tag;
 	return offer;
 }
@@ -263,8 +265,7 @@ void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns)
 
 void tiers_shown(struct tiers *tiers)
 {
-	const struct timesync_clock *clock =
-		timesync_clock(tiers->host.timesync);
+	const struct timesync_clock *clock = own_clock(tiers);
 	const struct news news = {
 		.epoch = clock->epoch,
 		.shift_epoch = own_promise(tiers)->epoch,

@@ -9,6 +9,7 @@
 
 #include "client/cli/health/health.h"
 #include "client/lib/endpoints.h"
+#include "common/os/config_solo.h"
 
 /* The directory of each socket named. */
 static int from_sockets(const char *list, struct collect_nodes *nodes)
@@ -105,7 +106,7 @@ int target_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
 	bool follows = config != NULL &&
 		       config_load_any(where ? where : RAFTFS_CONF, NULL,
 				       config) == RFS_ERR_OK &&
-		       config->is_client;
+		       (config->is_client || config_is_solo(config));
 
 	if (follows) {
 		*nodes = (struct collect_nodes){.count = 0};

@@ -204,7 +204,7 @@ static const struct usage_command commands[] = {
 	{"clock",
 	 "[--json] [--watch]\n"
 	 "	       [tracking|sources|sourcestats|selectdata|tree]\n"
-	 "	       wait [--bound TIME] [--timeout TIME]\n"
+	 "	       wait [--host] [--bound TIME] [--timeout TIME]\n"
 	 "	       history | plot [--svg FILE]",
 	 "show cluster time: quality, bound, peers, history",
 	 "tracking\tshow the parts of the error bound, and the drift\n"
@@ -213,6 +213,7 @@ static const struct usage_command commands[] = {
 	 "selectdata\tshow the vote and interval of each source\n"
 	 "tree\tshow each node and follower below its best source\n"
 	 "wait\twait until every node is SYNCED\n"
+	 "--host\twait: instead until timesyncd keeps the host's clock right\n"
 	 "--bound TIME\twait: also until no error bound is larger\n"
 	 "--timeout TIME\twait: fail after this time\n"
 	 "history, plot\tprint or draw what timesyncd has recorded\n"

@@ -13,6 +13,7 @@
 #include "common/os/keys.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/vmclock.h"
 
 #define EXIT_USAGE 2
 
@@ -122,6 +123,7 @@ int main(int argc, char **argv)
 				     : supervised_begin(&supervised, &config);
 	if (err != RFS_ERR_OK)
 		return EXIT_FAILURE;
+	vmclock_watch(config.time_sync.vmclock);
 	log_set_node(config.self);
 	log_set_level(config.log_level);
 	if (options.check)

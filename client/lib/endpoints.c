@@ -10,6 +10,7 @@
 
 #include "client/lib/raftfs.h"
 #include "client/lib/relocate.h"
+#include "common/os/vmclock.h"
 #include "proto/sockets.h"
 #include "proto/tls.h"
 
@@ -55,6 +56,7 @@ static enum rfs_err add(struct endpoints *endpoints, const char *path,
 
 	memcpy(slot, path, bytes);
 	slot[bytes] = '\0';
+	vmclock_watch_beside(slot);
 	return RFS_ERR_OK;
 }
 
@@ -66,6 +68,7 @@ static enum rfs_err add_config(struct endpoints *endpoints,
 	int bytes = snprintf(path, sizeof(path), "%s/%s", config->run_dir,
 			     SOCKETS_FILES);
 
+	vmclock_watch(config->time_sync.vmclock);
 	return add(endpoints, path, (size_t)bytes, reason);
 }
 
@@ -148,6 +151,7 @@ static enum rfs_err add_remote(struct endpoints *endpoints,
 {
 	struct node_key key;
 
+	vmclock_watch(config->time_sync.vmclock);
 	keys_init();
 	if (keys_load_own(config->key_file,
 			  config_client_named(config, config->self)->key,

@@ -28,6 +28,8 @@ static void print_clock(struct json *json,
 	json_open(json, "clock", '{');
 	json_text(json, "quality", clock->quality);
 	json_int(json, "bound_ns", clock->bound_ns);
+	if (clock->utc_quality[0] != '\0')
+		json_text(json, "utc_quality", clock->utc_quality);
 	json_close(json, '}');
 }
 

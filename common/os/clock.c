@@ -3,6 +3,8 @@
 
 #include <time.h>
 
+#include "common/os/vmclock.h"
+
 /* A pair of readings that took longer than this was interrupted. */
 #define PAIR_NS	  (CLOCK_SLEEP_UNSEEN_NS / 4)
 #define PAIRS_MAX 100
@@ -45,7 +47,9 @@ int64_t clock_process_ns(void)
 
 int64_t clock_boot_ns(void)
 {
-	return read_ns(CLOCK_BOOTTIME);
+	const int64_t boot_ns = read_ns(CLOCK_BOOTTIME);
+
+	return boot_ns + vmclock_leap_ns();
 }
 
 /* The time slept is within [*least_ns, *most_ns]: boot time was read between

@@ -12,7 +12,7 @@ int64_t clock_raw_ns(void);
 /* CLOCK_REALTIME: for humans. */
 int64_t clock_wall_ns(void);
 
-/* CLOCK_BOOTTIME: goes on through suspend. Raw, where there is no such clock. */
+/* CLOCK_BOOTTIME (raw, if absent) plus vmclock_leap_ns(): counts suspends. */
 int64_t clock_boot_ns(void);
 
 /* CLOCK_MONOTONIC: only for protocols that prescribe it. */

@@ -22,6 +22,7 @@
 
 #include "common/check.h"
 #include "common/os/config_objects.h"
+#include "common/os/config_refclocks.h"
 #include "common/os/config_schema.h"
 #include "common/os/config_servers.h"
 #include "common/os/config_text.h"
@@ -383,10 +384,39 @@ static void check_references(struct config_source *source,
 	       "needs the node section of an existing member as well");
 }
 
+/* False: time_sync.refclocks is empty. */
+static bool check_refclocks(struct config_source *source,
+			    const struct config *config)
+{
+	char reason[CONFIG_REFCLOCKS_REASON_BYTES];
+	struct config_refclocks refclocks;
+
+	if (!config_refclocks_parse(config->time_sync.refclocks, &refclocks,
+				    reason)) {
+		demand(source, false, "time_sync", "refclocks", reason);
+		return true;
+	}
+	demand(source,
+	       refclocks.count == 0 ||
+		       config->time_sync.reference == CONFIG_REFERENCE_NTP,
+	       "time_sync", "refclocks", "needs time_sync.reference = ntp");
+	/* The core sees twice the error, and that of reading, as a round trip.
+	 */
+	for (uint32_t i = 0; i < refclocks.count; i++)
+		demand(source,
+		       refclocks.list[i].error_ns <=
+			       config->time_sync.max_rtt_ns * 2 / 5,
+		       "time_sync", "refclocks",
+		       "an error must not exceed 40 % of time_sync.max_rtt");
+	return refclocks.count > 0;
+}
+
 /* Options that limit one another. */
 static void check_together(struct config_source *source,
 			   const struct config *config)
 {
+	const bool has_refclocks = check_refclocks(source, config);
+
 	demand(source,
 	       config->time_sync.min_peers <= config->time_sync.max_peers,
 	       "time_sync", "min_peers", "must not exceed time_sync.max_peers");
@@ -397,9 +427,10 @@ static void check_together(struct config_source *source,
 	       "must not exceed time_sync.sync_interval");
 	demand(source,
 	       config->time_sync.reference != CONFIG_REFERENCE_NTP ||
-		       config->time_sync.servers.count > 0,
+		       config->time_sync.servers.count > 0 || has_refclocks,
 	       "time_sync", "servers",
-	       "must name a server when time_sync.reference is ntp");
+	       "must name a server when time_sync.reference is ntp, unless "
+	       "time_sync.refclocks names a clock");
 	if (config_servers_are_mixed(&config->time_sync.servers))
 		config_option_warning(source,
 				      option_find("time_sync", "servers"), -1,
@@ -640,6 +671,39 @@ static void load_conf_d(struct load *load, const char *path)
 	free(names);
 }
 
+/* See config_solo.h. */
+static bool is_solo(const struct load *load)
+{
+	return load->source.nodes.count == 0 &&
+	       load->source.clients.count == 0 &&
+	       load->config.self[0] == '\0' &&
+	       load->config.time_sync.reference != CONFIG_REFERENCE_CLUSTER;
+}
+
+static bool complete_solo(struct load *load)
+{
+	struct config *config = &load->config;
+	struct config_node *self = &config->nodes[0];
+
+	if (!load->may_be_client)
+		config_fault(&load->source, (struct config_place){0, 1}, "node",
+			     "required: without a node section this file is "
+			     "only for raftfs-timesyncd and \"raftfs clock\"");
+	if (!load->source.bad)
+		check_together(&load->source, config);
+	if (load->source.bad)
+		return false;
+	*self = (struct config_node){.id = 1, .name = "local"};
+	snprintf(self->address, sizeof(self->address), "%s",
+		 config->time_sync.serve_ntp != 0 ? "0.0.0.0" : "127.0.0.1");
+	memcpy(config->self, self->name, sizeof(config->self));
+	memcpy(config->cluster_id, self->name, sizeof(config->cluster_id));
+	config->node_count = 1;
+	make_digest(config);
+	make_nodes_digest(config);
+	return true;
+}
+
 /* The checked texts become load->config. nodes_only: they hold nodes alone. */
 static bool evaluate(struct load *load, bool nodes_only)
 {
@@ -656,6 +720,8 @@ static bool evaluate(struct load *load, bool nodes_only)
 		memcpy(config->clients[i].name, source->clients.list[i].name,
 		       CONFIG_NAME_MAX);
 	read_values(load);
+	if (!nodes_only && is_solo(load))
+		return complete_solo(load);
 	set_ports_of_relays(source, config);
 	check_presence(source, nodes_only);
 	if (source->bad)

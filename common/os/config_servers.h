@@ -1,8 +1,8 @@
 /* The value of time_sync.servers as text and back. Only config*.c include this.
  *
  *	HOST[:PORT]		an NTP server, by address or name
- *	pool://NAME[:PORT]	as many servers of that name as there is room
- * for nts://HOST[:PORT]	an NTS server; PORT is that of key establishment
+ *	pool://NAME[:PORT]	up to four servers of that name
+ *	nts://HOST[:PORT]	an NTS server; PORT is that of key establishment
  *	nts-pool://NAME[:PORT]
  */
 #ifndef RAFTFS_COMMON_OS_CONFIG_SERVERS_H

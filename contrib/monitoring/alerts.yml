@@ -198,10 +198,17 @@ groups:
           description: *next
 
       - alert: RaftfsClockWrong
-        expr: job_code_node_severity:raftfs_fault:max{code=~"CLOCK_HOLDOVER|CLOCK_UNSYNCED|FILE_TIME_WRONG"}
+        expr: job_code_node_severity:raftfs_fault:max{code=~"CLOCK_HOLDOVER|CLOCK_UNSYNCED|FILE_TIME_WRONG|HOST_CLOCK"}
         for: 10m
         annotations:
           summary: "The cluster clock is not synchronized, or file times are wrong."
+          description: *next
+
+      - alert: RaftfsUtcLost
+        expr: job_code_node_severity:raftfs_fault:max{code="UTC_LOST"}
+        for: 10m
+        annotations:
+          summary: "{{ $labels.node }} has no bound to UTC."
           description: *next
 
       - alert: RaftfsClockDrift
@@ -209,6 +216,13 @@ groups:
         for: 10m
         annotations:
           summary: "The clock of {{ $labels.node }} drifts beyond drift_threshold."
+          description: *next
+
+      - alert: RaftfsClockDevice
+        expr: job_code_node_severity:raftfs_fault:max{code="CLOCK_DEVICE"}
+        for: 10m
+        annotations:
+          summary: "A reference clock, VMClock or the ClockBound segment of {{ $labels.node }} does not work."
           description: *next
 
       - alert: RaftfsNotScraped

@@ -52,7 +52,9 @@ tests:
       - {series: 'raftfs_fault{code="NODE_WENT_BACK"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="READS_FAILING"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="CLOCK_HOLDOVER"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="UTC_LOST"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="CLOCK_DRIFT"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="CLOCK_DEVICE"}', values: 1+0x15}
     promql_expr_test:
       - expr: count by (alertname, code) (ALERTS{alertstate="firing"})
         eval_time: 15m
@@ -77,7 +79,9 @@ tests:
           - {labels: '{alertname="RaftfsNodeWentBack",code="NODE_WENT_BACK"}', value: 1}
           - {labels: '{alertname="RaftfsReadsFailing",code="READS_FAILING"}', value: 1}
           - {labels: '{alertname="RaftfsClockWrong",code="CLOCK_HOLDOVER"}', value: 1}
+          - {labels: '{alertname="RaftfsUtcLost",code="UTC_LOST"}', value: 1}
           - {labels: '{alertname="RaftfsClockDrift",code="CLOCK_DRIFT"}', value: 1}
+          - {labels: '{alertname="RaftfsClockDevice",code="CLOCK_DEVICE"}', value: 1}
 
   - name: one silent node is a warning, a silent cluster is critical
     interval: 1m

@@ -21,11 +21,11 @@
 /* timesyncd slews the host's clock only within this distance (sysclock.h). */
 #define STEERED_NS NS_PER_SEC
 /* A majority may undo the jump of a cold start for this long. */
-#define UNDO_NS		 (60 * NS_PER_SEC)
+#define UNDO_NS (60 * NS_PER_SEC)
 /* The references get this long to answer before a wall clock stands in. */
 #define REFERENCE_PATIENCE_NS (20 * NS_PER_SEC)
 /* Other nodes may lack UTC for this long after this node got it. */
-#define UTC_SPREADS_NS (60 * NS_PER_SEC)
+#define UTC_SPREADS_NS	 (60 * NS_PER_SEC)
 #define READABLE_EVERY_S 0.002
 
 /* A voter that hangs keeps its place, and gets no further question. */
@@ -41,7 +41,8 @@ struct wallclocks {
 	bool set_back;
 	int64_t started_raw_ns;
 	bool had_utc;
-	int64_t lacked_utc_raw_ns; /* the last reading without UTC, or the start */
+	int64_t lacked_utc_raw_ns; /* the last reading without UTC, or the start
+				    */
 	bool proposing;
 	bool unsure; /* the last order may still be on its way into the log */
 	struct wallsteer steer;

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "tests/clocksim/sim.h"
+#include "timesyncd/core/reference.h"
 
 static double exponential(struct sim *sim, double mean)
 {
@@ -66,6 +67,14 @@ int64_t links_delay_ns(struct sim *sim, uint32_t from, uint32_t to)
 	return (int64_t)((delay_us + queue_us) * 1e3);
 }
 
+int64_t links_pool_delay_ns(struct sim *sim)
+{
+	const struct scenario *s = sim->scenario;
+
+	return (int64_t)(1e3 * (s->pool_delay_us +
+				exponential(sim, s->pool_jitter_us)));
+}
+
 int64_t links_tcp_rtt_ns(const struct sim *sim, uint32_t a, uint32_t b)
 {
 	const struct scenario *s = sim->scenario;
@@ -78,8 +87,10 @@ int64_t links_tcp_rtt_ns(const struct sim *sim, uint32_t a, uint32_t b)
 
 void links_choose_peers(struct sim *sim, struct node *node)
 {
-	CHECK(sim->count <= TIMESYNC_PEERS_MAX + 1);
+	CHECK(sim->count + sim->scenario->pool <= TIMESYNC_PEERS_MAX + 1);
 	for (uint32_t i = 0; i < sim->count; i++)
 		if (i != node->index)
 			node->peers[node->peer_count++] = i + 1;
+	for (uint32_t i = 0; i < sim->scenario->pool; i++)
+		node->peers[node->peer_count++] = REFERENCE_SERVER_ID(i + 1);
 }

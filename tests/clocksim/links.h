@@ -20,4 +20,7 @@ int64_t links_tcp_rtt_ns(const struct sim *sim, uint32_t a, uint32_t b);
 /* Whom a node may ask: everybody. */
 void links_choose_peers(struct sim *sim, struct node *node);
 
+/* One way between a node and a server of the pool. */
+int64_t links_pool_delay_ns(struct sim *sim);
+
 #endif

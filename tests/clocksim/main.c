@@ -46,6 +46,8 @@ static void print_figures(const struct scenario *scenario,
 		{"violations", (double)m->violations, "count"},
 		{"bound_mean_us", bound_mean_us(m), "us"},
 		{"packets_per_s", m->packets_per_s / m->runs, "1/s"},
+		{"requests_per_h",
+		 scenario->pool > 0 ? m->pool_per_h / m->runs : -1, "1/h"},
 		{"recover_s", m->recover_s, "s"},
 		{"usable_s", m->usable_s, "s"},
 	};
@@ -61,10 +63,13 @@ static void print_row(const struct scenario *scenario, const struct measure *m)
 {
 	printf("%-12s rms %9.3f us  max %9.1f us  bound %9.1f us  "
 	       "%6.3f packets/s  recovers %6.1f s  usable %5.1f s  "
-	       "%" PRIu64 "/%" PRIu64 " wrong  %" PRIu64 " without\n",
+	       "%" PRIu64 "/%" PRIu64 " wrong  %" PRIu64 " without",
 	       scenario->name, measure_rms_us(m), m->max_us, bound_mean_us(m),
 	       m->packets_per_s / m->runs, m->recover_s, m->usable_s,
 	       m->violations, m->checks, m->unusable);
+	if (scenario->pool > 0)
+		printf("  %.1f requests/h", m->pool_per_h / m->runs);
+	putchar('\n');
 }
 
 static bool reached(const struct scenario *scenario, const char *name,
@@ -94,6 +99,13 @@ static bool reached_all(const struct scenario *s, const struct measure *m)
 	all &= reached(s, "recover_s", m->recover_s, s->target.recover_s);
 	all &= reached(s, "packets_per_s", m->packets_per_s / m->runs,
 		       s->target.packets_per_s);
+	all &= reached(s, "requests_per_h", m->pool_per_h / m->runs,
+		       s->target.pool_per_h);
+	if (s->target.always_bound && m->unusable > 0) {
+		printf("%s: %" PRIu64 " readings had no bound\n", s->name,
+		       m->unusable);
+		all = false;
+	}
 	all &= reached(s, "usable_s", m->usable_s, s->target.usable_s);
 	return all;
 }

@@ -65,14 +65,17 @@ static void read_node(struct run *run, uint32_t index)
 		if (!reading.holds && !server_step_is_unknown(run->sim, index))
 			complain(run, index, &reading);
 	}
-	if (reading.usable && run->sim->scenario->utc) {
+	if (reading.quality == TIMESYNC_SYNCED && pool_is_long_gone(run->sim))
+		complain(run, index, &reading);
+	if (reading.usable &&
+	    (run->sim->scenario->utc || run->sim->scenario->pool > 0)) {
 		if (reading.time_ns < run->seen_ns[index])
 			complain(run, index, &reading);
 		run->seen_ns[index] = reading.time_ns;
 	}
 	if (!reading.usable || !reading.current) {
 		run->all_usable = false;
-		measure->unusable += run->warm;
+		measure->unusable += run->warm && run->sim->nodes[index].timesync != NULL;
 		run->worst_us = INFINITY;
 		return;
 	}
@@ -172,6 +175,7 @@ void measure_run(struct measure *measure, const struct scenario *scenario,
 		(double)(sent(sim, true) - requests) / span_s;
 	measure->usable_s =
 		fmax(measure->usable_s, usable_s < 0 ? INFINITY : usable_s);
+	measure->pool_per_h += 3600.0 * pool_most_asked(&sim->pool) / scenario->seconds;
 	measure->runs++;
 	sim_free(sim);
 }

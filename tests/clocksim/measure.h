@@ -16,6 +16,7 @@ struct measure {
 	uint64_t bound_count;
 	double packets_per_s; /* of one node, sent */
 	double requests_per_s;
+	double pool_per_h; /* to the busiest server, the start included */
 	uint32_t runs;
 	double recover_s;  /* the slowest; -1: not measured yet */
 	double usable_s;   /* until every node's bound was below 1 ms */

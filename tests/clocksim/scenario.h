@@ -41,6 +41,9 @@ struct scenario {
 	uint32_t max_rate_ppm;
 	bool ruled;	     /* nobody elects: the mesh rule */
 	bool utc;	     /* the timeline is a server's (server.h) */
+	uint32_t pool;	     /* so many public servers give UTC (pool.h) */
+	double pool_delay_us, pool_jitter_us;
+	int64_t pool_start_s; /* UTC at first; 0: an ordinary day */
 	bool pairwise;	     /* error: from one another, not from the truth */
 	double recovered_us; /* |error| that counts as recovered */
 	void (*each_second)(struct sim *sim, uint32_t second);
@@ -48,6 +51,8 @@ struct scenario {
 	struct {
 		double rms_us, max_us, bound_mean_us, recover_s, usable_s;
 		double packets_per_s; /* of one node */
+		double pool_per_h; /* requests of all nodes to one server */
+		bool always_bound; /* from warm_s on */
 	} target;
 };
 

@@ -172,6 +172,14 @@ static void cold(struct sim *sim, uint32_t second)
 /* As many packets in all as two clients of chronyd at 16 s: 0.25 a second. */
 #define AS_CHRONY .sync_interval_s = 48, .target_bound_us = 1e6
 
+/* Three nodes with the defaults, and four public servers. */
+#define POOL_AT(delay, jitter)                                                 \
+	.nodes = 3, .delay_us = 100, .jitter_us = 10, .recovered_us = 1e6,     \
+	.start_ppm = 20, .leader_wanders = true, RHO, .sync_interval_s = 60,   \
+	.target_bound_us = 1000, .pool = 4, .pool_delay_us = (delay),          \
+	.pool_jitter_us = (jitter)
+#define POOL POOL_AT(10000, 1000), .wander_ppb = 1
+
 /* Targets: parts of what chronyd 4.3 reached on the same networks and
  * oscillators (2.9 us at about 16 s, 5.7 and 235 us at 64 s, 8.4 us through
  * bursts, 1.7 ms after the step). The bound: half the round trip, rho times
@@ -278,6 +286,46 @@ const struct scenario scenarios[] = {
 	 .about = "the server steps each minute, by up to 5 s",
 	 .target = {.recover_s = 40}, .seconds = 299, .warm_s = 30,
 	 .each_second = server_steps},
+	/* Within the error of chronyd in make bench-utc, and 1.5 times its requests. */
+	{POOL, .name = "pool_wan", .about = "servers at 10 ms + 1 ms",
+	 .target = {.rms_us = 234, .pool_per_h = 15.8, .always_bound = true}, .seconds = 16000, .warm_s = 4000,
+	 .each_second = pool_calm},
+	{POOL_AT(10000, 1000), .wander_ppb = 10, .name = "pool_wander",
+	 .about = "the same, rates wander as with changing temperature",
+	 .target = {.rms_us = 700, .pool_per_h = 15.8, .always_bound = true}, .seconds = 16000, .warm_s = 4000,
+	 .each_second = pool_calm},
+	{POOL, .name = "pool_turns", .loss = 0.02,
+	 .about = "the node that asks dies, the next one loses its route",
+	 .target = {.max_us = 5000, .pool_per_h = 80, .always_bound = true},
+	 .seconds = 3600, .warm_s = 300, .each_second = pool_turns},
+	{POOL, .name = "pool_bad",
+	 .about = "one server is down, and one is 50 ms off",
+	 .target = {.max_us = 2000, .always_bound = true}, .seconds = 3600,
+	 .warm_s = 300, .each_second = pool_bad},
+	{POOL, .name = "pool_outage",
+	 .about = "no server answers for half an hour",
+	 .target = {.pool_per_h = 60}, .seconds = 3600, .warm_s = 300,
+	 .each_second = pool_outage},
+	{POOL, .name = "pool_kiss",
+	 .about = "the servers allow a request in 200 s, and answer RATE",
+	 .target = {.pool_per_h = 25}, .seconds = 3600, .warm_s = 300,
+	 .each_second = pool_kiss},
+	{POOL, .name = "pool_leap", .pool_start_s = POOL_NEW_YEAR_S - 3000,
+	 .about = "a leap second, which only the node that asks is told of",
+	 .target = {.always_bound = true}, .seconds = 3200, .warm_s = 30,
+	 .each_second = pool_leap},
+	{POOL, .name = "false_leap", .pool_start_s = POOL_DECEMBER_S - 300,
+	 .about = "all servers announce a leap second for 30 November",
+	 .target = {.max_us = 10000, .always_bound = true}, .seconds = 500,
+	 .warm_s = 100, .each_second = pool_false_leap},
+	{POOL_AT(100, 10), .wander_ppb = 1, .name = "coarse",
+	 .about = "near servers whose clocks tick every 16 ms",
+	 .target = {.always_bound = true}, .seconds = 900, .warm_s = 30,
+	 .each_second = pool_coarse},
+	{POOL, .name = "era", .pool_start_s = POOL_2040_S,
+	 .about = "the year 2040, in the second era of NTP",
+	 .target = {.always_bound = true}, .seconds = 200, .warm_s = 30,
+	 .each_second = pool_calm},
 	{LAN, RHO, EVERY_SECOND, .name = "hand_over",
 	 .about = "a new leader every 4 s", .seconds = 1200, .warm_s = 120,
 	 .leader_wanders = true, .each_second = hand_over},

@@ -114,6 +114,24 @@ static uint32_t slot_of(const struct node *node, uint32_t peer_id)
 	return slot;
 }
 
+static void ask_pool(struct sim *sim, struct node *node,
+		     const struct sim_event *request)
+{
+	int64_t there_ns = links_pool_delay_ns(sim);
+	struct sim_event answer = {
+		.kind = SIM_NTP,
+		.node = node->index,
+		.from = request->node,
+		.number = request->number,
+	};
+
+	if (!node->unrouted &&
+	    pool_answer(sim, request->node + 1, request->number,
+			sim->now_ns + there_ns, &answer.ntp) &&
+	    !links_loses(sim))
+		post(sim, there_ns + links_pool_delay_ns(sim), &answer);
+}
+
 static void ask(struct sim *sim, struct node *node, uint32_t peer_id)
 {
 	struct pending *pending = &node->pending[slot_of(node, peer_id)];
@@ -130,7 +148,10 @@ static void ask(struct sim *sim, struct node *node, uint32_t peer_id)
 	pending->number = request.number;
 	pending->t1_ns = request.exchange.t1_ns;
 	node->requests++;
-	send(sim, &request);
+	if (reference_is_id(peer_id))
+		ask_pool(sim, node, &request);
+	else
+		send(sim, &request);
 	timeout.kind = SIM_TIMEOUT;
 	timeout.node = node->index;
 	timeout.from = peer_id - 1;
@@ -180,7 +201,8 @@ uint32_t sim_carrier(const struct sim *sim)
 {
 	const struct epoch_truth *truth = find_epoch(sim, sim->epoch);
 
-	return truth != NULL ? truth->carrier : sim->count;
+	return truth != NULL && sim->scenario->pool == 0 ? truth->carrier
+							 : sim->count;
 }
 
 static void look_at_mesh(struct sim *sim, struct node *node);
@@ -237,7 +259,7 @@ static void tell_epoch(struct sim *sim, struct node *node)
 	event.epoch.leader = truth->carrier + 1;
 	event.epoch.epoch = sim->epoch;
 	event.epoch.self = truth->carrier == node->index;
-	if (sim->scenario->utc)
+	if (sim->scenario->utc || sim->scenario->pool > 0)
 		event.epoch.leader = event.epoch.self = 0;
 	node->told_epoch = sim->epoch;
 	event.epoch.anchor_raw_ns = raw(sim, node);
@@ -367,6 +389,42 @@ static void take_reply(struct sim *sim, const struct sim_event *reply)
 	step(sim, node, &event);
 }
 
+/* As timesyncd/references.c does it. */
+static void take_ntp(struct sim *sim, const struct sim_event *answer)
+{
+	struct node *node = &sim->nodes[answer->node];
+	uint32_t id = answer->from + 1, slot = slot_of(node, id);
+	struct upstream *upstream =
+		&node->upstreams[id - REFERENCE_SERVER_ID(1)];
+	struct pending *pending = &node->pending[slot];
+	struct timesync_event event = {
+		.type = TIMESYNC_EV_REPLY,
+		.reply = {.peer = id,
+			  .t1_ns = pending->t1_ns,
+			  .t4_ns = raw(sim, node)},
+	};
+	enum ntp_verdict verdict;
+
+	if (pending->number != answer->number)
+		return;
+	pending->number = 0;
+	upstream_rebase(upstream,
+			ntp_unix_ns(answer->ntp.receive) - pending->t1_ns);
+	verdict = ntp_take(&answer->ntp, answer->number, upstream->base_ns,
+			   &event.reply);
+	(void)upstream_note(upstream, verdict, &answer->ntp);
+	if (node->config.peer_gap_ns[slot] != upstream->gap_ns) {
+		node->config.peer_gap_ns[slot] = upstream->gap_ns;
+		timesync_configure(node->timesync, &node->config);
+	}
+	if (verdict != NTP_TAKEN)
+		event = (struct timesync_event){
+			.type = TIMESYNC_EV_TIMEOUT,
+			.peer = id,
+			.refusal = upstream_fail(upstream)};
+	step(sim, node, &event);
+}
+
 static void time_out(struct sim *sim, const struct sim_event *timeout)
 {
 	struct node *node = &sim->nodes[timeout->node];
@@ -402,6 +460,9 @@ static void happen(struct sim *sim, const struct sim_event *event)
 		break;
 	case SIM_FOLLOW_UP:
 		take_follow_up(sim, event);
+		break;
+	case SIM_NTP:
+		take_ntp(sim, event);
 		break;
 	case SIM_TIMEOUT:
 		time_out(sim, event);
@@ -507,8 +568,12 @@ static struct timesync_config config_of(struct sim *sim, struct node *node)
 		.story = {.line = tell_story, .ctx = node},
 	};
 
-	for (uint32_t i = 0; i < node->peer_count; i++)
+	for (uint32_t i = 0; i < node->peer_count; i++) {
 		config.peers[i] = node->peers[i];
+		config.peer_public[i] = reference_is_id(node->peers[i]);
+		if (config.peer_public[i])
+			config.peer_gap_ns[i] = REFERENCE_SERVER_GAP_NS;
+	}
 	if (s->utc && node->index != 0)
 		config.peer_gap_ns[0] = REFERENCE_SERVER_GAP_NS;
 	return config;
@@ -535,6 +600,9 @@ void sim_start(struct sim *sim, uint32_t index)
 	CHECK(node->timesync == NULL);
 	node->timesync = timesync_new(&config, raw(sim, node));
 	CHECK(node->timesync != NULL);
+	node->config = config;
+	for (uint32_t i = 0; i < POOL_MAX; i++)
+		upstream_init(&node->upstreams[i]);
 	node->boot++;
 	node->told_epoch = 0;
 	if (sim->scenario->ruled)
@@ -562,6 +630,8 @@ static int64_t truth_now(const struct sim *sim, uint64_t epoch)
 	const struct epoch_truth *truth = find_epoch(sim, epoch);
 
 	CHECK(truth != NULL);
+	if (sim->scenario->pool > 0)
+		return pool_utc_ns(sim, sim->now_ns);
 	return clocks_oscillator(&sim->nodes[truth->carrier].clock,
 				 sim->now_ns) +
 	       truth->offset_ns;
@@ -614,7 +684,9 @@ struct sim *sim_new(const struct scenario *scenario, uint64_t seed,
 	CHECK(sim->nodes != NULL);
 	for (uint32_t i = 0; i < sim->count; i++)
 		init_node(sim, i);
-	if (scenario->utc)
+	if (scenario->pool > 0)
+		scenario->each_second(sim, 0);
+	if (scenario->utc || scenario->pool > 0)
 		add_epoch(sim, REFERENCE_EPOCH, 0, SERVER_START_NS);
 	else if (!scenario->ruled)
 		sim_elect(sim, 0);

@@ -13,6 +13,7 @@
 
 #include "common/prng.h"
 #include "common/units.h"
+#include "tests/clocksim/pool.h"
 #include "tests/clocksim/scenario.h"
 #include "tests/sim/clocks.h"
 #include "timesyncd/core/carrier.h"
@@ -39,6 +40,9 @@ struct node {
 	struct sim_clock clock;
 	double rate_ppb; /* the walk; clock.rate_ppb is its nearest integer */
 	struct timesync *timesync; /* NULL: stopped */
+	struct timesync_config config;
+	struct upstream upstreams[POOL_MAX];
+	bool unrouted; /* it reaches no server of the pool */
 	uint64_t boot;
 	uint64_t tick_number;
 	uint32_t peers[TIMESYNC_PEERS_MAX];
@@ -62,6 +66,7 @@ enum sim_event_kind {
 	SIM_REQUEST,
 	SIM_REPLY,
 	SIM_FOLLOW_UP,
+	SIM_NTP, /* an answer of the pool */
 	SIM_TIMEOUT,
 	SIM_TOLD,
 	SIM_LOOK, /* at the mesh */
@@ -78,6 +83,7 @@ struct sim_event {
 	int64_t departed_ns; /* REPLY: the sender's raw then */
 	uint64_t boot; /* TICK, TIMEOUT, LOOK: of one life of the core */
 	struct timesync_exchange exchange;
+	struct ntp_packet ntp;
 	struct timesync_exchange told; /* answerer's own with the asker; peer
 					* 0: none */
 };
@@ -107,6 +113,7 @@ struct sim {
 	uint64_t epoch; /* the newest; 0: none yet */
 	struct epoch_truth epochs[SIM_EPOCHS_MAX]; /* oldest first */
 	uint32_t epoch_count;
+	struct pool pool;
 	bool attacked; /* the way from node 1 to 2 takes longer */
 	struct burst bursts[4][4]; /* of the first nodes' links */
 	int64_t fault_ns; /* the end of the last disturbance, perhaps to come;

@@ -52,6 +52,7 @@ static void a_wrong_word_is_named(void **state)
 		{"ntp://a", "may begin with nts://"},
 		{"a:65536", "the port must be"},
 		{"pool://192.0.2.1", "a pool needs a name"},
+		{"a b c d e f g h i", "more than eight"},
 		{"nts://a nts://A:4460", "listed twice"},
 	};
 
@@ -61,6 +62,15 @@ static void a_wrong_word_is_named(void **state)
 			config_servers_parse(pairs[i][0], &servers, reason));
 		assert_non_null(strstr(reason, pairs[i][1]));
 	}
+}
+
+static void eight_servers_fit(void **state)
+{
+	(void)state;
+	assert_true(config_servers_parse("a b c d e f g pool://h", &servers,
+					 reason));
+	assert_int_equal(servers.count, 8);
+	assert_string_equal(servers.list[7].address, "h");
 }
 
 static void what_cannot_be_printed_is_refused(void **state)
@@ -99,6 +109,7 @@ static void only_the_first_nts_server_needs_a_restart(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(eight_servers_fit),
 		cmocka_unit_test(each_kind_reads_back),
 		cmocka_unit_test(a_wrong_word_is_named),
 		cmocka_unit_test(what_cannot_be_printed_is_refused),

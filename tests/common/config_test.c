@@ -905,11 +905,8 @@ static void servers_that_cannot_be_are_refused(void **state)
 {
 	static struct config c;
 	static const char *const wrong[] = {
-		"time..example.net",
-		"192.0.2.1:0",
-		"192.0.2.1:123x",
-		"[2001:db8::1",
-		"1.1.1.1 1.1.1.2 1.1.1.3 1.1.1.4 1.1.1.5",
+		"time..example.net", "192.0.2.1:0",	  "192.0.2.1:123x",
+		"[2001:db8::1",	     "a b c d e f g h i",
 	};
 
 	(void)state;
@@ -953,7 +950,7 @@ static void the_sample_shows_the_defaults(void **state)
 	}
 	assert_int_equal(load(text, &shown), RFS_ERR_OK);
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 87);
+	assert_int_equal(count, 90);
 }
 
 static void a_missing_file_is_an_io_error(void **state)

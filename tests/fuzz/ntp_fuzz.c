@@ -31,8 +31,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 		ntp_encode(&answer, wire);
 		CHECK(answer.origin == packet.transmit);
 	}
-	if (ntp_take(&packet, packet.origin, served.offset_ns, served.offset_ns,
-		     &exchange) == NTP_TAKEN) {
+	if (ntp_take(&packet, packet.origin, served.offset_ns, &exchange) ==
+	    NTP_TAKEN) {
 		CHECK(exchange.t2_ns <= exchange.t3_ns);
 		CHECK(exchange.server_clock.bound_ns > 0);
 	}

@@ -9,7 +9,7 @@ dir=$(realpath -m "$2")
 packages=$dir/packages
 initramfs=$dir/initramfs
 # The guest has no modprobe. It loads these at its start, unless they are built in.
-MODULES=(virtio_pci virtio_blk 9pnet_virtio 9p crc32c_generic ext4 overlay fuse loop
+MODULES=(virtio_pci virtio_blk virtio_net 9pnet_virtio 9p crc32c_generic ext4 overlay fuse loop
 	veth bridge nf_tables nft_numgen sch_netem sch_tbf sch_ingress cls_bpf)
 
 # apt with a state of its own: the host's sources need not name the release.

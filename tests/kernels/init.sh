@@ -1,6 +1,7 @@
 #!/bin/busybox sh
 # The first process of the guest. Its root is that of the host, read-only, under an overlay
-# on the scratch disk. It runs the script "job" of that disk, and powers off.
+# on the scratch disk. It runs the script "job" of that disk, and powers off. If the disk has
+# the file "boot", it starts the init of that root instead.
 # shellcheck shell=sh
 set -e
 /bin/busybox --install -s /bin
@@ -31,5 +32,6 @@ chmod 666 dev/fuse
 cp /bin/busybox run
 ip link set lo up
 # Not chroot: the kernel refuses user namespaces there.
+[ ! -e run/disk/boot ] || exec switch_root . /sbin/init
 exec switch_root . /bin/bash -c \
 	'bash /run/disk/job 2>&1 | cat >/dev/ttyS1; sync; /run/busybox poweroff -f'

@@ -10,7 +10,7 @@ MUTANTS = {
     'nts-own-request': (NTS, 'memcmp(body.data, session->unique, NTS_UNIQUE_BYTES) != 0',
                         'false'),
     'nts-answer-once': (NTS, 'session->awaits = false;', ''),
-    'keyring-dates': (KEYRING, 'if (!fits_dates(&ring->keys, packet, near_ns))',
+    'keyring-dates': (KEYRING, 'if (!fits_dates(&ring->keys, packet))',
                       'if (false)'),
     'lineup-plain-beside-nts': (LINEUP, 'entry->places = entry->name.nts == nts;',
                                 'entry->places = 1;'),

@@ -11,6 +11,7 @@
 #include "raftd/pages.h"
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
+#include "tests/common/migrated.h"
 #include "tests/common/suspended.h"
 
 struct fixture {
@@ -30,6 +31,7 @@ static void publish(struct fixture *f, uint32_t disruptions)
 		.bound_ns = NS_PER_MS,
 		.void_after_ns = now_ns + 3600 * NS_PER_SEC,
 		.slept_ns = clock_slept_ns(),
+		.vm_marker = vmclock_marker(),
 	};
 
 	clockpage_write(f->clock, &sample);
@@ -39,6 +41,7 @@ static int begin(void **state)
 {
 	static struct fixture f;
 
+	vmclock_watch(make_vmclock());
 	f.pages = pages_new(1, 1);
 	assert_non_null(f.pages);
 	assert_int_equal(page_create("clock", CLOCKPAGE_MAGIC,
@@ -89,13 +92,32 @@ static void cluster_time_from_before_a_suspend_is_not_used(void **state)
 	assert_true(now.usable);
 }
 
+static void a_migration_counts_as_a_suspend(void **state)
+{
+	struct fixture *f = *state;
+	struct raft_now before, now;
+
+	pages_now(f->pages, &before);
+	assert_true(before.usable);
+	migrate();
+	pages_now(f->pages, &now);
+	assert_int_not_equal(now.slept_ns, before.slept_ns);
+	assert_false(now.usable);
+	publish(f, 2);
+	pages_now(f->pages, &before);
+	assert_int_equal(now.slept_ns, before.slept_ns);
+	assert_true(before.usable);
+}
+
 static void utc_is_a_seed_and_no_cluster_time(void **state)
 {
 	struct fixture *f = *state;
 	struct clock_sample sample = {
 		.asof_ns = clock_raw_ns(),
 		.void_after_ns = INT64_MAX,
-		.utc = {CLOCK_SYNCED, NS_PER_SEC, .life_ms = UINT32_MAX},
+		.utc = {.offset_ns = NS_PER_SEC,
+			.life_ms = UINT32_MAX,
+			.quality = CLOCK_SYNCED},
 	};
 	struct raft_now now;
 
@@ -137,6 +159,8 @@ static void timesyncd_is_not_told_a_hidden_epoch(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_migration_counts_as_a_suspend,
+						begin, end),
 		cmocka_unit_test_setup_teardown(
 			the_core_hears_of_a_suspend_at_once, begin, end),
 		cmocka_unit_test_setup_teardown(

@@ -64,6 +64,7 @@ static struct clock_sample sample_of(int64_t n)
 		.void_after_ns = n * 5,
 		.wall_offset_ns = n * 7,
 		.slept_ns = n * 5,
+		.vm_marker = (uint64_t)n * 11,
 		.low_inset_ns = (uint32_t)n + 1,
 		.high_inset_ns = (uint32_t)n + 2,
 		.low_inset_ppb = (uint32_t)n + 3,
@@ -72,6 +73,8 @@ static struct clock_sample sample_of(int64_t n)
 		.part_dispersion_ns = n + 1,
 		.part_drift_ns = n + 2,
 		.part_unslewed_ns = n - 3,
+		.utc = { n + 13, (uint32_t)n + 14, (uint32_t)n + 15,
+			 (uint32_t)n + 16, (enum clock_quality)(~n & 3) },
 		.tsc = { .base = (uint64_t)n + 4,
 			 .life = (uint64_t)n + 5,
 			 .cluster_ns = n + 6,
@@ -98,6 +101,7 @@ static void assert_same(const struct clock_sample *a,
 	assert_int_equal(a->void_after_ns, b->void_after_ns);
 	assert_int_equal(a->wall_offset_ns, b->wall_offset_ns);
 	assert_int_equal(a->slept_ns, b->slept_ns);
+	assert_int_equal(a->vm_marker, b->vm_marker);
 	assert_int_equal(a->low_inset_ns, b->low_inset_ns);
 	assert_int_equal(a->high_inset_ns, b->high_inset_ns);
 	assert_int_equal(a->low_inset_ppb, b->low_inset_ppb);
@@ -283,7 +287,9 @@ static void the_layout_is_what_the_manual_says(void **state)
 		BODY(tsc_growth), BODY(tsc_raw_ns), BODY(tsc_raw_mult),
 		BODY(tsc_error_ns), BODY(wall_offset_ns), BODY(slept_ns),
 		BODY(low_inset_ns), BODY(high_inset_ns), BODY(low_inset_ppb),
-		BODY(high_inset_ppb),
+		BODY(high_inset_ppb), BODY(utc_offset_ns), BODY(utc_bound_ns),
+		BODY(utc_growth_ppb), BODY(utc_life_ms), BODY(utc_quality),
+		BODY(vm_marker),
 	};
 	const size_t count = sizeof(fields) / sizeof(fields[0]);
 	FILE *manual = fopen("man/raftfs-clockpage.5", "r");

@@ -10,6 +10,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "shm/lease.h"
+#include "tests/common/migrated.h"
 #include "tests/common/suspended.h"
 
 static const struct cons_sample good_cons = {
@@ -165,6 +166,22 @@ static void a_suspend_voids_the_lease_before_anybody_notices(void **state)
 	assert_false(lease_check(pages->cons, pages->clock, &point));
 }
 
+static void a_migration_voids_the_lease_before_anybody_notices(void **state)
+{
+	struct pages *pages = *state;
+	struct clock_sample clock = good_clock;
+	struct lease_point point;
+
+	clock.vm_marker = 1;
+	clockpage_write(pages->clock, &clock);
+	/* This process does not see the device that timesyncd sees. */
+	assert_false(lease_check(pages->cons, pages->clock, &point));
+	vmclock_watch(make_vmclock());
+	assert_true(lease_check(pages->cons, pages->clock, &point));
+	migrate();
+	assert_false(lease_check(pages->cons, pages->clock, &point));
+}
+
 int main(void)
 {
 #define PAGE_TEST(name) \
@@ -178,6 +195,7 @@ int main(void)
 		PAGE_TEST(a_missing_page_means_no_lease),
 		PAGE_TEST(a_revoked_or_superseded_page_means_no_lease),
 		PAGE_TEST(a_suspend_voids_the_lease_before_anybody_notices),
+		PAGE_TEST(a_migration_voids_the_lease_before_anybody_notices),
 		PAGE_TEST(a_lease_in_the_past_means_no_lease),
 	};
 

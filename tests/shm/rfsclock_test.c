@@ -17,6 +17,7 @@
 #include "common/units.h"
 #include "shm/clockpage.h"
 #include "shm/rfsclock.h"
+#include "tests/common/migrated.h"
 #include "tests/common/suspended.h"
 
 struct fixture {
@@ -125,6 +126,40 @@ static void each_end_moves_in_by_its_inset(void **state)
 	assert_int_equal(rfsclock_ends(f->clock, &ends), 0);
 	assert_true(ends.earliest_ns == INT64_MIN);
 	assert_true(ends.latest_ns == INT64_MAX);
+}
+
+static void utc_has_a_bound_of_its_own(void **state)
+{
+	struct fixture *f = *state;
+	struct clock_sample sample = synced_sample(), utc = sample;
+	struct rfsclock_interval now;
+
+	sample.asof_ns -= NS_PER_SEC;
+	clockpage_write(f->page, &sample);
+	assert_int_equal(rfsclock_utc(f->clock, &now), 0);
+	assert_int_equal(now.quality, RFSCLOCK_UNSYNCED);
+	assert_true(now.earliest_ns == INT64_MIN && now.latest_ns == INT64_MAX);
+
+	utc.quality = CLOCK_HOLDOVER;
+	utc.offset_ns += 7 * NS_PER_SEC;
+	utc.drift_ppb += 30000;
+	utc.bound_ns = NS_PER_MS;
+	utc.void_after_ns = utc.asof_ns + 900 * NS_PER_SEC;
+	clock_sample_set_utc(&sample, &utc);
+	for (int64_t at_ns = utc.asof_ns; at_ns < utc.void_after_ns - NS_PER_SEC;
+	     at_ns += 33 * NS_PER_SEC + 7) {
+		const struct interval proven = clock_sample_at(&utc, at_ns);
+		const struct interval told = clock_sample_utc_at(&sample, at_ns);
+
+		assert_true(told.low_ns <= proven.low_ns);
+		assert_true(told.high_ns >= proven.high_ns);
+	}
+	assert_true(interval_is_empty(
+		clock_sample_utc_at(&sample, utc.void_after_ns)));
+	clockpage_write(f->page, &sample);
+	assert_int_equal(rfsclock_utc(f->clock, &now), 0);
+	assert_int_equal(now.quality, RFSCLOCK_HOLDOVER);
+	assert_true(now.latest_ns > utc.asof_ns + utc.offset_ns);
 }
 
 /* timesyncd has not noticed yet. */
@@ -423,6 +458,33 @@ static void a_line_over_the_tsc_is_read_once_it_agrees(void **state)
 	assert_true(by_tsc(f));
 }
 
+static void there_is_no_bound_right_after_a_migration(void **state)
+{
+	struct fixture *f = *state;
+	struct rfsclock_interval now;
+	char link[64];
+
+	snprintf(link, sizeof(link), "%s/vmclock", f->dir);
+	assert_int_equal(symlink(make_vmclock(), link), 0);
+	rfsclock_close(f->clock);
+	assert_int_equal(rfsclock_open(f->path, &f->clock), 0);
+	unlink(link);
+	for (int with_line = 0; with_line < 2; with_line++) {
+		struct clock_sample sample = synced_sample();
+
+		sample.vm_marker = vmclock_marker();
+		if (with_line)
+			sample.tsc = measured_line(&sample);
+		clockpage_write(f->page, &sample);
+		for (int i = 0; i < 3; i++)
+			assert_right(f);
+		migrate();
+		assert_int_equal(rfsclock_now(f->clock, &now), 0);
+		assert_int_equal(now.quality, RFSCLOCK_DISRUPTED);
+		assert_true(now.earliest_ns == INT64_MIN);
+	}
+}
+
 static void the_line_of_a_slow_counter_is_read(void **state)
 {
 	struct fixture *f = *state;
@@ -607,6 +669,7 @@ int main(void)
 #define ON_PAGE(t) cmocka_unit_test_setup_teardown(t, set_up, tear_down)
 		ON_PAGE(the_interval_holds_cluster_time),
 		ON_PAGE(each_end_moves_in_by_its_inset),
+		ON_PAGE(utc_has_a_bound_of_its_own),
 		ON_PAGE(there_is_no_bound_right_after_a_suspend),
 		ON_PAGE(without_a_bound_the_interval_is_everything),
 		ON_PAGE(a_page_its_writer_left_behind_becomes_unsynced),
@@ -624,6 +687,7 @@ int main(void)
 		ON_PAGE(a_line_that_disagrees_with_raw_is_not_read),
 		ON_PAGE(a_line_is_not_read_beyond_its_life),
 		ON_PAGE(the_line_of_a_slow_counter_is_read),
+		ON_PAGE(there_is_no_bound_right_after_a_migration),
 		ON_PAGE(a_counter_that_went_back_is_not_read),
 		ON_PAGE(a_page_of_another_raw_clock_says_nothing),
 		ON_PAGE(a_sample_that_lost_its_bound_is_not_read_by_its_number),

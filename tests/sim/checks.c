@@ -10,7 +10,6 @@
 #include "tests/sim/history.h"
 #include "tests/sim/record.h"
 #include "tests/sim/timeline.h"
-#include "timesyncd/core/reference.h"
 
 /* Whole nanoseconds are rounded at each conversion of a rate. */
 #define ROUNDING_NS 2
@@ -579,8 +578,7 @@ void checks_clock(struct world *world, struct node *node)
 	const struct term_row *row;
 	int64_t truth_ns;
 
-	/* raftfs-clocksim judges the bounds of an external reference. */
-	if (world->clock_rule_broken || page->epoch == REFERENCE_EPOCH)
+	if (world->clock_rule_broken)
 		return;
 	row = term_row(world, page->epoch);
 	if (!row->anchored) {

@@ -140,15 +140,16 @@ static void ask(struct world *world, struct node *node, uint32_t peer)
 
 static void notice_suspend(struct world *world, struct node *node);
 
-static void step(struct world *world, struct node *node,
-		 struct timesync_event *event)
+static void step_with_utc(struct world *world, struct node *node,
+			  struct timesync_event *event,
+			  const struct timesync_clock *server_utc)
 {
 	struct timesync_effects effects = {0};
 	struct clock_host *timing = &node->timing;
 
 	notice_suspend(world, node);
 	event->raw_ns = node_raw(world, node);
-	timesync_step(timing->timesync, event, &effects);
+	layers_step(&timing->layers, event, server_utc, &effects);
 	if (effects.publish)
 		write_page(world, node, &effects.clock);
 	for (uint32_t i = 0; i < effects.ask_count; i++)
@@ -158,6 +159,12 @@ static void step(struct world *world, struct node *node,
 			ask(world, node, effects.ask[i]);
 	timing->deadline_raw_ns = effects.deadline_ns;
 	schedule(world, node);
+}
+
+static void step(struct world *world, struct node *node,
+		 struct timesync_event *event)
+{
+	step_with_utc(world, node, event, NULL);
 }
 
 static void notice_suspend(struct world *world, struct node *node)
@@ -192,9 +199,12 @@ void clock_host_start(struct world *world, struct node *node)
 	struct clock_host *timing = &node->timing;
 	struct timesync_config config = config_of(world, node);
 	struct timesync_event tick = {.type = TIMESYNC_EV_TICK};
+	struct timesync_event utc = {.type = TIMESYNC_EV_EPOCH,
+				     .epoch = {.epoch = REFERENCE_EPOCH}};
 
-	timing->timesync = timesync_new(&config, node_raw(world, node));
-	CHECK(timing->timesync);
+	CHECK(layers_init(&timing->layers, &config, world->profile.external,
+			  node_raw(world, node)) == RFS_ERR_OK);
+	timing->timesync = timing->layers.timeline;
 	/* A new incarnation of the page voids what was computed from the old.
 	 */
 	timing->disruptions_base = node->clock_page.disruptions + 1;
@@ -203,7 +213,7 @@ void clock_host_start(struct world *world, struct node *node)
 	timing->tick_at_ns = INT64_MAX;
 	timing->epoch_seen = 0;
 	write_page(world, node, timesync_clock(timing->timesync));
-	step(world, node, &tick);
+	step(world, node, world->profile.external ? &utc : &tick);
 	node_post(world, node->index, PROC_TIMESYNCD, NODE_IPC_NS,
 		  (struct event){.kind = EVENT_CLOCK_EPOCH});
 }
@@ -216,7 +226,7 @@ void clock_host_reload(struct world *world, struct node *node)
 	if (!timing->timesync)
 		return;
 	config = config_of(world, node);
-	timesync_configure(timing->timesync, &config);
+	layers_configure(&timing->layers, &config);
 	timing->deadline_raw_ns = node_raw(world, node);
 	timing->tick_at_ns = INT64_MAX;
 	schedule(world, node);
@@ -224,7 +234,7 @@ void clock_host_reload(struct world *world, struct node *node)
 
 void clock_host_stop(struct node *node)
 {
-	timesync_free(node->timing.timesync);
+	layers_fini(&node->timing.layers);
 	node->timing.timesync = NULL;
 }
 
@@ -279,16 +289,9 @@ void clock_host_epoch(struct world *world, struct event *event)
 		    page->lease_disruptions == node->clock_page.disruptions;
 	uint64_t seen = page->epoch * 64 + page->leader * 2 + self + 1;
 
-	if (world->profile.external)
-		seen = REFERENCE_EPOCH;
 	if (seen == node->timing.epoch_seen)
 		return;
 	node->timing.epoch_seen = seen;
-	if (world->profile.external) {
-		epoch.epoch.epoch = REFERENCE_EPOCH;
-		step(world, node, &epoch);
-		return;
-	}
 	epoch.epoch.leader = page->leader;
 	epoch.epoch.epoch = page->epoch;
 	epoch.epoch.self = self;
@@ -306,9 +309,13 @@ void clock_host_request(struct world *world, struct event *event)
 	packet->t2_ns = node_raw(world, node);
 	packet->t3_ns = packet->t2_ns;
 	packet->server_clock = node->clock_page;
+	if (node->timing.layers.utc != NULL)
+		packet->server_utc = *layers_utc(&node->timing.layers);
 	if (node->timing.slept_ns != node->clock.slept_ns) {
 		packet->server_clock.quality = TIMESYNC_DISRUPTED;
 		packet->server_clock.disruptions++;
+		packet->server_utc.quality = TIMESYNC_DISRUPTED;
+		packet->server_utc.disruptions++;
 	}
 	packet->server_boot = node->timing.boot;
 	packet->to = packet->from;
@@ -322,6 +329,7 @@ void clock_host_reply(struct world *world, struct event *event)
 	struct packet *packet = event->payload;
 	struct timesync_event reply = {.type = TIMESYNC_EV_REPLY};
 	struct timesync_exchange *exchange = &reply.reply;
+	const struct timesync_clock utc = packet->server_utc;
 
 	if (node->timing.asked[packet->from].number != packet->number) {
 		world_drop(event);
@@ -347,7 +355,7 @@ void clock_host_reply(struct world *world, struct event *event)
 						  : RAFT_RTT_ANSWERS,
 		  });
 	world_drop(event);
-	step(world, node, &reply);
+	step_with_utc(world, node, &reply, &utc);
 }
 
 void clock_host_reference(struct world *world, struct event *event)

@@ -42,6 +42,7 @@ struct packet {
 	uint64_t number;   /* the asker's */
 	int64_t t1_ns, t2_ns, t3_ns;
 	struct timesync_clock server_clock;
+	struct timesync_clock server_utc; /* with an external reference */
 	uint64_t server_boot;
 };
 

@@ -17,7 +17,7 @@
 #include "tests/sim/registers.h"
 #include "tests/sim/replica.h"
 #include "tests/sim/world.h"
-#include "timesyncd/core/timesync.h"
+#include "timesyncd/core/layers.h"
 
 #define NODE_PROPOSALS_MAX 64
 #define NODE_SNAPSHOTS	   2
@@ -92,7 +92,8 @@ struct raft_host {
 };
 
 struct clock_host {
-	struct timesync *timesync;
+	struct layers layers;
+	struct timesync *timesync; /* the timeline; NULL: not running */
 	uint64_t boot; /* changes when the raw clock may have restarted */
 	uint32_t disruptions_base; /* page counter outlives the process */
 	int64_t slept_ns; /* suspends that it noticed */

@@ -178,7 +178,7 @@ struct world_profile {
 	uint64_t log_entries_max;
 	uint32_t inflight_entries;
 	int64_t think_ns;
-	bool external; /* clock pages show an NTP server's time, no epoch */
+	bool external; /* timesyncd follows an NTP server as well */
 };
 
 struct world {

@@ -40,7 +40,7 @@ static void ask(void)
 
 static bool accepts(struct bytes answer)
 {
-	return keyring_accepts(&ring, &siv_cipher, answer, 0);
+	return keyring_accepts(&ring, &siv_cipher, answer);
 }
 
 static bool accepts_time(int64_t unix_s)

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
+#include "common/units.h"
 #include "timesyncd/followers.h"
 #include "timesyncd/learner.h"
 #include "timesyncd/rollfeed.h"
@@ -212,6 +213,32 @@ static void a_client_that_left_the_roll_is_refused(void **state)
 	assert_non_null(sources_find(sources, N1)->refusal);
 }
 
+static void a_relay_that_names_the_founders_costs_no_packet(void **state)
+{
+	(void)state;
+	learner_hinted(&learner, sources_at(sources, 1)->id, 0, 5);
+	assert_int_equal(deliver(100), 0);
+}
+
+/* The relay hints every 2 s for a day, and the node lacks the leaf's key. */
+static void a_leaf_that_is_refused_asks_ever_less_often(void **state)
+{
+	int fetches = 0;
+
+	(void)state;
+	for (int s = 0; s < 86400; s += 2) {
+		learner_hinted(&learner, sources_at(sources, 1)->id, 7, 0);
+		if (learner.asked != 0) {
+			fetches++;
+			learner_fetched(&learner, N1, NULL);
+		}
+		learner.failed_raw_ns -= 2 * NS_PER_SEC;
+	}
+	assert_in_range(fetches, 24, 40);
+	learner_hinted(&learner, N1, 7, 0);
+	assert_int_equal(learner.asked, N1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -220,6 +247,8 @@ int main(void)
 		TEST(nine_members_come_in_parts_and_stay),
 		TEST(a_change_between_two_parts_is_noticed),
 		TEST(the_hint_of_a_relay_is_checked_with_a_node),
+		TEST(a_relay_that_names_the_founders_costs_no_packet),
+		TEST(a_leaf_that_is_refused_asks_ever_less_often),
 		TEST(a_client_that_left_the_roll_is_refused),
 	};
 

@@ -30,6 +30,7 @@ static int64_t now_ns;
 static void begin(void)
 {
 	memset(&lineup, 0, sizeof(lineup));
+	lineup.rho_ppb = 200000;
 	now_ns = 0;
 }
 
@@ -77,6 +78,33 @@ static void let_die(uint32_t seat)
 {
 	for (int i = 0; i < LINEUP_DEAD_MISSES; i++)
 		lineup_missed(&lineup, &lineup.seats[seat]);
+}
+
+static void answer(uint32_t seat, int64_t offset_ms, int64_t error_ms)
+{
+	const struct interval claim = {(offset_ms - error_ms) * NS_PER_MS,
+				       (offset_ms + error_ms) * NS_PER_MS};
+
+	lineup_answered(&lineup, &lineup.seats[seat], claim, ++now_ns);
+}
+
+/* All seats answer, every 64 s. The servers w and x are wrong, y is as wrong as
+ * x, and s is slow. */
+static void poll_all(int rounds)
+{
+	for (; rounds > 0; rounds--) {
+		now_ns += 64 * NS_PER_SEC;
+		for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
+			char server = lineup.seats[i].target.address[0];
+
+			if (server == 'w')
+				answer(i, 355000, 5);
+			else if (server == 'x' || server == 'y')
+				answer(i, -3000, 5);
+			else if (server != '\0')
+				answer(i, 0, server == 's' ? 150 : 5 + 5 * i);
+		}
+	}
 }
 
 static void give_keys(uint32_t seat, char letter)
@@ -145,7 +173,7 @@ static void lookups_back_off(void **state)
 		expected_s = i < 5 ? 2 << i : 64;
 	}
 	resolve(0, "a");
-	lineup_answered(&lineup.seats[0]);
+	answer(0, 0, 1);
 	let_die(0);
 	assert_true(lineup_begin_lookup(&lineup, 0, now_ns));
 }
@@ -280,6 +308,130 @@ static void a_reload_keeps_the_servers_that_stay(void **state)
 	assert_true(lineup.seats[0].id > id);
 }
 
+static void pools_fill_up_to_four_seats_and_names_take_eight(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "abcdefgh");
+	assert_string_equal(votes(), "abcd");
+	CONFIGURE(POOL("many"), NUMERIC("e"), NUMERIC("f"), NUMERIC("g"),
+		  NUMERIC("h"), NUMERIC("i"), NUMERIC("j"), POOL("more"));
+	resolve(7, "klmn");
+	assert_string_equal(votes(), "efgdhijk");
+	assert_int_equal(lineup_due_ns(&lineup), INT64_MAX);
+}
+
+static void wrong_members_are_replaced_one_by_one(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "abwx");
+	poll_all(LINEUP_STRIKES - 1);
+	assert_int_equal(lineup_due_ns(&lineup), INT64_MAX);
+	poll_all(2);
+	resolve(0, "cdef");
+	assert_string_equal(votes(), "abcx");
+	assert_int_equal(lineup_due_ns(&lineup), INT64_MAX);
+	poll_all(1);
+	resolve(0, "cdef");
+	assert_string_equal(votes(), "abcd");
+	poll_all(10);
+	assert_int_equal(lineup_due_ns(&lineup), INT64_MAX);
+}
+
+static void a_tie_is_broken(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "abxy");
+	for (int i = 0; i < 10; i++) {
+		poll_all(1);
+		if (lineup_begin_lookup(&lineup, 0, now_ns))
+			answer_lookup(0, "cdefgh");
+	}
+	assert_null(strpbrk(votes(), "xy?"));
+	assert_int_equal(strlen(votes()), 4);
+}
+
+static void a_slow_member_is_replaced_and_banned_for_a_while(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "asbc");
+	poll_all(LINEUP_STRIKES + 1);
+	resolve(0, "asbcd");
+	assert_string_equal(votes(), "adbc");
+	let_die(1);
+	resolve(0, "asbcd");
+	assert_string_equal(votes(), "adbc");
+	now_ns += LINEUP_BAN_NS;
+	resolve(0, "asbcd");
+	assert_string_equal(votes(), "asbc");
+}
+
+static void
+a_bad_member_without_a_spare_stays_and_lookups_are_rare(void **state)
+{
+	int lookups = 0;
+
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "abcw");
+	for (int i = 0; i < 86400 / 64; i++) {
+		poll_all(1);
+		if (!lineup_begin_lookup(&lineup, 0, now_ns))
+			continue;
+		answer_lookup(0, "abcw");
+		lookups++;
+	}
+	assert_string_equal(votes(), "abcw");
+	assert_in_range(lookups, 80, 95);
+}
+
+static void steps_and_drift_of_all_replace_nobody(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "abcd");
+	/* 150 ppm, and a leap second in every tenth round. */
+	for (int i = 0; i < 200; i++) {
+		now_ns += 200 * NS_PER_SEC;
+		answer((uint32_t)i % 4, 30 * i - 1000 * (i / 40), 1);
+		assert_int_equal(lineup_due_ns(&lineup), INT64_MAX);
+	}
+}
+
+static void a_single_server_is_never_replaced_for_its_time(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(NAME("one"), NUMERIC("a"), NUMERIC("b"));
+	resolve(0, "wc");
+	poll_all(10);
+	assert_int_equal(lineup_due_ns(&lineup), INT64_MAX);
+}
+
+static void a_name_that_resolves_late_is_asked_under_a_new_id(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(NAME("one"));
+	assert_true(lineup_begin_lookup(&lineup, 0, 0));
+	assert_int_equal(lineup_due_ns(&lineup), INT64_MAX);
+	lineup_unresolved(&lineup, 0, "no name server answers");
+	assert_int_equal(lineup_due_ns(&lineup), LINEUP_PAUSE_LEAST_NS);
+	for (int i = 0; i < LINEUP_DEAD_MISSES; i++)
+		lineup_held(&lineup.seats[0]);
+	resolve(0, "a");
+	assert_int_not_equal(lineup.seats[0].id, REFERENCE_SERVER_ID(1));
+}
+
 /* was: the seats before the last event. */
 static void check_seats(const struct lineup_seat *was)
 {
@@ -317,7 +469,7 @@ static void random_event(struct prng *prng)
 	static const char *const answers[] = {"a",    "b",  "ab",
 					      "cbad", "Aa", "edcAB"};
 	uint32_t index = (uint32_t)prng_below(prng, LINEUP_SEATS);
-	uint64_t kind = lineup.entry_count == 0 ? 0 : prng_below(prng, 16);
+	uint64_t kind = lineup.entry_count == 0 ? 0 : prng_below(prng, 48);
 	struct lineup_name names[LINEUP_SEATS];
 	struct lineup_seat *seat = &lineup.seats[index];
 
@@ -334,6 +486,9 @@ static void random_event(struct prng *prng)
 				answers[prng_below(prng, COUNT(answers))]);
 	} else if (seat->id != 0 && kind < 12) {
 		let_die(index);
+	} else if (kind >= 16) {
+		if (seat->target.address[0] != '\0')
+			answer(index, 100000 * (int64_t)(index % 3), 1);
 	} else if (seat->where.port == 4460) {
 		keyring_forget(&seat->ring);
 		give_keys(index, (char)('a' + prng_below(prng, 3)));
@@ -348,7 +503,7 @@ static void no_server_votes_twice_and_no_id_changes_its_server(void **state)
 	(void)state;
 	begin();
 	prng_seed(&prng, 7);
-	for (int i = 0; i < 20000; i++) {
+	for (int i = 0; i < 60000; i++) {
 		memcpy(was, lineup.seats, sizeof(was));
 		random_event(&prng);
 		check_seats(was);
@@ -358,6 +513,19 @@ static void no_server_votes_twice_and_no_id_changes_its_server(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			pools_fill_up_to_four_seats_and_names_take_eight),
+		cmocka_unit_test(wrong_members_are_replaced_one_by_one),
+		cmocka_unit_test(a_tie_is_broken),
+		cmocka_unit_test(
+			a_slow_member_is_replaced_and_banned_for_a_while),
+		cmocka_unit_test(
+			a_bad_member_without_a_spare_stays_and_lookups_are_rare),
+		cmocka_unit_test(steps_and_drift_of_all_replace_nobody),
+		cmocka_unit_test(
+			a_single_server_is_never_replaced_for_its_time),
+		cmocka_unit_test(
+			a_name_that_resolves_late_is_asked_under_a_new_id),
 		cmocka_unit_test(
 			numeric_servers_are_numbered_and_never_looked_up),
 		cmocka_unit_test(unresolved_names_count),

@@ -21,11 +21,14 @@
 #include "common/units.h"
 #include "proto/timepacket.h"
 #include "tests/ports.h"
+#include "timesyncd/core/reference.h"
+#include "timesyncd/packet.h"
 #include "timesyncd/peers.h"
 
 struct side {
 	struct peers *peers;
 	struct timesync_clock clock;
+	struct timesync_clock utc; /* epoch 0: it has no reference */
 	struct timesync_exchange last;
 	struct timesync_exchange refined;
 	struct timesync_exchange served;
@@ -46,6 +49,13 @@ static const struct timesync_clock *give_clock(void *ctx)
 	struct side *side = ctx;
 
 	return &side->clock;
+}
+
+static const struct timesync_clock *give_utc(void *ctx)
+{
+	struct side *side = ctx;
+
+	return &side->utc;
 }
 
 static void take_reply(void *ctx, const struct timesync_exchange *exchange)
@@ -100,6 +110,7 @@ static void open_side(struct world *w, int i)
 {
 	const struct peers_host host = { .ctx = &w->side[i],
 					 .clock = give_clock,
+					 .utc = w->side[i].utc.epoch ? give_utc : NULL,
 					 .replied = take_reply,
 					 .refined = take_refined,
 					 .wants_follow_up = wants_follow_up,
@@ -216,6 +227,53 @@ static void two_strangers_learn_each_other_and_exchange(void **state)
 		ask(w);
 	assert_int_equal(w->side[0].replies, 21);
 	assert_int_equal(w->side[0].timeouts, 0);
+	end_world(w);
+}
+
+static void an_answer_carries_both_clocks(void **state)
+{
+	(void)state;
+	struct world *w = new_world();
+	struct side *server = &w->side[1];
+
+	server->clock = (struct timesync_clock){
+		.quality = TIMESYNC_SYNCED, .epoch = 5, .asof_ns = 1, .offset_ns = 77,
+		.bound_ns = 1, .drift_ppb = -1, .growth_ppb = 1,
+		.void_after_ns = INT64_MAX, .disruptions = 1, .stratum = 1,
+	};
+	server->utc = server->clock;
+	server->utc.epoch = REFERENCE_EPOCH;
+	server->utc.offset_ns = INT64_C(1800000000) * NS_PER_SEC;
+	server->utc.growth_ppb = 200000;
+	server->utc.asof_ns = clock_raw_ns() - NS_PER_SEC;
+	server->utc.void_after_ns = clock_raw_ns() + 900 * NS_PER_SEC;
+	server->utc.leap = TIMESYNC_LEAP_DELETE;
+	open_side(w, 0);
+	open_side(w, 1);
+	ask(w);
+
+	const struct timesync_clock *got = peers_utc_of(w->side[0].peers, 2);
+	const int64_t then_ns = w->side[0].last.t4_ns + NS_PER_SEC;
+	const struct interval told = timesync_clock_at(&server->utc, then_ns);
+	const struct interval heard = timesync_clock_at(got, then_ns);
+
+	assert_int_equal(w->side[0].last.server_clock.epoch, 5);
+	assert_int_equal(got->epoch, REFERENCE_EPOCH);
+	assert_int_equal(got->leap, TIMESYNC_LEAP_DELETE);
+	assert_int_equal(got->disruptions, 1);
+	assert_in_range(told.low_ns - heard.low_ns, 0, 5);
+	assert_in_range(heard.high_ns - told.high_ns, 0, 5);
+	assert_in_range(server->utc.void_after_ns - got->void_after_ns, 0,
+			NS_PER_MS);
+
+	/* With every field set, the answer just fits. */
+	uint8_t packet[TIMEPACKET_BYTES];
+	struct timepacket_head head = {.kind = TIMEPACKET_REPLY};
+
+	packet_reply(packet, &head,
+		     &(struct packet_answer){1, 1, 1, -1, server->clock, true,
+					     server->utc, 1, 1, 1, 1, 1, 1});
+	assert_int_equal(head.body_bytes, TIMEPACKET_BODY_MAX);
 	end_world(w);
 }
 
@@ -1147,6 +1205,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(two_strangers_learn_each_other_and_exchange),
+		cmocka_unit_test(an_answer_carries_both_clocks),
 		cmocka_unit_test(
 			a_restarted_peer_is_known_again_by_its_new_boot),
 		cmocka_unit_test(an_answers_departure_comes_with_the_next),

@@ -16,13 +16,23 @@ static struct select_voice voice(int64_t low_ns, int64_t high_ns)
 				      .heard = true };
 }
 
+/* Servers that are not heard are awaited. */
+static int choose(struct select_voice *voices, uint32_t count)
+{
+	struct reference_roll roll = { 0 };
+
+	for (uint32_t i = 2; i < count; i++)
+		roll.awaited |= (uint32_t)!voices[i].heard << i;
+	return reference_choose(voices, gaps, count, &roll);
+}
+
 static void one_reference_of_one_is_believed(void **state)
 {
 	struct select_voice voices[] = { voice(0, 1), voice(0, 1),
 					 voice(500, 600) };
 
 	(void)state;
-	assert_int_equal(reference_choose(voices, gaps, 3), 2);
+	assert_int_equal(choose(voices, 3), 2);
 	assert_int_equal(voices[2].claim.low_ns, 500);
 }
 
@@ -33,7 +43,7 @@ static void a_majority_of_them_outvotes_a_liar_and_the_nodes(void **state)
 					 voice(10, 19) };
 
 	(void)state;
-	assert_int_equal(reference_choose(voices, gaps, 5), 4);
+	assert_int_equal(choose(voices, 5), 4);
 	assert_int_equal(voices[4].claim.low_ns, 10);
 	assert_int_equal(voices[4].claim.high_ns, 19);
 	assert_true(voices[2].heard); /* to be named a falseticker */
@@ -47,9 +57,33 @@ static void the_first_to_answer_is_not_believed_for_that(void **state)
 					 { .heard = false } };
 
 	(void)state;
-	assert_int_equal(reference_choose(voices, gaps, 5), -1);
+	assert_int_equal(choose(voices, 5), -1);
 	assert_false(voices[2].heard);
 	assert_true(voices[0].heard);
+}
+
+static int choose_last_of_three(struct reference_roll roll)
+{
+	struct select_voice voices[5] = { [4] = voice(900, 905) };
+
+	return reference_choose(voices, gaps, 5, &roll);
+}
+
+static void those_that_answer_decide(void **state)
+{
+	const uint32_t others = 1 << 2 | 1 << 3, last = 1 << 4;
+
+	(void)state;
+	assert_int_equal(choose_last_of_three((struct reference_roll){ 0 }), 4);
+	assert_int_equal(choose_last_of_three((struct reference_roll){
+				 .awaited = others, .trusted = last }),
+			 4);
+	assert_int_equal(choose_last_of_three((struct reference_roll){
+				 .resting = others, .trusted = last }),
+			 -1);
+	assert_int_equal(choose_last_of_three(
+				 (struct reference_roll){ .outvoted = last }),
+			 -1);
 }
 
 static void two_that_differ_are_none(void **state)
@@ -58,7 +92,7 @@ static void two_that_differ_are_none(void **state)
 					 voice(900, 905), voice(5, 6) };
 
 	(void)state;
-	assert_int_equal(reference_choose(voices, gaps, 4), -1);
+	assert_int_equal(choose(voices, 4), -1);
 	assert_false(voices[2].heard);
 	assert_false(voices[3].heard);
 }
@@ -68,7 +102,7 @@ static void without_references_nothing_changes(void **state)
 	struct select_voice voices[] = { voice(0, 1), voice(2, 3) };
 
 	(void)state;
-	assert_int_equal(reference_choose(voices, gaps, 2), -1);
+	assert_int_equal(choose(voices, 2), -1);
 	assert_true(voices[0].heard && voices[1].heard);
 }
 
@@ -114,6 +148,7 @@ int main(void)
 		cmocka_unit_test(
 			a_majority_of_them_outvotes_a_liar_and_the_nodes),
 		cmocka_unit_test(the_first_to_answer_is_not_believed_for_that),
+		cmocka_unit_test(those_that_answer_decide),
 		cmocka_unit_test(two_that_differ_are_none),
 		cmocka_unit_test(without_references_nothing_changes),
 		cmocka_unit_test(

@@ -173,9 +173,20 @@ static void a_fast_slew_is_no_suspend_and_no_step(void **state)
 	assert_true(stamps_arrival(&now, &now, now.wall_ns - 9, &raw_ns));
 }
 
+static void a_migration_is_a_disruption(void **state)
+{
+	const struct stamps last = {.vm_marker = 1};
+	const struct stamps now = {.vm_marker = 2};
+
+	(void)state;
+	assert_int_equal(stamps_compare(&last, &last), STAMPS_FINE);
+	assert_int_equal(stamps_compare(&last, &now), STAMPS_RAW_DISRUPTED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_migration_is_a_disruption),
 		cmocka_unit_test(an_arrival_is_never_early_and_hardly_late),
 		cmocka_unit_test(a_departure_is_never_late_and_hardly_early),
 		cmocka_unit_test(an_unbelievable_departure_changes_nothing),

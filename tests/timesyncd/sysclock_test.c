@@ -1,4 +1,4 @@
-/* Steering a simulated host clock: it converges, is never stepped, and its
+/* Steering a simulated host clock: it converges, is stepped only once, and its
  * maxerror is true. No real clock is touched. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,9 +8,13 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/timex.h>
+#include <unistd.h>
 
+#include "common/os/clock.h"
 #include "common/units.h"
+#include "timesyncd/core/reference.h"
 #include "timesyncd/core/sysclock.h"
 #include "timesyncd/steer.h"
 
@@ -27,6 +31,9 @@ struct host {
 	double true_ppb; /* cluster against raw */
 	double cluster_ns;
 	uint64_t wrong_maxerror;
+	uint64_t epoch;
+	enum timesync_leap leap;
+	int steps;
 };
 
 static void tell_nothing(void *ctx, const char *text)
@@ -55,6 +62,8 @@ static void pass(struct host *host, enum timesync_quality quality,
 
 	host->clock = (struct timesync_clock){
 		.quality = quality,
+		.epoch = host->epoch,
+		.leap = host->leap,
 		.asof_ns = host->raw_ns,
 		.offset_ns = (int64_t)truth_ns - host->raw_ns + 3000,
 		.bound_ns = 50000,
@@ -66,6 +75,8 @@ static void pass(struct host *host, enum timesync_quality quality,
 			(int64_t)host->wall_ns, 0, &host->orders);
 	if (host->orders.set) {
 		host->rate_ppb = (double)host->orders.rate_ppb;
+		host->wall_ns += (double)host->orders.step_ns;
+		host->steps += host->orders.step_ns != 0;
 		if (host->orders.synchronised &&
 		    llabs((int64_t)(host->wall_ns - truth_ns)) >
 			    host->orders.maxerror_us * 1000)
@@ -242,10 +253,117 @@ static void leaving_takes_the_slew_away(void **state)
 	begin(&host, 100 * NS_PER_MS);
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
 	assert_true(host.sysclock.fast);
-	sysclock_leave(&host.sysclock, &host.clock, &host.orders);
+	sysclock_leave(&host.sysclock, &host.orders);
 	assert_true(host.orders.set && !host.orders.synchronised);
 	assert_int_equal(host.orders.rate_ppb, 20000);
 	assert_false(host.sysclock.fast);
+}
+
+static void seconds(struct host *host, enum timesync_quality quality, int count)
+{
+	for (int i = 0; i < count; i++)
+		second(host, quality);
+}
+
+static void utc_steps_the_clock_once_and_slews_it_later(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, -3600 * NS_PER_SEC);
+	host.epoch = REFERENCE_EPOCH;
+	seconds(&host, TIMESYNC_UNSYNCED, 100);
+	assert_int_equal(host.steps, 0);
+	seconds(&host, TIMESYNC_SYNCED, 2);
+	assert_true(host.steps == 1 && away_ns(&host) < 100 * NS_PER_US);
+	host.wall_ns += 3e9;
+	sysclock_was_set(&host.sysclock);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC / 4);
+	assert_true(host.orders.set && !host.orders.synchronised);
+	seconds(&host, TIMESYNC_SYNCED, 70);
+	assert_true(host.steps == 1 && away_ns(&host) < SYSCLOCK_NEAR_NS);
+	assert_int_equal(host.wrong_maxerror, 0);
+}
+
+static void the_start_lasts_until_the_clock_is_near(void **state)
+{
+	struct host host;
+
+	(void)state;
+	for (int near = 0; near < 2; near++) {
+		begin(&host, near ? 0 : 900 * NS_PER_MS);
+		host.epoch = REFERENCE_EPOCH;
+		second(&host, TIMESYNC_SYNCED);
+		host.cluster_ns += 2e9;
+		seconds(&host, TIMESYNC_SYNCED, 2);
+		assert_int_equal(host.steps, !near);
+	}
+}
+
+/* A follower that starts while its sources have no UTC sees only this. */
+static void time_that_was_never_synced_is_not_followed(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 500 * NS_PER_MS);
+	for (int i = 0; i < 5; i++) {
+		pass(&host, TIMESYNC_HOLDOVER, NS_PER_SEC);
+		assert_false(host.orders.set);
+	}
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	pass(&host, TIMESYNC_HOLDOVER, NS_PER_SEC);
+	assert_true(host.orders.set && host.orders.synchronised);
+}
+
+/* Cluster time moves by 1/24 s each second, from 13 s before midnight on. The
+ * announcement ends a second before the kernel's midnight. */
+static void play_leap(enum timesync_leap leap, double step_ns, bool withdrawn)
+{
+	struct host host;
+
+	begin(&host, 0);
+	host.cluster_ns = host.wall_ns = 12 * 86400e9 - 100e9;
+	host.epoch = REFERENCE_EPOCH;
+	for (int s = -100; s < 60; s++) {
+		host.leap = s < (withdrawn ? -30 : -1) ? leap :
+							 TIMESYNC_LEAP_NONE;
+		if (!withdrawn && s >= -13 && s < 11)
+			host.cluster_ns += step_ns / 24;
+		if (s == 0 && host.orders.leap == leap)
+			host.wall_ns += step_ns;
+		pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+		assert_true(host.orders.synchronised);
+		assert_true(llabs(host.orders.rate_ppb) < 200000);
+		if (s < -30 || s > 31)
+			assert_int_equal(host.orders.leap, host.leap);
+	}
+	assert_true(host.steps == 0 && away_ns(&host) < SYSCLOCK_NEAR_NS);
+}
+
+static void the_kernel_makes_a_leap_second_and_no_slew_does(void **state)
+{
+	(void)state;
+	play_leap(TIMESYNC_LEAP_INSERT, -1e9, false);
+	play_leap(TIMESYNC_LEAP_DELETE, 1e9, false);
+	play_leap(TIMESYNC_LEAP_INSERT, -1e9, true);
+}
+
+/* Otherwise the kernel would leap again at the next midnight. */
+static void a_leap_second_ends_without_a_bound_too(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 0);
+	host.cluster_ns = host.wall_ns = 12 * 86400e9 - 100e9;
+	host.epoch = REFERENCE_EPOCH;
+	host.leap = TIMESYNC_LEAP_INSERT;
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	pass(&host, TIMESYNC_UNSYNCED, 200 * NS_PER_SEC);
+	assert_int_equal(host.orders.leap, TIMESYNC_LEAP_INSERT);
+	pass(&host, TIMESYNC_UNSYNCED, NS_PER_SEC);
+	assert_true(host.orders.set && host.orders.leap == TIMESYNC_LEAP_NONE);
 }
 
 static void rates_are_what_the_kernel_understands(void **state)
@@ -266,7 +384,8 @@ static void rates_are_what_the_kernel_understands(void **state)
 
 /* -- the call -------------------------------------------------------------- */
 
-static struct timex last;
+static struct timex last, kept, stepped;
+static unsigned int all_modes;
 static int refusal;
 static int calls;
 
@@ -277,33 +396,142 @@ static int pretend(struct timex *kernel)
 		errno = refusal;
 		return -1;
 	}
-	if (kernel->modes == 0) {
-		*kernel = (struct timex){ .tick = 10000, .freq = 7 << 16 };
-		return 5;
+	all_modes |= kernel->modes;
+	if (kernel->modes & ADJ_FREQUENCY) {
+		last = *kernel;
+		kept.freq = kernel->freq;
+		kept.tick = kernel->tick;
 	}
-	last = *kernel;
+	if (kernel->modes & ADJ_STATUS)
+		kept.status = kernel->status;
+	if (kernel->modes & ADJ_SETOFFSET)
+		stepped = *kernel;
+	*kernel = kept;
 	return 0;
 }
 
-static void the_kernel_is_told_rates_and_errors_and_never_a_time(void **state)
+static void begin_steer(struct steer *steer, long tick)
 {
-	const struct timesync_clock clock = {
+	refusal = 0;
+	all_modes = 0;
+	kept = (struct timex){ .tick = tick, .freq = 64 << 16 };
+	steer_init(steer, 500000, (struct story){ 0 }, pretend);
+	assert_true(steer->on);
+}
+
+static struct timesync_clock clock_ahead(uint64_t epoch, int64_t by_ns)
+{
+	const int64_t raw_ns = clock_raw_ns();
+
+	return (struct timesync_clock){
 		.quality = TIMESYNC_SYNCED,
+		.epoch = epoch,
+		.asof_ns = raw_ns,
+		.offset_ns = clock_wall_ns() + by_ns - clock_raw_ns(),
 		.bound_ns = 50000,
 		.void_after_ns = INT64_MAX,
 	};
+}
+
+static const char *fault_of(struct steer *steer,
+			    const struct timesync_clock *clock)
+{
+	DistributedFs__TimesyncStatus status =
+		DISTRIBUTED_FS__TIMESYNC_STATUS__INIT;
+
+	steer_status(steer, clock, &status);
+	assert_true(status.steers);
+	return status.steer_fault;
+}
+
+static void without_utc_the_kernel_is_never_told_a_time(void **state)
+{
+	const struct timesync_clock clock = clock_ahead(1, 3600 * NS_PER_SEC);
 	struct steer steer;
 
 	(void)state;
-	refusal = 0;
-	steer_init(&steer, 500000, (struct story){ 0 }, pretend);
-	assert_true(steer.on);
-	assert_int_equal(last.modes, ADJ_FREQUENCY);
-	assert_int_equal(last.freq, 7 << 16); /* as it was */
+	begin_steer(&steer, 10000);
+	assert_int_equal(last.freq, 64 << 16); /* as it was */
 	steer_follow(&steer, &clock);
-	assert_int_equal(last.modes & ~(ADJ_FREQUENCY | ADJ_TICK | ADJ_STATUS |
-					ADJ_MAXERROR | ADJ_ESTERROR),
-			 0);
+	assert_int_equal(all_modes, ADJ_FREQUENCY | ADJ_TICK | ADJ_STATUS);
+	assert_non_null(strstr(fault_of(&steer, &clock), "behind; set it once"));
+}
+
+static void a_fast_slew_of_a_killed_daemon_ends_at_the_start(void **state)
+{
+	struct steer steer;
+
+	(void)state;
+	begin_steer(&steer, 10500);
+	assert_true(kept.tick == 10000 && kept.freq == 0);
+}
+
+static void a_step_back_has_a_positive_fraction(void **state)
+{
+	struct timesync_clock clock =
+		clock_ahead(REFERENCE_EPOCH, -3600500 * NS_PER_MS);
+	struct steer steer;
+
+	(void)state;
+	clock.leap = TIMESYNC_LEAP_INSERT;
+	begin_steer(&steer, 10000);
+	steer_follow(&steer, &clock);
+	assert_true(labs(stepped.time.tv_sec + 3601) < 60);
+	assert_in_range(stepped.time.tv_usec, 0, 999999);
+	assert_int_equal(kept.status, STA_UNSYNC | STA_INS);
+}
+
+static void another_daemon_is_reported_until_it_is_quiet(void **state)
+{
+	const struct timesync_clock clock = clock_ahead(1, 3600 * NS_PER_SEC);
+	struct steer steer;
+
+	(void)state;
+	for (int change = 0; change < 4; change++) {
+		begin_steer(&steer, 10000);
+		steer_follow(&steer, &clock);
+		kept.freq += change == 1;
+		kept.tick += change == 2;
+		kept.status |= change == 3 ? STA_PLL : STA_NANO;
+		steer_was_set(&steer);
+		steer_follow(&steer, &clock);
+		assert_int_equal(
+			strstr(fault_of(&steer, &clock), "another") != NULL,
+			change > 0);
+		steer.rival_until_raw_ns = clock_raw_ns();
+		assert_null(strstr(fault_of(&steer, &clock), "another"));
+	}
+}
+
+static struct leaplist list_of(const char *text)
+{
+	char path[] = "/tmp/leaplist-XXXXXX";
+	const int fd = mkstemp(path);
+	struct leaplist list = { 0 };
+
+	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+	close(fd);
+	assert_true(leaplist_load(path, &list));
+	unlink(path);
+	return list;
+}
+
+#define LIST "#@\t3991593600\n3644697600 36\n3692217600 37 # 2017\n"
+
+static void an_old_list_does_not_undo_a_leap_second_of_the_kernel(void **state)
+{
+	const struct leaplist whole = list_of(LIST "#h\t0\n");
+	const struct leaplist cut = list_of(LIST), none = { 0 };
+	const int64_t leap_s = 1483228800, expiry_s = 1782604800;
+
+	(void)state;
+	assert_int_equal(leaplist_for_kernel(&whole, leap_s - 1, 0), 36);
+	assert_int_equal(leaplist_for_kernel(&whole, leap_s, 36), 37);
+	assert_int_equal(leaplist_for_kernel(&whole, expiry_s - 1, 38), 37);
+	assert_int_equal(leaplist_for_kernel(&whole, expiry_s, 38), 38);
+	assert_int_equal(leaplist_for_kernel(&whole, expiry_s, 0), 37);
+	assert_int_equal(leaplist_for_kernel(&cut, leap_s, 38), 38);
+	assert_int_equal(leaplist_for_kernel(&none, leap_s, 0), 0);
 }
 
 static void without_the_privilege_it_goes_on_without(void **state)
@@ -318,6 +546,7 @@ static void without_the_privilege_it_goes_on_without(void **state)
 	calls = 0;
 	steer_follow(&steer, &clock);
 	assert_int_equal(calls, 0);
+	assert_string_equal(fault_of(&steer, &clock), "CAP_SYS_TIME is missing");
 }
 
 int main(void)
@@ -337,8 +566,19 @@ int main(void)
 		cmocka_unit_test(looks_are_a_second_apart),
 		cmocka_unit_test(leaving_takes_the_slew_away),
 		cmocka_unit_test(rates_are_what_the_kernel_understands),
+		cmocka_unit_test(utc_steps_the_clock_once_and_slews_it_later),
+		cmocka_unit_test(the_start_lasts_until_the_clock_is_near),
+		cmocka_unit_test(time_that_was_never_synced_is_not_followed),
 		cmocka_unit_test(
-			the_kernel_is_told_rates_and_errors_and_never_a_time),
+			the_kernel_makes_a_leap_second_and_no_slew_does),
+		cmocka_unit_test(a_leap_second_ends_without_a_bound_too),
+		cmocka_unit_test(without_utc_the_kernel_is_never_told_a_time),
+		cmocka_unit_test(
+			a_fast_slew_of_a_killed_daemon_ends_at_the_start),
+		cmocka_unit_test(a_step_back_has_a_positive_fraction),
+		cmocka_unit_test(another_daemon_is_reported_until_it_is_quiet),
+		cmocka_unit_test(
+			an_old_list_does_not_undo_a_leap_second_of_the_kernel),
 		cmocka_unit_test(without_the_privilege_it_goes_on_without),
 	};
 

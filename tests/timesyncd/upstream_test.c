@@ -88,9 +88,27 @@ static void a_denial_lasts(void **state)
 	assert_true(upstream.denied);
 }
 
+/* The core refuses stamps that are more than 36 years from the base. */
+static void a_server_that_leaves_1970_gets_a_new_base(void **state)
+{
+	const int64_t today_ns = NTP_RELEASE_S * NS_PER_SEC;
+	struct upstream server;
+
+	(void)state;
+	upstream_init(&server);
+	upstream_rebase(&server, 5);
+	upstream_rebase(&server, 86400 * NS_PER_SEC);
+	assert_int_equal(server.base_ns, 5);
+	assert_int_equal(server.bases, 1);
+	upstream_rebase(&server, today_ns);
+	assert_int_equal(server.base_ns, today_ns);
+	assert_int_equal(server.bases, 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_server_that_leaves_1970_gets_a_new_base),
 		cmocka_unit_test(the_gap_comes_down_again_after_one_kiss),
 		cmocka_unit_test(a_fixed_limit_is_tried_ever_more_rarely),
 		cmocka_unit_test(each_reason_is_news_once_and_shown_each_time),

@@ -7,12 +7,16 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <time.h>
+
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/prng.h"
 #include "tests/timesyncd/mesh.h"
+#include "timesyncd/core/polling.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/scale.h"
 #include "timesyncd/core/utc.h"
@@ -46,8 +50,10 @@ struct node {
 	struct timesync *core;
 	struct timesync_config config;
 	struct request requests[TIMESYNC_PEERS_MAX];
-	int64_t raw_ahead_ns, tick_ns, seen_ns;
+	int64_t raw_ahead_ns, tick_ns, seen_ns, lie_ns;
 	bool stalled, deaf; /* no events; no references configured */
+	bool unrouted;	    /* its requests to servers are lost */
+	uint32_t asked;	    /* requests to servers */
 };
 
 static struct world {
@@ -57,6 +63,7 @@ static struct world {
 	struct source utc;
 	uint32_t node_count, server_count; /* no servers: reference = system */
 	int64_t now_ns, start_ns, unknown_until_ns;
+	bool public;
 	/* findings */
 	uint32_t wrong, backwards, disrupted, unusable, unsynced;
 	int64_t widest_ns;
@@ -128,11 +135,12 @@ static void ask(uint32_t n, uint32_t id)
 	struct request request = {
 		.due_ns = w.now_ns + way_ns(),
 		.exchange = {.peer = id, .t1_ns = raw_of(n), .server_boot = 1},
-		.lost = source != NULL ? source->silent
+		.lost = source != NULL ? source->silent || node->unrouted
 				       : w.nodes[id - 1].core == NULL,
 	};
 
 	if (source != NULL) {
+		node->asked++;
 		request.due_ns += source->hold_ns;
 		source->hold_ns = 0;
 	}
@@ -163,6 +171,8 @@ static void answer(uint32_t n, struct timesync_exchange *exchange)
 	if (source == NULL) {
 		exchange->t2_ns = exchange->t3_ns = raw_of(exchange->peer - 1);
 		exchange->server_clock = *clock_of(exchange->peer - 1);
+		exchange->server_clock.offset_ns +=
+			w.nodes[exchange->peer - 1].lie_ns;
 		return;
 	}
 	exchange->t2_ns = exchange->t3_ns =
@@ -242,6 +252,7 @@ static void add_peer(struct timesync_config *config, uint32_t id,
 		     int64_t gap_ns)
 {
 	config->peer_gap_ns[config->peer_count] = gap_ns;
+	config->peer_public[config->peer_count] = w.public && gap_ns > 0;
 	config->peers[config->peer_count++] = id;
 }
 
@@ -510,6 +521,213 @@ static void a_long_gap_is_no_silence(void **state)
 	assert_int_equal(w.unsynced, 0);
 }
 
+/* -- which references count ------------------------------------------------ */
+
+static uint32_t count_of(enum timesync_quality quality)
+{
+	uint32_t count = 0;
+
+	for (uint32_t n = 0; n < w.node_count; n++)
+		count += w.nodes[n].core != NULL &&
+			 clock_of(n)->quality == quality;
+	return count;
+}
+
+static void nodes_do_not_keep_each_other_synced(void **state)
+{
+	(void)state;
+	plan(5, 1);
+	begin();
+	w.sources[0].silent = true;
+	run(30 * S);
+	assert_int_equal(count_of(TIMESYNC_HOLDOVER), 5);
+	run(600 * S);
+	assert_int_equal(count_of(TIMESYNC_UNSYNCED), 5);
+	w.sources[0].silent = false;
+	run(15 * S);
+	assert_unharmed();
+}
+
+static void one_server_of_two_gives_time(void **state)
+{
+	(void)state;
+	for (int public = 0; public <= 1; public ++) {
+		plan(3, 2);
+		w.public = public;
+		w.sources[1].silent = true;
+		begin();
+		assert_unharmed();
+	}
+}
+
+static void the_fastest_answer_does_not_decide(void **state)
+{
+	(void)state;
+	for (int outage = 0; outage <= 1; outage++) {
+		plan(1, 3);
+		w.sources[0].ahead_ns = 10 * S;
+		w.sources[0].silent = outage;
+		w.sources[1].silent = w.sources[2].silent = true;
+		start(0);
+		run(outage * 30 * S);
+		w.sources[0].silent = false;
+		while (!w.nodes[0].requests[0].answered)
+			run(READ_NS);
+		run(S / 2);
+		w.sources[1].silent = w.sources[2].silent = false;
+		run(15 * S);
+		assert_unharmed();
+	}
+}
+
+static void a_falseticker_does_not_win_by_the_silence_of_others(void **state)
+{
+	(void)state;
+	plan(1, 3);
+	w.sources[0].ahead_ns = 10 * S;
+	begin();
+	w.sources[1].silent = w.sources[2].silent = true;
+	run(60 * S);
+	assert_int_equal(clock_of(0)->quality, TIMESYNC_HOLDOVER);
+	assert_int_equal(w.wrong, 0);
+}
+
+/* -- public servers -------------------------------------------------------- */
+
+static void plan_public(uint32_t nodes, uint32_t servers)
+{
+	plan(nodes, servers);
+	w.public = true;
+}
+
+static uint32_t requests_in(int64_t for_ns)
+{
+	uint32_t count = 0;
+
+	for (uint32_t n = 0; n < w.node_count; n++)
+		w.nodes[n].asked = 0;
+	run(for_ns);
+	for (uint32_t n = 0; n < w.node_count; n++)
+		count += w.nodes[n].asked;
+	return count;
+}
+
+static bool is_public(const char *text)
+{
+	uint8_t address[16];
+	bool six = strchr(text, ':') != NULL;
+
+	assert_int_equal(inet_pton(six ? AF_INET6 : AF_INET, text, address), 1);
+	return polling_is_public_address(address, six ? 16 : 4);
+}
+
+static void private_addresses_are_not_public(void **state)
+{
+	(void)state;
+	assert_true(is_public("192.0.2.1") && is_public("172.32.0.1") &&
+		    is_public("100.128.0.1") && is_public("2001:db8::1") &&
+		    is_public("::ffff:192.0.2.1"));
+	assert_false(is_public("10.1.2.3") || is_public("127.0.0.11") ||
+		     is_public("172.31.0.1") || is_public("192.168.0.1") ||
+		     is_public("169.254.7.7") || is_public("100.64.0.1") ||
+		     is_public("::1") || is_public("fd12::1") ||
+		     is_public("fe80::1") || is_public("::ffff:10.0.0.1"));
+}
+
+static void one_node_asks_for_all_and_another_takes_over(void **state)
+{
+	(void)state;
+	plan_public(3, 1);
+	begin();
+	run(50 * S);
+	assert_in_range(requests_in(256 * S), 3, 4);
+	assert_int_equal(w.nodes[1].asked + w.nodes[2].asked, 0);
+	assert_int_equal(w.unsynced, 0);
+
+	w.nodes[0].unrouted = true;
+	run(300 * S);
+	assert_int_equal(count_of(TIMESYNC_SYNCED), 3);
+	assert_in_range(requests_in(256 * S), 3, 4);
+	assert_int_equal(w.nodes[0].asked + w.nodes[2].asked, 0);
+
+	timesync_free(w.nodes[1].core);
+	w.nodes[1].core = NULL;
+	run(20 * S);
+	assert_int_equal(count_of(TIMESYNC_SYNCED), 2);
+
+	w.nodes[1] = (struct node){0};
+	start(1);
+	run(100 * S);
+	assert_int_equal(w.nodes[1].asked, 0);
+	assert_int_equal(count_of(TIMESYNC_SYNCED), 3);
+	assert_int_equal(w.wrong + w.backwards, 0);
+}
+
+static void a_silent_public_server_is_asked_ever_more_rarely(void **state)
+{
+	(void)state;
+	plan_public(1, 1);
+	w.sources[0].silent = true;
+	begin();
+	run(50 * S);
+	assert_int_equal(requests_in(2000 * S), 4);
+}
+
+static void a_kiss_slows_requests_down_and_ends_the_start(void **state)
+{
+	(void)state;
+	plan_public(1, 1);
+	start(0);
+	run(3 * S);
+	w.nodes[0].config.peer_gap_ns[0] *= 2;
+	timesync_configure(w.nodes[0].core, &w.nodes[0].config);
+	assert_int_equal(requests_in(300 * S), 2);
+}
+
+static void a_server_that_keeps_stepping_gets_one_start_an_hour(void **state)
+{
+	uint32_t count = 0;
+
+	(void)state;
+	plan_public(1, 1);
+	begin();
+	run(200 * S);
+	for (int i = 0; i < 640; i++) {
+		w.sources[0].ahead_ns += 10 * NS_PER_MS;
+		count += requests_in(S);
+	}
+	assert_in_range(count, 10, 10 + POLLING_START_REQUESTS);
+}
+
+static void a_falseticker_stays_one_while_intervals_widen(void **state)
+{
+	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
+
+	(void)state;
+	plan_public(1, 3);
+	w.sources[0].ahead_ns = 5 * NS_PER_MS;
+	begin();
+	run(150 * S);
+	assert_int_equal(timesync_peers(w.nodes[0].core, views), 3);
+	assert_true(views[0].falseticker);
+	w.sources[0].ahead_ns = 0;
+	run(70 * S);
+	assert_int_equal(timesync_peers(w.nodes[0].core, views), 3);
+	assert_true(views[0].truechimer);
+}
+
+static void a_node_checks_a_relay_that_contradicts_it(void **state)
+{
+	(void)state;
+	plan_public(3, 1);
+	begin();
+	run(50 * S);
+	w.nodes[0].lie_ns = S / 2;
+	run(100 * S);
+	assert_int_equal(w.wrong, 0);
+	assert_int_equal(count_of(TIMESYNC_SYNCED), 3);
+}
+
 /* -- leap seconds ---------------------------------------------------------- */
 
 static void pass_midnight(enum timesync_leap expected)
@@ -560,6 +778,12 @@ static void other_announcements_are_ignored(void **state)
 	plan(1, 1); /* a day early */
 	w.start_ns -= 86400 * S;
 	announce(1, TIMESYNC_LEAP_INSERT);
+	begin();
+	assert_int_equal(clock_of(0)->leap, TIMESYNC_LEAP_NONE);
+
+	plan(1, 3); /* for 30 November, when none is made */
+	w.start_ns -= 31 * 86400 * S;
+	announce(3, TIMESYNC_LEAP_INSERT);
 	begin();
 	assert_int_equal(clock_of(0)->leap, TIMESYNC_LEAP_NONE);
 
@@ -635,20 +859,23 @@ static void the_majority_decides_between_smear_and_step(void **state)
 	assert_true(w.widest_ns < 10 * NS_PER_MS);
 }
 
-static void months_end_where_the_calendar_says(void **state)
+static void only_june_and_december_end_with_a_leap(void **state)
 {
 	const int64_t day_ns = 86400 * S;
-	const int64_t march_2028_ns = NEW_YEAR_NS + (365 + 31 + 29) * day_ns;
 
 	(void)state;
-	assert_int_equal(leap_month_end_ns(NEW_YEAR_NS - 1), NEW_YEAR_NS);
-	assert_int_equal(leap_month_end_ns(NEW_YEAR_NS - day_ns), NEW_YEAR_NS);
-	assert_int_equal(leap_month_end_ns(NEW_YEAR_NS - day_ns - 1), 0);
-	assert_int_equal(leap_month_end_ns(NEW_YEAR_NS), 0);
-	assert_int_equal(leap_month_end_ns(march_2028_ns - 1), march_2028_ns);
-	assert_int_equal(leap_month_end_ns(march_2028_ns - day_ns - 1), 0);
-	assert_int_equal(leap_month_end_ns(-1), 0);
-	assert_int_equal(leap_month_end_ns(INT64_MAX), 0);
+	for (int64_t day = 0; day < 140 * 366; day++) {
+		time_t tomorrow_s = (day + 1) * 86400;
+		const struct tm *date = gmtime(&tomorrow_s);
+		bool leaps = date->tm_mday == 1 && date->tm_mon % 6 == 0;
+		int64_t midnight_ns = leaps ? tomorrow_s * S : 0;
+
+		assert_int_equal(leap_midnight_ns(day * day_ns), midnight_ns);
+		assert_int_equal(leap_midnight_ns(tomorrow_s * S - 1),
+				 midnight_ns);
+	}
+	assert_int_equal(leap_midnight_ns(-1), 0);
+	assert_int_equal(leap_midnight_ns(INT64_MAX), 0);
 }
 
 int main(void)
@@ -663,6 +890,20 @@ int main(void)
 		cmocka_unit_test(a_slow_first_answer_is_soon_forgotten),
 		cmocka_unit_test(so_is_a_slow_first_answer_of_the_leader),
 		cmocka_unit_test(a_long_gap_is_no_silence),
+		cmocka_unit_test(private_addresses_are_not_public),
+		cmocka_unit_test(nodes_do_not_keep_each_other_synced),
+		cmocka_unit_test(one_server_of_two_gives_time),
+		cmocka_unit_test(the_fastest_answer_does_not_decide),
+		cmocka_unit_test(
+			a_falseticker_does_not_win_by_the_silence_of_others),
+		cmocka_unit_test(one_node_asks_for_all_and_another_takes_over),
+		cmocka_unit_test(
+			a_silent_public_server_is_asked_ever_more_rarely),
+		cmocka_unit_test(a_kiss_slows_requests_down_and_ends_the_start),
+		cmocka_unit_test(
+			a_server_that_keeps_stepping_gets_one_start_an_hour),
+		cmocka_unit_test(a_falseticker_stays_one_while_intervals_widen),
+		cmocka_unit_test(a_node_checks_a_relay_that_contradicts_it),
 		cmocka_unit_test(
 			an_announced_leap_keeps_the_clock_synced_and_true),
 		cmocka_unit_test(other_announcements_are_ignored),
@@ -672,7 +913,7 @@ int main(void)
 			a_page_that_nobody_rewrites_ends_before_the_leap),
 		cmocka_unit_test(a_node_may_start_during_the_leap),
 		cmocka_unit_test(the_majority_decides_between_smear_and_step),
-		cmocka_unit_test(months_end_where_the_calendar_says),
+		cmocka_unit_test(only_june_and_december_end_with_a_leap),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, clear);

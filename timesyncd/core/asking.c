@@ -147,6 +147,17 @@ static void choose_whom(struct timesync *t, int64_t raw_ns)
 	asking_choose(&rules, t->peers, t->peer_count, &t->prng);
 }
 
+/* Whatever max_peers says, a node keeps its relay (utc.h). It looks for one
+ * among all nodes while it has no reference, or asks public servers itself. */
+static void choose_relays(struct timesync *t)
+{
+	bool seeks =
+		state_keeps_utc(t) && (!t->utc.backed || t->polling.asking);
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		t->peers[i].chosen |= seeks || t->peers[i].id == t->utc.relay;
+}
+
 /* In HOLDOVER, a node that answered without a claim about this epoch may have
  * one by now. The wait doubles, like that for a node that does not answer. */
 static void ask_again_soon(struct timesync *t, int64_t raw_ns)
@@ -204,6 +215,8 @@ static int64_t due_ns(const struct timesync *t, uint32_t index)
 	const struct schedule *schedule = &t->peers[index].schedule;
 	int64_t gap_ns = t->config.peer_gap_ns[index];
 
+	if (t->config.peer_public[index])
+		return polling_due_ns(t, index);
 	if (gap_ns == 0 || schedule->asked == 0 ||
 	    schedule->next_ns > schedule->sent_ns + gap_ns)
 		return schedule->next_ns;
@@ -213,15 +226,19 @@ static int64_t due_ns(const struct timesync *t, uint32_t index)
 void asking_due(struct timesync *t, int64_t raw_ns,
 		struct timesync_effects *effects)
 {
+	polling_update(t, raw_ns);
 	choose_whom(t, raw_ns);
+	choose_relays(t);
 	ask_again_soon(t, raw_ns);
 	ask_who_stopped_asking(t, raw_ns);
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct peer *peer = &t->peers[i];
 
 		if (!peer->chosen || raw_ns < due_ns(t, i) ||
-		    !schedule_is_due(&peer->schedule, raw_ns))
+		    peer->schedule.outstanding)
 			continue;
+		if (t->config.peer_public[i])
+			polling_sent(peer);
 		schedule_sent(&peer->schedule, raw_ns);
 		effects->ask[effects->ask_count++] = peer->id;
 	}

@@ -3,6 +3,7 @@
 
 #include <stddef.h>
 
+#include "timesyncd/core/bound.h"
 #include "timesyncd/core/reference.h"
 
 /* The page is rewritten once a second, and must not expire in between. */
@@ -15,11 +16,18 @@ static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
 	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
 }
 
+/* Answers keep moving the end of a SYNCED clock, unless its bound is too wide.
+ */
 static bool lasts(const struct timesync_clock *utc, int64_t raw_ns,
 		  int64_t for_ns)
 {
-	return has_bound(utc, raw_ns) && (utc->quality == TIMESYNC_SYNCED ||
-					  utc->void_after_ns - raw_ns > for_ns);
+	if (!has_bound(utc, raw_ns))
+		return false;
+	const int64_t end_ns = utc->quality == TIMESYNC_SYNCED
+				       ? bound_useless_at_ns(utc)
+				       : utc->void_after_ns;
+
+	return end_ns - raw_ns > for_ns;
 }
 
 static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
@@ -91,7 +99,8 @@ const struct timesync_clock *fallback_show(struct fallback *f,
 	}
 	if (f->on)
 		cap_quality(&f->shown);
-	disruptions += new_disruptions(f, f->shown.disruptions, f->on == was_on);
+	disruptions +=
+		new_disruptions(f, f->shown.disruptions, f->on == was_on);
 	if (has_bound(&f->shown, raw_ns))
 		disruptions += note_change(f);
 	f->lost |= f->on;

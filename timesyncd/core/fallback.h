@@ -4,9 +4,9 @@
  *	UTC --its bound is about to end, or has never begun--> fall-back
  *	fall-back --UTC has a bound that will last--> UTC
  *
- * Programs take SYNCED as a statement about UTC, so the fall-back is HOLDOVER at
- * best. It has another epoch. Time may jump either way at a change, so each one
- * raises the disruption counter. See "Two layers" in CLOCK.md.
+ * Programs take SYNCED as a statement about UTC, so the fall-back is HOLDOVER
+ * at best. It has another epoch. Time may jump either way at a change, so each
+ * one raises the disruption counter. See "Two layers" in CLOCK.md.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_FALLBACK_H
 #define RAFTFS_TIMESYNCD_CORE_FALLBACK_H
@@ -22,12 +22,12 @@
 /* All zero at first. */
 struct fallback {
 	struct timesync_clock shown;
-	bool on;       /* this node shows its timeline in the place of UTC */
-	bool lost;     /* so it does, or a follower's sources do */
-	bool began;    /* the next two are set */
+	bool on;    /* this node shows its timeline in the place of UTC */
+	bool lost;  /* so it does, or a follower's sources do */
+	bool began; /* the next two are set */
 	uint32_t utc_disruptions;
-	int64_t patient_until_ns; /* raw */
-	int64_t bounded_ns;	  /* raw: when UTC last had a bound */
+	int64_t patient_until_ns;    /* raw */
+	int64_t bounded_ns;	     /* raw: when UTC last had a bound */
 	uint32_t source_disruptions; /* of the clock that `shown` copies */
 	uint64_t bounded_epoch; /* of the last sample with a bound; 0: none */
 };

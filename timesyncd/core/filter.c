@@ -2,6 +2,7 @@
  * estimate. */
 #include "timesyncd/core/filter.h"
 
+#include <math.h>
 #include <stddef.h>
 #include <sys/param.h>
 
@@ -11,6 +12,8 @@
  * measured difference may have changed since. */
 #define UNKNOWN_SPREAD_PPB  50000.0
 #define MEASURED_SPREAD_PPB 1000.0
+/* The smoother has no prior, so its first drifts are wild. */
+#define SMOOTHED_POINTS_LEAST 32u
 
 /* Only the few exchanges that met no queue hold a wall, so the estimate needs
  * more of them than the bound does. Beyond about 50 they add little, and each
@@ -40,10 +43,11 @@ void filter_init(struct filter *filter, uint32_t capacity,
 void filter_clear(struct filter *filter)
 {
 	double drift_ppb = filter_drift_ppb(filter);
-	bool known = filter->drift_known;
+	bool known = filter->drift_known, two_sided = filter->two_sided;
 
 	filter_init(filter, filter->capacity, drift_ppb);
 	filter->drift_known = known;
+	filter->two_sided = two_sided;
 	filter_estimate_anew(filter);
 }
 
@@ -53,6 +57,24 @@ void filter_estimate_anew(struct filter *filter)
 		       filter->drift_known ? MEASURED_SPREAD_PPB
 					   : UNKNOWN_SPREAD_PPB);
 	filter->tracker.on = false;
+}
+
+void filter_expect_drift(struct filter *filter, double drift_ppb)
+{
+	start_corridor(filter, drift_ppb, MEASURED_SPREAD_PPB);
+	filter->drift_known = true;
+	filter->tracker.on = false;
+}
+
+/* wander x age^1.5 / sqrt(3) = queue (corridor.h) */
+double filter_memory_s(const struct filter *filter)
+{
+	double wander_ppb = filter->tracker.on
+				    ? tracker_wander_ppb(&filter->tracker)
+				    : filter->corridor.wander_ppb;
+	double ratio = filter->corridor.queue_ns / wander_ppb;
+
+	return MAX(cbrt(3 * ratio * ratio), 1);
 }
 
 /* i = 0 is the newest. */
@@ -108,6 +130,9 @@ static void measure(struct filter *filter, const struct exchange_sample *sample)
 			  sample->offset_ns - half_ns, FILTER_BURST_NS))
 		filter->surprised = true;
 	tracker_follow(&filter->tracker, &filter->corridor);
+	if (filter->two_sided)
+		smoother_add(&filter->smoother, sample->middle_ns,
+			     sample->offset_ns);
 }
 
 /* Both are proven, so their intersection is; the faster one estimates. */
@@ -164,8 +189,15 @@ bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 	return agrees;
 }
 
+bool filter_is_smoothed(const struct filter *filter)
+{
+	return filter->smoother.count >= SMOOTHED_POINTS_LEAST;
+}
+
 int64_t filter_offset_at(const struct filter *filter, int64_t raw_ns)
 {
+	if (filter_is_smoothed(filter))
+		return smoother_offset_at(&filter->smoother, raw_ns);
 	if (filter->tracker.on)
 		return tracker_offset_at(&filter->tracker, raw_ns);
 	return corridor_offset_at(&filter->corridor, raw_ns);
@@ -173,6 +205,8 @@ int64_t filter_offset_at(const struct filter *filter, int64_t raw_ns)
 
 double filter_drift_ppb(const struct filter *filter)
 {
+	if (filter_is_smoothed(filter))
+		return smoother_drift_ppb(&filter->smoother);
 	if (filter->tracker.on)
 		return tracker_drift_ppb(&filter->tracker);
 	return filter->corridor.drift_ppb;

@@ -17,6 +17,7 @@
 #include "common/interval.h"
 #include "timesyncd/core/corridor.h"
 #include "timesyncd/core/exchange.h"
+#include "timesyncd/core/smoother.h"
 #include "timesyncd/core/tracker.h"
 
 #define FILTER_HISTORY_MAX 64
@@ -30,6 +31,8 @@ struct filter {
 	uint32_t next_index;
 	struct corridor corridor;
 	struct tracker tracker; /* refines the corridor on long queues */
+	struct smoother smoother; /* replaces both where two_sided is set */
+	bool two_sided;		  /* the noise is no queue; the owner sets it */
 	bool drift_known; /* to a ppm or so: no longer a guess */
 	bool surprised;	  /* an exchange did not fit; the reader's to clear */
 };
@@ -45,6 +48,13 @@ void filter_clear(struct filter *filter);
 /* Keep what is proven, and estimate anew: what comes takes another way. */
 void filter_estimate_anew(struct filter *filter);
 
+/* Estimate anew, from a drift that was measured by another way. */
+void filter_expect_drift(struct filter *filter, double drift_ppb);
+
+/* The time in which the wander of the clocks grows to the noise of the path.
+ * Older samples add little to the estimate. */
+double filter_memory_s(const struct filter *filter);
+
 /* Take one more sample, not older than the last. steers: it may move the
  * estimate; else it only proves, unless nothing else is known. False: it
  * contradicts the others (both intervals in *held and *met); they are dropped,
@@ -56,6 +66,9 @@ bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 /* Intersection at raw_ns; never empty when count > 0, empty else. */
 struct interval filter_interval_at(const struct filter *filter, int64_t raw_ns,
 				   int64_t rho_ppb);
+
+/* The estimate is the smoother's. */
+bool filter_is_smoothed(const struct filter *filter);
 
 /* Peer's raw minus ours at raw_ns, estimated; 0 while count is 0. */
 int64_t filter_offset_at(const struct filter *filter, int64_t raw_ns);

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
 /* An election or a restart above is over by then; no source is dropped for it.
@@ -444,6 +445,9 @@ static bool adopt_epoch(struct follower *f, struct timesync *t, int64_t raw_ns,
 	*event = (struct timesync_event){.type = TIMESYNC_EV_EPOCH};
 	tally = find_majority(f, t, raw_ns, event);
 	earlier = tally.stating > 0 && event->epoch.epoch < t->epoch.number;
+	/* Sources that have fallen back from UTC are never SYNCED. */
+	if (t->epoch.number == REFERENCE_EPOCH)
+		tally.synced = tally.stating;
 	settled = has_lasted(&f->behind_since_ns,
 			     earlier && 2 * tally.synced > t->peer_count,
 			     BEHIND_NS, raw_ns);

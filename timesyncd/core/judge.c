@@ -60,6 +60,8 @@ static const char *why_silent(const struct timesync *t, const struct peer *peer,
 {
 	if (!peer->chosen)
 		return "not among the max_peers asked now";
+	if (t->polling.resting && t->config.peer_public[peer - t->peers])
+		return "another node asks it for the cluster";
 	if (peer->refusal != NULL)
 		return peer->refusal;
 	if (peer->schedule.answered == 0 && peer->schedule.timeouts > 0)
@@ -74,7 +76,9 @@ static const char *why_silent(const struct timesync *t, const struct peer *peer,
 	if (peer->claim.epoch != t->epoch.number)
 		return "follows another epoch";
 	if (peer_bears_witness(peer, t->epoch.number, raw_ns))
-		return "no majority of the servers agrees with it";
+		return t->polling.resting
+			       ? "the node that asks all servers is followed"
+			       : "no majority of the servers agrees with it";
 	return "not heard recently";
 }
 
@@ -133,12 +137,17 @@ static void allow_for_gaps(struct timesync *t)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct schedule *schedule = &t->peers[i].schedule;
-		int64_t least_ns = 4 * t->config.peer_gap_ns[i];
+		int64_t least_ns = t->config.peer_public[i]
+					   ? POLLING_PATIENCE_NS
+					   : 4 * t->config.peer_gap_ns[i];
 
 		if (schedule->patience_ns < least_ns)
 			schedule->patience_ns = least_ns;
 	}
 }
+
+static const char no_reference[] =
+	"no majority of the references answers and agrees";
 
 static void follow(struct timesync *t, int64_t raw_ns)
 {
@@ -165,6 +174,7 @@ static void follow(struct timesync *t, int64_t raw_ns)
 	const struct peer *guide =
 		publication_guide(t, leader, voices, got.agreeing_mask);
 	uint32_t sources = 1 + got.agreeing_count;
+	bool utc = state_keeps_utc(t);
 
 	switch (got.verdict) {
 	case SELECT_NOTHING:
@@ -185,14 +195,15 @@ static void follow(struct timesync *t, int64_t raw_ns)
 		publication_none(t, raw_ns, t->why);
 		break;
 	case SELECT_ALONE:
-		publication_measured(t, raw_ns, NULL, 1, "nobody answers");
+		publication_measured(t, raw_ns, NULL, 1,
+				     utc ? no_reference : "nobody answers");
 		break;
 	case SELECT_AGREED:
 		keep_truth(t, raw_ns, got.truth, guide);
-		if (sources >= state_majority(t))
+		if (utc ? t->utc.backed : sources >= state_majority(t))
 			t->majority_ns = raw_ns;
 		publication_measured(t, raw_ns, guide, sources,
-				     vote_why_few(t));
+				     utc ? no_reference : vote_why_few(t));
 		pace_set(t, guide);
 		break;
 	}

@@ -11,12 +11,21 @@ bool keyring_is_spent(const struct keyring *ring)
 	       (session->cookies.count == 0 && !session->awaits);
 }
 
+int64_t keyring_due_ns(const struct keyring *ring)
+{
+	int64_t allowed_ns = ring->attempted_ns + ring->pause_ns;
+	int64_t expired_ns = ring->fetched_ns + KEYRING_LIFE_NS;
+
+	if (ring->fetching)
+		return INT64_MAX;
+	if (keyring_is_spent(ring) || allowed_ns > expired_ns)
+		return allowed_ns;
+	return expired_ns;
+}
+
 bool keyring_begin_fetch(struct keyring *ring, int64_t raw_ns)
 {
-	if (ring->fetching || raw_ns - ring->attempted_ns < ring->pause_ns)
-		return false;
-	if (!keyring_is_spent(ring) &&
-	    raw_ns - ring->fetched_ns < KEYRING_LIFE_NS)
+	if (raw_ns < keyring_due_ns(ring))
 		return false;
 	ring->fetching = true;
 	ring->attempted_ns = raw_ns;
@@ -48,8 +57,7 @@ void keyring_fetched(struct keyring *ring, const struct keyring_keys *keys,
 }
 
 /* A kiss of death tells no time. */
-static bool fits_dates(const struct keyring_keys *keys, struct bytes packet,
-		       int64_t near_ns)
+static bool fits_dates(const struct keyring_keys *keys, struct bytes packet)
 {
 	struct ntp_packet header;
 	int64_t unix_s;
@@ -58,14 +66,13 @@ static bool fits_dates(const struct keyring_keys *keys, struct bytes packet,
 	    ntp_decode(packet.data, packet.bytes, &header) != RFS_ERR_OK ||
 	    header.stratum == 0)
 		return true;
-	unix_s = ntp_unix_ns(header.transmit, near_ns) / NS_PER_SEC;
+	unix_s = ntp_unix_ns(header.transmit) / NS_PER_SEC;
 	return unix_s >= keys->not_before_s && unix_s <= keys->not_after_s;
 }
 
-static bool take_authentic(struct keyring *ring, struct bytes packet,
-			   int64_t near_ns)
+static bool take_authentic(struct keyring *ring, struct bytes packet)
 {
-	if (!fits_dates(&ring->keys, packet, near_ns)) {
+	if (!fits_dates(&ring->keys, packet)) {
 		keyring_forget(ring);
 		ring->fault = "its certificate is not valid at its own time";
 		return false;
@@ -80,11 +87,11 @@ static bool take_authentic(struct keyring *ring, struct bytes packet,
 }
 
 bool keyring_accepts(struct keyring *ring, const struct nts_cipher *cipher,
-		     struct bytes packet, int64_t near_ns)
+		     struct bytes packet)
 {
 	switch (nts_answer(&ring->keys.session, cipher, packet)) {
 	case NTS_AUTHENTIC:
-		return take_authentic(ring, packet, near_ns);
+		return take_authentic(ring, packet);
 	case NTS_NAK:
 		ring->nak = true;
 		ring->fault =

@@ -45,15 +45,18 @@ struct keyring {
 /* The keys cannot bring an answer any more. */
 bool keyring_is_spent(const struct keyring *ring);
 
+/* When the next fetch is due; INT64_MAX while one is under way. */
+int64_t keyring_due_ns(const struct keyring *ring);
+
 /* True: begin a fetch now, and report its end. keys NULL: it has failed. */
 bool keyring_begin_fetch(struct keyring *ring, int64_t raw_ns);
 void keyring_fetched(struct keyring *ring, const struct keyring_keys *keys,
 		     int64_t raw_ns);
 
 /* True: the packet is the server's answer, and its header may be used. Else
- * `fault` may have changed. near_ns: any instant of this century. */
+ * `fault` may have changed. */
 bool keyring_accepts(struct keyring *ring, const struct nts_cipher *cipher,
-		     struct bytes packet, int64_t near_ns);
+		     struct bytes packet);
 
 /* An exchange has ended without a usable answer. */
 void keyring_missed(struct keyring *ring);

@@ -1,6 +1,7 @@
 /* Routes events to the two instances, and merges their requests. */
 #include "timesyncd/core/layers.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "timesyncd/core/reference.h"
@@ -10,7 +11,11 @@ static void tell_of_timeline(void *ctx, const char *text)
 {
 	const struct layers *layers = ctx;
 
-	story(&layers->story, "timeline: %s", text);
+	/* In the log, "clock" is the one that users read. */
+	if (strncmp(text, "clock ", 6) == 0)
+		story(&layers->story, "timeline %s", text + 6);
+	else
+		story(&layers->story, "timeline: %s", text);
 }
 
 static struct timesync_config
@@ -23,8 +28,8 @@ timeline_config(struct layers *layers, const struct timesync_config *config)
 		own.peer_count--;
 	layers->story = config->story;
 	if (layers->utc != NULL)
-		own.story = (struct story){.line = tell_of_timeline,
-					   .ctx = layers};
+		own.story =
+			(struct story){.line = tell_of_timeline, .ctx = layers};
 	return own;
 }
 
@@ -140,18 +145,6 @@ static bool await_too(struct timesync *t, uint32_t id, int64_t raw_ns)
 	return true;
 }
 
-/* The timeline chooses the max_peers nodes for both. */
-static void share_choice(struct layers *layers)
-{
-	for (uint32_t i = 0; i < layers->timeline->peer_count; i++) {
-		const struct peer *own = &layers->timeline->peers[i];
-		struct peer *other = state_peer(layers->utc, own->id);
-
-		if (other != NULL)
-			other->chosen = own->chosen;
-	}
-}
-
 void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects)
@@ -166,7 +159,6 @@ void layers_step(struct layers *layers, const struct timesync_event *event,
 	for_timeline = for_utc = *event;
 	route(server_utc, &for_timeline, &for_utc);
 	timesync_step(layers->timeline, &for_timeline, effects);
-	share_choice(layers);
 	timesync_step(layers->utc, &for_utc, &of_utc);
 
 	for (uint32_t i = 0; i < effects->ask_count; i++)

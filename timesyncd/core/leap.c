@@ -10,26 +10,43 @@
 #define BEGIN_NS   (-5 * NS_PER_SEC)
 #define VOID_NS	   (-2 * NS_PER_SEC)
 #define END_NS	   (3 * NS_PER_SEC)
+/* The line needs about 10 s to reach UTC again after the window. */
+#define SETTLED_NS (60 * NS_PER_SEC)
+/* A line is up to a second from UTC, and is published once a second. */
+#define SLACK_NS (2 * NS_PER_SEC)
 
-static int64_t days_of_month(int64_t year, int month)
+/* Days from 1 January to 1 July, and from then to the next year. */
+static int64_t days_of_half(int64_t year, bool second)
 {
-	static const int8_t days[] = {31, 28, 31, 30, 31, 30,
-				      31, 31, 30, 31, 30, 31};
 	bool long_year = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
 
-	return days[month] + (month == 1 && long_year);
+	return second ? 184 : 181 + long_year;
 }
 
-int64_t leap_month_end_ns(int64_t utc_ns)
+int64_t leap_midnight_ns(int64_t utc_ns)
 {
 	int64_t tomorrow = utc_ns / DAY_NS + 1;
-	int64_t first = 0; /* of a month, in days since 1970 */
+	int64_t first = 0; /* of a half year, in days since 1970 */
 
 	if (utc_ns < 0 || utc_ns > INT64_MAX - 2 * DAY_NS)
 		return 0;
-	for (int months = 0; first < tomorrow; months++)
-		first += days_of_month(1970 + months / 12, months % 12);
+	for (int halves = 0; first < tomorrow; halves++)
+		first += days_of_half(1970 + halves / 2, halves % 2);
 	return first == tomorrow ? tomorrow * DAY_NS : 0;
+}
+
+enum leap_phase leap_phase_at(int64_t line_ns)
+{
+	int64_t midnight_ns = line_ns > SETTLED_NS
+				      ? leap_midnight_ns(line_ns - SETTLED_NS)
+				      : 0;
+
+	if (midnight_ns == 0 || line_ns < midnight_ns + LEAD_IN_NS - SLACK_NS)
+		return LEAP_FAR;
+	if (line_ns >= midnight_ns + BEGIN_NS - SLACK_NS &&
+	    line_ns < midnight_ns + END_NS + SLACK_NS)
+		return LEAP_WINDOW;
+	return LEAP_NEAR;
 }
 
 static int64_t step_of(enum timesync_leap kind)
@@ -49,7 +66,7 @@ bool leap_announce(struct leap *leap, enum timesync_leap kind, int64_t utc_ns)
 	if (leap->open)
 		return false;
 	leap->midnight_ns =
-		kind != TIMESYNC_LEAP_NONE ? leap_month_end_ns(utc_ns) : 0;
+		kind != TIMESYNC_LEAP_NONE ? leap_midnight_ns(utc_ns) : 0;
 	leap->armed = leap->midnight_ns != 0 ? kind : TIMESYNC_LEAP_NONE;
 	return leap->armed != was;
 }

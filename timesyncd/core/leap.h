@@ -32,11 +32,23 @@ struct leap {
 	bool open;
 };
 
-/* The midnight after utc_ns if a month ends then; else 0. */
-int64_t leap_month_end_ns(int64_t utc_ns);
+/* The midnight after utc_ns on 30 June and 31 December; else 0. Every leap
+ * second so far was on one of these days, and servers have announced false ones
+ * for others. */
+int64_t leap_midnight_ns(int64_t utc_ns);
 
-/* An announcement, or its withdrawal, at utc_ns. It counts only on the last day
- * of a month, and not within a window. True: leap->armed has changed. */
+/* What a leap second would do to a clock whose line shows line_ns. This is the
+ * calendar alone, with a margin: usually there is no leap second. */
+enum leap_phase {
+	LEAP_FAR,
+	LEAP_NEAR,   /* the line may be away from UTC */
+	LEAP_WINDOW, /* and intervals may hold both counts */
+};
+enum leap_phase leap_phase_at(int64_t line_ns);
+
+/* An announcement, or its withdrawal, at utc_ns. It counts only on a day with a
+ * leap_midnight_ns(), and not within a window. True: leap->armed has changed.
+ */
 bool leap_announce(struct leap *leap, enum timesync_leap kind, int64_t utc_ns);
 
 /* Open the window if it is due at raw_ns, where UTC is raw_ns + offset_ns.

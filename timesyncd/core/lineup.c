@@ -3,9 +3,12 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
+#include "timesyncd/core/exchange.h"
 #include "timesyncd/core/reference.h"
 
 #define NUMBER_MAX 999
@@ -93,6 +96,103 @@ static void free_seat(struct lineup_seat *seat)
 	memset(seat, 0, sizeof(*seat));
 }
 
+/* -- wrong and slow members ------------------------------------------------ */
+
+static bool is_heard(const struct lineup_seat *seat)
+{
+	return seat->id != 0 && seat->heard_ns != 0 && !is_dead(seat);
+}
+
+static bool is_bad(const struct lineup_seat *seat)
+{
+	return is_heard(seat) && seat->strikes >= LINEUP_STRIKES;
+}
+
+static int64_t error_ns(const struct lineup_seat *seat)
+{
+	return (seat->claim.high_ns - seat->claim.low_ns) / 2;
+}
+
+static bool agree(const struct lineup *lineup, const struct lineup_seat *a,
+		  const struct lineup_seat *b)
+{
+	int64_t apart_ns = llabs(a->heard_ns - b->heard_ns);
+
+	return !interval_is_empty(interval_intersect(
+		exchange_age(a->claim, apart_ns, lineup->rho_ppb), b->claim));
+}
+
+/* Numbers of seats, compared with one of them. */
+struct standing {
+	uint32_t heard, agreeing; /* both with that seat itself */
+	uint32_t far_better;
+};
+
+static struct standing standing_of(const struct lineup *lineup,
+				   const struct lineup_seat *seat)
+{
+	struct standing standing = {0};
+
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
+		const struct lineup_seat *other = &lineup->seats[i];
+
+		if (!is_heard(other))
+			continue;
+		standing.heard++;
+		if (!agree(lineup, seat, other))
+			continue;
+		standing.agreeing++;
+		standing.far_better +=
+			3 * error_ns(other) + LINEUP_SLOW_NS < error_ns(seat);
+	}
+	return standing;
+}
+
+/* NULL: the seat is good. Without a majority, none is. */
+static const char *fault_of(struct standing standing)
+{
+	if (2 * standing.agreeing <= standing.heard)
+		return "no majority of the servers agrees with it";
+	if (2 * standing.far_better >= standing.heard)
+		return "its delay or root distance is far above the others'";
+	return NULL;
+}
+
+/* The bad member that the fewest agree with, then the least exact. NULL: none.
+ */
+static struct lineup_seat *worst_of(struct lineup *lineup, uint32_t entry)
+{
+	struct lineup_seat *worst = NULL;
+	uint32_t fewest = UINT32_MAX;
+
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
+		struct lineup_seat *seat = &lineup->seats[i];
+		struct standing standing;
+
+		if (!belongs(seat, entry) || !is_bad(seat))
+			continue;
+		standing = standing_of(lineup, seat);
+		if (fault_of(standing) == NULL || standing.agreeing > fewest)
+			continue;
+		if (worst != NULL && standing.agreeing == fewest &&
+		    error_ns(seat) <= error_ns(worst))
+			continue;
+		worst = seat;
+		fewest = standing.agreeing;
+	}
+	return worst;
+}
+
+static uint32_t good_of(const struct lineup *lineup, uint32_t entry)
+{
+	uint32_t count = living_of(lineup, entry);
+
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		count -= belongs(&lineup->seats[i], entry) &&
+			 is_bad(&lineup->seats[i]);
+	return count;
+}
+
 /* -- one server, one vote -------------------------------------------------- */
 
 static bool precedes(const struct lineup *lineup, const struct lineup_seat *a,
@@ -153,8 +253,12 @@ static void set_target(struct lineup *lineup, struct lineup_seat *seat,
 
 	if (is_at(&seat->target, target->address, target->port))
 		return;
-	if (seat->target.address[0] != '\0')
+	/* The core asks a silent id ever more rarely, and a new one at once. */
+	if (seat->target.address[0] != '\0' ||
+	    seat->holds >= LINEUP_DEAD_MISSES)
 		seat->id = new_id(lineup);
+	seat->holds = seat->strikes = 0;
+	seat->heard_ns = 0;
 	seat->target = *target;
 	seat->duplicate = false;
 	if (target->address[0] != '\0' && original_of(lineup, seat) == NULL)
@@ -183,7 +287,7 @@ static void move(struct lineup *lineup, struct lineup_seat *seat,
 
 static void share_places(struct lineup *lineup)
 {
-	uint32_t left = LINEUP_SEATS, pools = 0;
+	uint32_t singles = 0, pools = 0, left;
 	bool nts = false;
 
 	for (uint32_t i = 0; i < lineup->entry_count; i++)
@@ -195,8 +299,10 @@ static void share_places(struct lineup *lineup)
 		if (entry->name.pool)
 			pools += entry->places;
 		else
-			left -= entry->places;
+			singles += entry->places;
 	}
+	left = singles + pools < LINEUP_FILLED ? LINEUP_FILLED - singles
+					       : pools;
 	for (uint32_t i = 0; i < lineup->entry_count && pools > 0; i++) {
 		struct lineup_entry *entry = &lineup->entries[i];
 
@@ -305,22 +411,34 @@ void lineup_configure(struct lineup *lineup, const struct lineup_name *names,
 
 /* -- lookups --------------------------------------------------------------- */
 
+static int64_t pause_of(const struct lineup *lineup, uint32_t index)
+{
+	int64_t most_ns = good_of(lineup, index) == 0 ? LINEUP_PAUSE_URGENT_NS
+						      : LINEUP_PAUSE_MOST_NS;
+
+	return MIN(lineup->entries[index].pause_ns, most_ns);
+}
+
+static int64_t lookup_due_ns(const struct lineup *lineup, uint32_t index)
+{
+	const struct lineup_entry *entry = &lineup->entries[index];
+
+	if (entry->name.numeric || entry->looking ||
+	    good_of(lineup, index) == entry->places)
+		return INT64_MAX;
+	return entry->looked_ns + pause_of(lineup, index);
+}
+
 bool lineup_begin_lookup(struct lineup *lineup, uint32_t index, int64_t raw_ns)
 {
 	struct lineup_entry *entry = &lineup->entries[index];
-	uint32_t living = living_of(lineup, index);
-	int64_t most_ns =
-		living == 0 ? LINEUP_PAUSE_URGENT_NS : LINEUP_PAUSE_MOST_NS;
 
-	if (entry->pause_ns > most_ns)
-		entry->pause_ns = most_ns;
-	if (entry->name.numeric || entry->looking || living == entry->places ||
-	    raw_ns - entry->looked_ns < entry->pause_ns)
+	if (raw_ns < lookup_due_ns(lineup, index))
 		return false;
 	entry->looking = true;
 	entry->looked_ns = raw_ns;
-	entry->pause_ns = entry->pause_ns == 0 ? LINEUP_PAUSE_LEAST_NS
-					       : 2 * entry->pause_ns;
+	entry->pause_ns =
+		MAX(2 * pause_of(lineup, index), LINEUP_PAUSE_LEAST_NS);
 	return true;
 }
 
@@ -342,6 +460,7 @@ struct offer {
 	const char *addresses[2 * LINEUP_SHUNNED_MAX];
 	uint32_t count;
 	uint16_t port;
+	int64_t asked_ns;
 };
 
 static bool is_six(const char *address)
@@ -359,6 +478,16 @@ static bool is_free(const struct lineup *lineup, const char *address,
 		if (is_at(&lineup->shunned[i], address, port))
 			return false;
 	return true;
+}
+
+static bool is_banned(const struct lineup *lineup, const char *address,
+		      const struct offer *offer)
+{
+	for (uint32_t i = 0; i < LINEUP_SHUNNED_MAX; i++)
+		if (is_at(&lineup->banned[i].where, address, offer->port) &&
+		    offer->asked_ns < lineup->banned[i].until_ns)
+			return true;
+	return false;
 }
 
 static bool offers(const struct offer *offer, const char *address)
@@ -380,7 +509,8 @@ static const char *choose(const struct lineup *lineup,
 	for (uint32_t i = 0; i < offer->count; i++) {
 		const char *address = offer->addresses[i];
 
-		if (!is_free(lineup, address, offer->port))
+		if (!is_free(lineup, address, offer->port) ||
+		    is_banned(lineup, address, offer))
 			continue;
 		if (!offers(offer, own))
 			return address;
@@ -445,12 +575,36 @@ static void strand(struct lineup *lineup, struct lineup_seat *seat,
 	}
 }
 
+/* The newcomer may change the majority, so each other bad member gets one more
+ * answer. */
+static void replace_worst(struct lineup *lineup, uint32_t entry,
+			  const struct offer *offer)
+{
+	struct lineup_seat *seat = worst_of(lineup, entry);
+	const char *address = choose(lineup, offer, "");
+	uint32_t at = lineup->banned_count % LINEUP_SHUNNED_MAX;
+
+	if (seat == NULL || address == NULL)
+		return;
+	story(&lineup->story, "NTP server %s: replacing %s: %s",
+	      name_of(lineup, seat)->host, seat->where.address,
+	      fault_of(standing_of(lineup, seat)));
+	lineup->banned[at].where = seat->where;
+	lineup->banned[at].until_ns = offer->asked_ns + LINEUP_BAN_NS;
+	lineup->banned_count++;
+	move(lineup, seat, address);
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		if (lineup->seats[i].strikes >= LINEUP_STRIKES)
+			lineup->seats[i].strikes = LINEUP_STRIKES - 1;
+}
+
 void lineup_resolved(struct lineup *lineup, uint32_t index,
 		     const char addresses[][LINEUP_ADDRESS_BYTES],
 		     uint32_t count)
 {
 	struct lineup_entry *entry = &lineup->entries[index];
-	struct offer offer = {.port = entry->name.port};
+	struct offer offer = {.port = entry->name.port,
+			      .asked_ns = entry->looked_ns};
 	const size_t room = sizeof(offer.addresses) / sizeof(*offer.addresses);
 	struct lineup_seat *seat;
 	const char *address;
@@ -475,6 +629,7 @@ void lineup_resolved(struct lineup *lineup, uint32_t index,
 	while (seats_of(lineup, index) < entry->places &&
 	       (address = choose(lineup, &offer, "")) != NULL)
 		move(lineup, add_seat(lineup, index), address);
+	replace_worst(lineup, index, &offer);
 	mark_duplicates(lineup);
 }
 
@@ -491,12 +646,18 @@ static void set_misses(struct lineup *lineup, struct lineup_seat *seat,
 	lineup->entries[seat->entry].pause_ns = 0;
 }
 
-bool lineup_begin_fetch(struct lineup *lineup, struct lineup_seat *seat,
-			int64_t raw_ns)
+static bool may_fetch(const struct lineup *lineup,
+		      const struct lineup_seat *seat)
 {
 	return seat->id != 0 && name_of(lineup, seat)->nts &&
 	       seat->where.address[0] != '\0' &&
-	       !lineup->entries[seat->entry].looking &&
+	       !lineup->entries[seat->entry].looking;
+}
+
+bool lineup_begin_fetch(struct lineup *lineup, struct lineup_seat *seat,
+			int64_t raw_ns)
+{
+	return may_fetch(lineup, seat) &&
 	       keyring_begin_fetch(&seat->ring, raw_ns);
 }
 
@@ -528,10 +689,37 @@ void lineup_fetch_failed(struct lineup *lineup, struct lineup_seat *seat,
 		set_misses(lineup, seat, LINEUP_DEAD_MISSES);
 }
 
-void lineup_answered(struct lineup_seat *seat)
+int64_t lineup_due_ns(const struct lineup *lineup)
 {
-	seat->misses = 0;
+	int64_t due_ns = INT64_MAX;
+
+	for (uint32_t i = 0; i < lineup->entry_count; i++)
+		due_ns = MIN(due_ns, lookup_due_ns(lineup, i));
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		if (may_fetch(lineup, &lineup->seats[i]))
+			due_ns = MIN(due_ns,
+				     keyring_due_ns(&lineup->seats[i].ring));
+	return due_ns;
+}
+
+void lineup_answered(struct lineup *lineup, struct lineup_seat *seat,
+		     struct interval claim, int64_t raw_ns)
+{
+	seat->misses = seat->holds = 0;
 	seat->has_answered = true;
+	seat->claim = claim;
+	seat->heard_ns = raw_ns;
+	if (!name_of(lineup, seat)->pool ||
+	    fault_of(standing_of(lineup, seat)) == NULL)
+		seat->strikes = 0;
+	else if (seat->strikes < LINEUP_STRIKES)
+		seat->strikes++;
+}
+
+void lineup_held(struct lineup_seat *seat)
+{
+	if (seat->holds < LINEUP_DEAD_MISSES)
+		seat->holds++;
 }
 
 void lineup_missed(struct lineup *lineup, struct lineup_seat *seat)

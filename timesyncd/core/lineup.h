@@ -1,17 +1,19 @@
 /* The NTP servers that are asked: from the configured names to seats.
  *
  * A seat is one vote of core/reference.h, and one peer of the core. A single
- * server has one seat, and pools share the others.
+ * server has one seat. Pools have one each, and fill up to LINEUP_FILLED seats.
  *
- *  - A seat counts while it has no address or no keys, so the servers that are
- *    reached first cannot form a majority of their own.
+ *  - A seat without an address or keys is a server that does not answer, so the
+ *    servers that are reached first do not decide at once.
  *  - A pool that is resolved has as many seats as it has members.
  *  - Of several seats with one address and port, only the first is asked. The
- *    others count only with NTS: addresses are not authenticated, and must not
- *    lower the number of votes needed.
+ *    others are peers only with NTS, and never answer.
  *  - If any name has NTS, the names without it get no seat.
  *  - A dead seat has its name looked up again, and moves to another address. It
  *    gets a new id then, so the core forgets the former server.
+ *  - So does a member of a pool that is wrong or slow for LINEUP_STRIKES
+ * answers in a row. Each lookup replaces one, the worst; the others are then
+ * judged anew. It keeps its vote until a replacement is found.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_LINEUP_H
 #define RAFTFS_TIMESYNCD_CORE_LINEUP_H
@@ -19,23 +21,30 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/interval.h"
 #include "common/story.h"
 #include "common/units.h"
 #include "timesyncd/core/keyring.h"
 
 #define LINEUP_SEATS	     8
+#define LINEUP_FILLED	     4
 #define LINEUP_HOST_BYTES    256
 #define LINEUP_ADDRESS_BYTES 46
 #define LINEUP_WHY_BYTES     256
 #define LINEUP_DEAD_MISSES   3 /* exchanges in a row without a usable answer */
 #define LINEUP_SHUNNED_MAX   8
+#define LINEUP_STRIKES	     3
+
+/* A member is slow if its error is this much above three times the median. */
+#define LINEUP_SLOW_NS (10 * NS_PER_MS)
+/* A member that was replaced gets no seat for this long. */
+#define LINEUP_BAN_NS (3600 * NS_PER_SEC)
 
 /* The pause between two lookups of a name doubles. */
 #define LINEUP_PAUSE_LEAST_NS (2 * NS_PER_SEC)
-#define LINEUP_PAUSE_URGENT_NS                                                 \
-	(64 * NS_PER_SEC) /* at most, if none answers                          \
-			   */
-#define LINEUP_PAUSE_MOST_NS (1024 * NS_PER_SEC)
+/* The longest pause while no server of the name is good. */
+#define LINEUP_PAUSE_URGENT_NS (64 * NS_PER_SEC)
+#define LINEUP_PAUSE_MOST_NS   (1024 * NS_PER_SEC)
 
 struct lineup_name {
 	char host[LINEUP_HOST_BYTES];
@@ -65,6 +74,11 @@ struct lineup_seat {
 	bool duplicate;
 	uint32_t misses;
 	bool has_answered; /* since it was last dead */
+	uint32_t holds;	   /* requests that timed out before they were sent */
+	/* UTC minus raw by its last answer, at heard_ns; 0: no answer yet. */
+	struct interval claim;
+	int64_t heard_ns;
+	uint32_t strikes; /* answers in a row that were wrong or slow */
 	struct keyring ring;
 	char fetch_fault[LINEUP_WHY_BYTES]; /* "": the last fetch succeeded */
 };
@@ -77,6 +91,12 @@ struct lineup {
 	uint32_t last_number; /* of REFERENCE_SERVER_ID() */
 	struct lineup_endpoint shunned[LINEUP_SHUNNED_MAX]; /* deny access */
 	uint32_t shunned_count;
+	struct {
+		struct lineup_endpoint where;
+		int64_t until_ns;
+	} banned[LINEUP_SHUNNED_MAX]; /* were wrong or slow */
+	uint32_t banned_count;
+	int64_t rho_ppb; /* by which claims age; the shell sets it */
 	struct story story;
 };
 
@@ -106,8 +126,14 @@ void lineup_fetched(struct lineup *lineup, struct lineup_seat *seat,
 void lineup_fetch_failed(struct lineup *lineup, struct lineup_seat *seat,
 			 const char *why);
 
-/* How a request to the seat's target has ended. */
-void lineup_answered(struct lineup_seat *seat);
+/* When the next lookup or fetch is due; INT64_MAX: none is wanted. */
+int64_t lineup_due_ns(const struct lineup *lineup);
+
+/* How a request to the seat's target has ended. claim: UTC minus raw at raw_ns,
+ * as proven by this answer. held: an obstacle kept it from being sent. */
+void lineup_answered(struct lineup *lineup, struct lineup_seat *seat,
+		     struct interval claim, int64_t raw_ns);
+void lineup_held(struct lineup_seat *seat);
 void lineup_missed(struct lineup *lineup, struct lineup_seat *seat);
 void lineup_denied(struct lineup *lineup, struct lineup_seat *seat);
 

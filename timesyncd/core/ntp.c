@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "timesyncd/core/leap.h"
 #include "timesyncd/core/reference.h"
 
 #define UNIX_EPOCH_S INT64_C(2208988800) /* since 1900 */
@@ -111,15 +112,12 @@ uint64_t ntp_stamp(int64_t unix_ns)
 	       (rest_ns << 32) / NS_PER_SEC;
 }
 
-int64_t ntp_unix_ns(uint64_t stamp, int64_t near_ns)
+int64_t ntp_unix_ns(uint64_t stamp)
 {
 	int64_t s = (int64_t)(stamp >> 32) - UNIX_EPOCH_S;
-	int64_t near_s = floor_seconds(near_ns);
 	uint64_t rest = stamp & UINT32_MAX;
 
-	while (s - near_s > ERA_S / 2)
-		s -= ERA_S;
-	while (near_s - s > ERA_S / 2)
+	while (NTP_RELEASE_S - s > ERA_S / 2)
 		s += ERA_S;
 	return s * NS_PER_SEC +
 	       (int64_t)((rest * NS_PER_SEC + (UINT64_C(1) << 31)) >> 32);
@@ -139,13 +137,38 @@ static int64_t cluster_ns(const struct timesync_clock *clock, int64_t raw_ns)
 	       units_scale_ppb(raw_ns - clock->asof_ns, clock->drift_ppb);
 }
 
-void ntp_answer(const struct ntp_packet *question,
-		const struct timesync_clock *clock,
+/* Around a leap second the published line is smeared. Clients that were told of
+ * the leap apply it themselves, so they get the middle of the proven interval.
+ * This moves the line there. False: that interval holds both counts. */
+static bool undo_smear(struct timesync_clock *clock, int64_t raw_ns)
+{
+	int64_t line_ns = cluster_ns(clock, raw_ns);
+	enum leap_phase phase = leap_phase_at(line_ns);
+	struct interval ends = timesync_clock_ends_at(clock, raw_ns);
+	int64_t width_ns = ends.high_ns - ends.low_ns;
+
+	if (phase == LEAP_WINDOW && width_ns >= NS_PER_SEC)
+		return false;
+	if (phase == LEAP_FAR || (clock->leap == TIMESYNC_LEAP_NONE &&
+				  interval_contains(ends, line_ns)))
+		return true;
+	clock->offset_ns = ends.low_ns + width_ns / 2 - raw_ns;
+	clock->asof_ns = raw_ns;
+	clock->drift_ppb = 0;
+	clock->bound_ns = width_ns / 2 + 1;
+	if (clock->part_delay_ns > clock->bound_ns)
+		clock->part_delay_ns = clock->bound_ns;
+	return true;
+}
+
+bool ntp_answer(const struct ntp_packet *question,
+		const struct timesync_clock *published,
 		const struct ntp_identity *identity, int64_t receive_raw_ns,
 		int64_t transmit_raw_ns, int64_t wall_ns,
 		struct ntp_packet *answer)
 {
-	struct interval now = timesync_clock_at(clock, transmit_raw_ns);
+	struct timesync_clock clock = *published;
+	struct interval now;
 	int64_t bound_ns;
 
 	*answer = (struct ntp_packet){
@@ -160,20 +183,24 @@ void ntp_answer(const struct ntp_packet *question,
 		.receive = ntp_stamp(wall_ns),
 		.transmit = ntp_stamp(wall_ns),
 	};
-	if (interval_is_empty(now))
-		return;
+	if (interval_is_empty(timesync_clock_at(&clock, transmit_raw_ns)))
+		return true;
+	if (!undo_smear(&clock, transmit_raw_ns))
+		return false;
+	now = timesync_clock_at(&clock, transmit_raw_ns);
 
 	/* A client takes root delay / 2 + root dispersion for our error. */
 	bound_ns = (now.high_ns - now.low_ns + 1) / 2;
-	answer->leap = (uint8_t)clock->leap;
+	answer->leap = (uint8_t)clock.leap;
 	answer->stratum = identity->stratum;
 	answer->refid = identity->refid;
-	answer->root_delay_ns = 2 * clock->part_delay_ns;
+	answer->root_delay_ns = 2 * clock.part_delay_ns;
 	answer->root_dispersion_ns =
-		bound_ns - clock->part_delay_ns + identity->dispersion_ns;
-	answer->reference = ntp_stamp(cluster_ns(clock, clock->asof_ns));
-	answer->receive = ntp_stamp(cluster_ns(clock, receive_raw_ns));
-	answer->transmit = ntp_stamp(cluster_ns(clock, transmit_raw_ns));
+		bound_ns - clock.part_delay_ns + identity->dispersion_ns;
+	answer->reference = ntp_stamp(cluster_ns(&clock, published->asof_ns));
+	answer->receive = ntp_stamp(cluster_ns(&clock, receive_raw_ns));
+	answer->transmit = ntp_stamp(cluster_ns(&clock, transmit_raw_ns));
+	return true;
 }
 
 /* -- as a client ----------------------------------------------------------- */
@@ -217,6 +244,8 @@ const char *ntp_verdict_text(enum ntp_verdict verdict)
 		[NTP_BAD_STAMPS] = "its time stamps are zero or out of order",
 		[NTP_TOO_FAR] = "its root distance (delay / 2 + dispersion) is "
 				"1 s or more",
+		[NTP_TOO_COARSE] = "its precision and root distance add up to "
+				   "1 s or more",
 		[NTP_LOOP] = "takes its time from this node",
 		[NTP_TOO_OFTEN] = "asks for fewer requests (RATE)",
 		[NTP_UNWELCOME] = "denies access (DENY or RSTR) and is not "
@@ -242,12 +271,35 @@ static enum ntp_verdict kiss(const struct ntp_packet *answer)
 	return NTP_KISSED;
 }
 
+/* Rounded up; 1 s stands for more too. */
+static int64_t precision_ns(const struct ntp_packet *answer)
+{
+	if (answer->precision >= 0)
+		return NS_PER_SEC;
+	if (answer->precision < -30)
+		return 1;
+	return (NS_PER_SEC >> -answer->precision) + 1;
+}
+
+/* Each stamp may be off by error_ns, so T2 becomes later and T3 earlier. The core
+ * refuses a T2 after T3. It proves by T2 - T1 alone, so both move back then. */
+static void widen_stamps(struct timesync_exchange *exchange, int64_t error_ns)
+{
+	exchange->t2_ns += error_ns;
+	exchange->t3_ns -= error_ns;
+	if (exchange->t2_ns <= exchange->t3_ns)
+		return;
+	exchange->t1_ns -= exchange->t2_ns - exchange->t3_ns;
+	exchange->t2_ns = exchange->t3_ns;
+}
+
 enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
-			  int64_t base_ns, int64_t near_ns,
+			  int64_t base_ns,
 			  struct timesync_exchange *exchange)
 {
-	int64_t t2_ns = ntp_unix_ns(answer->receive, near_ns);
-	int64_t t3_ns = ntp_unix_ns(answer->transmit, near_ns);
+	int64_t t2_ns = ntp_unix_ns(answer->receive);
+	int64_t t3_ns = ntp_unix_ns(answer->transmit);
+	int64_t stamp_error_ns = precision_ns(answer);
 	int64_t bound_ns =
 		answer->root_delay_ns / 2 + answer->root_dispersion_ns;
 
@@ -262,16 +314,17 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 		return NTP_UNSYNCHRONISED;
 	if (answer->stratum > NTP_STRATUM_MAX)
 		return NTP_BAD_STRATUM;
-	if (answer->receive == 0 || answer->transmit == 0 || t3_ns < t2_ns)
+	if (answer->receive == 0 || answer->transmit == 0 || t2_ns < 0 ||
+	    t3_ns < t2_ns - 2 * stamp_error_ns)
 		return NTP_BAD_STAMPS;
 	if (bound_ns >= ROOT_DISTANCE_MAX_NS)
 		return NTP_TOO_FAR;
+	if (bound_ns + stamp_error_ns >= ROOT_DISTANCE_MAX_NS)
+		return NTP_TOO_COARSE;
 
-	/* Stamps of 0.2 ns, read at a precision that the server states. */
-	if (answer->precision < 0 && answer->precision > -32)
-		bound_ns += NS_PER_SEC >> -answer->precision;
 	exchange->t2_ns = t2_ns - base_ns;
 	exchange->t3_ns = t3_ns - base_ns;
+	widen_stamps(exchange, stamp_error_ns);
 	exchange->server_boot = 1;
 	exchange->server_hears = 0;
 	exchange->server_clock = (struct timesync_clock){

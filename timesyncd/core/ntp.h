@@ -1,7 +1,7 @@
 /* RFC 5905 on the wire: the 48-byte header, as a server and as a client use it.
  *
  * Instants are Unix nanoseconds here and 32.32 seconds since 1900 on the wire,
- * which wrap every 136 years: the one nearest to a given instant is meant.
+ * which wrap every 136 years: the one nearest to NTP_RELEASE_S is meant.
  * Extension fields and MACs of others are ignored. The leap indicator is
  * passed on as enum timesync_leap.
  */
@@ -17,6 +17,9 @@
 
 #define NTP_BYTES      48u
 #define NTP_STRATUM_MAX 15
+/* The date of this release, 2026-12-27. It decides the era, because the host's
+ * clock may show anything. Stamps are right until 68 years after it. */
+#define NTP_RELEASE_S INT64_C(1798329600)
 
 enum ntp_leap { NTP_LEAP_NONE = 0, NTP_LEAP_UNKNOWN = 3 };
 enum ntp_mode { NTP_MODE_CLIENT = 3, NTP_MODE_SERVER = 4 };
@@ -37,7 +40,7 @@ RFS_MUST_USE enum rfs_err ntp_decode(const uint8_t *data, size_t bytes,
 void ntp_encode(const struct ntp_packet *packet, uint8_t data[NTP_BYTES]);
 
 uint64_t ntp_stamp(int64_t unix_ns);
-int64_t ntp_unix_ns(uint64_t stamp, int64_t near_ns);
+int64_t ntp_unix_ns(uint64_t stamp);
 
 /* -- as a server ----------------------------------------------------------- */
 
@@ -54,8 +57,11 @@ bool ntp_is_question(const struct ntp_packet *packet);
 
 /* The answer to a question that arrived at receive_raw_ns, about to leave at
  * transmit_raw_ns: cluster time, its bound as root delay and dispersion. Where
- * there is no bound: leap 3, and wall_ns for a time. */
-void ntp_answer(const struct ntp_packet *question,
+ * there is no bound: leap 3, and wall_ns for a time.
+ *
+ * A leap second is announced, and never smeared. False: send nothing, because
+ * UTC is ambiguous within seconds of a leap (core/leap.h). */
+bool ntp_answer(const struct ntp_packet *question,
 		const struct timesync_clock *clock,
 		const struct ntp_identity *identity, int64_t receive_raw_ns,
 		int64_t transmit_raw_ns, int64_t wall_ns,
@@ -77,6 +83,7 @@ enum ntp_verdict {
 	NTP_BAD_STRATUM,
 	NTP_BAD_STAMPS,
 	NTP_TOO_FAR, /* its root distance */
+	NTP_TOO_COARSE,
 	NTP_LOOP,
 	NTP_TOO_OFTEN, /* kiss of death RATE */
 	NTP_UNWELCOME, /* kiss of death DENY or RSTR */
@@ -88,10 +95,11 @@ const char *ntp_verdict_text(enum ntp_verdict verdict);
 
 /* An answer to the question with `nonce`, as an exchange with a peer whose raw
  * clock is UTC minus base_ns and whose published clock is exactly that plus
- * base_ns, within root delay / 2 + root dispersion. peer, t1_ns and t4_ns of
- * *exchange are the caller's; near_ns is any instant of this century. */
+ * base_ns, within root delay / 2 + root dispersion. The caller sets peer, t1_ns
+ * and t4_ns of *exchange beforehand. The server's precision counts as delay, in
+ * each direction; t1_ns may become earlier for that. */
 enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
-			  int64_t base_ns, int64_t near_ns,
+			  int64_t base_ns,
 			  struct timesync_exchange *exchange);
 
 /* The least time between requests after a kiss of death RATE: twice gap_ns, or

@@ -3,6 +3,8 @@
 
 #include <sys/param.h>
 
+#include "timesyncd/core/refclock.h"
+
 static int64_t growth_ppb(const struct timesync *t)
 {
 	return t->clock.growth_ppb > 0 ? t->clock.growth_ppb
@@ -37,6 +39,19 @@ static int64_t fast_interval_ns(const struct timesync *t)
 				growth_ppb(t), wanted_ns(t));
 }
 
+/* A relay's own bound may be wide, but its line bends after each answer of its
+ * references. So it is asked as often as the path to it alone calls for. */
+static void pace_relay(struct timesync *t, struct peer *relay)
+{
+	t->steady_ns =
+		MIN(t->steady_ns,
+		    schedule_steady_ns(relay->claim.witness.delay_ns / 2,
+				       growth_ppb(t), t->config.target_bound_ns,
+				       t->config.sync_interval_ns));
+	if (relay->schedule.interval_ns > 2 * t->steady_ns)
+		schedule_move(&relay->schedule, t->steady_ns);
+}
+
 void pace_set(struct timesync *t, const struct peer *guide)
 {
 	if (guide == NULL)
@@ -53,6 +68,8 @@ void pace_set(struct timesync *t, const struct peer *guide)
 	t->pace.others_ns = MIN(MAX(t->steady_ns, tight ? PACE_WITNESS_NS : 0),
 				config->sync_interval_ns);
 	t->pace.master = guide->id;
+	if (guide->id == t->utc.relay)
+		pace_relay(t, &t->peers[index]);
 	t->pace.fast = (tight || wanted_ns(t) < config->target_bound_ns) &&
 		       config->peer_gap_ns[index] == 0 &&
 		       t->clock.bound_ns > 0 &&
@@ -71,6 +88,16 @@ static bool is_master(const struct timesync *t, uint32_t id)
 
 int64_t pace_interval_ns(const struct timesync *t, const struct peer *peer)
 {
+	const struct bound_witness *witness = &peer->claim.witness;
+
+	if (refclock_is_id(peer->id))
+		return MIN(PACE_REFCLOCK_NS, t->config.sync_interval_ns);
+	/* A far master does not slow down the requests to a near reference. */
+	if (t->config.peer_gap_ns[peer - t->peers] > 0 && peer->claim.valid)
+		return schedule_steady_ns(
+			witness->delay_ns / 2 + witness->dispersion_ns,
+			growth_ppb(t), t->config.target_bound_ns,
+			t->config.sync_interval_ns);
 	return is_master(t, peer->id) ? t->steady_ns : t->pace.others_ns;
 }
 

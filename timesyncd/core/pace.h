@@ -19,6 +19,8 @@
 #include "timesyncd/core/state.h"
 
 #define PACE_WITNESS_NS (500 * NS_PER_MS)
+/* A reference clock costs no packet, and is precise enough to show wander. */
+#define PACE_REFCLOCK_NS NS_PER_SEC
 
 /* After a publication that rests on guide (NULL: the intervals stay). Sets
  * t->steady_ns and t->pace, and moves the next request to a fast master. */

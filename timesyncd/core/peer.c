@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "common/units.h"
+#include "timesyncd/core/refclock.h"
 
 /* Published clocks older than this are history, not testimony. */
 #define CLOCK_AGE_MAX_NS (INT64_C(1) << 50)
@@ -23,6 +24,7 @@ void peer_forget(struct peer *peer)
 	peer->doubt_ns = 0;
 	peer->claim.valid = false;
 	peer->truechimer = false;
+	peer->outvoted_ns = 0;
 	peer->contradicted_ns = 0;
 	peer->relapse = (struct relapse){ 0 };
 	peer->why = "not measured since the disruption";
@@ -175,6 +177,7 @@ enum peer_verdict peer_take(struct peer *peer,
 		filter_clear(&peer->filter);
 		verdict = PEER_RESTARTED;
 	}
+	peer->filter.two_sided = refclock_is_id(peer->id);
 	peer->boot = exchange->server_boot;
 	peer->heard_ns = exchange->t4_ns;
 

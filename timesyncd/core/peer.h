@@ -21,6 +21,7 @@
 #include "timesyncd/core/filter.h"
 #include "timesyncd/core/guard.h"
 #include "timesyncd/core/patterns.h"
+#include "timesyncd/core/polling.h"
 #include "timesyncd/core/relapse.h"
 #include "timesyncd/core/schedule.h"
 #include "timesyncd/core/timesync.h"
@@ -38,6 +39,8 @@ struct peer {
 	struct filter filter;
 	struct guard_path path;
 	struct schedule schedule;
+	struct polling_server polling; /* in its place for a public server */
+	uint32_t misses; /* requests in a row that brought no claim */
 	struct timesync_clock clock; /* as of the last answer */
 	int64_t heard_raw_ns;	     /* peer's raw then (T3) */
 	int64_t heard_ns;	     /* ours then (T4); 0: never */
@@ -48,6 +51,7 @@ struct peer {
 	bool chosen; /* one of those asked at present (asking.h) */
 	int64_t asked_us_ns; /* ours, up to a second early; 0: never */
 	bool truechimer;
+	int64_t outvoted_ns; /* ours: a reference last missed UTC; 0: it counts */
 	const char *why; /* static text: why it does not count */
 	const char *refusal; /* why its last answer was rejected; NULL: it was not */
 	const char *told_refusal; /* the last one in the log */

@@ -7,17 +7,24 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "timesyncd/core/reference.h"
 #include "timesyncd/core/vote.h"
 
 /* Two estimates further apart than this do not measure the same. */
 #define AGREE_SIGMAS 3.0
 /* Stamps are no better, whatever a fit says of itself. */
 #define SIGMA_LEAST_NS 50.0
+/* A reference is typically off by this part of its proven error, through
+ * unequal directions of the path and its own sources. No exchange shows that.
+ */
+#define BIAS_OF_DISTANCE 0.1
 
 /* A node that does not say is taken for one that measures the carrier itself.
  */
 static uint32_t stratum_of(const struct peer *peer)
 {
+	if (reference_is_id(peer->id))
+		return 1;
 	return peer->clock.stratum != 0 ? peer->clock.stratum : 2;
 }
 
@@ -121,6 +128,41 @@ struct estimate publication_combine(const struct estimate *estimates,
 	};
 }
 
+static struct estimate estimate_with_bias(const struct peer *peer,
+					  int64_t raw_ns)
+{
+	struct estimate estimate = estimate_by(peer, raw_ns);
+	int64_t distance_ns = guard_path_floor_ns(&peer->path) / 2 +
+			      peer->claim.witness.dispersion_ns;
+
+	estimate.sigma_ns = hypot(estimate.sigma_ns,
+				  BIAS_OF_DISTANCE * (double)distance_ns);
+	return estimate;
+}
+
+/* All references that agree measure UTC directly, so they count alike. The
+ * result does not jump when another of them becomes the guide. */
+static struct estimate estimate_of_references(const struct timesync *t,
+					      int64_t raw_ns,
+					      const struct peer *guide)
+{
+	struct estimate all[TIMESYNC_PEERS_MAX] = {
+		estimate_with_bias(guide, raw_ns)};
+	struct estimate combined;
+	uint32_t count = 1;
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (&t->peers[i] != guide && t->peers[i].truechimer &&
+		    t->config.peer_gap_ns[i] > 0)
+			all[count++] = estimate_with_bias(&t->peers[i], raw_ns);
+	combined = publication_combine(all, count);
+	combined.sigma_ns = peer_target_doubt_ns(guide, raw_ns);
+	/* That estimate is smooth already. A slow slew would only add lag. */
+	if (filter_is_smoothed(&guide->filter))
+		combined.sigma_ns = 0;
+	return combined;
+}
+
 /* The guide's estimate, combined with those of the others that agree. */
 static struct estimate estimate_around(const struct timesync *t, int64_t raw_ns,
 				       const struct peer *guide)
@@ -131,11 +173,13 @@ static struct estimate estimate_around(const struct timesync *t, int64_t raw_ns,
 	uint32_t strata = stratum_of(guide) > 2 ? stratum_of(guide) : 2;
 	uint32_t count = 1;
 
+	if (t->config.peer_gap_ns[guide - t->peers] > 0)
+		all[0] = estimate_of_references(t, raw_ns, guide);
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
 
 		if (peer == guide || !peer->truechimer ||
-		    stratum_of(peer) > strata ||
+		    t->config.peer_gap_ns[i] > 0 || stratum_of(peer) > strata ||
 		    peer->clock.quality != TIMESYNC_SYNCED)
 			continue;
 		all[count] = estimate_beside(peer, raw_ns, guide);
@@ -281,6 +325,13 @@ static uint32_t abstaining(const struct timesync *t)
 	return count;
 }
 
+static bool has_enough(const struct timesync *t, uint32_t sources)
+{
+	if (state_keeps_utc(t))
+		return t->utc.backed;
+	return sources >= state_sources_needed(t) && vote_is_backed(t);
+}
+
 void publication_measured(struct timesync *t, int64_t raw_ns,
 			  const struct peer *guide, uint32_t sources,
 			  const char *why_not_synced)
@@ -309,7 +360,7 @@ void publication_measured(struct timesync *t, int64_t raw_ns,
 		t->disrupted = false;
 	if (t->disrupted)
 		publish(t, TIMESYNC_DISRUPTED, t->why);
-	else if (sources >= state_sources_needed(t) && vote_is_backed(t))
+	else if (has_enough(t, sources))
 		publish(t, TIMESYNC_SYNCED, "");
 	else
 		publish(t, TIMESYNC_HOLDOVER, why_not_synced);

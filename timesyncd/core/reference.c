@@ -4,40 +4,74 @@
 #include "common/check.h"
 #include "timesyncd/core/marzullo.h"
 
+static uint32_t count_of(uint32_t mask)
+{
+	return (uint32_t)__builtin_popcount(mask);
+}
+
+/* All three are bits by index. */
+static bool decides(uint32_t agreeing, uint32_t heard, uint32_t all,
+		    const struct reference_roll *roll)
+{
+	uint32_t voters = heard | roll->resting;
+
+	if (count_of(agreeing) > count_of(all) / 2)
+		return true;
+	if ((agreeing & roll->trusted) == 0)
+		voters |= roll->awaited;
+	return (agreeing & ~roll->outvoted) != 0 &&
+	       count_of(agreeing) > count_of(voters) / 2;
+}
+
+static int narrowest(const struct select_voice *voices, uint32_t count,
+		     uint32_t among)
+{
+	int64_t narrowest_ns = INT64_MAX;
+	int chosen = -1;
+
+	for (uint32_t i = 0; i < count; i++) {
+		if ((among >> i & 1) == 0 ||
+		    voices[i].claim.high_ns - voices[i].claim.low_ns >=
+			    narrowest_ns)
+			continue;
+		narrowest_ns = voices[i].claim.high_ns - voices[i].claim.low_ns;
+		chosen = (int)i;
+	}
+	return chosen;
+}
+
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
-		     uint32_t count)
+		     uint32_t count, const struct reference_roll *roll)
 {
 	struct interval claims[TIMESYNC_PEERS_MAX] = { 0 };
 	uint32_t index_of[TIMESYNC_PEERS_MAX];
-	uint32_t all = 0, heard = 0;
-	int64_t narrowest_ns = INT64_MAX;
+	uint32_t all = 0, heard = 0, agreeing = 0, claim_count = 0;
 	struct selection got;
-	int chosen = -1;
+	int chosen;
 
 	CHECK(count <= TIMESYNC_PEERS_MAX);
 	for (uint32_t i = 0; i < count; i++) {
 		if (gap_ns[i] == 0)
 			continue;
-		all++;
+		all |= UINT32_C(1) << i;
 		if (!voices[i].heard)
 			continue;
-		index_of[heard] = i;
-		claims[heard++] = voices[i].claim;
+		heard |= UINT32_C(1) << i;
+		index_of[claim_count] = i;
+		claims[claim_count++] = voices[i].claim;
 	}
-	got = marzullo_select(claims, heard);
-	for (uint32_t k = 0; k < heard; k++) {
-		int64_t width_ns = claims[k].high_ns - claims[k].low_ns;
-
-		/* Fewer than a majority of those configured prove nothing,
-		 * however well they agree. */
-		if (interval_is_empty(got.interval) ||
-		    got.truechimers <= all / 2) {
+	got = marzullo_select(claims, claim_count);
+	for (uint32_t k = 0; k < claim_count; k++)
+		if (!interval_is_empty(got.interval) && selection_has(&got, k))
+			agreeing |= UINT32_C(1) << index_of[k];
+	if (!decides(agreeing, heard, all, roll)) {
+		for (uint32_t k = 0; k < claim_count; k++)
 			voices[index_of[k]].heard = false;
-		} else if (selection_has(&got, k) && width_ns < narrowest_ns) {
-			narrowest_ns = width_ns;
-			chosen = (int)index_of[k];
-		}
+		return -1;
 	}
+	if ((agreeing & ~roll->outvoted) != 0)
+		agreeing &= ~roll->outvoted;
+	chosen = narrowest(voices, count, agreeing);
 	if (chosen >= 0)
 		voices[chosen].claim = got.interval;
 	return chosen;

@@ -4,13 +4,14 @@
  * the host's clock where something else keeps it, is a peer with a proven
  * interval for it.
  *
- * What most of the configured references agree on has the authority that the
+ * What most of the references agree on has the authority that the
  * leader's word has otherwise (core/select.h): the other nodes, and our own
  * extrapolation, only pass on what references said, so that they confirm or
  * widen it, but cannot outvote (core/utc.h).
  *
- * References count only if most of them agree. Otherwise the nodes hold over
- * among themselves. So it takes three servers to outvote one liar.
+ * References count only if most of those that answer agree (RFC 5905, section
+ * 11.2). Otherwise the nodes hold over among themselves. So it takes three
+ * servers to outvote one liar.
  * A host's own clock is one reference, and checked against the other nodes'.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_REFERENCE_H
@@ -34,11 +35,25 @@ static inline int reference_is_id(uint32_t id)
 	return id >= REFERENCE_SYSTEM_ID;
 }
 
+/* After so many requests in a row without a usable answer, a reference has no
+ * vote. */
+#define REFERENCE_SILENT_MISSES 3u
+
+/* What is known of the references besides their voices; bits by index. */
+struct reference_roll {
+	/* Not heard, and not yet silent. They vote against a majority of which
+	 * none is trusted, so the fastest answer does not decide alone. */
+	uint32_t awaited;
+	uint32_t resting;  /* another node asks them: they always vote against */
+	uint32_t trusted;  /* they agreed at the last judgement */
+	uint32_t outvoted; /* the silence of others gives them no majority */
+};
+
 /* What a majority of the references says becomes the claim of the best of
  * them, whose index this is. -1: there is no such majority, and no reference
  * is heard any more. gap_ns: of struct timesync_config, not 0 for references. */
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
-		     uint32_t count);
+		     uint32_t count, const struct reference_roll *roll);
 
 /* The interval on which most of the nodes heard agree, if the reference at index
  * `chosen` (heard; it counts as one node) contradicts it; else empty. */
@@ -55,7 +70,7 @@ bool reference_denies_host(const struct select_voice *voices,
 			   const int64_t *gap_ns, uint32_t count, int host,
 			   bool disrupted);
 
-/* A server of others is asked no more often than this. */
+/* No server is asked more often than this; public ones: core/polling.h. */
 #define REFERENCE_SERVER_GAP_NS (2 * NS_PER_SEC)
 /* The host's clock costs one system call. */
 #define REFERENCE_SYSTEM_GAP_NS (NS_PER_SEC / 4)

@@ -1,6 +1,8 @@
 /* Counting nodes; forgetting what a broken clock measured. */
 #include "timesyncd/core/state.h"
 
+#include "timesyncd/core/reference.h"
+
 /* The nodes this one may ask, and itself. While one is silent these are all
  * nodes: those that answer may be the smaller side of a partition. */
 static uint32_t voters(const struct timesync *t)
@@ -49,10 +51,23 @@ bool state_is_news(const struct timesync *t, int64_t raw_ns,
 	       !relapse_is_habit(&peer->relapse, raw_ns);
 }
 
+bool state_keeps_utc(const struct timesync *t)
+{
+	return t->epoch.number == REFERENCE_EPOCH && !t->config.follows;
+}
+
 void state_hurry(struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		schedule_hurry(&t->peers[i].schedule, raw_ns);
+}
+
+void state_hurry_all(struct timesync *t, int64_t raw_ns)
+{
+	state_hurry(t, raw_ns);
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_public[i])
+			polling_restart(&t->peers[i], raw_ns);
 }
 
 void state_break(struct timesync *t, int64_t raw_ns, const char *why)
@@ -75,5 +90,5 @@ void state_break(struct timesync *t, int64_t raw_ns, const char *why)
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		peer_forget(&t->peers[i]);
 	if (!habit)
-		state_hurry(t, raw_ns);
+		state_hurry_all(t, raw_ns);
 }

@@ -31,6 +31,7 @@ struct timesync {
 	struct discipline discipline;
 	bool budget_spent;
 	struct utc utc;
+	struct polling polling;
 
 	bool has_truth; /* of this epoch, by our own extrapolation */
 	struct bound_witness truth;
@@ -76,8 +77,14 @@ struct peer *state_peer(struct timesync *t, uint32_t id);
 bool state_is_news(const struct timesync *t, int64_t raw_ns,
 		   const struct peer *peer);
 
-/* Everybody is asked at once, in a burst. */
+/* This is a node in the epoch of the references. A follower is none. */
+bool state_keeps_utc(const struct timesync *t);
+
+/* Everybody but public servers is asked at once, in a burst. */
 void state_hurry(struct timesync *t, int64_t raw_ns);
+
+/* The same, and public servers as soon as they allow it. */
+void state_hurry_all(struct timesync *t, int64_t raw_ns);
 
 /* This node's raw clock is not what it was: nothing measured against it holds,
  * and the published line may have to jump. why: static text. */

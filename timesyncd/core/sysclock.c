@@ -1,13 +1,14 @@
-/* From a difference to a rate. */
+/* From a difference to a rate, a step or a leap second. */
 #include "timesyncd/core/sysclock.h"
 
 #include <inttypes.h>
 #include <math.h>
 #include <stdlib.h>
 
+#include "timesyncd/core/reference.h"
+
 #define LOOK_EVERY_NS (900 * NS_PER_MS)
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
-#define TOO_FAR_NS    NS_PER_SEC
 #define SLEW_SHARE    0.5 /* of the difference, per second */
 #define FAST_SHARE    3.0
 #define LEARN_SHARE   0.125
@@ -15,6 +16,10 @@
 #define BASE_MAX_PPB  100000.0
 #define TICK_PPB      100000
 #define TICK_USUAL    10000
+#define DAY_NS	      (86400 * NS_PER_SEC)
+/* Around midnight; cluster time spreads a leap second within this span. */
+#define LEAP_BEFORE_NS (15 * NS_PER_SEC)
+#define LEAP_AFTER_NS  (30 * NS_PER_SEC)
 
 void sysclock_init(struct sysclock *s, int64_t max_slew_ppb, int64_t rate_ppb,
 		   struct story story)
@@ -47,9 +52,23 @@ static void learn_base(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 	s->base_ppb += LEARN_SHARE * (base_ppb - s->base_ppb);
 }
 
-static void note_far(struct sysclock *s, int64_t away_ns)
+bool sysclock_is_utc(const struct timesync_clock *clock)
 {
-	bool too_far = llabs(away_ns) > TOO_FAR_NS;
+	return clock->epoch == REFERENCE_EPOCH;
+}
+
+struct interval sysclock_aim(const struct sysclock *s,
+			     const struct timesync_clock *clock, int64_t raw_ns)
+{
+	if (!sysclock_is_utc(clock) && !s->was_synced &&
+	    clock->quality != TIMESYNC_SYNCED)
+		return (struct interval){ 1, 0 };
+	return timesync_clock_at(clock, raw_ns);
+}
+
+static void note_far(struct sysclock *s, bool is_utc, int64_t away_ns)
+{
+	bool too_far = !is_utc && llabs(away_ns) > SYSCLOCK_STEP_NS;
 
 	if (too_far && !s->too_far)
 		story(&s->story,
@@ -63,7 +82,7 @@ static void note_far(struct sysclock *s, int64_t away_ns)
  * way, and no reading that was a little late starts it. */
 static bool is_hurry(const struct sysclock *s, int64_t away_ns)
 {
-	if (s->too_far)
+	if (s->too_far || s->leaping)
 		return false;
 	return llabs(away_ns) >
 	       (s->hurry ? SYSCLOCK_NEAR_NS : SYSCLOCK_FAR_NS);
@@ -86,7 +105,7 @@ static void set_rate(struct sysclock *s, const struct timesync_clock *clock,
 			       (double)s->max_slew_ppb);
 
 	s->hurry = is_hurry(s, away_ns);
-	if (s->too_far) {
+	if (s->too_far || s->leaping) {
 		take_rate(s, (double)s->free_ppb, limit_ppb);
 		return;
 	}
@@ -98,52 +117,110 @@ static void set_rate(struct sysclock *s, const struct timesync_clock *clock,
 	take_rate(s, own_ppb + slew_ppb, limit_ppb);
 }
 
+static void end_slew(struct sysclock *s)
+{
+	s->rate_ppb = llround(clip((double)s->free_ppb, SYSCLOCK_RATE_MAX_PPB));
+	s->hurry = false;
+	s->fast = false;
+	s->steering = false;
+}
+
 /* No bound: go on at cluster time's last rate, without the slew. The kernel
  * itself lets maxerror grow meanwhile. */
 static void coast(struct sysclock *s, const struct timesync_clock *clock,
-		  struct sysclock_orders *orders)
+		  bool leap_ended, struct sysclock_orders *orders)
 {
-	s->hurry = false;
-	if (!s->steering && clock->quality != TIMESYNC_DISRUPTED)
+	if (!s->steering && !leap_ended && clock->quality != TIMESYNC_DISRUPTED)
 		return;
-	s->steering = false;
-	orders->set = true;
-	orders->rate_ppb = s->rate_ppb;
+	end_slew(s);
+	*orders = (struct sysclock_orders){ .set = true,
+					    .leap = s->leap,
+					    .rate_ppb = s->rate_ppb };
+}
+
+/* Follows the time of a known leap second. True: it is over now. */
+static bool pass_leap(struct sysclock *s, int64_t raw_ns)
+{
+	const bool known = s->leap != TIMESYNC_LEAP_NONE;
+	const bool over = known && raw_ns >= s->midnight_raw_ns + LEAP_AFTER_NS;
+
+	s->leaping = known && !over &&
+		     raw_ns >= s->midnight_raw_ns - LEAP_BEFORE_NS;
+	if (over)
+		s->leap = TIMESYNC_LEAP_NONE;
+	return over;
+}
+
+/* The kernel leaps at its own midnight, so its clock must be right. The
+ * announcement may end a moment before that midnight, and is then kept. */
+static void note_leap(struct sysclock *s, const struct timesync_clock *clock,
+		      int64_t raw_ns, int64_t utc_ns, int64_t away_ns)
+{
+	if (s->leaping)
+		return;
+	s->leap = llabs(away_ns) <= SYSCLOCK_STEP_NS ? clock->leap :
+						       TIMESYNC_LEAP_NONE;
+	s->midnight_raw_ns = raw_ns + DAY_NS - utc_ns % DAY_NS;
+	(void)pass_leap(s, raw_ns);
+}
+
+/* True: the clock is to be stepped by away_ns. The start lasts until it is
+ * near, because the first estimates may still move across the limit. */
+static bool is_first_step(struct sysclock *s, int64_t away_ns)
+{
+	const bool steps = !s->started && llabs(away_ns) > SYSCLOCK_STEP_NS;
+
+	s->started |= steps || llabs(away_ns) <= SYSCLOCK_FAR_NS;
+	return steps;
 }
 
 void sysclock_follow(struct sysclock *s, const struct timesync_clock *clock,
 		     int64_t raw_ns, int64_t wall_ns, int64_t half_ns,
 		     struct sysclock_orders *orders)
 {
-	struct interval now = timesync_clock_at(clock, raw_ns);
-	int64_t away_ns, error_ns;
+	struct interval now = sysclock_aim(s, clock, raw_ns);
+	int64_t away_ns, error_ns, step_ns = 0;
+	const bool is_utc = sysclock_is_utc(clock);
+	bool leap_ended;
 
 	*orders = (struct sysclock_orders){ 0 };
-	if (s->looked && raw_ns - s->raw_ns <
-				 (s->hurry ? LOOK_FAST_NS : LOOK_EVERY_NS))
+	/* The first bound is used at once: programs wait for the step. */
+	if (s->looked && (s->steering || interval_is_empty(now)) &&
+	    raw_ns - s->raw_ns < (s->hurry ? LOOK_FAST_NS : LOOK_EVERY_NS))
 		return;
-	if (s->looked)
+	if (s->looked && raw_ns - s->raw_ns >= LOOK_FAST_NS)
 		learn_base(s, raw_ns, wall_ns);
 	s->looked = true;
+	s->was_synced |= !is_utc && clock->quality == TIMESYNC_SYNCED;
 	s->raw_ns = raw_ns;
 	s->wall_ns = wall_ns;
+	leap_ended = pass_leap(s, raw_ns);
 	if (interval_is_empty(now)) {
-		take_rate(s, (double)clock->drift_ppb - s->base_ppb,
-			  SYSCLOCK_RATE_MAX_PPB);
-		coast(s, clock, orders);
+		coast(s, clock, leap_ended, orders);
 		return;
 	}
 
 	away_ns = now.low_ns + (now.high_ns - now.low_ns) / 2 - wall_ns;
-	note_far(s, away_ns);
+	if (is_utc && is_first_step(s, away_ns)) {
+		step_ns = away_ns;
+		wall_ns += step_ns;
+		away_ns = 0;
+		s->looked = false;
+	}
+	if (is_utc)
+		note_leap(s, clock, raw_ns, wall_ns + away_ns, away_ns);
+	note_far(s, is_utc, away_ns);
 	set_rate(s, clock, away_ns);
 	s->steering = true;
 	error_ns = larger(llabs(wall_ns - now.low_ns),
 			  llabs(now.high_ns - wall_ns));
 	*orders = (struct sysclock_orders){
 		.set = true,
+		.step_ns = step_ns,
+		.leap = s->leap,
 		.rate_ppb = s->rate_ppb,
-		.synchronised = !s->too_far,
+		.synchronised = step_ns == 0 &&
+				llabs(away_ns) <= SYSCLOCK_STEP_NS,
 		.maxerror_us = (error_ns + half_ns) / 1000 + 1,
 		.esterror_us = llabs(away_ns) / 1000 + 1,
 	};
@@ -154,16 +231,14 @@ void sysclock_was_set(struct sysclock *s)
 	s->looked = false;
 }
 
-void sysclock_leave(struct sysclock *s, const struct timesync_clock *clock,
-		    struct sysclock_orders *orders)
+void sysclock_leave(struct sysclock *s, struct sysclock_orders *orders)
 {
-	s->rate_ppb = llround(clip((double)clock->drift_ppb - s->base_ppb,
-				   SYSCLOCK_RATE_MAX_PPB));
-	s->hurry = false;
-	s->fast = false;
-	*orders = (struct sysclock_orders){ .set = s->steering,
+	const bool was_steering = s->steering;
+
+	end_slew(s);
+	*orders = (struct sysclock_orders){ .set = was_steering,
+					    .leap = s->leap,
 					    .rate_ppb = s->rate_ppb };
-	s->steering = false;
 }
 
 int64_t sysclock_pace_ppb(const struct sysclock *s)

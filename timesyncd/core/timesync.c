@@ -110,6 +110,18 @@ static void take_peers(struct timesync *t, const struct timesync_config *config)
 	CHECK(t->peer_count == config->peer_count);
 }
 
+static void note_gaps(struct timesync *t, const struct timesync_config *config)
+{
+	for (uint32_t i = 0; i < config->peer_count; i++) {
+		struct peer *peer = state_peer(t, config->peers[i]);
+
+		if (peer != NULL && config->peer_public[i])
+			polling_gap_changed(
+				t, peer, t->config.peer_gap_ns[peer - t->peers],
+				config->peer_gap_ns[i]);
+	}
+}
+
 void timesync_configure(struct timesync *t,
 			const struct timesync_config *config)
 {
@@ -117,6 +129,7 @@ void timesync_configure(struct timesync *t,
 
 	CHECK(config->self == t->config.self);
 	CHECK(config->peer_count <= TIMESYNC_PEERS_MAX);
+	note_gaps(t, config);
 	take_peers(t, config);
 	take_settings(t, config);
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -150,12 +163,15 @@ static void heed_surprise(const struct timesync *t, struct peer *peer,
 
 /* One contradicting peer may have jumped; most of them at once did not. Who
  * does it all the time does not count. References alone prove nothing about our
- * raw clock: UTC itself may step. */
+ * raw clock: UTC itself may step. Public servers are asked too rarely to tell. */
 static bool contradicted_by_most(const struct timesync *t, int64_t raw_ns)
 {
-	uint32_t count = 0, nodes = 0;
+	uint32_t count = 0, nodes = 0, asked = 0;
 
 	for (uint32_t i = 0; i < t->peer_count; i++) {
+		if (t->config.peer_public[i])
+			continue;
+		asked++;
 		if (t->peers[i].contradicted_ns == 0 ||
 		    raw_ns - t->peers[i].contradicted_ns >= SAME_CAUSE_NS ||
 		    relapse_is_habit(&t->peers[i].relapse, raw_ns))
@@ -163,7 +179,7 @@ static bool contradicted_by_most(const struct timesync *t, int64_t raw_ns)
 		count++;
 		nodes += t->config.peer_gap_ns[i] == 0;
 	}
-	return nodes > 0 && t->peer_count > 1 && 2 * count > t->peer_count;
+	return nodes > 0 && asked > 1 && 2 * count > asked;
 }
 
 /* Another's clock broke, or the way to it. False: not to be told any more. */
@@ -187,7 +203,9 @@ static void on_contradiction(struct timesync *t, int64_t raw_ns,
 		      PRId64 ", %" PRId64 "], is in [%" PRId64 ", %" PRId64 "]",
 		      peer->id, held.low_ns, held.high_ns, met.low_ns,
 		      met.high_ns);
-	if (contradicted_by_most(t, raw_ns))
+	if (t->config.peer_public[peer - t->peers])
+		polling_restart(peer, raw_ns);
+	else if (contradicted_by_most(t, raw_ns))
 		state_break(t, raw_ns, "most peers contradict this node's "
 					   "raw clock");
 	else if (state_is_news(t, raw_ns, peer))
@@ -204,6 +222,46 @@ static void tell_patterns(struct timesync *t, int64_t raw_ns, struct peer *peer)
 			    &t->config.story);
 }
 
+static bool hears_reference(const struct timesync *t, int64_t raw_ns)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_gap_ns[i] > 0 &&
+		    peer_bears_witness(&t->peers[i], t->epoch.number, raw_ns))
+			return true;
+	return false;
+}
+
+/* The first reference answers after an outage. The silent ones may be back as
+ * well, so they are asked twice more before it decides alone. */
+static void recall_silent(struct timesync *t, int64_t raw_ns)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct peer *peer = &t->peers[i];
+
+		if (t->config.peer_gap_ns[i] == 0 ||
+		    peer->misses < REFERENCE_SILENT_MISSES)
+			continue;
+		peer->misses = REFERENCE_SILENT_MISSES - 2;
+		schedule_hurry(&peer->schedule, raw_ns);
+		polling_restart(peer, raw_ns);
+	}
+}
+
+static void count_misses(struct timesync *t, int64_t raw_ns, struct peer *peer,
+			 bool had_reference)
+{
+	if (peer->refusal != NULL || !peer->claim.valid) {
+		peer->misses++;
+		return;
+	}
+	bool ends_outage =
+		t->config.peer_gap_ns[peer - t->peers] > 0 && !had_reference;
+
+	peer->misses = 0;
+	if (ends_outage)
+		recall_silent(t, raw_ns);
+}
+
 static void on_reply(struct timesync *t, int64_t raw_ns,
 		     const struct timesync_exchange *exchange)
 {
@@ -212,6 +270,8 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 
 	if (peer == NULL || !peer->schedule.outstanding)
 		return;
+
+	bool had_reference = hears_reference(t, raw_ns);
 
 	peer->refusal = NULL;
 	switch (peer_take(peer, exchange, &t->limits, t->trust_since_ns, raw_ns,
@@ -235,6 +295,7 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 		on_contradiction(t, raw_ns, peer, held, met);
 		break;
 	}
+	count_misses(t, raw_ns, peer, had_reference);
 	patterns_watch_proofs(&peer->patterns, &peer->filter,
 			      t->config.drift_threshold * 1e6, peer->id,
 			      &t->config.story);
@@ -295,6 +356,7 @@ static void on_timeout(struct timesync *t, int64_t raw_ns, uint32_t id,
 	if (peer == NULL ||
 	    !schedule_timed_out(&peer->schedule, raw_ns, &t->prng))
 		return;
+	peer->misses++;
 	peer->refusal = refusal;
 	peer->rejected += refusal != NULL;
 }

@@ -166,6 +166,9 @@ struct timesync_config {
 	/* Shortest time between two requests to peers[i]: not 0 for a reference
 	 * outside the cluster, which is asked whatever max_peers says. */
 	int64_t peer_gap_ns[TIMESYNC_PEERS_MAX];
+	/* The reference is somebody else's server: one node asks it for all,
+	 * every 64 s or less often (core/polling.h). */
+	bool peer_public[TIMESYNC_PEERS_MAX];
 	uint64_t seed;
 	struct story story;
 };
@@ -209,6 +212,7 @@ struct timesync_peer_view {
 	uint8_t reach; /* RFC 5905: last eight polls, newest in bit 0 */
 	bool truechimer;
 	bool chosen; /* asked at present: one of max_peers */
+	bool shared; /* a public server, and another node asks for this one */
 	int64_t offset_ns; /* peer's raw minus ours, minimum-delay sample */
 	int64_t delay_ns;
 	int64_t jitter_ns;

@@ -27,6 +27,10 @@ timesync_corrections(const struct timesync *timesync, int64_t raw_ns)
 
 int64_t timesync_poll_ns(const struct timesync *timesync)
 {
+	for (uint32_t i = 0; i < timesync->peer_count; i++)
+		if (timesync->peers[i].id == timesync->pace.master &&
+		    timesync->config.peer_public[i] && timesync->polling.asking)
+			return timesync->polling.interval_ns;
 	return timesync->steady_ns;
 }
 
@@ -97,6 +101,8 @@ uint32_t timesync_peers(const struct timesync *timesync,
 {
 	for (uint32_t i = 0; i < timesync->peer_count; i++) {
 		fill_view(&views[i], &timesync->peers[i]);
+		views[i].shared = timesync->polling.resting &&
+				  timesync->config.peer_public[i];
 		fill_claim(&views[i], timesync, &timesync->peers[i]);
 	}
 	return timesync->peer_count;

@@ -9,6 +9,8 @@
 /* With shorter queues the noise of the stamps matters, which is two-sided. */
 #define QUEUE_LEAST_NS 100000.0
 #define TRIPS_LEAST    48u
+/* Sparse points take hours to be that many, and wander shows from the start. */
+#define SPARSE_TRIPS_LEAST 8u
 /* The tracker beats the corridor if one direction alone queues this long. */
 #define ONE_WAY_LEAST_NS 50000.0
 /* Added to each weight, so that a model can return when the wander changes. */
@@ -268,7 +270,8 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 	if (!is_queued_one_way(tracker, corridor))
 		tracker->two_way_ns = corridor->at_ns;
 	tracker->one_way = corridor->at_ns - tracker->two_way_ns >= ONE_WAY_NS;
-	if (!tracker->one_way && !is_always_queued(corridor)) {
+	if (!tracker->one_way && !is_always_queued(corridor) &&
+	    !(tracker->sparse && trips_known(corridor) >= SPARSE_TRIPS_LEAST)) {
 		tracker->on = false;
 		return;
 	}
@@ -285,6 +288,15 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 double tracker_drift_ppb(const struct tracker *tracker)
 {
 	return mean_of(tracker, TRACKER_DRIFT);
+}
+
+double tracker_wander_ppb(const struct tracker *tracker)
+{
+	double log_sum = 0;
+
+	for (int i = 0; i < TRACKER_MODELS; i++)
+		log_sum += tracker->now.models[i].weight * log(wanders_ppb[i]);
+	return exp(log_sum);
 }
 
 int64_t tracker_offset_at(const struct tracker *tracker, int64_t raw_ns)

@@ -1,6 +1,9 @@
 /* The gap that a server allows, and the reason of its last rejection. */
 #include "timesyncd/core/upstream.h"
 
+#include <stdlib.h>
+
+#include "timesyncd/core/exchange.h"
 #include "timesyncd/core/reference.h"
 
 #define GOOD_NEEDED_LEAST 2u /* the first kiss doubles it */
@@ -12,6 +15,15 @@ void upstream_init(struct upstream *upstream)
 		.gap_ns = REFERENCE_SERVER_GAP_NS,
 		.good_needed = GOOD_NEEDED_LEAST,
 	};
+}
+
+void upstream_rebase(struct upstream *upstream, int64_t offset_ns)
+{
+	if (upstream->bases > 0 &&
+	    llabs(offset_ns - upstream->base_ns) < EXCHANGE_RAW_MAX_NS / 2)
+		return;
+	upstream->base_ns = offset_ns;
+	upstream->bases++;
 }
 
 static void speed_up(struct upstream *upstream)

@@ -21,9 +21,17 @@ struct upstream {
 	const char *why;    /* static text for the exchange under way; NULL: no
 			     * answer was rejected */
 	uint32_t told_mask; /* verdicts that were logged */
+	/* UTC minus our raw clock, roughly. The core gets the server's stamps
+	 * less this, as small numbers. */
+	int64_t base_ns;
+	uint64_t bases; /* how many there were: the core's server_boot */
 };
 
 void upstream_init(struct upstream *upstream);
+
+/* The server's time is about offset_ns from our raw clock. This becomes the
+ * base if there is none, or if the server has stepped by many years. */
+void upstream_rebase(struct upstream *upstream, int64_t offset_ns);
 
 /* Take note of an answer's verdict; gap_ns may change. True: the answer is
  * rejected for a reason that is new for this server and worth a log line. */

@@ -36,6 +36,74 @@ static struct select_voice own_voice(const struct timesync *t, int64_t raw_ns)
 
 /* -- whom to believe ------------------------------------------------------- */
 
+bool utc_is_relay(const struct timesync *t, uint32_t index)
+{
+	const struct timesync_clock *clock = &t->peers[index].clock;
+
+	return !is_reference(t, index) && clock->quality == TIMESYNC_SYNCED &&
+	       clock->stratum == 2;
+}
+
+static bool is_silent(const struct peer *peer)
+{
+	return peer->misses >= REFERENCE_SILENT_MISSES;
+}
+
+static struct reference_roll call_roll(const struct timesync *t,
+				       const struct select_voice *voices)
+{
+	struct reference_roll roll = {0};
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+		uint32_t bit = UINT32_C(1) << i;
+
+		if (!is_reference(t, i))
+			continue;
+		if (t->config.peer_public[i] && t->polling.resting)
+			roll.resting |= bit;
+		else if (!voices[i].heard && !is_silent(peer))
+			roll.awaited |= bit;
+		if (peer->truechimer)
+			roll.trusted |= bit;
+		if (peer->outvoted_ns != 0)
+			roll.outvoted |= bit;
+	}
+	return roll;
+}
+
+static bool can_ask_references(const struct timesync *t)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (is_reference(t, i) && !is_silent(&t->peers[i]))
+			return true;
+	return false;
+}
+
+/* What most relays say becomes the claim of the best of them, whose index this
+ * is; -1: none. A relay that contradicts our extrapolation may be broken. It
+ * counts only if this node cannot check it by references of its own. */
+static int choose_relay(const struct timesync *t,
+			const struct select_voice *self,
+			struct select_voice *voices)
+{
+	static const struct reference_roll all_heard = {0};
+	struct select_voice relays[TIMESYNC_PEERS_MAX];
+	int64_t marks[TIMESYNC_PEERS_MAX];
+	bool checks = self->heard && can_ask_references(t);
+	int chosen;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		relays[i] = voices[i];
+		marks[i] = voices[i].heard && utc_is_relay(t, i) &&
+			   (!checks || meet(self->claim, voices[i].claim));
+	}
+	chosen = reference_choose(relays, marks, t->peer_count, &all_heard);
+	if (chosen >= 0)
+		voices[chosen] = relays[chosen];
+	return chosen;
+}
+
 /* Only a node that follows references of its own is a witness against ours. The
  * others repeat each other, and would keep a time that every reference has left
  * for ever. They count among those who answer, with a claim that meets nothing.
@@ -105,6 +173,7 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 	struct select_voice witnesses[TIMESYNC_PEERS_MAX];
 	struct select_voice self = own_voice(t, raw_ns);
 	struct weighed got = {.verdict.denied = -1, .against = nothing};
+	struct reference_roll roll = call_roll(t, voices);
 	uint32_t count = t->peer_count;
 	int chosen;
 
@@ -113,7 +182,7 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 			voices[i].claim = leap_cover(
 				&t->utc.leap, voices[i].claim,
 				t->peers[i].claim.witness.measured_ns);
-	chosen = reference_choose(voices, gap_ns, count);
+	chosen = reference_choose(voices, gap_ns, count, &roll);
 	find_witnesses(t, voices, witnesses);
 	if (chosen >= 0 && t->peers[chosen].id != REFERENCE_SYSTEM_ID) {
 		got.against =
@@ -126,6 +195,8 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 		got.verdict.denied = chosen;
 		chosen = -1;
 	}
+	if (chosen < 0 && state_keeps_utc(t))
+		chosen = choose_relay(t, &self, voices);
 	got.verdict.reference = chosen;
 	got.verdict.selected = select_under(t, &self, voices, count, chosen);
 	got.stepped = got.verdict.selected.verdict == SELECT_SELF_BROKE ||
@@ -138,12 +209,51 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 	return got;
 }
 
+/* Intervals widen with age, so that of a falseticker soon meets UTC again. It
+ * stays outvoted until a later answer agrees. */
+static void note_outvoted(struct timesync *t, int64_t raw_ns,
+			  const struct select_voice *voices,
+			  struct weighed *got)
+{
+	struct select_result *selected = &got->verdict.selected;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct peer *peer = &t->peers[i];
+
+		if (!is_reference(t, i) ||
+		    !peer_bears_witness(peer, t->epoch.number, raw_ns))
+			continue;
+		if (!meet(voices[i].claim, selected->truth)) {
+			if (got->verdict.reference >= 0)
+				peer->outvoted_ns = raw_ns;
+		} else if (peer->heard_ns > peer->outvoted_ns || got->stepped ||
+			   (int)i == got->verdict.reference) {
+			peer->outvoted_ns = 0;
+		} else if ((selected->agreeing_mask >> i & 1) != 0) {
+			selected->agreeing_mask &= ~(UINT32_C(1) << i);
+			selected->agreeing_count--;
+		}
+	}
+}
+
 /* -- leap seconds ---------------------------------------------------------- */
 
-/* The word of most of the configured references, or of most nodes that are
- * heard. False: there is no such majority. */
+enum voters { VOTERS_REFERENCES, VOTERS_RELAYS, VOTERS_NODES };
+
+static bool has_vote(const struct timesync *t, uint32_t index, bool heard,
+		     enum voters who)
+{
+	if (who == VOTERS_REFERENCES)
+		return is_reference(t, index) &&
+		       (heard || !is_silent(&t->peers[index]));
+	if (who == VOTERS_RELAYS)
+		return heard && utc_is_relay(t, index);
+	return heard && !is_reference(t, index);
+}
+
+/* The word of most of those voters. False: there is no such majority. */
 static bool count_votes(const struct timesync *t,
-			const struct select_voice *voices, bool references,
+			const struct select_voice *voices, enum voters who,
 			enum timesync_leap *kind)
 {
 	static const enum timesync_leap kinds[] = {
@@ -153,9 +263,9 @@ static bool count_votes(const struct timesync *t,
 		uint32_t voters = 0, votes = 0;
 
 		for (uint32_t i = 0; i < t->peer_count; i++) {
-			if (is_reference(t, i) != references)
+			if (!has_vote(t, i, voices[i].heard, who))
 				continue;
-			voters += references || voices[i].heard;
+			voters++;
 			votes += voices[i].heard &&
 				 t->peers[i].clock.leap == kinds[k];
 		}
@@ -187,8 +297,11 @@ static void take_votes(struct timesync *t, const struct select_voice *voices,
 			"a leap second will be deleted at midnight UTC",
 	};
 	enum timesync_leap kind;
-	bool decided = count_votes(t, voices, true, &kind) ||
-		       (count_votes(t, voices, false, &kind) &&
+	bool decided = count_votes(t, voices, VOTERS_REFERENCES, &kind) ||
+		       (count_votes(t, voices, VOTERS_RELAYS, &kind) &&
+			(kind != TIMESYNC_LEAP_NONE || t->polling.resting ||
+			 (!has_references(t) && state_keeps_utc(t)))) ||
+		       (count_votes(t, voices, VOTERS_NODES, &kind) &&
 			(kind != TIMESYNC_LEAP_NONE || !has_references(t)));
 
 	if (decided && leap_announce(&t->utc.leap, kind, utc_ns))
@@ -223,7 +336,7 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 	open_window(t, raw_ns, middle_ns(known.claim));
 	if (leap_close(&t->utc.leap, raw_ns, &t->truth.truth)) {
 		story(&t->config.story, "the leap second is over");
-		state_hurry(t, raw_ns);
+		state_hurry_all(t, raw_ns);
 	}
 }
 
@@ -237,33 +350,40 @@ static bool note_seen(struct timesync *t, int64_t raw_ns)
 	struct interval at = timesync_clock_at(
 		&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
 
-	if (interval_is_empty(at))
+	/* A follower's last clock may be the fall-back of its sources. That time
+	 * is no floor for UTC: the change counts as a disruption. */
+	if (interval_is_empty(at) || t->clock.epoch != t->epoch.number)
 		return false;
 	if (middle_ns(at) > t->utc.seen_ns)
 		t->utc.seen_ns = middle_ns(at);
 	return raw_ns <= last_ns;
 }
 
-/* True while a large step has not lasted for UTC_CONFIRM_NS. */
-static bool waits(struct utc *utc, int64_t raw_ns, bool wild)
+/* True until a large step has lasted for UTC_CONFIRM_NS, and a later answer has
+ * confirmed it. */
+static bool waits(struct utc *utc, int64_t raw_ns, int64_t heard_ns, bool wild)
 {
 	if (wild && !utc->wild)
 		utc->wild_since_ns = raw_ns;
 	utc->wild = wild;
-	return wild && raw_ns - utc->wild_since_ns < UTC_CONFIRM_NS;
+	return wild && (raw_ns - utc->wild_since_ns < UTC_CONFIRM_NS ||
+			heard_ns <= utc->wild_since_ns);
 }
 
-static void resume_line(struct timesync *t, int64_t raw_ns, struct interval aim)
+static void resume_line(struct timesync *t, int64_t raw_ns, int reference,
+			struct interval aim)
 {
 	struct discipline *line = &t->discipline;
 	struct utc *utc = &t->utc;
+	int64_t heard_ns =
+		reference >= 0 ? t->peers[reference].heard_ns : raw_ns;
 	int64_t floor_ns = utc->seen_ns - raw_ns;
 	bool far_back = floor_ns - aim.high_ns > UTC_STANDSTILL_NS;
 	bool far_ahead = line->started &&
 			 aim.low_ns - discipline_offset_at(line, raw_ns) >
 				 UTC_FORWARD_SURE_NS;
 
-	if (waits(utc, raw_ns, far_back || far_ahead)) {
+	if (waits(utc, raw_ns, heard_ns, far_back || far_ahead)) {
 		if (far_ahead)
 			return;
 	} else if (far_back) {
@@ -307,10 +427,16 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 
 	struct weighed got = weigh(t, raw_ns, voices);
 	struct select_result *selected = &got.verdict.selected;
+	int chosen = got.verdict.reference;
 
+	t->utc.backed = chosen >= 0 && selected->verdict == SELECT_AGREED;
+	t->utc.relay = t->utc.backed && !is_reference(t, (uint32_t)chosen)
+			       ? t->peers[chosen].id
+			       : 0;
 	if (selected->verdict != SELECT_AGREED &&
 	    selected->verdict != SELECT_ALONE)
 		return got.verdict;
+	note_outvoted(t, raw_ns, voices, &got);
 	if (got.stepped)
 		tell_step(t, raw_ns, selected->truth);
 	if (got.verdict.reference >= 0 &&
@@ -322,7 +448,7 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	if (is_read)
 		t->utc.wild = false;
 	else
-		resume_line(t, raw_ns, aim);
+		resume_line(t, raw_ns, got.verdict.reference, aim);
 	discipline_aim(&t->discipline, aim);
 	/* Either the servers have stepped and most nodes have not asked since,
 	 * or they mislead this node alone. The bound covers both. */

@@ -1,6 +1,10 @@
 /* Following UTC, a timeline that can step: what judge.c does differently in the
  * epoch of the references.
  *
+ * The clock is SYNCED while a majority of this node's references agrees. A node
+ * without one follows the relays: nodes that are SYNCED by references of their
+ * own. Nodes that only repeat each other are in HOLDOVER.
+ *
  * A step of the references is no fault of this node's raw clock. The node drops
  * its extrapolation and believes them. The published line never steps while it
  * has a bound; it catches up (discipline.h), with the rest of the way in the
@@ -38,14 +42,20 @@ struct utc {
 	int64_t seen_ns; /* latest cluster time that had a bound; 0: none */
 	bool wild;	 /* a large step waits for confirmation */
 	int64_t wild_since_ns;
+	bool backed;	/* by references or relays, at the last judgement */
+	uint32_t relay; /* id of the relay that is followed; 0: none */
 	struct relapse steps; /* only the first few are logged */
 };
 
 struct utc_verdict {
 	struct select_result selected; /* never SELF_BROKE or LEADER_BROKE */
-	int reference; /* index of the voice of the references; -1: none */
+	int reference; /* index of the voice of references or relays; -1: none
+			*/
 	int denied;    /* index of a host's clock that is not believed; -1 */
 };
+
+/* The peer at that index is a node, and was a relay when it last answered. */
+bool utc_is_relay(const struct timesync *t, uint32_t index);
 
 /* In place of select_judge(). Changes the voices to what counts of them, and
  * prepares the discipline for the publication that follows. */

@@ -77,6 +77,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 	switch (letter) {
 	case 'w':
 		return arguments->repeat = true;
+	case 'H':
+		return options->host = true;
 	case 's':
 		options->svg = value;
 		return true;
@@ -134,6 +136,8 @@ static const char *misplaced(const struct cli *cli, const char *what,
 		return "--watch";
 	if (options->bound_ns > 0 && !waits)
 		return "--bound";
+	if (options->host && !waits)
+		return "--host";
 	if (options->timeout_ns >= 0 && !waits)
 		return "--timeout";
 	if (options->svg != NULL && !plots)
@@ -148,6 +152,7 @@ int command_clock(struct cli *cli, int argc, char **argv)
 		{"help", no_argument, NULL, 'h'},
 		{"watch", no_argument, NULL, 'w'},
 		{"bound", required_argument, NULL, 'b'},
+		{"host", no_argument, NULL, 'H'},
 		{"timeout", required_argument, NULL, 't'},
 		{"svg", required_argument, NULL, 's'},
 		{NULL, 0, NULL, 0},

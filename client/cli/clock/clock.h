@@ -11,6 +11,7 @@
 struct clock_options {
 	int64_t bound_ns;   /* wait: 0: any */
 	int64_t timeout_ns; /* wait: -1: for ever */
+	bool host;	    /* wait: for the host's clock */
 	const char *svg;    /* plot: file; NULL: the terminal */
 };
 

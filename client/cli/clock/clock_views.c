@@ -111,6 +111,26 @@ static const char *leap_of(const DistributedFs__TimesyncStatus *clock)
 	return NULL;
 }
 
+/* Prints one line after `label`, or nothing without an external reference. */
+static void print_utc(const char *label,
+		      const DistributedFs__TimesyncStatus *clock)
+{
+	char bound[24];
+
+	if (clock->utc_quality[0] == '\0')
+		return;
+	printf("%s%s", label, clock->utc_quality);
+	if (clock->utc_bound_ns >= 0)
+		printf(" +- %s", units_format_duration(clock->utc_bound_ns,
+						       bound, sizeof(bound)));
+	if (clock->utc_sources > 0)
+		printf(", references that agree: %" PRIu32, clock->utc_sources);
+	if (clock->utc_why[0] != '\0' &&
+	    strcmp(clock->utc_why, clock->why) != 0)
+		printf(": %s", clock->utc_why);
+	printf("\n");
+}
+
 /* -- overview ------------------------------------------------------------ */
 
 /* The offset from the raw clock is for programs; people compare with the time
@@ -133,8 +153,12 @@ static void print_clock(const char *name,
 	       units_format_duration(clock->age_ns, age, sizeof(age)));
 	if (clock->why[0] != '\0')
 		printf("         %s\n", clock->why);
+	print_utc("         UTC: ", clock);
 	if (leap_of(clock) != NULL)
 		printf("         %s\n", leap_of(clock));
+	if (clock->steer_fault[0] != '\0')
+		printf("         the host's clock is not kept: %s\n",
+		       clock->steer_fault);
 }
 
 static void print_peer(const char *name,
@@ -208,6 +232,19 @@ static void print_cost(const DistributedFs__TimesyncStatus *clock)
 	       (double)clock->cpu_ns / 1e7 / up_s);
 }
 
+static void print_host_clock(const DistributedFs__TimesyncStatus *clock)
+{
+	char text[32];
+
+	if (clock->steer_fault[0] != '\0')
+		printf("  host's clock  not kept: %s\n", clock->steer_fault);
+	else if (clock->steers)
+		printf("  host's clock  steered, off by %s; TAI offset %" PRIu32
+		       " s\n",
+		       clock_signed(clock->host_offset_ns, text),
+		       clock->tai_offset_s);
+}
+
 static void print_tracking(const struct collect_node *node)
 {
 	const DistributedFs__TimesyncStatus *clock = clock_of(node);
@@ -220,6 +257,7 @@ static void print_tracking(const struct collect_node *node)
 	}
 	printf("  quality       %s%s%s\n", clock->quality,
 	       clock->why[0] != '\0' ? ": " : "", clock->why);
+	print_utc("  UTC           ", clock);
 	printf("  epoch         %" PRIu64, clock->epoch);
 	if (clock->leader != 0)
 		printf(", led by node %" PRIu32, clock->leader);
@@ -232,6 +270,7 @@ static void print_tracking(const struct collect_node *node)
 				    text));
 	if (leap_of(clock) != NULL)
 		printf("  leap          %s\n", leap_of(clock));
+	print_host_clock(clock);
 	print_bound(clock);
 	printf("  drift         %+.3f ppm\n", (double)clock->drift_ppb / 1e3);
 	printf("  published     %s ago\n",

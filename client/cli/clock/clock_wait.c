@@ -1,5 +1,6 @@
 /* clock wait: waits until the clocks are synchronised, for scripts. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -9,6 +10,32 @@
 #include "proto/sockets.h"
 
 #define GAP_NS (100 * NS_PER_MS)
+/* A host's clock that is further off is still being slewed. */
+#define HOST_NEAR_NS NS_PER_MS
+/* So is cluster time itself, with more than this to go. */
+#define UNSLEWED_MAX_NS (100 * NS_PER_MS)
+
+/* True, with the reason: the host's clock is not known to be right. */
+static bool is_host_off(const DistributedFs__TimesyncStatus *clock,
+			char *missing, size_t bytes)
+{
+	char offset[32];
+
+	if (!clock->steers)
+		snprintf(missing, bytes,
+			 "time_sync.discipline_system_clock is off");
+	else if (clock->steer_fault[0] != '\0')
+		snprintf(missing, bytes, "the host's clock is not kept: %s",
+			 clock->steer_fault);
+	else if (llabs(clock->host_offset_ns) > HOST_NEAR_NS)
+		snprintf(missing, bytes, "the host's clock is still off by %s",
+			 clock_signed(clock->host_offset_ns, offset));
+	else if (clock->part_unslewed_ns > UNSLEWED_MAX_NS)
+		snprintf(missing, bytes, "cluster time is still catching up");
+	else
+		return false;
+	return true;
+}
 
 /* Ready, or what is missing. */
 static bool is_ready(const struct collect_node *node,
@@ -28,7 +55,9 @@ static bool is_ready(const struct collect_node *node,
 	*answers |= clock != NULL;
 	if (clock == NULL)
 		snprintf(missing, bytes, "timesyncd does not answer");
-	else if (strcmp(clock->quality, "SYNCED") != 0)
+	else if (options->host && is_host_off(clock, missing, bytes))
+		ready = false;
+	else if (!options->host && strcmp(clock->quality, "SYNCED") != 0)
 		snprintf(missing, bytes, "%s%s%s", clock->quality,
 			 clock->why[0] != '\0' ? ": " : "", clock->why);
 	else if (options->bound_ns > 0 && clock->bound_ns > options->bound_ns)

@@ -38,5 +38,6 @@ void checks_schedules(struct findings *found);
 
 /* checks_time.c: cluster time and file time. */
 checks_of_node checks_drift, checks_clock_quality, checks_file_time;
+checks_of_node checks_host_clock, checks_clock_devices;
 
 #endif

@@ -86,6 +86,89 @@ void checks_drift(struct findings *found, const struct collect_node *node)
 	}
 }
 
+static void report_device(struct findings *found, const char *name,
+			  const char *option, const char *path, const char *why)
+{
+	struct verdict_fault *fault;
+
+	if (why[0] == '\0')
+		return;
+	fault = findings_add(found, FAULT_CLOCK_DEVICE, name);
+	SAY(fault->fault, "%s: time_sync.%s: %s%s%s", name, option, path,
+	    path[0] != '\0' ? ": " : "", why);
+	SAY(fault->next, "repair it, or change time_sync.%s of %s", option,
+	    name);
+}
+
+void checks_clock_devices(struct findings *found,
+			  const struct collect_node *node)
+{
+	/* As REFCLOCK_ID() of timesyncd. */
+	const uint32_t first_refclock_id = 3000000;
+	const char *name = collect_name(node);
+
+	if (node->timesync == NULL || node->timesync->timesync == NULL)
+		return;
+	const DistributedFs__TimesyncStatus *clock = node->timesync->timesync;
+
+	report_device(found, name, "vmclock", "", clock->vmclock_fault);
+	report_device(found, name, "clockbound", "", clock->clockbound_fault);
+	for (size_t i = 0; i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+		const bool is_silent =
+			peer->timeouts > 0 && (peer->reach & 7) == 0;
+
+		if (peer->node >= first_refclock_id &&
+		    (is_silent || peer->falseticker))
+			report_device(found, name, "refclocks", peer->name,
+				      peer->why);
+	}
+}
+
+/* The first external reference that does not count, and says why. */
+static const DistributedFs__TimesyncPeer *
+failing_reference(const DistributedFs__TimesyncStatus *clock)
+{
+	for (size_t i = 0; i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+
+		if (peer->time_port == 0 && !peer->truechimer &&
+		    peer->why[0] != '\0')
+			return peer;
+	}
+	return NULL;
+}
+
+/* Reports a clock with an external reference that is in HOLDOVER. False: this
+ * is no such clock. */
+static bool blames_references(struct findings *found,
+			      const struct collect_node *node,
+			      const DistributedFs__TimesyncStatus *clock)
+{
+	const DistributedFs__TimesyncPeer *source = failing_reference(clock);
+	const bool lost = strcmp(clock->utc_quality, "UNSYNCED") == 0;
+	const char *name = collect_name(node);
+	struct verdict_fault *fault;
+	char cause[160] = "";
+
+	if (clock->utc_quality[0] == '\0' ||
+	    strcmp(clock->quality, "HOLDOVER") != 0)
+		return false;
+	if (source != NULL)
+		SAY(cause, ": %s: %s", source->name, source->why);
+	else if (clock->utc_why[0] != '\0')
+		SAY(cause, ": %s", clock->utc_why);
+	fault = findings_add(
+		found, lost ? FAULT_UTC_LOST : FAULT_CLOCK_HOLDOVER, name);
+	SAY(fault->fault, "%s: %s%s", name,
+	    lost ? "no bound to UTC" : "clock HOLDOVER against UTC", cause);
+	SAY(fault->next,
+	    "restore the external reference of %s, or name another in "
+	    "time_sync; see there: raftfs clock sources",
+	    name);
+	return true;
+}
+
 void checks_clock_quality(struct findings *found,
 			  const struct collect_node *node)
 {
@@ -98,6 +181,8 @@ void checks_clock_quality(struct findings *found,
 	if (clock == NULL || strcmp(clock->quality, "SYNCED") == 0 ||
 	    (collect_raft(node) != NULL &&
 	     findings_has_no_log(collect_raft(node))))
+		return;
+	if (blames_references(found, node, clock))
 		return;
 	fault = findings_add(found,
 			     strcmp(clock->quality, "HOLDOVER") == 0
@@ -138,4 +223,20 @@ void checks_file_time(struct findings *found, const struct collect_node *node)
 	SAY(fault->next,
 	    "set the clocks of all nodes%s; see FILE TIMES in raftfs(7)",
 	    ahead_ns > 0 ? ", then restart one node after the other" : "");
+}
+
+void checks_host_clock(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+	struct verdict_fault *fault;
+
+	/* A missing bound is a fault of its own. */
+	if (clock == NULL || clock->steer_fault[0] == '\0' ||
+	    clock->cluster_ns == 0 ||
+	    strcmp(clock->utc_quality, "UNSYNCED") == 0)
+		return;
+	fault = findings_add(found, FAULT_HOST_CLOCK, collect_name(node));
+	SAY(fault->fault, "%s: the host's clock is not kept: %s",
+	    collect_name(node), clock->steer_fault);
+	SAY(fault->next, "on %s: raftfs clock tracking", collect_name(node));
 }

@@ -92,12 +92,21 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "the clock has too few sources, so its error bound grows; "
 	     "reads are still correct"),
 	KIND(CLOCK_UNSYNCED, WARNING, "reads there need a quorum round"),
+	KIND(UTC_LOST, WARNING,
+	     "cluster time may drift from UTC; leases and the order of changes "
+	     "are not affected"),
 	KIND(CLOCK_DRIFT, WARNING,
 	     "the drift is corrected, but error bounds and leases are not safe "
 	     "once it exceeds time_sync.max_rate_ppm"),
+	KIND(CLOCK_DEVICE, WARNING,
+	     "the node lacks a source of time, a guard against migrations, or "
+	     "the bound for ClockBound's clients"),
 	KIND(FILE_TIME_WRONG, WARNING,
 	     "programs such as make misjudge the age of files; data and leases "
 	     "are not affected"),
+	KIND(HOST_CLOCK, WARNING,
+	     "programs on that host may read a wrong time; cluster time and "
+	     "files are not affected"),
 	KIND(OBJECTS_FORKED, NOTICE,
 	     "these objects are never deleted, so their space is not freed"),
 	KIND(SERVICE_DOWN, NOTICE,

@@ -426,8 +426,9 @@ static checks_of_node *const checks[] = {
 	checks_links,	  checks_disk,		checks_going_back,
 	checks_agreement, checks_progress,	checks_storage,
 	checks_scrub,	  checks_store_access,	checks_time_links,
-	checks_drift,	  checks_clock_quality, checks_file_time,
-	checks_services,  checks_disk_errors,	checks_restarts,
+	checks_drift,	  checks_clock_quality, checks_clock_devices,
+	checks_file_time, checks_services,	checks_disk_errors,
+	checks_restarts,  checks_host_clock,
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,

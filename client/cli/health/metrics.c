@@ -268,11 +268,27 @@ static void print_states(FILE *out, const char *name, const char *node,
 			   strcmp(*states, is) == 0);
 }
 
+static const char *const qualities[] = {"UNSYNCED", "HOLDOVER", "SYNCED",
+					"DISRUPTED", NULL};
+
+static void print_utc_quality(FILE *out, const struct collect_node *nodes,
+			      size_t count)
+{
+	metrics_text_head(out, "clock_utc_quality",
+			  "1 for the present quality of the tie to UTC.");
+	for (size_t i = 0; i < count; i++) {
+		const DistributedFs__ControlReply *reply = nodes[i].timesync;
+
+		if (reply != NULL && reply->timesync != NULL &&
+		    reply->timesync->utc_quality[0] != '\0')
+			print_states(out, "clock_utc_quality",
+				     collect_name(&nodes[i]), "quality",
+				     qualities, reply->timesync->utc_quality);
+	}
+}
+
 static void print_quality(FILE *out, const struct collect_node *node)
 {
-	static const char *const qualities[] = {"UNSYNCED", "HOLDOVER",
-						"SYNCED", "DISRUPTED", NULL};
-
 	if (node->timesync != NULL && node->timesync->timesync)
 		print_states(out, "clock_quality", collect_name(node),
 			     "quality", qualities,
@@ -399,6 +415,7 @@ static void print_states_of_all(const struct collect_nodes *nodes, size_t asked,
 			  "1 for the present quality of the clock.");
 	for (size_t i = 0; i < asked; i++)
 		print_quality(out, &nodes->node[i]);
+	print_utc_quality(out, nodes->node, asked);
 	metrics_text_head(out, "raft_role", "1 for the present role of raftd.");
 	for (size_t i = 0; i < asked; i++)
 		print_role(out, &nodes->node[i]);
@@ -478,6 +495,7 @@ void metrics_print_clock(const struct collect_node *node, FILE *out)
 	metrics_text_head(out, "clock_quality",
 			  "1 for the present quality of the clock.");
 	print_quality(out, node);
+	print_utc_quality(out, node, 1);
 	for (size_t r = 0; r < metrics_row_count; r++) {
 		const struct sheet sheet = {out, &metrics_rows[r], node};
 

@@ -48,6 +48,8 @@ const struct metrics_row metrics_rows[] = {
 	CLOCK("stratum", "clock_stratum",
 	      "Distance from the node that carries cluster time, which has 1; "
 	      "0: no bound."),
+	CLOCK("utc_sources", "clock_utc_sources",
+	      "External references that agree."),
 	CLOCK("poll_ns", "clock_poll_seconds",
 	      "Present interval between measurements."),
 	CLOCK("corrected_ns", "clock_corrected_seconds",

@@ -16,6 +16,7 @@
 
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/output/quote.h"
+#include "common/os/config_solo.h"
 #include "common/os/clock.h"
 #include "common/os/directory.h"
 #include "common/os/host.h"
@@ -187,6 +188,11 @@ static int read_config(struct newhost *host, bool is_usual)
 		return newhost_fail(host,
 				    "%s exists and is faulty; correct it, or "
 				    "move it away",
+				    path);
+	else if (config_is_solo(config))
+		return newhost_fail(host,
+				    "%s keeps the clock of a single host; stop "
+				    "raftfs-follower, and move the file away",
 				    path);
 	else if (!is_sample(config))
 		host->is_configured = true;

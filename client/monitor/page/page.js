@@ -79,7 +79,8 @@ function historyRow(fault) {
 function describeClock(clock) {
   const bounded = ["SYNCED", "HOLDOVER"].includes(clock.quality);
   return [toned(clock.quality === "SYNCED" ? "good" : "warning", clock.quality.toLowerCase()),
-    bounded && ` ± ${duration(clock.bound_ns)}`];
+    bounded && ` ± ${duration(clock.bound_ns)}`,
+    bounded && clock.utc_quality && (clock.utc_quality === "UNSYNCED" ? "; no bound to UTC" : " to UTC")];
 }
 
 function describeLease(raft) {

@@ -11,6 +11,7 @@
 #include "client/lib/pages.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 #include "shm/lease.h"
 
@@ -178,7 +179,8 @@ int64_t nodepages_file_ns(struct nodepages *pages)
 
 	pthread_mutex_lock(&mine->lock);
 	if (mine->set.clock != NULL &&
-	    clockpage_read(mine->set.clock, &sample) == RFS_ERR_OK)
+	    clockpage_read(mine->set.clock, &sample) == RFS_ERR_OK &&
+	    !vmclock_moved_since(sample.vm_marker))
 		now = clock_sample_at(&sample, clock_raw_ns());
 	if (!interval_is_empty(now) && mine->set.coherence != NULL)
 		file_ns = coherence_file_ns(mine->set.coherence, now.high_ns);

@@ -6,6 +6,7 @@
 #include "client/mount/base/condwait.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/vmclock.h"
 
 /* On a node, the commit takes processor time from the program. So a burst of
  * this size is sent only when it is due. */
@@ -26,6 +27,7 @@ void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 		.is_enabled = commit_ns != 0,
 		.flush.kind = FLUSH_HELD,
 		.slept_ns = clock_slept_ns(),
+		.vm_marker = vmclock_marker(),
 	};
 	pthread_mutex_init(&deleg->lock, NULL);
 	pthread_cond_init(&deleg->changed, NULL);
@@ -41,7 +43,9 @@ struct deleg_core_now deleg_state_now(struct deleg_state *deleg)
 {
 	const int64_t raw_ns = clock_raw_ns();
 
-	if (clock_slept_since(deleg->slept_ns)) {
+	if (clock_slept_since(deleg->slept_ns) ||
+	    vmclock_moved_since(deleg->vm_marker)) {
+		deleg->vm_marker = vmclock_marker();
 		deleg->slept_ns = clock_slept_ns();
 		deleg->suspend_count++;
 	}

@@ -35,7 +35,8 @@ struct deleg_state {
 	pthread_cond_t changed;
 	struct deleg_core core;
 	struct dir_attr_leases lent;
-	int64_t slept_ns; /* clock_slept_ns() after the last suspend */
+	int64_t slept_ns;   /* clock_slept_ns() after the last suspend */
+	uint64_t vm_marker; /* vmclock_marker(), likewise */
 	uint64_t suspend_count;
 	unsigned int told_obstacles; /* a bit each: deleg_acquire.h */
 };

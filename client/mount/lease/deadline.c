@@ -12,6 +12,7 @@
 
 #include "common/check.h"
 #include "common/os/clock.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 
 #define LATE_SIGNAL (SIGRTMIN + 1)
@@ -119,7 +120,9 @@ ssize_t deadline_write(int fd, struct iovec *parts, int count,
 	outgoing.kind = kind;
 	atomic_signal_fence(memory_order_seq_cst);
 	outgoing.payload = &parts[1];
-	if (!set_timer(boot_ns) || clock_boot_ns() >= boot_ns)
+	/* The kernel's boot time lacks the leaps of a migration. */
+	if (!set_timer(boot_ns - vmclock_leap_ns()) ||
+	    clock_boot_ns() >= boot_ns)
 		on_late(LATE_SIGNAL);
 	const ssize_t bytes = writev(fd, parts, count);
 	const int failure = errno;

@@ -12,6 +12,7 @@
 #include "client/mount/lease/deadline.h"
 #include "common/os/keyhash.h"
 #include "common/os/log.h"
+#include "common/os/vmclock.h"
 
 #define CALL_LIMIT_NS (2 * NS_PER_SEC)
 #define LAST_LIMIT_NS (500 * NS_PER_MS)
@@ -72,12 +73,17 @@ static void take_back_until(struct leases *leases, struct hold_run run,
 	}
 }
 
+static bool has_slept(const struct leases *leases)
+{
+	return clock_slept_since(leases->slept_ns) ||
+	       vmclock_moved_since(leases->vm_marker);
+}
+
 /* The kernel's timeouts have stood still in a suspend, unlike the lessee's. */
 static int64_t lapse_ns(const struct leases *leases)
 {
-	return clock_slept_since(leases->slept_ns)
-		       ? clock_boot_ns() + LEASES_BREAK_NS
-		       : lessee_lapse_ns(leases->lessee);
+	return has_slept(leases) ? clock_boot_ns() + LEASES_BREAK_NS
+				 : lessee_lapse_ns(leases->lessee);
 }
 
 void leases_take_back(struct leases *leases, struct hold_run run)
@@ -116,16 +122,18 @@ void leases_resume(struct leases *leases)
 bool leases_drop_if_slept(struct leases *leases)
 {
 	const int64_t slept_ns = clock_slept_ns();
+	const uint64_t vm_marker = vmclock_marker();
 	struct hold_run run;
 	bool had_lent = false;
 
 	leases_lock(leases);
-	if (clock_slept_since(leases->slept_ns)) {
+	if (has_slept(leases)) {
 		had_lent = lessee_lent_block(leases->lessee, &run);
 		leases->pauses++;
 		take_all_back(leases, lapse_ns(leases));
 		leases->pauses--;
 		leases->slept_ns = slept_ns;
+		leases->vm_marker = vm_marker;
 	}
 	leases_unlock(leases);
 	return had_lent;
@@ -429,6 +437,7 @@ bool leases_init(struct leases *leases, const struct leases_deps *deps)
 		return false;
 	}
 	leases->slept_ns = clock_slept_ns();
+	leases->vm_marker = vmclock_marker();
 	leases->names.lessee = leases->lessee;
 	leases->names.hash = keyhash;
 	pthread_mutex_init(&leases->lock, NULL);

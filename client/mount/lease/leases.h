@@ -52,7 +52,8 @@ struct leases {
 	int64_t due_ns; /* the thread comes back by then */
 	bool is_stepping;
 	unsigned int pauses;
-	int64_t slept_ns; /* clock_slept_ns() before anything was lent */
+	int64_t slept_ns;   /* clock_slept_ns() before anything was lent */
+	uint64_t vm_marker; /* vmclock_marker(), likewise */
 	bool is_stopping;
 	bool has_warned;
 	uint64_t dropping_ino; /* the thread drops its pages */

@@ -11,6 +11,10 @@
 
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/os/vmclock.h"
+
+/* Most VMClock devices cannot wake a thread. */
+#define VMCLOCK_LOOK_MS 20
 
 /* Under the lock. */
 static void pause_until(struct suspend *suspend, int64_t until_raw_ns)
@@ -54,6 +58,8 @@ static int end_pause_if_due(struct suspend *suspend)
 		pause_until(suspend, 0);
 	}
 	pthread_mutex_unlock(&suspend->lock);
+	if (vmclock_is_watched() && (left_ms < 0 || left_ms > VMCLOCK_LOOK_MS))
+		return VMCLOCK_LOOK_MS;
 	return (int)left_ms;
 }
 
@@ -83,8 +89,9 @@ static void *run(void *arg)
 		(void)eventfd_read(suspend->wake_fd, &wakes);
 		(void)await_next_resume(suspend->resume_fd);
 		if (leases_drop_if_slept(suspend->leases))
-			log_notice("the host was suspended while attributes "
-				   "were lent; the kernel has dropped them");
+			log_notice("the host was suspended or migrated while "
+				   "attributes were lent; the kernel has "
+				   "dropped them");
 	}
 	return NULL;
 }

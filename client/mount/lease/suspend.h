@@ -3,7 +3,8 @@
  * breaks the lease.
  *
  * The sleep hook pauses lending before a suspend. A thread ends a pause that
- * the hook has left behind, and drops all attributes after each suspend.
+ * the hook has left behind, and drops all attributes after each suspend, and
+ * after a migration that VMClock reports.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LEASE_SUSPEND_H
 #define RAFTFS_CLIENT_MOUNT_LEASE_SUSPEND_H

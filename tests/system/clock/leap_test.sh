@@ -97,6 +97,6 @@ for days in 0 1; do
 		"KERNELTIME_FILE=$W/kernel" "SKEW_WALL_NS=${skew_s}000000000" \
 		"$B/raftfs-timesyncd" --foreground --config "$W/n1/raftfs.conf"
 	wait_until 20 announces 1 $((1 - days))
-	ok "the kernel's leap, $days days before the month's last, gives indicator $((1 - days))" $?
+	ok "the kernel's leap, $days days before 31 December, gives indicator $((1 - days))" $?
 	finish $!
 done

@@ -132,7 +132,7 @@ heal
 stop_pids
 
 # -- following: chronyd on host 4, a liar and an honest server on host 3 -------
-start_chronyd 4 'local stratum 3' 'allow all'
+start_chronyd 4 'local stratum 3' 'allow all' 'clockprecision 1e-3'
 start_server() { # port offset
 	(exec nsenter --net="/run/netns/$NS-n3" python3 "$NTP" serve \
 		10.77.7.3 "$1" "$2") &
@@ -161,6 +161,8 @@ for n in 1 2; do
 	wait_until 5 grep -q 'node 2000002 is a falseticker' "$W/n$n/log"
 	ok "node $n names the liar" $?
 done
+! grep 'out of order' "$W"/n[12]/log
+ok "chronyd's stamps are taken, although their precision is 1 ms" $?
 stop_pids
 
 # -- kisses of death, and a server that follows its client ---------------------

@@ -77,7 +77,11 @@ launch web 2 openssl s_server -quiet -www -accept 4464 -cert "$W/tls/server.pem"
 for port in 2001 2002; do
 	launch "liar$port" 2 python3 tests/system/clock/ntp.py serve 10.77.7.2 $port 10
 done
-wait_until 20 for_each listens 53 446{0..4} 2001 2002
+for last in 11 12 13 14 15; do # two are wrong, so one of them gets a seat
+	launch "member$last" 2 python3 tests/system/clock/ntp.py serve "10.77.7.$last" 2003 \
+		$((last < 13 ? last : 0))
+done
+wait_until 20 for_each listens 53 446{0..4} 2001 2002 2003
 ok "the servers listen" $?
 
 # -- standalone daemons, judged at the end -------------------------------------
@@ -105,6 +109,7 @@ alone reloaded "$YEAR_NS" 10.77.7.2 'nts_ca = /etc/ssl/certs/ca-certificates.crt
 alone behind $((-10 * YEAR_NS)) nts://nts.test
 alone bootstrap $((-10 * YEAR_NS)) nts://nts.test 'nts_bootstrap = true'
 alone outdated 0 nts://nts.test:4462 "nts_bootstrap = true nts_ca = \"$W/tls/stranger.pem\""
+alone mixed 0 pool://pool.test:2003
 alone twice 0 'nts://nts.test nts://10.77.7.13'
 
 # -- a node: names, pools and reloads ------------------------------------------
@@ -141,8 +146,8 @@ ok "a reload does not widen the sandbox for NTS" $?
 
 reload '10.77.7.2 late.test'
 wait_until 20 shows 'late.test .* its name is not resolved: no such name' &&
-	wait_until 20 holds 'c["quality"] == "HOLDOVER" and not votes'
-ok "an unresolved name counts: one server of two is no majority" $?
+	wait_until 20 holds 'synced and votes == ["10.77.7.2:123"]'
+ok "an unresolved name has no vote: the other server decides" $?
 echo '10.77.7.11 late.test' >>"$W/zone" && kill -HUP "${pid[dnsmasq]}"
 wait_until 30 holds 'synced and votes == ["10.77.7.11:123", "10.77.7.2:123"]'
 ok "the name is resolved again, without a reload" $?
@@ -163,6 +168,9 @@ clock sources
 [ "$(child_pid 1 timesyncd)" = "$daemon" ] &&
 	! grep -E 'clock (UNSYNCED|DISRUPTED), was (SYNCED|HOLDOVER)' "$W/n1/log"
 ok "the daemon and its bound have lasted through all reloads" $?
+
+logs mixed 'replacing 10.77.7.1[12]: no majority' && logs mixed 'clock SYNCED'
+ok "a member of a pool with a wrong clock is replaced" $?
 
 # -- the node with NTS ---------------------------------------------------------
 stop 1
@@ -206,8 +214,8 @@ logs bootstrap 'clock SYNCED'
 ok "nts_bootstrap gets the time all the same" $?
 logs outdated 'its certificate is not valid at its own time' && never_synced outdated
 ok "but not from a server beyond the dates of its certificate" $?
-logs twice 'one server has one vote' && never_synced twice
-ok "one NTS server under two names is no majority of two" $?
+logs twice 'one server has one vote' && logs twice 'clock SYNCED'
+ok "one NTS server under two names gives time, with one vote" $?
 logs reloaded 'clock SYNCED' && sed -i 's|"10.77.7.2"|"nts://nts.test"|' "$W/reloaded.conf" &&
 	kill -HUP "${pid[reloaded]}" && logs reloaded 'asking 10.77.7.2 port 1123 with NTS'
 ok "with a bound, cluster time judges the certificate; a standalone daemon reloads" $?

@@ -69,8 +69,10 @@ ok "the three pages agree" $?
 
 fds=$(readlink "/proc/${alone[2]}/fd/"* | grep '^socket:\|^anon_inode:' |
 	sed 's/:\[[0-9]*\]//')
-[ "$fds" = socket ]
-ok "one socket, no epoll, eventfd, signalfd or timerfd" $?
+[ "$fds" = $'socket\nsocket' ]
+ok "sockets for time and status; no epoll, eventfd, signalfd or timerfd" $?
+"$B/raftfs" -c "$W/n2/raftfs.conf" clock wait --timeout 60s
+ok "raftfs clock works" $?
 [ "$(find "/proc/${alone[2]}/task" -mindepth 1 -maxdepth 1 | wc -l)" -eq 1 ]
 ok "one thread" $?
 

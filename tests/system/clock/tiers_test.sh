@@ -83,6 +83,19 @@ ok "raftfs clock tree shows every host below its source" $?
 { on n2 clock tree --json || true; } | jq -e '[.hosts[] | select(.role == "node")] | length == 3' >"$W/err"
 ok "also on a node, and as JSON" $?
 
+# A leaf that starts while the relays work. Its group marks its packets.
+nft 'table ip leaf { chain out { type filter hook output priority 0;
+	meta skgid 4242 udp dport { 7112, 7122, 7132 } counter
+	meta skgid 4242 udp dport { 7201, 7202, 7203 } counter; }; }'
+host counted leaves s3 "$nodes $upper $lower"
+setpriv --regid 4242 --clear-groups "$B/raftfs-timesyncd" --foreground \
+	-c "$W/counted/raftfs.conf" 2>"$W/counted/log" &
+host_pid[counted]=$!
+await follows counted "r1 r2 r3" && nft list table ip leaf >"$W/err" &&
+	grep -q '7132 } counter packets 0 ' "$W/err" && grep -q '7203 } counter packets [1-9]' "$W/err"
+ok "a new leaf sends the nodes no packet" $?
+end_host counted
+
 in_new_epoch() { of l1 ".quality == \"SYNCED\" and .epoch > $1"; }
 lead() { on n1 leader transfer --force "$1" && [ "$(on n1 leader | head -n 1)" = "$1" ]; }
 epoch=$(await of l1 .epoch && of l1 .epoch)
@@ -114,7 +127,8 @@ end_hosts
 
 # A mesh, whose first node also serves NTP to a cluster of one with that reference.
 rm "$W/pages"
-mesh=$(for n in 1 2 3; do node_section "m$n" $n 127.0.0.1 "73${n}0"; done; client_section leaves)
+mesh=$(for n in 1 2 3; do node_section "m$n" $n 127.0.0.1 "73${n}0"; done
+	client_section leaves; client_section serving)
 utc="$(node_section u 1 127.0.0.1 7340) $(client_section leaves)"
 ntp='reference = "ntp" servers = "127.0.0.1:7123"'
 time_sync='min_peers = 2 serve_ntp = 7123' host m1 m1 a "$mesh"
@@ -122,17 +136,22 @@ for n in 2 3; do time_sync='min_peers = 2' host "m$n" "m$n" a "$mesh"; done
 time_sync=$ntp host u u a "$utc"
 time_sync=$ntp host of-utc leaves a "$utc"
 host of-mesh leaves a "$mesh"
+time_sync='serve_ntp = 123' host serving serving a "$mesh"
 host misled leaves a "${utc/$(key_line u)/$(key_line m1)}"
 host lost leaves a "${utc/7342/7399}"
 for n in 1 2 3; do run_alone "m$n" node $((n * 40 - 70)); done
 run_alone u node -20
 run_alone of-mesh leaf -70
+run_alone serving leaf 0
 run_alone of-utc leaf 90
 run_alone misled leaf 0
 run_alone lost leaf 1
 start_checker
 await follows of-mesh "m1 m2 m3"
 ok "a follower of a standalone mesh" $?
+has_stratum() { python3 tests/system/clock/ntp.py query 127.0.0.1 | grep -q "^0 $1 "; }
+await has_stratum 11
+ok "a follower serves NTP one stratum below the carrier" $?
 await follows of-utc u && of of-utc '.epoch > 1e18' >/dev/null
 ok "a follower of a node with reference ntp" $?
 await says misled 'node u: .*its key in this host.s configuration is wrong' &&
@@ -144,5 +163,9 @@ await of of-mesh ".quality == \"SYNCED\" and .epoch > $epoch"
 ok "the follower gets the epoch of the mesh's next carrier" $?
 end_checker
 ok "their intervals held" $?
+end_host m2 KILL
+end_host m3 KILL
+await has_stratum 15
+ok "without sources it serves the last stratum" $?
 await says lost 'no time from u: has never answered.*older than release'
 ok "so does a node that is silent" $?

@@ -1,14 +1,20 @@
 #!/usr/bin/env bash
 # The leader's machine is suspended, others write, it wakes: no read shows the
 # old value, also while nothing on the machine has noticed the suspend yet.
+# A migration that VMClock reports ends the lease in the same way.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck disable=SC2034 # for lib.sh
-extra_conf='raft {
-	lease = "4s"
-}'
+extra_conf="raft {
+	lease = 4s
+}
+time_sync {
+	vmclock = \"$W/vmclock\"
+}"
+migrate() { python3 tests/system/clock/devices.py migrate "$W/vmclock"; }
 
 world 3
+migrate
 for n in 1 2 3; do
 	printf '%020d' 0 >"$W/suspended$n"
 	prefix[n]="env LD_PRELOAD=$B/suspend.so SUSPENDED_FILE=$W/suspended$n"
@@ -62,3 +68,15 @@ for round in 1 2; do
 done
 wait_until 30 synced "$old"
 ok "the clock of n$old is SYNCED again" $?
+
+# All clocks go on here, so only the marker can end the fresh lease.
+old=$(await_leader 1)
+wait_until 20 reads_alone "$old" && echo moved | rfs "$old" put - /value
+pause "$old" timesyncd && pause "$old" raftd
+migrate
+! timeout 2 "$B/raftfs" -s "$W/n$old/run/files.sock" -t 0.5 cat /value >"$W/seen" 2>/dev/null &&
+	[ ! -s "$W/seen" ]
+ok "after a migration storaged alone refuses to read by its lease" $?
+resume "$old"
+wait_until 30 synced "$old" && wait_until 20 reads_alone "$old"
+ok "leases return after all nodes were migrated at once" $?

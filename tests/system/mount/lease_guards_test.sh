@@ -28,7 +28,11 @@ counts() { guards counts "$M"; }
 logged() { wait_until 10 grep -q "$1" "$W/mount.log"; }
 watcher() { pgrep -P "$pid" -x raftfs-watcher; }
 
+migrate() { python3 tests/system/clock/devices.py migrate "$W/vmclock"; }
+
+extra_conf="time_sync { vmclock = \"$W/vmclock\" }"
 world 1
+migrate
 start 1
 wait_until 60 serving
 echo data | rfs 1 put - /f
@@ -66,6 +70,10 @@ hook post
 kill -CONT "$pid"
 logged 'the host was suspended' && lends
 ok "the mount notices a suspend without \"pre\"" $?
+
+dropped_twice() { [ "$(grep -c 'the kernel has dropped them' "$W/mount.log")" -ge 2 ]; }
+lends && migrate && wait_until 10 dropped_twice && wait_until 10 lends
+ok "it notices a migration without being woken" $?
 
 order "pause $((1 << 62)) 200000000" && logged 'has not reported a resume' && lends
 ok "a pause ends without a \"post\"" $?

@@ -349,6 +349,36 @@ static void a_clock_in_holdover_names_the_likely_cause(void **state)
 		strstr(verdict.faults[1].next, "NODE_DOWN of n3 first"));
 }
 
+static void a_lost_reference_is_named_with_its_cause(void **state)
+{
+	(void)state;
+	DistributedFs__TimesyncPeer server =
+		DISTRIBUTED_FS__TIMESYNC_PEER__INIT;
+	DistributedFs__TimesyncPeer *rows[] = {&server};
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	server.name = (char *)"ntp.example";
+	server.why = (char *)"does not answer";
+	s.clocks[0].peers = rows;
+	s.clocks[0].n_peers = 1;
+	s.clocks[0].quality = (char *)"HOLDOVER";
+	s.clocks[0].utc_quality = (char *)"HOLDOVER";
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.faults[0].code, FAULT_CLOCK_HOLDOVER);
+	assert_non_null(strstr(verdict.faults[0].next, "reference of n1"));
+
+	s.clocks[0].utc_quality = (char *)"UNSYNCED";
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.faults[0].code, FAULT_UTC_LOST);
+	assert_string_equal(
+		verdict.faults[0].fault,
+		"n1: no bound to UTC: ntp.example: does not answer");
+}
+
 /* The scene's node i measures the next two nodes with these drifts. */
 static void draw_drifts(struct scene *s, size_t i, int32_t first_ppm,
 			int32_t second_ppm)
@@ -935,6 +965,7 @@ int main(void)
 		cmocka_unit_test(a_log_with_holes_is_told_with_what_helps),
 		cmocka_unit_test(a_minority_is_no_quorum_whatever_it_says),
 		cmocka_unit_test(a_clock_in_holdover_names_the_likely_cause),
+		cmocka_unit_test(a_lost_reference_is_named_with_its_cause),
 		cmocka_unit_test(every_node_names_the_clock_that_drifts),
 		cmocka_unit_test(a_drift_against_a_reference_is_the_nodes_own),
 		cmocka_unit_test(an_election_is_no_quorum_for_now),

@@ -12,6 +12,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "tests/client/fake_server.h"
+#include "tests/common/migrated.h"
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define OP(name)   DISTRIBUTED_FS__FILE_OP__OP_##name
@@ -299,6 +300,15 @@ static void a_suspend_ends_the_lease(void **state)
 	assert_nothing_is_answered(scene);
 }
 
+static void a_migration_ends_the_lease(void **state)
+{
+	struct scene *scene = *state;
+
+	stop_batches(scene);
+	migrate();
+	assert_nothing_is_answered(scene);
+}
+
 static int64_t lease_start_ns(struct scene *scene)
 {
 	pthread_mutex_lock(&scene->deleg.lock);
@@ -516,6 +526,7 @@ int main(void)
 		TEST(after_the_lease_the_mount_answers_nothing),
 		TEST(a_change_is_the_first_to_find_the_lease_over),
 		TEST(a_suspend_ends_the_lease),
+		TEST(a_migration_ends_the_lease),
 		TEST(the_lease_is_renewed_without_a_commit),
 		TEST(the_lease_counts_from_the_first_attempt),
 		TEST(a_hold_given_back_while_it_is_taken_does_not_begin),
@@ -531,5 +542,6 @@ int main(void)
 		TEST(a_hold_that_is_lost_without_changes_is_no_loss),
 	};
 
+	vmclock_watch(make_vmclock());
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

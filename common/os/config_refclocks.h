@@ -1,0 +1,46 @@
+/* The value of time_sync.refclocks: reference clocks, separated by spaces.
+ *
+ *	phc:PATH,error=DURATION[,offset=[-]DURATION][,tai]
+ *	sock:PATH,error=DURATION[,offset=[-]DURATION][,tai]
+ */
+#ifndef RAFTFS_COMMON_OS_CONFIG_REFCLOCKS_H
+#define RAFTFS_COMMON_OS_CONFIG_REFCLOCKS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/os/config.h"
+
+#define CONFIG_REFCLOCKS_MAX	      4
+#define CONFIG_REFCLOCKS_REASON_BYTES 160
+/* As sun_path of a unix socket. */
+#define CONFIG_REFCLOCK_PATH_BYTES 108
+
+enum config_refclock_kind {
+	CONFIG_REFCLOCK_PHC,  /* a PTP hardware clock */
+	CONFIG_REFCLOCK_SOCK, /* a socket for chrony's SOCK protocol */
+};
+
+struct config_refclock {
+	enum config_refclock_kind kind;
+	char path[CONFIG_REFCLOCK_PATH_BYTES];
+	int64_t error_ns;  /* the most by which it differs from true time */
+	int64_t offset_ns; /* added to its time */
+	bool tai;	   /* it counts TAI, not UTC */
+};
+
+struct config_refclocks {
+	uint32_t count;
+	struct config_refclock list[CONFIG_REFCLOCKS_MAX];
+};
+
+/* False: `reason` says why the text is refused, and *refclocks is unchanged. */
+bool config_refclocks_parse(const char *text,
+			    struct config_refclocks *refclocks,
+			    char reason[CONFIG_REFCLOCKS_REASON_BYTES]);
+
+/* Returns the clocks that a loaded configuration uses: none unless
+ * time_sync.reference is ntp. */
+struct config_refclocks config_refclocks_of(const struct config *config);
+
+#endif

@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# make bench-utc CLKNETSIM=DIR: requests, error and bound beside chronyd; see utc.py.
+# DIR holds a build of github.com/mlichvar/clknetsim.
+set -eu
+cd "$(dirname "$0")/../.."
+if [ ! -x "${CLKNETSIM:-}/clknetsim" ] || [ ! -f "${CLKNETSIM:-}/clknetsim.so" ]; then
+	echo "bench-utc: set CLKNETSIM to a directory with a build of" \
+		"github.com/mlichvar/clknetsim" >&2
+	exit 2
+fi
+sh tests/deps.sh chrony python3
+B=$(realpath "${B:-build}") CLKNETSIM=$(realpath "$CLKNETSIM")
+export B CLKNETSIM PATH=$PATH:/usr/sbin
+# In a user namespace no daemon can set this machine's clock, even if the simulator's
+# library fails to load.
+exec unshare --map-root-user --net --mount --pid --fork --kill-child \
+	python3 -u tests/bench/utc.py

@@ -1,0 +1,27 @@
+"""Mutants of the rules for which references count, and how often they are asked."""
+
+REFERENCE = 'timesyncd/core/reference.c'
+UTC = 'timesyncd/core/utc.c'
+POLLING = 'timesyncd/core/polling.c'
+STEP = 'timesyncd/core/timesync.c'
+
+MUTANTS = {
+    'sources-nodes-count': ('timesyncd/core/publication.c', 'return t->utc.backed;',
+                            'return t->utc.backed || sources > 2;'),
+    'sources-void': ('timesyncd/core/judge.c', 'utc ? t->utc.backed :', 'utc ? true :'),
+    'sources-relay': (UTC, 'clock->stratum == 2;', 'clock->stratum >= 2;'),
+    'sources-relay-checked': (UTC, 'self->heard && can_ask_references(t);',
+                              'self->heard && can_ask_references(t) && false;'),
+    'sources-silent': (UTC, '!voices[i].heard && !is_silent(peer)', '!voices[i].heard'),
+    'sources-first-answer': (REFERENCE, 'voters |= roll->awaited;', 'voters |= 0;'),
+    'sources-after-outage': (STEP, 'if (ends_outage)', 'if (ends_outage && false)'),
+    'sources-outvoted': (UTC, 'roll.outvoted |= bit;', 'roll.outvoted |= 0;'),
+    'polling-shared': (POLLING, 'else if (another_node_asks(t))',
+                       'else if (another_node_asks(t) && false)'),
+    'polling-incumbent': (POLLING, '!awaits_nodes(t, raw_ns)', '(!awaits_nodes(t, raw_ns) || true)'),
+    'polling-back-off': (POLLING, 'server->silent_count++;', 'server->silent_count = 0;'),
+    'polling-kiss': (POLLING, 'if (new_ns > old_ns)', 'if (new_ns > 99 * old_ns)'),
+    'polling-restart': (POLLING, 'restarted_ns < RESTART_GAP_NS', 'restarted_ns < RESTART_GAP_NS / 3600'),
+}
+
+ASKED = {name: 'timesyncd/utc_test' for name in MUTANTS}

@@ -1,0 +1,83 @@
+#!/usr/bin/env bash
+# discipline_system_clock on a single host, a node and a follower, which all start far
+# off. Each has a simulated clock (kerneltime.so), and none has CAP_SYS_TIME.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
+
+# The kernel stamps packets by the real clock. So far from it, no such stamp is believed.
+UTC_S=1000
+declare -A start_s=([1]=$((UTC_S + 10)) [2]=$((UTC_S - 3600)) [3]=$((UTC_S + 86400)))
+STEERS='reference = "ntp" servers = "10.77.7.2" discipline_system_clock = true'
+
+simulated() { # N
+	echo "setpriv --bounding-set -sys_time --inh-caps -sys_time env LD_PRELOAD=$B/kerneltime.so" \
+		"ASAN_OPTIONS=verify_asan_link_order=0" \
+		"KERNELTIME_CLOCK=$W/clock$1 KERNELTIME_START_S=${start_s[$1]}"
+}
+kernel() { $(simulated "$1") python3 tests/system/clock/kernelclock.py "${@:2}"; } # N verb...
+start_alone() { # N
+	# shellcheck disable=SC2046 # several words
+	nsenter --net="/run/netns/$NS-n$1" $(simulated "$1") "$B/raftfs-timesyncd" --foreground \
+		--config "$W/n$1/raftfs.conf" >>"$W/n$1/log" 2>&1 &
+	supervisor_pid[$1]=$!
+}
+clock() { "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}" 2>&1; } # N arguments...
+says() { clock "$1" tracking | grep -q "$2"; }
+is_at() { # N seconds: and the rest of the line of "show" matches a pattern
+	kernel "$1" show | awk -v at="$2" -v rest="$3" \
+		'{ good = ($1 - at) ^ 2 < 0.01 && $2 " " $3 ~ rest } END { exit !good }'
+}
+is_untouched() { is_at "$1" "${start_s[$1]}" '^64 0$'; } # 64 is STA_UNSYNC
+is_right() { is_at "$1" $UTC_S "^0 $tai\$"; }
+steps() { grep -c "stepped this host's clock" "$W/n$1/log"; }
+stepped_once() { [ "$(steps "$1")" = 1 ]; }
+waits() { clock "$1" wait --host --timeout 120s; }
+
+tai=$(awk '/^[0-9]/ { last = $2 } END { print last }' /usr/share/zoneinfo/leap-seconds.list)
+tai=${tai:-0}
+world 3 1
+extra_conf="time_sync { $STEERS }
+	client \"n3\" { allow = \"none\" $(cat "$W/n3/key.line") }"
+node_conf 1 >"$W/n1/raftfs.conf"
+sed '/^self\|_dir\|^key_file/s/n1\([/"]\)/n3\1/' "$W/n1/raftfs.conf" >"$W/n3/raftfs.conf"
+echo "data_dir = \"$W/n2/data\" run_dir = \"$W/n2/run\" time_sync { $STEERS }" >"$W/n2/raftfs.conf"
+prefix[1]=$(simulated 1)
+start 1
+start_alone 2
+start_alone 3
+
+has_own_time() { says "$1" 'quality *HOLDOVER'; }
+wait_until 20 for_each has_own_time 1 2 3
+ok "raftfs clock answers on a node, a single host and a follower" $?
+for_each is_untouched 1 2 3
+ok "no host is set to the time that stands in for UTC" $?
+said=$(clock 2 wait --host --timeout 0)
+[ $? = 1 ] && [[ $said == *"no bound to UTC"* ]]
+ok "raftfs clock wait --host waits meanwhile, and says why" $?
+
+nsenter --net="/run/netns/$NS-n2" python3 tests/system/clock/ntp.py serve 10.77.7.2 123 $UTC_S &
+# A reload ends the pause after unanswered requests.
+kill -HUP "${supervisor_pid[1]}" "${supervisor_pid[2]}"
+for_each waits 1 2 3 && wait_until 5 for_each is_right 1 2 3 && for_each stepped_once 1 2 3
+ok "with a server, each is stepped once, is synchronised, and has the TAI offset" $?
+! grep 'beyond one second' "$W/n3/log"
+ok "the follower changed to UTC at once, although the other time was ahead" $?
+
+kernel 2 step -5
+wait_until 10 says 2 'not kept: it is [0-9.]* s behind; it is slewed' && stepped_once 2
+ok "a later error is reported and slewed" $?
+stop 2
+start_alone 2
+waits 2 && [ "$(steps 2)" = 2 ]
+ok "a restart steps it away" $?
+timeout 60 "$B/raftfs" -c "$W/n2/raftfs.conf" status 2>&1 | grep -q 'only for raftfs-timesyncd'
+ok "raftfs status explains that a single host is no node" $?
+
+! grep 'another program' "$W"/n?/log
+ok "no daemon takes its own changes for those of another" $?
+kernel 1 rate 17
+expect_fault HOST_CLOCK n1 1
+status_says 1 'another program steers it too'
+ok "the fault names the cause" $?

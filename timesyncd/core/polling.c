@@ -1,0 +1,251 @@
+/* Turns among the nodes, rounds, and the interval between them. */
+#include "timesyncd/core/polling.h"
+
+#include <math.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/state.h"
+
+#define RESTART_GAP_NS (3600 * NS_PER_SEC)
+/* The interval is at most this part of the time since the first round. */
+#define GROWTH_PARTS 8
+/* Rounds come up to this part later, so that hosts do not stay in step. */
+#define JITTER_PARTS 32
+
+bool polling_is_public_address(const uint8_t *address, size_t bytes)
+{
+	static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
+	static const uint8_t loopback[16] = {[15] = 1};
+	const uint8_t *a = address;
+
+	if (bytes == 16 && memcmp(a, mapped, sizeof(mapped)) != 0)
+		return (a[0] & 0xfe) != 0xfc &&
+		       !(a[0] == 0xfe && (a[1] & 0xc0) == 0x80) &&
+		       memcmp(a, loopback, sizeof(loopback)) != 0;
+	a += bytes - 4;
+	return a[0] != 10 && a[0] != 127 &&
+	       !(a[0] == 100 && (a[1] & 0xc0) == 64) &&
+	       !(a[0] == 169 && a[1] == 254) &&
+	       !(a[0] == 172 && (a[1] & 0xf0) == 16) &&
+	       !(a[0] == 192 && a[1] == 168);
+}
+
+/* -- which node asks ------------------------------------------------------- */
+
+static bool has_own_majority(const struct timesync *t)
+{
+	return t->utc.backed && t->utc.relay == 0;
+}
+
+static bool another_node_asks(const struct timesync *t)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (t->utc.backed && peer->truechimer && utc_is_relay(t, i) &&
+		    (peer->id < t->config.self || !has_own_majority(t)))
+			return true;
+	}
+	return false;
+}
+
+/* A node that starts finds out first whether another one asks. */
+static bool awaits_nodes(const struct timesync *t, int64_t raw_ns)
+{
+	if (raw_ns - t->trust_since_ns >= t->config.timeout_ns)
+		return false;
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_gap_ns[i] == 0 &&
+		    t->peers[i].heard_ns < t->trust_since_ns)
+			return true;
+	return false;
+}
+
+/* Its last answers would age, and keep the node from following the other. */
+static void rest(struct timesync *t)
+{
+	t->polling = (struct polling){.resting = true};
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_public[i]) {
+			t->peers[i].claim.valid = false;
+			t->peers[i].misses = 0;
+			t->peers[i].schedule.reach = 0;
+		}
+}
+
+/* The nodes are asked as well: several of them may take over at once. */
+static void begin_asking(struct timesync *t, int64_t raw_ns)
+{
+	bool takes_over = t->polling.resting;
+
+	t->polling = (struct polling){
+		.asking = true,
+		.since_ns = raw_ns,
+		.round_ns = raw_ns,
+		.interval_ns = POLLING_LEAST_NS,
+	};
+	if (!takes_over)
+		return;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		schedule_hurry(&t->peers[i].schedule, raw_ns);
+		if (!t->config.peer_public[i])
+			continue;
+		polling_restart(&t->peers[i], raw_ns);
+		if (t->discipline.started)
+			filter_expect_drift(&t->peers[i].filter,
+					    t->discipline.coast_ppb);
+	}
+}
+
+/* -- the interval ---------------------------------------------------------- */
+
+/* The mean over the servers that agree; no limit if none does. */
+static int64_t memory_ns(const struct timesync *t)
+{
+	double log_sum = 0;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_public[i] && t->peers[i].truechimer) {
+			log_sum += log(filter_memory_s(&t->peers[i].filter));
+			count++;
+		}
+	return count > 0 ? llround(exp(log_sum / count) * 1e9) : INT64_MAX;
+}
+
+static uint32_t nodes_heard(const struct timesync *t)
+{
+	uint32_t count = 1;
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		count += t->config.peer_gap_ns[i] == 0 &&
+			 schedule_is_reachable(&t->peers[i].schedule);
+	return count;
+}
+
+/* Without a majority every node asks, so each does it that much less often. */
+static int64_t next_interval_ns(struct timesync *t, int64_t raw_ns)
+{
+	int64_t interval_ns = (raw_ns - t->polling.since_ns) / GROWTH_PARTS;
+
+	interval_ns = MIN(interval_ns, memory_ns(t));
+	interval_ns = MAX(interval_ns, POLLING_LEAST_NS);
+	if (!t->utc.backed)
+		interval_ns *= nodes_heard(t);
+	interval_ns = MIN(interval_ns, POLLING_MOST_NS);
+	return interval_ns +
+	       (int64_t)prng_below(&t->prng,
+				   (uint64_t)interval_ns / JITTER_PARTS);
+}
+
+static bool has_public(const struct timesync *t)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_public[i])
+			return true;
+	return false;
+}
+
+void polling_update(struct timesync *t, int64_t raw_ns)
+{
+	struct polling *polling = &t->polling;
+
+	if (!has_public(t))
+		*polling = (struct polling){0};
+	else if (another_node_asks(t))
+		rest(t);
+	else if (!polling->asking && !awaits_nodes(t, raw_ns))
+		begin_asking(t, raw_ns);
+	if (!polling->asking ||
+	    raw_ns < polling->round_ns + polling->interval_ns)
+		return;
+	polling->round_ns = raw_ns;
+	polling->interval_ns = next_interval_ns(t, raw_ns);
+}
+
+/* -- one server ------------------------------------------------------------ */
+
+static int64_t doubled(int64_t first_ns, uint32_t times, int64_t most_ns)
+{
+	return MIN(first_ns << MIN(times, 10), most_ns);
+}
+
+static int64_t start_wait_ns(const struct peer *peer, int64_t gap_ns)
+{
+	if (peer->misses > 0 && peer->misses < REFERENCE_SILENT_MISSES)
+		return gap_ns;
+	return doubled(gap_ns, MAX(peer->polling.start_count, 2) - 2,
+		       POLLING_LEAST_NS);
+}
+
+int64_t polling_due_ns(const struct timesync *t, uint32_t index)
+{
+	const struct polling *polling = &t->polling;
+	const struct peer *peer = &t->peers[index];
+	const struct polling_server *server = &peer->polling;
+	int64_t gap_ns = t->config.peer_gap_ns[index];
+	int64_t sent_ns = peer->schedule.sent_ns;
+	int64_t least_ns =
+		MAX(MAX(gap_ns, server->kissed_ns), POLLING_LEAST_NS);
+	int64_t round_ns = polling->round_ns;
+
+	if (!polling->asking)
+		return INT64_MAX;
+	if (peer->schedule.asked == 0)
+		return polling->since_ns;
+	if (server->start_count < POLLING_START_REQUESTS &&
+	    server->kissed_ns == 0)
+		return sent_ns + start_wait_ns(peer, gap_ns);
+	if (peer->misses >= REFERENCE_SILENT_MISSES)
+		return sent_ns + MAX(least_ns, doubled(2 * POLLING_LEAST_NS,
+						       server->silent_count,
+						       POLLING_MOST_NS));
+	if (peer->misses > 0 || server->urgent)
+		return sent_ns + least_ns;
+	if (sent_ns >= round_ns)
+		round_ns += polling->interval_ns;
+	return MAX(round_ns, sent_ns + least_ns);
+}
+
+void polling_sent(struct peer *peer)
+{
+	struct polling_server *server = &peer->polling;
+
+	peer->filter.tracker.sparse = true;
+	server->urgent = false;
+	if (server->start_count < POLLING_START_REQUESTS)
+		server->start_count++;
+	else if (peer->misses >= REFERENCE_SILENT_MISSES)
+		server->silent_count++;
+	else
+		server->silent_count = 0;
+}
+
+void polling_restart(struct peer *peer, int64_t raw_ns)
+{
+	struct polling_server *server = &peer->polling;
+
+	server->urgent = true;
+	if (server->restarted_ns != 0 &&
+	    raw_ns - server->restarted_ns < RESTART_GAP_NS)
+		return;
+	server->restarted_ns = raw_ns;
+	server->start_count = 0;
+}
+
+void polling_gap_changed(const struct timesync *t, struct peer *peer,
+			 int64_t old_ns, int64_t new_ns)
+{
+	struct polling_server *server = &peer->polling;
+	int64_t was_ns = MAX(MAX(server->kissed_ns, t->polling.interval_ns),
+			     POLLING_LEAST_NS);
+
+	if (new_ns > old_ns) {
+		server->kissed_ns = MIN(2 * was_ns, 2 * POLLING_MOST_NS);
+		server->start_count = POLLING_START_REQUESTS;
+	} else if (new_ns <= REFERENCE_SERVER_GAP_NS) {
+		server->kissed_ns = 0;
+	}
+}
