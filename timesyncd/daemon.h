@@ -56,6 +56,7 @@ struct daemon {
 	struct history history; /* of what was published */
 	struct latency exchange_rtt;
 	char drift_path[CONFIG_PATH_MAX + 32];
+	char utc_path[CONFIG_PATH_MAX + 32]; /* exists if the host has had UTC */
 	char epoch_path[CONFIG_PATH_MAX + 32];
 	int64_t started_ns; /* raw */
 	int64_t drift_saved_ns;

@@ -22,9 +22,9 @@ struct learner {
 
 	int64_t timeout_ns;
 	int64_t failed_raw_ns; /* when the last fetch ended without news */
-	int64_t pause_ns; /* after that; 0: it did not fail */
-	uint32_t turn;		    /* of the nodes, after hints of relays */
-	uint32_t asked;		    /* the node's id; 0: none */
+	int64_t pause_ns;      /* after that; 0: it did not fail */
+	uint32_t turn;	       /* of the nodes, after hints of relays */
+	uint32_t asked;	       /* the node's id; 0: none */
 	struct membership_image image;
 };
 

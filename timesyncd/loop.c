@@ -402,7 +402,7 @@ static void start_watchers(struct daemon *daemon)
 		ev_io_start(loop, &daemon->breaks);
 }
 
-static void open_drift_file(struct daemon *daemon)
+static void open_data_dir(struct daemon *daemon)
 {
 	char dir[CONFIG_PATH_MAX + 16];
 
@@ -411,6 +411,8 @@ static void open_drift_file(struct daemon *daemon)
 		log_warn("drifts will not be saved");
 	snprintf(daemon->drift_path, sizeof(daemon->drift_path),
 		 "%s/timesyncd/drift", daemon->config.data_dir);
+	snprintf(daemon->utc_path, sizeof(daemon->utc_path), "%s/timesyncd/had-utc", daemon->config.data_dir);
+	daemon->shown.fallback.had_utc = access(daemon->utc_path, F_OK) == 0;
 	load_drifts(daemon);
 	daemon->drift_saved_ns = clock_raw_ns();
 }
@@ -554,7 +556,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 	daemon->settings.precision_ns = stamps_precision_ns();
 	daemon->settings.story = (struct story){ .line = story_line };
 	randombytes_buf(&daemon->settings.seed, sizeof(daemon->settings.seed));
-	open_drift_file(daemon);
+	open_data_dir(daemon);
 	stamps_read(&daemon->last);
 	if (open_layers(daemon) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;

@@ -19,11 +19,11 @@ struct steer {
 	bool on;
 	const char *refusal; /* static text: why it is not on; or NULL */
 	struct sysclock sysclock;
-	struct timex kernel; /* as the last call found or left it */
+	struct timex kernel;  /* as the last call found or left it */
 	int64_t rival_raw_ns; /* when another daemon last steered; 0: never */
 	int64_t rival_until_raw_ns;
 	struct leaplist tai;
-	int64_t tai_due_raw_ns; /* the list is read again then */
+	int64_t tai_due_raw_ns;	 /* the list is read again then */
 	const char *tai_trouble; /* static text, as last logged; or NULL */
 	char fault[192];	 /* for steer_status() */
 	/* As clock_adjtime(CLOCK_REALTIME, timex); tests put another here. */

@@ -1,8 +1,10 @@
 /* Steps the clock core: gives it an event, and carries out its effects. */
 #include "timesyncd/step.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -49,15 +51,31 @@ void step_steer(struct daemon *daemon)
 	boundlog_add(&daemon->boundlog, clock);
 }
 
+static void remember_utc(const struct daemon *daemon)
+{
+	const int fd =
+		open(daemon->utc_path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0)
+		log_warn("cannot make %s: a restart without references will "
+			 "give no time",
+			 daemon->utc_path);
+	else
+		close(fd);
+}
+
 /* raftd's leases get the timeline; every other face shows cluster time. */
 void step_publish(struct daemon *daemon)
 {
 	const struct layers *layers = &daemon->layers;
+	const bool had_utc = daemon->shown.fallback.had_utc;
 	const struct timesync_clock *clock =
 		shown_update(&daemon->shown, layers);
 
 	publish_clocks(&daemon->publish, timesync_clock(layers->timeline),
 		       layers_utc(layers), clock, daemon->last.slept_ns);
+	if (!had_utc && daemon->shown.fallback.had_utc)
+		remember_utc(daemon);
 	steer_host_clock(daemon, shown_utc_clock(&daemon->shown));
 	boundlog_add(&daemon->boundlog, shown_utc_clock(&daemon->shown));
 	clockbound_update(&daemon->clockbound);

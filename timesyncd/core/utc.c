@@ -350,8 +350,8 @@ static bool note_seen(struct timesync *t, int64_t raw_ns)
 	struct interval at = timesync_clock_at(
 		&t->clock, raw_ns < last_ns ? raw_ns : last_ns);
 
-	/* A follower's last clock may be the fall-back of its sources. That time
-	 * is no floor for UTC: the change counts as a disruption. */
+	/* A follower's last clock may be the fall-back of its sources. That
+	 * time is no floor for UTC: the change counts as a disruption. */
 	if (interval_is_empty(at) || t->clock.epoch != t->epoch.number)
 		return false;
 	if (middle_ns(at) > t->utc.seen_ns)
