@@ -139,8 +139,8 @@ failing_reference(const DistributedFs__TimesyncStatus *clock)
 	return NULL;
 }
 
-/* Reports a clock with an external reference that is in HOLDOVER. False: this
- * is no such clock. */
+/* Reports a clock with an external reference that is in HOLDOVER, or that has
+ * no time for lack of that reference. False: this is no such clock. */
 static bool blames_references(struct findings *found,
 			      const struct collect_node *node,
 			      const DistributedFs__TimesyncStatus *clock)
@@ -152,7 +152,8 @@ static bool blames_references(struct findings *found,
 	char cause[160] = "";
 
 	if (clock->utc_quality[0] == '\0' ||
-	    strcmp(clock->quality, "HOLDOVER") != 0)
+	    (strcmp(clock->quality, "HOLDOVER") != 0 &&
+	     (!lost || source == NULL)))
 		return false;
 	if (source != NULL)
 		SAY(cause, ": %s: %s", source->name, source->why);
