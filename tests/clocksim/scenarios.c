@@ -304,7 +304,7 @@ const struct scenario scenarios[] = {
 	 .warm_s = 300, .each_second = pool_bad},
 	{POOL, .name = "pool_outage",
 	 .about = "no server answers for half an hour",
-	 .target = {.pool_per_h = 60}, .seconds = 3600, .warm_s = 300,
+	 .target = {.max_us = 5000, .pool_per_h = 60}, .seconds = 3600, .warm_s = 300,
 	 .each_second = pool_outage},
 	{POOL, .name = "pool_kiss",
 	 .about = "the servers allow a request in 200 s, and answer RATE",

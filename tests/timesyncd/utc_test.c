@@ -435,6 +435,8 @@ static void one_wild_answer_moves_nothing(void **state)
 		w.sources[0].ahead_ns = sign * 3600 * S;
 		while (clock_of(0)->quality == TIMESYNC_SYNCED)
 			run(READ_NS);
+		/* Nor does a second one, 2 s later. */
+		run(sign > 0 ? 5 * S / 2 : 0);
 		w.sources[0].ahead_ns = 0;
 		run(10 * S);
 		assert_unharmed();

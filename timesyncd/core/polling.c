@@ -8,7 +8,6 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-#define RESTART_GAP_NS (3600 * NS_PER_SEC)
 /* The interval is at most this part of the time since the first round. */
 #define GROWTH_PARTS 8
 /* Rounds come up to this part later, so that hosts do not stay in step. */
@@ -92,7 +91,7 @@ static void begin_asking(struct timesync *t, int64_t raw_ns)
 		schedule_hurry(&t->peers[i].schedule, raw_ns);
 		if (!t->config.peer_public[i])
 			continue;
-		polling_restart(&t->peers[i], raw_ns);
+		state_hurry_public(&t->peers[i], raw_ns);
 		if (t->discipline.started)
 			filter_expect_drift(&t->peers[i].filter,
 					    t->discipline.coast_ppb);
@@ -221,18 +220,6 @@ void polling_sent(struct peer *peer)
 		server->silent_count++;
 	else
 		server->silent_count = 0;
-}
-
-void polling_restart(struct peer *peer, int64_t raw_ns)
-{
-	struct polling_server *server = &peer->polling;
-
-	server->urgent = true;
-	if (server->restarted_ns != 0 &&
-	    raw_ns - server->restarted_ns < RESTART_GAP_NS)
-		return;
-	server->restarted_ns = raw_ns;
-	server->start_count = 0;
 }
 
 void polling_gap_changed(const struct timesync *t, struct peer *peer,

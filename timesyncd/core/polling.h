@@ -28,6 +28,7 @@
 #define POLLING_LEAST_NS       (64 * NS_PER_SEC)
 #define POLLING_MOST_NS	       (1024 * NS_PER_SEC)
 #define POLLING_START_REQUESTS 7u
+#define POLLING_RESTART_GAP_NS (3600 * NS_PER_SEC)
 /* An answer counts this long, unless requests go unanswered meanwhile. */
 #define POLLING_PATIENCE_NS (2 * POLLING_MOST_NS + 4 * POLLING_LEAST_NS)
 
@@ -64,9 +65,6 @@ void polling_update(struct timesync *t, int64_t raw_ns);
 int64_t polling_due_ns(const struct timesync *t, uint32_t index);
 
 void polling_sent(struct peer *peer);
-
-/* What is known of the server is void: it is asked as soon as is allowed. */
-void polling_restart(struct peer *peer, int64_t raw_ns);
 
 /* The server's peer_gap_ns changes. A longer one is a kiss of death RATE. */
 void polling_gap_changed(const struct timesync *t, struct peer *peer,

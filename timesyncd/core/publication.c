@@ -336,7 +336,11 @@ void publication_measured(struct timesync *t, int64_t raw_ns,
 			  const struct peer *guide, uint32_t sources,
 			  const char *why_not_synced)
 {
-	steer(t, raw_ns, guide);
+	/* Nodes without references would steer each other away in a circle. */
+	bool coasts =
+		state_keeps_utc(t) && !t->utc.backed && t->discipline.started;
+
+	steer(t, raw_ns, coasts ? NULL : guide);
 	if (guide != NULL)
 		t->clock.stratum = stratum_of(guide) + 1;
 

@@ -62,12 +62,24 @@ void state_hurry(struct timesync *t, int64_t raw_ns)
 		schedule_hurry(&t->peers[i].schedule, raw_ns);
 }
 
+void state_hurry_public(struct peer *peer, int64_t raw_ns)
+{
+	struct polling_server *server = &peer->polling;
+
+	server->urgent = true;
+	if (server->restarted_ns != 0 &&
+	    raw_ns - server->restarted_ns < POLLING_RESTART_GAP_NS)
+		return;
+	server->restarted_ns = raw_ns;
+	server->start_count = 0;
+}
+
 void state_hurry_all(struct timesync *t, int64_t raw_ns)
 {
 	state_hurry(t, raw_ns);
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		if (t->config.peer_public[i])
-			polling_restart(&t->peers[i], raw_ns);
+			state_hurry_public(&t->peers[i], raw_ns);
 }
 
 void state_break(struct timesync *t, int64_t raw_ns, const char *why)

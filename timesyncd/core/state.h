@@ -83,7 +83,10 @@ bool state_keeps_utc(const struct timesync *t);
 /* Everybody but public servers is asked at once, in a burst. */
 void state_hurry(struct timesync *t, int64_t raw_ns);
 
-/* The same, and public servers as soon as they allow it. */
+/* A public server is asked as soon as polling.h allows it. */
+void state_hurry_public(struct peer *peer, int64_t raw_ns);
+
+/* Both, for all peers. */
 void state_hurry_all(struct timesync *t, int64_t raw_ns);
 
 /* This node's raw clock is not what it was: nothing measured against it holds,

@@ -204,7 +204,7 @@ static void on_contradiction(struct timesync *t, int64_t raw_ns,
 		      peer->id, held.low_ns, held.high_ns, met.low_ns,
 		      met.high_ns);
 	if (t->config.peer_public[peer - t->peers])
-		polling_restart(peer, raw_ns);
+		state_hurry_public(peer, raw_ns);
 	else if (contradicted_by_most(t, raw_ns))
 		state_break(t, raw_ns, "most peers contradict this node's "
 					   "raw clock");
@@ -243,7 +243,7 @@ static void recall_silent(struct timesync *t, int64_t raw_ns)
 			continue;
 		peer->misses = REFERENCE_SILENT_MISSES - 2;
 		schedule_hurry(&peer->schedule, raw_ns);
-		polling_restart(peer, raw_ns);
+		state_hurry_public(peer, raw_ns);
 	}
 }
 
