@@ -23,7 +23,8 @@ uname -sr
 tell_time boot
 ! command -v chronyd ntpd && [ ! -e /lib/systemd/systemd-timesyncd ]
 ok "the host has no other time daemon" $?
-wait_until tracking_says 'quality *HOLDOVER' && tracking_says 'no bound to UTC' &&
+wait_until tracking_says 'no bound to UTC' &&
+	[ "$(systemctl is-active raftfs-time-wait)" = activating ] &&
 	! systemctl --quiet is-active time-sync.target && kernel_says 'status:.*UNSYNC'
 ok "without a network it boots, but does not reach time-sync.target" $?
 
@@ -42,6 +43,8 @@ mkdir /etc/raftfs/conf.d && mv /etc/raftfs/raftfs.conf /root/time.conf &&
 	date -s '+1 hour' >/dev/null
 tell_time set
 sed -i 's|^}|clockbound = "/var/run/clockbound/shm0" }|' /root/time.conf
+# A device that the sandbox forbids otherwise stands in for VMClock: loop-control.
+mknod -m 444 /dev/vmclock0 c 10 237
 raftfs init --name n1 --address 10.0.2.15 >/dev/null && cp /root/time.conf /etc/raftfs/conf.d &&
 	systemctl daemon-reload && systemctl restart raftfs &&
 	raftfs clock wait --host --timeout 120s
@@ -49,6 +52,10 @@ ok "a node that runs as the user raftfs keeps the clock too" $?
 tell_time node
 wait_until test -s /var/run/clockbound/shm0
 ok "and may write a ClockBound segment" $?
+pid=$(systemctl show --value -p MainPID raftfs)
+(echo 0 >"/sys/fs/cgroup$(sed 's/^0:://' "/proc/$pid/cgroup")/cgroup.procs" &&
+	nsenter -t "$pid" --mount sh -c ': </dev/vmclock0 && [ ! -e /dev/loop-control ]')
+ok "its sandbox has the device of VMClock, and no others" $?
 wait_until tracking_says 'TAI offset 3[7-9] s' && journalctl --quiet --no-pager >/root/journal &&
 	[ "$(grep -c 'stepped this host' /root/journal)" = 2 ] &&
 	! grep -E 'ordering cycle|sandbox refused|not confined|missing or damaged' /root/journal

@@ -43,13 +43,15 @@ extra_conf="time_sync { $STEERS }
 node_conf 1 >"$W/n1/raftfs.conf"
 sed '/^self\|_dir\|^key_file/s/n1\([/"]\)/n3\1/' "$W/n1/raftfs.conf" >"$W/n3/raftfs.conf"
 echo "data_dir = \"$W/n2/data\" run_dir = \"$W/n2/run\" time_sync { $STEERS }" >"$W/n2/raftfs.conf"
+# A node that has had UTC before falls back to a time of its own.
+mkdir "$W/n1/data/timesyncd" && touch "$W/n1/data/timesyncd/had-utc"
 prefix[1]=$(simulated 1)
 start 1
 start_alone 2
 start_alone 3
 
 has_own_time() { says "$1" 'quality *HOLDOVER'; }
-wait_until 20 for_each has_own_time 1 2 3
+wait_until 20 for_each has_own_time 1 3 && wait_until 20 says 2 UNSYNCED
 ok "raftfs clock answers on a node, a single host and a follower" $?
 for_each is_untouched 1 2 3
 ok "no host is set to the time that stands in for UTC" $?

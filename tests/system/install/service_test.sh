@@ -48,6 +48,12 @@ configure 'data_dir = "/tank/5% more" supervisor { user = nobody }'
 generate "$conf" && generated User=nobody && generated 'RequiresMountsFor="/tank/5%% more"'
 ok "the unit follows another user, and waits for another disk" $?
 
+configure ''
+generate "$conf" && generated 'DeviceAllow=/dev/vmclock0 r' && ! generated PrivateDevices=no &&
+	configure 'time_sync { reference = "ntp" refclocks = "phc:/dev/ptp0,error=1us" }' &&
+	generate "$conf" && generated PrivateDevices=no && generated 'DeviceAllow=char-ptp r'
+ok "the node sees PTP clocks only if it has one as a reference" $?
+
 # --- fstab, whose last line has no newline
 ln -s place "$W/link"
 printf %s "/dev/sda1 /other ext4 nofail 0 0
