@@ -8,12 +8,13 @@
 #include "common/os/config_schema.h"
 
 /* objects.encryption_key does travel: a node that lacks the file must fail, and
- * not store plain text. */
+ * not store plain text. So does time_sync.refclocks, which may be the only
+ * reference. */
 static bool is_about_this_host(const struct option *option)
 {
 	static const char *const names[] = {
-		"site", "nts_ca",     "serve_ntp", "discipline_system_clock",
-		"ca",	"credentials"};
+		"site",	   "nts_ca",	 "serve_ntp", "discipline_system_clock",
+		"vmclock", "clockbound", "ca",	      "credentials"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(option->name, names[i]) == 0)
