@@ -19,7 +19,7 @@ struct clockbound_host {
 	void *ctx;
 	/* Cluster time; UNSYNCED while it has fallen back from UTC. */
 	const struct timesync_clock *(*clock)(void *ctx);
-	/* How fast this daemon slews the wall clock, either way. */
+	/* The rate at which this daemon slews the wall clock, either way. */
 	int64_t (*pace_ppb)(void *ctx);
 };
 
@@ -49,7 +49,7 @@ void clockbound_close(struct clockbound *clockbound);
 /* Call it when the clock or the slew has changed. */
 void clockbound_update(struct clockbound *clockbound);
 
-/* Why clients get no bound however good the clock is. "": they do, or off. */
+/* The reason that clients get no bound from a good clock. "": there is none. */
 const char *clockbound_fault(struct clockbound *clockbound);
 
 #endif

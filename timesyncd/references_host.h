@@ -1,4 +1,4 @@
-/* What NTP servers and reference clocks report to the daemon (references.h). */
+/* Reports of NTP servers and reference clocks to the daemon (references.h). */
 #ifndef RAFTFS_TIMESYNCD_REFERENCES_HOST_H
 #define RAFTFS_TIMESYNCD_REFERENCES_HOST_H
 

@@ -50,7 +50,7 @@ shown_utc_clock(const struct shown *shown)
 	return shown_lacks_utc(shown) ? &shown->unsynced : shown_clock(shown);
 }
 
-/* Why the quality of shown_clock() is what it is; static text. */
+/* The reason for the quality of shown_clock(); static text. */
 const char *shown_why(const struct shown *shown, const struct layers *layers);
 
 /* The promise that goes with fallback_served(). */

@@ -49,7 +49,7 @@ enum stamps_finding {
 enum stamps_finding stamps_compare(const struct stamps *last,
 				   const struct stamps *now);
 
-/* Whether the wall clock was set, or the machine was suspended, between two
+/* True if the wall clock was set, or the machine was suspended, between two
  * cross-readings. This process's own corrections count too. */
 bool stamps_wall_jumped(const struct stamps *last, const struct stamps *now);
 

@@ -31,7 +31,7 @@ void vmclock_watch_beside(const char *file);
 /* Makes that link in run_dir, or removes it if no device is mapped. */
 void vmclock_link(const char *run_dir);
 
-/* Why the last vmclock_watch() failed, with the path. "": it did not, or this
+/* The reason of the last failure, with the path. "": it did not, or this
  * machine has no such device and the path is the default. */
 const char *vmclock_fault(void);
 
@@ -48,7 +48,7 @@ static inline bool vmclock_is_watched(void)
 /* Returns the disruption marker plus one. 0: no device is mapped. */
 uint64_t vmclock_marker(void);
 
-/* Whether the marker differs from one that vmclock_marker() returned, also in
+/* True if the marker differs from one that vmclock_marker() returned, also in
  * another process. False if either process has no device. */
 bool vmclock_moved_since(uint64_t marker);
 

@@ -1,4 +1,4 @@
-/* What adjtimex(2) says about a host's clock that another daemon keeps.
+/* The answer of adjtimex(2) for a host's clock that another daemon keeps.
  *
  * STA_UNSYNC alone does not decide. While it is clear, Linux also writes the
  * hardware clock, so chronyd clears it only with its directive rtcsync. chronyd

@@ -37,7 +37,7 @@ struct leap {
  * for others. */
 int64_t leap_midnight_ns(int64_t utc_ns);
 
-/* What a leap second would do to a clock whose line shows line_ns. This is the
+/* The effect of a leap second on a clock whose line shows line_ns. This is the
  * calendar alone, with a margin: usually there is no leap second. */
 enum leap_phase {
 	LEAP_FAR,

@@ -129,7 +129,7 @@ void lineup_fetch_failed(struct lineup *lineup, struct lineup_seat *seat,
 /* When the next lookup or fetch is due; INT64_MAX: none is wanted. */
 int64_t lineup_due_ns(const struct lineup *lineup);
 
-/* How a request to the seat's target has ended. claim: UTC minus raw at raw_ns,
+/* The end of a request to the seat's target. claim: UTC minus raw at raw_ns,
  * as proven by this answer. held: an obstacle kept it from being sent. */
 void lineup_answered(struct lineup *lineup, struct lineup_seat *seat,
 		     struct interval claim, int64_t raw_ns);

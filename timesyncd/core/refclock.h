@@ -1,4 +1,4 @@
-/* What a reference clock says, as an exchange for the core.
+/* A reading of a reference clock, as an exchange for the core.
  *
  * A reference clock is read against the wall clock or the raw clock of this
  * host, so there is no round trip. Its error is put into the exchange as a
@@ -35,7 +35,7 @@ struct refclock_reading {
 struct refclock_reading refclock_mean(const struct refclock_reading *readings,
 				      uint32_t count);
 
-/* Whether a clock that shows this Unix time has been set: from 2000 to 2100. */
+/* True if a clock with this Unix time has been set: from 2000 to 2100. */
 bool refclock_is_set(int64_t seconds);
 
 /* One datagram of chrony's SOCK protocol. */

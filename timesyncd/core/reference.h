@@ -39,7 +39,7 @@ static inline int reference_is_id(uint32_t id)
  * vote. */
 #define REFERENCE_SILENT_MISSES 3u
 
-/* What is known of the references besides their voices; bits by index. */
+/* The state of the references besides their voices; bits by index. */
 struct reference_roll {
 	/* Not heard, and not yet silent. They vote against a majority of which
 	 * none is trusted, so the fastest answer does not decide alone. */

@@ -80,7 +80,7 @@ static bool can_ask_references(const struct timesync *t)
 	return false;
 }
 
-/* What most relays say becomes the claim of the best of them, whose index this
+/* The majority's interval becomes the claim of the best relay, whose index this
  * is; -1: none. A relay that contradicts our extrapolation may be broken. It
  * counts only if this node cannot check it by references of its own. */
 static int choose_relay(const struct timesync *t,
