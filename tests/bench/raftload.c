@@ -252,6 +252,8 @@ static bool transfers(uint32_t unused_i, uint32_t unused_j)
 {
 	(void)unused_i;
 	(void)unused_j;
+	if (!put(7777))
+		return false;
 	uint32_t leader = cluster_leader(&cluster, LEADER_MS);
 	uint32_t next = (leader + 2) % cluster.count;
 	DistributedFs__ControlReply *reply = cluster_control(
@@ -260,12 +262,15 @@ static bool transfers(uint32_t unused_i, uint32_t unused_j)
 	bool done = reply != NULL && reply->err == RFS_ERR_OK &&
 		    cluster_leader_is(&cluster, next, 1000);
 
+	if (reply != NULL && reply->err != RFS_ERR_OK)
+		printf("# transfer: %s\n", reply->reason);
 	distributed_fs__control_reply__free_unpacked(reply, NULL);
 	return done;
 }
 
 /* The leader may be another one when it is asked, and it refuses at once while
- * the target is still starting. */
+ * the target is still starting. It also refuses while the target's last writes
+ * were slow, so each try begins with a write. */
 static void check_transfer(void)
 {
 	expect(comes_true(transfers, 0, 0),

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# make bench-utc CLKNETSIM=DIR: requests, error and bound beside chronyd; see utc.py.
+# make bench-utc CLKNETSIM=DIR: requests, error and bound beside chronyd; see clknetsim.py.
 # DIR holds a build of github.com/mlichvar/clknetsim.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -14,4 +14,4 @@ export B CLKNETSIM PATH=$PATH:/usr/sbin
 # In a user namespace no daemon can set this machine's clock, even if the simulator's
 # library fails to load.
 exec unshare --map-root-user --net --mount --pid --fork --kill-child \
-	python3 -u tests/bench/utc.py
+	python3 -u tests/bench/clknetsim.py

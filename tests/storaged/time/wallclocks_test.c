@@ -91,16 +91,19 @@ static void the_error_includes_the_bound_of_the_reference(void **state)
 	const struct clock_sample sample = {
 		.quality = CLOCK_SYNCED,
 		.offset_ns = PRESENT_NS - clock_raw_ns(),
-		.bound_ns = 100 * NS_PER_SEC,
+		.asof_ns = clock_raw_ns(),
 		.void_after_ns = INT64_MAX,
+		.utc = {.quality = CLOCK_SYNCED,
+			.bound_ns = 4 * NS_PER_SEC,
+			.life_ms = 600000},
 	};
 
 	clockpage_write(node->clock_page, &sample);
 	node->s.config.time_sync.reference = CONFIG_REFERENCE_NTP;
 	wallclocks_report(node->s.wallclocks, &(struct query_state){.epoch = 1},
 			  &status);
-	assert_in_range(status.file_time_error_ns, sample.bound_ns,
-			2 * sample.bound_ns);
+	assert_in_range(status.file_time_error_ns, sample.utc.bound_ns,
+			2 * (int64_t)sample.utc.bound_ns);
 	trio_free(trio);
 }
 
