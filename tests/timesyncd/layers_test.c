@@ -169,9 +169,9 @@ static void start_node(uint32_t index)
 		.precision_ns = 100,
 		.seed = index,
 	};
-	struct timesync_event epoch = {.type = TIMESYNC_EV_EPOCH,
-				       .epoch = {.epoch = REFERENCE_EPOCH}};
+	struct timesync_event epoch = {.type = TIMESYNC_EV_EPOCH};
 
+	epoch.epoch.epoch = REFERENCE_EPOCH;
 	assert_int_equal(layers_init(&node->layers, &config, true, w.raw_ns),
 			 RFS_ERR_OK);
 	step(node, epoch, NULL);

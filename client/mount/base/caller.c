@@ -66,25 +66,49 @@ static bool path_ends_with(pid_t thread, uint64_t address, const char *name)
 	return strcmp(slash != NULL ? slash + 1 : path, name) == 0;
 }
 
-bool caller_is_renaming(pid_t thread, const char *name)
+/* Returns the arguments that are names to make or remove, a bit for each. */
+static unsigned int changed_names(long call)
 {
-	uint64_t arguments[ARGUMENTS] = {0};
-
-	switch (read_call(thread, arguments)) {
+	switch (call) {
 #ifdef SYS_rename
 	case SYS_rename:
-		return path_ends_with(thread, arguments[0], name) ||
-		       path_ends_with(thread, arguments[1], name);
+		return 1u << 0 | 1u << 1;
+	case SYS_mkdir:
+	case SYS_mknod:
+	case SYS_rmdir:
+	case SYS_unlink:
+		return 1u << 0;
+	case SYS_link:
+	case SYS_symlink:
 #endif
+	case SYS_mkdirat:
+	case SYS_mknodat:
+	case SYS_unlinkat:
+		return 1u << 1;
+	case SYS_symlinkat:
+		return 1u << 2;
+	case SYS_linkat:
+		return 1u << 3;
 #ifdef SYS_renameat
 	case SYS_renameat:
 #endif
 	case SYS_renameat2:
-		return path_ends_with(thread, arguments[1], name) ||
-		       path_ends_with(thread, arguments[3], name);
+		return 1u << 1 | 1u << 3;
 	default:
-		return false;
+		return 0;
 	}
+}
+
+bool caller_changes_name(pid_t thread, const char *name)
+{
+	uint64_t arguments[ARGUMENTS] = {0};
+	const unsigned int names = changed_names(read_call(thread, arguments));
+
+	for (unsigned int i = 0; i < ARGUMENTS; i++)
+		if ((names >> i & 1) &&
+		    path_ends_with(thread, arguments[i], name))
+			return true;
+	return false;
 }
 
 bool caller_overrides_modes(pid_t thread)

@@ -7,9 +7,9 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Is it in rename(2), and does one of the two paths end with this name? It
- * needs the permission to trace the thread. */
-bool caller_is_renaming(pid_t thread, const char *name);
+/* Is it in a call that makes, removes or renames a path with this last name?
+ * open(2) does not count. It needs the permission to trace the thread. */
+bool caller_changes_name(pid_t thread, const char *name);
 
 /* Does it have CAP_DAC_OVERRIDE? */
 bool caller_overrides_modes(pid_t thread);

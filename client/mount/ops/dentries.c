@@ -146,17 +146,17 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 	if (!S_ISDIR(attr->mode) || attr->ino > PASTINO_OWN_MAX ||
 	    !has_moved(&mount->inodes, attr->ino, parent))
 		return false;
-	const bool renames = caller_is_renaming(fuse_req_ctx(req)->pid, name);
+	const bool changes = caller_changes_name(fuse_req_ctx(req)->pid, name);
 	struct inodes_entry *entry = inodes_lock_dir(&mount->inodes, attr->ino);
 	struct fuse_entry_param proxy = {.ino = attr->ino | PROXY_BIT};
 	struct inodes_place *left = NULL;
 
 	if (entry == NULL)
 		return false;
-	const bool needs_proxy = renames && is_elsewhere(entry, parent);
+	const bool needs_proxy = changes && is_elsewhere(entry, parent);
 
 	entry->dir.has_proxy = needs_proxy;
-	if (!renames) {
+	if (!changes) {
 		left = entry->dir.left;
 		entry->dir.left =
 			is_elsewhere(entry, parent) ? place_of(entry) : NULL;
@@ -171,7 +171,7 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 	return true;
 }
 
-/* The name was also earlier in a path of the rename. At ESTALE the kernel walks
+/* The name was also earlier in a path of the call. At ESTALE the kernel walks
  * that path again, and then gets the real node id. */
 bool dentries_leave_proxy(fuse_req_t req, fuse_ino_t parent)
 {

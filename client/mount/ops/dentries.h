@@ -4,7 +4,9 @@
  * rename(2) cannot find a directory that the kernel has below another parent.
  * So it gets a proxy: a second node id for that directory. The kernel renames
  * the proxy, and drops it at the next lookup, which gives the real node id.
- * Nothing is lent with a proxy, and no other call gets one.
+ * Nothing is lent with a proxy. mkdir(2), rmdir(2) and their kind get one too:
+ * they have locked the new parent, so a rename that waits for it would make
+ * each of their tries fail.
  *
  * Other calls make the kernel move the directory. That fails if a lock is busy,
  * and the kernel tries once more. The mount cannot see the failure. So at the

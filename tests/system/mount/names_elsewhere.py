@@ -2,6 +2,7 @@
 
 import ctypes
 import errno
+import functools
 import multiprocessing
 import os
 import sys
@@ -77,6 +78,23 @@ def moved_busy(there: str) -> None:
         for number in range(10):
             os.stat(f"ready/{number}/{number}")
             os.rename(f"ready/{number}", f"done/{number}")
+    finally:
+        other.kill()
+
+
+def moved_in_use(there: str) -> None:
+    """Each directory is open, so the kernel cannot forget its old name."""
+    for number in range(10):
+        job(str(number), there)
+    other = multiprocessing.Process(target=keep_busy, args=("in/busy",))
+    other.start()
+    try:
+        for number in range(10):
+            path = f"ready/{number}"
+            assert fails(errno.EEXIST, functools.partial(os.mkdir, path))
+            assert fails(errno.EEXIST, functools.partial(os.symlink, "x", path))
+            os.rmdir(f"{there}/{path}/{number}")
+            os.rmdir(path)
     finally:
         other.kill()
 
