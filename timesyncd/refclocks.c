@@ -325,7 +325,7 @@ static bool open_socket(struct refclock *clock)
 		return note_fault(clock, "cannot make a socket", errno);
 	memcpy(address.sun_path, clock->config.path, sizeof(address.sun_path));
 	remove_stale_socket(fd, &address);
-	/* Whoever may write to the socket decides the time. */
+	/* Any writer to the socket can set the time. */
 	if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
 	    chmod(address.sun_path, 0660) != 0 ||
 	    lstat(address.sun_path, &status) != 0) {

@@ -4,7 +4,7 @@
  * the host's clock where something else keeps it, is a peer with a proven
  * interval for it.
  *
- * What most of the references agree on has the authority that the
+ * The interval of most references has the authority that the
  * leader's word has otherwise (core/select.h): the other nodes, and our own
  * extrapolation, only pass on what references said, so that they confirm or
  * widen it, but cannot outvote (core/utc.h).
