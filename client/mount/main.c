@@ -1,9 +1,7 @@
 /* raftfs-mount: mount a cluster's file tree. */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +20,7 @@
 #include "client/mount/lease/gate.h"
 #include "client/mount/lease/own.h"
 #include "client/mount/remotemount.h"
+#include "client/mount/setup/options.h"
 #include "client/mount/setup/remount.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/setup/sleep_hook.h"
@@ -31,70 +30,10 @@
 #include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/units.h"
-#include "common/value.h"
-#include "common/version.h"
 
-#define EXIT_USAGE	 2
-#define EXIT_UNREACHABLE 4
 #define THREADS_MAX	 32u
-#define COMMIT_SECONDS_MAX 300
 #define WAIT_STEP_US	 100000
 #define CLEAN_UP_SEC	 10u
-
-struct options {
-	char *where;  /* for raftfs_open(), after read_source() */
-	char *typed;  /* a source that names hosts; else NULL */
-	char *config; /* for such a source */
-	char *mountpoint; /* canonical after find_mountpoint() */
-	char *timeout;
-	char *cache;
-	char *commit;
-	char *subdir; /* NULL: the root that the connection sees */
-	char *attr_timeout;
-	int foreground;
-	int help;
-	int version;
-	int debug;
-	int inotify;
-	int attr_writeback;
-	int sync_dio;
-	int lease; /* 1: lease; -1: nolease; 0: neither was given */
-	int nosuspend;
-	int wait; /* for a node that is still starting */
-	unsigned long flags; /* of mount(2) */
-	char *others;	     /* options for libfuse, with commas between */
-
-	/* Of the texts above, after read_values(). */
-	int64_t timeout_ns;
-	uint64_t cache_bytes;
-	int64_t commit_ns;
-	double attr_timeout_s;
-	struct hostsource source; /* of `typed` */
-};
-
-static const struct fuse_opt option_table[] = {
-	{"-f", offsetof(struct options, foreground), 1},
-	{"-d", offsetof(struct options, debug), 1},
-	FUSE_OPT_KEY("-d", FUSE_OPT_KEY_KEEP), /* libfuse shows the requests */
-	{"-h", offsetof(struct options, help), 1},
-	{"--help", offsetof(struct options, help), 1},
-	{"-V", offsetof(struct options, version), 1},
-	{"--version", offsetof(struct options, version), 1},
-	{"attr_timeout=%s", offsetof(struct options, attr_timeout), 0},
-	{"timeout=%s", offsetof(struct options, timeout), 0},
-	{"cache=%s", offsetof(struct options, cache), 0},
-	{"commit=%s", offsetof(struct options, commit), 0},
-	{"config=%s", offsetof(struct options, config), 0},
-	{"subdir=%s", offsetof(struct options, subdir), 0},
-	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
-	{"sync_dio", offsetof(struct options, sync_dio), 1},
-	{"lease", offsetof(struct options, lease), 1},
-	{"nolease", offsetof(struct options, lease), -1},
-	{"nosuspend", offsetof(struct options, nosuspend), 1},
-	{"inotify", offsetof(struct options, inotify), 1},
-	{"_netdev", offsetof(struct options, wait), 1},
-	FUSE_OPT_END,
-};
 
 static int find_mountpoint(struct options *options)
 {
@@ -117,122 +56,6 @@ static int find_mountpoint(struct options *options)
 			strerror(errno));
 	free(arg);
 	return options->mountpoint == NULL ? EXIT_USAGE : EXIT_SUCCESS;
-}
-
-/* Returns 1 to keep the option for libfuse, 0 to drop it, -1 for an error. */
-static int take_option(struct options *options, const char *option)
-{
-	if (mountflags_take(&options->flags, option))
-		return 0;
-	if (strcmp(option, "noacl") == 0 ||
-	    strcmp(option, "nouser_xattr") == 0) {
-		fprintf(stderr,
-			"raftfs-mount: %s: ACLs and extended attributes "
-			"cannot be turned off\n",
-			option);
-		return -1;
-	}
-	return fuse_opt_add_opt(&options->others, option) == 0 ? 1 : -1;
-}
-
-/* The two operands, and every option that is not in the table. */
-static int take_argument(void *data, const char *arg, int key,
-			 struct fuse_args *args)
-{
-	struct options *options = data;
-	char **operand =
-		options->where == NULL ? &options->where : &options->mountpoint;
-
-	(void)args;
-	if (key != FUSE_OPT_KEY_NONOPT)
-		return take_option(options, arg);
-	if (*operand != NULL)
-		return -1;
-	*operand = strdup(arg);
-	return *operand == NULL ? -1 : 0;
-}
-
-static void usage(FILE *out)
-{
-	fprintf(out,
-		"usage: raftfs-mount [-dfhV] [-o option[,option]] "
-		"SOCKET|CLUSTERDIR|CONF MOUNTPOINT\n"
-		"       raftfs-mount [-dfhV] [-o option[,option]] "
-		"HOST[,HOST...]:/DIR MOUNTPOINT\n"
-		"       raftfs-mount -u [-flnrv] MOUNTPOINT\n"
-		"       raftfs-mount --sleep pre|post\n"
-		"       raftfs-mount --guard on|off\n"
-		"  -u                  unmount, and wait until everything is "
-		"committed\n"
-		"  --sleep             tell all mounts of a suspend; for the "
-		"sleep hook\n"
-		"  --guard             make the working directory immutable; "
-		"for the boot\n"
-		"  -f                  stay in the foreground\n"
-		"  -d                  foreground, and show every request\n"
-		"  -o config=FILE      with HOST:/DIR: this host's configuration\n"
-		"                      (" RAFTFS_CONF ")\n"
-		"  -o subdir=PATH      mount this directory of the tree (/)\n"
-		"  -o lease            let the kernel keep attributes and names "
-		"until\n"
-		"                      another host changes them (default: "
-		"nolease)\n"
-		"  -o nosuspend        with lease: this host needs no sleep "
-		"hook\n"
-		"  -o attr_timeout=T   let the kernel keep attributes and "
-		"names for T\n"
-		"                      (0: every look asks the cluster)\n"
-		"  -o timeout=T        fail a request after T (30s)\n"
-		"  -o cache=SIZE       memory for names and attributes "
-		"(64MiB; 0: none)\n"
-		"  -o commit=SECONDS   answer changes before they are on a "
-		"majority of disks,\n"
-		"                      which they are after so long or fsync "
-		"(0: at once)\n"
-		"  -o attr_writeback   commit fchmod, fchown and futimens with "
-		"the file's data\n"
-		"  -o sync_dio         do O_DIRECT requests one after the other\n"
-		"  -o inotify          raise inotify events for changes made "
-		"elsewhere\n"
-		"  -o remount          change ro, noatime and the like while "
-		"mounted\n"
-		"  -o ...              any other mount option\n");
-}
-
-/* The source for /proc/mounts. `mount -a` compares it with that of fstab. */
-static int add_source(struct fuse_args *args, const struct options *options)
-{
-	char text[PATH_MAX];
-	char *escaped = NULL;
-
-	snprintf(text, sizeof(text), "-ofsname=%s",
-		 options->typed != NULL ? options->typed : options->where);
-	/* A list of sockets shows semicolons. */
-	for (char *c = text; options->typed == NULL && (c = strchr(c, ','));)
-		*c = ';';
-	const int result = fuse_opt_add_opt_escaped(&escaped, text) == 0
-				   ? fuse_opt_insert_arg(args, 1, escaped)
-				   : -1;
-
-	free(escaped);
-	return result;
-}
-
-/* Mount options that come with every mount; a person's come after. */
-static int add_defaults(struct fuse_args *args, const struct options *given,
-			bool anonymous)
-{
-	char generic[MOUNTFLAGS_TEXT_BYTES];
-	char options[128];
-
-	snprintf(options, sizeof(options), "-osubtype=raftfs%s,max_read=%u%s",
-		 anonymous ? "" : ",default_permissions", RAFTFS_WINDOW_BYTES,
-		 geteuid() == 0 ? ",allow_other" : "");
-	mountflags_for_libfuse(given->flags, generic);
-	if (fuse_opt_insert_arg(args, 1, generic) != 0 ||
-	    add_source(args, given) != 0)
-		return -1;
-	return fuse_opt_insert_arg(args, 2, options);
 }
 
 /* Paths must hold after the change to "/" that comes with the background. */
@@ -335,130 +158,6 @@ static int check_remote(struct mount *mount)
 		return EXIT_SUCCESS;
 	fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 	return EXIT_UNREACHABLE;
-}
-
-static int refuse_value(const char *option, const char *text)
-{
-	fprintf(stderr, "raftfs-mount: %s=%s: expected %s\n", option, text,
-		value_expected());
-	return EXIT_USAGE;
-}
-
-static int read_cache_size(const struct options *options, uint64_t *bytes)
-{
-	*bytes = CACHE_BYTES_DEFAULT;
-	if (options->cache == NULL ||
-	    value_size(options->cache, 0, VALUE_SIZE_MAX_BYTES, bytes))
-		return EXIT_SUCCESS;
-	return refuse_value("cache", options->cache);
-}
-
-/* As ext4 has it: seconds, and 0 is what holds without the option. */
-static int read_commit(const struct options *options, int64_t *commit_ns)
-{
-	*commit_ns = 0;
-	if (options->commit == NULL ||
-	    (value_duration(options->commit, 0, COMMIT_SECONDS_MAX * NS_PER_SEC,
-			    commit_ns) &&
-	     *commit_ns % NS_PER_SEC == 0))
-		return EXIT_SUCCESS;
-	value_refuse("whole seconds from 0 to %d, such as 5, 5s or 2min",
-		     COMMIT_SECONDS_MAX);
-	return refuse_value("commit", options->commit);
-}
-
-static int read_timeout(const struct options *options, int64_t *timeout_ns)
-{
-	*timeout_ns = RAFTFS_TIMEOUT_NS;
-	if (options->timeout == NULL ||
-	    value_duration(options->timeout, 0, VALUE_DURATION_MAX_NS,
-			   timeout_ns))
-		return EXIT_SUCCESS;
-	return refuse_value("timeout", options->timeout);
-}
-
-/* FUSE users write a huge number for "for ever", so none is too large. */
-static int read_attr_timeout(struct options *options)
-{
-	int64_t ns = VALUE_DURATION_MAX_NS;
-
-	if (options->attr_timeout == NULL)
-		return EXIT_SUCCESS;
-	if (units_parse_duration(options->attr_timeout, &ns) ==
-	    RFS_ERR_INVALID) {
-		value_refuse(VALUE_DURATION_FORMS);
-		return refuse_value("attr_timeout", options->attr_timeout);
-	}
-	options->attr_timeout_s = (double)ns / NS_PER_SEC;
-	return EXIT_SUCCESS;
-}
-
-/* The kernel must see every look for inotify, and attr_timeout needs no lease. */
-static void read_lease(struct options *options)
-{
-	if (options->lease <= 0 ||
-	    (!options->inotify && options->attr_timeout_s <= 0))
-		return;
-	fprintf(stderr, "raftfs-mount: lease has no effect with %s\n",
-		options->inotify ? "inotify" : "attr_timeout");
-	options->lease = -1;
-}
-
-static int read_values(struct options *options)
-{
-	if (read_attr_timeout(options) != EXIT_SUCCESS)
-		return EXIT_USAGE;
-	read_lease(options);
-	/* An unset variable in a script must not mount the whole tree. */
-	if (options->subdir != NULL && *options->subdir == '\0') {
-		fprintf(stderr, "raftfs-mount: subdir= needs a path\n");
-		return EXIT_USAGE;
-	}
-	int status = read_cache_size(options, &options->cache_bytes);
-
-	if (status == EXIT_SUCCESS)
-		status = read_commit(options, &options->commit_ns);
-	if (status == EXIT_SUCCESS)
-		status = read_timeout(options, &options->timeout_ns);
-	return status;
-}
-
-/* The options that a remount cannot change, each in one spelling. all: also
- * those that were not given. */
-static void list_settings(const struct options *options, bool all,
-			  char text[MOUNTCTL_TEXT_BYTES])
-{
-	char commit[40] = "";
-	char timeout[40] = "";
-	char cache[40] = "";
-	char attr_timeout[40] = "";
-	char subdir[MOUNTCTL_TEXT_BYTES / 2] = "";
-
-	if (all || options->commit != NULL)
-		snprintf(commit, sizeof(commit), "commit=%" PRId64 ",",
-			 options->commit_ns / NS_PER_SEC);
-	if (all || options->timeout != NULL)
-		snprintf(timeout, sizeof(timeout), "timeout=%" PRId64 "ms,",
-			 options->timeout_ns / NS_PER_MS);
-	if (all || options->cache != NULL)
-		snprintf(cache, sizeof(cache), "cache=%" PRIu64 ",",
-			 options->cache_bytes);
-	if (all || options->attr_timeout != NULL)
-		snprintf(attr_timeout, sizeof(attr_timeout), "attr_timeout=%g,",
-			 options->attr_timeout_s);
-	if (all || options->subdir != NULL)
-		snprintf(subdir, sizeof(subdir), "subdir=%.1000s,",
-			 options->subdir != NULL ? options->subdir : "/");
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s", commit,
-		 timeout, cache, attr_timeout, subdir,
-		 options->lease > 0	    ? "lease,"
-		 : all || options->lease < 0 ? "nolease,"
-					     : "",
-		 options->nosuspend ? "nosuspend," : "",
-		 options->attr_writeback ? "attr_writeback," : "",
-		 options->sync_dio ? "sync_dio," : "",
-		 options->inotify ? "inotify," : "",
-		 options->others != NULL ? options->others : "");
 }
 
 static int open_notify(const struct options *options, struct raftfs *fs,
@@ -641,8 +340,7 @@ static bool start_leases(struct mount *mount)
 	return true;
 }
 
-static int mount_and_serve(struct fuse_args *args,
-			   const struct options *options, struct mount *mount,
+static int mount_and_serve(struct options *options, struct mount *mount,
 			   struct inotify_thread *notify)
 {
 	int status = EXIT_FAILURE;
@@ -652,7 +350,7 @@ static int mount_and_serve(struct fuse_args *args,
 	if (options->inotify)
 		event_replay_ops(&ops);
 	struct fuse_session *session =
-		fuse_session_new(args, &ops, sizeof(ops), mount);
+		fuse_session_new(&options->args, &ops, sizeof(ops), mount);
 
 	if (session == NULL)
 		return EXIT_USAGE;
@@ -684,7 +382,7 @@ static int mount_and_serve(struct fuse_args *args,
 		goto handlers;
 	}
 	readahead_init(&mount->readahead, options->mountpoint);
-	list_settings(options, true, ctl.settings);
+	options_list_settings(options, true, ctl.settings);
 	mountctl_open(&ctl, options->mountpoint, fuse_session_fd(session));
 	status = serve(mount, notify, &ctl, options);
 	leases_stop(&mount->leases);
@@ -703,38 +401,15 @@ destroy:
 	return status;
 }
 
-static int check(const struct options *options, int parsed)
-{
-	if (options->help) {
-		usage(stdout);
-		return EXIT_SUCCESS;
-	}
-	if (options->version) {
-		printf("raftfs-mount " RAFTFS_VERSION ", libfuse %s\n",
-		       fuse_pkgversion());
-		return EXIT_SUCCESS;
-	}
-	if (parsed != 0 || options->where == NULL) {
-		usage(stderr);
-		return EXIT_USAGE;
-	}
-	if (options->mountpoint == NULL) {
-		fprintf(stderr, "raftfs-mount: no mount point given\n");
-		usage(stderr);
-		return EXIT_USAGE;
-	}
-	return -1;
-}
-
 static int remount(const struct options *options)
 {
 	char settings[MOUNTCTL_TEXT_BYTES];
 
-	list_settings(options, false, settings);
+	options_list_settings(options, false, settings);
 	return remount_run(options->mountpoint, options->flags, settings);
 }
 
-static int mount_anew(struct fuse_args *args, struct options *options)
+static int mount_anew(struct options *options)
 {
 	static struct mount mount; /* large */
 	struct inotify_thread notify = {.fs = NULL};
@@ -769,7 +444,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	if (status == EXIT_SUCCESS)
 		deleg_init(&mount.deleg, &mount.cache, &mount.files, commit_ns);
 	if (status == EXIT_SUCCESS &&
-	    add_defaults(args, options, mount.anonymous) != 0)
+	    !options_add_defaults(options, mount.anonymous))
 		status = EXIT_FAILURE;
 	overlay_init(&mount.overlay, mount.fs, &mount.files);
 	lockops_init(&mount);
@@ -779,7 +454,7 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 	if (status == EXIT_SUCCESS && options->inotify)
 		status = open_notify(options, mount.fs, &notify);
 	if (status == EXIT_SUCCESS)
-		status = mount_and_serve(args, options, &mount, &notify);
+		status = mount_and_serve(options, &mount, &notify);
 	inotify_thread_close(&notify);
 	chunk_fds_fini(&mount.chunk_fds);
 	cache_fini(&mount.cache);
@@ -790,32 +465,14 @@ static int mount_anew(struct fuse_args *args, struct options *options)
 
 static int mount_main(int argc, char **argv)
 {
-	struct fuse_args args = FUSE_ARGS_INIT(argc, argv);
-	struct options options = {.flags = MOUNTFLAGS_DEFAULT};
-	int parsed =
-		fuse_opt_parse(&args, &options, option_table, take_argument);
-	int status = check(&options, parsed);
+	struct options options;
+	int status;
 
-	if (status >= 0)
-		goto out;
-	status = read_values(&options);
-	if (status == EXIT_SUCCESS)
-		status = options.flags & MS_REMOUNT
-				 ? remount(&options)
-				 : mount_anew(&args, &options);
-out:
-	free(options.where);
-	free(options.typed);
-	free(options.config);
-	free(options.cache);
-	free(options.commit);
-	free(options.attr_timeout);
-	free(options.subdir);
+	if (options_parse(argc, argv, &options, &status))
+		status = options.flags & MS_REMOUNT ? remount(&options)
+						    : mount_anew(&options);
 	log_set_node(NULL);
-	free(options.mountpoint);
-	free(options.others);
-	free(options.timeout);
-	fuse_opt_free_args(&args);
+	options_free(&options);
 	return status;
 }
 
