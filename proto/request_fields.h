@@ -12,6 +12,24 @@
 
 #include "proto/files.pb-c.h"
 
+/* The shortest life that a client can ask for. A renewal is due after a third,
+ * and a leader may stand still for 3 s without noticing it (GRACE_GAP_NS). */
+#define REQUEST_SESSION_MIN_MS 6000u
+
+/* OP_OPEN_SESSION: the wanted life; 0: the node's session_timeout. Nodes up to
+ * 0.9 ignore it. The reply says what the session has got. */
+static inline void request_set_session_ms(DistributedFs__FileRequest *request,
+					  uint64_t life_ms)
+{
+	request->length = life_ms;
+}
+
+static inline uint64_t
+request_session_ms(const DistributedFs__FileRequest *request)
+{
+	return request->length;
+}
+
 /* OP_SETTLE: the log index up to which open orphans are pinned. */
 static inline void
 request_set_settled_index(DistributedFs__FileRequest *request,

@@ -17,6 +17,7 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/session/locks.h"
+#include "storaged/core/session/orphans.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/sessions.h"
 #include "storaged/log/read_barrier.h"
@@ -54,8 +55,8 @@ struct housekeeping {
 	uint64_t ticks;
 	bool caught_up;
 	bool catching_up;
-	bool expiring_sessions;
 	bool taking_trash_out;
+	uint32_t expiring_sessions;
 	uint32_t expiring_grants;
 	int64_t started_raw_ns;
 	struct grace grace;
@@ -119,17 +120,36 @@ void housekeeping_restart(struct housekeeping *housekeeping)
 /* --- sessions --- */
 
 struct overdue {
+	const struct grace *grace;
+	int64_t timeout_ns;
 	int64_t now_ns;
-	bool any;
+	uint64_t sessions[OVERDUE_MAX];
+	uint32_t count;
 };
 
 static bool session_overdue(void *ctx, const struct query_session *session)
 {
 	struct overdue *overdue = ctx;
 
-	overdue->any |= units_add_sat(session->renewed_ts_ns,
-				      session->lease_ns) < overdue->now_ns;
-	return !overdue->any;
+	if (units_add_sat(session->renewed_ts_ns, session->lease_ns) <
+		    overdue->now_ns &&
+	    grace_is_over(overdue->grace, session->lease_ns,
+			  overdue->timeout_ns))
+		overdue->sessions[overdue->count++] = session->session;
+	return overdue->count < OVERDUE_MAX;
+}
+
+/* EXPIRE_SESSIONS releases all pins in one entry. A session with many of them
+ * waits for END_OVERDUE, which spreads that work (F26). */
+static void spare_large_sessions(struct kv *kv, struct overdue *overdue)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < overdue->count; i++)
+		if (!orphans_pins_exceed(kv, overdue->sessions[i],
+					 SESSIONS_REAP_IDLE))
+			overdue->sessions[kept++] = overdue->sessions[i];
+	overdue->count = kept;
 }
 
 static void expire_sessions(struct housekeeping *housekeeping);
@@ -139,21 +159,41 @@ static void on_sessions_expired(void *ctx, enum rfs_err err,
 {
 	struct housekeeping *housekeeping = ctx;
 
-	housekeeping->expiring_sessions = false;
+	housekeeping->expiring_sessions--;
 	if (err == RFS_ERR_OK && result->op == COMMAND_END_OVERDUE &&
 	    result->value == SESSIONS_OVERDUE_MAX)
 		expire_sessions(housekeeping);
 }
 
+/* Session 0 stands for all that are overdue. */
+static void propose_end(struct housekeeping *housekeeping, uint64_t session)
+{
+	const struct housekeeping_deps *deps = &housekeeping->deps;
+	struct command command = {.op = COMMAND_EXPIRE_SESSIONS,
+				  .target = session};
+
+	if (session == 0 &&
+	    cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
+		command.op = COMMAND_END_OVERDUE;
+	housekeeping->expiring_sessions++;
+	submit_command(deps->submit, &command, on_sessions_expired,
+		       housekeeping);
+}
+
+/* Short sessions are ended by name while the others still have their grace. */
 static void expire_sessions(struct housekeeping *housekeeping)
 {
 	const struct housekeeping_deps *deps = &housekeeping->deps;
-	struct command command = {.op = COMMAND_END_OVERDUE};
-	struct overdue overdue = {0};
+	struct overdue overdue = {
+		.grace = &housekeeping->grace,
+		.timeout_ns = deps->rt->config->storage.session_timeout_ns,
+	};
+	const bool ends_all =
+		grace_is_over(overdue.grace, INT64_MAX, overdue.timeout_ns);
 	struct query_state state;
 	struct kv kv;
 
-	if (housekeeping->expiring_sessions ||
+	if (housekeeping->expiring_sessions > 0 ||
 	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	enum rfs_err err = query_state(&kv, &state);
@@ -161,14 +201,15 @@ static void expire_sessions(struct housekeeping *housekeeping)
 		overdue.now_ns = runtime_log_now_ns(deps->rt, state.ts_ns);
 		err = query_sessions(&kv, session_overdue, &overdue);
 	}
+	if (!ends_all)
+		spare_large_sessions(&kv, &overdue);
 	state_end_read(deps->state, &kv);
-	if (err != RFS_ERR_OK || !overdue.any)
+	if (err != RFS_ERR_OK || overdue.count == 0)
 		return;
-	if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
-		command.op = COMMAND_EXPIRE_SESSIONS;
-	housekeeping->expiring_sessions = true;
-	submit_command(deps->submit, &command, on_sessions_expired,
-		       housekeeping);
+	if (ends_all)
+		propose_end(housekeeping, 0);
+	for (uint32_t i = 0; !ends_all && i < overdue.count; i++)
+		propose_end(housekeeping, overdue.sessions[i]);
 }
 
 /* --- grants --- */
@@ -374,9 +415,10 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	watch_disk(deps);
 	catch_up(housekeeping);
 	housekeeping->events->tick(housekeeping->ctx, leads);
-	/* Clients renew every third of the timeout. */
-	if (grace_is_over(&housekeeping->grace, leads, clock_raw_ns(),
-			  deps->rt->config->storage.session_timeout_ns / 2))
+	/* A node that still replays its log answers no renewal. */
+	grace_tick(&housekeeping->grace, leads && housekeeping->caught_up,
+		   clock_raw_ns());
+	if (leads)
 		expire_sessions(housekeeping);
 	if (leads)
 		take_trash_out(housekeeping);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -212,6 +213,9 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 		dial.until_raw_ns = now_ns + DIAL_MIN_NS;
 	if (until_ns > now_ns + DIAL_MAX_NS)
 		dial.until_raw_ns = now_ns + DIAL_MAX_NS;
+	if (channel->inflight.session.id != 0)
+		dial.again_ns = MAX(channel->inflight.session.life_ns / 5,
+				    DIAL_MIN_NS);
 	for (size_t i = 0; i < channel->endpoints.count; i++)
 		dial.avoid[i] = inflight_avoids(&channel->inflight, i, now_ns);
 	link_init(&dial.link);
@@ -441,6 +445,8 @@ static void pump(struct channel *channel, int64_t until_ns)
 	int fd = channel->link.fd;
 	bool writable = channel->inflight.sending != NULL;
 
+	if (until_ns == CHANNEL_NO_LIMIT)
+		poll_ns = CHANNEL_ASK_NS;
 	if (due_ns - now_ns < poll_ns)
 		poll_ns = due_ns - now_ns;
 	pthread_mutex_unlock(&channel->lock);
@@ -474,31 +480,73 @@ void channel_unlock(struct channel *channel)
 	unlock_and_save(channel);
 }
 
+static bool has_no_limit(const struct channel *channel, const struct call *call)
+{
+	return call->deadline_ns == CHANNEL_NO_LIMIT &&
+	       channel->gives_up != NULL;
+}
+
+/* Pump once, or sleep until `changed` is signalled. */
+static void await_event(struct channel *channel, const struct call *call,
+			pthread_cond_t *changed)
+{
+	struct timespec until;
+
+	if (!channel->pumping) {
+		pump(channel, call->deadline_ns);
+	} else if (!has_no_limit(channel, call)) {
+		pthread_cond_wait(changed, &channel->lock);
+	} else {
+		clock_gettime(CLOCK_MONOTONIC, &until);
+		const int64_t ns = units_from_timespec(until) + CHANNEL_ASK_NS;
+
+		until = (struct timespec){ns / NS_PER_SEC, ns % NS_PER_SEC};
+		(void)pthread_cond_clockwait(changed, &channel->lock,
+					     CLOCK_MONOTONIC, &until);
+	}
+}
+
+/* The lock is given up meanwhile. */
+static void limit_if_unwanted(struct channel *channel, struct call *call,
+			      int64_t since_ns)
+{
+	if (!has_no_limit(channel, call) || call->state == CALL_DONE ||
+	    clock_raw_ns() - since_ns < CHANNEL_ASK_NS)
+		return;
+	pthread_mutex_unlock(&channel->lock);
+	const bool gives_up = channel->gives_up(call);
+
+	pthread_mutex_lock(&channel->lock);
+	if (!gives_up)
+		return;
+	call->deadline_ns = clock_raw_ns();
+	wake(channel);
+}
+
 static void pump_or_sleep(struct channel *channel, struct call *call)
 {
 	pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 
-	if (!channel->pumping) {
-		pump(channel, call->deadline_ns);
-		return;
-	}
-	call->waiter = &changed;
-	pthread_cond_wait(&changed, &channel->lock);
+	call->waiter = channel->pumping ? &changed : NULL;
+	await_event(channel, call, &changed);
 	call->waiter = NULL;
 	pthread_cond_destroy(&changed);
+	limit_if_unwanted(channel, call, call->begun_ns);
 }
 
 enum rfs_err channel_await_room(struct channel *channel, struct call *call)
 {
 	int64_t slowed_ns = channel->inflight.slowed_ns;
+	int64_t since_ns = 0;
 
 	while (!inflight_has_room(&channel->inflight, call)) {
-		if (clock_raw_ns() >= call->deadline_ns)
+		const int64_t now_ns = clock_raw_ns();
+
+		if (now_ns >= call->deadline_ns)
 			return RFS_ERR_TIMEDOUT;
-		if (!channel->pumping)
-			pump(channel, call->deadline_ns);
-		else
-			pthread_cond_wait(&channel->room, &channel->lock);
+		since_ns = since_ns != 0 ? since_ns : now_ns;
+		await_event(channel, call, &channel->room);
+		limit_if_unwanted(channel, call, since_ns);
 		call->deadline_ns =
 			units_add_sat(call->deadline_ns,
 				      channel->inflight.slowed_ns - slowed_ns);

@@ -21,6 +21,11 @@
 
 #define CHANNEL_REASON_MAX CALL_REASON_MAX
 
+/* The time limit, and the deadline, of a call that waits for ever. */
+#define CHANNEL_NO_LIMIT INT64_MAX
+/* The pause between two questions whether such a wait is still wanted. */
+#define CHANNEL_ASK_NS INT64_C(250000000)
+
 struct channel {
 	pthread_mutex_t lock; /* everything below */
 	struct inflight inflight;
@@ -49,6 +54,10 @@ struct channel {
 	void *node_stops_ctx;
 	_Atomic bool node_stops; /* it has said so on this link */
 	bool flushed;		 /* since then */
+
+	/* Asked by the thread that waits for a call without a limit, and not under
+	 * the lock. True ends the call as its deadline would. May be NULL. */
+	bool (*_Atomic gives_up)(const struct call *call);
 };
 
 RFS_MUST_USE enum rfs_err channel_init(struct channel *channel,

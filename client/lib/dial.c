@@ -264,6 +264,7 @@ static struct attempt *find_best(struct round *round)
 
 static struct attempt *wait_for_best(struct round *round)
 {
+	const int64_t again_ns = round->dial->again_ns;
 	int64_t until_ns = round->dial->until_raw_ns;
 	ev_timer limit;
 
@@ -278,6 +279,9 @@ static struct attempt *wait_for_best(struct round *round)
 		if (best->outcome >= OUTCOME_AVOIDED &&
 		    now_ns + OTHERS_NS < until_ns)
 			until_ns = now_ns + OTHERS_NS;
+		if (best->outcome > OUTCOME_PENDING && again_ns != 0 &&
+		    now_ns + again_ns < until_ns)
+			until_ns = now_ns + again_ns;
 		ev_now_update(round->loop);
 		ev_timer_init(&limit, on_time,
 			      (double)(until_ns - now_ns) / NS_PER_SEC, 0);

@@ -29,6 +29,10 @@ struct dial {
 	struct known known;	      /* its members are the endpoints */
 	bool avoid[CONFIG_NODES_MAX]; /* taken only if no other answers */
 	int64_t until_raw_ns;
+	/* After a node has failed, wait only so long for the silent ones: it
+	 * may be back by then, and a session must be renewed. 0: no such limit.
+	 */
+	int64_t again_ns;
 	size_t index; /* the endpoint that wins among equals; then the chosen */
 	/* The answer. */
 	struct link link; /* the caller's after OK */

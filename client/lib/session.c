@@ -14,7 +14,9 @@
 #include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
 #include "common/os/clock.h"
+#include "common/os/log.h"
 #include "common/units.h"
+#include "proto/request_fields.h"
 
 #define CLOSE_LIMIT_NS	NS_PER_SEC
 #define UMOUNT_LIMIT_NS NS_PER_SEC
@@ -251,10 +253,34 @@ static void start_keeper(struct raftfs *fs)
 			pthread_create(&fs->keeper, NULL, keeper, fs) == 0;
 }
 
+static void open_call_init(const struct raftfs *fs, struct call *call,
+			   int64_t deadline_ns)
+{
+	lease_call_init(call, 0, deadline_ns);
+	call->request.flags = fs->flags;
+	request_set_session_ms(&call->request,
+			       (uint64_t)(fs->wanted_life_ns / NS_PER_MS));
+}
+
+static void warn_of_other_life(const struct raftfs *fs)
+{
+	const int64_t wanted_ms = fs->wanted_life_ns / NS_PER_MS;
+	const int64_t life_ms = session_life_ns(fs) / NS_PER_MS;
+
+	if (wanted_ms != 0 && life_ms != wanted_ms)
+		log_warn("session=%gs has no effect: %s; the session lasts %gs",
+			 (double)wanted_ms / 1000,
+			 life_ms < wanted_ms
+				 ? "the cluster's session_timeout is shorter"
+				 : "the node runs a release before 0.10",
+			 (double)life_ms / 1000);
+}
+
 static void adopt_session(struct raftfs *fs, const struct call *call)
 {
 	fs->keeps_files = call->reply->keeps_files;
 	lease_granted(fs, call);
+	warn_of_other_life(fs);
 	start_keeper(fs);
 }
 
@@ -267,10 +293,9 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 	pthread_mutex_lock(&fs->opening);
 	if (session_in_use(fs) != 0)
 		goto out;
-	lease_call_init(&call, 0, wanting->deadline_ns);
+	open_call_init(fs, &call, wanting->deadline_ns);
 	call.request.uid = wanting->request.uid;
 	call.request.gid = wanting->request.gid;
-	call.request.flags = fs->flags;
 	err = session_run_plain(fs, &call);
 	if (err == RFS_ERR_OK)
 		adopt_session(fs, &call);
@@ -298,8 +323,7 @@ void session_upgrade(struct raftfs *fs, int64_t deadline_ns)
 	struct call call;
 
 	pthread_mutex_lock(&fs->opening);
-	lease_call_init(&call, 0, deadline_ns);
-	call.request.flags = fs->flags;
+	open_call_init(fs, &call, deadline_ns);
 	enum rfs_err err = session_run_plain(fs, &call);
 
 	if (err == RFS_ERR_OK && call.reply->keeps_files)

@@ -36,6 +36,7 @@ struct raftfs {
 	pthread_t keeper;
 	int stop_fd;	 /* eventfd: keeper, stop */
 	uint32_t flags;	 /* enum SessionFlag: of every session opened */
+	int64_t wanted_life_ns; /* of every session opened; 0: the cluster's */
 	_Atomic bool keeps_files; /* the session in use does */
 	/* Called by the keeper thread, twice a second. NULL: nothing to do. */
 	void (*_Atomic turn)(struct raftfs *fs);

@@ -23,6 +23,7 @@
 #include "client/mount/setup/options.h"
 #include "client/mount/setup/remount.h"
 #include "client/mount/base/fuse_compat.h"
+#include "client/mount/base/hard.h"
 #include "client/mount/setup/sleep_hook.h"
 #include "client/mount/setup/unmount.h"
 #include "client/mount/setup/watcher.h"
@@ -119,6 +120,7 @@ static int connect_cluster(const struct options *options, struct raftfs **fs)
 	}
 	channel_set_hosts(&(*fs)->channel, &options->source.hosts);
 	raftfs_set_timeout(*fs, timeout_ns);
+	(*fs)->wanted_life_ns = options->session_ns;
 	if (connect_within(*fs, options->wait ? timeout_ns : 0) == RFS_ERR_OK)
 		return EXIT_SUCCESS;
 	fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
@@ -266,6 +268,8 @@ static int serve(struct mount *mount, struct inotify_thread *notify,
 	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
 	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
 	mask_ending_signals(SIG_BLOCK);
+	if (options->hard > 0)
+		hard_start(mount->fs, mount->session);
 	if (mount->leases.is_enabled)
 		guard_leases(mount, ctl, options);
 	commit_when_node_stops(mount);
@@ -275,6 +279,7 @@ static int serve(struct mount *mount, struct inotify_thread *notify,
 	int result = fuse_session_loop_mt(mount->session, config);
 
 	mask_ending_signals(SIG_BLOCK);
+	hard_end();
 	fuse_loop_cfg_destroy(config);
 	/* A positive result is the signal that asked us to end. */
 	return result < 0 ? EXIT_FAILURE : EXIT_SUCCESS;

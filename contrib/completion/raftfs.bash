@@ -210,6 +210,7 @@ _raftfs_mount() {
 		[[ $cur != *,* ]] || before=${cur%,*},
 		mapfile -t COMPREPLY < <(compgen -P "$before" -W 'lease nolease nosuspend
 			commit= cache= timeout= attr_timeout= attr_writeback sync_dio
+			hard soft session=
 			subdir= inotify remount ro noatime _netdev' -- "${cur##*,}")
 		[[ ${COMPREPLY[*]} != *= ]] || compopt -o nospace
 		;;

@@ -31,6 +31,8 @@
 #include "storaged/server/space.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/upload.h"
+#include "proto/request_fields.h"
+#include "storaged/time/grace.h"
 
 #define TRIES_MAX 5
 #define STORE	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE)
@@ -100,7 +102,6 @@ static void reply_result(struct request *request,
 			 const struct machine_result *result)
 {
 	const struct mutation_deps *deps = deps_of(request);
-	const int64_t timeout_ns = deps->rt->config->storage.session_timeout_ns;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	DistributedFs__FileAttr attr = DISTRIBUTED_FS__FILE_ATTR__INIT;
 
@@ -120,7 +121,8 @@ static void reply_result(struct request *request,
 	if (result->op == COMMAND_BATCH)
 		reply.value = lacks_room(deps);
 	if (command_opens_session(result->op))
-		reply.session_timeout_ms = (uint64_t)(timeout_ns / NS_PER_MS);
+		reply.session_timeout_ms =
+			(uint64_t)(request->command->lease_ns / NS_PER_MS);
 	if (reply.err != RFS_ERR_OK)
 		reply.reason = (char *)rfs_err_text(result->err);
 	if (result->err == RFS_ERR_OK && !result->existed &&
@@ -625,7 +627,9 @@ static enum rfs_err make_command(struct request *request)
 	    cluster_applies(deps->cluster, COMMAND_VERSION_KEEPERS))
 		command->op = COMMAND_OPEN_KEEPER;
 	command->node = runtime_self(deps->rt);
-	command->lease_ns = deps->rt->config->storage.session_timeout_ns;
+	command->lease_ns =
+		grace_life_ns(request_session_ms(asked),
+			      deps->rt->config->storage.session_timeout_ns);
 	command->name.data = (const uint8_t *)label;
 	command->name.bytes = strlen(label);
 	return command_check(command);

@@ -22,9 +22,17 @@ struct grace {
 	int64_t since_raw_ns; /* leading without a gap; 0: not leading */
 };
 
-/* To be called every second. True: this node has led, and run, for needed_ns.
+/* To be called every second. */
+void grace_tick(struct grace *grace, bool leads, int64_t raw_ns);
+
+/* Has this node led, and run, long enough to end a session with this life?
+ * timeout_ns is storage.session_timeout. It never needs more than half of that.
  */
-bool grace_is_over(struct grace *grace, bool leads, int64_t raw_ns,
-		   int64_t needed_ns);
+bool grace_is_over(const struct grace *grace, int64_t life_ns,
+		   int64_t timeout_ns);
+
+/* The life of a new session. A client can only shorten it, because a silent
+ * session delays other clients. wanted_ms 0: it has no wish. */
+int64_t grace_life_ns(uint64_t wanted_ms, int64_t timeout_ns);
 
 #endif

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/capability.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,10 @@
 #define ARGUMENTS	4u
 #define SLEEP_TRIES	2000u
 #define SLEEP_PERIOD_US 1000u
+
+/* The list of groups comes before the signals. */
+#define STATUS_BYTES	   16384u
+#define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
 
 static ssize_t read_proc(pid_t thread, const char *file, uint64_t offset,
 			 char *text, size_t room)
@@ -109,6 +114,36 @@ bool caller_changes_name(pid_t thread, const char *name)
 		    path_ends_with(thread, arguments[i], name))
 			return true;
 	return false;
+}
+
+static uint64_t signals_in(const char *status, const char *field)
+{
+	const char *line = strstr(status, field);
+
+	return line != NULL ? strtoull(line + strlen(field), NULL, 16) : 0;
+}
+
+/* Linux marks each thread of a killed process with SIGKILL. A thread that
+ * already closes its files has only the original signal, in the shared set.
+ * The file "stat" would block while the thread closes files in execve(2). */
+bool caller_is_killed(pid_t thread)
+{
+	const uint64_t ending = SIGNAL_BIT(SIGKILL) | SIGNAL_BIT(SIGTERM) |
+				SIGNAL_BIT(SIGINT) | SIGNAL_BIT(SIGHUP) |
+				SIGNAL_BIT(SIGQUIT);
+	char status[STATUS_BYTES];
+
+	if (thread == 0 ||
+	    read_proc(thread, "status", 0, status, sizeof(status)) <= 0 ||
+	    strstr(status, "\nCapInh:") == NULL)
+		return false;
+	const uint64_t pending = signals_in(status, "\nSigPnd:") |
+				 signals_in(status, "\nShdPnd:");
+	const uint64_t handled = signals_in(status, "\nSigBlk:") |
+				 signals_in(status, "\nSigIgn:") |
+				 signals_in(status, "\nSigCgt:");
+
+	return (pending & ending & ~handled) != 0;
 }
 
 bool caller_overrides_modes(pid_t thread)

@@ -12,6 +12,7 @@
 #include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/delegation/deleg_user.h"
 #include "client/mount/file/orphans.h"
+#include "client/mount/base/hard.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/core/auth/permissions.h"
@@ -21,12 +22,34 @@
 
 /* --- waiting for the cluster: rules H3, H7 and H9 --- */
 
+/* Under the lock, which is given up meanwhile. TIMEDOUT. */
+static enum rfs_err settle_without_limit(struct deleg_state *deleg,
+					 uint64_t change)
+{
+	int64_t ask_raw_ns = clock_raw_ns() + CHANNEL_ASK_NS;
+
+	while (!deleg_core_is_settled(&deleg->core, change)) {
+		if (deleg_state_wait(deleg, ask_raw_ns))
+			continue;
+		deleg_state_unlock(deleg);
+		const bool gives_up = hard_is_overdue();
+
+		deleg_state_lock(deleg);
+		if (gives_up)
+			return RFS_ERR_TIMEDOUT;
+		ask_raw_ns = clock_raw_ns() + CHANNEL_ASK_NS;
+	}
+	return RFS_ERR_OK;
+}
+
 /* Under the lock. TIMEDOUT. */
 static enum rfs_err settle(struct deleg_state *deleg, uint64_t change,
 			   int64_t deadline_raw_ns)
 {
 	const int64_t before_ns = session_slowed_ns(deleg->fs);
 
+	if (deadline_raw_ns == CHANNEL_NO_LIMIT)
+		return settle_without_limit(deleg, change);
 	while (!deleg_core_is_settled(&deleg->core, change)) {
 		const int64_t slowed_ns = session_slowed_ns(deleg->fs);
 

@@ -16,8 +16,10 @@
 #include "common/units.h"
 #include "common/value.h"
 #include "common/version.h"
+#include "proto/request_fields.h"
 
 #define COMMIT_SECONDS_MAX 300
+#define SESSION_MAX_NS	   (86400 * NS_PER_SEC)
 
 static const struct fuse_opt option_table[] = {
 	{"-f", offsetof(struct options, foreground), 1},
@@ -29,6 +31,9 @@ static const struct fuse_opt option_table[] = {
 	{"--version", offsetof(struct options, version), 1},
 	{"attr_timeout=%s", offsetof(struct options, attr_timeout), 0},
 	{"timeout=%s", offsetof(struct options, timeout), 0},
+	{"session=%s", offsetof(struct options, session), 0},
+	{"hard", offsetof(struct options, hard), 1},
+	{"soft", offsetof(struct options, hard), -1},
 	{"cache=%s", offsetof(struct options, cache), 0},
 	{"commit=%s", offsetof(struct options, commit), 0},
 	{"config=%s", offsetof(struct options, config), 0},
@@ -109,6 +114,11 @@ static void usage(FILE *out)
 		"names for T\n"
 		"                      (0: every look asks the cluster)\n"
 		"  -o timeout=T        fail a request after T (30s)\n"
+		"  -o hard             let requests wait out an outage "
+		"(default: soft)\n"
+		"  -o session=T        free this mount's locks after a silence "
+		"of T\n"
+		"                      (the cluster's session_timeout)\n"
 		"  -o cache=SIZE       memory for names and attributes "
 		"(64MiB; 0: none)\n"
 		"  -o commit=SECONDS   answer changes before they are on a "
@@ -201,6 +211,15 @@ static int read_timeout(const struct options *options, int64_t *timeout_ns)
 	return refuse_value("timeout", options->timeout);
 }
 
+static int read_session(struct options *options)
+{
+	if (options->session == NULL ||
+	    value_duration(options->session, REQUEST_SESSION_MIN_MS * NS_PER_MS,
+			   SESSION_MAX_NS, &options->session_ns))
+		return EXIT_SUCCESS;
+	return refuse_value("session", options->session);
+}
+
 /* FUSE users write a huge number for "for ever", so none is too large. */
 static int read_attr_timeout(struct options *options)
 {
@@ -245,6 +264,8 @@ static int read_values(struct options *options)
 		status = read_commit(options, &options->commit_ns);
 	if (status == EXIT_SUCCESS)
 		status = read_timeout(options, &options->timeout_ns);
+	if (status == EXIT_SUCCESS)
+		status = read_session(options);
 	return status;
 }
 
@@ -253,6 +274,7 @@ void options_list_settings(const struct options *options, bool all,
 {
 	char commit[40] = "";
 	char timeout[40] = "";
+	char session[40] = "";
 	char cache[40] = "";
 	char attr_timeout[40] = "";
 	char subdir[MOUNTCTL_TEXT_BYTES / 2] = "";
@@ -263,6 +285,9 @@ void options_list_settings(const struct options *options, bool all,
 	if (all || options->timeout != NULL)
 		snprintf(timeout, sizeof(timeout), "timeout=%" PRId64 "ms,",
 			 options->timeout_ns / NS_PER_MS);
+	if (options->session != NULL)
+		snprintf(session, sizeof(session), "session=%" PRId64 "ms,",
+			 options->session_ns / NS_PER_MS);
 	if (all || options->cache != NULL)
 		snprintf(cache, sizeof(cache), "cache=%" PRIu64 ",",
 			 options->cache_bytes);
@@ -272,8 +297,11 @@ void options_list_settings(const struct options *options, bool all,
 	if (all || options->subdir != NULL)
 		snprintf(subdir, sizeof(subdir), "subdir=%.1000s,",
 			 options->subdir != NULL ? options->subdir : "/");
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s", commit,
-		 timeout, cache, attr_timeout, subdir,
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s%s%s",
+		 commit, timeout, session, cache, attr_timeout, subdir,
+		 options->hard > 0	    ? "hard,"
+		 : all || options->hard < 0 ? "soft,"
+					    : "",
 		 options->lease > 0	     ? "lease,"
 		 : all || options->lease < 0 ? "nolease,"
 					     : "",
@@ -331,5 +359,6 @@ void options_free(struct options *options)
 	free(options->mountpoint);
 	free(options->others);
 	free(options->timeout);
+	free(options->session);
 	fuse_opt_free_args(&options->args);
 }

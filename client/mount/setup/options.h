@@ -18,6 +18,7 @@ struct options {
 	char *config;	  /* for such a source */
 	char *mountpoint; /* canonical after find_mountpoint() */
 	char *timeout;
+	char *session;
 	char *cache;
 	char *commit;
 	char *subdir; /* NULL: the root that the connection sees */
@@ -30,6 +31,7 @@ struct options {
 	int attr_writeback;
 	int sync_dio;
 	int lease; /* 1: lease; -1: nolease; 0: neither was given */
+	int hard;  /* 1: hard; -1: soft; 0: neither was given */
 	int nosuspend;
 	int wait;	     /* for a node that is still starting */
 	unsigned long flags; /* of mount(2) */
@@ -39,6 +41,7 @@ struct options {
 
 	/* Of the texts above. */
 	int64_t timeout_ns;
+	int64_t session_ns; /* 0: the cluster's session_timeout */
 	uint64_t cache_bytes;
 	int64_t commit_ns;
 	double attr_timeout_s;

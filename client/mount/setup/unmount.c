@@ -18,6 +18,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "common/value.h"
 
 #define EXIT_USAGE    2
 #define FORCED_NS     (5 * NS_PER_SEC)	 /* -f waits no longer */
@@ -30,6 +31,7 @@ struct order {
 	const char *path;
 	char flags[16]; /* for umount(8) */
 	bool force;
+	bool lazy;
 };
 
 /* At shutdown nobody reads standard error. */
@@ -93,6 +95,18 @@ static bool take_verdict(const struct order *order, struct mountctl_link *link)
 	if (strcmp(reply, MOUNTCTL_ENDED) == 0)
 		mountctl_await_exit(link, EXIT_LIMIT_NS);
 	return true;
+}
+
+/* The time limit of a hard mount counts again after the unmount. So it commits
+ * first, however long that takes; a signal to this process leaves it mounted.
+ */
+static bool commit_if_hard(const struct order *order, struct mountctl_link link)
+{
+	if (order->force || order->lazy ||
+	    !mountinfo_lists(link.settings, "hard"))
+		return true;
+	link.limit_ns = VALUE_DURATION_MAX_NS;
+	return take_verdict(order, &link);
 }
 
 /* For this program, open(2) waits only a second for a node:
@@ -159,11 +173,13 @@ static bool unmount(const struct order *order, const struct mountinfo *info)
 		report(LOG_LEVEL_ERROR, order->path,
 		       "the mount's process does not answer; its last changes "
 		       "may not be committed");
+	else
+		committed = commit_if_hard(order, link);
 	const bool unmounted = run_umount(order);
 
 	/* Also if the mount is busy: the host may be shutting down. */
 	if (found == MOUNTCTL_ANSWERS) {
-		committed = take_verdict(order, &link);
+		committed = take_verdict(order, &link) && committed;
 		close(link.fd);
 	}
 	return unmounted && committed;
@@ -182,6 +198,7 @@ static bool parse(int argc, char **argv, struct order *order)
 			order->flags[strlen(order->flags)] = (char)letter;
 	}
 	order->force = strchr(order->flags, 'f') != NULL;
+	order->lazy = strchr(order->flags, 'l') != NULL;
 	order->path = argv[optind];
 	return optind == argc - 1;
 }

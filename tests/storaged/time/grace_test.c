@@ -7,15 +7,22 @@
 
 #include "storaged/time/grace.h"
 
-#define NEEDED_NS (30 * NS_PER_SEC)
+#define TIMEOUT_NS (60 * NS_PER_SEC)
 
 /* One call a second; how many until it is over, at most 100. */
+static int seconds_for(struct grace *grace, int64_t *raw_ns, int64_t life_ns)
+{
+	for (int i = 0; i < 100; i++, *raw_ns += NS_PER_SEC) {
+		grace_tick(grace, true, *raw_ns);
+		if (grace_is_over(grace, life_ns, TIMEOUT_NS))
+			return i;
+	}
+	return 100;
+}
+
 static int seconds_until_over(struct grace *grace, int64_t *raw_ns)
 {
-	for (int i = 0; i < 100; i++, *raw_ns += NS_PER_SEC)
-		if (grace_is_over(grace, true, *raw_ns, NEEDED_NS))
-			return i;
-	return 100;
+	return seconds_for(grace, raw_ns, TIMEOUT_NS);
 }
 
 static void a_new_leader_gives_clients_time(void **state)
@@ -24,12 +31,36 @@ static void a_new_leader_gives_clients_time(void **state)
 	int64_t raw_ns = 500 * NS_PER_SEC;
 
 	(void)state;
-	assert_false(grace_is_over(&grace, false, raw_ns, NEEDED_NS));
+	grace_tick(&grace, false, raw_ns);
+	assert_false(grace_is_over(&grace, TIMEOUT_NS, TIMEOUT_NS));
 	raw_ns += 1000 * NS_PER_SEC;
 	assert_int_equal(seconds_until_over(&grace, &raw_ns), 30);
-	assert_true(grace_is_over(&grace, true, raw_ns, NEEDED_NS));
-	assert_false(grace_is_over(&grace, false, raw_ns, NEEDED_NS));
+	assert_int_equal(seconds_until_over(&grace, &raw_ns), 0);
+	grace_tick(&grace, false, raw_ns);
+	assert_false(grace_is_over(&grace, TIMEOUT_NS, TIMEOUT_NS));
 	assert_int_equal(seconds_until_over(&grace, &raw_ns), 30);
+}
+
+static void a_short_session_has_a_short_grace(void **state)
+{
+	struct grace grace = {0};
+	int64_t raw_ns = 500 * NS_PER_SEC;
+
+	(void)state;
+	assert_int_equal(seconds_for(&grace, &raw_ns, 10 * NS_PER_SEC), 8);
+	assert_false(grace_is_over(&grace, TIMEOUT_NS, TIMEOUT_NS));
+	assert_int_equal(seconds_for(&grace, &raw_ns, INT64_MAX), 22);
+}
+
+static void a_client_can_only_shorten_its_session(void **state)
+{
+	(void)state;
+	assert_int_equal(grace_life_ns(0, TIMEOUT_NS), TIMEOUT_NS);
+	assert_int_equal(grace_life_ns(10000, TIMEOUT_NS), 10 * NS_PER_SEC);
+	assert_int_equal(grace_life_ns(1, TIMEOUT_NS), 6 * NS_PER_SEC);
+	assert_int_equal(grace_life_ns(1, NS_PER_SEC), NS_PER_SEC);
+	assert_int_equal(grace_life_ns(60001, TIMEOUT_NS), TIMEOUT_NS);
+	assert_int_equal(grace_life_ns(UINT64_MAX, TIMEOUT_NS), TIMEOUT_NS);
 }
 
 static void a_leader_that_was_stopped_gives_clients_time_again(void **state)
@@ -47,6 +78,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_leader_gives_clients_time),
+		cmocka_unit_test(a_short_session_has_a_short_grace),
+		cmocka_unit_test(a_client_can_only_shorten_its_session),
 		cmocka_unit_test(
 			a_leader_that_was_stopped_gives_clients_time_again),
 	};
