@@ -22,6 +22,10 @@ HOSTS_DEPS := debootstrap systemd-container git iproute2 nftables
 KERNEL_DEPS := qemu-system-x86 e2fsprogs debian-archive-keyring
 # besides, for `make check-objects`
 OBJECTS_DEPS := curl e2fsprogs faketime iproute2 jq nftables openssl python3 util-linux
+# besides, for `make check-containers`; Debian 13 has the command docker in docker-cli
+CONTAINERS_DEPS := busybox-static containerd curl docker.io etcd-server iproute2 jq nftables \
+	openssl podman runc sqlite3 util-linux \
+	$(if $(shell grep -s '^12' /etc/debian_version),,docker-cli)
 # besides, for `make check-arm64`
 ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio xz-utils
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere

@@ -13,6 +13,7 @@ help:
 	@echo 'make check-kernels  tests of the mount on Linux 6.1 and 6.12 in qemu (KERNELS)'
 	@echo 'make check-databases  SQLite and PostgreSQL while leaders and mounts are killed (FSX)'
 	@echo 'make check-objects  file data in a real S3 server (TESTS; FULL=1: 10 GiB)'
+	@echo 'make check-containers  volumes under real Kubernetes, Nomad, Docker, podman (PARTS)'
 	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
 	@echo 'make format                             for new C files'
@@ -99,6 +100,14 @@ bench-objects: objects-server
 objects-server:
 	@sh tests/deps.sh $(RUN_DEPS) $(OBJECTS_DEPS)
 	@B=$B sh tests/objects/install.sh
+
+.PHONY: check-containers container-tools
+check-containers: container-tools
+	@$(MAKE) --no-print-directory -j2 installable
+	@B=$B bash tests/containers/run.sh
+
+container-tools:
+	@sh tests/containers/install.sh $(RUN_DEPS) $(CONTAINERS_DEPS)
 
 .PHONY: check-arm64
 check-arm64:

@@ -1,0 +1,46 @@
+#!/bin/sh
+# Install the Debian packages that are named, and start none of their services. Then
+# install Kubernetes, Nomad and Docker Compose from conda-forge into $TOOLS.
+set -eu
+# shellcheck source=tests/containers/tools.sh
+. tests/containers/tools.sh
+
+is_installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
+
+# A dockerd of the host would change the firewall and switch forwarding on. A masked
+# unit cannot start, and RUNLEVEL=1 has that effect on an init script.
+units=
+is_installed etcd-server || units="$units etcd.service"
+is_installed containerd || units="$units containerd.service"
+is_installed docker.io || units="$units docker.service docker.socket"
+is_installed podman || units="$units podman.service podman.socket podman-restart.service \
+	podman-auto-update.service podman-auto-update.timer"
+for other in docker-ce containerd.io; do
+	is_installed $other || continue
+	echo "Debian's docker.io and containerd would replace $other: use another machine" >&2
+	exit 1
+done
+# shellcheck disable=SC2086 # a list of units
+if [ -n "$units" ] && [ -d /run/systemd/system ]; then
+	as_root systemctl mask --quiet $units
+	echo "masked, so that they do not start:" $units
+fi
+RUNLEVEL=1 sh tests/deps.sh "$@"
+
+mkdir -p "${TOOLS%/*}"
+exec 9>"$TOOLS.lock"
+flock 9
+missing=
+for program in kube-apiserver kubelet kubectl nomad docker-compose; do
+	[ -x "$TOOLS/bin/$program" ] || missing="$missing $program"
+done
+[ -n "$missing" ] || exit 0
+if ! command -v micromamba >/dev/null; then
+	echo "$TOOLS/bin lacks$missing: install micromamba, or put them there" >&2
+	exit 1
+fi
+action=create
+[ ! -d "$TOOLS/conda-meta" ] || action=install
+micromamba $action -q -y -p "$TOOLS" -c conda-forge kubernetes-server=1.34 \
+	kubernetes-node=1.34 kubernetes-client=1.34 nomad docker-compose
