@@ -213,6 +213,7 @@ check-mutants:
 clean:
 	rm -rf $B
 
+-include client/volume/volume.mk
 -include tests/targets.mk contrib/install.mk bpf/bpf.mk client/grpc/grpc.mk \
 	client/monitor/monitor.mk
 # Only below the folders that mirror the sources: $B also holds other builds, which
