@@ -52,6 +52,7 @@ needs() { # program...
 client_conf() { # N
 	printf 'self = "h%s"\nkey_file = "%s"\n' "$1" "$W/n$1/node.key"
 	node_conf 1 | sed -n '/^cluster/,/^}/p; /^node /,/^}/p'
+	grep "^client h$1 " <<<"$extra_conf"
 }
 
 cluster() { # nodes [hosts]
