@@ -110,7 +110,7 @@ join_cgroups() { # N
 remove_cgroups() { # N
 	local dir
 	for dir in "${CGROUPS[@]/%/-h$1}"; do
-		[ ! -d "$dir" ] || find "$dir" -depth -type d -delete || return
+		[ ! -d "$dir" ] || find "$dir" -depth -type d -delete || return 1
 	done
 }
 
