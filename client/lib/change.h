@@ -76,4 +76,7 @@ static inline bool change_write_is_plain(const struct change_write *write)
 struct raftfs_pending *change_write_begin(struct raftfs *fs,
 					  const struct change_write *write);
 
+/* As channel_try_end(). raftfs_write_end() must follow in any case. */
+bool change_write_try_end(struct raftfs_pending *pending);
+
 #endif

@@ -486,24 +486,28 @@ static bool has_no_limit(const struct channel *channel, const struct call *call)
 	       channel->gives_up != NULL;
 }
 
+static void sleep_briefly(struct channel *channel, pthread_cond_t *changed)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	const int64_t until_ns = units_from_timespec(until) + CHANNEL_ASK_NS;
+
+	until = (struct timespec){until_ns / NS_PER_SEC, until_ns % NS_PER_SEC};
+	(void)pthread_cond_clockwait(changed, &channel->lock, CLOCK_MONOTONIC,
+				     &until);
+}
+
 /* Pump once, or sleep until `changed` is signalled. */
 static void await_event(struct channel *channel, const struct call *call,
 			pthread_cond_t *changed)
 {
-	struct timespec until;
-
-	if (!channel->pumping) {
+	if (!channel->pumping)
 		pump(channel, call->deadline_ns);
-	} else if (!has_no_limit(channel, call)) {
+	else if (has_no_limit(channel, call))
+		sleep_briefly(channel, changed);
+	else
 		pthread_cond_wait(changed, &channel->lock);
-	} else {
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		const int64_t ns = units_from_timespec(until) + CHANNEL_ASK_NS;
-
-		until = (struct timespec){ns / NS_PER_SEC, ns % NS_PER_SEC};
-		(void)pthread_cond_clockwait(changed, &channel->lock,
-					     CLOCK_MONOTONIC, &until);
-	}
 }
 
 /* The lock is given up meanwhile. */
@@ -589,6 +593,19 @@ void channel_flush(struct channel *channel, struct call *call)
 	while (call->state == CALL_WAITING || call->state == CALL_SENDING)
 		pump_or_sleep(channel, call);
 	channel_unlock(channel);
+}
+
+bool channel_try_end(struct channel *channel, struct call *call)
+{
+	const int64_t until_ns = clock_raw_ns() + CHANNEL_ASK_NS;
+
+	pthread_mutex_lock(&channel->lock);
+	while (call->state != CALL_DONE && clock_raw_ns() < until_ns)
+		pump_or_sleep(channel, call);
+	const bool is_done = call->state == CALL_DONE;
+
+	channel_unlock(channel);
+	return is_done;
 }
 
 void channel_buffers(struct channel *channel, void (*on_node_stops)(void *ctx),

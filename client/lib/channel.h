@@ -93,6 +93,10 @@ void channel_unlock(struct channel *channel);
  * that do something else before they wait for the answer. */
 void channel_flush(struct channel *channel, struct call *call);
 
+/* Wait about CHANNEL_ASK_NS for a call without a limit. False: it is still in
+ * flight. */
+bool channel_try_end(struct channel *channel, struct call *call);
+
 /* The program keeps changes back. A node that is about to stop
  * then waits for channel_flushed(), for a limited time. on_node_stops() is
  * called under the channel's lock, by the thread that pumps. */

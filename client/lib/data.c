@@ -162,6 +162,12 @@ struct raftfs_pending *raftfs_write_begin(struct raftfs *fs,
 				      });
 }
 
+bool change_write_try_end(struct raftfs_pending *pending)
+{
+	return pending->fs == NULL ||
+	       channel_try_end(&pending->fs->channel, &pending->call);
+}
+
 enum rfs_err raftfs_write_end(struct raftfs_pending *pending)
 {
 	enum rfs_err err = pending->fs != NULL

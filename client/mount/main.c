@@ -1,6 +1,7 @@
 /* raftfs-mount: mount a cluster's file tree. */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -249,6 +250,14 @@ static void guard_leases(struct mount *mount, const struct mountctl *ctl,
 	watcher_start(options->mountpoint);
 }
 
+/* If all threads wait, none reads the device and learns of an unmount. */
+static bool has_ended(void *session)
+{
+	struct pollfd device = {.fd = fuse_session_fd(session)};
+
+	return fuse_session_exited(session) || poll(&device, 1, 0) > 0;
+}
+
 static int serve(struct mount *mount, struct inotify_thread *notify,
 		 struct mountctl *ctl, const struct options *options)
 {
@@ -269,7 +278,7 @@ static int serve(struct mount *mount, struct inotify_thread *notify,
 	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
 	mask_ending_signals(SIG_BLOCK);
 	if (options->hard > 0)
-		hard_start(mount->fs, mount->session);
+		hard_start(mount->fs, has_ended, mount->session);
 	if (mount->leases.is_enabled)
 		guard_leases(mount, ctl, options);
 	commit_when_node_stops(mount);

@@ -5,6 +5,7 @@ EXCHANGE = 'client/lib/core/exchange.c'
 LEASE = 'client/lib/core/session_lease.c'
 LOCKCALL = 'client/lib/core/lockcall.c'
 APPLOCK = 'client/lib/core/applock.c'
+GRACE = 'storaged/time/grace.c'
 LOCKFILE = 'client/mount/core/lockfile.c'
 
 MUTANTS = {
@@ -41,6 +42,12 @@ MUTANTS = {
                        'if (false) return ask(applock, LOCKCALL_CANCEL,'),
     'applock-late-grant': (APPLOCK, 'granted ? RFS_ERR_OK : applock->err', 'applock->err'),
     'applock-doubt': (APPLOCK, 'step->applock->in_doubt = true;', ''),
+    # F32: a client counts on the life that the log has, and a new leader waits for it.
+    'session-life-told': ('storaged/server/mutation.c', 'request->command->lease_ns / NS_PER_MS',
+                          'deps->rt->config->storage.session_timeout_ns / NS_PER_MS'),
+    'session-life-longer': (GRACE, '|| life_ms >= (uint64_t)(timeout_ns / NS_PER_MS)', ''),
+    'session-life-least': (GRACE, 'MAX(wanted_ms, REQUEST_SESSION_MIN_MS)', 'wanted_ms'),
+    'session-life-grace': (GRACE, 'life_ns / 4 * 3', 'life_ns / 100'),
     # F16, F20, F21 and F31 in the mount.
     'lockfile-confirm': (LOCKFILE, 'return ask(file, LOCKCALL_CONFIRM, NULL, end_doubt);',
                          'return end_doubt(file, RFS_ERR_OK);'),
@@ -74,5 +81,6 @@ ASKED |= {
     'session-busy-copy': 'storaged/loop_test',
     'session-lagging-node': 'storaged/server/mutation_test',
 }
+ASKED |= dict.fromkeys(['session-life-longer', 'session-life-least', 'session-life-grace'], 'storaged/time/grace_test')
 # The simulator does not end without this rule.
 ASKED['session-lease'] = 'client/lib/core/exchange_test'

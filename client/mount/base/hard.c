@@ -1,10 +1,6 @@
 /* Decides when a wait without a time limit ends all the same. */
 #include "client/mount/base/hard.h"
 
-#define FUSE_USE_VERSION 312
-
-#include <fuse3/fuse_lowlevel.h>
-#include <poll.h>
 #include <stdatomic.h>
 
 #include "client/lib/asker.h"
@@ -17,54 +13,51 @@
 
 static struct {
 	struct raftfs *_Atomic fs; /* NULL: the mount is soft */
-	struct fuse_session *session;
+	hard_has_ended *has_ended;
+	void *ctx;
 	int64_t timeout_ns;
 	_Atomic int64_t until_raw_ns; /* 0: the mount has not ended */
 } hard;
 
-bool hard_is_on(void)
+static _Thread_local bool has_own_calls;
+
+void hard_start(struct raftfs *fs, hard_has_ended *has_ended, void *ctx)
 {
-	return hard.fs != NULL;
+	hard.has_ended = has_ended;
+	hard.ctx = ctx;
+	hard.timeout_ns = fs->timeout_ns;
+	hard.fs = fs;
+	fs->channel.gives_up = hard_gives_up;
+	raftfs_set_timeout(fs, CHANNEL_NO_LIMIT);
 }
 
 void hard_end(void)
 {
 	int64_t unset = 0;
 
-	if (hard_is_on() &&
+	if (hard.fs != NULL &&
 	    atomic_compare_exchange_strong(
 		    &hard.until_raw_ns, &unset,
 		    units_add_sat(clock_raw_ns(), hard.timeout_ns)))
 		raftfs_set_timeout(hard.fs, hard.timeout_ns);
 }
 
-/* libfuse's loop returns only after its threads, so they must notice the end.
- * If all of them wait, none reads the device and learns of an unmount. */
-bool hard_is_overdue(void)
+bool hard_is_on(void)
 {
-	if (!hard_is_on())
-		return false;
-	if (hard.until_raw_ns == 0) {
-		struct pollfd device = {.fd = fuse_session_fd(hard.session)};
-
-		if (!fuse_session_exited(hard.session) &&
-		    poll(&device, 1, 0) <= 0)
-			return false;
-		hard_end();
-	}
-	return clock_raw_ns() >= hard.until_raw_ns;
+	return hard.fs != NULL && hard.until_raw_ns == 0;
 }
 
-bool hard_gives_up(void)
+void hard_mark_own_calls(bool are_own)
 {
-	return hard_is_on() &&
-	       (hard_is_overdue() || caller_is_killed(asker_thread()));
+	has_own_calls = are_own;
 }
 
 /* Other changes may carry what living programs have written, or belong to the
- * whole mount. */
+ * whole mount. Such a change may also be what waits for a new session. */
 static bool concerns_only_caller(const struct call *call)
 {
+	if (call == NULL || has_own_calls)
+		return true;
 	switch (call->request.op) {
 	case OP(CREATE):
 	case OP(MKDIR):
@@ -74,9 +67,12 @@ static bool concerns_only_caller(const struct call *call)
 	case OP(UNLINK):
 	case OP(RMDIR):
 	case OP(RENAME):
+	case OP(HOLD):
+	case OP(HOLD_LEASED):
+	case OP(HOLD_NUMBERS):
+	case OP(HOLD_FILE):
 		return true;
 	case OP(OPEN_SESSION):
-	case OP(RENEW_SESSION):
 	case OP(LOCKS):
 		return false;
 	default:
@@ -84,16 +80,15 @@ static bool concerns_only_caller(const struct call *call)
 	}
 }
 
-static bool gives_up_call(const struct call *call)
+/* libfuse's loop returns only after its threads, so they must notice the end.
+ */
+bool hard_gives_up(const struct call *call)
 {
-	return concerns_only_caller(call) ? hard_gives_up() : hard_is_overdue();
-}
-
-void hard_start(struct raftfs *fs, struct fuse_session *session)
-{
-	hard.session = session;
-	hard.timeout_ns = fs->timeout_ns;
-	hard.fs = fs;
-	fs->channel.gives_up = gives_up_call;
-	raftfs_set_timeout(fs, CHANNEL_NO_LIMIT);
+	if (hard.fs == NULL)
+		return false;
+	if (hard.until_raw_ns == 0 && hard.has_ended(hard.ctx))
+		hard_end();
+	if (hard.until_raw_ns != 0 && clock_raw_ns() >= hard.until_raw_ns)
+		return true;
+	return concerns_only_caller(call) && caller_is_killed(asker_thread());
 }

@@ -16,23 +16,29 @@
 
 #include <stdbool.h>
 
-struct fuse_session;
+struct call;
 struct raftfs;
 
-/* Removes the time limit of fs. Call it before requests are served. */
-void hard_start(struct raftfs *fs, struct fuse_session *session);
+/* Says whether a signal or an unmount has ended the mount. Any thread calls it.
+ */
+typedef bool hard_has_ended(void *ctx);
 
-/* No more requests are served: the time limit counts again, from now on. Call
- * it before the device is closed. */
+/* Removes the time limit of fs. Call it before requests are served. */
+void hard_start(struct raftfs *fs, hard_has_ended *has_ended, void *ctx);
+
+/* No more requests are served: the time limit counts again, from now on, and
+ * has_ended() is no longer asked. */
 void hard_end(void);
 
+/* Do calls that begin now wait without a limit? */
 bool hard_is_on(void);
 
-/* Has the mount ended, and its time limit passed since? */
-bool hard_is_overdue(void);
+/* Should this thread stop its wait? `call` is the one that would fail, or NULL
+ * if only the caller's request would. This is slow, so ask only after a wait.
+ */
+bool hard_gives_up(const struct call *call);
 
-/* Should this thread stop a wait that it can leave without harm? It is slow, so
- * ask it only every CHANNEL_ASK_NS. */
-bool hard_gives_up(void);
+/* While this is set, the calls of this thread concern only its caller. */
+void hard_mark_own_calls(bool are_own);
 
 #endif

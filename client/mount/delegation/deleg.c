@@ -24,7 +24,8 @@
 
 /* Under the lock, which is given up meanwhile. TIMEDOUT. */
 static enum rfs_err settle_without_limit(struct deleg_state *deleg,
-					 uint64_t change)
+					 uint64_t change,
+					 const struct call *call)
 {
 	int64_t ask_raw_ns = clock_raw_ns() + CHANNEL_ASK_NS;
 
@@ -32,7 +33,7 @@ static enum rfs_err settle_without_limit(struct deleg_state *deleg,
 		if (deleg_state_wait(deleg, ask_raw_ns))
 			continue;
 		deleg_state_unlock(deleg);
-		const bool gives_up = hard_is_overdue();
+		const bool gives_up = hard_gives_up(call);
 
 		deleg_state_lock(deleg);
 		if (gives_up)
@@ -42,14 +43,17 @@ static enum rfs_err settle_without_limit(struct deleg_state *deleg,
 	return RFS_ERR_OK;
 }
 
-/* Under the lock. TIMEDOUT. */
+/* Under the lock. TIMEDOUT. `call` waits for this, if it is not NULL. */
 static enum rfs_err settle(struct deleg_state *deleg, uint64_t change,
-			   int64_t deadline_raw_ns)
+			   const struct call *call)
 {
+	const int64_t deadline_raw_ns =
+		call != NULL ? call->deadline_ns
+			     : session_deadline_ns(deleg->fs);
 	const int64_t before_ns = session_slowed_ns(deleg->fs);
 
 	if (deadline_raw_ns == CHANNEL_NO_LIMIT)
-		return settle_without_limit(deleg, change);
+		return settle_without_limit(deleg, change, call);
 	while (!deleg_core_is_settled(&deleg->core, change)) {
 		const int64_t slowed_ns = session_slowed_ns(deleg->fs);
 
@@ -64,8 +68,7 @@ static enum rfs_err settle(struct deleg_state *deleg, uint64_t change,
 
 static enum rfs_err settle_all(struct deleg_state *deleg)
 {
-	return settle(deleg, deleg_core_sync(&deleg->core),
-		      session_deadline_ns(deleg->fs));
+	return settle(deleg, deleg_core_sync(&deleg->core), NULL);
 }
 
 enum rfs_err deleg_sync(struct deleg_state *deleg)
@@ -87,7 +90,7 @@ static enum rfs_err before_call(void *ctx, const struct call *call)
 	const struct deleg_core_barrier barrier = deleg_core_barrier_begin(
 		&deleg->core, &call->request, call->mutation);
 
-	(void)settle(deleg, barrier.change, call->deadline_ns);
+	(void)settle(deleg, barrier.change, call);
 	const enum rfs_err err = deleg_core_barrier_end(&deleg->core, &barrier);
 
 	deleg_state_unlock(deleg);
@@ -227,7 +230,11 @@ bool deleg_finish(struct deleg_state *deleg)
 	const uint64_t loss_count = core->losses.count;
 
 	deleg_core_stop(core);
-	(void)settle(deleg, deleg_core_sync(core), INT64_MAX);
+	const uint64_t last = deleg_core_sync(core);
+
+	/* The batch under way ends by its own time limit. */
+	while (!deleg_core_is_settled(core, last))
+		(void)deleg_state_wait(deleg, INT64_MAX);
 	const bool sent = core->losses.count == loss_count;
 
 	deleg_state_unlock(deleg);

@@ -59,6 +59,9 @@ struct files {
 
 	/* Closed files in which a write failed after the last flush. */
 	_Atomic unsigned int unreported;
+	/* How many requests of killed programs have left writes in flight, and
+	 * how many of those a later commit has covered (F33). */
+	_Atomic uint64_t left_count, left_committed;
 	struct flush_queue flushes; /* of the whole mount */
 
 	/* Make the kernel drop the pages it holds of an inode: they show data

@@ -10,6 +10,7 @@
 #include "client/lib/asker.h"
 #include "client/lib/session.h"
 #include "client/mount/base/condwait.h"
+#include "client/mount/base/hard.h"
 #include "client/mount/file/lateattr.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -725,11 +726,13 @@ static enum rfs_err write_now(struct write_cache *cache,
 	if (err != RFS_ERR_OK)
 		return err;
 	unlock_to_send(cache);
+	hard_mark_own_calls(true);
 	err = write->append
 		      ? raftfs_append(cache->fs, write->who, cache->ino,
 				      write->data, write->bytes)
 		      : raftfs_write(cache->fs, write->who, cache->ino,
 				     write->offset, write->data, write->bytes);
+	hard_mark_own_calls(false);
 	lock_after_sending(cache);
 	if (err == RFS_ERR_OK)
 		note_own_change(cache);
@@ -859,6 +862,104 @@ enum rfs_err write_cache_drain(struct write_cache *cache)
 
 	pthread_mutex_unlock(&cache->lock);
 	return err;
+}
+
+/* --- waits that a killed program leaves, while its requests go on --- */
+
+static struct write_cache_sent *find_oldest(struct write_cache *cache)
+{
+	struct write_cache_sent *oldest = NULL;
+
+	for (size_t i = 0; cache->sent != NULL && i < WRITE_CACHE_WIDTH; i++) {
+		struct write_cache_sent *sent = &cache->sent[i];
+
+		if (sent->state != WRITE_CACHE_FREE &&
+		    (oldest == NULL || sent->number < oldest->number))
+			oldest = sent;
+	}
+	return oldest;
+}
+
+/* False: nothing has changed for CHANNEL_ASK_NS. */
+static bool try_settle(struct write_cache *cache, struct write_cache_sent *sent)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + CHANNEL_ASK_NS;
+
+	if (sent->state != WRITE_CACHE_SENT) {
+		(void)condwait_until(&cache->changed, &cache->lock,
+				     until_raw_ns);
+		return clock_raw_ns() < until_raw_ns;
+	}
+	sent->state = WRITE_CACHE_FETCHING;
+	pthread_mutex_unlock(&cache->lock);
+	const bool has_ended =
+		sent->large != NULL || change_write_try_end(sent->pending);
+
+	pthread_mutex_lock(&cache->lock);
+	if (has_ended) {
+		fetch(cache, sent);
+		return true;
+	}
+	sent->state = WRITE_CACHE_SENT;
+	pthread_cond_broadcast(&cache->changed);
+	return false;
+}
+
+/* As settle_until(). False: the caller has given up. */
+static bool settle_or_leave(struct write_cache *cache, uint64_t last)
+{
+	struct write_cache_sent *sent;
+	bool leaves = false;
+
+	while (!leaves && (sent = find_oldest(cache)) != NULL &&
+	       sent->number <= last) {
+		if (try_settle(cache, sent))
+			continue;
+		pthread_mutex_unlock(&cache->lock);
+		leaves = hard_gives_up(NULL);
+		pthread_mutex_lock(&cache->lock);
+	}
+	return !leaves;
+}
+
+bool write_cache_drain_or_leave(struct write_cache *cache)
+{
+	pthread_mutex_lock(&cache->lock);
+	const struct write_cache_sent *oldest = find_oldest(cache);
+	/* Sending may have to wait for these, and cannot be left. */
+	const bool is_stuck =
+		oldest != NULL &&
+		(cache->sending ||
+		 clock_raw_ns() - oldest->since_raw_ns > CHANNEL_ASK_NS ||
+		 cache->number - oldest->number + 1 >= WRITE_CACHE_SHARE);
+	bool stays = !is_stuck || settle_or_leave(cache, cache->number);
+
+	if (stays) {
+		send_in_turn(cache);
+		stays = settle_or_leave(cache, cache->number);
+	}
+	pthread_mutex_unlock(&cache->lock);
+	return stays;
+}
+
+/* It waits for the request that send_next() would wait for. */
+bool write_cache_make_room_or_leave(struct write_cache *cache,
+				    const struct write_cache_write *write)
+{
+	const uint64_t width = in_flight >= WRITE_CACHE_WIDTH
+				       ? WRITE_CACHE_SHARE
+				       : WRITE_CACHE_WIDTH;
+
+	pthread_mutex_lock(&cache->lock);
+	const uint64_t next = cache->number + 1;
+	const bool fills = write->append &&
+			   write->bytes > RAFTFS_WINDOW_BYTES - cache->bytes;
+	const bool stays = settle_or_leave(
+		cache, write->through || fills ? cache->number
+					       : next - MIN(next, width));
+
+	pthread_mutex_unlock(&cache->lock);
+	return stays;
 }
 
 /* The cluster said that nothing happened, or that is certain. */

@@ -188,6 +188,14 @@ bool write_cache_set_late(struct write_cache *cache,
  * Returns the first failure that came to light meanwhile. */
 enum rfs_err write_cache_drain(struct write_cache *cache);
 
+/* For a hard mount, before a drain or this write: do most of its waiting, but
+ * stop if hard_gives_up(). False: that happened, and all data stays on its way.
+ */
+RFS_MUST_USE bool write_cache_drain_or_leave(struct write_cache *cache);
+RFS_MUST_USE bool
+write_cache_make_room_or_leave(struct write_cache *cache,
+			       const struct write_cache_write *write);
+
 /* Drain, and say what this description has not heard yet. take: it has heard
  * it now (fsync); otherwise it will hear it again (the flush that comes with
  * each close(2), also by a child that ends and knows nothing of the writes).

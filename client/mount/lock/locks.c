@@ -10,6 +10,7 @@
 #include "client/lib/asker.h"
 #include "client/lib/locks.h"
 #include "client/lib/session.h"
+#include "client/mount/base/hard.h"
 #include "client/mount/base/condwait.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -320,6 +321,20 @@ static void log_notes(struct lockfile *file)
 	file->notes = 0;
 }
 
+/* A killed program stops waiting for the cluster, as at its time limit. */
+static void run_call(struct locks *locks, struct lockfile *file,
+		     struct request *request)
+{
+	const bool has_caller = request != NULL && request->req != NULL;
+
+	hard_mark_own_calls(has_caller);
+	locks_run(locks->fs, &file->call);
+	hard_mark_own_calls(false);
+	if (has_caller && lockcall_is_outage(file->call.err) &&
+	    hard_gives_up(NULL))
+		request->base.timeout_ns = 0;
+}
+
 static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 {
 	struct locks *locks = entry->locks;
@@ -330,7 +345,7 @@ static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 		asker_set(request->asker.uid, request->asker.gid,
 			  request->asker.pid);
 	if (need == LOCKFILE_NEEDS_CALL) {
-		locks_run(locks->fs, &file->call);
+		run_call(locks, file, request);
 	} else if (need == LOCKFILE_NEEDS_WRITE) {
 		locks->writer.write(locks->writer.ctx, file->ino);
 	} else if (need == LOCKFILE_NEEDS_FENCE) {

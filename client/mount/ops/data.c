@@ -9,6 +9,7 @@
 
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
+#include "client/mount/base/hard.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/may_open.h"
@@ -342,6 +343,20 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		files_close(&mount->files, mount->fs, handle_of(fi));
 }
 
+/* F33: a program may rely on the lock of one file for its writes to another. */
+static bool has_left_writes(const struct mount *mount)
+{
+	return mount->files.left_committed < mount->files.left_count;
+}
+
+static void commit_left_writes(struct mount *mount)
+{
+	const uint64_t left_count = mount->files.left_count;
+
+	if (has_left_writes(mount) && files_commit(&mount->files, NULL))
+		mount->files.left_committed = left_count;
+}
+
 void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of_background(req);
@@ -350,6 +365,7 @@ void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	 * owner of a lock must see what a mapping has written. */
 	if (mount->locks.count > 0 && (fi->flags & O_ACCMODE) != O_RDONLY)
 		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	commit_left_writes(mount);
 	locks_close(&mount->locks, ino, fi, true);
 	files_close(&mount->files, mount->fs, handle_of(fi));
 	fuse_reply_err(req, 0);
@@ -728,6 +744,11 @@ static enum rfs_err write_at_node(struct change *change)
 		write->through = !headroom_lets_wait(
 			&file->headroom, mount->fs, file->ino, write->bytes,
 			failures, &write->room_bytes);
+	if (hard_is_on() &&
+	    !write_cache_make_room_or_leave(&file->cache, write)) {
+		mount->files.left_count++;
+		return RFS_ERR_TIMEDOUT;
+	}
 	const enum rfs_err err = files_write(&mount->files, handle, write);
 
 	if (err == RFS_ERR_OK && write->through &&
@@ -801,12 +822,24 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 static enum rfs_err commit_written(struct mount *mount, struct handle *handle,
 				   bool take)
 {
-	answer_take(NULL);
 	enum rfs_err err = files_report(&mount->files, handle, take);
 
 	if (err == RFS_ERR_OK)
 		cache_changed(&mount->cache);
 	return err;
+}
+
+/* True: the caller was killed while it waited for its file, and has its answer.
+ */
+static bool leaves_drain(fuse_req_t req, struct mount *mount,
+			 struct handle *handle)
+{
+	answer_take(NULL); /* commit_written() wants only that of a write */
+	if (!hard_is_on() || write_cache_drain_or_leave(&handle->file->cache))
+		return false;
+	mount->files.left_count++;
+	fuse_reply_err(req, EINTR);
+	return true;
 }
 
 void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -815,6 +848,13 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	struct handle *handle = handle_of(fi);
 	enum rfs_err err = RFS_ERR_OK;
 
+	/* The locks of a killed program then end in data_release(). */
+	if (has_left_writes(mount) && hard_gives_up(NULL)) {
+		fuse_reply_err(req, EINTR);
+		return;
+	}
+	if (leaves_drain(req, mount, handle))
+		return;
 	if (handle->writable)
 		err = commit_written(mount, handle, false);
 	else /* The next owner of a lock must see what was written under it. */
@@ -834,6 +874,8 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
 	write_cache_end_record(&handle->file->cache);
+	if (leaves_drain(req, mount, handle))
+		return;
 	enum rfs_err err = commit_written(mount, handle, true);
 
 	if (err == RFS_ERR_OK)

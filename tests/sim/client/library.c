@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "proto/request_fields.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -256,6 +257,9 @@ static void ask_for_lease(struct library_task *task, uint64_t session,
 	struct call *call = library_call(task->library, OP(NONE));
 
 	session_lease_ask(call, session, port_boot_ns(task->library->port));
+	if (session == 0)
+		request_set_session_ms(&call->request,
+				       task->library->options.session_ms);
 	call->deadline_ns = task->deadline_ns;
 	run_plain(call, done, task);
 }

@@ -13,11 +13,12 @@
 #include "tests/sim/daemon/port.h"
 
 struct library_options {
-	const char *name;   /* must stay */
-	bool spared;	    /* as in port_options */
-	bool remote;	    /* the same */
-	int64_t timeout_ns; /* raftfs_set_timeout() */
-	uint32_t stale_ms;  /* raftfs_set_staleness() */
+	const char *name;    /* must stay */
+	bool spared;	     /* as in port_options */
+	bool remote;	     /* the same */
+	int64_t timeout_ns;  /* raftfs_set_timeout() */
+	uint32_t stale_ms;   /* raftfs_set_staleness() */
+	uint64_t session_ms; /* -o session; 0: not given */
 	uint32_t first_node;
 	bool one_node; /* it knows no other, like a mount on that node */
 	/* The chance that a node refuses a change with BUSY, as it does when

@@ -64,6 +64,10 @@ static struct library *new_library(struct client_process *process,
 		world_chance(world, 0.6)
 			? world_between(world, 100 * NS_PER_MS, NS_PER_SEC)
 			: world_between(world, life_ns / 2, 3 * life_ns);
+	/* Some wishes are outside the range that a node grants. */
+	if (is_mount && world_chance(world, 0.6))
+		options.session_ms =
+			(uint64_t)world_between(world, 4000, 11000);
 	options.stale_ms = world_chance(world, 0.3) ? 60000 : 0;
 	options.first_node =
 		(uint32_t)world_between(world, 0, world->node_count - 1);
