@@ -76,11 +76,11 @@ def check_library():
 
 
 def check_metrics():
+    page = "man/raftfs-metrics.7"
     code = read("client/cli/*metrics*.c") + read("client/monitor/*.c")
     rows = find(r'^\t(?:[A-Z_]+\(|\{METRICS_\w+,\s+)"\w+",\s+"(\w+)"', code)
     others = find(r'metrics_text_head\(\s*[\w>-]+,\s+"(\w+)"', code)
-    yield from differences("docs/METRICS.md",
-                           find(r"^\| `raftfs_(\w+)`", read("docs/METRICS.md")), rows + others)
+    yield from differences(page, find(r"^\.It Li raftfs_(\w+)", read(page)), rows + others)
 
 
 def check_formats():
