@@ -204,9 +204,69 @@ def check_cited_files():
                 yield f"{path}: there is no {name}"
 
 
+def check_faults():
+    """raftfs(7) lists each fault under its severity."""
+    text = find(r"^\.Sh FAULTS\n((?:(?!\.Sh).*\n)*)", read("man/raftfs.7"))[0]
+    listed = [(code, part.split()[0].upper()) for part in text.split("\n.Ss ")[1:]
+              for code in find(r"^\.It Dv (\w+)", part)]
+    yield from differences("man/raftfs.7", listed,
+                           find(r"^\tKIND\((\w+), (\w+),", read("client/cli/health/faults.c")))
+
+
+PAGES = fnmatch.filter(FILES, "docs/*.md")
+MANUAL = [path for path in PAGES if path.count("/") == 1]
+MANUAL_WORDS = 15000
+BLOCK = re.compile(r"^```(.*)\n(?:.*\n)*?```$", re.M)
+# These pages alone may say what another release does.
+RELEASE_PAGES = ("docs/internals/COMPATIBILITY.md", "man/raftfs.7")
+RELEASE = r"\b(?:[Rr]eleases?|before)\s+(0\.\d+(?:\.\d)?)\b(?!\s+m?s)"
+
+
+def check_size():
+    """The manual stays short, and the lines of all pages readable."""
+    words = sum(len(read(path).split()) for path in MANUAL)
+    if words > MANUAL_WORDS:
+        yield f"docs: {words} words, but at most {MANUAL_WORDS}; move some to man or internals"
+    for path in PAGES:
+        for line in BLOCK.sub("", read(path)).splitlines():
+            limit = 400 if line.startswith("|") else 120
+            if len(line) > limit:
+                yield f"{path}: more than {limit} characters: {line[:40]}"
+
+
+def check_present():
+    """Pages state the present, so they name no release by its number."""
+    for path in PAGES + fnmatch.filter(FILES, "man/*"):
+        if path not in RELEASE_PAGES:
+            for number in re.findall(RELEASE, read(path)):
+                yield f"{path}: release {number} belongs in {' or '.join(RELEASE_PAGES)}"
+
+
+def manual_blocks():
+    """Each block that needs a line in tests/manual.txt, as (page, heading, number)."""
+    for path in MANUAL:
+        heading, number = "", 0
+        for title, kind in re.findall(rf"^#+ (.*)|{BLOCK.pattern}", read(path), re.M):
+            heading, number = (title, 0) if title else (heading, number + 1)
+            if not title and kind not in ("sh", "text"):
+                yield os.path.basename(path), heading, str(number)
+
+
+def check_blocks():
+    """A test runs each block of the manual, or tests/manual.txt says why none can."""
+    path = "tests/manual.txt"
+    listed = []
+    for page, heading, numbers, test in find(r"^(\w.*?) \| (.*?) \| (.*?) \| (.*)", read(path)):
+        listed += [(page, heading, number) for number in numbers.split()]
+        if not re.match(r"not run: \w", test) and not (test in FILES and heading in read(test)):
+            yield f'{path}: {test} does not use "{heading}" of {page}'
+    yield from differences(path, listed, manual_blocks())
+
+
 def main():
     checks = (check_library, check_metrics, check_formats, check_options, check_rules,
-              check_evidence, check_cited_files)
+              check_evidence, check_cited_files, check_faults, check_size, check_present,
+              check_blocks)
     findings = [finding for check in checks for finding in check()]
     for finding in findings:
         print(finding)

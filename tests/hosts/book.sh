@@ -5,10 +5,10 @@
 
 names=('' n1 n2 n3 build7)
 
-block() { # section number
-	awk -v heading="## $1" -v n="$2" '/^## / { inside = $0 == heading }
-		inside && /^```/ { fences++; next } inside && fences == 2 * n - 1' docs/DEPLOY.md
-}
+# shellcheck source=tests/system/lib/manual.sh
+. tests/system/lib/manual.sh
+
+block() { manual_block DEPLOY.md "$@"; } # section number
 
 offer_packages() { # N new|old
 	rm -f "$W/host$1"/root/*.deb

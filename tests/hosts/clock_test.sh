@@ -4,6 +4,8 @@
 # the release. Its NTP server runs here, in a network namespace.
 # shellcheck source=tests/hosts/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/system/lib/manual.sh
+. tests/system/lib/manual.sh
 
 if [ "$(uname -m)" != x86_64 ]; then
 	skip "the host's clock on Debian $RELEASE" "the virtual machine is x86-64"
@@ -16,11 +18,14 @@ options+=" systemd.getty_auto=0 systemd.wants=guest.service"
 machine=(-accel tcg -cpu Westmere)
 ! grep -qwE "vmx|svm" /proc/cpuinfo || machine=(-accel kvm "${machine[@]}")
 
+# The host has no chrony to disable, and is not booted yet. The guest runs the last command.
+enable=$(manual_block CHRONY.md 'Replace chrony' 2 | sed -n '/^systemctl enable/s/ --now//p')
+
 make_root() {
 	cp -a "$HOSTS/fresh" "$root" && cp "$HOSTS"/new/raftfs[_-]*.deb "$root/root" &&
 		cp tests/hosts/clock_guest.sh "$root/root" &&
-		chroot "$root" sh -ec 'DEBIAN_FRONTEND=noninteractive apt-get install /root/*.deb
-			systemctl enable raftfs-follower raftfs-time-wait' &&
+		chroot "$root" sh -ec 'DEBIAN_FRONTEND=noninteractive apt-get install /root/*.deb' &&
+		chroot "$root" sh -ec "$enable" &&
 		mkdir -p "$root/etc/raftfs" "$W/files" && touch "$W/files/boot" &&
 		mkfs.ext4 -q -d "$W/files" "$W/disk" 4G
 }
@@ -41,7 +46,7 @@ world 1
 must "a kernel" bash tests/kernels/image.sh "$RELEASE" "$kernel"
 must "a root with the packages" make_root
 # The block of the manual. qemu shows its own loopback address as 10.0.2.2.
-awk '/^```/ { fences++; next } fences == 1' docs/CHRONY.md |
+manual_block CHRONY.md 'Replace chrony' 1 |
 	sed 's/servers = .*/servers = "10.0.2.2"/' >"$root/etc/raftfs/raftfs.conf"
 cat >"$root/etc/systemd/system/guest.service" <<-EOF
 	[Unit]

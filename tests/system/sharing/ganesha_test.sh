@@ -3,6 +3,8 @@
 # contrib/ganesha. The client is libnfs on host 4, which continues while node 1 dies.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/manual.sh
+. tests/system/lib/manual.sh
 
 needs_fuse
 if ! hash ganesha.nfsd rpcbind keepalived nfs-ls /usr/bin/systemctl 2>/dev/null; then
@@ -26,11 +28,18 @@ ganesha.nfsd -v | grep -q 'V[45]\.' ||
 # The hosts have no systemd.
 cat >"$W/etc/systemctl" <<-EOF
 	#!/bin/sh
-	[ "\$1" != stop ] || exit 0
-	[ "\$1" = restart ] || exit 1
-	exec setsid -f $(command -v ganesha.nfsd) -F -L /run/ganesha/log -f /run/ganesha.conf
+	case \$* in
+	'stop nfs-ganesha' | 'disable --now nfs-ganesha') ;;
+	'restart nfs-ganesha') exec setsid -f $(command -v ganesha.nfsd) -F -L /run/ganesha/log ;;
+	'restart keepalived') exec keepalived --dont-fork --log-console ;;
+	*) exit 1 ;;
+	esac
 EOF
 chmod 755 "$W/etc/systemctl"
+{
+	echo 'apt() { shift; dpkg -s "$@" >/dev/null; } # the packages must be there already'
+	manual_block SHARING.md 'Set up nfs-ganesha' 1
+} >"$W/etc/steps"
 
 # A host has its own /run, /mnt and processes, and all of them end with one kill.
 start_host() { # N
@@ -41,11 +50,13 @@ start_host() { # N
 		mount -t tmpfs -o mode=755 run /run
 		mkdir /run/ganesha /run/rpcbind
 		cp "$1"/../etc/* /run
+		for dir in /etc/ganesha /etc/keepalived /usr/share/doc; do mount -t tmpfs none $dir; done
+		install -D -m 644 -t /usr/share/doc/raftfs/examples/ganesha /run/*.conf
 		mount --bind /run/systemctl /usr/bin/systemctl
 		mount --bind "$1/ganesha" /run/ganesha
 		"$0" -o lease "$1/run/files.sock" /mnt
 		rpcbind
-		keepalived --dont-fork --log-console --use-file /run/keepalived.conf
+		sh -e /run/steps
 	' "$B/raftfs-mount" "$W/n$1" >"$W/host$1.log" 2>&1 &
 	host_pid[$1]=$!
 }
@@ -65,7 +76,6 @@ can_lock() {
 }
 
 mkdir "$W/mount" && "$B/raftfs-mount" "$W/n3/run/files.sock" "$W/mount" && mounts+=("$W/mount") &&
-	mkdir -m 700 "$W/mount/ganesha" && mkdir -m 1777 "$tree" &&
 	start_host 1 && wait_until 10 in_node 4 timeout 2 nfs-ls $v3
 ok "host 1 takes the address and serves NFS" $?
 # Both mounts exist at the same time, so their device numbers differ.

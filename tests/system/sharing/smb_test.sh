@@ -4,15 +4,17 @@
 # host fails during writes, and its service address moves to the second.
 # shellcheck source=tests/system/lib/helpers.sh
 . "$(dirname "$0")/../lib/helpers.sh"
+# shellcheck source=tests/system/lib/manual.sh
+. tests/system/lib/manual.sh
 
 PYTHON=/usr/bin/python3 # Debian's, which has the module
-if ! hash smbd smbclient 2>/dev/null || ! $PYTHON -c 'import smbc' 2>/dev/null; then
-	skip "$TEST" "needs samba, samba-vfs-modules, smbclient and python3-smbc"
+if ! hash smbd smbclient keepalived 2>/dev/null || ! $PYTHON -c 'import smbc' 2>/dev/null; then
+	skip "$TEST" "needs samba, samba-vfs-modules, smbclient, keepalived and python3-smbc"
 	exit 0
 fi
 export TZ=UTC LC_ALL=C.UTF-8
 SERVICE=100 # the last part of the service address
-ALICE=61001 BOB=61002
+ALICE=2001 BOB=61002
 user=alice
 declare -A mount_pid=() host_pid=()
 
@@ -32,12 +34,18 @@ start_host() { # N
 	mkdir -p "$W/host$1"/{log,lib/private,cache}
 	# shellcheck disable=SC2016 # for the inner shell
 	nsenter --net="/run/netns/$NS-n$1" unshare --mount --pid --kill-child --mount-proc sh -ec '
-		mount --bind contrib/samba/smb.conf /etc/samba/smb.conf
-		for name in passwd group; do mount --bind "$0/$name" /etc/$name; done
-		for name in log lib cache; do mount --bind "$0/host$1/$name" /var/$name/samba; done
+		for name in lib cache; do mount --bind "$0/host$1/$name" /var/$name/samba; done
+		mount -t tmpfs none /usr/share/doc
+		install -D -m 644 -t /usr/share/doc/raftfs/examples/samba contrib/samba/*
 		cd "$0"
 		mount -t tmpfs none /run
-		mkdir /run/samba
+		mkdir /run/samba /run/etc /run/etc/samba /run/etc/keepalived
+		cp -a /etc/alternatives /etc/ld.so.cache /etc/login.defs /etc/nsswitch.conf /etc/hosts \
+			passwd group /run/etc
+		mount --bind /run/etc /etc
+		mount -t tmpfs none /var/log # useradd writes there
+		mkdir /var/log/samba
+		mount --bind "host$1/log" /var/log/samba
 		mount --bind "m$1" /mnt
 		touch "host$1/up"
 		exec sleep infinity' "$W" "$1" &
@@ -52,6 +60,20 @@ stop_host() { # N [signal for its mount]
 		wait "${host_pid[$1]}" "${mount_pid[$1]}"
 	} 2>/dev/null
 	unset "host_pid[$1]"
+}
+
+# Runs a block of SHARING.md on host N. The packages must be there already, and the
+# commands for the second host run there afterwards, as the script "for-n2".
+follow() { # N heading number
+	local steps
+	steps=$(manual_block SHARING.md "$2" "$3") || return 1
+	# shellcheck disable=SC2016 # for the host's shell
+	printf 'secret\nsecret\n' | on "$1" env W="$W" bash -ec '
+		apt() { shift; dpkg -s "$@" >/dev/null; }
+		smbpasswd() { command smbpasswd -s "$@"; }
+		scp() { cp "${@/#n2:\/var\/lib\/samba/$W/host2/lib}"; }
+		ssh() { echo "${*:2}" >>"$W/for-$1"; }
+		'"$steps" >"$W/out" 2>&1 || ! cat "$W/out"
 }
 
 # Only SMB1 lets smbclient take locks.
@@ -104,12 +126,12 @@ start 1 2 3
 wait_until 60 serving
 ok "a leader is elected" $?
 printf '%s\n' root:x:0:0::/:/bin/sh nobody:x:65534:65534::/:/bin/false \
-	"alice:x:$ALICE:100::/:/bin/false" "bob:x:$BOB:100::/:/bin/false" >"$W/passwd"
+	"bob:x:$BOB:100::/:/bin/false" >"$W/passwd"
 printf '%s\n' root:x:0: users:x:100: nogroup:x:65534: >"$W/group"
 S=$W/m3/share # as a program on a third host sees it
 start_host 1 && start_host 2 && mount_tree "$W/n3/run/files.sock" "$W/m3" &&
-	on 1 install -d -m 2775 -g users /mnt/share && add_user alice &&
-	sid=$(on 1 net getlocalsid) && on 2 net setlocalsid "${sid##* }" &&
+	follow 1 'Set up Samba' 1 && follow 2 'Set up Samba' 1 && follow 1 'Set up Samba' 2 &&
+	on 2 sh -e "$W/for-n2" && sid=$(on 1 net getlocalsid) &&
 	for_each start_smbd 1 2 && wait_until 10 smb 1 ls && wait_until 10 smb 2 ls
 ok "both hosts serve the share to a user who was added on the first" $?
 user=bob says 2 ls LOGON_FAILURE && add_user bob && user=bob smb 2 ls
