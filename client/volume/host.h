@@ -25,8 +25,9 @@ struct volume_host {
 };
 
 /* Mounts the volume, and makes the directory if its parent exists. A mount that
- * is dead, or whose directory was deleted, is replaced: so call this before each
- * volume_host_bind(). A live mount keeps its options. `options` may be NULL.
+ * is dead, or whose directory was deleted, is replaced: so call this before
+ * each volume_host_bind(). A live mount keeps its options. `options` may be
+ * NULL.
  *
  * INVALID: an option is refused (core/options.h); EXIST: something else is
  * mounted there; TIMEDOUT: the cluster or the present mount does not answer. */
@@ -57,8 +58,8 @@ RFS_MUST_USE enum rfs_err volume_host_unmount(const struct volume_host *host,
 /* Checks a mount or bind within a few seconds, and gives its figures.
  *
  * NOENT: no volume is mounted there. The volume is unhealthy with CLOSED: the
- * mount is dead; TIMEDOUT: it does not answer; STALE: its directory was deleted;
- * IO. */
+ * mount is dead; TIMEDOUT: it does not answer; STALE: its directory was
+ * deleted; IO. */
 RFS_MUST_USE enum rfs_err volume_host_check(const struct volume_host *host,
 					    const char *path,
 					    struct volume_usage *usage);
@@ -66,8 +67,9 @@ RFS_MUST_USE enum rfs_err volume_host_check(const struct volume_host *host,
 /* Whether the mount table has a mount of this driver there, live or not. */
 bool volume_host_is_mounted(const struct volume_host *host, const char *path);
 
-/* Asks each mount of this driver to run host->program. Failures are logged. Call
- * it at the start, in a thread: each mount that hangs takes some seconds. */
+/* Asks each mount of this driver to run host->program. Failures are logged.
+ * Call it at the start, in a thread: each mount that hangs takes some seconds.
+ */
 void volume_host_upgrade(const struct volume_host *host);
 
 #endif

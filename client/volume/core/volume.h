@@ -81,7 +81,8 @@ bool volume_path_is_safe(const char *root, const char *path);
 /* Returns NULL, or why the request is invalid whatever the cluster has. */
 const char *volume_spec_fault(const struct volume_spec *spec);
 
-/* Returns NULL if `volume` satisfies the request, or else what differs. */
+/* Returns NULL if `volume` satisfies the request, or else what differs.
+ * spec->existing has the spelling of value_path(). */
 const char *volume_spec_conflict(const struct volume_spec *spec,
 				 const struct volume *volume);
 
