@@ -441,6 +441,18 @@ static bool is_of_hold(const struct command *command)
 	return op_class(command->op) == OP_CLASS_DELEGATION;
 }
 
+/* A hold recalls no other. Nor does the pin of a removed file: a mount that was
+ * restarted pins it while its dead process still has the hold (P7). */
+static bool needs_recall(struct kv *kv, const struct command *command)
+{
+	struct inode inode;
+
+	return !is_of_hold(command) &&
+	       (command->op != COMMAND_OPEN ||
+		inode_load(kv, command->ino, &inode) != RFS_ERR_OK ||
+		inode.nlink > 0);
+}
+
 static void on_fresh(void *ctx, enum rfs_err err)
 {
 	struct request *request = ctx;
@@ -453,8 +465,7 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		const struct delegations_ask ask =
 			delegations_ask_of(request->command);
 
-		/* A hold recalls no other. */
-		err = !is_of_hold(request->command) &&
+		err = needs_recall(&kv, request->command) &&
 				      recalls_in_way(deps->recalls, &kv, &ask)
 			      ? RFS_ERR_BUSY
 			      : remote_check(request, &kv);
