@@ -18,6 +18,7 @@
 #include "common/units.h"
 #include "proto/request_fields.h"
 
+#define SUCCESSION_LOOK_US 1000u
 #define CLOSE_LIMIT_NS	NS_PER_SEC
 #define UMOUNT_LIMIT_NS NS_PER_SEC
 #define LEADER_LOOK_NS	(5 * NS_PER_SEC)
@@ -131,6 +132,8 @@ static void lease_granted(struct raftfs *fs, const struct call *call)
 {
 	pthread_mutex_lock(&fs->channel.lock);
 	session_lease_granted(lease_of(fs), call);
+	if (fs->succession != NULL)
+		fs->succession->session = lease_of(fs)->id;
 	pthread_mutex_unlock(&fs->channel.lock);
 }
 
@@ -449,11 +452,39 @@ static int64_t deadline_of(const struct raftfs *fs, const struct call *call)
 		       : session_deadline_ns(fs);
 }
 
+/* No change may overtake one of a dead process (succession.h). TIMEDOUT. */
+static enum rfs_err await_succession(struct raftfs *fs, const struct call *call)
+{
+	if (fs->succession == NULL || fs->succession->predecessor == 0 ||
+	    !call->mutation ||
+	    call->request.op == DISTRIBUTED_FS__FILE_OP__OP_OPEN ||
+	    call->request.op == DISTRIBUTED_FS__FILE_OP__OP_RELEASE)
+		return RFS_ERR_OK;
+	const int64_t deadline_ns = session_deadline_ns(fs);
+	int64_t ask_ns = clock_raw_ns() + CHANNEL_ASK_NS;
+
+	while (fs->succession->predecessor != 0) {
+		const int64_t now_ns = clock_raw_ns();
+
+		if (now_ns >= deadline_ns)
+			return RFS_ERR_TIMEDOUT;
+		if (now_ns >= ask_ns && fs->channel.gives_up != NULL) {
+			if (fs->channel.gives_up(call))
+				return RFS_ERR_TIMEDOUT;
+			ask_ns = now_ns + CHANNEL_ASK_NS;
+		}
+		usleep(SUCCESSION_LOOK_US);
+	}
+	return RFS_ERR_OK;
+}
+
 /* The wait for earlier changes has a time limit of its own. */
 static enum rfs_err let_pass(struct raftfs *fs, struct call *call)
 {
-	if (call->first || fs->before_call == NULL)
-		return RFS_ERR_OK;
+	const enum rfs_err err = await_succession(fs, call);
+
+	if (err != RFS_ERR_OK || call->first || fs->before_call == NULL)
+		return err;
 	call->deadline_ns = deadline_of(fs, call);
 	return fs->before_call(fs->before_ctx, call);
 }

@@ -19,6 +19,19 @@
 #include "client/lib/raftfs.h"
 #include "client/lib/tickets.h"
 
+/* For succession.h. It lies in memory that outlives the process, so its layout
+ * is fixed. */
+struct succession {
+	_Atomic uint64_t session; /* the latest that was opened */
+	/* That of a process that died; 0: it has been ended. */
+	_Atomic uint64_t predecessor;
+	/* These are valid only after succession_freeze(). */
+	uint64_t next_seq;
+	int64_t life_ns;
+	int64_t renewed_boot_ns;
+	uint64_t keeps_files;
+};
+
 struct raftfs {
 	struct channel channel;
 	struct tickets tickets;
@@ -54,6 +67,7 @@ struct raftfs {
 	void (*before_change)(void *ctx, const struct call *call);
 	void (*after_change)(void *ctx, const struct call *call);
 	void *change_ctx;
+	struct succession *succession; /* NULL, except in a mount */
 	/* As in FileRequest; set before any call. */
 	bool mounted;
 	bool kernel_checked;

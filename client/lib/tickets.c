@@ -10,6 +10,7 @@ struct ticket {
 	uint64_t ino;
 	uint64_t ticket;
 	uint64_t writer; /* 0: none */
+	size_t place;	 /* in the copy */
 };
 
 void tickets_init(struct tickets *tickets)
@@ -45,17 +46,34 @@ static struct ticket *use(struct table *table, uint64_t ino)
 
 static struct ticket *add(struct table *table, uint64_t ino)
 {
-	struct ticket *ticket = table_count(table) < TICKETS_KEPT
-					? malloc(sizeof(*ticket))
-					: table_shift(table);
+	const size_t count = table_count(table);
+	struct ticket *ticket = count < TICKETS_KEPT ? malloc(sizeof(*ticket))
+						     : table_shift(table);
 
 	if (ticket == NULL)
 		return NULL;
-	*ticket = (struct ticket){.ino = ino};
+	*ticket = (struct ticket){
+		.ino = ino,
+		.place = count < TICKETS_KEPT ? count : ticket->place,
+	};
 	if (table_add(table, ticket, &ticket->link, &ticket->ino))
 		return ticket;
 	free(ticket);
 	return NULL;
+}
+
+static void write_copy(struct tickets_copy *copy, bool is_dir,
+		       const struct ticket *ticket)
+{
+	struct tickets_record *record = &copy->records[is_dir][ticket->place];
+
+	if (record->ino != ticket->ino)
+		record->ino = 0;
+	record->ticket = ticket->ticket;
+	record->writer = ticket->writer;
+	record->ino = ticket->ino;
+	if (ticket->place >= copy->counts[is_dir])
+		copy->counts[is_dir] = ticket->place + 1;
 }
 
 /* A ticket to write stays when the inode is looked up again. */
@@ -74,6 +92,35 @@ static void keep(struct tickets *tickets, uint64_t ino, uint32_t mode,
 	ticket->ticket = value;
 	if (writer != 0)
 		ticket->writer = writer;
+	if (tickets->copy != NULL)
+		write_copy(tickets->copy, S_ISDIR(mode), ticket);
+}
+
+/* A ticket gets its old place or an earlier one, so none is overwritten before
+ * it is loaded. */
+static void load(struct tickets *tickets, uint32_t mode)
+{
+	const struct tickets_copy *copy = tickets->copy;
+
+	for (size_t i = 0; i < copy->counts[S_ISDIR(mode)]; i++) {
+		const struct tickets_record *record =
+			&copy->records[S_ISDIR(mode)][i];
+
+		if (record->ino == 0)
+			continue;
+		tickets->known = 1;
+		keep(tickets, record->ino, mode, record->ticket,
+		     record->writer);
+	}
+}
+
+void tickets_attach(struct tickets *tickets, struct tickets_copy *copy)
+{
+	pthread_mutex_lock(&tickets->lock);
+	tickets->copy = copy;
+	load(tickets, S_IFREG);
+	load(tickets, S_IFDIR);
+	pthread_mutex_unlock(&tickets->lock);
 }
 
 void tickets_pin(struct tickets *tickets, uint64_t dir, uint64_t ticket)

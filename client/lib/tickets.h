@@ -19,6 +19,17 @@
 
 #define TICKETS_KEPT 262144u
 
+/* The tickets in memory that outlives the process, so the layout is fixed. The
+ * first index is 0 for files, and 1 for directories. */
+struct tickets_copy {
+	_Atomic uint64_t counts[2];
+	struct tickets_record {
+		_Atomic uint64_t ino; /* 0 while it is being replaced */
+		uint64_t ticket;
+		uint64_t writer;
+	} records[2][TICKETS_KEPT];
+};
+
 struct tickets {
 	pthread_mutex_t lock;
 	/* By inode number, the last used last. Apart, because a walk returns to
@@ -27,10 +38,14 @@ struct tickets {
 	struct table dirs;
 	uint64_t pinned;      /* a directory that is never forgotten; 0: none */
 	_Atomic size_t known; /* 0: never saw one */
+	struct tickets_copy *copy; /* NULL: none */
 };
 
 void tickets_init(struct tickets *tickets);
 void tickets_fini(struct tickets *tickets);
+
+/* Loads the copy into empty tables, and keeps it current from now on. */
+void tickets_attach(struct tickets *tickets, struct tickets_copy *copy);
 
 /* Take the tickets out of an answer. Without memory they are forgotten. */
 void tickets_learn(struct tickets *tickets,

@@ -1,41 +1,51 @@
 /* raftfs-mount: mount a cluster's file tree. */
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "client/lib/session.h"
-#include "client/mount/setup/background.h"
-#include "client/mount/ops/commit.h"
-#include "client/mount/mount.h"
-#include "client/mount/setup/guard.h"
-#include "client/mount/setup/hostsource.h"
-#include "client/mount/setup/mountctl.h"
-#include "client/mount/setup/mountflags.h"
-#include "client/mount/inotify/inotify_thread.h"
+#include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/lease/own.h"
 #include "client/mount/remotemount.h"
-#include "client/mount/setup/options.h"
+#include "client/mount/serving.h"
+#include "client/mount/setup/background.h"
+#include "client/mount/setup/guard.h"
+#include "client/mount/setup/mountflags.h"
 #include "client/mount/setup/remount.h"
-#include "client/mount/base/fuse_compat.h"
-#include "client/mount/base/hard.h"
 #include "client/mount/setup/sleep_hook.h"
 #include "client/mount/setup/unmount.h"
+#include "client/mount/setup/upgrade.h"
 #include "client/mount/setup/watcher.h"
 #include "common/os/clock.h"
 #include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/units.h"
 
-#define THREADS_MAX	 32u
-#define WAIT_STEP_US	 100000
-#define CLEAN_UP_SEC	 10u
+#define WAIT_STEP_US  100000
+#define TRIAL_WAIT_NS (5 * NS_PER_SEC) /* for a node that restarts */
+
+static struct serving serving = {.notify.echoing = PTHREAD_MUTEX_INITIALIZER};
+
+/* Whoever has started such a mount takes it for dead, and would hide it under
+ * a new one. */
+static bool is_detached(const char *mountpoint)
+{
+	struct mountctl_link link;
+	struct mountinfo info;
+
+	if (!mountinfo_find(mountpoint, &info) ||
+	    mountctl_connect(&info, &link) != MOUNTCTL_ANSWERS)
+		return false;
+	close(link.fd);
+	return mountinfo_lists(link.settings, MOUNTCTL_DETACHED);
+}
 
 static int find_mountpoint(struct options *options)
 {
@@ -50,6 +60,12 @@ static int find_mountpoint(struct options *options)
 		fprintf(stderr,
 			"raftfs-mount: %s: the process of an earlier mount has "
 			"died; remove that mount with: fusermount3 -u %s\n",
+			arg, arg);
+	else if (found && is_detached(arg))
+		fprintf(stderr,
+			"raftfs-mount: %s: the process of an earlier mount has "
+			"died, and that mount goes on in the background; use "
+			"it, or remove it with: fusermount3 -u %s\n",
 			arg, arg);
 	else if (found && !S_ISDIR(st.stx_mode))
 		fprintf(stderr, "raftfs-mount: %s: not a directory\n", arg);
@@ -111,18 +127,21 @@ static enum rfs_err connect_within(struct raftfs *fs, int64_t wait_ns)
 	return err;
 }
 
-static int connect_cluster(const struct options *options, struct raftfs **fs)
+static int open_cluster(const struct options *options, struct raftfs **fs)
 {
-	const int64_t timeout_ns = options->timeout_ns;
-
 	if (raftfs_open(options->where, fs) != RFS_ERR_OK) {
 		fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 		return EXIT_UNREACHABLE;
 	}
 	channel_set_hosts(&(*fs)->channel, &options->source.hosts);
-	raftfs_set_timeout(*fs, timeout_ns);
+	raftfs_set_timeout(*fs, options->timeout_ns);
 	(*fs)->wanted_life_ns = options->session_ns;
-	if (connect_within(*fs, options->wait ? timeout_ns : 0) == RFS_ERR_OK)
+	return EXIT_SUCCESS;
+}
+
+static int connect_cluster(struct raftfs *fs, int64_t wait_ns)
+{
+	if (connect_within(fs, wait_ns) == RFS_ERR_OK)
 		return EXIT_SUCCESS;
 	fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 	return EXIT_UNREACHABLE;
@@ -177,145 +196,6 @@ static int open_notify(const struct options *options, struct raftfs *fs,
 	return EXIT_FAILURE;
 }
 
-static void follow_flags(struct mount *mount, unsigned long flags)
-{
-	mount->atime.rule =
-		mount->remote ? ATIME_NEVER : mountflags_access_rule(flags);
-}
-
-static void answer_caller(void *ctx, const char *request,
-			  char reply[MOUNTCTL_TEXT_BYTES])
-{
-	struct mount *mount = ctx;
-	const size_t word = strlen(MOUNTCTL_FLAGS);
-
-	if (strcmp(request, MOUNTCTL_COMMIT) == 0) {
-		commit_now(mount, reply);
-	} else if (strncmp(request, MOUNTCTL_FLAGS, word) == 0) {
-		follow_flags(mount, strtoul(request + word, NULL, 10));
-		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
-	} else if (strncmp(request, MOUNTCTL_PAUSE, strlen(MOUNTCTL_PAUSE)) ==
-		   0) {
-		char *rest;
-		const int64_t stamp_ns =
-			strtoll(request + strlen(MOUNTCTL_PAUSE), &rest, 10);
-
-		suspend_order(&mount->suspend, stamp_ns,
-			      strtoll(rest, NULL, 10));
-		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
-	} else {
-		snprintf(reply, MOUNTCTL_TEXT_BYTES,
-			 MOUNTCTL_FAILED "the mount's process is too old for "
-					 "this; unmount and mount again");
-	}
-}
-
-/* New threads inherit the mask. Only the main thread may take the signals that
- * end the mount, and only while it serves: later they would cut the commit
- * short. */
-static void mask_ending_signals(int how)
-{
-	sigset_t ending;
-
-	sigemptyset(&ending);
-	sigaddset(&ending, SIGHUP);
-	sigaddset(&ending, SIGINT);
-	sigaddset(&ending, SIGTERM);
-	pthread_sigmask(how, &ending, NULL);
-}
-
-/* Rule K13. False: a suspend could leave old attributes in the kernel. */
-static bool may_lend(const struct options *options, const struct mountctl *ctl)
-{
-	const char *promise = getenv("RAFTFS_NOSUSPEND");
-
-	if (options->nosuspend || (promise != NULL && *promise != '\0'))
-		return true;
-	const char *why = sleep_hook_why_missed(ctl->listen_fd >= 0);
-
-	if (why != NULL)
-		log_warn("lease: the kernel keeps nothing, because this host "
-			 "can suspend and %s; if it never suspends, add "
-			 "-o nosuspend",
-			 why);
-	return why == NULL;
-}
-
-static void guard_leases(struct mount *mount, const struct mountctl *ctl,
-			 const struct options *options)
-{
-	if (!may_lend(options, ctl))
-		leases_pause(&mount->leases);
-	suspend_start(&mount->suspend, &mount->leases);
-	watcher_start(options->mountpoint);
-}
-
-/* If all threads wait, none reads the device and learns of an unmount. */
-static bool has_ended(void *session)
-{
-	struct pollfd device = {.fd = fuse_session_fd(session)};
-
-	return fuse_session_exited(session) || poll(&device, 1, 0) > 0;
-}
-
-static int serve(struct mount *mount, struct inotify_thread *notify,
-		 struct mountctl *ctl, const struct options *options)
-{
-	struct fuse_loop_config *config = fuse_loop_cfg_create();
-
-	if (config == NULL)
-		return EXIT_FAILURE;
-	const bool stays = options->foreground || options->debug;
-
-	/* The warning goes to the user now, and later to the log. */
-	if (!stays && mount->leases.is_enabled)
-		(void)may_lend(options, ctl);
-	if (stays ? fuse_daemonize(true) != 0
-		  : !background_enter(options->mountpoint))
-		return EXIT_FAILURE;
-	fuse_loop_cfg_set_clone_fd(config, 1);
-	fuse_loop_cfg_set_max_threads(config, THREADS_MAX);
-	fuse_loop_cfg_set_idle_threads(config, THREADS_MAX);
-	mask_ending_signals(SIG_BLOCK);
-	if (options->hard > 0)
-		hard_start(mount->fs, has_ended, mount->session);
-	if (mount->leases.is_enabled)
-		guard_leases(mount, ctl, options);
-	commit_when_node_stops(mount);
-	inotify_thread_start(notify, mount, options->mountpoint);
-	mountctl_start(ctl);
-	mask_ending_signals(SIG_UNBLOCK);
-	int result = fuse_session_loop_mt(mount->session, config);
-
-	mask_ending_signals(SIG_BLOCK);
-	hard_end();
-	fuse_loop_cfg_destroy(config);
-	/* A positive result is the signal that asked us to end. */
-	return result < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
-}
-
-static volatile sig_atomic_t final_status;
-
-static void exit_now(int number)
-{
-	(void)number;
-	_exit(final_status);
-}
-
-/* Commit first. What follows only gives hold, locks and session back, and must
- * not wait long for a node: the cluster ends them by itself. */
-static void finish(struct mount *mount, struct mountctl *ctl, int status)
-{
-	char last_words[MOUNTCTL_TEXT_BYTES];
-
-	mountctl_stop(ctl);
-	commit_last(mount, last_words);
-	mountctl_tell_all(ctl, last_words);
-	final_status = status;
-	signal(SIGALRM, exit_now);
-	alarm(CLEAN_UP_SEC);
-}
-
 /* libfuse would advise modprobe, which does not help in a container. */
 static bool has_device(void)
 {
@@ -354,21 +234,40 @@ static bool start_leases(struct mount *mount)
 	return true;
 }
 
-static int mount_and_serve(struct options *options, struct mount *mount,
-			   struct inotify_thread *notify)
+/* --- steps of every process of a mount --- */
+
+static int open_mount(struct mount *mount, const struct options *options)
 {
-	int status = EXIT_FAILURE;
-	struct fuse_lowlevel_ops ops = mount_ops;
-	struct mountctl ctl = {.answer = answer_caller, .ctx = mount};
+	signal(SIGPIPE, SIG_IGN);
+	inodes_init(&mount->inodes);
+	files_init(&mount->files, &mount->inodes);
+	data_init(mount);
+	chunk_fds_init(&mount->chunk_fds);
+	mount->attr_timeout_s = options->attr_timeout_s;
+	mount->sync_dio = options->sync_dio;
+	/* A delegation combines these changes itself. */
+	mount->attr_writeback = options->attr_writeback && !options->commit_ns;
+	const int status = open_cluster(options, &mount->fs);
 
-	if (options->inotify)
-		event_replay_ops(&ops);
-	struct fuse_session *session =
-		fuse_session_new(&options->args, &ops, sizeof(ops), mount);
+	if (status != EXIT_SUCCESS)
+		return status;
+	tickets_attach(&mount->fs->tickets, &mountstate->tickets);
+	succession_follow(mount->fs, &mountstate->head.session);
+	return EXIT_SUCCESS;
+}
 
-	if (session == NULL)
-		return EXIT_USAGE;
-	mount->session = session;
+static void init_modules(struct mount *mount, const struct options *options)
+{
+	const bool has_cache = !mount->remote || options->lease > 0;
+
+	cache_init(&mount->cache, mount->fs,
+		   has_cache ? options->cache_bytes : 0);
+	deleg_init(&mount->deleg, &mount->cache, &mount->files,
+		   options->commit_ns);
+	overlay_init(&mount->overlay, mount->fs, &mount->files);
+	lockops_init(mount);
+	atime_init(&mount->atime, &mount->cache, &mount->files);
+	mount->orphans.locks = &mount->locks;
 	mount->files.forget_pages = data_forget_pages;
 	mount->files.forget_ctx = mount;
 	mount->deleg.lost = data_forget_open;
@@ -377,43 +276,246 @@ static int mount_and_serve(struct options *options, struct mount *mount,
 	mount->deleg.lent.inodes = &mount->inodes;
 	mount->deleg.lent.drop = attr_drop;
 	mount->deleg.lent.ctx = mount;
-	if (fuse_set_signal_handlers(session) != 0)
-		goto destroy;
+}
+
+static int new_session(struct mount *mount, struct options *options)
+{
+	struct fuse_lowlevel_ops ops = mount_ops;
+
+	if (!options_add_defaults(options, mount->anonymous))
+		return EXIT_FAILURE;
+	if (options->inotify)
+		event_replay_ops(&ops);
+	mount->session =
+		fuse_session_new(&options->args, &ops, sizeof(ops), mount);
+	if (mount->session == NULL)
+		return EXIT_USAGE;
+	return fuse_set_signal_handlers(mount->session) == 0 ? EXIT_SUCCESS
+							     : EXIT_FAILURE;
+}
+
+static bool use_device(struct mount *mount, const struct options *options)
+{
+	readahead_init(&mount->readahead, mountstate->head.device);
+	if (fuse_compat_install(mount->session, mountstate->head.fuse_fd) &&
+	    (options->lease <= 0 || start_leases(mount)))
+		return true;
+	fprintf(stderr, "raftfs-mount: out of memory\n");
+	return false;
+}
+
+static void close_mount(struct mount *mount)
+{
+	if (mount->session != NULL) {
+		fuse_remove_signal_handlers(mount->session);
+		fuse_session_destroy(mount->session);
+	}
+	leases_fini(&mount->leases);
+	inotify_thread_close(&serving.notify);
+	chunk_fds_fini(&mount->chunk_fds);
+	if (mount->cache.fs != NULL)
+		cache_fini(&mount->cache);
+	raftfs_close(mount->fs);
+	inodes_fini(&mount->inodes);
+}
+
+/* --- the first process --- */
+
+static int reach_tree(struct mount *mount, struct options *options)
+{
+	int status = connect_cluster(mount->fs,
+				     options->wait ? options->timeout_ns : 0);
+
+	if (status == EXIT_SUCCESS && options->typed != NULL)
+		status = find_subdir(options, mount->fs);
+	/* Before check_remote(): no kernel has checked this path. */
+	if (status == EXIT_SUCCESS && options->subdir != NULL)
+		status = enter_subdir(options->subdir, mount);
+	return status == EXIT_SUCCESS ? check_remote(mount) : status;
+}
+
+static int inherited(int fd)
+{
+	if (fd >= 0)
+		(void)fcntl(fd, F_SETFD, 0);
+	return fd;
+}
+
+/* With these arguments the kernel answers by itself. */
+static dev_t device_of(const char *mountpoint)
+{
+	struct statx st;
+
+	return statx(AT_FDCWD, mountpoint, AT_STATX_DONT_SYNC, 0, &st) == 0
+		       ? makedev(st.stx_dev_major, st.stx_dev_minor)
+		       : 0;
+}
+
+static void share_with_successors(struct mount *mount,
+				  const struct options *options)
+{
+	struct mountstate_head *head = &mountstate->head;
+
+	head->device = device_of(options->mountpoint);
+	head->fuse_fd = inherited(fuse_session_fd(mount->session));
+	head->control_fd = inherited(mountctl_listen(head->device));
+	head->abort_fd = inherited(watcher_open_abort_file(head->device));
+	head->is_foreground = options->foreground || options->debug;
+	head->is_anonymous = mount->anonymous;
+	head->root_ino = subdir_root();
+	head->mount_flags = options->flags;
+	snprintf(head->source, sizeof(head->source), "%s", options->where);
+	snprintf(head->mountpoint, sizeof(head->mountpoint), "%s",
+		 options->mountpoint);
+	(void)upgrade_own_program(head->program);
+	options_list_settings(options, true, head->settings);
+	(void)deleg_attach_losses(&mount->deleg, &mountstate->losses);
+}
+
+static bool enter_background(const struct options *options)
+{
+	if (mountstate->head.is_foreground)
+		return fuse_daemonize(true) == 0;
+	/* The warning goes to the user now, and later to the log. */
+	if (options->lease > 0)
+		(void)serving_may_lend(options);
+	return background_enter(options->mountpoint);
+}
+
+static int mount_and_serve(struct mount *mount, const struct options *options)
+{
 	if (!has_device() ||
-	    fuse_session_mount(session, options->mountpoint) != 0)
-		goto handlers;
+	    fuse_session_mount(mount->session, options->mountpoint) != 0)
+		return EXIT_FAILURE;
+	share_with_successors(mount, options);
 	if (!mountflags_complete(options->flags, options->mountpoint)) {
 		fprintf(stderr,
 			"raftfs-mount: nosymfollow: %s; it needs root\n",
 			strerror(errno));
-		fuse_session_unmount(session);
-		goto handlers;
+	} else if (use_device(mount, options) && enter_background(options)) {
+		serving_block_signals();
+		watcher_start();
+		return serving_run(&serving);
 	}
-	if (!fuse_compat_install(session) ||
-	    (options->lease > 0 && !start_leases(mount))) {
-		fprintf(stderr, "raftfs-mount: out of memory\n");
-		fuse_session_unmount(session);
-		goto handlers;
+	fuse_session_unmount(mount->session);
+	return EXIT_FAILURE;
+}
+
+static int mount_anew(int argc, char **argv, struct options *options)
+{
+	struct mount *mount = &serving.mount;
+	int status = find_mountpoint(options);
+
+	if (status == EXIT_SUCCESS)
+		status = read_source(options);
+	if (status != EXIT_SUCCESS)
+		return status;
+	log_init("raftfs-mount", NULL);
+	if (mountstate_create() != RFS_ERR_OK) {
+		fprintf(stderr, "raftfs-mount: cannot reserve 2 GiB of address "
+				"space; see \"ulimit -v\"\n");
+		return EXIT_FAILURE;
 	}
-	readahead_init(&mount->readahead, options->mountpoint);
-	options_list_settings(options, true, ctl.settings);
-	mountctl_open(&ctl, options->mountpoint, fuse_session_fd(session));
-	status = serve(mount, notify, &ctl, options);
-	leases_stop(&mount->leases);
-	gate_stop(&mount->leases);
-	fuse_compat_end_notifications();
-	fuse_session_unmount(session);
-	watcher_stop();
-	finish(mount, &ctl, status);
-	suspend_stop(&mount->suspend);
-	inotify_thread_stop(notify);
-handlers:
-	fuse_remove_signal_handlers(session);
-destroy:
-	fuse_session_destroy(session);
-	leases_fini(&mount->leases);
+	mountstate_set_arguments(argc, argv);
+	make_absolute(options);
+	status = open_mount(mount, options);
+	if (status == EXIT_SUCCESS)
+		status = reach_tree(mount, options);
+	if (status == EXIT_SUCCESS)
+		init_modules(mount, options);
+	if (status == EXIT_SUCCESS && options->inotify)
+		status = open_notify(options, mount->fs, &serving.notify);
+	if (status == EXIT_SUCCESS)
+		status = new_session(mount, options);
+	if (status == EXIT_SUCCESS)
+		status = mount_and_serve(mount, options);
+	close_mount(mount);
 	return status;
 }
+
+/* --- later processes --- */
+
+static bool attach_state(void)
+{
+	const enum rfs_err err = mountstate_attach();
+
+	if (err != RFS_ERR_OK)
+		fprintf(stderr, "raftfs-mount: %s\n",
+			err == RFS_ERR_NOTSUP
+				? "the mount's state is of a later release"
+				: "cannot read the state of a mount from "
+				  "$" MOUNTSTATE_VARIABLE);
+	return err == RFS_ERR_OK;
+}
+
+/* The paths of the command line may be relative to a directory that the first
+ * process has left. */
+static bool take_saved_paths(struct options *options)
+{
+	if (hostsource_is(options->where) &&
+	    !hostsource_parse(options->where, &options->source))
+		return false;
+	options->typed = options->where;
+	free(options->mountpoint);
+	options->where = strdup(mountstate->head.source);
+	options->mountpoint = strdup(mountstate->head.mountpoint);
+	return options->where != NULL && options->mountpoint != NULL;
+}
+
+/* After a failure the process just exits, and leaves the mount to its watcher.
+ */
+static int mount_again(struct options *options)
+{
+	const struct mountstate_head *head = &mountstate->head;
+	struct mount *mount = &serving.mount;
+
+	log_init("raftfs-mount", NULL);
+	if (!head->is_foreground)
+		background_log(head->mountpoint);
+	serving_block_signals();
+	if (!resume_begin(&serving.resume, mount) ||
+	    !take_saved_paths(options) ||
+	    open_mount(mount, options) != EXIT_SUCCESS)
+		return EXIT_FAILURE;
+	subdir_resume(mount->fs, head->root_ino);
+	mount->inodes.root.ino = head->root_ino;
+	remotemount_resume(mount, head->is_anonymous);
+	init_modules(mount, options);
+	if ((options->inotify &&
+	     open_notify(options, mount->fs, &serving.notify) != EXIT_SUCCESS) ||
+	    new_session(mount, options) != EXIT_SUCCESS ||
+	    !use_device(mount, options) || !resume_restore(&serving.resume))
+		return EXIT_FAILURE;
+	const int status = serving_run(&serving);
+
+	close_mount(mount);
+	return status;
+}
+
+static int try_take_over(void)
+{
+	char **argv = attach_state() ? mountstate_arguments() : NULL;
+	struct raftfs *fs = NULL;
+	struct options options;
+	int status = EXIT_FAILURE;
+
+	if (argv == NULL)
+		return status;
+	if (options_parse((int)mountstate->head.argument_count, argv, &options,
+			  &status) &&
+	    take_saved_paths(&options) &&
+	    open_cluster(&options, &fs) == EXIT_SUCCESS) {
+		raftfs_set_timeout(fs, TRIAL_WAIT_NS);
+		if (connect_cluster(fs, TRIAL_WAIT_NS) == EXIT_SUCCESS)
+			fputs(HANDOVER_READY, stdout);
+	}
+	raftfs_close(fs);
+	options_free(&options);
+	free(argv);
+	return status;
+}
+
+/* --- commands --- */
 
 static int remount(const struct options *options)
 {
@@ -423,68 +525,22 @@ static int remount(const struct options *options)
 	return remount_run(options->mountpoint, options->flags, settings);
 }
 
-static int mount_anew(struct options *options)
+static int run(int argc, char **argv, struct options *options)
 {
-	static struct mount mount; /* large */
-	struct inotify_thread notify = {.fs = NULL};
-	const int64_t commit_ns = options->commit_ns;
-	int status = find_mountpoint(options);
-
-	if (status == EXIT_SUCCESS)
-		status = read_source(options);
-	if (status != EXIT_SUCCESS)
-		return status;
-	log_init("raftfs-mount", NULL);
-	signal(SIGPIPE, SIG_IGN);
-	make_absolute(options);
-	inodes_init(&mount.inodes);
-	files_init(&mount.files, &mount.inodes);
-	data_init(&mount);
-	chunk_fds_init(&mount.chunk_fds);
-	mount.attr_timeout_s = options->attr_timeout_s;
-	mount.sync_dio = options->sync_dio;
-	/* A delegation combines these changes itself. */
-	mount.attr_writeback = options->attr_writeback && commit_ns == 0;
-	status = connect_cluster(options, &mount.fs);
-	if (status == EXIT_SUCCESS && options->typed != NULL)
-		status = find_subdir(options, mount.fs);
-	/* Before check_remote(): no kernel has checked this path. */
-	if (status == EXIT_SUCCESS && options->subdir != NULL)
-		status = enter_subdir(options->subdir, &mount);
-	if (status == EXIT_SUCCESS)
-		status = check_remote(&mount);
-	cache_init(&mount.cache, mount.fs,
-		   mount.remote && options->lease <= 0 ? 0 : options->cache_bytes);
-	if (status == EXIT_SUCCESS)
-		deleg_init(&mount.deleg, &mount.cache, &mount.files, commit_ns);
-	if (status == EXIT_SUCCESS &&
-	    !options_add_defaults(options, mount.anonymous))
-		status = EXIT_FAILURE;
-	overlay_init(&mount.overlay, mount.fs, &mount.files);
-	lockops_init(&mount);
-	mount.orphans.locks = &mount.locks;
-	atime_init(&mount.atime, &mount.cache, &mount.files);
-	follow_flags(&mount, options->flags);
-	if (status == EXIT_SUCCESS && options->inotify)
-		status = open_notify(options, mount.fs, &notify);
-	if (status == EXIT_SUCCESS)
-		status = mount_and_serve(options, &mount, &notify);
-	inotify_thread_close(&notify);
-	chunk_fds_fini(&mount.chunk_fds);
-	cache_fini(&mount.cache);
-	raftfs_close(mount.fs);
-	inodes_fini(&mount.inodes);
-	return status;
+	serving.options = options;
+	if (getenv(MOUNTSTATE_VARIABLE) != NULL)
+		return attach_state() ? mount_again(options) : EXIT_FAILURE;
+	return options->flags & MS_REMOUNT ? remount(options)
+					   : mount_anew(argc, argv, options);
 }
 
 static int mount_main(int argc, char **argv)
 {
-	struct options options;
+	static struct options options;
 	int status;
 
 	if (options_parse(argc, argv, &options, &status))
-		status = options.flags & MS_REMOUNT ? remount(&options)
-						    : mount_anew(&options);
+		status = run(argc, argv, &options);
 	log_set_node(NULL);
 	options_free(&options);
 	return status;
@@ -499,6 +555,10 @@ int main(int argc, char **argv)
 		return sleep_hook_main(argc - 1, argv + 1);
 	if (argc > 1 && strcmp(argv[1], "--guard") == 0)
 		return guard_main(argc - 1, argv + 1);
+	if (argc > 1 && strcmp(argv[1], "--upgrade") == 0)
+		return upgrade_main(argc - 1, argv + 1);
+	if (argc == 2 && strcmp(argv[1], HANDOVER_TRIAL) == 0)
+		return try_take_over();
 	if (argc > 0 && strcmp(argv[0], WATCHER_NAME) == 0)
 		return watcher_main(argc, argv);
 	return mount_main(argc, argv);

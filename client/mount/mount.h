@@ -156,6 +156,9 @@ void data_init(struct mount *mount);
 void data_forget_pages(void *ctx, uint64_t ino);
 /* deleg.lost: the same for all open files, and for all that is lent. */
 void data_forget_open(void *ctx);
+/* These two make the object of a record that an earlier process has left. */
+void data_resume(struct mount *mount, struct mountstate_open *record);
+void dir_resume(struct mountstate_open *record);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi);
 void data_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode,

@@ -26,17 +26,23 @@ static enum rfs_err ask(struct mount *mount, uint64_t ino, int wanted,
 	return orphans_look_again(err);
 }
 
+void remotemount_resume(struct mount *mount, bool anonymous)
+{
+	mount->remote = session_is_remote(mount->fs);
+	if (!mount->remote)
+		return;
+	mount->fs->mounted = true;
+	mount->anonymous = anonymous;
+	mount->fs->kernel_checked = !anonymous;
+}
+
 enum rfs_err remotemount_init(struct mount *mount)
 {
 	uint64_t version;
 
-	mount->remote = session_is_remote(mount->fs);
-	if (!mount->remote)
-		return RFS_ERR_OK;
-	mount->fs->mounted = true;
-	mount->anonymous = mount->fs->channel.export.squashes_all;
-	mount->fs->kernel_checked = !mount->anonymous;
-	return ask(mount, RAFTFS_ROOT_INO, F_OK, &version);
+	remotemount_resume(mount, mount->fs->channel.export.squashes_all);
+	return mount->remote ? ask(mount, RAFTFS_ROOT_INO, F_OK, &version)
+			     : RFS_ERR_OK;
 }
 
 enum rfs_err remotemount_fetch_ticket(struct mount *mount, uint64_t ino)

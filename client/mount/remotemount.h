@@ -15,6 +15,9 @@
  * the client's directory cannot be used: see raftfs_reason(). */
 RFS_MUST_USE enum rfs_err remotemount_init(struct mount *mount);
 
+/* The same without a connection, if an earlier process has found that out. */
+void remotemount_resume(struct mount *mount, bool anonymous);
+
 /* Let the lease prove the cache's answers. */
 void remotemount_share(struct mount *mount);
 

@@ -216,7 +216,7 @@ _raftfs_mount() {
 		;;
 	*)
 		[[ $cur != -* ]] ||
-			mapfile -t COMPREPLY < <(compgen -W '-d -f -h -o -u -V --guard --sleep' -- "$cur")
+			mapfile -t COMPREPLY < <(compgen -W '-d -f -h -o -u -V --guard --sleep --upgrade' -- "$cur")
 		;;
 	esac
 }

@@ -395,7 +395,8 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	session =
 		fuse_session_new(&args, &mount_ops, sizeof(mount_ops), &mount);
 	fuse_opt_free_args(&args);
-	if (raftfs_open(fake.path, &mount.fs) != RFS_ERR_OK ||
+	if (mountstate_create() != RFS_ERR_OK ||
+	    raftfs_open(fake.path, &mount.fs) != RFS_ERR_OK ||
 	    session == NULL ||
 	    fuse_session_custom_io(session, &io,
 				   open("/dev/null", O_RDWR | O_CLOEXEC)) != 0)

@@ -39,13 +39,14 @@ check_deaths() { # configuration directory
 	local other signal
 	mount_lease "$1" "$2-other"
 	other=("$2-other" "$pid")
-	mount_lease "$1" "$2" && kill -KILL "$watcher" &&
+	mount_lease "$1" "$2" && kill -STOP "$watcher" &&
 		probe die "$2" "$pid" KILL "${other[@]}" | grep -x hangs
 	ok "control: without the watcher, a killed mount leaves a program hanging" $?
+	kill -KILL "$watcher"
 	umount -lic "$2" 2>/dev/null
 	for signal in KILL SEGV; do
 		mount_lease "$1" "$2" && probe die "$2" "$pid" $signal "${other[@]}" | grep -x returns &&
-			wait_until 10 process_ended "$watcher"
+			ls "$2" >/dev/null
 		ok "with it, the program returns after SIG$signal" $?
 		umount -lic "$2"
 	done

@@ -2,22 +2,21 @@
  * the order of notifications and the unmount. */
 #include "client/mount/base/fuse_compat.h"
 
-/* For clone_fd in struct fuse_custom_io, where libfuse has it. */
+/* For the size of struct fuse_custom_io, where libfuse takes one. */
 #define FUSE_USE_VERSION 317
 
 #include <errno.h>
-#include <fcntl.h>
 #include <fuse3/fuse_lowlevel.h>
 #include <linux/fuse.h>
 #include <poll.h>
 #include <pthread.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "client/lib/asker.h"
+#include "client/mount/base/requests.h"
 #include "client/mount/base/subdir.h"
 #include "common/os/process.h"
 
@@ -90,7 +89,7 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 	if (!is_prepared)
 		process_wake_soon();
 	is_prepared = true;
-	ssize_t bytes = read(fd, buffer, room);
+	ssize_t bytes = requests_read(fd, buffer, room);
 
 	(void)userdata;
 	asker_set_groups(NULL, NULL); /* also after a reply by another thread */
@@ -110,7 +109,21 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 
 /* Read-locked while a notification is written. */
 static pthread_rwlock_t notifying = PTHREAD_RWLOCK_INITIALIZER;
+static _Atomic unsigned int notice_count; /* of those that are being written */
 static _Atomic bool closing;
+
+static ssize_t write_reply(int fd, struct iovec *parts, int count)
+{
+	const struct fuse_out_header *head = parts[0].iov_base;
+	struct request_entry *entry = requests_begin_reply(head->unique);
+	const ssize_t bytes = write_through(&reply_detour, fd, parts, count);
+	const int eno = errno;
+
+	requests_end_reply(entry);
+	asker_set_groups(NULL, NULL);
+	errno = eno;
+	return bytes;
+}
 
 static ssize_t write_answer(int fd, struct iovec *parts, int count,
 			    void *userdata)
@@ -119,11 +132,10 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	ssize_t bytes = -1;
 
 	(void)userdata;
-	if (head->unique != 0) {
-		asker_set_groups(NULL, NULL);
-		return write_through(&reply_detour, fd, parts, count);
-	}
+	if (head->unique != 0)
+		return write_reply(fd, parts, count);
 	pthread_rwlock_rdlock(&notifying);
+	notice_count++;
 	if (closing)
 		errno = ENODEV;
 	else
@@ -133,6 +145,7 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	if (bytes < 0 && errno == EINVAL &&
 	    poll(&(struct pollfd){.fd = fd}, 1, 0) > 0)
 		errno = ENOENT;
+	notice_count--;
 	pthread_rwlock_unlock(&notifying);
 	return bytes;
 }
@@ -169,31 +182,35 @@ void fuse_compat_end_notifications(void)
 		pthread_rwlock_unlock(&notifying);
 }
 
-#if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17)
-/* Each thread gets a descriptor, and so a queue of unanswered requests, of its
- * own. With custom I/O, libfuse 3.17 leaves that to the program. */
-static int clone_device(int session_fd)
+bool fuse_compat_is_notifying(void)
 {
-	uint32_t original = (uint32_t)session_fd;
-	const int fd = open("/dev/fuse", O_RDWR | O_CLOEXEC);
-
-	if (fd < 0 || ioctl(fd, FUSE_DEV_IOC_CLONE, &original) == 0)
-		return fd;
-	close(fd);
-	return -1;
+	return notice_count > 0;
 }
-#endif
 
-bool fuse_compat_install(struct fuse_session *session)
+bool fuse_compat_freeze(void)
 {
-	const int fd = fuse_session_fd(session);
+	return pthread_rwlock_trywrlock(&notifying) == 0;
+}
+
+void fuse_compat_thaw(void)
+{
+	pthread_rwlock_unlock(&notifying);
+}
+
+bool fuse_compat_forbid_notifications(void)
+{
+	closing = true;
+	return notice_count == 0;
+}
+
+bool fuse_compat_install(struct fuse_session *session, int fd)
+{
 	struct fuse_custom_io io = {
 		.read = read_request,
 		.writev = write_answer,
 	};
 
 #if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17)
-	io.clone_fd = clone_device;
 	return fuse_session_custom_io(session, &io, sizeof(io), fd) == 0;
 #else
 	return fuse_session_custom_io(session, &io, fd) == 0;

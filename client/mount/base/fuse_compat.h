@@ -15,8 +15,8 @@ struct fuse_session;
  * arrives as one to create this name, which no file can have. */
 #define FUSE_COMPAT_UNNAMED "/"
 
-/* For a session that is mounted. False: out of memory. */
-bool fuse_compat_install(struct fuse_session *session);
+/* fd: /dev/fuse, after the mount. False: out of memory. */
+bool fuse_compat_install(struct fuse_session *session, int fd);
 
 /* In place of writev(2). parts[0] is the header. */
 typedef ssize_t fuse_compat_writer(void *ctx, int fd, struct iovec *parts,
@@ -47,5 +47,16 @@ void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 /* Before the unmount closes the session's descriptor. Other threads still run,
  * and must not write to a file that gets its number. */
 void fuse_compat_end_notifications(void);
+
+/* A notification can wait in the kernel for a request, and no signal ends that
+ * wait. So neither execve(2) nor a core dump may begin during one. */
+bool fuse_compat_is_notifying(void);
+
+/* True: none is under way, and none begins until fuse_compat_thaw(). */
+bool fuse_compat_freeze(void);
+void fuse_compat_thaw(void);
+
+/* For a signal handler. No further one begins. True: none is under way. */
+bool fuse_compat_forbid_notifications(void);
 
 #endif

@@ -30,6 +30,12 @@ enum rfs_err subdir_enter(struct raftfs *fs, const char *path)
 	return RFS_ERR_OK;
 }
 
+void subdir_resume(struct raftfs *fs, uint64_t ino)
+{
+	root = ino;
+	set_root(fs, tickets_get(&fs->tickets, root));
+}
+
 void subdir_share(struct raftfs *from, struct raftfs *to)
 {
 	set_root(to, tickets_get(&from->tickets, root));

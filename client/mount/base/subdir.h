@@ -21,6 +21,9 @@
  * raftfs_walk(). */
 RFS_MUST_USE enum rfs_err subdir_enter(struct raftfs *fs, const char *path);
 
+/* The same for the root that an earlier process has found. */
+void subdir_resume(struct raftfs *fs, uint64_t ino);
+
 /* Let a further connection address the root. */
 void subdir_share(struct raftfs *from, struct raftfs *to);
 

@@ -68,6 +68,45 @@ static struct inodes_entry *add(struct inodes_part *part, uint64_t ino,
 	return NULL;
 }
 
+static void save(struct inodes_entry *entry)
+{
+	if (entry->saved == NULL)
+		entry->saved = mountstate_take(MOUNTSTATE_INODE);
+	if (entry->saved == NULL)
+		return;
+	entry->saved->lookups = entry->lookups;
+	entry->saved->untold = entry->untold;
+	entry->saved->is_dir = entry->is_dir;
+	if (entry->saved->ino == 0)
+		entry->saved->ino = entry->ino;
+}
+
+bool inodes_resume(struct inodes *inodes)
+{
+	struct mountstate_inode *record;
+
+	mountstate_for_each (MOUNTSTATE_INODE, record) {
+		struct inodes_entry *entry = add(part_of(inodes, record->ino),
+						 record->ino, record->is_dir);
+
+		if (entry == NULL)
+			return false;
+		entry->saved = record;
+		entry->lookups = record->lookups;
+		entry->untold = record->untold;
+		if (!entry->is_dir)
+			entry->pages.is_inherited = true;
+	}
+	return true;
+}
+
+void inodes_set_untold(struct inodes_entry *entry, enum rfs_err err)
+{
+	entry->untold = (uint16_t)err;
+	if (entry->saved != NULL)
+		save(entry);
+}
+
 bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 		  uint64_t parent)
 {
@@ -82,6 +121,7 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 		entry = add(part, ino, is_dir);
 	if (entry != NULL) {
 		entry->lookups++;
+		save(entry);
 		if (parent != 0)
 			entry->parent = parent;
 		if (parent != 0 && entry->is_dir)
@@ -94,6 +134,7 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 static void take_out(struct inodes_part *part, struct inodes_entry *entry)
 {
 	table_remove(&part->entries, entry);
+	mountstate_give(MOUNTSTATE_INODE, entry->saved);
 	free_entry(entry);
 }
 
@@ -106,10 +147,12 @@ void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups)
 
 	if (entry != NULL && entry->is_dir)
 		entry->dir.may_renew = false;
-	if (entry != NULL && entry->lookups > lookups)
+	if (entry != NULL && entry->lookups > lookups) {
 		entry->lookups -= lookups;
-	else if (entry != NULL)
+		save(entry);
+	} else if (entry != NULL) {
 		take_out(part, entry);
+	}
 	pthread_mutex_unlock(&part->lock);
 }
 

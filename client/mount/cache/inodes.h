@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "client/lib/raftfs.h"
+#include "client/mount/base/mountstate.h"
 #include "common/table.h"
 #include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/core/lessee.h"
@@ -49,6 +50,8 @@ struct inodes_pages {
 	bool unnoticed;	  /* the kernel cannot tell that told_version is new */
 	bool was_ignored; /* a drop overtakes the latest reply */
 	bool has_new_access; /* the kernel may lack told_access */
+	bool is_inherited;   /* the kernel has pages and a size from an earlier
+				process */
 	bool is_appended;    /* the next write is probably an append */
 };
 
@@ -73,11 +76,12 @@ struct inodes_dir {
 		*left; /* owned; the kernel may still have it there */
 };
 
-/* A new entry is zero, but for the first five members. */
+/* A new entry is zero, but for the first six members. */
 struct inodes_entry {
 	struct table_link in_table;
 	uint64_t ino;
 	uint64_t lookups;
+	struct mountstate_inode *saved; /* NULL: there is no shared state */
 	uint64_t parent; /* the directory in which the kernel got it last */
 	bool is_dir;
 	uint16_t untold;     /* enum rfs_err of a failed write: files.h */
@@ -101,6 +105,8 @@ struct inodes {
 
 void inodes_init(struct inodes *inodes);
 void inodes_fini(struct inodes *inodes);
+/* Fills the empty table from the shared state. False: out of memory. */
+RFS_MUST_USE bool inodes_resume(struct inodes *inodes);
 
 /* Call before a reply that gives the kernel this inode, by a name in `parent`,
  * or with 0 by a file handle. False: out of memory. */
@@ -116,6 +122,9 @@ struct inodes_entry *inodes_lock(struct inodes *inodes, uint64_t ino);
 struct inodes_entry *inodes_lock_dir(struct inodes *inodes, uint64_t ino);
 struct inodes_entry *inodes_lock_file(struct inodes *inodes, uint64_t ino);
 void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
+
+/* For a locked entry. */
+void inodes_set_untold(struct inodes_entry *entry, enum rfs_err err);
 
 bool inodes_has(struct inodes *inodes, uint64_t ino);
 /* Does the kernel have an inode in this directory? It searches the whole table.

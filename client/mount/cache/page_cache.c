@@ -101,13 +101,13 @@ static void note_size(struct inodes_pages *known, uint64_t size,
 static void note_reply(struct inodes_pages *known,
 		       const struct raftfs_attr *attr, bool compared)
 {
-	if (!compared || known->was_ignored)
+	if (!compared || known->was_ignored || known->is_inherited)
 		known->unnoticed = true;
 	else if (attr->mtime_ns != known->told_mtime_ns)
 		known->unnoticed = false;
 	else
 		known->unnoticed |= attr->version != known->told_version;
-	known->was_ignored = false;
+	known->was_ignored = known->is_inherited = false;
 	known->told_version = attr->version;
 	known->told_size = attr->size;
 	known->told_mtime_ns = attr->mtime_ns;
@@ -146,7 +146,7 @@ static enum page_cache_state tell_known(struct inodes_pages *known,
 {
 	const bool compared = request != PAGE_CACHE_SETATTR;
 	const bool resized = attr->size != known->told_size;
-	const bool is_first = known->told_access == 0;
+	const bool is_first = known->told_access == 0 && !known->is_inherited;
 
 	if (!is_overtaken(known, attr, compared)) {
 		if (attr->size < known->told_size)

@@ -235,15 +235,20 @@ static enum rfs_err restated(struct lockfile *file, enum rfs_err err)
 		       : err;
 }
 
-static enum rfs_err end_doubt(struct lockfile *file, enum rfs_err err)
+static void doubt_tickets(struct lockfile *file)
 {
 	const struct lockfile_request *request;
 
-	if (err != RFS_ERR_OK || !file->in_doubt)
-		return err;
 	DL_FOREACH (file->requests, request)
 		if (request->ticket != 0)
 			doubt_about(file, &request->lock);
+}
+
+static enum rfs_err end_doubt(struct lockfile *file, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK || !file->in_doubt)
+		return err;
+	doubt_tickets(file);
 	then(file, doubt_ended);
 	return ask(file, LOCKCALL_RESET, NULL, restated);
 }
@@ -813,6 +818,22 @@ enum lockfile_need lockfile_step(struct lockfile *file, int64_t now_ns)
 }
 
 /* --- between rounds --- */
+
+void lockfile_hand_over(struct lockfile *file)
+{
+	CHECK(file->plan_count == 0);
+	doubt_tickets(file);
+}
+
+/* The cluster may have requests whose tickets are forgotten. A delegation may
+ * cover a release, so it is returned when it is idle (F31). */
+void lockfile_resume(struct lockfile *file)
+{
+	file->in_doubt = file->mode == LOCKFILE_CLUSTER && file->session != 0;
+	file->has_released = true;
+	publish(file);
+	file->need = LOCKFILE_NEEDS_NOTHING;
+}
 
 /* No event tells of a returned delegation, or of the end of an outage. */
 static int64_t pause_ns(const struct lockfile *file,

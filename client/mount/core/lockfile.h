@@ -77,6 +77,13 @@ enum {
 	LOCKFILE_NOTE_FOREIGN_INDEX = 4,
 };
 
+/* base/mountstate.h stores these numbers. */
+enum lockfile_mode {
+	LOCKFILE_CLUSTER = 0,
+	LOCKFILE_BORROWED = 1,
+	LOCKFILE_ALONE = 2,
+};
+
 #define LOCKFILE_PLAN_MAX 12u
 
 struct lockfile {
@@ -92,7 +99,7 @@ struct lockfile {
 	unsigned int notes;
 	enum rfs_err return_err;
 
-	enum { LOCKFILE_CLUSTER, LOCKFILE_BORROWED, LOCKFILE_ALONE } mode;
+	enum lockfile_mode mode;
 	uint64_t session;
 	struct locktable table; /* granted locks only */
 	bool in_doubt;
@@ -122,6 +129,14 @@ void lockfile_init(struct lockfile *file, uint64_t ino);
 
 /* The host removes the fence. */
 void lockfile_fini(struct lockfile *file);
+
+/* Between rounds, before another process takes the table over: the table then
+ * has no more than the cluster, whichever waiting requests that has granted. */
+void lockfile_hand_over(struct lockfile *file);
+
+/* In that process, when table, session, mode and `unwritten` are set. The host
+ * sets the fence, and makes a round soon. */
+void lockfile_resume(struct lockfile *file);
 
 /* A round notices the end of the session, ends a doubt, returns a delegation
  * that is recalled or idle, and then tries each request once. */

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/mount/core/losses_copy.h"
 #include "common/check.h"
 
 void losses_fini(struct losses *losses)
@@ -12,6 +13,78 @@ void losses_fini(struct losses *losses)
 	free(losses->records);
 	free(losses->risks);
 	*losses = (struct losses){.count = 0};
+}
+
+/* --- the copy; these do nothing without one --- */
+
+#define COUNT_SHIFT 32
+
+static uint64_t ring_of(uint64_t first, uint64_t count)
+{
+	return first % LOSSES_COPY_RISKS_MAX | count << COUNT_SHIFT;
+}
+
+static void copy_records(const struct losses *losses)
+{
+	struct losses_copy *copy = losses->copy;
+
+	if (copy == NULL)
+		return;
+	const uint64_t index = copy->image_index ^ 1;
+	struct losses_image *image = &copy->images[index];
+
+	image->count = losses->count;
+	image->unreported_changes = losses->unreported_changes;
+	image->range_first_ino = losses->range.first_ino;
+	image->range_last_ino = losses->range.last_ino;
+	image->range_number = losses->range.number;
+	image->record_count = losses->record_count;
+	for (size_t i = 0; i < losses->record_count; i++) {
+		const struct loss_record *record = &losses->records[i];
+
+		image->records[i].ino = record->ino;
+		image->records[i].number = record->number;
+		image->records[i].is_unreported = record->is_unreported;
+		image->records[i].lacks_data = record->lacks_data;
+	}
+	copy->image_index = index;
+}
+
+/* risk NULL: one that has no place in losses->risks. */
+static void copy_add_risk(const struct losses *losses,
+			  const struct loss_risk *risk)
+{
+	struct losses_copy *copy = losses->copy;
+
+	if (copy == NULL || copy->has_unlisted)
+		return;
+	const uint64_t first = (uint32_t)copy->ring;
+	const uint64_t count = copy->ring >> COUNT_SHIFT;
+	const uint64_t index = (first + count) % LOSSES_COPY_RISKS_MAX;
+
+	if (risk == NULL || count == LOSSES_COPY_RISKS_MAX) {
+		copy->has_unlisted = true;
+		return;
+	}
+	copy->risks[index].ino = risk->ino;
+	copy->risks[index].is_data = risk->is_data;
+	copy->ring = ring_of(first, count + 1);
+}
+
+/* An empty ring starts at the front again, so that few pages are ever used. */
+static void copy_drop_risks(const struct losses *losses, size_t count)
+{
+	struct losses_copy *copy = losses->copy;
+
+	if (copy == NULL)
+		return;
+	if (losses->risk_count == 0 && losses->unlisted_change == 0) {
+		copy->ring = 0;
+		copy->has_unlisted = false;
+	} else if (!copy->has_unlisted) {
+		copy->ring = ring_of((uint32_t)copy->ring + count,
+				     (copy->ring >> COUNT_SHIFT) - count);
+	}
 }
 
 /* --- records --- */
@@ -116,12 +189,14 @@ void losses_risk(struct losses *losses, struct loss_risk risk)
 
 		if (more == NULL) {
 			losses->unlisted_change = risk.change;
+			copy_add_risk(losses, NULL);
 			return;
 		}
 		losses->risks = more;
 		losses->risk_room = room;
 	}
 	losses->risks[losses->risk_count++] = risk;
+	copy_add_risk(losses, &risk);
 }
 
 void losses_commit(struct losses *losses, uint64_t change)
@@ -137,6 +212,7 @@ void losses_commit(struct losses *losses, uint64_t change)
 	if (safe > 0)
 		memmove(losses->risks, losses->risks + safe,
 			losses->risk_count * sizeof(*losses->risks));
+	copy_drop_risks(losses, safe);
 }
 
 void losses_add(struct losses *losses, uint64_t change_count)
@@ -157,6 +233,7 @@ void losses_add(struct losses *losses, uint64_t change_count)
 		fold_records(losses);
 		widen_range(losses, 1, UINT64_MAX);
 	}
+	copy_records(losses);
 	losses_commit(losses, UINT64_MAX);
 }
 
@@ -198,6 +275,7 @@ enum rfs_err losses_report(struct losses *losses, struct loss_cursor *cursor)
 	else
 		put(losses,
 		    (struct loss_record){.ino = cursor->ino, .number = number});
+	copy_records(losses);
 	return RFS_ERR_HOLD_LOST;
 }
 
@@ -206,6 +284,7 @@ uint64_t losses_report_all(struct losses *losses)
 	const uint64_t change_count = losses->unreported_changes;
 
 	losses->unreported_changes = 0;
+	copy_records(losses);
 	return change_count;
 }
 
@@ -222,4 +301,54 @@ void losses_emptied(struct losses *losses, uint64_t ino)
 		return;
 	record.lacks_data = false;
 	put(losses, record);
+	copy_records(losses);
+}
+
+/* --- the next process --- */
+
+static void load_records(struct losses *losses,
+			 const struct losses_image *image)
+{
+	losses->count = image->count;
+	losses->unreported_changes = image->unreported_changes;
+	losses->range.first_ino = image->range_first_ino;
+	losses->range.last_ino = image->range_last_ino;
+	losses->range.number = image->range_number;
+	if (image->record_count == 0)
+		return;
+	losses->records = calloc(LOSSES_RECORDS_MAX, sizeof(*losses->records));
+	CHECK(losses->records != NULL);
+	losses->record_count = image->record_count;
+	for (size_t i = 0; i < image->record_count; i++)
+		losses->records[i] = (struct loss_record){
+			.ino = image->records[i].ino,
+			.number = image->records[i].number,
+			.is_unreported = image->records[i].is_unreported != 0,
+			.lacks_data = image->records[i].lacks_data != 0,
+		};
+}
+
+uint64_t losses_attach(struct losses *losses, struct losses_copy *copy)
+{
+	const uint64_t first = (uint32_t)copy->ring;
+	const uint64_t count = copy->ring >> COUNT_SHIFT;
+	const uint64_t lost_count = count + copy->has_unlisted;
+
+	load_records(losses, &copy->images[copy->image_index]);
+	for (uint64_t i = 0; i < count; i++) {
+		const uint64_t index = (first + i) % LOSSES_COPY_RISKS_MAX;
+
+		losses_risk(losses,
+			    (struct loss_risk){
+				    .ino = copy->risks[index].ino,
+				    .change = 1,
+				    .is_data = copy->risks[index].is_data,
+			    });
+	}
+	if (copy->has_unlisted)
+		losses->unlisted_change = 1;
+	losses->copy = copy;
+	if (lost_count > 0)
+		losses_add(losses, lost_count);
+	return lost_count;
 }

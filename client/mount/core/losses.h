@@ -55,6 +55,8 @@ struct losses {
 	struct loss_risk *risks;
 	size_t risk_count, risk_room;
 	uint64_t unlisted_change; /* the last one that found no memory */
+
+	struct losses_copy *copy; /* losses_copy.h; NULL: none */
 };
 
 /* The losses that one open file description has seen. */
@@ -65,6 +67,10 @@ struct loss_cursor {
 };
 
 void losses_fini(struct losses *losses);
+
+/* Loads the copy into empty losses, and keeps it current from now on. Returns
+ * how many changes were still at risk; they are lost now. */
+uint64_t losses_attach(struct losses *losses, struct losses_copy *copy);
 
 /* --- changes --- */
 

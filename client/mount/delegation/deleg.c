@@ -222,6 +222,25 @@ bool deleg_give_up(struct deleg_state *deleg)
 	return sent;
 }
 
+bool deleg_is_idle(struct deleg_state *deleg)
+{
+	deleg_state_lock(deleg);
+	const bool is_idle = deleg_core_is_idle(&deleg->core);
+
+	deleg_state_unlock(deleg);
+	return is_idle;
+}
+
+uint64_t deleg_attach_losses(struct deleg_state *deleg,
+			     struct losses_copy *copy)
+{
+	deleg_state_lock(deleg);
+	const uint64_t lost_count = losses_attach(&deleg->core.losses, copy);
+
+	deleg_state_unlock(deleg);
+	return lost_count;
+}
+
 bool deleg_finish(struct deleg_state *deleg)
 {
 	struct deleg_core *core = &deleg->core;

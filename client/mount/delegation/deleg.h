@@ -26,6 +26,13 @@ void deleg_init(struct deleg_state *deleg, struct cache *cache,
 /* End the present delegation, and wait for that. False: changes still wait. */
 bool deleg_give_up(struct deleg_state *deleg);
 
+/* Has the cluster no delegation of this mount, and is none being taken? */
+bool deleg_is_idle(struct deleg_state *deleg);
+
+/* As losses_attach(). */
+uint64_t deleg_attach_losses(struct deleg_state *deleg,
+			     struct losses_copy *copy);
+
 /* No more changes come: wait until all are sent. False: they were lost now. */
 bool deleg_finish(struct deleg_state *deleg);
 

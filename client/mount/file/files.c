@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "client/mount/base/opens.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -43,18 +44,22 @@ static void keep_untold(struct files *files, const struct file *file)
 
 	if (entry == NULL)
 		return;
-	entry->untold = (uint16_t)file->cache.failures.last;
+	inodes_set_untold(entry, file->cache.failures.last);
 	inodes_unlock(files->inodes, entry);
 }
 
+/* The file's record has the failure before the inode's record loses it. */
 static void take_over_untold(struct files *files, struct file *file)
 {
+	struct mountstate_file *saved = mountstate_take(MOUNTSTATE_FILE);
 	struct inodes_entry *entry = inodes_lock(files->inodes, file->ino);
 
+	if (entry != NULL)
+		errseq_add(&file->cache.failures, (enum rfs_err)entry->untold);
+	(void)write_cache_attach(&file->cache, saved);
 	if (entry == NULL)
 		return;
-	errseq_add(&file->cache.failures, (enum rfs_err)entry->untold);
-	entry->untold = RFS_ERR_OK;
+	inodes_set_untold(entry, RFS_ERR_OK);
 	inodes_unlock(files->inodes, entry);
 	file->forgotten = file->cache.failures.count;
 	file->reported = file->cache.failures.count;
@@ -75,7 +80,6 @@ static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino)
 	file->flush.key = ino;
 	pthread_mutex_init(&file->lock, NULL);
 	write_cache_init(&file->cache, fs, ino);
-	take_over_untold(files, file);
 	files->count++;
 	return file;
 }
@@ -90,8 +94,8 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 	pthread_mutex_lock(&files->lock);
 	struct file *file = table_find(&files->by_ino, ino);
 
-	if (file == NULL)
-		file = add(files, fs, ino);
+	if (file == NULL && (file = add(files, fs, ino)) != NULL)
+		take_over_untold(files, file);
 	if (file != NULL && file->opens++ == 0)
 		file->cache.seen_index = seen_index;
 	handle->number = ++files->handles_made;
@@ -132,6 +136,7 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 	files->count--;
 	flush_queue_remove(&files->flushes, &file->flush);
 	keep_untold(files, file);
+	mountstate_give(MOUNTSTATE_FILE, file->cache.saved);
 	files->unreported += take_unreported(file);
 	return true;
 }
@@ -172,6 +177,14 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 	free(handle);
 	if (unused)
 		destroy(fs, file);
+}
+
+void files_close_handle(struct files *files, uint64_t number)
+{
+	struct handle *handle = opens_object(number);
+
+	files_close(files, handle->file->cache.fs, handle);
+	opens_remove(number);
 }
 
 bool files_is_open(struct files *files, uint64_t ino)
@@ -492,6 +505,13 @@ unsigned int files_drain_all(struct files *files)
 
 /* --- keeping what has no name any more --- */
 
+static void note_pinned(struct file *file, bool pinned)
+{
+	file->pinned = pinned;
+	if (file->cache.saved != NULL)
+		file->cache.saved->is_pinned = pinned;
+}
+
 enum rfs_err files_pin(struct files *files, struct raftfs *fs, uint64_t ino)
 {
 	struct file *file = use(files, ino);
@@ -502,7 +522,7 @@ enum rfs_err files_pin(struct files *files, struct raftfs *fs, uint64_t ino)
 	pthread_mutex_lock(&file->lock);
 	if (!file->pinned) {
 		err = raftfs_pin(fs, ino);
-		file->pinned = err == RFS_ERR_OK;
+		note_pinned(file, err == RFS_ERR_OK);
 	}
 	pthread_mutex_unlock(&file->lock);
 	unuse(files, file);
@@ -516,7 +536,7 @@ static void set_pinned(struct files *files, uint64_t ino, bool pinned)
 	if (file == NULL)
 		return;
 	pthread_mutex_lock(&file->lock);
-	file->pinned = pinned;
+	note_pinned(file, pinned);
 	pthread_mutex_unlock(&file->lock);
 	unuse(files, file);
 }
@@ -583,4 +603,54 @@ bool files_saw(struct files *files, uint64_t ino, uint64_t index)
 		file->cache.seen_index = index;
 	unuse(files, file);
 	return news;
+}
+
+/* --- the next process --- */
+
+bool files_have_open_record(struct files *files)
+{
+	struct file *file;
+	bool found = false;
+
+	pthread_mutex_lock(&files->lock);
+	table_for_each (&files->by_ino, file)
+		found = found || write_cache_has_open_record(&file->cache);
+	pthread_mutex_unlock(&files->lock);
+	return found;
+}
+
+unsigned int files_resume(struct files *files, struct raftfs *fs,
+			  bool keeps_pins)
+{
+	struct mountstate_file *record;
+	unsigned int lost_count = 0;
+
+	mountstate_for_each (MOUNTSTATE_FILE, record) {
+		struct file *file = add(files, fs, record->ino);
+
+		CHECK(file != NULL);
+		file->users = 1;
+		file->reported = record->failure_count;
+		lost_count += write_cache_attach(&file->cache, record);
+		note_pinned(file, keeps_pins && record->is_pinned);
+	}
+	return lost_count;
+}
+
+/* The kernel's pages of a file with a failure may show data that is lost. */
+void files_end_resume(struct files *files)
+{
+	uint64_t *inos;
+	const size_t count = files_list(files, &inos);
+
+	CHECK(inos != NULL);
+	for (size_t i = 0; i < count; i++) {
+		pthread_mutex_lock(&files->lock);
+		struct file *file = table_find(&files->by_ino, inos[i]);
+
+		pthread_mutex_unlock(&files->lock);
+		queue_flush(files, file);
+		unuse(files, file);
+	}
+	free(inos);
 }

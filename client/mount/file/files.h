@@ -35,7 +35,7 @@ struct file {
 	bool pinned;		    /* it has no name any more */
 };
 
-/* One open file description (open(2)): what fi->fh points to. */
+/* One open file description (open(2)): the object of a handle (opens.h). */
 struct handle {
 	struct file *file;
 	uint64_t number; /* 1, 2, ... in this mount */
@@ -84,6 +84,19 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
  * back, the file is gone. A failure that no fsync has told of stays with the
  * inode for the next open. */
 void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
+
+/* The same by a handle of opens.h, which ends too. */
+void files_close_handle(struct files *files, uint64_t number);
+
+/* Takes the open inodes over from the shared state. The caller opens their
+ * descriptions, and then calls files_end_resume(). keeps_pins: the session
+ * goes on. Returns in how many files data is lost. */
+unsigned int files_resume(struct files *files, struct raftfs *fs,
+			  bool keeps_pins);
+void files_end_resume(struct files *files);
+
+/* May the kernel have more of an append to any file? */
+bool files_have_open_record(struct files *files);
 
 /* The kernel may hold pages that show data which could not be written. */
 bool files_show_unwritten(struct handle *handle);

@@ -81,6 +81,12 @@ void overlay_init(struct overlay *overlay, struct raftfs *fs,
 			     overlay);
 }
 
+void overlay_resume(struct overlay *overlay)
+{
+	heard(overlay, &(struct recall_notice){.wanted = 0});
+	recall_listener_wake(&overlay->listener);
+}
+
 void overlay_stop(struct overlay *overlay)
 {
 	recall_listener_stop(&overlay->listener);

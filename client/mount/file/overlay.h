@@ -28,6 +28,8 @@ struct overlay {
 
 void overlay_init(struct overlay *overlay, struct raftfs *fs,
 		  struct files *files);
+/* Returns the delegations that an earlier process had in this session. */
+void overlay_resume(struct overlay *overlay);
 /* The end of the session returns the delegations. */
 void overlay_stop(struct overlay *overlay);
 

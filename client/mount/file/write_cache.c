@@ -48,6 +48,43 @@ void write_cache_fini(struct write_cache *cache)
 
 /* Everything below that is not in the header runs under the lock. */
 
+static int64_t sent_since_raw_ns(const struct write_cache *cache);
+static bool holds_data(const struct write_cache *cache);
+
+/* A failure is saved before its data stops counting as dirty. */
+static void save(const struct write_cache *cache)
+{
+	struct mountstate_file *saved = cache->saved;
+
+	if (saved == NULL)
+		return;
+	saved->last_failure = cache->failures.last;
+	saved->is_failure_seen = cache->failures.seen;
+	saved->failure_count = cache->failures.count;
+	saved->is_dirty = holds_data(cache) || sent_since_raw_ns(cache) != 0;
+}
+
+bool write_cache_attach(struct write_cache *cache,
+			struct mountstate_file *saved)
+{
+	const bool is_resumed = saved != NULL && saved->ino != 0;
+	const bool has_lost = is_resumed && saved->is_dirty;
+
+	cache->saved = saved;
+	if (is_resumed)
+		cache->failures = (struct errseq){
+			.count = saved->failure_count,
+			.last = (enum rfs_err)saved->last_failure,
+			.seen = saved->is_failure_seen,
+		};
+	if (has_lost)
+		errseq_add(&cache->failures, RFS_ERR_IO);
+	save(cache);
+	if (saved != NULL)
+		saved->ino = cache->ino;
+	return has_lost;
+}
+
 /* Logged until a program has been told, once. */
 static void failed(struct write_cache *cache, enum rfs_err err)
 {
@@ -102,6 +139,7 @@ static void end_request(struct write_cache *cache,
 	*sent = (struct write_cache_sent){.state = WRITE_CACHE_FREE};
 	in_flight--;
 	cache->progress++;
+	save(cache);
 	pthread_cond_broadcast(&cache->changed);
 }
 
@@ -208,6 +246,7 @@ static void begin_sending(struct write_cache *cache, int64_t since_raw_ns)
 static void end_sending(struct write_cache *cache)
 {
 	cache->sending = false;
+	save(cache);
 	pthread_cond_broadcast(&cache->changed);
 }
 
@@ -483,6 +522,15 @@ void write_cache_end_record(struct write_cache *cache)
 	pthread_mutex_lock(&cache->lock);
 	end_record(cache);
 	pthread_mutex_unlock(&cache->lock);
+}
+
+bool write_cache_has_open_record(struct write_cache *cache)
+{
+	pthread_mutex_lock(&cache->lock);
+	const bool has = has_open_record(cache);
+
+	pthread_mutex_unlock(&cache->lock);
+	return has;
 }
 
 /* --- writing --- */
@@ -802,6 +850,7 @@ enum rfs_err write_cache_write(struct write_cache *cache,
 		told->wrote = true;
 		cache->session = write->session;
 		err = take(cache, write);
+		save(cache);
 	}
 	pthread_mutex_unlock(&cache->lock);
 	return err;
@@ -1168,6 +1217,7 @@ enum rfs_err write_cache_report(struct write_cache *cache,
 	} else {
 		err = errseq_look(&cache->failures, told->by_close);
 	}
+	save(cache);
 	pthread_mutex_unlock(&cache->lock);
 	return err;
 }

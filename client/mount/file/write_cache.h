@@ -31,6 +31,7 @@
 #include "client/lib/append.h"
 #include "client/lib/change.h"
 #include "client/lib/raftfs.h"
+#include "client/mount/base/mountstate.h"
 #include "client/mount/core/errseq.h"
 #include "client/mount/core/rangeset.h"
 #include "client/mount/file/record.h"
@@ -98,7 +99,8 @@ struct write_cache {
 	 */
 	struct write_cache_sent *sent;
 	struct errseq failures;
-	uint64_t session; /* of the latest write */
+	uint64_t session;	       /* of the latest write */
+	struct mountstate_file *saved; /* NULL: there is no shared state */
 
 	/* Changes of the file up to this log index are in the kernel's pages,
 	 * or came before it read any. */
@@ -136,6 +138,12 @@ void write_cache_init(struct write_cache *cache, struct raftfs *fs,
 /* Nothing may be left in it. */
 void write_cache_fini(struct write_cache *cache);
 
+/* Before any other call. The record, which may be NULL, tells the next process
+ * of failures and of data that waits (rule P3). True: the record comes from a
+ * process whose data still waited; that counts as a failure now. */
+bool write_cache_attach(struct write_cache *cache,
+			struct mountstate_file *saved);
+
 /* It is an append, and the kernel may have more of the same write(2). */
 bool write_cache_may_go_on(const struct write_cache_write *write);
 
@@ -144,6 +152,9 @@ void write_cache_announce(struct write_cache *cache, pid_t thread);
 
 /* For a request during which the kernel holds the inode's lock. */
 void write_cache_end_record(struct write_cache *cache);
+
+/* May the kernel have more of an append that waits? */
+bool write_cache_has_open_record(struct write_cache *cache);
 
 /* For a new description. */
 void write_cache_tell_from_now(struct write_cache *cache,

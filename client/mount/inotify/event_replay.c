@@ -157,8 +157,8 @@ static void await(sem_t *semaphore)
 		continue;
 }
 
-/* The thread must not share the descriptors of /dev/fuse. If the process is
- * killed during an echo, only their closing ends the request. */
+/* The thread must not share the descriptors of /dev/fuse. If process and
+ * watcher are killed during an echo, only their closing ends the request. */
 static void *run(void *arg)
 {
 	struct event_replay *event_replay = arg;

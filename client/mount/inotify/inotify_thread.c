@@ -52,26 +52,52 @@ static void keep_inside(struct raftfs_change *change)
 	change->other_ino = change->other_mode = 0;
 }
 
+static void save_position(struct raftfs_position position)
+{
+	mountstate->head.watch_part = position.part;
+	mountstate->head.watch_index = position.index;
+}
+
+/* It continues where an earlier process has stopped. */
+static enum rfs_err open_watch(struct inotify_thread *notify)
+{
+	const struct raftfs_position since = {mountstate->head.watch_index,
+					      mountstate->head.watch_part};
+	const enum rfs_err err = raftfs_watch_open(
+		notify->fs, subdir_root(), NULL,
+		since.index != 0 ? &since : NULL, &notify->watch);
+
+	if (err == RFS_ERR_OK)
+		save_position(raftfs_watch_position(notify->watch));
+	return err;
+}
+
+static void raise_events(struct mount *mount, struct raftfs_change *change)
+{
+	keep_inside(change);
+	const bool is_own = change->session != 0 &&
+			    change->session == raftfs_session(mount->fs);
+
+	if (is_own ? S_ISDIR(change->mode) : may_be_watched(mount, change))
+		event_replay_change(&mount->event_replay, change, is_own);
+}
+
 static enum rfs_err follow(struct inotify_thread *notify)
 {
-	struct mount *mount = notify->mount;
 	struct raftfs_change change;
 
 	if (notify->watch == NULL)
-		return raftfs_watch_open(notify->fs, subdir_root(), NULL, NULL,
-					 &notify->watch);
+		return open_watch(notify);
 	enum rfs_err err =
 		raftfs_watch_next(notify->watch, NS_PER_SEC, &change);
 
-	if (err || change.kind == RAFTFS_CHANGE_NONE || notify->stopping)
+	if (err || notify->stopping)
 		return err;
-	keep_inside(&change);
-	const bool is_own = change.session != 0 &&
-			    change.session == raftfs_session(mount->fs);
-
-	if (is_own ? S_ISDIR(change.mode) : may_be_watched(mount, &change))
-		event_replay_change(&notify->mount->event_replay, &change,
-				    is_own);
+	pthread_mutex_lock(&notify->echoing);
+	if (change.kind != RAFTFS_CHANGE_NONE)
+		raise_events(notify->mount, &change);
+	save_position(raftfs_watch_position(notify->watch));
+	pthread_mutex_unlock(&notify->echoing);
 	return RFS_ERR_OK;
 }
 
@@ -83,6 +109,7 @@ static void recover(struct inotify_thread *notify, enum rfs_err err)
 		log_warn("inotify: events are lost: %s", raftfs_reason());
 		raftfs_watch_close(notify->watch);
 		notify->watch = NULL;
+		save_position((struct raftfs_position){.index = 0});
 	}
 	while (err != RFS_ERR_FORGOTTEN && !notify->stopping && pause_s-- > 0)
 		sleep(1);
@@ -114,8 +141,9 @@ enum rfs_err inotify_thread_open(struct inotify_thread *notify,
 	/* A remote mount watches for all its users, also if root is squashed.
 	 */
 	notify->fs->mounted = true;
-	err = raftfs_watch_open(notify->fs, subdir_root(), NULL, NULL,
-				&notify->watch);
+	/* A restart must not depend on the cluster, so the thread does it. */
+	if (mountstate->head.server_pid == 0)
+		err = open_watch(notify);
 	if (err == RFS_ERR_OK)
 		raftfs_set_timeout(notify->fs, TIMEOUT_NS);
 	return err;
@@ -133,12 +161,13 @@ void inotify_thread_start(struct inotify_thread *notify, struct mount *mount,
 {
 	sigset_t all, before;
 
-	if (notify->watch == NULL)
+	if (notify->fs == NULL)
 		return;
 	notify->mount = mount;
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &before);
 	if (event_replay_start(&notify->mount->event_replay, mountpoint)) {
+		mountstate->head.echo_thread = mount->event_replay.thread_id;
 		notify->started =
 			pthread_create(&notify->thread, NULL, run, notify) == 0;
 		if (!notify->started)

@@ -6,12 +6,15 @@
 
 #include "client/mount/mount.h"
 
-/* All zero: the option is off. */
+/* Without fs, the option is off. */
 struct inotify_thread {
 	struct raftfs *fs;
 	struct raftfs_watch *watch;
 	struct mount *mount;
 	pthread_t thread;
+	/* Held during an echo. A hand-over holds it too, because execve(2)
+	 * would wait for an echo that waits for the paused mount. */
+	pthread_mutex_t echoing;
 	bool started;
 	_Atomic bool stopping;
 };

@@ -12,6 +12,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/hard.h"
 #include "client/mount/base/condwait.h"
+#include "client/mount/lock/saved_locks.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -50,10 +51,12 @@ struct locks_entry {
 	struct locker *lockers;
 	struct lockfile_request *incoming; /* oldest first */
 	bool taken;			   /* a thread works on `file` */
-	bool kicked;			   /* another round is needed */
-	int64_t due_raw_ns;		   /* for the sweeper */
+	bool is_in_round;
+	bool kicked;	    /* another round is needed */
+	int64_t due_raw_ns; /* for the sweeper */
 	pthread_cond_t woken;
 	struct lockfile file;
+	struct saved_locks saved;
 };
 
 static void start(struct locks *locks);
@@ -121,6 +124,7 @@ static void remove_entry(struct locks_entry *entry)
 		free(DL_SHIFT(entry->lockers));
 	if (entry->file.fence != 0)
 		(void)!session_fence_file(locks->fs, entry->file.ino, 0);
+	saved_locks_drop(&entry->saved);
 	lockfile_fini(&entry->file);
 	pthread_cond_destroy(&entry->woken);
 	free(entry);
@@ -184,20 +188,39 @@ static struct locker *find_locker(const struct locks_entry *entry,
 
 /* The latest handle counts: the kernel reuses the id of an owner before the
  * release of its former file has arrived. */
-static struct locker *note_locker(const struct request *request)
+static struct locker *add_locker(struct locks_entry *entry,
+				 const struct lock *lock, uint64_t handle)
 {
-	const struct lock *lock = &request->base.lock;
-	struct locker *locker = find_locker(request->entry, lock);
+	struct locker *locker = find_locker(entry, lock);
 
 	if (locker == NULL) {
 		locker = calloc(1, sizeof(*locker));
 		CHECK(locker != NULL);
 		locker->owner = lock->owner;
 		locker->kind = lock->kind;
-		DL_APPEND(request->entry->lockers, locker);
+		DL_APPEND(entry->lockers, locker);
 	}
-	locker->handle = request->handle;
+	locker->handle = handle;
 	return locker;
+}
+
+static struct locker *note_locker(const struct request *request)
+{
+	return add_locker(request->entry, &request->base.lock, request->handle);
+}
+
+static uint64_t handle_of(void *entry, const struct lock *lock)
+{
+	const struct locker *locker = find_locker(entry, lock);
+
+	return locker != NULL ? locker->handle : 0;
+}
+
+/* By the thread that has taken the entry, before a program hears of a change.
+ */
+static void save(struct locks_entry *entry)
+{
+	saved_locks_write(&entry->saved, &entry->file, handle_of, entry);
 }
 
 static bool may_have_ranges(struct locks *locks, const struct lock *lock)
@@ -266,6 +289,8 @@ static void record(const struct request *request)
 {
 	if (is_granted(request))
 		note_locker(request)->was_granted = true;
+	if (request->base.op != LOCKFILE_TEST)
+		save(request->entry);
 	if (request->served != NULL) {
 		*request->served = true;
 		pthread_cond_broadcast(&request->locks->served);
@@ -383,10 +408,13 @@ static void make_round(struct locks_entry *entry)
 	DL_CONCAT(entry->file.requests, entry->incoming);
 	entry->incoming = NULL;
 	entry->kicked = false;
+	entry->is_in_round = true;
 	pthread_mutex_unlock(&locks->lock);
 	lockfile_begin_round(&entry->file);
 	drive(entry);
 	pthread_mutex_lock(&locks->lock);
+	entry->is_in_round = false;
+	save(entry);
 	pthread_cond_broadcast(&locks->served);
 }
 
@@ -440,12 +468,13 @@ static bool submit(struct request *request)
 						raftfs_session(locks->fs));
 
 	if (is_quick) {
-		entry->taken = true;
+		entry->taken = entry->is_in_round = true;
 		pthread_mutex_unlock(&locks->lock);
 		lockfile_begin_quick(&entry->file, &request->base);
 		drive(entry);
 		ended = request->base.ended;
 		pthread_mutex_lock(&locks->lock);
+		entry->is_in_round = false;
 	}
 	if (ended) {
 		record(request);
@@ -603,6 +632,91 @@ bool locks_are_lost(struct locks *locks, uint64_t ino)
 				   ? FENCES_REASON
 				   : "the cluster does not confirm the locks");
 	return true;
+}
+
+/* --- the next process --- */
+
+/* A release that no program waits for must not be left behind. */
+static bool is_at_rest(const struct locks_entry *entry)
+{
+	const struct lockfile_request *request;
+
+	if (entry->is_in_round || entry->incoming != NULL)
+		return false;
+	DL_FOREACH (entry->file.requests, request)
+		if (request->op == LOCKFILE_RELEASE)
+			return false;
+	return true;
+}
+
+bool locks_freeze(struct locks *locks)
+{
+	struct locks_entry *entry;
+
+	pthread_mutex_lock(&locks->lock);
+	table_for_each (&locks->entries, entry) {
+		if (!is_at_rest(entry)) {
+			pthread_mutex_unlock(&locks->lock);
+			return false;
+		}
+	}
+	table_for_each (&locks->entries, entry) {
+		lockfile_hand_over(&entry->file);
+		save(entry);
+	}
+	return true;
+}
+
+void locks_thaw(struct locks *locks)
+{
+	pthread_mutex_unlock(&locks->lock);
+}
+
+static void resume_file(struct locks *locks, struct mountstate_lockfile *record)
+{
+	struct locks_entry *entry = find_or_add(locks, record->ino);
+
+	CHECK(entry != NULL);
+	entry->saved.file = record;
+	entry->file.session = record->session;
+	entry->file.mode = (enum lockfile_mode)record->mode;
+	entry->file.unwritten = record->is_unwritten;
+}
+
+static void resume_lock(struct locks *locks, struct mountstate_lock *record)
+{
+	struct locks_entry *entry = find(locks, record->ino);
+	struct lock lock;
+
+	if (entry == NULL) {
+		mountstate_give(MOUNTSTATE_LOCK, record);
+	} else if (saved_locks_adopt(&entry->saved, record, &lock)) {
+		CHECK(locktable_take(&entry->file.table, &lock) == RFS_ERR_OK);
+		add_locker(entry, &lock, record->handle)->was_granted = true;
+	}
+}
+
+unsigned int locks_resume(struct locks *locks)
+{
+	struct mountstate_lockfile *file;
+	struct mountstate_lock *lock;
+	struct locks_entry *entry;
+	unsigned int locked_count = 0;
+
+	pthread_mutex_lock(&locks->lock);
+	mountstate_for_each (MOUNTSTATE_LOCKFILE, file)
+		resume_file(locks, file);
+	mountstate_for_each (MOUNTSTATE_LOCK, lock)
+		resume_lock(locks, lock);
+	table_for_each (&locks->entries, entry) {
+		lockfile_resume(&entry->file);
+		CHECK(session_fence_file(locks->fs, entry->file.ino,
+					 entry->file.fence) == RFS_ERR_OK);
+		locked_count += entry->file.table.count > 0;
+		leave_to_sweeper(entry, 0);
+	}
+	pthread_mutex_unlock(&locks->lock);
+	return locked_count;
 }
 
 /* --- files without requests, and events --- */

@@ -55,6 +55,16 @@ void locks_init(struct locks *locks, struct raftfs *fs);
 /* Ends the threads; requests that still wait are interrupted. */
 void locks_stop(struct locks *locks);
 
+/* For a hand-over. True: no lock changes until locks_thaw(), only requests that
+ * wait are unanswered, and the shared state is complete. */
+RFS_MUST_USE bool locks_freeze(struct locks *locks);
+void locks_thaw(struct locks *locks);
+
+/* Takes the locks over from the shared state, before the first request. Those
+ * of another session than the one in use are lost. Returns for how many files
+ * programs have locks. */
+unsigned int locks_resume(struct locks *locks);
+
 /* The session has ended, and with it all locks. */
 void locks_lose(struct locks *locks);
 

@@ -3,6 +3,7 @@
 #include <sys/statvfs.h>
 
 #include "client/lib/asker.h"
+#include "client/mount/base/opens.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/ops/changes.h"
@@ -49,8 +50,11 @@ static void answer_at_gate(void *req, const struct raftfs_attr *attr)
 static void note_reader(const struct raftfs_attr *attr,
 			const struct fuse_file_info *fi)
 {
-	if (fi != NULL && S_ISREG(attr->mode))
-		((struct handle *)(uintptr_t)fi->fh)->is_read = true;
+	struct handle *handle =
+		fi != NULL && S_ISREG(attr->mode) ? opens_object(fi->fh) : NULL;
+
+	if (handle != NULL)
+		handle->is_read = true;
 }
 
 void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)

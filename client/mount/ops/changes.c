@@ -195,13 +195,6 @@ static bool has_entry(const struct change_kind *kind)
 	       kind->reply == CHANGE_REPLY_CREATE;
 }
 
-/* The kernel did not get the description, and will not release it. */
-static void close_handle(const struct change *change)
-{
-	files_close(&change->mount->files, change->mount->fs,
-		    (struct handle *)(uintptr_t)change->fi->fh);
-}
-
 /* False: the kernel did not get the entry or the description. */
 static bool reply_success(const struct change *change,
 			  const struct fuse_entry_param *entry)
@@ -269,5 +262,5 @@ void changes_serve(fuse_req_t req, struct change *change)
 	if (!arrived && err == RFS_ERR_OK && has_entry(kind))
 		inodes_forget(&mount->inodes, change->attr.ino, 1);
 	if (!arrived && is_opened)
-		close_handle(change);
+		files_close_handle(&mount->files, change->fi->fh);
 }

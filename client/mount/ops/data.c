@@ -17,6 +17,7 @@
 #include "client/mount/remotemount.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/base/fuse_compat.h"
+#include "client/mount/base/opens.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/pastino.h"
@@ -26,7 +27,7 @@
 
 static struct handle *handle_of(const struct fuse_file_info *fi)
 {
-	return (struct handle *)(uintptr_t)fi->fh;
+	return opens_object(fi->fh);
 }
 
 /* What a descriptor names is gone: removed through another node. */
@@ -50,16 +51,62 @@ static struct mount *mount_of_background(fuse_req_t req)
 /* The kernel sends the parts of a large O_DIRECT write all at once: appends
  * would land in any order. With direct_io or sync_dio it sends one after the
  * other. */
-static void give_handle(const struct mount *mount, struct fuse_file_info *fi,
-			struct handle *handle)
+static void set_mode(const struct mount *mount, struct handle *handle,
+		     int flags)
 {
-	handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
-	handle->readable = (fi->flags & O_ACCMODE) != O_WRONLY;
+	handle->writable = (flags & O_ACCMODE) != O_RDONLY;
+	handle->readable = (flags & O_ACCMODE) != O_WRONLY;
 	handle->file->readers += handle->readable;
-	handle->direct = !mount->sync_dio && (fi->flags & O_APPEND) &&
-			 (fi->flags & O_DIRECT);
+	handle->direct =
+		!mount->sync_dio && (flags & O_APPEND) && (flags & O_DIRECT);
+}
+
+static void save_told(const struct fuse_file_info *fi, bool is_report)
+{
+	const struct handle *handle = handle_of(fi);
+	struct mountstate_open *record = opens_find(fi->fh);
+
+	opens_note_losses(fi->fh, &handle->losses, is_report);
+	record->told_by_fsync = handle->told.by_fsync;
+	record->told_by_close = handle->told.by_close;
+}
+
+/* After an error the description is closed. */
+static enum rfs_err give_handle(struct mount *mount, struct fuse_file_info *fi,
+				struct handle *handle)
+{
+	fi->fh = opens_add(&(struct mountstate_open){
+		.object = handle,
+		.ino = handle->file->ino,
+		.flags = (uint32_t)fi->flags,
+	});
+	if (fi->fh == 0) {
+		files_close(&mount->files, mount->fs, handle);
+		return RFS_ERR_NOMEM;
+	}
+	set_mode(mount, handle, fi->flags);
 	fi->direct_io = handle->direct;
-	fi->fh = (uintptr_t)handle;
+	save_told(fi, false);
+	return RFS_ERR_OK;
+}
+
+void data_resume(struct mount *mount, struct mountstate_open *record)
+{
+	struct handle *handle =
+		files_open(&mount->files, mount->fs, record->ino, 0);
+
+	CHECK(handle != NULL);
+	set_mode(mount, handle, (int)record->flags);
+	handle->told = (struct write_cache_told){
+		.by_fsync = record->told_by_fsync,
+		.by_close = record->told_by_close,
+		.by_write = record->told_by_close,
+		.wrote = handle->writable,
+	};
+	handle->losses = opens_losses(record, record->ino);
+	if (record->flags & O_APPEND)
+		page_cache_expect_append(&mount->pages, record->ino);
+	record->object = handle;
 }
 
 /* Opens the file that the change has made. */
@@ -80,8 +127,7 @@ static enum rfs_err open_made(struct change *change)
 		files_are_pinned(&mount->files, ino);
 	deleg_disown(&mount->deleg, ino);
 	handle->losses = deleg_open_cursor(&mount->deleg, ino);
-	give_handle(mount, change->fi, handle);
-	return RFS_ERR_OK;
+	return give_handle(mount, change->fi, handle);
 }
 
 static enum rfs_err open_found(struct change *create);
@@ -227,9 +273,10 @@ static enum rfs_err end_open(struct mount *mount, uint64_t ino,
 		files_close(&mount->files, mount->fs, handle);
 		return err;
 	}
-	give_handle(mount, fi, handle);
-	decide_about_pages(mount, &attr, handle, fi);
-	return RFS_ERR_OK;
+	err = give_handle(mount, fi, handle);
+	if (err == RFS_ERR_OK)
+		decide_about_pages(mount, &attr, handle, fi);
+	return err;
 }
 
 /* An open with O_TRUNC is a change. ctx is the version of begin_open(). */
@@ -340,7 +387,7 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	if (err != RFS_ERR_OK)
 		mount_reply(req, "open", ino, of_handle(err));
 	else if (fuse_reply_open(req, fi) == -ENOENT)
-		files_close(&mount->files, mount->fs, handle_of(fi));
+		files_close_handle(&mount->files, fi->fh);
 }
 
 /* F33: a program may rely on the lock of one file for its writes to another. */
@@ -361,13 +408,16 @@ void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of_background(req);
 
-	/* Before the handle is freed, because its address names it. The next
-	 * owner of a lock must see what a mapping has written. */
+	if (handle_of(fi) == NULL) {
+		fuse_reply_err(req, 0);
+		return;
+	}
+	/* The next owner of a lock must see what a mapping has written. */
 	if (mount->locks.count > 0 && (fi->flags & O_ACCMODE) != O_RDONLY)
 		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
 	commit_left_writes(mount);
 	locks_close(&mount->locks, ino, fi, true);
-	files_close(&mount->files, mount->fs, handle_of(fi));
+	files_close_handle(&mount->files, fi->fh);
 	fuse_reply_err(req, 0);
 }
 
@@ -778,8 +828,10 @@ static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
 		note_written(change);
-	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi))
+	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi)) {
 		err = commit_delegated(change->mount, handle_of(change->fi));
+		save_told(change->fi, err != RFS_ERR_OK);
+	}
 	if (change->command.flags & COMMAND_KILLPRIV)
 		attr_drop(change->mount, change->command.ino);
 	change->bytes = change->command.data.bytes;
@@ -883,6 +935,7 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	else /* One failed fsync reports a lost delegation, whatever failed
 		first. */
 		(void)!deleg_report(&mount->deleg, &handle->losses);
+	save_told(fi, err != RFS_ERR_OK);
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 

@@ -26,7 +26,9 @@
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
+#include "client/mount/base/opens.h"
 #include "client/mount/base/subdir.h"
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "common/treehash.h"
 #include "common/units.h"
@@ -78,7 +80,7 @@ struct dir {
 
 static struct dir *dir_of(const struct fuse_file_info *fi)
 {
-	return (struct dir *)(uintptr_t)fi->fh;
+	return opens_object(fi->fh);
 }
 
 static void forget(struct dir *dir)
@@ -98,37 +100,71 @@ static void forget(struct dir *dir)
 	dir->end = false;
 }
 
+/* FUSE does not pass syncfs(2) on, so the root stands for the mount. */
+static uint64_t subject_of_losses(uint64_t ino)
+{
+	return ino == subdir_root() ? LOSSES_ANY : ino;
+}
+
+static struct dir *new_dir(struct loss_cursor losses)
+{
+	struct dir *dir = calloc(1, sizeof(*dir));
+
+	if (dir == NULL)
+		return NULL;
+	pthread_mutex_init(&dir->lock, NULL);
+	dir->losses = losses;
+	return dir;
+}
+
+static void close_dir(struct dir *dir, uint64_t handle)
+{
+	if (dir == NULL)
+		return;
+	opens_remove(handle);
+	forget(dir);
+	pthread_mutex_destroy(&dir->lock);
+	free(dir);
+}
+
 void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
 	struct raftfs_attr attr;
-	enum rfs_err err = mount_getattr(mount, ino, &attr);
-	struct dir *dir = err == RFS_ERR_OK ? calloc(1, sizeof(*dir)) : NULL;
+	const enum rfs_err err = mount_getattr(mount, ino, &attr);
 
-	if (dir == NULL) {
-		mount_reply(req, "opendir", ino,
-			    err == RFS_ERR_OK ? RFS_ERR_NOMEM : err);
+	if (err != RFS_ERR_OK) {
+		mount_reply(req, "opendir", ino, err);
 		return;
 	}
-	pthread_mutex_init(&dir->lock, NULL);
-	/* FUSE does not pass syncfs(2) on, so the root stands for the mount. */
-	dir->losses = deleg_open_cursor(
-		&mount->deleg, ino == subdir_root() ? LOSSES_ANY : ino);
-	fi->fh = (uintptr_t)dir;
-	if (fuse_reply_open(req, fi) == -ENOENT) {
-		pthread_mutex_destroy(&dir->lock);
-		free(dir);
+	struct dir *dir = new_dir(
+		deleg_open_cursor(&mount->deleg, subject_of_losses(ino)));
+	const struct mountstate_open open = {
+		.object = dir, .ino = ino, .is_dir = true};
+
+	fi->fh = dir != NULL ? opens_add(&open) : 0;
+	if (fi->fh == 0) {
+		close_dir(dir, 0);
+		mount_reply(req, "opendir", ino, RFS_ERR_NOMEM);
+		return;
 	}
+	opens_note_losses(fi->fh, &dir->losses, false);
+	if (fuse_reply_open(req, fi) == -ENOENT)
+		close_dir(dir, fi->fh);
+}
+
+/* The offset of the next request is enough to continue a listing. */
+void dir_resume(struct mountstate_open *record)
+{
+	record->object =
+		new_dir(opens_losses(record, subject_of_losses(record->ino)));
+	CHECK(record->object != NULL);
 }
 
 void dir_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	struct dir *dir = dir_of(fi);
-
 	(void)ino;
-	forget(dir);
-	pthread_mutex_destroy(&dir->lock);
-	free(dir);
+	close_dir(dir_of(fi), fi->fh);
 	fuse_reply_err(req, 0);
 }
 
@@ -142,6 +178,7 @@ void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	(void)datasync;
 	if (err == RFS_ERR_OK)
 		err = deleg_report(&mount->deleg, &dir_of(fi)->losses);
+	opens_note_losses(fi->fh, &dir_of(fi)->losses, err != RFS_ERR_OK);
 	mount_reply(req, "fsyncdir", ino, err);
 }
 

@@ -31,10 +31,8 @@ static ssize_t log_for_stderr(void *cookie, const char *line, size_t bytes)
 	return (ssize_t)bytes;
 }
 
-bool background_enter(const char *mountpoint)
+void background_log(const char *mountpoint)
 {
-	if (fuse_daemonize(false) != 0)
-		return false;
 	log_set_node(mountpoint);
 	log_use_syslog();
 	fuse_set_log_func(log_for_libfuse);
@@ -45,5 +43,12 @@ bool background_enter(const char *mountpoint)
 		setlinebuf(errors);
 		stderr = errors;
 	}
+}
+
+bool background_enter(const char *mountpoint)
+{
+	if (fuse_daemonize(false) != 0)
+		return false;
+	background_log(mountpoint);
 	return true;
 }

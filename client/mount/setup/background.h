@@ -9,4 +9,7 @@
  * line names the mount point, which is borrowed. False: there is no child. */
 bool background_enter(const char *mountpoint);
 
+/* Only the part about the log, for a process that is in the background. */
+void background_log(const char *mountpoint);
+
 #endif

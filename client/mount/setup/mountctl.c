@@ -2,7 +2,6 @@
 #include "client/mount/setup/mountctl.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stddef.h>
@@ -12,7 +11,6 @@
 #include <sys/param.h>
 #include <sys/random.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -140,43 +138,42 @@ static void *accept_callers(void *arg)
 	return NULL;
 }
 
-static bool listen_for(int fd, const char *mountpoint)
+static bool listen_for(int fd, dev_t device)
 {
 	struct sockaddr_un address;
 	char name[sizeof(address.sun_path)];
-	struct statx st;
 	uint64_t random;
 
-	/* With these arguments the kernel answers by itself. */
-	if (statx(AT_FDCWD, mountpoint, AT_STATX_DONT_SYNC, 0, &st) != 0 ||
-	    getrandom(&random, sizeof(random), 0) != sizeof(random))
+	if (getrandom(&random, sizeof(random), 0) != sizeof(random))
 		return false;
-	snprintf(name, sizeof(name), NAME_FORMAT "%016" PRIx64,
-		 st.stx_dev_major, st.stx_dev_minor, random);
+	snprintf(name, sizeof(name), NAME_FORMAT "%016" PRIx64, major(device),
+		 minor(device), random);
 	const socklen_t bytes = make_address(&address, name);
 
 	return bind(fd, (struct sockaddr *)&address, bytes) == 0 &&
 	       listen(fd, SOMAXCONN) == 0;
 }
 
-void mountctl_open(struct mountctl *ctl, const char *mountpoint, int fuse_fd)
+int mountctl_listen(dev_t device)
+{
+	const int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+
+	if (fd >= 0 && listen_for(fd, device))
+		return fd;
+	log_errno("no control socket, so remount and upgrade will not work");
+	if (fd >= 0)
+		close(fd);
+	return -1;
+}
+
+void mountctl_start(struct mountctl *ctl, int listen_fd, int fuse_fd)
 {
 	for (size_t i = 0; i < MOUNTCTL_CALLERS_MAX; i++) {
 		ctl->callers[i].ctl = ctl;
 		ctl->callers[i].fd = -1;
 	}
 	ctl->fuse_fd = fuse_fd;
-	ctl->listen_fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-	if (ctl->listen_fd >= 0 && listen_for(ctl->listen_fd, mountpoint))
-		return;
-	log_errno("no control socket, so remount will not work");
-	if (ctl->listen_fd >= 0)
-		close(ctl->listen_fd);
-	ctl->listen_fd = -1;
-}
-
-void mountctl_start(struct mountctl *ctl)
-{
+	ctl->listen_fd = listen_fd;
 	if (ctl->listen_fd < 0)
 		return;
 	ctl->started =

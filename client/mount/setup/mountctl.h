@@ -15,6 +15,11 @@
  *	process: "done"
  *	caller:  "pause STAMP NS", the arguments of suspend_order()
  *	process: "done"
+ *	caller:  "upgrade ALL PID NAMESPACE PROGRAM", with the inode number of
+ * its mount namespace. ALL 1: only if the mount runs that path there process:
+ *"done" if it is not meant, or "failed " and why. Otherwise the connection
+ * closes, and the caller asks on a new one: caller:  "outcome" process: "done",
+ * or "failed " and why
  *
  * When the file system is gone, the process sends every caller its last words
  * instead: "ended", or "failed " as above. The connection closes when the
@@ -36,9 +41,15 @@
 #define MOUNTCTL_COMMITTED "committed"
 #define MOUNTCTL_FLAGS	   "flags "
 #define MOUNTCTL_PAUSE	   "pause "
+#define MOUNTCTL_UPGRADE   "upgrade "
+#define MOUNTCTL_OUTCOME   "outcome"
 #define MOUNTCTL_DONE	   "done"
 #define MOUNTCTL_ENDED	   "ended"
 #define MOUNTCTL_FAILED	   "failed "
+
+/* Among the settings: the process of a mount in the foreground has died, and
+ * its successor is not the child of whoever started it. */
+#define MOUNTCTL_DETACHED "detached"
 
 /* --- the mount's process --- */
 
@@ -65,12 +76,12 @@ struct mountctl {
 	struct mountctl_caller callers[MOUNTCTL_CALLERS_MAX];
 };
 
-/* Make the socket for what was just mounted. A failure is logged; the mount
- * works without the socket. */
-void mountctl_open(struct mountctl *ctl, const char *mountpoint, int fuse_fd);
+/* Make the socket for what was just mounted. -1: a failure, which is logged;
+ * the mount works without the socket. */
+int mountctl_listen(dev_t device);
 
 /* Not before fork(2). */
-void mountctl_start(struct mountctl *ctl);
+void mountctl_start(struct mountctl *ctl, int listen_fd, int fuse_fd);
 
 /* Take no more requests, and wait for those under way. */
 void mountctl_stop(struct mountctl *ctl);

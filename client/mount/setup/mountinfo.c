@@ -49,12 +49,15 @@ static bool take(char *const field[FIELDS], char *rest, struct mountinfo *info)
 	return true;
 }
 
-static bool find_canonical(const char *path, struct mountinfo *info)
+/* info is NULL for a mount of another kind. */
+typedef void visitor(void *ctx, const char *path, const struct mountinfo *info);
+
+static bool visit_all(visitor *visit, void *ctx)
 {
 	FILE *table = fopen("/proc/self/mountinfo", "re");
+	struct mountinfo info;
 	char *line = NULL;
 	size_t room = 0;
-	bool found = false;
 
 	if (table == NULL)
 		return false;
@@ -70,12 +73,75 @@ static bool find_canonical(const char *path, struct mountinfo *info)
 		if (dash == NULL || field[FIELD_OPTIONS] == NULL)
 			continue;
 		unescape(field[FIELD_PATH]);
-		if (strcmp(field[FIELD_PATH], path) == 0)
-			found = take(field, dash + strlen(" - "), info);
+		visit(ctx, field[FIELD_PATH],
+		      take(field, dash + strlen(" - "), &info) ? &info : NULL);
 	}
 	free(line);
 	fclose(table);
-	return found;
+	return true;
+}
+
+struct search {
+	const char *path;
+	struct mountinfo *info;
+	bool found;
+};
+
+/* The last line of a path is its topmost mount. */
+static void match(void *ctx, const char *path, const struct mountinfo *info)
+{
+	struct search *search = ctx;
+
+	if (strcmp(path, search->path) != 0)
+		return;
+	search->found = info != NULL;
+	if (info != NULL)
+		*search->info = *info;
+}
+
+static bool find_canonical(const char *path, struct mountinfo *info)
+{
+	struct search search = {.path = path, .info = info};
+
+	return visit_all(match, &search) && search.found;
+}
+
+struct list {
+	struct mountinfo *infos;
+	size_t count;
+	bool has_failed;
+};
+
+static void collect(void *ctx, const char *path, const struct mountinfo *info)
+{
+	struct list *list = ctx;
+
+	(void)path;
+	for (size_t i = 0; info != NULL && i < list->count; i++)
+		if (list->infos[i].device == info->device)
+			return;
+	if (info == NULL)
+		return;
+	struct mountinfo *more =
+		reallocarray(list->infos, list->count + 1, sizeof(*more));
+
+	list->has_failed |= more == NULL;
+	if (more == NULL)
+		return;
+	list->infos = more;
+	list->infos[list->count++] = *info;
+}
+
+bool mountinfo_each(void (*each)(void *ctx, const struct mountinfo *info),
+		    void *ctx)
+{
+	struct list list = {.count = 0};
+	const bool is_whole = visit_all(collect, &list) && !list.has_failed;
+
+	for (size_t i = 0; i < list.count; i++)
+		each(ctx, &list.infos[i]);
+	free(list.infos);
+	return is_whole;
 }
 
 bool mountinfo_find(const char *path, struct mountinfo *info)

@@ -17,6 +17,11 @@ struct mountinfo {
 /* False: the topmost mount at this path is not of raftfs, or there is none. */
 bool mountinfo_find(const char *path, struct mountinfo *info);
 
+/* Calls each() for one mount of every raftfs file system. False: the table
+ * cannot be read. */
+bool mountinfo_each(void (*each)(void *ctx, const struct mountinfo *info),
+		    void *ctx);
+
 /* Is this option in a list with commas between? */
 bool mountinfo_lists(const char *list, const char *option);
 

@@ -1,22 +1,14 @@
 /* Sets the kernel's read-ahead in /sys/class/bdi/MAJOR:MINOR/read_ahead_kb. */
 #include "client/mount/setup/readahead.h"
 
-#include <fcntl.h>
 #include <stdio.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include <sys/sysmacros.h>
 
-void readahead_init(struct readahead *readahead, const char *mountpoint)
+void readahead_init(struct readahead *readahead, dev_t device)
 {
-	struct statx st;
-
 	atomic_flag_clear(&readahead->raised);
-	readahead->major = 0;
-	readahead->minor = 0;
-	if (statx(AT_FDCWD, mountpoint, AT_STATX_DONT_SYNC, 0, &st) != 0)
-		return;
-	readahead->major = st.stx_dev_major;
-	readahead->minor = st.stx_dev_minor;
+	readahead->major = major(device);
+	readahead->minor = minor(device);
 }
 
 /* More than there is, never less: an administrator may have set it. */

@@ -10,6 +10,7 @@
 
 #include <stdatomic.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #define READAHEAD_KIB 4096u
 
@@ -19,8 +20,7 @@ struct readahead {
 	atomic_flag raised;
 };
 
-/* After mounting. Sends no request to the mount. */
-void readahead_init(struct readahead *readahead, const char *mountpoint);
+void readahead_init(struct readahead *readahead, dev_t device);
 
 /* When a program opens a file; does something the first time only. */
 void readahead_raise(struct readahead *readahead);

@@ -1,56 +1,38 @@
-/* Both sides of the watcher. It gets the connection's abort file of fusectl as
- * a descriptor, because a later mount may get the same device number. */
+/* Both sides of the watcher. */
 #include "client/mount/setup/watcher.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/mount/setup/mountinfo.h"
+#include "client/mount/base/fuse_compat.h"
+#include "client/mount/base/mountstate.h"
+#include "client/mount/base/requests.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/units.h"
 
 #define CONNECTIONS  "/sys/fs/fuse/connections"
+#define OWN_PROGRAM  "/proc/self/exe"
 #define DEATH_SIGNAL SIGUSR1
 
-static volatile sig_atomic_t abort_fd = -1;
-static pid_t child;
+/* MOUNTSTATE_CRASHES_MAX crashes within this time end the mount. */
+#define CRASH_WINDOW_S 60
+#define BACKOFF_US     100000u /* for each earlier crash in that time */
+#define LOOK_US	       200u
 
-static void abort_connection(int fd)
-{
-	(void)!write(fd, "1", 1);
-}
-
-/* The signal comes when the mount's main thread has ended. A pipe or a pidfd
- * would wait for all threads, also for the one that hangs. */
-int watcher_main(int argc, char **argv)
-{
-	siginfo_t info = {.si_pid = 0};
-	sigset_t death;
-	pid_t mount;
-
-	if (argc != 2 || !process_parse_pid(argv[1], &mount))
-		return EXIT_FAILURE;
-	sigemptyset(&death);
-	sigaddset(&death, DEATH_SIGNAL);
-	if (prctl(PR_SET_NAME, WATCHER_NAME) != 0 ||
-	    prctl(PR_SET_PDEATHSIG, DEATH_SIGNAL) != 0)
-		return EXIT_FAILURE;
-	while (info.si_pid != mount && getppid() == mount)
-		(void)sigwaitinfo(&death, &info);
-	abort_connection(STDOUT_FILENO);
-	return EXIT_SUCCESS;
-}
-
-/* --- the mount's process --- */
+/* --- aborting --- */
 
 /* Root can mount fusectl without a directory, if the host has not mounted it.
  */
@@ -71,29 +53,125 @@ static int open_in_own_fusectl(const char *name)
 	return fd;
 }
 
-static int open_abort_file(const char *mountpoint)
+int watcher_open_abort_file(dev_t device)
 {
-	struct mountinfo info;
 	char path[64];
 
-	errno = ENOENT;
-	if (!mountinfo_find(mountpoint, &info))
-		return -1;
-	snprintf(path, sizeof(path), CONNECTIONS "/%u/abort",
-		 minor(info.device));
+	snprintf(path, sizeof(path), CONNECTIONS "/%u/abort", minor(device));
 	const int fd = open(path, O_WRONLY | O_CLOEXEC);
 
 	return fd >= 0 ? fd : open_in_own_fusectl(path + sizeof(CONNECTIONS));
 }
 
+void watcher_abort_connection(void)
+{
+	if (mountstate->head.abort_fd >= 0)
+		(void)!write(mountstate->head.abort_fd, "1", 1);
+}
+
+/* --- the watcher's process --- */
+
+/* The signal comes when the mount's main thread has ended. A pipe or a pidfd
+ * would wait for all threads, also for one that hangs in a notification. */
+static bool await_death(pid_t mount)
+{
+	siginfo_t info = {.si_pid = 0};
+	sigset_t death;
+
+	sigemptyset(&death);
+	sigaddset(&death, DEATH_SIGNAL);
+	if (prctl(PR_SET_NAME, WATCHER_NAME) != 0 ||
+	    prctl(PR_SET_PDEATHSIG, DEATH_SIGNAL) != 0)
+		return false;
+	while (info.si_pid != mount && getppid() == mount)
+		(void)sigwaitinfo(&death, &info);
+	return prctl(PR_SET_PDEATHSIG, 0) == 0;
+}
+
+static bool is_unmounted(void)
+{
+	return poll(&(struct pollfd){.fd = mountstate->head.fuse_fd}, 1, 0) > 0;
+}
+
+/* Returns how many crashes lie in the window, with this one. */
+static unsigned int count_crash(void)
+{
+	int64_t *times = mountstate->head.crash_raw_ns;
+	const int64_t now_ns = clock_raw_ns();
+	unsigned int count = 1;
+
+	memmove(times + 1, times,
+		(MOUNTSTATE_CRASHES_MAX - 1) * sizeof(*times));
+	times[0] = now_ns;
+	while (count < MOUNTSTATE_CRASHES_MAX && times[count] != 0 &&
+	       now_ns - times[count] < CRASH_WINDOW_S * NS_PER_SEC)
+		count++;
+	return count;
+}
+
+/* The signals that came so far were not meant for the mount. Later ones stay
+ * blocked until it has handlers. */
+static void become_mount(void)
+{
+	char **argv = mountstate_arguments();
+	sigset_t signals;
+
+	sigfillset(&signals);
+	while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0)
+		continue;
+	if (argv != NULL)
+		execv(OWN_PROGRAM, argv);
+	log_errno("cannot execute the mount's program again");
+	free(argv);
+}
+
+static void restart(pid_t mount)
+{
+	while (requests_are_touched_by(mount))
+		usleep(LOOK_US);
+	const unsigned int crash_count = count_crash();
+
+	if (mountstate->head.is_incomplete) {
+		log_error("the mount's process has died, and had more open "
+			  "files or locks than can be restored");
+	} else if (crash_count == MOUNTSTATE_CRASHES_MAX) {
+		log_error("the mount's process has died %u times within %d s, "
+			  "and is not started again",
+			  crash_count, CRASH_WINDOW_S);
+	} else {
+		usleep((crash_count - 1) * BACKOFF_US);
+		become_mount();
+	}
+}
+
+int watcher_main(int argc, char **argv)
+{
+	pid_t mount;
+
+	if (argc != 2 || !process_parse_pid(argv[1], &mount) ||
+	    mountstate_attach() != RFS_ERR_OK || !await_death(mount))
+		return EXIT_FAILURE;
+	if (mountstate->head.watcher_pid != getpid() || is_unmounted())
+		return EXIT_SUCCESS;
+	log_init("raftfs-mount", NULL);
+	if (!mountstate->head.is_foreground) {
+		log_set_node(mountstate->head.mountpoint);
+		log_use_syslog();
+	}
+	restart(mount);
+	log_error("programs get ENOTCONN from now on; unmount and mount again");
+	watcher_abort_connection();
+	return EXIT_FAILURE;
+}
+
+/* --- the mount's process --- */
+
 /* The child blocks all signals and has its own session, so that it outlives a
- * signal to the mount's group. It keeps none of the mount's files open. Returns
- * an errno. */
-static int spawn(void)
+ * signal to the mount's group. Returns an errno. */
+static int spawn(pid_t *child)
 {
 	char pid[16];
 	char *const argv[] = {WATCHER_NAME, pid, NULL};
-	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attr;
 	sigset_t all;
 
@@ -103,29 +181,23 @@ static int spawn(void)
 	posix_spawnattr_setsigmask(&attr, &all);
 	posix_spawnattr_setflags(&attr,
 				 POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK);
-	posix_spawn_file_actions_init(&files);
-	int eno = ENOMEM;
+	const int eno =
+		posix_spawn(child, OWN_PROGRAM, NULL, &attr, argv, environ);
 
-	if (!posix_spawn_file_actions_adddup2(&files, abort_fd,
-					      STDOUT_FILENO) &&
-	    !posix_spawn_file_actions_addclose(&files, STDIN_FILENO) &&
-	    !posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO))
-		eno = posix_spawn(&child, "/proc/self/exe", &files, &attr, argv,
-				  environ);
-	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attr);
 	return eno;
 }
 
+/* A core dump waits for all threads before any ends. */
 static void on_crash(int number)
 {
-	abort_connection(abort_fd);
+	if (!fuse_compat_forbid_notifications())
+		(void)prctl(PR_SET_DUMPABLE, 0);
 	(void)raise(number);
 }
 
-/* A core dump waits for all threads before any ends, so the child would hear
- * nothing. The handlers of a sanitizer stay. */
-static void abort_before_core_dumps(void)
+/* The handlers of a sanitizer stay. */
+static void guard_core_dumps(void)
 {
 	static const int numbers[] = {SIGABRT, SIGBUS,	SIGFPE, SIGILL,
 				      SIGQUIT, SIGSEGV, SIGSYS, SIGTRAP};
@@ -139,27 +211,48 @@ static void abort_before_core_dumps(void)
 			(void)sigaction(numbers[i], &action, NULL);
 }
 
-void watcher_start(const char *mountpoint)
+/* After a restart, this process is the earlier watcher itself. */
+static void replace_watcher(pid_t successor)
 {
-	abort_fd = open_abort_file(mountpoint);
-	if (abort_fd >= 0)
-		abort_before_core_dumps();
-	if (abort_fd < 0 || (errno = spawn()) != 0)
-		log_errno("lease: if this mount is killed, programs may hang "
-			  "until \"umount -f\"; cannot %s",
-			  abort_fd < 0 ? "open its abort file in " CONNECTIONS
-				       : "start " WATCHER_NAME);
+	const pid_t earlier = mountstate->head.watcher_pid;
+
+	mountstate->head.watcher_pid = successor;
+	if (earlier > 0 && earlier != getpid() && kill(earlier, SIGKILL) == 0)
+		(void)waitpid(earlier, NULL, 0);
+}
+
+void watcher_start(void)
+{
+	pid_t child = 0;
+
+	guard_core_dumps();
+	mountstate->head.server_pid = getpid();
+	if (getenv(MOUNTSTATE_VARIABLE) != NULL &&
+	    (errno = spawn(&child)) != 0) {
+		log_errno("this mount will not survive a crash: cannot "
+			  "start " WATCHER_NAME);
+		child = 0;
+	}
+	replace_watcher(child);
+}
+
+/* One that exits by itself would do so again. */
+void watcher_check(void)
+{
+	const pid_t child = mountstate->head.watcher_pid;
+	int status;
+
+	if (child <= 0 || waitpid(child, &status, WNOHANG) != child)
+		return;
+	mountstate->head.watcher_pid = 0;
+	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
+		watcher_start();
+	else
+		log_error("this mount will not survive a crash: " WATCHER_NAME
+			  " has failed");
 }
 
 void watcher_stop(void)
 {
-	const int fd = abort_fd;
-
-	if (fd < 0)
-		return;
-	abort_connection(fd);
-	abort_fd = -1;
-	close(fd);
-	if (child > 0 && kill(child, SIGKILL) == 0)
-		(void)waitpid(child, NULL, 0);
+	replace_watcher(0);
 }

@@ -1,22 +1,32 @@
-/* A child process that aborts the FUSE connection when the mount dies (rule
- * K13, LEASES.md).
+/* A child process that restarts the mount when its process dies (rule P5,
+ * RESTART.md).
  *
- * A thread that drops a name waits for the directory's lock, and no signal ends
- * that wait. If the lock's holder waits for a reply, the dying process never
- * closes /dev/fuse, and both hang.
+ * The watcher keeps /dev/fuse, the control socket and the shared state open, so
+ * programs only wait. After the death it executes the mount's program, and that
+ * starts a new watcher.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_WATCHER_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_WATCHER_H
 
+#include <sys/types.h>
+
 /* Its argv[0]. A search for the mount's name or arguments does not find it. */
 #define WATCHER_NAME "raftfs-watcher"
 
-/* By the main thread, after the fork into the background. A failure is logged;
- * the mount works without a watcher. */
-void watcher_start(const char *mountpoint);
+/* The file of fusectl that aborts this connection, or -1. A notification can
+ * wait for a request that nobody serves any more, and only an abort ends that.
+ * It is opened at once, because a later mount may get the same device. */
+int watcher_open_abort_file(dev_t device);
+void watcher_abort_connection(void);
 
-/* After the unmount. Aborts the connection, which ends the drops that still
- * wait, and waits for the child. */
+/* By the main thread, after the fork into the background. It replaces an
+ * earlier watcher. A failure is logged; the mount works without a watcher. */
+void watcher_start(void);
+
+/* After SIGCHLD: replaces a watcher that was killed. */
+void watcher_check(void);
+
+/* Before the unmount. */
 void watcher_stop(void);
 
 /* The child's main(). */

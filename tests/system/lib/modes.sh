@@ -23,6 +23,7 @@
 #	in_mode MODE...                  one of them is on; for steps that would hang
 #	beside_mount COMMAND...          run it in the network namespace of a mount of node 1:
 #	                                 the helpers of mount(8) find its process only there
+#	kill_with_watcher PID            kill a mount for good, as the death of its host does
 #	outwait_kernel                   with attr_timeout, wait until the kernel asks again;
 #	                                 promise.h has the same for programs
 
@@ -79,6 +80,16 @@ mount_tree() { # where directory [options]
 	mkdir -p "$2" && "$MOUNT" ${3:+-o "$3"} "$1" "$2" && mounts+=("$2")
 }
 
+watcher_of() { pgrep -P "$1" -x raftfs-watcher; } # pid
+
+# A mount outlives its process alone, so the watcher must not get a turn.
+kill_with_watcher() { # pid
+	local watcher
+	kill -STOP "$1"
+	watcher=$(watcher_of "$1") && kill -KILL "$watcher"
+	kill -KILL "$1"
+}
+
 # The section that lets the mode "remote" in, for the configuration of a node.
 mode_conf() {
 	in_mode remote || return 0
@@ -96,6 +107,7 @@ check_sanitizers() {
 	local pid
 	in_mode asan tsan || return 0
 	for pid in $(mode_pids); do
+		! grep -qsx raftfs-watcher "/proc/$pid/comm" || continue
 		kill -TERM "$pid" && kill -CONT "$pid" && wait_until 10 process_ended "$pid"
 	done
 	[ -e "$W/mode.mark" ] || return 0

@@ -114,7 +114,7 @@ wait_until 20 grep -q made "$W/stopped"
 kill -STOP "${mount_pid[2]}"
 wait_until 20 grep -q synced "$W/killed"
 sleep 0.3
-kill -9 "${mount_pid[1]}"
+kill_with_watcher "${mount_pid[1]}"
 wait "$running"
 ls "$W/m3/stopped" >"$W/listing" &
 listing=$!

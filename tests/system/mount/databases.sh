@@ -78,7 +78,7 @@ for round in 1 2; do
 	kill_leader
 	wait_until 60 has_transactions $(($(wc -l <"$W/acknowledged") + 3))
 	ok "round $round: SQLite goes on after the leader's death" $?
-	kill -KILL "$mount_pid"
+	kill_with_watcher "$mount_pid"
 	wait "$mount_pid" $sqlite_pid $pgbench_pid 2>/dev/null
 	kill -QUIT "$postgres_pid" 2>/dev/null
 	wait_until 30 is_gone "$postgres_pid"

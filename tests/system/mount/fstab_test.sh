@@ -38,7 +38,7 @@ EOF
 "$MOUNT" -f "$conf" "$W/m" &
 pid=$!
 wait_until 30 mountpoint -q "$W/m"
-kill -9 "$pid"
+kill_with_watcher "$pid"
 wait "$pid" 2>/dev/null
 "$MOUNT" "$conf" "$W/m" 2>"$W/errors"
 grep -q "fusermount3 -u" "$W/errors"
@@ -50,7 +50,7 @@ umount "$W/m"
 "$MOUNT" "$conf" "$SELF" 2>"$W/errors"
 grep -q "not a directory" "$W/errors"
 ok "a file is no mount point" $?
-timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=read:error=ECONNABORTED \
+timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=readv:error=ECONNABORTED \
 	"$B/raftfs-mount" -f "$conf" "$W/m"
 ok "an unmount during the read of a request is a normal end" $?
 "$MOUNT" -d "$conf" "$W/m" 2>"$W/errors" &

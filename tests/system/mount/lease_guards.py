@@ -74,11 +74,9 @@ def dies(pid: str, name: str, mountpoint: str) -> bool:
         return False
     os.kill(int(pid), signal.Signals['SIG' + name])
     signal.alarm(60)
-    while True:
-        try:
-            os.statvfs(mountpoint)
-        except OSError as error:
-            return error.errno in (errno.ENOTCONN, errno.ECONNABORTED)
+    while os.path.exists(f'/proc/{pid}/exe'):
+        time.sleep(0.01)
+    return os.statvfs(mountpoint).f_blocks > 0
 
 
 if __name__ == '__main__':

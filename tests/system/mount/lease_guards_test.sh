@@ -26,7 +26,6 @@ lends() { guards lends "$M/f"; }
 asks() { guards asks "$M/f"; }
 counts() { guards counts "$M"; }
 logged() { wait_until 10 grep -q "$1" "$W/mount.log"; }
-watcher() { pgrep -P "$pid" -x raftfs-watcher; }
 
 migrate() { python3 tests/system/clock/devices.py migrate "$W/vmclock"; }
 
@@ -90,9 +89,8 @@ wait_until 10 breaks &&
 ok "the leader counts a broken lease, and logs whose it was" $?
 
 # --- the watcher
-child=$(watcher) && [ "$(pgrep -f "raftfs-mount .* $M\$")" = "$pid" ] &&
-	[ "$(find "/proc/$child/fd" -mindepth 1 | wc -l)" = 1 ]
-ok "the watcher does not look like the mount, and has one file open" $?
+child=$(watcher_of "$pid") && [ "$(pgrep -f "raftfs-mount .* $M\$")" = "$pid" ]
+ok "the watcher does not look like the mount" $?
 for signal in TERM HUP INT USR1; do kill -"$signal" "$child"; done
 lends && ! process_ended "$child"
 ok "signals of others do not end it or the connection" $?
@@ -102,15 +100,14 @@ ok "it ends with an unmount" $?
 ok "the drops after an unmount log no error" $?
 
 for signal in KILL ABRT; do
-	mount_lease && lends && child=$(watcher)
-	# Without the watcher, only the mount itself can abort.
-	[ "$signal" = KILL ] || kill -KILL "$child"
-	guards dies "$pid" "$signal" "$M" && wait_until 10 process_ended "$child"
-	ok "SIG$signal aborts the connection, although /dev/fuse stays open" $?
+	mount_lease && lends && child=$(watcher_of "$pid")
+	guards dies "$pid" "$signal" "$M" && grep -qx raftfs-mount "/proc/$child/comm"
+	ok "after SIG$signal the watcher serves, although /dev/fuse stays open" $?
 	wait "$pid"
 	[ "$(kill -l $?)" = "$signal" ]
 	ok "the mount's exit status names that signal" $?
-	umount -il "$M"
+	umount -i "$M" && wait_until 10 process_ended "$child"
+	ok "the restarted process ends with an unmount" $?
 done 2>/dev/null
 
 # --- hosts that can suspend

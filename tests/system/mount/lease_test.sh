@@ -144,8 +144,10 @@ while_leader_dies() {
 
 after_kill() {
 	local name
-	signal_victims KILL
-	for name in "${victims[@]}"; do wait "${pid[$name]}" 2>/dev/null; done
+	for name in "${victims[@]}"; do
+		kill_with_watcher "${pid[$name]}"
+		wait "${pid[$name]}"
+	done 2>/dev/null
 	change one
 }
 

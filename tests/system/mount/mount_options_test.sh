@@ -122,7 +122,7 @@ trap clean_up EXIT
 ok "the top directory of other clusters stays root's" $?
 
 # --- syslog
-timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=read:error=EIO \
+timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=readv:error=EIO \
 	"$B/raftfs-mount" "$conf" "$M"
 logged "^<27>.* raftfs-mount\[[0-9]+\]: $M: fuse: reading device"
 ok "libfuse's errors go to syslog" $?

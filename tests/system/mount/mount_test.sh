@@ -26,11 +26,6 @@ for program in names content; do
 	ok "$program came to its end" $?
 done
 
-# libfuse goes on with one shared descriptor if it cannot clone it.
-pid=$(pgrep -f "^$B/.*raftfs-mount .* $W/m1\$")
-[ "$(find "/proc/$pid/fd" -lname /dev/fuse | wc -l)" -gt 1 ]
-ok "the mount's threads have their own descriptors of /dev/fuse" $?
-
 # A tree of many small files, that the programs of a developer work on.
 mkdir "$W/src"
 cp -r common shm proto "$W/src"

@@ -30,7 +30,7 @@ fill() { # name
 }
 
 kill_mount() {
-	kill -KILL "$pid"
+	kill_with_watcher "$pid"
 	wait "$pid" || true
 } 2>/dev/null
 
@@ -114,6 +114,9 @@ lazily_while_open() { # name [command to run it with...]
 		os.write(fd, b"data")
 		os.fchmod(fd, 0o604)
 		go.communicate(b"\n")
+		os.kill(int(pid), signal.SIGSTOP)
+		with open(f"/proc/{pid}/task/{pid}/children") as watcher:
+		    os.kill(int(watcher.read()), signal.SIGKILL)
 		os.kill(int(pid), signal.SIGKILL)
 		sys.exit(go.returncode)
 	P

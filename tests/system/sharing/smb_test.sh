@@ -55,7 +55,11 @@ start_host() { # N
 
 stop_host() { # N [signal for its mount]
 	{
-		kill "-${2:-TERM}" "${mount_pid[$1]}"
+		if [ "${2:-}" = KILL ]; then
+			kill_with_watcher "${mount_pid[$1]}"
+		else
+			kill "-${2:-TERM}" "${mount_pid[$1]}"
+		fi
 		kill -KILL "${host_pid[$1]}"
 		wait "${host_pid[$1]}" "${mount_pid[$1]}"
 	} 2>/dev/null

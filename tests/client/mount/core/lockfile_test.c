@@ -187,6 +187,24 @@ static void lost_locks_keep_their_fence_until_they_are_released(void **state)
 	ends_with(file, RFS_ERR_OK);
 }
 
+static void the_next_process_fences_and_restates_its_locks(void **state)
+{
+	struct lockfile *file = *state;
+
+	file->session = SESSION;
+	assert_int_equal(
+		locktable_take(&file->table, &(struct lock){.owner = 1}),
+		RFS_ERR_OK);
+	lockfile_resume(file);
+	assert_int_equal(file->fence, SESSION);
+	assert_int_equal(file->held_in, SESSION);
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, OK, 0);
+	CALLS(file, RESET, OK, 0);
+	NEEDS(file, NOTHING);
+	assert_int_equal(file->table.count, 1);
+}
+
 static void without_locks_in_the_cluster_the_mount_decides(void **state)
 {
 	struct lockfile *file = *state;
@@ -287,6 +305,7 @@ int main(void)
 		TEST(a_release_beside_other_locks_reaches_the_cluster),
 		TEST(a_return_that_fails_is_repeated_after_a_pause),
 		TEST(lost_locks_keep_their_fence_until_they_are_released),
+		TEST(the_next_process_fences_and_restates_its_locks),
 		TEST(without_locks_in_the_cluster_the_mount_decides),
 		TEST(an_old_cluster_ends_a_doubt_ticket_by_ticket),
 		TEST(the_wal_index_of_another_mount_is_refused),

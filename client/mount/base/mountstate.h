@@ -1,0 +1,205 @@
+/* The part of a mount's state that outlives its process (RESTART.md).
+ *
+ * It is a sparse file in memory, which the mount shares with its watcher. The
+ * process may die at any instruction, so every change leaves a valid state: a
+ * record counts from the store of its first word, and ends when that word is
+ * cleared. A record is written before the kernel gets the reply that needs it.
+ *
+ * All later releases must read this layout. They may use spare bytes, in which
+ * 0 means "not known", and append arrays. Any other change needs a new version.
+ *
+ * A process has one mount, so the state is global.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_MOUNTSTATE_H
+#define RAFTFS_CLIENT_MOUNT_BASE_MOUNTSTATE_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "client/lib/succession.h"
+#include "client/lib/tickets.h"
+#include "client/mount/core/losses_copy.h"
+
+/* This environment variable names the descriptor of the file. */
+#define MOUNTSTATE_VARIABLE "RAFTFS_MOUNT_STATE"
+#define MOUNTSTATE_VERSION  1u
+
+#define MOUNTSTATE_REQUESTS_MAX (1u << 16)
+#define MOUNTSTATE_OPENS_MAX	(1u << 22)
+#define MOUNTSTATE_LOCKS_MAX	(1u << 21)
+#define MOUNTSTATE_INODES_MAX	(1u << 25)
+#define MOUNTSTATE_CRASHES_MAX	10u
+
+/* A request that the kernel has handed out: requests.h. */
+struct mountstate_request {
+	_Atomic uint64_t is_used;
+	/* This thread is reading the request, or writing its reply; 0: none. */
+	_Atomic int32_t thread;
+	uint32_t crash_count; /* that it has lived through */
+	uint8_t bytes[496];   /* its beginning */
+};
+
+/* An open file description: opens.h. */
+struct mountstate_open {
+	_Atomic uint64_t handle;
+	void *object; /* valid in the present process only */
+	uint64_t ino;
+	uint64_t opened_by;	/* the id of that request */
+	uint64_t told_by;	/* the last request that reported a failure */
+	uint64_t told_by_fsync; /* these two: struct write_cache_told */
+	uint64_t told_by_close;
+	uint64_t told_losses; /* this and the last: struct loss_cursor */
+	uint32_t flags;	      /* of open(2) */
+	uint8_t is_dir;
+	uint8_t inherits_loss;
+	uint8_t spare[10];
+};
+
+/* An inode that is open: file/files.h. */
+struct mountstate_file {
+	_Atomic uint64_t ino;
+	_Atomic uint64_t failure_count; /* these three: struct errseq */
+	uint32_t last_failure;
+	uint8_t is_failure_seen;
+	_Atomic uint8_t is_dirty; /* it has data that the cluster may lack */
+	uint8_t is_pinned;
+	uint8_t spare[9];
+};
+
+/* A file in the table of locks: lock/saved_locks.h. */
+struct mountstate_lockfile {
+	_Atomic uint64_t ino;
+	_Atomic uint64_t generation; /* of the lock records that count */
+	uint64_t session;
+	uint8_t mode;
+	uint8_t is_unwritten;
+	uint8_t spare[6];
+};
+
+struct mountstate_lock {
+	_Atomic uint64_t ino;
+	struct mountstate_lock *next; /* valid in the present process only */
+	uint64_t generation;
+	uint64_t handle; /* through which its owner asked last */
+	uint64_t owner;
+	uint64_t first;
+	uint64_t last;
+	uint32_t pid;
+	uint8_t kind;
+	uint8_t is_exclusive;
+	uint8_t spare[2];
+};
+
+/* An inode that the kernel has: cache/inodes.h. */
+struct mountstate_inode {
+	_Atomic uint64_t ino;
+	uint64_t lookups; /* after a crash, perhaps more than the kernel's */
+	uint16_t untold;
+	uint8_t is_dir;
+	uint8_t spare[5];
+};
+
+enum mountstate_kind {
+	MOUNTSTATE_REQUEST,
+	MOUNTSTATE_OPEN,
+	MOUNTSTATE_FILE,
+	MOUNTSTATE_LOCKFILE,
+	MOUNTSTATE_LOCK,
+	MOUNTSTATE_INODE,
+	MOUNTSTATE_KINDS,
+};
+
+struct mountstate_head {
+	uint64_t magic;
+	uint32_t version;
+	/* A record found no room, so no other process can continue. */
+	_Atomic uint32_t is_incomplete;
+	_Atomic uint32_t used[16]; /* by kind: later records were never taken */
+
+	/* The last process has committed everything, and saved its session. */
+	_Atomic uint32_t is_handed_over;
+	_Atomic int32_t server_pid;
+	_Atomic int32_t watcher_pid;
+	_Atomic int32_t echo_thread; /* inotify/event_replay.h; 0: none */
+	/* Inherited descriptors; -1: there is none. */
+	int32_t fuse_fd;
+	int32_t control_fd;
+	int32_t abort_fd;
+	uint8_t is_foreground;
+	uint8_t has_restarted; /* the pid is not the first one any more */
+	uint8_t is_anonymous;
+	uint8_t spare_flag;
+	int64_t crash_raw_ns[MOUNTSTATE_CRASHES_MAX]; /* the latest first */
+
+	uint64_t device;
+	uint64_t root_ino;
+	_Atomic uint64_t mount_flags;
+	_Atomic uint64_t serial; /* of handles and generations */
+	struct succession session;
+	uint64_t watch_index; /* these two: how far -o inotify has come */
+	uint32_t watch_part;
+
+	_Atomic uint32_t init_bytes; /* of the kernel's INIT; 0: none came */
+	uint8_t init[256];
+	char source[PATH_MAX]; /* for raftfs_open() */
+	char mountpoint[PATH_MAX];
+	char program[PATH_MAX];
+	char settings[2048]; /* setup/mountctl.h */
+	char failure[256];   /* of the last hand-over; "": none */
+	uint32_t argument_count;
+	char arguments[32764]; /* each ended by NUL */
+};
+
+struct mountstate {
+	union {
+		struct mountstate_head head;
+		uint8_t head_room[65536];
+	};
+	struct mountstate_request requests[MOUNTSTATE_REQUESTS_MAX];
+	struct mountstate_open opens[MOUNTSTATE_OPENS_MAX];
+	struct mountstate_file files[MOUNTSTATE_OPENS_MAX];
+	struct mountstate_lockfile lockfiles[MOUNTSTATE_LOCKS_MAX];
+	struct mountstate_lock locks[MOUNTSTATE_LOCKS_MAX];
+	struct mountstate_inode inodes[MOUNTSTATE_INODES_MAX];
+	struct tickets_copy tickets;
+	struct losses_copy losses;
+};
+
+/* NULL until one of the next two functions has succeeded. */
+extern struct mountstate *mountstate;
+
+/* Makes an empty state, and names it in the environment. If a limit forbids
+ * such a file, the state is private and incomplete. NOMEM. */
+RFS_MUST_USE enum rfs_err mountstate_create(void);
+
+/* Maps the state that the environment names. NOENT: it names none; NOTSUP: the
+ * state is of a later version; INVALID: it is no state; NOMEM. */
+RFS_MUST_USE enum rfs_err mountstate_attach(void);
+
+/* For tests: the next call of mountstate_attach() acts as in a new process. */
+void mountstate_detach(void);
+
+/* Finds the records that are free. Only the process that serves calls it. */
+void mountstate_resume(void);
+
+/* A record that is all zero; set its first word last. NULL: there is no state,
+ * or no room. Thread-safe, as is the next function. */
+void *mountstate_take(enum mountstate_kind kind);
+/* NULL is allowed. */
+void mountstate_give(enum mountstate_kind kind, void *record);
+
+/* The next record in use after this one, or with NULL the first. NULL: there is
+ * no other. */
+void *mountstate_next(enum mountstate_kind kind, const void *after);
+
+#define mountstate_for_each(kind, record)                                      \
+	for ((record) = mountstate_next(kind, NULL); (record) != NULL;         \
+	     (record) = mountstate_next(kind, record))
+
+/* The command line. The caller frees the array; NULL: out of memory. */
+void mountstate_set_arguments(int argc, char **argv);
+char **mountstate_arguments(void);
+
+#endif

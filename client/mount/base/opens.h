@@ -1,0 +1,37 @@
+/* The handles that the kernel has of open files and directories (fi->fh).
+ *
+ * A handle names a record of the shared state, so it keeps its meaning in the
+ * next process. No handle is used twice. Thread-safe.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_OPENS_H
+#define RAFTFS_CLIENT_MOUNT_BASE_OPENS_H
+
+#include "client/mount/base/mountstate.h"
+
+/* For the request that this thread serves. Of `open`, object, ino, flags and
+ * is_dir count. 0: there is no room. */
+uint64_t opens_add(const struct mountstate_open *open);
+void opens_remove(uint64_t handle);
+
+/* NULL: it is closed. Only a repeated release can name such a handle. */
+struct mountstate_open *opens_find(uint64_t handle);
+
+static inline void *opens_object(uint64_t handle)
+{
+	const struct mountstate_open *record = opens_find(handle);
+
+	return record != NULL ? record->object : NULL;
+}
+
+/* Stores what the description has been told. If this thread's request reports
+ * a failure, call it before the reply, with is_report. */
+void opens_note_losses(uint64_t handle, const struct loss_cursor *cursor,
+		       bool is_report);
+struct loss_cursor opens_losses(const struct mountstate_open *record,
+				uint64_t ino);
+
+/* After requests_resume(): takes back what the kernel got no reply for. The
+ * caller then makes an object for each record. */
+void opens_resume(void);
+
+#endif

@@ -1,0 +1,431 @@
+/* Records unanswered requests, pauses the reading, and repeats or fails the
+ * requests of an earlier process. */
+#include "client/mount/base/requests.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fuse.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "client/mount/base/mountstate.h"
+#include "common/check.h"
+#include "common/list.h"
+#include "common/os/clock.h"
+#include "common/table.h"
+
+#define PAUSE_LOOK_US 1000u
+/* A request that has met so many crashes may be their cause. */
+#define CRASHES_MAX 3u
+
+#define INTERRUPT_BIT 1u  /* in the id of a request's INTERRUPT */
+#define OPCODE_STATX  52u /* Linux 6.6 */
+
+/* The private part of the record with the same index. */
+struct request_entry {
+	struct table_link in_table;
+	uint64_t id;
+	bool may_stay; /* unanswered during a hand-over */
+	struct request_entry *prev, *next;
+};
+
+static struct request_entry entries[MOUNTSTATE_REQUESTS_MAX];
+
+static struct {
+	pthread_mutex_t lock;
+	struct table unanswered; /* by id */
+	struct request_entry *reading;
+	struct request_entry *to_repeat;
+	int64_t paused_until_raw_ns;
+	_Atomic unsigned int busy_count; /* of requests that may not stay */
+
+	/* These are set before any thread reads. */
+	uint64_t *left_ids;
+	size_t left_count;
+	pid_t distrusted_process;
+	pid_t distrusted_thread;
+} requests = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+static _Thread_local uint64_t current_id;
+
+static pid_t own_thread(void)
+{
+	static _Thread_local pid_t thread;
+
+	if (thread == 0)
+		thread = gettid();
+	return thread;
+}
+
+static struct mountstate_request *record_of(const struct request_entry *entry)
+{
+	return &mountstate->requests[entry - entries];
+}
+
+static struct request_entry *entry_of(const struct mountstate_request *record)
+{
+	return &entries[record - mountstate->requests];
+}
+
+static struct fuse_in_header head_of(const struct mountstate_request *record)
+{
+	struct fuse_in_header head;
+
+	memcpy(&head, record->bytes, sizeof(head));
+	return head;
+}
+
+/* --- kinds of requests --- */
+
+static bool has_reply(uint32_t opcode)
+{
+	return opcode != FUSE_FORGET && opcode != FUSE_BATCH_FORGET &&
+	       opcode != FUSE_INTERRUPT && opcode != FUSE_NOTIFY_REPLY;
+}
+
+static bool truncates(const struct mountstate_request *record)
+{
+	struct fuse_open_in open;
+
+	memcpy(&open, record->bytes + sizeof(struct fuse_in_header),
+	       sizeof(open));
+	return (open.flags & O_TRUNC) != 0;
+}
+
+/* A lock that is taken or released twice is the same lock. */
+static bool is_repeatable(const struct mountstate_request *record)
+{
+	const struct fuse_in_header head = head_of(record);
+
+	if (head.len > sizeof(record->bytes))
+		return false;
+	switch (head.opcode) {
+	case FUSE_OPEN:
+		return !truncates(record);
+	case FUSE_ACCESS:
+	case FUSE_DESTROY:
+	case FUSE_FLUSH:
+	case FUSE_FSYNC:
+	case FUSE_FSYNCDIR:
+	case FUSE_GETATTR:
+	case FUSE_GETLK:
+	case FUSE_GETXATTR:
+	case FUSE_INIT:
+	case FUSE_IOCTL:
+	case FUSE_LISTXATTR:
+	case FUSE_LOOKUP:
+	case FUSE_LSEEK:
+	case FUSE_OPENDIR:
+	case FUSE_POLL:
+	case FUSE_READ:
+	case FUSE_READDIR:
+	case FUSE_READDIRPLUS:
+	case FUSE_READLINK:
+	case FUSE_RELEASE:
+	case FUSE_RELEASEDIR:
+	case FUSE_SETLK:
+	case FUSE_SETLKW:
+	case FUSE_STATFS:
+	case FUSE_SYNCFS:
+	case OPCODE_STATX:
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* Returns an errno. */
+static int reply_with(int fd, uint64_t id, int eno)
+{
+	const struct fuse_out_header head = {
+		.len = sizeof(head), .error = -eno, .unique = id};
+
+	return write(fd, &head, sizeof(head)) < 0 ? errno : 0;
+}
+
+/* --- reading --- */
+
+static bool is_paused(void)
+{
+	return requests.paused_until_raw_ns != 0 &&
+	       clock_raw_ns() < requests.paused_until_raw_ns;
+}
+
+/* Under the lock, which is given up meanwhile. NULL: a request is to be
+ * repeated first. */
+static struct mountstate_request *await_turn(void)
+{
+	struct mountstate_request *record;
+
+	for (;;) {
+		if (!is_paused() && requests.to_repeat != NULL)
+			return NULL;
+		if (!is_paused() &&
+		    (record = mountstate_take(MOUNTSTATE_REQUEST)) != NULL)
+			return record;
+		pthread_mutex_unlock(&requests.lock);
+		usleep(PAUSE_LOOK_US);
+		pthread_mutex_lock(&requests.lock);
+	}
+}
+
+/* Under the lock. A lock can be held for days, and a read can wait for the
+ * object store. */
+static void enter(struct request_entry *entry)
+{
+	const struct mountstate_request *record = record_of(entry);
+	const struct fuse_in_header head = head_of(record);
+
+	entry->id = current_id = head.unique;
+	entry->may_stay =
+		head.opcode == FUSE_SETLKW || head.opcode == FUSE_READ;
+	CHECK(table_add(&requests.unanswered, entry, &entry->in_table,
+			&entry->id));
+	requests.busy_count += !entry->may_stay;
+	if (head.opcode == FUSE_INIT &&
+	    head.len <= sizeof(mountstate->head.init)) {
+		memcpy(mountstate->head.init, record->bytes, head.len);
+		mountstate->head.init_bytes = head.len;
+	}
+}
+
+/* Under the lock. */
+static ssize_t repeat_next(void *buffer)
+{
+	struct request_entry *entry = DL_SHIFT(requests.to_repeat);
+	const struct mountstate_request *record = record_of(entry);
+	const uint32_t bytes = head_of(record).len;
+
+	memcpy(buffer, record->bytes, bytes);
+	enter(entry);
+	return bytes;
+}
+
+static bool is_distrusted(const struct mountstate_request *record)
+{
+	const struct fuse_in_header head = head_of(record);
+
+	return head.pid != 0 && (pid_t)head.pid == requests.distrusted_thread &&
+	       has_reply(head.opcode) && !is_repeatable(record) &&
+	       tgkill(requests.distrusted_process, (pid_t)head.pid, 0) == 0;
+}
+
+/* Returns the bytes, or a negative errno. */
+static ssize_t read_into(int fd, struct mountstate_request *record,
+			 char *buffer, size_t room)
+{
+	const size_t head_room = sizeof(record->bytes);
+	const struct iovec parts[] = {{record->bytes, head_room},
+				      {buffer + head_room, room - head_room}};
+	const ssize_t bytes = readv(fd, parts, 2);
+
+	if (bytes < 0)
+		return -errno;
+	if (is_distrusted(record)) {
+		(void)reply_with(fd, head_of(record).unique, EIO);
+		return -EINTR;
+	}
+	memcpy(buffer, record->bytes, MIN((size_t)bytes, head_room));
+	return bytes;
+}
+
+/* libfuse cancels its threads at the end. That happens only without the lock.
+ */
+ssize_t requests_read(int fd, void *buffer, size_t room)
+{
+	pthread_mutex_lock(&requests.lock);
+	struct mountstate_request *record = await_turn();
+	ssize_t bytes;
+
+	if (record == NULL) {
+		bytes = repeat_next(buffer);
+		pthread_mutex_unlock(&requests.lock);
+		return bytes;
+	}
+	struct request_entry *entry = entry_of(record);
+
+	record->thread = own_thread();
+	record->is_used = true;
+	DL_APPEND(requests.reading, entry);
+	pthread_mutex_unlock(&requests.lock);
+
+	bytes = read_into(fd, record, buffer, room);
+
+	pthread_mutex_lock(&requests.lock);
+	DL_DELETE(requests.reading, entry);
+	record->thread = 0;
+	if (bytes > 0 && has_reply(head_of(record).opcode))
+		enter(entry);
+	else
+		mountstate_give(MOUNTSTATE_REQUEST, record);
+	pthread_mutex_unlock(&requests.lock);
+	if (bytes >= 0)
+		return bytes;
+	errno = (int)-bytes;
+	return -1;
+}
+
+uint64_t requests_current(void)
+{
+	return current_id;
+}
+
+/* --- replying --- */
+
+struct request_entry *requests_begin_reply(uint64_t id)
+{
+	pthread_mutex_lock(&requests.lock);
+	struct request_entry *entry = table_find(&requests.unanswered, id);
+
+	if (entry != NULL) {
+		table_remove(&requests.unanswered, entry);
+		record_of(entry)->thread = own_thread();
+	}
+	pthread_mutex_unlock(&requests.lock);
+	return entry;
+}
+
+void requests_end_reply(struct request_entry *entry)
+{
+	if (entry == NULL)
+		return;
+	requests.busy_count -= !entry->may_stay;
+	mountstate_give(MOUNTSTATE_REQUEST, record_of(entry));
+}
+
+/* --- a pause --- */
+
+void requests_pause(int64_t until_raw_ns)
+{
+	pthread_mutex_lock(&requests.lock);
+	requests.paused_until_raw_ns = until_raw_ns;
+	pthread_mutex_unlock(&requests.lock);
+}
+
+/* A signal may come just before its thread begins to read, so each call sends
+ * another. */
+bool requests_are_quiet(void)
+{
+	const struct request_entry *entry;
+
+	pthread_mutex_lock(&requests.lock);
+	DL_FOREACH (requests.reading, entry)
+		(void)tgkill(getpid(), record_of(entry)->thread,
+			     REQUESTS_WAKE_SIGNAL);
+	const bool are_quiet =
+		requests.reading == NULL && requests.busy_count == 0;
+
+	pthread_mutex_unlock(&requests.lock);
+	return are_quiet;
+}
+
+bool requests_seal(void)
+{
+	pthread_mutex_lock(&requests.lock);
+	const bool lasts = is_paused();
+
+	if (lasts)
+		requests.paused_until_raw_ns = INT64_MAX;
+	pthread_mutex_unlock(&requests.lock);
+	return lasts;
+}
+
+/* --- the next process --- */
+
+bool requests_are_touched_by(pid_t process)
+{
+	const struct mountstate_request *record;
+
+	mountstate_for_each (MOUNTSTATE_REQUEST, record)
+		if (record->thread != 0 && record->thread != process &&
+		    tgkill(process, record->thread, 0) == 0)
+			return true;
+	return false;
+}
+
+/* The process may have died between a reply and the end of its record. The
+ * kernel answers ENOENT to this message only if the request has ended. If the
+ * request's program has had a signal, the message also makes the kernel send
+ * that INTERRUPT again. */
+static bool is_unanswered(int fd, const struct mountstate_request *record)
+{
+	const struct fuse_in_header head = head_of(record);
+
+	/* The saved INIT gets a reply in any case. */
+	if (head.opcode == FUSE_INIT && mountstate->head.init_bytes != 0)
+		return false;
+	return head.unique != 0 && has_reply(head.opcode) &&
+	       reply_with(fd, head.unique | INTERRUPT_BIT, EAGAIN) != ENOENT;
+}
+
+static bool may_repeat(struct mountstate_request *record, bool has_crashed)
+{
+	if (has_crashed && head_of(record).opcode != FUSE_SETLKW)
+		record->crash_count++;
+	return is_repeatable(record) && record->crash_count < CRASHES_MAX;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+	const uint64_t first = *(const uint64_t *)a;
+	const uint64_t second = *(const uint64_t *)b;
+
+	return (first > second) - (first < second);
+}
+
+static int compare_entries(const struct request_entry *a,
+			   const struct request_entry *b)
+{
+	return compare_ids(&a->id, &b->id);
+}
+
+/* Requests are repeated in the kernel's order, so that those which wait for a
+ * lock keep theirs. */
+struct requests_resumed requests_resume(int fd, bool has_crashed)
+{
+	struct requests_resumed resumed = {.repeated = 0};
+	struct mountstate_request *record;
+
+	requests.left_ids =
+		calloc(mountstate->head.used[MOUNTSTATE_REQUEST] + 1,
+		       sizeof(*requests.left_ids));
+	CHECK(requests.left_ids != NULL);
+	mountstate_for_each (MOUNTSTATE_REQUEST, record) {
+		struct request_entry *entry = entry_of(record);
+		const bool is_left = is_unanswered(fd, record);
+
+		record->thread = 0;
+		entry->id = head_of(record).unique;
+		if (is_left)
+			requests.left_ids[requests.left_count++] = entry->id;
+		if (is_left && may_repeat(record, has_crashed)) {
+			DL_APPEND(requests.to_repeat, entry);
+			resumed.repeated++;
+			continue;
+		}
+		if (is_left)
+			resumed.failed += reply_with(fd, entry->id, EIO) == 0;
+		mountstate_give(MOUNTSTATE_REQUEST, record);
+	}
+	DL_SORT(requests.to_repeat, compare_entries);
+	qsort(requests.left_ids, requests.left_count, sizeof(uint64_t),
+	      compare_ids);
+	return resumed;
+}
+
+bool requests_was_unanswered(uint64_t id)
+{
+	return requests.left_count > 0 &&
+	       bsearch(&id, requests.left_ids, requests.left_count, sizeof(id),
+		       compare_ids) != NULL;
+}
+
+void requests_distrust(pid_t process, pid_t thread)
+{
+	requests.distrusted_process = process;
+	requests.distrusted_thread = thread;
+}

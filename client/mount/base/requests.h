@@ -1,0 +1,66 @@
+/* The requests that were read from /dev/fuse and have no reply yet (rules P1
+ * and P2, RESTART.md).
+ *
+ * The kernel hands each request out once, and its program waits until some
+ * process replies. So the kernel copies the beginning of each request straight
+ * into the shared state. The next process repeats the requests that change
+ * nothing, and fails the others with EIO: their outcome is unknown.
+ *
+ * Thread-safe.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_BASE_REQUESTS_H
+#define RAFTFS_CLIENT_MOUNT_BASE_REQUESTS_H
+
+#include <signal.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "common/err.h"
+
+/* It interrupts a thread that waits for a request. The process must have a
+ * handler for it, without SA_RESTART. */
+#define REQUESTS_WAKE_SIGNAL SIGURG
+
+/* As read(2). It waits during a pause, and gives repeated requests first. */
+ssize_t requests_read(int fd, void *buffer, size_t room);
+
+/* The id of the request that this thread has read last. */
+uint64_t requests_current(void);
+
+/* These two stand around the writing of a reply. NULL is a valid result. */
+struct request_entry *requests_begin_reply(uint64_t id);
+void requests_end_reply(struct request_entry *entry);
+
+/* --- a pause, for a hand-over --- */
+
+/* Read no requests until that time; 0 ends the pause. */
+void requests_pause(int64_t until_raw_ns);
+
+/* During a pause: is no thread reading, and are only such requests unanswered
+ * that may wait for long, and can be repeated? Call it until it is so. */
+bool requests_are_quiet(void);
+
+/* Let the pause last until requests_pause(). False: it has ended already. */
+RFS_MUST_USE bool requests_seal(void);
+
+/* --- in the next process --- */
+
+/* Can a thread of this dead process still take or answer a request? */
+bool requests_are_touched_by(pid_t process);
+
+struct requests_resumed {
+	unsigned int repeated;
+	unsigned int failed;
+};
+
+/* Deals with the requests that the last process has left. */
+struct requests_resumed requests_resume(int fd, bool has_crashed);
+
+/* After that: did the kernel get no reply to this request from that process? */
+bool requests_was_unanswered(uint64_t id);
+
+/* Refuse the changes of this thread of a dead process while it exists (W3). */
+void requests_distrust(pid_t process, pid_t thread);
+
+#endif

@@ -1,0 +1,53 @@
+/* Hands the mount over to another program, which keeps the pid (rule P6,
+ * RESTART.md).
+ *
+ *	try the program -> commit -> pause -> commit again -> freeze -> execve
+ *	                     ^         |            |           |
+ *	                     +---------+------------+-----------+ too slow
+ *
+ * Programs wait only from the pause on. A step that fails leaves the mount as
+ * it was. If the new program dies before it has taken over, the watcher
+ * executes the old one again.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_HANDOVER_H
+#define RAFTFS_CLIENT_MOUNT_HANDOVER_H
+
+#include <semaphore.h>
+
+#include "client/mount/inotify/inotify_thread.h"
+#include "client/mount/setup/mountctl.h"
+
+/* The only argument of a trial. The program then checks that it could continue
+ * from the shared state, prints HANDOVER_READY, and exits. */
+#define HANDOVER_TRIAL "--try-take-over"
+#define HANDOVER_READY "ready\n"
+
+struct handover {
+	struct mount *mount;
+	struct inotify_thread *notify;
+	pthread_t main_thread;
+	pthread_mutex_t lock; /* one hand-over at a time */
+	_Atomic bool is_cancelled;
+
+	/* The main thread takes this, and posts `failed` if it returns. */
+	struct handover_target *_Atomic target;
+	sem_t failed;
+};
+
+/* By the main thread. */
+void handover_init(struct handover *handover, struct mount *mount,
+		   struct inotify_thread *notify);
+
+/* For the request MOUNTCTL_UPGRADE, without that word. It returns only if the
+ * mount stays in this program. */
+void handover_answer(struct handover *handover, const char *arguments,
+		     char reply[MOUNTCTL_TEXT_BYTES]);
+
+/* The main thread calls this after REQUESTS_WAKE_SIGNAL. It must be the one to
+ * execute, because its end would look like a crash to the watcher. */
+void handover_execute_if_asked(struct handover *handover);
+
+/* The mount ends, and the main thread executes nothing any more. */
+void handover_cancel(struct handover *handover);
+
+#endif

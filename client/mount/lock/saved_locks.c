@@ -1,0 +1,86 @@
+/* Writes the locks of a file into the shared state, and reads them. */
+#include "client/mount/lock/saved_locks.h"
+
+#include "client/mount/base/opens.h"
+
+static void give_all(struct mountstate_lock *record)
+{
+	while (record != NULL) {
+		struct mountstate_lock *next = record->next;
+
+		mountstate_give(MOUNTSTATE_LOCK, record);
+		record = next;
+	}
+}
+
+static void add(struct saved_locks *saved, uint64_t generation,
+		const struct lock *lock, uint64_t handle)
+{
+	struct mountstate_lock *record =
+		handle != 0 ? mountstate_take(MOUNTSTATE_LOCK) : NULL;
+
+	if (record == NULL)
+		return;
+	record->next = saved->locks;
+	record->generation = generation;
+	record->handle = handle;
+	record->owner = lock->owner;
+	record->first = lock->first;
+	record->last = lock->last;
+	record->pid = lock->pid;
+	record->kind = (uint8_t)lock->kind;
+	record->is_exclusive = lock->exclusive;
+	record->ino = saved->file->ino;
+	saved->locks = record;
+}
+
+void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
+		       saved_locks_handle *handle_of, void *ctx)
+{
+	struct mountstate_lock *old = saved->locks;
+
+	if (saved->file == NULL)
+		saved->file = mountstate_take(MOUNTSTATE_LOCKFILE);
+	if (saved->file == NULL)
+		return;
+	const uint64_t generation = ++mountstate->head.serial;
+
+	saved->file->session = file->session;
+	saved->file->mode = (uint8_t)file->mode;
+	saved->file->is_unwritten = file->unwritten;
+	saved->file->ino = file->ino;
+	saved->locks = NULL;
+	for (size_t i = 0; i < file->table.count; i++)
+		add(saved, generation, &file->table.locks[i],
+		    handle_of(ctx, &file->table.locks[i]));
+	saved->file->generation = generation;
+	give_all(old);
+}
+
+void saved_locks_drop(struct saved_locks *saved)
+{
+	mountstate_give(MOUNTSTATE_LOCKFILE, saved->file);
+	give_all(saved->locks);
+	*saved = (struct saved_locks){.file = NULL};
+}
+
+bool saved_locks_adopt(struct saved_locks *saved,
+		       struct mountstate_lock *record, struct lock *lock)
+{
+	if (record->generation != saved->file->generation ||
+	    opens_find(record->handle) == NULL) {
+		mountstate_give(MOUNTSTATE_LOCK, record);
+		return false;
+	}
+	record->next = saved->locks;
+	saved->locks = record;
+	*lock = (struct lock){
+		.owner = record->owner,
+		.first = record->first,
+		.last = record->last,
+		.pid = record->pid,
+		.kind = (enum lock_kind)record->kind,
+		.exclusive = record->is_exclusive,
+	};
+	return true;
+}

@@ -1,0 +1,34 @@
+/* Serves a mount from its first request to its end, in any of its processes. */
+#ifndef RAFTFS_CLIENT_MOUNT_SERVING_H
+#define RAFTFS_CLIENT_MOUNT_SERVING_H
+
+#include "client/mount/handover.h"
+#include "client/mount/resume.h"
+#include "client/mount/setup/options.h"
+
+struct serving {
+	struct options *options;
+	struct mount mount;
+	struct inotify_thread notify;
+	struct resume resume; /* zero in the first process */
+	struct handover handover;
+	struct mountctl ctl;
+
+	pthread_t main_thread;
+	_Atomic bool has_loop_ended;
+	int loop_result;
+};
+
+/* Rule K13. False, with a warning: a suspend could leave old attributes in the
+ * kernel. */
+bool serving_may_lend(const struct options *options);
+
+/* Blocks the signals that only the main thread may take, in serving_run(). New
+ * threads inherit that, so call it before any starts. */
+void serving_block_signals(void);
+
+/* Serves until the unmount or a signal, and then commits. The file system is
+ * mounted, and the process is in the background. Returns the exit status. */
+int serving_run(struct serving *serving);
+
+#endif

@@ -1,0 +1,17 @@
+/* raftfs-mount --upgrade: asks running mounts to execute this program
+ * (handover.h). */
+#ifndef RAFTFS_CLIENT_MOUNT_SETUP_UPGRADE_H
+#define RAFTFS_CLIENT_MOUNT_SETUP_UPGRADE_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+#define UPGRADE_NAMESPACE "/proc/self/ns/mnt"
+
+/* The path of this process's program. False: /proc is missing. */
+bool upgrade_own_program(char path[PATH_MAX]);
+
+/* argv[0] is "--upgrade". Returns the exit status. */
+int upgrade_main(int argc, char **argv);
+
+#endif

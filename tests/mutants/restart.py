@@ -1,0 +1,31 @@
+"""A mount that outlives its process, rules P1 to P7."""
+
+REQUESTS = 'client/mount/base/requests.c'
+OPENS = 'client/mount/base/opens.c'
+LOSSES = 'client/mount/core/losses.c'
+LOCKFILE = 'client/mount/core/lockfile.c'
+
+MUTANTS = {
+    'restart-change-twice': (REQUESTS, 'return is_repeatable(record) && record->crash_count',
+                             'return record->crash_count'),
+    'restart-truncate-twice': (REQUESTS, 'return !truncates(record);',
+                               'return !truncates(record) || true;'),
+    'restart-open-stays': (OPENS, 'if (requests_was_unanswered(record->opened_by))', 'if (false)'),
+    'restart-handle-again': (OPENS, '++mountstate->head.serial *', '1 *'),
+    'restart-data-untold': ('client/mount/file/write_cache.c',
+                            'if (has_lost) errseq_add(&cache->failures, RFS_ERR_IO);', ''),
+    'restart-risk-untold': (LOSSES, 'copy_add_risk(losses, &risk);', ''),
+    'restart-loss-untold': (LOSSES, 'copy_records(losses); losses_commit(losses, UINT64_MAX);',
+                            'losses_commit(losses, UINT64_MAX);'),
+    'restart-locks-mixed': ('client/mount/lock/saved_locks.c',
+                            'record->generation != saved->file->generation ||', ''),
+    'restart-overtakes': ('client/lib/session.c', 'while (fs->succession->predecessor != 0)',
+                          'while (false)'),
+    'restart-lockfile-ticket': (LOCKFILE, 'file->in_doubt = file->mode == LOCKFILE_CLUSTER && '
+                                'file->session != 0;', ''),
+    'restart-lockfile-fence': (LOCKFILE, 'file->has_released = true; publish(file);',
+                               'file->has_released = true;'),
+}
+
+ASKED = {name: 'client/mount/core/lockfile_test' if 'lockfile' in name
+         else 'client/mount/base/mountstate_test' for name in MUTANTS}
