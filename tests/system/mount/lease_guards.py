@@ -9,7 +9,6 @@
 FILE lies in the top directory of the mount.
 """
 import ctypes
-import errno
 import os
 import re
 import signal
