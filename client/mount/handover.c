@@ -46,6 +46,16 @@ static bool refuse(struct handover_target *target, const char *reason)
 	return false;
 }
 
+/* A caller that loses its connection from now on gets this outcome, unless the
+ * new program takes over. */
+static void presume_failure(const char *reason)
+{
+	struct mountstate_head *head = &mountstate->head;
+
+	snprintf(head->failure, sizeof(head->failure),
+		 "%s; see the mount's log", reason);
+}
+
 /* --- the target --- */
 
 static bool is_namespace(int fd, ino_t number)
@@ -179,9 +189,9 @@ static void have_executed(struct handover *handover,
 {
 	struct mountstate_head *head = &mountstate->head;
 
-	snprintf(head->failure, sizeof(head->failure),
-		 "the new program has failed at its start, and the old one "
-		 "goes on; see the mount's log");
+	presume_failure("the new program has failed at its start, and the old "
+			"one goes on");
+	head->is_upgrading = true;
 	head->is_handed_over = true;
 	handover->target = target;
 	pthread_kill(handover->main_thread, REQUESTS_WAKE_SIGNAL);
@@ -190,6 +200,7 @@ static void have_executed(struct handover *handover,
 	while (sem_wait(&handover->failed) != 0)
 		continue;
 	head->is_handed_over = false;
+	head->is_upgrading = false;
 }
 
 /* --- attempts --- */
@@ -293,6 +304,7 @@ static void hand_over(struct handover *handover, struct handover_target *target)
 				     "unmount and mount again");
 		return;
 	}
+	presume_failure("the mount's process has died or is too slow");
 	if (!passes_trial(target))
 		return;
 	leases_pause(leases);

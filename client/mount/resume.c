@@ -94,12 +94,12 @@ static void restore_descriptions(struct resume *resume)
 	}
 }
 
-/* From here on the old program cannot continue, because this one uses its
- * session. */
+/* From here on this program uses the session, so its death is a crash. */
 static void take_over(const struct resume *resume)
 {
 	struct mountstate_head *head = &mountstate->head;
 
+	head->is_upgrading = false;
 	head->is_handed_over = false;
 	alarm(0);
 	if (resume->has_crashed)
@@ -108,7 +108,7 @@ static void take_over(const struct resume *resume)
 		succession_adopt(resume->mount->fs);
 	if (resume->is_restart)
 		return;
-	watcher_start();
+	watcher_start_with_fallback();
 	head->failure[0] = '\0';
 	(void)upgrade_own_program(head->program);
 }

@@ -34,6 +34,7 @@ IS_AT(head.crash_raw_ns, 112);
 IS_AT(head.session, 224);
 IS_AT(head.init, 288);
 IS_AT(head.arguments, 15140);
+IS_AT(head.upgraded_raw_ns, 47912);
 IS_AT(requests, 65536);
 IS_AT(tickets, 1510014976);
 

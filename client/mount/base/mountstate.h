@@ -130,7 +130,7 @@ struct mountstate_head {
 	uint8_t is_foreground;
 	uint8_t has_restarted; /* the pid is not the first one any more */
 	uint8_t is_anonymous;
-	uint8_t spare_flag;
+	uint8_t is_upgrading; /* a new program starts, and has not taken over */
 	int64_t crash_raw_ns[MOUNTSTATE_CRASHES_MAX]; /* the latest first */
 
 	uint64_t device;
@@ -150,6 +150,12 @@ struct mountstate_head {
 	char failure[256];   /* of the last hand-over; "": none */
 	uint32_t argument_count;
 	char arguments[32764]; /* each ended by NUL */
+
+	/* The watcher's descriptor of the program before the last upgrade;
+	 * 0: none. */
+	int32_t fallback_fd;
+	uint32_t spare;
+	int64_t upgraded_raw_ns;
 };
 
 struct mountstate {

@@ -1,4 +1,4 @@
-/* The control socket of a mount's process, for unmounts, remounts and suspends.
+/* The control socket of a mount, for unmounts, remounts, suspends and upgrades.
  *
  * Linux tells a FUSE server of none, and umount(2) does not wait for it.
  * The socket is abstract, "raftfs-mount/MAJOR:MINOR/RANDOM", so every user has
@@ -15,11 +15,15 @@
  *	process: "done"
  *	caller:  "pause STAMP NS", the arguments of suspend_order()
  *	process: "done"
- *	caller:  "upgrade ALL PID NAMESPACE PROGRAM", with the inode number of
- * its mount namespace. ALL 1: only if the mount runs that path there process:
- *"done" if it is not meant, or "failed " and why. Otherwise the connection
- * closes, and the caller asks on a new one: caller:  "outcome" process: "done",
- * or "failed " and why
+ *	caller:  "upgrade ALL PID NAMESPACE PROGRAM"
+ *	process: "failed " and why, or "done" if it is for other mounts
+ *	caller:  "outcome"
+ *	process: "done", or "failed " and why, for the last upgrade
+ *
+ * PID is the caller, and NAMESPACE the inode number of its mount namespace. If
+ * ALL is 1, the request is only for mounts that run the path PROGRAM in that
+ * namespace. When the mount executes PROGRAM, the connection closes without an
+ * answer. The caller then asks for the outcome on a new one.
  *
  * When the file system is gone, the process sends every caller its last words
  * instead: "ended", or "failed " as above. The connection closes when the

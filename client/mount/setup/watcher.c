@@ -32,6 +32,11 @@
 #define BACKOFF_US     100000u /* for each earlier crash in that time */
 #define LOOK_US	       200u
 
+/* So many crashes within this time after an upgrade undo it. A request that
+ * causes them is still repeated then (P1). */
+#define FALLBACK_CRASHES 2u
+#define FALLBACK_NS	 (60 * NS_PER_SEC)
+
 /* --- aborting --- */
 
 /* Root can mount fusectl without a directory, if the host has not mounted it.
@@ -71,9 +76,25 @@ void watcher_abort_connection(void)
 
 /* --- the watcher's process --- */
 
+/* The old program is closed in time, because it keeps its file system busy. */
+static void await_signal(const sigset_t *signals, siginfo_t *info,
+			 int *fallback_fd)
+{
+	const int64_t left_ns =
+		mountstate->head.upgraded_raw_ns + FALLBACK_NS - clock_raw_ns();
+	const struct timespec left = {left_ns / NS_PER_SEC,
+				      left_ns % NS_PER_SEC};
+
+	if (*fallback_fd != 0 && left_ns <= 0) {
+		close(*fallback_fd);
+		*fallback_fd = 0;
+	}
+	(void)sigtimedwait(signals, info, *fallback_fd != 0 ? &left : NULL);
+}
+
 /* The signal comes when the mount's main thread has ended. A pipe or a pidfd
  * would wait for all threads, also for one that hangs in a notification. */
-static bool await_death(pid_t mount)
+static bool await_death(pid_t mount, int *fallback_fd)
 {
 	siginfo_t info = {.si_pid = 0};
 	sigset_t death;
@@ -84,7 +105,7 @@ static bool await_death(pid_t mount)
 	    prctl(PR_SET_PDEATHSIG, DEATH_SIGNAL) != 0)
 		return false;
 	while (info.si_pid != mount && getppid() == mount)
-		(void)sigwaitinfo(&death, &info);
+		await_signal(&death, &info, fallback_fd);
 	return prctl(PR_SET_PDEATHSIG, 0) == 0;
 }
 
@@ -109,6 +130,23 @@ static unsigned int count_crash(void)
 	return count;
 }
 
+static void fall_back_if_due(char **argv)
+{
+	struct mountstate_head *head = &mountstate->head;
+	const int fd = head->fallback_fd;
+
+	if (fd == 0 ||
+	    head->crash_raw_ns[FALLBACK_CRASHES - 1] < head->upgraded_raw_ns)
+		return;
+	snprintf(head->failure, sizeof(head->failure),
+		 "the new program keeps crashing, and the old one goes on");
+	log_error("%s", head->failure);
+	head->fallback_fd = 0;
+	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+	fexecve(fd, argv, environ);
+	log_errno("cannot execute the old program");
+}
+
 /* The signals that came so far were not meant for the mount. Later ones stay
  * blocked until it has handlers. */
 static void become_mount(void)
@@ -119,8 +157,10 @@ static void become_mount(void)
 	sigfillset(&signals);
 	while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0)
 		continue;
-	if (argv != NULL)
+	if (argv != NULL) {
+		fall_back_if_due(argv);
 		execv(OWN_PROGRAM, argv);
+	}
 	log_errno("cannot execute the mount's program again");
 	free(argv);
 }
@@ -129,8 +169,14 @@ static void restart(pid_t mount)
 {
 	while (requests_are_touched_by(mount))
 		usleep(LOOK_US);
-	const unsigned int crash_count = count_crash();
+	/* Failed upgrades do not count, or repeating one would end the mount.
+	 */
+	const unsigned int crash_count =
+		mountstate->head.is_upgrading && mountstate->head.is_handed_over
+			? 1
+			: count_crash();
 
+	mountstate->head.is_upgrading = false;
 	if (mountstate->head.is_incomplete) {
 		log_error("the mount's process has died, and had more open "
 			  "files or locks than can be restored");
@@ -149,10 +195,15 @@ int watcher_main(int argc, char **argv)
 	pid_t mount;
 
 	if (argc != 2 || !process_parse_pid(argv[1], &mount) ||
-	    mountstate_attach() != RFS_ERR_OK || !await_death(mount))
+	    mountstate_attach() != RFS_ERR_OK)
+		return EXIT_FAILURE;
+	int fallback_fd = mountstate->head.fallback_fd;
+
+	if (!await_death(mount, &fallback_fd))
 		return EXIT_FAILURE;
 	if (mountstate->head.watcher_pid != getpid() || is_unmounted())
 		return EXIT_SUCCESS;
+	mountstate->head.fallback_fd = fallback_fd;
 	log_init("raftfs-mount", NULL);
 	if (!mountstate->head.is_foreground) {
 		log_set_node(mountstate->head.mountpoint);
@@ -234,6 +285,21 @@ void watcher_start(void)
 		child = 0;
 	}
 	replace_watcher(child);
+	if (mountstate->head.fallback_fd != 0)
+		close(mountstate->head.fallback_fd);
+}
+
+void watcher_start_with_fallback(void)
+{
+	struct mountstate_head *head = &mountstate->head;
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/%d/exe", (int)head->watcher_pid);
+	const int fd = open(path, O_PATH | O_CLOEXEC);
+
+	head->upgraded_raw_ns = clock_raw_ns();
+	head->fallback_fd = fd > 0 && fcntl(fd, F_SETFD, 0) == 0 ? fd : 0;
+	watcher_start();
 }
 
 /* One that exits by itself would do so again. */
@@ -245,6 +311,7 @@ void watcher_check(void)
 	if (child <= 0 || waitpid(child, &status, WNOHANG) != child)
 		return;
 	mountstate->head.watcher_pid = 0;
+	mountstate->head.fallback_fd = 0;
 	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL)
 		watcher_start();
 	else

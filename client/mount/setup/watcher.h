@@ -23,6 +23,10 @@ void watcher_abort_connection(void);
  * earlier watcher. A failure is logged; the mount works without a watcher. */
 void watcher_start(void);
 
+/* The same after an upgrade. If this program then crashes twice within a
+ * minute, the program of the earlier watcher continues (P6). */
+void watcher_start_with_fallback(void);
+
 /* After SIGCHLD: replaces a watcher that was killed. */
 void watcher_check(void);
 

@@ -361,6 +361,26 @@ def the_old_program_goes_on_if_the_new_one_fails():
     upgrade(old, here)
 
 
+def a_crash_before_the_hand_over_is_no_success():
+    upgrade(program(), here)
+    assert upgrade_to_script('kill -KILL $PPID').startswith('failed ')
+
+
+def the_old_program_returns_if_the_new_one_keeps_crashing():
+    fd, old, new = create('returning', b'data'), program(), copy_of_program('crashing')
+    upgrade(new, here)
+    for expected in new, old, old:
+        kill()
+        os.fsync(fd)
+        assert program() == expected and os.pread(fd, 9, 0) == b'data'
+
+
+def failed_upgrades_never_end_the_mount():
+    for _ in range(10):
+        assert 'old one goes on' in upgrade_to_script('[ "$1" = --try-take-over ] && echo ready')
+    assert content(f'{here}/constant') == b'constant'
+
+
 def without_operands_only_mounts_of_that_path_are_upgraded():
     path = copy_of_program('packaged')
     upgrade(path)
@@ -479,7 +499,10 @@ PARTS = {
         a_change_elsewhere_shows_afterwards, locks_go_on, a_waiter_gets_its_lock_or_its_signal,
         programs_under_load_see_no_error, the_old_program_goes_on_if_the_new_one_fails,
         without_operands_only_mounts_of_that_path_are_upgraded,
-        the_mount_follows_its_caller_into_a_mount_namespace),
+        the_mount_follows_its_caller_into_a_mount_namespace,
+        a_crash_before_the_hand_over_is_no_success,
+        the_old_program_returns_if_the_new_one_keeps_crashing,
+        failed_upgrades_never_end_the_mount),
     'crash': (
         open_files_work_again_and_only_lost_data_is_reported,
         a_lost_lock_is_free_and_fences_its_file,
