@@ -327,8 +327,8 @@ static bool serve_request(struct handover *handover, const char *arguments,
 	const bool is_here = is_own_namespace(namespace);
 
 	target->program = rest + (*rest == ' ');
-	if (is_for_all &&
-	    (!is_here || strcmp(target->program, mountstate->head.program)))
+	if (is_for_all && (!is_here || strcmp(target->program,
+					      mountstate->head.program) != 0))
 		return false;
 	if (target->argv == NULL)
 		(void)refuse(target, "out of memory");

@@ -233,6 +233,13 @@ static ssize_t read_into(int fd, struct mountstate_request *record,
 	return bytes;
 }
 
+/* Under the lock. */
+static void end_reading(struct request_entry *entry)
+{
+	DL_DELETE(requests.reading, entry);
+	record_of(entry)->thread = 0;
+}
+
 /* libfuse cancels its threads at the end. That happens only without the lock.
  */
 ssize_t requests_read(int fd, void *buffer, size_t room)
@@ -256,8 +263,7 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 	bytes = read_into(fd, record, buffer, room);
 
 	pthread_mutex_lock(&requests.lock);
-	DL_DELETE(requests.reading, entry);
-	record->thread = 0;
+	end_reading(entry);
 	if (bytes > 0 && has_reply(head_of(record).opcode))
 		enter(entry);
 	else

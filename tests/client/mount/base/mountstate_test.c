@@ -307,7 +307,7 @@ static void a_crash_leaves_one_whole_table_of_locks(void **state)
 {
 	for (unsigned int round = 0, whole = 0; whole < 30; round++) {
 		struct mountstate_lock *record;
-		struct lock locks[4];
+		struct lock locks[4] = {0};
 		size_t count = 0;
 
 		crash_in(pass_locks_around, 1000 + 100 * round);
