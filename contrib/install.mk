@@ -153,6 +153,14 @@ package: dist
 	cd $B/package/$(DIST) && env -u CC -u MAKEFLAGS -u MAKELEVEL dpkg-buildpackage -us -uc -b -j2
 	@ls $B/package/*.deb
 
+# The container image, in the format of `docker save`, with the programs of this build.
+.PHONY: image
+image:
+	@sh tests/deps.sh $(RUN_DEPS) $(IMAGE_DEPS)
+	@rm -rf $B/image/context
+	@$(MAKE) --no-print-directory -s -j2 PREFIX=/usr DESTDIR=$B/image/context/installed install-bin
+	@bash contrib/docker/image.sh $B/image localhost/raftfs:$(VERSION) $B/raftfs-image.tar
+
 # The files that install would write; directories only if they are empty then.
 uninstall:
 	rm -rf $B/installed

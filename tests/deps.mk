@@ -22,10 +22,13 @@ HOSTS_DEPS := debootstrap systemd-container git iproute2 nftables
 KERNEL_DEPS := qemu-system-x86 e2fsprogs debian-archive-keyring
 # besides, for `make check-objects`
 OBJECTS_DEPS := curl e2fsprogs faketime iproute2 jq nftables openssl python3 util-linux
-# besides, for `make check-containers`; Debian 13 has the command docker in docker-cli
-CONTAINERS_DEPS := busybox-static containerd curl docker.io etcd-server iproute2 jq nftables \
-	openssl podman runc sqlite3 util-linux \
+# besides, for `make image`
+IMAGE_DEPS := buildah debian-archive-keyring mmdebstrap uidmap
+# besides, for `make check-image`; Debian 13 has the command docker in docker-cli
+DOCKER_DEPS := containerd curl docker.io iproute2 jq nftables runc util-linux \
 	$(if $(shell grep -s '^12' /etc/debian_version),,docker-cli)
+# besides, for `make check-containers`
+CONTAINERS_DEPS := $(DOCKER_DEPS) busybox-static etcd-server openssl podman sqlite3
 # besides, for `make check-arm64`
 ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio xz-utils
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere

@@ -14,6 +14,7 @@ help:
 	@echo 'make check-databases  SQLite and PostgreSQL while leaders and mounts are killed (FSX)'
 	@echo 'make check-objects  file data in a real S3 server (TESTS; FULL=1: 10 GiB)'
 	@echo 'make check-containers  volumes under real Kubernetes, Nomad, Docker, podman (PARTS)'
+	@echo 'make check-image  the container image under dockerd'
 	@echo 'make check-arm64  a cross build, tested under emulation'
 	@echo 'make unit sim system pure tidy lint    parts of check'
 	@echo 'make format                             for new C files'
@@ -40,6 +41,7 @@ help:
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
 	@echo 'make uninstall DESTDIR=D PREFIX=/usr   the same files away again'
 	@echo 'make package dist                      Debian packages, or a source tarball'
+	@echo 'make image                             the container image, as $B/raftfs-image.tar'
 	@echo 'make picture                           of the status page, for README.md'
 	@echo 'make deps clean'
 
@@ -103,8 +105,15 @@ objects-server:
 
 .PHONY: check-containers container-tools
 check-containers: container-tools
-	@$(MAKE) --no-print-directory -j2 installable
+	@$(MAKE) --no-print-directory image
 	@B=$B bash tests/containers/run.sh
+
+# The part that CI runs.
+.PHONY: check-image
+check-image:
+	@ONLY_COMPOSE=1 sh tests/containers/install.sh $(RUN_DEPS) $(IMAGE_DEPS) $(DOCKER_DEPS)
+	@$(MAKE) --no-print-directory image
+	@B=$B PARTS=image bash tests/containers/run.sh
 
 container-tools:
 	@sh tests/containers/install.sh $(RUN_DEPS) $(CONTAINERS_DEPS)

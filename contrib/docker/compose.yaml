@@ -13,6 +13,7 @@ x-node: &node
   tmpfs: [/run]
   restart: unless-stopped
   stop_grace_period: 1m
+  healthcheck: {interval: 5s, start_period: 1m} # the mount waits for the first success
   depends_on:
     configure: {condition: service_completed_successfully}
 
@@ -45,6 +46,8 @@ services:
     environment: {RAFTFS_SOCKET: /run/raftfs/files.sock}
     depends_on:
       n1: {condition: service_healthy}
+      n2: {condition: service_started} # n1 alone has no majority
+      n3: {condition: service_started}
     read_only: true
     network_mode: none
     pid: host # to learn the groups of the host's processes

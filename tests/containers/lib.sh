@@ -17,6 +17,7 @@
 #	busybox_image [PROGRAM...]  write the image $BUSYBOX to $W/busybox.tar, in the format
 #	                      of `docker save`; with these programs and their libraries
 #	start_dockerd N [OPTION...]  without bridge, firewall rules and forwarding
+#	succeeds WHAT COMMAND...  a result; shows the output, $W/said, if the command fails
 #
 # A host has its own processes, cgroups, host name (hN), /etc, /run, /var and /mnt, and no
 # route out. Its mounts are shared, as under systemd. /var is $W/hN/var and outlasts
@@ -47,6 +48,13 @@ needs() { # program...
 		skip "$TEST" "no $program; make check-containers installs it"
 		exit 0
 	done
+}
+
+succeeds() { # what command...
+	"${@:2}" >"$W/said" 2>&1 && ok "$1" 0 && return
+	ok "$1" 1
+	tail -n 20 "$W/said"
+	return 1
 }
 
 client_conf() { # N
@@ -188,7 +196,7 @@ start_dockerd() { # N [option...]
 	mkdir -p "$W/h$1/docker" && echo '{}' >"$W/h$1/docker/daemon.json"
 	spawn "$1" dockerd dockerd --config-file "$W/h$1/docker/daemon.json" --bridge none \
 		--iptables=false --ip-forward=false --ip-masq=false --exec-opt native.cgroupdriver=cgroupfs \
-		--oom-score-adjust "$(cat /proc/self/oom_score_adj)" "${@:2}"
+		--dns 127.0.0.1 --oom-score-adjust "$(cat /proc/self/oom_score_adj)" "${@:2}"
 	wait_until 30 on_host "$1" docker version
 }
 
