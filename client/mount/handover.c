@@ -230,6 +230,20 @@ static bool await_quiet(struct mount *mount, int64_t until_raw_ns)
 	return true;
 }
 
+/* The rest of an append may be unread, and must not be divided from it (F12).
+ * A steady writer has no open record only just before its next write(2), so
+ * requests pass one by one until then. */
+static bool await_whole_appends(struct mount *mount, int64_t until_raw_ns)
+{
+	while (clock_raw_ns() < until_raw_ns &&
+	       await_quiet(mount, until_raw_ns)) {
+		if (!files_have_open_record(&mount->files))
+			return true;
+		requests_admit_one();
+	}
+	return false;
+}
+
 /* True: locks and notifications are frozen. */
 static bool freeze(struct mount *mount)
 {
@@ -247,16 +261,14 @@ static bool freeze(struct mount *mount)
 	return false;
 }
 
-/* The rest of an append may be unread, and must not be divided from it (F12).
- * False: try again. */
+/* False: try again. */
 static bool attempt(struct handover *handover, struct handover_target *target)
 {
 	struct mount *mount = handover->mount;
 	const int64_t until_raw_ns = clock_raw_ns() + PAUSE_NS;
 
 	requests_pause(until_raw_ns);
-	if (!await_quiet(mount, until_raw_ns) ||
-	    files_have_open_record(&mount->files) || !commit(mount) ||
+	if (!await_whole_appends(mount, until_raw_ns) || !commit(mount) ||
 	    !freeze(mount))
 		return false;
 	const bool is_sealed = requests_seal();

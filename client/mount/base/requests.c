@@ -41,6 +41,7 @@ static struct {
 	struct request_entry *reading;
 	struct request_entry *to_repeat;
 	int64_t paused_until_raw_ns;
+	bool admits_one;		 /* in spite of the pause */
 	_Atomic unsigned int busy_count; /* of requests that may not stay */
 
 	/* These are set before any thread reads. */
@@ -162,9 +163,12 @@ static struct mountstate_request *await_turn(void)
 	struct mountstate_request *record;
 
 	for (;;) {
-		if (!is_paused() && requests.to_repeat != NULL)
+		const bool may_read = !is_paused() || requests.admits_one;
+
+		requests.admits_one = false;
+		if (may_read && requests.to_repeat != NULL)
 			return NULL;
-		if (!is_paused() &&
+		if (may_read &&
 		    (record = mountstate_take(MOUNTSTATE_REQUEST)) != NULL)
 			return record;
 		pthread_mutex_unlock(&requests.lock);
@@ -309,6 +313,14 @@ void requests_pause(int64_t until_raw_ns)
 {
 	pthread_mutex_lock(&requests.lock);
 	requests.paused_until_raw_ns = until_raw_ns;
+	requests.admits_one = false;
+	pthread_mutex_unlock(&requests.lock);
+}
+
+void requests_admit_one(void)
+{
+	pthread_mutex_lock(&requests.lock);
+	requests.admits_one = true;
 	pthread_mutex_unlock(&requests.lock);
 }
 
@@ -322,8 +334,9 @@ bool requests_are_quiet(void)
 	DL_FOREACH (requests.reading, entry)
 		(void)tgkill(getpid(), record_of(entry)->thread,
 			     REQUESTS_WAKE_SIGNAL);
-	const bool are_quiet =
-		requests.reading == NULL && requests.busy_count == 0;
+	const bool are_quiet = !requests.admits_one &&
+			       requests.reading == NULL &&
+			       requests.busy_count == 0;
 
 	pthread_mutex_unlock(&requests.lock);
 	return are_quiet;

@@ -37,6 +37,9 @@ void requests_end_reply(struct request_entry *entry);
 /* Read no requests until that time; 0 ends the pause. */
 void requests_pause(int64_t until_raw_ns);
 
+/* During a pause: read one more request, if the kernel has one. */
+void requests_admit_one(void);
+
 /* During a pause: is no thread reading, and are only such requests unanswered
  * that may wait for long, and can be repeated? Call it until it is so. */
 bool requests_are_quiet(void);

@@ -25,6 +25,7 @@ storageds = [int(pid) for pid in sys.argv[4:]]
 scratch = os.path.dirname(here)
 modes = os.environ['MOUNT_MODE'].split('-')
 PATIENCE_S = 60
+MIB = 1 << 20
 
 
 def until(condition):
@@ -190,10 +191,13 @@ class Load:
         before = {name: len(done) for name, done in self.done.items()}
         until(lambda: all(len(self.done[name]) > count + 1 for name, count in before.items()))
 
-    def end(self):
+    def stop(self):
         self.is_over = True
         for call in self.calls:
             call.end()
+
+    def end(self):
+        self.stop()
         print(f'figure: the longest step took {self.longest_s * 1000:.0f} ms', flush=True)
 
 
@@ -344,6 +348,25 @@ def programs_under_load_see_no_error():
         load.end()
     assert load.errors == [], load.errors[:3]
     verify(load)
+
+
+def steady_large_appends_do_not_prevent_it():
+    """After each of them, the mount waits for a further part (F12)."""
+    fd = create('appended', flags=os.O_WRONLY | os.O_APPEND)
+
+    def append_mib(_, number):
+        os.write(fd, bytes([number % 256]) * MIB)
+        time.sleep(0.2)
+
+    load = Load('appending', append_mib)
+    try:
+        load.goes_on()
+        upgrade(program(), here)
+    finally:
+        load.stop()
+        os.close(fd)
+    assert load.errors == [] and content(f'{there}/appended') == b''.join(
+        bytes([number % 256]) * MIB for number in load.done['append_mib'])
 
 
 def the_old_program_goes_on_if_the_new_one_fails():
@@ -497,7 +520,8 @@ PARTS = {
     'upgrade': (
         the_new_program_serves_under_the_same_pid, files_mappings_and_directories_go_on,
         a_change_elsewhere_shows_afterwards, locks_go_on, a_waiter_gets_its_lock_or_its_signal,
-        programs_under_load_see_no_error, the_old_program_goes_on_if_the_new_one_fails,
+        programs_under_load_see_no_error, steady_large_appends_do_not_prevent_it,
+        the_old_program_goes_on_if_the_new_one_fails,
         without_operands_only_mounts_of_that_path_are_upgraded,
         the_mount_follows_its_caller_into_a_mount_namespace,
         a_crash_before_the_hand_over_is_no_success,
