@@ -1,4 +1,4 @@
-/* Bytes between a socket and h2.c, through TLS. */
+/* Bytes between a socket and h2.c, plain or through TLS. */
 #include "client/grpc/caller.h"
 
 #include <errno.h>
@@ -27,7 +27,7 @@ struct caller {
 	const struct caller_host *host;
 	struct h2_host h2_host;
 	struct h2 *h2;
-	SSL *ssl;
+	SSL *ssl; /* NULL: plain */
 	int fd;
 	ev_io io;
 	ev_timer due;
@@ -95,7 +95,7 @@ void caller_free(struct caller *caller)
 /* The caller is gone when this returns. */
 static void end(struct caller *caller, const char *why)
 {
-	if (caller->known)
+	if (caller->known && caller->ssl != NULL)
 		(void)SSL_shutdown(caller->ssl);
 	caller->host->gone(caller->host->ctx, caller, why);
 	caller_free(caller);
@@ -112,13 +112,19 @@ static void watch(struct caller *caller, int events)
 	ev_io_start(caller->loop, &caller->io);
 }
 
+/* The helpers of Kubernetes exit when a driver closes their connection. */
+static int64_t idle_limit_ns(const struct caller *caller)
+{
+	if (caller->ssl == NULL)
+		return INT64_MAX;
+	return caller->known ? CALLER_IDLE_NS : CALLER_HANDSHAKE_NS;
+}
+
 static int64_t due_ns(const struct caller *caller)
 {
 	int64_t earliest_ns = h2_deadline_ns(caller->h2);
 	int64_t others_ns[] = {
-		units_add_sat(caller->active_ns, caller->known
-							 ? CALLER_IDLE_NS
-							 : CALLER_HANDSHAKE_NS),
+		units_add_sat(caller->active_ns, idle_limit_ns(caller)),
 		units_add_sat(caller->blocked_ns, CALLER_STALL_NS),
 		caller->goodbye_ns,
 		caller->out_by_ns,
@@ -155,6 +161,43 @@ static int wanted(const struct caller *caller, int result)
 	}
 }
 
+/* These two return how many bytes they moved. If there were none, *event is the
+ * event to wait for, or 0 after a failure. */
+static int write_some(struct caller *caller, const uint8_t *data, size_t bytes,
+		      int *event)
+{
+	int sent;
+
+	if (caller->ssl == NULL) {
+		sent = (int)send(caller->fd, data, bytes, MSG_NOSIGNAL);
+		*event = sent < 0 && errno == EAGAIN ? EV_WRITE : 0;
+		return sent;
+	}
+	ERR_clear_error();
+	sent = SSL_write(caller->ssl, data, (int)bytes);
+	*event = wanted(caller, sent);
+	if (sent > 0)
+		tls_record_written(caller->ssl, &caller->key_records,
+				   TLS_RECORDS_PER_KEY);
+	return sent;
+}
+
+static int read_some(struct caller *caller, uint8_t *data, size_t bytes,
+		     int *event)
+{
+	int got;
+
+	if (caller->ssl == NULL) {
+		got = (int)recv(caller->fd, data, bytes, 0);
+		*event = got < 0 && errno == EAGAIN ? EV_READ : 0;
+		return got;
+	}
+	ERR_clear_error();
+	got = SSL_read(caller->ssl, data, (int)bytes);
+	*event = wanted(caller, got);
+	return got;
+}
+
 /* BUSY: it does not read; CLOSED. */
 static enum rfs_err send_all(struct caller *caller)
 {
@@ -168,19 +211,16 @@ static enum rfs_err send_all(struct caller *caller)
 		}
 		if (caller->out_bytes == 0)
 			break;
-		ERR_clear_error();
-		sent = SSL_write(caller->ssl, caller->out + caller->out_sent,
-				 (int)(caller->out_bytes - caller->out_sent));
+		sent = write_some(caller, caller->out + caller->out_sent,
+				  caller->out_bytes - caller->out_sent,
+				  &caller->blocked_on);
 		if (sent <= 0) {
-			caller->blocked_on = wanted(caller, sent);
 			if (caller->blocked_on == 0)
 				return RFS_ERR_CLOSED;
 			if (caller->blocked_ns == INT64_MAX)
 				caller->blocked_ns = clock_raw_ns();
 			return RFS_ERR_BUSY;
 		}
-		tls_record_written(caller->ssl, &caller->key_records,
-				   TLS_RECORDS_PER_KEY);
 		caller->out_sent += (size_t)sent;
 		caller->blocked_ns = INT64_MAX;
 	}
@@ -193,14 +233,12 @@ static enum rfs_err receive_some(struct caller *caller)
 	uint8_t data[READ_BYTES];
 
 	for (int i = 0; i < READS_MAX; i++) {
-		int got;
+		int event;
+		const int got = read_some(caller, data, sizeof(data), &event);
 
-		ERR_clear_error();
-		got = SSL_read(caller->ssl, data, sizeof(data));
-		caller->read_writes = got <= 0 && SSL_want_write(caller->ssl);
+		caller->read_writes = event == EV_WRITE;
 		if (got <= 0)
-			return wanted(caller, got) != 0 ? RFS_ERR_BUSY
-							: RFS_ERR_CLOSED;
+			return event != 0 ? RFS_ERR_BUSY : RFS_ERR_CLOSED;
 		caller->active_ns = clock_raw_ns();
 		if (h2_receive(caller->h2, data, (size_t)got) != RFS_ERR_OK) {
 			(void)send_all(caller); /* why */
@@ -327,7 +365,7 @@ static void on_due(struct ev_loop *loop, ev_timer *timer, int events)
 		h2_goaway(caller->h2);
 	}
 	h2_tick(caller->h2);
-	if (caller->known && raw_ns - caller->active_ns >= CALLER_IDLE_NS) {
+	if (raw_ns - caller->active_ns >= idle_limit_ns(caller)) {
 		caller->active_ns = raw_ns;
 		caller_leave(caller);
 	}
@@ -353,6 +391,16 @@ static void set_options(int fd)
 	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++)
 		(void)setsockopt(fd, options[i].level, options[i].name,
 				 &options[i].value, sizeof(options[i].value));
+}
+
+static bool start_tls(struct caller *caller, SSL_CTX *context)
+{
+	caller->ssl = SSL_new(context);
+	if (caller->ssl == NULL || SSL_set_fd(caller->ssl, caller->fd) != 1)
+		return false;
+	SSL_set_accept_state(caller->ssl);
+	set_options(caller->fd);
+	return true;
 }
 
 static void start_watchers(struct caller *caller)
@@ -386,17 +434,15 @@ struct caller *caller_new(struct ev_loop *loop, SSL_CTX *context, int fd,
 	caller->goodbye_ns = INT64_MAX;
 	caller->out_by_ns = INT64_MAX;
 	caller->h2 = h2_new(service, &caller->h2_host);
-	caller->ssl = SSL_new(context);
-	if (caller->h2 == NULL || caller->ssl == NULL ||
-	    SSL_set_fd(caller->ssl, fd) != 1) {
+	caller->known = context == NULL;
+	if (caller->h2 == NULL ||
+	    (context != NULL && !start_tls(caller, context))) {
 		h2_free(caller->h2);
 		SSL_free(caller->ssl);
 		close(fd);
 		free(caller);
 		return NULL;
 	}
-	SSL_set_accept_state(caller->ssl);
-	set_options(fd);
 	start_watchers(caller);
 	return caller;
 }

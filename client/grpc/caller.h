@@ -3,6 +3,8 @@
  * Non-blocking throughout. A client that does not finish its handshake, does
  * not read what it asked for, or asks nothing for long is shown out; while it
  * does not read, nothing more is read from it.
+ *
+ * A client on a unix socket has no TLS, and may be idle for ever.
  */
 #ifndef RAFTFS_CLIENT_GRPC_CALLER_H
 #define RAFTFS_CLIENT_GRPC_CALLER_H
@@ -27,7 +29,8 @@ struct caller_host {
 	void (*gone)(void *ctx, struct caller *caller, const char *why);
 };
 
-/* fd is owned from here on, closed even on NULL: out of memory. */
+/* fd is owned from here on, closed even on NULL: out of memory. Without a
+ * context, the connection has no TLS. */
 struct caller *caller_new(struct ev_loop *loop, SSL_CTX *context, int fd,
 			  const struct h2_service *service,
 			  const struct caller_host *host);

@@ -137,17 +137,26 @@ void callers_set_context(struct callers *callers, SSL_CTX *context)
 	callers->context = context;
 }
 
-enum rfs_err callers_listen(struct callers *callers, const char *address,
-			    uint16_t port)
+static enum rfs_err replace_door(struct callers *callers, struct listener *door)
 {
-	struct listener *door = listener_tcp(callers->loop, address, port,
-					     on_accepted, callers);
-
 	if (door == NULL)
 		return RFS_ERR_IO;
 	listener_free(callers->door);
 	callers->door = door;
 	return RFS_ERR_OK;
+}
+
+enum rfs_err callers_listen(struct callers *callers, const char *address,
+			    uint16_t port)
+{
+	return replace_door(callers, listener_tcp(callers->loop, address, port,
+						  on_accepted, callers));
+}
+
+enum rfs_err callers_listen_unix(struct callers *callers, const char *path)
+{
+	return replace_door(callers, listener_unix(callers->loop, path, 0600,
+						   on_accepted, callers));
 }
 
 void callers_leave(struct callers *callers, void (*gone)(void *ctx), void *ctx)

@@ -36,6 +36,11 @@ void callers_set_context(struct callers *callers, SSL_CTX *context);
 RFS_MUST_USE enum rfs_err callers_listen(struct callers *callers,
 					 const char *address, uint16_t port);
 
+/* The same on a unix socket that only this user can open. It needs no context.
+ */
+RFS_MUST_USE enum rfs_err callers_listen_unix(struct callers *callers,
+					      const char *path);
+
 /* Nobody comes in any more; who is here leaves when his calls have ended. Then
  * gone(ctx): at once when nobody is here, never from inside this call. */
 void callers_leave(struct callers *callers, void (*gone)(void *ctx), void *ctx);

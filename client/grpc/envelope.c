@@ -6,9 +6,13 @@
 #include "common/bytes.h"
 #include "common/check.h"
 
-void envelope_init(struct envelope *envelope)
+void envelope_init(struct envelope *envelope, uint8_t *image,
+		   size_t image_bytes)
 {
+	CHECK(image_bytes >= ENVELOPE_HEAD_BYTES);
 	envelope->bytes = 0;
+	envelope->image = image;
+	envelope->image_bytes = image_bytes;
 }
 
 static size_t body_bytes_of(const struct envelope *envelope)
@@ -25,7 +29,8 @@ static enum envelope_fault check_head(const struct envelope *envelope)
 		return ENVELOPE_BAD_FLAG;
 	if (envelope->image[0] == 1)
 		return ENVELOPE_COMPRESSED;
-	if (body_bytes_of(envelope) > ENVELOPE_BODY_BYTES_MAX)
+	if (body_bytes_of(envelope) >
+	    envelope->image_bytes - ENVELOPE_HEAD_BYTES)
 		return ENVELOPE_TOO_LARGE;
 	return ENVELOPE_FINE;
 }
@@ -36,7 +41,7 @@ static size_t take(struct envelope *envelope, size_t whole, const uint8_t *data,
 {
 	size_t part = whole - envelope->bytes;
 
-	CHECK(whole <= sizeof(envelope->image));
+	CHECK(whole <= envelope->image_bytes);
 	CHECK(envelope->bytes <= whole);
 	if (part > bytes)
 		part = bytes;

@@ -11,12 +11,11 @@
 #include <stdint.h>
 
 #define ENVELOPE_HEAD_BYTES 5u
-/* No request of ours has a tenth of it. */
-#define ENVELOPE_BODY_BYTES_MAX 1024u
 
 struct envelope {
 	size_t bytes; /* so far, head included */
-	uint8_t image[ENVELOPE_HEAD_BYTES + ENVELOPE_BODY_BYTES_MAX];
+	uint8_t *image;
+	size_t image_bytes;
 };
 
 enum envelope_fault {
@@ -28,7 +27,9 @@ enum envelope_fault {
 	ENVELOPE_CUT,	   /* the stream ended inside it, or before */
 };
 
-void envelope_init(struct envelope *envelope);
+/* The envelope borrows `image`. Its size limits head and message together. */
+void envelope_init(struct envelope *envelope, uint8_t *image,
+		   size_t image_bytes);
 
 /* More of it. After a fault the envelope is of no use. */
 enum envelope_fault envelope_add(struct envelope *envelope, const uint8_t *data,

@@ -22,7 +22,7 @@
 #include "common/list.h"
 #include "common/units.h"
 
-#define REASON_MAX 256
+#define REASON_MAX 1024
 /* Resets by the client: at once, and a second from then on. */
 #define RESETS_BURST  200
 #define RESETS_RATE   20
@@ -64,21 +64,26 @@ struct h2_call {
 	uint8_t *reply; /* envelope and message */
 	size_t reply_bytes;
 	size_t reply_sent;
+
+	uint8_t request[]; /* the envelope's image */
 };
 
 /* ---- a call's life ---- */
 
 static struct h2_call *call_new(struct h2 *h2, int32_t stream)
 {
-	struct h2_call *call = calloc(1, sizeof(*call));
+	const size_t request_bytes =
+		ENVELOPE_HEAD_BYTES + h2->service->request_bytes_max;
+	struct h2_call *call = calloc(1, sizeof(*call) + request_bytes);
 
 	if (call == NULL)
 		return NULL;
 	call->h2 = h2;
 	call->stream = stream;
 	call->received_ns = h2->host->raw_ns(h2->host->ctx);
-	call->deadline_ns = units_add_sat(call->received_ns, H2_CALL_NS_MAX);
-	envelope_init(&call->envelope);
+	call->deadline_ns =
+		units_add_sat(call->received_ns, h2->service->call_ns_max);
+	envelope_init(&call->envelope, call->request, request_bytes);
 	DL_APPEND(h2->calls, call);
 	h2->call_count++;
 	return call;
@@ -254,11 +259,12 @@ bool h2_call_resume(struct h2_call **list, const void *answer)
 
 /* ---- requests ---- */
 
-static const struct h2_method *find_method(const struct h2 *h2,
-					   const char *path)
+const struct h2_method *h2_call_method(const struct h2_call *call)
 {
+	const struct h2 *h2 = call->h2;
+
 	for (size_t i = 0; i < h2->service->method_count; i++) {
-		if (strcmp(h2->service->methods[i].path, path) == 0)
+		if (strcmp(h2->service->methods[i].path, call->path) == 0)
 			return &h2->service->methods[i];
 	}
 	return NULL;
@@ -298,7 +304,7 @@ static void judge_fields(struct h2_call *call)
 		refuse_http(call, "405");
 	else if (!fields_is_grpc(call->content_type))
 		refuse_http(call, "415");
-	else if (find_method(call->h2, call->path) == NULL)
+	else if (h2_call_method(call) == NULL)
 		h2_call_refuse(call, CODE_UNIMPLEMENTED, "no method %s",
 			       call->path);
 	else
@@ -315,8 +321,8 @@ static void refuse_envelope(struct h2_call *call, enum envelope_fault fault)
 		break;
 	case ENVELOPE_TOO_LARGE:
 		h2_call_refuse(call, CODE_RESOURCE_EXHAUSTED,
-			       "the message is larger than %u bytes",
-			       ENVELOPE_BODY_BYTES_MAX);
+			       "the message is larger than %zu bytes",
+			       call->h2->service->request_bytes_max);
 		break;
 	case ENVELOPE_COMPRESSED:
 		h2_call_refuse(call, named ? CODE_UNIMPLEMENTED : CODE_INTERNAL,
@@ -356,8 +362,8 @@ static void end_request(struct h2_call *call)
 	else if (call->received_ns >= call->deadline_ns)
 		refuse_late(call);
 	else
-		find_method(h2, call->path)
-			->handle(call, h2->service->ctx, body, body_bytes);
+		h2_call_method(call)->handle(call, h2->service->ctx, body,
+					     body_bytes);
 }
 
 /* ---- nghttp2's callbacks ---- */

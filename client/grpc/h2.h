@@ -2,8 +2,8 @@
  * passed in. No socket, no TLS, no loop; caller.c has those.
  *
  * Unary calls only. Every call ends: by the answer of its method, by a refusal,
- * by its grpc-timeout or H2_CALL_NS_MAX, or with its stream. What a client may
- * make us keep is bounded: H2_CALLS_MAX calls of one envelope each, and
+ * by its grpc-timeout or its service's limit, or with its stream. What a client
+ * may make us keep is bounded: H2_CALLS_MAX calls of one envelope each, and
  * nothing of what it says beyond the fields that count.
  */
 #ifndef RAFTFS_CLIENT_GRPC_H2_H
@@ -19,7 +19,10 @@
 
 #define H2_CALLS_MAX	    100u /* at once; more are refused as REFUSED_STREAM */
 #define H2_FIELDS_BYTES_MAX 8192u /* of header fields in one request */
-#define H2_CALL_NS_MAX	    INT64_C(10000000000)
+
+/* The limits of a service that unknown clients can reach. */
+#define H2_REQUEST_BYTES_MAX 1024u
+#define H2_CALL_NS_MAX	     INT64_C(10000000000)
 
 struct h2;
 struct h2_call;
@@ -36,6 +39,8 @@ struct h2_service {
 	const struct h2_method *methods;
 	size_t method_count;
 	void *ctx;
+	size_t request_bytes_max;
+	int64_t call_ns_max;
 };
 
 struct h2_host {
@@ -74,6 +79,7 @@ bool h2_over(const struct h2 *h2);	/* nothing more will come or go */
 
 int64_t h2_call_received_ns(const struct h2_call *call); /* whole, on raw */
 int64_t h2_call_rtt_ns(const struct h2_call *call);
+const struct h2_method *h2_call_method(const struct h2_call *call);
 
 /* Each call gets one of these two, once; after it the call is gone for its
  * method. reply is packed at once. */

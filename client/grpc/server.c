@@ -271,7 +271,8 @@ static enum rfs_err open_all(struct server *server)
 	if (err != RFS_ERR_OK)
 		return err;
 	server->service = (struct h2_service){
-		methods, sizeof(methods) / sizeof(*methods), &server->services};
+		methods, sizeof(methods) / sizeof(*methods), &server->services,
+		H2_REQUEST_BYTES_MAX, H2_CALL_NS_MAX};
 	server->callers = callers_new(server->loop, &server->service);
 	if (server->callers == NULL)
 		return RFS_ERR_NOMEM;

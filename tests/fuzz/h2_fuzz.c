@@ -128,7 +128,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 	static const uint8_t hello[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 				       "\0\0\0\4\0\0\0\0";
 	struct fuzz fuzz = {.now_ns = 1};
-	const struct h2_service service = {methods, 2, &fuzz};
+	const struct h2_service service = {
+		methods, 2, &fuzz, H2_REQUEST_BYTES_MAX, H2_CALL_NS_MAX};
 	const struct h2_host host = {&fuzz, fuzz_now, fuzz_rtt,
 				     fuzz_wants_send};
 

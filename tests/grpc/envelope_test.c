@@ -10,6 +10,10 @@
 
 #include "client/grpc/envelope.h"
 
+#define BODY_BYTES_MAX 1024u
+
+static uint8_t room[ENVELOPE_HEAD_BYTES + BODY_BYTES_MAX];
+
 static enum envelope_fault add(struct envelope *envelope, const char *data,
 			       size_t bytes)
 {
@@ -23,7 +27,7 @@ static void a_message_comes_whole(void **state)
 	size_t bytes;
 
 	(void)state;
-	envelope_init(&envelope);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(add(&envelope, "\0\0\0\0\3abc", 8), ENVELOPE_FINE);
 	assert_int_equal(envelope_end(&envelope, &body, &bytes), ENVELOPE_FINE);
 	assert_int_equal(bytes, 3);
@@ -41,7 +45,7 @@ static void it_may_come_in_any_pieces(void **state)
 		const uint8_t *body;
 		size_t bytes;
 
-		envelope_init(&envelope);
+		envelope_init(&envelope, room, sizeof(room));
 		assert_int_equal(add(&envelope, wire, cut), ENVELOPE_FINE);
 		assert_int_equal(envelope_end(&envelope, &body, &bytes),
 				 cut == whole ? ENVELOPE_FINE : ENVELOPE_CUT);
@@ -62,7 +66,7 @@ static void an_empty_message_is_one(void **state)
 	size_t bytes = 1;
 
 	(void)state;
-	envelope_init(&envelope);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(add(&envelope, "\0\0\0\0\0", 5), ENVELOPE_FINE);
 	assert_int_equal(envelope_end(&envelope, &body, &bytes), ENVELOPE_FINE);
 	assert_int_equal(bytes, 0);
@@ -75,30 +79,30 @@ static void no_message_is_none(void **state)
 	size_t bytes;
 
 	(void)state;
-	envelope_init(&envelope);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(envelope_end(&envelope, &body, &bytes), ENVELOPE_CUT);
 }
 
 static void the_largest_fits_and_one_more_does_not(void **state)
 {
-	static uint8_t image[ENVELOPE_HEAD_BYTES + ENVELOPE_BODY_BYTES_MAX];
+	static uint8_t image[ENVELOPE_HEAD_BYTES + BODY_BYTES_MAX];
 	struct envelope envelope;
 	const uint8_t *body;
 	size_t bytes;
 
 	(void)state;
-	envelope_head(ENVELOPE_BODY_BYTES_MAX, image);
-	envelope_init(&envelope);
+	envelope_head(BODY_BYTES_MAX, image);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(envelope_add(&envelope, image, sizeof(image)),
 			 ENVELOPE_FINE);
 	assert_int_equal(envelope_end(&envelope, &body, &bytes), ENVELOPE_FINE);
-	assert_int_equal(bytes, ENVELOPE_BODY_BYTES_MAX);
+	assert_int_equal(bytes, BODY_BYTES_MAX);
 	/* Refused by what it claims, before any of it is here. */
-	envelope_head(ENVELOPE_BODY_BYTES_MAX + 1, image);
-	envelope_init(&envelope);
+	envelope_head(BODY_BYTES_MAX + 1, image);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(envelope_add(&envelope, image, ENVELOPE_HEAD_BYTES),
 			 ENVELOPE_TOO_LARGE);
-	envelope_init(&envelope);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(add(&envelope, "\0\xff\xff\xff\xff", 5),
 			 ENVELOPE_TOO_LARGE);
 }
@@ -108,9 +112,9 @@ static void a_second_message_is_refused(void **state)
 	struct envelope envelope;
 
 	(void)state;
-	envelope_init(&envelope);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(add(&envelope, "\0\0\0\0\1a\0", 7), ENVELOPE_SECOND);
-	envelope_init(&envelope);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(add(&envelope, "\0\0\0\0\1a", 6), ENVELOPE_FINE);
 	assert_int_equal(add(&envelope, "", 0), ENVELOPE_FINE);
 	assert_int_equal(add(&envelope, "\0", 1), ENVELOPE_SECOND);
@@ -121,9 +125,9 @@ static void the_flag_says_compressed_or_nonsense(void **state)
 	struct envelope envelope;
 
 	(void)state;
-	envelope_init(&envelope);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(add(&envelope, "\1\0\0\0\1a", 6), ENVELOPE_COMPRESSED);
-	envelope_init(&envelope);
+	envelope_init(&envelope, room, sizeof(room));
 	assert_int_equal(add(&envelope, "\2\0\0\0\1a", 6), ENVELOPE_BAD_FLAG);
 }
 
