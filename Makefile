@@ -50,8 +50,8 @@ PROTO_HDR := $(PROTO_GEN:.c=.h)
 
 # What is left out where there is no libnghttp2 (client/grpc/grpc.mk).
 HAVE_GRPC := $(shell pkg-config --exists libnghttp2 2>/dev/null && echo yes)
-GRPC_OFF  := $(if $(HAVE_GRPC),,client/grpc/% tests/grpc/% tests/fuzz/h2_fuzz.c \
-	tests/bench/etcdload.c)
+GRPC_OFF  := $(if $(HAVE_GRPC),,client/grpc/% client/csi/% tests/grpc/% \
+	tests/fuzz/h2_fuzz.c tests/bench/etcdload.c)
 
 # Every archive a program or a test may want, upper layers first.
 BASE_LIBS := $B/shm.a $B/proto.a $B/common-os.a $B/common.a
@@ -215,7 +215,7 @@ clean:
 
 -include client/volume/volume.mk
 -include tests/targets.mk contrib/install.mk bpf/bpf.mk client/grpc/grpc.mk \
-	client/monitor/monitor.mk
+	client/monitor/monitor.mk client/csi/csi.mk
 # Only below the folders that mirror the sources: $B also holds other builds, which
 # may be running.
 -include $(shell find $(addprefix $B/,$(wildcard */)) -name '*.d' -type f 2>/dev/null)

@@ -22,7 +22,7 @@ EXTRA_CFLAGS += -DRAFTFS_VERSION='"$(VERSION)"' \
 	-DRAFTFS_SBINDIR='"$(PREFIX)/sbin"'
 PROGRAMS    := $(addprefix $B/,raftfs raftfs-mount raftfs-bench)
 DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $B/raftfs-monitor \
-	$(if $(HAVE_GRPC),$B/raftfs-grpc)
+	$(if $(HAVE_GRPC),$B/raftfs-grpc $B/raftfs-csi)
 PUBLIC_PROTO := $(addprefix proto/,time_sync.proto raft_status.proto health.proto)
 SHARED      := $(addprefix $B/,libraftfs.so libraftfs-clock.so)
 comma       := ,

@@ -114,6 +114,30 @@ bool volume_host_is_mounted(const struct volume_host *host, const char *path)
 	return look_up(host, path, &entry) == RFS_ERR_OK && entry.is_ours;
 }
 
+bool volume_host_is_bound(const struct volume_host *host, const char *path)
+{
+	struct mounted entry;
+	struct mount_line line;
+	bool is_bound = false;
+	char *text = NULL;
+	size_t room = 0;
+
+	if (look_up(host, path, &entry) != RFS_ERR_OK || !entry.is_ours)
+		return false;
+	FILE *table = fopen("/proc/self/mountinfo", "re");
+
+	if (table == NULL)
+		return false;
+	while (!is_bound && getline(&text, &room, table) > 0)
+		is_bound =
+			mount_line_parse(text, &line) &&
+			strcmp(line.device, entry.device) == 0 &&
+			strcmp(basename(line.path), basename(entry.path)) != 0;
+	free(text);
+	fclose(table);
+	return is_bound;
+}
+
 /* --- health --- */
 
 /* It is in memory that the child shares. */

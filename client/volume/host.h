@@ -67,6 +67,10 @@ RFS_MUST_USE enum rfs_err volume_host_check(const struct volume_host *host,
 /* Whether the mount table has a mount of this driver there, live or not. */
 bool volume_host_is_mounted(const struct volume_host *host, const char *path);
 
+/* Whether the mount at `path` has a bind. One whose last name is that of `path`
+ * does not count, because mount propagation makes such copies. */
+bool volume_host_is_bound(const struct volume_host *host, const char *path);
+
 /* Asks each mount of this driver to run host->program. Failures are logged.
  * Call it at the start, in a thread: each mount that hangs takes some seconds.
  */
