@@ -16,6 +16,8 @@
 #	unplug N, plug N      cut the link of host N and its node, and restore it
 #	busybox_image [PROGRAM...]  write the image $BUSYBOX to $W/busybox.tar, in the format
 #	                      of `docker save`; with these programs and their libraries
+#	pack_image FOLDER IMAGE CONFIG  the same for $W/FOLDER/root, to $W/FOLDER.tar
+#	install_config N      give host N its /etc/raftfs, as `raftfs join` would
 #	start_dockerd N [OPTION...]  without bridge, firewall rules and forwarding
 #	succeeds WHAT COMMAND...  a result; shows the output, $W/said, if the command fails
 #
@@ -172,7 +174,7 @@ unplug() { ip -n "$NS-hub" link set "p$1" nomaster; } # N
 plug() { ip -n "$NS-hub" link set "p$1" master br0; } # N
 
 busybox_image() { # [program...]
-	local dir=$W/busybox program layer
+	local dir=$W/busybox program
 	mkdir -p "$dir"/root/{bin,etc,tmp}
 	chmod 1777 "$dir/root/tmp"
 	echo 'root:x:0:0::/:/bin/sh' >"$dir/root/etc/passwd"
@@ -182,14 +184,25 @@ busybox_image() { # [program...]
 		cp --remove-destination "$program" "$dir/root/bin"
 		ldd "$program" 2>/dev/null | grep -o '/[^ ]*' | xargs -r cp -L --parents -t "$dir/root"
 	done
+	pack_image busybox $BUSYBOX '{Env: ["PATH=/bin"], Cmd: ["sleep", "1000000"]}'
+}
+
+pack_image() { # folder image config
+	local dir=$W/$1 layer
 	tar -C "$dir/root" -cf "$dir/layer.tar" . || return
 	read -r layer _ < <(sha256sum "$dir/layer.tar")
 	jq -n --arg layer "sha256:$layer" --arg arch "$(dpkg --print-architecture)" '{
 		architecture: $arch, os: "linux", rootfs: {type: "layers", diff_ids: [$layer]},
-		config: {Env: ["PATH=/bin"], Cmd: ["sleep", "1000000"]}}' >"$dir/config.json"
-	jq -n --arg name $BUSYBOX '[{Config: "config.json", RepoTags: [$name],
+		config: '"$3"'}' >"$dir/config.json"
+	jq -n --arg name "$2" '[{Config: "config.json", RepoTags: [$name],
 		Layers: ["layer.tar"]}]' >"$dir/manifest.json"
-	tar -C "$dir" -cf "$W/busybox.tar" manifest.json config.json layer.tar
+	tar -C "$dir" -cf "$W/$1.tar" manifest.json config.json layer.tar
+}
+
+install_config() { # N
+	on_host "$1" cp -p "$W/n$1/node.key" /etc/raftfs/node.key &&
+		sed -E '/^(data|run)_dir/d; s|^key_file.*|key_file = "/etc/raftfs/node.key"|' \
+			"$W/n$1/raftfs.conf" | on_host "$1" tee /etc/raftfs/raftfs.conf >/dev/null
 }
 
 start_dockerd() { # N [option...]
