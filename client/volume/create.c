@@ -13,6 +13,7 @@
 
 #include "client/lib/session.h"
 #include "client/volume/internal.h"
+#include "client/volume/store.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "common/value.h"
@@ -60,6 +61,7 @@ static enum rfs_err choose_moment(struct volume_store *store,
 		    !tree_open_dir(store->fs, draft->work, names.names[i],
 				   false, 0, &dir) &&
 		    !layout_read_record(store, dir, &record) &&
+		    record.source_kind == draft->volume.record.source_kind &&
 		    !strcmp(record.source_id, draft->volume.record.source_id))
 			memcpy(moment, its, STORE_TOKEN_CHARS);
 	}
@@ -136,6 +138,29 @@ static enum rfs_err describe_draft(struct volume_store *store,
 	return err ? err : choose_limits(spec, source, &draft->volume);
 }
 
+/* Checks that root owns the attempt, because another user's record could be
+ * neither used nor deleted. Removes the group and the ACL that its files would
+ * inherit. */
+static enum rfs_err isolate_draft(struct volume_store *store,
+				  const struct draft *draft)
+{
+	struct raftfs_attr attr;
+	enum rfs_err err = raftfs_setattr(store->fs, TREE_ROOT_USER, draft->dir,
+					  &(struct raftfs_attr){.mode = 0700},
+					  RAFTFS_SET_MODE, &attr);
+
+	if (err == RFS_ERR_OK && attr.uid != 0)
+		return volume_fail(
+			RFS_ERR_ACCESS,
+			"the cluster does not take this driver for root");
+	if (err == RFS_ERR_OK)
+		err = raftfs_removexattr(store->fs, TREE_ROOT_USER, draft->dir,
+					 "system.posix_acl_default");
+	if (err && err != RFS_ERR_NODATA && err != RFS_ERR_NOTSUP)
+		return volume_fail_cluster(err, "cannot prepare its directory");
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err fill_draft(struct volume_store *store, struct draft *draft)
 {
 	const struct volume *volume = &draft->volume;
@@ -184,6 +209,8 @@ static enum rfs_err prepare(struct volume_store *store,
 		 layout_noun(draft->kind), draft->volume.id, moment, attempt);
 	err = tree_open_dir(store->fs, draft->work, draft->name, true, 0700,
 			    &draft->dir);
+	if (err == RFS_ERR_OK)
+		err = isolate_draft(store, draft);
 	if (err == RFS_ERR_OK && spec->source_id != NULL)
 		err = freeze_source(store, draft, moment, &source);
 	return err ? err : fill_draft(store, draft);

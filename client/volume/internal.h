@@ -10,7 +10,8 @@
 
 #include <pthread.h>
 
-#include "client/volume/store.h"
+#include "client/volume/core/volume.h"
+#include "client/volume/reason.h"
 #include "client/volume/tree.h"
 
 #define STORE_SNAPSHOTS ".snapshots"

@@ -6,6 +6,10 @@
 #include "client/volume/internal.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/units.h"
+
+/* volume_store_close() waits for this thread, also in an outage. */
+#define REQUEST_NS (3 * NS_PER_SEC)
 
 /* Unfinished work as it was last seen. Its driver changes it regularly, so no
  * clocks of different hosts are compared. */
@@ -99,7 +103,8 @@ static void empty_trash(struct volume_store *store)
 	struct tree_names names;
 	uint64_t trash;
 
-	if (layout_open(store, STORE_TRASH, false, &trash) ||
+	if (store->is_stopped ||
+	    layout_open(store, STORE_TRASH, false, &trash) ||
 	    tree_list(store->fs, trash, &names))
 		return;
 	for (size_t i = 0; i < names.count && !store->is_stopped; i++)
@@ -116,6 +121,7 @@ void *reaper_run(void *ctx)
 	struct sightings sightings = {.count = 0};
 	uint64_t work;
 
+	session_limit(REQUEST_NS);
 	while (!store->is_stopped) {
 		if (!layout_open(store, STORE_WORK, false, &work) && work) {
 			discard_abandoned(store, work, &sightings);

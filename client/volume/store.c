@@ -1,4 +1,6 @@
 /* Finds, lists, changes and deletes volumes. */
+#include "client/volume/store.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -200,7 +202,8 @@ static enum rfs_err list_page(struct volume_store *store,
 		if (err != RFS_ERR_OK)
 			return err;
 		if (query->source_id == NULL ||
-		    strcmp(query->source_id, next->record.source_id) == 0)
+		    (next->record.source_kind == VOLUME_KIND_VOLUME &&
+		     strcmp(query->source_id, next->record.source_id) == 0))
 			++*count;
 		if (query->most != 0 && *count > query->most)
 			break;
@@ -246,6 +249,17 @@ static bool is_done(enum rfs_err err)
 	       err == RFS_ERR_STALE;
 }
 
+static enum rfs_err remove_if_empty(struct volume_store *store, const char *id,
+				    const struct home *home)
+{
+	const enum rfs_err err =
+		raftfs_rmdir(store->fs, TREE_ROOT_USER, home->parent, id);
+
+	return is_done(err) || err == RFS_ERR_NOTEMPTY
+		       ? RFS_ERR_OK
+		       : volume_fail_cluster(err, "cannot delete it");
+}
+
 /* Each step names the old directory by its inode, or needs it to be empty. So a
  * slow driver cannot harm a new volume with the same name. */
 static enum rfs_err remove_home(struct volume_store *store, const char *id,
@@ -268,11 +282,8 @@ static enum rfs_err remove_home(struct volume_store *store, const char *id,
 	if (err != RFS_ERR_OK)
 		return err;
 	err = raftfs_unlink(store->fs, TREE_ROOT_USER, home->ino, STORE_RECORD);
-	if (is_done(err))
-		err = raftfs_rmdir(store->fs, TREE_ROOT_USER, home->parent, id);
-	return is_done(err) || err == RFS_ERR_NOTEMPTY
-		       ? RFS_ERR_OK
-		       : volume_fail_cluster(err, "cannot delete it");
+	return is_done(err) ? remove_if_empty(store, id, home)
+			    : volume_fail_cluster(err, "cannot delete it");
 }
 
 void store_clear_remains(struct volume_store *store, enum volume_kind kind,
@@ -317,6 +328,8 @@ enum rfs_err volume_delete(struct volume_store *store, enum volume_kind kind,
 		err = open_home(store, kind, id, &home);
 	if (err == RFS_ERR_OK)
 		err = remove_home(store, id, &home);
+	else if (err == RFS_ERR_NOENT && home.ino != 0)
+		err = remove_if_empty(store, id, &home);
 	if (err == RFS_ERR_OK || err == RFS_ERR_NOENT)
 		return RFS_ERR_OK;
 	return fail_on(store, err, kind, id);

@@ -10,7 +10,7 @@
  *	NOENT		there is no such volume; also for a malformed id
  *	PERM		this host lacks the right. A remote client needs
  *			`--squash none`. It cannot set a quota, or copy a volume
- *	CORRUPT		the directory with that id is not a volume
+ *	CORRUPT		that id names no directory, or its record is damaged
  *	NOSPC, DQUOT	the cluster, or a quota above the root, is full
  *	BUSY, TIMEDOUT, UNKNOWN, NO_QUORUM, CLOSED	try again later
  */
@@ -52,7 +52,8 @@ RFS_MUST_USE enum rfs_err volume_store_space(struct volume_store *store,
  * A copy shows its source at one moment, record.created_ns, which has passed
  * when the call returns. If copying takes longer than wait_ns, it goes on in
  * the background and is_ready is false: repeat the call. Until then the other
- * functions do not see it, except volume_delete().
+ * functions do not see it, except volume_delete(). After an error, or a minute
+ * without a driver, the copy begins again with a later moment.
  *
  * EXIST: the name has a volume that does not satisfy `spec`; NOENT: the source
  * or the existing directory is missing; RANGE: the source is larger than the

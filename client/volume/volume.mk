@@ -6,3 +6,4 @@ $B/client/volume-core.a: $(call objs,client/volume/core)
 $B/client-volume.a: $(call objs,client/volume)
 
 $(filter $B/tests/volume/%,$(TEST_BIN)): $(VOLUME_LIBS)
+$B/tests/system/programs/volumes: $(VOLUME_LIBS)
