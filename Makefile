@@ -213,7 +213,7 @@ check-mutants:
 clean:
 	rm -rf $B
 
--include client/volume/volume.mk
+-include client/volume/volume.mk client/docker/docker.mk
 -include tests/targets.mk contrib/install.mk bpf/bpf.mk client/grpc/grpc.mk \
 	client/monitor/monitor.mk client/csi/csi.mk
 # Only below the folders that mirror the sources: $B also holds other builds, which

@@ -21,7 +21,7 @@ D_UDEV     = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib,/etc)/udev/rules.d
 EXTRA_CFLAGS += -DRAFTFS_VERSION='"$(VERSION)"' \
 	-DRAFTFS_SBINDIR='"$(PREFIX)/sbin"'
 PROGRAMS    := $(addprefix $B/,raftfs raftfs-mount raftfs-bench)
-DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $B/raftfs-monitor \
+DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $B/raftfs-monitor $B/raftfs-docker \
 	$(if $(HAVE_GRPC),$B/raftfs-grpc $B/raftfs-csi)
 PUBLIC_PROTO := $(addprefix proto/,time_sync.proto raft_status.proto health.proto)
 SHARED      := $(addprefix $B/,libraftfs.so libraftfs-clock.so)
@@ -100,6 +100,8 @@ install-doc:
 	$(INSTALL) -m 644 contrib/monitoring/* $(D_DOC)/examples
 	$(INSTALL) -D -m 644 -t $(D_DOC)/examples/samba contrib/samba/*
 	$(INSTALL) -D -m 644 -t $(D_DOC)/examples/ganesha contrib/ganesha/*
+	$(INSTALL) -D -m 644 contrib/docker/podman.conf \
+		$(DESTDIR)/etc/containers/containers.conf.d/50-raftfs.conf
 	for kind in openrc/raftfs s6/run sysv/raftfs; do \
 		$(in_place) contrib/$$kind \
 			>$(D_DOC)/init/$$(echo $$kind | tr / -) || exit 1; \
@@ -112,7 +114,8 @@ install-doc: install-systemd
 install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
 	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
-		raftfs-follower.service raftfs-time-wait.service; do \
+		raftfs-follower.service raftfs-time-wait.service \
+		raftfs-docker.service raftfs-docker.socket; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
 	$(INSTALL) -D -m 644 -t $(D_UDEV) contrib/systemd/45-raftfs.rules
