@@ -100,6 +100,9 @@ install-doc:
 	$(INSTALL) -m 644 contrib/monitoring/* $(D_DOC)/examples
 	$(INSTALL) -D -m 644 -t $(D_DOC)/examples/samba contrib/samba/*
 	$(INSTALL) -D -m 644 -t $(D_DOC)/examples/ganesha contrib/ganesha/*
+	for file in $(wildcard contrib/kubernetes/* contrib/nomad/*); do \
+		$(INSTALL) -D -m 644 $$file $(D_DOC)/examples/$${file#contrib/} || exit 1; \
+	done
 	$(INSTALL) -D -m 644 contrib/docker/podman.conf \
 		$(DESTDIR)/etc/containers/containers.conf.d/50-raftfs.conf
 	for kind in openrc/raftfs s6/run sysv/raftfs; do \
