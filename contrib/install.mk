@@ -160,7 +160,12 @@ package: dist
 	@ls $B/package/*.deb
 
 # The container image, in the format of `docker save`, with the programs of this build.
-.PHONY: image
+.PHONY: image image-base
+image-base:
+	@sh tests/deps.sh $(IMAGE_DEPS)
+	@mkdir -p $B/image
+	@bash contrib/docker/image.sh $B/image
+
 image:
 	@sh tests/deps.sh $(RUN_DEPS) $(IMAGE_DEPS)
 	@rm -rf $B/image/context

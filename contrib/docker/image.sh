@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Builds the Dockerfile for `make image`, without a registry or a daemon.
 #
-#   [MIRROR=URL] image.sh DIR NAME ARCHIVE
+#   [MIRROR=URL] image.sh DIR [NAME ARCHIVE]
 #
 # DIR/context/installed has the programs. They were linked on this host, so the base is
-# this host's Debian release. It is kept as DIR/base.tar.
+# this host's Debian release. It is kept as DIR/base.tar. Without NAME, only it is made.
 set -euo pipefail
-here=$(dirname "$0") dir=$(realpath "$1") name=$2 archive=$3
+here=$(dirname "$0") dir=$(realpath "$1") name=${2:-} archive=${3:-}
 BASE_DAYS=7 # an older base is made again, for Debian's security updates
 
 release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
@@ -51,6 +51,7 @@ build() {
 }
 
 has_base || make_base
+[ -n "$name" ] || exit 0
 mkdir -p "$dir/context/contrib"
 cp -r "$here" "$dir/context/contrib"
 chmod -R a+rX "$dir/context"
