@@ -1,0 +1,38 @@
+# Snapshots of claims. This needs driver.yaml, and the snapshot controller of Kubernetes
+# with its resource definitions; see docs/KUBERNETES.md.
+apiVersion: snapshot.storage.k8s.io/v1
+kind: VolumeSnapshotClass
+metadata:
+  name: raftfs
+  annotations: {snapshot.storage.kubernetes.io/is-default-class: "true"}
+driver: raftfs.csi
+deletionPolicy: Delete
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: {name: snapshotter, namespace: raftfs}
+spec:
+  selector:
+    matchLabels: {app: raftfs-snapshotter}
+  template:
+    metadata:
+      labels: {app: raftfs-snapshotter}
+    spec:
+      serviceAccountName: controller
+      nodeSelector: {raftfs.csi/controller: "true"}
+      tolerations: [{operator: Exists}]
+      securityContext: {runAsUser: 0}
+      containers:
+        - name: driver
+          image: localhost/raftfs:0.10.0
+          command: [raftfs-csi, --endpoint=/run/csi/socket, --source=/run/raftfs/files.sock]
+          volumeMounts:
+            - {name: csi, mountPath: /run/csi}
+            - {name: sockets, mountPath: /run/raftfs, readOnly: true}
+        - name: snapshotter
+          image: registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0
+          args: [--leader-election, --feature-gates=CSIVolumeGroupSnapshot=false]
+          volumeMounts: [{name: csi, mountPath: /run/csi}]
+      volumes:
+        - {name: csi, emptyDir: {}}
+        - {name: sockets, hostPath: {path: /run/raftfs, type: Directory}}

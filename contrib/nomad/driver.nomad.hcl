@@ -1,0 +1,58 @@
+# The CSI driver of raftfs; see docs/KUBERNETES.md. Each host must be a node or a remote
+# client of the raftfs cluster.
+variable "image" {
+  default = "localhost/raftfs:0.10.0"
+}
+
+job "raftfs" {
+  type = "system"
+
+  # This task mounts volumes. The mounts outlive it, and its successor upgrades them.
+  group "node" {
+    task "driver" {
+      driver = "docker"
+      config {
+        image      = var.image
+        command    = "raftfs-csi"
+        privileged = true
+        # The mounts would end with namespaces of the container.
+        pid_mode     = "host"
+        network_mode = "host"
+        volumes = [
+          "/etc/raftfs:/etc/raftfs:ro",
+          "/run/raftfs:/run/raftfs",
+          "/var/lib/raftfs:/var/lib/raftfs",       # a remote client's list of nodes
+          "/run/systemd/journal/dev-log:/dev/log", # for the log of the mounts
+        ]
+        healthchecks { disable = true }
+      }
+      csi_plugin {
+        id   = "raftfs"
+        type = "node"
+      }
+    }
+  }
+
+  # This task makes, grows and deletes volumes. Only a raftfs node may set quotas.
+  group "controller" {
+    constraint {
+      attribute = "${meta.raftfs_controller}"
+      value     = "true"
+    }
+    task "driver" {
+      driver = "docker"
+      config {
+        image        = var.image
+        command      = "raftfs-csi"
+        args         = ["--source=/run/raftfs/files.sock"]
+        network_mode = "none"
+        volumes      = ["/run/raftfs:/run/raftfs:ro"]
+        healthchecks { disable = true }
+      }
+      csi_plugin {
+        id   = "raftfs"
+        type = "controller"
+      }
+    }
+  }
+}
