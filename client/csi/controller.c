@@ -7,10 +7,8 @@
 #include "client/csi/take.h"
 #include "common/units.h"
 
-/* A call waits so long for a copy, which then goes on in the background. Only
- * the reply for a snapshot can say so. */
-#define CLONE_WAIT_NS	 (60 * NS_PER_SEC)
-#define SNAPSHOT_WAIT_NS (5 * NS_PER_SEC)
+/* A call waits so long for a copy, which then goes on in the background. */
+#define COPY_WAIT_NS (60 * NS_PER_SEC)
 
 /* A token is this mark and the last id of a page. So it stays valid when
  * volumes come and go. */
@@ -123,6 +121,20 @@ static void reply_size(struct rpc *rpc, uint64_t bytes)
 	rpc_reply(rpc, &reply.base);
 }
 
+/* A reply would promise that a snapshot's moment is final, and an unfinished
+ * copy may have to begin again. */
+static bool create(struct rpc *rpc, const struct volume_spec *spec,
+		   struct volume *volume)
+{
+	if (!rpc_check(rpc, volume_create(rpc->driver->store, spec,
+					  COPY_WAIT_NS, volume)))
+		return false;
+	return volume->is_ready ||
+	       rpc_refuse(rpc, CODE_ABORTED,
+			  "\"%s\" is still being copied: ask again",
+			  volume->id);
+}
+
 /* --- volumes --- */
 
 /* A copy keeps the owner and mode of its source, whatever its class says. */
@@ -167,16 +179,8 @@ static void create_volume(struct rpc *rpc)
 	struct volume_spec spec;
 	struct volume volume;
 
-	if (!take_spec(rpc, &spec) ||
-	    !rpc_check(rpc, volume_create(rpc->driver->store, &spec,
-					  CLONE_WAIT_NS, &volume)))
+	if (!take_spec(rpc, &spec) || !create(rpc, &spec, &volume))
 		return;
-	if (!volume.is_ready) {
-		rpc_refuse(rpc, CODE_ABORTED,
-			   "volume \"%s\" is still being copied: ask again",
-			   volume.id);
-		return;
-	}
 	describe_volume(&volume, &message);
 	rpc_reply(rpc, &message.reply.base);
 }
@@ -291,8 +295,7 @@ static void create_snapshot(struct rpc *rpc)
 
 	if (!take_parameters(rpc, request->parameters, request->n_parameters,
 			     &spec) ||
-	    !rpc_check(rpc, volume_create(rpc->driver->store, &spec,
-					  SNAPSHOT_WAIT_NS, &snapshot)))
+	    !create(rpc, &spec, &snapshot))
 		return;
 	describe_snapshot(&snapshot, &message);
 	rpc_reply(rpc, &message.reply.base);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/volume/core/options.h"
+#include "client/volume/parameter.h"
 #include "common/value.h"
 
 /* Kubernetes adds parameters with this prefix for its own use. */
@@ -98,31 +99,18 @@ bool take_range(struct rpc *rpc, const Csi__Range *range,
 	return true;
 }
 
-static bool parse_owner(const char *text, bool *is_set, uint32_t *id)
-{
-	uint64_t number = 0;
-
-	*is_set = value_number(text, 0, UINT32_MAX - 1, &number);
-	*id = (uint32_t)number;
-	return *is_set;
-}
-
 static bool parse_parameter(const Csi__Pair *pair, struct volume_spec *spec)
 {
 	if (!strncmp(pair->key, KUBERNETES_PREFIX, strlen(KUBERNETES_PREFIX)))
 		return true;
 	if (spec->kind == VOLUME_KIND_SNAPSHOT)
 		return value_refuse("none for a snapshot");
-	if (strcmp(pair->key, "files") == 0)
-		return value_number(pair->value, 1, INT64_MAX, &spec->files);
-	if (strcmp(pair->key, "uid") == 0)
-		return parse_owner(pair->value, &spec->has_uid, &spec->uid);
-	if (strcmp(pair->key, "gid") == 0)
-		return parse_owner(pair->value, &spec->has_gid, &spec->gid);
-	if (strcmp(pair->key, "mode") != 0)
-		return value_refuse("files, uid, gid or mode");
-	spec->has_mode = true;
-	return value_mode(pair->value, &spec->mode);
+	const enum rfs_err err =
+		volume_parameter_parse(pair->key, pair->value, spec);
+
+	if (err == RFS_ERR_NOENT)
+		return value_refuse("one of the keys " VOLUME_PARAMETERS);
+	return err == RFS_ERR_OK;
 }
 
 bool take_parameters(struct rpc *rpc, Csi__Pair *const *pairs, size_t count,

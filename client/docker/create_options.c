@@ -4,46 +4,31 @@
 #include <string.h>
 
 #include "client/volume/core/options.h"
+#include "client/volume/parameter.h"
 #include "client/volume/reason.h"
 #include "common/value.h"
-
-static bool take_owner(const char *text, uint32_t *id)
-{
-	uint64_t number;
-
-	if (!value_number(text, 0, UINT32_MAX - 1, &number))
-		return false;
-	*id = (uint32_t)number;
-	return true;
-}
 
 static enum rfs_err take_option(const char *key, const char *text,
 				struct volume_spec *spec)
 {
-	bool is_valid = true;
+	const enum rfs_err err = volume_parameter_parse(key, text, spec);
+	bool is_valid = err != RFS_ERR_INVALID;
 
 	if (strcmp(key, "size") == 0)
 		is_valid =
 			value_size(text, 1, VALUE_SIZE_MAX_BYTES, &spec->bytes);
-	else if (strcmp(key, "files") == 0)
-		is_valid = value_number(text, 1, INT64_MAX, &spec->files);
-	else if (strcmp(key, "uid") == 0)
-		is_valid = spec->has_uid = take_owner(text, &spec->uid);
-	else if (strcmp(key, "gid") == 0)
-		is_valid = spec->has_gid = take_owner(text, &spec->gid);
-	else if (strcmp(key, "mode") == 0)
-		is_valid = spec->has_mode = value_mode(text, &spec->mode);
 	else if (strcmp(key, "mount") == 0)
 		spec->options = text;
 	else if (strcmp(key, "path") == 0)
 		spec->existing = text;
 	else if (strcmp(key, "from") == 0)
 		spec->source_id = text;
-	else
-		return volume_fail(RFS_ERR_INVALID,
-				   "unknown option \"%.64s\": use size, files, "
-				   "uid, gid, mode, mount, path or from",
-				   key);
+	else if (err == RFS_ERR_NOENT)
+		return volume_fail(
+			RFS_ERR_INVALID,
+			"unknown option \"%.64s\": use size, " VOLUME_PARAMETERS
+			", mount, path or from",
+			key);
 	if (!is_valid)
 		return volume_fail(RFS_ERR_INVALID, "%s=%.64s: expected %s",
 				   key, text, value_expected());

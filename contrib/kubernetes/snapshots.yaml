@@ -31,7 +31,7 @@ spec:
             - {name: sockets, mountPath: /run/raftfs, readOnly: true}
         - name: snapshotter
           image: registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0
-          args: [--leader-election, --feature-gates=CSIVolumeGroupSnapshot=false]
+          args: [--leader-election, --timeout=90s, --feature-gates=CSIVolumeGroupSnapshot=false]
           volumeMounts: [{name: csi, mountPath: /run/csi}]
       volumes:
         - {name: csi, emptyDir: {}}

@@ -266,8 +266,7 @@ def limits_and_copies(name, *flags):
           expand(name, 16 * MIB) == expand(name, MIB) == 16 * MIB and write(top / "f", data) == 0)
     check(f"{name}: its usage is right",
           stats(name).usage[0].used == 12 * MIB and not stats(name).condition.is_abnormal)
-    assert eventually(
-        lambda: call("CreateSnapshot", name=name, source_volume_id=name).snapshot.is_ready)
+    assert call("CreateSnapshot", name=name, source_volume_id=name).snapshot.is_ready
     write(top / "f", b"later")
     create("clone", 0, source={"volume": {"id": name}}, parameters=pairs(uid="9"))
     errors = [write(top / str(i)) for i in range(55)]
