@@ -43,8 +43,11 @@ for place in /mnt /home /srv /opt; do
 			echo $place >$place/after-restart"
 	[ $place = /mnt ] || on 1 "umount $place"
 done
+on 1 'mount --bind /run/raftfs /srv'
 on 1 'systemctl stop raftfs; timeout 25 systemctl start raftfs; grep -q opt /mnt/after-restart'
 ok "the mount outlives a stop of the node" $?
+on 1 'raftfs -s /srv/files.sock stat /after-restart && umount /srv' >/dev/null
+ok "a bind of the sockets' directory does too, as containers need" $?
 check_unit 2
 
 # --- boot and shutdown
