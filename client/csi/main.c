@@ -153,8 +153,8 @@ static bool start(struct csi_server *server, struct ev_loop *loop)
 		pthread_detach(thread);
 	else
 		log_warn("cannot start a thread: mounts keep their program");
-	log_notice("%s " RAFTFS_VERSION " serves the volumes in %s at %s",
-		   driver->host.driver, server->config.root, path);
+	log_notice("%s %s serves the volumes in %s at %s", driver->host.driver,
+		   about_version(), server->config.root, path);
 	return true;
 }
 

@@ -4,8 +4,8 @@
  *	noted in ATTACH_CLAIMED -> claimed -> mounted -> user noted
  *
  * attach_release() undoes the steps in reverse. So ATTACH_CLAIMED names all
- * that a crash or a reboot can leave behind. The users are noted below /run, and
- * end with the mounts at a reboot.
+ * that a crash or a reboot can leave behind. The users are noted below /run,
+ * and end with the mounts at a reboot.
  *
  * Any thread, but one at a time for a volume. Ids are valid. Errors are those
  * of store.h and host.h, and set volume_reason(). */

@@ -25,3 +25,8 @@ bool about_print(int argc, char **argv, const char *program, const char *usage)
 	}
 	return false;
 }
+
+const char *about_version(void)
+{
+	return RAFTFS_VERSION;
+}
