@@ -28,7 +28,8 @@ IMAGE_DEPS := buildah debian-archive-keyring mmdebstrap uidmap
 DOCKER_DEPS := containerd curl docker.io iproute2 jq nftables runc util-linux \
 	$(if $(shell grep -s '^12' /etc/debian_version),,docker-cli)
 # besides, for `make check-containers`
-CONTAINERS_DEPS := $(DOCKER_DEPS) busybox-static etcd-server openssl podman sqlite3
+CONTAINERS_DEPS := $(DOCKER_DEPS) busybox-static etcd-server openssl podman sqlite3 \
+	containernetworking-plugins libcap2-bin python3-grpcio python3-protobuf
 # besides, for `make check-arm64`
 ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio xz-utils
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere

@@ -38,6 +38,7 @@ help:
 	@echo 'make bench-compact                     space and reads after compaction'
 	@echo 'make bench-scrub                       the scrub beside reading and hashing; its cost'
 	@echo 'make bench-objects                     a cluster with an S3 store, and one without'
+	@echo 'make bench-containers                  I/O in a pod, beside that on its host'
 	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
 	@echo 'make uninstall DESTDIR=D PREFIX=/usr   the same files away again'
 	@echo 'make package dist                      Debian packages, or a source tarball'
@@ -107,6 +108,12 @@ objects-server:
 check-containers: container-tools
 	@$(MAKE) --no-print-directory image
 	@B=$B bash tests/containers/run.sh
+
+.PHONY: bench-containers
+bench-containers: container-tools
+	@sh tests/deps.sh fio
+	@$(MAKE) --no-print-directory image
+	@B=$B bash tests/bench/containers.sh
 
 # The part that CI runs.
 .PHONY: check-image

@@ -20,6 +20,10 @@ metadata:
   name: raftfs
   labels: {pod-security.kubernetes.io/enforce: privileged}
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: controller, namespace: raftfs}
+---
 # This pod mounts volumes. The mounts outlive it, and its successor upgrades them.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -97,10 +101,6 @@ spec:
       volumes:
         - {name: csi, emptyDir: {}}
         - {name: sockets, hostPath: {path: /run/raftfs, type: Directory}}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata: {name: controller, namespace: raftfs}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

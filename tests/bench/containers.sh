@@ -34,7 +34,9 @@ measure() { # work
 		echo "$pod $host"
 	done >"$W/$1.rates"
 	awk '{ print $1 / $2 }' "$W/$1.rates" | sort -n | awk -v work="$1" '{ v[NR] = $1 } END {
-		printf "figure containers.%s %.2f (%.2f to %.2f)\n", work, v[int((NR + 1) / 2)], v[1], v[NR] }'
+		printf "pairs of %s: %.2f to %.2f\n", work, v[1], v[NR]
+		printf "figure containers.%s %.2f\n", work, v[int((NR + 1) / 2)] }' |
+		awk -f tests/bench/targets.awk tests/bench/targets.txt -
 }
 
 set_up() {

@@ -122,6 +122,7 @@ before_hosts_end() {
 }
 
 cluster 3 4
+# shellcheck disable=SC2119 # no further programs
 busybox_image
 write_runtime
 succeeds "Nomad starts on a node" start_nomad 1 true || exit 1
