@@ -393,8 +393,9 @@ static struct job *find_job(struct volume_store *store,
 {
 	struct job *job = store->jobs;
 
-	while (job != NULL && (job->draft.kind != draft->kind ||
-			       strcmp(job->draft.volume.id, draft->volume.id)))
+	while (job != NULL &&
+	       (job->draft.kind != draft->kind ||
+		strcmp(job->draft.volume.id, draft->volume.id) != 0))
 		job = job->next;
 	return job;
 }

@@ -417,7 +417,7 @@ enum rfs_err volume_host_mount(const struct volume_host *host,
 	if (err == RFS_ERR_OK && entry.is_mounted) {
 		if (!entry.is_ours ||
 		    strcmp(entry.source + strlen(host->driver) + 1,
-			   volume->path))
+			   volume->path) != 0)
 			return refuse_other(&entry);
 		err = probe_volume(volume, entry.path);
 		if (err != RFS_ERR_CLOSED && err != RFS_ERR_STALE)
