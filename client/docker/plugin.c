@@ -13,6 +13,7 @@
 #include "client/lib/session.h"
 #include "common/list.h"
 #include "common/os/clock.h"
+#include "common/os/config.h"
 #include "common/os/log.h"
 #include "common/units.h"
 #include "common/value.h"
@@ -89,6 +90,22 @@ static void warn_of(enum rfs_err err)
 
 /* --- the cluster --- */
 
+/* The package's sample is valid, but no node will ever answer for it. */
+static bool uses_sample(const char *source)
+{
+	if (source != NULL || getenv("RAFTFS_SOCKET") != NULL)
+		return false;
+	struct config *config = malloc(sizeof(*config));
+	const bool is_sample =
+		config != NULL &&
+		config_load_any(RAFTFS_CONF, NULL, config) == RFS_ERR_OK &&
+		config->node_count > 0 &&
+		config_key_is_sample(config->nodes[0].key);
+
+	free(config);
+	return is_sample;
+}
+
 static enum rfs_err open_store(struct plugin *plugin)
 {
 	enum rfs_err err = RFS_ERR_OK;
@@ -96,7 +113,10 @@ static enum rfs_err open_store(struct plugin *plugin)
 	pthread_mutex_lock(&plugin->lock);
 	struct volume_store *store = plugin->store;
 
-	if (store == NULL)
+	if (store == NULL && uses_sample(plugin->config.store.source))
+		err = volume_fail(RFS_ERR_INVALID,
+				  RAFTFS_CONF " is only the sample");
+	else if (store == NULL)
 		err = volume_store_open(&plugin->config.store, &store);
 	plugin->store = store;
 	pthread_mutex_unlock(&plugin->lock);

@@ -51,6 +51,10 @@ ok "the hosts share a file" $?
 on_host 1 docker exec raftfs-mount raftfs stat / >/dev/null
 ok "the health check works in the mount's container" $?
 
+on_host 2 sh -ec 'docker kill raftfs-mount; umount /mnt/raftfs; docker start raftfs-mount' >/dev/null &&
+	wait_until 10 has_large 2
+ok "a killed mount starts again after umount" $?
+
 power_off 3
 boot 3
 start_dockerd 3 && wait_until 15 has_large 3 && wait_until 15 is_healthy 3

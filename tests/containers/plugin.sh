@@ -44,6 +44,8 @@ check_start() {
 	refuses 'raftfs join' create 1 early && within 1 plain 'touch /v/x' &&
 		engine 1 volume ls 2>"$W/said" | grep -q 'local *plain' && ! grep raftfs "$W/said"
 	ok "a host without a cluster says so, and its local volumes work" $?
+	on_host 4 cp contrib/raftfs.conf /etc/raftfs && refuses 'only the sample' create 4 early
+	ok "the sample configuration is no cluster" $?
 	for_each install_config 1 2 4
 }
 
