@@ -1,9 +1,9 @@
 /* The identity service, and the registration with a kubelet. */
 #include "client/csi/rpc.h"
 #include "client/lib/session.h"
-#include "common/os/about.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "common/version.h"
 
 #define PROBE_NS (3 * NS_PER_SEC)
 
@@ -16,7 +16,7 @@ static void get_info(struct rpc *rpc)
 	Csi__Identity reply = CSI__IDENTITY__INIT;
 
 	reply.name = (char *)rpc->driver->host.driver;
-	reply.version = (char *)about_version();
+	reply.version = RAFTFS_VERSION;
 	rpc_reply(rpc, &reply.base);
 }
 

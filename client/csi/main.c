@@ -15,6 +15,7 @@
 #include "common/os/about.h"
 #include "common/os/escape.h"
 #include "common/os/log.h"
+#include "common/version.h"
 
 #define EXIT_USAGE 2
 
@@ -154,7 +155,7 @@ static bool start(struct csi_server *server, struct ev_loop *loop)
 	else
 		log_warn("cannot start a thread: mounts keep their program");
 	log_notice("%s %s serves the volumes in %s at %s", driver->host.driver,
-		   about_version(), server->config.root, path);
+		   RAFTFS_VERSION, server->config.root, path);
 	return true;
 }
 

@@ -25,8 +25,3 @@ bool about_print(int argc, char **argv, const char *program, const char *usage)
 	}
 	return false;
 }
-
-const char *about_version(void)
-{
-	return RAFTFS_VERSION;
-}

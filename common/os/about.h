@@ -8,7 +8,4 @@
  * standard output. True: one of them was an argument; exit with 0. */
 bool about_print(int argc, char **argv, const char *program, const char *usage);
 
-/* The release, such as "0.10.0". */
-const char *about_version(void);
-
 #endif
