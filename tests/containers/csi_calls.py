@@ -287,6 +287,20 @@ def limits_and_copies(name, *flags):
         call("DeleteVolume", volume_id=copy)
 
 
+def large_deletion():
+    create("large")
+    top = attach("large", use("commit=5"))
+    for i in range(10000):
+        os.mknod(top / str(i))
+    detach("large")
+    began = time.monotonic()
+    call("DeleteVolume", volume_id="large")
+    check(f"a volume of 10,000 files is gone after {time.monotonic() - began:.3f} s",
+          code(call, "ControllerGetVolume", volume_id="large") == "NOT_FOUND")
+    check("and its files follow", eventually(
+        lambda: (trash := raftfs("ls", "/csi/.trash")).returncode == 0 and not trash.stdout))
+
+
 def deaths():
     top = attach("many")
     with open(top / "log", "wb", 0) as log:
@@ -346,6 +360,7 @@ if sys.argv[1] == "node":
     repeated_calls()
     limits_and_copies("plain")
     limits_and_copies("cached", "lease", "commit=5")
+    large_deletion()
     deaths()
     outage()
 else:
