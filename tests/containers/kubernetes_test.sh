@@ -120,7 +120,7 @@ take_over() { # pod N command...
 	ok "it takes over $(((${EPOCHREALTIME/./} - began_us) / 1000)) ms after: ${*:3}" $?
 }
 
-kill_host() { unplug "$1" && crash "$1" 2>/dev/null && kill -KILL "${host_init[$1]}"; } # N
+kill_host() { unplug "$1" && crash "$1" 2>/dev/null && power_off "$1"; } # N
 
 test_moves() {
 	local before
