@@ -80,7 +80,8 @@ mount_tree() { # where directory [options]
 	mkdir -p "$2" && "$MOUNT" ${3:+-o "$3"} "$1" "$2" && mounts+=("$2")
 }
 
-watcher_of() { pgrep -P "$1" -x raftfs-watcher; } # pid
+# By its arguments, because a watcher that still starts has not set its name.
+watcher_of() { pgrep -P "$1" -f '^raftfs-watcher '; } # pid
 
 # A mount outlives its process alone, so the watcher must not get a turn.
 kill_with_watcher() { # pid

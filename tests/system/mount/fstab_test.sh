@@ -41,7 +41,7 @@ wait_until 30 mountpoint -q "$W/m"
 kill_with_watcher "$pid"
 wait "$pid" 2>/dev/null
 "$MOUNT" "$conf" "$W/m" 2>"$W/errors"
-grep -q "fusermount3 -u" "$W/errors"
+grep -q "remove that mount with: fusermount3 -u" "$W/errors"
 ok "a dead mount is named, with the way to remove it" $?
 fusermount3 -u "$W/m"
 "$MOUNT" "$conf" "$W/m" && mountpoint -q "$W/m"

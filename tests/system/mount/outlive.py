@@ -456,7 +456,7 @@ def a_lost_lock_is_free_and_fences_its_file():
     fcntl.lockf(fd, fcntl.LOCK_EX, 10)
     fcntl.lockf(released, fcntl.LOCK_EX)
     fcntl.lockf(released, fcntl.LOCK_UN)
-    kill(signal.SIGABRT)
+    kill(signal.SIGSYS)  # a sanitizer would report SIGABRT
     until(lambda: is_free_there('locked'))
     assert error_of(os.write, fd, b'late') == error_of(os.ftruncate, fd, 0) == errno.EIO
     os.write(released, b'more')
