@@ -56,7 +56,6 @@ power_cut() { # generation
 		mount_image $n "$1" || return 1
 	done
 }
-serves() { timeout 20 "$B/raftfs" -s "$W/n$1/run/files.sock" ls /; }
 for cut in 1 2 3; do
 	rfs $cut put "$W/blob" "/blob$cut"
 	ok "a chunked file is acknowledged" $?
@@ -66,7 +65,7 @@ for cut in 1 2 3; do
 	! [ -s "$W/n1/data/not-synced$cut" ] && ! [ -s "$W/n2/data/not-synced$cut" ]
 	ok "what was not synced is gone" $?
 	start 1 2 3
-	wait_until 30 serves 1
+	wait_until 30 serving
 	ok "the nodes come back" $?
 	rfs 1 cat "/blob$cut" | cmp - "$W/blob"
 	ok "the acknowledged file is whole" $?

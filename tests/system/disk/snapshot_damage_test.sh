@@ -46,7 +46,7 @@ for n in $one $two; do
 	flip "$W/n$n/data/raftd/snapshot.meta" 30
 done
 start "$one" "$two"
-wait_until 20 leader_by "$one"
+wait_until 20 serving "$one" "$two"
 ok "started anew they have a leader, with a bad copy of the note each" $?
 grep -q 'snapshot.meta: copy 0 is bad' "$W/n$one/log"
 ok "which was noticed" $?

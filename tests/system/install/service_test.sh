@@ -5,14 +5,14 @@
 . "$(dirname "$0")/../lib/small.sh"
 
 mkdir "$W/units"
-for unit in contrib/systemd/*.service; do
+for unit in contrib/systemd/*.{service,socket}; do
 	sed "s|/usr/sbin|$B|; s|@PREFIX@/bin|$B|; s|@PREFIX@/libexec/raftfs|$TOP/contrib/systemd|" "$unit" \
 		>"$W/units/${unit##*/}"
 done
 systemd-analyze security --offline=true --threshold=28 "$W/units/raftfs.service" >"$W/err"
 ok "the exposure is at most 2.8" $?
 tail -n 1 "$W/err"
-systemd-analyze verify --man=no "$W"/units/* >"$W/err" 2>&1 && ! grep 'raftfs.*\.service' "$W/err"
+systemd-analyze verify --man=no "$W"/units/* >"$W/err" 2>&1 && ! grep -E 'raftfs.*\.(service|socket)' "$W/err"
 ok "systemd knows every setting" $?
 
 # --- raftfs.conf
