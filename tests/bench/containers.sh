@@ -3,12 +3,14 @@
 #
 # containers.WORK is the pod's rate over the host's: the median of ROUNDS pairs, whose
 # order alternates. Writes are timed until they are synced. The volume has a quota and the
-# driver's options; the host's mount has neither.
+# driver's options; the host's mount has neither. Both read the same file.
+#
+#	ROUNDS=15 WORKS="write read fsync create"
 # shellcheck source=tests/containers/kubernetes.sh
 . "$(dirname "$0")/../containers/kubernetes.sh"
 ROUNDS=${ROUNDS:-15}
 
-declare -A WORKS=(
+declare -A FIO_OPTIONS=(
 	[write]='--filename=big --rw=write --bs=1M --size=128M --end_fsync=1 --fallocate=none'
 	[read]='--filename=big --rw=read --bs=1M --size=128M --loops=4 --invalidate=1'
 	[fsync]='--filename=small --rw=randwrite --bs=4k --size=4M --fsync=1 --unlink=1'
@@ -17,9 +19,10 @@ declare -A WORKS=(
 
 rate() { # pod|host work
 	local fio=(on_host 1 fio --directory=/mnt/tree)
+	[ "$2" != read ] || fio[-1]+=/fio
 	[ "$1" = host ] || fio=(kube exec fio -- fio --directory=/data)
 	# shellcheck disable=SC2086 # a list of options
-	"${fio[@]}" --name="$2" --output-format=json ${WORKS[$2]} |
+	"${fio[@]}" --name="$2" --output-format=json ${FIO_OPTIONS[$2]} |
 		jq -e '.jobs[0] | select(.error == 0) | .read.iops + .write.iops'
 }
 
@@ -50,7 +53,7 @@ set_up() {
 needs fio
 cluster 3
 succeeds "a pod and its host have mounts" set_up || exit 1
-for work in write read fsync create; do
+for work in ${WORKS:-write read fsync create}; do
 	measure $work
 	ok "fio runs the work $work" $?
 done
