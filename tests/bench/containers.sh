@@ -54,6 +54,6 @@ needs fio
 cluster 3
 succeeds "a pod and its host have mounts" set_up || exit 1
 for work in ${WORKS:-write read fsync create}; do
-	measure $work
+	measure "$work"
 	ok "fio runs the work $work" $?
 done
