@@ -9,6 +9,7 @@
 #include "client/lib/core/lockcall.h"
 #include "client/lib/session.h"
 #include "client/mount/base/opens.h"
+#include "client/mount/base/saved_changes.h"
 #include "client/mount/setup/upgrade.h"
 #include "client/mount/setup/watcher.h"
 #include "common/os/clock.h"
@@ -120,11 +121,13 @@ bool resume_restore(struct resume *resume)
 	mountstate_resume();
 	resume->requests =
 		requests_resume(mountstate->head.fuse_fd, resume->has_crashed);
+	saved_changes_resume(resume->has_crashed);
 	if (!inodes_resume(&mount->inodes))
 		return false;
 	resume->lost_changes =
 		deleg_attach_losses(&mount->deleg, &mountstate->losses);
 	restore_descriptions(resume);
+	(void)saved_changes_end_resume();
 	take_over(resume);
 	/* Mappings may show old data: nobody knows what the kernel has seen. */
 	mount->invalidate.looks_again = true;

@@ -13,6 +13,7 @@
 
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/hard.h"
+#include "client/mount/base/saved_changes.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/ops/commit.h"
 #include "client/mount/setup/mountflags.h"
@@ -269,6 +270,7 @@ int serving_run(struct serving *serving)
 	if (serving->resume.mount != NULL)
 		resume_finish(&serving->resume);
 	inotify_thread_start(&serving->notify, mount, options->mountpoint);
+	saved_changes_start();
 	start_control(serving);
 	const int status = serve(serving);
 
@@ -278,6 +280,7 @@ int serving_run(struct serving *serving)
 	unmount(mount->session);
 	finish(mount, &serving->ctl, status);
 	resume_stop(&serving->resume);
+	saved_changes_stop();
 	suspend_stop(&mount->suspend);
 	inotify_thread_stop(&serving->notify);
 	return status;

@@ -13,10 +13,20 @@
 #define RAFTFS_CLIENT_LIB_CORE_SESSION_LEASE_H
 
 #include "client/lib/core/call.h"
+#include "client/lib/core/checked_word.h"
 #include "common/units.h"
 
 /* The time limit of a periodic renewal; raftfs_close() may wait for it. */
 #define SESSION_LEASE_RENEW_LIMIT_NS (2 * NS_PER_SEC)
+
+/* The latest session, in memory that outlives the process. Its layout is fixed.
+ */
+struct saved_session {
+	struct checked_word id;
+	struct checked_word next_seq;
+	struct checked_word life_ms;
+	struct checked_word keeps_files;
+};
 
 struct session_lease {
 	uint64_t id; /* 0: none */

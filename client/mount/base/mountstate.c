@@ -21,6 +21,9 @@
 	_Static_assert(offsetof(struct mountstate, member) == (offset), #member)
 
 HAS_SIZE(mountstate_request, 512);
+HAS_SIZE(mountstate_progress, 40);
+HAS_SIZE(mountstate_change, 176);
+HAS_SIZE(saved_session, 32);
 HAS_SIZE(mountstate_open, 80);
 HAS_SIZE(mountstate_file, 32);
 HAS_SIZE(mountstate_lockfile, 32);
@@ -37,6 +40,8 @@ IS_AT(head.arguments, 15140);
 IS_AT(head.upgraded_raw_ns, 47912);
 IS_AT(requests, 65536);
 IS_AT(tickets, 1510014976);
+IS_AT(progress, 1525481608);
+IS_AT(segments, (size_t)24022 * 65536);
 
 struct mountstate *mountstate;
 
@@ -69,6 +74,7 @@ static struct array {
 	[MOUNTSTATE_LOCKFILE] = ARRAY_OF(lockfiles),
 	[MOUNTSTATE_LOCK] = ARRAY_OF(locks),
 	[MOUNTSTATE_INODE] = ARRAY_OF(inodes),
+	[MOUNTSTATE_CHANGE] = ARRAY_OF(changes),
 };
 
 /* --- the file --- */
@@ -88,21 +94,25 @@ static enum rfs_err map(int fd)
 	return RFS_ERR_OK;
 }
 
-static int make_file(void)
+/* Beyond the limit, ftruncate(2) would send SIGXFSZ. */
+static bool set_size(int fd)
 {
 	struct rlimit limit;
-	char number[16];
 
-	if (getrlimit(RLIMIT_FSIZE, &limit) != 0 ||
-	    limit.rlim_cur < sizeof(*mountstate))
-		return -1;
+	return getrlimit(RLIMIT_FSIZE, &limit) == 0 &&
+	       limit.rlim_cur >= sizeof(*mountstate) &&
+	       ftruncate(fd, sizeof(*mountstate)) == 0;
+}
+
+static int make_file(void)
+{
+	char number[16];
 	const int fd = memfd_create("raftfs-mount", 0);
 
 	if (fd < 0)
 		return -1;
 	snprintf(number, sizeof(number), "%d", fd);
-	if (ftruncate(fd, sizeof(*mountstate)) == 0 &&
-	    setenv(MOUNTSTATE_VARIABLE, number, true) == 0)
+	if (set_size(fd) && setenv(MOUNTSTATE_VARIABLE, number, true) == 0)
 		return fd;
 	close(fd);
 	return -1;
@@ -146,8 +156,11 @@ enum rfs_err mountstate_attach(void)
 		return RFS_ERR_INVALID;
 	if (start.version > MOUNTSTATE_VERSION)
 		return RFS_ERR_NOTSUP;
-	if (fstat(fd, &st) != 0 || (size_t)st.st_size < sizeof(*mountstate))
+	if (fstat(fd, &st) != 0 ||
+	    (size_t)st.st_size < offsetof(struct mountstate, progress))
 		return RFS_ERR_INVALID;
+	if ((size_t)st.st_size < sizeof(*mountstate) && !set_size(fd))
+		return RFS_ERR_NOMEM;
 	return map(fd);
 }
 

@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "client/lib/core/saved_call.h"
 #include "client/lib/succession.h"
 #include "client/lib/tickets.h"
 #include "client/mount/core/losses_copy.h"
@@ -31,6 +32,13 @@
 #define MOUNTSTATE_LOCKS_MAX	(1u << 21)
 #define MOUNTSTATE_INODES_MAX	(1u << 25)
 #define MOUNTSTATE_CRASHES_MAX	10u
+#define MOUNTSTATE_CHANGES_MAX	(1u << 18)
+
+#define MOUNTSTATE_CHANGE_HEAD_BYTES 64u
+#define MOUNTSTATE_SEGMENTS	     88u
+#define MOUNTSTATE_SEGMENT_BYTES     (4u << 20)
+#define MOUNTSTATE_BODIES	     48u
+#define MOUNTSTATE_BODY_BYTES	     ((1u << 20) + 4096u)
 
 /* A request that the kernel has handed out: requests.h. */
 struct mountstate_request {
@@ -39,6 +47,37 @@ struct mountstate_request {
 	_Atomic int32_t thread;
 	uint32_t crash_count; /* that it has lived through */
 	uint8_t bytes[496];   /* its beginning */
+};
+
+/* More about the request with the same index. */
+struct mountstate_progress {
+	struct saved_call call; /* of the change that it asks for */
+	/* The index of the buffer that has the rest of a long request. */
+	struct checked_word body;
+};
+
+/* A change that the cluster may lack: saved_changes.h. */
+struct mountstate_change {
+	_Atomic uint64_t serial;
+	struct mountstate_change *prev,
+		*next; /* valid in the present process only */
+
+	/* The checksum covers the serial, this part, and the data. */
+	uint64_t list;
+	uint64_t request; /* the id of the one that it completes; 0: none */
+	uint64_t ino;
+	uint8_t head[MOUNTSTATE_CHANGE_HEAD_BYTES];
+	uint32_t segment;
+	uint32_t at;
+	uint32_t bytes;
+	uint32_t checksum;
+
+	/* The owner of the list may change these. */
+	struct checked_word fence; /* the only session for it; 0: any */
+	/* The serial of the first change of its command; 0: it was never sent.
+	 */
+	struct checked_word sent_with;
+	struct saved_call call; /* of the command whose first change it is */
 };
 
 /* An open file description: opens.h. */
@@ -65,7 +104,8 @@ struct mountstate_file {
 	uint8_t is_failure_seen;
 	_Atomic uint8_t is_dirty; /* it has data that the cluster may lack */
 	uint8_t is_pinned;
-	uint8_t spare[9];
+	uint8_t spare;
+	struct checked_word change_count; /* saved_changes.h */
 };
 
 /* A file in the table of locks: lock/saved_locks.h. */
@@ -108,6 +148,7 @@ enum mountstate_kind {
 	MOUNTSTATE_LOCKFILE,
 	MOUNTSTATE_LOCK,
 	MOUNTSTATE_INODE,
+	MOUNTSTATE_CHANGE,
 	MOUNTSTATE_KINDS,
 };
 
@@ -156,6 +197,8 @@ struct mountstate_head {
 	int32_t fallback_fd;
 	uint32_t spare;
 	int64_t upgraded_raw_ns;
+
+	struct saved_session saved_session;
 };
 
 struct mountstate {
@@ -171,6 +214,13 @@ struct mountstate {
 	struct mountstate_inode inodes[MOUNTSTATE_INODES_MAX];
 	struct tickets_copy tickets;
 	struct losses_copy losses;
+
+	/* The state of release 0.10 ends here. */
+	struct mountstate_progress progress[MOUNTSTATE_REQUESTS_MAX];
+	struct mountstate_change changes[MOUNTSTATE_CHANGES_MAX];
+	uint8_t to_page_boundary[65400];
+	uint8_t segments[MOUNTSTATE_SEGMENTS][MOUNTSTATE_SEGMENT_BYTES];
+	uint8_t bodies[MOUNTSTATE_BODIES][MOUNTSTATE_BODY_BYTES];
 };
 
 /* NULL until one of the next two functions has succeeded. */

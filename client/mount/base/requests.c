@@ -30,6 +30,7 @@ struct request_entry {
 	struct table_link in_table;
 	uint64_t id;
 	bool may_stay; /* unanswered during a hand-over */
+	uint8_t *body; /* all of a long request; else NULL */
 	struct request_entry *prev, *next;
 };
 
@@ -41,6 +42,7 @@ static struct {
 	struct request_entry *reading;
 	struct request_entry *to_repeat;
 	int64_t paused_until_raw_ns;
+	uint64_t used_bodies;		 /* a bit for each */
 	bool admits_one;		 /* in spite of the pause */
 	_Atomic unsigned int busy_count; /* of requests that may not stay */
 
@@ -51,7 +53,11 @@ static struct {
 	pid_t distrusted_thread;
 } requests = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static _Thread_local uint64_t current_id;
+/* The request that this thread has read last. */
+static _Thread_local struct {
+	uint64_t id;
+	struct request_entry *entry; /* valid until the reply */
+} current;
 
 static pid_t own_thread(void)
 {
@@ -70,6 +76,12 @@ static struct mountstate_request *record_of(const struct request_entry *entry)
 static struct request_entry *entry_of(const struct mountstate_request *record)
 {
 	return &entries[record - mountstate->requests];
+}
+
+static struct mountstate_progress *
+progress_of(const struct request_entry *entry)
+{
+	return &mountstate->progress[entry - entries];
 }
 
 static struct fuse_in_header head_of(const struct mountstate_request *record)
@@ -148,6 +160,27 @@ static int reply_with(int fd, uint64_t id, int eno)
 	return write(fd, &head, sizeof(head)) < 0 ? errno : 0;
 }
 
+/* --- the buffers of long requests, under the lock --- */
+
+static bool has_free_body(void)
+{
+	return requests.used_bodies != (UINT64_C(1) << MOUNTSTATE_BODIES) - 1;
+}
+
+static void take_body(struct request_entry *entry, uint64_t index)
+{
+	requests.used_bodies |= UINT64_C(1) << index;
+	entry->body = mountstate->bodies[index];
+	checked_word_set(&progress_of(entry)->body, index);
+}
+
+static void give_body(const uint8_t *body)
+{
+	const size_t at = (size_t)(body - mountstate->bodies[0]);
+
+	requests.used_bodies &= ~(UINT64_C(1) << at / MOUNTSTATE_BODY_BYTES);
+}
+
 /* --- reading --- */
 
 static bool is_paused(void)
@@ -168,7 +201,7 @@ static struct mountstate_request *await_turn(void)
 		requests.admits_one = false;
 		if (may_read && requests.to_repeat != NULL)
 			return NULL;
-		if (may_read &&
+		if (may_read && has_free_body() &&
 		    (record = mountstate_take(MOUNTSTATE_REQUEST)) != NULL)
 			return record;
 		pthread_mutex_unlock(&requests.lock);
@@ -184,7 +217,8 @@ static void enter(struct request_entry *entry)
 	const struct mountstate_request *record = record_of(entry);
 	const struct fuse_in_header head = head_of(record);
 
-	entry->id = current_id = head.unique;
+	entry->id = current.id = head.unique;
+	current.entry = entry;
 	entry->may_stay =
 		head.opcode == FUSE_SETLKW || head.opcode == FUSE_READ;
 	CHECK(table_add(&requests.unanswered, entry, &entry->in_table,
@@ -197,14 +231,27 @@ static void enter(struct request_entry *entry)
 	}
 }
 
+/* Gives the request to libfuse. The data of a WRITE is not copied. */
+static void copy_out(const struct request_entry *entry, void *buffer,
+		     size_t bytes)
+{
+	const struct mountstate_request *record = record_of(entry);
+
+	memcpy(buffer, record->bytes, MIN(bytes, sizeof(record->bytes)));
+	if (bytes <= sizeof(record->bytes))
+		return;
+	memcpy(entry->body, record->bytes, sizeof(record->bytes));
+	if (head_of(record).opcode != FUSE_WRITE)
+		memcpy(buffer, entry->body, bytes);
+}
+
 /* Under the lock. */
 static ssize_t repeat_next(void *buffer)
 {
 	struct request_entry *entry = DL_SHIFT(requests.to_repeat);
-	const struct mountstate_request *record = record_of(entry);
-	const uint32_t bytes = head_of(record).len;
+	const uint32_t bytes = head_of(record_of(entry)).len;
 
-	memcpy(buffer, record->bytes, bytes);
+	copy_out(entry, buffer, bytes);
 	enter(entry);
 	return bytes;
 }
@@ -223,8 +270,10 @@ static ssize_t read_into(int fd, struct mountstate_request *record,
 			 char *buffer, size_t room)
 {
 	const size_t head_room = sizeof(record->bytes);
-	const struct iovec parts[] = {{record->bytes, head_room},
-				      {buffer + head_room, room - head_room}};
+	const struct iovec parts[] = {
+		{record->bytes, head_room},
+		{entry_of(record)->body + head_room,
+		 MIN(room, MOUNTSTATE_BODY_BYTES) - head_room}};
 	const ssize_t bytes = readv(fd, parts, 2);
 
 	if (bytes < 0)
@@ -233,7 +282,7 @@ static ssize_t read_into(int fd, struct mountstate_request *record,
 		(void)reply_with(fd, head_of(record).unique, EIO);
 		return -EINTR;
 	}
-	memcpy(buffer, record->bytes, MIN((size_t)bytes, head_room));
+	copy_out(entry_of(record), buffer, (size_t)bytes);
 	return bytes;
 }
 
@@ -259,6 +308,8 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 	}
 	struct request_entry *entry = entry_of(record);
 
+	take_body(entry, (uint64_t)__builtin_ctzll(~requests.used_bodies));
+	saved_call_reset(&progress_of(entry)->call);
 	record->thread = own_thread();
 	record->is_used = true;
 	DL_APPEND(requests.reading, entry);
@@ -268,7 +319,13 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 
 	pthread_mutex_lock(&requests.lock);
 	end_reading(entry);
-	if (bytes > 0 && has_reply(head_of(record).opcode))
+	const bool stays = bytes > 0 && has_reply(head_of(record).opcode);
+
+	if (!stays || (size_t)bytes <= sizeof(record->bytes)) {
+		give_body(entry->body);
+		entry->body = NULL;
+	}
+	if (stays)
 		enter(entry);
 	else
 		mountstate_give(MOUNTSTATE_REQUEST, record);
@@ -281,7 +338,27 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 
 uint64_t requests_current(void)
 {
-	return current_id;
+	return current.id;
+}
+
+const char *requests_write_data(const char *given)
+{
+	if (current.entry == NULL || current.entry->body == NULL)
+		return given;
+	return (const char *)current.entry->body +
+	       sizeof(struct fuse_in_header) + sizeof(struct fuse_write_in);
+}
+
+struct saved_call *requests_saved_call(void)
+{
+	return current.entry != NULL ? &progress_of(current.entry)->call : NULL;
+}
+
+uint64_t requests_id_of(const struct saved_call *call)
+{
+	const struct mountstate_progress *progress = (const void *)call;
+
+	return entries[progress - mountstate->progress].id;
 }
 
 /* --- replying --- */
@@ -303,6 +380,12 @@ void requests_end_reply(struct request_entry *entry)
 {
 	if (entry == NULL)
 		return;
+	if (entry->body != NULL) {
+		pthread_mutex_lock(&requests.lock);
+		give_body(entry->body);
+		entry->body = NULL;
+		pthread_mutex_unlock(&requests.lock);
+	}
 	requests.busy_count -= !entry->may_stay;
 	mountstate_give(MOUNTSTATE_REQUEST, record_of(entry));
 }
@@ -441,6 +524,18 @@ bool requests_was_unanswered(uint64_t id)
 	return requests.left_count > 0 &&
 	       bsearch(&id, requests.left_ids, requests.left_count, sizeof(id),
 		       compare_ids) != NULL;
+}
+
+struct saved_call *requests_find_left(uint64_t id)
+{
+	const struct request_entry *entry;
+
+	if (!requests_was_unanswered(id))
+		return NULL;
+	DL_FOREACH (requests.to_repeat, entry)
+		if (entry->id == id)
+			return &progress_of(entry)->call;
+	return NULL;
 }
 
 void requests_distrust(pid_t process, pid_t thread)

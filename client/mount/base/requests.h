@@ -28,6 +28,18 @@ ssize_t requests_read(int fd, void *buffer, size_t room);
 /* The id of the request that this thread has read last. */
 uint64_t requests_current(void);
 
+/* The next two are about that request, until its reply. */
+
+/* The data of a WRITE, for which libfuse has given this pointer. Long data lies
+ * only in the shared state. */
+const char *requests_write_data(const char *given);
+
+/* The progress of the change that it asks for. NULL: no request was read. */
+struct saved_call *requests_saved_call(void);
+
+/* The id of the request that has this record. */
+uint64_t requests_id_of(const struct saved_call *call);
+
 /* These two stand around the writing of a reply. NULL is a valid result. */
 struct request_entry *requests_begin_reply(uint64_t id);
 void requests_end_reply(struct request_entry *entry);
@@ -62,6 +74,10 @@ struct requests_resumed requests_resume(int fd, bool has_crashed);
 
 /* After that: did the kernel get no reply to this request from that process? */
 bool requests_was_unanswered(uint64_t id);
+
+/* Before any thread reads: the progress of a request that will be repeated, or
+ * NULL. */
+struct saved_call *requests_find_left(uint64_t id);
 
 /* Refuse the changes of this thread of a dead process while it exists (W3). */
 void requests_distrust(pid_t process, pid_t thread);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "client/mount/base/requests.h"
 #include "client/mount/lease/own.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/reply.h"
@@ -231,6 +232,7 @@ void changes_serve(fuse_req_t req, struct change *change)
 	change->req = req;
 	change->mount = mount;
 	change->who = mount_who(req);
+	change->saved = requests_saved_call();
 
 	enum rfs_err err = own_begin(&own, &mount->leases, &change->command,
 				     fuse_req_ctx(req)->pid);

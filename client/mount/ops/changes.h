@@ -57,6 +57,7 @@ struct change {
 	fuse_req_t req;
 	struct mount *mount;
 	struct raftfs_who who;
+	struct saved_call *saved; /* its progress, for a crash; may be NULL */
 
 	/* Results of the steps. */
 	bool is_done;	 /* prepare has made the change */

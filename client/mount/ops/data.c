@@ -10,6 +10,7 @@
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
 #include "client/mount/base/hard.h"
+#include "client/mount/base/requests.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/may_open.h"
@@ -856,7 +857,8 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		.command = {.op = COMMAND_WRITE,
 			    .ino = ino,
 			    .offset = (uint64_t)offset,
-			    .data = {(const uint8_t *)data, bytes}},
+			    .data = {(const uint8_t *)requests_write_data(data),
+				     bytes}},
 		.fi = fi,
 		.ctx = &write,
 	};

@@ -1,0 +1,74 @@
+/* The progress of one change, in memory that outlives the process. With it, the
+ * next process makes that change exactly once (rule P7, RESTART.md).
+ *
+ *	        sent              carried out
+ *	UNDONE ------> IN_FLIGHT -------------> DONE
+ *	   ^              | |     given up
+ *	   +-- refused ---+ +-----------------> UNKNOWN
+ *
+ * IN_FLIGHT is stored before the request leaves, and the outcome before the
+ * cluster may forget its answer. Every single store leaves a true state.
+ */
+#ifndef RAFTFS_CLIENT_LIB_CORE_SAVED_CALL_H
+#define RAFTFS_CLIENT_LIB_CORE_SAVED_CALL_H
+
+#include "client/lib/core/checked_word.h"
+
+/* These numbers are stored. */
+enum saved_call_state {
+	SAVED_CALL_UNDONE = 0,
+	SAVED_CALL_IN_FLIGHT = 1,
+	SAVED_CALL_DONE = 2,
+	SAVED_CALL_UNKNOWN = 3, /* also: the record is damaged */
+};
+
+struct saved_call {
+	struct checked_word state;
+	struct checked_word session; /* these two count while IN_FLIGHT */
+	struct checked_word seq;
+	struct checked_word
+		ino; /* DONE: the change's subject; 0: it has none */
+};
+
+static inline void saved_call_reset(struct saved_call *saved)
+{
+	checked_word_set(&saved->state, SAVED_CALL_UNDONE);
+}
+
+static inline void saved_call_send(struct saved_call *saved, uint64_t session,
+				   uint64_t seq)
+{
+	checked_word_set(&saved->session, session);
+	checked_word_set(&saved->seq, seq);
+	checked_word_set(&saved->state, SAVED_CALL_IN_FLIGHT);
+}
+
+static inline void saved_call_complete(struct saved_call *saved, uint64_t ino)
+{
+	checked_word_set(&saved->ino, ino);
+	checked_word_set(&saved->state, SAVED_CALL_DONE);
+}
+
+static inline void saved_call_give_up(struct saved_call *saved)
+{
+	checked_word_set(&saved->state, SAVED_CALL_UNKNOWN);
+}
+
+static inline enum saved_call_state
+saved_call_state(const struct saved_call *saved)
+{
+	const uint64_t state = checked_word_get(&saved->state);
+
+	if (state == SAVED_CALL_UNDONE)
+		return SAVED_CALL_UNDONE;
+	if (state == SAVED_CALL_IN_FLIGHT &&
+	    checked_word_get(&saved->session) != CHECKED_WORD_DAMAGED &&
+	    checked_word_get(&saved->seq) != CHECKED_WORD_DAMAGED)
+		return SAVED_CALL_IN_FLIGHT;
+	if (state == SAVED_CALL_DONE &&
+	    checked_word_get(&saved->ino) != CHECKED_WORD_DAMAGED)
+		return SAVED_CALL_DONE;
+	return SAVED_CALL_UNKNOWN;
+}
+
+#endif
