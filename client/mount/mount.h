@@ -159,6 +159,8 @@ void data_forget_open(void *ctx);
 /* These two make the object of a record that an earlier process has left. */
 void data_resume(struct mount *mount, struct mountstate_open *record);
 void dir_resume(struct mountstate_open *record);
+/* Afterwards, as dir_notes_adopt, for the note of a listing. */
+bool dir_adopt(struct mountstate_note *note);
 void data_create(fuse_req_t req, fuse_ino_t parent, const char *name,
 		 mode_t mode, struct fuse_file_info *fi);
 void data_tmpfile(fuse_req_t req, fuse_ino_t parent, mode_t mode,

@@ -79,6 +79,12 @@ static int64_t succeed(void *mount)
 
 /* --- the tables --- */
 
+static bool adopt_note(void *inodes, struct mountstate_note *note)
+{
+	return note->kind == DIR_NOTES_LISTING ? dir_adopt(note)
+					       : inodes_adopt(inodes, note);
+}
+
 static void restore_descriptions(struct resume *resume)
 {
 	struct mount *mount = resume->mount;
@@ -93,6 +99,7 @@ static void restore_descriptions(struct resume *resume)
 		else
 			data_resume(mount, record);
 	}
+	dir_notes_resume(adopt_note, &mount->inodes);
 }
 
 /* From here on this program uses the session, so its death is a crash. */

@@ -11,6 +11,8 @@ MUTANTS = {
     'restart-truncate-twice': (REQUESTS, 'return !truncates(record);',
                                'return !truncates(record) || true;'),
     'restart-open-stays': (OPENS, 'if (requests_was_unanswered(record->opened_by))', 'if (false)'),
+    'restart-parent': ('client/mount/cache/inodes.c', '(uint8_t)(parent >> 32);', '0;'),
+    'restart-note-stays': ('client/mount/base/dir_notes.c', 'if (record->is_adopted)', 'if (true)'),
     'restart-handle-again': (OPENS, '++mountstate->head.serial *', '1 *'),
     'restart-data-untold': ('client/mount/file/write_cache.c',
                             'if (has_lost) errseq_add(&cache->failures, RFS_ERR_IO);', ''),

@@ -116,6 +116,15 @@ bool caller_changes_name(pid_t thread, const char *name)
 	return false;
 }
 
+/* No other call changes two names. */
+bool caller_renames(pid_t thread)
+{
+	uint64_t arguments[ARGUMENTS];
+
+	return __builtin_popcount(
+		       changed_names(read_call(thread, arguments))) == 2;
+}
+
 static uint64_t signals_in(const char *status, const char *field)
 {
 	const char *line = strstr(status, field);

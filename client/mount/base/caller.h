@@ -11,6 +11,9 @@
  * open(2) does not count. It needs the permission to trace the thread. */
 bool caller_changes_name(pid_t thread, const char *name);
 
+/* Is it in rename(2)? It needs the same permission. */
+bool caller_renames(pid_t thread);
+
 /* Has it got a signal that ends its process? */
 bool caller_is_killed(pid_t thread);
 

@@ -29,6 +29,7 @@ HAS_SIZE(mountstate_file, 32);
 HAS_SIZE(mountstate_lockfile, 32);
 HAS_SIZE(mountstate_lock, 64);
 HAS_SIZE(mountstate_inode, 24);
+HAS_SIZE(mountstate_note, 64);
 HAS_SIZE(succession, 48);
 HAS_SIZE(tickets_copy, 12582928);
 HAS_SIZE(losses_copy, 2883704);
@@ -75,6 +76,7 @@ static struct array {
 	[MOUNTSTATE_LOCK] = ARRAY_OF(locks),
 	[MOUNTSTATE_INODE] = ARRAY_OF(inodes),
 	[MOUNTSTATE_CHANGE] = ARRAY_OF(changes),
+	[MOUNTSTATE_NOTE] = ARRAY_OF(notes),
 };
 
 /* --- the file --- */

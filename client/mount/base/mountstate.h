@@ -31,6 +31,8 @@
 #define MOUNTSTATE_OPENS_MAX	(1u << 22)
 #define MOUNTSTATE_LOCKS_MAX	(1u << 21)
 #define MOUNTSTATE_INODES_MAX	(1u << 25)
+#define MOUNTSTATE_NOTES_MAX	(1u << 18)
+#define MOUNTSTATE_SIZES_MAX	(1u << 21)
 #define MOUNTSTATE_CRASHES_MAX	10u
 #define MOUNTSTATE_CHANGES_MAX	(1u << 18)
 
@@ -93,7 +95,10 @@ struct mountstate_open {
 	uint32_t flags;	      /* of open(2) */
 	uint8_t is_dir;
 	uint8_t inherits_loss;
-	uint8_t spare[10];
+	uint8_t spare[2];
+	/* The object for which the note of a listing was written. Release
+	 * 0.10.0 changes only the object, which voids the note. */
+	void *noted_object;
 };
 
 /* An inode that is open: file/files.h. */
@@ -138,7 +143,19 @@ struct mountstate_inode {
 	uint64_t lookups; /* after a crash, perhaps more than the kernel's */
 	uint16_t untold;
 	uint8_t is_dir;
-	uint8_t spare[5];
+	uint8_t parent_high; /* bits 32 to 39 */
+	uint32_t parent_low;
+};
+
+/* A part of a note: dir_notes.h. */
+struct mountstate_note {
+	_Atomic uint64_t owner;
+	uint32_t next;	/* its index + 1; 0: none */
+	uint32_t bytes; /* of this part and all later ones */
+	uint8_t kind;
+	uint8_t is_first;
+	uint8_t is_adopted; /* valid in the present process only */
+	uint8_t part[45];
 };
 
 enum mountstate_kind {
@@ -149,6 +166,7 @@ enum mountstate_kind {
 	MOUNTSTATE_LOCK,
 	MOUNTSTATE_INODE,
 	MOUNTSTATE_CHANGE,
+	MOUNTSTATE_NOTE,
 	MOUNTSTATE_KINDS,
 };
 
@@ -221,6 +239,9 @@ struct mountstate {
 	uint8_t to_page_boundary[65400];
 	uint8_t segments[MOUNTSTATE_SEGMENTS][MOUNTSTATE_SEGMENT_BYTES];
 	uint8_t bodies[MOUNTSTATE_BODIES][MOUNTSTATE_BODY_BYTES];
+	struct mountstate_note notes[MOUNTSTATE_NOTES_MAX];
+	/* The kernel's size of the inode with the same index. */
+	uint64_t sizes[MOUNTSTATE_SIZES_MAX];
 };
 
 /* NULL until one of the next two functions has succeeded. */

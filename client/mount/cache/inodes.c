@@ -2,6 +2,7 @@
 #include "client/mount/cache/inodes.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/treehash.h"
 
@@ -68,6 +69,81 @@ static struct inodes_entry *add(struct inodes_part *part, uint64_t ino,
 	return NULL;
 }
 
+/* NULL: it has no room. */
+static uint64_t *saved_size(const struct inodes_entry *entry)
+{
+	const size_t index = (size_t)(entry->saved - mountstate->inodes);
+
+	return index < MOUNTSTATE_SIZES_MAX ? &mountstate->sizes[index] : NULL;
+}
+
+/* A directory of the past has a larger number, and nothing moves out of it. */
+static void save_parent_and_size(const struct inodes_entry *entry)
+{
+	const uint64_t parent =
+		entry->parent <= PASTINO_OWN_MAX ? entry->parent : 0;
+	uint64_t *size = saved_size(entry);
+
+	entry->saved->parent_high = (uint8_t)(parent >> 32);
+	entry->saved->parent_low = (uint32_t)parent;
+	if (size != NULL && !entry->is_dir && !entry->pages.is_inherited)
+		*size = entry->pages.size;
+}
+
+static struct bytes value_of(const struct inodes_dir *dir,
+			     enum dir_notes_kind kind)
+{
+	if (kind == DIR_NOTES_NAME && dir->name != NULL)
+		return (struct bytes){(const uint8_t *)dir->name,
+				      strlen(dir->name)};
+	if (kind == DIR_NOTES_LEFT && dir->left != NULL)
+		return (struct bytes){(const uint8_t *)dir->left,
+				      sizeof(*dir->left) +
+					      strlen(dir->left->name)};
+	if (kind == DIR_NOTES_PROXY && dir->has_proxy)
+		return (struct bytes){(const uint8_t *)&dir->has_proxy, 1};
+	if (kind == DIR_NOTES_REMOVED && dir->removed != NULL)
+		return (struct bytes){(const uint8_t *)dir->removed,
+				      sizeof(*dir->removed)};
+	return (struct bytes){NULL, 0};
+}
+
+void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind)
+{
+	dir_notes_set(&entry->dir.notes[kind], kind, entry->ino,
+		      value_of(&entry->dir, kind));
+}
+
+static bool restore(struct inodes_dir *dir, struct mountstate_note *note)
+{
+	if (note->kind >= DIR_NOTES_INODE_KINDS ||
+	    dir->notes[note->kind] != NULL)
+		return false;
+	if (note->kind == DIR_NOTES_NAME)
+		dir->name = dir_notes_value(note);
+	if (note->kind == DIR_NOTES_LEFT && note->bytes > sizeof(*dir->left))
+		dir->left = dir_notes_value(note);
+	if (note->kind == DIR_NOTES_PROXY)
+		dir->has_proxy = true;
+	if (note->kind == DIR_NOTES_REMOVED &&
+	    note->bytes == sizeof(*dir->removed))
+		dir->removed = dir_notes_value(note);
+	dir->notes[note->kind] = note;
+	return true;
+}
+
+bool inodes_adopt(struct inodes *inodes, struct mountstate_note *note)
+{
+	struct inodes_entry *entry = inodes_lock_dir(inodes, note->owner);
+
+	if (entry == NULL)
+		return false;
+	const bool is_taken = restore(&entry->dir, note);
+
+	inodes_unlock(inodes, entry);
+	return is_taken;
+}
+
 static void save(struct inodes_entry *entry)
 {
 	if (entry->saved == NULL)
@@ -77,6 +153,7 @@ static void save(struct inodes_entry *entry)
 	entry->saved->lookups = entry->lookups;
 	entry->saved->untold = entry->untold;
 	entry->saved->is_dir = entry->is_dir;
+	save_parent_and_size(entry);
 	if (entry->saved->ino == 0)
 		entry->saved->ino = entry->ino;
 }
@@ -96,6 +173,12 @@ bool inodes_resume(struct inodes *inodes)
 		entry->untold = record->untold;
 		if (!entry->is_dir)
 			entry->pages.is_inherited = true;
+		if (!entry->is_dir && saved_size(entry) != NULL)
+			entry->pages.earlier_size = *saved_size(entry);
+		entry->parent = (uint64_t)record->parent_high << 32 |
+				record->parent_low;
+		if (entry->is_dir)
+			entry->dir.is_unplaced = entry->parent == 0;
 	}
 	return true;
 }
@@ -121,11 +204,13 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 		entry = add(part, ino, is_dir);
 	if (entry != NULL) {
 		entry->lookups++;
-		save(entry);
 		if (parent != 0)
 			entry->parent = parent;
-		if (parent != 0 && entry->is_dir)
+		save(entry);
+		if (parent != 0 && entry->is_dir && entry->dir.has_proxy) {
 			entry->dir.has_proxy = false;
+			inodes_save_dir(entry, DIR_NOTES_PROXY);
+		}
 	}
 	pthread_mutex_unlock(&part->lock);
 	return entry != NULL;
@@ -134,6 +219,8 @@ bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,
 static void take_out(struct inodes_part *part, struct inodes_entry *entry)
 {
 	table_remove(&part->entries, entry);
+	for (size_t i = 0; entry->is_dir && i < DIR_NOTES_INODE_KINDS; i++)
+		dir_notes_drop(&entry->dir.notes[i]);
 	mountstate_give(MOUNTSTATE_INODE, entry->saved);
 	free_entry(entry);
 }
@@ -171,6 +258,8 @@ struct inodes_entry *inodes_lock(struct inodes *inodes, uint64_t ino)
 
 void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry)
 {
+	if (entry->saved != NULL)
+		save_parent_and_size(entry);
 	pthread_mutex_unlock(&part_of(inodes, entry->ino)->lock);
 }
 

@@ -18,12 +18,16 @@
 #include <stdint.h>
 
 #include "client/lib/raftfs.h"
-#include "client/mount/base/mountstate.h"
+#include "client/mount/base/dir_notes.h"
+#include "common/pastino.h"
 #include "common/table.h"
 #include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/core/lessee.h"
 
 #define INODES_PARTS 64u
+
+/* In place of a parent that is not known, and is not the true one any more. */
+#define INODES_FORMER_PARENT PASTINO_OWN_MAX
 
 /* Of a regular file: page_cache.h. */
 struct inodes_pages {
@@ -35,8 +39,9 @@ struct inodes_pages {
 	uint64_t told_version; /* these three: of the latest reply */
 	uint64_t told_size;
 	int64_t told_mtime_ns;
-	uint64_t size;	      /* that the kernel has */
-	uint64_t cut_version; /* with which that size last became smaller */
+	uint64_t size;	       /* that the kernel has */
+	uint64_t earlier_size; /* the same, as an earlier process knew it */
+	uint64_t cut_version;  /* with which that size last became smaller */
 	int64_t append_until_raw_ns; /* an announced append is under way */
 	int64_t turn_until_raw_ns;   /* new readers wait for it */
 	int64_t read_until_raw_ns;   /* a read(2) may be under way */
@@ -73,7 +78,10 @@ struct inodes_dir {
 	bool has_proxy;		   /* these three: ops/dentries.h */
 	char *name;		   /* in parent, owned; NULL: not known */
 	struct inodes_place
-		*left; /* owned; the kernel may still have it there */
+		*left;	  /* owned; the kernel may still have it there */
+	bool is_unplaced; /* an earlier process has not saved its parent */
+	pid_t renamer;	  /* this thread's rename has looked it up since */
+	struct mountstate_note *notes[DIR_NOTES_INODE_KINDS];
 };
 
 /* A new entry is zero, but for the first six members. */
@@ -107,6 +115,8 @@ void inodes_init(struct inodes *inodes);
 void inodes_fini(struct inodes *inodes);
 /* Fills the empty table from the shared state. False: out of memory. */
 RFS_MUST_USE bool inodes_resume(struct inodes *inodes);
+/* Afterwards, as dir_notes_adopt. */
+bool inodes_adopt(struct inodes *inodes, struct mountstate_note *note);
 
 /* Call before a reply that gives the kernel this inode, by a name in `parent`,
  * or with 0 by a file handle. False: out of memory. */
@@ -125,6 +135,10 @@ void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
 
 /* For a locked entry. */
 void inodes_set_untold(struct inodes_entry *entry, enum rfs_err err);
+
+/* Call it after a change of that member of a locked directory. The unlock saves
+ * an entry's parent and size. */
+void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
 
 bool inodes_has(struct inodes *inodes, uint64_t ino);
 /* Does the kernel have an inode in this directory? It searches the whole table.

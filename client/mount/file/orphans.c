@@ -30,6 +30,7 @@ static void remember_removed(struct orphans *orphans,
 		entry->dir.removed = malloc(sizeof(*attr));
 	if (entry->dir.removed != NULL)
 		*entry->dir.removed = *attr;
+	inodes_save_dir(entry, DIR_NOTES_REMOVED);
 	inodes_unlock(orphans->inodes, entry);
 }
 

@@ -113,7 +113,7 @@ static bool is_elsewhere(const struct inodes_entry *entry, uint64_t parent)
 /* NULL: not known, or out of memory. */
 static struct inodes_place *place_of(const struct inodes_entry *entry)
 {
-	if (entry->dir.name == NULL)
+	if (entry->dir.name == NULL || entry->parent == INODES_FORMER_PARENT)
 		return NULL;
 	const size_t bytes = strlen(entry->dir.name) + 1;
 	struct inodes_place *place = malloc(sizeof(*place) + bytes);
@@ -125,17 +125,31 @@ static struct inodes_place *place_of(const struct inodes_entry *entry)
 	return place;
 }
 
-static bool has_moved(struct inodes *inodes, uint64_t ino, uint64_t parent)
+static bool may_have_moved(struct inodes *inodes, uint64_t ino, uint64_t parent)
 {
 	struct inodes_entry *entry = inodes_lock_dir(inodes, ino);
 
 	if (entry == NULL)
 		return false;
-	const bool moved =
-		is_elsewhere(entry, parent) || entry->dir.left != NULL;
+	const bool moved = is_elsewhere(entry, parent) ||
+			   entry->dir.left != NULL || entry->dir.is_unplaced;
 
 	inodes_unlock(inodes, entry);
 	return moved;
+}
+
+/* A needless proxy would detach the directory from the programs and mounts in
+ * it. So with an unknown parent, only the second try of a rename proves a move.
+ * renamer 0: the lookup is for another call. */
+static void learn_place(struct inodes_entry *entry, bool changes, pid_t renamer)
+{
+	const bool is_second_try =
+		renamer != 0 && renamer == entry->dir.renamer;
+
+	if (is_second_try)
+		entry->parent = INODES_FORMER_PARENT;
+	entry->dir.renamer = renamer;
+	entry->dir.is_unplaced = changes && !is_second_try;
 }
 
 bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
@@ -144,22 +158,28 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 	struct mount *mount = fuse_req_userdata(req);
 
 	if (!S_ISDIR(attr->mode) || attr->ino > PASTINO_OWN_MAX ||
-	    !has_moved(&mount->inodes, attr->ino, parent))
+	    !may_have_moved(&mount->inodes, attr->ino, parent))
 		return false;
-	const bool changes = caller_changes_name(fuse_req_ctx(req)->pid, name);
+	const pid_t thread = fuse_req_ctx(req)->pid;
+	const bool changes = caller_changes_name(thread, name);
+	const bool renames = changes && caller_renames(thread);
 	struct inodes_entry *entry = inodes_lock_dir(&mount->inodes, attr->ino);
 	struct fuse_entry_param proxy = {.ino = attr->ino | PROXY_BIT};
 	struct inodes_place *left = NULL;
 
 	if (entry == NULL)
 		return false;
+	if (entry->dir.is_unplaced)
+		learn_place(entry, changes, renames ? thread : 0);
 	const bool needs_proxy = changes && is_elsewhere(entry, parent);
 
 	entry->dir.has_proxy = needs_proxy;
+	inodes_save_dir(entry, DIR_NOTES_PROXY);
 	if (!changes) {
 		left = entry->dir.left;
 		entry->dir.left =
 			is_elsewhere(entry, parent) ? place_of(entry) : NULL;
+		inodes_save_dir(entry, DIR_NOTES_LEFT);
 	}
 	inodes_unlock(&mount->inodes, entry);
 	if (left != NULL)
@@ -190,12 +210,15 @@ bool dentries_leave_proxy(fuse_req_t req, fuse_ino_t parent)
 	return true;
 }
 
-static void set_name(struct inodes_dir *dir, const char *name)
+static void set_name(struct inodes_entry *entry, const char *name)
 {
+	struct inodes_dir *dir = &entry->dir;
+
 	if (dir->name != NULL && strcmp(dir->name, name) == 0)
 		return;
 	free(dir->name);
 	dir->name = strdup(name);
+	inodes_save_dir(entry, DIR_NOTES_NAME);
 }
 
 void dentries_note_name(struct mount *mount, uint64_t ino, const char *name)
@@ -204,7 +227,7 @@ void dentries_note_name(struct mount *mount, uint64_t ino, const char *name)
 
 	if (entry == NULL)
 		return;
-	set_name(&entry->dir, name);
+	set_name(entry, name);
 	inodes_unlock(&mount->inodes, entry);
 }
 
@@ -217,8 +240,10 @@ void dentries_note_move(struct mount *mount, uint64_t ino, uint64_t parent,
 		return;
 	if (!entry->is_dir || !entry->dir.has_proxy)
 		entry->parent = parent;
-	if (entry->is_dir && !entry->dir.has_proxy)
-		set_name(&entry->dir, name);
+	if (entry->is_dir && !entry->dir.has_proxy) {
+		entry->dir.is_unplaced = false;
+		set_name(entry, name);
+	}
 	inodes_unlock(&mount->inodes, entry);
 }
 

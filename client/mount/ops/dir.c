@@ -10,6 +10,9 @@
  * have no cookies yet. Such a listing is ordered by a hash of the names, and
  * its offsets are those hashes; any mount can continue it from a whole listing.
  *
+ * The next process reads the names again, and omits those that were made after
+ * the listing began. So each listing saves its start.
+ *
  * The kernel asks for names alone, then for each name's attributes. Reading
  * them from the cluster together answers those questions beforehand.
  *
@@ -63,6 +66,12 @@ struct dir_attrs {
 	uint64_t changes; /* cache.changes at that time */
 };
 
+/* Which names a listing had when it began. This is the value of its note. */
+struct dir_start {
+	uint64_t index;	    /* of the log; 0: the listing is hashed */
+	uint64_t offsets[]; /* of all names of a hashed listing, in order */
+};
+
 struct dir {
 	pthread_mutex_t lock;
 	struct dir_entry *entries;
@@ -75,7 +84,10 @@ struct dir {
 	bool is_hashed;	 /* the list is whole, and its offsets are HASHED */
 	uint64_t index;	 /* of the answer that began the list; 0: unknown */
 	bool end;
-	struct loss_cursor losses; /* of held changes */
+	struct mountstate_note *note;
+	struct dir_start *inherited; /* from an earlier process; NULL: none */
+	size_t inherited_count;	     /* of its offsets */
+	struct loss_cursor losses;   /* of held changes */
 };
 
 static struct dir *dir_of(const struct fuse_file_info *fi)
@@ -100,6 +112,13 @@ static void forget(struct dir *dir)
 	dir->end = false;
 }
 
+static void forget_start(struct dir *dir)
+{
+	dir_notes_drop(&dir->note);
+	free(dir->inherited);
+	dir->inherited = NULL;
+}
+
 /* FUSE does not pass syncfs(2) on, so the root stands for the mount. */
 static uint64_t subject_of_losses(uint64_t ino)
 {
@@ -122,6 +141,7 @@ static void close_dir(struct dir *dir, uint64_t handle)
 	if (dir == NULL)
 		return;
 	opens_remove(handle);
+	forget_start(dir);
 	forget(dir);
 	pthread_mutex_destroy(&dir->lock);
 	free(dir);
@@ -153,12 +173,30 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		close_dir(dir, fi->fh);
 }
 
-/* The offset of the next request is enough to continue a listing. */
 void dir_resume(struct mountstate_open *record)
 {
+	const bool is_noted = record->noted_object == record->object;
+
 	record->object =
 		new_dir(opens_losses(record, subject_of_losses(record->ino)));
 	CHECK(record->object != NULL);
+	record->noted_object = is_noted ? record->object : NULL;
+}
+
+bool dir_adopt(struct mountstate_note *note)
+{
+	const struct mountstate_open *record = opens_find(note->owner);
+
+	if (record == NULL || !record->is_dir || record->noted_object == NULL ||
+	    note->bytes < sizeof(struct dir_start))
+		return false;
+	struct dir *dir = record->object;
+
+	dir->note = note;
+	dir->inherited = dir_notes_value(note);
+	dir->inherited_count =
+		(note->bytes - sizeof(struct dir_start)) / sizeof(uint64_t);
+	return true;
 }
 
 void dir_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -227,6 +265,11 @@ static enum rfs_err keep_page(struct dir *dir, const struct raftfs_page *page)
 	return RFS_ERR_OK;
 }
 
+static bool is_newer(uint64_t cookie, uint64_t index)
+{
+	return (cookie & MACHINE_INDEX_MASK) > index + QUERY_COOKIE_FIRST;
+}
+
 /* New names come last, so a program that makes one for each that it reads would
  * never reach the end. POSIX lets a listing omit them. */
 static void drop_newer(struct raftfs_page *page, uint64_t index)
@@ -234,24 +277,70 @@ static void drop_newer(struct raftfs_page *page, uint64_t index)
 	size_t kept = 0;
 
 	for (size_t i = 0; i < page->count; i++)
-		if ((page->entries[i].cookie & MACHINE_INDEX_MASK) <=
-		    index + QUERY_COOKIE_FIRST)
+		if (!is_newer(page->entries[i].cookie, index))
 			page->entries[kept++] = page->entries[i];
 	page->count = kept;
 }
 
-/* --- listings in the cache: a count, the entries, the names --- */
+/* --- the start of a listing, for the next process --- */
+
+static void save_start(struct dir *dir, uint64_t handle)
+{
+	const size_t count = dir->is_hashed ? dir->count : 0;
+	const size_t bytes =
+		sizeof(struct dir_start) + count * sizeof(uint64_t);
+	struct dir_start *start =
+		dir->is_hashed || dir->index != 0 ? malloc(bytes) : NULL;
+
+	if (start == NULL)
+		return;
+	start->index = dir->is_hashed ? 0 : dir->index;
+	for (size_t i = 0; i < count; i++)
+		start->offsets[i] = dir->entries[i].offset;
+	dir_notes_set(&dir->note, DIR_NOTES_LISTING, handle,
+		      (struct bytes){(const uint8_t *)start, bytes});
+	opens_find(handle)->noted_object = dir;
+	free(start);
+}
+
+static int compare_numbers(const void *a, const void *b)
+{
+	const uint64_t *first = a, *second = b;
+
+	return (*first > *second) - (*first < *second);
+}
+
+/* Was the name made after an earlier process began this listing? */
+static bool is_after_start(const struct dir *dir, uint64_t offset)
+{
+	const struct dir_start *start = dir->inherited;
+
+	if (start == NULL || dir->is_hashed != (start->index == 0))
+		return false;
+	if (!dir->is_hashed)
+		return is_newer(offset - DOTS, start->index);
+	return bsearch(&offset, start->offsets, dir->inherited_count,
+		       sizeof(offset), compare_numbers) == NULL;
+}
+
+/* --- listings in the cache: the head, the entries, the names --- */
+
+struct listing_head {
+	uint64_t count;
+	uint64_t index;
+};
 
 static void keep_listing(struct mount *mount, uint64_t ino,
 			 const struct dir *dir)
 {
 	const size_t entry_bytes = dir->count * sizeof(*dir->entries);
-	const size_t bytes = sizeof(uint64_t) + entry_bytes + dir->name_bytes;
-	uint64_t *listing = malloc(bytes);
+	const size_t bytes =
+		sizeof(struct listing_head) + entry_bytes + dir->name_bytes;
+	struct listing_head *listing = malloc(bytes);
 
 	if (listing == NULL)
 		return;
-	listing[0] = dir->count;
+	*listing = (struct listing_head){dir->count, dir->index};
 	memcpy(listing + 1, dir->entries, entry_bytes);
 	memcpy((char *)(listing + 1) + entry_bytes, dir->names,
 	       dir->name_bytes);
@@ -262,19 +351,21 @@ static void keep_listing(struct mount *mount, uint64_t ino,
 static bool take_listing(struct mount *mount, uint64_t ino, struct dir *dir)
 {
 	size_t bytes;
-	uint64_t *listing = cache_listing(&mount->cache, ino, &bytes);
+	struct listing_head *listing =
+		cache_listing(&mount->cache, ino, &bytes);
 
 	if (listing == NULL)
 		return false;
-	const size_t entry_bytes = listing[0] * sizeof(*dir->entries);
-	const size_t name_bytes = bytes - sizeof(uint64_t) - entry_bytes;
-	bool taken = make_room(dir, listing[0] + 1, name_bytes + 1);
+	const size_t entry_bytes = listing->count * sizeof(*dir->entries);
+	const size_t name_bytes = bytes - sizeof(*listing) - entry_bytes;
+	bool taken = make_room(dir, listing->count + 1, name_bytes + 1);
 
 	if (taken) {
 		memcpy(dir->entries, listing + 1, entry_bytes);
 		memcpy(dir->names, (char *)(listing + 1) + entry_bytes,
 		       name_bytes);
-		dir->count = listing[0];
+		dir->count = listing->count;
+		dir->index = listing->index;
 		dir->name_bytes = name_bytes;
 		dir->end = true;
 	}
@@ -304,8 +395,7 @@ static int compare_offsets(const void *a, const void *b)
 {
 	const struct dir_entry *first = a, *second = b;
 
-	return (first->offset > second->offset) -
-	       (first->offset < second->offset);
+	return compare_numbers(&first->offset, &second->offset);
 }
 
 /* Offsets stay below INT64_MAX, which some programs take for the end. */
@@ -463,6 +553,7 @@ struct fill {
 	fuse_req_t req;
 	struct mount *mount;
 	uint64_t ino; /* of the directory */
+	uint64_t handle;
 	char *buffer;
 	size_t bytes;
 	size_t used;
@@ -602,16 +693,22 @@ static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
 static enum rfs_err fill_names(struct fill *fill, struct dir *dir,
 			       uint64_t offset)
 {
+	const bool begins = !continues(dir, offset);
 	enum rfs_err err =
-		continues(dir, offset)
-			? RFS_ERR_OK
-			: begin_at(fill->mount, fill->ino, dir, offset);
+		begins ? begin_at(fill->mount, fill->ino, dir, offset)
+		       : RFS_ERR_OK;
 
 	for (size_t at = index_after(dir, offset); err == RFS_ERR_OK; at++) {
 		err = read_up_to(fill->mount, fill->ino, dir, at, fill->plus);
-		if (at >= dir->count || !put_entry(fill, dir, at))
+		if (at >= dir->count)
+			break;
+		if (!is_after_start(dir, dir->entries[at].offset) &&
+		    !put_entry(fill, dir, at))
 			break;
 	}
+	/* The cookies in /.raftfs are no log indexes. */
+	if (begins && dir->inherited == NULL && !pastino_is(fill->ino))
+		save_start(dir, fill->handle);
 	return err;
 }
 
@@ -696,6 +793,7 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 		begin_lending(fill, offset);
 	pthread_mutex_lock(&dir->lock);
 	if (offset == 0) {
+		forget_start(dir);
 		forget(dir);
 		note_access(fill->mount, fill->ino);
 	}
@@ -713,6 +811,7 @@ static void read_any(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	struct fill fill = {.req = req,
 			    .mount = mount_of(req),
 			    .ino = ino,
+			    .handle = fi->fh,
 			    .bytes = bytes,
 			    .plus = plus};
 	enum rfs_err err = list(&fill, dir_of(fi), offset);

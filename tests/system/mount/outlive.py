@@ -516,10 +516,47 @@ def a_mount_that_keeps_crashing_ends_with_an_error():
     assert server() is None
 
 
+def directories_outlive(name, replace_process):
+    top = f'{here}/{name}'
+    for path in '', 'new', 'work', 'done', 'new/job', 'removed', 'cached':
+        os.mkdir(f'{top}/{path}')
+    removed = os.open(f'{top}/removed', os.O_PATH)
+    os.mknod(f'{top}/cached/file')
+    os.rmdir(f'{there}/{name}/removed')
+    time.sleep(1)  # until the cluster has forgotten it
+    os.listdir(f'{top}/cached')
+    os.mkdir(f'{top}/fresh')  # with -o commit, it is delegated
+    for number in range(40):
+        os.mknod(f'{top}/fresh/{number:0200}')
+    listings = [os.scandir(f'{top}/fresh'), os.scandir(f'{top}/cached')]
+    rewound = os.open(f'{top}/cached', os.O_RDONLY)
+    os.listdir(rewound)
+    for listing in listings:
+        directory = os.path.dirname(next(listing).path)
+        for number in range(100):
+            os.mknod(f'{directory}/later{number}')
+    os.fsync(rewound)
+    replace_process()
+    assert [len(list(listing)) for listing in listings] == [39, 0]
+    assert len(os.listdir(rewound)) == 101
+    assert os.fstat(removed).st_nlink == 0
+    os.rename(f'{there}/{name}/new/job', f'{there}/{name}/work/job')
+    os.rename(f'{top}/work/job', f'{top}/done/job')
+
+
+def listings_parents_and_removed_directories_outlive_two_upgrades():
+    directories_outlive('upgraded', lambda: [upgrade(program(), here) for _ in range(2)])
+
+
+def listings_parents_and_removed_directories_outlive_a_crash():
+    directories_outlive('crashed', kill)
+
+
 PARTS = {
     'upgrade': (
         the_new_program_serves_under_the_same_pid, files_mappings_and_directories_go_on,
         a_change_elsewhere_shows_afterwards, locks_go_on, a_waiter_gets_its_lock_or_its_signal,
+        listings_parents_and_removed_directories_outlive_two_upgrades,
         programs_under_load_see_no_error, steady_large_appends_do_not_prevent_it,
         the_old_program_goes_on_if_the_new_one_fails,
         without_operands_only_mounts_of_that_path_are_upgraded,
@@ -531,6 +568,7 @@ PARTS = {
         open_files_work_again_and_only_lost_data_is_reported,
         a_lost_lock_is_free_and_fences_its_file,
         without_a_cluster_reads_are_repeated_and_changes_fail,
+        listings_parents_and_removed_directories_outlive_a_crash,
         under_load_nothing_hangs_or_happens_twice, a_killed_watcher_is_replaced,
         a_mount_that_keeps_crashing_ends_with_an_error),
 }

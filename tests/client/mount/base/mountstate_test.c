@@ -88,6 +88,61 @@ static void a_full_array_makes_the_state_incomplete(void **state)
 	assert_true(mountstate->head.is_incomplete);
 }
 
+/* --- inodes and notes --- */
+
+#define PARENT UINT64_C(0x1234567890)
+#define NAME   "a name that is too long for a single record of a note"
+
+static struct inodes inodes;
+
+static bool adopt(void *ctx, struct mountstate_note *note)
+{
+	return inodes_adopt(ctx, note);
+}
+
+static void look_directory_up(void)
+{
+	struct mountstate_note *orphan = NULL;
+
+	inodes_init(&inodes);
+	assert_true(inodes_count(&inodes, INO, true, PARENT));
+	struct inodes_entry *entry = inodes_lock_dir(&inodes, INO);
+
+	entry->dir.name = strdup(NAME);
+	inodes_save_dir(entry, DIR_NOTES_NAME);
+	dir_notes_set(&orphan, DIR_NOTES_NAME, INO + 1,
+		      (struct bytes){(const uint8_t *)NAME, sizeof(NAME)});
+}
+
+static void a_directory_keeps_its_parent_and_name(void **state)
+{
+	(void)state;
+	crash_in(look_directory_up, 0);
+	inodes_init(&inodes);
+	assert_true(inodes_resume(&inodes));
+	dir_notes_resume(adopt, &inodes);
+	struct inodes_entry *entry = inodes_lock_dir(&inodes, INO);
+
+	assert_int_equal(entry->parent, PARENT);
+	assert_string_equal(entry->dir.name, NAME);
+	inodes_unlock(&inodes, entry);
+	inodes_forget(&inodes, INO, 1);
+	assert_null(mountstate_next(MOUNTSTATE_NOTE, NULL));
+	inodes_fini(&inodes);
+}
+
+static void a_note_without_room_leaves_the_state_complete(void **state)
+{
+	const struct bytes large = {(const uint8_t *)mountstate->inodes,
+				    sizeof(mountstate->notes)};
+	struct mountstate_note *note = NULL;
+
+	(void)state;
+	dir_notes_set(&note, DIR_NOTES_LISTING, INO, large);
+	assert_null(note);
+	assert_false(mountstate->head.is_incomplete);
+}
+
 /* --- requests --- */
 
 struct message {
@@ -381,6 +436,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_state_of_a_later_version_is_refused),
 		TEST(a_full_array_makes_the_state_incomplete),
+		TEST(a_directory_keeps_its_parent_and_name),
+		TEST(a_note_without_room_leaves_the_state_complete),
 		TEST(only_requests_that_change_nothing_are_repeated),
 		TEST(a_handle_is_not_used_twice),
 		TEST(delegated_changes_are_reported_if_lost),
