@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "client/mount/base/fuse_compat.h"
+#include "client/mount/base/opens.h"
 #include "client/mount/lease/gate.h"
 #include "common/os/log.h"
 
@@ -46,6 +48,19 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 	fuse_reply_err(req, rfs_err_errno(err));
 }
 
+enum rfs_err mount_check(fuse_req_t req, const struct fuse_file_info *fi,
+			 enum loss_call call)
+{
+	struct mount *mount = fuse_req_userdata(req);
+	struct mountstate_open *open = fi != NULL ? opens_find(fi->fh) : NULL;
+
+	if (open == NULL)
+		return RFS_ERR_OK;
+	return stops_check(&mount->files.stops, open,
+			   fi->writepage ? LOSS_BACKGROUND : call,
+			   fuse_req_ctx(req)->pid);
+}
+
 enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
 			   struct raftfs_attr *attr)
 {
@@ -65,7 +80,8 @@ static enum rfs_err get_committed(void *mount, uint64_t ino,
 
 bool mount_overlay(struct mount *mount, uint64_t ino, struct raftfs_attr *attr)
 {
-	return overlay_getattr(&mount->overlay, ino, get_committed, mount, attr);
+	return overlay_getattr(&mount->overlay, ino, get_committed, mount,
+			       attr);
 }
 
 enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
@@ -103,6 +119,22 @@ static bool is_delegated(void *deleg, uint64_t ino)
 	return deleg_has(deleg, ino);
 }
 
+static void drop_lost_attributes(void *ctx, uint64_t ino)
+{
+	struct mount *mount = ctx;
+
+	(void)fuse_compat_drop_attributes(mount->session, ino, NULL, NULL);
+}
+
+static void drop_lost_pages(void *ctx, uint64_t ino)
+{
+	struct mount *mount = ctx;
+	const struct page_cache_goal goal = {
+		.ino = ino, .version = PAGE_CACHE_VERSION_UNKNOWN};
+
+	page_cache_refresh(&mount->pages, goal, NULL, NULL);
+}
+
 void mount_init(void *userdata, struct fuse_conn_info *conn)
 {
 	struct mount *mount = userdata;
@@ -121,7 +153,8 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 		conn->want &= ~(unsigned int)FUSE_CAP_READDIRPLUS;
 	/* The target of a symbolic link never changes. */
 	if (mount->leases.is_enabled)
-		conn->want |= conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
+		conn->want |=
+			conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
 	conn->want |= conn->capable & (unsigned int)FUSE_CAP_EXPORT_SUPPORT;
 	/* The kernel checks ACLs. A default ACL replaces the umask, so that is
 	 * applied here. */
@@ -136,6 +169,9 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->invalidate.ctx = &mount->deleg;
 	mount->invalidate.pages = &mount->pages;
 	mount->invalidate.overlay = &mount->overlay;
+	stops_start(&mount->files.stops,
+		    &(struct stops_effects){drop_lost_attributes,
+					    drop_lost_pages, mount});
 	slow_reads_init(&mount->slow_reads);
 	invalidate_start(&mount->invalidate, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
@@ -150,6 +186,7 @@ void mount_destroy(void *userdata)
 {
 	struct mount *mount = userdata;
 
+	stops_stop(&mount->files.stops);
 	slow_reads_stop(&mount->slow_reads);
 	worker_thread_stop(&mount->committer);
 	invalidate_stop(&mount->invalidate);

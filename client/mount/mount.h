@@ -94,6 +94,13 @@ struct raftfs_who mount_who(fuse_req_t req);
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err);
 
+/* The error of a request through a stopped description (F11), or OK. fi may be
+ * NULL. A request that waits must ask afterwards: the wait can end in a loss.
+ */
+RFS_MUST_USE enum rfs_err mount_check(fuse_req_t req,
+				      const struct fuse_file_info *fi,
+				      enum loss_call call);
+
 /* From the delegation, the cache or the cluster; data that waits in an open
  * file does not count. STALE: the inode is gone. */
 RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,

@@ -131,6 +131,7 @@ bool resume_restore(struct resume *resume)
 	saved_changes_resume(resume->has_crashed);
 	if (!inodes_resume(&mount->inodes))
 		return false;
+	stops_attach(&mount->files.stops);
 	resume->lost_changes =
 		deleg_attach_losses(&mount->deleg, &mountstate->losses);
 	restore_descriptions(resume);

@@ -1,6 +1,7 @@
 /* Reads the system call and the capabilities of another thread. */
 #include "client/mount/base/caller.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/capability.h>
@@ -13,12 +14,13 @@
 #include <unistd.h>
 
 #define ARGUMENTS	4u
+#define KNOWN_THREADS	4096u
 #define SLEEP_TRIES	2000u
 #define SLEEP_PERIOD_US 1000u
 
 /* The list of groups comes before the signals. */
 #define STATUS_BYTES	   16384u
-#define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
+#define SIGNAL_BIT(number) (UINT64_C(1) << ((number)-1))
 
 static ssize_t read_proc(pid_t thread, const char *file, uint64_t offset,
 			 char *text, size_t room)
@@ -165,4 +167,51 @@ bool caller_overrides_modes(pid_t thread)
 
 	return thread != 0 && syscall(SYS_capget, &header, sets) == 0 &&
 	       (sets[0].effective & CAP_TO_MASK(CAP_DAC_OVERRIDE));
+}
+
+/* --- processes --- */
+
+static pid_t read_id(pid_t thread, const char *field)
+{
+	char status[512];
+	const char *line =
+		read_proc(thread, "status", 0, status, sizeof(status)) > 0
+			? strstr(status, field)
+			: NULL;
+
+	return line != NULL ? (pid_t)strtol(line + strlen(field), NULL, 10) : 0;
+}
+
+/* Signal 0 is not sent. Linux finds the thread before it checks permissions. */
+static bool has_thread(pid_t process, pid_t thread)
+{
+	return process > 0 &&
+	       (tgkill(process, thread, 0) == 0 || errno == EPERM);
+}
+
+pid_t caller_process(pid_t thread)
+{
+	static _Atomic pid_t guesses[KNOWN_THREADS];
+
+	if (thread <= 0)
+		return 0;
+	_Atomic pid_t *guess = &guesses[(size_t)thread % KNOWN_THREADS];
+	pid_t process = *guess;
+
+	if (has_thread(process, thread))
+		return process;
+	process = has_thread(thread, thread) ? thread
+					     : read_id(thread, "\nTgid:");
+	*guess = process;
+	return process;
+}
+
+bool caller_is_alive(pid_t process)
+{
+	char status[STATUS_BYTES];
+
+	if (read_proc(process, "status", 0, status, sizeof(status)) <= 0)
+		return has_thread(process, process);
+	return strstr(status, "\nState:\tZ") == NULL ||
+	       strstr(status, "\nThreads:\t1\n") == NULL;
 }

@@ -20,4 +20,13 @@ bool caller_is_killed(pid_t thread);
 /* Does it have CAP_DAC_OVERRIDE? */
 bool caller_overrides_modes(pid_t thread);
 
+/* --- these need no waiting thread --- */
+
+/* The process of a thread; 0: not known. Only the first call for a thread that
+ * is not the main one is slow. */
+pid_t caller_process(pid_t thread);
+
+/* False: the process has ended, though its parent may not have noticed. */
+bool caller_is_alive(pid_t process);
+
 #endif

@@ -89,22 +89,27 @@ struct mountstate_open {
 	uint64_t ino;
 	uint64_t opened_by;	/* the id of that request */
 	uint64_t told_by;	/* the last request that reported a failure */
-	uint64_t told_by_fsync; /* these two: struct write_cache_told */
+	uint64_t told_by_fsync; /* these two: only of release 0.10.0 */
 	uint64_t told_by_close;
-	uint64_t told_losses; /* this and the last: struct loss_cursor */
-	uint32_t flags;	      /* of open(2) */
+	_Atomic uint64_t loss_count; /* struct loss_cursor */
+	uint32_t flags;		     /* of open(2) */
 	uint8_t is_dir;
-	uint8_t inherits_loss;
-	uint8_t spare[2];
-	/* The object for which the note of a listing was written. Release
-	 * 0.10.0 changes only the object, which voids the note. */
-	void *noted_object;
+	_Atomic uint8_t inherits_loss; /* these two: struct loss_cursor */
+	_Atomic uint8_t stop;
+	uint8_t spare;
+	union {
+		/* The object for which the note of a listing was written.
+		 * Release 0.10.0 changes only the object, which voids the note.
+		 */
+		void *noted_object;
+		int32_t opener; /* of a file: the process */
+	};
 };
 
 /* An inode that is open: file/files.h. */
 struct mountstate_file {
 	_Atomic uint64_t ino;
-	_Atomic uint64_t failure_count; /* these three: struct errseq */
+	_Atomic uint64_t failure_count; /* these three: only of 0.10.0 */
 	uint32_t last_failure;
 	uint8_t is_failure_seen;
 	_Atomic uint8_t is_dirty; /* it has data that the cluster may lack */
@@ -141,7 +146,7 @@ struct mountstate_lock {
 struct mountstate_inode {
 	_Atomic uint64_t ino;
 	uint64_t lookups; /* after a crash, perhaps more than the kernel's */
-	uint16_t untold;
+	uint16_t untold;  /* only of release 0.10.0 */
 	uint8_t is_dir;
 	uint8_t parent_high; /* bits 32 to 39 */
 	uint32_t parent_low;
@@ -242,6 +247,7 @@ struct mountstate {
 	struct mountstate_note notes[MOUNTSTATE_NOTES_MAX];
 	/* The kernel's size of the inode with the same index. */
 	uint64_t sizes[MOUNTSTATE_SIZES_MAX];
+	struct loss_writers loss_writers;
 };
 
 /* NULL until one of the next two functions has succeeded. */

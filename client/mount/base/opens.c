@@ -1,9 +1,11 @@
 /* Maps handles to their records. */
 #include "client/mount/base/opens.h"
 
-#include <stdatomic.h>
+#include <pthread.h>
 
 #include "client/mount/base/requests.h"
+
+static pthread_mutex_t removing = PTHREAD_MUTEX_INITIALIZER;
 
 uint64_t opens_add(const struct mountstate_open *open)
 {
@@ -16,6 +18,7 @@ uint64_t opens_add(const struct mountstate_open *open)
 	record->object = open->object;
 	record->ino = open->ino;
 	record->flags = open->flags;
+	record->opener = open->opener;
 	record->is_dir = open->is_dir;
 	record->opened_by = requests_current();
 	record->handle =
@@ -33,26 +36,20 @@ struct mountstate_open *opens_find(uint64_t handle)
 
 void opens_remove(uint64_t handle)
 {
+	pthread_mutex_lock(&removing);
 	mountstate_give(MOUNTSTATE_OPEN, opens_find(handle));
+	pthread_mutex_unlock(&removing);
 }
 
-void opens_note_losses(uint64_t handle, const struct loss_cursor *cursor,
-		       bool is_report)
+void opens_visit(void (*visit)(void *ctx, struct mountstate_open *open),
+		 void *ctx)
 {
-	struct mountstate_open *record = opens_find(handle);
+	struct mountstate_open *record;
 
-	if (is_report)
-		record->told_by = requests_current();
-	atomic_signal_fence(memory_order_release);
-	record->told_losses = cursor->count;
-	record->inherits_loss = cursor->inherits;
-}
-
-struct loss_cursor opens_losses(const struct mountstate_open *record,
-				uint64_t ino)
-{
-	return (struct loss_cursor){ino, record->told_losses,
-				    record->inherits_loss};
+	pthread_mutex_lock(&removing);
+	mountstate_for_each (MOUNTSTATE_OPEN, record)
+		visit(ctx, record);
+	pthread_mutex_unlock(&removing);
 }
 
 void opens_resume(void)
@@ -63,8 +60,7 @@ void opens_resume(void)
 		if (requests_was_unanswered(record->opened_by)) {
 			mountstate_give(MOUNTSTATE_OPEN, record);
 		} else if (requests_was_unanswered(record->told_by)) {
-			record->told_by_fsync = record->told_by_close = 0;
-			record->told_losses = 0;
+			record->inherits_loss = true;
 		}
 	}
 }

@@ -8,8 +8,8 @@
 
 #include "client/mount/base/mountstate.h"
 
-/* For the request that this thread serves. Of `open`, object, ino, flags and
- * is_dir count. 0: there is no room. */
+/* For the request that this thread serves. Of `open`, object, ino, flags,
+ * opener and is_dir count. 0: there is no room. */
 uint64_t opens_add(const struct mountstate_open *open);
 void opens_remove(uint64_t handle);
 
@@ -23,12 +23,9 @@ static inline void *opens_object(uint64_t handle)
 	return record != NULL ? record->object : NULL;
 }
 
-/* Stores what the description has been told. If this thread's request reports
- * a failure, call it before the reply, with is_report. */
-void opens_note_losses(uint64_t handle, const struct loss_cursor *cursor,
-		       bool is_report);
-struct loss_cursor opens_losses(const struct mountstate_open *record,
-				uint64_t ino);
+/* Calls visit() for each description. None is removed meanwhile. */
+void opens_visit(void (*visit)(void *ctx, struct mountstate_open *open),
+		 void *ctx);
 
 /* After requests_resume(): takes back what the kernel got no reply for. The
  * caller then makes an object for each record. */

@@ -151,7 +151,6 @@ static void save(struct inodes_entry *entry)
 	if (entry->saved == NULL)
 		return;
 	entry->saved->lookups = entry->lookups;
-	entry->saved->untold = entry->untold;
 	entry->saved->is_dir = entry->is_dir;
 	save_parent_and_size(entry);
 	if (entry->saved->ino == 0)
@@ -170,7 +169,6 @@ bool inodes_resume(struct inodes *inodes)
 			return false;
 		entry->saved = record;
 		entry->lookups = record->lookups;
-		entry->untold = record->untold;
 		if (!entry->is_dir)
 			entry->pages.is_inherited = true;
 		if (!entry->is_dir && saved_size(entry) != NULL)
@@ -181,13 +179,6 @@ bool inodes_resume(struct inodes *inodes)
 			entry->dir.is_unplaced = entry->parent == 0;
 	}
 	return true;
-}
-
-void inodes_set_untold(struct inodes_entry *entry, enum rfs_err err)
-{
-	entry->untold = (uint16_t)err;
-	if (entry->saved != NULL)
-		save(entry);
 }
 
 bool inodes_count(struct inodes *inodes, uint64_t ino, bool is_dir,

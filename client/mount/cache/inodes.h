@@ -92,7 +92,6 @@ struct inodes_entry {
 	struct mountstate_inode *saved; /* NULL: there is no shared state */
 	uint64_t parent; /* the directory in which the kernel got it last */
 	bool is_dir;
-	uint16_t untold;     /* enum rfs_err of a failed write: files.h */
 	uint32_t read_place; /* these three: atime.h */
 	uint64_t read_version;
 	int64_t read_ns;
@@ -132,9 +131,6 @@ struct inodes_entry *inodes_lock(struct inodes *inodes, uint64_t ino);
 struct inodes_entry *inodes_lock_dir(struct inodes *inodes, uint64_t ino);
 struct inodes_entry *inodes_lock_file(struct inodes *inodes, uint64_t ino);
 void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
-
-/* For a locked entry. */
-void inodes_set_untold(struct inodes_entry *entry, enum rfs_err err);
 
 /* Call it after a change of that member of a locked directory. The unlock saves
  * an entry's parent and size. */

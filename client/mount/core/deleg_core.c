@@ -181,7 +181,7 @@ deleg_core_barrier_begin(struct deleg_core *core,
 
 	return (struct deleg_core_barrier){
 		.change = want(core, needed),
-		.loss_count = core->losses.count,
+		.loss_count = core->risks.loss_count,
 		.changes_tree = mutation && changes_tree(request->op),
 		.ino = builds_on(request),
 	};
@@ -192,7 +192,7 @@ enum rfs_err deleg_core_barrier_end(const struct deleg_core *core,
 {
 	/* A loss during the wait counts also if an fsync has reported it. */
 	if (barrier->changes_tree &&
-	    losses_since(&core->losses, barrier->ino, barrier->loss_count))
+	    risks_lost_since(&core->risks, barrier->ino, barrier->loss_count))
 		return RFS_ERR_HOLD_LOST;
 	return deleg_core_is_settled(core, barrier->change) ? RFS_ERR_OK
 							    : RFS_ERR_TIMEDOUT;

@@ -24,7 +24,7 @@
 #include <stdint.h>
 
 #include "client/mount/core/deleg_tree.h"
-#include "client/mount/core/losses.h"
+#include "client/mount/core/risks.h"
 #include "client/mount/core/outbox.h"
 #include "client/mount/core/recall.h"
 #include "proto/files.pb-c.h"
@@ -117,7 +117,7 @@ struct deleg_core {
 	uint64_t returned; /* no delegation up to this number may begin here */
 	bool has_stray;	   /* the cluster may keep an unknown delegation */
 
-	struct losses losses; /* its owner calls losses_fini() */
+	struct risks risks; /* its owner calls risks_fini() */
 	enum rfs_err loss_err;
 	uint64_t lost_changes; /* at the latest loss */
 };

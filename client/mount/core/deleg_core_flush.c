@@ -158,7 +158,7 @@ static void end(struct deleg_core *core)
 	core->tree = NULL;
 	outbox_fini(&core->outbox);
 	core->committed = core->change;
-	losses_commit(&core->losses, core->committed);
+	risks_commit(&core->risks, core->committed);
 	core->number = 0;
 	core->is_repeating = false;
 	deleg_core_move(core, DELEG_CORE_NONE);
@@ -184,7 +184,7 @@ static void batch_arrived(struct deleg_core *core,
 		core->committed = core->change;
 		deleg_tree_settled(core->tree);
 	}
-	losses_commit(&core->losses, core->committed);
+	risks_commit(&core->risks, core->committed);
 	if (flight->ends)
 		end(core);
 }
@@ -195,7 +195,7 @@ static void lose(struct deleg_core *core, enum rfs_err err)
 {
 	if (!outbox_is_empty(&core->outbox)) {
 		core->lost_changes = outbox_count(&core->outbox);
-		losses_add(&core->losses, core->lost_changes);
+		risks_lose(&core->risks, core->lost_changes);
 		core->loss_err = err;
 		core->effects |= DELEG_CORE_LOST;
 	}

@@ -43,16 +43,22 @@ struct performance {
 	struct deleg_core *core;
 	const struct command *command;
 	const uint64_t *change; /* the tree sets it before it calls back */
+	int32_t writer;
 };
 
 static void on_changed(void *ctx, uint64_t ino)
 {
 	const struct performance *performance = ctx;
 	struct deleg_core *core = performance->core;
-	const bool is_data = performance->command->op == COMMAND_WRITE;
+	const struct loss_risk risk = {
+		.ino = ino,
+		.change = *performance->change,
+		.is_data = performance->command->op == COMMAND_WRITE,
+		.is_new_file = performance->command->op == COMMAND_CREATE,
+		.writer = performance->writer,
+	};
 
-	losses_risk(&core->losses,
-		    (struct loss_risk){ino, *performance->change, is_data});
+	risks_add(&core->risks, risk);
 	if (core->changed != NULL)
 		core->changed(core->changed_ctx, ino);
 }
@@ -70,7 +76,8 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		.ts_ns = next_ts_ns(core, change),
 		.raw_ns = now.raw_ns,
 	};
-	struct performance performance = {core, command, &out.change};
+	struct performance performance = {core, command, &out.change,
+					  change->writer};
 	const struct deleg_tree_change what = {
 		.command = command,
 		.new_ino = out.new_ino,

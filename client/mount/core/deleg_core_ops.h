@@ -26,6 +26,7 @@ struct deleg_core_change {
 	int64_t wall_ns;	       /* counts only without file time */
 	bool was_refused; /* an acquire has failed: acquire no more for it */
 	struct raftfs_attr *attr; /* gets the subject; may be NULL */
+	int32_t writer;		  /* the process of a write (losses.h) */
 
 	enum rfs_err err;
 	uint64_t dir;

@@ -1,4 +1,4 @@
-/* The inodes that held changes put at risk, and the records of their losses. */
+/* The records of losses, their writers, and what they stop. */
 #include "client/mount/core/losses.h"
 
 #include <stdlib.h>
@@ -11,17 +11,9 @@
 void losses_fini(struct losses *losses)
 {
 	free(losses->records);
-	free(losses->risks);
+	if (losses->copy == NULL)
+		free(losses->writers);
 	*losses = (struct losses){.count = 0};
-}
-
-/* --- the copy; these do nothing without one --- */
-
-#define COUNT_SHIFT 32
-
-static uint64_t ring_of(uint64_t first, uint64_t count)
-{
-	return first % LOSSES_COPY_RISKS_MAX | count << COUNT_SHIFT;
 }
 
 static void copy_records(const struct losses *losses)
@@ -45,46 +37,14 @@ static void copy_records(const struct losses *losses)
 		image->records[i].ino = record->ino;
 		image->records[i].number = record->number;
 		image->records[i].is_unreported = record->is_unreported;
+		image->records[i].is_unheard = record->is_unheard;
+		image->records[i].has_unknown_writer =
+			record->has_unknown_writer;
+		image->records[i].err =
+			record->is_unreported ? (uint8_t)record->err : 0;
 		image->records[i].lacks_data = record->lacks_data;
 	}
 	copy->image_index = index;
-}
-
-/* risk NULL: one that has no place in losses->risks. */
-static void copy_add_risk(const struct losses *losses,
-			  const struct loss_risk *risk)
-{
-	struct losses_copy *copy = losses->copy;
-
-	if (copy == NULL || copy->has_unlisted)
-		return;
-	const uint64_t first = (uint32_t)copy->ring;
-	const uint64_t count = copy->ring >> COUNT_SHIFT;
-	const uint64_t index = (first + count) % LOSSES_COPY_RISKS_MAX;
-
-	if (risk == NULL || count == LOSSES_COPY_RISKS_MAX) {
-		copy->has_unlisted = true;
-		return;
-	}
-	copy->risks[index].ino = risk->ino;
-	copy->risks[index].is_data = risk->is_data;
-	copy->ring = ring_of(first, count + 1);
-}
-
-/* An empty ring starts at the front again, so that few pages are ever used. */
-static void copy_drop_risks(const struct losses *losses, size_t count)
-{
-	struct losses_copy *copy = losses->copy;
-
-	if (copy == NULL)
-		return;
-	if (losses->risk_count == 0 && losses->unlisted_change == 0) {
-		copy->ring = 0;
-		copy->has_unlisted = false;
-	} else if (!copy->has_unlisted) {
-		copy->ring = ring_of((uint32_t)copy->ring + count,
-				     (copy->ring >> COUNT_SHIFT) - count);
-	}
 }
 
 /* --- records --- */
@@ -111,21 +71,37 @@ static bool is_at(const struct losses *losses, size_t index, uint64_t ino)
 	       losses->records[index].ino == ino;
 }
 
-static struct loss_record get(const struct losses *losses, uint64_t ino)
+static bool is_in_range(const struct losses *losses, uint64_t ino)
+{
+	return losses->range.number != 0 && ino >= losses->range.first_ino &&
+	       ino <= losses->range.last_ino;
+}
+
+static unsigned int count_unheard(const struct losses *losses)
+{
+	unsigned int count = 0;
+
+	for (size_t i = 0; i < losses->record_count; i++)
+		count += losses->records[i].is_unheard;
+	return count;
+}
+
+struct loss_record losses_get(const struct losses *losses, uint64_t ino)
 {
 	const size_t index = index_of(losses, ino);
+	struct loss_record record = {.ino = ino, .err = RFS_ERR_HOLD_LOST};
 
-	if (ino == LOSSES_ANY)
-		return (struct loss_record){
-			.number = losses->count,
-			.is_unreported = losses->unreported_changes > 0};
-	if (is_at(losses, index, ino))
-		return losses->records[index];
-	if (losses->range.number != 0 && ino >= losses->range.first_ino &&
-	    ino <= losses->range.last_ino)
-		return (struct loss_record){ino, losses->range.number, true,
-					    true};
-	return (struct loss_record){.ino = ino};
+	if (ino == LOSSES_ANY) {
+		record.number = losses->count;
+		record.is_unreported = losses->unreported_changes > 0 ||
+				       count_unheard(losses) > 0;
+	} else if (is_at(losses, index, ino)) {
+		record = losses->records[index];
+	} else if (is_in_range(losses, ino)) {
+		record.number = losses->range.number;
+		record.is_unreported = record.lacks_data = true;
+	}
+	return record;
 }
 
 static void widen_range(struct losses *losses, uint64_t first_ino,
@@ -170,116 +146,240 @@ static void put(struct losses *losses, struct loss_record record)
 	losses->records[index] = record;
 }
 
-/* --- changes --- */
-
-void losses_risk(struct losses *losses, struct loss_risk risk)
+static void update(struct losses *losses, struct loss_record record)
 {
-	const size_t count = losses->risk_count;
+	put(losses, record);
+	copy_records(losses);
+}
 
-	/* Consecutive writes take the room of one, as in the outbox. */
-	if (count > 0 && losses->risks[count - 1].ino == risk.ino &&
-	    losses->risks[count - 1].is_data == risk.is_data) {
-		losses->risks[count - 1] = risk;
-		return;
+static struct loss_record as_reported(struct loss_record record)
+{
+	record.is_unreported = record.is_unheard = false;
+	record.lacks_data = record.has_unknown_writer = false;
+	return record;
+}
+
+/* --- writers --- */
+
+/* The next writer of the inode, or of LOSSES_ANY, from *index on; or NULL. */
+static struct loss_writer *next_writer(const struct losses *losses,
+				       uint64_t ino, size_t *index)
+{
+	while (losses->writers != NULL && *index < losses->writers->used) {
+		struct loss_writer *writer = &losses->writers->list[(*index)++];
+
+		if (writer->ino != 0 &&
+		    (ino == LOSSES_ANY || writer->ino == ino))
+			return writer;
 	}
-	if (count == losses->risk_room) {
-		const size_t room = 2 * count + 64;
-		struct loss_risk *more =
-			realloc(losses->risks, room * sizeof(risk));
+	return NULL;
+}
 
-		if (more == NULL) {
-			losses->unlisted_change = risk.change;
-			copy_add_risk(losses, NULL);
-			return;
+/* False: there is no room. */
+static bool add_writer(struct losses *losses, uint64_t ino, int32_t process)
+{
+	if (losses->writers == NULL)
+		losses->writers = calloc(1, sizeof(*losses->writers));
+	struct loss_writers *writers = losses->writers;
+
+	if (writers == NULL)
+		return false;
+	size_t place = writers->used;
+
+	for (size_t i = place; i-- > 0;) {
+		if (writers->list[i].ino == 0)
+			place = i;
+		if (writers->list[i].ino == ino &&
+		    writers->list[i].process == process) {
+			place = i;
+			break;
 		}
-		losses->risks = more;
-		losses->risk_room = room;
 	}
-	losses->risks[losses->risk_count++] = risk;
-	copy_add_risk(losses, &risk);
+	if (place == LOSSES_WRITERS_MAX)
+		return false;
+	writers->list[place].process = process;
+	writers->list[place].holds_back = true;
+	writers->list[place].ino = ino;
+	writers->used = MAX(writers->used, place + 1);
+	return true;
 }
 
-void losses_commit(struct losses *losses, uint64_t change)
+void losses_reap(struct losses *losses, uint64_t ino,
+		 bool (*is_alive)(int32_t process))
 {
-	size_t safe = 0;
+	struct loss_writers *writers = losses->writers;
+	struct loss_writer *writer;
+	int32_t living = LOSSES_ANYBODY;
 
-	if (losses->unlisted_change <= change)
-		losses->unlisted_change = 0;
-	while (safe < losses->risk_count &&
-	       losses->risks[safe].change <= change)
-		safe++;
-	losses->risk_count -= safe;
-	if (safe > 0)
-		memmove(losses->risks, losses->risks + safe,
-			losses->risk_count * sizeof(*losses->risks));
-	copy_drop_risks(losses, safe);
+	for (size_t i = 0; (writer = next_writer(losses, ino, &i)) != NULL;) {
+		if (writer->process == living || is_alive(writer->process))
+			living = writer->process;
+		else
+			writer->ino = 0;
+	}
+	while (writers != NULL && writers->used > 0 &&
+	       writers->list[writers->used - 1].ino == 0)
+		writers->used--;
 }
 
-void losses_add(struct losses *losses, uint64_t change_count)
+/* --- a loss --- */
+
+static enum rfs_err err_of(enum rfs_err cause)
 {
-	CHECK(change_count > 0);
+	return cause == RFS_ERR_DQUOT || cause == RFS_ERR_NOSPC
+		       ? cause
+		       : RFS_ERR_HOLD_LOST;
+}
+
+void losses_add(struct losses *losses, const struct loss *loss)
+{
 	losses->count++;
-	losses->unreported_changes += change_count;
-	for (size_t i = 0; i < losses->risk_count; i++) {
-		const struct loss_risk *risk = &losses->risks[i];
-		struct loss_record record = get(losses, risk->ino);
+	losses->unreported_changes += loss->change_count;
+	for (size_t i = 0; i < loss->risk_count; i++) {
+		const struct loss_risk *risk = &loss->risks[i];
+		struct loss_record record = losses_get(losses, risk->ino);
 
 		record.number = losses->count;
+		record.age_sec = 0;
+		record.err = err_of(loss->cause);
 		record.is_unreported = true;
-		record.lacks_data |= risk->is_data;
+		record.is_unheard |= loss->change_count == 0;
+		record.lacks_data |= risk->is_data || risk->is_new_file;
+		if (risk->is_data &&
+		    (risk->writer == LOSSES_ANYBODY ||
+		     !add_writer(losses, risk->ino, risk->writer)))
+			record.has_unknown_writer = true;
 		put(losses, record);
 	}
-	if (losses->unlisted_change != 0) {
+	if (loss->has_unlisted) {
 		fold_records(losses);
 		widen_range(losses, 1, UINT64_MAX);
 	}
 	copy_records(losses);
-	losses_commit(losses, UINT64_MAX);
 }
 
-/* --- reports --- */
+/* --- descriptions --- */
 
-struct loss_cursor losses_open(const struct losses *losses, uint64_t ino)
+static bool stops_opener(const struct losses *losses,
+			 const struct loss_record *record, int32_t process)
 {
+	const bool is_held_back =
+		record->is_unreported && record->age_sec < LOSSES_HOLD_BACK_SEC;
+	const struct loss_writer *writer;
+	size_t i = 0;
+
+	if (record->ino == LOSSES_ANY || record->number == 0)
+		return false;
+	while ((writer = next_writer(losses, record->ino, &i)) != NULL)
+		if (writer->process == process ||
+		    (is_held_back && writer->holds_back))
+			return true;
+	return record->has_unknown_writer;
+}
+
+struct loss_cursor losses_open(const struct losses *losses, uint64_t ino,
+			       int32_t process)
+{
+	const struct loss_record record = losses_get(losses, ino);
+
 	return (struct loss_cursor){
 		.ino = ino,
 		.count = losses->count,
-		.inherits = get(losses, ino).is_unreported,
+		.stop = stops_opener(losses, &record, process) ? record.err
+							       : RFS_ERR_OK,
+		.inherits = record.is_unreported,
 	};
 }
 
-bool losses_since(const struct losses *losses, uint64_t ino, uint64_t count)
+/* True: the process was the last writer that had not been told. */
+static bool tell_writer(struct losses *losses, uint64_t ino,
+			enum loss_call call, int32_t process)
 {
-	return get(losses, ino).number > count;
+	struct loss_writer *writer;
+	bool is_told = false, has_others = false;
+
+	for (size_t i = 0; (writer = next_writer(losses, ino, &i)) != NULL;) {
+		if (writer->process != process) {
+			has_others = true;
+		} else if (call == LOSS_CLOSE) {
+			writer->holds_back = false;
+		} else {
+			writer->ino = 0;
+			is_told = true;
+		}
+	}
+	return is_told && !has_others;
 }
 
-enum rfs_err losses_check(const struct losses *losses,
-			  const struct loss_cursor *cursor)
+static void note_error(struct losses *losses, struct loss_record record,
+		       enum loss_call call, int32_t process)
 {
-	return losses_since(losses, cursor->ino, cursor->count)
-		       ? RFS_ERR_HOLD_LOST
-		       : RFS_ERR_OK;
+	if (record.ino == LOSSES_ANY) {
+		(void)losses_take_changes(losses);
+		(void)losses_take_files(losses);
+		return;
+	}
+	if (tell_writer(losses, record.ino, call, process) &&
+	    !record.has_unknown_writer)
+		record.lacks_data = false;
+	if (!record.is_unreported)
+		return;
+	record.is_unheard = false;
+	if (call == LOSS_USE)
+		record.has_unknown_writer = false;
+	update(losses, call == LOSS_SYNC ? as_reported(record) : record);
 }
 
-enum rfs_err losses_report(struct losses *losses, struct loss_cursor *cursor)
+enum rfs_err losses_check(struct losses *losses, struct loss_cursor *cursor,
+			  enum loss_call call, int32_t process)
 {
-	const uint64_t number = get(losses, cursor->ino).number;
-	const bool is_news = cursor->inherits || number > cursor->count;
+	const struct loss_record record = losses_get(losses, cursor->ino);
 
+	if (record.number > cursor->count) {
+		if (cursor->ino == LOSSES_ANY)
+			cursor->inherits = true;
+		else
+			cursor->stop = record.err;
+	}
 	cursor->count = losses->count;
-	cursor->inherits = false;
-	if (!is_news)
-		return RFS_ERR_OK;
-	if (cursor->ino == LOSSES_ANY)
-		(void)losses_report_all(losses);
-	else
-		put(losses,
-		    (struct loss_record){.ino = cursor->ino, .number = number});
-	copy_records(losses);
-	return RFS_ERR_HOLD_LOST;
+	enum rfs_err err = cursor->stop;
+
+	if (call == LOSS_SYNC && cursor->inherits) {
+		cursor->inherits = false;
+		err = record.err;
+	}
+	if (err != RFS_ERR_OK && call != LOSS_BACKGROUND)
+		note_error(losses, record, call, process);
+	return err;
 }
 
-uint64_t losses_report_all(struct losses *losses)
+enum rfs_err losses_rely_on(struct losses *losses, uint64_t ino, bool is_dir)
+{
+	struct loss_record record = losses_get(losses, ino);
+
+	if (!record.lacks_data)
+		return RFS_ERR_OK;
+	if (is_dir) {
+		record.lacks_data = false;
+		update(losses, record);
+	}
+	return record.err;
+}
+
+/* --- the end of a loss --- */
+
+void losses_emptied(struct losses *losses, uint64_t ino)
+{
+	const struct loss_record record = losses_get(losses, ino);
+	struct loss_writer *writer;
+
+	for (size_t i = 0; (writer = next_writer(losses, ino, &i)) != NULL;)
+		writer->ino = 0;
+	if (record.is_unreported)
+		update(losses, as_reported(record));
+}
+
+uint64_t losses_take_changes(struct losses *losses)
 {
 	const uint64_t change_count = losses->unreported_changes;
 
@@ -288,19 +388,33 @@ uint64_t losses_report_all(struct losses *losses)
 	return change_count;
 }
 
-bool losses_lacks_data(const struct losses *losses, uint64_t ino)
+unsigned int losses_take_files(struct losses *losses)
 {
-	return get(losses, ino).lacks_data;
+	const unsigned int count = count_unheard(losses);
+
+	for (size_t i = 0; i < losses->record_count; i++)
+		losses->records[i].is_unheard = false;
+	copy_records(losses);
+	return count;
 }
 
-void losses_emptied(struct losses *losses, uint64_t ino)
+void losses_age(struct losses *losses, uint32_t seconds,
+		bool (*stops_any)(void *ctx, uint64_t ino), void *ctx)
 {
-	struct loss_record record = get(losses, ino);
+	size_t kept = 0;
 
-	if (!record.lacks_data)
+	for (size_t i = 0; i < losses->record_count; i++) {
+		struct loss_record record = losses->records[i];
+
+		record.age_sec += seconds;
+		if (record.is_unreported || is_in_range(losses, record.ino) ||
+		    stops_any(ctx, record.ino) ||
+		    next_writer(losses, record.ino, &(size_t){0}) != NULL)
+			losses->records[kept++] = record;
+	}
+	if (kept == losses->record_count)
 		return;
-	record.lacks_data = false;
-	put(losses, record);
+	losses->record_count = kept;
 	copy_records(losses);
 }
 
@@ -324,31 +438,19 @@ static void load_records(struct losses *losses,
 			.ino = image->records[i].ino,
 			.number = image->records[i].number,
 			.is_unreported = image->records[i].is_unreported != 0,
+			.is_unheard = image->records[i].is_unheard != 0,
+			.has_unknown_writer =
+				image->records[i].has_unknown_writer != 0,
+			.err = err_of((enum rfs_err)image->records[i].err),
 			.lacks_data = image->records[i].lacks_data != 0,
 		};
 }
 
-uint64_t losses_attach(struct losses *losses, struct losses_copy *copy)
+void losses_attach(struct losses *losses, struct losses_copy *copy,
+		   struct loss_writers *writers)
 {
-	const uint64_t first = (uint32_t)copy->ring;
-	const uint64_t count = copy->ring >> COUNT_SHIFT;
-	const uint64_t lost_count = count + copy->has_unlisted;
-
+	CHECK(losses->count == 0);
 	load_records(losses, &copy->images[copy->image_index]);
-	for (uint64_t i = 0; i < count; i++) {
-		const uint64_t index = (first + i) % LOSSES_COPY_RISKS_MAX;
-
-		losses_risk(losses,
-			    (struct loss_risk){
-				    .ino = copy->risks[index].ino,
-				    .change = 1,
-				    .is_data = copy->risks[index].is_data,
-			    });
-	}
-	if (copy->has_unlisted)
-		losses->unlisted_change = 1;
 	losses->copy = copy;
-	if (lost_count > 0)
-		losses_add(losses, lost_count);
-	return lost_count;
+	losses->writers = writers;
 }

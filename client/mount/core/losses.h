@@ -1,14 +1,17 @@
-/* Which files and directories have lost held changes, and who has been told
- * (rule H9 of SAFETY.md).
+/* Which inodes have lost changes that programs had an answer for, and which
+ * open file descriptions that stops (rule F11 of SAFETY.md).
  *
- * The rules are those of errseq.h, for each inode: the fsync of a description
- * fails once if the description was open at the loss, or if it was opened
- * before any fsync of that inode had reported the loss. A record does not
- * depend on the kernel's memory of the inode.
+ * A description is stopped until it is closed if
+ *  - it was open at a loss of its inode, or
+ *  - its opener has lost writes to that inode, and has had no error since, or
+ *  - another such writer still holds the file back: programs of several
+ *    processes rely on each other's writes.
+ * Any other description fails one fsync, if no fsync had reported the loss when
+ * it was opened.
  *
  * At most LOSSES_RECORDS_MAX inodes have a record. When the table is full, all
  * records are replaced by the range of their inode numbers, and every inode in
- * that range counts as having an unreported loss. So an fsync may fail without
+ * that range counts as having an unreported loss. So a call may fail without
  * need, but no loss is forgotten.
  *
  * Pure; one thread at a time. All zero is the empty state.
@@ -23,25 +26,57 @@
 #include "common/err.h"
 
 #define LOSSES_RECORDS_MAX 16384u
-/* In place of an inode: the whole mount, which suffers every loss. */
+#define LOSSES_WRITERS_MAX 4096u /* further ones count as LOSSES_ANYBODY */
+/* In place of an inode: the whole mount. It reports every loss once, as
+ * syncfs(2) does, and is never stopped. */
 #define LOSSES_ANY 0u
+/* In place of a process id: it is not known. */
+#define LOSSES_ANYBODY 0
+/* An idle writer holds a file back for this long. PostgreSQL syncs its files
+ * every 300 s by default. */
+#define LOSSES_HOLD_BACK_SEC 900u
 
-struct loss_record {
-	uint64_t ino;
-	uint64_t number; /* of its latest loss, from 1; 0: none */
-	bool is_unreported;
-	bool lacks_data; /* writes are lost; false after a report */
-};
-
-/* A held change of one inode that the cluster does not have yet. */
+/* A change of one inode that the cluster does not have. */
 struct loss_risk {
 	uint64_t ino;
 	uint64_t change;
 	bool is_data;
+	bool is_new_file; /* the inode is that file, or its directory */
+	int32_t writer;	  /* of data */
+};
+
+struct loss {
+	struct loss_risk *risks;
+	size_t risk_count;
+	bool has_unlisted;     /* any other inode may have suffered too */
+	uint64_t change_count; /* of delegated changes; 0: cached writes */
+	enum rfs_err cause;
+};
+
+struct loss_record {
+	uint64_t ino;
+	uint64_t number; /* of its latest loss, from 1; 0: none */
+	uint32_t age_sec;
+	enum rfs_err err;   /* DQUOT, NOSPC or HOLD_LOST */
+	bool is_unreported; /* by fsync; the other flags imply this one */
+	bool is_unheard;    /* of cached writes: not even close has failed */
+	bool lacks_data;    /* of a directory: it lacks a new file */
+	bool has_unknown_writer;
+};
+
+/* Processes that have lost writes, and have had no error since. The layout is
+ * part of base/mountstate.h, and is valid after each single store. */
+struct loss_writers {
+	_Atomic uint64_t used; /* later entries are free */
+	struct loss_writer {
+		_Atomic uint64_t ino; /* 0: free */
+		int32_t process;
+		uint32_t holds_back;
+	} list[LOSSES_WRITERS_MAX];
 };
 
 struct losses {
-	uint64_t count;
+	_Atomic uint64_t count;	     /* any thread may read it */
 	uint64_t unreported_changes; /* to LOSSES_ANY */
 
 	struct loss_record *records; /* sorted by inode; NULL before a loss */
@@ -51,62 +86,69 @@ struct losses {
 		uint64_t number; /* 0: there is no range */
 	} range;
 
-	/* Oldest first. The limit of the outbox also limits these. */
-	struct loss_risk *risks;
-	size_t risk_count, risk_room;
-	uint64_t unlisted_change; /* the last one that found no memory */
-
-	struct losses_copy *copy; /* losses_copy.h; NULL: none */
+	struct loss_writers *writers; /* owned unless there is a copy */
+	struct losses_copy *copy;     /* losses_copy.h; NULL: none */
 };
 
-/* The losses that one open file description has seen. */
+/* The state of one open file description. */
 struct loss_cursor {
 	uint64_t ino;
-	uint64_t count; /* of losses, at the open or at the last fsync */
-	bool inherits;	/* an earlier loss was unreported at the open */
+	uint64_t count;	   /* of losses that `stop` takes into account */
+	enum rfs_err stop; /* not OK: every call fails with it */
+	bool inherits;	   /* an earlier loss was unreported at the open */
+};
+
+/* Calls differ in what their error proves. */
+enum loss_call {
+	LOSS_BACKGROUND, /* no program gets the result */
+	LOSS_CLOSE,	 /* exit(2), execve(2) and dup2(2) discard it */
+	LOSS_USE,	 /* read, write, seek and their like */
+	LOSS_SYNC,
 };
 
 void losses_fini(struct losses *losses);
 
-/* Loads the copy into empty losses, and keeps it current from now on. Returns
- * how many changes were still at risk; they are lost now. */
-uint64_t losses_attach(struct losses *losses, struct losses_copy *copy);
+/* Loads the copy into empty losses, and keeps both arguments current. */
+void losses_attach(struct losses *losses, struct losses_copy *copy,
+		   struct loss_writers *writers);
 
-/* --- changes --- */
+void losses_add(struct losses *losses, const struct loss *loss);
+struct loss_record losses_get(const struct losses *losses, uint64_t ino);
 
-/* Note a held change. The numbers of changes must not decrease. */
-void losses_risk(struct losses *losses, struct loss_risk risk);
+/* --- descriptions --- */
 
-/* The cluster has all changes up to this one. */
-void losses_commit(struct losses *losses, uint64_t change);
+struct loss_cursor losses_open(const struct losses *losses, uint64_t ino,
+			       int32_t process);
 
-/* All other changes are lost; change_count is their number, for messages. */
-void losses_add(struct losses *losses, uint64_t change_count);
+/* The error that this call of the process gets, or OK. */
+enum rfs_err losses_check(struct losses *losses, struct loss_cursor *cursor,
+			  enum loss_call call, int32_t process);
 
-/* --- reports --- */
+/* --- names --- */
 
-struct loss_cursor losses_open(const struct losses *losses, uint64_t ino);
+/* The error for a change of names that relies on the inode's content. A
+ * directory fails only once, because few programs would ever sync it. */
+RFS_MUST_USE enum rfs_err losses_rely_on(struct losses *losses, uint64_t ino,
+					 bool is_dir);
 
-/* Has the inode suffered a loss since there were `count` losses? */
-bool losses_since(const struct losses *losses, uint64_t ino, uint64_t count);
+/* --- the end of a loss --- */
 
-/* For write and close. HOLD_LOST: the description was open at a loss of its
- * inode, and its fsync has not reported that. */
-RFS_MUST_USE enum rfs_err losses_check(const struct losses *losses,
-				       const struct loss_cursor *cursor);
-
-/* For fsync: report a loss, once. HOLD_LOST. */
-RFS_MUST_USE enum rfs_err losses_report(struct losses *losses,
-					struct loss_cursor *cursor);
-
-/* For unmount: report to LOSSES_ANY. Returns how many changes were lost since
- * the last such report. */
-uint64_t losses_report_all(struct losses *losses);
-
-/* Has the file lost writes that no fsync has reported? */
-bool losses_lacks_data(const struct losses *losses, uint64_t ino);
-
-/* The file was emptied, so it no longer lacks the lost writes. */
+/* The file was emptied or is gone, so it no longer lacks the lost writes. */
 void losses_emptied(struct losses *losses, uint64_t ino);
+
+/* For unmount: these two report to LOSSES_ANY. They return how many delegated
+ * changes were lost, and how many files have lost cached writes unheard.
+ */
+uint64_t losses_take_changes(struct losses *losses);
+unsigned int losses_take_files(struct losses *losses);
+
+/* Forgets the writers of the inode, or of LOSSES_ANY, that have ended. */
+void losses_reap(struct losses *losses, uint64_t ino,
+		 bool (*is_alive)(int32_t process));
+
+/* Time has passed, and each open description has had a check since the latest
+ * loss. Forgets the reported losses that stop no description. */
+void losses_age(struct losses *losses, uint32_t seconds,
+		bool (*stops_any)(void *ctx, uint64_t ino), void *ctx);
 
 #endif

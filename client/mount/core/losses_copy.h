@@ -1,6 +1,6 @@
-/* A copy of struct losses in memory that outlives the process (rule P3,
- * RESTART.md). It is valid after each single store. Its layout is part of
- * base/mountstate.h. */
+/* A copy of struct losses and struct risks in memory that outlives the process
+ * (rule P3, RESTART.md). It is valid after each single store. Its layout is
+ * part of base/mountstate.h. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_LOSSES_COPY_H
 #define RAFTFS_CLIENT_MOUNT_CORE_LOSSES_COPY_H
 
@@ -18,7 +18,11 @@ struct losses_image {
 	struct {
 		uint64_t ino;
 		uint64_t number;
-		uint32_t is_unreported;
+		/* Release 0.10.0 reads these four as one flag. */
+		uint8_t is_unreported;
+		uint8_t is_unheard;
+		uint8_t has_unknown_writer;
+		uint8_t err;
 		uint32_t lacks_data;
 	} records[LOSSES_RECORDS_MAX];
 };
@@ -34,7 +38,10 @@ struct losses_copy {
 	_Atomic uint64_t has_unlisted; /* any inode may be at risk */
 	struct {
 		uint64_t ino;
-		uint64_t is_data;
+		/* Release 0.10.0 reads these three as one flag. */
+		uint16_t is_data;
+		uint16_t is_new_file;
+		int32_t writer;
 	} risks[LOSSES_COPY_RISKS_MAX];
 };
 

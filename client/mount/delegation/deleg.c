@@ -235,7 +235,7 @@ uint64_t deleg_attach_losses(struct deleg_state *deleg,
 			     struct losses_copy *copy)
 {
 	deleg_state_lock(deleg);
-	const uint64_t lost_count = losses_attach(&deleg->core.losses, copy);
+	const uint64_t lost_count = risks_attach(&deleg->core.risks, copy);
 
 	deleg_state_unlock(deleg);
 	return lost_count;
@@ -246,7 +246,7 @@ bool deleg_finish(struct deleg_state *deleg)
 	struct deleg_core *core = &deleg->core;
 
 	deleg_state_lock(deleg);
-	const uint64_t loss_count = core->losses.count;
+	const uint64_t loss_count = core->risks.loss_count;
 
 	deleg_core_stop(core);
 	const uint64_t last = deleg_core_sync(core);
@@ -254,7 +254,7 @@ bool deleg_finish(struct deleg_state *deleg)
 	/* The batch under way ends by its own time limit. */
 	while (!deleg_core_is_settled(core, last))
 		(void)deleg_state_wait(deleg, INT64_MAX);
-	const bool sent = core->losses.count == loss_count;
+	const bool sent = core->risks.loss_count == loss_count;
 
 	deleg_state_unlock(deleg);
 	return sent;
@@ -264,7 +264,7 @@ void deleg_stop(struct deleg_state *deleg)
 {
 	if (deleg->is_enabled)
 		stop_threads(deleg);
-	losses_fini(&deleg->core.losses);
+	risks_fini(&deleg->core.risks);
 }
 
 /* --- changes --- */
@@ -360,11 +360,11 @@ void deleg_leave(struct deleg_state *deleg)
 }
 
 bool deleg_write(struct deleg_state *deleg, const struct command *write,
-		 enum rfs_err *err)
+		 pid_t writer, enum rfs_err *err)
 {
 	if (!deleg->is_enabled)
 		return false;
-	struct deleg_core_change change = {.command = write};
+	struct deleg_core_change change = {.command = write, .writer = writer};
 
 	for (;;) {
 		deleg_state_lock(deleg);
@@ -595,78 +595,4 @@ bool deleg_lend(struct deleg_state *deleg, bool renew_only,
 	}
 	deleg_state_unlock(deleg);
 	return lends;
-}
-
-/* --- lost changes --- */
-
-struct loss_cursor deleg_open_cursor(struct deleg_state *deleg, uint64_t ino)
-{
-	if (!deleg->is_enabled)
-		return (struct loss_cursor){.ino = ino};
-	deleg_state_lock(deleg);
-	const struct loss_cursor cursor = losses_open(&deleg->core.losses, ino);
-
-	deleg_state_unlock(deleg);
-	return cursor;
-}
-
-enum rfs_err deleg_report(struct deleg_state *deleg, struct loss_cursor *cursor)
-{
-	if (!deleg->is_enabled)
-		return RFS_ERR_OK;
-	deleg_state_lock(deleg);
-	const enum rfs_err err = losses_report(&deleg->core.losses, cursor);
-
-	deleg_state_unlock(deleg);
-	return err;
-}
-
-enum rfs_err deleg_check(struct deleg_state *deleg,
-			 const struct loss_cursor *cursor)
-{
-	if (!deleg->is_enabled)
-		return RFS_ERR_OK;
-	deleg_state_lock(deleg);
-	const enum rfs_err err = losses_check(&deleg->core.losses, cursor);
-
-	deleg_state_unlock(deleg);
-	return err;
-}
-
-void deleg_emptied(struct deleg_state *deleg, uint64_t ino)
-{
-	if (!deleg->is_enabled)
-		return;
-	deleg_state_lock(deleg);
-	losses_emptied(&deleg->core.losses, ino);
-	deleg_state_unlock(deleg);
-}
-
-uint64_t deleg_take_lost(struct deleg_state *deleg)
-{
-	deleg_state_lock(deleg);
-	const uint64_t lost = losses_report_all(&deleg->core.losses);
-
-	deleg_state_unlock(deleg);
-	return lost;
-}
-
-enum rfs_err deleg_may_rename(struct deleg_state *deleg, uint64_t dir,
-			      const char *name)
-{
-	struct raftfs_attr attr;
-	enum rfs_err err;
-
-	if (deleg_open_cursor(deleg, LOSSES_ANY).count == 0)
-		return RFS_ERR_OK;
-	if (!deleg_lookup(deleg, dir, name, &attr, &err))
-		err = cache_lookup(deleg->cache, dir, name, &attr);
-	if (err != RFS_ERR_OK || !S_ISREG(attr.mode))
-		return err;
-	deleg_state_lock(deleg);
-	const bool lacks_data =
-		losses_lacks_data(&deleg->core.losses, attr.ino);
-
-	deleg_state_unlock(deleg);
-	return lacks_data ? RFS_ERR_HOLD_LOST : RFS_ERR_OK;
 }

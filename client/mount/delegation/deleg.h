@@ -29,7 +29,7 @@ bool deleg_give_up(struct deleg_state *deleg);
 /* Has the cluster no delegation of this mount, and is none being taken? */
 bool deleg_is_idle(struct deleg_state *deleg);
 
-/* As losses_attach(). */
+/* As risks_attach(). */
 uint64_t deleg_attach_losses(struct deleg_state *deleg,
 			     struct losses_copy *copy);
 
@@ -47,7 +47,7 @@ void deleg_leave(struct deleg_state *deleg);
 
 /* A COMMAND_WRITE. False: it goes outside; there is nothing to leave. */
 bool deleg_write(struct deleg_state *deleg, const struct command *write,
-		 enum rfs_err *err);
+		 pid_t writer, enum rfs_err *err);
 
 /* Something that only the cluster can do is going to happen to the inode. */
 void deleg_send_away(struct deleg_state *deleg, uint64_t ino);
@@ -88,22 +88,7 @@ bool deleg_lend(struct deleg_state *deleg, bool renew_only,
 		struct raftfs_attr *attr);
 
 /* Wait until everything done so far is in the cluster, or lost: to confirm it
- * to a program, call deleg_report() afterwards. TIMEDOUT. */
+ * to a program, call stops_check() afterwards. TIMEDOUT. */
 RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg);
-
-/* The calls of core/losses.h, under the lock. deleg_report() is for fsync, and
- * deleg_check() for write and close. HOLD_LOST. */
-struct loss_cursor deleg_open_cursor(struct deleg_state *deleg, uint64_t ino);
-RFS_MUST_USE enum rfs_err deleg_report(struct deleg_state *deleg,
-				       struct loss_cursor *cursor);
-RFS_MUST_USE enum rfs_err deleg_check(struct deleg_state *deleg,
-				      const struct loss_cursor *cursor);
-void deleg_emptied(struct deleg_state *deleg, uint64_t ino);
-uint64_t deleg_take_lost(struct deleg_state *deleg);
-
-/* Before a rename. HOLD_LOST: the file with this name has lost writes, and no
- * fsync has reported that. It must not take the place of a sound file. */
-RFS_MUST_USE enum rfs_err deleg_may_rename(struct deleg_state *deleg,
-					   uint64_t dir, const char *name);
 
 #endif

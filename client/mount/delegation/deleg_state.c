@@ -17,6 +17,11 @@ static void on_changed(void *lent, uint64_t ino)
 	dir_attr_leases_changed(lent, ino);
 }
 
+static void on_lost(void *stops, const struct loss *loss)
+{
+	stops_add(stops, loss);
+}
+
 void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 		      struct files *files, int64_t commit_ns)
 {
@@ -37,6 +42,8 @@ void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 		deleg->core.is_remote ? 0 : BACKGROUND_BYTES;
 	deleg->core.changed = on_changed;
 	deleg->core.changed_ctx = &deleg->lent;
+	deleg->core.risks.lost = on_lost;
+	deleg->core.risks.lost_ctx = &files->stops;
 }
 
 struct deleg_core_now deleg_state_now(struct deleg_state *deleg)

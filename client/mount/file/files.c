@@ -11,6 +11,7 @@
 #include "common/units.h"
 
 #define LAST_TRY_NS (10 * NS_PER_MS) /* when another file had no answer */
+#define SEARCH_MAX  256u	     /* files; with more, a lookup is cheaper */
 
 static flush_run write_back;
 
@@ -18,6 +19,7 @@ void files_init(struct files *files, struct inodes *inodes)
 {
 	*files = (struct files){.inodes = inodes};
 	pthread_mutex_init(&files->lock, NULL);
+	stops_init(&files->stops);
 	flush_queue_init(&files->flushes);
 	flush_queue_serve(&files->flushes, FLUSH_DATA, write_back, files);
 }
@@ -25,45 +27,52 @@ void files_init(struct files *files, struct inodes *inodes)
 void files_fini(struct files *files)
 {
 	CHECK(files->count == 0);
+	stops_fini(&files->stops);
 	table_fini(&files->by_ino);
 }
 
+/* --- losses --- */
+
+static void begin_write(struct file *file, pid_t process)
+{
+	struct file_writers *writers = &file->writers;
+	unsigned int i = 0;
+
+	pthread_mutex_lock(&writers->lock);
+	if (writers->busy++ == 0 && write_cache_since(&file->cache) == 0)
+		writers->count = 0;
+	while (i < writers->count && writers->list[i] != process)
+		i++;
+	if (i == writers->count && i < FILES_WRITERS_MAX) {
+		writers->list[i] =
+			i + 1 < FILES_WRITERS_MAX ? process : LOSSES_ANYBODY;
+		writers->count++;
+	}
+	pthread_mutex_unlock(&writers->lock);
+}
+
+static void on_lost(void *ctx, uint64_t ino, enum rfs_err err)
+{
+	struct file *file = ctx;
+	struct loss_risk risks[FILES_WRITERS_MAX];
+	const unsigned int count = file->writers.count;
+	const struct loss loss = {.risks = risks,
+				  .risk_count = count > 0 ? count : 1,
+				  .cause = err};
+
+	for (size_t i = 0; i < loss.risk_count; i++)
+		risks[i] = (struct loss_risk){.ino = ino,
+					      .is_data = true,
+					      .writer = file->writers.list[i]};
+	if (!stops_has_loss(file->stops, ino))
+		log_warn("inode %llu: data could not be written back: %s: %s",
+			 (unsigned long long)ino, rfs_err_text(err),
+			 raftfs_reason());
+	file->loss_count++;
+	stops_add(file->stops, &loss);
+}
+
 /* --- the table --- */
-
-static bool has_untold(const struct file *file)
-{
-	const struct errseq *failures = &file->cache.failures;
-
-	return errseq_begin(failures) != failures->count;
-}
-
-static void keep_untold(struct files *files, const struct file *file)
-{
-	struct inodes_entry *entry =
-		has_untold(file) ? inodes_lock(files->inodes, file->ino) : NULL;
-
-	if (entry == NULL)
-		return;
-	inodes_set_untold(entry, file->cache.failures.last);
-	inodes_unlock(files->inodes, entry);
-}
-
-/* The file's record has the failure before the inode's record loses it. */
-static void take_over_untold(struct files *files, struct file *file)
-{
-	struct mountstate_file *saved = mountstate_take(MOUNTSTATE_FILE);
-	struct inodes_entry *entry = inodes_lock(files->inodes, file->ino);
-
-	if (entry != NULL)
-		errseq_add(&file->cache.failures, (enum rfs_err)entry->untold);
-	(void)write_cache_attach(&file->cache, saved);
-	if (entry == NULL)
-		return;
-	inodes_set_untold(entry, RFS_ERR_OK);
-	inodes_unlock(files->inodes, entry);
-	file->forgotten = file->cache.failures.count;
-	file->reported = file->cache.failures.count;
-}
 
 static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino)
 {
@@ -80,6 +89,11 @@ static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino)
 	file->flush.key = ino;
 	pthread_mutex_init(&file->lock, NULL);
 	write_cache_init(&file->cache, fs, ino);
+	file->cache.lost = on_lost;
+	file->cache.lost_ctx = file;
+	file->stops = &files->stops;
+	pthread_mutex_init(&file->writers.lock, NULL);
+	file->writers.count = 1; /* LOSSES_ANYBODY, for data from a crash */
 	files->count++;
 	return file;
 }
@@ -95,7 +109,8 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 	struct file *file = table_find(&files->by_ino, ino);
 
 	if (file == NULL && (file = add(files, fs, ino)) != NULL)
-		take_over_untold(files, file);
+		(void)write_cache_attach(&file->cache,
+					 mountstate_take(MOUNTSTATE_FILE));
 	if (file != NULL && file->opens++ == 0)
 		file->cache.seen_index = seen_index;
 	handle->number = ++files->handles_made;
@@ -105,7 +120,6 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 		return NULL;
 	}
 	handle->file = file;
-	write_cache_tell_from_now(&file->cache, &handle->told);
 	return handle;
 }
 
@@ -115,16 +129,9 @@ static void destroy(struct raftfs *fs, struct file *file)
 	if (file->pinned)
 		(void)!raftfs_unpin(fs, file->ino);
 	write_cache_fini(&file->cache);
+	pthread_mutex_destroy(&file->writers.lock);
 	pthread_mutex_destroy(&file->lock);
 	free(file);
-}
-
-/* True: the file had a failure that is reported only now. */
-static bool take_unreported(struct file *file)
-{
-	const uint64_t failures = write_cache_failures(&file->cache);
-
-	return atomic_exchange(&file->reported, failures) != failures;
 }
 
 /* Under files->lock: out of the table when nobody has it any more. */
@@ -135,28 +142,8 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 	table_remove(&files->by_ino, file);
 	files->count--;
 	flush_queue_remove(&files->flushes, &file->flush);
-	keep_untold(files, file);
 	mountstate_give(MOUNTSTATE_FILE, file->cache.saved);
-	files->unreported += take_unreported(file);
 	return true;
-}
-
-static void forget_unwritten(struct files *files, struct file *file)
-{
-	uint64_t failures = write_cache_failures(&file->cache);
-
-	if (file->forgotten == failures)
-		return;
-	if (files->forget_pages != NULL)
-		files->forget_pages(files->forget_ctx, file->ino);
-	file->forgotten = failures;
-}
-
-bool files_show_unwritten(struct handle *handle)
-{
-	struct file *file = handle->file;
-
-	return file->forgotten != write_cache_failures(&file->cache);
 }
 
 /* The write of what waits comes before the file leaves the table: a look from
@@ -166,7 +153,6 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 	struct file *file = handle->file;
 
 	(void)write_cache_drain(&file->cache);
-	forget_unwritten(files, file);
 	pthread_mutex_lock(&files->lock);
 	CHECK(file->opens > 0);
 	file->opens--;
@@ -234,11 +220,9 @@ static void unuse(struct files *files, struct file *file)
 
 /* --- writing back --- */
 
-/* After a failure the kernel's pages are dropped at once. INT64_MAX: never. */
+/* INT64_MAX: never. */
 static int64_t due_raw_ns(struct file *file)
 {
-	if (write_cache_failures(&file->cache) != file->forgotten)
-		return 0;
 	const int64_t due_ns =
 		write_cache_due_raw_ns(&file->cache, FILES_DELAY_NS);
 
@@ -275,33 +259,22 @@ static void write_back(void *ctx, const uint64_t *inos, size_t count)
 		if (due[i] == NULL)
 			continue;
 		write_cache_settle(&due[i]->cache);
-		forget_unwritten(files, due[i]);
 		queue_flush(files, due[i]);
 		unuse(files, due[i]);
 	}
 }
 
 enum rfs_err files_write(struct files *files, struct handle *handle,
-			 const struct write_cache_write *write)
+			 pid_t process, const struct write_cache_write *write)
 {
 	struct file *file = handle->file;
-	enum rfs_err err =
-		write_cache_write(&file->cache, &handle->told, write);
 
+	begin_write(file, process);
+	const enum rfs_err err = write_cache_write(&file->cache, write);
+
+	file->writers.busy--;
 	if (!file->flush.is_queued)
 		queue_flush(files, file);
-	return err;
-}
-
-enum rfs_err files_report(struct files *files, struct handle *handle, bool take)
-{
-	struct file *file = handle->file;
-	enum rfs_err err =
-		write_cache_report(&file->cache, &handle->told, take);
-
-	if (err != RFS_ERR_OK)
-		(void)take_unreported(file);
-	forget_unwritten(files, file);
 	return err;
 }
 
@@ -346,6 +319,20 @@ bool files_has_dirty(struct files *files, uint64_t ino)
 	return waits;
 }
 
+bool files_may_have_dirty(struct files *files)
+{
+	struct file *file;
+	bool found = false;
+
+	if (files->count > SEARCH_MAX)
+		return true;
+	pthread_mutex_lock(&files->lock);
+	table_for_each (&files->by_ino, file)
+		found = found || write_cache_since(&file->cache) != 0;
+	pthread_mutex_unlock(&files->lock);
+	return found;
+}
+
 bool files_is_read_back(struct files *files, uint64_t ino)
 {
 	struct file *file = use(files, ino);
@@ -369,7 +356,6 @@ void files_send_stamps(struct files *files, uint64_t ino)
 	unuse(files, file);
 }
 
-/* After a failure, files_show() must first drop the kernel's pages (F11). */
 bool files_view(struct files *files, uint64_t ino,
 		struct write_cache_view *view)
 {
@@ -379,9 +365,7 @@ bool files_view(struct files *files, uint64_t ino,
 		return false;
 	if (!file->cache.sends_stamps) /* opened again under the delegation */
 		write_cache_send_stamps(&file->cache);
-	const bool shows =
-		file->forgotten == write_cache_failures(&file->cache) &&
-		write_cache_view(&file->cache, view);
+	const bool shows = write_cache_view(&file->cache, view);
 
 	unuse(files, file);
 	return shows;
@@ -430,18 +414,6 @@ bool files_set_late(struct files *files, uint64_t ino,
 	return waits;
 }
 
-void files_show(struct files *files, uint64_t ino)
-{
-	struct file *file = use(files, ino);
-
-	if (file == NULL)
-		return;
-	if (write_cache_since(&file->cache) != 0)
-		(void)write_cache_drain(&file->cache);
-	forget_unwritten(files, file);
-	unuse(files, file);
-}
-
 static bool is_no_answer(enum rfs_err err)
 {
 	return err == RFS_ERR_UNKNOWN || err == RFS_ERR_TIMEDOUT ||
@@ -454,7 +426,6 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 	uint64_t *inos;
 	const size_t count = files_list(files, &inos);
 	bool answered = true;
-	unsigned int found = 0;
 
 	if (inos == NULL) {
 		if (lost != NULL)
@@ -474,14 +445,11 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 			answered = false;
 		if (!answered && ending)
 			raftfs_set_timeout(file->cache.fs, LAST_TRY_NS);
-		/* A flush may have come from a child that knows no writes. */
-		found += lost != NULL && (take_unreported(file) ||
-					  (ending && has_untold(file)));
 		unuse(files, file);
 	}
 	free(inos);
 	if (lost != NULL)
-		*lost = found + atomic_exchange(&files->unreported, 0);
+		*lost = stops_take_files(&files->stops);
 	return answered;
 }
 
@@ -630,14 +598,12 @@ unsigned int files_resume(struct files *files, struct raftfs *fs,
 
 		CHECK(file != NULL);
 		file->users = 1;
-		file->reported = record->failure_count;
 		lost_count += write_cache_attach(&file->cache, record);
 		note_pinned(file, keeps_pins && record->is_pinned);
 	}
 	return lost_count;
 }
 
-/* The kernel's pages of a file with a failure may show data that is lost. */
 void files_end_resume(struct files *files)
 {
 	uint64_t *inos;

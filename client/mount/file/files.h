@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "client/mount/core/losses.h"
+#include "client/mount/file/stops.h"
 #include "client/mount/file/write_cache.h"
 #include "client/mount/file/headroom.h"
 #include "client/mount/cache/inodes.h"
@@ -17,6 +17,16 @@
 /* Written data waits this long at most before it is sent: half of the second
  * that is promised, the rest is for the cluster. */
 #define FILES_DELAY_NS INT64_C(500000000)
+
+#define FILES_WRITERS_MAX 64u /* further ones count as LOSSES_ANYBODY */
+
+/* The processes that have written since the file was last clean. */
+struct file_writers {
+	pthread_mutex_t lock;	   /* for changes of the list */
+	_Atomic unsigned int busy; /* writes under way */
+	_Atomic unsigned int count;
+	_Atomic pid_t list[FILES_WRITERS_MAX];
+};
 
 /* One open inode; all its descriptions share it. */
 struct file {
@@ -29,10 +39,11 @@ struct file {
 	struct flush_item flush;
 	struct write_cache cache;
 	struct headroom headroom;
-	_Atomic uint64_t forgotten; /* failures whose pages are dropped */
-	_Atomic uint64_t reported;  /* those that a program or unmount heard */
-	pthread_mutex_t lock;	    /* the rest */
-	bool pinned;		    /* it has no name any more */
+	struct stops *stops;
+	struct file_writers writers;
+	_Atomic uint64_t loss_count;
+	pthread_mutex_t lock; /* the rest */
+	bool pinned;	      /* it has no name any more */
 };
 
 /* One open file description (open(2)): the object of a handle (opens.h). */
@@ -46,8 +57,6 @@ struct handle {
 	bool direct;	 /* opened with direct_io */
 	bool writable;	 /* only then close(2) tells of failed writes */
 	bool readable;	 /* counted in file.readers */
-	struct write_cache_told told;
-	struct loss_cursor losses; /* of held changes */
 };
 
 struct files {
@@ -57,8 +66,7 @@ struct files {
 	_Atomic unsigned int count;
 	uint64_t handles_made; /* under lock */
 
-	/* Closed files in which a write failed after the last flush. */
-	_Atomic unsigned int unreported;
+	struct stops stops;
 	/* How many requests of killed programs have left writes in flight, and
 	 * how many of those a later commit has covered (F33). */
 	_Atomic uint64_t left_count, left_committed;
@@ -81,8 +89,7 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 			  uint64_t seen_index);
 
 /* One description less. After the last: what waits is written, the pin is given
- * back, the file is gone. A failure that no fsync has told of stays with the
- * inode for the next open. */
+ * back, the file is gone. */
 void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 
 /* The same by a handle of opens.h, which ends too. */
@@ -98,18 +105,10 @@ void files_end_resume(struct files *files);
 /* May the kernel have more of an append to any file? */
 bool files_have_open_record(struct files *files);
 
-/* The kernel may hold pages that show data which could not be written. */
-bool files_show_unwritten(struct handle *handle);
-
 /* As write_cache_write(); what waits is written back after FILES_DELAY_NS. */
 RFS_MUST_USE enum rfs_err files_write(struct files *files,
-				      struct handle *handle,
+				      struct handle *handle, pid_t process,
 				      const struct write_cache_write *write);
-
-/* As write_cache_report(): for fsync (take) and flush. Before it tells of a
- * failure the kernel has dropped what could not be written. */
-RFS_MUST_USE enum rfs_err files_report(struct files *files,
-				       struct handle *handle, bool take);
 
 /* If ino is open here, write what waits in it. *wrote: there was something.
  * Returns a failure that came to light; each description is told as well. */
@@ -127,6 +126,9 @@ void files_announce(struct files *files, uint64_t ino, pid_t thread);
 
 /* Does data wait in ino? */
 bool files_has_dirty(struct files *files, uint64_t ino);
+
+/* False: no data waits in any file. */
+bool files_may_have_dirty(struct files *files);
 
 /* Counts a read of ino if data waits in it. True: data waits, and this is not
  * the first such read. Many programs call fstat(2) once before they close a
@@ -148,12 +150,6 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 /* write_cache_set_late(), if ino is open. */
 bool files_set_late(struct files *files, uint64_t ino,
 		    const struct change_set *set, struct raftfs_attr *attr);
-
-/* files_drain() for getattr, which the kernel sends before a read from its
- * pages: it has dropped what could not be written. Not for a request during
- * which the kernel holds back its own writes (truncation): it would wait for
- * them. */
-void files_show(struct files *files, uint64_t ino);
 
 /* If ino is open here, keep it alive without a name. */
 RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,

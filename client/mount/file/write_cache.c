@@ -51,16 +51,20 @@ void write_cache_fini(struct write_cache *cache)
 static int64_t sent_since_raw_ns(const struct write_cache *cache);
 static bool holds_data(const struct write_cache *cache);
 
-/* A failure is saved before its data stops counting as dirty. */
+static void failed(struct write_cache *cache, enum rfs_err err)
+{
+	cache->loss_count++;
+	cache->last_loss = err;
+	if (cache->lost != NULL)
+		cache->lost(cache->lost_ctx, cache->ino, err);
+}
+
 static void save(const struct write_cache *cache)
 {
 	struct mountstate_file *saved = cache->saved;
 
 	if (saved == NULL)
 		return;
-	saved->last_failure = cache->failures.last;
-	saved->is_failure_seen = cache->failures.seen;
-	saved->failure_count = cache->failures.count;
 	saved->is_dirty = holds_data(cache) || sent_since_raw_ns(cache) != 0;
 }
 
@@ -71,32 +75,12 @@ bool write_cache_attach(struct write_cache *cache,
 	const bool has_lost = is_resumed && saved->is_dirty;
 
 	cache->saved = saved;
-	if (is_resumed)
-		cache->failures = (struct errseq){
-			.count = saved->failure_count,
-			.last = (enum rfs_err)saved->last_failure,
-			.seen = saved->is_failure_seen,
-		};
 	if (has_lost)
-		errseq_add(&cache->failures, RFS_ERR_IO);
+		failed(cache, RFS_ERR_IO);
 	save(cache);
 	if (saved != NULL)
 		saved->ino = cache->ino;
 	return has_lost;
-}
-
-/* Logged until a program has been told, once. */
-static void failed(struct write_cache *cache, enum rfs_err err)
-{
-	const bool is_news =
-		errseq_begin(&cache->failures) == cache->failures.count;
-
-	errseq_add(&cache->failures, err);
-	if (!is_news)
-		return;
-	log_warn("inode %llu: data could not be written back: %s: %s",
-		 (unsigned long long)cache->ino, rfs_err_text(err),
-		 raftfs_reason());
 }
 
 /* --- waiting for answers: the lock is released meanwhile --- */
@@ -496,11 +480,11 @@ void write_cache_settle(struct write_cache *cache)
 
 static enum rfs_err drain(struct write_cache *cache)
 {
-	const uint64_t failures = cache->failures.count;
+	const uint64_t loss_count = cache->loss_count;
 
 	send_in_turn(cache);
 	settle_until(cache, cache->number);
-	return errseq_look(&cache->failures, failures);
+	return cache->loss_count == loss_count ? RFS_ERR_OK : cache->last_loss;
 }
 
 void write_cache_announce(struct write_cache *cache, pid_t thread)
@@ -834,24 +818,16 @@ static enum rfs_err take(struct write_cache *cache,
 }
 
 enum rfs_err write_cache_write(struct write_cache *cache,
-			       struct write_cache_told *told,
 			       const struct write_cache_write *write)
 {
-	enum rfs_err err = RFS_ERR_OK;
-
 	if (write->offset > RAFTFS_FILE_BYTES_MAX ||
 	    write->bytes > RAFTFS_FILE_BYTES_MAX - write->offset)
 		return RFS_ERR_FBIG;
 	pthread_mutex_lock(&cache->lock);
-	if (told->wrote)
-		err = errseq_look(&cache->failures, told->by_write);
-	told->by_write = cache->failures.count;
-	if (err == RFS_ERR_OK) {
-		told->wrote = true;
-		cache->session = write->session;
-		err = take(cache, write);
-		save(cache);
-	}
+	cache->session = write->session;
+	const enum rfs_err err = take(cache, write);
+
+	save(cache);
 	pthread_mutex_unlock(&cache->lock);
 	return err;
 }
@@ -1189,44 +1165,4 @@ uint64_t write_cache_progress(struct write_cache *cache)
 
 	pthread_mutex_unlock(&cache->lock);
 	return progress;
-}
-
-void write_cache_tell_from_now(struct write_cache *cache,
-			       struct write_cache_told *told)
-{
-	pthread_mutex_lock(&cache->lock);
-	*told = (struct write_cache_told){
-		.by_fsync = errseq_begin(&cache->failures),
-		.by_close = cache->failures.count,
-		.by_write = cache->failures.count,
-	};
-	pthread_mutex_unlock(&cache->lock);
-}
-
-enum rfs_err write_cache_report(struct write_cache *cache,
-				struct write_cache_told *told, bool take)
-{
-	enum rfs_err err;
-
-	pthread_mutex_lock(&cache->lock);
-	(void)drain(cache);
-	if (take) {
-		err = errseq_take(&cache->failures, &told->by_fsync);
-		told->by_close = told->by_fsync;
-		told->by_write = told->by_fsync;
-	} else {
-		err = errseq_look(&cache->failures, told->by_close);
-	}
-	save(cache);
-	pthread_mutex_unlock(&cache->lock);
-	return err;
-}
-
-uint64_t write_cache_failures(struct write_cache *cache)
-{
-	pthread_mutex_lock(&cache->lock);
-	uint64_t count = cache->failures.count;
-
-	pthread_mutex_unlock(&cache->lock);
-	return count;
 }

@@ -15,9 +15,8 @@
  * nothing of another node comes between; record.h finds its end. A record
  * larger than the buffer is gathered by client/lib/append.h.
  *
- * A write that fails after its program went on is remembered in `failures`, and
- * each open file description keeps in a struct write_cache_told what it has
- * heard.
+ * A write that fails after its program went on is a loss, which the cache
+ * reports to its owner.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_WRITE_CACHE_H
 #define RAFTFS_CLIENT_MOUNT_FILE_WRITE_CACHE_H
@@ -32,7 +31,6 @@
 #include "client/lib/change.h"
 #include "client/lib/raftfs.h"
 #include "client/mount/base/mountstate.h"
-#include "client/mount/core/errseq.h"
 #include "client/mount/core/rangeset.h"
 #include "client/mount/file/record.h"
 
@@ -72,6 +70,10 @@ struct write_cache_sent {
 struct write_cache {
 	struct raftfs *fs;
 	uint64_t ino;
+	/* Accepted data is lost. Called under the lock, before the data stops
+	 * counting as dirty; it must not block. May be NULL. */
+	void (*lost)(void *ctx, uint64_t ino, enum rfs_err err);
+	void *lost_ctx;
 	pthread_mutex_t lock;	/* the rest */
 	pthread_cond_t changed; /* a request or a record ended, or a request is
 				 * in flight now */
@@ -98,21 +100,14 @@ struct write_cache {
 	/* A ring of WRITE_CACHE_WIDTH, by number; NULL until the first write.
 	 */
 	struct write_cache_sent *sent;
-	struct errseq failures;
+	uint64_t loss_count; /* these two: for the result of a drain */
+	enum rfs_err last_loss;
 	uint64_t session;	       /* of the latest write */
 	struct mountstate_file *saved; /* NULL: there is no shared state */
 
 	/* Changes of the file up to this log index are in the kernel's pages,
 	 * or came before it read any. */
 	_Atomic uint64_t seen_index;
-};
-
-/* The failures that one open file description has been told of. */
-struct write_cache_told {
-	uint64_t by_fsync;
-	uint64_t by_close;
-	uint64_t by_write;
-	bool wrote; /* only who wrote is told by write(2) */
 };
 
 struct write_cache_write {
@@ -139,8 +134,8 @@ void write_cache_init(struct write_cache *cache, struct raftfs *fs,
 void write_cache_fini(struct write_cache *cache);
 
 /* Before any other call. The record, which may be NULL, tells the next process
- * of failures and of data that waits (rule P3). True: the record comes from a
- * process whose data still waited; that counts as a failure now. */
+ * of data that waits (rule P3). True: the record comes from a
+ * process whose data still waited; that counts as a loss now. */
 bool write_cache_attach(struct write_cache *cache,
 			struct mountstate_file *saved);
 
@@ -156,15 +151,9 @@ void write_cache_end_record(struct write_cache *cache);
 /* May the kernel have more of an append that waits? */
 bool write_cache_has_open_record(struct write_cache *cache);
 
-/* For a new description. */
-void write_cache_tell_from_now(struct write_cache *cache,
-			       struct write_cache_told *told);
-
-/* Take a write. FBIG: it ends beyond the largest file. An earlier failure is
- * answered once to each description that has written; the data is then not
- * taken. */
+/* Take a write. FBIG: it ends beyond the largest file. */
 RFS_MUST_USE enum rfs_err
-write_cache_write(struct write_cache *cache, struct write_cache_told *told,
+write_cache_write(struct write_cache *cache,
 		  const struct write_cache_write *write);
 
 /* When the oldest byte was written that is not committed; 0: there is none. */
@@ -207,14 +196,6 @@ RFS_MUST_USE bool
 write_cache_make_room_or_leave(struct write_cache *cache,
 			       const struct write_cache_write *write);
 
-/* Drain, and say what this description has not heard yet. take: it has heard
- * it now (fsync); otherwise it will hear it again (the flush that comes with
- * each close(2), also by a child that ends and knows nothing of the writes).
- * Only fsync tells of a failure that is older than the description. */
-RFS_MUST_USE enum rfs_err write_cache_report(struct write_cache *cache,
-					     struct write_cache_told *told,
-					     bool take);
-
 /* Commands carry the stamp of their latest write from now on. Waits for those
  * in flight. No view is given before this call. */
 void write_cache_send_stamps(struct write_cache *cache);
@@ -238,8 +219,5 @@ RFS_MUST_USE bool write_cache_view(struct write_cache *cache,
 				   struct write_cache_view *view);
 void write_cache_view_fini(struct write_cache_view *view);
 uint64_t write_cache_progress(struct write_cache *cache);
-
-/* How many writes have failed so far. */
-uint64_t write_cache_failures(struct write_cache *cache);
 
 #endif

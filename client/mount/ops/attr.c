@@ -57,6 +57,17 @@ static void note_reader(const struct raftfs_attr *attr,
 		handle->is_read = true;
 }
 
+/* The kernel names a description before read(2) and lseek(2), but not for
+ * fstat(2). True: the request has its answer. */
+static bool refuse_stopped(fuse_req_t req, const struct fuse_file_info *fi)
+{
+	const enum rfs_err err = mount_check(req, fi, LOSS_USE);
+
+	if (err != RFS_ERR_OK)
+		fuse_reply_err(req, rfs_err_errno(err));
+	return err != RFS_ERR_OK;
+}
+
 void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 {
 	const uint64_t ino = dentries_ino(node_id);
@@ -64,6 +75,8 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 	struct raftfs_attr attr;
 	struct lend lend;
 
+	if (refuse_stopped(req, fi))
+		return;
 	if (set_late(mount, ino, NULL, &attr)) {
 		reply_getattr(req, &attr, 0, fi);
 		return;
@@ -73,10 +86,12 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 		reply_getattr(req, &attr, 0, fi);
 		return;
 	}
-	files_show(&mount->files, ino);
+	(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
 	lend_begin(&lend, &mount->leases, DEADLINE_ATTR);
 	enum rfs_err err = mount_getattr(mount, ino, &attr);
 
+	if (refuse_stopped(req, fi))
+		return;
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "getattr", ino, err);
 		return;
@@ -174,6 +189,9 @@ static enum rfs_err finish_setattr(struct change *change, enum rfs_err err)
 		cache_changed(&change->mount->cache);
 		change->attr_timeout_s = change->mount->attr_timeout_s;
 	}
+	if (err == RFS_ERR_OK && (change->command.set_mask & RAFTFS_SET_SIZE) &&
+	    change->command.size_bytes == 0)
+		stops_emptied(&change->mount->files.stops, change->command.ino);
 	return orphans_look_again(err);
 }
 

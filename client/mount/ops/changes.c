@@ -4,6 +4,8 @@
 #include <errno.h>
 
 #include "client/mount/base/requests.h"
+#include "client/mount/base/caller.h"
+#include "client/mount/base/opens.h"
 #include "client/mount/lease/own.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/reply.h"
@@ -120,8 +122,9 @@ static enum rfs_err delegation_or_node(struct change *change)
 
 	switch (kind->route) {
 	case CHANGE_WRITE:
-		return deleg_write(deleg, command, &err) ? err
-							 : at_node(change);
+		return deleg_write(deleg, command, change->process, &err)
+			       ? err
+			       : at_node(change);
 	case CHANGE_NODE_ONLY:
 		deleg_send_away(deleg, command->ino);
 		return at_node(change);
@@ -141,14 +144,52 @@ static enum rfs_err delegation_or_node(struct change *change)
 	return err;
 }
 
+/* NULL: the change goes through no description, or makes one. */
+static struct mountstate_open *description_of(const struct change *change)
+{
+	const enum change_reply reply = change->kind->reply;
+
+	return change->fi == NULL || reply == CHANGE_REPLY_CREATE ||
+			       reply == CHANGE_REPLY_OPEN
+		       ? NULL
+		       : opens_find(change->fi->fh);
+}
+
+/* The write-back of a mapping has no caller. */
+static pid_t process_of(const struct change *change)
+{
+	const struct mountstate_open *open = description_of(change);
+
+	if (open == NULL)
+		return 0;
+	return change->fi->writepage
+		       ? open->opener
+		       : caller_process(fuse_req_ctx(change->req)->pid);
+}
+
+/* The error of a stopped description takes the place of any other result. */
+static enum rfs_err unless_stopped(const struct change *change,
+				   enum rfs_err err)
+{
+	if (description_of(change) == NULL)
+		return err;
+	enum rfs_err stop = mount_check(change->req, change->fi, LOSS_USE);
+
+	if (stop == RFS_ERR_OK)
+		stop = mount_check(change->req, change->from_fi, LOSS_USE);
+	return stop != RFS_ERR_OK ? stop : err;
+}
+
 static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 {
 	const struct change_kind *kind = change->kind;
 
+	change->process = process_of(change);
+	err = unless_stopped(change, err);
 	if (err == RFS_ERR_OK && kind->prepare != NULL)
 		err = kind->prepare(change);
 	if (err == RFS_ERR_OK && !change->is_done)
-		err = delegation_or_node(change);
+		err = unless_stopped(change, delegation_or_node(change));
 	return kind->finish != NULL ? kind->finish(change, err) : err;
 }
 

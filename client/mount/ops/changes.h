@@ -51,12 +51,14 @@ struct change {
 	const struct change_kind *kind;
 	struct command command; /* its names come from changes_text() */
 	struct fuse_file_info *fi;
-	void *ctx; /* for the kind's steps */
+	struct fuse_file_info *from_fi; /* the source of a copy */
+	void *ctx;			/* for the kind's steps */
 
 	/* Set by changes_serve() before the first step. */
 	fuse_req_t req;
 	struct mount *mount;
 	struct raftfs_who who;
+	pid_t process; /* of a change through a description; 0: not known */
 	struct saved_call *saved; /* its progress, for a crash; may be NULL */
 
 	/* Results of the steps. */

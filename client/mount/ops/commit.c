@@ -79,7 +79,7 @@ void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 
 	missing.waiting = !deleg_give_up(&mount->deleg) ||
 			  !files_commit(&mount->files, &missing.lost_files);
-	missing.lost_changes = deleg_take_lost(&mount->deleg);
+	missing.lost_changes = stops_take_changes(&mount->files.stops);
 	(void)describe(&missing, MOUNTCTL_COMMITTED, reply);
 }
 
@@ -89,7 +89,7 @@ void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 
 	if (!deleg_finish(&mount->deleg))
 		raftfs_set_timeout(mount->fs, LAST_TRY_NS);
-	missing.lost_changes = deleg_take_lost(&mount->deleg);
+	missing.lost_changes = stops_take_changes(&mount->files.stops);
 	missing.lost_files = files_drain_all(&mount->files);
 	if (!describe(&missing, MOUNTCTL_ENDED, reply))
 		log_error("the mount ends, and %s",

@@ -9,6 +9,7 @@
 
 #include "client/lib/answer.h"
 #include "client/lib/session.h"
+#include "client/mount/base/caller.h"
 #include "client/mount/base/hard.h"
 #include "client/mount/base/requests.h"
 #include "client/mount/ops/changes.h"
@@ -62,16 +63,6 @@ static void set_mode(const struct mount *mount, struct handle *handle,
 		!mount->sync_dio && (flags & O_APPEND) && (flags & O_DIRECT);
 }
 
-static void save_told(const struct fuse_file_info *fi, bool is_report)
-{
-	const struct handle *handle = handle_of(fi);
-	struct mountstate_open *record = opens_find(fi->fh);
-
-	opens_note_losses(fi->fh, &handle->losses, is_report);
-	record->told_by_fsync = handle->told.by_fsync;
-	record->told_by_close = handle->told.by_close;
-}
-
 /* After an error the description is closed. */
 static enum rfs_err give_handle(struct mount *mount, struct fuse_file_info *fi,
 				struct handle *handle)
@@ -80,6 +71,7 @@ static enum rfs_err give_handle(struct mount *mount, struct fuse_file_info *fi,
 		.object = handle,
 		.ino = handle->file->ino,
 		.flags = (uint32_t)fi->flags,
+		.opener = caller_process(asker_thread()),
 	});
 	if (fi->fh == 0) {
 		files_close(&mount->files, mount->fs, handle);
@@ -87,7 +79,7 @@ static enum rfs_err give_handle(struct mount *mount, struct fuse_file_info *fi,
 	}
 	set_mode(mount, handle, fi->flags);
 	fi->direct_io = handle->direct;
-	save_told(fi, false);
+	stops_open(&mount->files.stops, opens_find(fi->fh));
 	return RFS_ERR_OK;
 }
 
@@ -98,13 +90,6 @@ void data_resume(struct mount *mount, struct mountstate_open *record)
 
 	CHECK(handle != NULL);
 	set_mode(mount, handle, (int)record->flags);
-	handle->told = (struct write_cache_told){
-		.by_fsync = record->told_by_fsync,
-		.by_close = record->told_by_close,
-		.by_write = record->told_by_close,
-		.wrote = handle->writable,
-	};
-	handle->losses = opens_losses(record, record->ino);
 	if (record->flags & O_APPEND)
 		page_cache_expect_append(&mount->pages, record->ino);
 	record->object = handle;
@@ -127,7 +112,6 @@ static enum rfs_err open_made(struct change *change)
 	if (unnamed)
 		files_are_pinned(&mount->files, ino);
 	deleg_disown(&mount->deleg, ino);
-	handle->losses = deleg_open_cursor(&mount->deleg, ino);
 	return give_handle(mount, change->fi, handle);
 }
 
@@ -225,7 +209,7 @@ static void decide_about_pages(struct mount *mount,
 {
 	fi->keep_cache = page_cache_open(&mount->pages, attr->ino,
 					 attr->version, handle->number) &&
-			 !files_show_unwritten(handle);
+			 !stops_has_loss(&mount->files.stops, attr->ino);
 	if (fi->flags & O_APPEND)
 		page_cache_expect_append(&mount->pages, attr->ino);
 	/* The file may have grown since its lookup, and this counts as seen. */
@@ -264,8 +248,7 @@ static enum rfs_err end_open(struct mount *mount, uint64_t ino,
 		return RFS_ERR_NOMEM;
 	deleg_disown(&mount->deleg, ino);
 	if (fi->flags & O_TRUNC)
-		deleg_emptied(&mount->deleg, ino);
-	handle->losses = deleg_open_cursor(&mount->deleg, ino);
+		stops_emptied(&mount->files.stops, ino);
 	enum rfs_err err = mount_getattr(mount, ino, &attr);
 
 	if (err == RFS_ERR_OK)
@@ -626,7 +609,7 @@ struct read_request {
 	uint64_t ino;
 	size_t bytes;
 	off_t offset;
-	struct handle *handle; /* the kernel keeps it open until the reply */
+	struct fuse_file_info fi; /* the kernel keeps it open until the reply */
 };
 
 /* False: with WINDOW_NO_WAIT, the read would wait, and has no reply yet. */
@@ -634,7 +617,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 {
 	fuse_req_t req = request->req;
 	struct mount *mount = mount_of_background(req);
-	struct handle *handle = request->handle;
+	struct handle *handle = handle_of(&request->fi);
 	const uint64_t ino = request->ino;
 	const size_t bytes = request->bytes;
 	struct part part = {
@@ -653,6 +636,11 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		fuse_reply_err(req, EIO);
 		return true;
 	}
+	err = mount_check(req, &request->fi, LOSS_USE);
+	if (err != RFS_ERR_OK) {
+		mount_reply(req, "read", ino, err);
+		return true;
+	}
 	page_cache_read(&mount->pages, ino, handle->number,
 			part.offset + bytes);
 	if (deleg_read(&mount->deleg, ino, part.offset, part.room, bytes,
@@ -661,7 +649,6 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		return true;
 	}
 	if (!read_overlaid(mount, &part, flags, &err)) {
-		/* If a write fails, what is there instead is read. */
 		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
 		if (!handle->is_read && !handle->direct && !pastino_is(ino))
 			leases_await(&mount->leases, ino);
@@ -669,6 +656,8 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 	}
 	if (err == RFS_ERR_BUSY && (flags & WINDOW_NO_WAIT))
 		return false;
+	if (err == RFS_ERR_OK)
+		err = mount_check(req, &request->fi, LOSS_USE);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "read", ino, of_handle(err));
 		return true;
@@ -713,7 +702,7 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 		.ino = ino,
 		.bytes = bytes,
 		.offset = offset,
-		.handle = handle_of(fi),
+		.fi = *fi,
 	};
 
 	if (slow_reads_enter(reads)) {
@@ -734,12 +723,17 @@ static bool must_be_durable(const struct mount *mount,
 	       ((fi->flags & O_DIRECT) || handle_of(fi)->direct);
 }
 
-static enum rfs_err commit_delegated(struct mount *mount, struct handle *handle)
+/* The end of a sync, after the file's cached data has had this result. */
+static enum rfs_err end_sync(fuse_req_t req, const struct fuse_file_info *fi,
+			     enum rfs_err err)
 {
-	const enum rfs_err err = deleg_sync(&mount->deleg);
+	struct mount *mount = fuse_req_userdata(req);
 
-	return err != RFS_ERR_OK ? err
-				 : deleg_report(&mount->deleg, &handle->losses);
+	if (err == RFS_ERR_OK)
+		err = deleg_sync(&mount->deleg);
+	const enum rfs_err stop = mount_check(req, fi, LOSS_SYNC);
+
+	return stop != RFS_ERR_OK ? stop : err;
 }
 
 /* Without the node's pages, the time follows from the last change. */
@@ -774,12 +768,10 @@ static enum rfs_err prepare_write(struct change *change)
 	};
 	if (locks_are_lost(&mount->locks, command->ino))
 		return RFS_ERR_IO;
-	const enum rfs_err err = deleg_check(&mount->deleg, &handle->losses);
-
 	/* The delegation could end between two parts of the record. */
-	if (err == RFS_ERR_OK && write_cache_may_go_on(write))
+	if (write_cache_may_go_on(write))
 		deleg_send_away(&mount->deleg, command->ino);
-	return err;
+	return RFS_ERR_OK;
 }
 
 /* The data waits in the file's write cache if it may (F10). */
@@ -789,7 +781,7 @@ static enum rfs_err write_at_node(struct change *change)
 	struct handle *handle = handle_of(change->fi);
 	struct write_cache_write *write = change->ctx;
 	struct file *file = handle->file;
-	const uint64_t failures = write_cache_failures(&file->cache);
+	const uint64_t failures = file->loss_count;
 
 	if (!write->through)
 		write->through = !headroom_lets_wait(
@@ -800,7 +792,8 @@ static enum rfs_err write_at_node(struct change *change)
 		mount->files.left_count++;
 		return RFS_ERR_TIMEDOUT;
 	}
-	const enum rfs_err err = files_write(&mount->files, handle, write);
+	const enum rfs_err err =
+		files_write(&mount->files, handle, change->process, write);
 
 	if (err == RFS_ERR_OK && write->through &&
 	    write_cache_since(&file->cache) == 0)
@@ -829,10 +822,8 @@ static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
 		note_written(change);
-	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi)) {
-		err = commit_delegated(change->mount, handle_of(change->fi));
-		save_told(change->fi, err != RFS_ERR_OK);
-	}
+	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi))
+		err = end_sync(change->req, change->fi, err);
 	if (change->command.flags & COMMAND_KILLPRIV)
 		attr_drop(change->mount, change->command.ino);
 	change->bytes = change->command.data.bytes;
@@ -871,12 +862,11 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 	changes_serve(req, &change);
 }
 
-/* As files_report(). The answer to the last write has the attributes that the
+/* The answer to the last write has the attributes that the
  * kernel asks for next. */
-static enum rfs_err commit_written(struct mount *mount, struct handle *handle,
-				   bool take)
+static enum rfs_err commit_written(struct mount *mount, struct handle *handle)
 {
-	enum rfs_err err = files_report(&mount->files, handle, take);
+	enum rfs_err err = write_cache_drain(&handle->file->cache);
 
 	if (err == RFS_ERR_OK)
 		cache_changed(&mount->cache);
@@ -910,11 +900,15 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	if (leaves_drain(req, mount, handle))
 		return;
 	if (handle->writable)
-		err = commit_written(mount, handle, false);
+		err = commit_written(mount, handle);
 	else /* The next owner of a lock must see what was written under it. */
 		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
-	if (err == RFS_ERR_OK)
-		err = deleg_check(&mount->deleg, &handle->losses);
+	const enum rfs_err stop = handle->writable
+					  ? mount_check(req, fi, LOSS_CLOSE)
+					  : RFS_ERR_OK;
+
+	if (stop != RFS_ERR_OK)
+		err = stop;
 	locks_close(&mount->locks, ino, fi, false);
 	mount_reply(req, "flush", ino, of_handle(err));
 }
@@ -930,14 +924,9 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	write_cache_end_record(&handle->file->cache);
 	if (leaves_drain(req, mount, handle))
 		return;
-	enum rfs_err err = commit_written(mount, handle, true);
+	const enum rfs_err err =
+		end_sync(req, fi, commit_written(mount, handle));
 
-	if (err == RFS_ERR_OK)
-		err = commit_delegated(mount, handle);
-	else /* One failed fsync reports a lost delegation, whatever failed
-		first. */
-		(void)!deleg_report(&mount->deleg, &handle->losses);
-	save_told(fi, err != RFS_ERR_OK);
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
 
@@ -968,10 +957,9 @@ static bool zeroes_by_write(const struct change *change, enum rfs_err *err)
 	    command->offset < attr.size ||
 	    !headroom_lets_wait(&handle->file->headroom, mount->fs,
 				command->ino, command->length,
-				write_cache_failures(&handle->file->cache),
-				&write.room_bytes))
+				handle->file->loss_count, &write.room_bytes))
 		return false;
-	*err = files_write(&mount->files, handle, &write);
+	*err = files_write(&mount->files, handle, change->process, &write);
 	if (*err == RFS_ERR_OK)
 		page_cache_wrote(&mount->pages, &(struct page_cache_write){
 							.ino = command->ino,

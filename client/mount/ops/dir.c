@@ -87,7 +87,6 @@ struct dir {
 	struct mountstate_note *note;
 	struct dir_start *inherited; /* from an earlier process; NULL: none */
 	size_t inherited_count;	     /* of its offsets */
-	struct loss_cursor losses;   /* of held changes */
 };
 
 static struct dir *dir_of(const struct fuse_file_info *fi)
@@ -119,20 +118,13 @@ static void forget_start(struct dir *dir)
 	dir->inherited = NULL;
 }
 
-/* FUSE does not pass syncfs(2) on, so the root stands for the mount. */
-static uint64_t subject_of_losses(uint64_t ino)
-{
-	return ino == subdir_root() ? LOSSES_ANY : ino;
-}
-
-static struct dir *new_dir(struct loss_cursor losses)
+static struct dir *new_dir(void)
 {
 	struct dir *dir = calloc(1, sizeof(*dir));
 
 	if (dir == NULL)
 		return NULL;
 	pthread_mutex_init(&dir->lock, NULL);
-	dir->losses = losses;
 	return dir;
 }
 
@@ -157,8 +149,7 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		mount_reply(req, "opendir", ino, err);
 		return;
 	}
-	struct dir *dir = new_dir(
-		deleg_open_cursor(&mount->deleg, subject_of_losses(ino)));
+	struct dir *dir = new_dir();
 	const struct mountstate_open open = {
 		.object = dir, .ino = ino, .is_dir = true};
 
@@ -168,7 +159,7 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		mount_reply(req, "opendir", ino, RFS_ERR_NOMEM);
 		return;
 	}
-	opens_note_losses(fi->fh, &dir->losses, false);
+	stops_open(&mount->files.stops, opens_find(fi->fh));
 	if (fuse_reply_open(req, fi) == -ENOENT)
 		close_dir(dir, fi->fh);
 }
@@ -177,8 +168,7 @@ void dir_resume(struct mountstate_open *record)
 {
 	const bool is_noted = record->noted_object == record->object;
 
-	record->object =
-		new_dir(opens_losses(record, subject_of_losses(record->ino)));
+	record->object = new_dir();
 	CHECK(record->object != NULL);
 	record->noted_object = is_noted ? record->object : NULL;
 }
@@ -215,8 +205,7 @@ void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	/* Other names are committed when the call that made them returns. */
 	(void)datasync;
 	if (err == RFS_ERR_OK)
-		err = deleg_report(&mount->deleg, &dir_of(fi)->losses);
-	opens_note_losses(fi->fh, &dir_of(fi)->losses, err != RFS_ERR_OK);
+		err = mount_check(req, fi, LOSS_SYNC);
 	mount_reply(req, "fsyncdir", ino, err);
 }
 

@@ -119,13 +119,21 @@ void names_symlink(fuse_req_t req, const char *target, fuse_ino_t parent,
 
 /* --- link --- */
 
+/* A file gets a new name only with all that was written to it (F11). */
+static enum rfs_err check_content(struct mount *mount, uint64_t ino,
+				  bool is_dir)
+{
+	const enum rfs_err err =
+		files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	const enum rfs_err loss =
+		stops_rely_on(&mount->files.stops, ino, is_dir);
+
+	return loss != RFS_ERR_OK ? loss : err;
+}
+
 static enum rfs_err prepare_link(struct change *change)
 {
-	struct mount *mount = change->mount;
-
-	(void)files_drain(&mount->files, mount->fs, change->command.target,
-			  &(bool){0});
-	return RFS_ERR_OK;
+	return check_content(change->mount, change->command.target, false);
 }
 
 static enum rfs_err link_at_node(struct change *change)
@@ -205,11 +213,13 @@ static void pin_if_not_asked(struct mount *mount, uint64_t parent,
 	(void)!files_pin(&mount->files, mount->fs, attr.ino);
 }
 
+/* In "gzip <a >a.gz && rm a", the loss of a.gz can fall between the two. */
 static enum rfs_err prepare_unlink(struct change *change)
 {
 	pin_if_not_asked(change->mount, change->command.ino,
 			 changes_string(change->command.name));
-	return RFS_ERR_OK;
+	return stops_rely_on(&change->mount->files.stops, change->command.ino,
+			     true);
 }
 
 static enum rfs_err remove_at_node(struct change *change)
@@ -274,6 +284,24 @@ void names_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 /* --- rename --- */
 
+static enum rfs_err check_moved(struct mount *mount, uint64_t dir,
+				struct bytes name)
+{
+	const char *text = changes_string(name);
+	struct raftfs_attr attr;
+	enum rfs_err err;
+
+	/* In this order: data counts as dirty until its loss is recorded. */
+	if (!files_may_have_dirty(&mount->files) &&
+	    !stops_any(&mount->files.stops))
+		return RFS_ERR_OK;
+	if (!deleg_lookup(&mount->deleg, dir, text, &attr, &err))
+		err = cache_lookup(&mount->cache, dir, text, &attr);
+	return err != RFS_ERR_OK
+		       ? err
+		       : check_content(mount, attr.ino, S_ISDIR(attr.mode));
+}
+
 static enum rfs_err prepare_rename(struct change *change)
 {
 	const struct command *command = &change->command;
@@ -281,8 +309,13 @@ static enum rfs_err prepare_rename(struct change *change)
 	if (!(command->flags & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
 		pin_if_not_asked(change->mount, command->target,
 				 changes_string(command->target_name));
-	return deleg_may_rename(&change->mount->deleg, command->ino,
-				changes_string(command->name));
+	const enum rfs_err err =
+		check_moved(change->mount, command->ino, command->name);
+
+	if (err != RFS_ERR_OK || !(command->flags & RENAME_EXCHANGE))
+		return err;
+	return check_moved(change->mount, command->target,
+			   command->target_name);
 }
 
 static enum rfs_err rename_at_node(struct change *change)

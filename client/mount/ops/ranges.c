@@ -90,16 +90,18 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 		 struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
-	uint64_t found;
+	uint64_t found = 0;
 
-	(void)fi;
 	if ((whence != SEEK_DATA && whence != SEEK_HOLE) || offset < 0) {
 		fuse_reply_err(req, offset < 0 ? ENXIO : EINVAL);
 		return;
 	}
 	enum rfs_err err =
 		seek(mount, ino, (uint64_t)offset, whence == SEEK_DATA, &found);
+	const enum rfs_err stop = mount_check(req, fi, LOSS_USE);
 
+	if (stop != RFS_ERR_OK)
+		err = stop;
 	if (err == RFS_ERR_OK)
 		fuse_reply_lseek(req, (off_t)found);
 	else if (err == RFS_ERR_NODATA)
@@ -159,10 +161,10 @@ void ranges_copy(fuse_req_t req, fuse_ino_t from_ino, off_t from_offset,
 		.kind = &copy_kind,
 		.command = {.op = COMMAND_COPY, .ino = ino},
 		.fi = fi,
+		.from_fi = from_fi,
 		.ctx = &copy,
 	};
 
-	(void)from_fi;
 	(void)flags;
 	changes_serve(req, &change);
 }

@@ -41,6 +41,9 @@ static enum page_cache_state tell(struct mount *mount,
 	if (state != PAGE_CACHE_RIGHT && *timeout_s > 0 &&
 	    files_is_open(&mount->files, attr->ino))
 		*timeout_s = 0;
+	if (*timeout_s > 0 && S_ISREG(attr->mode) &&
+	    stops_has_loss(&mount->files.stops, attr->ino))
+		*timeout_s = 0;
 	return state;
 }
 

@@ -795,7 +795,8 @@ static void try_write(void *ctx)
 void deleg_mount_append(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
-	const enum rfs_err err = losses_check(&mount->core.losses, op->cursor);
+	const enum rfs_err err =
+		losses_check(&mount->losses, op->cursor, LOSS_USE, op->process);
 
 	DL_APPEND2(mount->writers, op, prev_writer, next_writer);
 	deleg_core_disown(&mount->core, op->command.ino);
@@ -906,7 +907,8 @@ static void end_fsync(void *ctx)
 	if (waits_for_barrier(op, end_fsync))
 		return;
 	finish(op, deleg_core_is_settled(core, op->barrier.change)
-			   ? losses_report(&core->losses, op->cursor)
+			   ? losses_check(&op->mount->losses, op->cursor,
+					  LOSS_SYNC, op->process)
 			   : RFS_ERR_TIMEDOUT);
 }
 
@@ -928,15 +930,19 @@ static void end_unmount(void *ctx)
 	}
 	DL_DELETE(mount->group->mounts, mount);
 	library_close(mount->library);
-	finish(op, losses_report_all(&mount->core.losses) > 0
-			   ? RFS_ERR_HOLD_LOST
-			   : RFS_ERR_OK);
+	finish(op, losses_take_changes(&mount->losses) > 0 ? RFS_ERR_HOLD_LOST
+							   : RFS_ERR_OK);
 }
 
 void deleg_mount_unmount(struct deleg_op *op)
 {
 	deleg_core_stop(&op->mount->core);
 	end_unmount(op);
+}
+
+static void on_lost(void *losses, const struct loss *loss)
+{
+	losses_add(losses, loss);
 }
 
 struct deleg_mount *deleg_mount_new(struct deleg_group *group,
@@ -951,6 +957,8 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 	mount->slept_ns =
 		port_boot_ns(library->port) - port_raw_ns(library->port);
 	deleg_core_init(&mount->core, commit_ns);
+	mount->core.risks.lost = on_lost;
+	mount->core.risks.lost_ctx = &mount->losses;
 	DL_APPEND(group->mounts, mount);
 	return mount;
 }

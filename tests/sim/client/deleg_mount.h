@@ -42,6 +42,7 @@ struct deleg_mount {
 	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */
 	struct deleg_op *writers; /* they have a file open */
 	int64_t slept_ns;
+	struct losses losses;
 	uint64_t suspend_count;
 	uint64_t flush_timer;
 	bool is_flushing;
@@ -56,6 +57,7 @@ struct deleg_op {
 	struct command command;
 	uint64_t dir;
 	struct loss_cursor *cursor; /* for a write and for fsync */
+	int32_t process;
 	void (*done)(struct deleg_op *op);
 
 	enum rfs_err err;

@@ -68,7 +68,8 @@ static void confirmed(struct deleg_program *program)
 static void open_description(struct deleg_program *program, uint64_t ino,
 			     const struct deleg_object *object)
 {
-	program->cursor = losses_open(&program->mount->core.losses, ino);
+	program->cursor =
+		losses_open(&program->mount->losses, ino, LOSSES_ANYBODY);
 	program->open_object = object;
 	program->opened = deleg_history_now(program->history);
 }
@@ -79,7 +80,7 @@ static void on_changed(struct deleg_op *op)
 {
 	struct deleg_program *program = (struct deleg_program *)op;
 
-	program->change->losses_after = program->mount->core.losses.count;
+	program->change->losses_after = program->mount->losses.count;
 	deleg_history_end(program->history, program->read.object,
 			  program->change, op->err, op->was_held);
 	if (op->err == RFS_ERR_DQUOT)
@@ -139,7 +140,7 @@ static void note_targets(struct deleg_program *program,
 	change->inos[0] = is_of_inode ? ino : object->dir;
 	change->inos[1] = change->kind == DELEG_MOVE ? object->new_dir : 0;
 	change->opened = program->opened;
-	change->losses_before = program->mount->core.losses.count;
+	change->losses_before = program->mount->losses.count;
 	change->losses_after = UINT64_MAX;
 }
 

@@ -14,6 +14,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/requests.h"
+#include "client/mount/core/risks.h"
 #include "client/mount/file/files.h"
 #include "client/mount/lock/saved_locks.h"
 #include "common/os/clock.h"
@@ -272,7 +273,7 @@ static void write_one_of_two_files(void)
 	}
 	inodes_forget(&inodes, INO, 1);
 	(void)!write_cache_write(
-		&handle->file->cache, &handle->told,
+		&handle->file->cache,
 		&(struct write_cache_write){.data = "x", .bytes = 1});
 }
 
@@ -289,9 +290,8 @@ static void a_file_reports_the_data_that_a_crash_has_lost(void **state)
 	for (size_t i = 0; i < 2; i++)
 		handles[i] = files_open(&files, NULL, INO + i, 0);
 	files_end_resume(&files);
-	assert_int_equal(files_report(&files, handles[0], true), RFS_ERR_OK);
-	assert_int_equal(files_report(&files, handles[1], true), RFS_ERR_IO);
-	assert_int_equal(files_report(&files, handles[1], true), RFS_ERR_OK);
+	assert_false(stops_has_loss(&files.stops, INO));
+	assert_true(stops_has_loss(&files.stops, INO + 1));
 	for (size_t i = 0; i < 2; i++) {
 		files_close(&files, NULL, handles[i]);
 		inodes_forget(&inodes, INO + i, 1);
@@ -303,36 +303,56 @@ static void a_file_reports_the_data_that_a_crash_has_lost(void **state)
 	inodes_fini(&inodes);
 }
 
+static void add_loss(void *losses, const struct loss *loss)
+{
+	losses_add(losses, loss);
+}
+
+static uint64_t attach(struct losses *losses, struct risks *risks)
+{
+	*losses = (struct losses){.count = 0};
+	*risks = (struct risks){.lost = add_loss, .lost_ctx = losses};
+	losses_attach(losses, &mountstate->losses, &mountstate->loss_writers);
+	return risks_attach(risks, &mountstate->losses);
+}
+
 static void change_under_a_delegation(void)
 {
-	struct losses losses = {.count = 0};
-	struct loss_cursor cursor;
+	struct losses losses;
+	struct risks risks;
 
-	(void)losses_attach(&losses, &mountstate->losses);
-	losses_risk(&losses, (struct loss_risk){1, 1, true});
-	losses_risk(&losses, (struct loss_risk){2, 2, true});
-	losses_add(&losses, 2);
-	cursor = losses_open(&losses, 2);
-	(void)!losses_report(&losses, &cursor);
-	losses_risk(&losses, (struct loss_risk){3, 3, true});
-	losses_risk(&losses, (struct loss_risk){4, 4, true});
-	losses_commit(&losses, 3);
+	(void)attach(&losses, &risks);
+	for (uint64_t ino = 1; ino <= 4; ino++) {
+		risks_add(&risks,
+			  (struct loss_risk){ino, ino, true, false, 77});
+		if (ino == 2)
+			risks_lose(&risks, 2);
+	}
+	(void)losses_check(&losses, &(struct loss_cursor){.ino = 2}, LOSS_SYNC,
+			   77);
+	risks_commit(&risks, 3);
 }
 
 static void delegated_changes_are_reported_if_lost(void **state)
 {
-	struct losses losses = {.count = 0};
+	struct losses losses;
+	struct risks risks;
 
 	(void)state;
 	crash_in(change_under_a_delegation, 0);
-	assert_int_equal(losses_attach(&losses, &mountstate->losses), 1);
-	for (uint64_t ino = 1; ino <= 5; ino++)
-		assert_int_equal(losses_open(&losses, ino).inherits,
-				 ino == 1 || ino == 4);
-	losses_fini(&losses);
-	assert_int_equal(losses_attach(&losses, &mountstate->losses), 0);
-	assert_true(losses_lacks_data(&losses, 4));
-	losses_fini(&losses);
+	for (int round = 0; round < 2; round++) {
+		assert_int_equal(attach(&losses, &risks), round == 0);
+		for (uint64_t ino = 1; ino <= 5; ino++) {
+			const struct loss_cursor cursor =
+				losses_open(&losses, ino, 77);
+
+			assert_int_equal(cursor.inherits, ino == 1 || ino == 4);
+			assert_int_equal(cursor.stop != RFS_ERR_OK,
+					 cursor.inherits);
+		}
+		losses_fini(&losses);
+		risks_fini(&risks);
+	}
 }
 
 /* --- locks --- */

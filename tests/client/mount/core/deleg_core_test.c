@@ -64,7 +64,7 @@ static int tear_down(void **state)
 	while (sends(scene))
 		hear(scene, RFS_ERR_OK);
 	assert_true(deleg_core_is_idle(&scene->core));
-	losses_fini(&scene->core.losses);
+	risks_fini(&scene->core.risks);
 	free(scene);
 	return 0;
 }
@@ -143,7 +143,7 @@ static void a_leader_with_a_full_disk_loses_no_change(void **state)
 	(void)deleg_core_sync(&scene->core);
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_NOSPC);
-	assert_int_equal(scene->core.losses.count, 0);
+	assert_int_equal(scene->core.risks.loss_count, 0);
 	scene->now.raw_ns += NS_PER_SEC;
 	assert_true(sends(scene));
 	assert_true(scene->request.data.len > 0);

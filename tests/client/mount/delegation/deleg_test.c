@@ -163,6 +163,7 @@ static int tear_down(void **state)
 
 	resume_batches(scene);
 	deleg_stop(&scene->deleg);
+	files_fini(&scene->files);
 	inodes_fini(&scene->inodes);
 	cache_fini(&scene->cache);
 	raftfs_close(scene->fs);
@@ -188,10 +189,11 @@ static void lose_hold(struct scene *scene)
 
 static enum rfs_err sync_new_descriptor(struct scene *scene, uint64_t ino)
 {
-	struct loss_cursor cursor = deleg_open_cursor(&scene->deleg, ino);
+	struct mountstate_open open = {.ino = ino};
 
+	stops_open(&scene->files.stops, &open);
 	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
-	return deleg_report(&scene->deleg, &cursor);
+	return stops_check(&scene->files.stops, &open, LOSS_SYNC, 0);
 }
 
 /* --- H7 --- */
@@ -430,24 +432,6 @@ static void a_change_elsewhere_goes_on_after_the_wait(void **state)
 	assert_int_equal(scene->changes, 2);
 }
 
-static void each_open_description_hears_of_the_loss_itself(void **state)
-{
-	struct scene *scene = *state;
-	struct deleg_state *deleg = &scene->deleg;
-	struct loss_cursor before = deleg_open_cursor(deleg, DIR);
-
-	lose_hold(scene);
-	struct loss_cursor after = deleg_open_cursor(deleg, DIR);
-
-	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_check(deleg, &before), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_report(deleg, &before), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_check(deleg, &before), RFS_ERR_OK);
-	assert_int_equal(deleg_check(deleg, &after), RFS_ERR_OK);
-	assert_int_equal(deleg_report(deleg, &after), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_report(deleg, &after), RFS_ERR_OK);
-}
-
 static void reading_works_and_an_unmount_names_any_loss(void **state)
 {
 	struct scene *scene = *state;
@@ -458,49 +442,8 @@ static void reading_works_and_an_unmount_names_any_loss(void **state)
 	assert_int_equal(raftfs_pin(scene->fs, ELSEWHERE), RFS_ERR_OK);
 	assert_int_equal(raftfs_unpin(scene->fs, ELSEWHERE), RFS_ERR_OK);
 	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
-	assert_int_equal(deleg_take_lost(&scene->deleg), 1);
+	assert_int_equal(stops_take_changes(&scene->files.stops), 1);
 	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
-}
-
-static void a_file_lacks_data_until_it_is_synced_or_emptied(void **state)
-{
-	struct losses losses = {.count = 0};
-
-	(void)state;
-	for (uint64_t ino = 1; ino <= 4; ino++)
-		losses_risk(&losses, (struct loss_risk){ino, ino, ino < 4});
-	losses_commit(&losses, 1);
-	losses_add(&losses, 3);
-	for (uint64_t ino = 1; ino <= 4; ino++)
-		assert_int_equal(losses_lacks_data(&losses, ino),
-				 ino == 2 || ino == 3);
-	struct loss_cursor cursor = losses_open(&losses, 2);
-
-	assert_int_equal(losses_report(&losses, &cursor), RFS_ERR_HOLD_LOST);
-	losses_emptied(&losses, 3);
-	assert_false(losses_lacks_data(&losses, 2));
-	assert_false(losses_lacks_data(&losses, 3));
-	losses_fini(&losses);
-}
-
-static void a_full_table_forgets_no_loss(void **state)
-{
-	const uint64_t last = 2 * LOSSES_RECORDS_MAX + 5;
-	struct losses losses = {.count = 0};
-
-	(void)state;
-	for (uint64_t ino = 1; ino <= last; ino++)
-		losses_risk(&losses, (struct loss_risk){ino, ino, true});
-	losses_add(&losses, last);
-	for (uint64_t ino = 1; ino <= last + 1; ino++) {
-		struct loss_cursor cursor = losses_open(&losses, ino);
-
-		assert_int_equal(losses_report(&losses, &cursor),
-				 ino <= last ? RFS_ERR_HOLD_LOST : RFS_ERR_OK);
-		cursor = losses_open(&losses, ino);
-		assert_int_equal(losses_report(&losses, &cursor), RFS_ERR_OK);
-	}
-	losses_fini(&losses);
 }
 
 static void a_hold_that_is_lost_without_changes_is_no_loss(void **state)
@@ -534,11 +477,7 @@ int main(void)
 		TEST(only_the_inode_that_suffered_reports_a_loss),
 		TEST(a_change_elsewhere_goes_on_after_the_wait),
 		TEST(a_change_that_waited_for_lost_ones_fails),
-		TEST(each_open_description_hears_of_the_loss_itself),
 		TEST(reading_works_and_an_unmount_names_any_loss),
-		cmocka_unit_test(
-			a_file_lacks_data_until_it_is_synced_or_emptied),
-		cmocka_unit_test(a_full_table_forgets_no_loss),
 		TEST(a_hold_that_is_lost_without_changes_is_no_loss),
 	};
 

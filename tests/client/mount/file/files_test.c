@@ -17,17 +17,7 @@ struct scene {
 	struct raftfs *fs;
 	struct files files;
 	uint64_t ino;
-	_Atomic int forgotten; /* times that the kernel dropped its pages */
 };
-
-/* Takes the place of the kernel. */
-static void count_calls(void *ctx, uint64_t ino)
-{
-	struct scene *scene = ctx;
-
-	assert_int_equal(ino, scene->ino);
-	scene->forgotten++;
-}
 
 static int set_up(void **state)
 {
@@ -45,8 +35,6 @@ static int set_up(void **state)
 	files_init(&scene->files, &inodes);
 	if (!inodes_count(&inodes, scene->ino, false, RAFTFS_ROOT_INO))
 		return -1;
-	scene->files.forget_pages = count_calls;
-	scene->files.forget_ctx = scene;
 	*state = scene;
 	return 0;
 }
@@ -77,7 +65,7 @@ static enum rfs_err put_at(struct scene *scene, struct handle *handle,
 		.bytes = strlen(text),
 	};
 
-	return files_write(&scene->files, handle, &write);
+	return files_write(&scene->files, handle, getpid(), &write);
 }
 
 static void put(struct scene *scene, struct handle *handle, const char *text)
@@ -203,8 +191,8 @@ static void data_that_fails_with_attributes_is_reported(void **state)
 	put(s, file, "abc");
 	assert_false(set_mode(s, RFS_ERR_NOSPC));
 	assert_int_equal(s->tree.setattrs, 0);
-	assert_int_equal(files_report(&s->files, file, true), RFS_ERR_NOSPC);
-	assert_int_equal(files_report(&s->files, file, true), RFS_ERR_OK);
+	assert_int_equal(stops_rely_on(&s->files.stops, s->ino, false),
+			 RFS_ERR_NOSPC);
 	files_close(&s->files, s->fs, file);
 }
 
@@ -242,7 +230,6 @@ static void the_end_of_the_mount_does_not_wait_for_ever(void **state)
 	struct scene *s = *state;
 	struct handle *handles[3];
 
-	s->files.forget_pages = NULL; /* it would count one inode only */
 	/* Nothing is written before the end. */
 	flush_queue_stop(&s->files.flushes, FLUSH_DATA);
 	for (int i = 0; i < 3; i++) {
@@ -297,31 +284,6 @@ static void a_steady_writer_does_not_put_off_the_write_back(void **state)
 	files_close(&s->files, s->fs, file);
 }
 
-static void what_was_not_written_is_not_shown(void **state)
-{
-	struct scene *s = *state;
-	struct handle *file = open_file(s);
-
-	/* The write-back thread may notice the same failure and forget again.
-	 */
-	s->tree.refuse_writes = RFS_ERR_NOSPC;
-	put(s, file, "abc");
-	assert_int_equal(files_report(&s->files, file, true), RFS_ERR_NOSPC);
-	assert_true(s->forgotten >= 1);
-	int before = s->forgotten;
-
-	put(s, file, "abc");
-	files_show(&s->files, s->ino);
-	assert_true(s->forgotten > before);
-	/* By the thread, when nobody looks. */
-	assert_int_equal(files_report(&s->files, file, true), RFS_ERR_NOSPC);
-	before = s->forgotten;
-	put(s, file, "abc");
-	while (s->forgotten == before)
-		usleep(1000);
-	files_close(&s->files, s->fs, file);
-}
-
 static void a_failure_nobody_was_told_of_waits_for_the_next_open(void **state)
 {
 	struct scene *s = *state;
@@ -330,12 +292,15 @@ static void a_failure_nobody_was_told_of_waits_for_the_next_open(void **state)
 	s->tree.refuse_writes = RFS_ERR_NOSPC;
 	put(s, file, "abc");
 	files_close(&s->files, s->fs, file);
-	file = open_file(s);
-	assert_int_equal(files_report(&s->files, file, true), RFS_ERR_NOSPC);
-	files_close(&s->files, s->fs, file);
-	file = open_file(s);
-	assert_int_equal(files_report(&s->files, file, true), RFS_ERR_OK);
-	files_close(&s->files, s->fs, file);
+	for (int i = 0; i < 2; i++) {
+		struct mountstate_open open = {.ino = s->ino,
+					       .opener = getpid()};
+
+		stops_open(&s->files.stops, &open);
+		assert_int_equal(
+			stops_check(&s->files.stops, &open, LOSS_USE, getpid()),
+			i == 0 ? RFS_ERR_NOSPC : RFS_ERR_OK);
+	}
 }
 
 int main(void)
@@ -353,7 +318,6 @@ int main(void)
 		IN_SCENE(the_end_of_the_mount_does_not_wait_for_ever),
 		IN_SCENE(data_is_written_back_though_nobody_asks),
 		IN_SCENE(a_steady_writer_does_not_put_off_the_write_back),
-		IN_SCENE(what_was_not_written_is_not_shown),
 		IN_SCENE(a_failure_nobody_was_told_of_waits_for_the_next_open),
 	};
 

@@ -18,11 +18,18 @@ struct scene {
 	struct fake_server fake;
 	struct raftfs *fs;
 	struct write_cache cache;
-	struct write_cache_told
-		told; /* of the description that put() writes by */
+	enum rfs_err lost; /* the latest loss */
 	uint64_t ino;
 	_Atomic bool stop;
 };
+
+static void on_lost(void *ctx, uint64_t ino, enum rfs_err err)
+{
+	struct scene *scene = ctx;
+
+	(void)ino;
+	scene->lost = err;
+}
 
 static int set_up(void **state)
 {
@@ -37,7 +44,8 @@ static int set_up(void **state)
 		return -1;
 	scene->ino = attr.ino;
 	write_cache_init(&scene->cache, scene->fs, attr.ino);
-	write_cache_tell_from_now(&scene->cache, &scene->told);
+	scene->cache.lost = on_lost;
+	scene->cache.lost_ctx = scene;
 	*state = scene;
 	return 0;
 }
@@ -65,7 +73,7 @@ static enum rfs_err put_bytes(struct scene *scene, uint64_t offset, bool append,
 		.bytes = bytes,
 	};
 
-	return write_cache_write(&scene->cache, &scene->told, &write);
+	return write_cache_write(&scene->cache, &write);
 }
 
 static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
@@ -76,15 +84,6 @@ static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
 static enum rfs_err drain(struct scene *scene)
 {
 	return write_cache_drain(&scene->cache);
-}
-
-/* A write that the cluster refuses after the program has gone on. */
-static void fail_a_write(struct scene *scene)
-{
-	scene->tree.refuse_writes = RFS_ERR_NOSPC;
-	assert_int_equal(put(scene, 0, "abc"), RFS_ERR_OK);
-	assert_int_equal(drain(scene), RFS_ERR_NOSPC);
-	scene->tree.refuse_writes = 0;
 }
 
 static void small_sequential_writes_travel_as_one(void **state)
@@ -131,13 +130,10 @@ static void scattered_writes_travel_as_one(void **state)
 static unsigned int scatter(struct write_cache *buffer)
 {
 	struct write_cache_write write = {.data = "x", .bytes = 1};
-	struct write_cache_told told;
 	unsigned int count = 0;
 
-	write_cache_tell_from_now(buffer, &told);
 	for (; write.offset < 100; write.offset += 2) {
-		assert_int_equal(write_cache_write(buffer, &told, &write),
-				 RFS_ERR_OK);
+		assert_int_equal(write_cache_write(buffer, &write), RFS_ERR_OK);
 		write_cache_push(buffer);
 	}
 	for (size_t i = 0; i < WRITE_CACHE_WIDTH; i++)
@@ -375,69 +371,6 @@ a_program_writes_on_while_another_waits_for_the_cluster(void **state)
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "abcdef", 6);
 }
 
-static void every_description_is_told_of_a_failure_once(void **state)
-{
-	struct scene *scene = *state;
-	struct write_cache *buffer = &scene->cache;
-	struct write_cache_told other;
-
-	write_cache_tell_from_now(buffer, &other);
-	fail_a_write(scene);
-	/* A child that ends closes its copy of the descriptor. */
-	assert_int_equal(write_cache_report(buffer, &scene->told, false),
-			 RFS_ERR_NOSPC);
-	assert_int_equal(write_cache_report(buffer, &scene->told, true),
-			 RFS_ERR_NOSPC);
-	assert_int_equal(write_cache_report(buffer, &scene->told, true),
-			 RFS_ERR_OK);
-	assert_int_equal(write_cache_report(buffer, &scene->told, false),
-			 RFS_ERR_OK);
-	assert_int_equal(write_cache_report(buffer, &other, true),
-			 RFS_ERR_NOSPC);
-	assert_int_equal(write_cache_report(buffer, &other, true), RFS_ERR_OK);
-}
-
-static void a_later_description_hears_only_what_nobody_was_told(void **state)
-{
-	struct scene *scene = *state;
-	struct write_cache *buffer = &scene->cache;
-	struct write_cache_told later;
-
-	fail_a_write(scene);
-	assert_int_equal(write_cache_report(buffer, &scene->told, false),
-			 RFS_ERR_NOSPC);
-	write_cache_tell_from_now(buffer, &later);
-	assert_int_equal(write_cache_report(buffer, &later, false), RFS_ERR_OK);
-	assert_int_equal(write_cache_report(buffer, &later, true),
-			 RFS_ERR_NOSPC);
-	write_cache_tell_from_now(buffer, &later);
-	assert_int_equal(write_cache_report(buffer, &later, true), RFS_ERR_OK);
-	assert_int_equal(write_cache_report(buffer, &scene->told, true),
-			 RFS_ERR_NOSPC);
-}
-
-static void a_writer_is_told_by_its_next_write_and_can_go_on(void **state)
-{
-	struct scene *scene = *state;
-	struct write_cache_told other;
-
-	write_cache_tell_from_now(&scene->cache, &other);
-	fail_a_write(scene);
-	assert_int_equal(put(scene, 3, "def"), RFS_ERR_NOSPC);
-	assert_int_equal(put(scene, 0, "ghi"), RFS_ERR_OK);
-	/* This description lost nothing, so its first write succeeds. */
-	assert_int_equal(write_cache_write(&scene->cache, &other,
-					   &(struct write_cache_write){
-						   .offset = 3,
-						   .data = "jkl",
-						   .bytes = 3,
-					   }),
-			 RFS_ERR_OK);
-	assert_int_equal(write_cache_report(&scene->cache, &scene->told, true),
-			 RFS_ERR_NOSPC);
-	assert_memory_equal(scene->tree.inode[scene->ino].data, "ghijkl", 6);
-}
-
 static enum rfs_err append_through(struct scene *scene, uint64_t offset,
 				   size_t bytes, uint64_t room_bytes)
 {
@@ -451,7 +384,7 @@ static enum rfs_err append_through(struct scene *scene, uint64_t offset,
 		.bytes = bytes,
 	};
 
-	return write_cache_write(&scene->cache, &scene->told, &write);
+	return write_cache_write(&scene->cache, &write);
 }
 
 static void a_write_through_fails_itself_and_only_once(void **state)
@@ -464,8 +397,8 @@ static void a_write_through_fails_itself_and_only_once(void **state)
 	assert_int_equal(append_through(scene, 100, 100, 0), RFS_ERR_DQUOT);
 	/* This one ends at a page boundary, as if more of it came. */
 	assert_int_equal(append_through(scene, 100, 3996, 0), RFS_ERR_DQUOT);
-	assert_int_equal(write_cache_report(&scene->cache, &scene->told, true),
-			 RFS_ERR_OK);
+	(void)drain(scene);
+	assert_int_equal(scene->lost, RFS_ERR_OK);
 }
 
 static void a_record_stays_whole_when_it_is_written_through(void **state)
@@ -488,7 +421,7 @@ static void the_rest_of_a_record_that_failed_is_refused(void **state)
 	assert_int_equal(append_through(scene, 100, 3996, 4000), RFS_ERR_OK);
 	assert_int_equal(append_through(scene, 4096, 10, 4000), RFS_ERR_DQUOT);
 	scene->tree.refuse_writes = 0;
-	assert_int_equal(append_through(scene, 4096, 10, 4000), RFS_ERR_DQUOT);
+	assert_int_equal(scene->lost, RFS_ERR_DQUOT);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 0);
 }
 
@@ -520,8 +453,8 @@ static void a_write_beyond_the_largest_file_is_refused_at_once(void **state)
 			 RFS_ERR_FBIG);
 	assert_int_equal(put(scene, UINT64_MAX - 1, "abc"), RFS_ERR_FBIG);
 	assert_int_equal(write_cache_since(&scene->cache), 0);
-	assert_int_equal(write_cache_report(&scene->cache, &scene->told, true),
-			 RFS_ERR_OK);
+	(void)drain(scene);
+	assert_int_equal(scene->lost, RFS_ERR_OK);
 }
 
 static void a_write_under_a_lock_ends_with_its_session(void **state)
@@ -531,18 +464,16 @@ static void a_write_under_a_lock_ends_with_its_session(void **state)
 					  .bytes = 3,
 					  .session = session_in_use(scene->fs)};
 
-	assert_int_equal(write_cache_write(&scene->cache, &scene->told, &write),
-			 RFS_ERR_OK);
+	assert_int_equal(write_cache_write(&scene->cache, &write), RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	write.data = "new";
-	assert_int_equal(write_cache_write(&scene->cache, &scene->told, &write),
-			 RFS_ERR_OK);
+	assert_int_equal(write_cache_write(&scene->cache, &write), RFS_ERR_OK);
 	/* As after a long pause: the library has opened another session. */
 	pthread_mutex_lock(&scene->fs->channel.lock);
 	scene->fs->channel.inflight.session.id++;
 	pthread_mutex_unlock(&scene->fs->channel.lock);
-	assert_int_equal(write_cache_report(&scene->cache, &scene->told, true),
-			 RFS_ERR_IO);
+	(void)drain(scene);
+	assert_int_equal(scene->lost, RFS_ERR_IO);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "old", 3);
 	assert_int_equal(put(scene, 0, "any"), RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
@@ -569,10 +500,8 @@ static void assert_committed(struct scene *scene, const char *text,
 
 static void write_to(struct write_cache *cache, struct write_cache_write write)
 {
-	struct write_cache_told told;
 
-	write_cache_tell_from_now(cache, &told);
-	assert_int_equal(write_cache_write(cache, &told, &write), RFS_ERR_OK);
+	assert_int_equal(write_cache_write(cache, &write), RFS_ERR_OK);
 }
 
 #define WRITE_TO(cache, ...)                                                   \
@@ -848,9 +777,6 @@ int main(void)
 		IN_SCENE(a_large_record_fails_as_one),
 		IN_SCENE(
 			a_program_writes_on_while_another_waits_for_the_cluster),
-		IN_SCENE(every_description_is_told_of_a_failure_once),
-		IN_SCENE(a_later_description_hears_only_what_nobody_was_told),
-		IN_SCENE(a_writer_is_told_by_its_next_write_and_can_go_on),
 		IN_SCENE(a_write_through_fails_itself_and_only_once),
 		IN_SCENE(a_record_stays_whole_when_it_is_written_through),
 		IN_SCENE(the_rest_of_a_record_that_failed_is_refused),
