@@ -160,7 +160,7 @@ static void on_sessions_expired(void *ctx, enum rfs_err err,
 	struct housekeeping *housekeeping = ctx;
 
 	housekeeping->expiring_sessions--;
-	if (err == RFS_ERR_OK && result->op == COMMAND_END_OVERDUE &&
+	if (err == RFS_ERR_OK && result->op != COMMAND_EXPIRE_SESSIONS &&
 	    result->value == SESSIONS_OVERDUE_MAX)
 		expire_sessions(housekeeping);
 }
@@ -172,8 +172,10 @@ static void propose_end(struct housekeeping *housekeeping, uint64_t session)
 	struct command command = {.op = COMMAND_EXPIRE_SESSIONS,
 				  .target = session};
 
-	if (session == 0 &&
-	    cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
+	if (cluster_all_apply(deps->cluster, COMMAND_VERSION_EXPIRED))
+		command.op = COMMAND_EXPIRE_KEEPING;
+	else if (session == 0 &&
+		 cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
 		command.op = COMMAND_END_OVERDUE;
 	housekeeping->expiring_sessions++;
 	submit_command(deps->submit, &command, on_sessions_expired,

@@ -12,6 +12,7 @@
 #include "common/check.h"
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
+#include "storaged/core/session/expired.h"
 
 #define GROUPS_SYSTEM_MAX 65536u /* NGROUPS_MAX */
 
@@ -133,6 +134,12 @@ void access_label(const struct command_user *who,
 	snprintf(label, ACCESS_LABEL_BYTES, "uid %" PRIu32, who->uid);
 }
 
+static bool is_label(struct bytes found, const char *label)
+{
+	return found.bytes == strlen(label) &&
+	       memcmp(found.data, label, found.bytes) == 0;
+}
+
 /* A session has one owner for as long as it lives. */
 enum rfs_err access_owns_session(struct kv *kv, const char *label,
 				 uint64_t session)
@@ -142,10 +149,19 @@ enum rfs_err access_owns_session(struct kv *kv, const char *label,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	if (found.label.bytes != strlen(label) ||
-	    memcmp(found.label.data, label, found.label.bytes) != 0)
-		return RFS_ERR_DENIED;
-	return RFS_ERR_OK;
+	return is_label(found.label, label) ? RFS_ERR_OK : RFS_ERR_DENIED;
+}
+
+enum rfs_err access_may_name_session(struct kv *kv, const char *label,
+				     uint64_t session)
+{
+	const enum rfs_err err = access_owns_session(kv, label, session);
+	struct expired expired;
+
+	if (err == RFS_ERR_NO_SESSION && expired_find(kv, session, &expired) &&
+	    is_label(expired.label, label))
+		return RFS_ERR_OK;
+	return err;
 }
 
 enum rfs_err access_change(struct kv *kv, const struct command_user *who,
@@ -153,7 +169,7 @@ enum rfs_err access_change(struct kv *kv, const struct command_user *who,
 {
 	if (who->uid == 0 || command_opens_session(command->op))
 		return RFS_ERR_OK;
-	enum rfs_err err = access_owns_session(kv, label, command->session);
+	enum rfs_err err = access_may_name_session(kv, label, command->session);
 
 	return err == RFS_ERR_OK && command_has_seq(command->op)
 		       ? machine_foresee(kv, command)

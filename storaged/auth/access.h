@@ -44,6 +44,10 @@ RFS_MUST_USE enum rfs_err access_change(struct kv *kv,
 RFS_MUST_USE enum rfs_err access_owns_session(struct kv *kv, const char *label,
 					      uint64_t session);
 
+/* The same for a command, which may ask for an answer of an expired session. */
+RFS_MUST_USE enum rfs_err
+access_may_name_session(struct kv *kv, const char *label, uint64_t session);
+
 /* May an inode of its type have the attribute that command sets? For root, too,
  * and true for an inode that this state does not know. */
 bool access_type_fits(struct kv *kv, const struct command *command);

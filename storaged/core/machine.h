@@ -78,6 +78,9 @@ struct machine_result {
 	uint64_t value;	   /* session, first chunk id, or offset: per op */
 	/* WRITE: the version that the file had before. Not of a retry. */
 	uint64_t previous_version;
+	/* NO_SESSION: the last index of that session (session/expired.h), which
+	 * proves that this command never happened. 0: not known. */
+	uint64_t expired_index;
 	/* Directories whose names changed, after the change. Not of a retry. */
 	struct inode dirs[MACHINE_DIRS_MAX];
 	size_t dir_count;

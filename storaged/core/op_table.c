@@ -223,6 +223,12 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_SESSION,
 		.since = COMMAND_VERSION_QUOTA,
 	},
+	[COMMAND_EXPIRE_KEEPING] = {
+		.name = "expire-keeping",
+		.op_class = OP_CLASS_SESSION,
+		.since = COMMAND_VERSION_EXPIRED,
+		.fields = F_TARGET,
+	},
 	[COMMAND_SECRET] = {
 		.name = "secret",
 		.op_class = OP_CLASS_CLUSTER,

@@ -419,6 +419,7 @@ void convert_result(const struct machine_result *result,
 	reply->err = result->err;
 	reply->raft_index = result->raft_index;
 	reply->ts_ns = result->time_ns;
+	reply->expired_index = result->expired_index;
 	if (command_opens_session(result->op))
 		reply->session = result->value;
 	if (result->op == COMMAND_LOCK || result->op == COMMAND_LOCK_RESET)

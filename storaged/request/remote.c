@@ -583,7 +583,7 @@ enum rfs_err remote_check(struct request *request, struct kv *kv)
 	if (!access_type_fits(kv, request->command))
 		return RFS_ERR_PERM;
 	request->command->user.writes |= request->is_open;
-	return access_owns_session(kv, client->label, asked->session);
+	return access_may_name_session(kv, client->label, asked->session);
 }
 
 /* --- answers --- */

@@ -65,6 +65,7 @@ static const enum command_op ops[] = {
 	COMMAND_SET_QUOTA,
 	COMMAND_END_SESSION,
 	COMMAND_END_OVERDUE,
+	COMMAND_EXPIRE_KEEPING,
 };
 #define OPS (sizeof(ops) / sizeof(ops[0]))
 

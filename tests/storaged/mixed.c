@@ -510,6 +510,7 @@ static const struct choice {
 	{COMMAND_END_SESSION, 1, draw_other},
 	{COMMAND_EXPIRE_SESSIONS, 2, draw_other},
 	{COMMAND_END_OVERDUE, 2, draw_other},
+	{COMMAND_EXPIRE_KEEPING, 2, draw_other},
 	{COMMAND_GRANT, 1, draw_other},
 	{COMMAND_EXPIRE_GRANT, 1, draw_other},
 	{COMMAND_SETTLE, 6, draw_other},

@@ -418,6 +418,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_OPEN_SESSION] = say_session,
 	[COMMAND_OPEN_KEEPER] = say_session,
 	[COMMAND_EXPIRE_SESSIONS] = say_expiry,
+	[COMMAND_EXPIRE_KEEPING] = say_expiry,
 	[COMMAND_EXPIRE_GRANT] = say_expiry,
 	[COMMAND_SETTLE] = say_settle,
 	[COMMAND_GRANT] = say_grant,

@@ -249,6 +249,8 @@ bool inflight_answered(struct inflight *inflight, struct call *call,
 		return false;
 	}
 	inflight->refused_ns = 0;
+	if (call->reply->expired_index != 0)
+		call->maybe_done = false;
 	if (err == RFS_ERR_NO_SESSION &&
 	    call->request.session == inflight->session.id)
 		inflight->session.id = 0;

@@ -394,6 +394,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_EXPIRE_SESSIONS:
 	case COMMAND_END_SESSION:
 	case COMMAND_END_OVERDUE:
+	case COMMAND_EXPIRE_KEEPING:
 	case COMMAND_SETTLE:
 		limbo->ends = true;
 		return;

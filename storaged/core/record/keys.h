@@ -29,6 +29,7 @@ enum key_kind {
 	KEY_UNDO = 'U',	       /* key, time: undo.c */
 	KEY_UNDO_OF = 'V',     /* time, key */
 	KEY_WINDOW = 'W',      /* time */
+	KEY_EXPIRED = 'X',     /* session: expired.h */
 	KEY_XATTR = 'a',       /* inode, name */
 	KEY_HELD = 'b',	       /* hold, last inode of a range: delegations.h */
 	KEY_COOKIE = 'c',      /* directory, cookie */

@@ -5,7 +5,9 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/expired.h"
 #include "storaged/core/session/orphan_acks.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/locks.h"
@@ -81,30 +83,66 @@ static void answers_forget(struct apply *a, uint64_t session, uint64_t last)
 
 /* ---- around a command ------------------------------------------------ */
 
+/* EXIST: the first answer is the result now. NOENT: there is none. */
+static enum rfs_err repeat_answer(struct apply *a, bool *answered)
+{
+	const struct command *command = a->command;
+	struct key key;
+	struct bytes value;
+	enum rfs_err err = kv_get(
+		a->kv,
+		key_pair(&key, KEY_ANSWER, command->session, command->seq),
+		&value);
+
+	if (err)
+		return err;
+	*answered = true;
+	a->result->duplicate = true;
+	err = answer_decode(a->kv, value, a->result);
+	return err ? err : RFS_ERR_EXIST;
+}
+
+/* Locks, leases and delegations have ended with the session, so their answers
+ * are no longer true. */
+static bool outlasts_session(enum command_op op)
+{
+	return op_class(op) == OP_CLASS_NAME ||
+	       op_class(op) == OP_CLASS_INODE || op_class(op) == OP_CLASS_XATTR;
+}
+
+static enum rfs_err answer_expired(struct apply *a, bool *answered)
+{
+	const struct command *command = a->command;
+	struct expired expired;
+
+	if (!outlasts_session(command->op) ||
+	    !expired_find(a->kv, command->session, &expired) ||
+	    command->seq < expired.floor)
+		return RFS_ERR_NO_SESSION;
+	const enum rfs_err err = repeat_answer(a, answered);
+
+	if (err != RFS_ERR_NOENT)
+		return err;
+	a->result->expired_index = expired.last_index;
+	return RFS_ERR_NO_SESSION;
+}
+
 enum rfs_err sessions_begin(struct apply *a, struct session *session,
 			    bool *answered)
 {
 	const struct command *command = a->command;
 	uint64_t floor;
-	struct key key;
-	struct bytes value;
 	enum rfs_err err;
 
 	*answered = false;
 	err = sessions_load(a->kv, command->session, session);
 	if (err)
-		return err;
+		return err == RFS_ERR_NO_SESSION ? answer_expired(a, answered)
+						 : err;
 	if (command->seq < session->floor)
 		return RFS_ERR_STALE;
-	err = kv_get(a->kv,
-		     key_pair(&key, KEY_ANSWER, command->session, command->seq),
-		     &value);
-	if (err == RFS_ERR_OK) {
-		*answered = true;
-		a->result->duplicate = true;
-		err = answer_decode(a->kv, value, a->result);
-		return err ? err : RFS_ERR_EXIST;
-	}
+
+	err = repeat_answer(a, answered);
 	if (err != RFS_ERR_NOENT)
 		return err;
 	floor = session->floor;
@@ -163,7 +201,12 @@ enum rfs_err sessions_open(struct apply *a)
 
 enum rfs_err sessions_renew(struct apply *a)
 {
-	return sessions_extend(a, a->command->session);
+	const enum rfs_err err = sessions_extend(a, a->command->session);
+	struct expired expired;
+
+	if (err && expired_find(a->kv, a->command->session, &expired))
+		a->result->expired_index = expired.last_index;
+	return err;
 }
 
 static void session_end(struct apply *a, uint64_t session)
@@ -256,11 +299,21 @@ static bool answers_let_go(struct apply *a, uint64_t session, uint32_t budget)
 	return true;
 }
 
-/* True: nothing of the session is left. */
+/* True: nothing of the session is left to remove. */
 static bool let_go(struct apply *a, uint64_t session, uint32_t budget)
 {
+	struct expired expired;
+
 	return orphans_let_go(a, session, &budget) &&
-	       answers_let_go(a, session, budget);
+	       (expired_find(a->kv, session, &expired) ||
+		answers_let_go(a, session, budget));
+}
+
+static void let_go_in_steps(struct apply *a, uint64_t session)
+{
+	if (!let_go(a, session, SESSIONS_REAP_BUSY))
+		deferred_put(a->kv, &a->meta, DEFERRED_SESSION, session,
+			     (struct bytes){0});
 }
 
 static void end_in_steps(struct apply *a, uint64_t session)
@@ -272,15 +325,19 @@ static void end_in_steps(struct apply *a, uint64_t session)
 	delegations_end_session(a, session);
 	kv_del(a->kv, key_number(&key, KEY_SESSION, session));
 	a->meta.session_count--;
-	if (!let_go(a, session, SESSIONS_REAP_BUSY))
-		deferred_put(a->kv, &a->meta, DEFERRED_SESSION, session,
-			     (struct bytes){0});
+	let_go_in_steps(a, session);
 }
 
 void sessions_reap(struct apply *a, uint64_t session, uint32_t budget)
 {
 	if (let_go(a, session, budget))
 		deferred_del(a->kv, &a->meta, DEFERRED_SESSION, session);
+}
+
+static void forget_expired(struct apply *a, uint64_t session)
+{
+	if (expired_remove(a->kv, session))
+		let_go_in_steps(a, session);
 }
 
 enum rfs_err sessions_end(struct apply *a)
@@ -290,22 +347,57 @@ enum rfs_err sessions_end(struct apply *a)
 
 	if (!err)
 		end_in_steps(a, session.session);
+	else
+		forget_expired(a, a->command->session);
 	return err;
+}
+
+/* Only a later command removes an answer, so the last one is always there. */
+static uint64_t last_index_of(struct kv *kv, uint64_t session)
+{
+	struct machine_result answer;
+	struct bytes found, value;
+	uint64_t seq, last_index = session;
+	struct key key;
+	enum rfs_err err = kv_seek(kv, key_pair(&key, KEY_ANSWER, session, 0),
+				   &found, &value);
+
+	while (!err && key_is_pair(found, KEY_ANSWER, session, &seq) &&
+	       answer_decode(kv, value, &answer) == RFS_ERR_OK) {
+		if (answer.raft_index > last_index)
+			last_index = answer.raft_index;
+		err = kv_next(kv, &found, &value);
+	}
+	return last_index;
+}
+
+static void keep_answers(struct apply *a, const struct session *session)
+{
+	uint64_t settled_index;
+
+	if (orphan_acks_settled(a->kv, session->session, &settled_index))
+		return;
+	expired_add(a, session, last_index_of(a->kv, session->session));
+	forget_expired(a, expired_surplus(a->kv));
 }
 
 enum rfs_err sessions_end_overdue(struct apply *a)
 {
+	const uint64_t target = a->command->target;
 	struct session session;
 	struct key key;
 	struct bytes found, value;
-	uint64_t number = 0, ended = 0;
+	uint64_t number = target, ended = 0;
 
 	while (ended < SESSIONS_OVERDUE_MAX &&
 	       kv_seek(a->kv, key_number(&key, KEY_SESSION, number), &found,
 		       &value) == RFS_ERR_OK &&
 	       key_is_number(found, KEY_SESSION, &number) &&
+	       (target == 0 || number == target) &&
 	       sessions_decode(a->kv, number, value, &session) == RFS_ERR_OK) {
 		if (session_is_over(a, &session)) {
+			if (a->command->op == COMMAND_EXPIRE_KEEPING)
+				keep_answers(a, &session);
 			end_in_steps(a, number);
 			ended++;
 		}

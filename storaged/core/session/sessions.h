@@ -31,9 +31,10 @@ enum rfs_err sessions_renew(struct apply *a);
 enum rfs_err sessions_close(struct apply *a);
 enum rfs_err sessions_expire(struct apply *a);
 
-/* COMMAND_END_SESSION, COMMAND_END_OVERDUE. A session is over at once. What it
- * held open and its answers go with this entry or with later ones, a part at a
- * time: a file that stays, or an answer, counts 1, others more (orphans.h). */
+/* COMMAND_END_SESSION, _END_OVERDUE, _EXPIRE_KEEPING. A session is over at
+ * once. What it held open and its answers go with this entry or with later
+ * ones, a part at a time: a file that stays, or an answer, counts 1, others
+ * more (orphans.h). */
 #define SESSIONS_OVERDUE_MAX 64u
 #define SESSIONS_REAP_BUSY   64u
 #define SESSIONS_REAP_IDLE   1024u

@@ -47,6 +47,7 @@ static const enum command_op all_ops[] = {
 	COMMAND_SET_QUOTA,
 	COMMAND_END_SESSION,
 	COMMAND_END_OVERDUE,
+	COMMAND_EXPIRE_KEEPING,
 	COMMAND_SECRET,
 	COMMAND_WRITE_SET,
 	COMMAND_HOLD,
@@ -448,6 +449,8 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_SETTLE:
 	case COMMAND_OPEN_KEEPER:
 		return 2;
+	case COMMAND_EXPIRE_KEEPING:
+		return 22;
 	case COMMAND_SECRET:
 		return 5;
 	case COMMAND_WRITE_SET:

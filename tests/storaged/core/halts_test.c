@@ -206,7 +206,8 @@ static void remove_all(struct mixed *m)
 {
 	uint64_t n;
 
-	while ((n = next_number(m, KEY_SESSION, 0)))
+	while ((n = next_number(m, KEY_SESSION, 0)) ||
+	       (n = next_number(m, KEY_EXPIRED, 0)))
 		RUN(m, .op = COMMAND_END_SESSION, .session = n);
 	RUN(m, .op = COMMAND_LEASE_BREAK, .offset = m->fs->index);
 	RUN(m, .op = COMMAND_OPEN_SESSION, .lease_ns = INT64_MAX);

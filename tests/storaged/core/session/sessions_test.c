@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "storaged/core/session/sessions.h"
+#include "storaged/core/session/expired.h"
 #include "tests/storaged/testfs.h"
 
 #define TEST(name)                                                             \
@@ -360,6 +361,61 @@ static void a_sweep_in_steps_ends_some_at_a_time(void **state)
 	assert_true(exists(fs, alive));
 }
 
+/* A mount's session that has made this directory as its seq 2, and expired. */
+static struct command expire_after_mkdir(struct testfs *fs, const char *name)
+{
+	struct command open = {.op = COMMAND_OPEN_KEEPER, .lease_ns = 1};
+	struct command end = {.op = COMMAND_EXPIRE_KEEPING};
+	struct command make = mkdir_as(2, 2, name);
+
+	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
+	make.session = end.target = fs->result.value;
+	make.prunes = true;
+	testfs_apply(fs, &make);
+	fs->ts_ns += 1000;
+	assert_int_equal(testfs_apply(fs, &end), RFS_ERR_OK);
+	assert_int_equal(fs->result.value, 1);
+	return make;
+}
+
+static void an_expired_mount_learns_what_has_happened(void **state)
+{
+	struct testfs *fs = *state;
+	const uint64_t other = open_session(fs, 1);
+	struct command make = expire_after_mkdir(fs, "d");
+	const uint64_t made_index = fs->index - 1;
+
+	assert_true(exists(fs, other));
+	assert_false(exists(fs, make.session));
+	assert_int_equal(testfs_apply(fs, &make), RFS_ERR_OK);
+	assert_true(fs->result.duplicate);
+
+	make.seq = 3;
+	assert_int_equal(testfs_apply(fs, &make), RFS_ERR_NO_SESSION);
+	assert_int_equal(fs->result.expired_index, made_index);
+	assert_int_equal(session_op(fs, COMMAND_RENEW_SESSION, make.session),
+			 RFS_ERR_NO_SESSION);
+	assert_int_equal(fs->result.expired_index, made_index);
+
+	make.seq = make.acked_below = 1; /* its answer is gone */
+	assert_int_equal(testfs_apply(fs, &make), RFS_ERR_NO_SESSION);
+	assert_int_equal(fs->result.expired_index, 0);
+	testfs_check(fs);
+}
+
+static void a_forgotten_session_proves_nothing(void **state)
+{
+	struct testfs *fs = *state;
+	struct command first = expire_after_mkdir(fs, "first");
+	struct command second = expire_after_mkdir(fs, "second");
+
+	for (uint32_t i = 1; i < EXPIRED_MAX; i++)
+		(void)expire_after_mkdir(fs, "more");
+	assert_int_equal(testfs_apply(fs, &first), RFS_ERR_NO_SESSION);
+	assert_int_equal(fs->result.expired_index, 0);
+	assert_int_equal(testfs_apply(fs, &second), RFS_ERR_OK);
+}
+
 static bool count_session(void *ctx, const struct query_session *session)
 {
 	int *count = ctx;
@@ -405,6 +461,8 @@ int main(void)
 		TEST(the_end_of_a_session_lets_go_of_all_it_held),
 		TEST(a_session_with_many_open_files_ends_in_steps),
 		TEST(a_sweep_in_steps_ends_some_at_a_time),
+		TEST(an_expired_mount_learns_what_has_happened),
+		TEST(a_forgotten_session_proves_nothing),
 		TEST(sessions_can_be_listed),
 	};
 

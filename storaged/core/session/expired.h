@@ -1,0 +1,35 @@
+/* The expired sessions of mounts, whose answers stay (rule F34, SAFETY.md).
+ *
+ * A mount that returns after an outage repeats its commands in flight. It then
+ * gets the first answer, or learns that the command never happened. So it can
+ * send that data again in its next session, and no append happens twice.
+ */
+#ifndef RAFTFS_STORAGED_CORE_SESSION_EXPIRED_H
+#define RAFTFS_STORAGED_CORE_SESSION_EXPIRED_H
+
+#include "storaged/core/session/sessions_store.h"
+
+/* Beyond this number, the session that expired first is forgotten. */
+#define EXPIRED_MAX 1024u
+
+struct expired {
+	uint64_t ended_index;
+	uint64_t last_index; /* of its last command, or else of its opening */
+	uint64_t floor;	     /* as in struct session */
+	struct bytes label;  /* a view, as from kv_get() */
+};
+
+void expired_add(struct apply *a, const struct session *session,
+		 uint64_t last_index);
+
+/* False: there is no such record, or the engine has failed. */
+RFS_MUST_USE bool expired_find(struct kv *kv, uint64_t session,
+			       struct expired *expired);
+
+/* False: there was no such record. */
+bool expired_remove(struct kv *kv, uint64_t session);
+
+/* The session to forget if there are too many; else 0. */
+uint64_t expired_surplus(struct kv *kv);
+
+#endif
