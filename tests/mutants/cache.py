@@ -60,6 +60,8 @@ MUTANTS = {
                     'return PAGE_CACHE_RIGHT;'),
     'pages-cut': ('client/mount/cache/page_cache.c', 'known->cut_version = version;',
                   '(void)version;'),
+    'pages-read-ahead': ('client/mount/cache/page_cache.c', 'return !refuses;', 'return true;'),
+    'pages-shrinking': ('client/mount/cache/page_cache.c', 'if (lowers && compared)', 'if (false)'),
     'pages-append': ('client/mount/cache/page_cache.c', 'return is_announced;',
                      'return false;'),
     'pages-hold-readers': ('client/mount/cache/page_cache.c',

@@ -45,12 +45,15 @@ struct inodes_pages {
 	int64_t append_until_raw_ns; /* an announced append is under way */
 	int64_t turn_until_raw_ns;   /* new readers wait for it */
 	int64_t read_until_raw_ns;   /* a read(2) may be under way */
-	pid_t appender;		     /* 0: unknown */
-	pid_t reader;		     /* 0: unknown, or several */
-	uint32_t told_access; /* a hash of mode and owners; 0: no reply */
-	uint32_t raises;      /* of the size, whose jobs have not ended */
-	uint32_t appends;     /* that have ended */
-	uint32_t tail_reads;  /* READs that reached the size */
+	int64_t asked_until_raw_ns;  /* a GETATTR has no reply yet */
+	int64_t cut_until_raw_ns; /* a reply with a smaller size is under way */
+	uint32_t refused_pages;	  /* that the kernel may now read one by one */
+	pid_t appender;		  /* 0: unknown */
+	pid_t reader;		  /* 0: unknown, or several */
+	uint32_t told_access;	  /* a hash of mode and owners; 0: no reply */
+	uint32_t raises;	  /* of the size, whose jobs have not ended */
+	uint32_t appends;	  /* that have ended */
+	uint32_t tail_reads;	  /* READs that reached the size */
 	uint32_t dropped_tail_reads; /* those whose pages are gone */
 	bool unnoticed;	  /* the kernel cannot tell that told_version is new */
 	bool was_ignored; /* a drop overtakes the latest reply */

@@ -3,6 +3,7 @@
 #include "client/mount/cache/page_cache.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/lib/asker.h"
@@ -140,7 +141,20 @@ static bool must_be_taken(const struct inodes_pages *known,
 					 (attr->mode & (S_ISUID | S_ISGID)));
 }
 
-static enum page_cache_state tell_known(struct inodes_pages *known,
+static bool is_being_cut(const struct inodes_pages *known)
+{
+	return known->cut_until_raw_ns != 0 &&
+	       clock_raw_ns() < known->cut_until_raw_ns;
+}
+
+static bool lowers_size(const struct inodes_pages *known, uint64_t size)
+{
+	return size < known->size ||
+	       (known->is_inherited && size < known->earlier_size);
+}
+
+static enum page_cache_state tell_known(const struct page_cache *pages,
+					struct inodes_pages *known,
 					const struct raftfs_attr *attr,
 					enum page_cache_request request)
 {
@@ -149,11 +163,17 @@ static enum page_cache_state tell_known(struct inodes_pages *known,
 	const bool is_first = known->told_access == 0 && !known->is_inherited;
 
 	if (!is_overtaken(known, attr, compared)) {
-		if (attr->size < known->told_size)
+		const bool lowers = lowers_size(known, attr->size);
+
+		if (lowers || attr->size < known->told_size)
 			known->cut_version = attr->version;
+		if (lowers && compared)
+			known->cut_until_raw_ns =
+				clock_raw_ns() + pages->run_ns;
 		note_access(known, attr, compared);
 		note_reply(known, attr, compared);
-		if (!compared || attr->size <= known->size || is_first)
+		if (!compared || attr->size <= known->size || is_first ||
+		    lowers)
 			note_size(known, attr->size, attr->version);
 	}
 	if (attr->size > known->size && !must_be_taken(known, attr, request)) {
@@ -164,7 +184,19 @@ static enum page_cache_state tell_known(struct inodes_pages *known,
 		return PAGE_CACHE_OLD;
 	if (!known->unnoticed || attr->version <= known->version)
 		return PAGE_CACHE_RIGHT;
+	if (attr->version == known->cut_version && is_being_cut(known))
+		return PAGE_CACHE_RESIZED;
 	return resized ? PAGE_CACHE_RESIZED : PAGE_CACHE_OLD;
+}
+
+void page_cache_expect_reply(struct page_cache *pages, uint64_t ino)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
+
+	if (entry == NULL)
+		return;
+	entry->pages.asked_until_raw_ns = clock_raw_ns() + pages->wait_ns;
+	inodes_unlock(pages->inodes, entry);
 }
 
 enum page_cache_state page_cache_tell(struct page_cache *pages,
@@ -181,8 +213,10 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 	if (is_same_thread(asker_thread(), entry->pages.appender))
 		end_append(&entry->pages);
 	const enum page_cache_state state =
-		tell_known(&entry->pages, attr, request);
+		tell_known(pages, &entry->pages, attr, request);
 
+	if (request == PAGE_CACHE_BY_DESCRIPTOR)
+		entry->pages.asked_until_raw_ns = 0;
 	if (request == PAGE_CACHE_BY_DESCRIPTOR && entry->pages.is_appended)
 		let_reader_pass(pages, &entry->pages, asker_thread());
 	inodes_unlock(pages->inodes, entry);
@@ -198,7 +232,7 @@ bool page_cache_keep(struct page_cache *pages, uint64_t version,
 		return true;
 	struct inodes_pages *known = &entry->pages;
 	/* The kernel must take a smaller size, so no drop may overtake it. */
-	const bool shrinks = attr->size < known->size;
+	const bool shrinks = lowers_size(known, attr->size);
 	const bool keeps = !shrinks && known->version >= version;
 
 	/* An append can leave a page at a wrong offset (M6). */
@@ -253,7 +287,41 @@ void page_cache_read(struct page_cache *pages, uint64_t ino,
 	 * kernel's. */
 	entry->pages.tail_reads += end > entry->pages.size ||
 				   entry->pages.append_until_raw_ns != 0;
+	if (entry->pages.refused_pages > 0 && is_being_cut(&entry->pages)) {
+		entry->pages.refused_pages--;
+		entry->pages.cut_until_raw_ns = clock_raw_ns() + pages->run_ns;
+	}
 	inodes_unlock(pages->inodes, entry);
+}
+
+/* The kernel asks for no page beyond its size. So a page without data proves
+ * that its size is too large, whatever the replies have said. */
+bool page_cache_may_end(struct page_cache *pages,
+			const struct page_cache_short_read *read)
+{
+	const uint64_t page_bytes = (uint64_t)getpagesize();
+	const uint64_t end = read->offset + read->bytes;
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, read->ino);
+
+	if (entry == NULL)
+		return true;
+	struct inodes_pages *known = &entry->pages;
+	const bool lowers = read->asked_bytes - read->bytes >= page_bytes ||
+			    lowers_size(known, end);
+	const bool refuses = lowers && read->asked_bytes > page_bytes;
+
+	if (lowers)
+		known->cut_until_raw_ns = clock_raw_ns() + pages->run_ns;
+	if (refuses) {
+		known->refused_pages =
+			MAX(known->refused_pages,
+			    (uint32_t)(read->bytes / page_bytes) + 1);
+	} else if (end < known->size) {
+		note_size(known, end, MAX(read->version, known->cut_version));
+		known->tail_reads++;
+	}
+	inodes_unlock(pages->inodes, entry);
+	return !refuses;
 }
 
 /* --- dropping --- */
@@ -288,6 +356,17 @@ static bool get_known(struct page_cache *pages, uint64_t ino,
 	*known = entry->pages;
 	inodes_unlock(pages->inodes, entry);
 	return true;
+}
+
+bool page_cache_is_shrinking(struct page_cache *pages,
+			     const struct raftfs_attr *attr)
+{
+	struct inodes_pages known;
+
+	(void)get_known(pages, attr->ino, &known);
+	return is_being_cut(&known) ||
+	       (lowers_size(&known, attr->size) &&
+		clock_raw_ns() < known.asked_until_raw_ns);
 }
 
 static bool lacks_size(const struct inodes_pages *known,

@@ -12,6 +12,10 @@
  * once another node has appended. So these pages must be gone before the
  * kernel's size covers them (M6; MOUNT.md, "Files that grow").
  *
+ * Only a reply lowers the kernel's size, and the kernel may ignore any reply.
+ * It must not get zeros between the file's end and its own (M7; MOUNT.md,
+ * "Files that shrink").
+ *
  * A drop waits for the READs and WRITEs of those pages, which need free
  * workers. So one thread does all drops, and sends the replies that wait for
  * them.
@@ -96,6 +100,9 @@ enum page_cache_request {
 	PAGE_CACHE_BY_DESCRIPTOR,
 };
 
+/* For a GETATTR by descriptor, before the mount looks for the attributes. */
+void page_cache_expect_reply(struct page_cache *pages, uint64_t ino);
+
 /* Call before each reply with attributes. */
 enum page_cache_state page_cache_tell(struct page_cache *pages,
 				      const struct raftfs_attr *attr,
@@ -123,6 +130,23 @@ bool page_cache_open(struct page_cache *pages, uint64_t ino, uint64_t version,
 /* For each READ up to the offset `end`, before it gets its data. */
 void page_cache_read(struct page_cache *pages, uint64_t ino,
 		     uint64_t description, uint64_t end);
+
+struct page_cache_short_read {
+	uint64_t ino;
+	uint64_t version; /* of the file; 0: not known */
+	uint64_t offset;
+	uint64_t asked_bytes;
+	uint64_t bytes;
+};
+
+/* For a READ into the kernel's pages that has found the file's end. False:
+ * answer with an error. It is read-ahead, so no program gets that error. */
+bool page_cache_may_end(struct page_cache *pages,
+			const struct page_cache_short_read *read);
+
+/* Is a reply about to lower the kernel's size? A drop would void it. */
+bool page_cache_is_shrinking(struct page_cache *pages,
+			     const struct raftfs_attr *attr);
 
 /* For a drop that no request waits for (invalidate.h): the file has this
  * version, and the last such drop was for seen_index. False: ask again in a

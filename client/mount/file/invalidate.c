@@ -45,6 +45,10 @@ static void look_at(struct invalidate *invalidate,
 	/* Asked for after the mark was seen, so this is the latest change. */
 	if (files_has_seen(invalidate->files, seen->ino, attr.version))
 		return;
+	if (page_cache_is_shrinking(invalidate->pages, &attr)) {
+		invalidate->looks_again = true;
+		return;
+	}
 	/* In this order, because a new lock relies on what counts as seen. */
 	invalidate->files->forget_pages(invalidate->files->forget_ctx,
 					seen->ino);

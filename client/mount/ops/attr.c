@@ -77,6 +77,8 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 
 	if (refuse_stopped(req, fi))
 		return;
+	if (fi != NULL)
+		page_cache_expect_reply(&mount->pages, ino);
 	if (set_late(mount, ino, NULL, &attr)) {
 		reply_getattr(req, &attr, 0, fi);
 		return;

@@ -612,6 +612,27 @@ struct read_request {
 	struct fuse_file_info fi; /* the kernel keeps it open until the reply */
 };
 
+static void reply_read(struct mount *mount, const struct read_request *request,
+		       const struct part *part)
+{
+	const struct page_cache_short_read read = {
+		.ino = part->ino,
+		.version = part->version,
+		.offset = part->offset,
+		.asked_bytes = request->bytes,
+		.bytes = part->bytes,
+	};
+	/* The kernel names an owner for each direct read. */
+	const bool fills_pages =
+		request->fi.lock_owner == 0 && !(request->fi.flags & O_DIRECT);
+
+	if (fills_pages && part->bytes < request->bytes &&
+	    !page_cache_may_end(&mount->pages, &read))
+		fuse_reply_err(request->req, EIO);
+	else
+		fuse_reply_buf(request->req, part->data, part->bytes);
+}
+
 /* False: with WINDOW_NO_WAIT, the read would wait, and has no reply yet. */
 static bool serve_read(const struct read_request *request, unsigned int flags)
 {
@@ -645,7 +666,8 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 			part.offset + bytes);
 	if (deleg_read(&mount->deleg, ino, part.offset, part.room, bytes,
 		       &part.bytes)) {
-		fuse_reply_buf(req, (const char *)part.room, part.bytes);
+		part.data = part.room;
+		reply_read(mount, request, &part);
 		return true;
 	}
 	if (!read_overlaid(mount, &part, flags, &err)) {
@@ -663,7 +685,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		return true;
 	}
 	note_access(mount, handle, &part);
-	fuse_reply_buf(req, part.data, part.bytes);
+	reply_read(mount, request, &part);
 	return true;
 }
 

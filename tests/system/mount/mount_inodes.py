@@ -264,6 +264,21 @@ def removed_cwd():
         assert os.stat('.').st_nlink == 0 and os.listdir('.') == []
 
 
+def shortened():
+    """sendfile sends no GETATTR, so the kernel reads ahead beyond the new end."""
+    a, b = open_twice(b'x' * 100000)
+    for size in range(99000, 0, -5000):
+        os.ftruncate(b, 4 << 20)
+        os.fstat(a)
+        os.ftruncate(b, size)
+        os.fsync(b)
+        os.posix_fadvise(a, 0, 0, os.POSIX_FADV_WILLNEED)
+        sent = os.sendfile(os.memfd_create('sent'), a, 0, 8 << 20)
+        assert sent == size, (sent, size)
+        direct = os.open(f'{here}/{own}', os.O_RDONLY | os.O_DIRECT)
+        assert os.read(direct, 8 << 20) == os.pread(a, 8 << 20, 0) == b'x' * size
+
+
 def access_time():
     os.mkdir(f'{there}/{own}')
     for name in 'ab':

@@ -32,6 +32,7 @@ check "a read sees what another mount has just appended" growing caching
 check "programs that follow a log read no zeros" followers caching
 check "a follower gets each line once while two mounts append" two_appenders caching
 check "sendfile, splice and copy_file_range follow the size" grown_unasked caching
+check "no zeros follow the end of a file that another mount has shortened" shortened here
 
 mkdir "$W/names"
 (cd "$W/names" && seq -f 'file%05g' 1600 | xargs touch)

@@ -142,6 +142,7 @@ static void a_time_that_was_set_back_leaves_old_pages(void **state)
 static void a_reply_with_a_smaller_size_waits_for_no_drop(void **state)
 {
 	(void)state;
+	pages.run_ns = 0;
 	assert_int_equal(tell(12, 1000, 7, true), PAGE_CACHE_RESIZED);
 	assert_int_equal(tell(12, 1000, 7, true), PAGE_CACHE_OLD);
 }
@@ -543,6 +544,54 @@ static void a_write_outlasts_a_drop_that_hangs(void **state)
 	sem_wait(&dropped);
 }
 
+/* --- files that shrink --- */
+
+static bool may_end(uint64_t offset, uint64_t asked_bytes, uint64_t bytes)
+{
+	return page_cache_may_end(
+		&pages, &(struct page_cache_short_read){INO, 12, offset,
+							asked_bytes, bytes});
+}
+
+static void only_the_read_of_one_page_lowers_the_size(void **state)
+{
+	(void)state;
+	(void)tell(11, 1001, PAGE + 8, false);
+	assert_true(may_end(0, 2 * PAGE, PAGE + 8));
+	/* The kernel has ignored the reply. */
+	assert_false(may_end(0, 3 * PAGE, PAGE + 8));
+	assert_false(may_end(4 * PAGE, 2 * PAGE, 0));
+	/* It has not asked. */
+	assert_false(may_end(0, 2 * PAGE, PAGE + 4));
+	assert_true(may_end(PAGE, PAGE, 4));
+	assert_int_equal(tell(13, 1003, PAGE + 8, true), PAGE_CACHE_GROWN);
+}
+
+static void no_drop_overtakes_a_smaller_size(void **state)
+{
+	const struct raftfs_attr attr = {.ino = INO, .version = 12, .size = 7};
+
+	(void)state;
+	pages.run_ns = pages.wait_ns;
+	assert_false(page_cache_is_shrinking(&pages, &attr));
+	page_cache_expect_reply(&pages, INO);
+	assert_true(page_cache_is_shrinking(&pages, &attr));
+	assert_int_equal(tell(12, 1000, 7, true), PAGE_CACHE_RESIZED);
+	assert_true(page_cache_is_shrinking(&pages, &attr));
+	assert_int_equal(tell(12, 1000, 7, true), PAGE_CACHE_RESIZED);
+}
+
+static void the_next_process_takes_no_truncation_for_growth(void **state)
+{
+	struct inodes_entry *entry = inodes_lock_file(&inodes, INO);
+
+	(void)state;
+	entry->pages =
+		(struct inodes_pages){.is_inherited = true, .earlier_size = 8};
+	inodes_unlock(&inodes, entry);
+	assert_int_equal(tell(12, 1001, 7, true), PAGE_CACHE_RESIZED);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 static void a_holders_own_writes_keep_the_pages(void **state)
@@ -630,6 +679,9 @@ int main(void)
 		TEST(a_page_that_is_read_between_two_parts_goes),
 		TEST(an_append_waits_for_a_reader_under_way),
 		TEST(a_write_outlasts_a_drop_that_hangs),
+		TEST(only_the_read_of_one_page_lowers_the_size),
+		TEST(no_drop_overtakes_a_smaller_size),
+		TEST(the_next_process_takes_no_truncation_for_growth),
 		TEST(a_holders_own_writes_keep_the_pages),
 		TEST(a_holders_appends_come_with_the_true_time),
 		TEST(pages_from_before_the_delegation_are_not_kept),
