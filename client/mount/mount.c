@@ -129,10 +129,8 @@ static void drop_lost_attributes(void *ctx, uint64_t ino)
 static void drop_lost_pages(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
-	const struct page_cache_goal goal = {
-		.ino = ino, .version = PAGE_CACHE_VERSION_UNKNOWN};
 
-	page_cache_refresh(&mount->pages, goal, NULL, NULL);
+	page_cache_discard(&mount->pages, ino);
 }
 
 void mount_init(void *userdata, struct fuse_conn_info *conn)
@@ -164,6 +162,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	if (mount->anonymous)
 		conn->want &= ~(unsigned int)FUSE_CAP_POSIX_ACL;
 	cache_start(&mount->cache);
+	page_cache_start(&mount->pages);
 	mount->invalidate.polls = mount->remote;
 	mount->invalidate.is_delegated = is_delegated;
 	mount->invalidate.ctx = &mount->deleg;

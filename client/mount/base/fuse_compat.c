@@ -18,6 +18,7 @@
 #include "client/lib/asker.h"
 #include "client/mount/base/requests.h"
 #include "client/mount/base/subdir.h"
+#include "common/check.h"
 #include "common/os/process.h"
 
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
@@ -35,6 +36,9 @@ static void translate(void *request, size_t bytes)
 	memcpy(request, &head, sizeof(head));
 }
 #endif
+
+/* This thread reads requests, so it must never wait for one (M8). */
+static _Thread_local bool is_worker;
 
 static _Thread_local struct detour {
 	fuse_compat_writer *writer; /* NULL: none */
@@ -70,6 +74,7 @@ int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
 void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino,
 			    uint64_t offset, uint64_t bytes)
 {
+	CHECK(!is_worker);
 	(void)fuse_lowlevel_notify_inval_inode(session, subdir_node_id(ino),
 					       (off_t)offset, (off_t)bytes);
 }
@@ -77,18 +82,17 @@ void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino,
 void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 			   const char *name)
 {
+	CHECK(!is_worker);
 	(void)fuse_lowlevel_notify_inval_entry(session, subdir_node_id(dir),
 					       name, strlen(name));
 }
 
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 {
-	static _Thread_local bool is_prepared;
-
 	/* A program waits for each request, and most take microseconds. */
-	if (!is_prepared)
+	if (!is_worker)
 		process_wake_soon();
-	is_prepared = true;
+	is_worker = true;
 	ssize_t bytes = requests_read(fd, buffer, room);
 
 	(void)userdata;
@@ -166,6 +170,7 @@ void fuse_compat_raise_size(struct fuse_session *session, uint64_t ino,
 				{&store, sizeof(store)},
 				{NULL, store.size}};
 
+	CHECK(!is_worker);
 	(void)write_answer(fuse_session_fd(session), parts, 3, NULL);
 }
 

@@ -30,6 +30,10 @@ void fuse_compat_reply_through(fuse_compat_writer *writer, void *ctx);
 int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
 				fuse_compat_writer *writer, void *ctx);
 
+/* The next three functions can wait until a FUSE worker has answered a request.
+ * So no worker may call them, which is checked. Nor may a thread that workers
+ * wait for without a limit (M8). */
+
 /* Make the kernel drop attributes and pages. It waits for requests.
  * bytes 0: up to the end. */
 void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino,

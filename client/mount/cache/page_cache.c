@@ -545,17 +545,22 @@ static void end_job(struct page_cache *pages, struct page_cache_job *job)
 		free(job);
 }
 
-static int64_t perform_all(void *ctx)
+static struct page_cache_job *take_waiting(struct page_cache *pages)
 {
-	struct page_cache *pages = ctx;
-	struct page_cache_job *job;
-	int64_t again_ns = -1;
-
 	pthread_mutex_lock(&pages->lock);
 	struct page_cache_job *jobs = pages->waiting;
 
 	pages->waiting = NULL;
 	pthread_mutex_unlock(&pages->lock);
+	return jobs;
+}
+
+static int64_t perform_all(void *ctx)
+{
+	struct page_cache *pages = ctx;
+	struct page_cache_job *job, *jobs = take_waiting(pages);
+	int64_t again_ns = -1;
+
 	while ((job = DL_SHIFT(jobs)) != NULL) {
 		if (perform(pages, job)) {
 			end_job(pages, job);
@@ -567,32 +572,42 @@ static int64_t perform_all(void *ctx)
 	return again_ns;
 }
 
-static void perform_without_thread(struct page_cache *pages)
+static void abandon_all(struct page_cache *pages)
 {
-	while (perform_all(pages) >= 0)
-		usleep(POLL_US);
+	struct page_cache_job *jobs = take_waiting(pages);
+
+	while (jobs != NULL)
+		end_job(pages, DL_SHIFT(jobs));
 }
 
-void page_cache_refresh(struct page_cache *pages, struct page_cache_goal goal,
+/* The caller may be a FUSE worker, so it never performs the job (M8). */
+static void submit(struct page_cache *pages, struct page_cache_job *job)
+{
+	enqueue(pages, job);
+	if (worker_thread_wake(&pages->dropper))
+		return;
+	CHECK(pages->dropper.stopping);
+	abandon_all(pages);
+}
+
+bool page_cache_refresh(struct page_cache *pages, struct page_cache_goal goal,
 			page_cache_done *done, void *ctx)
 {
-	struct page_cache_job asked = {
+	const struct page_cache_job asked = {
 		.goal = goal, .has_goal = true, .done = done, .ctx = ctx};
-	const bool reached =
-		is_reached(pages, &goal) && release_caller(pages, &asked);
-	struct page_cache_job *job = reached ? NULL : malloc(sizeof(*job));
 
-	if (job == NULL) {
-		while (!reached && !perform(pages, &asked))
-			usleep(POLL_US);
+	if (is_reached(pages, &goal) && release_caller(pages, &asked)) {
 		if (done != NULL)
 			done(ctx);
-		return;
+		return true;
 	}
+	struct page_cache_job *job = malloc(sizeof(*job));
+
+	if (job == NULL)
+		return false;
 	*job = asked;
-	enqueue(pages, job);
-	if (!worker_thread_wake(&pages->dropper))
-		perform_without_thread(pages);
+	submit(pages, job);
+	return true;
 }
 
 void page_cache_follow_size(struct page_cache *pages,
@@ -602,25 +617,30 @@ void page_cache_follow_size(struct page_cache *pages,
 	struct inodes_pages known;
 
 	if (get_known(pages, goal.ino, &known) && lacks_size(&known, &goal))
-		page_cache_refresh(pages, goal, NULL, NULL);
+		(void)page_cache_refresh(pages, goal, NULL, NULL);
+}
+
+void page_cache_discard(struct page_cache *pages, uint64_t ino)
+{
+	const struct page_cache_goal goal = {
+		.ino = ino, .version = PAGE_CACHE_VERSION_UNKNOWN};
+
+	CHECK(page_cache_refresh(pages, goal, NULL, NULL));
 }
 
 /* The job may need a page or a worker that is free only after the caller's
- * reply. So the wait has a limit, and the caller never performs the job. */
+ * reply. So the wait has a limit. */
 static void await_job(struct page_cache *pages,
 		      const struct page_cache_job *asked, int64_t wait_ns)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + wait_ns;
 	struct page_cache_job *job = malloc(sizeof(*job));
 
-	if (job == NULL || pages->dropper.stopping) {
-		free(job);
+	if (job == NULL)
 		return;
-	}
 	*job = *asked;
 	job->is_awaited = true;
-	enqueue(pages, job);
-	(void)worker_thread_wake(&pages->dropper);
+	submit(pages, job);
 	pthread_mutex_lock(&pages->lock);
 	while (!job->is_done &&
 	       condwait_until(&pages->job_ended, &pages->lock, until_raw_ns))
@@ -786,8 +806,13 @@ void page_cache_init(struct page_cache *pages, struct inodes *inodes,
 	worker_thread_init(&pages->dropper, perform_all, pages);
 }
 
+void page_cache_start(struct page_cache *pages)
+{
+	CHECK(worker_thread_wake(&pages->dropper));
+}
+
 void page_cache_stop(struct page_cache *pages)
 {
 	worker_thread_stop(&pages->dropper);
-	perform_without_thread(pages);
+	abandon_all(pages);
 }

@@ -71,7 +71,9 @@ struct page_cache {
 
 void page_cache_init(struct page_cache *pages, struct inodes *inodes,
 		     const struct page_cache_kernel *kernel);
-/* Finishes what waits. Later drops are done by their callers. */
+/* Starts the dropper while threads can still be had. Not before fork(2). */
+void page_cache_start(struct page_cache *pages);
+/* When the kernel is gone. Waiting and later jobs end without a drop. */
 void page_cache_stop(struct page_cache *pages);
 
 enum page_cache_state {
@@ -173,14 +175,17 @@ page_cache_goal_of(const struct raftfs_attr *attr)
 }
 
 /* Calls done(ctx), unless it is NULL, when the goal is reached: at once, or
- * from another thread. Does not wait. */
-void page_cache_refresh(struct page_cache *pages, struct page_cache_goal goal,
+ * from another thread. Does not wait. False: out of memory; nothing happens. */
+bool page_cache_refresh(struct page_cache *pages, struct page_cache_goal goal,
 			page_cache_done *done, void *ctx);
 
 /* The same without done(), and only if the kernel's size is smaller: for
  * sendfile(2), mappings and others that do not ask for the size. */
 void page_cache_follow_size(struct page_cache *pages,
 			    const struct raftfs_attr *attr);
+
+/* Has all pages dropped soon, because they show lost data. Does not wait. */
+void page_cache_discard(struct page_cache *pages, uint64_t ino);
 
 /* The next three functions wait for the dropper, up to PAGE_CACHE_WAIT_NS. */
 

@@ -51,6 +51,7 @@ struct locks_entry {
 	struct locker *lockers;
 	struct lockfile_request *incoming; /* oldest first */
 	bool taken;			   /* a thread works on `file` */
+	bool has_left_attempt; /* of a request in incoming: see drive() */
 	bool is_in_round;
 	bool kicked;	    /* another round is needed */
 	int64_t due_raw_ns; /* for the sweeper */
@@ -386,8 +387,9 @@ static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 	}
 }
 
-/* The round that has begun, to its end. Without locks->lock. */
-static void drive(struct locks_entry *entry)
+/* The round that has begun, to its end. Without locks->lock. False: pages must
+ * be written first, which a FUSE worker must not wait for (M8). */
+static bool drive(struct locks_entry *entry, bool is_worker)
 {
 	for (;;) {
 		const enum lockfile_need need =
@@ -395,9 +397,33 @@ static void drive(struct locks_entry *entry)
 
 		log_notes(&entry->file);
 		if (need == LOCKFILE_NEEDS_NOTHING)
-			return;
+			return true;
+		if (need == LOCKFILE_NEEDS_WRITE && is_worker)
+			return false;
 		meet_need(entry, need);
 	}
+}
+
+/* Ends the attempt that a worker has left. Under locks->lock, which is given up
+ * meanwhile. */
+static void end_left_attempt(struct locks_entry *entry)
+{
+	struct locks *locks = entry->locks;
+	struct request *request = (struct request *)entry->file.request;
+
+	entry->has_left_attempt = false;
+	entry->is_in_round = true;
+	DL_DELETE(entry->incoming, &request->base);
+	pthread_mutex_unlock(&locks->lock);
+	meet_need(entry, LOCKFILE_NEEDS_WRITE);
+	(void)drive(entry, false);
+	const bool ended = request->base.ended;
+
+	if (ended)
+		finish(request, entry->file.ino);
+	pthread_mutex_lock(&locks->lock);
+	if (!ended)
+		DL_PREPEND(entry->incoming, &request->base);
 }
 
 /* Under locks->lock, which is given up meanwhile. */
@@ -405,13 +431,15 @@ static void make_round(struct locks_entry *entry)
 {
 	struct locks *locks = entry->locks;
 
+	if (entry->has_left_attempt)
+		end_left_attempt(entry);
 	DL_CONCAT(entry->file.requests, entry->incoming);
 	entry->incoming = NULL;
 	entry->kicked = false;
 	entry->is_in_round = true;
 	pthread_mutex_unlock(&locks->lock);
 	lockfile_begin_round(&entry->file);
-	drive(entry);
+	(void)drive(entry, false);
 	pthread_mutex_lock(&locks->lock);
 	entry->is_in_round = false;
 	save(entry);
@@ -471,8 +499,8 @@ static bool submit(struct request *request)
 		entry->taken = entry->is_in_round = true;
 		pthread_mutex_unlock(&locks->lock);
 		lockfile_begin_quick(&entry->file, &request->base);
-		drive(entry);
-		ended = request->base.ended;
+		entry->has_left_attempt = !drive(entry, true);
+		ended = !entry->has_left_attempt && request->base.ended;
 		pthread_mutex_lock(&locks->lock);
 		entry->is_in_round = false;
 	}

@@ -461,6 +461,7 @@ void data_init(struct mount *mount)
 		&(struct page_cache_kernel){drop_range, raise_size, mount});
 }
 
+/* Workers wait for the thread that calls this, so the dropper drops (M8). */
 void data_forget_open(void *ctx)
 {
 	struct mount *mount = ctx;
@@ -469,7 +470,7 @@ void data_forget_open(void *ctx)
 
 	leases_reset(&mount->leases);
 	for (size_t i = 0; i < count; i++)
-		data_forget_pages(mount, inos[i]);
+		page_cache_discard(&mount->pages, inos[i]);
 	free(inos);
 }
 

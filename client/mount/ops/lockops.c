@@ -63,8 +63,8 @@ static void reply_granted(fuse_req_t req, uint64_t ino)
 
 	CHECK(grant != NULL);
 	*grant = (struct grant){req, ino, attr.version};
-	page_cache_refresh(&mount->pages, page_cache_goal_of(&attr),
-			   reply_refreshed, grant);
+	CHECK(page_cache_refresh(&mount->pages, page_cache_goal_of(&attr),
+				 reply_refreshed, grant));
 }
 
 void lockops_init(struct mount *mount)

@@ -165,8 +165,11 @@ static void send_after_drop(struct mount *mount, const struct raftfs_attr *attr,
 	/* Another thread may write it, and it lends nothing. */
 	copy->timeout_s = 0;
 	fuse_compat_reply_through(NULL, NULL);
-	page_cache_refresh(&mount->pages, page_cache_goal_of(attr), send_told,
-			   copy);
+	if (page_cache_refresh(&mount->pages, page_cache_goal_of(attr),
+			       send_told, copy))
+		return;
+	free(copy);
+	fuse_reply_err(told->req, ENOMEM);
 }
 
 /* The kernel drops all pages for a new modification time, also that of its own

@@ -548,15 +548,41 @@ def listings_parents_and_removed_directories_outlive_two_upgrades():
     directories_outlive('upgraded', lambda: [upgrade(program(), here) for _ in range(2)])
 
 
+def more_readers_than_workers_get_through_a_crash():
+    """The READ comes last, so a worker that dropped the file's pages would wait for good."""
+    fd = create('crowded')
+    os.ftruncate(fd, 16 * MIB)
+    os.fsync(fd)
+    pid = until(server)
+    until(lambda: watcher(pid))
+    os.pwrite(fd, b'z' * 4096, 0)
+    os.kill(pid, signal.SIGSTOP)
+    time.sleep(0.1)
+    readers = [Call(os.pread, fd, 4096, 0) for _ in range(48)]
+    time.sleep(0.3)
+    os.posix_fadvise(fd, 8 * MIB, 8192, os.POSIX_FADV_WILLNEED)
+    kill()
+    successor = until(server)
+    for reader in readers:
+        assert reader.end() in (b'z' * 4096, errno.EIO)
+    assert server() == successor
+    error_of(os.fsync, fd)
+    error_of(os.close, fd)
+
+
 def listings_parents_and_removed_directories_outlive_a_crash():
     directories_outlive('crashed', kill)
 
 
 PARTS = {
+    # On a mount of its own, because ten crashes in a minute end one.
+    'restart': (
+        listings_parents_and_removed_directories_outlive_two_upgrades,
+        listings_parents_and_removed_directories_outlive_a_crash,
+        more_readers_than_workers_get_through_a_crash),
     'upgrade': (
         the_new_program_serves_under_the_same_pid, files_mappings_and_directories_go_on,
         a_change_elsewhere_shows_afterwards, locks_go_on, a_waiter_gets_its_lock_or_its_signal,
-        listings_parents_and_removed_directories_outlive_two_upgrades,
         programs_under_load_see_no_error, steady_large_appends_do_not_prevent_it,
         the_old_program_goes_on_if_the_new_one_fails,
         without_operands_only_mounts_of_that_path_are_upgraded,
@@ -568,7 +594,6 @@ PARTS = {
         open_files_work_again_and_only_lost_data_is_reported,
         a_lost_lock_is_free_and_fences_its_file,
         without_a_cluster_reads_are_repeated_and_changes_fail,
-        listings_parents_and_removed_directories_outlive_a_crash,
         under_load_nothing_hangs_or_happens_twice, a_killed_watcher_is_replaced,
         a_mount_that_keeps_crashing_ends_with_an_error),
 }

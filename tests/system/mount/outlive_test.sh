@@ -13,7 +13,7 @@ storaged=$(child_pid 1 storaged)
 before_end() { kill -CONT "$storaged"; }
 
 # In the node's network namespace, "--upgrade" finds no mounts of other tests.
-for part in upgrade crash; do
+for part in restart upgrade crash; do
 	mkdir "$W/$part" && mounts+=("$W/$part") && in_node 1 "$MOUNT" "$where" "$W/$part" &&
 		mount_tree "$where" "$W/$part-other"
 	ok "the tree is mounted twice" $?

@@ -204,11 +204,11 @@ static void callers_go_on_and_share_one_drop(void **state)
 	assert_int_equal(drops, 1);
 }
 
-static void without_the_thread_the_caller_drops(void **state)
+static void without_the_thread_the_caller_drops_nothing(void **state)
 {
 	(void)state;
 	page_cache_stop(&pages);
-	assert_int_equal(refresh(11), 1);
+	assert_int_equal(refresh(11), 0);
 }
 
 static void an_unasked_drop_waits_for_the_second_look(void **state)
@@ -658,7 +658,7 @@ int main(void)
 		TEST(callers_go_on_and_share_one_drop),
 		TEST(an_unasked_drop_waits_for_the_second_look),
 		TEST(an_unasked_drop_waits_while_the_kernel_follows),
-		TEST(without_the_thread_the_caller_drops),
+		TEST(without_the_thread_the_caller_drops_nothing),
 		TEST(pages_go_before_the_size_rises),
 		TEST(an_ignored_reply_gives_the_kernel_no_time),
 		TEST(own_writes_raise_the_size_without_a_drop),
