@@ -516,14 +516,21 @@ def a_mount_that_keeps_crashing_ends_with_an_error():
     assert server() is None
 
 
+def inodes_in_cluster():
+    space = os.statvfs(there)
+    return space.f_files - space.f_ffree
+
+
 def directories_outlive(name, replace_process):
     top = f'{here}/{name}'
     for path in '', 'new', 'work', 'done', 'new/job', 'removed', 'cached':
         os.mkdir(f'{top}/{path}')
     removed = os.open(f'{top}/removed', os.O_PATH)
     os.mknod(f'{top}/cached/file')
+    os.fsync(os.open(top, os.O_RDONLY))
+    before = inodes_in_cluster()
     os.rmdir(f'{there}/{name}/removed')
-    time.sleep(1)  # until the cluster has forgotten it
+    until(lambda: inodes_in_cluster() < before)
     os.listdir(f'{top}/cached')
     os.mkdir(f'{top}/fresh')  # with -o commit, it is delegated
     for number in range(40):
