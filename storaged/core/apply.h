@@ -38,6 +38,7 @@ struct apply {
 
 	/* Of a part of a BATCH (batch.h); otherwise 0. */
 	uint32_t part;	  /* its number, from 0 */
+	uint64_t hold;	  /* that it was made under */
 	uint64_t new_ino; /* of the inode that it makes */
 	bool is_prepaid;  /* reservations have room for it: reservations.h */
 	/* For batch.c: where the part begins, memory for its command, and who

@@ -5,6 +5,7 @@
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/reservations.h"
 #include "storaged/core/record/deferred.h"
 
@@ -102,7 +103,19 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 			       : RFS_ERR_OK;
 }
 
-static enum rfs_err run_part(struct apply *a, const struct batch_part *part)
+/* a->command is the part. HELD: it has to wait. */
+static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
+{
+	if (a->command->seq == BATCH_SEQ_FENCED &&
+	    a->command->session != late->session)
+		return RFS_ERR_HOLD_LOST;
+	return lapsed_conflicts(a, late->number) ? RFS_ERR_HOLD_LOST
+						 : delegations_admit(a);
+}
+
+/* Here and below, `late` is the hold of a late batch, and otherwise NULL. */
+static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
+			     const struct batch_part *part)
 {
 	const struct command *batch = a->command;
 	const int64_t file_ns = a->file_ns;
@@ -118,7 +131,14 @@ static enum rfs_err run_part(struct apply *a, const struct batch_part *part)
 	a->file_ns = part->ts_ns;
 	a->new_ino = part->new_ino;
 	a->effects->command = part->image;
-	err = reservations_run_part(a, batch->target);
+	a->hold = batch->target;
+	if (late != NULL) {
+		a->part_command->session = batch->session;
+		err = admit_late(a, late);
+	}
+	if (err == RFS_ERR_OK)
+		err = reservations_run_part(a, batch->target);
+	a->hold = 0;
 	a->command = batch;
 	a->file_ns = file_ns;
 	a->new_ino = 0;
@@ -134,20 +154,39 @@ static enum rfs_err translated(enum rfs_err err)
 	return err == RFS_ERR_BUSY ? RFS_ERR_NOT_STORED : err;
 }
 
+/* So many parts of this batch are done. */
+static void count_parts(struct apply *a, struct lapsed *late, uint32_t parts)
+{
+	const uint64_t done = command_parts_before(a->command) + parts;
+
+	if (late == NULL) {
+		delegations_did(a, a->command->target, done);
+		return;
+	}
+	late->done = done;
+	lapsed_save(a, late);
+}
+
 /* A part failed: its client has acknowledged it, and perhaps others that rest
  * on it, so what it knows is wrong. */
-static enum rfs_err give_up(struct apply *a, enum rfs_err err)
+static enum rfs_err give_up(struct apply *a, struct lapsed *late,
+			    enum rfs_err err)
 {
 	a->result->value = a->part;
-	if (a->command->flags & COMMAND_HOLD_END)
+	if (late != NULL) {
+		late->failed = true;
+		count_parts(a, late, a->part);
+	} else if (a->command->flags & COMMAND_HOLD_END) {
 		delegations_end(a, a->command->target);
-	else
+	} else {
 		delegations_fail(a, a->command->target);
+	}
 	return translated(err);
 }
 
 /* All parts are done. */
-static enum rfs_err complete_parts(struct apply *a, uint32_t parts)
+static enum rfs_err complete_parts(struct apply *a, struct lapsed *late,
+				   uint32_t parts)
 {
 	const uint64_t hold = a->command->target;
 
@@ -155,8 +194,7 @@ static enum rfs_err complete_parts(struct apply *a, uint32_t parts)
 	if (a->command->flags & COMMAND_HOLD_END)
 		delegations_end(a, hold);
 	else
-		delegations_did(a, hold,
-				command_parts_before(a->command) + parts);
+		count_parts(a, late, parts);
 	return RFS_ERR_OK;
 }
 
@@ -177,23 +215,15 @@ static enum rfs_err resume(struct apply *a, uint64_t done_parts)
 	return RFS_ERR_OK;
 }
 
-enum rfs_err batch_run(struct apply *a)
+static enum rfs_err run_next(struct apply *a, struct lapsed *late, uint64_t done)
 {
 	const struct command *command = a->command;
 	const struct bytes data = command->data;
 	const uint64_t before = command_parts_before(command);
 	size_t at = a->part_at;
 	struct batch_part part;
-	uint64_t done;
-	enum rfs_err err = command->user.uid != 0
-				   ? RFS_ERR_PERM
-				   : delegations_check(a->kv, command->target,
-						       command->session, &done);
+	enum rfs_err err;
 
-	if (err == RFS_ERR_HOLD_LOST && (command->flags & COMMAND_HOLD_END))
-		delegations_give_back(a, command->target, command->session);
-	if (err != RFS_ERR_OK)
-		return err;
 	/* Sent again, perhaps under another seq, by a client that had no
 	 * answer. */
 	if (before < done && a->part == 0)
@@ -201,19 +231,66 @@ enum rfs_err batch_run(struct apply *a)
 	if (before > done)
 		return RFS_ERR_BUSY;
 	if (data.bytes == 0)
-		return complete_parts(a, 0);
+		return complete_parts(a, late, 0);
 	err = a->part < COMMAND_PARTS_MAX && batch_next(data, &at, &part)
-		      ? run_part(a, &part)
+		      ? run_part(a, late, &part)
 		      : RFS_ERR_INVALID;
-	if (a->result->wait) {
-		delegations_did(a, command->target, before + a->part);
+	if (a->result->wait || (late != NULL && err == RFS_ERR_HELD)) {
+		count_parts(a, late, a->part);
 		return err;
 	}
 	if (err != RFS_ERR_OK)
-		return give_up(a, err);
+		return give_up(a, late, err);
 	if (at == data.bytes)
-		return complete_parts(a, a->part + 1);
+		return complete_parts(a, late, a->part + 1);
 	a->effects->next_part = a->part + 1;
 	a->effects->next_at = at;
 	return RFS_ERR_OK;
+}
+
+static bool find_lapsed(const struct apply *a, struct lapsed *late)
+{
+	return lapsed_find(a->kv, a->command->target, a->command->session, late);
+}
+
+static enum rfs_err run_late(struct apply *a)
+{
+	const uint64_t before = command_parts_before(a->command);
+	struct lapsed late;
+
+	if (a->command->flags & COMMAND_HOLD_END)
+		return RFS_ERR_INVALID;
+	if (a->part == 0 && find_lapsed(a, &late))
+		delegations_break(a, late.number);
+	if (!find_lapsed(a, &late))
+		return RFS_ERR_HOLD_LOST;
+	if (!late.failed)
+		return run_next(a, &late, late.done);
+	a->result->value = late.done > before ? late.done - before : 0;
+	return RFS_ERR_HOLD_LOST;
+}
+
+enum rfs_err batch_run(struct apply *a)
+{
+	const struct command *command = a->command;
+	const bool ends = command->flags & COMMAND_HOLD_END;
+	struct lapsed late;
+	uint64_t done;
+
+	if (command->user.uid != 0)
+		return RFS_ERR_PERM;
+	if (command->flags & COMMAND_HOLD_LATE)
+		return run_late(a);
+	/* After a crash or a loss, the holder may not know the count. */
+	if (ends && command->data.bytes == 0 && find_lapsed(a, &late)) {
+		delegations_end(a, late.number);
+		lapsed_forget(a, late.number);
+		return RFS_ERR_OK;
+	}
+	const enum rfs_err err = delegations_check(a->kv, command->target,
+						   command->session, &done);
+
+	if (err == RFS_ERR_HOLD_LOST && ends)
+		delegations_give_back(a, command->target, command->session);
+	return err != RFS_ERR_OK ? err : run_next(a, NULL, done);
 }

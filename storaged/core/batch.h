@@ -4,7 +4,7 @@
  * The data of a COMMAND_BATCH is a row of parts:
  *
  *	u32 bytes of the image; u64 number of the inode that it makes, or 0;
- *	u64 time; image of a command of the same session, seq 1
+ *	u64 time; image of a command of the same session, with a BATCH_SEQ
  *
  * Each part has the effect of a command of its own at that time. The client has
  * acknowledged it already, so the first part that fails ends the batch, and the
@@ -13,6 +13,11 @@
  * With COMMAND_HOLD_REMOTE the client is not trusted. Its parts may have a
  * user, whose permissions then count. A new inode needs a number that no inode
  * has had, because others may still name a removed file by its number.
+ *
+ * With COMMAND_HOLD_LATE the hold has lapsed, or lapses now (lapsed.h). Each
+ * part then waits for others' holds and leases, as a command of its own would.
+ * It fails with HOLD_LOST if another session has changed its subject, or if it
+ * is fenced and the batch is not of the hold's session.
  *
  * A batch without parts renews the holder's lease (delegations.h).
  */
@@ -23,6 +28,10 @@
 #include "storaged/core/apply.h"
 
 #define BATCH_HEAD_BYTES 20u
+
+/* The seq of a part says whether it relies on locks of the hold's session. */
+#define BATCH_SEQ_PLAIN	 1u
+#define BATCH_SEQ_FENCED 2u
 
 struct batch_part {
 	uint64_t new_ino;

@@ -61,6 +61,7 @@
 	13u /* command.prunes: this byte, then an image */
 #define COMMAND_VERSION_LEASED	    14u /* HOLD_LEASED */
 #define COMMAND_VERSION_REMOTE	    16u /* HOLD_UNUSED, BATCH with HOLD_REMOTE */
+#define COMMAND_VERSION_LAPSES 22u /* HOLD_LAPSING, BATCH with HOLD_LATE */
 #define COMMAND_VERSION_COMPACT	    14u
 #define COMMAND_VERSION_BOUNDS	    14u /* ADOPT_BOUNDS */
 #define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
@@ -242,6 +243,8 @@ enum command_op {
 	 * attributes: reservations.h. NOTSUP -> value = enum
 	 * reservations_obstacle */
 	COMMAND_HOLD_RESERVING = 78,
+	/* As HOLD_RESERVING, for a holder that sends late batches: lapsed.h. */
+	COMMAND_HOLD_LAPSING = 166,
 	/* [target: hold, offset: the number of a quota, or with QUOTA_USER a
 	 * uid; size_bytes and length: bytes and files that are needed, flags:
 	 * QUOTA_USER] -> value = what was added to the hold's reservation.
@@ -348,6 +351,7 @@ enum command_op {
 		   */
 #define COMMAND_STEP_BACK	 (1u << 0)
 #define COMMAND_HOLD_REMOTE	 (1u << 4) /* BATCH: of a remote client */
+#define COMMAND_HOLD_LATE   (1u << 5) /* BATCH: of a lapsed hold */
 #define COMMAND_QUOTA_USER	 (1u << 0)
 #define COMMAND_QUOTA_CLEAR	 (1u << 1)
 #define COMMAND_QUOTA_KEEP_BYTES (1u << 2)

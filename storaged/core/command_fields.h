@@ -72,7 +72,13 @@ static inline uint64_t command_source_offset(const struct command *command)
 	return command->size_bytes;
 }
 
-/* HOLD, HOLD_LEASED, HOLD_RESERVING: only names after this cookie are taken. */
+/* Does it take a directory for a holder that knows quotas and ACLs? */
+static inline bool command_holds_with_terms(enum command_op op)
+{
+	return op == COMMAND_HOLD_RESERVING || op == COMMAND_HOLD_LAPSING;
+}
+
+/* HOLD and its later forms: only names after this cookie are taken. */
 static inline void command_set_cookie(struct command *command, uint64_t cookie)
 {
 	command->offset = cookie;

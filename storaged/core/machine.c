@@ -16,6 +16,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/orphan_acks.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/core/tree/namespace.h"
@@ -119,6 +120,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_HOLD_FILE] = leases_take_file,
 	[COMMAND_LEASE_BREAK] = leases_break,
 	[COMMAND_HOLD_RESERVING] = reservations_take_hold,
+	[COMMAND_HOLD_LAPSING] = reservations_take_hold,
 	[COMMAND_RESERVE] = reservations_make,
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
@@ -142,10 +144,12 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 
 static enum rfs_err run_as_is(struct apply *a)
 {
+	const struct lapsed_subjects subjects = lapsed_subjects_of(a);
 	enum rfs_err err = runners[a->command->op](a);
 
 	if (err)
 		return err;
+	lapsed_note_change(a, &subjects);
 	journal_write_command(a);
 	compact_note(a);
 	return RFS_ERR_OK;
@@ -260,6 +264,7 @@ static void apply_entry(struct apply *a, const struct machine_entry *entry,
 	orphans_reap(a, idle ? ORPHANS_REAP_IDLE : ORPHANS_REAP_BUSY);
 	reap_some(a, idle);
 	locks_reap(a, 1);
+	lapsed_reap(a);
 	hold_records_reap(a);
 	if (has_history)
 		end_history(a, undo, idle);

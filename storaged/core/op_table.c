@@ -315,10 +315,11 @@ static const struct op_row rows[] = {
 		.name = "batch",
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_HOLDS,
-		.later = {COMMAND_VERSION_REMOTE},
+		.later = {COMMAND_VERSION_REMOTE, COMMAND_VERSION_LAPSES},
 		.traits = OP_NAMES_CHUNKS,
 		.fields = F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
-		.flags = COMMAND_HOLD_END | COMMAND_HOLD_REMOTE,
+		.flags = COMMAND_HOLD_END | COMMAND_HOLD_REMOTE |
+			COMMAND_HOLD_LATE,
 	},
 	[COMMAND_HOLD_RECALL] = {
 		.name = "recall-hold",
@@ -364,6 +365,13 @@ static const struct op_row rows[] = {
 		.name = "hold-reserving",
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_RESERVE,
+		.traits = OP_REPLIES_VALUE,
+		.fields = F_ONCE | F_INO | F_TARGET | F_OFFSET,
+	},
+	[COMMAND_HOLD_LAPSING] = {
+		.name = "hold-lapsing",
+		.op_class = OP_CLASS_DELEGATION,
+		.since = COMMAND_VERSION_LAPSES,
 		.traits = OP_REPLIES_VALUE,
 		.fields = F_ONCE | F_INO | F_TARGET | F_OFFSET,
 	},

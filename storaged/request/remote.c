@@ -14,6 +14,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/record/quota_usage.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/log/read_barrier.h"
@@ -82,6 +83,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.mounted = asked->mounted;
 	allowed.kernel_checked = asked->kernel_checked;
 	allowed.reserves = asked->reserves;
+	allowed.lapses = asked->lapses;
 	allowed.wanted = asked->wanted;
 	allowed.by_number = asked->by_number;
 	allowed.by_descriptor = asked->by_descriptor;
@@ -506,7 +508,7 @@ static enum rfs_err check_growth(const struct request *request, struct kv *kv)
 	if (command->op == COMMAND_RESERVE && !may_reserve(request, kv))
 		return RFS_ERR_STALE;
 	if (command->op == COMMAND_HOLD_LEASED ||
-	    command->op == COMMAND_HOLD_RESERVING) {
+	    command_holds_with_terms(command->op)) {
 		err = query_getattr(kv, command->ino, &dir);
 		if (err == RFS_ERR_OK)
 			err = permissions_allow(kv, &request->who, &dir,
@@ -531,9 +533,14 @@ static enum rfs_err check_batch(const struct request *request, struct kv *kv)
 		.hold = command->target,
 	};
 	enum rfs_err err = RFS_ERR_OK;
+	struct lapsed late;
 	uint64_t done;
 
-	if (command->data.bytes > 0)
+	if (command->flags & COMMAND_HOLD_LATE)
+		err = lapsed_find(kv, batch.hold, batch.session, &late)
+			      ? RFS_ERR_OK
+			      : RFS_ERR_HOLD_LOST;
+	else if (command->data.bytes > 0)
 		err = delegations_check(kv, batch.hold, batch.session, &done);
 	if (err == RFS_ERR_OK)
 		err = remote_batch_take(&batch, kv, request->message->data);
@@ -657,7 +664,8 @@ static void remote_show(const struct request *request,
 	show_inode(request, &reply->locks_ino);
 	if (request->message->op == OP(LEASES))
 		show_lease(request, reply);
-	if (request->message->op == OP(BATCH) && reply->err == RFS_ERR_OK)
+	if (request->message->op == OP(BATCH) &&
+	    (reply->err == RFS_ERR_OK || reply->value > 0))
 		show_new_inodes(request, reply);
 	if (request->message->op != OP(WRITE) ||
 	    reply->data.len != RECEIPT_BYTES)

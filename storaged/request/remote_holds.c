@@ -226,6 +226,11 @@ enum rfs_err remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 	/* A hold can always be given back. */
 	if (batch->data.bytes == 0 && (batch->flags & COMMAND_HOLD_END))
 		return RFS_ERR_OK;
+	/* A late batch delays nobody, but no recall can stop its sender. */
+	if (batch->flags & COMMAND_HOLD_LATE)
+		return parts->has_left	  ? RFS_ERR_HOLD_LOST
+		       : *deps->disk_full ? RFS_ERR_NOSPC
+					  : RFS_ERR_OK;
 	update(holds, kv);
 	struct recalled *recalled = find(holds, batch->target);
 
@@ -240,7 +245,7 @@ enum rfs_err remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 		return RFS_ERR_OK;
 	if (!recalled->is_logged)
 		log_warn("%s has not returned hold %" PRIu64 " in time after a "
-			 "recall; its remaining changes are refused",
+			 "recall; others no longer wait for its changes",
 			 recalled->label, recalled->number);
 	recalled->is_logged = true;
 	return RFS_ERR_HOLD_LOST;

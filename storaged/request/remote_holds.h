@@ -8,8 +8,8 @@
  *	held -> recalled -> overdue -> ended -> forgotten
  *
  *	recalled   batches are taken; the client gets no other directory
- *	overdue    after RETURN_NS or RETURN_BYTES; batches are refused, so the
- *	           hold breaks by its silence
+ *	overdue    after RETURN_NS or RETURN_BYTES; only late batches are
+ *	           taken, so the hold lapses, or breaks by its silence
  *	ended      for PAUSE_NS the client still gets no directory: the requests
  *	           that waited are repeated in that time
  *
@@ -59,7 +59,8 @@ RFS_MUST_USE enum rfs_err remote_holds_may_grow(struct remote_holds *holds,
 						const struct command *command);
 
 /* May this batch go into the log? HOLD_LOST: its hold is overdue. The hold is
- * recalled if the disk is full, or if a directory has left the export. */
+ * recalled if the disk is full, or if a directory has left the export. A late
+ * batch is refused in these cases, with NOSPC and HOLD_LOST. */
 RFS_MUST_USE enum rfs_err
 remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 		      const struct command *batch,

@@ -1,6 +1,7 @@
 /* Carries out a change: checks the permission, stores large data on a majority,
  * puts the command into the log, and answers with its result. */
 #include "proto/client_dir.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/server/mutation.h"
 
@@ -119,7 +120,7 @@ static void reply_result(struct request *request,
 	reply.n_dirs = result->dir_count;
 	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
 	if (result->op == COMMAND_BATCH)
-		reply.value = lacks_room(deps);
+		reply.value = result->err ? result->value : lacks_room(deps);
 	if (command_opens_session(result->op))
 		reply.session_timeout_ms =
 			(uint64_t)(request->command->lease_ns / NS_PER_MS);
@@ -134,7 +135,7 @@ static void reply_result(struct request *request,
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
 		reply.reason = "the directory would be too many levels deep";
-	if (result->op == COMMAND_HOLD_RESERVING && result->err == RFS_ERR_OK &&
+	if (command_holds_with_terms(result->op) && result->err == RFS_ERR_OK &&
 	    result->value == 0)
 		add_terms(request, result->attr.ino, &reply);
 	end_change(request);
@@ -531,8 +532,8 @@ static enum rfs_err may_hold(const struct request *request)
 		command->flags |= COMMAND_HOLD_REMOTE;
 	if ((request->who.uid != 0 && !is_remote) ||
 	    !cluster_all_apply(deps_of(request)->cluster,
-			       is_remote ? COMMAND_VERSION_REMOTE
-					 : command_version(command)))
+			       MAX(is_remote ? COMMAND_VERSION_REMOTE : 0,
+				   command_version(command))))
 		return RFS_ERR_NOTSUP;
 	return lacks_room(deps_of(request)) &&
 			       request->command->op != COMMAND_BATCH
@@ -589,6 +590,9 @@ static enum rfs_err make_command(struct request *request)
 		if (command->op == COMMAND_HOLD_LEASED && asked->reserves &&
 		    cluster_all_apply(deps->cluster, COMMAND_VERSION_RESERVE))
 			command->op = COMMAND_HOLD_RESERVING;
+		if (command->op == COMMAND_HOLD_RESERVING && asked->lapses &&
+		    cluster_all_apply(deps->cluster, COMMAND_VERSION_LAPSES))
+			command->op = COMMAND_HOLD_LAPSING;
 		if (err == RFS_ERR_OK && is_of_hold(command))
 			return may_hold(request);
 		if (err == RFS_ERR_OK &&

@@ -447,6 +447,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_HOLD] = say_hold,
 	[COMMAND_HOLD_LEASED] = say_hold,
 	[COMMAND_HOLD_RESERVING] = say_hold,
+	[COMMAND_HOLD_LAPSING] = say_hold,
 	[COMMAND_RESERVE] = say_reserve,
 	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,
 	[COMMAND_BATCH] = say_batch,

@@ -378,6 +378,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_REHASH:
 	case COMMAND_COMPACT:
 		return; /* the same bytes, in another place */
+	case COMMAND_HOLD_LAPSING:
 	case COMMAND_HOLD_RESERVING:
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD:

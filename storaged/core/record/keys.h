@@ -30,6 +30,7 @@ enum key_kind {
 	KEY_UNDO_OF = 'V',     /* time, key */
 	KEY_WINDOW = 'W',      /* time */
 	KEY_EXPIRED = 'X',     /* session: expired.h */
+	KEY_LAPSED = 'Z',      /* hold: lapsed.h */
 	KEY_XATTR = 'a',       /* inode, name */
 	KEY_HELD = 'b',	       /* hold, last inode of a range: delegations.h */
 	KEY_COOKIE = 'c',      /* directory, cookie */
@@ -55,6 +56,7 @@ enum key_kind {
 	KEY_LOCKER = 'w',      /* session, inode; 0, session that ended */
 	KEY_ANSWER = 'x',      /* session, seq */
 	KEY_RESERVATION = 'y', /* hold, quota: reservation.h */
+	KEY_CHANGER = 'z',     /* lapsed hold, inode */
 };
 
 #define KEYS_HEAD_BYTES 9u  /* letter, number */

@@ -10,6 +10,7 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/record/reservation.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
 #include "storaged/core/tree/namespace.h"
@@ -42,6 +43,17 @@ bool delegations_have(struct kv *kv, uint64_t hold, uint64_t ino)
 
 /* --- recalling --- */
 
+/* The hold is taken from its holder, which may still have changes. */
+static void break_hold(struct apply *a, const struct hold *hold)
+{
+	if (!hold->lapses) {
+		delegations_end(a, hold->number);
+		return;
+	}
+	lapsed_begin(a, hold);
+	reservation_release_all(a->kv, hold->number);
+}
+
 /* False: the holder has not answered for too long, and has lost it. */
 static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 {
@@ -52,7 +64,7 @@ static bool recall(struct apply *a, struct hold *hold, uint64_t wanted)
 	if (hold->recalled) {
 		if (a->ts_ns - hold->heard_ts_ns <= DELEGATIONS_SILENCE_NS)
 			return true;
-		delegations_end(a, hold->number);
+		break_hold(a, hold);
 		return false;
 	}
 	hold->recalled = true;
@@ -150,6 +162,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_HOLD_LEASED:
 	case COMMAND_HOLD_UNUSED:
 	case COMMAND_HOLD_RESERVING:
+	case COMMAND_HOLD_LAPSING:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
@@ -294,7 +307,7 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 	uint64_t done;
 
 	/* Only a holder that reserves knows quotas and default ACLs. */
-	if ((a->command->op != COMMAND_HOLD_RESERVING &&
+	if ((!command_holds_with_terms(a->command->op) &&
 	     (a->meta.quota_count > 0 || dir->xattr_bytes > 0)) ||
 	    dir->size_bytes > DELEGATIONS_DIR_MAX || a->command->user.uid != 0)
 		return RFS_ERR_NOTSUP;
@@ -342,6 +355,7 @@ enum rfs_err delegations_take(struct apply *a)
 	if (hold.number == 0) {
 		hold.number = a->index;
 		hold.leased = a->command->op != COMMAND_HOLD;
+		hold.lapses = a->command->op == COMMAND_HOLD_LAPSING;
 		a->meta.hold_count++;
 		hold_records_save(a, &hold);
 	}
@@ -424,6 +438,14 @@ void delegations_end(struct apply *a, uint64_t hold)
 	reservation_release_all(a->kv, hold);
 }
 
+void delegations_break(struct apply *a, uint64_t hold)
+{
+	struct hold found;
+
+	if (find_hold(a->kv, hold, &found))
+		break_hold(a, &found);
+}
+
 void delegations_fail(struct apply *a, uint64_t hold)
 {
 	struct hold found;
@@ -455,7 +477,7 @@ void delegations_end_session(struct apply *a, uint64_t session)
 		if (hold.shared)
 			leases_recall(a, &hold, 0);
 		else
-			delegations_end(a, hold.number);
+			break_hold(a, &hold);
 	}
 }
 

@@ -10,6 +10,8 @@
  *	any  -> none      BATCH with HOLD_END, the end of the session, or
  *	                  silence for DELEGATIONS_SILENCE_NS after a recall
  *
+ * In the last two cases, a hold from HOLD_LAPSING only lapses: lapsed.h.
+ *
  * A leased hold (HOLD_LEASED) also promises how long it lasts at least, so that
  * a holder that is cut off can stop in time: delegations_lease_ns().
  *
@@ -122,6 +124,8 @@ RFS_MUST_USE bool delegations_is_unused(struct kv *kv, uint64_t hold,
 void delegations_use(struct apply *a, uint64_t hold, uint64_t ino);
 
 void delegations_end(struct apply *a, uint64_t hold);
+/* Let the hold lapse now, unless it has. */
+void delegations_break(struct apply *a, uint64_t hold);
 /* A part of a batch has failed: the hold takes no more. A leased one keeps
  * others away as before, because its holder may not hear of this. */
 void delegations_fail(struct apply *a, uint64_t hold);

@@ -14,6 +14,7 @@
 #define YIELDS	 16u
 #define WAITS	 32u
 #define OF_FILES 64u
+#define LAPSES	 128u
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 			   struct hold *hold)
@@ -34,6 +35,7 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	hold->yields = bits & YIELDS;
 	hold->waits = bits & WAITS;
 	hold->of_files = bits & OF_FILES;
+	hold->lapses = bits & LAPSES;
 	hold->wanted = reader_u64le(&r);
 	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
 	hold->done = reader_u64le(&r);
@@ -54,6 +56,7 @@ void hold_records_save(struct apply *a, const struct hold *hold)
 				(hold->shared ? SHARED : 0) |
 				(hold->yields ? YIELDS : 0) |
 				(hold->waits ? WAITS : 0) |
+				(hold->lapses ? LAPSES : 0) |
 				(hold->of_files ? OF_FILES : 0)));
 	writer_u64le(&w, hold->wanted);
 	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
@@ -179,6 +182,21 @@ static bool is_over(const struct apply *a, const struct hold *hold)
 		a->ts_ns - hold->heard_ts_ns > HOLD_WRITER_SILENCE_NS);
 }
 
+/* Removes one record of lapsed.c. False: the hold has none. */
+static bool delete_changer(struct apply *a, uint64_t hold)
+{
+	struct bytes found, value;
+	struct key key;
+	uint64_t ino;
+
+	if (kv_seek(a->kv, key_pair(&key, KEY_CHANGER, hold, 0), &found,
+		    &value) != RFS_ERR_OK ||
+	    !key_is_pair(found, KEY_CHANGER, hold, &ino))
+		return false;
+	kv_del(a->kv, key_pair(&key, KEY_CHANGER, hold, ino));
+	return true;
+}
+
 void hold_records_reap(struct apply *a)
 {
 	struct hold hold = {.number = 0};
@@ -193,11 +211,12 @@ void hold_records_reap(struct apply *a)
 	if (hold.number == 0 || !is_over(a, &hold))
 		return;
 	for (uint32_t i = 0; i < REAP_BUSY; i++) {
-		if (!hold_records_run(a->kv, hold.number, 0, &run)) {
+		if (hold_records_run(a->kv, hold.number, 0, &run)) {
+			delete_row(a, hold.number, run);
+		} else if (!delete_changer(a, hold.number)) {
 			kv_del(a->kv, key_number(&key, KEY_HOLD, hold.number));
 			a->meta.hold_count--;
 			return;
 		}
-		delete_row(a, hold.number, run);
 	}
 }

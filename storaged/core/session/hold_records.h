@@ -17,6 +17,7 @@ struct hold {
 	bool waits;    /* no hold, but a waiting writer */
 	bool recalled;
 	bool leased; /* exclusive, and it lasts delegations_lease_ns() */
+	bool lapses; /* leased, and a break does not end it: lapsed.h */
 	bool failed;
 	uint64_t wanted; /* the inode that it was recalled for; 0: all */
 	union {

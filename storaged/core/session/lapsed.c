@@ -1,0 +1,256 @@
+/* The records of lapsed delegations, and of others' changes to their inodes. */
+#include "storaged/core/session/lapsed.h"
+
+#include <string.h>
+
+#include "storaged/core/op_table.h"
+#include "storaged/core/record/dirent.h"
+#include "storaged/core/record/keys.h"
+#include "storaged/core/session/sessions_store.h"
+
+#define LAPSED_BYTES	 (25u + COMMAND_LABEL_MAX)
+#define SEVERAL_SESSIONS UINT64_MAX
+
+/* --- records --- */
+
+void lapsed_save(struct apply *a, const struct lapsed *lapsed)
+{
+	uint8_t image[LAPSED_BYTES];
+	struct key key;
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, lapsed->session);
+	writer_u64le(&w, lapsed->done);
+	writer_u64le(&w, (uint64_t)lapsed->since_ts_ns);
+	writer_u8(&w, lapsed->failed);
+	writer_put(&w, lapsed->label, sizeof(lapsed->label));
+	kv_put(a->kv, key_number(&key, KEY_LAPSED, lapsed->number),
+	       (struct bytes){image, sizeof(image)});
+}
+
+/* The one after *lapsed, by number; start with number 0. */
+static bool load_next(struct kv *kv, struct lapsed *lapsed)
+{
+	struct bytes found, value;
+	struct reader r;
+	struct key key;
+
+	if (kv_seek(kv, key_number(&key, KEY_LAPSED, lapsed->number + 1),
+		    &found, &value) != RFS_ERR_OK ||
+	    !key_is_number(found, KEY_LAPSED, &lapsed->number))
+		return false;
+	if (value.bytes != LAPSED_BYTES) {
+		kv_corrupt(kv);
+		return false;
+	}
+	reader_init(&r, value.data, value.bytes);
+	lapsed->session = reader_u64le(&r);
+	lapsed->done = reader_u64le(&r);
+	lapsed->since_ts_ns = (int64_t)reader_u64le(&r);
+	lapsed->failed = reader_u8(&r);
+	memcpy(lapsed->label, value.data + LAPSED_BYTES - COMMAND_LABEL_MAX,
+	       COMMAND_LABEL_MAX);
+	return true;
+}
+
+static bool load_label(struct kv *kv, uint64_t number,
+		       uint8_t label[COMMAND_LABEL_MAX])
+{
+	struct session session;
+
+	if (sessions_load(kv, number, &session) != RFS_ERR_OK)
+		return false;
+	memset(label, 0, COMMAND_LABEL_MAX);
+	memcpy(label, session.label, session.label_bytes);
+	return true;
+}
+
+static bool convert_hold(struct kv *kv, const struct hold *hold,
+			 struct lapsed *lapsed)
+{
+	*lapsed = (struct lapsed){.number = hold->number,
+				  .session = hold->session,
+				  .done = hold->done,
+				  .failed = hold->failed};
+	return load_label(kv, hold->session, lapsed->label);
+}
+
+bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
+		 struct lapsed *lapsed)
+{
+	uint8_t label[COMMAND_LABEL_MAX];
+	struct hold hold;
+
+	lapsed->number = number - 1;
+	const bool exists =
+		hold_records_find(kv, number, &hold)
+			? hold.lapses && convert_hold(kv, &hold, lapsed)
+			: load_next(kv, lapsed) && lapsed->number == number;
+
+	return exists && load_label(kv, session, label) &&
+	       memcmp(label, lapsed->label, sizeof(label)) == 0;
+}
+
+/* --- beginning and end --- */
+
+void lapsed_forget(struct apply *a, uint64_t number)
+{
+	struct bytes value;
+	struct key key;
+
+	if (kv_get(a->kv, key_number(&key, KEY_LAPSED, number), &value) ==
+	    RFS_ERR_OK)
+		kv_del(a->kv, key_number(&key, KEY_LAPSED, number));
+}
+
+static void expire(struct apply *a, uint64_t number)
+{
+	lapsed_forget(a, number);
+	hold_records_end(a, number);
+}
+
+/* A client gives up its own oldest one, so it cannot push out all others. */
+static void make_room(struct apply *a, const uint8_t *label)
+{
+	struct lapsed other = {.number = 0};
+	uint64_t oldest = 0, oldest_own = 0;
+	uint32_t count = 0;
+
+	while (load_next(a->kv, &other)) {
+		if (count++ == 0)
+			oldest = other.number;
+		if (oldest_own == 0 &&
+		    memcmp(other.label, label, COMMAND_LABEL_MAX) == 0)
+			oldest_own = other.number;
+	}
+	if (count >= LAPSED_MAX)
+		expire(a, oldest_own != 0 ? oldest_own : oldest);
+}
+
+/* It still counts in meta.hold_count. */
+void lapsed_begin(struct apply *a, const struct hold *hold)
+{
+	struct lapsed lapsed;
+	struct key key;
+
+	if (!convert_hold(a->kv, hold, &lapsed)) {
+		kv_corrupt(a->kv);
+		return;
+	}
+	lapsed.since_ts_ns = a->ts_ns;
+	make_room(a, lapsed.label);
+	kv_del(a->kv, key_number(&key, KEY_HOLD, hold->number));
+	lapsed_save(a, &lapsed);
+}
+
+void lapsed_reap(struct apply *a)
+{
+	struct lapsed first = {.number = 0};
+
+	if (a->meta.hold_count > 0 && load_next(a->kv, &first) &&
+	    a->ts_ns - first.since_ts_ns > LAPSED_KEPT_NS)
+		expire(a, first.number);
+}
+
+/* --- changes by others --- */
+
+static uint64_t named(struct kv *kv, uint64_t dir, struct bytes name)
+{
+	struct dirent_place place;
+
+	return dirent_find(kv, dir, name, &place) == RFS_ERR_OK ? place.ino : 0;
+}
+
+struct lapsed_subjects lapsed_subjects_of(const struct apply *a)
+{
+	const struct command *command = a->command;
+	const enum op_class class = op_class(command->op);
+	struct lapsed_subjects subjects = {{0}};
+	struct lapsed first = {.number = 0};
+
+	if (a->meta.hold_count == 0 ||
+	    (class != OP_CLASS_NAME && class != OP_CLASS_INODE &&
+	     class != OP_CLASS_XATTR) ||
+	    !load_next(a->kv, &first))
+		return subjects;
+	subjects.inos[0] = op_has(command->op, OP_FILE_NAME)
+				   ? named(a->kv, command->ino, command->name)
+				   : command->ino;
+	if (command->op == COMMAND_LINK)
+		subjects.inos[1] = command->target;
+	if (command->op == COMMAND_RENAME)
+		subjects.inos[1] =
+			named(a->kv, command->target, command->target_name);
+	return subjects;
+}
+
+/* The session that has changed the inode since the lapse; 0: none. */
+static uint64_t load_changer(struct kv *kv, uint64_t number, uint64_t ino)
+{
+	struct bytes value;
+	struct reader r;
+	struct key key;
+
+	if (kv_get(kv, key_pair(&key, KEY_CHANGER, number, ino), &value) !=
+	    RFS_ERR_OK)
+		return 0;
+	if (value.bytes != sizeof(uint64_t))
+		kv_corrupt(kv);
+	reader_init(&r, value.data, value.bytes);
+	return reader_u64le(&r);
+}
+
+/* The session is kept because it may turn out to be the holder's next one. */
+static void add_changer(struct apply *a, uint64_t number, uint64_t ino)
+{
+	const uint64_t earlier = load_changer(a->kv, number, ino);
+	uint8_t image[sizeof(uint64_t)];
+	struct writer w;
+	struct key key;
+
+	if (earlier == a->command->session || earlier == SEVERAL_SESSIONS)
+		return;
+	writer_init(&w, image, sizeof(image));
+	writer_u64le(&w, earlier == 0 ? a->command->session : SEVERAL_SESSIONS);
+	kv_put(a->kv, key_pair(&key, KEY_CHANGER, number, ino),
+	       (struct bytes){image, sizeof(image)});
+}
+
+/* Pins and access times leave the version alone, so they do not count. */
+static void note_inode(struct apply *a, uint64_t ino)
+{
+	const struct hold_run run = {ino, ino};
+	struct lapsed lapsed = {.number = 0};
+	struct inode inode;
+
+	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK ||
+	    inode.version != a->index)
+		return;
+	while (load_next(a->kv, &lapsed))
+		if (lapsed.number != a->hold &&
+		    lapsed.session != a->command->session &&
+		    hold_records_overlap(a->kv, lapsed.number, &run))
+			add_changer(a, lapsed.number, ino);
+}
+
+void lapsed_note_change(struct apply *a, const struct lapsed_subjects *subjects)
+{
+	for (size_t i = 0; i < LAPSED_SUBJECTS; i++)
+		if (subjects->inos[i] != 0)
+			note_inode(a, subjects->inos[i]);
+}
+
+bool lapsed_conflicts(const struct apply *a, uint64_t number)
+{
+	const struct lapsed_subjects subjects = lapsed_subjects_of(a);
+
+	for (size_t i = 0; i < LAPSED_SUBJECTS; i++) {
+		const uint64_t changer =
+			load_changer(a->kv, number, subjects.inos[i]);
+
+		if (changer != 0 && changer != a->command->session)
+			return true;
+	}
+	return false;
+}

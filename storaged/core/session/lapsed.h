@@ -1,0 +1,60 @@
+/* Delegations that were broken, or whose session has ended, while their holder
+ * may still have changes to send (rules H12 and H13, SAFETY.md).
+ *
+ * A lapsed delegation keeps nobody away, and has no reservations. It keeps its
+ * inode numbers and its count of parts, and it records which of its inodes other
+ * sessions change. Any session with the holder's label may send the remaining
+ * parts in late batches (batch.h).
+ *
+ * It ends when it is returned, after LAPSED_KEPT_NS, or to make room.
+ */
+#ifndef RAFTFS_STORAGED_CORE_SESSION_LAPSED_H
+#define RAFTFS_STORAGED_CORE_SESSION_LAPSED_H
+
+#include "common/units.h"
+#include "storaged/core/session/hold_records.h"
+
+/* Each one costs every change in the cluster two or three reads. */
+#define LAPSED_MAX     256u
+#define LAPSED_KEPT_NS (NS_PER_SEC * 7 * 24 * 3600)
+
+struct lapsed {
+	uint64_t number;
+	uint64_t session; /* in which it was granted */
+	uint64_t done;
+	int64_t since_ts_ns;
+	bool failed;
+	uint8_t label[COMMAND_LABEL_MAX]; /* of that session; the rest is 0 */
+};
+
+/* Replaces the record of a delegation. Its session must still exist. */
+void lapsed_begin(struct apply *a, const struct hold *hold);
+void lapsed_save(struct apply *a, const struct lapsed *lapsed);
+
+/* The delegation has ended. It need not have lapsed. */
+void lapsed_forget(struct apply *a, uint64_t number);
+
+/* Ends the first one if it is too old. */
+void lapsed_reap(struct apply *a);
+
+/* Finds a delegation that this session may continue: one that has lapsed, or
+ * one that can lapse. */
+RFS_MUST_USE bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
+			      struct lapsed *lapsed);
+
+/* The existing inodes that a command may change; 0: none. A directory is not
+ * the subject when only its names change. */
+#define LAPSED_SUBJECTS 2u
+struct lapsed_subjects {
+	uint64_t inos[LAPSED_SUBJECTS];
+};
+
+/* Call the first before a->command runs, and the second after its success. */
+struct lapsed_subjects lapsed_subjects_of(const struct apply *a);
+void lapsed_note_change(struct apply *a,
+			const struct lapsed_subjects *subjects);
+
+/* Has another session changed a subject of a->command since the lapse? */
+RFS_MUST_USE bool lapsed_conflicts(const struct apply *a, uint64_t number);
+
+#endif
