@@ -13,6 +13,8 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
+#define UPLOAD_LOOK_NS (100 * NS_PER_MS)
+#define UPLOAD_GAP_NS NS_PER_SEC /* a longer pause is not progress */
 #define DIAL_MIN_NS NS_PER_SEC
 #define DIAL_MAX_NS (10 * NS_PER_SEC)
 
@@ -425,6 +427,36 @@ static void rotate_if_useless(struct channel *channel, int64_t now_ns)
 	link_lost(channel, now_ns);
 }
 
+/* Returns 0 unless a remote node is to get data. */
+static size_t upload_bytes(const struct channel *channel)
+{
+	const struct call *call;
+
+	if (!channel->inflight.remote || !channel->inflight.connected)
+		return 0;
+	DL_FOREACH (channel->inflight.calls, call)
+		if (call->request.data.len > 0)
+			return link_queued_bytes(&channel->link);
+	return 0;
+}
+
+/* A node that is still receiving data is not silent, and that time does not
+ * count against the data's limit. Otherwise a slow link would carry the same
+ * beginning of a request again and again. */
+static void note_upload(struct channel *channel, size_t before_bytes,
+			int64_t since_ns, int64_t now_ns)
+{
+	const size_t left_bytes = before_bytes > 0 ? upload_bytes(channel) : 0;
+
+	if (left_bytes == 0 || left_bytes >= before_bytes)
+		return;
+	if (now_ns - channel->uploaded_ns < UPLOAD_GAP_NS)
+		since_ns = channel->uploaded_ns;
+	channel->uploaded_ns = now_ns;
+	inflight_slowed(&channel->inflight, now_ns - since_ns);
+	inflight_heard(&channel->inflight, now_ns);
+}
+
 /* One turn: bring things forward, then wait for the world, at most until
  * until_ns. The lock is given up while waiting. */
 static void pump(struct channel *channel, int64_t until_ns)
@@ -444,9 +476,13 @@ static void pump(struct channel *channel, int64_t until_ns)
 	int64_t poll_ns = channel->endpoints.count > 1 ? NS_PER_SEC : INT64_MAX;
 	int fd = channel->link.fd;
 	bool writable = channel->inflight.sending != NULL;
+	const size_t queued_bytes = upload_bytes(channel);
+	const int64_t since_ns = now_ns;
 
 	if (until_ns == CHANNEL_NO_LIMIT)
 		poll_ns = CHANNEL_ASK_NS;
+	if (queued_bytes > 0)
+		poll_ns = UPLOAD_LOOK_NS;
 	if (due_ns - now_ns < poll_ns)
 		poll_ns = due_ns - now_ns;
 	pthread_mutex_unlock(&channel->lock);
@@ -454,6 +490,7 @@ static void pump(struct channel *channel, int64_t until_ns)
 	pthread_mutex_lock(&channel->lock);
 
 	now_ns = clock_raw_ns();
+	note_upload(channel, queued_bytes, since_ns, now_ns);
 	receive(channel, now_ns);
 	expire(channel, now_ns);
 	channel->pumping = false;

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -256,6 +257,13 @@ enum rfs_err link_frame(struct link *link, uint16_t *type, uint8_t **body,
 	*bytes = head.body_bytes;
 	link->start += FRAME_HEAD_BYTES + head.body_bytes;
 	return RFS_ERR_OK;
+}
+
+size_t link_queued_bytes(const struct link *link)
+{
+	int bytes;
+
+	return ioctl(link->fd, TIOCOUTQ, &bytes) == 0 ? (size_t)bytes : 0;
 }
 
 void link_wait(int fd, bool writable, int wake_fd, int64_t timeout_ns)

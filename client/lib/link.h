@@ -53,6 +53,9 @@ RFS_MUST_USE enum rfs_err link_frame(struct link *link, uint16_t *type,
  * -1: none. One that is not taken is closed. */
 int link_take_fd(struct link *link);
 
+/* The bytes that were sent, and that the other host has not acknowledged. */
+size_t link_queued_bytes(const struct link *link);
+
 /* Sleep until the descriptor is readable (or writable), wake_fd is, or
  * timeout_ns passed (rounded up to a millisecond). fd may be -1. */
 void link_wait(int fd, bool writable, int wake_fd, int64_t timeout_ns);

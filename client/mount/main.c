@@ -371,7 +371,7 @@ static void share_with_successors(struct mount *mount,
 	(void)upgrade_own_program(head->program);
 	options_list_settings(options, true, head->settings);
 	stops_attach(&mount->files.stops);
-	(void)deleg_attach_losses(&mount->deleg, &mountstate->losses);
+	(void)deleg_attach(&mount->deleg, false);
 }
 
 static bool enter_background(const struct options *options)

@@ -132,8 +132,7 @@ bool resume_restore(struct resume *resume)
 	if (!inodes_resume(&mount->inodes))
 		return false;
 	stops_attach(&mount->files.stops);
-	resume->lost_changes =
-		deleg_attach_losses(&mount->deleg, &mountstate->losses);
+	resume->lost_changes = deleg_attach(&mount->deleg, resume->has_crashed);
 	restore_descriptions(resume);
 	(void)saved_changes_end_resume();
 	take_over(resume);
@@ -181,6 +180,7 @@ void resume_finish(struct resume *resume)
 
 	if (init.size > 0)
 		fuse_session_process_buf(mount->session, &init);
+	deleg_resume(&mount->deleg);
 	report(resume, locks_resume(&mount->locks));
 	files_end_resume(&mount->files);
 	worker_thread_init(&resume->succession, succeed, mount);

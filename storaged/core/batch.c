@@ -174,7 +174,11 @@ static enum rfs_err give_up(struct apply *a, struct lapsed *late,
 {
 	a->result->value = a->part;
 	if (late != NULL) {
-		late->failed = true;
+		/* The client would take some other errors as a reason to
+		 * try again. */
+		late->failure = err == RFS_ERR_DQUOT || err == RFS_ERR_XDEV
+					? err
+					: RFS_ERR_HOLD_LOST;
 		count_parts(a, late, a->part);
 	} else if (a->command->flags & COMMAND_HOLD_END) {
 		delegations_end(a, a->command->target);
@@ -215,7 +219,8 @@ static enum rfs_err resume(struct apply *a, uint64_t done_parts)
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err run_next(struct apply *a, struct lapsed *late, uint64_t done)
+static enum rfs_err run_next(struct apply *a, struct lapsed *late,
+			     uint64_t done)
 {
 	const struct command *command = a->command;
 	const struct bytes data = command->data;
@@ -250,7 +255,8 @@ static enum rfs_err run_next(struct apply *a, struct lapsed *late, uint64_t done
 
 static bool find_lapsed(const struct apply *a, struct lapsed *late)
 {
-	return lapsed_find(a->kv, a->command->target, a->command->session, late);
+	return lapsed_find(a->kv, a->command->target, a->command->session,
+			   late);
 }
 
 static enum rfs_err run_late(struct apply *a)
@@ -264,10 +270,10 @@ static enum rfs_err run_late(struct apply *a)
 		delegations_break(a, late.number);
 	if (!find_lapsed(a, &late))
 		return RFS_ERR_HOLD_LOST;
-	if (!late.failed)
+	if (late.failure == RFS_ERR_OK)
 		return run_next(a, &late, late.done);
 	a->result->value = late.done > before ? late.done - before : 0;
-	return RFS_ERR_HOLD_LOST;
+	return late.failure;
 }
 
 enum rfs_err batch_run(struct apply *a)

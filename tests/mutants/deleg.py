@@ -1,4 +1,4 @@
-"""Rules H1 to H9 in the simulator's scenario delegations."""
+"""Rules H1 to H14 in the simulator's scenario delegations."""
 
 CORE = 'client/mount/core/'
 
@@ -22,9 +22,9 @@ MUTANTS = {
     'deleg-barrier-change': (CORE + 'deleg_core.c',
                              'mutation || request->ino == 0', 'request->ino == 0'),
     'deleg-sync-early': (CORE + 'deleg_core_flush.c',
-                         'core->committed = flight->batch->change;',
-                         'core->committed = core->change;'),
-    'deleg-end-early': (CORE + 'deleg_core_flush.c', 'batch->next == NULL &&', ''),
+                         'core->committed = MAX(core->committed, change);',
+                         'core->committed = MAX(core->change, change);'),
+    'deleg-end-early': (CORE + 'deleg_core_flush.c', 'ENDING && batch == NULL', 'ENDING'),
     'deleg-batch-dropped': (CORE + 'deleg_core_flush.c',
                             'core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;',
                             'if (flight.kind == DELEG_CORE_SENT_BATCH) '
@@ -59,6 +59,18 @@ MUTANTS = {
                             'get(losses, ino).is_unreported && losses->unreported_changes > 0,'),
     'deleg-loss-change': (CORE + 'deleg_core.c', 'barrier->ino, barrier->loss_count)',
                           'barrier->ino, 0)'),
+    # H12: a broken hold loses nothing without a cause.
+    'deleg-late-never': (CORE + 'deleg_core_flush.c',
+                         'err == RFS_ERR_HOLD_LOST && !core->is_late', 'false'),
+    'deleg-late-ended': ('storaged/core/session/delegations.c', 'if (!hold->lapses)', 'if (true)'),
+    'deleg-late-count': ('storaged/core/session/lapsed.c', '.done = hold->done,', ''),
+    # H13: a late change respects others' changes, holds and locks.
+    'deleg-late-overwrites': ('storaged/core/batch.c', 'lapsed_conflicts(a, late->number)', 'false'),
+    'deleg-late-passes': ('storaged/core/batch.c', ': delegations_admit(a);', ': RFS_ERR_OK;'),
+    'deleg-late-fenced': ('storaged/core/batch.c', 'a->command->seq == BATCH_SEQ_FENCED', 'false'),
+    # H14: the next process sends the same parts.
+    'deleg-copy-missing': (CORE + 'outbox.c', '!save(outbox, change, encode(outbox, change))', 'false'),
+    'deleg-copy-count': (CORE + 'deleg_core.c', 'core->done = progress.done;', ''),
     # No hold is left behind.
     'deleg-deaf': (CORE + 'deleg_core_acquire.c',
                    'DELEG_CORE_FLUSH | DELEG_CORE_LISTEN;', 'DELEG_CORE_FLUSH;'),

@@ -557,6 +557,7 @@ static const struct choice {
 	{COMMAND_HOLD, 3, draw_hold},
 	{COMMAND_HOLD_LEASED, 3, draw_hold},
 	{COMMAND_HOLD_RESERVING, 3, draw_hold},
+	{COMMAND_HOLD_LAPSING, 3, draw_hold},
 	{COMMAND_RESERVE, 12, draw_reserve},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},
@@ -636,6 +637,7 @@ static void draw_batch(struct mixed *m, struct command *c)
 	c->target = client->hold;
 	c->flags = one_in(m, 6) ? COMMAND_HOLD_END : 0;
 	c->flags |= one_in(m, 4) ? COMMAND_HOLD_REMOTE : 0;
+	c->flags |= one_in(m, 8) ? COMMAND_HOLD_LATE : 0;
 	writer_init(&w, parts, sizeof(parts));
 	m->in_batch = true;
 	for (uint64_t left = below(m, 5); left > 0; left--) {
@@ -683,7 +685,8 @@ static void learn(struct mixed *m, const struct command *c)
 	if (command_opens_session(c->op))
 		*client = (struct mixed_client){.session = result->value};
 	if ((c->op == COMMAND_HOLD || c->op == COMMAND_HOLD_LEASED ||
-	     c->op == COMMAND_HOLD_RESERVING) &&
+	     c->op == COMMAND_HOLD_RESERVING ||
+	     c->op == COMMAND_HOLD_LAPSING) &&
 	    !c->target)
 		client->hold = result->raft_index;
 	if (c->op == COMMAND_HOLD_NUMBERS || c->op == COMMAND_HOLD_UNUSED)
@@ -729,8 +732,9 @@ static void open_session(struct mixed *m)
 /* Of every directory that can be held, with numbers. */
 static void take_hold(struct mixed *m)
 {
-	const enum command_op op = ONE_OF(m, COMMAND_HOLD, COMMAND_HOLD_LEASED,
-					  COMMAND_HOLD_RESERVING);
+	const enum command_op op =
+		ONE_OF(m, COMMAND_HOLD, COMMAND_HOLD_LEASED,
+		       COMMAND_HOLD_RESERVING, COMMAND_HOLD_LAPSING);
 	struct inode dir = {.ino = 0};
 	struct command c;
 

@@ -222,6 +222,11 @@ struct mountstate_head {
 	int64_t upgraded_raw_ns;
 
 	struct saved_session saved_session;
+
+	/* delegation/saved_outbox.h */
+	struct checked_word delegation; /* its number; 0: there is none */
+	struct checked_word parts_done;
+	struct checked_word outbox_count;
 };
 
 struct mountstate {

@@ -15,6 +15,7 @@ void deleg_core_init(struct deleg_core *core, int64_t commit_ns)
 {
 	*core = (struct deleg_core){
 		.commit_ns = commit_ns,
+		.slice_bytes = COMMAND_INLINE_MAX_BYTES,
 		.pause = {.min_ns = PAUSE_MIN_NS, .max_ns = PAUSE_MAX_NS},
 	};
 }
@@ -40,6 +41,7 @@ void deleg_core_move(struct deleg_core *core, enum deleg_core_state state)
 	CHECK(state == next[core->state]);
 	CHECK((core->tree == NULL) == (state == DELEG_CORE_NONE));
 	core->state = state;
+	core->effects |= DELEG_CORE_SAVE;
 }
 
 static int64_t end_raw_ns(const struct deleg_core_lease *lease)
@@ -102,6 +104,26 @@ void deleg_core_return_unused(struct deleg_core *core, uint64_t number)
 		core->has_stray = true;
 		core->effects |= DELEG_CORE_LISTEN;
 	}
+}
+
+/* --- a crash --- */
+
+struct deleg_core_return deleg_core_progress(const struct deleg_core *core)
+{
+	return (struct deleg_core_return){core->number, core->done};
+}
+
+void deleg_core_resume(struct deleg_core *core,
+		       struct deleg_core_return progress,
+		       const struct outbox *outbox)
+{
+	CHECK(core->state == DELEG_CORE_NONE);
+	core->state = DELEG_CORE_ENDING;
+	core->number = progress.number;
+	core->done = progress.done;
+	core->outbox = *outbox;
+	core->change++;
+	core->effects |= DELEG_CORE_FLUSH | DELEG_CORE_SAVE;
 }
 
 /* --- the barrier --- */

@@ -1,5 +1,5 @@
 /* The mount's side of a directory delegation: its states, its lease, and the
- * changes that the cluster does not have yet. The rules are H1 to H9 of
+ * changes that the cluster does not have yet. The rules are H1 to H14 of
  * SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
  *
  *	       second change in a directory
@@ -10,6 +10,8 @@
  *	  +----------------------------------- ENDING
  *
  * Programs are answered from the tree only while the delegation is ACTIVE.
+ * It stays ENDING while the cluster is away, and also after the cluster has
+ * broken it: the changes then go in late batches (H12).
  *
  * Pure; one thread at a time. client/mount/delegation and the simulator drive
  * it. After each step the driver carries out deleg_core_take_effects(), before
@@ -54,8 +56,9 @@ enum deleg_core_effect {
 	DELEG_CORE_FLUSH = 1 << 1,  /* call deleg_core_flush_next() soon */
 	DELEG_CORE_LISTEN = 1 << 2, /* deleg_core_listens() has become true */
 	DELEG_CORE_REVOKE = 1 << 3, /* make the kernel drop attributes (H5) */
-	DELEG_CORE_LEASE_OVER = 1 << 4, /* the rest is for the log */
-	DELEG_CORE_LOST = 1 << 5,	/* lost_changes, because of loss_err */
+	DELEG_CORE_SAVE = 1 << 4,   /* deleg_core_progress() has changed */
+	DELEG_CORE_LEASE_OVER = 1 << 5, /* the rest is for the log */
+	DELEG_CORE_LOST = 1 << 6,	/* lost_changes, because of loss_err */
 };
 
 /* A delegation that the cluster may keep, and that is not in use here. */
@@ -71,6 +74,14 @@ struct deleg_core {
 	/* Gets each inode that a delegated change changes. May be NULL. */
 	void (*changed)(void *ctx, uint64_t ino);
 	void *changed_ctx;
+	/* Keeps a copy of each delegated change (H14). ino is its subject.
+	 * False: there is no room. May be NULL. */
+	bool (*save)(void *ctx, const struct outcopy *copy, void *request,
+		     uint64_t ino);
+	void *save_ctx;
+	/* A change of such an inode is fenced, also the removal of its name. */
+	bool (*is_locked)(void *ctx, uint64_t ino);
+	void *is_locked_ctx;
 	unsigned int effects;
 
 	enum deleg_core_state state;
@@ -98,13 +109,17 @@ struct deleg_core {
 			DELEG_CORE_SENT_BATCH,
 			DELEG_CORE_SENT_RETURN,
 		} kind;
-		const struct outbatch *batch; /* NULL: an empty one */
+		struct outslice slice;
+		int64_t since_raw_ns;
 		bool ends;
 		uint64_t number;
 	} flight;
 	bool is_repeating;		 /* the last batch had no answer */
 	struct deleg_core_now first_try; /* of that batch */
 	int64_t retry_raw_ns;
+	uint64_t sent;	    /* the cluster may have so many parts */
+	size_t slice_bytes; /* the limit for a request on this link */
+	bool is_late;	    /* the cluster has broken the delegation */
 
 	/* Acquiring excludes changes, as a writer-preferring rwlock does. */
 	unsigned int outside_count;  /* changes that the cluster is making */
@@ -131,7 +146,7 @@ RFS_MUST_USE unsigned int deleg_core_take_effects(struct deleg_core *core);
 /* --- states --- */
 
 /* For the core's own files: take one arrow of the drawing above. There is a
- * tree in every state but NONE. */
+ * tree in every state but NONE, except after deleg_core_resume(). */
 void deleg_core_move(struct deleg_core *core, enum deleg_core_state state);
 
 /* Is the lease of the present delegation still running? */
@@ -160,6 +175,19 @@ bool deleg_core_is_idle(const struct deleg_core *core);
 /* For deleg_core_acquire.c and deleg_core_flush.c: have an unused delegation
  * returned, or else listen for its recall. Number 0: it is not known. */
 void deleg_core_return_unused(struct deleg_core *core, uint64_t number);
+
+/* --- a crash (H14) --- */
+
+/* The next process needs this, and the copies of all parts from `done` on. In
+ * state NONE it needs no copy. */
+struct deleg_core_return deleg_core_progress(const struct deleg_core *core);
+
+/* Continues a dead process's delegation, only to send its changes and return
+ * it. The core takes *outbox, which outbox_restore() has filled. Together they
+ * count as one change. */
+void deleg_core_resume(struct deleg_core *core,
+		       struct deleg_core_return progress,
+		       const struct outbox *outbox);
 
 /* --- the order of delegated changes and other requests (H3, H7) --- */
 

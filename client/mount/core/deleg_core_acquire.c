@@ -132,6 +132,7 @@ deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 		request->target_ino = acquire->number;
 		request->cookie = acquire->cookie;
 		request->reserves = true;
+		request->lapses = true;
 		return DELEG_CORE_ACQUIRE_SEND;
 	case DELEG_CORE_NUMBERING:
 		request_numbers(acquire->number, request);

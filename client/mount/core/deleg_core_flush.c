@@ -11,6 +11,9 @@
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define AGAIN_NS       (10 * NS_PER_MS)
 
+#define SLICE_NS	NS_PER_SEC
+#define SLICE_BYTES_MIN ((size_t)8 * 1024)
+
 /* --- what is due --- */
 
 /* The rest of the lease is the time for an election, or for a slow disk. */
@@ -56,40 +59,36 @@ static bool send_return(struct deleg_core *core,
 	return true;
 }
 
-/* If a last batch gets no answer, its repetition finds no delegation, and its
- * changes count as lost. So the end goes separately when the cluster is slow,
- * and from a remote mount, whose node looks for the delegation at each attempt.
- */
-static bool ends_with(const struct deleg_core *core, struct deleg_core_now now,
-		      const struct outbatch *batch)
-{
-	return core->state == DELEG_CORE_ENDING &&
-	       (batch == NULL ||
-		(batch->next == NULL && !core->is_repeating &&
-		 !core->is_remote && deleg_core_has_lease(core, now)));
-}
-
-/* A batch is sent again as it is until there is an answer: the cluster knows
- * what it has had. Any attempt may be the one that counted, so the lease begins
- * with the first. NULL: the delegation only ends, or its lease is renewed. */
+/* Parts are sent again until there is an answer: the cluster knows what it has
+ * had. Any attempt may be the one that counted, so the lease begins with the
+ * first. NULL: the delegation only ends, or its lease is renewed. The end goes
+ * alone, because the cluster forgets its count of parts there. */
 static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 		       const struct outbatch *batch,
 		       DistributedFs__FileRequest *request)
 {
-	core->flight = (struct deleg_core_flight){
+	struct deleg_core_flight *flight = &core->flight;
+
+	*flight = (struct deleg_core_flight){
 		.kind = DELEG_CORE_SENT_BATCH,
-		.batch = batch,
-		.ends = ends_with(core, now, batch),
+		.since_raw_ns = now.raw_ns,
+		.ends = core->state == DELEG_CORE_ENDING && batch == NULL,
 	};
 	if (!core->is_repeating)
 		core->first_try = now;
 	request->op = DISTRIBUTED_FS__FILE_OP__OP_BATCH;
 	request->target_ino = core->number;
 	request_set_parts_before(request, core->done);
-	request->flags = core->flight.ends ? COMMAND_HOLD_END : 0;
-	if (batch != NULL)
-		request->data = (ProtobufCBinaryData){.len = batch->bytes,
-						      .data = batch->data};
+	request->flags = flight->ends	 ? COMMAND_HOLD_END
+			 : core->is_late ? COMMAND_HOLD_LATE
+					 : 0;
+	if (batch == NULL)
+		return true;
+	flight->slice = outbox_slice(
+		batch, (struct outslice){COMMAND_PARTS_MAX, core->slice_bytes});
+	core->sent = MAX(core->sent, core->done + flight->slice.parts);
+	request->data = (ProtobufCBinaryData){.len = flight->slice.bytes,
+					      .data = batch->data};
 	return true;
 }
 
@@ -140,6 +139,7 @@ static bool is_worth_repeating(enum rfs_err err)
 	case RFS_ERR_TIMEDOUT:
 	case RFS_ERR_CLOSED:
 	case RFS_ERR_NO_QUORUM:
+	case RFS_ERR_NO_SESSION:
 	case RFS_ERR_BUSY:
 	case RFS_ERR_FULL:
 	case RFS_ERR_NOMEM:
@@ -160,6 +160,8 @@ static void end(struct deleg_core *core)
 	core->committed = core->change;
 	risks_commit(&core->risks, core->committed);
 	core->number = 0;
+	core->sent = 0;
+	core->is_late = false;
 	core->is_repeating = false;
 	deleg_core_move(core, DELEG_CORE_NONE);
 }
@@ -170,23 +172,42 @@ static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)
 	deleg_core_begin_end(core);
 }
 
-static void batch_arrived(struct deleg_core *core,
-			  const struct deleg_core_flight *flight)
+static void commit_parts(struct deleg_core *core, uint32_t parts)
 {
-	core->lease.start = core->first_try;
-	core->is_repeating = false;
-	if (flight->batch != NULL) {
-		core->done += flight->batch->parts;
-		core->committed = flight->batch->change;
-		outbox_sent(&core->outbox);
+	if (parts > 0) {
+		const uint64_t change = outbox_sent(&core->outbox, parts);
+
+		core->done += parts;
+		core->committed = MAX(core->committed, change);
 	}
 	if (outbox_is_empty(&core->outbox)) {
 		core->committed = core->change;
-		deleg_tree_settled(core->tree);
+		if (core->tree != NULL)
+			deleg_tree_settled(core->tree);
 	}
 	risks_commit(&core->risks, core->committed);
+}
+
+/* Parts that the cluster has had before renew nothing there. */
+static void batch_arrived(struct deleg_core *core,
+			  const struct deleg_core_flight *flight)
+{
+	commit_parts(core, flight->slice.parts);
+	core->lease.start = core->first_try;
+	core->is_repeating = core->done < core->sent;
 	if (flight->ends)
 		end(core);
+}
+
+/* Renewals of the session wait behind a batch, so a slow link gets short ones.
+ */
+static void fit_slice(struct deleg_core *core, size_t bytes, int64_t took_ns)
+{
+	if (took_ns < SLICE_NS / 2)
+		core->slice_bytes = MIN(MAX(core->slice_bytes, 2 * bytes),
+					COMMAND_INLINE_MAX_BYTES);
+	else if (took_ns > SLICE_NS && bytes > SLICE_BYTES_MIN)
+		core->slice_bytes = MAX(bytes / 2, SLICE_BYTES_MIN);
 }
 
 /* The cluster keeps a delegation whose batch has failed until it is returned.
@@ -203,6 +224,29 @@ static void lose(struct deleg_core *core, enum rfs_err err)
 	core->to_return = (struct deleg_core_return){core->number, core->done};
 	deleg_core_begin_end(core);
 	end(core);
+}
+
+/* True: the rest is lost. A node of release 0.10 refuses any late batch. */
+static bool batch_refused(struct deleg_core *core, uint32_t parts,
+			  enum rfs_err err,
+			  const DistributedFs__FileReply *reply)
+{
+	if (err == RFS_ERR_HOLD_LOST && !core->is_late &&
+	    !outbox_is_empty(&core->outbox)) {
+		core->is_late = true;
+		deleg_core_begin_end(core);
+		return false;
+	}
+	if (core->is_late && reply != NULL && parts > 0) {
+		commit_parts(core, (uint32_t)MIN(reply->value, parts));
+		/* The part that has failed was in a longer attempt. */
+		if (reply->value >= parts)
+			return false;
+	}
+	const bool is_unknown = err == RFS_ERR_INVALID || err == RFS_ERR_NOTSUP;
+
+	lose(core, core->is_late && is_unknown ? RFS_ERR_HOLD_LOST : err);
+	return true;
 }
 
 static void return_ended(struct deleg_core *core, uint64_t number,
@@ -222,20 +266,21 @@ bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 
 	CHECK(flight.kind != DELEG_CORE_SENT_NOTHING);
 	core->flight.kind = DELEG_CORE_SENT_NOTHING;
+	if (core->is_remote)
+		fit_slice(core, flight.slice.bytes,
+			  now.raw_ns - flight.since_raw_ns);
 	if (is_worth_repeating(err) && !core->stopping) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;
 		core->retry_raw_ns = now.raw_ns + AGAIN_NS;
 		return false;
 	}
-	core->effects |= DELEG_CORE_WAKE;
+	core->effects |= DELEG_CORE_WAKE | DELEG_CORE_SAVE;
 	if (flight.kind == DELEG_CORE_SENT_RETURN) {
 		return_ended(core, flight.number, err);
 		return false;
 	}
-	if (err != RFS_ERR_OK) {
-		lose(core, err);
-		return true;
-	}
+	if (err != RFS_ERR_OK)
+		return batch_refused(core, flight.slice.parts, err, reply);
 	/* Without the delegation, the cluster can refuse what it has no room
 	 * for. */
 	if (reply->value != 0)

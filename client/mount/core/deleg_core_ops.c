@@ -13,6 +13,8 @@
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
 /* A remote mount has a limited time to send this much after a recall. */
 #define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
+/* Each has a copy, however small it is. Half as many are sent at once. */
+#define WAITING_CHANGES_MAX 65536u
 
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 		    uint64_t ino)
@@ -41,9 +43,8 @@ static int64_t next_ts_ns(struct deleg_core *core,
 
 struct performance {
 	struct deleg_core *core;
-	const struct command *command;
-	const uint64_t *change; /* the tree sets it before it calls back */
-	int32_t writer;
+	struct outchange *out; /* the tree numbers it before it calls back */
+	const struct deleg_core_change *asked;
 };
 
 static void on_changed(void *ctx, uint64_t ino)
@@ -52,15 +53,31 @@ static void on_changed(void *ctx, uint64_t ino)
 	struct deleg_core *core = performance->core;
 	const struct loss_risk risk = {
 		.ino = ino,
-		.change = *performance->change,
-		.is_data = performance->command->op == COMMAND_WRITE,
-		.is_new_file = performance->command->op == COMMAND_CREATE,
-		.writer = performance->writer,
+		.change = performance->out->change,
+		.is_data = performance->out->command->op == COMMAND_WRITE,
+		.is_new_file = performance->out->command->op == COMMAND_CREATE,
+		.writer = performance->asked->origin.writer,
 	};
 
 	risks_add(&core->risks, risk);
+	if (performance->asked->origin.has_locks &&
+	    core->is_locked(core->is_locked_ctx, ino))
+		performance->out->is_fenced = true;
 	if (core->changed != NULL)
 		core->changed(core->changed_ctx, ino);
+}
+
+static bool save_copy(void *ctx, const struct outcopy *copy)
+{
+	const struct performance *performance = ctx;
+	const struct deleg_core *core = performance->core;
+
+	return core->save == NULL ||
+	       core->save(core->save_ctx, copy,
+			  performance->asked->origin.request,
+			  performance->asked->attr != NULL
+				  ? performance->asked->attr->ino
+				  : performance->out->command->ino);
 }
 
 /* A change that fails here did not happen, but the tree may be wrong. */
@@ -75,9 +92,10 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		.new_ino = makes ? core->next_ino : 0,
 		.ts_ns = next_ts_ns(core, change),
 		.raw_ns = now.raw_ns,
+		.is_fenced = change->origin.fence != 0,
+		.save = save_copy,
 	};
-	struct performance performance = {core, command, &out.change,
-					  change->writer};
+	struct performance performance = {core, &out, change};
 	const struct deleg_tree_change what = {
 		.command = command,
 		.new_ino = out.new_ino,
@@ -87,6 +105,7 @@ static enum deleg_core_step perform(struct deleg_core *core,
 	};
 	const bool was_full = outbox_has_full(&core->outbox);
 
+	out.save_ctx = &performance;
 	core->used_raw_ns = now.raw_ns;
 	change->err =
 		deleg_tree_do(core->tree, &what, change->attr, &out.change);
@@ -101,14 +120,29 @@ static enum deleg_core_step perform(struct deleg_core *core,
 	}
 	if (!was_full && outbox_has_full(&core->outbox))
 		core->effects |= DELEG_CORE_FLUSH;
+	if (core->change - MAX(core->committed, core->wanted) >
+	    WAITING_CHANGES_MAX / 2)
+		(void)deleg_core_sync(core);
 	return DELEG_CORE_DONE;
 }
 
 static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
 {
+	const size_t bytes_max =
+		core->is_remote ? REMOTE_WAITING_BYTES_MAX : WAITING_BYTES_MAX;
+
 	return deleg_core_is_active(core, now) &&
-	       core->outbox.bytes > (core->is_remote ? REMOTE_WAITING_BYTES_MAX
-						     : WAITING_BYTES_MAX);
+	       (core->outbox.bytes > bytes_max ||
+		core->change - core->committed > WAITING_CHANGES_MAX);
+}
+
+/* A part can be fenced only to the session of its delegation. */
+static bool may_wait(const struct deleg_core *core,
+		     const struct deleg_core_change *change)
+{
+	return !change->cannot_save &&
+	       (change->origin.fence == 0 ||
+		change->origin.fence == core->outbox.session);
 }
 
 static bool lacks_reservation(struct deleg_core *core,
@@ -159,6 +193,8 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 	if (core->state == DELEG_CORE_ACTIVE)
 		verdict = deleg_tree_judge(core->tree, change->command,
 					   &change->dir);
+	if (verdict == DELEG_TREE_DO && !may_wait(core, change))
+		verdict = DELEG_TREE_CANNOT;
 	if (verdict == DELEG_TREE_DO &&
 	    lacks_reservation(core, change->command, change)) {
 		if (!change->is_unreserved)
@@ -196,7 +232,8 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 		deleg_tree_getattr(core->tree, command.ino, &attr);
 		command.offset = attr.size;
 	}
-	if (command.offset <= DELEG_TREE_FILE_BYTES_MAX &&
+	if (may_wait(core, change) &&
+	    command.offset <= DELEG_TREE_FILE_BYTES_MAX &&
 	    command.data.bytes <= DELEG_TREE_FILE_BYTES_MAX - command.offset &&
 	    command.data.bytes <= OUTBOX_WRITE_BYTES_MAX) {
 		if (!lacks_reservation(core, &command, change))

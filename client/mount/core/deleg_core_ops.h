@@ -20,13 +20,23 @@ enum deleg_core_step {
 	DELEG_CORE_RESERVE, /* deleg_core_reserve(), then try again */
 };
 
+/* Who asks for a change. */
+struct deleg_origin {
+	int32_t writer; /* the process of a write (losses.h) */
+	uint64_t
+		fence; /* the session of the locks that it relies on; 0: none */
+	bool has_locks; /* on any file: core.is_locked is asked */
+	void *request;	/* for core.save */
+};
+
 struct deleg_core_change {
 	const struct command *command; /* valid, without session and seq */
 	int64_t file_ns;	       /* file time; 0: not known */
 	int64_t wall_ns;	       /* counts only without file time */
+	struct deleg_origin origin;
+	bool cannot_save; /* core.save has no room */
 	bool was_refused; /* an acquire has failed: acquire no more for it */
 	struct raftfs_attr *attr; /* gets the subject; may be NULL */
-	int32_t writer;		  /* the process of a write (losses.h) */
 
 	enum rfs_err err;
 	uint64_t dir;

@@ -59,6 +59,14 @@ static struct outbatch *add_batch(struct outbox *outbox, int64_t raw_ns)
 	return batch;
 }
 
+static void remove_if_empty(struct outbox *outbox, struct outbatch *batch)
+{
+	if (batch->parts > 0)
+		return;
+	DL_DELETE(outbox->batches, batch);
+	discard(batch);
+}
+
 static bool has_room(const struct outbatch *batch, size_t bytes)
 {
 	return batch != NULL && !batch->closed &&
@@ -66,37 +74,59 @@ static bool has_room(const struct outbatch *batch, size_t bytes)
 	       batch->bytes + BATCH_HEAD_BYTES + bytes <= BATCH_BYTES_MAX;
 }
 
-static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
+/* The image is valid until the next call. */
+static struct bytes encode(struct outbox *outbox,
+			   const struct outchange *change)
 {
 	struct command command = *change->command;
-	struct outbatch *batch = DL_LAST(outbox->batches);
-	struct writer w;
 	size_t bytes;
 
 	command.session = outbox->session;
-	command.seq = command.acked_below = 1;
+	command.seq = change->is_fenced ? BATCH_SEQ_FENCED : BATCH_SEQ_PLAIN;
+	command.acked_below = 1;
 	enum rfs_err err = command_encode(&command, outbox->image,
 					  COMMAND_IMAGE_MAX_BYTES, &bytes);
 
 	CHECK(err == RFS_ERR_OK);
-	if (!has_room(batch, bytes))
-		batch = add_batch(outbox, change->raw_ns);
-	if (batch == NULL)
-		return RFS_ERR_NOMEM;
+	return (struct bytes){outbox->image, bytes};
+}
+
+/* An open write is not counted in next_part yet. */
+static bool save(const struct outbox *outbox, const struct outchange *change,
+		 struct bytes image)
+{
+	const struct outcopy copy = {
+		{outbox->next_part, change->new_ino, change->ts_ns}, image};
+
+	return change->save == NULL || change->save(change->save_ctx, &copy);
+}
+
+static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
+{
 	const struct batch_part part = {
 		.new_ino = change->new_ino,
 		.ts_ns = change->ts_ns,
-		.image = {outbox->image, bytes},
+		.image = encode(outbox, change),
 	};
+	struct outbatch *batch = DL_LAST(outbox->batches);
+	struct writer w;
 
+	if (!has_room(batch, part.image.bytes))
+		batch = add_batch(outbox, change->raw_ns);
+	if (batch == NULL)
+		return RFS_ERR_NOMEM;
+	if (!save(outbox, change, part.image)) {
+		remove_if_empty(outbox, batch);
+		return RFS_ERR_NOMEM;
+	}
 	writer_init(&w, batch->data + batch->bytes,
 		    BATCH_BYTES_MAX - batch->bytes);
 	batch_put(&w, &part);
 	CHECK(!w.bad);
 	batch->bytes += writer_bytes(&w);
 	outbox->bytes += writer_bytes(&w);
-	batch->parts++;
-	batch->change = change->change;
+	batch->changes[batch->parts++] = change->change;
+	outbox->next_part++;
 	return RFS_ERR_OK;
 }
 
@@ -117,6 +147,7 @@ static enum rfs_err put_write(struct outbox *outbox)
 		.ts_ns = write->ts_ns,
 		.change = write->change,
 		.raw_ns = write->since_raw_ns,
+		.is_fenced = write->is_fenced,
 	};
 
 	if (write->bytes == 0)
@@ -144,16 +175,19 @@ static enum rfs_err add_write(struct outbox *outbox,
 	const struct command *command = change->command;
 	struct outwrite *write = &outbox->write;
 
-	if (!goes_on(write, command)) {
+	if (!goes_on(write, command) || write->is_fenced != change->is_fenced) {
 		enum rfs_err err = put_write(outbox);
 
 		if (err != RFS_ERR_OK)
 			return err;
 		write->ino = command->ino;
 		write->user = command->user;
+		write->is_fenced = change->is_fenced;
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
 	}
+	if (!save(outbox, change, encode(outbox, change)))
+		return RFS_ERR_NOMEM;
 	memcpy(write->data + write->bytes, command->data.data,
 	       command->data.bytes);
 	write->bytes += command->data.bytes;
@@ -173,6 +207,28 @@ enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
 	enum rfs_err err = put_write(outbox);
 
 	return err == RFS_ERR_OK ? put(outbox, change) : err;
+}
+
+bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
+{
+	struct command command;
+
+	if (copy->head.part != outbox->next_part &&
+	    put_write(outbox) != RFS_ERR_OK)
+		return false;
+	if (copy->head.part != outbox->next_part ||
+	    command_decode(copy->image.data, copy->image.bytes, &command) !=
+		    RFS_ERR_OK)
+		return false;
+	const struct outchange change = {
+		.command = &command,
+		.new_ino = copy->head.new_ino,
+		.ts_ns = copy->head.ts_ns,
+		.is_fenced = command.seq == BATCH_SEQ_FENCED,
+	};
+
+	outbox->session = command.session;
+	return outbox_add(outbox, &change) == RFS_ERR_OK;
 }
 
 /* --- sending --- */
@@ -213,16 +269,43 @@ const struct outbatch *outbox_next(struct outbox *outbox, bool all)
 {
 	if (all && put_write(outbox) != RFS_ERR_OK)
 		return NULL;
-	if (outbox->batches == NULL || (!all && !outbox_has_full(outbox)))
+	if (outbox->batches == NULL ||
+	    (!all && !outbox_has_full(outbox) && !outbox_has_begun(outbox)))
 		return NULL;
 	outbox->batches->closed = true;
 	return outbox->batches;
 }
 
-void outbox_sent(struct outbox *outbox)
+struct outslice outbox_slice(const struct outbatch *batch,
+			     struct outslice limit)
 {
-	struct outbatch *batch = DL_SHIFT(outbox->batches);
+	struct outslice slice = {.parts = 0};
+	struct batch_part part;
+	size_t at = 0;
 
-	outbox->bytes -= batch->bytes;
-	discard(batch);
+	while (batch_next((struct bytes){batch->data, batch->bytes}, &at,
+			  &part) &&
+	       (slice.parts == 0 ||
+		(slice.parts < limit.parts && at <= limit.bytes)))
+		slice = (struct outslice){slice.parts + 1, at};
+	return slice;
+}
+
+uint64_t outbox_sent(struct outbox *outbox, uint32_t parts)
+{
+	struct outbatch *batch = outbox->batches;
+
+	CHECK(parts > 0 && parts <= batch->parts);
+	const uint64_t change = batch->changes[parts - 1];
+	const size_t bytes =
+		outbox_slice(batch, (struct outslice){parts, SIZE_MAX}).bytes;
+
+	outbox->bytes -= bytes;
+	batch->bytes -= bytes;
+	batch->parts -= parts;
+	memmove(batch->data, batch->data + bytes, batch->bytes);
+	memmove(batch->changes, batch->changes + parts,
+		batch->parts * sizeof(*batch->changes));
+	remove_if_empty(outbox, batch);
+	return change;
 }

@@ -21,8 +21,25 @@ struct outbatch {
 	size_t bytes;
 	uint32_t parts;
 	bool closed;	      /* it is being sent: no more comes in */
-	uint64_t change;      /* the last one in it */
 	int64_t since_raw_ns; /* when its first one was made */
+	uint64_t changes[COMMAND_PARTS_MAX]; /* the last one in each part */
+};
+
+/* The first parts of a batch. */
+struct outslice {
+	uint32_t parts;
+	size_t bytes;
+};
+
+/* One change, as the next process needs it after a crash (H14). */
+struct outcopy {
+	/* Its layout is part of the shared state. */
+	struct outcopy_head {
+		uint64_t part; /* counted from 0; merged writes share one */
+		uint64_t new_ino;
+		int64_t ts_ns;
+	} head;
+	struct bytes image; /* of the command */
 };
 
 struct outbox {
@@ -30,6 +47,7 @@ struct outbox {
 	uint64_t session;	  /* whose commands they are */
 	struct outbatch *batches; /* oldest first; the last one takes more */
 	size_t bytes;
+	uint64_t next_part;
 	uint8_t *image; /* memory for the work */
 	/* The latest write, which may grow. */
 	struct outwrite {
@@ -37,6 +55,7 @@ struct outbox {
 		size_t bytes; /* 0: there is none */
 		uint64_t ino;
 		struct command_user user; /* without groups */
+		bool is_fenced;
 		uint64_t offset;
 		uint64_t change;
 		int64_t ts_ns;
@@ -50,6 +69,10 @@ struct outchange {
 	int64_t ts_ns;
 	uint64_t change;
 	int64_t raw_ns;
+	bool is_fenced; /* it relies on locks of outbox.session */
+	/* Gets the copy first. False: there is no room. May be NULL. */
+	bool (*save)(void *ctx, const struct outcopy *copy);
+	void *save_ctx;
 };
 
 /* False: out of memory. */
@@ -59,6 +82,12 @@ void outbox_fini(struct outbox *outbox);
 /* NOMEM: it is not in. */
 RFS_MUST_USE enum rfs_err outbox_add(struct outbox *outbox,
 				     const struct outchange *change);
+
+/* Adds a copy as the same part as before, with change number 0. Set next_part
+ * before the first. False: it does not follow the last one, or out of memory.
+ */
+RFS_MUST_USE bool outbox_restore(struct outbox *outbox,
+				 const struct outcopy *copy);
 
 bool outbox_is_empty(const struct outbox *outbox);
 
@@ -77,6 +106,12 @@ int64_t outbox_since(const struct outbox *outbox);
 /* The first batch, if it is full or if all is to be sent. It stays as it is
  * until outbox_sent(). NULL: nothing to send, or out of memory. */
 const struct outbatch *outbox_next(struct outbox *outbox, bool all);
-void outbox_sent(struct outbox *outbox);
+
+/* As many parts as fit into both limits, but at least one. */
+struct outslice outbox_slice(const struct outbatch *batch,
+			     struct outslice limit);
+
+/* Removes parts of the first batch. Returns the last change in them. */
+uint64_t outbox_sent(struct outbox *outbox, uint32_t parts);
 
 #endif

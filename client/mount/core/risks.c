@@ -140,11 +140,12 @@ bool risks_lost_since(const struct risks *risks, uint64_t ino,
 	       loss_count + 1 < risks->loss_count;
 }
 
-uint64_t risks_attach(struct risks *risks, struct losses_copy *copy)
+uint64_t risks_attach(struct risks *risks, struct losses_copy *copy,
+		      bool are_saved)
 {
 	const uint64_t first = (uint32_t)copy->ring;
 	const uint64_t count = copy->ring >> COUNT_SHIFT;
-	const uint64_t lost_count = count + copy->has_unlisted;
+	const uint64_t lost_count = are_saved ? 0 : count + copy->has_unlisted;
 
 	for (uint64_t i = 0; i < count; i++) {
 		const uint64_t index = (first + i) % LOSSES_COPY_RISKS_MAX;

@@ -26,8 +26,9 @@ struct risks {
 void risks_fini(struct risks *risks);
 
 /* Keeps the copy current from now on. Returns how many changes it still had at
- * risk; they are lost now. */
-uint64_t risks_attach(struct risks *risks, struct losses_copy *copy);
+ * risk; they are lost now. With are_saved, they stay at risk as change 1. */
+uint64_t risks_attach(struct risks *risks, struct losses_copy *copy,
+		      bool are_saved);
 
 /* The numbers of changes must not decrease. */
 void risks_add(struct risks *risks, struct loss_risk risk);

@@ -13,6 +13,7 @@
 #include "client/mount/delegation/deleg_user.h"
 #include "client/mount/file/orphans.h"
 #include "client/mount/base/hard.h"
+#include "client/mount/base/saved_changes.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/core/auth/permissions.h"
@@ -43,24 +44,32 @@ static enum rfs_err settle_without_limit(struct deleg_state *deleg,
 	return RFS_ERR_OK;
 }
 
-/* Under the lock. TIMEDOUT. `call` waits for this, if it is not NULL. */
+/* Under the lock. TIMEDOUT. `call` waits for this, if it is not NULL. The time
+ * begins anew with each batch that arrives, so a slow link fails no call. */
 static enum rfs_err settle(struct deleg_state *deleg, uint64_t change,
 			   const struct call *call)
 {
-	const int64_t deadline_raw_ns =
-		call != NULL ? call->deadline_ns
-			     : session_deadline_ns(deleg->fs);
-	const int64_t before_ns = session_slowed_ns(deleg->fs);
+	int64_t deadline_raw_ns = call != NULL ? call->deadline_ns
+					       : session_deadline_ns(deleg->fs);
 
 	if (deadline_raw_ns == CHANNEL_NO_LIMIT)
 		return settle_without_limit(deleg, change, call);
-	while (!deleg_core_is_settled(&deleg->core, change)) {
-		const int64_t slowed_ns = session_slowed_ns(deleg->fs);
+	const int64_t limit_ns = deadline_raw_ns - clock_raw_ns();
 
-		if (!deleg_state_wait(deleg,
-				      units_add_sat(deadline_raw_ns,
-						    slowed_ns - before_ns)) &&
-		    session_slowed_ns(deleg->fs) == slowed_ns)
+	while (!deleg_core_is_settled(&deleg->core, change)) {
+		const uint64_t done = deleg->core.done;
+		const int64_t before_ns = session_slowed_ns(deleg->fs);
+		const bool is_early = deleg_state_wait(deleg, deadline_raw_ns);
+		const int64_t slowed_ns =
+			session_slowed_ns(deleg->fs) - before_ns;
+
+		if (deleg->core.done != done)
+			deadline_raw_ns =
+				units_add_sat(clock_raw_ns(), limit_ns);
+		else if (is_early || slowed_ns > 0)
+			deadline_raw_ns =
+				units_add_sat(deadline_raw_ns, slowed_ns);
+		else
 			return RFS_ERR_TIMEDOUT;
 	}
 	return RFS_ERR_OK;
@@ -124,6 +133,9 @@ static bool send_next(struct deleg_state *deleg, struct call *call,
 		return false;
 	const enum rfs_err err = session_run(deleg->fs, call);
 
+	/* The parts before one that fails have made their inodes. */
+	if (err != RFS_ERR_OK && call->reply != NULL)
+		tickets_learn(&deleg->fs->tickets, call->reply);
 	deleg_state_lock(deleg);
 	const bool lost = deleg_core_flush_heard(
 		&deleg->core, deleg_state_now(deleg), err, call->reply);
@@ -231,14 +243,28 @@ bool deleg_is_idle(struct deleg_state *deleg)
 	return is_idle;
 }
 
-uint64_t deleg_attach_losses(struct deleg_state *deleg,
-			     struct losses_copy *copy)
+/* The effects wait for deleg_resume(): the session may not be in use yet. */
+uint64_t deleg_attach(struct deleg_state *deleg, bool has_crashed)
+{
+	struct deleg_core *core = &deleg->core;
+
+	deleg_state_lock(deleg);
+	const bool are_saved =
+		saved_outbox_attach(&deleg->saved, core, has_crashed);
+	const uint64_t lost_count =
+		risks_attach(&core->risks, &mountstate->losses, are_saved);
+
+	pthread_mutex_unlock(&deleg->lock);
+	return lost_count;
+}
+
+/* A dead process may have been acquiring a delegation, or returning one. */
+void deleg_resume(struct deleg_state *deleg)
 {
 	deleg_state_lock(deleg);
-	const uint64_t lost_count = risks_attach(&deleg->core.risks, copy);
-
+	if (deleg->is_enabled && mountstate->head.has_restarted)
+		deleg_core_return_unused(&deleg->core, 0);
 	deleg_state_unlock(deleg);
-	return lost_count;
 }
 
 bool deleg_finish(struct deleg_state *deleg)
@@ -286,6 +312,7 @@ static enum deleg_core_step try_change(
 				: nodepages_file_ns(&deleg->cache->pages);
 		if (change->file_ns == 0)
 			change->wall_ns = clock_wall_ns();
+		change->cannot_save = !saved_changes_have_room();
 		change->command = deleg_user_command(deleg, asked, &user);
 		const enum deleg_core_step step =
 			try(&deleg->core, deleg_state_now(deleg), change);
@@ -324,9 +351,11 @@ static enum rfs_err check(const struct command *command)
 }
 
 bool deleg_change(struct deleg_state *deleg, const struct command *command,
-		  struct raftfs_attr *attr, enum rfs_err *err)
+		  struct deleg_origin origin, struct raftfs_attr *attr,
+		  enum rfs_err *err)
 {
-	struct deleg_core_change change = {.command = command, .attr = attr};
+	struct deleg_core_change change = {
+		.command = command, .origin = origin, .attr = attr};
 	enum deleg_core_step step;
 
 	if (!deleg->is_enabled)
@@ -360,11 +389,11 @@ void deleg_leave(struct deleg_state *deleg)
 }
 
 bool deleg_write(struct deleg_state *deleg, const struct command *write,
-		 pid_t writer, enum rfs_err *err)
+		 struct deleg_origin origin, enum rfs_err *err)
 {
 	if (!deleg->is_enabled)
 		return false;
-	struct deleg_core_change change = {.command = write, .writer = writer};
+	struct deleg_core_change change = {.command = write, .origin = origin};
 
 	for (;;) {
 		deleg_state_lock(deleg);

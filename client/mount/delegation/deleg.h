@@ -1,6 +1,6 @@
 /* Asynchronous commits, -o commit=SECONDS: while this mount holds directories,
  * programs get their answers from here, and the cluster gets the changes later,
- * in order (rules H1 to H9, SAFETY.md).
+ * in order (rules H1 to H14, SAFETY.md).
  *
  * The decisions are those of core/deleg_core.h. These functions drive it for
  * the FUSE workers; all are thread-safe.
@@ -10,13 +10,14 @@
  * (raftfs.before_call), and the cache gives no answer that lacks them (H7). The
  * reads below only save that wait.
  *
- * If the cluster does not hear of the mount for too long, the delegation is
- * lost, and with it what was not sent. The inodes that it changed report that
- * (H9).
+ * If the cluster does not hear of the mount for too long, the delegation
+ * lapses, and the changes are sent late (H12). If the cluster refuses one, the
+ * inodes that it and the later ones changed report a loss (H9).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
 
+#include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_state.h"
 
 /* cache->fs has had no call yet. */
@@ -29,9 +30,12 @@ bool deleg_give_up(struct deleg_state *deleg);
 /* Has the cluster no delegation of this mount, and is none being taken? */
 bool deleg_is_idle(struct deleg_state *deleg);
 
-/* As risks_attach(). */
-uint64_t deleg_attach_losses(struct deleg_state *deleg,
-			     struct losses_copy *copy);
+/* Keep the outbox in the shared state from now on. After a crash, take over the
+ * one that is there (H14). Returns how many changes are lost instead. */
+uint64_t deleg_attach(struct deleg_state *deleg, bool has_crashed);
+
+/* In the next process, once it may use the session: send that outbox. */
+void deleg_resume(struct deleg_state *deleg);
 
 /* No more changes come: wait until all are sent. False: they were lost now. */
 bool deleg_finish(struct deleg_state *deleg);
@@ -42,12 +46,13 @@ void deleg_stop(struct deleg_state *deleg);
 /* A change of names or attributes. True: done, *err is the answer, *attr its
  * subject. False: do it outside, then call deleg_leave(). */
 bool deleg_change(struct deleg_state *deleg, const struct command *command,
-		  struct raftfs_attr *attr, enum rfs_err *err);
+		  struct deleg_origin origin, struct raftfs_attr *attr,
+		  enum rfs_err *err);
 void deleg_leave(struct deleg_state *deleg);
 
 /* A COMMAND_WRITE. False: it goes outside; there is nothing to leave. */
 bool deleg_write(struct deleg_state *deleg, const struct command *write,
-		 pid_t writer, enum rfs_err *err);
+		 struct deleg_origin origin, enum rfs_err *err);
 
 /* Something that only the cluster can do is going to happen to the inode. */
 void deleg_send_away(struct deleg_state *deleg, uint64_t ino);

@@ -22,6 +22,11 @@ static void on_lost(void *stops, const struct loss *loss)
 	stops_add(stops, loss);
 }
 
+static bool is_locked(void *fs, uint64_t ino)
+{
+	return session_file_fence(fs, ino) != 0;
+}
+
 void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 		      struct files *files, int64_t commit_ns)
 {
@@ -40,6 +45,8 @@ void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 	deleg->core.is_remote = session_is_remote(deleg->fs);
 	deleg->core.background_bytes =
 		deleg->core.is_remote ? 0 : BACKGROUND_BYTES;
+	deleg->core.is_locked = is_locked;
+	deleg->core.is_locked_ctx = deleg->fs;
 	deleg->core.changed = on_changed;
 	deleg->core.changed_ctx = &deleg->lent;
 	deleg->core.risks.lost = on_lost;
@@ -81,6 +88,8 @@ static void carry_out(struct deleg_state *deleg)
 	if (effects == 0)
 		return;
 	log_effects(&deleg->core, effects);
+	if ((effects & DELEG_CORE_SAVE) && deleg->core.save != NULL)
+		saved_outbox_update(&deleg->saved, &deleg->core);
 	if (effects & DELEG_CORE_REVOKE)
 		dir_attr_leases_take_back(&deleg->lent);
 	if (effects & DELEG_CORE_FLUSH)

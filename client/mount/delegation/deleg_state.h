@@ -16,6 +16,7 @@
 #include "client/mount/cache/cache.h"
 #include "client/mount/core/deleg_core.h"
 #include "client/mount/delegation/dir_attr_leases.h"
+#include "client/mount/delegation/saved_outbox.h"
 #include "client/mount/file/files.h"
 #include "client/mount/base/recall_listener.h"
 
@@ -34,6 +35,7 @@ struct deleg_state {
 	pthread_mutex_t lock; /* the rest */
 	pthread_cond_t changed;
 	struct deleg_core core;
+	struct saved_outbox saved;
 	struct dir_attr_leases lent;
 	int64_t slept_ns;   /* clock_slept_ns() after the last suspend */
 	uint64_t vm_marker; /* vmclock_marker(), likewise */

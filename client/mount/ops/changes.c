@@ -113,6 +113,21 @@ static enum rfs_err at_node(struct change *change)
 	return change->kind->at_node(change);
 }
 
+static struct deleg_origin origin_of(const struct change *change)
+{
+	struct locks *locks = &change->mount->locks;
+
+	if (!change->mount->deleg.is_enabled)
+		return (struct deleg_origin){.fence = 0};
+	return (struct deleg_origin){
+		.writer = change->kind->route == CHANGE_WRITE ? change->process
+							      : 0,
+		.fence = locks_session(locks, change->command.ino),
+		.has_locks = locks->count > 0,
+		.request = change->saved,
+	};
+}
+
 static enum rfs_err delegation_or_node(struct change *change)
 {
 	struct deleg_state *deleg = &change->mount->deleg;
@@ -122,7 +137,7 @@ static enum rfs_err delegation_or_node(struct change *change)
 
 	switch (kind->route) {
 	case CHANGE_WRITE:
-		return deleg_write(deleg, command, change->process, &err)
+		return deleg_write(deleg, command, origin_of(change), &err)
 			       ? err
 			       : at_node(change);
 	case CHANGE_NODE_ONLY:
@@ -133,7 +148,8 @@ static enum rfs_err delegation_or_node(struct change *change)
 		break;
 	case CHANGE_NAMES:
 	case CHANGE_ATTRIBUTES:
-		if (deleg_change(deleg, command, &change->attr, &err))
+		if (deleg_change(deleg, command, origin_of(change),
+				 &change->attr, &err))
 			return err;
 		break;
 	}

@@ -8,7 +8,7 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/sessions_store.h"
 
-#define LAPSED_BYTES	 (25u + COMMAND_LABEL_MAX)
+#define LAPSED_BYTES	 (28u + COMMAND_LABEL_MAX)
 #define SEVERAL_SESSIONS UINT64_MAX
 
 /* --- records --- */
@@ -23,7 +23,7 @@ void lapsed_save(struct apply *a, const struct lapsed *lapsed)
 	writer_u64le(&w, lapsed->session);
 	writer_u64le(&w, lapsed->done);
 	writer_u64le(&w, (uint64_t)lapsed->since_ts_ns);
-	writer_u8(&w, lapsed->failed);
+	writer_u32le(&w, (uint32_t)lapsed->failure);
 	writer_put(&w, lapsed->label, sizeof(lapsed->label));
 	kv_put(a->kv, key_number(&key, KEY_LAPSED, lapsed->number),
 	       (struct bytes){image, sizeof(image)});
@@ -48,7 +48,7 @@ static bool load_next(struct kv *kv, struct lapsed *lapsed)
 	lapsed->session = reader_u64le(&r);
 	lapsed->done = reader_u64le(&r);
 	lapsed->since_ts_ns = (int64_t)reader_u64le(&r);
-	lapsed->failed = reader_u8(&r);
+	lapsed->failure = (enum rfs_err)reader_u32le(&r);
 	memcpy(lapsed->label, value.data + LAPSED_BYTES - COMMAND_LABEL_MAX,
 	       COMMAND_LABEL_MAX);
 	return true;
@@ -72,7 +72,8 @@ static bool convert_hold(struct kv *kv, const struct hold *hold,
 	*lapsed = (struct lapsed){.number = hold->number,
 				  .session = hold->session,
 				  .done = hold->done,
-				  .failed = hold->failed};
+				  .failure = hold->failed ? RFS_ERR_HOLD_LOST
+							  : RFS_ERR_OK};
 	return load_label(kv, hold->session, lapsed->label);
 }
 

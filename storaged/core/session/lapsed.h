@@ -2,9 +2,9 @@
  * may still have changes to send (rules H12 and H13, SAFETY.md).
  *
  * A lapsed delegation keeps nobody away, and has no reservations. It keeps its
- * inode numbers and its count of parts, and it records which of its inodes other
- * sessions change. Any session with the holder's label may send the remaining
- * parts in late batches (batch.h).
+ * inode numbers and its count of parts, and it records which of its inodes
+ * other sessions change. Any session with the holder's label may send the
+ * remaining parts in late batches (batch.h).
  *
  * It ends when it is returned, after LAPSED_KEPT_NS, or to make room.
  */
@@ -23,7 +23,7 @@ struct lapsed {
 	uint64_t session; /* in which it was granted */
 	uint64_t done;
 	int64_t since_ts_ns;
-	bool failed;
+	enum rfs_err failure; /* of part `done`: no more parts are taken */
 	uint8_t label[COMMAND_LABEL_MAX]; /* of that session; the rest is 0 */
 };
 

@@ -10,6 +10,8 @@
 	X(STRAY_HOLDS_RECALLED, "recalls of a hold not in use", false)         \
 	X(HOLD_LEASES_OVER, "leases of holds that ran out", true)              \
 	X(BATCHES_REPEATED, "batches repeated by a holder", true)              \
+	X(LATE_BATCHES, "late batches applied", false)                         \
+	X(OUTBOXES_RESTORED, "outboxes rebuilt from their copies", false)      \
 	X(RESERVATIONS, "reservations in quotas", false)                       \
 	X(RESERVATIONS_REFUSED, "reservations refused", false)                 \
 	X(QUOTA_REFUSALS, "changes refused by a quota", false)                 \

@@ -57,6 +57,8 @@ static void note(struct deleg_history *history, const struct deleg_read *read,
 		change->missed = read->begun;
 		change->missed_by = read->client;
 	}
+	if (!seen && read->client == change->client)
+		change->missed_here = MAX(change->missed_here, read->begun);
 	if (!seen)
 		return;
 	if (was_refused(change))
@@ -172,6 +174,7 @@ struct deleg_change *deleg_history_begin(struct deleg_history *history,
 	*change = (struct deleg_change){
 		.number = history->change_count,
 		.kind = kind,
+		.object = object,
 		.client = client,
 		.begun = deleg_history_now(history),
 		.ended = NEVER,
@@ -219,6 +222,54 @@ void deleg_history_synced(struct deleg_history *history, struct deleg_sync sync)
 	history->syncs[history->sync_count++] = sync;
 	world_trace(history->world, 0, "%s: sync %s", sync.client,
 		    sync.reported ? "reports a loss" : "succeeds");
+}
+
+/* --- late batches --- */
+
+void deleg_history_late(struct deleg_history *history, struct deleg_part first)
+{
+	for (uint32_t i = 0; i < history->change_count; i++) {
+		struct deleg_change *change = &history->changes[i];
+
+		change->is_late |= change->part.hold == first.hold &&
+				   change->part.index >= first.index;
+	}
+}
+
+/* NULL: the part has no mark. */
+static const struct deleg_change *change_at(const struct deleg_history *history,
+					    struct deleg_part part)
+{
+	for (uint32_t i = 0; i < history->change_count; i++)
+		if (history->changes[i].part.hold == part.hold &&
+		    history->changes[i].part.index == part.index)
+			return &history->changes[i];
+	return NULL;
+}
+
+void deleg_history_moved(const struct deleg_history *history,
+			 struct deleg_part part)
+{
+	const struct deleg_change *change = change_at(history, part);
+
+	if (change != NULL && change->is_fenced)
+		violate(history, "fenced", change, "is applied in",
+			"another session");
+}
+
+void deleg_history_refused(const struct deleg_history *history,
+			   struct deleg_part part, bool has_other_session)
+{
+	const struct deleg_change *lost = change_at(history, part), *other;
+
+	if (lost == NULL || (lost->is_fenced && has_other_session))
+		return;
+	DL_FOREACH (lost->object->changes, other)
+		if (other->client != lost->client && !was_refused(other) &&
+		    other->committed > lost->begun)
+			return;
+	violate(history, "needless-loss", lost, "is lost, although",
+		"nobody else has changed its object");
 }
 
 /* --- the final checks --- */
@@ -311,7 +362,8 @@ void deleg_history_check(struct deleg_history *history)
 		const struct deleg_change *change = &history->changes[i];
 
 		if (change->fate == DELEG_PRESENT &&
-		    change->missed > change->known)
+		    (change->is_late ? change->missed_here : change->missed) >
+			    change->known)
 			violate(history, "stale-read", change,
 				"took effect, but was missed by",
 				change->missed_by);

@@ -5,7 +5,13 @@
  * effect. Events are ordered by a counter, so the order is that of true time.
  *
  * stale-read: a read misses no change that took effect, and that was
- * acknowledged or seen before the read began (H1, H7, H8).
+ * acknowledged or seen before the read began (H1, H7, H8). Others may miss a
+ * change until it arrives in a late batch.
+ *
+ * needless-loss: the first change that a late batch loses is fenced, or another
+ * client has changed its object (H12).
+ *
+ * fenced: no fenced change is applied in another session (H13).
  *
  * phantom: no read shows a change that was refused, or shows one twice.
  *
@@ -59,6 +65,12 @@ struct deleg_object {
 	struct deleg_change *changes;
 };
 
+/* The place of a held change. Merged writes have the same. */
+struct deleg_part {
+	uint64_t hold;
+	uint64_t index;
+};
+
 struct deleg_change {
 	struct deleg_change *prev, *next; /* of its object */
 	uint32_t number;		  /* from 1 */
@@ -71,8 +83,13 @@ struct deleg_change {
 	const char *missed_by;
 	enum rfs_err err; /* UNKNOWN until it has ended */
 	bool was_held;
-	uint64_t inos[2]; /* whose fsync must report its loss */
-	uint64_t opened;  /* the description of an append, as in deleg_sync */
+	const struct deleg_object *object;
+	struct deleg_part part; /* if it was held */
+	bool is_fenced;
+	bool is_late;
+	uint64_t missed_here; /* as missed, by its own client */
+	uint64_t inos[2];     /* whose fsync must report its loss */
+	uint64_t opened; /* the description of an append, as in deleg_sync */
 	uint64_t losses_before, losses_after; /* that its mount knew of */
 	enum { DELEG_UNSURE = 0, DELEG_PRESENT, DELEG_ABSENT } fate;
 };
@@ -111,6 +128,17 @@ struct deleg_change *deleg_history_begin(struct deleg_history *history,
 void deleg_history_end(struct deleg_history *history,
 		       struct deleg_object *object, struct deleg_change *change,
 		       enum rfs_err err, bool was_held);
+
+/* This part and the following ones go in late batches. */
+void deleg_history_late(struct deleg_history *history, struct deleg_part first);
+
+/* The part was applied in another session than that of its hold. */
+void deleg_history_moved(const struct deleg_history *history,
+			 struct deleg_part part);
+
+/* A late batch has failed at this part, and not for a quota. */
+void deleg_history_refused(const struct deleg_history *history,
+			   struct deleg_part part, bool has_other_session);
 
 /* A read that has ended now. */
 struct deleg_read {

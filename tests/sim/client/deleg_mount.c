@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/convert.h"
 #include "client/mount/core/deleg_core_flush.h"
@@ -24,6 +25,12 @@ struct heat {
 	struct table_link link;
 	uint64_t dir;
 	struct deleg_core_heat heat;
+};
+
+struct deleg_copy {
+	struct deleg_copy *prev, *next;
+	struct outcopy copy;
+	uint8_t image[];
 };
 
 static struct world *world_of(const struct deleg_mount *mount)
@@ -139,7 +146,7 @@ static void check_loss(struct deleg_mount *mount, enum rfs_err err)
 {
 	const struct deleg_core *core = &mount->core;
 
-	if (core->flight.kind != DELEG_CORE_SENT_BATCH)
+	if (core->flight.kind != DELEG_CORE_SENT_BATCH || core->is_late)
 		return;
 	if (err == RFS_ERR_EXIST || err == RFS_ERR_NOENT ||
 	    err == RFS_ERR_NOTEMPTY || err == RFS_ERR_INVALID ||
@@ -195,6 +202,73 @@ void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
 		      name_of(mount), number);
 }
 
+/* --- crashes, as saved_outbox.c --- */
+
+static bool add_copy(void *ctx, const struct outcopy *copy, void *request,
+		     uint64_t ino)
+{
+	struct deleg_copy *kept = malloc(sizeof(*kept) + copy->image.bytes);
+	struct deleg_mount *mount = ctx;
+	struct deleg_op *op = request;
+
+	(void)ino;
+	CHECK(kept != NULL);
+	memcpy(kept->image, copy->image.data, copy->image.bytes);
+	kept->copy = *copy;
+	kept->copy.image.data = kept->image;
+	DL_APPEND(mount->copies, kept);
+	if (op != NULL)
+		op->part = (struct deleg_part){mount->core.number,
+					       copy->head.part};
+	return true;
+}
+
+static void drop_copies(struct deleg_mount *mount)
+{
+	const struct deleg_core_return progress =
+		deleg_core_progress(&mount->core);
+
+	while (mount->copies != NULL &&
+	       (progress.number == 0 ||
+		mount->copies->copy.head.part < progress.done))
+		free(DL_SHIFT(mount->copies));
+	if (progress.number == 0)
+		mount->sent_in_session = 0;
+}
+
+/* The outbox and all knowledge of batches go. The session and the programs'
+ * calls go on, as they do in the next process. */
+static bool maybe_restart(struct deleg_mount *mount)
+{
+	struct deleg_core *core = &mount->core;
+	const struct deleg_core_return progress = deleg_core_progress(core);
+	const struct deleg_copy *kept;
+	struct outbox outbox;
+	bool is_whole = true;
+
+	if (!mount->group->stalls || core->state == DELEG_CORE_NONE ||
+	    !world_chance(world_of(mount), 0.03))
+		return false;
+	world_cover(world_of(mount), COVER_OUTBOXES_RESTORED);
+	world_trace(world_of(mount), 0, "%s restarts", name_of(mount));
+	CHECK(outbox_init(&outbox, 0));
+	outbox.next_part = progress.done;
+	DL_FOREACH (mount->copies, kept)
+		is_whole = is_whole && outbox_restore(&outbox, &kept->copy);
+	if (!is_whole || outbox_count(&outbox) != outbox_count(&core->outbox))
+		world_violate(world_of(mount), 0, "saved-outbox",
+			      "%s cannot rebuild its outbox", name_of(mount));
+	deleg_core_begin_end(core);
+	outbox_fini(&core->outbox);
+	core->state = DELEG_CORE_NONE;
+	core->flight.kind = DELEG_CORE_SENT_NOTHING;
+	core->lease.whole_ns = 0;
+	core->done = core->sent = 0;
+	core->is_late = core->is_repeating = false;
+	deleg_core_resume(core, progress, &outbox);
+	return true;
+}
+
 /* --- effects, as deleg.c --- */
 
 static void flush(void *ctx);
@@ -224,6 +298,8 @@ static void carry_out(struct deleg_mount *mount)
 		world_trace(world, 0, "%s loses %" PRIu64 " changes",
 			    name_of(mount), mount->core.lost_changes);
 	}
+	if (effects & DELEG_CORE_SAVE)
+		drop_copies(mount);
 	if (effects & DELEG_CORE_REVOKE)
 		mount->has_lent = false;
 	if ((effects & DELEG_CORE_FLUSH) && !mount->is_flushing) {
@@ -303,17 +379,39 @@ static struct call *deleg_core_call(struct deleg_mount *mount)
 
 /* --- flushes and recalls, as deleg.c --- */
 
+/* A lapsed hold has no reservations, and quotas may change meanwhile. */
+static void hear_batch(struct deleg_mount *mount, const struct call *call)
+{
+	struct deleg_core *core = &mount->core;
+	const bool is_late = call->request.flags & COMMAND_HOLD_LATE;
+	const bool has_moved = call->request.session != core->outbox.session;
+	const bool had_changes = !outbox_is_empty(&core->outbox);
+	struct deleg_part part = {core->number, core->done};
+	const bool is_lost = deleg_core_flush_heard(core, now_of(mount),
+						    call->err, call->reply);
+
+	if (is_late && call->err == RFS_ERR_OK)
+		world_cover(world_of(mount), COVER_LATE_BATCHES);
+	for (; part.index < core->done; part.index++)
+		if (has_moved && part.index >= mount->sent_in_session)
+			deleg_history_moved(mount->group->history, part);
+	if (!is_lost || core->stopping)
+		return;
+	if (!is_late && (had_changes || call->err != RFS_ERR_HOLD_LOST))
+		world_violate(world_of(mount), 0, "early-loss",
+			      "%s gives up a hold that the cluster keeps: %s",
+			      name_of(mount), rfs_err_name(call->err));
+	if (is_late && call->err != RFS_ERR_DQUOT && call->err != RFS_ERR_XDEV)
+		deleg_history_refused(mount->group->history, part, has_moved);
+}
+
 static void on_flushed(void *ctx, struct call *call)
 {
 	struct deleg_mount *mount = ctx;
 
 	check_loss(mount, call->err);
-	if (deleg_core_flush_heard(&mount->core, now_of(mount), call->err,
-				   call->reply) &&
-	    call->err != RFS_ERR_HOLD_LOST && !mount->core.stopping)
-		world_violate(world_of(mount), 0, "early-loss",
-			      "%s gives up a hold that the cluster keeps: %s",
-			      name_of(mount), rfs_err_name(call->err));
+	if (!maybe_restart(mount))
+		hear_batch(mount, call);
 	flush(mount);
 }
 
@@ -325,6 +423,10 @@ static void flush(void *ctx)
 	int64_t due_ns;
 
 	mount->is_flushing = true;
+	/* As on a link whose speed changes. */
+	core->slice_bytes = world_chance(world_of(mount), 0.2)
+				    ? 200
+				    : COMMAND_INLINE_MAX_BYTES;
 	const bool sends =
 		deleg_core_flush_next(core, now_of(mount), &request, &due_ns);
 
@@ -339,6 +441,13 @@ static void flush(void *ctx)
 		world_violate(world_of(mount), 0, "kernel-attrs",
 			      "%s returns a hold that its kernel relies on",
 			      name_of(mount));
+	if (core->is_late)
+		deleg_history_late(
+			mount->group->history,
+			(struct deleg_part){core->number, core->done});
+	if (mount->library->inflight.session.id == core->outbox.session)
+		mount->sent_in_session =
+			MAX(mount->sent_in_session, core->sent);
 	if (core->is_repeating)
 		world_cover(world_of(mount), COVER_BATCHES_REPEATED);
 	struct call *call = deleg_core_call(mount);
@@ -711,6 +820,11 @@ static void begin_change(struct deleg_op *op)
 {
 	op->change = (struct deleg_core_change){
 		.command = &op->command,
+		.origin.request = op,
+		.origin.fence =
+			world_chance(world_of(op->mount), 0.15)
+				? op->mount->library->inflight.session.id
+				: 0,
 		.wall_ns = WALL_NS + world_of(op->mount)->now_ns,
 	};
 }
@@ -959,6 +1073,8 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 	deleg_core_init(&mount->core, commit_ns);
 	mount->core.risks.lost = on_lost;
 	mount->core.risks.lost_ctx = &mount->losses;
+	mount->core.save = add_copy;
+	mount->core.save_ctx = mount;
 	DL_APPEND(group->mounts, mount);
 	return mount;
 }

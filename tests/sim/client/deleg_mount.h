@@ -10,6 +10,8 @@
  *			misses none that the cluster makes (H2)
  *	early-loss	no hold is lost during its lease (H8)
  *	kernel-attrs	the kernel has dropped lent attributes before (H5)
+ * and each restart:
+ *	saved-outbox	the copies give the same parts again (H14)
  * and each recall that is pending:
  *	hold-left	the mount listens for it, or is returning that hold
  */
@@ -19,6 +21,7 @@
 #include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/core/deleg_core_ops.h"
 #include "common/table.h"
+#include "tests/sim/client/deleg_history.h"
 #include "tests/sim/client/library.h"
 
 #define DELEG_OP_DATA_MAX 128u
@@ -26,6 +29,7 @@
 struct deleg_op;
 
 struct deleg_group {
+	struct deleg_history *history;
 	struct deleg_mount *mounts; /* all that live */
 	bool stalls; /* they freeze, suspend or are cut off at critical moments
 		      */
@@ -37,6 +41,9 @@ struct deleg_mount {
 	int64_t stalled_until_ns; /* true time */
 	struct library *library;
 	struct deleg_core core;
+	struct deleg_copy *copies; /* of the outbox, oldest first */
+	uint64_t sent_in_session; /* parts that its hold's session may have sent
+				   */
 	struct recall recall;
 	struct table heats;
 	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */
@@ -62,6 +69,7 @@ struct deleg_op {
 
 	enum rfs_err err;
 	bool was_held; /* the tree has answered */
+	struct deleg_part part;
 	struct raftfs_attr attr;
 	uint8_t data[DELEG_OP_DATA_MAX];
 	size_t data_bytes;

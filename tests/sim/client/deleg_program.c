@@ -81,6 +81,8 @@ static void on_changed(struct deleg_op *op)
 	struct deleg_program *program = (struct deleg_program *)op;
 
 	program->change->losses_after = program->mount->losses.count;
+	program->change->part = op->part;
+	program->change->is_fenced = op->change.origin.fence != 0;
 	deleg_history_end(program->history, program->read.object,
 			  program->change, op->err, op->was_held);
 	if (op->err == RFS_ERR_DQUOT)

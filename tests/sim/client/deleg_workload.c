@@ -234,6 +234,7 @@ static void *start(struct world *world)
 
 	CHECK(run != NULL);
 	run->world = run->history.world = world;
+	run->group.history = &run->history;
 	run->group.stalls = true;
 	run->stray_chance = stray_chances[world_between(world, 0, 2)];
 	run->auditor.history = &run->history;

@@ -125,10 +125,10 @@ status=$?
 ok "a crash leaves a prefix: $(cat "$W/prefix") (synced $synced)" $status
 wait "$listing"
 ok "a mount that stands still keeps nobody waiting for ever" $?
-touch "$W/m3/over"
+touch "$W/m3/stopped/f4" "$W/m3/over"
 kill -CONT "${mount_pid[2]}"
 wait "$telling"
 grep -q 'Input/output error' "$W/stopped"
-ok "fsync tells a program that its changes are lost" $?
+ok "fsync tells a program that its file has lost its name to another" $?
 touch "$W/m2/stopped/again" && test -e "$W/m3/stopped/again"
 ok "and that mount goes on" $?

@@ -88,9 +88,10 @@ cut_before_commit() {
 	here=$W/m1/$D there=$W/m2/$D
 	echo old >"$here/file"
 	exec {log}>>"$here/log" {dir}<"$here"
-	touch "$here/new"
+	touch "$here/"{new,contested}
 	sync "$here"
 	before=$(batches)
+	chmod 600 "$here/contested" # the other node changes it too, so the loss begins here
 	echo lost >>"$here/log"
 	echo lost >>"$here/new"
 	touch "$here/"part{1..20}
@@ -103,7 +104,7 @@ cut_before_commit() {
 }
 wait_until 30 cut_before_commit
 ok "a holder is cut off with changes that it has not sent" $?
-wait_until 30 write_line "$there/file" && mkdir "$there/mutex" && chmod 700 "$there"
+wait_until 30 write_line "$there/file" && mkdir "$there/mutex" && chmod 700 "$there"{,/contested}
 ok "another node takes the directory of a holder that is cut off" $?
 # The path to it is not held, and needs the cluster in any case.
 here=/dev/fd/$dir

@@ -313,7 +313,7 @@ static uint64_t attach(struct losses *losses, struct risks *risks)
 	*losses = (struct losses){.count = 0};
 	*risks = (struct risks){.lost = add_loss, .lost_ctx = losses};
 	losses_attach(losses, &mountstate->losses, &mountstate->loss_writers);
-	return risks_attach(risks, &mountstate->losses);
+	return risks_attach(risks, &mountstate->losses, false);
 }
 
 static void change_under_a_delegation(void)

@@ -228,13 +228,12 @@ static void an_acquire_and_changes_outside_exclude_one_another(void **state)
 	assert_int_equal(make_dir(scene), DELEG_CORE_WAIT);
 }
 
-/* Its node would refuse the repetition of a batch that has ended the
+/* The cluster would refuse the repetition of a batch that has ended the
  * delegation. */
-static void a_remote_hold_ends_after_its_last_changes(void **state)
+static void a_hold_ends_after_its_last_changes(void **state)
 {
 	struct scene *scene = *state;
 
-	scene->core.is_remote = true;
 	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
 	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
 	deleg_core_recalled(&scene->core, scene->now, HOLD);
@@ -309,7 +308,7 @@ int main(void)
 		TEST(a_return_is_repeated_with_the_parts_that_were_done),
 		TEST(a_hold_of_an_earlier_session_does_not_begin),
 		TEST(an_acquire_and_changes_outside_exclude_one_another),
-		TEST(a_remote_hold_ends_after_its_last_changes),
+		TEST(a_hold_ends_after_its_last_changes),
 		TEST(writes_become_one_only_for_one_user),
 		TEST(a_refusal_that_lasts_has_a_reason),
 	};

@@ -113,7 +113,8 @@ static enum rfs_err make_dir(struct scene *scene, const char *name)
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (deleg_change(&scene->deleg, &command, &attr, &err))
+	if (deleg_change(&scene->deleg, &command,
+			 (struct deleg_origin){.fence = 0}, &attr, &err))
 		return err;
 	err = raftfs_mkdir(scene->fs, DIR, name, &as, &attr);
 	deleg_leave(&scene->deleg);

@@ -149,7 +149,7 @@ static void send(struct mounted *m, bool all)
 		assert_int_equal(testfs_apply(m->fs, &command), RFS_ERR_OK);
 		assert_int_equal(m->fs->result.value, batch->parts);
 		m->done += batch->parts;
-		outbox_sent(&m->outbox);
+		outbox_sent(&m->outbox, batch->parts);
 	}
 }
 
@@ -616,15 +616,15 @@ static void writes_that_follow_one_another_are_one(void **state)
 	const struct outbatch *batch = outbox_next(&outbox, true);
 
 	assert_int_equal(batch->parts, 1);
-	assert_int_equal(batch->change, 3);
+	assert_int_equal(batch->changes[0], 3);
 	/* What comes while it is sent is another batch. */
 	add(&outbox, write_at(7, 15, data), 4);
-	outbox_sent(&outbox);
+	outbox_sent(&outbox, 1);
 	assert_false(outbox_is_empty(&outbox));
 	add(&outbox, write_at(7, 40, data), 5);
 	add(&outbox, write_at(8, 45, data), 6);
 	assert_int_equal(outbox_next(&outbox, true)->parts, 3);
-	outbox_sent(&outbox);
+	outbox_sent(&outbox, 3);
 	assert_true(outbox_is_empty(&outbox));
 	outbox_fini(&outbox);
 }
@@ -640,7 +640,7 @@ static void a_full_batch_does_not_wait(void **state)
 		add(&outbox, write_at(i, 0, (struct bytes){data, sizeof(data)}),
 		    i);
 	assert_int_equal(outbox_next(&outbox, false)->parts, 1);
-	outbox_sent(&outbox);
+	outbox_sent(&outbox, 1);
 	assert_null(outbox_next(&outbox, false));
 	outbox_fini(&outbox);
 }

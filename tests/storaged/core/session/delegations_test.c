@@ -14,6 +14,7 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/lapsed.h"
 #include "tests/storaged/testfs.h"
 
 #define TEST(name)                                                             \
@@ -94,7 +95,8 @@ static void add_at(struct client *client, struct command command,
 		.new_ino = new_ino, .ts_ns = ts_ns, .image = {image, 0}};
 
 	command.session = client->session;
-	command.seq = 1;
+	if (command.seq == 0)
+		command.seq = BATCH_SEQ_PLAIN;
 	assert_int_equal(command_encode(&command, image, sizeof(image),
 					&part.image.bytes),
 			 RFS_ERR_OK);
@@ -854,6 +856,128 @@ static void batches_leave_the_tree_of_single_commands(void **state)
 	}
 }
 
+/* --- late batches --- */
+
+static void next_session(struct client *client)
+{
+	struct command end = {.op = COMMAND_END_SESSION,
+			      .session = client->session};
+
+	assert_int_equal(testfs_apply(client->fs, &end), RFS_ERR_OK);
+	client->session = join(client->fs).session;
+	client->seq = 0;
+}
+
+static void hold_lapsing(struct client *client)
+{
+	const struct command take = {.op = COMMAND_HOLD_LAPSING,
+				     .ino = INODE_ROOT};
+
+	assert_int_equal(ask(client, take), RFS_ERR_OK);
+	client->hold = client->fs->result.raft_index;
+	take_numbers(client);
+	begin(client);
+}
+
+static struct command chown_of(uint64_t ino)
+{
+	return (struct command){
+		.op = COMMAND_SETATTR, .ino = ino, .set_mask = COMMAND_SET_UID};
+}
+
+static void late_parts_happen_once_beside_other_changes(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t file = make(a.fs, COMMAND_CREATE, INODE_ROOT, "f");
+
+	hold_lapsing(&a);
+	add(&a, named(COMMAND_MKDIR, INODE_ROOT, "early"), a.next_ino++);
+	assert_int_equal(
+		testfs_apply(a.fs,
+			     &(struct command){.op = COMMAND_ADOPT_BOUNDS}),
+		RFS_ERR_OK);
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	a.done = 0; /* the answer is lost */
+	add(&a, named(COMMAND_UNLINK, INODE_ROOT, "f"), 0);
+	next_session(&a);
+	assert_false(is_held(a.fs, UINT64_MAX));
+	assert_int_equal(ask(&a, chown_of(file)), RFS_ERR_OK);
+	assert_int_equal(
+		ask(&b, (struct command){.op = COMMAND_OPEN, .ino = file}),
+		RFS_ERR_OK);
+	assert_int_equal(ask(&b, named(COMMAND_MKDIR, INODE_ROOT, "b")),
+			 RFS_ERR_OK);
+	assert_int_equal(hold(&b, INODE_ROOT), RFS_ERR_OK);
+	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HELD);
+	begin(&b);
+	assert_int_equal(send(&b, COMMAND_HOLD_END), RFS_ERR_OK);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_int_equal(ask(&b, named(COMMAND_UNLINK, INODE_ROOT, "f")),
+			 RFS_ERR_NOENT);
+}
+
+static void late_parts_stop_at_a_file_that_another_has_changed(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t file = make(a.fs, COMMAND_CREATE, INODE_ROOT, "f");
+
+	hold_lapsing(&a);
+	add(&a, named(COMMAND_MKDIR, INODE_ROOT, "before"), a.next_ino++);
+	add(&a, named(COMMAND_UNLINK, INODE_ROOT, "f"), 0);
+	add(&a, named(COMMAND_MKDIR, INODE_ROOT, "after"), a.next_ino++);
+	next_session(&a);
+	assert_int_equal(ask(&b, chown_of(file)), RFS_ERR_OK);
+	assert_int_equal(ask(&a, chown_of(file)), RFS_ERR_OK);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(send(&a, COMMAND_HOLD_LATE),
+				 RFS_ERR_HOLD_LOST);
+		assert_int_equal(a.fs->result.value, 1);
+	}
+	make(a.fs, COMMAND_MKDIR, INODE_ROOT, "after");
+}
+
+static void a_fenced_part_is_late_only_in_its_own_session(void **state)
+{
+	struct client a = join(*state);
+	struct command fenced = chown_of(INODE_ROOT);
+
+	fenced.seq = BATCH_SEQ_FENCED;
+	hold_lapsing(&a);
+	add(&a, fenced, 0);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	next_session(&a);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
+static void lapsed_holds_are_private_and_limited(void **state)
+{
+	struct command open = {.op = COMMAND_OPEN_SESSION,
+			       .lease_ns = INT64_MAX,
+			       .name = testfs_text("other")};
+	struct client a = join(*state), b = {.fs = a.fs};
+
+	assert_int_equal(testfs_apply(a.fs, &open), RFS_ERR_OK);
+	b.session = a.fs->result.value;
+	hold_lapsing(&b);
+	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	hold_lapsing(&a);
+	const uint64_t first = a.hold;
+
+	for (uint32_t i = 0; i < LAPSED_MAX; i++) {
+		assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_OK);
+		hold_lapsing(&a);
+	}
+	a.hold = first;
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+	a.hold = b.hold;
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send(&a, COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	a.fs->ts_ns += LAPSED_KEPT_NS;
+	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -873,6 +997,10 @@ int main(void)
 		TEST(changes_of_a_lost_hold_are_refused),
 		TEST(quotas_and_holds_exclude_one_another),
 		TEST(a_large_directory_is_held_in_steps),
+		TEST(late_parts_happen_once_beside_other_changes),
+		TEST(late_parts_stop_at_a_file_that_another_has_changed),
+		TEST(a_fenced_part_is_late_only_in_its_own_session),
+		TEST(lapsed_holds_are_private_and_limited),
 		TEST(only_root_may_hold),
 		TEST(a_batch_happens_once_and_in_order),
 		TEST(nothing_happens_after_a_part_that_fails),

@@ -1,0 +1,25 @@
+/* The outbox and its delegation in the shared state, so that the next process
+ * sends the changes after a crash (rule H14, SAFETY.md).
+ *
+ * All functions need the lock of deleg_state.h.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_SAVED_OUTBOX_H
+#define RAFTFS_CLIENT_MOUNT_DELEGATION_SAVED_OUTBOX_H
+
+#include "client/mount/core/deleg_core.h"
+
+struct saved_outbox {
+	struct mountstate_change *copies; /* oldest first */
+};
+
+/* Saves the changes of a new core from now on. After a crash, the core first
+ * gets the dead process's delegation. True: it has all changes of that. False:
+ * there was none, or a copy is damaged. */
+bool saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
+			 bool has_crashed);
+
+/* The effect DELEG_CORE_SAVE. */
+void saved_outbox_update(struct saved_outbox *saved,
+			 const struct deleg_core *core);
+
+#endif

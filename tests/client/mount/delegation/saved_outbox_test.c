@@ -1,0 +1,134 @@
+/* An outbox across the death of its process. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/mount/base/saved_changes.h"
+#include "client/mount/core/deleg_core_flush.h"
+#include "client/mount/delegation/saved_outbox.h"
+#include "common/list.h"
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+#define HOLD 7u
+
+static struct process {
+	struct deleg_core core;
+	struct saved_outbox saved;
+} dead, next;
+
+static bool start(struct process *process, bool has_crashed)
+{
+	process->saved.copies = NULL;
+	deleg_core_init(&process->core, 1);
+	mountstate_resume();
+	saved_changes_resume(has_crashed);
+	const bool is_restored = saved_outbox_attach(
+		&process->saved, &process->core, has_crashed);
+
+	(void)saved_changes_end_resume();
+	return is_restored;
+}
+
+static bool save(void *ctx, const struct outcopy *copy)
+{
+	return dead.core.save(ctx, copy, NULL, 0);
+}
+
+static void write_at(uint64_t offset, bool is_fenced)
+{
+	const struct command write = {.op = COMMAND_WRITE,
+				      .ino = 100,
+				      .offset = offset,
+				      .data = {(const uint8_t *)"x", 1}};
+	const struct outchange change = {.command = &write,
+					 .is_fenced = is_fenced,
+					 .save = save,
+					 .save_ctx = &dead.saved};
+
+	assert_int_equal(outbox_add(&dead.core.outbox, &change), RFS_ERR_OK);
+}
+
+/* Four consecutive writes make three parts: the first two are being sent. */
+static int set_up(void **state)
+{
+	(void)state;
+	assert_int_equal(mountstate_create(), RFS_ERR_OK);
+	assert_false(start(&dead, false));
+	assert_true(outbox_init(&dead.core.outbox, 5));
+	dead.core.number = HOLD;
+	saved_outbox_update(&dead.saved, &dead.core);
+	write_at(0, false);
+	write_at(1, false);
+	assert_non_null(outbox_next(&dead.core.outbox, true));
+	write_at(2, false);
+	write_at(3, true);
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	outbox_fini(&dead.core.outbox);
+	outbox_fini(&next.core.outbox);
+	mountstate_detach();
+	return 0;
+}
+
+static DistributedFs__FileRequest first_request(void)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	const struct deleg_core_now now = {.raw_ns = 1};
+	int64_t due_raw_ns;
+
+	assert_true(
+		deleg_core_flush_next(&next.core, now, &request, &due_raw_ns));
+	assert_int_equal(request.target_ino, HOLD);
+	return request;
+}
+
+static void the_next_process_sends_the_same_parts(void **state)
+{
+	const struct outbatch *sent = outbox_next(&dead.core.outbox, true);
+
+	(void)state;
+	assert_true(start(&next, true));
+	assert_true(deleg_core_is_behind(&next.core, 1));
+	const ProtobufCBinaryData data = first_request().data;
+
+	assert_int_equal(data.len, dead.core.outbox.bytes);
+	assert_memory_equal(data.data, sent->data, sent->bytes);
+	assert_memory_equal(data.data + sent->bytes, sent->next->data,
+			    sent->next->bytes);
+}
+
+static void copies_of_committed_parts_are_left_out(void **state)
+{
+	(void)state;
+	checked_word_set(&mountstate->head.parts_done, 1);
+	assert_true(start(&next, true));
+	assert_int_equal(outbox_count(&next.core.outbox), 2);
+	assert_int_equal(first_request().offset, 1);
+}
+
+static void after_damage_the_delegation_is_only_returned(void **state)
+{
+	(void)state;
+	DL_LAST(dead.saved.copies)->head[9] ^= 1;
+	assert_false(start(&next, true));
+	assert_null(next.saved.copies);
+	assert_int_equal(first_request().flags, COMMAND_HOLD_END);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(the_next_process_sends_the_same_parts),
+		TEST(copies_of_committed_parts_are_left_out),
+		TEST(after_damage_the_delegation_is_only_returned),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
