@@ -224,24 +224,11 @@ enum rfs_err raftfs_rename(struct raftfs *fs, struct raftfs_who who,
 
 /* --- one inode --- */
 
-static DistributedFs__FileAttr wanted(const struct raftfs_attr *want)
-{
-	DistributedFs__FileAttr to = DISTRIBUTED_FS__FILE_ATTR__INIT;
-
-	to.mode = want->mode;
-	to.uid = want->uid;
-	to.gid = want->gid;
-	to.size = want->size;
-	to.atime_ns = want->atime_ns;
-	to.mtime_ns = want->mtime_ns;
-	return to;
-}
-
 enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
 			    const struct change_set *set,
 			    struct raftfs_attr *attr)
 {
-	DistributedFs__FileAttr to = wanted(&set->want);
+	DistributedFs__FileAttr to = convert_wanted(&set->want);
 	struct call call;
 
 	change_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SETATTR, set->who);
@@ -260,25 +247,6 @@ enum rfs_err raftfs_setattr(struct raftfs *fs, struct raftfs_who who,
 		.who = who, .want = *want, .set = set};
 
 	return change_setattr(fs, ino, &change, attr);
-}
-
-enum rfs_err change_write_set(struct raftfs *fs, uint64_t ino, uint64_t offset,
-			      const void *data, size_t bytes,
-			      const struct change_set *set,
-			      struct raftfs_attr *attr)
-{
-	DistributedFs__FileAttr to = wanted(&set->want);
-	struct call call;
-
-	change_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SETATTR, set->who);
-	call.request.flags = DISTRIBUTED_FS__SETATTR_FLAG__SET_AFTER_WRITE;
-	call.request.ino = ino;
-	call.request.offset = offset;
-	call.request.data.data = (uint8_t *)data;
-	call.request.data.len = bytes;
-	call.request.attr = &to;
-	call.request.attr_mask = set->set;
-	return change_run(fs, &call, attr);
 }
 
 /* Does this attribute give rights? */

@@ -22,15 +22,6 @@ RFS_MUST_USE enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
 					 const struct change_set *set,
 					 struct raftfs_attr *attr);
 
-/* Write data (at most RAFTFS_WINDOW_BYTES) and set attributes, in one entry of
- * the log. INVALID, and nothing happened: a node of the cluster runs an earlier
- * version. */
-RFS_MUST_USE enum rfs_err change_write_set(struct raftfs *fs, uint64_t ino,
-					   uint64_t offset, const void *data,
-					   size_t bytes,
-					   const struct change_set *set,
-					   struct raftfs_attr *attr);
-
 /* So many inodes are told in one step that they were read; each with ino and
  * version, u64 little-endian. Root only; NOTSUP until all nodes can. An odd
  * number of them may each have the time of the read as well; NOTSUP or INVALID
@@ -54,7 +45,7 @@ change_mkdir_as_root(struct raftfs *fs, uint64_t parent, const char *name,
 		     const struct raftfs_new *as, struct raftfs_attr *attr);
 
 /* A write of at most RAFTFS_WINDOW_BYTES, as COMMAND_WRITE_RANGES describes it.
- */
+ * An append may have RAFTFS_APPEND_BYTES_MAX: append.h. */
 struct change_write {
 	struct raftfs_who who;
 	uint64_t ino;
@@ -63,6 +54,14 @@ struct change_write {
 	struct bytes data;
 	struct bytes ranges; /* empty: all data goes to one place */
 	int64_t stamp_ns;    /* 0: none */
+	/* These attributes follow a plain write, in the same entry; they may
+	 * also stand alone. INVALID: a node runs an earlier version. */
+	struct change_set set;
+
+	uint64_t session; /* these three: fence, saved and persists of call.h */
+	struct saved_call *saved;
+	bool persists;
+	bool is_retry;
 };
 
 /* Nodes of earlier releases refuse all others: NOTSUP, INVALID or PERM. */
@@ -75,6 +74,13 @@ static inline bool change_write_is_plain(const struct change_write *write)
  */
 struct raftfs_pending *change_write_begin(struct raftfs *fs,
 					  const struct change_write *write);
+
+/* Both halves. A large append is stored again if the cluster asks for that. */
+RFS_MUST_USE enum rfs_err change_write_run(struct raftfs *fs,
+					   const struct change_write *write);
+
+/* False: it has failed before it was sent. */
+bool change_write_has_left(const struct raftfs_pending *pending);
 
 /* As channel_try_end(). raftfs_write_end() must follow in any case. */
 bool change_write_try_end(struct raftfs_pending *pending);

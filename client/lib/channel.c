@@ -36,9 +36,13 @@ enum rfs_err channel_init(struct channel *channel,
 	return RFS_ERR_OK;
 }
 
+static void refuse_all(struct channel *channel, enum rfs_err err,
+		       const char *reason);
+
 void channel_fini(struct channel *channel)
 {
-	CHECK(channel->inflight.calls == NULL);
+	CHECK(channel->inflight.call_count == channel->inflight.probe_count);
+	refuse_all(channel, RFS_ERR_CLOSED, "");
 	link_fini(&channel->link);
 	close(channel->wake_fd);
 	pthread_cond_destroy(&channel->room);
@@ -108,6 +112,10 @@ static void hand_out_ended(struct channel *channel)
 			explain_expiry(channel, call);
 		wake_waiter(call);
 		pthread_cond_broadcast(&channel->room);
+		if (call->is_probe) {
+			call_fini(call);
+			free(call);
+		}
 	}
 }
 
@@ -216,8 +224,8 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 	if (until_ns > now_ns + DIAL_MAX_NS)
 		dial.until_raw_ns = now_ns + DIAL_MAX_NS;
 	if (channel->inflight.session.id != 0)
-		dial.again_ns = MAX(channel->inflight.session.life_ns / 5,
-				    DIAL_MIN_NS);
+		dial.again_ns =
+			MAX(channel->inflight.session.life_ns / 5, DIAL_MIN_NS);
 	for (size_t i = 0; i < channel->endpoints.count; i++)
 		dial.avoid[i] = inflight_avoids(&channel->inflight, i, now_ns);
 	link_init(&dial.link);
@@ -360,8 +368,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	return stays;
 }
 
-/* false: what came is not our protocol, or ends the connection. A late answer to a call that has
- * ended is nobody's. */
+/* false: what came is not our protocol, or ends the connection. A late answer
+ * to a call that has ended is nobody's. */
 static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 		       size_t bytes, int64_t now_ns)
 {
@@ -458,8 +466,9 @@ static void note_upload(struct channel *channel, size_t before_bytes,
 }
 
 /* One turn: bring things forward, then wait for the world, at most until
- * until_ns. The lock is given up while waiting. */
-static void pump(struct channel *channel, int64_t until_ns)
+ * until_ns, and if is_brief for CHANNEL_ASK_NS. The lock is given up while
+ * waiting. */
+static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 {
 	int64_t now_ns = clock_raw_ns();
 
@@ -479,7 +488,7 @@ static void pump(struct channel *channel, int64_t until_ns)
 	const size_t queued_bytes = upload_bytes(channel);
 	const int64_t since_ns = now_ns;
 
-	if (until_ns == CHANNEL_NO_LIMIT)
+	if (is_brief)
 		poll_ns = CHANNEL_ASK_NS;
 	if (queued_bytes > 0)
 		poll_ns = UPLOAD_LOOK_NS;
@@ -496,7 +505,8 @@ static void pump(struct channel *channel, int64_t until_ns)
 	channel->pumping = false;
 }
 
-/* A thread that stops pumping while others wait gives the role to one of them. */
+/* A thread that stops pumping while others wait gives the role to one of them.
+ */
 static void pass_on(struct channel *channel)
 {
 	const struct call *call;
@@ -540,8 +550,10 @@ static void await_event(struct channel *channel, const struct call *call,
 			pthread_cond_t *changed)
 {
 	if (!channel->pumping)
-		pump(channel, call->deadline_ns);
-	else if (has_no_limit(channel, call))
+		pump(channel, call->deadline_ns,
+		     call->persists || call->deadline_ns == CHANNEL_NO_LIMIT);
+	else if (call->persists || changed == &channel->room ||
+		 has_no_limit(channel, call))
 		sleep_briefly(channel, changed);
 	else
 		pthread_cond_wait(changed, &channel->lock);
@@ -572,7 +584,8 @@ static void pump_or_sleep(struct channel *channel, struct call *call)
 	await_event(channel, call, &changed);
 	call->waiter = NULL;
 	pthread_cond_destroy(&changed);
-	limit_if_unwanted(channel, call, call->begun_ns);
+	if (!call->persists)
+		limit_if_unwanted(channel, call, call->begun_ns);
 }
 
 enum rfs_err channel_await_room(struct channel *channel, struct call *call)
@@ -607,6 +620,11 @@ void channel_send(struct channel *channel, const struct call *call)
 
 void channel_await_end(struct channel *channel, struct call *call)
 {
+	if (call->persists && call->state != CALL_DONE) {
+		call->persists = false;
+		call->deadline_ns = clock_raw_ns();
+		expire(channel, call->deadline_ns);
+	}
 	while (call->state != CALL_DONE)
 		pump_or_sleep(channel, call);
 }
@@ -626,8 +644,11 @@ enum rfs_err channel_run(struct channel *channel, struct call *call)
 
 void channel_flush(struct channel *channel, struct call *call)
 {
+	const int64_t until_ns = clock_raw_ns() + CHANNEL_ASK_NS;
+
 	pthread_mutex_lock(&channel->lock);
-	while (call->state == CALL_WAITING || call->state == CALL_SENDING)
+	while ((call->state == CALL_WAITING || call->state == CALL_SENDING) &&
+	       (!call->persists || clock_raw_ns() < until_ns))
 		pump_or_sleep(channel, call);
 	channel_unlock(channel);
 }
@@ -680,6 +701,6 @@ void channel_turn(struct channel *channel, int64_t timeout_ns)
 {
 	pthread_mutex_lock(&channel->lock);
 	if (!channel->pumping)
-		pump(channel, clock_raw_ns() + timeout_ns);
+		pump(channel, clock_raw_ns() + timeout_ns, false);
 	channel_unlock(channel);
 }

@@ -50,14 +50,16 @@ struct channel {
 	/* Set with each connection, for keep.c. */
 	_Atomic bool is_new;
 
-	/* As channel_buffers() has set them; NULL: the program sends at once. */
+	/* As channel_buffers() has set them; NULL: the program sends at once.
+	 */
 	void (*on_node_stops)(void *ctx);
 	void *node_stops_ctx;
 	_Atomic bool node_stops; /* it has said so on this link */
 	bool flushed;		 /* since then */
 
-	/* Asked by the thread that waits for a call without a limit, and not under
-	 * the lock. True ends the call as its deadline would. May be NULL. */
+	/* Asked by the thread that waits for a call without a limit, and not
+	 * under the lock. True ends the call as its deadline would. May be
+	 * NULL. */
 	bool (*_Atomic gives_up)(const struct call *call);
 };
 
@@ -81,7 +83,8 @@ RFS_MUST_USE enum rfs_err channel_run(struct channel *channel,
 				      struct call *call);
 
 /* The parts of that, for core/exchange.h. They need channel->lock, and the two
- * that wait give it up meanwhile. TIMEDOUT: no room until the deadline. */
+ * that wait give it up meanwhile. TIMEDOUT: no room until the deadline. A call
+ * that persists is not waited for, but given up. */
 RFS_MUST_USE enum rfs_err channel_await_room(struct channel *channel,
 					     struct call *call);
 void channel_send(struct channel *channel, const struct call *call);
@@ -91,10 +94,11 @@ void channel_await_end(struct channel *channel, struct call *call);
 void channel_unlock(struct channel *channel);
 
 /* Wait until the whole request is in the socket, or it is done. For callers
- * that do something else before they wait for the answer. */
+ * that do something else before they wait for the answer. For a call that
+ * persists, it waits about CHANNEL_ASK_NS at most. */
 void channel_flush(struct channel *channel, struct call *call);
 
-/* Wait about CHANNEL_ASK_NS for a call without a limit. False: it is still in
+/* Wait about CHANNEL_ASK_NS for a call that persists. False: it is still in
  * flight. */
 bool channel_try_end(struct channel *channel, struct call *call);
 

@@ -58,3 +58,16 @@ bool convert_time(const char *text, DistributedFs__FileRequest *request)
 	request->at_relative = when.relative;
 	return true;
 }
+
+DistributedFs__FileAttr convert_wanted(const struct raftfs_attr *want)
+{
+	DistributedFs__FileAttr to = DISTRIBUTED_FS__FILE_ATTR__INIT;
+
+	to.mode = want->mode;
+	to.uid = want->uid;
+	to.gid = want->gid;
+	to.size = want->size;
+	to.atime_ns = want->atime_ns;
+	to.mtime_ns = want->mtime_ns;
+	return to;
+}

@@ -9,6 +9,9 @@
 void convert_stat(const DistributedFs__FileAttr *from,
 		  struct raftfs_attr *attr);
 
+/* The attributes that a request can set. */
+DistributedFs__FileAttr convert_wanted(const struct raftfs_attr *want);
+
 /* Names longer than RAFTFS_NAME_MAX, empty or with '/': NAMETOOLONG, INVALID.
  * field borrows name. */
 RFS_MUST_USE enum rfs_err convert_name(const char *name,

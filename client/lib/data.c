@@ -5,15 +5,18 @@
 
 #include "client/lib/append.h"
 #include "client/lib/change.h"
+#include "client/lib/convert.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/session.h"
 
-#define WIDTH 8u
+#define WIDTH	    8u
+#define STORE_TRIES 5u
 
 struct raftfs_pending {
 	struct raftfs *fs;
 	struct call call;
-	DistributedFs__FileAttr times;
+	DistributedFs__FileAttr attr;
+	uint8_t receipts[]; /* of a large append */
 };
 
 /* How much of [offset, offset + bytes) lies in offset's window. */
@@ -110,21 +113,19 @@ enum rfs_err raftfs_read(struct raftfs *fs, uint64_t ino, uint64_t offset,
 
 /* --- writing --- */
 
-struct raftfs_pending *change_write_begin(struct raftfs *fs,
-					  const struct change_write *write)
+static void describe_write(struct raftfs_pending *pending,
+			   const struct change_write *write)
 {
-	struct raftfs_pending *pending = malloc(sizeof(*pending));
-
-	if (pending == NULL)
-		return NULL;
 	DistributedFs__FileRequest *request = &pending->call.request;
 
-	pending->fs = fs;
 	call_init(&pending->call,
 		  change_write_is_plain(write)
 			  ? DISTRIBUTED_FS__FILE_OP__OP_WRITE
 			  : DISTRIBUTED_FS__FILE_OP__OP_WRITE_RANGES);
 	pending->call.mutation = true;
+	pending->call.fence = write->session;
+	pending->call.saved = write->saved;
+	pending->call.persists = write->persists;
 	request->uid = write->who.uid;
 	request->gid = write->who.gid;
 	request->ino = write->ino;
@@ -136,12 +137,67 @@ struct raftfs_pending *change_write_begin(struct raftfs *fs,
 	if (write->append)
 		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
 	if (write->stamp_ns != 0) {
-		distributed_fs__file_attr__init(&pending->times);
-		pending->times.mtime_ns = write->stamp_ns;
-		request->attr = &pending->times;
+		distributed_fs__file_attr__init(&pending->attr);
+		pending->attr.mtime_ns = write->stamp_ns;
+		request->attr = &pending->attr;
 		request->attr_mask = RAFTFS_SET_MTIME;
 	}
-	if (session_begin(fs, &pending->call) == RFS_ERR_OK)
+}
+
+static void add_attributes(struct raftfs_pending *pending,
+			   const struct change_set *set)
+{
+	DistributedFs__FileRequest *request = &pending->call.request;
+
+	pending->attr = convert_wanted(&set->want);
+	request->op = DISTRIBUTED_FS__FILE_OP__OP_SETATTR;
+	if (request->data.len > 0)
+		request->flags = DISTRIBUTED_FS__SETATTR_FLAG__SET_AFTER_WRITE;
+	request->uid = set->who.uid;
+	request->gid = set->who.gid;
+	request->attr = &pending->attr;
+	request->attr_mask = set->set;
+}
+
+/* The request then has the receipts in place of the data, and no stamp. */
+static enum rfs_err store_first(struct raftfs_pending *pending,
+				const struct change_write *write)
+{
+	DistributedFs__FileRequest *request = &pending->call.request;
+	struct writer w;
+
+	writer_init(&w, pending->receipts, APPEND_RECEIPTS_BYTES);
+	const enum rfs_err err = append_store(pending->fs, write, &w);
+
+	request->op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
+	request->flags |= DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED;
+	request->data.data = pending->receipts;
+	request->data.len = writer_bytes(&w);
+	request->attr = NULL;
+	request->attr_mask = 0;
+	return err;
+}
+
+struct raftfs_pending *change_write_begin(struct raftfs *fs,
+					  const struct change_write *write)
+{
+	const bool is_large =
+		write->append && write->data.bytes > RAFTFS_WINDOW_BYTES;
+	struct raftfs_pending *pending = malloc(
+		sizeof(*pending) + (is_large ? APPEND_RECEIPTS_BYTES : 0));
+
+	if (pending == NULL)
+		return NULL;
+	pending->fs = fs;
+	describe_write(pending, write);
+	if (write->set.set != 0)
+		add_attributes(pending, &write->set);
+	if (is_large)
+		pending->call.err = write->data.bytes <= RAFTFS_APPEND_BYTES_MAX
+					    ? store_first(pending, write)
+					    : RFS_ERR_FBIG;
+	if (pending->call.err == RFS_ERR_OK &&
+	    session_begin(fs, &pending->call) == RFS_ERR_OK)
 		channel_flush(&fs->channel, &pending->call);
 	else
 		pending->fs = NULL; /* not in flight: the error is in call */
@@ -162,6 +218,11 @@ struct raftfs_pending *raftfs_write_begin(struct raftfs *fs,
 				      });
 }
 
+bool change_write_has_left(const struct raftfs_pending *pending)
+{
+	return pending->fs != NULL;
+}
+
 bool change_write_try_end(struct raftfs_pending *pending)
 {
 	return pending->fs == NULL ||
@@ -179,17 +240,27 @@ enum rfs_err raftfs_write_end(struct raftfs_pending *pending)
 	return err;
 }
 
+enum rfs_err change_write_run(struct raftfs *fs,
+			      const struct change_write *write)
+{
+	enum rfs_err err = RFS_ERR_NOT_STORED;
+
+	for (size_t i = 0; i < STORE_TRIES && err == RFS_ERR_NOT_STORED; i++) {
+		struct raftfs_pending *pending = change_write_begin(fs, write);
+
+		err = pending != NULL ? raftfs_write_end(pending)
+				      : RFS_ERR_NOMEM;
+	}
+	return err;
+}
+
 enum rfs_err raftfs_append(struct raftfs *fs, struct raftfs_who who,
 			   uint64_t ino, const void *data, size_t bytes)
 {
-	if (bytes > RAFTFS_APPEND_BYTES_MAX)
-		return RFS_ERR_FBIG;
-	if (bytes > RAFTFS_WINDOW_BYTES)
-		return append_all(fs, who, ino, data, bytes);
-	struct raftfs_pending *pending =
-		raftfs_write_begin(fs, who, ino, 0, true, data, bytes);
+	const struct change_write write = {
+		.who = who, .ino = ino, .append = true, .data = {data, bytes}};
 
-	return pending == NULL ? RFS_ERR_NOMEM : raftfs_write_end(pending);
+	return change_write_run(fs, &write);
 }
 
 enum rfs_err raftfs_write(struct raftfs *fs, struct raftfs_who who,

@@ -65,8 +65,8 @@ static enum rfs_err ask_program(struct keep *keep,
 			*seen = keep->due_index;
 			return RFS_ERR_OK;
 		}
-		enum rfs_err err = keep->program.removed(keep->program.ctx,
-							 orphan->ino);
+		enum rfs_err err =
+			keep->program.removed(keep->program.ctx, orphan->ino);
 
 		if (err != RFS_ERR_OK)
 			return err;
@@ -144,12 +144,13 @@ static void turn(struct raftfs *fs)
 		keep->program.reopened(keep->program.ctx);
 		fs->channel.is_new = true;
 	}
-	if (fs->keeps_files && atomic_exchange(&fs->channel.is_new, false))
+	if (raftfs_keeps_files(fs) &&
+	    atomic_exchange(&fs->channel.is_new, false))
 		ask_for_notices(fs);
 	uint64_t notice = atomic_exchange(&fs->channel.orphans_index, 0);
 	int64_t now_ns = clock_raw_ns();
 
-	if (!fs->keeps_files && now_ns >= keep->upgrade_raw_ns) {
+	if (!raftfs_keeps_files(fs) && now_ns >= keep->upgrade_raw_ns) {
 		session_upgrade(fs, upkeep_deadline_ns());
 		keep->upgrade_raw_ns = now_ns + UPGRADE_NS;
 		return;
@@ -166,7 +167,7 @@ static void turn(struct raftfs *fs)
 
 bool raftfs_keeps_files(const struct raftfs *fs)
 {
-	return fs->keeps_files;
+	return fs->channel.inflight.session.keeps_files;
 }
 
 enum rfs_err raftfs_keep_files(struct raftfs *fs,

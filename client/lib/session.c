@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/lib/answer.h"
@@ -18,19 +19,18 @@
 #include "common/units.h"
 #include "proto/request_fields.h"
 
-#define SUCCESSION_LOOK_US 1000u
 #define CLOSE_LIMIT_NS	NS_PER_SEC
 #define UMOUNT_LIMIT_NS NS_PER_SEC
 #define LEADER_LOOK_NS	(5 * NS_PER_SEC)
 
 static _Thread_local char last_reason[CHANNEL_REASON_MAX];
-static _Thread_local uint64_t fence;
+static _Thread_local struct saved_call *saved_call;
 /* In place of the program's time limit, while a thread must not wait long. */
 static _Thread_local int64_t limit_ns;
 
-void session_fence(uint64_t session)
+void session_save_calls(struct saved_call *saved)
 {
-	fence = session;
+	saved_call = saved;
 }
 
 uint64_t session_file_fence(struct raftfs *fs, uint64_t ino)
@@ -76,10 +76,14 @@ int64_t session_slowed_ns(const struct raftfs *fs)
 	return fs->channel.inflight.slowed_ns;
 }
 
+int64_t session_limit_ns(const struct raftfs *fs)
+{
+	return limit_ns != 0 ? limit_ns : fs->timeout_ns;
+}
+
 int64_t session_deadline_ns(const struct raftfs *fs)
 {
-	return units_add_sat(clock_raw_ns(),
-			     limit_ns != 0 ? limit_ns : fs->timeout_ns);
+	return units_add_sat(clock_raw_ns(), session_limit_ns(fs));
 }
 
 int64_t session_file_ns(const struct raftfs *fs)
@@ -137,7 +141,8 @@ static void lease_granted(struct raftfs *fs, const struct call *call)
 	pthread_mutex_unlock(&fs->channel.lock);
 }
 
-static enum rfs_err renew(struct raftfs *fs, uint64_t session, int64_t within_ns)
+static enum rfs_err renew(struct raftfs *fs, uint64_t session,
+			  int64_t within_ns)
 {
 	struct call call;
 
@@ -281,7 +286,6 @@ static void warn_of_other_life(const struct raftfs *fs)
 
 static void adopt_session(struct raftfs *fs, const struct call *call)
 {
-	fs->keeps_files = call->reply->keeps_files;
 	lease_granted(fs, call);
 	warn_of_other_life(fs);
 	start_keeper(fs);
@@ -300,6 +304,8 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 	call.request.uid = wanting->request.uid;
 	call.request.gid = wanting->request.gid;
 	err = session_run_plain(fs, &call);
+	if (err == RFS_ERR_OK && fs->before_session != NULL)
+		err = fs->before_session(fs->session_ctx, fs);
 	if (err == RFS_ERR_OK)
 		adopt_session(fs, &call);
 	else
@@ -376,10 +382,43 @@ static void identify(struct raftfs *fs, struct call *call)
 	}
 }
 
+enum rfs_err session_version(struct raftfs *fs, uint64_t ino, uint64_t *version)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
+	call.request.ino = ino;
+	call.deadline_ns = session_deadline_ns(fs);
+	identify(fs, &call);
+	const enum rfs_err err = session_run_plain(fs, &call);
+
+	if (err == RFS_ERR_OK)
+		*version = call.reply->attr != NULL ? call.reply->attr->version
+						    : UINT64_MAX;
+	call_fini(&call);
+	return err;
+}
+
+/* latest_id changes only under fs->opening, which the caller has. */
+enum rfs_err session_last_index(struct raftfs *fs, uint64_t *index)
+{
+	const uint64_t session = lease_of(fs)->latest_id;
+	struct call call;
+
+	*index = MAX(session, fs->channel.inflight.changed_index);
+	if (session == 0)
+		return RFS_ERR_OK;
+	lease_call_init(&call, session, session_deadline_ns(fs));
+	const enum rfs_err err = session_run_plain(fs, &call);
+
+	if (call.reply != NULL)
+		*index = MAX(*index, call.reply->expired_index);
+	call_fini(&call);
+	return lockcall_is_outage(err) ? err : RFS_ERR_OK;
+}
+
 static void bind_to_fence(struct raftfs *fs, struct call *call)
 {
-	if (call->fence == 0)
-		call->fence = fence;
 	pthread_mutex_lock(&fs->channel.lock);
 	exchange_bind(&fs->fences, call);
 	pthread_mutex_unlock(&fs->channel.lock);
@@ -452,39 +491,11 @@ static int64_t deadline_of(const struct raftfs *fs, const struct call *call)
 		       : session_deadline_ns(fs);
 }
 
-/* No change may overtake one of a dead process (succession.h). TIMEDOUT. */
-static enum rfs_err await_succession(struct raftfs *fs, const struct call *call)
-{
-	if (fs->succession == NULL || fs->succession->predecessor == 0 ||
-	    !call->mutation ||
-	    call->request.op == DISTRIBUTED_FS__FILE_OP__OP_OPEN ||
-	    call->request.op == DISTRIBUTED_FS__FILE_OP__OP_RELEASE)
-		return RFS_ERR_OK;
-	const int64_t deadline_ns = session_deadline_ns(fs);
-	int64_t ask_ns = clock_raw_ns() + CHANNEL_ASK_NS;
-
-	while (fs->succession->predecessor != 0) {
-		const int64_t now_ns = clock_raw_ns();
-
-		if (now_ns >= deadline_ns)
-			return RFS_ERR_TIMEDOUT;
-		if (now_ns >= ask_ns && fs->channel.gives_up != NULL) {
-			if (fs->channel.gives_up(call))
-				return RFS_ERR_TIMEDOUT;
-			ask_ns = now_ns + CHANNEL_ASK_NS;
-		}
-		usleep(SUCCESSION_LOOK_US);
-	}
-	return RFS_ERR_OK;
-}
-
 /* The wait for earlier changes has a time limit of its own. */
 static enum rfs_err let_pass(struct raftfs *fs, struct call *call)
 {
-	const enum rfs_err err = await_succession(fs, call);
-
-	if (err != RFS_ERR_OK || call->first || fs->before_call == NULL)
-		return err;
+	if (call->first || fs->before_call == NULL)
+		return RFS_ERR_OK;
 	call->deadline_ns = deadline_of(fs, call);
 	return fs->before_call(fs->before_ctx, call);
 }
@@ -497,6 +508,8 @@ static void tell_ended(struct raftfs *fs, const struct call *call)
 
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
+	if (call->saved == NULL && exchange_changes_tree(call))
+		call->saved = saved_call;
 	if (call->mutation)
 		bind_to_fence(fs, call);
 	const enum rfs_err passed = let_pass(fs, call);

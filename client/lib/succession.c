@@ -1,93 +1,105 @@
-/* Saves and adopts a session, and ends that of a dead process. */
+/* Saves and adopts a session, and asks for the outcomes of a dead process. */
 #include "client/lib/succession.h"
 
-#define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
+#include <stdlib.h>
 
-void succession_follow(struct raftfs *fs, struct succession *saved)
+#include "common/check.h"
+#include "common/list.h"
+#include "common/os/clock.h"
+
+void succession_follow(struct raftfs *fs, struct succession *handed,
+		       struct saved_session *saved)
 {
-	fs->succession = saved;
+	fs->succession = handed;
+	fs->channel.inflight.session.saved = saved;
 }
 
 void succession_freeze(struct raftfs *fs)
 {
 	const struct session_lease *lease = &fs->channel.inflight.session;
-	struct succession *saved = fs->succession;
+	struct succession *handed = fs->succession;
 
 	pthread_mutex_lock(&fs->channel.lock);
-	saved->session = lease->id;
-	saved->next_seq = lease->next_seq;
-	saved->life_ns = lease->life_ns;
-	saved->renewed_boot_ns = lease->renewed_boot_ns;
-	saved->keeps_files = fs->keeps_files;
+	handed->session = lease->id;
+	handed->next_seq = lease->next_seq;
+	handed->life_ns = lease->life_ns;
+	handed->renewed_boot_ns = lease->renewed_boot_ns;
+	handed->keeps_files = lease->keeps_files;
 }
 
 void succession_thaw(struct raftfs *fs)
 {
+	session_lease_save(&fs->channel.inflight.session);
 	pthread_mutex_unlock(&fs->channel.lock);
 }
 
-/* The first command acknowledges all those of the predecessor. So none of them
- * can take effect after it. */
 void succession_adopt(struct raftfs *fs)
 {
 	struct session_lease *lease = &fs->channel.inflight.session;
-	const struct succession *saved = fs->succession;
+	const struct succession *handed = fs->succession;
 
 	pthread_mutex_lock(&fs->channel.lock);
-	lease->id = saved->session;
-	lease->next_seq = saved->next_seq;
-	lease->life_ns = saved->life_ns;
-	lease->renewed_boot_ns = saved->renewed_boot_ns;
-	fs->keeps_files = saved->keeps_files != 0;
+	lease->id = lease->latest_id = handed->session;
+	lease->next_seq = handed->next_seq;
+	lease->life_ns = handed->life_ns;
+	lease->renewed_boot_ns = handed->renewed_boot_ns;
+	lease->keeps_files = handed->keeps_files != 0;
+	session_lease_save(lease);
 	pthread_mutex_unlock(&fs->channel.lock);
 }
 
-/* If an earlier predecessor is left, the last session has only pins. They must
- * stay for now, so that session is left to expire. */
-void succession_replace(struct raftfs *fs)
+bool succession_recover(struct raftfs *fs)
 {
-	struct succession *saved = fs->succession;
+	pthread_mutex_lock(&fs->channel.lock);
+	const bool is_sound =
+		session_lease_recover(&fs->channel.inflight.session);
 
-	if (saved->predecessor == 0)
-		saved->predecessor = saved->session;
-	saved->session = 0;
+	pthread_mutex_unlock(&fs->channel.lock);
+	return is_sound;
 }
 
-static void call_init_as_predecessor(struct raftfs *fs, struct call *call,
-				     DistributedFs__FileOp op)
+/* The channel frees the probe. */
+void succession_ask(struct raftfs *fs, struct saved_call *saved)
 {
-	call_init(call, op);
-	call->request.session = fs->succession->predecessor;
-	call->deadline_ns = session_deadline_ns(fs);
+	if (saved_call_state(saved) != SAVED_CALL_IN_FLIGHT)
+		return;
+	struct call *probe = malloc(sizeof(*probe));
+
+	CHECK(probe != NULL);
+	call_init(probe, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+	pthread_mutex_lock(&fs->channel.lock);
+	inflight_add_probe(&fs->channel.inflight, probe, saved, clock_raw_ns());
+	pthread_mutex_unlock(&fs->channel.lock);
 }
 
-enum rfs_err succession_is_unnamed(struct raftfs *fs, uint64_t ino,
-				   bool *is_unnamed)
+/* A change finds no room while there are probes. */
+bool succession_await(struct raftfs *fs, int64_t limit_ns)
 {
-	struct call call;
+	struct call change;
 
-	call_init_as_predecessor(fs, &call, OP(GETATTR));
-	call.request.ino = ino;
-	call.first = true;
-	const enum rfs_err err = session_run(fs, &call);
+	call_init(&change, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+	change.mutation = true;
+	change.deadline_ns = units_add_sat(clock_raw_ns(), limit_ns);
+	pthread_mutex_lock(&fs->channel.lock);
+	const enum rfs_err err = channel_await_room(&fs->channel, &change);
 
-	if (err == RFS_ERR_OK)
-		*is_unnamed = call.reply->attr != NULL &&
-			      call.reply->attr->nlink == 0;
-	call_fini(&call);
-	return err;
+	channel_unlock(&fs->channel);
+	return err == RFS_ERR_OK;
 }
 
-enum rfs_err succession_end(struct raftfs *fs)
+enum saved_call_state succession_outcome(struct raftfs *fs,
+					 struct saved_call *saved)
 {
-	struct call call;
+	struct call *call;
 
-	call_init_as_predecessor(fs, &call, OP(CLOSE_SESSION));
-	const enum rfs_err err = session_run_plain(fs, &call);
-
-	call_fini(&call);
-	if (err != RFS_ERR_OK && err != RFS_ERR_NO_SESSION)
-		return err;
-	fs->succession->predecessor = 0;
-	return RFS_ERR_OK;
+	if (saved_call_state(saved) != SAVED_CALL_IN_FLIGHT)
+		return saved_call_state(saved);
+	pthread_mutex_lock(&fs->channel.lock);
+	DL_FOREACH (fs->channel.inflight.calls, call)
+		if (call->saved == saved)
+			call->saved = NULL;
+	pthread_mutex_unlock(&fs->channel.lock);
+	if (saved_call_state(saved) == SAVED_CALL_IN_FLIGHT)
+		saved_call_give_up(saved);
+	return saved_call_state(saved);
 }

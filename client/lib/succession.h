@@ -1,39 +1,40 @@
-/* Lets another process continue a client's work: raftfs-mount uses it for its
- * upgrade and after a crash (RESTART.md).
+/* Lets another process continue a client's session: raftfs-mount uses it for
+ * its upgrade and after a crash (rule P7, RESTART.md).
  *
- * After a planned hand-over, the successor goes on in the same session. After a
- * crash it opens a new one, and changes nothing until it has ended the old one.
- * So no request of the dead process takes effect after one of its successor.
+ * After a crash, the successor first asks what became of the changes that were
+ * in flight. Its own first command then acknowledges all those of the dead
+ * process, so none of them can take effect later.
  */
 #ifndef RAFTFS_CLIENT_LIB_SUCCESSION_H
 #define RAFTFS_CLIENT_LIB_SUCCESSION_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "client/lib/session.h"
 
-/* Keep saved->session current from now on. Call it before any request. */
-void succession_follow(struct raftfs *fs, struct succession *saved);
+/* Keep `saved` current from now on. `handed` is for a hand-over, in the form
+ * that release 0.10 knows too. Call it before any request. */
+void succession_follow(struct raftfs *fs, struct succession *handed,
+		       struct saved_session *saved);
 
-/* Saves the rest. All threads that use fs wait until succession_thaw(). */
+/* For a hand-over. All threads that use fs wait until succession_thaw(). */
 void succession_freeze(struct raftfs *fs);
 void succession_thaw(struct raftfs *fs);
 
 /* Goes on in the session of a process that was frozen. */
 void succession_adopt(struct raftfs *fs);
 
-/* After a crash. Changes wait from now on, until succession_end() has
- * succeeded. Pins do not.
- */
-void succession_replace(struct raftfs *fs);
+/* Goes on in that of a process that died. False: its record is damaged, or that
+ * process has kept none. Its session is then left to expire. */
+bool succession_recover(struct raftfs *fs);
 
-/* Has the inode lost its last name? The question is asked in the predecessor's
- * session, so it does not wait for that session's delegations. */
-RFS_MUST_USE enum rfs_err succession_is_unnamed(struct raftfs *fs, uint64_t ino,
-						bool *is_unnamed);
+/* Asks for the outcome of a change if it is IN_FLIGHT. Call it for each one
+ * before any request is sent, and succession_outcome() before it is freed. */
+void succession_ask(struct raftfs *fs, struct saved_call *saved);
 
-/* Ends the predecessor's session, with its locks, delegations and pins. */
-RFS_MUST_USE enum rfs_err succession_end(struct raftfs *fs);
+/* Waits for all answers to these questions. False: the time is over. */
+bool succession_await(struct raftfs *fs, int64_t limit_ns);
+
+/* Never IN_FLIGHT: without an answer so far, the outcome is UNKNOWN. */
+enum saved_call_state succession_outcome(struct raftfs *fs,
+					 struct saved_call *saved);
 
 #endif

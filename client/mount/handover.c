@@ -193,6 +193,8 @@ static void have_executed(struct handover *handover,
 			"one goes on");
 	head->is_upgrading = true;
 	head->is_handed_over = true;
+	/* A program of release 0.10 would let this copy become old. */
+	checked_word_set(&head->saved_session.id, CHECKED_WORD_DAMAGED);
 	handover->target = target;
 	pthread_kill(handover->main_thread, REQUESTS_WAKE_SIGNAL);
 	if (handover->is_cancelled)

@@ -253,7 +253,10 @@ static int open_mount(struct mount *mount, const struct options *options)
 	if (status != EXIT_SUCCESS)
 		return status;
 	tickets_attach(&mount->fs->tickets, &mountstate->tickets);
-	succession_follow(mount->fs, &mountstate->head.session);
+	succession_follow(mount->fs, &mountstate->head.session,
+			  &mountstate->head.saved_session);
+	mount->fs->before_session = files_fence_overtaken;
+	mount->fs->session_ctx = &mount->files;
 	return EXIT_SUCCESS;
 }
 

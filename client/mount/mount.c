@@ -87,7 +87,6 @@ bool mount_overlay(struct mount *mount, uint64_t ino, struct raftfs_attr *attr)
 enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
 {
 	struct raftfs_attr shown;
-	bool wrote;
 
 	if (deleg_getattr(&mount->deleg, attr->ino, attr))
 		return RFS_ERR_OK;
@@ -95,8 +94,10 @@ enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
 		*attr = shown;
 		return RFS_ERR_OK;
 	}
-	/* A failed write is for the writer's flush to tell, not for a look. */
-	(void)files_drain(&mount->files, mount->fs, attr->ino, &wrote);
+	const bool wrote = files_has_dirty(&mount->files, attr->ino);
+
+	if (wrote && files_show(&mount->files, attr->ino) != RFS_ERR_OK)
+		return RFS_ERR_TIMEDOUT;
 	/* A write-back of data that was shown may have ended meanwhile. */
 	if (!wrote && !overlay_is_right(&mount->overlay, attr->ino))
 		return RFS_ERR_OK;

@@ -1,4 +1,4 @@
-/* Rebuilds the tables of a mount, and ends the session of a dead process. */
+/* Rebuilds the tables of a mount, and goes on in its session. */
 #include "client/mount/resume.h"
 
 #include <inttypes.h>
@@ -15,9 +15,6 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/version.h"
-
-#define REQUEST_NS (2 * NS_PER_SEC)
-#define AGAIN_NS   (100 * NS_PER_MS)
 
 bool resume_begin(struct resume *resume, struct mount *mount)
 {
@@ -37,46 +34,6 @@ bool resume_begin(struct resume *resume, struct mount *mount)
 	return true;
 }
 
-/* --- the session of a dead process (P7) --- */
-
-static enum rfs_err pin_if_unnamed(struct mount *mount, uint64_t ino)
-{
-	bool is_unnamed = false;
-	enum rfs_err err = succession_is_unnamed(mount->fs, ino, &is_unnamed);
-
-	if (is_unnamed)
-		err = files_pin(&mount->files, mount->fs, ino);
-	if (err == RFS_ERR_OK || err == RFS_ERR_BUSY || lockcall_is_outage(err))
-		return err;
-	log_warn("inode %" PRIu64 " is open, but the restarted mount cannot "
-		 "keep it: %s",
-		 ino, rfs_err_text(err));
-	return RFS_ERR_OK;
-}
-
-/* The old session keeps the files that have lost their names so far, and the
- * new one is asked about all later ones (F14). */
-static enum rfs_err replace_session(struct mount *mount)
-{
-	uint64_t session;
-	uint64_t *inos;
-	enum rfs_err err = session_open(mount->fs, &session);
-	const size_t count = files_list(&mount->files, &inos);
-
-	if (inos == NULL)
-		return RFS_ERR_NOMEM;
-	for (size_t i = 0; i < count && err == RFS_ERR_OK; i++)
-		err = pin_if_unnamed(mount, inos[i]);
-	free(inos);
-	return err != RFS_ERR_OK ? err : succession_end(mount->fs);
-}
-
-static int64_t succeed(void *mount)
-{
-	session_limit(REQUEST_NS);
-	return replace_session(mount) == RFS_ERR_OK ? -1 : AGAIN_NS;
-}
-
 /* --- the tables --- */
 
 static bool adopt_note(void *inodes, struct mountstate_note *note)
@@ -91,8 +48,7 @@ static void restore_descriptions(struct resume *resume)
 	struct mountstate_open *record;
 
 	opens_resume();
-	resume->lost_files =
-		files_resume(&mount->files, mount->fs, !resume->has_crashed);
+	resume->lost_files = files_resume(&mount->files, mount->fs);
 	mountstate_for_each (MOUNTSTATE_OPEN, record) {
 		if (record->is_dir)
 			dir_resume(record);
@@ -107,13 +63,11 @@ static void take_over(const struct resume *resume)
 {
 	struct mountstate_head *head = &mountstate->head;
 
+	if (!resume->has_crashed)
+		succession_adopt(resume->mount->fs);
 	head->is_upgrading = false;
 	head->is_handed_over = false;
 	alarm(0);
-	if (resume->has_crashed)
-		succession_replace(resume->mount->fs);
-	else
-		succession_adopt(resume->mount->fs);
 	if (resume->is_restart)
 		return;
 	watcher_start_with_fallback();
@@ -126,15 +80,18 @@ bool resume_restore(struct resume *resume)
 	struct mount *mount = resume->mount;
 
 	mountstate_resume();
+	resume->has_session =
+		!resume->has_crashed || succession_recover(mount->fs);
 	resume->requests =
-		requests_resume(mountstate->head.fuse_fd, resume->has_crashed);
+		requests_resume(mountstate->head.fuse_fd, resume->has_crashed,
+				resume->has_session ? mount->fs : NULL);
 	saved_changes_resume(resume->has_crashed);
 	if (!inodes_resume(&mount->inodes))
 		return false;
 	stops_attach(&mount->files.stops);
 	resume->lost_changes = deleg_attach(&mount->deleg, resume->has_crashed);
 	restore_descriptions(resume);
-	(void)saved_changes_end_resume();
+	resume->saved_changes = saved_changes_end_resume();
 	take_over(resume);
 	/* Mappings may show old data: nobody knows what the kernel has seen. */
 	mount->invalidate.looks_again = true;
@@ -157,13 +114,22 @@ static void outwait_lease(void)
 
 static void report(const struct resume *resume, unsigned int locked_files)
 {
-	if (resume->has_crashed)
+	const bool is_whole = resume->has_session && resume->lost_files == 0 &&
+			      resume->lost_changes == 0 &&
+			      resume->requests.failed == 0;
+
+	if (resume->has_crashed && is_whole)
+		log_error("the mount's process had died, and was restarted. "
+			  "Nothing is lost; %zu saved changes are sent now",
+			  resume->saved_changes);
+	else if (resume->has_crashed)
 		log_error("the mount's process had died, and was restarted. "
 			  "Lost: the last writes to %u open files, %" PRIu64
 			  " delegated changes, the locks of %u files. %u "
 			  "changes were under way and have failed with EIO",
 			  resume->lost_files, resume->lost_changes,
-			  locked_files, resume->requests.failed);
+			  resume->has_session ? 0 : locked_files,
+			  resume->requests.failed);
 	else if (resume->is_restart)
 		log_error("the new program has failed; release " RAFTFS_VERSION
 			  " goes on, and nothing is lost");
@@ -181,21 +147,12 @@ void resume_finish(struct resume *resume)
 	if (init.size > 0)
 		fuse_session_process_buf(mount->session, &init);
 	deleg_resume(&mount->deleg);
-	report(resume, locks_resume(&mount->locks));
+	report(resume, locks_resume(&mount->locks, resume->has_crashed));
 	files_end_resume(&mount->files);
-	worker_thread_init(&resume->succession, succeed, mount);
-	if (head->session.predecessor != 0)
-		(void)worker_thread_wake(&resume->succession);
-	if (!resume->has_crashed) {
-		leases_reset(&mount->leases);
-		overlay_resume(&mount->overlay);
-	} else if (mount->leases.is_enabled) {
+	if (!resume->has_session)
+		orphans_pin_again(&mount->orphans);
+	overlay_resume(&mount->overlay);
+	if (resume->has_crashed && mount->leases.is_enabled)
 		outwait_lease();
-	}
-}
-
-void resume_stop(struct resume *resume)
-{
-	if (resume->succession.turn != NULL)
-		worker_thread_stop(&resume->succession);
+	leases_reset(&mount->leases);
 }

@@ -14,12 +14,13 @@ struct resume {
 	struct mount *mount;
 	bool is_restart;  /* this process was the watcher */
 	bool has_crashed; /* else the last one has handed over */
-	struct worker_thread succession;
+	bool has_session; /* that of the last process goes on */
 
 	/* For the log. */
 	struct requests_resumed requests;
 	unsigned int lost_files;
 	uint64_t lost_changes;
+	size_t saved_changes;
 };
 
 /* False: the shared state belongs to another process. */
@@ -31,8 +32,5 @@ RFS_MUST_USE bool resume_restore(struct resume *resume);
 
 /* Requests may be served when it returns. */
 void resume_finish(struct resume *resume);
-
-/* At the end of the mount. It does nothing for a zeroed struct. */
-void resume_stop(struct resume *resume);
 
 #endif

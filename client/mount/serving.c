@@ -279,7 +279,6 @@ int serving_run(struct serving *serving)
 	fuse_compat_end_notifications();
 	unmount(mount->session);
 	finish(mount, &serving->ctl, status);
-	resume_stop(&serving->resume);
 	saved_changes_stop();
 	suspend_stop(&mount->suspend);
 	inotify_thread_stop(&serving->notify);

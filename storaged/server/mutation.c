@@ -442,13 +442,14 @@ static bool is_of_hold(const struct command *command)
 	return op_class(command->op) == OP_CLASS_DELEGATION;
 }
 
-/* A hold recalls no other. Nor does the pin of a removed file: a mount that was
- * restarted pins it while its dead process still has the hold (P7). */
+/* A hold recalls no other. Nor does a release, which is also the probe of a
+ * restarted mount (P7), or the pin of a removed file: a restarted mount of
+ * release 0.10 pins it while its dead process still has the hold. */
 static bool needs_recall(struct kv *kv, const struct command *command)
 {
 	struct inode inode;
 
-	return !is_of_hold(command) &&
+	return !is_of_hold(command) && command->op != COMMAND_RELEASE &&
 	       (command->op != COMMAND_OPEN ||
 		inode_load(kv, command->ino, &inode) != RFS_ERR_OK ||
 		inode.nlink > 0);

@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/core/saved_call.h"
 #include "common/err.h"
 #include "common/list.h"
 #include "proto/files.pb-c.h"
@@ -47,6 +48,10 @@ struct call {
 	bool takes_busy; /* BUSY ends it; the caller decides about a retry */
 	uint64_t fence;	 /* a mutation for this session alone; 0: for any */
 	int64_t deadline_ns; /* raw */
+	/* Once in flight it outlasts its deadline, and stays in its session. */
+	bool persists;
+	struct saved_call
+		*saved; /* gets the progress of a mutation; may be NULL */
 
 	/* The outcome. */
 	enum rfs_err err; /* DONE: the result; before: the last answer */
@@ -65,6 +70,7 @@ struct call {
 
 	/* inflight.c */
 	enum call_state state;
+	bool is_probe;
 	bool expired;	    /* its time limit has ended it */
 	int64_t begun_ns;   /* when it was put in flight */
 	uint64_t after_seq; /* it must acknowledge this one; 0: any */

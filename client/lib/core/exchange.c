@@ -25,6 +25,32 @@ void exchange_allow_old(struct call *call, uint32_t stale_ms, uint64_t view)
 		call->request.stale_ms = stale_ms;
 }
 
+bool exchange_changes_tree(const struct call *call)
+{
+	switch (call->request.op) {
+	case OP(CREATE):
+	case OP(MKDIR):
+	case OP(MKNOD):
+	case OP(SYMLINK):
+	case OP(MAKE_UNNAMED):
+	case OP(PUT):
+	case OP(LINK):
+	case OP(UNLINK):
+	case OP(RMDIR):
+	case OP(RENAME):
+	case OP(SETATTR):
+	case OP(SETXATTR):
+	case OP(REMOVEXATTR):
+	case OP(WRITE):
+	case OP(WRITE_RANGES):
+	case OP(FALLOCATE):
+	case OP(COPY):
+		return call->mutation;
+	default:
+		return false;
+	}
+}
+
 /* --- fences --- */
 
 /* Pins change nothing that a lock protects, and must work in the next session.
@@ -163,7 +189,8 @@ static enum call_need answered(const struct inflight *inflight,
 		return CALL_NEEDS_NOTHING;
 	if (call->maybe_done && hides_first_answer(inflight, call))
 		return end_with(call, RFS_ERR_UNKNOWN);
-	if (call->err != RFS_ERR_NO_SESSION || now_ns >= call->deadline_ns)
+	if (call->err != RFS_ERR_NO_SESSION || call->persists ||
+	    now_ns >= call->deadline_ns)
 		return CALL_NEEDS_NOTHING;
 	call->request.session = 0;
 	call->request.seq = 0;

@@ -33,6 +33,9 @@ struct exchange_event {
 	int64_t now_ns;	  /* raw */
 };
 
+/* Is it one change of names, attributes or content? */
+bool exchange_changes_tree(const struct call *call);
+
 /* Bind a mutation to the session of the locks on its file, unless it has a
  * fence. Call this when the program makes the change, before any wait. */
 void exchange_bind(const struct fences *fences, struct call *call);

@@ -17,6 +17,12 @@
 #define NODES_IN_TIME	3 /* so many are asked within a call's time limit */
 #define AVOID_NS	(10 * NS_PER_SEC)
 
+/* Calls that persist leave this room, as for renewals and locks. */
+#define SPARE_CALLS 32u
+#define SPARE_BYTES (1024u * 1024)
+
+#define PROBE_INO 1u /* the root, which nobody pins */
+
 void inflight_init(struct inflight *inflight, size_t node_count, bool remote)
 {
 	CHECK(node_count <= INFLIGHT_NODES_MAX);
@@ -44,10 +50,16 @@ static bool is_unanswered(const struct call *call)
 
 bool inflight_has_room(const struct inflight *inflight, const struct call *call)
 {
-	return inflight->call_count < INFLIGHT_CALLS_MAX &&
+	const size_t calls_max =
+		INFLIGHT_CALLS_MAX - (call->persists ? SPARE_CALLS : 0);
+	const size_t bytes_max =
+		INFLIGHT_BYTES_MAX - (call->persists ? SPARE_BYTES : 0);
+
+	if (call->mutation && inflight->probe_count > 0)
+		return false;
+	return inflight->call_count < calls_max &&
 	       (inflight->call_bytes == 0 ||
-		inflight->call_bytes + call->request.data.len <=
-			INFLIGHT_BYTES_MAX);
+		inflight->call_bytes + call->request.data.len <= bytes_max);
 }
 
 void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns)
@@ -62,11 +74,48 @@ void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns)
 	call->request.id = inflight->next_id++;
 	if (call->request.session == 0)
 		call->request.session = inflight->session.id;
-	if (call->mutation)
-		call->request.seq = inflight->session.next_seq++;
+	if (call->mutation && !call->is_probe)
+		call->request.seq = session_lease_take_seq(&inflight->session);
+	if (call->saved != NULL)
+		saved_call_send(call->saved, call->request.session,
+				call->request.seq);
 	DL_APPEND(inflight->calls, call);
 	inflight->call_count++;
 	inflight->call_bytes += call->request.data.len;
+}
+
+void inflight_add_probe(struct inflight *inflight, struct call *probe,
+			struct saved_call *saved, int64_t now_ns)
+{
+	probe->request.op = DISTRIBUTED_FS__FILE_OP__OP_RELEASE;
+	probe->request.ino = PROBE_INO;
+	probe->request.session = checked_word_get(&saved->session);
+	probe->request.seq = checked_word_get(&saved->seq);
+	probe->saved = saved;
+	probe->deadline_ns = INT64_MAX;
+	probe->is_probe = probe->mutation = probe->maybe_done = true;
+	inflight->probe_count++;
+	inflight_add(inflight, probe, now_ns);
+}
+
+/* Does the cluster keep this answer for every attempt of the call? */
+static bool is_recorded(const DistributedFs__FileReply *reply)
+{
+	return reply != NULL && reply->raft_index != 0 &&
+	       reply->err != RFS_ERR_NO_SESSION && reply->err != RFS_ERR_STALE;
+}
+
+static void save_outcome(const struct call *call, enum rfs_err err)
+{
+	const DistributedFs__FileReply *reply = call->reply;
+
+	if (err == RFS_ERR_OK)
+		saved_call_complete(call->saved,
+				    reply->attr != NULL ? reply->attr->ino : 0);
+	else if (!call->maybe_done || is_recorded(reply))
+		saved_call_reset(call->saved);
+	else
+		saved_call_give_up(call->saved);
 }
 
 /* Done is out of flight: an answer not yet fetched holds up nobody. */
@@ -79,6 +128,9 @@ static void end_call(struct inflight *inflight, struct call *call,
 	    call->request.session == session->id)
 		session->given_up_seq =
 			MAX(session->given_up_seq, call->request.seq);
+	if (call->saved != NULL)
+		save_outcome(call, err);
+	inflight->probe_count -= call->is_probe;
 	DL_DELETE(inflight->calls, call);
 	DL_APPEND(inflight->ended, call);
 	inflight->call_count--;
@@ -113,6 +165,13 @@ bool inflight_expire(struct inflight *inflight, int64_t now_ns)
 	DL_FOREACH_SAFE (inflight->calls, call, next) {
 		if (now_ns < call->deadline_ns)
 			continue;
+		if (call->persists) {
+			call->deadline_ns =
+				now_ns + MAX(call->deadline_ns - call->begun_ns,
+					     NS_PER_SEC);
+			call->begun_ns = now_ns;
+			continue;
+		}
 		half_sent |= call->state == CALL_SENDING;
 		call->maybe_done |= is_unanswered(call);
 		call->expired = true;
@@ -249,6 +308,11 @@ bool inflight_answered(struct inflight *inflight, struct call *call,
 		return false;
 	}
 	inflight->refused_ns = 0;
+	if (call->reply->raft_index > inflight->known_index)
+		inflight->known_index = call->reply->raft_index;
+	if (err == RFS_ERR_OK && call->mutation &&
+	    call->reply->raft_index > inflight->changed_index)
+		inflight->changed_index = call->reply->raft_index;
 	if (call->reply->expired_index != 0)
 		call->maybe_done = false;
 	if (err == RFS_ERR_NO_SESSION &&

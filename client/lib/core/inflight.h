@@ -41,7 +41,12 @@ struct inflight {
 	struct call *sending;
 	size_t call_count;
 	size_t call_bytes;
+	size_t probe_count;
 	uint64_t next_id;
+	/* The highest log index of any answer, and of one to a mutation. They
+	 * may be read without the host's lock. */
+	_Atomic uint64_t known_index;
+	_Atomic uint64_t changed_index;
 
 	size_t node_count;
 	bool remote;	     /* all nodes are dialled at once */
@@ -66,6 +71,13 @@ bool inflight_has_room(const struct inflight *inflight,
 
 /* There must be room. A mutation needs a session, and takes its next seq. */
 void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns);
+
+/* Makes a new call ask for the outcome of a dead process's change, which is
+ * IN_FLIGHT. The probe has that change's seq, and always fails by itself. So it
+ * gets the first answer, or it uses the seq up. Mutations find no room until
+ * all probes have ended, because they would acknowledge those answers. */
+void inflight_add_probe(struct inflight *inflight, struct call *probe,
+			struct saved_call *saved, int64_t now_ns);
 
 /* A call that is DONE, each once; NULL: none. The host takes them all before it
  * lets the owner of a call see it. */

@@ -16,6 +16,45 @@ void session_lease_init(struct session_lease *lease)
 					.life_ns = LIFE_DEFAULT_NS};
 }
 
+uint64_t session_lease_take_seq(struct session_lease *lease)
+{
+	if (lease->saved != NULL)
+		checked_word_set(&lease->saved->next_seq, lease->next_seq + 1);
+	return lease->next_seq++;
+}
+
+/* The seq comes last: a new session may go on from that of the old one. */
+void session_lease_save(const struct session_lease *lease)
+{
+	struct saved_session *saved = lease->saved;
+
+	if (saved == NULL)
+		return;
+	checked_word_set(&saved->life_ms,
+			 (uint64_t)(lease->life_ns / NS_PER_MS));
+	checked_word_set(&saved->keeps_files, lease->keeps_files);
+	checked_word_set(&saved->id, lease->latest_id);
+	checked_word_set(&saved->next_seq, lease->next_seq);
+}
+
+bool session_lease_recover(struct session_lease *lease)
+{
+	const uint64_t id = checked_word_get(&lease->saved->id);
+	const uint64_t next_seq = checked_word_get(&lease->saved->next_seq);
+	const uint64_t life_ms = checked_word_get(&lease->saved->life_ms);
+	const uint64_t keeps_files =
+		checked_word_get(&lease->saved->keeps_files);
+
+	if ((id | next_seq | life_ms | keeps_files) == CHECKED_WORD_DAMAGED)
+		return false;
+	lease->id = lease->latest_id = id;
+	lease->next_seq = next_seq;
+	lease->life_ns = (int64_t)life_ms * NS_PER_MS;
+	lease->keeps_files = keeps_files != 0;
+	lease->renewed_boot_ns = -lease->life_ns;
+	return true;
+}
+
 /* The lease counts from before the request: the cluster's begins later. */
 void session_lease_ask(struct call *call, uint64_t session, int64_t boot_ns)
 {
@@ -31,12 +70,14 @@ static void adopt(struct session_lease *lease, const struct call *call)
 	const int64_t life_ns =
 		(int64_t)call->reply->session_timeout_ms * NS_PER_MS;
 
-	lease->id = call->reply->session;
+	lease->id = lease->latest_id = call->reply->session;
+	lease->keeps_files = call->reply->keeps_files;
 	lease->next_seq = 1;
 	lease->given_up_seq = 0;
 	lease->life_ns =
 		life_ns > 0 ? MAX(life_ns, LIFE_MIN_NS) : LIFE_DEFAULT_NS;
 	lease->renewed_boot_ns = call->asked_boot_ns;
+	session_lease_save(lease);
 }
 
 void session_lease_granted(struct session_lease *lease, const struct call *call)

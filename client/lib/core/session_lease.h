@@ -29,14 +29,28 @@ struct saved_session {
 };
 
 struct session_lease {
-	uint64_t id; /* 0: none */
+	uint64_t id;	    /* 0: none */
+	uint64_t latest_id; /* it stays when the session has ended */
 	uint64_t next_seq;
 	uint64_t given_up_seq;	 /* the highest that may still take effect */
 	_Atomic int64_t life_ns; /* may be read without the host's lock */
 	int64_t renewed_boot_ns;
+	_Atomic bool keeps_files;    /* may be read without the lock too */
+	struct saved_session *saved; /* NULL: there is no copy */
 };
 
 void session_lease_init(struct session_lease *lease);
+
+/* The seq of a new mutation. The copy has it before this returns. */
+uint64_t session_lease_take_seq(struct session_lease *lease);
+
+/* Writes the whole copy. */
+void session_lease_save(const struct session_lease *lease);
+
+/* Continues from the copy of a process that died. The lease counts as over
+ * until the next renewal. False: the copy is damaged, and there is no session.
+ */
+bool session_lease_recover(struct session_lease *lease);
 
 /* Make a new call renew this session, or open one if `session` is 0. */
 void session_lease_ask(struct call *call, uint64_t session, int64_t boot_ns);

@@ -4,6 +4,7 @@
 #include <stdatomic.h>
 
 #include "client/lib/asker.h"
+#include "client/lib/core/exchange.h"
 #include "client/lib/session.h"
 #include "client/mount/base/caller.h"
 #include "common/os/clock.h"
@@ -42,37 +43,24 @@ void hard_end(void)
 		raftfs_set_timeout(hard.fs, hard.timeout_ns);
 }
 
-bool hard_is_on(void)
-{
-	return hard.fs != NULL && hard.until_raw_ns == 0;
-}
-
 void hard_mark_own_calls(bool are_own)
 {
 	has_own_calls = are_own;
 }
 
-/* Other changes may carry what living programs have written, or belong to the
- * whole mount. Such a change may also be what waits for a new session. */
+/* Other changes belong to the whole mount. Cached data stays when its call is
+ * given up. */
 static bool concerns_only_caller(const struct call *call)
 {
-	if (call == NULL || has_own_calls)
+	if (call == NULL || has_own_calls || exchange_changes_tree(call))
 		return true;
 	switch (call->request.op) {
-	case OP(CREATE):
-	case OP(MKDIR):
-	case OP(MKNOD):
-	case OP(SYMLINK):
-	case OP(LINK):
-	case OP(UNLINK):
-	case OP(RMDIR):
-	case OP(RENAME):
+	case OP(WRITE): /* a piece of a large append */
 	case OP(HOLD):
 	case OP(HOLD_LEASED):
 	case OP(HOLD_NUMBERS):
 	case OP(HOLD_FILE):
 		return true;
-	case OP(OPEN_SESSION):
 	case OP(LOCKS):
 		return false;
 	default:

@@ -2,7 +2,7 @@
  *
  * Such a wait still ends in two cases. The option timeout counts again once the
  * mount ends, so that a signal or a forced unmount ends the process. And a
- * killed program stops waiting, unless that would lose data of its file.
+ * killed program stops waiting; its cached data stays.
  *
  * FUSE_INTERRUPT cannot serve for the latter: Linux sends it once, for any
  * signal, and programs do not expect EINTR from stat(2) or fsync(2). So the
@@ -29,9 +29,6 @@ void hard_start(struct raftfs *fs, hard_has_ended *has_ended, void *ctx);
 /* No more requests are served: the time limit counts again, from now on, and
  * has_ended() is no longer asked. */
 void hard_end(void);
-
-/* Do calls that begin now wait without a limit? */
-bool hard_is_on(void);
 
 /* Should this thread stop its wait? `call` is the one that would fail, or NULL
  * if only the caller's request would. This is slow, so ask only after a wait.

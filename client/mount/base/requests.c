@@ -12,6 +12,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "client/lib/succession.h"
 #include "client/mount/base/mountstate.h"
 #include "common/check.h"
 #include "common/list.h"
@@ -110,7 +111,7 @@ static bool truncates(const struct mountstate_request *record)
 }
 
 /* A lock that is taken or released twice is the same lock. */
-static bool is_repeatable(const struct mountstate_request *record)
+static bool changes_nothing(const struct mountstate_request *record)
 {
 	const struct fuse_in_header head = head_of(record);
 
@@ -261,7 +262,7 @@ static bool is_distrusted(const struct mountstate_request *record)
 	const struct fuse_in_header head = head_of(record);
 
 	return head.pid != 0 && (pid_t)head.pid == requests.distrusted_thread &&
-	       has_reply(head.opcode) && !is_repeatable(record) &&
+	       has_reply(head.opcode) && !changes_nothing(record) &&
 	       tgkill(requests.distrusted_process, (pid_t)head.pid, 0) == 0;
 }
 
@@ -464,11 +465,36 @@ static bool is_unanswered(int fd, const struct mountstate_request *record)
 	       reply_with(fd, head.unique | INTERRUPT_BIT, EAGAIN) != ENOENT;
 }
 
-static bool may_repeat(struct mountstate_request *record, bool has_crashed)
+static bool recover_body(struct request_entry *entry)
 {
-	if (has_crashed && head_of(record).opcode != FUSE_SETLKW)
+	const uint32_t bytes = head_of(record_of(entry)).len;
+	const uint64_t index = checked_word_get(&progress_of(entry)->body);
+
+	if (bytes <= sizeof(record_of(entry)->bytes))
+		return true;
+	if (index >= MOUNTSTATE_BODIES || bytes > MOUNTSTATE_BODY_BYTES)
+		return false;
+	take_body(entry, index);
+	return true;
+}
+
+static bool prepare_repeat(struct mountstate_request *record, bool has_crashed,
+			   struct raftfs *fs)
+{
+	const struct fuse_in_header head = head_of(record);
+
+	if (has_crashed && head.opcode != FUSE_SETLKW)
 		record->crash_count++;
-	return is_repeatable(record) && record->crash_count < CRASHES_MAX;
+	if (record->crash_count >= CRASHES_MAX)
+		return false;
+	if (changes_nothing(record))
+		return true;
+	if (fs == NULL ||
+	    (head.pid != 0 && (pid_t)head.pid == requests.distrusted_thread) ||
+	    !recover_body(entry_of(record)))
+		return false;
+	succession_ask(fs, &progress_of(entry_of(record))->call);
+	return true;
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -487,11 +513,14 @@ static int compare_entries(const struct request_entry *a,
 
 /* Requests are repeated in the kernel's order, so that those which wait for a
  * lock keep theirs. */
-struct requests_resumed requests_resume(int fd, bool has_crashed)
+struct requests_resumed requests_resume(int fd, bool has_crashed,
+					struct raftfs *fs)
 {
 	struct requests_resumed resumed = {.repeated = 0};
 	struct mountstate_request *record;
 
+	free(requests.left_ids);
+	requests.left_count = 0;
 	requests.left_ids =
 		calloc(mountstate->head.used[MOUNTSTATE_REQUEST] + 1,
 		       sizeof(*requests.left_ids));
@@ -504,7 +533,7 @@ struct requests_resumed requests_resume(int fd, bool has_crashed)
 		entry->id = head_of(record).unique;
 		if (is_left)
 			requests.left_ids[requests.left_count++] = entry->id;
-		if (is_left && may_repeat(record, has_crashed)) {
+		if (is_left && prepare_repeat(record, has_crashed, fs)) {
 			DL_APPEND(requests.to_repeat, entry);
 			resumed.repeated++;
 			continue;

@@ -2,9 +2,9 @@
  * and P2, RESTART.md).
  *
  * The kernel hands each request out once, and its program waits until some
- * process replies. So the kernel copies the beginning of each request straight
- * into the shared state. The next process repeats the requests that change
- * nothing, and fails the others with EIO: their outcome is unknown.
+ * process replies. So the kernel copies each request straight into the shared
+ * state, and the next process repeats it. A record of its progress keeps a
+ * change from happening twice.
  *
  * Thread-safe.
  */
@@ -69,8 +69,12 @@ struct requests_resumed {
 	unsigned int failed;
 };
 
-/* Deals with the requests that the last process has left. */
-struct requests_resumed requests_resume(int fd, bool has_crashed);
+/* Deals with the requests that the last process has left. fs goes on in that
+ * process's session, and is asked for the outcomes of changes. NULL: it does
+ * not, and changes fail with EIO. */
+struct raftfs;
+struct requests_resumed requests_resume(int fd, bool has_crashed,
+					struct raftfs *fs);
 
 /* After that: did the kernel get no reply to this request from that process? */
 bool requests_was_unanswered(uint64_t id);

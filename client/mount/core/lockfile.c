@@ -819,10 +819,35 @@ enum lockfile_need lockfile_step(struct lockfile *file, int64_t now_ns)
 
 /* --- between rounds --- */
 
-void lockfile_hand_over(struct lockfile *file)
+bool lockfile_call_changes(const struct lockfile *file)
 {
-	CHECK(file->plan_count == 0);
-	doubt_tickets(file);
+	const enum lockcall_op op = file->call.op;
+
+	return file->need == LOCKFILE_NEEDS_CALL && op != LOCKCALL_OPEN &&
+	       op != LOCKCALL_CONFIRM && op != LOCKCALL_TEST &&
+	       op != LOCKCALL_POLL && op != LOCKCALL_READ_MAGIC;
+}
+
+const struct lockfile *lockfile_successor(const struct lockfile *file,
+					  struct lockfile *copy)
+{
+	const bool is_changing = lockfile_call_changes(file);
+
+	if (!is_changing && first_queued(file) == NULL)
+		return file;
+	copy->ino = file->ino;
+	copy->session = file->session;
+	copy->mode = LOCKFILE_CLUSTER;
+	copy->unwritten = file->unwritten;
+	copy->requests = file->requests;
+	for (size_t i = 0; i < file->table.count; i++)
+		CHECK(locktable_take(&copy->table, &file->table.locks[i]) ==
+		      RFS_ERR_OK);
+	doubt_tickets(copy);
+	if (is_changing && file->mode == LOCKFILE_CLUSTER &&
+	    file->request != NULL && file->request->op == LOCKFILE_TAKE)
+		doubt_about(copy, &file->request->lock);
+	return copy;
 }
 
 /* The cluster may have requests whose tickets are forgotten. A delegation may

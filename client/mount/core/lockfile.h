@@ -130,9 +130,15 @@ void lockfile_init(struct lockfile *file, uint64_t ino);
 /* The host removes the fence. */
 void lockfile_fini(struct lockfile *file);
 
-/* Between rounds, before another process takes the table over: the table then
- * has no more than the cluster, whichever waiting requests that has granted. */
-void lockfile_hand_over(struct lockfile *file);
+/* Is a call due that may change locks in the cluster? Save the state first. */
+bool lockfile_call_changes(const struct lockfile *file);
+
+/* At any moment, the state that another process may go on from. It claims no
+ * more than the cluster has, whatever becomes of waiting requests and of the
+ * call under way. Returns the file, or *copy after filling it. The caller
+ * zeroes *copy before, and calls lockfile_fini() for it. */
+const struct lockfile *lockfile_successor(const struct lockfile *file,
+					  struct lockfile *copy);
 
 /* In that process, when table, session, mode and `unwritten` are set. The host
  * sets the fence, and makes a round soon. */

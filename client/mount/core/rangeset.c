@@ -257,10 +257,3 @@ void rangeset_batch_fini(struct rangeset_batch *batch)
 	free(batch->data);
 	*batch = (struct rangeset_batch){.data = NULL};
 }
-
-void rangeset_drop(struct rangeset *set, size_t index)
-{
-	set->bytes -= set->list[index].bytes;
-	free(set->list[index].data);
-	replace(set, index, index + 1, 0);
-}

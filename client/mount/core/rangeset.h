@@ -77,7 +77,4 @@ RFS_MUST_USE enum rfs_err rangeset_take(struct rangeset *set, size_t index,
 					struct rangeset_batch *batch);
 void rangeset_batch_fini(struct rangeset_batch *batch);
 
-/* Remove the range at this index. */
-void rangeset_drop(struct rangeset *set, size_t index);
-
 #endif

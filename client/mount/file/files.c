@@ -3,6 +3,7 @@
 
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "client/mount/base/opens.h"
 #include "common/check.h"
@@ -10,8 +11,9 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-#define LAST_TRY_NS (10 * NS_PER_MS) /* when another file had no answer */
-#define SEARCH_MAX  256u	     /* files; with more, a lookup is cheaper */
+#define LAST_TRY_NS    (10 * NS_PER_MS) /* when another file had no answer */
+#define MEMORY_LOOK_US 1000u
+#define SEARCH_MAX     256u /* files; with more, a lookup is cheaper */
 
 static flush_run write_back;
 
@@ -68,15 +70,15 @@ static void on_lost(void *ctx, uint64_t ino, enum rfs_err err)
 		log_warn("inode %llu: data could not be written back: %s: %s",
 			 (unsigned long long)ino, rfs_err_text(err),
 			 raftfs_reason());
-	file->loss_count++;
 	stops_add(file->stops, &loss);
 }
 
 /* --- the table --- */
 
-static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino)
+static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino,
+			struct mountstate_file *saved)
 {
-	struct file *file = calloc(1, sizeof(*file));
+	struct file *file = saved != NULL ? calloc(1, sizeof(*file)) : NULL;
 
 	if (file == NULL)
 		return NULL;
@@ -88,7 +90,7 @@ static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino)
 	file->flush.kind = FLUSH_DATA;
 	file->flush.key = ino;
 	pthread_mutex_init(&file->lock, NULL);
-	write_cache_init(&file->cache, fs, ino);
+	write_cache_init(&file->cache, fs, ino, saved);
 	file->cache.lost = on_lost;
 	file->cache.lost_ctx = file;
 	file->stops = &files->stops;
@@ -108,9 +110,14 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 	pthread_mutex_lock(&files->lock);
 	struct file *file = table_find(&files->by_ino, ino);
 
-	if (file == NULL && (file = add(files, fs, ino)) != NULL)
-		(void)write_cache_attach(&file->cache,
-					 mountstate_take(MOUNTSTATE_FILE));
+	if (file == NULL) {
+		struct mountstate_file *saved =
+			mountstate_take(MOUNTSTATE_FILE);
+
+		file = add(files, fs, ino, saved);
+		if (file == NULL)
+			mountstate_give(MOUNTSTATE_FILE, saved);
+	}
 	if (file != NULL && file->opens++ == 0)
 		file->cache.seen_index = seen_index;
 	handle->number = ++files->handles_made;
@@ -137,7 +144,8 @@ static void destroy(struct raftfs *fs, struct file *file)
 /* Under files->lock: out of the table when nobody has it any more. */
 static bool take_out_if_unused(struct files *files, struct file *file)
 {
-	if (file->opens > 0 || file->users > 0)
+	if (file->opens > 0 || file->users > 0 ||
+	    write_cache_since(&file->cache) != 0)
 		return false;
 	table_remove(&files->by_ino, file);
 	files->count--;
@@ -146,13 +154,29 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 	return true;
 }
 
+static enum rfs_err note_left(struct files *files, enum rfs_err err)
+{
+	files->left_count += err == RFS_ERR_TIMEDOUT;
+	return err;
+}
+
+bool files_have_left_writes(const struct files *files)
+{
+	return files->left_committed < files->left_count;
+}
+
 /* The write of what waits comes before the file leaves the table: a look from
- * another thread must find it or its result. */
+ * another thread must find it or its result. In an outage, it is left to the
+ * write-back. */
 void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	(void)write_cache_drain(&file->cache);
+	if (write_cache_since(&file->cache) != 0)
+		(void)note_left(files,
+				files_have_left_writes(files)
+					? RFS_ERR_TIMEDOUT
+					: write_cache_drain(&file->cache));
 	pthread_mutex_lock(&files->lock);
 	CHECK(file->opens > 0);
 	file->opens--;
@@ -234,6 +258,15 @@ static void queue_flush(struct files *files, struct file *file)
 	flush_queue_add(&files->flushes, &file->flush, due_raw_ns(file));
 }
 
+/* NULL is allowed. */
+static void put_back(struct files *files, struct file *file)
+{
+	if (file == NULL)
+		return;
+	queue_flush(files, file);
+	unuse(files, file);
+}
+
 /* NULL: the file is closed, or a program has flushed it and written again. */
 static struct file *use_if_due(struct files *files, uint64_t ino)
 {
@@ -241,60 +274,130 @@ static struct file *use_if_due(struct files *files, uint64_t ino)
 
 	if (file == NULL || due_raw_ns(file) <= clock_raw_ns())
 		return file;
-	queue_flush(files, file);
-	unuse(files, file);
+	put_back(files, file);
 	return NULL;
 }
 
-/* All are sent before the first answer is waited for. */
+/* All are sent before the first answer is waited for. After one has had to
+ * wait, the others get their turn first. */
 static void write_back(void *ctx, const uint64_t *inos, size_t count)
 {
 	struct files *files = ctx;
 	struct file *due[FLUSH_QUEUE_ROUND_MAX];
+	struct file *slow = NULL;
 
-	for (size_t i = 0; i < count; i++)
-		if ((due[i] = use_if_due(files, inos[i])) != NULL)
-			write_cache_push(&due[i]->cache);
 	for (size_t i = 0; i < count; i++) {
-		if (due[i] == NULL)
-			continue;
-		write_cache_settle(&due[i]->cache);
-		queue_flush(files, due[i]);
-		unuse(files, due[i]);
+		due[i] = use_if_due(files, inos[i]);
+		if (due[i] != NULL && slow == NULL &&
+		    !write_cache_push(&due[i]->cache))
+			slow = due[i];
 	}
+	if (slow != NULL)
+		(void)write_cache_settle(&slow->cache, CHANNEL_ASK_NS);
+	for (size_t i = 0; i < count; i++) {
+		if (due[i] != NULL && slow == NULL &&
+		    write_cache_settle(&due[i]->cache, CHANNEL_ASK_NS) !=
+			    RFS_ERR_OK)
+			slow = due[i];
+		if (due[i] != slow)
+			put_back(files, due[i]);
+	}
+	put_back(files, slow);
+}
+
+/* Commits the data of all files but open records, and ends none of those. */
+static enum rfs_err commit_complete(struct files *files, struct raftfs *fs)
+{
+	enum rfs_err err = RFS_ERR_OK;
+	uint64_t *inos;
+	const size_t count = files_list(files, &inos);
+
+	for (size_t i = 0; i < 2 * count && err == RFS_ERR_OK; i++) {
+		struct file *file = use(files, inos[i % count]);
+
+		if (file == NULL)
+			continue;
+		if (i >= count || !write_cache_push(&file->cache))
+			err = write_cache_settle(&file->cache,
+						 session_limit_ns(fs));
+		unuse(files, file);
+	}
+	free(inos);
+	return note_left(files, err);
+}
+
+/* The memory may be that of the outbox, or of records that end by their time.
+ */
+static enum rfs_err await_memory(struct files *files, struct raftfs *fs)
+{
+	while (!saved_changes_have_room()) {
+		const enum rfs_err err = commit_complete(files, fs);
+
+		if (err != RFS_ERR_OK)
+			return err;
+		usleep(MEMORY_LOOK_US);
+	}
+	return RFS_ERR_OK;
+}
+
+enum rfs_err files_make_room(struct files *files, struct handle *handle,
+			     uint64_t bytes, struct write_cache_write *write)
+{
+	struct headroom *headroom = &handle->file->headroom;
+	const struct write_cache *cache = &handle->file->cache;
+	enum headroom_verdict verdict =
+		headroom_judge(headroom, cache, bytes, &write->room_bytes);
+
+	if (verdict == HEADROOM_COMMIT)
+		verdict = commit_complete(files, cache->fs) == RFS_ERR_OK
+				  ? headroom_judge(headroom, cache, bytes,
+						   &write->room_bytes)
+				  : HEADROOM_NO_ANSWER;
+	if (verdict == HEADROOM_NO_ANSWER && !write->is_mapped)
+		return RFS_ERR_TIMEDOUT;
+	if (write->through)
+		write->room_bytes = 0; /* no part of a durable write waits */
+	write->through |=
+		verdict == HEADROOM_THROUGH || verdict == HEADROOM_COMMIT;
+	return await_memory(files, cache->fs);
 }
 
 enum rfs_err files_write(struct files *files, struct handle *handle,
 			 pid_t process, const struct write_cache_write *write)
 {
 	struct file *file = handle->file;
+	const uint64_t loss_count = file->cache.loss_count;
 
 	begin_write(file, process);
 	const enum rfs_err err = write_cache_write(&file->cache, write);
 
 	file->writers.busy--;
+	if (err == RFS_ERR_OK && write->through &&
+	    write_cache_since(&file->cache) == 0)
+		headroom_succeeded(&file->headroom, loss_count);
 	if (!file->flush.is_queued)
 		queue_flush(files, file);
-	return err;
+	return note_left(files, err);
 }
 
-enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
-			 bool *wrote)
+enum rfs_err files_drain(struct files *files, uint64_t ino)
 {
 	struct file *file = use(files, ino);
-	enum rfs_err err = RFS_ERR_OK;
 
-	(void)fs;
-	*wrote = false;
 	if (file == NULL)
 		return RFS_ERR_OK;
-	*wrote = write_cache_since(&file->cache) != 0;
-	if (*wrote)
-		err = write_cache_drain(&file->cache);
-	if (err != RFS_ERR_OK)
-		queue_flush(files, file);
+	const enum rfs_err err = write_cache_since(&file->cache) != 0
+					 ? write_cache_drain(&file->cache)
+					 : RFS_ERR_OK;
+
 	unuse(files, file);
-	return err;
+	return note_left(files, err);
+}
+
+enum rfs_err files_show(struct files *files, uint64_t ino)
+{
+	return files_drain(files, ino) == RFS_ERR_TIMEDOUT ? RFS_ERR_TIMEDOUT
+							   : RFS_ERR_OK;
 }
 
 void files_announce(struct files *files, uint64_t ino, pid_t thread)
@@ -363,7 +466,8 @@ bool files_view(struct files *files, uint64_t ino,
 
 	if (file == NULL)
 		return false;
-	if (!file->cache.sends_stamps) /* opened again under the delegation */
+	if (!file->cache.queue
+		     .sends_stamps) /* opened again under the delegation */
 		write_cache_send_stamps(&file->cache);
 	const bool shows = write_cache_view(&file->cache, view);
 
@@ -395,8 +499,6 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 		return RFS_ERR_OK;
 	if (write_cache_since(&file->cache) != 0)
 		err = write_cache_set(&file->cache, set, attr, done);
-	if (err != RFS_ERR_OK)
-		queue_flush(files, file);
 	unuse(files, file);
 	return err;
 }
@@ -414,13 +516,7 @@ bool files_set_late(struct files *files, uint64_t ino,
 	return waits;
 }
 
-static bool is_no_answer(enum rfs_err err)
-{
-	return err == RFS_ERR_UNKNOWN || err == RFS_ERR_TIMEDOUT ||
-	       err == RFS_ERR_CLOSED || err == RFS_ERR_NO_QUORUM;
-}
-
-/* ending: try every file, also after one had no answer. */
+/* ending: after one file had no answer, the data of all is given up. */
 static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 {
 	uint64_t *inos;
@@ -437,14 +533,13 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 
 		if (file == NULL)
 			continue;
-		const enum rfs_err err = write_cache_drain(&file->cache);
-
-		if (err != RFS_ERR_OK)
-			queue_flush(files, file);
-		if (is_no_answer(err))
+		if (answered && write_cache_since(&file->cache) != 0 &&
+		    write_cache_drain(&file->cache) == RFS_ERR_TIMEDOUT)
 			answered = false;
-		if (!answered && ending)
+		if (!answered && ending) {
 			raftfs_set_timeout(file->cache.fs, LAST_TRY_NS);
+			write_cache_abandon(&file->cache);
+		}
 		unuse(files, file);
 	}
 	free(inos);
@@ -456,6 +551,18 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 bool files_commit(struct files *files, unsigned int *lost)
 {
 	return drain_each(files, false, lost);
+}
+
+bool files_commit_left(struct files *files)
+{
+	const uint64_t left_count = files->left_count;
+
+	if (!files_have_left_writes(files))
+		return true;
+	if (!files_commit(files, NULL))
+		return false;
+	files->left_committed = left_count;
+	return true;
 }
 
 unsigned int files_drain_all(struct files *files)
@@ -471,13 +578,66 @@ unsigned int files_drain_all(struct files *files)
 	return lost;
 }
 
+/* --- a new session. These use no file, because its end may need a session. ---
+ */
+
+static bool is_dirty(struct files *files, uint64_t ino)
+{
+	pthread_mutex_lock(&files->lock);
+	struct file *file = table_find(&files->by_ino, ino);
+	const bool has_data =
+		file != NULL && write_cache_since(&file->cache) != 0;
+
+	pthread_mutex_unlock(&files->lock);
+	return has_data;
+}
+
+/* A file that the cluster lacks is still in the outbox, or refuses its data. */
+static enum rfs_err fence_if_overtaken(struct files *files, struct raftfs *fs,
+				       uint64_t ino, uint64_t last_index)
+{
+	uint64_t version;
+	const enum rfs_err err = session_version(fs, ino, &version);
+
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_NOENT || err == RFS_ERR_STALE ? RFS_ERR_OK
+								    : err;
+	pthread_mutex_lock(&files->lock);
+	struct file *file = table_find(&files->by_ino, ino);
+
+	if (file != NULL)
+		write_cache_fence_overtaken(&file->cache, version, last_index);
+	pthread_mutex_unlock(&files->lock);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err files_fence_overtaken(void *ctx, struct raftfs *fs)
+{
+	struct files *files = ctx;
+	uint64_t last_index = 0;
+	uint64_t *inos;
+	const size_t count = files_list(files, &inos);
+	enum rfs_err err = inos != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
+
+	for (size_t i = 0; i < count && err == RFS_ERR_OK; i++) {
+		if (!is_dirty(files, inos[i]))
+			continue;
+		if (last_index == 0)
+			err = session_last_index(fs, &last_index);
+		if (err == RFS_ERR_OK)
+			err = fence_if_overtaken(files, fs, inos[i],
+						 last_index);
+	}
+	free(inos);
+	return err;
+}
+
 /* --- keeping what has no name any more --- */
 
 static void note_pinned(struct file *file, bool pinned)
 {
 	file->pinned = pinned;
-	if (file->cache.saved != NULL)
-		file->cache.saved->is_pinned = pinned;
+	file->cache.saved->is_pinned = pinned;
 }
 
 enum rfs_err files_pin(struct files *files, struct raftfs *fs, uint64_t ino)
@@ -587,19 +747,19 @@ bool files_have_open_record(struct files *files)
 	return found;
 }
 
-unsigned int files_resume(struct files *files, struct raftfs *fs,
-			  bool keeps_pins)
+unsigned int files_resume(struct files *files, struct raftfs *fs)
 {
 	struct mountstate_file *record;
 	unsigned int lost_count = 0;
 
 	mountstate_for_each (MOUNTSTATE_FILE, record) {
-		struct file *file = add(files, fs, record->ino);
+		struct file *file = add(files, fs, record->ino, record);
 
 		CHECK(file != NULL);
 		file->users = 1;
-		lost_count += write_cache_attach(&file->cache, record);
-		note_pinned(file, keeps_pins && record->is_pinned);
+		lost_count += !write_cache_resume(&file->cache);
+		files->left_count += record->is_dirty;
+		file->pinned = record->is_pinned;
 	}
 	return lost_count;
 }
@@ -614,9 +774,10 @@ void files_end_resume(struct files *files)
 		pthread_mutex_lock(&files->lock);
 		struct file *file = table_find(&files->by_ino, inos[i]);
 
+		/* The end of a file may wait for the cluster. */
+		flush_queue_add(&files->flushes, &file->flush, 0);
+		file->users--;
 		pthread_mutex_unlock(&files->lock);
-		queue_flush(files, file);
-		unuse(files, file);
 	}
 	free(inos);
 }

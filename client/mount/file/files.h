@@ -41,7 +41,6 @@ struct file {
 	struct headroom headroom;
 	struct stops *stops;
 	struct file_writers writers;
-	_Atomic uint64_t loss_count;
 	pthread_mutex_t lock; /* the rest */
 	bool pinned;	      /* it has no name any more */
 };
@@ -67,8 +66,8 @@ struct files {
 	uint64_t handles_made; /* under lock */
 
 	struct stops stops;
-	/* How many requests of killed programs have left writes in flight, and
-	 * how many of those a later commit has covered (F33). */
+	/* How often a program has stopped waiting for its data, and how many of
+	 * those a later commit has covered (F33). */
 	_Atomic uint64_t left_count, left_committed;
 	struct flush_queue flushes; /* of the whole mount */
 
@@ -89,31 +88,49 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 			  uint64_t seen_index);
 
 /* One description less. After the last: what waits is written, the pin is given
- * back, the file is gone. */
+ * back, the file is gone. After a time-out it stays until it is clean. */
 void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 
 /* The same by a handle of opens.h, which ends too. */
 void files_close_handle(struct files *files, uint64_t number);
 
-/* Takes the open inodes over from the shared state. The caller opens their
- * descriptions, and then calls files_end_resume(). keeps_pins: the session
- * goes on. Returns in how many files data is lost. */
-unsigned int files_resume(struct files *files, struct raftfs *fs,
-			  bool keeps_pins);
+/* Takes the inodes and their data over from the shared state. The caller opens
+ * their descriptions, and then calls files_end_resume(). Returns in how many
+ * files data is lost. */
+unsigned int files_resume(struct files *files, struct raftfs *fs);
 void files_end_resume(struct files *files);
 
 /* May the kernel have more of an append to any file? */
 bool files_have_open_record(struct files *files);
+
+/* Before so many bytes are added to the file: commits cached data if memory or
+ * room is short, and sets write->through if this write must not wait. TIMEDOUT.
+ */
+RFS_MUST_USE enum rfs_err files_make_room(struct files *files,
+					  struct handle *handle, uint64_t bytes,
+					  struct write_cache_write *write);
 
 /* As write_cache_write(); what waits is written back after FILES_DELAY_NS. */
 RFS_MUST_USE enum rfs_err files_write(struct files *files,
 				      struct handle *handle, pid_t process,
 				      const struct write_cache_write *write);
 
-/* If ino is open here, write what waits in it. *wrote: there was something.
- * Returns a failure that came to light; each description is told as well. */
-enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino,
-			 bool *wrote);
+/* write_cache_drain(), if ino is open. */
+RFS_MUST_USE enum rfs_err files_drain(struct files *files, uint64_t ino);
+
+/* The same before a look at the cluster, which a loss does not concern.
+ * TIMEDOUT: the cluster's state lacks data, so no program may see it. */
+RFS_MUST_USE enum rfs_err files_show(struct files *files, uint64_t ino);
+
+/* Has a program gone on although its data was not committed, after a time-out,
+ * a kill, or a crash of the mount? */
+bool files_have_left_writes(const struct files *files);
+
+/* Commits such data. False: it still waits. */
+RFS_MUST_USE bool files_commit_left(struct files *files);
+
+/* raftfs.before_session, with the files as ctx (Q9). */
+enum rfs_err files_fence_overtaken(void *ctx, struct raftfs *fs);
 
 /* False: all that was written to ino through this mount is in the cluster. */
 bool files_is_open(struct files *files, uint64_t ino);

@@ -3,49 +3,64 @@
 
 #include <stdatomic.h>
 
+#include "client/lib/core/lockcall.h"
 #include "client/lib/session.h"
 #include "common/os/clock.h"
 
-#define SHARES	   8u /* one file takes this part of the room between questions */
+#define SHARES	   8u /* one mount takes this part of the room */
 #define ROOM_AMPLE (UINT64_C(1) << 40)
 
-/* A node of an earlier version does not know the question. */
-static uint64_t ask_room_bytes(struct raftfs *fs, uint64_t ino)
+/* A node of an earlier version does not know the question. False: no node has
+ * answered. */
+static bool ask_room(const struct write_cache *cache, uint64_t *room_bytes)
 {
-	uint64_t bytes = ROOM_AMPLE;
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_ROOM);
-	call.request.ino = ino;
-	if (session_run(fs, &call) == RFS_ERR_OK &&
-	    call.reply->free_bytes < bytes)
-		bytes = call.reply->free_bytes;
+	call.request.ino = cache->ino;
+	const enum rfs_err err = session_run(cache->fs, &call);
+
+	*room_bytes = ROOM_AMPLE;
+	if (err == RFS_ERR_OK && call.reply->free_bytes < ROOM_AMPLE)
+		*room_bytes = call.reply->free_bytes;
 	call_fini(&call);
-	return bytes;
+	return !lockcall_is_outage(err);
 }
 
-bool headroom_lets_wait(struct headroom *headroom, struct raftfs *fs,
-			uint64_t ino, size_t bytes, uint64_t failures,
-			uint64_t *room_bytes)
+/* The node's answer lacks the data that was uncommitted at the question. The
+ * mount does not know which files share a quota, so all of them count. */
+enum headroom_verdict headroom_judge(struct headroom *headroom,
+				     const struct write_cache *cache,
+				     uint64_t bytes, uint64_t *room_bytes)
 {
-	const bool failing = failures != headroom->failures_overcome;
+	const bool is_failing = cache->loss_count != headroom->losses_overcome;
+	const struct write_cache_totals totals = write_cache_totals();
+	const uint64_t held_bytes = totals.taken_bytes - totals.ended_bytes;
 
-	if (!failing && clock_raw_ns() < headroom->until_raw_ns &&
-	    atomic_fetch_sub(&headroom->share_bytes, (int64_t)bytes) >=
-		    (int64_t)bytes)
-		return true;
-	*room_bytes = ask_room_bytes(fs, ino);
-	if (failing || *room_bytes < HEADROOM_MARGIN_BYTES) {
-		headroom->until_raw_ns = 0;
-		return false;
-	}
-	headroom->share_bytes =
-		(int64_t)((*room_bytes - HEADROOM_MARGIN_BYTES) / SHARES);
+	if (!is_failing && clock_raw_ns() < headroom->until_raw_ns &&
+	    totals.taken_bytes + bytes <= headroom->taken_bytes_max)
+		return HEADROOM_CACHE;
+	if (!ask_room(cache, room_bytes))
+		return HEADROOM_NO_ANSWER;
+	const uint64_t share_bytes =
+		is_failing || *room_bytes < HEADROOM_MARGIN_BYTES
+			? 0
+			: (*room_bytes - HEADROOM_MARGIN_BYTES) / SHARES;
+
+	headroom->taken_bytes_max = totals.ended_bytes + share_bytes;
 	headroom->until_raw_ns = clock_raw_ns() + HEADROOM_VALID_NS;
-	return true;
+	if (held_bytes + bytes <= share_bytes)
+		return HEADROOM_CACHE;
+	/* A write that does not wait must leave room for those that do. */
+	const bool may_displace =
+		*room_bytes < held_bytes + bytes + HEADROOM_MARGIN_BYTES / 2;
+
+	return held_bytes > 0 && (bytes <= share_bytes || may_displace)
+		       ? HEADROOM_COMMIT
+		       : HEADROOM_THROUGH;
 }
 
-void headroom_succeeded(struct headroom *headroom, uint64_t failures)
+void headroom_succeeded(struct headroom *headroom, uint64_t loss_count)
 {
-	headroom->failures_overcome = failures;
+	headroom->losses_overcome = loss_count;
 }

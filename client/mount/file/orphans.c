@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "client/lib/session.h"
 #include "client/mount/lock/locks.h"
 #include "common/os/log.h"
 
@@ -116,6 +117,13 @@ enum rfs_err orphans_start(struct orphans *orphans, struct files *files,
 	orphans->fs = fs;
 	orphans->inodes = inodes;
 	return raftfs_keep_files(fs, &keeper);
+}
+
+/* Without a session so far, the keeper thread does it. */
+void orphans_pin_again(struct orphans *orphans)
+{
+	if (orphans->fs != NULL && session_in_use(orphans->fs) != 0)
+		reopened(orphans);
 }
 
 enum rfs_err orphans_keep(struct orphans *orphans,

@@ -36,6 +36,10 @@ RFS_MUST_USE enum rfs_err orphans_start(struct orphans *orphans,
 					struct inodes *inodes,
 					struct raftfs *fs);
 
+/* The last process has left no session: pin its removed files in the new one.
+ */
+void orphans_pin_again(struct orphans *orphans);
+
 /* The inode is in the table of open files, and *attr was read after it was
  * entered there: see to it that it stays. STALE: it is gone. */
 RFS_MUST_USE enum rfs_err orphans_keep(struct orphans *orphans,

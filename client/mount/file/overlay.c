@@ -19,11 +19,12 @@ static enum rfs_err send_return(struct overlay *overlay,
 	struct writer w;
 	struct call call;
 
+	if (!files_commit_left(overlay->files))
+		return RFS_ERR_TIMEDOUT;
 	writer_init(&w, runs, sizeof(runs));
 	for (size_t i = 0; i < next->count; i++) {
-		/* The writer's fsync reports a failure. */
-		(void)files_drain(overlay->files, overlay->fs, next->inos[i],
-				  &(bool){0});
+		if (files_show(overlay->files, next->inos[i]) != RFS_ERR_OK)
+			return RFS_ERR_TIMEDOUT;
 		writer_u64le(&w, next->inos[i]);
 		writer_u64le(&w, next->inos[i]);
 	}

@@ -53,8 +53,9 @@ struct locks_entry {
 	bool taken;			   /* a thread works on `file` */
 	bool has_left_attempt; /* of a request in incoming: see drive() */
 	bool is_in_round;
-	bool kicked;	    /* another round is needed */
-	int64_t due_raw_ns; /* for the sweeper */
+	bool may_have_released; /* the last process did, and died */
+	bool kicked;		/* another round is needed */
+	int64_t due_raw_ns;	/* for the sweeper */
 	pthread_cond_t woken;
 	struct lockfile file;
 	struct saved_locks saved;
@@ -221,7 +222,12 @@ static uint64_t handle_of(void *entry, const struct lock *lock)
  */
 static void save(struct locks_entry *entry)
 {
-	saved_locks_write(&entry->saved, &entry->file, handle_of, entry);
+	struct lockfile copy = {.ino = 0};
+
+	saved_locks_write(&entry->saved,
+			  lockfile_successor(&entry->file, &copy), handle_of,
+			  entry);
+	lockfile_fini(&copy);
 }
 
 static bool may_have_ranges(struct locks *locks, const struct lock *lock)
@@ -370,6 +376,11 @@ static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 	if (request != NULL && request->req != NULL)
 		asker_set(request->asker.uid, request->asker.gid,
 			  request->asker.pid);
+	if (lockfile_call_changes(file)) {
+		pthread_mutex_lock(&locks->lock);
+		save(entry);
+		pthread_mutex_unlock(&locks->lock);
+	}
 	if (need == LOCKFILE_NEEDS_CALL) {
 		run_call(locks, file, request);
 	} else if (need == LOCKFILE_NEEDS_WRITE) {
@@ -438,6 +449,9 @@ static void make_round(struct locks_entry *entry)
 	entry->kicked = false;
 	entry->is_in_round = true;
 	pthread_mutex_unlock(&locks->lock);
+	if (entry->may_have_released)
+		locks->writer.write(locks->writer.ctx, entry->file.ino);
+	entry->may_have_released = false;
 	lockfile_begin_round(&entry->file);
 	(void)drive(entry, false);
 	pthread_mutex_lock(&locks->lock);
@@ -688,10 +702,8 @@ bool locks_freeze(struct locks *locks)
 			return false;
 		}
 	}
-	table_for_each (&locks->entries, entry) {
-		lockfile_hand_over(&entry->file);
+	table_for_each (&locks->entries, entry)
 		save(entry);
-	}
 	return true;
 }
 
@@ -724,7 +736,7 @@ static void resume_lock(struct locks *locks, struct mountstate_lock *record)
 	}
 }
 
-unsigned int locks_resume(struct locks *locks)
+unsigned int locks_resume(struct locks *locks, bool has_crashed)
 {
 	struct mountstate_lockfile *file;
 	struct mountstate_lock *lock;
@@ -738,6 +750,7 @@ unsigned int locks_resume(struct locks *locks)
 		resume_lock(locks, lock);
 	table_for_each (&locks->entries, entry) {
 		lockfile_resume(&entry->file);
+		entry->may_have_released = has_crashed;
 		CHECK(session_fence_file(locks->fs, entry->file.ino,
 					 entry->file.fence) == RFS_ERR_OK);
 		locked_count += entry->file.table.count > 0;

@@ -63,7 +63,7 @@ void locks_thaw(struct locks *locks);
 /* Takes the locks over from the shared state, before the first request. Those
  * of another session than the one in use are lost. Returns for how many files
  * programs have locks. */
-unsigned int locks_resume(struct locks *locks);
+unsigned int locks_resume(struct locks *locks, bool has_crashed);
 
 /* The session has ended, and with it all locks. */
 void locks_lose(struct locks *locks);

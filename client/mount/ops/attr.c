@@ -88,10 +88,11 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 		reply_getattr(req, &attr, 0, fi);
 		return;
 	}
-	(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
-	lend_begin(&lend, &mount->leases, DEADLINE_ATTR);
-	enum rfs_err err = mount_getattr(mount, ino, &attr);
+	enum rfs_err err = files_show(&mount->files, ino);
 
+	lend_begin(&lend, &mount->leases, DEADLINE_ATTR);
+	if (err == RFS_ERR_OK)
+		err = mount_getattr(mount, ino, &attr);
 	if (refuse_stopped(req, fi))
 		return;
 	if (err != RFS_ERR_OK) {
@@ -166,13 +167,12 @@ static enum rfs_err setattr_at_node(struct change *change)
 	const struct change_set set = changes_set_of(change);
 	enum rfs_err err = RFS_ERR_OK;
 	bool done = false;
-	bool wrote;
 
 	if (!(set.set & RAFTFS_SET_SIZE))
 		err = files_set(&mount->files, ino, &set, &change->attr, &done);
 	if (done || err != RFS_ERR_OK)
 		return err;
-	err = files_drain(&mount->files, mount->fs, ino, &wrote);
+	err = files_drain(&mount->files, ino);
 	if (err != RFS_ERR_OK)
 		return err;
 	return change_setattr(mount->fs, ino, &set, &change->attr);

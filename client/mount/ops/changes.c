@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "client/lib/answer.h"
+#include "client/lib/succession.h"
 #include "client/mount/base/requests.h"
 #include "client/mount/base/caller.h"
 #include "client/mount/base/opens.h"
@@ -107,10 +109,19 @@ struct change_set changes_set_of(const struct change *change)
 
 /* --- the path --- */
 
+/* A copy may take several commands, and an unnamed file cannot be found again.
+ * Both can be repeated without harm. */
 static enum rfs_err at_node(struct change *change)
 {
+	const enum command_op op = change->command.op;
+
 	change->is_at_node = true;
-	return change->kind->at_node(change);
+	if (op != COMMAND_COPY && op != COMMAND_MAKE_UNNAMED)
+		session_save_calls(change->saved);
+	const enum rfs_err err = change->kind->at_node(change);
+
+	session_save_calls(NULL);
+	return err;
 }
 
 static struct deleg_origin origin_of(const struct change *change)
@@ -196,15 +207,68 @@ static enum rfs_err unless_stopped(const struct change *change,
 	return stop != RFS_ERR_OK ? stop : err;
 }
 
+static bool has_entry(const struct change_kind *kind)
+{
+	return kind->reply == CHANGE_REPLY_ENTRY ||
+	       kind->reply == CHANGE_REPLY_CREATE;
+}
+
+/* The lookup gives the ticket that the lost answer had. */
+static enum rfs_err find_result(struct change *change, uint64_t ino)
+{
+	const struct command *command = &change->command;
+	const enum change_reply reply = change->kind->reply;
+
+	change->has_found = true;
+	if (reply == CHANGE_REPLY_EMPTY || reply == CHANGE_REPLY_BYTES)
+		return RFS_ERR_OK;
+	if (!has_entry(change->kind))
+		return mount_getattr(change->mount, command->ino,
+				     &change->attr);
+	if (dentries_find(change->mount, command->ino,
+			  changes_string(command->name),
+			  &change->attr) == RFS_ERR_OK &&
+	    change->attr.ino == ino)
+		return RFS_ERR_OK;
+	return mount_getattr(change->mount, ino, &change->attr);
+}
+
+/* P1: a request that is repeated after a crash may have had its effect. */
+static enum rfs_err recover(struct change *change, bool *was_done)
+{
+	struct raftfs *fs = change->mount->fs;
+
+	if (change->saved == NULL)
+		return RFS_ERR_OK;
+	if (saved_call_state(change->saved) == SAVED_CALL_IN_FLIGHT)
+		(void)succession_await(fs, session_limit_ns(fs));
+	const enum saved_call_state state =
+		succession_outcome(fs, change->saved);
+
+	if (state != SAVED_CALL_DONE)
+		return state == SAVED_CALL_UNDONE ? RFS_ERR_OK
+						  : RFS_ERR_UNKNOWN;
+	*was_done = true;
+	const enum rfs_err err =
+		find_result(change, checked_word_get(&change->saved->ino));
+
+	answer_take(NULL);
+	return err == RFS_ERR_OK ? err : RFS_ERR_UNKNOWN;
+}
+
 static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 {
 	const struct change_kind *kind = change->kind;
+	bool was_done = false;
+	const enum rfs_err unknown = recover(change, &was_done);
 
 	change->process = process_of(change);
-	err = unless_stopped(change, err);
-	if (err == RFS_ERR_OK && kind->prepare != NULL)
+	err = unless_stopped(change, unknown != RFS_ERR_OK ? unknown : err);
+	/* The names of a change that is done are not those that it expects. */
+	if (err == RFS_ERR_OK && kind->prepare != NULL &&
+	    !(was_done && kind->route == CHANGE_NAMES))
 		err = kind->prepare(change);
-	if (err == RFS_ERR_OK && !change->is_done)
+	if (err == RFS_ERR_OK && !change->is_done && !was_done)
 		err = unless_stopped(change, delegation_or_node(change));
 	return kind->finish != NULL ? kind->finish(change, err) : err;
 }
@@ -245,12 +309,6 @@ static bool prepare_entry(const struct change *change,
 					     mount->attr_timeout_s, entry)
 		       : reply_prepare_named(mount, parent, &change->attr,
 					     entry);
-}
-
-static bool has_entry(const struct change_kind *kind)
-{
-	return kind->reply == CHANGE_REPLY_ENTRY ||
-	       kind->reply == CHANGE_REPLY_CREATE;
 }
 
 /* False: the kernel did not get the entry or the description. */

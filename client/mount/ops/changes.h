@@ -62,9 +62,9 @@ struct change {
 	struct saved_call *saved; /* its progress, for a crash; may be NULL */
 
 	/* Results of the steps. */
-	bool is_done;	 /* prepare has made the change */
-	bool is_at_node; /* at_node has run */
-	bool has_found;	 /* create has opened a file that it did not make */
+	bool is_done;		 /* prepare has made the change */
+	bool is_at_node;	 /* at_node has run */
+	bool has_found;		 /* the entry was looked up, and not made now */
 	struct raftfs_attr attr; /* of the inode that was changed or named */
 	double attr_timeout_s;
 	uint64_t bytes;

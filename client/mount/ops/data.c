@@ -228,7 +228,8 @@ static enum rfs_err begin_open(struct mount *mount, uint64_t ino, int flags,
 			       uint64_t *version)
 {
 	readahead_raise(&mount->readahead);
-	(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	if (files_show(&mount->files, ino) != RFS_ERR_OK)
+		return RFS_ERR_TIMEDOUT;
 	return mount->remote ? remotemount_open(mount, ino, flags, version)
 			     : RFS_ERR_OK;
 }
@@ -374,20 +375,6 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		files_close_handle(&mount->files, fi->fh);
 }
 
-/* F33: a program may rely on the lock of one file for its writes to another. */
-static bool has_left_writes(const struct mount *mount)
-{
-	return mount->files.left_committed < mount->files.left_count;
-}
-
-static void commit_left_writes(struct mount *mount)
-{
-	const uint64_t left_count = mount->files.left_count;
-
-	if (has_left_writes(mount) && files_commit(&mount->files, NULL))
-		mount->files.left_committed = left_count;
-}
-
 void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of_background(req);
@@ -396,10 +383,6 @@ void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		fuse_reply_err(req, 0);
 		return;
 	}
-	/* The next owner of a lock must see what a mapping has written. */
-	if (mount->locks.count > 0 && (fi->flags & O_ACCMODE) != O_RDONLY)
-		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
-	commit_left_writes(mount);
 	locks_close(&mount->locks, ino, fi, true);
 	files_close_handle(&mount->files, fi->fh);
 	fuse_reply_err(req, 0);
@@ -672,10 +655,12 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		return true;
 	}
 	if (!read_overlaid(mount, &part, flags, &err)) {
-		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
-		if (!handle->is_read && !handle->direct && !pastino_is(ino))
+		err = files_show(&mount->files, ino);
+		if (err == RFS_ERR_OK && !handle->is_read && !handle->direct &&
+		    !pastino_is(ino))
 			leases_await(&mount->leases, ino);
-		err = read_part(mount, &part, flags);
+		if (err == RFS_ERR_OK)
+			err = read_part(mount, &part, flags);
 	}
 	if (err == RFS_ERR_BUSY && (flags & WINDOW_NO_WAIT))
 		return false;
@@ -784,6 +769,8 @@ static enum rfs_err prepare_write(struct change *change)
 		.offset = command->offset,
 		.append = (command->flags & COMMAND_APPEND) != 0,
 		.direct = handle->direct,
+		.is_mapped = change->fi->writepage,
+		.request = change->saved,
 		.through = must_be_durable(mount, change->fi),
 		.stamp_ns = file_now_ns(mount),
 		.data = command->data.data,
@@ -803,25 +790,19 @@ static enum rfs_err write_at_node(struct change *change)
 	struct mount *mount = change->mount;
 	struct handle *handle = handle_of(change->fi);
 	struct write_cache_write *write = change->ctx;
-	struct file *file = handle->file;
-	const uint64_t failures = file->loss_count;
+	enum rfs_err err =
+		files_make_room(&mount->files, handle, write->bytes, write);
 
-	if (!write->through)
-		write->through = !headroom_lets_wait(
-			&file->headroom, mount->fs, file->ino, write->bytes,
-			failures, &write->room_bytes);
-	if (hard_is_on() &&
-	    !write_cache_make_room_or_leave(&file->cache, write)) {
-		mount->files.left_count++;
-		return RFS_ERR_TIMEDOUT;
-	}
-	const enum rfs_err err =
-		files_write(&mount->files, handle, change->process, write);
-
-	if (err == RFS_ERR_OK && write->through &&
-	    write_cache_since(&file->cache) == 0)
-		headroom_succeeded(&file->headroom, failures);
-	return err;
+	/* Pages that were changed under a lock can come after its release. */
+	if (write->is_mapped && write->session == 0)
+		write->session =
+			session_file_fence(mount->fs, change->command.ino);
+	/* A loss may have come to light meanwhile. */
+	if (err == RFS_ERR_OK)
+		err = mount_check(change->req, change->fi, LOSS_USE);
+	if (err != RFS_ERR_OK)
+		return err;
+	return files_write(&mount->files, handle, change->process, write);
 }
 
 static void note_written(const struct change *change)
@@ -889,24 +870,12 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
  * kernel asks for next. */
 static enum rfs_err commit_written(struct mount *mount, struct handle *handle)
 {
-	enum rfs_err err = write_cache_drain(&handle->file->cache);
+	answer_take(NULL); /* only that of a write counts */
+	const enum rfs_err err = files_drain(&mount->files, handle->file->ino);
 
 	if (err == RFS_ERR_OK)
 		cache_changed(&mount->cache);
 	return err;
-}
-
-/* True: the caller was killed while it waited for its file, and has its answer.
- */
-static bool leaves_drain(fuse_req_t req, struct mount *mount,
-			 struct handle *handle)
-{
-	answer_take(NULL); /* commit_written() wants only that of a write */
-	if (!hard_is_on() || write_cache_drain_or_leave(&handle->file->cache))
-		return false;
-	mount->files.left_count++;
-	fuse_reply_err(req, EINTR);
-	return true;
 }
 
 void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
@@ -915,17 +884,15 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	struct handle *handle = handle_of(fi);
 	enum rfs_err err = RFS_ERR_OK;
 
-	/* The locks of a killed program then end in data_release(). */
-	if (has_left_writes(mount) && hard_gives_up(NULL)) {
-		fuse_reply_err(req, EINTR);
-		return;
-	}
-	if (leaves_drain(req, mount, handle))
-		return;
 	if (handle->writable)
 		err = commit_written(mount, handle);
 	else /* The next owner of a lock must see what was written under it. */
-		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+		(void)!files_show(&mount->files, ino);
+	/* The locks of a killed program then end in data_release(). */
+	if (files_have_left_writes(&mount->files) && hard_gives_up(NULL)) {
+		fuse_reply_err(req, EINTR);
+		return;
+	}
 	const enum rfs_err stop = handle->writable
 					  ? mount_check(req, fi, LOSS_CLOSE)
 					  : RFS_ERR_OK;
@@ -945,8 +912,6 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
 	write_cache_end_record(&handle->file->cache);
-	if (leaves_drain(req, mount, handle))
-		return;
 	const enum rfs_err err =
 		end_sync(req, fi, commit_written(mount, handle));
 
@@ -978,9 +943,9 @@ static bool zeroes_by_write(const struct change *change, enum rfs_err *err)
 	    locks_are_lost(&mount->locks, command->ino) ||
 	    !mount_overlay(mount, command->ino, &attr) ||
 	    command->offset < attr.size ||
-	    !headroom_lets_wait(&handle->file->headroom, mount->fs,
-				command->ino, command->length,
-				handle->file->loss_count, &write.room_bytes))
+	    files_make_room(&mount->files, handle, command->length, &write) !=
+		    RFS_ERR_OK ||
+	    write.through)
 		return false;
 	*err = files_write(&mount->files, handle, change->process, &write);
 	if (*err == RFS_ERR_OK)
@@ -1000,7 +965,7 @@ static enum rfs_err fallocate_at_node(struct change *change)
 	if (zeroes_by_write(change, &err))
 		return of_handle(err);
 	/* Earlier writes must not land after this. */
-	err = files_drain(&mount->files, mount->fs, command->ino, &(bool){0});
+	err = files_drain(&mount->files, command->ino);
 	if (err == RFS_ERR_OK)
 		err = raftfs_fallocate(mount->fs, change->who, command->ino,
 				       command->offset, command->length,

@@ -8,23 +8,18 @@
 
 /* --- pages --- */
 
-static void drain(struct mount *mount, uint64_t ino)
-{
-	bool wrote;
-
-	(void)files_drain(&mount->files, mount->fs, ino, &wrote);
-}
-
 /* FUSE has one way to have dirty pages written: to drop them. A file that is
- * not open is not mapped. */
+ * not open is not mapped. The lock stays until the data is committed or lost,
+ * also data that a program has left in another file (F33). */
 static void write_mapped(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
 
-	if (!files_is_open(&mount->files, ino))
-		return;
-	data_forget_pages(mount, ino);
-	drain(mount, ino);
+	if (files_is_open(&mount->files, ino))
+		data_forget_pages(mount, ino);
+	while (files_show(&mount->files, ino) != RFS_ERR_OK ||
+	       !files_commit_left(&mount->files))
+		continue;
 }
 
 struct grant {
@@ -119,9 +114,11 @@ static void change(fuse_req_t req, uint64_t ino, uint64_t handle,
 		return;
 	}
 	/* The next owner of the lock, on any node, sees what write(2) wrote. */
-	if (!asked->lock.exclusive)
-		drain(mount, ino);
-	locks_ask(&mount->locks, req, ino, handle, asked);
+	if (!asked->lock.exclusive &&
+	    files_show(&mount->files, ino) != RFS_ERR_OK)
+		mount_reply(req, "lock", ino, RFS_ERR_TIMEDOUT);
+	else
+		locks_ask(&mount->locks, req, ino, handle, asked);
 }
 
 void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,

@@ -123,8 +123,7 @@ void names_symlink(fuse_req_t req, const char *target, fuse_ino_t parent,
 static enum rfs_err check_content(struct mount *mount, uint64_t ino,
 				  bool is_dir)
 {
-	const enum rfs_err err =
-		files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	const enum rfs_err err = files_drain(&mount->files, ino);
 	const enum rfs_err loss =
 		stops_rely_on(&mount->files.stops, ino, is_dir);
 

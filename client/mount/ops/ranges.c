@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "client/mount/ops/changes.h"
+#include "client/mount/base/opens.h"
 
 /* Each costs a request; after so many, a commit is cheaper. */
 #define JOINS_MAX 32u
@@ -53,7 +54,8 @@ static enum rfs_err next_data(struct mount *mount, uint64_t ino,
 {
 	if (join_overlaid(mount, ino, offset, next))
 		return RFS_ERR_OK;
-	(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
+	if (files_show(&mount->files, ino) != RFS_ERR_OK)
+		return RFS_ERR_TIMEDOUT;
 	return raftfs_next_data(mount->fs, ino, offset, next);
 }
 
@@ -67,8 +69,9 @@ static enum rfs_err seek(struct mount *mount, uint64_t ino, uint64_t offset,
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (!mount_overlay(mount, ino, &attr)) {
-		(void)files_drain(&mount->files, mount->fs, ino, &(bool){0});
-		err = cache_getattr(&mount->cache, ino, &attr);
+		err = files_show(&mount->files, ino);
+		if (err == RFS_ERR_OK)
+			err = cache_getattr(&mount->cache, ino, &attr);
 	}
 	if (err == RFS_ERR_OK && offset >= attr.size)
 		return RFS_ERR_NODATA;
@@ -115,12 +118,15 @@ static enum rfs_err copy_at_node(struct change *change)
 {
 	struct mount *mount = change->mount;
 	const struct raftfs_copy *copy = change->ctx;
-	bool wrote;
-	enum rfs_err err =
-		files_drain(&mount->files, mount->fs, copy->from_ino, &wrote);
+	enum rfs_err err = files_drain(&mount->files, copy->from_ino);
 
 	if (err == RFS_ERR_OK)
-		err = files_drain(&mount->files, mount->fs, copy->ino, &wrote);
+		err = files_drain(&mount->files, copy->ino);
+	/* The copy must not take the room of cached data. */
+	if (err == RFS_ERR_OK && files_may_have_dirty(&mount->files))
+		err = files_make_room(&mount->files,
+				      opens_object(change->fi->fh), copy->bytes,
+				      &(struct write_cache_write){0});
 	if (err != RFS_ERR_OK)
 		return err;
 	return raftfs_copy_range(mount->fs, change->who, copy, &change->bytes);

@@ -72,17 +72,16 @@ static enum rfs_err set_at_node(struct change *change)
 	const struct command *command = &change->command;
 	const char *name = changes_string(command->name);
 	uint32_t how = command->flags;
-	bool wrote;
 	/* drops_set_gid() must see a chmod that a delegation has made. */
-	const enum rfs_err err = deleg_sync(&mount->deleg);
+	enum rfs_err err = deleg_sync(&mount->deleg);
 
 	if (err == RFS_ERR_OK && drops_set_gid(change->req, command->ino, name))
 		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;
 	/* Data that arrived later would remove the capability, and a mode would
 	 * change the ACL. */
-	if (strcmp(name, CAPABILITY) == 0 || mount->attr_writeback)
-		(void)files_drain(&mount->files, mount->fs, command->ino,
-				  &wrote);
+	if (err == RFS_ERR_OK &&
+	    (strcmp(name, CAPABILITY) == 0 || mount->attr_writeback))
+		err = files_show(&mount->files, command->ino);
 	if (err != RFS_ERR_OK)
 		return err;
 	return raftfs_setxattr(mount->fs, change->who, command->ino, name,

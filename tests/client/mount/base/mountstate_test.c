@@ -197,7 +197,7 @@ static void answer_only_the_first(void)
 		(void)read_request();
 }
 
-static void only_requests_that_change_nothing_are_repeated(void **state)
+static void without_the_session_no_change_is_repeated(void **state)
 {
 	struct mountstate_open *open;
 
@@ -209,7 +209,8 @@ static void only_requests_that_change_nothing_are_repeated(void **state)
 	send_request(10, FUSE_FORGET, 0);
 	send_request(12, FUSE_SETLKW, 0);
 	crash_in(answer_only_the_first, 0);
-	const struct requests_resumed resumed = requests_resume(device, true);
+	const struct requests_resumed resumed =
+		requests_resume(device, true, NULL);
 
 	assert_int_equal(resumed.repeated, 2);
 	assert_int_equal(next_failure(), 6);
@@ -259,7 +260,7 @@ static struct raftfs *open_fake(struct fake_server *fake, struct tree *tree)
 	return fs;
 }
 
-/* Without a flush queue's thread, nothing is written back. */
+/* As release 0.10 does it, which saves no data. */
 static void write_one_of_two_files(void)
 {
 	struct handle *handle = NULL;
@@ -272,9 +273,7 @@ static void write_one_of_two_files(void)
 		handle = files_open(&files, NULL, ino, 0);
 	}
 	inodes_forget(&inodes, INO, 1);
-	(void)!write_cache_write(
-		&handle->file->cache,
-		&(struct write_cache_write){.data = "x", .bytes = 1});
+	handle->file->cache.saved->is_dirty = true;
 }
 
 static void a_file_reports_the_data_that_a_crash_has_lost(void **state)
@@ -286,7 +285,7 @@ static void a_file_reports_the_data_that_a_crash_has_lost(void **state)
 	inodes_init(&inodes);
 	files_init(&files, &inodes);
 	assert_true(inodes_resume(&inodes));
-	assert_int_equal(files_resume(&files, NULL, false), 1);
+	assert_int_equal(files_resume(&files, NULL), 1);
 	for (size_t i = 0; i < 2; i++)
 		handles[i] = files_open(&files, NULL, INO + i, 0);
 	files_end_resume(&files);
@@ -424,28 +423,54 @@ static void tickets_outlive_the_process(void **state)
 	tickets_fini(&tickets);
 }
 
-static void changes_wait_for_the_end_of_the_dead_session(void **state)
+/* --- a repeated change --- */
+
+static void answer_nothing(void)
 {
-	const struct raftfs_new as = {.mode = 0644};
+	struct checked_word count;
+
+	checked_word_set(&count, 0);
+	(void)read_request();
+	(void)saved_changes_add(
+		(struct saved_changes_list){INO, &count},
+		&(struct saved_changes_new){.request = requests_saved_call()});
+	saved_call_reset(requests_saved_call()); /* as if it had died earlier */
+	(void)read_request();
+}
+
+static void a_change_is_repeated_with_its_data_and_progress(void **state)
+{
+	struct {
+		struct fuse_in_header head;
+		struct fuse_write_in write;
+		char data[4000];
+	} message = {.head = {.len = sizeof(message),
+			      .opcode = FUSE_WRITE,
+			      .unique = 22}};
 	struct fake_server fake;
-	struct raftfs_attr attr;
 	struct tree tree;
-	struct raftfs *fs = open_fake(&fake, &tree);
 
 	(void)state;
-	mountstate->head.session.session = 99;
-	succession_follow(fs, &mountstate->head.session);
-	succession_replace(fs);
-	assert_int_equal(raftfs_getattr(fs, RAFTFS_ROOT_INO, &attr),
-			 RFS_ERR_OK);
-	session_limit(20 * NS_PER_MS);
-	assert_int_equal(raftfs_create(fs, RAFTFS_ROOT_INO, "f", &as, &attr),
-			 RFS_ERR_TIMEDOUT);
-	session_limit(0);
-	assert_int_equal(succession_end(fs), RFS_ERR_OK);
-	assert_int_equal(raftfs_create(fs, RAFTFS_ROOT_INO, "f", &as, &attr),
-			 RFS_ERR_OK);
-	assert_int_equal(mountstate->head.session.session, session_in_use(fs));
+	memset(message.data, 'd', sizeof(message.data));
+	send_request(20, FUSE_MKDIR, 0);
+	assert_int_equal(write(kernel, &message, sizeof(message)),
+			 sizeof(message));
+	crash_in(answer_nothing, 0);
+	struct raftfs *fs = open_fake(&fake, &tree);
+
+	assert_int_equal(requests_resume(device, true, fs).repeated, 2);
+	saved_changes_resume(true);
+	assert_int_equal(saved_changes_end_resume(), 0);
+	assert_int_equal(read_request(), 20);
+	assert_int_equal(saved_call_state(requests_saved_call()),
+			 SAVED_CALL_DONE);
+	assert_int_equal(read_request(), 22);
+	assert_int_equal(saved_call_state(requests_saved_call()),
+			 SAVED_CALL_UNDONE);
+	assert_memory_equal(requests_write_data(NULL), message.data,
+			    sizeof(message.data));
+	requests_end_reply(requests_begin_reply(20));
+	requests_end_reply(requests_begin_reply(22));
 	raftfs_close(fs);
 	fake_stop(&fake);
 	tree_fini(&tree);
@@ -458,13 +483,13 @@ int main(void)
 		TEST(a_full_array_makes_the_state_incomplete),
 		TEST(a_directory_keeps_its_parent_and_name),
 		TEST(a_note_without_room_leaves_the_state_complete),
-		TEST(only_requests_that_change_nothing_are_repeated),
+		TEST(without_the_session_no_change_is_repeated),
 		TEST(a_handle_is_not_used_twice),
 		TEST(delegated_changes_are_reported_if_lost),
 		TEST(a_crash_leaves_one_whole_table_of_locks),
 		TEST(tickets_outlive_the_process),
 		TEST(a_file_reports_the_data_that_a_crash_has_lost),
-		TEST(changes_wait_for_the_end_of_the_dead_session),
+		TEST(a_change_is_repeated_with_its_data_and_progress),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

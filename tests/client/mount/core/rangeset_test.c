@@ -116,12 +116,8 @@ static void take_step(struct prng *prng, struct rangeset *set,
 	const uint64_t kind = prng_below(prng, 20);
 
 	check_part(set, model, at, bytes);
-	if (kind == 0 && index < set->count) {
+	if (kind < 2 && index < set->count) {
 		take_from(set, model, index);
-	} else if (kind == 1 && index < set->count) {
-		memset(model + (set->list[index].offset - BASE), 0,
-		       set->list[index].bytes);
-		rangeset_drop(set, index);
 	} else {
 		for (size_t i = 0; i < bytes; i++)
 			model[at + i] = (uint8_t)(1 + prng_below(prng, 255));

@@ -104,20 +104,14 @@ static void a_look_writes_what_waits(void **state)
 {
 	struct scene *s = *state;
 	struct handle *file = open_file(s);
-	bool wrote;
 
 	put(s, file, "abc");
+	assert_int_equal(files_show(&s->files, s->ino + 1), RFS_ERR_OK);
 	assert_int_equal(s->tree.writes, 0);
-	assert_int_equal(files_drain(&s->files, s->fs, s->ino + 1, &wrote),
-			 RFS_ERR_OK);
-	assert_false(wrote);
-	assert_int_equal(files_drain(&s->files, s->fs, s->ino, &wrote),
-			 RFS_ERR_OK);
-	assert_true(wrote);
-	assert_int_equal(s->tree.writes, 1);
-	assert_int_equal(files_drain(&s->files, s->fs, s->ino, &wrote),
-			 RFS_ERR_OK);
-	assert_false(wrote);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(files_show(&s->files, s->ino), RFS_ERR_OK);
+		assert_int_equal(s->tree.writes, 1);
+	}
 	files_close(&s->files, s->fs, file);
 }
 
@@ -321,5 +315,7 @@ int main(void)
 		IN_SCENE(a_failure_nobody_was_told_of_waits_for_the_next_open),
 	};
 
+	if (mountstate_create() != RFS_ERR_OK)
+		return 1;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

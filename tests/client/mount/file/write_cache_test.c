@@ -43,7 +43,8 @@ static int set_up(void **state)
 	    raftfs_create(scene->fs, 1, "f", &as, &attr) != RFS_ERR_OK)
 		return -1;
 	scene->ino = attr.ino;
-	write_cache_init(&scene->cache, scene->fs, attr.ino);
+	write_cache_init(&scene->cache, scene->fs, attr.ino,
+			 mountstate_take(MOUNTSTATE_FILE));
 	scene->cache.lost = on_lost;
 	scene->cache.lost_ctx = scene;
 	*state = scene;
@@ -136,8 +137,8 @@ static unsigned int scatter(struct write_cache *buffer)
 		assert_int_equal(write_cache_write(buffer, &write), RFS_ERR_OK);
 		write_cache_push(buffer);
 	}
-	for (size_t i = 0; i < WRITE_CACHE_WIDTH; i++)
-		count += buffer->sent[i].state != WRITE_CACHE_FREE;
+	for (struct write_batch *b = buffer->queue.batches; b; b = b->next)
+		count += b->state != WRITE_BATCH_WAITING;
 	return count;
 }
 
@@ -146,12 +147,13 @@ static void only_a_lone_writer_exceeds_its_share(void **state)
 	struct scene *scene = *state;
 	struct write_cache other;
 
-	write_cache_init(&other, scene->fs, scene->ino);
-	assert_int_equal(scatter(&scene->cache), WRITE_CACHE_WIDTH);
-	assert_int_equal(scatter(&other), WRITE_CACHE_SHARE);
+	write_cache_init(&other, scene->fs, scene->ino,
+			 mountstate_take(MOUNTSTATE_FILE));
+	assert_int_equal(scatter(&scene->cache), WRITE_QUEUE_WIDTH);
+	assert_int_equal(scatter(&other), WRITE_QUEUE_SHARE);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
-	assert_int_equal(scatter(&other), WRITE_CACHE_WIDTH);
+	assert_int_equal(scatter(&other), WRITE_QUEUE_WIDTH);
 	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
 	write_cache_fini(&other);
 }
@@ -434,7 +436,7 @@ static void the_write_back_leaves_an_open_record(void **state)
 	assert_int_equal(put_bytes(scene, 100, true, data, 3996), RFS_ERR_OK);
 	scene->cache.record.open_until_raw_ns = INT64_MAX;
 	write_cache_push(&scene->cache);
-	write_cache_settle(&scene->cache);
+	write_cache_settle(&scene->cache, INT64_MAX);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
 	assert_int_equal(write_cache_due_raw_ns(&scene->cache, 1), INT64_MAX);
 	write_cache_end_record(&scene->cache);
@@ -553,8 +555,8 @@ static void other_failures_of_ranges_are_reported(void **state)
 
 	must_put(scene, 0, "a");
 	must_put(scene, 2, "b");
-	scene->tree.refuse_ranges = RFS_ERR_DQUOT;
-	assert_int_equal(drain(scene), RFS_ERR_DQUOT);
+	scene->tree.refuse_ranges = RFS_ERR_NOENT;
+	assert_int_equal(drain(scene), RFS_ERR_NOENT);
 	assert_int_equal(scene->tree.writes, 0);
 }
 
@@ -590,9 +592,9 @@ static void a_file_keeps_a_limited_number_of_ranges(void **state)
 
 	for (uint64_t i = 0; i < WRITE_CACHE_FILE_RANGES; i++)
 		must_put(scene, 2 * i, "x");
-	assert_int_equal(scene->cache.number, 0);
+	assert_int_equal(scene->cache.queue.number, 0);
 	must_put(scene, 2 * (uint64_t)WRITE_CACHE_FILE_RANGES, "x");
-	assert_int_equal(scene->cache.number, 1);
+	assert_int_equal(scene->cache.queue.number, 1);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.writes,
 			 WRITE_CACHE_FILE_RANGES / COMMAND_RANGES_MAX + 1);
@@ -615,7 +617,7 @@ static void a_file_keeps_a_limited_number_of_bytes(void **state)
 
 	scene->tree.refuse_writes = RFS_ERR_NOSPC; /* its files are smaller */
 	nearly_fill(&scene->cache, WRITE_CACHE_FILE_BYTES / WINDOW + 1);
-	assert_int_equal(scene->cache.number, 1);
+	assert_int_equal(scene->cache.queue.number, 1);
 	assert_in_range(scene->cache.dirty.bytes, 1, WRITE_CACHE_FILE_BYTES);
 	assert_int_equal(drain(scene), RFS_ERR_NOSPC);
 }
@@ -628,7 +630,8 @@ static void all_files_together_keep_a_limited_number_of_bytes(void **state)
 	const size_t count = sizeof(others) / sizeof(others[0]);
 
 	for (size_t i = 0; i < count; i++) {
-		write_cache_init(&others[i], scene->fs, scene->ino);
+		write_cache_init(&others[i], scene->fs, scene->ino,
+				 mountstate_take(MOUNTSTATE_FILE));
 		nearly_fill(&others[i], WRITE_CACHE_FILE_BYTES / WINDOW);
 	}
 	assert_int_equal(scene->tree.writes, 0);
@@ -661,7 +664,7 @@ static void a_view_has_data_in_flight_under_newer_data(void **state)
 	write_cache_view_fini(&view);
 	assert_string_equal((char *)seen, "bcXY....");
 	assert_int_equal(view.end, 23);
-	assert_int_equal(scene->cache.number, 1);
+	assert_int_equal(scene->cache.queue.number, 1);
 
 	view = (struct write_cache_view){.offset = 5};
 	assert_true(write_cache_view(&scene->cache, &view));
@@ -723,10 +726,13 @@ static void an_older_node_gets_plain_writes(void **state)
 	struct scene *scene = *state;
 	struct write_cache other, remote, appender;
 
-	write_cache_init(&appender, scene->fs, scene->ino);
+	write_cache_init(&appender, scene->fs, scene->ino,
+			 mountstate_take(MOUNTSTATE_FILE));
 	write_cache_send_stamps(&appender);
-	write_cache_init(&other, scene->fs, scene->ino);
-	write_cache_init(&remote, scene->fs, scene->ino);
+	write_cache_init(&other, scene->fs, scene->ino,
+			 mountstate_take(MOUNTSTATE_FILE));
+	write_cache_init(&remote, scene->fs, scene->ino,
+			 mountstate_take(MOUNTSTATE_FILE));
 	WRITE_TO(&remote, .offset = 5, .data = "f", .bytes = 1);
 	WRITE_TO(&remote, .offset = 7, .data = "h", .bytes = 1);
 	WRITE_TO(&other, .offset = 1, .data = "b", .bytes = 1);
@@ -797,5 +803,7 @@ int main(void)
 		IN_SCENE(an_older_node_gets_plain_writes),
 	};
 
+	if (mountstate_create() != RFS_ERR_OK)
+		return 1;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

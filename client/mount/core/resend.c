@@ -1,0 +1,44 @@
+/* Sorts the errors of a write-back into passing and final ones. */
+#include "client/mount/core/resend.h"
+
+#include "client/lib/core/lockcall.h"
+
+/* These say nothing about the data, and that the command did not happen. */
+static bool is_passing(enum rfs_err err)
+{
+	return lockcall_is_outage(err) || err == RFS_ERR_BUSY ||
+	       err == RFS_ERR_NO_SESSION || err == RFS_ERR_NOT_STORED ||
+	       err == RFS_ERR_NOMEM;
+}
+
+/* Each part of the command would meet these too. */
+static bool concerns_file(enum rfs_err err)
+{
+	return err == RFS_ERR_IO || err == RFS_ERR_HOLD_LOST ||
+	       err == RFS_ERR_NOENT || err == RFS_ERR_STALE;
+}
+
+enum resend_verdict resend_judge(struct resend_attempt attempt)
+{
+	if (attempt.err == RFS_ERR_OK)
+		return RESEND_DONE;
+	if (attempt.err == RFS_ERR_UNKNOWN && attempt.is_append)
+		return RESEND_LOST;
+	if (is_passing(attempt.err))
+		return RESEND_AGAIN;
+	if (attempt.is_divisible && !concerns_file(attempt.err))
+		return RESEND_DIVIDED;
+	/* For a simple command, this is the node's limit for its clients. */
+	return attempt.err == RFS_ERR_LIMIT ? RESEND_AGAIN : RESEND_LOST;
+}
+
+bool resend_allows(uint64_t fence, uint64_t session)
+{
+	return fence == 0 || fence == session;
+}
+
+bool resend_is_overtaken(struct resend_file file)
+{
+	return file.version > file.known_index &&
+	       file.version > file.last_index;
+}

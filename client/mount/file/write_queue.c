@@ -1,0 +1,307 @@
+/* Sends the commands of a file in order, and again after a passing error. */
+#include "client/mount/file/write_queue.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "client/lib/session.h"
+#include "client/mount/base/condwait.h"
+#include "client/mount/base/hard.h"
+#include "client/mount/core/resend.h"
+#include "common/check.h"
+#include "common/list.h"
+#include "common/os/log.h"
+
+/* A cluster that refused ranges is asked again after this time. */
+#define PLAIN_NS (10 * NS_PER_SEC)
+#define RETRY_NS (100 * NS_PER_MS) /* from the second failure on */
+
+#define TO(state) (1u << WRITE_BATCH_##state)
+
+static _Atomic unsigned int in_flight; /* commands of all files */
+static _Atomic int64_t plain_until_raw_ns;
+
+bool write_queue_must_be_plain(void)
+{
+	return plain_until_raw_ns != 0 && clock_raw_ns() < plain_until_raw_ns;
+}
+
+static void set_state(struct write_queue *queue, struct write_batch *batch,
+		      enum write_batch_state state)
+{
+	static const unsigned int moves[] = {
+		[WRITE_BATCH_WAITING] = TO(SENDING) | TO(SENT),
+		[WRITE_BATCH_SENDING] = TO(SENT) | TO(WAITING),
+		[WRITE_BATCH_SENT] = TO(FETCHING),
+		[WRITE_BATCH_FETCHING] = TO(SENT) | TO(WAITING),
+	};
+
+	CHECK(moves[batch->state] & 1u << state);
+	if (batch->state == WRITE_BATCH_WAITING)
+		in_flight++;
+	if (state == WRITE_BATCH_WAITING)
+		in_flight--;
+	batch->state = state;
+	if (state == WRITE_BATCH_WAITING || state == WRITE_BATCH_SENT)
+		pthread_cond_broadcast(&queue->changed);
+}
+
+void write_queue_add(struct write_queue *queue, struct write_batch *batch,
+		     bool is_sent)
+{
+	batch->number = ++queue->number;
+	DL_APPEND(queue->batches, batch);
+	if (is_sent)
+		set_state(queue, batch, WRITE_BATCH_SENT);
+}
+
+/* --- the end of an attempt --- */
+
+static void end_batch(struct write_queue *queue, struct write_batch *batch,
+		      enum rfs_err err)
+{
+	DL_DELETE(queue->batches, batch);
+	queue->ended_count++;
+	queue->ended(queue->ctx, batch, err);
+}
+
+/* The parts keep its place and its number. */
+static void divide(struct write_queue *queue, struct write_batch *batch)
+{
+	const struct write_batch whole = *batch;
+	struct write_batch *part;
+
+	DL_DELETE(queue->batches, batch);
+	struct write_batch *parts = write_batch_divide(batch);
+
+	while ((part = DL_SHIFT(parts)) != NULL) {
+		part->number = whole.number;
+		part->stamp_ns = whole.stamp_ns;
+		part->since_raw_ns = whole.since_raw_ns;
+		DL_PREPEND_ELEM(queue->batches, whole.next, part);
+	}
+}
+
+/* True: this cluster or user needs the data in plain writes. An older node
+ * gives PERM to a remote client. */
+static bool falls_back(const struct change_write *write, enum rfs_err err)
+{
+	if (err != RFS_ERR_NOTSUP && err != RFS_ERR_INVALID &&
+	    err != RFS_ERR_PERM)
+		return false;
+	if (write->data.bytes > RAFTFS_WINDOW_BYTES)
+		log_warn("inode %" PRIu64
+			 ": an append of more than 1 MiB is divided: %s",
+			 write->ino, rfs_err_text(err));
+	else if (!change_write_is_plain(write))
+		plain_until_raw_ns = clock_raw_ns() + PLAIN_NS;
+	else
+		return false;
+	return true;
+}
+
+static void end_attempt(struct write_queue *queue, struct write_batch *batch,
+			enum rfs_err err)
+{
+	const enum resend_verdict verdict =
+		resend_judge((struct resend_attempt){
+			.err = err,
+			.is_append = batch->write.append,
+			.is_divisible = falls_back(&batch->write, err) ||
+					write_batch_is_divisible(batch),
+		});
+
+	set_state(queue, batch, WRITE_BATCH_WAITING);
+	if (verdict == RESEND_DONE || verdict == RESEND_LOST) {
+		end_batch(queue, batch, err);
+		return;
+	}
+	write_batch_reset(batch->changes);
+	if (verdict == RESEND_DIVIDED) {
+		divide(queue, batch);
+		return;
+	}
+	batch->retry_raw_ns =
+		clock_raw_ns() + (batch->write.is_retry ? RETRY_NS : 0);
+	batch->write.is_retry = true;
+}
+
+/* --- steps; each gives the lock up --- */
+
+static struct write_batch *first_in(const struct write_queue *queue,
+				    unsigned int states)
+{
+	struct write_batch *batch;
+
+	DL_FOREACH (queue->batches, batch)
+		if (states & 1u << batch->state)
+			break;
+	return batch;
+}
+
+/* NULL: none may leave now. */
+static struct write_batch *next_to_send(const struct write_queue *queue)
+{
+	struct write_batch *next = first_in(queue, TO(WAITING) | TO(SENDING));
+	const unsigned int width = in_flight >= WRITE_QUEUE_WIDTH
+					   ? WRITE_QUEUE_SHARE
+					   : WRITE_QUEUE_WIDTH;
+	unsigned int count = 0;
+
+	if (next == NULL || next->state == WRITE_BATCH_SENDING ||
+	    (next->retry_raw_ns != 0 && clock_raw_ns() < next->retry_raw_ns))
+		return NULL;
+	for (const struct write_batch *earlier = queue->batches;
+	     earlier != next; earlier = earlier->next)
+		if (++count >= width || write_batch_conflict(earlier, next))
+			return NULL;
+	return next;
+}
+
+/* Without the lock. The opening of a session sets fences (Q9), so the fence is
+ * read after it, and the command goes in no other session. */
+static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
+{
+	uint64_t session;
+	enum rfs_err err = session_open(fs, &session);
+
+	if (err == RFS_ERR_OK && write_batch_is_fenced(batch, session)) {
+		session_set_reason(
+			"the mount's session has ended, and the writer had a "
+			"lock or another client has changed the file");
+		return RFS_ERR_IO;
+	}
+	if (err == RFS_ERR_OK)
+		err = write_batch_begin(batch, fs, session);
+	return err == RFS_ERR_UNKNOWN ? RFS_ERR_TIMEDOUT : err;
+}
+
+static bool send_batch(struct write_queue *queue, struct write_batch *batch)
+{
+	const bool has_stamp = queue->sends_stamps &&
+			       batch->write.set.set == 0 &&
+			       !write_queue_must_be_plain();
+
+	set_state(queue, batch, WRITE_BATCH_SENDING);
+	batch->write.stamp_ns = has_stamp ? batch->stamp_ns : 0;
+	pthread_mutex_unlock(&queue->lock);
+	const enum rfs_err err = hand_over(queue->fs, batch);
+
+	pthread_mutex_lock(&queue->lock);
+	if (err == RFS_ERR_OK)
+		set_state(queue, batch, WRITE_BATCH_SENT);
+	else
+		end_attempt(queue, batch, err);
+	return err == RFS_ERR_OK;
+}
+
+static void fetch_answer(struct write_queue *queue, struct write_batch *batch,
+			 bool waits)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	set_state(queue, batch, WRITE_BATCH_FETCHING);
+	pthread_mutex_unlock(&queue->lock);
+	const bool ends = !waits || write_batch_await(batch, queue->fs);
+
+	if (ends)
+		err = write_batch_end(batch, queue->fs);
+	pthread_mutex_lock(&queue->lock);
+	if (ends)
+		end_attempt(queue, batch, err);
+	else
+		set_state(queue, batch, WRITE_BATCH_SENT);
+}
+
+static void step(struct write_queue *queue, uint64_t last)
+{
+	struct write_batch *next = next_to_send(queue);
+	struct write_batch *sent = first_in(queue, TO(SENT));
+
+	if (next != NULL && next->number <= last)
+		(void)send_batch(queue, next);
+	else if (sent != NULL && sent->number <= last)
+		fetch_answer(queue, sent, true);
+	else
+		(void)condwait_until(&queue->changed, &queue->lock,
+				     clock_raw_ns() + RETRY_NS);
+}
+
+/* --- waiting --- */
+
+bool write_queue_send(struct write_queue *queue)
+{
+	struct write_batch *next;
+
+	while ((next = next_to_send(queue)) != NULL)
+		if (!send_batch(queue, next))
+			return false;
+	return true;
+}
+
+static bool has_reached(const struct write_queue *queue,
+			enum write_queue_goal goal, uint64_t last)
+{
+	const struct write_batch *first =
+		goal == WRITE_QUEUE_ENDED ? queue->batches
+					  : first_in(queue, TO(WAITING));
+
+	return first == NULL || first->number > last;
+}
+
+/* This clock stands still while data waits for a slow object store. */
+static int64_t waiting_clock_ns(const struct write_queue *queue)
+{
+	return clock_raw_ns() - session_slowed_ns(queue->fs);
+}
+
+static bool gives_up(struct write_queue *queue, int64_t since_ns,
+		     int64_t limit_ns)
+{
+	const int64_t waited_ns = waiting_clock_ns(queue) - since_ns;
+
+	if (waited_ns >= limit_ns)
+		return true;
+	if (waited_ns < CHANNEL_ASK_NS)
+		return false;
+	pthread_mutex_unlock(&queue->lock);
+	const bool is_unwanted = hard_gives_up(NULL);
+
+	pthread_mutex_lock(&queue->lock);
+	return is_unwanted;
+}
+
+enum rfs_err write_queue_await(struct write_queue *queue,
+			       enum write_queue_goal goal, int64_t limit_ns)
+{
+	const uint64_t last = queue->number;
+	uint64_t ended_count = UINT64_MAX;
+	int64_t since_ns = 0;
+
+	while (!has_reached(queue, goal, last)) {
+		if (ended_count != queue->ended_count) {
+			ended_count = queue->ended_count;
+			since_ns = waiting_clock_ns(queue);
+		} else if (gives_up(queue, since_ns, limit_ns)) {
+			session_set_reason(
+				"written data still waits for the cluster");
+			return RFS_ERR_TIMEDOUT;
+		}
+		step(queue, last);
+	}
+	return RFS_ERR_OK;
+}
+
+void write_queue_abandon(struct write_queue *queue)
+{
+	struct write_batch *batch;
+
+	while ((batch = queue->batches) != NULL) {
+		if (batch->state == WRITE_BATCH_WAITING)
+			end_batch(queue, batch, RFS_ERR_CLOSED);
+		else if (batch->state == WRITE_BATCH_SENT)
+			fetch_answer(queue, batch, false);
+		else
+			pthread_cond_wait(&queue->changed, &queue->lock);
+	}
+}
