@@ -266,13 +266,14 @@ def removed_cwd():
 
 def shortened():
     """sendfile sends no GETATTR, so the kernel reads ahead beyond the new end."""
-    a, b = open_twice(b'x' * 100000)
-    for size in range(99000, 0, -5000):
+    a, b = open_twice(b'x' * 1000000)
+    for size in range(999000, 0, -25000):
         os.ftruncate(b, 4 << 20)
         os.fstat(a)
         os.ftruncate(b, size)
         os.fsync(b)
-        os.posix_fadvise(a, 0, 0, os.POSIX_FADV_WILLNEED)
+        for offset in 2 << 20, 0:
+            os.posix_fadvise(a, offset, 1 << 20, os.POSIX_FADV_WILLNEED)
         sent = os.sendfile(os.memfd_create('sent'), a, 0, 8 << 20)
         assert sent == size, (sent, size)
         direct = os.open(f'{here}/{own}', os.O_RDONLY | os.O_DIRECT)
