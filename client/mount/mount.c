@@ -168,6 +168,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->invalidate.is_delegated = is_delegated;
 	mount->invalidate.ctx = &mount->deleg;
 	mount->invalidate.pages = &mount->pages;
+	mount->invalidate.session = mount->session;
 	mount->invalidate.overlay = &mount->overlay;
 	stops_start(&mount->files.stops,
 		    &(struct stops_effects){drop_lost_attributes,

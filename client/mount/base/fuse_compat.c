@@ -174,6 +174,14 @@ void fuse_compat_raise_size(struct fuse_session *session, uint64_t ino,
 	(void)write_answer(fuse_session_fd(session), parts, 3, NULL);
 }
 
+bool fuse_compat_has_unread(struct fuse_session *session)
+{
+	struct pollfd device = {.fd = fuse_session_fd(session),
+				.events = POLLIN};
+
+	return poll(&device, 1, 0) > 0 && (device.revents & POLLIN);
+}
+
 /* A notification can wait in the kernel for a request that nobody serves any
  * more. It has no more need of the number then, and the unmount ends it. */
 void fuse_compat_end_notifications(void)

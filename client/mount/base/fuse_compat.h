@@ -48,6 +48,9 @@ void fuse_compat_raise_size(struct fuse_session *session, uint64_t ino,
 void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 			   const char *name);
 
+/* Does the kernel have a request that no worker has read yet? */
+bool fuse_compat_has_unread(struct fuse_session *session);
+
 /* Before the unmount closes the session's descriptor. Other threads still run,
  * and must not write to a file that gets its number. */
 void fuse_compat_end_notifications(void);

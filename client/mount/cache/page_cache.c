@@ -358,6 +358,15 @@ static bool get_known(struct page_cache *pages, uint64_t ino,
 	return true;
 }
 
+bool page_cache_is_shorter(struct page_cache *pages,
+			   const struct raftfs_attr *attr)
+{
+	struct inodes_pages known;
+
+	return get_known(pages, attr->ino, &known) &&
+	       lowers_size(&known, attr->size);
+}
+
 bool page_cache_is_shrinking(struct page_cache *pages,
 			     const struct raftfs_attr *attr)
 {

@@ -146,6 +146,10 @@ struct page_cache_short_read {
 bool page_cache_may_end(struct page_cache *pages,
 			const struct page_cache_short_read *read);
 
+/* Is the file shorter than the kernel has been told? */
+bool page_cache_is_shorter(struct page_cache *pages,
+			   const struct raftfs_attr *attr);
+
 /* Is a reply about to lower the kernel's size? A drop would void it. */
 bool page_cache_is_shrinking(struct page_cache *pages,
 			     const struct raftfs_attr *attr);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/mount/base/fuse_compat.h"
 #include "common/os/log.h"
 #include "common/treehash.h"
 #include "common/units.h"
@@ -13,6 +14,22 @@
 #define POLL_STEPS   10u    /* of a pause between two rounds */
 #define POLL_STEP_US 100000u
 #define WAIT_NS	     (500 * NS_PER_MS)
+
+#define UNREAD_LOOKS   20u
+#define UNREAD_LOOK_US 1000u
+
+/* A request that no worker has read yet may be a GETATTR of this file. */
+static bool would_void_size(struct invalidate *invalidate,
+			    const struct raftfs_attr *attr)
+{
+	for (unsigned int i = 0; i < UNREAD_LOOKS; i++) {
+		if (!page_cache_is_shorter(invalidate->pages, attr) ||
+		    !fuse_compat_has_unread(invalidate->session))
+			break;
+		usleep(UNREAD_LOOK_US);
+	}
+	return page_cache_is_shrinking(invalidate->pages, attr);
+}
 
 /* The mark says that the file, or something that shares the mark, has changed.
  */
@@ -45,7 +62,7 @@ static void look_at(struct invalidate *invalidate,
 	/* Asked for after the mark was seen, so this is the latest change. */
 	if (files_has_seen(invalidate->files, seen->ino, attr.version))
 		return;
-	if (page_cache_is_shrinking(invalidate->pages, &attr)) {
+	if (would_void_size(invalidate, &attr)) {
 		invalidate->looks_again = true;
 		return;
 	}

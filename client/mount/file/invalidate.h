@@ -27,6 +27,7 @@ struct invalidate {
 	bool polls; /* there is no page: ask about each file, once a second */
 	struct overlay *overlay; /* may be NULL */
 	struct page_cache *pages;
+	struct fuse_session *session;
 	bool looks_again; /* a drop was put off */
 	pthread_t thread;
 	bool started;
