@@ -22,6 +22,9 @@ HOSTS_DEPS := debootstrap systemd-container git iproute2 nftables
 KERNEL_DEPS := qemu-system-x86 e2fsprogs debian-archive-keyring
 # besides, for `make check-objects`
 OBJECTS_DEPS := curl e2fsprogs faketime iproute2 jq nftables openssl python3 util-linux
+# besides, for `make soak`
+SOAK_DEPS := e2fsprogs git iproute2 mount nftables postgresql python3 python3-lmdb \
+	python3-psycopg2 util-linux
 # besides, for `make image`
 IMAGE_DEPS := buildah debian-archive-keyring mmdebstrap uidmap
 # besides, for `make check-image`; Debian 13 has the command docker in docker-cli

@@ -11,7 +11,7 @@ help:
 	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
 	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
 	@echo 'make check-kernels  tests of the mount on Linux 6.1 and 6.12 in qemu (KERNELS)'
-	@echo 'make check-databases  SQLite and PostgreSQL while leaders and mounts are killed (FSX)'
+	@echo 'make soak       databases, git and ext4 under overlapping faults (SEED, MINUTES)'
 	@echo 'make check-objects  file data in a real S3 server (TESTS; FULL=1: 10 GiB)'
 	@echo 'make check-containers  volumes under real Kubernetes, Nomad, Docker, podman (PARTS)'
 	@echo 'make check-image  the container image under dockerd'
@@ -88,10 +88,14 @@ check-kernels: deps
 	@$(MAKE) --no-print-directory -j2 all
 	@B=$B bash tests/kernels/run.sh
 
-.PHONY: check-databases
-check-databases: all
-	@RUNLEVEL=1 sh tests/deps.sh postgresql sqlite3
-	@B=$B FSX='$(FSX)' bash tests/system/mount/databases.sh
+# Real programs under faults: docs/internals/HACKING.md. Only Debian's Python has the modules.
+.PHONY: soak
+soak:
+	@RUNLEVEL=1 sh tests/deps.sh $(RUN_DEPS) $(SOAK_DEPS)
+	@$(if $(FROM),,$(MAKE) --no-print-directory -j2 installable)
+	@/usr/bin/python3 -B tests/soak/soak.py --programs '$(or $(FROM),$B)' \
+		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
+		--judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)'
 
 # A real S3 server: docs/OBJECTS.md.
 .PHONY: check-objects objects-server

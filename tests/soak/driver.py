@@ -1,0 +1,152 @@
+"""One seed of the soak: places the judges, starts the faults, and gives the results."""
+import argparse
+import collections
+import functools
+import itertools
+import random
+import threading
+import time
+import traceback
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+from judge_main import JUDGES
+from lab import HARD, KINDS, SOFT, Host, Lab
+from processes import text_of
+from soak_faults import FAULTS, Strike
+from timeline import Failure, Hang, Timeline
+from volume import Volume
+
+FAULT_GAP_S = (1, 9)
+SNAPSHOT_GAP_S = 7
+SNAPSHOTS_KEPT = 3
+
+
+class Driver:
+    def __init__(self, settings: argparse.Namespace, seed: int, directory: Path) -> None:
+        self.settings = settings
+        self.seed = seed
+        self.timeline = Timeline()
+        self.lab = Lab(settings.programs, directory, self.timeline)
+        self.threads: list[threading.Thread] = []
+        self.strikes: list[Strike] = []
+        self.failures: list[str] = []
+        self.snapshot_count = 0
+        self.over = threading.Event()
+        if not self.lab.has_exclusive:
+            self.timeline.say("raftfs-mount -h does not list `exclusive`, so volumes move without it")
+        self.reader = Host(self.lab, "reader", self.lab.nodes[-1], "ro,noatime," + SOFT, None)
+        self.volumes = [Volume(self.lab, name, [self.make_host(name, 0), self.make_host(name, 1)], seed)
+                        for name in settings.judges]
+
+    def make_host(self, judge: str, side: int) -> Host:
+        """Consecutive seeds start a judge on each kind of mount in turn, and on hard and soft ones."""
+        turn = self.seed + list(JUDGES).index(judge) + side
+        is_remote, options = KINDS[self.settings.kinds[turn % len(self.settings.kinds)]]
+        nodes = self.lab.nodes
+        node = None if is_remote else nodes[(random.Random(f"{self.seed} {judge}").randrange(6) + side) % len(nodes)]
+        owner = "exclusive" if self.lab.has_exclusive else ""
+        options = ",".join(filter(None, [f"subdir=/{judge}", owner, SOFT if turn % 2 else HARD, options]))
+        host = Host(self.lab, f"{judge}-{'ab'[side]}", node, options, judge)
+        self.timeline.say(f"host {host.name}: {node.name if node else 'remote'}, {options}")
+        return host
+
+    def spawn(self, function: Callable[[], None]) -> None:
+        def guarded() -> None:
+            try:
+                function()
+            except Exception as error:
+                text = str(error) if isinstance(error, Failure) else traceback.format_exc()
+                self.failures.append(text)
+                details = "".join(error.stacks.values()) if isinstance(error, Hang) else ""
+                self.timeline.say(f"  the cluster FAILS: {text}{details}")
+
+        self.threads.append(threading.Thread(target=guarded, daemon=True))
+        self.threads[-1].start()
+
+    def roll_snapshots(self) -> None:
+        """A command that meets a fault may fail. That leaves one snapshot more or less."""
+        for number in itertools.count():
+            self.snapshot_count += self.timeline.finish(self.lab.raftfs("snapshot", "create", f"soak{number}"))
+            if number >= SNAPSHOTS_KEPT:
+                self.timeline.finish(self.lab.raftfs("snapshot", "remove", f"soak{number - SNAPSHOTS_KEPT}"))
+            if self.over.wait(SNAPSHOT_GAP_S):
+                break
+        if self.snapshot_count == 0:
+            raise Failure("no snapshot was made")
+
+    def schedule(self) -> Iterator[tuple[float, Strike]]:
+        """Shuffled rounds of all faults, so that short runs meet each. It depends only on the settings."""
+        chance = random.Random(self.seed)
+        names = [name for name in self.settings.faults for _ in range(FAULTS[name].per_round)]
+        at_s = 0.0
+        while names:
+            chance.shuffle(names)
+            for name in names:
+                at_s += chance.uniform(*FAULT_GAP_S)
+                if at_s >= self.settings.minutes * 60:
+                    return
+                fault = FAULTS[name]
+                for volume in chance.sample(self.volumes, max(1, round(fault.share * len(self.volumes)))):
+                    yield at_s, Strike(name, self.lab, self.reader, volume, chance.uniform(*fault.duration_s),
+                                       random.Random(chance.random()))
+
+    def sleep_until(self, until_s: float) -> bool:
+        """Returns False at once if all judges have failed."""
+        for volume in self.volumes:
+            volume.join(max(0, until_s - self.timeline.now_s()))
+        return any(volume.is_alive() for volume in self.volumes)
+
+    def inject_faults(self) -> None:
+        start_s = self.timeline.now_s()
+        for at_s, strike in self.schedule():
+            if not self.sleep_until(start_s + at_s):
+                return
+            fault = FAULTS[strike.name]
+            self.strikes.append(strike)
+            action = functools.partial(fault.function, strike)
+            if fault.by_operator:
+                strike.volume.orders.append(action)
+            elif fault.share == 0 or not strike.volume.failure:
+                self.spawn(action)
+        self.sleep_until(start_s + self.settings.minutes * 60)
+
+    def play(self) -> list[bool]:
+        """Returns a result for each judge, and one for the cluster."""
+        for volume in self.volumes:
+            volume.start()
+        self.reader.mount()
+        while any(volume.is_alive() and not volume.progress for volume in self.volumes):
+            time.sleep(0.2)
+        before = {volume: volume.acknowledged_count() for volume in self.volumes}
+        self.timeline.say("the faults begin")
+        self.spawn(self.roll_snapshots)
+        self.inject_faults()
+        self.over.set()
+        for thread in self.threads:
+            thread.join()
+        self.timeline.say("the last checks begin")
+        idle = [volume for volume in self.volumes if volume.acknowledged_count() == before[volume]]
+        for volume in self.volumes:
+            volume.finishing = True
+        for volume in self.volumes:
+            volume.join()
+        for volume in idle:
+            volume.failure = volume.failure or "no commit between the first fault and the last"
+        return self.report()
+
+    def report(self) -> list[bool]:
+        self.failures += text_of(self.lab.dir / "crashes").splitlines()
+        for node in self.lab.nodes:
+            self.failures += node.crashes() if node.processes() else [f"{node.name} has ended"]
+        faults = collections.Counter(strike.name for strike in self.strikes if strike.happened)
+        rows = [(f"{v.name}: {v.acknowledged_count()} acknowledged; restarts: {listed(v.restarts)}", v.failure)
+                for v in self.volumes]
+        rows.append((f"cluster: {self.snapshot_count} snapshots; faults: {listed(faults)}", "; ".join(self.failures)))
+        for text, failure in rows:
+            print(f"FAIL seed {self.seed} {text}\n     {failure}" if failure else f"ok   seed {self.seed} {text}")
+        return [not failure for _, failure in rows]
+
+
+def listed(counts: collections.Counter[str]) -> str:
+    return ", ".join(f"{count} {name}" for name, count in sorted(counts.items())) or "none"

@@ -1,0 +1,89 @@
+"""SQLite as a judge, with a rollback journal or in WAL mode."""
+import ctypes
+import sqlite3
+
+from judge import SLOTS, Judge, ProgramError, Wrong, value_of
+
+PREAD = ctypes.CFUNCTYPE(ctypes.c_ssize_t, ctypes.c_int, ctypes.c_void_p, ctypes.c_size_t, ctypes.c_int64,
+                         use_errno=True)
+
+
+class Vfs(ctypes.Structure):
+    """struct sqlite3_vfs of version 3, as far as needed."""
+    _fields_ = [("integers", ctypes.c_int * 3), ("pointers", ctypes.c_void_p * 16),
+                ("xSetSystemCall", ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_char_p, PREAD))]
+
+
+class ReadMonitor:
+    """Notices failed reads, because SQLite reports "malformed" for EIO as it does for wrong data."""
+
+    def __init__(self) -> None:
+        self.failed = False
+        self.original = PREAD(("pread64", ctypes.CDLL(None)))
+        self.replacement = PREAD(self.pread)
+        library = ctypes.CDLL("libsqlite3.so.0")
+        library.sqlite3_vfs_find.restype = ctypes.POINTER(Vfs)
+        vfs = library.sqlite3_vfs_find(None)
+        for name in b"pread", b"pread64":
+            vfs.contents.xSetSystemCall(vfs, name, self.replacement)
+
+    def pread(self, *arguments: int) -> int:
+        count = self.original(*arguments)
+        self.failed |= count < 0
+        return count
+
+
+class Sqlite(Judge):
+    errors = (sqlite3.Error,)
+    journal_mode = "delete"
+
+    def create(self) -> None:
+        db = sqlite3.connect(self.mount / "db")
+        db.executescript(f"""
+            pragma journal_mode = {self.journal_mode};
+            create table list (number integer, key integer);
+            create index by_key on list (key);
+            create table slots (slot integer primary key, value blob);""")
+        db.close()
+
+    def start(self) -> None:
+        self.reads = ReadMonitor()
+        self.db = sqlite3.connect(self.mount / "db", timeout=20, isolation_level=None)
+        # "extra" also syncs the removal of the journal. The small cache makes SQLite write
+        # before the commit, and read back what it wrote.
+        self.db.executescript("pragma synchronous = extra; pragma cache_size = 5; pragma wal_autocheckpoint = 100")
+
+    def commit(self, number: int) -> None:
+        self.db.rollback()
+        self.db.execute("begin immediate")
+        self.db.execute("replace into slots values (?, ?)", (number % SLOTS, value_of(number)))
+        self.pause()
+        self.db.execute("insert into list values (?, ?)", (number, self.chance.getrandbits(60)))
+        self.db.execute("commit")
+
+    def numbers(self) -> list[int]:
+        return [number for number, in self.db.execute("select number from list")]
+
+    def value(self, slot: int) -> bytes | None:
+        rows = self.db.execute("select value from slots where slot = ?", (slot,)).fetchall()
+        return rows[0][0] if rows else None
+
+    def check(self) -> None:
+        report = " ".join(line for line, in self.db.execute("pragma integrity_check"))
+        if report != "ok":
+            unreadable = "error code" in report or "failed to" in report.lower()
+            raise (ProgramError if unreadable or self.reads.failed else Wrong)(f"integrity_check: {report}")
+
+    def maintain(self) -> None:
+        self.db.executescript(self.chance.choice(("vacuum", "reindex", "pragma wal_checkpoint(truncate)")))
+
+    def stop(self) -> None:
+        self.db.close()
+
+    def proves_damage(self, error: Exception) -> bool:
+        code = getattr(error, "sqlite_errorcode", 0) & 0xff
+        return code in (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB) and not self.reads.failed
+
+
+class SqliteWal(Sqlite):
+    journal_mode = "wal"

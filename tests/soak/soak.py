@@ -1,0 +1,129 @@
+"""Real programs judge raftfs under overlapping faults; see "Soak" in docs/internals/HACKING.md.
+
+Each seed runs in namespaces of its own. Their first process only reaps and cleans up, so it cannot hang.
+"""
+import argparse
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Collection
+from pathlib import Path
+
+from driver import Driver
+from judge_main import JUDGES
+from lab import KINDS
+from processes import all_processes, descendants, detach, mount_types, send, stacks, text_of
+from soak_faults import FAULTS
+
+OVERTIME_S = 600  # for the set-up and the last checks
+UNSHARE = ["unshare", "--net", "--mount", "--pid", "--ipc", "--fork", "--mount-proc", "--kill-child=TERM"]
+
+
+def names_of(known: Collection[str]) -> Callable[[str], list[str]]:
+    def names(text: str) -> list[str]:
+        chosen = text.replace(",", " ").split()
+        if unknown := [name for name in chosen if name not in known]:
+            raise argparse.ArgumentTypeError(f"{unknown[0]} is unknown; choose from {', '.join(known)}")
+        return [name for name in known if name != "none" and (name in chosen or not chosen)]
+    return names
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--programs", type=lambda text: Path(text).resolve(), default="build")
+    parser.add_argument("--seeds", type=int, nargs="+", default=[1])
+    parser.add_argument("--minutes", type=float, default=10)
+    for option, known in ("--judges", [*JUDGES]), ("--kinds", [*KINDS]), ("--faults", [*FAULTS, "none"]):
+        parser.add_argument(option, type=names_of(known), default="", help=", ".join(known))
+    parser.add_argument("--inside", type=Path, help=argparse.SUPPRESS)
+    settings = parser.parse_args()
+    if not (settings.programs / "raftfs-mount").exists():
+        parser.error(f"{settings.programs} has no raftfs-mount; name a build directory")
+    if settings.inside and os.getpid() != 1:
+        parser.error("--inside is only for the first process of a namespace")
+    return settings
+
+
+def reap_until(driver: int, directory: Path) -> None:
+    """Mounts are orphans, so their crashes show here, although their watchers hide them from programs."""
+    while (child := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)) and child.si_pid != driver:
+        name = text_of(Path(f"/proc/{child.si_pid}/comm")).strip()
+        os.waitpid(child.si_pid, 0)
+        if child.si_code != os.CLD_EXITED and child.si_status not in (signal.SIGKILL, signal.SIGTERM):
+            with open(directory / "crashes", "a") as file:
+                print(f"{name} crashed at {time.strftime('%T', time.gmtime())}:",
+                      signal.strsignal(child.si_status), file=file)
+
+
+def run_inside(settings: argparse.Namespace, directory: Path) -> None:
+    # These private copies would keep the mounts of other tests alive.
+    for path, kind in mount_types().items():
+        if kind == "fuse.raftfs":
+            detach(path, abort=False)
+    driver = os.fork()
+    if driver == 0:
+        os.setsid()
+        results = Driver(settings, settings.seeds[0], directory).play()
+        (directory / "results").write_text(json.dumps(results))
+        return
+    endings = (signal.SIGALRM, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
+
+    def interrupt(number: int, _frame: object) -> None:
+        if number == signal.SIGALRM:
+            print(f"hang: the seed is {OVERTIME_S} s late\n{stacks(all_processes())}", flush=True)
+        os.kill(driver, signal.SIGKILL)
+
+    for number in endings:
+        signal.signal(number, interrupt)
+    signal.alarm(int(settings.minutes * 60) + OVERTIME_S)
+    try:
+        reap_until(driver, directory)
+    finally:
+        # The end of the namespace then unmounts the images, which frees their loop devices.
+        send(descendants(os.getpid()), signal.SIGKILL)
+        for path, kind in mount_types().items():
+            if kind.startswith("fuse") and directory in path.parents:
+                detach(path, abort=True)
+
+
+def run_seed(seed: int) -> list[bool]:
+    directory = Path(tempfile.mkdtemp(prefix="raftfs-soak.")).resolve()
+    directory.chmod(0o755)
+    print(f"seed {seed} in {directory}", flush=True)
+    command = ["setpriv", "--pdeathsig", "KILL", *UNSHARE, sys.executable, "-B", *sys.argv,
+               "--seeds", str(seed), "--inside", str(directory)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as child:
+        with open(directory / "timeline", "w", buffering=1) as copy:
+            for line in child.stdout or ():
+                copy.write(line)
+                print(line, end="", flush=True)
+    results = json.loads(text_of(directory / "results") or "[false]")
+    if all(results):
+        shutil.rmtree(directory)
+    else:
+        print(f"seed {seed} failed; its data and logs are in {directory}")
+    return results
+
+
+def main() -> int:
+    settings = parse_arguments()
+    os.umask(0o022)
+    if settings.inside:
+        run_inside(settings, settings.inside)
+        return 0
+    if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
+        print("off: the soak needs root and /dev/fuse\n0 passed, 0 failed, 1 skipped")
+        return 0
+    signal.signal(signal.SIGINT, signal.SIG_DFL)
+    results = [result for seed in settings.seeds for result in run_seed(seed)]
+    print(f"{results.count(True)} passed, {results.count(False)} failed")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

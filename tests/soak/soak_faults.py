@@ -1,0 +1,182 @@
+"""The faults of the soak. To add one, write its function and give it a row in FAULTS.
+
+Each function runs in its own thread, and undoes its fault before it returns. Programs may get
+errors only from a fault that it enters in the timeline, by during() or mark().
+"""
+import json
+import random
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from lab import SESSION_END_S, Host, Lab, Node
+from processes import Command
+from timeline import Failure
+from volume import QUOTA, Volume
+
+
+@dataclass
+class Strike:
+    """One occurrence of a fault."""
+    name: str
+    lab: Lab
+    reader: Host
+    volume: Volume  # faults of nodes ignore it
+    duration_s: float
+    random: random.Random
+    happened: bool = False
+
+    def announce(self, target: str) -> None:
+        self.happened = True
+        duration = f" for {self.duration_s:.0f} s" if self.duration_s else ""
+        self.lab.timeline.say(f"{self.name} {target}{duration}")
+
+    def last(self, target: str, volume: str | None = None) -> None:
+        self.announce(target)
+        with self.lab.timeline.during(self.name, volume):
+            time.sleep(self.duration_s)
+
+    def mark(self) -> None:
+        self.lab.timeline.mark(self.name, self.volume.name)
+
+
+def cut_link(strike: Strike) -> None:
+    host = strike.volume.host
+    if host.node is None:
+        with host.cut.held():
+            strike.last(host.name, host.volume)
+
+
+def freeze_mount(strike: Strike) -> None:
+    host = strike.volume.host
+    with host.frozen.held():
+        strike.last(host.name, host.volume)
+
+
+def kill_mount(strike: Strike) -> None:
+    host = strike.volume.host
+    if not strike.volume.may_hang() and host.kill_server():
+        strike.mark()
+        strike.announce(host.name)
+
+
+def upgrade_mount(strike: Strike) -> None:
+    host, timeline = strike.volume.host, strike.lab.timeline
+    if strike.volume.may_hang() or not host.in_service:
+        return
+    strike.announce(host.name)
+    run_count = len(strike.volume.runs)
+    command = Command(host.program, "--upgrade", host.path)
+    if not timeline.finish(command, host.volume):
+        timeline.say(f"  {host.name} is not upgraded: {command.output()}")
+        undisturbed = host.in_service and len(strike.volume.runs) == run_count
+        if undisturbed and not timeline.likely_cause(strike.volume.name):
+            raise Failure(f"the upgrade of {host.name} failed without a fault")
+
+
+def crash_host(strike: Strike) -> None:
+    volume = strike.volume
+    strike.announce(volume.host.name)
+    strike.mark()
+    with volume.host.frozen.held():
+        volume.runs[-1].kill()
+        volume.host.power_off()
+    volume.end_program()
+    volume.boot()
+    strike.mark()
+
+
+def move(strike: Strike) -> None:
+    strike.announce(f"{strike.volume.host.name} to {strike.volume.spare.name}")
+    strike.volume.move()
+
+
+def take_over(strike: Strike) -> None:
+    """The old host returns with its program, after the program has started on the new one.
+
+    What the old program acknowledges still counts. What it reads does not: `exclusive` refuses only changes.
+    """
+    volume = strike.volume
+    old_host, old_run = volume.host, volume.runs[-1]
+    strike.announce(f"{old_host.name} to {volume.spare.name}")
+    with (old_host.frozen if old_host.node else old_host.cut).held():
+        volume.check_answers()
+        if not strike.lab.has_exclusive:
+            time.sleep(SESSION_END_S)
+        volume.boot_spare()
+        strike.mark()
+        volume.await_commit()
+    strike.lab.timeline.say(f"  {old_host.name} returns")
+    until_s = time.monotonic() + strike.random.uniform(4, 10)
+    while time.monotonic() < until_s:
+        volume.supervise()
+    old_run.end()
+    old_host.unmount()
+
+
+def fill_quota(strike: Strike) -> None:
+    lab, path = strike.lab, f"/{strike.volume.name}"
+    used_bytes = json.loads(lab.insist("--json", "quota", "list", path))[0]["bytes"]
+    with lab.timeline.during(strike.name, strike.volume.name):
+        lab.insist("quota", "set", path, f"bytes={used_bytes + strike.random.randrange(1, 200_000)}")
+        strike.last(path, strike.volume.name)
+        lab.insist("quota", "set", path, QUOTA)
+
+
+def read_elsewhere(strike: Strike) -> None:
+    """Recalls the writer's delegations. Files change and vanish meanwhile, so only a hang fails."""
+    strike.announce(f"/{strike.volume.name}")
+    until_s = time.monotonic() + strike.duration_s
+    while time.monotonic() < until_s:
+        strike.lab.timeline.finish(Command("find", strike.reader.path / strike.volume.name, "-type", "f", "-newermt",
+                                           "-3 seconds", "-exec", "cksum", "{}", "+"), strike.volume.name)
+        time.sleep(1.5)
+
+
+def kill_node(strike: Strike, node: Node | None = None) -> None:
+    node = node or strike.random.choice(strike.lab.nodes)
+    with node.dead.held():
+        strike.last(node.name)
+
+
+def kill_leader(strike: Strike) -> None:
+    kill_node(strike, strike.lab.leader())
+
+
+def pause_node(strike: Strike) -> None:
+    node = strike.random.choice(strike.lab.nodes)
+    with node.paused.held():
+        strike.last(node.name)
+
+
+def pause_majority(strike: Strike) -> None:
+    first, second = strike.random.sample(strike.lab.nodes, 2)
+    with first.paused.held(), second.paused.held():
+        strike.last(f"{first.name} and {second.name}")
+
+
+@dataclass
+class Fault:
+    function: Callable[[Strike], None]
+    duration_s: tuple[float, float] = (0, 0)
+    share: float = 0  # of the volumes that it strikes at once; it always strikes at least once
+    per_round: int = 1
+    by_operator: bool = False  # runs in the volume's thread, because it starts programs or mounts
+
+
+FAULTS = {
+    "link-short": Fault(cut_link, (1, 6), share=1),
+    "link-long": Fault(cut_link, (SESSION_END_S, 25), share=1),
+    "mount-freeze": Fault(freeze_mount, (2, 20), share=0.3),
+    "mount-kill": Fault(kill_mount, share=0.7, per_round=3),
+    "mount-upgrade": Fault(upgrade_mount, share=0.7, per_round=2),
+    "host-crash": Fault(crash_host, share=0.3, by_operator=True),
+    "move": Fault(move, share=0.3, by_operator=True),
+    "takeover": Fault(take_over, share=0.3, by_operator=True),
+    "quota-full": Fault(fill_quota, (3, 8), share=0.3),
+    "reader": Fault(read_elsewhere, (5, 15), share=0.5),
+    "node-kill": Fault(kill_node, (1, 5)),
+    "leader-kill": Fault(kill_leader, (1, 5)),
+    "node-pause": Fault(pause_node, (2, 20)),
+    "majority-pause": Fault(pause_majority, (2, 12)),
+}

@@ -1,0 +1,88 @@
+"""When each fault was active, and for which volume. That decides what an error or a wait means."""
+import contextlib
+import math
+import threading
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+
+from processes import Command, all_processes, stacks
+
+HANG_S = 90  # the longest wait; time under a fault does not count
+AFTERMATH_S = 30  # a fault explains errors for this long: sessions end, and TCP retransmits
+
+
+class Failure(Exception):
+    """raftfs has broken its contract."""
+
+
+class Hang(Failure):
+    """Takes the stacks at once, because the exception ends the faults of its thread."""
+
+    def __init__(self, text: str) -> None:
+        super().__init__(text)
+        self.stacks = {p.pid: "\n" + stacks([p]) for p in all_processes()}
+
+
+@dataclass
+class Period:
+    fault: str
+    volume: str | None  # None: the whole cluster
+    start_s: float
+    end_s: float = math.inf
+
+
+class Timeline:
+    """Shared by all threads."""
+
+    def __init__(self) -> None:
+        self.origin_s = time.monotonic()
+        self.periods: list[Period] = []
+        self.printing = threading.Lock()
+
+    def now_s(self) -> float:
+        return time.monotonic() - self.origin_s
+
+    def say(self, text: str) -> None:
+        with self.printing:
+            print(f"{time.strftime('%T', time.gmtime())} {self.now_s():6.1f}  {text}", flush=True)
+
+    @contextlib.contextmanager
+    def during(self, fault: str, volume: str | None = None) -> Iterator[None]:
+        period = Period(fault, volume, self.now_s())
+        self.periods.append(period)
+        try:
+            yield
+        finally:
+            period.end_s = self.now_s()
+
+    def mark(self, fault: str, volume: str) -> None:
+        self.periods.append(Period(fault, volume, self.now_s(), self.now_s()))
+
+    def periods_since(self, since_s: float, volume: str | None) -> list[Period]:
+        return [p for p in self.periods if p.volume in (None, volume) and p.end_s >= since_s]
+
+    def likely_cause(self, volume: str) -> str | None:
+        """The fault that explains an error now. Those of the volume come before those of nodes."""
+        recent = self.periods_since(self.now_s() - AFTERMATH_S, volume)
+        return max(recent, key=lambda p: (p.volume is not None, p.end_s)).fault if recent else None
+
+    def calm_s(self, since_s: float, volume: str | None) -> float:
+        """The time since since_s in which no fault was active."""
+        total_s = 0.0
+        for period in self.periods_since(since_s, volume):
+            total_s += max(0, period.start_s - since_s)
+            since_s = max(since_s, period.end_s)
+        return total_s + max(0, self.now_s() - since_s)
+
+    def wait(self, what: str, done: Callable[[], object], volume: str | None = None) -> None:
+        start_s = self.now_s()
+        while not done():
+            if self.calm_s(start_s, volume) > HANG_S:
+                raise Hang(f"hang: waited {HANG_S} s without a fault for {what}")
+            time.sleep(0.2)
+
+    def finish(self, command: Command, volume: str | None = None) -> bool:
+        """Waits for the command, and returns whether it succeeded."""
+        self.wait(repr(command.args), command.ended, volume)
+        return command.returncode == 0
