@@ -63,7 +63,8 @@ extern "C" {
 	  "the cluster has taken back what this client held")                  \
 	X(HELD, 51, EAGAIN, "held by another client, which is asked for it")   \
 	X(FORGOTTEN, 90, ESTALE, "these changes are no longer recorded")       \
-	X(ROFS, 100, EROFS, "read-only file system")
+	X(ROFS, 100, EROFS, "read-only file system")                           \
+	X(NOT_OWNER, 115, EIO, "this mount has lost its directory")
 
 enum rfs_err {
 #define X(name, code, eno, text) RFS_ERR_##name = (code),

@@ -32,6 +32,23 @@ static void get_info(struct rpc *rpc)
 	rpc_reply(rpc, &reply.base);
 }
 
+/* A refused call takes its own new mount back: no unstage may follow. */
+static bool mount_volume(struct rpc *rpc, const struct volume *volume,
+			 const char *options, const char *path, bool owns)
+{
+	const struct volume_host *host = &rpc->driver->host;
+	const bool is_new = !volume_host_is_mounted(host, path);
+
+	if (!rpc_check(rpc, volume_host_mount(host, volume, options, path)))
+		return false;
+	if (!owns || rpc_check(rpc, volume_host_own(host, path)))
+		return true;
+	if (is_new)
+		(void)!volume_host_unmount(host, path);
+	return false;
+}
+
+/* If other hosts may read, only a publish tells whether this one writes. */
 static void stage(struct rpc *rpc)
 {
 	const Csi__Stage *request = rpc->request;
@@ -41,11 +58,11 @@ static void stage(struct rpc *rpc)
 	if (take_capability(rpc, request->volume_capability,
 			    CODE_FAILED_PRECONDITION, &use) &&
 	    take_volume(rpc, request->volume_id, request->context,
-			request->n_context, &volume))
-		rpc_finish(rpc,
-			   volume_host_mount(&rpc->driver->host, &volume,
-					     use.options,
-					     request->staging_target_path));
+			request->n_context, &volume) &&
+	    mount_volume(rpc, &volume, use.options,
+			 request->staging_target_path,
+			 use.has_one_writer && !use.has_other_readers))
+		rpc_finish(rpc, RFS_ERR_OK);
 }
 
 static bool may_publish(struct rpc *rpc, const struct volume_use *use)
@@ -82,16 +99,16 @@ static void publish(struct rpc *rpc)
 	    may_publish(rpc, &use) &&
 	    take_volume(rpc, request->volume_id, request->context,
 			request->n_context, &volume) &&
-	    rpc_check(rpc,
-		      volume_host_mount(host, &volume, use.options, staged)))
+	    mount_volume(rpc, &volume, use.options, staged,
+			 use.has_one_writer && !request->is_read_only))
 		rpc_finish(rpc,
 			   volume_host_bind(host, staged, request->target_path,
 					    request->is_read_only ||
 						    use.is_read_only));
 }
 
-/* These two do not ask the cluster: they must work in an outage, and for a
- * volume that was deleted. */
+/* These two do not look the volume up: pods must end in an outage, and
+ * after their volume was deleted. */
 static void unpublish(struct rpc *rpc)
 {
 	const Csi__VolumeAt *request = rpc->request;

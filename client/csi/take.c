@@ -16,6 +16,8 @@ enum access_mode {
 	ACCESS_UNKNOWN = 0,
 	ACCESS_ONE_NODE_READS = 2,
 	ACCESS_MANY_NODES_READ = 3,
+	ACCESS_ONE_OF_MANY_WRITES = 4,
+	ACCESS_MANY_NODES_WRITE = 5,
 	ACCESS_ONE_WORKLOAD_WRITES = 6,
 	ACCESS_LAST = 7,
 };
@@ -50,6 +52,9 @@ bool take_capability(struct rpc *rpc, const Csi__Capability *capability,
 	use->is_read_only =
 		mode == ACCESS_ONE_NODE_READS || mode == ACCESS_MANY_NODES_READ;
 	use->is_exclusive = mode == ACCESS_ONE_WORKLOAD_WRITES;
+	use->has_one_writer =
+		!use->is_read_only && mode != ACCESS_MANY_NODES_WRITE;
+	use->has_other_readers = mode == ACCESS_ONE_OF_MANY_WRITES;
 	if (capability->block != NULL)
 		return rpc_refuse(rpc, unsupported,
 				  "raftfs has no block volumes: ask for a file "

@@ -8,7 +8,9 @@
 /* A capability in the terms of a mount. */
 struct volume_use {
 	bool is_read_only;
-	bool is_exclusive; /* only one workload of this host may have it */
+	bool is_exclusive;	/* only one workload of this host may have it */
+	bool has_one_writer;	/* only one host may write */
+	bool has_other_readers; /* other hosts may read meanwhile */
 	char options[VOLUME_OPTIONS_BYTES];
 };
 

@@ -131,20 +131,33 @@ void attach_forget_dead_users(const char *id)
 		(void)unlink(path);
 }
 
-enum rfs_err attach_release(const struct attach *attach,
-			    struct volume_store *store, const char *id)
+static bool has_users(const char *id)
 {
 	char path[VOLUME_PATH_BYTES];
 
-	if (access(users_path(id, path), F_OK) == 0)
+	return access(users_path(id, path), F_OK) == 0;
+}
+
+enum rfs_err attach_unmount(const struct attach *attach, const char *id)
+{
+	char path[VOLUME_PATH_BYTES];
+
+	if (has_users(id))
 		return RFS_ERR_OK;
-	enum rfs_err err =
+	const enum rfs_err err =
 		volume_host_unmount(&attach->host, attach_path(id, path));
 
-	if (err != RFS_ERR_OK)
-		return err;
-	(void)rmdir(path);
-	if (store == NULL ||
+	if (err == RFS_ERR_OK)
+		(void)rmdir(path);
+	return err;
+}
+
+enum rfs_err attach_release(const struct attach *attach,
+			    struct volume_store *store, const char *id)
+{
+	enum rfs_err err = attach_unmount(attach, id);
+
+	if (err || has_users(id) ||
 	    (err = volume_release(store, id, attach->claimant)))
 		return err;
 	return namefile_change(ATTACH_CLAIMED, NAMEFILE_REMOVE_ONE, id);

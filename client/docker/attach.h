@@ -41,8 +41,11 @@ RFS_MUST_USE enum rfs_err attach_remove_user(const char *id, const char *user);
  * that crashes does not tell that its containers have ended. */
 void attach_forget_dead_users(const char *id);
 
-/* Unmounts and releases the volume, unless it has users. Without a store it
- * only unmounts. */
+/* Unmounts the volume, unless it has users. */
+RFS_MUST_USE enum rfs_err attach_unmount(const struct attach *attach,
+					 const char *id);
+
+/* The same, and then releases the claim. */
 RFS_MUST_USE enum rfs_err attach_release(const struct attach *attach,
 					 struct volume_store *store,
 					 const char *id);

@@ -391,7 +391,8 @@ static enum rfs_err serve_mount(struct plugin *plugin,
 	return err ? err : serve_path(plugin, request);
 }
 
-/* A container must be able to stop in an outage. A sweep releases the claim. */
+/* The call fails while a write of the mount can still arrive. The container
+ * stops all the same, and a sweep does the rest. */
 static enum rfs_err serve_unmount(struct plugin *plugin,
 				  const struct plugin_request *request)
 {
@@ -400,10 +401,12 @@ static enum rfs_err serve_unmount(struct plugin *plugin,
 	struct volume_lock lock;
 
 	lock_volume(plugin, request->id, &lock);
-	const enum rfs_err err =
-		attach_remove_user(request->id, user_of(request));
+	enum rfs_err err = attach_remove_user(request->id, user_of(request));
 
-	warn_of(attach_release(&plugin->attach, store, request->id));
+	if (err == RFS_ERR_OK)
+		err = attach_unmount(&plugin->attach, request->id);
+	if (err == RFS_ERR_OK && store != NULL)
+		warn_of(attach_release(&plugin->attach, store, request->id));
 	unlock_volume(plugin, &lock);
 	return err;
 }

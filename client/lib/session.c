@@ -135,7 +135,8 @@ static void lease_call_init(struct call *call, uint64_t session,
 static void lease_granted(struct raftfs *fs, const struct call *call)
 {
 	pthread_mutex_lock(&fs->channel.lock);
-	session_lease_granted(lease_of(fs), call);
+	if (!owner_is_stopped(&fs->owner))
+		session_lease_granted(lease_of(fs), call);
 	if (fs->succession != NULL)
 		fs->succession->session = lease_of(fs)->id;
 	pthread_mutex_unlock(&fs->channel.lock);
@@ -286,24 +287,45 @@ static void warn_of_other_life(const struct raftfs *fs)
 
 static void adopt_session(struct raftfs *fs, const struct call *call)
 {
+	fs->owner.admitted = call->reply->session;
 	lease_granted(fs, call);
 	warn_of_other_life(fs);
 	start_keeper(fs);
+}
+
+static void close_session(struct raftfs *fs, uint64_t session)
+{
+	(void)!owner_end_session(&fs->channel, session,
+				 units_add_sat(clock_raw_ns(), CLOSE_LIMIT_NS));
+}
+
+/* `call` has opened a session. A refused one would delay removals (F14). */
+static enum rfs_err admit_session(struct raftfs *fs, struct call *call)
+{
+	const enum rfs_err err = owner_admit(&fs->owner, call->reply->session,
+					     call->deadline_ns, call->reason);
+
+	if (err != RFS_ERR_OK)
+		close_session(fs, call->reply->session);
+	return err;
 }
 
 /* Opening twice is harmless: the first session expires unused. */
 static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 {
 	struct call call;
-	enum rfs_err err = RFS_ERR_OK;
 
 	pthread_mutex_lock(&fs->opening);
-	if (session_in_use(fs) != 0)
+	enum rfs_err err = owner_check(&fs->owner, wanting->reason);
+
+	if (err != RFS_ERR_OK || session_in_use(fs) != 0)
 		goto out;
 	open_call_init(fs, &call, wanting->deadline_ns);
 	call.request.uid = wanting->request.uid;
 	call.request.gid = wanting->request.gid;
 	err = session_run_plain(fs, &call);
+	if (err == RFS_ERR_OK)
+		err = admit_session(fs, &call);
 	if (err == RFS_ERR_OK && fs->before_session != NULL)
 		err = fs->before_session(fs->session_ctx, fs);
 	if (err == RFS_ERR_OK)
@@ -316,17 +338,6 @@ out:
 	return err;
 }
 
-static void close_session(struct raftfs *fs, uint64_t session)
-{
-	struct call call;
-
-	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION);
-	call.request.session = session;
-	call.deadline_ns = units_add_sat(clock_raw_ns(), CLOSE_LIMIT_NS);
-	(void)!session_run_plain(fs, &call);
-	call_fini(&call);
-}
-
 void session_upgrade(struct raftfs *fs, int64_t deadline_ns)
 {
 	struct call call;
@@ -335,7 +346,8 @@ void session_upgrade(struct raftfs *fs, int64_t deadline_ns)
 	open_call_init(fs, &call, deadline_ns);
 	enum rfs_err err = session_run_plain(fs, &call);
 
-	if (err == RFS_ERR_OK && call.reply->keeps_files)
+	if (err == RFS_ERR_OK && call.reply->keeps_files &&
+	    !owner_is_guarded(&fs->owner))
 		adopt_session(fs, &call);
 	else if (err == RFS_ERR_OK)
 		close_session(fs, call.reply->session);
@@ -475,6 +487,9 @@ static bool drive(struct raftfs *fs, struct call *call, enum call_need until)
 	do {
 		const struct exchange_event event = meet_need(fs, call);
 
+		/* A later process of a stopped mount inherits its session. */
+		if (owner_is_stopped(&fs->owner))
+			lease_of(fs)->id = 0;
 		need = exchange_step(&channel->inflight, &fs->fences, call,
 				     &event);
 		if (need == CALL_NEEDS_ANSWER)
@@ -529,9 +544,28 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 	return call->err;
 }
 
+/* An owner must not show what its successor has written. An answer is older
+ * than any take-over if the mount still owns the directory afterwards (F39). */
+static void confirm_read(struct raftfs *fs, struct call *call)
+{
+	if (call->mutation || call->reply == NULL ||
+	    !owner_has_token(&fs->owner) || raftfs_session(fs) != 0)
+		return;
+	enum rfs_err err = renew(fs, session_in_use(fs),
+				 call->deadline_ns - clock_raw_ns());
+
+	if (err == RFS_ERR_NO_SESSION)
+		err = ensure_session(fs, call);
+	if (err == RFS_ERR_OK)
+		return;
+	call_drop_reply(call);
+	call->err = err;
+}
+
 enum rfs_err session_end(struct raftfs *fs, struct call *call)
 {
 	(void)drive(fs, call, CALL_NEEDS_NOTHING);
+	confirm_read(fs, call);
 	tell_ended(fs, call);
 	answer_take(call->reply);
 	if (call->err != RFS_ERR_OK)

@@ -16,6 +16,7 @@
 
 #include "client/lib/channel.h"
 #include "client/lib/core/fences.h"
+#include "client/lib/owner.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/tickets.h"
 
@@ -35,6 +36,7 @@ struct succession {
 struct raftfs {
 	struct channel channel;
 	struct tickets tickets;
+	struct owner owner;
 	struct fences fences; /* under channel.lock */
 	pthread_mutex_t doubting;
 	struct applock_doubt *doubts; /* filelock.c's, under doubting */

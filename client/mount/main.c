@@ -22,6 +22,7 @@
 #include "client/mount/setup/sleep_hook.h"
 #include "client/mount/setup/unmount.h"
 #include "client/mount/setup/upgrade.h"
+#include "client/mount/setup/volumectl.h"
 #include "client/mount/setup/watcher.h"
 #include "common/os/clock.h"
 #include "common/os/escape.h"
@@ -264,6 +265,7 @@ static void init_modules(struct mount *mount, const struct options *options)
 {
 	const bool has_cache = !mount->remote || options->lease > 0;
 
+	exclusive_init(&serving.exclusive, mount);
 	cache_init(&mount->cache, mount->fs,
 		   has_cache ? options->cache_bytes : 0);
 	deleg_init(&mount->deleg, &mount->cache, &mount->files,
@@ -310,6 +312,7 @@ static bool use_device(struct mount *mount, const struct options *options)
 
 static void close_mount(struct mount *mount)
 {
+	exclusive_fini(&serving.exclusive);
 	if (mount->session != NULL) {
 		fuse_remove_signal_handlers(mount->session);
 		fuse_session_destroy(mount->session);
@@ -430,6 +433,8 @@ static int mount_anew(int argc, char **argv, struct options *options)
 		init_modules(mount, options);
 	if (status == EXIT_SUCCESS && options->inotify)
 		status = open_notify(options, mount->fs, &serving.notify);
+	if (status == EXIT_SUCCESS && options->exclusive)
+		status = exclusive_take(&serving.exclusive, options->subdir);
 	if (status == EXIT_SUCCESS)
 		status = new_session(mount, options);
 	if (status == EXIT_SUCCESS)
@@ -563,6 +568,8 @@ int main(int argc, char **argv)
 		return guard_main(argc - 1, argv + 1);
 	if (argc > 1 && strcmp(argv[1], "--upgrade") == 0)
 		return upgrade_main(argc - 1, argv + 1);
+	if (argc > 1 && strcmp(argv[1], "--volume") == 0)
+		return volumectl_main(argc - 1, argv + 1);
 	if (argc == 2 && strcmp(argv[1], HANDOVER_TRIAL) == 0)
 		return try_take_over();
 	if (argc > 0 && strcmp(argv[0], WATCHER_NAME) == 0)

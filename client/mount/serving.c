@@ -60,6 +60,10 @@ static void answer_caller(void *ctx, const char *request,
 			   strlen(MOUNTCTL_UPGRADE)) == 0) {
 		handover_answer(&serving->handover,
 				request + strlen(MOUNTCTL_UPGRADE), reply);
+	} else if (strncmp(request, MOUNTCTL_VOLUME, strlen(MOUNTCTL_VOLUME)) ==
+		   0) {
+		exclusive_answer(&serving->exclusive,
+				 request + strlen(MOUNTCTL_VOLUME), reply);
 	} else if (strcmp(request, MOUNTCTL_OUTCOME) == 0) {
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, "%s%s",
 			 *failure != '\0' ? MOUNTCTL_FAILED : MOUNTCTL_DONE,
@@ -271,6 +275,7 @@ int serving_run(struct serving *serving)
 		resume_finish(&serving->resume);
 	inotify_thread_start(&serving->notify, mount, options->mountpoint);
 	saved_changes_start();
+	exclusive_start(&serving->exclusive);
 	start_control(serving);
 	const int status = serve(serving);
 

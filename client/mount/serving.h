@@ -2,6 +2,7 @@
 #ifndef RAFTFS_CLIENT_MOUNT_SERVING_H
 #define RAFTFS_CLIENT_MOUNT_SERVING_H
 
+#include "client/mount/exclusive.h"
 #include "client/mount/handover.h"
 #include "client/mount/resume.h"
 #include "client/mount/setup/options.h"
@@ -11,6 +12,7 @@ struct serving {
 	struct mount mount;
 	struct inotify_thread notify;
 	struct resume resume; /* zero in the first process */
+	struct exclusive exclusive;
 	struct handover handover;
 	struct mountctl ctl;
 

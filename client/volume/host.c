@@ -13,10 +13,12 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "client/lib/raftfs.h"
+#include "client/lib/session.h"
+#include "client/lib/session_note.h"
 #include "client/volume/child.h"
 #include "client/volume/core/mount_line.h"
 #include "client/volume/core/options.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
 
@@ -188,6 +190,12 @@ static enum rfs_err probe_mount(const char *path, struct probe *result)
 				   "the mount at %s does not answer: see "
 				   "`raftfs status`",
 				   path);
+	if (status == EIO)
+		return volume_fail(RFS_ERR_IO,
+				   "the mount at %s fails with EIO, as it does "
+				   "after another host has taken the volume: "
+				   "see the mount's log",
+				   path);
 	errno = status;
 	return status ? volume_fail_errno("cannot check %s", path) : RFS_ERR_OK;
 }
@@ -226,84 +234,7 @@ enum rfs_err volume_host_check(const struct volume_host *host, const char *path,
 	return RFS_ERR_OK;
 }
 
-/* --- unmounting --- */
-
-static int run_detach(void *path)
-{
-	return umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0 ? 0 : errno;
-}
-
-/* A mount that has ended gives up its changes after its time limit. So this
- * process keeps the detached mount alive until everything is committed. */
-static int run_commit(void *path)
-{
-	const int held = open(path, O_PATH | O_NOFOLLOW);
-	const int eno = run_detach(path);
-
-	if (eno != 0 || held < 0)
-		return eno;
-	const int root = openat(held, ".", O_RDONLY | O_DIRECTORY);
-
-	return root >= 0 && fsync(root) == 0 ? 0 : errno;
-}
-
-static enum rfs_err detach(const struct volume_host *host, const char *path,
-			   bool commits, struct mounted *entry)
-{
-	int status = 0;
-
-	for (int i = 0; i < STACK_MAX; i++) {
-		const enum rfs_err err = look_up(host, path, entry);
-
-		if (err != RFS_ERR_OK)
-			return err;
-		if (!entry->is_mounted) {
-			if (status == CHILD_LATE)
-				log_warn("%s does not answer: it is detached, "
-					 "and commits when it can",
-					 path);
-			else if (status != 0)
-				log_warn("%s is detached, but changes that it "
-					 "had not committed are lost: %s",
-					 path, strerrordesc_np(status));
-			return RFS_ERR_OK;
-		}
-		if (!entry->is_ours)
-			return refuse_other(entry);
-		if (status == CHILD_LATE)
-			break;
-		status = child_run(&(struct child){
-			.run = commits ? run_commit : run_detach,
-			.ctx = entry->path,
-			.limit_ns = COMMIT_NS,
-			.goes_on = true,
-			.leaves = commits,
-		});
-	}
-	errno = status > 0 ? status : EBUSY;
-	return volume_fail_errno("cannot unmount %s", path);
-}
-
-enum rfs_err volume_host_unmount(const struct volume_host *host,
-				 const char *path)
-{
-	struct mounted entry;
-
-	return detach(host, path, true, &entry);
-}
-
-enum rfs_err volume_host_unbind(const struct volume_host *host,
-				const char *target)
-{
-	struct mounted entry;
-	const enum rfs_err err = detach(host, target, false, &entry);
-
-	if (err == RFS_ERR_OK && rmdir(entry.path) != 0 && errno != ENOENT)
-		return volume_fail_errno("cannot remove %s", target);
-	return err;
-}
-
-/* --- mounting --- */
+/* --- requests to a mount --- */
 
 static void find_program(const struct volume_host *host, char path[PATH_MAX])
 {
@@ -325,6 +256,149 @@ static void find_program(const struct volume_host *host, char path[PATH_MAX])
 	snprintf(path, PATH_MAX, "%s",
 		 host->program ? host->program : "raftfs-mount");
 }
+
+/* Returns an enum owner_status. OWNER_FAILED sets volume_reason(). */
+static int tell_mount(const struct volume_host *host, const char *verb,
+		      const char *path, int64_t limit_ns)
+{
+	char program[PATH_MAX];
+	const char *argv[] = {program, "--volume", verb, path, NULL};
+	struct child child = {
+		.run = child_exec, .ctx = argv, .limit_ns = limit_ns};
+
+	find_program(host, program);
+	const int status = child_run(&child);
+
+	if (status == OWNER_SERVES || status >= OWNER_QUIET) {
+		if (child.output[0] != '\0')
+			log_warn("%s: %s", path, child.output);
+		return status;
+	}
+	(void)volume_fail(RFS_ERR_TIMEDOUT, "cannot %s the volume at %s: %s",
+			  verb, path,
+			  child.output[0] ? child.output
+					  : "its mount hangs or waits for the "
+					    "cluster; see `raftfs status`");
+	return OWNER_FAILED;
+}
+
+static bool has_stopped(int status)
+{
+	return status == OWNER_QUIET || status == OWNER_STOPPED;
+}
+
+/* --- unmounting --- */
+
+static int run_detach(void *path)
+{
+	return umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0 ? 0 : errno;
+}
+
+static enum rfs_err detach(const struct volume_host *host, const char *path,
+			   struct mounted *entry)
+{
+	int status = 0;
+
+	for (int i = 0; i < STACK_MAX; i++) {
+		const enum rfs_err err = look_up(host, path, entry);
+
+		if (err != RFS_ERR_OK || !entry->is_mounted)
+			return err;
+		if (!entry->is_ours)
+			return refuse_other(entry);
+		if (status == CHILD_LATE)
+			break;
+		status = child_run(&(struct child){
+			.run = run_detach,
+			.ctx = entry->path,
+			.limit_ns = COMMIT_NS,
+			.goes_on = true,
+		});
+	}
+	errno = status > 0 ? status : EBUSY;
+	return volume_fail_errno("cannot unmount %s", path);
+}
+
+/* Commits and stops a mount, unless it is dead. One that lives and cannot be
+ * asked may still have data. */
+static enum rfs_err stop_mount(const struct volume_host *host, const char *path,
+			       bool *is_quiet)
+{
+	const int status = tell_mount(host, "stop", path, COMMIT_NS);
+	struct probe probe;
+
+	if (status == OWNER_FAILED)
+		return RFS_ERR_TIMEDOUT;
+	if (status == OWNER_ABSENT &&
+	    probe_mount(path, &probe) != RFS_ERR_CLOSED)
+		return volume_fail(RFS_ERR_TIMEDOUT,
+				   "cannot stop the volume at %s: its mount "
+				   "waits for the cluster, or is in another "
+				   "network namespace",
+				   path);
+	*is_quiet = status == OWNER_QUIET;
+	return RFS_ERR_OK;
+}
+
+/* Ends the session of the last mount at this path. For a quiet mount that only
+ * frees its locks and its volume sooner, so it may fail. */
+static enum rfs_err end_session(const struct volume_host *host,
+				const char *path, bool is_quiet)
+{
+	const int64_t limit_ns = is_quiet ? NS_PER_SEC : COMMIT_NS;
+	struct raftfs *fs = NULL;
+	uint64_t session;
+	enum rfs_err err = session_note_revoke(path, &session);
+
+	if (err == RFS_ERR_NOENT)
+		return RFS_ERR_OK;
+	if (err != RFS_ERR_OK)
+		return volume_fail_errno("cannot read the session of %s", path);
+	err = raftfs_open(host->source, &fs);
+	if (err == RFS_ERR_OK)
+		err = owner_end_session(&fs->channel, session,
+					clock_raw_ns() + limit_ns);
+	raftfs_close(fs);
+	if (err != RFS_ERR_OK && !is_quiet)
+		return volume_fail(
+			RFS_ERR_TIMEDOUT,
+			"writes of the mount at %s can still arrive, "
+			"because its session cannot be ended: %s; "
+			"see `raftfs status`",
+			path, rfs_err_text(err));
+	session_note_remove(path);
+	return RFS_ERR_OK;
+}
+
+/* The mount and its note stay until there is evidence, so that a repeated call
+ * finds them (F40). */
+enum rfs_err volume_host_unmount(const struct volume_host *host,
+				 const char *path)
+{
+	struct mounted entry;
+	bool is_quiet = false;
+	enum rfs_err err = look_up(host, path, &entry);
+
+	if (err == RFS_ERR_OK && entry.is_mounted)
+		err = entry.is_ours ? stop_mount(host, entry.path, &is_quiet)
+				    : refuse_other(&entry);
+	if (err || (err = end_session(host, entry.path, is_quiet)))
+		return err;
+	return detach(host, path, &entry);
+}
+
+enum rfs_err volume_host_unbind(const struct volume_host *host,
+				const char *target)
+{
+	struct mounted entry;
+	const enum rfs_err err = detach(host, target, &entry);
+
+	if (err == RFS_ERR_OK && rmdir(entry.path) != 0 && errno != ENOENT)
+		return volume_fail_errno("cannot remove %s", target);
+	return err;
+}
+
+/* --- mounting --- */
 
 static enum rfs_err make_mount_point(const char *path)
 {
@@ -400,6 +474,22 @@ static enum rfs_err probe_volume(const struct volume *volume, const char *path)
 	return err;
 }
 
+/* Makes the mount note its sessions. CLOSED, STALE: it must be replaced. */
+static enum rfs_err use_mount(const struct volume_host *host,
+			      const struct volume *volume, const char *path)
+{
+	const enum rfs_err err = probe_volume(volume, path);
+
+	if (err != RFS_ERR_OK && err != RFS_ERR_IO)
+		return err;
+	const int status = tell_mount(host, "use", path, COMMIT_NS);
+
+	if (has_stopped(status))
+		return volume_fail(RFS_ERR_CLOSED,
+				   "the mount at %s has stopped", path);
+	return status == OWNER_FAILED ? RFS_ERR_TIMEDOUT : err;
+}
+
 enum rfs_err volume_host_mount(const struct volume_host *host,
 			       const struct volume *volume, const char *options,
 			       const char *path)
@@ -419,19 +509,44 @@ enum rfs_err volume_host_mount(const struct volume_host *host,
 		    strcmp(entry.source + strlen(host->driver) + 1,
 			   volume->path) != 0)
 			return refuse_other(&entry);
-		err = probe_volume(volume, entry.path);
+		err = use_mount(host, volume, entry.path);
 		if (err != RFS_ERR_CLOSED && err != RFS_ERR_STALE)
 			return err;
 		log_notice("mounting again: %s", volume_reason());
-		err = detach(host, path, false, &entry);
+	} else if (err != RFS_ERR_OK) {
+		return err;
 	}
-	if (err || (err = make_mount_point(entry.path)) ||
+	if ((err = volume_host_unmount(host, path)) ||
+	    (err = make_mount_point(entry.path)) ||
 	    (err = run_mount(host, volume, options ? options : "", entry.path)))
 		return err;
-	err = probe_volume(volume, entry.path);
+	err = use_mount(host, volume, entry.path);
 	if (err == RFS_ERR_STALE)
-		(void)detach(host, path, false, &entry);
+		(void)detach(host, path, &entry);
 	return err;
+}
+
+enum rfs_err volume_host_own(const struct volume_host *host, const char *path)
+{
+	struct mounted entry;
+	const enum rfs_err err = look_up_ours(host, path, &entry);
+
+	if (err != RFS_ERR_OK || entry.is_read_only)
+		return err;
+	const int status = tell_mount(host, "own", entry.path, PROGRAM_NS);
+
+	if (status == OWNER_TOO_OLD)
+		log_warn("%s does not own its volume, because its mount runs "
+			 "release 0.10",
+			 path);
+	else if (status == OWNER_FAILED)
+		return RFS_ERR_BUSY;
+	else if (status != OWNER_SERVES)
+		return volume_fail(RFS_ERR_BUSY,
+				   "the mount at %s has stopped, or is in "
+				   "another network namespace",
+				   path);
+	return RFS_ERR_OK;
 }
 
 struct binding {
@@ -474,7 +589,7 @@ enum rfs_err volume_host_bind(const struct volume_host *host, const char *path,
 							     : "for writing");
 	if (to.is_mounted && strcmp(to.source, from.source) != 0)
 		return refuse_other(&to);
-	if ((err = detach(host, target, false, &to)) ||
+	if ((err = detach(host, target, &to)) ||
 	    (err = make_mount_point(to.path)))
 		return err;
 	const int status = child_run(&(struct child){
@@ -501,6 +616,8 @@ static void upgrade_one(const struct volume_host *host, const char *path)
 	if (child_run(&child) != 0)
 		log_warn("%s keeps its old program: %s", path,
 			 child.output[0] ? child.output : "no answer");
+	else if (tell_mount(host, "use", path, COMMIT_NS) == OWNER_FAILED)
+		log_warn("%s", volume_reason());
 }
 
 static int compare_devices(const void *a, const void *b)

@@ -1,6 +1,7 @@
 /* The mounts of volumes on this host: the node's half of a volume driver.
  *
- * The state is the kernel's mount table, so it outlives the driver. So do the
+ * The state is the kernel's mount table, and a file beside each mount point
+ * (client/lib/session_note.h), so it outlives the driver. So do the
  * processes of a mount: they leave the driver's session and cgroups, for the
  * cgroup "raftfs-volumes" at the top of each hierarchy. If $RAFTFS_CGROUP_OF is
  * a process id, that cgroup is made below the cgroups of that process instead.
@@ -25,9 +26,9 @@ struct volume_host {
 };
 
 /* Mounts the volume, and makes the directory if its parent exists. A mount that
- * is dead, or whose directory was deleted, is replaced: so call this before
- * each volume_host_bind(). A live mount keeps its options. `options` may be
- * NULL.
+ * is dead or stopped, or whose directory was deleted, is replaced: so call this
+ * before each volume_host_bind(). A live mount keeps its options. `options` may
+ * be NULL.
  *
  * INVALID: an option is refused (core/options.h); EXIST: something else is
  * mounted there; TIMEDOUT: the cluster or the present mount does not answer. */
@@ -35,6 +36,13 @@ RFS_MUST_USE enum rfs_err volume_host_mount(const struct volume_host *host,
 					    const struct volume *volume,
 					    const char *options,
 					    const char *path);
+
+/* Makes the mount at `path` the owner of its volume, unless it is read-only. It
+ * waits for the session of a dead owner. Beside nodes of 0.10, the mount
+ * becomes the owner after their upgrade. BUSY: another mount is the owner, or
+ * there is no answer; NOENT: no volume is mounted there. */
+RFS_MUST_USE enum rfs_err volume_host_own(const struct volume_host *host,
+					  const char *path);
 
 /* Shows the mount at `path` also at `target`, which is made if its parent
  * exists. A bind of an earlier mount of this volume is replaced.
@@ -51,7 +59,8 @@ RFS_MUST_USE enum rfs_err volume_host_unbind(const struct volume_host *host,
 					     const char *target);
 
 /* Undoes volume_host_mount(); the directory stays. A live mount commits first.
- * One that hangs is detached, and commits when it can. Errors as above. */
+ * After OK, none of its writes can arrive. TIMEDOUT: that is not certain yet,
+ * and the mount stays. Other errors as above. */
 RFS_MUST_USE enum rfs_err volume_host_unmount(const struct volume_host *host,
 					      const char *path);
 

@@ -209,7 +209,7 @@ _raftfs_mount() {
 	-o)
 		[[ $cur != *,* ]] || before=${cur%,*},
 		mapfile -t COMPREPLY < <(compgen -P "$before" -W 'lease nolease nosuspend
-			commit= cache= timeout= attr_timeout= attr_writeback sync_dio
+			commit= cache= timeout= attr_timeout= attr_writeback sync_dio exclusive
 			hard soft session=
 			subdir= inotify remount ro noatime _netdev' -- "${cur##*,}")
 		[[ ${COMPREPLY[*]} != *= ]] || compopt -o nospace

@@ -240,6 +240,13 @@ static enum rfs_err check_xattr(const struct command *command)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err check_host(struct bytes host)
+{
+	return host.bytes > 0 && host.bytes <= COMMAND_LABEL_MAX
+		       ? RFS_ERR_OK
+		       : RFS_ERR_INVALID;
+}
+
 static enum rfs_err check_symlink(struct bytes target)
 {
 	if (target.bytes == 0)
@@ -505,6 +512,8 @@ static enum rfs_err check_op(const struct command *command)
 				       command->length <= COMMAND_NUMBERS_MAX
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
+	case COMMAND_OWN:
+		return check_host(command->name);
 	case COMMAND_REHASH:
 		return command->data.bytes == 2 * (size_t)COMMAND_HASH_BYTES
 			       ? RFS_ERR_OK

@@ -80,6 +80,7 @@
 				     */
 #define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
+#define COMMAND_VERSION_OWNERS	22u /* OWN */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the
@@ -322,6 +323,12 @@ enum command_op {
 	/* [target: a chunk, data: its wrong hash, then the right one] No
 	 * session, no seq. NOENT; STALE: it has neither hash. */
 	COMMAND_REHASH = 150,
+
+	/* [ino: a directory, name: the host, target: the token to confirm, or 0 to
+	 * take the directory] owners.h -> value = the token. No seq. NOT_OWNER;
+	 * LOCKED -> value = the stamp of the owner's last renewal; STALE: the owner
+	 * has a newer session. */
+	COMMAND_OWN = 170,
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */

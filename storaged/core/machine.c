@@ -23,6 +23,7 @@
 #include "storaged/core/journal/journal_write.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/core/session/orphans.h"
+#include "storaged/core/session/owners.h"
 #include "storaged/core/session/reservations.h"
 #include "storaged/core/auth/invitations.h"
 #include "storaged/core/auth/privileges.h"
@@ -139,6 +140,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_REVOKE] = invitations_revoke,
 	[COMMAND_CATALOG] = commands_catalog,
 	[COMMAND_OBJECT] = commands_object,
+	[COMMAND_OWN] = owners_apply,
 	[COMMAND_REHASH] = chunkmap_rehash,
 };
 

@@ -500,6 +500,13 @@ static const struct op_row rows[] = {
 		.fields = F_ORDER,
 		.flags = ORDER_FLAGS,
 	},
+	[COMMAND_OWN] = {
+		.name = "own",
+		.op_class = OP_CLASS_SESSION,
+		.since = COMMAND_VERSION_OWNERS,
+		.traits = OP_REPLIES_VALUE,
+		.fields = F_SESSION | F_INO | F_NAME | F_TARGET,
+	},
 	[COMMAND_REHASH] = {
 		.name = "rehash",
 		.op_class = OP_CLASS_STORAGE,

@@ -47,6 +47,7 @@ SAME(LEASE_RETURN);
 SAME(HOLD_FILE);
 SAME(WRITE_RANGES);
 SAME(RESERVE);
+SAME(OWN);
 SAME(MAKE_UNNAMED);
 SAME(COPY);
 SAME(ACCESSED);
@@ -252,6 +253,10 @@ take_session_fields(const DistributedFs__FileRequest *request,
 		command->flags = request->flags;
 		command->data = view(request->data);
 		return RFS_ERR_OK;
+	case COMMAND_OWN:
+		command->name = view(request->name);
+		command->target = request->cookie;
+		return RFS_ERR_OK;
 	case COMMAND_SETTLE:
 		command_set_log_index(command, request_settled_index(request));
 		return RFS_ERR_OK;
@@ -382,7 +387,8 @@ enum rfs_err convert_command(const DistributedFs__FileRequest *request,
 	if (err != RFS_ERR_OK)
 		return err;
 	if (!command_has_seq(command->op)) {
-		command->ino = 0;
+		if (!(op_row(command->op)->fields & F_INO))
+			command->ino = 0;
 		return command_check(command);
 	}
 	command->seq = request->seq;

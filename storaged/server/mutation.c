@@ -5,6 +5,7 @@
 #include "storaged/core/op_table.h"
 #include "storaged/server/mutation.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -21,6 +22,8 @@
 #include "storaged/request/convert.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/core/session/hold_terms.h"
+#include "storaged/core/session/owners.h"
+#include "storaged/core/auth/permissions.h"
 #include "storaged/store/state.h"
 #include "storaged/time/dating.h"
 #include "storaged/log/read_barrier.h"
@@ -44,6 +47,8 @@
 #define WAIT_MAX_NS    (2 * NS_PER_SEC)
 #define WAIT_PAUSE_NS  (100 * NS_PER_MS)
 #define LEASE_PAUSE_NS (2 * NS_PER_MS) /* the first one */
+
+#define OWNER_TEXT_BYTES (COMMAND_LABEL_MAX + 64u)
 
 #define SLOWED_NOTICE_NS (250 * NS_PER_MS)
 
@@ -99,6 +104,27 @@ static void add_terms(const struct request *request, uint64_t dir,
 		reply->err = err == RFS_ERR_NOENT ? err : RFS_ERR_UNKNOWN;
 }
 
+/* Explains a refusal of COMMAND_OWN. Returns `text`. */
+static char *name_owner(const struct request *request, enum rfs_err refusal,
+			char text[OWNER_TEXT_BYTES])
+{
+	struct state *state = deps_of(request)->state;
+	struct owner_record owner;
+	struct kv kv;
+
+	snprintf(text, OWNER_TEXT_BYTES,
+		 "the directory was removed, or has another owner");
+	if (state_begin_read(state, &kv) != RFS_ERR_OK)
+		return text;
+	if (owners_load(&kv, request->command->ino, &owner) == RFS_ERR_OK)
+		snprintf(text, OWNER_TEXT_BYTES,
+			 "a mount on the host %.*s %s the directory",
+			 (int)owner.host.bytes, (const char *)owner.host.data,
+			 refusal == RFS_ERR_LOCKED ? "owns" : "has taken over");
+	state_end_read(state, &kv);
+	return text;
+}
+
 static void reply_result(struct request *request,
 			 const struct machine_result *result)
 {
@@ -108,6 +134,7 @@ static void reply_result(struct request *request,
 
 	DistributedFs__FileAttr dirs[MACHINE_DIRS_MAX];
 	DistributedFs__FileAttr *dir_list[MACHINE_DIRS_MAX];
+	char owner[OWNER_TEXT_BYTES];
 
 	admission_result(request->client, result);
 	convert_result(result, &reply, &attr);
@@ -132,6 +159,9 @@ static void reply_result(struct request *request,
 		reply.writer_ticket =
 			ticketing_writer(deps->ticketing, &request->who,
 					 result->attr.ino, result->session);
+	if (result->op == COMMAND_OWN &&
+	    (result->err == RFS_ERR_LOCKED || result->err == RFS_ERR_NOT_OWNER))
+		reply.reason = name_owner(request, result->err, owner);
 	/* A name that is too long is refused before it is logged. */
 	if (result->op == COMMAND_RENAME && result->err == RFS_ERR_NAMETOOLONG)
 		reply.reason = "the directory would be too many levels deep";
@@ -450,9 +480,28 @@ static bool needs_recall(struct kv *kv, const struct command *command)
 	struct inode inode;
 
 	return !is_of_hold(command) && command->op != COMMAND_RELEASE &&
+	       command->op != COMMAND_OWN &&
 	       (command->op != COMMAND_OPEN ||
 		inode_load(kv, command->ino, &inode) != RFS_ERR_OK ||
 		inode.nlink > 0);
+}
+
+/* An owner keeps others out, so it must be able to change the directory. A
+ * remote mount acts for all users of its host. */
+static bool may_own(const struct request *request, struct kv *kv)
+{
+	const struct remote *remote = request->client->remote;
+	struct inode dir;
+
+	if (inode_load(kv, request->command->ino, &dir) != RFS_ERR_OK)
+		return true;
+	if (remote != NULL)
+		return !remote->users.squashes_root ||
+		       export_could_open(kv, &remote->users, &dir,
+					 PERMISSIONS_WRITE);
+	return dir.uid == request->who.uid ||
+	       permissions_allow(kv, &request->who, &dir, PERMISSIONS_WRITE) ==
+		       RFS_ERR_OK;
 }
 
 static void on_fresh(void *ctx, enum rfs_err err)
@@ -475,6 +524,9 @@ static void on_fresh(void *ctx, enum rfs_err err)
 			err = access_change(&kv, &request->who,
 					    request->client->label,
 					    request->command);
+		if (err == RFS_ERR_OK && request->command->op == COMMAND_OWN &&
+		    !may_own(request, &kv))
+			err = RFS_ERR_ACCESS;
 		state_end_read(deps->state, &kv);
 	}
 	/* A node of an earlier version would stop at a command with a user.
@@ -614,8 +666,8 @@ static enum rfs_err make_command(struct request *request)
 		    !cluster_all_apply(deps->cluster,
 				       COMMAND_VERSION_READ_TIMES))
 			return RFS_ERR_NOTSUP;
-		if (command->op == COMMAND_WRITE_RANGES &&
-		    !cluster_all_apply(deps->cluster, COMMAND_VERSION_RANGES))
+		if (op_since(command->op) >= COMMAND_VERSION_RANGES &&
+		    !cluster_all_apply(deps->cluster, op_since(command->op)))
 			return RFS_ERR_NOTSUP;
 		if (command->op == COMMAND_CLOSE_SESSION &&
 		    cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))

@@ -323,6 +323,19 @@ def deaths():
     check("the dead one can be removed", not mounts())
 
 
+def single_writers():
+    create("single")
+    stage("single", use(mode=7), at="/mnt/rival")
+    check("a second writer is refused, and leaves no mount",
+          code(stage, "single", use(mode=1)) == "ABORTED" and len(mounts()) == 1)
+    expect("OK", "a reader beside the one writer", stage, "single", use(mode=4))
+    publish("single", "reader", use(mode=4), is_read_only=True)
+    expect("ABORTED", "it cannot write too", publish, "single", "single", use(mode=4))
+    call("NodeUnstageVolume", volume_id="single", path="/mnt/rival")
+    check("until the first has left", write(publish("single", "single", use(mode=4)) / "f") == 0)
+    detach("single", "reader")
+
+
 def outage():
     create("idle")
     attach("idle")
@@ -362,6 +375,7 @@ if sys.argv[1] == "node":
     limits_and_copies("cached", "lease", "commit=5")
     large_deletion()
     deaths()
+    single_writers()
     outage()
 else:
     remote_client()

@@ -38,6 +38,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_IMAGES] = "images",
 	[SCENARIO_DIVERGE] = "diverge",
 	[SCENARIO_CACHE] = "cache",
+	[SCENARIO_OWNERS] = "owners",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)
@@ -213,6 +214,13 @@ static bool is_due_of_cache(const struct batch *batch, uint32_t row)
 	       row >= COVER_CACHE_TAKES && row <= COVER_CACHE_KILLED;
 }
 
+/* Nor is `owners`. */
+static bool is_due_of_owners(const struct batch *batch, uint32_t row)
+{
+	return batch->scenario == SCENARIO_OWNERS && batch->started >= 6 &&
+	       row >= COVER_OWNER_TAKES && row <= COVER_OWNER_RELEASES;
+}
+
 /* Essential rows must have happened at least once in a set of mixed seeds
  * large enough to expect them. */
 static bool sum_up(const struct batch *batch)
@@ -238,7 +246,8 @@ static bool sum_up(const struct batch *batch)
 		if (total == 0 && ((rows[row].essential && demanding) ||
 				   is_due_of_objects(batch, row) ||
 				   is_due_of_copies(batch, row) ||
-				   is_due_of_cache(batch, row))) {
+				   is_due_of_cache(batch, row) ||
+				   is_due_of_owners(batch, row))) {
 			printf("never exercised: %s\n", rows[row].text);
 			complete = false;
 		}

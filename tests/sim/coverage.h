@@ -116,6 +116,10 @@ struct node;
 	DAEMON_COVERAGE_MAP(X)                                                 \
 	DELEG_COVERAGE_MAP(X)                                                  \
 	LEASE_COVERAGE_MAP(X)                                                  \
+	X(OWNER_TAKES, "directories taken by an owner", false)                 \
+	X(OWNER_CONFIRMS, "tokens of owners confirmed", false)                 \
+	X(OWNER_STOPS, "owners stopped by a take-over", false)                 \
+	X(OWNER_RELEASES, "owners released by a driver", false)                \
 	CACHE_COVERAGE_MAP(X)                                                  \
 	X(OUTAGES, "outages of all machines", true)                            \
 	X(COLD_STARTS, "timelines opened after a reboot of their quorum", true) \

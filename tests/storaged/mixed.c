@@ -495,6 +495,13 @@ static void draw_rehash(struct mixed *m, struct command *c)
 	testfs_end_read(m->fs);
 }
 
+static void draw_owner(struct mixed *m, struct command *c)
+{
+	c->ino = pick(m, INODE_TYPE_DIR);
+	c->name = testfs_text("host");
+	c->target = one_in(m, 4) ? below(m, m->fs->index + 1) : 0;
+}
+
 static void draw_batch(struct mixed *m, struct command *c);
 
 static const struct choice {
@@ -565,6 +572,7 @@ static const struct choice {
 	{COMMAND_BATCH, 24, draw_batch},
 	{COMMAND_LEASE, 2, draw_lease},
 	{COMMAND_LEASE_RETURN, 6, draw_lease},
+	{COMMAND_OWN, 2, draw_owner},
 	{COMMAND_HOLD_FILE, 1, draw_range},
 	{COMMAND_LEASE_BREAK, 8, draw_other},
 	{COMMAND_CATALOG, 6, draw_order},

@@ -273,6 +273,13 @@ static void say_hold_file(struct words *words, const struct command *command)
 	say(words, "hold-file %" PRIu64, command->ino);
 }
 
+static void say_own(struct words *words, const struct command *command)
+{
+	say(words, "own %" PRIu64 ", %s by ", command->ino,
+	    command->target != 0 ? "confirmed" : "taken");
+	say_name(words, command->name);
+}
+
 static void say_break(struct words *words, const struct command *command)
 {
 	say(words, "break the leases that were recalled up to entry %" PRIu64,
@@ -454,6 +461,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_HOLD_RECALL] = say_recall,
 	[COMMAND_LEASE] = say_lease,
 	[COMMAND_LEASE_RETURN] = say_lease,
+	[COMMAND_OWN] = say_own,
 	[COMMAND_HOLD_FILE] = say_hold_file,
 	[COMMAND_LEASE_BREAK] = say_break,
 	[COMMAND_MAKE_UNNAMED] = say_unnamed,

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "client/lib/asker.h"
+#include "client/mount/base/mountstate.h"
 #include "client/mount/base/requests.h"
 #include "client/mount/base/subdir.h"
 #include "common/check.h"
@@ -87,6 +88,37 @@ void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 					       name, strlen(name));
 }
 
+static ssize_t write_reply(int fd, struct iovec *parts, int count);
+
+/* A stopped mount serves only the requests that free something (F39). */
+static bool refuse_if_stopped(int fd, const void *request)
+{
+	struct fuse_in_header head;
+
+	if (!mountstate->head.ownership.is_stopped)
+		return false;
+	memcpy(&head, request, sizeof(head));
+	struct fuse_out_header reply = {
+		.len = sizeof(reply), .error = -EIO, .unique = head.unique};
+
+	switch (head.opcode) {
+	case FUSE_BATCH_FORGET:
+	case FUSE_DESTROY:
+	case FUSE_FLUSH:
+	case FUSE_FORGET:
+	case FUSE_INIT:
+	case FUSE_INTERRUPT:
+	case FUSE_NOTIFY_REPLY:
+	case FUSE_RELEASE:
+	case FUSE_RELEASEDIR:
+		return false;
+	default:
+		(void)write_reply(fd, &(struct iovec){&reply, sizeof(reply)},
+				  1);
+		return true;
+	}
+}
+
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 {
 	/* A program waits for each request, and most take microseconds. */
@@ -98,6 +130,10 @@ static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 	(void)userdata;
 	asker_set_groups(NULL, NULL); /* also after a reply by another thread */
 	reply_detour.writer = NULL;
+	if (bytes > 0 && refuse_if_stopped(fd, buffer)) {
+		errno = EINTR; /* libfuse reads again */
+		return -1;
+	}
 	if (bytes > 0)
 		subdir_translate_request(buffer, (size_t)bytes);
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)

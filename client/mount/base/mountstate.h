@@ -220,6 +220,7 @@ struct mountstate_head {
 	int32_t fallback_fd;
 	uint32_t spare;
 	int64_t upgraded_raw_ns;
+	struct ownership ownership;
 
 	struct saved_session saved_session;
 

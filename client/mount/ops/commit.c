@@ -36,7 +36,7 @@ static bool describe(const struct missing *missing, const char *success,
 			 "; the last writes to %u files may be lost",
 			 missing->lost_files);
 	snprintf(all, sizeof(all), "%s%s%s", changes, files,
-		 missing->waiting ? "; changes still wait for a node" : "");
+		 missing->waiting ? "; " MOUNTCTL_WAITING : "");
 	if (all[0] == '\0')
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, "%s", success);
 	else

@@ -19,6 +19,8 @@
  *	process: "failed " and why, or "done" if it is for other mounts
  *	caller:  "outcome"
  *	process: "done", or "failed " and why, for the last upgrade
+ *	caller:  "volume use", "volume own" or "volume stop" (VOLUMES.md)
+ *	process: "done", "stopped", "quiet", or "refused " and why
  *
  * PID is the caller, and NAMESPACE the inode number of its mount namespace. If
  * ALL is 1, the request is only for mounts that run the path PROGRAM in that
@@ -50,6 +52,17 @@
 #define MOUNTCTL_DONE	   "done"
 #define MOUNTCTL_ENDED	   "ended"
 #define MOUNTCTL_FAILED	   "failed "
+
+#define MOUNTCTL_VOLUME	     "volume "
+#define MOUNTCTL_VOLUME_USE  "use"
+#define MOUNTCTL_VOLUME_OWN  "own"
+#define MOUNTCTL_VOLUME_STOP "stop"
+#define MOUNTCTL_STOPPED     "stopped"
+#define MOUNTCTL_QUIET	     "quiet"
+#define MOUNTCTL_REFUSED     "refused "
+
+/* In the answer to a commit that has failed: the mount still tries. */
+#define MOUNTCTL_WAITING "changes still wait for a node"
 
 /* Among the settings: the process of a mount in the foreground has died, and
  * its successor is not the child of whoever started it. */

@@ -38,6 +38,7 @@ static const struct fuse_opt option_table[] = {
 	{"commit=%s", offsetof(struct options, commit), 0},
 	{"config=%s", offsetof(struct options, config), 0},
 	{"subdir=%s", offsetof(struct options, subdir), 0},
+	{"exclusive", offsetof(struct options, exclusive), 1},
 	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
 	{"sync_dio", offsetof(struct options, sync_dio), 1},
 	{"lease", offsetof(struct options, lease), 1},
@@ -106,6 +107,8 @@ static void usage(FILE *out)
 		"configuration\n"
 		"                      (" RAFTFS_CONF ")\n"
 		"  -o subdir=PATH      mount this directory of the tree (/)\n"
+		"  -o exclusive        own that directory: one such mount at a "
+		"time\n"
 		"  -o lease            let the kernel keep attributes and "
 		"names "
 		"until\n"
@@ -300,7 +303,7 @@ void options_list_settings(const struct options *options, bool all,
 	if (all || options->subdir != NULL)
 		snprintf(subdir, sizeof(subdir), "subdir=%.1000s,",
 			 options->subdir != NULL ? options->subdir : "/");
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s%s%s",
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s%s%s%s",
 		 commit, timeout, session, cache, attr_timeout, subdir,
 		 options->hard > 0	    ? "hard,"
 		 : all || options->hard < 0 ? "soft,"
@@ -308,6 +311,7 @@ void options_list_settings(const struct options *options, bool all,
 		 options->lease > 0	     ? "lease,"
 		 : all || options->lease < 0 ? "nolease,"
 					     : "",
+		 options->exclusive ? "exclusive," : "",
 		 options->nosuspend ? "nosuspend," : "",
 		 options->attr_writeback ? "attr_writeback," : "",
 		 options->sync_dio ? "sync_dio," : "",

@@ -33,6 +33,7 @@ struct options {
 	int lease; /* 1: lease; -1: nolease; 0: neither was given */
 	int hard;  /* 1: hard; -1: soft; 0: neither was given */
 	int nosuspend;
+	int exclusive;
 	int wait;	     /* for a node that is still starting */
 	unsigned long flags; /* of mount(2) */
 	char *others;	     /* options for libfuse, with commas between */

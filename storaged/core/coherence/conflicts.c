@@ -347,6 +347,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_STEER_TIME:
 	case COMMAND_ADOPT_BOUNDS:
 	case COMMAND_OPEN:
+	case COMMAND_OWN:
 	case COMMAND_LOCK:
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:

@@ -5,6 +5,7 @@
 #include "storaged/core/session/orphan_acks.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/locks.h"
+#include "storaged/core/session/owners.h"
 #include "storaged/core/tree/quota.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/tree/xattr.h"
@@ -17,6 +18,8 @@ static void inode_destroy(struct apply *a, const struct inode *inode)
 	xattr_erase_all(a, inode);
 	if (inode_is(inode, INODE_TYPE_SYMLINK))
 		kv_del(a->kv, key_number(&key, KEY_SYMLINK, inode->ino));
+	if (inode_is(inode, INODE_TYPE_DIR))
+		owners_erase(a, inode->ino);
 	chunkmap_discard(a, inode);
 	locks_erase(a, inode->ino);
 	inode_erase(a->kv, inode->ino);

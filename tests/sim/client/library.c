@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/raftfs.h"
 #include "common/check.h"
 #include "proto/request_fields.h"
 
@@ -27,6 +28,7 @@ struct library_task {
 	struct library *library;
 	struct lockcall *lockcall;
 	struct lockcall doubt; /* of a settler */
+	struct call opened;    /* of an owner that confirms its token */
 	struct applock *applock;
 	int64_t limit_ns; /* of each call */
 	int64_t deadline_ns;
@@ -264,9 +266,10 @@ static void ask_for_lease(struct library_task *task, uint64_t session,
 	run_plain(call, done, task);
 }
 
-static void on_opened(void *ctx, struct call *call)
+static void on_opened(void *ctx, struct call *call);
+
+static void adopt_session(struct library_task *task, struct call *call)
 {
-	struct library_task *task = ctx;
 	struct library *library = task->library;
 	const struct session_lease *lease = &library->inflight.session;
 
@@ -280,6 +283,43 @@ static void on_opened(void *ctx, struct call *call)
 	} while (library->openers != NULL && lease->id != 0);
 	if (library->openers != NULL)
 		ask_for_lease(library->openers, 0, on_opened);
+}
+
+static void on_confirmed(void *ctx, struct call *call)
+{
+	struct library_task *task = ctx;
+	struct ownership *ownership = task->library->options.ownership;
+	struct call opened = task->opened;
+
+	if (!ownership_answered(ownership, &task->library->inflight, call))
+		opened.err = call->err;
+	if (ownership->is_stopped)
+		opened.err = RFS_ERR_NOT_OWNER;
+	adopt_session(task, &opened);
+	drop_reply(&opened);
+}
+
+/* As owner_admit(). */
+static void on_opened(void *ctx, struct call *call)
+{
+	struct library_task *task = ctx;
+	const struct library_options *options = &task->library->options;
+
+	if (options->ownership != NULL && options->ownership->is_stopped)
+		call->err = RFS_ERR_NOT_OWNER;
+	if (call->err != RFS_ERR_OK || options->ownership == NULL ||
+	    options->ownership->token == 0) {
+		adopt_session(task, call);
+		return;
+	}
+	struct call *confirm = library_call(task->library, OP(NONE));
+
+	ownership_ask(options->ownership, confirm, RAFTFS_ROOT_INO,
+		      call->reply->session, options->name);
+	confirm->deadline_ns = task->deadline_ns;
+	task->opened = *call;
+	call->reply = NULL;
+	run_plain(confirm, on_confirmed, task);
 }
 
 /* Of `task`: library, deadline_ns, err, done and ctx. */

@@ -9,6 +9,7 @@
 
 #include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
+#include "client/lib/core/ownership.h"
 #include "client/lib/tickets.h"
 #include "tests/sim/daemon/port.h"
 
@@ -32,6 +33,7 @@ struct library_options {
 	/* As raftfs_keep_files(): the keeper replaces a session that has ended.
 	 */
 	bool keeps_session;
+	struct ownership *ownership; /* of the root; may be NULL */
 	/* Called after each new session. May be NULL. */
 	void (*opened)(void *ctx, uint64_t session);
 	void *ctx;

@@ -5,6 +5,7 @@
 #include "tests/sim/client/cache_workload.h"
 #include "tests/sim/client/deleg_workload.h"
 #include "tests/sim/client/lease_workload.h"
+#include "tests/sim/client/owner_workload.h"
 #include "tests/sim/daemon/diverge.h"
 #include "tests/sim/daemon/images.h"
 #include "tests/sim/files/fsload.h"
@@ -54,6 +55,12 @@ static const struct workload *const cache[WORKLOADS_MAX + 1] = {
 	NULL,
 };
 
+/* Mounts that own a directory. */
+static const struct workload *const owners[WORKLOADS_MAX + 1] = {
+	&owner_workload,
+	NULL,
+};
+
 const struct workload *const *workloads_of(enum sim_scenario scenario)
 {
 	if (scenario == SCENARIO_FILES || scenario == SCENARIO_OBJECTS ||
@@ -69,6 +76,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 		return leases;
 	if (scenario == SCENARIO_CACHE)
 		return cache;
+	if (scenario == SCENARIO_OWNERS)
+		return owners;
 	CHECK(scenario == SCENARIO_DELEGATIONS);
 	return delegations;
 }

@@ -63,6 +63,7 @@ static const enum command_op all_ops[] = {
 	COMMAND_ACCESSED,
 	COMMAND_CATALOG,
 	COMMAND_OBJECT,
+	COMMAND_OWN,
 	COMMAND_REHASH,
 	COMMAND_WRITE_RANGES,
 	COMMAND_HOLD_FILE,
@@ -154,6 +155,11 @@ static void make_sound(enum command_op op, struct command *command)
 	case COMMAND_EXPIRE_GRANT:
 	case COMMAND_SETTLE:
 		command->target = 65;
+		break;
+	case COMMAND_OWN:
+		command->ino = 5;
+		command->target = 65;
+		command->name = testfs_text("host");
 		break;
 	case COMMAND_HOLD_FILE:
 		command->ino = 5;
@@ -481,6 +487,8 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_WRITE_RANGES:
 	case COMMAND_HOLD_FILE:
 		return 21;
+	case COMMAND_OWN:
+		return 22;
 	default:
 		return 1;
 	}

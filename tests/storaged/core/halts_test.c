@@ -240,7 +240,7 @@ static void check_nothing_is_left(struct mixed *m)
 	for (; !err; err = kv_next(&kv, &key, &value)) {
 		const uint8_t kind = key.data[0];
 
-		if (kind == KEY_INODE || kind == KEY_XATTR)
+		if (kind == KEY_INODE || kind == KEY_XATTR || kind == KEY_OWNER)
 			assert_int_equal(key_first_number(key.data),
 					 INODE_ROOT);
 		else if (kind != KEY_META && kind != KEY_SECRET &&

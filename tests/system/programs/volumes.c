@@ -93,6 +93,8 @@ static enum rfs_err use_host(const char *verb, const char *path,
 	if (strcmp(verb, "bind") == 0)
 		return volume_host_bind(&host, path, text_of("at"),
 					is_set("access", "ro"));
+	if (strcmp(verb, "own") == 0)
+		return volume_host_own(&host, path);
 	if (strcmp(verb, "unbind") == 0)
 		return volume_host_unbind(&host, path);
 	if (strcmp(verb, "unmount") == 0)

@@ -197,7 +197,35 @@ touch "$W"/at/{1..5} && vol unbind "$W/bound" && vol unbind "$W/bound" && [ ! -e
 	vol unmount "$W/at" && vol unmount "$W/at" && is_empty "$W/at" && [ -e "$V/a/data/5" ]
 ok "unbinding and unmounting can be repeated, and lose nothing" $?
 
+# --- no write arrives after an unmount (F40)
+
+server_of() { pgrep -f "fsname=test:.* $1\$"; }
+kill_mount() { # mount-point
+	local server watcher
+	server=$(server_of "$1") && watcher=$(pgrep -P "$server") &&
+		kill -STOP "$server" "$watcher" && kill -KILL "$watcher" "$server"
+}
+mounts+=("$W/dirty" "$W/dead")
+vol mount a at="$W/at" && vol own "$W/at" && vol own "$W/at" && vol mount a at="$W/dead" options=session=60s &&
+	gives "^BUSY.*host $(uname -n) owns" own "$W/dead" && exec {held}>"$W/at/held" && vol unmount "$W/at" &&
+	! echo late 2>/dev/null 1>&"$held" && vol own "$W/dead"
+ok "a volume has one owner, and an unmount stops also a mount that is held open" $?
+exec {held}>&-
+vol mount c at="$W/at" && raftfs-mount --volume use "$W/at" && kill_mount "$W/dead" &&
+	vol mount c at="$W/dirty" options=commit=300 && touch "$W"/dirty/{1..20}
 umount "$T"
+crash 1
+"$VOLUMES" unmount "$W/dirty" >"$W/dirty.said" 2>>"$W/driver.log" &
+refused=$!
+vol unmount "$W/at" && gives '^TIMEDOUT.*can still arrive' unmount "$W/dead" && ! wait $refused &&
+	grep -q ^TIMEDOUT "$W/dirty.said"
+ok "in an outage an idle mount is unmounted, but none that is dead or has changes" $?
+start 1
+wait_until 30 serving 1 && wait_until 30 vol unmount "$W/dirty" && rfs 1 stat /volumes/c/data/20 >/dev/null &&
+	vol unmount "$W/dead" && vol mount a at="$W/at" options=exclusive && vol unmount "$W/at" &&
+	! compgen -G "$W/.*.session"
+ok "a later driver commits the one, and ends the session of the other" $?
+
 stop 1
 timeout 25 "$VOLUMES" unmount "$W/at" then=rest
 ok "a driver stops in an outage before the 30 s of a request" $?

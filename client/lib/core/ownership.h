@@ -1,0 +1,45 @@
+/* What a mount knows of its right to a directory (rules F39 and F40).
+ *
+ *	           take                 a confirmation is refused,
+ *	no token --------> a token ---- or a driver stops the mount ---> stopped
+ *
+ * With a token, the mount confirms it in each new session before it uses that
+ * session. A mount without a token can be stopped too. A stop is final.
+ * storaged/core/session/owners.h has the cluster's side.
+ */
+#ifndef RAFTFS_CLIENT_LIB_CORE_OWNERSHIP_H
+#define RAFTFS_CLIENT_LIB_CORE_OWNERSHIP_H
+
+#include "client/lib/core/inflight.h"
+
+/* It lies in memory that outlives the process, so its layout is fixed. */
+struct ownership {
+	_Atomic uint64_t token;	  /* 0: the mount owns nothing */
+	_Atomic uint64_t note_id; /* session_note.h; 0: there is no note */
+	_Atomic uint64_t session; /* the last one that may carry changes */
+	_Atomic uint8_t is_stopped;
+	/* Since the stop, no change of this mount can take effect. */
+	_Atomic uint8_t is_quiet;
+	/* It takes the directory as soon as all nodes can record that. */
+	_Atomic uint8_t is_wanted;
+	uint8_t spare[5];
+	char reason[CALL_REASON_MAX]; /* of the stop */
+};
+
+_Static_assert(sizeof(struct ownership) == 192, "the layout is fixed");
+
+/* Makes a call without a seq take the directory, or confirm the token. `host`
+ * is not empty, and must stay until the call has ended. */
+void ownership_ask(const struct ownership *ownership, struct call *call,
+		   uint64_t dir, uint64_t session, const char *host);
+
+/* That call has ended. True: its session may be used. */
+bool ownership_answered(struct ownership *ownership, struct inflight *inflight,
+			const struct call *call);
+
+/* Drops the session in use, so that no further change is put in flight.
+ * knows_all: no earlier process of the mount can have a change under way. */
+void ownership_stop(struct ownership *ownership, struct inflight *inflight,
+		    bool knows_all, const char *reason);
+
+#endif

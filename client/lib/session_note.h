@@ -1,0 +1,41 @@
+/* A local file in which the mount of a volume names its session (rule F40).
+ * With it, a driver can end that session also if the mount is dead or hangs.
+ *
+ *	mount:  writes the new session, then reads the flag, then uses the
+ * session driver: sets the flag, then reads the session, then ends it in the
+ * log
+ *
+ * So the driver learns of each session that the mount can still use. The file
+ * is ".NAME.session" beside the mount point NAME. Mount points are canonical.
+ * After IO, errno has the cause.
+ */
+#ifndef RAFTFS_CLIENT_LIB_SESSION_NOTE_H
+#define RAFTFS_CLIENT_LIB_SESSION_NOTE_H
+
+#include <stdint.h>
+
+#include "common/err.h"
+
+/* --- the mount --- */
+
+/* `id` tells this mount from others at that place. The caller closes *fd. IO.
+ */
+RFS_MUST_USE enum rfs_err session_note_create(const char *mountpoint,
+					      uint64_t id, uint64_t session,
+					      int *fd);
+
+/* For a later process. NOT_OWNER: a driver has revoked the note. IO. */
+RFS_MUST_USE enum rfs_err session_note_open(const char *mountpoint, uint64_t id,
+					    int *fd);
+
+/* The earlier session must have ended. Errors as above. */
+RFS_MUST_USE enum rfs_err session_note_write(int fd, uint64_t session);
+
+/* --- the driver --- */
+
+/* Forbids new sessions, and gives the last one, or 0. NOENT: no note. IO. */
+RFS_MUST_USE enum rfs_err session_note_revoke(const char *mountpoint,
+					      uint64_t *session);
+void session_note_remove(const char *mountpoint);
+
+#endif

@@ -1,0 +1,309 @@
+/* Takes the mount's root, waits out a dead owner, and reports a stop. */
+#include "client/mount/exclusive.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/lib/core/lockcall.h"
+#include "client/lib/session.h"
+#include "client/lib/session_note.h"
+#include "client/mount/base/mountstate.h"
+#include "client/mount/setup/options.h"
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/units.h"
+#include "proto/request_fields.h"
+
+#define ASK_AGAIN_US 500000u
+#define LOOK_NS	     (500 * NS_PER_MS)
+#define WANTED_NS    (5 * NS_PER_SEC)
+#define UPKEEP_NS    (2 * NS_PER_SEC)  /* for a request of the thread */
+#define DRIVER_NS    (10 * NS_PER_SEC) /* for one that a driver causes */
+
+/* --- taking --- */
+
+static enum rfs_err end_call(struct call *call, enum rfs_err err)
+{
+	session_set_reason(call->reason[0] != '\0' ? call->reason
+						   : rfs_err_text(err));
+	call_fini(call);
+	return err;
+}
+
+/* The keeper thread of a session in use would not survive fork(2). */
+static enum rfs_err open_first_session(struct exclusive *exclusive)
+{
+	struct raftfs *fs = exclusive->mount->fs;
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION);
+	request_set_session_ms(&call.request,
+			       (uint64_t)(fs->wanted_life_ns / NS_PER_MS));
+	call.deadline_ns = session_deadline_ns(fs);
+	const enum rfs_err err = session_run_plain(fs, &call);
+
+	if (err == RFS_ERR_OK)
+		exclusive->first_session = call.reply->session;
+	return end_call(&call, err);
+}
+
+static void end_first_session(struct exclusive *exclusive)
+{
+	(void)!owner_end_session(&exclusive->mount->fs->channel,
+				 exclusive->first_session,
+				 clock_raw_ns() + NS_PER_SEC);
+	exclusive->first_session = 0;
+}
+
+/* With LOCKED, *renewed is the stamp of the other owner's last renewal. */
+static enum rfs_err take_once(struct exclusive *exclusive, bool is_mounted,
+			      uint64_t *renewed)
+{
+	struct raftfs *fs = exclusive->mount->fs;
+	enum rfs_err err = RFS_ERR_OK;
+	uint64_t session = 0;
+	struct call call;
+
+	if (is_mounted)
+		err = session_open(fs, &session);
+	else if (exclusive->first_session == 0)
+		err = open_first_session(exclusive);
+	if (err != RFS_ERR_OK)
+		return err;
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+	pthread_mutex_lock(&fs->opening);
+	call.deadline_ns = session_deadline_ns(fs);
+	err = owner_ask(&fs->owner,
+			is_mounted ? session : exclusive->first_session, &call);
+	pthread_mutex_unlock(&fs->opening);
+	if (err == RFS_ERR_LOCKED)
+		*renewed = call.reply->value;
+	if (err == RFS_ERR_NO_SESSION && !is_mounted)
+		exclusive->first_session = 0;
+	/* A node of 0.10 gives these answers to a request that it lacks. */
+	if (err == RFS_ERR_INVALID || err == RFS_ERR_PERM)
+		err = RFS_ERR_NOTSUP;
+	if (err == RFS_ERR_NOTSUP)
+		snprintf(call.reason, sizeof(call.reason),
+			 "a node runs a release before 0.11, or has been down "
+			 "since the upgrade; see `raftfs status`");
+	return end_call(&call, err);
+}
+
+/* The wait has an end, because a session is either renewed or expires. */
+static enum rfs_err take(struct exclusive *exclusive, bool is_mounted)
+{
+	uint64_t first_renewed = 0, renewed = 0;
+
+	for (;; usleep(ASK_AGAIN_US)) {
+		const enum rfs_err err =
+			take_once(exclusive, is_mounted, &renewed);
+
+		if (err == RFS_ERR_NO_SESSION)
+			continue;
+		if (err != RFS_ERR_LOCKED ||
+		    (first_renewed != 0 && renewed != first_renewed))
+			return err;
+		if (first_renewed == 0 && !is_mounted && isatty(STDERR_FILENO))
+			fprintf(stderr,
+				"raftfs-mount: %s; checking whether that mount "
+				"is alive\n",
+				raftfs_reason());
+		first_renewed = renewed;
+	}
+}
+
+static const char *advice_for(enum rfs_err err)
+{
+	return err == RFS_ERR_LOCKED ? "; unmount it there first" : "";
+}
+
+int exclusive_take(struct exclusive *exclusive, const char *dir)
+{
+	const enum rfs_err err = take(exclusive, false);
+
+	if (err == RFS_ERR_OK)
+		return EXIT_SUCCESS;
+	fprintf(stderr, "raftfs-mount: cannot mount %s exclusively: %s%s\n",
+		dir != NULL ? dir : "/", raftfs_reason(), advice_for(err));
+	return lockcall_is_outage(err) ? EXIT_UNREACHABLE : EXIT_FAILURE;
+}
+
+/* --- the thread --- */
+
+/* A process of 0.10, to which the mount fell back, may have opened the session.
+ */
+static bool confirm_session(struct raftfs *fs)
+{
+	char reason[CALL_REASON_MAX];
+
+	if (pthread_mutex_trylock(&fs->opening) != 0)
+		return false;
+	const uint64_t session = session_in_use(fs);
+	const bool is_confirmed =
+		session != 0 &&
+		(session == fs->owner.admitted ||
+		 owner_admit(&fs->owner, session, session_deadline_ns(fs),
+			     reason) == RFS_ERR_OK);
+
+	pthread_mutex_unlock(&fs->opening);
+	return is_confirmed;
+}
+
+/* More attempts after a refusal would displace the owner in its next outage. */
+static void take_if_possible(struct exclusive *exclusive)
+{
+	uint64_t renewed;
+	const enum rfs_err err = take_once(exclusive, true, &renewed);
+
+	if (err == RFS_ERR_NOTSUP || err == RFS_ERR_NO_SESSION ||
+	    lockcall_is_outage(err))
+		return;
+	mountstate->head.ownership.is_wanted = false;
+	if (err == RFS_ERR_OK)
+		log_notice("this mount owns its volume now");
+	else
+		log_error("this mount cannot own its volume, and goes on "
+			  "without that protection: %s",
+			  raftfs_reason());
+}
+
+/* Mappings ask the mount only for pages that the kernel lacks. */
+static void report_stop(struct exclusive *exclusive)
+{
+	const char *reason = mountstate->head.ownership.reason;
+
+	exclusive->has_reported_stop = true;
+	if (strcmp(reason, OWNER_RELEASED) != 0)
+		log_error(
+			"this mount has stopped, and all calls fail with EIO: "
+			"%s; end its programs and unmount it",
+			reason);
+	data_forget_open(exclusive->mount);
+}
+
+static int64_t keep_up(void *ctx)
+{
+	const struct ownership *state = &mountstate->head.ownership;
+	struct exclusive *exclusive = ctx;
+
+	if (state->is_stopped) {
+		if (!exclusive->has_reported_stop)
+			report_stop(exclusive);
+		return -1;
+	}
+	session_limit(UPKEEP_NS);
+	if (!exclusive->is_confirmed)
+		exclusive->is_confirmed = confirm_session(exclusive->mount->fs);
+	if (exclusive->is_confirmed)
+		end_first_session(exclusive);
+	if (state->is_wanted)
+		take_if_possible(exclusive);
+	return state->is_wanted ? WANTED_NS : LOOK_NS;
+}
+
+void exclusive_init(struct exclusive *exclusive, struct mount *mount)
+{
+	exclusive->mount = mount;
+	mount->fs->owner = (struct owner){
+		.state = &mountstate->head.ownership,
+		.channel = &mount->fs->channel,
+		.tickets = &mount->fs->tickets,
+		.dir = subdir_root(),
+		.mountpoint = mountstate->head.mountpoint,
+	};
+	worker_thread_init(&exclusive->thread, keep_up, exclusive);
+}
+
+void exclusive_start(struct exclusive *exclusive)
+{
+	if (owner_is_guarded(&exclusive->mount->fs->owner))
+		(void)worker_thread_wake(&exclusive->thread);
+}
+
+void exclusive_fini(struct exclusive *exclusive)
+{
+	if (exclusive->mount == NULL)
+		return;
+	worker_thread_stop(&exclusive->thread);
+	end_first_session(exclusive);
+}
+
+/* --- drivers --- */
+
+/* Under fs->opening. */
+static enum rfs_err create_note(struct raftfs *fs)
+{
+	struct owner *owner = &fs->owner;
+	char reason[CALL_REASON_MAX];
+	const uint64_t id = (uint64_t)arc4random() << 32 | arc4random() | 1;
+
+	owner->state->session = session_in_use(fs);
+	const enum rfs_err err = session_note_create(
+		owner->mountpoint, id, owner->state->session, &owner->note_fd);
+
+	if (err == RFS_ERR_OK) {
+		owner->state->note_id = id;
+		return err;
+	}
+	snprintf(reason, sizeof(reason),
+		 "cannot note the session beside the mount point: %s",
+		 err == RFS_ERR_IO ? strerror(errno) : rfs_err_text(err));
+	session_set_reason(reason);
+	return err;
+}
+
+static enum rfs_err ensure_note(struct raftfs *fs)
+{
+	if (fs->owner.state->note_id != 0)
+		return RFS_ERR_OK;
+	pthread_mutex_lock(&fs->opening);
+	const enum rfs_err err =
+		fs->owner.state->note_id == 0 ? create_note(fs) : RFS_ERR_OK;
+
+	pthread_mutex_unlock(&fs->opening);
+	return err;
+}
+
+/* A client that may not change the directory needs no owner. */
+static enum rfs_err own_volume(struct exclusive *exclusive)
+{
+	struct ownership *state = &mountstate->head.ownership;
+	const enum rfs_err err =
+		state->token != 0 ? RFS_ERR_OK : take(exclusive, true);
+
+	state->is_wanted = err == RFS_ERR_NOTSUP;
+	if (err != RFS_ERR_NOTSUP && err != RFS_ERR_ROFS &&
+	    err != RFS_ERR_ACCESS)
+		return err;
+	log_warn("this mount does not own its volume%s: %s",
+		 state->is_wanted ? " yet" : "", raftfs_reason());
+	return RFS_ERR_OK;
+}
+
+void exclusive_answer(struct exclusive *exclusive, const char *verb,
+		      char reply[MOUNTCTL_TEXT_BYTES])
+{
+	const struct ownership *state = &mountstate->head.ownership;
+	struct raftfs *fs = exclusive->mount->fs;
+
+	session_limit(DRIVER_NS);
+	enum rfs_err err = ensure_note(fs);
+
+	if (err == RFS_ERR_OK && strcmp(verb, MOUNTCTL_VOLUME_OWN) == 0)
+		err = own_volume(exclusive);
+	if (err == RFS_ERR_OK && strcmp(verb, MOUNTCTL_VOLUME_STOP) == 0)
+		owner_stop(&fs->owner, OWNER_RELEASED);
+	session_limit(0);
+	(void)worker_thread_wake(&exclusive->thread);
+	if (state->is_stopped)
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, "%s",
+			 state->is_quiet ? MOUNTCTL_QUIET : MOUNTCTL_STOPPED);
+	else if (err == RFS_ERR_OK)
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
+	else
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_REFUSED "%s%s",
+			 raftfs_reason(), advice_for(err));
+}

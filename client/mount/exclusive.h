@@ -1,0 +1,37 @@
+/* -o exclusive, and the requests of volume drivers (rules F39 and F40,
+ * VOLUMES.md). client/lib/owner.h guards the sessions, and base/fuse_compat.c
+ * fails the kernel's requests once the mount has stopped. */
+#ifndef RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H
+#define RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H
+
+#include "client/mount/mount.h"
+#include "client/mount/setup/mountctl.h"
+
+struct exclusive {
+	struct mount *mount;
+	struct worker_thread thread;
+	/* The session of a take before the mount. It carries no change. */
+	uint64_t first_session;
+	bool is_confirmed; /* the session that this process began with */
+	bool has_reported_stop;
+};
+
+/* Every process calls this once it knows the root, before it has a session. */
+void exclusive_init(struct exclusive *exclusive, struct mount *mount);
+
+/* Makes a new mount the owner of its root, and starts no thread. It waits until
+ * the session of another owner has ended or is renewed. Prints what fails, and
+ * returns an exit status. */
+int exclusive_take(struct exclusive *exclusive, const char *dir);
+
+/* Not before fork(2). */
+void exclusive_start(struct exclusive *exclusive);
+
+/* For the request MOUNTCTL_VOLUME, without that word. */
+void exclusive_answer(struct exclusive *exclusive, const char *verb,
+		      char reply[MOUNTCTL_TEXT_BYTES]);
+
+/* Also for a struct that is all zero. */
+void exclusive_fini(struct exclusive *exclusive);
+
+#endif
