@@ -168,4 +168,8 @@ request_watch(const DistributedFs__FileRequest *request)
 	};
 }
 
+/* The data of REPORT_STOPS: a host name and paths, each ended by NUL. */
+#define REQUEST_STOPS_PATHS_MAX	 8u
+#define REQUEST_STOPS_TEXT_BYTES 384u /* of each, at most */
+
 #endif

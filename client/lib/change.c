@@ -236,6 +236,7 @@ enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
 	call.request.attr = &to;
 	call.request.attr_mask = set->set;
 	call.request.by_descriptor = set->by_descriptor;
+	call.fence = set->fence;
 	return change_run(fs, &call, attr);
 }
 
@@ -306,24 +307,33 @@ enum rfs_err raftfs_unpin(struct raftfs *fs, uint64_t ino)
 	return change_run(fs, &call, NULL);
 }
 
-enum rfs_err raftfs_fallocate(struct raftfs *fs, struct raftfs_who who,
-			      uint64_t ino, uint64_t offset, uint64_t bytes,
-			      uint32_t flags)
+enum rfs_err change_fallocate(struct raftfs *fs, struct raftfs_who who,
+			      const struct change_range *range, uint64_t fence)
 {
 	struct call call;
 
 	change_init(&call, DISTRIBUTED_FS__FILE_OP__OP_FALLOCATE, who);
-	call.request.ino = ino;
-	call.request.offset = offset;
-	call.request.length = bytes;
-	call.request.flags = flags;
+	call.request.ino = range->ino;
+	call.request.offset = range->offset;
+	call.request.length = range->bytes;
+	call.request.flags = range->flags;
+	call.fence = fence;
 	return change_run(fs, &call, NULL);
+}
+
+enum rfs_err raftfs_fallocate(struct raftfs *fs, struct raftfs_who who,
+			      uint64_t ino, uint64_t offset, uint64_t bytes,
+			      uint32_t flags)
+{
+	const struct change_range range = {ino, offset, bytes, flags};
+
+	return change_fallocate(fs, who, &range, 0);
 }
 
 /* One entry for each call of this: a part of it. */
 static enum rfs_err copy_some(struct raftfs *fs, struct raftfs_who who,
 			      const struct raftfs_copy *copy, uint64_t done,
-			      uint64_t *copied)
+			      uint64_t fence, uint64_t *copied)
 {
 	struct call call;
 
@@ -333,6 +343,7 @@ static enum rfs_err copy_some(struct raftfs *fs, struct raftfs_who who,
 	call.request.target_ino = copy->from_ino;
 	call.request.source_offset = copy->from_offset + done;
 	call.request.length = copy->bytes - done;
+	call.fence = fence;
 	enum rfs_err err = session_run(fs, &call);
 
 	if (err == RFS_ERR_OK)
@@ -341,15 +352,16 @@ static enum rfs_err copy_some(struct raftfs *fs, struct raftfs_who who,
 	return err;
 }
 
-enum rfs_err raftfs_copy_range(struct raftfs *fs, struct raftfs_who who,
-			       const struct raftfs_copy *copy, uint64_t *copied)
+enum rfs_err change_copy(struct raftfs *fs, struct raftfs_who who,
+			 const struct raftfs_copy *copy, uint64_t fence,
+			 uint64_t *copied)
 {
 	uint64_t done = 0, more = 1;
 	enum rfs_err err = RFS_ERR_OK;
 
 	while (done < copy->bytes && more > 0 && err == RFS_ERR_OK) {
 		more = 0;
-		err = copy_some(fs, who, copy, done, &more);
+		err = copy_some(fs, who, copy, done, fence, &more);
 		done += more;
 	}
 	/* Report the bytes that were copied; the next call meets the error
@@ -358,6 +370,12 @@ enum rfs_err raftfs_copy_range(struct raftfs *fs, struct raftfs_who who,
 		return err;
 	*copied = done;
 	return RFS_ERR_OK;
+}
+
+enum rfs_err raftfs_copy_range(struct raftfs *fs, struct raftfs_who who,
+			       const struct raftfs_copy *copy, uint64_t *copied)
+{
+	return change_copy(fs, who, copy, 0, copied);
 }
 
 enum rfs_err change_accessed(struct raftfs *fs, const void *inodes,

@@ -15,7 +15,24 @@ struct change_set {
 	struct raftfs_attr want;
 	uint32_t set; /* as for raftfs_setattr(), without RAFTFS_SET_SIZE */
 	bool by_descriptor; /* the caller has the file open for writing */
+	uint64_t fence;	    /* as in call.h; only for change_setattr() */
 };
+
+struct change_range {
+	uint64_t ino;
+	uint64_t offset;
+	uint64_t bytes;
+	uint32_t flags;
+};
+
+/* raftfs_fallocate() and raftfs_copy_range() with the fence of call.h. */
+RFS_MUST_USE enum rfs_err change_fallocate(struct raftfs *fs,
+					   struct raftfs_who who,
+					   const struct change_range *range,
+					   uint64_t fence);
+RFS_MUST_USE enum rfs_err change_copy(struct raftfs *fs, struct raftfs_who who,
+				      const struct raftfs_copy *copy,
+				      uint64_t fence, uint64_t *copied);
 
 /* As raftfs_setattr(), and also with RAFTFS_SET_SIZE. */
 RFS_MUST_USE enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,

@@ -134,6 +134,13 @@ static void drop_lost_pages(void *ctx, uint64_t ino)
 	page_cache_discard(&mount->pages, ino);
 }
 
+static void report_stops(void *ctx)
+{
+	struct mount *mount = ctx;
+
+	(void)worker_thread_wake(&mount->stop_reports.thread);
+}
+
 void mount_init(void *userdata, struct fuse_conn_info *conn)
 {
 	struct mount *mount = userdata;
@@ -170,9 +177,11 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->invalidate.pages = &mount->pages;
 	mount->invalidate.session = mount->session;
 	mount->invalidate.overlay = &mount->overlay;
+	stop_reports_init(&mount->stop_reports, mount->fs, &mount->files);
 	stops_start(&mount->files.stops,
 		    &(struct stops_effects){drop_lost_attributes,
-					    drop_lost_pages, mount});
+					    drop_lost_pages, report_stops,
+					    mount});
 	slow_reads_init(&mount->slow_reads);
 	invalidate_start(&mount->invalidate, &mount->cache, &mount->files);
 	/* Here nothing is open yet, and the process is in the background. */
@@ -188,6 +197,7 @@ void mount_destroy(void *userdata)
 	struct mount *mount = userdata;
 
 	stops_stop(&mount->files.stops);
+	worker_thread_stop(&mount->stop_reports.thread);
 	slow_reads_stop(&mount->slow_reads);
 	worker_thread_stop(&mount->committer);
 	invalidate_stop(&mount->invalidate);

@@ -32,6 +32,7 @@
 #include "client/mount/file/orphans.h"
 #include "client/mount/file/overlay.h"
 #include "client/mount/file/slow_reads.h"
+#include "client/mount/file/stop_reports.h"
 #include "client/mount/cache/page_cache.h"
 #include "client/mount/setup/readahead.h"
 #include "client/mount/file/invalidate.h"
@@ -55,6 +56,7 @@ struct mount {
 	struct chunk_fds chunk_fds;
 	struct readahead readahead;
 	struct slow_reads slow_reads;
+	struct stop_reports stop_reports;
 	struct atime atime;
 	struct worker_thread committer; /* for a node that stops: commit.h */
 	double attr_timeout_s;		/* 0: ask every time */

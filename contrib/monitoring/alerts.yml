@@ -169,6 +169,12 @@ groups:
           summary: "No node makes the scheduled snapshots."
           description: *next
 
+      - alert: RaftfsFilesStopped
+        expr: job_code_node_severity:raftfs_fault:max{code="FILES_STOPPED"}
+        annotations:
+          summary: "A mount that uses {{ $labels.node }} has lost writes or locks."
+          description: *next
+
       - alert: RaftfsScrubOverdue
         expr: job_code_node_severity:raftfs_fault:max{code="SCRUB_OVERDUE"}
         for: 1h

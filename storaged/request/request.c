@@ -17,6 +17,7 @@ void request_release_client(struct client *client)
 		return;
 	access_forget(&client->who);
 	meter_close(client->meter);
+	free(client->stopped_files);
 	free(client->reached);
 	free(client->remote);
 	free(client);

@@ -38,6 +38,7 @@ struct client {
 	int64_t moved_raw_ns;
 	int64_t slowed_raw_ns;	  /* of its last FileReply.slowed_ms */
 	struct backup_view *view; /* or NULL */
+	struct stopped_files *stopped_files; /* owned; or NULL */
 };
 
 struct request {

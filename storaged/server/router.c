@@ -1,9 +1,10 @@
-/* Five operations have a module of their own; the others read or change. */
+/* Some operations have a module of their own; the others read or change. */
 #include "storaged/server/router.h"
 
 #include "proto/file_op.h"
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/watches.h"
+#include "storaged/request/stopped_files.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/mutation.h"
 #include "storaged/server/quotas.h"
@@ -44,6 +45,9 @@ void router_start(const struct router_deps *deps, struct request *request)
 		return;
 	case DISTRIBUTED_FS__FILE_OP__OP_ROOM:
 		space_answer(deps->space, request);
+		return;
+	case DISTRIBUTED_FS__FILE_OP__OP_REPORT_STOPS:
+		stopped_files_take(request);
 		return;
 	default:
 		start_by_class(deps, request);

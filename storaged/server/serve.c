@@ -460,3 +460,17 @@ uint32_t serve_clients(const struct serve *serve)
 {
 	return serve->count;
 }
+
+size_t
+serve_stopped_files(const struct serve *serve,
+		    DistributedFs__StoppedFiles *list[STOPPED_FILES_MOUNTS_MAX])
+{
+	struct client *client;
+	size_t count = 0;
+
+	DL_FOREACH (serve->first, client)
+		if (client->stopped_files != NULL &&
+		    count < STOPPED_FILES_MOUNTS_MAX)
+			list[count++] = &client->stopped_files->status;
+	return count;
+}

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "proto/conn.h"
+#include "storaged/request/stopped_files.h"
 #include "storaged/runtime.h"
 
 struct serve;
@@ -56,5 +57,10 @@ void serve_tell_members(struct serve *serve);
 void serve_turn(struct turn *turn);
 
 uint32_t serve_clients(const struct serve *serve);
+
+/* Returns the number of reports. They are valid until the loop runs again. */
+size_t serve_stopped_files(
+	const struct serve *serve,
+	DistributedFs__StoppedFiles *list[STOPPED_FILES_MOUNTS_MAX]);
 
 #endif

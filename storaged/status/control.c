@@ -42,6 +42,7 @@ static DistributedFs__StorageStatus status;
 static uint32_t connected[CONFIG_NODES_MAX];
 static DistributedFs__LinkStatus link_statuses[LINKS_MAX];
 static DistributedFs__LinkStatus *links[LINKS_MAX];
+static DistributedFs__StoppedFiles *stopped_files[STOPPED_FILES_MOUNTS_MAX];
 static uint8_t digest[HASH_BYTES];
 
 static void fill_peers(const struct control_peers *peers)
@@ -96,6 +97,9 @@ static void fill_clients(const struct control_clients *clients)
 	struct user_limits *limits = clients->user_limits;
 
 	status.clients = serve_clients(clients->serve);
+	status.stopped_files = stopped_files;
+	status.n_stopped_files =
+		serve_stopped_files(clients->serve, stopped_files);
 	status.flight_bytes = share_count(share_of_all(limits), SHARE_FLIGHT);
 	status.refused_clients = user_limits_refused(limits, SHARE_CLIENTS);
 	status.refused_flight = user_limits_refused(limits, SHARE_FLIGHT);

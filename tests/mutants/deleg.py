@@ -51,12 +51,11 @@ MUTANTS = {
                             'lease_ns(answer->session_ns)', 'lease_ns(INT64_MAX)'),
     # H9: each inode reports its own loss, and nothing else fails.
     'deleg-loss-silent': (CORE + 'deleg_core_flush.c',
-                          'losses_add(&core->losses, core->lost_changes);', ''),
+                          'risks_lose(&core->risks, core->lost_changes);', ''),
     'deleg-loss-inode': (CORE + 'losses.c', 'record.is_unreported = true;', ''),
-    'deleg-loss-open': (CORE + 'losses.c', 'cursor->inherits || number > cursor->count;',
-                        'cursor->inherits;'),
-    'deleg-loss-consumed': (CORE + 'losses.c', 'get(losses, ino).is_unreported,',
-                            'get(losses, ino).is_unreported && losses->unreported_changes > 0,'),
+    'deleg-loss-open': (CORE + 'losses.c', 'cursor->stop = record.err;', ';'),
+    'deleg-loss-consumed': (CORE + 'losses.c', '.inherits = record.is_unreported,',
+                            '.inherits = record.is_unreported && losses->unreported_changes > 0,'),
     'deleg-loss-change': (CORE + 'deleg_core.c', 'barrier->ino, barrier->loss_count)',
                           'barrier->ino, 0)'),
     # H12: a broken hold loses nothing without a cause.

@@ -100,14 +100,6 @@ HOLDER = {
     # H9: a loss is reported on the inode that suffers it.
     'hold-loss-change': ('client/mount/core/deleg_core.c',
                          'if (barrier->changes_tree &&', 'if (false &&'),
-    'hold-loss-rename': ('client/mount/core/losses.c',
-                         'record.lacks_data |= risk->is_data;', ''),
-    'hold-loss-full': ('client/mount/core/losses.c',
-                       'fold_records(losses); index = 0;',
-                       'losses->record_count = index = 0;'),
-    'hold-loss-open': ('client/mount/core/losses.c',
-                       'losses_since(losses, cursor->ino, cursor->count)',
-                       'losses_since(losses, cursor->ino, UINT64_MAX)'),
 }
 MUTANTS |= HOLDER
 MUTANTS['hold-see-cache'] = ('client/mount/cache/cache.c',

@@ -33,6 +33,9 @@ void checks_lost_data(struct findings *found);
 checks_of_node checks_store_access;
 void checks_store(struct findings *found);
 
+/* checks_mounts.c: the mounts that use this node. */
+checks_of_node checks_mounts;
+
 /* checks_schedules.c: scheduled backups and snapshots. */
 void checks_schedules(struct findings *found);
 

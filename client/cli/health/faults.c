@@ -120,6 +120,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "it works again; clients of this node may have waited"),
 	KIND(CALL_REFUSED, NOTICE,
 	     "the process continues, but the work that needs the call fails"),
+	KIND(FILES_STOPPED, NOTICE,
+	     "programs that use these files there get errors; synced data is "
+	     "safe"),
 };
 
 const struct fault_kind *faults_kind(enum fault_code code)

@@ -428,7 +428,7 @@ static checks_of_node *const checks[] = {
 	checks_scrub,	  checks_store_access,	checks_time_links,
 	checks_drift,	  checks_clock_quality, checks_clock_devices,
 	checks_file_time, checks_services,	checks_disk_errors,
-	checks_restarts,  checks_host_clock,
+	checks_restarts,  checks_host_clock,	checks_mounts,
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,

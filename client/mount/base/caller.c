@@ -1,6 +1,7 @@
 /* Reads the system call and the capabilities of another thread. */
 #include "client/mount/base/caller.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -10,7 +11,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define ARGUMENTS	4u
@@ -214,4 +217,38 @@ bool caller_is_alive(pid_t process)
 		return has_thread(process, process);
 	return strstr(status, "\nState:\tZ") == NULL ||
 	       strstr(status, "\nThreads:\t1\n") == NULL;
+}
+
+pid_t caller_parent(pid_t process)
+{
+	return read_id(process, "\nPPid:");
+}
+
+bool caller_is_flock(pid_t process)
+{
+	char name[32];
+
+	return read_proc(process, "comm", 0, name, sizeof(name)) > 0 &&
+	       strcmp(name, "flock\n") == 0;
+}
+
+bool caller_has_open(pid_t process, dev_t device, ino_t ino)
+{
+	const struct dirent *entry;
+	struct statx st;
+	bool has = false;
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)process);
+	DIR *dir = opendir(path);
+
+	if (dir == NULL)
+		return false;
+	while (!has && (entry = readdir(dir)) != NULL)
+		has = statx(dirfd(dir), entry->d_name, AT_STATX_DONT_SYNC,
+			    STATX_INO, &st) == 0 &&
+		      st.stx_ino == ino &&
+		      makedev(st.stx_dev_major, st.stx_dev_minor) == device;
+	closedir(dir);
+	return has;
 }

@@ -29,4 +29,13 @@ pid_t caller_process(pid_t thread);
 /* False: the process has ended, though its parent may not have noticed. */
 bool caller_is_alive(pid_t process);
 
+/* 0: it has none that can be seen. */
+pid_t caller_parent(pid_t process);
+
+/* Is it flock(1)? */
+bool caller_is_flock(pid_t process);
+
+/* Has it a descriptor of this file? No file system is asked. */
+bool caller_has_open(pid_t process, dev_t device, ino_t ino);
+
 #endif

@@ -33,6 +33,7 @@ HAS_SIZE(mountstate_note, 64);
 HAS_SIZE(succession, 48);
 HAS_SIZE(tickets_copy, 12582928);
 HAS_SIZE(losses_copy, 2883704);
+HAS_SIZE(holders, 2097160);
 HAS_SIZE(loss_writers, 65544);
 IS_AT(head.is_handed_over, 80);
 IS_AT(head.crash_raw_ns, 112);

@@ -21,6 +21,7 @@
 #include "client/lib/core/saved_call.h"
 #include "client/lib/succession.h"
 #include "client/lib/tickets.h"
+#include "client/mount/core/holders.h"
 #include "client/mount/core/losses_copy.h"
 
 /* This environment variable names the descriptor of the file. */
@@ -254,6 +255,7 @@ struct mountstate {
 	/* The kernel's size of the inode with the same index. */
 	uint64_t sizes[MOUNTSTATE_SIZES_MAX];
 	struct loss_writers loss_writers;
+	struct holders holders;
 };
 
 /* NULL until one of the next two functions has succeeded. */

@@ -26,6 +26,11 @@ uint64_t opens_add(const struct mountstate_open *open)
 	return record->handle;
 }
 
+uint64_t opens_last_handle(void)
+{
+	return (mountstate->head.serial + 1) * MOUNTSTATE_OPENS_MAX - 1;
+}
+
 struct mountstate_open *opens_find(uint64_t handle)
 {
 	struct mountstate_open *record =
@@ -39,6 +44,19 @@ void opens_remove(uint64_t handle)
 	pthread_mutex_lock(&removing);
 	mountstate_give(MOUNTSTATE_OPEN, opens_find(handle));
 	pthread_mutex_unlock(&removing);
+}
+
+bool opens_describe(uint64_t handle, uint64_t *ino, int32_t *opener)
+{
+	pthread_mutex_lock(&removing);
+	const struct mountstate_open *record = opens_find(handle);
+
+	if (record != NULL) {
+		*ino = record->ino;
+		*opener = record->opener;
+	}
+	pthread_mutex_unlock(&removing);
+	return record != NULL;
 }
 
 void opens_visit(void (*visit)(void *ctx, struct mountstate_open *open),

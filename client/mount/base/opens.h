@@ -13,6 +13,9 @@
 uint64_t opens_add(const struct mountstate_open *open);
 void opens_remove(uint64_t handle);
 
+/* No handle so far is above this number, and all later ones are. */
+uint64_t opens_last_handle(void);
+
 /* NULL: it is closed. Only a repeated release can name such a handle. */
 struct mountstate_open *opens_find(uint64_t handle);
 
@@ -22,6 +25,9 @@ static inline void *opens_object(uint64_t handle)
 
 	return record != NULL ? record->object : NULL;
 }
+
+/* For a file that another thread may close. False: it is closed. */
+bool opens_describe(uint64_t handle, uint64_t *ino, int32_t *opener);
 
 /* Calls visit() for each description. None is removed meanwhile. */
 void opens_visit(void (*visit)(void *ctx, struct mountstate_open *open),

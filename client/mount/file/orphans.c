@@ -86,6 +86,7 @@ static void reopened(void *ctx)
 	unsigned int lost = 0;
 	uint64_t *inos;
 
+	stops_follow_session(&orphans->files->stops, orphans->fs);
 	if (orphans->locks != NULL)
 		locks_lose(orphans->locks);
 	size_t count = files_list(orphans->files, &inos);

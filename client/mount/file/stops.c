@@ -1,8 +1,11 @@
 /* The mutex around the losses, and the thread that cleans up after them. */
 #include "client/mount/file/stops.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "client/lib/session.h"
 #include "client/mount/base/caller.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/requests.h"
@@ -10,7 +13,9 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
-#define SWEEP_NS NS_PER_SEC
+#define SWEEP_NS   NS_PER_SEC
+#define LINEAGE_NS NS_PER_SEC /* process ids are used again */
+#define LISTED_SEC (24u * 3600)
 
 /* --- descriptions --- */
 
@@ -142,15 +147,132 @@ unsigned int stops_take_files(struct stops *stops)
 	return count;
 }
 
+/* --- exclusive locks --- */
+
+/* Under the mutex. */
+static void end_session(struct stops *stops, uint64_t session)
+{
+	if (holders_lose(&mountstate->holders, session, opens_last_handle()) &&
+	    stops->is_started)
+		(void)worker_thread_wake(&stops->sweeper);
+	if (stops->lock_session <= session)
+		stops->lock_session = 0;
+}
+
+void stops_follow_session(struct stops *stops, struct raftfs *fs)
+{
+	const uint64_t session = stops->lock_session;
+
+	if (session == 0 || session_in_use(fs) == session)
+		return;
+	pthread_mutex_lock(&stops->lock);
+	end_session(stops, session);
+	pthread_mutex_unlock(&stops->lock);
+}
+
+struct holder *stops_add_holder(struct stops *stops, uint64_t session,
+				pid_t process, uint64_t shared_handle)
+{
+	pthread_mutex_lock(&stops->lock);
+	struct holder *holder = holders_add(&mountstate->holders, session,
+					    process, shared_handle);
+
+	if (session != stops->lock_session) {
+		stops->lock_session = MAX(stops->lock_session, session);
+		end_session(stops, stops->lock_session - 1);
+	}
+	pthread_mutex_unlock(&stops->lock);
+	return holder;
+}
+
+void stops_release_holder(struct stops *stops, struct raftfs *fs,
+			  struct holder *holder)
+{
+	stops_follow_session(stops, fs);
+	pthread_mutex_lock(&stops->lock);
+	holders_release(&mountstate->holders, holder);
+	pthread_mutex_unlock(&stops->lock);
+}
+
+static struct stops_lineage *lineage_of(struct stops *stops, pid_t process)
+{
+	struct stops_lineage *lineage =
+		&stops->lineages[(size_t)process % STOPS_LINEAGES];
+	const int64_t now_ns = clock_raw_ns();
+
+	if (lineage->line[0] == process && now_ns < lineage->until_raw_ns)
+		return lineage;
+	*lineage = (struct stops_lineage){.until_raw_ns = now_ns + LINEAGE_NS,
+					  .line = {process}};
+	for (size_t i = 1; i < STOPS_GENERATIONS && lineage->line[i - 1] > 1;
+	     i++)
+		lineage->line[i] = caller_parent(lineage->line[i - 1]);
+	return lineage;
+}
+
+static bool descends_from(const struct stops_lineage *lineage, pid_t process)
+{
+	for (size_t i = 0; i < STOPS_GENERATIONS && lineage->line[i] != 0; i++)
+		if (lineage->line[i] == process)
+			return true;
+	return false;
+}
+
+/* As in "flock FILE PROGRAM" and "exec 9>FILE; flock 9". Linux does not show
+ * which description a descriptor has, so descent and inode decide. The
+ * programs of flock(1) count even if they have closed theirs. */
+static bool shares_lock(void *stops, int32_t process,
+			const struct holder *holder)
+{
+	const uint64_t handle = holder->shared_handle;
+	struct stops_lineage *lineage = lineage_of(stops, process);
+	uint64_t ino;
+	pid_t opener;
+
+	if (!opens_describe(handle, &ino, &opener) ||
+	    (!descends_from(lineage, opener) &&
+	     !descends_from(lineage, holder->process)))
+		return false;
+	for (size_t i = 0; i < HOLDERS_SHARED_MAX; i++)
+		if (lineage->locks[i].handle == handle)
+			return lineage->locks[i].is_shared;
+	const size_t index = lineage->lock_count++ % HOLDERS_SHARED_MAX;
+
+	lineage->locks[index].handle = handle;
+	lineage->locks[index].is_shared =
+		caller_is_flock(opener) ||
+		caller_has_open(process, mountstate->head.device, ino);
+	return lineage->locks[index].is_shared;
+}
+
+enum rfs_err stops_fence(struct stops *stops, struct raftfs *fs,
+			 const struct mountstate_open *open, pid_t process,
+			 uint64_t *fence)
+{
+	const struct holders_write write = {process, open->opener, open->handle,
+					    shares_lock, stops};
+	uint64_t session = 0;
+
+	if (mountstate->holders.used > 0) {
+		pthread_mutex_lock(&stops->lock);
+		session = holders_fence(&mountstate->holders, &write);
+		pthread_mutex_unlock(&stops->lock);
+	}
+	if (session == HOLDERS_STOPPED)
+		return RFS_ERR_STALE;
+	const enum rfs_err err =
+		session != 0 ? session_confirm(fs, session) : RFS_ERR_OK;
+
+	if (err == RFS_ERR_OK)
+		*fence = session;
+	else
+		stops_follow_session(stops, fs);
+	return err == RFS_ERR_NO_SESSION ? RFS_ERR_STALE : err;
+}
+
 /* --- the sweeper --- */
 
-struct ino_list {
-	uint64_t *inos;
-	size_t count, room;
-	bool is_incomplete;
-};
-
-static void append(struct ino_list *list, uint64_t ino)
+static void append(struct stops_inos *list, uint64_t ino)
 {
 	if (list->count == list->room) {
 		const size_t room = 2 * list->room + 16;
@@ -173,9 +295,22 @@ static int compare_inos(const void *a, const void *b)
 	return (*left > *right) - (*left < *right);
 }
 
+static void sort_unique(struct stops_inos *list)
+{
+	size_t kept = 1;
+
+	if (list->count == 0)
+		return;
+	qsort(list->inos, list->count, sizeof(*list->inos), compare_inos);
+	for (size_t i = 1; i < list->count; i++)
+		if (list->inos[i] != list->inos[kept - 1])
+			list->inos[kept++] = list->inos[i];
+	list->count = kept;
+}
+
 static bool may_contain(void *sorted, uint64_t ino)
 {
-	const struct ino_list *list = sorted;
+	const struct stops_inos *list = sorted;
 
 	return list->is_incomplete ||
 	       (list->count > 0 && bsearch(&ino, list->inos, list->count,
@@ -184,8 +319,12 @@ static bool may_contain(void *sorted, uint64_t ino)
 
 struct sweep {
 	struct stops *stops;
-	struct ino_list stopped; /* inodes with a stopped description */
-	struct ino_list fresh;	 /* inodes whose pages show lost data */
+	struct stops_inos stopped; /* inodes with a stopped description */
+	struct stops_inos fresh;   /* inodes whose pages show lost data */
+
+	const struct holder *holder; /* these three: of one lost holder */
+	bool is_alive;
+	bool may_write;
 };
 
 static void sweep_description(void *ctx, struct mountstate_open *open)
@@ -212,14 +351,78 @@ static void sweep_losses(struct sweep *sweep)
 			append(&sweep->fresh, losses->records[i].ino);
 	stops->dropped_count = losses->count;
 	opens_visit(sweep_description, sweep);
-	if (sweep->stopped.count > 0)
-		qsort(sweep->stopped.inos, sweep->stopped.count,
-		      sizeof(uint64_t), compare_inos);
+	sort_unique(&sweep->stopped);
 	losses_reap(losses, LOSSES_ANY, caller_is_alive);
 	losses_age(losses, (uint32_t)seconds, may_contain, &sweep->stopped);
 	stops->aged_raw_ns = losses->record_count > 0
 				     ? stops->aged_raw_ns + seconds * NS_PER_SEC
 				     : 0;
+}
+
+/* A living holder may have inherited any description. */
+static void sweep_for_holder(void *ctx, struct mountstate_open *open)
+{
+	struct sweep *sweep = ctx;
+	const struct holder *holder = sweep->holder;
+
+	if (open->handle == holder->shared_handle && holder->lock_count > 0)
+		append(&sweep->stopped, open->ino);
+	if (open->handle > holder->last_handle ||
+	    (open->flags & O_ACCMODE) == O_RDONLY)
+		return;
+	if (open->opener == holder->process)
+		append(&sweep->stopped, open->ino);
+	sweep->may_write |= sweep->is_alive || open->opener == holder->process;
+}
+
+/* Under the mutex. True: a lost holder remains. */
+static bool sweep_holders(struct sweep *sweep)
+{
+	struct holders *holders = &mountstate->holders;
+	bool remains = false;
+
+	for (size_t i = 0; i < holders->used; i++) {
+		struct holder *holder = &holders->list[i];
+
+		if (holder->session == 0 || holder->last_handle == 0)
+			continue;
+		sweep->holder = holder;
+		sweep->is_alive = holder->process == 0 ||
+				  caller_is_alive(holder->process);
+		sweep->may_write = false;
+		opens_visit(sweep_for_holder, sweep);
+		if (sweep->may_write || holder->lock_count > 0)
+			remains = true;
+		else
+			holders_forget(holders, holder);
+	}
+	return remains;
+}
+
+/* Under the mutex. It takes the list over. */
+static void set_listed(struct stops *stops, struct stops_inos stopped)
+{
+	for (size_t i = 0; i < stops->losses.record_count; i++) {
+		const struct loss_record *record = &stops->losses.records[i];
+
+		if (record->is_unreported && record->age_sec < LISTED_SEC)
+			append(&stopped, record->ino);
+	}
+	sort_unique(&stopped);
+	free(stops->listed.inos);
+	stops->listed = stopped;
+}
+
+size_t stops_list(struct stops *stops, uint64_t **inos)
+{
+	struct stops_inos copy = {.inos = NULL};
+
+	pthread_mutex_lock(&stops->lock);
+	for (size_t i = 0; i < stops->listed.count; i++)
+		append(&copy, stops->listed.inos[i]);
+	pthread_mutex_unlock(&stops->lock);
+	*inos = copy.inos;
+	return copy.count;
 }
 
 static int64_t sweep_once(void *ctx)
@@ -230,12 +433,16 @@ static int64_t sweep_once(void *ctx)
 
 	pthread_mutex_lock(&stops->lock);
 	sweep_losses(&sweep);
+	const bool has_holders = sweep_holders(&sweep);
+
+	set_listed(stops, sweep.stopped);
 	pthread_mutex_unlock(&stops->lock);
 	for (size_t i = 0; i < sweep.fresh.count; i++)
 		effects->drop_pages(effects->ctx, sweep.fresh.inos[i]);
 	free(sweep.fresh.inos);
-	free(sweep.stopped.inos);
-	return stops->aged_raw_ns != 0 ? SWEEP_NS : -1;
+	if (stops->listed.count > 0)
+		effects->report(effects->ctx);
+	return has_holders || stops->aged_raw_ns != 0 ? SWEEP_NS : -1;
 }
 
 /* --- failed write-backs that release 0.10.0 has recorded --- */
@@ -281,6 +488,7 @@ void stops_attach(struct stops *stops)
 	struct mountstate_file *file;
 	struct mountstate_inode *inode;
 
+	holders_resume(&mountstate->holders);
 	losses_attach(&stops->losses, &mountstate->losses,
 		      &mountstate->loss_writers);
 	mountstate_for_each (MOUNTSTATE_FILE, file)
@@ -297,7 +505,7 @@ void stops_start(struct stops *stops, const struct stops_effects *effects)
 {
 	stops->effects = *effects;
 	stops->is_started = true;
-	if (stops_any(stops))
+	if (stops_any(stops) || mountstate->holders.used > 0)
 		(void)worker_thread_wake(&stops->sweeper);
 }
 
@@ -309,5 +517,6 @@ void stops_stop(struct stops *stops)
 
 void stops_fini(struct stops *stops)
 {
+	free(stops->listed.inos);
 	losses_fini(&stops->losses);
 }

@@ -1,8 +1,9 @@
-/* A loss stops the file (rule F11): core/losses.h for the threads of a mount,
- * with the state of each description in its record (base/opens.h).
+/* A loss stops the file (rules F11 and F37): core/losses.h and core/holders.h
+ * for the threads of a mount. The state of each description is in its record
+ * (base/opens.h).
  *
- * Thread-safe. No call waits for the cluster, and any other mutex may be held.
- * Without a loss, no call takes the mutex.
+ * Thread-safe. Only stops_fence() may wait for the cluster. Without a loss or
+ * an exclusive lock, no call takes the mutex.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_STOPS_H
 #define RAFTFS_CLIENT_MOUNT_FILE_STOPS_H
@@ -17,7 +18,29 @@ struct stops_effects {
 	void (*drop_attributes)(void *ctx, uint64_t ino);
 	/* From the module's own thread, without a mutex. */
 	void (*drop_pages)(void *ctx, uint64_t ino);
+	/* Likewise: stops_list() may have files. */
+	void (*report)(void *ctx);
 	void *ctx;
+};
+
+#define STOPS_LINEAGES	  64u
+#define STOPS_GENERATIONS 16u
+
+/* A cache of the facts that /proc has about a writer. */
+struct stops_lineage {
+	int64_t until_raw_ns;
+	pid_t line[STOPS_GENERATIONS]; /* itself, its parent, ...; then 0 */
+	struct {
+		uint64_t handle;
+		bool is_shared;
+	} locks[HOLDERS_SHARED_MAX];
+	unsigned int lock_count; /* ever examined */
+};
+
+struct stops_inos {
+	uint64_t *inos;
+	size_t count, room;
+	bool is_incomplete;
 };
 
 struct stops {
@@ -29,6 +52,9 @@ struct stops {
 
 	pthread_mutex_t lock; /* the rest, and the cursors in the records */
 	struct losses losses;
+	_Atomic uint64_t lock_session; /* of the holders; 0: it has ended */
+	struct stops_lineage lineages[STOPS_LINEAGES];
+	struct stops_inos listed; /* by the last sweep */
 };
 
 void stops_init(struct stops *stops);
@@ -65,5 +91,28 @@ RFS_MUST_USE enum rfs_err stops_rely_on(struct stops *stops, uint64_t ino,
 void stops_emptied(struct stops *stops, uint64_t ino);
 uint64_t stops_take_changes(struct stops *stops);
 unsigned int stops_take_files(struct stops *stops);
+
+/* The inodes with a stopped description or a recent unreported loss, to be
+ * freed by the caller. Returns how many. */
+size_t stops_list(struct stops *stops, uint64_t **inos);
+
+/* --- exclusive locks; calls with `fs` take the mutex of its channel --- */
+
+/* As holders_add() and holders_release(). */
+struct holder *stops_add_holder(struct stops *stops, uint64_t session,
+				pid_t process, uint64_t shared_handle);
+void stops_release_holder(struct stops *stops, struct raftfs *fs,
+			  struct holder *holder);
+
+/* Stops the holders if their session has ended. Call it before each open, so
+ * that the new description works. */
+void stops_follow_session(struct stops *stops, struct raftfs *fs);
+
+/* For a change through this description: the session in which it must take
+ * effect, or 0. STALE: the process has lost a lock. That error makes
+ * nfs-ganesha close a descriptor that it has cached. */
+RFS_MUST_USE enum rfs_err stops_fence(struct stops *stops, struct raftfs *fs,
+				      const struct mountstate_open *open,
+				      pid_t process, uint64_t *fence);
 
 #endif

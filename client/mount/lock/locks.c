@@ -32,6 +32,7 @@ struct locker {
 	uint64_t handle;
 	enum lock_kind kind;
 	bool was_granted;
+	struct holder *holder; /* while it has an exclusive lock */
 };
 
 struct request {
@@ -116,6 +117,19 @@ static struct locks_entry *find_or_add(struct locks *locks, uint64_t ino)
 	return entry;
 }
 
+static void release_holder(const struct locks *locks, struct locker *locker)
+{
+	if (locker->holder != NULL)
+		locks->holders.release(locks->holders.ctx, locker->holder);
+	locker->holder = NULL;
+}
+
+static void free_locker(const struct locks *locks, struct locker *locker)
+{
+	release_holder(locks, locker);
+	free(locker);
+}
+
 static void remove_entry(struct locks_entry *entry)
 {
 	struct locks *locks = entry->locks;
@@ -123,7 +137,7 @@ static void remove_entry(struct locks_entry *entry)
 	table_remove(&locks->entries, entry);
 	locks->count--;
 	while (entry->lockers != NULL)
-		free(DL_SHIFT(entry->lockers));
+		free_locker(locks, DL_SHIFT(entry->lockers));
 	if (entry->file.fence != 0)
 		(void)!session_fence_file(locks->fs, entry->file.ino, 0);
 	saved_locks_drop(&entry->saved);
@@ -218,12 +232,45 @@ static uint64_t handle_of(void *entry, const struct lock *lock)
 	return locker != NULL ? locker->handle : 0;
 }
 
+static const struct lock *find_exclusive(const struct locktable *table,
+					 const struct locker *locker)
+{
+	for (size_t i = 0; i < table->count; i++) {
+		const struct lock *lock = &table->locks[i];
+
+		if (lock->exclusive && lock->owner == locker->owner &&
+		    lock->kind == locker->kind)
+			return lock;
+	}
+	return NULL;
+}
+
+static void update_holders(struct locks_entry *entry)
+{
+	const struct locks_holders *holders = &entry->locks->holders;
+	const struct lockfile *file = &entry->file;
+	const uint64_t session =
+		file->mode == LOCKFILE_ALONE ? 0 : file->session;
+	struct locker *locker;
+
+	DL_FOREACH (entry->lockers, locker) {
+		const struct lock *lock = find_exclusive(&file->table, locker);
+
+		if (lock == NULL)
+			release_holder(entry->locks, locker);
+		else if (locker->holder == NULL && session != 0)
+			locker->holder = holders->add(holders->ctx, lock,
+						      locker->handle, session);
+	}
+}
+
 /* By the thread that has taken the entry, before a program hears of a change.
  */
 static void save(struct locks_entry *entry)
 {
 	struct lockfile copy = {.ino = 0};
 
+	update_holders(entry);
 	saved_locks_write(&entry->saved,
 			  lockfile_successor(&entry->file, &copy), handle_of,
 			  entry);
@@ -617,7 +664,7 @@ void locks_close(struct locks *locks, uint64_t ino,
 	       (locker = take_closing(entry, fi, is_last)) != NULL) {
 		if (locker->was_granted)
 			end_owner(entry, locker, !is_last);
-		free(locker);
+		free_locker(locks, locker);
 		if (!is_last)
 			break;
 	}
@@ -751,6 +798,7 @@ unsigned int locks_resume(struct locks *locks, bool has_crashed)
 	table_for_each (&locks->entries, entry) {
 		lockfile_resume(&entry->file);
 		entry->may_have_released = has_crashed;
+		update_holders(entry);
 		CHECK(session_fence_file(locks->fs, entry->file.ino,
 					 entry->file.fence) == RFS_ERR_OK);
 		locked_count += entry->file.table.count > 0;

@@ -29,9 +29,19 @@ struct locks_writer {
 	void *ctx;
 };
 
+/* Follows the owners of exclusive locks, as in core/holders.h. Both are called
+ * under the mutex. */
+struct locks_holders {
+	struct holder *(*add)(void *ctx, const struct lock *lock,
+			      uint64_t handle, uint64_t session);
+	void (*release)(void *ctx, struct holder *holder);
+	void *ctx;
+};
+
 struct locks {
 	struct raftfs *fs;
-	/* These two are set before the first request. */
+	/* These three are set before the first request. */
+	struct locks_holders holders;
 	struct locks_writer writer;
 	/* Answers a request that has got its lock. It must not wait for other
 	 * FUSE requests. */

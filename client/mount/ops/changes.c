@@ -101,6 +101,7 @@ struct change_set changes_set_of(const struct change *change)
 			 .atime_ns = command->atime_ns,
 			 .mtime_ns = command->mtime_ns},
 		.set = command->set_mask,
+		.fence = change->fence,
 		/* The kernel names a description only in ftruncate(2). */
 		.by_descriptor = change->fi != NULL &&
 				 change->kind->reply == CHANGE_REPLY_ATTR,
@@ -133,7 +134,9 @@ static struct deleg_origin origin_of(const struct change *change)
 	return (struct deleg_origin){
 		.writer = change->kind->route == CHANGE_WRITE ? change->process
 							      : 0,
-		.fence = locks_session(locks, change->command.ino),
+		.fence = change->fence != 0
+				 ? change->fence
+				 : locks_session(locks, change->command.ino),
 		.has_locks = locks->count > 0,
 		.request = change->saved,
 	};
@@ -256,6 +259,25 @@ static enum rfs_err recover(struct change *change, bool *was_done)
 	return err == RFS_ERR_OK ? err : RFS_ERR_UNKNOWN;
 }
 
+/* A change relies on the locks of its file (F19) and of its process (F37). */
+static enum rfs_err find_fence(struct change *change)
+{
+	const struct mountstate_open *open = description_of(change);
+	struct mount *mount = change->mount;
+
+	if (open == NULL)
+		return RFS_ERR_OK;
+	if (locks_are_lost(&mount->locks, open->ino))
+		return RFS_ERR_IO;
+	const enum rfs_err err =
+		stops_fence(&mount->files.stops, mount->fs, open,
+			    change->process, &change->fence);
+
+	if (change->fence == 0)
+		change->fence = locks_session(&mount->locks, open->ino);
+	return err;
+}
+
 static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 {
 	const struct change_kind *kind = change->kind;
@@ -264,6 +286,8 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 
 	change->process = process_of(change);
 	err = unless_stopped(change, unknown != RFS_ERR_OK ? unknown : err);
+	if (err == RFS_ERR_OK && !was_done)
+		err = find_fence(change);
 	/* The names of a change that is done are not those that it expects. */
 	if (err == RFS_ERR_OK && kind->prepare != NULL &&
 	    !(was_done && kind->route == CHANGE_NAMES))

@@ -67,6 +67,7 @@ static void set_mode(const struct mount *mount, struct handle *handle,
 static enum rfs_err give_handle(struct mount *mount, struct fuse_file_info *fi,
 				struct handle *handle)
 {
+	stops_follow_session(&mount->files.stops, mount->fs);
 	fi->fh = opens_add(&(struct mountstate_open){
 		.object = handle,
 		.ino = handle->file->ino,
@@ -765,7 +766,7 @@ static enum rfs_err prepare_write(struct change *change)
 	*write = (struct write_cache_write){
 		.who = change->who,
 		.thread = fuse_req_ctx(change->req)->pid,
-		.session = locks_session(&mount->locks, command->ino),
+		.session = change->fence,
 		.offset = command->offset,
 		.append = (command->flags & COMMAND_APPEND) != 0,
 		.direct = handle->direct,
@@ -776,8 +777,6 @@ static enum rfs_err prepare_write(struct change *change)
 		.data = command->data.data,
 		.bytes = command->data.bytes,
 	};
-	if (locks_are_lost(&mount->locks, command->ino))
-		return RFS_ERR_IO;
 	/* The delegation could end between two parts of the record. */
 	if (write_cache_may_go_on(write))
 		deleg_send_away(&mount->deleg, command->ino);
@@ -931,7 +930,7 @@ static bool zeroes_by_write(const struct change *change, enum rfs_err *err)
 	struct raftfs_attr attr;
 	struct write_cache_write write = {
 		.who = change->who,
-		.session = locks_session(&mount->locks, command->ino),
+		.session = change->fence,
 		.offset = command->offset + command->length - 1,
 		.stamp_ns = file_now_ns(mount),
 		.data = &zero,
@@ -940,7 +939,6 @@ static bool zeroes_by_write(const struct change *change, enum rfs_err *err)
 
 	if (command->flags != COMMAND_ZERO ||
 	    command->length > HEADROOM_MARGIN_BYTES ||
-	    locks_are_lost(&mount->locks, command->ino) ||
 	    !mount_overlay(mount, command->ino, &attr) ||
 	    command->offset < attr.size ||
 	    files_make_room(&mount->files, handle, command->length, &write) !=
@@ -960,6 +958,8 @@ static enum rfs_err fallocate_at_node(struct change *change)
 {
 	struct mount *mount = change->mount;
 	const struct command *command = &change->command;
+	const struct change_range range = {command->ino, command->offset,
+					   command->length, command->flags};
 	enum rfs_err err;
 
 	if (zeroes_by_write(change, &err))
@@ -967,9 +967,8 @@ static enum rfs_err fallocate_at_node(struct change *change)
 	/* Earlier writes must not land after this. */
 	err = files_drain(&mount->files, command->ino);
 	if (err == RFS_ERR_OK)
-		err = raftfs_fallocate(mount->fs, change->who, command->ino,
-				       command->offset, command->length,
-				       command->flags);
+		err = change_fallocate(mount->fs, change->who, &range,
+				       change->fence);
 	return of_handle(err);
 }
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <sys/file.h>
 
+#include "client/mount/base/caller.h"
 #include "client/mount/mount.h"
 #include "common/check.h"
 #include "common/pastino.h"
@@ -62,10 +63,28 @@ static void reply_granted(fuse_req_t req, uint64_t ino)
 				 reply_refreshed, grant));
 }
 
+static struct holder *add_holder(void *ctx, const struct lock *lock,
+				 uint64_t handle, uint64_t session)
+{
+	struct mount *mount = ctx;
+
+	return stops_add_holder(&mount->files.stops, session, (pid_t)lock->pid,
+				lock->kind == LOCK_FILE ? handle : 0);
+}
+
+static void release_holder(void *ctx, struct holder *holder)
+{
+	struct mount *mount = ctx;
+
+	stops_release_holder(&mount->files.stops, mount->fs, holder);
+}
+
 void lockops_init(struct mount *mount)
 {
 	locks_init(&mount->locks, mount->fs);
 	mount->locks.writer = (struct locks_writer){write_mapped, mount};
+	mount->locks.holders =
+		(struct locks_holders){add_holder, release_holder, mount};
 	mount->locks.reply_granted = reply_granted;
 }
 
@@ -142,7 +161,8 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		.op = releases ? LOCKFILE_RELEASE : LOCKFILE_TAKE,
 		.lock = {.owner = fi->lock_owner,
 			 .last = LOCKTABLE_END,
-			 .pid = (uint32_t)fuse_req_ctx(req)->pid,
+			 .pid = (uint32_t)caller_process(
+				 fuse_req_ctx(req)->pid),
 			 .kind = LOCK_FILE,
 			 .exclusive = (operation & LOCK_EX) != 0},
 		.blocks = !releases && !(operation & LOCK_NB),

@@ -129,7 +129,8 @@ static enum rfs_err copy_at_node(struct change *change)
 				      &(struct write_cache_write){0});
 	if (err != RFS_ERR_OK)
 		return err;
-	return raftfs_copy_range(mount->fs, change->who, copy, &change->bytes);
+	return change_copy(mount->fs, change->who, copy, change->fence,
+			   &change->bytes);
 }
 
 static enum rfs_err finish_copy(struct change *change, enum rfs_err err)

@@ -297,17 +297,31 @@ static uint64_t report_of(const struct deleg_history *history,
 	return NEVER;
 }
 
+/* The history does not know the process of an fsync, so any counts. */
+static bool was_told(const struct deleg_history *history,
+		     const struct deleg_change *lost,
+		     const struct deleg_change *later)
+{
+	for (const struct deleg_change *change = lost; change < later; change++)
+		if (change->process == lost->process &&
+		    change->inos[0] == lost->inos[0] &&
+		    change->err == RFS_ERR_HOLD_LOST)
+			return true;
+	return report_of(history, lost, lost->inos[0], 0) < later->ended;
+}
+
 static bool may_follow(const struct deleg_history *history,
 		       const struct deleg_change *lost,
 		       const struct deleg_change *later)
 {
 	if (later->losses_after <= lost->losses_after)
 		return false;
-	return later->kind != DELEG_APPEND || !affects(lost, later->inos[0]) ||
-	       later->opened > lost->ended ||
-	       later->losses_before <= lost->losses_after ||
-	       report_of(history, lost, later->inos[0], later->opened) <
-		       later->ended;
+	if (later->kind != DELEG_APPEND || !affects(lost, later->inos[0]) ||
+	    later->losses_before <= lost->losses_after)
+		return true;
+	return later->opened > lost->ended &&
+	       (lost->kind != DELEG_APPEND || later->process != lost->process ||
+		was_told(history, lost, later));
 }
 
 static void check_loss(const struct deleg_history *history,
@@ -331,8 +345,9 @@ static void check_loss(const struct deleg_history *history,
 
 		if (sync->client == lost->client && !sync->reported &&
 		    affects(lost, sync->ino) && sync->begun > lost->ended &&
-		    sync->ended < report_of(history, lost, sync->ino,
-					    was_open ? sync->opened : 0))
+		    ((was_open && sync->ino != LOSSES_ANY) ||
+		     sync->ended < report_of(history, lost, sync->ino,
+					     was_open ? sync->opened : 0)))
 			violate(history, "synced", lost, "is lost, but",
 				"a sync succeeded");
 	}

@@ -20,12 +20,13 @@
  *
  * prefix: after a held change is lost, no later change takes effect that ended
  * before the mount knew of the loss (H3). Nor does a write through a
- * description that was open on the same file, until its fsync has failed (H9).
+ * description that was open on the same file, or one of the writer before it
+ * has had an error on that file (F11).
  *
  * synced: no fsync of an inode that a lost change had changed succeeds, until
  * an fsync of that inode has failed. On a description that was open, none
- * succeeds before its own fsync has failed. The same holds for the whole mount,
- * whose fsync and unmount answer for every change (H9).
+ * succeeds at all. The whole mount, whose fsync and unmount answer for every
+ * change, fails once on each description (H9).
  *
  * spared: a loss makes no change fail that begins later, except such a write,
  * and no fsync of an inode that the mount has not changed under a hold (H9).
@@ -85,6 +86,7 @@ struct deleg_change {
 	bool was_held;
 	const struct deleg_object *object;
 	struct deleg_part part; /* if it was held */
+	int32_t process;
 	bool is_fenced;
 	bool is_late;
 	uint64_t missed_here; /* as missed, by its own client */

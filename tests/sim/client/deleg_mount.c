@@ -825,6 +825,7 @@ static void begin_change(struct deleg_op *op)
 			world_chance(world_of(op->mount), 0.15)
 				? op->mount->library->inflight.session.id
 				: 0,
+		.origin.writer = op->process,
 		.wall_ns = WALL_NS + world_of(op->mount)->now_ns,
 	};
 }

@@ -34,6 +34,7 @@ static struct deleg_op *new_op(struct deleg_program *program,
 	program->op = (struct deleg_op){.mount = program->mount,
 					.command = command,
 					.cursor = &program->cursor,
+					.process = program->process,
 					.done = done};
 	return &program->op;
 }
@@ -69,7 +70,7 @@ static void open_description(struct deleg_program *program, uint64_t ino,
 			     const struct deleg_object *object)
 {
 	program->cursor =
-		losses_open(&program->mount->losses, ino, LOSSES_ANYBODY);
+		losses_open(&program->mount->losses, ino, program->process);
 	program->open_object = object;
 	program->opened = deleg_history_now(program->history);
 }
@@ -141,6 +142,7 @@ static void note_targets(struct deleg_program *program,
 		open_description(program, ino, object);
 	change->inos[0] = is_of_inode ? ino : object->dir;
 	change->inos[1] = change->kind == DELEG_MOVE ? object->new_dir : 0;
+	change->process = program->process;
 	change->opened = program->opened;
 	change->losses_before = program->mount->losses.count;
 	change->losses_after = UINT64_MAX;
@@ -404,6 +406,7 @@ static void begin_next(void *ctx)
 
 void deleg_program_start(struct deleg_program *program)
 {
+	program->process = (int32_t)deleg_history_now(program->history);
 	open_description(program, LOSSES_ANY, NULL);
 	think(program);
 }

@@ -29,6 +29,7 @@ struct deleg_program {
 	struct deleg_read read;
 	struct deleg_change *change;
 	const struct deleg_object *open_object;
+	int32_t process;
 	struct loss_cursor cursor; /* of its description */
 	uint64_t opened;	   /* when that was opened */
 	uint64_t sync_begun;

@@ -7,7 +7,8 @@
  *                before the request.
  *  lock test     F_GETLK finds a lock that was held for all of its duration
  *  fenced        changes under exclusive locks take effect in the order of the
- *                grants, also those of a program that has lost its lock (F19)
+ *                grants, also those of a program that has lost its lock (F19),
+ *                and those of another file than the locked one (F37)
  *  exactly once  no change takes effect twice
  *  outcome       OK means that it took effect. Any error but UNKNOWN means
  *                that it never does. No lock is refused without a cause.
@@ -24,7 +25,13 @@
 #include "tests/sim/client/library.h"
 
 /* Files that are locked as a whole come first. */
-enum { LOCK_WHOLE_FILES = 2, LOCK_RANGE_FILE = 2, LOCK_FREE_FILE, LOCK_FILES };
+enum {
+	LOCK_WHOLE_FILES = 2,
+	LOCK_RANGE_FILE = 2,
+	LOCK_FREE_FILE,
+	LOCK_GUARDED_FILE, /* changed under the lock of the first file */
+	LOCK_FILES
+};
 
 /* The bytes that ranges cover. Whole files use the first. */
 #define LOCK_BYTES 2u

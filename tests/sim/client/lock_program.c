@@ -2,6 +2,7 @@
 #include "tests/sim/client/lock_program.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/raftfs.h"
@@ -10,7 +11,7 @@
 #define STEP_NS (30 * NS_PER_MS)
 
 const char *const lock_program_file_names[LOCK_FILES] = {
-	"locked-0", "locked-1", "locked-ranges", "locked-never"};
+	"locked-0", "locked-1", "locked-ranges", "locked-never", "guarded"};
 
 static void begin_work(void *ctx);
 static void next_step(void *ctx);
@@ -76,6 +77,23 @@ static struct lock draw_lock(const struct lock_program *program)
 	return lock;
 }
 
+static bool guards(const struct lock_program *program)
+{
+	return program->mount != NULL && program->claim.file == 0;
+}
+
+/* The program opens the guarded file anew under each lock. */
+static void open_guarded(struct lock_program *program, uint64_t session)
+{
+	if (program->holders == NULL)
+		program->holders = calloc(1, sizeof(*program->holders));
+	CHECK(program->holders != NULL);
+	if (program->holder != NULL)
+		holders_release(program->holders, program->holder);
+	program->holder = holders_add(program->holders, session, 1, 0);
+	program->handle++;
+}
+
 static void taken(struct lock_program *program, enum rfs_err err,
 		  uint64_t session)
 {
@@ -99,6 +117,8 @@ static void taken(struct lock_program *program, enum rfs_err err,
 			      program->library->options.name, session);
 	if (err == RFS_ERR_OK) {
 		program->must_release = true;
+		if (guards(program) && lock->exclusive)
+			open_guarded(program, session);
 		lock_checks_granted(program->checks, &program->claim, lock,
 				    session);
 		maybe_stall(program, lock->exclusive ? 0.06 : 0.01);
@@ -297,6 +317,31 @@ static void change_file(struct lock_program *program, uint32_t byte)
 		    on_changed, program);
 }
 
+static void change_guarded(struct lock_program *program)
+{
+	const struct holders_write write = {.process = 1,
+					    .handle = program->handle};
+	const struct lock_change change = {.file = LOCK_GUARDED_FILE,
+					   .grant = program->claim.grant[0],
+					   .appends = true};
+	const uint64_t session = program->claim.session;
+
+	if (program->library->inflight.session.id != session)
+		(void)holders_lose(program->holders, session, program->handle);
+	const uint64_t fence = holders_fence(program->holders, &write);
+
+	if (fence == HOLDERS_STOPPED) {
+		later(program, STEP_NS, next_step);
+		return;
+	}
+	program->change = lock_checks_change(program->checks, &change);
+	struct call *call = lock_checks_append(
+		program->checks, program->library, &program->change, 1);
+
+	call->fence = fence;
+	library_run(call, on_changed, program);
+}
+
 /* --- the course of a program --- */
 
 static void next_step(void *ctx)
@@ -317,6 +362,9 @@ static void next_step(void *ctx)
 
 	if (world_chance(world, 0.2))
 		take(program);
+	else if (program->claim.grant[byte] != 0 && guards(program) &&
+		 world_chance(world, 0.5))
+		change_guarded(program);
 	else if (program->claim.grant[byte] != 0)
 		change_file(program, byte);
 	else

@@ -7,6 +7,7 @@
 #ifndef RAFTFS_TESTS_SIM_CLIENT_LOCK_PROGRAM_H
 #define RAFTFS_TESTS_SIM_CLIENT_LOCK_PROGRAM_H
 
+#include "client/mount/core/holders.h"
 #include "tests/sim/client/lock_mount.h"
 
 extern const char *const lock_program_file_names[LOCK_FILES];
@@ -35,6 +36,10 @@ struct lock_program {
 	struct lock_mount_request *request;
 	uint64_t alarm;
 	uint32_t change;
+
+	struct holders *holders; /* NULL before its first lock on a mount */
+	struct holder *holder;
+	uint64_t handle; /* of LOCK_GUARDED_FILE */
 };
 
 void lock_program_start(struct lock_program *program);

@@ -54,7 +54,7 @@ start_host() { # N
 		install -D -m 644 -t /usr/share/doc/raftfs/examples/ganesha /run/*.conf
 		mount --bind /run/systemctl /usr/bin/systemctl
 		mount --bind "$1/ganesha" /run/ganesha
-		"$0" -o lease "$1/run/files.sock" /mnt
+		"$0" -o lease,session=6s "$1/run/files.sock" /mnt
 		rpcbind
 		sh -e /run/steps
 	' "$B/raftfs-mount" "$W/n$1" >"$W/host$1.log" 2>&1 &
@@ -91,6 +91,19 @@ client lock "$v4" >"$W/lock" &
 locker=$!
 wait_until 5 grep -q locked "$W/lock" && ! can_lock && finish $locker && can_lock
 ok "a lock of NFSv4 keeps a mount out until it is released" $?
+
+client lose_lock "$v4" >"$W/lock" &
+locker=$!
+wait_until 5 grep -q locked "$W/lock"
+client stand_by $v3 >"$W/bystander" &
+bystander=$!
+wait_until 5 grep -q written "$W/bystander" && pause 1 && wait_until 20 can_lock
+ok "ganesha loses a lock with the session of its mount" $?
+resume 1
+finish $locker
+ok "its client cannot write until it has opened its files again" $?
+finish $bystander && [ "$(cat "$W"/n[12]/ganesha/log 2>/dev/null | grep -c 'SERVER INITIALIZED')" = 1 ]
+ok "a client of NFSv3 goes on, without a restart of ganesha" $?
 
 client write_on $v3 >"$W/written" &
 writer=$!

@@ -1,4 +1,5 @@
 """The cases of ganesha_test.sh, with libnfs: CASE URL TREE. TREE is the export through another mount."""
+import contextlib
 import ctypes
 import ctypes.util
 import fcntl
@@ -9,6 +10,7 @@ import struct
 import subprocess
 import sys
 import threading
+import time
 from ctypes import byref, c_char_p, c_uint64, c_void_p
 from typing import Any
 
@@ -79,6 +81,48 @@ def lock() -> None:
     call('fcntl', file, 0, struct.pack('iiIQQ', fcntl.F_UNLCK, 0, 0, 0, 1))
 
 
+def lose_lock() -> None:
+    """At SIGTERM, ganesha has lost the lock."""
+    file = open_file('locked', os.O_RDWR)
+    other = open_file('guarded', os.O_CREAT | os.O_RDWR | os.O_SYNC)
+    write_at(other, 0, b'old')
+    call('fcntl', file, 0, struct.pack('iiIQQ', fcntl.F_WRLCK, 0, 0, 0, 1))
+    print('locked', flush=True)
+    ending.wait()
+    assert not can_write(other) and not can_write(file)
+    call('fcntl', file, 0, struct.pack('iiIQQ', fcntl.F_UNLCK, 0, 0, 0, 1))
+    for name in 'locked', 'guarded':
+        connect()  # a second open by the same owner would share the first one's descriptor
+        assert can_write(open_file(name, os.O_RDWR | os.O_SYNC))
+
+
+def stand_by() -> None:
+    """Has no lock. Its last write before SIGTERM is in the mount's cache."""
+    file = open_file('bystander', os.O_CREAT | os.O_RDWR | os.O_SYNC)
+    write_at(file, 0, b'old')
+    dirty = open_file('dirty', os.O_CREAT | os.O_RDWR)
+    write_at(dirty, 0, b'old')
+    call('fsync', dirty)
+    write_at(dirty, 0, b'new')
+    print('written', flush=True)
+    ending.wait()
+    assert can_write(file) or can_write(file)
+    for _ in range(300):
+        with contextlib.suppress(OSError):
+            assert read_at(dirty, 0) in (b'old', b'new')
+            break
+        time.sleep(0.1)
+    assert can_write(dirty)
+
+
+def can_write(file: c_void_p) -> bool:
+    try:
+        write_at(file, 0, b'new')
+    except OSError:
+        return False
+    return True
+
+
 def record(number: int) -> bytes:
     return b'%08d' % number * (RECORD_BYTES // 8)
 
@@ -108,12 +152,17 @@ def write_on() -> None:
         assert other.read() == b''.join(map(record, range(count)))
 
 
+def connect() -> None:
+    context.value = lib.nfs_init_context()
+    parts = lib.nfs_parse_url_dir(context, url.encode())
+    lib.nfs_set_autoreconnect(context, -1)
+    lib.nfs_set_dircache(context, 0)
+    call('mount', parts[0], parts[1])
+
+
 case, url, tree = sys.argv[1:]
 ending = threading.Event()
 signal.signal(signal.SIGTERM, lambda *_: ending.set())
-context = c_void_p(lib.nfs_init_context())
-parts = lib.nfs_parse_url_dir(context, url.encode())
-lib.nfs_set_autoreconnect(context, -1)
-lib.nfs_set_dircache(context, 0)
-call('mount', parts[0], parts[1])
+context = c_void_p()
+connect()
 globals()[case]()

@@ -28,7 +28,7 @@ start_host() { # N
 	local options=()
 	in_mode lease remote attr_timeout || options=(-o inotify)
 	mkdir "$W/m$1" && mounts+=("$W/m$1")
-	"$MOUNT" -f "${options[@]}" "$W/n$1/run/files.sock" "$W/m$1" 2>"$W/mount$1.log" &
+	"$MOUNT" -f -o session=6s "${options[@]}" "$W/n$1/run/files.sock" "$W/m$1" 2>"$W/mount$1.log" &
 	mount_pid[$1]=$!
 	wait_until 10 is_mounted "$W/m$1" || return 1
 	mkdir -p "$W/host$1"/{log,lib/private,cache}
@@ -209,6 +209,19 @@ ok "a client's lock holds against a mount, and against a client of the other hos
 exec 7>&-
 wait_until 10 smb 2 'get locked copy'
 ok "until that client disconnects" $?
+
+open_session 1 -m NT1 --option='client min protocol=NT1'
+printf '%s\n' "lcd $W" posix 'posix_open locked 0644' >&7
+# shellcheck disable=SC2317 # wait_until calls it
+is_free() { ! is_locked "$S/locked" 256; }
+session_says 'fnum [0-9]+' && fnum=$(grep -oP 'fnum \K[0-9]+' "$W/session") && echo "lock $fnum w 100 10" >&7 &&
+	wait_until 5 is_locked "$S/locked" 256 && kill -STOP "${mount_pid[1]}" && wait_until 20 is_free
+ok "smbd loses a lock with the session of its mount" $?
+kill -CONT "${mount_pid[1]}"
+printf '%s\n' 'put one after' "close $fnum" 'put two locked' >&7
+wait_until 10 cmp -s "$W/two" "$S/locked" && cmp "$W/one" "$S/after" && smb 1 'put two after'
+ok "the same connection writes files that it opens afterwards, and so do others" $?
+exec 7>&-
 
 if ! in_mode lease remote attr_timeout; then
 	nsenter --net="/run/netns/$NS-n3" stdbuf -oL smbclient -s /dev/null -U alice%secret \

@@ -1,0 +1,122 @@
+/* The list of holders. It is short: a process has few entries, however many
+ * locks it has. */
+#include "client/mount/core/holders.h"
+
+#include <stddef.h>
+
+#include "common/check.h"
+
+static struct holder *find(struct holders *holders, uint64_t session,
+			   int32_t process, uint64_t shared_handle)
+{
+	unsigned int count = 0;
+
+	for (size_t i = 0; i < holders->used; i++) {
+		struct holder *holder = &holders->list[i];
+
+		if (holder->session == session && holder->process == process &&
+		    (holder->shared_handle == shared_handle ||
+		     ++count == HOLDERS_SHARED_MAX))
+			return holder;
+	}
+	return NULL;
+}
+
+struct holder *holders_add(struct holders *holders, uint64_t session,
+			   int32_t process, uint64_t shared_handle)
+{
+	CHECK(session != 0);
+	struct holder *holder = find(holders, session, process, shared_handle);
+	size_t i = 0;
+
+	if (holder != NULL) {
+		holder->lock_count++;
+		return holder;
+	}
+	while (i < holders->used && holders->list[i].session != 0)
+		i++;
+	if (i == HOLDERS_MAX)
+		return NULL;
+	holder = &holders->list[i];
+	holder->last_handle = 0;
+	holder->shared_handle = shared_handle;
+	holder->process = process;
+	holder->lock_count = 1;
+	holder->session = session;
+	if (i == holders->used)
+		holders->used++;
+	return holder;
+}
+
+void holders_forget(struct holders *holders, struct holder *holder)
+{
+	CHECK(holder->lock_count == 0);
+	holder->session = 0;
+	while (holders->used > 0 &&
+	       holders->list[holders->used - 1].session == 0)
+		holders->used--;
+}
+
+void holders_release(struct holders *holders, struct holder *holder)
+{
+	CHECK(holder->lock_count > 0);
+	if (--holder->lock_count == 0 && holder->last_handle == 0)
+		holders_forget(holders, holder);
+}
+
+bool holders_lose(struct holders *holders, uint64_t session,
+		  uint64_t last_handle)
+{
+	bool has_lost = false;
+
+	for (size_t i = 0; i < holders->used; i++) {
+		struct holder *holder = &holders->list[i];
+
+		if (holder->session == 0 || holder->session > session ||
+		    holder->last_handle != 0)
+			continue;
+		holder->last_handle = last_handle;
+		has_lost = true;
+	}
+	return has_lost;
+}
+
+/* The opener answers for its children, its mappings and its loop devices. */
+static bool concerns(const struct holder *holder,
+		     const struct holders_write *write)
+{
+	if (holder->session == 0 ||
+	    (holder->last_handle != 0 && write->handle > holder->last_handle))
+		return false;
+	return holder->process == write->process ||
+	       holder->process == write->opener ||
+	       (holder->shared_handle != 0 &&
+		write->shares(write->ctx, write->process, holder));
+}
+
+uint64_t holders_fence(const struct holders *holders,
+		       const struct holders_write *write)
+{
+	uint64_t fence = 0;
+
+	for (size_t i = 0; i < holders->used; i++) {
+		const struct holder *holder = &holders->list[i];
+
+		if (!concerns(holder, write))
+			continue;
+		if (holder->last_handle != 0)
+			return HOLDERS_STOPPED;
+		if (fence == 0 || holder->session < fence)
+			fence = holder->session;
+	}
+	return fence;
+}
+
+void holders_resume(struct holders *holders)
+{
+	for (size_t i = 0; i < holders->used; i++) {
+		holders->list[i].lock_count = 0;
+		if (holders->list[i].last_handle == 0)
+			holders_forget(holders, &holders->list[i]);
+	}
+}

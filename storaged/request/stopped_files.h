@@ -1,0 +1,22 @@
+/* The files that a loss has stopped on a mount (rule F38). The mount reports
+ * them, and the node shows them in its status while the connection lasts. The
+ * node looks no path up, so a report tells its sender nothing. */
+#ifndef RAFTFS_STORAGED_REQUEST_STOPPED_FILES_H
+#define RAFTFS_STORAGED_REQUEST_STOPPED_FILES_H
+
+#include "proto/control.pb-c.h"
+#include "proto/request_fields.h"
+#include "storaged/request/request.h"
+
+#define STOPPED_FILES_MOUNTS_MAX 8u /* in the status of one node */
+
+struct stopped_files {
+	DistributedFs__StoppedFiles status; /* points into the rest */
+	char *paths[REQUEST_STOPS_PATHS_MAX];
+	char texts[];
+};
+
+/* Answers OP_REPORT_STOPS, and replaces client->stopped_files. */
+void stopped_files_take(struct request *request);
+
+#endif

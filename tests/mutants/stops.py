@@ -1,0 +1,20 @@
+"""Rules F11 and F37: a loss stops the file, and the holder of a lock."""
+
+LOSSES = 'client/mount/core/losses.c'
+HOLDERS = 'client/mount/core/holders.c'
+
+MUTANTS = {
+    'stop-once': (LOSSES, 'enum rfs_err err = cursor->stop;',
+                  'enum rfs_err err = cursor->stop; cursor->stop = RFS_ERR_OK;'),
+    'stop-reopened': (LOSSES, 'record->ino == LOSSES_ANY || record->number == 0', 'true'),
+    'stop-others': (LOSSES, '(is_held_back && writer->holds_back)', '(is_held_back && false)'),
+    'stop-close-tells': (LOSSES, 'writer->holds_back = false;', 'writer->ino = 0;'),
+    'stop-rename': (LOSSES, 'record.lacks_data |= risk->is_data || risk->is_new_file;', ''),
+    'stop-full': (LOSSES, 'fold_records(losses); index = 0;', 'losses->record_count = index = 0;'),
+    'holder-goes-on': (HOLDERS, 'return HOLDERS_STOPPED;', 'continue;'),
+    'holder-unfenced': (HOLDERS, 'fence = holder->session;', 'continue;'),
+}
+
+ASKED: dict[str, object] = {name: 'client/mount/core/losses_test' for name in MUTANTS}
+ASKED.update({name: ['--scenario', 'delegations'] for name in ('stop-once', 'stop-reopened')})
+ASKED.update({name: ['--scenario', 'locks'] for name in ('holder-goes-on', 'holder-unfenced')})
