@@ -548,7 +548,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
  * than any take-over if the mount still owns the directory afterwards (F39). */
 static void confirm_read(struct raftfs *fs, struct call *call)
 {
-	if (call->mutation || call->reply == NULL ||
+	if (call->mutation || call->is_for_status || call->reply == NULL ||
 	    !owner_has_token(&fs->owner) || raftfs_session(fs) != 0)
 		return;
 	enum rfs_err err = renew(fs, session_in_use(fs),

@@ -44,9 +44,10 @@ struct call {
 	DistributedFs__FileRequest request;
 	struct wire_sink *sink; /* NULL: data stays in reply */
 	bool mutation;
-	bool first;	 /* it waits for no earlier change: lib/session.h */
-	bool takes_busy; /* BUSY ends it; the caller decides about a retry */
-	uint64_t fence;	 /* a mutation for this session alone; 0: for any */
+	bool first;	    /* it waits for no earlier change: lib/session.h */
+	bool is_for_status; /* no program sees its answer (F39) */
+	bool takes_busy;    /* BUSY ends it; the caller decides about a retry */
+	uint64_t fence;	    /* a mutation for this session alone; 0: for any */
 	int64_t deadline_ns; /* raw */
 	/* Once in flight it outlasts its deadline, and stays in its session. */
 	bool persists;

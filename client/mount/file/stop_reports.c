@@ -13,9 +13,10 @@
 #include "client/mount/base/subdir.h"
 #include "common/units.h"
 
-#define PERIOD_NS  NS_PER_SEC
-#define REQUEST_NS (2 * NS_PER_SEC)
-#define PAGES_MAX  256u /* of a directory that is searched for a name */
+#define PERIOD_NS    NS_PER_SEC
+#define REQUEST_NS   (2 * NS_PER_SEC)
+#define PAGES_MAX    256u /* of a directory that is searched for a name */
+#define PAGE_ENTRIES 1024u
 
 /* --- paths --- */
 
@@ -23,23 +24,30 @@
 static void search_name(struct raftfs *fs, uint64_t dir, uint64_t ino,
 			char name[NAME_MAX + 1])
 {
-	struct raftfs_page page;
 	uint64_t cookie = 0;
 	bool is_done = false;
+	struct call call;
 
 	for (unsigned int n = 0; n < PAGES_MAX && !is_done; n++) {
-		if (raftfs_readdir(fs, dir, cookie, false, &page) != RFS_ERR_OK)
-			return;
-		is_done = page.end;
-		for (size_t i = 0; i < page.count; i++) {
-			cookie = page.entries[i].cookie;
-			if (page.entries[i].ino != ino)
+		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
+		call.is_for_status = true;
+		call.request.ino = dir;
+		call.request.cookie = cookie;
+		call.request.count = PAGE_ENTRIES;
+		const bool is_read = session_run(fs, &call) == RFS_ERR_OK;
+
+		is_done = !is_read || call.reply->end;
+		for (size_t i = 0; is_read && i < call.reply->n_entries; i++) {
+			const DistributedFs__DirEntry *entry =
+				call.reply->entries[i];
+
+			cookie = entry->cookie;
+			if (entry->ino != ino)
 				continue;
-			snprintf(name, NAME_MAX + 1, "%s",
-				 page.entries[i].name);
+			snprintf(name, NAME_MAX + 1, "%s", entry->name);
 			is_done = true;
 		}
-		raftfs_page_free(&page);
+		call_fini(&call);
 	}
 }
 

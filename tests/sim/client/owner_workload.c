@@ -20,7 +20,7 @@
 
 /* For each tick or change. */
 #define RIVAL_CHANCE   0.03
-#define OUTAGE_CHANCE  0.03
+#define OUTAGE_CHANCE  0.06
 #define RELEASE_CHANCE 0.03
 
 struct owner_mount {

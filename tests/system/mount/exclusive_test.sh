@@ -50,6 +50,9 @@ os.fsync(fd)' "$W/$1/file" "$(pid_of "$1")" 2>"$W/$1.errors"
 }
 is_stopped() { grep -q '^State:.T' "/proc/$(pid_of "$1")/status"; }
 confirmations() { rfs 1 log --since -1h | grep -c 'own .*confirmed'; }
+sleep 300 <>"$W/a/file" &
+reader=$!
+wait_until 20 test -e "$W/a/file"
 hold c &
 spared=$!
 wait_until 20 is_stopped c
@@ -62,6 +65,10 @@ kill -CONT "$(pid_of a)" "$(pid_of c)"
 fails cat "$W/a/file" && ! wait $fenced && grep -q Input/output "$W/a.errors" && fails mkdir "$W/a/dir" &&
 	[ "$(rfs 1 cat /one/file)" = new ] && wait_until 10 grep -q 'has stopped.*has taken over' "$W/a.log"
 ok "the old one neither reads nor writes, also after the new one has left, and its log says why" $?
+is_named() { grep -q /a/file <<<"$(rfs 1 status)"; }
+wait_until 5 is_named
+ok "the status names the file whose data is lost" $?
+kill $reader
 wait $spared && [ "$(rfs 1 cat /two/file)" = older ] && (($(confirmations) > before))
 ok "without a take-over, an owner goes on in a new session" $?
 kill -KILL "$(pid_of a)" && fails touch "$W/a/late"
