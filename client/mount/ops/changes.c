@@ -142,38 +142,6 @@ static struct deleg_origin origin_of(const struct change *change)
 	};
 }
 
-static enum rfs_err delegation_or_node(struct change *change)
-{
-	struct deleg_state *deleg = &change->mount->deleg;
-	const struct command *command = &change->command;
-	const struct change_kind *kind = change->kind;
-	enum rfs_err err;
-
-	switch (kind->route) {
-	case CHANGE_WRITE:
-		return deleg_write(deleg, command, origin_of(change), &err)
-			       ? err
-			       : at_node(change);
-	case CHANGE_NODE_ONLY:
-		deleg_send_away(deleg, command->ino);
-		return at_node(change);
-	case CHANGE_XATTR:
-		deleg_enter(deleg, command->ino);
-		break;
-	case CHANGE_NAMES:
-	case CHANGE_ATTRIBUTES:
-		if (deleg_change(deleg, command, origin_of(change),
-				 &change->attr, &err))
-			return err;
-		break;
-	}
-	err = at_node(change);
-	if (kind->route != CHANGE_NAMES)
-		deleg_disown(deleg, command->ino);
-	deleg_leave(deleg);
-	return err;
-}
-
 /* NULL: the change goes through no description, or makes one. */
 static struct mountstate_open *description_of(const struct change *change)
 {
@@ -183,18 +151,6 @@ static struct mountstate_open *description_of(const struct change *change)
 			       reply == CHANGE_REPLY_OPEN
 		       ? NULL
 		       : opens_find(change->fi->fh);
-}
-
-/* The write-back of a mapping has no caller. */
-static pid_t process_of(const struct change *change)
-{
-	const struct mountstate_open *open = description_of(change);
-
-	if (open == NULL)
-		return 0;
-	return change->fi->writepage
-		       ? open->opener
-		       : caller_process(fuse_req_ctx(change->req)->pid);
 }
 
 /* The error of a stopped description takes the place of any other result. */
@@ -208,6 +164,62 @@ static enum rfs_err unless_stopped(const struct change *change,
 	if (stop == RFS_ERR_OK)
 		stop = mount_check(change->req, change->from_fi, LOSS_USE);
 	return stop != RFS_ERR_OK ? stop : err;
+}
+
+/* The wait for a delegation can end in a loss that forbids the change (F11). */
+static enum rfs_err after_delegation(struct change *change)
+{
+	const struct change_kind *kind = change->kind;
+	enum rfs_err err = unless_stopped(change, RFS_ERR_OK);
+
+	if (kind->route == CHANGE_NAMES && kind->prepare != NULL &&
+	    change->loss_count != change->mount->files.stops.losses.count)
+		err = kind->prepare(change);
+	return err != RFS_ERR_OK ? err : at_node(change);
+}
+
+static enum rfs_err delegation_or_node(struct change *change)
+{
+	struct deleg_state *deleg = &change->mount->deleg;
+	const struct command *command = &change->command;
+	const struct change_kind *kind = change->kind;
+	enum rfs_err err;
+
+	switch (kind->route) {
+	case CHANGE_WRITE:
+		return deleg_write(deleg, command, origin_of(change), &err)
+			       ? err
+			       : after_delegation(change);
+	case CHANGE_NODE_ONLY:
+		deleg_send_away(deleg, command->ino);
+		return after_delegation(change);
+	case CHANGE_XATTR:
+		deleg_enter(deleg, command->ino);
+		break;
+	case CHANGE_NAMES:
+	case CHANGE_ATTRIBUTES:
+		if (deleg_change(deleg, command, origin_of(change),
+				 &change->attr, &err))
+			return err;
+		break;
+	}
+	err = after_delegation(change);
+	if (kind->route != CHANGE_NAMES)
+		deleg_disown(deleg, command->ino);
+	deleg_leave(deleg);
+	return err;
+}
+
+/* The write-back of a mapping has no caller. */
+static pid_t process_of(const struct change *change)
+{
+	const struct mountstate_open *open = description_of(change);
+
+	if (open == NULL)
+		return 0;
+	return change->fi->writepage
+		       ? open->opener
+		       : caller_process(fuse_req_ctx(change->req)->pid);
 }
 
 static bool has_entry(const struct change_kind *kind)
@@ -284,6 +296,7 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 	bool was_done = false;
 	const enum rfs_err unknown = recover(change, &was_done);
 
+	change->loss_count = change->mount->files.stops.losses.count;
 	change->process = process_of(change);
 	err = unless_stopped(change, unknown != RFS_ERR_OK ? unknown : err);
 	if (err == RFS_ERR_OK && !was_done)

@@ -58,7 +58,8 @@ struct change {
 	fuse_req_t req;
 	struct mount *mount;
 	struct raftfs_who who;
-	pid_t process;	/* of a change through a description; 0: not known */
+	pid_t process; /* of a change through a description; 0: not known */
+	uint64_t loss_count; /* of the mount, before the step prepare */
 	uint64_t fence; /* the session of the locks that it relies on; or 0 */
 	struct saved_call *saved; /* its progress, for a crash; may be NULL */
 

@@ -1,4 +1,7 @@
-"""The programs of stops_test.sh: HERE THERE PID. PID is the process of the mount that has HERE."""
+"""The programs of stops_test.sh: HERE THERE PID UPGRADE...
+
+PID is the process of the mount that has HERE, and the command UPGRADE replaces it.
+"""
 import ctypes
 import errno
 import fcntl
@@ -78,6 +81,7 @@ check('nor by an exchange or a link',
       ctypes.CDLL(None).renameat2(AT_FDCWD, b'sound', AT_FDCWD, b'unheard', RENAME_EXCHANGE) != 0
       and error_of(os.link, 'unheard', 'linked') == errno.EIO)
 
+check('an upgrade keeps all that follows', subprocess.run(sys.argv[4:], stdout=sys.stderr, cwd='/').returncode == 0)
 fresh = os.open('sound', os.O_RDWR)
 calls: list[tuple[Any, ...]] = [
     (os.fsync, data), (os.pread, data, 3, 0), (os.pwrite, data, b'x', 0), (os.lseek, data, 0, os.SEEK_END),

@@ -137,17 +137,19 @@ is_eio mv "$here/new" "$here/file"
 ok "a file that has lost writes does not replace another" $?
 is_eio sync "$here/new" && sync "$here/new" && mv "$here/new" "$here/renamed"
 ok "its fsync fails once, although another program has been told" $?
+is_eio rm "$here/w1" && rm "$here/w1"
+ok "the first removal beside a lost file fails" $?
 is_eio sync "$here"
-ok "so does that of a directory that has lost names" $?
+ok "so does the fsync of a directory that has lost names" $?
 touch "$here/again" && sync "$here" && test -e "$there/again"
 ok "then the mount goes on" $?
-write_line "$here/log"
-ok "a file that is opened anew can be written" $?
+is_eio write_line "$here/log" && write_line "$here/log"
+ok "a writer that opens its file anew is told, and can then write" $?
 write_open() { echo line >&"$log"; }
 is_eio write_open
 ok "one that was open at the loss cannot" $?
-is_eio python3 -c "import os; os.fsync($log)" && write_open
-ok "until its own fsync has failed" $?
+is_eio python3 -c "import os; os.fsync($log)" && is_eio write_open
+ok "also after its own fsync has failed" $?
 exec {log}>&- {dir}<&-
 umount "$W/m1"
 ok "umount does not report the loss again" $?

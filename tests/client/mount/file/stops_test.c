@@ -1,0 +1,100 @@
+/* Losses and lost locks that an earlier process has left in the shared state.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/mount/base/opens.h"
+#include "client/mount/file/stops.h"
+
+enum { OPEN_INO = 7, CLOSED_INO, SESSION = 50, HOLDER = 100, OTHER };
+
+static struct stops stops;
+
+static int set_up(void **state)
+{
+	(void)state;
+	stops_init(&stops);
+	return mountstate_create() != RFS_ERR_OK;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	stops_fini(&stops);
+	mountstate_detach();
+	return 0;
+}
+
+static struct mountstate_open *open_file(uint64_t ino)
+{
+	struct mountstate_open *open =
+		opens_find(opens_add(&(struct mountstate_open){.ino = ino}));
+
+	stops_open(&stops, open);
+	return open;
+}
+
+static void restart(void)
+{
+	stops_fini(&stops);
+	stops_init(&stops);
+	stops_attach(&stops);
+}
+
+static void failures_of_release_0_10_become_losses(void **state)
+{
+	struct mountstate_open *told = open_file(OPEN_INO);
+	struct mountstate_open *untold = open_file(OPEN_INO);
+	struct mountstate_file *file = mountstate_take(MOUNTSTATE_FILE);
+	struct mountstate_inode *inode = mountstate_take(MOUNTSTATE_INODE);
+
+	(void)state;
+	file->ino = OPEN_INO;
+	file->failure_count = told->told_by_fsync = 1;
+	file->last_failure = RFS_ERR_NOSPC;
+	file->is_failure_seen = true;
+	inode->ino = CLOSED_INO;
+	inode->untold = RFS_ERR_DQUOT;
+	for (int i = 0; i < 2; i++) {
+		restart();
+		assert_int_equal(stops_check(&stops, told, LOSS_SYNC, 0),
+				 RFS_ERR_OK);
+		assert_int_equal(stops_check(&stops, untold, LOSS_USE, 0),
+				 RFS_ERR_NOSPC);
+		assert_int_equal(stops_check(&stops, open_file(CLOSED_INO),
+					     LOSS_SYNC, 0),
+				 i == 0 ? RFS_ERR_DQUOT : RFS_ERR_OK);
+	}
+}
+
+static void a_former_holder_stays_stopped(void **state)
+{
+	const struct mountstate_open *before = open_file(OPEN_INO);
+	uint64_t fence;
+
+	(void)state;
+	assert_non_null(stops_add_holder(&stops, SESSION, HOLDER, 0));
+	assert_non_null(stops_add_holder(&stops, SESSION + 1, OTHER, 0));
+	restart();
+	assert_int_equal(stops_fence(&stops, NULL, before, HOLDER, &fence),
+			 RFS_ERR_STALE);
+	assert_int_equal(stops_fence(&stops, NULL, before, OTHER, &fence),
+			 RFS_ERR_OK);
+	assert_int_equal(
+		stops_fence(&stops, NULL, open_file(OPEN_INO), HOLDER, &fence),
+		RFS_ERR_OK);
+}
+
+int main(void)
+{
+#define IN_STATE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		IN_STATE(failures_of_release_0_10_become_losses),
+		IN_STATE(a_former_holder_stays_stopped),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
