@@ -142,8 +142,9 @@ def silent(here, there, pids):
                 old[name](msync) == (errno.EIO if is_lost[name] else 0))
     for name in names:
         verdict(f"the file is as its new owner left it: {name}", new[name](state_of) == left[name])
-    verdict("without its lost lock a program can use the file again",
-            [old["changed"](flock, UN), old["changed"](os.ftruncate, 0)] == [0, 0])
+    verdict("after the unlock, only a new descriptor can change the file",
+            [old["changed"](flock, UN), old["changed"](os.ftruncate, 0),
+             Program(f"{there}/changed")(os.ftruncate, 0)] == [0, errno.ESTALE, 0])
 
 
 def outage(here, there, pids):
