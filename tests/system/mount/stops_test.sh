@@ -17,7 +17,7 @@ wait_until 30 mountpoint -q "$W/m1" && mount_tree "$W/n2/run/files.sock" "$W/m2"
 ok "two mounts" $?
 
 timeout 300 python3 tests/system/mount/stops.py "$W"/m{1,2}/d $mounter \
-	"$(readlink /proc/$mounter/exe)" --upgrade "$W/m1" >"$W/results"
+	nsenter -t $mounter --net "$(readlink /proc/$mounter/exe)" --upgrade "$W/m1" >"$W/results"
 ok "a mount stood still until its session had ended" $?
 count_results "$W/results"
 
