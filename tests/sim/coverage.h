@@ -114,6 +114,8 @@ struct node;
 	X(HANDOVERS, "timelines handed over", true)                            \
 	X(LEASES_SHOWN, "leases shown on a page", true)                        \
 	DAEMON_COVERAGE_MAP(X)                                                 \
+	X(LOCKS_SURVIVED, "locks kept through a crash of their mount", true)   \
+	X(LOCK_CALLS_CRASHED, "crashes during a change of locks", true)        \
 	DELEG_COVERAGE_MAP(X)                                                  \
 	LEASE_COVERAGE_MAP(X)                                                  \
 	X(OWNER_TAKES, "directories taken by an owner", false)                 \

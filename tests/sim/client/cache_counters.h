@@ -14,6 +14,16 @@
 	X(CACHE_SCATTERED, "commands with several ranges", false)              \
 	X(CACHE_LATE, "write-backs committed after a break", false)            \
 	X(CACHE_SYNCS, "write caches synced", false)                           \
+	X(CACHE_APPENDS, "cached appends committed", false)                    \
+	X(CACHE_OUTWAITED, "write-backs that outlasted a time limit", false)   \
+	X(CACHE_KEPT_ANSWERS, "first answers from expired sessions", false)    \
+	X(CACHE_PROOFS, "proofs that a change never happened", false)          \
+	X(CACHE_CARRIED, "writes committed in a later session", false)         \
+	X(CACHE_FENCED, "writes lost with their lock", false)                  \
+	X(CACHE_OVERTAKEN, "writes lost to another client", false)             \
+	X(CACHE_CRASHES, "crashes with cached writes", false)                  \
+	X(CACHE_PROBED_DONE, "probes that found a change done", false)         \
+	X(CACHE_PROBED_UNDONE, "probes that found it undone", false)           \
 	X(CACHE_KILLED, "mounts with a write cache killed", false)
 
 #endif

@@ -2,8 +2,8 @@
  * and file_deleg.h as client/mount/file/overlay.c and write_cache.c do, but
  * with one command in flight for each file. It serves one program.
  *
- * A mount whose write-back fails is killed, because its data may still commit
- * after newer data.
+ * A mount whose write-back fails is killed. The mounts of cache_queue.h send
+ * such data again.
  *
  *	stale-overlay	whenever a mount would show uncommitted data, the
  *			cluster has its delegation (Q6)

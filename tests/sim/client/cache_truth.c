@@ -63,7 +63,7 @@ static void on_applied(void *ctx, const struct machine_entry *entry)
 		    (uintmax_t)result.session, rfs_err_name(result.err));
 	for (uint32_t i = 0; i < CACHE_FILES; i++)
 		follow(truth, &truth->files[i], &result);
-	truth->applied(truth->ctx);
+	truth->applied(truth->ctx, &result);
 }
 
 void cache_truth_start(struct cache_truth *truth, struct world *world)

@@ -40,7 +40,8 @@ struct cache_truth_file {
 struct cache_truth {
 	struct world *world;
 	struct cache_truth_file files[CACHE_FILES];
-	void (*applied)(void *ctx); /* after each entry */
+	/* Called after each entry. */
+	void (*applied)(void *ctx, const struct machine_result *result);
 	void *ctx;
 
 	uint64_t index;

@@ -9,9 +9,11 @@
 #include "client/lib/raftfs.h"
 #include "common/check.h"
 #include "tests/sim/client/cache_mount.h"
+#include "tests/sim/client/cache_queue.h"
 #include "tests/sim/cuts.h"
 
 #define MOUNTS	      3u /* at a time */
+#define ALL_FILES     (CACHE_FILES + CACHE_HISTORY_FILES)
 #define TICK_NS	      (100 * NS_PER_MS)
 #define KILL_CHANCE   0.008 /* at each tick */
 #define FOLLOW_CHANCE 0.3
@@ -42,6 +44,8 @@ struct cache_run {
 	uint64_t holders[CACHE_FILES]; /* after the last entry */
 	struct cache_process *followers[CACHE_FILES];
 	bool has_auditor;
+	struct cache_history history;
+	struct cache_queue *queues[CACHE_HISTORY_FILES];
 };
 
 /* --- programs --- */
@@ -219,10 +223,11 @@ static void choose_follower(struct cache_run *run, uint32_t file)
 	}
 }
 
-static void on_entry(void *ctx)
+static void on_entry(void *ctx, const struct machine_result *result)
 {
 	struct cache_run *run = ctx;
 
+	cache_history_applied(&run->history, result);
 	for (uint32_t i = 0; i < run->process_count; i++)
 		cache_mount_check(run->processes[i].mount);
 	for (uint32_t i = 0; i < CACHE_FILES; i++) {
@@ -240,16 +245,29 @@ static void on_entry(void *ctx)
 
 static void make_file(void *ctx);
 
+static void start_mounts(void *ctx)
+{
+	struct cache_run *run = ctx;
+
+	for (uint32_t i = 0; i < CACHE_HISTORY_FILES; i++)
+		run->queues[i] = cache_queue_new(&run->history, i);
+	tend_mounts(run);
+}
+
+static uint64_t *ino_of(struct cache_run *run, uint32_t file)
+{
+	return file < CACHE_FILES ? &run->group.truth.files[file].ino
+				  : &run->history.inos[file - CACHE_FILES];
+}
+
 static void on_file(void *ctx, struct call *call)
 {
 	struct cache_run *run = ctx;
 
 	if (call->err == RFS_ERR_OK)
-		run->group.truth.files[run->file_count++].ino =
-			call->reply->attr->ino;
-	port_after(run->founder->port, TICK_NS,
-		   run->file_count < CACHE_FILES ? make_file : tend_mounts,
-		   run);
+		*ino_of(run, run->file_count++) = call->reply->attr->ino;
+	port_after(run->founder->port, call->err == RFS_ERR_OK ? 0 : TICK_NS,
+		   run->file_count < ALL_FILES ? make_file : start_mounts, run);
 }
 
 /* Each attempt has a name of its own, because one may end without an answer. */
@@ -285,6 +303,7 @@ static void *start(struct world *world)
 	run->group.stalls = true;
 	run->group.truth.applied = on_entry;
 	run->group.truth.ctx = run;
+	run->history.truth = &run->group.truth;
 	cache_truth_start(&run->group.truth, world);
 	port_after(run->founder->port, 0, make_file, run);
 	return run;
@@ -297,6 +316,7 @@ static void stop_programs(void *ctx)
 	struct cache_run *run = ctx;
 
 	run->group.stalls = false;
+	run->history.is_closed = true;
 }
 
 /* Mounts go on, with their own faults, for a while in a cluster that has none.
@@ -315,8 +335,11 @@ static bool done(struct world *world, void *ctx)
 	struct cache_run *run = ctx;
 
 	(void)world;
-	if (run->group.stalls || run->file_count < CACHE_FILES)
+	if (run->group.stalls || run->queues[0] == NULL)
 		return false;
+	for (uint32_t i = 0; i < CACHE_HISTORY_FILES; i++)
+		if (!cache_queue_unmount(run->queues[i]))
+			return false;
 	for (uint32_t i = 0; i < run->process_count; i++)
 		if (!has_ended(&run->processes[i]))
 			return false;

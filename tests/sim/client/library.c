@@ -13,6 +13,7 @@
 #define WAKE_UP_NS     (50 * NS_PER_US)
 #define UNREACHABLE_NS (200 * NS_PER_MS)
 #define CLOSE_LIMIT_NS NS_PER_SEC
+#define ROOM_LOOK_NS   (10 * NS_PER_MS)
 
 struct request {
 	struct call call; /* first: callers see this */
@@ -33,6 +34,7 @@ struct library_task {
 	int64_t limit_ns; /* of each call */
 	int64_t deadline_ns;
 	enum rfs_err *err;
+	uint32_t crash_count; /* when a timer was set */
 	void (*done)(void *ctx);
 	void *ctx;
 };
@@ -46,7 +48,7 @@ static void wake(struct library *library, void (*call)(void *ctx), void *ctx)
 {
 	const int64_t delay_ns = world_exponential(library->world, WAKE_UP_NS);
 
-	port_after(library->port, delay_ns, call, ctx);
+	library_after(library, delay_ns, call, ctx);
 }
 
 static struct library_task *task_new(struct library_task task)
@@ -65,6 +67,26 @@ static void task_end(struct library_task *task)
 	free(task);
 }
 
+static void on_timer(void *ctx)
+{
+	const struct library_task task = *(struct library_task *)ctx;
+
+	free(ctx);
+	if (task.crash_count == task.library->crash_count)
+		task.done(task.ctx);
+}
+
+void library_after(struct library *library, int64_t after_ns,
+		   void (*call)(void *ctx), void *ctx)
+{
+	const struct library_task task = {.library = library,
+					  .crash_count = library->crash_count,
+					  .done = call,
+					  .ctx = ctx};
+
+	port_after(library->port, after_ns, on_timer, task_new(task));
+}
+
 /* --- the link, as channel.c --- */
 
 static void pump(struct library *library);
@@ -74,6 +96,15 @@ static void drop_reply(struct call *call)
 {
 	distributed_fs__file_reply__free_unpacked(call->reply, NULL);
 	call->reply = NULL;
+}
+
+static void end_request(void *ctx)
+{
+	struct request *request = ctx;
+
+	request->done(request->ctx, &request->call);
+	drop_reply(&request->call);
+	free(request);
 }
 
 static void take_reply(struct library *library,
@@ -178,6 +209,12 @@ static enum rfs_err draw_refusal(const struct library *library,
 	return RFS_ERR_OK;
 }
 
+static void show_call(const struct library *library, const struct call *call)
+{
+	if (call->saved != NULL && library->options.watch != NULL)
+		library->options.watch(library->options.ctx, call);
+}
+
 static void send_due(struct library *library, int64_t now_ns)
 {
 	DistributedFs__FileReply refusal = DISTRIBUTED_FS__FILE_REPLY__INIT;
@@ -194,6 +231,7 @@ static void send_due(struct library *library, int64_t now_ns)
 			continue;
 		}
 		port_send(library->conn, &call->request);
+		show_call(library, call);
 		if (strikes(library, library->options.break_chance))
 			drop_link(library);
 	}
@@ -218,8 +256,11 @@ static void pump(struct library *library)
 		connect_any(library, now_ns);
 	send_due(library, now_ns);
 	CHECK(!inflight_expire(inflight, now_ns));
-	while ((call = inflight_take_ended(inflight)) != NULL)
-		wake(library, step_request, call);
+	while ((call = inflight_take_ended(inflight)) != NULL) {
+		show_call(library, call);
+		wake(library, call->is_probe ? end_request : step_request,
+		     call);
+	}
 	port_cancel(library->port, library->timer);
 	if (inflight->calls == NULL)
 		return;
@@ -262,6 +303,9 @@ static void ask_for_lease(struct library_task *task, uint64_t session,
 	if (session == 0)
 		request_set_session_ms(&call->request,
 				       task->library->options.session_ms);
+	if (session == 0 && task->library->options.keeps_files)
+		call->request.flags =
+			DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES;
 	call->deadline_ns = task->deadline_ns;
 	run_plain(call, done, task);
 }
@@ -271,14 +315,26 @@ static void on_opened(void *ctx, struct call *call);
 static void adopt_session(struct library_task *task, struct call *call)
 {
 	struct library *library = task->library;
-	const struct session_lease *lease = &library->inflight.session;
 
-	if (call->err == RFS_ERR_OK)
-		session_lease_granted(&library->inflight.session, call);
-	if (call->err == RFS_ERR_OK && library->options.opened != NULL)
+	library->opening = *call;
+	call->reply = NULL;
+	if (call->err == RFS_ERR_OK && library->options.before_session != NULL)
+		library->options.before_session(library->options.ctx);
+	else
+		library_adopt(library, call->err);
+}
+
+void library_adopt(struct library *library, enum rfs_err err)
+{
+	struct session_lease *lease = &library->inflight.session;
+
+	if (err == RFS_ERR_OK)
+		session_lease_granted(lease, &library->opening);
+	drop_reply(&library->opening);
+	if (err == RFS_ERR_OK && library->options.opened != NULL)
 		library->options.opened(library->options.ctx, lease->id);
 	do {
-		*library->openers->err = call->err;
+		*library->openers->err = err;
 		task_end(DL_SHIFT(library->openers));
 	} while (library->openers != NULL && lease->id != 0);
 	if (library->openers != NULL)
@@ -408,12 +464,13 @@ static void step_request(void *ctx)
 	} else if (need == CALL_NEEDS_DISCARD) {
 		drop_reply(call);
 		wake(library, step_request, request);
+	} else if (need == CALL_NEEDS_ROOM) {
+		if (raw_ns(library) >= call->deadline_ns)
+			request->event.err = RFS_ERR_TIMEDOUT;
+		library_after(library, ROOM_LOOK_NS, step_request, request);
 	} else {
-		/* No workload has so many threads that it needs room. */
 		CHECK(need == CALL_NEEDS_NOTHING);
-		request->done(request->ctx, call);
-		drop_reply(call);
-		free(request);
+		end_request(request);
 	}
 }
 
@@ -580,8 +637,8 @@ static void meet_applock_need(void *ctx)
 				 locking);
 		break;
 	case APPLOCK_NEEDS_PAUSE:
-		port_after(library->port, applock->pause_ns, step_applock,
-			   locking);
+		library_after(library, applock->pause_ns, step_applock,
+			      locking);
 		break;
 	}
 }
@@ -638,9 +695,9 @@ static void keeper_sleep(void *ctx)
 {
 	struct library *library = ctx;
 
-	port_after(library->port,
-		   session_lease_tick_ns(&library->inflight.session),
-		   keep_session, library);
+	library_after(library,
+		      session_lease_tick_ns(&library->inflight.session),
+		      keep_session, library);
 }
 
 static void keeper_reopen(void *ctx)
@@ -708,6 +765,8 @@ struct library *library_new(struct world *world,
 	inflight_init(&library->inflight,
 		      options->one_node ? 1 : world->node_count,
 		      options->remote);
+	library->inflight.session.saved = &library->saved;
+	session_lease_save(&library->inflight.session);
 	tickets_init(&library->tickets);
 	keeper_sleep(library);
 	return library;
@@ -716,4 +775,73 @@ struct library *library_new(struct world *world,
 void library_close(struct library *library)
 {
 	library->closed = true;
+}
+
+/* --- the next process, as succession.c --- */
+
+void library_crash(struct library *library)
+{
+	struct inflight *inflight = &library->inflight;
+
+	world_trace(library->world, 0, "%s crashes", library->options.name);
+	library->crash_count++;
+	if (library->conn != NULL)
+		drop_link(library);
+	port_cancel(library->port, library->timer);
+	library->openers = library->settlers = NULL;
+	fences_fini(&library->fences);
+	library->fences = (struct fences){.latest = 0};
+	inflight_init(inflight, inflight->node_count, inflight->remote);
+	inflight->session.saved = &library->saved;
+	CHECK(session_lease_recover(&inflight->session));
+	wake(library, keep_session, library);
+}
+
+static void on_probed(void *ctx, struct call *probe)
+{
+	(void)probe;
+	task_end(ctx);
+}
+
+/* No probe leaves before all are added: it would acknowledge older answers. */
+void library_probe(struct library *library, struct saved_call *saved,
+		   void (*done)(void *ctx), void *ctx)
+{
+	if (saved_call_state(saved) != SAVED_CALL_IN_FLIGHT) {
+		wake(library, done, ctx);
+		return;
+	}
+	struct request *probe =
+		(struct request *)library_call(library, OP(NONE));
+
+	probe->done = on_probed;
+	probe->ctx = task_new((struct library_task){
+		.library = library, .done = done, .ctx = ctx});
+	inflight_add_probe(&library->inflight, &probe->call, saved,
+			   raw_ns(library));
+	wake(library, on_due, library);
+}
+
+static void run_if_undone(void *ctx)
+{
+	struct request *request = ctx;
+	struct call *call = &request->call;
+	const enum saved_call_state state = saved_call_state(call->saved);
+
+	if (state == SAVED_CALL_UNDONE) {
+		library_run(call, request->done, request->ctx);
+		return;
+	}
+	call->err = state == SAVED_CALL_DONE ? RFS_ERR_OK : RFS_ERR_UNKNOWN;
+	end_request(request);
+}
+
+void library_repeat(struct call *call,
+		    void (*done)(void *ctx, struct call *call), void *ctx)
+{
+	struct request *request = (struct request *)call;
+
+	request->done = done;
+	request->ctx = ctx;
+	library_probe(request->library, call->saved, run_if_undone, request);
 }

@@ -34,6 +34,12 @@ struct library_options {
 	 */
 	bool keeps_session;
 	struct ownership *ownership; /* of the root; may be NULL */
+	bool keeps_files; /* its answers then outlast its sessions (F34) */
+	/* As raftfs.before_session; library_adopt() ends it. May be NULL. */
+	void (*before_session)(void *ctx);
+	/* For invariants: a call with a saved_call is sent, or is DONE. May be
+	 * NULL. */
+	void (*watch)(void *ctx, const struct call *call);
 	/* Called after each new session. May be NULL. */
 	void (*opened)(void *ctx, uint64_t session);
 	void *ctx;
@@ -57,6 +63,10 @@ struct library {
 	struct library_task *settlers; /* the first one ends the doubts */
 	enum rfs_err keeper_err;
 	bool closed;
+	struct call opening; /* answered, during before_session() */
+
+	struct saved_session saved;
+	uint32_t crash_count;
 };
 
 /* A process that runs as root. Never NULL. port_kill() ends it. */
@@ -65,6 +75,28 @@ struct library *library_new(struct world *world,
 
 /* raftfs_close(), at the next tick of the keeper; then the process ends. */
 void library_close(struct library *library);
+
+/* The process dies, and the next one recovers its session. Its calls end
+ * without a callback. The timers of port_after() stay, for the programs on a
+ * mount. Call this only from such a timer. */
+void library_crash(struct library *library);
+
+/* port_after(), for a thread that a crash ends. */
+void library_after(struct library *library, int64_t after_ns,
+		   void (*call)(void *ctx), void *ctx);
+
+/* succession_ask(), right after the crash. When done() is called, the change is
+ * no longer IN_FLIGHT. */
+void library_probe(struct library *library, struct saved_call *saved,
+		   void (*done)(void *ctx), void *ctx);
+
+/* library_run() right after a crash, unless call->saved shows that the change
+ * may have happened. In that case the call ends without a reply. */
+void library_repeat(struct call *call,
+		    void (*done)(void *ctx, struct call *call), void *ctx);
+
+/* The result of before_session(). With OK the new session is used. */
+void library_adopt(struct library *library, enum rfs_err err);
 
 /* raftfs_session(). */
 uint64_t library_session(const struct library *library);

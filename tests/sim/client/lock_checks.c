@@ -99,6 +99,23 @@ void lock_checks_dropped(struct lock_checks *checks, struct lock_claim *claim)
 	memset(claim->grant, 0, sizeof(claim->grant));
 }
 
+void lock_checks_survived(const struct lock_checks *checks,
+			  const struct lock_claim *claim)
+{
+	const struct library *library = claim->library;
+	const uint64_t ino = checks->inos[claim->file];
+
+	if (memchr(claim->has, true, sizeof(claim->has)) == NULL)
+		return;
+	world_cover(checks->world, COVER_LOCKS_SURVIVED);
+	if (fences_get(&library->fences, ino) != claim->session ||
+	    library->inflight.session.id < claim->session)
+		world_violate(checks->world, 0, "lock kept",
+			      "%s has lost a lock of inode %" PRIu64
+			      " in a crash",
+			      library->options.name, ino);
+}
+
 uint64_t lock_checks_in_way(const struct lock_checks *checks,
 			    const struct lock_claim *claim,
 			    const struct lock *lock)
@@ -167,7 +184,8 @@ void lock_checks_reported(struct lock_checks *checks, uint32_t number,
 		world_violate(checks->world, 0, "outcome",
 			      "change %u was acknowledged before its answer",
 			      number);
-	if (call->err != RFS_ERR_OK || change->grant == 0)
+	if (call->err != RFS_ERR_OK || call->reply == NULL ||
+	    change->grant == 0)
 		return;
 	change->index = call->reply->raft_index;
 	for (uint32_t i = 0; i < checks->change_count; i++) {

@@ -5,6 +5,7 @@
  *                while its library's lease runs and the file's fence has that
  *                session. No lock is granted in a session that had ended
  *                before the request.
+ *  lock kept     after a crash, a mount has its locks and their session (P4)
  *  lock test     F_GETLK finds a lock that was held for all of its duration
  *  fenced        changes under exclusive locks take effect in the order of the
  *                grants, also those of a program that has lost its lock (F19),
@@ -89,6 +90,10 @@ void lock_checks_dropped(struct lock_checks *checks, struct lock_claim *claim);
 uint64_t lock_checks_in_way(const struct lock_checks *checks,
 			    const struct lock_claim *claim,
 			    const struct lock *lock);
+
+/* Check `lock kept`, right after a crash of the program's mount. */
+void lock_checks_survived(const struct lock_checks *checks,
+			  const struct lock_claim *claim);
 
 /* Check `two holders`. */
 void lock_checks_holders(const struct lock_checks *checks);

@@ -12,6 +12,8 @@
 #define RECALL_NS (100 * NS_PER_MS) /* the listener waits for the return */
 #define DIRTY_MAX 1024u
 
+#define CRASH_CHANCE 0.04 /* at each task of a round */
+
 /* The pauses of rule F31, without and with other locks. */
 #define IDLE_NS	     (100 * NS_PER_MS)
 #define IDLE_HELD_NS NS_PER_SEC
@@ -30,6 +32,11 @@ struct entry {
 				    */
 	size_t dirty_count;
 	size_t writing_count;
+	bool may_have_released; /* the last process did, and died */
+
+	/* The shared state. */
+	struct lockfile saved;
+	struct saved_call saved_write;
 };
 
 struct lock_mount {
@@ -38,6 +45,9 @@ struct lock_mount {
 	struct entry entries[LOCK_FILES];
 	struct recall recall;
 	bool listens;
+	bool crashes;
+	void (*crashed)(void *ctx);
+	void *ctx;
 };
 
 static int64_t raw_ns(const struct lock_mount *mount)
@@ -45,9 +55,32 @@ static int64_t raw_ns(const struct lock_mount *mount)
 	return port_raw_ns(mount->library->port);
 }
 
+/* --- the shared state, as saved_locks.c --- */
+
+static void copy_saved(struct lockfile *to, const struct lockfile *from)
+{
+	lockfile_fini(to);
+	lockfile_init(to, from->ino);
+	to->session = from->session;
+	to->mode = from->mode;
+	to->unwritten = from->unwritten;
+	for (size_t i = 0; i < from->table.count; i++)
+		CHECK(locktable_take(&to->table, &from->table.locks[i]) ==
+		      RFS_ERR_OK);
+}
+
+static void save(struct entry *entry)
+{
+	struct lockfile copy = {.ino = 0};
+
+	copy_saved(&entry->saved, lockfile_successor(&entry->file, &copy));
+	lockfile_fini(&copy);
+}
+
 /* --- rounds --- */
 
 static void drive(void *ctx);
+static void crash(void *ctx);
 
 static void make_round(void *ctx)
 {
@@ -129,6 +162,8 @@ static void finish(struct entry *entry, struct lockfile_request *base)
 {
 	struct lock_mount_request *request = (struct lock_mount_request *)base;
 
+	if (base->op != LOCKFILE_TEST)
+		save(entry);
 	if (lockfile_claim(base))
 		request->answer(request->ctx, base, entry->file.held_in);
 	free(request);
@@ -139,6 +174,8 @@ static void end_round(struct entry *entry)
 	struct lockfile_request *quick = entry->quick;
 
 	entry->quick = NULL;
+	if (quick == NULL)
+		save(entry);
 	if (quick != NULL && quick->ended) {
 		finish(entry, quick);
 	} else if (quick != NULL) {
@@ -158,17 +195,40 @@ static void on_written(void *ctx, struct call *call)
 	entry->dirty_count -= entry->writing_count;
 	memmove(entry->dirty, entry->dirty + entry->writing_count,
 		entry->dirty_count * sizeof(entry->dirty[0]));
+	entry->writing_count = 0;
 	drive(entry);
+}
+
+static struct call *write_call(struct entry *entry)
+{
+	struct lock_mount *mount = entry->mount;
+	struct call *call =
+		lock_checks_append(mount->checks, mount->library, entry->dirty,
+				   entry->writing_count);
+
+	call->saved = &entry->saved_write;
+	return call;
 }
 
 static void write_dirty(struct entry *entry)
 {
-	struct lock_mount *mount = entry->mount;
-
 	entry->writing_count = entry->dirty_count;
-	library_run(lock_checks_append(mount->checks, mount->library,
-				       entry->dirty, entry->dirty_count),
-		    on_written, entry);
+	saved_call_reset(&entry->saved_write);
+	library_run(write_call(entry), on_written, entry);
+}
+
+/* Before a call leaves, while it is under way, or after its answer. */
+static void maybe_crash(struct lock_mount *mount)
+{
+	struct world *world = mount->checks->world;
+
+	if (!mount->crashes || !world->faults_on ||
+	    !world_chance(world, CRASH_CHANCE))
+		return;
+	const int64_t mean_ns = 50 * NS_PER_US << world_between(world, 0, 9);
+
+	library_after(mount->library, world_exponential(world, mean_ns), crash,
+		      mount);
 }
 
 /* True: the task goes on, and drive() follows when it has ended. */
@@ -179,6 +239,9 @@ static bool meet_need(struct entry *entry, enum lockfile_need need)
 	struct lock_mount_request *request =
 		(struct lock_mount_request *)file->request;
 
+	maybe_crash(entry->mount);
+	if (lockfile_call_changes(file))
+		save(entry);
 	switch (need) {
 	case LOCKFILE_NEEDS_CALL:
 		library_lockcall(library, &file->call, drive, entry);
@@ -213,6 +276,11 @@ static void drive(void *ctx)
 	struct lockfile *file = &entry->file;
 	enum lockfile_need need;
 
+	if (entry->may_have_released) {
+		entry->may_have_released = false;
+		if (meet_need(entry, LOCKFILE_NEEDS_WRITE))
+			return;
+	}
 	do {
 		const size_t lock_count = file->table.count;
 
@@ -252,7 +320,7 @@ static void on_notice(void *ctx, struct call *call)
 	}
 	if (notice.recalled)
 		pause_ns += RECALL_NS;
-	port_after(mount->library->port, pause_ns, poll_node, mount);
+	library_after(mount->library, pause_ns, poll_node, mount);
 }
 
 static void poll_node(void *ctx)
@@ -272,16 +340,82 @@ static void poll_node(void *ctx)
 	library_run(call, on_notice, mount);
 }
 
+/* --- the next process --- */
+
+/* The kernel repeats the requests that have no answer, and their signals. */
+static void repeat_requests(struct entry *entry)
+{
+	struct lockfile_request *requests = entry->file.requests, *request;
+
+	if (entry->quick != NULL)
+		DL_APPEND(requests, entry->quick);
+	DL_CONCAT(requests, entry->incoming);
+	entry->quick = entry->incoming = NULL;
+	while ((request = DL_SHIFT(requests)) != NULL) {
+		if (!lockfile_claim(request)) {
+			free(request);
+			continue;
+		}
+		*request = (struct lockfile_request){
+			.op = request->op,
+			.lock = request->lock,
+			.blocks = request->blocks,
+			.has_ranges = request->has_ranges,
+			.begun_raw_ns = raw_ns(entry->mount),
+			.timeout_ns = request->timeout_ns,
+			.signal_state = request->signal_state,
+		};
+		DL_APPEND(entry->incoming, request);
+	}
+}
+
+static void resume_entry(struct entry *entry)
+{
+	struct library *library = entry->mount->library;
+
+	if (lockfile_call_changes(&entry->file))
+		world_cover(library->world, COVER_LOCK_CALLS_CRASHED);
+	port_cancel(library->port, entry->timer);
+	repeat_requests(entry);
+	copy_saved(&entry->file, &entry->saved);
+	lockfile_resume(&entry->file);
+	(void)meet_need(entry, LOCKFILE_NEEDS_FENCE);
+	entry->owes_return = false;
+	entry->may_have_released = entry->taken = entry->kicked = true;
+	lockfile_begin_round(&entry->file);
+	if (entry->writing_count > 0)
+		library_repeat(write_call(entry), on_written, entry);
+	else
+		library_after(library, 0, drive, entry);
+}
+
+static void crash(void *ctx)
+{
+	struct lock_mount *mount = ctx;
+
+	library_crash(mount->library);
+	for (uint32_t file = 0; file < LOCK_FILES; file++)
+		if (mount->entries[file].exists)
+			resume_entry(&mount->entries[file]);
+	mount->recall = (struct recall){.kind = RECALL_LOCKS};
+	poll_node(mount);
+	mount->crashed(mount->ctx);
+}
+
 /* --- requests --- */
 
 struct lock_mount *lock_mount_new(struct lock_checks *checks,
-				  struct library *library)
+				  struct library *library,
+				  void (*crashed)(void *ctx), void *ctx)
 {
 	struct lock_mount *mount = calloc(1, sizeof(*mount));
 
 	CHECK(mount != NULL);
 	mount->checks = checks;
 	mount->library = library;
+	mount->crashes = world_chance(checks->world, 0.5);
+	mount->crashed = crashed;
+	mount->ctx = ctx;
 	mount->recall.kind = RECALL_LOCKS;
 	for (uint32_t file = 0; file < LOCK_FILES; file++)
 		mount->entries[file].mount = mount;
@@ -299,8 +433,10 @@ lock_mount_ask(struct lock_mount *mount, const struct lock_mount_request *asked)
 	*request = *asked;
 	request->base.begun_raw_ns = raw_ns(mount);
 	request->base.timeout_ns = library->options.timeout_ns;
-	if (!entry->exists)
+	if (!entry->exists) {
 		lockfile_init(&entry->file, mount->checks->inos[asked->file]);
+		save(entry);
+	}
 	entry->exists = true;
 	if (!mount->listens)
 		poll_node(mount);
@@ -315,7 +451,7 @@ lock_mount_ask(struct lock_mount *mount, const struct lock_mount_request *asked)
 	entry->quick = &request->base;
 	lockfile_begin_quick(&entry->file, &request->base);
 	port_cancel(library->port, entry->timer);
-	port_after(library->port, 0, drive, entry);
+	library_after(library, 0, drive, entry);
 	return request;
 }
 

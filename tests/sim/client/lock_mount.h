@@ -22,9 +22,11 @@ struct lock_mount_request {
 	void *ctx;
 };
 
-/* Never NULL. The library must keep its session. */
+/* Never NULL. The library must keep its session. Half of the mounts crash now
+ * and then; crashed() is called when the next process has their locks. */
 struct lock_mount *lock_mount_new(struct lock_checks *checks,
-				  struct library *library);
+				  struct library *library,
+				  void (*crashed)(void *ctx), void *ctx);
 
 /* Makes a copy, which it returns for lock_mount_signal(). */
 struct lock_mount_request *

@@ -272,6 +272,7 @@ static void on_changed(void *ctx, struct call *call)
 {
 	struct lock_program *program = ctx;
 
+	program->is_writing = false;
 	lock_checks_reported(program->checks, program->change, call);
 	later(program, STEP_NS, next_step);
 }
@@ -292,6 +293,24 @@ static struct call *rename_call(const struct lock_program *program)
 	return call;
 }
 
+static struct call *append_call(struct lock_program *program)
+{
+	struct call *call = lock_checks_append(
+		program->checks, program->library, &program->change, 1);
+
+	call->saved = &program->receipt;
+	call->fence = program->fence;
+	return call;
+}
+
+static void append(struct lock_program *program, uint64_t fence)
+{
+	program->is_writing = true;
+	program->fence = fence;
+	saved_call_reset(&program->receipt);
+	library_run(append_call(program), on_changed, program);
+}
+
 static void change_file(struct lock_program *program, uint32_t byte)
 {
 	struct lock_checks *checks = program->checks;
@@ -310,11 +329,10 @@ static void change_file(struct lock_program *program, uint32_t byte)
 		later(program, STEP_NS, next_step);
 		return;
 	}
-	library_run(change.appends
-			    ? lock_checks_append(checks, program->library,
-						 &program->change, 1)
-			    : rename_call(program),
-		    on_changed, program);
+	if (change.appends)
+		append(program, 0);
+	else
+		library_run(rename_call(program), on_changed, program);
 }
 
 static void change_guarded(struct lock_program *program)
@@ -335,11 +353,7 @@ static void change_guarded(struct lock_program *program)
 		return;
 	}
 	program->change = lock_checks_change(program->checks, &change);
-	struct call *call = lock_checks_append(
-		program->checks, program->library, &program->change, 1);
-
-	call->fence = fence;
-	library_run(call, on_changed, program);
+	append(program, fence);
 }
 
 /* --- the course of a program --- */
@@ -409,4 +423,11 @@ void lock_program_start(struct lock_program *program)
 	program->claim.library = program->library;
 	DL_APPEND(program->checks->claims, &program->claim);
 	later(program, program->think_ns, begin_work);
+}
+
+void lock_program_resume(struct lock_program *program)
+{
+	lock_checks_survived(program->checks, &program->claim);
+	if (program->is_writing)
+		library_repeat(append_call(program), on_changed, program);
 }

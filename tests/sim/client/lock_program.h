@@ -36,6 +36,9 @@ struct lock_program {
 	struct lock_mount_request *request;
 	uint64_t alarm;
 	uint32_t change;
+	bool is_writing; /* it waits for that change */
+	uint64_t fence;	 /* of that change */
+	struct saved_call receipt;
 
 	struct holders *holders; /* NULL before its first lock on a mount */
 	struct holder *holder;
@@ -43,5 +46,8 @@ struct lock_program {
 };
 
 void lock_program_start(struct lock_program *program);
+
+/* Its mount has crashed. The kernel repeats a write that has no answer. */
+void lock_program_resume(struct lock_program *program);
 
 #endif

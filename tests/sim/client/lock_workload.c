@@ -49,6 +49,14 @@ static void on_opened(void *ctx, uint64_t session)
 		lock_mount_reopened(process->mount);
 }
 
+static void on_crashed(void *ctx)
+{
+	struct client_process *process = ctx;
+
+	for (uint32_t i = 0; i < PROGRAMS; i++)
+		lock_program_resume(&process->programs[i]);
+}
+
 /* Time limits are shorter and longer than a session. */
 static struct library *new_library(struct client_process *process,
 				   bool is_mount)
@@ -92,7 +100,8 @@ static void start_process(struct lock_run *run, bool is_mount)
 		 is_mount ? "mount" : "app", run->process_count);
 	process->library = new_library(process, is_mount);
 	if (is_mount)
-		process->mount = lock_mount_new(&run->checks, process->library);
+		process->mount = lock_mount_new(&run->checks, process->library,
+						on_crashed, process);
 	for (uint32_t i = 0; i < PROGRAMS; i++) {
 		process->programs[i] = (struct lock_program){
 			.checks = &run->checks,

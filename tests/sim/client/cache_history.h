@@ -1,0 +1,80 @@
+/* The writes that the mounts of cache_queue.h have accepted, compared with the
+ * log.
+ *
+ *	exactly-once	no write is committed twice. Only a write at an offset
+ *			may be repeated after an unknown outcome (Q8, P7)
+ *	write-order	no write overtakes one that conflicts with it (Q3)
+ *	silent-loss	a write leaves the cache committed or reported (Q8, P7)
+ *	needless-loss	each reported loss has a cause (Q8, Q9)
+ *	needless-doubt	no time-out, crash or expired session leaves an outcome
+ *			unknown (F34, P7)
+ *	fenced		a write under a lock stays in its session (Q9)
+ *	overtaken	no write enters a new session if another client has
+ *			changed its file since the mount's last contact (Q9)
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_HISTORY_H
+#define RAFTFS_TESTS_SIM_CLIENT_CACHE_HISTORY_H
+
+#include "client/lib/core/call.h"
+#include "tests/sim/client/cache_truth.h"
+
+#define CACHE_HISTORY_FILES 6u
+
+struct cache_write {
+	/* Set by the mount; the rest is zero. */
+	uint32_t mount, file;
+	bool is_append;
+	uint32_t cell;
+	uint64_t lock_session; /* 0: the writer has no lock */
+	uint64_t known_index;  /* client/mount/core/resend.h */
+
+	struct cache_write *prev, *next;
+	uint32_t number;
+	uint64_t accepted_index;  /* the end of the log at that time */
+	uint64_t committed_index; /* 0: not yet */
+	uint64_t barred_session;  /* this one and later ones; 0: none */
+	bool is_unknown;	  /* an attempt has ended so, for a cause */
+	bool is_refused;	  /* by a node's disk */
+	bool may_be_overtaken;
+	bool has_ended;
+};
+
+/* All zero at first, but for truth. */
+struct cache_history {
+	struct cache_truth *truth;
+	uint64_t inos[CACHE_HISTORY_FILES];
+	bool is_closed; /* programs write no more */
+
+	struct cache_write *writes; /* oldest first */
+	uint32_t write_count;
+	struct cache_session *sessions; /* newest first */
+};
+
+/* After each entry of the log. */
+void cache_history_applied(struct cache_history *history,
+			   const struct machine_result *result);
+
+/* *write stays until the end of the run. */
+void cache_history_accepted(struct cache_history *history,
+			    struct cache_write *write);
+
+/* A command or a probe for this write is sent, or is DONE. */
+void cache_history_watch(struct cache_history *history,
+			 struct cache_write *write, const struct call *call);
+
+/* The mount has read the version of a file, after this session has ended. */
+void cache_history_compared(struct cache_history *history, uint32_t mount,
+			    uint32_t file, uint64_t ended);
+
+/* The mount begins to use a session. ended: the one before, or 0. */
+void cache_history_opened(struct cache_history *history, uint32_t mount,
+			  uint64_t ended, uint64_t session);
+
+/* The write leaves the cache. An error is reported as a loss. */
+void cache_history_ended(struct cache_history *history,
+			 struct cache_write *write, enum rfs_err err);
+
+bool cache_history_conflict(const struct cache_write *a,
+			    const struct cache_write *b);
+
+#endif

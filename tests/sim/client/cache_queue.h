@@ -1,0 +1,23 @@
+/* A simulated mount that keeps its cached writes through outages and crashes.
+ * It drives client/mount/core/resend.h and the saved calls of libraftfs, as
+ * client/mount/file/write_queue.c and files_fence_overtaken() do. Each write is
+ * one command.
+ *
+ * Its program appends and overwrites, sometimes under a lock. Around its
+ * commands the mount crashes, or is cut off for longer than its session.
+ */
+#ifndef RAFTFS_TESTS_SIM_CLIENT_CACHE_QUEUE_H
+#define RAFTFS_TESTS_SIM_CLIENT_CACHE_QUEUE_H
+
+#include "tests/sim/client/cache_history.h"
+
+struct cache_queue;
+
+/* Its program writes mostly to the file of the same number. Never NULL. */
+struct cache_queue *cache_queue_new(struct cache_history *history,
+				    uint32_t number);
+
+/* After the history is closed. False: writes still wait; call it again. */
+bool cache_queue_unmount(struct cache_queue *queue);
+
+#endif
