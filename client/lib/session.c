@@ -326,8 +326,10 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 	err = session_run_plain(fs, &call);
 	if (err == RFS_ERR_OK)
 		err = admit_session(fs, &call);
+	fs->opened = &call;
 	if (err == RFS_ERR_OK && fs->before_session != NULL)
 		err = fs->before_session(fs->session_ctx, fs);
+	fs->opened = NULL;
 	if (err == RFS_ERR_OK)
 		adopt_session(fs, &call);
 	else
@@ -394,6 +396,24 @@ static void identify(struct raftfs *fs, struct call *call)
 	}
 }
 
+/* The keeper renews only a session in use. On a slow link, the versions of many
+ * files take longer than a session lasts. */
+static enum rfs_err renew_opened(struct raftfs *fs)
+{
+	struct call *opened = fs->opened;
+	struct call call;
+
+	if (clock_boot_ns() - opened->asked_boot_ns < session_life_ns(fs) / 3)
+		return RFS_ERR_OK;
+	lease_call_init(&call, opened->reply->session, session_deadline_ns(fs));
+	const enum rfs_err err = session_run_plain(fs, &call);
+
+	if (err == RFS_ERR_OK)
+		opened->asked_boot_ns = call.asked_boot_ns;
+	call_fini(&call);
+	return err == RFS_ERR_NO_SESSION ? RFS_ERR_TIMEDOUT : err;
+}
+
 enum rfs_err session_version(struct raftfs *fs, uint64_t ino, uint64_t *version)
 {
 	struct call call;
@@ -408,7 +428,11 @@ enum rfs_err session_version(struct raftfs *fs, uint64_t ino, uint64_t *version)
 		*version = call.reply->attr != NULL ? call.reply->attr->version
 						    : UINT64_MAX;
 	call_fini(&call);
-	return err;
+	if (lockcall_is_outage(err))
+		return err;
+	const enum rfs_err renewed = renew_opened(fs);
+
+	return renewed != RFS_ERR_OK ? renewed : err;
 }
 
 /* latest_id changes only under fs->opening, which the caller has. */

@@ -78,6 +78,7 @@ struct raftfs {
 	 * session_last_index(). After its error, that session is not used. */
 	enum rfs_err (*before_session)(void *ctx, struct raftfs *fs);
 	void *session_ctx;
+	struct call *opened; /* that session's opening, meanwhile */
 	/* As in FileRequest; set before any call. */
 	bool mounted;
 	bool kernel_checked;

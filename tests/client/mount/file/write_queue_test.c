@@ -29,6 +29,9 @@ static struct {
 	_Atomic uint64_t session; /* the living one */
 	_Atomic bool forgets;	  /* the answers of the others */
 	_Atomic uint64_t index, version, last_index;
+	_Atomic bool is_slow; /* a GETATTR takes 0.4 of a session's life */
+	_Atomic bool needs_renewal;
+	_Atomic int unrenewed_count; /* of changes meanwhile */
 	_Atomic uint64_t room_bytes, refused_offset;
 	struct {
 		uint64_t session, seq, index;
@@ -63,6 +66,7 @@ static void apply(const DistributedFs__FileRequest *request,
 {
 	const size_t i = node.answer_count++;
 
+	node.unrenewed_count += node.needs_renewal;
 	if (request->op == OP(RELEASE))
 		reply->err = RFS_ERR_NOENT;
 	else if (node.refused_offset != 0 &&
@@ -74,8 +78,8 @@ static void apply(const DistributedFs__FileRequest *request,
 	node.answers[i].session = request->session;
 	node.answers[i].seq = request->seq;
 	node.answers[i].err = reply->err;
-	node.answers[i].index = reply->raft_index = node.last_index =
-		++node.index;
+	node.last_index = ++node.index;
+	node.answers[i].index = reply->raft_index = node.last_index;
 	if (reply->err == RFS_ERR_OK)
 		node.version = node.index;
 }
@@ -88,10 +92,17 @@ static enum fake_verdict answer(void *ctx,
 
 	reply->raft_index = node.index;
 	reply->free_bytes = node.room_bytes;
+	if (node.is_slow && request->op == OP(GETATTR)) {
+		usleep(400000);
+		node.needs_renewal = true;
+	}
 	if (request->op == OP(OPEN_SESSION)) {
-		reply->session = node.session = ++node.index;
+		reply->session_timeout_ms = node.is_slow ? 1000 : 0;
+		node.session = ++node.index;
+		reply->session = node.session;
 	} else if (request->op == OP(RENEW_SESSION)) {
-		(void)answer_again(request, reply);
+		if (!answer_again(request, reply))
+			node.needs_renewal = false;
 	} else if (request->seq == 0) {
 		(void)tree_answer(ctx, request, reply);
 		node.tree.attr.version = node.version;
@@ -212,6 +223,17 @@ static void data_goes_on_in_the_next_session(void **state)
 	node.session = 0;
 	end_outage();
 	assert_file("one", false);
+}
+
+static void a_new_session_is_renewed_during_slow_checks(void **state)
+{
+	(void)state;
+	node.is_slow = true;
+	start_mount();
+	WRITE("one");
+	node.session = 0;
+	assert_file("one", false);
+	assert_int_equal(node.unrenewed_count, 0);
 }
 
 static void an_append_without_an_answer_happens_once(void **state)
@@ -391,6 +413,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_time_out_keeps_the_data_of_a_closed_file),
 		TEST(data_goes_on_in_the_next_session),
+		TEST(a_new_session_is_renewed_during_slow_checks),
 		TEST(an_append_without_an_answer_happens_once),
 		TEST(an_append_of_unknown_outcome_is_a_loss),
 		TEST(old_data_stays_off_a_file_that_another_has_changed),
