@@ -104,8 +104,11 @@ void lock_checks_survived(const struct lock_checks *checks,
 {
 	const struct library *library = claim->library;
 	const uint64_t ino = checks->inos[claim->file];
+	bool has_any = false;
 
-	if (memchr(claim->has, true, sizeof(claim->has)) == NULL)
+	for (uint32_t byte = 0; byte < LOCK_BYTES; byte++)
+		has_any |= claim->has[byte];
+	if (!has_any)
 		return;
 	world_cover(checks->world, COVER_LOCKS_SURVIVED);
 	if (fences_get(&library->fences, ino) != claim->session ||
