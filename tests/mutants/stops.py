@@ -16,5 +16,7 @@ MUTANTS = {
 }
 
 ASKED: dict[str, object] = {name: 'client/mount/core/losses_test' for name in MUTANTS}
-ASKED.update({name: ['--scenario', 'delegations'] for name in ('stop-once', 'stop-reopened')})
-ASKED.update({name: ['--scenario', 'locks'] for name in ('holder-goes-on', 'holder-unfenced')})
+ASKED['stop-reopened'] = ['--scenario', 'delegations']
+ASKED['holder-goes-on'] = ['--scenario', 'locks']
+# Few seeds end a session between the check of a write and its sending.
+ASKED['holder-unfenced'] = 'client/mount/file/stops_test'
