@@ -448,9 +448,8 @@ static size_t upload_bytes(const struct channel *channel)
 	return 0;
 }
 
-/* A node that is still receiving data is not silent, and that time does not
- * count against the data's limit. Otherwise a slow link would carry the same
- * beginning of a request again and again. */
+/* Without this, a slow link would carry the beginning of the same request again
+ * and again. */
 static void note_upload(struct channel *channel, size_t before_bytes,
 			int64_t since_ns, int64_t now_ns)
 {
@@ -461,8 +460,7 @@ static void note_upload(struct channel *channel, size_t before_bytes,
 	if (now_ns - channel->uploaded_ns < UPLOAD_GAP_NS)
 		since_ns = channel->uploaded_ns;
 	channel->uploaded_ns = now_ns;
-	inflight_slowed(&channel->inflight, now_ns - since_ns);
-	inflight_heard(&channel->inflight, now_ns);
+	inflight_uploading(&channel->inflight, since_ns, now_ns);
 }
 
 /* One turn: bring things forward, then wait for the world, at most until

@@ -12,7 +12,7 @@ MUTANTS = {
                    'inos[2] = named(kv, ask->ino, ask->name);',
                    'inos[2] = named(kv, 0, ask->name);'),
     'hold-silence': ('storaged/core/session/delegations.c',
-                     'delegations_end(a, hold->number); return false;',
+                     'break_hold(a, hold); return false;',
                      'return true;'),
     'hold-limbo': ('storaged/core/coherence/conflicts.c',
                    'case COMMAND_HOLD: /* Once it is committed, changes there '
@@ -90,8 +90,8 @@ HOLDER = {
                         'return (now.raw_ns && core->state == DELEG_CORE_ACTIVE) '
                         '&& deleg_tree_place'),
     'hold-lease-change': ('client/mount/core/deleg_core_ops.c',
-                          'return deleg_core_is_active(core, now) && core->outbox',
-                          'return now.raw_ns && core->outbox'),
+                          'return deleg_core_is_active(core, now) && (core->outbox',
+                          'return now.raw_ns && (core->outbox'),
     'hold-lease-first': ('client/mount/core/deleg_core_flush.c',
                          'if (!core->is_repeating) core->first_try',
                          'core->first_try'),

@@ -76,8 +76,7 @@ MUTANTS = {
                     '(from < inode->remap.to && inode->remap.from < to) ||',
                     ''),
     'remap-batch': ('storaged/core/batch.c',
-                    'delegations_did(a, command->target, '
-                    'before + a->part);', ''),
+                    'count_parts(a, late, a->part); return err;', 'return err;'),
     'session-ends-in-steps': ('storaged/core/session/orphans.c',
                               'if (*budget == 0) return false;', ''),
 }

@@ -348,6 +348,19 @@ void inflight_slowed(struct inflight *inflight, int64_t waited_ns)
 				units_add_sat(call->deadline_ns, waited_ns);
 }
 
+void inflight_uploading(struct inflight *inflight, int64_t since_ns,
+			int64_t now_ns)
+{
+	struct call *call;
+
+	inflight->slowed_ns += now_ns - since_ns;
+	DL_FOREACH (inflight->calls, call)
+		call->deadline_ns =
+			units_add_sat(call->deadline_ns, now_ns - since_ns);
+	if (inflight->silent_ns != 0)
+		inflight->silent_ns = now_ns;
+}
+
 /* --- the link --- */
 
 bool inflight_may_connect(const struct inflight *inflight, int64_t now_ns)

@@ -122,6 +122,11 @@ void inflight_heard(struct inflight *inflight, int64_t now_ns);
  * of the calls with data move by as much. */
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
 
+/* The node has been receiving data all this time, and all calls wait behind
+ * that. The time counts neither as its silence nor against their limits. */
+void inflight_uploading(struct inflight *inflight, int64_t since_ns,
+			int64_t now_ns);
+
 /* The node does not serve this client. To ask it, or another one, again at once
  * would not help: a limit is reached, or the key is not accepted. */
 void inflight_refuse_all(struct inflight *inflight, enum rfs_err err,

@@ -207,7 +207,9 @@ static void fit_slice(struct deleg_core *core, size_t bytes, int64_t took_ns)
 		core->slice_bytes = MIN(MAX(core->slice_bytes, 2 * bytes),
 					COMMAND_INLINE_MAX_BYTES);
 	else if (took_ns > SLICE_NS && bytes > SLICE_BYTES_MIN)
-		core->slice_bytes = MAX(bytes / 2, SLICE_BYTES_MIN);
+		core->slice_bytes =
+			MAX(bytes / (size_t)(took_ns / SLICE_NS + 1),
+			    SLICE_BYTES_MIN);
 }
 
 /* The cluster keeps a delegation whose batch has failed until it is returned.

@@ -244,6 +244,33 @@ static void a_hold_ends_after_its_last_changes(void **state)
 	hear(scene, RFS_ERR_OK);
 }
 
+/* The shorter ones may be repetitions, so they do not renew the lease. */
+static void a_slow_link_gets_shorter_batches(void **state)
+{
+	const struct command chmod = {.op = COMMAND_SETATTR,
+				      .ino = DIR,
+				      .set_mask = COMMAND_SET_MODE};
+	struct deleg_core_change change = {.command = &chmod, .file_ns = 1};
+	struct scene *scene = *state;
+	const int64_t first_raw_ns = scene->now.raw_ns;
+
+	scene->core.is_remote = true;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	while (!sends(scene))
+		(void)deleg_core_change(&scene->core, scene->now, &change);
+	const size_t bytes = scene->request.data.len;
+
+	scene->now.raw_ns += 3 * NS_PER_SEC;
+	hear(scene, RFS_ERR_UNKNOWN);
+	scene->now.raw_ns += NS_PER_SEC;
+	while (scene->core.done < COMMAND_PARTS_MAX) {
+		assert_true(sends(scene));
+		assert_true(scene->request.data.len < bytes);
+		hear(scene, RFS_ERR_OK);
+	}
+	assert_int_equal(scene->core.lease.start.raw_ns, first_raw_ns);
+}
+
 static void writes_become_one_only_for_one_user(void **state)
 {
 	const uint32_t uids[] = {7, 7, 8};
@@ -309,6 +336,7 @@ int main(void)
 		TEST(a_hold_of_an_earlier_session_does_not_begin),
 		TEST(an_acquire_and_changes_outside_exclude_one_another),
 		TEST(a_hold_ends_after_its_last_changes),
+		TEST(a_slow_link_gets_shorter_batches),
 		TEST(writes_become_one_only_for_one_user),
 		TEST(a_refusal_that_lasts_has_a_reason),
 	};
