@@ -637,6 +637,7 @@ static bool make_server(struct storaged *s)
 		.fair_queue = s->fair_queue,
 		.meters = s->meters,
 		.remote_holds = s->remote_holds,
+		.submit = s->submit,
 		.router = &s->router,
 		.members = &s->member_feed.image,
 	});

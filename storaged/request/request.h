@@ -26,7 +26,7 @@ struct client {
 	struct fair_queue *fair_queue;
 	struct ticketing *ticketing;
 	struct reached *reached; /* or NULL */
-	uint64_t session;	 /* that it named last; 0: none */
+	uint64_t session;	 /* that it named or got last; 0: none */
 	bool buffers;		 /* as its last request said */
 	bool knows_of_stop;
 	uint32_t refs; /* the connection, and its requests */
@@ -36,6 +36,10 @@ struct client {
 	uint64_t held_bytes;  /* as conn_events.held counts them */
 	uint64_t moved_bytes; /* when it was last seen to send or to read */
 	int64_t moved_raw_ns;
+	/* The request that is arriving: its start or its last renewal of the
+	 * session (0: there is none), and the bytes received by then. */
+	int64_t upload_raw_ns;
+	uint64_t upload_bytes;
 	int64_t slowed_raw_ns;	  /* of its last FileReply.slowed_ms */
 	struct backup_view *view; /* or NULL */
 	struct stopped_files *stopped_files; /* owned; or NULL */

@@ -151,6 +151,8 @@ static void reply_result(struct request *request,
 	if (command_opens_session(result->op))
 		reply.session_timeout_ms =
 			(uint64_t)(request->command->lease_ns / NS_PER_MS);
+	if (command_opens_session(result->op) && result->err == RFS_ERR_OK)
+		request->client->session = result->value;
 	if (reply.err != RFS_ERR_OK)
 		reply.reason = (char *)rfs_err_text(result->err);
 	if (result->err == RFS_ERR_OK && !result->existed &&

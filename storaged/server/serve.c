@@ -16,6 +16,7 @@
 #include "proto/sockets.h"
 #include "storaged/server/admission.h"
 #include "storaged/core/query.h"
+#include "storaged/log/submit.h"
 #include "storaged/request/remote.h"
 #include "storaged/request/request.h"
 #include "storaged/server/backup_view.h"
@@ -25,6 +26,7 @@
 #define REQUESTS_MAX 1024u /* of one client at a time */
 #define SOCKET_MODE  0666
 #define TELL_SEC     0.5
+#define UPLOAD_NS    NS_PER_SEC
 
 struct serve {
 	struct serve_deps deps;
@@ -83,6 +85,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	struct request *request;
 
 	(void)conn;
+	client->upload_raw_ns = 0;
 	if (frame->type != FRAME_FILES_REQUEST)
 		return;
 	DistributedFs__FileRequest *message =
@@ -114,11 +117,24 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 		start(request);
 }
 
+static uint64_t received_bytes(const struct conn *conn)
+{
+	uint64_t sent = 0, received = 0;
+
+	conn_add_traffic(conn, &sent, &received);
+	return received;
+}
+
 static bool on_begun(struct conn *conn, void *ctx, const struct frame *frame,
 		     uint32_t arrived_bytes)
 {
-	(void)conn;
-	return admission_frame(ctx, frame, arrived_bytes);
+	struct client *client = ctx;
+
+	if (!admission_frame(client, frame, arrived_bytes))
+		return false;
+	client->upload_raw_ns = clock_raw_ns();
+	client->upload_bytes = received_bytes(conn);
+	return true;
 }
 
 static void on_held(struct conn *conn, void *ctx, int64_t change_bytes)
@@ -302,6 +318,39 @@ static void drop_stuck(struct serve *serve)
 	}
 }
 
+/* --- slow links --- */
+
+static void on_renewed(void *ctx, enum rfs_err err,
+		       const struct machine_result *result)
+{
+	(void)ctx;
+	(void)err;
+	(void)result;
+}
+
+/* The client's own renewals wait behind a long request. If its session ended
+ * meanwhile, the request would be refused at each attempt. */
+static void renew_uploaders(struct serve *serve, struct kv *kv)
+{
+	const int64_t now_ns = clock_raw_ns();
+	struct client *client;
+
+	DL_FOREACH (serve->first, client) {
+		if (!client->remote || client->upload_raw_ns == 0 ||
+		    now_ns - client->upload_raw_ns < UPLOAD_NS ||
+		    received_bytes(client->conn) == client->upload_bytes ||
+		    access_owns_session(kv, client->label, client->session) !=
+			    RFS_ERR_OK)
+			continue;
+		const struct command renew = {.op = COMMAND_RENEW_SESSION,
+					      .session = client->session};
+
+		client->upload_raw_ns = now_ns;
+		client->upload_bytes = received_bytes(client->conn);
+		submit_command(serve->deps.submit, &renew, on_renewed, NULL);
+	}
+}
+
 /* --- orphans --- */
 
 static bool is_any(void *ctx, const struct query_orphan *orphan)
@@ -354,6 +403,7 @@ static void on_tell(struct ev_loop *loop, struct ev_timer *timer, int events)
 	    state_begin_read(serve->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	tell_keepers(serve, &kv);
+	renew_uploaders(serve, &kv);
 	state_end_read(serve->deps.state, &kv);
 }
 

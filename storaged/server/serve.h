@@ -19,6 +19,7 @@ struct serve_deps {
 	const struct roll *roll;
 	const struct runtime *rt;
 	struct state *state;
+	struct submit *submit;
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;
 	struct user_limits *user_limits;

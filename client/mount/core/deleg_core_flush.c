@@ -199,8 +199,7 @@ static void batch_arrived(struct deleg_core *core,
 		end(core);
 }
 
-/* Renewals of the session wait behind a batch, so a slow link gets short ones.
- */
+/* All other calls wait behind a batch, so a slow link gets short ones. */
 static void fit_slice(struct deleg_core *core, size_t bytes, int64_t took_ns)
 {
 	if (took_ns < SLICE_NS / 2)

@@ -119,20 +119,6 @@ static bool is_behind(void *ctx, uint64_t ino)
 
 /* --- batches and recalls --- */
 
-/* A batch may take longer than a session lasts. libraftfs would repeat it for
- * ever, but the core makes it shorter. */
-static enum rfs_err run_in_one_session(struct raftfs *fs, struct call *call)
-{
-	enum rfs_err err = session_open(fs, &call->fence);
-
-	if (err != RFS_ERR_OK)
-		return err;
-	err = session_run(fs, call);
-	return err == RFS_ERR_IO && session_in_use(fs) != call->fence
-		       ? RFS_ERR_NO_SESSION
-		       : err;
-}
-
 /* False: nothing is to be sent before *due_raw_ns. */
 static bool send_next(struct deleg_state *deleg, struct call *call,
 		      int64_t *due_raw_ns)
@@ -145,7 +131,7 @@ static bool send_next(struct deleg_state *deleg, struct call *call,
 	deleg_state_unlock(deleg);
 	if (!sends)
 		return false;
-	const enum rfs_err err = run_in_one_session(deleg->fs, call);
+	const enum rfs_err err = session_run(deleg->fs, call);
 
 	/* The parts before one that fails have made their inodes. */
 	if (err != RFS_ERR_OK && call->reply != NULL)
