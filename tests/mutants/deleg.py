@@ -82,3 +82,5 @@ ASKED: dict[str, object] = {name: ['--scenario', 'delegations'] for name in MUTA
 ASKED['deleg-lease-session'] = 'client/mount/core/deleg_core_test'
 # Few seeds have a batch meet a leader whose log is full.
 ASKED['deleg-log-full'] = 'client/mount/core/deleg_core_test'
+# Few seeds have a late change meet the hold of another mount.
+ASKED['deleg-late-passes'] = 'storaged/core/session/delegations_test'

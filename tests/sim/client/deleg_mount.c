@@ -13,11 +13,13 @@
 #include "storaged/core/query.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/hold_records.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 #define WAKE_UP_NS   (50 * NS_PER_US)
 #define PREEMPTED_NS (20 * NS_PER_MS)
+#define LAPSED_NS    (2 * NS_PER_SEC)
 #define PAGE_ENTRIES 32u /* few, so that a directory has several pages */
 #define WALL_NS	     (INT64_C(1700000000) * NS_PER_SEC)
 
@@ -94,6 +96,7 @@ static bool has_ended_on(struct deleg_mount *mount, uint32_t node)
 {
 	const struct deleg_core *core = &mount->core;
 	struct query_state state;
+	struct hold hold;
 	uint64_t done;
 	struct kv kv;
 
@@ -105,6 +108,8 @@ static bool has_ended_on(struct deleg_mount *mount, uint32_t node)
 		delegations_check(&kv, core->number, core->outbox.session,
 				  &done) == RFS_ERR_HOLD_LOST;
 
+	if (hold_records_find(&kv, core->number, &hold) && hold.lapses)
+		mount->lapsing_hold = hold.number;
 	port_node_end_read(world_of(mount), node, &kv);
 	return ended;
 }
@@ -401,7 +406,8 @@ static void hear_batch(struct deleg_mount *mount, const struct call *call)
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s gives up a hold that the cluster keeps: %s",
 			      name_of(mount), rfs_err_name(call->err));
-	if (is_late && call->err != RFS_ERR_DQUOT && call->err != RFS_ERR_XDEV)
+	if (is_late && part.hold == mount->lapsing_hold &&
+	    call->err != RFS_ERR_DQUOT && call->err != RFS_ERR_XDEV)
 		deleg_history_refused(mount->group->history, part, has_moved);
 }
 
@@ -415,6 +421,37 @@ static void on_flushed(void *ctx, struct call *call)
 	flush(mount);
 }
 
+static void on_lapsed(void *ctx, struct call *call)
+{
+	struct deleg_mount *mount = ctx;
+
+	(void)call;
+	port_after(mount->library->port,
+		   world_exponential(world_of(mount), LAPSED_NS), flush, mount);
+}
+
+/* Few stalls break a hold while others want its files. So some holds lapse at
+ * their end, as those of a remote mount on a slow link do. */
+static bool maybe_lapse(struct deleg_mount *mount)
+{
+	struct deleg_core *core = &mount->core;
+
+	if (!mount->group->stalls || core->state != DELEG_CORE_ENDING ||
+	    core->is_late || core->number != mount->lapsing_hold ||
+	    outbox_is_empty(&core->outbox) ||
+	    !world_chance(world_of(mount), 0.3))
+		return false;
+	struct call *call = deleg_core_call(mount);
+
+	carry_out(mount);
+	core->is_late = true;
+	call->request.op = OP(BATCH);
+	call->request.target_ino = core->number;
+	call->request.flags = COMMAND_HOLD_LATE;
+	library_run(call, on_lapsed, mount);
+	return true;
+}
+
 static void flush(void *ctx)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
@@ -423,6 +460,8 @@ static void flush(void *ctx)
 	int64_t due_ns;
 
 	mount->is_flushing = true;
+	if (maybe_lapse(mount))
+		return;
 	/* As on a link whose speed changes. */
 	core->slice_bytes = world_chance(world_of(mount), 0.2)
 				    ? 200

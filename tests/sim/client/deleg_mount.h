@@ -44,6 +44,8 @@ struct deleg_mount {
 	struct deleg_copy *copies; /* of the outbox, oldest first */
 	uint64_t sent_in_session; /* parts that its hold's session may have sent
 				   */
+	/* A node that has not met all others grants holds that cannot lapse. */
+	uint64_t lapsing_hold; /* the last one that can */
 	struct recall recall;
 	struct table heats;
 	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */

@@ -30,13 +30,6 @@ take() {
 }
 
 wait_until 30 take
-head -c 131072 /dev/urandom >"$W/data"
-in_node 2 tc qdisc add dev eth0 root tbf rate 80kbit burst 4kb latency 200ms
-dd if="$W/data" of="$here/slow" bs=128k status=none && sync "$here" && cmp "$W/data" "$there/slow"
-ok "changes arrive over a link that needs longer than a session for one write" $?
-in_node 2 tc qdisc del dev eth0 root
-
-wait_until 30 take
 echo one >"$here/new" && echo two >>"$here/new" && mv "$here/new" "$here/1" && rm "$here/2" && mkdir "$here/after"
 kill -STOP "$pid"
 wait_until 30 cat "$there/1" && touch "$there/beside" && echo theirs >"$there/2"
@@ -57,3 +50,10 @@ wait_until 30 test -e "$here/sub/log" && echo two >&"$log" && sync "$here/sub"{,
 	[ "$(xargs <"$there/sub/log")" = "one two" ]
 ok "an open file that exists only in the outbox survives a crash" $?
 exec {log}>&-
+
+wait_until 30 take
+head -c 131072 /dev/urandom >"$W/data"
+in_node 2 tc qdisc add dev eth0 root tbf rate 80kbit burst 4kb latency 200ms
+dd if="$W/data" of="$here/slow" bs=128k status=none && sync "$here" && cmp "$W/data" "$there/slow"
+ok "changes arrive over a link that needs longer than a session for one write" $?
+in_node 2 tc qdisc del dev eth0 root
