@@ -548,7 +548,14 @@ static bool make_notify(struct storaged *s)
 
 static bool make_operations(struct storaged *s)
 {
+	s->peer_space = (struct peer_space){
+		.cluster = s->cluster,
+		.members = &s->members,
+		.rt = &s->rt,
+		.dir_fd = chunks_dir_fd(s->chunks),
+	};
 	s->space = (struct space_deps){
+		.peers = &s->peer_space,
 		.rt = &s->rt,
 		.state = s->state,
 		.chunks = s->chunks,

@@ -145,6 +145,7 @@ struct storaged {
 	struct mountpages *mountpages;
 
 	struct space_deps space;
+	struct peer_space peer_space;
 	struct quotas_deps quotas;
 	struct snapshot_dirs_deps snapshot_dirs;
 	struct read_deps reads;

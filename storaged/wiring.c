@@ -306,6 +306,7 @@ static void on_peer_connected(void *ctx)
 	struct storaged *s = ctx;
 
 	backfill_peer_came(s->backfill);
+	peer_space_ask(&s->peer_space);
 }
 
 static bool on_remote_client(void *ctx, struct conn *conn,

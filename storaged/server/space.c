@@ -129,6 +129,9 @@ void space_answer(const struct space_deps *deps, struct request *request)
 	}
 	/* Data that a mount holds back must fit without the store. */
 	reply.free_bytes = *deps->disk_full ? 0 : local_free_bytes(deps);
+	const uint64_t lack_bytes = peer_space_lack_bytes(deps->peers);
+
+	reply.free_bytes -= MIN(reply.free_bytes, lack_bytes);
 	if (inode_load(&kv, request->message->ino, &inode) == RFS_ERR_OK) {
 		const uint64_t of_dir =
 			quota_left_bytes(&kv, QUOTA_USAGE_DIR, inode.quota);

@@ -10,6 +10,7 @@
 #include "storaged/core/record/kv.h"
 #include "storaged/runtime.h"
 #include "storaged/request/request.h"
+#include "storaged/server/peer_space.h"
 
 struct space_deps {
 	const struct runtime *rt;
@@ -18,6 +19,7 @@ struct space_deps {
 	struct cache *cache;
 	const struct store_probe *store_probe;
 	const bool *disk_full;
+	struct peer_space *peers;
 };
 
 struct space {

@@ -1,0 +1,76 @@
+/* Compares the free space in the peers' status with this node's. */
+#include "storaged/server/peer_space.h"
+
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "storaged/store/disk.h"
+
+#define ASK_NS NS_PER_SEC
+
+static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
+{
+	struct peer_space_report *report = ctx;
+
+	report->is_asked = false;
+	if (status == NULL)
+		return;
+	const uint64_t own_bytes = disk_free_bytes(report->space->dir_fd);
+
+	report->lack_bytes = own_bytes > status->free_bytes
+				     ? own_bytes - status->free_bytes
+				     : 0;
+	if (status->disk_full)
+		report->lack_bytes = UINT64_MAX;
+}
+
+void peer_space_ask(struct peer_space *space)
+{
+	space->asked_raw_ns = clock_raw_ns();
+	for (uint32_t i = 0; i < space->members->count; i++) {
+		const uint32_t node = space->members->list[i].node.id;
+		struct peer_space_report *report = &space->reports[i];
+
+		if (report->is_asked)
+			continue;
+		if (report->node != node)
+			*report = (struct peer_space_report){.space = space,
+							     .node = node};
+		report->is_asked =
+			node != runtime_self(space->rt) &&
+			cluster_report(space->cluster, node, on_report,
+				       report) == RFS_ERR_OK;
+	}
+}
+
+static bool is_enough(const struct peer_space *space, uint64_t lack_bytes)
+{
+	uint32_t set = 0;
+
+	for (uint32_t i = 0; i < space->members->count; i++) {
+		const uint32_t node = space->members->list[i].node.id;
+
+		if (node == runtime_self(space->rt) ||
+		    (cluster_is_connected(space->cluster, node) &&
+		     space->reports[i].lack_bytes <= lack_bytes))
+			set |= 1u << i;
+	}
+	return members_decide(space->members, set);
+}
+
+/* Without a majority, data waits and is not refused. */
+uint64_t peer_space_lack_bytes(struct peer_space *space)
+{
+	uint64_t least_bytes = UINT64_MAX;
+
+	if (clock_raw_ns() - space->asked_raw_ns >= ASK_NS)
+		peer_space_ask(space);
+	if (!is_enough(space, UINT64_MAX))
+		return 0;
+	for (uint32_t i = 0; i < space->members->count; i++) {
+		const uint64_t lack_bytes = space->reports[i].lack_bytes;
+
+		if (lack_bytes < least_bytes && is_enough(space, lack_bytes))
+			least_bytes = lack_bytes;
+	}
+	return least_bytes;
+}

@@ -1,0 +1,32 @@
+/* How much data a majority of the disks can still take, as far as this node
+ * knows. All nodes store the same data. So it is enough to know how much less a
+ * peer has free than this node, which changes slowly. */
+#ifndef RAFTFS_STORAGED_SERVER_PEER_SPACE_H
+#define RAFTFS_STORAGED_SERVER_PEER_SPACE_H
+
+#include "storaged/peer/cluster.h"
+
+struct peer_space {
+	struct cluster *cluster;
+	const struct members *members;
+	const struct runtime *rt;
+	int dir_fd; /* on this node's disk */
+
+	/* The rest is zero at first. */
+	int64_t asked_raw_ns;
+	struct peer_space_report {
+		const struct peer_space *space;
+		uint32_t node;
+		bool is_asked;
+		uint64_t lack_bytes; /* UINT64_MAX: its disk is full */
+	} reports[CONFIG_NODES_MAX]; /* by the place among the members */
+};
+
+/* Asks the peers. The struct must stay until the cluster is stopped. */
+void peer_space_ask(struct peer_space *space);
+
+/* By how much the room of the best connected majority is below this node's. It
+ * does not wait, and asks again if the answers are old. */
+uint64_t peer_space_lack_bytes(struct peer_space *space);
+
+#endif
