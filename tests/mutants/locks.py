@@ -33,7 +33,7 @@ MUTANTS = {
     'lock-doubt': ('client/lib/core/applock.c',
                    'if (err == RFS_ERR_UNKNOWN) doubt(step);', ''),
     'lock-fence': ('client/mount/file/write_cache.c',
-                   'session_fence(cache->session);', ''),
+                   '.fence = write->session,', ''),
 }
 
 ASKED = {name: 'storaged/core/session/locks_test' for name in MUTANTS}

@@ -17,11 +17,11 @@ MUTANTS = {
                           '(!part->direct && part->offset',
                           '(part->direct && part->offset'),
     'record-sent-while-open': ('client/mount/file/write_cache.c',
-                               'if (has_open_record(cache) && cache->dirty.count == 0)',
-                               'if (cache->taking && cache->dirty.count == 0)'),
+                               'if (has_open_record(cache)) seal_before',
+                               'if (false) seal_before'),
     'write-through-waits': ('client/mount/file/write_cache.c',
-                            'if (write->through) return',
-                            'if (write->through && write->bytes == 0) return'),
+                            'err = write->through ?',
+                            'err = write->through && write->bytes == 0 ?'),
 }
 
 ASKED = {

@@ -6,22 +6,19 @@ LOSSES = 'client/mount/core/losses.c'
 LOCKFILE = 'client/mount/core/lockfile.c'
 
 MUTANTS = {
-    'restart-change-twice': (REQUESTS, 'return is_repeatable(record) && record->crash_count',
-                             'return record->crash_count'),
+    'restart-change-twice': ('client/mount/base/saved_changes.c',
+                             'saved_call_complete(request, change->ino);', ';'),
     'restart-truncate-twice': (REQUESTS, 'return !truncates(record);',
                                'return !truncates(record) || true;'),
     'restart-open-stays': (OPENS, 'if (requests_was_unanswered(record->opened_by))', 'if (false)'),
     'restart-parent': ('client/mount/cache/inodes.c', '(uint8_t)(parent >> 32);', '0;'),
     'restart-note-stays': ('client/mount/base/dir_notes.c', 'if (record->is_adopted)', 'if (true)'),
     'restart-handle-again': (OPENS, '++mountstate->head.serial *', '1 *'),
-    'restart-data-untold': ('client/mount/file/write_cache.c',
-                            'if (has_lost) failed(cache, RFS_ERR_IO);', ''),
+    'restart-data-untold': ('client/mount/file/write_cache.c', '(is_whole && *changes != NULL)', 'is_whole'),
     'restart-risk-untold': ('client/mount/core/risks.c', 'copy_add_risk(risks, &risk);', ''),
     'restart-loss-untold': (LOSSES, 'UINT64_MAX); } copy_records(losses);', 'UINT64_MAX); }'),
     'restart-locks-mixed': ('client/mount/lock/saved_locks.c',
                             'record->generation != saved->file->generation ||', ''),
-    'restart-overtakes': ('client/lib/session.c', 'while (fs->succession->predecessor != 0)',
-                          'while (false)'),
     'restart-lockfile-ticket': (LOCKFILE, 'file->in_doubt = file->mode == LOCKFILE_CLUSTER && '
                                 'file->session != 0;', ''),
     'restart-lockfile-fence': (LOCKFILE, 'file->has_released = true; publish(file);',

@@ -1,8 +1,13 @@
-"""The write cache and file delegations (Q1 to Q7)."""
+"""The write cache and file delegations (Q1 to Q9)."""
 
 RANGESET = 'client/mount/core/rangeset.c'
 DELEG = 'client/mount/core/file_deleg.c'
 CACHE = 'client/mount/file/write_cache.c'
+QUEUE = 'client/mount/file/write_queue.c'
+BATCH = 'client/mount/file/write_batch.c'
+FILES = 'client/mount/file/files.c'
+HEADROOM = 'client/mount/file/headroom.c'
+SAVED = 'client/mount/base/saved_changes.c'
 PAGES = 'client/mount/cache/page_cache.c'
 COMMAND = 'storaged/core/command.c'
 CHUNKMAP = 'storaged/core/record/chunkmap.c'
@@ -28,18 +33,28 @@ BY_TEST = {
         'file-deleg-no-rest': (DELEG, 'deleg->not_before_ns = now_ns + FILE_DELEG_REST_NS;', ';'),
     },
     'client/mount/file/write_cache_test': {
-        'cache-overlap-unordered': (CACHE, '|| rangeset_overlap(&a->batch.set, &b->batch.set)', ''),
-        'cache-limit-fails': (CACHE, '(!is_unknown && err != RFS_ERR_LIMIT)', '!is_unknown'),
-        'cache-invalid-fails': (CACHE, 'err == RFS_ERR_NOTSUP || err == RFS_ERR_INVALID', 'err == RFS_ERR_NOTSUP'),
-        'cache-remote-refusal-fails': (CACHE, '|| err == RFS_ERR_PERM', ''),
-        'cache-leaves-holes': (CACHE, 'rangeset_run_start( dirty, rangeset_find(dirty, offset))', 'offset'),
-        'cache-file-bytes': (CACHE, '&& dirty->bytes <= WRITE_CACHE_FILE_BYTES', ''),
-        'cache-file-ranges': (CACHE, '&& dirty->count <= WRITE_CACHE_FILE_RANGES', ''),
-        'cache-mount-bytes': (CACHE, 'held_bytes > WRITE_CACHE_MOUNT_BYTES', 'false'),
-        'cache-view-lacks-sent': (CACHE, 'shows = add_sent_to_view(view, &cache->sent[i]);', ';'),
-        'cache-view-sent-append': (CACHE, '!sent->write.append && add_to_view', 'add_to_view'),
-        'cache-view-unstamped': (CACHE, 'cache->sends_stamps && cache->sent != NULL', 'cache->sent != NULL'),
+        'cache-overlap-unordered': (BATCH, '|| rangeset_overlap(&a->ranges.set, &b->ranges.set)', ''),
+        'cache-invalid-fails': (QUEUE, 'err != RFS_ERR_NOTSUP && err != RFS_ERR_INVALID', 'err != RFS_ERR_NOTSUP'),
+        'cache-remote-refusal-fails': (QUEUE, '&& err != RFS_ERR_PERM', ''),
+        'cache-leaves-holes': (CACHE, 'rangeset_run_start(dirty, index)', 'offset'),
+        'cache-file-bytes': (CACHE, 'dirty->bytes > WRITE_CACHE_FILE_BYTES ||', ''),
+        'cache-file-ranges': (CACHE, '|| dirty->count > WRITE_CACHE_FILE_RANGES', ''),
+        'cache-mount-bytes': (CACHE, '<= WRITE_CACHE_MOUNT_BYTES', '<= INT64_MAX'),
+        'cache-view-lacks-sent': (CACHE, '&& add_to_view(view, &batch->ranges.set)', ''),
+        'cache-view-sent-append': (CACHE, 'shows && !batch->write.append', 'shows'),
+        'cache-view-unstamped': (CACHE, 'shows = cache->queue.sends_stamps &&', 'shows ='),
         'cache-stamp-goes-back': (CACHE, 'MAX(write->stamp_ns, cache->stamp_ns + 1)', 'write->stamp_ns'),
+    },
+    'client/mount/file/write_queue_test': {
+        'cache-refusal-takes-all': (QUEUE, '|| write_batch_is_divisible(batch)', ''),
+        'cache-overtaken-sent': (CACHE, 'if (fences) {', 'if (false) {'),
+        'cache-closed-file-goes': (FILES, 'file->users > 0 || write_cache_since(&file->cache) != 0',
+                                   'file->users > 0'),
+        'cache-room-ignores-dirty': (HEADROOM, 'held_bytes + bytes <= share_bytes', 'bytes <= share_bytes'),
+        'cache-room-displaced': (HEADROOM, '|| may_displace', '|| (may_displace && false)'),
+        'saved-data-unchecked': (SAVED, 'change->checksum == checksum(change, change->serial) &&', ''),
+        'saved-change-missing': (SAVED, 'count >= checked_word_get(list.count)', 'true'),
+        'saved-append-twice': (BATCH, '.saved = &changes->call,', ''),
     },
     'client/mount/cache/page_cache_test': {
         'holder-keeps-old-pages': (PAGES, '!shrinks && known->version >= version', '!shrinks'),

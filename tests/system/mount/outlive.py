@@ -26,6 +26,7 @@ scratch = os.path.dirname(here)
 modes = os.environ['MOUNT_MODE'].split('-')
 PATIENCE_S = 60
 MIB = 1 << 20
+SEGMENTS_OFFSET = 24022 * 65536  # in the shared state
 
 
 def until(condition):
@@ -216,6 +217,16 @@ def rename(directory, number):
     os.rename(f'{directory}/new{number}', f'{directory}/dir{number}')
 
 
+def replace(directory, number):
+    """These requests are too long for a record of the shared state."""
+    path, data = f'{directory}/{number:0250}', bytes([number % 256]) * 100000
+    with open(path, 'xb') as file:
+        file.write(data)
+    os.rename(path, path + '.new')
+    assert content(path + '.new') == data
+    os.unlink(path + '.new')
+
+
 def read(directory, _):
     assert content(f'{directory}/../constant') == b'constant' and os.listdir(f'{directory}/..')
 
@@ -255,8 +266,7 @@ def verify(load):
     assert database.execute('pragma integrity_check').fetchall() == [('ok',)]
     assert set(load.done['insert']) <= {n for n, in database.execute('select n from t')}
     database.close()
-    if 'commit' not in modes or not load.errors:
-        assert {f'dir{n}' for n in load.done['rename']} <= set(os.listdir(directory))
+    assert {f'dir{n}' for n in load.done['rename']} <= set(os.listdir(directory))
 
 
 # --- upgrades
@@ -427,13 +437,12 @@ def the_mount_follows_its_caller_into_a_mount_namespace():
 
 # --- crashes
 
-def open_files_work_again_and_only_lost_data_is_reported():
+def open_files_keep_their_data():
     clean, unnamed = create('clean', b'clean'), create('unnamed', b'kept')
     dirty = create('dirty', b'committed')
-    other = os.open(f'{here}/dirty', os.O_RDWR)
     os.unlink(f'{here}/unnamed')
     os.fsync(os.open(here, os.O_RDONLY))
-    os.pwrite(dirty, b'LOST', 0)
+    os.pwrite(dirty, b'KEPT', 0)
     began = time.monotonic()
     kill()
     assert os.pread(clean, 9, 0) == b'clean'
@@ -441,34 +450,29 @@ def open_files_work_again_and_only_lost_data_is_reported():
     os.fsync(clean)
     print(f'figure: files worked again after {(time.monotonic() - began) * 1000:.0f} ms')
     assert content(f'{there}/clean') == b'cleaner'
-    # On a slow host the write-back may have come first.
-    if content(f'{there}/dirty') == b'committed':
-        assert [error_of(os.fsync, dirty) for _ in range(2)] == [errno.EIO, 0]
-        assert os.pread(dirty, 9, 0) == b'committed'
-        upgrade(program(), here)
-        assert (error_of(os.fsync, dirty), error_of(os.close, other)) == (0, errno.EIO)
+    assert os.pread(dirty, 9, 0) == b'KEPTitted'
+    os.fsync(dirty)
+    assert content(f'{there}/dirty') == b'KEPTitted'
     time.sleep(2.5)
     assert os.pread(unnamed, 9, 0) == b'kept'
 
 
-def a_lost_lock_is_free_and_fences_its_file():
+def locks_survive():
     fd, released = create('locked', b'data'), create('released', b'data')
     fcntl.lockf(fd, fcntl.LOCK_EX, 10)
     fcntl.lockf(released, fcntl.LOCK_EX)
     fcntl.lockf(released, fcntl.LOCK_UN)
     kill(signal.SIGSYS)  # a sanitizer would report SIGABRT
+    until(lambda: is_free_there('released'))
+    assert not is_free_there('locked')
+    for each in fd, released:
+        os.write(each, b'more')
+        os.close(each)
     until(lambda: is_free_there('locked'))
-    assert error_of(os.write, fd, b'late') == error_of(os.ftruncate, fd, 0) == errno.EIO
-    os.write(released, b'more')
-    os.fsync(released)
-    fcntl.lockf(fd, fcntl.LOCK_UN, 10)
-    fcntl.lockf(fd, fcntl.LOCK_EX)
-    os.write(fd, b'more')
-    os.fsync(fd)
     assert content(f'{there}/locked') == content(f'{there}/released') == b'datamore'
 
 
-def without_a_cluster_reads_are_repeated_and_changes_fail():
+def without_a_cluster_requests_are_repeated():
     names = 'unread', 'changed'
     for name in names:
         with open(f'{there}/{name}', 'wb') as file:
@@ -479,12 +483,31 @@ def without_a_cluster_reads_are_repeated_and_changes_fail():
         changer = Call(os.fchmod, changed, 0o600)
         assert reader.blocks() and changer.blocks()
         kill()
-        assert changer.end() == errno.EIO and reader.blocks()
-    assert reader.end() == b'data'
+        assert changer.blocks() and reader.blocks()
+    assert (reader.end(), changer.end()) == (b'data', None)
+    assert os.stat(f'{there}/changed').st_mode & 0o777 == 0o600
 
 
-def under_load_nothing_hangs_or_happens_twice():
-    load = Load('crashed', append, rename, read, insert)
+def a_damaged_state_stops_the_file():
+    fd, pid = create('damaged', b'old'), until(server)
+    until(lambda: watcher(pid))
+    path = next(entry.path for entry in os.scandir(f'/proc/{pid}/fd')
+                if 'memfd:raftfs-mount' in os.readlink(entry.path))
+    with open(path, 'r+b') as file, mmap.mmap(file.fileno(), 0) as state:
+        os.pwrite(fd, b'new and soon damaged', 0)
+        os.kill(pid, signal.SIGSTOP)
+        state[state.find(b'soon damaged', SEGMENTS_OFFSET)] ^= 1
+    kill()
+    # On a slow host the write-back may have come first.
+    if content(f'{there}/damaged') != b'new and soon damaged':
+        assert content(f'{there}/damaged') == b'old'
+        assert error_of(os.pread, fd, 3, 0) == error_of(os.fsync, fd) == errno.EIO
+    error_of(os.close, fd)
+    error_of(os.fsync, os.open(here, os.O_RDONLY))
+
+
+def under_load_nothing_fails_or_happens_twice():
+    load = Load('crashed', append, rename, read, insert, replace)
     try:
         for _ in range(4):
             load.goes_on()
@@ -492,8 +515,7 @@ def under_load_nothing_hangs_or_happens_twice():
         load.goes_on()
     finally:
         load.end()
-    assert [error for error in load.errors if error[0] == 'read'] == []
-    assert errno.EEXIST not in [getattr(error, 'errno', 0) for _, error in load.errors]
+    assert load.errors == [], load.errors[:3]
     verify(load)
 
 
@@ -571,10 +593,9 @@ def more_readers_than_workers_get_through_a_crash():
     kill()
     successor = until(server)
     for reader in readers:
-        assert reader.end() in (b'z' * 4096, errno.EIO)
+        assert reader.end() == b'z' * 4096
     assert server() == successor
-    error_of(os.fsync, fd)
-    error_of(os.close, fd)
+    os.close(fd)
 
 
 def listings_parents_and_removed_directories_outlive_a_crash():
@@ -586,7 +607,7 @@ PARTS = {
     'restart': (
         listings_parents_and_removed_directories_outlive_two_upgrades,
         listings_parents_and_removed_directories_outlive_a_crash,
-        more_readers_than_workers_get_through_a_crash),
+        more_readers_than_workers_get_through_a_crash, a_damaged_state_stops_the_file),
     'upgrade': (
         the_new_program_serves_under_the_same_pid, files_mappings_and_directories_go_on,
         a_change_elsewhere_shows_afterwards, locks_go_on, a_waiter_gets_its_lock_or_its_signal,
@@ -598,10 +619,10 @@ PARTS = {
         the_old_program_returns_if_the_new_one_keeps_crashing,
         failed_upgrades_never_end_the_mount),
     'crash': (
-        open_files_work_again_and_only_lost_data_is_reported,
-        a_lost_lock_is_free_and_fences_its_file,
-        without_a_cluster_reads_are_repeated_and_changes_fail,
-        under_load_nothing_hangs_or_happens_twice, a_killed_watcher_is_replaced,
+        open_files_keep_their_data,
+        locks_survive,
+        without_a_cluster_requests_are_repeated,
+        under_load_nothing_fails_or_happens_twice, a_killed_watcher_is_replaced,
         a_mount_that_keeps_crashing_ends_with_an_error),
 }
 

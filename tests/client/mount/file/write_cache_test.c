@@ -724,31 +724,31 @@ static void a_commit_carries_the_stamp_that_a_view_showed(void **state)
 static void an_older_node_gets_plain_writes(void **state)
 {
 	struct scene *scene = *state;
-	struct write_cache other, remote, appender;
+	struct write_cache other, third, appender;
 
 	write_cache_init(&appender, scene->fs, scene->ino,
 			 mountstate_take(MOUNTSTATE_FILE));
 	write_cache_send_stamps(&appender);
 	write_cache_init(&other, scene->fs, scene->ino,
 			 mountstate_take(MOUNTSTATE_FILE));
-	write_cache_init(&remote, scene->fs, scene->ino,
+	write_cache_init(&third, scene->fs, scene->ino,
 			 mountstate_take(MOUNTSTATE_FILE));
-	WRITE_TO(&remote, .offset = 5, .data = "f", .bytes = 1);
-	WRITE_TO(&remote, .offset = 7, .data = "h", .bytes = 1);
+	WRITE_TO(&third, .offset = 5, .data = "f", .bytes = 1);
+	WRITE_TO(&third, .offset = 7, .data = "h", .bytes = 1);
 	WRITE_TO(&other, .offset = 1, .data = "b", .bytes = 1);
 	WRITE_TO(&other, .offset = 3, .data = "d", .bytes = 1);
 	must_put(scene, 0, "a");
 	must_put(scene, 2, "c");
 	WRITE_TO(&appender, .append = true, .data = "e", .bytes = 1);
-	scene->tree.refuse_ranges = RFS_ERR_NOTSUP;
+	scene->tree.refuse_ranges = RFS_ERR_PERM; /* for a remote client */
 	write_cache_end_record(&appender);
 	write_cache_push(&appender);
 	assert_committed(scene, "a\0c", 3);
 	scene->tree.refuse_ranges = RFS_ERR_INVALID;
 	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
 	assert_int_equal(write_cache_drain(&appender), RFS_ERR_OK);
-	scene->tree.refuse_ranges = RFS_ERR_PERM;
-	assert_int_equal(write_cache_drain(&remote), RFS_ERR_OK);
+	scene->tree.refuse_ranges = RFS_ERR_NOTSUP;
+	assert_int_equal(write_cache_drain(&third), RFS_ERR_OK);
 	assert_committed(scene, "abcdef\0h", 8);
 	assert_int_equal(scene->tree.range_writes, 4);
 
@@ -757,7 +757,7 @@ static void an_older_node_gets_plain_writes(void **state)
 	must_put(scene, 2, "C");
 	assert_committed(scene, "AbCdef\0h", 8);
 	assert_int_equal(scene->tree.range_writes, 4);
-	write_cache_fini(&remote);
+	write_cache_fini(&third);
 	write_cache_fini(&other);
 	write_cache_fini(&appender);
 }
