@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "client/mount/base/opens.h"
+#include "client/mount/core/resend.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -592,16 +593,19 @@ static bool is_dirty(struct files *files, uint64_t ino)
 	return has_data;
 }
 
-/* A file that the cluster lacks is still in the outbox, or refuses its data. */
+/* A file that the cluster lacks is still in the outbox, or refuses its data.
+ * One whose version is refused counts as changed, and must not keep the session
+ * from the others. */
 static enum rfs_err fence_if_overtaken(struct files *files, struct raftfs *fs,
 				       uint64_t ino, uint64_t last_index)
 {
-	uint64_t version;
+	uint64_t version = UINT64_MAX;
 	const enum rfs_err err = session_version(fs, ino, &version);
 
-	if (err != RFS_ERR_OK)
-		return err == RFS_ERR_NOENT || err == RFS_ERR_STALE ? RFS_ERR_OK
-								    : err;
+	if (err == RFS_ERR_NOENT || err == RFS_ERR_STALE)
+		return RFS_ERR_OK;
+	if (resend_judge((struct resend_attempt){.err = err}) == RESEND_AGAIN)
+		return err;
 	pthread_mutex_lock(&files->lock);
 	struct file *file = table_find(&files->by_ino, ino);
 
