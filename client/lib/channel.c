@@ -224,8 +224,8 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 	if (until_ns > now_ns + DIAL_MAX_NS)
 		dial.until_raw_ns = now_ns + DIAL_MAX_NS;
 	if (channel->inflight.session.id != 0)
-		dial.again_ns =
-			MAX(channel->inflight.session.life_ns / 5, DIAL_MIN_NS);
+		dial.again_ns = MAX(channel->inflight.session.life_ns / 5,
+				    DIAL_MIN_NS);
 	for (size_t i = 0; i < channel->endpoints.count; i++)
 		dial.avoid[i] = inflight_avoids(&channel->inflight, i, now_ns);
 	link_init(&dial.link);
@@ -368,8 +368,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	return stays;
 }
 
-/* false: what came is not our protocol, or ends the connection. A late answer
- * to a call that has ended is nobody's. */
+/* false: what came is not our protocol, or ends the connection. A late answer to a call that has
+ * ended is nobody's. */
 static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 		       size_t bytes, int64_t now_ns)
 {
@@ -503,8 +503,7 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 	channel->pumping = false;
 }
 
-/* A thread that stops pumping while others wait gives the role to one of them.
- */
+/* A thread that stops pumping while others wait gives the role to one of them. */
 static void pass_on(struct channel *channel)
 {
 	const struct call *call;

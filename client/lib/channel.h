@@ -50,16 +50,14 @@ struct channel {
 	/* Set with each connection, for keep.c. */
 	_Atomic bool is_new;
 
-	/* As channel_buffers() has set them; NULL: the program sends at once.
-	 */
+	/* As channel_buffers() has set them; NULL: the program sends at once. */
 	void (*on_node_stops)(void *ctx);
 	void *node_stops_ctx;
 	_Atomic bool node_stops; /* it has said so on this link */
 	bool flushed;		 /* since then */
 
-	/* Asked by the thread that waits for a call without a limit, and not
-	 * under the lock. True ends the call as its deadline would. May be
-	 * NULL. */
+	/* Asked by the thread that waits for a call without a limit, and not under
+	 * the lock. True ends the call as its deadline would. May be NULL. */
 	bool (*_Atomic gives_up)(const struct call *call);
 };
 

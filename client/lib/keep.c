@@ -65,8 +65,8 @@ static enum rfs_err ask_program(struct keep *keep,
 			*seen = keep->due_index;
 			return RFS_ERR_OK;
 		}
-		enum rfs_err err =
-			keep->program.removed(keep->program.ctx, orphan->ino);
+		enum rfs_err err = keep->program.removed(keep->program.ctx,
+							 orphan->ino);
 
 		if (err != RFS_ERR_OK)
 			return err;

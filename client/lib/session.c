@@ -142,8 +142,7 @@ static void lease_granted(struct raftfs *fs, const struct call *call)
 	pthread_mutex_unlock(&fs->channel.lock);
 }
 
-static enum rfs_err renew(struct raftfs *fs, uint64_t session,
-			  int64_t within_ns)
+static enum rfs_err renew(struct raftfs *fs, uint64_t session, int64_t within_ns)
 {
 	struct call call;
 

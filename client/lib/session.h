@@ -40,34 +40,31 @@ struct raftfs {
 	struct fences fences; /* under channel.lock */
 	pthread_mutex_t doubting;
 	struct applock_doubt *doubts; /* filelock.c's, under doubting */
-	/* Called by the keeper thread while the session is fresh. May be NULL.
-	 */
+	/* Called by the keeper thread while the session is fresh. May be NULL. */
 	void (*_Atomic end_doubts)(struct raftfs *fs);
 	_Atomic int64_t timeout_ns;
 	_Atomic uint32_t stale_ms; /* of reads; 0: linearizable */
 	_Atomic uint64_t view;	   /* reads are of it; 0: of now */
 	_Atomic uint64_t root;	   /* of paths; 0: RAFTFS_ROOT_INO */
-	pthread_mutex_t opening;   /* one OPEN_SESSION at a time */
-	bool keeper_started;	   /* under opening */
+	pthread_mutex_t opening; /* one OPEN_SESSION at a time */
+	bool keeper_started;	 /* under opening */
 	pthread_t keeper;
-	int stop_fd;		/* eventfd: keeper, stop */
-	uint32_t flags;		/* enum SessionFlag: of every session opened */
+	int stop_fd;	 /* eventfd: keeper, stop */
+	uint32_t flags;	 /* enum SessionFlag: of every session opened */
 	int64_t wanted_life_ns; /* of every session opened; 0: the cluster's */
 	/* Called by the keeper thread, twice a second. NULL: nothing to do. */
 	void (*_Atomic turn)(struct raftfs *fs);
 	struct keep *keep; /* keep.c's */
 	/* Set by a mount that has answered changes and not sent them yet
-	 * (client/mount/delegation/deleg.h), before any call; else NULL.
-	 * before_call runs before each call that is not call.first; its error
-	 * ends it. */
+	 * (client/mount/delegation/deleg.h), before any call; else NULL. before_call
+	 * runs before each call that is not call.first; its error ends it. */
 	enum rfs_err (*before_call)(void *ctx, const struct call *call);
 	bool (*is_behind)(void *ctx, uint64_t ino);
 	void *before_ctx;
 	/* File time less the raw clock, by the last answer to a change. */
 	_Atomic int64_t file_offset_ns;
-	/* Set by a mount with a lease (client/mount/lease/own.h), before any
-	 * call; else NULL. They run before a mutation is first sent, and at its
-	 * end. */
+	/* Set by a mount with a lease (client/mount/lease/own.h), before any call;
+	 * else NULL. They run before a mutation is first sent, and at its end. */
 	void (*before_change)(void *ctx, const struct call *call);
 	void (*after_change)(void *ctx, const struct call *call);
 	void *change_ctx;
@@ -121,8 +118,8 @@ uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 /* The session in use, which is opened if there is none. */
 RFS_MUST_USE enum rfs_err session_open(struct raftfs *fs, uint64_t *session);
 
-/* The rights of a remote client, which a reload of the nodes can change. False:
- * it has no connection, so they are not known. */
+/* The rights of a remote client, which a reload of the nodes can change. False: it
+ * has no connection, so they are not known. */
 RFS_MUST_USE bool session_export(struct raftfs *fs, struct dial_export *export);
 
 /* Might the node take a caller for another user? */
@@ -156,8 +153,7 @@ RFS_MUST_USE enum rfs_err session_version(struct raftfs *fs, uint64_t ino,
 RFS_MUST_USE enum rfs_err session_last_index(struct raftfs *fs,
 					     uint64_t *index);
 
-/* fences_get() and fences_set() from any thread; session 0 removes the fence.
- */
+/* fences_get() and fences_set() from any thread; session 0 removes the fence. */
 uint64_t session_file_fence(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
 					     uint64_t session);

@@ -80,8 +80,7 @@ static enum rfs_err get_committed(void *mount, uint64_t ino,
 
 bool mount_overlay(struct mount *mount, uint64_t ino, struct raftfs_attr *attr)
 {
-	return overlay_getattr(&mount->overlay, ino, get_committed, mount,
-			       attr);
+	return overlay_getattr(&mount->overlay, ino, get_committed, mount, attr);
 }
 
 enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
@@ -159,8 +158,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 		conn->want &= ~(unsigned int)FUSE_CAP_READDIRPLUS;
 	/* The target of a symbolic link never changes. */
 	if (mount->leases.is_enabled)
-		conn->want |=
-			conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
+		conn->want |= conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
 	conn->want |= conn->capable & (unsigned int)FUSE_CAP_EXPORT_SUPPORT;
 	/* The kernel checks ACLs. A default ACL replaces the umask, so that is
 	 * applied here. */

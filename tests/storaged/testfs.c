@@ -21,7 +21,7 @@
 
 struct bytes testfs_text(const char *text)
 {
-	return (struct bytes){(const uint8_t *)text, strlen(text)};
+	return (struct bytes){ (const uint8_t *)text, strlen(text) };
 }
 
 void testfs_sha256(const void *data, size_t bytes,
@@ -53,8 +53,8 @@ static void chunk_keep(struct testfs *fs, uint64_t chunk, const void *data,
 	assert_null(chunk_find(fs, chunk));
 	if (fs->chunk_count == fs->chunk_capacity) {
 		fs->chunk_capacity = 2 * fs->chunk_capacity + 16;
-		fs->chunks = realloc(fs->chunks,
-				     fs->chunk_capacity * sizeof(*fs->chunks));
+		fs->chunks = realloc(fs->chunks, fs->chunk_capacity *
+							 sizeof(*fs->chunks));
 		assert_non_null(fs->chunks);
 	}
 	at = &fs->chunks[fs->chunk_count++];
@@ -136,7 +136,7 @@ static enum rfs_err apply_next(struct testfs *fs, bool members,
 		.epoch = 1 + fs->index / 100,
 		.ts_ns = fs->ts_ns += STEP_NS,
 		.members = members,
-		.command = {image, bytes},
+		.command = { image, bytes },
 	};
 	struct machine_result results[2];
 	struct machine_effects effects[2];
@@ -147,7 +147,7 @@ next_part:
 
 		memkv_begin(fs->memkv[i], &kv);
 		assert_int_equal(machine_apply(fs->store[i], &kv, &entry,
-					       &results[i], &effects[i]),
+					     &results[i], &effects[i]),
 				 RFS_ERR_OK);
 		fs->writes = memkv_writes(fs->memkv[i]);
 		fs->operations = memkv_operations(fs->memkv[i]);
@@ -195,8 +195,9 @@ enum rfs_err testfs_apply(struct testfs *fs, struct command *command)
 struct testfs *testfs_new(void)
 {
 	struct testfs *fs = calloc(1, sizeof(*fs));
-	struct command open = {
-		.op = COMMAND_OPEN_SESSION, .lease_ns = LEASE_NS, .node = 1};
+	struct command open = { .op = COMMAND_OPEN_SESSION,
+				.lease_ns = LEASE_NS,
+				.node = 1 };
 
 	assert_non_null(fs);
 	fs->ts_ns = 1000;
@@ -241,13 +242,14 @@ int testfs_teardown(void **state)
 
 /* ---- shorthands ------------------------------------------------------ */
 
-enum rfs_err testfs_make(struct testfs *fs, enum command_op op, uint64_t parent,
-			 const char *name, uint32_t mode, uint64_t *ino)
+enum rfs_err testfs_make(struct testfs *fs, enum command_op op,
+			 uint64_t parent, const char *name, uint32_t mode,
+			 uint64_t *ino)
 {
-	struct command command = {.op = op,
-				  .ino = parent,
-				  .name = testfs_text(name),
-				  .mode = mode};
+	struct command command = { .op = op,
+				   .ino = parent,
+				   .name = testfs_text(name),
+				   .mode = mode };
 	enum rfs_err err = testfs_apply(fs, &command);
 
 	if (!err && ino)
@@ -258,8 +260,9 @@ enum rfs_err testfs_make(struct testfs *fs, enum command_op op, uint64_t parent,
 enum rfs_err testfs_remove(struct testfs *fs, enum command_op op,
 			   uint64_t parent, const char *name)
 {
-	struct command command = {
-		.op = op, .ino = parent, .name = testfs_text(name)};
+	struct command command = { .op = op,
+				   .ino = parent,
+				   .name = testfs_text(name) };
 
 	return testfs_apply(fs, &command);
 }
@@ -268,12 +271,12 @@ enum rfs_err testfs_rename(struct testfs *fs, uint64_t from_dir,
 			   const char *from, uint64_t to_dir, const char *to,
 			   uint32_t flags)
 {
-	struct command command = {.op = COMMAND_RENAME,
-				  .ino = from_dir,
-				  .name = testfs_text(from),
-				  .target = to_dir,
-				  .target_name = testfs_text(to),
-				  .flags = flags};
+	struct command command = { .op = COMMAND_RENAME,
+				   .ino = from_dir,
+				   .name = testfs_text(from),
+				   .target = to_dir,
+				   .target_name = testfs_text(to),
+				   .flags = flags };
 
 	return testfs_apply(fs, &command);
 }
@@ -281,10 +284,10 @@ enum rfs_err testfs_rename(struct testfs *fs, uint64_t from_dir,
 enum rfs_err testfs_link(struct testfs *fs, uint64_t parent, const char *name,
 			 uint64_t ino)
 {
-	struct command command = {.op = COMMAND_LINK,
-				  .ino = parent,
-				  .name = testfs_text(name),
-				  .target = ino};
+	struct command command = { .op = COMMAND_LINK,
+				   .ino = parent,
+				   .name = testfs_text(name),
+				   .target = ino };
 
 	return testfs_apply(fs, &command);
 }
@@ -292,10 +295,10 @@ enum rfs_err testfs_link(struct testfs *fs, uint64_t parent, const char *name,
 enum rfs_err testfs_symlink(struct testfs *fs, uint64_t parent,
 			    const char *name, const char *target)
 {
-	struct command command = {.op = COMMAND_SYMLINK,
-				  .ino = parent,
-				  .name = testfs_text(name),
-				  .data = testfs_text(target)};
+	struct command command = { .op = COMMAND_SYMLINK,
+				   .ino = parent,
+				   .name = testfs_text(name),
+				   .data = testfs_text(target) };
 
 	return testfs_apply(fs, &command);
 }
@@ -304,7 +307,7 @@ static enum rfs_err write_inline(struct testfs *fs, struct command *command,
 				 const void *data, size_t bytes)
 {
 	command->op = COMMAND_WRITE;
-	command->data = (struct bytes){data, bytes};
+	command->data = (struct bytes){ data, bytes };
 	testfs_sha256(data, bytes, command->sha256);
 	return testfs_apply(fs, command);
 }
@@ -312,7 +315,7 @@ static enum rfs_err write_inline(struct testfs *fs, struct command *command,
 enum rfs_err testfs_write(struct testfs *fs, uint64_t ino, uint64_t offset,
 			  const void *data, size_t bytes)
 {
-	struct command command = {.ino = ino, .offset = offset};
+	struct command command = { .ino = ino, .offset = offset };
 
 	return write_inline(fs, &command, data, bytes);
 }
@@ -320,31 +323,31 @@ enum rfs_err testfs_write(struct testfs *fs, uint64_t ino, uint64_t offset,
 enum rfs_err testfs_append(struct testfs *fs, uint64_t ino, const void *data,
 			   size_t bytes)
 {
-	struct command command = {.ino = ino, .flags = COMMAND_APPEND};
+	struct command command = { .ino = ino, .flags = COMMAND_APPEND };
 
 	return write_inline(fs, &command, data, bytes);
 }
 
 enum rfs_err testfs_truncate(struct testfs *fs, uint64_t ino, uint64_t size)
 {
-	struct command command = {.op = COMMAND_SETATTR,
-				  .ino = ino,
-				  .set_mask = COMMAND_SET_SIZE,
-				  .size_bytes = size};
+	struct command command = { .op = COMMAND_SETATTR,
+				   .ino = ino,
+				   .set_mask = COMMAND_SET_SIZE,
+				   .size_bytes = size };
 
 	return testfs_apply(fs, &command);
 }
 
 enum rfs_err testfs_open(struct testfs *fs, uint64_t ino)
 {
-	struct command command = {.op = COMMAND_OPEN, .ino = ino};
+	struct command command = { .op = COMMAND_OPEN, .ino = ino };
 
 	return testfs_apply(fs, &command);
 }
 
 enum rfs_err testfs_release(struct testfs *fs, uint64_t ino)
 {
-	struct command command = {.op = COMMAND_RELEASE, .ino = ino};
+	struct command command = { .op = COMMAND_RELEASE, .ino = ino };
 
 	return testfs_apply(fs, &command);
 }
@@ -352,8 +355,9 @@ enum rfs_err testfs_release(struct testfs *fs, uint64_t ino)
 static uint64_t next_chunk(struct testfs *fs)
 {
 	if (fs->grant_next == fs->grant_end) {
-		struct command grant = {
-			.op = COMMAND_GRANT, .node = 1, .length = 16};
+		struct command grant = { .op = COMMAND_GRANT,
+					 .node = 1,
+					 .length = 16 };
 
 		assert_int_equal(testfs_apply(fs, &grant), RFS_ERR_OK);
 		fs->grant_next = fs->result.value;
@@ -362,8 +366,8 @@ static uint64_t next_chunk(struct testfs *fs)
 	return fs->grant_next++;
 }
 
-void testfs_pieces(struct testfs *fs, struct command *command, const void *data,
-		   size_t bytes, size_t chunk_bytes)
+void testfs_pieces(struct testfs *fs, struct command *command,
+		   const void *data, size_t bytes, size_t chunk_bytes)
 {
 	const uint8_t *at = data;
 
@@ -398,7 +402,8 @@ void testfs_end_read(struct testfs *fs)
 	memkv_commit(fs->memkv[0]);
 }
 
-enum rfs_err testfs_getattr(struct testfs *fs, uint64_t ino, struct inode *attr)
+enum rfs_err testfs_getattr(struct testfs *fs, uint64_t ino,
+			    struct inode *attr)
 {
 	struct kv kv = testfs_begin_read(fs);
 	enum rfs_err err = query_getattr(&kv, ino, attr);
@@ -407,8 +412,8 @@ enum rfs_err testfs_getattr(struct testfs *fs, uint64_t ino, struct inode *attr)
 	return err;
 }
 
-enum rfs_err testfs_lookup(struct testfs *fs, uint64_t parent, const char *name,
-			   struct inode *attr)
+enum rfs_err testfs_lookup(struct testfs *fs, uint64_t parent,
+			   const char *name, struct inode *attr)
 {
 	struct kv kv = testfs_begin_read(fs);
 	enum rfs_err err = query_lookup(&kv, parent, testfs_text(name), attr);
@@ -458,10 +463,10 @@ static bool read_extent(void *ctx, const struct query_extent *extent)
 	return true;
 }
 
-size_t testfs_read(struct testfs *fs, uint64_t ino, uint64_t offset, void *data,
-		   size_t bytes)
+size_t testfs_read(struct testfs *fs, uint64_t ino, uint64_t offset,
+		   void *data, size_t bytes)
 {
-	struct read_into into = {fs, data, offset, offset};
+	struct read_into into = { fs, data, offset, offset };
 	struct kv kv = testfs_begin_read(fs);
 
 	assert_int_equal(query_map(&kv, ino, offset, bytes, read_extent, &into),
@@ -506,11 +511,11 @@ struct tally {
 	uint64_t unsettled_marked, unsettled_listed;
 	uint64_t keepers, keepers_ordered;
 	uint64_t unsettled_of[512]; /* by inode */
-	uint64_t extents_named;	    /* sum over extents */
-	uint64_t extents_counted;   /* sum over chunk records */
-	uint64_t names_of[512];	    /* by inode, as found in 'd' */
-	uint64_t cookies_of[512];   /* by inode, as found in 'c' */
-	uint64_t names_in[512];	    /* by directory */
+	uint64_t extents_named; /* sum over extents */
+	uint64_t extents_counted; /* sum over chunk records */
+	uint64_t names_of[512]; /* by inode, as found in 'd' */
+	uint64_t cookies_of[512]; /* by inode, as found in 'c' */
+	uint64_t names_in[512]; /* by directory */
 	uint64_t dirs_in[512];
 	uint64_t bytes_in[512]; /* by map, from extents */
 	uint64_t last_map, last_end;
@@ -556,8 +561,8 @@ static void tally_owned(struct tally *t, uint8_t kind, uint64_t first,
 	if (kind == 'x' && expired_find(t->kv, first, &(struct expired){0}))
 		return;
 	if ((kind == 'x' || kind == 'p' || kind == 'h') &&
-	    (kind == 'h' || deferred_get(t->kv, DEFERRED_SESSION, first,
-					 &value) != RFS_ERR_OK))
+	    (kind == 'h' ||
+	     deferred_get(t->kv, DEFERRED_SESSION, first, &value) != RFS_ERR_OK))
 		assert_int_equal(query_session(t->kv, first, &session),
 				 RFS_ERR_OK);
 	if (kind == 'l' || kind == 'o' ||
@@ -565,7 +570,8 @@ static void tally_owned(struct tally *t, uint8_t kind, uint64_t first,
 	     deferred_get(t->kv, DEFERRED_XATTRS, first, &value) != RFS_ERR_OK))
 		assert_int_equal(inode_load(t->kv, first, &inode), RFS_ERR_OK);
 	if (kind == 'p')
-		assert_int_equal(inode_load(t->kv, second, &inode), RFS_ERR_OK);
+		assert_int_equal(inode_load(t->kv, second, &inode),
+				 RFS_ERR_OK);
 	if (kind == 'o') {
 		assert_int_equal(inode.nlink, 0);
 		t->orphans_marked++;
@@ -665,7 +671,7 @@ static void check_state(struct kv *kv)
 
 	assert_non_null(t);
 	t->kv = kv;
-	err = kv_seek(kv, (struct bytes){(const uint8_t *)"\0", 1}, &found,
+	err = kv_seek(kv, (struct bytes){ (const uint8_t *)"\0", 1 }, &found,
 		      &value);
 	while (!err) {
 		tally_key(t, found, value);
