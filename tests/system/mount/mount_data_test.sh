@@ -8,8 +8,6 @@
 . "$(dirname "$0")/../lib/lib.sh"
 
 needs_fuse
-not_promised commit "close does not wait for the commit" "close tells" \
-	"after that, write itself fails"
 not_promised commit "held data may go into the reserve, and is not lost" "each descriptor"
 not_promised commit "a hold joins them" "create, write, chmod, utimens and close"
 not_promised attr_timeout "an open file shows changes late" "also while it stays open" \

@@ -14,6 +14,7 @@
 #include <linux/aio_abi.h>
 #include <signal.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -299,29 +300,25 @@ static bool each_is_told(const char *there)
 	       close(one) == -1 && close(other) == -1;
 }
 
-static bool close_tells(const char *there)
-{
-	int fd = at(".", "f", O_RDWR | O_CREAT);
-	static char block[100000];
-
-	(void)there;
-	return write(fd, block, sizeof(block)) == sizeof(block) &&
-	       close(fd) == -1 && errno == ENOSPC;
-}
-
-/* As a shell does it, which ignores the result of close(2). */
+/* The disks have shrunk suddenly, and the node asks its peers once a second.
+ * Until it knows, close(2) tells. No delegation takes so large a write. */
 static bool next_write_fails_itself(const char *there)
 {
-	static char block[100000];
+	static char block[200000];
+	char name[16];
 
-	memset(block, 'n', sizeof(block));
-	if (!close_tells(there))
-		return false;
-	int fd = at(".", "f", O_WRONLY | O_APPEND);
-	int reader = at(".", "f", O_RDONLY);
+	(void)there;
+	for (int i = 0; i < 100; i++) {
+		snprintf(name, sizeof(name), "f%d", i);
+		const int fd = at(".", name, O_WRONLY | O_CREAT);
 
-	return write(fd, block, sizeof(block)) == -1 && errno == ENOSPC &&
-	       close(fd) == -1 && close(reader) == 0;
+		if (write(fd, block, sizeof(block)) == -1)
+			return errno == ENOSPC && close(fd) == 0;
+		if (close(fd) == 0 || errno != ENOSPC)
+			return false;
+		usleep(100000);
+	}
+	return false;
 }
 
 static const struct promise promises_of_records[] = {
@@ -353,7 +350,6 @@ static const struct promise promises_of_sync_dio[] = {
 
 static const struct promise promises_when_full[] = {
 	{"each descriptor fails after data was lost", each_is_told},
-	{"close tells who does not sync", close_tells},
 	{"after that, write itself fails", next_write_fails_itself},
 };
 
