@@ -63,6 +63,10 @@ static void take_over(const struct resume *resume)
 {
 	struct mountstate_head *head = &mountstate->head;
 
+	if (!resume->is_restart)
+		head->is_fallback_lossy =
+			checked_word_get(&head->saved_session.next_seq) !=
+			head->session.next_seq;
 	if (!resume->has_crashed)
 		succession_adopt(resume->mount->fs);
 	head->is_upgrading = false;

@@ -219,7 +219,7 @@ struct mountstate_head {
 	/* The watcher's descriptor of the program before the last upgrade;
 	 * 0: none. */
 	int32_t fallback_fd;
-	uint32_t spare;
+	uint32_t is_fallback_lossy; /* that program saves no changes */
 	int64_t upgraded_raw_ns;
 	struct ownership ownership;
 
