@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -43,7 +44,8 @@ static struct {
 	struct request_entry *reading;
 	struct request_entry *to_repeat;
 	int64_t paused_until_raw_ns;
-	uint64_t used_bodies;		 /* a bit for each */
+	uint64_t used_bodies; /* a bit for each */
+	uint64_t mapped_bodies;
 	bool admits_one;		 /* in spite of the pause */
 	_Atomic unsigned int busy_count; /* of requests that may not stay */
 
@@ -168,8 +170,14 @@ static bool has_free_body(void)
 	return requests.used_bodies != (UINT64_C(1) << MOUNTSTATE_BODIES) - 1;
 }
 
+/* Linux serves no page fault of a killed process. It would fail the request
+ * that it is copying with EIO, so the pages are mapped beforehand. */
 static void take_body(struct request_entry *entry, uint64_t index)
 {
+	if (!(requests.mapped_bodies >> index & 1))
+		(void)madvise(mountstate->bodies[index], MOUNTSTATE_BODY_BYTES,
+			      MADV_POPULATE_WRITE);
+	requests.mapped_bodies |= UINT64_C(1) << index;
 	requests.used_bodies |= UINT64_C(1) << index;
 	entry->body = mountstate->bodies[index];
 	checked_word_set(&progress_of(entry)->body, index);
