@@ -74,6 +74,15 @@ static void on_lost(void *ctx, uint64_t ino, enum rfs_err err)
 	stops_add(file->stops, &loss);
 }
 
+void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err)
+{
+	struct file *file = handle->file;
+
+	begin_write(file, process);
+	on_lost(file, file->ino, err);
+	file->writers.busy--;
+}
+
 /* --- the table --- */
 
 static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino,
@@ -314,7 +323,7 @@ static enum rfs_err commit_complete(struct files *files, struct raftfs *fs)
 	const size_t count = files_list(files, &inos);
 
 	for (size_t i = 0; i < 2 * count && err == RFS_ERR_OK; i++) {
-		struct file *file = use(files, inos[i % count]);
+		struct file *file = use(files, inos[i < count ? i : i - count]);
 
 		if (file == NULL)
 			continue;

@@ -115,6 +115,9 @@ RFS_MUST_USE enum rfs_err files_write(struct files *files,
 				      struct handle *handle, pid_t process,
 				      const struct write_cache_write *write);
 
+/* Pages that this process has changed in a mapping could not be taken. */
+void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err);
+
 /* write_cache_drain(), if ino is open. */
 RFS_MUST_USE enum rfs_err files_drain(struct files *files, uint64_t ino);
 

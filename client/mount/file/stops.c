@@ -247,7 +247,7 @@ static bool shares_lock(void *stops, int32_t process,
 
 enum rfs_err stops_fence(struct stops *stops, struct raftfs *fs,
 			 const struct mountstate_open *open, pid_t process,
-			 uint64_t *fence)
+			 bool may_wait, uint64_t *fence)
 {
 	const struct holders_write write = {process, open->opener, open->handle,
 					    shares_lock, stops};
@@ -261,7 +261,9 @@ enum rfs_err stops_fence(struct stops *stops, struct raftfs *fs,
 	if (session == HOLDERS_STOPPED)
 		return RFS_ERR_STALE;
 	const enum rfs_err err =
-		session != 0 ? session_confirm(fs, session) : RFS_ERR_OK;
+		session != 0 && (may_wait || session != session_in_use(fs))
+			? session_confirm(fs, session)
+			: RFS_ERR_OK;
 
 	if (err == RFS_ERR_OK)
 		*fence = session;

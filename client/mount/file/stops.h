@@ -110,9 +110,11 @@ void stops_follow_session(struct stops *stops, struct raftfs *fs);
 
 /* For a change through this description: the session in which it must take
  * effect, or 0. STALE: the process has lost a lock. That error makes
- * nfs-ganesha close a descriptor that it has cached. */
+ * nfs-ganesha close a descriptor that it has cached. may_wait: ask the
+ * cluster if the session may have ended. */
 RFS_MUST_USE enum rfs_err stops_fence(struct stops *stops, struct raftfs *fs,
 				      const struct mountstate_open *open,
-				      pid_t process, uint64_t *fence);
+				      pid_t process, bool may_wait,
+				      uint64_t *fence);
 
 #endif

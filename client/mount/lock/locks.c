@@ -710,6 +710,13 @@ uint64_t locks_session(struct locks *locks, uint64_t ino)
 	return session;
 }
 
+bool locks_have_ended(struct locks *locks, uint64_t ino)
+{
+	const uint64_t session = locks_session(locks, ino);
+
+	return session != 0 && session != session_in_use(locks->fs);
+}
+
 /* After a pause, requests of programs come before locks_lose(). */
 bool locks_are_lost(struct locks *locks, uint64_t ino)
 {

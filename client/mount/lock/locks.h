@@ -84,6 +84,9 @@ uint64_t locks_session(struct locks *locks, uint64_t ino);
 /* Has a lock of this file been lost? Then its data must not be used. */
 bool locks_are_lost(struct locks *locks, uint64_t ino);
 
+/* The same, as far as the mount knows. It never waits for the cluster. */
+bool locks_have_ended(struct locks *locks, uint64_t ino);
+
 /* A program closes its descriptor: its ranges are free, as POSIX says. With
  * is_last: the open file ends, and its locks by flock(2) and F_OFD_SETLK. */
 void locks_close(struct locks *locks, uint64_t ino,

@@ -271,7 +271,9 @@ static enum rfs_err recover(struct change *change, bool *was_done)
 	return err == RFS_ERR_OK ? err : RFS_ERR_UNKNOWN;
 }
 
-/* A change relies on the locks of its file (F19) and of its process (F37). */
+/* A change relies on the locks of its file (F19) and of its process (F37).
+ * The kernel gives the pages of a mapping only once, so they must not meet a
+ * time limit here. Their fence is enough. */
 static enum rfs_err find_fence(struct change *change)
 {
 	const struct mountstate_open *open = description_of(change);
@@ -279,11 +281,14 @@ static enum rfs_err find_fence(struct change *change)
 
 	if (open == NULL)
 		return RFS_ERR_OK;
-	if (locks_are_lost(&mount->locks, open->ino))
+	const bool may_wait = !change->fi->writepage;
+
+	if (may_wait ? locks_are_lost(&mount->locks, open->ino)
+		     : locks_have_ended(&mount->locks, open->ino))
 		return RFS_ERR_IO;
 	const enum rfs_err err =
 		stops_fence(&mount->files.stops, mount->fs, open,
-			    change->process, &change->fence);
+			    change->process, may_wait, &change->fence);
 
 	if (change->fence == 0)
 		change->fence = locks_session(&mount->locks, open->ino);

@@ -821,8 +821,19 @@ static void note_written(const struct change *change)
 			 });
 }
 
+/* The kernel may drop a page whose write-back has failed, and the mapping would
+ * then show old data. A stop or a lost lock prevents that already. */
+static bool loses_mapped(const struct change *change)
+{
+	return change->fi->writepage &&
+	       mount_check(change->req, change->fi, LOSS_USE) == RFS_ERR_OK &&
+	       !locks_have_ended(&change->mount->locks, change->command.ino);
+}
+
 static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 {
+	if (err != RFS_ERR_OK && loses_mapped(change))
+		files_lose_mapped(handle_of(change->fi), change->process, err);
 	if (err == RFS_ERR_OK)
 		note_written(change);
 	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi))

@@ -488,6 +488,21 @@ def without_a_cluster_requests_are_repeated():
     assert os.stat(f'{there}/changed').st_mode & 0o777 == 0o600
 
 
+def a_mapping_keeps_its_pages_while_locks_are_unconfirmed():
+    """After the crash, the mount cannot renew its session within its time limit."""
+    fd = create('paged', b'old')
+    fcntl.lockf(fd, fcntl.LOCK_EX)
+    with mmap.mmap(fd, 3) as mapping:
+        mapping[:] = b'new'
+        with cluster_stopped():
+            kill()
+            os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_DONTNEED)
+            time.sleep(5)
+    until(lambda: error_of(os.fsync, fd) == 0)
+    assert content(f'{there}/paged') == b'new'
+    os.close(fd)
+
+
 def a_damaged_state_stops_the_file():
     fd, pid = create('damaged', b'old'), until(server)
     until(lambda: watcher(pid))
@@ -608,6 +623,7 @@ PARTS = {
         listings_parents_and_removed_directories_outlive_two_upgrades,
         listings_parents_and_removed_directories_outlive_a_crash,
         more_readers_than_workers_get_through_a_crash, a_damaged_state_stops_the_file),
+    'timeout': (a_mapping_keeps_its_pages_while_locks_are_unconfirmed,),
     'upgrade': (
         the_new_program_serves_under_the_same_pid, files_mappings_and_directories_go_on,
         a_change_elsewhere_shows_afterwards, locks_go_on, a_waiter_gets_its_lock_or_its_signal,

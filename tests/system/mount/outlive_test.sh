@@ -13,8 +13,11 @@ storaged=$(child_pid 1 storaged)
 before_end() { kill -CONT "$storaged"; }
 
 # In the node's network namespace, "--upgrade" finds no mounts of other tests.
-for part in restart upgrade crash; do
-	mkdir "$W/$part" && mounts+=("$W/$part") && in_node 1 "$MOUNT" "$where" "$W/$part" &&
+for part in timeout restart upgrade crash; do
+	limit=30s
+	[ $part != timeout ] || limit=3s
+	mkdir "$W/$part" && mounts+=("$W/$part") &&
+		in_node 1 "$MOUNT" -o timeout=$limit "$where" "$W/$part" &&
 		mount_tree "$where" "$W/$part-other"
 	ok "the tree is mounted twice" $?
 	rm -rf "${W:?}/$part"/*

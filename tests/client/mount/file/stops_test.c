@@ -79,13 +79,14 @@ static void a_former_holder_stays_stopped(void **state)
 	assert_non_null(stops_add_holder(&stops, SESSION, HOLDER, 0));
 	assert_non_null(stops_add_holder(&stops, SESSION + 1, OTHER, 0));
 	restart();
-	assert_int_equal(stops_fence(&stops, NULL, before, HOLDER, &fence),
-			 RFS_ERR_STALE);
-	assert_int_equal(stops_fence(&stops, NULL, before, OTHER, &fence),
-			 RFS_ERR_OK);
 	assert_int_equal(
-		stops_fence(&stops, NULL, open_file(OPEN_INO), HOLDER, &fence),
-		RFS_ERR_OK);
+		stops_fence(&stops, NULL, before, HOLDER, true, &fence),
+		RFS_ERR_STALE);
+	assert_int_equal(stops_fence(&stops, NULL, before, OTHER, true, &fence),
+			 RFS_ERR_OK);
+	assert_int_equal(stops_fence(&stops, NULL, open_file(OPEN_INO), HOLDER,
+				     true, &fence),
+			 RFS_ERR_OK);
 }
 
 static void only_a_holder_writes_with_a_fence(void **state)
