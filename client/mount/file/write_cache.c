@@ -488,24 +488,26 @@ static enum rfs_err write_now(struct write_cache *cache,
 	return err;
 }
 
-/* If a record of several parts is refused, the kernel counts the earlier parts
- * as written, so that is a loss. A time-out must not fail a part that stays:
- * the program would append it again. */
+/* The kernel counts the earlier parts of a record as written. So a part that
+ * does not fit is sent after them, and the program gets a short count. A
+ * time-out must not fail a part that stays: the program would append it again.
+ */
 static enum rfs_err write_through(struct write_cache *cache,
 				  const struct write_cache_write *write,
 				  bool is_more)
 {
-	const struct record *record = &cache->record;
-	const bool begins = write_cache_may_go_on(write) &&
-			    write->bytes <= write->room_bytes;
+	const uint64_t earlier_bytes =
+		is_more ? cache->record.end - cache->record.start : 0;
+	const bool waits = (is_more || write_cache_may_go_on(write)) &&
+			   earlier_bytes + write->bytes <= write->room_bytes;
 
-	if (!begins && !is_more && !write->is_mapped)
+	if (!waits && is_more)
+		end_record(cache);
+	if (!waits && !write->is_mapped)
 		return write_now(cache, write);
 	enum rfs_err err = take(cache, write, is_more);
 
-	if (err != RFS_ERR_OK ||
-	    (has_open_record(cache) &&
-	     record->end - record->start <= write->room_bytes))
+	if (err != RFS_ERR_OK || has_open_record(cache))
 		return err;
 	end_record(cache);
 	err = drain(cache);

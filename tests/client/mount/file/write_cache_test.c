@@ -420,11 +420,20 @@ static void the_rest_of_a_record_that_failed_is_refused(void **state)
 	struct scene *scene = *state;
 
 	scene->tree.refuse_writes = RFS_ERR_DQUOT;
-	assert_int_equal(append_through(scene, 100, 3996, 4000), RFS_ERR_OK);
-	assert_int_equal(append_through(scene, 4096, 10, 4000), RFS_ERR_DQUOT);
+	assert_int_equal(append_through(scene, 100, 3996, 9000), RFS_ERR_OK);
+	assert_int_equal(append_through(scene, 4096, 10, 9000), RFS_ERR_DQUOT);
 	scene->tree.refuse_writes = 0;
 	assert_int_equal(scene->lost, RFS_ERR_DQUOT);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 0);
+}
+
+static void a_part_without_room_takes_no_earlier_one_with_it(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(append_through(scene, 100, 3996, 4000), RFS_ERR_OK);
+	assert_int_equal(append_through(scene, 4096, 10, 4000), RFS_ERR_OK);
+	assert_int_equal(scene->tree.writes, 2);
 }
 
 static void the_write_back_leaves_an_open_record(void **state)
@@ -786,6 +795,7 @@ int main(void)
 		IN_SCENE(a_write_through_fails_itself_and_only_once),
 		IN_SCENE(a_record_stays_whole_when_it_is_written_through),
 		IN_SCENE(the_rest_of_a_record_that_failed_is_refused),
+		IN_SCENE(a_part_without_room_takes_no_earlier_one_with_it),
 		IN_SCENE(the_write_back_leaves_an_open_record),
 		IN_SCENE(a_write_beyond_the_largest_file_is_refused_at_once),
 		IN_SCENE(writes_of_two_users_share_no_command),
