@@ -34,7 +34,7 @@ storage {
 }'
 world 3
 for n in 2 3; do
-	mount -t tmpfs -o size=800m,mode=700 raftfs-test "$W/n$n/data" || exit 1
+	mount -t tmpfs -o size=8g,mode=700 raftfs-test "$W/n$n/data" || exit 1
 	mounts+=("$W/n$n/data")
 done
 start 1 2 3
@@ -114,7 +114,7 @@ says_full() { status_of "$1" | grep -qE '"disk_full": *true'; }
 wait_until 60 says_full 2 && wait_until 60 says_full 3
 ok "two of three disks are full" $?
 check written without-room full
-resize 800m
+resize 8g
 wait_until 60 for_each has_room 2 3
 ok "they have room again" $?
 

@@ -14,10 +14,11 @@ declare -A server=() writer=()
 extra_conf='storage { reserve = 16MiB }'
 world 4 3
 far_admit
-for n in 2 3; do
-	mkdir -p "$W/n$n/data" && mount -t tmpfs -o size=192m,mode=700 none "$W/n$n/data"
+for n in 1 2 3; do
+	mkdir -p "$W/n$n/data" &&
+		mount -t tmpfs -o "size=$((n == 1 ? 2048 : 192))m,mode=700" none "$W/n$n/data"
 done
-before_end() { umount -l "$W"/n[23]/data; }
+before_end() { umount -l "$W"/n[123]/data; }
 start 1 2 3
 wait_until 60 serving 1 2 3
 ok "a leader is elected" $?

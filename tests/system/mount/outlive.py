@@ -160,7 +160,8 @@ def cluster_stopped():
         yield
     finally:
         for pid in storageds:
-            os.kill(pid, signal.SIGCONT)
+            with contextlib.suppress(ProcessLookupError):  # its supervisor has replaced it
+                os.kill(pid, signal.SIGCONT)
 
 
 class Load:

@@ -10,10 +10,10 @@ wait_until 60 serving
 ok "a leader is elected" $?
 where=$(sockets_from 1)
 storaged=$(child_pid 1 storaged)
-before_end() { kill -CONT "$storaged"; }
+before_end() { kill -CONT "$storaged" 2>/dev/null; }
 
 # In the node's network namespace, "--upgrade" finds no mounts of other tests.
-for part in timeout restart upgrade crash; do
+for part in restart upgrade crash timeout; do
 	limit=30s
 	[ $part != timeout ] || limit=3s
 	mkdir "$W/$part" && mounts+=("$W/$part") &&
@@ -24,7 +24,7 @@ for part in timeout restart upgrade crash; do
 	in_node 1 timeout -k 5 400 python3 tests/system/mount/outlive.py "$part" "$W/$part" \
 		"$W/$part-other" "$storaged" >"$W/out" 2>&1
 	status=$?
-	kill -CONT "$storaged"
+	kill -CONT "$storaged" 2>/dev/null
 	count_results "$W/out"
 	ok "the checks of each $part came to their end" $status
 	[ $part = crash ] || fusermount3 -u "$W/$part"

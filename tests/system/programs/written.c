@@ -308,6 +308,7 @@ static bool next_write_fails_itself(const char *there)
 	char name[16];
 
 	(void)there;
+	memset(block, 'n', sizeof(block));
 	for (int i = 0; i < 100; i++) {
 		snprintf(name, sizeof(name), "f%d", i);
 		const int fd = at(".", name, O_WRONLY | O_CREAT);

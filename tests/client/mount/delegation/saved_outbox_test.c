@@ -116,7 +116,7 @@ static void copies_of_committed_parts_are_left_out(void **state)
 static void after_damage_the_delegation_is_only_returned(void **state)
 {
 	(void)state;
-	DL_LAST(dead.saved.copies)->head[9] ^= 1;
+	dead.saved.copies->prev->head[9] ^= 1;
 	assert_false(start(&next, true));
 	assert_null(next.saved.copies);
 	assert_int_equal(first_request().flags, COMMAND_HOLD_END);

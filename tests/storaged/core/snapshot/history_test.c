@@ -13,6 +13,7 @@
 #include "common/crc32c.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "storaged/core/record/keys.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/snapshot/timetravel.h"
@@ -310,7 +311,7 @@ static void end_history(struct model *m)
 
 	assert_int_equal(kv_seek(&kv, testfs_text("A"), &first, &value),
 			 RFS_ERR_OK);
-	expect(m, first.data[0] >= 'a', "records remain");
+	expect(m, first.data[0] > KEY_WINDOW, "records remain");
 	testfs_end_read(fs);
 }
 
