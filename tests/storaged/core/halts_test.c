@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/pastino.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/record/reservation.h"
 #include "storaged/core/session/locks.h"
@@ -222,8 +223,9 @@ static void remove_all(struct mixed *m)
 	RUN(m, .op = COMMAND_END_SESSION);
 	for (n = 1; next_number(m, KEY_GRANT, 0); n++)
 		RUN(m, .op = COMMAND_EXPIRE_GRANT, .target = n);
-	/* A waiting writer without a session ends only by its silence. */
-	m->fs->ts_ns += HOLD_WRITER_SILENCE_NS;
+	/* A waiting writer without a session ends only by its silence, and a
+	 * lapsed delegation by its age. */
+	m->fs->ts_ns += HOLD_WRITER_SILENCE_NS + LAPSED_KEPT_NS;
 	for (n = 0; has_work(m); n++) {
 		assert_in_range(n, 0, IDLE_MAX);
 		RUN(m, .op = COMMAND_NOOP);
