@@ -42,7 +42,7 @@ LOCKS = {
 }
 
 MUTANTS = CACHE | LOCKS
-ASKED = dict.fromkeys(CACHE, ['--scenario', 'cache']) | dict.fromkeys(LOCKS, ['--scenario', 'locks'])
+ASKED: dict[str, object] = dict.fromkeys(CACHE, ['--scenario', 'cache']) | dict.fromkeys(LOCKS, ['--scenario', 'locks'])
 
 MUTANTS['resend-not-renewed'] = ('client/lib/session.c', 'renewed = renew_opened(fs);', 'renewed = RFS_ERR_OK;')
 ASKED['resend-not-renewed'] = 'client/mount/file/write_queue_test'
