@@ -62,12 +62,15 @@ umount "$W/apart"
 wait "$apart"
 
 # Lines cross page boundaries, where the kernel divides them.
-fill() { # FILE: prints the lines whose write succeeded
-	local i count=0
-	for ((i = 0; i < 20; i++)); do
-		printf '%0999d\n' "$i" 2>/dev/null >>"$1" && count=$((count + 1))
-	done
-	echo "$count"
+fill() { # FILE: prints the bytes that write(2) accepted, those of a short write too
+	python3 - "$1" <<-'EOF'
+		import contextlib, sys
+		count = 0
+		for i in range(20):
+		    with contextlib.suppress(OSError), open(sys.argv[1], 'ab', 0) as file:
+		        count += file.write(b'%0999d\n' % i)
+		print(count)
+	EOF
 }
 mkdir "$W/m1/limited" && touch "$W/m1/limited/log" "$W/m1/owned" &&
 	chown 4242 "$W/m1/owned" && sync "$W/m1/owned" &&
@@ -75,11 +78,11 @@ mkdir "$W/m1/limited" && touch "$W/m1/limited/log" "$W/m1/owned" &&
 ok "a directory and a user get small quotas" $?
 for file in limited/log owned; do
 	count=$(fill "$W/m1/$file")
-	[ "$count" -ge 8 ] && [ "$count" -lt 20 ] && [ "$(wc -c <"$W/m2/$file")" = "${count}000" ]
-	ok "near the limit, a write that succeeds is in the file: $file, $count lines" $?
+	[ "$count" -ge 8000 ] && [ "$count" -lt 20000 ] && [ "$(wc -c <"$W/m2/$file")" = "$count" ]
+	ok "near the limit, a write that succeeds is in the file: $file, $count bytes" $?
 done
 rfs 1 quota clear /limited && rfs 1 quota clear user=4242 &&
-	[ "$(fill "$W/m1/owned")" = 20 ] && cat "$W/m1/owned" >/dev/null
+	[ "$(fill "$W/m1/owned")" = 20000 ] && cat "$W/m1/owned" >/dev/null
 ok "without the quota, writes and reads succeed again" $?
 
 record_log 1
