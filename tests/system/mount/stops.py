@@ -110,3 +110,5 @@ check('it can read, and write to files that it opens later',
 check('the program of flock(1) is stopped', not succeeds(job) and content(f'{there}/job') == b'old')
 check('so is a script that has locked a descriptor', not succeeds(script) and content(f'{there}/script') == b'old')
 check('a process without a lock goes on', succeeds(bystander) and content(f'{there}/bystander') == b'new')
+check('the refused page of the mapping is a loss, which a sync reports',
+      subprocess.run(['sync', 'mapped'], capture_output=True).returncode != 0)
