@@ -1,4 +1,4 @@
-/* What a mount knows of its right to a directory (rules F39 and F40).
+/* A mount's view of its right to a directory (rules F39 and F40).
  *
  *	           take                 a confirmation is refused,
  *	no token --------> a token ---- or a driver stops the mount ---> stopped

@@ -20,7 +20,7 @@ enum deleg_core_step {
 	DELEG_CORE_RESERVE, /* deleg_core_reserve(), then try again */
 };
 
-/* Who asks for a change. */
+/* The sender of a change. */
 struct deleg_origin {
 	int32_t writer; /* the process of a write (losses.h) */
 	uint64_t
