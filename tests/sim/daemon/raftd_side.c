@@ -414,6 +414,8 @@ static void ask_for_snapshot(void *ctx)
 	if (from && from != side && file_to_send(from) &&
 	    is_useful(side, file_to_send(from)->at.index))
 		start_transfer(from, side->node, true);
+	else if (from && from != side) /* as answer_asker() of raftd */
+		storage_want_snapshot(from->storage, 0, 0);
 	task_post(side->task, ASK_EVERY_NS, ask_for_snapshot, side);
 }
 
