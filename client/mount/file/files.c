@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/core/resend.h"
 #include "common/check.h"
@@ -79,6 +80,8 @@ void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err)
 	struct file *file = handle->file;
 
 	begin_write(file, process);
+	if (raftfs_reason()[0] == '\0')
+		session_set_reason("it was written through a mapping");
 	on_lost(file, file->ino, err);
 	file->writers.busy--;
 }
