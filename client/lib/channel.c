@@ -14,7 +14,6 @@
 #include "common/units.h"
 
 #define UPLOAD_LOOK_NS (100 * NS_PER_MS)
-#define UPLOAD_GAP_NS NS_PER_SEC /* a longer pause is not progress */
 #define DIAL_MIN_NS NS_PER_SEC
 #define DIAL_MAX_NS (10 * NS_PER_SEC)
 
@@ -448,21 +447,6 @@ static size_t upload_bytes(const struct channel *channel)
 	return 0;
 }
 
-/* Without this, a slow link would carry the beginning of the same request again
- * and again. */
-static void note_upload(struct channel *channel, size_t before_bytes,
-			int64_t since_ns, int64_t now_ns)
-{
-	const size_t left_bytes = before_bytes > 0 ? upload_bytes(channel) : 0;
-
-	if (left_bytes == 0 || left_bytes >= before_bytes)
-		return;
-	if (now_ns - channel->uploaded_ns < UPLOAD_GAP_NS)
-		since_ns = channel->uploaded_ns;
-	channel->uploaded_ns = now_ns;
-	inflight_uploading(&channel->inflight, since_ns, now_ns);
-}
-
 /* One turn: bring things forward, then wait for the world, at most until
  * until_ns, and if is_brief for CHANNEL_ASK_NS. The lock is given up while
  * waiting. */
@@ -484,8 +468,8 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 	int fd = channel->link.fd;
 	bool writable = channel->inflight.sending != NULL;
 	const size_t queued_bytes = upload_bytes(channel);
-	const int64_t since_ns = now_ns;
 
+	inflight_note_queue(&channel->inflight, queued_bytes, now_ns);
 	if (is_brief)
 		poll_ns = CHANNEL_ASK_NS;
 	if (queued_bytes > 0)
@@ -497,7 +481,9 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 	pthread_mutex_lock(&channel->lock);
 
 	now_ns = clock_raw_ns();
-	note_upload(channel, queued_bytes, since_ns, now_ns);
+	if (queued_bytes > 0)
+		inflight_note_queue(&channel->inflight, upload_bytes(channel),
+				    now_ns);
 	receive(channel, now_ns);
 	expire(channel, now_ns);
 	channel->pumping = false;

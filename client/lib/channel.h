@@ -39,7 +39,6 @@ struct channel {
 	uint8_t head[WIRE_HEAD_BYTES_MAX];
 	struct iovec parts[2];
 	size_t sent_bytes;
-	int64_t uploaded_ns; /* when the socket's queue last shrank */
 
 	char connect_reason[CHANNEL_REASON_MAX]; /* of the last failure */
 	struct dial_export export; /* remote: as of the last connection */

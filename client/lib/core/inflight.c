@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "common/units.h"
 
+#define UPLOAD_GAP_NS	  (10 * NS_PER_SEC) /* a longer pause is an outage */
 #define BACKOFF_MIN_NS	  (2 * NS_PER_MS)
 #define BACKOFF_MAX_NS	  (100 * NS_PER_MS)
 #define REFUSED_ROTATE_NS NS_PER_SEC /* then ask another node */
@@ -348,15 +349,22 @@ void inflight_slowed(struct inflight *inflight, int64_t waited_ns)
 				units_add_sat(call->deadline_ns, waited_ns);
 }
 
-void inflight_uploading(struct inflight *inflight, int64_t since_ns,
-			int64_t now_ns)
+void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
+			 int64_t now_ns)
 {
+	const size_t before_bytes = inflight->queued_bytes;
+	const int64_t waited_ns = now_ns - inflight->progress_ns;
 	struct call *call;
 
-	inflight->slowed_ns += now_ns - since_ns;
+	inflight->queued_bytes = queued_bytes;
+	if (before_bytes > 0 && queued_bytes >= before_bytes)
+		return;
+	inflight->progress_ns = now_ns;
+	if (before_bytes == 0 || queued_bytes == 0 || waited_ns > UPLOAD_GAP_NS)
+		return;
+	inflight->slowed_ns += waited_ns;
 	DL_FOREACH (inflight->calls, call)
-		call->deadline_ns =
-			units_add_sat(call->deadline_ns, now_ns - since_ns);
+		call->deadline_ns = units_add_sat(call->deadline_ns, waited_ns);
 	if (inflight->silent_ns != 0)
 		inflight->silent_ns = now_ns;
 }
@@ -418,6 +426,7 @@ void inflight_link_lost(struct inflight *inflight, int64_t now_ns)
 
 	inflight->connected = false;
 	inflight->sending = NULL;
+	inflight->queued_bytes = 0;
 	inflight->refused_ns = 0;
 	inflight->silent_ns = 0;
 	DL_FOREACH (inflight->calls, call) {

@@ -60,6 +60,8 @@ struct inflight {
 	int64_t avoid_ns[INFLIGHT_NODES_MAX]; /* it was silent: not before */
 	/* The sum of inflight_slowed(); may be read without the host's lock. */
 	_Atomic int64_t slowed_ns;
+	size_t queued_bytes;
+	int64_t progress_ns; /* when the queue began, or last shrank */
 };
 
 void inflight_init(struct inflight *inflight, size_t node_count, bool remote);
@@ -122,10 +124,12 @@ void inflight_heard(struct inflight *inflight, int64_t now_ns);
  * of the calls with data move by as much. */
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
 
-/* The node has been receiving data all this time, and all calls wait behind
- * that. The time counts neither as its silence nor against their limits. */
-void inflight_uploading(struct inflight *inflight, int64_t since_ns,
-			int64_t now_ns);
+/* So many bytes of an upload wait in the socket. If that is less than before,
+ * the node is receiving, and all calls wait behind that. The time since the
+ * last progress then counts neither as its silence nor against their limits.
+ * So the pauses of a lossy link do not add up. */
+void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
+			 int64_t now_ns);
 
 /* The node does not serve this client. To ask it, or another one, again at once
  * would not help: a limit is reached, or the key is not accepted. */

@@ -15,18 +15,18 @@ start 1
 wait_until 60 serving
 mount_tree "$(sockets_from 1)" "$W/node" commit=0
 record_log 1
-nsenter --net="/run/netns/$NS-n2" "$MOUNT" -f -o commit=300,session=10s,timeout=2s "$conf" "$m" 2>"$W/mount.log" &
+nsenter --net="/run/netns/$NS-n2" "$MOUNT" -f -o commit=300,session=10s,timeout=6s "$conf" "$m" 2>"$W/mount.log" &
 pid=$!
 wait_until 20 mountpoint -q "$m"
 
-holds() { entries 'hold directory'; }
+batches() { entries ' [1-9][0-9]* bytes of changes under hold'; }
 taken=0
 # A new directory that the remote mount holds.
 take() {
 	local before
-	before=$(holds)
+	before=$(batches)
 	here=$m/d$((++taken)) there=$W/node/d$taken
-	mkdir "$there" && touch "$here/"{1..3} && sync "$here" && [ "$(holds)" -gt "$before" ]
+	mkdir "$there" && touch "$here/"{1..3} && sync "$here" && [ "$(batches)" -gt "$before" ]
 }
 
 wait_until 30 take

@@ -1,0 +1,50 @@
+/* Which time of an upload counts against the limits of calls. */
+#include "client/lib/core/inflight.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "common/units.h"
+
+/* The queue is seen once a second. Returns the seconds that do not count. */
+static int64_t excused_s(const size_t *queued_bytes, size_t count)
+{
+	struct inflight inflight;
+
+	inflight_init(&inflight, 1, true);
+	for (size_t i = 0; i < count; i++)
+		inflight_note_queue(&inflight, queued_bytes[i],
+				    (int64_t)(i + 1) * NS_PER_SEC);
+	return inflight.slowed_ns / NS_PER_SEC;
+}
+
+static void pauses_of_a_lossy_link_do_not_add_up(void **state)
+{
+	(void)state;
+	assert_int_equal(excused_s((size_t[]){9, 9, 8, 8, 9, 7}, 6), 5);
+}
+
+static void a_pause_counts_until_it_ends(void **state)
+{
+	(void)state;
+	assert_int_equal(excused_s((size_t[]){9, 8, 8, 8, 8}, 5), 1);
+}
+
+static void time_between_uploads_counts(void **state)
+{
+	(void)state;
+	assert_int_equal(excused_s((size_t[]){9, 0, 0, 9, 8}, 5), 1);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(pauses_of_a_lossy_link_do_not_add_up),
+		cmocka_unit_test(a_pause_counts_until_it_ends),
+		cmocka_unit_test(time_between_uploads_counts),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
