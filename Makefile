@@ -6,7 +6,7 @@
 #   make check      linters and most tests; last line counts
 #   make help       all targets
 
-DAEMONS := supervisor timesyncd raftd storaged objectd
+DAEMONS := supervisor timesyncd raftd storaged
 B       ?= build
 CC      ?= gcc
 CLANG   ?= clang
@@ -48,9 +48,9 @@ tree_objs = $(patsubst %.c,$B/%.o,$(call tree,$(1)))
 PROTO_GEN := $(patsubst proto/%.proto,$B/proto/%.pb-c.c,$(wildcard proto/*.proto))
 PROTO_HDR := $(PROTO_GEN:.c=.h)
 
-# What is left out where there is no libnghttp2 (client/grpc/grpc.mk).
+# What is left out where there is no libnghttp2 (services/grpc/grpc.mk).
 HAVE_GRPC := $(shell pkg-config --exists libnghttp2 2>/dev/null && echo yes)
-GRPC_OFF  := $(if $(HAVE_GRPC),,client/grpc/% client/csi/% tests/grpc/% \
+GRPC_OFF  := $(if $(HAVE_GRPC),,services/grpc/% services/csi/% tests/grpc/% \
 	tests/fuzz/h2_fuzz.c tests/bench/etcdload.c)
 
 # Every archive a program or a test may want, upper layers first.
@@ -71,8 +71,6 @@ $B/raftfs-$(1): $B/$(1)/main.o $B/$(1)-shell.a $B/$(1)-core.a $(BASE_LIBS)
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon,$(d))))
 $B/supervisor-shell.a $B/client-cli.a: $B/bpf/pins.o
-$B/raftfs-objectd: LIBS += -lcurl -lexpat
-$B/tests/objectd/formats_test $B/tests/fuzz/objectd_fuzz: LIBS += -lexpat
 
 # What a person touches: the library, the command, the mount.
 all: $B/raftfs $B/raftfs-mount $B/raftfs-bench $B/libraftfs.so $B/libraftfs-clock.so
@@ -115,7 +113,7 @@ $B/%.a:
 	@rm -f $@
 	$(Q)$(AR) rcs $@ $(filter %.o,$^)
 
-$B/raftfs $B/raftfs-mount $B/raftfs-bench $(DAEMONS:%=$B/raftfs-%):
+$B/raftfs $B/raftfs-mount $B/raftfs-bench $B/raftfs-objectd $(DAEMONS:%=$B/raftfs-%):
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group $(LIBS)
 
@@ -137,7 +135,7 @@ $B/%-core.pure: $B/%-core.a $B/common.a
 # tests/PART define is linked with it where it is used.
 TEST_SRC  := $(filter-out $(GRPC_OFF),$(filter %_test.c,$(call tree,$(wildcard tests/*))))
 TEST_BIN  := $(TEST_SRC:%.c=$B/%)
-TEST_LIBS := $(DAEMONS:%=$B/%-shell.a) $(DAEMONS:%=$B/%-core.a) \
+TEST_LIBS := $(DAEMONS:%=$B/%-shell.a) $(DAEMONS:%=$B/%-core.a) $B/objectd-shell.a \
 	$B/client-cli.a $B/client-mount.a $B/client-lib.a $(BASE_LIBS)
 part_of = $(word 2,$(subst /, ,$(1)))
 $(foreach p,$(sort $(foreach t,$(TEST_SRC),$(call part_of,$(t)))),$(eval \
@@ -213,9 +211,9 @@ check-mutants:
 clean:
 	rm -rf $B
 
--include client/volume/volume.mk client/docker/docker.mk
--include tests/targets.mk contrib/install.mk bpf/bpf.mk client/grpc/grpc.mk \
-	client/monitor/monitor.mk client/csi/csi.mk
+-include services/volume/volume.mk services/docker/docker.mk services/objectd/objectd.mk
+-include tests/targets.mk contrib/install.mk bpf/bpf.mk services/grpc/grpc.mk \
+	services/monitor/monitor.mk services/csi/csi.mk
 # Only below the folders that mirror the sources: $B also holds other builds, which
 # may be running.
 -include $(shell find $(addprefix $B/,$(wildcard */)) -name '*.d' -type f 2>/dev/null)

@@ -21,7 +21,7 @@ D_UDEV     = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib,/etc)/udev/rules.d
 EXTRA_CFLAGS += -DRAFTFS_VERSION='"$(VERSION)"' \
 	-DRAFTFS_SBINDIR='"$(PREFIX)/sbin"'
 PROGRAMS    := $(addprefix $B/,raftfs raftfs-mount raftfs-bench)
-DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $B/raftfs-monitor $B/raftfs-docker \
+DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $B/raftfs-objectd $B/raftfs-monitor $B/raftfs-docker \
 	$(if $(HAVE_GRPC),$B/raftfs-grpc $B/raftfs-csi)
 PUBLIC_PROTO := $(addprefix proto/,time_sync.proto raft_status.proto health.proto)
 SHARED      := $(addprefix $B/,libraftfs.so libraftfs-clock.so)

@@ -14,7 +14,7 @@ import sys
 
 os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[1])
 TOPS = ("bpf client common contrib docs man proto raftd shm storaged supervisor "
-        "objectd tests timesyncd").split()
+        "services tests timesyncd").split()
 FILES = sorted(str(path) for top in TOPS for path in pathlib.Path(top).rglob("*")
                if path.is_file())
 
@@ -77,7 +77,7 @@ def check_library():
 
 def check_metrics():
     page = "man/raftfs-metrics.7"
-    code = read("client/cli/*metrics*.c") + read("client/monitor/*.c")
+    code = read("client/cli/*metrics*.c") + read("services/monitor/*.c")
     rows = find(r'^\t(?:[A-Z_]+\(|\{METRICS_\w+,\s+)"\w+",\s+"(\w+)"', code)
     others = find(r'metrics_text_head\(\s*[\w>-]+,\s+"(\w+)"', code)
     yield from differences(page, find(r"^\.It Li raftfs_(\w+)", read(page)), rows + others)

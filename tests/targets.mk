@@ -155,7 +155,7 @@ LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	system/programs/history.c system/programs/reread.c system/programs/writer.c system/programs/written.c \
 	timesyncd/peers_test.c)
 LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),\
-	$(call tree,common shm proto $(DAEMONS) $(wildcard client/* tests/*)))
+	$(call tree,common shm proto $(DAEMONS) $(wildcard client/* services/* tests/*)))
 
 # Messages come from clang-tidy and cppcheck as file:line; silence is good.
 # check-full looks deep.

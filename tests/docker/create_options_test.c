@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "client/docker/create_options.h"
-#include "client/volume/reason.h"
+#include "services/docker/create_options.h"
+#include "services/volume/reason.h"
 
 static void each_option_sets_its_field(void **state)
 {

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/docker/namefile.h"
+#include "services/docker/namefile.h"
 
 static void make_file(char *path, const char *text)
 {

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "client/grpc/h2.h"
+#include "services/grpc/h2.h"
 #include "common/check.h"
 #include "proto/health.pb-c.h"
 #include "proto/time_sync.pb-c.h"

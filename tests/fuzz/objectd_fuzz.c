@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "common/check.h"
-#include "objectd/document.h"
-#include "objectd/secrets.h"
+#include "services/objectd/document.h"
+#include "services/objectd/secrets.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 

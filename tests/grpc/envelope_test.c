@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "client/grpc/envelope.h"
+#include "services/grpc/envelope.h"
 
 #define BODY_BYTES_MAX 1024u
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "client/grpc/fields.h"
+#include "services/grpc/fields.h"
 
 static void a_timeout_has_digits_and_a_unit(void **state)
 {

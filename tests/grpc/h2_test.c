@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/grpc/envelope.h"
-#include "client/grpc/h2.h"
+#include "services/grpc/envelope.h"
+#include "services/grpc/h2.h"
 #include "proto/health.pb-c.h"
 
 #define ECHO	"/test.Echo/Now"

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/grpc/selfcert.h"
+#include "services/grpc/selfcert.h"
 
 struct place {
 	char dir[64];

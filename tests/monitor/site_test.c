@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "client/monitor/site.h"
+#include "services/monitor/site.h"
 
 static struct config config;
 

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "client/monitor/trend.h"
+#include "services/monitor/trend.h"
 
 static struct trend trend;
 static struct collect_nodes nodes;

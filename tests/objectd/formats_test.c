@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "objectd/document.h"
-#include "objectd/secrets.h"
+#include "services/objectd/document.h"
+#include "services/objectd/secrets.h"
 
 #define ID     "aws_access_key_id = id\n"
 #define SECRET "aws_secret_access_key = s/+=\n"

@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "client/volume/core/mount_line.h"
-#include "client/volume/core/options.h"
+#include "services/volume/core/mount_line.h"
+#include "services/volume/core/options.h"
 
 #define EACH(text, ...)                                                        \
 	for (const char *const *text =                                         \

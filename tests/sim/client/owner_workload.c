@@ -87,7 +87,7 @@ static void on_applied(void *ctx, const struct machine_entry *entry)
 					: COVER_OWNER_CONFIRMS);
 }
 
-/* --- the driver, as client/volume/host.c --- */
+/* --- the driver, as services/volume/host.c --- */
 
 static void end_session(struct owner_mount *mount);
 

@@ -1,4 +1,4 @@
-/* A driver for tests, which makes one call of client/volume:
+/* A driver for tests, which makes one call of services/volume:
  *
  *	volumes VERB NAME [KEY=VALUE...]
  *
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/volume/host.h"
+#include "services/volume/host.h"
 #include "common/os/log.h"
 #include "common/units.h"
 

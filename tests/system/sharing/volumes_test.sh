@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# client/volume against a cluster: copies, drivers that die or compete, and mounts.
+# services/volume against a cluster: copies, drivers that die or compete, and mounts.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 

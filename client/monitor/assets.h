@@ -1,9 +1,0 @@
-/* The files of client/monitor/page as strings. */
-#ifndef RAFTFS_CLIENT_MONITOR_ASSETS_H
-#define RAFTFS_CLIENT_MONITOR_ASSETS_H
-
-extern const char assets_html[];
-extern const char assets_style[];
-extern const char assets_script[];
-
-#endif

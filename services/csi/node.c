@@ -1,0 +1,192 @@
+/* The node service. A volume is mounted once on a host, and bound into each
+ * workload. So they share the kernel's pages, as SQLite's WAL mode needs. */
+#include "services/csi/take.h"
+
+/* Numbers of the specification. */
+enum node_feature {
+	NODE_STAGING = 1,
+	NODE_STATS = 2,
+	NODE_CONDITION = 4,
+	NODE_WORKLOAD_MODES = 5,
+};
+
+enum usage_unit {
+	USAGE_BYTES = 1,
+	USAGE_INODES = 2,
+};
+
+static void get_capabilities(struct rpc *rpc)
+{
+	static const uint32_t features[] = {NODE_STAGING, NODE_STATS,
+					    NODE_CONDITION, NODE_WORKLOAD_MODES,
+					    0};
+
+	rpc_reply_features(rpc, features);
+}
+
+static void get_info(struct rpc *rpc)
+{
+	Csi__Id reply = CSI__ID__INIT;
+
+	reply.id = (char *)rpc->driver->node_id;
+	rpc_reply(rpc, &reply.base);
+}
+
+/* A refused call takes its own new mount back: no unstage may follow. */
+static bool mount_volume(struct rpc *rpc, const struct volume *volume,
+			 const char *options, const char *path, bool owns)
+{
+	const struct volume_host *host = &rpc->driver->host;
+	const bool is_new = !volume_host_is_mounted(host, path);
+
+	if (!rpc_check(rpc, volume_host_mount(host, volume, options, path)))
+		return false;
+	if (!owns || rpc_check(rpc, volume_host_own(host, path)))
+		return true;
+	if (is_new)
+		(void)!volume_host_unmount(host, path);
+	return false;
+}
+
+/* If other hosts may read, only a publish tells whether this one writes. */
+static void stage(struct rpc *rpc)
+{
+	const Csi__Stage *request = rpc->request;
+	struct volume_use use;
+	struct volume volume;
+
+	if (take_capability(rpc, request->volume_capability,
+			    CODE_FAILED_PRECONDITION, &use) &&
+	    take_volume(rpc, request->volume_id, request->context,
+			request->n_context, &volume) &&
+	    mount_volume(rpc, &volume, use.options,
+			 request->staging_target_path,
+			 use.has_one_writer && !use.has_other_readers))
+		rpc_finish(rpc, RFS_ERR_OK);
+}
+
+static bool may_publish(struct rpc *rpc, const struct volume_use *use)
+{
+	const Csi__Publish *request = rpc->request;
+	const struct volume_host *host = &rpc->driver->host;
+
+	if (request->staging_target_path[0] == '\0')
+		return rpc_refuse(
+			rpc, CODE_FAILED_PRECONDITION,
+			"the request has no staging_target_path: stage "
+			"the volume first");
+	if (use->is_exclusive &&
+	    !volume_host_is_mounted(host, request->target_path) &&
+	    volume_host_is_bound(host, request->staging_target_path))
+		return rpc_refuse(rpc, CODE_FAILED_PRECONDITION,
+				  "another workload has the volume, and its "
+				  "access mode allows only one");
+	return true;
+}
+
+/* A kubelet stages only for the first pod, so a mount that has ended since then
+ * is replaced here. */
+static void publish(struct rpc *rpc)
+{
+	const Csi__Publish *request = rpc->request;
+	const struct volume_host *host = &rpc->driver->host;
+	const char *staged = request->staging_target_path;
+	struct volume_use use;
+	struct volume volume;
+
+	if (take_capability(rpc, request->volume_capability,
+			    CODE_FAILED_PRECONDITION, &use) &&
+	    may_publish(rpc, &use) &&
+	    take_volume(rpc, request->volume_id, request->context,
+			request->n_context, &volume) &&
+	    mount_volume(rpc, &volume, use.options, staged,
+			 use.has_one_writer && !request->is_read_only))
+		rpc_finish(rpc,
+			   volume_host_bind(host, staged, request->target_path,
+					    request->is_read_only ||
+						    use.is_read_only));
+}
+
+/* These two do not look the volume up: pods must end in an outage, and
+ * after their volume was deleted. */
+static void unpublish(struct rpc *rpc)
+{
+	const Csi__VolumeAt *request = rpc->request;
+
+	rpc_finish(rpc, volume_host_unbind(&rpc->driver->host, request->path));
+}
+
+static void unstage(struct rpc *rpc)
+{
+	const Csi__VolumeAt *request = rpc->request;
+
+	rpc_finish(rpc, volume_host_unmount(&rpc->driver->host, request->path));
+}
+
+static Csi__Usage usage_of(enum usage_unit unit, uint64_t total, uint64_t used,
+			   uint64_t available)
+{
+	Csi__Usage usage = CSI__USAGE__INIT;
+
+	usage.unit = unit;
+	usage.total = (int64_t)total;
+	usage.used = (int64_t)used;
+	usage.available = (int64_t)available;
+	return usage;
+}
+
+/* A mount that does not answer gets zeros, because a kubelet ignores the
+ * condition in a reply without figures. */
+static void get_stats(struct rpc *rpc)
+{
+	const Csi__VolumeAt *request = rpc->request;
+	Csi__Condition condition = CSI__CONDITION__INIT;
+	Csi__Stats reply = CSI__STATS__INIT;
+	struct volume_usage usage = {.total_bytes = 0};
+	const enum rfs_err err =
+		volume_host_check(&rpc->driver->host, request->path, &usage);
+
+	if (err == RFS_ERR_NOENT) {
+		rpc_finish(rpc, err);
+		return;
+	}
+	Csi__Usage bytes = usage_of(USAGE_BYTES, usage.total_bytes,
+				    usage.used_bytes, usage.free_bytes);
+	Csi__Usage files = usage_of(USAGE_INODES, usage.total_files,
+				    usage.used_files, usage.free_files);
+
+	if (err == RFS_ERR_OK) {
+		rpc_judge_usage(&usage, &condition);
+	} else {
+		condition.is_abnormal = true;
+		condition.text = (char *)volume_reason();
+	}
+	reply.usage = (Csi__Usage *[]){&bytes, &files};
+	reply.n_usage = 2;
+	reply.condition = &condition;
+	rpc_reply(rpc, &reply.base);
+}
+
+#define NODE "/csi.v1.Node/"
+
+const struct rpc_method node_methods[] = {
+	{NODE "NodeGetCapabilities", get_capabilities,
+	 .type = &csi__empty__descriptor},
+	{NODE "NodeGetInfo", get_info, .type = &csi__empty__descriptor},
+	{NODE "NodeStageVolume", stage, .type = &csi__stage__descriptor,
+	 .lane = RPC_LANE_CLUSTER, .is_change = true,
+	 .required = {"volume_id", "staging_target_path", "volume_capability"}},
+	{NODE "NodePublishVolume", publish, .type = &csi__publish__descriptor,
+	 .lane = RPC_LANE_CLUSTER, .is_change = true,
+	 .required = {"volume_id", "target_path", "volume_capability"}},
+	{NODE "NodeUnpublishVolume", unpublish,
+	 .type = &csi__volume_at__descriptor, .lane = RPC_LANE_MOUNT,
+	 .is_change = true, .required = {"volume_id", "path"}},
+	{NODE "NodeUnstageVolume", unstage, .type = &csi__volume_at__descriptor,
+	 .lane = RPC_LANE_MOUNT, .is_change = true,
+	 .required = {"volume_id", "path"}},
+	{NODE "NodeGetVolumeStats", get_stats,
+	 .type = &csi__volume_at__descriptor, .lane = RPC_LANE_MOUNT,
+	 .required = {"volume_id", "path"}},
+	{.path = NULL},
+};

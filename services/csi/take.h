@@ -1,0 +1,41 @@
+/* Reads the parts that several requests have. Each function returns false if
+ * it has refused the call. */
+#ifndef RAFTFS_SERVICES_CSI_TAKE_H
+#define RAFTFS_SERVICES_CSI_TAKE_H
+
+#include "services/csi/rpc.h"
+
+/* A capability in the terms of a mount. */
+struct volume_use {
+	bool is_read_only;
+	bool is_exclusive;	/* only one workload of this host may have it */
+	bool has_one_writer;	/* only one host may write */
+	bool has_other_readers; /* other hosts may read meanwhile */
+	char options[VOLUME_OPTIONS_BYTES];
+};
+
+/* A capability that is well-formed but not offered is refused with the code
+ * `unsupported`, which depends on the method. */
+RFS_MUST_USE bool take_capability(struct rpc *rpc,
+				  const Csi__Capability *capability,
+				  enum code unsupported,
+				  struct volume_use *use);
+RFS_MUST_USE bool take_capabilities(struct rpc *rpc,
+				    Csi__Capability *const *list, size_t count,
+				    enum code unsupported);
+
+/* Sets the sizes of `spec`. `range` may be NULL. */
+RFS_MUST_USE bool take_range(struct rpc *rpc, const Csi__Range *range,
+			     struct volume_spec *spec);
+
+/* Sets the fields that a storage class chooses. spec->kind must be set. */
+RFS_MUST_USE bool take_parameters(struct rpc *rpc, Csi__Pair *const *pairs,
+				  size_t count, struct volume_spec *spec);
+
+/* Finds the volume in the cluster. If the context has a path, it is that
+ * directory, and the id means nothing. */
+RFS_MUST_USE bool take_volume(struct rpc *rpc, const char *id,
+			      Csi__Pair *const *context, size_t count,
+			      struct volume *volume);
+
+#endif

@@ -1,0 +1,30 @@
+/* The calls of Docker's volume plugin protocol, which podman speaks too.
+ * docs/internals/VOLUMES.md has the design. */
+#ifndef RAFTFS_SERVICES_DOCKER_PLUGIN_H
+#define RAFTFS_SERVICES_DOCKER_PLUGIN_H
+
+#include <jansson.h>
+
+#include "services/volume/store.h"
+
+struct plugin;
+
+struct plugin_config {
+	struct volume_store_config store; /* its strings are borrowed */
+	int64_t wait_ns; /* a change waits so long for the cluster or a copy */
+};
+
+/* Needs neither a cluster nor its configuration. The plugin and its threads
+ * last until the process ends, which it may do at any moment. Call it once, and
+ * block signals first. */
+RFS_MUST_USE enum rfs_err plugin_start(const struct plugin_config *config,
+				       struct plugin **plugin);
+
+/* Runs a call such as "/VolumeDriver.Get", and adds its results to the object
+ * `reply`. `request` may be NULL. Any thread; blocks.
+ *
+ * NOTSUP: there is no such call. volume_reason() has the text of each error. */
+RFS_MUST_USE enum rfs_err plugin_call(struct plugin *plugin, const char *path,
+				      const json_t *request, json_t *reply);
+
+#endif

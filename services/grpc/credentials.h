@@ -1,0 +1,33 @@
+/* The certificate of the gRPC server and the clients it admits: TLS 1.3 and
+ * ALPN h2, nothing else.
+ */
+#ifndef RAFTFS_SERVICES_GRPC_CREDENTIALS_H
+#define RAFTFS_SERVICES_GRPC_CREDENTIALS_H
+
+#include <openssl/ssl.h>
+
+#include "common/os/config.h"
+
+/* A context for accepting, from grpc.certificate and grpc.key, or from a
+ * certificate of the node's own where there are none (selfcert.h). With
+ * grpc.client_ca only clients with a certificate it vouches for get in.
+ * *context is the caller's to SSL_CTX_free(). DENIED: others may read the key;
+ * NOENT, INVALID, IO. All are logged with the file and what is wrong. */
+RFS_MUST_USE enum rfs_err credentials_load(const struct config *config,
+					   SSL_CTX **context);
+
+/* Whether the configured files can be loaded and are valid now (expiry.h).
+ * Faults are logged. It makes no certificate of the node's own. */
+bool credentials_check(const struct config *config);
+
+/* The certificates in force, PEM, onto stdout. Errors as above. */
+RFS_MUST_USE enum rfs_err credentials_print(const struct config *config);
+
+/* credentials_load() in two steps, for two processes: the first reads the files
+ * and appends the result to `out`; the second makes the context from that. */
+RFS_MUST_USE enum rfs_err credentials_pack(const struct config *config,
+					   BIO *out);
+RFS_MUST_USE enum rfs_err credentials_unpack(const void *packed, size_t bytes,
+					     SSL_CTX **context);
+
+#endif

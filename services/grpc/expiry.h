@@ -1,0 +1,17 @@
+/* Checks the dates of the certificates that the gRPC server uses. */
+#ifndef RAFTFS_SERVICES_GRPC_EXPIRY_H
+#define RAFTFS_SERVICES_GRPC_EXPIRY_H
+
+#include <openssl/ssl.h>
+#include <stdbool.h>
+
+#include "common/os/config.h"
+
+#define EXPIRY_WARN_DAYS 30
+
+/* Log each configured certificate of the context that is not valid now, or
+ * expires within EXPIRY_WARN_DAYS. False: clients cannot connect, because a
+ * certificate of the server's chain is not valid, or none of client_ca is. */
+bool expiry_check(SSL_CTX *context, const struct config *config);
+
+#endif

@@ -1,0 +1,169 @@
+/* Selects the page's fields from a survey. */
+#include "services/monitor/overview.h"
+
+#include <string.h>
+
+#include "client/cli/health/store.h"
+
+static void print_raft(struct json *json, const DistributedFs__RaftStatus *raft)
+{
+	if (raft == NULL)
+		return;
+	json_open(json, "raft", '{');
+	json_text(json, "role", raft->role);
+	json_text(json, "standing", raft->standing);
+	json_text(json, "release", raft->release);
+	json_uint(json, "term", raft->term);
+	json_uint(json, "commit_index", raft->commit_index);
+	json_bool(json, "lease_valid", raft->lease_valid);
+	json_int(json, "disk_ns", raft->disk_ns);
+	json_close(json, '}');
+}
+
+static void print_clock(struct json *json,
+			const DistributedFs__TimesyncStatus *clock)
+{
+	if (clock == NULL)
+		return;
+	json_open(json, "clock", '{');
+	json_text(json, "quality", clock->quality);
+	json_int(json, "bound_ns", clock->bound_ns);
+	if (clock->utc_quality[0] != '\0')
+		json_text(json, "utc_quality", clock->utc_quality);
+	json_close(json, '}');
+}
+
+static void print_storage(struct json *json, const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+
+	if (storage == NULL)
+		return;
+	json_open(json, "storage", '{');
+	json_uint(json, "clients", storage->clients);
+	json_uint(json, "free_bytes", storage->free_bytes);
+	json_bool(json, "disk_full", collect_disk_is_full(node));
+	json_uint(json, "chunks_missing", storage->chunks_missing);
+	if (storage->copies != NULL && storage->copies->scrub != NULL) {
+		json_uint(json, "chunks_unsound", storage->copies->bad);
+		if (storage->copies->scrub->has_ended)
+			json_int(json, "scrub_age_ns",
+				 storage->copies->scrub->age_ns);
+	}
+	json_close(json, '}');
+}
+
+static void print_objects(struct json *json,
+			  const DistributedFs__ObjectsStatus *store)
+{
+	if (store_mode_is(store, "off"))
+		return;
+	json_open(json, "objects", '{');
+	json_text(json, "mode", store->mode);
+	json_bool(json, "reachable", store->reachable);
+	json_uint(json, "stored_bytes", store->stored_bytes);
+	json_uint(json, "cached_bytes", store->cached_bytes);
+	json_uint(json, "waiting_bytes", store->waiting_bytes);
+	json_close(json, '}');
+}
+
+static void print_link(struct json *json, const struct collect_node *node,
+		       const char *daemon, const char *peer)
+{
+	const DistributedFs__LinkStatus *link =
+		collect_link(node, daemon, peer);
+
+	if (link == NULL)
+		return;
+	json_open(json, NULL, '{');
+	json_text(json, "daemon", daemon);
+	json_text(json, "peer", peer);
+	json_uint(json, "port", link->port);
+	json_bool(json, "out", collect_link_works(link));
+	json_bool(json, "in", link->in);
+	json_close(json, '}');
+}
+
+static bool is_silent(const struct verdict *verdict, const char *node,
+		      const char *daemon)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		const struct verdict_fault *fault = &verdict->faults[i];
+
+		if (fault->code == FAULT_DAEMON_SILENT &&
+		    strcmp(fault->node, node) == 0 &&
+		    strcmp(fault->part, daemon) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void print_daemons(struct json *json, const struct collect_node *node,
+			  const struct verdict *verdict)
+{
+	const DistributedFs__SupervisorStatus *status =
+		collect_supervisor(node);
+
+	json_open(json, "daemons", '[');
+	for (size_t i = 0; status != NULL && i < status->n_children; i++) {
+		const DistributedFs__ChildStatus *child = status->children[i];
+		bool silent = is_silent(verdict, node->name, child->name);
+
+		json_open(json, NULL, '{');
+		json_text(json, "name", child->name);
+		json_text(json, "state", silent ? "silent" : child->state);
+		json_uint(json, "restarts", child->restarts);
+		json_close(json, '}');
+	}
+	json_close(json, ']');
+}
+
+static void print_member(struct json *json, const struct survey *survey,
+			 const struct config_node *member)
+{
+	static const struct collect_node unknown;
+	const struct collect_nodes *nodes = &survey->nodes;
+	const struct collect_node *node = collect_named(nodes, member->name);
+
+	json_open(json, NULL, '{');
+	json_text(json, "name", member->name);
+	json_text(json, "address", member->address);
+	json_bool(json, "asked", node != NULL);
+	if (node == NULL)
+		node = &unknown;
+	print_raft(json, collect_raft(node));
+	print_clock(json, collect_clock(node));
+	print_storage(json, node);
+	print_objects(json, store_of(node));
+	print_daemons(json, node, &survey->verdict);
+	json_open(json, "links", '[');
+	for (uint32_t i = 0; i < nodes->cluster_size; i++) {
+		print_link(json, node, "raftd", nodes->members[i].name);
+		print_link(json, node, "storaged", nodes->members[i].name);
+	}
+	json_close(json, ']');
+	json_close(json, '}');
+}
+
+void overview_print(const struct config *config, const struct survey *survey,
+		    const struct trend *trend,
+		    const struct fault_history *history, FILE *out)
+{
+	struct json json;
+
+	json_init(&json, out);
+	verdict_json_open(&json, &survey->verdict);
+	json_text(&json, "cluster", config->cluster_id);
+	json_text(&json, "self", config->self);
+	json_int(&json, "wall_ms", survey->nodes.wall_ns / NS_PER_MS);
+	json_open(&json, "nodes", '[');
+	for (uint32_t i = 0; i < survey->nodes.cluster_size; i++)
+		print_member(&json, survey, &survey->nodes.members[i]);
+	json_close(&json, ']');
+	json_open(&json, "trend", '{');
+	trend_print(trend, survey->raw_ns, &json);
+	json_close(&json, '}');
+	if (history != NULL)
+		fault_history_json(history, &json, "history");
+	json_close(&json, '}');
+}

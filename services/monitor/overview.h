@@ -1,0 +1,16 @@
+/* The JSON that the status page draws. It has only the fields that overview.c
+ * names, so new fields of the daemons' answers are never exposed by accident.
+ */
+#ifndef RAFTFS_SERVICES_MONITOR_OVERVIEW_H
+#define RAFTFS_SERVICES_MONITOR_OVERVIEW_H
+
+#include "client/cli/health/fault_history.h"
+#include "services/monitor/survey.h"
+#include "services/monitor/trend.h"
+
+/* history may be NULL: the page keeps the one it has. */
+void overview_print(const struct config *config, const struct survey *survey,
+		    const struct trend *trend,
+		    const struct fault_history *history, FILE *out);
+
+#endif

@@ -1,0 +1,30 @@
+/* The monitor's address, and the host names that it accepts. */
+#ifndef RAFTFS_SERVICES_MONITOR_SITE_H
+#define RAFTFS_SERVICES_MONITOR_SITE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/os/names.h"
+
+struct site {
+	char host[HOST_BYTES];		   /* as configured */
+	char address[NAMES_ADDRESS_BYTES]; /* numeric, canonical */
+	const char *fault; /* why the host has no address; NULL: it has one */
+	uint16_t port;
+	char url[96]; /* "http://[::1]:7103/" */
+};
+
+struct site site_of(const struct config *config);
+
+/* Which daemon of this cluster needs the port, in words: "raftd needs it";
+ * or site->fault. NULL: nothing is in the way. */
+const char *site_conflict(const struct site *site, const struct config *config);
+
+/* Whether to answer a request with this Host header (NULL: it has none). On
+ * loopback only "localhost", site->host and numeric addresses pass: the owner
+ * of any other name can point it at 127.0.0.1 and read the answers through a
+ * local browser (DNS rebinding). */
+bool site_accepts_host(const struct site *site, const char *host);
+
+#endif

@@ -1,0 +1,24 @@
+/* One look at the cluster from this node: the daemons' answers, and the verdict
+ * of `raftfs status` on them. */
+#ifndef RAFTFS_SERVICES_MONITOR_SURVEY_H
+#define RAFTFS_SERVICES_MONITOR_SURVEY_H
+
+#include "client/cli/health/verdict.h"
+
+/* Empty when zeroed. */
+struct survey {
+	struct collect_nodes nodes; /* this node is the first */
+	struct verdict verdict;
+	int64_t raw_ns; /* when it began */
+};
+
+/* Drop the last answers, and copy from the configuration whom to ask. */
+void survey_aim(struct survey *survey, const struct config *config);
+
+/* Ask and judge. Blocks for two seconds if a daemon hangs. */
+void survey_refresh(struct survey *survey);
+
+/* The series of `raftfs metrics`, and those of the verdict. */
+void survey_print_metrics(const struct survey *survey, FILE *out);
+
+#endif

@@ -1,0 +1,38 @@
+/* The credentials of the store and the encryption key, and their files. No
+ * fault quotes a file's content. */
+#ifndef RAFTFS_SERVICES_OBJECTD_SECRETS_H
+#define RAFTFS_SERVICES_OBJECTD_SECRETS_H
+
+#include "common/os/config.h"
+#include "services/objectd/cipher.h"
+
+#define SECRETS_FAULT_BYTES 512
+
+struct secrets {
+	char access_key[256];
+	char secret_key[256];
+	char token[8192]; /* empty: none */
+	bool has_key;
+	uint8_t key[CIPHER_KEY_BYTES];
+};
+
+/* Both return the fault as static text, or NULL. They change `text`. */
+const char *secrets_parse_credentials(char *text, struct secrets *secrets);
+const char *secrets_parse_key(char *text, struct secrets *secrets);
+
+/* Read the files that the section names, and check that its CA file can be
+ * read. False: *secrets is unchanged. */
+RFS_MUST_USE bool secrets_load(const struct config_objects *config,
+			       struct secrets *secrets,
+			       char fault[SECRETS_FAULT_BYTES]);
+
+/* Removes all but certificates and revocation lists from PEM text. */
+void secrets_keep_certificates(char *text);
+
+/* *pem becomes what that leaves of objects.ca, and the caller frees it. It is
+ * unchanged if the option is not set, and on failure. */
+RFS_MUST_USE bool secrets_load_authorities(const struct config_objects *config,
+					   char **pem,
+					   char fault[SECRETS_FAULT_BYTES]);
+
+#endif

@@ -1,0 +1,19 @@
+/* AWS Signature Version 4 for another time than this host's.
+ *
+ * libcurl signs all other requests. It would take the time from a header, but
+ * version 7.88 then sends that header twice, which spoils the signature. */
+#ifndef RAFTFS_SERVICES_OBJECTD_SIGN_H
+#define RAFTFS_SERVICES_OBJECTD_SIGN_H
+
+#include "services/objectd/request.h"
+
+/* Returns the value of Authorization, which the caller frees.
+ *
+ *   url      its query is sorted and encoded
+ *   headers  all "name: value" that are signed: in lower case, and sorted
+ *   stamp    the value of x-amz-date
+ */
+char *sign_request(const struct s3 *s3, const char *method, const char *url,
+		   const struct curl_slist *headers, const char *stamp);
+
+#endif

@@ -1,0 +1,27 @@
+/* Runs work that may hang on a mount in a child process, so that no thread of
+ * the driver can hang. The child has none of the driver's descriptors, and may
+ * only call functions that are async-signal-safe. Any thread. */
+#ifndef RAFTFS_SERVICES_VOLUME_CHILD_H
+#define RAFTFS_SERVICES_VOLUME_CHILD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define CHILD_LATE (-1)
+
+struct child {
+	int (*run)(void *ctx); /* returns the exit status */
+	void *ctx;
+	int64_t limit_ns;
+	bool goes_on;	  /* it is not killed at the limit */
+	bool leaves;	  /* it leaves the driver's cgroups: host.h */
+	char output[512]; /* a result: the start of its stdout and stderr */
+};
+
+/* Returns the exit status, or CHILD_LATE. Without a child: an errno. */
+int child_run(struct child *child);
+
+/* A `run` that executes the argument vector `ctx`. */
+int child_exec(void *ctx);
+
+#endif

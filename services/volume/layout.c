@@ -1,0 +1,123 @@
+/* The directories and names below the root of a store. */
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "services/volume/internal.h"
+#include "common/units.h"
+
+void layout_token(char token[STORE_TOKEN_CHARS + 1])
+{
+	uint64_t number;
+
+	randombytes_buf(&number, sizeof(number));
+	snprintf(token, STORE_TOKEN_CHARS + 1, "%016" PRIx64, number);
+}
+
+enum rfs_err layout_open(struct volume_store *store, const char *name,
+			 bool makes, uint64_t *ino)
+{
+	enum rfs_err err = tree_open_path(store->fs, RAFTFS_ROOT_INO,
+					  store->root, makes, ino);
+
+	if (err == RFS_ERR_OK && name[0] != '\0')
+		err = tree_open_dir(store->fs, *ino, name, makes, 0700, ino);
+	if (err == RFS_ERR_NOENT && !makes) {
+		*ino = 0;
+		return RFS_ERR_OK;
+	}
+	return err ? volume_fail(err, "cannot use %s for volumes: %s",
+				 store->root, volume_reason())
+		   : err;
+}
+
+const char *layout_parent(enum volume_kind kind)
+{
+	return kind == VOLUME_KIND_SNAPSHOT ? STORE_SNAPSHOTS : "";
+}
+
+const char *layout_noun(enum volume_kind kind)
+{
+	return kind == VOLUME_KIND_SNAPSHOT ? "snapshot" : "volume";
+}
+
+enum rfs_err layout_read_record(struct volume_store *store, uint64_t dir,
+				struct volume_record *record)
+{
+	char text[VOLUME_RECORD_BYTES];
+	struct raftfs_attr attr;
+	size_t got = 0;
+	enum rfs_err err = raftfs_lookup(store->fs, dir, STORE_RECORD, &attr);
+
+	if (err == RFS_ERR_OK && S_ISREG(attr.mode) && attr.uid == 0)
+		err = raftfs_read(store->fs, attr.ino, 0, text, sizeof(text),
+				  &got);
+	if (err != RFS_ERR_OK)
+		return volume_fail_cluster(err == RFS_ERR_STALE ? RFS_ERR_NOENT
+								: err,
+					   "cannot read the record");
+	err = volume_record_parse(text, got, record);
+	return err ? volume_fail(err, "the record is damaged, is not root's, "
+				      "or is of a later release")
+		   : err;
+}
+
+enum rfs_err layout_discard(struct volume_store *store, uint64_t dir,
+			    const char *name)
+{
+	char token[STORE_TOKEN_CHARS + 1];
+	uint64_t trash;
+	enum rfs_err err = layout_open(store, STORE_TRASH, true, &trash);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	layout_token(token);
+	err = raftfs_rename(store->fs, TREE_ROOT_USER, dir, name, trash, token,
+			    0);
+	if (err && err != RFS_ERR_NOENT && err != RFS_ERR_STALE)
+		return volume_fail_cluster(err, "cannot move %s to the trash",
+					   name);
+	pthread_mutex_lock(&store->lock);
+	store->has_trash = true;
+	pthread_cond_broadcast(&store->changed);
+	pthread_mutex_unlock(&store->lock);
+	return RFS_ERR_OK;
+}
+
+const char *layout_work_moment(const char *name, enum volume_kind kind,
+			       const char *id)
+{
+	const size_t tail = (size_t)2 * (1 + STORE_TOKEN_CHARS);
+	char head[STORE_NAME_BYTES];
+
+	if (strlen(name) <= tail)
+		return NULL;
+	const size_t bytes = strlen(name) - tail;
+
+	if (id != NULL && ((size_t)snprintf(head, sizeof(head), "%s-%s",
+					    layout_noun(kind), id) != bytes ||
+			   memcmp(head, name, bytes) != 0))
+		return NULL;
+	return name + bytes + 1;
+}
+
+void layout_moment_name(uint64_t work, const char *moment,
+			char name[STORE_NAME_BYTES])
+{
+	snprintf(name, STORE_NAME_BYTES, "volume-copy-%" PRIu64 "-%.*s", work,
+		 STORE_TOKEN_CHARS, moment);
+}
+
+void layout_wait(struct volume_store *store, int64_t wait_ns)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	wait_ns += until.tv_nsec;
+	until.tv_sec += wait_ns / NS_PER_SEC;
+	until.tv_nsec = wait_ns % NS_PER_SEC;
+	pthread_cond_clockwait(&store->changed, &store->lock, CLOCK_MONOTONIC,
+			       &until);
+}

@@ -1,0 +1,487 @@
+/* Finds, lists, changes and deletes volumes. */
+#include "services/volume/store.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/session.h"
+#include "services/volume/internal.h"
+#include "common/units.h"
+#include "common/value.h"
+
+#define LOCK_WAIT_NS (10 * NS_PER_SEC)
+
+enum rfs_err store_explain(const struct volume_store *store, enum rfs_err err)
+{
+	if (err == RFS_ERR_STALE)
+		return RFS_ERR_BUSY;
+	if (err != RFS_ERR_ACCESS && err != RFS_ERR_ROFS &&
+	    err != RFS_ERR_DENIED)
+		return err;
+	return volume_fail(RFS_ERR_PERM, "%s; %s", volume_reason(),
+			   session_is_remote(store->fs)
+				   ? "a remote client needs `raftfs client add "
+				     "NAME DIR --squash none`"
+				   : "the driver must run as root");
+}
+
+enum rfs_err volume_store_space(struct volume_store *store,
+				uint64_t *total_bytes, uint64_t *free_bytes)
+{
+	struct raftfs_space space;
+	uint64_t root, files;
+	enum rfs_err err = layout_open(store, "", false, &root);
+
+	if (err != RFS_ERR_OK)
+		return store_explain(store, err);
+	err = raftfs_statfs_at(store->fs, root ? root : RAFTFS_ROOT_INO, &space,
+			       &files);
+	if (err != RFS_ERR_OK)
+		return volume_fail_cluster(err, "cannot get the free space");
+	*total_bytes = space.total_bytes;
+	*free_bytes = space.free_bytes;
+	return RFS_ERR_OK;
+}
+
+/* The directory's own quota; zero if it has none. */
+static enum rfs_err read_quota(struct volume_store *store, uint64_t ino,
+			       struct raftfs_quota *own)
+{
+	struct raftfs_quota *quotas;
+	size_t count;
+	const enum rfs_err err = raftfs_quotas(store->fs, ino, &quotas, &count);
+
+	*own = (struct raftfs_quota){.ino = 0};
+	if (err != RFS_ERR_OK)
+		return volume_fail_cluster(err, "cannot read the quota");
+	for (size_t i = 0; i < count; i++)
+		if (quotas[i].ino == ino)
+			*own = quotas[i];
+	free(quotas);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err read_limits(struct volume_store *store,
+				struct volume *volume)
+{
+	struct raftfs_quota quota;
+	const enum rfs_err err = read_quota(store, volume->ino, &quota);
+
+	volume->bytes = quota.bytes_max;
+	volume->files = quota.files_max;
+	return err;
+}
+
+enum rfs_err volume_find_directory(struct volume_store *store, const char *path,
+				   struct volume *volume)
+{
+	struct volume found = {.is_ready = true};
+
+	if (path[0] != '/' || !value_path(path, found.path, sizeof(found.path)))
+		return volume_fail(RFS_ERR_INVALID,
+				   "the path \"%.200s\" must be absolute, "
+				   "short, and without \"..\"",
+				   path);
+	if (!volume_path_is_safe(store->root, found.path))
+		return volume_fail(RFS_ERR_INVALID,
+				   "%s would show the records of the volumes "
+				   "in %s: choose another directory",
+				   path, store->root);
+	enum rfs_err err = tree_open_path(store->fs, RAFTFS_ROOT_INO,
+					  found.path, false, &found.ino);
+
+	if (err == RFS_ERR_OK)
+		err = read_limits(store, &found);
+	if (err == RFS_ERR_NOTDIR || err == RFS_ERR_NAMETOOLONG)
+		err = RFS_ERR_INVALID;
+	if (err != RFS_ERR_OK)
+		return store_explain(store, volume_fail(err, "%s: %s", path,
+							volume_reason()));
+	memcpy(found.record.existing, found.path, sizeof(found.path));
+	*volume = found;
+	return RFS_ERR_OK;
+}
+
+/* A volume's own directory, which holds its record. */
+struct home {
+	uint64_t parent, ino;
+	struct volume_record record;
+};
+
+static enum rfs_err fail_on(struct volume_store *store, enum rfs_err err,
+			    enum volume_kind kind, const char *id)
+{
+	if (err == RFS_ERR_NOENT)
+		return volume_fail(err, "there is no %s \"%.128s\"",
+				   layout_noun(kind), id);
+	return store_explain(store, volume_fail(err, "%s \"%s\": %s",
+						layout_noun(kind), id,
+						volume_reason()));
+}
+
+static enum rfs_err open_home(struct volume_store *store, enum volume_kind kind,
+			      const char *id, struct home *home)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (!volume_id_is_valid(id))
+		return RFS_ERR_NOENT;
+	if (home->parent == 0)
+		err = layout_open(store, layout_parent(kind), false,
+				  &home->parent);
+	if (err != RFS_ERR_OK || home->parent == 0)
+		return err ? err : RFS_ERR_NOENT;
+	err = tree_open_dir(store->fs, home->parent, id, false, 0, &home->ino);
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_NOTDIR ? RFS_ERR_CORRUPT : err;
+	return layout_read_record(store, home->ino, &home->record);
+}
+
+static enum rfs_err describe(struct volume_store *store, enum volume_kind kind,
+			     const char *id, struct home *home,
+			     struct volume *volume)
+{
+	struct volume found = {.is_ready = true};
+	enum rfs_err err = open_home(store, kind, id, home);
+
+	if (err != RFS_ERR_OK)
+		return fail_on(store, err, kind, id);
+	if (home->record.existing[0] != '\0') {
+		err = volume_find_directory(store, home->record.existing,
+					    &found);
+		if (err == RFS_ERR_NOENT || err == RFS_ERR_INVALID)
+			err = RFS_ERR_OK;
+		memcpy(found.path, home->record.existing, sizeof(found.path));
+	} else {
+		snprintf(found.path, sizeof(found.path), "%s/%s%s/" STORE_DATA,
+			 store->root,
+			 kind == VOLUME_KIND_SNAPSHOT ? STORE_SNAPSHOTS "/"
+						      : "",
+			 id);
+		found.bytes = home->record.bytes;
+		found.files = home->record.files;
+		err = tree_open_dir(store->fs, home->ino, STORE_DATA, false, 0,
+				    &found.ino);
+		if (err == RFS_ERR_OK && kind == VOLUME_KIND_VOLUME)
+			err = read_limits(store, &found);
+	}
+	if (err != RFS_ERR_OK)
+		return fail_on(store,
+			       err == RFS_ERR_STALE ? RFS_ERR_NOENT : err, kind,
+			       id);
+	snprintf(found.id, sizeof(found.id), "%s", id);
+	found.record = home->record;
+	*volume = found;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err volume_find(struct volume_store *store, enum volume_kind kind,
+			 const char *id, struct volume *volume)
+{
+	return describe(store, kind, id, &(struct home){.parent = 0}, volume);
+}
+
+static enum rfs_err list_page(struct volume_store *store,
+			      const struct volume_query *query,
+			      struct home *home, const struct tree_names *names,
+			      struct volume *list, size_t *count)
+{
+	for (size_t i = 0; i < names->count; i++) {
+		struct volume *next = &list[*count];
+
+		if (query->after && strcmp(names->names[i], query->after) <= 0)
+			continue;
+		const enum rfs_err err = describe(store, query->kind,
+						  names->names[i], home, next);
+
+		if (err == RFS_ERR_NOENT || err == RFS_ERR_CORRUPT ||
+		    err == RFS_ERR_VERSION || err == RFS_ERR_NOTDIR)
+			continue;
+		if (err != RFS_ERR_OK)
+			return err;
+		if (query->source_id == NULL ||
+		    (next->record.source_kind == VOLUME_KIND_VOLUME &&
+		     strcmp(query->source_id, next->record.source_id) == 0))
+			++*count;
+		if (query->most != 0 && *count > query->most)
+			break;
+	}
+	return RFS_ERR_OK;
+}
+
+enum rfs_err volume_list(struct volume_store *store,
+			 const struct volume_query *query, struct volume **list,
+			 size_t *count, bool *has_more)
+{
+	struct home home = {.parent = 0};
+	struct tree_names names;
+	size_t found = 0;
+	enum rfs_err err = layout_open(store, layout_parent(query->kind), false,
+				       &home.parent);
+
+	if (err || (err = tree_list(store->fs, home.parent, &names)))
+		return store_explain(store, err);
+	const size_t most = query->most != 0 && query->most < names.count
+				    ? query->most
+				    : names.count;
+	struct volume *page = calloc(most + 1, sizeof(*page));
+
+	err = page ? list_page(store, query, &home, &names, page, &found)
+		   : volume_fail(RFS_ERR_NOMEM, "out of memory");
+	tree_names_free(&names);
+	if (err != RFS_ERR_OK) {
+		free(page);
+		return err;
+	}
+	*list = page;
+	*has_more = found > most;
+	*count = *has_more ? most : found;
+	return RFS_ERR_OK;
+}
+
+/* --- deleting --- */
+
+static bool is_done(enum rfs_err err)
+{
+	return err == RFS_ERR_OK || err == RFS_ERR_NOENT ||
+	       err == RFS_ERR_STALE;
+}
+
+static enum rfs_err remove_if_empty(struct volume_store *store, const char *id,
+				    const struct home *home)
+{
+	const enum rfs_err err =
+		raftfs_rmdir(store->fs, TREE_ROOT_USER, home->parent, id);
+
+	return is_done(err) || err == RFS_ERR_NOTEMPTY
+		       ? RFS_ERR_OK
+		       : volume_fail_cluster(err, "cannot delete it");
+}
+
+/* Each step names the old directory by its inode, or needs it to be empty. So a
+ * slow driver cannot harm a new volume with the same name. */
+static enum rfs_err remove_home(struct volume_store *store, const char *id,
+				const struct home *home)
+{
+	char hosts[VOLUME_OPTIONS_BYTES] = "";
+	enum rfs_err err = raftfs_rmdir(store->fs, TREE_ROOT_USER, home->ino,
+					STORE_CLAIMS);
+
+	if (err == RFS_ERR_NOTEMPTY &&
+	    volume_claims(store, id, hosts, sizeof(hosts)) == RFS_ERR_OK)
+		return volume_fail(err,
+				   "it is in use on %s; for a host that is "
+				   "gone, run `raftfs rm %s/%s/" STORE_CLAIMS
+				   "/HOST`",
+				   hosts, store->root, id);
+	if (!is_done(err))
+		return volume_fail_cluster(err, "cannot delete it");
+	err = layout_discard(store, home->ino, STORE_DATA);
+	if (err != RFS_ERR_OK)
+		return err;
+	err = raftfs_unlink(store->fs, TREE_ROOT_USER, home->ino, STORE_RECORD);
+	return is_done(err) ? remove_if_empty(store, id, home)
+			    : volume_fail_cluster(err, "cannot delete it");
+}
+
+void store_clear_remains(struct volume_store *store, enum volume_kind kind,
+			 const char *id)
+{
+	struct home home = {.parent = 0};
+	uint64_t data;
+
+	if (open_home(store, kind, id, &home) == RFS_ERR_OK &&
+	    home.record.existing[0] == '\0' &&
+	    tree_open_dir(store->fs, home.ino, STORE_DATA, false, 0, &data) ==
+		    RFS_ERR_NOENT)
+		remove_home(store, id, &home);
+}
+
+static enum rfs_err cancel_work(struct volume_store *store,
+				enum volume_kind kind, const char *id)
+{
+	struct tree_names names;
+	uint64_t work;
+	enum rfs_err err = layout_open(store, STORE_WORK, false, &work);
+
+	if (err || (err = tree_list(store->fs, work, &names)))
+		return err;
+	for (size_t i = 0; i < names.count && err == RFS_ERR_OK; i++)
+		if (layout_work_moment(names.names[i], kind, id) != NULL)
+			err = layout_discard(store, work, names.names[i]);
+	tree_names_free(&names);
+	return err;
+}
+
+enum rfs_err volume_delete(struct volume_store *store, enum volume_kind kind,
+			   const char *id)
+{
+	struct home home = {.parent = 0};
+
+	if (!volume_id_is_valid(id))
+		return RFS_ERR_OK;
+	enum rfs_err err = cancel_work(store, kind, id);
+
+	if (err == RFS_ERR_OK)
+		err = open_home(store, kind, id, &home);
+	if (err == RFS_ERR_OK)
+		err = remove_home(store, id, &home);
+	else if (err == RFS_ERR_NOENT && home.ino != 0)
+		err = remove_if_empty(store, id, &home);
+	if (err == RFS_ERR_OK || err == RFS_ERR_NOENT)
+		return RFS_ERR_OK;
+	return fail_on(store, err, kind, id);
+}
+
+/* --- sizes --- */
+
+/* The lock keeps a smaller request of another driver from overtaking. */
+static enum rfs_err raise_quota(struct volume_store *store, uint64_t home,
+				uint64_t bytes, struct volume *volume)
+{
+	const struct raftfs_quota quota = {.ino = volume->ino,
+					   .bytes_max = bytes};
+	enum rfs_err err = raftfs_lock(store->fs, home, true, LOCK_WAIT_NS);
+
+	if (err != RFS_ERR_OK)
+		return volume_fail_cluster(err == RFS_ERR_LOCKED ? RFS_ERR_BUSY
+								 : err,
+					   "cannot lock it");
+	err = read_limits(store, volume);
+	if (err == RFS_ERR_OK && volume->bytes != 0 && volume->bytes < bytes) {
+		err = raftfs_change_quota(store->fs, &quota, RAFTFS_KEEP_FILES);
+		if (err != RFS_ERR_OK)
+			volume_fail_cluster(err, "cannot set its quota");
+		volume->bytes = bytes;
+	}
+	(void)!raftfs_unlock(store->fs, home);
+	return err;
+}
+
+enum rfs_err volume_expand(struct volume_store *store, const char *id,
+			   uint64_t bytes, struct volume *volume)
+{
+	struct home home = {.parent = 0};
+	struct volume found;
+	enum rfs_err err =
+		describe(store, VOLUME_KIND_VOLUME, id, &home, &found);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (found.record.existing[0] != '\0')
+		return volume_fail(RFS_ERR_INVALID,
+				   "volume \"%s\" is an existing directory: "
+				   "use `raftfs quota set %s`",
+				   id, found.path);
+	pthread_mutex_lock(&store->expand_lock);
+	err = raise_quota(store, home.ino, bytes, &found);
+	pthread_mutex_unlock(&store->expand_lock);
+	if (err != RFS_ERR_OK)
+		return fail_on(store, err, VOLUME_KIND_VOLUME, id);
+	*volume = found;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err volume_measure(struct volume_store *store,
+			    const struct volume *volume,
+			    struct volume_usage *usage)
+{
+	struct raftfs_space space;
+	struct raftfs_quota quota;
+	uint64_t free_files;
+
+	if (volume->ino == 0)
+		return volume_fail(RFS_ERR_NOENT, "%s is missing",
+				   volume->path);
+	enum rfs_err err =
+		raftfs_statfs_at(store->fs, volume->ino, &space, &free_files);
+
+	if (err != RFS_ERR_OK)
+		return volume_fail_cluster(err, "cannot measure %s",
+					   volume->path);
+	err = read_quota(store, volume->ino, &quota);
+	if (err != RFS_ERR_OK)
+		return err;
+	usage->total_bytes = space.total_bytes;
+	usage->free_bytes = space.free_bytes;
+	usage->used_bytes =
+		quota.ino ? quota.bytes : space.total_bytes - space.free_bytes;
+	usage->used_files = quota.ino ? quota.files : space.files;
+	usage->free_files = free_files == UINT64_MAX ? UINT32_MAX : free_files;
+	usage->total_files = usage->used_files + usage->free_files;
+	return RFS_ERR_OK;
+}
+
+/* --- claims --- */
+
+/* *claims is 0 while a deletion runs, or after it was interrupted. */
+static enum rfs_err open_claims(struct volume_store *store, const char *id,
+				uint64_t *claims)
+{
+	struct home home = {.parent = 0};
+	enum rfs_err err = open_home(store, VOLUME_KIND_VOLUME, id, &home);
+
+	*claims = 0;
+	if (err != RFS_ERR_OK)
+		return fail_on(store, err, VOLUME_KIND_VOLUME, id);
+	err = tree_open_dir(store->fs, home.ino, STORE_CLAIMS, false, 0,
+			    claims);
+	return is_done(err) ? RFS_ERR_OK : err;
+}
+
+enum rfs_err volume_claim(struct volume_store *store, const char *id,
+			  const char *host)
+{
+	const struct raftfs_new as = {.mode = 0600};
+	struct raftfs_attr attr;
+	uint64_t claims;
+	enum rfs_err err = open_claims(store, id, &claims);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = claims ? raftfs_create(store->fs, claims, host, &as, &attr)
+		     : RFS_ERR_NOENT;
+	if (err == RFS_ERR_NOENT || err == RFS_ERR_STALE)
+		return volume_fail(RFS_ERR_NOENT,
+				   "the deletion of volume \"%s\" has begun: "
+				   "delete it again, or keep it with `raftfs "
+				   "mkdir %s/%s/" STORE_CLAIMS "`",
+				   id, store->root, id);
+	if (err != RFS_ERR_OK)
+		volume_fail_cluster(err, "cannot claim volume \"%s\"", id);
+	return store_explain(store, err);
+}
+
+enum rfs_err volume_release(struct volume_store *store, const char *id,
+			    const char *host)
+{
+	uint64_t claims;
+	enum rfs_err err = open_claims(store, id, &claims);
+
+	if (err == RFS_ERR_OK && claims != 0) {
+		err = raftfs_unlink(store->fs, TREE_ROOT_USER, claims, host);
+		if (err != RFS_ERR_OK)
+			volume_fail_cluster(err, "cannot release \"%s\"", id);
+	}
+	return is_done(err) ? RFS_ERR_OK : store_explain(store, err);
+}
+
+enum rfs_err volume_claims(struct volume_store *store, const char *id,
+			   char *hosts, size_t bytes)
+{
+	struct tree_names names;
+	uint64_t claims;
+	size_t used = 0;
+	enum rfs_err err = open_claims(store, id, &claims);
+
+	if (err || (err = tree_list(store->fs, claims, &names)))
+		return err;
+	hosts[0] = '\0';
+	for (size_t i = 0; i < names.count && used < bytes; i++)
+		used += (size_t)snprintf(hosts + used, bytes - used, "%s%s",
+					 i > 0 ? ", " : "", names.names[i]);
+	tree_names_free(&names);
+	return RFS_ERR_OK;
+}

@@ -1,0 +1,127 @@
+/* The volumes of a cluster: the controller's half of a volume driver.
+ *
+ * Any thread may call any function, and any number of drivers on any hosts may
+ * use one root. Calls block, for the time limit of libraftfs at each request.
+ * Each may be repeated, also after an error or a crash. volume_reason() has the
+ * text of each error.
+ *
+ * Errors of all functions:
+ *	INVALID		the request is wrong in itself
+ *	NOENT		there is no such volume; also for a malformed id
+ *	PERM		this host lacks the right. A remote client needs
+ *			`--squash none`. It cannot set a quota, or copy a volume
+ *	CORRUPT		that id names no directory, or its record is damaged
+ *	NOSPC, DQUOT	the cluster, or a quota above the root, is full
+ *	BUSY, TIMEDOUT, UNKNOWN, NO_QUORUM, CLOSED	try again later
+ */
+#ifndef RAFTFS_SERVICES_VOLUME_STORE_H
+#define RAFTFS_SERVICES_VOLUME_STORE_H
+
+#include "services/volume/core/volume.h"
+#include "services/volume/reason.h"
+
+#define VOLUME_ROOT "/volumes"
+
+struct volume_store;
+
+struct volume_store_config {
+	const char *source; /* `where` of raftfs_open(); may be NULL */
+	const char *root;   /* NULL: VOLUME_ROOT. The first volume makes it */
+	/* Unfinished work of a driver that is silent for so long is removed.
+	 * 0: one minute. */
+	int64_t abandoned_ns;
+};
+
+/* Needs no answer of the cluster. Starts the thread that empties the trash, so
+ * block signals first. The strings are copied. */
+RFS_MUST_USE enum rfs_err
+volume_store_open(const struct volume_store_config *config,
+		  struct volume_store **store);
+
+/* Stops the threads. No other call may be running. NULL is allowed. */
+void volume_store_close(struct volume_store *store);
+
+/* Whether the cluster answers; gives its size and free space, or those of a
+ * quota above the root. */
+RFS_MUST_USE enum rfs_err volume_store_space(struct volume_store *store,
+					     uint64_t *total_bytes,
+					     uint64_t *free_bytes);
+
+/* Makes a volume or snapshot, or gives the one that has this name.
+ *
+ * A copy shows its source at one moment, record.created_ns, which has passed
+ * when the call returns. If copying takes longer than wait_ns, it goes on in
+ * the background and is_ready is false: repeat the call. Until then the other
+ * functions do not see it, except volume_delete(). After an error, or a minute
+ * without a driver, the copy begins again with a later moment.
+ *
+ * EXIST: the name has a volume that does not satisfy `spec`; NOENT: the source
+ * or the existing directory is missing; RANGE: the source is larger than the
+ * volume; BUSY: too many copies are running. */
+RFS_MUST_USE enum rfs_err volume_create(struct volume_store *store,
+					const struct volume_spec *spec,
+					int64_t wait_ns, struct volume *volume);
+
+/* If the existing directory of a volume is missing, its ino is 0. */
+RFS_MUST_USE enum rfs_err volume_find(struct volume_store *store,
+				      enum volume_kind kind, const char *id,
+				      struct volume *volume);
+
+/* Describes any directory as a static volume without a record; its id is "".
+ * The path must not come from a volume id. INVALID: it is relative, has "..",
+ * leads through a symbolic link, or would show the records of volumes. */
+RFS_MUST_USE enum rfs_err volume_find_directory(struct volume_store *store,
+						const char *path,
+						struct volume *volume);
+
+/* Gives up to `most` volumes (0: all) whose ids follow `after` (NULL: from the
+ * start), in the order of strcmp(). `after` need not exist. source_id, if not
+ * NULL, selects the copies of that volume. The caller frees *list. */
+struct volume_query {
+	enum volume_kind kind;
+	const char *after;
+	const char *source_id;
+	size_t most;
+};
+
+RFS_MUST_USE enum rfs_err volume_list(struct volume_store *store,
+				      const struct volume_query *query,
+				      struct volume **list, size_t *count,
+				      bool *has_more);
+
+/* Takes a few commits; the data is removed in the background. An unfinished
+ * copy is cancelled, and an existing directory stays. OK also if there is no
+ * such volume. NOTEMPTY: a host has claimed it. */
+RFS_MUST_USE enum rfs_err volume_delete(struct volume_store *store,
+					enum volume_kind kind, const char *id);
+
+/* Raises the quota to at least `bytes`. A volume without a limit stays so.
+ * INVALID: it stands for an existing directory. */
+RFS_MUST_USE enum rfs_err volume_expand(struct volume_store *store,
+					const char *id, uint64_t bytes,
+					struct volume *volume);
+
+/* The figures of df(1): without a quota, those of the cluster. */
+struct volume_usage {
+	uint64_t total_bytes, used_bytes, free_bytes;
+	uint64_t total_files, used_files, free_files;
+};
+
+RFS_MUST_USE enum rfs_err volume_measure(struct volume_store *store,
+					 const struct volume *volume,
+					 struct volume_usage *usage);
+
+/* A claim keeps volume_delete() from a volume until it is released. It is for
+ * callers that do not know the users on other hosts, as Docker. `host` is a
+ * valid id. Releasing what is not claimed is OK. */
+RFS_MUST_USE enum rfs_err volume_claim(struct volume_store *store,
+				       const char *id, const char *host);
+RFS_MUST_USE enum rfs_err volume_release(struct volume_store *store,
+					 const char *id, const char *host);
+
+/* The hosts with claims, with ", " between them; cut to fit. */
+RFS_MUST_USE enum rfs_err volume_claims(struct volume_store *store,
+					const char *id, char *hosts,
+					size_t bytes);
+
+#endif

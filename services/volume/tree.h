@@ -1,0 +1,44 @@
+/* Lists, copies and removes directories of the cluster, as root.
+ *
+ * Names are used only in their open directory, and no symbolic link is
+ * followed. Depth costs no stack. Any thread; errors set volume_reason(). */
+#ifndef RAFTFS_SERVICES_VOLUME_TREE_H
+#define RAFTFS_SERVICES_VOLUME_TREE_H
+
+#include <stdatomic.h>
+
+#include "client/lib/raftfs.h"
+
+#define TREE_ROOT_USER ((struct raftfs_who){.uid = 0, .gid = 0})
+
+struct tree_names {
+	char **names; /* sorted, without "." and ".." */
+	size_t count;
+};
+
+/* `dir` 0 is empty. After an error there is nothing to free. */
+RFS_MUST_USE enum rfs_err tree_list(struct raftfs *fs, uint64_t dir,
+				    struct tree_names *list);
+void tree_names_free(struct tree_names *list);
+
+/* NOTDIR also for a link to a directory. */
+RFS_MUST_USE enum rfs_err tree_open_dir(struct raftfs *fs, uint64_t parent,
+					const char *name, bool makes,
+					uint32_t mode, uint64_t *ino);
+
+/* The same for each name of a path. */
+RFS_MUST_USE enum rfs_err tree_open_path(struct raftfs *fs, uint64_t top,
+					 const char *path, bool makes,
+					 uint64_t *ino);
+
+/* Makes the empty directory `to` equal to `from`, which must not change. Files
+ * share their data. CLOSED: *is_stopped was set. */
+RFS_MUST_USE enum rfs_err tree_copy(struct raftfs *fs, uint64_t from,
+				    uint64_t to, const atomic_bool *is_stopped);
+
+/* Removes a name with all below it. Others may do the same meanwhile. */
+RFS_MUST_USE enum rfs_err tree_remove(struct raftfs *fs, uint64_t parent,
+				      const char *name,
+				      const atomic_bool *is_stopped);
+
+#endif
