@@ -57,7 +57,7 @@ GRPC_OFF  := $(if $(HAVE_GRPC),,services/grpc/% services/csi/% tests/grpc/% \
 BASE_LIBS := $B/shm.a $B/proto.a $B/common-os.a $B/common.a
 
 $B/common.a:    $(call objs,common)
-$B/common-os.a: $(call objs,common/os)
+$B/common-os.a: $(call objs,common/os common/config)
 $B/shm.a:       $(call objs,shm)
 $B/proto.a:     $(call objs,proto) $(PROTO_GEN:.c=.o)
 

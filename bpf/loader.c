@@ -18,7 +18,7 @@
 #include "bpf/rtt_tcp.h"
 #include "bpf/rtt_tcp.skel.h"
 #include "common/os/log.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 
 _Static_assert(2 * CONFIG_NODES_MAX <= PATH_RTT_ROWS, "rows for all");
 _Static_assert(PROBE_NAME_BYTES == CONFIG_NAME_MAX, "names fit");

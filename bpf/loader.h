@@ -10,7 +10,7 @@
 
 #include "bpf/pins.h"
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 struct bpf_map;
 

@@ -13,7 +13,7 @@
 #include "common/os/about.h"
 #include "common/os/escape.h"
 #include "common/os/log.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 #include "common/os/process.h"
 
 static const char usage[] =

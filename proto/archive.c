@@ -5,7 +5,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "common/os/config_share.h"
+#include "common/config/config_share.h"
 
 #define MAGIC	     UINT64_C(0x5648435241534652) /* "RFSARCHV" */
 #define VERSION	     1u

@@ -15,7 +15,7 @@
 
 #include "common/bytes.h"
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "proto/object_name.h"
 
 #define ARCHIVE_MANIFEST	 "manifest"

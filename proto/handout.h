@@ -40,7 +40,7 @@ enum handout_kind {
 				 * the supervisor's status for other nodes:
 				 * SupervisorStatus of control.proto, read-only */
 	HANDOUT_NAMES = 30,	/* [all; at the start and each change, if there are
-				 * any] addresses of names: common/os/names.h */
+				 * any] addresses of names: common/config/names.h */
 	HANDOUT_ROLL = 40,	/* [storaged, timesyncd] like LINK, for the members
 				 * and clients: timesyncd/rollfeed.h */
 	HANDOUT_LOG = 210,	/* [all, after a rotation] the new log file */

@@ -11,7 +11,7 @@
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "proto/address.h"
 #include "proto/tls.h"
 

@@ -5,7 +5,7 @@
  *	   ^------ closed or refused: again after 50 ms, 100 ms .. 1 s
  *
  * If the peer has a host name, each failure has it looked up again, and the
- * next attempt goes to its next address (common/os/names.h).
+ * next attempt goes to its next address (common/config/names.h).
  *
  * A node speaks over the connection that it dialled. Over the accepted one it
  * only answers. A hello is the first frame on each connection; it decides who
@@ -24,9 +24,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 #include "proto/conn.h"
 #include "proto/control.pb-c.h"
 #include "proto/refusals.h"

@@ -2,7 +2,7 @@
 #ifndef RAFTFS_PROTO_MEMBER_H
 #define RAFTFS_PROTO_MEMBER_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "proto/peer.pb-c.h"
 
 /* *out borrows from node. */

@@ -8,7 +8,7 @@
 #define RAFTFS_PROTO_MEMBERSHIP_H
 
 #include "common/bytes.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #define MEMBERSHIP_IMAGE_MAX 4096
 #define MEMBERSHIP_PATH_MAX  (CONFIG_PATH_MAX + 48)

@@ -8,7 +8,7 @@
 #include "common/os/dirlock.h"
 #include "common/os/log.h"
 #include "common/os/logfile.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 #include "common/os/process.h"
 #include "common/os/vmclock.h"
 #include "common/units.h"

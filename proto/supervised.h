@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 #include "proto/handout.h"
 

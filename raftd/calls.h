@@ -2,7 +2,7 @@
 #ifndef RAFTFS_RAFTD_CALLS_H
 #define RAFTFS_RAFTD_CALLS_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Give up the files that it does not need. Call it before threads start. */
 void calls_confine_raftd_files(const struct config *config);

@@ -9,7 +9,7 @@
 #ifndef RAFTFS_RAFTD_COMPACTION_H
 #define RAFTFS_RAFTD_COMPACTION_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "raftd/core/raft.h"
 
 struct compaction {

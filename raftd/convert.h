@@ -7,7 +7,7 @@
 #define RAFTFS_RAFTD_CONVERT_H
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "peer.pb-c.h"
 #include "raftd/core/raft.h"
 

@@ -11,7 +11,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 #include "common/units.h"
 #include "proto/address.h"
 #include "proto/death.h"

@@ -5,7 +5,7 @@
 #include <ev.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "raftd/roster.h"
 
 struct death_notices;

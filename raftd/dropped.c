@@ -11,7 +11,7 @@
 
 #include "common/check.h"
 #include "common/os/clock.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/directory.h"
 #include "common/os/log.h"
 

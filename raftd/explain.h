@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "raftd/core/raft.h"
 
 #define EXPLAIN_BYTES 200

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/units.h"
 #include "raftd/roster.h"
 

@@ -4,7 +4,7 @@
 #define RAFTFS_RAFTD_LOOP_H
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 #include "proto/supervised.h"
 

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/os/about.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/escape.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"

@@ -8,7 +8,7 @@
 #define RAFTFS_RAFTD_MEMBERSFILE_H
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Remove members whose address and ports a newer one (with a higher id) uses, as
  * the replacement of a lost node may: two nodes cannot use one port. */

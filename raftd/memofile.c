@@ -11,7 +11,7 @@
 #include "common/bytes.h"
 #include "common/check.h"
 #include "common/crc32c.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/log.h"
 #include "common/units.h"
 

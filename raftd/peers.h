@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 #include "forward.pb-c.h"
 #include "peer.pb-c.h"

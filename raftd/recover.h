@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Make the folder "raftd" in the current directory. `in` gives the manifest
  * (proto/archive.h). EXIST: the folder was there. Blocks; errors are logged. */

@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "raftd/core/raft.h"
 
 #define ROSTER_NODES_MAX 32u

@@ -17,7 +17,7 @@
 
 #include "common/err.h"
 #include "common/os/clock.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "shm/clockpage.h"
 #include "shm/conspage.h"
 

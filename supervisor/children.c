@@ -15,7 +15,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "common/os/process.h"
 #include "common/units.h"
 #include "supervisor/deaths.h"

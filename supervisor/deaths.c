@@ -8,7 +8,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 #include "proto/address.h"
 #include "proto/death.h"
 

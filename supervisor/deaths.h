@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 
 /* One signed datagram (proto/death.h) to each peer's raft_port. To be called

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/os/clock.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 
 /* The running daemons may hold it: raftd also listens as raftfs.conf says. */
 static bool is_own(const struct endpoint_choices *choices, const char *address,

@@ -13,7 +13,7 @@
 
 #include <stdbool.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 struct endpoint_choices {
 	const struct config_node *logged;

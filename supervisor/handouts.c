@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 #include "proto/handout.h"
 
 static bool hand(struct child *child, enum handout_kind kind,

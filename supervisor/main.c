@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/dirlock.h"
 #include "common/os/escape.h"
 #include "common/os/keys.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/os/log.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "supervisor/children.h"
 
 static void warn_if_removed(struct supervisor *supervisor)

@@ -12,7 +12,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/keys.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "proto/sockets.h"
 #include "supervisor/endpoint.h"
 #include "supervisor/pidfile.h"

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Whether a start by this configuration can succeed: real keys, a readable key
  * file that belongs to this node, an existing user, and an endpoint that can be

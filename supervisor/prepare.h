@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Make run_dir and data_dir. As root, give them and the key to supervisor.user.
  * False: logged. */

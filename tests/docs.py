@@ -108,7 +108,7 @@ def check_formats():
 
 def schema():
     """Each option as (section, name, marks), with the marks of raftfs.conf(5)."""
-    rows = find(r"config_options\[\] = \{\n((?:.*\n)*?)\};", read("common/os/config_schema.c"))[0]
+    rows = find(r"config_options\[\] = \{\n((?:.*\n)*?)\};", read("common/config/config_schema.c"))[0]
     for macro, row in find(r"^\t(\w*)[({]((?:.|\n\t[\t ])*)[)}],$", rows):
         words = re.findall(r"\w+", row)
         section = {"TOP": "", "NODE": "node", "CLIENT": "client"}.get(macro)

@@ -6,8 +6,8 @@
 #include <libgen.h>
 #include <stdio.h>
 
-#include "common/os/config_refclocks.h"
-#include "common/os/config_solo.h"
+#include "common/config/config_refclocks.h"
+#include "common/config/config_solo.h"
 #include "common/os/confine.h"
 #include "common/os/resolver.h"
 #include "timesyncd/leaplist.h"

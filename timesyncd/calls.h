@@ -2,7 +2,7 @@
 #ifndef RAFTFS_TIMESYNCD_CALLS_H
 #define RAFTFS_TIMESYNCD_CALLS_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Have all others refused, and all files outside data_dir/timesyncd. Call it
  * when the page and the control socket in run_dir are made. adjtimex(2) stays

@@ -16,7 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/log.h"
 #include "common/os/vmclock.h"
 #include "common/units.h"

@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "common/latency.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 #include "proto/control_server.h"
 #include "proto/supervised.h"

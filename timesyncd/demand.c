@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "shm/clockuse.h"
 #include "timesyncd/publish.h"
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/log.h"
 
 static const char head_line[] = "raftfs-drift 1\n";

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 #include "proto/handout.h"
 
 static int channel_fd = -1;

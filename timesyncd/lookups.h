@@ -1,6 +1,6 @@
 /* A follower has no supervisor, so a child process looks its host names up
- * (common/os/names.h). The follower's own sandbox could not follow a file of
- * /etc that is replaced by a rename: Landlock binds a rule to the inode. */
+ * (common/config/names.h). The follower's own sandbox could not follow a file
+ * of /etc that is replaced by a rename: Landlock binds a rule to the inode. */
 #ifndef RAFTFS_TIMESYNCD_LOOKUPS_H
 #define RAFTFS_TIMESYNCD_LOOKUPS_H
 

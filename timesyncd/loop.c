@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
-#include "common/os/config_solo.h"
+#include "common/config/config_solo.h"
 #include "common/os/log.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 #include "common/os/process.h"
 #include "common/os/refusals.h"
 #include "common/os/vmclock.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/os/about.h"
-#include "common/os/config_solo.h"
+#include "common/config/config_solo.h"
 #include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/os/process.h"

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/log.h"
 #include "common/os/vmclock.h"
 #include "timesyncd/core/reference.h"

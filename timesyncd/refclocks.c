@@ -14,7 +14,7 @@
 
 #include "common/check.h"
 #include "common/os/clock.h"
-#include "common/os/config_refclocks.h"
+#include "common/config/config_refclocks.h"
 #include "common/os/log.h"
 #include "common/units.h"
 #include "timesyncd/leaplist.h"

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "timesyncd/core/refclock.h"
 #include "timesyncd/references_host.h"
 

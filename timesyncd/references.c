@@ -15,7 +15,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "common/units.h"
 #include "proto/address.h"
 #include "timesyncd/core/exchange.h"

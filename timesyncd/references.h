@@ -13,8 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
-#include "common/os/config_refclocks.h"
+#include "common/config/config.h"
+#include "common/config/config_refclocks.h"
 #include "timesyncd/core/timesync.h"
 #include "timesyncd/references_host.h"
 

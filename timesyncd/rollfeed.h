@@ -7,7 +7,7 @@
 
 #include "proto/conn.h"
 #include "proto/membership.pb-c.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 struct rollfeed {
 	struct conn *link;

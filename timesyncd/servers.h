@@ -12,7 +12,7 @@
 #include <ev.h>
 #include <stdbool.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "timesyncd/core/lineup.h"
 #include "timesyncd/core/timesync.h"
 

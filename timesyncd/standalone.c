@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "common/os/process.h"
 #include "common/os/vmclock.h"
 #include "timesyncd/daemon.h"

@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 
 #include "common/err.h"
-#include "common/os/names.h"
+#include "common/config/names.h"
 
 struct udp_datagram {
 	uint8_t data[1280]; /* NTS has the longest */

@@ -9,7 +9,7 @@
 
 #include "client/cli/health/health.h"
 #include "client/lib/endpoints.h"
-#include "common/os/config_solo.h"
+#include "common/config/config_solo.h"
 
 /* The directory of each socket named. */
 static int from_sockets(const char *list, struct collect_nodes *nodes)

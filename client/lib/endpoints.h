@@ -8,7 +8,7 @@
 
 #include "client/lib/known.h"
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #define ENDPOINTS_PATH_MAX 108 /* what a unix socket address holds */
 

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 struct relocation {
 	char old_dir[CONFIG_PATH_MAX]; /* the cluster directory it names */

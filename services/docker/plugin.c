@@ -13,7 +13,7 @@
 #include "client/lib/session.h"
 #include "common/list.h"
 #include "common/os/clock.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/log.h"
 #include "common/units.h"
 #include "common/value.h"

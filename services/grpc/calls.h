@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* alone: no supervisor has started it. */
 void calls_confine_server(const struct config *config, bool alone);

@@ -6,7 +6,7 @@
 
 #include <openssl/ssl.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* A context for accepting, from grpc.certificate and grpc.key, or from a
  * certificate of the node's own where there are none (selfcert.h). With

@@ -5,7 +5,7 @@
 #include <openssl/ssl.h>
 #include <stdbool.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #define EXPIRY_WARN_DAYS 30
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "common/os/clock.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/units.h"
 #include "proto/address.h"
 #include "proto/conn.h"

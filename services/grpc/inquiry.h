@@ -9,7 +9,7 @@
 #include <ev.h>
 
 #include "services/grpc/h2.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Then who waits is told that there is no answer. */
 #define INQUIRY_NS (2 * INT64_C(1000000000))

@@ -10,7 +10,7 @@
 
 #include <openssl/ssl.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Fork it, before the server is confined. IO (logged). */
 RFS_MUST_USE enum rfs_err keeper_start(const struct config *config);

@@ -12,7 +12,7 @@
 
 #include <openssl/x509.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #define SELFCERT_FILE "grpc.pem" /* in run_dir: what clients may trust */
 

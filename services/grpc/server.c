@@ -15,7 +15,7 @@
 #include "services/grpc/keeper.h"
 #include "services/grpc/services.h"
 #include "common/os/log.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "common/os/process.h"
 #include "common/os/refusals.h"
 

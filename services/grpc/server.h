@@ -2,7 +2,7 @@
 #ifndef RAFTFS_SERVICES_GRPC_SERVER_H
 #define RAFTFS_SERVICES_GRPC_SERVER_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "proto/supervised.h"
 
 /* Serve until TERM or INT, or until the supervisor is gone; then let the calls

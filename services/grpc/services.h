@@ -8,7 +8,7 @@
 
 #include "services/grpc/h2.h"
 #include "services/grpc/inquiry.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "proto/control.pb-c.h"
 #include "shm/rfsclock.h"
 

@@ -17,7 +17,7 @@
 #include "common/os/clock.h"
 #include "common/os/confine.h"
 #include "common/os/log.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "common/os/process.h"
 #include "common/os/refusals.h"
 #include "common/os/work.h"

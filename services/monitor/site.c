@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 
 struct site site_of(const struct config *config)
 {

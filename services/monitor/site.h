@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/os/names.h"
+#include "common/config/names.h"
 
 struct site {
 	char host[HOST_BYTES];		   /* as configured */

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
-#include "common/os/config_objects.h"
+#include "common/config/config_objects.h"
 #include "services/objectd/trial.h"
 #include "proto/block.h"
 

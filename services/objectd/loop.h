@@ -2,7 +2,7 @@
 #ifndef RAFTFS_SERVICES_OBJECTD_LOOP_H
 #define RAFTFS_SERVICES_OBJECTD_LOOP_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* On run_dir's socket, until the supervisor ends it. */
 int loop_serve_node(void);

@@ -3,7 +3,7 @@
 #ifndef RAFTFS_SERVICES_OBJECTD_SECRETS_H
 #define RAFTFS_SERVICES_OBJECTD_SECRETS_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "services/objectd/cipher.h"
 
 #define SECRETS_FAULT_BYTES 512

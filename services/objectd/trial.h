@@ -3,7 +3,7 @@
 #ifndef RAFTFS_SERVICES_OBJECTD_TRIAL_H
 #define RAFTFS_SERVICES_OBJECTD_TRIAL_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "services/objectd/request.h"
 
 /* fault: the first step that failed, and why; NULL: none. Borrowed. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/os/config_share.h"
+#include "common/config/config_share.h"
 #include "common/os/log.h"
 #include "storaged/store/state.h"
 

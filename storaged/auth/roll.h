@@ -7,7 +7,7 @@
 #ifndef RAFTFS_STORAGED_AUTH_ROLL_H
 #define RAFTFS_STORAGED_AUTH_ROLL_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "proto/enroll.pb-c.h"
 #include "storaged/core/auth/client_record.h"
 

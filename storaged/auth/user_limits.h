@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 enum share_kind {
 	SHARE_CLIENTS, /* connections to this node */

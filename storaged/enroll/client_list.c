@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/os/clock.h"
-#include "common/os/config_share.h"
+#include "common/config/config_share.h"
 #include "common/os/keys.h"
 #include "storaged/core/auth/invitations.h"
 #include "storaged/core/query.h"

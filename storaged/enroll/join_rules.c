@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/check.h"
-#include "common/os/config_share.h"
+#include "common/config/config_share.h"
 #include "proto/member.h"
 
 static enum rfs_err refuse(struct join_case *join, enum rfs_err err,

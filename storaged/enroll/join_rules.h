@@ -2,7 +2,7 @@
 #ifndef RAFTFS_STORAGED_ENROLL_JOIN_RULES_H
 #define RAFTFS_STORAGED_ENROLL_JOIN_RULES_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "proto/control.pb-c.h"
 #include "storaged/core/auth/invitations.h"
 #include "storaged/core/copies/tally.h"

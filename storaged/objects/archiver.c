@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
-#include "common/os/config_share.h"
+#include "common/config/config_share.h"
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "proto/archive.h"

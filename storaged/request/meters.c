@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/procinfo.h"
 #include "proto/activity.h"
 #include "proto/address.h"

@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);

@@ -32,7 +32,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 #include "common/os/process.h"
 #include "proto/conn.h"

@@ -22,7 +22,7 @@
 #include "client/cli/usage.h"
 #include "common/filetime.h"
 #include "common/os/clock.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "common/units.h"
 #include "common/value.h"
 #include "proto/sockets.h"

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Ports a node takes: base + PER_NODE * index + 1, 2, 3. */
 #define CLUSTER_FILES_PORTS_PER_NODE 10u

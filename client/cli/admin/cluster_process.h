@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* The pid of the node's supervisor if it runs: its pid file is locked by it
  * and the process is a raftfs-supervisor; else 0. */

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 
 int command_keygen(struct cli *cli, int argc, char **argv)

@@ -18,7 +18,7 @@
 #include "client/cli/admin/members.h"
 #include "client/cli/target.h"
 #include "common/os/clock.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 #include "common/units.h"
 #include "common/value.h"

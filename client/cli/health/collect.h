@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "proto/control.pb-c.h"
 
 /* One request, one reply; waits at most two seconds. CLOSED: nobody listens;

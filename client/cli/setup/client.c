@@ -8,7 +8,7 @@
 #include "client/cli/output/quote.h"
 #include "client/cli/setup/invite.h"
 #include "client/lib/change.h"
-#include "common/os/config_share.h"
+#include "common/config/config_share.h"
 
 #define CONTROL(name) DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
 

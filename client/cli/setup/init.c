@@ -12,7 +12,7 @@
 
 #include "client/cli/setup/invite.h"
 #include "client/cli/setup/service.h"
-#include "common/os/config_share.h"
+#include "common/config/config_share.h"
 #include "common/os/directory.h"
 #include "common/os/process.h"
 #include "proto/address.h"

@@ -3,7 +3,7 @@
 #define RAFTFS_CLIENT_CLI_SETUP_INVITE_H
 
 #include "client/cli/cli.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/host.h"
 #include "common/units.h"
 #include "proto/control.pb-c.h"

@@ -16,11 +16,11 @@
 
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/output/quote.h"
-#include "common/os/config_solo.h"
+#include "common/config/config_solo.h"
 #include "common/os/clock.h"
 #include "common/os/directory.h"
 #include "common/os/host.h"
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 #include "common/value.h"
 
 #define DATA_DIR   "/var/lib/raftfs"

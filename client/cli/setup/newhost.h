@@ -9,7 +9,7 @@
 #define RAFTFS_CLIENT_CLI_SETUP_NEWHOST_H
 
 #include "client/cli/cli.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/keys.h"
 
 #define NEWHOST_OPTIONS                                                        \

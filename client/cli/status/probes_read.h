@@ -7,7 +7,7 @@
 #include "bpf/pins.h"
 #include "bpf/rtt_sync.h"
 #include "bpf/traced.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #define PROBES_BUCKETS_MAX    SYNC_BUCKETS
 #define PROBES_HISTOGRAMS_MAX (3 * CONFIG_NODES_MAX + TRACED_ROWS_MAX)

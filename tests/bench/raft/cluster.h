@@ -12,7 +12,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "control.pb-c.h"
 #include "shm/conspage.h"
 

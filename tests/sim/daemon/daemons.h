@@ -13,7 +13,7 @@
 #ifndef RAFTFS_TESTS_SIM_DAEMON_DAEMONS_H
 #define RAFTFS_TESTS_SIM_DAEMON_DAEMONS_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "tests/sim/daemon/task.h"
 #include "tests/sim/daemon/volume.h"
 

@@ -24,7 +24,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "proto/files.pb-c.h"
 #include "storaged/core/record/kv.h"
 #include "tests/sim/world.h"

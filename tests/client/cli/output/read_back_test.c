@@ -15,7 +15,7 @@
 #include "client/cli/output/quote.h"
 #include "client/cli/output/show.h"
 #include "client/lib/when.h"
-#include "common/os/config_schema.h"
+#include "common/config/config_schema.h"
 #include "common/prng.h"
 #include "common/units.h"
 #include "common/value.h"

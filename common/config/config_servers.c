@@ -1,5 +1,5 @@
 /* Words of time_sync.servers: a scheme, a host and a port. */
-#include "common/os/config_servers.h"
+#include "common/config/config_servers.h"
 
 #include <stdio.h>
 #include <string.h>

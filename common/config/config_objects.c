@@ -1,6 +1,6 @@
 /* The endpoint's URL and the prefix. No fault quotes them: a URL may have been
  * written with a password. */
-#include "common/os/config_objects.h"
+#include "common/config/config_objects.h"
 
 #include <stdlib.h>
 #include <string.h>

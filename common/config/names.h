@@ -17,14 +17,14 @@
  * because keys identify the nodes. Every function also takes a numeric host,
  * which is its own answer.
  */
-#ifndef RAFTFS_COMMON_OS_NAMES_H
-#define RAFTFS_COMMON_OS_NAMES_H
+#ifndef RAFTFS_COMMON_CONFIG_NAMES_H
+#define RAFTFS_COMMON_CONFIG_NAMES_H
 
 #include <ev.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/os/resolver.h"
 
 #define NAMES_ADDRESSES_MAX 8 /* of one name; further ones are left out */

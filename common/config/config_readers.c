@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 #include "common/value.h"
 
 /* 0: neither a node of this configuration nor an id. */

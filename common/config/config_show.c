@@ -1,11 +1,11 @@
 /* A configuration as text, and two of them compared. */
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "common/check.h"
-#include "common/os/config_schema.h"
+#include "common/config/config_schema.h"
 #include "common/units.h"
 
 const struct config_node *config_self(const struct config *config)

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "common/os/config_servers.h"
+#include "common/config/config_servers.h"
 
 static struct config_servers servers;
 static char reason[CONFIG_SERVERS_REASON_BYTES];

@@ -1,8 +1,8 @@
 /* The rules for the texts of the section `objects`. */
-#ifndef RAFTFS_COMMON_OS_CONFIG_OBJECTS_H
-#define RAFTFS_COMMON_OS_CONFIG_OBJECTS_H
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_OBJECTS_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_OBJECTS_H
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Both bring the option into its one spelling, and return the fault or NULL.
  * The endpoint then has no slash at its end. The prefix has none at its start,

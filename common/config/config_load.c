@@ -7,7 +7,7 @@
  * A step begins only when the one before found no fault. libconfuse gets text
  * values alone; option_parse() knows numbers and units.
  */
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #include <confuse.h>
 #include <dirent.h>
@@ -21,11 +21,11 @@
 #include <sodium.h>
 
 #include "common/check.h"
-#include "common/os/config_objects.h"
-#include "common/os/config_refclocks.h"
-#include "common/os/config_schema.h"
-#include "common/os/config_servers.h"
-#include "common/os/config_text.h"
+#include "common/config/config_objects.h"
+#include "common/config/config_refclocks.h"
+#include "common/config/config_schema.h"
+#include "common/config/config_servers.h"
+#include "common/config/config_text.h"
 #include "common/units.h"
 
 #define FILE_BYTES_MAX (1024 * 1024)

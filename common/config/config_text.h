@@ -12,10 +12,10 @@
  *	value   = word | number unit | "..." | '...'	(on one line)
  *	comments: # ..., // ..., / * ... * /
  */
-#ifndef RAFTFS_COMMON_OS_CONFIG_TEXT_H
-#define RAFTFS_COMMON_OS_CONFIG_TEXT_H
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_TEXT_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_TEXT_H
 
-#include "common/os/config_schema.h"
+#include "common/config/config_schema.h"
 
 #define CONFIG_FILES_MAX    64
 #define CONFIG_OPTIONS_MAX  112

@@ -3,14 +3,14 @@
  * all walk this one table, so that an option cannot be known to one of them
  * and not to another. Only config*.c include this.
  */
-#ifndef RAFTFS_COMMON_OS_CONFIG_SCHEMA_H
-#define RAFTFS_COMMON_OS_CONFIG_SCHEMA_H
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_SCHEMA_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_SCHEMA_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 enum option_kind {
 	OPTION_TEXT,	  /* char[], printable */

@@ -2,7 +2,7 @@
  *
  * A fault of form ends it, for the rest would be guesswork; after a wrong name
  * it goes on. */
-#include "common/os/config_text.h"
+#include "common/config/config_text.h"
 
 #include <ctype.h>
 #include <stdarg.h>

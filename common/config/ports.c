@@ -3,7 +3,7 @@
  * A port is tried by binding it. Who holds it is then looked up: the inode of
  * the socket in /proc/net/{tcp,udp}{,6}, and the process with a descriptor of
  * that inode (proc(5)). */
-#include "common/os/ports.h"
+#include "common/config/ports.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>

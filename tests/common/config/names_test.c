@@ -16,8 +16,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/os/names.h"
-#include "common/os/ports.h"
+#include "common/config/names.h"
+#include "common/config/ports.h"
 
 static bool isolated;
 static struct config config;

@@ -4,12 +4,12 @@
  * section. config_load_any() completes it to a cluster of one node, which has
  * no key and no time port.
  */
-#ifndef RAFTFS_COMMON_OS_CONFIG_SOLO_H
-#define RAFTFS_COMMON_OS_CONFIG_SOLO_H
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_SOLO_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_SOLO_H
 
 #include <string.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 static inline bool config_is_solo(const struct config *config)
 {

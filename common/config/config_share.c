@@ -1,11 +1,11 @@
 /* Chooses and prints the options that a joining host takes over. */
-#include "common/os/config_share.h"
+#include "common/config/config_share.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/check.h"
-#include "common/os/config_schema.h"
+#include "common/config/config_schema.h"
 
 /* objects.encryption_key does travel: a node that lacks the file must fail, and
  * not store plain text. So does time_sync.refclocks, which may be the only

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 static const struct config_node n1 = {
 	.name = "n1",

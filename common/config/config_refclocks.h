@@ -3,13 +3,13 @@
  *	phc:PATH,error=DURATION[,offset=[-]DURATION][,tai]
  *	sock:PATH,error=DURATION[,offset=[-]DURATION][,tai]
  */
-#ifndef RAFTFS_COMMON_OS_CONFIG_REFCLOCKS_H
-#define RAFTFS_COMMON_OS_CONFIG_REFCLOCKS_H
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_REFCLOCKS_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_REFCLOCKS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #define CONFIG_REFCLOCKS_MAX	      4
 #define CONFIG_REFCLOCKS_REASON_BYTES 160

@@ -5,12 +5,12 @@
  *	nts://HOST[:PORT]	an NTS server; PORT is that of key establishment
  *	nts-pool://NAME[:PORT]
  */
-#ifndef RAFTFS_COMMON_OS_CONFIG_SERVERS_H
-#define RAFTFS_COMMON_OS_CONFIG_SERVERS_H
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_SERVERS_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_SERVERS_H
 
 #include <stdbool.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 #define CONFIG_SERVERS_REASON_BYTES 160
 #define CONFIG_SERVERS_TEXT_BYTES   (CONFIG_PATH_MAX + 2)

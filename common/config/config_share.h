@@ -1,10 +1,10 @@
 /* The parts of a configuration that travel to other hosts. */
-#ifndef RAFTFS_COMMON_OS_CONFIG_SHARE_H
-#define RAFTFS_COMMON_OS_CONFIG_SHARE_H
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_SHARE_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_SHARE_H
 
 #include <stdio.h>
 
-#include "common/os/config.h"
+#include "common/config/config.h"
 
 /* Print the sections for a host that joins: all options that concern the
  * cluster and differ from their defaults. Places, users and listening ports of

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/os/config_schema.h"
+#include "common/config/config_schema.h"
 
 /* Ports that collide on one address; of one node, with itself. */
 static bool ports_clash(const struct config_node *a,

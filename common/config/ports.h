@@ -1,12 +1,12 @@
 /* Are the ports of a node free, and if not, which process has them? */
-#ifndef RAFTFS_COMMON_OS_PORTS_H
-#define RAFTFS_COMMON_OS_PORTS_H
+#ifndef RAFTFS_COMMON_CONFIG_PORTS_H
+#define RAFTFS_COMMON_CONFIG_PORTS_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/os/config.h"
-#include "common/os/names.h"
+#include "common/config/config.h"
+#include "common/config/names.h"
 #include "common/units.h"
 
 /* Daemons that were just stopped give their ports back a moment later. */

@@ -9,8 +9,8 @@
  * which raftd writes, stands for them: config_overlay(). Their addresses remain
  * the second choice: supervisor/endpoint.h, links_set_fallbacks().
  */
-#ifndef RAFTFS_COMMON_OS_CONFIG_H
-#define RAFTFS_COMMON_OS_CONFIG_H
+#ifndef RAFTFS_COMMON_CONFIG_CONFIG_H
+#define RAFTFS_COMMON_CONFIG_CONFIG_H
 
 #include <stdbool.h>
 #include <stddef.h>

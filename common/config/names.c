@@ -1,5 +1,5 @@
 /* The table of names, and the lookups that fill it. */
-#include "common/os/names.h"
+#include "common/config/names.h"
 
 #include <netinet/in.h>
 #include <stddef.h>

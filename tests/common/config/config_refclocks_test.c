@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "common/os/config_refclocks.h"
+#include "common/config/config_refclocks.h"
 
 static void each_option_is_read(void **state)
 {

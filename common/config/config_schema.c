@@ -1,5 +1,5 @@
 /* The table of options, and their values as text and back. */
-#include "common/os/config_schema.h"
+#include "common/config/config_schema.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/check.h"
-#include "common/os/config_servers.h"
+#include "common/config/config_servers.h"
 #include "common/os/keys.h"
 #include "common/units.h"
 #include "common/value.h"

@@ -1,5 +1,5 @@
 /* Words of time_sync.refclocks: a kind, a path and options. */
-#include "common/os/config_refclocks.h"
+#include "common/config/config_refclocks.h"
 
 #include <stdio.h>
 #include <string.h>
