@@ -57,6 +57,14 @@ static inline bool units_hold_timespec(struct timespec time)
 	return ns != INT64_MAX && ns != INT64_MIN;
 }
 
+static inline struct timespec units_to_timespec(int64_t ns)
+{
+	const bool borrows = ns % NS_PER_SEC < 0;
+
+	return (struct timespec){ns / NS_PER_SEC - borrows,
+				 ns % NS_PER_SEC + (borrows ? NS_PER_SEC : 0)};
+}
+
 /* "250ms", "1.5s", "60" (seconds), "2min", "1h" -> ns.
  * RFS_ERR_INVALID: not a number, unknown unit, negative; RANGE: over 100 y. */
 RFS_MUST_USE enum rfs_err units_parse_duration(const char *text, int64_t *ns);

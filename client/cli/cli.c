@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/cli/output/quote.h"
+#include "client/cli/output/show.h"
 #include "client/cli/usage.h"
 #include "common/value.h"
 
@@ -187,4 +188,23 @@ int cli_options(struct cli *cli, int *argc, char ***argv, const char *letters,
 			longs[count++] = known[i];
 	return cli_long_options(cli, (*argv)[0], argc, argv, all, longs, take,
 				ctx);
+}
+
+void cli_attr_json(struct json *json, const char *key, const char *name,
+		   const struct raftfs_attr *attr)
+{
+	json_open(json, NULL, '{');
+	json_text(json, key, name);
+	json_uint(json, "ino", attr->ino);
+	json_text(json, "type", show_type(attr->mode));
+	json_uint(json, "mode", attr->mode & 07777);
+	json_uint(json, "nlink", attr->nlink);
+	json_uint(json, "uid", attr->uid);
+	json_uint(json, "gid", attr->gid);
+	json_uint(json, "size", attr->size);
+	json_int(json, "mtime_ns", attr->mtime_ns);
+	json_int(json, "ctime_ns", attr->ctime_ns);
+	json_int(json, "atime_ns", attr->atime_ns);
+	json_uint(json, "version", attr->version);
+	json_close(json, '}');
 }

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "client/cli/output/exit_code.h"
+#include "client/cli/output/json.h"
 #include "client/lib/raftfs.h"
 #include "common/err.h"
 
@@ -84,5 +85,9 @@ RFS_MUST_USE int cli_long_options(struct cli *cli, const char *command,
 /* For cli_options() of a command with one letter that takes no value: ctx is a
  * bool, set when it is given. */
 bool cli_flag(void *ctx, int letter, const char *value);
+
+/* One object: the name under `key`, then every attribute. */
+void cli_attr_json(struct json *json, const char *key, const char *name,
+		   const struct raftfs_attr *attr);
 
 #endif

@@ -119,18 +119,6 @@ const char *raftfs_endpoint_at(const struct raftfs *fs, size_t index)
 	return fs->channel.endpoints.path[index];
 }
 
-static struct timespec timespec_of(int64_t ns)
-{
-	int64_t sec = ns / NS_PER_SEC;
-	int64_t rest = ns % NS_PER_SEC;
-
-	if (rest < 0) {
-		rest += NS_PER_SEC;
-		sec--;
-	}
-	return (struct timespec){.tv_sec = sec, .tv_nsec = rest};
-}
-
 void raftfs_attr_stat(const struct raftfs_attr *attr, struct stat *st)
 {
 	memset(st, 0, sizeof(*st));
@@ -143,7 +131,7 @@ void raftfs_attr_stat(const struct raftfs_attr *attr, struct stat *st)
 	st->st_size = (off_t)attr->size;
 	st->st_blocks = (blkcnt_t)attr->blocks;
 	st->st_blksize = 128 * 1024;
-	st->st_atim = timespec_of(attr->atime_ns);
-	st->st_mtim = timespec_of(attr->mtime_ns);
-	st->st_ctim = timespec_of(attr->ctime_ns);
+	st->st_atim = units_to_timespec(attr->atime_ns);
+	st->st_mtim = units_to_timespec(attr->mtime_ns);
+	st->st_ctim = units_to_timespec(attr->ctime_ns);
 }

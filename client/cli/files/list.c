@@ -83,7 +83,7 @@ static void print_entry(struct ls *ls, const char *name,
 {
 	ls->has_printed = true;
 	if (ls->cli->json) {
-		show_attr_json(&ls->json, "name", name, attr);
+		cli_attr_json(&ls->json, "name", name, attr);
 		return;
 	}
 	if (ls->zero) {

@@ -57,7 +57,7 @@ int command_stat(struct cli *cli, int argc, char **argv)
 		if (err != RFS_ERR_OK)
 			status = cli_worst(status, cli_fail(argv[i], err));
 		else if (cli->json)
-			show_attr_json(&json, "path", argv[i], &attr);
+			cli_attr_json(&json, "path", argv[i], &attr);
 		else
 			stat_text(argv[i], &attr);
 	}

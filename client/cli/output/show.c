@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include "common/units.h"
@@ -32,20 +33,17 @@ const char *show_type(uint32_t mode)
 
 const char *show_time(int64_t ns, char text[SHOW_TIME_BYTES])
 {
-	struct raftfs_attr attr = {.mtime_ns = ns};
-	struct stat st;
+	const struct timespec time = units_to_timespec(ns);
 	struct tm tm;
 	char day[24], zone[8];
 
-	raftfs_attr_stat(&attr, &st);
-	if (localtime_r(&st.st_mtim.tv_sec, &tm) == NULL) {
+	if (localtime_r(&time.tv_sec, &tm) == NULL) {
 		snprintf(text, SHOW_TIME_BYTES, "?");
 		return text;
 	}
 	strftime(day, sizeof(day), "%Y-%m-%d %H:%M:%S", &tm);
 	strftime(zone, sizeof(zone), "%z", &tm);
-	snprintf(text, SHOW_TIME_BYTES, "%s.%09ld %s", day, st.st_mtim.tv_nsec,
-		 zone);
+	snprintf(text, SHOW_TIME_BYTES, "%s.%09ld %s", day, time.tv_nsec, zone);
 	return text;
 }
 
@@ -105,23 +103,4 @@ const char *show_mode(uint32_t mode, char text[SHOW_MODE_BYTES])
 		text[9] = mode & 0001 ? 't' : 'T';
 	text[10] = '\0';
 	return text;
-}
-
-void show_attr_json(struct json *json, const char *key, const char *name,
-		    const struct raftfs_attr *attr)
-{
-	json_open(json, NULL, '{');
-	json_text(json, key, name);
-	json_uint(json, "ino", attr->ino);
-	json_text(json, "type", show_type(attr->mode));
-	json_uint(json, "mode", attr->mode & 07777);
-	json_uint(json, "nlink", attr->nlink);
-	json_uint(json, "uid", attr->uid);
-	json_uint(json, "gid", attr->gid);
-	json_uint(json, "size", attr->size);
-	json_int(json, "mtime_ns", attr->mtime_ns);
-	json_int(json, "ctime_ns", attr->ctime_ns);
-	json_int(json, "atime_ns", attr->atime_ns);
-	json_uint(json, "version", attr->version);
-	json_close(json, '}');
 }

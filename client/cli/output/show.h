@@ -2,10 +2,8 @@
 #ifndef RAFTFS_CLIENT_CLI_OUTPUT_SHOW_H
 #define RAFTFS_CLIENT_CLI_OUTPUT_SHOW_H
 
+#include <stdbool.h>
 #include <stdint.h>
-
-#include "client/cli/output/json.h"
-#include "client/lib/raftfs.h"
 
 #define SHOW_TIME_BYTES 48
 #define SHOW_MODE_BYTES 11
@@ -28,9 +26,5 @@ const char *show_size(uint64_t bytes, bool human, char text[SHOW_SIZE_BYTES]);
 
 /* "drwxr-xr-x" into text, returned. */
 const char *show_mode(uint32_t mode, char text[SHOW_MODE_BYTES]);
-
-/* One object: the name under `key`, then every attribute. */
-void show_attr_json(struct json *json, const char *key, const char *name,
-		    const struct raftfs_attr *attr);
 
 #endif
