@@ -57,7 +57,7 @@ GRPC_OFF  := $(if $(HAVE_GRPC),,services/grpc/% services/csi/% tests/grpc/% \
 BASE_LIBS := $B/shm.a $B/proto.a $B/common-os.a $B/common.a
 
 $B/common.a:    $(call objs,common)
-$B/common-os.a: $(call objs,common/os common/config)
+$B/common-os.a: $(call objs,common/os common/config common/output)
 $B/shm.a:       $(call objs,shm)
 $B/proto.a:     $(call objs,proto) $(PROTO_GEN:.c=.o)
 
@@ -79,10 +79,12 @@ pure: $B/client/lib-core.pure $B/client/mount-core.pure
 $B/client/lib-core.a:   $(call tree_objs,client/lib/core)
 $B/client/mount-core.a: $(call tree_objs,client/mount/core)
 $B/client/mount-core.pure: $B/client/lib-core.a $B/storaged-core.a
+$B/health.a:      $(call objs,health)
 $B/client-cli.a:  $(filter-out %/main.o,$(call tree_objs,client/cli))
 $B/client-mount.a: $(filter-out %/main.o,$(call tree_objs,client/mount))
 $B/client-bench.a: $(filter-out %/main.o,$(call objs,client/bench))
-$B/raftfs:       $B/client/cli/main.o $B/client-cli.a $B/client-lib.a $B/storaged-core.a $(BASE_LIBS)
+$B/raftfs:       $B/client/cli/main.o $B/client-cli.a $B/health.a $B/client-lib.a \
+	$B/storaged-core.a $(BASE_LIBS)
 $B/raftfs:       LIBS += -larchive
 $B/raftfs-mount: $B/client/mount/main.o $B/client-mount.a $B/client-lib.a $B/storaged-core.a $(BASE_LIBS)
 $B/raftfs-mount: LIBS += -lfuse3
@@ -136,7 +138,7 @@ $B/%-core.pure: $B/%-core.a $B/common.a
 TEST_SRC  := $(filter-out $(GRPC_OFF),$(filter %_test.c,$(call tree,$(wildcard tests/*))))
 TEST_BIN  := $(TEST_SRC:%.c=$B/%)
 TEST_LIBS := $(DAEMONS:%=$B/%-shell.a) $(DAEMONS:%=$B/%-core.a) $B/objectd-shell.a \
-	$B/client-cli.a $B/client-mount.a $B/client-lib.a $(BASE_LIBS)
+	$B/client-cli.a $B/health.a $B/client-mount.a $B/client-lib.a $(BASE_LIBS)
 part_of = $(word 2,$(subst /, ,$(1)))
 $(foreach p,$(sort $(foreach t,$(TEST_SRC),$(call part_of,$(t)))),$(eval \
 	$B/tests/$(p)/helpers.a: $(filter-out %_test.o %/main.o,$(call objs,tests/$(p)))))

@@ -13,7 +13,7 @@ import re
 import sys
 
 os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[1])
-TOPS = ("bpf client common contrib docs man proto raftd shm storaged supervisor "
+TOPS = ("bpf client common contrib docs health man proto raftd shm storaged supervisor "
         "services tests timesyncd").split()
 FILES = sorted(str(path) for top in TOPS for path in pathlib.Path(top).rglob("*")
                if path.is_file())
@@ -77,7 +77,7 @@ def check_library():
 
 def check_metrics():
     page = "man/raftfs-metrics.7"
-    code = read("client/cli/*metrics*.c") + read("services/monitor/*.c")
+    code = read("health/metrics*.c") + read("client/cli/*metrics*.c") + read("services/monitor/*.c")
     rows = find(r'^\t(?:[A-Z_]+\(|\{METRICS_\w+,\s+)"\w+",\s+"(\w+)"', code)
     others = find(r'metrics_text_head\(\s*[\w>-]+,\s+"(\w+)"', code)
     yield from differences(page, find(r"^\.It Li raftfs_(\w+)", read(page)), rows + others)
@@ -210,7 +210,7 @@ def check_faults():
     listed = [(code, part.split()[0].upper()) for part in text.split("\n.Ss ")[1:]
               for code in find(r"^\.It Dv (\w+)", part)]
     yield from differences("man/raftfs.7", listed,
-                           find(r"^\tKIND\((\w+), (\w+),", read("client/cli/health/faults.c")))
+                           find(r"^\tKIND\((\w+), (\w+),", read("health/faults.c")))
 
 
 PAGES = fnmatch.filter(FILES, "docs/*.md")

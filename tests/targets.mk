@@ -148,14 +148,14 @@ linters:
 # Tests that are older than their linting.
 LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	bench/raft/faults.c bench/raft/figures.c bench/raft/lone.c \
-	client/cli/health/metrics_test.c fuzz/config_fuzz.c \
+	health/metrics_test.c fuzz/config_fuzz.c \
 	fuzz/hardstate_fuzz.c fuzz/mount_fuzz.c fuzz/snapfile_fuzz.c \
 	raftd/repair_test.c \
 	replay/model_test.c storaged/core/tree/rename_test.c storaged/core/machine_test.c \
 	system/programs/history.c system/programs/reread.c system/programs/writer.c system/programs/written.c \
 	timesyncd/peers_test.c)
 LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),\
-	$(call tree,common shm proto $(DAEMONS) $(wildcard client/* services/* tests/*)))
+	$(call tree,common shm proto health $(DAEMONS) $(wildcard client/* services/* tests/*)))
 
 # Messages come from clang-tidy and cppcheck as file:line; silence is good.
 # check-full looks deep.

@@ -290,7 +290,7 @@ def check_documentation(files):
                         finding(path, number, f"there is no {name}")
 
 
-FAULTS = "client/cli/health/faults.c"
+FAULTS = "health/faults.c"
 
 
 def check_fault_codes(files):

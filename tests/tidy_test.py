@@ -112,7 +112,7 @@ class Documentation(unittest.TestCase):
 class FaultCodes(unittest.TestCase):
     def test_a_code_needs_its_entry_and_its_injection(self):
         found = tidy({
-            "client/cli/health/faults.c": "KIND(X_A, CRITICAL,\nKIND(X_B, NOTICE,\n",
+            "health/faults.c": "KIND(X_A, CRITICAL,\nKIND(X_B, NOTICE,\n",
             "man/raftfs.7": ".It Dv X_A\n",
             "tests/system/a_test.sh": "expect_fault X_A\n# expect_fault X_B\n",
         })

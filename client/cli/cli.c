@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/cli/output/quote.h"
-#include "client/cli/output/show.h"
+#include "common/output/quote.h"
+#include "common/output/show.h"
 #include "client/cli/usage.h"
 #include "common/value.h"
 

@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "client/cli/output/exit_code.h"
-#include "client/cli/output/json.h"
+#include "common/output/exit_code.h"
+#include "common/output/json.h"
 #include "client/lib/raftfs.h"
 #include "common/err.h"
 

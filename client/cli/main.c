@@ -9,7 +9,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/commands.h"
-#include "client/cli/output/hint.h"
+#include "common/output/hint.h"
 #include "client/cli/status/status.h"
 #include "client/cli/usage.h"
 #include "common/os/escape.h"

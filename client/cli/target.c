@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/cli/health/health.h"
+#include "health/health.h"
 #include "client/lib/endpoints.h"
 #include "common/config/config_solo.h"
 

@@ -3,7 +3,7 @@
 #define RAFTFS_CLIENT_CLI_TARGET_H
 
 #include "client/cli/cli.h"
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 
 /* From -s, -d, -c or the default. CLI_OK, or the exit code after the reason was
  * printed. */

@@ -4,7 +4,7 @@ all: $B/raftfs-monitor
 $B/services/monitor/assets.o: $(wildcard services/monitor/page/*)
 $B/monitor-shell.a: $(filter-out %/main.o,$(call objs,services/monitor))
 $B/raftfs-monitor: $B/services/monitor/main.o $B/monitor-shell.a \
-		$(call objs,client/cli/health client/cli/output) $B/client-lib.a $(BASE_LIBS)
+		$B/health.a $B/client-lib.a $(BASE_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group $(LIBS) -lmicrohttpd
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "client/cli/health/store.h"
+#include "health/store.h"
 
 static void print_raft(struct json *json, const DistributedFs__RaftStatus *raft)
 {

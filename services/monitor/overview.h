@@ -4,7 +4,7 @@
 #ifndef RAFTFS_SERVICES_MONITOR_OVERVIEW_H
 #define RAFTFS_SERVICES_MONITOR_OVERVIEW_H
 
-#include "client/cli/health/fault_history.h"
+#include "health/fault_history.h"
 #include "services/monitor/survey.h"
 #include "services/monitor/trend.h"
 

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "client/cli/health/health.h"
-#include "client/cli/health/metrics.h"
-#include "client/cli/health/metrics_text.h"
+#include "health/health.h"
+#include "health/metrics.h"
+#include "health/metrics_text.h"
 #include "common/os/clock.h"
 
 void survey_aim(struct survey *survey, const struct config *config)

@@ -3,7 +3,7 @@
 #ifndef RAFTFS_SERVICES_MONITOR_SURVEY_H
 #define RAFTFS_SERVICES_MONITOR_SURVEY_H
 
-#include "client/cli/health/verdict.h"
+#include "health/verdict.h"
 
 /* Empty when zeroed. */
 struct survey {

@@ -2,8 +2,8 @@
 #ifndef RAFTFS_SERVICES_MONITOR_TREND_H
 #define RAFTFS_SERVICES_MONITOR_TREND_H
 
-#include "client/cli/health/collect.h"
-#include "client/cli/output/json.h"
+#include "health/collect.h"
+#include "common/output/json.h"
 #include "common/units.h"
 
 #define TREND_POINTS  400u

@@ -5,7 +5,7 @@
 #define RAFTFS_CLIENT_CLI_ADMIN_ASK_H
 
 #include "client/cli/cli.h"
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 
 /* Like target_find(), but a remote client is told that it is no node. */
 RFS_MUST_USE int ask_find_nodes(struct cli *cli, const char *what,

@@ -11,12 +11,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 #include "client/cli/cli.h"
 #include "client/cli/admin/cluster_files.h"
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/admin/members.h"
-#include "client/cli/output/hint.h"
+#include "common/output/hint.h"
 #include "client/cli/status/status.h"
 #include "client/cli/target.h"
 #include "client/cli/usage.h"

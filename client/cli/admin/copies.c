@@ -9,8 +9,8 @@
 
 #include "client/cli/admin/ask.h"
 #include "client/cli/admin/members.h"
-#include "client/cli/output/json.h"
-#include "client/cli/output/quote.h"
+#include "common/output/json.h"
+#include "common/output/quote.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/core/copies/tally.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 
 /* Send the request, and show the progress on stderr until is_over() accepts a
  * report. Free *reply with collect_free() after CLI_OK. timeout_ns 0: no limit.

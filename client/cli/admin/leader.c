@@ -4,8 +4,8 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/output/json.h"
-#include "client/cli/health/health.h"
+#include "common/output/json.h"
+#include "health/health.h"
 #include "client/cli/admin/members.h"
 #include "client/cli/target.h"
 

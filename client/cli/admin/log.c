@@ -15,10 +15,10 @@
 #include <time.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/output/json.h"
+#include "common/output/json.h"
 #include "client/cli/admin/log_time.h"
 #include "client/cli/admin/log_format.h"
-#include "client/cli/output/show.h"
+#include "common/output/show.h"
 #include "client/cli/target.h"
 #include "client/lib/when.h"
 #include "common/os/clock.h"

@@ -2,7 +2,7 @@
 #ifndef RAFTFS_CLIENT_CLI_ADMIN_LOG_H
 #define RAFTFS_CLIENT_CLI_ADMIN_LOG_H
 
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 
 /* Cluster time of the entry with this index and stamp, at the end of the node's
  * log. The stamp itself if it is 0, or if the node does not know the shift. */

@@ -3,7 +3,7 @@
 #define RAFTFS_CLIENT_CLI_ADMIN_MEMBERS_H
 
 #include "client/cli/cli.h"
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 
 /* One request that only a leader can answer (MEMBERS, CONFIGURE, TRANSFER), to
  * the first raftd of `nodes` that knows one. While there is no leader it is

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "client/cli/admin/members.h"
-#include "client/cli/output/json_message.h"
+#include "common/output/json_message.h"
 #include "client/cli/target.h"
 #include "common/units.h"
 

@@ -10,10 +10,10 @@
 #include <time.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/output/json_message.h"
+#include "common/output/json_message.h"
 #include "client/cli/admin/log.h"
 #include "client/cli/admin/members.h"
-#include "client/cli/output/show.h"
+#include "common/output/show.h"
 #include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/units.h"

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "client/cli/admin/copies.h"
-#include "client/cli/output/json_message.h"
-#include "client/cli/output/show.h"
+#include "common/output/json_message.h"
+#include "common/output/show.h"
 #include "common/units.h"
 #include "common/value.h"
 

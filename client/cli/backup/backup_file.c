@@ -17,7 +17,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/copy/place.h"
-#include "client/cli/output/quote.h"
+#include "common/output/quote.h"
 #include "client/cli/backup/tar_head.h"
 
 #define BUFFER_BYTES (1024u * 1024)

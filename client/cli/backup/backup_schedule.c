@@ -15,7 +15,7 @@
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_series.h"
 #include "client/cli/files/schedule.h"
-#include "client/cli/output/quote.h"
+#include "common/output/quote.h"
 #include "common/units.h"
 
 #define LABEL_NAME	 "raftfs-backups"

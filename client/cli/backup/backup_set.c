@@ -8,7 +8,7 @@
 
 #include "client/cli/backup/backup.h"
 #include "client/cli/cli.h"
-#include "client/cli/output/quote.h"
+#include "common/output/quote.h"
 #include "client/cli/backup/tar_in.h"
 #include "common/units.h"
 

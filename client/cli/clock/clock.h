@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 #include "client/cli/cli.h"
 
 /* Options of the command, wherever they stand. */

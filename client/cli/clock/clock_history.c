@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "client/cli/clock/clock.h"
-#include "client/cli/output/json_message.h"
-#include "client/cli/output/plot.h"
+#include "common/output/json_message.h"
+#include "common/output/plot.h"
 #include "common/units.h"
 #include "proto/sockets.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/cli/clock/clock.h"
-#include "client/cli/output/json_message.h"
+#include "common/output/json_message.h"
 #include "client/cli/target.h"
 #include "client/lib/control.h"
 #include "common/units.h"

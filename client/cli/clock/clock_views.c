@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "client/cli/clock/clock.h"
-#include "client/cli/output/json_message.h"
+#include "common/output/json_message.h"
 #include "common/units.h"
 #include "shm/clockpage.h"
 

@@ -11,7 +11,7 @@
 #include <sys/vfs.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/output/quote.h"
+#include "common/output/quote.h"
 #include "client/lib/session.h"
 
 enum rfs_err handle_copy(const struct handle *file, struct handle *copy)

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "client/cli/output/show.h"
+#include "common/output/show.h"
 #include "common/units.h"
 
 static const char *explain(enum raftfs_doubt doubt)

@@ -7,8 +7,8 @@
 
 #include "client/cli/files/at.h"
 #include "client/cli/files/tree.h"
-#include "client/cli/output/quote.h"
-#include "client/cli/output/show.h"
+#include "common/output/quote.h"
+#include "common/output/show.h"
 #include "client/lib/session.h"
 #include "common/value.h"
 

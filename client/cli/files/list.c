@@ -7,9 +7,9 @@
 
 #include "client/cli/files/at.h"
 #include "client/cli/files/tree.h"
-#include "client/cli/output/json.h"
-#include "client/cli/output/quote.h"
-#include "client/cli/output/show.h"
+#include "common/output/json.h"
+#include "common/output/quote.h"
+#include "common/output/show.h"
 
 struct ls {
 	struct cli *cli;

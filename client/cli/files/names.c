@@ -8,11 +8,11 @@
 
 #include "client/cli/files/at.h"
 #include "client/cli/cli.h"
-#include "client/cli/health/store.h"
-#include "client/cli/output/json.h"
+#include "health/store.h"
+#include "common/output/json.h"
 #include "client/cli/copy/place.h"
-#include "client/cli/output/quote.h"
-#include "client/cli/output/show.h"
+#include "common/output/quote.h"
+#include "common/output/show.h"
 #include "common/units.h"
 #include "common/value.h"
 

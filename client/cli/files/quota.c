@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/output/json.h"
-#include "client/cli/output/quote.h"
+#include "common/output/json.h"
+#include "common/output/quote.h"
 #include "client/cli/usage.h"
 #include "client/lib/session.h"
 #include "common/table.h"

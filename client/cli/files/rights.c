@@ -8,7 +8,7 @@
 #include "client/cli/copy/walk.h"
 #include "client/cli/files/mode_change.h"
 #include "client/cli/files/tree.h"
-#include "client/cli/output/quote.h"
+#include "common/output/quote.h"
 #include "common/value.h"
 
 #define THREADS 16u

@@ -3,7 +3,7 @@
 #define RAFTFS_CLIENT_CLI_FILES_SCHEDULE_H
 
 #include "client/cli/cli.h"
-#include "client/cli/health/usage_summary.h"
+#include "health/usage_summary.h"
 #include "proto/schedules.h"
 
 /* The reports of the nodes. They need no quorum, and may be out of date. */

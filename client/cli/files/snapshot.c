@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "client/cli/files/at.h"
-#include "client/cli/output/json.h"
+#include "common/output/json.h"
 #include "client/cli/copy/place.h"
-#include "client/cli/output/quote.h"
+#include "common/output/quote.h"
 #include "client/cli/files/rollback.h"
 #include "client/cli/files/snapshot_schedule.h"
-#include "client/cli/output/show.h"
+#include "common/output/show.h"
 #include "common/units.h"
 #include "common/value.h"
 

@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "client/cli/files/schedule.h"
-#include "client/cli/output/json.h"
+#include "common/output/json.h"
 #include "common/check.h"
 #include "common/units.h"
 

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/output/quote.h"
-#include "client/cli/output/show.h"
+#include "common/output/quote.h"
+#include "common/output/show.h"
 #include "common/check.h"
 #include "common/units.h"
 

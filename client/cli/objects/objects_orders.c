@@ -5,9 +5,9 @@
 
 #include "client/cli/admin/ask.h"
 #include "client/cli/admin/members.h"
-#include "client/cli/health/findings.h"
-#include "client/cli/health/health.h"
-#include "client/cli/health/store.h"
+#include "health/findings.h"
+#include "health/health.h"
+#include "health/store.h"
 #include "client/cli/objects/objects.h"
 #include "client/cli/target.h"
 #include "common/os/clock.h"

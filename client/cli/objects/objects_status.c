@@ -2,10 +2,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "client/cli/health/store.h"
+#include "health/store.h"
 #include "client/cli/objects/objects.h"
-#include "client/cli/output/json_message.h"
-#include "client/cli/output/show.h"
+#include "common/output/json_message.h"
+#include "common/output/show.h"
 #include "client/cli/target.h"
 #include "common/units.h"
 

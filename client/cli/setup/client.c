@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/health/collect.h"
-#include "client/cli/output/json_message.h"
-#include "client/cli/output/quote.h"
+#include "health/collect.h"
+#include "common/output/json_message.h"
+#include "common/output/quote.h"
 #include "client/cli/setup/invite.h"
 #include "client/lib/change.h"
 #include "common/config/config_share.h"

@@ -8,8 +8,8 @@
 
 #include "client/cli/admin/ask.h"
 #include "client/cli/admin/members.h"
-#include "client/cli/output/json.h"
-#include "client/cli/output/show.h"
+#include "common/output/json.h"
+#include "common/output/show.h"
 #include "common/value.h"
 
 #define CONTROL(name)	DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "client/cli/admin/cluster_process.h"
-#include "client/cli/output/quote.h"
+#include "common/output/quote.h"
 #include "common/config/config_solo.h"
 #include "common/os/clock.h"
 #include "common/os/directory.h"

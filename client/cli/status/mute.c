@@ -2,9 +2,9 @@
 #include <endian.h>
 #include <string.h>
 
-#include "client/cli/health/mutes.h"
-#include "client/cli/output/show.h"
-#include "client/cli/health/verdict.h"
+#include "health/mutes.h"
+#include "common/output/show.h"
+#include "health/verdict.h"
 #include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/units.h"

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 #include "client/cli/cli.h"
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/status/probes_draw.h"

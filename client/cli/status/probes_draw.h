@@ -2,7 +2,7 @@
 #ifndef RAFTFS_CLIENT_CLI_STATUS_PROBES_DRAW_H
 #define RAFTFS_CLIENT_CLI_STATUS_PROBES_DRAW_H
 
-#include "client/cli/output/json.h"
+#include "common/output/json.h"
 #include "client/cli/status/probes_read.h"
 
 /* Histograms, and tables of rates. */

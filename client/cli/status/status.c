@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 #include "client/cli/cli.h"
-#include "client/cli/health/health.h"
+#include "health/health.h"
 #include "client/cli/status/status.h"
 #include "client/cli/status/status_history.h"
 #include "client/cli/status/status_nodes.h"

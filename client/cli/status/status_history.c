@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/health/fault_history.h"
-#include "client/cli/output/quote.h"
-#include "client/cli/output/show.h"
+#include "health/fault_history.h"
+#include "common/output/quote.h"
+#include "common/output/show.h"
 
 static void print_history(const struct fault_history *history, const char *node)
 {

@@ -2,7 +2,7 @@
 #ifndef RAFTFS_CLIENT_CLI_STATUS_STATUS_HISTORY_H
 #define RAFTFS_CLIENT_CLI_STATUS_STATUS_HISTORY_H
 
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 
 /* nodes: from target_find(); no daemon needs to run. Returns CLI_FAILED if the
  * history of a node cannot be read, after the reason was printed. */

@@ -1,7 +1,7 @@
 /* metrics: prints the status of the daemons for Prometheus. */
 #include <stdio.h>
 
-#include "client/cli/health/metrics.h"
+#include "health/metrics.h"
 #include "client/cli/target.h"
 #include "client/lib/endpoints.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/output/show.h"
+#include "common/output/show.h"
 #include "common/units.h"
 
 #define UNKNOWN	   (-1)

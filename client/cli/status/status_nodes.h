@@ -2,8 +2,8 @@
 #ifndef RAFTFS_CLIENT_CLI_STATUS_STATUS_NODES_H
 #define RAFTFS_CLIENT_CLI_STATUS_STATUS_NODES_H
 
-#include "client/cli/health/collect.h"
-#include "client/cli/output/json.h"
+#include "health/collect.h"
+#include "common/output/json.h"
 
 /* Two tables on stdout; "-" stands for what is not known. */
 void status_nodes_print(const struct collect_nodes *nodes);

@@ -7,7 +7,7 @@
 #ifndef RAFTFS_CLIENT_CLI_STATUS_TOP_RATES_H
 #define RAFTFS_CLIENT_CLI_STATUS_TOP_RATES_H
 
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 #include "client/cli/status/top_table.h"
 
 /* Replace the rows of all tables. `before` was asked interval_ns before `now`,

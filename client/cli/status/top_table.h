@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#include "client/cli/output/json.h"
+#include "common/output/json.h"
 
 #define TOP_TEXT_BYTES 40
 

@@ -43,7 +43,7 @@ prometheus=$!
 promtool check config "$FILES/prometheus.yml" >/dev/null &&
 	promtool test rules "$FILES/alerts_test.yml"
 ok "the alert rules pass their tests" $?
-codes=$(grep -oP '^\tKIND\(\K[A-Z_]+' client/cli/health/faults.c | sort)
+codes=$(grep -oP '^\tKIND\(\K[A-Z_]+' health/faults.c | sort)
 [ -n "$codes" ] && diff - <(grep -o '{code=.*' "$FILES/alerts.yml" | grep -oE '[A-Z_]+' | sort) <<<"$codes"
 ok "each fault code is in one rule" $?
 wait_until 30 serving && wait_until 30 rfs 1 put "$SELF" /file &&

@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "client/cli/health/collect.h"
+#include "health/collect.h"
 #include "client/cli/cli.h"
 #include "client/cli/admin/cluster_files.h"
 #include "client/cli/target.h"

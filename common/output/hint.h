@@ -1,0 +1,10 @@
+/* Advice that the user can paste into a shell. */
+#ifndef RAFTFS_COMMON_OUTPUT_HINT_H
+#define RAFTFS_COMMON_OUTPUT_HINT_H
+
+/* Print text in which "raftfs " stands for this program, as the user can call
+ * it: by its path if it is not found in PATH. argv0 is borrowed for ever. */
+void hint_set_program(const char *argv0);
+void hint_print(const char *text);
+
+#endif

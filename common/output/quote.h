@@ -1,0 +1,22 @@
+/* File names for a terminal, quoted as ls(1) does it, so that a name cannot
+ * send control characters to the terminal and can be pasted into a shell. */
+#ifndef RAFTFS_COMMON_OUTPUT_QUOTE_H
+#define RAFTFS_COMMON_OUTPUT_QUOTE_H
+
+#include <stdio.h>
+
+/* The name as a shell word. A name that needs no quoting is copied as it is.
+ * Characters that the LC_CTYPE locale cannot print become escapes in $'...'.
+ * Owned by the caller; NULL: out of memory. */
+char *quote_name(const char *name);
+
+/* Write the name to out: quoted when out is a terminal, else as by
+ * quote_print_text(). */
+void quote_print(FILE *out, const char *name);
+
+/* Write text that may contain names, such as the reason of an error: on a
+ * terminal, bytes that cannot be printed become \ooo. On stderr, control
+ * characters always do. */
+void quote_print_text(FILE *out, const char *text);
+
+#endif

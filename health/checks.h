@@ -1,0 +1,46 @@
+/* The checks that health.c runs on each node. They add what they find, and name
+ * the command that helps. Pure. */
+#ifndef RAFTFS_HEALTH_CHECKS_H
+#define RAFTFS_HEALTH_CHECKS_H
+
+#include "health/findings.h"
+
+typedef void checks_of_node(struct findings *found,
+			    const struct collect_node *node);
+
+/* checks_daemons.c: processes that do not run or do not answer. */
+checks_of_node checks_supervisor, checks_daemons, checks_services,
+	checks_restarts, checks_sandboxes, checks_address;
+
+/* checks_links.c: the connections from this node to the others. */
+checks_of_node checks_peers, checks_links, checks_time_links;
+
+/* checks_disks.c: the disk and the data on it. */
+checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
+void checks_advise_lost_log(struct verdict_fault *fault, const char *name);
+
+/* checks_progress.c: applying entries, answering reads, and going back. */
+checks_of_node checks_progress, checks_going_back;
+
+/* checks_agreement.c: whether its state is that of the others. */
+checks_of_node checks_agreement;
+
+/* checks_copies.c: the evidence that file data is sound. */
+checks_of_node checks_scrub;
+void checks_lost_data(struct findings *found);
+
+/* checks_objects.c: the object store, from one node and as a whole. */
+checks_of_node checks_store_access;
+void checks_store(struct findings *found);
+
+/* checks_mounts.c: the mounts that use this node. */
+checks_of_node checks_mounts;
+
+/* checks_schedules.c: scheduled backups and snapshots. */
+void checks_schedules(struct findings *found);
+
+/* checks_time.c: cluster time and file time. */
+checks_of_node checks_drift, checks_clock_quality, checks_file_time;
+checks_of_node checks_host_clock, checks_clock_devices;
+
+#endif

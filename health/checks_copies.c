@@ -1,0 +1,58 @@
+/* Finds data without a sound copy, and scrubs that are overdue. */
+#include <inttypes.h>
+
+#include "health/checks.h"
+#include "common/output/show.h"
+
+static const DistributedFs__CopiesStatus *
+copies_of(const struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+
+	return storage != NULL && findings_is_member(found, collect_name(node))
+		       ? storage->copies
+		       : NULL;
+}
+
+void checks_scrub(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__CopiesStatus *copies = copies_of(found, node);
+	const char *name = collect_name(node);
+	struct verdict_fault *fault;
+	char age[SHOW_SPAN_BYTES];
+
+	if (copies == NULL || copies->scrub == NULL || !copies->scrub->overdue)
+		return;
+	fault = findings_add(found, FAULT_SCRUB_OVERDUE, name);
+	SAY(fault->fault, "%s: no scrub has ended for %s", name,
+	    show_span(copies->scrub->age_ns, age));
+	SAY(fault->next, "%s scrub; if it is slow, raise storage.scrub_rate",
+	    found->raftfs);
+}
+
+void checks_lost_data(struct findings *found)
+{
+	const DistributedFs__CopiesStatus *worst = NULL;
+
+	/* Each node walks its tree by itself; one may have found more so far.
+	 */
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__CopiesStatus *copies =
+			copies_of(found, &found->nodes->node[i]);
+
+		if (copies != NULL && copies->chunks_lost > 0 &&
+		    (worst == NULL || copies->lost_files > worst->lost_files))
+			worst = copies;
+	}
+	if (worst == NULL)
+		return;
+	struct verdict_fault *fault = findings_add(found, FAULT_DATA_LOST, "");
+
+	SAY(fault->fault, "no node has a sound copy of %" PRIu64 " chunk%s",
+	    worst->chunks_lost, worst->chunks_lost == 1 ? "" : "s");
+	findings_name_files(fault, worst->lost_paths, worst->n_lost_paths,
+			    worst->lost_files);
+	SAY(fault->next,
+	    "restore or remove the files in this list: %s scrub damaged",
+	    found->raftfs);
+}

@@ -1,0 +1,132 @@
+/* Finds disks that are full, slow or damaged, and data that a node lacks. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "health/checks.h"
+#include "health/store.h"
+#include "common/units.h"
+
+#define SLOW_NS (1 * NS_PER_SEC)
+
+void checks_advise_lost_log(struct verdict_fault *fault, const char *name)
+{
+	SAY(fault->next,
+	    "mount the data_dir of %s and restart it; if its disk is gone, on "
+	    "another node: raftfs invite; then on %s: raftfs join --replace "
+	    "HOST TOKEN",
+	    name, name);
+}
+
+void checks_lost_log(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const char *name = collect_name(node);
+	struct verdict_fault *fault;
+
+	if (raft == NULL || strcmp(raft->founding, "lost") != 0)
+		return;
+	fault = findings_add(found, FAULT_LOG_MISSING, name);
+	SAY(fault->fault, "%s", raft->standing_why);
+	checks_advise_lost_log(fault, name);
+}
+
+void checks_disk(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const char *name = collect_name(node);
+	struct verdict_fault *fault;
+	char took[24];
+
+	if (collect_disk_is_full(node)) {
+		fault = findings_add(found, FAULT_DISK_FULL, name);
+		SAY(fault->fault, "%s: disk full", name);
+		if (store_mode_is(store_of(node), "off"))
+			SAY(fault->next, "free space on %s; see: %s df", name,
+			    found->raftfs);
+		else
+			SAY(fault->next,
+			    "%s needs room for the data that is not in the "
+			    "store, or that comes back; see: %s objects",
+			    name, found->raftfs);
+	} else if (raft != NULL && raft->sync_now_ns >= SLOW_NS) {
+		fault = findings_add(found, FAULT_DISK_SLOW, name);
+		SAY(fault->fault,
+		    "%s: slow disk: a sync of the log takes %s or more", name,
+		    units_format_duration(raft->sync_now_ns, took,
+					  sizeof(took)));
+		SAY(fault->next,
+		    "on %s, look for other load or a failing disk: iostat -x "
+		    "1; dmesg",
+		    name);
+	}
+	if (raft != NULL && raft->lost_to != 0) {
+		fault = findings_add(found, FAULT_LOG_DAMAGED, name);
+		SAY(fault->fault,
+		    "%s: the disk lost log entries %" PRIu64 " to %" PRIu64,
+		    name, raft->lost_from, raft->lost_to);
+		SAY(fault->next, "%s",
+		    raft->leader != 0 ? "the leader is sending them"
+				      : "bring a node back that has them");
+	}
+}
+
+void checks_storage(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+	const char *name = collect_name(node);
+	struct verdict_fault *fault;
+
+	if (storage == NULL)
+		return;
+	if (!storage->attached) {
+		fault = findings_add(found, FAULT_STORAGE_DETACHED, name);
+		SAY(fault->fault, "%s: storaged is not attached to raftd",
+		    name);
+		SAY(fault->next,
+		    "it attaches once raftd runs; see: %s status nodes",
+		    found->raftfs);
+	}
+	const DistributedFs__CopiesStatus *copies = storage->copies;
+	/* Chunks that only snapshots use are in no file of the tree. */
+	const bool lacks_chunks =
+		copies != NULL &&
+		(copies->overflowed || (copies->bad > 0 && !copies->working));
+
+	if ((storage->files_lacking > 0 || lacks_chunks) &&
+	    findings_is_member(found, name)) {
+		fault = findings_add(found, FAULT_COPIES_MISSING, name);
+		if (storage->files_lacking > 0)
+			SAY(fault->fault,
+			    "%s: lacks its copy of %" PRIu64 " file%s", name,
+			    storage->files_lacking,
+			    storage->files_lacking == 1 ? "" : "s");
+		else
+			SAY(fault->fault, "%s: lacks its copy of some chunks",
+			    name);
+		SAY(fault->next,
+		    "stop no other node; %s fetches the data when it has room "
+		    "and links: %s status nodes --watch",
+		    name, found->raftfs);
+	}
+}
+
+void checks_disk_errors(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+	uint64_t in_log = raft == NULL ? 0 : raft->scrub_bad + raft->repairs;
+	uint64_t in_data =
+		storage == NULL ? 0
+				: storage->chunks_bad + storage->failed_syncs;
+	struct verdict_fault *fault;
+
+	if (in_log == 0 && in_data == 0)
+		return;
+	fault = findings_add(found, FAULT_DISK_ERRORS, collect_name(node));
+	SAY(fault->fault,
+	    "%s: disk errors since its start: %" PRIu64 " in the log, %" PRIu64
+	    " in file data",
+	    collect_name(node), in_log, in_data);
+	SAY(fault->next, "check the disk of %s: dmesg; smartctl -a DEVICE",
+	    collect_name(node));
+}

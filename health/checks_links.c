@@ -1,0 +1,268 @@
+/* Finds nodes and ports that cannot be reached, and tells the two apart. */
+#include <string.h>
+
+#include "health/checks.h"
+#include "common/units.h"
+#include "proto/refusals.h"
+
+/* In this time a daemon dials a peer again, and timesyncd asks one again. */
+#define REDIAL_NS (1 * NS_PER_SEC)
+#define REPOLL_NS (6 * NS_PER_SEC)
+/* Bits of the last three time requests; the newest may be under way. */
+#define RECENT_POLLS 0x07u
+
+static const char *const linked[] = {"raftd", "storaged"};
+#define LINKED_COUNT (sizeof(linked) / sizeof(linked[0]))
+
+static bool is_only_asked(const struct findings *found,
+			  const struct collect_node *node)
+{
+	return !node->reported && collect_is_alone(found->nodes);
+}
+
+static bool has_run_for(const struct collect_node *node, const char *daemon,
+			int64_t least_ns)
+{
+	const DistributedFs__ChildStatus *child = collect_child(node, daemon);
+
+	return child != NULL && child->uptime_ns > least_ns;
+}
+
+/* The node's view of a peer, if their raftds refuse each other; else NULL. */
+static const DistributedFs__RaftPeer *refusal(const struct collect_node *node,
+					      const char *peer)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++)
+		if (strcmp(raft->peers[i]->name, peer) == 0 &&
+		    raft->peers[i]->refused[0] != '\0')
+			return raft->peers[i];
+	return NULL;
+}
+
+/* An earlier release sends no code, and a later one may send an unknown one.
+ * Both get the general fault, whose text still gives the reason. */
+static enum fault_code fault_of(const DistributedFs__RaftPeer *refused)
+{
+	if (strcmp(refused->refused_code, REFUSALS_CODE_VERSION) == 0)
+		return FAULT_PROTOCOL_MISMATCH;
+	if (strcmp(refused->refused_code, REFUSALS_CODE_LOST_LOG) == 0)
+		return FAULT_LOG_MISSING;
+	return FAULT_LINK_REFUSED;
+}
+
+static void add_refused(struct findings *found, const struct collect_node *node,
+			const DistributedFs__RaftPeer *refused)
+{
+	const enum fault_code code = fault_of(refused);
+	const char *peer = refused->name;
+	struct verdict_fault *fault;
+
+	fault = findings_add(found, code, peer);
+	SAY(fault->part, "%s", collect_name(node));
+	SAY(fault->fault, "%s: no connection to %s: %s", collect_name(node),
+	    peer, refused->refused);
+	if (code == FAULT_PROTOCOL_MISMATCH)
+		SAY(fault->next,
+		    "on %s and %s: raftfs --version; upgrade the older one",
+		    collect_name(node), peer);
+	else if (code == FAULT_LOG_MISSING)
+		checks_advise_lost_log(fault, peer);
+	else
+		SAY(fault->next, "on %s: raftfs status", peer);
+}
+
+/* --- nodes that report nothing --- */
+
+static bool reaches(const struct collect_node *node, const char *peer)
+{
+	for (size_t d = 0; d < LINKED_COUNT; d++) {
+		const DistributedFs__LinkStatus *link =
+			collect_link(node, linked[d], peer);
+
+		if (link != NULL && link->out)
+			return true;
+	}
+	return false;
+}
+
+static bool any_reaches(const struct collect_nodes *nodes, const char *peer)
+{
+	for (size_t i = 0; i < nodes->count; i++)
+		if (reaches(&nodes->node[i], peer))
+			return true;
+	return false;
+}
+
+static void add_unreachable(struct findings *found,
+			    const struct collect_node *node, const char *peer)
+{
+	const DistributedFs__LinkStatus *raft =
+		collect_link(node, "raftd", peer);
+	const DistributedFs__LinkStatus *data =
+		collect_link(node, "storaged", peer);
+	const struct collect_node *other = collect_named(found->nodes, peer);
+	enum fault_code code = FAULT_NODE_DOWN;
+	struct verdict_fault *fault;
+	char ports[640] = "";
+
+	/* While our own links have not timed out, those of others prove
+	 * nothing. */
+	if (other != NULL && (other->raft_err == RFS_ERR_TIMEDOUT ||
+			      other->storage_err == RFS_ERR_TIMEDOUT))
+		code = FAULT_NODE_SILENT;
+	else if (!reaches(node, peer) && any_reaches(found->nodes, peer))
+		code = FAULT_LINK_DOWN;
+	fault = findings_add(found, code, peer);
+	if (raft != NULL && data != NULL)
+		SAY(ports, " (%s ports %u and %u)%s%s", raft->address,
+		    raft->port, data->port, raft->why[0] != '\0' ? ": " : "",
+		    raft->why);
+	if (code == FAULT_NODE_SILENT)
+		SAY(fault->fault,
+		    "%s: connected but does not answer; it may be paused",
+		    peer);
+	else
+		SAY(fault->fault, "%s: no connection to %s%s",
+		    collect_name(node), peer, ports);
+	if (code == FAULT_LINK_DOWN)
+		SAY(fault->next,
+		    "other nodes reach %s: look for a firewall between the two "
+		    "nodes",
+		    peer);
+	else
+		SAY(fault->next, "on %s: raftfs status", peer);
+	if (found->leader == NULL)
+		fault->effect = "it does not count for a majority here";
+}
+
+void checks_peers(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+	if (!is_only_asked(found, node))
+		return;
+	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++) {
+		const DistributedFs__RaftPeer *peer = raft->peers[i];
+		const struct collect_node *other =
+			collect_named(found->nodes, peer->name);
+
+		if (other == NULL && peer->connected)
+			continue; /* its version sends no reports */
+		if (peer->refused[0] != '\0')
+			add_refused(found, node, peer);
+		else if (other == NULL || other->supervisor == NULL)
+			add_unreachable(found, node, peer->name);
+	}
+	/* Without raftd, the members are those that storaged asked. */
+	for (size_t i = 1; raft == NULL && i < found->nodes->count; i++)
+		if (found->nodes->node[i].supervisor == NULL)
+			add_unreachable(found, node,
+					found->nodes->node[i].name);
+}
+
+/* --- links between daemons that work --- */
+
+static void add_port(struct findings *found, const struct collect_node *node,
+		     const char *daemon, const DistributedFs__LinkStatus *link)
+{
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_LINK_DOWN, link->name);
+
+	SAY(fault->part, "%s %s", collect_name(node), daemon);
+	SAY(fault->fault, "%s: no connection to %s of %s (%s port %u)%s%s",
+	    collect_name(node), daemon, link->name, link->address, link->port,
+	    link->why[0] != '\0' ? ": " : "", link->why);
+	SAY(fault->next,
+	    "look for a firewall between the two nodes; see: %s status nodes",
+	    found->raftfs);
+}
+
+static bool report_was_lost(const struct collect_node *node, const char *daemon)
+{
+	return (strcmp(daemon, "raftd") == 0
+			? node->raft_err
+			: node->storage_err) == RFS_ERR_CLOSED;
+}
+
+static void check_link(struct findings *found, const struct collect_node *from,
+		       const struct collect_node *to, const char *daemon)
+{
+	const DistributedFs__LinkStatus *link =
+		collect_link(from, daemon, collect_name(to));
+	const DistributedFs__RaftPeer *refused =
+		refusal(from, collect_name(to));
+	bool only_asked = is_only_asked(found, from);
+
+	if (link == NULL || !collect_works(to, daemon))
+		return;
+	if (collect_link_works(link) &&
+	    !(only_asked && report_was_lost(to, daemon)))
+		return;
+	/* A link that should have carried a report counts at once. Others get
+	 * the time to dial. */
+	if (!only_asked && (link->out_ns < REDIAL_NS ||
+			    !has_run_for(to, daemon, 2 * REDIAL_NS)))
+		return;
+	if (refused == NULL)
+		add_port(found, from, daemon, link);
+	else if (!collect_is_alone(found->nodes) &&
+		 strcmp(daemon, "raftd") == 0)
+		add_refused(found, from, refused);
+}
+
+/* Other checks explain why a node takes no part. */
+static bool takes_part(const struct findings *found,
+		       const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+
+	return findings_is_member(found, collect_name(node)) &&
+	       (raft == NULL || raft->standing_why[0] == '\0') &&
+	       (!node->reported ||
+		refusal(&found->nodes->node[0], node->name) == NULL);
+}
+
+void checks_links(struct findings *found, const struct collect_node *node)
+{
+	if (!takes_part(found, node))
+		return;
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *to = &found->nodes->node[i];
+
+		if (!takes_part(found, to))
+			continue;
+		for (size_t d = 0; d < LINKED_COUNT; d++)
+			check_link(found, node, to, linked[d]);
+	}
+}
+
+void checks_time_links(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+
+	for (size_t i = 0; clock != NULL && i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+		const struct collect_node *to =
+			collect_named(found->nodes, peer->name);
+		struct verdict_fault *fault;
+
+		if (!peer->chosen || peer->time_port == 0 ||
+		    peer->timeouts < 2 || (peer->reach & RECENT_POLLS) != 0)
+			continue;
+		if (to == NULL || !takes_part(found, to) ||
+		    !has_run_for(to, "timesyncd", REPOLL_NS))
+			continue;
+		fault = findings_add(found, FAULT_TIME_LINK_DOWN, peer->name);
+		SAY(fault->part, "%s timesyncd", collect_name(node));
+		SAY(fault->fault,
+		    "%s: no answer from timesyncd of %s (%s UDP port %u)",
+		    collect_name(node), peer->name, peer->time_address,
+		    peer->time_port);
+		SAY(fault->next,
+		    "look for a firewall between the two nodes; see: %s clock "
+		    "sources",
+		    found->raftfs);
+	}
+}

@@ -1,0 +1,71 @@
+/* Finds schedules of backups and snapshots that have stopped working. */
+#include "health/checks.h"
+#include "health/usage_summary.h"
+#include "common/output/show.h"
+#include "common/units.h"
+
+/* The timers fire at least once in this time. */
+#define GRACE_NS (3600 * NS_PER_SEC)
+
+static int64_t age_of(const struct usage_summary *sum, int64_t then_ns)
+{
+	return then_ns > 0 ? sum->now_ns - then_ns : sum->now_ns;
+}
+
+/* A backup may take half of its interval. */
+static void check_backups(struct findings *found,
+			  const struct usage_summary *sum)
+{
+	const DistributedFs__Schedules *plan = sum->schedules;
+	const int64_t age_ns = age_of(sum, plan->backup_run_ns);
+	const int64_t every_ns = plan->backup_every_ns;
+	const bool has_failed = plan->backup_failure[0] != '\0';
+	char age[SHOW_SPAN_BYTES];
+
+	if (plan->backup_node[0] == '\0' ||
+	    (!has_failed &&
+	     age_ns - GRACE_NS <= units_add_sat(every_ns, every_ns / 2)))
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_BACKUP_FAILING, plan->backup_node);
+
+	if (has_failed)
+		SAY(fault->fault, "%s: the backup to %s failed: %s",
+		    plan->backup_node, plan->backup_dir, plan->backup_failure);
+	else
+		SAY(fault->fault, "%s: no scheduled backup to %s for %s",
+		    plan->backup_node, plan->backup_dir,
+		    show_span(age_ns, age));
+	SAY(fault->next, "%son %s: %s backup schedule run",
+	    has_failed ? "" : "check raftfs-backup.timer; ", plan->backup_node,
+	    found->raftfs);
+}
+
+static void check_snapshots(struct findings *found,
+			    const struct usage_summary *sum)
+{
+	const int64_t period_ns =
+		usage_summary_snapshot_period_ns(sum->schedules);
+	const int64_t age_ns = age_of(sum, sum->schedules->snapshot_run_ns);
+	char age[SHOW_SPAN_BYTES];
+
+	if (period_ns == 0 || age_ns <= period_ns + GRACE_NS)
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_SNAPSHOTS_OVERDUE, "");
+
+	SAY(fault->fault, "no scheduled snapshot for %s",
+	    show_span(age_ns, age));
+	SAY(fault->next, "check raftfs-snapshot.timer; then: %s snapshot run",
+	    found->raftfs);
+}
+
+void checks_schedules(struct findings *found)
+{
+	const struct usage_summary sum = usage_summary_of(found->nodes);
+
+	if (sum.schedules == NULL)
+		return;
+	check_backups(found, &sum);
+	check_snapshots(found, &sum);
+}

@@ -1,0 +1,243 @@
+/* Finds clocks that drift or are not synchronised, and wrong file times. */
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "health/checks.h"
+#include "common/output/show.h"
+#include "common/filetime.h"
+#include "common/units.h"
+
+/* A fault that was found before, and can take a source from the clocks. */
+static const struct verdict_fault *find_cause(const struct verdict *verdict)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		switch (verdict->faults[i].code) {
+		case FAULT_NODE_DOWN:
+		case FAULT_NODE_SILENT:
+		case FAULT_DAEMON_DOWN:
+		case FAULT_DAEMON_HELD:
+		case FAULT_DAEMON_SILENT:
+		case FAULT_LOG_MISSING:
+		case FAULT_TIME_LINK_DOWN:
+		case FAULT_CLOCK_DRIFT:
+			return &verdict->faults[i];
+		default:
+			break;
+		}
+	}
+	return NULL;
+}
+
+static bool drifts(const DistributedFs__TimesyncPeer *peer)
+{
+	return peer->drifting && peer->reach != 0;
+}
+
+/* A drift is a difference of two clocks. The observer's own clock is the odd
+ * one if the other is an external reference, or if most sources drift alike. */
+static bool is_own_drift(const DistributedFs__TimesyncStatus *clock,
+			 const DistributedFs__TimesyncPeer *seen)
+{
+	size_t heard = 0, alike = 0;
+
+	for (size_t i = 0; i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+
+		heard += peer->chosen && peer->reach != 0;
+		alike += drifts(peer) &&
+			 (peer->drift_ppb > 0) == (seen->drift_ppb > 0);
+	}
+	return seen->time_port == 0 || (alike > 1 && 2 * alike > heard);
+}
+
+static bool has_drift_fault(const struct verdict *verdict, const char *node)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		if (verdict->faults[i].code == FAULT_CLOCK_DRIFT &&
+		    strcmp(verdict->faults[i].node, node) == 0)
+			return true;
+	return false;
+}
+
+void checks_drift(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+
+	for (size_t i = 0; clock != NULL && i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+		bool own = is_own_drift(clock, peer);
+		const char *name = own ? collect_name(node) : peer->name;
+		struct verdict_fault *fault;
+
+		if (!drifts(peer) || has_drift_fault(found->verdict, name))
+			continue;
+		fault = findings_add(found, FAULT_CLOCK_DRIFT, name);
+		SAY(fault->fault,
+		    "%s: its clock runs %.1f ppm %s than that of %s, beyond "
+		    "time_sync.drift_threshold",
+		    name, fabs(peer->drift_ppb / 1000.0),
+		    (peer->drift_ppb > 0) != own ? "faster" : "slower",
+		    own ? peer->name : collect_name(node));
+		SAY(fault->next,
+		    "check the clocksource and the temperature of %s; see: %s "
+		    "clock sources",
+		    name, found->raftfs);
+	}
+}
+
+static void report_device(struct findings *found, const char *name,
+			  const char *option, const char *path, const char *why)
+{
+	struct verdict_fault *fault;
+
+	if (why[0] == '\0')
+		return;
+	fault = findings_add(found, FAULT_CLOCK_DEVICE, name);
+	SAY(fault->fault, "%s: time_sync.%s: %s%s%s", name, option, path,
+	    path[0] != '\0' ? ": " : "", why);
+	SAY(fault->next, "repair it, or change time_sync.%s of %s", option,
+	    name);
+}
+
+void checks_clock_devices(struct findings *found,
+			  const struct collect_node *node)
+{
+	/* As REFCLOCK_ID() of timesyncd. */
+	const uint32_t first_refclock_id = 3000000;
+	const char *name = collect_name(node);
+
+	if (node->timesync == NULL || node->timesync->timesync == NULL)
+		return;
+	const DistributedFs__TimesyncStatus *clock = node->timesync->timesync;
+
+	report_device(found, name, "vmclock", "", clock->vmclock_fault);
+	report_device(found, name, "clockbound", "", clock->clockbound_fault);
+	for (size_t i = 0; i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+		const bool is_silent =
+			peer->timeouts > 0 && (peer->reach & 7) == 0;
+
+		if (peer->node >= first_refclock_id &&
+		    (is_silent || peer->falseticker))
+			report_device(found, name, "refclocks", peer->name,
+				      peer->why);
+	}
+}
+
+/* The first external reference that does not count, and says why. */
+static const DistributedFs__TimesyncPeer *
+failing_reference(const DistributedFs__TimesyncStatus *clock)
+{
+	for (size_t i = 0; i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+
+		if (peer->time_port == 0 && !peer->truechimer &&
+		    peer->why[0] != '\0')
+			return peer;
+	}
+	return NULL;
+}
+
+/* Reports a clock with an external reference that is in HOLDOVER, or that has
+ * no time for lack of that reference. False: this is no such clock. */
+static bool blames_references(struct findings *found,
+			      const struct collect_node *node,
+			      const DistributedFs__TimesyncStatus *clock)
+{
+	const DistributedFs__TimesyncPeer *source = failing_reference(clock);
+	const bool lost = strcmp(clock->utc_quality, "UNSYNCED") == 0;
+	const char *name = collect_name(node);
+	struct verdict_fault *fault;
+	char cause[160] = "";
+
+	if (clock->utc_quality[0] == '\0' ||
+	    (strcmp(clock->quality, "HOLDOVER") != 0 &&
+	     (!lost || source == NULL)))
+		return false;
+	if (source != NULL)
+		SAY(cause, ": %s: %s", source->name, source->why);
+	else if (clock->utc_why[0] != '\0')
+		SAY(cause, ": %s", clock->utc_why);
+	fault = findings_add(
+		found, lost ? FAULT_UTC_LOST : FAULT_CLOCK_HOLDOVER, name);
+	SAY(fault->fault, "%s: %s%s", name,
+	    lost ? "no bound to UTC" : "clock HOLDOVER against UTC", cause);
+	SAY(fault->next,
+	    "restore the external reference of %s, or name another in "
+	    "time_sync; see there: raftfs clock sources",
+	    name);
+	return true;
+}
+
+void checks_clock_quality(struct findings *found,
+			  const struct collect_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+	const struct verdict_fault *cause = find_cause(found->verdict);
+	char first[160] = "";
+	struct verdict_fault *fault;
+
+	/* A node without a log has no leader whose time it could follow. */
+	if (clock == NULL || strcmp(clock->quality, "SYNCED") == 0 ||
+	    (collect_raft(node) != NULL &&
+	     findings_has_no_log(collect_raft(node))))
+		return;
+	if (blames_references(found, node, clock))
+		return;
+	fault = findings_add(found,
+			     strcmp(clock->quality, "HOLDOVER") == 0
+				     ? FAULT_CLOCK_HOLDOVER
+				     : FAULT_CLOCK_UNSYNCED,
+			     collect_name(node));
+	SAY(fault->fault, "%s: clock %s%s%s", collect_name(node),
+	    clock->quality, clock->why[0] != '\0' ? ": " : "", clock->why);
+	if (cause != NULL)
+		SAY(first, "fix %s of %s first, which can cause this; then ",
+		    faults_kind(cause->code)->name, cause->node);
+	if (node->reported)
+		SAY(fault->next, "%son %s: raftfs clock", first,
+		    collect_name(node));
+	else
+		SAY(fault->next, "%s%s clock", first, found->raftfs);
+}
+
+void checks_file_time(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+	char exact[24], rough[SHOW_SPAN_BYTES];
+	struct verdict_fault *fault;
+
+	/* Only the leader's storaged reports file time. */
+	if (storage == NULL || storage->file_time_ns == 0)
+		return;
+	int64_t ahead_ns = storage->file_time_ns - found->nodes->wall_ns;
+
+	/* Answers take a moment, which makes file time look later. */
+	if (llabs(ahead_ns) <= FILETIME_WRONG_NS + NS_PER_SEC)
+		return;
+	fault = findings_add(found, FAULT_FILE_TIME_WRONG, "");
+	SAY(fault->fault, "file times are %s %s this host's clock (%s)",
+	    units_format_duration(llabs(ahead_ns), exact, sizeof(exact)),
+	    ahead_ns > 0 ? "ahead of" : "behind",
+	    show_span(llabs(ahead_ns), rough));
+	SAY(fault->next,
+	    "set the clocks of all nodes%s; see FILE TIMES in raftfs(7)",
+	    ahead_ns > 0 ? ", then restart one node after the other" : "");
+}
+
+void checks_host_clock(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock = collect_clock(node);
+	struct verdict_fault *fault;
+
+	/* A missing bound is a fault of its own. */
+	if (clock == NULL || clock->steer_fault[0] == '\0' ||
+	    clock->cluster_ns == 0 ||
+	    strcmp(clock->utc_quality, "UNSYNCED") == 0)
+		return;
+	fault = findings_add(found, FAULT_HOST_CLOCK, collect_name(node));
+	SAY(fault->fault, "%s: the host's clock is not kept: %s",
+	    collect_name(node), clock->steer_fault);
+	SAY(fault->next, "on %s: raftfs clock tracking", collect_name(node));
+}

@@ -1,0 +1,470 @@
+/* Finds leader and quorum, runs the checks of each node, and sums up. */
+#include "health/health.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "health/checks.h"
+#include "health/store.h"
+#include "health/usage_summary.h"
+#include "common/output/show.h"
+#include "common/units.h"
+
+/* --- who leads, who is there --- */
+
+const DistributedFs__RaftStatus *
+health_leader(const struct collect_nodes *nodes, const char **name)
+{
+	const DistributedFs__RaftStatus *best = NULL;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			collect_raft(&nodes->node[i]);
+
+		if (raft == NULL || raft->leader == 0)
+			continue;
+		bool itself = strcmp(raft->role, "leader") == 0;
+		bool best_itself =
+			best != NULL && strcmp(best->role, "leader") == 0;
+
+		if (best == NULL || raft->term > best->term ||
+		    (raft->term == best->term && itself && !best_itself))
+			best = raft;
+	}
+	if (best != NULL)
+		*name = best->leader_name;
+	return best;
+}
+
+static bool votes(const DistributedFs__RaftStatus *raft)
+{
+	if (findings_has_no_log(raft))
+		return false;
+	/* The page does not tell whether it has a log; without one it follows
+	 * nobody. */
+	if (raft->from_page && raft->leader == 0)
+		return false;
+	/* Before any change of members nobody says how he stands. */
+	return raft->standing[0] == '\0' ||
+	       strcmp(raft->standing, "voter") == 0;
+}
+
+/* Only a voter that is taking part knows the latest members. */
+static void find_newest(struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			collect_raft(&found->nodes->node[i]);
+		const DistributedFs__RaftStatus *best = found->newest;
+
+		if (raft == NULL || findings_has_no_log(raft) ||
+		    strcmp(raft->standing, "joiner") == 0 ||
+		    strcmp(raft->standing, "removed") == 0)
+			continue;
+		if (best == NULL || raft->members_index > best->members_index ||
+		    (raft->members_index == best->members_index &&
+		     raft->n_peers > best->n_peers))
+			found->newest = raft;
+	}
+}
+
+static uint32_t count_voters(const DistributedFs__RaftStatus *raft)
+{
+	uint32_t count = votes(raft);
+
+	for (size_t i = 0; i < raft->n_peers; i++)
+		count += !raft->peers[i]->learner;
+	return count;
+}
+
+/* Of nodes that report nothing, the connections of the one that was asked tell
+ * whether they are there. */
+static void count_alive(struct findings *found)
+{
+	const DistributedFs__RaftStatus *newest = found->newest;
+	const DistributedFs__RaftStatus *asked;
+
+	if (newest == NULL)
+		return;
+	if (found->size == 0 || newest->members_index > 0)
+		found->size = count_voters(newest);
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			collect_raft(&found->nodes->node[i]);
+
+		found->alive += raft != NULL && votes(raft);
+	}
+	asked = collect_raft(&found->nodes->node[0]);
+	if (!collect_is_alone(found->nodes) || asked == NULL)
+		return;
+	for (size_t i = 0; i < asked->n_peers; i++)
+		found->alive += asked->peers[i]->connected &&
+				!asked->peers[i]->learner &&
+				collect_named(found->nodes,
+					      asked->peers[i]->name) == NULL;
+}
+
+/* --- faults of the whole cluster --- */
+
+/* No daemon of the only node that was asked can ask the others. */
+static bool is_blind(const struct findings *found)
+{
+	return found->nodes->count == 1 && found->size != 1 &&
+	       collect_raft(&found->nodes->node[0]) == NULL;
+}
+
+static void look_for_leader(struct findings *found)
+{
+	const char *asked = collect_name(&found->nodes->node[0]);
+	struct verdict_fault *fault;
+
+	if (found->leader != NULL)
+		return;
+	if (is_blind(found)) {
+		fault = findings_add(found, FAULT_CLUSTER_UNKNOWN, asked);
+		SAY(fault->fault, "%s: no daemon here can ask the other nodes",
+		    asked);
+		SAY(fault->next, "on another node: raftfs status");
+		return;
+	}
+	fault = findings_add(found, FAULT_NO_QUORUM, "");
+	SAY(fault->fault, "no leader; %u of %u nodes take part", found->alive,
+	    found->size);
+	if (2 * found->alive > found->size)
+		SAY(fault->next,
+		    "wait a second for the election, then: %s members",
+		    found->raftfs);
+	else
+		SAY(fault->next,
+		    "start nodes until %u run; if they do, check the network; "
+		    "if they are lost for good: %s members rescue",
+		    found->size / 2 + 1, found->raftfs);
+}
+
+/* All of them wait for the same nodes: the first says it. */
+static void look_for_founders(struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__RaftStatus *raft =
+			collect_raft(&found->nodes->node[i]);
+		struct verdict_fault *fault;
+
+		if (raft == NULL || strcmp(raft->founding, "waits") != 0)
+			continue;
+		fault = findings_add(found, FAULT_FOUNDER_MISSING, "");
+		SAY(fault->fault, "%s", raft->standing_why);
+		SAY(fault->next,
+		    "start all nodes that raftfs.conf names; leave a broken "
+		    "machine out of it and add it later: see FIRST START in "
+		    "raftfs-raftd(8)");
+		return;
+	}
+}
+
+/* --- the line --- */
+
+/* The widest bound among the nodes: the honest one. */
+static void clock_summary(const struct findings *found, char text[64])
+{
+	const DistributedFs__TimesyncStatus *worst = NULL;
+	char bound[24];
+
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const DistributedFs__TimesyncStatus *clock =
+			node->timesync == NULL ? NULL
+					       : node->timesync->timesync;
+
+		if (clock == NULL)
+			continue;
+		if (worst == NULL || (strcmp(worst->quality, "SYNCED") == 0 &&
+				      (strcmp(clock->quality, "SYNCED") != 0 ||
+				       clock->bound_ns > worst->bound_ns)))
+			worst = clock;
+	}
+	if (worst == NULL)
+		snprintf(text, 64, "clock unknown");
+	else if (strcmp(worst->quality, "SYNCED") == 0)
+		snprintf(text, 64, "clock SYNCED +- %s",
+			 units_format_duration(worst->bound_ns, bound,
+					       sizeof(bound)));
+	else
+		snprintf(text, 64, "clock %s", worst->quality);
+}
+
+/* Only the leader's storaged reports file time. NULL: it did not answer. */
+static const DistributedFs__StorageStatus *
+with_file_time(const struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__ControlReply *reply =
+			found->nodes->node[i].storage;
+
+		if (reply != NULL && reply->storage != NULL &&
+		    reply->storage->file_time_ns != 0)
+			return reply->storage;
+	}
+	return NULL;
+}
+
+/* The distance to the leader's wall clock. */
+static void file_time_summary(const struct findings *found, char text[64])
+{
+	const DistributedFs__StorageStatus *storage = with_file_time(found);
+
+	text[0] = '\0';
+	if (storage != NULL)
+		snprintf(text, 64, ", file time %+.3f s",
+			 (double)storage->file_time_ahead_ns / 1e9);
+}
+
+/* A lease lapses when nobody reads or writes, and the next read renews it: an
+ * idle one is no fault. */
+static void summarize(struct findings *found)
+{
+	struct verdict *verdict = found->verdict;
+	const DistributedFs__RaftStatus *leader = found->leader;
+	char clock[64], file_time[64];
+
+	if (is_blind(found)) {
+		SAY(verdict->line,
+		    "degraded: raftd of %s does not work; the state of the "
+		    "other nodes is not known here",
+		    collect_name(&found->nodes->node[0]));
+		return;
+	}
+	if (leader == NULL) {
+		SAY(verdict->line, "no quorum: %u of %u nodes, no leader",
+		    found->alive, found->size);
+		return;
+	}
+	bool itself = strcmp(leader->role, "leader") == 0;
+	char versions[RELEASES_TEXT_MAX];
+	bool differ = releases_text(found->nodes, versions);
+
+	if (differ)
+		SAY(verdict->versions, "%s", versions);
+	clock_summary(found, clock);
+	file_time_summary(found, file_time);
+	SAY(verdict->line,
+	    "%s: %u of %u nodes, leader %s of term %" PRIu64
+	    ", %scommit %" PRIu64 ", %s%s%s%s",
+	    verdict->exit == CLI_OK ? "healthy" : "degraded", found->alive,
+	    found->size, found->leader_name, leader->term,
+	    !itself		  ? ""
+	    : leader->lease_valid ? "lease valid, "
+				  : "lease idle, ",
+	    leader->commit_index, clock, file_time,
+	    differ || versions[0] == '\0' ? "" : ", version ",
+	    differ ? "" : versions);
+}
+
+static void summarize_usage(const struct findings *found)
+{
+	struct verdict *verdict = found->verdict;
+	const struct usage_summary sum = usage_summary_of(found->nodes);
+	const size_t used = strlen(verdict->line);
+	char size[24], age[SHOW_SPAN_BYTES], backup[64] = "no backup";
+
+	verdict->knows_usage = sum.is_known;
+	verdict->used_bytes = sum.used_bytes;
+	verdict->client_count = sum.client_count;
+	verdict->backup_age_ns = sum.backup_age_ns;
+	if (sum.schedules == NULL || found->leader == NULL)
+		return;
+	if (sum.backup_age_ns >= 0)
+		SAY(backup, "last backup %s ago",
+		    show_span(sum.backup_age_ns, age));
+	findings_say(verdict->line + used, sizeof(verdict->line) - used,
+		     "; %s used, %" PRIu64 " client%s, %s",
+		     units_format_size(sum.used_bytes, size, sizeof(size)),
+		     sum.client_count, sum.client_count == 1 ? "" : "s",
+		     backup);
+}
+
+static void summarize_store(const struct findings *found)
+{
+	const DistributedFs__ObjectsStatus *store = store_newest(found->nodes);
+	struct verdict *verdict = found->verdict;
+	const size_t used = strlen(verdict->line);
+	char text[STORE_TEXT_MAX];
+
+	if (store_mode_is(store, "off"))
+		return;
+	findings_say(verdict->line + used, sizeof(verdict->line) - used,
+		     "; objects %s: %s", store->mode,
+		     store_text(store->stored_bytes,
+				store_cached_bytes(found->nodes),
+				store->waiting_bytes, text));
+}
+
+/* A cluster of one or two voters is healthy, but stops with either of them. */
+static void summarize_tolerance(const struct findings *found)
+{
+	struct verdict *verdict = found->verdict;
+	const size_t used = strlen(verdict->line);
+	const bool is_local = strncmp(found->target, "-d ", 3) == 0;
+
+	if (found->leader == NULL || found->size == 0)
+		return;
+	verdict->knows_tolerance = true;
+	verdict->failures_tolerated =
+		MIN(found->alive, found->size) - (found->size / 2 + 1);
+	if (found->size <= 2)
+		findings_say(
+			verdict->line + used, sizeof(verdict->line) - used,
+			"; no failure is tolerated: add %s with \"%s %s%s\"",
+			found->size == 1 ? "two nodes" : "a node",
+			is_local ? "raftfs" : found->raftfs,
+			is_local ? "cluster add --dir " : "invite",
+			is_local ? found->target + 3 : "");
+}
+
+/* The line names each code that is muted at present, once. */
+static void summarize_mutes(struct verdict *verdict)
+{
+	bool named[FAULT_CODES] = {false};
+	const char *before = "; muted: ";
+
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		const struct verdict_fault *fault = &verdict->faults[i];
+		size_t used = strlen(verdict->line);
+
+		if (!fault->muted || named[fault->code])
+			continue;
+		named[fault->code] = true;
+		findings_say(verdict->line + used, sizeof(verdict->line) - used,
+			     "%s%s", before, faults_kind(fault->code)->name);
+		before = " ";
+	}
+}
+
+/* --- verdicts that say nothing about the cluster --- */
+
+static bool judge_unanswered(struct findings *found)
+{
+	const struct collect_nodes *nodes = found->nodes;
+	const struct collect_node *first = &nodes->node[0];
+	struct verdict_fault *fault;
+
+	for (size_t i = 0; i < nodes->count; i++)
+		if (collect_has_answered(&nodes->node[i]))
+			return false;
+	if (first->supervisor_err == RFS_ERR_DENIED) {
+		fault = findings_add(found, FAULT_NO_ACCESS, first->name);
+		SAY(fault->fault, "permission denied in %s", first->run_dir);
+		SAY(fault->next, "run it as root, or as a member of the group "
+				 "of supervisor.user");
+	} else {
+		fault = findings_add(found, FAULT_NO_DAEMON, first->name);
+		SAY(fault->fault, "no daemon answers in %s%s", first->run_dir,
+		    nodes->count > 1 ? " or its peers" : "");
+		SAY(fault->next,
+		    "ask another node, or with systemd: systemctl %s raftfs",
+		    first->supervisor_err == RFS_ERR_TIMEDOUT ? "restart"
+							      : "start");
+	}
+	SAY(found->verdict->line, "cannot connect: %s", fault->fault);
+	found->verdict->exit = CLI_UNREACHABLE;
+	return true;
+}
+
+/* The one node that was asked takes no part: what it thinks of the cluster says
+ * nothing. */
+static bool judge_lost_log(struct findings *found)
+{
+	const DistributedFs__RaftStatus *raft =
+		collect_raft(&found->nodes->node[0]);
+
+	if (!collect_is_alone(found->nodes) || raft == NULL ||
+	    strcmp(raft->founding, "lost") != 0)
+		return false;
+	SAY(found->verdict->line, "shut out: %s", raft->standing_why);
+	found->verdict->exit = CLI_FAILED;
+	checks_lost_log(found, &found->nodes->node[0]);
+	return true;
+}
+
+/* The one node that was asked is no member: nothing else counts. */
+static bool judge_outsider(struct findings *found)
+{
+	const struct collect_node *node = &found->nodes->node[0];
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	struct verdict_fault *fault;
+	bool removed;
+
+	if (!collect_is_alone(found->nodes) || raft == NULL ||
+	    findings_has_no_log(raft) || raft->standing_why[0] == '\0')
+		return false;
+	removed = strcmp(raft->standing, "joiner") != 0;
+	SAY(found->verdict->line, "%s: %s: %s", removed ? "removed" : "waits",
+	    collect_name(node), raft->standing_why);
+	found->verdict->exit = CLI_FAILED;
+	fault = findings_add(found, FAULT_NOT_MEMBER, collect_name(node));
+	SAY(fault->fault, "%s is no member of the cluster", collect_name(node));
+	if (removed)
+		SAY(fault->next,
+		    "to return, run the command that \"raftfs invite\" prints "
+		    "on a "
+		    "member; otherwise: %s leave",
+		    found->raftfs);
+	else
+		SAY(fault->next,
+		    "on a member: raftfs members add %s --config FILE",
+		    collect_name(node));
+	return true;
+}
+
+/* --- all together --- */
+
+/* Causes come before their consequences, and other notices last. */
+static checks_of_node *const checks[] = {
+	checks_sandboxes, checks_lost_log,	checks_supervisor,
+	checks_address,	  checks_daemons,	checks_peers,
+	checks_links,	  checks_disk,		checks_going_back,
+	checks_agreement, checks_progress,	checks_storage,
+	checks_scrub,	  checks_store_access,	checks_time_links,
+	checks_drift,	  checks_clock_quality, checks_clock_devices,
+	checks_file_time, checks_services,	checks_disk_errors,
+	checks_restarts,  checks_host_clock,	checks_mounts,
+};
+
+void health_check(const struct collect_nodes *nodes, const char *target,
+		  struct verdict *verdict)
+{
+	struct findings found = {.nodes = nodes,
+				 .target = target,
+				 .verdict = verdict,
+				 .size = nodes->cluster_size};
+
+	memset(verdict, 0, sizeof(*verdict));
+	found.leader = health_leader(nodes, &found.leader_name);
+	SAY(found.raftfs, "raftfs%s%s", target[0] != '\0' ? " " : "", target);
+	if (judge_unanswered(&found) || judge_lost_log(&found) ||
+	    judge_outsider(&found))
+		return;
+	find_newest(&found);
+	count_alive(&found);
+	/* A minority may not know yet that the leader it names is gone. */
+	if (2 * found.alive <= found.size)
+		found.leader = NULL;
+	look_for_leader(&found);
+	look_for_founders(&found);
+	checks_lost_data(&found);
+	checks_store(&found);
+	for (size_t c = 0; c < sizeof(checks) / sizeof(checks[0]); c++)
+		for (size_t i = 0; i < nodes->count; i++)
+			checks[c](&found, &nodes->node[i]);
+	checks_schedules(&found);
+	if (found.leader == NULL && !is_blind(&found))
+		verdict->exit = CLI_NO_QUORUM;
+	else if (found.degraded)
+		verdict->exit = CLI_FAILED;
+	summarize(&found);
+	summarize_usage(&found);
+	summarize_store(&found);
+	summarize_tolerance(&found);
+	summarize_mutes(verdict);
+}

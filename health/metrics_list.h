@@ -1,0 +1,43 @@
+/* The metrics for Prometheus: one row for each series, with the field of a
+ * daemon's status that it shows. */
+#ifndef RAFTFS_HEALTH_METRICS_LIST_H
+#define RAFTFS_HEALTH_METRICS_LIST_H
+
+#include <stddef.h>
+
+/* The daemon whose status a row reads; each adds its own labels to node="NAME".
+ */
+enum metrics_source {
+	METRICS_SUPERVISOR,
+	METRICS_CHILD, /* daemon= */
+	METRICS_CLOCK,
+	METRICS_CLOCK_PEER, /* peer= */
+	METRICS_RAFT,
+	METRICS_RAFT_PEER, /* peer= */
+	METRICS_STORAGE,
+	METRICS_COPIES,
+	METRICS_SCRUB,
+	METRICS_OBJECTS, /* only while the object store is not off */
+	METRICS_CLOCK_ACTIVITY,
+	METRICS_RAFT_ACTIVITY,
+	METRICS_STORAGE_ACTIVITY,
+	METRICS_RAFT_LINK,    /* peer= */
+	METRICS_STORAGE_LINK, /* peer= */
+};
+
+/* A field in nanoseconds (_ns) is shown in seconds, one in parts per billion
+ * (_ppb) as a ratio; the rest as it is. The name gives the type: see
+ * metrics_text_head(). */
+struct metrics_row {
+	enum metrics_source source;
+	const char *field; /* of the message in control.proto */
+	const char *name;  /* "raftfs_" comes before it */
+	const char *label; /* one more, as KEY="VALUE"; or NULL */
+	const char *help;
+};
+
+/* Rows of one name lie together; their help is the first one's. */
+extern const struct metrics_row metrics_rows[];
+extern const size_t metrics_row_count;
+
+#endif

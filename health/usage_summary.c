@@ -1,0 +1,50 @@
+/* Sums up what the storageds report. */
+#include "health/usage_summary.h"
+
+#include "common/units.h"
+
+#define HOUR_NS (3600 * NS_PER_SEC)
+
+struct usage_summary usage_summary_of(const struct collect_nodes *nodes)
+{
+	struct usage_summary sum = {.now_ns = nodes->wall_ns,
+				    .backup_age_ns = -1};
+	uint64_t bytes_index = 0, schedules_index = 0;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&nodes->node[i]);
+
+		if (storage == NULL)
+			continue;
+		sum.is_known = true;
+		sum.client_count += storage->clients;
+		if (storage->file_time_ns != 0)
+			sum.now_ns = storage->file_time_ns;
+		if (storage->applied_index >= bytes_index) {
+			bytes_index = storage->applied_index;
+			sum.used_bytes = storage->bytes;
+		}
+		if (storage->schedules != NULL &&
+		    storage->applied_index >= schedules_index) {
+			schedules_index = storage->applied_index;
+			sum.schedules = storage->schedules;
+		}
+	}
+	const int64_t last_ns =
+		sum.schedules ? sum.schedules->last_backup_ns : 0;
+
+	if (last_ns > 0)
+		sum.backup_age_ns =
+			sum.now_ns > last_ns ? sum.now_ns - last_ns : 0;
+	return sum;
+}
+
+int64_t usage_summary_snapshot_period_ns(const DistributedFs__Schedules *plan)
+{
+	if (plan->keep_hourly > 0)
+		return HOUR_NS;
+	if (plan->keep_daily > 0)
+		return 24 * HOUR_NS;
+	return plan->keep_weekly > 0 ? 7 * (24 * HOUR_NS) : 0;
+}

@@ -1,0 +1,152 @@
+/* Prints the result of a health check as text or JSON. */
+#include "health/verdict.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/output/hint.h"
+#include "common/output/json_message.h"
+
+static bool is_coloured(void)
+{
+	return isatty(STDOUT_FILENO) && getenv("NO_COLOR") == NULL;
+}
+
+void verdict_print_unreachable(const struct verdict *verdict)
+{
+	const struct verdict_fault *fault = &verdict->faults[0];
+
+	fprintf(stderr, "raftfs: %s\n  next:   %s\n  code:   %s (%s)\n",
+		verdict->line, fault->next, faults_kind(fault->code)->name,
+		faults_severity_name(fault->code));
+}
+
+void verdict_print(const struct verdict *verdict)
+{
+	const char *colour = "";
+	const char *plain = "";
+
+	if (is_coloured()) {
+		colour = verdict->exit == CLI_OK       ? "\033[32m"
+			 : verdict->exit == CLI_FAILED ? "\033[33m"
+						       : "\033[31m";
+		plain = "\033[0m";
+	}
+	printf("%s%s%s\n", colour, verdict->line, plain);
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		const struct verdict_fault *fault = &verdict->faults[i];
+
+		if (fault->muted)
+			continue;
+		printf("  fault:  %s\n", fault->fault);
+		if (fault->files[0] != '\0')
+			printf("  files:  %s\n", fault->files);
+		printf("  effect: %s\n  next:   ", fault->effect);
+		hint_print(fault->next);
+		printf("\n  code:   %s (%s)\n", faults_kind(fault->code)->name,
+		       faults_severity_name(fault->code));
+	}
+	if (verdict->versions[0] != '\0')
+		printf("  upgrade: version %s; new features wait until all "
+		       "nodes run the newest\n",
+		       verdict->versions);
+	if (verdict->faults_dropped > 0)
+		printf("  and %zu more\n", verdict->faults_dropped);
+}
+
+static void node_json(struct json *json, const struct collect_node *node)
+{
+	json_open(json, NULL, '{');
+	json_text(json, "name", collect_name(node));
+	json_text(json, "run_dir", node->run_dir);
+	json_message(json, "supervisor",
+		     (const ProtobufCMessage *)collect_supervisor(node));
+	json_message(json, "timesync",
+		     (const ProtobufCMessage *)collect_clock(node));
+	json_message(json, "raft",
+		     (const ProtobufCMessage *)collect_raft(node));
+	json_message(json, "storage",
+		     (const ProtobufCMessage *)collect_storage(node));
+	json_close(json, '}');
+}
+
+static void reported_json(struct json *json, const struct collect_node *node)
+{
+	static const char *const daemons[] = {"timesyncd", "raftd", "storaged"};
+
+	json_open(json, NULL, '{');
+	json_text(json, "peer", collect_name(node));
+	for (size_t i = 0; i < sizeof(daemons) / sizeof(daemons[0]); i++)
+		json_bool(json, daemons[i], collect_works(node, daemons[i]));
+	json_close(json, '}');
+}
+
+static void fault_json(struct json *json, const struct verdict_fault *fault)
+{
+	json_open(json, NULL, '{');
+	json_text(json, "fault", fault->fault);
+	if (fault->files[0] != '\0')
+		json_text(json, "files", fault->files);
+	json_text(json, "effect", fault->effect);
+	json_text(json, "next", fault->next);
+	json_text(json, "code", faults_kind(fault->code)->name);
+	json_text(json, "severity", faults_severity_name(fault->code));
+	json_text(json, "node", fault->node);
+	json_bool(json, "muted", fault->muted);
+	json_close(json, '}');
+}
+
+void verdict_json_open(struct json *json, const struct verdict *verdict)
+{
+	static const char *const states[] = {
+		[CLI_OK] = "healthy",
+		[CLI_FAILED] = "degraded",
+		[CLI_USAGE] = "error",
+		[CLI_NO_QUORUM] = "no quorum",
+		[CLI_UNREACHABLE] = "unreachable",
+	};
+
+	json_open(json, NULL, '{');
+	json_int(json, "version", VERDICT_JSON_VERSION);
+	json_text(json, "state", states[verdict->exit]);
+	json_text(json, "line", verdict->line);
+	json_text(json, "upgrade", verdict->versions);
+	json_open(json, "faults", '[');
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		fault_json(json, &verdict->faults[i]);
+	json_close(json, ']');
+	json_uint(json, "more_faults", verdict->faults_dropped);
+	if (verdict->knows_tolerance)
+		json_uint(json, "failures_tolerated",
+			  verdict->failures_tolerated);
+	else
+		json_text(json, "failures_tolerated", NULL);
+	if (!verdict->knows_usage)
+		return;
+	json_uint(json, "used_bytes", verdict->used_bytes);
+	json_uint(json, "connected_clients", verdict->client_count);
+	if (verdict->backup_age_ns >= 0)
+		json_int(json, "backup_age_ns", verdict->backup_age_ns);
+	else
+		json_text(json, "backup_age_ns", NULL);
+}
+
+void verdict_json(FILE *out, const struct verdict *verdict,
+		  const struct collect_nodes *nodes)
+{
+	struct json json;
+
+	json_init(&json, out);
+	verdict_json_open(&json, verdict);
+	json_open(&json, "nodes", '[');
+	for (size_t i = 0; i < nodes->count; i++)
+		if (!nodes->node[i].reported)
+			node_json(&json, &nodes->node[i]);
+	json_close(&json, ']');
+	json_open(&json, "peers_up", '[');
+	for (size_t i = 0; i < nodes->count; i++)
+		if (nodes->node[i].reported)
+			reported_json(&json, &nodes->node[i]);
+	json_close(&json, ']');
+	json_close(&json, '}');
+}

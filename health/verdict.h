@@ -1,0 +1,63 @@
+/* The result of a health check, and its two forms of output. */
+#ifndef RAFTFS_HEALTH_VERDICT_H
+#define RAFTFS_HEALTH_VERDICT_H
+
+#include <stdio.h>
+
+#include "health/collect.h"
+#include "health/faults.h"
+#include "common/output/exit_code.h"
+#include "common/output/json.h"
+#include "health/releases.h"
+
+#define VERDICT_FAULTS_MAX 32
+#define VERDICT_TEXT_MAX   384
+#define VERDICT_PART_MAX   48
+
+/* The schema of all JSON of `status`. New keys do not change it. */
+#define VERDICT_JSON_VERSION 1
+
+/* Code, node and part identify a fault; its text may change while it lasts. */
+struct verdict_fault {
+	enum fault_code code;
+	char node[CONFIG_NAME_MAX];  /* "": the cluster; of a link: its far end
+				      */
+	char part[VERDICT_PART_MAX]; /* "raftd", a link: "n1 raftd"; or "" */
+	bool muted;
+	char fault[VERDICT_TEXT_MAX];
+	char files[2 * VERDICT_TEXT_MAX]; /* as words of a shell; or "" */
+	const char *effect;		  /* static */
+	char next[VERDICT_TEXT_MAX + CONFIG_PATH_MAX];
+};
+
+struct verdict {
+	enum cli_exit exit; /* CLI_OK healthy, CLI_FAILED degraded, ... */
+	char line[VERDICT_TEXT_MAX + 128]; /* the one line */
+	bool knows_tolerance;
+	uint32_t failures_tolerated; /* so many more voters may fail */
+	bool knows_usage;	     /* the next three: see usage_summary.h */
+	uint64_t used_bytes;
+	uint64_t client_count;
+	int64_t backup_age_ns;
+	/* An upgrade is under way: which node runs which version. Else "". */
+	char versions[RELEASES_TEXT_MAX];
+	struct verdict_fault faults[VERDICT_FAULTS_MAX]; /* causes first */
+	size_t fault_count;
+	size_t faults_dropped;
+};
+
+/* Print the line and the faults that are not muted to stdout. */
+void verdict_print(const struct verdict *verdict);
+
+/* No daemon has answered: print the line and the first fault to stderr. */
+void verdict_print_unreachable(const struct verdict *verdict);
+
+/* Write the document of `raftfs status --json`, as one line. */
+void verdict_json(FILE *out, const struct verdict *verdict,
+		  const struct collect_nodes *nodes);
+
+/* Begin a document with version, state, line and faults. The caller adds its
+ * own keys and closes it. */
+void verdict_json_open(struct json *json, const struct verdict *verdict);
+
+#endif

@@ -1,0 +1,998 @@
+/* Verdicts on clusters that are described, not run. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "health/health.h"
+#include "common/units.h"
+
+/* Three nodes as they answer when all is well; n2 leads term 4. */
+struct scene {
+	struct collect_nodes nodes;
+	DistributedFs__ControlReply supervisor[3], timesync[3], raft[3],
+		storage[3];
+	DistributedFs__SupervisorStatus supervisors[3];
+	DistributedFs__ChildStatus child[3][3];
+	DistributedFs__ChildStatus *children[3][3];
+	DistributedFs__TimesyncStatus clocks[3];
+	DistributedFs__RaftStatus rafts[3];
+	DistributedFs__RaftPeer peer[3][2];
+	DistributedFs__RaftPeer *peers[3][2];
+	DistributedFs__StorageStatus stores[3];
+};
+
+static const char *const names[] = {"n1", "n2", "n3"};
+static const char *const daemons[] = {"timesyncd", "raftd", "storaged"};
+
+static void draw_node(struct scene *s, size_t i)
+{
+	struct collect_node *node = &s->nodes.node[i];
+
+	strcpy(node->name, names[i]);
+	distributed_fs__control_reply__init(&s->supervisor[i]);
+	distributed_fs__control_reply__init(&s->timesync[i]);
+	distributed_fs__control_reply__init(&s->raft[i]);
+	distributed_fs__control_reply__init(&s->storage[i]);
+	distributed_fs__supervisor_status__init(&s->supervisors[i]);
+	for (size_t c = 0; c < 3; c++) {
+		distributed_fs__child_status__init(&s->child[i][c]);
+		s->child[i][c].name = (char *)daemons[c];
+		s->child[i][c].state = (char *)"ready";
+		s->children[i][c] = &s->child[i][c];
+	}
+	s->supervisors[i].children = s->children[i];
+	s->supervisors[i].n_children = 3;
+	s->supervisor[i].supervisor = &s->supervisors[i];
+	distributed_fs__timesync_status__init(&s->clocks[i]);
+	s->clocks[i].quality = (char *)"SYNCED";
+	s->clocks[i].bound_ns = 1000 * (int64_t)(i + 33);
+	s->timesync[i].timesync = &s->clocks[i];
+	distributed_fs__raft_status__init(&s->rafts[i]);
+	s->rafts[i].role = (char *)(i == 1 ? "leader" : "follower");
+	s->rafts[i].term = 4;
+	s->rafts[i].leader = 2;
+	s->rafts[i].leader_name = (char *)"n2";
+	s->rafts[i].commit_index = 1234;
+	s->rafts[i].lease_valid = i == 1;
+	for (size_t p = 0; p < 2; p++) {
+		distributed_fs__raft_peer__init(&s->peer[i][p]);
+		s->peer[i][p].name = (char *)names[(i + p + 1) % 3];
+		s->peer[i][p].connected = true;
+		s->peers[i][p] = &s->peer[i][p];
+	}
+	s->rafts[i].peers = s->peers[i];
+	s->rafts[i].n_peers = 2;
+	s->raft[i].raft = &s->rafts[i];
+	distributed_fs__storage_status__init(&s->stores[i]);
+	s->stores[i].attached = true;
+	s->stores[i].applied_index = 1234;
+	s->storage[i].storage = &s->stores[i];
+	node->supervisor = &s->supervisor[i];
+	node->timesync = &s->timesync[i];
+	node->raft = &s->raft[i];
+	node->storage = &s->storage[i];
+}
+
+static void draw(struct scene *s)
+{
+	memset(s, 0, sizeof(*s));
+	s->nodes.count = 3;
+	s->nodes.cluster_size = 3;
+	for (size_t i = 0; i < 3; i++)
+		draw_node(s, i);
+}
+
+static void remove_node(struct scene *s, size_t i, enum rfs_err err)
+{
+	struct collect_node *node = &s->nodes.node[i];
+
+	node->supervisor = NULL;
+	node->timesync = NULL;
+	node->raft = NULL;
+	node->storage = NULL;
+	node->supervisor_err = err;
+}
+
+static void a_healthy_cluster_takes_one_line(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_int_equal(verdict.fault_count, 0);
+	assert_string_equal(verdict.line,
+			    "healthy: 3 of 3 nodes, leader n2 of term 4, "
+			    "lease valid, commit 1234, clock SYNCED +- "
+			    "35.0 us");
+}
+
+static void a_dead_node_is_named_with_the_command_that_helps(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_string_equal(verdict.faults[0].fault, "n3: does not run");
+	assert_string_equal(verdict.faults[0].next,
+			    "raftfs cluster restart n3 --dir run");
+	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
+}
+
+/* n3 was removed: two are left, and both are there. */
+static void who_was_removed_is_not_missed(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	for (size_t i = 0; i < 2; i++) {
+		s.rafts[i].node = (char *)names[i];
+		s.rafts[i].standing = (char *)"voter";
+		s.rafts[i].members_index = 900;
+		s.rafts[i].n_peers = 1;
+		s.peer[i][0].name = (char *)names[1 - i];
+	}
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_non_null(strstr(verdict.line, "healthy: 2 of 2 nodes"));
+}
+
+static void a_learner_is_no_voter(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	for (size_t i = 0; i < 3; i++) {
+		s.rafts[i].node = (char *)names[i];
+		s.rafts[i].standing = (char *)(i == 2 ? "learner" : "voter");
+		s.rafts[i].members_index = 900;
+		for (size_t p = 0; p < 2; p++)
+			s.peer[i][p].learner =
+				strcmp(s.peer[i][p].name, "n3") == 0;
+	}
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_non_null(strstr(verdict.line, "healthy: 2 of 2 nodes"));
+	/* One of two voters is no majority, whatever the learner does. */
+	remove_node(&s, 1, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
+}
+
+static void few_voters_tolerate_no_failure(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.failures_tolerated, 1);
+	for (size_t i = 0; i < 3; i++) {
+		s.rafts[i].standing = (char *)(i == 2 ? "learner" : "voter");
+		s.rafts[i].members_index = 900;
+		for (size_t p = 0; p < 2; p++)
+			s.peer[i][p].learner =
+				strcmp(s.peer[i][p].name, "n3") == 0;
+	}
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_int_equal(verdict.fault_count, 0);
+	assert_int_equal(verdict.failures_tolerated, 0);
+	assert_non_null(strstr(verdict.line, "; no failure is tolerated: add a "
+					     "node with \"raftfs invite\""));
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_non_null(strstr(verdict.line, "raftfs cluster add --dir run"));
+
+	/* Three voters need a repair, not another node. */
+	draw(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	assert_true(verdict.knows_tolerance);
+	assert_int_equal(verdict.failures_tolerated, 0);
+	assert_null(strstr(verdict.line, "invite"));
+	remove_node(&s, 0, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "", &verdict);
+	assert_false(verdict.knows_tolerance);
+}
+
+static void a_node_that_is_out_says_so_and_nothing_else(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.nodes.count = 1;
+	s.rafts[0].standing = (char *)"removed";
+	s.rafts[0].standing_why = (char *)"removed from the cluster "
+					  "(membership entry 14)";
+	s.peer[0][0].connected = s.peer[0][1].connected = false;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_string_equal(verdict.line, "removed: n1: removed from the "
+					  "cluster (membership entry 14)");
+	s.rafts[0].standing = (char *)"joiner";
+	s.rafts[0].standing_why = (char *)"waits to be added";
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.faults[0].next,
+			    "on a member: raftfs members add n1 --config FILE");
+}
+
+static void a_node_that_lost_its_log_is_not_counted(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.rafts[2].founding = (char *)"lost";
+	s.rafts[2].standing_why = (char *)"n3 was a voter and has lost its log";
+	s.rafts[2].leader = 0;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
+	assert_int_equal(verdict.fault_count, 1);
+	assert_non_null(strstr(verdict.faults[0].fault, "lost its log"));
+	assert_non_null(strstr(verdict.faults[0].next, "mount the data_dir"));
+	assert_non_null(
+		strstr(verdict.faults[0].next, "on n3: raftfs join --replace"));
+	/* Asked alone, it knows nothing of the others. */
+	s.nodes.node[0] = s.nodes.node[2];
+	s.nodes.count = 1;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_non_null(strstr(verdict.line, "shut out: n3 was a voter"));
+}
+
+static void founders_that_wait_are_told_once(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	for (size_t i = 0; i < 2; i++) {
+		s.rafts[i].founding = (char *)"waits";
+		s.rafts[i].standing_why = (char *)"it waits for n3";
+		s.rafts[i].leader = 0;
+		s.rafts[i].role = (char *)"follower";
+	}
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
+	assert_int_equal(verdict.fault_count, 3);
+	assert_non_null(strstr(verdict.faults[1].fault, "waits for n3"));
+	assert_string_equal(verdict.faults[2].fault, "n3: does not run");
+}
+
+static void a_silent_node_is_told_from_a_dead_one(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	remove_node(&s, 2, RFS_ERR_TIMEDOUT);
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_string_equal(verdict.faults[0].next,
+			    "raftfs cluster resume n3 --dir run");
+}
+
+static void a_log_with_holes_is_told_with_what_helps(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.rafts[2].lost_from = 7;
+	s.rafts[2].lost_to = 1200;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_string_equal(verdict.faults[0].fault,
+			    "n3: the disk lost log entries 7 to 1200");
+	assert_string_equal(verdict.faults[0].next,
+			    "the leader is sending them");
+	s.rafts[2].leader = 0;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_string_equal(verdict.faults[0].next,
+			    "bring a node back that has them");
+}
+
+/* The one that is left may still believe in its leader. */
+static void a_minority_is_no_quorum_whatever_it_says(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	remove_node(&s, 1, RFS_ERR_CLOSED);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
+	assert_string_equal(verdict.line, "no quorum: 1 of 3 nodes, no leader");
+	assert_non_null(strstr(verdict.faults[0].next, "until 2 run"));
+	assert_non_null(strstr(verdict.faults[0].next, "members rescue"));
+}
+
+static void a_clock_in_holdover_names_the_likely_cause(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.clocks[0].quality = (char *)"HOLDOVER";
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.faults[1].code, FAULT_CLOCK_HOLDOVER);
+	assert_non_null(
+		strstr(verdict.faults[1].next, "NODE_DOWN of n3 first"));
+}
+
+static void a_lost_reference_is_named_with_its_cause(void **state)
+{
+	(void)state;
+	DistributedFs__TimesyncPeer server =
+		DISTRIBUTED_FS__TIMESYNC_PEER__INIT;
+	DistributedFs__TimesyncPeer *rows[] = {&server};
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	server.name = (char *)"ntp.example";
+	server.why = (char *)"does not answer";
+	s.clocks[0].peers = rows;
+	s.clocks[0].n_peers = 1;
+	s.clocks[0].quality = (char *)"HOLDOVER";
+	s.clocks[0].utc_quality = (char *)"HOLDOVER";
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.faults[0].code, FAULT_CLOCK_HOLDOVER);
+	assert_non_null(strstr(verdict.faults[0].next, "reference of n1"));
+
+	s.clocks[0].utc_quality = (char *)"UNSYNCED";
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.faults[0].code, FAULT_UTC_LOST);
+	assert_string_equal(
+		verdict.faults[0].fault,
+		"n1: no bound to UTC: ntp.example: does not answer");
+}
+
+/* The scene's node i measures the next two nodes with these drifts. */
+static void draw_drifts(struct scene *s, size_t i, int32_t first_ppm,
+			int32_t second_ppm)
+{
+	static DistributedFs__TimesyncPeer rows[3][2], *pointers[3][2];
+
+	for (size_t p = 0; p < 2; p++) {
+		DistributedFs__TimesyncPeer *row = pointers[i][p] = &rows[i][p];
+
+		distributed_fs__timesync_peer__init(row);
+		row->name = (char *)names[(i + p + 1) % 3];
+		row->time_port = 7103;
+		row->reach = 0xff;
+		row->chosen = true;
+		row->drift_ppb = 1000 * (p == 0 ? first_ppm : second_ppm);
+		row->drifting = row->drift_ppb != 0;
+	}
+	s->clocks[i].peers = pointers[i];
+	s->clocks[i].n_peers = 2;
+}
+
+static void every_node_names_the_clock_that_drifts(void **state)
+{
+	(void)state;
+	static const int32_t seen_ppm[3][2] = {
+		{0, 150}, {150, 0}, {-150, -150}};
+	struct verdict verdict;
+	struct scene s;
+
+	/* The view of each node alone, then of all three. */
+	for (size_t asked = 0; asked <= 3; asked++) {
+		draw(&s);
+		for (size_t i = 0; i < 3; i++)
+			if (i == asked || asked == 3)
+				draw_drifts(&s, i, seen_ppm[i][0],
+					    seen_ppm[i][1]);
+		health_check(&s.nodes, "", &verdict);
+		assert_int_equal(verdict.exit, CLI_FAILED);
+		assert_int_equal(verdict.fault_count, 1);
+		assert_int_equal(verdict.faults[0].code, FAULT_CLOCK_DRIFT);
+		assert_non_null(strstr(verdict.faults[0].fault,
+				       "n3: its clock runs 150.0 ppm faster"));
+	}
+}
+
+static void a_drift_against_a_reference_is_the_nodes_own(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	draw_drifts(&s, 0, 0, 150);
+	s.clocks[0].peers[1]->name = (char *)"192.0.2.1";
+	s.clocks[0].peers[1]->time_port = 0;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_non_null(strstr(verdict.faults[0].fault,
+			       "n1: its clock runs 150.0 ppm slower than that "
+			       "of 192.0.2.1"));
+	s.clocks[0].peers[1]->reach = 0;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 0);
+}
+
+static void an_election_is_no_quorum_for_now(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	for (size_t i = 0; i < 3; i++) {
+		s.rafts[i].leader = 0;
+		s.rafts[i].leader_name = (char *)"";
+		s.rafts[i].role = (char *)"candidate";
+	}
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_NO_QUORUM);
+	assert_non_null(strstr(verdict.faults[0].next, "election"));
+}
+
+static void a_held_child_a_bad_clock_and_a_full_disk_are_faults(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.child[0][2].state = (char *)"held";
+	s.child[0][2].last_exit = (char *)"signal 6";
+	s.clocks[1].quality = (char *)"UNSYNCED";
+	s.rafts[2].disk_full = true;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_int_equal(verdict.fault_count, 3);
+	assert_non_null(strstr(verdict.faults[0].fault, "storaged is held"));
+	assert_non_null(strstr(verdict.faults[0].fault, "signal 6"));
+	assert_non_null(strstr(verdict.faults[1].fault, "n3: disk full"));
+	assert_non_null(strstr(verdict.faults[2].fault, "n2: clock UNSYNCED"));
+	assert_non_null(strstr(verdict.line, "clock UNSYNCED"));
+}
+
+static void a_held_grpc_face_is_told_and_harms_nobody(void **state)
+{
+	DistributedFs__ChildStatus grpc = DISTRIBUTED_FS__CHILD_STATUS__INIT;
+	DistributedFs__ChildStatus *children[4];
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw(&s);
+	grpc.name = (char *)"grpc";
+	grpc.state = (char *)"held";
+	memcpy(children, s.children[0], sizeof(s.children[0]));
+	children[3] = &grpc;
+	s.supervisors[0].children = children;
+	s.supervisors[0].n_children = 4;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_int_equal(strncmp(verdict.line, "healthy", 7), 0);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_non_null(strstr(verdict.faults[0].fault, "grpc is held"));
+	assert_non_null(strstr(verdict.faults[0].effect, "files are not"));
+}
+
+/* Only n1 was asked, and has reports of the others. */
+static void draw_reported(struct scene *s)
+{
+	draw(s);
+	s->nodes.node[1].reported = true;
+	s->nodes.node[2].reported = true;
+}
+
+static void one_node_tells_what_the_others_report(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw_reported(&s);
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_non_null(strstr(verdict.line, "3 of 3 nodes, leader n2"));
+	s.child[2][2].state = (char *)"held";
+	s.nodes.node[2].storage = NULL;
+	s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_non_null(strstr(verdict.faults[0].fault, "n3: storaged"));
+	/* It runs, but does not answer. */
+	s.child[2][2].state = (char *)"ready";
+	s.nodes.node[2].storage_err = RFS_ERR_TIMEDOUT;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_string_equal(verdict.faults[0].fault,
+			    "n3: storaged runs but does not answer");
+}
+
+static void a_quorum_is_known_while_the_raftd_here_is_down(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw_reported(&s);
+	s.nodes.node[0].raft = NULL;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_non_null(strstr(verdict.line, "2 of 3 nodes, leader n2"));
+	assert_string_equal(verdict.faults[0].fault,
+			    "n1: raftd runs but does not answer");
+}
+
+static void a_port_that_is_blocked_is_named(void **state)
+{
+	DistributedFs__LinkStatus link = DISTRIBUTED_FS__LINK_STATUS__INIT;
+	DistributedFs__LinkStatus *links[] = {&link};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	link.name = (char *)"n3";
+	link.address = (char *)"10.0.0.3";
+	link.port = 7102;
+	s.stores[0].links = links;
+	s.stores[0].n_links = 1;
+	s.nodes.node[2].storage = NULL;
+	s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_string_equal(verdict.faults[0].fault,
+			    "n1: no connection to storaged of n3 (10.0.0.3 "
+			    "port 7102)");
+	/* Dropped packets: the report fails before TCP gives up. */
+	link.out = true;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.faults[0].code, FAULT_LINK_DOWN);
+}
+
+static void a_node_that_no_daemon_reaches_is_one_fault(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw_reported(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.nodes.node[2].raft_err = s.nodes.node[2].storage_err = RFS_ERR_CLOSED;
+	s.peer[0][1].connected = false;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_non_null(strstr(verdict.line, "2 of 3 nodes"));
+	assert_int_equal(verdict.fault_count, 1);
+	assert_string_equal(verdict.faults[0].fault, "n1: no connection to n3");
+}
+
+static void a_node_shut_out_elsewhere_is_not_counted(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw_reported(&s);
+	s.rafts[2].from_page = true;
+	s.rafts[2].leader = 0;
+	s.nodes.node[2].raft_err = RFS_ERR_CLOSED;
+	s.peer[0][1].connected = false;
+	s.peer[0][1].refused = (char *)"n3 has lost its log";
+	s.peer[0][1].refused_code = (char *)"lost_log";
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line, "degraded: 2 of 3 nodes"));
+	assert_int_equal(verdict.fault_count, 1);
+	assert_string_equal(verdict.faults[0].fault,
+			    "n1: no connection to n3: n3 has lost its log");
+	assert_non_null(strstr(verdict.faults[0].next, "join --replace"));
+}
+
+static void one_node_speaks_for_its_peers(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.nodes.count = 1;
+	s.nodes.cluster_size = 0; /* only its socket is known */
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_non_null(strstr(verdict.line, "3 of 3 nodes, leader n2"));
+	s.peer[0][1].connected = false;
+	s.peer[0][1].refused = (char *)"wrong key";
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_string_equal(verdict.faults[0].fault,
+			    "n1: no connection to n3: wrong key");
+}
+
+static enum fault_code fault_of_refusal(const char *code, const char *text)
+{
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.nodes.count = 1;
+	s.peer[0][1].connected = false;
+	s.peer[0][1].refused = (char *)text;
+	s.peer[0][1].refused_code = (char *)code;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_FAILED);
+	assert_non_null(strstr(verdict.faults[0].fault, text));
+	return verdict.faults[0].code;
+}
+
+static void the_code_of_a_refusal_decides_and_not_its_text(void **state)
+{
+	(void)state;
+	assert_int_equal(fault_of_refusal("version", "any words"),
+			 FAULT_PROTOCOL_MISMATCH);
+	assert_int_equal(fault_of_refusal("lost_log", "any words"),
+			 FAULT_LOG_MISSING);
+	assert_int_equal(fault_of_refusal("other", "n3 has lost its log"),
+			 FAULT_LINK_REFUSED);
+}
+
+static void a_refusal_of_another_release_is_still_a_fault(void **state)
+{
+	(void)state;
+	assert_int_equal(fault_of_refusal("", "n3 has lost its log"),
+			 FAULT_LINK_REFUSED);
+	assert_int_equal(fault_of_refusal("a_later_code", "any words"),
+			 FAULT_LINK_REFUSED);
+}
+
+static void the_highest_term_names_the_leader(void **state)
+{
+	(void)state;
+	const char *name = NULL;
+	struct scene s;
+
+	draw(&s);
+	/* n2 was cut off and has not heard of the election. */
+	s.rafts[0].term = s.rafts[2].term = 5;
+	s.rafts[0].leader_name = s.rafts[2].leader_name = (char *)"n3";
+	s.rafts[2].role = (char *)"leader";
+	assert_ptr_equal(health_leader(&s.nodes, &name), &s.rafts[2]);
+	assert_string_equal(name, "n3");
+}
+
+static void more_faults_than_fit_are_counted(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	/* Each node 3 children and a clock; the same node nine times. */
+	for (size_t i = 0; i < 3; i++)
+		for (size_t c = 0; c < 3; c++)
+			s.child[i][c].state = (char *)"held";
+	for (size_t i = 3; i < CONFIG_NODES_MAX; i++)
+		s.nodes.node[i] = s.nodes.node[i % 3];
+	s.nodes.count = CONFIG_NODES_MAX;
+	s.clocks[0].quality = (char *)"UNSYNCED";
+	s.clocks[1].quality = (char *)"UNSYNCED";
+	s.clocks[2].quality = (char *)"UNSYNCED";
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, VERDICT_FAULTS_MAX);
+	assert_int_equal(verdict.faults_dropped, 4);
+}
+
+static void an_upgrade_under_way_is_told_and_is_no_fault(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	for (size_t i = 0; i < 3; i++)
+		s.rafts[i].release = (char *)"0.4.0";
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.line, ", version 0.4.0"));
+	assert_string_equal(verdict.versions, "");
+	s.rafts[1].release = (char *)"";
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	assert_null(strstr(verdict.line, "version"));
+	assert_string_equal(verdict.versions, "0.4.0 on n1 n3, earlier on n2");
+}
+
+static void one_node_knows_the_versions_of_those_it_hears(void **state)
+{
+	(void)state;
+	struct verdict verdict;
+	struct scene s;
+
+	draw(&s);
+	s.nodes.count = 1;
+	s.rafts[0].release = (char *)"0.4.0";
+	s.peer[0][0].release = (char *)"0.3.1";
+	s.peer[0][1].connected = false;
+	health_check(&s.nodes, "", &verdict);
+	assert_string_equal(verdict.versions, "0.4.0 on n1, 0.3.1 on n2");
+}
+
+static void expect_none(const struct scene *s)
+{
+	struct verdict verdict;
+
+	health_check(&s->nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 0);
+}
+
+static void expect_only(const struct scene *s, enum fault_code code,
+			const char *node, enum cli_exit exit)
+{
+	struct verdict verdict;
+
+	health_check(&s->nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_int_equal(verdict.faults[0].code, code);
+	assert_string_equal(verdict.faults[0].node, node);
+	assert_int_equal(verdict.exit, exit);
+}
+
+static DistributedFs__Mute *draw_mute(struct scene *s, char *code, char *node)
+{
+	static DistributedFs__Mute mute, *mutes[] = {&mute};
+
+	distributed_fs__mute__init(&mute);
+	mute.fault_code = code;
+	mute.only_node = node;
+	s->stores[0].tells_mutes = true;
+	s->stores[0].mutes = mutes;
+	s->stores[0].n_mutes = 1;
+	return &mute;
+}
+
+static DistributedFs__LinkStatus *draw_link_from_n2_to_n3(struct scene *s)
+{
+	static DistributedFs__LinkStatus link, *links[] = {&link};
+
+	distributed_fs__link_status__init(&link);
+	link.name = (char *)"n3";
+	s->rafts[1].links = links;
+	s->rafts[1].n_links = 1;
+	return &link;
+}
+
+static void a_restart_is_a_notice_for_ten_minutes(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.child[2][1].restarts = 1;
+	s.child[2][1].uptime_ns = 599 * NS_PER_SEC;
+	expect_only(&s, FAULT_DAEMON_RESTARTED, "n3", CLI_OK);
+	s.child[2][1].uptime_ns = 601 * NS_PER_SEC;
+	expect_none(&s);
+}
+
+static void a_refused_call_is_a_notice(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.child[2][1].refused_calls = (char *)"fstat";
+	expect_only(&s, FAULT_CALL_REFUSED, "n3", CLI_OK);
+}
+
+static void a_mute_covers_its_node_until_it_ends(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.rafts[2].disk_full = true;
+	draw_mute(&s, "DISK_FULL", "n2");
+	expect_only(&s, FAULT_DISK_FULL, "n3", CLI_FAILED);
+	draw_mute(&s, "DISK_FULL", "n3")->until_wall_ns = 100;
+	s.nodes.wall_ns = 99;
+	expect_only(&s, FAULT_DISK_FULL, "n3", CLI_OK);
+	s.nodes.wall_ns = 100;
+	expect_only(&s, FAULT_DISK_FULL, "n3", CLI_FAILED);
+}
+
+static void the_newest_state_decides_on_mutes(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	s.rafts[2].sync_now_ns = 2 * NS_PER_SEC;
+	draw_mute(&s, "DISK_SLOW", "");
+	s.stores[1].applied_index++;
+	expect_only(&s, FAULT_DISK_SLOW, "n3", CLI_OK);
+	s.stores[1].tells_mutes = true;
+	expect_only(&s, FAULT_DISK_SLOW, "n3", CLI_FAILED);
+}
+
+static void a_node_that_others_reach_is_not_down(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	s.peer[0][1].connected = false;
+	expect_only(&s, FAULT_NODE_DOWN, "n3", CLI_FAILED);
+	draw_link_from_n2_to_n3(&s)->out = true;
+	expect_only(&s, FAULT_LINK_DOWN, "n3", CLI_FAILED);
+}
+
+static void other_nodes_get_the_time_to_dial(void **state)
+{
+	struct scene s;
+
+	(void)state;
+	draw_reported(&s);
+	draw_link_from_n2_to_n3(&s)->out_ns = 9 * NS_PER_SEC;
+	expect_none(&s);
+	s.child[2][1].uptime_ns = 9 * NS_PER_SEC;
+	expect_only(&s, FAULT_LINK_DOWN, "n3", CLI_FAILED);
+	draw_link_from_n2_to_n3(&s)->out_ns = NS_PER_MS;
+	expect_none(&s);
+}
+
+static void draw_store(struct scene *s, DistributedFs__ObjectsStatus store[3])
+{
+	draw(s);
+	for (size_t i = 0; i < 3; i++) {
+		distributed_fs__objects_status__init(&store[i]);
+		store[i].mode = (char *)"on";
+		store[i].configured = store[i].reachable = true;
+		store[i].stored_bytes = 900;
+		store[i].cached_bytes = 100 * i;
+		store[i].waiting_bytes = 7;
+		store[i].checkpoint_interval_ns = 60 * NS_PER_SEC;
+		s->stores[i].objects = &store[i];
+	}
+}
+
+static void expect_one(struct scene *s, enum fault_code code, const char *node,
+		       struct verdict *verdict)
+{
+	health_check(&s->nodes, "", verdict);
+	assert_int_equal(verdict->fault_count, 1);
+	assert_int_equal(verdict->faults[0].code, code);
+	assert_string_equal(verdict->faults[0].node, node);
+}
+
+static void the_store_and_its_faults_are_shown(void **state)
+{
+	(void)state;
+	char *paths[] = {(char *)"/a", (char *)"/b\033c"};
+	DistributedFs__ObjectsStatus store[3];
+	struct verdict verdict;
+	struct scene s;
+
+	draw_store(&s, store);
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 0);
+	assert_non_null(strstr(verdict.line, "; objects on: 900 B stored, "
+					     "200 B cached, 7 B waiting"));
+	store[1].configured = false;
+	expect_one(&s, FAULT_STORE_UNREACHABLE, "n2", &verdict);
+	draw_store(&s, store);
+	store[2].slows_writers = true;
+	expect_one(&s, FAULT_UPLOADS_BEHIND, "n3", &verdict);
+	draw_store(&s, store);
+	store[0].checkpoint_age_ns = -1;
+	store[0].on_for_ns = 200 * NS_PER_SEC;
+	expect_one(&s, FAULT_CHECKPOINT_OLD, "", &verdict);
+	draw_store(&s, store);
+	store[0].forked = true;
+	expect_one(&s, FAULT_OBJECTS_FORKED, "", &verdict);
+	assert_int_equal(verdict.exit, CLI_OK);
+	draw_store(&s, store);
+	store[0].damaged_objects = 1;
+	store[1].damaged_files = 5;
+	store[1].damaged_paths = paths;
+	store[1].n_damaged_paths = 2;
+	expect_one(&s, FAULT_OBJECTS_DAMAGED, "", &verdict);
+	assert_memory_equal(verdict.faults[0].files, "/a ", 3);
+	assert_non_null(strstr(verdict.faults[0].files, " and 3 more"));
+	assert_null(strchr(verdict.faults[0].files, '\033'));
+}
+
+static void objectd_counts_only_while_the_store_is_used(void **state)
+{
+	(void)state;
+	DistributedFs__ObjectsStatus store[3];
+	struct verdict verdict;
+	struct scene s;
+
+	draw_store(&s, store);
+	s.child[2][0].name = (char *)"objectd";
+	s.child[2][0].state = (char *)"waiting";
+	expect_one(&s, FAULT_DAEMON_DOWN, "n3", &verdict);
+	store[2].mode = (char *)"off";
+	expect_one(&s, FAULT_SERVICE_DOWN, "n3", &verdict);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_healthy_cluster_takes_one_line),
+		cmocka_unit_test(the_store_and_its_faults_are_shown),
+		cmocka_unit_test(objectd_counts_only_while_the_store_is_used),
+		cmocka_unit_test(
+			a_dead_node_is_named_with_the_command_that_helps),
+		cmocka_unit_test(who_was_removed_is_not_missed),
+		cmocka_unit_test(a_learner_is_no_voter),
+		cmocka_unit_test(few_voters_tolerate_no_failure),
+		cmocka_unit_test(a_node_that_is_out_says_so_and_nothing_else),
+		cmocka_unit_test(a_node_that_lost_its_log_is_not_counted),
+		cmocka_unit_test(founders_that_wait_are_told_once),
+		cmocka_unit_test(a_silent_node_is_told_from_a_dead_one),
+		cmocka_unit_test(a_log_with_holes_is_told_with_what_helps),
+		cmocka_unit_test(a_minority_is_no_quorum_whatever_it_says),
+		cmocka_unit_test(a_clock_in_holdover_names_the_likely_cause),
+		cmocka_unit_test(a_lost_reference_is_named_with_its_cause),
+		cmocka_unit_test(every_node_names_the_clock_that_drifts),
+		cmocka_unit_test(a_drift_against_a_reference_is_the_nodes_own),
+		cmocka_unit_test(an_election_is_no_quorum_for_now),
+		cmocka_unit_test(
+			a_held_child_a_bad_clock_and_a_full_disk_are_faults),
+		cmocka_unit_test(a_held_grpc_face_is_told_and_harms_nobody),
+		cmocka_unit_test(one_node_speaks_for_its_peers),
+		cmocka_unit_test(
+			the_code_of_a_refusal_decides_and_not_its_text),
+		cmocka_unit_test(a_refusal_of_another_release_is_still_a_fault),
+		cmocka_unit_test(the_highest_term_names_the_leader),
+		cmocka_unit_test(more_faults_than_fit_are_counted),
+		cmocka_unit_test(one_node_tells_what_the_others_report),
+		cmocka_unit_test(
+			a_quorum_is_known_while_the_raftd_here_is_down),
+		cmocka_unit_test(a_port_that_is_blocked_is_named),
+		cmocka_unit_test(a_node_that_no_daemon_reaches_is_one_fault),
+		cmocka_unit_test(a_node_shut_out_elsewhere_is_not_counted),
+		cmocka_unit_test(an_upgrade_under_way_is_told_and_is_no_fault),
+		cmocka_unit_test(one_node_knows_the_versions_of_those_it_hears),
+		cmocka_unit_test(a_restart_is_a_notice_for_ten_minutes),
+		cmocka_unit_test(a_refused_call_is_a_notice),
+		cmocka_unit_test(a_mute_covers_its_node_until_it_ends),
+		cmocka_unit_test(the_newest_state_decides_on_mutes),
+		cmocka_unit_test(a_node_that_others_reach_is_not_down),
+		cmocka_unit_test(other_nodes_get_the_time_to_dial),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
