@@ -42,7 +42,7 @@ enum handout_kind {
 	HANDOUT_NAMES = 30,	/* [all; at the start and each change, if there are
 				 * any] addresses of names: common/config/names.h */
 	HANDOUT_ROLL = 40,	/* [storaged, timesyncd] like LINK, for the members
-				 * and clients: timesyncd/rollfeed.h */
+				 * and clients: timesyncd/tiers/rollfeed.h */
 	HANDOUT_LOG = 210,	/* [all, after a rotation] the new log file */
 };
 

@@ -62,7 +62,7 @@ void timepacket_head_encode(const struct timepacket_head *head,
 			    uint8_t packet[TIMEPACKET_BYTES]);
 
 /* The header alone, whatever its kind: the packets of followers have kinds 9 to 15
- * and another size (timesyncd/tierpacket.h). Errors as below. */
+ * and another size (timesyncd/tiers/tierpacket.h). Errors as below. */
 RFS_MUST_USE enum rfs_err
 timepacket_head_read(const uint8_t packet[TIMEPACKET_BODY_AT],
 		     struct timepacket_head *head);

@@ -153,7 +153,7 @@ LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	raftd/repair_test.c \
 	replay/model_test.c storaged/core/tree/rename_test.c storaged/core/machine_test.c \
 	system/programs/history.c system/programs/reread.c system/programs/writer.c system/programs/written.c \
-	timesyncd/peers_test.c)
+	timesyncd/peers/peers_test.c)
 LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),\
 	$(call tree,common shm proto health $(DAEMONS) $(wildcard client/* services/* tests/*)))
 

@@ -10,7 +10,7 @@
 #include "common/config/config_solo.h"
 #include "common/os/confine.h"
 #include "common/os/resolver.h"
-#include "timesyncd/leaplist.h"
+#include "timesyncd/store/leaplist.h"
 
 #define CALLS                                                                  \
 	"@epoll", "@receive", "@send", "@read", "@write", "@seek", "@open",    \

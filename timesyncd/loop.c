@@ -21,9 +21,9 @@
 #include "timesyncd/calls.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/daemon.h"
-#include "timesyncd/lookups.h"
-#include "timesyncd/driftfile.h"
-#include "timesyncd/epochfile.h"
+#include "timesyncd/net/lookups.h"
+#include "timesyncd/store/driftfile.h"
+#include "timesyncd/store/epochfile.h"
 #include "timesyncd/identity.h"
 #include "timesyncd/step.h"
 

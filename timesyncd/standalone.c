@@ -18,8 +18,8 @@
 #include "common/os/process.h"
 #include "common/os/vmclock.h"
 #include "timesyncd/daemon.h"
-#include "timesyncd/lookups.h"
-#include "timesyncd/sources.h"
+#include "timesyncd/net/lookups.h"
+#include "timesyncd/tiers/sources.h"
 #include "timesyncd/step.h"
 
 static volatile sig_atomic_t reload_asked;

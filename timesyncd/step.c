@@ -10,7 +10,7 @@
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "timesyncd/core/reference.h"
-#include "timesyncd/epochfile.h"
+#include "timesyncd/store/epochfile.h"
 
 /* The core's story has told the log already. */
 static void tell_supervisor(struct daemon *daemon,

@@ -1,6 +1,6 @@
 /* Keeps the members that this node tells to hosts that are no nodes
  * (proto/membership.h), and tells timesyncd of them and of the clients that
- * have joined (timesyncd/rollfeed.h).
+ * have joined (timesyncd/tiers/rollfeed.h).
  *
  * raftd reports a membership before it is committed, and takes it back before
  * it sends other entries in its place. So one whose entry is applied is

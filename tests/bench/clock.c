@@ -23,7 +23,7 @@
 #include "shm/clockpage.h"
 #include "shm/rfsclock.h"
 #include "shm/seqlock.h"
-#include "timesyncd/fastline.h"
+#include "timesyncd/output/fastline.h"
 
 #define ROUNDS	       2001
 #define READS_PER_ROUND 500

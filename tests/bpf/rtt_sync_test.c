@@ -10,7 +10,7 @@
 #include "bpf/sync_stamps.h"
 #include "bpf/rtt_sync.h"
 #include "proto/timepacket.h"
-#include "timesyncd/packet.h"
+#include "timesyncd/net/packet.h"
 
 static void the_probe_finds_every_field_of_the_header(void **state)
 {

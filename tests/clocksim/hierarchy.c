@@ -91,7 +91,8 @@ static void transmit(struct hierarchy *h, const struct hierarchy_event *packet)
 	post(h, packet, h->now_ns + (int64_t)way_ns);
 }
 
-/* -- one host, as timesyncd/tiers.c wires it ------------------------------- */
+/* -- one host, as timesyncd/tiers/tiers.c wires it
+ * ------------------------------- */
 
 static void ask(struct hierarchy *h, uint32_t index, uint32_t id, bool probe)
 {

@@ -389,7 +389,7 @@ static void take_reply(struct sim *sim, const struct sim_event *reply)
 	step(sim, node, &event);
 }
 
-/* As timesyncd/references.c does it. */
+/* As timesyncd/references/references.c does it. */
 static void take_ntp(struct sim *sim, const struct sim_event *answer)
 {
 	struct node *node = &sim->nodes[answer->node];

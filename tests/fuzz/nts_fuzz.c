@@ -3,7 +3,7 @@
  * entry point. */
 #include "common/check.h"
 #include "timesyncd/core/nts.h"
-#include "timesyncd/siv.h"
+#include "timesyncd/references/siv.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 

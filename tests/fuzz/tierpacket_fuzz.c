@@ -7,7 +7,7 @@
 
 #include "common/check.h"
 #include "common/shiftline.h"
-#include "timesyncd/tierpacket.h"
+#include "timesyncd/tiers/tierpacket.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "common/units.h"
-#include "timesyncd/auth.h"
+#include "timesyncd/net/auth.h"
 #include "timesyncd/core/scale.h"
-#include "timesyncd/packet.h"
+#include "timesyncd/net/packet.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 

@@ -27,7 +27,7 @@ for test, table in {
                      'if (bends_within(old, ts_ns, ts_ns))'),
         'filetime-strict': (LINE, '1 - elapsed_ns', '-elapsed_ns'),
     },
-    'timesyncd/scale_test': {
+    'timesyncd/core/scale_test': {
         'i15-lapse': (SCALE, 'return SHIFTLINE_RATE_MAX_PPB + llabs(rate_ppb);',
                       'return 0;'),
         'i15-since': (SCALE, 'clock->bound_ns += wider_ns + moved_ns;\n\tclock->part_drift_ns += wider_ns + moved_ns;',

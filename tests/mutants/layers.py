@@ -16,4 +16,4 @@ MUTANTS = {
     'fallback-patience': (FALLBACK, 'raw_ns + FALLBACK_PATIENCE_NS;', 'raw_ns;'),
 }
 
-ASKED = {name: 'timesyncd/layers_test' for name in MUTANTS}
+ASKED = {name: 'timesyncd/core/layers_test' for name in MUTANTS}

@@ -25,4 +25,4 @@ MUTANTS = {
                         '< POLLING_RESTART_GAP_NS / 3600'),
 }
 
-ASKED = {name: 'timesyncd/utc_test' for name in MUTANTS}
+ASKED = {name: 'timesyncd/core/utc_test' for name in MUTANTS}

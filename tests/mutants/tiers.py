@@ -2,7 +2,7 @@
 
 CHOICE = 'timesyncd/core/follower.c'
 VOTE = 'timesyncd/core/vote.c'
-SERVER = 'timesyncd/followers.c'
+SERVER = 'timesyncd/tiers/followers.c'
 
 MUTANTS = {
     'tiers-majority': (VOTE, '2 * result.agreeing_count <= count', 'result.agreeing_count == 0'),
@@ -17,5 +17,5 @@ MUTANTS = {
                          'issued_ns <= 0'),
 }
 
-ASKED = {name: 'timesyncd/followers_test' if path == SERVER else 'clocksim/hierarchy_test'
+ASKED = {name: 'timesyncd/tiers/followers_test' if path == SERVER else 'clocksim/hierarchy_test'
          for name, (path, _, _) in MUTANTS.items()}

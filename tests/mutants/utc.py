@@ -18,4 +18,4 @@ MUTANTS = {
                           'return claim;'),
 }
 
-ASKED = {name: 'timesyncd/utc_test' for name in MUTANTS}
+ASKED = {name: 'timesyncd/core/utc_test' for name in MUTANTS}

@@ -1,5 +1,5 @@
-/* The work of raftd/pages.c, timesyncd/publish.c and the supervisor on the
- * pages, in memory of the simulator. */
+/* The work of raftd/pages.c, timesyncd/output/publish.c and the supervisor on
+ * the pages, in memory of the simulator. */
 #include "tests/sim/pages.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "tests/timesyncd/ntsserver.h"
 
 #include "timesyncd/core/ntp.h"
-#include "timesyncd/siv.h"
+#include "timesyncd/references/siv.h"
 
 static uint8_t out[NTS_PACKET_BYTES];
 

@@ -1,0 +1,586 @@
+/* Steering a simulated host clock: it converges, is stepped only once, and its
+ * maxerror is true. No real clock is touched. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/timex.h>
+#include <unistd.h>
+
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/sysclock.h"
+#include "timesyncd/output/steer.h"
+
+#define BASE_PPB 4800 /* the kernel's rounding */
+
+/* A host: raw is true time; the wall clock runs as the kernel was told. */
+struct host {
+	struct sysclock sysclock;
+	struct timesync_clock clock;
+	struct sysclock_orders orders;
+	int64_t raw_ns;
+	double wall_ns;
+	double rate_ppb;
+	double true_ppb; /* cluster against raw */
+	double cluster_ns;
+	uint64_t wrong_maxerror;
+	uint64_t epoch;
+	enum timesync_leap leap;
+	int steps;
+};
+
+static void tell_nothing(void *ctx, const char *text)
+{
+	(void)text;
+	(*(int *)ctx)++;
+}
+static int lines;
+
+static void begin(struct host *host, int64_t away_ns)
+{
+	const struct story story = { .line = tell_nothing, .ctx = &lines };
+
+	lines = 0;
+	*host = (struct host){ .raw_ns = 5 * NS_PER_SEC,
+			       .wall_ns = 1e15 - (double)away_ns,
+			       .cluster_ns = 1e15,
+			       .true_ppb = 20000 };
+	sysclock_init(&host->sysclock, 500000, 0, story);
+}
+
+static void pass(struct host *host, enum timesync_quality quality,
+		 int64_t for_ns)
+{
+	double truth_ns = host->cluster_ns;
+
+	host->clock = (struct timesync_clock){
+		.quality = quality,
+		.epoch = host->epoch,
+		.leap = host->leap,
+		.asof_ns = host->raw_ns,
+		.offset_ns = (int64_t)truth_ns - host->raw_ns + 3000,
+		.bound_ns = 50000,
+		.drift_ppb = 20000,
+		.growth_ppb = 220000,
+		.void_after_ns = INT64_MAX,
+	};
+	sysclock_follow(&host->sysclock, &host->clock, host->raw_ns,
+			(int64_t)host->wall_ns, 0, &host->orders);
+	if (host->orders.set) {
+		host->rate_ppb = (double)host->orders.rate_ppb;
+		host->wall_ns += (double)host->orders.step_ns;
+		host->steps += host->orders.step_ns != 0;
+		if (host->orders.synchronised &&
+		    llabs((int64_t)(host->wall_ns - truth_ns)) >
+			    host->orders.maxerror_us * 1000)
+			host->wrong_maxerror++;
+	}
+	host->raw_ns += for_ns;
+	host->wall_ns += (double)for_ns *
+			 (1 + (host->rate_ppb + BASE_PPB) / 1e9);
+	host->cluster_ns += (double)for_ns * (1 + host->true_ppb / 1e9);
+}
+
+static void second(struct host *host, enum timesync_quality quality)
+{
+	for (int i = 0; i < 4; i++)
+		pass(host, quality, NS_PER_SEC / 4);
+}
+
+static int64_t away_ns(const struct host *host)
+{
+	return llabs((int64_t)(host->cluster_ns + 3000 - host->wall_ns));
+}
+
+static void ten_milliseconds_are_slewed_away_in_a_second(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 10 * NS_PER_MS);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC / 4);
+	assert_true(host.orders.rate_ppb > 25000000);
+	assert_true(host.sysclock.fast && host.sysclock.hurry);
+	second(&host, TIMESYNC_SYNCED);
+	assert_true(away_ns(&host) < 100 * NS_PER_US);
+	second(&host, TIMESYNC_SYNCED);
+	assert_true(away_ns(&host) < SYSCLOCK_NEAR_NS);
+	for (int i = 0; i < 60; i++) {
+		second(&host, TIMESYNC_SYNCED);
+		assert_true(llabs(host.sysclock.rate_ppb) <= 550000);
+		assert_false(host.sysclock.fast);
+	}
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	assert_true(host.orders.set && host.orders.synchronised);
+	assert_true(away_ns(&host) < 500);
+	assert_int_equal(host.wrong_maxerror, 0);
+	assert_true(host.orders.maxerror_us >= 50 &&
+		    host.orders.maxerror_us < 60);
+	/* What is left is cluster time's own rate, less the kernel's. */
+	assert_true(llabs(host.orders.rate_ppb - (20000 - BASE_PPB)) < 500);
+}
+
+static void no_slew_is_faster_than_five_percent(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 900 * NS_PER_MS);
+	for (int i = 0; i < 25; i++) {
+		second(&host, TIMESYNC_SYNCED);
+		assert_true(llabs(host.sysclock.rate_ppb) <= 50000000);
+	}
+	assert_true(away_ns(&host) < SYSCLOCK_NEAR_NS);
+	assert_int_equal(host.wrong_maxerror, 0);
+}
+
+static void a_clock_that_was_set_is_looked_at_at_once(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 0);
+	for (int i = 0; i < 30; i++)
+		pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	host.raw_ns -= NS_PER_SEC;
+	host.wall_ns -= 1e9;
+	host.cluster_ns -= 1e9;
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC / 10);
+	assert_false(host.orders.set);
+
+	double base_ppb = host.sysclock.base_ppb;
+
+	host.wall_ns -= 9e6; /* near enough to pass for a rate */
+	sysclock_was_set(&host.sysclock);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC / 4);
+	assert_true(host.orders.set && host.sysclock.hurry);
+	assert_true(host.sysclock.base_ppb == base_ppb);
+}
+
+static void a_late_reading_is_in_the_maxerror(void **state)
+{
+	const struct timesync_clock clock = {
+		.quality = TIMESYNC_SYNCED,
+		.bound_ns = 50000,
+		.void_after_ns = INT64_MAX,
+	};
+	struct sysclock sysclock;
+	struct sysclock_orders orders;
+
+	(void)state;
+	sysclock_init(&sysclock, 500000, 0, (struct story){ 0 });
+	sysclock_follow(&sysclock, &clock, 0, 0, 70000, &orders);
+	assert_int_equal(orders.maxerror_us, 121);
+}
+
+static void a_difference_of_hours_is_left_alone_and_told_once(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 3600 * NS_PER_SEC);
+	for (int i = 0; i < 10; i++) {
+		pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+		assert_false(host.orders.synchronised);
+		assert_true(llabs(host.orders.rate_ppb) < 30000);
+	}
+	assert_int_equal(lines, 1);
+}
+
+/* Otherwise the two would run away together, and never meet. */
+static void a_clock_that_is_too_far_does_not_follow_the_rate(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 10 * NS_PER_SEC);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	host.clock.drift_ppb = -500000;
+	sysclock_follow(&host.sysclock, &host.clock, host.raw_ns,
+			(int64_t)host.wall_ns, 0, &host.orders);
+	assert_true(host.orders.set);
+	assert_int_equal(host.orders.rate_ppb, 0);
+}
+
+static void without_a_bound_the_slew_ends_and_the_rate_stays(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, SYSCLOCK_FAR_NS - NS_PER_MS / 10);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	assert_true(host.orders.rate_ppb > 400000);
+	for (int i = 0; i < 30; i++)
+		pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	host.wall_ns -= 0.99e6;
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	assert_true(host.orders.rate_ppb > 400000);
+	pass(&host, TIMESYNC_UNSYNCED, NS_PER_SEC);
+	assert_true(host.orders.set);
+	assert_false(host.orders.synchronised);
+	assert_true(llabs(host.orders.rate_ppb - (20000 - BASE_PPB)) < 500);
+	pass(&host, TIMESYNC_UNSYNCED, NS_PER_SEC);
+	assert_false(host.orders.set);
+	pass(&host, TIMESYNC_DISRUPTED, NS_PER_SEC);
+	assert_true(host.orders.set && !host.orders.synchronised);
+}
+
+static void looks_are_a_second_apart(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, NS_PER_MS / 2);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	host.raw_ns -= NS_PER_SEC / 2;
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	assert_false(host.orders.set);
+}
+
+static void leaving_takes_the_slew_away(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 100 * NS_PER_MS);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	assert_true(host.sysclock.fast);
+	sysclock_leave(&host.sysclock, &host.orders);
+	assert_true(host.orders.set && !host.orders.synchronised);
+	assert_int_equal(host.orders.rate_ppb, 20000);
+	assert_false(host.sysclock.fast);
+}
+
+static void seconds(struct host *host, enum timesync_quality quality, int count)
+{
+	for (int i = 0; i < count; i++)
+		second(host, quality);
+}
+
+static void utc_steps_the_clock_once_and_slews_it_later(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, -3600 * NS_PER_SEC);
+	host.epoch = REFERENCE_EPOCH;
+	seconds(&host, TIMESYNC_UNSYNCED, 100);
+	assert_int_equal(host.steps, 0);
+	seconds(&host, TIMESYNC_SYNCED, 2);
+	assert_true(host.steps == 1 && away_ns(&host) < 100 * NS_PER_US);
+	host.wall_ns += 3e9;
+	sysclock_was_set(&host.sysclock);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC / 4);
+	assert_true(host.orders.set && !host.orders.synchronised);
+	seconds(&host, TIMESYNC_SYNCED, 70);
+	assert_true(host.steps == 1 && away_ns(&host) < SYSCLOCK_NEAR_NS);
+	assert_int_equal(host.wrong_maxerror, 0);
+}
+
+static void the_start_lasts_until_the_clock_is_near(void **state)
+{
+	struct host host;
+
+	(void)state;
+	for (int near = 0; near < 2; near++) {
+		begin(&host, near ? 0 : 900 * NS_PER_MS);
+		host.epoch = REFERENCE_EPOCH;
+		second(&host, TIMESYNC_SYNCED);
+		host.cluster_ns += 2e9;
+		seconds(&host, TIMESYNC_SYNCED, 2);
+		assert_int_equal(host.steps, !near);
+	}
+}
+
+/* A follower that starts while its sources have no UTC sees only this. */
+static void time_that_was_never_synced_is_not_followed(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 500 * NS_PER_MS);
+	for (int i = 0; i < 5; i++) {
+		pass(&host, TIMESYNC_HOLDOVER, NS_PER_SEC);
+		assert_false(host.orders.set);
+	}
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	pass(&host, TIMESYNC_HOLDOVER, NS_PER_SEC);
+	assert_true(host.orders.set && host.orders.synchronised);
+}
+
+/* Cluster time moves by 1/24 s each second, from 13 s before midnight on. The
+ * announcement ends a second before the kernel's midnight. */
+static void play_leap(enum timesync_leap leap, double step_ns, bool withdrawn)
+{
+	struct host host;
+
+	begin(&host, 0);
+	host.cluster_ns = host.wall_ns = 12 * 86400e9 - 100e9;
+	host.epoch = REFERENCE_EPOCH;
+	for (int s = -100; s < 60; s++) {
+		host.leap = s < (withdrawn ? -30 : -1) ? leap :
+							 TIMESYNC_LEAP_NONE;
+		if (!withdrawn && s >= -13 && s < 11)
+			host.cluster_ns += step_ns / 24;
+		if (s == 0 && host.orders.leap == leap)
+			host.wall_ns += step_ns;
+		pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+		assert_true(host.orders.synchronised);
+		assert_true(llabs(host.orders.rate_ppb) < 200000);
+		if (s < -30 || s > 31)
+			assert_int_equal(host.orders.leap, host.leap);
+	}
+	assert_true(host.steps == 0 && away_ns(&host) < SYSCLOCK_NEAR_NS);
+}
+
+static void the_kernel_makes_a_leap_second_and_no_slew_does(void **state)
+{
+	(void)state;
+	play_leap(TIMESYNC_LEAP_INSERT, -1e9, false);
+	play_leap(TIMESYNC_LEAP_DELETE, 1e9, false);
+	play_leap(TIMESYNC_LEAP_INSERT, -1e9, true);
+}
+
+/* Otherwise the kernel would leap again at the next midnight. */
+static void a_leap_second_ends_without_a_bound_too(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 0);
+	host.cluster_ns = host.wall_ns = 12 * 86400e9 - 100e9;
+	host.epoch = REFERENCE_EPOCH;
+	host.leap = TIMESYNC_LEAP_INSERT;
+	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
+	pass(&host, TIMESYNC_UNSYNCED, 200 * NS_PER_SEC);
+	assert_int_equal(host.orders.leap, TIMESYNC_LEAP_INSERT);
+	pass(&host, TIMESYNC_UNSYNCED, NS_PER_SEC);
+	assert_true(host.orders.set && host.orders.leap == TIMESYNC_LEAP_NONE);
+}
+
+static void rates_are_what_the_kernel_understands(void **state)
+{
+	int64_t tick, freq;
+
+	(void)state;
+	for (int64_t ppb = -50000000; ppb <= 50000000; ppb += 12345) {
+		sysclock_kernel_rate(ppb, &tick, &freq);
+		assert_true(llabs(freq) <= 500 << 16);
+		assert_true(tick >= 9000 && tick <= 11000);
+		assert_true(llabs(sysclock_rate_ppb(tick, freq) - ppb) <= 1);
+	}
+	sysclock_kernel_rate(100000, &tick, &freq);
+	assert_int_equal(tick, 10000);
+	assert_int_equal(freq, 100 << 16);
+}
+
+/* -- the call -------------------------------------------------------------- */
+
+static struct timex last, kept, stepped;
+static unsigned int all_modes;
+static int refusal;
+static int calls;
+
+static int pretend(struct timex *kernel)
+{
+	calls++;
+	if (refusal != 0 && kernel->modes != 0) {
+		errno = refusal;
+		return -1;
+	}
+	all_modes |= kernel->modes;
+	if (kernel->modes & ADJ_FREQUENCY) {
+		last = *kernel;
+		kept.freq = kernel->freq;
+		kept.tick = kernel->tick;
+	}
+	if (kernel->modes & ADJ_STATUS)
+		kept.status = kernel->status;
+	if (kernel->modes & ADJ_SETOFFSET)
+		stepped = *kernel;
+	*kernel = kept;
+	return 0;
+}
+
+static void begin_steer(struct steer *steer, long tick)
+{
+	refusal = 0;
+	all_modes = 0;
+	kept = (struct timex){ .tick = tick, .freq = 64 << 16 };
+	steer_init(steer, 500000, (struct story){ 0 }, pretend);
+	assert_true(steer->on);
+}
+
+static struct timesync_clock clock_ahead(uint64_t epoch, int64_t by_ns)
+{
+	const int64_t raw_ns = clock_raw_ns();
+
+	return (struct timesync_clock){
+		.quality = TIMESYNC_SYNCED,
+		.epoch = epoch,
+		.asof_ns = raw_ns,
+		.offset_ns = clock_wall_ns() + by_ns - clock_raw_ns(),
+		.bound_ns = 50000,
+		.void_after_ns = INT64_MAX,
+	};
+}
+
+static const char *fault_of(struct steer *steer,
+			    const struct timesync_clock *clock)
+{
+	DistributedFs__TimesyncStatus status =
+		DISTRIBUTED_FS__TIMESYNC_STATUS__INIT;
+
+	steer_status(steer, clock, &status);
+	assert_true(status.steers);
+	return status.steer_fault;
+}
+
+static void without_utc_the_kernel_is_never_told_a_time(void **state)
+{
+	const struct timesync_clock clock = clock_ahead(1, 3600 * NS_PER_SEC);
+	struct steer steer;
+
+	(void)state;
+	begin_steer(&steer, 10000);
+	assert_int_equal(last.freq, 64 << 16); /* as it was */
+	steer_follow(&steer, &clock);
+	assert_int_equal(all_modes, ADJ_FREQUENCY | ADJ_TICK | ADJ_STATUS);
+	assert_non_null(strstr(fault_of(&steer, &clock), "behind; set it once"));
+}
+
+static void a_fast_slew_of_a_killed_daemon_ends_at_the_start(void **state)
+{
+	struct steer steer;
+
+	(void)state;
+	begin_steer(&steer, 10500);
+	assert_true(kept.tick == 10000 && kept.freq == 0);
+}
+
+static void a_step_back_has_a_positive_fraction(void **state)
+{
+	struct timesync_clock clock =
+		clock_ahead(REFERENCE_EPOCH, -3600500 * NS_PER_MS);
+	struct steer steer;
+
+	(void)state;
+	clock.leap = TIMESYNC_LEAP_INSERT;
+	begin_steer(&steer, 10000);
+	steer_follow(&steer, &clock);
+	assert_true(labs(stepped.time.tv_sec + 3601) < 60);
+	assert_in_range(stepped.time.tv_usec, 0, 999999);
+	assert_int_equal(kept.status, STA_UNSYNC | STA_INS);
+}
+
+static void another_daemon_is_reported_until_it_is_quiet(void **state)
+{
+	const struct timesync_clock clock = clock_ahead(1, 3600 * NS_PER_SEC);
+	struct steer steer;
+
+	(void)state;
+	for (int change = 0; change < 4; change++) {
+		begin_steer(&steer, 10000);
+		steer_follow(&steer, &clock);
+		kept.freq += change == 1;
+		kept.tick += change == 2;
+		kept.status |= change == 3 ? STA_PLL : STA_NANO;
+		steer_was_set(&steer);
+		steer_follow(&steer, &clock);
+		assert_int_equal(
+			strstr(fault_of(&steer, &clock), "another") != NULL,
+			change > 0);
+		steer.rival_until_raw_ns = clock_raw_ns();
+		assert_null(strstr(fault_of(&steer, &clock), "another"));
+	}
+}
+
+static struct leaplist list_of(const char *text)
+{
+	char path[] = "/tmp/leaplist-XXXXXX";
+	const int fd = mkstemp(path);
+	struct leaplist list = { 0 };
+
+	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+	close(fd);
+	assert_true(leaplist_load(path, &list));
+	unlink(path);
+	return list;
+}
+
+#define LIST "#@\t3991593600\n3644697600 36\n3692217600 37 # 2017\n"
+
+static void an_old_list_does_not_undo_a_leap_second_of_the_kernel(void **state)
+{
+	const struct leaplist whole = list_of(LIST "#h\t0\n");
+	const struct leaplist cut = list_of(LIST), none = { 0 };
+	const int64_t leap_s = 1483228800, expiry_s = 1782604800;
+
+	(void)state;
+	assert_int_equal(leaplist_for_kernel(&whole, leap_s - 1, 0), 36);
+	assert_int_equal(leaplist_for_kernel(&whole, leap_s, 36), 37);
+	assert_int_equal(leaplist_for_kernel(&whole, expiry_s - 1, 38), 37);
+	assert_int_equal(leaplist_for_kernel(&whole, expiry_s, 38), 38);
+	assert_int_equal(leaplist_for_kernel(&whole, expiry_s, 0), 37);
+	assert_int_equal(leaplist_for_kernel(&cut, leap_s, 38), 38);
+	assert_int_equal(leaplist_for_kernel(&none, leap_s, 0), 0);
+}
+
+static void without_the_privilege_it_goes_on_without(void **state)
+{
+	const struct timesync_clock clock = { .quality = TIMESYNC_SYNCED };
+	struct steer steer;
+
+	(void)state;
+	refusal = EPERM;
+	steer_init(&steer, 500000, (struct story){ 0 }, pretend);
+	assert_false(steer.on);
+	calls = 0;
+	steer_follow(&steer, &clock);
+	assert_int_equal(calls, 0);
+	assert_string_equal(fault_of(&steer, &clock), "CAP_SYS_TIME is missing");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			ten_milliseconds_are_slewed_away_in_a_second),
+		cmocka_unit_test(no_slew_is_faster_than_five_percent),
+		cmocka_unit_test(a_clock_that_was_set_is_looked_at_at_once),
+		cmocka_unit_test(a_late_reading_is_in_the_maxerror),
+		cmocka_unit_test(
+			a_difference_of_hours_is_left_alone_and_told_once),
+		cmocka_unit_test(
+			without_a_bound_the_slew_ends_and_the_rate_stays),
+		cmocka_unit_test(
+			a_clock_that_is_too_far_does_not_follow_the_rate),
+		cmocka_unit_test(looks_are_a_second_apart),
+		cmocka_unit_test(leaving_takes_the_slew_away),
+		cmocka_unit_test(rates_are_what_the_kernel_understands),
+		cmocka_unit_test(utc_steps_the_clock_once_and_slews_it_later),
+		cmocka_unit_test(the_start_lasts_until_the_clock_is_near),
+		cmocka_unit_test(time_that_was_never_synced_is_not_followed),
+		cmocka_unit_test(
+			the_kernel_makes_a_leap_second_and_no_slew_does),
+		cmocka_unit_test(a_leap_second_ends_without_a_bound_too),
+		cmocka_unit_test(without_utc_the_kernel_is_never_told_a_time),
+		cmocka_unit_test(
+			a_fast_slew_of_a_killed_daemon_ends_at_the_start),
+		cmocka_unit_test(a_step_back_has_a_positive_fraction),
+		cmocka_unit_test(another_daemon_is_reported_until_it_is_quiet),
+		cmocka_unit_test(
+			an_old_list_does_not_undo_a_leap_second_of_the_kernel),
+		cmocka_unit_test(without_the_privilege_it_goes_on_without),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,55 @@
+/* The segment of AWS ClockBound, version 2, for programs that use its client:
+ * a bound on the error of CLOCK_REALTIME (core/wallbound.h).
+ *
+ * The segment is written ten times a second, after a step of the wall clock,
+ * and at each clockbound_update(). The file stays from one run to the next,
+ * because clients keep it mapped.
+ */
+#ifndef RAFTFS_TIMESYNCD_OUTPUT_CLOCKBOUND_H
+#define RAFTFS_TIMESYNCD_OUTPUT_CLOCKBOUND_H
+
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "timesyncd/core/timesync.h"
+#include "timesyncd/net/stamps.h"
+
+struct clockbound_host {
+	void *ctx;
+	/* Cluster time; UNSYNCED while it has fallen back from UTC. */
+	const struct timesync_clock *(*clock)(void *ctx);
+	/* The rate at which this daemon slews the wall clock, either way. */
+	int64_t (*pace_ppb)(void *ctx);
+};
+
+/* All zero: off. */
+struct clockbound {
+	struct clockbound_segment *segment; /* NULL: nothing is written */
+	struct clockbound_host host;
+	struct ev_loop *loop;
+	const char *path;
+	int fd; /* holds the lock */
+	ev_timer refresh;
+	ev_io breaks;
+	struct stamps last; /* the wall clock's rate is measured from here */
+	int64_t pace_ppb;   /* as measured; -1: not yet */
+	bool other_epoch;   /* cluster time has a bound, but is not UTC */
+	char fault[400];
+};
+
+/* Call it before the sandbox is set up. `path` is borrowed; "": off. A failure
+ * is logged and kept for clockbound_fault(). */
+void clockbound_open(struct clockbound *clockbound, struct ev_loop *loop,
+		     const char *path, const struct clockbound_host *host);
+
+/* Leaves the status "unknown" behind. */
+void clockbound_close(struct clockbound *clockbound);
+
+/* Call it when the clock or the slew has changed. */
+void clockbound_update(struct clockbound *clockbound);
+
+/* The reason that clients get no bound from a good clock. "": there is none. */
+const char *clockbound_fault(struct clockbound *clockbound);
+
+#endif

@@ -1,0 +1,38 @@
+/* Tells whether this node is busy, which is when busy_bound applies.
+ *
+ * A node is busy while entries are committed, while its raftd has clients, and
+ * while a program holds the clock page with the readers' lock
+ * (raftfs-clockpage(5)). Only the rate of polling depends on this.
+ */
+#ifndef RAFTFS_TIMESYNCD_OUTPUT_DEMAND_H
+#define RAFTFS_TIMESYNCD_OUTPUT_DEMAND_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/units.h"
+#include "shm/conspage.h"
+
+/* A node stays busy for this long after the last sign of load. */
+#define DEMAND_HOLD_NS (2 * NS_PER_SEC)
+
+/* All zero: no page is open, and the node is not busy. */
+struct demand {
+	int page_fd; /* meant only if open */
+	bool open;
+	bool busy;
+	bool has_readers;
+	int64_t readers_looked_ns;
+	uint64_t commit_index;
+	int64_t until_ns;
+};
+
+/* Without the page file no program can read the clock, so that is no error. */
+void demand_open(struct demand *demand, const char *run_dir);
+void demand_close(struct demand *demand);
+
+/* Call several times a second; page may be NULL. True: demand->busy changed. */
+bool demand_poll(struct demand *demand, const struct conspage *page,
+		 int64_t raw_ns);
+
+#endif

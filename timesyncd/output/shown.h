@@ -1,0 +1,64 @@
+/* The clock that users read (core/scale.h, core/fallback.h), and where its
+ * shift comes from: this node's storaged, the leader's timesyncd, or a
+ * follower's sources. */
+#ifndef RAFTFS_TIMESYNCD_OUTPUT_SHOWN_H
+#define RAFTFS_TIMESYNCD_OUTPUT_SHOWN_H
+
+#include "shm/shiftpage.h"
+#include "timesyncd/core/fallback.h"
+#include "timesyncd/core/layers.h"
+#include "timesyncd/core/scale.h"
+
+/* All zero at first. */
+struct shown {
+	struct scale scale;
+	struct fallback fallback;
+	struct timesync_clock unsynced; /* for shown_utc_clock() */
+	const struct shiftpage *page;	/* NULL: none handed out yet */
+	bool plain;	    /* the timeline is cluster time: a mesh */
+	int64_t ask_raw_ns; /* the leader is not asked before this */
+};
+
+/* Look at another page from now on; fd is borrowed. VERSION, IO. */
+RFS_MUST_USE enum rfs_err shown_take_page(struct shown *shown, int fd);
+void shown_fini(struct shown *shown);
+
+/* Read the shift page. True: shown_update() is due. */
+bool shown_look(struct shown *shown, const struct timesync_clock *timeline);
+
+/* Cluster time as of now; borrowed until the next call. */
+const struct timesync_clock *shown_update(struct shown *shown,
+					  const struct layers *layers);
+
+static inline const struct timesync_clock *
+shown_clock(const struct shown *shown)
+{
+	return &shown->fallback.shown;
+}
+
+/* True: cluster time should be UTC, but has fallen back to the timeline. */
+static inline bool shown_lacks_utc(const struct shown *shown)
+{
+	return shown->fallback.lost;
+}
+
+/* As shown_clock(), but UNSYNCED while shown_lacks_utc(). For faces that cannot
+ * state an epoch, and so claim UTC: NTP, ClockBound, the host's clock. */
+static inline const struct timesync_clock *
+shown_utc_clock(const struct shown *shown)
+{
+	return shown_lacks_utc(shown) ? &shown->unsynced : shown_clock(shown);
+}
+
+/* The reason for the quality of shown_clock(); static text. */
+const char *shown_why(const struct shown *shown, const struct layers *layers);
+
+/* The promise that goes with fallback_served(). */
+const struct shiftline_promise *
+shown_served_promise(const struct shown *shown, const struct layers *layers);
+
+/* Call once a second. True: ask the leader for its promise now. */
+bool shown_wants_promise(struct shown *shown,
+			 const struct timesync_clock *timeline, int64_t raw_ns);
+
+#endif

@@ -1,0 +1,257 @@
+/* The one place that sets a clock. */
+#include "timesyncd/output/steer.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "common/os/log.h"
+#include "timesyncd/net/stamps.h"
+
+#define TAI_READ_EVERY_NS  (3600 * NS_PER_SEC)
+/* Time daemons steer at least every 2048 s. A rival counts as gone when it has
+ * missed three of its turns. */
+#define RIVAL_TURNS	3
+#define RIVAL_LEAST_NS	(180 * NS_PER_SEC)
+#define RIVAL_GAP_MAX_NS (2400 * NS_PER_SEC)
+
+static int adjust_kernel(struct timex *kernel)
+{
+	return clock_adjtime(CLOCK_REALTIME, kernel);
+}
+
+/* With modes of 0 it only reads. A failure ends all steering. */
+static bool call_kernel(struct steer *steer, struct timex change)
+{
+	if (!steer->on)
+		return false;
+	if (steer->adjust(&change) >= 0) {
+		steer->kernel = change;
+		return true;
+	}
+	steer->refusal = errno == EPERM ? "CAP_SYS_TIME is missing" :
+					  "the kernel refuses";
+	log_warn("this host's clock is not disciplined: %s", steer->refusal);
+	steer->on = false;
+	return false;
+}
+
+static struct timex rate_change(int64_t rate_ppb)
+{
+	int64_t tick, freq;
+
+	sysclock_kernel_rate(rate_ppb, &tick, &freq);
+	return (struct timex){ .modes = ADJ_FREQUENCY | ADJ_TICK,
+			       .tick = tick,
+			       .freq = freq };
+}
+
+void steer_init(struct steer *steer, int64_t max_slew_ppb, struct story story,
+		int (*adjust)(struct timex *kernel))
+{
+	int64_t rate_ppb;
+
+	*steer = (struct steer){
+		.on = true,
+		.adjust = adjust != NULL ? adjust : adjust_kernel,
+	};
+	if (!call_kernel(steer, (struct timex){ .modes = 0 }))
+		return;
+	rate_ppb = sysclock_rate_ppb(steer->kernel.tick, steer->kernel.freq);
+	/* A daemon that was killed during a fast slew has left that rate. */
+	if (llabs(rate_ppb) > SYSCLOCK_RATE_MAX_PPB)
+		rate_ppb = 0;
+	/* This also shows whether the process has the privilege. */
+	if (call_kernel(steer, rate_change(rate_ppb)))
+		sysclock_init(&steer->sysclock, max_slew_ppb, rate_ppb, story);
+}
+
+/* -- another daemon -------------------------------------------------------- */
+
+static bool has_rival(const struct steer *steer, int64_t raw_ns)
+{
+	return steer->rival_raw_ns != 0 && raw_ns < steer->rival_until_raw_ns;
+}
+
+static void look_for_rival(struct steer *steer, int64_t raw_ns)
+{
+	const struct timex left = steer->kernel;
+	const int64_t gap_ns = raw_ns - steer->rival_raw_ns;
+	int64_t memory_ns = RIVAL_LEAST_NS;
+
+	if (!call_kernel(steer, (struct timex){ .modes = 0 }) ||
+	    (steer->kernel.freq == left.freq &&
+	     steer->kernel.tick == left.tick &&
+	     !(steer->kernel.status & ~left.status & (STA_PLL | STA_FLL))))
+		return;
+	if (!has_rival(steer, raw_ns))
+		log_warn("another program steers this host's clock: stop "
+			 "chronyd, ntpd or systemd-timesyncd, or turn "
+			 "discipline_system_clock off");
+	if (steer->rival_raw_ns != 0 && gap_ns <= RIVAL_GAP_MAX_NS &&
+	    RIVAL_TURNS * gap_ns > memory_ns)
+		memory_ns = RIVAL_TURNS * gap_ns;
+	steer->rival_raw_ns = raw_ns;
+	steer->rival_until_raw_ns = raw_ns + memory_ns;
+}
+
+/* -- TAI ------------------------------------------------------------------- */
+
+/* Returns what is wrong with the list, or NULL. The last good one stays. */
+static const char *read_tai_list(struct steer *steer, int64_t unix_s)
+{
+	if (!leaplist_load(LEAPLIST_PATH, &steer->tai))
+		return "is missing or damaged, so the TAI offset is not set";
+	if (unix_s >= steer->tai.expires_s)
+		return "has expired, so the TAI offset may be too small";
+	return NULL;
+}
+
+static void keep_tai(struct steer *steer, const struct stamps *now)
+{
+	const int64_t unix_s = now->wall_ns / NS_PER_SEC;
+	int32_t offset_s;
+
+	if (now->raw_ns >= steer->tai_due_raw_ns) {
+		const char *trouble = read_tai_list(steer, unix_s);
+
+		if (trouble != NULL && trouble != steer->tai_trouble)
+			log_warn(LEAPLIST_PATH " %s: install a current tzdata",
+				 trouble);
+		steer->tai_trouble = trouble;
+		steer->tai_due_raw_ns = now->raw_ns + TAI_READ_EVERY_NS;
+	}
+	offset_s = leaplist_for_kernel(&steer->tai, unix_s, steer->kernel.tai);
+	if (offset_s != steer->kernel.tai &&
+	    call_kernel(steer, (struct timex){ .modes = ADJ_TAI,
+					       .constant = offset_s }))
+		log_notice("the kernel's TAI offset is now %" PRId32 " s",
+			   offset_s);
+}
+
+/* -- steering -------------------------------------------------------------- */
+
+static void step_clock(struct steer *steer, int64_t by_ns)
+{
+	struct timex change = { .modes = ADJ_SETOFFSET };
+
+	/* The kernel wants a fraction that is not negative. */
+	change.time.tv_sec = by_ns / NS_PER_SEC;
+	change.time.tv_usec = by_ns % NS_PER_SEC / NS_PER_US;
+	if (change.time.tv_usec < 0) {
+		change.time.tv_sec--;
+		change.time.tv_usec += NS_PER_SEC / NS_PER_US;
+	}
+	if (call_kernel(steer, change))
+		log_notice("stepped this host's clock by %+.6f s to UTC",
+			   (double)by_ns / 1e9);
+}
+
+static void carry_out(struct steer *steer,
+		      const struct sysclock_orders *orders)
+{
+	struct timex change = rate_change(orders->rate_ppb);
+
+	if (!orders->set)
+		return;
+	if (orders->step_ns != 0)
+		step_clock(steer, orders->step_ns);
+	stamps_believe(!steer->sysclock.fast);
+	change.modes |= ADJ_STATUS;
+	change.status = orders->synchronised ? 0 : STA_UNSYNC;
+	if (orders->leap != TIMESYNC_LEAP_NONE)
+		change.status |= orders->leap == TIMESYNC_LEAP_INSERT ?
+					 STA_INS :
+					 STA_DEL;
+	if (orders->synchronised) {
+		change.modes |= ADJ_MAXERROR | ADJ_ESTERROR;
+		change.maxerror = orders->maxerror_us;
+		change.esterror = orders->esterror_us;
+	}
+	(void)call_kernel(steer, change);
+}
+
+void steer_follow(struct steer *steer, const struct timesync_clock *clock)
+{
+	struct sysclock_orders orders;
+	struct stamps now;
+	int64_t half_ns;
+
+	if (!steer->on)
+		return;
+	stamps_read(&now);
+	half_ns = (now.raw_after_ns - now.raw_ns + 1) / 2;
+	sysclock_follow(&steer->sysclock, clock, now.raw_ns + half_ns,
+			now.wall_ns, half_ns, &orders);
+	if (!orders.set)
+		return;
+	look_for_rival(steer, now.raw_ns);
+	carry_out(steer, &orders);
+	/* The kernel counts a leap second that it makes. */
+	if (orders.synchronised && !steer->sysclock.leaping)
+		keep_tai(steer, &now);
+}
+
+void steer_was_set(struct steer *steer)
+{
+	sysclock_was_set(&steer->sysclock);
+}
+
+void steer_leave(struct steer *steer)
+{
+	struct sysclock_orders orders;
+
+	if (!steer->on)
+		return;
+	sysclock_leave(&steer->sysclock, &orders);
+	carry_out(steer, &orders);
+}
+
+/* -- status ---------------------------------------------------------------- */
+
+#define SAY_FAULT(...) snprintf(steer->fault, sizeof(steer->fault), __VA_ARGS__)
+
+static void describe_fault(struct steer *steer, bool is_utc,
+			   bool has_bound, int64_t ahead_ns, int64_t raw_ns)
+{
+	steer->fault[0] = '\0';
+	if (!steer->on)
+		SAY_FAULT("%s", steer->refusal);
+	else if (has_rival(steer, raw_ns))
+		SAY_FAULT("another program steers it too, last %" PRId64
+			  " s ago; stop chronyd, ntpd or systemd-timesyncd",
+			  (int64_t)((raw_ns - steer->rival_raw_ns) / NS_PER_SEC));
+	else if (!has_bound)
+		SAY_FAULT("%s", is_utc ? "there is no bound to UTC" :
+					 "cluster time is not synchronised");
+	else if (llabs(ahead_ns) > SYSCLOCK_STEP_NS)
+		SAY_FAULT("it is %.3f s %s; %s", (double)llabs(ahead_ns) / 1e9,
+			  ahead_ns > 0 ? "ahead" : "behind",
+			  is_utc ?
+				  "it is slewed by 5 %, and a restart of the "
+				  "service steps it" :
+				  "set it once, because only a cluster with a "
+				  "reference steps it");
+}
+
+void steer_status(struct steer *steer, const struct timesync_clock *clock,
+		  DistributedFs__TimesyncStatus *status)
+{
+	struct stamps now;
+	struct interval time;
+
+	if (!steer->on && steer->refusal == NULL)
+		return;
+	stamps_read(&now);
+	time = sysclock_aim(&steer->sysclock, clock, now.raw_ns);
+	if (!interval_is_empty(time))
+		status->host_offset_ns = now.wall_ns - time.low_ns -
+					 (time.high_ns - time.low_ns) / 2;
+	describe_fault(steer, sysclock_is_utc(clock), !interval_is_empty(time),
+		       status->host_offset_ns, now.raw_ns);
+	status->steers = true;
+	status->steer_fault = steer->fault;
+	status->tai_offset_s = (uint32_t)steer->kernel.tai;
+}

@@ -1,0 +1,53 @@
+/* discipline_system_clock: carries out the orders of core/sysclock.h, and sets
+ * the kernel's TAI offset. Every change is a call of clock_adjtime(2).
+ *
+ * Another time daemon is noticed when the kernel's frequency, tick or loop is
+ * not as this one left it. Steering goes on meanwhile.
+ */
+#ifndef RAFTFS_TIMESYNCD_OUTPUT_STEER_H
+#define RAFTFS_TIMESYNCD_OUTPUT_STEER_H
+
+#include <stdbool.h>
+#include <sys/timex.h>
+
+#include "proto/control.pb-c.h"
+#include "timesyncd/core/sysclock.h"
+#include "timesyncd/store/leaplist.h"
+
+/* All zero: the option is off. */
+struct steer {
+	bool on;
+	const char *refusal; /* static text: why it is not on; or NULL */
+	struct sysclock sysclock;
+	struct timex kernel;  /* as the last call found or left it */
+	int64_t rival_raw_ns; /* when another daemon last steered; 0: never */
+	int64_t rival_until_raw_ns;
+	struct leaplist tai;
+	int64_t tai_due_raw_ns;	 /* the list is read again then */
+	const char *tai_trouble; /* static text, as last logged; or NULL */
+	char fault[192];	 /* for steer_status() */
+	/* As clock_adjtime(CLOCK_REALTIME, timex); tests put another here. */
+	int (*adjust)(struct timex *kernel);
+};
+
+/* Find out whether this process may: if not, one line says so, and nothing is
+ * ever done. adjust NULL: the kernel's. */
+void steer_init(struct steer *steer, int64_t max_slew_ppb, struct story story,
+		int (*adjust)(struct timex *kernel));
+
+/* After each publication. While the clock is slewed fast no kernel stamp is
+ * believed (stamps_believe()). */
+void steer_follow(struct steer *steer, const struct timesync_clock *clock);
+
+/* Somebody else set the clock: steer_follow() looks at it at once. */
+void steer_was_set(struct steer *steer);
+
+/* Leave the clock at cluster time's rate. */
+void steer_leave(struct steer *steer);
+
+/* Fills the fields about the host's clock. They point into *steer until the
+ * next call. */
+void steer_status(struct steer *steer, const struct timesync_clock *clock,
+		  DistributedFs__TimesyncStatus *status);
+
+#endif

@@ -1,0 +1,57 @@
+/* NTS key establishment over TLS 1.3, on the loop, without blocking.
+ *
+ *	connect --> handshake --> request --> response --> look up the NTP host
+ *
+ * Any step may fail, and all together have KEYFETCH_TIMEOUT_S. The certificate
+ * must come from a trusted authority, and be issued to the configured host.
+ */
+#ifndef RAFTFS_TIMESYNCD_REFERENCES_KEYFETCH_H
+#define RAFTFS_TIMESYNCD_REFERENCES_KEYFETCH_H
+
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/os/resolver.h"
+#include "timesyncd/core/lineup.h"
+
+#define KEYFETCH_TIMEOUT_S 15
+
+struct keyfetch_trust; /* the authorities */
+struct keyfetch;
+
+/* ca: a PEM file, a directory of hashed names, or "" for the system's
+ * authorities. A file is read again when it has changed. One that cannot be
+ * read is logged, and is the reason of each failure. NULL: out of memory. */
+struct keyfetch_trust *keyfetch_trust_new(const char *ca);
+void keyfetch_trust_free(struct keyfetch_trust *trust); /* may be NULL */
+
+/* The time that a certificate's dates are compared with. */
+enum keyfetch_clock {
+	KEYFETCH_CLUSTER_TIME,
+	KEYFETCH_WALL_CLOCK,
+	KEYFETCH_NO_CLOCK, /* the dates become those of struct keyring_keys */
+};
+
+struct keyfetch_order {
+	const char *host; /* as configured: name or address */
+	struct lineup_endpoint where;
+	enum keyfetch_clock clock;
+	int64_t unix_ns;
+	uint32_t attempt; /* chooses among the addresses of the NTP host */
+	/* Called once, from the loop; the fetch is gone by then. Either keys or
+	 * why is NULL. target: where the keys are used. */
+	void (*done)(void *ctx, const struct keyring_keys *keys,
+		     const struct lineup_endpoint *target, const char *why);
+	void *ctx;
+};
+
+/* The order is copied. NULL: out of memory. */
+struct keyfetch *keyfetch_begin(struct ev_loop *loop,
+				struct keyfetch_trust *trust,
+				struct resolver *resolver,
+				const struct keyfetch_order *order);
+/* `done` will not be called. May be NULL. */
+void keyfetch_cancel(struct keyfetch *fetch);
+
+#endif

@@ -1,0 +1,43 @@
+/* The reference clocks of time_sync.refclocks, asked as NTP servers are
+ * (references.h): PTP hardware clocks, and sockets to which gpsd and others
+ * send samples in chrony's SOCK protocol.
+ *
+ * A clock that cannot be opened is no error. It stays a peer that does not
+ * answer, with the reason, and is opened again at each request.
+ */
+#ifndef RAFTFS_TIMESYNCD_REFERENCES_REFCLOCKS_H
+#define RAFTFS_TIMESYNCD_REFERENCES_REFCLOCKS_H
+
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/config/config.h"
+#include "timesyncd/core/refclock.h"
+#include "timesyncd/references/references_host.h"
+
+struct refclocks;
+
+/* Opens the devices and binds the sockets, so call it before the sandbox is set
+ * up. NULL: out of memory. `host` is copied. */
+struct refclocks *refclocks_new(struct ev_loop *loop,
+				const struct config *config,
+				const struct references_host *host);
+void refclocks_free(struct refclocks *refclocks); /* may be NULL */
+
+/* Appends the clocks to the core's peers. */
+void refclocks_settings(const struct refclocks *refclocks,
+			struct timesync_config *settings);
+
+/* As references_ask(). A socket answers with the next sample that arrives. */
+void refclocks_ask(struct refclocks *refclocks, uint32_t id);
+
+/* As references_rank(): stratum 0, and the kind of clock as its id. */
+bool refclocks_rank(const struct refclocks *refclocks, uint32_t id,
+		    uint8_t *stratum, uint32_t *refid);
+
+/* Writes one row for each clock, and returns their number. */
+uint32_t refclocks_rows(const struct refclocks *refclocks,
+			struct references_row *rows);
+
+#endif

@@ -1,0 +1,54 @@
+/* References outside the cluster, asked as peers are (core/reference.h): the
+ * NTP servers of `servers` (core/lineup.h), or this host's clock with the
+ * kernel's maxerror.
+ *
+ * An answer must come from the server's address and carry the 64 random bits of
+ * the question. With NTS nothing of it is used unless it is authentic, not even a
+ * kiss of death. Servers are believed by majority only.
+ */
+#ifndef RAFTFS_TIMESYNCD_REFERENCES_REFERENCES_H
+#define RAFTFS_TIMESYNCD_REFERENCES_REFERENCES_H
+
+#include <ev.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/config/config.h"
+#include "common/config/config_refclocks.h"
+#include "timesyncd/core/timesync.h"
+#include "timesyncd/references/references_host.h"
+
+#define REFERENCES_ROWS_MAX (2 * CONFIG_SERVERS_MAX + CONFIG_REFCLOCKS_MAX)
+
+struct references;
+
+/* NULL: logged. config is borrowed for the references' life. No function of the
+ * host is called before the loop runs or references_ask() is called. */
+struct references *references_new(struct ev_loop *loop,
+				  const struct config *config,
+				  const struct references_host *host);
+void references_free(struct references *references); /* may be NULL */
+
+/* The configuration has changed; references_settings() must follow. Servers that
+ * stay keep their ids, keys and requests under way. */
+void references_configure(struct references *references);
+
+/* Make the references among the core's peers those of today, with the gaps that
+ * they allow. */
+void references_settings(const struct references *references,
+			 struct timesync_config *settings);
+
+/* Begin one exchange; one of replied and failed follows, unless the id leaves
+ * the settings. */
+void references_ask(struct references *references, uint32_t id,
+		    int64_t timeout_ns);
+
+/* The last stratum and id that the reference reported. False: never heard, or not
+ * a server. */
+bool references_rank(const struct references *references, uint32_t id,
+		     uint8_t *stratum, uint32_t *refid);
+
+uint32_t references_rows(const struct references *references,
+			 struct references_row rows[REFERENCES_ROWS_MAX]);
+
+#endif

@@ -1,0 +1,43 @@
+/* The lookups and key establishments that the lineup of NTP servers calls for
+ * (core/lineup.h). Numeric addresses without NTS need none: then nothing is
+ * opened, and no timer runs.
+ *
+ * A certificate's dates are compared with cluster time while that has a bound,
+ * and else with the wall clock. With nts_bootstrap the server's own time takes
+ * the place of the wall clock; it must not be before the last cluster time.
+ */
+#ifndef RAFTFS_TIMESYNCD_REFERENCES_SERVERS_H
+#define RAFTFS_TIMESYNCD_REFERENCES_SERVERS_H
+
+#include <ev.h>
+#include <stdbool.h>
+
+#include "common/config/config.h"
+#include "timesyncd/core/lineup.h"
+#include "timesyncd/core/timesync.h"
+
+struct servers;
+
+struct servers_host {
+	void *ctx;
+	/* Seats may have other ids, addresses or keys. Only from the loop. */
+	void (*changed)(void *ctx);
+	const struct timesync_clock *(*clock)(void *ctx);
+};
+
+/* Call it before the sandbox closes. config is borrowed for the servers' life.
+ * NULL: out of memory. */
+struct servers *servers_new(struct ev_loop *loop, const struct config *config,
+			    const struct servers_host *host);
+void servers_free(struct servers *servers); /* may be NULL */
+
+/* The configuration has changed. `changed` is not called for this. */
+void servers_configure(struct servers *servers);
+
+/* Begin what is due. Call it after each change of the lineup; a timer does the
+ * rest. */
+void servers_tend(struct servers *servers);
+
+struct lineup *servers_lineup(struct servers *servers);
+
+#endif

@@ -1,0 +1,78 @@
+/* The server's side of tierpacket.h: a node or relay answers followers.
+ *
+ * Every key of the configuration is admitted, and many hosts may share one. A
+ * request without a valid cookie leaves no state. The first one with a cookie
+ * opens a session, which holds the replay window, the rate limit and the
+ * follower's description of itself. A session ends after three of the
+ * follower's polls without a request.
+ */
+#ifndef RAFTFS_TIMESYNCD_TIERS_FOLLOWERS_H
+#define RAFTFS_TIMESYNCD_TIERS_FOLLOWERS_H
+
+#include "common/shiftline.h"
+#include "common/units.h"
+#include "proto/membership.h"
+#include "timesyncd/tiers/tierpacket.h"
+#include "timesyncd/net/udp.h"
+
+/* When the table is full, the key with most sessions gives one up. */
+#define FOLLOWERS_MAX 4096u
+/* A cookie opens a session for this long. No session ends sooner, so a replayed
+ * request cannot open it again. */
+#define FOLLOWERS_COOKIE_NS (10 * NS_PER_SEC)
+
+struct followers;
+
+struct followers_host {
+	void *ctx;
+	/* The clock to tell others; borrowed until the next call. */
+	const struct timesync_clock *(*clock)(void *ctx);
+	const struct shiftline_promise *(*promise)(void *ctx);
+	struct follower_offer (*offer)(void *ctx);
+	/* This host's row of the tree; its texts are borrowed. */
+	void (*describe)(void *ctx, DistributedFs__TimeHost *host);
+	/* stamped: followers_departed() is wanted for it. */
+	void (*send)(void *ctx, const uint8_t *packet, size_t bytes,
+		     const struct sockaddr_storage *to, socklen_t to_bytes,
+		     bool stamped);
+};
+
+struct followers_counters {
+	uint32_t following; /* sessions that ask for time */
+	uint64_t answers;
+	uint64_t refused_key, refused_mac, refused_replay, refused_rate;
+};
+
+/* NULL: out of memory. key is borrowed for the object's life. */
+struct followers *followers_new(const struct node_key *key,
+				const struct followers_host *host);
+void followers_free(struct followers *followers);
+
+/* Admits the keys of this configuration. The sessions of other keys end. */
+void followers_configure(struct followers *followers,
+			 const struct config *config, int64_t raw_ns);
+
+/* Answers name this membership from now on. A node also serves its image, which
+ * is borrowed until the next call; a relay has none. */
+void followers_set_members(struct followers *followers,
+			   const struct membership *members,
+			   struct bytes image);
+
+/* An ASK or a LIST that arrived at arrival_ns (raw). */
+void followers_take(struct followers *followers,
+		    const struct timepacket_head *head,
+		    const struct udp_datagram *datagram, int64_t arrival_ns);
+
+/* The kernel's stamp of an ANSWER; the next ANSWER of its session tells it. */
+void followers_departed(struct followers *followers,
+			const struct timepacket_head *head, int64_t raw_ns);
+
+/* The offer has changed: tells each follower once until it asks again. */
+void followers_nudge(struct followers *followers);
+
+/* About once a second. */
+void followers_expire(struct followers *followers, int64_t raw_ns);
+
+struct followers_counters followers_counters(const struct followers *followers);
+
+#endif
