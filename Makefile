@@ -50,7 +50,7 @@ PROTO_HDR := $(PROTO_GEN:.c=.h)
 
 # What is left out where there is no libnghttp2 (services/grpc/grpc.mk).
 HAVE_GRPC := $(shell pkg-config --exists libnghttp2 2>/dev/null && echo yes)
-GRPC_OFF  := $(if $(HAVE_GRPC),,services/grpc/% services/csi/% tests/grpc/% \
+GRPC_OFF  := $(if $(HAVE_GRPC),,services/grpc/% services/csi/% tests/unit/services/grpc/% \
 	tests/fuzz/h2_fuzz.c tests/bench/etcdload.c)
 
 # Every archive a program or a test may want, upper layers first.
@@ -133,31 +133,31 @@ $B/%-core.pure: $B/%-core.a $B/common.a
 		rm -f $@; exit 1; fi
 	@echo "pure: $*/core"
 
-# Tests: each X_test.c below tests/PART is one cmocka program; what the other files in
-# tests/PART define is linked with it where it is used.
-TEST_SRC  := $(filter-out $(GRPC_OFF),$(filter %_test.c,$(call tree,$(wildcard tests/*))))
+# Tests: each X_test.c below tests/unit/PART or tests/sim is one cmocka program; what the
+# other files in tests/unit/PART define is linked with it where it is used.
+TEST_SRC  := $(filter-out $(GRPC_OFF),$(filter %_test.c,$(call tree,tests/unit/* tests/sim)))
 TEST_BIN  := $(TEST_SRC:%.c=$B/%)
 TEST_LIBS := $(DAEMONS:%=$B/%-shell.a) $(DAEMONS:%=$B/%-core.a) $B/objectd-shell.a \
 	$B/client-cli.a $B/health.a $B/client-mount.a $B/client-lib.a $(BASE_LIBS)
-part_of = $(word 2,$(subst /, ,$(1)))
-$(foreach p,$(sort $(foreach t,$(TEST_SRC),$(call part_of,$(t)))),$(eval \
-	$B/tests/$(p)/helpers.a: $(filter-out %_test.o %/main.o,$(call objs,tests/$(p)))))
-$(TEST_BIN): $B/%: $B/%.o $B/tests/$$(call part_of,$$*)/helpers.a $(TEST_LIBS)
+helpers_of = $(if $(filter tests/unit/%,$(1)),$B/tests/unit/$(word 3,$(subst /, ,$(1)))/helpers.a)
+$(foreach p,$(wildcard tests/unit/*),$(eval \
+	$B/$(p)/helpers.a: $(filter-out %_test.o,$(call objs,$(p)))))
+$(TEST_BIN): $B/%: $B/%.o $$(call helpers_of,$$*) $(TEST_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lcmocka -lfuse3 -larchive $(LIBS)
 
 # It sees which options each command accepts.
-$B/tests/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
+$B/tests/unit/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
 # These count what is allocated.
-$B/tests/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
-$B/tests/raftd/compaction_test: LIBS += -Wl,--wrap=realloc
-$B/tests/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
-$B/tests/storaged/data/eviction_test: LIBS += \
+$B/tests/unit/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
+$B/tests/unit/raftd/compaction_test: LIBS += -Wl,--wrap=realloc
+$B/tests/unit/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+$B/tests/unit/storaged/data/eviction_test: LIBS += \
 	-Wl,--wrap=store_probe_is_good,--wrap=store_probe_confirm,--wrap=disk_free_bytes \
 	-Wl,--wrap=store_probe_catalog,--wrap=store_probe_is_same_store,--wrap=store_probe_doubt \
 	-Wl,--wrap=bucket_get,--wrap=clock_raw_ns,--wrap=submit_once
 # This one runs the work of threads by itself.
-$B/tests/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
+$B/tests/unit/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 
 # Load programs for benchmarks and system tests: one file, one program.
 LOAD_BIN := $(patsubst %.c,$B/%,$(filter-out $(GRPC_OFF),\
@@ -182,16 +182,18 @@ $(SHIMS): $B/%.so: tests/system/shim/%.c
 # The simulator: whole clusters of the same cores from one seed. Its parts are
 # an archive, so that tests of them can link it.
 all: $B/raftfs-sim
-$B/tests-sim.a: $(filter-out %/main.o %_test.o,$(call tree_objs,tests/sim)) \
-		$B/tests/storaged/memkv.o
-$(filter $B/tests/sim/%,$(TEST_BIN)): $B/tests-sim.a
+SIM_APART := $B/tests/sim/clock/% $B/tests/sim/replay/%
+SIM_TESTS := $(filter-out $(SIM_APART),$(filter $B/tests/sim/%,$(TEST_BIN)))
+$B/tests-sim.a: $(filter-out %/main.o %_test.o $(SIM_APART),$(call tree_objs,tests/sim)) \
+		$B/tests/unit/storaged/memkv.o
+$(SIM_TESTS): $B/tests-sim.a
 $B/raftfs-sim: $B/tests/sim/main.o $B/tests-sim.a $B/raftd-shell.a $B/raftd-core.a \
 		$B/timesyncd-core.a $B/storaged-shell.a $B/storaged-core.a \
 		$B/client/mount-core.a $B/client-lib.a $(BASE_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group $(LIBS)
 # It takes the place of the loop, the network and the disk: tests/sim/daemon/replace.h.
-$B/raftfs-sim $(filter $B/tests/sim/%,$(TEST_BIN)): private LIBS += $(shell \
+$B/raftfs-sim $(SIM_TESTS): private LIBS += $(shell \
 	sed -n 's/^REPLACE(\([a-z0-9_]*\), .*);$$/-Wl,--wrap=\1/p' tests/sim/daemon/*.c)
 
 .PHONY: all deps unit sim pure tidy lint system check check-full run clean help

@@ -8,7 +8,7 @@
 #define SYNC_BUCKETS 32
 
 /* The head of a datagram as proto/timepacket.h lays it out, on a little-endian
- * machine; tests/bpf/rtt_sync_test.c compares the two. */
+ * machine; tests/unit/bpf/rtt_sync_test.c compares the two. */
 #define SYNC_PACKET_BYTES   256
 #define SYNC_PACKET_BODY_AT 72
 #define SYNC_PACKET_MAGIC   0x52465354u

@@ -54,7 +54,7 @@ build() { # name, build directory, make's arguments...
 # still hold some that were removed.
 unit() { # name, build directory
 	local dir source programs
-	for dir in tests/*/; do
+	for dir in tests/unit/*/ tests/sim/; do
 		programs=()
 		while read -r source; do
 			[ ! -x "$2/${source%.c}" ] || programs+=("$2/${source%.c}")

@@ -148,14 +148,14 @@ linters:
 # Tests that are older than their linting.
 LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
 	bench/raft/faults.c bench/raft/figures.c bench/raft/lone.c \
-	health/metrics_test.c fuzz/config_fuzz.c \
+	unit/health/metrics_test.c fuzz/config_fuzz.c \
 	fuzz/hardstate_fuzz.c fuzz/mount_fuzz.c fuzz/snapfile_fuzz.c \
-	raftd/repair_test.c \
-	replay/model_test.c storaged/core/tree/rename_test.c storaged/core/machine_test.c \
+	unit/raftd/repair_test.c \
+	sim/replay/model_test.c unit/storaged/core/tree/rename_test.c unit/storaged/core/machine_test.c \
 	system/programs/history.c system/programs/reread.c system/programs/writer.c system/programs/written.c \
-	timesyncd/peers/peers_test.c)
-LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),\
-	$(call tree,common shm proto health $(DAEMONS) $(wildcard client/* services/* tests/*)))
+	unit/timesyncd/peers/peers_test.c)
+LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),$(sort \
+	$(call tree,common shm proto health $(DAEMONS) $(wildcard client/* services/* tests/* tests/unit/*))))
 
 # Messages come from clang-tidy and cppcheck as file:line; silence is good.
 # check-full looks deep.
@@ -237,7 +237,7 @@ fuzz:
 fuzz-build: $(FUZZ_BIN)
 $B/tests/fuzz/helpers.a: $(patsubst %.c,$B/%.o,$(filter-out \
 	%_fuzz.c,$(wildcard tests/fuzz/*.c)))
-$(FUZZ_BIN): $B/%: $B/%.o $B/tests/fuzz/helpers.a $B/tests/storaged/helpers.a \
+$(FUZZ_BIN): $B/%: $B/%.o $B/tests/fuzz/helpers.a $B/tests/unit/storaged/helpers.a \
 		$(TEST_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -fsanitize=fuzzer -o $@ $< \
 		-Wl,--start-group $(filter %.a,$^) -Wl,--end-group -lcmocka \
@@ -250,7 +250,7 @@ bench-%: all
 	@B=$B bash tests/bench/$*.sh
 
 # This test starts the real program, beside stand-ins for its children.
-$B/tests/supervisor/loop_test: | $B/raftfs-supervisor
+$B/tests/unit/supervisor/loop_test: | $B/raftfs-supervisor
 
 # The system tests' recorder of histories, judged by the simulator's checker.
 $B/tests/system/programs/history: $B/tests/system/record/helpers.a $B/tests-sim.a
@@ -258,9 +258,9 @@ $B/tests/system/record/helpers.a: $(call objs,tests/system/record)
 
 # Judges the simulator's traces by a model that shares no line with the core.
 all: $B/raftfs-sim-replay
-$B/tests-replay.a: $(filter-out %/main.o %_test.o,$(call objs,tests/replay))
-$(filter $B/tests/replay/%,$(TEST_BIN)): $B/tests-replay.a
-$B/raftfs-sim-replay: $B/tests/replay/main.o $B/tests-replay.a $B/common.a
+$B/tests-replay.a: $(filter-out %/main.o %_test.o,$(call objs,tests/sim/replay))
+$(filter $B/tests/sim/replay/%,$(TEST_BIN)): $B/tests-replay.a
+$B/raftfs-sim-replay: $B/tests/sim/replay/main.o $B/tests-replay.a $B/common.a
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $^
 
 # A dozen seeds, traced and replayed through it.
@@ -284,9 +284,9 @@ sim-speed: $B/raftfs-sim
 
 # The clock simulator: the clock core alone, on the same oscillators.
 all: $B/raftfs-clocksim
-$B/tests-clocksim.a: $(filter-out %/main.o %_test.o,$(call objs,tests/clocksim))
-$(filter $B/tests/clocksim/%,$(TEST_BIN)): $B/tests-clocksim.a $B/tests-sim.a
-$B/raftfs-clocksim: $B/tests/clocksim/main.o $B/tests-clocksim.a \
+$B/tests-clocksim.a: $(filter-out %/main.o %_test.o,$(call objs,tests/sim/clock))
+$(filter $B/tests/sim/clock/%,$(TEST_BIN)): $B/tests-clocksim.a $B/tests-sim.a
+$B/raftfs-clocksim: $B/tests/sim/clock/main.o $B/tests-clocksim.a \
 		$B/tests-sim.a $B/raftd-core.a $B/timesyncd-core.a $B/common.a
 	$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lisal -lm

@@ -6,5 +6,5 @@ $B/raftfs-docker: $B/services/docker/main.o $B/client-docker.a $(VOLUME_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group $(LIBS) -lmicrohttpd -ljansson
 
-$(filter $B/tests/docker/%,$(TEST_BIN)): $B/client-docker.a $(VOLUME_LIBS)
-$(filter $B/tests/docker/%,$(TEST_BIN)): LIBS += -ljansson
+$(filter $B/tests/unit/services/docker/%,$(TEST_BIN)): $B/client-docker.a $(VOLUME_LIBS)
+$(filter $B/tests/unit/services/docker/%,$(TEST_BIN)): LIBS += -ljansson

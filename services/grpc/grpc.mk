@@ -11,7 +11,7 @@ $B/raftfs-grpc: $B/services/grpc/main.o $B/grpc-shell.a $(BASE_LIBS)
 		$(filter %.a,$^) -Wl,--end-group $(LIBS) -lnghttp2
 
 # Its tests, and its fuzz target, are left out with it.
-$(filter $B/tests/grpc/%,$(TEST_BIN)): $B/grpc-shell.a
-$(filter $B/tests/grpc/%,$(TEST_BIN)): LIBS += -lnghttp2
+$(filter $B/tests/unit/services/grpc/%,$(TEST_BIN)): $B/grpc-shell.a
+$(filter $B/tests/unit/services/grpc/%,$(TEST_BIN)): LIBS += -lnghttp2
 $B/tests/fuzz/h2_fuzz: $B/grpc-shell.a
 $B/tests/fuzz/h2_fuzz: LIBS += -lnghttp2

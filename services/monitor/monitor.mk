@@ -8,7 +8,7 @@ $B/raftfs-monitor: $B/services/monitor/main.o $B/monitor-shell.a \
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group $(LIBS) -lmicrohttpd
 
-$(filter $B/tests/monitor/%,$(TEST_BIN)): $B/monitor-shell.a
+$(filter $B/tests/unit/services/monitor/%,$(TEST_BIN)): $B/monitor-shell.a
 
 .PHONY: picture
 picture: installable

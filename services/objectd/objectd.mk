@@ -4,4 +4,4 @@ all: $B/raftfs-objectd
 $B/objectd-shell.a: $(filter-out %/main.o,$(call objs,services/objectd))
 $B/raftfs-objectd: $B/services/objectd/main.o $B/objectd-shell.a $(BASE_LIBS)
 $B/raftfs-objectd: LIBS += -lcurl -lexpat
-$B/tests/objectd/formats_test $B/tests/fuzz/objectd_fuzz: LIBS += -lexpat
+$B/tests/unit/services/objectd/formats_test $B/tests/fuzz/objectd_fuzz: LIBS += -lexpat

@@ -5,5 +5,5 @@ pure: $B/services/volume-core.pure
 $B/services/volume-core.a: $(call objs,services/volume/core)
 $B/client-volume.a: $(call objs,services/volume)
 
-$(filter $B/tests/volume/%,$(TEST_BIN)): $(VOLUME_LIBS)
+$(filter $B/tests/unit/services/volume/%,$(TEST_BIN)): $(VOLUME_LIBS)
 $B/tests/system/programs/volumes: $(VOLUME_LIBS)

@@ -70,7 +70,7 @@ boot() {
 			-kernel "$ROOT"/boot/vmlinuz-* -append 'quiet panic=-1' </dev/null
 }
 
-mapfile -t units < <(printf '%s\n' tests/*/*_test.c | sed 's/\.c$//' |
+mapfile -t units < <(find tests -name '*_test.c' | sort | sed 's/\.c$//' |
 	grep -E "$UNITS")
 { [ -e "$ROOT/unpacked" ] || unpack_packages libc6-dev busybox "$@"; } >"$W/err" 2>&1 &&
 	build "${PROGRAMS[@]}" "${units[@]/#/$OUT/}" >"$W/err" 2>&1

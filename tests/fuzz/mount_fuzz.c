@@ -14,7 +14,7 @@
 
 #include "client/mount/mount.h"
 #include "common/os/log.h"
-#include "tests/client/fake_server.h"
+#include "tests/unit/client/fake_server.h"
 
 #define REQUEST_BYTES (sizeof(struct fuse_in_header) + 128 + 2 * 256 + 65536)
 #define HANDLES	      8

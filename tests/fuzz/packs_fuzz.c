@@ -10,7 +10,7 @@
 #include "common/crc32c.h"
 #include "storaged/store/packs.h"
 #include "tests/fuzz/scratch.h"
-#include "tests/storaged/packload.h"
+#include "tests/unit/storaged/packload.h"
 
 #define HEAD_BYTES 24u
 #define FILE_BYTES 4096u

@@ -12,7 +12,7 @@
 
 #include "proto/file_op.h"
 #include "storaged/request/convert.h"
-#include "tests/storaged/testfs.h"
+#include "tests/unit/storaged/testfs.h"
 
 #define STEP_BYTES 12u
 #define STEPS_MAX  64u

@@ -1,6 +1,6 @@
 /* Fuzz target: any sequence of commands by root and three users. The state
  * machine must allow and refuse what Linux does. libFuzzer's entry point. */
-#include "tests/storaged/usersmodel.h"
+#include "tests/unit/storaged/usersmodel.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 

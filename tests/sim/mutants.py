@@ -389,7 +389,7 @@ def add_tables():
 
 def test_path(asked):
     """A test of ASKED, with the folder that it stands in."""
-    return asked if '/' in asked else f'raftd/{asked}'
+    return f'unit/{asked}' if '/' in asked else f'unit/raftd/{asked}'
 
 
 def without(name):

@@ -1,7 +1,7 @@
-/* The trace: what can be observed, for the model in tests/replay to judge.
+/* The trace: what can be observed, for the model in tests/sim/replay to judge.
  *
- * Its lines are described in tests/replay/trace.h; nothing else is shared with
- * who reads them.
+ * Its lines are described in tests/sim/replay/trace.h; nothing else is shared
+ * with who reads them.
  */
 #ifndef RAFTFS_TESTS_SIM_RECORD_H
 #define RAFTFS_TESTS_SIM_RECORD_H

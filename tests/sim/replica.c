@@ -8,7 +8,7 @@
 #include "common/check.h"
 #include "storaged/core/query.h"
 #include "tests/sim/facts.h"
-#include "tests/storaged/memkv.h"
+#include "tests/unit/storaged/memkv.h"
 
 struct growing {
 	uint8_t *data;

@@ -18,7 +18,7 @@
  * changes (members come and go), founders (that lose their disk),
  * clients, history (linearizability), checks and timeline (invariants),
  * record (trace for
- * tests/replay), narrate (messages in the story), faults, cuts, rot, schedules
+ * tests/sim/replay), narrate (messages in the story), faults, cuts, rot, schedules
  * (what goes wrong), run (one seed), batch (a set of them), main. In daemon/,
  * the real storaged takes the place of storage.c.
  */

@@ -1,6 +1,6 @@
 /* An ordered key-value transaction, lent to the core by its host.
  *
- * The daemon lends an LMDB transaction, tests lend tests/storaged/memkv.h.
+ * The daemon lends an LMDB transaction, tests lend tests/unit/storaged/memkv.h.
  * Keys are 1 to KV_KEY_MAX_BYTES bytes and sort as memcmp does, shorter
  * first; values are 0 to KV_VALUE_MAX_BYTES bytes.
  *

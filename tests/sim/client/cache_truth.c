@@ -6,7 +6,7 @@
 
 #include "common/check.h"
 #include "storaged/core/session/hold_records.h"
-#include "tests/storaged/memkv.h"
+#include "tests/unit/storaged/memkv.h"
 
 /* --- delegations --- */
 

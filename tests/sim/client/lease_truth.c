@@ -10,7 +10,7 @@
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_records.h"
 #include "storaged/core/session/sessions_store.h"
-#include "tests/storaged/memkv.h"
+#include "tests/unit/storaged/memkv.h"
 
 /* A command that a lease has held up. */
 struct lease_wait {

@@ -9,7 +9,7 @@
 #include "proto/request_fields.h"
 #include "storaged/core/machine.h"
 #include "tests/sim/client/library.h"
-#include "tests/storaged/memkv.h"
+#include "tests/unit/storaged/memkv.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 

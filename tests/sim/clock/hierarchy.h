@@ -1,0 +1,88 @@
+/* Three nodes with relays and leaves below them, in three sites. Each host runs
+ * the product's clock core, and each follower also core/follower.h with the
+ * whole list of nodes and relays. It learns round trips only from its own
+ * packets.
+ *
+ * Hosts have indexes: nodes, then relays, then leaves. Index i is in site i
+ * % 3.
+ */
+#ifndef RAFTFS_TESTS_SIM_CLOCK_HIERARCHY_H
+#define RAFTFS_TESTS_SIM_CLOCK_HIERARCHY_H
+
+#include "tests/sim/clock/measure.h"
+#include "tests/sim/clocks.h"
+#include "timesyncd/core/follower.h"
+
+#define HIERARCHY_NODES	     3u
+#define HIERARCHY_EPOCHS_MAX 16u
+
+struct hierarchy_plan {
+	uint32_t relays, leaves;
+	int64_t sync_interval_ns, target_bound_ns;
+	bool unnamed_sites; /* no host says where it is */
+	uint64_t seed;
+};
+
+struct hierarchy_host {
+	/* A test may set these at any time. */
+	bool dead;
+	bool cut_from_nodes;
+	int64_t lie_ns;		 /* added to the time that it tells */
+	uint64_t lie_epochs;	 /* added to the epoch that it tells */
+	enum timesync_leap leap; /* that it announces */
+	struct sim_clock clock;	 /* raw_ahead_ns: a jump that nobody reports */
+
+	struct timesync *timesync;
+	struct follower *follower; /* NULL on a node */
+	uint64_t packets, asked_by_leaves;
+	uint64_t tick;
+	uint64_t
+		*pending; /* by server index: number of the request under way */
+	bool *waiting;	  /* by asker index: it gets the next nudge */
+	struct follower_offer told;
+};
+
+struct hierarchy_event;
+
+struct hierarchy {
+	struct hierarchy_plan plan;
+	struct prng prng;
+	struct hierarchy_host *hosts;
+	uint32_t count;
+	int64_t now_ns, look_ns;
+	struct hierarchy_event **heap;
+	uint32_t heap_count, heap_capacity;
+	uint64_t numbers;
+	struct {
+		uint64_t number;
+		uint32_t carrier;
+		int64_t offset_ns; /* cluster minus the carrier's oscillator */
+	} epochs[HIERARCHY_EPOCHS_MAX];
+	uint32_t epoch_count;
+	/* Ten times a second every living follower is held against the truth of
+	 * the epoch that it names. Errors and bounds count while `measuring`.
+	 */
+	struct measure *measure;
+	bool measuring;
+};
+
+/* Node 0 carries epoch 1 at first. measure is borrowed. */
+struct hierarchy *hierarchy_new(const struct hierarchy_plan *plan,
+				struct measure *measure);
+void hierarchy_free(struct hierarchy *h);
+
+void hierarchy_run(struct hierarchy *h, int64_t for_ns);
+
+/* A host that was dead runs again. */
+void hierarchy_wake(struct hierarchy *h, uint32_t index);
+
+/* This node carries a new epoch, which begins ahead_ns after the last timeline.
+ */
+void hierarchy_elect(struct hierarchy *h, uint32_t node, uint64_t epoch,
+		     int64_t ahead_ns);
+
+/* The scenario `scale`: as measure_run(). */
+void hierarchy_measure(struct measure *measure, const struct scenario *scenario,
+		       uint64_t seed);
+
+#endif

@@ -1,0 +1,487 @@
+/* A mount's delegation beside a node that answers, falls silent, or has taken
+ * the delegation back: rules H7 to H9. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "client/lib/session.h"
+#include "client/mount/delegation/deleg.h"
+#include "client/mount/delegation/deleg_acquire.h"
+#include "common/os/clock.h"
+#include "common/units.h"
+#include "tests/unit/client/fake_server.h"
+#include "tests/unit/common/migrated.h"
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define OP(name)   DISTRIBUTED_FS__FILE_OP__OP_##name
+
+#define DIR	  2u
+#define ELSEWHERE 3u
+#define FIRST_INO 100u
+#define HOUR_NS	  (3600 * NS_PER_SEC)
+
+struct scene {
+	struct fake_server fake;
+	struct raftfs *fs;
+	struct cache cache;
+	struct files files;
+	struct inodes inodes;
+	struct deleg_state deleg;
+	/* The node. */
+	DistributedFs__FileAttr attr;
+	_Atomic uint32_t batch_err; /* BUSY: it never gets through */
+	_Atomic uint32_t hold_err;
+	_Atomic uint64_t
+		wanted; /* the next delegation; recalled until it ends */
+	uint64_t recalled;
+	_Atomic int batches; /* with changes */
+	_Atomic int empty_batches;
+	_Atomic int ends_with_changes;
+	_Atomic int changes; /* outside */
+};
+
+static void answer_batch(struct scene *scene,
+			 const DistributedFs__FileRequest *request,
+			 DistributedFs__FileReply *reply)
+{
+	reply->err = scene->batch_err;
+	if (reply->err != RFS_ERR_OK)
+		return;
+	if (request->flags && request->target_ino == scene->wanted)
+		scene->wanted = 0;
+	scene->batches += request->data.len > 0;
+	scene->empty_batches += request->data.len == 0;
+	scene->ends_with_changes += request->data.len > 0 && request->flags;
+}
+
+/* A delegation that is wanted gets its numbers only after its end, as if that
+ * answer had been overtaken. */
+static void answer_about_hold(struct scene *scene,
+			      const DistributedFs__FileRequest *request,
+			      DistributedFs__FileReply *reply)
+{
+	const uint64_t wanted = scene->wanted;
+
+	if (request->op == OP(HOLD_LEASED)) {
+		reply->err = scene->hold_err;
+		if (wanted != 0)
+			reply->raft_index = scene->recalled = wanted;
+	} else if (request->op == OP(HOLD_NUMBERS)) {
+		reply->err = wanted != 0 ? RFS_ERR_BUSY : RFS_ERR_OK;
+		reply->value = FIRST_INO;
+	} else if (request->op == OP(LOCK_EVENTS)) {
+		reply->value = wanted != 0 ? scene->recalled : 0;
+		if (reply->value == 0)
+			reply->err = RFS_ERR_INVALID; /* the listener pauses */
+	}
+}
+
+/* The link count of each inode tells how many batches the node has had. */
+static enum fake_verdict answer(void *ctx,
+				const DistributedFs__FileRequest *request,
+				DistributedFs__FileReply *reply)
+{
+	struct scene *scene = ctx;
+
+	distributed_fs__file_attr__init(&scene->attr);
+	scene->attr.ino = request->op == OP(LOOKUP) ? DIR : request->ino;
+	scene->attr.mode = S_IFDIR | 0755;
+	scene->attr.nlink = 2 + (uint32_t)scene->batches;
+	reply->attr = &scene->attr;
+	reply->raft_index = reply->session = 7;
+	reply->session_timeout_ms = 60000;
+	reply->keeps_files = reply->end = true;
+	if (request->op == OP(BATCH))
+		answer_batch(scene, request, reply);
+	else
+		answer_about_hold(scene, request, reply);
+	scene->changes += request->op == OP(MKDIR);
+	return FAKE_ANSWER;
+}
+
+static enum rfs_err make_dir(struct scene *scene, const char *name)
+{
+	const struct command command = {
+		.op = COMMAND_MKDIR,
+		.ino = DIR,
+		.name = {(const uint8_t *)name, strlen(name)},
+		.mode = 0755,
+	};
+	const struct raftfs_new as = {.mode = 0755};
+	struct raftfs_attr attr;
+	enum rfs_err err;
+
+	if (deleg_change(&scene->deleg, &command,
+			 (struct deleg_origin){.fence = 0}, &attr, &err))
+		return err;
+	err = raftfs_mkdir(scene->fs, DIR, name, &as, &attr);
+	deleg_leave(&scene->deleg);
+	return err;
+}
+
+/* DIR is held, and one change waits. The lease is long, for a busy host. */
+static int set_up(void **state)
+{
+	struct scene *scene = aligned_alloc(64, sizeof(*scene));
+
+	memset(scene, 0, sizeof(*scene));
+	fake_start(&scene->fake, answer, scene);
+	assert_int_equal(raftfs_open(scene->fake.path, &scene->fs), RFS_ERR_OK);
+	cache_init(&scene->cache, scene->fs, 0);
+	files_init(&scene->files, &scene->inodes);
+	deleg_init(&scene->deleg, &scene->cache, &scene->files, HOUR_NS);
+	inodes_init(&scene->inodes);
+	scene->deleg.inodes = scene->deleg.lent.inodes = &scene->inodes;
+	assert_true(inodes_count(&scene->inodes, DIR, true, RAFTFS_ROOT_INO));
+	assert_int_equal(make_dir(scene, "outside"), RFS_ERR_OK);
+	assert_int_equal(make_dir(scene, "held"), RFS_ERR_OK);
+	assert_int_equal(scene->changes, 1);
+	pthread_mutex_lock(&scene->deleg.lock);
+	assert_int_equal(scene->deleg.core.lease.whole_ns, 9 * NS_PER_SEC);
+	scene->deleg.core.lease.whole_ns = HOUR_NS;
+	pthread_mutex_unlock(&scene->deleg.lock);
+	*state = scene;
+	return 0;
+}
+
+static void stop_batches(struct scene *scene)
+{
+	scene->batch_err = RFS_ERR_BUSY;
+	raftfs_set_timeout(scene->fs, 200 * NS_PER_MS);
+}
+
+static void resume_batches(struct scene *scene)
+{
+	raftfs_set_timeout(scene->fs, 60 * NS_PER_SEC);
+	scene->batch_err = RFS_ERR_OK;
+}
+
+static int tear_down(void **state)
+{
+	struct scene *scene = *state;
+
+	resume_batches(scene);
+	deleg_stop(&scene->deleg);
+	files_fini(&scene->files);
+	inodes_fini(&scene->inodes);
+	cache_fini(&scene->cache);
+	raftfs_close(scene->fs);
+	fake_stop(&scene->fake);
+	free(scene);
+	return 0;
+}
+
+/* As if so much time had passed, awake and suspended. The sender sleeps on. */
+static void age_lease(struct scene *scene, int64_t raw_ns, int64_t slept_ns)
+{
+	pthread_mutex_lock(&scene->deleg.lock);
+	scene->deleg.core.lease.start.raw_ns -= raw_ns;
+	scene->deleg.slept_ns -= slept_ns;
+	pthread_mutex_unlock(&scene->deleg.lock);
+}
+
+static void lose_hold(struct scene *scene)
+{
+	scene->batch_err = RFS_ERR_HOLD_LOST;
+	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
+}
+
+static enum rfs_err sync_new_descriptor(struct scene *scene, uint64_t ino)
+{
+	struct mountstate_open open = {.ino = ino};
+
+	stops_open(&scene->files.stops, &open);
+	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
+	return stops_check(&scene->files.stops, &open, LOSS_SYNC, 0);
+}
+
+/* --- H7 --- */
+
+static void a_question_about_a_held_inode_follows_its_changes(void **state)
+{
+	struct scene *scene = *state;
+	struct raftfs_stretch stretch;
+
+	assert_true(session_is_behind(scene->fs, FIRST_INO));
+	assert_int_equal(raftfs_next_data(scene->fs, FIRST_INO, 0, &stretch),
+			 RFS_ERR_OK);
+	assert_int_equal(scene->batches, 1);
+	assert_false(session_is_behind(scene->fs, FIRST_INO));
+	assert_true(deleg_has(&scene->deleg, FIRST_INO));
+}
+
+static void a_question_about_another_inode_commits_nothing(void **state)
+{
+	struct scene *scene = *state;
+	struct raftfs_attr attr;
+
+	assert_false(session_is_behind(scene->fs, ELSEWHERE));
+	assert_int_equal(raftfs_getattr(scene->fs, ELSEWHERE, &attr),
+			 RFS_ERR_OK);
+	assert_int_equal(scene->batches, 0);
+}
+
+static void free_space_depends_on_all_changes(void **state)
+{
+	struct scene *scene = *state;
+	struct raftfs_space space;
+	uint64_t files;
+
+	assert_int_equal(raftfs_statfs_at(scene->fs, ELSEWHERE, &space, &files),
+			 RFS_ERR_OK);
+	assert_int_equal(scene->batches, 1);
+}
+
+static void a_name_outside_shows_the_held_attributes(void **state)
+{
+	struct scene *scene = *state;
+	struct raftfs_attr attr;
+	enum rfs_err err;
+
+	assert_true(deleg_lookup(&scene->deleg, ELSEWHERE, "d", &attr, &err));
+	assert_int_equal(err, RFS_ERR_OK);
+	assert_int_equal(attr.nlink, 3);
+	assert_int_equal(scene->batches, 0);
+}
+
+static void a_question_fails_if_the_changes_cannot_be_sent(void **state)
+{
+	struct scene *scene = *state;
+	struct raftfs_attr attr;
+
+	stop_batches(scene);
+	assert_int_equal(raftfs_getattr(scene->fs, DIR, &attr),
+			 RFS_ERR_TIMEDOUT);
+}
+
+/* --- H8 --- */
+
+static void assert_nothing_is_answered(struct scene *scene)
+{
+	struct raftfs_attr attr = {.ino = DIR, .mode = S_IFDIR};
+
+	assert_false(deleg_getattr(&scene->deleg, DIR, &attr));
+	assert_false(deleg_lend(&scene->deleg, false, &attr));
+	assert_int_equal(make_dir(scene, "late"), RFS_ERR_TIMEDOUT);
+	assert_int_equal(cache_getattr(&scene->cache, DIR, &attr),
+			 RFS_ERR_TIMEDOUT);
+}
+
+static void after_the_lease_the_mount_answers_nothing(void **state)
+{
+	struct scene *scene = *state;
+
+	stop_batches(scene);
+	age_lease(scene, HOUR_NS, 0);
+	assert_nothing_is_answered(scene);
+	/* An outage alone loses nothing. */
+	resume_batches(scene);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+	assert_int_equal(scene->batches, 1);
+	assert_int_equal(scene->ends_with_changes, 0);
+}
+
+static void a_change_is_the_first_to_find_the_lease_over(void **state)
+{
+	struct scene *scene = *state;
+
+	stop_batches(scene);
+	age_lease(scene, HOUR_NS, 0);
+	assert_int_equal(make_dir(scene, "late"), RFS_ERR_TIMEDOUT);
+}
+
+static void a_suspend_ends_the_lease(void **state)
+{
+	struct scene *scene = *state;
+
+	if (clock_slept_ns() == 0)
+		skip();
+	stop_batches(scene);
+	age_lease(scene, 0, NS_PER_SEC);
+	assert_nothing_is_answered(scene);
+}
+
+static void a_migration_ends_the_lease(void **state)
+{
+	struct scene *scene = *state;
+
+	stop_batches(scene);
+	migrate();
+	assert_nothing_is_answered(scene);
+}
+
+static int64_t lease_start_ns(struct scene *scene)
+{
+	pthread_mutex_lock(&scene->deleg.lock);
+	const int64_t start_ns = scene->deleg.core.lease.start.raw_ns;
+
+	pthread_mutex_unlock(&scene->deleg.lock);
+	return start_ns;
+}
+
+static void the_lease_is_renewed_without_a_commit(void **state)
+{
+	struct scene *scene = *state;
+	const int64_t before_ns = clock_raw_ns();
+
+	age_lease(scene, HOUR_NS / 2, 0);
+	flush_queue_add(&scene->files.flushes, &scene->deleg.flush, 0);
+	for (int i = 0; i < 2000 && lease_start_ns(scene) < before_ns; i++)
+		usleep(10000);
+	assert_true(lease_start_ns(scene) >= before_ns);
+	assert_int_equal(scene->empty_batches, 1);
+	assert_int_equal(scene->batches, 0);
+	assert_true(deleg_has(&scene->deleg, DIR));
+}
+
+static void the_lease_counts_from_the_first_attempt(void **state)
+{
+	struct scene *scene = *state;
+	int64_t asked_ns = 0;
+
+	stop_batches(scene);
+	while (asked_ns == 0) {
+		assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_TIMEDOUT);
+		pthread_mutex_lock(&scene->deleg.lock);
+		if (scene->deleg.core.is_repeating)
+			asked_ns = scene->deleg.core.first_try.raw_ns;
+		pthread_mutex_unlock(&scene->deleg.lock);
+	}
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_TIMEDOUT);
+	resume_batches(scene);
+	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
+	assert_int_equal(lease_start_ns(scene), asked_ns);
+}
+
+static void await_end(struct scene *scene)
+{
+	assert_true(deleg_give_up(&scene->deleg));
+	pthread_mutex_lock(&scene->deleg.lock);
+	while (scene->deleg.core.state != DELEG_CORE_NONE)
+		pthread_cond_wait(&scene->deleg.changed, &scene->deleg.lock);
+	pthread_mutex_unlock(&scene->deleg.lock);
+}
+
+static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
+{
+	struct scene *scene = *state;
+
+	await_end(scene);
+	scene->wanted = 8;
+	pthread_mutex_lock(&scene->deleg.lock);
+	deleg_core_return_unused(&scene->deleg.core,
+				 0); /* it keeps listening */
+	deleg_state_unlock(&scene->deleg);
+	assert_false(deleg_acquire_take(&scene->deleg, DIR));
+	assert_int_equal(scene->wanted, 0);
+	assert_false(deleg_has(&scene->deleg, DIR));
+}
+
+static void an_earlier_release_gives_no_hold(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->hold_err = RFS_ERR_INVALID;
+	await_end(scene);
+	assert_int_equal(make_dir(scene, "a"), RFS_ERR_OK);
+	assert_int_equal(make_dir(scene, "b"), RFS_ERR_OK);
+	assert_int_equal(scene->changes, 3);
+}
+
+/* --- H9 --- */
+
+static void only_the_inode_that_suffered_reports_a_loss(void **state)
+{
+	struct scene *scene = *state;
+
+	lose_hold(scene);
+	scene->batch_err = RFS_ERR_OK;
+	assert_int_equal(make_dir(scene, "after"), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, ELSEWHERE), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY),
+			 RFS_ERR_HOLD_LOST);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
+	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_OK);
+}
+
+static enum rfs_err mkdir_during_loss(struct scene *scene, uint64_t dir)
+{
+	const struct raftfs_new as = {.mode = 0755};
+	struct raftfs_attr attr;
+
+	scene->batch_err = RFS_ERR_HOLD_LOST;
+	return raftfs_mkdir(scene->fs, dir, "x", &as, &attr);
+}
+
+static void a_change_that_waited_for_lost_ones_fails(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(mkdir_during_loss(scene, DIR), RFS_ERR_HOLD_LOST);
+	assert_int_equal(scene->changes, 1);
+}
+
+static void a_change_elsewhere_goes_on_after_the_wait(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(mkdir_during_loss(scene, ELSEWHERE), RFS_ERR_OK);
+	assert_int_equal(scene->changes, 2);
+}
+
+static void reading_works_and_an_unmount_names_any_loss(void **state)
+{
+	struct scene *scene = *state;
+	struct raftfs_attr attr;
+
+	lose_hold(scene);
+	assert_int_equal(raftfs_getattr(scene->fs, DIR, &attr), RFS_ERR_OK);
+	assert_int_equal(raftfs_pin(scene->fs, ELSEWHERE), RFS_ERR_OK);
+	assert_int_equal(raftfs_unpin(scene->fs, ELSEWHERE), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
+	assert_int_equal(stops_take_changes(&scene->files.stops), 1);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+}
+
+static void a_hold_that_is_lost_without_changes_is_no_loss(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+	scene->batch_err = RFS_ERR_HOLD_LOST;
+	scene->hold_err = RFS_ERR_LOCKED;
+	await_end(scene);
+	assert_int_equal(make_dir(scene, "after"), RFS_ERR_OK);
+	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_question_about_a_held_inode_follows_its_changes),
+		TEST(a_question_about_another_inode_commits_nothing),
+		TEST(free_space_depends_on_all_changes),
+		TEST(a_name_outside_shows_the_held_attributes),
+		TEST(a_question_fails_if_the_changes_cannot_be_sent),
+		TEST(after_the_lease_the_mount_answers_nothing),
+		TEST(a_change_is_the_first_to_find_the_lease_over),
+		TEST(a_suspend_ends_the_lease),
+		TEST(a_migration_ends_the_lease),
+		TEST(the_lease_is_renewed_without_a_commit),
+		TEST(the_lease_counts_from_the_first_attempt),
+		TEST(a_hold_given_back_while_it_is_taken_does_not_begin),
+		TEST(an_earlier_release_gives_no_hold),
+		TEST(only_the_inode_that_suffered_reports_a_loss),
+		TEST(a_change_elsewhere_goes_on_after_the_wait),
+		TEST(a_change_that_waited_for_lost_ones_fails),
+		TEST(reading_works_and_an_unmount_names_any_loss),
+		TEST(a_hold_that_is_lost_without_changes_is_no_loss),
+	};
+
+	vmclock_watch(make_vmclock());
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

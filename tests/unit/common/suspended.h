@@ -1,0 +1,36 @@
+/* For unit tests: a machine that can be suspended. Include it in one file of a
+ * test program; its clock_gettime() stands in for the C library's. */
+#ifndef RAFTFS_TESTS_UNIT_COMMON_SUSPENDED_H
+#define RAFTFS_TESTS_UNIT_COMMON_SUSPENDED_H
+
+#include <stdint.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/units.h"
+
+static int64_t suspended_ns;
+
+/* As a suspend of that length looks to processes: CLOCK_BOOTTIME and
+ * CLOCK_REALTIME went on, the monotonic clocks stood still. */
+static void suspend_for(int64_t ns)
+{
+	suspended_ns += ns;
+}
+
+int clock_gettime(clockid_t id, struct timespec *now)
+{
+	long status = syscall(SYS_clock_gettime, id, now);
+
+	if (status == 0 && (id == CLOCK_MONOTONIC || id == CLOCK_MONOTONIC_RAW)) {
+		int64_t ns = now->tv_sec * NS_PER_SEC + now->tv_nsec -
+			     suspended_ns;
+
+		now->tv_sec = ns / NS_PER_SEC;
+		now->tv_nsec = ns % NS_PER_SEC;
+	}
+	return (int)status;
+}
+
+#endif

@@ -1,0 +1,1014 @@
+/* Holds of a session: taken, recalled and given back; and many
+ * commands in one entry, which must leave the tree that they would leave one by
+ * one. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/prng.h"
+#include "storaged/core/batch.h"
+#include "storaged/core/op_table.h"
+#include "storaged/core/session/delegations.h"
+#include "storaged/core/session/lapsed.h"
+#include "tests/unit/storaged/testfs.h"
+
+#define TEST(name)                                                             \
+	cmocka_unit_test_setup_teardown(name, testfs_setup, testfs_teardown)
+#define BATCH_BYTES 65536u
+
+struct client {
+	struct testfs *fs;
+	uint64_t session;
+	uint64_t seq;
+	uint64_t hold;
+	uint64_t done;	   /* commands sent under it */
+	uint64_t next_ino; /* of its numbers */
+	uint8_t data[BATCH_BYTES];
+	struct writer parts;
+};
+
+static struct client join_as(struct testfs *fs, enum command_op op)
+{
+	struct command open = {.op = op, .lease_ns = INT64_MAX};
+	struct client client = {.fs = fs};
+
+	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
+	client.session = fs->result.value;
+	return client;
+}
+
+static struct client join(struct testfs *fs)
+{
+	return join_as(fs, COMMAND_OPEN_SESSION);
+}
+
+static enum rfs_err ask(struct client *client, struct command command)
+{
+	command.session = client->session;
+	command.seq = client->seq + 1;
+	command.acked_below = command.seq;
+	enum rfs_err err = testfs_apply(client->fs, &command);
+
+	if (err != RFS_ERR_BUSY && err != RFS_ERR_HELD)
+		client->seq++;
+	return err;
+}
+
+static enum rfs_err hold(struct client *client, uint64_t dir)
+{
+	const struct command command = {
+		.op = COMMAND_HOLD, .ino = dir, .target = client->hold};
+	enum rfs_err err = ask(client, command);
+
+	if (err == RFS_ERR_OK && client->hold == 0) {
+		client->hold = client->fs->result.raft_index;
+		client->done = 0;
+	}
+	return err;
+}
+
+static void take_numbers(struct client *client)
+{
+	assert_int_equal(
+		ask(client, (struct command){.op = COMMAND_HOLD_NUMBERS,
+					     .target = client->hold,
+					     .length = 1000}),
+		RFS_ERR_OK);
+	client->next_ino = client->fs->result.value;
+}
+
+static void begin(struct client *client)
+{
+	writer_init(&client->parts, client->data, sizeof(client->data));
+}
+
+static void add_at(struct client *client, struct command command,
+		   uint64_t new_ino, int64_t ts_ns)
+{
+	uint8_t image[4096];
+	struct batch_part part = {
+		.new_ino = new_ino, .ts_ns = ts_ns, .image = {image, 0}};
+
+	command.session = client->session;
+	if (command.seq == 0)
+		command.seq = BATCH_SEQ_PLAIN;
+	assert_int_equal(command_encode(&command, image, sizeof(image),
+					&part.image.bytes),
+			 RFS_ERR_OK);
+	batch_put(&client->parts, &part);
+	assert_false(client->parts.bad);
+}
+
+static void add(struct client *client, struct command command, uint64_t new_ino)
+{
+	add_at(client, command, new_ino, client->fs->ts_ns + 1);
+}
+
+static enum rfs_err send(struct client *client, uint32_t flags)
+{
+	enum rfs_err err =
+		ask(client,
+		    (struct command){.op = COMMAND_BATCH,
+				     .target = client->hold,
+				     .offset = client->done,
+				     .flags = flags,
+				     .data = {client->data,
+					      writer_bytes(&client->parts)}});
+
+	if (err == RFS_ERR_OK)
+		client->done += client->fs->result.value;
+	return err;
+}
+
+static struct command named(enum command_op op, uint64_t dir, const char *name)
+{
+	return (struct command){
+		.op = op,
+		.ino = dir,
+		.name = testfs_text(name),
+		.mode = op == COMMAND_CREATE || op == COMMAND_MKDIR ? 0755 : 0};
+}
+
+static uint64_t make(struct testfs *fs, enum command_op op, uint64_t dir,
+		     const char *name)
+{
+	uint64_t ino;
+
+	assert_int_equal(testfs_make(fs, op, dir, name, 0755, &ino),
+			 RFS_ERR_OK);
+	return ino;
+}
+
+static bool in_way(const struct client *client, uint64_t ino)
+{
+	struct kv kv = testfs_begin_read(client->fs);
+	const struct delegations_ask ask = {.session = client->session,
+					    .ino = ino};
+	bool recalled;
+	uint64_t held = delegations_find(&kv, &ask, &recalled);
+
+	testfs_end_read(client->fs);
+	return held != 0;
+}
+
+static uint64_t recalled_for(const struct client *client)
+{
+	struct kv kv = testfs_begin_read(client->fs);
+	uint64_t wanted = 0;
+	uint64_t number = delegations_recalled(&kv, client->session, &wanted);
+
+	testfs_end_read(client->fs);
+	return number ? wanted : 0;
+}
+
+/* Anything, since an entry up to this one? */
+static bool is_held(struct testfs *fs, uint64_t index)
+{
+	struct kv kv = testfs_begin_read(fs);
+	bool held = delegations_older(&kv, index);
+
+	testfs_end_read(fs);
+	return held;
+}
+
+/* --- who may look, and who must wait --- */
+
+static void what_is_held_is_in_the_way_of_others_alone(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	uint64_t file = make(a.fs, COMMAND_CREATE, dir, "f");
+	uint64_t two_names = make(a.fs, COMMAND_CREATE, dir, "g");
+	uint64_t sub = make(a.fs, COMMAND_MKDIR, dir, "s");
+
+	assert_int_equal(testfs_link(a.fs, INODE_ROOT, "g", two_names),
+			 RFS_ERR_OK);
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	assert_true(a.fs->effects.changed_all);
+	take_numbers(&a);
+	assert_true(in_way(&b, dir));
+	assert_true(in_way(&b, file));
+	assert_true(in_way(&b, a.next_ino));
+	assert_true(in_way(&b, two_names));
+	assert_false(in_way(&b, sub));
+	assert_false(in_way(&b, INODE_ROOT));
+	assert_false(in_way(&a, dir));
+}
+
+static void another_session_has_it_recalled(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	uint64_t file = make(a.fs, COMMAND_CREATE, dir, "f");
+	const struct command asks[] = {
+		named(COMMAND_CREATE, dir, "x"),
+		named(COMMAND_RMDIR, INODE_ROOT, "d"),
+		{.op = COMMAND_SETATTR,
+		 .ino = file,
+		 .set_mask = COMMAND_SET_UID},
+		{.op = COMMAND_LINK,
+		 .ino = INODE_ROOT,
+		 .target = file,
+		 .name = testfs_text("l")},
+		{.op = COMMAND_RENAME,
+		 .ino = INODE_ROOT,
+		 .name = testfs_text("other"),
+		 .target = dir,
+		 .target_name = testfs_text("f")},
+	};
+
+	make(a.fs, COMMAND_CREATE, INODE_ROOT, "other");
+	for (size_t i = 0; i < sizeof(asks) / sizeof(asks[0]); i++) {
+		a.hold = 0;
+		assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+		assert_int_equal(recalled_for(&a), 0);
+		assert_int_equal(ask(&b, asks[i]), RFS_ERR_HELD);
+		assert_true(a.fs->effects.holds_recalled);
+		assert_true(recalled_for(&a) == dir ||
+			    recalled_for(&a) == file);
+		begin(&a);
+		assert_int_equal(send(&a, COMMAND_HOLD_END), RFS_ERR_OK);
+		assert_int_equal(recalled_for(&a), 0);
+		assert_int_not_equal(ask(&b, asks[i]), RFS_ERR_HELD);
+		if (asks[i].op == COMMAND_LINK)
+			break; /* the file has another name now */
+	}
+}
+
+static void a_hold_takes_nothing_from_another(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	uint64_t other = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "e");
+	uint64_t file = make(a.fs, COMMAND_CREATE, dir, "f");
+
+	assert_int_equal(testfs_link(a.fs, other, "g", file), RFS_ERR_OK);
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	assert_int_equal(hold(&b, dir), RFS_ERR_LOCKED);
+	assert_int_equal(hold(&b, other), RFS_ERR_LOCKED);
+	assert_int_equal(recalled_for(&a), 0);
+	assert_int_equal(hold(&a, other), RFS_ERR_OK);
+}
+
+static void a_read_has_it_recalled(void **state)
+{
+	struct client a = join(*state);
+	struct command recall = {.op = COMMAND_HOLD_RECALL, .target = 77};
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	assert_int_equal(testfs_apply(a.fs, &recall), RFS_ERR_OK);
+	assert_int_equal(a.fs->result.value, 0);
+	assert_int_equal(recalled_for(&a), 0);
+	recall.target = dir;
+	assert_int_equal(testfs_apply(a.fs, &recall), RFS_ERR_OK);
+	assert_int_equal(a.fs->result.value, 1);
+	assert_int_equal(recalled_for(&a), dir);
+}
+
+/* Whoever still sends changes has the time that it needs. */
+static void a_silent_holder_loses_it(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	take_numbers(&a);
+	/* Nobody wants it: silence does no harm. */
+	a.fs->ts_ns += 2 * DELEGATIONS_SILENCE_NS;
+	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "x")),
+			 RFS_ERR_HELD);
+	a.fs->ts_ns += DELEGATIONS_SILENCE_NS - 1000;
+	begin(&a);
+	add(&a, named(COMMAND_CREATE, dir, "y"), a.next_ino);
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	a.fs->ts_ns += DELEGATIONS_SILENCE_NS - 1000;
+	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "x")),
+			 RFS_ERR_HELD);
+	a.fs->ts_ns += 2000;
+	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "x")), RFS_ERR_OK);
+	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
+}
+
+/* --- leased holds: rule H8 --- */
+
+#define SESSION_NS INT64_C(8000000000)
+
+/* It holds the root directory. */
+static struct client join_and_lease(struct testfs *fs, int64_t session_ns)
+{
+	struct command open = {.op = COMMAND_OPEN_SESSION,
+			       .lease_ns = session_ns};
+	const struct command take = {.op = COMMAND_HOLD_LEASED,
+				     .ino = INODE_ROOT};
+	struct client client = {.fs = fs};
+
+	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
+	client.session = fs->result.value;
+	assert_int_equal(ask(&client, take), RFS_ERR_OK);
+	client.hold = fs->result.raft_index;
+	return client;
+}
+
+/* Each hundredth entry of testfs begins an epoch. The next one does, and its
+ * stamp is far ahead, as after a restart of all nodes. */
+static void jump_at_next_epoch(struct testfs *fs)
+{
+	struct command noop = {.op = COMMAND_NOOP};
+
+	while ((fs->index + 1) % 100 != 0)
+		assert_int_equal(testfs_apply(fs, &noop), RFS_ERR_OK);
+	fs->ts_ns += 100 * DELEGATIONS_SILENCE_NS;
+}
+
+static enum rfs_err intrude(struct client *other)
+{
+	return ask(other, named(COMMAND_CREATE, INODE_ROOT, "x"));
+}
+
+static void expire_sessions(struct testfs *fs, uint64_t session)
+{
+	struct command expire = {.op = COMMAND_EXPIRE_SESSIONS,
+				 .target = session};
+
+	(void)testfs_apply(fs, &expire);
+}
+
+/* On a leader whose clock is 1 % faster, with the 50 ms of the kernel. */
+static int64_t longest_use_ns(int64_t session_ns)
+{
+	return (delegations_lease_ns(session_ns) + 50000000) / 100 * 101;
+}
+
+static void a_recall_breaks_no_hold_during_its_lease(void **state)
+{
+	struct client b = join(*state), a = join_and_lease(*state, INT64_MAX);
+
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	for (int i = 0; i < 3; i++) {
+		a.fs->ts_ns += longest_use_ns(INT64_MAX);
+		assert_int_equal(intrude(&b), RFS_ERR_HELD);
+		begin(&a);
+		assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	}
+	a.fs->ts_ns += DELEGATIONS_SILENCE_NS;
+	assert_int_equal(intrude(&b), RFS_ERR_OK);
+}
+
+/* A batch renews the session only if that was not done shortly before. */
+static void a_session_outlasts_the_lease_of_its_hold(void **state)
+{
+	struct client b = join(*state);
+
+	for (int64_t after_ns = SESSION_NS / 8 - 1000000; after_ns < SESSION_NS;
+	     after_ns += SESSION_NS / 8) {
+		struct client a = join_and_lease(*state, SESSION_NS);
+
+		a.fs->ts_ns += after_ns;
+		begin(&a);
+		assert_int_equal(send(&a, 0), RFS_ERR_OK);
+		a.fs->ts_ns += longest_use_ns(SESSION_NS);
+		expire_sessions(a.fs, a.session);
+		assert_true(in_way(&b, INODE_ROOT));
+		a.fs->ts_ns += SESSION_NS;
+		expire_sessions(a.fs, a.session);
+		assert_false(in_way(&b, INODE_ROOT));
+	}
+}
+
+static void a_jump_of_log_time_is_no_silence(void **state)
+{
+	struct client b = join(*state);
+
+	(void)join_and_lease(b.fs, INT64_MAX);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	jump_at_next_epoch(b.fs);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	b.fs->ts_ns += DELEGATIONS_SILENCE_NS;
+	assert_int_equal(intrude(&b), RFS_ERR_OK);
+}
+
+static void a_jump_of_log_time_ends_no_session_of_a_holder(void **state)
+{
+	struct client b = join(*state), a = join_and_lease(*state, SESSION_NS);
+
+	jump_at_next_epoch(a.fs);
+	expire_sessions(a.fs, a.session);
+	assert_true(in_way(&b, INODE_ROOT));
+}
+
+/* Old logs must give the results that they gave. */
+static void a_hold_without_a_lease_is_broken_by_a_jump(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+
+	assert_int_equal(hold(&a, INODE_ROOT), RFS_ERR_OK);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	jump_at_next_epoch(b.fs);
+	assert_int_equal(intrude(&b), RFS_ERR_OK);
+}
+
+static void a_failed_hold_keeps_others_away_until_given_back(void **state)
+{
+	struct client b = join(*state), a = join_and_lease(*state, INT64_MAX);
+
+	take_numbers(&a);
+	begin(&a);
+	add(&a, named(COMMAND_UNLINK, INODE_ROOT, "absent"), 0);
+	assert_int_equal(send(&a, 0), RFS_ERR_NOENT);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	begin(&a);
+	add(&a, named(COMMAND_CREATE, INODE_ROOT, "x"), a.next_ino);
+	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
+	b.hold = a.hold;
+	begin(&b);
+	assert_int_equal(send(&b, COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	assert_int_equal(intrude(&b), RFS_ERR_HELD);
+	assert_int_equal(send(&a, COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	assert_int_equal(intrude(&b), RFS_ERR_OK);
+	assert_false(b.fs->result.existed);
+}
+
+static void locks_and_pins_need_no_recall(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	uint64_t file = make(a.fs, COMMAND_CREATE, dir, "f");
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	assert_int_equal(
+		ask(&b, (struct command){.op = COMMAND_OPEN, .ino = file}),
+		RFS_ERR_OK);
+	assert_int_equal(recalled_for(&a), 0);
+}
+
+static void a_hold_ends_with_its_session(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	struct command end = {.op = COMMAND_END_SESSION, .session = a.session};
+	struct command noop = {.op = COMMAND_NOOP};
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	take_numbers(&a);
+	assert_true(is_held(a.fs, a.hold));
+	assert_false(is_held(a.fs, a.hold - 1));
+	assert_int_equal(testfs_apply(a.fs, &end), RFS_ERR_OK);
+	assert_false(in_way(&b, dir));
+	assert_false(is_held(a.fs, a.fs->index));
+	assert_int_equal(ask(&b, named(COMMAND_CREATE, dir, "x")), RFS_ERR_OK);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(testfs_apply(a.fs, &noop), RFS_ERR_OK);
+	struct kv kv = testfs_begin_read(a.fs);
+	struct meta meta;
+
+	assert_int_equal(meta_load(&kv, &meta), RFS_ERR_OK);
+	assert_int_equal(meta.hold_count, 0);
+	testfs_end_read(a.fs);
+}
+
+/* A command that comes late, under a new session, must not change what others
+ * have changed since. */
+static void changes_of_a_lost_hold_are_refused(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	uint64_t other = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "e");
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	take_numbers(&a);
+	begin(&a);
+	add(&a, named(COMMAND_CREATE, dir, "x"), a.next_ino);
+	b.hold = a.hold;
+	memcpy(b.data, a.data, sizeof(b.data));
+	b.parts = a.parts;
+	assert_int_equal(send(&b, 0), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send(&a, COMMAND_HOLD_END), RFS_ERR_OK);
+	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
+	/* What is not held cannot be changed by a batch. */
+	a.hold = 0;
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	take_numbers(&a);
+	begin(&a);
+	add(&a, named(COMMAND_CREATE, other, "x"), a.next_ino);
+	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
+	assert_false(in_way(&b, dir));
+}
+
+static void quotas_and_holds_exclude_one_another(void **state)
+{
+	struct client a = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	struct command quota = {
+		.op = COMMAND_SET_QUOTA, .target = dir, .length = 10};
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	assert_int_equal(testfs_apply(a.fs, &quota), RFS_ERR_BUSY);
+	assert_int_not_equal(recalled_for(&a), 77);
+	begin(&a);
+	assert_int_equal(send(&a, COMMAND_HOLD_END), RFS_ERR_OK);
+	assert_int_equal(testfs_apply(a.fs, &quota), RFS_ERR_OK);
+	a.hold = 0;
+	assert_int_equal(hold(&a, dir), RFS_ERR_NOTSUP);
+}
+
+static void a_large_directory_is_held_in_steps(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	uint64_t inos[600];
+	char name[16];
+
+	/* Numbers with gaps: few rows fit into one entry. */
+	for (int i = 0; i < 600; i++) {
+		(void)snprintf(name, sizeof(name), "f%d", i);
+		inos[i] = make(a.fs, COMMAND_CREATE, i % 2 ? dir : INODE_ROOT,
+			       name);
+	}
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	int steps = 1;
+
+	for (uint64_t cookie = a.fs->result.value; cookie; steps++) {
+		assert_int_equal(ask(&a, (struct command){.op = COMMAND_HOLD,
+							  .ino = dir,
+							  .target = a.hold,
+							  .offset = cookie}),
+				 RFS_ERR_OK);
+		cookie = a.fs->result.value;
+	}
+	assert_true(steps > 1);
+	for (int i = 0; i < 600; i++)
+		assert_int_equal(in_way(&b, inos[i]), i % 2);
+}
+
+/* --- batches --- */
+
+static void a_batch_happens_once_and_in_order(void **state)
+{
+	struct client a = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	struct inode inode;
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	take_numbers(&a);
+	uint64_t sub = a.next_ino + 5, file = a.next_ino + 3;
+	struct command write = {.op = COMMAND_WRITE, .ino = file};
+
+	write.data = testfs_text("content");
+	testfs_sha256("content", 7, write.sha256);
+	begin(&a);
+	add_at(&a, named(COMMAND_MKDIR, dir, "sub"), sub, 501);
+	add_at(&a, named(COMMAND_CREATE, sub, "file"), file, 502);
+	add_at(&a, write, 0, 503);
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	assert_int_equal(a.fs->result.value, 3);
+	assert_int_equal(testfs_lookup(a.fs, sub, "file", &inode), RFS_ERR_OK);
+	assert_int_equal(inode.ino, file);
+	assert_int_equal(inode.ctime_ns, 503);
+	assert_int_equal(inode.atime_ns, 502);
+	assert_int_equal(testfs_getattr(a.fs, dir, &inode), RFS_ERR_OK);
+	assert_int_equal(inode.mtime_ns, 501);
+	/* Sent again, because no answer came; also under another seq. */
+	a.seq--;
+	a.done = 0;
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	assert_true(a.fs->result.duplicate);
+	assert_int_equal(a.done, 3);
+	a.done = 0;
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	assert_int_equal(a.fs->result.value, 0);
+	a.done = 4;
+	assert_int_equal(send(&a, 0), RFS_ERR_BUSY);
+}
+
+static void only_root_may_hold(void **state)
+{
+	struct client a = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	struct command command = {
+		.op = COMMAND_HOLD, .ino = dir, .user = {.uid = 7, .gid = 7}};
+
+	assert_int_equal(ask(&a, command), RFS_ERR_NOTSUP);
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	command = (struct command){.op = COMMAND_BATCH,
+				   .target = a.hold,
+				   .user = {.uid = 7, .gid = 7}};
+	assert_int_equal(ask(&a, command), RFS_ERR_PERM);
+}
+
+static void nothing_happens_after_a_part_that_fails(void **state)
+{
+	struct client a = join(*state);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	struct inode inode;
+
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	take_numbers(&a);
+	begin(&a);
+	add(&a, named(COMMAND_CREATE, dir, "one"), a.next_ino);
+	add(&a, named(COMMAND_UNLINK, dir, "none"), 0);
+	add(&a, named(COMMAND_CREATE, dir, "two"), a.next_ino + 1);
+	assert_int_equal(send(&a, COMMAND_HOLD_END), RFS_ERR_NOENT);
+	assert_int_equal(a.fs->result.value, 1);
+	assert_int_equal(testfs_lookup(a.fs, dir, "one", &inode), RFS_ERR_OK);
+	assert_int_equal(testfs_lookup(a.fs, dir, "two", &inode),
+			 RFS_ERR_NOENT);
+	/* The client knows the tree wrongly: the hold has ended. */
+	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
+	/* A number is not used twice. */
+	a.hold = 0;
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	begin(&a);
+	add(&a, named(COMMAND_CREATE, dir, "two"), a.next_ino);
+	assert_int_equal(send(&a, 0), RFS_ERR_INVALID);
+}
+
+/* Each of them is an orphan of its own to the sessions that may have it open.
+ */
+static void files_removed_in_one_entry_are_all_settled(void **state)
+{
+	struct client a = join_as(*state, COMMAND_OPEN_KEEPER);
+	uint64_t dir = make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	struct command noop = {.op = COMMAND_NOOP};
+	struct inode inode;
+	uint64_t inos[40];
+	char name[40][16];
+
+	for (int i = 0; i < 40; i++) {
+		(void)snprintf(name[i], sizeof(name[i]), "f%d", i);
+		inos[i] = make(a.fs, COMMAND_CREATE, dir, name[i]);
+	}
+	assert_int_equal(hold(&a, dir), RFS_ERR_OK);
+	begin(&a);
+	for (int i = 0; i < 40; i++)
+		add(&a, named(COMMAND_UNLINK, dir, name[i]), 0);
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	testfs_check(a.fs);
+	assert_int_equal(testfs_getattr(a.fs, inos[7], &inode), RFS_ERR_OK);
+	struct command settle = {.op = COMMAND_SETTLE,
+				 .session = a.session,
+				 .target = a.fs->index};
+
+	assert_int_equal(testfs_apply(a.fs, &settle), RFS_ERR_OK);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(testfs_apply(a.fs, &noop), RFS_ERR_OK);
+	for (int i = 0; i < 40; i++)
+		assert_int_equal(testfs_getattr(a.fs, inos[i], &inode),
+				 RFS_ERR_NOENT);
+}
+
+/* --- the same tree --- */
+
+#define SEEDS 40
+#define STEPS 200
+#define INOS  64
+#define NAMES 6
+
+/* One session does each change as an entry, another in batches of any length.
+ */
+struct twins {
+	struct prng prng;
+	struct client alone;
+	struct client held;
+	uint64_t inos[2][INOS]; /* the same things in both trees */
+	size_t count;
+};
+
+static uint64_t below(struct twins *t, uint64_t limit)
+{
+	return prng_below(&t->prng, limit);
+}
+
+static struct command draw(struct twins *t, size_t *ino, size_t *target)
+{
+	static const char *const names[NAMES] = {"a", "b", "c", "d", "e", "f"};
+	static const enum command_op ops[] = {
+		COMMAND_CREATE, COMMAND_MKDIR,	COMMAND_CREATE, COMMAND_SYMLINK,
+		COMMAND_LINK,	COMMAND_UNLINK, COMMAND_RMDIR,	COMMAND_RENAME,
+		COMMAND_RENAME, COMMAND_WRITE,	COMMAND_SETATTR};
+	enum command_op op = ops[below(t, sizeof(ops) / sizeof(ops[0]))];
+	struct command command = {.op = op};
+
+	*ino = below(t, t->count);
+	*target = below(t, t->count);
+	if (op_class(op) == OP_CLASS_NAME)
+		command = named(op, 0, names[below(t, NAMES)]);
+	if (op == COMMAND_CREATE)
+		command.flags = COMMAND_EXCL;
+	if (op == COMMAND_SYMLINK)
+		command.data = testfs_text("target");
+	if (op == COMMAND_RENAME)
+		command.target_name = testfs_text(names[below(t, NAMES)]);
+	if (op == COMMAND_WRITE) {
+		command.offset = below(t, 100);
+		command.data = testfs_text("some data");
+		testfs_sha256("some data", 9, command.sha256);
+	}
+	if (op == COMMAND_SETATTR) {
+		command.set_mask =
+			below(t, 2) ? COMMAND_SET_MODE : COMMAND_SET_SIZE;
+		command.mode = command.set_mask == COMMAND_SET_MODE ? 0600 : 0;
+		command.size_bytes = command.set_mask == COMMAND_SET_SIZE
+					     ? below(t, 100)
+					     : 0;
+	}
+	return command;
+}
+
+static struct command on(const struct twins *t, int tree,
+			 struct command command, size_t ino, size_t target)
+{
+	command.ino = t->inos[tree][ino];
+	if (command.op == COMMAND_RENAME || command.op == COMMAND_LINK)
+		command.target = t->inos[tree][target];
+	return command;
+}
+
+static void same_inode(const struct inode *a, const struct inode *b)
+{
+	assert_int_equal(a->mode, b->mode);
+	assert_int_equal(a->nlink, b->nlink);
+	assert_int_equal(a->size_bytes, b->size_bytes);
+	assert_int_equal(a->allocated_bytes, b->allocated_bytes);
+	assert_int_equal(a->atime_ns, b->atime_ns);
+	assert_int_equal(a->mtime_ns, b->mtime_ns);
+	assert_int_equal(a->ctime_ns, b->ctime_ns);
+}
+
+static void compare(struct twins *t)
+{
+	struct inode a, b;
+
+	for (size_t i = 1; i < t->count; i++) {
+		enum rfs_err err =
+			testfs_getattr(t->alone.fs, t->inos[0][i], &a);
+
+		assert_int_equal(testfs_getattr(t->held.fs, t->inos[1][i], &b),
+				 err);
+		if (err == RFS_ERR_OK)
+			same_inode(&a, &b);
+	}
+}
+
+static void play(struct testfs *fs, uint64_t seed)
+{
+	struct twins t = {.alone = join(fs), .held = join(fs), .count = 1};
+	uint64_t new_ino;
+	size_t ino, target;
+
+	prng_seed(&t.prng, seed);
+	t.inos[0][0] = make(fs, COMMAND_MKDIR, INODE_ROOT, "alone");
+	t.inos[1][0] = make(fs, COMMAND_MKDIR, INODE_ROOT, "held");
+	assert_int_equal(hold(&t.held, t.inos[1][0]), RFS_ERR_OK);
+	take_numbers(&t.held);
+	begin(&t.held);
+	for (int i = 0; i < STEPS && t.count < INOS; i++) {
+		const struct command command = draw(&t, &ino, &target);
+		/* A client under a hold sends only what can be done. */
+		if (ask(&t.alone, on(&t, 0, command, ino, target)) !=
+		    RFS_ERR_OK)
+			continue;
+		new_ino = op_has(command.op, OP_MAKES_NAMED) ? t.held.next_ino++
+							     : 0;
+		if (new_ino) {
+			t.inos[0][t.count] = fs->result.attr.ino;
+			t.inos[1][t.count++] = new_ino;
+		}
+		add_at(&t.held, on(&t, 1, command, ino, target), new_ino,
+		       fs->result.ts_ns);
+		if (below(&t, 20) == 0) {
+			assert_int_equal(send(&t.held, 0), RFS_ERR_OK);
+			compare(&t);
+			begin(&t.held);
+		}
+	}
+	assert_int_equal(send(&t.held, COMMAND_HOLD_END), RFS_ERR_OK);
+	compare(&t);
+}
+
+static void add_extents(struct client *client, uint64_t ino, uint32_t count)
+{
+	struct command write = {
+		.op = COMMAND_WRITE, .ino = ino, .data = testfs_text("x")};
+
+	testfs_sha256("x", 1, write.sha256);
+	for (; write.offset < count; write.offset++)
+		add(client, write, 0);
+}
+
+/* Begin a batch that removes a long file and gives its number to a new one.
+ * Returns the number. */
+static uint64_t reuse_number(struct client *client)
+{
+	assert_int_equal(hold(client, INODE_ROOT), RFS_ERR_OK);
+	take_numbers(client);
+	const uint64_t ino = client->next_ino;
+
+	begin(client);
+	add(client, named(COMMAND_CREATE, INODE_ROOT, "f"), ino);
+	add_extents(client, ino, 250);
+	assert_int_equal(send(client, 0), RFS_ERR_OK);
+	begin(client);
+	add(client, named(COMMAND_UNLINK, INODE_ROOT, "f"), 0);
+	add(client, named(COMMAND_CREATE, INODE_ROOT, "g"), ino);
+	return ino;
+}
+
+/* The new file would show the old extents, and lose its own with them. */
+static void a_number_is_not_free_while_its_trash_is_there(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs);
+	struct command adopt = {.op = COMMAND_ADOPT_BOUNDS};
+
+	assert_int_equal(testfs_apply(fs, &adopt), RFS_ERR_OK);
+	reuse_number(&a);
+	assert_int_equal(send(&a, 0), RFS_ERR_INVALID);
+	assert_int_equal(fs->result.value, 1);
+}
+
+static void in_an_old_entry_a_map_may_become_trash_twice(void **state)
+{
+	struct testfs *fs = *state;
+	struct client a = join(fs);
+	const uint64_t ino = reuse_number(&a);
+
+	add_extents(&a, ino, 1);
+	add(&a, named(COMMAND_UNLINK, INODE_ROOT, "g"), 0);
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	while (testfs_state(fs).trash_count > 0)
+		assert_int_equal(testfs_apply_image(fs, NULL, 0), RFS_ERR_OK);
+}
+
+static void batches_leave_the_tree_of_single_commands(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		struct testfs *fs = testfs_new();
+
+		play(fs, seed);
+		testfs_free(fs);
+	}
+}
+
+/* --- late batches --- */
+
+static void next_session(struct client *client)
+{
+	struct command end = {.op = COMMAND_END_SESSION,
+			      .session = client->session};
+
+	assert_int_equal(testfs_apply(client->fs, &end), RFS_ERR_OK);
+	client->session = join(client->fs).session;
+	client->seq = 0;
+}
+
+static void hold_lapsing(struct client *client)
+{
+	const struct command take = {.op = COMMAND_HOLD_LAPSING,
+				     .ino = INODE_ROOT};
+
+	assert_int_equal(ask(client, take), RFS_ERR_OK);
+	client->hold = client->fs->result.raft_index;
+	take_numbers(client);
+	begin(client);
+}
+
+static struct command chown_of(uint64_t ino)
+{
+	return (struct command){
+		.op = COMMAND_SETATTR, .ino = ino, .set_mask = COMMAND_SET_UID};
+}
+
+static void late_parts_happen_once_beside_other_changes(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t file = make(a.fs, COMMAND_CREATE, INODE_ROOT, "f");
+
+	hold_lapsing(&a);
+	add(&a, named(COMMAND_MKDIR, INODE_ROOT, "early"), a.next_ino++);
+	assert_int_equal(
+		testfs_apply(a.fs,
+			     &(struct command){.op = COMMAND_ADOPT_BOUNDS}),
+		RFS_ERR_OK);
+	assert_int_equal(send(&a, 0), RFS_ERR_OK);
+	a.done = 0; /* the answer is lost */
+	add(&a, named(COMMAND_UNLINK, INODE_ROOT, "f"), 0);
+	next_session(&a);
+	assert_false(is_held(a.fs, UINT64_MAX));
+	assert_int_equal(ask(&a, chown_of(file)), RFS_ERR_OK);
+	assert_int_equal(
+		ask(&b, (struct command){.op = COMMAND_OPEN, .ino = file}),
+		RFS_ERR_OK);
+	assert_int_equal(ask(&b, named(COMMAND_MKDIR, INODE_ROOT, "b")),
+			 RFS_ERR_OK);
+	assert_int_equal(hold(&b, INODE_ROOT), RFS_ERR_OK);
+	assert_int_equal(send(&a, 0), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HELD);
+	begin(&b);
+	assert_int_equal(send(&b, COMMAND_HOLD_END), RFS_ERR_OK);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_int_equal(ask(&b, named(COMMAND_UNLINK, INODE_ROOT, "f")),
+			 RFS_ERR_NOENT);
+}
+
+static void late_parts_stop_at_a_file_that_another_has_changed(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+	const uint64_t file = make(a.fs, COMMAND_CREATE, INODE_ROOT, "f");
+
+	hold_lapsing(&a);
+	add(&a, named(COMMAND_MKDIR, INODE_ROOT, "before"), a.next_ino++);
+	add(&a, named(COMMAND_UNLINK, INODE_ROOT, "f"), 0);
+	add(&a, named(COMMAND_MKDIR, INODE_ROOT, "after"), a.next_ino++);
+	next_session(&a);
+	assert_int_equal(ask(&b, chown_of(file)), RFS_ERR_OK);
+	assert_int_equal(ask(&a, chown_of(file)), RFS_ERR_OK);
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(send(&a, COMMAND_HOLD_LATE),
+				 RFS_ERR_HOLD_LOST);
+		assert_int_equal(a.fs->result.value, 1);
+	}
+	make(a.fs, COMMAND_MKDIR, INODE_ROOT, "after");
+}
+
+static void a_fenced_part_is_late_only_in_its_own_session(void **state)
+{
+	struct client a = join(*state);
+	struct command fenced = chown_of(INODE_ROOT);
+
+	fenced.seq = BATCH_SEQ_FENCED;
+	hold_lapsing(&a);
+	add(&a, fenced, 0);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	next_session(&a);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
+static void lapsed_holds_are_private_and_limited(void **state)
+{
+	struct command open = {.op = COMMAND_OPEN_SESSION,
+			       .lease_ns = INT64_MAX,
+			       .name = testfs_text("other")};
+	struct client a = join(*state), b = {.fs = a.fs};
+
+	assert_int_equal(testfs_apply(a.fs, &open), RFS_ERR_OK);
+	b.session = a.fs->result.value;
+	hold_lapsing(&b);
+	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	hold_lapsing(&a);
+	const uint64_t first = a.hold;
+
+	for (uint32_t i = 0; i < LAPSED_MAX; i++) {
+		assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_OK);
+		hold_lapsing(&a);
+	}
+	a.hold = first;
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+	a.hold = b.hold;
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+	assert_int_equal(send(&a, COMMAND_HOLD_END), RFS_ERR_HOLD_LOST);
+	a.fs->ts_ns += LAPSED_KEPT_NS;
+	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(what_is_held_is_in_the_way_of_others_alone),
+		TEST(another_session_has_it_recalled),
+		TEST(a_hold_takes_nothing_from_another),
+		TEST(a_read_has_it_recalled),
+		TEST(a_silent_holder_loses_it),
+		TEST(a_recall_breaks_no_hold_during_its_lease),
+		TEST(a_session_outlasts_the_lease_of_its_hold),
+		TEST(a_jump_of_log_time_is_no_silence),
+		TEST(a_jump_of_log_time_ends_no_session_of_a_holder),
+		TEST(a_hold_without_a_lease_is_broken_by_a_jump),
+		TEST(a_failed_hold_keeps_others_away_until_given_back),
+		TEST(locks_and_pins_need_no_recall),
+		TEST(a_hold_ends_with_its_session),
+		TEST(changes_of_a_lost_hold_are_refused),
+		TEST(quotas_and_holds_exclude_one_another),
+		TEST(a_large_directory_is_held_in_steps),
+		TEST(late_parts_happen_once_beside_other_changes),
+		TEST(late_parts_stop_at_a_file_that_another_has_changed),
+		TEST(a_fenced_part_is_late_only_in_its_own_session),
+		TEST(lapsed_holds_are_private_and_limited),
+		TEST(only_root_may_hold),
+		TEST(a_batch_happens_once_and_in_order),
+		TEST(nothing_happens_after_a_part_that_fails),
+		TEST(files_removed_in_one_entry_are_all_settled),
+		TEST(a_number_is_not_free_while_its_trash_is_there),
+		TEST(in_an_old_entry_a_map_may_become_trash_twice),
+		cmocka_unit_test(batches_leave_the_tree_of_single_commands),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,36 @@
+/* Random commands for a small file tree, and its answers as text, for tests of
+ * what a command may change. Few names and inodes, so that commands meet. */
+#ifndef RAFTFS_TESTS_UNIT_STORAGED_DRAWN_H
+#define RAFTFS_TESTS_UNIT_STORAGED_DRAWN_H
+
+#include "common/prng.h"
+#include "storaged/core/coherence/conflicts.h"
+#include "tests/unit/storaged/testfs.h"
+
+#define DRAWN_NAMES	   4
+#define DRAWN_INODES	   16
+#define DRAWN_IMAGE_BYTES  1024
+#define DRAWN_ANSWER_BYTES 2048
+
+extern const char *const drawn_names[DRAWN_NAMES];
+
+/* Attributes that SET_ACL sets. */
+#define DRAWN_PRIVILEGES 3u
+extern const char *const drawn_privileges[DRAWN_PRIVILEGES];
+
+struct drawn {
+	struct testfs *fs;
+	struct prng prng;
+	uint64_t session; /* another one than the tree's, which commands may end
+			   */
+};
+
+/* A sound command; whether it can be carried out is as it comes. Returns the
+ * bytes of its image. */
+size_t drawn_command(struct drawn *drawn, uint8_t image[DRAWN_IMAGE_BYTES]);
+
+/* What a client would be shown. */
+void drawn_answer(struct kv *kv, const struct conflicts_query *q,
+		  char out[DRAWN_ANSWER_BYTES]);
+
+#endif

@@ -1,0 +1,227 @@
+/* Appends whose data was stored beforehand, in several requests; commands that
+ * not every node may know. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "storaged/auth/receipts.h"
+#include "tests/unit/storaged/trio.h"
+
+#define PIECE_BYTES 300000u
+
+static int three(void **state)
+{
+	*state = trio_new(3);
+	return 0;
+}
+
+static int end(void **state)
+{
+	trio_free(*state);
+	return 0;
+}
+
+static DistributedFs__FileRequest write_of(uint64_t ino, uint32_t flags,
+					   const void *data, size_t bytes)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+
+	request.op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
+	request.ino = ino;
+	request.flags = flags;
+	request.data.data = (uint8_t *)data;
+	request.data.len = bytes;
+	return request;
+}
+
+static enum rfs_err store(struct trio *trio, const void *data, size_t bytes)
+{
+	DistributedFs__FileRequest request = write_of(
+		0, DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE, data, bytes);
+
+	return trio_ask(trio, 1, &request);
+}
+
+static enum rfs_err append_stored(struct trio *trio, uint32_t node,
+				  uint64_t ino, const void *receipts,
+				  size_t bytes)
+{
+	DistributedFs__FileRequest request =
+		write_of(ino,
+			 DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND |
+				 DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED,
+			 receipts, bytes);
+
+	return trio_ask(trio, node, &request);
+}
+
+/* Two pieces, of 'a' and of 'b'; their receipts. */
+static void store_two(struct trio *trio, uint8_t receipts[2 * RECEIPT_BYTES])
+{
+	uint8_t *piece = malloc(PIECE_BYTES);
+
+	for (int i = 0; i < 2; i++) {
+		memset(piece, 'a' + i, PIECE_BYTES);
+		assert_int_equal(store(trio, piece, PIECE_BYTES), RFS_ERR_OK);
+		assert_int_equal(trio->reply->data.len, RECEIPT_BYTES);
+		memcpy(receipts + i * RECEIPT_BYTES, trio->reply->data.data,
+		       RECEIPT_BYTES);
+	}
+	free(piece);
+}
+
+static void stored_pieces_are_appended_in_one_step(void **state)
+{
+	uint8_t receipts[2 * RECEIPT_BYTES];
+	struct trio *trio = *state;
+
+	assert_int_equal(trio_put(trio, 1, "f", "123", 3), RFS_ERR_OK);
+	const uint64_t ino = trio->reply->attr->ino;
+
+	store_two(trio, receipts);
+	const uint64_t before = trio->last_index;
+
+	/* Any node takes the receipts of another. */
+	assert_int_equal(
+		append_stored(trio, 2, ino, receipts, sizeof(receipts)),
+		RFS_ERR_OK);
+	assert_int_equal(trio->last_index, before + 1);
+	assert_int_equal(trio->reply->attr->size, 3 + 2 * PIECE_BYTES);
+	for (uint32_t node = 1; node <= 3; node++) {
+		assert_int_equal(trio_read(trio, node, ino, PIECE_BYTES + 2, 2),
+				 RFS_ERR_OK);
+		assert_memory_equal(trio->reply->data.data, "ab", 2);
+	}
+}
+
+static void receipts_are_void_once_the_members_have_changed(void **state)
+{
+	uint8_t receipts[2 * RECEIPT_BYTES];
+	struct trio *trio = *state;
+
+	assert_int_equal(trio_put(trio, 1, "f", "123", 3), RFS_ERR_OK);
+	const uint64_t ino = trio->reply->attr->ino;
+
+	store_two(trio, receipts);
+	trio_log_members(trio);
+	assert_int_equal(
+		append_stored(trio, 1, ino, receipts, sizeof(receipts)),
+		RFS_ERR_NOT_STORED);
+	store_two(trio, receipts);
+	assert_int_equal(
+		append_stored(trio, 1, ino, receipts, sizeof(receipts)),
+		RFS_ERR_OK);
+	assert_int_equal(trio->reply->attr->size, 3 + 2 * PIECE_BYTES);
+}
+
+static void what_is_no_receipt_is_refused(void **state)
+{
+	uint8_t receipts[(COMMAND_PIECES_MAX + 1) * RECEIPT_BYTES] = {0};
+	struct trio *trio = *state;
+
+	assert_int_equal(trio_put(trio, 1, "f", "123", 3), RFS_ERR_OK);
+	const uint64_t ino = trio->reply->attr->ino;
+	const uint64_t before = trio->last_index;
+
+	assert_int_equal(append_stored(trio, 1, ino, receipts, 0),
+			 RFS_ERR_INVALID);
+	assert_int_equal(append_stored(trio, 1, ino, receipts, 7),
+			 RFS_ERR_INVALID);
+	assert_int_equal(append_stored(trio, 1, ino, receipts, RECEIPT_BYTES),
+			 RFS_ERR_INVALID);
+	assert_int_equal(
+		append_stored(trio, 1, ino, receipts, sizeof(receipts)),
+		RFS_ERR_FBIG);
+	assert_int_equal(trio->last_index, before);
+}
+
+static void an_empty_piece_asks_whether_the_node_can_store(void **state)
+{
+	struct trio *trio = *state;
+
+	assert_int_equal(store(trio, "", 0), RFS_ERR_OK);
+	assert_int_equal(trio->reply->data.len, 0);
+}
+
+static enum rfs_err set_acl(struct trio *trio, uint32_t node)
+{
+	static const uint8_t acl[] = {2,  0, 0, 0, 1, 0, 7, 0, 0, 0,
+				      0,  0, 4, 0, 5, 0, 0, 0, 0, 0,
+				      32, 0, 0, 0, 0, 0, 0, 0};
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+
+	request.op = DISTRIBUTED_FS__FILE_OP__OP_SETXATTR;
+	request.ino = 1;
+	request.name.data = (uint8_t *)"system.posix_acl_access";
+	request.name.len = 23;
+	request.data.data = (uint8_t *)acl;
+	request.data.len = sizeof(acl);
+	return trio_ask(trio, node, &request);
+}
+
+/* The length of the log would not tell: a node that starts proposes a grant. */
+static bool log_has(const struct trio *trio, enum command_op op)
+{
+	struct command command;
+
+	for (uint64_t i = 1; i <= trio->last_index; i++)
+		if (command_decode(trio->log[i].data, trio->log[i].bytes,
+				   &command) == RFS_ERR_OK &&
+		    command.op == op)
+			return true;
+	return false;
+}
+
+/* An absent node may run an earlier release, which would stop at the entry. */
+static void an_acl_waits_until_all_nodes_are_known_to_apply_it(void **state)
+{
+	struct trio *trio = *state;
+
+	trio_stop(trio, 3);
+	trio_stop(trio, 2);
+	trio_start(trio, 2);
+	assert_int_equal(set_acl(trio, 2), RFS_ERR_NOTSUP);
+	assert_false(log_has(trio, COMMAND_SET_ACL));
+	trio_start(trio, 3);
+	trio_until(trio, trio_all_connected);
+	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
+	assert_int_equal(trio->reply->attr->mode & 0777, 0750);
+	assert_true(log_has(trio, COMMAND_SET_ACL));
+}
+
+/* Only a state that is up to date shows which formats are in use. */
+static void a_format_is_refused_only_after_a_read_barrier(void **state)
+{
+	struct trio *trio = *state;
+
+	trio_stop(trio, 3);
+	trio_stop(trio, 2);
+	trio_start(trio, 2);
+	/* The first attempt may share the read index of the node's start. */
+	for (int i = 0; i < 3; i++) {
+		const uint32_t before = trio->reads;
+
+		assert_int_equal(set_acl(trio, 2), RFS_ERR_NOTSUP);
+		assert_true(i == 0 || trio->reads > before);
+	}
+}
+
+int main(void)
+{
+#define OF_THREE(test) cmocka_unit_test_setup_teardown(test, three, end)
+	const struct CMUnitTest tests[] = {
+		OF_THREE(stored_pieces_are_appended_in_one_step),
+		OF_THREE(receipts_are_void_once_the_members_have_changed),
+		OF_THREE(what_is_no_receipt_is_refused),
+		OF_THREE(an_empty_piece_asks_whether_the_node_can_store),
+		OF_THREE(an_acl_waits_until_all_nodes_are_known_to_apply_it),
+		OF_THREE(a_format_is_refused_only_after_a_read_barrier),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

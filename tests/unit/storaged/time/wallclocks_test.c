@@ -1,0 +1,121 @@
+/* The promise that a storaged gives its timesyncd, and its own vote. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "common/os/clock.h"
+#include "storaged/time/wallclocks.h"
+#include "tests/unit/storaged/trio.h"
+
+#define PRESENT_NS (3600 * NS_PER_SEC)
+
+/* The stamp up to which the node says that it knows every order. */
+static int64_t known_ns(struct trio *trio, uint32_t node, uint64_t unapplied)
+{
+	struct trio_node *own = &trio->nodes[node - 1];
+	struct shiftpage page = {.seq = 0};
+	struct shiftline_promise promise;
+	struct cons_sample cons;
+
+	assert_int_equal(conspage_read(own->cons_page, &cons), RFS_ERR_OK);
+	cons.epoch = 1;
+	cons.epoch_raw_ns = clock_raw_ns();
+	cons.epoch_ts_ns = PRESENT_NS;
+	cons.last_index = trio->last_index + unapplied;
+	conspage_write(own->cons_page, &cons);
+	own->s.config.time_sync.follow_wall_clock = false;
+	own->s.shift = &page;
+	wallclocks_tick(own->s.wallclocks);
+	own->s.shift = NULL;
+	assert_true(shiftpage_read(&page, &promise));
+	assert_int_equal(promise.epoch, 1);
+	return promise.until_ts_ns - SHIFTLINE_LEAD_NS;
+}
+
+/* I15: an entry that is not applied yet may be an order. */
+static void only_a_leader_that_has_applied_all_knows_the_present(void **state)
+{
+	struct trio *trio = trio_new(3);
+
+	(void)state;
+	trio_until(trio, trio_all_applied);
+	assert_in_range(known_ns(trio, 2, 0), 1, NS_PER_SEC);
+	assert_in_range(known_ns(trio, 1, 1), 1, NS_PER_SEC);
+	assert_true(known_ns(trio, 1, 0) >= PRESENT_NS);
+	trio_free(trio);
+}
+
+static bool votes(struct trio_node *node, bool steered, int64_t away_ns)
+{
+	DistributedFs__StorageStatus status =
+		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
+	const struct clock_sample sample = {
+		.quality = CLOCK_SYNCED,
+		.offset_ns = clock_wall_ns() - clock_raw_ns() + away_ns,
+		.void_after_ns = INT64_MAX,
+	};
+
+	clockpage_write(node->clock_page, &sample);
+	node->s.config.time_sync.follow_wall_clock = true;
+	node->s.config.time_sync.discipline_system_clock = steered;
+	wallclocks_report(node->s.wallclocks, &(struct query_state){0},
+			  &status);
+	return status.wall_ns != 0;
+}
+
+/* No timesyncd runs here, so nothing steers this host's clock. */
+static void a_steered_clock_votes_only_when_it_is_out_of_reach(void **state)
+{
+	struct trio *trio = trio_new(1);
+
+	(void)state;
+	assert_true(votes(&trio->nodes[0], false, 0));
+	assert_false(votes(&trio->nodes[0], true, 0));
+	assert_true(votes(&trio->nodes[0], true, 60 * NS_PER_SEC));
+	trio_free(trio);
+}
+
+static void the_error_includes_the_bound_of_the_reference(void **state)
+{
+	struct trio *trio = trio_new(1);
+	struct trio_node *node = &trio->nodes[0];
+	DistributedFs__StorageStatus status =
+		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
+
+	(void)state;
+	trio_until(trio, trio_all_applied);
+	(void)known_ns(trio, 1, 0);
+	const struct clock_sample sample = {
+		.quality = CLOCK_SYNCED,
+		.offset_ns = PRESENT_NS - clock_raw_ns(),
+		.asof_ns = clock_raw_ns(),
+		.void_after_ns = INT64_MAX,
+		.utc = {.quality = CLOCK_SYNCED,
+			.bound_ns = 4 * NS_PER_SEC,
+			.life_ms = 600000},
+	};
+
+	clockpage_write(node->clock_page, &sample);
+	node->s.config.time_sync.reference = CONFIG_REFERENCE_NTP;
+	wallclocks_report(node->s.wallclocks, &(struct query_state){.epoch = 1},
+			  &status);
+	assert_in_range(status.file_time_error_ns, sample.utc.bound_ns,
+			2 * (int64_t)sample.utc.bound_ns);
+	trio_free(trio);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			only_a_leader_that_has_applied_all_knows_the_present),
+		cmocka_unit_test(
+			a_steered_clock_votes_only_when_it_is_out_of_reach),
+		cmocka_unit_test(the_error_includes_the_bound_of_the_reference),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
