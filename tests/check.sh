@@ -107,7 +107,7 @@ short_computes() {
 
 # The part "full" runs all of the mount's tests in all modes.
 long_waits() {
-	tally containers-csi bash tests/containers/csi_test.sh
+	tally containers-csi bash tests/real/containers/csi_test.sh
 	system long
 	start_in_modes "commit attr_writeback attr_timeout remote" mount mount_data
 	start_in_modes subdir quota

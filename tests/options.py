@@ -20,7 +20,7 @@ Words = tuple[str, ...]
 Functions = dict[str, list[Words]]
 Variables = dict[str, list[str]]
 
-FOLDERS = ("tests/system", "tests/hosts", "tests/objects", "tests/containers")
+FOLDERS = ("tests/system", "tests/real/hosts", "tests/real/objects", "tests/real/containers")
 PASSED_ON = re.compile(r'\$@|\$\{@(?::(\d))?\}')
 ARGUMENT = re.compile(r"\$([1-9*])|\$\{([1-9*])(?::(\d))?[^}]*\}")
 VARIABLE = re.compile(r"\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)(?:\[[@*]\]|:-)?\}")

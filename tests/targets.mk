@@ -79,21 +79,21 @@ check-hosts: objects-server
 	@sh tests/deps.sh $(BUILD_DEPS) $(HOSTS_DEPS) \
 		$(if $(filter kernel clock,$(or $(PARTS),kernel)),$(KERNEL_DEPS))
 	@$(MAKE) --no-print-directory -j2 $B/raftfs
-	@B=$B bash tests/hosts/run.sh
+	@B=$B bash tests/real/hosts/run.sh
 
-# Debian's kernels in qemu, with this build. tests/kernels/run.sh lists the variables.
+# Debian's kernels in qemu, with this build. tests/real/kernels/run.sh lists the variables.
 .PHONY: check-kernels
 check-kernels: deps
 	@sh tests/deps.sh $(KERNEL_DEPS)
 	@$(MAKE) --no-print-directory -j2 all
-	@B=$B bash tests/kernels/run.sh
+	@B=$B bash tests/real/kernels/run.sh
 
 # Real programs under faults: docs/internals/HACKING.md. Only Debian's Python has the modules.
 .PHONY: soak
 soak:
 	@RUNLEVEL=1 sh tests/deps.sh $(RUN_DEPS) $(SOAK_DEPS)
 	@$(if $(FROM),,$(MAKE) --no-print-directory -j2 installable)
-	@/usr/bin/python3 -B tests/soak/soak.py --programs '$(or $(FROM),$B)' \
+	@/usr/bin/python3 -B tests/real/soak/soak.py --programs '$(or $(FROM),$B)' \
 		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
 		--judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)'
 
@@ -101,17 +101,17 @@ soak:
 .PHONY: check-objects objects-server
 check-objects: objects-server
 	@$(MAKE) --no-print-directory -j2 installable
-	@B=$B bash tests/objects/run.sh $(TESTS)
+	@B=$B bash tests/real/objects/run.sh $(TESTS)
 
 bench-objects: objects-server
 objects-server:
 	@sh tests/deps.sh $(RUN_DEPS) $(OBJECTS_DEPS)
-	@B=$B sh tests/objects/install.sh
+	@B=$B sh tests/real/objects/install.sh
 
 .PHONY: check-containers container-tools
 check-containers: container-tools
 	@$(MAKE) --no-print-directory image
-	@B=$B bash tests/containers/run.sh
+	@B=$B bash tests/real/containers/run.sh
 
 .PHONY: bench-containers
 bench-containers: container-tools
@@ -122,17 +122,17 @@ bench-containers: container-tools
 # The part that CI runs.
 .PHONY: check-image
 check-image:
-	@ONLY_COMPOSE=1 sh tests/containers/install.sh $(RUN_DEPS) $(IMAGE_DEPS) $(DOCKER_DEPS)
+	@ONLY_COMPOSE=1 sh tests/real/containers/install.sh $(RUN_DEPS) $(IMAGE_DEPS) $(DOCKER_DEPS)
 	@$(MAKE) --no-print-directory image
-	@B=$B PARTS=image bash tests/containers/run.sh
+	@B=$B PARTS=image bash tests/real/containers/run.sh
 
 container-tools:
-	@sh tests/containers/install.sh $(RUN_DEPS) $(CONTAINERS_DEPS)
+	@sh tests/real/containers/install.sh $(RUN_DEPS) $(CONTAINERS_DEPS)
 
 .PHONY: check-arm64
 check-arm64:
 	@sh tests/deps.sh $(BUILD_DEPS) $(ARM64_DEPS)
-	@B=$B bash tests/arm64/run.sh $(filter %-dev,$(BUILD_DEPS))
+	@B=$B bash tests/real/arm64/run.sh $(filter %-dev,$(BUILD_DEPS))
 
 # linkcheck.py builds objects with a make of its own, so it waits for other goals that do.
 tidy: | $(filter all unit pure,$(MAKECMDGOALS))
@@ -219,7 +219,7 @@ mount-asan mount-tsan: mount-%:
 conform:
 	@sh tests/deps.sh $(RUN_DEPS) $(CONFORM_DEPS) $(if $(XFSTESTS),$(XFSTESTS_DEPS))
 	@$(MAKE) --no-print-directory installable
-	@B=$B bash tests/conform/run.sh $(SUITES)
+	@B=$B bash tests/real/conform/run.sh $(SUITES)
 
 # Fuzzing: each tests/fuzz/X_fuzz.c for SECONDS, built with clang's libFuzzer
 # in a build directory of its own. What breaks is kept under $B/fuzz/found.

@@ -302,7 +302,7 @@ def check_fault_codes(files):
     manual = re.findall(r"^\.It Dv (\w+)$", text_of("man/raftfs.7"), re.M)
     injected = re.findall(r"^\s*expect_fault (\w+)",
                           text_of("tests/system/*_test.sh")
-                          + text_of("tests/objects/*_test.sh"), re.M)
+                          + text_of("tests/real/objects/*_test.sh"), re.M)
     completed = re.findall(r"\w+", text_of("contrib/completion/raftfs.bash"))
     for code, severity in re.findall(r"\bKIND\(([A-Z_]+),\s+(\w+)",
                                      text_of(FAULTS)):

@@ -6,7 +6,7 @@
 # driver's options; the host's mount has neither. Both read the same file.
 #
 #	ROUNDS=15 WORKS="write read fsync create"
-# shellcheck source=tests/containers/kubernetes.sh
+# shellcheck source=tests/real/containers/kubernetes.sh
 . "$(dirname "$0")/../containers/kubernetes.sh"
 ROUNDS=${ROUNDS:-15}
 

@@ -2,8 +2,8 @@
 # how often a second it was done, and its time ends when its data is durable. To be
 # sourced by fs.sh.
 # shellcheck shell=bash disable=SC2154 # D and EACH are the caller's
-# shellcheck source=tests/postgres.sh
-. tests/postgres.sh
+# shellcheck source=tests/real/postgres.sh
+. tests/real/postgres.sh
 
 # The command writes the file; then the file is synced.
 time_until_durable() { # file command...

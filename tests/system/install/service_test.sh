@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The systemd units are hardened and valid, and the generators follow raftfs.conf and
-# fstab. tests/hosts runs them under systemd.
+# fstab. tests/real/hosts runs them under systemd.
 # shellcheck source=tests/system/lib/small.sh
 . "$(dirname "$0")/../lib/small.sh"
 

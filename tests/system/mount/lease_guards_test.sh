@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Rule K13 without a real suspend (tests/hosts/suspend.sh has one): the sleep hook, hosts
+# Rule K13 without a real suspend (tests/real/hosts/suspend.sh has one): the sleep hook, hosts
 # that lack it, and the watcher of a mount that dies. Also what operators see of leases.
 # The mounts and the hook run in the network namespace of node 1, so the hook reaches no
 # mount of another test.

@@ -1,0 +1,36 @@
+#!/usr/bin/env bash
+# raftfs-docker under podman, with the configuration that the packages install.
+ENGINE=podman
+# shellcheck source=tests/real/containers/plugin.sh
+. "$(dirname "$0")/plugin.sh"
+
+needs podman runc busybox sqlite3
+
+# The hosts have no systemd, and may not raise their limits.
+start_engine() { # N
+	local dir=/etc/containers/containers.conf.d
+	on_host "$1" install -D contrib/docker/podman.conf $dir/50-raftfs.conf &&
+		on_host "$1" tee $dir/test.conf >/dev/null <<-EOF
+			[containers]
+			netns = "none"
+			log_driver = "k8s-file"
+			default_ulimits = ["nofile=1024:1024", "nproc=4096:4096"]
+			[engine]
+			cgroup_manager = "cgroupfs"
+			events_logger = "file"
+			pull_policy = "never"
+			runtime = "runc"
+		EOF
+}
+
+check_start
+check_manual 'Volumes for Docker and podman' 2
+check_options
+check_sharing
+check_restarts
+check_dead_host
+check_outage
+
+hold 2 data service && refuses 'in use on h2-' engine 1 volume prune -f &&
+	engine 2 exec service grep -q hello /v/greeting && refuses 'no such' rfs 1 stat /docker-volumes/owned
+ok "prune deletes volumes, except those that run elsewhere" $?

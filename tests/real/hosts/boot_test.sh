@@ -1,0 +1,78 @@
+#!/usr/bin/env bash
+# After a power cut, a client boots before its node, and the node before its address.
+# shellcheck source=tests/real/hosts/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/real/hosts/book.sh
+. tests/real/hosts/book.sh
+
+# The mount point has a name that systemd must escape.
+M=/srv/ci-data
+UNIT='srv-ci\x2ddata.mount'
+
+add_service() { # name, command, [line of the section Unit]
+	printf '%s\n' '[Unit]' "${3:-}" '[Service]' Type=oneshot RemainAfterExit=yes \
+		"ExecStart=$2" '[Install]' WantedBy=multi-user.target \
+		>"$W/host4/etc/systemd/system/$1.service"
+	on 4 "systemctl --quiet enable $1"
+}
+
+make_pair() {
+	world 4
+	make_host 1 new && make_host 4 new
+}
+install_both() {
+	on 4 'apt install ./raftfs-client_*.deb' &
+	on 1 'apt install ./raftfs_*.deb ./raftfs-client_*.deb' && wait $!
+}
+must "two bare hosts boot" make_pair
+must "they install the packages" install_both
+run_block '# on n1
+	raftfs init --address 192.0.2.1
+	raftfs client add build7 /ci
+	# on build7
+	raftfs join 192.0.2.1 TOKEN
+	systemctl enable raftfs-follower'
+on 4 '! test -e /usr/sbin/umount.fuse'
+ok "the package has no helper for other FUSE file systems" $?
+
+# The short timeout makes each attempt fail after 1 s instead of 30 s.
+echo "n1:/ci $M raftfs defaults,_netdev,nofail,timeout=1s 0 0" >"$W/host4/etc/fstab"
+echo "n1:/ /mnt raftfs defaults,_netdev,nofail 0 0" >"$W/host1/etc/fstab"
+add_service careless "touch $M/careless"
+add_service careful "touch $M/careful" "RequiresMountsFor=$M"
+must "the client is switched off" shut_down 4 poweroff
+must "the node is switched off" shut_down 1 poweroff
+ip -n "$NS-n1" addr del 192.0.2.1/24 dev eth0
+
+# --- the client alone
+is_bare() { [ -z "$(ls -A "$W/host4$M")" ]; }
+has_failed() { [ "$(journal 4 "-u '$UNIT'" | grep -c 'Failed to mount')" -ge "$1" ]; } # times
+must "the client's boot finishes without a node" boot 4
+on 4 'systemctl --quiet is-failed careless' && ! on 4 "mkdir $M/by-root" 2>/dev/null && is_bare
+ok "nothing can be written below the mount point, from the start" $?
+on 4 "mount $M" 2>/dev/null
+[ $? = 32 ]
+ok "a mount by hand fails as ever" $?
+must "the client tries again" wait_until 3 has_failed 2
+on 4 "systemctl stop '$UNIT'; ! systemctl --quiet is-active 'raftfs-retry@*' || exit 1
+	mkdir $M/free; rmdir $M/free; systemctl --no-block start '$UNIT'"
+ok "to stop the mount unit ends the attempts and the guard" $?
+
+# --- the node without its address
+says_absent() { on 1 'systemctl status raftfs' | grep -q 'Status:.*not have the address 192.0.2.1'; }
+must "the node's boot finishes without its address" boot 1
+on 1 'systemctl --quiet is-active multi-user.target' && wait_until 3 says_absent
+ok "the node says what it lacks" $?
+wait_until 3 on 1 'test -d /mnt/ci'
+ok "its own mount works" $?
+
+ip -n "$NS-n1" addr add 192.0.2.1/24 dev eth0
+wait_until 5 on 1 'test -e /mnt/ci/careful'
+ok "with the address, the client mounts, and starts the service that needs the mount" $?
+wait_until 5 on 4 'raftfs clock wait --timeout 2s' >/dev/null 2>&1
+ok "the client follows the clock" $?
+wait_until 3 is_healthy 1 >/dev/null && wait_until 3 eval '! says_absent'
+ok "the node is healthy" $?
+wait_until 3 on 4 "! systemctl --quiet is-active 'raftfs-retry@*'" && is_bare &&
+	on 4 "umount $M; rmdir $M"
+ok "the mount point is empty, and an ordinary directory again" $?

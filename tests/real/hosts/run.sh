@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# Runs the host tests: the releases side by side; of each, "build" and then the rest.
+#
+#   B=build RELEASES='bookworm trixie' PARTS='build deploy' bash tests/real/hosts/run.sh
+#
+# Each later part needs what "build" left, from this run or an earlier one.
+set -u
+cd "$(dirname "$0")/../../.." || exit 2
+# shellcheck source=tests/jobs.sh
+. tests/jobs.sh
+LIMIT_S=3600 # the virtual machine may be emulated
+
+# The parts after "build" mostly wait for hosts to boot and stop.
+run_parts() { # release
+	local part
+	for part in ${PARTS:-build deploy upgrade objects boot replace timer volumes sysv clock kernel}; do
+		# Debian 12 has the oldest kernel that is supported.
+		[ "$part" != kernel ] || [ "$1" = bookworm ] || continue
+		[ "$part" != kernel ] || wait # an emulated machine needs the processors
+		tally "$1-$part" env RELEASE="$1" bash "tests/real/hosts/${part}_test.sh"
+		[ "$part" != build ] || wait
+	done
+}
+
+for release in ${RELEASES:-bookworm trixie}; do
+	lane 3 run_parts "$release"
+done
+verdict

@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# Makes DIR/vmlinuz and DIR/initrd from the kernel of a Debian release. It installs nothing.
+# DIR/packages keeps the unpacked files; remove it to get a newer kernel.
+#
+#	bash tests/real/kernels/image.sh RELEASE DIR
+set -euo pipefail
+release=$1
+dir=$(realpath -m "$2")
+packages=$dir/packages
+initramfs=$dir/initramfs
+# The guest has no modprobe. It loads these at its start, unless they are built in.
+MODULES=(virtio_pci virtio_blk virtio_net 9pnet_virtio 9p crc32c_generic ext4 overlay fuse loop
+	veth bridge nf_tables nft_numgen sch_netem sch_tbf sch_ingress cls_bpf)
+
+# apt with a state of its own: the host's sources need not name the release.
+apt_release() { # get|cache arguments...
+	"apt-$1" -o Dir::Etc::SourceList="$dir/apt/sources.list" -o Dir::Etc::SourceParts=- \
+		-o Dir::State="$dir/apt" -o Dir::State::status=/dev/null -o Dir::Cache="$dir/apt" \
+		-o Acquire::Languages=none -o Acquire::Retries=3 -o Debug::NoLocking=1 \
+		-o APT::Sandbox::User="$(id -un)" "${@:2}"
+}
+
+# Debian's cloud kernel is smaller, but has no 9p.
+unpack_packages() {
+	local kernel deb
+	rm -rf "$dir/apt"
+	mkdir -p "$dir"/apt/{lists/partial,files}
+	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]" \
+		"${MIRROR:-http://deb.debian.org/debian} $release main" >"$dir/apt/sources.list"
+	apt_release get -qq update
+	kernel=$(apt_release cache depends linux-image-amd64 |
+		awk '/Depends: linux-image/ { print $2 }')
+	(cd "$dir/apt" && apt_release get -qq download "$kernel" busybox-static)
+	for deb in "$dir"/apt/*.deb; do dpkg-deb -x "$deb" "$dir/apt/files"; done
+	mv -T "$dir/apt/files" "$packages"
+	rm -rf "$dir/apt"
+}
+
+# Copies a module, and lists it after those that it needs.
+add_module() { # name
+	local file needed copy=$initramfs/modules/${1//-/_}.ko
+	[ ! -e "$copy" ] || return 0
+	file=$(find "$packages" -name "${1//[-_]/[-_]}.ko*")
+	[ -n "$file" ] || return 0
+	xz -dcf "$file" >"$copy"
+	for needed in $(grep -azoP '^depends=\K.*' "$copy" | tr ',\0' '  '); do
+		add_module "$needed"
+	done
+	echo "${copy#"$initramfs"}" >>"$initramfs/modules/order"
+}
+
+[ -d "$packages" ] || unpack_packages
+rm -rf "$initramfs"
+mkdir -p "$initramfs"/{bin,modules}
+for module in "${MODULES[@]}"; do add_module "$module"; done
+cp "$(find "$packages" -path '*/bin/busybox')" "$initramfs/bin"
+install "$(dirname "$0")/init.sh" "$initramfs/init"
+(cd "$initramfs" && find . | bin/busybox cpio -o -H newc -R 0:0 2>/dev/null) >"$dir/initrd"
+ln -sf "$packages"/boot/vmlinuz-* "$dir/vmlinuz"
+rm -rf "$initramfs"

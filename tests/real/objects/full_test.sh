@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# A bucket that refuses every upload still frees the objects of removed files,
+# and keeps a checkpoint from which the other files can be recovered.
+# shellcheck source=tests/real/objects/files.sh
+. "$(dirname "$0")/files.sh"
+# shellcheck source=tests/system/lib/enroll.sh
+. tests/system/lib/enroll.sh
+
+BYTES=2000000
+RELAY_PORT=8334
+
+manifests() { s3_list | grep /manifest; }
+has_manifests() { [ "$(manifests | wc -l)" -eq "$1" ]; }
+has_one_manifest_after() { [[ $(manifests | tail -n 1) > $1 ]]; }
+next_checkpoint() { wait_until 20 has_one_manifest_after "$(manifests | tail -n 1)"; }
+is_refused() { objects 1 on 2>&1 | grep -q QuotaExceeded; }
+says_partial() { [[ $(rfs 1 status) == *"may lack files"* ]]; }
+recovered() { on 2 cat "$1" | cmp -s - <(content "$1" $BYTES); }
+
+objects_conf='cache = 0
+checkpoint_interval = 1s'
+world 2 1
+rm -rf "$W"/n2/*
+ENDPOINT=${ENDPOINT%:*}:$RELAY_PORT use_store 1
+start 1
+start_store
+nsenter --net="/run/netns/$NS-hub" python3 tests/real/objects/refusing.py "10.77.7.$STORE" \
+	$RELAY_PORT "${ENDPOINT##*:}" "$W/full" 2>"$W/relay.log" &
+touch "$W/full"
+wait_until 60 serving 1 && wait_until 20 is_refused && ! objects 1 on 2>/dev/null && ! objects_is 1 mode on
+ok "a store that fails the check is not turned on" $?
+rm "$W/full"
+turn_on 1 && upload 1 /kept $BYTES >"$W/kept" &&
+	upload 1 /removed $BYTES >"$W/removed" && next_checkpoint && next_checkpoint
+ok "a checkpoint has two files" $?
+
+touch "$W/full"
+put_file 1 /waiting $BYTES && rfs 1 rm /removed && wait_until 60 are_gone "$W/removed"
+ok "the full bucket loses the objects of a removed file" $?
+are_kept "$W/kept" && has_manifests 1 && ! all_uploaded 1
+ok "it keeps the other file, and one checkpoint" $?
+wait_until 20 says_partial
+ok "status says what that checkpoint lacks" $?
+
+on 2 objects recover --name n2 --endpoint "${ENDPOINT%:*}:$RELAY_PORT" --bucket "$BUCKET" \
+	--prefix "$PREFIX" --credentials "$W/credentials" >"$W/recovery.log" 2>&1
+adopt 2
+wait_until 20 recovered /kept
+ok "the other file can be recovered from it" $?
+crash 2
+
+rm "$W/full"
+wait_until 30 is_cold 1 && holds 1 /waiting $BYTES &&
+	wait_until 30 has_manifests 3 && ! says_partial
+ok "with room, uploads and checkpoints go on" $?
