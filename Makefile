@@ -103,7 +103,7 @@ $B/proto/%.pb-c.o: $B/proto/%.pb-c.c | $(PROTO_HDR)
 # Everything else is built after this: say what to do if the packages are missing.
 $B/deps-found:
 	@mkdir -p $(@D)
-	@CC='$(CC)' sh tests/deps-found.sh
+	@CC='$(CC)' sh tests/runner/deps-found.sh
 	@touch $@
 
 $B/proto/%.pb-c.c $B/proto/%.pb-c.h: proto/%.proto | $B/deps-found
@@ -216,7 +216,7 @@ clean:
 	rm -rf $B
 
 -include services/volume/volume.mk services/docker/docker.mk services/objectd/objectd.mk
--include tests/targets.mk contrib/install.mk bpf/bpf.mk services/grpc/grpc.mk \
+-include tests/runner/targets.mk contrib/install.mk bpf/bpf.mk services/grpc/grpc.mk \
 	services/monitor/monitor.mk services/csi/csi.mk
 # Only below the folders that mirror the sources: $B also holds other builds, which
 # may be running.

@@ -145,13 +145,13 @@ LIST_SOURCES = $(if $(wildcard .git),git ls-files -z,find . \( -path ./$B -o -pa
 DIST := raftfs-$(VERSION)
 .PHONY: dist package uninstall
 dist:
-	@sh tests/deps.sh xz-utils
+	@sh tests/runner/deps.sh xz-utils
 	@mkdir -p $B
 	$(LIST_SOURCES) | tar --null -T - --owner=0 --group=0 --sort=name \
 		--transform='s|^|$(DIST)/|' -cJf $B/$(DIST).tar.xz
 
 package: dist
-	@sh tests/deps.sh $(BUILD_DEPS) $(BPF_DEPS) $(PACKAGE_DEPS)
+	@sh tests/runner/deps.sh $(BUILD_DEPS) $(BPF_DEPS) $(PACKAGE_DEPS)
 	rm -rf $B/package
 	mkdir -p $B/package
 	cp $B/$(DIST).tar.xz $B/package/raftfs_$(VERSION).orig.tar.xz
@@ -162,12 +162,12 @@ package: dist
 # The container image, in the format of `docker save`, with the programs of this build.
 .PHONY: image image-base
 image-base:
-	@sh tests/deps.sh $(IMAGE_DEPS)
+	@sh tests/runner/deps.sh $(IMAGE_DEPS)
 	@mkdir -p $B/image
 	@bash contrib/docker/image.sh $B/image
 
 image:
-	@sh tests/deps.sh $(RUN_DEPS) $(IMAGE_DEPS)
+	@sh tests/runner/deps.sh $(RUN_DEPS) $(IMAGE_DEPS)
 	@rm -rf $B/image/context
 	@$(MAKE) --no-print-directory -s -j2 PREFIX=/usr DESTDIR=$B/image/context/installed install-bin
 	@bash contrib/docker/image.sh $B/image localhost/raftfs:$(VERSION) $B/raftfs-image.tar

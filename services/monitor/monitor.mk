@@ -12,7 +12,7 @@ $(filter $B/tests/unit/services/monitor/%,$(TEST_BIN)): $B/monitor-shell.a
 
 .PHONY: picture
 picture: installable
-	@sh tests/deps.sh chromium iproute2 nftables pngquant
+	@sh tests/runner/deps.sh chromium iproute2 nftables pngquant
 	@B=$B bash tests/system/monitoring/picture.sh
 # Link-time optimisation does not see the symbols that assembly defines.
 $B/services/monitor/assets.o: ALL_CFLAGS += -fno-lto

@@ -69,7 +69,7 @@ install_packages() {
 		[ "$row" != programs ] || packages+=(e2fsprogs fio postgresql qemu-utils)
 		[[ $peers != *bindfs* ]] || packages+=(bindfs)
 	done
-	RUNLEVEL=1 sh tests/deps.sh "${packages[@]}"
+	RUNLEVEL=1 sh tests/runner/deps.sh "${packages[@]}"
 }
 
 if [ "$(id -u)" != 0 ] || [ ! -c /dev/fuse ]; then

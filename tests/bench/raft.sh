@@ -31,14 +31,14 @@ B=${B:-build}
 # A loopback of our own where root allows: nobody else's ports.
 if [ "$(id -u)" = 0 ] && [ -z "${RAFT_ALONE:-}" ]; then
 	export RAFT_ALONE=1
-	sh tests/deps.sh etcd-server etcd-client
+	sh tests/runner/deps.sh etcd-server etcd-client
 	# shellcheck disable=SC2016 # for the inner shell
 	exec unshare --net sh -c 'ip link set lo up; exec bash "$1"' - tests/bench/raft.sh
 fi
 D=$B/bench-raft
 ETCD_KILLS=20
 ETCD_PAUSES=5
-sh tests/deps.sh etcd-server etcd-client
+sh tests/runner/deps.sh etcd-server etcd-client
 load=$B/tests/bench/raftload
 mkdir -p "$D"
 D=$(cd "$D" && pwd)

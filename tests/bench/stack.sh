@@ -17,7 +17,7 @@ cd "$(dirname "$0")/../.."
 B=$(realpath "${B:-build}")
 if [ "$(id -u)" = 0 ] && [ -z "${STACK_ALONE:-}" ]; then
 	export STACK_ALONE=1 B
-	RUNLEVEL=1 sh tests/deps.sh etcd-server etcd-client
+	RUNLEVEL=1 sh tests/runner/deps.sh etcd-server etcd-client
 	exec unshare --net --pid --fork --kill-child --mount-proc \
 		bash tests/bench/stack.sh
 fi

@@ -27,7 +27,7 @@ ETCD=${ETCD-etcd etcd-tuned}
 # A loopback of our own where root allows: nobody else's ports.
 if [ "$(id -u)" = 0 ] && [ -z "${STORM_ALONE:-}" ]; then
 	export STORM_ALONE=1 B MINUTES ETCD
-	[ -z "$ETCD" ] || sh tests/deps.sh etcd-server etcd-client
+	[ -z "$ETCD" ] || sh tests/runner/deps.sh etcd-server etcd-client
 	# shellcheck disable=SC2016 # for the inner shell
 	exec setsid -w unshare --net sh -c 'ip link set lo up; exec bash "$1"' - tests/bench/storm.sh
 fi

@@ -8,7 +8,7 @@ if [ ! -x "${CLKNETSIM:-}/clknetsim" ] || [ ! -f "${CLKNETSIM:-}/clknetsim.so" ]
 		"github.com/mlichvar/clknetsim" >&2
 	exit 2
 fi
-sh tests/deps.sh chrony python3
+sh tests/runner/deps.sh chrony python3
 B=$(realpath "${B:-build}") CLKNETSIM=$(realpath "$CLKNETSIM")
 export B CLKNETSIM PATH=$PATH:/usr/sbin
 # In a user namespace no daemon can set this machine's clock, even if the simulator's

@@ -9,11 +9,11 @@
 # own. What a test says is printed when it has ended.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
-# shellcheck source=tests/reachable.sh
-. tests/reachable.sh
+# shellcheck source=tests/runner/reachable.sh
+. tests/runner/reachable.sh
 run_where_reachable tests/system/run.sh "$@"
-# shellcheck source=tests/jobs.sh
-. tests/jobs.sh
+# shellcheck source=tests/runner/jobs.sh
+. tests/runner/jobs.sh
 
 verbose=1
 names=("${@##*/}")

@@ -29,7 +29,7 @@ if [ -n "$units" ] && [ -d /run/systemd/system ]; then
 	as_root systemctl mask --quiet $units
 	echo "masked, so that they do not start:" $units
 fi
-RUNLEVEL=1 sh tests/deps.sh "$@"
+RUNLEVEL=1 sh tests/runner/deps.sh "$@"
 
 mkdir -p "${TOOLS%/*}"
 exec 9>"$TOOLS.lock"

@@ -7,8 +7,8 @@
 set -u
 cd "$(dirname "$0")/../../.." || exit 2
 JOBS=${JOBS:-1} # the counterparts are heavy
-# shellcheck source=tests/jobs.sh
-. tests/jobs.sh
+# shellcheck source=tests/runner/jobs.sh
+. tests/runner/jobs.sh
 
 start_tests() { # parts
 	local part

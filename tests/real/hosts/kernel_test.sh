@@ -38,7 +38,7 @@ cp -a "$HOSTS/new" "$root/root/new"
 must "the host boots" boot 0
 must "a kernel, the packages and the test programs" on 0 'apt-get install ./new/raftfs[_-]*.deb
 	cd raftfs; rm -rf run build/package ../old
-	sh tests/deps.sh linux-image-cloud-amd64 udev libcmocka-dev python3 iproute2 nftables \
+	sh tests/runner/deps.sh linux-image-cloud-amd64 udev libcmocka-dev python3 iproute2 nftables \
 		acl attr libcap2-bin strace rsync openssl
 	make -j2 all; apt-get clean'
 must "the host powers off" shut_down 0 poweroff

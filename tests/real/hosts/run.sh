@@ -6,8 +6,8 @@
 # Each later part needs what "build" left, from this run or an earlier one.
 set -u
 cd "$(dirname "$0")/../../.." || exit 2
-# shellcheck source=tests/jobs.sh
-. tests/jobs.sh
+# shellcheck source=tests/runner/jobs.sh
+. tests/runner/jobs.sh
 LIMIT_S=3600 # the virtual machine may be emulated
 
 # The parts after "build" mostly wait for hosts to boot and stop.

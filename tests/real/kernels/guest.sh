@@ -2,8 +2,8 @@
 # The guest of run.sh runs this: each of $TESTS and the scripts in $CASES, in each of $MODES.
 set -u
 cd "$(dirname "$0")/../../.." || exit 2
-# shellcheck source=tests/reachable.sh
-. tests/reachable.sh
+# shellcheck source=tests/runner/reachable.sh
+. tests/runner/reachable.sh
 run_where_reachable tests/real/kernels/guest.sh
 export HOME=/root TMPDIR=/var/tmp LC_ALL=C.UTF-8
 
@@ -16,8 +16,8 @@ done
 stty -F /dev/ttyS1 -opost
 echo "Linux $(uname -r)"
 
-# shellcheck source=tests/jobs.sh
-. tests/jobs.sh
+# shellcheck source=tests/runner/jobs.sh
+. tests/runner/jobs.sh
 verbose=1
 for test in $TESTS; do
 	test=${test##*/}

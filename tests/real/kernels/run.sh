@@ -8,8 +8,8 @@
 #	CASES     a directory of further scripts, see cases.sh
 set -u
 cd "$(dirname "$0")/../../.." || exit 2
-# shellcheck source=tests/jobs.sh
-. tests/jobs.sh
+# shellcheck source=tests/runner/jobs.sh
+. tests/runner/jobs.sh
 KERNELS=${KERNELS:-bookworm trixie}
 TESTS=${TESTS:-model_test.sh mount_inodes_test.sh names_elsewhere_test.sh subdir_test.sh}
 MODES=${MODES:-default lease-commit remote}

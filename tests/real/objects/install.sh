@@ -5,7 +5,7 @@ set -eu
 . tests/real/objects/server.sh
 
 case $SERVER in
-radosgw) exec sh tests/deps.sh ceph-mon ceph-osd radosgw ;;
+radosgw) exec sh tests/runner/deps.sh ceph-mon ceph-osd radosgw ;;
 minio) program=$minio variable=MINIO given=${MINIO:-} package='minio-server>=2025' ;;
 *) program=$weed variable=WEED given=${WEED:-} package='seaweedfs>=4.18' ;;
 esac

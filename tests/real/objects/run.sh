@@ -5,8 +5,8 @@
 set -u
 cd "$(dirname "$0")/../../.." || exit 2
 JOBS=${JOBS:-4} # they mostly wait, but each has a server of its own
-# shellcheck source=tests/jobs.sh
-. tests/jobs.sh
+# shellcheck source=tests/runner/jobs.sh
+. tests/runner/jobs.sh
 
 start_tests() { # scripts
 	local script

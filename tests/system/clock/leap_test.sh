@@ -10,7 +10,7 @@ if ! command -v chronyd >/dev/null && [ -d /run/systemd/system ]; then
 	skip "$TEST" "needs chrony, and will not replace this machine's time"
 	exit 0
 fi
-sh tests/deps.sh chrony || exit 1
+sh tests/runner/deps.sh chrony || exit 1
 if [ ! -e /usr/share/zoneinfo/right/UTC ]; then
 	skip "$TEST" "needs the time zone right/UTC (tzdata-legacy)"
 	exit 0

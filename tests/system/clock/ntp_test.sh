@@ -10,7 +10,7 @@ if ! command -v chronyd >/dev/null && [ -d /run/systemd/system ]; then
 	skip "$TEST" "needs chrony, and will not replace this machine's time"
 	exit 0
 fi
-sh tests/deps.sh chrony ntpsec-ntpdate || exit 1
+sh tests/runner/deps.sh chrony ntpsec-ntpdate || exit 1
 NTP=tests/system/clock/ntp.py
 pids=()
 stop_pids() {

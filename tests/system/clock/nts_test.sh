@@ -11,7 +11,7 @@ if ! command -v chronyd >/dev/null && [ -d /run/systemd/system ]; then
 	skip "$TEST" "needs chrony, and will not replace this machine's time"
 	exit 0
 fi
-sh tests/deps.sh chrony dnsmasq-base ca-certificates || exit 1
+sh tests/runner/deps.sh chrony dnsmasq-base ca-certificates || exit 1
 YEAR_NS=$((365 * 86400 * 1000000000))
 declare -A pid=()
 before_end() {

@@ -8,7 +8,7 @@
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 
-sh tests/deps.sh tzdata || exit 1
+sh tests/runner/deps.sh tzdata || exit 1
 AHEAD_NS=2250000000
 TAI_S=$(awk '/^[0-9]/ { last = $2 } END { print last }' \
 	/usr/share/zoneinfo/leap-seconds.list)

@@ -9,7 +9,7 @@ if ! command -v chronyd >/dev/null && [ -d /run/systemd/system ]; then
 	skip "$TEST" "needs chrony, and will not replace this machine's time"
 	exit 0
 fi
-sh tests/deps.sh chrony || exit 1
+sh tests/runner/deps.sh chrony || exit 1
 
 extra_conf='time_sync {
 	reference = "ntp"

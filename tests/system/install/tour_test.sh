@@ -6,10 +6,10 @@
 . "$(dirname "$0")/../lib/small.sh"
 PORT=$((23500 + $$ % 1000 * 3))
 
-CC='gcc -nostdinc' sh tests/deps-found.sh 2>"$W/err"
+CC='gcc -nostdinc' sh tests/runner/deps-found.sh 2>"$W/err"
 [ $? -eq 1 ] && grep -q 'missing <.*>. Run: make deps' "$W/err"
 ok "make names what is missing, and the command that installs it" $?
-sh tests/deps-found.sh 2>"$W/err"
+sh tests/runner/deps-found.sh 2>"$W/err"
 ok "and nothing when all is there" $?
 
 # shellcheck disable=SC2016 # a variable of make

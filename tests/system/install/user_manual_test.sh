@@ -2,7 +2,7 @@
 # The commands of the user's manual work, and so do its links once it is installed.
 #
 # Each line of a block marked "sh" runs as it stands, but for the places of this
-# test: /mnt, /srv/old and the configuration. tests/manual.txt lists the other blocks.
+# test: /mnt, /srv/old and the configuration. tests/lint/manual.txt lists the other blocks.
 # shellcheck source=tests/system/lib/small.sh
 . "$(dirname "$0")/../lib/small.sh"
 PORT=$((26600 + $$ % 300 * 3))

@@ -1,4 +1,4 @@
-# Tests take their commands from the user's manual; tests/manual.txt lists which ones.
+# Tests take their commands from the user's manual; tests/lint/manual.txt lists which ones.
 # shellcheck shell=bash
 
 # Prints a block of a page in docs. Blocks count from 1 after each heading.

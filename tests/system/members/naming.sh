@@ -40,7 +40,7 @@ zone() { # lines...
 }
 
 start_name_server() { # N
-	sh tests/deps.sh dnsmasq-base || exit 1
+	sh tests/runner/deps.sh dnsmasq-base || exit 1
 	(exec nsenter --net="/run/netns/$NS-n$1" dnsmasq --no-daemon --conf-file=/dev/null \
 		--no-resolv --no-hosts --local=/#/ --addn-hosts="$W/zone") >"$W/dnsmasq.log" 2>&1 &
 	name_server=$!

@@ -3,9 +3,9 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-sh tests/unpack.sh prometheus "$B/prometheus" || exit 1
+sh tests/runner/unpack.sh prometheus "$B/prometheus" || exit 1
 # Since Debian 13, promtool is a package of its own.
-[ -x "$B/prometheus/usr/bin/promtool" ] || sh tests/unpack.sh promtool "$B/promtool" || exit 1
+[ -x "$B/prometheus/usr/bin/promtool" ] || sh tests/runner/unpack.sh promtool "$B/promtool" || exit 1
 PATH=$B/prometheus/usr/bin:$B/promtool/usr/bin:$PATH
 FILES=contrib/monitoring
 

@@ -11,4 +11,4 @@ exec cppcheck --quiet --error-exitcode=1 --enable=warning,portability --inline-s
 	-DPROTOBUF_C__BEGIN_DECLS= -DPROTOBUF_C__END_DECLS= \
 	'-DPROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(name)=' '-D__has_include(header)=0' \
 	-D__x86_64__ --suppress=missingIncludeSystem --suppress=normalCheckLevelMaxBranches \
-	--library=tests/cppcheck.cfg --suppressions-list=tests/cppcheck.txt "$@"
+	--library=tests/lint/cppcheck.cfg --suppressions-list=tests/lint/cppcheck.txt "$@"

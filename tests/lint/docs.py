@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compare the lists in the documentation with the code that they describe.
 
-    python3 tests/docs.py [ROOT]
+    python3 tests/lint/docs.py [ROOT]
 
 Each check is a function that yields its findings. Prints them; exit 1 if any.
 """
@@ -12,7 +12,7 @@ import pathlib
 import re
 import sys
 
-os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[1])
+os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[2])
 TOPS = ("bpf client common contrib docs health man proto raftd shm storaged supervisor "
         "services tests timesyncd").split()
 FILES = sorted(str(path) for top in TOPS for path in pathlib.Path(top).rglob("*")
@@ -243,7 +243,7 @@ def check_present():
 
 
 def manual_blocks():
-    """Each block that needs a line in tests/manual.txt, as (page, heading, number)."""
+    """Each block that needs a line in tests/lint/manual.txt, as (page, heading, number)."""
     for path in MANUAL:
         heading, number = "", 0
         for title, kind in re.findall(rf"^#+ (.*)|{BLOCK.pattern}", read(path), re.M):
@@ -253,8 +253,8 @@ def manual_blocks():
 
 
 def check_blocks():
-    """A test runs each block of the manual, or tests/manual.txt says why none can."""
-    path = "tests/manual.txt"
+    """A test runs each block of the manual, or tests/lint/manual.txt says why none can."""
+    path = "tests/lint/manual.txt"
     listed = []
     for page, heading, numbers, test in find(r"^(\w.*?) \| (.*?) \| (.*?) \| (.*)", read(path)):
         listed += [(page, heading, number) for number in numbers.split()]

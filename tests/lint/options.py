@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Name each documented option that no test uses.
 
-    python3 tests/options.py [ROOT]
+    python3 tests/lint/options.py [ROOT]
 
 The manual pages give the verbs and long options of each command, the options of
 the mount, and those of raftfs.conf. A use is a command line of a test script that
@@ -314,7 +314,7 @@ def findings() -> Iterator[str]:
 
 
 def main() -> int:
-    os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[1])
+    os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[2])
     unused = list(findings())
     for finding in unused:
         print(f"no test uses {finding}")

@@ -129,7 +129,7 @@ class LeftByMakeRun(unittest.TestCase):
         script = pathlib.Path(TIDY).with_name("lint-format.sh")
         for folder, status in ("run", 0), ("low", 1):
             with tempfile.TemporaryDirectory() as top:
-                for path, text in (("tests/unformatted.txt", ""),
+                for path, text in (("tests/lint/unformatted.txt", ""),
                                    (f"{folder}/a.h", "int   a ;\n")):
                     pathlib.Path(top, path).parent.mkdir()
                     pathlib.Path(top, path).write_text(text, encoding="utf-8")

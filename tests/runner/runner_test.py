@@ -10,7 +10,7 @@ import unittest
 
 import verdicts
 
-TOP = pathlib.Path(__file__).resolve().parent.parent
+TOP = pathlib.Path(__file__).resolve().parents[2]
 
 
 class Counting(unittest.TestCase):
@@ -26,18 +26,18 @@ class Counting(unittest.TestCase):
         self.assertEqual(done.returncode == 0, ' 0 failed' in last_line)
 
     def expect_of_job(self, commands: str, last_line: str, limit_s: int = 600) -> None:
-        self.expect(f". tests/jobs.sh; LIMIT_S={limit_s}; tally a sh -c '{commands}'; verdict",
+        self.expect(f". tests/runner/jobs.sh; LIMIT_S={limit_s}; tally a sh -c '{commands}'; verdict",
                     last_line)
 
     def test_jobs_of_all_lanes_are_added(self) -> None:
-        self.expect('''. tests/jobs.sh
+        self.expect('''. tests/runner/jobs.sh
             one() { step a true; step b false; step c true; }
             lane 2 one
             lane 1 tally d echo "3 passed, 0 failed, 2 skipped"
             verdict''', '5 passed, 1 failed, 2 skipped')
 
     def test_a_lane_that_aborts_fails(self) -> None:
-        self.expect('. tests/jobs.sh; one() { step a true; wait; exit; }; lane 1 one; verdict',
+        self.expect('. tests/runner/jobs.sh; one() { step a true; wait; exit; }; lane 1 one; verdict',
                     '1 passed, 1 failed')
 
     def test_a_job_that_is_cut_off_fails_despite_its_verdict(self) -> None:
@@ -61,7 +61,7 @@ class Counting(unittest.TestCase):
         program.write_text('#!/bin/sh\necho "ok 1 - a"; echo "not ok 2 # SKIP b"\n'
                            'echo "ok 3 # SKIP c"; exit 1\n')
         program.chmod(0o755)
-        self.expect(f'bash tests/unit.sh {program}', '1 passed, 1 failed, 2 skipped')
+        self.expect(f'bash tests/runner/unit.sh {program}', '1 passed, 1 failed, 2 skipped')
 
     def test_ci_adds_targets_and_counts_one_without_a_verdict(self) -> None:
         shutil.copytree(TOP / '.ci', self.dir / '.ci')

@@ -2,7 +2,7 @@
 # Unpack a Debian package into a directory, once. For a package whose
 # installation would start a service.
 #
-#   sh tests/unpack.sh PACKAGE DIR
+#   sh tests/runner/unpack.sh PACKAGE DIR
 set -eu
 [ ! -d "$2" ] || exit 0
 scratch=$(realpath "$(mktemp -d "$2.XXXXXX")")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compare the tree with what docs/internals/ARCHITECTURE.md and the house style promise.
 
-    python3 tests/tidy.py [ROOT]
+    python3 tests/lint/tidy.py [ROOT]
 
 Checked: who may include whom (the table in ARCHITECTURE.md is the rule), no
 include cycles between folders or between the modules of a folder, every file
@@ -18,7 +18,7 @@ import subprocess
 import sys
 
 ROOT = sys.argv[1] if len(sys.argv) > 1 else os.path.join(
-    os.path.dirname(os.path.abspath(__file__)), "..")
+    os.path.dirname(os.path.abspath(__file__)), "../..")
 os.chdir(ROOT)
 findings = []
 

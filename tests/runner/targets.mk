@@ -47,11 +47,11 @@ help:
 	@echo 'make deps clean'
 
 deps:
-	@sh tests/deps.sh $(ALL_DEPS)
+	@sh tests/runner/deps.sh $(ALL_DEPS)
 
 .PHONY: deps-run
 deps-run:
-	@sh tests/deps.sh $(RUN_DEPS)
+	@sh tests/runner/deps.sh $(RUN_DEPS)
 
 # Sub-makes, because a package installed by deps may change what the Makefile
 # finds.
@@ -60,23 +60,23 @@ run: deps-run
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
 check: deps
-	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh short
+	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh short
 
 .PHONY: check-long
 check-long: deps
-	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh long
+	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh long
 
 .PHONY: check-builds
 check-builds: deps
-	@B=$B bash tests/check.sh builds
+	@B=$B bash tests/runner/check.sh builds
 
 check-full: deps
-	@B=$B SEEDS='$(SEEDS)' bash tests/check.sh short long builds full
+	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh short long builds full
 
 # Bare Debian roots under real systemd. The tests make keys with this build's raftfs.
 .PHONY: check-hosts
 check-hosts: objects-server
-	@sh tests/deps.sh $(BUILD_DEPS) $(HOSTS_DEPS) \
+	@sh tests/runner/deps.sh $(BUILD_DEPS) $(HOSTS_DEPS) \
 		$(if $(filter kernel clock,$(or $(PARTS),kernel)),$(KERNEL_DEPS))
 	@$(MAKE) --no-print-directory -j2 $B/raftfs
 	@B=$B bash tests/real/hosts/run.sh
@@ -84,14 +84,14 @@ check-hosts: objects-server
 # Debian's kernels in qemu, with this build. tests/real/kernels/run.sh lists the variables.
 .PHONY: check-kernels
 check-kernels: deps
-	@sh tests/deps.sh $(KERNEL_DEPS)
+	@sh tests/runner/deps.sh $(KERNEL_DEPS)
 	@$(MAKE) --no-print-directory -j2 all
 	@B=$B bash tests/real/kernels/run.sh
 
 # Real programs under faults: docs/internals/HACKING.md. Only Debian's Python has the modules.
 .PHONY: soak
 soak:
-	@RUNLEVEL=1 sh tests/deps.sh $(RUN_DEPS) $(SOAK_DEPS)
+	@RUNLEVEL=1 sh tests/runner/deps.sh $(RUN_DEPS) $(SOAK_DEPS)
 	@$(if $(FROM),,$(MAKE) --no-print-directory -j2 installable)
 	@/usr/bin/python3 -B tests/real/soak/soak.py --programs '$(or $(FROM),$B)' \
 		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
@@ -105,7 +105,7 @@ check-objects: objects-server
 
 bench-objects: objects-server
 objects-server:
-	@sh tests/deps.sh $(RUN_DEPS) $(OBJECTS_DEPS)
+	@sh tests/runner/deps.sh $(RUN_DEPS) $(OBJECTS_DEPS)
 	@B=$B sh tests/real/objects/install.sh
 
 .PHONY: check-containers container-tools
@@ -115,7 +115,7 @@ check-containers: container-tools
 
 .PHONY: bench-containers
 bench-containers: container-tools
-	@sh tests/deps.sh fio
+	@sh tests/runner/deps.sh fio
 	@$(MAKE) --no-print-directory image
 	@B=$B bash tests/bench/containers.sh
 
@@ -131,12 +131,12 @@ container-tools:
 
 .PHONY: check-arm64
 check-arm64:
-	@sh tests/deps.sh $(BUILD_DEPS) $(ARM64_DEPS)
+	@sh tests/runner/deps.sh $(BUILD_DEPS) $(ARM64_DEPS)
 	@B=$B bash tests/real/arm64/run.sh $(filter %-dev,$(BUILD_DEPS))
 
 # linkcheck.py builds objects with a make of its own, so it waits for other goals that do.
 tidy: | $(filter all unit pure,$(MAKECMDGOALS))
-	@python3 tests/tidy.py; status=$$?; B=$B python3 tests/linkcheck.py && exit $$status
+	@python3 tests/lint/tidy.py; status=$$?; B=$B python3 tests/lint/linkcheck.py && exit $$status
 
 # check.sh asks for this list, and runs each as a job.
 LINTERS := lint-c lint-sh lint-py lint-format lint-man lint-symbols
@@ -161,16 +161,16 @@ LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),$(sort \
 # check-full looks deep.
 LINT_DEPTH ?= shallow
 lint-c: $(PROTO_HDR)
-	@printf '%s\n' $(LINT_C) | xargs -P 2 -n 12 sh tests/lint-c.sh $B $(LINT_DEPTH)
-	@sh tests/cppcheck.sh $B $(LINT_C)
+	@printf '%s\n' $(LINT_C) | xargs -P 2 -n 12 sh tests/lint/lint-c.sh $B $(LINT_DEPTH)
+	@sh tests/lint/cppcheck.sh $B $(LINT_C)
 
 lint-format:
-	@sh tests/lint-format.sh $B
+	@sh tests/lint/lint-format.sh $B
 
 # Format what lint-format complains of.
 .PHONY: format
 format:
-	@sh tests/lint-format.sh $B -i
+	@sh tests/lint/lint-format.sh $B -i
 
 # Types are checked where they are annotated.
 lint-py:
@@ -189,13 +189,13 @@ lint-sh:
 	@shellcheck -x $(filter-out %.bash,$(LINT_SH))
 	@shellcheck -s bash $(filter %.bash,$(LINT_SH))
 	@shellcheck -s sh -e SC2034 $(call first_line,openrc-run)
-	@python3 tests/verdicts.py $(filter tests/%,$(LINT_SH))
+	@python3 tests/lint/verdicts.py $(filter tests/%,$(LINT_SH))
 
 lint-man:
-	@sh tests/lint-man.sh $(wildcard man/*.[0-9])
+	@sh tests/lint/lint-man.sh $(wildcard man/*.[0-9])
 
 lint-symbols: $B/libraftfs.so $B/libraftfs-clock.so
-	@sh tests/symbols.sh $^
+	@sh tests/lint/symbols.sh $^
 
 system: all
 	@B=$B bash tests/system/run.sh
@@ -217,7 +217,7 @@ mount-asan mount-tsan: mount-%:
 # Public suites and real programs on two mounts: docs/internals/CONFORMANCE.md.
 .PHONY: conform
 conform:
-	@sh tests/deps.sh $(RUN_DEPS) $(CONFORM_DEPS) $(if $(XFSTESTS),$(XFSTESTS_DEPS))
+	@sh tests/runner/deps.sh $(RUN_DEPS) $(CONFORM_DEPS) $(if $(XFSTESTS),$(XFSTESTS_DEPS))
 	@$(MAKE) --no-print-directory installable
 	@B=$B bash tests/real/conform/run.sh $(SUITES)
 
@@ -230,7 +230,7 @@ FUZZ_MAKE = $(MAKE) --no-print-directory B=$B/fuzz CC=$(CLANG) \
 
 .PHONY: fuzz fuzz-build
 fuzz:
-	@sh tests/deps.sh $(FUZZ_DEPS)
+	@sh tests/runner/deps.sh $(FUZZ_DEPS)
 	@$(FUZZ_MAKE) fuzz-build
 	@B=$B EACH=$(SECONDS) bash tests/fuzz/run.sh
 

@@ -2,7 +2,7 @@
 # Compare the functions that the libraries export with debian/libraftfs0.symbols:
 # a new one is added there, and none may ever go.
 #
-#   sh tests/symbols.sh LIBRARY...
+#   sh tests/lint/symbols.sh LIBRARY...
 set -eu
 listed=debian/libraftfs0.symbols
 exported=$(nm -D --defined-only --without-symbol-versions "$@" |

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Check the built objects for link cycles and for symbols that are defined twice.
 
-    python3 tests/linkcheck.py [FOLDER...]
+    python3 tests/lint/linkcheck.py [FOLDER...]
 
 Run it at the top of the tree; B names the build directory, as for make. The rules:
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Find verdicts of shell tests that get another status than that of their check.
 
-    python3 tests/verdicts.py SCRIPT...
+    python3 tests/lint/verdicts.py SCRIPT...
 
 A test reports with `ok WHAT $?` or keeps `status=$?`. This looks at that line and at
 the command before it. It knows the usual mistakes; it is no parser of the shell.

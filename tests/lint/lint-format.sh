@@ -1,6 +1,6 @@
 #!/bin/sh
 # clang-format's findings in all C files below this folder, except for those of
-# tests/unformatted.txt, which are older than this check. $1 is the build
+# tests/lint/unformatted.txt, which are older than this check. $1 is the build
 # directory; $2 is -i to format these files instead. Needs no git, so it also works
 # in an unpacked archive. clang-format sometimes joins the star of a comment to
 # the next word; -i separates them again.
@@ -13,11 +13,11 @@ if ! command -v $formatter >/dev/null; then
 fi
 old=$(awk '/^#/ { next }
 	/^[^\t]/ { sub(":", ""); folder = $0; next }
-	{ for (i = 1; i <= NF; i++) print folder "/" $i }' tests/unformatted.txt)
+	{ for (i = 1; i <= NF; i++) print folder "/" $i }' tests/lint/unformatted.txt)
 
 for path in $old; do
 	[ -f "$path" ] ||
-		echo "note: no $path any more: take it out of tests/unformatted.txt"
+		echo "note: no $path any more: take it out of tests/lint/unformatted.txt"
 done
 files() {
 	# make run leaves users' files in run/.

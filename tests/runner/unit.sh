@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Run cmocka programs one after another; the last line counts their tests.
 #
-#   bash tests/unit.sh PROGRAM...
+#   bash tests/runner/unit.sh PROGRAM...
 set -u
 passed=0
 failed=0

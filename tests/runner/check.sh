@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
 # The tests of a commit, each counted; the last line is the verdict.
 #
-#   B=build SEEDS=200 bash tests/check.sh [short] [long] [builds] [full]
+#   B=build SEEDS=200 bash tests/runner/check.sh [short] [long] [builds] [full]
 #
 # The build comes first. Then two lanes run side by side: tests that mostly wait, and
 # jobs that only compute. The latter have a low priority, so they use idle time and
 # hardly delay the former. In each lane the longest jobs come first.
 set -u
-cd "$(dirname "$0")/.." || exit 2
-# shellcheck source=tests/reachable.sh
-. tests/reachable.sh
-run_where_reachable tests/check.sh "$@"
-# shellcheck source=tests/jobs.sh
-. tests/jobs.sh
+cd "$(dirname "$0")/../.." || exit 2
+# shellcheck source=tests/runner/reachable.sh
+. tests/runner/reachable.sh
+run_where_reachable tests/runner/check.sh "$@"
+# shellcheck source=tests/runner/jobs.sh
+. tests/runner/jobs.sh
 SEEDS=${SEEDS:-200}
 PARTS=("${@:-short}")
 for part in "${PARTS[@]}"; do
@@ -60,7 +60,7 @@ unit() { # name, build directory
 			[ ! -x "$2/${source%.c}" ] || programs+=("$2/${source%.c}")
 		done < <(find "$dir" -name '*_test.c' | sort)
 		[ ${#programs[@]} -eq 0 ] ||
-			tally "$1-$(basename "$dir")" bash tests/unit.sh "${programs[@]}"
+			tally "$1-$(basename "$dir")" bash tests/runner/unit.sh "${programs[@]}"
 	done
 }
 
@@ -96,12 +96,12 @@ short_computes() {
 	compute tally replay "${MAKE[@]}" replay
 	compute step pure "${MAKE[@]}" pure
 	compute step tidy "${MAKE[@]}" tidy
-	compute step docs python3 tests/docs.py
-	compute step options python3 tests/options.py
-	compute step options-test python3 tests/options_test.py
-	compute step tidy-test python3 tests/tidy_test.py
-	compute step linkcheck-test python3 tests/linkcheck_test.py
-	compute step runner-test python3 tests/runner_test.py
+	compute step docs python3 tests/lint/docs.py
+	compute step options python3 tests/lint/options.py
+	compute step options-test python3 tests/lint/options_test.py
+	compute step tidy-test python3 tests/lint/tidy_test.py
+	compute step linkcheck-test python3 tests/lint/linkcheck_test.py
+	compute step runner-test python3 tests/runner/runner_test.py
 	compute step mutants-apply python3 tests/sim/mutants.py --find
 }
 
@@ -149,7 +149,7 @@ mount_modes() { LIMIT_S=$((4 * IDLE_LIMIT_S)) tally mount-modes "${MAKE[@]}" che
 
 full_computes() {
 	compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
-	export TSAN_OPTIONS="suppressions=$PWD/tests/tsan.txt"
+	export TSAN_OPTIONS="suppressions=$PWD/tests/runner/tsan.txt"
 	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g1' unit && unit unit-tsan "$B/tsan"
 	compute tally fuzz "${MAKE[@]}" SECONDS=20 fuzz
 	compute tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000
