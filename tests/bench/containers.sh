@@ -7,7 +7,7 @@
 #
 #	ROUNDS=15 WORKS="write read fsync create"
 # shellcheck source=tests/real/containers/kubernetes.sh
-. "$(dirname "$0")/../containers/kubernetes.sh"
+. "$(dirname "$0")/../real/containers/kubernetes.sh"
 ROUNDS=${ROUNDS:-15}
 
 declare -A FIO_OPTIONS=(

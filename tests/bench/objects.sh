@@ -8,7 +8,7 @@
 #	objects.memory    KiB of the leader's daemons, each time the stored data has doubled
 #	objects.state     bytes of a checkpoint for each chunk of 1 MiB
 # shellcheck source=tests/real/objects/files.sh
-. "$(dirname "$0")/../objects/files.sh"
+. "$(dirname "$0")/../real/objects/files.sh"
 ROUNDS=${ROUNDS:-7}
 MIB=${MIB:-128}
 STEP=${STEP:-512}

@@ -131,7 +131,7 @@ class LeftByMakeRun(unittest.TestCase):
             with tempfile.TemporaryDirectory() as top:
                 for path, text in (("tests/lint/unformatted.txt", ""),
                                    (f"{folder}/a.h", "int   a ;\n")):
-                    pathlib.Path(top, path).parent.mkdir()
+                    pathlib.Path(top, path).parent.mkdir(parents=True)
                     pathlib.Path(top, path).write_text(text, encoding="utf-8")
                 run = subprocess.run(["sh", script, "build"], cwd=top,
                                      capture_output=True, check=False)

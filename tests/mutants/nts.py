@@ -24,4 +24,4 @@ MUTANTS = {
                               'if (offer->count == 0)'),
 }
 
-ASKED = {name: f'timesyncd/{name.split("-")[0]}_test' for name in MUTANTS}
+ASKED = {name: f'timesyncd/core/{name.split("-")[0]}_test' for name in MUTANTS}

@@ -34,5 +34,5 @@ MUTANTS = {
 
 TESTS = {'ntp-rebase': 'upstream', 'leap': 'utc', 'ntp': 'ntp', 'pool': 'lineup',
          'kernel': 'kernelclock'}
-ASKED = {name: f'timesyncd/{TESTS.get(name) or TESTS[name.split("-")[0]]}_test'
+ASKED = {name: f'timesyncd/core/{TESTS.get(name) or TESTS[name.split("-")[0]]}_test'
          for name in MUTANTS}

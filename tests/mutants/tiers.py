@@ -17,5 +17,5 @@ MUTANTS = {
                          'issued_ns <= 0'),
 }
 
-ASKED = {name: 'timesyncd/tiers/followers_test' if path == SERVER else 'clocksim/hierarchy_test'
+ASKED = {name: 'timesyncd/tiers/followers_test' if path == SERVER else 'sim/clock/hierarchy_test'
          for name, (path, _, _) in MUTANTS.items()}

@@ -101,6 +101,7 @@ short_computes() {
 	compute step options-test python3 tests/lint/options_test.py
 	compute step tidy-test python3 tests/lint/tidy_test.py
 	compute step linkcheck-test python3 tests/lint/linkcheck_test.py
+	compute step verdicts-test python3 tests/lint/verdicts_test.py
 	compute step runner-test python3 tests/runner/runner_test.py
 	compute step mutants-apply python3 tests/sim/mutants.py --find
 }

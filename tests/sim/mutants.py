@@ -389,6 +389,8 @@ def add_tables():
 
 def test_path(asked):
     """A test of ASKED, with the folder that it stands in."""
+    if asked.startswith('sim/'):
+        return asked
     return f'unit/{asked}' if '/' in asked else f'unit/raftd/{asked}'
 
 
