@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/cli/copy/handle.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
 #include "client/cli/usage.h"
@@ -207,4 +208,20 @@ void cli_attr_json(struct json *json, const char *key, const char *name,
 	json_int(json, "atime_ns", attr->atime_ns);
 	json_uint(json, "version", attr->version);
 	json_close(json, '}');
+}
+
+int cli_fail_handle(const char *path, enum rfs_err err)
+{
+	const char *cause = handle_take_cause(err);
+
+	if (cause == NULL)
+		return cli_fail(path, err);
+	flockfile(stderr);
+	fputs("raftfs: ", stderr);
+	quote_print(stderr, path);
+	fputs(": ", stderr);
+	quote_print_text(stderr, cause);
+	fputc('\n', stderr);
+	funlockfile(stderr);
+	return CLI_FAILED;
 }

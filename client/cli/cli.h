@@ -86,6 +86,9 @@ RFS_MUST_USE int cli_long_options(struct cli *cli, const char *command,
  * bool, set when it is given. */
 bool cli_flag(void *ctx, int letter, const char *value);
 
+/* Like cli_fail(), after an error of handle.h. */
+int cli_fail_handle(const char *path, enum rfs_err err);
+
 /* One object: the name under `key`, then every attribute. */
 void cli_attr_json(struct json *json, const char *key, const char *name,
 		   const struct raftfs_attr *attr);

@@ -337,7 +337,7 @@ int backup_make(struct cli *cli, const char *path,
 		return CLI_FAILED;
 	}
 	transfer_begin(&backup.transfer, cli, "backup");
-	backup.transfer.found_files = view.shown.inodes;
+	backup.transfer.report.found_files = view.shown.inodes;
 	backup.head = (struct manifest_head){.index = view.shown.index,
 					     .ts_ns = view.shown.ts_ns,
 					     .stamp_ns = view.stamp_ns};

@@ -224,7 +224,7 @@ struct backup_out *backup_out_new(const char *path)
 
 	if (err == RFS_ERR_OK)
 		return out;
-	handle_fail(path, err);
+	cli_fail_handle(path, err);
 	backup_out_free(out);
 	return NULL;
 }
@@ -335,7 +335,7 @@ bool backup_out_finish(struct backup_out *out)
 	}
 	out->failed = err != RFS_ERR_OK;
 	if (out->failed)
-		handle_fail(out->path, err);
+		cli_fail_handle(out->path, err);
 	return !out->failed;
 }
 
@@ -432,7 +432,7 @@ struct backup_in *backup_in_open(const char *path)
 	if (err == RFS_ERR_OK && take_tail(in))
 		return in;
 	if (err != RFS_ERR_OK)
-		handle_fail(path, err);
+		cli_fail_handle(path, err);
 	else if (errno != 0)
 		cli_fail_errno(path);
 	else

@@ -303,7 +303,7 @@ static int run_restore(struct cli *cli, struct restore *restore,
 	char when[BACKUP_WHEN_BYTES];
 
 	transfer_begin(&restore->transfer, cli, "restore");
-	restore->transfer.found_files = last->count;
+	restore->transfer.report.found_files = last->count;
 	restore->tree.nodes[0].ino = restore->target.dir.attr.ino;
 	restore->maker = maker_new(&restore->transfer,
 				   restore->target.found == RESTORE_FILLING);

@@ -141,7 +141,7 @@ static enum rfs_err begin(struct restore_target *target)
 
 static int status_of(const struct restore_target *target, enum rfs_err err)
 {
-	return err == RFS_ERR_OK ? CLI_OK : handle_fail(target->path, err);
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail_handle(target->path, err);
 }
 
 int restore_target_enter(struct restore_target *target)

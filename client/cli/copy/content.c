@@ -2,10 +2,12 @@
 #include "client/cli/copy/content.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/cli/copy/interrupt.h"
-#include "client/cli/copy/transfer.h"
 
+/* The part of a large file that is in memory at a time. */
+#define PIECE_BYTES (4u * 1024 * 1024)
 /* Stretches this close are read in one request. */
 #define GAP_BYTES_MAX (UINT64_C(32) * 1024)
 
@@ -70,12 +72,10 @@ static enum rfs_err read_dense(struct content *c)
 	size_t bytes = 0, got = 0;
 
 	if (c->buffer == NULL && !from->is_stream)
-		err = grow_buffer(
-			c, lesser(from->attr.size + 1, TRANSFER_PIECE_BYTES));
-	while (err == RFS_ERR_OK && !c->has_ended &&
-	       bytes < TRANSFER_PIECE_BYTES) {
+		err = grow_buffer(c, lesser(from->attr.size + 1, PIECE_BYTES));
+	while (err == RFS_ERR_OK && !c->has_ended && bytes < PIECE_BYTES) {
 		if (bytes == c->room_bytes)
-			err = grow_buffer(c, TRANSFER_PIECE_BYTES);
+			err = grow_buffer(c, PIECE_BYTES);
 		if (err == RFS_ERR_OK)
 			err = from->ops->read(from, c->offset + bytes,
 					      c->buffer + bytes,
@@ -122,8 +122,7 @@ static enum rfs_err read_sparse(struct content *c)
 		return RFS_ERR_OK;
 	}
 	if (c->buffer == NULL)
-		err = grow_buffer(
-			c, lesser(from->attr.size, TRANSFER_PIECE_BYTES));
+		err = grow_buffer(c, lesser(from->attr.size, PIECE_BYTES));
 	if (err != RFS_ERR_OK)
 		return err;
 	choose_parts(c);
@@ -231,6 +230,12 @@ static enum rfs_err write_parts(struct output *out,
 	return err;
 }
 
+static bool is_all_zeros(const uint8_t *data, size_t bytes)
+{
+	return bytes > 0 && data[0] == 0 &&
+	       memcmp(data, data + 1, bytes - 1) == 0;
+}
+
 /* The gaps between parts need no care beyond the end of a file. */
 static enum rfs_err write_piece(struct output *out,
 				const struct handle_data *piece)
@@ -239,8 +244,8 @@ static enum rfs_err write_piece(struct output *out,
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (!out->to->is_stream &&
-	    transfer_is_hole(piece->bytes,
-			     piece->parts[piece->count - 1].end - start))
+	    is_all_zeros(piece->bytes,
+			 piece->parts[piece->count - 1].end - start))
 		return RFS_ERR_OK;
 	if (!out->to->is_stream && start >= out->size)
 		return write_parts(out, piece);

@@ -8,6 +8,7 @@
 #include "client/cli/files/at.h"
 #include "client/cli/copy/content.h"
 #include "client/cli/copy/put_file.h"
+#include "client/cli/copy/transfer.h"
 #include "client/cli/copy/walk.h"
 
 #define THREADS 16u
@@ -337,7 +338,7 @@ static int copy_all(struct copy *copy, int argc, char **argv)
 
 	if (err != RFS_ERR_OK) {
 		transfer_fail_handle(transfer, copy->to_path, err);
-	} else if (walk_begin(&copy->walk, &verb, transfer, copy)) {
+	} else if (walk_begin(&copy->walk, &verb, &transfer->report, copy)) {
 		for (int i = 0; i < argc - 1; i++)
 			copy_operand(copy, argv[i]);
 		walk_end(&copy->walk);

@@ -10,8 +10,6 @@
 #include <string.h>
 #include <sys/vfs.h>
 
-#include "client/cli/cli.h"
-#include "common/output/quote.h"
 #include "client/lib/session.h"
 
 enum rfs_err handle_copy(const struct handle *file, struct handle *copy)
@@ -153,21 +151,13 @@ enum rfs_err handle_error_of_cluster(enum rfs_err err)
 	return err;
 }
 
-int handle_fail(const char *path, enum rfs_err err)
+const char *handle_take_cause(enum rfs_err err)
 {
 	const bool is_known = cause.err == err;
 
 	cause.err = RFS_ERR_OK;
-	if (!is_known || !cause.is_whole) {
-		session_set_reason(is_known ? cause.text : "");
-		return cli_fail(path, err);
-	}
-	flockfile(stderr);
-	fputs("raftfs: ", stderr);
-	quote_print(stderr, path);
-	fputs(": ", stderr);
-	quote_print_text(stderr, cause.text);
-	fputc('\n', stderr);
-	funlockfile(stderr);
-	return CLI_FAILED;
+	if (is_known && cause.is_whole)
+		return cause.text;
+	session_set_reason(is_known ? cause.text : "");
+	return NULL;
 }

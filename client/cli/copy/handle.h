@@ -5,7 +5,7 @@
  * symbolic link. place.h turns paths into handles.
  *
  * Any thread may use a handle; only set() and refresh() change it. Results are
- * written only on RFS_ERR_OK. Report errors with handle_fail().
+ * written only on RFS_ERR_OK. handle_take_cause() explains errors.
  */
 #ifndef RAFTFS_CLIENT_CLI_COPY_HANDLE_H
 #define RAFTFS_CLIENT_CLI_COPY_HANDLE_H
@@ -149,7 +149,8 @@ enum rfs_err handle_error_of_cluster(enum rfs_err err);
 enum rfs_err handle_refuse(enum rfs_err err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/* Like cli_fail(), with that cause. */
-int handle_fail(const char *path, enum rfs_err err);
+/* Returns a text that stands for the error. NULL: raftfs_reason() now has what
+ * is known beside it. */
+const char *handle_take_cause(enum rfs_err err);
 
 #endif

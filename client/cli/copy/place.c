@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/cli.h"
-
 #define LINKS_MAX 40u
 
 /* --- whom to trust --- */
@@ -302,7 +300,7 @@ enum rfs_err place_find(struct raftfs *fs, const char *from, const char *to,
 	return RFS_ERR_OK;
 }
 
-int place_must_be_dir(struct raftfs *fs, const char *path)
+enum rfs_err place_must_be_dir(struct raftfs *fs, const char *path)
 {
 	struct place place;
 	enum rfs_err err = place_open(fs, path, PLACE_FOLLOW, &place);
@@ -312,5 +310,5 @@ int place_must_be_dir(struct raftfs *fs, const char *path)
 	if (err == RFS_ERR_OK && !S_ISDIR(place.file.attr.mode))
 		err = RFS_ERR_NOTDIR;
 	place_close(&place);
-	return err == RFS_ERR_OK ? CLI_OK : handle_fail(path, err);
+	return err;
 }

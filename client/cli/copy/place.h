@@ -27,7 +27,7 @@ struct place {
 
 /* fs NULL: this host. Only the last name may be missing, and not as the target
  * of a link. ACCESS: a link is not followed. After an error place_close() is
- * allowed, but not needed. Report errors with handle_fail(). */
+ * allowed, but not needed. handle_take_cause() explains errors. */
 RFS_MUST_USE enum rfs_err place_open(struct raftfs *fs, const char *path,
 				     enum place_link last, struct place *place);
 
@@ -53,8 +53,9 @@ RFS_MUST_USE enum rfs_err place_find(struct raftfs *fs, const char *from,
 				     const char *to, uint64_t *parent,
 				     char name[RAFTFS_NAME_MAX + 1]);
 
-/* CLI_OK, or the exit code after the reason was printed. */
-RFS_MUST_USE int place_must_be_dir(struct raftfs *fs, const char *path);
+/* NOENT, NOTDIR. */
+RFS_MUST_USE enum rfs_err place_must_be_dir(struct raftfs *fs,
+					    const char *path);
 
 /* The last name of a path, without slashes at its end; false when it has none
  * ("/", ".", ".."). name is RAFTFS_NAME_MAX + 1 bytes. */

@@ -1,4 +1,5 @@
 /* rm: names, and with -r whole trees. It is a walk without a source. */
+#include "client/cli/copy/transfer.h"
 #include "client/cli/copy/walk.h"
 
 #define THREADS 16u
@@ -17,7 +18,7 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 					  : RFS_ERR_ISDIR;
 	enum rfs_err err = item->dir->ops->remove(item->dir, item->name, false);
 
-	walk->transfer->done_files += err == RFS_ERR_OK;
+	transfer_of(walk)->done_files += err == RFS_ERR_OK;
 	return err;
 }
 
@@ -40,8 +41,8 @@ static void remove_operand(struct walk *walk, const char *path)
 {
 	struct handle no_source = {.ops = NULL};
 	struct place place;
-	enum rfs_err err =
-		place_open(walk->transfer->cli->fs, path, PLACE_KEEP, &place);
+	enum rfs_err err = place_open(transfer_of(walk)->cli->fs, path,
+				      PLACE_KEEP, &place);
 
 	if (err == RFS_ERR_OK && !handle_is_open(&place.dir))
 		err = handle_refuse(RFS_ERR_INVALID,
@@ -51,7 +52,7 @@ static void remove_operand(struct walk *walk, const char *path)
 	if (err == RFS_ERR_OK)
 		walk_add(walk, &no_source, "", &place, path);
 	else if (is_failure(walk, NULL, err))
-		transfer_fail_handle(walk->transfer, path, err);
+		transfer_fail_handle(transfer_of(walk), path, err);
 }
 
 static bool rm_option(void *ctx, int letter, const char *value)
@@ -91,7 +92,7 @@ int command_rm(struct cli *cli, int argc, char **argv)
 		return status;
 	transfer_begin(&transfer, cli, "rm");
 	transfer.quiet = !options.recursive;
-	if (!walk_begin(&walk, &verb, &transfer, &options))
+	if (!walk_begin(&walk, &verb, &transfer.report, &options))
 		return transfer.status;
 	for (int i = 0; i < argc; i++)
 		remove_operand(&walk, argv[i]);

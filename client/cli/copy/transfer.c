@@ -11,10 +11,17 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
+static void on_failure(void *report, const char *path, enum rfs_err err)
+{
+	transfer_fail_handle(report, path, err);
+}
+
 void transfer_begin(struct transfer *transfer, struct cli *cli,
 		    const char *verb)
 {
 	memset(transfer, 0, sizeof(*transfer));
+	transfer->report.fail = on_failure;
+	transfer->report.tick = transfer_show;
 	transfer->cli = cli;
 	transfer->verb = verb;
 	transfer->started_ns = clock_raw_ns();
@@ -52,7 +59,7 @@ void transfer_fail_handle(struct transfer *transfer, const char *path,
 {
 	count_failure(transfer, interrupt_is_pending()
 					? CLI_FAILED
-					: handle_fail(path, err));
+					: cli_fail_handle(path, err));
 }
 
 /* --- what a person sees --- */
@@ -77,29 +84,24 @@ void transfer_show(void *ctx)
 	const struct transfer *transfer = ctx;
 	char done[24], rate[24];
 	double spent = seconds(transfer);
-	double by_bytes =
-		eta_s(transfer->done_bytes, transfer->found_bytes, spent);
-	double by_files =
-		eta_s(transfer->done_files, transfer->found_files, spent);
+	double by_bytes = eta_s(transfer->done_bytes,
+				transfer->report.found_bytes, spent);
+	double by_files = eta_s(transfer->done_files,
+				transfer->report.found_files, spent);
 
 	if (!transfer->progress)
 		return;
 	dprintf(STDERR_FILENO,
 		"\r%s: %" PRIu64 " of %" PRIu64 " files, %s, %s/s, "
 		"%.0f files/s, ETA %.0f s\033[K",
-		transfer->verb, transfer->done_files, transfer->found_files,
+		transfer->verb, transfer->done_files,
+		transfer->report.found_files,
 		units_format_size(transfer->done_bytes, done, sizeof(done)),
 		units_format_size(
 			(uint64_t)((double)transfer->done_bytes / spent), rate,
 			sizeof(rate)),
 		(double)transfer->done_files / spent,
 		by_bytes > by_files ? by_bytes : by_files);
-}
-
-bool transfer_is_hole(const uint8_t *data, size_t bytes)
-{
-	return bytes > 0 && data[0] == 0 &&
-	       memcmp(data, data + 1, bytes - 1) == 0;
 }
 
 void transfer_summary(struct transfer *transfer)

@@ -9,20 +9,16 @@
 #include <stdint.h>
 
 #include "client/cli/cli.h"
-#include "common/os/pool.h"
-
-/* The part of a large file that is in memory at a time. */
-#define TRANSFER_PIECE_BYTES (4u * 1024 * 1024)
+#include "client/cli/copy/walk.h"
 
 struct transfer {
+	struct walk_report report; /* first: transfer_of() */
 	struct cli *cli;
 	const char *verb; /* "put" */
 	bool quiet;	  /* no summary */
 	bool progress;	  /* stderr is a terminal */
 	int64_t started_ns;
 
-	_Atomic uint64_t found_files;
-	_Atomic uint64_t found_bytes;
 	_Atomic uint64_t done_files;
 	_Atomic uint64_t done_bytes;
 	_Atomic int status; /* enum cli_exit, the first that is not OK */
@@ -30,6 +26,12 @@ struct transfer {
 
 void transfer_begin(struct transfer *transfer, struct cli *cli,
 		    const char *verb);
+
+/* For a walk that was begun with the report of a transfer. */
+static inline struct transfer *transfer_of(const struct walk *walk)
+{
+	return (struct transfer *)walk->report;
+}
 
 /* Call it now and then; ctx is the transfer. */
 void transfer_show(void *ctx);
@@ -45,8 +47,5 @@ void transfer_fail(struct transfer *transfer, const char *path,
 void transfer_fail_errno(struct transfer *transfer, const char *path);
 void transfer_fail_handle(struct transfer *transfer, const char *path,
 			  enum rfs_err err);
-
-/* Zeros only: nothing needs to be written for them. */
-bool transfer_is_hole(const uint8_t *data, size_t bytes);
 
 #endif

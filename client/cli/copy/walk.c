@@ -11,15 +11,15 @@
 
 #define OPERANDS_AT_ONCE 256u /* each holds descriptors while it waits */
 
-static void report(struct walk *walk, const struct walk_item *item,
-		   enum rfs_err err)
+static void note_result(struct walk *walk, const struct walk_item *item,
+			enum rfs_err err)
 {
 	if (err != RFS_ERR_OK && (walk->verb->is_failure == NULL ||
 				  walk->verb->is_failure(walk, item, err)))
-		transfer_fail_handle(walk->transfer,
-				     item->source_failed ? item->from_path
-							 : item->to_path,
-				     err);
+		walk->report->fail(walk->report,
+				   item->source_failed ? item->from_path
+						       : item->to_path,
+				   err);
 }
 
 static bool is_dir(const struct handle *file)
@@ -66,7 +66,7 @@ static void release(struct walk *walk, struct walk_item *item)
 		struct walk_item *parent = item->parent;
 
 		if (item->has_descended && !walk->is_stopped)
-			report(walk, item, walk->verb->leave(walk, item));
+			note_result(walk, item, walk->verb->leave(walk, item));
 		handle_close(&item->from);
 		handle_close(&item->to);
 		handle_close(&item->own_dir);
@@ -79,9 +79,9 @@ static void count_found(struct walk *walk, const struct raftfs_attr *attr)
 {
 	if (S_ISDIR(attr->mode))
 		return;
-	walk->transfer->found_files++;
+	walk->report->found_files++;
 	if (S_ISREG(attr->mode))
-		walk->transfer->found_bytes += attr->size;
+		walk->report->found_bytes += attr->size;
 }
 
 /* --- visiting --- */
@@ -145,7 +145,7 @@ static void run(void *ctx, struct pool_task *task)
 			err = check_apart(item);
 		if (err == RFS_ERR_OK)
 			err = walk->verb->visit(walk, item);
-		report(walk, item, err);
+		note_result(walk, item, err);
 	}
 	release(walk, item);
 }
@@ -242,13 +242,13 @@ static void allow_all_descriptors(void)
 }
 
 bool walk_begin(struct walk *walk, const struct walk_verb *verb,
-		struct transfer *transfer, void *ctx)
+		struct walk_report *report, void *ctx)
 {
-	*walk = (struct walk){.verb = verb, .transfer = transfer, .ctx = ctx};
+	*walk = (struct walk){.verb = verb, .report = report, .ctx = ctx};
 	allow_all_descriptors();
 	walk->pool = pool_new(verb->threads, run, walk);
 	if (walk->pool == NULL)
-		transfer_fail_handle(transfer, transfer->verb, RFS_ERR_NOMEM);
+		report->fail(report, "threads", RFS_ERR_NOMEM);
 	return walk->pool != NULL;
 }
 
@@ -258,7 +258,7 @@ void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 	struct walk_item *item = new_item(from_path, to_path, "", to->name);
 
 	if (item == NULL) {
-		transfer_fail_handle(walk->transfer, to_path, RFS_ERR_NOMEM);
+		walk->report->fail(walk->report, to_path, RFS_ERR_NOMEM);
 		handle_close(from);
 		place_close(to);
 		return;
@@ -279,7 +279,8 @@ static void show(void *ctx)
 {
 	const struct walk *walk = ctx;
 
-	transfer_show(walk->transfer);
+	if (walk->report->tick != NULL)
+		walk->report->tick(walk->report);
 }
 
 void walk_wait(struct walk *walk)

@@ -9,8 +9,10 @@
 #ifndef RAFTFS_CLIENT_CLI_COPY_WALK_H
 #define RAFTFS_CLIENT_CLI_COPY_WALK_H
 
+#include <stdatomic.h>
+
 #include "client/cli/copy/place.h"
-#include "client/cli/copy/transfer.h"
+#include "common/os/pool.h"
 
 /* One name. Its handles are closed when it is done. */
 struct walk_item {
@@ -46,9 +48,16 @@ struct walk_verb {
 			   enum rfs_err err);
 };
 
+/* Where a walk tells its user what happens. The callbacks get this struct. */
+struct walk_report {
+	void (*fail)(void *report, const char *path, enum rfs_err err);
+	void (*tick)(void *report); /* during walk_wait(); may be NULL */
+	_Atomic uint64_t found_files, found_bytes;
+};
+
 struct walk {
 	const struct walk_verb *verb;
-	struct transfer *transfer; /* gets failures, and what is found */
+	struct walk_report *report;
 	void *ctx;
 	_Atomic bool is_stopped; /* set it to skip all that is left */
 	struct pool *pool;
@@ -57,7 +66,7 @@ struct walk {
 
 /* False: no threads could be started, which was reported. */
 RFS_MUST_USE bool walk_begin(struct walk *walk, const struct walk_verb *verb,
-			     struct transfer *transfer, void *ctx);
+			     struct walk_report *report, void *ctx);
 
 /* Start at an operand. Takes and closes `from`, which may be not open, and the
  * handles of `to`. Only from the thread that began the walk. */

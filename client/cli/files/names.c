@@ -149,7 +149,8 @@ int command_mkdir(struct cli *cli, int argc, char **argv)
 				: mkdir_one(cli, argv[i], &options.as);
 
 		if (err != RFS_ERR_OK)
-			status = cli_worst(status, handle_fail(argv[i], err));
+			status = cli_worst(status,
+					   cli_fail_handle(argv[i], err));
 	}
 	return status;
 }
@@ -175,6 +176,13 @@ static enum rfs_err move_one(struct cli *cli, const char *from, const char *to,
 			      new_parent, new_name, flags));
 }
 
+static int must_be_dir(struct cli *cli, const char *path)
+{
+	const enum rfs_err err = place_must_be_dir(cli->fs, path);
+
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail_handle(path, err);
+}
+
 int command_mv(struct cli *cli, int argc, char **argv)
 {
 	bool keep = false;
@@ -186,7 +194,7 @@ int command_mv(struct cli *cli, int argc, char **argv)
 		return cli_usage("mv", "mv: two paths are needed");
 	status = cli_open(cli);
 	if (status == CLI_OK && argc > 2)
-		status = place_must_be_dir(cli->fs, argv[argc - 1]);
+		status = must_be_dir(cli, argv[argc - 1]);
 	if (status != CLI_OK)
 		return status;
 	for (int i = 0; i < argc - 1; i++) {
@@ -194,7 +202,8 @@ int command_mv(struct cli *cli, int argc, char **argv)
 					    keep ? RENAME_NOREPLACE : 0);
 
 		if (err != RFS_ERR_OK)
-			status = cli_worst(status, handle_fail(argv[i], err));
+			status = cli_worst(status,
+					   cli_fail_handle(argv[i], err));
 	}
 	return status;
 }
@@ -239,7 +248,7 @@ int command_ln(struct cli *cli, int argc, char **argv)
 		return status;
 	enum rfs_err err = link_one(cli, argv[0], argv[1], symbolic);
 
-	return err == RFS_ERR_OK ? CLI_OK : handle_fail(argv[1], err);
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail_handle(argv[1], err);
 }
 
 /* --- df --- */

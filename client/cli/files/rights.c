@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/copy/transfer.h"
 #include "client/cli/copy/walk.h"
 #include "client/cli/files/mode_change.h"
 #include "client/cli/files/tree.h"
@@ -45,7 +46,7 @@ static enum rfs_err change(struct walk *walk, struct walk_item *item)
 
 	want.mode = item->to.attr.mode;
 	if (!S_ISDIR(want.mode))
-		walk->transfer->done_files++;
+		transfer_of(walk)->done_files++;
 	if (err != RFS_ERR_OK || rights->set == 0)
 		return err;
 	if (rights->mode != NULL && S_ISLNK(want.mode))
@@ -68,7 +69,7 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 
 	/* Another user's directory may hold files of this one. */
 	if (err == RFS_ERR_PERM)
-		transfer_fail_handle(walk->transfer, item->to_path, err);
+		transfer_fail_handle(transfer_of(walk), item->to_path, err);
 	else if (err != RFS_ERR_OK)
 		return err;
 	return walk_descend(walk, item);
@@ -86,7 +87,7 @@ static void add_operand(struct walk *walk, const char *path)
 	const struct rights *rights = walk->ctx;
 	struct handle no_source = {.ops = NULL};
 	struct place place;
-	enum rfs_err err = place_open(walk->transfer->cli->fs, path,
+	enum rfs_err err = place_open(transfer_of(walk)->cli->fs, path,
 				      rights->keeps_links ? PLACE_FOLLOW_SLASH
 							  : PLACE_FOLLOW,
 				      &place);
@@ -94,7 +95,7 @@ static void add_operand(struct walk *walk, const char *path)
 	if (err == RFS_ERR_OK && !handle_is_open(&place.file))
 		err = RFS_ERR_NOENT;
 	if (err != RFS_ERR_OK) {
-		transfer_fail_handle(walk->transfer, path, err);
+		transfer_fail_handle(transfer_of(walk), path, err);
 		return;
 	}
 	const bool is_dir = S_ISDIR(place.file.attr.mode);
@@ -120,7 +121,7 @@ static int change_all(struct cli *cli, const char *command,
 	if (status != CLI_OK)
 		return status;
 	transfer_begin(&transfer, cli, command);
-	if (!walk_begin(&walk, &verb, &transfer, rights))
+	if (!walk_begin(&walk, &verb, &transfer.report, rights))
 		return transfer.status;
 	for (int i = 0; i < argc; i++)
 		add_operand(&walk, argv[i]);

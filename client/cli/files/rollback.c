@@ -11,6 +11,7 @@
 #include "client/cli/copy/content.h"
 #include "client/cli/copy/draft.h"
 #include "client/cli/copy/put_file.h"
+#include "client/cli/copy/transfer.h"
 #include "client/cli/copy/walk.h"
 #include "common/check.h"
 #include "common/pastino.h"
@@ -421,7 +422,7 @@ static bool run_pass(struct rollback *r)
 		r->transfer.quiet = true;
 		return false;
 	}
-	if (!walk_begin(&walk, &verb, &r->transfer, r))
+	if (!walk_begin(&walk, &verb, &r->transfer.report, r))
 		return false;
 	walk_add(&walk, &source, path, &place, path);
 	walk_end(&walk);

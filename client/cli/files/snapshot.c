@@ -126,7 +126,7 @@ static int restore(struct cli *cli, char **operands,
 	if (err == RFS_ERR_OK && !handle_is_open(&source.file))
 		err = RFS_ERR_NOENT;
 	if (err != RFS_ERR_OK)
-		return handle_fail(path, err);
+		return cli_fail_handle(path, err);
 	order.source = source.file;
 	raftfs_set_root(cli->fs, RAFTFS_ROOT_INO);
 	return rollback_run(cli, &order);

@@ -1,6 +1,7 @@
 /* The walk, on two trees of this host. */
 #include "tests/unit/client/scratch.h"
 
+#include "client/cli/copy/transfer.h"
 #include "client/cli/copy/walk.h"
 
 struct trace {
@@ -49,7 +50,7 @@ static int walk_dirs(const char *from, const char *to, struct trace *trace)
 	struct walk walk;
 
 	transfer_begin(&transfer, NULL, "test");
-	assert_true(walk_begin(&walk, &verb, &transfer, trace));
+	assert_true(walk_begin(&walk, &verb, &transfer.report, trace));
 	walk_add(&walk, &source.file, from, &target, to);
 	walk_end(&walk);
 	place_close(&source);
