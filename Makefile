@@ -79,11 +79,12 @@ pure: $B/client/lib-core.pure $B/client/mount-core.pure
 $B/client/lib-core.a:   $(call tree_objs,client/lib/core)
 $B/client/mount-core.a: $(call tree_objs,client/mount/core)
 $B/client/mount-core.pure: $B/client/lib-core.a $B/storaged-core.a
+$B/client-tree.a: $(call objs,client/tree)
 $B/health.a:      $(call objs,health)
 $B/client-cli.a:  $(filter-out %/main.o,$(call tree_objs,client/cli))
 $B/client-mount.a: $(filter-out %/main.o,$(call tree_objs,client/mount))
 $B/client-bench.a: $(filter-out %/main.o,$(call objs,client/bench))
-$B/raftfs:       $B/client/cli/main.o $B/client-cli.a $B/health.a $B/client-lib.a \
+$B/raftfs:       $B/client/cli/main.o $B/client-cli.a $B/client-tree.a $B/health.a $B/client-lib.a \
 	$B/storaged-core.a $(BASE_LIBS)
 $B/raftfs:       LIBS += -larchive
 $B/raftfs-mount: $B/client/mount/main.o $B/client-mount.a $B/client-lib.a $B/storaged-core.a $(BASE_LIBS)
@@ -138,7 +139,7 @@ $B/%-core.pure: $B/%-core.a $B/common.a
 TEST_SRC  := $(filter-out $(GRPC_OFF),$(filter %_test.c,$(call tree,tests/unit/* tests/sim)))
 TEST_BIN  := $(TEST_SRC:%.c=$B/%)
 TEST_LIBS := $(DAEMONS:%=$B/%-shell.a) $(DAEMONS:%=$B/%-core.a) $B/objectd-shell.a \
-	$B/client-cli.a $B/health.a $B/client-mount.a $B/client-lib.a $(BASE_LIBS)
+	$B/client-cli.a $B/client-tree.a $B/health.a $B/client-mount.a $B/client-lib.a $(BASE_LIBS)
 helpers_of = $(if $(filter tests/unit/%,$(1)),$B/tests/unit/$(word 3,$(subst /, ,$(1)))/helpers.a)
 $(foreach p,$(wildcard tests/unit/*),$(eval \
 	$B/$(p)/helpers.a: $(filter-out %_test.o,$(call objs,$(p)))))

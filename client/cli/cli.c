@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
 #include "client/cli/usage.h"

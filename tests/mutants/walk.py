@@ -1,34 +1,34 @@
 """The commands that copy files: rules C1 to C4."""
 
 PLACE = {
-    'walk-open-dir': ('client/cli/copy/place.c',
+    'walk-open-dir': ('client/tree/place.c',
                       '|| (dir->attr.mode & S_IWOTH))', ')'),
-    'walk-second-name': ('client/cli/copy/place.c',
+    'walk-second-name': ('client/tree/place.c',
                          '&& link->attr.nlink == 1', ''),
 }
 WALK = {
-    'walk-follows': ('client/cli/copy/handle_host.c', '| O_NOFOLLOW', ''),
-    'walk-same-file': ('client/cli/copy/walk.c',
+    'walk-follows': ('client/tree/handle_host.c', '| O_NOFOLLOW', ''),
+    'walk-same-file': ('client/tree/walk.c',
                        'if (handle_is_same(&item->from, &item->to))',
                        'if (false)'),
-    'walk-into-itself': ('client/cli/copy/place.c', 'return found;',
+    'walk-into-itself': ('client/tree/place.c', 'return found;',
                          'return found && false;'),
-    'walk-meets-target': ('client/cli/copy/walk.c',
+    'walk-meets-target': ('client/tree/walk.c',
                           'handle_is_same(&item->from, &top->to) ||', ''),
 }
 STORE = {
-    'store-incomplete': ('client/cli/copy/put_file.c',
+    'store-incomplete': ('client/tree/put_file.c',
                          'if (err == RFS_ERR_OK) '
                          'err = finish_draft(order, &draft);',
                          'if (handle_is_open(&draft.file)) '
                          '(void)finish_draft(order, &draft);'),
-    'store-planted-name': ('client/cli/copy/put_file.c',
+    'store-planted-name': ('client/tree/put_file.c',
                            'old->attr.nlink == 1 ||', 'true ||'),
-    'store-set-id': ('client/cli/copy/put_file.c',
+    'store-set-id': ('client/tree/put_file.c',
                      'return mode & ~SET_ID;', 'return mode;'),
 }
 
 MUTANTS = PLACE | WALK | STORE
-ASKED = (dict.fromkeys(PLACE, 'client/cli/copy/place_test')
-         | dict.fromkeys(WALK, 'client/cli/copy/walk_test')
-         | dict.fromkeys(STORE, 'client/cli/copy/put_file_test'))
+ASKED = (dict.fromkeys(PLACE, 'client/tree/place_test')
+         | dict.fromkeys(WALK, 'client/tree/walk_test')
+         | dict.fromkeys(STORE, 'client/tree/put_file_test'))

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/copy/place.h"
+#include "client/tree/place.h"
 #include "common/output/quote.h"
 #include "client/cli/backup/tar_head.h"
 

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "client/cli/backup/backup_file.h"
-#include "client/cli/copy/draft.h"
-#include "client/cli/copy/interrupt.h"
-#include "client/cli/copy/place.h"
+#include "client/tree/draft.h"
+#include "client/tree/interrupt.h"
+#include "client/tree/place.h"
 #include "common/os/pool.h"
 #include "client/cli/backup/restore_target.h"
 #include "common/check.h"

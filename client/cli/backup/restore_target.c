@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/cli/copy/place.h"
+#include "client/tree/place.h"
 #include "storaged/core/auth/acl.h"
 
 #define MARK_BYTES (RAFTFS_CLUSTER_MAX + 64)

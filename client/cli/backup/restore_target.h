@@ -11,7 +11,7 @@
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_TARGET_H
 
 #include "client/cli/cli.h"
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 #include "client/cli/backup/manifest.h"
 
 enum restore_stage {

@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "client/cli/files/at.h"
-#include "client/cli/copy/content.h"
-#include "client/cli/copy/put_file.h"
+#include "client/tree/content.h"
+#include "client/tree/put_file.h"
 #include "client/cli/copy/transfer.h"
-#include "client/cli/copy/walk.h"
+#include "client/tree/walk.h"
 
 #define THREADS 16u
 

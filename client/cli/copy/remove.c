@@ -1,6 +1,6 @@
 /* rm: names, and with -r whole trees. It is a walk without a source. */
 #include "client/cli/copy/transfer.h"
-#include "client/cli/copy/walk.h"
+#include "client/tree/walk.h"
 
 #define THREADS 16u
 

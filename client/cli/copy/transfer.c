@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/copy/handle.h"
-#include "client/cli/copy/interrupt.h"
+#include "client/tree/handle.h"
+#include "client/tree/interrupt.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "client/cli/cli.h"
-#include "client/cli/copy/walk.h"
+#include "client/tree/walk.h"
 
 struct transfer {
 	struct walk_report report; /* first: transfer_of() */

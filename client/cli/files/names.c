@@ -10,7 +10,7 @@
 #include "client/cli/cli.h"
 #include "health/store.h"
 #include "common/output/json.h"
-#include "client/cli/copy/place.h"
+#include "client/tree/place.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
 #include "common/units.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/cli/copy/transfer.h"
-#include "client/cli/copy/walk.h"
+#include "client/tree/walk.h"
 #include "client/cli/files/mode_change.h"
 #include "client/cli/files/tree.h"
 #include "common/output/quote.h"

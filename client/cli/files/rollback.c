@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/cli/copy/content.h"
-#include "client/cli/copy/draft.h"
-#include "client/cli/copy/put_file.h"
+#include "client/tree/content.h"
+#include "client/tree/draft.h"
+#include "client/tree/put_file.h"
 #include "client/cli/copy/transfer.h"
-#include "client/cli/copy/walk.h"
+#include "client/tree/walk.h"
 #include "common/check.h"
 #include "common/pastino.h"
 

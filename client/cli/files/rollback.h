@@ -12,7 +12,7 @@
 #define RAFTFS_CLIENT_CLI_FILES_ROLLBACK_H
 
 #include "client/cli/cli.h"
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 
 struct rollback_order {
 	struct handle source; /* an inode of the past */

@@ -6,7 +6,7 @@
 
 #include "client/cli/files/at.h"
 #include "common/output/json.h"
-#include "client/cli/copy/place.h"
+#include "client/tree/place.h"
 #include "common/output/quote.h"
 #include "client/cli/files/rollback.h"
 #include "client/cli/files/snapshot_schedule.h"

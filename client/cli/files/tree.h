@@ -8,7 +8,7 @@
 #define RAFTFS_CLIENT_CLI_FILES_TREE_H
 
 #include "client/cli/cli.h"
-#include "client/cli/files/listing.h"
+#include "client/tree/listing.h"
 
 /* Valid during a call. */
 struct tree_name {

@@ -5,8 +5,8 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "client/cli/files/listing.h"
-#include "client/cli/copy/place.h"
+#include "client/tree/listing.h"
+#include "client/tree/place.h"
 #include "client/lib/raftfs.h"
 #include "tests/unit/client/fake_tree.h"
 

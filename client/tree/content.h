@@ -1,9 +1,9 @@
 /* Copies the content of a file between handles. Holes are neither read nor,
  * except to a stream, written. */
-#ifndef RAFTFS_CLIENT_CLI_COPY_CONTENT_H
-#define RAFTFS_CLIENT_CLI_COPY_CONTENT_H
+#ifndef RAFTFS_CLIENT_TREE_CONTENT_H
+#define RAFTFS_CLIENT_TREE_CONTENT_H
 
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 
 #define CONTENT_PARTS_MAX 256u
 

@@ -2,7 +2,7 @@
 #include "tests/unit/client/scratch.h"
 
 #include "client/cli/copy/transfer.h"
-#include "client/cli/copy/walk.h"
+#include "client/tree/walk.h"
 
 struct trace {
 	const char *at, *command; /* run it when that name is visited */

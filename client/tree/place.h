@@ -4,10 +4,10 @@
  * other user could have put it there: link and directory belong to the caller
  * or to root, and others cannot write to the directory, or it is sticky.
  */
-#ifndef RAFTFS_CLIENT_CLI_COPY_PLACE_H
-#define RAFTFS_CLIENT_CLI_COPY_PLACE_H
+#ifndef RAFTFS_CLIENT_TREE_PLACE_H
+#define RAFTFS_CLIENT_TREE_PLACE_H
 
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 
 /* The treatment of a symbolic link at the end of the path. */
 enum place_link {

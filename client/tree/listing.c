@@ -1,5 +1,5 @@
 /* Reads all pages of a directory, and sorts the entries. */
-#include "client/cli/files/listing.h"
+#include "client/tree/listing.h"
 
 #include <stdlib.h>
 #include <string.h>

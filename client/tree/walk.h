@@ -6,12 +6,12 @@
  *
  *	visit(item) -> walk_descend() -> all items below it -> leave(item)
  */
-#ifndef RAFTFS_CLIENT_CLI_COPY_WALK_H
-#define RAFTFS_CLIENT_CLI_COPY_WALK_H
+#ifndef RAFTFS_CLIENT_TREE_WALK_H
+#define RAFTFS_CLIENT_TREE_WALK_H
 
 #include <stdatomic.h>
 
-#include "client/cli/copy/place.h"
+#include "client/tree/place.h"
 #include "common/os/pool.h"
 
 /* One name. Its handles are closed when it is done. */

@@ -1,8 +1,8 @@
 /* Delays the end of the program by SIGINT, SIGTERM or SIGHUP, so that threads
  * can leave their files in order. The signal ends it when the last delay ends.
  * Any thread; delays may overlap. */
-#ifndef RAFTFS_CLIENT_CLI_COPY_INTERRUPT_H
-#define RAFTFS_CLIENT_CLI_COPY_INTERRUPT_H
+#ifndef RAFTFS_CLIENT_TREE_INTERRUPT_H
+#define RAFTFS_CLIENT_TREE_INTERRUPT_H
 
 #include <stdbool.h>
 

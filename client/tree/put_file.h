@@ -11,10 +11,10 @@
  *
  * Anything else that has the name is replaced, except a directory or a device.
  */
-#ifndef RAFTFS_CLIENT_CLI_COPY_PUT_FILE_H
-#define RAFTFS_CLIENT_CLI_COPY_PUT_FILE_H
+#ifndef RAFTFS_CLIENT_TREE_PUT_FILE_H
+#define RAFTFS_CLIENT_TREE_PUT_FILE_H
 
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 
 struct put_file_order {
 	/* A regular file or a stream that is open to read, or any other type

@@ -1,6 +1,6 @@
 /* A whole directory in memory, in name order. */
-#ifndef RAFTFS_CLIENT_CLI_FILES_LISTING_H
-#define RAFTFS_CLIENT_CLI_FILES_LISTING_H
+#ifndef RAFTFS_CLIENT_TREE_LISTING_H
+#define RAFTFS_CLIENT_TREE_LISTING_H
 
 #include <stddef.h>
 

@@ -1,11 +1,11 @@
 /* Creates files without a name or with a temporary one, and publishes them. */
-#include "client/cli/copy/draft.h"
+#include "client/tree/draft.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/random.h>
 
-#include "client/cli/copy/interrupt.h"
+#include "client/tree/interrupt.h"
 
 static enum rfs_err delay_signals(struct draft *draft)
 {

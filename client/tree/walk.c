@@ -1,13 +1,13 @@
 /* Walks two trees in a thread pool. A directory stays open until all below it
  * is done. */
-#include "client/cli/copy/walk.h"
+#include "client/tree/walk.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
-#include "client/cli/copy/interrupt.h"
+#include "client/tree/interrupt.h"
 
 #define OPERANDS_AT_ONCE 256u /* each holds descriptors while it waits */
 

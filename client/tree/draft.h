@@ -9,10 +9,10 @@
  * and SIGHUP wait up to two seconds for draft_end(): check
  * interrupt_is_pending() between writes.
  */
-#ifndef RAFTFS_CLIENT_CLI_COPY_DRAFT_H
-#define RAFTFS_CLIENT_CLI_COPY_DRAFT_H
+#ifndef RAFTFS_CLIENT_TREE_DRAFT_H
+#define RAFTFS_CLIENT_TREE_DRAFT_H
 
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 
 #define DRAFT_PREFIX ".raftfs-new-"
 

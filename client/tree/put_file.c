@@ -1,13 +1,13 @@
 /* Creates or replaces one file in one of three ways, and sets its attributes.
  */
-#include "client/cli/copy/put_file.h"
+#include "client/tree/put_file.h"
 
 #include <stdlib.h>
 
-#include "client/cli/copy/content.h"
-#include "client/cli/copy/draft.h"
-#include "client/cli/copy/interrupt.h"
-#include "client/cli/copy/place.h"
+#include "client/tree/content.h"
+#include "client/tree/draft.h"
+#include "client/tree/interrupt.h"
+#include "client/tree/place.h"
 
 #define SET_ID	  ((uint32_t)(S_ISUID | S_ISGID))
 #define SET_OWNER (RAFTFS_SET_UID | RAFTFS_SET_GID)

@@ -12,8 +12,8 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "client/cli/copy/handle.h"
-#include "client/cli/copy/interrupt.h"
+#include "client/tree/handle.h"
+#include "client/tree/interrupt.h"
 #include "common/units.h"
 
 #define PROC_FDS	   "/proc/self/fd/"

@@ -1,5 +1,5 @@
 /* Resolves paths to handles, and refuses unsafe symbolic links. */
-#include "client/cli/copy/place.h"
+#include "client/tree/place.h"
 
 #include <grp.h>
 #include <pwd.h>

@@ -1,10 +1,10 @@
 /* Copies the data extents of a file, and skips holes and zeros. */
-#include "client/cli/copy/content.h"
+#include "client/tree/content.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/copy/interrupt.h"
+#include "client/tree/interrupt.h"
 
 /* The part of a large file that is in memory at a time. */
 #define PIECE_BYTES (4u * 1024 * 1024)

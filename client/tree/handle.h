@@ -7,10 +7,10 @@
  * Any thread may use a handle; only set() and refresh() change it. Results are
  * written only on RFS_ERR_OK. handle_take_cause() explains errors.
  */
-#ifndef RAFTFS_CLIENT_CLI_COPY_HANDLE_H
-#define RAFTFS_CLIENT_CLI_COPY_HANDLE_H
+#ifndef RAFTFS_CLIENT_TREE_HANDLE_H
+#define RAFTFS_CLIENT_TREE_HANDLE_H
 
-#include "client/cli/files/listing.h"
+#include "client/tree/listing.h"
 #include "client/lib/raftfs.h"
 
 struct handle {

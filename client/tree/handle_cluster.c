@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 
 #define WRITES_AT_ONCE 16u
 

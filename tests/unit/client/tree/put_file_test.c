@@ -1,7 +1,7 @@
 /* One file to one name: content, holes, and the file that is replaced. */
 #include "tests/unit/client/scratch.h"
 
-#include "client/cli/copy/put_file.h"
+#include "client/tree/put_file.h"
 #include "tests/unit/client/fake_tree.h"
 
 #define WINDOW ((size_t)RAFTFS_WINDOW_BYTES)

@@ -1,5 +1,5 @@
 /* The parts of handles that are the same for both sides. */
-#include "client/cli/copy/handle.h"
+#include "client/tree/handle.h"
 
 #include <fcntl.h>
 #include <linux/limits.h>

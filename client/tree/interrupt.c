@@ -1,5 +1,5 @@
 /* Defers fatal signals while files are being replaced. */
-#include "client/cli/copy/interrupt.h"
+#include "client/tree/interrupt.h"
 
 #include <errno.h>
 #include <pthread.h>
