@@ -19,10 +19,9 @@ enum rfs_err listing_add(struct listing *listing, const char *name,
 	}
 	struct listing_entry *entry = &listing->entries[listing->count];
 
-	entry->name = strdup(name);
+	*entry = (struct listing_entry){.name = strdup(name), .attr = *attr};
 	if (entry->name == NULL)
 		return RFS_ERR_NOMEM;
-	entry->attr = *attr;
 	listing->count++;
 	return RFS_ERR_OK;
 }
@@ -30,8 +29,9 @@ enum rfs_err listing_add(struct listing *listing, const char *name,
 /* A node that does not send attributes with names is asked for each. Who may
  * list a directory, but not search it, learns only the type. */
 static enum rfs_err add_entry(struct raftfs *fs, struct listing *listing,
-			      const struct raftfs_entry *from)
+			      const struct raftfs_page *page, size_t index)
 {
+	const struct raftfs_entry *from = &page->entries[index];
 	struct raftfs_attr attr = from->attr;
 
 	/* A name that could leave the directory is not a name. */
@@ -49,7 +49,12 @@ static enum rfs_err add_entry(struct raftfs *fs, struct listing *listing,
 		else if (err != RFS_ERR_OK)
 			return err;
 	}
-	return listing_add(listing, from->name, &attr);
+	if (listing_add(listing, from->name, &attr) != RFS_ERR_OK)
+		return RFS_ERR_NOMEM;
+	listing->entries[listing->count - 1].lacks_xattrs =
+		from->attr.ino != 0 &&
+		raftfs_page_xattr_bytes(page, index) == 0;
+	return RFS_ERR_OK;
 }
 
 static int by_name(const void *a, const void *b)
@@ -85,7 +90,7 @@ enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
 			cookie = page.entries[page.count - 1].cookie;
 		end = page.end;
 		for (size_t i = 0; i < page.count && err == RFS_ERR_OK; i++)
-			err = add_entry(fs, listing, &page.entries[i]);
+			err = add_entry(fs, listing, &page, i);
 		raftfs_page_free(&page);
 	}
 	if (err != RFS_ERR_OK) {

@@ -9,6 +9,7 @@
 struct listing_entry {
 	char *name; /* owned by the listing */
 	struct raftfs_attr attr;
+	bool lacks_xattrs; /* false: it may have some */
 };
 
 struct listing {

@@ -1,5 +1,6 @@
 /* Walks two trees in a thread pool. A directory stays open until all below it
- * is done. */
+ * is done. Its task returns to the pool for each of its names, so a name takes
+ * the memory of an item only during its visit. */
 #include "client/tree/walk.h"
 
 #include <stdio.h>
@@ -65,11 +66,15 @@ static void release(struct walk *walk, struct walk_item *item)
 	while (item != NULL && atomic_fetch_sub(&item->unfinished, 1) == 1) {
 		struct walk_item *parent = item->parent;
 
-		if (item->has_descended && !walk->is_stopped)
+		if (item->has_descended && !walk->is_stopped &&
+		    walk->verb->leave != NULL)
 			note_result(walk, item, walk->verb->leave(walk, item));
 		handle_close(&item->from);
 		handle_close(&item->to);
 		handle_close(&item->own_dir);
+		listing_free(&item->from_names);
+		listing_free(&item->to_names);
+		free(item->own);
 		free(item);
 		item = parent;
 	}
@@ -86,24 +91,30 @@ static void count_found(struct walk *walk, const struct raftfs_attr *attr)
 
 /* --- visiting --- */
 
-static enum rfs_err open_both(const struct walk *walk, struct walk_item *item)
+/* What the listings say of a name. NULL: that one lacks it. */
+struct seen {
+	const struct listing_entry *from, *to;
+};
+
+static enum rfs_err open_both(const struct walk *walk, struct walk_item *item,
+			      struct seen seen)
 {
 	const struct walk_item *parent = item->parent;
 	const struct handle *source = &parent->from, *target = &parent->to;
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (item->from_seen.mode != 0)
-		err = source->ops->open(source, item->name, &item->from_seen,
-					S_ISREG(item->from_seen.mode)
+	if (seen.from != NULL)
+		err = source->ops->open(source, item->name, &seen.from->attr,
+					S_ISREG(seen.from->attr.mode)
 						? HANDLE_READ
 						: HANDLE_LOOK,
 					&item->from);
 	item->source_failed = err != RFS_ERR_OK;
 	if (err != RFS_ERR_OK || parent->is_new ||
-	    (walk->verb->visits_extra && item->to_seen.mode == 0))
+	    (walk->verb->visits_extra && seen.to == NULL))
 		return err;
 	err = target->ops->open(target, item->name,
-				item->to_seen.mode != 0 ? &item->to_seen : NULL,
+				seen.to != NULL ? &seen.to->attr : NULL,
 				HANDLE_LOOK, &item->to);
 	return err == RFS_ERR_NOENT && handle_is_open(&item->from) ? RFS_ERR_OK
 								   : err;
@@ -130,6 +141,65 @@ static enum rfs_err check_apart(const struct walk_item *item)
 	return RFS_ERR_OK;
 }
 
+static void visit(struct walk *walk, struct walk_item *item, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK)
+		err = check_apart(item);
+	if (err == RFS_ERR_OK)
+		err = walk->verb->visit(walk, item);
+	note_result(walk, item, err);
+	release(walk, item);
+}
+
+static struct seen take_name(struct walk_item *dir)
+{
+	struct seen seen = {NULL, NULL};
+
+	if (dir->from_next < dir->from_names.count)
+		seen.from = &dir->from_names.entries[dir->from_next];
+	if (dir->to_next < dir->to_names.count)
+		seen.to = &dir->to_names.entries[dir->to_next];
+	const int order = seen.from != NULL && seen.to != NULL
+				  ? strcmp(seen.from->name, seen.to->name)
+				  : 0;
+
+	if (order < 0)
+		seen.to = NULL;
+	if (order > 0)
+		seen.from = NULL;
+	dir->from_next += seen.from != NULL;
+	dir->to_next += seen.to != NULL;
+	return seen;
+}
+
+/* The next thread takes the next name. The pool begins with its latest task, so
+ * all below this name comes first. */
+static void visit_next_name(struct walk *walk, struct walk_item *dir)
+{
+	const struct seen seen = take_name(dir);
+	const struct listing_entry *any =
+		seen.from != NULL ? seen.from : seen.to;
+	struct walk_item *item =
+		any == NULL ? NULL
+			    : new_item(dir->from_path, dir->to_path, any->name,
+				       any->name);
+
+	if (item == NULL) {
+		if (any != NULL)
+			note_result(walk, dir, RFS_ERR_NOMEM);
+		release(walk, dir);
+		return;
+	}
+	item->parent = dir;
+	item->top = dir->top;
+	item->dir = &dir->to;
+	item->depth = dir->depth + 1;
+	item->lacks_xattrs = any->lacks_xattrs;
+	dir->unfinished++;
+	pool_add(walk->pool, &dir->task);
+	visit(walk, item, open_both(walk, item, seen));
+}
+
 static void run(void *ctx, struct pool_task *task)
 {
 	struct walk_item *item = (struct walk_item *)task;
@@ -137,85 +207,70 @@ static void run(void *ctx, struct pool_task *task)
 
 	if (interrupt_is_pending())
 		walk->is_stopped = true;
-	if (!walk->is_stopped) {
-		enum rfs_err err = item->parent != NULL ? open_both(walk, item)
-							: RFS_ERR_OK;
-
-		if (err == RFS_ERR_OK)
-			err = check_apart(item);
-		if (err == RFS_ERR_OK)
-			err = walk->verb->visit(walk, item);
-		note_result(walk, item, err);
-	}
-	release(walk, item);
+	if (walk->is_stopped)
+		release(walk, item);
+	else if (item->has_descended)
+		visit_next_name(walk, item);
+	else
+		visit(walk, item, RFS_ERR_OK);
 }
 
-/* One of the entries may be NULL. */
-static enum rfs_err add_child(struct walk *walk, struct walk_item *parent,
-			      const struct listing_entry *from,
-			      const struct listing_entry *to)
+enum rfs_err walk_reach_again(const struct walk_item *item)
 {
-	const struct listing_entry *any = from != NULL ? from : to;
+	const char *top = item->top->to_path;
+	const char *rest = item->to_path + strlen(top);
+	char name[RAFTFS_NAME_MAX + 1];
+	struct raftfs_attr attr;
+	enum rfs_err err = raftfs_walk(item->to.fs, top, true, &attr);
 
-	if (any == NULL)
-		return RFS_ERR_INVALID;
-	struct walk_item *item = new_item(parent->from_path, parent->to_path,
-					  any->name, any->name);
+	while (err == RFS_ERR_OK && *(rest += strspn(rest, "/")) != '\0') {
+		const int length = (int)strcspn(rest, "/");
 
-	if (item == NULL)
-		return RFS_ERR_NOMEM;
-	item->parent = parent;
-	item->top = parent->top;
-	item->dir = &parent->to;
-	if (from != NULL)
-		item->from_seen = from->attr;
-	if (to != NULL)
-		item->to_seen = to->attr;
-	count_found(walk, &any->attr);
-	parent->unfinished++;
-	pool_add(walk->pool, &item->task);
-	return RFS_ERR_OK;
+		snprintf(name, sizeof(name), "%.*s", length, rest);
+		rest += length;
+		err = raftfs_lookup(item->to.fs, attr.ino, name, &attr);
+	}
+	return handle_error_of_cluster(err);
 }
 
-static enum rfs_err add_children(struct walk *walk, struct walk_item *parent,
-				 const struct listing *from,
-				 const struct listing *to)
+static enum rfs_err list_target(struct walk_item *item)
 {
-	enum rfs_err err = RFS_ERR_OK;
-	size_t i = 0, j = 0;
+	const struct handle *dir = &item->to;
+	enum rfs_err err = dir->ops->list(dir, &item->to_names);
 
-	while (err == RFS_ERR_OK && (i < from->count || j < to->count)) {
-		const int order = i == from->count ? 1
-				  : j == to->count
-					  ? -1
-					  : strcmp(from->entries[i].name,
-						   to->entries[j].name);
-
-		err = add_child(walk, parent,
-				order <= 0 ? &from->entries[i] : NULL,
-				order >= 0 ? &to->entries[j] : NULL);
-		i += order <= 0;
-		j += order >= 0;
-	}
-	return err;
+	if (err != RFS_ERR_STALE || dir->fs == NULL)
+		return err;
+	err = walk_reach_again(item);
+	return err == RFS_ERR_OK ? dir->ops->list(dir, &item->to_names) : err;
 }
 
 enum rfs_err walk_descend(struct walk *walk, struct walk_item *item)
 {
-	struct listing from = {.count = 0}, to = {.count = 0};
+	struct listing *names =
+		is_dir(&item->from) ? &item->from_names : &item->to_names;
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (is_dir(&item->from))
-		err = item->from.ops->list(&item->from, &from);
+		err = item->from.ops->list(&item->from, names);
 	item->source_failed = err != RFS_ERR_OK;
 	if (err == RFS_ERR_OK && walk->verb->visits_extra && !item->is_new)
-		err = item->to.ops->list(&item->to, &to);
-	if (err == RFS_ERR_OK)
-		err = add_children(walk, item, &from, &to);
-	item->has_descended = err == RFS_ERR_OK;
-	listing_free(&from);
-	listing_free(&to);
-	return err;
+		err = list_target(item);
+	if (err != RFS_ERR_OK)
+		return err;
+	if (walk->verb->listed != NULL)
+		walk->verb->listed(walk, item, names);
+	for (size_t i = 0; i < names->count; i++)
+		count_found(walk, &names->entries[i].attr);
+	item->has_descended = true;
+	item->unfinished++;
+	pool_add(walk->pool, &item->task);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err walk_remove(struct walk *walk, struct walk_item *item)
+{
+	(void)walk;
+	return item->dir->ops->remove(item->dir, item->name, is_dir(&item->to));
 }
 
 enum rfs_err walk_make_writable(struct handle *dir)
@@ -230,7 +285,7 @@ enum rfs_err walk_make_writable(struct handle *dir)
 
 /* --- the whole --- */
 
-/* Each level of a tree takes a descriptor, for each thread. */
+/* Each level of a tree on this host takes a descriptor, for each thread. */
 static void allow_all_descriptors(void)
 {
 	struct rlimit limit;
@@ -245,7 +300,6 @@ bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 		struct walk_report *report, void *ctx)
 {
 	*walk = (struct walk){.verb = verb, .report = report, .ctx = ctx};
-	allow_all_descriptors();
 	walk->pool = pool_new(verb->threads, run, walk);
 	if (walk->pool == NULL)
 		report->fail(report, "threads", RFS_ERR_NOMEM);
@@ -263,6 +317,10 @@ void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 		place_close(to);
 		return;
 	}
+	if (handle_is_open(from) &&
+	    (from->fs == NULL ||
+	     (handle_is_open(&to->file) ? to->file : to->dir).fs == NULL))
+		allow_all_descriptors();
 	item->top = item;
 	item->from = *from;
 	item->to = to->file;
@@ -292,4 +350,18 @@ void walk_end(struct walk *walk)
 {
 	walk_wait(walk);
 	pool_free(walk->pool);
+}
+
+void walk_tree(const struct walk_verb *verb, struct walk_report *report,
+	       void *ctx, struct handle top, const char *path)
+{
+	struct place place = {.file = top};
+	struct walk walk;
+
+	if (walk_begin(&walk, verb, report, ctx)) {
+		walk_add(&walk, &(struct handle){.ops = NULL}, "", &place,
+			 path);
+		walk_end(&walk);
+	}
+	place_close(&place);
 }

@@ -1,4 +1,6 @@
 /* Walks a source tree and a target tree side by side, with several threads.
+ * A walk of one tree has only a target. With one thread, the walk goes depth
+ * first in the order of the listings. Only memory limits the depth.
  *
  * Each name is opened in its open directory, and no symbolic link is followed.
  * So the walk stays inside both trees, whatever others do to them meanwhile. A
@@ -26,12 +28,17 @@ struct walk_item {
 	const char *from_path, *to_path; /* for messages */
 	bool is_new;			 /* `to` is a directory just made */
 	bool source_failed;		 /* the error is about from_path */
+	bool lacks_xattrs; /* listing.h; of `from`, if there is one */
+	size_t depth;	   /* 0: an operand */
+	struct walk_item *parent;
+	void *own; /* the verb may set it; it is freed with the item */
 
 	/* The rest is the walk's. */
-	struct walk_item *parent, *top;
+	struct walk_item *top;
 	struct handle own_dir;
-	struct raftfs_attr from_seen, to_seen; /* in listings; mode 0: not */
-	_Atomic size_t unfinished;	       /* itself, and its children */
+	struct listing from_names, to_names;
+	size_t from_next, to_next;
+	_Atomic size_t unfinished; /* itself, and its children */
 	bool has_descended;
 	char text[];
 };
@@ -42,8 +49,12 @@ struct walk_verb {
 	unsigned int threads;
 	bool visits_extra; /* also the names that only the target has */
 	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
+	/* The rest may be NULL. In a walk of one tree, listed() may sort the
+	 * names, and take some out. */
+	void (*listed)(struct walk *walk, const struct walk_item *dir,
+		       struct listing *names);
 	enum rfs_err (*leave)(struct walk *walk, struct walk_item *item);
-	/* May be NULL. False: do not report this error. */
+	/* False: do not report this error. */
 	bool (*is_failure)(struct walk *walk, const struct walk_item *item,
 			   enum rfs_err err);
 };
@@ -73,10 +84,22 @@ RFS_MUST_USE bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 	      struct place *to, const char *to_path);
 
+/* A whole walk of the one tree at `top`, which is closed. */
+void walk_tree(const struct walk_verb *verb, struct walk_report *report,
+	       void *ctx, struct handle top, const char *path);
+
 /* For visit(), when item->to is a directory: visit the names in it and in
  * item->from, if that is a directory. leave() follows unless this fails. */
 RFS_MUST_USE enum rfs_err walk_descend(struct walk *walk,
 				       struct walk_item *item);
+
+/* A node remembers a limited number of the inodes that a user other than root
+ * has reached (raftfs.h, "by inode"). After STALE this reaches item->to again.
+ */
+RFS_MUST_USE enum rfs_err walk_reach_again(const struct walk_item *item);
+
+/* Removes the target's name; a leave() for removing trees. */
+enum rfs_err walk_remove(struct walk *walk, struct walk_item *item);
 
 /* Let the owner of a read-only directory change its names. */
 RFS_MUST_USE enum rfs_err walk_make_writable(struct handle *dir);

@@ -16,16 +16,10 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 	if (S_ISDIR(item->to.attr.mode))
 		return options->recursive ? walk_descend(walk, item)
 					  : RFS_ERR_ISDIR;
-	enum rfs_err err = item->dir->ops->remove(item->dir, item->name, false);
+	enum rfs_err err = walk_remove(walk, item);
 
 	transfer_of(walk)->done_files += err == RFS_ERR_OK;
 	return err;
-}
-
-static enum rfs_err leave(struct walk *walk, struct walk_item *item)
-{
-	(void)walk;
-	return item->dir->ops->remove(item->dir, item->name, true);
 }
 
 static bool is_failure(struct walk *walk, const struct walk_item *item,
@@ -73,7 +67,7 @@ int command_rm(struct cli *cli, int argc, char **argv)
 		.threads = THREADS,
 		.visits_extra = true,
 		.visit = visit,
-		.leave = leave,
+		.leave = walk_remove,
 		.is_failure = is_failure,
 	};
 	struct rm_options options = {.force = false};

@@ -28,6 +28,16 @@ void transfer_begin(struct transfer *transfer, struct cli *cli,
 	transfer->progress = isatty(STDERR_FILENO);
 }
 
+int transfer_print_tree(struct cli *cli, const struct walk_verb *verb,
+			void *ctx, const struct listing_entry *top)
+{
+	struct transfer transfer = {.report.fail = on_failure, .cli = cli};
+
+	walk_tree(verb, &transfer.report, ctx,
+		  handle_of_inode(cli->fs, cli->who, &top->attr), top->name);
+	return cli_worst(transfer.status, ferror(stdout) ? CLI_FAILED : CLI_OK);
+}
+
 void transfer_fini(struct transfer *transfer)
 {
 	if (transfer->progress)

@@ -33,6 +33,12 @@ static inline struct transfer *transfer_of(const struct walk *walk)
 	return (struct transfer *)walk->report;
 }
 
+/* A walk of one tree of the cluster, for a command that prints it. Returns the
+ * exit code. */
+RFS_MUST_USE int transfer_print_tree(struct cli *cli,
+				     const struct walk_verb *verb, void *ctx,
+				     const struct listing_entry *top);
+
 /* Call it now and then; ctx is the transfer. */
 void transfer_show(void *ctx);
 

@@ -5,11 +5,10 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "client/cli/copy/transfer.h"
 #include "client/cli/files/at.h"
-#include "client/cli/files/tree.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
-#include "client/lib/session.h"
 #include "common/value.h"
 
 #define APPARENT_SIZE 'A' /* has no short form */
@@ -86,9 +85,9 @@ static int compare_inodes(const void *a, const void *b)
 	return (*left > *right) - (*left < *right);
 }
 
-static bool is_first_visit(struct du *du, const struct tree_name *name)
+static bool is_first_visit(struct du *du, const struct walk_item *item)
 {
-	const struct raftfs_attr *attr = name->attr;
+	const struct raftfs_attr *attr = &item->to.attr;
 
 	if (!du->may_overlap && (S_ISDIR(attr->mode) || attr->nlink < 2))
 		return true;
@@ -101,7 +100,7 @@ static bool is_first_visit(struct du *du, const struct tree_name *name)
 	if (ino != NULL && tsearch(ino, &du->seen, compare_inodes) != NULL)
 		return true;
 	free(ino);
-	fail(du, name->path, RFS_ERR_NOMEM);
+	fail(du, item->to_path, RFS_ERR_NOMEM);
 	return false;
 }
 
@@ -111,46 +110,52 @@ static void add(uint64_t *to, uint64_t amount)
 	*to += MIN(amount, UINT64_MAX - *to);
 }
 
-static void leave(void *ctx, const struct tree_name *name)
+static enum rfs_err leave(struct walk *walk, struct walk_item *item)
 {
-	struct du *du = ctx;
-	const struct sum *sum = name->level;
-	struct sum *above = name->depth > 0 ? name->level_above : &du->total;
+	struct du *du = walk->ctx;
+	const struct sum *sum = item->own;
+	struct sum *above = item->depth > 0 ? item->parent->own : &du->total;
 
 	add(&above->bytes, sum->bytes);
 	add(&above->apparent_bytes, sum->apparent_bytes);
 	above->files += sum->files;
-	if (name->depth <= du->depth_max &&
-	    (du->all || name->depth == 0 || S_ISDIR(name->attr->mode)))
-		print_sum(du, name->path, sum);
+	if (item->depth <= du->depth_max &&
+	    (du->all || item->depth == 0 || S_ISDIR(item->to.attr.mode)))
+		print_sum(du, item->to_path, sum);
+	walk->is_stopped = ferror(stdout);
+	return RFS_ERR_OK;
 }
 
-static bool visit(void *ctx, const struct tree_name *name)
+/* A directory that cannot be read still counts. */
+static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 {
-	struct du *du = ctx;
-	const struct raftfs_attr *attr = name->attr;
+	const struct raftfs_attr *attr = &item->to.attr;
 
-	if (name->depth > 0 && attr->version == 0) { /* listing.h */
-		session_set_reason("");
-		fail(du, name->path, RFS_ERR_ACCESS);
-		return false;
-	}
-	if (!is_first_visit(du, name))
-		return false;
-	*(struct sum *)name->level = (struct sum){
+	if (!is_first_visit(walk->ctx, item))
+		return RFS_ERR_OK;
+	struct sum *sum = item->own = malloc(sizeof(*sum));
+
+	if (sum == NULL)
+		return RFS_ERR_NOMEM;
+	*sum = (struct sum){
 		.bytes = attr->blocks * S_BLKSIZE,
 		.apparent_bytes = S_ISDIR(attr->mode) ? 0 : attr->size,
 		.files = 1,
 	};
 	if (!S_ISDIR(attr->mode))
-		leave(du, name);
-	return S_ISDIR(attr->mode);
+		return leave(walk, item);
+	const enum rfs_err err = walk_descend(walk, item);
+
+	if (err != RFS_ERR_OK)
+		leave(walk, item);
+	return err;
 }
 
 static void add_operand(struct du *du, char *path)
 {
-	static const struct tree_visitor visitor = {
-		.level_bytes = sizeof(struct sum),
+	static const struct walk_verb verb = {
+		.threads = 1,
+		.visits_extra = true,
 		.visit = visit,
 		.leave = leave,
 	};
@@ -161,7 +166,7 @@ static void add_operand(struct du *du, char *path)
 		fail(du, path, err);
 		return;
 	}
-	const int status = tree_read(du->cli, &top, &visitor, du);
+	const int status = transfer_print_tree(du->cli, &verb, du, &top);
 
 	du->status = cli_worst(du->status, status);
 }

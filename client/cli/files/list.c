@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/cli/copy/transfer.h"
 #include "client/cli/files/at.h"
-#include "client/cli/files/tree.h"
 #include "common/output/json.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
@@ -137,16 +137,24 @@ static void align_inodes(struct ls *ls, const struct listing *listing)
 	ls->inode_columns = snprintf(NULL, 0, "%" PRIu64, largest);
 }
 
-static void print_dir(void *ctx, const struct tree_name *dir,
+static char *join(const char *dir, const char *name)
+{
+	const size_t length = strlen(dir);
+	const char *slash = length > 0 && dir[length - 1] == '/' ? "" : "/";
+	char *path;
+
+	return asprintf(&path, "%s%s%s", dir, slash, name) < 0 ? NULL : path;
+}
+
+static void print_dir(struct ls *ls, const struct walk_item *dir,
 		      struct listing *listing)
 {
-	struct ls *ls = ctx;
 	const bool is_for_programs = ls->cli->json || ls->zero;
 
 	if (ls->titled && !is_for_programs) {
 		if (ls->recursive && ls->has_printed)
 			printf("\n");
-		quote_print(stdout, dir->path);
+		quote_print(stdout, dir->to_path);
 		printf(":\n");
 		ls->has_printed = true;
 	}
@@ -159,24 +167,36 @@ static void print_dir(void *ctx, const struct tree_name *dir,
 			continue;
 		/* Without titles, only a path tells where a name is. */
 		char *name = ls->recursive && is_for_programs
-				     ? tree_join(dir->path, entry->name)
+				     ? join(dir->to_path, entry->name)
 				     : strdup(entry->name);
 
 		if (name == NULL)
-			fail(ls, dir->path, RFS_ERR_NOMEM);
+			fail(ls, dir->to_path, RFS_ERR_NOMEM);
 		else
 			print_entry(ls, name, &entry->attr);
 		free(name);
 	}
 }
 
-static bool is_listed(void *ctx, const struct tree_name *name)
+/* Leaves only the directories that are listed next. */
+static void listed(struct walk *walk, const struct walk_item *dir,
+		   struct listing *listing)
 {
-	const struct ls *ls = ctx;
+	struct ls *ls = walk->ctx;
+	size_t kept = 0;
 
-	return name->depth == 0 ||
-	       (ls->recursive && S_ISDIR(name->attr->mode) &&
-		is_shown(ls, strrchr(name->path, '/') + 1));
+	print_dir(ls, dir, listing);
+	walk->is_stopped = ferror(stdout);
+	for (size_t i = 0; i < listing->count; i++) {
+		const struct listing_entry entry = listing->entries[i];
+
+		if (ls->recursive && S_ISDIR(entry.attr.mode) &&
+		    is_shown(ls, entry.name))
+			listing->entries[kept++] = entry;
+		else
+			free(entry.name);
+	}
+	listing->count = kept;
 }
 
 /* --- operands --- */
@@ -200,8 +220,10 @@ static void find_operands(struct ls *ls, int argc, char **argv,
  * -R, sorts them as ls(1) does, with files first. */
 static void list_operands(struct ls *ls, struct listing *operands)
 {
-	static const struct tree_visitor visitor = {.visit = is_listed,
-						    .listed = print_dir};
+	static const struct walk_verb verb = {.threads = 1,
+					      .visits_extra = true,
+					      .visit = walk_descend,
+					      .listed = listed};
 	const bool sorts = ls->order != 0 || ls->reverse || ls->recursive;
 
 	if (sorts)
@@ -216,7 +238,7 @@ static void list_operands(struct ls *ls, struct listing *operands)
 
 		if (!ls->itself && S_ISDIR(entry->attr.mode)) {
 			const int status =
-				tree_read(ls->cli, entry, &visitor, ls);
+				transfer_print_tree(ls->cli, &verb, ls, entry);
 
 			ls->status = cli_worst(ls->status, status);
 		} else if (!sorts) {

@@ -8,7 +8,6 @@
 #include "client/cli/copy/transfer.h"
 #include "client/tree/walk.h"
 #include "client/cli/files/mode_change.h"
-#include "client/cli/files/tree.h"
 #include "common/output/quote.h"
 #include "common/value.h"
 
@@ -33,8 +32,7 @@ static enum rfs_err refresh(struct walk_item *item)
 
 	if (err != RFS_ERR_STALE)
 		return err;
-	err = handle_error_of_cluster(
-		tree_reach_again(file->fs, item->top->to_path, item->to_path));
+	err = walk_reach_again(item);
 	return err == RFS_ERR_OK ? file->ops->refresh(file) : err;
 }
 

@@ -40,7 +40,7 @@ static enum rfs_err leave(struct walk *walk, struct walk_item *item)
 	return RFS_ERR_OK;
 }
 
-/* With one thread, names come in reverse order. Returns the exit code. */
+/* With one thread, names come in order. Returns the exit code. */
 static int walk_dirs(const char *from, const char *to, struct trace *trace)
 {
 	static const struct walk_verb verb = {
@@ -64,7 +64,7 @@ static void a_directory_is_left_after_all_below_it(void **state)
 	(void)state;
 	shell("mkdir -p s/b/c && touch s/a s/b/c/d && ln -s b s/link");
 	assert_int_equal(walk_dirs("s", "t", &trace), CLI_OK);
-	assert_string_equal(trace.text, "t link b c d /c /b a /t ");
+	assert_string_equal(trace.text, "t a b c d /c /b link /t ");
 }
 
 static void a_target_in_the_source_is_refused(void **state)
@@ -82,25 +82,25 @@ static void a_target_in_the_source_is_refused(void **state)
 
 static void a_target_that_moves_into_the_source_is_not_entered(void **state)
 {
-	struct trace trace = {.at = "z", .command = "mv t s/a/moved"};
+	struct trace trace = {.at = "0", .command = "mv t s/a/moved"};
 
 	(void)state;
-	shell("mkdir -p s/a && touch s/z");
+	shell("mkdir -p s/a && touch s/0");
 	assert_int_equal(walk_dirs("s", "t", &trace), CLI_FAILED);
-	assert_string_equal(trace.text, "t z a /a /t ");
+	assert_string_equal(trace.text, "t 0 a /a /t ");
 }
 
 static void a_link_in_place_of_a_listed_name_is_not_followed(void **state)
 {
 	struct trace trace = {
-		.at = "z",
+		.at = "0",
 		.command = "rm -r s/a s/f && ln -s ../out s/a && "
 			   "ln -s ../out/secret s/f && ln -s ../out t/b"};
 
 	(void)state;
-	shell("mkdir -p s/a s/b/new out && touch s/f s/z out/secret");
+	shell("mkdir -p s/a s/b/new out && touch s/f s/0 out/secret");
 	assert_int_equal(walk_dirs("s", "t", &trace), CLI_FAILED);
-	assert_string_equal(trace.text, "t z b /t ");
+	assert_string_equal(trace.text, "t 0 b /t ");
 	shell("[ $(ls out) = secret ]");
 }
 
