@@ -11,22 +11,16 @@
 #include "client/cli/backup/content_hash.h"
 #include "client/cli/backup/ordered_pool.h"
 #include "client/cli/backup/tar_out.h"
+#include "client/tree/interrupt.h"
 #include "common/check.h"
-#include "common/list.h"
 #include "storaged/core/record/inode.h"
 
 #define THREADS	   16u
 #define ROOM	   96u /* pieces, each at most one window */
 #define HASH_BYTES (8u * RAFTFS_WINDOW_BYTES)
 
-struct dir {
-	struct dir *next;
-	char *path;
-	struct raftfs_attr attr;
-	uint32_t xattr_bytes;
-};
-
 struct backup_read {
+	struct walk_report report; /* first: on_failure() */
 	struct transfer *transfer;
 	struct raftfs *fs;
 	const struct manifest *before;
@@ -34,8 +28,7 @@ struct backup_read {
 	size_t by_ino_count;
 	struct ordered_pool *queue;
 	pthread_t walker;
-	struct dir *dirs; /* still to be listed, the last found first */
-	void *names;	  /* tsearch() of struct backup_first */
+	void *names; /* tsearch() of struct backup_first */
 	bool retries;
 	_Atomic uint64_t unreadable_ino; /* its other pieces are not tried */
 	atomic_bool failed;
@@ -231,7 +224,7 @@ static void read_piece(void *ctx, void *job)
 	if (S_ISLNK(piece->entry.attr.mode) && piece->entry.target == NULL)
 		err = raftfs_readlink(read->fs, piece->ino,
 				      &piece->entry.target);
-	if (err == RFS_ERR_OK && piece->xattr_bytes > 0)
+	if (err == RFS_ERR_OK && piece->has_xattrs)
 		err = read_xattrs(read->fs, piece);
 	if (err == RFS_ERR_OK && piece->bytes > 0) {
 		err = read->unreadable_ino == piece->ino
@@ -412,7 +405,7 @@ static bool is_further_name(struct backup_read *read,
 }
 
 static bool plan(struct backup_read *read, char *path,
-		 const struct raftfs_attr *attr, uint32_t xattr_bytes)
+		 const struct raftfs_attr *attr, bool has_xattrs)
 {
 	struct backup_piece *piece = must(calloc(1, sizeof(*piece)));
 	struct manifest_entry *entry = &piece->entry;
@@ -438,7 +431,7 @@ static bool plan(struct backup_read *read, char *path,
 		backup_piece_free(piece);
 		return false;
 	}
-	piece->xattr_bytes = xattr_bytes;
+	piece->has_xattrs = has_xattrs;
 	if (!S_ISREG(attr->mode) || attr->size == 0)
 		return give(read, piece);
 	if (before != NULL && before->from != 0 && !piece->is_retried &&
@@ -453,95 +446,66 @@ static bool plan(struct backup_read *read, char *path,
 
 /* --- walking --- */
 
-static char *joined(const char *dir, const char *name)
+/* Files come first, by age, which is how their data lies on the disk. */
+static int by_kind_and_age(const void *a, const void *b)
 {
-	char *path;
+	const struct listing_entry *left = a, *right = b;
 
-	if (strcmp(dir, ".") == 0)
-		return must(strdup(name));
-	return asprintf(&path, "%s/%s", dir, name) < 0 ? must(NULL) : path;
+	if (S_ISDIR(left->attr.mode) != S_ISDIR(right->attr.mode))
+		return S_ISDIR(left->attr.mode) ? 1 : -1;
+	return (left->attr.ino > right->attr.ino) -
+	       (left->attr.ino < right->attr.ino);
 }
 
-/* A directory is planned when its turn comes, so that all below it follows it
- * at once. GNU tar sets its mode, time and default ACL at the next other name.
- */
-static void later(struct backup_read *read, char *path,
-		  const struct raftfs_attr *attr, uint32_t xattr_bytes)
+static void listed(struct walk *walk, const struct walk_item *dir,
+		   struct listing *names)
 {
-	struct dir *dir = must(malloc(sizeof(*dir)));
-
-	dir->path = path;
-	dir->attr = *attr;
-	dir->xattr_bytes = xattr_bytes;
-	LL_PREPEND(read->dirs, dir);
+	(void)walk;
+	(void)dir;
+	if (names->count > 1)
+		qsort(names->entries, names->count, sizeof(*names->entries),
+		      by_kind_and_age);
 }
 
-static bool walk_page(struct backup_read *read, const struct dir *dir,
-		      const struct raftfs_page *page)
+/* All below a directory follows it at once. GNU tar sets its mode, time and
+ * default ACL at the next other name. */
+static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 {
-	for (size_t i = 0; i < page->count; i++) {
-		const struct raftfs_entry *entry = &page->entries[i];
+	char *path = must(strdup(item->depth > 0 ? item->to_path : "."));
 
-		if (entry->attr.ino == 0 || strchr(entry->name, '/') != NULL) {
-			fail(read, dir->path, RFS_ERR_CORRUPT);
-			return false;
-		}
-		char *path = joined(dir->path, entry->name);
-		const uint32_t xattr_bytes = raftfs_page_xattr_bytes(page, i);
-
-		if (S_ISDIR(entry->attr.mode))
-			later(read, path, &entry->attr, xattr_bytes);
-		else if (!plan(read, path, &entry->attr, xattr_bytes))
-			return false;
-	}
-	return true;
+	walk->is_stopped =
+		!plan(walk->ctx, path, &item->to.attr, !item->lacks_xattrs);
+	return S_ISDIR(item->to.attr.mode) && !walk->is_stopped
+		       ? walk_descend(walk, item)
+		       : RFS_ERR_OK;
 }
 
-static bool walk_dir(struct backup_read *read, const struct dir *dir)
+static void on_failure(void *report, const char *path, enum rfs_err err)
 {
-	uint64_t cookie = 0;
-	bool end = false;
-	bool ok = plan(read, must(strdup(dir->path)), &dir->attr,
-		       dir->xattr_bytes);
-
-	while (ok && !end) {
-		struct raftfs_page page;
-		enum rfs_err err = raftfs_readdir(read->fs, dir->attr.ino,
-						  cookie, true, &page);
-
-		if (err != RFS_ERR_OK) {
-			fail(read, dir->path, err);
-			return false;
-		}
-		if (page.count > 0)
-			cookie = page.entries[page.count - 1].cookie;
-		end = page.end;
-		ok = walk_page(read, dir, &page);
-		raftfs_page_free(&page);
-	}
-	return ok;
+	fail(report, path[0] != '\0' ? path : ".", err);
 }
 
-static void *walk(void *arg)
+static void *plan_all(void *arg)
 {
+	static const struct walk_verb verb = {.threads = 1,
+					      .visits_extra = true,
+					      .visit = visit,
+					      .listed = listed};
 	struct backup_read *read = arg;
 	struct raftfs_attr root;
 	enum rfs_err err = raftfs_getattr(read->fs, RAFTFS_ROOT_INO, &root);
 
+	read->report.fail = on_failure;
 	if (err != RFS_ERR_OK)
 		fail(read, "/", err);
 	else
-		/* Nobody says whether the root has extended attributes. */
-		later(read, must(strdup(".")), &root, 1);
-	while (read->dirs != NULL) {
-		struct dir *dir = read->dirs;
-
-		LL_DELETE(read->dirs, dir);
-		if (!read->failed)
-			(void)!walk_dir(read, dir);
-		free(dir->path);
-		free(dir);
-	}
+		walk_tree(&verb, &read->report, read,
+			  handle_of_inode(read->fs, read->transfer->cli->who,
+					  &root),
+			  "");
+	/* A signal ends the walk; its part must not pass for a whole backup. */
+	if (interrupt_is_pending())
+		atomic_store(&read->transfer->status, CLI_FAILED);
 	ordered_pool_end(read->queue);
 	return NULL;
 }
@@ -561,7 +525,7 @@ struct backup_read *backup_read_new(struct transfer *transfer,
 	if (before != NULL)
 		sort_before(read);
 	read->queue = must(ordered_pool_new(THREADS, ROOM, read_piece, read));
-	CHECK(pthread_create(&read->walker, NULL, walk, read) == 0);
+	CHECK(pthread_create(&read->walker, NULL, plan_all, read) == 0);
 	return read;
 }
 

@@ -43,7 +43,7 @@ struct backup_piece {
 
 	/* The reader's own: */
 	uint64_t ino;
-	uint32_t xattr_bytes;
+	bool has_xattrs;
 	const struct manifest_entry *before; /* maybe the same content */
 };
 
