@@ -322,3 +322,15 @@ enum rfs_err content_copy_to(struct content *c, struct handle *to, bool yields)
 	return to->ops->set(to, &(struct raftfs_attr){.size = c->offset},
 			    RAFTFS_SET_SIZE);
 }
+
+enum rfs_err content_copy_file(const struct handle *from, struct handle *to,
+			       bool yields)
+{
+	struct content content;
+
+	content_begin(&content, from, NULL);
+	const enum rfs_err err = content_copy_to(&content, to, yields);
+
+	content_end(&content);
+	return err;
+}

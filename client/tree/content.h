@@ -42,4 +42,8 @@ RFS_MUST_USE enum rfs_err content_peek(struct content *content,
 RFS_MUST_USE enum rfs_err content_copy_to(struct content *content,
 					  struct handle *to, bool yields);
 
+/* Begin, copy and end. */
+RFS_MUST_USE enum rfs_err content_copy_file(const struct handle *from,
+					    struct handle *to, bool yields);
+
 #endif

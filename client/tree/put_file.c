@@ -164,7 +164,6 @@ static enum rfs_err put_whole(const struct put_file_order *order,
 enum rfs_err put_file_overwrite(const struct handle *from, struct handle *to)
 {
 	const struct raftfs_attr plain = {.mode = to->attr.mode & ~SET_ID};
-	struct content content;
 
 	if (!interrupt_delay_begin(INTERRUPT_TO_FINISH))
 		return RFS_ERR_BUSY;
@@ -173,10 +172,8 @@ enum rfs_err put_file_overwrite(const struct handle *from, struct handle *to)
 	/* The writes of other users remove these bits by themselves. */
 	if (err == RFS_ERR_OK && (to->attr.mode & SET_ID) && to->who.uid == 0)
 		err = to->ops->set(to, &plain, RAFTFS_SET_MODE);
-	content_begin(&content, from, NULL);
 	if (err == RFS_ERR_OK)
-		err = content_copy_to(&content, to, false);
-	content_end(&content);
+		err = content_copy_file(from, to, false);
 	if (err == RFS_ERR_OK)
 		err = to->ops->flush(to);
 	if (err == RFS_ERR_OK)

@@ -49,23 +49,23 @@ static enum rfs_err choose_moment(struct volume_store *store,
 				  const struct draft *draft, char *moment)
 {
 	struct volume_record record;
-	struct tree_names names;
+	struct listing names;
 	uint64_t dir;
 	const enum rfs_err err = tree_list(store->fs, draft->work, &names);
 
 	for (size_t i = 0; i < names.count; i++) {
 		const char *its = layout_work_moment(
-			names.names[i], draft->kind, draft->volume.id);
+			names.entries[i].name, draft->kind, draft->volume.id);
 
 		if (its != NULL &&
-		    !tree_open_dir(store->fs, draft->work, names.names[i],
-				   false, 0, &dir) &&
+		    !tree_open_dir(store->fs, draft->work,
+				   names.entries[i].name, false, 0, &dir) &&
 		    !layout_read_record(store, dir, &record) &&
 		    record.source_kind == draft->volume.record.source_kind &&
 		    !strcmp(record.source_id, draft->volume.record.source_id))
 			memcpy(moment, its, STORE_TOKEN_CHARS);
 	}
-	tree_names_free(&names);
+	listing_free(&names);
 	return err;
 }
 
@@ -275,7 +275,7 @@ static void clean_up(struct volume_store *store, const struct draft *draft,
 		     enum rfs_err err)
 {
 	char reason[VOLUME_REASON_BYTES];
-	struct tree_names names = {.count = 0};
+	struct listing names = {.count = 0};
 
 	snprintf(reason, sizeof(reason), "%s", volume_reason());
 	if (draft->dir != 0 && err != RFS_ERR_OK)
@@ -284,11 +284,12 @@ static void clean_up(struct volume_store *store, const struct draft *draft,
 		if (err == RFS_ERR_OK)
 			(void)!tree_list(store->fs, draft->work, &names);
 		for (size_t i = 0; i < names.count; i++)
-			if (layout_work_moment(names.names[i], draft->kind,
+			if (layout_work_moment(names.entries[i].name,
+					       draft->kind,
 					       draft->volume.id) != NULL)
 				(void)!layout_discard(store, draft->work,
-						      names.names[i]);
-		tree_names_free(&names);
+						      names.entries[i].name);
+		listing_free(&names);
 		reaper_drop_moments(store, draft->work);
 	}
 	volume_fail(err, "%s", reason);

@@ -26,7 +26,7 @@ struct sightings {
 static void discard_abandoned(struct volume_store *store, uint64_t work,
 			      struct sightings *before)
 {
-	struct tree_names names;
+	struct listing names;
 	struct raftfs_attr attr;
 
 	if (tree_list(store->fs, work, &names) != RFS_ERR_OK)
@@ -36,7 +36,8 @@ static void discard_abandoned(struct volume_store *store, uint64_t work,
 	for (size_t i = 0; i < names.count && now.list != NULL; i++) {
 		const int64_t asked_raw_ns = clock_raw_ns();
 
-		if (raftfs_lookup(store->fs, work, names.names[i], &attr))
+		if (raftfs_lookup(store->fs, work, names.entries[i].name,
+				  &attr))
 			continue;
 		struct sighting seen = {attr.ino, attr.version, clock_raw_ns()};
 
@@ -46,19 +47,20 @@ static void discard_abandoned(struct volume_store *store, uint64_t work,
 				seen = before->list[k];
 		now.list[now.count++] = seen;
 		if (asked_raw_ns - seen.since_raw_ns > store->abandoned_ns &&
-		    layout_discard(store, work, names.names[i]) == RFS_ERR_OK)
+		    layout_discard(store, work, names.entries[i].name) ==
+			    RFS_ERR_OK)
 			log_notice("removing the abandoned work %s",
-				   names.names[i]);
+				   names.entries[i].name);
 	}
-	tree_names_free(&names);
+	listing_free(&names);
 	free(before->list);
 	*before = now;
 }
 
-static bool is_needed(const struct tree_names *work, const char *moment)
+static bool is_needed(const struct listing *work, const char *moment)
 {
 	for (size_t i = 0; i < work->count; i++) {
-		const char *its = layout_work_moment(work->names[i],
+		const char *its = layout_work_moment(work->entries[i].name,
 						     VOLUME_KIND_VOLUME, NULL);
 
 		if (its && strncmp(its, moment, STORE_TOKEN_CHARS) == 0)
@@ -72,7 +74,7 @@ void reaper_drop_moments(struct volume_store *store, uint64_t work)
 {
 	struct raftfs_snapshot *list = NULL;
 	char prefix[STORE_NAME_BYTES];
-	struct tree_names names;
+	struct listing names;
 	size_t count = 0;
 
 	if (session_is_remote(store->fs) ||
@@ -94,13 +96,13 @@ void reaper_drop_moments(struct volume_store *store, uint64_t work)
 			log_warn("cannot remove the snapshot %s yet: %s", name,
 				 rfs_err_text(err));
 	}
-	tree_names_free(&names);
+	listing_free(&names);
 	free(list);
 }
 
 static void empty_trash(struct volume_store *store)
 {
-	struct tree_names names;
+	struct listing names;
 	uint64_t trash;
 
 	if (store->is_stopped ||
@@ -108,11 +110,11 @@ static void empty_trash(struct volume_store *store)
 	    tree_list(store->fs, trash, &names))
 		return;
 	for (size_t i = 0; i < names.count && !store->is_stopped; i++)
-		if (tree_remove(store->fs, trash, names.names[i],
+		if (tree_remove(store->fs, trash, names.entries[i].name,
 				&store->is_stopped) != RFS_ERR_OK)
 			log_info("%s in the trash is left for later: %s",
-				 names.names[i], volume_reason());
-	tree_names_free(&names);
+				 names.entries[i].name, volume_reason());
+	listing_free(&names);
 }
 
 void *reaper_run(void *ctx)

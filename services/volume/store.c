@@ -185,16 +185,17 @@ enum rfs_err volume_find(struct volume_store *store, enum volume_kind kind,
 
 static enum rfs_err list_page(struct volume_store *store,
 			      const struct volume_query *query,
-			      struct home *home, const struct tree_names *names,
+			      struct home *home, const struct listing *names,
 			      struct volume *list, size_t *count)
 {
 	for (size_t i = 0; i < names->count; i++) {
 		struct volume *next = &list[*count];
 
-		if (query->after && strcmp(names->names[i], query->after) <= 0)
+		if (query->after &&
+		    strcmp(names->entries[i].name, query->after) <= 0)
 			continue;
-		const enum rfs_err err = describe(store, query->kind,
-						  names->names[i], home, next);
+		const enum rfs_err err = describe(
+			store, query->kind, names->entries[i].name, home, next);
 
 		if (err == RFS_ERR_NOENT || err == RFS_ERR_CORRUPT ||
 		    err == RFS_ERR_VERSION || err == RFS_ERR_NOTDIR)
@@ -216,7 +217,7 @@ enum rfs_err volume_list(struct volume_store *store,
 			 size_t *count, bool *has_more)
 {
 	struct home home = {.parent = 0};
-	struct tree_names names;
+	struct listing names;
 	size_t found = 0;
 	enum rfs_err err = layout_open(store, layout_parent(query->kind), false,
 				       &home.parent);
@@ -230,7 +231,7 @@ enum rfs_err volume_list(struct volume_store *store,
 
 	err = page ? list_page(store, query, &home, &names, page, &found)
 		   : volume_fail(RFS_ERR_NOMEM, "out of memory");
-	tree_names_free(&names);
+	listing_free(&names);
 	if (err != RFS_ERR_OK) {
 		free(page);
 		return err;
@@ -302,16 +303,17 @@ void store_clear_remains(struct volume_store *store, enum volume_kind kind,
 static enum rfs_err cancel_work(struct volume_store *store,
 				enum volume_kind kind, const char *id)
 {
-	struct tree_names names;
+	struct listing names;
 	uint64_t work;
 	enum rfs_err err = layout_open(store, STORE_WORK, false, &work);
 
 	if (err || (err = tree_list(store->fs, work, &names)))
 		return err;
 	for (size_t i = 0; i < names.count && err == RFS_ERR_OK; i++)
-		if (layout_work_moment(names.names[i], kind, id) != NULL)
-			err = layout_discard(store, work, names.names[i]);
-	tree_names_free(&names);
+		if (layout_work_moment(names.entries[i].name, kind, id) != NULL)
+			err = layout_discard(store, work,
+					     names.entries[i].name);
+	listing_free(&names);
 	return err;
 }
 
@@ -471,7 +473,7 @@ enum rfs_err volume_release(struct volume_store *store, const char *id,
 enum rfs_err volume_claims(struct volume_store *store, const char *id,
 			   char *hosts, size_t bytes)
 {
-	struct tree_names names;
+	struct listing names;
 	uint64_t claims;
 	size_t used = 0;
 	enum rfs_err err = open_claims(store, id, &claims);
@@ -481,7 +483,8 @@ enum rfs_err volume_claims(struct volume_store *store, const char *id,
 	hosts[0] = '\0';
 	for (size_t i = 0; i < names.count && used < bytes; i++)
 		used += (size_t)snprintf(hosts + used, bytes - used, "%s%s",
-					 i > 0 ? ", " : "", names.names[i]);
-	tree_names_free(&names);
+					 i > 0 ? ", " : "",
+					 names.entries[i].name);
+	listing_free(&names);
 	return RFS_ERR_OK;
 }

@@ -7,19 +7,13 @@
 
 #include <stdatomic.h>
 
-#include "client/lib/raftfs.h"
+#include "client/tree/listing.h"
 
 #define TREE_ROOT_USER ((struct raftfs_who){.uid = 0, .gid = 0})
 
-struct tree_names {
-	char **names; /* sorted, without "." and ".." */
-	size_t count;
-};
-
 /* `dir` 0 is empty. After an error there is nothing to free. */
 RFS_MUST_USE enum rfs_err tree_list(struct raftfs *fs, uint64_t dir,
-				    struct tree_names *list);
-void tree_names_free(struct tree_names *list);
+				    struct listing *list);
 
 /* NOTDIR also for a link to a directory. */
 RFS_MUST_USE enum rfs_err tree_open_dir(struct raftfs *fs, uint64_t parent,

@@ -205,7 +205,6 @@ static enum rfs_err make_copy(const struct walk_item *item, struct draft *draft)
 		.rdev = then->attr.rdev,
 	};
 	enum rfs_err err = RFS_ERR_OK;
-	struct content content;
 	char *target = NULL;
 
 	if (S_ISLNK(as.mode))
@@ -213,10 +212,8 @@ static enum rfs_err make_copy(const struct walk_item *item, struct draft *draft)
 	if (err == RFS_ERR_OK)
 		err = draft_begin(draft, item->dir, &as, target);
 	free(target);
-	content_begin(&content, then, NULL);
 	if (err == RFS_ERR_OK && S_ISREG(as.mode))
-		err = content_copy_to(&content, &draft->file, true);
-	content_end(&content);
+		err = content_copy_file(then, &draft->file, true);
 	return err == RFS_ERR_OK ? restore_attributes(then, &draft->file) : err;
 }
 
