@@ -38,7 +38,7 @@ ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE $(WARN) -I. -I$B -I$B/proto -pthread -fPIC
 	-MMD -MP $(SAN_FLAGS) $(CFLAGS) $(EXTRA_CFLAGS)
 ALL_LDFLAGS = -pthread $(SAN_FLAGS) $(LDFLAGS)
 LIBS       = -lprotobuf-c -lconfuse -lev -lsodium -lssl -lcrypto -llmdb \
-	-lisal -lseccomp -lnettle -lcares -lm
+	-lisal -lseccomp -lnettle -lcares -lmount -lm
 
 # The sources of folders, and of folders with their subfolders; and their objects.
 sources   = $(wildcard $(addsuffix /*.c,$(1)))

@@ -4,7 +4,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <mntent.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -15,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
+#include "common/os/mounts.h"
 
 #define KILL_PASSES 16
 
@@ -30,18 +30,15 @@ static void none(struct cgroups *groups, const char *what)
 /* The mount point of cgroup2; false: it is not mounted. */
 static bool find_mount(char *path, size_t size)
 {
-	FILE *mounts = setmntent("/proc/self/mounts", "re");
-	struct mntent *entry;
+	struct mounts_entry entry;
+	struct mounts mounts;
 	bool found = false;
 
-	if (mounts == NULL)
-		return false;
-	while (!found && (entry = getmntent(mounts)) != NULL) {
-		if (strcmp(entry->mnt_type, "cgroup2") != 0)
-			continue;
-		found = snprintf(path, size, "%s", entry->mnt_dir) < (int)size;
-	}
-	endmntent(mounts);
+	mounts_open(&mounts, MOUNTS_OWN);
+	while (!found && mounts_next(&mounts, &entry))
+		found = strcmp(entry.type, "cgroup2") == 0 &&
+			snprintf(path, size, "%s", entry.path) < (int)size;
+	mounts_close(&mounts);
 	return found;
 }
 

@@ -5,7 +5,7 @@ BUILD_DEPS := gcc make pkgconf protobuf-compiler protobuf-c-compiler libprotobuf
 	libconfuse-dev libev-dev libsodium-dev libssl-dev liblmdb-dev \
 	libisal-dev libseccomp-dev libfuse3-dev libcmocka-dev systemtap-sdt-dev libnghttp2-dev \
 	libarchive-dev libmicrohttpd-dev libc-ares-dev nettle-dev uthash-dev \
-	libcurl4-openssl-dev libexpat1-dev libjansson-dev
+	libcurl4-openssl-dev libexpat1-dev libjansson-dev libmount-dev
 BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
 RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) fuse3 procps
 CHECK_DEPS := logrotate systemd git clang clang-format-19 clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \

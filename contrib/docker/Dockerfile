@@ -12,7 +12,7 @@ RUN [ -d /src/installed ] || { \
 FROM $BASE
 # Debian 13 adds "t64" to some of these names; its packages provide the plain ones.
 ARG PACKAGES="ca-certificates fuse3 libarchive13 libbpf1 libc-ares2 libconfuse2 libcurl4 \
-	libev4 libexpat1 libisal2 libjansson4 liblmdb0 libmicrohttpd12 libnettle8 \
+	libev4 libexpat1 libisal2 libjansson4 liblmdb0 libmicrohttpd12 libmount1 libnettle8 \
 	libnghttp2-14 libprotobuf-c1 libseccomp2 libsodium23 libssl3 mount passwd"
 RUN apt-get satisfy --no-download "$(echo $PACKAGES | tr ' ' ,)" >/dev/null 2>&1 || { \
 	apt-get update && apt-get install -y --no-install-recommends $PACKAGES && \

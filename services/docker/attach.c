@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/os/mounts.h"
 #include "services/docker/namefile.h"
-#include "services/volume/core/mount_line.h"
 
 #define MOUNTS	 ATTACH_RUN_DIR "/mounts"
 #define CLAIMANT ATTACH_STATE_DIR "/host"
@@ -84,7 +84,7 @@ enum rfs_err attach_remove_user(const char *id, const char *user)
 
 struct bind_search {
 	char path[VOLUME_PATH_BYTES]; /* of the plugin's own mount */
-	char device[32];
+	dev_t device;
 	bool is_found;
 };
 
@@ -92,25 +92,18 @@ struct bind_search {
  * root, has a copy of the plugin's own mount. Those are no users. */
 static void search_table(const char *table, struct bind_search *search)
 {
-	FILE *file = fopen(table, "re");
-	struct mount_line line;
-	char *text = NULL;
-	size_t room = 0;
+	struct mounts_entry line;
+	struct mounts mounts;
 
-	if (file == NULL)
-		return;
-	while (getline(&text, &room, file) > 0) {
-		if (!mount_line_parse(text, &line))
-			continue;
-		if (!search->device[0] && !strcmp(line.path, search->path))
-			snprintf(search->device, sizeof(search->device), "%s",
-				 line.device);
-		if (strcmp(line.device, search->device) == 0 &&
+	mounts_open(&mounts, table);
+	while (mounts_next(&mounts, &line)) {
+		if (search->device == 0 && !strcmp(line.path, search->path))
+			search->device = line.device;
+		if (line.device == search->device &&
 		    strstr(line.path, search->path) == NULL)
 			search->is_found = true;
 	}
-	free(text);
-	fclose(file);
+	mounts_close(&mounts);
 }
 
 void attach_forget_dead_users(const char *id)
@@ -123,7 +116,7 @@ void attach_forget_dead_users(const char *id)
 	    glob("/proc/[0-9]*/mountinfo", GLOB_NOSORT, NULL, &tables) != 0)
 		return;
 	attach_path(id, search.path);
-	search_table("/proc/self/mountinfo", &search);
+	search_table(MOUNTS_OWN, &search);
 	for (size_t i = 0; i < tables.gl_pathc && !search.is_found; i++)
 		search_table(tables.gl_pathv[i], &search);
 	globfree(&tables);

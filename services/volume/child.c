@@ -15,9 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "services/volume/core/mount_line.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/mounts.h"
 
 #define CGROUP		"raftfs-volumes"
 #define HIERARCHIES_MAX 20
@@ -29,7 +29,7 @@ struct cgroups {
 };
 
 /* Gives the cgroup of a process in the hierarchy of this mount. */
-static bool find_cgroup(const char *pid, const struct mount_line *mount,
+static bool find_cgroup(const char *pid, const struct mounts_entry *mount,
 			char *path, size_t bytes)
 {
 	char text[PATH_MAX], options[256], wanted[256];
@@ -86,17 +86,15 @@ static void inherit(const char *dir, const char *name)
 static void make_cgroups(const char *pid, bool is_below,
 			 struct cgroups *cgroups)
 {
-	char dir[PATH_MAX / 2 - 16], own[PATH_MAX / 4] = "", *text = NULL;
-	struct mount_line mount;
-	size_t room = 0;
+	char dir[PATH_MAX / 2 - 16], own[PATH_MAX / 4] = "";
+	struct mounts_entry mount;
+	struct mounts mounts;
 
 	snprintf(dir, sizeof(dir), "/proc/%s/mountinfo", pid);
-	FILE *table = fopen(dir, "re");
-
-	while (table != NULL && cgroups->count < HIERARCHIES_MAX &&
-	       getline(&text, &room, table) > 0) {
-		if (!mount_line_parse(text, &mount) ||
-		    strncmp(mount.type, "cgroup", strlen("cgroup")) != 0 ||
+	mounts_open(&mounts, dir);
+	while (cgroups->count < HIERARCHIES_MAX &&
+	       mounts_next(&mounts, &mount)) {
+		if (strncmp(mount.type, "cgroup", strlen("cgroup")) != 0 ||
 		    strncmp(mount.path, "/sys/", strlen("/sys/")) != 0 ||
 		    (is_below && !find_cgroup(pid, &mount, own, sizeof(own))))
 			continue;
@@ -111,9 +109,7 @@ static void make_cgroups(const char *pid, bool is_below,
 		snprintf(cgroups->procs[cgroups->count++],
 			 sizeof(cgroups->procs[0]), "%s/cgroup.procs", dir);
 	}
-	free(text);
-	if (table != NULL)
-		fclose(table);
+	mounts_close(&mounts);
 }
 
 static void prepare_cgroups(struct cgroups *cgroups)

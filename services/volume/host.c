@@ -4,7 +4,6 @@
 
 #include <fcntl.h>
 #include <limits.h>
-#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,8 +14,8 @@
 
 #include "client/lib/session.h"
 #include "client/lib/session_note.h"
+#include "common/os/mounts.h"
 #include "services/volume/child.h"
-#include "services/volume/core/mount_line.h"
 #include "services/volume/core/options.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -32,16 +31,16 @@
 struct mounted {
 	char path[PATH_MAX]; /* as the table spells it */
 	bool is_mounted, is_ours, is_read_only;
-	char device[32];
+	dev_t device;
 	char source[VOLUME_PATH_BYTES + 64];
 };
 
 static bool is_ours(const struct volume_host *host,
-		    const struct mount_line *line)
+		    const struct mounts_entry *line)
 {
 	const size_t bytes = strlen(host->driver);
 
-	return strcmp(line->type, "fuse.raftfs") == 0 &&
+	return strcmp(line->type, MOUNTS_RAFTFS) == 0 &&
 	       strncmp(line->source, host->driver, bytes) == 0 &&
 	       line->source[bytes] == ':';
 }
@@ -73,33 +72,27 @@ static enum rfs_err spell_path(const char *path, char spelled[PATH_MAX])
 static enum rfs_err look_up(const struct volume_host *host, const char *path,
 			    struct mounted *entry)
 {
-	struct mount_line line;
-	char *text = NULL;
-	size_t room = 0;
+	struct mounts_entry line;
+	struct mounts mounts;
 
 	*entry = (struct mounted){.is_mounted = false};
 	const enum rfs_err err = spell_path(path, entry->path);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	FILE *table = fopen("/proc/self/mountinfo", "re");
-
-	if (table == NULL)
+	if (!mounts_open(&mounts, MOUNTS_OWN))
 		return volume_fail_errno("cannot read the mount table");
-	while (getline(&text, &room, table) > 0) {
-		if (!mount_line_parse(text, &line) ||
-		    strcmp(line.path, entry->path) != 0)
+	while (mounts_next(&mounts, &line)) {
+		if (strcmp(line.path, entry->path) != 0)
 			continue;
 		entry->is_mounted = true;
 		entry->is_ours = is_ours(host, &line);
 		entry->is_read_only = strncmp(line.flags, "ro", 2) == 0;
-		snprintf(entry->device, sizeof(entry->device), "%s",
-			 line.device);
+		entry->device = line.device;
 		snprintf(entry->source, sizeof(entry->source), "%s",
 			 line.source);
 	}
-	free(text);
-	fclose(table);
+	mounts_close(&mounts);
 	return RFS_ERR_OK;
 }
 
@@ -119,24 +112,19 @@ bool volume_host_is_mounted(const struct volume_host *host, const char *path)
 bool volume_host_is_bound(const struct volume_host *host, const char *path)
 {
 	struct mounted entry;
-	struct mount_line line;
+	struct mounts_entry line;
 	bool is_bound = false;
-	char *text = NULL;
-	size_t room = 0;
+	struct mounts mounts;
 
 	if (look_up(host, path, &entry) != RFS_ERR_OK || !entry.is_ours)
 		return false;
-	FILE *table = fopen("/proc/self/mountinfo", "re");
-
-	if (table == NULL)
+	if (!mounts_open(&mounts, MOUNTS_OWN))
 		return false;
-	while (!is_bound && getline(&text, &room, table) > 0)
+	while (!is_bound && mounts_next(&mounts, &line))
 		is_bound =
-			mount_line_parse(text, &line) &&
-			strcmp(line.device, entry.device) == 0 &&
+			line.device == entry.device &&
 			strcmp(basename(line.path), basename(entry.path)) != 0;
-	free(text);
-	fclose(table);
+	mounts_close(&mounts);
 	return is_bound;
 }
 
@@ -580,7 +568,7 @@ enum rfs_err volume_host_bind(const struct volume_host *host, const char *path,
 
 	if (err || (err = look_up(host, target, &to)))
 		return err;
-	if (to.is_mounted && strcmp(to.device, from.device) == 0)
+	if (to.is_mounted && to.device == from.device)
 		return to.is_read_only == (is_read_only || from.is_read_only)
 			       ? RFS_ERR_OK
 			       : volume_fail(RFS_ERR_EXIST, "%s is bound %s",
@@ -620,35 +608,16 @@ static void upgrade_one(const struct volume_host *host, const char *path)
 		log_warn("%s", volume_reason());
 }
 
-static int compare_devices(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
 void volume_host_upgrade(const struct volume_host *host)
 {
-	FILE *table = fopen("/proc/self/mountinfo", "re");
-	struct mount_line line;
-	void *devices = NULL;
-	char *text = NULL;
-	size_t room = 0;
+	struct mounts_entry line;
+	struct mounts mounts;
 
-	if (table == NULL) {
+	if (!mounts_open(&mounts, MOUNTS_OWN))
 		log_errno("cannot read the mount table");
-		return;
-	}
-	while (getline(&text, &room, table) > 0) {
-		if (!mount_line_parse(text, &line) || !is_ours(host, &line) ||
-		    strcmp(line.root, "/") != 0 ||
-		    tfind(line.device, &devices, compare_devices) != NULL)
-			continue;
-		char *device = strdup(line.device);
-
-		if (device && !tsearch(device, &devices, compare_devices))
-			free(device);
-		upgrade_one(host, line.path);
-	}
-	tdestroy(devices, free);
-	free(text);
-	fclose(table);
+	while (mounts_next(&mounts, &line))
+		if (is_ours(host, &line) && strcmp(line.root, "/") == 0 &&
+		    mounts_is_new_device(&mounts, &line))
+			upgrade_one(host, line.path);
+	mounts_close(&mounts);
 }

@@ -10,7 +10,7 @@ for tool in ${CC%% *} protoc protoc-gen-c pkg-config; do
 done
 for header in protobuf-c/protobuf-c.h confuse.h ev.h sodium.h openssl/ssl.h \
 	lmdb.h isa-l.h seccomp.h fuse3/fuse.h archive.h microhttpd.h sys/sdt.h \
-	ares.h nettle/siv-cmac.h uthash.h curl/curl.h expat.h jansson.h; do
+	ares.h nettle/siv-cmac.h uthash.h curl/curl.h expat.h jansson.h libmount/libmount.h; do
 	[ -z "$missing" ] || break
 	# shellcheck disable=SC2086 # a compiler may be several words
 	echo "#include <$header>" |

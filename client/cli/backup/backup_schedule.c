@@ -9,12 +9,12 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/statvfs.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_series.h"
 #include "client/cli/files/schedule.h"
+#include "common/os/mounts.h"
 #include "common/output/quote.h"
 #include "common/units.h"
 
@@ -71,21 +71,17 @@ static bool is_on_root_disk(const char *dir)
 
 static bool is_on_raftfs(const char *dir)
 {
-	FILE *mounts = fopen("/proc/self/mountinfo", "re");
-	unsigned int high, low;
-	char line[2 * PATH_MAX];
+	struct mounts_entry entry;
+	struct mounts mounts;
 	bool is_found = false;
 	struct stat own;
 
-	if (mounts == NULL)
+	if (stat(dir, &own) != 0 || !mounts_open(&mounts, MOUNTS_OWN))
 		return false;
-	if (stat(dir, &own) == 0)
-		while (!is_found && fgets(line, sizeof(line), mounts) != NULL)
-			is_found = sscanf(line, "%*u %*u %u:%u", &high, &low) ==
-					   2 &&
-				   makedev(high, low) == own.st_dev &&
-				   strstr(line, " - fuse.raftfs ") != NULL;
-	fclose(mounts);
+	while (!is_found && mounts_next(&mounts, &entry))
+		is_found = entry.device == own.st_dev &&
+			   strcmp(entry.type, MOUNTS_RAFTFS) == 0;
+	mounts_close(&mounts);
 	return is_found;
 }
 

@@ -4,7 +4,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +17,7 @@
 #include "client/cli/admin/members.h"
 #include "client/cli/setup/service.h"
 #include "common/os/directory.h"
+#include "common/os/mounts.h"
 
 #define OLD_PREFIX "old-"
 #define LOCK_TRIES 500
@@ -136,19 +136,18 @@ static int check_mounts(const struct newhost *host)
 {
 	const struct config *config = &host->config;
 	const bool is_usual = strcmp(config->path, RAFTFS_CONF) == 0;
-	FILE *mounts = setmntent("/proc/self/mounts", "re");
-	const struct mntent *each;
+	struct mounts_entry each;
+	struct mounts mounts;
 	int status = CLI_OK;
 
-	if (mounts == NULL)
-		return CLI_OK;
-	while ((each = getmntent(mounts)) != NULL)
-		if (strcmp(each->mnt_type, "fuse.raftfs") == 0 &&
-		    (is_usual || strstr(each->mnt_fsname, config->run_dir)))
+	mounts_open(&mounts, MOUNTS_OWN);
+	while (mounts_next(&mounts, &each))
+		if (strcmp(each.type, MOUNTS_RAFTFS) == 0 &&
+		    (is_usual || strstr(each.source, config->run_dir)))
 			status = newhost_fail(host,
 					      "%s is mounted; unmount it first",
-					      each->mnt_dir);
-	endmntent(mounts);
+					      each.path);
+	mounts_close(&mounts);
 	return status;
 }
 

@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#include "services/volume/core/mount_line.h"
 #include "services/volume/core/options.h"
 
 #define EACH(text, ...)                                                        \
@@ -126,22 +125,6 @@ static void options_cannot_choose_another_directory(void **state)
 	assert_non_null(strstr(why, "\"remount\""));
 }
 
-static void mount_lines_are_split_and_unescaped(void **state)
-{
-	char text[] = "9 1 0:52 / /a\\040b ro shared:1 master:2 - fuse.raftfs "
-		      "d:/x\\134 rw\n";
-	char cut[] = "9 1 0:52 / /a ro - ext4";
-	struct mount_line line;
-
-	(void)state;
-	assert_true(mount_line_parse(text, &line));
-	assert_string_equal(line.device, "0:52");
-	assert_string_equal(line.path, "/a b");
-	assert_string_equal(line.source, "d:/x\\");
-	assert_string_equal(line.options, "rw");
-	assert_false(mount_line_parse(cut, &line));
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -152,7 +135,6 @@ int main(void)
 		cmocka_unit_test(contradictory_requests_are_refused),
 		cmocka_unit_test(a_volume_satisfies_only_its_own_request),
 		cmocka_unit_test(options_cannot_choose_another_directory),
-		cmocka_unit_test(mount_lines_are_split_and_unescaped),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,38 @@
+/* A table of mounts (proc_pid_mountinfo(5)), as it is when it is opened.
+ * Nothing here sends a request to a mount, whose process may not answer. Any
+ * thread. */
+#ifndef RAFTFS_COMMON_OS_MOUNTS_H
+#define RAFTFS_COMMON_OS_MOUNTS_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#define MOUNTS_OWN    "/proc/self/mountinfo"
+#define MOUNTS_RAFTFS "fuse.raftfs"
+
+struct mounts {
+	struct libmnt_table *table;
+	struct libmnt_iter *place;
+};
+
+/* The texts are valid until mounts_close(). */
+struct mounts_entry {
+	dev_t device; /* a mount and its binds have the same */
+	const char *root, *path, *flags;
+	const char *type, *source, *options;
+};
+
+/* False: errno says why. The table is then empty, and need not be closed. */
+bool mounts_open(struct mounts *mounts, const char *file);
+
+/* False at the end. The last entry for a path is its topmost mount. */
+bool mounts_next(struct mounts *mounts, struct mounts_entry *entry);
+
+/* True once for each device of the table, for work on a file system that has
+ * binds. */
+bool mounts_is_new_device(struct mounts *mounts,
+			  const struct mounts_entry *entry);
+
+void mounts_close(struct mounts *mounts);
+
+#endif
