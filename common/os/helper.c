@@ -3,17 +3,14 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/prctl.h>
-#include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-static int channel = -1;
-
-bool helper_send(const void *data, size_t bytes)
+bool helper_send(const struct helper *helper, const void *data, size_t bytes)
 {
 	for (size_t done = 0; done < bytes;) {
-		ssize_t sent = send(channel, (const char *)data + done,
+		ssize_t sent = send(helper->fd, (const char *)data + done,
 				    bytes - done, MSG_NOSIGNAL);
 
 		if (sent < 0 && errno != EINTR)
@@ -23,11 +20,11 @@ bool helper_send(const void *data, size_t bytes)
 	return true;
 }
 
-bool helper_receive(void *data, size_t bytes)
+bool helper_receive(const struct helper *helper, void *data, size_t bytes)
 {
 	for (size_t done = 0; done < bytes;) {
 		ssize_t got =
-			recv(channel, (char *)data + done, bytes - done, 0);
+			recv(helper->fd, (char *)data + done, bytes - done, 0);
 
 		if (got == 0 || (got < 0 && errno != EINTR))
 			return false;
@@ -36,12 +33,12 @@ bool helper_receive(void *data, size_t bytes)
 	return true;
 }
 
-bool helper_fork(const char *name, void (*serve)(const void *ctx),
-		 const void *ctx)
+bool helper_start(struct helper *helper, const char *name, int type,
+		  int (*serve)(const void *ctx), const void *ctx)
 {
 	int ends[2];
 
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+	if (socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, ends) != 0)
 		return false;
 	const pid_t pid = fork();
 
@@ -50,7 +47,7 @@ bool helper_fork(const char *name, void (*serve)(const void *ctx),
 		close(ends[1]);
 		return false;
 	}
-	channel = ends[pid == 0];
+	*helper = (struct helper){.pid = pid, .fd = ends[pid == 0]};
 	close(ends[pid != 0]);
 	if (pid != 0)
 		return true;
@@ -61,6 +58,16 @@ bool helper_fork(const char *name, void (*serve)(const void *ctx),
 	signal(SIGHUP, SIG_IGN);
 	signal(SIGINT, SIG_IGN);
 	signal(SIGTERM, SIG_IGN);
-	serve(ctx);
-	_exit(EXIT_SUCCESS);
+	_exit(serve(ctx));
+}
+
+int helper_end(struct helper *helper)
+{
+	int status = -1;
+
+	if (helper->fd >= 0)
+		close(helper->fd);
+	while (waitpid(helper->pid, &status, 0) < 0 && errno == EINTR)
+		continue;
+	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }

@@ -6,17 +6,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
 
 #include "common/list.h"
+#include "common/os/helper.h"
 #include "common/os/log.h"
 
 #define RESOLV_CONF	    "/etc/resolv.conf"
@@ -515,21 +514,17 @@ static void on_question(struct ev_loop *loop, ev_io *io, int events)
 		free(served);
 }
 
-/* The helper keeps no socket or lock of the daemon, and ends when the daemon
- * does. Signals to the whole group are for the daemon. */
-static int serve_daemon(int fd)
+/* The helper keeps no socket or lock of the daemon. */
+static int serve_daemon(const void *ctx)
 {
+	const struct helper *self = ctx;
 	struct ev_loop *loop;
 	ev_io questions;
 
 	closelog();
-	if (dup2(fd, HELPER_FD) < 0)
+	if (dup2(self->fd, HELPER_FD) < 0)
 		return EXIT_FAILURE;
 	closefrom(HELPER_FD + 1);
-	signal(SIGHUP, SIG_IGN);
-	signal(SIGINT, SIG_IGN);
-	signal(SIGTERM, SIG_IGN);
-	prctl(PR_SET_NAME, "raftfs-resolver");
 	loop = ev_loop_new(EVFLAG_NOENV);
 	if (loop == NULL)
 		return EXIT_FAILURE;
@@ -545,21 +540,11 @@ static int serve_daemon(int fd)
 
 void resolver_start_helper(void)
 {
-	int ends[2];
+	struct helper child = {.fd = -1};
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK,
-		       0, ends) != 0) {
+	if (helper_start(&child, "raftfs-resolver",
+			 SOCK_SEQPACKET | SOCK_NONBLOCK, serve_daemon, &child))
+		helper.fd = child.fd;
+	else
 		log_errno("start the process that resolves host names");
-		return;
-	}
-	const pid_t child = fork();
-
-	if (child == 0) {
-		close(ends[0]);
-		_exit(serve_daemon(ends[1]));
-	}
-	if (child < 0)
-		log_errno("start the process that resolves host names");
-	close(ends[1]);
-	helper.fd = ends[0];
 }

@@ -28,6 +28,8 @@ struct answer {
 
 /* ---- the keeper ---- */
 
+static struct helper helper;
+
 static bool answer(enum rfs_err err, const void *data, size_t bytes)
 {
 	struct answer head;
@@ -36,8 +38,8 @@ static bool answer(enum rfs_err err, const void *data, size_t bytes)
 	head.err = err;
 	refusals_get(&head.refusals);
 	head.bytes = err == RFS_ERR_OK ? bytes : 0;
-	return helper_send(&head, sizeof(head)) &&
-	       helper_send(data, head.bytes);
+	return helper_send(&helper, &head, sizeof(head)) &&
+	       helper_send(&helper, data, head.bytes);
 }
 
 static bool answer_config(const struct config *first)
@@ -78,22 +80,23 @@ static bool answer_credentials(const struct config *first,
 	return sent;
 }
 
-static void serve(const void *ctx)
+static int serve(const void *ctx)
 {
 	const struct config *first = ctx;
 	struct request request;
 
 	calls_confine_keeper();
-	while (helper_receive(&request, sizeof(request)) &&
+	while (helper_receive(&helper, &request, sizeof(request)) &&
 	       (request.kind == LOAD_CONFIG
 			? answer_config(first)
 			: answer_credentials(first, &request)))
 		continue;
+	return 0;
 }
 
 enum rfs_err keeper_start(const struct config *config)
 {
-	if (helper_fork("raftfs-keeper", serve, config))
+	if (helper_start(&helper, "raftfs-keeper", SOCK_STREAM, serve, config))
 		return RFS_ERR_OK;
 	log_errno("cannot start the process that reads certificates");
 	return RFS_ERR_IO;
@@ -113,8 +116,8 @@ static struct answer ask(const struct request *request)
 {
 	struct answer head;
 
-	if (!helper_send(request, sizeof(*request)) ||
-	    !helper_receive(&head, sizeof(head)))
+	if (!helper_send(&helper, request, sizeof(*request)) ||
+	    !helper_receive(&helper, &head, sizeof(head)))
 		lose_keeper();
 	refusals_add(&head.refusals);
 	return head;
@@ -124,7 +127,8 @@ enum rfs_err keeper_load_config(struct config *config)
 {
 	struct answer head = ask(&(struct request){.kind = LOAD_CONFIG});
 
-	if (head.err == RFS_ERR_OK && !helper_receive(config, sizeof(*config)))
+	if (head.err == RFS_ERR_OK &&
+	    !helper_receive(&helper, config, sizeof(*config)))
 		lose_keeper();
 	return head.err;
 }
@@ -145,7 +149,7 @@ enum rfs_err keeper_load_credentials(const struct config *config,
 	char *packed = malloc(head.bytes);
 
 	CHECK(packed != NULL);
-	if (!helper_receive(packed, head.bytes))
+	if (!helper_receive(&helper, packed, head.bytes))
 		lose_keeper();
 	head.err = credentials_unpack(packed, head.bytes, context);
 	OPENSSL_cleanse(packed, head.bytes);

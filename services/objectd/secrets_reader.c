@@ -24,6 +24,8 @@ struct answer {
 
 /* --- the helper --- */
 
+static struct helper helper;
+
 static bool answer_request(struct config_objects *config)
 {
 	static struct answer answer;
@@ -38,28 +40,30 @@ static bool answer_request(struct config_objects *config)
 	if (authorities != NULL)
 		answer.authorities_bytes = strlen(authorities) + 1;
 	refusals_get(&answer.refusals);
-	const bool is_sent = helper_send(&answer, sizeof(answer)) &&
-			     helper_send(authorities, answer.authorities_bytes);
+	const bool is_sent =
+		helper_send(&helper, &answer, sizeof(answer)) &&
+		helper_send(&helper, authorities, answer.authorities_bytes);
 
 	sodium_memzero(&answer, sizeof(answer));
 	free(authorities);
 	return is_sent;
 }
 
-static void serve(const void *ctx)
+static int serve(const void *ctx)
 {
 	struct config_objects config;
 
 	(void)ctx;
 	calls_confine_secrets_reader();
-	while (helper_receive(&config, sizeof(config)) &&
+	while (helper_receive(&helper, &config, sizeof(config)) &&
 	       answer_request(&config))
 		continue;
+	return 0;
 }
 
 bool secrets_reader_start(void)
 {
-	if (helper_fork("raftfs-secrets", serve, NULL))
+	if (helper_start(&helper, "raftfs-secrets", SOCK_STREAM, serve, NULL))
 		return true;
 	log_errno("cannot start the process that reads credentials");
 	return false;
@@ -81,8 +85,8 @@ bool secrets_reader_load(const struct config_objects *config,
 {
 	struct answer answer = {.is_good = false};
 
-	exit_unless(helper_send(config, sizeof(*config)) &&
-		    helper_receive(&answer, sizeof(answer)));
+	exit_unless(helper_send(&helper, config, sizeof(*config)) &&
+		    helper_receive(&helper, &answer, sizeof(answer)));
 	refusals_add(&answer.refusals);
 	memcpy(fault, answer.fault, sizeof(answer.fault));
 	if (answer.is_good) {
@@ -93,8 +97,8 @@ bool secrets_reader_load(const struct config_objects *config,
 	if (answer.authorities_bytes > 0) {
 		*authorities = malloc(answer.authorities_bytes);
 		CHECK(*authorities != NULL);
-		exit_unless(
-			helper_receive(*authorities, answer.authorities_bytes));
+		exit_unless(helper_receive(&helper, *authorities,
+					   answer.authorities_bytes));
 	}
 	return answer.is_good;
 }

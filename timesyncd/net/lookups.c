@@ -3,18 +3,17 @@
 #include "timesyncd/net/lookups.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/os/helper.h"
 #include "common/os/log.h"
 #include "common/config/names.h"
 #include "proto/handout.h"
 
-static int channel_fd = -1;
+static struct helper helper = {.fd = -1};
 
 /* -- the child ------------------------------------------------------------- */
 
@@ -37,7 +36,7 @@ static void tell_changes(uint64_t *told)
 
 	if (fd < 0)
 		return;
-	if (handout_send(channel_fd, &handout, fd) == RFS_ERR_OK)
+	if (handout_send(helper.fd, &handout, fd) == RFS_ERR_OK)
 		*told = names_generation();
 	close(fd);
 }
@@ -49,18 +48,17 @@ static void on_turn(struct ev_loop *loop, ev_prepare *prepare, int events)
 	tell_changes(prepare->data);
 }
 
-static int serve(void)
+static int serve(const void *ctx)
 {
 	struct ev_loop *loop = ev_loop_new(EVFLAG_NOENV);
 	uint64_t told = names_generation();
 	ev_prepare turn;
 	ev_io asked;
 
+	(void)ctx;
 	if (loop == NULL)
 		return EXIT_FAILURE;
-	prctl(PR_SET_NAME, "raftfs-lookups");
-	signal(SIGHUP, SIG_IGN);
-	ev_io_init(&asked, on_asked, channel_fd, EV_READ);
+	ev_io_init(&asked, on_asked, helper.fd, EV_READ);
 	ev_io_start(loop, &asked);
 	ev_prepare_init(&turn, on_turn);
 	turn.data = &told;
@@ -76,24 +74,16 @@ static int serve(void)
 /* A lost question is repeated after the next failure. */
 static void ask_child(const char *host)
 {
-	(void)send(channel_fd, host, strlen(host), MSG_NOSIGNAL);
+	(void)send(helper.fd, host, strlen(host), MSG_NOSIGNAL);
 }
 
 enum rfs_err lookups_start(void)
 {
-	int ends[2];
-	pid_t child;
-
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK,
-		       0, ends) != 0 ||
-	    (child = fork()) < 0) {
+	if (!helper_start(&helper, "raftfs-lookups",
+			  SOCK_SEQPACKET | SOCK_NONBLOCK, serve, NULL)) {
 		log_errno("start the process that resolves host names");
 		return RFS_ERR_IO;
 	}
-	channel_fd = ends[child == 0];
-	close(ends[child != 0]);
-	if (child == 0)
-		_exit(serve());
 	names_ask_by(ask_child);
 	return RFS_ERR_OK;
 }
@@ -119,6 +109,6 @@ void lookups_watch(struct ev_loop *loop)
 {
 	static ev_io told;
 
-	ev_io_init(&told, on_told, channel_fd, EV_READ);
+	ev_io_init(&told, on_told, helper.fd, EV_READ);
 	ev_io_start(loop, &told);
 }

@@ -285,8 +285,8 @@ static enum rfs_err feed(struct recovery *recovery, const char *const *argv,
 	char stage[PATH_BYTES];
 	struct helper helper;
 
-	if (!helper_start(
-		    &(struct helper_task){
+	if (!oneshot_start(
+		    &(struct oneshot){
 			    .argv = argv,
 			    .config = recovery->text,
 			    .dir = path_of(recovery, STAGE, stage),
@@ -315,7 +315,7 @@ static enum rfs_err unpack(struct recovery *recovery,
 	static const char *const storaged[] = {"raftfs-storaged", "--recover",
 					       NULL};
 	static const char *const raftd[] = {"raftfs-raftd", "--recover",
-					    HELPER_CONFIG, NULL};
+					    ONESHOT_CONFIG, NULL};
 
 	recovery->archive = *archive;
 	make_text(recovery, &recovery->host->node, archive->cluster_id,

@@ -196,12 +196,12 @@ static int compare(const void *left, const void *right)
 enum rfs_err shelf_open(struct shelf *shelf, const char *config)
 {
 	static const char *const argv[] = {"raftfs-objectd", "--serve-fd",
-					   HELPER_SOCKET,    "-c",
-					   HELPER_CONFIG,    NULL};
+					   ONESHOT_SOCKET,   "-c",
+					   ONESHOT_CONFIG,   NULL};
 
 	link_init(&shelf->link);
-	if (!helper_start(&(struct helper_task){.argv = argv, .config = config},
-			  &shelf->objectd))
+	if (!oneshot_start(&(struct oneshot){.argv = argv, .config = config},
+			   &shelf->objectd))
 		return fail(shelf, RFS_ERR_IO, "raftfs-objectd does not start");
 	shelf->link.fd = shelf->objectd.fd;
 	shelf->objectd.fd = -1;

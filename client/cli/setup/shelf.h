@@ -3,7 +3,7 @@
 #ifndef RAFTFS_CLIENT_CLI_SETUP_SHELF_H
 #define RAFTFS_CLIENT_CLI_SETUP_SHELF_H
 
-#include "client/cli/setup/helper.h"
+#include "client/cli/setup/oneshot.h"
 #include "client/lib/link.h"
 #include "proto/archive.h"
 
