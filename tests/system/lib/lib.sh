@@ -36,7 +36,8 @@
 # with what the product recorded, or measure it in a benchmark.
 #
 # Everything made is taken away by the EXIT trap: processes by pid, namespaces
-# by name, mounts by path. A test may define before_end, which runs first.
+# by name, mounts by path. A test may define before_end, which runs first. The
+# directory $W stays if the test fails, or with KEEP=1.
 
 set -u
 # shellcheck disable=SC2034 # for the scripts
@@ -111,6 +112,14 @@ child_pid() { # N daemon
 	return 1
 }
 
+mounts_in_data() { findmnt -ln -o TARGET | grep -F "$W/"; }
+
+# rm would wait for a mount whose cluster is gone.
+remove_data() {
+	mounts_in_data | tac | xargs -rd '\n' umount -icl 2>/dev/null
+	mounts_in_data || rm -rf "$W"
+}
+
 clean_up() {
 	local n status=$?
 	trap - EXIT
@@ -138,6 +147,8 @@ clean_up() {
 			tail -n 15 "$W/n$n/log" 2>/dev/null
 		done
 		[ "$failed" -gt 0 ] || failed=1
+	elif [[ $0 = *_test.sh && -z ${KEEP:-} ]]; then
+		remove_data
 	fi
 	echo "$passed passed, $failed failed, $skipped skipped"
 	exit $((failed > 0))
