@@ -28,8 +28,8 @@ make_hosts() { # new|old
 	for n in 1 2 3 4; do make_host $n "$1" || return 1; done
 }
 
-# Like a person with an editor, fill in the keys and `self`. The release that the
-# upgrade begins with has no default ports.
+# Like a person with an editor, fill in the keys and `self`. The release 0.2.0
+# has no default ports.
 write_conf() {
 	local n key
 	sed -i 's/  key =/ raft_port = 7101 storage_port = 7102 time_port = 7103&/' "$W/raftfs.conf"

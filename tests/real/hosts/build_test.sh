@@ -3,8 +3,8 @@
 # The other tests use the roots and packages that this one leaves in $HOSTS.
 # shellcheck source=tests/real/hosts/lib.sh
 . "$(dirname "$0")/lib.sh"
-
-OLD=472799e # the release that upgrade_test.sh starts from
+# shellcheck source=tests/system/lib/releases.sh
+. tests/system/lib/releases.sh
 
 make_bare_root() {
 	[ ! -d "$HOSTS/bare" ] || return 0
@@ -69,10 +69,10 @@ cat "$W/lintian"
 must "the packages are there" keep_packages raftfs new
 must "apt finds what they need" fill_cache "$HOSTS/fresh"
 
-# That release turns warnings into errors, and newer compilers warn more.
-if git cat-file -e "$OLD^{commit}" 2>/dev/null; then
-	must "make package of $OLD" on 0 "git clone --no-checkout /srv/raftfs.git old; cd old
-		git checkout $OLD
+# Early releases turn warnings into errors, and newer compilers warn more.
+if git cat-file -e "$EARLIER^{commit}" 2>/dev/null; then
+	must "make package of $EARLIER" on 0 "git clone --no-checkout /srv/raftfs.git old; cd old
+		git checkout $EARLIER
 		DEB_CFLAGS_APPEND='-Wno-error -g0 -O1' DEB_BUILD_OPTIONS=noautodbgsym make package"
 	must "its packages are there" keep_packages old old
 fi

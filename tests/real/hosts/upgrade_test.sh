@@ -12,7 +12,7 @@ if [ ! -d "$HOSTS/old" ]; then
 	exit
 fi
 
-# On Debian 13 the previous release serves files, but its clock does not work.
+# On Debian 13 the release 0.2.0 serves files, but its clock does not work.
 is_healthy() {
 	if [ "$RELEASE" != bookworm ] && [ -z "${upgraded:-}" ]; then
 		on "$1" 'raftfs -t 5 ls /'

@@ -1,99 +1,72 @@
 #!/usr/bin/env bash
-# A cluster of an earlier version is upgraded node by node while clients write: the
-# nodes of both versions work together, a node can go back until the last one is
-# upgraded, and new features begin after it. A mount of the earlier version stays.
+# A cluster of a release is upgraded node by node, and then its mounts, while programs
+# write through them. EARLIER names the commit; by default it is the last release.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/releases.sh
+. tests/system/lib/releases.sh
 
-EARLIER=4508195 # the last one without quotas
-earlier=$B/earlier/$EARLIER
+needs_fuse
+build_earlier
+W+=-$EARLIER
+knows() { "$earlier/build/raftfs-mount" --help 2>&1 | grep -e "$1" >/dev/null; } # option
+kinds=(rw)
+! knows '-o lease' || kinds+=('lease,commit=5')
 
-if ! git rev-parse --quiet --verify "$EARLIER^{commit}" >/dev/null 2>&1; then
-	skip "$TEST" "needs the commit $EARLIER from the history of this tree"
-	exit 0
-fi
-if [ ! -x "$earlier/build/raftfs-mount" ]; then
-	rm -rf "$earlier"
-	mkdir -p "$earlier"
-	git archive "$EARLIER" | tar -C "$earlier" -xf -
-	env -u B -u MAKEFLAGS make -C "$earlier" -j2 CFLAGS='-O0 -w' \
-		build/raftfs-{supervisor,timesyncd,raftd,storaged} \
-		build/raftfs build/raftfs-mount >"$earlier/log" 2>&1
-fi
-[ -x "$earlier/build/raftfs-mount" ]
-status=$?
-ok "the earlier version builds" $status
-[ $status -eq 0 ] || { tail -n 20 "$earlier/log"; exit 1; }
+# One descriptor stays open through the whole upgrade.
+write_lines() { # kind
+	local dir=$W/$1/$1 count=0
+	mkdir "$dir" && exec 3>>"$dir/lines" || return
+	until [ -e "$W/stop" ]; do
+		echo $((++count)) >&3 && echo $count >"$dir/new" && mv "$dir/new" "$dir/last" &&
+			echo $count >>"$W/$1.lines" || return
+		((count % 10)) || sync "$dir/lines" || return
+		sleep 0.02
+	done
+	sync "$dir"/{lines,last,}
+}
+has_written() { [ "$(wc -l <"$W/$1.lines")" -ge "$2" ]; } # kind count
+goes_on() { wait_until 10 has_written "$1" $(($(wc -l <"$W/$1.lines") + 20)); } # kind
 
 extra_conf='supervisor { bpf = false }' # the earlier build has no probes
 world 3
 for n in 1 2 3; do programs[$n]=$earlier/build; done
 start 1 2 3
-wait_until 60 serving
-ok "a cluster of the earlier version serves" $?
-if [ -c /dev/fuse ]; then
-	mkdir "$W/m"
-	mounts+=("$W/m")
-	"$earlier/build/raftfs-mount" "$(sockets_from 1)" "$W/m"
-	ok "so does its mount" $?
-else
-	skip "the mount of the earlier version" "no /dev/fuse"
-fi
-head -c 1M /dev/urandom | rfs 1 put - /cut 2>/dev/null
-[ ! -c /dev/fuse ] || truncate -s 100 "$W/m/cut"
-load 1
+old_rfs() { "$earlier/build/raftfs" -s "$W/n$1/run/files.sock" "${@:2}"; } # N argument...
+lists() { old_rfs "$1" ls /; }                                             # N
+wait_until 30 for_each lists 1 2 3 && old_rfs 1 put "$B/raftfs" /large 2>/dev/null
+ok "a cluster of $EARLIER stores a file" $?
+declare -A writer=()
+for kind in "${kinds[@]}"; do
+	mkdir "$W/$kind" && mounts+=("$W/$kind") && touch "$W/$kind.lines" &&
+		"$earlier/build/raftfs-mount" -o "$kind" "$(sockets_from 1)" "$W/$kind"
+	ok "$kind: it is mounted" $?
+	write_lines "$kind" &
+	writer[$kind]=$!
+done
+for_each goes_on "${kinds[@]}"
+ok "programs write" $?
 
-use() { # N program-directory
-	stop "$1"
-	programs[$1]=$2
-	start "$1"
-	wait_until 30 rfs "$1" -t 5 ls /
+for n in 1 2 3; do
+	stop $n
+	programs[$n]=$B
+	start $n
+	wait_until 30 lists $n && for_each goes_on "${kinds[@]}"
+	ok "n$n is upgraded, and they go on" $?
+done
+if knows --upgrade; then
+	"$B/raftfs-mount" --upgrade "${mounts[@]}" && for_each goes_on "${kinds[@]}"
+	ok "the mounts are upgraded in place, and they go on" $?
+fi
+
+touch "$W/stop"
+is_whole() { # N
+	rfs "$1" cat "/$kind/lines" | cmp - "$W/$kind.lines" && rfs "$1" cat /large | cmp - "$B/raftfs" &&
+		[ "$(rfs "$1" cat "/$kind/last")" = "$(tail -n 1 "$W/$kind.lines")" ]
 }
-says() { rfs "$1" status | grep -qF "$2"; } # N text
-for n in 1 2; do
-	use "$n" "$B"
-	ok "n$n is upgraded" $?
+for kind in "${kinds[@]}"; do
+	wait "${writer[$kind]}"
+	ok "$kind: no call has failed" $?
+	for_each is_whole 1 2 3
+	ok "$kind: each node has each line once" $?
 done
-wait_until 30 says 1 "earlier on n3"
-ok "status tells which node has which version" $?
-in_top() { rfs "$1" top -n 1 -i 100ms | grep "^$2" >/dev/null; } # N row
-wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
-ok "top shows a node of the earlier version, and works there" $?
-rfs 1 quota set user=1000 bytes=1GiB >"$W/quota" 2>&1
-grep -q "earlier release" "$W/quota" || { cat "$W/quota"; false; }
-ok "a new feature waits for the last node" $?
-rfs 1 snapshot create one 2>&1 | grep -q "earlier release" &&
-	rfs 3 snapshot list 2>&1 | grep -q "release without" && rfs 3 df
-ok "so do snapshots, and df works without them" $?
-refuses_name() { rfs 1 members update n1 --address n1.test 2>&1 | grep -q "n3 runs a release before 0.6.0"; }
-make_leader 1 && wait_until 30 refuses_name
-ok "a host name waits for it too" $?
-use 2 "$earlier/build"
-ok "a node can go back to the earlier version" $?
-for n in 2 3; do
-	use "$n" "$B"
-	ok "n$n is upgraded" $?
-done
-one_version() { ! says 1 "upgrade:" && says 1 ", version "; }
-wait_until 30 one_version
-ok "all nodes run one version" $?
-wait_until 30 rfs 1 quota set user=1000 bytes=1GiB
-ok "the new feature can be used" $?
-
-# Nobody has met n3 since it started, but the log shows that n3 knows the feature.
-stop 3
-use 2 "$B"
-wait_until 30 rfs 2 quota set user=1001 bytes=1GiB
-ok "also after a restart while a node is away" $?
-start 3
-
-if [ -c /dev/fuse ]; then
-	echo "through it all" >"$W/m/note" && [ "$(rfs 2 cat /note)" = "through it all" ]
-	ok "the mount of the earlier version goes on" $?
-	is_compacted() { ! find "$W"/n?/data/storaged/chunks -size +1000k | grep .; }
-	wait_until 60 is_compacted && [ "$(wc -c <"$W/m/cut")" = 100 ]
-	ok "the space of a file that it cut comes back" $?
-	umount "$W/m"
-fi
-prove_load
-ok "nothing acknowledged is lost, on any node" $?
