@@ -3,37 +3,16 @@
 # The other tests use the roots and packages that this one leaves in $HOSTS.
 # shellcheck source=tests/real/hosts/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/real/hosts/roots.sh
+. tests/real/hosts/roots.sh
 # shellcheck source=tests/system/lib/releases.sh
 . tests/system/lib/releases.sh
-
-make_bare_root() {
-	[ ! -d "$HOSTS/bare" ] || return 0
-	debootstrap --variant=minbase --include=systemd-sysv,dbus "$RELEASE" "$W/bare" \
-		${MIRROR:+"$MIRROR"} || return
-	{
-		apt-config dump | grep -E '^Acquire::(https?::Proxy|Check-)'
-		echo 'Acquire::Retries "3"; APT::Get::Assume-Yes "true";'
-		echo 'Binary::apt::APT::Keep-Downloaded-Packages "true";'
-		echo 'DPkg::Options { "--force-confold"; "--force-unsafe-io"; };'
-	} >"$W/bare/etc/apt/apt.conf.d/unattended"
-	rm -f "$W"/bare/var/cache/apt/archives/*.deb "$W/bare/var/lib/dbus/machine-id"
-	: >"$W/bare/etc/machine-id"
-	mv "$W/bare" "$HOSTS/bare"
-}
 
 # This repository, with changes that are not committed as one more commit.
 publish() { # directory
 	local git=(git --git-dir="$1" --work-tree=. -c user.name=test -c user.email=test@invalid)
 	git clone --quiet --bare --no-local . "$1" && "${git[@]}" read-tree HEAD &&
 		"${git[@]}" add --all -- . && "${git[@]}" commit --quiet --allow-empty -m 'work tree'
-}
-
-# The other hosts have no route to Debian, so apt's cache gets what they install.
-fill_cache() { # root
-	cp -a "$HOSTS/bare" "$1" && cp -a "$HOSTS/new" "$1/tmp/new" &&
-		chroot "$1" sh -ec 'apt-get update
-			apt-get install --download-only logrotate /tmp/new/*.deb' &&
-		rm -r "$1/tmp/new"
 }
 
 keep_packages() { # checkout name

@@ -18,7 +18,7 @@ run_parts() { # release
 		[ "$part" != kernel ] || [ "$1" = bookworm ] || continue
 		[ "$part" != kernel ] || wait # an emulated machine needs the processors
 		tally "$1-$part" env RELEASE="$1" bash "tests/real/hosts/${part}_test.sh"
-		[ "$part" != build ] || wait
+		[[ $part != build && $part != package ]] || wait
 	done
 }
 

@@ -22,11 +22,12 @@ apt_release() { # get|cache arguments...
 
 # Debian's cloud kernel is smaller, but has no 9p.
 unpack_packages() {
-	local kernel deb
+	local kernel deb mirror
+	mirror=$(sh "$(dirname "$0")/../../runner/mirror.sh")
 	rm -rf "$dir/apt"
 	mkdir -p "$dir"/apt/{lists/partial,files}
 	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]" \
-		"${MIRROR:-http://deb.debian.org/debian} $release main" >"$dir/apt/sources.list"
+		"$mirror $release main" >"$dir/apt/sources.list"
 	apt_release get -qq update
 	kernel=$(apt_release cache depends linux-image-amd64 |
 		awk '/Depends: linux-image/ { print $2 }')
