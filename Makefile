@@ -3,8 +3,8 @@
 #
 #   make            build everything under $B (default build/)
 #   make run        a three-node cluster on loopback that holds real files
-#   make check      linters and most tests; last line counts
-#   make help       all targets
+#   make check      the quick tests; last line counts
+#   make help       the usual targets
 
 DAEMONS := supervisor timesyncd raftd storaged
 B       ?= build

@@ -8,14 +8,17 @@ BUILD_DEPS := gcc make pkgconf protobuf-compiler protobuf-c-compiler libprotobuf
 	libcurl4-openssl-dev libexpat1-dev libjansson-dev libmount-dev
 BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
 RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) fuse3 procps
-CHECK_DEPS := logrotate systemd git clang clang-format-19 clang-tidy mypy pyflakes3 cppcheck shellcheck mandoc python3 iproute2 \
-	nftables util-linux jq libc6-dev e2fsprogs xz-utils openssl acl attr libcap2-bin rsync \
-	python3-grpcio python3-protobuf strace curl chromium tar libarchive-tools dnsmasq-base
-CHECK_DEPS += samba samba-vfs-modules smbclient python3-smbc
-CHECK_DEPS += nfs-ganesha nfs-ganesha-vfs rpcbind keepalived libnfs-utils
+CHECK_DEPS := acl attr e2fsprogs git iproute2 jq libc6-dev libcap2-bin nftables openssl python3 \
+	rsync strace tar util-linux xz-utils
+# besides, for `make lint`
+LINT_DEPS  := clang-format-19 clang-tidy cppcheck mandoc mypy pyflakes3 python3 shellcheck
+# besides, for the other system tests
+SYSTEM_DEPS := chromium curl dnsmasq-base libarchive-tools logrotate python3-grpcio \
+	python3-protobuf systemd samba samba-vfs-modules smbclient python3-smbc \
+	nfs-ganesha nfs-ganesha-vfs rpcbind keepalived libnfs-utils
 # besides, for `make package`
 PACKAGE_DEPS := build-essential debhelper dpkg-dev fakeroot lintian
-# besides, for `make fuzz` and `make check-full`
+# besides, for `make fuzz` and `make check-deep`
 FUZZ_DEPS  := clang libclang-rt-dev
 # for `make check-hosts`, and for its part "kernel" and `make check-kernels`
 HOSTS_DEPS := debootstrap systemd-container git iproute2 nftables

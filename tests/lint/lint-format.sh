@@ -8,7 +8,7 @@ build=$1
 # Versions disagree about the same .clang-format. Debian 12 and 13 both have this one.
 formatter=clang-format-19
 if ! command -v $formatter >/dev/null; then
-	echo "cannot check the format: missing $formatter. Run: make deps" >&2
+	echo "cannot check the format: missing $formatter. Run: make deps-lint" >&2
 	exit 1
 fi
 old=$(awk '/^#/ { next }

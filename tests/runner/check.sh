@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The tests of a commit, each counted; the last line is the verdict.
 #
-#   B=build SEEDS=200 bash tests/runner/check.sh [short] [long] [builds] [full]
+#   B=build SEEDS=200 bash tests/runner/check.sh [quick] [long] [builds] [real] [deep]
 #
 # The build comes first. Then two lanes run side by side: tests that mostly wait, and
 # jobs that only compute. The latter have a low priority, so they use idle time and
@@ -14,10 +14,10 @@ run_where_reachable tests/runner/check.sh "$@"
 # shellcheck source=tests/runner/jobs.sh
 . tests/runner/jobs.sh
 SEEDS=${SEEDS:-200}
-PARTS=("${@:-short}")
+PARTS=("${@:-quick}")
 for part in "${PARTS[@]}"; do
-	[[ $part =~ ^(short|long|builds|full)$ ]] && continue
-	echo "check.sh: unknown part $part; use short, long, builds or full" >&2
+	[[ $part =~ ^(quick|long|builds|real|deep)$ ]] && continue
+	echo "check.sh: unknown part $part; use quick, long, builds, real or deep" >&2
 	exit 2
 done
 MAKE=(make --no-print-directory WERROR=-Werror B="$B")
@@ -27,7 +27,6 @@ IDLE_LIMIT_S=3600 # a busy host has little idle time
 # The mount's tests that run under sanitizers: as they are, and with lease,commit=5.
 SANITIZED=(commit lock_owners mount_data)
 GENERAL=(mount_cache mount mount_data mount_inodes whole model)
-SLOW_LINTERS=(lint-c lint-sh) # ten minutes of a processor, so they are in the part "long"
 SANITIZED_JOBS=3 # they mostly wait, so together they take one place of a job that computes
 
 # A plain `make` lets warnings pass. Remove what was compiled since the last build
@@ -45,7 +44,7 @@ remove_unchecked() { # build directory
 # Returns when the build has ended; fails if it failed.
 build() { # name, build directory, make's arguments...
 	mkdir -p "$2" && remove_unchecked "$2"
-	LIMIT_S=$IDLE_LIMIT_S step "$1" "${priority[@]}" "${MAKE[@]}" -j"$CORES" B="$2" "${@:3}"
+	RESUME='' LIMIT_S=$IDLE_LIMIT_S step "$1" "${priority[@]}" "${MAKE[@]}" -j"$CORES" B="$2" "${@:3}"
 	wait $!
 	! has_failed "$1" && touch "$2/checked"
 }
@@ -64,7 +63,7 @@ unit() { # name, build directory
 	done
 }
 
-system() { # short|long
+system() { # quick|long
 	local names
 	mapfile -t names < <(system_tests "$1")
 	start_system_tests "${names[@]}"
@@ -74,18 +73,28 @@ compute() { # step|tally, name, command...
 	LIMIT_S=$IDLE_LIMIT_S "$1" "$2" "${IDLE[@]}" "${@:3}"
 }
 
-short_waits() {
-	system short
+quick_waits() {
 	unit unit "$B"
+	system quick
 }
 
-short_computes() {
-	local linter
-	for linter in $("${MAKE[@]}" linters); do
-		[[ " ${SLOW_LINTERS[*]} " = *" $linter "* ]] ||
-			compute step "$linter" "${MAKE[@]}" "$linter"
-	done
-	compute tally sim "$B/raftfs-sim" --seeds 40
+quick_computes() {
+	compute tally sim "$B/raftfs-sim" --seeds 12
+	compute step pure "${MAKE[@]}" pure
+}
+
+# `make check-mount` runs all of the mount's tests in all modes.
+long_waits() {
+	system long
+	start_in_modes lease-commit outlive outage write_cache
+	start_in_modes "commit attr_writeback attr_timeout remote" mount mount_data
+	start_in_modes subdir quota
+	start_in_modes remote model
+}
+
+# From 50 seeds on, the simulator also demands that each rule was exercised.
+long_computes() {
+	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
 	compute tally sim-objects "$B/raftfs-sim" --scenario objects --decay-objects --seeds 12
 	compute tally sim-copies "$B/raftfs-sim" --scenario copies --seeds 8
 	compute tally sim-images "$B/raftfs-sim" --scenario images --seeds 6
@@ -94,7 +103,6 @@ short_computes() {
 	compute tally sim-owners "$B/raftfs-sim" --scenario owners --seeds 6
 	compute tally clocksim "$B/raftfs-clocksim" --check --seeds 1
 	compute tally replay "${MAKE[@]}" replay
-	compute step pure "${MAKE[@]}" pure
 	compute step tidy "${MAKE[@]}" tidy
 	compute step docs python3 tests/lint/docs.py
 	compute step options python3 tests/lint/options.py
@@ -104,51 +112,46 @@ short_computes() {
 	compute step verdicts-test python3 tests/lint/verdicts_test.py
 	compute step runner-test python3 tests/runner/runner_test.py
 	compute step mutants-apply python3 tests/sim/mutants.py --find
+	build build-asan "${ASAN[@]}" unit "$B"/asan/raftfs-{sim,mount} # for the part "builds"
+	build build-clang "$B/clang" CC=clang CFLAGS=-O0 all && rm -r "$B/clang"
 }
 
-# The part "full" runs all of the mount's tests in all modes.
-long_waits() {
-	tally containers-csi bash tests/real/containers/csi_test.sh
-	system long
-	start_in_modes "commit attr_writeback attr_timeout remote" mount mount_data
-	start_in_modes subdir quota
-	start_in_modes remote model
-}
-
-asan_mounts() {
-	start_in_modes asan "${SANITIZED[@]}"
+sanitized_mounts() {
+	start_in_modes "asan tsan" "${SANITIZED[@]}"
 	start_in_modes asan-lease-commit "${GENERAL[@]}"
-}
-
-# From 50 seeds on, the simulator also demands that each rule was exercised.
-long_computes() {
-	local linter
-	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
-	build build-asan-mount "${ASAN[@]}" "$B/asan/raftfs-mount" &&
-		lane "$SANITIZED_JOBS" asan_mounts
-	for linter in "${SLOW_LINTERS[@]}"; do
-		compute step "$linter" "${MAKE[@]}" "$linter"
-	done
 }
 
 builds_waits() { :; }
 
 builds_computes() {
-	if build build-asan "${ASAN[@]}" unit "$B/asan/raftfs-sim"; then
-		unit unit-asan "$B/asan"
-		compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
-	fi
-	build build-tsan-mount "$B/tsan" SAN=thread CFLAGS='-O1 -g1' "$B/tsan/raftfs-mount" &&
-		lane "$SANITIZED_JOBS" start_in_modes tsan "${SANITIZED[@]}"
-	build build-clang "$B/clang" CC=clang CFLAGS=-O0 all
+	build build-asan "${ASAN[@]}" unit "$B"/asan/raftfs-{sim,mount} &&
+		build build-tsan-mount "$B/tsan" SAN=thread CFLAGS='-O1 -g1' "$B/tsan/raftfs-mount" ||
+		return
+	lane "$SANITIZED_JOBS" sanitized_mounts
+	unit unit-asan "$B/asan"
+	compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
 }
 
-full_waits() { :; }
+# One test with each counterpart that we ship something for.
+real_waits() {
+	LIMIT_S=$IDLE_LIMIT_S tally packages env PARTS='package boot' \
+		RELEASES="$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" bash tests/real/hosts/run.sh
+	tally containers-docker bash tests/real/containers/docker_test.sh
+	tally image "${MAKE[@]}" check-image
+	tally objects-on_off bash tests/real/objects/on_off_test.sh
+	tally containers-csi bash tests/real/containers/csi_test.sh
+}
 
-# After the others, because it builds in their directories and fills both lanes.
-mount_modes() { LIMIT_S=$((4 * IDLE_LIMIT_S)) tally mount-modes "${MAKE[@]}" check-mount; }
+real_computes() {
+	local linter
+	for linter in $("${MAKE[@]}" linters); do
+		compute step "$linter" "${MAKE[@]}" "$linter"
+	done
+}
 
-full_computes() {
+deep_waits() { :; }
+
+deep_computes() {
 	compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
 	export TSAN_OPTIONS="suppressions=$PWD/tests/runner/tsan.txt"
 	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g1' unit && unit unit-tsan "$B/tsan"
@@ -163,7 +166,6 @@ if build build "$B" all unit; then
 		lane "$JOBS" "${part}_waits"
 		lane "$CORES" "${part}_computes"
 		wait
-		[ "$part" != full ] || lane 1 mount_modes
 	done
 fi
 verdict

@@ -4,12 +4,13 @@
 #	step NAME COMMAND...    start a job that counts as one test, by its exit status
 #	tally NAME COMMAND...   start a job that prints "N passed, N failed[, N skipped]"
 #	lane WIDTH COMMAND...   run COMMAND in the background; it gets WIDTH jobs at a time
-#	system_tests PART       list the system tests of "short", "long" or "all"
+#	system_tests PART       list the system tests of "quick", "long" (the others) or "all"
 #	mount_tests             list those of them that follow $MOUNT_MODE (system/lib/modes.sh)
 #	verdict                 wait for all jobs and print the sum; fails if one failed
 #
 # Each line "off: ..." or "off here: ..." of a job counts as a skipped test. The
 # output of a job is in $B/check/NAME.log. It is shown if the job fails or $verbose is set.
+# With RESUME=DIR, a job that passes is recorded there, and is not run again.
 
 export B=${B:-build}
 CORES=$(nproc)
@@ -57,13 +58,14 @@ run_job() { # step|tally, name, command...
 	local status passed failed skipped wall_s user_s system_s report
 	pass_signals_on
 	{ time {
-		timeout -k 60 "$LIMIT_S" "${@:3}" </dev/null >"$log" 2>&1 &
+		RESUME=${RESUME:+$RESUME/$name} timeout -k 60 "$LIMIT_S" "${@:3}" </dev/null >"$log" 2>&1 &
 		wait $!
 	}; } 2>"$results/$name.time"
 	status=$?
 	read -r wall_s user_s system_s < <(tail -n 1 "$results/$name.time")
 	read -r passed failed skipped < <(count_log "$1" "$log" $status)
 	echo "$passed $failed $skipped" >"$results/$name.count"
+	[ -z "${RESUME:-}" ] || ((failed > 0)) || install -D -m 644 -t "$RESUME" "$results/$name.count"
 	report=$(
 		printf '%-24s %5d passed %3d failed %3d skipped %4d s %4d s CPU, ends at %4d s\n' \
 			"$name" "$passed" "$failed" "$skipped" "$wall_s" \
@@ -84,6 +86,11 @@ run_job() { # step|tally, name, command...
 }
 
 start_job() { # step|tally, name, command...
+	if [ -n "${RESUME:-}" ] && [ -s "$RESUME/$2.count" ]; then
+		cp "$RESUME/$2.count" "$results"
+		printf '%-24s has passed in an earlier run\n' "$2"
+		return
+	fi
 	while [ "$(jobs -rp | wc -l)" -ge "$width" ]; do wait -n; done
 	echo "0 1 0" >"$results/$2.count" # stays if the job's shell is killed
 	run_job "$@" &
@@ -104,11 +111,11 @@ lane() { # width, command...
 }
 
 # The longest come first, so that no long test runs alone at the end.
-system_tests() { # short|long|all
+system_tests() { # quick|long|all
 	printf '%s\n' tests/system/*/*_test.sh | awk -v part="$1" '
 		NR == FNR { seconds[$1] = $2; parts[$1] = $3; next }
 		{ gsub(/.*\/|_test\.sh$/, "") }
-		part == "all" || (part == "long") == (parts[$0] == "long") {
+		part == "all" || (part == "quick") == (parts[$0] == "quick") {
 			print seconds[$0] + 0, $0
 		}' tests/system/times.txt - | sort -s -k 1,1nr | awk '{ print $2 }'
 }

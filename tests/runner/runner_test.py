@@ -34,6 +34,12 @@ class Counting(unittest.TestCase):
             lane 1 tally d echo "3 passed, 0 failed, 2 skipped"
             verdict''', '5 passed, 1 failed, 2 skipped')
 
+    def test_a_resumed_run_repeats_only_what_has_not_passed(self) -> None:
+        start = '. tests/runner/jobs.sh; RESUME=$B/record; '
+        self.expect(start + 'tally a echo 3 passed, 0 failed; step b false; verdict',
+                    '3 passed, 1 failed')
+        self.expect(start + 'tally a false; step b true; verdict', '4 passed, 0 failed')
+
     def test_a_lane_that_aborts_fails(self) -> None:
         self.expect('. tests/runner/jobs.sh; one() { step a true; wait; exit; }; lane 1 one; verdict',
                     '1 passed, 1 failed')
@@ -65,7 +71,7 @@ class Counting(unittest.TestCase):
         shutil.copytree(TOP / '.ci', self.dir / '.ci')
         (self.dir / 'Makefile').write_text('check:\n\t@echo 4 passed, 0 failed, 1 skipped\n'
                                            'check-long:\n\t@false\n'
-                                           'check-%:\n\t@echo 0 passed, 0 failed\n')
+                                           '.DEFAULT:\n\t@echo 0 passed, 0 failed\n')
         self.expect('bash "$B/.ci/run"', '4 passed, 1 failed, 1 skipped')
 
 

@@ -1,55 +1,26 @@
 # What people call: install what is missing, run, check.
 
 help:
-	@echo 'make            build everything under $B/'
-	@echo 'make run        a three-node cluster on loopback that holds real'
-	@echo '                files, with a tour; stays up (ONCE=1: tour, exit)'
-	@echo 'make check      most tests and linters; last line counts them'
-	@echo 'make check-long long runs, slow linters, and the mount under AddressSanitizer'
-	@echo 'make check-builds  unit tests under AddressSanitizer, ThreadSanitizer, clang'
-	@echo 'make check-full all three, check-mount, ThreadSanitizer, more seeds, fuzzing'
-	@echo 'make check-mount  tests of the mount in each mode and sanitizer (MODES, TESTS)'
-	@echo 'make check-hosts  packages on Debian 12 and 13 under systemd; Linux 6.1'
-	@echo 'make check-kernels  tests of the mount on Linux 6.1 and 6.12 in qemu (KERNELS)'
-	@echo 'make soak       databases, git and ext4 under overlapping faults (SEED, MINUTES)'
-	@echo 'make check-objects  file data in a real S3 server (TESTS; FULL=1: 10 GiB)'
-	@echo 'make check-containers  volumes under real Kubernetes, Nomad, Docker, podman (PARTS)'
-	@echo 'make check-image  the container image under dockerd'
-	@echo 'make check-arm64  a cross build, tested under emulation'
-	@echo 'make unit sim system pure tidy lint    parts of check'
-	@echo 'make format                             for new C files'
-	@echo 'make sim SEEDS=N                       more of the simulator'
-	@echo 'make sim-soak MINUTES=N                 new seeds, that long or to a failure'
-	@echo 'make sim-speed                          simulated time per time of one core'
-	@echo 'make mutants                            each rule deleted must be noticed; resumes'
-	@echo 'make check-mutants SAMPLE=N SEED=N     so many of them'
-	@echo 'make replay                            its traces, judged by a second model'
-	@echo 'make conform SUITES=NAMES               public suites on two mounts'
-	@echo 'make fuzz SECONDS=N                     each fuzz target that long'
-	@echo 'make bench-clock bench-raft bench-fs   figures, beside their peers; bench-stack'
-	@echo '                                       (part of bench-raft), bench-wal,'
-	@echo '                                       bench-grpc, bench-put, bench-profile'
-	@echo 'make bench-scale FILES=N GIB=N          very many files, and a very large one'
-	@echo 'make bench-storm MINUTES=N              elections while the host is too busy'
-	@echo 'make bench-hierarchy                   the clock on 100 daemons in three tiers'
-	@echo 'make bench-utc CLKNETSIM=DIR           requests and error to UTC, beside chronyd'
-	@echo 'make bench-races                       rare races of the kernel, with leases and without'
-	@echo 'make bench-idle                        cost and fail-over of an idle cluster'
-	@echo 'make bench-compact                     space and reads after compaction'
-	@echo 'make bench-scrub                       the scrub beside reading and hashing; its cost'
-	@echo 'make bench-objects                     a cluster with an S3 store, and one without'
-	@echo 'make bench-containers                  I/O in a pod, beside that on its host'
-	@echo 'make install DESTDIR=D PREFIX=/usr     by the FHS'
-	@echo 'make uninstall DESTDIR=D PREFIX=/usr   the same files away again'
-	@echo 'make package dist                      Debian packages, or a source tarball'
-	@echo 'make image                             the container image, as $B/raftfs-image.tar'
-	@echo 'make picture                           of the status page, for README.md'
-	@echo 'make deps clean'
+	@echo 'make                build everything under $B/; `make deps` installs what that needs'
+	@echo 'make run            three nodes on loopback, with a tour (ONCE=1: then stop them)'
+	@echo 'make check          unit tests, a short simulation, and real clusters and mounts'
+	@echo 'make lint           all linters; .ci/run runs them with the longer tests'
+	@echo 'make format         format new C files'
+	@echo 'make check-release  every check; it takes hours, and resumes'
+	@echo 'make bench-NAME     figures beside the peers: fs, raft, clock and others'
+	@echo 'make install        by the FHS (DESTDIR, PREFIX); `make uninstall` undoes it'
+	@echo 'make package        Debian packages'
+	@echo 'make clean          remove $B/'
+	@echo 'docs/internals/HACKING.md has the other targets.'
 
 deps:
 	@sh tests/runner/deps.sh $(ALL_DEPS)
 
-.PHONY: deps-run
+.PHONY: deps-run deps-lint deps-system
+deps-lint:
+	@sh tests/runner/deps.sh $(BUILD_DEPS) $(BPF_DEPS) $(LINT_DEPS)
+deps-system:
+	@sh tests/runner/deps.sh $(ALL_DEPS) $(LINT_DEPS) $(SYSTEM_DEPS)
 deps-run:
 	@sh tests/runner/deps.sh $(RUN_DEPS)
 
@@ -60,18 +31,20 @@ run: deps-run
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
 check: deps
-	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh short
+	@B=$B bash tests/runner/check.sh quick
 
-.PHONY: check-long
-check-long: deps
-	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh long
+CHECK_PARTS := check-long check-builds check-real check-deep
+.PHONY: $(CHECK_PARTS) check-release deps-real
+$(CHECK_PARTS): check-%: deps-system
+	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh $*
 
-.PHONY: check-builds
-check-builds: deps
-	@B=$B bash tests/runner/check.sh builds
+check-real: deps-real
+deps-real: objects-server
+	@ONLY_COMPOSE=1 sh tests/real/containers/install.sh $(IMAGE_DEPS) $(DOCKER_DEPS) \
+		$(HOSTS_DEPS) $(PACKAGE_DEPS) busybox-static sqlite3
 
-check-full: deps
-	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh short long builds full
+check-release check-full:
+	@B=$B bash tests/runner/release.sh
 
 # Bare Debian roots under real systemd. The tests make keys with this build's raftfs.
 .PHONY: check-hosts
@@ -83,7 +56,7 @@ check-hosts: objects-server
 
 # Debian's kernels in qemu, with this build. tests/real/kernels/run.sh lists the variables.
 .PHONY: check-kernels
-check-kernels: deps
+check-kernels: deps-system
 	@sh tests/runner/deps.sh $(KERNEL_DEPS)
 	@$(MAKE) --no-print-directory -j2 all
 	@B=$B bash tests/real/kernels/run.sh
@@ -141,7 +114,8 @@ tidy: | $(filter all unit pure,$(MAKECMDGOALS))
 # check.sh asks for this list, and runs each as a job.
 LINTERS := lint-c lint-sh lint-py lint-format lint-man lint-symbols
 .PHONY: lint linters $(LINTERS)
-lint: $(LINTERS)
+lint: deps-lint
+	@$(MAKE) --no-print-directory $(LINTERS)
 linters:
 	@echo $(LINTERS)
 
@@ -158,7 +132,7 @@ LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),$(sort \
 	$(call tree,common shm proto health $(DAEMONS) $(wildcard client/* services/* tests/* tests/unit/*))))
 
 # Messages come from clang-tidy and cppcheck as file:line; silence is good.
-# check-full looks deep.
+# check-deep looks deep.
 LINT_DEPTH ?= shallow
 lint-c: $(PROTO_HDR)
 	@printf '%s\n' $(LINT_C) | xargs -P 2 -n 12 sh tests/lint/lint-c.sh $B $(LINT_DEPTH)
@@ -170,6 +144,7 @@ lint-format:
 # Format what lint-format complains of.
 .PHONY: format
 format:
+	@sh tests/runner/deps.sh clang-format-19
 	@sh tests/lint/lint-format.sh $B -i
 
 # Types are checked where they are annotated.
@@ -197,7 +172,7 @@ lint-man:
 lint-symbols: $B/libraftfs.so $B/libraftfs-clock.so
 	@sh tests/lint/symbols.sh $^
 
-system: all
+system: deps-system all
 	@B=$B bash tests/system/run.sh
 
 # The mount's tests in the modes of tests/system/lib/modes.sh.
@@ -206,7 +181,7 @@ MOUNT_MODES := default commit attr_writeback attr_timeout remote remote-commit \
 	asan tsan asan-commit tsan-commit asan-lease tsan-lease asan-lease-commit
 modes = $(or $(MODES),$(MOUNT_MODES))
 .PHONY: check-mount mount-asan mount-tsan
-check-mount: all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))
+check-mount: deps-system all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))
 	@B=$B MODES='$(modes)' bash tests/system/run.sh $(TESTS)
 
 mount-asan: SANITIZERS := address,undefined

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# make check-release: all checks, one after the other; the last line is their sum.
+# Another run on the same sources leaves out each job that has passed.
+set -u
+cd "$(dirname "$0")/../.." || exit 2
+# shellcheck source=tests/runner/jobs.sh
+. tests/runner/jobs.sh
+# shellcheck source=tests/system/lib/releases.sh
+. tests/system/lib/releases.sh
+LIMIT_S=0 # none; the jobs inside have theirs
+
+if ! git rev-parse --git-dir >/dev/null 2>&1; then
+	echo "make check-release needs the history of this tree: run it in a clone" >&2
+	exit 2
+fi
+sources=$(git ls-files -zco --exclude-standard -- . ":!$B" | xargs -0 sha256sum 2>&1 | sha256sum)
+RESUME=$B/release/${sources:0:16}
+
+target() { # name, make's arguments...
+	wait
+	echo "== make ${*:2}: see $logs/release-$1.log"
+	tally "release-$1" make --no-print-directory B="$B" "${@:2}"
+}
+
+for name in check check-{long,builds,real,deep,mount,objects,containers,hosts,kernels,arm64} conform mutants; do
+	target "$name" "$name"
+done
+for seed in 1 2 3; do
+	target "soak-$seed" soak SEED=$seed MINUTES=10
+done
+for commit in $(releases); do
+	tally "upgrade-$commit" env EARLIER="$commit" bash tests/system/install/upgrade_test.sh
+done
+# The first release has no packages.
+for commit in $(releases | sed '1d; $d'); do
+	target "hosts-$commit" check-hosts EARLIER="$commit" PARTS='build upgrade'
+done
+verdict
