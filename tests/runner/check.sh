@@ -52,14 +52,15 @@ build() { # name, build directory, make's arguments...
 # One job for each folder. The sources name the programs: the build directory may
 # still hold some that were removed.
 unit() { # name, build directory
-	local dir source programs
-	for dir in tests/unit/*/ tests/sim/; do
+	local dir name source programs
+	for dir in $(find tests/unit tests/sim -name '*_test.c' -printf '%h\n' | sort -ru); do
 		programs=()
-		while read -r source; do
+		for source in "$dir"/*_test.c; do
 			[ ! -x "$2/${source%.c}" ] || programs+=("$2/${source%.c}")
-		done < <(find "$dir" -name '*_test.c' | sort)
+		done
+		name=${dir#tests/} name=${name#unit/}
 		[ ${#programs[@]} -eq 0 ] ||
-			tally "$1-$(basename "$dir")" bash tests/runner/unit.sh "${programs[@]}"
+			tally "$1-${name//\//-}" bash tests/runner/unit.sh "${programs[@]}"
 	done
 }
 
@@ -74,8 +75,8 @@ compute() { # step|tally, name, command...
 }
 
 quick_waits() {
-	unit unit "$B"
-	system quick
+	lane 3 unit unit "$B"
+	lane 3 system quick
 }
 
 quick_computes() {

@@ -263,5 +263,5 @@ $B/tests-clocksim.a: $(filter-out %/main.o %_test.o,$(call objs,tests/sim/clock)
 $(filter $B/tests/sim/clock/%,$(TEST_BIN)): $B/tests-clocksim.a $B/tests-sim.a
 $B/raftfs-clocksim: $B/tests/sim/clock/main.o $B/tests-clocksim.a \
 		$B/tests-sim.a $B/raftd-core.a $B/timesyncd-core.a $B/common.a
-	$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
+	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lisal -lm
