@@ -75,8 +75,8 @@ compute() { # step|tally, name, command...
 }
 
 quick_waits() {
-	lane 3 unit unit "$B"
 	lane 3 system quick
+	lane 4 unit unit "$B"
 }
 
 quick_computes() {

@@ -115,7 +115,8 @@ tidy: | $(filter all unit pure,$(MAKECMDGOALS))
 LINTERS := lint-c lint-sh lint-py lint-format lint-man lint-symbols
 .PHONY: lint linters $(LINTERS)
 lint: deps-lint
-	@$(MAKE) --no-print-directory $(LINTERS)
+	@$(MAKE) --no-print-directory $(LINTERS) tidy
+	@python3 tests/lint/docs.py && python3 tests/lint/options.py
 linters:
 	@echo $(LINTERS)
 

@@ -11,7 +11,7 @@ ROOT=$OUT/root
 LIBS=$ROOT/usr/lib/aarch64-linux-gnu:$ROOT/lib/aarch64-linux-gnu
 PROGRAMS=("$OUT"/raftfs{,-mount,-supervisor,-timesyncd,-raftd,-storaged,-monitor})
 # Tests that depend on the processor: byte layouts, checksums, atomics, arithmetic.
-UNITS=${UNITS:-tests/(common|shm)/}
+UNITS=${UNITS:-tests/unit/(common|shm)/}
 
 # apt with a state of its own: the host gets no second architecture.
 apt_arm64() { # get|cache arguments...
