@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 
 #include "client/tree/interrupt.h"
+#include "common/list.h"
 
 #define OPERANDS_AT_ONCE 256u /* each holds descriptors while it waits */
 
@@ -30,35 +31,78 @@ static bool is_dir(const struct handle *file)
 
 /* --- items --- */
 
-/* Returns the place after the text. */
-static char *join(char *to, const char *dir, const char *name)
+static struct walk_item *new_item(const char *name, const char *from_path,
+				  const char *to_path)
 {
-	char *end = stpcpy(to, dir);
-
-	if (name[0] != '\0' && end > to && end[-1] != '/')
-		*end++ = '/';
-	return stpcpy(end, name) + 1;
-}
-
-/* `below` is added to both paths. */
-static struct walk_item *new_item(const char *from_path, const char *to_path,
-				  const char *below, const char *name)
-{
-	const size_t bytes = strlen(from_path) + strlen(to_path) +
-			     2 * strlen(below) + strlen(name) + 5;
+	const size_t bytes =
+		strlen(name) + strlen(from_path) + strlen(to_path) + 3;
 	struct walk_item *item = calloc(1, sizeof(*item) + bytes);
 
 	if (item == NULL)
 		return NULL;
-	char *to_text = join(item->text, from_path, below);
-	char *name_text = join(to_text, to_path, below);
+	char *from_text = stpcpy(item->text, name) + 1;
+	char *to_text = stpcpy(from_text, from_path) + 1;
 
-	join(name_text, name, "");
-	item->from_path = item->text;
+	stpcpy(to_text, to_path);
+	item->name = item->text;
+	item->from_path = from_text;
 	item->to_path = to_text;
-	item->name = name_text;
 	item->unfinished = 1;
 	return item;
+}
+
+/* The operand's path `top`, and the names from there to the item. */
+static char *path_of(const struct walk_item *item, const char *top)
+{
+	size_t length = strlen(top);
+
+	length -= length > 0 && top[length - 1] == '/';
+	for (const struct walk_item *at = item; at->parent; at = at->parent)
+		length += strlen(at->name) + 1;
+	char *path = calloc(1, length + 1);
+
+	if (path == NULL)
+		return NULL;
+	stpcpy(path, top);
+	for (const struct walk_item *at = item; at->parent; at = at->parent) {
+		const size_t bytes = strlen(at->name);
+
+		length -= bytes + 1;
+		path[length] = '/';
+		memcpy(path + length + 1, at->name, bytes);
+	}
+	return path;
+}
+
+/* Calls the verb unless `err` is set. Paths that stayed would take memory by
+ * the square of the depth. */
+static void call(struct walk *walk, struct walk_item *item, enum rfs_err err,
+		 enum rfs_err (*step)(struct walk *walk,
+				      struct walk_item *item))
+{
+	char *from_path = NULL, *to_path = NULL;
+
+	if (item->parent != NULL) {
+		item->from_path = from_path =
+			path_of(item, item->top->from_path);
+		item->to_path = to_path = path_of(item, item->top->to_path);
+	}
+	if (item->from_path == NULL || item->to_path == NULL)
+		note_result(walk, item->top, RFS_ERR_NOMEM);
+	else
+		note_result(walk, item,
+			    err != RFS_ERR_OK ? err : step(walk, item));
+	free(from_path);
+	free(to_path);
+}
+
+/* The latest task is the next to run. */
+static void add_task(struct walk *walk, struct walk_item *item)
+{
+	if (walk->pool != NULL)
+		pool_add(walk->pool, &item->task);
+	else
+		DL_PREPEND(walk->waiting, (&item->task));
 }
 
 static void release(struct walk *walk, struct walk_item *item)
@@ -68,7 +112,7 @@ static void release(struct walk *walk, struct walk_item *item)
 
 		if (item->has_descended && !walk->is_stopped &&
 		    walk->verb->leave != NULL)
-			note_result(walk, item, walk->verb->leave(walk, item));
+			call(walk, item, RFS_ERR_OK, walk->verb->leave);
 		handle_close(&item->from);
 		handle_close(&item->to);
 		handle_close(&item->own_dir);
@@ -145,9 +189,7 @@ static void visit(struct walk *walk, struct walk_item *item, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
 		err = check_apart(item);
-	if (err == RFS_ERR_OK)
-		err = walk->verb->visit(walk, item);
-	note_result(walk, item, err);
+	call(walk, item, err, walk->verb->visit);
 	release(walk, item);
 }
 
@@ -172,21 +214,18 @@ static struct seen take_name(struct walk_item *dir)
 	return seen;
 }
 
-/* The next thread takes the next name. The pool begins with its latest task, so
- * all below this name comes first. */
+/* The next thread takes the next name, but all below this name comes first. */
 static void visit_next_name(struct walk *walk, struct walk_item *dir)
 {
 	const struct seen seen = take_name(dir);
 	const struct listing_entry *any =
 		seen.from != NULL ? seen.from : seen.to;
 	struct walk_item *item =
-		any == NULL ? NULL
-			    : new_item(dir->from_path, dir->to_path, any->name,
-				       any->name);
+		any == NULL ? NULL : new_item(any->name, "", "");
 
 	if (item == NULL) {
 		if (any != NULL)
-			note_result(walk, dir, RFS_ERR_NOMEM);
+			note_result(walk, dir->top, RFS_ERR_NOMEM);
 		release(walk, dir);
 		return;
 	}
@@ -196,7 +235,7 @@ static void visit_next_name(struct walk *walk, struct walk_item *dir)
 	item->depth = dir->depth + 1;
 	item->lacks_xattrs = any->lacks_xattrs;
 	dir->unfinished++;
-	pool_add(walk->pool, &dir->task);
+	add_task(walk, dir);
 	visit(walk, item, open_both(walk, item, seen));
 }
 
@@ -263,7 +302,7 @@ enum rfs_err walk_descend(struct walk *walk, struct walk_item *item)
 		count_found(walk, &names->entries[i].attr);
 	item->has_descended = true;
 	item->unfinished++;
-	pool_add(walk->pool, &item->task);
+	add_task(walk, item);
 	return RFS_ERR_OK;
 }
 
@@ -300,6 +339,8 @@ bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 		struct walk_report *report, void *ctx)
 {
 	*walk = (struct walk){.verb = verb, .report = report, .ctx = ctx};
+	if (verb->threads == 1)
+		return true;
 	walk->pool = pool_new(verb->threads, run, walk);
 	if (walk->pool == NULL)
 		report->fail(report, "threads", RFS_ERR_NOMEM);
@@ -309,7 +350,7 @@ bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 	      struct place *to, const char *to_path)
 {
-	struct walk_item *item = new_item(from_path, to_path, "", to->name);
+	struct walk_item *item = new_item(to->name, from_path, to_path);
 
 	if (item == NULL) {
 		walk->report->fail(walk->report, to_path, RFS_ERR_NOMEM);
@@ -328,7 +369,7 @@ void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 	item->dir = &item->own_dir;
 	count_found(walk, handle_is_open(from) ? &from->attr : &to->file.attr);
 	from->ops = to->file.ops = to->dir.ops = NULL;
-	pool_add(walk->pool, &item->task);
+	add_task(walk, item);
 	if (++walk->operands % OPERANDS_AT_ONCE == 0)
 		walk_wait(walk);
 }
@@ -343,7 +384,10 @@ static void show(void *ctx)
 
 void walk_wait(struct walk *walk)
 {
-	pool_drain(walk->pool, show);
+	if (walk->pool != NULL)
+		pool_drain(walk->pool, show);
+	while (walk->waiting != NULL)
+		run(walk, DL_SHIFT(walk->waiting));
 }
 
 void walk_end(struct walk *walk)

@@ -1,6 +1,7 @@
 /* Walks a source tree and a target tree side by side, with several threads.
- * A walk of one tree has only a target. With one thread, the walk goes depth
- * first in the order of the listings. Only memory limits the depth.
+ * A walk of one tree has only a target. With one thread, which is the caller's,
+ *the walk goes depth first in the order of the listings. Only memory limits the
+ *depth.
  *
  * Each name is opened in its open directory, and no symbolic link is followed.
  * So the walk stays inside both trees, whatever others do to them meanwhile. A
@@ -25,7 +26,7 @@ struct walk_item {
 	 */
 	const struct handle *dir;
 	const char *name;
-	const char *from_path, *to_path; /* for messages */
+	const char *from_path, *to_path; /* valid during a callback */
 	bool is_new;			 /* `to` is a directory just made */
 	bool source_failed;		 /* the error is about from_path */
 	bool lacks_xattrs; /* listing.h; of `from`, if there is one */
@@ -71,7 +72,8 @@ struct walk {
 	struct walk_report *report;
 	void *ctx;
 	_Atomic bool is_stopped; /* set it to skip all that is left */
-	struct pool *pool;
+	struct pool *pool;	 /* NULL: walk_wait() runs `waiting` */
+	struct pool_task *waiting;
 	size_t operands;
 };
 

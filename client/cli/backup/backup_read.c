@@ -446,15 +446,18 @@ static bool plan(struct backup_read *read, char *path,
 
 /* --- walking --- */
 
-/* Files come first, by age, which is how their data lies on the disk. */
+/* Files come first, by age, which is how their data lies on the disk.
+ * Directories follow, the newest first. */
 static int by_kind_and_age(const void *a, const void *b)
 {
 	const struct listing_entry *left = a, *right = b;
 
 	if (S_ISDIR(left->attr.mode) != S_ISDIR(right->attr.mode))
 		return S_ISDIR(left->attr.mode) ? 1 : -1;
-	return (left->attr.ino > right->attr.ino) -
-	       (left->attr.ino < right->attr.ino);
+	const int order = (left->attr.ino > right->attr.ino) -
+			  (left->attr.ino < right->attr.ino);
+
+	return S_ISDIR(left->attr.mode) ? -order : order;
 }
 
 static void listed(struct walk *walk, const struct walk_item *dir,
@@ -471,7 +474,7 @@ static void listed(struct walk *walk, const struct walk_item *dir,
  * default ACL at the next other name. */
 static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 {
-	char *path = must(strdup(item->depth > 0 ? item->to_path : "."));
+	char *path = must(strdup(item->depth > 0 ? item->to_path + 1 : "."));
 
 	walk->is_stopped =
 		!plan(walk->ctx, path, &item->to.attr, !item->lacks_xattrs);
@@ -482,7 +485,7 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 
 static void on_failure(void *report, const char *path, enum rfs_err err)
 {
-	fail(report, path[0] != '\0' ? path : ".", err);
+	fail(report, path[1] != '\0' ? path + 1 : ".", err);
 }
 
 static void *plan_all(void *arg)
@@ -502,7 +505,7 @@ static void *plan_all(void *arg)
 		walk_tree(&verb, &read->report, read,
 			  handle_of_inode(read->fs, read->transfer->cli->who,
 					  &root),
-			  "");
+			  "/");
 	/* A signal ends the walk; its part must not pass for a whole backup. */
 	if (interrupt_is_pending())
 		atomic_store(&read->transfer->status, CLI_FAILED);

@@ -1,4 +1,6 @@
 /* The walk, on two trees of this host. */
+#include <malloc.h>
+
 #include "tests/unit/client/scratch.h"
 
 #include "client/cli/copy/transfer.h"
@@ -104,11 +106,36 @@ static void a_link_in_place_of_a_listed_name_is_not_followed(void **state)
 	shell("[ $(ls out) = secret ]");
 }
 
+static enum rfs_err note_memory(struct walk *walk, struct walk_item *item)
+{
+	*(size_t *)walk->ctx = mallinfo2().uordblks;
+	return walk_descend(walk, item);
+}
+
+static void a_level_takes_no_memory_for_its_path(void **state)
+{
+	static const struct walk_verb verb = {
+		.threads = 1, .visits_extra = true, .visit = note_memory};
+	struct transfer transfer;
+	size_t deepest_bytes = SIZE_MAX;
+
+	(void)state;
+	shell("mkdir -p $(printf '%0200d/' $(seq 300))");
+	const size_t before_bytes = mallinfo2().uordblks;
+
+	transfer_begin(&transfer, NULL, "test");
+	walk_tree(&verb, &transfer.report, &deepest_bytes, place_of(".").file,
+		  ".");
+	assert_int_equal(transfer.status, CLI_OK);
+	assert_in_range(deepest_bytes, 0, before_bytes + (size_t)300 * 8192);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		IN_SCRATCH(a_directory_is_left_after_all_below_it),
 		IN_SCRATCH(a_target_in_the_source_is_refused),
+		IN_SCRATCH(a_level_takes_no_memory_for_its_path),
 		IN_SCRATCH(a_target_that_moves_into_the_source_is_not_entered),
 		IN_SCRATCH(a_link_in_place_of_a_listed_name_is_not_followed),
 	};
