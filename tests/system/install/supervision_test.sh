@@ -7,7 +7,7 @@ world 1
 sed 's/@VERSION@/0.0/' contrib/mount.raftfs | install /dev/stdin "$W/mount.raftfs"
 for program in "$W/mount.raftfs" "$B"/raftfs "$B"/raftfs-*; do
 	name=${program##*/}
-	case $name in *sim* | raftfs-[0-9]*) continue ;; esac # not installed
+	case $name in *sim* | *.tar | *.tar.xz) continue ;; esac # not installed
 	"$program" --help >"$W/help" && grep -qi '^usage: ' "$W/help" &&
 		"$program" --version >"$W/version" && grep -q "^$name [0-9]" "$W/version"
 	ok "$name has --help and --version" $?
