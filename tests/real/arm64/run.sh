@@ -72,6 +72,7 @@ boot() {
 
 mapfile -t units < <(find tests -name '*_test.c' | sort | sed 's/\.c$//' |
 	grep -E "$UNITS")
+[ ${#units[@]} -gt 0 ] || ok "UNITS=$UNITS names a test" 1
 { [ -e "$ROOT/unpacked" ] || unpack_packages libc6-dev busybox "$@"; } >"$W/err" 2>&1 &&
 	build "${PROGRAMS[@]}" "${units[@]/#/$OUT/}" >"$W/err" 2>&1
 ok "raftfs builds for arm64" $?

@@ -18,7 +18,7 @@ build_earlier() {
 		git archive "$EARLIER" | tar -C "$earlier" -xf - && cd "$earlier" || exit 1
 		goals=(build/raftfs build/raftfs-{supervisor,timesyncd,raftd,storaged,mount})
 		! compgen -G '*/monitor/main.c' || goals+=(build/raftfs-monitor)
-		env -u B -u MAKEFLAGS nice -n 5 make -j2 CFLAGS='-O0 -w' "${goals[@]}" && touch built
+		env -u B -u MAKEFLAGS make -j2 CFLAGS='-O0 -w' "${goals[@]}" && touch built
 	) 9>"$earlier.lock" >"$earlier.log" 2>&1
 	ok "the earlier version builds" $?
 	[ -e "$earlier/built" ] || { tail -n 20 "$earlier.log"; exit 1; }
