@@ -16,7 +16,7 @@ frozen=()
 before_end() { [ ${#frozen[@]} -eq 0 ] || kill -CONT "${frozen[@]}" 2>/dev/null; }
 
 # A program gives up long before a session of this length would end.
-extra_conf='storage { session_timeout = 10m }'
+extra_conf='storage { session_timeout = 10min }'
 world 3
 far_admit
 start 1 2 3
