@@ -50,8 +50,8 @@ done
 
 # GCC's UBSan ignores log_path beside ASan. It aborts, and ASan reports that.
 export ASAN_OPTIONS=log_path=$W/sanitizer:handle_abort=1 UBSAN_OPTIONS=abort_on_error=1
-export LSAN_OPTIONS=suppressions=${0%/*}/../../lsan.txt:print_suppressions=0
+export LSAN_OPTIONS=suppressions=${0%/*}/../../runner/lsan.txt:print_suppressions=0
 # Without a cluster, the mount exits without joining its threads.
-export TSAN_OPTIONS=log_path=$W/sanitizer:suppressions=${0%/*}/../../tsan.txt:report_thread_leaks=0
+export TSAN_OPTIONS=log_path=$W/sanitizer:suppressions=${0%/*}/../../runner/tsan.txt:report_thread_leaks=0
 exec "${enter[@]}" "$program" "${options[@]}" "${given[@]}" "$where" "$directory" \
 	200>>"$W/mode.mark"
