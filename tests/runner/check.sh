@@ -49,11 +49,19 @@ build() { # name, build directory, make's arguments...
 	! has_failed "$1" && touch "$2/checked"
 }
 
+# The longest come first.
+unit_folders() {
+	{
+		printf 'tests/unit/%s\n' storaged/core/record timesyncd/core client/lib
+		find tests/unit tests/sim -name '*_test.c' -printf '%h\n' | sort -r
+	} | awk '!seen[$0]++'
+}
+
 # One job for each folder. The sources name the programs: the build directory may
 # still hold some that were removed.
 unit() { # name, build directory
 	local dir name source programs
-	for dir in $(find tests/unit tests/sim -name '*_test.c' -printf '%h\n' | sort -ru); do
+	for dir in $(unit_folders); do
 		programs=()
 		for source in "$dir"/*_test.c; do
 			[ ! -x "$2/${source%.c}" ] || programs+=("$2/${source%.c}")
