@@ -48,7 +48,7 @@ tree_objs = $(patsubst %.c,$B/%.o,$(call tree,$(1)))
 PROTO_GEN := $(patsubst proto/%.proto,$B/proto/%.pb-c.c,$(wildcard proto/*.proto))
 PROTO_HDR := $(PROTO_GEN:.c=.h)
 
-# What is left out where there is no libnghttp2 (services/grpc/grpc.mk).
+# These sources are left out without libnghttp2 (services/grpc/grpc.mk).
 HAVE_GRPC := $(shell pkg-config --exists libnghttp2 2>/dev/null && echo yes)
 GRPC_OFF  := $(if $(HAVE_GRPC),,services/grpc/% services/csi/% tests/unit/services/grpc/% \
 	tests/fuzz/h2_fuzz.c tests/bench/etcdload.c)

@@ -135,7 +135,7 @@ static void count_found(struct walk *walk, const struct raftfs_attr *attr)
 
 /* --- visiting --- */
 
-/* What the listings say of a name. NULL: that one lacks it. */
+/* The entries of one name. NULL: that listing lacks the name. */
 struct seen {
 	const struct listing_entry *from, *to;
 };

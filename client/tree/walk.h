@@ -60,7 +60,7 @@ struct walk_verb {
 			   enum rfs_err err);
 };
 
-/* Where a walk tells its user what happens. The callbacks get this struct. */
+/* A walk reports failures and progress here. The callbacks get this struct. */
 struct walk_report {
 	void (*fail)(void *report, const char *path, enum rfs_err err);
 	void (*tick)(void *report); /* during walk_wait(); may be NULL */
