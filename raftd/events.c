@@ -245,6 +245,16 @@ static void on_snapshot_taken(void *ctx,
 	transfer_taken(loop->transfer, meta, fd);
 }
 
+static void on_checkpoint_taken(void *ctx,
+				const DistributedFs__SnapshotMeta *meta,
+				bool file_follows)
+{
+	struct loop *loop = ctx;
+
+	loop->compaction.snapshot_bytes = meta->bytes;
+	transfer_checkpoint(loop->transfer, meta, file_follows);
+}
+
 static void on_vouched(void *ctx)
 {
 	struct loop *loop = ctx;
@@ -292,6 +302,7 @@ const struct storage_events events_of_storage = {
 	.attached = on_attached,
 	.propose = on_propose,
 	.read = on_read,
+	.checkpoint_taken = on_checkpoint_taken,
 	.snapshot_taken = on_snapshot_taken,
 	.vouched = on_vouched,
 	.no_snapshot = on_no_snapshot,

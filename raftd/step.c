@@ -172,7 +172,7 @@ static void send_messages(struct loop *loop, const struct raft_effects *effects)
 		peers_send(loop->peers, message);
 		if (message->type == RAFT_MSG_SNAPSHOT)
 			transfer_send(loop->transfer, message->to,
-				      &message->snapshot);
+				      raft_log_first(loop->raft) - 1);
 	}
 }
 

@@ -454,6 +454,16 @@ void storage_want_snapshot(struct storage *storage, uint64_t log_bytes,
 		send(storage, FRAME_LOCAL_SNAPSHOT_WANTED, &wanted.base, -1);
 }
 
+void storage_want_file(struct storage *storage, uint64_t index)
+{
+	DistributedFs__LocalSnapshotWanted wanted =
+		DISTRIBUTED_FS__LOCAL_SNAPSHOT_WANTED__INIT;
+
+	wanted.file_index = index > 0 ? index : 1;
+	if (storage->attached)
+		send(storage, FRAME_LOCAL_SNAPSHOT_WANTED, &wanted.base, -1);
+}
+
 enum rfs_err storage_restore(struct storage *storage,
 			     const DistributedFs__SnapshotMeta *meta, int fd)
 {
@@ -513,8 +523,14 @@ static void on_snapshot_taken(void *ctx, void *message)
 {
 	struct storage *storage = ctx;
 	const DistributedFs__LocalSnapshotTaken *taken = message;
-	int fd = conn_take_fd(storage->conn);
+	int fd = taken->without_file ? -1 : conn_take_fd(storage->conn);
 
+	if (taken->meta != NULL && taken->without_file) {
+		if (is_of_this_log(storage, taken->meta))
+			storage->events->checkpoint_taken(
+				storage->ctx, taken->meta, taken->file_follows);
+		return;
+	}
 	if (taken->meta != NULL && fd >= 0) {
 		if (is_of_this_log(storage, taken->meta))
 			storage->events->snapshot_taken(storage->ctx,

@@ -38,7 +38,11 @@ struct storage_events {
 			uint32_t count);
 	/* Answer with storage_read_done(). */
 	void (*read)(void *ctx, uint64_t id);
-	/* storaged offers its newest checkpoint; fd is owned by the callee. */
+	/* A checkpoint is durable. file_follows: as in LocalSnapshotTaken. */
+	void (*checkpoint_taken)(void *ctx,
+				 const DistributedFs__SnapshotMeta *meta,
+				 bool file_follows);
+	/* storaged offers its newest base; fd is owned by the callee. */
 	void (*snapshot_taken)(void *ctx,
 			       const DistributedFs__SnapshotMeta *meta, int fd);
 	/* storage_vouches_for() may have changed. May be NULL. */
@@ -103,6 +107,9 @@ bool storage_relay(struct storage *storage, const DistributedFs__Relay *relay);
 /* The two numbers: as in LocalSnapshotWanted. */
 void storage_want_snapshot(struct storage *storage, uint64_t log_bytes,
 			   uint64_t full_index);
+
+/* A peer needs a base at this index or later. */
+void storage_want_file(struct storage *storage, uint64_t index);
 
 /* Whether a peer may get storaged's snapshot at this entry: LocalVouch. */
 bool storage_vouches_for(const struct storage *storage, uint64_t index);

@@ -11,6 +11,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "raftd/convert.h"
 #include "raftd/transfer_state.h"
 
 #define TICK_SEC 1.0
@@ -18,17 +19,13 @@
 /* ---- noting what storaged has ---- */
 
 static void on_checkpoint_noted(struct transfer *transfer,
-				const struct snapfile_meta *meta, int fd,
+				const struct snapfile_meta *meta,
 				enum rfs_err err)
 {
-	if (err != RFS_ERR_OK) {
-		/* Without the note the log must not be compacted; storaged will
-		 * offer another checkpoint later. */
-		close(fd);
-		return;
-	}
-	transfer_take_newest(transfer, meta, fd);
-	transfer->events->taken(transfer->ctx, &meta->at);
+	/* Without the note the log must not be compacted; storaged will offer
+	 * another checkpoint later. */
+	if (err == RFS_ERR_OK)
+		transfer->events->taken(transfer->ctx, &meta->at);
 }
 
 /* False: our log does not reach there. */
@@ -46,6 +43,54 @@ static bool add_from_log(struct transfer *transfer, struct snapfile_meta *meta)
 	return true;
 }
 
+/* Add the members and leases at its index. The log may be cut beyond it, so
+ * earlier descriptions come first. False: they are not known. */
+static bool describe(struct transfer *transfer, struct snapfile_meta *meta)
+{
+	const struct snapfile_meta *const earlier[] = {
+		&transfer->noted, &transfer->announced, &transfer->newest};
+
+	for (size_t i = 0; i < sizeof(earlier) / sizeof(earlier[0]); i++) {
+		if (earlier[i]->at.index != meta->at.index)
+			continue;
+		meta->membership_bytes = earlier[i]->membership_bytes;
+		memcpy(meta->membership, earlier[i]->membership,
+		       sizeof(meta->membership));
+		meta->window = earlier[i]->window;
+		return true;
+	}
+	if (add_from_log(transfer, meta))
+		return true;
+	if (meta->at.index > transfer->noted.at.index)
+		log_warn("snapshot: storaged's snapshot at %ju is outside the "
+			 "log",
+			 (uintmax_t)meta->at.index);
+	return false;
+}
+
+/* The note never goes back: the log stands on what it names. */
+static void note_checkpoint(struct transfer *transfer,
+			    const struct snapfile_meta *meta)
+{
+	if (meta->at.index > transfer->noted.at.index &&
+	    meta->at.index >= transfer->noting_index)
+		transfer_note(transfer, meta, on_checkpoint_noted);
+}
+
+void transfer_checkpoint(struct transfer *transfer,
+			 const DistributedFs__SnapshotMeta *wire,
+			 bool file_follows)
+{
+	struct snapfile_meta meta = {.bytes = wire->bytes};
+
+	convert_parse_meta(wire, &meta.at);
+	if (meta.at.index == 0 || !describe(transfer, &meta))
+		return;
+	if (file_follows)
+		transfer->announced = meta;
+	note_checkpoint(transfer, &meta);
+}
+
 void transfer_taken(struct transfer *transfer,
 		    const DistributedFs__SnapshotMeta *wire, int fd)
 {
@@ -60,25 +105,16 @@ void transfer_taken(struct transfer *transfer,
 		close(fd);
 		return;
 	}
-	if (meta.at.index < transfer->newest.at.index) {
-		close(fd); /* older than what the log stands on */
+	if (describe(transfer, &meta)) {
+		transfer_take_newest(transfer, &meta, fd);
+		note_checkpoint(transfer, &meta);
 		return;
 	}
-	if (meta.at.index == transfer->newest.at.index) {
-		/* The earlier note names the members; the log may not any more.
-		 */
-		meta.membership_bytes = transfer->newest.membership_bytes;
-		memcpy(meta.membership, transfer->newest.membership,
-		       sizeof(meta.membership));
-		meta.window = transfer->newest.window;
-	} else if (!add_from_log(transfer, &meta)) {
-		log_warn("snapshot: storaged's snapshot at %ju is outside the "
-			 "log",
-			 (uintmax_t)meta.at.index);
-		close(fd);
-		return;
-	}
-	transfer_note(transfer, &meta, fd, on_checkpoint_noted);
+	if (meta.at.index < transfer->noted.at.index)
+		transfer->useless_index = meta.at.index;
+	close(fd);
+	/* storaged has deleted the base before it, whose space must be free. */
+	transfer_take_newest(transfer, &(struct snapfile_meta){0}, -1);
 }
 
 /* ---- asking ---- */
@@ -156,7 +192,7 @@ struct transfer *transfer_new(struct ev_loop *ev, const struct roster *roster,
 	transfer->storage = storage;
 	transfer->events = events;
 	transfer->ctx = ctx;
-	transfer->newest = *noted;
+	transfer->noted = *noted;
 	transfer->newest_fd = -1;
 	transfer->in.fd = -1;
 	/* A snapshot that was being received is asked for again. */

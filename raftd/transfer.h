@@ -59,9 +59,10 @@ struct transfer *transfer_new(struct ev_loop *ev, const struct roster *roster,
 			      const struct snapfile_meta *noted,
 			      const struct transfer_events *events, void *ctx);
 
-/* The raft wants `node` to have this snapshot. Told again and again. */
+/* The raft wants `node` to have a snapshot at min_index or later. Told again
+ * and again. */
 void transfer_send(struct transfer *transfer, uint32_t node,
-		   const struct raft_snapshot_meta *meta);
+		   uint64_t min_index);
 /* From peers_events. */
 void transfer_ack(struct transfer *transfer, uint32_t node,
 		  const DistributedFs__SnapshotAck *ack);
@@ -75,6 +76,9 @@ void transfer_withdraw(struct transfer *transfer);
 /* From storage_events; fd is owned from here. */
 void transfer_taken(struct transfer *transfer,
 		    const DistributedFs__SnapshotMeta *meta, int fd);
+void transfer_checkpoint(struct transfer *transfer,
+			 const DistributedFs__SnapshotMeta *meta,
+			 bool file_follows);
 void transfer_vouched(struct transfer *transfer);
 void transfer_attached(struct transfer *transfer);
 void transfer_restore_done(struct transfer *transfer, uint64_t index,

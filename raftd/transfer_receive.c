@@ -308,11 +308,10 @@ static void finish_restored(struct transfer *transfer)
 }
 
 static void on_restored_noted(struct transfer *transfer,
-			      const struct snapfile_meta *meta, int fd,
+			      const struct snapfile_meta *meta,
 			      enum rfs_err err)
 {
 	(void)meta;
-	(void)fd;
 	if (err == RFS_ERR_OK)
 		finish_restored(transfer);
 	else
@@ -341,12 +340,12 @@ void transfer_restore_done(struct transfer *transfer, uint64_t index,
 		return;
 	}
 	/* The note never goes back: the log stands on what it names. */
-	if (transfer->in.meta.at.index <= transfer->newest.at.index) {
+	if (transfer->in.meta.at.index <= transfer->noted.at.index) {
 		finish_restored(transfer);
 		return;
 	}
 	transfer->in.state = INCOMING_NOTING;
-	transfer_note(transfer, &transfer->in.meta, -1, on_restored_noted);
+	transfer_note(transfer, &transfer->in.meta, on_restored_noted);
 }
 
 void transfer_receive_tick(struct transfer *transfer)

@@ -2,6 +2,7 @@
 #include "raftd/transfer.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -163,31 +164,27 @@ static void start_sending(struct transfer *transfer, uint32_t node,
 		stop_sending(transfer, out, "not connected");
 }
 
-void transfer_send(struct transfer *transfer, uint32_t node,
-		   const struct raft_snapshot_meta *meta)
+/* Send a base at min_index or later. If ours is older, have a new one made:
+ * the raft or the asking peer comes again. */
+static void serve(struct transfer *transfer, uint32_t node, uint64_t min_index,
+		  bool for_raft)
 {
-	struct outgoing *out = outgoing_to(transfer, node);
+	const char *refused;
+	bool connected;
 
-	/* The raft needs a newer one than is being sent. */
-	if (out->active && out->for_raft && out->meta.at.index < meta->index)
-		stop_sending(transfer, out, "a newer one is wanted");
-	/* Without the file at hand we wait for storaged to offer it again; it
-	 * makes another once there are entries that are not in this one. */
-	if (transfer->newest_bad || transfer->newest_fd < 0)
-		storage_want_snapshot(transfer->storage, 0, 0);
-	if (transfer->newest.at.index >= meta->index)
-		start_sending(transfer, node, true);
+	peers_get_status(transfer->peers, node, &connected, &refused);
+	if (!connected || outgoing_to(transfer, node)->active)
+		return;
+	if (transfer->newest_fd >= 0 && transfer->newest.at.index >= min_index)
+		start_sending(transfer, node, for_raft);
+	else
+		storage_want_file(transfer->storage,
+				  MAX(min_index, transfer->useless_index + 1));
 }
 
-/* A peer's storaged lost its state and needs a snapshot at min_index or later.
- * If ours is older, have a new one made: the asker comes again. */
-static void answer_asker(struct transfer *transfer, uint32_t node,
-			 uint64_t min_index)
+void transfer_send(struct transfer *transfer, uint32_t node, uint64_t min_index)
 {
-	if (transfer->newest_fd >= 0 && transfer->newest.at.index >= min_index)
-		start_sending(transfer, node, false);
-	else
-		storage_want_snapshot(transfer->storage, 0, 0);
+	serve(transfer, node, min_index, true);
 }
 
 /* The peer received all of it, and the hash does not match: our file is
@@ -201,8 +198,8 @@ static void drop_newest(struct transfer *transfer, uint32_t node)
 		  (uintmax_t)transfer->newest.at.index);
 	close(transfer->newest_fd);
 	transfer->newest_fd = -1;
-	transfer->newest_bad = true;
-	storage_want_snapshot(transfer->storage, 0, 0);
+	transfer->useless_index = transfer->newest.at.index;
+	storage_want_file(transfer->storage, transfer->useless_index + 1);
 }
 
 void transfer_ack(struct transfer *transfer, uint32_t node,
@@ -211,7 +208,7 @@ void transfer_ack(struct transfer *transfer, uint32_t node,
 	struct outgoing *out = outgoing_to(transfer, node);
 
 	if (ack->index == 0) {
-		answer_asker(transfer, node, ack->next_offset);
+		serve(transfer, node, ack->next_offset, false);
 		return;
 	}
 	if (ack->err == RFS_ERR_CORRUPT &&

@@ -12,7 +12,6 @@ struct note {
 	struct work work; /* first: the work is its note's */
 	struct transfer *transfer;
 	struct snapfile_meta meta;
-	int fd;
 	transfer_noted *noted;
 	enum rfs_err err;
 };
@@ -56,8 +55,7 @@ const char *transfer_node_name(const struct transfer *transfer, uint32_t node)
 void transfer_take_newest(struct transfer *transfer,
 			  const struct snapfile_meta *meta, int fd)
 {
-	transfer->newest_bad &= meta->at.index == transfer->newest.at.index;
-	if (transfer->newest_bad && fd >= 0) {
+	if (meta->at.index == transfer->useless_index && fd >= 0) {
 		close(fd); /* offered again, and no better */
 		return;
 	}
@@ -78,12 +76,14 @@ static void note_written(struct work *work)
 {
 	struct note *note = (struct note *)work;
 
-	note->noted(note->transfer, &note->meta, note->fd, note->err);
+	if (note->err == RFS_ERR_OK)
+		note->transfer->noted = note->meta;
+	note->noted(note->transfer, &note->meta, note->err);
 	free(note);
 }
 
 void transfer_note(struct transfer *transfer, const struct snapfile_meta *meta,
-		   int fd, transfer_noted *noted)
+		   transfer_noted *noted)
 {
 	struct note *note = calloc(1, sizeof(*note));
 
@@ -91,7 +91,7 @@ void transfer_note(struct transfer *transfer, const struct snapfile_meta *meta,
 	*note = (struct note){.work = {.run = write_note, .done = note_written},
 			      .transfer = transfer,
 			      .meta = *meta,
-			      .fd = fd,
 			      .noted = noted};
+	transfer->noting_index = meta->at.index;
 	work_submit(transfer->worker, &note->work);
 }

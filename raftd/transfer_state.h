@@ -79,10 +79,15 @@ struct transfer {
 	uint64_t log_first_index; /* meanwhile: what it could go on with */
 	uint32_t ask_next;
 
-	/* Our newest checkpoint; fd -1: none at hand. */
+	struct snapfile_meta noted; /* the newest checkpoint, in snapshot.meta */
+	uint64_t noting_index;	    /* of the last note that was begun */
+	struct snapfile_meta announced; /* storaged makes a base there */
+
+	/* Our newest base; fd -1: none at hand. */
 	struct snapfile_meta newest;
 	int newest_fd;
-	bool newest_bad; /* so another one is needed */
+	uint64_t useless_index; /* the base there is damaged, or its members
+				 * are not known */
 
 	struct outgoing out[ROSTER_NODES_MAX];
 	struct incoming in;
@@ -100,12 +105,11 @@ bool transfer_meta_from_wire(const DistributedFs__SnapshotMeta *wire,
 			     struct snapfile_meta *meta);
 const char *transfer_node_name(const struct transfer *transfer, uint32_t node);
 
-/* Write meta to snapshot.meta beside the loop, then call noted() with the same fd. */
+/* Write meta to snapshot.meta beside the loop, then call noted(). */
 typedef void transfer_noted(struct transfer *transfer,
-			    const struct snapfile_meta *meta, int fd,
-			    enum rfs_err err);
+			    const struct snapfile_meta *meta, enum rfs_err err);
 void transfer_note(struct transfer *transfer, const struct snapfile_meta *meta,
-		   int fd, transfer_noted *noted);
+		   transfer_noted *noted);
 /* This snapshot is this node's newest from now on; fd is owned from here. */
 void transfer_take_newest(struct transfer *transfer,
 			  const struct snapfile_meta *meta, int fd);

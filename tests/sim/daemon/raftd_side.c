@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -38,12 +39,12 @@ struct raftd_side {
 	int new_link_fd;
 	struct compaction compaction;
 	struct condition condition;
-	uint32_t unfit;		       /* as the core was told */
-	struct snapshot_file newest;   /* the log stands on it */
-	struct snapshot_file offered;  /* not known as committed yet */
-	struct snapshot_file incoming; /* storaged is to restore it */
-	uint64_t behind_index;	       /* storaged needs it; the log lacks it */
-	bool asking;		       /* peers, for a snapshot */
+	uint32_t unfit;			   /* as the core was told */
+	struct snapshot_file newest;	   /* storaged's base */
+	struct raft_snapshot_meta offered; /* not known as committed yet */
+	struct snapshot_file incoming;	   /* storaged is to restore it */
+	uint64_t behind_index; /* storaged needs it; the log lacks it */
+	bool asking;	       /* peers, for a snapshot */
 };
 
 static void forget_file(struct snapshot_file *file)
@@ -159,14 +160,31 @@ static void offer_snapshot(void *ctx)
 	struct node *node = side->node;
 	struct raft_snapshot_meta meta;
 
-	if (side->offered.at.index <= node->disk.snapshot.index)
-		forget_file(&side->offered);
-	side->compaction.offered = side->offered.at;
+	if (side->offered.index <= node->disk.snapshot.index)
+		side->offered.index = 0;
+	side->compaction.offered = side->offered;
 	if (!compaction_take_offer(&side->compaction,
 				   node->host.view.commit_index, &meta))
 		return;
-	move_file(&side->offered, &side->newest);
+	side->offered.index = 0;
 	raft_host_note_snapshot(node->world, node, &meta, false);
+}
+
+static void on_checkpoint_taken(void *ctx,
+				const DistributedFs__SnapshotMeta *meta,
+				bool file_follows)
+{
+	struct raftd_side *side = ctx;
+
+	(void)file_follows;
+	world_cover(side->node->world, COVER_CHECKPOINTS);
+	side->compaction.snapshot_bytes = meta->bytes;
+	if (meta->index <= side->offered.index)
+		return;
+	side->offered = (struct raft_snapshot_meta){
+		meta->index, meta->term, {meta->epoch, meta->ts_ns}};
+	task_post(side->task, side->node->world->profile.disk_ns,
+		  offer_snapshot, side);
 }
 
 static void on_snapshot_taken(void *ctx,
@@ -178,16 +196,9 @@ static void on_snapshot_taken(void *ctx,
 		.bytes = meta->bytes,
 		.fd = fd};
 
-	world_cover(side->node->world, COVER_CHECKPOINTS);
 	memcpy(file.sha256, meta->sha256.data, HASH_BYTES);
-	side->compaction.snapshot_bytes = meta->bytes;
-	if (meta->index == side->node->disk.snapshot.index) {
-		move_file(&file, &side->newest);
-		return;
-	}
-	move_file(&file, &side->offered);
-	task_post(side->task, side->node->world->profile.disk_ns,
-		  offer_snapshot, side);
+	move_file(&file, &side->newest);
+	on_checkpoint_taken(side, meta, false);
 }
 
 static void want_snapshot(struct raftd_side *side)
@@ -367,13 +378,16 @@ static void end_transfer(void *ctx)
 	free(transfer);
 }
 
-/* raftd sends storaged's newest, also if it does not know it as committed.
- * After its start it has none until storaged has attached. NULL: none. */
-static const struct snapshot_file *file_to_send(const struct raftd_side *side)
+/* As serve() in raftd/transfer_send.c. False: storaged was asked for one. */
+static bool has_base(const struct raftd_side *side, uint64_t min_index)
 {
-	if (side->offered.at.index > side->node->disk.snapshot.index)
-		return &side->offered;
-	return side->newest.at.index > 0 ? &side->newest : NULL;
+	if (side->newest.at.index >= MAX(min_index, 1))
+		return true;
+	struct task *before = task_enter(side->task);
+
+	storage_want_file(side->storage, min_index);
+	task_enter(before);
+	return false;
 }
 
 static void start_transfer(struct raftd_side *from, struct node *to, bool asked)
@@ -381,7 +395,7 @@ static void start_transfer(struct raftd_side *from, struct node *to, bool asked)
 	struct transfer *transfer = malloc(sizeof(*transfer));
 
 	CHECK(transfer);
-	*transfer = (struct transfer){from, to, *file_to_send(from), asked};
+	*transfer = (struct transfer){from, to, from->newest, asked};
 	transfer->file.fd = dup(transfer->file.fd);
 	CHECK(transfer->file.fd >= 0);
 	world_cover(to->world, COVER_SNAPSHOTS_SENT);
@@ -394,7 +408,7 @@ void raftd_side_send_snapshot(struct node *node, uint32_t to)
 {
 	struct raftd_side *side = daemon_of(node)->raftd;
 
-	if (file_to_send(side))
+	if (has_base(side, raft_log_first(node->host.raft) - 1))
 		start_transfer(side, &node->world->nodes[to], false);
 	else
 		report_failure(node, &node->world->nodes[to]);
@@ -411,11 +425,10 @@ static void ask_for_snapshot(void *ctx)
 	side->asking = side->behind_index > 0;
 	if (!side->asking)
 		return;
-	if (from && from != side && file_to_send(from) &&
-	    is_useful(side, file_to_send(from)->at.index))
+	if (from && from != side &&
+	    has_base(from, MAX(side->behind_index,
+			       raft_log_first(side->node->host.raft) - 1)))
 		start_transfer(from, side->node, true);
-	else if (from && from != side) /* as answer_asker() of raftd */
-		storage_want_snapshot(from->storage, 0, 0);
 	task_post(side->task, ASK_EVERY_NS, ask_for_snapshot, side);
 }
 
@@ -541,6 +554,7 @@ static const struct storage_events events_of_storaged = {
 	.attached = on_attached,
 	.propose = on_propose,
 	.read = on_read,
+	.checkpoint_taken = on_checkpoint_taken,
 	.snapshot_taken = on_snapshot_taken,
 	.restore_done = on_restore_done,
 	.filling = on_filling,
@@ -568,8 +582,8 @@ void raftd_side_tell(struct node *node)
 	for (uint32_t i = 0; i < host->effects.read_count; i++)
 		storage_read_done(side->storage, &host->effects.reads[i]);
 	want_snapshot(side);
-	if (side->offered.at.index > 0 &&
-	    side->offered.at.index <= host->view.commit_index)
+	if (side->offered.index > 0 &&
+	    side->offered.index <= host->view.commit_index)
 		task_post(side->task, 0, offer_snapshot, side);
 	task_enter(before);
 }
@@ -618,6 +632,5 @@ void raftd_side_end(struct raftd_side *side)
 	side->task->dead = true;
 	wire_close_all(side->task);
 	forget_file(&side->newest);
-	forget_file(&side->offered);
 	forget_file(&side->incoming);
 }
