@@ -366,8 +366,7 @@ static void want_checkpoint(struct housekeeping *housekeeping)
 		last_ns = housekeeping->started_raw_ns;
 	int64_t age_ns = clock_raw_ns() - last_ns;
 
-	if (waiting == 0 || chunk_gc_is_held(deps->chunk_gc) ||
-	    checkpoint_is_running(deps->checkpoint))
+	if (waiting == 0 || checkpoint_is_running(deps->checkpoint))
 		return;
 	if ((*deps->disk_full && age_ns > 2 * NS_PER_SEC) ||
 	    frees_many(deps, age_ns) ||

@@ -7,15 +7,17 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/list.h"
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "storaged/core/query.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/store/chunks.h"
+#include "storaged/store/lmdbkv.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
 
-struct freed {
+struct freed_chunk {
 	uint64_t chunk;
 	uint64_t index;
 	uint32_t bytes; /* at most */
@@ -23,15 +25,12 @@ struct freed {
 
 struct chunk_gc {
 	struct chunk_gc_deps deps;
-	struct freed *list;
-	size_t count;
-	size_t capacity;
+	struct chunk_gc_list list;
+	struct chunk_gc_hold *holds;
 	uint64_t waiting_bytes;
-	uint64_t durable_index;	 /* of the last checkpoint */
-	uint64_t held_index;	 /* what was freed after it stays */
-	uint64_t archived_index; /* the same */
-	uint64_t agreed_index;	 /* the same */
-	size_t judged;		 /* see let_slice_go() */
+	uint64_t durable_index; /* of the last checkpoint */
+	uint64_t agreed_index;	/* what was freed after it stays */
+	size_t judged;		/* see let_slice_go() */
 	size_t kept;
 	struct ev_timer letting_go; /* active: slices are left */
 	bool must_repeat;	    /* another pass follows this one */
@@ -76,7 +75,7 @@ struct chunk_gc *chunk_gc_new(const struct chunk_gc_deps *deps)
 	if (!gc)
 		return NULL;
 	gc->deps = *deps;
-	gc->held_index = gc->archived_index = gc->agreed_index = UINT64_MAX;
+	gc->agreed_index = UINT64_MAX;
 	ev_init(&gc->letting_go, on_letting_go);
 	gc->letting_go.repeat = TURN_SEC;
 	gc->letting_go.data = gc;
@@ -85,7 +84,7 @@ struct chunk_gc *chunk_gc_new(const struct chunk_gc_deps *deps)
 
 uint64_t chunk_gc_waiting(const struct chunk_gc *gc)
 {
-	return gc->count - (gc->judged - gc->kept);
+	return gc->list.count - (gc->judged - gc->kept);
 }
 
 uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *gc)
@@ -106,25 +105,32 @@ void chunk_gc_count_file(struct chunk_gc *gc, int64_t bytes)
 		gc->file_bytes += (uint64_t)bytes;
 }
 
+/* False: out of memory. The chunk is then garbage until the next sweep. */
+static bool append(struct chunk_gc_list *list, struct freed_chunk freed)
+{
+	if (list->count == list->capacity) {
+		size_t capacity = list->capacity * 2 + 256;
+		struct freed_chunk *chunks =
+			realloc(list->chunks, capacity * sizeof(*chunks));
+
+		if (!chunks)
+			return false;
+		list->chunks = chunks;
+		list->capacity = capacity;
+	}
+	list->chunks[list->count++] = freed;
+	return true;
+}
+
 void chunk_gc_freed(struct chunk_gc *gc, uint64_t chunk, uint64_t index)
 {
-	if (gc->count == gc->capacity) {
-		size_t capacity = gc->capacity * 2 + 256;
-		struct freed *list =
-			realloc(gc->list, capacity * sizeof(*list));
-
-		if (!list)
-			return; /* garbage until the next sweep */
-		gc->list = list;
-		gc->capacity = capacity;
-	}
 	const uint32_t bytes =
 		chunk & MACHINE_CHUNK_INLINE
 			? packs_record_bytes(gc->deps.packs, chunk)
 			: COMMAND_CHUNK_MAX_BYTES;
 
-	gc->list[gc->count++] = (struct freed){chunk, index, bytes};
-	gc->waiting_bytes += bytes;
+	if (append(&gc->list, (struct freed_chunk){chunk, index, bytes}))
+		gc->waiting_bytes += bytes;
 }
 
 static bool is_unknown(struct kv *kv, uint64_t chunk)
@@ -215,19 +221,49 @@ static void remove_files(struct chunk_gc *gc, const uint64_t *chunks,
 	work_submit(gc->deps.pool, &removal->work);
 }
 
+/* A state that cannot be read may name any chunk. */
+static bool may_name(struct lmdbkv *env, uint64_t chunk)
+{
+	struct query_chunk answer;
+	struct kv kv;
+
+	if (!env || lmdbkv_begin_read(env, &kv) != RFS_ERR_OK)
+		return true;
+	const enum rfs_err err = query_chunk(&kv, chunk, &answer);
+
+	lmdbkv_end_read(env, &kv);
+	return err != RFS_ERR_OK || answer.state == QUERY_CHUNK_USED;
+}
+
+/* True: a hold has taken the chunk, so later checkpoints need not look at it.
+ */
+static bool give_to_hold(struct chunk_gc *gc, const struct freed_chunk *freed)
+{
+	struct chunk_gc_hold *hold;
+
+	DL_FOREACH (gc->holds, hold) {
+		if (freed->index > hold->index &&
+		    may_name(hold->env, freed->chunk)) {
+			append(&hold->kept, *freed);
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Asked once more before it is final: the state that is durable now must not
  * know the chunk. False: it stays on the list. */
 static bool let_go(struct chunk_gc *gc, struct kv *kv,
-		   const struct freed *freed, uint64_t *files,
+		   const struct freed_chunk *freed, uint64_t *files,
 		   size_t *file_count)
 {
-	if (freed->index > gc->durable_index || freed->index > gc->held_index)
-		return false;
-	if (freed->index > gc->archived_index)
+	if (freed->index > gc->durable_index)
 		return false;
 	if (freed->index > gc->agreed_index)
 		return false;
 	gc->waiting_bytes -= freed->bytes;
+	if (give_to_hold(gc, freed))
+		return true;
 	if (!is_unknown(kv, freed->chunk))
 		log_warn("chunk %016" PRIx64
 			 " was freed but still has a record",
@@ -249,17 +285,17 @@ static bool let_slice_go(struct chunk_gc *gc)
 
 	if (state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
 		return false;
-	for (int i = 0; i < SLICE && gc->judged < gc->count; i++) {
-		const struct freed freed = gc->list[gc->judged++];
+	for (int i = 0; i < SLICE && gc->judged < gc->list.count; i++) {
+		const struct freed_chunk freed = gc->list.chunks[gc->judged++];
 
 		if (!let_go(gc, &kv, &freed, files, &file_count))
-			gc->list[gc->kept++] = freed;
+			gc->list.chunks[gc->kept++] = freed;
 	}
 	state_end_read(gc->deps.state, &kv);
 	remove_files(gc, files, file_count);
-	if (gc->judged < gc->count)
+	if (gc->judged < gc->list.count)
 		return false;
-	gc->count = gc->kept;
+	gc->list.count = gc->kept;
 	gc->judged = 0;
 	gc->kept = 0;
 	return true;
@@ -278,24 +314,38 @@ static void on_letting_go(struct ev_loop *loop, struct ev_timer *timer,
 	gc->must_repeat = false;
 }
 
-void chunk_gc_hold(struct chunk_gc *gc, uint64_t index)
+void chunk_gc_hold(struct chunk_gc *gc, struct chunk_gc_hold *hold)
 {
-	gc->held_index = index;
+	CHECK(hold->prev == NULL);
+	DL_APPEND(gc->holds, hold);
 }
 
-void chunk_gc_hold_archived(struct chunk_gc *gc, uint64_t index)
+void chunk_gc_release(struct chunk_gc *gc, struct chunk_gc_hold *hold)
 {
-	gc->archived_index = index;
+	if (!hold->prev)
+		return;
+	DL_DELETE(gc->holds, hold);
+	for (size_t i = 0; i < hold->kept.count; i++)
+		if (append(&gc->list, hold->kept.chunks[i]))
+			gc->waiting_bytes += hold->kept.chunks[i].bytes;
+	free(hold->kept.chunks);
+	*hold = (struct chunk_gc_hold){.index = 0};
 }
 
 uint64_t chunk_gc_held_index(const struct chunk_gc *gc)
 {
-	return gc->held_index;
+	const struct chunk_gc_hold *hold;
+	uint64_t index = UINT64_MAX;
+
+	DL_FOREACH (gc->holds, hold)
+		if (hold->is_view && hold->index < index)
+			index = hold->index;
+	return index;
 }
 
 bool chunk_gc_is_held(const struct chunk_gc *gc)
 {
-	return gc->held_index != UINT64_MAX || gc->archived_index != UINT64_MAX;
+	return gc->holds != NULL;
 }
 
 /* Further ones while a list is being judged count for the rest of it; the next
@@ -438,6 +488,6 @@ void chunk_gc_free(struct chunk_gc *gc)
 	if (gc->sweep)
 		sweep_end(gc->sweep);
 	ev_timer_stop(gc->deps.rt->loop, &gc->letting_go);
-	free(gc->list);
+	free(gc->list.chunks);
 	free(gc);
 }

@@ -15,6 +15,14 @@
 #include "storaged/runtime.h"
 
 struct chunk_gc;
+struct lmdbkv;
+
+/* Private to chunk_gc.c. */
+struct chunk_gc_list {
+	struct freed_chunk *chunks;
+	size_t count;
+	size_t capacity;
+};
 
 struct chunk_gc_deps {
 	const struct runtime *rt;
@@ -43,21 +51,35 @@ void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index);
  * confirmation is needed. */
 void chunk_gc_agreed(struct chunk_gc *gc, uint64_t index);
 
-/* Keep chunks that were freed after index, until the next call; UINT64_MAX:
- * keep none. For views (backup_view.h). */
-void chunk_gc_hold(struct chunk_gc *gc, uint64_t index);
-/* The same, for a checkpoint on its way to the bucket (archiver.h). */
-void chunk_gc_hold_archived(struct chunk_gc *gc, uint64_t index);
+/* A hold keeps the chunks that the state of an earlier index names (F13). All
+ * others go as usual. The caller owns the memory, and sets the first three
+ * fields. */
+struct chunk_gc_hold {
+	uint64_t index;
+	/* That state, read on the loop's thread. NULL: it cannot be read yet,
+	 * so every chunk that is freed after the index stays. */
+	struct lmdbkv *env;
+	bool is_view; /* it needs the objects of that state too */
 
-/* Something is kept so: a checkpoint frees nothing until that ends. */
+	struct chunk_gc_hold *prev, *next;
+	struct chunk_gc_list kept;
+};
+
+/* No chunk that was freed after hold->index may have been deleted yet. */
+void chunk_gc_hold(struct chunk_gc *gc, struct chunk_gc_hold *hold);
+/* Its chunks go with the next checkpoint. The hold may be zeroed or released.
+ */
+void chunk_gc_release(struct chunk_gc *gc, struct chunk_gc_hold *hold);
+
 bool chunk_gc_is_held(const struct chunk_gc *gc);
+/* The lowest index of a view; UINT64_MAX: there is none. */
 uint64_t chunk_gc_held_index(const struct chunk_gc *gc);
 
 /* Look through both stores for chunks the state does not know. Only once this
  * node has caught up with a read index: before, it may know too little. */
 void chunk_gc_sweep(struct chunk_gc *gc);
 
-/* Chunks that wait to go. */
+/* Chunks that wait to go, without those that a hold was found to keep. */
 uint64_t chunk_gc_waiting(const struct chunk_gc *gc);
 
 /* Their size; a chunk file counts as the largest that there can be. */

@@ -37,6 +37,7 @@ enum phase { IDLE, COPYING, UPLOADING };
 struct upload {
 	struct archive archive; /* id 0: before BEGIN */
 	struct lmdbkv *env;
+	struct chunk_gc_hold hold;
 	int fd;
 	struct bucket_body body;
 	size_t filled; /* of the body; archive.bytes includes it */
@@ -73,13 +74,13 @@ static void release(struct archiver *archiver)
 	struct upload *upload = &archiver->upload;
 
 	bucket_body_free(&upload->body);
+	chunk_gc_release(archiver->deps.chunk_gc, &upload->hold);
 	lmdbkv_close(upload->env);
 	if (upload->fd >= 0)
 		close(upload->fd);
 	*upload = (struct upload){.fd = -1};
 	archiver->phase = IDLE;
 	archiver->low_bytes = 0;
-	chunk_gc_hold_archived(archiver->deps.chunk_gc, UINT64_MAX);
 }
 
 static void order(struct archiver *archiver, struct command command,
@@ -406,7 +407,9 @@ static void begin_upload(struct archiver *archiver,
 		return;
 	}
 	archiver->phase = UPLOADING;
-	chunk_gc_hold_archived(deps->chunk_gc, meta->index);
+	upload->hold = (struct chunk_gc_hold){.index = meta->index,
+					      .env = upload->env};
+	chunk_gc_hold(deps->chunk_gc, &upload->hold);
 	describe(&upload->archive, meta, deps->objects->rt->config);
 	order(archiver,
 	      object_begin_command(&(struct object_begin){

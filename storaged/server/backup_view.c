@@ -31,6 +31,7 @@ struct backup_view {
 	struct views *views;
 	struct backup_view *prev, *next;
 	struct lmdbkv *env;
+	struct chunk_gc_hold chunks;
 	uint64_t index;
 	uint32_t refs; /* the client, and the reads under way */
 	bool ended;    /* the disk was full */
@@ -58,17 +59,6 @@ struct opening {
 
 /* --- the views there are --- */
 
-static void hold_chunks(struct views *views)
-{
-	uint64_t index = UINT64_MAX;
-	struct backup_view *view;
-
-	DL_FOREACH (views->first, view)
-		if (!view->ended && view->index < index)
-			index = view->index;
-	chunk_gc_hold(views->deps.chunk_gc, index);
-}
-
 static void end_all(struct views *views)
 {
 	struct backup_view *view;
@@ -79,8 +69,8 @@ static void end_all(struct views *views)
 				 " ended to free its space",
 				 view->index);
 		view->ended = true;
+		chunk_gc_release(views->deps.chunk_gc, &view->chunks);
 	}
-	hold_chunks(views);
 }
 
 static void on_watch(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -110,7 +100,7 @@ struct views *views_new(const struct views_deps *deps)
 static void free_view(struct backup_view *view)
 {
 	DL_DELETE(view->views->first, view);
-	hold_chunks(view->views);
+	chunk_gc_release(view->views->deps.chunk_gc, &view->chunks);
 	lmdbkv_close(view->env);
 	free(view);
 }
@@ -252,7 +242,9 @@ static enum rfs_err make_view(struct views *views,
 	view->index = meta->index;
 	view->refs = 1;
 	DL_PREPEND(views->first, view);
-	hold_chunks(views);
+	view->chunks = (struct chunk_gc_hold){
+		.index = view->index, .env = view->env, .is_view = true};
+	chunk_gc_hold(views->deps.chunk_gc, &view->chunks);
 	err = describe(view, state);
 	if (err != RFS_ERR_OK) {
 		backup_view_release(view);

@@ -5,7 +5,7 @@
  * read holds up neither commits nor the growth of the live state. The snapshot
  * file may lose its name meanwhile; the open environment keeps its blocks.
  *
- * While a view is open, chunks freed after its index stay on this node's disk
+ * While a view is open, the chunks that it names stay on this node's disk
  * (chunk_gc_hold()). A view ends with the connection that opened it, with this
  * process, and when the disk is full: then new data needs the space.
  *

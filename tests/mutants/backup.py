@@ -2,7 +2,7 @@
 
 MUTANTS = {
     'view-keeps-chunks': ('storaged/data/chunk_gc.c',
-                          '|| freed->index > gc->held_index)', ')'),
+                          'if (give_to_hold(gc, freed))', 'if (false)'),
     'view-needs-all-data': ('storaged/server/backup_view.c',
                             'if (!is_whole(deps)) {', 'if (false) {'),
     'view-of-this-connection': ('storaged/server/backup_view.c',

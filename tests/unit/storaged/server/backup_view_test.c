@@ -12,6 +12,7 @@
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/store/packs.h"
 #include "tests/unit/storaged/trio.h"
 
 #define LARGE 300000
@@ -110,8 +111,17 @@ static void a_view_shows_what_was_and_nothing_written_later(void **state)
 	assert_int_equal(trio->reply->n_entries, 1);
 }
 
+/* Returns the id of the file's chunk. */
+static uint64_t put_packed(struct trio *trio, const char *name,
+			   const char *text)
+{
+	assert_int_equal(trio_put(trio, 1, name, text, strlen(text)),
+			 RFS_ERR_OK);
+	return MACHINE_CHUNK_INLINE | trio->reply->raft_index << 8;
+}
+
 /* Two more checkpoints: the view's own file has lost its name, too. */
-static void data_deleted_since_stays_until_the_view_is_closed(void **state)
+static void only_its_own_data_stays_until_the_view_is_closed(void **state)
 {
 	struct trio *trio = *state;
 	struct storaged *s = &trio->nodes[0].s;
@@ -119,7 +129,8 @@ static void data_deleted_since_stays_until_the_view_is_closed(void **state)
 	uint64_t view;
 
 	memset(large, 7, LARGE);
-	assert_int_equal(trio_put(trio, 1, "small", "text", 4), RFS_ERR_OK);
+	const uint64_t small = put_packed(trio, "small", "text");
+
 	assert_int_equal(trio_put(trio, 1, "large", large, LARGE), RFS_ERR_OK);
 	uint64_t small_ino = trio_find(trio, 1, "small");
 	uint64_t large_ino = trio_find(trio, 1, "large");
@@ -128,9 +139,11 @@ static void data_deleted_since_stays_until_the_view_is_closed(void **state)
 	assert_int_equal(unlink_name(trio, "small"), RFS_ERR_OK);
 	assert_int_equal(unlink_name(trio, "large"), RFS_ERR_OK);
 	make_checkpoint(trio);
-	assert_int_equal(trio_put(trio, 1, "x", "1", 1), RFS_ERR_OK);
+	const uint64_t unseen = put_packed(trio, "x", "0");
+	const uint64_t first = put_packed(trio, "x", "1");
+
 	make_checkpoint(trio);
-	assert_true(chunk_gc_waiting(s->chunk_gc) >= 2);
+	assert_false(packs_has(s->packs, unseen));
 	assert_reads(trio, view, small_ino, "text");
 	assert_int_equal(
 		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_READ, view, large_ino),
@@ -145,8 +158,8 @@ static void data_deleted_since_stays_until_the_view_is_closed(void **state)
 	assert_int_equal(
 		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view, small_ino),
 		RFS_ERR_NOENT);
-	/* The first "x" was replaced after the new view. */
-	assert_int_equal(chunk_gc_waiting(s->chunk_gc), 1);
+	assert_false(packs_has(s->packs, small));
+	assert_true(packs_has(s->packs, first));
 	free(large);
 }
 
@@ -292,7 +305,7 @@ int main(void)
 #define ONE(name) cmocka_unit_test_setup_teardown(name, one, end)
 	const struct CMUnitTest tests[] = {
 		ONE(a_view_shows_what_was_and_nothing_written_later),
-		ONE(data_deleted_since_stays_until_the_view_is_closed),
+		ONE(only_its_own_data_stays_until_the_view_is_closed),
 		ONE(what_is_done_under_a_hold_is_in_the_view),
 		ONE(a_view_that_is_not_open_here_is_refused),
 		ONE(a_node_that_lacks_data_opens_no_view),
