@@ -30,14 +30,39 @@ void checks_lost_log(struct findings *found, const struct collect_node *node)
 	checks_advise_lost_log(fault, name);
 }
 
+static void check_checkpoints(struct findings *found, const char *name,
+			      const DistributedFs__StorageStatus *storage)
+{
+	if (storage == NULL || storage->checkpoint_err == RFS_ERR_OK ||
+	    (storage->disk_full && storage->checkpoint_err == RFS_ERR_NOSPC))
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_CHECKPOINT_FAILING, name);
+
+	SAY(fault->fault, "%s: cannot save its metadata: %s", name,
+	    rfs_err_text((enum rfs_err)storage->checkpoint_err));
+	SAY(fault->next, "on %s, check the disk: dmesg; journalctl -u raftfs",
+	    name);
+}
+
 void checks_disk(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	const char *name = collect_name(node);
 	struct verdict_fault *fault;
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	char took[24];
 
-	if (collect_disk_is_full(node)) {
+	check_checkpoints(found, name, storage);
+	if (storage != NULL && storage->disk_full && storage->lacks_inodes) {
+		fault = findings_add(found, FAULT_DISK_FULL, name);
+		SAY(fault->fault, "%s: disk full: too few inodes are free",
+		    name);
+		SAY(fault->next,
+		    "remove files, or give %s a file system with an inode for "
+		    "each 64 KiB; see there: df -i",
+		    name);
+	} else if (collect_disk_is_full(node)) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full", name);
 		if (store_mode_is(store_of(node), "off"))

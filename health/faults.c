@@ -44,6 +44,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(DISK_SLOW, WARNING,
 	     "clients of this node may wait; all writes wait if a majority "
 	     "needs this disk"),
+	KIND(CHECKPOINT_FAILING, WARNING,
+	     "this node may free no space, make no backup and bring no other "
+	     "node up to date"),
 	KIND(LOG_DAMAGED, WARNING,
 	     "it does not stand for election, and votes only for nodes that "
 	     "have them"),

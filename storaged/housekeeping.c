@@ -14,6 +14,7 @@
 #include "common/os/refusals.h"
 #include "common/units.h"
 #include "storaged/log/checkpoint.h"
+#include "storaged/log/state_scrub.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/session/locks.h"
@@ -35,11 +36,8 @@
 #define SETTLED_AFTER	   30u
 #define GRANT_LIFE_NS	   (24 * 3600 * NS_PER_SEC)
 #define RECLAIM_MANY	   256u
-#define RECLAIM_MANY_NS	   (30 * NS_PER_SEC)
-#define RECLAIM_MANY_RATE  (8 * MIB) /* of checkpoints, a second */
 #define RECLAIM_MUCH_BYTES (256 * KIB)
-#define RECLAIM_MUCH_SHARE 16u /* of the data in use */
-#define RECLAIM_MUCH_NS	   (10 * NS_PER_SEC)
+#define RECLAIM_MUCH_NS	   (5 * NS_PER_SEC)
 #define RECLAIM_ANY_NS	   (600 * NS_PER_SEC)
 #define COMPACT_SEC	   0.05
 #define COMPACT_BYTES	   (128 * KIB) /* a turn: the loop waits for it */
@@ -68,11 +66,12 @@ struct housekeeping {
 static void watch_disk(const struct housekeeping_deps *deps)
 {
 	uint64_t free_bytes = disk_free_bytes(chunks_dir_fd(deps->chunks));
-	uint64_t reserve = deps->rt->config->storage.reserve_bytes;
+	const uint64_t least = deps->rt->config->storage.reserve_bytes;
+	uint64_t reserve = state_reserve_bytes(deps->state, least);
 	char text[24];
 
 	/* A little more than the reserve ends it, so that it does not flap. */
-	bool full = *deps->disk_full ? free_bytes < reserve + reserve / 8
+	bool full = *deps->disk_full ? free_bytes < reserve + least / 8
 				     : free_bytes < reserve;
 	if (full == *deps->disk_full)
 		return;
@@ -326,34 +325,6 @@ static void take_trash_out(struct housekeeping *housekeeping)
 
 /* --- space to be had --- */
 
-/* A checkpoint would free a good part of the data, and more than it writes. */
-static bool frees_much(const struct housekeeping_deps *deps)
-{
-	const uint64_t bytes = chunk_gc_waiting_bytes(deps->chunk_gc);
-	struct query_state state;
-	struct kv kv;
-
-	if (bytes < RECLAIM_MUCH_BYTES ||
-	    bytes < checkpoint_newest(deps->checkpoint)->bytes ||
-	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
-		return false;
-	enum rfs_err err = query_state(&kv, &state);
-
-	state_end_read(deps->state, &kv);
-	return err == RFS_ERR_OK &&
-	       bytes >= state.chunk_bytes / RECLAIM_MUCH_SHARE;
-}
-
-/* Many small chunks are worth a large checkpoint only after a longer time. */
-static bool frees_many(const struct housekeeping_deps *deps, int64_t age_ns)
-{
-	return chunk_gc_waiting(deps->chunk_gc) >= RECLAIM_MANY &&
-	       age_ns > RECLAIM_MANY_NS &&
-	       (uint64_t)(age_ns / NS_PER_SEC) >=
-		       checkpoint_newest(deps->checkpoint)->bytes /
-			       RECLAIM_MANY_RATE;
-}
-
 /* Freed chunks go with a checkpoint: one is worth making for many of them or
  * much data, for any after a while, and at once when the disk is full. */
 static void want_checkpoint(struct housekeeping *housekeeping)
@@ -368,9 +339,14 @@ static void want_checkpoint(struct housekeeping *housekeeping)
 
 	if (waiting == 0 || checkpoint_is_running(deps->checkpoint))
 		return;
-	if ((*deps->disk_full && age_ns > 2 * NS_PER_SEC) ||
-	    frees_many(deps, age_ns) ||
-	    (age_ns > RECLAIM_MUCH_NS && frees_much(deps)) ||
+	const bool frees_much =
+		waiting >= RECLAIM_MANY ||
+		chunk_gc_waiting_bytes(deps->chunk_gc) >= RECLAIM_MUCH_BYTES;
+	/* Until the first scan, the log can still repair a damaged state. */
+	const bool is_scanned = state_scrub_count(deps->state_scrub) > 0;
+
+	if (*deps->disk_full ||
+	    (frees_much && is_scanned && age_ns > RECLAIM_MUCH_NS) ||
 	    age_ns > RECLAIM_ANY_NS)
 		checkpoint_want(deps->checkpoint);
 }
@@ -413,6 +389,7 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 	(void)events;
 	tell_status(housekeeping);
+	state_keep_room(deps->state, deps->rt->config->storage.reserve_bytes);
 	watch_disk(deps);
 	catch_up(housekeeping);
 	housekeeping->events->tick(housekeeping->ctx, leads);
@@ -430,6 +407,7 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	if (!ev_is_active(&housekeeping->compacting))
 		ev_timer_again(loop, &housekeeping->compacting);
 	want_checkpoint(housekeeping);
+	checkpoint_tick(deps->checkpoint, *deps->disk_full);
 	if (housekeeping->ticks % EMPTIED_EVERY == 0 &&
 	    packs_has_emptied(deps->packs))
 		checkpoint_sync_packs(deps->checkpoint);

@@ -17,6 +17,7 @@ struct housekeeping_deps {
 	struct chunks *chunks;
 	struct raftd_link *raftd_link;
 	struct checkpoint *checkpoint;
+	struct state_scrub *state_scrub;
 	struct cluster *cluster;
 	struct submit *submit;
 	struct read_barrier *read_barrier;

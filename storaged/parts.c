@@ -74,7 +74,6 @@ static bool make_log(struct storaged *s)
 	s->raftd_link = raftd_link_new(
 		&(struct raftd_link_deps){
 			.rt = &s->rt,
-			.pool = s->pool,
 			.state = s->state,
 			.snapshots = s->snapshots,
 			.applier = s->applier,
@@ -90,7 +89,6 @@ static bool make_log(struct storaged *s)
 			.state = s->state,
 			.packs = s->packs,
 			.snapshots = s->snapshots,
-			.throttle = &s->throttle,
 			.restoring = &s->restoring,
 		},
 		&wiring_checkpoint, s);
@@ -100,6 +98,8 @@ static bool make_log(struct storaged *s)
 		.rt = &s->rt,
 		.pool = s->pool,
 		.state = s->state,
+		.snapshots = s->snapshots,
+		.checkpoint = s->checkpoint,
 		.restoring = &s->restoring,
 	});
 	if (!s->state_scrub)
@@ -154,7 +154,6 @@ static bool make_ordering(struct storaged *s)
 		.raftd_link = s->raftd_link,
 		.cluster = s->cluster,
 		.relay = s->relay,
-		.throttle = &s->throttle,
 	});
 	if (!s->submit)
 		return false;
@@ -198,6 +197,7 @@ static bool make_storing(struct storaged *s)
 	s->agreement = agreement_new(&(struct agreement_deps){
 		.rt = &s->rt,
 		.state = s->state,
+		.applier = s->applier,
 		.members = &s->members,
 		.cluster = s->cluster,
 		.chunk_gc = s->chunk_gc,
@@ -336,12 +336,14 @@ static bool make_copies(struct storaged *s)
 		.cluster = s->cluster,
 		.ledger = &s->ledger,
 		.scrub = s->scrub,
+		.state_scrub = s->state_scrub,
 	});
 	s->copies_control = copies_control_new(&(struct copies_control_deps){
 		.rt = &s->rt,
 		.state = s->state,
 		.scrub = s->scrub,
 		.object_scrub = &s->object_scrub,
+		.state_scrub = s->state_scrub,
 		.census = s->census,
 		.counters = &s->counters,
 	});
@@ -369,7 +371,6 @@ static bool make_compactor(struct storaged *s)
 		.chunk_ids = s->chunk_ids,
 		.uploads = s->uploads,
 		.readfile = s->readfile,
-		.throttle = &s->throttle,
 		.counters = &s->counters,
 		.disk_full = &s->disk_full,
 		.restoring = &s->restoring,
@@ -726,6 +727,7 @@ static bool make_housekeeping(struct storaged *s)
 			.chunks = s->chunks,
 			.raftd_link = s->raftd_link,
 			.checkpoint = s->checkpoint,
+			.state_scrub = s->state_scrub,
 			.cluster = s->cluster,
 			.submit = s->submit,
 			.read_barrier = s->read_barrier,
@@ -768,6 +770,7 @@ static void end_requests(struct storaged *s)
 	uploader_stop(s->uploader);
 	compactor_stop(s->compactor);
 	archiver_stop(s->archiver);
+	checkpoint_stop(s->checkpoint);
 	state_scrub_stop(s->state_scrub);
 	chunk_scrub_stop(s->scrub);
 	s->salvage.has_stopped = true;

@@ -25,7 +25,6 @@
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/rebuild.h"
 #include "storaged/log/restore.h"
-#include "storaged/log/throttle.h"
 #include "storaged/auth/member_feed.h"
 #include "storaged/objects/object_gc.h"
 #include "storaged/objects/object_scrub.h"
@@ -64,7 +63,6 @@ struct storaged {
 	/* The rest is zero before loop_open(). */
 	struct runtime rt;
 	struct members members; /* changed by cluster_set_members() alone */
-	struct throttle throttle;
 	struct counters counters;
 	struct stall stall;
 	bool disk_full; /* free space below the reserve: see housekeeping.h */

@@ -21,7 +21,6 @@
 #include "storaged/log/set_aside.h"
 #include "storaged/log/state_scrub.h"
 #include "storaged/log/submit.h"
-#include "storaged/log/throttle.h"
 #include "storaged/log/unapplied.h"
 #include "storaged/notify/lease_timer.h"
 #include "storaged/notify/lockwatch.h"
@@ -200,17 +199,33 @@ static void on_checkpoint_commit(void *ctx)
 	applier_commit(s->applier);
 }
 
-static void on_checkpoint_durable(void *ctx, const struct snapshot_meta *meta)
+static void on_checkpoint_durable(void *ctx, const struct snapshot_meta *meta,
+				  bool base_follows)
 {
 	struct storaged *s = ctx;
 
-	raftd_link_tell_snapshot(s->raftd_link, meta);
-	chunk_gc_checkpoint(s->chunk_gc, meta->index);
+	raftd_link_tell_checkpoint(s->raftd_link, meta, base_follows);
+}
+
+static void on_based(void *ctx, const struct snapshot_meta *base)
+{
+	struct storaged *s = ctx;
+
+	raftd_link_tell_snapshot(s->raftd_link, base);
+}
+
+static void on_released(void *ctx, uint64_t index)
+{
+	struct storaged *s = ctx;
+
+	chunk_gc_checkpoint(s->chunk_gc, index);
 }
 
 const struct checkpoint_events wiring_checkpoint = {
 	.commit = on_checkpoint_commit,
 	.durable = on_checkpoint_durable,
+	.based = on_based,
+	.released = on_released,
 };
 
 /* --- what raftd and the other nodes report --- */
@@ -229,6 +244,7 @@ static void on_contradicted(void *ctx)
 {
 	struct storaged *s = ctx;
 
+	applier_commit(s->applier);
 	set_aside_history(&s->rebuild);
 }
 
@@ -242,13 +258,19 @@ static void on_members(void *ctx, const struct members *members)
 		tell_members(s);
 }
 
-static void on_snapshot_wanted(void *ctx, uint64_t full_index)
+static void on_snapshot_wanted(void *ctx, uint64_t file_index)
 {
 	struct storaged *s = ctx;
 
-	checkpoint_want_any(s->checkpoint);
-	if (checkpoint_is_running(s->checkpoint))
-		throttle_begin(&s->throttle, full_index, clock_raw_ns());
+	if (file_index == 0) {
+		checkpoint_want(s->checkpoint);
+		return;
+	}
+	const struct snapshot_meta *base =
+		checkpoint_want_base(s->checkpoint, file_index);
+
+	if (base)
+		raftd_link_tell_snapshot(s->raftd_link, base);
 }
 
 static void on_restore(void *ctx, const struct snapshot_meta *meta, int fd)

@@ -83,7 +83,7 @@ groups:
           description: *next
 
       - alert: RaftfsDiskDamaged
-        expr: job_code_node_severity:raftfs_fault:max{code=~"DISK_ERRORS|LOG_DAMAGED"}
+        expr: job_code_node_severity:raftfs_fault:max{code=~"DISK_ERRORS|LOG_DAMAGED|CHECKPOINT_FAILING"}
         annotations:
           summary: "The disk of {{ $labels.node }} has lost or damaged data."
           description: *next

@@ -9,6 +9,7 @@
 #include "common/units.h"
 #include "storaged/core/copies/agreement.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/log/applier.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/rebuild.h"
 #include "storaged/peer/cluster.h"
@@ -135,6 +136,8 @@ static void follow_verdict(struct agreement *agreement,
 		 "it differed from that of %s at entry %" PRIu64,
 		 agreement->differing, verdict->differing_index);
 	if (verdict->is_outvoted) {
+		/* The state is kept for a diagnosis. */
+		applier_commit(agreement->deps.applier);
 		rebuild_begin(agreement->deps.rebuild, reason);
 		return;
 	}

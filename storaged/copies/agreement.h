@@ -26,6 +26,7 @@ struct agreement;
 struct agreement_deps {
 	const struct runtime *rt;
 	struct state *state;
+	struct applier *applier;
 	const struct members *members;
 	struct cluster *cluster;
 	struct chunk_gc *chunk_gc;

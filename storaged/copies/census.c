@@ -11,6 +11,7 @@
 #include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
 #include "storaged/data/ledger.h"
+#include "storaged/log/state_scrub.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
 
@@ -116,7 +117,8 @@ static const struct view *own_view(struct census *census)
 		ledger_list(ledger, true, own->lost.ids);
 		census->own_changes = ledger->changes;
 	}
-	own->is_working = chunk_scrub_is_working(census->deps.scrub);
+	own->is_working = chunk_scrub_is_working(census->deps.scrub) ||
+			  state_scrub_is_working(census->deps.state_scrub);
 	own->is_complete = chunk_scrub_is_complete(census->deps.scrub);
 	own->has_scrub = true;
 	chunk_scrub_status(census->deps.scrub, &own->scrub);

@@ -21,6 +21,7 @@ struct census_deps {
 	struct cluster *cluster;
 	const struct ledger *ledger;
 	struct chunk_scrub *scrub;
+	const struct state_scrub *state_scrub;
 };
 
 /* NULL: no memory. Free it after cluster_stop_asking(); it may be NULL. */

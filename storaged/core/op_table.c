@@ -58,7 +58,7 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_NAME,
 		.since = COMMAND_VERSION_FIRST,
 		.later = {COMMAND_VERSION_ACL},
-		.traits = OP_FILE_NAME | OP_MAKES_NAMED | OP_MASKED |
+		.traits = OP_ADDS_RECORDS | OP_FILE_NAME | OP_MAKES_NAMED | OP_MASKED |
 			OP_BATCHED | OP_REMOTE_BATCHED,
 		.fields = F_MAKE | F_MODE | F_FLAGS,
 		.flags = COMMAND_EXCL | COMMAND_PIN,
@@ -69,7 +69,7 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_NAME,
 		.since = COMMAND_VERSION_FIRST,
 		.later = {COMMAND_VERSION_ACL},
-		.traits = OP_FILE_NAME | OP_MAKES_NAMED | OP_MASKED |
+		.traits = OP_ADDS_RECORDS | OP_FILE_NAME | OP_MAKES_NAMED | OP_MASKED |
 			OP_BATCHED | OP_REMOTE_BATCHED,
 		.fields = F_MAKE | F_MODE,
 		.set_mask = SET_TIMES,
@@ -79,7 +79,7 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_NAME,
 		.since = COMMAND_VERSION_FIRST,
 		.later = {COMMAND_VERSION_ACL},
-		.traits = OP_FILE_NAME | OP_MAKES_NAMED | OP_MASKED |
+		.traits = OP_ADDS_RECORDS | OP_FILE_NAME | OP_MAKES_NAMED | OP_MASKED |
 			OP_BATCHED | OP_REMOTE_BATCHED,
 		.fields = F_MAKE | F_MODE | F_RDEV,
 		.set_mask = SET_TIMES,
@@ -88,7 +88,7 @@ static const struct op_row rows[] = {
 		.name = "symlink",
 		.op_class = OP_CLASS_NAME,
 		.since = COMMAND_VERSION_FIRST,
-		.traits = OP_FILE_NAME | OP_MAKES_NAMED | OP_BATCHED |
+		.traits = OP_ADDS_RECORDS | OP_FILE_NAME | OP_MAKES_NAMED | OP_BATCHED |
 			OP_REMOTE_BATCHED,
 		.fields = F_MAKE | F_DATA,
 		.set_mask = SET_TIMES,
@@ -97,7 +97,7 @@ static const struct op_row rows[] = {
 		.name = "link",
 		.op_class = OP_CLASS_NAME,
 		.since = COMMAND_VERSION_FIRST,
-		.traits = OP_FILE_NAME | OP_BATCHED | OP_REMOTE_BATCHED,
+		.traits = OP_ADDS_RECORDS | OP_FILE_NAME | OP_BATCHED | OP_REMOTE_BATCHED,
 		.fields = F_ENTRY | F_TARGET,
 	},
 	[COMMAND_UNLINK] = {
@@ -151,7 +151,8 @@ static const struct op_row rows[] = {
 		.name = "setxattr",
 		.op_class = OP_CLASS_XATTR,
 		.since = COMMAND_VERSION_FIRST,
-		.fields = F_ENTRY | F_FLAGS | F_DATA,
+		.traits = OP_ADDS_RECORDS,
+.fields = F_ENTRY | F_FLAGS | F_DATA,
 		.flags = COMMAND_XCREATE | COMMAND_XREPLACE,
 	},
 	[COMMAND_REMOVEXATTR] = {
@@ -185,7 +186,7 @@ static const struct op_row rows[] = {
 		.name = "put",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_FIRST,
-		.traits = OP_FILE_NAME | OP_NAMES_CHUNKS,
+		.traits = OP_ADDS_RECORDS | OP_FILE_NAME | OP_NAMES_CHUNKS,
 		.fields = F_MAKE | F_MODE | F_FLAGS | F_CONTENT,
 		.flags = COMMAND_EXCL,
 		.set_mask = SET_TIMES | COMMAND_SET_MODE,
@@ -396,7 +397,7 @@ static const struct op_row rows[] = {
 		.name = "make-unnamed",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_ACL,
-		.traits = OP_MASKED,
+		.traits = OP_ADDS_RECORDS | OP_MASKED,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER | F_TIMES,
 		.flags = COMMAND_EXCL,
 		.set_mask = SET_TIMES,
@@ -405,7 +406,8 @@ static const struct op_row rows[] = {
 		.name = "copy",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_ACL,
-		.fields = F_ONCE | F_INO | F_TARGET | F_FLAGS | F_SIZE |
+		.traits = OP_ADDS_RECORDS,
+.fields = F_ONCE | F_INO | F_TARGET | F_FLAGS | F_SIZE |
 			F_OFFSET | F_LENGTH,
 		.flags = COMMAND_KILLPRIV,
 	},

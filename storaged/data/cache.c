@@ -58,6 +58,7 @@ struct cache {
 	struct state *state;
 	enum catalog_mode mode;
 	struct room room;
+	int64_t measured_raw_ns;
 	struct table copies; /* by chunk; the least recently used is first */
 	struct verifier verifier;
 	struct ev_timer turn;
@@ -375,6 +376,10 @@ static bool evict(struct cache *cache, struct kv *kv)
 
 static void measure_free(struct cache *cache)
 {
+	const struct objects_deps *objects = cache->deps.objects;
+
+	cache->room.reserve_bytes = state_reserve_bytes(
+		objects->state, objects->rt->config->storage.reserve_bytes);
 	cache->room.free_bytes =
 		disk_free_bytes(chunks_dir_fd(cache->deps.chunks));
 	cache->room.is_full =
@@ -402,7 +407,6 @@ static void measure(struct cache *cache, uint64_t waiting_bytes)
 	measure_free(cache);
 	room->total_bytes = disk_total_bytes(chunks_dir_fd(cache->deps.chunks));
 	room->leaving_bytes = leaving_packs_bytes(cache);
-	room->reserve_bytes = config->storage.reserve_bytes;
 	room->cached_max_bytes = config->objects.cache_bytes;
 	room->waiting_bytes = waiting_bytes;
 	if (!room_is_crowded(room) || room->moved_raw_ns == 0)
@@ -485,10 +489,23 @@ static void expect_data(struct cache *cache)
 		ev_timer_again(cache->deps.objects->rt->loop, &cache->turn);
 }
 
+/* A fast writer would use up the reserve between two ticks. */
+static bool is_full(struct cache *cache)
+{
+	const int64_t now_ns = clock_raw_ns();
+
+	if (cache->room.is_full ||
+	    now_ns - cache->measured_raw_ns >= NS_PER_MS) {
+		cache->measured_raw_ns = now_ns;
+		measure_free(cache);
+	}
+	return cache->room.is_full || *cache->deps.disk_full;
+}
+
 enum room_answer cache_admit(struct cache *cache, uint64_t bytes)
 {
 	if (cache->mode != CATALOG_ON)
-		return *cache->deps.disk_full ? ROOM_NO : ROOM_YES;
+		return is_full(cache) ? ROOM_NO : ROOM_YES;
 	expect_data(cache);
 	return room_admit(&cache->room, bytes, clock_raw_ns());
 }
@@ -511,7 +528,7 @@ bool cache_awaits_upload(const struct cache *cache)
 bool cache_admits_logged(struct cache *cache)
 {
 	if (cache->mode != CATALOG_ON)
-		return !*cache->deps.disk_full;
+		return !is_full(cache);
 	expect_data(cache);
 	return room_is_ample(&cache->room);
 }

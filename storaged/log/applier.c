@@ -3,6 +3,7 @@
 #include "storaged/log/applier.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -17,10 +18,12 @@
 #define BATCH_ENTRIES 512 /* a batch ends at this many entries ... */
 #define BATCH_NS      (10 * NS_PER_MS) /* ... or once it has taken this long */
 #define STALL_SEC     1.0
-/* Batches are committed together: after so many entries, bytes or seconds. */
+/* Batches are committed together: after so many entries or bytes, so much work,
+ * or so many seconds. Each commit writes some dozen pages. */
 #define COMMIT_ENTRIES 1024
 #define COMMIT_BYTES   (4 * MIB)
-#define COMMIT_SEC     0.05
+#define COMMIT_WORK_NS (50 * NS_PER_MS)
+#define COMMIT_SEC     5.0
 #define SECOND_GAP_NS  (100 * NS_PER_MS) /* see end_second() */
 #define KIND_COMMAND   1		 /* of a log entry: raftd/core/raft.h */
 #define KIND_CONFIG    4
@@ -49,8 +52,11 @@ struct applier {
 	bool stalled;		/* since the last commit that worked */
 	struct ev_timer commit; /* active: applied entries are not committed */
 	uint64_t kept_bytes;	/* in frames */
-	int64_t second;		/* of log time, of the last entry */
-	int64_t second_raw_ns;	/* when the end of one was last reported */
+	int64_t work_ns;	/* in the open transaction */
+	/* Fewer after a stall: a small transaction needs few new pages. */
+	uint32_t commit_entries;
+	int64_t second;	       /* of log time, of the last entry */
+	int64_t second_raw_ns; /* when the end of one was last reported */
 	struct latency latency;
 };
 
@@ -103,6 +109,7 @@ static void stall(struct applier *applier, enum rfs_err err)
 		log_warn("no free space to apply entries; reads here wait "
 			 "until there is room");
 	applier->stalled = true;
+	applier->commit_entries = 1;
 	ev_timer_again(applier->deps.rt->loop, &applier->stall);
 }
 
@@ -119,6 +126,8 @@ void applier_commit(struct applier *applier)
 		return;
 	}
 	applier->stalled = false;
+	applier->work_ns = 0;
+	applier->commit_entries += applier->commit_entries < COMMIT_ENTRIES;
 	drop_arrived(applier, applier->next);
 }
 
@@ -133,7 +142,8 @@ static void on_commit(struct ev_loop *loop, struct ev_timer *timer, int events)
 static void end_batch(struct applier *applier)
 {
 	PROBE1(apply_done, state_batch_count(applier->deps.state));
-	if (state_uncommitted(applier->deps.state) >= COMMIT_ENTRIES ||
+	if (state_uncommitted(applier->deps.state) >= applier->commit_entries ||
+	    applier->work_ns >= COMMIT_WORK_NS ||
 	    applier->kept_bytes >= COMMIT_BYTES) {
 		applier_commit(applier);
 		return;
@@ -180,13 +190,13 @@ static void skip_finished(struct applier *applier)
 
 static bool batch_is_full(const struct applier *applier, int64_t now_ns)
 {
-	return state_batch_count(applier->deps.state) >= BATCH_ENTRIES ||
+	return state_batch_count(applier->deps.state) >=
+		       MIN(BATCH_ENTRIES, applier->commit_entries) ||
 	       now_ns - applier->batch_raw_ns >= BATCH_NS;
 }
 
-/* Commits before the first entry of each second of log time. A replay passes
- * many seconds at once, and commits for few of them. False: nothing was done.
- */
+/* Reports before the first entry of each second of log time. A replay passes
+ * many seconds at once, and reports few of them. False: nothing was done. */
 static bool end_second(struct applier *applier, int64_t now_ns)
 {
 	const int64_t second =
@@ -199,7 +209,6 @@ static bool end_second(struct applier *applier, int64_t now_ns)
 	if (now_ns - applier->second_raw_ns < SECOND_GAP_NS)
 		return false;
 	applier->second_raw_ns = now_ns;
-	applier_commit(applier);
 	applier->deps.second_ended(applier->deps.ctx);
 	return true;
 }
@@ -233,6 +242,7 @@ static void apply_arrived(struct applier *applier)
 		skip_finished(applier);
 		now_ns = clock_raw_ns();
 		latency_add(&applier->latency, now_ns - began_ns);
+		applier->work_ns += now_ns - began_ns;
 		if (batch_is_full(applier, now_ns)) {
 			end_batch(applier);
 			ev_idle_start(applier->deps.rt->loop, &applier->more);
@@ -363,6 +373,7 @@ struct applier *applier_new(const struct applier_deps *deps)
 	if (!applier)
 		return NULL;
 	applier->deps = *deps;
+	applier->commit_entries = COMMIT_ENTRIES;
 	applier->may_apply_to = state_applied(deps->state);
 	ev_init(&applier->stall, on_stall_over);
 	applier->stall.repeat = STALL_SEC;

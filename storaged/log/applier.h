@@ -21,7 +21,7 @@ struct applier_deps {
 	struct state *state;
 	struct unapplied *unapplied;
 	const bool *restoring;
-	/* The committed state ends with the last entry of a second of log time.
+	/* The applied state ends with the last entry of a second of log time.
 	 * All nodes that keep up report the same entries. */
 	void (*second_ended)(void *ctx);
 	void *ctx;

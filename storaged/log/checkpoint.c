@@ -1,129 +1,305 @@
-/* Makes one checkpoint at a time, in four steps; two of them run on a
- * worker. */
+/* Runs two jobs on workers, one of each at a time: a sync and a copy. */
 #include "storaged/log/checkpoint.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/work.h"
-#include "storaged/log/throttle.h"
+#include "common/units.h"
+#include "storaged/store/deltas.h"
+#include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
 
+#define DEAD_LEAST_SHARE 16 /* of raft.snapshot_after, for a small state */
+#define READER_NS	 (3 * NS_PER_SEC) /* a reader asks again within this time */
+#define RETRY_TIMES	 10 /* the pause after a failed base, in its durations */
+
+struct sync_job {
+	struct work work; /* first: a work is its job */
+	struct checkpoint *cp;
+	bool is_running;
+	bool has_changes; /* else only the packs */
+	bool begins_base;
+	struct packs_sync *packs;
+	struct deltas_sync deltas;
+	enum rfs_err packs_err;
+};
+
+struct copy_job {
+	struct work work; /* first: a work is its job */
+	struct checkpoint *cp;
+	bool is_running; /* from the split on */
+	bool has_reader;
+	atomic_bool stop;
+	struct lmdbkv_pin pin;
+	struct snapshot_meta meta;
+	int64_t began_raw_ns;
+	enum rfs_err err;
+};
+
 struct checkpoint {
-	struct work work; /* first: a work is its checkpoint */
 	struct checkpoint_deps deps;
 	const struct checkpoint_events *events;
 	void *ctx;
-	bool running;
-	bool making; /* it runs, and is more than a sync of the packs */
+	struct deltas *deltas;
+	struct sync_job sync;
+	struct copy_job copy;
+
 	bool wanted;
-	bool wanted_if_failed;
-	bool lacks_data; /* the copy may name data that only the log has */
-	struct lmdbkv *env;
-	struct packs_sync *sync;
-	struct snapshot_meta meta; /* of the one being made */
-	struct snapshot_meta newest;
-	enum rfs_err err;
+	bool base_wanted;
+	bool is_damaged;
+	bool has_stopped;
+	void (*idle)(void *ctx);
+	void *idle_ctx;
+
+	enum rfs_err sync_err;
+	enum rfs_err base_err;
+	int64_t retry_raw_ns;  /* of a base */
+	int64_t reader_raw_ns; /* until then a reader may take the base */
 	int64_t last_raw_ns;
+	uint64_t released_index;
 	uint64_t pack_syncs;
 };
 
-static void start_copy(struct checkpoint *cp);
+static void go_on(struct checkpoint *cp);
 
-static void end_checkpoint(struct checkpoint *cp)
+static void release_chunks(struct checkpoint *cp)
 {
-	cp->running = cp->making = false;
-	cp->wanted |= cp->wanted_if_failed && cp->err != RFS_ERR_OK;
-	cp->wanted_if_failed = false;
-	throttle_end(cp->deps.throttle);
-	cp->last_raw_ns = clock_raw_ns();
-	if (cp->err == RFS_ERR_OK && cp->meta.index > 0) {
-		cp->newest = cp->meta;
-		log_info("checkpoint at %" PRIu64 ", %" PRIu64 " bytes",
-			 cp->meta.index, cp->meta.bytes);
-		cp->events->durable(cp->ctx, &cp->meta);
-	} else if (cp->err != RFS_ERR_OK) {
-		log_warn("checkpoint: %s", rfs_err_text(cp->err));
+	if (cp->copy.is_running && cp->copy.has_reader)
+		cp->released_index =
+			MAX(cp->released_index, cp->copy.meta.index);
+	else if (clock_raw_ns() >= cp->reader_raw_ns)
+		cp->released_index = checkpoint_newest(cp)->index;
+	cp->events->released(
+		cp->ctx, MIN(cp->released_index, checkpoint_newest(cp)->index));
+}
+
+/* --- a base --- */
+
+static void base_failed(struct checkpoint *cp, enum rfs_err err)
+{
+	const int64_t now_ns = clock_raw_ns();
+
+	if (err != cp->base_err)
+		log_warn("checkpoint: cannot write a base of about %" PRIu64
+			 " bytes: %s",
+			 deltas_tail(cp->deltas)->live_bytes,
+			 rfs_err_text(err));
+	cp->base_err = err;
+	cp->retry_raw_ns =
+		now_ns +
+		MAX(NS_PER_SEC, RETRY_TIMES * (now_ns - cp->copy.began_raw_ns));
+	/* The copy is damaged because the state is. */
+	if (err == RFS_ERR_CORRUPT) {
+		cp->has_stopped = true;
+		runtime_fail(cp->deps.rt, err);
 	}
-	if (cp->wanted)
-		start_copy(cp);
 }
 
-static void publish_run(struct work *work)
+static void end_base(struct checkpoint *cp, enum rfs_err err)
 {
-	struct checkpoint *cp = (struct checkpoint *)work;
+	struct copy_job *copy = &cp->copy;
 
-	cp->err = packs_sync_run(cp->sync);
-	if (cp->err == RFS_ERR_OK && cp->lacks_data)
-		cp->err = RFS_ERR_BUSY;
-	if (cp->err == RFS_ERR_OK)
-		cp->err = snapshots_publish(cp->deps.snapshots, &cp->meta);
-	if (cp->err != RFS_ERR_OK)
-		snapshots_discard_copy(cp->deps.snapshots);
-}
-
-static void publish_done(struct work *work)
-{
-	struct checkpoint *cp = (struct checkpoint *)work;
-
-	packs_sync_end(cp->deps.packs, cp->sync, cp->err);
-	end_checkpoint(cp);
+	lmdbkv_unpin(&copy->pin);
+	state_set_copying(cp->deps.state, false);
+	copy->is_running = false;
+	if (err == RFS_ERR_OK) {
+		cp->base_err = RFS_ERR_OK;
+		cp->is_damaged = false;
+		if (copy->has_reader)
+			cp->reader_raw_ns = clock_raw_ns() + READER_NS;
+		if (deltas_have_gap(cp->deltas))
+			cp->sync_err = RFS_ERR_OK;
+		deltas_rebased(cp->deltas, &copy->meta);
+		log_info("base at %" PRIu64 ", %" PRIu64 " bytes",
+			 copy->meta.index, copy->meta.bytes);
+		cp->events->based(cp->ctx, &copy->meta);
+		release_chunks(cp);
+	} else if (!atomic_load(&copy->stop)) {
+		base_failed(cp, err);
+	}
 }
 
 static void copy_run(struct work *work)
 {
-	struct checkpoint *cp = (struct checkpoint *)work;
+	struct copy_job *copy = (struct copy_job *)work;
+	struct snapshots *snapshots = copy->cp->deps.snapshots;
+	struct snapshot_meta meta;
 
-	cp->err = snapshots_copy(cp->deps.snapshots, cp->env, &cp->meta);
+	copy->err = snapshots_copy(snapshots, &copy->pin, &copy->stop, &meta);
+	if (copy->err == RFS_ERR_OK)
+		copy->err = snapshots_publish(snapshots, &meta);
 }
 
-/* All data that the copy names was put into the packs before the copy was
- * committed, so a sync that begins now covers it. */
 static void copy_done(struct work *work)
 {
-	struct checkpoint *cp = (struct checkpoint *)work;
+	struct copy_job *copy = (struct copy_job *)work;
 
-	state_set_copying(cp->deps.state, false);
-	/* The copy is damaged because the state is. */
-	if (cp->err == RFS_ERR_CORRUPT) {
-		cp->wanted = cp->wanted_if_failed = false;
-		runtime_fail(cp->deps.rt, cp->err);
-	}
-	if (cp->err == RFS_ERR_OK) {
-		cp->sync = packs_sync_begin(cp->deps.packs);
-		if (!cp->sync)
-			cp->err = RFS_ERR_NOMEM;
-	}
-	if (cp->err != RFS_ERR_OK) {
-		end_checkpoint(cp);
-		return;
-	}
-	/* The copy may include entries applied after start_copy(). */
-	cp->lacks_data = state_unkept_count(cp->deps.state) > 0;
-	cp->work = (struct work){.run = publish_run, .done = publish_done};
-	work_submit(cp->deps.pool, &cp->work);
+	end_base(copy->cp, copy->err
+				   ? copy->err
+				   : snapshots_newest(copy->cp->deps.snapshots,
+						      &copy->meta));
+	go_on(copy->cp);
 }
 
-/* Data that an entry brought and that is not kept yet, or that a failed sync
- * left in doubt, is durable in the log alone: no checkpoint before it has been
- * fetched or copied. */
-static void start_copy(struct checkpoint *cp)
+static enum rfs_err pin_and_split(struct checkpoint *cp)
 {
-	cp->events->commit(cp->ctx);
-	if (*cp->deps.restoring || state_unkept_count(cp->deps.state) > 0 ||
-	    packs_must_copy(cp->deps.packs) ||
-	    state_applied(cp->deps.state) <= cp->newest.index)
-		return;
-	cp->wanted = false;
-	cp->running = cp->making = true;
-	cp->env = state_env(cp->deps.state);
-	state_set_copying(cp->deps.state, true);
-	cp->work = (struct work){.run = copy_run, .done = copy_done};
-	work_submit(cp->deps.pool, &cp->work);
+	if (disk_unused_bytes(snapshots_dir_fd(cp->deps.snapshots)) <
+	    deltas_tail(cp->deltas)->live_bytes)
+		return RFS_ERR_NOSPC;
+	enum rfs_err err = lmdbkv_pin(state_env(cp->deps.state), &cp->copy.pin);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = deltas_split(cp->deltas);
+	if (err != RFS_ERR_OK)
+		lmdbkv_unpin(&cp->copy.pin);
+	return err;
 }
+
+/* False: no base begins with this checkpoint. */
+static bool begin_base(struct checkpoint *cp)
+{
+	struct copy_job *copy = &cp->copy;
+
+	cp->base_wanted = false;
+	copy->began_raw_ns = clock_raw_ns();
+	const enum rfs_err err = pin_and_split(cp);
+
+	if (err != RFS_ERR_OK) {
+		base_failed(cp, err);
+		return false;
+	}
+	copy->is_running = true;
+	copy->has_reader = false;
+	copy->meta.index = deltas_tail(cp->deltas)->index;
+	atomic_store(&copy->stop, false);
+	state_set_copying(cp->deps.state, true);
+	return true;
+}
+
+/* --- a checkpoint --- */
+
+static void sync_run(struct work *work)
+{
+	struct sync_job *sync = (struct sync_job *)work;
+
+	sync->packs_err = packs_sync_run(sync->packs);
+	if (sync->packs_err == RFS_ERR_OK && sync->has_changes)
+		deltas_sync_run(&sync->deltas);
+}
+
+static enum rfs_err end_checkpoint(struct checkpoint *cp)
+{
+	const struct sync_job *sync = &cp->sync;
+	const enum rfs_err err = deltas_sync_end(cp->deltas, &sync->deltas);
+
+	cp->last_raw_ns = clock_raw_ns();
+	cp->sync_err = sync->packs_err ? sync->packs_err : err;
+	if (cp->sync_err != RFS_ERR_OK) {
+		log_warn("checkpoint: %s", rfs_err_text(cp->sync_err));
+		return cp->sync_err;
+	}
+	log_info("checkpoint at %" PRIu64, checkpoint_newest(cp)->index);
+	cp->events->durable(cp->ctx, checkpoint_newest(cp), sync->begins_base);
+	release_chunks(cp);
+	return RFS_ERR_OK;
+}
+
+static void sync_done(struct work *work)
+{
+	struct sync_job *sync = (struct sync_job *)work;
+	struct checkpoint *cp = sync->cp;
+	enum rfs_err err = sync->packs_err;
+
+	packs_sync_end(cp->deps.packs, sync->packs, err);
+	cp->pack_syncs += err == RFS_ERR_OK;
+	if (sync->has_changes)
+		err = end_checkpoint(cp);
+	sync->is_running = false;
+	if (sync->begins_base && err != RFS_ERR_OK) {
+		end_base(cp, RFS_ERR_IO);
+	} else if (sync->begins_base) {
+		cp->copy.work =
+			(struct work){.run = copy_run, .done = copy_done};
+		work_submit(cp->deps.pool, &cp->copy.work);
+	}
+	go_on(cp);
+}
+
+/* The packs get their data before the commit, so their sync covers it (D1). */
+static void begin_sync(struct checkpoint *cp, bool has_changes,
+		       bool begins_base)
+{
+	cp->sync = (struct sync_job){
+		.work = {.run = sync_run, .done = sync_done},
+		.cp = cp,
+		.is_running = true,
+		.has_changes = has_changes,
+		.begins_base = begins_base,
+		.packs = packs_sync_begin(cp->deps.packs),
+	};
+	CHECK(cp->sync.packs != NULL);
+	if (has_changes)
+		deltas_sync_begin(cp->deltas, state_env(cp->deps.state),
+				  &cp->sync.deltas);
+	work_submit(cp->deps.pool, &cp->sync.work);
+}
+
+/* Data that could not be kept, or that a failed sync left in doubt, is durable
+ * in the log alone (D4). A state that waits for a peer's base is too old. */
+static bool may_begin(const struct checkpoint *cp)
+{
+	return state_unkept_count(cp->deps.state) == 0 &&
+	       !packs_must_copy(cp->deps.packs) &&
+	       deltas_tail(cp->deltas)->index >=
+		       MAX(checkpoint_newest(cp)->index, 1);
+}
+
+static void begin_wanted(struct checkpoint *cp)
+{
+	const bool has_gap = deltas_have_gap(cp->deltas);
+	const bool tries_base = (cp->base_wanted || (cp->wanted && has_gap)) &&
+				!cp->copy.is_running &&
+				clock_raw_ns() >= cp->retry_raw_ns;
+
+	if (!tries_base && (!cp->wanted || has_gap))
+		return;
+	cp->events->commit(cp->ctx);
+	if (!may_begin(cp))
+		return;
+	const bool begins_base = tries_base && begin_base(cp);
+	const bool has_news =
+		cp->wanted && !has_gap &&
+		deltas_tail(cp->deltas)->index > checkpoint_newest(cp)->index;
+
+	cp->wanted = false;
+	cp->last_raw_ns = clock_raw_ns();
+	if (begins_base || (has_news && !cp->has_stopped))
+		begin_sync(cp, !has_gap, begins_base);
+	else
+		release_chunks(cp);
+}
+
+static void go_on(struct checkpoint *cp)
+{
+	void (*idle)(void *ctx) = cp->idle;
+
+	if (cp->sync.is_running)
+		return;
+	if (idle && !cp->copy.is_running) {
+		cp->idle = NULL;
+		idle(cp->idle_ctx);
+	} else if (!*cp->deps.restoring && !cp->has_stopped) {
+		begin_wanted(cp);
+	}
+}
+
+/* --- requests --- */
 
 struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
 				  const struct checkpoint_events *events,
@@ -136,8 +312,9 @@ struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
 	cp->deps = *deps;
 	cp->events = events;
 	cp->ctx = ctx;
-	if (snapshots_newest(deps->snapshots, &cp->newest) != RFS_ERR_OK)
-		cp->newest.index = 0;
+	cp->deltas = state_deltas(deps->state);
+	cp->copy.cp = cp;
+	cp->released_index = checkpoint_newest(cp)->index;
 	return cp;
 }
 
@@ -146,50 +323,116 @@ void checkpoint_free(struct checkpoint *cp)
 	free(cp);
 }
 
+void checkpoint_stop(struct checkpoint *cp)
+{
+	if (!cp)
+		return;
+	cp->has_stopped = true;
+	atomic_store(&cp->copy.stop, true);
+}
+
+void checkpoint_when_idle(struct checkpoint *cp, void (*call)(void *ctx),
+			  void *ctx)
+{
+	CHECK(*cp->deps.restoring && !cp->idle);
+	atomic_store(&cp->copy.stop, true);
+	cp->idle = call;
+	cp->idle_ctx = ctx;
+	go_on(cp);
+}
+
+/* On a full disk, dead records must not use up the room of the next base. */
+static bool base_is_due(const struct checkpoint *cp, bool disk_full)
+{
+	const struct config *config = cp->deps.rt->config;
+	const struct changefile_mark *tail = deltas_tail(cp->deltas);
+	const bool is_first = deltas_base(cp->deltas)->index == 0 &&
+			      checkpoint_newest(cp)->index > 0;
+	uint64_t dead_max =
+		MAX(tail->live_bytes,
+		    config->raft.snapshot_after_bytes / DEAD_LEAST_SHARE);
+
+	if (disk_full)
+		dead_max = MIN(
+			dead_max,
+			MAX(state_spare_bytes(config->storage.reserve_bytes),
+			    tail->live_bytes / 32));
+	return is_first || cp->is_damaged || deltas_have_gap(cp->deltas) ||
+	       tail->dead_bytes >= dead_max;
+}
+
+void checkpoint_tick(struct checkpoint *cp, bool disk_full)
+{
+	if (!cp->copy.is_running && base_is_due(cp, disk_full))
+		cp->base_wanted = true;
+	if (!cp->copy.is_running && !cp->base_wanted &&
+	    clock_raw_ns() > cp->retry_raw_ns + READER_NS)
+		cp->base_err = RFS_ERR_OK;
+	cp->wanted |= cp->sync_err != RFS_ERR_OK;
+	go_on(cp);
+}
+
 void checkpoint_want(struct checkpoint *cp)
 {
 	cp->wanted = true;
-	if (!cp->running)
-		start_copy(cp);
+	go_on(cp);
 }
 
-void checkpoint_want_any(struct checkpoint *cp)
+const struct snapshot_meta *checkpoint_want_base(struct checkpoint *cp,
+						 uint64_t index)
 {
-	if (cp->making)
-		cp->wanted_if_failed = true;
-	else
-		checkpoint_want(cp);
+	const struct snapshot_meta *base = deltas_base(cp->deltas);
+
+	if (base->index >= MAX(index, 1) && !cp->is_damaged)
+		return base;
+	if (state_applied(cp->deps.state) >= index &&
+	    !(cp->copy.is_running && cp->copy.meta.index >= index)) {
+		cp->base_wanted = true;
+		go_on(cp);
+	}
+	return NULL;
 }
 
-static void sync_run(struct work *work)
+enum rfs_err checkpoint_base_with_chunks(struct checkpoint *cp, uint64_t index,
+					 struct snapshot_meta *base)
 {
-	struct checkpoint *cp = (struct checkpoint *)work;
+	const uint64_t least_index = MAX(index, cp->released_index);
+	/* A worker may be removing the file. */
+	const bool is_replaced = cp->copy.is_running || *cp->deps.restoring;
+	const struct snapshot_meta *found =
+		checkpoint_want_base(cp, least_index);
 
-	cp->err = packs_sync_run(cp->sync);
+	if (found && !is_replaced) {
+		*base = *found;
+		return RFS_ERR_OK;
+	}
+	cp->copy.has_reader |= cp->copy.meta.index >= least_index;
+	if (cp->copy.is_running || cp->sync.is_running)
+		return RFS_ERR_BUSY;
+	return cp->base_err ? cp->base_err : RFS_ERR_NOT_WHOLE;
 }
 
-static void sync_done(struct work *work)
+void checkpoint_replace(struct checkpoint *cp)
 {
-	struct checkpoint *cp = (struct checkpoint *)work;
+	cp->is_damaged = true;
+	cp->base_wanted |= !cp->copy.is_running;
+	go_on(cp);
+}
 
-	packs_sync_end(cp->deps.packs, cp->sync, cp->err);
-	cp->pack_syncs += cp->err == RFS_ERR_OK;
-	cp->running = false;
-	throttle_end(cp->deps.throttle);
-	if (cp->wanted)
-		start_copy(cp);
+enum rfs_err checkpoint_fault(const struct checkpoint *cp)
+{
+	return cp->sync_err ? cp->sync_err : cp->base_err;
+}
+
+bool checkpoint_is_repairing(const struct checkpoint *cp)
+{
+	return cp->is_damaged && cp->base_err == RFS_ERR_OK && may_begin(cp);
 }
 
 void checkpoint_sync_packs(struct checkpoint *cp)
 {
-	if (cp->running || *cp->deps.restoring)
-		return;
-	cp->sync = packs_sync_begin(cp->deps.packs);
-	if (!cp->sync)
-		return;
-	cp->running = true;
-	cp->work = (struct work){.run = sync_run, .done = sync_done};
-	work_submit(cp->deps.pool, &cp->work);
+	if (!cp->sync.is_running && !*cp->deps.restoring)
+		begin_sync(cp, false, false);
 }
 
 uint64_t checkpoint_pack_syncs(const struct checkpoint *cp)
@@ -199,19 +442,12 @@ uint64_t checkpoint_pack_syncs(const struct checkpoint *cp)
 
 bool checkpoint_is_running(const struct checkpoint *cp)
 {
-	return cp->running;
-}
-
-void checkpoint_received(struct checkpoint *cp,
-			 const struct snapshot_meta *meta)
-{
-	if (meta->index > cp->newest.index)
-		cp->newest = *meta;
+	return cp->sync.is_running;
 }
 
 const struct snapshot_meta *checkpoint_newest(const struct checkpoint *cp)
 {
-	return &cp->newest;
+	return deltas_checkpoint(cp->deltas);
 }
 
 int64_t checkpoint_last_raw_ns(const struct checkpoint *cp)

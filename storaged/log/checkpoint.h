@@ -1,10 +1,15 @@
-/* Checkpoints: from time to time a copy of the whole state becomes a durable
- * snapshot, and raftd may remove the log before it.
+/* Makes checkpoints and bases (storaged/store/deltas.h).
  *
- *	worker  copy the environment, sync and hash the copy
- *	loop    begin a sync of the packs (they hold all the copy names)
- *	worker  sync them, publish the snapshot
- *	loop    tell raftd; let go of chunks freed before it
+ *	checkpoint   loop    commit the state
+ *	             worker  sync the packs, then the changes, and write the
+ *note loop    tell raftd; let go of chunks that were freed before
+ *
+ *	base         a checkpoint that also pins the state; then
+ *	             worker  copy, scan, sync and publish that state
+ *
+ * Checkpoints go on while a base is made. A base is due when the dead records
+ * have reached the size of the live ones, so its cost for each change does not
+ * depend on the size of the tree.
  */
 #ifndef RAFTFS_STORAGED_LOG_CHECKPOINT_H
 #define RAFTFS_STORAGED_LOG_CHECKPOINT_H
@@ -12,6 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/os/work.h"
 #include "storaged/runtime.h"
 #include "storaged/store/snapshot.h"
 
@@ -23,16 +29,22 @@ struct checkpoint_deps {
 	struct state *state;
 	struct packs *packs;
 	struct snapshots *snapshots;
-	struct throttle *throttle;
 	const bool *restoring;
 };
 
 struct checkpoint_events {
-	/* A copy may begin: commit what is applied, so that the copy has it. */
+	/* Commit what is applied, so that the checkpoint has it. */
 	void (*commit)(void *ctx);
-	/* This checkpoint is on disk. The log and the chunks that only older
-	 * states need may go. */
-	void (*durable)(void *ctx, const struct snapshot_meta *meta);
+
+	/* This checkpoint is on disk, and the log before it may go. */
+	void (*durable)(void *ctx, const struct snapshot_meta *meta,
+			bool base_follows);
+
+	/* This base is on disk. It is a checkpoint too. */
+	void (*based)(void *ctx, const struct snapshot_meta *base);
+
+	/* Chunks that were freed up to this entry may go. */
+	void (*released)(void *ctx, uint64_t index);
 };
 
 struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
@@ -40,12 +52,43 @@ struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
 				  void *ctx);
 void checkpoint_free(struct checkpoint *checkpoint);
 
+/* Gives up a base that is being made, and begins nothing more. NULL is fine. */
+void checkpoint_stop(struct checkpoint *checkpoint);
+
+/* Gives up that base too, and calls back when no worker uses the state, perhaps
+ * at once. Set `restoring` first. */
+void checkpoint_when_idle(struct checkpoint *checkpoint,
+			  void (*call)(void *ctx), void *ctx);
+
+/* Once a second: begins a base that is due, and repeats what could not begin.
+ */
+void checkpoint_tick(struct checkpoint *checkpoint, bool disk_full);
+
 /* Make one soon; one more after the one that is running. */
 void checkpoint_want(struct checkpoint *checkpoint);
-/* The same, but the one that is running will do. raftd repeats its request
- * while it waits, and a long checkpoint would be followed by a needless one. */
-void checkpoint_want_any(struct checkpoint *checkpoint);
 bool checkpoint_is_running(const struct checkpoint *checkpoint);
+
+/* The base, if it is at this index or later. Else NULL, and one is made. After
+ * a failure, only another call makes another attempt. */
+const struct snapshot_meta *checkpoint_want_base(struct checkpoint *checkpoint,
+						 uint64_t index);
+
+/* The same for a reader of file data: no chunk that the base names has been
+ * released. Call it at least each second, and hold the chunks at once.
+ * BUSY: it is being made. NOT_WHOLE: it cannot begin now. IO, NOSPC: the last
+ * attempt has failed. */
+RFS_MUST_USE enum rfs_err
+checkpoint_base_with_chunks(struct checkpoint *checkpoint, uint64_t index,
+			    struct snapshot_meta *base);
+
+/* The base or its changes are damaged: replace them. */
+void checkpoint_replace(struct checkpoint *checkpoint);
+
+/* The error of the last checkpoint or base, until one succeeds. */
+enum rfs_err checkpoint_fault(const struct checkpoint *checkpoint);
+
+/* A damaged checkpoint is about to be replaced. */
+bool checkpoint_is_repairing(const struct checkpoint *checkpoint);
 
 /* Only sync the packs, so that those which were emptied go. It counts as
  * running meanwhile. Nothing happens if one runs. */
@@ -53,10 +96,6 @@ void checkpoint_sync_packs(struct checkpoint *checkpoint);
 
 /* How many of those have succeeded. */
 uint64_t checkpoint_pack_syncs(const struct checkpoint *checkpoint);
-
-/* The snapshot that replaced the state counts as one. */
-void checkpoint_received(struct checkpoint *checkpoint,
-			 const struct snapshot_meta *meta);
 
 /* The newest durable one; index 0: none. */
 const struct snapshot_meta *

@@ -16,6 +16,7 @@
 #include "storaged/log/applier.h"
 #include "storaged/core/command.h"
 #include "storaged/peer/pending.h"
+#include "storaged/store/deltas.h"
 #include "storaged/store/state.h"
 #include "storaged/log/timetell.h"
 
@@ -100,6 +101,22 @@ static bool get_meta(const DistributedFs__SnapshotMeta *from,
 				     .bytes = from->bytes};
 	memcpy(to->sha256, from->sha256.data, HASH_BYTES);
 	return true;
+}
+
+void raftd_link_tell_checkpoint(struct raftd_link *raftd,
+				const struct snapshot_meta *meta,
+				bool base_follows)
+{
+	DistributedFs__LocalSnapshotTaken taken =
+		DISTRIBUTED_FS__LOCAL_SNAPSHOT_TAKEN__INIT;
+	DistributedFs__SnapshotMeta image = DISTRIBUTED_FS__SNAPSHOT_META__INIT;
+
+	put_meta(meta, &image);
+	taken.meta = &image;
+	taken.without_file = true;
+	taken.file_follows = base_follows;
+	if (raftd->attached)
+		send_frame(raftd, FRAME_LOCAL_SNAPSHOT_TAKEN, &taken.base, -1);
 }
 
 void raftd_link_tell_snapshot(struct raftd_link *raftd,
@@ -200,11 +217,11 @@ static void attach(struct raftd_link *raftd)
 {
 	DistributedFs__LocalAttach attach = DISTRIBUTED_FS__LOCAL_ATTACH__INIT;
 	DistributedFs__SnapshotMeta image = DISTRIBUTED_FS__SNAPSHOT_META__INIT;
-	struct snapshot_meta meta;
+	const struct deltas *deltas = state_deltas(raftd->deps.state);
+	const struct snapshot_meta meta = *deltas_checkpoint(deltas);
 
 	if (!raftd->link || *raftd->deps.restoring)
 		return;
-	enum rfs_err err = snapshots_newest(raftd->deps.snapshots, &meta);
 	put_meta(&meta, &image);
 	describe_applied(raftd->deps.state, &attach);
 	attach.snapshot = &image;
@@ -217,10 +234,11 @@ static void attach(struct raftd_link *raftd)
 	tell_filling(raftd);
 	tell_vouch(raftd);
 	timetell_present(&raftd->time);
-	if (err != RFS_ERR_OK)
-		return;
-	raftd_link_tell_snapshot(raftd, &meta);
-	timetell_checkpoint(&raftd->time, &meta);
+	if (meta.index > deltas_base(deltas)->index)
+		raftd_link_tell_checkpoint(raftd, &meta, false);
+	if (deltas_base(deltas)->index > 0)
+		raftd_link_tell_snapshot(raftd, deltas_base(deltas));
+	timetell_checkpoint(&raftd->time);
 }
 
 void raftd_link_tell_applied(struct raftd_link *raftd)
@@ -292,7 +310,7 @@ static void on_snapshot_wanted(void *ctx, void *message)
 	struct raftd_link *raftd = ctx;
 	const DistributedFs__LocalSnapshotWanted *wanted = message;
 
-	raftd->events->snapshot_wanted(raftd->ctx, wanted->full_index);
+	raftd->events->snapshot_wanted(raftd->ctx, wanted->file_index);
 }
 
 static void on_restore(void *ctx, void *message)
@@ -420,9 +438,7 @@ struct raftd_link *raftd_link_new(const struct raftd_link_deps *deps,
 	raftd->events = events;
 	raftd->ctx = ctx;
 	raftd->time = (struct timetell){
-		.pool = deps->pool,
 		.state = deps->state,
-		.snapshots = deps->snapshots,
 		.restoring = deps->restoring,
 		.send = tell_time,
 		.ctx = raftd,

@@ -23,7 +23,6 @@ struct raftd_link;
 
 struct raftd_link_deps {
 	const struct runtime *rt;
-	struct work_pool *pool;
 	struct state *state;
 	struct snapshots *snapshots;
 	struct applier *applier;
@@ -40,8 +39,10 @@ struct raftd_link_events {
 	void (*contradicted)(void *ctx);
 	/* These nodes are the cluster from here on. */
 	void (*members)(void *ctx, const struct members *members);
-	/* The log has grown past its limit: make a checkpoint. */
-	void (*snapshot_wanted)(void *ctx, uint64_t full_index);
+	/* Make a checkpoint. Unless file_index is 0, a peer needs a base at
+	 * that entry or later. */
+	void (*snapshot_wanted)(void *ctx, uint64_t file_index);
+
 	/* Replace the state by the snapshot in the file fd, which the callee
 	 * owns. Answer with raftd_link_restored(). */
 	void (*restore)(void *ctx, const struct snapshot_meta *meta, int fd);
@@ -93,6 +94,11 @@ RFS_MUST_USE enum rfs_err raftd_link_read(struct raftd_link *raftd,
 					  void *ctx);
 
 /* A checkpoint is durable: raftd may forget what it covers. */
+void raftd_link_tell_checkpoint(struct raftd_link *raftd,
+				const struct snapshot_meta *meta,
+				bool base_follows);
+
+/* The same for a base, which raftd can also send to peers. */
 void raftd_link_tell_snapshot(struct raftd_link *raftd,
 			      const struct snapshot_meta *meta);
 

@@ -13,6 +13,8 @@
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/state_scrub.h"
+#include "storaged/store/deltas.h"
+#include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
 
@@ -23,8 +25,30 @@ struct restore {
 	struct snapshot_meta meta;
 	struct packs_sync *sync;
 	enum rfs_err sync_err;
+	bool is_covered;    /* the own checkpoint is at least as new */
+	bool has_replaced;  /* the own checkpoint is gone */
+	uint64_t own_bytes; /* about its size */
 	enum rfs_err err;
 };
+
+/* The reserve has room for one base, and raftd has used it. The own checkpoint
+ * can give way: no log follows it any more. */
+static enum rfs_err take_base(struct restore *restore)
+{
+	struct snapshots *snapshots = restore->deps->snapshots;
+	const enum rfs_err err =
+		snapshots_receive(snapshots, restore->fd, &restore->meta);
+
+	restore->has_replaced = err == RFS_ERR_OK;
+	if (err != RFS_ERR_NOSPC ||
+	    disk_unused_bytes(snapshots_dir_fd(snapshots)) +
+			    restore->own_bytes <
+		    restore->meta.bytes)
+		return err;
+	restore->has_replaced = true;
+	snapshots_remove_all(snapshots);
+	return snapshots_receive(snapshots, restore->fd, &restore->meta);
+}
 
 static void receive_snapshot(struct work *work)
 {
@@ -35,20 +59,33 @@ static void receive_snapshot(struct work *work)
 	 * should be durable by then. What is not, peers have, as all that was
 	 * written while this node was away. */
 	restore->sync_err = packs_sync_run(restore->sync);
-	restore->err =
-		snapshots_receive(deps->snapshots, restore->fd, &restore->meta);
+	if (restore->is_covered &&
+	    state_stage(deps->state, restore->meta.index) == RFS_ERR_OK)
+		return;
+	restore->err = take_base(restore);
 	if (restore->err == RFS_ERR_OK)
 		restore->err = state_stage(deps->state, restore->meta.index);
 }
 
 /* Requests that waited for entries which the snapshot replaced must ask again.
  */
-static void tell_restored(const struct restore_deps *deps,
-			  const struct snapshot_meta *meta)
+static void replace_state(const struct restore_deps *deps)
 {
+	const enum rfs_err err = state_restore(deps->state);
+
+	if (err != RFS_ERR_OK) {
+		runtime_fail(deps->rt, err);
+		return;
+	}
 	applier_forget(deps->applier);
-	checkpoint_received(deps->checkpoint, meta);
 	deps->restored(deps->ctx);
+}
+
+/* The next start removes the old state first, and so needs less room. */
+static void start_anew(const struct restore_deps *deps, enum rfs_err err)
+{
+	state_condemn(deps->state);
+	runtime_fail(deps->rt, err);
 }
 
 static void on_received(struct work *work)
@@ -60,32 +97,39 @@ static void on_received(struct work *work)
 	close(restore->fd);
 	packs_sync_end(deps->packs, restore->sync, restore->sync_err);
 	*deps->restoring = false;
-	if (err == RFS_ERR_OK) {
-		state_scrub_stop(deps->state_scrub);
-		err = state_restore(deps->state);
-		if (err == RFS_ERR_OK)
-			tell_restored(deps, &restore->meta);
-		else
-			runtime_fail(deps->rt, err);
-	}
+	if (err == RFS_ERR_OK)
+		replace_state(deps);
+	else if (restore->has_replaced)
+		start_anew(deps, err);
 	if (!*deps->rt->failed)
 		raftd_link_restored(deps->raftd_link, restore->meta.index, err);
 	free(restore);
 }
 
-static enum rfs_err begin(struct restore *restore)
+static void begin(void *ctx)
 {
+	struct restore *restore = ctx;
 	const struct restore_deps *deps = restore->deps;
+	const struct deltas *deltas = state_deltas(deps->state);
 
-	if (*deps->restoring || checkpoint_is_running(deps->checkpoint))
-		return RFS_ERR_BUSY;
+	restore->is_covered =
+		deltas_checkpoint(deltas)->index >= restore->meta.index;
+	restore->own_bytes = deltas_tail(deltas)->live_bytes +
+			     deltas_tail(deltas)->dead_bytes;
 	restore->sync = packs_sync_begin(deps->packs);
-	return restore->sync ? RFS_ERR_OK : RFS_ERR_NOMEM;
+	CHECK(restore->sync != NULL);
+	work_submit(deps->pool, &restore->work);
 }
 
 void restore_start(const struct restore_deps *deps,
 		   const struct snapshot_meta *meta, int fd)
 {
+	if (*deps->restoring) {
+		close(fd);
+		raftd_link_restored(deps->raftd_link, meta->index,
+				    RFS_ERR_BUSY);
+		return;
+	}
 	struct restore *restore = malloc(sizeof(*restore));
 
 	CHECK(restore != NULL);
@@ -94,16 +138,10 @@ void restore_start(const struct restore_deps *deps,
 		.deps = deps,
 		.fd = fd,
 		.meta = *meta};
-	enum rfs_err err = begin(restore);
-	if (err != RFS_ERR_OK) {
-		close(fd);
-		free(restore);
-		raftd_link_restored(deps->raftd_link, meta->index, err);
-		return;
-	}
 	log_notice("state: replacing it by a snapshot at %" PRIu64,
 		   meta->index);
 	applier_forget(deps->applier);
 	*deps->restoring = true;
-	work_submit(deps->pool, &restore->work);
+	state_scrub_stop(deps->state_scrub);
+	checkpoint_when_idle(deps->checkpoint, begin, restore);
 }

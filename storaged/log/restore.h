@@ -28,8 +28,8 @@ struct restore_deps {
 	void *ctx;
 };
 
-/* As raftd_link_events.restore; ends with raftd_link_restored(). BUSY there: a
- * checkpoint reads the state, or another restore is under way. */
+/* As raftd_link_events.restore; ends with raftd_link_restored(). BUSY there:
+ * another restore is under way. */
 void restore_start(const struct restore_deps *deps,
 		   const struct snapshot_meta *meta, int fd);
 

@@ -10,12 +10,17 @@
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "common/units.h"
+#include "storaged/log/checkpoint.h"
+#include "storaged/store/deltas.h"
+#include "storaged/store/replay.h"
 #include "storaged/store/state.h"
 
-#define REST_LEAST_NS (10 * NS_PER_SEC) /* between two scans, */
-#define REST_TIMES    100		/* or so many times what one took */
-#define SLEEP_TIMES   3			/* during a scan */
-#define SLEEP_MAX_US  5000
+#define REST_LEAST_NS	    (10 * NS_PER_SEC) /* between two scans, */
+#define REST_TIMES	    100 /* or so many times what one took */
+#define SLEEP_TIMES	    3	/* during a scan */
+#define SLEEP_MAX_US	    5000
+#define CHECKPOINT_FIRST_NS (600 * NS_PER_SEC)
+#define CHECKPOINT_EVERY_NS (24 * 3600 * NS_PER_SEC)
 
 struct state_scrub {
 	struct work work; /* first: a work is its verify */
@@ -31,6 +36,13 @@ struct state_scrub {
 	int64_t last_raw_ns;
 	uint64_t count;
 	enum rfs_err err;
+
+	bool is_hurried; /* the next scan */
+	bool is_awaited; /* the running one */
+	int64_t checkpoint_due_raw_ns;
+	uint64_t checkpoint_index; /* 0: this scan does not read it */
+	struct snapshot_meta base;
+	enum rfs_err checkpoint_err;
 };
 
 static bool go_on(void *ctx)
@@ -40,7 +52,8 @@ static bool go_on(void *ctx)
 
 	if (worked_us > SLEEP_MAX_US)
 		worked_us = SLEEP_MAX_US;
-	usleep((useconds_t)worked_us * SLEEP_TIMES);
+	if (!scrub->is_awaited)
+		usleep((useconds_t)worked_us * SLEEP_TIMES);
 	scrub->slice_raw_ns = clock_raw_ns();
 	return !atomic_load(&scrub->stop);
 }
@@ -56,6 +69,10 @@ static void scrub_run(struct work *work)
 			? RFS_ERR_BUSY
 			: lmdbscan_check(scrub->pin.fd, &scrub->pin.version,
 					 NULL, go_on, scrub);
+	if (scrub->err == RFS_ERR_OK && scrub->checkpoint_index > 0)
+		scrub->checkpoint_err =
+			replay_verify(scrub->deps.snapshots, &scrub->base,
+				      scrub->checkpoint_index, &scrub->stop);
 	atomic_store(&scrub->working, false);
 }
 
@@ -66,6 +83,24 @@ static void unpin(struct state_scrub *scrub)
 	scrub->pinned = false;
 }
 
+/* A new base removes the files that the worker was reading. */
+static void judge_checkpoint(struct state_scrub *scrub, int64_t now_ns)
+{
+	struct snapshot_meta base;
+
+	if (scrub->checkpoint_index == 0 ||
+	    scrub->checkpoint_err == RFS_ERR_NOMEM)
+		return;
+	scrub->checkpoint_due_raw_ns = now_ns + CHECKPOINT_EVERY_NS;
+	if (scrub->checkpoint_err == RFS_ERR_OK ||
+	    (snapshots_newest(scrub->deps.snapshots, &base) == RFS_ERR_OK &&
+	     base.index > scrub->base.index))
+		return;
+	log_warn("checkpoint: it is damaged (%s); writing a new base",
+		 rfs_err_text(scrub->checkpoint_err));
+	checkpoint_replace(scrub->deps.checkpoint);
+}
+
 static void scrub_done(struct work *work)
 {
 	struct state_scrub *scrub = (struct state_scrub *)work;
@@ -73,7 +108,7 @@ static void scrub_done(struct work *work)
 	int64_t rest_ns = (now_ns - scrub->begun_raw_ns) * REST_TIMES;
 
 	unpin(scrub);
-	scrub->running = false;
+	scrub->running = scrub->is_awaited = false;
 	scrub->due_raw_ns =
 		now_ns + (rest_ns < REST_LEAST_NS ? REST_LEAST_NS : rest_ns);
 	/* One that was stopped may have read a file that was closed. */
@@ -82,6 +117,7 @@ static void scrub_done(struct work *work)
 	if (scrub->err == RFS_ERR_OK) {
 		scrub->count++;
 		scrub->last_raw_ns = now_ns;
+		judge_checkpoint(scrub, now_ns);
 	} else if (scrub->err == RFS_ERR_CORRUPT) {
 		runtime_fail(scrub->deps.rt, scrub->err);
 	} else {
@@ -89,10 +125,35 @@ static void scrub_done(struct work *work)
 	}
 }
 
+static void plan_checkpoint(struct state_scrub *scrub)
+{
+	const struct deltas *deltas = state_deltas(scrub->deps.state);
+	const bool is_due = scrub->is_hurried ||
+			    scrub->begun_raw_ns >= scrub->checkpoint_due_raw_ns;
+
+	scrub->is_awaited = scrub->is_hurried;
+	scrub->is_hurried = false;
+	scrub->base = *deltas_base(deltas);
+	scrub->checkpoint_index = is_due ? deltas_checkpoint(deltas)->index : 0;
+}
+
+void state_scrub_hurry(struct state_scrub *scrub)
+{
+	scrub->is_hurried = true;
+	state_scrub_tick(scrub);
+}
+
+bool state_scrub_is_working(const struct state_scrub *scrub)
+{
+	return scrub->is_hurried || scrub->is_awaited ||
+	       checkpoint_is_repairing(scrub->deps.checkpoint);
+}
+
 void state_scrub_tick(struct state_scrub *scrub)
 {
 	if (scrub->running || *scrub->deps.rt->failed ||
-	    *scrub->deps.restoring || clock_raw_ns() < scrub->due_raw_ns)
+	    *scrub->deps.restoring ||
+	    (!scrub->is_hurried && clock_raw_ns() < scrub->due_raw_ns))
 		return;
 	enum rfs_err err =
 		lmdbkv_pin(state_env(scrub->deps.state), &scrub->pin);
@@ -103,6 +164,7 @@ void state_scrub_tick(struct state_scrub *scrub)
 	scrub->pinned = true;
 	scrub->running = true;
 	scrub->begun_raw_ns = clock_raw_ns();
+	plan_checkpoint(scrub);
 	atomic_store(&scrub->stop, false);
 	scrub->work = (struct work){.run = scrub_run, .done = scrub_done};
 	work_submit(scrub->deps.pool, &scrub->work);
@@ -135,9 +197,10 @@ struct state_scrub *state_scrub_new(const struct state_scrub_deps *deps)
 	if (!scrub)
 		return NULL;
 	scrub->deps = *deps;
-	scrub->count = 1;
+	scrub->count = state_was_scanned(deps->state);
 	scrub->last_raw_ns = clock_raw_ns();
 	scrub->due_raw_ns = scrub->last_raw_ns + REST_LEAST_NS;
+	scrub->checkpoint_due_raw_ns = scrub->last_raw_ns + CHECKPOINT_FIRST_NS;
 	return scrub;
 }
 

@@ -4,6 +4,9 @@
  * that a lost write left old, and damage that nobody has read yet. It runs on a
  * worker, takes at most a quarter of a processor, and about one percent of the
  * time. When it finds damage the daemon restarts and rebuilds the state.
+ *
+ * That needs a sound checkpoint, whose base may be months old. So a scan also
+ * reads the checkpoint once a day, and a damaged one is replaced (D10).
  */
 #ifndef RAFTFS_STORAGED_LOG_STATE_SCRUB_H
 #define RAFTFS_STORAGED_LOG_STATE_SCRUB_H
@@ -19,21 +22,28 @@ struct state_scrub_deps {
 	const struct runtime *rt;
 	struct work_pool *pool;
 	struct state *state;
+	struct snapshots *snapshots;
+	struct checkpoint *checkpoint;
 	const bool *restoring;
 };
 
-/* The state was scanned when it was opened. NULL: out of memory. */
+/* NULL: out of memory. */
 struct state_scrub *state_scrub_new(const struct state_scrub_deps *deps);
 void state_scrub_free(struct state_scrub *scrub);
 
 /* Once a second: scan if it is time to. */
 void state_scrub_tick(struct state_scrub *scrub);
 
+/* Scan state and checkpoint now. state_scrub_is_working() is true until that
+ * and a repair have ended. */
+void state_scrub_hurry(struct state_scrub *scrub);
+bool state_scrub_is_working(const struct state_scrub *scrub);
+
 /* End a scan that is under way, before the state is replaced or closed. Waits
  * some milliseconds for the worker. NULL is fine. */
 void state_scrub_stop(struct state_scrub *scrub);
 
-/* Scans that found the state sound, the one at the start included, and how long
+/* Scans that found the state sound, one at the start included, and how long
  * ago the last of them ended. */
 uint64_t state_scrub_count(const struct state_scrub *scrub);
 int64_t state_scrub_age_ns(const struct state_scrub *scrub);

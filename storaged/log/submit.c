@@ -21,7 +21,6 @@
 #include "common/os/log.h"
 #include "common/table.h"
 #include "common/units.h"
-#include "storaged/log/throttle.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/relay.h"
@@ -344,17 +343,6 @@ static struct submission *encode(const struct command *command)
 	return sub;
 }
 
-/* Commands without a seq keep sessions alive, and are few. */
-static int64_t first_wait_ns(struct submit *submit,
-			     const struct submission *sub)
-{
-	if (sub->key.seq == 0)
-		return 0;
-	return throttle_delay_ns(submit->deps.throttle,
-				 state_applied(submit->deps.state),
-				 sub->since_raw_ns);
-}
-
 void submit_command(struct submit *submit, const struct command *command,
 		    submit_done *done, void *ctx)
 {
@@ -379,10 +367,8 @@ void submit_command_after(struct submit *submit, const struct command *command,
 		leader_changed(submit);
 		ev_timer_again(submit->deps.rt->loop, &submit->turn);
 	}
-	const int64_t wait_ns = delay_ns + first_wait_ns(submit, sub);
-
-	go_idle(sub, wait_ns);
-	if (wait_ns == 0)
+	go_idle(sub, delay_ns);
+	if (delay_ns == 0)
 		try_one(submit, sub);
 }
 

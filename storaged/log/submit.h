@@ -25,7 +25,6 @@ struct submit_deps {
 	struct raftd_link *raftd_link;
 	struct cluster *cluster;
 	struct relay *relay;
-	struct throttle *throttle;
 };
 
 struct submit *submit_new(const struct submit_deps *deps);

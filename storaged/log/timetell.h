@@ -7,24 +7,19 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
-#include "storaged/store/snapshot.h"
 
 /* A point as of entry `index`; it is borrowed. */
 typedef void timetell_send(void *ctx, uint64_t index, struct bytes point);
 
-/* The owner fills in the first two groups and zeroes the rest. It must live
- * until the pool is drained. */
+/* The owner fills in the first two groups and zeroes the rest. */
 struct timetell {
-	struct work_pool *pool;
 	struct state *state;
-	struct snapshots *snapshots;
 	const bool *restoring;
 
 	timetell_send *send;
 	void *ctx;
 
 	uint64_t told_index;
-	bool reads_checkpoint;
 };
 
 /* Entries were applied: tell the present state, if enough of them were. */
@@ -33,9 +28,7 @@ void timetell_applied(struct timetell *tell);
 /* Tell the present state. */
 void timetell_present(struct timetell *tell);
 
-/* The log of a raftd that has just started begins after this checkpoint. A
- * worker reads it. */
-void timetell_checkpoint(struct timetell *tell,
-			 const struct snapshot_meta *meta);
+/* The log of a raftd that has just started begins after the checkpoint. */
+void timetell_checkpoint(struct timetell *tell);
 
 #endif

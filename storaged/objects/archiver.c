@@ -542,12 +542,12 @@ void archiver_tick(struct archiver *archiver)
 		archiver->upload.archive.wall_ns = clock_wall_ns();
 		archiver->upload.archive.generation = catalog.generation;
 	}
-	const struct snapshot_meta *meta = checkpoint_newest(deps->checkpoint);
+	struct snapshot_meta base;
 
-	if (meta->index >= archiver->wanted_index)
-		begin_upload(archiver, meta);
-	else if (!checkpoint_is_running(deps->checkpoint))
-		checkpoint_want(deps->checkpoint);
+	if (checkpoint_base_with_chunks(deps->checkpoint,
+					archiver->wanted_index,
+					&base) == RFS_ERR_OK)
+		begin_upload(archiver, &base);
 }
 
 void archiver_want(struct archiver *archiver)

@@ -22,10 +22,9 @@
 #include "storaged/store/snapshot.h"
 #include "storaged/store/state.h"
 
-#define LOOK_SEC     0.02 /* for the checkpoint */
-#define FAILURES_MAX 3u	  /* checkpoints */
-#define IDLE_MAX     250u /* looks at a checkpoint that does not begin */
-#define WATCH_SEC    1.0  /* the disk */
+#define LOOK_SEC  0.02 /* for the checkpoint */
+#define IDLE_MAX  250u /* looks at a checkpoint that does not begin */
+#define WATCH_SEC 1.0  /* the disk */
 
 struct backup_view {
 	struct views *views;
@@ -52,8 +51,6 @@ struct opening {
 	struct ev_timer look;
 	uint64_t index; /* the view must contain this entry */
 	bool complete;	/* and with it everything acknowledged before */
-	bool was_running;
-	uint32_t failures;
 	uint32_t idle;
 };
 
@@ -255,7 +252,7 @@ static enum rfs_err make_view(struct views *views,
 	return RFS_ERR_OK;
 }
 
-static void give_view(struct opening *opening)
+static void give_view(struct opening *opening, const struct snapshot_meta *base)
 {
 	const struct views_deps *deps = &opening->views->deps;
 	struct client *client = opening->request->client;
@@ -267,9 +264,7 @@ static void give_view(struct opening *opening)
 		refuse(opening, RFS_ERR_CLOSED, NULL);
 		return;
 	}
-	enum rfs_err err =
-		make_view(opening->views, checkpoint_newest(deps->checkpoint),
-			  &view, &state);
+	enum rfs_err err = make_view(opening->views, base, &view, &state);
 	if (err != RFS_ERR_OK) {
 		refuse(opening, err, "the checkpoint cannot be opened");
 		return;
@@ -312,7 +307,7 @@ static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct opening *opening = timer->data;
 	struct checkpoint *checkpoint = opening->views->deps.checkpoint;
-	bool running = checkpoint_is_running(checkpoint);
+	struct snapshot_meta base;
 
 	(void)loop;
 	(void)events;
@@ -325,25 +320,16 @@ static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
 	}
 	if (!opening->complete)
 		return;
-	if (checkpoint_newest(checkpoint)->index >= opening->index) {
-		give_view(opening);
+	err = checkpoint_base_with_chunks(checkpoint, opening->index, &base);
+	if (err == RFS_ERR_OK)
+		give_view(opening, &base);
+	else if (err == RFS_ERR_BUSY || ++opening->idle <= IDLE_MAX)
 		return;
-	}
-	opening->failures += opening->was_running && !running;
-	opening->was_running = running;
-	if (opening->failures >= FAILURES_MAX) {
+	else if (err == RFS_ERR_NOT_WHOLE)
+		refuse(opening, err, NULL);
+	else
 		refuse(opening, RFS_ERR_IO,
 		       "this node cannot make a checkpoint; its log says why");
-		return;
-	}
-	if (running)
-		return;
-	if (++opening->idle > IDLE_MAX) {
-		refuse(opening, RFS_ERR_NOT_WHOLE, NULL);
-		return;
-	}
-	checkpoint_want(checkpoint);
-	opening->was_running = checkpoint_is_running(checkpoint);
 }
 
 static void on_fresh(void *ctx, enum rfs_err err)

@@ -10,7 +10,6 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "storaged/counters.h"
-#include "storaged/log/throttle.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/core/compaction/afford.h"
 #include "storaged/core/compaction/agenda.h"
@@ -318,8 +317,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)events;
 	if (c->phase == SURVEYING && begin_rewrite(c))
 		return;
-	/* The log is filling up during a checkpoint. The next tick goes on. */
-	if (*c->deps.restoring || c->deps.throttle->full_index)
+	if (*c->deps.restoring)
 		return;
 	while (clock_raw_ns() < now_ns + SLICE_NS) {
 		if (!look(c, now_ns + SLICE_NS))

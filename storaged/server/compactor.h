@@ -24,7 +24,6 @@ struct compactor_deps {
 	struct chunk_ids *chunk_ids;
 	struct uploads *uploads;
 	struct readfile *readfile;
-	const struct throttle *throttle;
 	struct counters *counters;
 	const bool *disk_full;
 	const bool *restoring;

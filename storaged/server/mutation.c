@@ -728,6 +728,9 @@ static void start_command(struct request *request, bool is_fresh)
 	if (err == RFS_ERR_OK && convert_has_content(request->message) &&
 	    request->message->data.len > COMMAND_CHUNK_MAX_BYTES)
 		err = RFS_ERR_FBIG;
+	if (err == RFS_ERR_OK &&
+	    space_refuses_metadata(deps_of(request)->space, request->command))
+		err = RFS_ERR_NOSPC;
 	if (err != RFS_ERR_OK) {
 		fail(request, err,
 		     err == RFS_ERR_NOTSUP

@@ -42,19 +42,38 @@ void peer_space_ask(struct peer_space *space)
 	}
 }
 
-static bool is_enough(const struct peer_space *space, uint64_t lack_bytes)
+static bool decide(const struct peer_space *space, uint64_t lack_bytes,
+		   bool with_self)
 {
 	uint32_t set = 0;
 
 	for (uint32_t i = 0; i < space->members->count; i++) {
 		const uint32_t node = space->members->list[i].node.id;
 
-		if (node == runtime_self(space->rt) ||
-		    (cluster_is_connected(space->cluster, node) &&
-		     space->reports[i].lack_bytes <= lack_bytes))
+		if (node == runtime_self(space->rt)
+			    ? with_self
+			    : (cluster_is_connected(space->cluster, node) &&
+			       space->reports[i].lack_bytes <= lack_bytes))
 			set |= 1u << i;
 	}
 	return members_decide(space->members, set);
+}
+
+static bool is_enough(const struct peer_space *space, uint64_t lack_bytes)
+{
+	return decide(space, lack_bytes, true);
+}
+
+static void refresh(struct peer_space *space)
+{
+	if (clock_raw_ns() - space->asked_raw_ns >= ASK_NS)
+		peer_space_ask(space);
+}
+
+bool peer_space_others_have_room(struct peer_space *space)
+{
+	refresh(space);
+	return decide(space, UINT64_MAX - 1, false);
 }
 
 /* Without a majority, data waits and is not refused. */
@@ -62,8 +81,7 @@ uint64_t peer_space_lack_bytes(struct peer_space *space)
 {
 	uint64_t least_bytes = UINT64_MAX;
 
-	if (clock_raw_ns() - space->asked_raw_ns >= ASK_NS)
-		peer_space_ask(space);
+	refresh(space);
 	if (!is_enough(space, UINT64_MAX))
 		return 0;
 	for (uint32_t i = 0; i < space->members->count; i++) {

@@ -29,4 +29,7 @@ void peer_space_ask(struct peer_space *space);
  * does not wait, and asks again if the answers are old. */
 uint64_t peer_space_lack_bytes(struct peer_space *space);
 
+/* The other connected nodes are a majority, and their disks are not full. */
+bool peer_space_others_have_room(struct peer_space *space);
+
 #endif

@@ -4,6 +4,7 @@
 
 #include <sys/param.h>
 
+#include "storaged/core/op_table.h"
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/shown.h"
 #include "storaged/data/cache.h"
@@ -16,7 +17,8 @@
 
 static uint64_t local_free_bytes(const struct space_deps *deps)
 {
-	const uint64_t reserve = deps->rt->config->storage.reserve_bytes;
+	const uint64_t reserve = state_reserve_bytes(
+		deps->state, deps->rt->config->storage.reserve_bytes);
 	const uint64_t free_bytes =
 		disk_free_bytes(chunks_dir_fd(deps->chunks));
 
@@ -97,6 +99,18 @@ enum rfs_err space_for(const struct space_deps *deps,
 	err = find_room(deps, &kv, command);
 	state_end_read(deps->state, &kv);
 	return err;
+}
+
+bool space_refuses_metadata(const struct space_deps *deps,
+			    const struct command *command)
+{
+	const uint64_t spare_bytes =
+		state_spare_bytes(deps->rt->config->storage.reserve_bytes);
+
+	return *deps->disk_full && op_has(command->op, OP_ADDS_RECORDS) &&
+	       !peer_space_others_have_room(deps->peers) &&
+	       disk_unused_bytes(chunks_dir_fd(deps->chunks)) <
+		       state_reserve_bytes(deps->state, 0) + spare_bytes;
 }
 
 /* While a quota is being counted, its room is not known. */

@@ -37,6 +37,11 @@ struct space space_now(const struct space_deps *deps, struct kv *kv);
 RFS_MUST_USE enum rfs_err space_for(const struct space_deps *deps,
 				    const struct command *command);
 
+/* The command adds metadata, and that would take the room of the next base
+ * (D9). */
+bool space_refuses_metadata(const struct space_deps *deps,
+			    const struct command *command);
+
 /* Answer OP_ROOM at once, from the state that this node has. */
 void space_answer(const struct space_deps *deps, struct request *request);
 

@@ -78,6 +78,7 @@ static void fill_data(const struct control_data *data)
 	status.failed_syncs = packs.failed_syncs;
 	status.free_bytes = disk_free_bytes(chunks_dir_fd(data->chunks));
 	status.disk_full = *data->disk_full;
+	status.lacks_inodes = disk_lacks_inodes(chunks_dir_fd(data->chunks));
 	status.chunks_missing = backfill_missing(data->backfill);
 	status.compacting = compactor_has_work(data->compactor);
 	status.keeps_freed = chunk_gc_is_held(data->chunk_gc);
@@ -124,6 +125,7 @@ static void fill_log(const struct control_log *log)
 	status.state_scans = state_scrub_count(log->state_scrub);
 	status.state_scan_age_ns = state_scrub_age_ns(log->state_scrub);
 	status.snapshot_index = checkpoint_newest(log->checkpoint)->index;
+	status.checkpoint_err = checkpoint_fault(log->checkpoint);
 	status.attached = raftd_link_is_attached(log->raftd_link);
 }
 

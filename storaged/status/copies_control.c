@@ -9,6 +9,7 @@
 #include "storaged/copies/removal.h"
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/counters.h"
+#include "storaged/log/state_scrub.h"
 #include "storaged/objects/object_scrub.h"
 #include "storaged/store/state.h"
 
@@ -126,8 +127,10 @@ enum rfs_err copies_control_answer(struct copies_control *control,
 		err = judge_removal(control, copies);
 	else if (copies->verify != DEPTH(NOTHING))
 		census_verify(deps->census, copies->verify, 0);
-	if (copies->leaving == 0 && copies->verify == DEPTH(ALL))
+	if (copies->leaving == 0 && copies->verify == DEPTH(ALL)) {
 		object_scrub_hurry(deps->object_scrub);
+		state_scrub_hurry(deps->state_scrub);
+	}
 	census_refresh(deps->census);
 	census_report(deps->census, &control->report);
 	reply->copies = &control->report;
@@ -148,8 +151,10 @@ copies_control_status(struct copies_control *control,
 
 	if (of_peer != NULL)
 		chunk_scrub_verify(deps->scrub, of_peer->verify);
-	if (of_peer != NULL && of_peer->verify == DEPTH(ALL))
+	if (of_peer != NULL && of_peer->verify == DEPTH(ALL)) {
 		object_scrub_hurry(deps->object_scrub);
+		state_scrub_hurry(deps->state_scrub);
+	}
 	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return NULL;
 	DistributedFs__CopiesStatus *status =

@@ -13,6 +13,7 @@ struct copies_control_deps {
 	struct state *state;
 	struct chunk_scrub *scrub;
 	struct object_scrub *object_scrub;
+	struct state_scrub *state_scrub;
 	struct census *census;
 	const struct counters *counters;
 };

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
+#include "common/units.h"
 
 /* Linux cuts longer advice to the read-ahead size of the device. */
 #define PREFETCH_BYTES ((off_t)128 * 1024)
@@ -140,9 +141,61 @@ static uint64_t blocks_of(int fd, bool total)
 	return (uint64_t)(total ? st.f_blocks : st.f_bavail) * st.f_frsize;
 }
 
-uint64_t disk_free_bytes(int fd)
+uint64_t disk_unused_bytes(int fd)
 {
 	return blocks_of(fd, false);
+}
+
+/* Btrfs counts no inodes. */
+static bool inodes_limit(const struct statvfs *st)
+{
+	return st->f_files > 0 &&
+	       st->f_favail < (uint64_t)st->f_bavail * st->f_frsize / MIB;
+}
+
+uint64_t disk_free_bytes(int fd)
+{
+	struct statvfs st;
+
+	if (fstatvfs(fd, &st) != 0)
+		return 0;
+	return inodes_limit(&st) ? (uint64_t)st.f_favail * MIB
+				 : (uint64_t)st.f_bavail * st.f_frsize;
+}
+
+bool disk_lacks_inodes(int fd)
+{
+	struct statvfs st;
+
+	return fstatvfs(fd, &st) == 0 && inodes_limit(&st);
+}
+
+void disk_keep_room(int fd, uint64_t end, uint64_t bytes, uint64_t *room_end)
+{
+	/* In steps: a file system may refuse all if it lacks a part. */
+	const uint64_t step = bytes / 8;
+
+	if (*room_end < end)
+		*room_end = end;
+	while (step > 0 && *room_end + step <= end + bytes &&
+	       fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)*room_end,
+			 (off_t)step) == 0)
+		*room_end += step;
+}
+
+void disk_drop_cache(int fd)
+{
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+}
+
+DIR *disk_list(int dir_fd)
+{
+	const int fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+
+	if (!dir && fd >= 0)
+		close(fd);
+	return dir;
 }
 
 uint64_t disk_total_bytes(int fd)

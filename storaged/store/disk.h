@@ -6,6 +6,7 @@
 #ifndef RAFTFS_STORAGED_STORE_DISK_H
 #define RAFTFS_STORAGED_STORE_DISK_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -35,10 +36,24 @@ RFS_MUST_USE enum rfs_err disk_load(int dir_fd, const char *name, void *data,
 RFS_MUST_USE enum rfs_err disk_replace(int dir_fd, const char *name,
 				       const void *data, size_t bytes);
 
+/* A new listing of the directory, for closedir(). NULL: see errno. */
+DIR *disk_list(int dir_fd);
+
 /* Free space for this user on the file system of fd; 0 when it cannot be
  * told. */
-uint64_t disk_free_bytes(int fd);
+uint64_t disk_unused_bytes(int fd);
 uint64_t disk_total_bytes(int fd);
+
+/* The part of it that file data can use: each MiB also needs an inode. */
+uint64_t disk_free_bytes(int fd);
+bool disk_lacks_inodes(int fd);
+
+/* Keep about so many bytes allocated behind `end`, so that the file can grow on
+ * a full disk. Its size stays. *room_end remembers how far; 0 at first. */
+void disk_keep_room(int fd, uint64_t end, uint64_t bytes, uint64_t *room_end);
+
+/* The next reads of what was written back come from the disk. */
+void disk_drop_cache(int fd);
 
 /* Bring a whole file into the page cache, in order. A tree that is walked
  * otherwise waits for the disk once for each page. Blocks; errors are left for

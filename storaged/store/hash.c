@@ -34,10 +34,10 @@ void hash_bytes(const void *data, size_t bytes, uint8_t hash[HASH_BYTES])
 }
 
 static enum rfs_err hash_pieces(int fd, EVP_MD_CTX *md, uint8_t *piece,
-				uint64_t *bytes)
+				const atomic_bool *stop, uint64_t *bytes)
 {
 	*bytes = 0;
-	for (;;) {
+	while (!stop || !atomic_load(stop)) {
 		ssize_t n = pread(fd, piece, HASH_PIECE_BYTES, (off_t)*bytes);
 
 		if (n < 0) {
@@ -49,9 +49,16 @@ static enum rfs_err hash_pieces(int fd, EVP_MD_CTX *md, uint8_t *piece,
 		CHECK(EVP_DigestUpdate(md, piece, (size_t)n) == 1);
 		*bytes += (uint64_t)n;
 	}
+	return RFS_ERR_BUSY;
 }
 
 enum rfs_err hash_file(int fd, uint64_t *bytes, uint8_t hash[HASH_BYTES])
+{
+	return hash_file_until(fd, NULL, bytes, hash);
+}
+
+enum rfs_err hash_file_until(int fd, const atomic_bool *stop, uint64_t *bytes,
+			     uint8_t hash[HASH_BYTES])
 {
 	EVP_MD_CTX *md = EVP_MD_CTX_new();
 	uint8_t *piece = malloc(HASH_PIECE_BYTES);
@@ -60,7 +67,7 @@ enum rfs_err hash_file(int fd, uint64_t *bytes, uint8_t hash[HASH_BYTES])
 
 	if (md && piece) {
 		CHECK(EVP_DigestInit_ex(md, EVP_sha256(), NULL) == 1);
-		err = hash_pieces(fd, md, piece, bytes);
+		err = hash_pieces(fd, md, piece, stop, bytes);
 		if (err == RFS_ERR_OK)
 			CHECK(EVP_DigestFinal_ex(md, hash, &length) == 1);
 	}

@@ -2,6 +2,7 @@
 #ifndef RAFTFS_STORAGED_STORE_HASH_H
 #define RAFTFS_STORAGED_STORE_HASH_H
 
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,5 +17,10 @@ void hash_bytes(const void *data, size_t bytes, uint8_t hash[HASH_BYTES]);
  * Blocks. *bytes: how much was hashed. IO (logged). Any thread. */
 RFS_MUST_USE enum rfs_err hash_file(int fd, uint64_t *bytes,
 				    uint8_t hash[HASH_BYTES]);
+
+/* The same, but BUSY once *stop is set. stop may be NULL. */
+RFS_MUST_USE enum rfs_err hash_file_until(int fd, const atomic_bool *stop,
+					  uint64_t *bytes,
+					  uint8_t hash[HASH_BYTES]);
 
 #endif

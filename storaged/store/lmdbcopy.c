@@ -1,6 +1,7 @@
 /* Appends the records of one read transaction to a new environment. */
 #include "storaged/store/lmdbcopy.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
 
@@ -61,7 +62,8 @@ static void start_writing(MDB_env *env)
 		(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
-static int write_file(MDB_cursor *from, size_t map_bytes, const char *path)
+static int write_file(MDB_cursor *from, size_t map_bytes, const char *path,
+		      const atomic_bool *stop)
 {
 	MDB_env *to;
 	bool done = false;
@@ -74,28 +76,25 @@ static int write_file(MDB_cursor *from, size_t map_bytes, const char *path)
 		code = mdb_env_open(
 			to, path, MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC, 0600);
 	while (code == MDB_SUCCESS && !done) {
-		code = commit_some(from, to, &done);
+		code = stop && atomic_load(stop) ? ECANCELED
+						 : commit_some(from, to, &done);
 		start_writing(to);
 	}
 	mdb_env_close(to);
 	return code;
 }
 
-int lmdbcopy_packed(MDB_env *from, MDB_dbi dbi, const char *path)
+int lmdbcopy_packed(MDB_txn *from, MDB_dbi dbi, const char *path,
+		    const atomic_bool *stop)
 {
 	MDB_envinfo info;
-	MDB_txn *txn;
 	MDB_cursor *cursor;
-	int code = mdb_txn_begin(from, NULL, MDB_RDONLY, &txn);
+	int code = mdb_cursor_open(from, dbi, &cursor);
 
 	if (code != MDB_SUCCESS)
 		return code;
-	mdb_env_info(from, &info);
-	code = mdb_cursor_open(txn, dbi, &cursor);
-	if (code == MDB_SUCCESS) {
-		code = write_file(cursor, info.me_mapsize + 64 * MIB, path);
-		mdb_cursor_close(cursor);
-	}
-	mdb_txn_abort(txn);
+	mdb_env_info(mdb_txn_env(from), &info);
+	code = write_file(cursor, info.me_mapsize + 64 * MIB, path, stop);
+	mdb_cursor_close(cursor);
 	return code;
 }

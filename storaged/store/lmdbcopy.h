@@ -9,10 +9,12 @@
 #define RAFTFS_STORAGED_STORE_LMDBCOPY_H
 
 #include <lmdb.h>
+#include <stdatomic.h>
 
-/* Copy the newest committed version of the main database to a new file, which
+/* Copy what a read transaction sees of the main database to a new file, which
  * is not synced. Blocks; any thread. Returns an error code of LMDB;
- * MDB_CORRUPTED if the keys do not rise. */
-int lmdbcopy_packed(MDB_env *from, MDB_dbi dbi, const char *path);
+ * MDB_CORRUPTED if the keys do not rise; ECANCELED once *stop is set. */
+int lmdbcopy_packed(MDB_txn *from, MDB_dbi dbi, const char *path,
+		    const atomic_bool *stop);
 
 #endif

@@ -15,6 +15,7 @@
 #include "common/check.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "storaged/store/changeset.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/lmdbcopy.h"
 #include "storaged/store/totals.h"
@@ -49,6 +50,8 @@ struct lmdbkv {
 	uint8_t *scratch;
 	size_t scratch_bytes;
 	struct writeback *memory; /* of the write transaction */
+	struct changeset *changed; /* by it; NULL: nobody asks */
+	uint64_t room_end;
 };
 
 static enum rfs_err lmdb_err(int code)
@@ -227,9 +230,12 @@ static enum rfs_err remove_sum(struct lmdb_txn *t, struct bytes key, MDB_val v)
 	uint32_t crc;
 	enum rfs_err err = verify(t, key, v, &value, &crc);
 
-	if (err == RFS_ERR_OK)
-		totals_remove(&t->totals, crc);
-	return err;
+	if (err != RFS_ERR_OK)
+		return err;
+	totals_remove(&t->totals, crc);
+	if (t->env->changed)
+		changeset_outdate(t->env->changed, key, value);
+	return RFS_ERR_OK;
 }
 
 /* Place t->look on the key and take its record out of the totals. NOENT. */
@@ -287,6 +293,8 @@ static enum rfs_err op_put(void *ctx, struct bytes key, struct bytes value)
 		err = make_record(t->env, key, value, &k, &v, &crc);
 	if (err != RFS_ERR_OK)
 		return err;
+	if (t->env->changed)
+		changeset_put(t->env->changed, key, value);
 	count_lookup(t);
 	MDB_val there = v;
 	int code = mdb_cursor_put(t->look, &k, &there, MDB_NOOVERWRITE);
@@ -309,6 +317,8 @@ static enum rfs_err op_del(void *ctx, struct bytes key)
 
 	if (err != RFS_ERR_OK)
 		return err;
+	if (t->env->changed)
+		changeset_delete(t->env->changed, key);
 	int code = mdb_cursor_del(t->look, 0);
 	return code == MDB_SUCCESS ? RFS_ERR_OK : failed(code, "delete");
 }
@@ -608,7 +618,7 @@ static enum rfs_err write_failed(struct lmdbkv *env, int code,
 	mdb_filehandle_t fd;
 
 	if (code == EIO && mdb_env_get_fd(env->env, &fd) == MDB_SUCCESS &&
-	    disk_free_bytes(fd) < FULL_BYTES)
+	    disk_unused_bytes(fd) < FULL_BYTES)
 		code = ENOSPC;
 	if (code == ENOSPC && env->said_full)
 		return RFS_ERR_NOSPC;
@@ -633,13 +643,32 @@ static int save_totals(struct lmdb_txn *t)
 	return mdb_put(t->txn, t->env->dbi, &k, &v, 0);
 }
 
+void lmdbkv_record(struct lmdbkv *env, struct changeset *set)
+{
+	env->changed = set;
+}
+
+enum rfs_err lmdbkv_flush(struct lmdbkv *env, struct kv *kv)
+{
+	CHECK(kv->txn == env->memory);
+	if (!kv->failed)
+		kv->failed = writeback_flush(env->memory);
+	return kv->failed;
+}
+
+static void end_write(struct lmdbkv *env)
+{
+	env->write.txn = NULL;
+	if (env->changed)
+		changeset_clear(env->changed);
+}
+
 enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv)
 {
 	struct lmdb_txn *t = &env->write;
 
-	CHECK(kv->txn == env->memory);
-	enum rfs_err err = kv->failed ? kv->failed
-				      : writeback_flush(env->memory);
+	enum rfs_err err = lmdbkv_flush(env, kv);
+
 	if (err != RFS_ERR_OK) {
 		lmdbkv_abort(env, kv);
 		return err;
@@ -650,7 +679,7 @@ enum rfs_err lmdbkv_commit(struct lmdbkv *env, struct kv *kv)
 		code = mdb_txn_commit(t->txn);
 	else
 		mdb_txn_abort(t->txn);
-	t->txn = NULL;
+	end_write(env);
 	if (code != MDB_SUCCESS) {
 		writeback_forget(env->memory);
 		return write_failed(env, code, "commit");
@@ -666,7 +695,7 @@ void lmdbkv_abort(struct lmdbkv *env, struct kv *kv)
 	writeback_forget(env->memory);
 	drop_cursors(&env->write);
 	mdb_txn_abort(env->write.txn);
-	env->write.txn = NULL;
+	end_write(env);
 }
 
 enum rfs_err lmdbkv_make_room(struct lmdbkv *env, uint64_t spare_bytes)
@@ -688,15 +717,33 @@ enum rfs_err lmdbkv_make_room(struct lmdbkv *env, uint64_t spare_bytes)
 	return RFS_ERR_OK;
 }
 
-enum rfs_err lmdbkv_copy(struct lmdbkv *env, const char *path)
+void lmdbkv_prefetch(struct lmdbkv *env)
 {
 	mdb_filehandle_t fd;
 
 	if (mdb_env_get_fd(env->env, &fd) == MDB_SUCCESS)
 		disk_prefetch(fd, NULL, NULL);
-	int code = lmdbcopy_packed(env->env, env->dbi, path);
+}
 
-	return code == MDB_SUCCESS ? RFS_ERR_OK : write_failed(env, code, path);
+void lmdbkv_keep_room(struct lmdbkv *env, uint64_t bytes)
+{
+	mdb_filehandle_t fd;
+	struct stat st;
+
+	if (mdb_env_get_fd(env->env, &fd) == MDB_SUCCESS && fstat(fd, &st) == 0)
+		disk_keep_room(fd, (uint64_t)st.st_size, bytes, &env->room_end);
+}
+
+enum rfs_err lmdbkv_copy(const struct lmdbkv_pin *pin, const char *path,
+			 const atomic_bool *stop)
+{
+	disk_prefetch(pin->fd, lmdbscan_unless_stopped, (void *)stop);
+	int code = lmdbcopy_packed(pin->txn, pin->env->dbi, path, stop);
+
+	if (code == ECANCELED)
+		return RFS_ERR_BUSY;
+	return code == MDB_SUCCESS ? RFS_ERR_OK
+				   : write_failed(pin->env, code, path);
 }
 
 enum rfs_err lmdbkv_sync(struct lmdbkv *env)
@@ -708,7 +755,7 @@ enum rfs_err lmdbkv_sync(struct lmdbkv *env)
 
 struct totals lmdbkv_totals(const struct lmdbkv *env)
 {
-	return env->totals;
+	return env->write.txn ? env->write.totals : env->totals;
 }
 
 bool lmdbkv_is_damaged(const struct lmdbkv *env)
@@ -722,6 +769,7 @@ enum rfs_err lmdbkv_pin(struct lmdbkv *env, struct lmdbkv_pin *pin)
 
 	if (code != MDB_SUCCESS)
 		return failed(code, "begin");
+	pin->env = env;
 	mdb_env_get_fd(env->env, &pin->fd);
 	enum rfs_err err =
 		lmdbscan_find(pin->fd, mdb_txn_id(pin->txn), &pin->version);

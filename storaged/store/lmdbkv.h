@@ -29,6 +29,7 @@
 
 struct lmdbkv;
 struct MDB_txn;
+struct changeset;
 
 /* Open or create the file. map_bytes is address space, not disk; more is taken
  * when the file is larger already. LMDB trusts what it maps: scan a file that
@@ -69,11 +70,21 @@ void lmdbkv_abort(struct lmdbkv *env, struct kv *kv);
 RFS_MUST_USE enum rfs_err lmdbkv_make_room(struct lmdbkv *env,
 					   uint64_t spare_bytes);
 
-/* A compacted copy of one committed state into a new file, not synced. Any
- * thread; blocks; commits go on meanwhile. IO, NOSPC (logged). */
-RFS_MUST_USE enum rfs_err lmdbkv_copy(struct lmdbkv *env, const char *path);
+/* From here on, write transactions add what they change to the set. It is
+ * emptied when one ends. */
+void lmdbkv_record(struct lmdbkv *env, struct changeset *set);
 
-/* The totals of the last committed transaction. */
+/* Bring that set and the totals up to date with the write transaction. After an
+ * error it can only be aborted. */
+RFS_MUST_USE enum rfs_err lmdbkv_flush(struct lmdbkv *env, struct kv *kv);
+
+/* As disk_prefetch(), before all records are read. */
+void lmdbkv_prefetch(struct lmdbkv *env);
+
+/* As disk_keep_room(), for the end of the file. */
+void lmdbkv_keep_room(struct lmdbkv *env, uint64_t bytes);
+
+/* The totals as of the last flush or commit. */
 struct totals lmdbkv_totals(const struct lmdbkv *env);
 
 /* A record, or the order of keys, was found damaged since the file was opened.
@@ -85,6 +96,7 @@ bool lmdbkv_is_damaged(const struct lmdbkv *env);
  * commit. Pin and unpin on the loop's thread; the map may grow in between, the
  * environment must not be closed. CORRUPT, IO (logged). */
 struct lmdbkv_pin {
+	struct lmdbkv *env;
 	struct MDB_txn *txn;
 	int fd; /* the environment's */
 	struct lmdbscan_version version;
@@ -92,6 +104,12 @@ struct lmdbkv_pin {
 RFS_MUST_USE enum rfs_err lmdbkv_pin(struct lmdbkv *env,
 				     struct lmdbkv_pin *pin);
 void lmdbkv_unpin(struct lmdbkv_pin *pin);
+
+/* A compacted copy of that version into a new file, not synced. Any thread;
+ * blocks; commits go on meanwhile, but the map must not grow. IO, NOSPC (logged);
+ * BUSY: *stop was set. stop may be NULL. */
+RFS_MUST_USE enum rfs_err lmdbkv_copy(const struct lmdbkv_pin *pin,
+				      const char *path, const atomic_bool *stop);
 
 /* Everything committed is on disk when this returns OK. Blocks. IO (logged). */
 RFS_MUST_USE enum rfs_err lmdbkv_sync(struct lmdbkv *env);

@@ -526,7 +526,17 @@ enum rfs_err lmdbscan_check(int fd, const struct lmdbscan_version *version,
 	return err;
 }
 
+bool lmdbscan_unless_stopped(void *ctx)
+{
+	return !ctx || !atomic_load((atomic_bool *)ctx);
+}
+
 enum rfs_err lmdbscan_file(const char *path)
+{
+	return lmdbscan_file_until(path, NULL);
+}
+
+enum rfs_err lmdbscan_file_until(const char *path, const atomic_bool *stop)
 {
 	struct lmdbscan_version version;
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -535,7 +545,8 @@ enum rfs_err lmdbscan_file(const char *path)
 		return rfs_err_from_errno(errno);
 	enum rfs_err err = lmdbscan_find(fd, 0, &version);
 	if (err == RFS_ERR_OK)
-		err = lmdbscan_check(fd, &version, NULL, NULL, NULL);
+		err = lmdbscan_check(fd, &version, NULL,
+				     lmdbscan_unless_stopped, (void *)stop);
 	close(fd);
 	return err;
 }

@@ -16,6 +16,7 @@
 #ifndef RAFTFS_STORAGED_STORE_LMDBSCAN_H
 #define RAFTFS_STORAGED_STORE_LMDBSCAN_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -62,5 +63,12 @@ RFS_MUST_USE enum rfs_err lmdbscan_check(int fd,
 
 /* The newest version of the file at path. NOENT: no file. */
 RFS_MUST_USE enum rfs_err lmdbscan_file(const char *path);
+
+/* Goes on until the atomic_bool at ctx is set. ctx may be NULL. */
+lmdbscan_go_on lmdbscan_unless_stopped;
+
+/* As lmdbscan_file(), but BUSY once *stop is set. */
+RFS_MUST_USE enum rfs_err lmdbscan_file_until(const char *path,
+					      const atomic_bool *stop);
 
 #endif

@@ -14,11 +14,11 @@
 #include "common/check.h"
 #include "common/os/log.h"
 #include "storaged/core/query.h"
+#include "storaged/store/changefile.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/lmdbscan.h"
 #include "storaged/store/migrate.h"
 
-#define KEEP	   2
 #define NAME_BYTES 160
 #define LIST_MAX   64
 #define COPY_NAME  "copying.tmp"
@@ -85,9 +85,7 @@ static int newest_first(const void *a, const void *b)
 
 static size_t list(struct snapshots *snapshots, struct name names[LIST_MAX])
 {
-	int fd = openat(snapshots->dir_fd, ".",
-			O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+	DIR *dir = disk_list(snapshots->dir_fd);
 	struct dirent *entry;
 	size_t count = 0;
 
@@ -97,6 +95,42 @@ static size_t list(struct snapshots *snapshots, struct name names[LIST_MAX])
 		closedir(dir);
 	qsort(names, count, sizeof(*names), newest_first);
 	return count;
+}
+
+static void discard_copy(struct snapshots *snapshots)
+{
+	unlinkat(snapshots->dir_fd, COPY_NAME, 0);
+}
+
+static void remove_others(struct snapshots *snapshots, const char *kept)
+{
+	struct name names[LIST_MAX];
+	size_t count = list(snapshots, names);
+
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(names[i].text, kept) != 0)
+			unlinkat(snapshots->dir_fd, names[i].text, 0);
+}
+
+/* Earlier releases kept two, and a crash can leave two. */
+static void remove_outdated(struct snapshots *snapshots)
+{
+	struct name names[LIST_MAX];
+
+	if (list(snapshots, names) > 1 &&
+	    snapshots_verify(snapshots, &names[0].meta, NULL) == RFS_ERR_OK)
+		remove_others(snapshots, names[0].text);
+}
+
+void snapshots_remove_all(struct snapshots *snapshots)
+{
+	changefile_keep(snapshots->dir_fd, UINT64_MAX, 0);
+	remove_others(snapshots, "");
+}
+
+int snapshots_dir_fd(const struct snapshots *snapshots)
+{
+	return snapshots->dir_fd;
 }
 
 enum rfs_err snapshots_open(const char *dir, struct snapshots **out)
@@ -111,7 +145,7 @@ enum rfs_err snapshots_open(const char *dir, struct snapshots **out)
 		free(snapshots);
 		return err;
 	}
-	snapshots_discard_copy(snapshots);
+	discard_copy(snapshots);
 	unlinkat(snapshots->dir_fd, COME_NAME, 0);
 	/* An earlier process may have died between naming one and this. */
 	if (fsync(snapshots->dir_fd) != 0) {
@@ -120,6 +154,7 @@ enum rfs_err snapshots_open(const char *dir, struct snapshots **out)
 		snapshots_close(snapshots);
 		return err;
 	}
+	remove_outdated(snapshots);
 	*out = snapshots;
 	return RFS_ERR_OK;
 }
@@ -132,22 +167,16 @@ void snapshots_close(struct snapshots *snapshots)
 	free(snapshots);
 }
 
-/* Read the description that the state in that file contains. */
-static enum rfs_err read_meta(const char *path, struct snapshot_meta *meta)
+enum rfs_err snapshots_describe(struct lmdbkv *env, struct snapshot_meta *meta)
 {
-	struct lmdbkv *env;
 	struct kv kv;
 	struct query_state state;
-	enum rfs_err err = lmdbkv_open_readonly(path, &env);
+	enum rfs_err err = lmdbkv_begin_read(env, &kv);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	err = lmdbkv_begin_read(env, &kv);
-	if (err == RFS_ERR_OK) {
-		err = query_state(&kv, &state);
-		lmdbkv_end_read(env, &kv);
-	}
-	lmdbkv_close(env);
+	err = query_state(&kv, &state);
+	lmdbkv_end_read(env, &kv);
 	if (err != RFS_ERR_OK)
 		return err;
 	meta->index = state.applied_index;
@@ -157,8 +186,22 @@ static enum rfs_err read_meta(const char *path, struct snapshot_meta *meta)
 	return RFS_ERR_OK;
 }
 
+/* Read the description that the state in that file contains. */
+static enum rfs_err read_meta(const char *path, struct snapshot_meta *meta)
+{
+	struct lmdbkv *env;
+	enum rfs_err err = lmdbkv_open_readonly(path, &env);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = snapshots_describe(env, meta);
+	lmdbkv_close(env);
+	return err;
+}
+
 static enum rfs_err sync_and_hash(struct snapshots *snapshots,
-				  const char *name, struct snapshot_meta *meta)
+				  const char *name, const atomic_bool *stop,
+				  struct snapshot_meta *meta)
 {
 	int fd = openat(snapshots->dir_fd, name, O_RDONLY | O_CLOEXEC);
 	enum rfs_err err = RFS_ERR_IO;
@@ -167,43 +210,38 @@ static enum rfs_err sync_and_hash(struct snapshots *snapshots,
 		err = rfs_err_from_errno(errno);
 		log_errno("snapshot: sync %s", name);
 	} else {
-		err = hash_file(fd, &meta->bytes, meta->sha256);
+		err = hash_file_until(fd, stop, &meta->bytes, meta->sha256);
 	}
 	if (fd >= 0)
 		close(fd);
 	return err;
 }
 
-enum rfs_err snapshots_copy(struct snapshots *snapshots, struct lmdbkv *env,
-			    struct snapshot_meta *meta)
+enum rfs_err snapshots_copy(struct snapshots *snapshots,
+			    const struct lmdbkv_pin *pin,
+			    const atomic_bool *stop, struct snapshot_meta *meta)
 {
 	char path[600];
 
 	snprintf(path, sizeof(path), "%s/%s", snapshots->dir, COPY_NAME);
-	snapshots_discard_copy(snapshots);
-	enum rfs_err err = lmdbkv_copy(env, path);
+	discard_copy(snapshots);
+	enum rfs_err err = lmdbkv_copy(pin, path, stop);
 	/* Damage must not go from here into snapshots, to peers, or over a later
 	 * start. */
 	if (err == RFS_ERR_OK)
-		err = lmdbscan_file(path);
+		err = lmdbscan_file_until(path, stop);
 	if (err == RFS_ERR_OK)
-		err = sync_and_hash(snapshots, COPY_NAME, meta);
+		err = sync_and_hash(snapshots, COPY_NAME, stop, meta);
 	if (err == RFS_ERR_OK)
 		err = read_meta(path, meta);
 	if (err != RFS_ERR_OK)
-		snapshots_discard_copy(snapshots);
+		discard_copy(snapshots);
 	return err;
-}
-
-void snapshots_discard_copy(struct snapshots *snapshots)
-{
-	unlinkat(snapshots->dir_fd, COPY_NAME, 0);
 }
 
 static enum rfs_err publish(struct snapshots *snapshots, const char *from,
 			    const struct snapshot_meta *meta)
 {
-	struct name names[LIST_MAX];
 	char name[NAME_BYTES];
 
 	name_make(meta, name);
@@ -220,16 +258,20 @@ static enum rfs_err publish(struct snapshots *snapshots, const char *from,
 			unlinkat(snapshots->dir_fd, name, 0);
 		return err;
 	}
-	size_t count = list(snapshots, names);
-	for (size_t i = KEEP; i < count; i++)
-		unlinkat(snapshots->dir_fd, names[i].text, 0);
+	remove_others(snapshots, name);
 	return RFS_ERR_OK;
 }
 
 enum rfs_err snapshots_publish(struct snapshots *snapshots,
 			       const struct snapshot_meta *meta)
 {
-	return publish(snapshots, COPY_NAME, meta);
+	enum rfs_err err = publish(snapshots, COPY_NAME, meta);
+
+	if (err == RFS_ERR_OK)
+		changefile_keep(snapshots->dir_fd, meta->index, UINT64_MAX);
+	else
+		discard_copy(snapshots);
+	return err;
 }
 
 /* All of from into a new file. Blocks cross inside the kernel where the file
@@ -306,6 +348,8 @@ enum rfs_err snapshots_receive(struct snapshots *snapshots, int fd,
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK)
 		err = publish(snapshots, COME_NAME, &got);
+	if (err == RFS_ERR_OK)
+		changefile_keep(snapshots->dir_fd, UINT64_MAX, 0);
 	if (err != RFS_ERR_OK) {
 		log_error("snapshot: %" PRIu64 " that arrived: %s", meta->index,
 			  rfs_err_text(err));
@@ -359,21 +403,31 @@ enum rfs_err snapshots_open_env(struct snapshots *snapshots,
 	return lmdbkv_open_readonly(path, env);
 }
 
-enum rfs_err snapshots_open_checked(struct snapshots *snapshots,
-				    const struct snapshot_meta *meta,
-				    struct lmdbkv **env)
+enum rfs_err snapshots_verify(struct snapshots *snapshots,
+			      const struct snapshot_meta *meta,
+			      const atomic_bool *stop)
 {
 	struct snapshot_meta found;
-	int fd;
+	int fd = -1;
 	enum rfs_err err = snapshots_open_file(snapshots, meta, &fd);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	err = hash_file(fd, &found.bytes, found.sha256);
+	disk_drop_cache(fd);
+	err = hash_file_until(fd, stop, &found.bytes, found.sha256);
 	close(fd);
 	if (err == RFS_ERR_OK &&
 	    memcmp(found.sha256, meta->sha256, HASH_BYTES) != 0)
 		err = RFS_ERR_CORRUPT;
+	return err;
+}
+
+enum rfs_err snapshots_open_checked(struct snapshots *snapshots,
+				    const struct snapshot_meta *meta,
+				    struct lmdbkv **env)
+{
+	enum rfs_err err = snapshots_verify(snapshots, meta, NULL);
+
 	return err == RFS_ERR_OK ? snapshots_open_env(snapshots, meta, env)
 				 : err;
 }

@@ -4,7 +4,8 @@
  *
  * A snapshot is a compacted copy of the environment. It appears under its name
  * only when it is durable and a scan found every record of it sound, and no
- * byte of it is believed before its hash was checked. The newest two are kept.
+ * byte of it is believed before its hash was checked. Only the newest is kept: it
+ * is the base of the change files beside it (deltas.h).
  * One of an older version gets its checksums when it is restored.
  *
  * Calls block; the loop leaves them to a worker, one at a time.
@@ -35,21 +36,31 @@ RFS_MUST_USE enum rfs_err snapshots_open(const char *dir,
 					 struct snapshots **snapshots);
 void snapshots_close(struct snapshots *snapshots);
 
-/* Copy the environment aside and describe it; not under its name yet.
- * IO, NOSPC; CORRUPT: the copy is damaged, and so is the state. Logged. */
+int snapshots_dir_fd(const struct snapshots *snapshots);
+
+/* Index, term, epoch and stamp of the committed state. */
+RFS_MUST_USE enum rfs_err snapshots_describe(struct lmdbkv *env,
+					     struct snapshot_meta *meta);
+
+/* Copy the pinned state aside and describe it; not under its name yet.
+ * IO, NOSPC; CORRUPT: the copy is damaged, and so is the state. Logged.
+ * BUSY: *stop was set; stop may be NULL. */
 RFS_MUST_USE enum rfs_err snapshots_copy(struct snapshots *snapshots,
-					 struct lmdbkv *env,
+					 const struct lmdbkv_pin *pin,
+					 const atomic_bool *stop,
 					 struct snapshot_meta *meta);
 
-/* Give the last copy its name, durably, and remove all but the newest two. */
+/* Give the last copy its name, durably, and remove the other snapshots and the
+ * changes before it. */
 RFS_MUST_USE enum rfs_err snapshots_publish(struct snapshots *snapshots,
 					    const struct snapshot_meta *meta);
 
-/* Remove the file of snapshots_copy() without publishing it. */
-void snapshots_discard_copy(struct snapshots *snapshots);
+/* Remove all snapshots and changes. */
+void snapshots_remove_all(struct snapshots *snapshots);
 
 /* Take in a file that came from elsewhere: copied, verified against meta,
- * published. CORRUPT: not what meta says. fd is borrowed. */
+ * published in place of all snapshots and changes.
+ * CORRUPT: not what meta says. fd is borrowed. */
 RFS_MUST_USE enum rfs_err snapshots_receive(struct snapshots *snapshots, int fd,
 					    const struct snapshot_meta *meta);
 
@@ -69,8 +80,13 @@ RFS_MUST_USE enum rfs_err
 snapshots_open_env(struct snapshots *snapshots,
 		   const struct snapshot_meta *meta, struct lmdbkv **env);
 
-/* The same for one that may have been damaged since it was made: all of it is
- * read first. */
+/* Read that snapshot from the disk and compare its hash. NOENT, IO, CORRUPT;
+ * BUSY: *stop was set; stop may be NULL. */
+RFS_MUST_USE enum rfs_err snapshots_verify(struct snapshots *snapshots,
+					   const struct snapshot_meta *meta,
+					   const atomic_bool *stop);
+
+/* Both: for one that may have been damaged since it was made. */
 RFS_MUST_USE enum rfs_err
 snapshots_open_checked(struct snapshots *snapshots,
 		       const struct snapshot_meta *meta, struct lmdbkv **env);

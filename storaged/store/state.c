@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -14,14 +16,17 @@
 #include "common/units.h"
 #include "storaged/core/command.h"
 #include "storaged/core/op_table.h"
+#include "storaged/store/deltas.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/format.h"
 #include "storaged/store/hash.h"
 #include "storaged/store/journalfile.h"
 #include "storaged/store/lmdbscan.h"
+#include "storaged/store/replay.h"
 
 #define MARK_BYTES	 96
 #define BATCH_ROOM_BYTES (128 * MIB) /* more than any batch can dirty */
+#define QUICK_SCAN_BYTES (16 * MIB)  /* such a scan delays no start */
 
 /* One line of what a batch has to report. */
 struct report {
@@ -60,6 +65,9 @@ struct state {
 	void *ctx;
 
 	struct lmdbkv *env;
+	struct deltas *deltas;
+	struct changeset changed; /* by the open transaction */
+	bool was_scanned;
 	struct machine *store;
 	struct journal *journal; /* both NULL: none is kept */
 	struct journalfile *journalfile;
@@ -193,6 +201,17 @@ static enum rfs_err load_applied(struct state *state)
 	return RFS_ERR_NOTSUP;
 }
 
+/* LMDB needs this name while it opens the environment. The empty file keeps an
+ * inode for the next start. */
+static void keep_lock_inode(const struct state *state)
+{
+	const int fd = openat(state->dir_fd, "state.mdb-lock",
+			      O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd >= 0)
+		close(fd);
+}
+
 static enum rfs_err open_env(struct state *state)
 {
 	enum rfs_err err =
@@ -200,11 +219,15 @@ static enum rfs_err open_env(struct state *state)
 
 	if (err == RFS_ERR_OK)
 		err = load_applied(state);
+	if (err == RFS_ERR_OK)
+		err = deltas_follow(state->deltas, state->env);
 	if (err != RFS_ERR_OK) {
 		lmdbkv_close(state->env);
 		state->env = NULL;
 		return err;
 	}
+	lmdbkv_record(state->env, &state->changed);
+	keep_lock_inode(state);
 	lmdbkv_on_busy(state->env, state->events->busy, state->ctx);
 	return RFS_ERR_OK;
 }
@@ -213,18 +236,18 @@ static enum rfs_err open_env(struct state *state)
  * nothing. The mark says "restoring" meanwhile, which allows nothing. */
 static enum rfs_err start_over(struct state *state)
 {
-	struct snapshot_meta meta;
+	uint64_t index;
 	enum rfs_err err = write_mark(state, "restoring", 0);
 
 	state->deaths = 0;
-	state->replayed = true;
+	state->replayed = state->was_scanned = true;
 	if (err != RFS_ERR_OK)
 		return err;
 	discard_env(state);
-	err = snapshots_restore(state->snapshots, state->path, &meta);
+	err = replay_checkpoint(state->snapshots, state->path, &index);
 	if (err == RFS_ERR_OK)
 		log_notice("state: restored from the snapshot at %" PRIu64,
-			   meta.index);
+			   index);
 	if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
 		return err;
 	return open_env(state);
@@ -233,14 +256,25 @@ static enum rfs_err start_over(struct state *state)
 /* An earlier start may have been unable to read the newest snapshot. */
 static enum rfs_err reach_newest_snapshot(struct state *state)
 {
-	struct snapshot_meta newest;
+	const uint64_t newest = deltas_checkpoint(state->deltas)->index;
 
-	if (snapshots_newest(state->snapshots, &newest) != RFS_ERR_OK ||
-	    newest.index <= state->applied ||
+	if (newest <= state->applied ||
 	    state_stage(state, state->applied + 1) != RFS_ERR_OK)
 		return RFS_ERR_OK;
 	log_notice("state: found a newer snapshot; restoring from it");
 	return state_restore(state);
+}
+
+/* LMDB trusts what it maps. If a state that was not scanned kills the process,
+ * the mark makes the next start scan it. */
+static enum rfs_err scan_unless_clean(struct state *state)
+{
+	struct stat st;
+
+	state->was_scanned = state->deaths > 0 || stat(state->path, &st) != 0 ||
+			     (uint64_t)st.st_size <= QUICK_SCAN_BYTES;
+	return state->was_scanned ? lmdbscan_file(state->path)
+				  : mark_running(state);
 }
 
 static enum rfs_err open_or_start_over(struct state *state)
@@ -251,8 +285,7 @@ static enum rfs_err open_or_start_over(struct state *state)
 	if (err != RFS_ERR_OK)
 		return err;
 	if (exists && mark_allows(state)) {
-		/* Before LMDB maps it and the first answer is given. */
-		err = lmdbscan_file(state->path);
+		err = scan_unless_clean(state);
 		if (err == RFS_ERR_OK)
 			err = open_env(state);
 		if (err == RFS_ERR_OK)
@@ -301,6 +334,9 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 	unlink(state->staged_path);
 	read_boot_id(state->boot_id);
 	enum rfs_err err = disk_open_dir(AT_FDCWD, dir, &state->dir_fd);
+	state->deltas = deltas_new(snapshots);
+	if (err == RFS_ERR_OK && !state->deltas)
+		err = RFS_ERR_NOMEM;
 	if (err == RFS_ERR_OK)
 		err = machine_new(&state->store);
 	if (err == RFS_ERR_OK)
@@ -360,6 +396,19 @@ static enum rfs_err sync_packs(struct state *state)
 	return err;
 }
 
+/* Afterwards the next start has no frames to read. */
+static enum rfs_err sync_changes(struct state *state)
+{
+	struct deltas_sync sync;
+
+	if (deltas_have_gap(state->deltas) || packs_must_copy(state->packs) ||
+	    deltas_checkpoint(state->deltas)->index == state->committed)
+		return RFS_ERR_OK;
+	deltas_sync_begin(state->deltas, state->env, &sync);
+	deltas_sync_run(&sync);
+	return deltas_sync_end(state->deltas, &sync);
+}
+
 /* The clean mark lets the next start trust the environment even after a power
  * cut, so all that it names must be durable as well. A failed sync is never
  * tried again: Linux takes the bytes for written, and it would succeed. The
@@ -370,6 +419,8 @@ static enum rfs_err close_cleanly(struct state *state)
 	if (state_unkept_count(state) > 0)
 		return RFS_ERR_BUSY;
 	enum rfs_err err = sync_packs(state);
+	if (err == RFS_ERR_OK)
+		err = sync_changes(state);
 	if (err == RFS_ERR_OK)
 		err = write_mark(state, "stopping", 0);
 	if (err == RFS_ERR_OK)
@@ -388,6 +439,7 @@ void state_close(struct state *state, bool clean)
 			 "start may replay the log",
 			 rfs_err_text(err));
 	lmdbkv_close(state->env);
+	deltas_free(state->deltas);
 	machine_free(state->store);
 	journalfile_close(state->journalfile);
 	journal_free(state->journal);
@@ -627,6 +679,24 @@ void state_publish(struct state *state)
 	state->events->applied(state->ctx, state->applied);
 }
 
+/* The frame comes first, so that a killed process leaves one for each commit. */
+static enum rfs_err commit_txn(struct state *state)
+{
+	enum rfs_err err = lmdbkv_flush(state->env, &state->txn);
+
+	if (err == RFS_ERR_OK)
+		err = deltas_append(state->deltas, &state->changed,
+				     state->batch_applied,
+				     lmdbkv_totals(state->env));
+	if (err != RFS_ERR_OK)
+		return err;
+	state->txn_open = false;
+	err = lmdbkv_commit(state->env, &state->txn);
+	if (err == RFS_ERR_OK)
+		deltas_committed(state->deltas);
+	return err;
+}
+
 enum rfs_err state_commit(struct state *state)
 {
 	if (!state->txn_open)
@@ -634,8 +704,7 @@ enum rfs_err state_commit(struct state *state)
 	if (state->journalfile)
 		journalfile_save(state->journalfile, state->batch_applied);
 	write_data(state);
-	state->txn_open = false;
-	enum rfs_err err = lmdbkv_commit(state->env, &state->txn);
+	enum rfs_err err = commit_txn(state);
 	if (err != RFS_ERR_OK) {
 		state_abort(state);
 		return err;
@@ -691,11 +760,18 @@ static void remove_host_records(struct kv *kv, struct totals *totals)
 
 enum rfs_err state_digest(struct state *state, struct digest *digest)
 {
+	enum rfs_err err = state->txn_open
+				   ? lmdbkv_flush(state->env, &state->txn)
+				   : RFS_ERR_OK;
 	struct totals totals = lmdbkv_totals(state->env);
 	struct query_state at;
 	struct kv kv;
-	enum rfs_err err = lmdbkv_begin_read(state->env, &kv);
 
+	/* Readers must not see half a flush. */
+	if (err != RFS_ERR_OK && state->events->damaged)
+		state->events->damaged(state->ctx);
+	if (err == RFS_ERR_OK)
+		err = state_begin_read(state, &kv);
 	if (err != RFS_ERR_OK)
 		return err;
 	remove_host_records(&kv, &totals);
@@ -709,11 +785,11 @@ enum rfs_err state_digest(struct state *state, struct digest *digest)
 
 enum rfs_err state_stage(const struct state *state, uint64_t least_index)
 {
-	struct snapshot_meta meta;
+	uint64_t index;
 	enum rfs_err err =
-		snapshots_restore(state->snapshots, state->staged_path, &meta);
+		replay_checkpoint(state->snapshots, state->staged_path, &index);
 
-	if (err != RFS_ERR_OK || meta.index >= least_index)
+	if (err != RFS_ERR_OK || index >= least_index)
 		return err;
 	unlink(state->staged_path);
 	return RFS_ERR_NOENT;
@@ -746,6 +822,35 @@ uint32_t state_format(const struct state *state)
 struct lmdbkv *state_env(struct state *state)
 {
 	return state->env;
+}
+
+struct deltas *state_deltas(struct state *state)
+{
+	return state->deltas;
+}
+
+bool state_was_scanned(const struct state *state)
+{
+	return state->was_scanned;
+}
+
+uint64_t state_spare_bytes(uint64_t reserve_bytes)
+{
+	return MIN(reserve_bytes / 8, 64 * MIB);
+}
+
+uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes)
+{
+	const uint64_t live_bytes = deltas_tail(state->deltas)->live_bytes;
+
+	return MAX(reserve_bytes, live_bytes + live_bytes / 16 +
+					  2 * state_spare_bytes(reserve_bytes));
+}
+
+void state_keep_room(struct state *state, uint64_t reserve_bytes)
+{
+	deltas_keep_room(state->deltas, state_spare_bytes(reserve_bytes));
+	lmdbkv_keep_room(state->env, state_spare_bytes(reserve_bytes));
 }
 
 void state_condemn(struct state *state)

@@ -4,13 +4,13 @@
  *	DIR/state.mdb  the environment
  *	DIR/mark       kernel boot id, and how we stopped
  *
- * A start scans the whole environment before it is used (lmdbscan.h), and every
- * read is verified (lmdbkv.h). A damaged one is rebuilt like one that a power cut
- * left behind.
+ * Every read is verified (lmdbkv.h). A start scans the whole environment before
+ * it is used (lmdbscan.h), unless it is large and was stopped cleanly. A damaged
+ * one is rebuilt like one that a power cut left behind.
  *
- * Nothing here is synced while running. After a power cut (another boot id, no
- * clean mark) the environment is discarded and the newest sound snapshot takes
- * its place; the log does the rest.
+ * The environment is not synced while running. After a power cut (another boot
+ * id, no clean mark) it is discarded and the newest checkpoint takes its place
+ * (deltas.h); the log does the rest.
  *
  * The loop's thread only; lmdbkv_copy() of state_env() excepted.
  */
@@ -83,7 +83,7 @@ RFS_MUST_USE enum rfs_err state_keep_journal(struct state *state,
 /* That journal. It ends where state_begin_read() reads. */
 const struct journal *state_journal(struct state *state);
 
-/* clean: sync it and the packs, so that the next start may go on from here.
+/* clean: checkpoint and sync it, so that the next start may go on from here.
  * When a sync fails the next start begins from the newest snapshot. A batch
  * not committed is dropped. */
 void state_close(struct state *state, bool clean);
@@ -126,13 +126,13 @@ RFS_MUST_USE enum rfs_err state_begin_read(struct state *state,
 					   struct kv *kv);
 void state_end_read(struct state *state, struct kv *kv);
 
-/* The digest of the last committed state: the sum of totals.h without the
+/* The digest of the applied state: the sum of totals.h without the
  * records of the host. Each write updates that sum and each scan verifies it,
  * so this call reads only a few records. No other read may be open. */
 RFS_MUST_USE enum rfs_err state_digest(struct state *state,
 				       struct digest *digest);
 
-/* Lay the newest sound snapshot beside the state. Blocks as long as copying and
+/* Lay the newest checkpoint beside the state. Blocks as long as copying and
  * hashing it takes: for a worker, one at a time. NOENT: there is none at or
  * after least_index; IO, NOSPC. Logged. */
 RFS_MUST_USE enum rfs_err state_stage(const struct state *state,
@@ -147,6 +147,20 @@ uint32_t state_format(const struct state *state);
 
 /* Before growing the map or copying, the loop makes sure of the other. */
 struct lmdbkv *state_env(struct state *state);
+
+struct deltas *state_deltas(struct state *state);
+
+/* False: the start left the scan to the caller. */
+bool state_was_scanned(const struct state *state);
+
+/* The free space that file data must leave, for this storage.reserve: there is
+ * always room for a new base. */
+uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes);
+
+/* Allocate state_spare_bytes() behind the environment and behind its changes.
+ * Entries can then be applied and checkpointed without free space (D9). */
+void state_keep_room(struct state *state, uint64_t reserve_bytes);
+uint64_t state_spare_bytes(uint64_t reserve_bytes);
 
 /* All is well for a while: deaths before this are forgotten. LMDB trusts the
  * pages it maps, so damaged ones may kill the process; after STATE_DEATHS_MAX

@@ -30,6 +30,11 @@ struct totals {
 	uint64_t sum;
 };
 
+static inline bool totals_equal(struct totals a, struct totals b)
+{
+	return a.records == b.records && a.sum == b.sum;
+}
+
 /* The checksum of a record. */
 uint32_t totals_crc(struct bytes key, struct bytes value);
 

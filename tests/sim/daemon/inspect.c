@@ -5,6 +5,7 @@
 #include "common/check.h"
 #include "storaged/data/backfill.h"
 #include "storaged/storaged.h"
+#include "storaged/store/replay.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port.h"
@@ -107,17 +108,16 @@ uint64_t port_node_checkpoint(struct world *world, uint32_t node)
 	const struct storaged *s = storaged_at(world, node);
 	struct task *before = task_enter(NULL);
 	struct snapshots *snapshots = s ? s->snapshots : NULL;
-	struct snapshot_meta meta;
+	uint64_t index = 0;
 	char path[CONFIG_PATH_MAX];
 
 	path_of(world, node, "snapshots", path);
-	if ((!s && snapshots_open(path, &snapshots) != RFS_ERR_OK) ||
-	    snapshots_newest(snapshots, &meta) != RFS_ERR_OK)
-		meta.index = 0;
+	if (s || snapshots_open(path, &snapshots) == RFS_ERR_OK)
+		index = replay_newest_index(snapshots);
 	if (!s)
 		snapshots_close(snapshots);
 	task_enter(before);
-	return meta.index;
+	return index;
 }
 
 /* NULL: its disk is empty. */

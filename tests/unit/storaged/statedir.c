@@ -8,6 +8,7 @@
 
 #include "common/units.h"
 #include "storaged/core/query.h"
+#include "storaged/store/deltas.h"
 #include "storaged/store/hash.h"
 
 static void on_result(void *ctx, const struct machine_result *result,
@@ -128,6 +129,39 @@ enum rfs_err statedir_do(struct statedir *d, struct command *command)
 	assert_int_equal(d->results, before + 1);
 	assert_int_equal(d->applied, d->index);
 	return d->result.err;
+}
+
+enum rfs_err statedir_copy(struct statedir *d, struct snapshot_meta *meta)
+{
+	struct lmdbkv_pin pin;
+
+	assert_int_equal(lmdbkv_pin(state_env(d->state), &pin), RFS_ERR_OK);
+	const enum rfs_err err = snapshots_copy(d->snapshots, &pin, NULL, meta);
+
+	lmdbkv_unpin(&pin);
+	return err;
+}
+
+void statedir_checkpoint(struct statedir *d)
+{
+	struct deltas *deltas = state_deltas(d->state);
+	struct deltas_sync sync;
+
+	deltas_sync_begin(deltas, state_env(d->state), &sync);
+	deltas_sync_run(&sync);
+	assert_int_equal(deltas_sync_end(deltas, &sync), RFS_ERR_OK);
+}
+
+void statedir_base(struct statedir *d, struct snapshot_meta *meta)
+{
+	struct deltas *deltas = state_deltas(d->state);
+
+	assert_int_equal(deltas_split(deltas), RFS_ERR_OK);
+	if (!deltas_have_gap(deltas))
+		statedir_checkpoint(d);
+	assert_int_equal(statedir_copy(d, meta), RFS_ERR_OK);
+	assert_int_equal(snapshots_publish(d->snapshots, meta), RFS_ERR_OK);
+	deltas_rebased(deltas, meta);
 }
 
 static struct bytes text(const char *s)

@@ -40,6 +40,13 @@ enum rfs_err statedir_apply(struct statedir *d, struct command *command);
 /* The same, committed; returns the command's own answer. */
 enum rfs_err statedir_do(struct statedir *d, struct command *command);
 
+/* As snapshots_copy() of the committed state. */
+enum rfs_err statedir_copy(struct statedir *d, struct snapshot_meta *meta);
+
+/* A checkpoint, or a base, as the daemon makes it. */
+void statedir_checkpoint(struct statedir *d);
+void statedir_base(struct statedir *d, struct snapshot_meta *meta);
+
 void statedir_mkdir(struct statedir *d, const char *name);
 void statedir_put(struct statedir *d, const char *name, const void *data,
 		  size_t bytes);

@@ -1,4 +1,4 @@
-/* Which requests during a checkpoint lead to another one. */
+/* When a node makes checkpoints and bases, and which chunks it releases. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,104 +10,127 @@
 #include <unistd.h>
 
 #include "storaged/log/checkpoint.h"
-#include "storaged/log/throttle.h"
+#include "storaged/store/deltas.h"
 #include "storaged/store/state.h"
 #include "tests/unit/storaged/trio.h"
 
-/* A second checkpoint maker beside that of the node, which nobody asks. */
 static struct {
 	struct trio *trio;
 	struct checkpoint *checkpoint;
-	struct throttle throttle;
-	uint32_t attempts;
-	uint32_t made;
-	char obstacle[128]; /* in the place of the copy, until the next attempt
-			     */
+	struct deltas *deltas;
+	char obstacle[128]; /* in the place of the copy */
 } f;
 
-static void on_commit(void *ctx)
+static void put(void)
 {
-	(void)ctx;
-	if (f.attempts++ > 0)
-		rmdir(f.obstacle);
-	assert_int_equal(state_commit(f.trio->nodes[0].s.state), RFS_ERR_OK);
+	assert_int_equal(trio_put(f.trio, 1, "f", "data", 4), RFS_ERR_OK);
 }
 
-static void on_durable(void *ctx, const struct snapshot_meta *meta)
+static bool is_checkpointed(struct trio *trio)
 {
-	(void)ctx;
-	(void)meta;
-	f.made++;
+	checkpoint_want(f.checkpoint);
+	return checkpoint_newest(f.checkpoint)->index == trio->last_index;
+}
+
+static bool is_based(struct trio *trio)
+{
+	return checkpoint_want_base(f.checkpoint, trio->last_index) != NULL;
+}
+
+static bool has_failed(struct trio *trio)
+{
+	return !is_based(trio) && checkpoint_fault(f.checkpoint) != RFS_ERR_OK;
 }
 
 static int begin(void **state)
 {
-	static const struct checkpoint_events events = {.commit = on_commit,
-							.durable = on_durable};
-	static const bool restoring = false;
-
 	(void)state;
 	f.trio = trio_new(1);
-	struct storaged *s = &f.trio->nodes[0].s;
-	const struct checkpoint_deps deps = {.rt = &s->rt,
-					     .pool = s->pool,
-					     .state = s->state,
-					     .packs = s->packs,
-					     .snapshots = s->snapshots,
-					     .throttle = &f.throttle,
-					     .restoring = &restoring};
-
-	f.checkpoint = checkpoint_new(&deps, &events, NULL);
-	f.attempts = f.made = 0;
+	f.checkpoint = f.trio->nodes[0].s.checkpoint;
+	f.deltas = state_deltas(f.trio->nodes[0].s.state);
 	snprintf(f.obstacle, sizeof(f.obstacle),
 		 "%s/storaged/snapshots/copying.tmp", f.trio->nodes[0].dir);
-	assert_int_equal(trio_put(f.trio, 1, "f", "data", 4), RFS_ERR_OK);
+	put();
+	trio_until(f.trio, is_based);
 	return 0;
 }
 
 static int end(void **state)
 {
 	(void)state;
-	checkpoint_free(f.checkpoint);
 	trio_free(f.trio);
 	return 0;
 }
 
-static bool has_ended(struct trio *trio)
+static void a_checkpoint_copies_no_state(void **state)
 {
-	(void)trio;
-	return !checkpoint_is_running(f.checkpoint);
-}
+	const uint64_t base_index = deltas_base(f.deltas)->index;
 
-static void a_repeated_request_is_met_by_the_running_checkpoint(void **state)
-{
 	(void)state;
-	checkpoint_want_any(f.checkpoint);
-	checkpoint_want_any(f.checkpoint);
-	trio_until(f.trio, has_ended);
-	assert_int_equal(f.attempts, 1);
-	assert_int_equal(f.made, 1);
+	put();
+	trio_until(f.trio, is_checkpointed);
+	checkpoint_tick(f.checkpoint, false);
+	assert_false(checkpoint_is_running(f.checkpoint));
+	assert_int_equal(deltas_base(f.deltas)->index, base_index);
 }
 
-static void it_is_not_met_by_one_that_fails(void **state)
+static void checkpoints_go_on_while_bases_fail(void **state)
 {
 	(void)state;
 	assert_int_equal(mkdir(f.obstacle, 0700), 0);
-	checkpoint_want_any(f.checkpoint);
-	checkpoint_want_any(f.checkpoint);
-	trio_until(f.trio, has_ended);
-	assert_int_equal(f.attempts, 2);
-	assert_int_equal(f.made, 1);
+	put();
+	trio_until(f.trio, has_failed);
+	put();
+	trio_until(f.trio, is_checkpointed);
+	assert_int_equal(rmdir(f.obstacle), 0);
+	trio_until(f.trio, is_based);
+	assert_int_equal(checkpoint_fault(f.checkpoint), RFS_ERR_OK);
 }
 
-static void it_is_not_met_by_a_sync_of_the_packs(void **state)
+static void a_reader_gets_no_base_whose_chunks_were_released(void **state)
 {
+	const uint64_t index = deltas_base(f.deltas)->index;
+	struct snapshot_meta base;
+
 	(void)state;
-	checkpoint_sync_packs(f.checkpoint);
-	assert_true(checkpoint_is_running(f.checkpoint));
-	checkpoint_want_any(f.checkpoint);
-	trio_until(f.trio, has_ended);
-	assert_int_equal(f.made, 1);
+	assert_int_equal(
+		checkpoint_base_with_chunks(f.checkpoint, index, &base),
+		RFS_ERR_OK);
+	put();
+	trio_until(f.trio, is_checkpointed);
+	assert_non_null(checkpoint_want_base(f.checkpoint, index));
+	assert_int_equal(
+		checkpoint_base_with_chunks(f.checkpoint, index, &base),
+		RFS_ERR_BUSY);
+}
+
+static void count_call(void *calls)
+{
+	assert_false(checkpoint_is_running(f.checkpoint));
+	++*(int *)calls;
+	f.trio->nodes[0].s.restoring = false;
+}
+
+static bool has_called(struct trio *trio)
+{
+	return !trio->nodes[0].s.restoring;
+}
+
+static void a_restore_waits_for_the_checkpoint_and_ends_the_base(void **state)
+{
+	int calls = 0;
+
+	(void)state;
+	put();
+	assert_false(is_based(f.trio));
+	f.trio->nodes[0].s.restoring = true;
+	checkpoint_when_idle(f.checkpoint, count_call, &calls);
+	assert_int_equal(calls, 0);
+	trio_until(f.trio, has_called);
+	assert_int_equal(calls, 1);
+	assert_true(deltas_base(f.deltas)->index <
+		    checkpoint_newest(f.checkpoint)->index);
+	assert_int_equal(checkpoint_fault(f.checkpoint), RFS_ERR_OK);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -115,9 +138,10 @@ static void it_is_not_met_by_a_sync_of_the_packs(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_repeated_request_is_met_by_the_running_checkpoint),
-		TEST(it_is_not_met_by_one_that_fails),
-		TEST(it_is_not_met_by_a_sync_of_the_packs),
+		TEST(a_checkpoint_copies_no_state),
+		TEST(checkpoints_go_on_while_bases_fail),
+		TEST(a_reader_gets_no_base_whose_chunks_were_released),
+		TEST(a_restore_waits_for_the_checkpoint_and_ends_the_base),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -218,6 +218,17 @@ static void what_was_committed_is_there_after_reopening(void **state)
 	lmdbkv_end_read(f->env, &kv);
 }
 
+static enum rfs_err copy_now(struct lmdbkv *env, const char *path)
+{
+	struct lmdbkv_pin pin;
+
+	assert_int_equal(lmdbkv_pin(env, &pin), RFS_ERR_OK);
+	const enum rfs_err err = lmdbkv_copy(&pin, path, NULL);
+
+	lmdbkv_unpin(&pin);
+	return err;
+}
+
 static void a_copy_is_a_state_of_its_own(void **state)
 {
 	struct fixture *f = *state;
@@ -228,7 +239,7 @@ static void a_copy_is_a_state_of_its_own(void **state)
 
 	put_one(f, "k", "before");
 	snprintf(path, sizeof(path), "%s/copy", f->dir);
-	assert_int_equal(lmdbkv_copy(f->env, path), RFS_ERR_OK);
+	assert_int_equal(copy_now(f->env, path), RFS_ERR_OK);
 	put_one(f, "k", "after");
 	assert_int_equal(lmdbkv_open_readonly(path, &copy), RFS_ERR_OK);
 	assert_int_equal(lmdbkv_begin_read(copy, &kv), RFS_ERR_OK);
@@ -257,7 +268,7 @@ static void a_copy_is_hardly_larger_than_its_records(void **state)
 	}
 	assert_int_equal(lmdbkv_commit(f->env, &kv), RFS_ERR_OK);
 	snprintf(path, sizeof(path), "%s/copy", f->dir);
-	assert_int_equal(lmdbkv_copy(f->env, path), RFS_ERR_OK);
+	assert_int_equal(copy_now(f->env, path), RFS_ERR_OK);
 	assert_int_equal(lmdbscan_file(path), RFS_ERR_OK);
 	assert_int_equal(stat(path, &st), 0);
 	assert_in_range(st.st_size, RECORDS * VALUE_BYTES,

@@ -20,7 +20,7 @@
 #include "common/units.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/core/query.h"
-#include "storaged/log/throttle.h"
+#include "storaged/store/deltas.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/hash.h"
 #include "storaged/store/state.h"
@@ -79,11 +79,25 @@ static void on_commit(void *ctx)
 }
 
 /* raftd may forget the log up to here. */
-static void on_durable(void *ctx, const struct snapshot_meta *meta)
+static void on_based(void *ctx, const struct snapshot_meta *meta)
 {
 	(void)ctx;
 	assert_true(meta->index <= w.last);
-	w.first = meta->index + 1;
+	if (meta->index >= w.first)
+		w.first = meta->index + 1;
+}
+
+static void on_durable(void *ctx, const struct snapshot_meta *meta,
+		       bool base_follows)
+{
+	(void)base_follows;
+	on_based(ctx, meta);
+}
+
+static void on_released(void *ctx, uint64_t index)
+{
+	(void)ctx;
+	assert_true(index < w.first);
 }
 
 static void on_fail(void *ctx, enum rfs_err why)
@@ -97,16 +111,16 @@ static struct checkpoint *new_checkpoint(void)
 	static const struct checkpoint_events events = {
 		.commit = on_commit,
 		.durable = on_durable,
+		.based = on_based,
+		.released = on_released,
 	};
 	static const struct runtime rt = {.on_fail = on_fail};
 	static const bool restoring = false;
-	static struct throttle throttle;
 	const struct checkpoint_deps deps = {
 		.rt = &rt,
 		.state = w.s.state,
 		.packs = w.s.packs,
 		.snapshots = w.s.snapshots,
-		.throttle = &throttle,
 		.restoring = &restoring,
 	};
 
@@ -130,6 +144,12 @@ static void run_work(void)
 
 	if (w.queued == 0)
 		return;
+	/* A checkpoint may overtake a base. */
+	if (w.queued > 1 && !w.ran && w.last % 2) {
+		w.queue[0] = w.queue[1];
+		w.queue[1] = work;
+		work = w.queue[0];
+	}
 	w.ran = !w.ran;
 	if (w.ran) {
 		work->run(work);
@@ -426,6 +446,8 @@ static void step(void)
 	} else if (what < 50) {
 		shadowdisk_fail_write(ENOSPC);
 		write_some();
+	} else if (what < 54) {
+		checkpoint_want_base(w.s.checkpoint, w.last);
 	} else if (what < 62) {
 		checkpoint_want(w.s.checkpoint);
 	} else if (what < 80) {
@@ -474,6 +496,12 @@ static void finish_checkpoint(void)
 	checkpoint_want(w.s.checkpoint);
 	while (w.queued > 0)
 		run_work();
+}
+
+static void finish_base(void)
+{
+	checkpoint_want_base(w.s.checkpoint, w.last);
+	finish_checkpoint();
 }
 
 static void
@@ -532,6 +560,9 @@ static void write_and_sync(bool by_stopping)
 	for (int i = 0; i < 6; i++)
 		write_some();
 	finish_checkpoint();
+	write_some();
+	finish_base();
+	write_some();
 	stop(false);
 	start();
 	for (int i = 0; i < 6; i++)
@@ -643,7 +674,7 @@ a_kill_before_any_sync_is_made_up_for_by_the_next_start(void **state)
 		died = setjmp(killed) != 0;
 		if (!died) {
 			shadowdisk_at_sync(i / 4, die);
-			finish_checkpoint();
+			finish_base();
 		}
 		stop(false);
 		start();
@@ -663,11 +694,13 @@ static void data_that_found_no_room_comes_again_from_the_log(void **state)
 	write_some();
 	stop(true);
 	start();
+	const uint64_t first = w.first;
+
 	shadowdisk_fail_write(ENOSPC);
 	write_some();
 	assert_true(state_unkept_count(w.s.state) > 0);
 	finish_checkpoint();
-	assert_int_equal(w.first, 1);
+	assert_int_equal(w.first, first);
 	assert_true(state_must_replay(w.s.state));
 	stop(false);
 	start();
@@ -701,7 +734,7 @@ static void begin_with_two_checkpoints(uint64_t seed)
 	begin_world(seed);
 	for (int i = 0; i < 2; i++) {
 		write_some();
-		finish_checkpoint();
+		finish_base();
 	}
 }
 
@@ -712,6 +745,8 @@ static void any_sync_may_fail_while_the_state_is_rebuilt(void **state)
 	(void)state;
 	for (unsigned int i = 0; failed; i++) {
 		begin_with_two_checkpoints(i);
+		write_some();
+		finish_checkpoint();
 		stop(false);
 		cut_power();
 		shadowdisk_fail_sync(i, EIO);
@@ -731,7 +766,7 @@ static void any_sync_may_fail_while_a_snapshot_arrives_again(void **state)
 
 		begin_with_two_checkpoints(i);
 		const struct snapshot_meta *meta =
-			checkpoint_newest(w.s.checkpoint);
+			deltas_base(state_deltas(w.s.state));
 		assert_int_equal(snapshots_open_file(w.s.snapshots, meta, &fd),
 				 RFS_ERR_OK);
 		shadowdisk_fail_sync(i, EIO);

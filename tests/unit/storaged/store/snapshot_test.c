@@ -13,10 +13,7 @@
 
 static void take(struct statedir *d, struct snapshot_meta *meta)
 {
-	assert_int_equal(
-		snapshots_copy(d->snapshots, state_env(d->state), meta),
-		RFS_ERR_OK);
-	assert_int_equal(snapshots_publish(d->snapshots, meta), RFS_ERR_OK);
+	statedir_base(d, meta);
 }
 
 /* The path of the snapshot at index. */
@@ -27,7 +24,7 @@ static void path_of(struct statedir *d, uint64_t index, char path[512])
 	struct dirent *entry;
 
 	snprintf(dir, sizeof(dir), "%s/snapshots", d->dir);
-	snprintf(prefix, sizeof(prefix), "%016lx.", index);
+	snprintf(prefix, sizeof(prefix), "%016lx.0", index);
 	DIR *list = opendir(dir);
 	path[0] = '\0';
 	while ((entry = readdir(list)))
@@ -51,7 +48,7 @@ static void it_says_where_in_the_log_it_stands(void **state)
 	assert_memory_equal(&newest, &meta, sizeof(meta));
 }
 
-static void the_newest_two_are_kept(void **state)
+static void only_the_newest_is_kept(void **state)
 {
 	struct statedir *d = *state;
 	struct snapshot_meta meta[3];
@@ -66,7 +63,7 @@ static void the_newest_two_are_kept(void **state)
 	path_of(d, meta[0].index, path);
 	assert_string_equal(path, "");
 	path_of(d, meta[1].index, path);
-	assert_string_not_equal(path, "");
+	assert_string_equal(path, "");
 	path_of(d, meta[2].index, path);
 	assert_string_not_equal(path, "");
 }
@@ -78,13 +75,21 @@ static void a_damaged_one_is_passed_over_for_an_older(void **state)
 	struct snapshot_meta newer;
 	struct snapshot_meta restored;
 	char path[512];
+	char aside[128];
 
+	/* Earlier releases kept two. */
+	snprintf(aside, sizeof(aside), "%s/aside", d->dir);
 	statedir_mkdir(d, "a");
 	take(d, &older);
+	path_of(d, older.index, path);
+	assert_int_equal(link(path, aside), 0);
 	statedir_mkdir(d, "b");
 	take(d, &newer);
+	assert_int_equal(rename(aside, path), 0);
 	path_of(d, newer.index, path);
 	scratch_flip(path, 9000);
+	statedir_close(d, true);
+	statedir_open(d);
 	snprintf(path, sizeof(path), "%s/restored", d->dir);
 	assert_int_equal(snapshots_restore(d->snapshots, path, &restored),
 			 RFS_ERR_OK);
@@ -170,9 +175,7 @@ static void what_was_never_finished_is_gone_after_reopening(void **state)
 	char path[128];
 
 	statedir_mkdir(d, "a");
-	assert_int_equal(
-		snapshots_copy(d->snapshots, state_env(d->state), &meta),
-		RFS_ERR_OK);
+	assert_int_equal(statedir_copy(d, &meta), RFS_ERR_OK);
 	snprintf(path, sizeof(path), "%s/snapshots/copying.tmp", d->dir);
 	assert_int_equal(access(path, F_OK), 0);
 	statedir_close(d, false);
@@ -187,7 +190,7 @@ int main(void)
 	cmocka_unit_test_setup_teardown(name, statedir_setup, statedir_teardown)
 	const struct CMUnitTest tests[] = {
 		SNAP_TEST(it_says_where_in_the_log_it_stands),
-		SNAP_TEST(the_newest_two_are_kept),
+		SNAP_TEST(only_the_newest_is_kept),
 		SNAP_TEST(a_damaged_one_is_passed_over_for_an_older),
 		SNAP_TEST(one_that_is_readable_again_is_used_at_the_next_start),
 		SNAP_TEST(none_sound_means_none),

@@ -294,10 +294,7 @@ static void set_mark(struct statedir *d, const char *mark)
 
 static void take_snapshot(struct statedir *d, struct snapshot_meta *meta)
 {
-	assert_int_equal(
-		snapshots_copy(d->snapshots, state_env(d->state), meta),
-		RFS_ERR_OK);
-	assert_int_equal(snapshots_publish(d->snapshots, meta), RFS_ERR_OK);
+	statedir_base(d, meta);
 }
 
 static void after_a_power_cut_the_last_snapshot_is_the_state(void **state)
@@ -424,9 +421,7 @@ static void a_damaged_state_becomes_no_snapshot(void **state)
 
 	statedir_mkdir(d, "some-directory");
 	damage(d, "some-directory");
-	assert_int_equal(
-		snapshots_copy(d->snapshots, state_env(d->state), &meta),
-		RFS_ERR_CORRUPT);
+	assert_int_equal(statedir_copy(d, &meta), RFS_ERR_CORRUPT);
 	assert_int_equal(snapshots_newest(d->snapshots, &meta), RFS_ERR_NOENT);
 }
 

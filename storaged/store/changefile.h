@@ -1,0 +1,92 @@
+/* The format of change files: the changed records that follow a base.
+ *
+ *	DIR/<index>.changes   two pages for the note, then frames
+ *
+ * The name is the log index of the state before the first frame, in hex. A
+ *frame has the changes of one transaction (changeset.h). After the last frame
+ *of a file, the file with that frame's index goes on.
+ *
+ * The note says how far frames are a checkpoint. It is written in place, so it
+ * needs no free space. It has two copies, which are never in flight together.
+ *
+ * Calls block; any thread. dir_fd is borrowed. Errors are not logged.
+ */
+#ifndef RAFTFS_STORAGED_STORE_CHANGEFILE_H
+#define RAFTFS_STORAGED_STORE_CHANGEFILE_H
+
+#include <stdint.h>
+
+#include "common/bytes.h"
+#include "common/err.h"
+#include "storaged/store/totals.h"
+
+#define CHANGEFILE_HEAD_BYTES	    8192u
+#define CHANGEFILE_FRAME_HEAD_BYTES 56u
+#define CHANGEFILE_META_BYTES_MAX   1024u
+
+/* A place between two frames, and the state there. */
+struct changefile_mark {
+	uint64_t file;
+	uint64_t offset;
+	uint64_t index;
+	struct totals totals; /* no records: not known */
+	uint64_t live_bytes;  /* about the size of a new base */
+	uint64_t dead_bytes;  /* about what a new base would free */
+};
+
+struct changefile_note {
+	struct changefile_mark mark;
+	uint32_t meta_bytes;
+	uint8_t meta[CHANGEFILE_META_BYTES_MAX]; /* the state's meta record */
+};
+
+/* The place that follows a base of this index and size. */
+struct changefile_mark changefile_start(uint64_t index, uint64_t base_bytes);
+
+/* Opens a file to read and write. flags may have O_CREAT and O_TRUNC; nothing
+ * is synced. NOENT, IO, NOSPC. */
+RFS_MUST_USE enum rfs_err changefile_open(int dir_fd, uint64_t file, int flags,
+					  int *fd);
+
+/* Removes the files before `first` and after `last`. */
+void changefile_keep(int dir_fd, uint64_t first, uint64_t last);
+
+/* Writes a frame at `from`. *to describes the state after it, and gets its file
+ * and offset here. IO, NOSPC. */
+RFS_MUST_USE enum rfs_err changefile_write(int fd,
+					   const struct changefile_mark *from,
+					   struct bytes records,
+					   struct changefile_mark *to);
+
+/* A frame with a right checksum. All of it is borrowed. */
+struct changefile_frame {
+	int fd;
+	struct changefile_mark from, to;
+	struct bytes records;
+};
+
+typedef enum rfs_err changefile_visit(void *ctx,
+				      const struct changefile_frame *frame);
+
+/* Visits the frames from *at up to the state of that log index, and moves *at.
+ * visit may be NULL; its error ends the walk. CORRUPT: a frame is damaged or
+ * missing. IO, NOMEM. */
+RFS_MUST_USE enum rfs_err changefile_walk(int dir_fd,
+					  struct changefile_mark *at,
+					  uint64_t index,
+					  changefile_visit *visit, void *ctx);
+
+/* Makes the note durable in fd, the file of its mark. *copy says which copy is
+ * written first; after an error, it names the one that may be torn. IO, NOSPC.
+ */
+RFS_MUST_USE enum rfs_err
+changefile_save_note(int fd, const struct changefile_note *note,
+		     unsigned int *copy);
+
+/* The newest note in the files from `first` on, and the copy to write first.
+ * NOENT: there is none. IO: a file could not be opened. */
+RFS_MUST_USE enum rfs_err changefile_load_note(int dir_fd, uint64_t first,
+					       struct changefile_note *note,
+					       unsigned int *copy);
+
+#endif

@@ -1,0 +1,90 @@
+/* Keeps the changes of the state since its base, and turns them into
+ *checkpoints.
+ *
+ *	base (snapshot.h)   frames (changefile.h)
+ *	[#############]     [##][#][###][#][##][#]
+ *	                                ^ note     ^ the committed state
+ *
+ * Each commit appends a frame without a sync. A checkpoint syncs the frames and
+ * moves the note. So its cost follows the change, and it needs no free space.
+ *
+ * If the frames do not lead to the state, there is a gap. Only a new base is a
+ * checkpoint then. The files stay as they are until it exists (D7).
+ *
+ * The loop's thread only, except deltas_sync_run().
+ */
+#ifndef RAFTFS_STORAGED_STORE_DELTAS_H
+#define RAFTFS_STORAGED_STORE_DELTAS_H
+
+#include <stdbool.h>
+
+#include "storaged/store/changefile.h"
+#include "storaged/store/changeset.h"
+#include "storaged/store/snapshot.h"
+
+struct deltas;
+
+/* snapshots is borrowed. NULL: out of memory. */
+struct deltas *deltas_new(struct snapshots *snapshots);
+void deltas_free(struct deltas *deltas); /* may be NULL */
+
+/* Finds base and checkpoint, and the frame at which the state in env stands. If
+ * an earlier release wrote that state, its difference from the base becomes the
+ * first frames. Call it whenever the state or the files were replaced. Blocks.
+ * IO, NOSPC, NOMEM (logged); CORRUPT: the state is damaged. */
+RFS_MUST_USE enum rfs_err deltas_follow(struct deltas *deltas,
+					struct lmdbkv *env);
+
+/* Writes the frame of a transaction that is about to be committed. It counts
+ * only after deltas_committed(). IO, NOSPC, NOMEM. */
+RFS_MUST_USE enum rfs_err deltas_append(struct deltas *deltas,
+					const struct changeset *set,
+					uint64_t index, struct totals totals);
+void deltas_committed(struct deltas *deltas);
+
+/* Allocates so much behind the last frame, as far as the disk has it. */
+void deltas_keep_room(struct deltas *deltas, uint64_t bytes);
+
+/* A checkpoint of the committed state in three steps; one at a time. */
+struct deltas_sync {
+	int dir_fd;
+	int frames_fd;
+	int note_fd;
+	bool is_in_doubt; /* the frames since `from` must be written again */
+	struct changefile_mark from;
+	struct changefile_note note;
+	unsigned int copy;
+	enum rfs_err err;
+};
+
+/* Later frames go into a new file, so that a base of the committed state can
+ * replace all earlier ones. Unless there is a gap, deltas_sync_begin() must
+ * follow at once. IO, NOSPC: nothing has changed. */
+RFS_MUST_USE enum rfs_err deltas_split(struct deltas *deltas);
+
+/* There must be no gap. env has no write transaction. run blocks, on any
+ * thread; skip it if the packs could not be synced (D1). end returns the
+ * outcome. */
+void deltas_sync_begin(struct deltas *deltas, struct lmdbkv *env,
+		       struct deltas_sync *sync);
+void deltas_sync_run(struct deltas_sync *sync);
+RFS_MUST_USE enum rfs_err deltas_sync_end(struct deltas *deltas,
+					  const struct deltas_sync *sync);
+
+/* The base of the last split is published. */
+void deltas_rebased(struct deltas *deltas, const struct snapshot_meta *base);
+
+bool deltas_have_gap(const struct deltas *deltas);
+
+/* Index 0: there is none. A checkpoint has no hash, and its bytes are about
+ * those of a base at its index. */
+const struct snapshot_meta *deltas_base(const struct deltas *deltas);
+const struct snapshot_meta *deltas_checkpoint(const struct deltas *deltas);
+
+/* The meta record of that checkpoint; empty if it is not known. */
+struct bytes deltas_checkpoint_meta(const struct deltas *deltas);
+
+/* The committed state. */
+const struct changefile_mark *deltas_tail(const struct deltas *deltas);
+
+#endif
