@@ -59,10 +59,12 @@ static double needed_per_sec(const struct pass *pass,
 		limits->interval_ns / 10 * 9 - pass_age_ns(pass, wall_ns);
 	const double most = (double)limits->bytes_per_sec * LATE_FACTOR;
 
-	if (limits->interval_ns == 0 || pass->done_bytes >= pass->total_bytes)
+	if (limits->interval_ns == 0)
 		return 0;
 	if (left_ns <= 0)
-		return (double)limits->bytes_per_sec;
+		return most;
+	if (pass->done_bytes >= pass->total_bytes)
+		return 0;
 	const double needed = (double)(pass->total_bytes - pass->done_bytes) *
 			      NS_PER_SEC / (double)left_ns;
 

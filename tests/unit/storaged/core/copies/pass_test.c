@@ -58,6 +58,20 @@ static void a_large_pass_speeds_up_to_end_in_time(void **state)
 	assert_true(pass_is_overdue(&pass, &limits, now_ns + INTERVAL_NS + 1));
 }
 
+static void an_overdue_pass_reads_at_the_highest_rate(void **state)
+{
+	const int64_t now_ns = START_NS + 2 * INTERVAL_NS;
+	struct pass pass = {.total_bytes = 2 * MIB};
+
+	(void)state;
+	assert_true(pass_tick(&pass, &limits, START_NS));
+	/* The total is only an estimate. */
+	while (pass.done_bytes < 2 * pass.total_bytes) {
+		pass_spend(&pass, &limits, MIB, true, now_ns, now_ns);
+		assert_int_equal(pass_wait_ns(&pass, now_ns), NS_PER_SEC / 16);
+	}
+}
+
 static void a_pass_that_was_long_interrupted_is_soon_repeated(void **state)
 {
 	struct pass pass = {.state = PASS_IDLE};
@@ -85,6 +99,7 @@ int main(void)
 		cmocka_unit_test(
 			a_pass_that_was_long_interrupted_is_soon_repeated),
 		cmocka_unit_test(a_pass_yields_to_clients_and_rests_afterwards),
+		cmocka_unit_test(an_overdue_pass_reads_at_the_highest_rate),
 		cmocka_unit_test(a_large_pass_speeds_up_to_end_in_time),
 		cmocka_unit_test(
 			a_clock_that_goes_back_postpones_no_pass_for_long),
