@@ -778,6 +778,7 @@ static void end_requests(struct storaged *s)
 	/* A change must not go on to its next step once the workers are gone.
 	 */
 	read_barrier_stop(s->read_barrier);
+	mutations_stop(s->mutations);
 	views_stop(s->views);
 	uploads_stop(s->uploads);
 	downloads_stop(s->downloads);

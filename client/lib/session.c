@@ -137,6 +137,7 @@ static void lease_granted(struct raftfs *fs, const struct call *call)
 	pthread_mutex_lock(&fs->channel.lock);
 	if (!owner_is_stopped(&fs->owner))
 		session_lease_granted(lease_of(fs), call);
+	session_lease_align(lease_of(fs), call, clock_boot_ns());
 	if (fs->succession != NULL)
 		fs->succession->session = lease_of(fs)->id;
 	pthread_mutex_unlock(&fs->channel.lock);
@@ -235,8 +236,11 @@ static void *keeper(void *arg)
 	int64_t looked_ns = clock_raw_ns();
 
 	for (;;) {
-		const int64_t tick_ns = session_lease_tick_ns(lease_of(fs));
+		pthread_mutex_lock(&fs->channel.lock);
+		const int64_t tick_ns =
+			session_lease_tick_ns(lease_of(fs), clock_boot_ns());
 
+		pthread_mutex_unlock(&fs->channel.lock);
 		if (poll(&stop, 1, (int)(tick_ns / NS_PER_MS)) > 0)
 			return NULL;
 		int64_t now_ns = clock_raw_ns();

@@ -92,10 +92,12 @@ static enum rfs_err take_once(struct exclusive *exclusive, bool is_mounted,
 	return end_call(&call, err);
 }
 
-/* The wait has an end, because a session is either renewed or expires. */
+/* The wait has an end, because a session is either renewed or expires. The last
+ * renewal of a dead owner may still wait in its node at the first refusal. */
 static enum rfs_err take(struct exclusive *exclusive, bool is_mounted)
 {
-	uint64_t first_renewed = 0, renewed = 0;
+	uint64_t last_renewed = 0, renewed = 0;
+	unsigned refusals = 0;
 
 	for (;; usleep(ASK_AGAIN_US)) {
 		const enum rfs_err err =
@@ -104,14 +106,14 @@ static enum rfs_err take(struct exclusive *exclusive, bool is_mounted)
 		if (err == RFS_ERR_NO_SESSION)
 			continue;
 		if (err != RFS_ERR_LOCKED ||
-		    (first_renewed != 0 && renewed != first_renewed))
+		    (++refusals > 2 && renewed != last_renewed))
 			return err;
-		if (first_renewed == 0 && !is_mounted && isatty(STDERR_FILENO))
+		if (refusals == 1 && !is_mounted && isatty(STDERR_FILENO))
 			fprintf(stderr,
 				"raftfs-mount: %s; checking whether that mount "
 				"is alive\n",
 				raftfs_reason());
-		first_renewed = renewed;
+		last_renewed = renewed;
 	}
 }
 

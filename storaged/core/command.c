@@ -401,12 +401,11 @@ static enum rfs_err check_write(const struct command *command)
 	return err ? err : check_range(command);
 }
 
-static enum rfs_err check_accessed(struct bytes inodes)
+static enum rfs_err check_list(struct bytes list, size_t item_bytes,
+			       size_t items_max)
 {
-	const size_t each = command_accessed_bytes(inodes);
-
-	return inodes.bytes > 0 && inodes.bytes % each == 0 &&
-			       inodes.bytes <= COMMAND_ACCESSED_MAX * each
+	return list.bytes > 0 && list.bytes % item_bytes == 0 &&
+			       list.bytes <= items_max * item_bytes
 		       ? RFS_ERR_OK
 		       : RFS_ERR_INVALID;
 }
@@ -543,7 +542,12 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_LEASE_RETURN:
 		return command_check_runs(command->data);
 	case COMMAND_ACCESSED:
-		return check_accessed(command->data);
+		return check_list(command->data,
+				  command_accessed_bytes(command->data),
+				  COMMAND_ACCESSED_MAX);
+	case COMMAND_KEEP_ALIVE:
+		return check_list(command->data, COMMAND_KEEPALIVE_BYTES,
+				  COMMAND_KEEPALIVES_MAX);
 	case COMMAND_COMPACT:
 		return check_compact(command);
 	case COMMAND_INVITE:

@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 22u
+#define COMMAND_VERSION 23u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -101,6 +101,11 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 	return command_has_read_times(inodes) ? COMMAND_ACCESSED_TIMED_BYTES
 					      : COMMAND_ACCESSED_BYTES;
 }
+
+/* Items in one KEEP_ALIVE; bytes for each: session and log index. */
+#define COMMAND_KEEPALIVES_MAX	   512u
+#define COMMAND_KEEPALIVE_BYTES	   16u
+#define COMMAND_VERSION_KEEP_ALIVE 23u
 
 /* Of the groups of a user so many count. */
 #define COMMAND_GROUPS_MAX 1024u
@@ -182,6 +187,10 @@ enum command_op {
 	/* [target: a session; 0: all] As END_OVERDUE, but sessions of
 	 * OPEN_KEEPER keep their answers: expired.h. No session, no seq. */
 	COMMAND_EXPIRE_KEEPING = 160,
+	/* [data: sessions, each with a log index] RENEW_SESSION for each whose
+	 * index is 0, and SETTLE for the others -> value = how many were refused.
+	 * No session, no seq. */
+	COMMAND_KEEP_ALIVE = 185,
 	/* [data: random bytes] secret.h. No session, no seq. */
 	COMMAND_SECRET = 52,
 	/* [target: the epoch it was measured in, offset: the wanted shift, signed,

@@ -101,6 +101,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_SET_QUOTA] = quota_set,
 	[COMMAND_END_SESSION] = sessions_end,
 	[COMMAND_END_OVERDUE] = sessions_end_overdue,
+	[COMMAND_KEEP_ALIVE] = sessions_keep_alive,
 	[COMMAND_EXPIRE_KEEPING] = sessions_end_overdue,
 	[COMMAND_SECRET] = secret_set,
 	[COMMAND_SHIFT_TIME] = entrytime_shift,

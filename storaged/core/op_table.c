@@ -224,6 +224,12 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_SESSION,
 		.since = COMMAND_VERSION_QUOTA,
 	},
+	[COMMAND_KEEP_ALIVE] = {
+		.name = "keep-alive",
+		.op_class = OP_CLASS_SESSION,
+		.since = COMMAND_VERSION_KEEP_ALIVE,
+		.fields = F_DATA,
+	},
 	[COMMAND_EXPIRE_KEEPING] = {
 		.name = "expire-keeping",
 		.op_class = OP_CLASS_SESSION,

@@ -41,6 +41,7 @@ struct client {
 	int64_t upload_raw_ns;
 	uint64_t upload_bytes;
 	int64_t slowed_raw_ns;	  /* of its last FileReply.slowed_ms */
+	int64_t settled_raw_ns;	  /* of its last OP_SETTLE */
 	struct backup_view *view; /* or NULL */
 	struct stopped_files *stopped_files; /* owned; or NULL */
 };

@@ -16,6 +16,7 @@
 #include "common/units.h"
 #include "proto/arena.h"
 #include "storaged/server/admission.h"
+#include "storaged/server/keepalives.h"
 #include "storaged/counters.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/cluster.h"
@@ -54,6 +55,7 @@
 
 struct mutations {
 	struct mutation_deps deps;
+	struct keepalives *keepalives;
 	bool adopts_bounds; /* done, or under way */
 };
 
@@ -302,9 +304,12 @@ static void submit(struct request *request)
 {
 	struct command *command = request->command;
 	const struct mutation_deps *deps = deps_of(request);
+	struct mutations *mutations = request->owner;
 
+	if (keepalives_take(mutations->keepalives, request))
+		return;
 	if (command->seq > 0)
-		adopt_bounds(request->owner);
+		adopt_bounds(mutations);
 	command->prunes =
 		command->seq > 0 &&
 		cluster_all_apply(deps->cluster, COMMAND_VERSION_PRUNES);
@@ -784,12 +789,31 @@ struct mutations *mutations_new(const struct mutation_deps *deps)
 {
 	struct mutations *mutations = calloc(1, sizeof(*mutations));
 
+	if (!mutations)
+		return NULL;
+	mutations->deps = *deps;
+	mutations->keepalives = keepalives_new(&(struct keepalives_deps){
+		.rt = deps->rt,
+		.state = deps->state,
+		.cluster = deps->cluster,
+		.submit = deps->submit,
+		.done = on_submitted,
+	});
+	if (mutations->keepalives)
+		return mutations;
+	free(mutations);
+	return NULL;
+}
+
+void mutations_stop(struct mutations *mutations)
+{
 	if (mutations)
-		mutations->deps = *deps;
-	return mutations;
+		keepalives_flush(mutations->keepalives);
 }
 
 void mutations_free(struct mutations *mutations)
 {
+	if (mutations)
+		keepalives_free(mutations->keepalives);
 	free(mutations);
 }

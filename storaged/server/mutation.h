@@ -27,6 +27,8 @@ struct mutation_deps {
 
 /* NULL: out of memory. */
 struct mutations *mutations_new(const struct mutation_deps *deps);
+/* Submits the commands that wait here, before submit_stop(). Takes NULL. */
+void mutations_stop(struct mutations *mutations);
 void mutations_free(struct mutations *mutations); /* may be NULL */
 
 /* Carry the request through to its answer. */

@@ -9,6 +9,10 @@ GRACE = 'storaged/time/grace.c'
 LOCKFILE = 'client/mount/core/lockfile.c'
 
 MUTANTS = {
+    # A shared entry does for each session what its own would do (F41).
+    'keepalive-renews': ('storaged/core/session/sessions.c', 'index == 0 ? sessions_extend(a, session)',
+                         'index == 0 ? RFS_ERR_OK'),
+    'keepalive-refused': ('storaged/server/keepalives.c', 'err == RFS_ERR_OK && result->value > 0', 'false'),
     # A change takes effect at most once, and its outcome is true.
     'session-same-seq': (INFLIGHT, 'call->retry_ns = now_ns; } inflight->node =',
                          'if (call->mutation) call->request.seq = inflight->session.next_seq++; '
@@ -78,6 +82,8 @@ ASKED |= {
     'lockcall-stale': 'client/lib/core/exchange_test',
     'session-overtaken': 'client/lib/core/exchange_test',
     'applock-late-grant': 'client/lib/core/applock_test',
+    'keepalive-refused': 'storaged/server/keepalives_test',
+    'keepalive-renews': 'storaged/server/keepalives_test',
     'session-busy-copy': 'storaged/loop_test',
     'session-lagging-node': 'storaged/server/mutation_test',
 }

@@ -329,6 +329,12 @@ static void say_accessed(struct words *words, const struct command *command)
 	    command->data.bytes / command_accessed_bytes(command->data));
 }
 
+static void say_keep_alive(struct words *words, const struct command *command)
+{
+	say(words, "%s: %zu sessions", command_name(command->op),
+	    command->data.bytes / COMMAND_KEEPALIVE_BYTES);
+}
+
 static void say_fallocate(struct words *words, const struct command *command)
 {
 	say(words, "%s %" PRIu64 ": %" PRIu64 " bytes at %" PRIu64,
@@ -427,6 +433,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_EXPIRE_SESSIONS] = say_expiry,
 	[COMMAND_EXPIRE_KEEPING] = say_expiry,
 	[COMMAND_EXPIRE_GRANT] = say_expiry,
+	[COMMAND_KEEP_ALIVE] = say_keep_alive,
 	[COMMAND_SETTLE] = say_settle,
 	[COMMAND_GRANT] = say_grant,
 	[COMMAND_CREATE] = say_made,

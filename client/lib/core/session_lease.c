@@ -9,6 +9,8 @@
  * the default max_rate_ppm, and what NTP may slew, with room to spare. */
 #define DRIFT_PARTS 500
 #define TICK_MAX_NS (500 * NS_PER_MS)
+/* Periods are multiples of this, so that different lives share their beats. */
+#define BEAT_NS (10 * NS_PER_SEC / 6)
 
 void session_lease_init(struct session_lease *lease)
 {
@@ -74,6 +76,7 @@ static void adopt(struct session_lease *lease, const struct call *call)
 	lease->keeps_files = call->reply->keeps_files;
 	lease->next_seq = 1;
 	lease->given_up_seq = 0;
+	lease->beat_boot_ns = 0;
 	lease->life_ns =
 		life_ns > 0 ? MAX(life_ns, LIFE_MIN_NS) : LIFE_DEFAULT_NS;
 	lease->renewed_boot_ns = call->asked_boot_ns;
@@ -87,6 +90,22 @@ void session_lease_granted(struct session_lease *lease, const struct call *call)
 	else if (call->request.session == lease->id &&
 		 call->asked_boot_ns > lease->renewed_boot_ns)
 		lease->renewed_boot_ns = call->asked_boot_ns;
+}
+
+void session_lease_align(struct session_lease *lease, const struct call *call,
+			 int64_t boot_ns)
+{
+	const int64_t period_ns = lease->life_ns / 3 / BEAT_NS * BEAT_NS;
+
+	lease->beat_boot_ns = 0;
+	if (call->request.op != DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION ||
+	    period_ns == 0 || call->reply->ts_ns <= 0)
+		return;
+	const int64_t left_ns = period_ns - call->reply->ts_ns % period_ns;
+
+	/* An entry just before a beat counts for that beat. */
+	lease->beat_boot_ns =
+		boot_ns + left_ns + (left_ns < TICK_MAX_NS / 4 ? period_ns : 0);
 }
 
 int64_t session_lease_end_ns(const struct session_lease *lease,
@@ -105,14 +124,27 @@ uint64_t session_lease_valid(const struct session_lease *lease, int64_t boot_ns)
 	return boot_ns < session_lease_end_ns(lease, lease->id) ? lease->id : 0;
 }
 
-uint64_t session_lease_due(const struct session_lease *lease, int64_t boot_ns)
+/* A slow answer makes the beat seem later than it is. */
+static int64_t due_boot_ns(const struct session_lease *lease)
 {
-	return boot_ns - lease->renewed_boot_ns >= lease->life_ns / 3
-		       ? lease->id
-		       : 0;
+	const int64_t third_ns = lease->renewed_boot_ns + lease->life_ns / 3;
+
+	return lease->beat_boot_ns == 0
+		       ? third_ns
+		       : MIN(lease->beat_boot_ns, third_ns + TICK_MAX_NS);
 }
 
-int64_t session_lease_tick_ns(const struct session_lease *lease)
+uint64_t session_lease_due(const struct session_lease *lease, int64_t boot_ns)
 {
-	return MIN(lease->life_ns / 3, TICK_MAX_NS);
+	return boot_ns >= due_boot_ns(lease) ? lease->id : 0;
+}
+
+int64_t session_lease_tick_ns(const struct session_lease *lease,
+			      int64_t boot_ns)
+{
+	const int64_t tick_ns = MIN(lease->life_ns / 3, TICK_MAX_NS);
+	const int64_t left_ns = due_boot_ns(lease) - boot_ns;
+
+	/* poll(2) counts whole milliseconds. */
+	return left_ns > 0 ? MIN(tick_ns, left_ns + NS_PER_MS) : tick_ns;
 }

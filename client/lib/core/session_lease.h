@@ -35,6 +35,7 @@ struct session_lease {
 	uint64_t given_up_seq;	 /* the highest that may still take effect */
 	_Atomic int64_t life_ns; /* may be read without the host's lock */
 	int64_t renewed_boot_ns;
+	int64_t beat_boot_ns;	     /* of the next renewal; 0: not aligned */
 	_Atomic bool keeps_files;    /* may be read without the lock too */
 	struct saved_session *saved; /* NULL: there is no copy */
 };
@@ -60,6 +61,13 @@ void session_lease_ask(struct call *call, uint64_t session, int64_t boot_ns);
 void session_lease_granted(struct session_lease *lease,
 			   const struct call *call);
 
+/* Call this after session_lease_granted(), with the time of the answer. Further
+ * renewals are due at multiples of a period in cluster time. So all clients ask
+ * together, and their node needs one log entry. The lease's end is unchanged.
+ */
+void session_lease_align(struct session_lease *lease, const struct call *call,
+			 int64_t boot_ns);
+
 /* The cluster does not end this session before that time. 0: it is not in use.
  */
 int64_t session_lease_end_ns(const struct session_lease *lease,
@@ -71,6 +79,7 @@ uint64_t session_lease_valid(const struct session_lease *lease,
 
 /* The session to renew now; 0: none. Ask after each session_lease_tick_ns(). */
 uint64_t session_lease_due(const struct session_lease *lease, int64_t boot_ns);
-int64_t session_lease_tick_ns(const struct session_lease *lease);
+int64_t session_lease_tick_ns(const struct session_lease *lease,
+			      int64_t boot_ns);
 
 #endif

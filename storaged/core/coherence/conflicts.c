@@ -396,6 +396,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_EXPIRE_SESSIONS:
 	case COMMAND_END_SESSION:
 	case COMMAND_END_OVERDUE:
+	case COMMAND_KEEP_ALIVE:
 	case COMMAND_EXPIRE_KEEPING:
 	case COMMAND_SETTLE:
 		limbo->ends = true;

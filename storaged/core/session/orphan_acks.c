@@ -55,8 +55,13 @@ void orphan_acks_remove(struct apply *a, uint64_t session)
 
 enum rfs_err orphan_acks_settle(struct apply *a)
 {
-	uint64_t session = a->command->session;
-	uint64_t target = command_log_index(a->command);
+	return orphan_acks_advance(a, a->command->session,
+				   command_log_index(a->command));
+}
+
+enum rfs_err orphan_acks_advance(struct apply *a, uint64_t session,
+				 uint64_t target)
+{
 	struct session loaded;
 	struct key key;
 	uint64_t index;

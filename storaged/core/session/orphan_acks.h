@@ -23,6 +23,9 @@ void orphan_acks_remove(struct apply *a, uint64_t session);
 
 /* COMMAND_SETTLE. NO_SESSION; INVALID: see there. */
 enum rfs_err orphan_acks_settle(struct apply *a);
+/* The same for this session, up to the log index `target`. */
+enum rfs_err orphan_acks_advance(struct apply *a, uint64_t session,
+				 uint64_t target);
 
 /* Has every keeping session settled this index? True when there is none. */
 RFS_MUST_USE bool orphan_acks_have_settled(struct kv *kv, uint64_t index);

@@ -209,6 +209,23 @@ enum rfs_err sessions_renew(struct apply *a)
 	return err;
 }
 
+enum rfs_err sessions_keep_alive(struct apply *a)
+{
+	struct reader r;
+
+	reader_init(&r, a->command->data.data, a->command->data.bytes);
+	while (reader_left(&r) > 0) {
+		const uint64_t session = reader_u64le(&r);
+		const uint64_t index = reader_u64le(&r);
+		const enum rfs_err err =
+			index == 0 ? sessions_extend(a, session)
+				   : orphan_acks_advance(a, session, index);
+
+		a->result->value += err != RFS_ERR_OK;
+	}
+	return RFS_ERR_OK;
+}
+
 static void session_end(struct apply *a, uint64_t session)
 {
 	struct key key;

@@ -408,8 +408,11 @@ static void on_renewed(void *ctx, struct call *call)
 {
 	struct library_task *task = ctx;
 
-	if (call->err == RFS_ERR_OK)
+	if (call->err == RFS_ERR_OK) {
 		session_lease_granted(&task->library->inflight.session, call);
+		session_lease_align(&task->library->inflight.session, call,
+				    port_boot_ns(task->library->port));
+	}
 	*task->err = call->err;
 	task_end(task);
 }
@@ -696,7 +699,8 @@ static void keeper_sleep(void *ctx)
 	struct library *library = ctx;
 
 	library_after(library,
-		      session_lease_tick_ns(&library->inflight.session),
+		      session_lease_tick_ns(&library->inflight.session,
+					    port_boot_ns(library->port)),
 		      keep_session, library);
 }
 

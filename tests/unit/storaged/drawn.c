@@ -65,6 +65,7 @@ static const enum command_op ops[] = {
 	COMMAND_SET_QUOTA,
 	COMMAND_END_SESSION,
 	COMMAND_END_OVERDUE,
+	COMMAND_KEEP_ALIVE,
 	COMMAND_EXPIRE_KEEPING,
 };
 #define OPS (sizeof(ops) / sizeof(ops[0]))
@@ -140,6 +141,17 @@ static void draw_accessed(struct drawn *w, struct command *c, uint8_t data[96])
 	c->data = (struct bytes){data, writer_bytes(&writer)};
 }
 
+static void draw_keep_alive(struct drawn *w, struct command *c,
+			    uint8_t data[96])
+{
+	struct writer list;
+
+	writer_init(&list, data, COMMAND_KEEPALIVE_BYTES);
+	writer_u64le(&list, w->session);
+	writer_u64le(&list, below(w, 4) ? w->fs->index : 0);
+	c->data = (struct bytes){data, writer_bytes(&list)};
+}
+
 static void draw_fields(struct drawn *w, struct command *c, uint8_t data[96])
 {
 	static const uint32_t flags[] = {0, COMMAND_PUNCH | COMMAND_KEEP_SIZE,
@@ -170,6 +182,9 @@ static void draw_fields(struct drawn *w, struct command *c, uint8_t data[96])
 		c->size_bytes = below(w, 200);
 		c->offset = below(w, 300);
 		c->length = 1 + below(w, 200);
+		break;
+	case COMMAND_KEEP_ALIVE:
+		draw_keep_alive(w, c, data);
 		break;
 	case COMMAND_ACCESSED:
 		draw_accessed(w, c, data);

@@ -309,6 +309,18 @@ static void draw_accessed(struct mixed *m, struct command *c)
 	c->data = (struct bytes){m->data, writer_bytes(&w)};
 }
 
+static void draw_keep_alive(struct mixed *m, struct command *c)
+{
+	struct writer w;
+
+	writer_init(&w, m->data, sizeof(m->data));
+	for (int i = 0; i < 3; i++) {
+		writer_u64le(&w, m->client->session + below(m, 2));
+		writer_u64le(&w, one_in(m, 2) ? 0 : m->fs->index + below(m, 2));
+	}
+	c->data = (struct bytes){m->data, writer_bytes(&w)};
+}
+
 static struct lock draw_one_lock(struct mixed *m)
 {
 	struct lock lock = {.last = LOCKTABLE_END, .kind = LOCK_FILE};
@@ -517,6 +529,7 @@ static const struct choice {
 	{COMMAND_END_SESSION, 1, draw_other},
 	{COMMAND_EXPIRE_SESSIONS, 2, draw_other},
 	{COMMAND_END_OVERDUE, 2, draw_other},
+	{COMMAND_KEEP_ALIVE, 1, draw_keep_alive},
 	{COMMAND_EXPIRE_KEEPING, 2, draw_other},
 	{COMMAND_GRANT, 1, draw_other},
 	{COMMAND_EXPIRE_GRANT, 1, draw_other},

@@ -343,7 +343,10 @@ static void client_frame(struct conn *conn, void *ctx,
 
 	(void)conn;
 	assert_int_equal(frame->type, FRAME_FILES_REPLY);
-	assert_null(node->trio->reply);
+	if (node->trio->is_pipelined && node->trio->reply)
+		frame_free(node->trio->reply);
+	else
+		assert_null(node->trio->reply);
 	node->trio->reply = (DistributedFs__FileReply *)frame_unpack(
 		frame, &distributed_fs__file_reply__descriptor);
 }

@@ -68,6 +68,7 @@ struct trio {
 	uint32_t reads;	    /* asked of any raftd */
 	/* The last answer a client got. */
 	DistributedFs__FileReply *reply;
+	bool is_pipelined; /* an answer may replace the one before */
 	uint64_t session;
 	uint64_t seq;
 	uint64_t next_id;

@@ -47,6 +47,7 @@ static const enum command_op all_ops[] = {
 	COMMAND_SET_QUOTA,
 	COMMAND_END_SESSION,
 	COMMAND_END_OVERDUE,
+	COMMAND_KEEP_ALIVE,
 	COMMAND_EXPIRE_KEEPING,
 	COMMAND_SECRET,
 	COMMAND_WRITE_SET,
@@ -240,6 +241,7 @@ static void make_sound(enum command_op op, struct command *command)
 		command->size_bytes = 4096;
 		command->length = 77;
 		break;
+	case COMMAND_KEEP_ALIVE:
 	case COMMAND_ACCESSED:
 		command->data = testfs_text("sixteen bytes is");
 		break;
@@ -455,6 +457,8 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_SETTLE:
 	case COMMAND_OPEN_KEEPER:
 		return 2;
+	case COMMAND_KEEP_ALIVE:
+		return 23;
 	case COMMAND_EXPIRE_KEEPING:
 		return 22;
 	case COMMAND_SECRET:

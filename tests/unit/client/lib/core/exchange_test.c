@@ -129,6 +129,30 @@ static void a_call_waits_while_too_much_is_in_flight(void **state)
 	assert_int_equal(next.request.session, SESSION + 1);
 }
 
+static void renewals_meet_at_a_beat_of_cluster_time(void **state)
+{
+	struct session_lease *lease = &inflight.session;
+	const int64_t beat_ns = 35 * NS_PER_SEC;
+
+	(void)state;
+	for (int64_t at_ns = 15 * NS_PER_SEC; at_ns < beat_ns;
+	     at_ns += NS_PER_SEC) {
+		DistributedFs__FileReply reply = {.ts_ns = at_ns +
+							   5 * NS_PER_SEC};
+		struct call renewal = {.reply = &reply};
+		int64_t now_ns = at_ns + 123 * NS_PER_MS;
+
+		session_lease_ask(&renewal, SESSION, at_ns);
+		session_lease_granted(lease, &renewal);
+		session_lease_align(lease, &renewal, at_ns);
+		while (session_lease_due(lease, now_ns) == 0)
+			now_ns += session_lease_tick_ns(lease, now_ns);
+		assert_in_range(now_ns, beat_ns, beat_ns + NS_PER_MS);
+		assert_int_equal(session_lease_valid(lease, at_ns + LIFE_NS),
+				 0);
+	}
+}
+
 static void a_late_renewal_does_not_extend_the_next_session(void **state)
 {
 	struct call renewal = {.mutation = false};
@@ -230,6 +254,7 @@ int main(void)
 		TEST(a_resend_keeps_its_seq_and_is_not_acknowledged),
 		TEST(only_an_attempt_that_got_nowhere_starts_over),
 		TEST(a_call_waits_while_too_much_is_in_flight),
+		TEST(renewals_meet_at_a_beat_of_cluster_time),
 		TEST(a_late_renewal_does_not_extend_the_next_session),
 		TEST(locks_are_never_read_from_an_old_state),
 		TEST(a_full_node_does_not_speak_for_an_earlier_attempt),
