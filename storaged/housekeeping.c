@@ -70,6 +70,11 @@ static void watch_disk(const struct housekeeping_deps *deps)
 	uint64_t reserve = state_reserve_bytes(deps->state, least);
 	char text[24];
 
+	/* The state grows while a scan pins its pages. */
+	if (*deps->disk_full && disk_unused_bytes(chunks_dir_fd(deps->chunks)) <
+					state_reserve_bytes(deps->state, 0))
+		state_scrub_stop(deps->state_scrub);
+
 	/* A little more than the reserve ends it, so that it does not flap. */
 	bool full = *deps->disk_full ? free_bytes < reserve + least / 8
 				     : free_bytes < reserve;
