@@ -2,8 +2,8 @@
 
 MUTANTS = {
     'data-before-commit': ('storaged/store/state.c',
-                           '\twrite_data(state);\n\tstate->txn_open = false;',
-                           '\tstate->txn_open = false;'),
+                           'write_data(state); enum rfs_err err = commit_txn',
+                           'enum rfs_err err = commit_txn'),
     'undone-is-not-applied': ('storaged/store/state.c',
                               '\tstate->applied = state->committed;\n}', '}'),
     'memory-gap-ends-at-record': ('storaged/store/writeback.c',
@@ -22,8 +22,8 @@ MUTANTS = {
                                 '\tdrop_cursors(&env->write);',
                                 '\tdrop_cursors(&env->write);'),
     'failed-is-not-committed': ('storaged/store/lmdbkv.c',
-                                'kv->failed ? kv->failed : writeback_flush',
-                                'writeback_flush'),
+                                'if (!kv->failed) kv->failed = writeback_flush',
+                                'kv->failed = writeback_flush'),
 }
 
 ASKED = {

@@ -14,7 +14,6 @@ MUTANTS = {
     'grow-slide-end': (LOG, 'at_end ? log->count : SLIDE_ENTRIES', 'at_end * 0 + SLIDE_ENTRIES'),
     'grow-without-room': (DUE, '== RFS_ERR_OK) compaction->share_bytes', '!= RFS_ERR_IO) compaction->share_bytes'),
     'grow-past-option': (DUE, 'config->raft.log_bytes_max > 0 ||', ''),
-    'grow-request-lost': (CHECKPOINT, 'cp->wanted |= cp->wanted_if_failed && cp->err != RFS_ERR_OK;', ''),
 }
 
 ASKED = {name: {LOG: 'raftd/log_test', DUE: 'raftd/compaction_test', CHECKPOINT: 'storaged/log/checkpoint_test'}[file]

@@ -28,7 +28,7 @@ MUTANTS = {
         'storaged/store/state.c', 'state->unkept > 0 ? "lacking" : "running"',
         '"running"'),
     'checkpoint-covers-unkept-data': (
-        'storaged/log/checkpoint.c', 'cp->err == RFS_ERR_OK && cp->lacks_data', 'false'),
+        'storaged/log/checkpoint.c', 'state_unkept_count(cp->deps.state) == 0', 'true'),
     'sound-snapshot-is-passed-over': (
         'storaged/store/snapshot.c', '!is_unreadable(snapshots, &names[i])', 'false'),
     'durable-snapshot-is-taken-back': (
@@ -43,13 +43,10 @@ MUTANTS = {
         'storaged/store/lmdbscan.c', 'scan->stored.sum == scan->counted.sum',
         'true'),
     'state-is-not-scanned-at-start': (
-        'storaged/store/state.c', 'err = lmdbscan_file(state->path);',
-        'err = RFS_ERR_OK;'),
+        'storaged/store/state.c', 'lmdbscan_file(state->path)', 'RFS_ERR_OK'),
     'checkpoint-spreads-damage': (
         'storaged/store/snapshot.c',
-        'if (err == RFS_ERR_OK) err = lmdbscan_file(path); if (err == '
-        'RFS_ERR_OK) err = sync_and_hash',
-        'if (err == RFS_ERR_OK) err = sync_and_hash'),
+        'lmdbscan_file_until(path, stop)', 'RFS_ERR_OK'),
 }
 
 ASKED = {name: 'storaged/store/powercut_test' for name in MUTANTS}

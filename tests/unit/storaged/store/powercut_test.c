@@ -625,8 +625,8 @@ static void any_sync_may_fail_before_a_power_cut(void **state)
 	}
 }
 
-/* The scan at the start finds most lost pages, and the log makes up for them.
- * So this test looks at the state before the log is replayed. */
+/* The scan at the start finds most lost pages, and a rebuild makes up for them.
+ * So this test looks for that rebuild. */
 static void a_clean_stop_after_a_failed_one_leaves_a_whole_state(void **state)
 {
 	bool failed = true;
@@ -641,9 +641,12 @@ static void a_clean_stop_after_a_failed_one_leaves_a_whole_state(void **state)
 		failed = shadowdisk_has_failed();
 		if (failed) {
 			start();
+			const uint32_t rebuilds = state_rebuilds(w.s.state);
+
 			stop(true);
 			cut_power();
 			assert_int_equal(open_disk(), RFS_ERR_OK);
+			assert_int_equal(state_rebuilds(w.s.state), rebuilds);
 			assert_int_equal(state_applied(w.s.state), w.last);
 			check_all();
 		}

@@ -1,0 +1,28 @@
+"""Rules of checkpoints that hold only changed records."""
+
+DELTAS = 'storaged/store/deltas.c'
+FILE = 'storaged/store/changefile.c'
+CHECKPOINT = 'storaged/log/checkpoint.c'
+
+MUTANTS = {
+    'deltas-frames-are-not-synced': (DELTAS, 'fdatasync(sync->frames_fd) != 0', 'false'),
+    'deltas-name-is-not-synced': (DELTAS, 'has_new_name && fsync', 'has_new_name && false && fsync'),
+    'deltas-failed-sync-is-believed': (
+        DELTAS, 'deltas->is_in_doubt = sync->err != RFS_ERR_OK;', 'deltas->is_in_doubt = false;'),
+    'deltas-found-frames-are-believed': (DELTAS, 'deltas->is_in_doubt = true;', ''),
+    'deltas-found-note-is-believed': (DELTAS, 'changefile_save_note(fd, &note, &deltas->copy)', 'RFS_ERR_OK'),
+    'deltas-note-is-not-synced': (FILE, 'fdatasync(fd) != 0', 'false'),
+    'deltas-without-packs': (CHECKPOINT, 'sync->packs_err == RFS_ERR_OK &&', ''),
+    'deltas-frame-is-not-verified': (FILE, 'crc != frame_crc(head, frame->records)', 'crc == 0'),
+    'deltas-delete-is-not-recorded': ('storaged/store/lmdbkv.c', 'changeset_delete(t->env->changed, key)', '(void)0'),
+    'deltas-difference-keeps-records': ('storaged/store/migrate.c', 'changeset_delete(set, base->key)', '(void)0'),
+    'deltas-reader-lacks-chunks': (CHECKPOINT, 'MAX(index, cp->released_index)', 'index'),
+}
+
+ASKED = {name: 'storaged/store/powercut_test' for name in MUTANTS}
+ASKED.update({
+    'deltas-frame-is-not-verified': 'storaged/store/deltas_test',
+    'deltas-delete-is-not-recorded': 'storaged/store/deltas_test',
+    'deltas-difference-keeps-records': 'storaged/store/deltas_test',
+    'deltas-reader-lacks-chunks': 'storaged/log/checkpoint_test',
+})
