@@ -76,7 +76,7 @@ static void on_changes(void *ctx, const struct machine_effects *effects,
 	struct storaged *s = ctx;
 
 	mountpages_changes(s->mountpages, effects, index);
-	compactor_changes(s->compactor, effects);
+	compactor_changes(s->compactor, effects, index);
 	s->roll.is_outdated |= effects->clients_changed;
 	if (effects->time_shifted)
 		wallclocks_shifted(s->wallclocks, index);

@@ -2,6 +2,7 @@
 #include "storaged/core/apply.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "storaged/core/op_table.h"
@@ -69,6 +70,29 @@ void apply_answer(struct apply *a, const struct inode *inode)
 {
 	a->result->has_attr = true;
 	a->result->attr = *inode;
+}
+
+void apply_reshaped(struct apply *a, struct machine_range range,
+		    uint64_t lost_bytes)
+{
+	struct machine_effects *effects = a->effects;
+	const size_t count = effects->reshaped_count;
+
+	effects->loosened_bytes += lost_bytes;
+	if (!effects->reshaped || count == MACHINE_RESHAPED_MAX)
+		return;
+	struct machine_reshape *last =
+		count > 0 ? &effects->reshaped[count - 1] : NULL;
+
+	if (last && last->range.map == range.map &&
+	    range.from <= last->range.to && last->range.from <= range.to) {
+		last->range.from = MIN(last->range.from, range.from);
+		last->range.to = MAX(last->range.to, range.to);
+		last->lost_bytes += lost_bytes;
+		return;
+	}
+	effects->reshaped[effects->reshaped_count++] =
+		(struct machine_reshape){range, lost_bytes};
 }
 
 void apply_freed(struct apply *a, uint64_t chunk)

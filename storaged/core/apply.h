@@ -75,6 +75,10 @@ void apply_renamed(struct apply *a, uint64_t dir, struct bytes name);
 /* Answer with the attributes of the subject. */
 void apply_answer(struct apply *a, const struct inode *inode);
 
+/* Tell compaction of a change of extents: struct machine_reshape. */
+void apply_reshaped(struct apply *a, struct machine_range range,
+		    uint64_t lost_bytes);
+
 /* This chunk is named by nothing any more. */
 void apply_freed(struct apply *a, uint64_t chunk);
 

@@ -364,6 +364,46 @@ static enum rfs_err check_compact(const struct command *command)
 	return check_content(command);
 }
 
+/* The range is a window and its neighbours. A moment may show extents that a
+ * remap had put aside. */
+static bool relocation_is_in_range(const struct command *command)
+{
+	return command->target != 0 &&
+	       command->offset < (uint64_t)INODE_REMAP_ASIDE + INODE_SIZE_MAX &&
+	       command->length <= UINT64_C(4) * COMMAND_CHUNK_MAX_BYTES &&
+	       command_after_ns(command) >= 0 &&
+	       command_after_ns(command) < INT64_MAX;
+}
+
+static enum rfs_err check_relocate(const struct command *command)
+{
+	const size_t image_bytes = command->sources.bytes;
+	struct command_source last = {.chunk = 0};
+	uint64_t bytes = 0, end = 0;
+	struct reader r;
+
+	if (!relocation_is_in_range(command) || command->piece_count > 1 ||
+	    image_bytes > (size_t)COMMAND_SOURCES_MAX * COMMAND_SOURCE_BYTES ||
+	    image_bytes + command->data.bytes > COMMAND_INLINE_MAX_BYTES)
+		return RFS_ERR_INVALID;
+	reader_init(&r, command->sources.data, image_bytes);
+	while (reader_left(&r) > 0) {
+		const struct command_source source = command_source_read(&r);
+
+		if (r.bad || source.bytes == 0 || source.chunk < last.chunk ||
+		    (source.chunk == last.chunk &&
+		     source.chunk_offset < (uint64_t)last.chunk_offset + last.bytes))
+			return RFS_ERR_INVALID;
+		if (end < (uint64_t)source.at + source.bytes)
+			end = (uint64_t)source.at + source.bytes;
+		bytes += source.bytes;
+		last = source;
+	}
+	if (end != bytes || bytes != command_content_bytes(command))
+		return RFS_ERR_INVALID;
+	return check_content(command);
+}
+
 /* A proposer checks the command before it has placed the content. */
 static enum rfs_err check_ranges(const struct command *command)
 {
@@ -548,6 +588,8 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_KEEP_ALIVE:
 		return check_list(command->data, COMMAND_KEEPALIVE_BYTES,
 				  COMMAND_KEEPALIVES_MAX);
+	case COMMAND_RELOCATE:
+		return check_relocate(command);
 	case COMMAND_COMPACT:
 		return check_compact(command);
 	case COMMAND_INVITE:

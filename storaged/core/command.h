@@ -28,7 +28,7 @@
 #define COMMAND_SECRET_BYTES	 16u
 #define COMMAND_PARTS_MAX	 256u /* of a BATCH */
 #define COMMAND_NUMBERS_MAX	 65536u
-#define COMMAND_SOURCES_MAX	 512u /* of a COMPACT */
+#define COMMAND_SOURCES_MAX	 512u /* of a COMPACT or RELOCATE */
 #define COMMAND_SOURCE_BYTES	 20u
 #define COMMAND_RANGES_MAX	 256u /* of a WRITE_RANGES */
 #define COMMAND_RANGE_BYTES	 12u
@@ -63,6 +63,7 @@
 #define COMMAND_VERSION_REMOTE	    16u /* HOLD_UNUSED, BATCH with HOLD_REMOTE */
 #define COMMAND_VERSION_LAPSES 22u /* HOLD_LAPSING, BATCH with HOLD_LATE */
 #define COMMAND_VERSION_COMPACT	    14u
+#define COMMAND_VERSION_RELOCATE    23u
 #define COMMAND_VERSION_BOUNDS	    14u /* ADOPT_BOUNDS */
 #define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
 #define COMMAND_VERSION_DATED	    15u /* DATE_MOMENTS */
@@ -301,6 +302,10 @@ enum command_op {
 	 * sources end to end] compact.h -> value = bytes of the map that use the
 	 * copy now. No session, no seq. */
 	COMMAND_COMPACT = 110,
+	/* [target: a map, offset, length, command_after_ns(), sources in the order
+	 * of chunk and chunk_offset, content: one chunk with all of them]
+	 * relocate.h -> value = bytes of the copy if it is used. No session, no seq. */
+	COMMAND_RELOCATE = 180,
 	/* [] Later entries follow the rules of bounds.h. No session, no seq. */
 	COMMAND_ADOPT_BOUNDS = 115,
 
@@ -391,7 +396,7 @@ struct command_piece {
 
 /* A stretch of a map, and where its bytes were when they were copied. */
 struct command_source {
-	uint32_t at; /* after command.offset */
+	uint32_t at; /* after command.offset; RELOCATE: in the copy */
 	uint32_t bytes;
 	uint32_t chunk_offset;
 	uint64_t chunk;

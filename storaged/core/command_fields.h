@@ -72,6 +72,19 @@ static inline uint64_t command_source_offset(const struct command *command)
 	return command->size_bytes;
 }
 
+/* RELOCATE: of the first key of its range, it leaves out the undo records up to
+ * this stamp. */
+static inline void command_set_after_ns(struct command *command,
+					int64_t after_ns)
+{
+	command->size_bytes = (uint64_t)after_ns;
+}
+
+static inline int64_t command_after_ns(const struct command *command)
+{
+	return (int64_t)command->size_bytes;
+}
+
 /* Does it take a directory for a holder that knows quotas and ACLs? */
 static inline bool command_holds_with_terms(enum command_op op)
 {

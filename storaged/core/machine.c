@@ -9,6 +9,7 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/bounds.h"
 #include "storaged/core/compaction/compact.h"
+#include "storaged/core/compaction/relocate.h"
 #include "storaged/core/tree/content.h"
 #include "storaged/core/time/entrytime.h"
 #include "storaged/core/record/chunkmap.h"
@@ -40,6 +41,7 @@ struct machine {
 	struct freed freed;
 	struct undo_writer undo;
 	struct journal *journal;
+	struct machine_reshape reshaped[MACHINE_RESHAPED_MAX];
 };
 
 enum rfs_err machine_new(struct machine **store)
@@ -133,6 +135,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_REMOVE_SNAPSHOT] = history_remove_snapshot,
 	[COMMAND_SET_WINDOW] = history_set_window,
 	[COMMAND_COMPACT] = compact_apply,
+	[COMMAND_RELOCATE] = relocate_apply,
 	[COMMAND_ADOPT_BOUNDS] = bounds_adopt,
 	[COMMAND_DATE_MOMENTS] = history_date_moments,
 	[COMMAND_INVITE] = invitations_make,
@@ -154,7 +157,6 @@ static enum rfs_err run_as_is(struct apply *a)
 		return err;
 	lapsed_note_change(a, &subjects);
 	journal_write_command(a);
-	compact_note(a);
 	return RFS_ERR_OK;
 }
 
@@ -225,20 +227,13 @@ static enum rfs_err check_next(const struct meta *meta,
 	return RFS_ERR_OK;
 }
 
-static void end_history(struct apply *a, struct undo_writer *undo, bool idle)
-{
-	const uint64_t moment_count = a->meta.history.moment_count;
-
-	history_end(a, undo, idle);
-	a->effects->loosened |= a->meta.history.moment_count < moment_count;
-}
-
 static void apply_entry(struct apply *a, const struct machine_entry *entry,
 			enum rfs_err decoded, struct undo_writer *undo)
 {
 	bool idle = a->command->op == COMMAND_NOOP;
 	const bool has_history = history_is_needed(a);
-	const bool saves_undo = a->command->op != COMMAND_COMPACT;
+	const bool saves_undo = a->command->op != COMMAND_COMPACT &&
+				a->command->op != COMMAND_RELOCATE;
 
 	a->unslewed_before_ns = entrytime_unslewed_ns(&a->meta.filetime);
 	if (entry->part == 0)
@@ -270,7 +265,7 @@ static void apply_entry(struct apply *a, const struct machine_entry *entry,
 	lapsed_reap(a);
 	hold_records_reap(a);
 	if (has_history)
-		end_history(a, undo, idle);
+		history_end(a, undo, idle);
 
 	if (a->effects->next_part == 0) {
 		a->meta.applied_index = entry->index;
@@ -416,6 +411,7 @@ enum rfs_err machine_apply(struct machine *store, struct kv *kv,
 
 	result->raft_index = entry->index;
 	result->ts_ns = entry->ts_ns;
+	effects->reshaped = store->reshaped;
 	effects->command = entry->command;
 	apply_entry(&a, entry, err, &store->undo);
 	effects->freed = store->freed.chunks;

@@ -100,6 +100,14 @@ struct machine_range {
 	uint64_t to;
 };
 
+/* Extents of the present or the past were cut or added in this range. */
+struct machine_reshape {
+	struct machine_range range;
+	uint64_t lost_bytes; /* at most so many became dead */
+};
+
+#define MACHINE_RESHAPED_MAX 4096u
+
 /* Duties of the host, in this order: store, commit the transaction, then the
  * rest.  All of it may be repeated by a replay.  Arrays belong to the store,
  * valid until its next apply. */
@@ -136,12 +144,12 @@ struct machine_effects {
 	const uint64_t *freed;
 	size_t freed_count;
 
-	/* For compaction (agenda.h). Extents of this range were cut or added.
+	/* For compaction (agenda.h). A list of MACHINE_RESHAPED_MAX lacks some.
 	 */
-	struct machine_range reshaped;
-	struct machine_range remapped; /* the same, by work left from earlier */
-	/* A chunk that stays lost a user, or a moment is gone. */
-	bool loosened;
+	struct machine_reshape *reshaped;
+	size_t reshaped_count;
+	struct machine_range rewritten; /* by compaction itself */
+	uint64_t loosened_bytes; /* given up in chunks that may still be used */
 
 	/* Ids of an expired grant: whatever the node holds of them and
 	 * query_chunk() does not know may be deleted, as freed. */

@@ -458,6 +458,14 @@ static const struct op_row rows[] = {
 		.traits = OP_NAMES_CHUNKS,
 		.fields = F_TARGET | F_OFFSET | F_CONTENT | F_SOURCES,
 	},
+	[COMMAND_RELOCATE] = {
+		.name = "relocate",
+		.op_class = OP_CLASS_STORAGE,
+		.since = COMMAND_VERSION_RELOCATE,
+		.traits = OP_NAMES_CHUNKS,
+		.fields = F_TARGET | F_SIZE | F_OFFSET | F_LENGTH | F_CONTENT |
+			  F_SOURCES,
+	},
 	[COMMAND_ADOPT_BOUNDS] = {
 		.name = "adopt-bounds",
 		.op_class = OP_CLASS_CLUSTER,

@@ -1,4 +1,4 @@
-/* Rewrites one window of a file at a time:
+/* Rewrites one window at a time, or a few while compaction is behind:
  *
  *	look --> [ask the members] --> read --> [upload] --> propose --> rest
  */
@@ -6,6 +6,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -30,6 +31,8 @@
 #define ANSWER_NS     NS_PER_SEC       /* and are waited for so long */
 #define POSTPONED_NS  (5 * NS_PER_SEC) /* between surveys for such work */
 
+#define REWRITES_MAX 8u
+
 /* The latest status of a peer. */
 struct report {
 	struct compactor *compactor;
@@ -40,22 +43,31 @@ struct report {
 	bool has_readers; /* between its last two answers */
 };
 
+struct rewrite {
+	struct compactor *compactor; /* NULL: unused */
+	struct waste_plan plan;
+	struct command command;
+	uint8_t sources[WASTE_IMAGE_BYTES];
+	struct upload *upload;
+	int64_t began_raw_ns;
+};
+
 struct compactor {
 	struct compactor_deps deps;
-	struct agenda *agenda; /* NULL: this node does not compact */
-	uint64_t term;	       /* of the agenda */
+	struct agenda *agenda;
+	uint64_t noted_index; /* the last entry that the agenda has heard of */
+	bool leads;
 	struct ev_timer turn;
 	bool stopped;
 
 	struct report reports[CONFIG_NODES_MAX];
 	int64_t surveyed_raw_ns;
 
-	enum { LOOKING, SURVEYING, REWRITING } phase;
-	struct waste_plan plan; /* unless LOOKING */
-	struct command command;
-	uint8_t sources[WASTE_IMAGE_BYTES];
-	struct upload *upload;
-	int64_t began_raw_ns;
+	struct waste_plan plan; /* of the last look */
+	bool is_surveying;	/* for that plan */
+	struct rewrite rewrites[REWRITES_MAX];
+	uint32_t rewrite_count;
+	bool hurries;	      /* for the last rewrite that began */
 	uint64_t changes;     /* of the tree, by clients */
 	uint64_t seen_demand; /* at the end of the last rewrite */
 };
@@ -116,7 +128,7 @@ static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
 		report->has_readers = reads != report->reads;
 		report->reads = reads;
 	}
-	if (c->phase == SURVEYING && !awaits_answers(c))
+	if (c->is_surveying && !awaits_answers(c))
 		turn_after(c, 0);
 }
 
@@ -172,6 +184,26 @@ static enum waste_need least_need(struct compactor *c)
 			    members_decide(deps->members, open), reserve_bytes);
 }
 
+static enum waste_need allow(struct compactor *c)
+{
+	const enum waste_need least = c->leads ? least_need(c) : WASTE_NEEDS;
+
+	agenda_allow(
+		c->agenda, least,
+		cluster_all_apply(c->deps.cluster, COMMAND_VERSION_RELOCATE));
+	return least;
+}
+
+/* The members have less room than they said, until they are asked again. */
+static void book_copy(struct compactor *c, uint64_t bytes)
+{
+	for (uint32_t i = 0; i < CONFIG_NODES_MAX; i++) {
+		uint64_t *free_bytes = &c->reports[i].said.free_bytes;
+
+		*free_bytes -= MIN(*free_bytes, bytes);
+	}
+}
+
 /* --- rewriting --- */
 
 /* Were clients served since the last call? */
@@ -189,26 +221,26 @@ static bool take_demand(struct compactor *c)
 	return any;
 }
 
-static void end_rewrite(struct compactor *c, enum rfs_err err)
+static void end_rewrite(struct rewrite *r, enum rfs_err err)
 {
+	struct compactor *c = r->compactor;
 	const int64_t now_ns = clock_raw_ns();
 	const bool demanded = take_demand(c);
 
-	c->phase = LOOKING;
+	r->compactor = NULL;
+	c->rewrite_count--;
 	if (err != RFS_ERR_OK)
 		log_debug("compact map %" PRIu64 " at %" PRIu64 ": %s",
-			  c->plan.range.map, c->plan.range.from,
+			  r->plan.range.map, r->plan.range.from,
 			  rfs_err_text(err));
-	if (!c->agenda)
-		return;
 	/* IO: no node has the data, and to ask again would not help. */
-	if (err == RFS_ERR_OK)
-		agenda_done(c->agenda, &c->plan, now_ns);
-	else if (err != RFS_ERR_IO)
-		agenda_failed(c->agenda, &c->plan, now_ns);
+	if (err != RFS_ERR_OK && err != RFS_ERR_IO)
+		agenda_failed(c->agenda, &r->plan, now_ns);
+	if (c->is_surveying)
+		return;
 	if (err == RFS_ERR_OK || err == RFS_ERR_STALE || err == RFS_ERR_IO)
-		turn_after(c, afford_rest_ns(c->plan.need, demanded,
-					     now_ns - c->began_raw_ns));
+		turn_after(c, afford_rest_ns(&r->plan, demanded,
+					     now_ns - r->began_raw_ns));
 	else
 		turn_after(c, FAILED_NS);
 }
@@ -216,62 +248,66 @@ static void end_rewrite(struct compactor *c, enum rfs_err err)
 static void on_applied(void *ctx, enum rfs_err err,
 		       const struct machine_result *result)
 {
-	struct compactor *c = ctx;
+	struct rewrite *r = ctx;
+	const struct compactor_deps *deps = &r->compactor->deps;
 
 	if (err != RFS_ERR_OK) {
-		end_rewrite(c, err);
+		end_rewrite(r, err);
 		return;
 	}
 	if (result->err == RFS_ERR_BUSY)
-		chunk_ids_forget(c->deps.chunk_ids);
-	c->deps.counters->compacted_bytes += result->value;
-	end_rewrite(c,
-		    result->err || result->value ? result->err : RFS_ERR_STALE);
+		chunk_ids_forget(deps->chunk_ids);
+	deps->counters->compacted_bytes += result->value;
+	end_rewrite(r, result->err);
+}
+
+static void propose(struct rewrite *r)
+{
+	submit_command(r->compactor->deps.submit, &r->command, on_applied, r);
 }
 
 static void on_uploaded(void *ctx, enum rfs_err err,
 			const struct command_piece *pieces, uint32_t count)
 {
-	struct compactor *c = ctx;
+	struct rewrite *r = ctx;
 
-	c->upload = NULL;
+	r->upload = NULL;
 	if (err != RFS_ERR_OK) {
-		end_rewrite(c, RFS_ERR_NOT_STORED);
+		end_rewrite(r, RFS_ERR_NOT_STORED);
 		return;
 	}
-	c->command.pieces[0] = pieces[0];
-	c->command.piece_count = count;
-	submit_command(c->deps.submit, &c->command, on_applied, c);
+	r->command.pieces[0] = pieces[0];
+	r->command.piece_count = count;
+	propose(r);
 }
 
 /* The log takes data also when disks are full, so the space comes back. */
-static bool goes_inline(struct compactor *c)
+static bool goes_inline(struct compactor *c, uint32_t bytes)
 {
-	return c->plan.bytes <= WASTE_INLINE_MAX_BYTES &&
-	       (c->plan.bytes <= c->deps.rt->config->storage.inline_max_bytes ||
+	return bytes <= WASTE_INLINE_MAX_BYTES &&
+	       (bytes <= c->deps.rt->config->storage.inline_max_bytes ||
 		least_need(c) >= WASTE_HOLLOW);
 }
 
 static void on_read(void *ctx, enum rfs_err err,
 		    const struct readfile_answer *answer)
 {
-	struct compactor *c = ctx;
-	struct command *command = &c->command;
+	struct rewrite *r = ctx;
+	struct compactor *c = r->compactor;
 
-	if (err != RFS_ERR_OK || !c->agenda) {
-		end_rewrite(c, err ? err : RFS_ERR_CLOSED);
+	if (err != RFS_ERR_OK || !c->leads) {
+		end_rewrite(r, err ? err : RFS_ERR_CLOSED);
 		return;
 	}
-	waste_command(&c->plan, c->sources, command);
-	if (!goes_inline(c)) {
-		c->upload = upload_start(c->deps.uploads, UPLOAD_WHOLE,
+	if (!goes_inline(c, r->plan.bytes)) {
+		r->upload = upload_start(c->deps.uploads, UPLOAD_WHOLE,
 					 answer->data, answer->bytes, NULL,
-					 on_uploaded, c);
+					 on_uploaded, r);
 		return;
 	}
-	command->data = (struct bytes){answer->data, answer->bytes};
-	hash_bytes(answer->data, answer->bytes, command->sha256);
-	submit_command(c->deps.submit, command, on_applied, c);
+	r->command.data = (struct bytes){answer->data, answer->bytes};
+	hash_bytes(answer->data, answer->bytes, r->command.sha256);
+	propose(r);
 }
 
 /* --- looking --- */
@@ -293,18 +329,53 @@ static bool look(struct compactor *c, int64_t until_raw_ns)
 	return err == RFS_ERR_OK;
 }
 
+static bool may_look(const struct compactor *c)
+{
+	return c->rewrite_count < (c->hurries ? REWRITES_MAX : 1);
+}
+
+/* A free slot. NULL: a rewrite of the plan's range is under way, and its end
+ * leads to another look. */
+static struct rewrite *slot_for_plan(struct compactor *c)
+{
+	const struct machine_range *range = &c->plan.range;
+	struct rewrite *unused = NULL;
+
+	for (uint32_t i = 0; i < REWRITES_MAX; i++) {
+		const struct machine_range *other = &c->rewrites[i].plan.range;
+
+		if (!c->rewrites[i].compactor)
+			unused = &c->rewrites[i];
+		else if (other->map == range->map && other->from < range->to &&
+			 range->from < other->to)
+			return NULL;
+	}
+	return unused;
+}
+
 /* False: it is postponed. */
 static bool begin_rewrite(struct compactor *c)
 {
-	if (c->plan.need < least_need(c)) {
-		agenda_postpone(c->agenda, &c->plan);
-		c->phase = LOOKING;
+	const enum waste_need least = allow(c);
+	struct rewrite *r = slot_for_plan(c);
+
+	c->is_surveying = false;
+	if (!r || !agenda_admit(c->agenda, &c->plan, clock_raw_ns()))
 		return false;
-	}
-	c->phase = REWRITING;
-	c->began_raw_ns = clock_raw_ns();
-	readfile_gather(c->deps.readfile, c->plan.parts, c->plan.count, on_read,
-			c);
+	r->compactor = c;
+	r->plan = c->plan;
+	r->began_raw_ns = clock_raw_ns();
+	plan_command(&r->plan, r->sources, &r->command);
+	book_copy(c, r->plan.bytes);
+	c->rewrite_count++;
+	c->hurries = least < WASTE_HOLLOW && afford_hurries(&r->plan);
+	if (may_look(c))
+		turn_after(c, 0);
+	if (r->plan.count == 0)
+		propose(r);
+	else
+		readfile_gather(c->deps.readfile, r->plan.parts, r->plan.count,
+				on_read, r);
 	return true;
 }
 
@@ -315,7 +386,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (c->phase == SURVEYING && begin_rewrite(c))
+	if ((c->is_surveying && begin_rewrite(c)) || !may_look(c))
 		return;
 	if (*c->deps.restoring)
 		return;
@@ -324,8 +395,9 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 			return;
 		if (c->plan.need == WASTE_NONE)
 			break;
-		if (now_ns - c->surveyed_raw_ns > SURVEY_NS && survey(c)) {
-			c->phase = SURVEYING;
+		if (c->leads && now_ns - c->surveyed_raw_ns > SURVEY_NS &&
+		    survey(c)) {
+			c->is_surveying = true;
 			turn_after(c, ANSWER_NS);
 			return;
 		}
@@ -337,58 +409,40 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 /* --- beginning and ending --- */
 
-static void drop_agenda(struct compactor *c)
-{
-	agenda_free(c->agenda);
-	c->agenda = NULL;
-	ev_timer_stop(c->deps.rt->loop, &c->turn);
-	if (c->phase == SURVEYING)
-		c->phase = LOOKING;
-}
-
 void compactor_changes(struct compactor *c,
-		       const struct machine_effects *effects)
+		       const struct machine_effects *effects, uint64_t index)
 {
-	if (!c->agenda)
-		return;
+	if (index > c->noted_index + 1)
+		agenda_miss_all(c->agenda, clock_raw_ns());
+	c->noted_index = index;
 	c->changes += effects->changed_count;
-	if (effects->reshaped.map || effects->remapped.map || effects->loosened)
+	if (effects->reshaped_count || effects->rewritten.map)
 		agenda_note(c->agenda, effects, clock_raw_ns());
 }
 
 void compactor_tick(struct compactor *c)
 {
 	const struct compactor_deps *deps = &c->deps;
-	const int64_t now_ns = clock_raw_ns();
 	uint64_t term = 0;
-	const bool leads =
-		runtime_leader(deps->rt, &term) == runtime_self(deps->rt);
 
-	if (!leads || term != c->term)
-		drop_agenda(c);
-	if (leads && !c->agenda && !c->stopped &&
-	    cluster_all_apply(deps->cluster, COMMAND_VERSION_COMPACT)) {
-		c->agenda = agenda_new(upload_window_bytes(deps->rt->config),
-				       now_ns);
-		c->term = term;
-	}
-	if (!c->agenda)
-		return;
-	if (agenda_has_postponed(c->agenda)) {
-		agenda_allow(c->agenda, least_need(c));
-		if (now_ns - c->surveyed_raw_ns > POSTPONED_NS)
-			survey(c);
-	}
-	if (c->phase == LOOKING && !ev_is_active(&c->turn) &&
-	    agenda_has_work(c->agenda))
+	c->leads = !c->stopped &&
+		   runtime_leader(deps->rt, &term) == runtime_self(deps->rt) &&
+		   cluster_all_apply(deps->cluster, COMMAND_VERSION_COMPACT);
+	const bool is_limited = allow(c) >= WASTE_HOLLOW;
+
+	if (compactor_has_work(c) &&
+	    (is_limited || agenda_has_postponed(c->agenda)) &&
+	    clock_raw_ns() - c->surveyed_raw_ns > POSTPONED_NS)
+		survey(c);
+	if (!ev_is_active(&c->turn) && agenda_has_work(c->agenda))
 		turn_after(c, 0);
 }
 
 bool compactor_has_work(const struct compactor *c)
 {
-	return c->agenda &&
-	       (c->phase != LOOKING || agenda_has_work(c->agenda) ||
-		agenda_has_postponed(c->agenda));
+	return c->leads &&
+	       (c->is_surveying || c->rewrite_count > 0 ||
+		agenda_has_work(c->agenda) || agenda_has_postponed(c->agenda));
 }
 
 struct compactor *compactor_new(const struct compactor_deps *deps)
@@ -397,6 +451,11 @@ struct compactor *compactor_new(const struct compactor_deps *deps)
 
 	if (!c)
 		return NULL;
+	c->agenda = agenda_new(upload_window_bytes(deps->rt->config));
+	if (!c->agenda) {
+		free(c);
+		return NULL;
+	}
 	c->deps = *deps;
 	ev_init(&c->turn, on_turn);
 	c->turn.data = c;
@@ -408,12 +467,16 @@ void compactor_stop(struct compactor *c)
 	if (!c)
 		return;
 	c->stopped = true;
-	drop_agenda(c);
-	if (c->upload)
-		upload_abandon(c->upload);
+	c->leads = false;
+	ev_timer_stop(c->deps.rt->loop, &c->turn);
+	for (uint32_t i = 0; i < REWRITES_MAX; i++)
+		if (c->rewrites[i].upload)
+			upload_abandon(c->rewrites[i].upload);
 }
 
 void compactor_free(struct compactor *c)
 {
+	if (c)
+		agenda_free(c->agenda);
 	free(c);
 }

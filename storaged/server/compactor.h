@@ -1,7 +1,7 @@
 /* Compaction: the leader rewrites windows of files that waste space or are slow
  * to read. core/compaction/agenda.h says which; this part reads them, stores
- * the copy as any write does, and proposes COMMAND_COMPACT, one window at a
- * time.
+ * the copy as any write does, and proposes the command. Followers only keep
+ * their agendas up to date.
  */
 #ifndef RAFTFS_STORAGED_SERVER_COMPACTOR_H
 #define RAFTFS_STORAGED_SERVER_COMPACTOR_H
@@ -37,7 +37,7 @@ void compactor_free(struct compactor *compactor);
 
 /* As state_events.changes. */
 void compactor_changes(struct compactor *compactor,
-		       const struct machine_effects *effects);
+		       const struct machine_effects *effects, uint64_t index);
 
 /* Every second. */
 void compactor_tick(struct compactor *compactor);

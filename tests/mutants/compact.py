@@ -1,7 +1,10 @@
-"""Rules F23 to F25: compaction."""
+"""Rules F23 to F25 and V7: compaction."""
 
 COMPACT = 'storaged/core/compaction/compact.c'
 WASTE = 'storaged/core/compaction/waste.c'
+RELOCATE = 'storaged/core/compaction/relocate.c'
+VERSIONS = 'storaged/core/compaction/versions.c'
+LAYERS = 'storaged/core/compaction/layers.c'
 AGENDA = 'storaged/core/compaction/agenda.c'
 AFFORD = 'storaged/core/compaction/afford.c'
 
@@ -18,20 +21,26 @@ BY_TEST = {
                                 'false'),
         'compact-kept': (COMPACT, '|| record.kept > 0', ''),
         'compact-bounded': (COMPACT, 'm->looks_left--;', ''),
-        'compact-undo': ('storaged/core/machine.c',
-                         'saves_undo = a->command->op != COMMAND_COMPACT;', 'saves_undo = true;'),
+        'compact-undo': ('storaged/core/machine.c', 'a->command->op != COMMAND_COMPACT &&', ''),
+        'relocate-same-chunk': (RELOCATE, 'source.chunk != old ||', ''),
+        'relocate-all-bytes': (RELOCATE, 'skipped + bytes > source.bytes', 'skipped >= source.bytes || !bytes'),
+        'relocate-join': (VERSIONS, 'left->after_ns == right->after_ns &&', ''),
+    },
+    'layers_test': {
+        'relocate-undo': ('storaged/core/machine.c', 'a->command->op != COMMAND_RELOCATE', 'true'),
+        'relocate-once': (LAYERS, 'item->chunk_offset < end ||', ''),
+        'relocate-keep': ('storaged/core/snapshot/undo.c', 'chunkmap_keep(a->kv, saved->extent.chunk);', ''),
     },
     'waste_test': {
-        'compact-waste-kept': (WASTE, 'use->record.kept > 0 ||', ''),
         'compact-waste-shared': (WASTE, 'use->near_count < use->record.refs ||', ''),
     },
     'agenda_test': {
-        'compact-loosened': (AGENDA, 'agenda->loosened |= effects->loosened;', ''),
-        'compact-remap': (AGENDA, 'if (effects->remapped.map)', 'if (false)'),
-        'compact-busy': (AGENDA, 'MIN(file->quiet_ns, file->latest_ns)', 'file->quiet_ns'),
+        'compact-loosened': (AGENDA, 'if (effects->loosened_bytes)', 'if (false)'),
+        'compact-expiry': ('storaged/core/snapshot/undo.c', 'if (is_extent)', 'if (is_extent && false)'),
+        'compact-busy': (AGENDA, ': AGENDA_BUSY_NS', ': 99 * AGENDA_BUSY_NS'),
     },
     'afford_test': {
-        'compact-view': (AFFORD, 'node->keeps_freed ||', ''),
+        'compact-view': (AFFORD, 'node->keeps_freed &&', 'false &&'),
         'compact-full': (AFFORD, 'has_room ? WASTE_SEAMS : WASTE_HOLLOW', 'WASTE_SEAMS'),
     },
 }

@@ -478,6 +478,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_REMOVE_SNAPSHOT] = say_snapshot,
 	[COMMAND_SET_WINDOW] = say_window,
 	[COMMAND_COMPACT] = say_compact,
+	[COMMAND_RELOCATE] = say_compact,
 	[COMMAND_ACCESSED] = say_accessed,
 	[COMMAND_FALLOCATE] = say_fallocate,
 };

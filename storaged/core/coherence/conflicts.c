@@ -378,6 +378,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_OBJECT:
 	case COMMAND_REHASH:
 	case COMMAND_COMPACT:
+	case COMMAND_RELOCATE:
 		return; /* the same bytes, in another place */
 	case COMMAND_HOLD_LAPSING:
 	case COMMAND_HOLD_RESERVING:

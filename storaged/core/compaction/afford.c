@@ -6,8 +6,9 @@
 
 #include "common/units.h"
 
-#define REST_TIMES  3 /* clients get three quarters of the time */
-#define REST_MAX_NS NS_PER_SEC
+#define VIEW_RESERVES 2u
+#define REST_TIMES    3 /* clients get three quarters of the time */
+#define REST_MAX_NS   NS_PER_SEC
 
 enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 			     bool has_room, uint64_t reserve_bytes)
@@ -17,14 +18,18 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 	for (uint32_t i = 0; i < count; i++) {
 		const struct afford_node *node = &nodes[i];
 
-		/* The node would lose a copy: speed is not worth that. */
-		if (!node->answers || node->disk_full)
+		/* Speed is not worth a lost copy, or a chunk beside its copy.
+		 */
+		if (!node->answers || node->disk_full || node->keeps_freed)
 			least = MAX(least, WASTE_DEAD);
 		if (!node->answers)
 			continue;
+		/* A full disk would end the view. */
+		if (node->keeps_freed &&
+		    node->free_bytes < VIEW_RESERVES * reserve_bytes)
+			return WASTE_NEEDS;
 		/* The rest of the reserve is for deleting files. */
-		if (node->keeps_freed ||
-		    (!has_room && node->free_bytes < reserve_bytes / 2))
+		if (!has_room && node->free_bytes < reserve_bytes / 2)
 			return WASTE_NEEDS;
 	}
 	return least;
@@ -32,9 +37,16 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 
 /* A hollow window is cheap to copy, and clients can make one with little work.
  * So those do not yield, or a quota would not protect the disk. */
-int64_t afford_rest_ns(enum waste_need need, bool demanded, int64_t took_ns)
+bool afford_hurries(const struct waste_plan *plan)
 {
-	if (!demanded || need == WASTE_HOLLOW)
+	return plan->need == WASTE_HOLLOW ||
+	       (plan->need == WASTE_DEAD && plan->is_behind);
+}
+
+int64_t afford_rest_ns(const struct waste_plan *plan, bool demanded,
+		       int64_t took_ns)
+{
+	if (!demanded || afford_hurries(plan))
 		return 0;
 	return MIN(took_ns * REST_TIMES, REST_MAX_NS);
 }

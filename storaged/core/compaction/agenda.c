@@ -1,5 +1,5 @@
-/* The schedule of compaction: a table of changed files, two queues through it,
- * and a scan of all files. */
+/* The schedule of compaction: a table of changed areas, two queues through it,
+ * and the backlogs. */
 #include "storaged/core/compaction/agenda.h"
 
 #include <stdlib.h>
@@ -7,312 +7,482 @@
 
 #include "common/list.h"
 #include "common/table.h"
-#include "storaged/core/record/chunkmap.h"
+#include "storaged/core/compaction/versions.h"
+#include "storaged/core/compaction/window_set.h"
 
-#define CHECK_NS NS_PER_SEC /* a waiting file is checked so often */
-/* Each step of a scan delays the next scan by this, which is many times its
- * cost. */
-#define SCAN_STEP_NS INT64_C(100000)
+#define AREA_WINDOWS 64u
+#define CHECK_NS     NS_PER_SEC /* a waiting area is checked so often */
+#define BUSY_SLOTS   1024u
 
-struct file {
+/* An area has lost much: so many windows' worth of bytes. */
+#define HURRY_WINDOWS 4u
+
+/* So many bytes of shared windows are judged for each lost byte. The waste that
+ * nobody has seen is therefore about this part of them at most. */
+#define SHARED_PACE	  16u
+#define SHARED_LOOK_BYTES (8 * KIB) /* a look counts so much more */
+/* A small loss counts as this one, once in AGENDA_QUIET_NS. */
+#define SHARED_LOSS_MIN_BYTES (256 * KIB)
+
+struct area {
 	struct table_link in_table;
-	struct file *prev, *next;     /* in one of the two queues */
-	struct machine_range changed; /* for the next pass; empty: nothing */
-	struct machine_range pass;    /* what is left of it */
-	int64_t quiet_ns;	      /* unless it changes again */
-	int64_t latest_ns;	      /* the next pass begins then anyway */
+	struct area *prev, *next; /* in one of the two queues */
+	struct window_id first;
+	uint64_t changed; /* a bit for each window of the next pass */
+	uint64_t pass;	  /* what is left of this one */
+	uint64_t lost_bytes;
+	bool was_rewritten; /* a window may need several rewrites */
+	int64_t since_ns;   /* it waits since then */
+	int64_t quiet_ns;   /* unless it changes again */
 	int64_t check_ns;
+};
+
+/* Each need has the backlog of its number. */
+enum {
+	BACKLOG_SHARED = WASTE_NONE,
+	BACKLOG_UNKNOWN = WASTE_HOLLOW, /* it may be as urgent as any */
+	BACKLOG_RELOCATE = WASTE_NEEDS, /* until all nodes know that command */
+	BACKLOGS,
+};
+
+struct backlog {
+	struct window_set set;
+	struct window_id next; /* of its round */
+	int64_t rests_ns;      /* until then */
+};
+
+/* A recently changed file. Files share the slots, so some are not known. */
+struct busy_file {
+	uint64_t map;
+	int64_t quiet_ns;
 };
 
 struct agenda {
 	uint32_t window_bytes;
-	struct file *waiting; /* in order of check_ns */
-	struct file *passing; /* they take turns */
+	enum waste_need least;
+	bool may_relocate;
+	struct waste_query rest; /* of the window at hand; may be empty */
+	bool rest_is_shared;	 /* it came from that backlog */
+	uint32_t turn;		 /* of a backlog; BACKLOGS: of the passes */
 
-	bool scanning;
-	bool scans_next; /* the scan and the passes take turns */
-	struct machine_range scan;
-	int64_t scan_rest_ns; /* earned by the scan under way */
-	int64_t scan_ns;      /* the next one begins no earlier */
-	/* Since the last scan began: */
-	bool missed;
-	bool waits;
-	bool loosened;
-	bool lacked_allowance;
-	enum waste_need postponed; /* the most urgent one */
+	struct table areas;
+	struct area *waiting; /* in order of check_ns */
+	struct area *passing; /* they take turns */
+	struct busy_file busy[BUSY_SLOTS];
 
-	int64_t repaid_ns;  /* the allowance is whole again then */
-	int64_t thrifty_ns; /* until then it is not used */
-
-	struct table files; /* by map */
+	struct backlog backlogs[BACKLOGS];
+	uint32_t shared_rounds;	     /* until each was judged since a loss */
+	int64_t shared_credit_bytes; /* that may be judged */
+	int64_t shared_grant_ns;     /* of the next SHARED_LOSS_MIN_BYTES */
+	int64_t repaid_ns;	     /* the allowance for seams is whole then */
 };
 
-struct agenda *agenda_new(uint32_t window_bytes, int64_t now_ns)
+struct agenda *agenda_new(uint32_t window_bytes)
 {
 	struct agenda *agenda = calloc(1, sizeof(*agenda));
 
 	if (!agenda)
 		return NULL;
 	agenda->window_bytes = window_bytes;
-	agenda->missed = true;
-	agenda->scan_ns = now_ns + AGENDA_QUIET_NS;
+	agenda->least = WASTE_NEEDS;
 	return agenda;
 }
 
 void agenda_free(struct agenda *agenda)
 {
-	struct file *file;
+	struct area *area;
 
 	if (!agenda)
 		return;
-	table_for_each (&agenda->files, file)
-		free(file);
-	table_fini(&agenda->files);
+	table_for_each (&agenda->areas, area)
+		free(area);
+	table_fini(&agenda->areas);
 	free(agenda);
 }
 
-/* --- files --- */
-
-static void let_wait(struct agenda *agenda, struct file *file, int64_t now_ns)
+static struct window_span span_of(struct window_id window)
 {
-	file->check_ns = now_ns + CHECK_NS;
-	DL_APPEND(agenda->waiting, file);
+	return (struct window_span){window, {window.map, window.number + 1}};
+}
+
+static struct window_id window_of(const struct agenda *agenda,
+				  struct machine_range range)
+{
+	return (struct window_id){range.map, range.from / agenda->window_bytes};
+}
+
+static void put_off(struct agenda *agenda, uint32_t kind,
+		    struct window_id window)
+{
+	struct backlog *backlog = &agenda->backlogs[kind];
+
+	/* The last round may have ended without end_round(). */
+	if (backlog->set.count == 0 && kind != BACKLOG_SHARED)
+		backlog->next = (struct window_id){0, 0};
+	window_set_add(&backlog->set, span_of(window));
+}
+
+/* --- noting changes --- */
+
+static void let_wait(struct agenda *agenda, struct area *area, int64_t now_ns)
+{
+	area->check_ns = now_ns + CHECK_NS;
+	DL_APPEND(agenda->waiting, area);
 }
 
 /* NULL: the table is full, or there is no memory. */
-static struct file *add_file(struct agenda *agenda, uint64_t map,
-			     int64_t now_ns)
+static struct area *area_of(struct agenda *agenda, struct window_id window,
+			    int64_t now_ns)
 {
-	struct file *file = table_count(&agenda->files) < AGENDA_FILES_MAX
-				    ? malloc(sizeof(*file))
-				    : NULL;
+	const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+	const struct window_id first = {
+		window.map, window.number - window.number % AREA_WINDOWS};
+	const uint64_t hash = (first.map * odd + first.number) * odd >> 32;
+	struct area *area =
+		table_find_key(&agenda->areas, &first, sizeof(first), hash);
 
-	if (!file)
+	if (area || table_count(&agenda->areas) == AGENDA_AREAS_MAX)
+		return area;
+	area = malloc(sizeof(*area));
+	if (!area)
 		return NULL;
-	*file = (struct file){.changed = {map, UINT64_MAX, 0},
-			      .latest_ns = now_ns + AGENDA_BUSY_NS};
-	if (!table_add(&agenda->files, file, &file->in_table,
-		       &file->changed.map)) {
-		free(file);
+	*area = (struct area){.first = first, .since_ns = now_ns};
+	if (!table_add_key(&agenda->areas, area, &area->in_table, &area->first,
+			   sizeof(first), hash)) {
+		free(area);
 		return NULL;
 	}
-	let_wait(agenda, file, now_ns);
-	return file;
+	let_wait(agenda, area, now_ns);
+	return area;
 }
 
-static void widen(struct file *file, uint64_t from, uint64_t to)
+static void look_later(struct agenda *agenda, struct machine_reshape change,
+		       bool is_rewrite, int64_t now_ns)
 {
-	file->changed.from = MIN(file->changed.from, from);
-	file->changed.to = MAX(file->changed.to, to);
+	struct window_id window = window_of(agenda, change.range);
+
+	do {
+		struct area *area = area_of(agenda, window, now_ns);
+
+		if (!area) {
+			put_off(agenda, BACKLOG_UNKNOWN, window);
+			continue;
+		}
+		area->changed |= UINT64_C(1) << window.number % AREA_WINDOWS;
+		area->lost_bytes += change.lost_bytes;
+		change.lost_bytes = 0;
+		if (is_rewrite)
+			area->was_rewritten = true;
+		else
+			area->quiet_ns = now_ns + AGENDA_QUIET_NS;
+	} while (++window.number * agenda->window_bytes < change.range.to);
 }
 
-/* Other extents of the same chunks are at most a chunk away. */
-static void look_later(struct agenda *agenda, struct machine_range range,
-		       int64_t now_ns, int64_t quiet_ns)
+static void note_loss(struct agenda *agenda, uint64_t bytes, int64_t now_ns)
 {
-	struct file *file = table_find(&agenda->files, range.map);
+	const struct backlog *shared = &agenda->backlogs[BACKLOG_SHARED];
 
-	if (!file)
-		file = add_file(agenda, range.map, now_ns);
-	if (!file) {
-		agenda->missed = true;
+	if (shared->set.count == 0)
 		return;
-	}
-	widen(file, range.from - MIN(range.from, COMMAND_CHUNK_MAX_BYTES),
-	      range.to + COMMAND_CHUNK_MAX_BYTES);
-	file->quiet_ns = MAX(file->quiet_ns, quiet_ns);
+	agenda->shared_rounds = shared->next.map ? 2 : 1;
+	agenda->shared_credit_bytes += (int64_t)(bytes * SHARED_PACE);
+	if (now_ns < agenda->shared_grant_ns)
+		return;
+	agenda->shared_grant_ns = now_ns + AGENDA_QUIET_NS;
+	agenda->shared_credit_bytes += SHARED_LOSS_MIN_BYTES * SHARED_PACE;
 }
 
 void agenda_note(struct agenda *agenda, const struct machine_effects *effects,
 		 int64_t now_ns)
 {
-	agenda->loosened |= effects->loosened;
-	if (effects->reshaped.map)
-		look_later(agenda, effects->reshaped, now_ns,
-			   now_ns + AGENDA_QUIET_NS);
-	if (effects->remapped.map)
-		look_later(agenda, effects->remapped, now_ns,
-			   now_ns + AGENDA_QUIET_NS);
+	for (size_t i = 0; i < effects->reshaped_count; i++) {
+		const uint64_t map = effects->reshaped[i].range.map;
+
+		look_later(agenda, effects->reshaped[i], false, now_ns);
+		agenda->busy[map % BUSY_SLOTS] =
+			(struct busy_file){map, now_ns + AGENDA_QUIET_NS};
+	}
+	if (effects->reshaped_count == MACHINE_RESHAPED_MAX)
+		agenda_miss_all(agenda, now_ns);
+	if (effects->rewritten.map)
+		look_later(
+			agenda,
+			(struct machine_reshape){.range = effects->rewritten},
+			true, now_ns);
+	if (effects->loosened_bytes)
+		note_loss(agenda, effects->loosened_bytes, now_ns);
+}
+
+void agenda_miss_all(struct agenda *agenda, int64_t now_ns)
+{
+	struct backlog *unknown = &agenda->backlogs[BACKLOG_UNKNOWN];
+
+	window_set_add(&unknown->set,
+		       (struct window_span){{1, 0}, WINDOW_ID_END});
+	unknown->next = (struct window_id){0, 0};
+	unknown->rests_ns = now_ns + AGENDA_QUIET_NS;
+}
+
+static bool is_busy(const struct agenda *agenda, uint64_t map, int64_t now_ns)
+{
+	const struct busy_file *file = &agenda->busy[map % BUSY_SLOTS];
+
+	return file->map == map && now_ns < file->quiet_ns;
 }
 
 /* --- passes --- */
 
+static void begin_window(struct agenda *agenda, struct window_id window)
+{
+	const uint64_t from = window.number * agenda->window_bytes;
+
+	for (uint32_t kind = 0; kind < BACKLOGS; kind++)
+		window_set_remove(&agenda->backlogs[kind].set, span_of(window));
+	agenda->rest_is_shared = false;
+	agenda->rest = (struct waste_query){
+		.range = {window.map, from, from + agenda->window_bytes},
+		.window_bytes = agenda->window_bytes,
+	};
+}
+
+static int64_t due_ns(const struct agenda *agenda, const struct area *area)
+{
+	const bool hurries = area->was_rewritten ||
+			     area->lost_bytes >= (uint64_t)HURRY_WINDOWS *
+							 agenda->window_bytes;
+
+	return MIN(area->quiet_ns, area->since_ns + (hurries ? AGENDA_HURRY_NS
+							     : AGENDA_BUSY_NS));
+}
+
 static void begin_passes(struct agenda *agenda, int64_t now_ns)
 {
-	struct file *file;
+	struct area *area;
 
-	while ((file = agenda->waiting) && file->check_ns <= now_ns) {
-		DL_DELETE(agenda->waiting, file);
-		if (now_ns < MIN(file->quiet_ns, file->latest_ns)) {
-			let_wait(agenda, file, now_ns);
+	while ((area = agenda->waiting) && area->check_ns <= now_ns) {
+		DL_DELETE(agenda->waiting, area);
+		if (now_ns < due_ns(agenda, area)) {
+			let_wait(agenda, area, now_ns);
 			continue;
 		}
-		file->pass = file->changed;
-		file->pass.from -= file->pass.from % agenda->window_bytes;
-		file->changed.from = UINT64_MAX;
-		file->changed.to = 0;
-		DL_APPEND(agenda->passing, file);
+		area->pass = area->changed;
+		area->changed = area->lost_bytes = 0;
+		area->was_rewritten = false;
+		area->since_ns = now_ns;
+		DL_APPEND(agenda->passing, area);
 	}
 }
 
-static void end_pass(struct agenda *agenda, struct file *file, int64_t now_ns)
+static void step_pass(struct agenda *agenda, int64_t now_ns)
 {
-	if (file->changed.from < file->changed.to) {
-		file->latest_ns = now_ns + AGENDA_BUSY_NS;
-		let_wait(agenda, file, now_ns);
+	struct area *area = agenda->passing;
+	struct window_id window = area->first;
+
+	window.number += (uint64_t)__builtin_ctzll(area->pass);
+	area->pass &= area->pass - 1;
+	begin_window(agenda, window);
+	DL_DELETE(agenda->passing, area);
+	if (area->pass) {
+		DL_APPEND(agenda->passing, area);
+	} else if (area->changed) {
+		let_wait(agenda, area, now_ns);
+	} else {
+		table_remove(&agenda->areas, area);
+		free(area);
+	}
+}
+
+/* --- backlogs --- */
+
+static bool has_allowance(const struct agenda *agenda, int64_t now_ns)
+{
+	return agenda->repaid_ns - now_ns < AGENDA_SEAMS_NS;
+}
+
+/* Has the backlog windows that wait only for their time? */
+static bool is_open(const struct agenda *agenda, uint32_t kind)
+{
+	if (agenda->backlogs[kind].set.count == 0 ||
+	    agenda->least == WASTE_NEEDS)
+		return false;
+	if (kind == BACKLOG_SHARED)
+		return agenda->shared_rounds > 0 &&
+		       agenda->shared_credit_bytes > 0;
+	return kind == BACKLOG_RELOCATE ? agenda->may_relocate
+					: kind >= agenda->least;
+}
+
+static void end_round(struct agenda *agenda, uint32_t kind, int64_t now_ns)
+{
+	struct backlog *backlog = &agenda->backlogs[kind];
+
+	backlog->next = (struct window_id){0, 0};
+	backlog->rests_ns =
+		now_ns + (kind == WASTE_SEAMS ? CHECK_NS : AGENDA_QUIET_NS);
+	if (kind == BACKLOG_SHARED && --agenda->shared_rounds == 0) {
+		agenda->shared_credit_bytes = 0;
+		agenda->shared_grant_ns = 0;
+	}
+}
+
+/* Begin the backlog's next window, or skip those without data. */
+static void step_backlog(struct agenda *agenda, uint32_t kind, struct kv *kv,
+			 int64_t now_ns)
+{
+	struct backlog *backlog = &agenda->backlogs[kind];
+	struct window_id at = backlog->next;
+
+	if (!window_set_find(&backlog->set, &at)) {
+		end_round(agenda, kind, now_ns);
 		return;
 	}
-	table_remove(&agenda->files, file);
-	free(file);
-}
-
-static enum rfs_err step_pass(struct agenda *agenda, struct kv *kv,
-			      int64_t now_ns, struct waste_plan *plan)
-{
-	struct file *file = agenda->passing;
-	enum rfs_err err =
-		waste_look(kv, file->pass, agenda->window_bytes, plan);
-
-	DL_DELETE(agenda->passing, file);
-	if (err == RFS_ERR_NOENT) {
-		end_pass(agenda, file, now_ns);
-		return err;
-	}
-	DL_APPEND(agenda->passing, file);
-	if (!err)
-		file->pass.from = plan->range.to;
-	return err;
-}
-
-/* --- scans --- */
-
-static bool wants_scan(const struct agenda *agenda)
-{
-	return agenda->missed || (agenda->waits && agenda->loosened);
-}
-
-static void begin_scan(struct agenda *agenda, int64_t now_ns)
-{
-	if (agenda->scanning || now_ns < agenda->scan_ns ||
-	    !(wants_scan(agenda) ||
-	      (agenda->lacked_allowance && now_ns >= agenda->thrifty_ns)))
+	if (kind == WASTE_SEAMS && is_busy(agenda, at.map, now_ns)) {
+		backlog->next = (struct window_id){at.map + 1, 0};
 		return;
-	agenda->scanning = true;
-	agenda->scan = (struct machine_range){.map = 1, .to = INODE_SIZE_MAX};
-	agenda->scan_rest_ns = AGENDA_QUIET_NS;
-	agenda->missed = agenda->waits = agenda->loosened = false;
-	agenda->lacked_allowance = false;
-	agenda->postponed = WASTE_NONE;
+	}
+	struct machine_range data = {at.map, at.number * agenda->window_bytes,
+				     0};
+
+	backlog->next = versions_find(kv, &data.map, &data.from)
+				? window_of(agenda, data)
+				: WINDOW_ID_END;
+	if (kv->failed)
+		return;
+	if (window_id_is_before(at, backlog->next)) {
+		window_set_remove(&backlog->set,
+				  (struct window_span){at, backlog->next});
+		return;
+	}
+	backlog->next.number++;
+	begin_window(agenda, at);
+	agenda->rest_is_shared = kind == BACKLOG_SHARED;
 }
 
-static enum rfs_err step_scan(struct agenda *agenda, struct kv *kv,
-			      int64_t now_ns, struct waste_plan *plan)
+static bool is_due(const struct agenda *agenda, uint32_t kind, int64_t now_ns)
 {
-	struct machine_range *scan = &agenda->scan;
-	struct chunkmap_extent extent;
-	const uint64_t map = scan->map;
-	enum rfs_err err =
-		chunkmap_seek_any(kv, &scan->map, scan->from, &extent);
-
-	if (err == RFS_ERR_NOENT) {
-		agenda->scanning = false;
-		agenda->scan_ns = now_ns + agenda->scan_rest_ns;
-	}
-	if (err)
-		return err;
-	if (scan->map != map)
-		scan->from = 0;
-	agenda->scan_rest_ns += SCAN_STEP_NS;
-	err = waste_look(kv, *scan, agenda->window_bytes, plan);
-	if (err == RFS_ERR_NOENT) /* the rest is beyond the end of any file */
-		*scan = (struct machine_range){scan->map + 1, 0, scan->to};
-	else if (!err)
-		scan->from = plan->range.to;
-	return err;
+	return is_open(agenda, kind) &&
+	       now_ns >= agenda->backlogs[kind].rests_ns &&
+	       (kind != WASTE_SEAMS || has_allowance(agenda, now_ns));
 }
 
 /* --- deciding --- */
 
-/* False: a window with a few seams has to wait. */
-static bool may_mend_seams(struct agenda *agenda, const struct waste_plan *plan,
-			   int64_t now_ns)
+/* The passes and the backlogs take turns. False: nothing is due. */
+static bool choose_window(struct agenda *agenda, struct kv *kv, int64_t now_ns)
 {
-	struct file *file = table_find(&agenda->files, plan->range.map);
+	begin_passes(agenda, now_ns);
+	for (uint32_t i = 0; i <= BACKLOGS; i++) {
+		const uint32_t turn = agenda->turn;
 
-	if (file && now_ns < file->quiet_ns) {
-		widen(file, plan->range.from, plan->range.to);
-		return false;
+		agenda->turn = (turn + 1) % (BACKLOGS + 1);
+		if (turn == BACKLOGS && agenda->passing) {
+			step_pass(agenda, now_ns);
+			return true;
+		}
+		if (turn < BACKLOGS && is_due(agenda, turn, now_ns)) {
+			step_backlog(agenda, turn, kv, now_ns);
+			return true;
+		}
 	}
-	/* Half of it, or each scan would find enough for one window. */
-	if (agenda->repaid_ns - now_ns >= AGENDA_SEAMS_NS)
-		agenda->thrifty_ns = now_ns + AGENDA_SEAMS_NS / 2;
-	agenda->lacked_allowance |= now_ns < agenda->thrifty_ns;
-	return now_ns >= agenda->thrifty_ns;
+	return false;
+}
+
+static bool has_window(const struct agenda *agenda)
+{
+	return agenda->rest.range.from < agenda->rest.range.to;
 }
 
 enum rfs_err agenda_step(struct agenda *agenda, struct kv *kv, int64_t now_ns,
 			 struct waste_plan *plan)
 {
-	enum rfs_err err;
+	struct waste_query *rest = &agenda->rest;
 
-	begin_passes(agenda, now_ns);
-	begin_scan(agenda, now_ns);
-	const bool passes = agenda->passing != NULL;
-
-	agenda->scans_next = !agenda->scans_next;
-	if (agenda->scanning && (agenda->scans_next || !passes))
-		err = step_scan(agenda, kv, now_ns, plan);
-	else if (passes)
-		err = step_pass(agenda, kv, now_ns, plan);
-	else
+	plan->need = WASTE_NONE;
+	if (!has_window(agenda) && !choose_window(agenda, kv, now_ns))
 		return RFS_ERR_NOENT;
-	if (err) {
-		plan->need = WASTE_NONE;
-		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+	if (!has_window(agenda))
+		return kv->failed;
+	rest->is_full = agenda->least == WASTE_HOLLOW;
+	const enum rfs_err err = waste_look(kv, *rest, plan);
+
+	if (err == RFS_ERR_NOENT) {
+		rest->range.to = 0;
+		return RFS_ERR_OK;
 	}
-	agenda->waits |= plan->waits;
-	if (plan->need == WASTE_SEAMS && !may_mend_seams(agenda, plan, now_ns))
+	if (err)
+		return err;
+	rest->range.from = plan->range.to;
+	rest->after_ns = plan->next_after_ns;
+	if (agenda->rest_is_shared)
+		agenda->shared_credit_bytes -=
+			(int64_t)(plan->seen_bytes + SHARED_LOOK_BYTES);
+	if (plan->is_shared)
+		put_off(agenda, BACKLOG_SHARED, window_of(agenda, plan->range));
+	if (plan->is_deferred)
+		agenda_failed(agenda, plan, now_ns);
+	if (plan->need == WASTE_SEAMS &&
+	    (is_busy(agenda, plan->range.map, now_ns) ||
+	     !has_allowance(agenda, now_ns))) {
+		put_off(agenda, WASTE_SEAMS, window_of(agenda, plan->range));
 		plan->need = WASTE_NONE;
+	}
 	return RFS_ERR_OK;
 }
 
-void agenda_done(struct agenda *agenda, const struct waste_plan *plan,
-		 int64_t now_ns)
+bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
+		  int64_t now_ns)
 {
+	const struct window_id window = window_of(agenda, plan->range);
+	const int64_t byte_ns = AGENDA_SEAMS_NS / (int64_t)AGENDA_SEAMS_BYTES;
+
+	/* On a full disk, a look may find a hollow part in it. */
+	if (plan->need == WASTE_DEAD && agenda->least >= WASTE_HOLLOW &&
+	    !agenda->rest.is_full) {
+		put_off(agenda, BACKLOG_UNKNOWN, window);
+		return false;
+	}
+	if (plan->need < agenda->least) {
+		put_off(agenda, plan->need, window);
+		return false;
+	}
+	if (plan->op == COMMAND_RELOCATE && !agenda->may_relocate) {
+		put_off(agenda, BACKLOG_RELOCATE, window);
+		return false;
+	}
 	if (plan->need == WASTE_SEAMS)
-		agenda->repaid_ns = MAX(agenda->repaid_ns, now_ns) +
-				    plan->bytes * (AGENDA_SEAMS_NS /
-						   (int64_t)AGENDA_SEAMS_BYTES);
-	look_later(agenda, plan->range, now_ns, 0);
+		agenda->repaid_ns =
+			MAX(agenda->repaid_ns, now_ns) + plan->bytes * byte_ns;
+	return true;
 }
 
 void agenda_failed(struct agenda *agenda, const struct waste_plan *plan,
 		   int64_t now_ns)
 {
-	look_later(agenda, plan->range, now_ns, now_ns + AGENDA_QUIET_NS);
+	look_later(agenda, (struct machine_reshape){.range = plan->range},
+		   false, now_ns);
 }
 
-void agenda_postpone(struct agenda *agenda, const struct waste_plan *plan)
+void agenda_allow(struct agenda *agenda, enum waste_need least,
+		  bool may_relocate)
 {
-	agenda->postponed = MAX(agenda->postponed, plan->need);
-}
-
-void agenda_allow(struct agenda *agenda, enum waste_need least)
-{
-	if (agenda->postponed < least)
-		return;
-	agenda->postponed = WASTE_NONE;
-	agenda->missed = true;
+	agenda->least = least;
+	agenda->may_relocate = may_relocate;
 }
 
 bool agenda_has_postponed(const struct agenda *agenda)
 {
-	return agenda->postponed != WASTE_NONE;
+	for (uint32_t need = WASTE_SEAMS; need < agenda->least; need++)
+		if (agenda->backlogs[need].set.count > 0)
+			return true;
+	return agenda->least == WASTE_NEEDS &&
+	       (agenda->shared_rounds > 0 ||
+		agenda->backlogs[BACKLOG_RELOCATE].set.count > 0);
 }
 
 bool agenda_has_work(const struct agenda *agenda)
 {
-	return agenda->scanning || wants_scan(agenda) ||
-	       agenda->lacked_allowance || agenda->waiting != NULL ||
-	       agenda->passing != NULL;
+	for (uint32_t kind = 0; kind < BACKLOGS; kind++)
+		if (is_open(agenda, kind))
+			return true;
+	return has_window(agenda) || table_count(&agenda->areas) > 0;
 }

@@ -1,16 +1,18 @@
-/* The leader's schedule of places to search for waste (waste.h). In memory
- * only.
+/* A node's schedule of windows to search for waste (waste.h).
  *
- * Entries say which ranges they changed. Such a file is looked at once it has
- * been quiet for a while; a file that stays busy, now and then:
+ * Entries say which ranges they changed. The changed windows of an area are
+ * judged once it has been quiet for a while; if it stays busy, now and then:
  *
  *	unknown --> waiting --> in a pass --> unknown
  *	               ^____________|  changed or rewritten meanwhile
  *
- * A scan of all extents finds the rest. There is one at the start, and another
- * only if the agenda knows that it has missed something: the table was full, or
- * waste had to stay and the reason may be gone. So an idle cluster does
- * nothing.
+ * A window that cannot be rewritten now enters a backlog, and is judged again
+ * when the reason has ended. A follower rewrites nothing, so its backlogs have
+ * what the leader has left. It continues there when it begins to lead.
+ *
+ * The state does not say who else uses a chunk. So windows with shared chunks
+ * are judged in turn, at a pace that follows the bytes that chunks have lost.
+ * An idle cluster does nothing.
  *
  * Times are of any one clock that starts above 0.
  */
@@ -20,9 +22,10 @@
 #include "common/units.h"
 #include "storaged/core/compaction/waste.h"
 
-#define AGENDA_FILES_MAX 16384u
+#define AGENDA_AREAS_MAX 16384u /* of 64 windows each */
 #define AGENDA_QUIET_NS	 (10 * NS_PER_SEC)
 #define AGENDA_BUSY_NS	 (30 * NS_PER_SEC)
+#define AGENDA_HURRY_NS	 (2 * NS_PER_SEC) /* for an area that has lost much */
 
 /* One small write makes a window WASTE_SEAMS, so such rewrites have an
  * allowance: at most so many bytes at once, and again in so much time. */
@@ -31,31 +34,36 @@
 
 struct agenda;
 
-/* NULL: out of memory. Allocates nothing later. */
-struct agenda *agenda_new(uint32_t window_bytes, int64_t now_ns);
+/* For an empty state. It allows nothing yet. NULL: out of memory. */
+struct agenda *agenda_new(uint32_t window_bytes);
 void agenda_free(struct agenda *agenda); /* may be NULL */
 
 /* An entry was applied. */
 void agenda_note(struct agenda *agenda, const struct machine_effects *effects,
 		 int64_t now_ns);
 
-/* Take one step of bounded work. OK: plan->need says whether to rewrite; then
- * one of the three calls below follows. NOENT: nothing is due now. Else the
- * error of the engine. */
+/* The state has changes that were not noted: any window may have waste. */
+void agenda_miss_all(struct agenda *agenda, int64_t now_ns);
+
+/* This node can rewrite for needs from `least` on; WASTE_NEEDS: for none.
+ * may_relocate: all nodes apply COMMAND_RELOCATE. */
+void agenda_allow(struct agenda *agenda, enum waste_need least,
+		  bool may_relocate);
+
+/* Take one step of bounded work. OK: if plan->need is set, agenda_admit()
+ * follows. NOENT: nothing is due now. Else the error of waste_look(). */
 RFS_MUST_USE enum rfs_err agenda_step(struct agenda *agenda, struct kv *kv,
 				      int64_t now_ns, struct waste_plan *plan);
 
-/* Extents have moved. */
-void agenda_done(struct agenda *agenda, const struct waste_plan *plan,
-		 int64_t now_ns);
-/* Try again after a while. */
+/* True: rewrite now. False: that is not allowed, and a backlog has the window.
+ */
+bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
+		  int64_t now_ns);
+/* The rewrite has failed: judge the window again after a while. */
 void agenda_failed(struct agenda *agenda, const struct waste_plan *plan,
 		   int64_t now_ns);
-/* The cluster cannot afford it now. */
-void agenda_postpone(struct agenda *agenda, const struct waste_plan *plan);
 
-/* The cluster can afford needs from this one on. */
-void agenda_allow(struct agenda *agenda, enum waste_need least);
+/* Do windows wait for a lower `least`? */
 bool agenda_has_postponed(const struct agenda *agenda);
 
 /* Is there, or will there be, something to do without a further call? */

@@ -35,8 +35,10 @@ static int64_t shown_after_ns(struct kv *kv, uint64_t map, uint64_t end)
 	return -1;
 }
 
-bool compact_may_join(struct kv *kv, uint64_t map, uint64_t end,
-		      uint64_t other_end)
+/* Do the same moments show the present records of the extents that end at these
+ * two places? Only then may one record take bytes over from the other. */
+static bool compact_may_join(struct kv *kv, uint64_t map, uint64_t end,
+			     uint64_t other_end)
 {
 	const int64_t after_ns = shown_after_ns(kv, map, end);
 
@@ -84,6 +86,7 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 		part_of(extent, part->end, extent->end);
 	const bool has_left = left.start < left.end;
 	const bool has_right = right.start < right.end;
+	struct machine_range *rewritten = &m->a->effects->rewritten;
 	struct kv *kv = m->a->kv;
 	struct query_chunk record;
 
@@ -95,6 +98,8 @@ static bool take_out(struct mover *m, const struct chunkmap_extent *extent,
 	    (has_right &&
 	     !compact_may_join(kv, m->map, part->end, extent->end)))
 		return false;
+	rewritten->from = MIN(rewritten->from, extent->start);
+	rewritten->to = MAX(rewritten->to, extent->end);
 	if (has_left)
 		chunkmap_add(m->a, m->map, &left);
 	if (has_right) {
@@ -143,6 +148,8 @@ enum rfs_err compact_apply(struct apply *a)
 
 	if (err)
 		return err;
+	a->effects->rewritten =
+		(struct machine_range){m.map, command->offset, command->offset};
 	copy.chunk = chunkmap_take(a);
 	reader_init(&r, command->sources.data, command->sources.bytes);
 	while (reader_left(&r) > 0) {
@@ -159,43 +166,6 @@ enum rfs_err compact_apply(struct apply *a)
 	}
 	end_run(&m);
 	chunkmap_uncount(a, copy.chunk);
+	a->effects->loosened_bytes += a->result->value;
 	return RFS_ERR_OK;
-}
-
-void compact_note(struct apply *a)
-{
-	const struct command *command = a->command;
-	const struct inode *inode = &a->result->attr;
-	struct machine_range range = {.map = inode->map,
-				      .from = command->offset};
-	struct command_span span;
-
-	switch (command->op) {
-	case COMMAND_WRITE:
-	case COMMAND_WRITE_SET:
-	case COMMAND_WRITE_RANGES:
-		span = command_span(command);
-		range.from = a->result->value;
-		range.to = range.from + (span.to - span.from);
-		if (range.from == 0 && span.bytes == inode->size_bytes)
-			return; /* a fresh file */
-		break;
-	case COMMAND_SETATTR:
-		if (!(command->set_mask & COMMAND_SET_SIZE))
-			return;
-		range.from = range.to = inode->size_bytes;
-		break;
-	case COMMAND_FALLOCATE:
-		range.to = command->flags & (COMMAND_COLLAPSE | COMMAND_INSERT)
-				   ? inode->size_bytes
-				   : range.from + command->length;
-		break;
-	case COMMAND_COPY:
-		range.to = range.from + a->result->value;
-		break;
-	default:
-		return;
-	}
-	if (inode->allocated_bytes > 0)
-		a->effects->reshaped = range;
 }

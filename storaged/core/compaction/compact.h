@@ -7,7 +7,8 @@
  * needs no right, hold or quota, and nobody is told of it.
  *
  * It saves no undo records: moments that show a present extent follow it to the
- * copy, and the old chunk becomes free under them too.
+ * copy, and the old chunk becomes free under them too. It leaves chunks alone
+ * that undo records name; relocate.h moves those.
  *
  * waste.h says what is worth moving, and agenda.h when.
  */
@@ -22,14 +23,5 @@
 /* Errors as chunkmap_check(). A copy that no extent uses is freed at once.
  * a->kv must not be that of an undo_writer. */
 enum rfs_err compact_apply(struct apply *a);
-
-/* A command was carried out: fill effects->reshaped. */
-void compact_note(struct apply *a);
-
-/* Do the same moments show the present records of the extents that end at these
- * two places? Only then may one record take bytes over from the other. Moves
- * the cursor. */
-bool compact_may_join(struct kv *kv, uint64_t map, uint64_t end,
-		      uint64_t other_end);
 
 #endif

@@ -11,16 +11,12 @@
 #include <sys/param.h>
 
 #include "storaged/core/record/chunkmap.h"
-#include "storaged/core/compaction/compact.h"
+#include "storaged/core/compaction/layers.h"
+#include "storaged/core/compaction/versions.h"
 #include "storaged/core/record/deferred.h"
+#include "storaged/core/snapshot/undo.h"
 
 #define NEIGHBOURS_MAX 2048u /* extents looked at on each side */
-
-/* WASTE_CRUMBS: so many seams, and one for so many bytes. */
-#define CRUMBS_MIN   16u
-#define CRUMBS_BYTES 16384u
-/* WASTE_SEAMS: a smaller window reads as fast in a few pieces. */
-#define SEAMS_MIN_BYTES 65536u
 
 /* A chunk that the window names. */
 struct use {
@@ -40,11 +36,7 @@ struct look {
 	uint32_t use_count;
 	struct chunkmap_extent extents[COMMAND_SOURCES_MAX]; /* not clipped */
 	struct use uses[COMMAND_SOURCES_MAX];
-
-	/* Of the extents that move: */
-	uint64_t dead_bytes;
-	uint32_t seams;	 /* between neighbours */
-	uint32_t breaks; /* seams at which a read goes elsewhere */
+	struct plan_sum sum; /* of the extents that move */
 };
 
 /* --- counting uses --- */
@@ -141,34 +133,27 @@ static uint64_t live_bytes(const struct use *use)
 	return use->near_bytes * use->record.refs / use->near_count;
 }
 
-static bool is_partly_dead(uint64_t live, uint64_t whole)
-{
-	return live + live / WASTE_DEAD_SHARE < whole;
-}
-
-static void judge_use(struct look *l, struct use *use)
+static void judge_use(struct use *use)
 {
 	const uint32_t whole = use->record.bytes;
 	const bool shared =
 		use->near_count < use->record.refs || use->near_bytes > whole;
 
-	use->stays = use->record.kept > 0 ||
-		     (shared && !is_partly_dead(live_bytes(use), whole));
-	l->plan->waits |= (shared || use->stays) &&
-			  is_partly_dead(use->near_bytes, whole);
+	use->stays = shared && !plan_is_partly_dead(live_bytes(use), whole);
 }
 
-/* An extent that reaches out of the window has to be split. */
-static bool may_move(struct look *l, const struct chunkmap_extent *extent,
-		     const struct query_extent *part)
+/* Before the neighbours are counted: could a change elsewhere leave waste? */
+static bool depends_on_others(const struct look *l)
 {
-	const uint64_t map = l->plan->range.map;
-	const uint64_t end = part->offset + part->length;
+	for (uint32_t i = 0; i < l->use_count; i++) {
+		const struct use *use = &l->uses[i];
 
-	return (extent->start == part->offset ||
-		compact_may_join(l->kv, map, part->offset, extent->end)) &&
-	       (extent->end == end ||
-		compact_may_join(l->kv, map, end, extent->end));
+		if (use->near_count < use->record.refs &&
+		    (l->count > 1 ||
+		     plan_is_partly_dead(use->near_bytes, use->record.bytes)))
+			return true;
+	}
+	return false;
 }
 
 static void count_seam(struct look *l, const struct query_extent *before,
@@ -176,16 +161,10 @@ static void count_seam(struct look *l, const struct query_extent *before,
 {
 	if (before->offset + before->length != part->offset)
 		return;
-	const bool breaks =
+	l->sum.seams++;
+	l->sum.breaks +=
 		before->chunk != part->chunk ||
 		before->chunk_offset + before->length != part->chunk_offset;
-
-	l->breaks += breaks;
-	if (breaks || compact_may_join(l->kv, l->plan->range.map, part->offset,
-				       part->offset + part->length))
-		l->seams++;
-	else
-		l->plan->waits = true;
 }
 
 static void plan_extent(struct look *l, const struct chunkmap_extent *extent)
@@ -204,114 +183,116 @@ static void plan_extent(struct look *l, const struct chunkmap_extent *extent)
 				(uint32_t)(start - extent->start),
 	};
 	memcpy(part->sha256, use->record.sha256, COMMAND_HASH_BYTES);
-	if (use->stays || !may_move(l, extent, part)) {
-		plan->waits |= !use->stays || l->count > 1;
+	plan->seen_bytes += part->length;
+	if (use->stays)
 		return;
-	}
 	if (plan->count++ > 0)
 		count_seam(l, part - 1, part);
 	plan->bytes += (uint32_t)part->length;
-	l->dead_bytes += part->length * (use->record.bytes - live_bytes(use)) /
-			 live_bytes(use);
+	plan_count(&l->sum, part, live_bytes(use));
 }
 
-static enum waste_need need_of(const struct look *l)
+static void judge(struct look *l)
 {
-	const uint32_t bytes = l->plan->bytes;
-	/* The end of a file that grows would be rewritten after each append. */
-	const bool may_grow = l->dead_bytes == 0 &&
-			      l->extents[l->count - 1].end < l->window_end;
+	struct waste_plan *plan = l->plan;
 
-	if (l->dead_bytes >= WASTE_DEAD_MIN_BYTES) {
-		if (l->dead_bytes >= bytes && bytes <= WASTE_INLINE_MAX_BYTES)
-			return WASTE_HOLLOW;
-		if (is_partly_dead(bytes, bytes + l->dead_bytes))
-			return WASTE_DEAD;
-	}
-	if (l->seams >= CRUMBS_MIN && l->seams >= bytes / CRUMBS_BYTES)
-		return WASTE_CRUMBS;
-	return l->breaks > 0 && bytes > SEAMS_MIN_BYTES && !may_grow
-		       ? WASTE_SEAMS
-		       : WASTE_NONE;
+	plan->is_shared = depends_on_others(l);
+	count_neighbours(l);
+	for (uint32_t i = 0; i < l->use_count; i++)
+		judge_use(&l->uses[i]);
+	l->sum = (struct plan_sum){.ends_early = l->extents[l->count - 1].end <
+						 l->window_end};
+	for (uint32_t i = 0; i < l->count; i++)
+		plan_extent(l, &l->extents[i]);
+	plan->need = MAX(plan_dead_need(&l->sum), plan_seam_need(&l->sum));
+	plan->is_behind = plan_is_behind(&l->sum);
 }
 
 /* --- looking --- */
 
-static enum rfs_err collect(struct look *l, struct machine_range range,
-			    uint32_t window_bytes)
+static void collect(struct look *l)
 {
+	struct machine_range *range = &l->plan->range;
 	struct chunkmap_extent extent = {.start = 0};
-	enum rfs_err err = chunkmap_seek(l->kv, range.map, range.from, &extent);
+	enum rfs_err err =
+		chunkmap_seek(l->kv, range->map, range->from, &extent);
 
-	if (err)
-		return err;
-	range.from = MAX(range.from, extent.start);
-	if (range.from >= range.to)
-		return RFS_ERR_NOENT;
-	l->window_start = range.from - range.from % window_bytes;
-	l->window_end = range.to = l->window_start + window_bytes;
-	l->count = 0;
-	do {
+	for (l->count = 0; !err && extent.start < range->to;
+	     err = chunkmap_next(l->kv, range->map, &extent)) {
 		if (l->count == COMMAND_SOURCES_MAX) {
-			range.to = extent.start;
-			break;
+			range->to = extent.start;
+			return;
 		}
 		l->extents[l->count++] = extent;
-	} while (!chunkmap_next(l->kv, range.map, &extent) &&
-		 extent.start < range.to);
-	l->plan->range = range;
-	return l->kv->failed;
+	}
 }
 
-enum rfs_err waste_look(struct kv *kv, struct machine_range range,
-			uint32_t window_bytes, struct waste_plan *plan)
+/* Has any key of the map from first_end to last_end an undo record? */
+static bool has_undo(const struct look *l, uint64_t first_end,
+		     uint64_t last_end)
+{
+	const uint64_t map = l->plan->range.map;
+	struct undo_extent saved = {.map = map, .extent = {.end = first_end}};
+
+	return !undo_seek_extent(l->kv, &saved) && saved.map == map &&
+	       saved.extent.end <= last_end;
+}
+
+/* False: COMMAND_COMPACT could not split or free all of it, because of moments.
+ * That is also the result if the engine has failed. */
+static bool judge_present(struct kv *kv, const struct waste_query *query,
+			  struct waste_plan *plan)
 {
 	struct look l; /* large, and used for every file: not cleared */
-	struct bytes value;
 
 	l.kv = kv;
 	l.plan = plan;
-	l.dead_bytes = l.seams = l.breaks = 0;
-	plan->waits = false;
-	plan->bytes = plan->count = 0;
-	enum rfs_err err = collect(&l, range, window_bytes);
+	l.window_end = query->range.to;
+	l.window_start = l.window_end - query->window_bytes;
+	memset(plan, 0, offsetof(struct waste_plan, parts));
+	plan->op = COMMAND_COMPACT;
+	plan->range = query->range;
+	if (has_undo(&l, l.window_start + 1, l.window_end))
+		return false;
+	collect(&l);
+	if (l.count == 0 || list_uses(&l) != RFS_ERR_OK)
+		return false;
+	const uint64_t end = l.extents[l.count - 1].end;
 
-	if (!err)
-		err = list_uses(&l);
-	if (err)
-		return err;
-	count_neighbours(&l);
+	if ((l.extents[0].start < l.window_start || end > l.window_end) &&
+	    has_undo(&l, l.window_start, end))
+		return false;
 	for (uint32_t i = 0; i < l.use_count; i++)
-		judge_use(&l, &l.uses[i]);
-	for (uint32_t i = 0; i < l.count; i++)
-		plan_extent(&l, &l.extents[i]);
-	plan->need = need_of(&l);
-	if (plan->need &&
-	    (!deferred_get(kv, DEFERRED_MAP, range.map, &value) ||
-	     !deferred_get(kv, DEFERRED_REMAP, range.map, &value)))
-		plan->need = WASTE_NONE;
-	return kv->failed;
+		if (l.uses[i].record.kept > 0)
+			return false;
+	judge(&l);
+	return true;
 }
 
-void waste_command(const struct waste_plan *plan,
-		   uint8_t image[WASTE_IMAGE_BYTES], struct command *command)
+enum rfs_err waste_look(struct kv *kv, struct waste_query query,
+			struct waste_plan *plan)
 {
-	struct writer w;
+	uint64_t map = query.range.map, from = query.range.from;
+	struct bytes value;
 
-	writer_init(&w, image, (size_t)WASTE_IMAGE_BYTES);
-	for (uint32_t i = 0; i < plan->count; i++) {
-		const struct query_extent *part = &plan->parts[i];
-		const struct command_source source = {
-			.at = (uint32_t)(part->offset - plan->range.from),
-			.bytes = (uint32_t)part->length,
-			.chunk_offset = part->chunk_offset,
-			.chunk = part->chunk,
-		};
+	if (!versions_find(kv, &map, &from) || map != query.range.map ||
+	    from >= query.range.to)
+		return kv->failed ? kv->failed : RFS_ERR_NOENT;
+	if (from > query.range.from)
+		query.after_ns = 0;
+	query.range.from = from;
+	query.range.to = from - from % query.window_bytes + query.window_bytes;
+	if (!judge_present(kv, &query, plan) ||
+	    (query.is_full && plan->need == WASTE_DEAD)) {
+		const enum rfs_err err = layers_look(kv, &query, plan);
 
-		command_source_write(&w, &source);
+		if (err)
+			return err;
 	}
-	*command = (struct command){.op = COMMAND_COMPACT,
-				    .target = plan->range.map,
-				    .offset = plan->range.from,
-				    .sources = {image, writer_bytes(&w)}};
+	plan->is_deferred =
+		plan->need && (!deferred_get(kv, DEFERRED_MAP, map, &value) ||
+			       !deferred_get(kv, DEFERRED_REMAP, map, &value));
+	if (plan->is_deferred)
+		plan->need = WASTE_NONE;
+	return kv->failed;
 }

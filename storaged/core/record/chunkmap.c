@@ -14,9 +14,9 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/record/deferred.h"
 
-#define EXTENT_IMAGE_BYTES 16u
-#define CHUNK_IMAGE_BYTES  (8u + COMMAND_HASH_BYTES)
-#define KEPT_BYTES	   4u /* after the image, while undo records name it */
+#define CHUNK_IMAGE_BYTES (8u + COMMAND_HASH_BYTES)
+#define KEPT_BYTES	  4u /* after the image, while undo records name it */
+#define WHOLE_MAP	  (UINT64_MAX - 1) /* as the end of a cut */
 
 /* ---- chunk records --------------------------------------------------- */
 
@@ -126,31 +126,32 @@ static void chunk_save_or_free(struct apply *a, uint64_t chunk,
 	apply_freed(a, chunk);
 }
 
-static void chunk_unref(struct apply *a, uint64_t chunk)
+/* True: the chunk is still in use. */
+static bool chunk_unref(struct apply *a, uint64_t chunk)
 {
 	struct query_chunk record;
 
 	if (chunkmap_chunk(a->kv, chunk, &record) != RFS_ERR_OK ||
 	    record.refs == 0) {
 		kv_corrupt(a->kv);
-		return;
+		return false;
 	}
 	if (--record.refs == 0 && record.kept > 0)
 		a->meta.history.kept_bytes += record.bytes;
-	a->effects->loosened |= record.refs > 0;
 	chunk_save_or_free(a, chunk, &record);
+	return record.refs > 0 || record.kept > 0;
 }
 
 /* ---- extents --------------------------------------------------------- */
 
-static enum rfs_err extent_decode(struct kv *kv, uint64_t end,
-				  struct bytes value,
-				  struct chunkmap_extent *extent)
+enum rfs_err chunkmap_extent_decode(struct kv *kv, uint64_t end,
+				    struct bytes value,
+				    struct chunkmap_extent *extent)
 {
 	struct reader r;
 	uint32_t length;
 
-	if (value.bytes != EXTENT_IMAGE_BYTES)
+	if (value.bytes != CHUNKMAP_EXTENT_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
 	length = reader_u32le(&r);
@@ -171,7 +172,7 @@ static enum rfs_err extent_found(struct kv *kv, uint64_t map,
 
 	if (!key_is_pair(found, KEY_EXTENT, map, &end))
 		return RFS_ERR_NOENT;
-	return extent_decode(kv, end, value, extent);
+	return chunkmap_extent_decode(kv, end, value, extent);
 }
 
 enum rfs_err chunkmap_seek(struct kv *kv, uint64_t map, uint64_t offset,
@@ -211,19 +212,26 @@ enum rfs_err chunkmap_next(struct kv *kv, uint64_t map,
 	return err ? err : extent_found(kv, map, found, value, extent);
 }
 
-static void extent_put(struct kv *kv, uint64_t map,
-		       const struct chunkmap_extent *extent)
+void chunkmap_extent_encode(const struct chunkmap_extent *extent,
+			    uint8_t image[CHUNKMAP_EXTENT_BYTES])
 {
-	uint8_t image[EXTENT_IMAGE_BYTES];
-	struct key key;
 	struct writer w;
 
 	CHECK(extent->start < extent->end);
 	CHECK(extent->end - extent->start <= COMMAND_CHUNK_MAX_BYTES);
-	writer_init(&w, image, sizeof(image));
+	writer_init(&w, image, CHUNKMAP_EXTENT_BYTES);
 	writer_u32le(&w, (uint32_t)(extent->end - extent->start));
 	writer_u32le(&w, extent->chunk_offset);
 	writer_u64le(&w, extent->chunk);
+}
+
+static void extent_put(struct kv *kv, uint64_t map,
+		       const struct chunkmap_extent *extent)
+{
+	uint8_t image[CHUNKMAP_EXTENT_BYTES];
+	struct key key;
+
+	chunkmap_extent_encode(extent, image);
 	kv_put(kv, key_pair(&key, KEY_EXTENT, map, extent->end),
 	       (struct bytes){image, sizeof(image)});
 }
@@ -234,6 +242,15 @@ static void extent_del(struct kv *kv, uint64_t map,
 	struct key key;
 
 	kv_del(kv, key_pair(&key, KEY_EXTENT, map, extent->end));
+}
+
+static void extent_note(struct apply *a, uint64_t map,
+			const struct chunkmap_extent *extent,
+			uint64_t lost_bytes)
+{
+	apply_reshaped(a,
+		       (struct machine_range){map, extent->start, extent->end},
+		       lost_bytes);
 }
 
 /* Take [from, to) out of one extent that it touches.
@@ -264,8 +281,11 @@ static void extent_cut(struct apply *a, uint64_t map,
 	}
 	if (has_left && has_right)
 		chunk_ref(a, extent->chunk);
-	if (!has_left && !has_right)
-		chunk_unref(a, extent->chunk);
+	if (has_left || has_right || chunk_unref(a, extent->chunk))
+		extent_note(a, map, extent,
+			    MIN(extent->end, to) - MAX(extent->start, from));
+	else if (to != WHOLE_MAP)
+		extent_note(a, map, extent, 0);
 }
 
 /* Take [from, to) out of a map, touching at most `limit` extents. Returns the
@@ -350,14 +370,15 @@ static void split_at(struct apply *a, const struct inode *inode, uint64_t from)
 		extent_cut(a, inode->map, &extent, from, from);
 }
 
-static void extent_move(struct kv *kv, uint64_t map,
+static void extent_move(struct apply *a, uint64_t map,
 			struct chunkmap_extent *extent, uint64_t new_map,
 			uint64_t shift)
 {
-	extent_del(kv, map, extent);
+	extent_del(a->kv, map, extent);
 	extent->start += shift;
 	extent->end += shift;
-	extent_put(kv, new_map, extent);
+	extent_put(a->kv, new_map, extent);
+	extent_note(a, new_map, extent, 0);
 }
 
 /* One extent of a remap with a shift above 0: remove a dead one, or else move
@@ -378,7 +399,7 @@ static bool step_down(struct apply *a, struct inode *inode)
 		return true;
 	if (chunkmap_seek(a->kv, inode->map, live, &extent) != RFS_ERR_OK)
 		return false;
-	extent_move(a->kv, inode->map, &extent, inode->map, -shift);
+	extent_move(a, inode->map, &extent, inode->map, -shift);
 	remap->from = extent.end;
 	return remap->from < remap->to;
 }
@@ -435,7 +456,7 @@ static bool step_up(struct apply *a, struct inode *inode)
 
 	if (!find_last(a->kv, inode->map, remap->from, remap->to - by, &extent))
 		return false;
-	extent_move(a->kv, inode->map, &extent, inode->map, by);
+	extent_move(a, inode->map, &extent, inode->map, by);
 	remap->to = extent.start;
 	return true;
 }
@@ -476,8 +497,6 @@ void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit)
 
 	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK || !inode.remap.to)
 		return;
-	a->effects->remapped = (struct machine_range){
-		inode.map, inode.remap.from, inode.remap.to};
 	remap_some(a, &inode, limit);
 	apply_store(a, &inode);
 	apply_changed(a, ino);
@@ -498,8 +517,6 @@ void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 		return;
 	}
 	deferred_del(a->kv, &a->meta, DEFERRED_REMAP, map);
-	/* Compaction has left the map alone until now. */
-	a->effects->loosened = true;
 }
 
 /* Make [from, to) a hole. Returns where in the map new content for `from` has
@@ -537,41 +554,31 @@ void chunkmap_punch(struct apply *a, struct inode *inode, uint64_t from,
 
 /* ---- extents in undo records ------------------------------------------ */
 
-/* The chunk that the value of an extent names; 0: the state is corrupt. */
-static uint64_t chunk_of(struct kv *kv, struct bytes value,
-			 struct query_chunk *record)
-{
-	struct chunkmap_extent extent = {.chunk = 0};
-
-	if (extent_decode(kv, UINT64_MAX, value, &extent) == RFS_ERR_OK &&
-	    chunkmap_chunk(kv, extent.chunk, record) == RFS_ERR_OK)
-		return extent.chunk;
-	kv_corrupt(kv);
-	return 0;
-}
-
-void chunkmap_keep(struct kv *kv, struct bytes extent)
+void chunkmap_keep(struct kv *kv, uint64_t chunk)
 {
 	struct query_chunk record = {.kept = 0};
-	const uint64_t chunk = chunk_of(kv, extent, &record);
 
-	record.kept++;
-	if (chunk)
-		chunk_save(kv, chunk, &record);
-}
-
-void chunkmap_release(struct apply *a, struct bytes extent)
-{
-	struct query_chunk record = {.kept = 0};
-	const uint64_t chunk = chunk_of(a->kv, extent, &record);
-
-	if (record.kept == 0) {
-		kv_corrupt(a->kv);
+	if (chunkmap_chunk(kv, chunk, &record) != RFS_ERR_OK) {
+		kv_corrupt(kv);
 		return;
+	}
+	record.kept++;
+	chunk_save(kv, chunk, &record);
+}
+
+bool chunkmap_release(struct apply *a, uint64_t chunk)
+{
+	struct query_chunk record = {.kept = 0};
+
+	if (chunkmap_chunk(a->kv, chunk, &record) != RFS_ERR_OK ||
+	    record.kept == 0) {
+		kv_corrupt(a->kv);
+		return false;
 	}
 	if (--record.kept == 0 && record.refs == 0)
 		a->meta.history.kept_bytes -= record.bytes;
 	chunk_save_or_free(a, chunk, &record);
+	return record.refs > 0 || record.kept > 0;
 }
 
 /* ---- content --------------------------------------------------------- */
@@ -681,6 +688,11 @@ void chunkmap_write(struct apply *a, struct inode *inode, uint64_t offset)
 
 	content_take(a);
 	content_place(a, inode, clear(a, inode, offset, offset + bytes));
+	if (inode->allocated_bytes > bytes || offset > 0)
+		apply_reshaped(a,
+			       (struct machine_range){inode->map, offset,
+						      offset + bytes},
+			       0);
 	remap_later(a, inode);
 }
 
@@ -712,6 +724,16 @@ void chunkmap_remove(struct apply *a, uint64_t map,
 {
 	extent_del(a->kv, map, extent);
 	chunk_unref(a, extent->chunk);
+}
+
+void chunkmap_join(struct apply *a, uint64_t map,
+		   const struct chunkmap_extent *left,
+		   struct chunkmap_extent *right)
+{
+	right->start = left->start;
+	right->chunk_offset = left->chunk_offset;
+	extent_put(a->kv, map, right);
+	chunkmap_remove(a, map, left);
 }
 
 void chunkmap_uncount(struct apply *a, uint64_t chunk)
@@ -770,6 +792,7 @@ void chunkmap_scatter(struct apply *a, struct inode *inode)
 		if (extent.chunk_offset > 0) /* the first is counted */
 			chunk_ref(a, extent.chunk);
 		extent_put(a->kv, inode->map, &extent);
+		extent_note(a, inode->map, &extent, 0);
 		inode->allocated_bytes += range.bytes;
 		extent.chunk_offset += range.bytes;
 	}
@@ -792,6 +815,7 @@ void chunkmap_copy(struct apply *a, const struct chunkmap_range *range,
 		extent.start += place - range->from;
 		extent.end += place - range->from;
 		extent_put(a->kv, inode->map, &extent);
+		extent_note(a, inode->map, &extent, 0);
 	}
 	inode->allocated_bytes += range->data_bytes;
 	remap_later(a, inode);
@@ -807,7 +831,7 @@ static void take_over(struct apply *a, uint64_t map, uint64_t from,
 
 	while (chunkmap_seek(a->kv, map, from, &extent) == RFS_ERR_OK) {
 		from = extent.end;
-		extent_move(a->kv, map, &extent, new_map, shift);
+		extent_move(a, map, &extent, new_map, shift);
 	}
 }
 
@@ -862,7 +886,7 @@ static bool map_discard(struct apply *a, uint64_t map)
 	for (uint32_t i = 0; i < CHUNKMAP_DISCARD_MAX && !done; i++) {
 		if (a->meta.bounded && !apply_may_discard(a))
 			break;
-		map_cut(a, map, 0, UINT64_MAX - 1, 1, &done);
+		map_cut(a, map, 0, WHOLE_MAP, 1, &done);
 	}
 	if (done)
 		return false;
@@ -899,7 +923,7 @@ void chunkmap_reap(struct apply *a, uint32_t limit)
 		kv_corrupt(a->kv);
 		return;
 	}
-	map_cut(a, map, 0, UINT64_MAX - 1, limit, &done);
+	map_cut(a, map, 0, WHOLE_MAP, limit, &done);
 	if (!done)
 		return;
 	kv_del(a->kv, key_number(&key, KEY_TRASH, map));

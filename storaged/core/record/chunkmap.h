@@ -121,10 +121,19 @@ void chunkmap_remap(struct apply *a, uint64_t ino, uint32_t limit);
 void chunkmap_reap_remap(struct apply *a, uint64_t map, struct bytes value,
 			 uint32_t limit);
 
-/* An undo record with this value of an extent was made, or is removed. In
- * between, its chunk stays even if no file names it. */
-void chunkmap_keep(struct kv *kv, struct bytes extent);
-void chunkmap_release(struct apply *a, struct bytes extent);
+/* An undo record that names this chunk was made, or is removed. In between, the
+ * chunk stays even if no file names it. keep: a file still does. release
+ * returns whether the chunk is still in use. */
+void chunkmap_keep(struct kv *kv, uint64_t chunk);
+bool chunkmap_release(struct apply *a, uint64_t chunk);
+
+/* The value of an extent's record; its key has the end. */
+#define CHUNKMAP_EXTENT_BYTES 16u
+void chunkmap_extent_encode(const struct chunkmap_extent *extent,
+			    uint8_t image[CHUNKMAP_EXTENT_BYTES]);
+RFS_MUST_USE enum rfs_err
+chunkmap_extent_decode(struct kv *kv, uint64_t end, struct bytes value,
+		       struct chunkmap_extent *extent);
 
 /* The first extent of a map that ends after offset; NOENT: none. Moves the
  * cursor there, and chunkmap_next() goes on from it. */
@@ -149,6 +158,12 @@ void chunkmap_add(struct apply *a, uint64_t map,
 void chunkmap_remove(struct apply *a, uint64_t map,
 		     const struct chunkmap_extent *extent);
 void chunkmap_uncount(struct apply *a, uint64_t chunk);
+
+/* `right` takes over the extent that lies before it in the map and the chunk.
+ */
+void chunkmap_join(struct apply *a, uint64_t map,
+		   const struct chunkmap_extent *left,
+		   struct chunkmap_extent *right);
 
 /* COMMAND_REHASH. */
 enum rfs_err chunkmap_rehash(struct apply *a);

@@ -58,6 +58,14 @@ uint64_t key_first_number(const uint8_t *key)
 	return get_be(key + 1);
 }
 
+bool key_is_before(struct bytes a, struct bytes b)
+{
+	int order =
+		memcmp(a.data, b.data, a.bytes < b.bytes ? a.bytes : b.bytes);
+
+	return order < 0 || (order == 0 && a.bytes < b.bytes);
+}
+
 bool key_is_number(struct bytes key, enum key_kind kind, uint64_t *number)
 {
 	if (key.bytes != 9 || key.data[0] != kind)

@@ -79,6 +79,9 @@ struct bytes key_named(struct key *key, enum key_kind kind, uint64_t number,
 /* Of a key of KEYS_HEAD_BYTES or more. */
 uint64_t key_first_number(const uint8_t *key);
 
+/* In the order of the store. */
+bool key_is_before(struct bytes a, struct bytes b);
+
 /* Is it a key of that kind and that exact form?  Then its parts. */
 bool key_is_number(struct bytes key, enum key_kind kind, uint64_t *number);
 bool key_is_pair(struct bytes key, enum key_kind kind, uint64_t first,

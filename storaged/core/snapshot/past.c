@@ -7,6 +7,8 @@
 #include "common/pastino.h"
 #include "storaged/core/snapshot/undo.h"
 
+#define LEAP_MIN 8u
+
 static enum rfs_err op_get(void *txn, struct bytes key, struct bytes *value)
 {
 	struct past *past = txn;
@@ -14,14 +16,6 @@ static enum rfs_err op_get(void *txn, struct bytes key, struct bytes *value)
 	return undo_covers(key)
 		       ? undo_get(past->present, &past->moment, key, value)
 		       : kv_get(past->present, key, value);
-}
-
-static bool sorts_before(struct bytes a, struct bytes b)
-{
-	int order =
-		memcmp(a.data, b.data, a.bytes < b.bytes ? a.bytes : b.bytes);
-
-	return order < 0 || (order == 0 && a.bytes < b.bytes);
 }
 
 static bool is_in_walk(const struct past *past, struct bytes key)
@@ -35,15 +29,33 @@ static bool is_in_walk(const struct past *past, struct bytes key)
 	       end < past->offset_max + past->shift + COMMAND_CHUNK_MAX_BYTES;
 }
 
-/* The next key that has a value at any time. */
-static bool next_key(struct past *past, struct bytes *key)
+/* Names that were gone before the moment have only older undo records. The
+ * lists of the later moments lead past all of them at once. That is tried each
+ * time the passed keys have doubled, so the cheaper way sets the cost. Extents
+ * are always passed one by one, because COMMAND_COPY counts them (F4). */
+static enum rfs_err next_saved(struct past *past, struct bytes from,
+			       uint64_t passed, struct bytes *key)
+{
+	if (passed >= LEAP_MIN && (passed & (passed - 1)) == 0 &&
+	    from.data[0] != KEY_EXTENT) {
+		const enum rfs_err err = undo_seek_since(
+			past->present, from, past->moment.ts_ns, passed, key);
+
+		if (err != RFS_ERR_FULL)
+			return err;
+	}
+	return undo_seek(past->present, from, key);
+}
+
+/* The next key that may have a value, after so many that had none. */
+static bool next_key(struct past *past, uint64_t passed, struct bytes *key)
 {
 	const struct bytes from = {past->from, past->from_bytes};
 	struct bytes saved, value;
 	bool any = kv_seek(past->present, from, key, &value) == RFS_ERR_OK;
 
-	if (undo_seek(past->present, from, &saved) == RFS_ERR_OK &&
-	    (!any || sorts_before(saved, *key))) {
+	if (next_saved(past, from, passed, &saved) == RFS_ERR_OK &&
+	    (!any || key_is_before(saved, *key))) {
 		*key = saved;
 		any = true;
 	}
@@ -91,7 +103,8 @@ static enum rfs_err op_next(void *txn, struct bytes *found, struct bytes *value)
 {
 	struct past *past = txn;
 
-	while (!past->stop_offset && next_key(past, found)) {
+	for (uint64_t passed = 0;
+	     !past->stop_offset && next_key(past, passed, found); passed++) {
 		enum rfs_err err = op_get(past, *found, value);
 
 		go_after(past, *found);

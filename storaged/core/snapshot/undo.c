@@ -8,9 +8,9 @@
 #include "storaged/core/snapshot/undo.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
-#include "storaged/core/record/chunkmap.h"
 
 #define TIME_BYTES KEYS_HEAD_BYTES /* with the letter, or the 0, before it */
 
@@ -136,6 +136,89 @@ enum rfs_err undo_seek(struct kv *kv, struct bytes from, struct bytes *key)
 	return RFS_ERR_OK;
 }
 
+enum rfs_err undo_seek_since(struct kv *kv, struct bytes from, int64_t ts_ns,
+			     uint64_t moments_max, struct bytes *key)
+{
+	struct bytes found, value, saved;
+	enum rfs_err err = RFS_ERR_NOENT;
+	struct undo_key room;
+
+	for (uint64_t seeks = 0; seeks <= 2 * moments_max; seeks++) {
+		if (kv_seek(kv, list_key(&room, from, ts_ns), &found, &value) ||
+		    found.data[0] != KEY_UNDO_OF)
+			return kv->failed ? kv->failed : err;
+		if (found.bytes <= TIME_BYTES)
+			return kv_corrupt(kv);
+		if (!key_is_named(found, KEY_UNDO_OF, (uint64_t)ts_ns,
+				  &saved)) {
+			ts_ns = (int64_t)key_first_number(found.data);
+			continue;
+		}
+		if (err || key_is_before(saved, *key))
+			*key = saved;
+		err = RFS_ERR_OK;
+		ts_ns++;
+	}
+	return RFS_ERR_FULL;
+}
+
+/* --- extents --- */
+
+/* Leaves saved->ts_ns alone. NOENT: the key is of no extent. */
+static enum rfs_err decode_extent(struct kv *kv, struct bytes key,
+				  struct bytes image, struct undo_extent *saved)
+{
+	struct bytes value;
+	uint64_t end;
+
+	if (!key_is_any_pair(key, KEY_EXTENT, &saved->map, &end))
+		return RFS_ERR_NOENT;
+	saved->extent = (struct chunkmap_extent){.start = end, .end = end};
+	if (decode(kv, image, &value) != RFS_ERR_OK)
+		return kv->failed;
+	return chunkmap_extent_decode(kv, end, value, &saved->extent);
+}
+
+static struct bytes extent_key(struct undo_key *to,
+			       const struct undo_extent *saved)
+{
+	struct key key;
+
+	return record_key(
+		to, key_pair(&key, KEY_EXTENT, saved->map, saved->extent.end),
+		saved->ts_ns);
+}
+
+enum rfs_err undo_seek_extent(struct kv *kv, struct undo_extent *saved)
+{
+	struct bytes found, image;
+	struct undo_key room;
+	const struct bytes from = extent_key(&room, saved);
+	enum rfs_err err = kv_seek(kv, from, &found, &image);
+
+	if (err)
+		return err;
+	if (found.bytes != from.bytes || found.data[0] != KEY_UNDO)
+		return RFS_ERR_NOENT;
+	const struct bytes key = {found.data + 1, found.bytes - 1 - TIME_BYTES};
+
+	saved->ts_ns = (int64_t)key_first_number(key.data + key.bytes);
+	return decode_extent(kv, key, image, saved);
+}
+
+void undo_replace_extent(struct apply *a, const struct undo_extent *saved,
+			 uint64_t old_chunk)
+{
+	uint8_t image[1 + CHUNKMAP_EXTENT_BYTES] = {1};
+	struct undo_key room;
+
+	chunkmap_extent_encode(&saved->extent, image + 1);
+	kv_put(a->kv, extent_key(&room, saved),
+	       (struct bytes){image, sizeof(image)});
+	chunkmap_keep(a->kv, saved->extent.chunk);
+	chunkmap_release(a, old_chunk);
+}
+
 /* --- saving --- */
 
 static void add(struct kv *kv, struct bytes key, int64_t ts_ns,
@@ -181,7 +264,8 @@ static enum rfs_err change(struct undo_writer *writer, struct bytes key,
 			   const struct bytes *value)
 {
 	struct kv *kv = writer->below;
-	struct bytes image = {0}, old;
+	struct bytes image = {0};
+	struct undo_extent old;
 	struct key copy;
 
 	if (undo_covers(key)) {
@@ -197,8 +281,8 @@ static enum rfs_err change(struct undo_writer *writer, struct bytes key,
 	if (image.bytes == 0)
 		return kv->failed;
 	add(kv, key, writer->newest.ts_ns, image);
-	if (key.data[0] == KEY_EXTENT && decode(kv, image, &old) == RFS_ERR_OK)
-		chunkmap_keep(kv, old);
+	if (!decode_extent(kv, key, image, &old) && old.extent.chunk)
+		chunkmap_keep(kv, old.extent.chunk);
 	return kv->failed;
 }
 
@@ -246,18 +330,36 @@ void undo_begin(struct undo_writer *writer, struct kv *below)
 
 /* --- handing down --- */
 
+/* Compaction may find dead bytes in its chunk now, or may join neighbours. */
+static void note_extent(struct apply *a, const struct undo_extent *saved,
+			bool is_lost)
+{
+	const uint64_t end = saved->extent.end,
+		       bytes = end - saved->extent.start;
+
+	apply_reshaped(
+		a, (struct machine_range){saved->map, end - MAX(bytes, 1), end},
+		is_lost ? bytes : 0);
+}
+
 static void hand_down(struct apply *a, struct bytes key, int64_t ts_ns,
 		      const struct moment *older)
 {
 	struct undo_key room;
-	struct bytes image, old;
+	struct undo_extent old = {.map = 0};
+	struct bytes image;
+	bool is_lost = false;
+	const bool is_extent = key.data[0] == KEY_EXTENT &&
+			       find(a->kv, key, ts_ns, &image) &&
+			       !decode_extent(a->kv, key, image, &old);
 
 	if (!undo_is_newer(key, older) &&
 	    find(a->kv, key, older->ts_ns, &image) == ts_ns)
 		add(a->kv, key, older->ts_ns, image);
-	else if (key.data[0] == KEY_EXTENT && find(a->kv, key, ts_ns, &image) &&
-		 decode(a->kv, image, &old) == RFS_ERR_OK)
-		chunkmap_release(a, old);
+	else if (old.extent.chunk)
+		is_lost = chunkmap_release(a, old.extent.chunk);
+	if (is_extent)
+		note_extent(a, &old, is_lost);
 	kv_del(a->kv, record_key(&room, key, ts_ns));
 	kv_del(a->kv, list_key(&room, key, ts_ns));
 }

@@ -10,7 +10,7 @@
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_UNDO_H
 #define RAFTFS_STORAGED_CORE_SNAPSHOT_UNDO_H
 
-#include "storaged/core/apply.h"
+#include "storaged/core/record/chunkmap.h"
 #include "storaged/core/snapshot/moment.h"
 
 /* A transaction that saves old values as it writes. Commands do not know. */
@@ -44,6 +44,29 @@ int64_t undo_after(struct kv *kv, struct bytes key, int64_t ts_ns);
 /* The first key at or after `from` that has an undo record of any moment. */
 RFS_MUST_USE enum rfs_err undo_seek(struct kv *kv, struct bytes from,
 				    struct bytes *key);
+
+/* The lowest key from `from` on that has an undo record at or after ts_ns.
+ * It takes two seeks for each moment since then. FULL: there are more than
+ * moments_max of them. */
+RFS_MUST_USE enum rfs_err undo_seek_since(struct kv *kv, struct bytes from,
+					  int64_t ts_ns, uint64_t moments_max,
+					  struct bytes *key);
+
+/* The undo record of an extent. */
+struct undo_extent {
+	uint64_t map;
+	struct chunkmap_extent extent; /* chunk 0: none ended there */
+	int64_t ts_ns;
+};
+
+/* Find the first one at or after saved->map, .extent.end and .ts_ns, in that
+ * order. It may be of a later map. */
+RFS_MUST_USE enum rfs_err undo_seek_extent(struct kv *kv,
+					   struct undo_extent *saved);
+
+/* For compaction: the record named old_chunk, and gets this value instead. */
+void undo_replace_extent(struct apply *a, const struct undo_extent *saved,
+			 uint64_t old_chunk);
 
 /* The moment of this time has ended. Give its undo records to the moment before
  * it, or remove them if that one does not need them. Each takes one from

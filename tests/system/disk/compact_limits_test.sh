@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Compaction waits for a backup on another node, and gives space back when all
-# disks are full.
+# Compaction goes on during a backup on another node. It gives space back when
+# all disks and a quota are full, also of chunks that a snapshot keeps.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -11,7 +11,7 @@ has_only_large() { [ "$(chunk_files "$1")" -eq 2 ]; } # N
 has_all_chunks() { [ "$(chunk_files "$1")" -eq 10 ]; } # N
 says() { status_of "$1" | grep -q "\"$2\": *true"; }  # N field
 is_full() { grep -q 'storaged.*disk full' "$W/n$1/log"; }
-names_all() { [ "$(number 1 bytes)" -ge $((10 << 20)) ]; }
+has_lost_one() { [ "$(chunk_files "$1")" -eq 9 ]; } # N
 
 extra_conf='raft {
 	segment = 8MiB
@@ -22,7 +22,7 @@ storage {
 }'
 world 3
 for n in 1 2 3; do
-	mount -t tmpfs -o size=64m,mode=700 raftfs-test "$W/n$n/data" || exit 1
+	mount -t tmpfs -o size=96m,mode=700 raftfs-test "$W/n$n/data" || exit 1
 	mounts+=("$W/n$n/data")
 done
 start 1 2 3
@@ -44,9 +44,14 @@ backup=$!
 exec 9<"$W/pipe"
 wait_until 20 says 2 keeps_freed
 ok "a backup reads on another node" $?
-truncate -s 100000 "$W"/local/cut* "$W"/m/t/cut*
-keeps_for 15 names_all
-ok "nothing is rewritten meanwhile" $?
+truncate -s 1000 "$W/local/cut1" "$W/m/t/cut1"
+wait_until 60 for_each has_lost_one 1 3 && has_all_chunks 2
+ok "a cut chunk goes meanwhile, but not on that node" $?
+truncate -s 100000 "$W"/local/cut[2-8] "$W"/m/t/cut[2-8] &&
+	cp -r "$W/local" "$W/earlier" && rfs 1 snapshot create s >/dev/null &&
+	truncate -s 50000 "$W"/local/cut[2-8] "$W"/m/t/cut[2-8] &&
+	rm "$W/local/cut8" "$W/m/t/cut8" && rfs 1 quota set /t bytes=1MiB >/dev/null
+ok "the others are cut before and after a snapshot" $?
 
 for n in 1 2 3; do
 	wait_until 20 test -e "$W/n$n/data/raftd/wal/spare"
@@ -62,8 +67,8 @@ wait_until 60 for_each has_only_large 1 2 3
 ok "then the cut chunks go" $?
 wait_until 20 for_each has_room 1 2 3
 ok "and there is room again" $?
-diff -r "$W/local" "$W/m/t"
-ok "the files are as before" $?
+diff -r "$W/local" "$W/m/t" && diff -r "$W/earlier" "$W/m/.raftfs/snapshots/s/t"
+ok "the files and the snapshot are as before" $?
 rests() { leads "$(await_leader 1)" && ! says 1 compacting; }
 wait_until 60 rests
 ok "and compaction rests" $?

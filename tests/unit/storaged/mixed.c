@@ -563,7 +563,7 @@ static const struct choice {
 	{COMMAND_WRITE_RANGES, 8, draw_ranges},
 	{COMMAND_FALLOCATE, 16, draw_change},
 	{COMMAND_COPY, 10, draw_change},
-	{COMMAND_COMPACT, 10, NULL},
+	{COMMAND_COMPACT, 10, NULL}, /* or RELOCATE, as the file needs */
 	{COMMAND_ACCESSED, 2, draw_accessed},
 	{COMMAND_SETXATTR, 3, draw_xattr},
 	{COMMAND_REMOVEXATTR, 2, draw_xattr},
@@ -718,7 +718,7 @@ static void learn(struct mixed *m, const struct command *c)
 		m->fs->grant_next = m->fs->grant_end;
 	if (c->op == COMMAND_BATCH)
 		m->counts->parts += result->value;
-	if (c->op == COMMAND_COMPACT)
+	if (c->op == COMMAND_COMPACT || c->op == COMMAND_RELOCATE)
 		m->counts->compacted_bytes += result->value;
 	m->counts->done[c->op]++;
 }

@@ -54,8 +54,10 @@ int rewriter_teardown(void **state)
 void rewriter_restart(struct rewriter *r)
 {
 	agenda_free(r->agenda);
-	r->agenda = agenda_new(r->window_bytes, r->now_ns);
+	r->agenda = agenda_new(r->window_bytes);
 	assert_non_null(r->agenda);
+	agenda_miss_all(r->agenda, r->now_ns);
+	agenda_allow(r->agenda, WASTE_SEAMS, true);
 }
 
 /* --- entries --- */
@@ -73,8 +75,8 @@ static void must(struct rewriter *r, struct command *command)
 	assert_int_equal(rewriter_apply(r, command), RFS_ERR_OK);
 }
 
-static void set_content(struct rewriter *r, struct command *command,
-			const void *data, size_t bytes, bool stored)
+void rewriter_set_content(struct rewriter *r, struct command *command,
+			  const void *data, size_t bytes, bool stored)
 {
 	const uint64_t index = r->fs->index;
 
@@ -111,8 +113,8 @@ void rewriter_write(struct rewriter *r, uint64_t ino, uint64_t offset,
 	struct command command = {
 		.op = COMMAND_WRITE, .ino = ino, .offset = offset};
 
-	set_content(r, &command, data ? data : zeros, bytes,
-		    bytes > r->window_bytes / 16);
+	rewriter_set_content(r, &command, data ? data : zeros, bytes,
+			     bytes > r->window_bytes / 16);
 	must(r, &command);
 }
 
@@ -207,12 +209,43 @@ bool rewriter_look(struct rewriter *r, uint64_t ino, uint64_t offset)
 
 	assert_int_equal(testfs_getattr(r->fs, ino, &inode), RFS_ERR_OK);
 	struct kv kv = testfs_begin_read(r->fs);
-	const struct machine_range range = {inode.map, offset, UINT64_MAX};
-	enum rfs_err err = waste_look(&kv, range, r->window_bytes, &r->plan);
+	const struct waste_query query = {
+		.range = {inode.map, offset, UINT64_MAX},
+		.window_bytes = r->window_bytes};
+	enum rfs_err err = waste_look(&kv, query, &r->plan);
 
 	testfs_end_read(r->fs);
 	assert_true(err == RFS_ERR_OK || err == RFS_ERR_NOENT);
 	return err == RFS_ERR_OK;
+}
+
+static bool plan_part(void *ctx, const struct query_extent *extent)
+{
+	struct waste_plan *plan = ctx;
+
+	if (extent->chunk) {
+		plan->parts[plan->count++] = *extent;
+		plan->bytes += (uint32_t)extent->length;
+	}
+	return plan->count < COMMAND_SOURCES_MAX;
+}
+
+bool rewriter_look_at_present(struct rewriter *r, uint64_t ino, uint64_t offset)
+{
+	struct waste_plan *plan = &r->plan;
+
+	if (!rewriter_look(r, ino, offset))
+		return false;
+	struct kv kv = testfs_begin_read(r->fs);
+
+	plan->op = COMMAND_COMPACT;
+	plan->bytes = plan->count = 0;
+	assert_int_equal(query_map(&kv, ino, plan->range.from,
+				   plan->range.to - plan->range.from, plan_part,
+				   plan),
+			 RFS_ERR_OK);
+	testfs_end_read(r->fs);
+	return true;
 }
 
 struct rewrite *rewriter_prepare(struct rewriter *r, bool stored)
@@ -224,8 +257,9 @@ struct rewrite *rewriter_prepare(struct rewriter *r, bool stored)
 
 	for (uint32_t i = 0; i < r->plan.count; i++)
 		gather(&g, &r->plan.parts[i]);
-	waste_command(&r->plan, rewrite->sources, &rewrite->command);
-	set_content(r, &rewrite->command, rewrite->data, r->plan.bytes, stored);
+	plan_command(&r->plan, rewrite->sources, &rewrite->command);
+	rewriter_set_content(r, &rewrite->command, rewrite->data, r->plan.bytes,
+			     stored && r->plan.bytes > 0);
 	assert_int_equal(command_check(&rewrite->command), RFS_ERR_OK);
 	return rewrite;
 }
@@ -240,7 +274,6 @@ static void rewrite_plan(struct rewriter *r)
 	free(rewrite);
 	assert_int_equal(r->fs->result.value, r->plan.bytes);
 	r->rewritten_bytes += r->plan.bytes;
-	agenda_done(r->agenda, &r->plan, r->now_ns);
 }
 
 static bool has_trash(struct rewriter *r)
@@ -265,7 +298,8 @@ void rewriter_work(struct rewriter *r)
 			return;
 		assert_int_equal(err, RFS_ERR_OK);
 		r->steps++;
-		if (r->plan.need != WASTE_NONE)
+		if (r->plan.need != WASTE_NONE &&
+		    agenda_admit(r->agenda, &r->plan, r->now_ns))
 			rewrite_plan(r);
 	}
 	fail_msg("the agenda does not end");

@@ -31,11 +31,14 @@ void rewriter_free(struct rewriter *r);
 int rewriter_setup(void **state);
 int rewriter_teardown(void **state);
 
-/* Another leader: the agenda knows nothing. */
+/* The leader has crashed: its agenda knows nothing. */
 void rewriter_restart(struct rewriter *r);
 
 /* Entries. Each must succeed, but for rewriter_apply(). */
 enum rfs_err rewriter_apply(struct rewriter *r, struct command *command);
+/* stored: as a chunk file, not in the entry. */
+void rewriter_set_content(struct rewriter *r, struct command *command,
+			  const void *data, size_t bytes, bool stored);
 uint64_t rewriter_create(struct rewriter *r, const char *name);
 void rewriter_unlink(struct rewriter *r, const char *name);
 /* As one chunk. data NULL: any bytes. */
@@ -57,6 +60,11 @@ size_t rewriter_read(struct rewriter *r, uint64_t ino, void *data,
 
 /* Fill r->plan for the first window with data from there on. False: none. */
 bool rewriter_look(struct rewriter *r, uint64_t ino, uint64_t offset);
+
+/* The same for the present extents of that window and COMMAND_COMPACT, whatever
+ * moments there are. A leader of an older release plans a part of that. */
+bool rewriter_look_at_present(struct rewriter *r, uint64_t ino,
+			      uint64_t offset);
 
 /* Copy what r->plan says, into the entry or a stored chunk. The caller frees.
  */

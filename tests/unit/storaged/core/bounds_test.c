@@ -449,6 +449,41 @@ static void ranges_that_split_extents_do_not_do_much(void **state)
 	end(&w, "ranges that split", OPERATIONS_MAX);
 }
 
+/* Many chunks with past and present extents, which can all be joined. */
+static void a_relocation_does_not_do_much(void **state)
+{
+	static uint8_t sources[COMMAND_SOURCES_MAX * COMMAND_SOURCE_BYTES];
+	struct world w = begin(true);
+	const uint64_t spare = create(&w, testfs_text("g"));
+	struct writer writer;
+
+	(void)state;
+	set_quotas(&w, UINT32_MAX);
+	writer_init(&writer, sources, sizeof(sources));
+	for (uint32_t at = 0; at < COMMAND_SOURCES_MAX; at++) {
+		fill(&w,
+		     (struct command){
+			     .op = COMMAND_WRITE, .ino = spare, .offset = at},
+		     1);
+		command_source_write(
+			&writer, &(struct command_source){
+					 at, 1, 0, w.fs->effects.stored.chunk});
+	}
+	for (uint64_t at = 0; at < 3 * EXTENTS; at += COMMAND_SOURCES_MAX)
+		copy(&w, spare, 0, w.file, at, COMMAND_SOURCES_MAX);
+	snapshot(&w, "s");
+	allocate(&w, COMMAND_PUNCH | COMMAND_KEEP_SIZE, 300);
+	w.most = 0;
+	fill(&w,
+	     (struct command){.op = COMMAND_RELOCATE,
+			      .target = w.file,
+			      .length = 3 * EXTENTS,
+			      .sources = {sources, sizeof(sources)}},
+	     COMMAND_SOURCES_MAX);
+	assert_true(w.fs->result.value > 0);
+	end(&w, "relocate", OPERATIONS_MAX);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -461,6 +496,7 @@ int main(void)
 		cmocka_unit_test(the_attributes_of_an_inode_go_in_steps),
 		cmocka_unit_test(files_that_end_together_share_a_limit),
 		cmocka_unit_test(a_large_directory_costs_no_entry_much),
+		cmocka_unit_test(a_relocation_does_not_do_much),
 		cmocka_unit_test(ranges_that_split_extents_do_not_do_much),
 	};
 

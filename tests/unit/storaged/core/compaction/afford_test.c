@@ -22,13 +22,15 @@ static enum waste_need least_with(struct afford_node third, bool has_room)
 	return afford_least(nodes, 3, has_room, RESERVE_BYTES);
 }
 
-static void a_backup_on_any_node_stops_all_rewrites(void **state)
+static void a_backup_stops_rewrites_only_before_its_disk_is_full(void **state)
 {
 	struct afford_node node = sound;
 
 	(void)state;
 	assert_int_equal(least_with(node, true), WASTE_SEAMS);
 	node.keeps_freed = true;
+	assert_int_equal(least_with(node, true), WASTE_DEAD);
+	node.free_bytes = RESERVE_BYTES + MIB;
 	assert_int_equal(least_with(node, true), WASTE_NEEDS);
 	node.answers = false;
 	assert_int_equal(least_with(node, true), WASTE_DEAD);
@@ -50,19 +52,24 @@ static void full_disks_allow_only_what_frees_space(void **state)
 
 static void it_rests_only_for_clients(void **state)
 {
+	struct waste_plan plan = {.need = WASTE_DEAD};
+
 	(void)state;
-	assert_int_equal(afford_rest_ns(WASTE_DEAD, false, NS_PER_MS), 0);
-	assert_int_equal(afford_rest_ns(WASTE_DEAD, true, NS_PER_MS),
-			 3 * NS_PER_MS);
-	assert_int_equal(afford_rest_ns(WASTE_SEAMS, true, 9 * NS_PER_SEC),
+	assert_int_equal(afford_rest_ns(&plan, false, NS_PER_MS), 0);
+	assert_int_equal(afford_rest_ns(&plan, true, NS_PER_MS), 3 * NS_PER_MS);
+	assert_int_equal(afford_rest_ns(&plan, true, 9 * NS_PER_SEC),
 			 NS_PER_SEC);
-	assert_int_equal(afford_rest_ns(WASTE_HOLLOW, true, NS_PER_MS), 0);
+	plan.is_behind = true;
+	assert_int_equal(afford_rest_ns(&plan, true, NS_PER_MS), 0);
+	plan = (struct waste_plan){.need = WASTE_HOLLOW};
+	assert_int_equal(afford_rest_ns(&plan, true, NS_PER_MS), 0);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_backup_on_any_node_stops_all_rewrites),
+		cmocka_unit_test(
+			a_backup_stops_rewrites_only_before_its_disk_is_full),
 		cmocka_unit_test(full_disks_allow_only_what_frees_space),
 		cmocka_unit_test(it_rests_only_for_clients),
 	};

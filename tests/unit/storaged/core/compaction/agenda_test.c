@@ -152,10 +152,12 @@ static void a_full_table_loses_nothing(void **state)
 {
 	struct rewriter *r = *state;
 	const uint64_t ino = make_file(r);
-	struct machine_effects effects = {.reshaped = {1000, 0, 1}};
+	struct machine_reshape change = {.range = {1000, 0, 1}};
+	const struct machine_effects effects = {.reshaped = &change,
+						.reshaped_count = 1};
 
-	for (uint32_t i = 0; i < AGENDA_FILES_MAX; i++) {
-		effects.reshaped.map += 4;
+	for (uint32_t i = 0; i < AGENDA_AREAS_MAX; i++) {
+		change.range.map += 4;
 		agenda_note(r->agenda, &effects, r->now_ns);
 	}
 	rewriter_truncate(r, ino, 100);
@@ -193,13 +195,11 @@ static void postponed_work_returns_when_it_is_allowed(void **state)
 	struct rewriter *r = *state;
 
 	rewriter_truncate(r, make_file(r), MIB / 2);
-	take_plan(r);
-	agenda_postpone(r->agenda, &r->plan);
-	agenda_allow(r->agenda, WASTE_HOLLOW);
+	agenda_allow(r->agenda, WASTE_HOLLOW, true);
 	rewriter_settle(r);
 	assert_int_equal(chunk_bytes(r), MIB);
 	assert_true(agenda_has_postponed(r->agenda));
-	agenda_allow(r->agenda, WASTE_DEAD);
+	agenda_allow(r->agenda, WASTE_DEAD, true);
 	rewriter_run(r, SOON_NS);
 	assert_int_equal(chunk_bytes(r), MIB / 2);
 	assert_false(agenda_has_postponed(r->agenda));
@@ -213,13 +213,98 @@ static void seams_wait_when_their_allowance_is_used_up(void **state)
 	rewriter_write(r, ino, 0, NULL, 10);
 	take_plan(r);
 	assert_int_equal(r->plan.need, WASTE_SEAMS);
-	for (uint64_t i = 0; i < AGENDA_SEAMS_BYTES / MIB + 2; i++)
-		agenda_done(r->agenda, &r->plan, r->now_ns);
+	for (uint64_t i = 0; i < AGENDA_SEAMS_BYTES / MIB * 3 / 2; i++)
+		assert_true(agenda_admit(r->agenda, &r->plan, r->now_ns));
+	agenda_failed(r->agenda, &r->plan, r->now_ns);
 	rewriter_run(r, AGENDA_SEAMS_NS / 2 - SOON_NS);
 	assert_int_equal(r->rewritten_bytes, 0);
 	rewriter_run(r, 2 * SOON_NS);
 	assert_int_equal(r->rewritten_bytes, MIB);
 	assert_idle(r);
+}
+
+#define WINDOWS UINT64_C(2000)
+
+/* A small chunk in each of many windows, and nothing left to do. */
+static uint64_t make_long_file(struct rewriter *r)
+{
+	const uint64_t ino = rewriter_create(r, "long");
+
+	for (uint64_t i = 0; i < WINDOWS; i++)
+		rewriter_write(r, ino, i * MIB, NULL, 1000);
+	rewriter_settle(r);
+	r->steps = 0;
+	return ino;
+}
+
+static void changes_and_expiry_cost_looks_only_at_their_windows(void **state)
+{
+	struct rewriter *r = *state;
+	const uint64_t ino = make_long_file(r);
+
+	rewriter_snapshot(r, COMMAND_SNAPSHOT, "s");
+	rewriter_punch(r, ino, 0, 900);
+	rewriter_punch(r, ino, (WINDOWS - 1) * MIB, 900);
+	rewriter_settle(r);
+	rewriter_snapshot(r, COMMAND_REMOVE_SNAPSHOT, "s");
+	rewriter_settle(r);
+	assert_int_equal(r->rewritten_bytes, 200);
+	assert_in_range(r->steps, 1, 10);
+}
+
+static void a_follower_that_begins_to_lead_scans_nothing(void **state)
+{
+	struct rewriter *r = *state;
+
+	agenda_allow(r->agenda, WASTE_NEEDS, true);
+	rewriter_punch(r, make_long_file(r), 7 * MIB, 900);
+	rewriter_settle(r);
+	assert_int_equal(r->rewritten_bytes, 0);
+	agenda_allow(r->agenda, WASTE_SEAMS, true);
+	rewriter_settle(r);
+	assert_int_equal(r->rewritten_bytes, 100);
+	assert_in_range(r->steps, 1, 10);
+}
+
+static void a_small_loss_does_not_judge_all_shared_windows(void **state)
+{
+	struct rewriter *r = *state;
+	const uint64_t ino = make_long_file(r), clone = rewriter_create(r, "b");
+
+	for (uint64_t i = 0; i < WINDOWS; i++)
+		rewriter_copy(r, ino, i * MIB, clone, i * MIB, 600);
+	rewriter_settle(r);
+	r->steps = 0;
+	rewriter_punch(r, ino, 0, 10);
+	rewriter_settle(r);
+	assert_in_range(r->steps, 1, WINDOWS / 4);
+}
+
+static void many_small_clones_are_judged_after_their_source(void **state)
+{
+	struct rewriter *r = *state;
+	const uint64_t ino = rewriter_create(r, "a"),
+		       clone = rewriter_create(r, "b");
+
+	for (uint64_t i = 0; i < 1000; i++) {
+		rewriter_write(r, ino, i * MIB, NULL, 4000);
+		rewriter_copy(r, ino, i * MIB, clone, i * MIB, 2000);
+	}
+	rewriter_settle(r);
+	rewriter_unlink(r, "a");
+	rewriter_settle(r);
+	assert_int_equal(chunk_bytes(r), 1000 * 2000);
+}
+
+static void a_fast_writer_is_followed_closely(void **state)
+{
+	struct rewriter *r = *state;
+	const uint64_t ino = make_file(r);
+
+	for (uint64_t at = 1; at < 8; at++)
+		rewriter_write(r, ino, at, NULL, MIB - at);
+	rewriter_run(r, AGENDA_HURRY_NS);
+	assert_int_equal(chunk_bytes(r), MIB);
 }
 
 int main(void)
@@ -234,6 +319,11 @@ int main(void)
 		TEST(waste_goes_after_the_file_that_shared_it),
 		TEST(a_small_share_is_judged_again_when_the_other_goes),
 		TEST(waste_that_a_remap_leaves_later_is_found),
+		TEST(changes_and_expiry_cost_looks_only_at_their_windows),
+		TEST(a_follower_that_begins_to_lead_scans_nothing),
+		TEST(a_small_loss_does_not_judge_all_shared_windows),
+		TEST(many_small_clones_are_judged_after_their_source),
+		TEST(a_fast_writer_is_followed_closely),
 		TEST(a_full_table_loses_nothing),
 		TEST(a_failed_rewrite_is_tried_again),
 		TEST(postponed_work_returns_when_it_is_allowed),

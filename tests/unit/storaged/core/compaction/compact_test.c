@@ -1,5 +1,6 @@
-/* COMMAND_COMPACT. The model is plain bytes of a few files, and copies of them
- * for moments. RAFTFS_SEED=N plays one seed, RAFTFS_SEEDS=N that many. */
+/* COMMAND_COMPACT and COMMAND_RELOCATE. The model is plain bytes of a few
+ * files, and copies of them for moments.
+ * RAFTFS_SEED=N plays one seed, RAFTFS_SEEDS=N that many. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -257,14 +258,22 @@ static void end_step(struct model *m)
 static void plan_some(struct model *m, size_t f)
 {
 	struct rewrite **slot = &m->delayed[draw(m, DELAYED)];
+	const uint64_t ino = m->now.inos[f], at = draw_place(m, FILE_BYTES);
 
-	if (!rewriter_look(m->r, m->now.inos[f], draw_place(m, FILE_BYTES)) ||
+	if (!(draw(m, 2) ? rewriter_look(m->r, ino, at)
+			 : rewriter_look_at_present(m->r, ino, at)) ||
 	    m->r->plan.count == 0)
 		return;
 	free(*slot);
 	*slot = rewriter_prepare(m->r, draw(m, 2));
 	if (draw(m, 2))
 		apply_delayed(m, *slot);
+}
+
+static void let_leader_work(struct model *m)
+{
+	rewriter_run(m->r, (int64_t)draw(m, 20) * NS_PER_SEC);
+	check_all(m);
 }
 
 static void step(struct model *m, bool races)
@@ -287,7 +296,7 @@ static void step(struct model *m, bool races)
 	else if (choice < 70)
 		end_step(m);
 	else if (choice < 76)
-		rewriter_run(m->r, (int64_t)draw(m, 20) * NS_PER_SEC);
+		let_leader_work(m);
 	else if (choice < 90 && races)
 		plan_some(m, f);
 	else if (rewrite)
@@ -305,7 +314,10 @@ static void check_space(struct model *m)
 		live_bytes += inode.allocated_bytes;
 		for (uint64_t at = 0; rewriter_look(m->r, inode.ino, at);
 		     at = m->r->plan.range.to)
-			assert_int_equal(m->r->plan.need, WASTE_NONE);
+			if (m->r->plan.need != WASTE_NONE)
+				fail_msg("seed %lu: file %u has waste at %lu",
+					 (unsigned long)m->seed, f,
+					 (unsigned long)at);
 	}
 	assert_in_range(rewriter_meta(m->r).chunk_bytes, 0,
 			live_bytes + live_bytes / WASTE_DEAD_SHARE +
@@ -341,6 +353,7 @@ static uint64_t play(uint64_t seed, bool races)
 	rewriter_settle(m->r);
 	check_all(m);
 	check_space(m);
+	assert_int_equal(rewriter_meta(m->r).history.kept_bytes, 0);
 	for (uint32_t i = 0; i < DELAYED; i++)
 		free(m->delayed[i]);
 	rewriter_free(m->r);
@@ -627,6 +640,38 @@ static void sources_must_match_the_content(void **state)
 	assert_int_equal(check(far, 1, 0), RFS_ERR_INVALID);
 }
 
+static enum rfs_err check_relocate(struct command_source first,
+				   struct command_source second,
+				   uint64_t length)
+{
+	uint8_t image[2 * COMMAND_SOURCE_BYTES];
+	struct writer w;
+
+	writer_init(&w, image, sizeof(image));
+	command_source_write(&w, &first);
+	command_source_write(&w, &second);
+	return command_check(
+		&(struct command){.op = COMMAND_RELOCATE,
+				  .target = 2,
+				  .length = length,
+				  .data = testfs_text("four"),
+				  .sources = {image, sizeof(image)}});
+}
+
+static void relocated_sources_are_sorted_and_in_the_copy(void **state)
+{
+	const struct command_source low = {2, 2, 0, 7}, high = {0, 2, 2, 7};
+	const struct command_source overlap = {0, 2, 1, 7},
+				    beyond = {3, 2, 0, 8};
+
+	(void)state;
+	assert_int_equal(check_relocate(low, high, MIB), RFS_ERR_OK);
+	assert_int_equal(check_relocate(low, high, GIB), RFS_ERR_INVALID);
+	assert_int_equal(check_relocate(high, low, MIB), RFS_ERR_INVALID);
+	assert_int_equal(check_relocate(low, overlap, MIB), RFS_ERR_INVALID);
+	assert_int_equal(check_relocate(low, beyond, MIB), RFS_ERR_INVALID);
+}
+
 int main(void)
 {
 #define TEST(name)                                                             \
@@ -643,6 +688,7 @@ int main(void)
 		TEST(an_entry_looks_at_a_bounded_number_of_extents),
 		cmocka_unit_test(
 			a_remap_and_compaction_do_not_disturb_each_other),
+		cmocka_unit_test(relocated_sources_are_sorted_and_in_the_copy),
 		cmocka_unit_test(sources_must_match_the_content),
 		cmocka_unit_test(
 			late_and_repeated_commands_change_no_file_or_moment),

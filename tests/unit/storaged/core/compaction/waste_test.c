@@ -34,8 +34,10 @@ static void the_need_grows_with_the_dead_bytes(void **state)
 	rewriter_punch(r, ino, 4096, 100 * KIB);
 	assert_int_equal(need_at(r, ino, 0), WASTE_NONE);
 	rewriter_punch(r, ino, 4096, 120 * KIB);
+	assert_int_equal(need_at(r, ino, 0), WASTE_SEAMS);
+	rewriter_punch(r, ino, 4096, 220 * KIB);
 	assert_int_equal(need_at(r, ino, 0), WASTE_DEAD);
-	assert_int_equal(r->plan.bytes, MIB - 120 * KIB);
+	assert_int_equal(r->plan.bytes, MIB - 220 * KIB);
 	rewriter_truncate(r, ino, 100);
 	assert_int_equal(need_at(r, ino, 0), WASTE_HOLLOW);
 }
@@ -47,7 +49,7 @@ static void an_overwritten_window_becomes_one_extent(void **state)
 
 	rewriter_write(r, ino, 4096, NULL, 10);
 	assert_int_equal(need_at(r, ino, 0), WASTE_SEAMS);
-	for (uint64_t i = 0; i < 40; i++)
+	for (uint64_t i = 0; i < 70; i++)
 		rewriter_write(r, ino, 8192 + 100 * i, NULL, 10);
 	assert_int_equal(need_at(r, ino, 0), WASTE_CRUMBS);
 	rewriter_settle(r);
@@ -124,7 +126,6 @@ static void a_chunk_that_a_snapshot_keeps_is_not_copied(void **state)
 	rewriter_snapshot(r, COMMAND_SNAPSHOT, "s");
 	rewriter_truncate(r, ino, MIB / 2);
 	assert_int_equal(need_at(r, ino, 0), WASTE_NONE);
-	assert_true(r->plan.waits);
 }
 
 static void a_deleted_file_is_not_rewritten(void **state)
@@ -137,8 +138,10 @@ static void a_deleted_file_is_not_rewritten(void **state)
 	rewriter_unlink(r, "a");
 	struct kv kv = testfs_begin_read(r->fs);
 
-	assert_int_equal(waste_look(&kv, (struct machine_range){ino, 0, MIB},
-				    MIB, &r->plan),
+	assert_int_equal(waste_look(&kv,
+				    (struct waste_query){.range = {ino, 0, MIB},
+							 .window_bytes = MIB},
+				    &r->plan),
 			 RFS_ERR_OK);
 	testfs_end_read(r->fs);
 	assert_int_equal(r->plan.need, WASTE_NONE);

@@ -445,9 +445,9 @@ static void for_names(struct testfs *fs, enum command_op op, char letter)
 	}
 }
 
-static void a_listing_passes_names_of_other_times_in_bounded_steps(void **state)
+/* Of a snapshot with one name, after 100 others were removed. */
+static uint32_t count_pages(struct testfs *fs, uint32_t later_moments)
 {
-	struct testfs *fs = *state;
 	uint32_t names = 0, pages = 0;
 	struct past past = {.resume_cookie = 0};
 	bool end;
@@ -459,6 +459,15 @@ static void a_listing_passes_names_of_other_times_in_bounded_steps(void **state)
 	const uint64_t root = pastino_make(snapshot(fs, "s"), INODE_ROOT);
 
 	for_names(fs, COMMAND_CREATE, 'b');
+	for (uint32_t i = 0; i < later_moments; i++) {
+		char name[16];
+
+		snprintf(name, sizeof(name), "later%u", i);
+		snapshot(fs, name);
+		make_file(fs, name, "");
+	}
+	assert_int_equal(testfs_remove(fs, COMMAND_UNLINK, INODE_ROOT, "only"),
+			 RFS_ERR_OK);
 	struct kv present = testfs_begin_read(fs), *kv;
 
 	do {
@@ -474,7 +483,17 @@ static void a_listing_passes_names_of_other_times_in_bounded_steps(void **state)
 	} while (past.resume_cookie);
 	testfs_end_read(fs);
 	assert_int_equal(names, 1);
-	assert_int_equal(pages, 4);
+	return pages;
+}
+
+static void a_listing_passes_names_of_other_times_in_bounded_steps(void **state)
+{
+	assert_int_equal(count_pages(*state, 40), 4);
+}
+
+static void a_listing_of_a_recent_snapshot_skips_older_names(void **state)
+{
+	assert_int_equal(count_pages(*state, 2), 1);
 }
 
 static void
@@ -551,6 +570,7 @@ int main(void)
 		TEST(a_deleted_file_comes_back_for_those_who_could_read_it),
 		TEST(a_large_snapshot_goes_in_steps_while_writes_go_on),
 		TEST(a_listing_passes_names_of_other_times_in_bounded_steps),
+		TEST(a_listing_of_a_recent_snapshot_skips_older_names),
 		TEST(a_time_is_known_from_the_next_entry_until_the_window_ends),
 		TEST(a_snapshot_waits_only_for_holds_that_began_before_it),
 		TEST(wrong_requests_change_nothing),

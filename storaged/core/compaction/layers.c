@@ -1,0 +1,490 @@
+/* Collects the versions of a window, joins them to runs, and chooses the runs
+ * for one copy. Uses of a chunk elsewhere are estimated as in waste.c. */
+#include "storaged/core/compaction/layers.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "storaged/core/compaction/relocate.h"
+#include "storaged/core/compaction/versions.h"
+
+#define NEIGHBOURS_MAX (LAYERS_VERSIONS_MAX / 2)
+#define ITEMS_MAX      (LAYERS_VERSIONS_MAX + 2 * NEIGHBOURS_MAX)
+/* Writers may add versions until the entry is applied. */
+#define MOVES_MAX (RELOCATE_MOVES_MAX - RELOCATE_MOVES_MAX / 8)
+
+_Static_assert(ITEMS_MAX < RELOCATE_READS_MAX, "an entry reaches all items");
+
+/* What a version is. A run has the traits of all its versions. */
+#define IS_OWN	   1u /* in the range, not beside it */
+#define IS_OLDEST  2u
+#define IS_PRESENT 4u
+#define IS_BESIDE  8u
+
+/* A version with data. */
+struct item {
+	uint64_t chunk;
+	uint64_t start;
+	uint32_t chunk_offset;
+	uint32_t bytes;
+	uint32_t traits;
+};
+
+struct run {
+	struct query_extent part;
+	uint64_t from, first_end, last_end; /* of its versions, in the map */
+	uint64_t live_bytes;		    /* of its chunk */
+	uint32_t count;			    /* of its versions */
+	uint32_t traits;
+	uint64_t border; /* see border_of() */
+};
+
+enum layer { LAYER_BASE, LAYER_ABOVE, LAYER_OTHER };
+
+/* The sets of runs that may get a copy, in order of preference. */
+enum group {
+	GROUP_BASE,
+	GROUP_ABOVE,	/* the other runs that the present shows */
+	GROUP_WASTEFUL, /* those of chunks with too many dead bytes */
+	GROUP_HOLLOW,	/* those of chunks that are half dead */
+};
+
+struct look {
+	struct kv *kv;
+	const struct waste_query *query;
+	struct waste_plan *plan;
+	struct versions walk;
+	/* The present extent that reaches into the next window; else zero. */
+	struct chunkmap_extent last;
+	uint32_t joinable_count;
+	uint32_t
+		own_count; /* the first items, until neighbours are sorted in */
+	uint32_t item_count;
+	uint32_t run_count;
+	struct plan_sum total; /* of the runs */
+	struct item items[ITEMS_MAX];
+	struct run runs[ITEMS_MAX];
+};
+
+static int order(uint64_t a, uint64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+/* --- collecting --- */
+
+static int chunk_order(const void *left, const void *right)
+{
+	const struct item *a = left, *b = right;
+
+	return order(a->chunk, b->chunk);
+}
+
+static int item_order(const void *left, const void *right)
+{
+	const struct item *a = left, *b = right;
+
+	if (a->chunk != b->chunk)
+		return order(a->chunk, b->chunk);
+	if (a->chunk_offset != b->chunk_offset)
+		return order(a->chunk_offset, b->chunk_offset);
+	return order(a->start, b->start);
+}
+
+static struct item item_of(const struct version *version, uint32_t traits)
+{
+	const struct chunkmap_extent *extent = &version->extent;
+
+	if (version->after_ns == 0)
+		traits |= IS_OLDEST;
+	if (version->until_ns == VERSION_PRESENT)
+		traits |= IS_PRESENT;
+	return (struct item){extent->chunk, extent->start, extent->chunk_offset,
+			     (uint32_t)(extent->end - extent->start), traits};
+}
+
+static void collect_own(struct look *l)
+{
+	struct waste_plan *plan = l->plan;
+	struct version version, left = {.until_ns = 0};
+
+	versions_begin(&l->walk, l->kv, plan->range.map, plan->range.from,
+		       l->query->after_ns);
+	for (uint32_t i = 0; i < LAYERS_VERSIONS_MAX &&
+			     versions_next(&l->walk, plan->range.to, &version);
+	     i++) {
+		if (version.extent.chunk)
+			l->items[l->item_count++] = item_of(&version, IS_OWN);
+		l->joinable_count += versions_may_join(&left, &version);
+		if (version.until_ns == VERSION_PRESENT)
+			left = version;
+	}
+	l->own_count = l->item_count;
+	qsort(l->items, l->item_count, sizeof(l->items[0]), item_order);
+	const uint64_t next_end = versions_next_end(&l->walk);
+
+	if (next_end > plan->range.to) {
+		const struct chunkmap_extent *next = &l->walk.present.extent;
+
+		if (next->end != UINT64_MAX && next->start < plan->range.to)
+			l->last = *next;
+		return;
+	}
+	plan->range.to = next_end - 1;
+	if (next_end == l->walk.last.extent.end)
+		plan->next_after_ns = l->walk.last.until_ns;
+}
+
+/* Add the versions that name a chunk of the range. False: there are more. */
+static bool collect_until(struct look *l, uint64_t to)
+{
+	struct version version;
+
+	for (uint32_t i = 0;
+	     i < NEIGHBOURS_MAX && versions_next(&l->walk, to, &version); i++) {
+		const bool sticks_out = version.until_ns == VERSION_PRESENT &&
+					version.extent.end == l->last.end;
+		const struct item item =
+			item_of(&version, sticks_out ? IS_OWN : IS_BESIDE);
+
+		if ((item.chunk && item.chunk == l->last.chunk) ||
+		    bsearch(&item, l->items, l->own_count, sizeof(item),
+			    chunk_order))
+			l->items[l->item_count++] = item;
+	}
+	return versions_next_end(&l->walk) > to;
+}
+
+/* Load the chunk of an item. Returns how many items have it, from there on. */
+static uint32_t load_chunk(struct look *l, uint32_t first,
+			   struct query_chunk *record)
+{
+	const uint64_t chunk = l->items[first].chunk;
+	uint32_t end = first + 1;
+
+	*record = (struct query_chunk){.bytes = 0};
+	if (chunkmap_chunk(l->kv, chunk, record))
+		kv_corrupt(l->kv);
+	while (end < l->item_count && l->items[end].chunk == chunk)
+		end++;
+	return end - first;
+}
+
+/* Other parts of a chunk are most likely where its write has put them. */
+static void collect_neighbours(struct look *l)
+{
+	const struct machine_range range = l->query->range;
+	uint64_t from = range.from, to = 0;
+	struct query_chunk record;
+
+	if (l->last.chunk)
+		to = l->last.start - MIN(l->last.start, l->last.chunk_offset) +
+		     COMMAND_CHUNK_MAX_BYTES;
+	for (uint32_t i = 0, count; i < l->own_count; i += count) {
+		const struct item *item = &l->items[i];
+		const uint64_t start =
+			item->start - MIN(item->start, item->chunk_offset);
+
+		count = load_chunk(l, i, &record);
+		if (count == record.refs + record.kept)
+			continue;
+		from = MIN(from, start);
+		to = MAX(to, MAX(start + record.bytes, range.to));
+	}
+	collect_until(l, to);
+	/* The walk of the entry could not cross a gap before the range. */
+	if (from < range.from && l->query->after_ns == 0) {
+		const uint32_t count = l->item_count;
+
+		versions_begin(&l->walk, l->kv, range.map, from, 0);
+		if (!collect_until(l, range.from))
+			l->item_count = count;
+	}
+	if (l->item_count > l->own_count)
+		qsort(l->items, l->item_count, sizeof(l->items[0]), item_order);
+}
+
+/* --- runs --- */
+
+static bool continues_run(const struct run *run, const struct item *item)
+{
+	const struct query_extent *part = &run->part;
+	const uint64_t end = part->chunk_offset + part->length;
+
+	return run->count < MOVES_MAX &&
+	       (item->chunk_offset < end ||
+		(item->chunk_offset == end &&
+		 item->start == part->offset + part->length));
+}
+
+/* The run that begins with the first of these items. */
+static struct run make_run(const struct item *items, uint32_t count,
+			   const struct query_chunk *record)
+{
+	struct run run = {.part = {.offset = items->start,
+				   .chunk = items->chunk,
+				   .chunk_bytes = record->bytes,
+				   .chunk_offset = items->chunk_offset},
+			  .from = UINT64_MAX,
+			  .first_end = UINT64_MAX};
+
+	memcpy(run.part.sha256, record->sha256, COMMAND_HASH_BYTES);
+	do {
+		const struct item *item = &items[run.count++];
+		const uint64_t end = item->start + item->bytes;
+		const uint32_t length =
+			item->chunk_offset + item->bytes - items->chunk_offset;
+
+		run.part.length = MAX(run.part.length, length);
+		run.from = MIN(run.from, item->start);
+		run.first_end = MIN(run.first_end, end);
+		run.last_end = MAX(run.last_end, end);
+		run.traits |= item->traits;
+	} while (run.count < count && continues_run(&run, &items[run.count]));
+	return run;
+}
+
+/* A number for the windows that the run touches; 0: no other look sees it.
+ * Runs share a copy only if they have the same number. Otherwise two windows
+ * could take a run out of each other's chunk for ever. */
+static uint64_t border_of(const struct look *l, const struct run *run)
+{
+	const uint64_t first = run->from / l->query->window_bytes;
+	const uint64_t last = (run->last_end - 1) / l->query->window_bytes;
+
+	if (first < last)
+		return first << 16 | (last - first) << 2;
+	if (!(run->traits & IS_BESIDE))
+		return 0;
+	return run->first_end <= l->plan->range.from ? 1 : 2;
+}
+
+/* Add the runs of one chunk that may move. */
+static void add_runs(struct look *l, const struct item *items, uint32_t count,
+		     const struct query_chunk *record)
+{
+	const uint64_t users = (uint64_t)record->refs + record->kept;
+	uint32_t end = l->run_count, own_count = 0;
+	uint64_t near_bytes = 0;
+
+	for (uint32_t i = 0; i < count;) {
+		struct run run = make_run(items + i, count - i, record);
+
+		near_bytes += run.part.length;
+		i += run.count;
+		if (!(run.traits & IS_OWN))
+			continue;
+		run.border = border_of(l, &run);
+		l->runs[end++] = run;
+		l->plan->is_shared |= run.border != 0;
+		l->plan->seen_bytes += run.part.length;
+	}
+	for (uint32_t i = 0; i < count; i++)
+		own_count += (items[i].traits & IS_OWN) != 0;
+	const uint64_t live_bytes = near_bytes * MAX(users, count) / count;
+
+	if (own_count < count ||
+	    (count < users && plan_is_partly_dead(near_bytes, record->bytes)))
+		l->plan->is_shared = true;
+	if (count < users && !plan_is_partly_dead(live_bytes, record->bytes))
+		return;
+	for (; l->run_count < end; l->run_count++) {
+		l->runs[l->run_count].live_bytes = live_bytes;
+		plan_count(&l->total, &l->runs[l->run_count].part, live_bytes);
+	}
+}
+
+static enum layer layer_of(const struct run *run)
+{
+	if (run->border)
+		return LAYER_OTHER;
+	if (run->traits & IS_OLDEST)
+		return LAYER_BASE;
+	return run->traits & IS_PRESENT ? LAYER_ABOVE : LAYER_OTHER;
+}
+
+static int run_order(const void *left, const void *right)
+{
+	const struct run *a = left, *b = right;
+
+	if (layer_of(a) != layer_of(b))
+		return order(layer_of(a), layer_of(b));
+	if (a->border != b->border)
+		return order(a->border, b->border);
+	if (a->part.offset != b->part.offset)
+		return order(a->part.offset, b->part.offset);
+	return order(a->part.chunk, b->part.chunk);
+}
+
+static void make_runs(struct look *l)
+{
+	struct query_chunk record;
+
+	for (uint32_t i = 0, count; i < l->item_count; i += count) {
+		count = load_chunk(l, i, &record);
+		add_runs(l, &l->items[i], count, &record);
+	}
+	qsort(l->runs, l->run_count, sizeof(l->runs[0]), run_order);
+}
+
+/* --- choosing --- */
+
+static bool is_in(const struct look *l, const struct run *run, enum group group)
+{
+	const uint64_t live = run->live_bytes, whole = run->part.chunk_bytes;
+
+	switch (group) {
+	case GROUP_BASE:
+		return layer_of(run) == LAYER_BASE;
+	case GROUP_ABOVE:
+		return layer_of(run) == LAYER_ABOVE;
+	case GROUP_WASTEFUL:
+		if (run->part.chunk & MACHINE_CHUNK_INLINE ||
+		    plan_dead_need(&l->total) < WASTE_DEAD)
+			return plan_is_partly_dead(live, whole);
+		return live + live / WASTE_BUSY_SHARE < whole;
+	case GROUP_HOLLOW:
+		break;
+	}
+	return 2 * live <= whole;
+}
+
+/* Only seams of the present count: the others end with their moments. */
+static bool has_seam(const struct run *left, const struct run *right)
+{
+	const struct query_extent *a = &left->part, *b = &right->part;
+
+	return (left->traits & right->traits & IS_PRESENT) &&
+	       a->offset + a->length == b->offset &&
+	       (a->chunk != b->chunk ||
+		a->chunk_offset + a->length != b->chunk_offset);
+}
+
+/* Sum up as many runs of the group as fit one command. Returns their end. */
+static uint32_t sum_batch(const struct look *l, enum group group, uint32_t at,
+			  struct plan_sum *sum)
+{
+	const uint32_t bytes_max = group == GROUP_HOLLOW
+					   ? WASTE_INLINE_MAX_BYTES
+					   : l->query->window_bytes;
+	const struct run *last = NULL;
+	uint32_t count = 0, moves = 0;
+
+	*sum = (struct plan_sum){.bytes = 0};
+	for (; at < l->run_count && count < COMMAND_SOURCES_MAX; at++) {
+		const struct run *run = &l->runs[at];
+
+		if (!is_in(l, run, group))
+			continue;
+		if (last && (run->border != last->border ||
+			     moves + run->count > MOVES_MAX ||
+			     sum->bytes + run->part.length > bytes_max))
+			break;
+		plan_count(sum, &run->part, run->live_bytes);
+		sum->seams += last && has_seam(last, run);
+		sum->ends_early = run->last_end < l->query->range.to;
+		moves += run->count;
+		count++;
+		last = run;
+	}
+	sum->breaks = sum->seams;
+	return at;
+}
+
+static enum waste_need need_of(const struct look *l, enum group group,
+			       const struct plan_sum *sum)
+{
+	const enum waste_need of_all = plan_dead_need(&l->total);
+	const enum waste_need of_seams = plan_seam_need(sum);
+	enum waste_need need = plan_dead_need(sum);
+
+	/* A few wasteful runs are not worth an entry in a sound window. */
+	if (of_all < WASTE_DEAD)
+		need = MIN(need, of_all);
+	if (group == GROUP_BASE)
+		return MAX(need, of_seams);
+	if (group != GROUP_ABOVE)
+		return need;
+	/* Above a base, the window keeps some seams anyway. */
+	return of_seams == WASTE_SEAMS && layer_of(&l->runs[0]) == LAYER_BASE
+		       ? WASTE_NONE
+		       : of_seams;
+}
+
+static void plan_batch(struct look *l, enum group group, uint32_t first,
+		       uint32_t end)
+{
+	struct waste_plan *plan = l->plan;
+
+	plan->bytes = plan->count = 0;
+	plan->reach = plan->range;
+	for (uint32_t i = first; i < end; i++) {
+		const struct run *run = &l->runs[i];
+
+		if (!is_in(l, run, group))
+			continue;
+		plan->parts[plan->count++] = run->part;
+		plan->bytes += (uint32_t)run->part.length;
+		plan->reach.from = MIN(plan->reach.from, run->first_end - 1);
+		plan->reach.to = MAX(plan->reach.to, run->last_end);
+	}
+}
+
+/* Plan the group's most urgent batch, or its first with the need `enough`. */
+static void choose_from(struct look *l, enum group group,
+			enum waste_need enough)
+{
+	struct plan_sum sum;
+
+	for (uint32_t first = 0, end;
+	     first < l->run_count && l->plan->need < enough; first = end) {
+		end = sum_batch(l, group, first, &sum);
+		const enum waste_need need = need_of(l, group, &sum);
+
+		if (need > l->plan->need || l->plan->count == 0) {
+			l->plan->need = need;
+			plan_batch(l, group, first, end);
+		}
+	}
+}
+
+static void choose(struct look *l)
+{
+	struct waste_plan *plan = l->plan;
+
+	choose_from(l, GROUP_BASE, WASTE_DEAD);
+	choose_from(l, GROUP_ABOVE, WASTE_DEAD);
+	choose_from(l, GROUP_WASTEFUL, WASTE_DEAD);
+	if (l->query->is_full)
+		choose_from(l, GROUP_HOLLOW, WASTE_HOLLOW);
+	plan->is_behind = plan_is_behind(&l->total);
+	if (plan->need < WASTE_CRUMBS &&
+	    l->joinable_count >= WASTE_CRUMBS_MIN) {
+		plan->need = WASTE_CRUMBS;
+		plan_batch(l, GROUP_BASE, 0, 0);
+	}
+}
+
+enum rfs_err layers_look(struct kv *kv, const struct waste_query *query,
+			 struct waste_plan *plan)
+{
+	struct look *l = malloc(sizeof(*l));
+
+	if (!l)
+		return RFS_ERR_NOMEM;
+	memset(l, 0, offsetof(struct look, items));
+	l->kv = kv;
+	l->query = query;
+	l->plan = plan;
+	memset(plan, 0, offsetof(struct waste_plan, parts));
+	plan->op = COMMAND_RELOCATE;
+	plan->range = query->range;
+	plan->after_ns = query->after_ns;
+	collect_own(l);
+	collect_neighbours(l);
+	make_runs(l);
+	choose(l);
+	free(l);
+	return kv->failed;
+}

@@ -1,0 +1,40 @@
+/* A set of windows of all maps, as sorted spans in fixed memory. A set that is
+ * full joins the spans that are closest. So it may gain windows that were not
+ * added, but it never loses one. A zeroed set is empty. */
+#ifndef RAFTFS_STORAGED_CORE_COMPACTION_WINDOW_SET_H
+#define RAFTFS_STORAGED_CORE_COMPACTION_WINDOW_SET_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define WINDOW_SET_SPANS_MAX 1024u
+
+struct window_id {
+	uint64_t map;
+	uint64_t number; /* its offset, divided by the size of a window */
+};
+
+#define WINDOW_ID_END ((struct window_id){UINT64_MAX, 0})
+
+struct window_span {
+	struct window_id from, to; /* without `to`; may cross maps */
+};
+
+struct window_set {
+	uint32_t count;
+	struct window_span spans[WINDOW_SET_SPANS_MAX];
+};
+
+static inline bool window_id_is_before(struct window_id a, struct window_id b)
+{
+	return a.map < b.map || (a.map == b.map && a.number < b.number);
+}
+
+/* The span must not be empty. */
+void window_set_add(struct window_set *set, struct window_span span);
+void window_set_remove(struct window_set *set, struct window_span span);
+
+/* Move *at to the first member at or after it. False: there is none. */
+bool window_set_find(const struct window_set *set, struct window_id *at);
+
+#endif
