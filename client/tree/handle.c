@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 
 #include "client/lib/session.h"
@@ -53,6 +54,34 @@ bool handle_is_same(const struct handle *a, const struct handle *b)
 	if (a->fs == b->fs)
 		return a->dev == b->dev;
 	return a->fs == NULL ? is_on_mount(*a, *b) : is_on_mount(*b, *a);
+}
+
+enum rfs_err handle_match_attr(struct handle *file,
+			       const struct raftfs_attr *want)
+{
+	const struct raftfs_attr *is = &file->attr;
+	uint32_t set = 0;
+
+	if (is->uid != want->uid)
+		set |= RAFTFS_SET_UID;
+	if (is->gid != want->gid)
+		set |= RAFTFS_SET_GID;
+	/* A new owner costs the set-id bits. */
+	if (!S_ISLNK(want->mode) &&
+	    (set != 0 || (is->mode & 07777) != (want->mode & 07777)))
+		set |= RAFTFS_SET_MODE;
+	if (is->atime_ns != want->atime_ns)
+		set |= RAFTFS_SET_ATIME;
+	if (is->mtime_ns != want->mtime_ns)
+		set |= RAFTFS_SET_MTIME;
+	if (set == 0)
+		return RFS_ERR_OK;
+	enum rfs_err err = file->ops->set(file, want, set);
+
+	if (err == RFS_ERR_OK && !S_ISLNK(want->mode) &&
+	    (is->mode & 07777) != (want->mode & 07777))
+		err = file->ops->set(file, want, RAFTFS_SET_MODE);
+	return err;
 }
 
 /* --- extended attributes --- */

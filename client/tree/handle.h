@@ -135,6 +135,12 @@ static inline bool handle_is_open(const struct handle *file)
 /* Whether both are one inode, also if one is seen through a mount. */
 bool handle_is_same(const struct handle *a, const struct handle *b);
 
+/* Give a file of the cluster this owner, mode and times, where file->attr
+ * differs. A new owner removes capabilities, so set extended attributes
+ * afterwards. */
+RFS_MUST_USE enum rfs_err handle_match_attr(struct handle *file,
+					    const struct raftfs_attr *want);
+
 /* Give `to` the extended attributes of `from`, and no others. With
  * `keeps_privileges` false, those that vouch for the content are left out. */
 RFS_MUST_USE enum rfs_err handle_match_xattrs(const struct handle *from,

@@ -165,15 +165,10 @@ static enum rfs_err make_or_link(struct job *job, struct walk_item *item)
 	return err;
 }
 
-/* Attributes come last, so that no child inherits a default ACL. A change of
- * the owner would remove file capabilities, so they follow it. */
+/* Attributes come last, so that no child inherits a default ACL. */
 static enum rfs_err copy_attributes(struct walk *walk, struct walk_item *item)
 {
-	const struct raftfs_attr *want = &item->from.attr;
-	const uint32_t set = RAFTFS_SET_UID | RAFTFS_SET_GID |
-			     RAFTFS_SET_ATIME | RAFTFS_SET_MTIME |
-			     (S_ISLNK(want->mode) ? 0 : RAFTFS_SET_MODE);
-	const enum rfs_err err = item->to.ops->set(&item->to, want, set);
+	const enum rfs_err err = handle_match_attr(&item->to, &item->from.attr);
 
 	(void)walk;
 	return err || item->lacks_xattrs

@@ -110,35 +110,6 @@ static struct raftfs_new new_of(const struct manifest_entry *entry)
 	};
 }
 
-/* Whatever the node did not take over when it made the inode. */
-static enum rfs_err fix_attr(struct handle *file,
-			     const struct raftfs_attr *want)
-{
-	const struct raftfs_attr *is = &file->attr;
-	uint32_t set = 0;
-
-	if (is->uid != want->uid)
-		set |= RAFTFS_SET_UID;
-	if (is->gid != want->gid)
-		set |= RAFTFS_SET_GID;
-	/* A new owner costs the set-id bits. */
-	if (!S_ISLNK(want->mode) &&
-	    (set != 0 || (is->mode & 07777) != (want->mode & 07777)))
-		set |= RAFTFS_SET_MODE;
-	if (is->atime_ns != want->atime_ns)
-		set |= RAFTFS_SET_ATIME;
-	if (is->mtime_ns != want->mtime_ns)
-		set |= RAFTFS_SET_MTIME;
-	if (set == 0)
-		return RFS_ERR_OK;
-	enum rfs_err err = file->ops->set(file, want, set);
-
-	if (err == RFS_ERR_OK && !S_ISLNK(want->mode) &&
-	    (is->mode & 07777) != (want->mode & 07777))
-		err = file->ops->set(file, want, RAFTFS_SET_MODE);
-	return err;
-}
-
 /* One that is refused does not keep the others away, such as an ACL. */
 static enum rfs_err set_xattrs(const struct handle *file,
 			       const struct manifest_entry *entry)
@@ -164,14 +135,14 @@ static enum rfs_err set_xattrs(const struct handle *file,
 static enum rfs_err set_all(struct handle *file,
 			    const struct manifest_entry *entry)
 {
-	enum rfs_err err = fix_attr(file, &entry->attr);
+	enum rfs_err err = handle_match_attr(file, &entry->attr);
 
 	if (err != RFS_ERR_OK || entry->xattr_count == 0)
 		return err;
 	err = set_xattrs(file, entry);
 	if (err == RFS_ERR_OK)
 		err = file->ops->refresh(file);
-	return err != RFS_ERR_OK ? err : fix_attr(file, &entry->attr);
+	return err != RFS_ERR_OK ? err : handle_match_attr(file, &entry->attr);
 }
 
 static void count(struct maker *maker, const struct restore_node *node,

@@ -171,15 +171,17 @@ static enum rfs_err restore_owner(const struct raftfs_attr *then,
 static enum rfs_err restore_attributes(const struct handle *then,
 				       struct handle *now)
 {
-	const uint32_t set = RAFTFS_SET_ATIME | RAFTFS_SET_MTIME |
-			     (S_ISLNK(then->attr.mode) ? 0 : RAFTFS_SET_MODE);
 	struct raftfs_attr want = then->attr;
 	enum rfs_err err = restore_owner(&then->attr, now);
 
+	want.uid = now->attr.uid;
+	want.gid = now->attr.gid;
 	want.mode = put_file_mode(&then->attr, &now->attr);
 	if (err == RFS_ERR_OK)
 		err = handle_match_xattrs(then, now, true);
-	return err == RFS_ERR_OK ? now->ops->set(now, &want, set) : err;
+	if (err == RFS_ERR_OK)
+		err = now->ops->refresh(now);
+	return err == RFS_ERR_OK ? handle_match_attr(now, &want) : err;
 }
 
 /* --- files --- */
