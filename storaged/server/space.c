@@ -107,6 +107,10 @@ bool space_refuses_metadata(const struct space_deps *deps,
 	const uint64_t spare_bytes =
 		state_spare_bytes(deps->rt->config->storage.reserve_bytes);
 
+	/* Mutes and schedules are such attributes, and their size has a limit.
+	 */
+	if (command->op == COMMAND_SETXATTR && command->ino == INODE_ROOT)
+		return false;
 	return *deps->disk_full && op_has(command->op, OP_ADDS_RECORDS) &&
 	       !peer_space_others_have_room(deps->peers) &&
 	       disk_unused_bytes(chunks_dir_fd(deps->chunks)) <

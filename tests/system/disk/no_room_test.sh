@@ -44,6 +44,8 @@ ok "file data has filled the disk, and gives its space back" $?
 
 add_metadata more 3000 2>&1 | grep -q 'No space left'
 ok "metadata that would fill the disk is refused" $?
+rfs 1 mute DISK_SLOW >/dev/null
+ok "a fault can still be muted" $?
 frees /more
 ok "and gives its space back" $?
 
