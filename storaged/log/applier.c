@@ -109,7 +109,10 @@ static void stall(struct applier *applier, enum rfs_err err)
 		log_warn("no free space to apply entries; reads here wait "
 			 "until there is room");
 	applier->stalled = true;
-	applier->commit_entries = 1;
+	/* If not even one fits, entries can still free space before a commit.
+	 */
+	applier->commit_entries =
+		applier->commit_entries > 1 ? 1 : COMMIT_ENTRIES;
 	ev_timer_again(applier->deps.rt->loop, &applier->stall);
 }
 

@@ -88,7 +88,8 @@ static void base_failed(struct checkpoint *cp, enum rfs_err err)
 		log_warn("checkpoint: cannot write a base of about %" PRIu64
 			 " bytes: %s",
 			 deltas_tail(cp->deltas)->live_bytes,
-			 rfs_err_text(err));
+			 err == RFS_ERR_NOSPC ? "the disk is full"
+					      : rfs_err_text(err));
 	cp->base_err = err;
 	cp->retry_raw_ns =
 		now_ns +
@@ -146,10 +147,20 @@ static void copy_done(struct work *work)
 	go_on(copy->cp);
 }
 
+/* It needs an inode for itself, and one for its changes. */
+static bool base_fits(const struct checkpoint *cp)
+{
+	const int dir_fd = snapshots_dir_fd(cp->deps.snapshots);
+
+	return disk_unused_bytes(dir_fd) >=
+		       deltas_tail(cp->deltas)->live_bytes &&
+	       (!disk_lacks_inodes(dir_fd) ||
+		disk_free_bytes(dir_fd) >= 2 * MIB);
+}
+
 static enum rfs_err pin_and_split(struct checkpoint *cp)
 {
-	if (disk_unused_bytes(snapshots_dir_fd(cp->deps.snapshots)) <
-	    deltas_tail(cp->deltas)->live_bytes)
+	if (!base_fits(cp))
 		return RFS_ERR_NOSPC;
 	enum rfs_err err = lmdbkv_pin(state_env(cp->deps.state), &cp->copy.pin);
 
@@ -260,6 +271,19 @@ static bool may_begin(const struct checkpoint *cp)
 		       MAX(checkpoint_newest(cp)->index, 1);
 }
 
+/* No checkpoint is possible before space is freed. The entries that free it are
+ * committed, so a state that goes back applies them again (F7). */
+static void release_without_checkpoint(struct checkpoint *cp)
+{
+	cp->copy.began_raw_ns = clock_raw_ns();
+	base_failed(cp, RFS_ERR_NOSPC);
+	if (state_went_back(cp->deps.state))
+		return;
+	cp->released_index =
+		MAX(cp->released_index, state_applied(cp->deps.state));
+	cp->events->released(cp->ctx, state_applied(cp->deps.state));
+}
+
 static void begin_wanted(struct checkpoint *cp)
 {
 	const bool has_gap = deltas_have_gap(cp->deltas);
@@ -269,6 +293,10 @@ static void begin_wanted(struct checkpoint *cp)
 
 	if (!tries_base && (!cp->wanted || has_gap))
 		return;
+	if (has_gap && !base_fits(cp)) {
+		release_without_checkpoint(cp);
+		return;
+	}
 	cp->events->commit(cp->ctx);
 	if (!may_begin(cp))
 		return;

@@ -182,3 +182,9 @@ void journalfile_save(struct journalfile *file, uint64_t applied)
 		file->saved_index = file->block->last;
 	}
 }
+
+void journalfile_remove(int dir_fd)
+{
+	unlinkat(dir_fd, NAME, 0);
+	unlinkat(dir_fd, OLD_NAME, 0);
+}

@@ -23,4 +23,7 @@ void journalfile_close(struct journalfile *file);
  * restart does not apply them again. */
 void journalfile_save(struct journalfile *file, uint64_t applied);
 
+/* Gives the blocks and inodes of a closed journal back. */
+void journalfile_remove(int dir_fd);
+
 #endif

@@ -217,6 +217,7 @@ static enum rfs_err open_env(struct state *state)
 	enum rfs_err err =
 		lmdbkv_open(state->path, state->map_bytes, &state->env);
 
+	keep_lock_inode(state);
 	if (err == RFS_ERR_OK)
 		err = load_applied(state);
 	if (err == RFS_ERR_OK)
@@ -227,7 +228,6 @@ static enum rfs_err open_env(struct state *state)
 		return err;
 	}
 	lmdbkv_record(state->env, &state->changed);
-	keep_lock_inode(state);
 	lmdbkv_on_busy(state->env, state->events->busy, state->ctx);
 	return RFS_ERR_OK;
 }
@@ -284,6 +284,10 @@ static enum rfs_err open_or_start_over(struct state *state)
 
 	if (err != RFS_ERR_OK)
 		return err;
+	/* An earlier release has kept no room for this start. */
+	if (faccessat(state->dir_fd, "state.mdb-lock", F_OK, 0) != 0 &&
+	    disk_free_bytes(state->dir_fd) < MIB)
+		journalfile_remove(state->dir_fd);
 	if (exists && mark_allows(state)) {
 		err = scan_unless_clean(state);
 		if (err == RFS_ERR_OK)
