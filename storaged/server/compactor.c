@@ -4,9 +4,11 @@
  */
 #include "storaged/server/compactor.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -32,6 +34,7 @@
 #define POSTPONED_NS  (5 * NS_PER_SEC) /* between surveys for such work */
 
 #define REWRITES_MAX 8u
+#define AGENDA_FILE  "agenda"
 
 /* The latest status of a peer. */
 struct report {
@@ -56,6 +59,7 @@ struct compactor {
 	struct compactor_deps deps;
 	struct agenda *agenda;
 	uint64_t noted_index; /* the last entry that the agenda has heard of */
+	int dir_fd;	      /* of AGENDA_FILE */
 	bool leads;
 	struct ev_timer turn;
 	bool stopped;
@@ -412,8 +416,11 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 void compactor_changes(struct compactor *c,
 		       const struct machine_effects *effects, uint64_t index)
 {
-	if (index > c->noted_index + 1)
+	if (index > c->noted_index + 1) {
+		log_debug("compaction: missed the entries before %" PRIu64,
+			  index);
 		agenda_miss_all(c->agenda, clock_raw_ns());
+	}
 	c->noted_index = index;
 	c->changes += effects->changed_count;
 	if (effects->reshaped_count || effects->rewritten.map)
@@ -445,6 +452,38 @@ bool compactor_has_work(const struct compactor *c)
 		agenda_has_work(c->agenda) || agenda_has_postponed(c->agenda));
 }
 
+/* A file that is missing, damaged or old leaves a gap before the next entry,
+ * and so causes a scan. */
+static void load_agenda(struct compactor *c)
+{
+	uint8_t *image = malloc(AGENDA_IMAGE_MAX_BYTES);
+	size_t bytes;
+
+	c->dir_fd = openat(chunks_dir_fd(c->deps.chunks), "..",
+			   O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (c->dir_fd < 0)
+		log_errno("compaction: open the data directory");
+	else if (image &&
+		 disk_load(c->dir_fd, AGENDA_FILE, image,
+			   AGENDA_IMAGE_MAX_BYTES, &bytes) == RFS_ERR_OK)
+		c->noted_index =
+			agenda_decode(c->agenda, (struct bytes){image, bytes},
+				      clock_raw_ns());
+	free(image);
+}
+
+static void save_agenda(struct compactor *c)
+{
+	uint8_t *image = malloc(AGENDA_IMAGE_MAX_BYTES);
+
+	if (!image || disk_replace(c->dir_fd, AGENDA_FILE, image,
+				   agenda_encode(c->agenda, c->noted_index,
+						 image)) != RFS_ERR_OK)
+		log_info("compaction: the list of changed files was not saved; "
+			 "this node will scan all files when it next leads");
+	free(image);
+}
+
 struct compactor *compactor_new(const struct compactor_deps *deps)
 {
 	struct compactor *c = calloc(1, sizeof(*c));
@@ -457,6 +496,7 @@ struct compactor *compactor_new(const struct compactor_deps *deps)
 		return NULL;
 	}
 	c->deps = *deps;
+	load_agenda(c);
 	ev_init(&c->turn, on_turn);
 	c->turn.data = c;
 	return c;
@@ -469,14 +509,26 @@ void compactor_stop(struct compactor *c)
 	c->stopped = true;
 	c->leads = false;
 	ev_timer_stop(c->deps.rt->loop, &c->turn);
-	for (uint32_t i = 0; i < REWRITES_MAX; i++)
-		if (c->rewrites[i].upload)
-			upload_abandon(c->rewrites[i].upload);
+	if (c->is_surveying)
+		agenda_failed(c->agenda, &c->plan, clock_raw_ns());
+	for (uint32_t i = 0; i < REWRITES_MAX; i++) {
+		struct rewrite *r = &c->rewrites[i];
+
+		if (r->compactor)
+			agenda_failed(c->agenda, &r->plan, clock_raw_ns());
+		if (r->upload)
+			upload_abandon(r->upload);
+	}
 }
 
 void compactor_free(struct compactor *c)
 {
-	if (c)
-		agenda_free(c->agenda);
+	if (!c)
+		return;
+	if (c->dir_fd >= 0) {
+		save_agenda(c);
+		close(c->dir_fd);
+	}
+	agenda_free(c->agenda);
 	free(c);
 }

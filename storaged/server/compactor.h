@@ -32,7 +32,8 @@ struct compactor_deps {
 struct compactor *compactor_new(const struct compactor_deps *deps);
 /* Begin nothing more. Both take NULL. */
 void compactor_stop(struct compactor *compactor);
-/* Once no answer of a worker, a peer or the log can come. */
+/* Once no answer of a worker, a peer or the log can come. Saves the agenda,
+ * and blocks for that. */
 void compactor_free(struct compactor *compactor);
 
 /* As state_events.changes. */

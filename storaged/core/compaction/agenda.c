@@ -5,14 +5,17 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "common/check.h"
+#include "common/crc32c.h"
 #include "common/list.h"
 #include "common/table.h"
 #include "storaged/core/compaction/versions.h"
 #include "storaged/core/compaction/window_set.h"
 
-#define AREA_WINDOWS 64u
-#define CHECK_NS     NS_PER_SEC /* a waiting area is checked so often */
-#define BUSY_SLOTS   1024u
+#define AREA_WINDOWS  64u
+#define CHECK_NS      NS_PER_SEC /* a waiting area is checked so often */
+#define IMAGE_VERSION 1u
+#define BUSY_SLOTS    1024u
 
 /* An area has lost much: so many windows' worth of bytes. */
 #define HURRY_WINDOWS 4u
@@ -485,4 +488,67 @@ bool agenda_has_work(const struct agenda *agenda)
 		if (is_open(agenda, kind))
 			return true;
 	return has_window(agenda) || table_count(&agenda->areas) > 0;
+}
+
+/* --- images --- */
+
+static void put_changes_off(struct agenda *agenda)
+{
+	const struct area *area;
+
+	if (has_window(agenda))
+		put_off(agenda, BACKLOG_UNKNOWN,
+			window_of(agenda, agenda->rest.range));
+	table_for_each (&agenda->areas, area) {
+		struct window_id window = area->first;
+
+		for (uint64_t bits = area->changed | area->pass; bits;
+		     bits >>= 1, window.number++)
+			if (bits & 1)
+				put_off(agenda, BACKLOG_UNKNOWN, window);
+	}
+}
+
+size_t agenda_encode(struct agenda *agenda, uint64_t index,
+		     uint8_t image[AGENDA_IMAGE_MAX_BYTES])
+{
+	uint8_t *body = image + sizeof(uint32_t);
+	struct writer w, head;
+
+	put_changes_off(agenda);
+	writer_init(&w, body, AGENDA_IMAGE_MAX_BYTES - sizeof(uint32_t));
+	writer_u32le(&w, IMAGE_VERSION);
+	writer_u32le(&w, agenda->window_bytes);
+	writer_u64le(&w, index);
+	writer_u64le(&w, (uint64_t)MAX(agenda->shared_credit_bytes, 0));
+	for (uint32_t kind = 0; kind < BACKLOGS; kind++)
+		window_set_write(&agenda->backlogs[kind].set, &w);
+	CHECK(!w.bad);
+	writer_init(&head, image, sizeof(uint32_t));
+	writer_u32le(&head, crc32c(0, body, writer_bytes(&w)));
+	return sizeof(uint32_t) + writer_bytes(&w);
+}
+
+uint64_t agenda_decode(struct agenda *agenda, struct bytes image,
+		       int64_t now_ns)
+{
+	struct reader r;
+
+	reader_init(&r, image.data, image.bytes);
+	const uint32_t sum = reader_u32le(&r);
+
+	if (r.bad || sum != crc32c(0, r.at, reader_left(&r)) ||
+	    reader_u32le(&r) != IMAGE_VERSION ||
+	    reader_u32le(&r) != agenda->window_bytes)
+		return 0;
+	const uint64_t index = reader_u64le(&r);
+
+	agenda->shared_credit_bytes = (int64_t)reader_u64le(&r);
+	agenda->shared_rounds = agenda->shared_credit_bytes > 0;
+	for (uint32_t kind = 0; kind < BACKLOGS; kind++) {
+		agenda->backlogs[kind].rests_ns = now_ns + AGENDA_QUIET_NS;
+		if (!window_set_read(&agenda->backlogs[kind].set, &r))
+			return 0;
+	}
+	return index;
 }

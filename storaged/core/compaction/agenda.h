@@ -69,4 +69,20 @@ bool agenda_has_postponed(const struct agenda *agenda);
 /* Is there, or will there be, something to do without a further call? */
 bool agenda_has_work(const struct agenda *agenda);
 
+/* An image of all that is left to do, so that a restart needs no scan. `index`
+ * is the last entry that was noted. All numbers are little-endian.
+ *
+ *	u32 CRC32C of the rest, u32 version, u32 window_bytes, u64 index
+ *	u64 bytes of shared windows that are due
+ *	for each backlog: u32 count; for each span, its four numbers as u64
+ *
+ * Returns the length. Changed windows enter a backlog for this. */
+#define AGENDA_IMAGE_MAX_BYTES (200 * KIB)
+size_t agenda_encode(struct agenda *agenda, uint64_t index,
+		     uint8_t image[AGENDA_IMAGE_MAX_BYTES]);
+
+/* Add the work of an image, and return its index. 0: it is of no use. */
+uint64_t agenda_decode(struct agenda *agenda, struct bytes image,
+		       int64_t now_ns);
+
 #endif

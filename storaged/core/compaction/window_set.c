@@ -112,3 +112,30 @@ bool window_set_find(const struct window_set *set, struct window_id *at)
 		*at = set->spans[i].from;
 	return true;
 }
+
+void window_set_write(const struct window_set *set, struct writer *w)
+{
+	writer_u32le(w, set->count);
+	for (uint32_t i = 0; i < set->count; i++) {
+		writer_u64le(w, set->spans[i].from.map);
+		writer_u64le(w, set->spans[i].from.number);
+		writer_u64le(w, set->spans[i].to.map);
+		writer_u64le(w, set->spans[i].to.number);
+	}
+}
+
+bool window_set_read(struct window_set *set, struct reader *r)
+{
+	for (uint32_t left = reader_u32le(r); left > 0; left--) {
+		struct window_span span;
+
+		span.from.map = reader_u64le(r);
+		span.from.number = reader_u64le(r);
+		span.to.map = reader_u64le(r);
+		span.to.number = reader_u64le(r);
+		if (r->bad || !window_id_is_before(span.from, span.to))
+			return false;
+		window_set_add(set, span);
+	}
+	return !r->bad;
+}

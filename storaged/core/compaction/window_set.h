@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/bytes.h"
+
 #define WINDOW_SET_SPANS_MAX 1024u
 
 struct window_id {
@@ -36,5 +38,9 @@ void window_set_remove(struct window_set *set, struct window_span span);
 
 /* Move *at to the first member at or after it. False: there is none. */
 bool window_set_find(const struct window_set *set, struct window_id *at);
+
+void window_set_write(const struct window_set *set, struct writer *w);
+/* Add what was written. False: the input is malformed. */
+bool window_set_read(struct window_set *set, struct reader *r);
 
 #endif

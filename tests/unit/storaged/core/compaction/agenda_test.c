@@ -266,6 +266,32 @@ static void a_follower_that_begins_to_lead_scans_nothing(void **state)
 	assert_in_range(r->steps, 1, 10);
 }
 
+static void a_restart_with_a_sound_image_scans_nothing(void **state)
+{
+	static uint8_t image[AGENDA_IMAGE_MAX_BYTES];
+	struct rewriter *r = *state;
+
+	rewriter_punch(r, make_long_file(r), 7 * MIB, 900);
+	const struct bytes saved = {image, agenda_encode(r->agenda, 77, image)};
+
+	agenda_free(r->agenda);
+	r->agenda = agenda_new(MIB);
+	for (size_t i = 0; i < saved.bytes; i++) {
+		assert_int_equal(agenda_decode(r->agenda,
+					       (struct bytes){image, i},
+					       r->now_ns),
+				 0);
+		image[i] ^= 1;
+		assert_int_equal(agenda_decode(r->agenda, saved, r->now_ns), 0);
+		image[i] ^= 1;
+	}
+	assert_int_equal(agenda_decode(r->agenda, saved, r->now_ns), 77);
+	agenda_allow(r->agenda, WASTE_SEAMS, true);
+	rewriter_settle(r);
+	assert_int_equal(r->rewritten_bytes, 100);
+	assert_in_range(r->steps, 1, 10);
+}
+
 static void a_small_loss_does_not_judge_all_shared_windows(void **state)
 {
 	struct rewriter *r = *state;
@@ -321,6 +347,7 @@ int main(void)
 		TEST(waste_that_a_remap_leaves_later_is_found),
 		TEST(changes_and_expiry_cost_looks_only_at_their_windows),
 		TEST(a_follower_that_begins_to_lead_scans_nothing),
+		TEST(a_restart_with_a_sound_image_scans_nothing),
 		TEST(a_small_loss_does_not_judge_all_shared_windows),
 		TEST(many_small_clones_are_judged_after_their_source),
 		TEST(a_fast_writer_is_followed_closely),
