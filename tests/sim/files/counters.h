@@ -13,6 +13,7 @@
 	X(FILE_LATE_READS, "reads behind an outdated read index", true)        \
 	X(FILE_DEPOSALS, "leaders deposed while sessions were opened", true)   \
 	X(FILE_GARBLINGS, "uploads garbled beside a blocked peer", true)       \
+	X(FILE_RELOCATIONS, "files compacted with their past", false)          \
 	X(FILE_COMPACTIONS, "files compacted amid faults", false)              \
 	X(OBJECT_CHUNKS, "chunks found in the object store", false)            \
 	X(OBJECTS_ABANDONED, "uploads of objects abandoned", false)            \

@@ -126,9 +126,11 @@ static void follow(struct fsorder *order, const struct fact *fact)
 	else
 		CHECK(command_decode(fact->data, fact->bytes, &command) ==
 		      RFS_ERR_OK);
-	if ((command.op == COMMAND_COMPACT || command.op == COMMAND_RELOCATE) &&
-	    result.value > 0 && order->world->faults_on)
+	if (command.op == COMMAND_COMPACT && result.value > 0 &&
+	    order->world->faults_on)
 		world_cover(order->world, COVER_FILE_COMPACTIONS);
+	if (command.op == COMMAND_RELOCATE && result.value > 0)
+		world_cover(order->world, COVER_FILE_RELOCATIONS);
 	if (command_opens_session(command.op)) {
 		CHECK(order->session_count < CALLS_MAX);
 		order->sessions[order->session_count++] =
