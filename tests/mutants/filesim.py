@@ -7,7 +7,7 @@ MUTANTS = {
                       'return; if (barrier->asking) { DL_APPEND(barrier->asking->waiters, waiter); return; } '
                       'DL_APPEND(barrier->unasked, waiter); ask(barrier);'),
     # Chunks are deleted before a checkpoint covers the entry that freed them.
-    'gc-early': ('storaged/data/chunk_gc.c', 'freed->index > gc->durable_index ||', ''),
+    'gc-early': ('storaged/data/chunk_gc.c', 'freed->index > gc->durable_index)', 'false)'),
     'upload-any-hash': ('storaged/data/upload.c',
                         '&& memcmp(copy->sha256, piece->sha256, HASH_BYTES) == 0', ''),
     'submit-denies': ('storaged/log/submit.c', '? RFS_ERR_UNKNOWN : RFS_ERR_NO_QUORUM',
@@ -21,6 +21,8 @@ MUTANTS = {
     'fetch-any-hash': ('storaged/data/fetch.c', 'if (job->checked == RFS_ERR_OK) {', 'if (true) {'),
     'backfill-none': ('storaged/data/backfill.c', 'if (named->due_raw_ns > now_ns) return; if (',
                       'if (named->due_raw_ns > now_ns) return; if (false && '),
+    'relocate-past-offset': ('storaged/core/compaction/relocate.c', 'source.at + skipped;',
+                             'version->until_ns == VERSION_PRESENT ? source.at + skipped : 0;'),
     'past-is-present': ('storaged/core/snapshot/past.c', '*kv = &past->kv;', ''),
     'read-id-reused': ('raftd/storage.c', 'storage->next_read >>= 1;', 'storage->next_read = 0;'),
 }
