@@ -1,6 +1,12 @@
 #!/usr/bin/env bash
-# make bench-scale: one node with very many files, many open files, and one very
-# large file. The default sizes need 75 GiB of disk space.
+# make bench-scale: the costs of the same jobs in a small and a large tree, with
+# their targets (scale_costs.py). It needs a loop device and 15 GiB of disk space.
+#
+#	SIZES='100000 1000000'	files of 1 KiB
+#	ROUNDS=3		for the median of a writer's longest wait
+#
+# With one of the following, it instead runs one node with very many files, many
+# open files, and one very large file. These defaults need 75 GiB of disk space.
 #
 #	FILES=10000000	empty files in one directory, made by 256 clients
 #	LOG_MAX=0	raft.log_bytes_max for them; 0 lets the log grow
@@ -13,6 +19,12 @@
 set -euo pipefail
 # shellcheck source=tests/bench/alone.sh
 . "$(dirname "$0")/alone.sh"
+if [ -z "${FILES:-}${LOG_MAX:-}${GIB:-}" ]; then
+	trap 'umount -lq "$D/n3/data" || true; remove_cluster' EXIT
+	read -ra sizes <<<"${SIZES:-100000 1000000}"
+	python3 -B tests/bench/scale_costs.py "$B" "$D" "${ROUNDS:-3}" "${sizes[@]}"
+	exit
+fi
 FILES=${FILES:-10000000}
 GIB=${GIB:-64}
 socket=$D/n1/run/files.sock
