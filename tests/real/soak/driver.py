@@ -10,6 +10,7 @@ import traceback
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+import old_tree
 from judge_main import JUDGES
 from lab import HARD, KINDS, SOFT, Host, Lab
 from processes import text_of
@@ -80,6 +81,7 @@ class Driver:
         chance = random.Random(self.seed)
         names = [name for name in self.settings.faults for _ in range(FAULTS[name].per_round)]
         at_s = 0.0
+        met = set()
         while names:
             chance.shuffle(names)
             for name in names:
@@ -87,6 +89,9 @@ class Driver:
                 if at_s >= self.settings.minutes * 60:
                     return
                 fault = FAULTS[name]
+                if name in met and at_s + fault.cure_s > self.settings.minutes * 60:
+                    continue
+                met.add(name)
                 for volume in chance.sample(self.volumes, max(1, round(fault.share * len(self.volumes)))):
                     yield at_s, Strike(name, self.lab, self.reader, volume, chance.uniform(*fault.duration_s),
                                        random.Random(chance.random()))
@@ -113,6 +118,7 @@ class Driver:
 
     def play(self) -> list[bool]:
         """Returns a result for each judge, and one for the cluster."""
+        old_tree.plant(self.lab)
         for volume in self.volumes:
             volume.start()
         self.reader.mount()
@@ -129,8 +135,9 @@ class Driver:
         idle = [volume for volume in self.volumes if volume.acknowledged_count() == before[volume]]
         for volume in self.volumes:
             volume.finishing = True
-        for volume in self.volumes:
-            volume.join()
+        self.spawn(functools.partial(old_tree.verify, self.lab, self.lab.newest_node))
+        for thread in *self.volumes, *self.threads:
+            thread.join()
         for volume in idle:
             volume.failure = volume.failure or "no commit between the first fault and the last"
         return self.report()

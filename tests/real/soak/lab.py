@@ -5,8 +5,12 @@ own. That id finds them after a restart, and selects their packets.
 """
 import contextlib
 import itertools
+import json
+import os
 import re
+import shutil
 import signal
+import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -26,6 +30,22 @@ KINDS = {
 HARD, SOFT = "hard,session=10s", "timeout=8s,session=12s"
 SESSION_END_S = 18  # both sessions have ended after this silence
 KILL_INTERVAL_S = 8  # the watcher gives up at the tenth crash in a minute
+MIB = 1 << 20
+DISK_SIZE = "8G"  # sparse
+# No reserve or buffer of a node is larger. The queues between its daemons have this size without an option.
+BUFFER_BYTES_MAX = RESERVE_BYTES = 64 * MIB
+OPTIONS = f"""
+raft {{
+    snapshot_after = {BUFFER_BYTES_MAX // 2}
+    log_bytes_max = {BUFFER_BYTES_MAX}
+}}
+storage {{
+    reserve = {RESERVE_BYTES}
+    watch_memory = {BUFFER_BYTES_MAX}
+    flight_per_user = {BUFFER_BYTES_MAX // 2}
+    flight_max = {BUFFER_BYTES_MAX}
+}}
+"""
 
 
 def switch_stopped(processes: Callable[[], list[Process]], on: bool) -> None:
@@ -56,11 +76,43 @@ class Condition:
                     self.switch(False)
 
 
+class Disk:
+    """An ext4 on a loop device. No node loses power, so its syncs need not reach the host's disk."""
+
+    def __init__(self, image: Path, path: Path) -> None:
+        self.image = image
+        self.path = path
+        path.mkdir(parents=True)
+        self.insert()
+
+    def insert(self) -> None:
+        Command("mkfs.ext4", "-q", "-m0", self.image, DISK_SIZE).must_succeed()
+        Command("mount", "-o", "loop,nobarrier,noinit_itable", self.image, self.path).must_succeed()
+
+    def replace(self) -> None:
+        detach(self.path, abort=False)
+        self.image.unlink()
+        self.insert()
+
+    def free_bytes(self) -> int:
+        return shutil.disk_usage(self.path).free
+
+    @contextlib.contextmanager
+    def shrunk(self, free_bytes: int) -> Iterator[None]:
+        """Takes all other free space away, so that the disk is quick to fill."""
+        with tempfile.TemporaryFile(dir=self.path) as ballast:
+            os.posix_fallocate(ballast.fileno(), 0, max(1, self.free_bytes() - free_bytes))
+            yield
+
+
 class Node:
     def __init__(self, lab: "Lab", number: int) -> None:
         self.lab = lab
         self.name = f"n{number}"
         self.dir = lab.dir / "cluster" / self.name
+        self.conf = self.dir / "raftfs.conf"
+        self.storage_port = BASE_PORT + 10 * (number - 1) + 2
+        self.disk = Disk(lab.dir / f"{self.name}.ext4", self.dir / "data")
         self.paused = Condition(lambda on: switch_stopped(self.processes, on))
         self.dead = Condition(lambda on: self.kill() if on else self.start())
 
@@ -73,9 +125,20 @@ class Node:
         send(self.processes(), signal.SIGKILL)
 
     def start(self) -> None:
-        Command("setsid", "-f", self.lab.programs / "raftfs-supervisor", "-c", self.dir / "raftfs.conf",
+        Command("setsid", "-f", self.lab.programs / "raftfs-supervisor", "-c", self.conf,
                 log=self.dir / "log").must_succeed()
         self.lab.timeline.wait(f"the start of {self.name}", self.processes)
+
+    def raftfs(self, *words: object) -> Command:
+        return Command(self.lab.programs / "raftfs", "-c", self.conf, *words)
+
+    def is_whole_voter(self) -> bool:
+        command = self.raftfs("status", "--json")
+        self.lab.timeline.finish(command)
+        with contextlib.suppress(ValueError, LookupError, TypeError):  # a daemon does not answer
+            own = {node["name"]: node for node in json.loads(command.output())["nodes"]}[self.name]
+            return own["raft"]["standing"] == "voter" and own["storage"]["copies"]["complete"]
+        return False
 
     def crashes(self) -> list[str]:
         return re.findall(r".* died: signal (?!9 |15 ).*", text_of(self.dir / "log"))
@@ -88,6 +151,8 @@ class Lab:
         self.timeline = timeline
         self.gids = itertools.count(50000)
         self.nodes = [Node(self, number) for number in NODES]
+        self.newest_node = self.nodes[-1]
+        self.disk_work = threading.Lock()  # the operator fills or replaces disks, one job at a time
         usage = Command(programs / "raftfs-mount", "-h").must_succeed()
         self.has_exclusive = bool(re.search(r"\bexclusive\b", usage))
         Command("ip", "link", "set", "lo", "up").must_succeed()
@@ -95,6 +160,10 @@ class Lab:
                 "add chain ip soak out { type filter hook output priority 0; };"
                 "add rule ip soak out ct mark @cut drop").must_succeed()
         self.raftfs("cluster", "up", "--nodes", len(NODES), "--base-port", BASE_PORT).must_succeed()
+        self.raftfs("cluster", "down").must_succeed()
+        for node in self.nodes:
+            node.conf.write_text(node.conf.read_text() + OPTIONS)
+        self.raftfs("cluster", "up").must_succeed()
 
     def raftfs(self, *words: object) -> Command:
         return Command(self.programs / "raftfs", "-d", self.dir / "cluster", *words)
@@ -111,6 +180,10 @@ class Lab:
 
         self.timeline.wait(f"the success of {command.args!r}", succeeded)
         return command.output()
+
+    def remove_snapshots(self) -> bool:
+        names = sorted(set(re.findall(r"soak\d+", self.insist("snapshot", "list"))))
+        return not names or self.timeline.finish(self.raftfs("snapshot", "remove", *names))
 
     def leader(self) -> Node | None:
         status = self.raftfs("status")

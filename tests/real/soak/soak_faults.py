@@ -3,16 +3,21 @@
 Each function runs in its own thread, and undoes its fault before it returns. Programs may get
 errors only from a fault that it enters in the timeline, by during() or mark().
 """
+import contextlib
+import itertools
 import json
 import random
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from lab import SESSION_END_S, Host, Lab, Node
+from lab import MIB, RESERVE_BYTES, SESSION_END_S, Host, Lab, Node
 from processes import Command
 from timeline import Failure
 from volume import QUOTA, Volume
+
+FILLER_BYTES = 8 * MIB
+FILLER_COUNT = 12  # before the disks shrink, so that the judges cannot take their room
 
 
 @dataclass
@@ -38,6 +43,14 @@ class Strike:
 
     def mark(self) -> None:
         self.lab.timeline.mark(self.name, self.volume.name)
+
+    def await_cure(self, what: str, done: Callable[[], object]) -> None:
+        """The fault explains errors of all programs until then, but it does not excuse a hang."""
+        def marked() -> object:
+            self.lab.timeline.mark(self.name, None)
+            return done()
+
+        self.lab.timeline.wait(what, marked)
 
 
 def cut_link(strike: Strike) -> None:
@@ -155,6 +168,63 @@ def pause_majority(strike: Strike) -> None:
         strike.last(f"{first.name} and {second.name}")
 
 
+def fill_disks(strike: Strike) -> None:
+    """The disks stay small until the removal of files and snapshots has made room on each."""
+    lab, numbers, filler = strike.lab, itertools.count(), strike.lab.dir / "filler"
+    full_nodes = list(lab.nodes)
+
+    def is_refused() -> bool:
+        put = lab.raftfs("put", filler, f"/filler/{next(numbers)}")
+        return not lab.timeline.finish(put) and "no space" in put.output().lower()
+
+    def have_room() -> bool:
+        full_nodes[:] = [node for node in full_nodes if node.disk.free_bytes() < RESERVE_BYTES + 4 * FILLER_BYTES]
+        return not full_nodes
+
+    with lab.disk_work, contextlib.ExitStack() as small_disks:
+        filler.write_bytes(strike.random.randbytes(FILLER_BYTES))
+        lab.insist("mkdir", "-p", "/filler")
+        for _ in range(FILLER_COUNT):
+            lab.insist("put", filler, f"/filler/{next(numbers)}")
+        for node in lab.nodes:
+            lab.timeline.wait(f"{node.name} to have all data", node.is_whole_voter)
+        for node in lab.nodes:
+            small_disks.enter_context(node.disk.shrunk(RESERVE_BYTES + 2 * FILLER_BYTES))
+        strike.await_cure("the disks to fill", is_refused)
+        strike.last("on all nodes")
+        strike.await_cure("rm on full disks", lambda: lab.timeline.finish(lab.raftfs("rm", "-rf", "/filler")))
+        strike.await_cure("the removal of snapshots on full disks", lab.remove_snapshots)
+        strike.await_cure("the space of removed files", have_room)
+        strike.await_cure("a write after rm", lambda: lab.timeline.finish(lab.raftfs("put", filler, "/refill")))
+    lab.timeline.say("  the disks have room again")
+
+
+def replace_node(strike: Strike) -> None:
+    """Follows "Replace a disk" in DEPLOY.md. Other faults may interrupt the join, and the operator repeats it."""
+    lab = strike.lab
+    node, helper = strike.random.sample(lab.nodes, 2)
+    with lab.disk_work:
+        token = lab.insist("invite", "-q").split()[-1]
+        words = ("join", "--replace", f"127.0.0.1:{helper.storage_port}", token)
+        strike.announce(node.name)
+        with node.dead.held():
+            node.disk.replace()
+            join = node.raftfs(*words)
+
+            def has_joined() -> bool:
+                nonlocal join
+                if join.poll():
+                    lab.timeline.say(f"  {node.name} repeats its join after: {join.output().splitlines()[-1:]}")
+                    time.sleep(1)
+                    join = node.raftfs(*words)
+                return join.poll() == 0
+
+            strike.await_cure(f"{node.name} to join", has_joined)
+        lab.newest_node = node
+        strike.await_cure(f"{node.name} to vote and to have all data", node.is_whole_voter)
+    lab.timeline.say(f"  the new {node.name} has all data")
+
+
 @dataclass
 class Fault:
     function: Callable[[Strike], None]
@@ -162,6 +232,7 @@ class Fault:
     share: float = 0  # of the volumes that it strikes at once; it always strikes at least once
     per_round: int = 1
     by_operator: bool = False  # runs in the volume's thread, because it starts programs or mounts
+    cure_s: float = 0  # after the first round, it strikes only while so much time is left
 
 
 FAULTS = {
@@ -179,4 +250,6 @@ FAULTS = {
     "leader-kill": Fault(kill_leader, (1, 5)),
     "node-pause": Fault(pause_node, (2, 20)),
     "majority-pause": Fault(pause_majority, (2, 12)),
+    "disks-full": Fault(fill_disks, (3, 8), cure_s=90),
+    "node-replace": Fault(replace_node, cure_s=90),
 }

@@ -56,7 +56,7 @@ class Timeline:
         finally:
             period.end_s = self.now_s()
 
-    def mark(self, fault: str, volume: str) -> None:
+    def mark(self, fault: str, volume: str | None) -> None:
         self.periods.append(Period(fault, volume, self.now_s(), self.now_s()))
 
     def periods_since(self, since_s: float, volume: str | None) -> list[Period]:
