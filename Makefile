@@ -149,9 +149,10 @@ $(TEST_BIN): $B/%: $B/%.o $$(call helpers_of,$$*) $(TEST_LIBS)
 
 # It sees which options each command accepts.
 $B/tests/unit/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
+# It cuts the power at a sync.
+$B/tests/unit/raftd/snapfile_test: LIBS += -Wl,--wrap=fdatasync
 # These count what is allocated.
 $B/tests/unit/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
-$B/tests/unit/raftd/compaction_test: LIBS += -Wl,--wrap=realloc
 $B/tests/unit/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 $B/tests/unit/storaged/data/eviction_test: LIBS += \
 	-Wl,--wrap=store_probe_is_good,--wrap=store_probe_confirm,--wrap=disk_free_bytes \

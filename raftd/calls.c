@@ -25,7 +25,7 @@ void calls_confine_raftd(void)
 		/* the log, and what lies beside it */
 		"@open", "@close", "@read", "@write", "@seek", "@sync",
 		"@fadvise", "@ftruncate", "@stat", "@readdir", "@mkdir",
-		"@rename", "@unlink", "@fcntl",
+		"@rename", "@unlink", "@fcntl", "@statfs",
 		/* peers, storaged, the supervisor */
 		"socket", "connect", "@accept", "@send", "@receive", "@sockopt",
 		"@dup", "ioctl",

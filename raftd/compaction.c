@@ -1,90 +1,54 @@
-/* Counts the log since its snapshot. */
+/* The limits of the log, from the configuration. */
 #include "raftd/compaction.h"
 
 #include <sys/param.h>
 
 #include "common/units.h"
 
-#define ENTRY_HEAD_BYTES 48
-#define WANT_AGAIN_NS	 (30 * NS_PER_SEC)
-#define SLACK_ENTRIES	 65536
+#define WANT_AGAIN_NS (2 * NS_PER_SEC)
+#define SLACK_ENTRIES 65536 /* come while a checkpoint is made */
 
-/* A snapshot copies the whole state. If that is larger than the log may become,
- * the log may have so many times raft.snapshot_after_entries. */
-#define STRETCH 4u
+/* The default log of releases up to 0.10.0. A leader may have inherited that
+ * much, and can commit none of it before a follower has all. */
+#define CAPACITY_ENTRIES 865536
+#define CAPACITY_BYTES	 (192 * MIB)
 
-#define SNAPSHOT_PER_SHARE 4u
-#define MEMORY_PER_SHARE   32u
-/* Small entries are counted as this size, which is about their memory. */
-#define SHARE_ENTRY_BYTES 160u
-/* Two of these shares take the entries that come while a snapshot is made. */
-#define SHARES_PER_LOG 3u
+#define BACKLOG_BYTES_MIN (192 * MIB)
+/* Making a base and restoring one show no progress, and may take so long. */
+#define CATCHUP_PATIENCE_NS (3600 * NS_PER_SEC)
 
-uint64_t compaction_entries_max(const struct config *config,
-				uint64_t share_bytes)
+void compaction_set_limits(const struct config *config,
+			   struct raft_config *raft)
 {
-	return MAX(2 * config->raft.snapshot_after_entries * STRETCH +
-			   SLACK_ENTRIES,
-		   SHARES_PER_LOG * share_bytes / SHARE_ENTRY_BYTES);
+	const uint64_t entries = config->raft.snapshot_after_entries;
+
+	raft->log_entries_max = entries + MAX(entries, SLACK_ENTRIES);
+	raft->log_bytes_max = config_log_bytes(config);
+	raft->log_entries_capacity = CAPACITY_ENTRIES;
+	raft->log_bytes_capacity = CAPACITY_BYTES;
+	raft->margin_entries = entries / 2;
+	raft->margin_bytes = config->raft.snapshot_after_bytes / 2;
 }
 
-uint64_t compaction_bytes_max(const struct config *config, uint64_t share_bytes)
+/* D8: entries count whether they are committed or not, as they do in memory. */
+bool compaction_is_due(const struct config *config,
+		       const struct raft_view *view)
 {
-	return MAX(config_log_bytes(config), SHARES_PER_LOG * share_bytes);
+	const uint64_t entries = view->last_index - view->snapshot_index;
+
+	return view->commit_index > view->snapshot_index &&
+	       (entries >= config->raft.snapshot_after_entries ||
+		view->log_bytes + entries * WAL_RECORD_HEAD_BYTES >=
+			config->raft.snapshot_after_bytes);
 }
 
-void compaction_make_room(struct compaction *compaction,
-			  const struct config *config, struct raft *raft)
+bool compaction_ask(struct compaction *compaction, int64_t now_raw_ns)
 {
-	uint64_t share = MIN(compaction->snapshot_bytes / SNAPSHOT_PER_SHARE,
-			     compaction->memory_bytes / MEMORY_PER_SHARE);
-
-	if (config->raft.log_bytes_max > 0 ||
-	    share <= config->raft.snapshot_after_bytes)
-		share = 0;
-	if (raft_grow_log(raft, compaction_entries_max(config, share),
-			  compaction_bytes_max(config, share)) == RFS_ERR_OK)
-		compaction->share_bytes = share;
-}
-
-uint64_t compaction_full_index(const struct compaction *compaction,
-			       const struct config *config)
-{
-	const uint64_t counted =
-		compaction->counted_index - compaction->snapshot_index;
-	const uint64_t entry_bytes =
-		MAX(compaction->log_bytes / MAX(counted, 1), ENTRY_HEAD_BYTES);
-	const uint64_t share = compaction->share_bytes;
-
-	return compaction->snapshot_index +
-	       MIN(compaction_entries_max(config, share),
-		   compaction_bytes_max(config, share) / entry_bytes);
-}
-
-bool compaction_is_due(struct compaction *compaction,
-		       const struct config *config, const struct raft *raft,
-		       uint64_t commit_index, int64_t now_raw_ns)
-{
-	const uint64_t share = compaction->share_bytes;
-	uint64_t entries_max = config->raft.snapshot_after_entries;
-
-	if (compaction->snapshot_bytes > config->raft.snapshot_after_bytes)
-		entries_max *= STRETCH;
-	entries_max = MAX(entries_max, share / SHARE_ENTRY_BYTES);
-	while (compaction->counted_index < commit_index) {
-		const struct raft_entry *entry =
-			raft_log_at(raft, ++compaction->counted_index);
-
-		if (entry != NULL)
-			compaction->log_bytes +=
-				entry->bytes + ENTRY_HEAD_BYTES;
-	}
-	if (compaction->log_bytes <
-		    MAX(config->raft.snapshot_after_bytes, share) &&
-	    commit_index - compaction->snapshot_index < entries_max)
+	if (compaction->wanted_raw_ns != 0 &&
+	    now_raw_ns - compaction->wanted_raw_ns < WANT_AGAIN_NS)
 		return false;
-	return compaction->wanted_raw_ns == 0 ||
-	       now_raw_ns - compaction->wanted_raw_ns >= WANT_AGAIN_NS;
+	compaction->wanted_raw_ns = now_raw_ns;
+	return true;
 }
 
 bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
@@ -94,21 +58,33 @@ bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
 	    compaction->offered.index > commit_index)
 		return false;
 	*meta = compaction->offered;
-	compaction->snapshot_index = compaction->counted_index = meta->index;
-	compaction->log_bytes = 0;
 	compaction->wanted_raw_ns = 0;
 	compaction->offered.index = 0;
 	return true;
 }
 
-void compaction_installed(struct compaction *compaction, uint64_t index,
-			  uint64_t bytes)
+/* Both claims end before storaged refuses data. That of an absent member also
+ * leaves room for the next base. */
+struct backlog_policy compaction_backlog_policy(const struct config *config,
+						const struct raft_view *view,
+						uint64_t base_bytes,
+						int64_t sent_raw_ns,
+						int64_t now_raw_ns)
 {
-	if (index <= compaction->snapshot_index)
-		return;
-	compaction->snapshot_bytes = bytes;
-	compaction->snapshot_index = index;
-	compaction->log_bytes = 0;
-	if (compaction->counted_index < index)
-		compaction->counted_index = index;
+	const uint64_t segment_bytes = config->raft.segment_bytes;
+	const uint64_t free_bytes =
+		config->storage.reserve_bytes + 2 * segment_bytes;
+	const bool advances =
+		now_raw_ns - MAX(view->catchup_raw_ns, sent_raw_ns) <
+		CATCHUP_PATIENCE_NS;
+
+	return (struct backlog_policy){
+		.absent = {view->needed_index,
+			   MAX(base_bytes, BACKLOG_BYTES_MIN),
+			   free_bytes + base_bytes},
+		.catching_up = {advances ? view->catchup_index : UINT64_MAX,
+				UINT64_MAX, free_bytes},
+		.pool_bytes =
+			config->raft.snapshot_after_bytes + 3 * segment_bytes,
+	};
 }

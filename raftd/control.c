@@ -88,7 +88,8 @@ static void fill_disk(const struct loop *loop, DistributedFs__RaftStatus *raft)
 
 	disk_get_status(loop->disk, &disk);
 	raft->fsyncs = disk.sync_count + hardstate_syncs(loop->hardstate_file);
-	raft->wal_bytes = disk.wal_bytes;
+	raft->wal_bytes =
+		disk.wal_bytes + backlog_bytes(disk_backlog(loop->disk));
 	raft->sync_now_ns = disk.sync_now_ns;
 	raft->disk_full = disk.full ||
 			  hardstate_writer_is_full(loop->hardstate_writer);

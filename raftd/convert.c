@@ -57,6 +57,7 @@ static void convert_append(const struct raft_message *m,
 	to->round = m->append.round;
 	to->rank = m->append.rank;
 	to->rest_ns = m->append.rest_ns;
+	to->needed_index = m->append.needed_index;
 	to->interval_ns = m->append.interval_ns;
 	for (uint32_t i = 0; i < m->append.count; i++) {
 		convert_entry(&m->append.entries[i], &out->entry[i]);
@@ -130,6 +131,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		to->idle = m->append_reply.idle;
 		to->patience_ns = m->append_reply.patience_ns;
 		to->bound_ns = m->append_reply.bound_ns;
+		to->full = m->append_reply.full;
 		to->filling = m->append_reply.filling;
 		to->reads = m->append_reply.reads;
 		to->session = m->append_reply.session;
@@ -178,6 +180,7 @@ static enum rfs_err parse_append(const DistributedFs__RaftMessage *in,
 	m->append.round = in->round;
 	m->append.rank = in->rank;
 	m->append.rest_ns = in->rest_ns;
+	m->append.needed_index = in->needed_index;
 	m->append.interval_ns = in->interval_ns;
 	m->append.entries = entries;
 	m->append.count = (uint32_t)in->n_entries;
@@ -242,6 +245,7 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		m->append_reply.idle = in->idle;
 		m->append_reply.patience_ns = in->patience_ns;
 		m->append_reply.bound_ns = in->bound_ns;
+		m->append_reply.full = in->full;
 		m->append_reply.filling = in->filling;
 		m->append_reply.reads = in->reads;
 		m->append_reply.session = in->session;

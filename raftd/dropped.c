@@ -2,7 +2,6 @@
 #include "raftd/dropped.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include "common/config/config.h"
 #include "common/os/directory.h"
 #include "common/os/log.h"
+#include "raftd/store/snapfile.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 64)
 #define NOTE_BYTES 80
@@ -95,8 +95,7 @@ enum rfs_err dropped_remove_log(const char *dir)
 
 	snprintf(wal, sizeof(wal), "%s/wal", dir);
 	snprintf(note, sizeof(note), "%s/snapshot.meta", dir);
-	if (empty_directory(wal) && (unlink(note) == 0 || errno == ENOENT) &&
-	    directory_sync_of(note) == 0)
+	if (empty_directory(wal) && snapfile_remove_meta(note) == 0)
 		return RFS_ERR_OK;
 	log_errno("%s: removing the log that was given up", dir);
 	return RFS_ERR_IO;

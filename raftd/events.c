@@ -2,11 +2,14 @@
  */
 #include "raftd/events.h"
 
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "raftd/control.h"
 #include "raftd/loop_state.h"
 #include "raftd/relay.h"
 #include "raftd/step.h"
+
+#define ROOM_WAIT_NS (5 * NS_PER_SEC)
 
 void events_persisted(void *ctx, uint64_t index, uint64_t term)
 {
@@ -16,6 +19,18 @@ void events_persisted(void *ctx, uint64_t index, uint64_t term)
 	};
 
 	step_post(ctx, &event);
+}
+
+/* The entries are borrowed, so the event cannot wait for term and vote. */
+bool events_recalled(void *ctx, const struct raft_recalled *recalled)
+{
+	struct loop *loop = ctx;
+
+	if (loop->holding)
+		return recalled->asked.term != loop->view.term;
+	step_post(loop, &(struct raft_event){.type = RAFT_EV_RECALLED,
+					     .recalled = recalled});
+	return true;
 }
 
 static uint64_t record_bytes(const struct raft_message *message)
@@ -38,8 +53,8 @@ static void on_message(void *ctx, const struct raft_message *message)
 
 	/* Without room for them, entries count as lost on the way. The rest of
 	 * the message still serves as a heartbeat. */
-	if (message->type == RAFT_MSG_APPEND && disk_is_full(loop->disk) &&
-	    record_bytes(message) > disk_room_bytes(loop->disk)) {
+	if (message->type == RAFT_MSG_APPEND &&
+	    !disk_has_room(loop->disk, record_bytes(message))) {
 		empty = *message;
 		empty.append.count = 0;
 		event.message = &empty;
@@ -199,6 +214,29 @@ static void refuse_proposals(struct loop *loop,
 					});
 }
 
+/* A checkpoint usually makes room in a moment, so storaged tries again at
+ * first. */
+static enum rfs_err find_room(struct loop *loop,
+			      const struct raft_proposal *proposals,
+			      uint32_t count)
+{
+	uint64_t bytes = DISK_RESERVE_BYTES;
+
+	for (uint32_t i = 0; i < count; i++)
+		bytes += wal_record_bytes(proposals[i].bytes);
+	if (disk_has_room(loop->disk, bytes)) {
+		loop->no_room_raw_ns = 0;
+		return RFS_ERR_OK;
+	}
+	if (loop->no_room_raw_ns == 0)
+		loop->no_room_raw_ns = clock_raw_ns();
+	return disk_needs_checkpoint(loop->disk) &&
+			       clock_raw_ns() - loop->no_room_raw_ns <
+				       ROOM_WAIT_NS
+		       ? RFS_ERR_FULL
+		       : RFS_ERR_NOSPC;
+}
+
 static void on_propose(void *ctx, const struct raft_proposal *proposals,
 		       uint32_t count)
 {
@@ -210,10 +248,12 @@ static void on_propose(void *ctx, const struct raft_proposal *proposals,
 
 	/* While term and vote are being written, this node is not the leader.
 	 */
-	if (loop->stopping || loop->holding)
-		refuse_proposals(loop, proposals, count, RFS_ERR_NOT_LEADER);
-	else if (disk_is_full(loop->disk))
-		refuse_proposals(loop, proposals, count, RFS_ERR_NOSPC);
+	const enum rfs_err err = loop->stopping || loop->holding
+					 ? RFS_ERR_NOT_LEADER
+					 : find_room(loop, proposals, count);
+
+	if (err != RFS_ERR_OK)
+		refuse_proposals(loop, proposals, count, err);
 	else
 		step_post(loop, &event);
 }
@@ -241,7 +281,6 @@ static void on_snapshot_taken(void *ctx,
 {
 	struct loop *loop = ctx;
 
-	loop->compaction.snapshot_bytes = meta->bytes;
 	transfer_taken(loop->transfer, meta, fd);
 }
 
@@ -251,7 +290,6 @@ static void on_checkpoint_taken(void *ctx,
 {
 	struct loop *loop = ctx;
 
-	loop->compaction.snapshot_bytes = meta->bytes;
 	transfer_checkpoint(loop->transfer, meta, file_follows);
 }
 
@@ -280,7 +318,7 @@ static void on_behind(void *ctx, uint64_t index)
 {
 	struct loop *loop = ctx;
 
-	transfer_behind(loop->transfer, index, raft_log_first(loop->raft));
+	transfer_behind(loop->transfer, index);
 }
 
 static void on_contradicted(void *ctx, uint64_t index)
@@ -316,18 +354,30 @@ const struct storage_events events_of_storage = {
 	.relay = on_storage_relay,
 };
 
+/* The note is durable, so a start goes by it. The raft compacts only after a
+ * commit, for which a full log has no room (D13). The noted entry itself stays
+ * until it is durable: it shows a start whether later entries are stale. */
+static void free_covered(struct loop *loop,
+			 const struct raft_snapshot_meta *meta)
+{
+	const bool held = meta->index <= loop->view.durable_index &&
+			  !raft_log_clashes(loop->raft, meta);
+
+	disk_compact(loop->disk, held ? meta->index : meta->index - 1);
+}
+
 static void on_taken(void *ctx, const struct raft_snapshot_meta *meta)
 {
 	struct loop *loop = ctx;
 
-	if (meta->index <= loop->compaction.snapshot_index)
+	free_covered(loop, meta);
+	if (meta->index <= loop->view.snapshot_index)
 		return; /* storaged offers it at each attach; the raft has it */
 	loop->compaction.offered = *meta;
 	step_offer_snapshot(loop);
 }
 
 static void on_installed(void *ctx, const struct raft_snapshot_meta *meta,
-			 uint64_t bytes,
 			 const struct raft_membership *membership,
 			 const struct raft_window *window)
 {
@@ -344,7 +394,7 @@ static void on_installed(void *ctx, const struct raft_snapshot_meta *meta,
 		loop->installed = *membership;
 	if (window != NULL)
 		loop->installed_window = *window;
-	compaction_installed(&loop->compaction, meta->index, bytes);
+	free_covered(loop, meta);
 	step_post(loop, &event);
 }
 
@@ -388,7 +438,7 @@ static uint64_t on_covered(void *ctx)
 {
 	struct loop *loop = ctx;
 
-	return loop->compaction.snapshot_index;
+	return loop->view.snapshot_index;
 }
 
 static void on_want_snapshot(void *ctx)
@@ -396,8 +446,7 @@ static void on_want_snapshot(void *ctx)
 	struct loop *loop = ctx;
 
 	if (storage_attached(loop->storage))
-		storage_want_snapshot(loop->storage, loop->compaction.log_bytes,
-				      0);
+		storage_want_snapshot(loop->storage, loop->view.log_bytes);
 }
 
 const struct scrub_events events_of_scrub = {

@@ -121,6 +121,10 @@ static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
 	lag_note(&loop->lag, &loop->view, &progress, now_ns);
 	questions_expire(&loop->questions, now_ns);
 	rescue_look(loop, now_ns);
+	step_want_snapshot(loop);
+	step_limit_backlog(loop);
+	if (!loop->holding) /* held messages may borrow from a reader */
+		recalls_free_idle(loop->recalls, now_ns);
 	event.unfit = condition_note(&loop->condition, &facts, now_ns);
 	if (loop->view.role == RAFT_LEADER ||
 	    ++loop->condition_checks % FOLLOWER_CHECKS == 0)
@@ -210,12 +214,13 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 
 	loop->pages = pages_new(config_self(config)->id, loop->incarnation);
 	loop->worker = work_pool_new(loop->ev, 1);
+	loop->bulk_worker = work_pool_new(loop->ev, 1);
 	loop->logpage = logpage_new();
 	loop->reports = reports_new(loop->ev, control_ask_peer);
 	loop->storage = storage_new(loop->ev, &events_of_storage, loop);
 	if (loop->pages == NULL || loop->worker == NULL ||
 	    loop->logpage == NULL || loop->storage == NULL ||
-	    loop->reports == NULL)
+	    loop->reports == NULL || loop->bulk_worker == NULL)
 		return RFS_ERR_NOMEM;
 	snprintf(loop->dir, sizeof(loop->dir), "%s/raftd", config->data_dir);
 	dropped_load(loop->dir, &loop->dropped);
@@ -226,7 +231,6 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 		loop->ev, loop->hardstate_file, step_hardstate_written, loop);
 	if (loop->hardstate_writer == NULL)
 		return RFS_ERR_NOMEM;
-	compaction_installed(&loop->compaction, noted.at.index, noted.bytes);
 	raft_view(loop->raft, &loop->view);
 	changes_setup(&loop->changes, config, loop->raft, loop->storage,
 		      loop->worker);
@@ -235,10 +239,10 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 	if (loop->peers == NULL)
 		return RFS_ERR_IO;
 	loop->changes.peers = loop->peers;
-	changes_follow(&loop->changes, &loop->view, true, loop->compaction.snapshot_index);
+	changes_follow(&loop->changes, &loop->view, true, noted.at.index);
 	snprintf(path, sizeof(path), "%s/raftd", config->data_dir);
 	loop->transfer = transfer_new(loop->ev, &loop->changes.roster, path,
-				      loop->worker,
+				      loop->worker, loop->bulk_worker,
 				      loop->peers, loop->storage, &noted,
 				      &events_of_transfer, loop);
 	snprintf(path, sizeof(path), "%s/%s", config->run_dir, SOCKETS_RAFTD);
@@ -247,8 +251,10 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 	loop->scrub = scrub_new(loop->ev, loop->worker, loop->disk, path,
 				config->raft.scrub_interval_ns, &events_of_scrub,
 				loop);
+	loop->recalls = recalls_new(loop->bulk_worker, disk_backlog(loop->disk),
+				    path, events_recalled, loop);
 	if (loop->transfer == NULL || loop->control == NULL ||
-	    loop->scrub == NULL)
+	    loop->scrub == NULL || loop->recalls == NULL)
 		return RFS_ERR_IO;
 	return init_watchers(loop);
 }
@@ -277,10 +283,8 @@ enum rfs_err loop_new(const struct config *config, const struct node_key *key,
 	return RFS_ERR_OK;
 }
 
-void loop_serve(struct loop *loop, struct supervised *supervised,
-		uint64_t memory_bytes)
+void loop_serve(struct loop *loop, struct supervised *supervised)
 {
-	loop->compaction.memory_bytes = memory_bytes;
 	supervised_attend(supervised, &events_of_supervisor, loop);
 	supervised_watch(supervised, loop->ev);
 	step_arm(loop);
@@ -323,6 +327,8 @@ void loop_free(struct loop *loop)
 	if (loop->control != NULL)
 		control_server_free(loop->control);
 	work_pool_abandon(loop->worker);
+	work_pool_abandon(loop->bulk_worker);
+	recalls_free(loop->recalls);
 	memofile_close(loop->memofile, loop->raft);
 	logpage_free(loop->logpage);
 	transfer_free(loop->transfer);

@@ -17,9 +17,8 @@ RFS_MUST_USE enum rfs_err loop_new(const struct config *config,
 				   struct loop **loop);
 
 /* Run until SIGTERM, SIGINT or the end of the supervisor, which is told READY at
- * once. memory_bytes limits how far the log grows (compaction.h). */
-void loop_serve(struct loop *loop, struct supervised *supervised,
-		uint64_t memory_bytes);
+ * once. */
+void loop_serve(struct loop *loop, struct supervised *supervised);
 
 /* Queued log records are made durable first. loop may be NULL. */
 void loop_free(struct loop *loop);

@@ -22,6 +22,7 @@
 #include "raftd/pages.h"
 #include "raftd/peers.h"
 #include "raftd/questions.h"
+#include "raftd/recalls.h"
 #include "raftd/store/disk.h"
 #include "raftd/store/hardstate_writer.h"
 #include "raftd/store/scrub.h"
@@ -39,7 +40,10 @@ struct loop {
 	struct raft_view view; /* after the last step */
 	struct pages *pages;
 	struct work_pool *worker;
+	struct work_pool *bulk_worker; /* for peers that lag; may take minutes */
 	struct disk *disk;
+	struct recalls *recalls;
+	int64_t no_room_raw_ns; /* since when proposals find none; 0: they do */
 	struct scrub *scrub;
 	struct hardstate_file *hardstate_file;
 	struct hardstate hardstate;

@@ -10,7 +10,6 @@
 #include "common/os/escape.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
-#include "common/os/memory.h"
 #include "common/os/process.h"
 #include "raftd/calls.h"
 #include "raftd/loop.h"
@@ -49,7 +48,7 @@ static enum rfs_err open_when_there_is_room(const struct config *config,
 }
 
 static int serve(const struct config *config, const struct node_key *key,
-		 struct supervised *supervised, uint64_t memory_bytes)
+		 struct supervised *supervised)
 {
 	struct loop *loop;
 	enum rfs_err err = open_when_there_is_room(config, key, &loop);
@@ -62,7 +61,7 @@ static int serve(const struct config *config, const struct node_key *key,
 						      "for the reason above");
 		return EXIT_FAILURE;
 	}
-	loop_serve(loop, supervised, memory_bytes);
+	loop_serve(loop, supervised);
 	loop_free(loop);
 	log_notice("stopped");
 	return EXIT_SUCCESS;
@@ -93,10 +92,8 @@ int main(int argc, char **argv)
 	}
 	if (supervised_start(&supervised, "raftd", &config, &key) != RFS_ERR_OK)
 		return EXIT_FAILURE;
-	const uint64_t memory_bytes = memory_limit_bytes("");
-
 	calls_confine_raftd_files(&config);
-	status = serve(&config, &key, &supervised, memory_bytes);
+	status = serve(&config, &key, &supervised);
 	keys_wipe(&key);
 	return status;
 }

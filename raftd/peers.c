@@ -558,6 +558,8 @@ static void send_append(struct peers *peers, const struct raft_message *message)
 		part.append.entries += part.append.count;
 		part.append.previous_index = part.append.entries[-1].index;
 		part.append.previous_term = part.append.entries[-1].term;
+		part.append.previous_ts_ns =
+			part.append.entries[-1].stamp.ts_ns;
 	} while (true);
 }
 

@@ -190,8 +190,8 @@ static void fill_config(const struct loop *loop, struct raft_config *raft)
 	raft->holdover_ns = config->time_sync.void_after_ns;
 	raft->inflight_entries_max = INFLIGHT_ENTRIES_MAX;
 	raft->inflight_bytes_max = INFLIGHT_BYTES_MAX;
-	raft->log_entries_max = compaction_entries_max(config, 0);
-	raft->log_bytes_max = compaction_bytes_max(config, 0);
+	compaction_set_limits(config, raft);
+	raft->recalls = true;
 	randombytes_buf(&raft->seed, sizeof(raft->seed));
 	/* Each line costs its formatting, heard or not. */
 	if (config->log_level >= LOG_LEVEL_DEBUG)
@@ -242,15 +242,19 @@ static enum rfs_err start_disk(struct loop *loop, struct restart *restart,
 {
 	uint64_t last_index =
 		restart->log.first_index + restart->log.entry_count - 1;
-	uint64_t segment_bytes = wal_segment_bytes(restart->wal);
+	uint64_t covered = restart->noted.at.index;
 
-	loop->disk = disk_new(loop->ev, loop->worker, restart->wal,
-			      restart->wal_dir, segment_bytes, persisted, loop);
+	loop->disk = disk_new(loop->ev, loop->worker, restart->wal, persisted,
+			      loop);
 	restart->wal = NULL;
 	if (loop->disk == NULL)
 		return RFS_ERR_NOMEM;
-	if (raft_log_last(loop->raft) != last_index)
+	if (raft_log_last(loop->raft) != last_index) {
 		disk_reset(loop->disk, &restart->noted.at);
+		/* Until that is written, this entry shows what is stale. */
+		covered -= covered > 0;
+	}
+	disk_compact(loop->disk, covered);
 	return RFS_ERR_OK;
 }
 

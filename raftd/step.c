@@ -2,6 +2,7 @@
 #include "raftd/step.h"
 
 #include <string.h>
+#include <sys/param.h>
 #include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -164,6 +165,20 @@ static void write_log(struct loop *loop, const struct raft_effects *effects)
 		disk_begin(loop->disk);
 }
 
+/* D12: the log must continue the base that a peer gets. Its entry next_index
+ * could not be recalled. */
+static void send_base(struct loop *loop, uint32_t node)
+{
+	const struct raft_view *view = &loop->view;
+	uint64_t index = recalls_first_index(loop->recalls);
+
+	for (uint32_t i = 0; i < view->peer_count; i++)
+		if (view->peers[i].id == node)
+			index = MAX(index, view->peers[i].next_index);
+	step_limit_backlog(loop);
+	transfer_send(loop->transfer, node, MIN(index, view->first_index - 1));
+}
+
 static void send_messages(struct loop *loop, const struct raft_effects *effects)
 {
 	for (uint32_t i = 0; i < effects->send_count; i++) {
@@ -171,9 +186,10 @@ static void send_messages(struct loop *loop, const struct raft_effects *effects)
 
 		peers_send(loop->peers, message);
 		if (message->type == RAFT_MSG_SNAPSHOT)
-			transfer_send(loop->transfer, message->to,
-				      raft_log_first(loop->raft) - 1);
+			send_base(loop, message->to);
 	}
+	for (uint32_t i = 0; i < effects->recall_count; i++)
+		recalls_begin(loop->recalls, &effects->recalls[i]);
 }
 
 static void answer(struct loop *loop, const struct raft_effects *effects)
@@ -189,19 +205,22 @@ static void answer(struct loop *loop, const struct raft_effects *effects)
 		storage_read_done(loop->storage, &effects->reads[i]);
 }
 
-static void want_snapshot(struct loop *loop)
+void step_want_snapshot(struct loop *loop)
 {
-	int64_t now_ns = clock_raw_ns();
+	if (storage_attached(loop->storage) &&
+	    (compaction_is_due(loop->config, &loop->view) ||
+	     disk_needs_checkpoint(loop->disk)) &&
+	    compaction_ask(&loop->compaction, clock_raw_ns()))
+		storage_want_snapshot(loop->storage, loop->view.log_bytes);
+}
 
-	compaction_make_room(&loop->compaction, loop->config, loop->raft);
-	if (!compaction_is_due(&loop->compaction, loop->config, loop->raft,
-			       loop->view.commit_index, now_ns) ||
-	    !storage_attached(loop->storage))
-		return;
-	loop->compaction.wanted_raw_ns = now_ns;
-	storage_want_snapshot(
-		loop->storage, loop->compaction.log_bytes,
-		compaction_full_index(&loop->compaction, loop->config));
+void step_limit_backlog(struct loop *loop)
+{
+	const struct backlog_policy policy = compaction_backlog_policy(
+		loop->config, &loop->view, transfer_base_bytes(loop->transfer),
+		transfer_sent_raw_ns(loop->transfer), clock_raw_ns());
+
+	backlog_set_policy(disk_backlog(loop->disk), &policy);
 }
 
 void step_offer_snapshot(struct loop *loop)
@@ -221,19 +240,21 @@ static void carry_out(struct loop *loop, const struct raft_effects *effects)
 	pages_publish(loop->pages, &loop->view);
 	write_log(loop, effects);
 	changes_follow(&loop->changes, &loop->view, effects->membership_changed,
-		       loop->compaction.snapshot_index);
+		       loop->view.snapshot_index);
 	send_messages(loop, effects);
-	transfer_set_commit(loop->transfer, effects->commit_index);
+	transfer_follow(loop->transfer, &loop->view);
 	storage_stream(loop->storage, loop->raft, &loop->view);
 	answer(loop, effects);
-	if (effects->compact_to > 0)
+	if (effects->compact_to > 0) {
+		step_limit_backlog(loop);
 		disk_compact(loop->disk, effects->compact_to);
+	}
 	ev_feed_event(loop->ev, &loop->rearm, EV_PREPARE);
 	expect_wake_up(loop, effects->deadline_raw_ns);
 
 	if (loop->view.commit_index != was->commit_index) {
 		PROBE2(commit, loop->view.commit_index, loop->view.term);
-		want_snapshot(loop);
+		step_want_snapshot(loop);
 	}
 	step_offer_snapshot(loop);
 	report_changes(loop, was);

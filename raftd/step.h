@@ -37,6 +37,12 @@ void step_arm(struct loop *loop);
  * checkpoint may be offered before this node knows it as committed. */
 void step_offer_snapshot(struct loop *loop);
 
+/* Ask storaged for a checkpoint, if memory or disk need one. */
+void step_want_snapshot(struct loop *loop);
+
+/* Tell the backlog which entries the members need now. */
+void step_limit_backlog(struct loop *loop);
+
 /* Term and vote are durable (hardstate_writer.h): ctx is the loop. */
 void step_hardstate_written(void *ctx);
 

@@ -442,14 +442,12 @@ void storage_members(struct storage *storage,
 
 /* ---- snapshots ---- */
 
-void storage_want_snapshot(struct storage *storage, uint64_t log_bytes,
-			   uint64_t full_index)
+void storage_want_snapshot(struct storage *storage, uint64_t log_bytes)
 {
 	DistributedFs__LocalSnapshotWanted wanted =
 		DISTRIBUTED_FS__LOCAL_SNAPSHOT_WANTED__INIT;
 
 	wanted.log_bytes = log_bytes;
-	wanted.full_index = full_index;
 	if (storage->attached)
 		send(storage, FRAME_LOCAL_SNAPSHOT_WANTED, &wanted.base, -1);
 }
@@ -565,6 +563,8 @@ static void on_attach(void *ctx, void *message)
 {
 	struct storage *storage = ctx;
 	const DistributedFs__LocalAttach *attach = message;
+	const DistributedFs__LocalAttach answer =
+		DISTRIBUTED_FS__LOCAL_ATTACH__INIT;
 
 	storage->attached = true;
 	storage->applied_index = attach->applied_index;
@@ -579,6 +579,8 @@ static void on_attach(void *ctx, void *message)
 			{attach->applied_term, attach->applied_ts_ns}};
 	log_info("storaged: attached, applied %ju",
 		 (uintmax_t)storage->applied_index);
+	if (attach->wants_answer)
+		send(storage, FRAME_LOCAL_ATTACH, &answer.base, -1);
 	if (attach->snapshot != NULL && attach->snapshot->index == 0 &&
 	    storage->events->no_snapshot != NULL)
 		storage->events->no_snapshot(storage->ctx);

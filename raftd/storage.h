@@ -104,9 +104,8 @@ void storage_stream(struct storage *storage, const struct raft *raft,
 /* False: storaged is not attached, or its queue is full. */
 bool storage_relay(struct storage *storage, const DistributedFs__Relay *relay);
 
-/* The two numbers: as in LocalSnapshotWanted. */
-void storage_want_snapshot(struct storage *storage, uint64_t log_bytes,
-			   uint64_t full_index);
+/* Ask for a checkpoint. */
+void storage_want_snapshot(struct storage *storage, uint64_t log_bytes);
 
 /* A peer needs a base at this index or later. */
 void storage_want_file(struct storage *storage, uint64_t index);

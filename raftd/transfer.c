@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,7 +15,8 @@
 #include "raftd/convert.h"
 #include "raftd/transfer_state.h"
 
-#define TICK_SEC 1.0
+#define TICK_SEC	1.0
+#define ASK_PATIENCE_NS (1500 * NS_PER_MS)
 
 /* ---- noting what storaged has ---- */
 
@@ -22,10 +24,11 @@ static void on_checkpoint_noted(struct transfer *transfer,
 				const struct snapfile_meta *meta,
 				enum rfs_err err)
 {
-	/* Without the note the log must not be compacted; storaged will offer
-	 * another checkpoint later. */
+	/* Without the note the log must not be compacted. */
 	if (err == RFS_ERR_OK)
 		transfer->events->taken(transfer->ctx, &meta->at);
+	else
+		transfer->unnoted = *meta;
 }
 
 /* False: our log does not reach there. */
@@ -119,32 +122,69 @@ void transfer_taken(struct transfer *transfer,
 
 /* ---- asking ---- */
 
-static void ask(struct transfer *transfer)
+/* The next connected node after `id` in the roster; RAFT_NOBODY: none. */
+static uint32_t next_peer(const struct transfer *transfer, uint32_t id)
 {
-	DistributedFs__SnapshotAck request = DISTRIBUTED_FS__SNAPSHOT_ACK__INIT;
 	const struct roster *roster = transfer->roster;
-	const struct config_node *node =
-		&roster->nodes[transfer->ask_next++ % roster->count];
+	uint32_t at = 0;
 
-	/* The snapshot must cover the entry needed and reach our log. */
-	request.next_offset = transfer->log_first_index - 1;
-	if (request.next_offset < transfer->behind_index)
-		request.next_offset = transfer->behind_index;
-	/* There is no link to this node itself: that attempt fails. */
-	if (peers_send_frame(transfer->peers, node->id, FRAME_PEER_SNAPSHOT_ACK,
-			     &request.base) == RFS_ERR_OK)
-		log_info("snapshot: asked %s for its newest", node->name);
+	while (at < roster->count && roster->nodes[at].id != id)
+		at++;
+	for (uint32_t i = 1; i <= roster->count; i++) {
+		const uint32_t next =
+			roster->nodes[(at + i) % roster->count].id;
+
+		if (transfer_is_connected(transfer, next))
+			return next;
+	}
+	return RAFT_NOBODY;
 }
 
-void transfer_behind(struct transfer *transfer, uint64_t index,
-		     uint64_t log_first_index)
+/* Each peer that is asked may make a base, so it gets the time for that. The
+ * leader comes first: it keeps the log for as long as it sends. */
+static void choose_peer(struct transfer *transfer, int64_t now_raw_ns)
+{
+	const int64_t patience_ns =
+		ASK_PATIENCE_NS +
+		(int64_t)transfer->noted.bytes * TRANSFER_NS_PER_BYTE;
+	uint32_t node = transfer->asked_node;
+
+	if (transfer_is_connected(transfer, node) &&
+	    now_raw_ns - transfer->asked_raw_ns < patience_ns)
+		return;
+	if (node == RAFT_NOBODY &&
+	    transfer_is_connected(transfer, transfer->leader))
+		node = transfer->leader;
+	else
+		node = next_peer(transfer, node);
+	transfer->asked_node = node;
+	transfer->asked_raw_ns = now_raw_ns;
+}
+
+static void ask(struct transfer *transfer, int64_t now_raw_ns)
+{
+	DistributedFs__SnapshotAck request = DISTRIBUTED_FS__SNAPSHOT_ACK__INIT;
+
+	choose_peer(transfer, now_raw_ns);
+	/* The snapshot must reach our log, which may be cut up to the note. */
+	request.next_offset =
+		MAX(transfer->behind_index, transfer->noted.at.index);
+	if (transfer->asked_node != RAFT_NOBODY &&
+	    peers_send_frame(transfer->peers, transfer->asked_node,
+			     FRAME_PEER_SNAPSHOT_ACK,
+			     &request.base) == RFS_ERR_OK &&
+	    transfer->asked_raw_ns == now_raw_ns)
+		log_info("snapshot: asked %s for its newest",
+			 transfer_node_name(transfer, transfer->asked_node));
+}
+
+void transfer_behind(struct transfer *transfer, uint64_t index)
 {
 	if (transfer->behind_index == 0)
 		log_notice("snapshot: storaged needs entry %ju, which the log "
 			   "no longer holds: asking the peers for a snapshot",
 			   (uintmax_t)index);
 	transfer->behind_index = index;
-	transfer->log_first_index = log_first_index;
 }
 
 bool transfer_is_awaited(const struct transfer *transfer)
@@ -152,27 +192,61 @@ bool transfer_is_awaited(const struct transfer *transfer)
 	return transfer->behind_index > 0;
 }
 
-void transfer_set_commit(struct transfer *transfer, uint64_t commit_index)
+void transfer_follow(struct transfer *transfer, const struct raft_view *view)
 {
-	transfer->commit_index = commit_index;
+	transfer->commit_index = view->commit_index;
+	transfer->log_first_index = view->first_index;
+	transfer->leader = view->leader;
+	transfer_send_follow(transfer, view);
+}
+
+uint64_t transfer_base_bytes(const struct transfer *transfer)
+{
+	return transfer->noted.bytes;
+}
+
+int64_t transfer_sent_raw_ns(const struct transfer *transfer)
+{
+	return transfer->sent_raw_ns;
+}
+
+/* Our descriptor must not keep the space of a base that storaged has deleted.
+ */
+static void close_deleted_base(struct transfer *transfer, int64_t now_raw_ns)
+{
+	struct stat st;
+
+	if (transfer->newest_fd >= 0 &&
+	    now_raw_ns - transfer->wanted_raw_ns > TRANSFER_STALL_NS &&
+	    fstat(transfer->newest_fd, &st) == 0 && st.st_nlink == 0) {
+		transfer_close(transfer, transfer->newest_fd);
+		transfer->newest_fd = -1;
+	}
 }
 
 static void on_tick(struct ev_loop *ev, ev_timer *timer, int revents)
 {
 	struct transfer *transfer = timer->data;
+	const int64_t now_ns = clock_raw_ns();
 
 	(void)ev;
 	(void)revents;
-	transfer_send_tick(transfer, clock_raw_ns());
+	transfer_send_tick(transfer, now_ns);
 	transfer_receive_tick(transfer);
-	if (transfer->behind_index > 0 && transfer->in.state == INCOMING_NONE)
-		ask(transfer);
+	close_deleted_base(transfer, now_ns);
+	note_checkpoint(transfer, &transfer->unnoted);
+	transfer->unnoted.at.index = 0;
+	if (transfer->behind_index == 0)
+		transfer->asked_node = RAFT_NOBODY;
+	else if (transfer_receive_is_idle(transfer))
+		ask(transfer, now_ns);
 }
 
 /* ---- life ---- */
 
 struct transfer *transfer_new(struct ev_loop *ev, const struct roster *roster,
 			      const char *dir, struct work_pool *worker,
+			      struct work_pool *bulk_worker,
 			      struct peers *peers, struct storage *storage,
 			      const struct snapfile_meta *noted,
 			      const struct transfer_events *events, void *ctx)
@@ -188,6 +262,7 @@ struct transfer *transfer_new(struct ev_loop *ev, const struct roster *roster,
 	snprintf(transfer->incoming_path, sizeof(transfer->incoming_path),
 		 "%.*s/incoming.snap", TRANSFER_PATH_BYTES, dir);
 	transfer->worker = worker;
+	transfer->bulk_worker = bulk_worker;
 	transfer->peers = peers;
 	transfer->storage = storage;
 	transfer->events = events;
@@ -208,6 +283,7 @@ void transfer_free(struct transfer *transfer)
 	if (transfer == NULL)
 		return;
 	ev_timer_stop(transfer->ev, &transfer->tick);
+	transfer->bulk_worker = NULL;
 	transfer_send_fini(transfer);
 	transfer_receive_forget(transfer);
 	if (transfer->newest_fd >= 0)

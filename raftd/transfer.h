@@ -2,7 +2,8 @@
  *
  * Sending: 256 KiB chunks, read beside the loop, a few in flight; each is
  * acknowledged with the offset the receiver holds, so a broken stream goes on
- * where it was. A stream without progress for TRANSFER_STALL_NS is given up and
+ * where it was, with the same base, whatever newer ones there are (D12). Only a
+ * stream without progress for RAFT_CATCHUP_SILENCE_NS is given up and
  * reported. The last chunk waits until storaged vouches for the snapshot, so
  * that a wrong state reaches no peer (rule E6).
  *
@@ -39,7 +40,6 @@ struct transfer_events {
 	void (*taken)(void *ctx, const struct raft_snapshot_meta *meta);
 	/* storaged runs on a received one, and it is noted durably. */
 	void (*installed)(void *ctx, const struct raft_snapshot_meta *meta,
-			  uint64_t bytes,
 			  const struct raft_membership *membership,
 			  const struct raft_window *window);
 	/* The members at that index, and what the log said about leases:
@@ -52,9 +52,11 @@ struct transfer_events {
 
 /* dir: where snapshot.meta and incoming.snap live. noted: what snapshot.meta
  * says, index 0 if there is none; copied. Everything else passed is borrowed
- * for its life. NULL: out of memory. */
+ * for its life. worker writes notes; bulk_worker reads, writes and hashes bases.
+ * NULL: out of memory. */
 struct transfer *transfer_new(struct ev_loop *ev, const struct roster *roster,
 			      const char *dir, struct work_pool *worker,
+			      struct work_pool *bulk_worker,
 			      struct peers *peers, struct storage *storage,
 			      const struct snapfile_meta *noted,
 			      const struct transfer_events *events, void *ctx);
@@ -84,8 +86,7 @@ void transfer_attached(struct transfer *transfer);
 void transfer_restore_done(struct transfer *transfer, uint64_t index,
 			   enum rfs_err err);
 /* storaged needs entry `index`, the log starts behind it. */
-void transfer_behind(struct transfer *transfer, uint64_t index,
-		     uint64_t log_first_index);
+void transfer_behind(struct transfer *transfer, uint64_t index);
 
 /* How much of a snapshot that is being sent to node has arrived there. False:
  * none is. */
@@ -95,10 +96,15 @@ bool transfer_progress(const struct transfer *transfer, uint32_t node,
 /* storaged still waits for a snapshot it needs. */
 bool transfer_is_awaited(const struct transfer *transfer);
 
-/* The raft's commit index: an older snapshot is useless unless storaged is behind. */
-void transfer_set_commit(struct transfer *transfer, uint64_t commit_index);
+/* Call it after each step. */
+void transfer_follow(struct transfer *transfer, const struct raft_view *view);
 
-/* Free the worker first. transfer may be NULL. */
+/* About the size of a base, as of the newest checkpoint. */
+uint64_t transfer_base_bytes(const struct transfer *transfer);
+/* When a peer last acknowledged a new part of a base; 0: never. */
+int64_t transfer_sent_raw_ns(const struct transfer *transfer);
+
+/* Free the workers first. transfer may be NULL. */
 void transfer_free(struct transfer *transfer);
 
 #endif

@@ -24,9 +24,9 @@ void transfer_receive_forget(struct transfer *transfer)
 {
 	struct incoming *in = &transfer->in;
 
-	if (in->fd >= 0)
-		close(in->fd);
 	unlink(transfer->incoming_path);
+	if (in->fd >= 0)
+		transfer_close(transfer, in->fd);
 	buffer_fini(&in->gathered);
 	*in = (struct incoming){.fd = -1, .stream = in->stream + 1};
 }
@@ -113,10 +113,15 @@ static void begin_receiving(struct transfer *transfer, uint32_t node,
 	transfer->in.meta = *meta;
 }
 
-/* The sender has gone away: another may take its place. */
-static bool is_stalled(const struct incoming *in)
+bool transfer_receive_is_idle(const struct transfer *transfer)
 {
-	return clock_raw_ns() - in->progress_raw_ns > TRANSFER_STALL_NS;
+	const struct incoming *in = &transfer->in;
+
+	return in->state == INCOMING_NONE ||
+	       (in->state == INCOMING_RECEIVING &&
+		clock_raw_ns() - in->progress_raw_ns >
+			TRANSFER_STALL_NS +
+				(int64_t)in->have * TRANSFER_NS_PER_BYTE);
 }
 
 /* ---- into the file, beside the loop ---- */
@@ -170,7 +175,7 @@ static void advance(struct transfer *transfer, uint64_t have)
 	transfer->check.transfer = transfer;
 	transfer->check.work.run = check_work;
 	transfer->check.work.done = check_done;
-	work_submit(transfer->worker, &transfer->check.work);
+	work_submit(transfer->bulk_worker, &transfer->check.work);
 }
 
 static void write_done(struct work *work)
@@ -217,7 +222,7 @@ static void write_gathered(struct transfer *transfer)
 	in->writing = true;
 	writing->work.run = write_work;
 	writing->work.done = write_done;
-	work_submit(transfer->worker, &writing->work);
+	work_submit(transfer->bulk_worker, &writing->work);
 }
 
 /* A sender keeps at most this much under way. */
@@ -243,6 +248,7 @@ static enum rfs_err gather(struct transfer *transfer, const void *data,
 	memcpy(room, data, bytes);
 	buffer_commit(&in->gathered, bytes);
 	in->next += bytes;
+	in->progress_raw_ns = clock_raw_ns();
 	write_gathered(transfer);
 	return RFS_ERR_OK;
 }
@@ -263,7 +269,7 @@ void transfer_chunk(struct transfer *transfer, uint32_t node,
 	}
 	if (in->state == INCOMING_NONE ||
 	    (in->state == INCOMING_RECEIVING && !same(&in->meta, &meta) &&
-	     is_stalled(in)))
+	     (node == in->from || transfer_receive_is_idle(transfer))))
 		begin_receiving(transfer, node, &meta);
 	if (in->state == INCOMING_NONE || !same(&in->meta, &meta))
 		return; /* busy with another */
@@ -274,10 +280,11 @@ void transfer_chunk(struct transfer *transfer, uint32_t node,
 	}
 
 	in->from = node;
-	in->progress_raw_ns = clock_raw_ns();
 	if (chunk->offset != in->next || chunk->data.len == 0 ||
 	    !is_room(in, chunk->data.len)) {
-		advance(transfer, in->have); /* nothing of it is taken */
+		/* Nothing of it is taken. A write answers when it ends. */
+		if (!in->writing)
+			advance(transfer, in->have);
 		return;
 	}
 	err = gather(transfer, chunk->data.data, chunk->data.len);
@@ -293,16 +300,14 @@ static void finish_restored(struct transfer *transfer)
 	static struct raft_membership membership;
 	struct raft_snapshot_meta at = transfer->in.meta.at;
 	struct raft_window window = transfer->in.meta.window;
-	const uint64_t bytes = transfer->in.meta.bytes;
 
 	snapfile_membership(&transfer->in.meta, &membership);
-	/* The file has no name any more, yet can be sent on. */
-	if (at.index >= transfer->newest.at.index)
-		transfer_take_newest(transfer, &transfer->in.meta,
-				     dup(transfer->in.fd));
+	/* storaged offers its own copy when a peer needs one. */
+	if (at.index > transfer->newest.at.index)
+		transfer_take_newest(transfer, &transfer->in.meta, -1);
 	transfer_receive_forget(transfer);
 	transfer->behind_index = 0;
-	transfer->events->installed(transfer->ctx, &at, bytes,
+	transfer->events->installed(transfer->ctx, &at,
 				    membership.count > 0 ? &membership : NULL,
 				    &window);
 }
@@ -352,4 +357,7 @@ void transfer_receive_tick(struct transfer *transfer)
 {
 	if (transfer->in.state == INCOMING_WAITING)
 		restore(transfer);
+	else if (transfer->in.state == INCOMING_RECEIVING &&
+		 !is_useful(transfer, &transfer->in.meta))
+		transfer_receive_forget(transfer);
 }

@@ -31,7 +31,7 @@ static struct outgoing *outgoing_to(struct transfer *transfer, uint32_t node)
 
 static void close_outgoing(struct outgoing *out)
 {
-	close(out->fd);
+	transfer_close(out->transfer, out->fd);
 	free(out->chunk);
 	*out = (struct outgoing){.transfer = out->transfer,
 				 .node = out->node,
@@ -45,6 +45,7 @@ static void stop_sending(struct transfer *transfer, struct outgoing *out,
 	uint32_t node = out->node;
 
 	out->active = false;
+	transfer->sending_count--;
 	out->again_raw_ns = why ? clock_raw_ns() + RETRY_NS : 0;
 	if (!out->reading)
 		close_outgoing(out);
@@ -104,7 +105,7 @@ static void read_done(struct work *work)
 	}
 	/* Anything else than what comes next was asked for before the receiver
 	 * said that it holds less. */
-	if (out->read_offset == out->sent) {
+	if (out->asked_where && out->read_offset == out->sent) {
 		if (!send_chunk(transfer, out, (size_t)out->read_bytes))
 			return;
 		out->sent += (uint64_t)out->read_bytes;
@@ -121,7 +122,8 @@ static bool awaits_vouch(const struct outgoing *out)
 /* One read at a time; each, when it has been sent, begins the next. */
 static void send_more(struct transfer *transfer, struct outgoing *out)
 {
-	if (out->reading || out->sent >= out->meta.bytes || awaits_vouch(out) ||
+	if (!out->asked_where || out->reading || out->sent >= out->meta.bytes ||
+	    awaits_vouch(out) ||
 	    out->sent - out->acked >=
 		    TRANSFER_IN_FLIGHT * (uint64_t)TRANSFER_CHUNK_BYTES)
 		return;
@@ -129,20 +131,16 @@ static void send_more(struct transfer *transfer, struct outgoing *out)
 	out->read_offset = out->sent;
 	out->read.run = read_work;
 	out->read.done = read_done;
-	work_submit(transfer->worker, &out->read);
+	work_submit(transfer->bulk_worker, &out->read);
 }
 
 static void start_sending(struct transfer *transfer, uint32_t node,
 			  bool for_raft)
 {
 	struct outgoing *out = outgoing_to(transfer, node);
-	const char *refused;
-	bool connected;
 
 	/* If it cannot start now, the raft or the asking peer comes again. */
-	peers_get_status(transfer->peers, node, &connected, &refused);
-	if (out->active || out->reading || transfer->newest_fd < 0 ||
-	    !connected || clock_raw_ns() < out->again_raw_ns)
+	if (out->reading || clock_raw_ns() < out->again_raw_ns)
 		return;
 	*out = (struct outgoing){
 		.transfer = transfer,
@@ -153,15 +151,13 @@ static void start_sending(struct transfer *transfer, uint32_t node,
 		.fd = dup(transfer->newest_fd),
 		.chunk = malloc(TRANSFER_CHUNK_BYTES),
 		.progress_raw_ns = clock_raw_ns(),
+		.patience_ns = RETRY_NS,
 	};
+	transfer->sending_count++;
 	CHECK(out->fd >= 0);
 	CHECK(out->chunk != NULL);
-	log_notice("snapshot: sending %ju (%ju bytes) to %s",
-		   (uintmax_t)out->meta.at.index, (uintmax_t)out->meta.bytes,
-		   transfer_node_name(transfer, node));
-	/* An empty chunk asks how much of it is there already. */
-	if (!send_chunk(transfer, out, 0))
-		stop_sending(transfer, out, "not connected");
+	/* An empty chunk asks how much of it is there; each tick repeats it. */
+	send_chunk(transfer, out, 0);
 }
 
 /* Send a base at min_index or later. If ours is older, have a new one made:
@@ -169,11 +165,14 @@ static void start_sending(struct transfer *transfer, uint32_t node,
 static void serve(struct transfer *transfer, uint32_t node, uint64_t min_index,
 		  bool for_raft)
 {
-	const char *refused;
-	bool connected;
+	struct outgoing *out = outgoing_to(transfer, node);
 
-	peers_get_status(transfer->peers, node, &connected, &refused);
-	if (!connected || outgoing_to(transfer, node)->active)
+	if (!transfer_is_connected(transfer, node))
+		return;
+	transfer->wanted_raw_ns = clock_raw_ns();
+	if (out->active && !out->begun && out->meta.at.index < min_index)
+		stop_sending(transfer, out, NULL);
+	if (out->active)
 		return;
 	if (transfer->newest_fd >= 0 && transfer->newest.at.index >= min_index)
 		start_sending(transfer, node, for_raft);
@@ -202,6 +201,32 @@ static void drop_newest(struct transfer *transfer, uint32_t node)
 	storage_want_file(transfer->storage, transfer->useless_index + 1);
 }
 
+static void note_progress(struct transfer *transfer, struct outgoing *out,
+			  uint64_t offset)
+{
+	const int64_t now_ns = clock_raw_ns();
+
+	if (!out->begun && offset < out->meta.bytes) {
+		out->begun = true;
+		log_notice("snapshot: sending %ju (%ju bytes) to %s",
+			   (uintmax_t)out->meta.at.index,
+			   (uintmax_t)out->meta.bytes,
+			   transfer_node_name(transfer, out->node));
+	}
+	if (out->begun && offset > out->acked) {
+		transfer->sent_raw_ns = out->progress_raw_ns = now_ns;
+		out->patience_ns = RETRY_NS;
+		out->complained = false;
+	} else if (now_ns - out->progress_raw_ns > out->patience_ns) {
+		/* The peer answers, so what was sent is lost. The patience
+		 * doubles, or repetitions would fill a slow link. */
+		out->patience_ns = 2 * (now_ns - out->progress_raw_ns);
+		out->sent = offset;
+	}
+	out->acked = offset;
+	out->sent = MAX(out->sent, offset);
+}
+
 void transfer_ack(struct transfer *transfer, uint32_t node,
 		  const DistributedFs__SnapshotAck *ack)
 {
@@ -226,13 +251,12 @@ void transfer_ack(struct transfer *transfer, uint32_t node,
 		out->asked_where = true;
 		out->sent = ack->next_offset;
 	}
-	if (ack->next_offset > out->acked)
-		out->progress_raw_ns = clock_raw_ns();
-	out->acked = ack->next_offset;
+	note_progress(transfer, out, ack->next_offset);
 	if (out->acked == out->meta.bytes) {
-		log_notice("snapshot: %s has received %ju completely",
-			   transfer_node_name(transfer, node),
-			   (uintmax_t)out->meta.at.index);
+		if (out->begun)
+			log_notice("snapshot: %s has received %ju completely",
+				   transfer_node_name(transfer, node),
+				   (uintmax_t)out->meta.at.index);
 		stop_sending(transfer, out, NULL);
 		return;
 	}
@@ -250,17 +274,36 @@ void transfer_peer_lost(struct transfer *transfer, uint32_t node)
 {
 	struct outgoing *out = outgoing_to(transfer, node);
 
-	if (out->active)
-		stop_sending(transfer, out, "connection lost");
+	out->asked_where = false;
+}
+
+void transfer_send_follow(struct transfer *transfer,
+			  const struct raft_view *view)
+{
+	if (view->role != RAFT_LEADER || transfer->sending_count == 0)
+		return;
+	for (uint32_t i = 0; i < view->peer_count; i++) {
+		const struct raft_peer_view *peer = &view->peers[i];
+
+		for (uint32_t k = 0; k < ROSTER_NODES_MAX; k++) {
+			struct outgoing *out = &transfer->out[k];
+
+			if (out->active && out->for_raft &&
+			    out->node == peer->id && !peer->snapshotting &&
+			    !out->begun)
+				stop_sending(transfer, out, NULL);
+		}
+	}
 }
 
 void transfer_withdraw(struct transfer *transfer)
 {
-	if (transfer->newest_fd < 0)
-		return;
-	log_notice("snapshot: storaged has given up %ju; it is no longer sent",
-		   (uintmax_t)transfer->newest.at.index);
-	close(transfer->newest_fd);
+	if (transfer->newest_fd >= 0) {
+		log_notice("snapshot: storaged has given up %ju; it is no "
+			   "longer sent",
+			   (uintmax_t)transfer->newest.at.index);
+		transfer_close(transfer, transfer->newest_fd);
+	}
 	transfer->newest_fd = -1;
 	for (uint32_t i = 0; i < ROSTER_NODES_MAX; i++) {
 		if (transfer->out[i].active)
@@ -284,18 +327,35 @@ bool transfer_progress(const struct transfer *transfer, uint32_t node,
 	return false;
 }
 
+static void keep_going(struct transfer *transfer, struct outgoing *out,
+		       int64_t now_raw_ns)
+{
+	const int64_t stalled_ns = now_raw_ns - out->progress_raw_ns;
+
+	if (stalled_ns > RAFT_CATCHUP_SILENCE_NS) {
+		stop_sending(transfer, out, "no progress");
+		return;
+	}
+	if (stalled_ns > TRANSFER_STALL_NS && !out->begun) {
+		stop_sending(transfer, out, NULL); /* it is busy with another */
+		return;
+	}
+	if (stalled_ns > TRANSFER_STALL_NS && !out->complained) {
+		out->complained = true;
+		log_warn("snapshot: sending to %s waits: %s",
+			 transfer_node_name(transfer, out->node),
+			 awaits_vouch(out) ? "no majority confirms this state"
+					   : "no progress");
+	}
+	if (stalled_ns > RETRY_NS || !out->asked_where)
+		send_chunk(transfer, out, 0);
+}
+
 void transfer_send_tick(struct transfer *transfer, int64_t now_raw_ns)
 {
-	for (uint32_t i = 0; i < ROSTER_NODES_MAX; i++) {
-		struct outgoing *out = &transfer->out[i];
-
-		if (out->active &&
-		    now_raw_ns - out->progress_raw_ns > TRANSFER_STALL_NS)
-			stop_sending(transfer, out,
-				     awaits_vouch(out)
-					     ? "no majority confirms this state"
-					     : "no progress");
-	}
+	for (uint32_t i = 0; i < ROSTER_NODES_MAX; i++)
+		if (transfer->out[i].active)
+			keep_going(transfer, &transfer->out[i], now_raw_ns);
 }
 
 void transfer_send_fini(struct transfer *transfer)

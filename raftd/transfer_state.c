@@ -52,6 +52,44 @@ const char *transfer_node_name(const struct transfer *transfer, uint32_t node)
 	return roster_name(transfer->roster, node);
 }
 
+bool transfer_is_connected(const struct transfer *transfer, uint32_t node)
+{
+	const char *refused;
+	bool connected;
+
+	peers_get_status(transfer->peers, node, &connected, &refused);
+	return connected;
+}
+
+struct closing {
+	struct work work; /* first */
+	int fd;
+};
+
+static void close_file(struct work *work)
+{
+	close(((struct closing *)work)->fd);
+}
+
+static void free_closing(struct work *work)
+{
+	free(work);
+}
+
+void transfer_close(struct transfer *transfer, int fd)
+{
+	struct closing *closing =
+		transfer->bulk_worker != NULL ? malloc(sizeof(*closing)) : NULL;
+
+	if (closing == NULL) {
+		close(fd);
+		return;
+	}
+	*closing =
+		(struct closing){{.run = close_file, .done = free_closing}, fd};
+	work_submit(transfer->bulk_worker, &closing->work);
+}
+
 void transfer_take_newest(struct transfer *transfer,
 			  const struct snapfile_meta *meta, int fd)
 {
@@ -60,7 +98,7 @@ void transfer_take_newest(struct transfer *transfer,
 		return;
 	}
 	if (transfer->newest_fd >= 0)
-		close(transfer->newest_fd);
+		transfer_close(transfer, transfer->newest_fd);
 	transfer->newest = *meta;
 	transfer->newest_fd = fd;
 }

@@ -191,6 +191,8 @@ static void append_follow(struct raft *raft, const struct raft_message *m)
 	detector_heard(&raft->detector, m->term, raft->now.raw_ns);
 	heartbeat_follow(raft, m->append.interval_ns);
 	raft->fitness.rank = m->append.rank;
+	if (m->append.needed_index != 0)
+		raft->needed_index = m->append.needed_index;
 	leader->lost = false;
 	leader->led_term = m->term;
 	raft->met_leader = true;
@@ -261,6 +263,8 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 				  const struct raft_message *m)
 {
 	uint64_t match = m->append_reply.match_index;
+	/* The disk may have what follows, although it lacked next_index. */
+	const bool passed_gap = raft->config.recalls && match >= p->next_index;
 
 	if (match > p->match_index) {
 		append_note_disk(raft, peer_meet(raft, m->from), match);
@@ -270,7 +274,7 @@ static void append_reply_accepted(struct raft *raft, struct progress *p,
 	if (p->next_index <= p->match_index)
 		p->next_index = p->match_index + 1;
 	if (p->state == PROGRESS_SNAPSHOT &&
-	    match + 1 >= log_first_index(&raft->log)) {
+	    (passed_gap || match + 1 >= log_first_index(&raft->log))) {
 		raft_story(raft, "%u caught up by snapshot  match %llu",
 			   m->from, (unsigned long long)match);
 		p->state = PROGRESS_STREAM;
@@ -292,6 +296,13 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	uint64_t refused = m->append_reply.match_index;
 	uint64_t hint = m->append_reply.hint_index;
 
+	/* It has installed a snapshot, but restarted before it could say so. */
+	if (p->state == PROGRESS_SNAPSHOT && raft->config.recalls &&
+	    hint >= p->next_index && hint < refused &&
+	    hint != p->lagging.hint_index) {
+		p->lagging.hint_index = hint;
+		p->state = PROGRESS_STREAM;
+	}
 	/* Overtaken by an acceptance, or an answer to an older probe. */
 	if (p->state == PROGRESS_SNAPSHOT || refused <= p->match_index ||
 	    hint >= refused ||
@@ -301,9 +312,9 @@ static void append_reply_refused(struct raft *raft, struct progress *p,
 	uint64_t probe = log_agreement(&raft->log, hint,
 				       m->append_reply.hint_term);
 
-	/* Below what we hold only a snapshot helps; replicate.c sees to it. */
+	/* Below what we hold the disk helps, or a snapshot: replicate.c. */
 	if (hint < log_first_index(&raft->log) - 1)
-		probe = hint;
+		probe = lagging_probe(p, refused, hint);
 	if (probe < p->match_index)
 		probe = p->match_index;
 	p->state = PROGRESS_PROBE;
@@ -348,10 +359,14 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 	fitness_hear(raft, peer_meet(raft, m->from), m->append_reply.condition);
 	heartbeat_hear(raft, peer, m);
 	repair_hear(raft, p, m);
+	const uint64_t match_before = p->match_index;
+
+	p->full = m->append_reply.full;
 	if (m->append_reply.accepted) {
 		append_reply_accepted(raft, p, m);
-		return;
+	} else {
+		going_back_hear_refusal(raft, peer, m);
+		append_reply_refused(raft, p, m);
 	}
-	going_back_hear_refusal(raft, peer, m);
-	append_reply_refused(raft, p, m);
+	lagging_hear(raft, p, p->match_index > match_before);
 }

@@ -124,7 +124,8 @@ static bool is_eligible(const struct raft *raft, uint32_t position)
 
 	return may_lead(raft, position) && is_alive(raft, peer) &&
 	       (peer->condition & RAFT_UNFIT_HOST) == 0 &&
-	       peer->progress.state != PROGRESS_SNAPSHOT;
+	       peer->progress.state != PROGRESS_SNAPSHOT &&
+	       !peer->progress.lagging.active;
 }
 
 static bool has_clock(const struct raft *raft, uint32_t position)
@@ -343,7 +344,8 @@ enum raft_transfer raft_transfer_answer(const struct raft *raft, uint32_t peer,
 		return RAFT_TRANSFER_NO_VOTER;
 	if (!is_alive(raft, &raft->peers[at]))
 		return RAFT_TRANSFER_SILENT;
-	if (raft->peers[at].progress.state == PROGRESS_SNAPSHOT)
+	if (raft->peers[at].progress.state == PROGRESS_SNAPSHOT ||
+	    raft->peers[at].progress.lagging.active)
 		return RAFT_TRANSFER_BEHIND;
 	if (!is_eligible(raft, at))
 		return RAFT_TRANSFER_UNFIT;

@@ -7,6 +7,8 @@
  */
 #include "raftd/core/internal.h"
 
+#include <sys/param.h>
+
 #include "common/check.h"
 
 /* A header that may have been lost is repeated; the host ignores it while its
@@ -60,22 +62,25 @@ void snapshot_receive(struct raft *raft, const struct raft_message *m)
 		snapshot_answer(raft, m->snapshot.index);
 }
 
-/* Does someone alive still need entries the snapshot covers? Who does not lead
- * cannot know, and may lead next. */
-static bool snapshot_follower_lags(const struct raft *raft)
+/* The last entry before the margin. The margin serves followers that are a
+ * moment behind, and readers of the log. */
+static uint64_t snapshot_margin_base(const struct raft *raft)
 {
-	if (raft->role != RAFT_LEADER)
-		return true;
-	for (uint32_t i = 0; i < raft->members.count; i++) {
-		const struct peer *peer = &raft->peers[i];
+	const uint64_t end = raft->snapshot.index;
+	uint64_t high = end;
+	uint64_t low = end - MIN(raft->config.margin_entries,
+				 end - raft->log.base.index);
 
-		if (i != raft->self_position &&
-		    peer->progress.match_index < raft->snapshot.index &&
-		    raft->now.raw_ns - peer->heard_raw_ns <
-			    2 * rtt_election_timeout_ns(raft))
-			return true;
+	while (low < high) {
+		const uint64_t middle = low + (high - low) / 2;
+
+		if (log_bytes_between(&raft->log, middle + 1, end + 1) >
+		    raft->config.margin_bytes)
+			low = middle + 1;
+		else
+			high = middle;
 	}
-	return false;
+	return low;
 }
 
 /* What the snapshot covers may leave the disk, but only after it got there: a
@@ -94,7 +99,7 @@ uint64_t snapshot_disk_compaction(struct raft *raft)
 void snapshot_taken(struct raft *raft, const struct raft_snapshot_meta *meta)
 {
 	uint64_t index = meta->index;
-	uint64_t margin = raft->config.log_entries_max / 4;
+	const bool was_full = raft_is_full(raft);
 
 	if (index <= raft->snapshot.index || index > raft->commit_index ||
 	    log_term_at(&raft->log, index) != meta->term) {
@@ -108,9 +113,12 @@ void snapshot_taken(struct raft *raft, const struct raft_snapshot_meta *meta)
 		.term = meta->term,
 		.stamp = log_stamp_at(&raft->log, index),
 	};
-	if (snapshot_follower_lags(raft))
-		index = index > margin ? index - margin : 0;
-	log_compact(&raft->log, index);
+	log_compact(&raft->log, snapshot_margin_base(raft));
+	raft->log.entries_max = raft->config.log_entries_max;
+	raft->log.bytes_max = raft->config.log_bytes_max;
+	if (was_full && raft->role == RAFT_FOLLOWER &&
+	    raft->leader != RAFT_NOBODY)
+		append_accept(raft);
 	raft_story(raft, "snapshot at %llu  log starts at %llu",
 		   (unsigned long long)raft->snapshot.index,
 		   (unsigned long long)log_first_index(&raft->log));
@@ -145,6 +153,8 @@ void snapshot_installed(struct raft *raft,
 		raft_set_commit(raft, meta->index);
 		raft_story(raft, "installed snapshot  commit %llu",
 			   (unsigned long long)meta->index);
+	} else if (meta->index > raft->snapshot.index) {
+		snapshot_taken(raft, meta); /* only storaged was behind */
 	}
 	append_answer_durable(raft);
 }

@@ -21,7 +21,7 @@
  *   protocol	append_entries request_vote configure timeout_now election
  *		replicate install_snapshot reads rescue lease_records
  *   answers	idle_wake append_answer idle replicate_round heartbeat fitness
- *   log	founding raft_append configure_log going_back
+ *   log	founding raft_append configure_log going_back lagging
  *   role	role reads_queue readers reads_lease
  *   state	raft_effects setting absent slots rtt present repair peer, and
  *		the files that do not include this header
@@ -77,9 +77,22 @@ struct held {
 	uint64_t told_index; /* what the leader was last told is received */
 };
 
+/* A follower that needs entries from before the log in memory (lagging.c). */
+struct lagging {
+	bool active;		 /* it has answered since it lags */
+	int64_t advanced_raw_ns; /* that began, or its match index rose */
+	bool recalling;		 /* the host reads for it */
+	struct raft_snapshot_meta previous; /* the last entry read for it */
+	uint64_t sent_after; /* the last entries sent followed this one */
+	uint64_t back_step;  /* the next refusal goes back so much further */
+	uint64_t hint_index; /* of its last refusal during a snapshot */
+};
+
 /* The leader's view of one follower (paper: nextIndex, matchIndex). */
 struct progress {
 	struct lent reader;
+	struct lagging lagging;
+	bool full; /* as its last answer says */
 	enum progress_state state;
 	uint64_t next_index;
 	uint64_t match_index; /* durable there */
@@ -169,6 +182,7 @@ struct raft {
 				  * answers no reads any more. */
 	struct log log;
 	struct raft_snapshot_meta snapshot;
+	uint64_t needed_index; /* as in raft_view */
 	struct raft_floor floor; /* repair.h; index 0: none */
 	struct founding founding;
 	uint64_t alone_index; /* rescue: entry of its membership; 0: none yet */
@@ -245,6 +259,8 @@ struct raft {
 	uint64_t append_from; /* 0: nothing */
 	struct raft_message *send; /* RAFT_SEND_MAX */
 	uint32_t send_count;
+	struct raft_recall recalls[RAFT_PEERS_MAX];
+	uint32_t recall_count;
 	struct raft_proposal_done *proposals_done; /* RAFT_PROPOSALS_MAX */
 	uint32_t proposal_done_count;
 	struct raft_read_done *reads_done; /* RAFT_READS_MAX + 1 */
@@ -278,6 +294,10 @@ RFS_MUST_USE enum rfs_err raft_append_membership(struct raft *raft,
 						 struct raft_membership *next);
 /* Give back memory that only slow followers still wanted. */
 void raft_compact_fully(struct raft *raft);
+/* Payload bytes of the entries after the snapshot. */
+uint64_t raft_uncovered_bytes(const struct raft *raft);
+/* The log is over its limit, and a snapshot can change that. */
+bool raft_is_full(const struct raft *raft);
 
 /* peer.c */
 struct peer *peer_find(struct raft *raft, uint32_t id); /* NULL: unknown */
@@ -450,6 +470,18 @@ void replicate_start(struct raft *raft);
 void replicate_heartbeat(struct raft *raft);
 void replicate_advance_commit(struct raft *raft);
 void replicate_flush(struct raft *raft);
+void replicate_recalled(struct raft *raft, const struct raft_recalled *recalled);
+
+/* lagging.c */
+/* A peer has answered; `advanced`: its match index has risen. */
+void lagging_hear(struct raft *raft, struct progress *progress, bool advanced);
+/* The next entry to probe after a refusal whose hint has left the memory. */
+uint64_t lagging_probe(struct progress *progress, uint64_t refused,
+		       uint64_t hint);
+/* Ask the host for the entries from next_index on, unless it reads already. */
+void lagging_recall(struct raft *raft, uint32_t to, struct progress *progress);
+void lagging_find_needed(struct raft *raft);
+void lagging_view(const struct raft *raft, struct raft_view *view);
 
 /* replicate_round.c */
 /* A round begins after so many heartbeats at the latest. */

@@ -15,7 +15,7 @@
 #include "common/list.h"
 #include "common/units.h"
 
-#define BLOCK_BYTES_MAX (16 * MIB)
+#define BLOCK_BYTES_MAX (4 * MIB) /* the largest entry */
 
 /* One append slides so many entries. A million at once would stall the caller
  * for about as long as an election timeout. */
@@ -28,94 +28,52 @@ struct log_block {
 	uint8_t *data;
 };
 
-/* One allocation: these blocks, and behind them their data. */
-struct log_arena {
-	struct log_arena *next;
-	struct log_block blocks[];
-};
-
-/* The C library moves a large array by its page tables, without a copy. */
-static bool log_grow_slots(struct log *log, uint64_t count)
-{
-	struct raft_entry *entries =
-		realloc(log->entries, count * sizeof(*entries));
-	if (entries)
-		log->entries = entries;
-	int64_t *received =
-		realloc(log->received_raw_ns, count * sizeof(*received));
-	if (received)
-		log->received_raw_ns = received;
-	uint64_t *position = realloc(log->position, count * sizeof(*position));
-	if (position)
-		log->position = position;
-	return entries && received && position;
-}
-
 /* A block is left only for a payload that does not fit. So any two blocks in a
  * row, the oldest aside, hold more than block_bytes together. */
-static bool log_grow_blocks(struct log *log, uint64_t bytes)
+static bool log_make_blocks(struct log *log)
 {
-	const uint64_t wanted = 2 * howmany(bytes, log->block_bytes);
+	const uint64_t count = 2 * howmany(log->capacity_bytes, log->block_bytes);
 
-	if (wanted <= log->block_count)
-		return true;
-	const uint64_t count = wanted - log->block_count;
-	struct log_arena *arena =
-		malloc(sizeof(*arena) +
-		       count * (sizeof(struct log_block) + log->block_bytes));
-
-	if (!arena)
+	log->arena = malloc(count * (sizeof(*log->arena) + log->block_bytes));
+	if (!log->arena)
 		return false;
-	uint8_t *data = (uint8_t *)(arena->blocks + count);
+	uint8_t *data = (uint8_t *)(log->arena + count);
 
 	for (uint64_t i = 0; i < count; i++)
-		arena->blocks[i] = (struct log_block){
-			.next = i + 1 < count ? &arena->blocks[i + 1] : NULL,
+		log->arena[i] = (struct log_block){
+			.next = i + 1 < count ? &log->arena[i + 1] : NULL,
 			.data = data + i * log->block_bytes};
-	/* At the end of the spares: used memory is taken before fresh. */
-	LL_CONCAT(log->spare, arena->blocks);
-	LL_PREPEND(log->arenas, arena);
-	log->block_count = wanted;
+	log->spare = log->arena;
 	return true;
-}
-
-enum rfs_err log_grow(struct log *log, uint64_t entries_max, uint64_t bytes_max)
-{
-	const uint64_t capacity = entries_max + LOG_RESERVE_ENTRIES;
-
-	if (!log_grow_blocks(log, bytes_max + LOG_RESERVE_BYTES))
-		return RFS_ERR_NOMEM;
-	if (capacity > log->capacity) {
-		if (!log_grow_slots(log, 2 * capacity))
-			return RFS_ERR_NOMEM;
-		log->slot_count = 2 * capacity;
-		log->capacity = capacity;
-		log->entries_max = entries_max;
-	}
-	log->bytes_max = MAX(log->bytes_max, bytes_max);
-	return RFS_ERR_OK;
 }
 
 enum rfs_err log_setup(struct log *log, uint64_t entries_max, uint64_t bytes_max)
 {
+	const uint64_t capacity = entries_max + LOG_RESERVE_ENTRIES;
+
 	*log = (struct log){
+		.entries = malloc(2 * capacity * sizeof(*log->entries)),
+		.received_raw_ns = malloc(2 * capacity * sizeof(int64_t)),
+		.position = malloc(2 * capacity * sizeof(uint64_t)),
+		.slot_count = 2 * capacity,
+		.capacity = capacity,
+		.capacity_bytes = bytes_max + LOG_RESERVE_BYTES,
+		.entries_max = entries_max,
+		.bytes_max = bytes_max,
 		.block_bytes =
 			MIN(bytes_max + LOG_RESERVE_BYTES, BLOCK_BYTES_MAX),
 		.received_floor_raw_ns = INT64_MIN,
 	};
-	enum rfs_err err = log_grow(log, entries_max, bytes_max);
-
-	if (err != RFS_ERR_OK)
-		log_fini(log);
-	return err;
+	if (log->entries && log->received_raw_ns && log->position &&
+	    log_make_blocks(log))
+		return RFS_ERR_OK;
+	log_fini(log);
+	return RFS_ERR_NOMEM;
 }
 
 void log_fini(struct log *log)
 {
-	struct log_arena *arena, *next;
-
-	LL_FOREACH_SAFE (log->arenas, arena, next)
-		free(arena);
+	free(log->arena);
 	free(log->entries);
 	free(log->received_raw_ns);
 	free(log->position);
@@ -263,8 +221,7 @@ enum rfs_err log_append(struct log *log, const struct raft_entry *entry,
 	CHECK(entry->index == log_last_index(log) + 1);
 	CHECK(entry->term >= log_last_term(log));
 	if (log->count == log->capacity || entry->bytes > log->block_bytes ||
-	    log->tail - log->head + entry->bytes >
-		    log->bytes_max + LOG_RESERVE_BYTES)
+	    log->tail - log->head + entry->bytes > log->capacity_bytes)
 		return RFS_ERR_FULL;
 	if (entry->bytes) {
 		data = log_place(log, entry->bytes);

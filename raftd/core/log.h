@@ -1,9 +1,9 @@
 /* The log in memory: recent entries, their payloads, and when they came.
  *
  * Entries lie in one array, in order, so that any run of them can be handed out
- * as a plain pointer. Payloads lie in a chain of blocks, and never move. The
- * limits can be raised. Memory is touched only as the log first reaches it, and
- * is kept for later entries: returning it would stall the caller.
+ * as a plain pointer. Payloads lie in a chain of blocks, and never move. Memory
+ * is touched only as the log first reaches it, and is kept for later entries:
+ * returning it would stall the caller.
  *
  * "base" is the entry just before the first one held: what a snapshot or a
  * compaction left. Index 0 and term 0 mean "none".
@@ -27,13 +27,13 @@ struct log {
 	uint64_t count;
 	uint64_t slid; /* so many entries have a copy in the first slots */
 	uint64_t capacity;
-	uint64_t entries_max; /* for commands */
+	uint64_t capacity_bytes;
+	uint64_t entries_max; /* for commands; the owner may lower both */
 	uint64_t bytes_max;
 
 	struct log_block *blocks; /* newest first; none is empty */
 	struct log_block *spare;
-	struct log_arena *arenas; /* the memory of both */
-	uint64_t block_count;
+	struct log_block *arena; /* all blocks, and behind them their data */
 	uint64_t block_bytes;
 	uint64_t head; /* positions of the first payload, and of the next */
 	uint64_t tail;
@@ -47,11 +47,6 @@ struct log {
 RFS_MUST_USE enum rfs_err log_setup(struct log *log, uint64_t entries_max,
 				   uint64_t bytes_max);
 void log_fini(struct log *log);
-
-/* Raise the limits; a lower one is ignored. RFS_ERR_NOMEM: they are as before.
- * The log counts as changed in both cases. */
-RFS_MUST_USE enum rfs_err log_grow(struct log *log, uint64_t entries_max,
-				   uint64_t bytes_max);
 
 uint64_t log_first_index(const struct log *log); /* base + 1 */
 uint64_t log_last_index(const struct log *log);

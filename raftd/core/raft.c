@@ -2,22 +2,37 @@
 #include "raftd/core/internal.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 
+/* What the disk holds must fit, whatever the configuration says now. Until the
+ * next snapshot there is room for some more, which may be what frees the disk. */
+static bool raft_allocate_log(struct raft *raft,
+			      const struct raft_restart *restart)
+{
+	const struct raft_config *config = &raft->config;
+	uint64_t entries = config->margin_entries;
+	uint64_t bytes = config->margin_bytes;
+
+	for (uint64_t i = 0; i < restart->entry_count; i++) {
+		if (restart->entries[i].index <= restart->snapshot.index)
+			continue;
+		entries++;
+		bytes += restart->entries[i].bytes;
+	}
+	entries = MAX(entries, config->log_entries_max);
+	bytes = MAX(bytes, config->log_bytes_max);
+	if (log_setup(&raft->log, MAX(entries, config->log_entries_capacity),
+		      MAX(bytes, config->log_bytes_capacity)) != RFS_ERR_OK)
+		return false;
+	raft->log.entries_max = entries;
+	raft->log.bytes_max = bytes;
+	return true;
+}
+
 static bool raft_allocate(struct raft *raft, const struct raft_restart *restart)
 {
-	uint64_t entries = raft->config.log_entries_max;
-	uint64_t bytes = 0;
-
-	/* What the disk holds must fit, whatever the configuration says now. */
-	for (uint64_t i = 0; i < restart->entry_count; i++)
-		bytes += restart->entries[i].bytes;
-	if (entries < restart->entry_count)
-		entries = restart->entry_count;
-	if (bytes < raft->config.log_bytes_max)
-		bytes = raft->config.log_bytes_max;
-
 	raft->send = calloc(RAFT_SEND_MAX, sizeof(*raft->send));
 	raft->reads = calloc(RAFT_READS_MAX, sizeof(*raft->reads));
 	raft->reads_done =
@@ -25,8 +40,7 @@ static bool raft_allocate(struct raft *raft, const struct raft_restart *restart)
 	raft->proposals_done =
 		calloc(RAFT_PROPOSALS_MAX, sizeof(*raft->proposals_done));
 	return raft->send && raft->reads && raft->reads_done &&
-	       raft->proposals_done &&
-	       log_setup(&raft->log, entries, bytes) == RFS_ERR_OK;
+	       raft->proposals_done && raft_allocate_log(raft, restart);
 }
 
 /* The snapshot was ahead of a log write that a crash undid: what the disk holds
@@ -45,22 +59,51 @@ static bool raft_disk_log_is_stale(const struct raft *raft,
 	return last->index != snapshot->index || last->term != snapshot->term;
 }
 
+/* The last entry before the margin; the snapshot's, unless the disk has that. */
+static struct raft_snapshot_meta
+raft_restart_base(const struct raft *raft, const struct raft_restart *restart)
+{
+	const struct raft_snapshot_meta *snapshot = &restart->snapshot;
+	const struct raft_entry *e = restart->entries;
+	uint64_t bytes = 0;
+
+	if (restart->entry_count == 0 || snapshot->index < e->index ||
+	    snapshot->index - e->index >= restart->entry_count)
+		return *snapshot;
+	e += snapshot->index - e->index;
+	if (e->term != snapshot->term || e->stamp.ts_ns != snapshot->stamp.ts_ns)
+		return *snapshot;
+	for (uint64_t kept = 0; kept < raft->config.margin_entries; kept++) {
+		bytes += e->bytes;
+		if (bytes > raft->config.margin_bytes)
+			break;
+		if (e->index == 1)
+			return (struct raft_snapshot_meta){0};
+		if (e == restart->entries)
+			break;
+		e--;
+	}
+	return (struct raft_snapshot_meta){e->index, e->term, e->stamp};
+}
+
 static void raft_load_log(struct raft *raft, const struct raft_restart *restart)
 {
 	const struct raft_snapshot_meta *snapshot = &restart->snapshot;
+	const struct raft_snapshot_meta base = raft_restart_base(raft, restart);
 
 	raft->snapshot = *snapshot;
-	log_reset(&raft->log, snapshot, raft->now.raw_ns);
+	log_reset(&raft->log, &base, raft->now.raw_ns);
 	for (uint64_t i = 0; i < restart->entry_count; i++) {
 		const struct raft_entry *e = &restart->entries[i];
 
 		if (e->index == snapshot->index && e->term != snapshot->term)
 			break;
-		if (e->index <= snapshot->index)
+		if (e->index <= base.index)
 			continue;
 		CHECK(log_append(&raft->log, e, raft->now.raw_ns) ==
 		      RFS_ERR_OK);
-		absent_appended(raft, e);
+		if (e->index > snapshot->index)
+			absent_appended(raft, e);
 	}
 	raft->reset_first = raft_disk_log_is_stale(raft, restart);
 	raft->durable_index = log_last_index(&raft->log);
@@ -123,12 +166,6 @@ void raft_free(struct raft *raft)
 	free(raft->reads_done);
 	free(raft->proposals_done);
 	free(raft);
-}
-
-enum rfs_err raft_grow_log(struct raft *raft, uint64_t entries_max,
-			   uint64_t bytes_max)
-{
-	return log_grow(&raft->log, entries_max, bytes_max);
 }
 
 static enum rfs_err raft_propose_one(struct raft *raft,
@@ -336,6 +373,9 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 	case RAFT_EV_LEASE:
 		setting_want(raft, event->lease_ns);
 		break;
+	case RAFT_EV_RECALLED:
+		replicate_recalled(raft, event->recalled);
+		break;
 	case RAFT_EV_FILLING:
 		raft->filling = event->filling;
 		break;
@@ -385,6 +425,7 @@ static void raft_begin(struct raft *raft)
 	raft->append_from = 0;
 	raft->membership_changed = false;
 	raft->send_count = 0;
+	raft->recall_count = 0;
 	raft->proposal_done_count = 0;
 	raft->read_done_count = 0;
 }
@@ -437,6 +478,8 @@ static void raft_gather(struct raft *raft, struct raft_effects *effects)
 		.truncate_from = raft->truncate_from,
 		.send = raft->send,
 		.send_count = raft->send_count,
+		.recalls = raft->recalls,
+		.recall_count = raft->recall_count,
 		.commit_index = raft->commit_index,
 		.membership_changed = raft->membership_changed,
 		.proposals = raft->proposals_done,
@@ -586,6 +629,8 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.last_index = log_last_index(&raft->log),
 		.first_index = log_first_index(&raft->log),
 		.base_stamp = raft->log.base.stamp,
+		.snapshot_index = raft->snapshot.index,
+		.log_bytes = raft_uncovered_bytes(raft),
 		.floor = raft->floor,
 		.founding = raft->founding.state,
 		.shut_out = raft->founding.shut_out,
@@ -627,6 +672,7 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 	};
 	view->limbo_index = reads_limbo(raft);
 	raft_view_readers(raft, view);
+	lagging_view(raft, view);
 	view->lease_valid =
 		raft->role == RAFT_LEADER ?
 			reads_lease_until(raft, &view->lease_until_raw_ns) :

@@ -344,6 +344,7 @@ struct raft_message {
 					* leader is lost, from 1; 0: none */
 			int64_t rest_ns; /* the next one may be so much late */
 			int64_t interval_ns; /* of heartbeats; 0: not told */
+			uint64_t needed_index; /* as in raft_view; 0: not told */
 		} append;
 		struct {
 			bool accepted;
@@ -356,6 +357,7 @@ struct raft_message {
 			bool lost; /* the sender's disk lost entries after */
 			uint64_t lost_after; /* this one: match goes back */
 			uint32_t condition; /* RAFT_UNFIT_*, RAFT_CONTRADICTS */
+			bool full; /* no more entries before its next snapshot */
 			bool filling; /* see RAFT_EV_FILLING */
 			bool idle; /* no client needs the log there (idle.h) */
 			int64_t patience_ns; /* heartbeat.h; 0: not told */
@@ -395,6 +397,8 @@ struct raft_message {
 };
 
 #define RAFT_IDLE_AFTER_NS INT64_C(300000000) /* without a client: idle.h */
+/* A peer that is catching up may be silent for so long, and then go on. */
+#define RAFT_CATCHUP_SILENCE_NS INT64_C(300000000000)
 #define RAFT_REST_MAX_NS   INT64_C(1000000000)
 
 enum raft_event_type {
@@ -423,6 +427,23 @@ enum raft_event_type {
 				 * said yet: it has. Voters are not affected */
 	RAFT_EV_NEEDED,		/* a client waits for a command that went to the
 				 * leader; repeat within RAFT_IDLE_AFTER_NS */
+	RAFT_EV_RECALLED,	/* the answer to one of effects.recalls */
+};
+
+/* A peer needs entries that have left the memory. The host reads as many as it
+ * likes from its disk. It answers each recall once, unless the term has ended. */
+struct raft_recall {
+	uint32_t peer;
+	uint64_t term;
+	uint64_t previous_index; /* the entries follow this one; not 0 */
+	uint64_t last_index;	 /* at most up to here; committed and durable */
+};
+
+struct raft_recalled {
+	struct raft_recall asked;
+	struct raft_snapshot_meta previous;
+	const struct raft_entry *entries; /* borrowed until effects.send is done */
+	uint32_t count; /* 0: the disk lacks them, or `previous` */
 };
 
 /* Where a round trip is known from, the best first. */
@@ -519,6 +540,7 @@ struct raft_event {
 			const struct raft_window *window;
 		};
 		struct raft_configure configure; /* CONFIGURE */
+		const struct raft_recalled *recalled; /* RECALLED */
 		bool filling;			 /* FILLING */
 		int64_t lease_ns;		 /* LEASE: as in raft_config */
 	};
@@ -580,6 +602,8 @@ struct raft_effects {
 
 	const struct raft_message *send;
 	uint32_t send_count;
+	const struct raft_recall *recalls;
+	uint32_t recall_count;
 
 	uint64_t commit_index; /* always: entries up to here may be applied */
 	bool membership_changed; /* raft_membership() is another one now */
@@ -623,13 +647,19 @@ struct raft_config {
 	uint64_t inflight_bytes_max;
 	uint64_t log_entries_max; /* kept in memory between snapshots */
 	uint64_t log_bytes_max;
+	/* A follower takes up to so much, if that is more: the entries that were
+	 * under way when it became full, and those that no snapshot can free. */
+	uint64_t log_entries_capacity, log_bytes_capacity;
+	/* So much of what a snapshot covers stays in memory, while there is room. */
+	uint64_t margin_entries, margin_bytes;
+	bool recalls; /* the host answers effects.recalls */
 	uint64_t seed;
 	struct story story;
 };
 
 /* What the disk held at start: hard state, snapshot, entries in order and
  * without gap, the first at most snapshot.index + 1. Entries are copied; those
- * the snapshot covers are skipped, and when the one at snapshot.index has
+ * before the margin are skipped, and when the one at snapshot.index has
  * another term all are. A disk log that does not lead up to what is left is
  * reset by the first step's effects. All zero: an empty node that may vote. */
 struct raft_restart {
@@ -656,11 +686,6 @@ struct raft *raft_new(const struct raft_config *config,
 		      const struct raft_restart *restart,
 		      const struct raft_now *now);
 void raft_free(struct raft *raft);
-
-/* Raise log_entries_max and log_bytes_max; a lower value is ignored. Entries
- * that were handed out become invalid, as by a step. NOMEM: nothing is raised. */
-RFS_MUST_USE enum rfs_err raft_grow_log(struct raft *raft, uint64_t entries_max,
-					uint64_t bytes_max);
 
 /* Cannot fail: it allocates nothing, and a message that makes no
  * sense is counted and dropped, as if the network had lost it. */
@@ -761,6 +786,14 @@ struct raft_view {
 	uint64_t last_index;
 	uint64_t first_index;
 	struct raft_stamp base_stamp; /* of the entry before that one */
+	uint64_t snapshot_index;
+	uint64_t log_bytes; /* of the entries after it */
+	/* Some member may need the log from this entry on; 0: not known. */
+	uint64_t needed_index;
+	/* Leader: the same for peers that are catching up from the disk or by a
+	 * snapshot; UINT64_MAX: none. And when one of them began or advanced. */
+	uint64_t catchup_index;
+	int64_t catchup_raw_ns;
 	uint64_t limbo_index; /* leader: the last command it inherited and does
 			       * not know committed; 0: none. Fixed for a
 			       * term until an entry of it commits */

@@ -9,14 +9,30 @@ void raft_compact_fully(struct raft *raft)
 	log_compact(&raft->log, raft->snapshot.index);
 }
 
+uint64_t raft_uncovered_bytes(const struct raft *raft)
+{
+	return log_bytes_between(&raft->log, raft->snapshot.index + 1,
+				 log_last_index(&raft->log) + 1);
+}
+
+/* D8: without a committed entry to free, only more entries can lead to one. */
+bool raft_is_full(const struct raft *raft)
+{
+	const struct log *log = &raft->log;
+
+	return raft->commit_index > raft->snapshot.index &&
+	       (log_last_index(log) - raft->snapshot.index >=
+			log->entries_max + LOG_RESERVE_ENTRIES ||
+		raft_uncovered_bytes(raft) >=
+			log->bytes_max + LOG_RESERVE_BYTES);
+}
+
 enum rfs_err raft_append(struct raft *raft, const struct raft_entry *entry)
 {
+	if (!log_has_room(&raft->log, entry->bytes))
+		raft_compact_fully(raft);
 	enum rfs_err err = log_append(&raft->log, entry, raft->now.raw_ns);
 
-	if (err != RFS_ERR_OK) {
-		raft_compact_fully(raft);
-		err = log_append(&raft->log, entry, raft->now.raw_ns);
-	}
 	if (err != RFS_ERR_OK)
 		return err;
 	if (raft->append_from == 0)

@@ -5,8 +5,12 @@
  *		  STREAM    messages flow ahead of answers, within a window of
  *			    entries and bytes not yet durable there
  *		  SNAPSHOT  the host streams one; heartbeats go on
+ *
+ * In the first two, entries that have left the memory come from the host's disk.
  */
 #include "raftd/core/internal.h"
+
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/units.h"
@@ -212,7 +216,7 @@ static uint64_t window_left(const struct raft *raft, const struct progress *p)
 
 	uint64_t flying = p->next_index - first;
 
-	if (flying >= raft->config.inflight_entries_max ||
+	if (p->full || flying >= raft->config.inflight_entries_max ||
 	    log_bytes_between(&raft->log, first, p->next_index) >=
 		    raft->config.inflight_bytes_max)
 		return 0;
@@ -228,16 +232,16 @@ static bool commit_may_wait(const struct raft *raft, const struct progress *p)
 	       entry->kind == RAFT_ENTRY_COMMAND;
 }
 
-static void send_append(struct raft *raft, uint32_t to, struct progress *p,
-			uint64_t previous, uint32_t count)
+static void send_entries(struct raft *raft, uint32_t to, struct progress *p,
+			 const struct raft_snapshot_meta *previous,
+			 const struct raft_entry *entries, uint32_t count)
 {
 	struct raft_message *m = raft_send(raft, RAFT_MSG_APPEND, to);
 
-	m->append.previous_index = previous;
-	m->append.previous_term = log_term_at(&raft->log, previous);
-	if (previous > 0)
-		m->append.previous_ts_ns =
-			log_stamp_at(&raft->log, previous).ts_ns;
+	m->append.previous_index = previous->index;
+	m->append.previous_term = previous->term;
+	m->append.previous_ts_ns = previous->stamp.ts_ns;
+	m->append.needed_index = raft->needed_index;
 	m->append.commit_index = raft->commit_index;
 	m->append.round = raft->round;
 	m->append.rank = p->rank;
@@ -245,18 +249,38 @@ static void send_append(struct raft *raft, uint32_t to, struct progress *p,
 	present_answer_follower(raft, m);
 	m->append.interval_ns = raft->heartbeat.interval_ns;
 	m->lazy = count == 0 && commit_may_wait(raft, p);
-	m->append.entries = log_at(&raft->log, previous + 1);
+	m->append.entries = count > 0 ? entries : NULL;
 	m->append.count = count;
-	if (count == 0)
-		m->append.entries = NULL;
 	p->round_due = false;
 	p->sent_commit = raft->commit_index;
 }
 
+static void send_append(struct raft *raft, uint32_t to, struct progress *p,
+			uint64_t previous, uint32_t count)
+{
+	struct raft_snapshot_meta meta = {
+		.index = previous, .term = log_term_at(&raft->log, previous)};
+
+	if (previous > 0)
+		meta.stamp = log_stamp_at(&raft->log, previous);
+	send_entries(raft, to, p, &meta, log_at(&raft->log, previous + 1), count);
+}
+
+static void begin_snapshot(struct raft *raft, struct progress *p)
+{
+	p->state = PROGRESS_SNAPSHOT;
+	p->snapshot_again_raw_ns = raft->now.raw_ns;
+}
+
 static void flush_snapshot(struct raft *raft, uint32_t to, struct progress *p)
 {
-	if (raft->now.raw_ns >= p->snapshot_again_raw_ns)
+	if (raft->now.raw_ns >= p->snapshot_again_raw_ns) {
 		snapshot_send(raft, to, p);
+		/* The host may send an older snapshot than the header names. A
+		 * refusal of this tells how far the peer has come. */
+		if (raft->config.recalls)
+			send_append(raft, to, p, raft->log.base.index, 0);
+	}
 	/* After index 0 all logs agree: only heard, never refused. */
 	if (p->round_due)
 		send_append(raft, to, p, 0, 0);
@@ -270,7 +294,7 @@ static void flush_probe(struct raft *raft, uint32_t to, struct progress *p)
 
 	if (p->probe_waits && !p->round_due)
 		return;
-	if (!p->probe_waits)
+	if (!p->probe_waits && !p->full)
 		count = batch_count(raft, p, raft->config.inflight_entries_max);
 	p->probe_last = p->next_index - 1 + count;
 	p->probe_waits = true;
@@ -296,8 +320,85 @@ static void flush_stream(struct raft *raft, uint32_t to, struct progress *p)
 		send_append(raft, to, p, p->next_index - 1, 0);
 }
 
+/* ---- from the disk ---- */
+
+/* The entries of two recalls may be under way. */
+static bool takes_recalled(const struct progress *p)
+{
+	return p->state == PROGRESS_STREAM && !p->full &&
+	       p->match_index >= MIN(p->lagging.sent_after, p->next_index - 1);
+}
+
+/* Probes and heartbeats name the entry before next_index, so that a refusal
+ * shows a lost message. That entry too must be recalled. */
+static void flush_lagging(struct raft *raft, uint32_t to, struct progress *p)
+{
+	const bool known = p->lagging.previous.index == p->next_index - 1;
+	const bool probes = p->state == PROGRESS_PROBE;
+
+	if (!known || takes_recalled(p))
+		lagging_recall(raft, to, p);
+	p->probe_last = p->next_index - 1;
+	if (known && (p->round_due || (probes && !p->probe_waits))) {
+		p->probe_waits = probes;
+		send_entries(raft, to, p, &p->lagging.previous, NULL, 0);
+	} else if (p->round_due) {
+		send_append(raft, to, p, 0, 0);
+	}
+}
+
+/* Send one message of them; returns how many it has. */
+static uint32_t send_recalled(struct raft *raft, uint32_t to,
+			      struct progress *p,
+			      const struct raft_entry *entries, uint32_t left)
+{
+	uint64_t bytes = entries[0].bytes;
+	uint32_t count = 1;
+
+	while (count < MIN(left, RAFT_ENTRIES_MAX) &&
+	       bytes + entries[count].bytes <= REPLICATE_MESSAGE_BYTES)
+		bytes += entries[count++].bytes;
+	const struct raft_entry *last = &entries[count - 1];
+
+	send_entries(raft, to, p, &p->lagging.previous, entries, count);
+	p->lagging.previous =
+		(struct raft_snapshot_meta){last->index, last->term, last->stamp};
+	p->next_index += count;
+	CHECK(p->next_index == last->index + 1);
+	return count;
+}
+
+void replicate_recalled(struct raft *raft, const struct raft_recalled *recalled)
+{
+	struct peer *peer = peer_find(raft, recalled->asked.peer);
+
+	if (!peer || raft->role != RAFT_LEADER ||
+	    recalled->asked.term != raft->term)
+		return;
+	struct progress *p = &peer->progress;
+
+	p->lagging.recalling = false;
+	if (p->state == PROGRESS_SNAPSHOT ||
+	    recalled->asked.previous_index != p->next_index - 1)
+		return;
+	if (recalled->count == 0) {
+		begin_snapshot(raft, p);
+		return;
+	}
+	p->lagging.previous = recalled->previous;
+	if (!takes_recalled(p))
+		return;
+	raft_story(raft, "%u gets %u entries after %llu from the disk", peer->id,
+		   recalled->count, (unsigned long long)recalled->previous.index);
+	p->lagging.sent_after = recalled->previous.index;
+	for (uint32_t sent = 0; sent < recalled->count;)
+		sent += send_recalled(raft, peer->id, p, recalled->entries + sent,
+				      recalled->count - sent);
+}
+
 void replicate_flush(struct raft *raft)
 {
+	lagging_find_needed(raft);
 	for (uint32_t i = 0; i < raft->peer_count; i++) {
 		struct progress *p = &raft->peers[i].progress;
 		uint32_t to = raft->peers[i].id;
@@ -306,13 +407,16 @@ void replicate_flush(struct raft *raft)
 			continue;
 		CHECK(p->next_index > p->match_index);
 		CHECK(p->next_index <= log_last_index(&raft->log) + 1);
-		if (p->state != PROGRESS_SNAPSHOT &&
-		    p->next_index < log_first_index(&raft->log)) {
-			p->state = PROGRESS_SNAPSHOT;
-			p->snapshot_again_raw_ns = raft->now.raw_ns;
-		}
+		const bool lags = p->next_index < log_first_index(&raft->log);
+
+		/* For an empty log, a snapshot is shorter than all history. */
+		if (p->state != PROGRESS_SNAPSHOT && lags &&
+		    (!raft->config.recalls || p->next_index == 1))
+			begin_snapshot(raft, p);
 		if (p->state == PROGRESS_SNAPSHOT)
 			flush_snapshot(raft, to, p);
+		else if (lags)
+			flush_lagging(raft, to, p);
 		else if (p->state == PROGRESS_PROBE)
 			flush_probe(raft, to, p);
 		else

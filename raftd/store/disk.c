@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -15,12 +16,13 @@
 #include "common/os/log.h"
 #include "common/os/process.h"
 #include "common/units.h"
+#include "raftd/store/backlog.h"
 #include "raftd/store/synctime.h"
 #include "raftd/store/wal_state.h"
 
 #define IDLE_BEFORE_MARK_NS (50 * NS_PER_MS)
-#define SPARE_RETRY_SEC	    1.0
 #define ROOM_RETRY_NS	    (200 * NS_PER_MS)
+#define COMPLAIN_AGAIN_NS   (600 * NS_PER_SEC)
 #define EXIT_DISK_FAILED    74 /* EX_IOERR */
 
 struct batch {
@@ -31,36 +33,19 @@ struct batch {
 	uint64_t last_index;
 	uint64_t last_term;
 	uint64_t generation;
-	uint64_t compact_to;
-};
-
-struct spare_job {
-	struct work work;
-	struct disk *disk;
-	enum rfs_err err;
-	int fd;
-};
-
-struct removal_job {
-	struct work work;
-	struct disk *disk;
-	uint64_t seq;
 };
 
 struct disk {
 	struct ev_loop *ev;
-	struct work_pool *worker;
+	struct backlog *backlog;
 	char dir[480];
-	uint64_t segment_bytes;
 	disk_persisted *persisted;
 	void *ctx;
 
 	ev_async progress;
 	ev_prepare begin; /* active: something was added in this turn */
-	ev_timer retry;
-	struct spare_job spare;
-	bool spare_wanted; /* a struct work is under way */
-	bool full;
+	uint64_t refused_bytes; /* disk_has_room() last said no to these */
+	int64_t complained_raw_ns;
 	uint64_t generation; /* rises with every truncation */
 
 	struct wal *wal; /* the writer's */
@@ -74,7 +59,11 @@ struct disk {
 	bool spare_needed; /* the writer has none */
 	bool no_room; /* the writer waits: not even what is preallocated can
 		       * be written */
+	bool starved; /* no spare can be made; only the loop changes it */
 	bool stop;
+	uint64_t compact_to;
+	bool compact_due;
+	bool has_dropped; /* a segment, which may become the spare */
 	uint64_t room_bytes; /* behind what is being written */
 	uint64_t done_index;
 	uint64_t done_term;
@@ -83,8 +72,8 @@ struct disk {
 	uint64_t wal_total_bytes;
 	struct latency latency;
 	struct synctime synctime;
-	uint64_t *removable; /* segments to unlink */
-	size_t removable_count;
+	struct wal_extent *left; /* on their way to the backlog */
+	size_t left_count;
 	struct wal_extent *extents; /* what is durable, by segment */
 	size_t extent_count;
 	bool remark;
@@ -128,13 +117,32 @@ static void note_extents(struct disk *disk)
 	disk->extents[count - 1] = last;
 }
 
-/* Under the mutex. Note what the last batch achieved. */
-static void account(struct disk *disk, const struct batch *batch)
+/* Under the mutex. Drop the segments that are covered, and note what is left. */
+static void account_space(struct disk *disk)
 {
 	uint64_t seq;
 
 	take_spare(disk);
 	disk->room_bytes = wal_room_bytes(disk->wal);
+	for (;;) {
+		const struct wal_extent oldest = wal_extent_of(disk->wal, 0);
+
+		if (disk->compact_to == 0 ||
+		    !wal_drop_segment(disk->wal, disk->compact_to, &seq))
+			break;
+		disk->left = reallocarray(disk->left, disk->left_count + 1,
+					  sizeof(oldest));
+		CHECK(disk->left != NULL);
+		disk->left[disk->left_count++] = oldest;
+		disk->has_dropped = true;
+	}
+	disk->wal_total_bytes = wal_bytes(disk->wal);
+	note_extents(disk);
+}
+
+/* Under the mutex. Note what the last batch achieved. */
+static void account(struct disk *disk, const struct batch *batch)
+{
 	disk->sync_count = wal_syncs(disk->wal);
 	disk->writing_bytes = 0;
 	if (batch->last_index > 0) {
@@ -142,18 +150,25 @@ static void account(struct disk *disk, const struct batch *batch)
 		disk->done_term = batch->last_term;
 		disk->done_generation = batch->generation;
 	}
-	while (batch->compact_to > 0 &&
-	       wal_drop_segment(disk->wal, batch->compact_to, &seq)) {
-		uint64_t *grown = reallocarray(disk->removable,
-					       disk->removable_count + 1,
-					       sizeof(*grown));
+	account_space(disk);
+}
 
-		CHECK(grown != NULL);
-		disk->removable = grown;
-		disk->removable[disk->removable_count++] = seq;
-	}
-	disk->wal_total_bytes = wal_bytes(disk->wal);
-	note_extents(disk);
+/* Under the mutex, which it gives up meanwhile. A log without a second file
+ * reuses its only one. True: it has. */
+static bool wrap_if_starved(struct disk *disk)
+{
+	const uint64_t compact_to = disk->compact_to;
+
+	disk->compact_due = false;
+	if (!disk->starved || disk->has_dropped)
+		return false;
+	pthread_mutex_unlock(&disk->mutex);
+	const enum rfs_err err = wal_wrap(disk->wal, compact_to);
+
+	if (err == RFS_ERR_IO)
+		disk_die();
+	pthread_mutex_lock(&disk->mutex);
+	return err == RFS_ERR_OK;
 }
 
 static void wait_at_most(struct disk *disk, int64_t wait_ns)
@@ -183,12 +198,15 @@ static void wait_for_room(struct disk *disk)
 	pthread_mutex_unlock(&disk->mutex);
 }
 
-/* Wait for a spare segment. */
+/* Wait for a spare segment, or for a checkpoint that frees one. */
 static void wait_for_spare(struct disk *disk)
 {
 	pthread_mutex_lock(&disk->mutex);
-	take_spare(disk);
-	if (disk->spare_needed && !disk->stop) {
+	const bool wrapped = wrap_if_starved(disk);
+
+	account_space(disk);
+	if (disk->spare_needed && !wrapped && !disk->compact_due &&
+	    !disk->stop) {
 		ev_async_send(disk->ev, &disk->progress);
 		pthread_cond_wait(&disk->wake, &disk->mutex);
 		take_spare(disk);
@@ -235,6 +253,7 @@ static bool write_batch(struct disk *disk, struct batch *batch)
 	else if (batch->bytes > 0)
 		latency_add(&disk->latency, clock_raw_ns() - began_ns);
 	disk->no_room = false;
+	wrap_if_starved(disk);
 	account(disk, batch);
 	pthread_mutex_unlock(&disk->mutex);
 	ev_async_send(disk->ev, &disk->progress);
@@ -243,7 +262,7 @@ static bool write_batch(struct disk *disk, struct batch *batch)
 
 static bool has_work(const struct disk *disk)
 {
-	return disk->filling.bytes > 0 || disk->filling.compact_to > 0 ||
+	return disk->filling.bytes > 0 || disk->compact_due ||
 	       (disk->spare_fd >= 0 && disk->spare_needed) || disk->remark ||
 	       disk->stop;
 }
@@ -400,92 +419,38 @@ void disk_append(struct disk *disk, const struct raft_entry *entries,
 void disk_compact(struct disk *disk, uint64_t index)
 {
 	pthread_mutex_lock(&disk->mutex);
-	disk->filling.compact_to = index;
+	if (index > disk->compact_to)
+		disk->compact_to = index;
+	disk->compact_due = true;
 	release(disk);
 }
 
-static void spare_work(struct work *work)
+static void complain(struct disk *disk, enum rfs_err err)
 {
-	struct spare_job *spare = (struct spare_job *)work;
+	const int64_t now_ns = clock_raw_ns();
 
-	spare->err = wal_create_spare(spare->disk->dir,
-				      spare->disk->segment_bytes, &spare->fd);
+	if (disk->complained_raw_ns != 0 &&
+	    now_ns - disk->complained_raw_ns < COMPLAIN_AGAIN_NS)
+		return;
+	disk->complained_raw_ns = now_ns;
+	log_warn("disk: no new log segment in %s: %s; the log reuses its space "
+		 "after each checkpoint",
+		 disk->dir,
+		 err == RFS_ERR_NOSPC ? "the disk is full" : rfs_err_text(err));
 }
 
-static void spare_done(struct work *work)
+static void on_spare_made(void *ctx, int fd, enum rfs_err err)
 {
-	struct disk *disk = ((struct spare_job *)work)->disk;
+	struct disk *disk = ctx;
 
-	disk->spare_wanted = false;
-	if (disk->spare.err != RFS_ERR_OK) {
-		if (!disk->full)
-			log_error("disk: no new log segment in %s: %s; "
-				  "proposals are refused until there is room",
-				  disk->dir,
-				  disk->spare.err == RFS_ERR_NOSPC ?
-					  "the disk is full" :
-					  rfs_err_text(disk->spare.err));
-		disk->full = true;
-		ev_timer_stop(disk->ev, &disk->retry);
-		ev_timer_set(&disk->retry, SPARE_RETRY_SEC, 0.);
-		ev_timer_start(disk->ev, &disk->retry);
-		return;
-	}
-	if (disk->full)
-		log_notice("disk: there is free space again in %s", disk->dir);
-	disk->full = false;
+	if (fd < 0)
+		complain(disk, err);
 	pthread_mutex_lock(&disk->mutex);
 	CHECK(disk->spare_fd < 0);
-	disk->spare_fd = disk->spare.fd;
+	disk->spare_fd = fd;
+	disk->starved = disk->compact_due = fd < 0;
+	disk->has_dropped = disk->left_count > 0;
 	release(disk);
-}
-
-static void want_spare(struct disk *disk)
-{
-	if (disk->spare_wanted || ev_is_active(&disk->retry))
-		return;
-	disk->spare_wanted = true;
-	disk->spare.disk = disk;
-	disk->spare.work.run = spare_work;
-	disk->spare.work.done = spare_done;
-	work_submit(disk->worker, &disk->spare.work);
-}
-
-static void on_retry(struct ev_loop *ev, ev_timer *timer, int revents)
-{
-	(void)ev;
-	(void)revents;
-	want_spare(timer->data);
-}
-
-static void removal_work(struct work *work)
-{
-	struct removal_job *removal = (struct removal_job *)work;
-
-	/* Logged there; a file that stays is taken up at the next start. */
-	if (wal_remove_segment(removal->disk->dir, removal->seq) != RFS_ERR_OK)
-		log_warn("disk: cannot remove log segment %016jx",
-			 (uintmax_t)removal->seq);
-}
-
-static void removal_done(struct work *work)
-{
-	free(work);
-}
-
-static void remove_segments(struct disk *disk, const uint64_t *seqs,
-			    size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		struct removal_job *removal = calloc(1, sizeof(*removal));
-
-		CHECK(removal != NULL);
-		removal->disk = disk;
-		removal->seq = seqs[i];
-		removal->work.run = removal_work;
-		removal->work.done = removal_done;
-		work_submit(disk->worker, &removal->work);
-	}
 }
 
 static void on_progress(struct ev_loop *ev, ev_async *watcher, int revents)
@@ -499,27 +464,49 @@ static void on_progress(struct ev_loop *ev, ev_async *watcher, int revents)
 	uint64_t term = disk->done_term;
 	bool current = disk->done_generation == disk->generation;
 	bool spare_needed = disk->spare_needed && disk->spare_fd < 0;
-	uint64_t *removable = disk->removable;
-	size_t removable_count = disk->removable_count;
 	disk->done_index = 0;
-	disk->removable = NULL;
-	disk->removable_count = 0;
+	backlog_follow(disk->backlog, disk->left, disk->left_count,
+		       disk->extents, disk->extent_count);
+	disk->left_count = 0;
 	pthread_mutex_unlock(&disk->mutex);
 
-	remove_segments(disk, removable, removable_count);
-	free(removable);
 	if (spare_needed)
-		want_spare(disk);
+		backlog_want_spare(disk->backlog);
 	if (index > 0 && current)
 		disk->persisted(disk->ctx, index, term);
 }
 
-bool disk_is_full(struct disk *disk)
+struct backlog *disk_backlog(struct disk *disk)
+{
+	return disk->backlog;
+}
+
+bool disk_needs_checkpoint(struct disk *disk)
+{
+	if (!disk->starved)
+		return false;
+	pthread_mutex_lock(&disk->mutex);
+	const bool has_older = disk->extent_count > 1;
+	pthread_mutex_unlock(&disk->mutex);
+	/* The only segment is free once appends have stopped. */
+	return has_older ||
+	       disk_room_bytes(disk) < MAX(disk->refused_bytes, DISK_RESERVE_BYTES);
+}
+
+bool disk_has_room(struct disk *disk, uint64_t bytes)
 {
 	pthread_mutex_lock(&disk->mutex);
-	bool no_room = disk->no_room;
+	bool limited = disk->starved || disk->no_room;
 	pthread_mutex_unlock(&disk->mutex);
-	return disk->full || no_room;
+	if (!limited || bytes <= disk_room_bytes(disk))
+		return true;
+	disk->refused_bytes = bytes;
+	return false;
+}
+
+bool disk_is_full(struct disk *disk)
+{
+	return !disk_has_room(disk, DISK_RESERVE_BYTES);
 }
 
 uint64_t disk_room_bytes(struct disk *disk)
@@ -557,13 +544,15 @@ void disk_remark(struct disk *disk)
 
 void disk_get_status(struct disk *disk, struct disk_status *status)
 {
+	const bool full = disk_is_full(disk);
+
 	pthread_mutex_lock(&disk->mutex);
 	*status = (struct disk_status){
 		.sync_count = disk->sync_count,
 		.sync_now_ns = synctime_now_ns(&disk->synctime, clock_raw_ns()),
 		.wal_bytes = disk->wal_total_bytes,
 		.queued_bytes = disk->writing_bytes + disk->filling.bytes,
-		.full = disk->full || disk->no_room,
+		.full = full,
 		.sync_p50_ns = latency_percentile_ns(&disk->latency, 500),
 		.sync_p99_ns = latency_percentile_ns(&disk->latency, 990),
 		.syncs = disk->latency,
@@ -583,18 +572,16 @@ static void init_mutex(pthread_mutex_t *mutex)
 }
 
 struct disk *disk_new(struct ev_loop *ev, struct work_pool *worker,
-		      struct wal *wal, const char *dir, uint64_t segment_bytes,
-		      disk_persisted *persisted, void *ctx)
+		      struct wal *wal, disk_persisted *persisted, void *ctx)
 {
 	struct disk *disk = calloc(1, sizeof(*disk));
 	pthread_condattr_t attr;
 
 	CHECK(disk != NULL);
 	disk->ev = ev;
-	disk->worker = worker;
+	disk->backlog = backlog_new(ev, worker, wal, on_spare_made, disk);
 	disk->wal = wal;
-	snprintf(disk->dir, sizeof(disk->dir), "%s", dir);
-	disk->segment_bytes = segment_bytes;
+	snprintf(disk->dir, sizeof(disk->dir), "%s", wal->dir);
 	disk->persisted = persisted;
 	disk->ctx = ctx;
 	disk->spare_fd = -1;
@@ -611,17 +598,17 @@ struct disk *disk_new(struct ev_loop *ev, struct work_pool *worker,
 	ev_prepare_init(&disk->begin, on_begin);
 	ev_set_priority(&disk->begin, EV_MINPRI + 1);
 	disk->begin.data = disk;
-	ev_timer_init(&disk->retry, on_retry, SPARE_RETRY_SEC, 0.);
-	disk->retry.data = disk;
 	if (pthread_create(&disk->thread, NULL, run, disk) != 0) {
 		log_error("disk: no writer thread");
 		ev_async_stop(ev, &disk->progress);
 		wal_close(wal);
+		backlog_free(disk->backlog);
+		free(disk->extents);
 		free(disk);
 		return NULL;
 	}
 	if (disk->spare_needed)
-		want_spare(disk);
+		backlog_want_spare(disk->backlog);
 	return disk;
 }
 
@@ -635,11 +622,11 @@ void disk_free(struct disk *disk)
 	pthread_join(disk->thread, NULL);
 	ev_async_stop(disk->ev, &disk->progress);
 	ev_prepare_stop(disk->ev, &disk->begin);
-	ev_timer_stop(disk->ev, &disk->retry);
+	backlog_free(disk->backlog);
 	if (disk->spare_fd >= 0)
 		close(disk->spare_fd);
 	wal_close(disk->wal);
-	free(disk->removable);
+	free(disk->left);
 	free(disk->extents);
 	free(disk->filling.data);
 	pthread_cond_destroy(&disk->wake);

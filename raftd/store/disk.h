@@ -5,11 +5,12 @@
  * blocks the loop. A sync that failed ends the process: what is on the disk is
  * unknown then, and must be read anew.
  *
- * Space: one spare segment is kept written out. When the next cannot be made,
+ * Space: one spare segment is kept ready (backlog.h). When none can be made, a
+ * checkpoint must free a segment before the active one ends. Close to that end
  * disk_is_full() turns true, so that the loop refuses proposals; the room left
- * is for what Raft itself must write. It is tried again every second. When not even
- * that room can be written (copy on write, quota), the batch under way waits, and
- * the disk counts as full as well.
+ * is for what Raft itself must write. When not even that room can be written
+ * (copy on write, quota), the batch under way waits, and the disk counts as full
+ * as well.
  */
 #ifndef RAFTFS_RAFTD_STORE_DISK_H
 #define RAFTFS_RAFTD_STORE_DISK_H
@@ -24,6 +25,9 @@
 #include "raftd/core/raft.h"
 #include "raftd/store/wal.h"
 
+#define DISK_RESERVE_BYTES (1024u * 1024)
+
+struct backlog; /* raftd/store/backlog.h */
 struct disk;
 struct wal_extent; /* raftd/store/wal_state.h */
 
@@ -42,11 +46,9 @@ struct disk_status {
  * truncated since. Called on the loop. */
 typedef void disk_persisted(void *ctx, uint64_t index, uint64_t term);
 
-/* wal is owned from here, also on NULL (no thread or memory; logged). dir and
- * segment_bytes as given to wal_open(). */
+/* wal is owned from here, also on NULL (no thread or memory; logged). */
 struct disk *disk_new(struct ev_loop *ev, struct work_pool *worker,
-		      struct wal *wal, const char *dir, uint64_t segment_bytes,
-		      disk_persisted *persisted, void *ctx);
+		      struct wal *wal, disk_persisted *persisted, void *ctx);
 
 /* New entries are written at the end of the loop's turn, after the first messages
  * to peers were sent; disk_begin() starts writing at once. */
@@ -57,9 +59,16 @@ void disk_truncate(struct disk *disk, uint64_t from_index);
 void disk_reset(struct disk *disk, const struct raft_snapshot_meta *meta);
 void disk_append(struct disk *disk, const struct raft_entry *entries,
 		 uint32_t count);
-/* Entries up to here may go, once what was added before is durable. */
+/* Entries up to here may leave the log, even before what was added is written. */
 void disk_compact(struct disk *disk, uint64_t index);
 
+struct backlog *disk_backlog(struct disk *disk);
+
+/* Only a checkpoint can give the log more room. */
+bool disk_needs_checkpoint(struct disk *disk);
+/* So many bytes of records can be appended without waiting for space. */
+bool disk_has_room(struct disk *disk, uint64_t bytes);
+/* It has no room for DISK_RESERVE_BYTES. */
 bool disk_is_full(struct disk *disk);
 /* Bytes that may still be appended without waiting for space. */
 uint64_t disk_room_bytes(struct disk *disk);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <openssl/evp.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -25,8 +26,10 @@
 	 4u)
 #define COPY_BYTES 4096u /* each of the two copies has a page */
 #define STEP_BYTES (256u * 1024)
+#define FALLBACK_OFFSET 512 /* the first sector is the hard state's */
 
-_Static_assert(META_BYTES <= COPY_BYTES, "a note fits its page");
+_Static_assert(FALLBACK_OFFSET + META_BYTES <= COPY_BYTES,
+	       "a note fits its page");
 
 void snapfile_membership(const struct snapfile_meta *meta,
 			 struct raft_membership *membership)
@@ -118,46 +121,62 @@ static enum rfs_err decode(const uint8_t *image, size_t bytes,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err snapfile_save_meta(const char *path,
-				const struct snapfile_meta *meta)
+/* ---- the two copies, at `offset` in the first two pages of a file ---- */
+
+static enum rfs_err read_copy(int fd, off_t offset, unsigned int copy,
+			      struct snapfile_meta *meta)
 {
-	uint8_t image[2 * COPY_BYTES] = { 0 };
-	enum rfs_err err = RFS_ERR_OK;
+	uint8_t image[META_BYTES];
+	const ssize_t bytes =
+		pread(fd, image, sizeof(image), offset + (off_t)copy * COPY_BYTES);
 
-	encode(meta, image);
-	encode(meta, image + COPY_BYTES);
-	if (directory_replace_file(path, image, sizeof(image)) != 0) {
-		err = diskerr();
-		log_errno("snapshot: writing %s", path);
-	}
-	return err;
-}
-
-/* One good copy is enough; the other is made good again. */
-static enum rfs_err decode_copies(const char *path, const uint8_t *image,
-				  size_t bytes, struct snapfile_meta *meta)
-{
-	size_t first = bytes < COPY_BYTES ? bytes : COPY_BYTES;
-	bool one = decode(image, first, meta) == RFS_ERR_OK;
-	struct snapfile_meta second;
-	bool two = decode(image + first, bytes - first, &second) == RFS_ERR_OK;
-
-	if (one && two)
-		return RFS_ERR_OK;
-	if (!one && !two)
+	if (bytes < 0)
 		return RFS_ERR_CORRUPT;
-	log_warn("snapshot: %s: copy %d is bad", path, one ? 1 : 0);
-	if (!one)
-		*meta = second;
-	return snapfile_save_meta(path, meta);
+	return decode(image, (size_t)bytes, meta);
 }
 
-enum rfs_err snapfile_load_meta(const char *path, struct snapfile_meta *meta)
+/* One copy is durable before the other is touched, and a bad one goes first. So
+ * a power cut leaves a good one. meta NULL: erase them. 0, or -1 with errno. */
+static int write_copies(int fd, off_t offset, const struct snapfile_meta *meta)
 {
-	uint8_t image[2 * COPY_BYTES];
-	enum rfs_err err;
-	ssize_t bytes;
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const size_t bytes = COPY_BYTES - (size_t)offset;
+	uint8_t image[COPY_BYTES] = { 0 };
+	struct snapfile_meta old;
+	const unsigned int first = read_copy(fd, offset, 1, &old) != RFS_ERR_OK;
+
+	if (meta != NULL)
+		encode(meta, image);
+	for (unsigned int i = 0; i < 2; i++) {
+		errno = ENOSPC; /* a short write does not set it */
+		if (pwrite(fd, image, bytes,
+			   offset + (off_t)(first ^ i) * COPY_BYTES) !=
+			    (ssize_t)bytes ||
+		    fdatasync(fd) != 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int overwrite(const char *path, off_t offset,
+		     const struct snapfile_meta *meta)
+{
+	const int fd = open(path, O_RDWR | O_CLOEXEC);
+
+	if (fd < 0)
+		return -1;
+	const int result = write_copies(fd, offset, meta);
+	const int error = errno;
+
+	close(fd);
+	errno = error;
+	return result;
+}
+
+/* One good copy is enough. NOENT: there is no such file. */
+static enum rfs_err read_copies(const char *path, off_t offset,
+				struct snapfile_meta *meta)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0 && errno == ENOENT)
 		return RFS_ERR_NOENT;
@@ -165,20 +184,90 @@ enum rfs_err snapfile_load_meta(const char *path, struct snapfile_meta *meta)
 		log_errno("snapshot: opening %s", path);
 		return RFS_ERR_IO;
 	}
-	bytes = read(fd, image, sizeof(image));
+	const bool two = read_copy(fd, offset, 1, meta) == RFS_ERR_OK;
+	const bool one = read_copy(fd, offset, 0, meta) == RFS_ERR_OK;
+
 	close(fd);
-	err = bytes > 0 ? decode_copies(path, image, (size_t)bytes, meta) :
-			  RFS_ERR_CORRUPT;
+	if (one != two)
+		log_warn("snapshot: %s: copy %d is bad", path, one ? 1 : 0);
+	return one || two ? RFS_ERR_OK : RFS_ERR_CORRUPT;
+}
+
+/* ---- the note, in its own file or beside the hard state ---- */
+
+static void find_fallback(const char *path, char fallback[PATH_MAX])
+{
+	const char *slash = strrchr(path, '/');
+
+	snprintf(fallback, PATH_MAX, "%.*shardstate",
+		 slash != NULL ? (int)(slash + 1 - path) : 0, path);
+}
+
+static int erase_fallback(const char *path)
+{
+	char fallback[PATH_MAX];
+	struct snapfile_meta old;
+
+	find_fallback(path, fallback);
+	if (read_copies(fallback, FALLBACK_OFFSET, &old) != RFS_ERR_OK)
+		return 0;
+	return overwrite(fallback, FALLBACK_OFFSET, NULL);
+}
+
+static int write_note(const char *path, const struct snapfile_meta *meta)
+{
+	uint8_t image[2 * COPY_BYTES] = { 0 };
+	char fallback[PATH_MAX];
+
+	/* The name may be unsynced after a failure or a crash. */
+	if (overwrite(path, 0, meta) == 0)
+		return directory_sync_of(path);
+	const bool exists = errno != ENOENT;
+
+	encode(meta, image);
+	encode(meta, image + COPY_BYTES);
+	if (directory_replace_file(path, image, sizeof(image)) == 0)
+		return erase_fallback(path);
+	if (exists || diskerr() != RFS_ERR_NOSPC)
+		return -1;
+	find_fallback(path, fallback);
+	return overwrite(fallback, FALLBACK_OFFSET, meta);
+}
+
+enum rfs_err snapfile_save_meta(const char *path,
+				const struct snapfile_meta *meta)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (write_note(path, meta) != 0) {
+		err = diskerr();
+		log_errno("snapshot: writing %s", path);
+	}
+	return err;
+}
+
+enum rfs_err snapfile_load_meta(const char *path, struct snapfile_meta *meta)
+{
+	enum rfs_err err = read_copies(path, 0, meta);
+	char fallback[PATH_MAX];
+
+	find_fallback(path, fallback);
+	if (err == RFS_ERR_NOENT &&
+	    read_copies(fallback, FALLBACK_OFFSET, meta) == RFS_ERR_OK)
+		err = RFS_ERR_OK;
 	if (err == RFS_ERR_CORRUPT)
 		log_error("snapshot: %s is damaged: see DAMAGE in "
 			  "raftfs-raftd(8)",
 			  path);
-	/* A crash after the rename may have left the name unsynced. */
-	if (err == RFS_ERR_OK && directory_sync_of(path) != 0) {
-		log_errno("snapshot: syncing the directory of %s", path);
-		err = RFS_ERR_IO;
-	}
-	return err;
+	/* A copy may be bad, or older, or in the page cache alone. */
+	return err == RFS_ERR_OK ? snapfile_save_meta(path, meta) : err;
+}
+
+int snapfile_remove_meta(const char *path)
+{
+	if (erase_fallback(path) != 0 || (unlink(path) != 0 && errno != ENOENT))
+		return -1;
+	return directory_sync_of(path);
 }
 
 enum rfs_err snapfile_hash(int fd, uint64_t *bytes,

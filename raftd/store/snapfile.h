@@ -36,12 +36,16 @@ RFS_MUST_USE enum rfs_err snapfile_set_membership(struct snapfile_meta *meta,
 						  const void *image,
 						  size_t bytes);
 
-/* Durable, old or new whatever happens. IO, NOSPC (logged). */
+/* Durable, old or new whatever happens. It needs no free space (D13): the file
+ * is written in place. Until it can be created, the note is kept in the unused
+ * part of the file `hardstate` beside it. IO, NOSPC (logged). */
 RFS_MUST_USE enum rfs_err snapfile_save_meta(const char *path,
 					     const struct snapfile_meta *meta);
-/* NOENT: none was saved. CORRUPT, IO (logged). */
+/* NOENT: none was saved. CORRUPT, IO, NOSPC (logged). */
 RFS_MUST_USE enum rfs_err snapfile_load_meta(const char *path,
 					     struct snapfile_meta *meta);
+/* Durable. 0, or -1 with errno. */
+RFS_MUST_USE int snapfile_remove_meta(const char *path);
 
 /* Hash and length of a whole file; its offset is not moved. IO (logged). */
 RFS_MUST_USE enum rfs_err snapfile_hash(int fd, uint64_t *bytes,

@@ -15,6 +15,8 @@
 #include "common/os/probe.h"
 #include "raftd/store/wal_state.h"
 
+static const uint8_t zeros[4 * WAL_PAGE_BYTES];
+
 /* The length of the record whose head is at `head`. */
 static size_t record_bytes_at(const uint8_t *head)
 {
@@ -41,6 +43,15 @@ static size_t records_fitting(const uint8_t *records, size_t bytes,
 	return fit;
 }
 
+void wal_span_follow(struct wal_span *span, enum wal_record_type type,
+		     uint64_t index)
+{
+	if (type == WAL_RESET)
+		*span = (struct wal_span){index, true};
+	else if (index < span->first_index)
+		span->first_index = index;
+}
+
 /* Apply the effect of a record to the log in memory. */
 static void follow(struct wal *wal, const uint8_t *head)
 {
@@ -51,6 +62,8 @@ static void follow(struct wal *wal, const uint8_t *head)
 	reader_init(&r, head + 16, 16);
 	last.index = reader_u64le(&r);
 	last.term = reader_u64le(&r);
+	wal_span_follow(&active->span, (enum wal_record_type)head[8],
+			last.index);
 	switch ((enum wal_record_type)head[8]) {
 	case WAL_ENTRY:
 		CHECK(last.index == wal->last_index + 1);
@@ -161,23 +174,45 @@ enum rfs_err wal_sync(struct wal *wal)
 	return RFS_ERR_OK;
 }
 
-/* Make the spare the active segment. The old one must be durable. */
-static enum rfs_err rotate(struct wal *wal)
+static struct wal_header next_header(const struct wal *wal)
 {
-	uint64_t seq = wal->segments[wal->segment_count - 1].seq + 1;
-	struct wal_header header = {
+	return (struct wal_header){
 		.log_id = wal->log_id,
-		.seq = seq,
+		.seq = wal->segments[wal->segment_count - 1].seq + 1,
 		.prev_end = wal->at,
 		.prev_chain = wal->chain,
 		.last_index = wal->last_index,
 		.promised = wal->promised,
 	};
+}
+
+/* Make the spare the active segment. The old one must be durable. */
+static enum rfs_err rotate(struct wal *wal)
+{
+	const struct wal_header header = next_header(wal);
 
 	CHECK(wal->durable == wal->at);
 	if (wal->spare_fd < 0)
 		return RFS_ERR_FULL;
 	return wal_activate_spare(wal, &header);
+}
+
+/* wal->fd has this header now, and no record. */
+static void begin_segment(struct wal *wal, const struct wal_header *header,
+			  uint32_t chain)
+{
+	wal->at = wal->durable = wal->marked = WAL_DATA_OFFSET;
+	wal->durable_promised = wal->promised;
+	wal->mark_count = 0;
+	wal->chain = chain;
+	wal->batch = 1;
+	wal->segments[wal->segment_count++] = (struct wal_segment){
+		.seq = header->seq,
+		.bytes = wal->active_bytes,
+		.last_index = header->last_index,
+		.header = *header,
+		.span.first_index = header->last_index + 1,
+	};
 }
 
 /* May be repeated after NOSPC. */
@@ -231,18 +266,67 @@ enum rfs_err wal_activate_spare(struct wal *wal,
 	wal->spare_fd = -1;
 	wal->spare_named = false;
 	wal->active_bytes = wal->segment_bytes;
-	wal->at = wal->durable = wal->marked = WAL_DATA_OFFSET;
-	wal->durable_promised = wal->promised;
-	wal->mark_count = 0;
-	wal->chain = chain;
-	wal->batch = 1;
-	wal->segments[wal->segment_count++] = (struct wal_segment){
-		.seq = header->seq,
-		.bytes = wal->segment_bytes,
-		.last_index = header->last_index,
-		.header = *header,
-	};
+	begin_segment(wal, header, chain);
 	return RFS_ERR_OK;
+}
+
+enum rfs_err wal_erase(int fd, bool header)
+{
+	const size_t from = header ? 0 : WAL_PAGE_BYTES;
+	enum rfs_err err = wal_pwrite(
+		fd, zeros, WAL_DATA_OFFSET + WAL_PAGE_BYTES - from, from);
+
+	if (err == RFS_ERR_OK && fdatasync(fd) != 0)
+		err = diskerr();
+	return err;
+}
+
+enum rfs_err wal_renumber(const struct wal *wal, int fd,
+			  const struct wal_header *header, uint32_t *chain)
+{
+	uint8_t image[WAL_HEADER_BYTES];
+	enum rfs_err err =
+		fsync(wal->dir_fd) == 0 ? wal_erase(fd, false) : diskerr();
+
+	wal_header_encode(header, image, chain);
+	if (err == RFS_ERR_OK)
+		err = wal_pwrite(fd, image, sizeof(image), 0);
+	if (err == RFS_ERR_OK && fdatasync(fd) != 0)
+		err = diskerr();
+	return err;
+}
+
+static enum rfs_err finish_wrap(struct wal *wal)
+{
+	const struct wal_header header = next_header(wal);
+	uint32_t chain;
+
+	if (wal_renumber(wal, wal->fd, &header, &chain) != RFS_ERR_OK)
+		return failed(wal, "reusing");
+	wal->wrapping = false;
+	wal->segment_count = 0;
+	begin_segment(wal, &header, chain);
+	return RFS_ERR_OK;
+}
+
+/* The name changes first. A start that finds the old header under the new name
+ * finishes the work. */
+enum rfs_err wal_wrap(struct wal *wal, uint64_t compact_to)
+{
+	char from[WAL_NAME_BYTES], to[WAL_NAME_BYTES];
+
+	if (wal->wrapping)
+		return finish_wrap(wal);
+	if (wal->segment_count > 1 || wal->spare_fd >= 0 ||
+	    wal->sealed_bytes > 0 || wal->at < wal->active_bytes / 2 ||
+	    wal->last_index > compact_to)
+		return RFS_ERR_NOENT;
+	wal_segment_name(wal->segments[0].seq, from);
+	wal_segment_name(wal->segments[0].seq + 1, to);
+	if (renameat(wal->dir_fd, from, wal->dir_fd, to) != 0)
+		return failed(wal, "renaming");
+	wal->wrapping = true;
+	return finish_wrap(wal);
 }
 
 size_t wal_segments(const struct wal *wal)
@@ -262,6 +346,7 @@ struct wal_extent wal_extent_of(const struct wal *wal, size_t i)
 		.end = live ? wal->durable : segment->end,
 		.end_chain = live ? wal->chain : segment->end_chain,
 		.live = live,
+		.span = segment->span,
 	};
 }
 
@@ -277,14 +362,27 @@ enum rfs_err wal_remark(struct wal *wal)
 	return RFS_ERR_OK;
 }
 
+/* Zero the page in which a batch will end, if that is a new one. The kernel then
+ * need not read its old content, and a start sees where the records end. */
+static enum rfs_err clear_last_page(const struct wal *wal)
+{
+	const uint64_t end = wal->at + wal->sealed_bytes;
+	const uint64_t page = end - end % WAL_PAGE_BYTES;
+
+	if (page <= wal->at || page >= wal->active_bytes)
+		return RFS_ERR_OK;
+	return wal_pwrite(wal->fd, zeros, WAL_PAGE_BYTES, page);
+}
+
 /* Write and sync one batch. NOSPC: it is unknown how much of the batch is on the disk,
  * so the next call writes all of it again. */
 static enum rfs_err write_sealed(struct wal *wal, const uint8_t *records)
 {
 	enum rfs_err err;
 
-	if (wal_pwrite(wal->fd, records, wal->sealed_bytes, wal->at) !=
-	    RFS_ERR_OK)
+	if (clear_last_page(wal) != RFS_ERR_OK ||
+	    wal_pwrite(wal->fd, records, wal->sealed_bytes, wal->at) !=
+		    RFS_ERR_OK)
 		return failed(wal, "writing");
 	wal->at += wal->sealed_bytes;
 	err = wal_sync(wal);
@@ -303,8 +401,10 @@ enum rfs_err wal_write(struct wal *wal, uint8_t *records, size_t bytes,
 	for (;;) {
 		uint8_t *rest = records + *done_bytes;
 		size_t fit = wal->sealed_bytes;
-		enum rfs_err err = RFS_ERR_OK;
+		enum rfs_err err = wal->wrapping ? finish_wrap(wal) : RFS_ERR_OK;
 
+		if (err != RFS_ERR_OK)
+			return err;
 		if (fit == 0) {
 			fit = records_fitting(rest, bytes - *done_bytes,
 					      wal->active_bytes - wal->at);
@@ -327,7 +427,7 @@ enum rfs_err wal_write(struct wal *wal, uint8_t *records, size_t bytes,
 
 enum rfs_err wal_mark(struct wal *wal, bool *synced)
 {
-	*synced = wal->marked != wal->durable;
+	*synced = wal->marked != wal->durable && !wal->wrapping;
 	if (!*synced)
 		return RFS_ERR_OK;
 	wal->sync_count++;
@@ -387,11 +487,6 @@ uint64_t wal_syncs(const struct wal *wal)
 	return wal->sync_count;
 }
 
-uint64_t wal_segment_bytes(const struct wal *wal)
-{
-	return wal->segment_bytes;
-}
-
 uint64_t wal_bytes(const struct wal *wal)
 {
 	uint64_t bytes = 0;
@@ -406,7 +501,6 @@ uint64_t wal_bytes(const struct wal *wal)
  * zeros are written in small pieces. */
 static enum rfs_err write_zeros(int fd, uint64_t bytes)
 {
-	static const uint8_t zeros[4 * WAL_PAGE_BYTES];
 	/* One long sync would hold up those of the log. */
 	const uint64_t sync_bytes = 64 * sizeof(zeros);
 	enum rfs_err err = RFS_ERR_OK;

@@ -1,9 +1,9 @@
 /* The log on disk: segments of checksummed records, raftfs-wal(5).
  *
- *	segment   page 0: header   pages 1, 2: marks   then records, then zeros
+ *	segment   page 0: header   pages 1, 2: marks   then records
  *	record    48 bytes of head, the body, padding to 8
  *
- * A segment is written full of zeros and synced before its first record, so a
+ * A segment is a used one (backlog.h), or is written full of zeros first. So a
  * commit overwrites blocks that exist: one fdatasync() and no metadata.
  *
  * Every sum continues the one before it (record on record, first record on
@@ -115,11 +115,14 @@ bool wal_drop_segment(struct wal *wal, uint64_t compact_to, uint64_t *seq);
 /* Any thread. IO (logged). */
 RFS_MUST_USE enum rfs_err wal_remove_segment(const char *dir, uint64_t seq);
 
+/* Begin the only segment anew under the next number, if it is half full and
+ * holds nothing but entries up to compact_to. This is for a log that can get no
+ * spare. NOENT: not so. NOSPC: the next write goes on with it. IO (logged),
+ * final. */
+RFS_MUST_USE enum rfs_err wal_wrap(struct wal *wal, uint64_t compact_to);
+
 /* Syncs of the log so far. */
 uint64_t wal_syncs(const struct wal *wal);
-
-/* Of new segments. */
-uint64_t wal_segment_bytes(const struct wal *wal);
 
 /* Of all segments in the log, the spare not counted. */
 uint64_t wal_bytes(const struct wal *wal);

@@ -36,6 +36,7 @@ static void go_on(struct wal_reading *reading, const struct wal_end *end,
 	reading->end = *end;
 	reading->last_index = last_index;
 	reading->wal->segments[end->segment].last_index = last_index;
+	reading->wal->segments[end->segment].span.first_index = last_index + 1;
 }
 
 /* A segment's header says where the one before ended. */
@@ -120,8 +121,11 @@ static enum rfs_err apply_truncate(struct wal_reading *reading, uint64_t from)
 {
 	struct wal_log *log = reading->log;
 
-	if (from < log->first_index || from > reading->last_index + 1)
+	if (from <= log->base.index || from > reading->last_index + 1)
 		return RFS_ERR_CORRUPT;
+	/* It reaches back into a segment that has left the log. */
+	if (from < log->first_index)
+		log->first_index = from;
 	reading->last_index = from - 1;
 	log->entry_count = from - log->first_index;
 	return RFS_ERR_OK;
@@ -161,6 +165,8 @@ static enum rfs_err apply(struct wal_reading *reading,
 		apply_reset(reading, &head->at);
 		break;
 	}
+	if (err == RFS_ERR_OK)
+		wal_span_follow(&segment->span, head->type, head->at.index);
 	if (segment->last_index < reading->last_index)
 		segment->last_index = reading->last_index;
 	return err;
@@ -262,6 +268,7 @@ static bool skip_covered(struct wal_reading *reading)
 					  image->header.promised);
 	}
 	go_on(reading, &at, last_index);
+	wal->segments[at.segment].span.restarts = true;
 	log->entry_count = 0;
 	log->first_index = last_index + 1;
 	return true;
@@ -322,7 +329,7 @@ static enum rfs_err read_log(struct wal_reading *reading)
 }
 
 /* A segment that was given its name but not yet its header holds nothing:
- * drop it. */
+ * it is the spare again. */
 static enum rfs_err forget_unused_last(struct wal *wal)
 {
 	uint8_t start[WAL_DATA_OFFSET + WAL_PAGE_BYTES];
@@ -340,12 +347,59 @@ static enum rfs_err forget_unused_last(struct wal *wal)
 	close(fd);
 	if (n != (ssize_t)sizeof(start) || !wal_all_zero(start, sizeof(start)))
 		return RFS_ERR_OK;
-	if (unlinkat(wal->dir_fd, name, 0) != 0) {
-		log_errno("wal: removing unused %s/%s", wal->dir, name);
+	if (renameat(wal->dir_fd, name, wal->dir_fd, "spare") != 0) {
+		log_errno("wal: renaming unused %s/%s", wal->dir, name);
 		return RFS_ERR_IO;
 	}
 	wal->segment_count--;
 	return RFS_ERR_OK;
+}
+
+/* The segment was in use under this number, so an older header is damage. */
+static bool has_own_mark(int fd, uint64_t log_id, uint64_t seq)
+{
+	const unsigned int slot = wal_mark_slot(1);
+	uint8_t image[WAL_MARK_BYTES];
+	struct wal_mark_image mark;
+
+	return pread(fd, image, sizeof(image), (off_t)slot * WAL_PAGE_BYTES) !=
+		       (ssize_t)sizeof(image) ||
+	       wal_mark_decode(image, log_id, seq, slot, &mark) == RFS_ERR_OK;
+}
+
+/* Finish a wal_wrap() that has only renamed the segment. The snapshot covered
+ * all its entries. */
+static enum rfs_err resume_wrap(struct wal *wal, const struct wal_known *known)
+{
+	const struct raft_floor covered = {known->covered.index,
+					   known->covered.term};
+	uint8_t image[WAL_HEADER_BYTES];
+	char name[WAL_NAME_BYTES];
+	struct wal_header header;
+	enum rfs_err err = RFS_ERR_OK;
+	uint32_t chain;
+
+	if (wal->segment_count != 1 || covered.index == 0)
+		return RFS_ERR_OK;
+	wal_segment_name(wal->segments[0].seq, name);
+	const int fd = openat(wal->dir_fd, name, O_RDWR | O_CLOEXEC);
+
+	if (fd < 0)
+		return RFS_ERR_OK; /* wal_load() reports it */
+	if (pread(fd, image, sizeof(image), 0) == (ssize_t)sizeof(image) &&
+	    wal_header_decode(image, &header, &chain) == RFS_ERR_OK &&
+	    header.log_id == known->log_id &&
+	    header.seq + 1 == wal->segments[0].seq &&
+	    !has_own_mark(fd, header.log_id, header.seq + 1)) {
+		header.seq++;
+		header.last_index = covered.index;
+		header.promised = wal_later(header.promised, covered);
+		err = wal_renumber(wal, fd, &header, &chain);
+	}
+	if (err != RFS_ERR_OK)
+		log_errno("wal: reusing %s/%s", wal->dir, name);
+	close(fd);
+	return err;
 }
 
 /* A spare of the right size is written out in full: it got its name last. */
@@ -404,6 +458,8 @@ static enum rfs_err open_in_place(struct wal *wal,
 	err = wal_list_segments(wal);
 	if (err == RFS_ERR_OK)
 		err = forget_unused_last(wal);
+	if (err == RFS_ERR_OK)
+		err = resume_wrap(wal, known);
 	if (err != RFS_ERR_OK)
 		return err;
 	adopt_spare(wal);

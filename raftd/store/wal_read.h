@@ -46,6 +46,9 @@ struct wal_place wal_survey_place(const struct wal_reading *reading,
 /* Behind the end of what is good in the last segment: was what stood there
  * durable? Only a batch after it proves that. */
 bool wal_survey_was_durable(const struct wal_reading *reading);
+/* Up to where a torn write may have left something behind the end; 0: there is
+ * only what the file held before it became this segment. */
+uint64_t wal_survey_torn_end(const struct wal_reading *reading);
 /* The newest mark of the last segment that can be read; all zero: none was
  * written yet. NOENT: the only one is bad; CORRUPT: both are. */
 RFS_MUST_USE enum rfs_err wal_survey_mark(const struct wal_reading *reading,

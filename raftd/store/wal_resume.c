@@ -23,7 +23,7 @@ static enum rfs_err cut_tail(struct wal_reading *reading)
 {
 	const struct wal_image *image = &reading->images[reading->end.segment];
 	uint64_t end = reading->end.offset;
-	uint64_t last = image->used;
+	uint64_t last = wal_survey_torn_end(reading);
 	struct wal *wal = reading->wal;
 	uint8_t *zeros;
 	enum rfs_err err;

@@ -17,6 +17,7 @@ struct window {
 	uint8_t *data;
 	uint64_t from;
 	uint64_t bytes;
+	const struct wal_visitor *visitor; /* NULL: this is a scrub */
 };
 
 static int open_segment(const char *dir, uint64_t seq, int flags)
@@ -54,9 +55,10 @@ static enum rfs_err read_window(int fd, uint64_t offset, uint64_t end,
 	if (data == NULL)
 		return RFS_ERR_NOMEM;
 	window->data = data;
-	posix_fadvise(fd, (off_t)window->from,
-		      (off_t)(window->bytes + WAL_PAGE_BYTES),
-		      POSIX_FADV_DONTNEED);
+	if (window->visitor == NULL)
+		posix_fadvise(fd, (off_t)window->from,
+			      (off_t)(window->bytes + WAL_PAGE_BYTES),
+			      POSIX_FADV_DONTNEED);
 	while (got < window->bytes) {
 		ssize_t n = pread(fd, data + got, window->bytes - got,
 				  (off_t)(window->from + got));
@@ -136,13 +138,21 @@ static enum rfs_err scrub_header(const char *dir, int fd,
 	return err;
 }
 
-static void pass(struct wal_cursor *cursor, const struct wal_record *head)
+static void pass(struct wal_cursor *cursor, const struct wal_record *head,
+		 const struct window *window)
 {
+	const uint8_t *record = window->data + (cursor->offset - window->from);
+	const uint8_t *body =
+		cursor->lost ? NULL : record + WAL_RECORD_HEAD_BYTES;
+
+	cursor->lost = false;
 	cursor->offset += wal_record_bytes(head->body_bytes);
 	cursor->chain = head->chain;
 	cursor->batch = head->batch;
 	cursor->last_index = head->type == WAL_TRUNCATE ? head->at.index - 1 :
 							  head->at.index;
+	if (window->visitor != NULL)
+		window->visitor->visit(window->visitor->ctx, head, body);
 }
 
 /* The record at the cursor: OK, CORRUPT, or RANGE when the window ends in it. */
@@ -183,8 +193,7 @@ static enum rfs_err scrub_window(const struct wal_extent *extent,
 		enum rfs_err err = judge(extent, cursor, window, &head);
 
 		if (err == RFS_ERR_OK) {
-			cursor->lost = false;
-			pass(cursor, &head);
+			pass(cursor, &head, window);
 		} else if (err == RFS_ERR_CORRUPT && cursor->lost) {
 			cursor->offset += 8;
 		} else {
@@ -194,12 +203,12 @@ static enum rfs_err scrub_window(const struct wal_extent *extent,
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err scrub_records(const char *dir, int fd,
-				  const struct wal_extent *extent,
-				  struct wal_cursor *cursor)
+enum rfs_err wal_walk(const char *dir, int fd, const struct wal_extent *extent,
+		      struct wal_cursor *cursor,
+		      const struct wal_visitor *visitor)
 {
 	const uint64_t began = cursor->offset;
-	struct window window = { 0 };
+	struct window window = { .visitor = visitor };
 	enum rfs_err err;
 
 	err = read_window(fd, cursor->offset, extent->end, WAL_SCRUB_BYTES,
@@ -237,7 +246,7 @@ enum rfs_err wal_scrub(const char *dir, const struct wal_extent *extent,
 	if (cursor->offset == 0)
 		err = scrub_header(dir, fd, extent, cursor);
 	else
-		err = scrub_records(dir, fd, extent, cursor);
+		err = wal_walk(dir, fd, extent, cursor, NULL);
 	close(fd);
 	return err;
 }

@@ -35,6 +35,21 @@ RFS_MUST_USE enum rfs_err wal_scrub(const char *dir,
 				    const struct wal_extent *extent,
 				    struct wal_cursor *cursor);
 
+/* Sees each record that the cursor has just passed. body NULL: it is the first
+ * behind damage, and only its head is verified. */
+struct wal_visitor {
+	void (*visit)(void *ctx, const struct wal_record *head,
+		      const uint8_t *body);
+	void *ctx;
+};
+
+/* As wal_scrub() for the records of an open segment, but through the page
+ * cache. */
+RFS_MUST_USE enum rfs_err wal_walk(const char *dir, int fd,
+				   const struct wal_extent *extent,
+				   struct wal_cursor *cursor,
+				   const struct wal_visitor *visitor);
+
 /* Put back the header. CORRUPT: what it should say is not known, or it cannot be
  * written (logged). NOSPC: another time. IO (logged): a sync failed, final. */
 RFS_MUST_USE enum rfs_err wal_rewrite_header(const char *dir,

@@ -4,6 +4,13 @@
 
 #include "raftd/store/wal_format.h"
 
+/* A segment has the last word on the entries from first_index on, until a later
+ * segment has. Earlier ones may hold entries there that were truncated. */
+struct wal_span {
+	uint64_t first_index;
+	bool restarts; /* no entry of an earlier segment counts */
+};
+
 struct wal_segment {
 	uint64_t seq;
 	uint64_t bytes;
@@ -11,6 +18,7 @@ struct wal_segment {
 	struct wal_header header; /* log_id 0: not known */
 	uint64_t end;		  /* of its records; 0: still the active one */
 	uint32_t end_chain;
+	struct wal_span span;
 };
 
 /* The durable part of a segment. */
@@ -21,6 +29,7 @@ struct wal_extent {
 	uint64_t end;
 	uint32_t end_chain; /* of the record that ends there */
 	bool live;	    /* more may follow */
+	struct wal_span span;
 };
 
 /* The end of the good part of a log. offset 0: not even in the first segment,
@@ -57,11 +66,26 @@ struct wal {
 
 	int spare_fd;	     /* -1: none */
 	bool spare_named;    /* it has its number, but no header yet */
+	bool wrapping;	     /* wal_wrap() has begun, and found no room */
 	size_t sealed_bytes; /* of the batch that found no room */
 
 	bool damaged; /* wal_mend() is due: the log is good up to here */
 	struct wal_end end;
 };
+
+/* A record of that type and index was added to the segment. */
+void wal_span_follow(struct wal_span *span, enum wal_record_type type,
+		     uint64_t index);
+
+/* Erase marks and first records of a used segment, and with `header` that too.
+ * Its other records are not valid under another number. Syncs. IO, NOSPC. */
+RFS_MUST_USE enum rfs_err wal_erase(int fd, bool header);
+
+/* The file was renamed by wal_wrap(): empty it and write its new header, whose
+ * sum is *chain. IO, NOSPC; errno is left. */
+RFS_MUST_USE enum rfs_err wal_renumber(const struct wal *wal, int fd,
+				       const struct wal_header *header,
+				       uint32_t *chain);
 
 /* Of segment i, as of the last sync. */
 struct wal_extent wal_extent_of(const struct wal *wal, size_t i);

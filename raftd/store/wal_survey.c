@@ -10,6 +10,7 @@
 #include "raftd/store/wal_read.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 
@@ -36,8 +37,12 @@ static bool head_at(const struct wal_reading *reading, size_t segment,
 	const struct wal_place place =
 		wal_survey_place(reading, segment, offset);
 
+	/* A reused segment has millions of places with old content. A sum of 32
+	 * bits alone would now and then take one for a head. */
 	return wal_record_head(image->data + offset, image->bytes - offset,
-			       &place, head);
+			       &place, head) &&
+	       head->at.index != 0 && head->at.stamp.epoch == head->at.term &&
+	       (head->type == WAL_TRUNCATE) == (head->at.term == 0);
 }
 
 /* The next head from *offset on; *offset is where. */
@@ -84,6 +89,28 @@ bool wal_survey_was_durable(const struct wal_reading *reading)
 	return false;
 }
 
+uint64_t wal_survey_torn_end(const struct wal_reading *reading)
+{
+	const struct wal_image *image = &reading->images[reading->end.segment];
+	uint64_t offset = reading->end.offset;
+	const uint64_t page_end =
+		MIN(roundup(offset + 1, WAL_PAGE_BYTES), image->bytes);
+	struct wal_record head;
+
+	if (!wal_all_zero(image->data + offset, page_end - offset) ||
+	    next_head(reading, reading->end.segment, &offset, &head))
+		return image->used;
+	return 0;
+}
+
+/* Its first page of records is erased before a segment gets its header. */
+static bool has_more_than_header(const struct wal_image *image)
+{
+	return image->used > WAL_PAGE_BYTES &&
+	       !wal_all_zero(image->data + WAL_PAGE_BYTES,
+			     MIN(image->used - WAL_PAGE_BYTES, WAL_DATA_OFFSET));
+}
+
 enum rfs_err wal_survey_mark(const struct wal_reading *reading,
 			     struct wal_mark_image *mark)
 {
@@ -122,7 +149,7 @@ enum rfs_err wal_survey_floor(const struct wal_reading *reading,
 		err = RFS_ERR_OK;
 	else if (err != RFS_ERR_OK ||
 		 (mark.count == 0 && last->header_fault != NULL &&
-		  last->used > WAL_PAGE_BYTES)) /* more than the header */
+		  has_more_than_header(last)))
 		return RFS_ERR_CORRUPT;
 
 	*floor = wal_later(reading->known->floor, mark.promised);

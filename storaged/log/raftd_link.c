@@ -36,7 +36,8 @@ struct raftd_link {
 	void *ctx;
 	struct timetell time;
 	struct conn *link;
-	bool attached; /* we said where we stand; entries may come */
+	bool takes_checkpoints; /* without a file: LocalAttach.wants_answer */
+	bool attached;		/* we said where we stand; entries may come */
 	bool filling;
 	uint64_t vouched_index;
 	struct pending questions;
@@ -115,7 +116,7 @@ void raftd_link_tell_checkpoint(struct raftd_link *raftd,
 	taken.meta = &image;
 	taken.without_file = true;
 	taken.file_follows = base_follows;
-	if (raftd->attached)
+	if (raftd->attached && raftd->takes_checkpoints)
 		send_frame(raftd, FRAME_LOCAL_SNAPSHOT_TAKEN, &taken.base, -1);
 }
 
@@ -225,7 +226,8 @@ static void attach(struct raftd_link *raftd)
 	put_meta(&meta, &image);
 	describe_applied(raftd->deps.state, &attach);
 	attach.snapshot = &image;
-	attach.early = true;
+	attach.early = attach.wants_answer = true;
+	raftd->takes_checkpoints = false;
 	send_frame(raftd, FRAME_LOCAL_ATTACH, &attach.base, -1);
 	raftd->attached = true;
 	raftd->told_applied = attach.applied_index;
@@ -234,8 +236,6 @@ static void attach(struct raftd_link *raftd)
 	tell_filling(raftd);
 	tell_vouch(raftd);
 	timetell_present(&raftd->time);
-	if (meta.index > deltas_base(deltas)->index)
-		raftd_link_tell_checkpoint(raftd, &meta, false);
 	if (deltas_base(deltas)->index > 0)
 		raftd_link_tell_snapshot(raftd, deltas_base(deltas));
 	timetell_checkpoint(&raftd->time);
@@ -310,7 +310,25 @@ static void on_snapshot_wanted(void *ctx, void *message)
 	struct raftd_link *raftd = ctx;
 	const DistributedFs__LocalSnapshotWanted *wanted = message;
 
-	raftd->events->snapshot_wanted(raftd->ctx, wanted->file_index);
+	raftd->events->snapshot_wanted(
+		raftd->ctx,
+		raftd->takes_checkpoints
+			? wanted->file_index
+			: deltas_base(state_deltas(raftd->deps.state))->index +
+				  1);
+}
+
+static void on_attach_answered(void *ctx, void *message)
+{
+	struct raftd_link *raftd = ctx;
+	const struct deltas *deltas = state_deltas(raftd->deps.state);
+
+	(void)message;
+	raftd->takes_checkpoints = true;
+	if (!*raftd->deps.restoring &&
+	    deltas_checkpoint(deltas)->index > deltas_base(deltas)->index)
+		raftd_link_tell_checkpoint(raftd, deltas_checkpoint(deltas),
+					   false);
 }
 
 static void on_restore(void *ctx, void *message)
@@ -388,6 +406,7 @@ static const struct dispatch handlers[] = {
 		 on_snapshot_wanted),
 	DISPATCH(FRAME_LOCAL_RESTORE, local_restore, on_restore),
 	DISPATCH(FRAME_LOCAL_MEMBERS, local_members, on_members),
+	DISPATCH(FRAME_LOCAL_ATTACH, local_attach, on_attach_answered),
 	DISPATCH(FRAME_LOCAL_PING, ping, on_ping),
 	DISPATCH(FRAME_RELAY, relay, on_relay),
 	DISPATCH_END,

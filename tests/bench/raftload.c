@@ -346,8 +346,8 @@ static void check_snapshot(void)
 	expect(writes_on(&leader, 4000), "two of three nodes carry a load");
 	cluster_start_raftd(&cluster, away);
 	expect(cluster_caught_up(&cluster, LEADER_MS),
-	       "a node that was away longer than the log catches up");
-	expect(same_everywhere(), "by a snapshot that holds all there was");
+	       "a node that was away beyond a snapshot catches up");
+	expect(same_everywhere(), "and holds all there was");
 
 	cluster_wipe_player(&cluster, away);
 	expect(same_everywhere(), "a wiped state machine is rebuilt");

@@ -71,6 +71,7 @@ struct node;
 	X(COMPACTIONS, "log compactions", true)                                \
 	X(SNAPSHOTS_SENT, "snapshots streamed", true)                          \
 	X(SNAPSHOTS_INSTALLED, "snapshots installed", true)                    \
+	X(RECALLS, "reads of the disk for a follower", true)                   \
 	X(SNAPSHOTS_FAILED, "snapshot streams broken", true)                   \
 	X(TORN_TAILS, "torn log tails", true)                                  \
 	X(CACHED_TAILS, "log tails that only the page cache had", true)        \

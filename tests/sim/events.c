@@ -35,6 +35,7 @@ static const struct row rows[EVENT_COUNT] = {
 	[EVENT_RAFT_SNAPSHOT_TAKEN] = {raft_host_snapshot, PROC_RAFTD, true},
 	[EVENT_RAFT_SNAPSHOT_INSTALLED] = {raft_host_snapshot, PROC_RAFTD,
 					   true},
+	[EVENT_RAFT_RECALLED] = {raft_host_recalled, PROC_RAFTD, true},
 	[EVENT_RAFT_SNAPSHOT_FAILED] = {raft_host_hint, PROC_RAFTD, true},
 	[EVENT_STORE_COMMITTED] = {storage_committed, PROC_STORAGED, true},
 	[EVENT_STORE_PROPOSED] = {storage_proposed, PROC_STORAGED, true},

@@ -19,6 +19,7 @@
 #include "tests/sim/world.h"
 #include "timesyncd/core/layers.h"
 
+#define NODE_RECALLED_MAX 300
 #define NODE_PROPOSALS_MAX 64
 #define NODE_SNAPSHOTS	   2
 /* Client slots: six clients, and the probes of the last phase. */
@@ -88,6 +89,8 @@ struct raft_host {
 	uint64_t c1_waits_seen, given_up_seen, c1_waited_term;
 	uint64_t won_term; /* the last it led */
 	uint64_t met_term; /* first in which it knew a leader; 0: none yet */
+	uint64_t backlog_first; /* its disk has the entries from here on */
+	struct raft_entry recalled[NODE_RECALLED_MAX];
 	bool streaming[SIM_NODES_MAX]; /* a snapshot to that node */
 };
 

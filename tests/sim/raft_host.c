@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "tests/sim/changes.h"
@@ -68,6 +69,9 @@ static struct raft_config config_of(struct world *world, struct node *node)
 		.inflight_bytes_max = 64 * KIB,
 		.log_entries_max = profile->log_entries_max,
 		.log_bytes_max = MIB,
+		.margin_entries = profile->snapshot_every % 3 * 16,
+		.margin_bytes = 4 * KIB,
+		.recalls = true,
 		.seed = prng_next(&world->prng),
 	};
 
@@ -87,12 +91,13 @@ static void mirror_log(struct world *world, struct node *node)
 	const struct raft_snapshot_meta *snapshot = &node->disk.snapshot;
 	struct raft_host *host = &node->host;
 
-	factlog_reset(&host->log, snapshot->index
-					  ? facts_find(world, snapshot->index,
-						       snapshot->term)
-					  : NULL);
-	for (uint64_t i = snapshot->index + 1; i <= raft_log_last(host->raft);
-	     i++)
+	const uint64_t base = raft_log_first(host->raft) - 1;
+
+	factlog_reset(&host->log,
+		      base < snapshot->index ? factlog_at(&node->disk.log, base)
+		      : base ? facts_find(world, base, snapshot->term) : NULL);
+	host->backlog_first = base + 1;
+	for (uint64_t i = base + 1; i <= raft_log_last(host->raft); i++)
 		factlog_append(&host->log, factlog_at(&node->disk.log, i));
 }
 
@@ -278,6 +283,7 @@ static void change_log(struct world *world, struct node *node,
 
 		checks_reset(world, node, &effects->reset_to, base);
 		factlog_reset(&host->log, base);
+		host->backlog_first = effects->reset_to.index;
 		disks_reset(&node->disk, &effects->reset_to, base);
 		world_trace(world, node->id, "log reset to snapshot %" PRIu64,
 			    effects->reset_to.index);
@@ -356,6 +362,38 @@ static void send_one(struct world *world, struct node *node,
 		node_post(world, node->index, PROC_RAFTD, NS_PER_MS,
 			  (struct event){.kind = EVENT_RAFT_SNAPSHOT_FAILED,
 					 .a = message->to});
+}
+
+/* D11: the disk must hold the committed entries, and no truncated ones. */
+static void begin_recall(struct world *world, struct node *node,
+			 const struct raft_recall *recall)
+{
+	struct raft_recall *copy = malloc(sizeof(*copy));
+
+	if (recall->last_index > disks_settled(&node->disk) ||
+	    recall->last_index > world->facts->committed_last ||
+	    recall->last_index <= recall->previous_index)
+		world_violate(world, node->id, "recall",
+			      "entries up to %" PRIu64 " are not settled on its disk",
+			      recall->last_index);
+	CHECK(copy);
+	*copy = *recall;
+	node_post(world, node->index, PROC_RAFTD, world_exponential(world, NS_PER_MS),
+		  (struct event){.kind = EVENT_RAFT_RECALLED, .payload = copy});
+}
+
+/* As compaction_backlog_policy(), in entries. In half of the runs nothing is kept
+ * for an absent member, so that it needs a snapshot. */
+static void trim_backlog(const struct world *world, struct node *node,
+			 uint64_t covered)
+{
+	const uint64_t every = world->profile.snapshot_every;
+	struct raft_host *host = &node->host;
+	uint64_t first = covered - MIN(covered, every % 2 * 2 * every);
+
+	first = MIN(MAX(first, host->view.needed_index), covered);
+	first = MIN(first, host->view.catchup_index);
+	host->backlog_first = MAX(host->backlog_first, first);
 }
 
 static void tell_storage(struct world *world, struct node *node,
@@ -437,6 +475,8 @@ static void carry_out(struct world *world, struct node *node)
 		if (node->procs[PROC_RAFTD].incarnation != life)
 			return;
 	}
+	for (uint32_t i = 0; i < effects->recall_count; i++)
+		begin_recall(world, node, &effects->recalls[i]);
 	tell_storage(world, node, effects);
 	faults_after_commit(world, node);
 	if (node->procs[PROC_RAFTD].incarnation != life)
@@ -446,6 +486,7 @@ static void carry_out(struct world *world, struct node *node)
 		world_trace(world, node->id, "compact to %" PRIu64,
 			    effects->compact_to);
 		disks_compact(&node->disk, effects->compact_to);
+		trim_backlog(world, node, effects->compact_to);
 	}
 	factlog_compact(&host->log, raft_log_first(host->raft) - 1);
 	checks_log(world, node);
@@ -602,6 +643,30 @@ void raft_host_disk(struct world *world, struct event *event)
 	persisted.persisted.index = last->index;
 	persisted.persisted.term = last->term;
 	step(world, node, &persisted);
+}
+
+void raft_host_recalled(struct world *world, struct event *event)
+{
+	struct node *node = &world->nodes[event->node];
+	struct raft_host *host = &node->host;
+	struct raft_recalled answer = {.asked = *(struct raft_recall *)event->payload,
+				       .entries = host->recalled};
+	const uint64_t previous = answer.asked.previous_index;
+
+	world_drop(event);
+	if (world->faults_on && world_chance(world, 0.02)) /* damage */
+		host->backlog_first = MAX(host->backlog_first, previous + 1);
+	if (previous >= host->backlog_first) {
+		const struct fact *fact = facts_committed(world, previous);
+		const uint64_t most = (uint64_t)world_between(world, 1, NODE_RECALLED_MAX);
+
+		world_cover(world, COVER_RECALLS);
+		answer.previous = (struct raft_snapshot_meta){previous, fact->term, fact->stamp};
+		answer.count = (uint32_t)MIN(most, answer.asked.last_index - previous);
+	}
+	for (uint32_t i = 0; i < answer.count; i++)
+		host->recalled[i] = facts_entry(facts_committed(world, previous + 1 + i));
+	step(world, node, &(struct raft_event){.type = RAFT_EV_RECALLED, .recalled = &answer});
 }
 
 void raft_host_hint(struct world *world, struct event *event)

@@ -17,6 +17,7 @@ void raft_host_resume(struct world *world, struct node *node);
 void raft_host_tick(struct world *world, struct event *event);
 void raft_host_message(struct world *world, struct event *event);
 void raft_host_disk(struct world *world, struct event *event);
+void raft_host_recalled(struct world *world, struct event *event);
 void raft_host_hint(struct world *world, struct event *event);
 void raft_host_death(struct world *world, struct event *event);
 void raft_host_propose(struct world *world, struct event *event);

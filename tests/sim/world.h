@@ -111,6 +111,7 @@ enum event_kind {
 	EVENT_RAFT_RTT,		   /* a: peer id, b: ns, c: from */
 	EVENT_RAFT_SNAPSHOT_TAKEN, /* a: index */
 	EVENT_RAFT_SNAPSHOT_INSTALLED, /* a: index */
+	EVENT_RAFT_RECALLED,	       /* payload: struct raft_recall */
 	EVENT_RAFT_SNAPSHOT_FAILED,    /* a: peer id */
 	EVENT_STORE_COMMITTED,	       /* a: index */
 	EVENT_STORE_PROPOSED, /* a: token, b: index, c: term; 0: refused */

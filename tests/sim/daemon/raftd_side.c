@@ -178,7 +178,6 @@ static void on_checkpoint_taken(void *ctx,
 
 	(void)file_follows;
 	world_cover(side->node->world, COVER_CHECKPOINTS);
-	side->compaction.snapshot_bytes = meta->bytes;
 	if (meta->index <= side->offered.index)
 		return;
 	side->offered = (struct raft_snapshot_meta){
@@ -207,13 +206,10 @@ static void want_snapshot(struct raftd_side *side)
 	const struct config *config = &side->node->world->daemons->config;
 	const int64_t now_ns = task_raw_ns(side->task);
 
-	if (!compaction_is_due(&side->compaction, config, host->raft,
-			       host->view.commit_index, now_ns) ||
-	    !storage_attached(side->storage))
-		return;
-	side->compaction.wanted_raw_ns = now_ns;
-	storage_want_snapshot(side->storage, side->compaction.log_bytes,
-			      compaction_full_index(&side->compaction, config));
+	if (storage_attached(side->storage) &&
+	    compaction_is_due(config, &host->view) &&
+	    compaction_ask(&side->compaction, now_ns))
+		storage_want_snapshot(side->storage, host->view.log_bytes);
 }
 
 void raftd_side_want_checkpoint(struct node *node)
@@ -221,7 +217,7 @@ void raftd_side_want_checkpoint(struct node *node)
 	const struct raftd_side *side = daemon_of(node)->raftd;
 
 	if (side)
-		storage_want_snapshot(side->storage, 0, 0);
+		storage_want_snapshot(side->storage, 0);
 }
 
 /* --- snapshots from peers --- */
@@ -268,7 +264,6 @@ static void note_restored(void *ctx)
 		move_file(&side->incoming, &side->newest);
 	forget_file(&side->incoming);
 	side->behind_index = 0;
-	compaction_installed(&side->compaction, at.index, side->newest.bytes);
 	world_cover(node->world, COVER_CHECKPOINTS_RESTORED);
 	raft_host_note_snapshot(node->world, node, &at, true);
 }
@@ -408,7 +403,8 @@ void raftd_side_send_snapshot(struct node *node, uint32_t to)
 {
 	struct raftd_side *side = daemon_of(node)->raftd;
 
-	if (has_base(side, raft_log_first(node->host.raft) - 1))
+	if (has_base(side, MIN(node->host.backlog_first,
+			       raft_log_first(node->host.raft) - 1)))
 		start_transfer(side, &node->world->nodes[to], false);
 	else
 		report_failure(node, &node->world->nodes[to]);
@@ -620,7 +616,6 @@ struct raftd_side *raftd_side_new(struct node *node)
 		storage_new(side->task->loop, &events_of_storaged, side);
 	task_enter(before);
 	CHECK(side->storage);
-	compaction_installed(&side->compaction, node->disk.snapshot.index, 0);
 	storage_stream(side->storage, node->host.raft, &node->host.view);
 	condition_init(&side->condition, task_raw_ns(side->task));
 	task_post(side->task, CHECK_EVERY_NS, check_condition, side);

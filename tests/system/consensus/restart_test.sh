@@ -30,13 +30,12 @@ for i in 1 2 3; do
 	rfs "$leader" put -r "$W/src" "/more$i" >/dev/null
 	ok "and more than the log keeps ($i)" $?
 done
-# Not that of a follower, which may lead next and keeps more.
 is_compacted() { [ "$(number "$leader" first_index)" -gt "$before" ]; }
 for i in $(seq 4 20); do
 	wait_until 3 is_compacted && break
 	rfs "$leader" put -r "$W/src" "/more$i" >/dev/null
 done
-is_compacted
+is_compacted && spoil_backlog "$leader" $((6 - leader - away))
 ok "whose beginning n$away would need is gone" $?
 start "$away"
 caught_up() { [ "$(rfs "$away" ls /more3 2>/dev/null | wc -l)" -eq 151 ]; }

@@ -39,7 +39,7 @@ flip() { # file, offset
 		    f.seek(int(sys.argv[2])); f.write(bytes([b[0] ^ 1]))
 	EOF
 }
-# Started anew, their logs hold no more than what follows the snapshot.
+spoil_backlog "$one" "$two"
 for n in $one $two; do crash "$n"; done
 for n in $one $two; do
 	for file in $(snapshots "$n"); do flip "$file" 20000; done

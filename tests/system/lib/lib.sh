@@ -327,6 +327,26 @@ number() { # N field: the first of that name
 	done
 }
 
+# Damages the last entry that has left the memory of each node. Another node that
+# lacks it then needs a snapshot.
+spoil_backlog() { # N...
+	local n
+	for n; do
+		python3 - "$(($(number "$n" first_index) - 1))" "$W/n$n"/data/raftd/wal/0* <<-'EOF' || return
+			import struct, sys
+			for path in sys.argv[2:]:
+			    with open(path, 'r+b') as f:
+			        data, at = f.read(), 12288
+			        while at + 48 <= len(data) and data[at + 8]:
+			            size, index = struct.unpack_from('<4xI8xQ', data, at)
+			            if index == int(sys.argv[1]):
+			                f.seek(at); f.write(b'spot'); sys.exit(0)
+			            at += 48 + (size + 7) // 8 * 8
+			sys.exit(1)
+		EOF
+	done
+}
+
 # A checkpoint may cut the log at any time, so a test that counts entries follows it.
 record_log() { # N
 	recorded_node=$1

@@ -51,8 +51,7 @@ static void open_disk(struct fixture *f)
 			 RFS_ERR_OK);
 	f->ev = ev_loop_new(EVFLAG_AUTO);
 	f->worker = work_pool_new(f->ev, 1);
-	f->disk = disk_new(f->ev, f->worker, wal, f->dir, SEGMENT,
-			   on_persisted, f);
+	f->disk = disk_new(f->ev, f->worker, wal, on_persisted, f);
 	assert_non_null(f->disk);
 }
 
@@ -216,9 +215,9 @@ static void compacted_segments_leave(void **state)
 	assert_int_equal(f->log.first_index + f->log.entry_count - 1, 40);
 }
 
-static bool is_full(struct fixture *f)
+static bool needs_checkpoint(struct fixture *f)
 {
-	return disk_is_full(f->disk);
+	return disk_needs_checkpoint(f->disk);
 }
 
 static bool is_not_full(struct fixture *f)
@@ -243,8 +242,9 @@ static void a_full_disk_is_told_and_got_over(void **state)
 	/* Into the second segment: the third cannot be made. */
 	for (index = 1; index <= 8; index++)
 		append(f, index, 1, sizeof(f->body));
-	turn_until(f, is_full);
+	turn_until(f, needs_checkpoint);
 	turn_until(f, reported_8);
+	assert_false(disk_is_full(f->disk));
 	assert_true(disk_room_bytes(f->disk) > sizeof(f->body));
 	assert_true(disk_room_bytes(f->disk) < SEGMENT);
 	/* Beyond what fits nothing is reported, and nothing breaks. */
@@ -255,6 +255,7 @@ static void a_full_disk_is_told_and_got_over(void **state)
 		usleep(5000);
 	}
 	assert_true(f->index < 20);
+	assert_true(disk_is_full(f->disk));
 	assert_int_equal(disk_room_bytes(f->disk), 0);
 
 	assert_int_equal(mount("none", f->dir, "tmpfs", MS_REMOUNT, "size=80m"),

@@ -202,37 +202,16 @@ static void entries_survive_wrapping_and_sliding(void **state)
 	log_fini(&log);
 }
 
-static void a_grown_log_takes_more_and_keeps_what_it_had(void **state)
-{
-	struct log log = filled(64);
-	(void)state;
-
-	assert_false(log_has_room(&log, 7));
-	assert_int_equal(log_grow(&log, 100000, 0), RFS_ERR_OK);
-	assert_true(log_has_room(&log, 7));
-	assert_false(log_has_room(&log, 4096));
-	assert_int_equal(log_grow(&log, 1, MIB), RFS_ERR_OK);
-	for (uint64_t i = 65; i <= 100000; i++) {
-		assert_true(log_has_room(&log, 7));
-		append_text(&log, i, 99, "another");
-	}
-	assert_false(log_has_room(&log, 7));
-	assert_memory_equal(log_at(&log, 64)->data, "payload", 7);
-	assert_int_equal(log_received_raw_ns(&log, 64), 6400);
-	log_fini(&log);
-}
-
 /* Payloads of just over half a block waste the most. */
 static void the_limit_is_reached_with_payloads_of_any_size(void **state)
 {
-	const uint32_t bytes = 8 * MIB + 1;
+	const uint32_t bytes = 2 * MIB + 1;
 	struct raft_entry entry = {
 		.term = 1, .data = calloc(1, bytes), .bytes = bytes};
 	struct log log;
 	(void)state;
 
-	assert_int_equal(log_setup(&log, 64, 16 * MIB), RFS_ERR_OK);
-	assert_int_equal(log_grow(&log, 64, 5 * bytes), RFS_ERR_OK);
+	assert_int_equal(log_setup(&log, 64, 5 * bytes), RFS_ERR_OK);
 	for (entry.index = 1; entry.index <= 5; entry.index++)
 		assert_int_equal(log_append(&log, &entry, 0), RFS_ERR_OK);
 	assert_int_equal(log_append(&log, &entry, 0), RFS_ERR_FULL);
@@ -243,13 +222,13 @@ static void the_limit_is_reached_with_payloads_of_any_size(void **state)
 /* Each round begins in the first block and reaches into the second. */
 static void truncation_gives_blocks_back(void **state)
 {
-	const uint32_t bytes = LOG_RESERVE_BYTES / 2;
+	const uint32_t bytes = 3 * MIB / 2;
 	struct raft_entry entry = {
 		.term = 1, .data = calloc(1, bytes), .bytes = bytes};
-	struct log log = filled(0);
+	struct log log;
 	(void)state;
 
-	assert_int_equal(log_grow(&log, 64, 4 * bytes), RFS_ERR_OK);
+	assert_int_equal(log_setup(&log, 64, 4 * bytes), RFS_ERR_OK);
 	append_text(&log, 1, 1, "stays");
 	for (int round = 0; round < 20; round++) {
 		for (entry.index = 2; entry.index <= 4; entry.index++)
@@ -348,10 +327,12 @@ static void assert_holds_drawn(const struct log *log)
 /* Cuts come in bursts, so that some meet a slide that is under way. */
 static void any_order_of_changes_keeps_every_entry(void **state)
 {
-	struct log log = filled(0);
+	struct log log;
 	struct prng prng;
 	(void)state;
 
+	assert_int_equal(log_setup(&log, DRAWN_STEPS / 16, DRAWN_STEPS * 128),
+			 RFS_ERR_OK);
 	prng_seed(&prng, 1);
 	for (uint64_t step = 1; step <= DRAWN_STEPS; step++) {
 		const uint64_t some =
@@ -359,9 +340,6 @@ static void any_order_of_changes_keeps_every_entry(void **state)
 		const struct raft_snapshot_meta base = {.index = some - 1};
 		const bool cuts = step % 1000 < 12;
 
-		if (step % 1000 == 20)
-			assert_int_equal(log_grow(&log, step / 8, step * 128),
-					 RFS_ERR_OK);
 		switch (cuts ? prng_below(&prng, 60) / 4 : UINT64_MAX) {
 		case 0:
 		case 1:
@@ -426,7 +404,6 @@ int main(void)
 		cmocka_unit_test(
 			agreement_is_the_last_entry_of_that_term_or_older),
 		cmocka_unit_test(nothing_is_older_than_the_floor),
-		cmocka_unit_test(a_grown_log_takes_more_and_keeps_what_it_had),
 		cmocka_unit_test(the_limit_is_reached_with_payloads_of_any_size),
 		cmocka_unit_test(truncation_gives_blocks_back),
 		cmocka_unit_test(one_append_slides_few_entries),

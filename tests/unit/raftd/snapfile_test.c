@@ -9,8 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "raftd/store/hardstate.h"
 #include "raftd/store/snapfile.h"
 
 static char dir[] = "/tmp/raftfs-snap-XXXXXX";
@@ -141,6 +144,94 @@ static void one_bad_copy_of_a_note_is_survived_two_are_not(void **state)
 	assert_int_equal(snapfile_load_meta(path, &got), RFS_ERR_CORRUPT);
 }
 
+static void a_note_needs_no_free_space(void **state)
+{
+	char full[] = "/tmp/raftfs-note-XXXXXX", note[64], votes[64];
+	struct snapfile_meta meta = some, got;
+	struct hardstate_file *file;
+	struct hardstate hard;
+
+	(void)state;
+	assert_non_null(mkdtemp(full));
+	if (mount("none", full, "tmpfs", 0, "size=8k") != 0) {
+		rmdir(full);
+		skip();
+	}
+	snprintf(note, sizeof(note), "%s/snapshot.meta", full);
+	snprintf(votes, sizeof(votes), "%s/hardstate", full);
+	/* Twice without its file; then there is room for that file alone. */
+	for (uint64_t round = 0; round < 4; round++) {
+		assert_int_equal(hardstate_open(votes, &file, &hard), RFS_ERR_OK);
+		assert_int_equal(hard.term++, round);
+		meta.at.index++;
+		assert_int_equal(snapfile_save_meta(note, &meta), RFS_ERR_OK);
+		assert_int_equal(hardstate_write(file, &hard), RFS_ERR_OK);
+		hardstate_close(file);
+		assert_int_equal(snapfile_load_meta(note, &got), RFS_ERR_OK);
+		assert_int_equal(got.at.index, meta.at.index);
+		assert_int_equal(access(note, F_OK) == 0, round >= 2);
+		if (round == 1)
+			assert_int_equal(mount("none", full, "tmpfs", MS_REMOUNT,
+					       "size=16k"), 0);
+	}
+	assert_int_equal(unlink(note), 0);
+	assert_int_equal(snapfile_load_meta(note, &got), RFS_ERR_NOENT);
+	assert_int_equal(umount2(full, MNT_DETACH), 0);
+	rmdir(full);
+}
+
+/* The power fails at this sync, and tears what was written since the last. */
+static int syncs_until_cut = -1;
+static uint8_t synced[8192];
+
+int __wrap_fdatasync(int fd);
+int __wrap_fdatasync(int fd)
+{
+	uint8_t now[sizeof(synced)];
+
+	if (syncs_until_cut < 0 || pread(fd, now, sizeof(now), 0) < 0)
+		return 0;
+	if (syncs_until_cut-- > 0) {
+		memcpy(synced, now, sizeof(now));
+		return 0;
+	}
+	for (off_t at = 0; at < 8192; at += 4096)
+		if (memcmp(now + at, synced + at, 4096) != 0)
+			flip_at(at + 20);
+	_exit(0);
+}
+
+static void save_until_cut(int syncs)
+{
+	struct snapfile_meta next = some;
+	const int fd = open(path, O_RDONLY);
+	int status;
+
+	assert_int_equal(read(fd, synced, sizeof(synced)), sizeof(synced));
+	close(fd);
+	next.at.index++;
+	if (fork() == 0) {
+		syncs_until_cut = syncs;
+		_exit(1 + (int)snapfile_save_meta(path, &next));
+	}
+	assert_true(wait(&status) > 0 && status == 0);
+}
+
+static void a_power_cut_leaves_the_old_note_or_the_new(void **state)
+{
+	struct snapfile_meta got;
+
+	(void)state;
+	for (int i = 0; i < 6; i++) {
+		assert_int_equal(snapfile_save_meta(path, &some), RFS_ERR_OK);
+		if (i < 4) /* one copy is bad already */
+			flip_at(i / 2 * 4096 + 30);
+		save_until_cut(i % 2);
+		assert_int_equal(snapfile_load_meta(path, &got), RFS_ERR_OK);
+		assert_int_equal(got.at.index, some.at.index + (uint64_t)i % 2);
+	}
+}
+
 /* sha256("abc"), FIPS 180-2, appendix B.1. */
 static const uint8_t abc_sha256[] = {
 	0xba, 0x78, 0x16, 0xbf, 0x8f, 0x01, 0xcf, 0xea, 0x41, 0x41, 0x40,
@@ -175,6 +266,8 @@ int main(void)
 		TEST(the_members_at_its_index_come_back),
 		TEST(what_is_no_membership_is_not_taken),
 		TEST(one_bad_copy_of_a_note_is_survived_two_are_not),
+		TEST(a_note_needs_no_free_space),
+		TEST(a_power_cut_leaves_the_old_note_or_the_new),
 		TEST(what_was_received_is_compared),
 	};
 

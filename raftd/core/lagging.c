@@ -1,0 +1,96 @@
+/* Followers that need entries from before the log in memory.
+ *
+ * The host keeps older entries on its disk, and the leader recalls them from
+ * there. The view says which ones to keep. Followers learn that from the
+ * leader, because each may lead next. A peer that is catching up has a claim of
+ * its own, from its first answer until it reaches the memory (D12).
+ */
+#include "raftd/core/internal.h"
+
+#include <sys/param.h>
+
+#include "common/check.h"
+
+void lagging_hear(struct raft *raft, struct progress *progress, bool advanced)
+{
+	struct lagging *lagging = &progress->lagging;
+	const uint64_t first = log_first_index(&raft->log);
+
+	if (advanced || !lagging->active)
+		lagging->advanced_raw_ns = raft->now.raw_ns;
+	if (advanced)
+		lagging->back_step = 0;
+	if (progress->next_index < first)
+		lagging->active = true;
+	else if (progress->match_index + 1 >= first)
+		lagging->active = false;
+}
+
+/* Our terms there are not at hand, so the hint may go back by one entry each
+ * time. Doubling steps find the agreement with few reads. */
+uint64_t lagging_probe(struct progress *progress, uint64_t refused,
+		       uint64_t hint)
+{
+	if (hint == 0 || hint + 1 < refused)
+		return hint;
+	const uint64_t step = MIN(progress->lagging.back_step, hint - 1);
+
+	progress->lagging.back_step = 2 * step + 1;
+	return hint - step;
+}
+
+/* D11: until an entry of this term is durable, the disk may still hold entries
+ * that were truncated. */
+void lagging_recall(struct raft *raft, uint32_t to, struct progress *progress)
+{
+	if (progress->lagging.recalling ||
+	    raft->durable_index <
+		    MAX(raft->term_first_index, progress->next_index))
+		return;
+	CHECK(raft->recall_count < RAFT_PEERS_MAX);
+	progress->lagging.recalling = true;
+	raft->recalls[raft->recall_count++] = (struct raft_recall){
+		.peer = to,
+		.term = raft->term,
+		.previous_index = progress->next_index - 1,
+		.last_index = MIN(raft->commit_index, raft->durable_index),
+	};
+}
+
+/* For a member that has not answered in this term, the last value holds. */
+void lagging_find_needed(struct raft *raft)
+{
+	uint64_t needed = raft->commit_index;
+
+	for (uint32_t i = 0; i < raft->members.count; i++) {
+		const struct progress *p = &raft->peers[i].progress;
+
+		if (i == raft->self_position)
+			continue;
+		if (p->match_index > 0 || p->lagging.active)
+			needed = MIN(needed, MAX(p->match_index, 1));
+		else
+			needed = MIN(needed, raft->needed_index);
+	}
+	raft->needed_index = needed;
+}
+
+void lagging_view(const struct raft *raft, struct raft_view *view)
+{
+	view->needed_index = raft->needed_index;
+	view->catchup_index = UINT64_MAX;
+	if (raft->role != RAFT_LEADER)
+		return;
+	for (uint32_t i = 0; i < raft->members.count; i++) {
+		const struct peer *peer = &raft->peers[i];
+		const struct progress *p = &peer->progress;
+		const int64_t heard_ns = peer->heard_raw_ns - p->excused_ns;
+
+		if (!p->lagging.active ||
+		    raft->now.raw_ns - heard_ns > RAFT_CATCHUP_SILENCE_NS)
+			continue;
+		view->catchup_index = MIN(view->catchup_index, p->match_index);
+		view->catchup_raw_ns =
+			MAX(view->catchup_raw_ns, p->lagging.advanced_raw_ns);
+	}
+}
