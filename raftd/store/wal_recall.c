@@ -75,10 +75,11 @@ static void scan_record(void *ctx, const struct wal_record *head,
 	struct wal_recall *recall = ctx;
 	const bool cuts = head->type != WAL_ENTRY;
 
-	if (head->type == WAL_RESET)
+	(void)body;
+	if (head->type == WAL_RESET) {
 		recall->reset = head->at;
-	if (head->type == WAL_RESET || body == NULL)
 		recall->point_count = 0;
+	}
 	while (recall->point_count > 0 &&
 	       last_point(recall)->last_index >= recall->scanned.last_index)
 		recall->point_count--;

@@ -119,7 +119,7 @@ static void step(struct fixture *f, uint32_t id, struct raft_event event)
 		if (m->type == RAFT_MSG_APPEND && m->to == 3)
 			f->entries_to_3 += m->append.count;
 	}
-	if (effects.recall_count > 0)
+	if (id == 1 && effects.recall_count > 0)
 		f->recall = effects.recalls[0];
 }
 
