@@ -114,10 +114,14 @@ void checks_storage(struct findings *found, const struct collect_node *node)
 	const DistributedFs__CopiesStatus *copies = storage->copies;
 	/* Chunks that only snapshots use are in no file of the tree. */
 	const bool lacks_chunks =
-		copies != NULL &&
-		(copies->overflowed || (copies->bad > 0 && !copies->working));
+		copies != NULL && (copies->overflowed || copies->bad > 0 ||
+				   storage->chunks_missing > 0);
+	/* No node can find out without raftd or a leader; those have faults of
+	 * their own. */
+	const bool lacks_evidence = copies != NULL && !copies->complete &&
+				    storage->attached && found->leader != NULL;
 
-	if ((storage->files_lacking > 0 || lacks_chunks) &&
+	if ((storage->files_lacking > 0 || lacks_chunks || lacks_evidence) &&
 	    findings_is_member(found, name)) {
 		fault = findings_add(found, FAULT_COPIES_MISSING, name);
 		if (storage->files_lacking > 0)
@@ -125,8 +129,12 @@ void checks_storage(struct findings *found, const struct collect_node *node)
 			    "%s: lacks its copy of %" PRIu64 " file%s", name,
 			    storage->files_lacking,
 			    storage->files_lacking == 1 ? "" : "s");
-		else
+		else if (lacks_chunks)
 			SAY(fault->fault, "%s: lacks its copy of some chunks",
+			    name);
+		else
+			SAY(fault->fault,
+			    "%s: has not yet checked which data it lacks",
 			    name);
 		SAY(fault->next,
 		    "stop no other node; %s fetches the data when it has room "

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -40,8 +41,8 @@
 #define RECLAIM_MUCH_NS	   (5 * NS_PER_SEC)
 #define RECLAIM_ANY_NS	   (600 * NS_PER_SEC)
 #define COMPACT_SEC	   0.05
-#define COMPACT_BYTES	   (128 * KIB) /* a turn: the loop waits for it */
-#define EMPTIED_EVERY	   4u	       /* seconds */
+#define COMPACT_BYTES	   (512 * KIB) /* a turn: the loop waits for it */
+#define COMPACT_DEBT_BYTES (256 * MIB) /* at most */
 #define OVERDUE_MAX	   32u
 
 struct housekeeping {
@@ -50,6 +51,7 @@ struct housekeeping {
 	void *ctx;
 	struct ev_timer second;
 	struct ev_timer compacting;
+	uint64_t debt_bytes; /* of the compaction of packs */
 	uint64_t ticks;
 	bool caught_up;
 	bool catching_up;
@@ -356,13 +358,28 @@ static void want_checkpoint(struct housekeeping *housekeeping)
 		checkpoint_want(deps->checkpoint);
 }
 
-/* A compacted pack leaves with the next sync of the packs. */
+/* A compacted pack leaves with the next sync of the packs. While writers are
+ * ahead, compaction gets a slice in each turn of the loop. */
 static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct housekeeping *housekeeping = timer->data;
+	struct packs *packs = housekeeping->deps.packs;
+	uint64_t *debt_bytes = &housekeeping->debt_bytes;
 
 	(void)events;
-	if (!packs_compact(housekeeping->deps.packs, COMPACT_BYTES))
+	*debt_bytes += packs_take_debt_bytes(packs);
+	/* Otherwise the writers put more in a turn than a slice makes up for.
+	 */
+	const uint64_t bytes = *debt_bytes > COMPACT_DEBT_BYTES
+				       ? 8 * COMPACT_BYTES
+				       : COMPACT_BYTES;
+
+	*debt_bytes = MIN(*debt_bytes, COMPACT_DEBT_BYTES + bytes);
+	*debt_bytes -= MIN(*debt_bytes, bytes);
+	timer->repeat = *debt_bytes > 0 ? COMPACT_SEC / 50 : COMPACT_SEC;
+	if (packs_compact(packs, bytes))
+		ev_timer_again(loop, timer);
+	else
 		ev_timer_stop(loop, timer);
 }
 
@@ -413,8 +430,8 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 		ev_timer_again(loop, &housekeeping->compacting);
 	want_checkpoint(housekeeping);
 	checkpoint_tick(deps->checkpoint, *deps->disk_full);
-	if (housekeeping->ticks % EMPTIED_EVERY == 0 &&
-	    packs_has_emptied(deps->packs))
+	packs_set_disk_full(deps->packs, *deps->disk_full);
+	if (packs_want_sync(deps->packs))
 		checkpoint_sync_packs(deps->checkpoint);
 }
 

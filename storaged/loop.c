@@ -61,6 +61,8 @@ static void close_disk(struct storaged *s, bool clean)
 {
 	state_close(s->state, clean);
 	snapshots_close(s->snapshots);
+	if (clean && s->packs)
+		packs_finish(s->packs);
 	packs_close(s->packs);
 	chunks_close(s->chunks);
 	s->state = NULL;

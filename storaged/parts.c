@@ -12,6 +12,7 @@
 #include "storaged/copies/agreement.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/data/sweep.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/server/compactor.h"
 #include "storaged/data/fetch.h"
@@ -183,6 +184,21 @@ static bool make_bucket(struct storaged *s)
 	return s->objects.bucket && s->objects.store_probe;
 }
 
+static bool make_sweep(struct storaged *s)
+{
+	s->sweep = sweep_new(&(struct sweep_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.packs = s->packs,
+		.chunks = s->chunks,
+		.chunk_gc = s->chunk_gc,
+		.read_barrier = s->read_barrier,
+		.disk_full = &s->disk_full,
+	});
+	return s->sweep != NULL;
+}
+
 static bool make_storing(struct storaged *s)
 {
 	s->chunk_gc = chunk_gc_new(&(struct chunk_gc_deps){
@@ -192,7 +208,7 @@ static bool make_storing(struct storaged *s)
 		.packs = s->packs,
 		.chunks = s->chunks,
 	});
-	if (!s->chunk_gc)
+	if (!s->chunk_gc || !make_sweep(s))
 		return false;
 	s->agreement = agreement_new(&(struct agreement_deps){
 		.rt = &s->rt,
@@ -213,7 +229,6 @@ static bool make_storing(struct storaged *s)
 		.downloads = s->downloads,
 		.packs = s->packs,
 		.chunks = s->chunks,
-		.chunk_gc = s->chunk_gc,
 		.disk_full = &s->disk_full,
 	});
 	if (!s->cache || !s->downloads || !s->objects.suspects)
@@ -295,6 +310,7 @@ static bool make_fetching(struct storaged *s)
 		return false;
 	s->backfill = backfill_new(&(struct backfill_deps){
 		.rt = &s->rt,
+		.packs = s->packs,
 		.state = s->state,
 		.cache = s->cache,
 		.members = &s->members,
@@ -839,6 +855,7 @@ void parts_free(struct storaged *s)
 	suspects_free(s->objects.suspects);
 	cache_free(s->cache);
 	agreement_free(s->agreement);
+	sweep_free(s->sweep);
 	chunk_gc_free(s->chunk_gc);
 	store_probe_free(s->objects.store_probe);
 	bucket_free(s->objects.bucket);

@@ -93,6 +93,7 @@ struct storaged {
 	struct read_barrier *read_barrier;
 
 	struct chunk_gc *chunk_gc;
+	struct sweep *sweep;
 	struct agreement *agreement;
 	struct putqueue *putqueue;
 	struct chunk_ids *chunk_ids;

@@ -11,6 +11,7 @@
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
+#include "storaged/data/sweep.h"
 #include "storaged/server/compactor.h"
 #include "storaged/enroll/joins.h"
 #include "storaged/housekeeping.h"
@@ -292,6 +293,7 @@ void wiring_restored(void *ctx)
 	read_barrier_look_again(s->read_barrier);
 	store_probe_set_caught_up(s->objects.store_probe, false);
 	housekeeping_restart(s->housekeeping);
+	sweep_set_caught_up(s->sweep, false);
 	backfill_restart(s->backfill);
 	chunk_scrub_restart(s->scrub);
 }
@@ -371,8 +373,13 @@ static void on_caught_up(void *ctx)
 	struct storaged *s = ctx;
 
 	store_probe_set_caught_up(s->objects.store_probe, true);
+	/* Evidence that rests on a wrong state is none. */
+	if (s->rebuild.is_under_way) {
+		backfill_doubt_all(s->backfill);
+		chunk_scrub_begin_again(s->scrub);
+	}
 	rebuild_end(&s->rebuild);
-	chunk_gc_sweep(s->chunk_gc);
+	sweep_set_caught_up(s->sweep, true);
 	cache_caught_up(s->cache);
 	backfill_walk(s->backfill);
 	chunk_scrub_caught_up(s->scrub);
@@ -396,6 +403,7 @@ static void on_tick(void *ctx, bool leads)
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
 	cache_tick(s->cache);
+	sweep_tick(s->sweep);
 	chunk_scrub_tick(s->scrub);
 	census_tick(s->census);
 	drain_tick(&s->drain);

@@ -312,7 +312,7 @@ DistributedFs__CopiesStatus *census_status(struct census *census, struct kv *kv,
 	status->bad = own->bad.count;
 	status->complete = own->is_complete;
 	status->working = own->is_working;
-	status->overflowed = census->deps.ledger->overflows > 0;
+	status->overflowed = !ledger_is_complete(census->deps.ledger);
 	if (with_ids) {
 		status->bad_ids = own->bad.ids;
 		status->n_bad_ids = own->bad.count;

@@ -82,8 +82,8 @@ struct chunk_scrub {
 	bool has_bounds;
 	uint64_t next; /* the first chunk that no batch has; UINT64_MAX: none */
 	uint64_t files_end, packs_end; /* later chunks came after it began */
-	uint64_t overflows_before;     /* of the ledger, when it began */
 	struct batch batches[BATCHES];
+	struct batch rereading; /* chunks that the ledger had no room for */
 
 	uint64_t fresh[FRESH_MAX];
 	uint32_t fresh_first, fresh_count;
@@ -91,7 +91,8 @@ struct chunk_scrub {
 
 	uint32_t barriers; /* of chunk_scrub_verify(), under way */
 	DistributedFs__VerifyDepth depth;
-	bool is_cut_off; /* the last barrier failed */
+	bool is_cut_off;			 /* the last barrier failed */
+	DistributedFs__VerifyDepth missed_depth; /* of that barrier */
 
 	struct saving saving;
 };
@@ -175,14 +176,15 @@ static uint64_t note_findings(struct chunk_scrub *scrub,
 	struct kv kv;
 
 	if (state_begin_read(scrub->deps.state, &kv) != RFS_ERR_OK) {
-		scrub->deps.ledger->overflows++;
+		id_spans_add_all(&scrub->deps.ledger->overflow);
 		return 0;
 	}
 	for (uint32_t i = 0; i < batch->count; i++) {
 		const struct item *item = &batch->items[i];
 
 		if (item->err != RFS_ERR_OK &&
-		    (batch->pass_number != 0 || item->err == RFS_ERR_CORRUPT))
+		    (batch->pass_number != 0 || batch == &scrub->rereading ||
+		     item->err == RFS_ERR_CORRUPT))
 			bad_count += note_finding(scrub, &kv, item);
 	}
 	state_end_read(scrub->deps.state, &kv);
@@ -344,17 +346,83 @@ static bool start_batch(struct chunk_scrub *scrub, struct batch *batch)
 	return true;
 }
 
+/* --- the overflow of the ledger --- */
+
+static void on_reread(struct work *work)
+{
+	struct batch *batch = (struct batch *)work;
+	struct chunk_scrub *scrub = batch->scrub;
+
+	batch->is_under_way = false;
+	if (scrub->has_stopped)
+		return;
+	note_findings(scrub, batch);
+	id_spans_drop_below(&scrub->deps.ledger->rereading,
+			    batch->items[batch->count - 1].chunk + 1);
+	go_on(scrub);
+}
+
+static bool take_unlisted(void *ctx, uint64_t chunk,
+			  const struct query_chunk *record)
+{
+	struct batch *batch = ctx;
+
+	return chunk <= batch->scrub->deps.ledger->rereading.list[0].last &&
+	       add_item(batch, chunk, record);
+}
+
+static void take_overflow(struct ledger *ledger, struct kv *kv,
+			  struct batch *batch)
+{
+	struct id_spans *spans = &ledger->rereading;
+
+	if (spans->count == 0) {
+		*spans = ledger->overflow;
+		ledger->overflow.count = 0;
+	}
+	while (spans->count > 0 &&
+	       !query_chunks(kv, spans->list[0].first, take_unlisted, batch) &&
+	       batch->count == 0) {
+		if (spans->count > 1)
+			id_spans_drop_below(spans, spans->list[1].first);
+		else
+			spans->count = 0;
+		ledger->changes++;
+	}
+}
+
+/* The node is not whole until this has ended, so it has no pace. */
+static void reread_overflow(struct chunk_scrub *scrub)
+{
+	struct ledger *ledger = scrub->deps.ledger;
+	struct batch *batch = &scrub->rereading;
+	struct kv kv;
+
+	if (batch->is_under_way || ledger_is_complete(ledger) ||
+	    ledger_count(ledger) > LEDGER_MAX - BATCH_CHUNKS ||
+	    state_begin_read(scrub->deps.state, &kv) != RFS_ERR_OK)
+		return;
+	batch->bytes = batch->count = 0;
+	take_overflow(ledger, &kv, batch);
+	state_end_read(scrub->deps.state, &kv);
+	if (batch->count == 0) {
+		rawcopy_reader_fini(&batch->reader);
+		return;
+	}
+	batch->is_under_way = true;
+	batch->work = (struct work){.run = check_batch, .done = on_reread};
+	work_submit(scrub->deps.pool, &batch->work);
+}
+
 /* --- passes --- */
 
 static void on_pass_begun(struct chunk_scrub *scrub)
 {
 	scrub->has_bounds = false;
-	scrub->overflows_before = scrub->deps.ledger->overflows;
 }
 
 static void end_pass(struct chunk_scrub *scrub)
 {
-	struct ledger *ledger = scrub->deps.ledger;
 	struct pass *pass = &scrub->pass;
 	const struct pass_limits limits = limits_of(scrub);
 
@@ -362,9 +430,6 @@ static void end_pass(struct chunk_scrub *scrub)
 	log_info("scrub: checked %" PRIu64 " bytes, found %" PRIu64
 		 " bad copies",
 		 pass->last_bytes, pass->last_bad_count);
-	ledger->overflows -= scrub->overflows_before;
-	ledger->changes += scrub->overflows_before > 0;
-	scrub->overflows_before = 0;
 	for (uint32_t i = 0; i < BATCHES; i++)
 		if (!scrub->batches[i].is_under_way)
 			rawcopy_reader_fini(&scrub->batches[i].reader);
@@ -401,6 +466,7 @@ static void go_on(struct chunk_scrub *scrub)
 	if (scrub->has_stopped || !scrub->is_caught_up ||
 	    state_went_back(scrub->deps.state) || outruns_repairs(scrub))
 		return;
+	reread_overflow(scrub);
 	for (uint32_t i = 0; wait_ns == 0 && i < count; i++)
 		if (!scrub->batches[i].is_under_way &&
 		    !start_batch(scrub, &scrub->batches[i]))
@@ -490,7 +556,6 @@ static void load(struct chunk_scrub *scrub)
 void chunk_scrub_tick(struct chunk_scrub *scrub)
 {
 	const struct counters *counters = scrub->deps.counters;
-	const struct ledger *ledger = scrub->deps.ledger;
 	const struct pass_limits limits = limits_of(scrub);
 	const uint64_t requests = counters->reads_by_lease +
 				  counters->reads_by_raftd +
@@ -499,12 +564,9 @@ void chunk_scrub_tick(struct chunk_scrub *scrub)
 	scrub->serves_clients = requests != scrub->requests_seen;
 	scrub->requests_seen = requests;
 	scrub->fresh_young = 0;
-	/* Only a pass finds the chunks that the ledger had no room for. */
-	if (ledger->overflows > 0 && ledger_count(ledger) == 0 &&
-	    scrub->pass.state == PASS_IDLE) {
-		pass_begin_again(&scrub->pass, clock_wall_ns());
-		on_pass_begun(scrub);
-	}
+	if (scrub->is_cut_off && scrub->barriers == 0 &&
+	    runtime_leader(scrub->deps.rt, NULL) != 0)
+		chunk_scrub_verify(scrub, scrub->missed_depth);
 	if (pass_tick(&scrub->pass, &limits, clock_wall_ns()))
 		on_pass_begun(scrub);
 	go_on(scrub);
@@ -520,6 +582,13 @@ void chunk_scrub_caught_up(struct chunk_scrub *scrub)
 void chunk_scrub_restart(struct chunk_scrub *scrub)
 {
 	scrub->is_caught_up = false;
+	/* Somebody waits for a pass over all chunks of the new state. */
+	if (scrub->pass.state == PASS_HURRIED)
+		chunk_scrub_begin_again(scrub);
+}
+
+void chunk_scrub_begin_again(struct chunk_scrub *scrub)
+{
 	if (limits_of(scrub).interval_ns == 0 && scrub->pass.state == PASS_IDLE)
 		return;
 	pass_begin_again(&scrub->pass, clock_wall_ns());
@@ -556,6 +625,7 @@ static void on_barrier(void *ctx, enum rfs_err err)
 	if (--scrub->barriers == 0)
 		scrub->depth = DEPTH(NOTHING);
 	scrub->is_cut_off = err != RFS_ERR_OK;
+	scrub->missed_depth = depth;
 	if (scrub->is_cut_off || scrub->has_stopped)
 		return;
 	backfill_settle(scrub->deps.backfill);
@@ -582,13 +652,14 @@ bool chunk_scrub_is_working(const struct chunk_scrub *scrub)
 	return scrub->barriers > 0 ||
 	       (!scrub->is_cut_off &&
 		(!scrub->is_caught_up || scrub->pass.state == PASS_HURRIED ||
+		 scrub->rereading.is_under_way ||
 		 backfill_is_working(scrub->deps.backfill)));
 }
 
 bool chunk_scrub_is_complete(const struct chunk_scrub *scrub)
 {
 	return scrub->is_caught_up && !scrub->is_cut_off &&
-	       scrub->deps.ledger->overflows == 0 &&
+	       ledger_is_complete(scrub->deps.ledger) &&
 	       state_unkept_count(scrub->deps.state) == 0 &&
 	       backfill_is_whole(scrub->deps.backfill);
 }
@@ -613,6 +684,7 @@ struct chunk_scrub *chunk_scrub_new(const struct chunk_scrub_deps *deps)
 		scrub->batches[i].reader.chunks = deps->chunks;
 		scrub->batches[i].reader.packs = deps->packs;
 	}
+	scrub->rereading = scrub->batches[0];
 	ev_init(&scrub->turn, on_turn);
 	scrub->turn.data = scrub;
 	load(scrub);
@@ -633,6 +705,7 @@ void chunk_scrub_free(struct chunk_scrub *scrub)
 		return;
 	for (uint32_t i = 0; i < BATCHES; i++)
 		rawcopy_reader_fini(&scrub->batches[i].reader);
+	rawcopy_reader_fini(&scrub->rereading.reader);
 	if (scrub->saving.dir_fd >= 0)
 		close(scrub->saving.dir_fd);
 	free(scrub);

@@ -40,8 +40,10 @@ void chunk_scrub_tick(struct chunk_scrub *scrub);
 
 /* The state has all that was committed when it was opened. */
 void chunk_scrub_caught_up(struct chunk_scrub *scrub);
-/* The state was replaced: a new pass follows when it has caught up. */
+/* The state was replaced: the pass goes on when it has caught up. */
 void chunk_scrub_restart(struct chunk_scrub *scrub);
+/* Earlier passes have used a wrong state. */
+void chunk_scrub_begin_again(struct chunk_scrub *scrub);
 
 /* An entry has named this large chunk. */
 void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk);

@@ -14,6 +14,7 @@ size_t scrub_file_encode(const struct pass *pass, const struct ledger *ledger,
 			 uint8_t image[SCRUB_FILE_MAX_BYTES])
 {
 	uint64_t *ids = calloc(ledger_count(ledger) + 1, sizeof(*ids));
+	struct id_spans others = ledger->overflow;
 	struct writer w;
 
 	if (ids == NULL)
@@ -34,10 +35,13 @@ size_t scrub_file_encode(const struct pass *pass, const struct ledger *ledger,
 	writer_u64le(&w, (uint64_t)pass->last_took_ns);
 	writer_u64le(&w, pass->last_bytes);
 	writer_u64le(&w, pass->last_bad_count);
-	writer_u64le(&w, ledger->overflows);
+	id_spans_join(&others, &ledger->rereading);
+	writer_u64le(&w, others.count);
 	writer_u64le(&w, count);
 	for (size_t i = 0; i < count; i++)
 		writer_u64le(&w, ids[i]);
+	if (others.count > 0)
+		id_spans_encode(&others, &w);
 	writer_u32le(&w, crc32c(0, image, writer_bytes(&w)));
 	CHECK(!w.bad);
 	free(ids);
@@ -84,8 +88,9 @@ bool scrub_file_decode(const uint8_t *image, size_t bytes, struct pass *pass,
 		return false;
 	found.state = (enum pass_state)state;
 	*pass = found;
-	ledger->overflows += overflows;
 	for (uint64_t i = 0; i < count; i++)
 		ledger_note(ledger, reader_u64le(&r));
+	if (overflows > 0)
+		id_spans_decode(&ledger->overflow, &r);
 	return true;
 }

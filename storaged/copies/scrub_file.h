@@ -4,7 +4,8 @@
  *	u32 magic, u32 version, u32 state, u32 has_ended
  *	u64 each: number, cursor, done_bytes, bad_count, began_wall_ns,
  *	          ended_wall_ns, last_took_ns, last_bytes, last_bad_count
- *	u64 overflows of the ledger, u64 count, and so many chunk ids
+ *	u64 not 0 if the ledger is incomplete, u64 count, and so many chunk ids
+ *	if it is incomplete: the spans of the other ids; if absent, all ids
  *	u32 CRC32C of all before
  *
  * Without a sound file a new pass begins, and finds the same chunks again.
@@ -15,8 +16,9 @@
 #include "storaged/core/copies/pass.h"
 #include "storaged/data/ledger.h"
 
-#define SCRUB_FILE_NAME	     "scrub"
-#define SCRUB_FILE_MAX_BYTES (128 + LEDGER_MAX * sizeof(uint64_t))
+#define SCRUB_FILE_NAME "scrub"
+#define SCRUB_FILE_MAX_BYTES                                                   \
+	(128 + ID_SPANS_MAX_BYTES + LEDGER_MAX * sizeof(uint64_t))
 
 /* Returns the length; 0: there is no memory. */
 size_t scrub_file_encode(const struct pass *pass, const struct ledger *ledger,

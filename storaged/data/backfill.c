@@ -1,9 +1,15 @@
 /* Finds missing chunks on a timer: among those of recent entries, and by a walk
- * over all. */
+ * over the unproven ids. Each such id is in one of these places:
+ *
+ *	unnamed --an entry--> ring ----------> wanted --> proven
+ *	   |                   | full           ^  | failed
+ *	   '--a base--------> todo --> ahead ---'  '--> todo
+ */
 #include "storaged/data/backfill.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -12,6 +18,7 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
+#include "storaged/core/record/meta.h"
 #include "storaged/data/fetch.h"
 #include "storaged/data/ledger.h"
 #include "storaged/log/checkpoint.h"
@@ -19,17 +26,32 @@
 #include "storaged/peer/members.h"
 #include "storaged/store/state.h"
 
-#define TURN_SEC	0.05
-#define IDLE_SEC	1.0		/* less than NAMED_WAIT_NS */
-#define STEP_CHUNKS	512		/* looked at in one turn of the walk, */
-#define STEP_NS		(5 * NS_PER_MS) /* or so long: a look may need the disk */
-#define FETCHES_MAX	16
-#define NAMED_WAIT_NS	(2 * NS_PER_SEC)
-#define RETRY_WAIT_NS	(10 * NS_PER_SEC)
-#define RETRY_DOUBLINGS 5u /* while objects are damaged */
+#define TURN_SEC	  0.05
+#define IDLE_SEC	  1.0  /* less than NAMED_WAIT_NS */
+#define STEP_CHUNKS	  4096 /* looked at in one turn of the walk, */
+#define STEP_NS		  (5 * NS_PER_MS) /* or so long: a look may need the disk */
+#define FETCHES_MAX	  16
+#define NAMED_WAIT_NS	  (2 * NS_PER_SEC)
+#define RETRY_WAIT_NS	  (10 * NS_PER_SEC)
+#define RETRY_DOUBLINGS	  5u /* while objects are damaged */
+#define NAMED_MAX	  16384u
+#define WANTED_MAX	  64u
+#define AWAY_NS		  (5 * NS_PER_SEC) /* see count_expected() */
+#define NOTE_NS		  (500 * NS_PER_MS)
+#define NOTE_SYNC_NS	  (60 * NS_PER_SEC)
+#define SAMPLE_RUNS	  16u
+#define SAMPLE_RUN_CHUNKS 16u
+
+/* A fetch under way. */
+struct wanted {
+	struct backfill *backfill; /* NULL: the slot is free */
+	uint64_t chunk;
+	uint64_t walk;	/* its number; 0: an entry has named the chunk */
+	bool has_place; /* in the object store */
+};
 
 struct named {
-	struct command_piece piece;
+	uint64_t chunk;
 	int64_t due_raw_ns;
 };
 
@@ -41,10 +63,24 @@ struct backfill {
 	size_t count;
 	size_t capacity; /* a power of two, or 0 */
 
+	struct wanted wanted[WANTED_MAX];
+	uint32_t wanted_count;
+
+	struct id_spans unnamed; /* later entries may name them */
+	struct id_spans stored;	 /* the unproven ones at the start */
+	struct id_spans todo;	 /* for the next walk */
+	struct id_spans ahead;	 /* of this walk */
+	int64_t noted_raw_ns;
+	int64_t sync_raw_ns; /* the note should be stored by then; 0: no need */
+	int64_t turn_raw_ns, away_until_raw_ns;
+	bool has_sampled;
+	bool is_full;  /* the disk, at the last turn */
+	bool was_full; /* the disk, while data was not kept */
+	uint64_t walked_count;
+
 	bool walking;
-	uint64_t cursor;
-	uint64_t end; /* chunks from here on came after the walk began */
-	bool at_end;
+	bool is_stuck;	  /* the walk lacks room or a peer for a chunk */
+	uint64_t end;	  /* chunks from here on came after the walk began */
 	uint64_t unkept;  /* when the walk began */
 	uint64_t missing; /* in this walk, or the last; and of those: */
 	uint64_t fetched;
@@ -55,6 +91,7 @@ struct backfill {
 	bool again;
 	bool incomplete; /* a chunk was missing, and no walk found all since */
 	bool caught_up;	 /* a walk sees all that was named before it */
+	bool covers_all; /* this walk: no doubt came since it began */
 	bool whole;
 	bool is_filled;	 /* as raftd was told */
 	bool is_syncing; /* the packs */
@@ -105,12 +142,99 @@ static void grow(struct backfill *b)
 	b->capacity = capacity;
 }
 
+/* --- unproven ids --- */
+
+/* Chunks of `todo` may be missing, and the ledger does not list them. */
+static void need_walk(struct backfill *b)
+{
+	b->whole = b->covers_all = false;
+	b->again |= b->caught_up;
+}
+
+void backfill_doubt_all(struct backfill *b)
+{
+	id_spans_add_all(&b->todo);
+	need_walk(b);
+}
+
+static bool add_grant(void *ctx, const struct query_grant *grant)
+{
+	id_spans_add(ctx, grant->first, grant->first + grant->count - 1);
+	return true;
+}
+
+/* Data in a log entry is kept when the entry is applied. A walk that also
+ * looked at what clients write meanwhile would never end, and the node would
+ * never count as whole. */
+static uint64_t end_now(const struct backfill *b)
+{
+	return MACHINE_CHUNK_INLINE | (state_applied(b->deps.state) + 1) << 8;
+}
+
+/* An open batch has used ids that backfill_named() has not heard of yet. */
+static void find_unnamed(struct backfill *b)
+{
+	struct id_spans ids = {0};
+	struct meta meta;
+	struct kv kv;
+
+	if (state_batch_count(b->deps.state) > 0 ||
+	    state_begin_read(b->deps.state, &kv) != RFS_ERR_OK)
+		return;
+	if (!meta_load(&kv, &meta) && !query_grants(&kv, add_grant, &ids)) {
+		id_spans_add(&ids, meta.next_chunk, MACHINE_CHUNK_INLINE - 1);
+		id_spans_add(&ids, end_now(b), UINT64_MAX);
+		b->unnamed = ids;
+		b->noted_raw_ns = clock_raw_ns();
+	}
+	state_end_read(b->deps.state, &kv);
+}
+
+static uint64_t named_chunk(const struct backfill *b, size_t at)
+{
+	return b->ring[(b->first + at) & (b->capacity - 1)].chunk;
+}
+
+static void update_note(struct backfill *b)
+{
+	struct packnote *note = packs_note(b->deps.packs);
+	struct id_spans *ids = &note->unproven;
+
+	find_unnamed(b);
+	*ids = b->unnamed;
+	id_spans_join(ids, &b->todo);
+	id_spans_join(ids, &b->ahead);
+	for (size_t i = 0; i < b->count; i++)
+		id_spans_add(ids, named_chunk(b, i), named_chunk(b, i));
+	for (uint32_t i = 0; i < WANTED_MAX; i++)
+		if (b->wanted[i].backfill)
+			id_spans_add(ids, b->wanted[i].chunk,
+				     b->wanted[i].chunk);
+	note->store_mode_index = b->store.mode_index;
+}
+
+/* Large chunks add little to the log, so checkpoints may be far apart. */
+static void want_note_stored(struct backfill *b)
+{
+	if (b->sync_raw_ns == 0)
+		b->sync_raw_ns = clock_raw_ns() + NOTE_SYNC_NS;
+}
+
+/* --- chunks that entries name --- */
+
 void backfill_named(struct backfill *b, const struct command_piece *piece)
 {
+	want_note_stored(b);
+	if (!b->caught_up || b->count == NAMED_MAX) {
+		id_spans_add(&b->todo, piece->chunk, piece->chunk);
+		need_walk(b);
+		return;
+	}
 	if (b->count == b->capacity)
 		grow(b);
-	b->ring[(b->first + b->count++) & (b->capacity - 1)] = (struct named){
-		.piece = *piece, .due_raw_ns = clock_raw_ns() + NAMED_WAIT_NS};
+	b->ring[(b->first + b->count++) & (b->capacity - 1)] =
+		(struct named){.chunk = piece->chunk,
+			       .due_raw_ns = clock_raw_ns() + NAMED_WAIT_NS};
 }
 
 /* A new walk finds the chunks that could not be fetched. */
@@ -125,40 +249,96 @@ static void walk_again(struct backfill *b)
 			     : clock_raw_ns() + (RETRY_WAIT_NS << b->doublings);
 }
 
-static void named_done(void *ctx, enum rfs_err err, const uint8_t *data,
+/* Its data came in an entry after the newest checkpoint. */
+static bool is_in_log(const struct backfill *b, uint64_t chunk)
+{
+	return chunk & MACHINE_CHUNK_INLINE &&
+	       (chunk & ~MACHINE_CHUNK_INLINE) >> 8 >
+		       checkpoint_newest(b->deps.checkpoint)->index;
+}
+
+static void count_outcome(struct backfill *b, const struct wanted *wanted,
+			  bool is_kept)
+{
+	if (!is_kept)
+		id_spans_add(&b->todo, wanted->chunk, wanted->chunk);
+	if (!b->walking || wanted->walk != b->walks) {
+		if (!is_kept)
+			walk_again(b);
+		return;
+	}
+	b->on_their_way--;
+	b->fetched += is_kept;
+	b->failed += !is_kept;
+	b->failed_stored += !is_kept && wanted->has_place;
+	b->failed_logged +=
+		!is_kept && !wanted->has_place && is_in_log(b, wanted->chunk);
+}
+
+/* A chunk may have arrived, and found no room. */
+static void on_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 		       uint32_t bytes)
 {
-	struct backfill *b = ctx;
+	struct wanted *wanted = ctx;
+	struct backfill *b = wanted->backfill;
 
 	(void)data;
 	(void)bytes;
-	if (err != RFS_ERR_OK)
-		walk_again(b);
+	count_outcome(b, wanted,
+		      err == RFS_ERR_OK &&
+			      cache_is_here(b->deps.cache, wanted->chunk));
+	wanted->backfill = NULL;
+	b->wanted_count--;
+	want_note_stored(b);
+	backfill_wake(b);
 }
 
-/* A full disk could not keep it: a walk finds it once there is room. */
-static void fetch_named(struct backfill *b, const struct command_piece *piece)
+static bool may_fetch(const struct backfill *b)
 {
-	if (*b->deps.disk_full || !cache_has_room(b->deps.cache)) {
-		b->incomplete = b->again = true;
-		ledger_failed(b->deps.ledger, piece->chunk, false);
+	return fetch_active(b->deps.fetch) < FETCHES_MAX &&
+	       b->wanted_count < WANTED_MAX;
+}
+
+/* The reserve of a full disk takes only data that blocks checkpoints (D4). A
+ * later walk finds the rest. */
+static void fetch_wanted(struct backfill *b, struct wanted wanted,
+			 const struct query_chunk *known)
+{
+	struct wanted *slot = b->wanted;
+
+	if ((*b->deps.disk_full &&
+	     !(is_in_log(b, wanted.chunk) && packs_has_room(b->deps.packs))) ||
+	    !cache_has_room(b->deps.cache)) {
+		b->again = true;
+		ledger_failed(b->deps.ledger, wanted.chunk, false);
+		count_outcome(b, &wanted, false);
 		return;
 	}
-	fetch_to_keep(b->deps.fetch, piece->chunk, piece->sha256, piece->bytes,
-		      named_done, b);
+	CHECK(b->wanted_count < WANTED_MAX);
+	while (slot->backfill)
+		slot++;
+	*slot = wanted;
+	slot->backfill = b;
+	b->wanted_count++;
+	fetch_to_keep(b->deps.fetch, wanted.chunk, known->sha256, known->bytes,
+		      on_fetched, slot);
 }
 
 static void look_at_named(struct backfill *b, struct kv *kv)
 {
 	int64_t now_ns = clock_raw_ns();
 
-	while (b->count > 0 && fetch_active(b->deps.fetch) < FETCHES_MAX) {
+	while (b->count > 0 && may_fetch(b)) {
 		const struct named *named = &b->ring[b->first];
+		struct query_chunk known;
 
 		if (named->due_raw_ns > now_ns)
 			return;
-		if (is_missing(b, kv, named->piece.chunk))
-			fetch_named(b, &named->piece);
+		if (is_missing(b, kv, named->chunk) &&
+		    !query_chunk(kv, named->chunk, &known) &&
+		    known.state == QUERY_CHUNK_USED)
+			fetch_wanted(b, (struct wanted){.chunk = named->chunk},
+				     &known);
 		b->first = (b->first + 1) & (b->capacity - 1);
 		b->count--;
 	}
@@ -227,16 +407,20 @@ static void sync_fetched(struct backfill *b)
 	ledger->has_unsynced =
 		!b->is_syncing && (ledger->has_unsynced || has_failed);
 	b->syncs_before = checkpoint_pack_syncs(checkpoint);
-	if (b->is_syncing)
+	if (b->is_syncing ||
+	    (b->sync_raw_ns != 0 && clock_raw_ns() > b->sync_raw_ns)) {
+		b->sync_raw_ns = 0;
+		update_note(b);
 		checkpoint_sync_packs(checkpoint);
+	}
 }
 
 static void tell_raftd(struct backfill *b)
 {
 	const struct ledger *ledger = b->deps.ledger;
 	const bool is_filled =
-		b->whole && ledger->overflows == 0 && !ledger->has_unsynced &&
-		!b->is_syncing &&
+		b->whole && ledger_is_complete(ledger) &&
+		!ledger->has_unsynced && !b->is_syncing &&
 		ledger_list(ledger, true, NULL) == ledger_count(ledger);
 
 	if (is_filled != b->is_filled)
@@ -246,63 +430,35 @@ static void tell_raftd(struct backfill *b)
 
 /* --- the walk --- */
 
-static void walk_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
-			 uint32_t bytes)
+static bool has_source(const struct backfill *b)
 {
-	struct backfill *b = ctx;
+	const struct members *members = b->deps.members;
 
-	(void)data;
-	(void)bytes;
-	b->on_their_way--;
-	b->failed += err != RFS_ERR_OK;
-	b->fetched += err == RFS_ERR_OK;
-	backfill_wake(b);
-}
-
-static void stored_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
-			   uint32_t bytes)
-{
-	struct backfill *b = ctx;
-
-	b->failed_stored += err != RFS_ERR_OK;
-	walk_fetched(ctx, err, data, bytes);
-}
-
-static void logged_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
-			   uint32_t bytes)
-{
-	struct backfill *b = ctx;
-
-	b->failed_logged += err != RFS_ERR_OK;
-	walk_fetched(ctx, err, data, bytes);
-}
-
-/* Its data came in an entry after the newest checkpoint. */
-static bool is_in_log(const struct backfill *b, uint64_t chunk)
-{
-	return chunk & MACHINE_CHUNK_INLINE &&
-	       (chunk & ~MACHINE_CHUNK_INLINE) >> 8 >
-		       checkpoint_newest(b->deps.checkpoint)->index;
+	for (uint32_t i = 0; i < members->count; i++)
+		if (cluster_is_connected(b->deps.cluster,
+					 members->list[i].node.id))
+			return true;
+	return members->count == 1;
 }
 
 /* False: the walk does not get past this chunk in this turn. */
 static bool walk_one(struct backfill *b, struct kv *kv, uint64_t chunk,
 		     const struct query_chunk *known)
 {
-	if (fetch_active(b->deps.fetch) >= FETCHES_MAX)
-		return false;
+	b->is_stuck = false;
 	if (!is_missing(b, kv, chunk))
 		return true;
 	b->incomplete = true;
-	if (!cache_has_room(b->deps.cache))
+	b->is_stuck = !has_source(b) || !cache_has_room(b->deps.cache);
+	if (b->is_stuck || !may_fetch(b))
 		return false;
 	b->missing++;
 	b->on_their_way++;
-	fetch_to_keep(b->deps.fetch, chunk, known->sha256, known->bytes,
-		      has_place(kv, chunk)  ? stored_fetched
-		      : is_in_log(b, chunk) ? logged_fetched
-					    : walk_fetched,
-		      b);
+	fetch_wanted(b,
+		     (struct wanted){.chunk = chunk,
+				     .walk = b->walks,
+				     .has_place = has_place(kv, chunk)},
+		     known);
 	return true;
 }
 
@@ -320,10 +476,8 @@ static bool take_first(void *ctx, uint64_t chunk,
 
 /* While the store has all other chunks, only the waiting ones are looked at. */
 static enum rfs_err find_next(const struct backfill *b, struct kv *kv,
-			      struct next *next)
+			      uint64_t from, struct next *next)
 {
-	uint64_t from = b->cursor;
-
 	next->chunk = UINT64_MAX;
 	if (b->store.mode == CATALOG_ON && b->store.has_queued_all &&
 	    b->store.damaged_count == 0) {
@@ -332,6 +486,31 @@ static enum rfs_err find_next(const struct backfill *b, struct kv *kv,
 			return kv->failed ? RFS_ERR_IO : RFS_ERR_OK;
 	}
 	return query_chunks(kv, from, take_first, next);
+}
+
+/* Chunk files that were removed while the node was down leave no other trace.
+ * The sample finds the loss of many, and the scrub that of a few. */
+static bool sample_is_here(const struct backfill *b, struct kv *kv)
+{
+	struct meta meta;
+	struct next next;
+	uint64_t from = 0;
+
+	if (meta_load(kv, &meta) != RFS_ERR_OK)
+		return false;
+	for (uint32_t i = 0; i < SAMPLE_RUNS * SAMPLE_RUN_CHUNKS; i++) {
+		from = MAX(from, meta.next_chunk / SAMPLE_RUNS *
+					 (i / SAMPLE_RUN_CHUNKS));
+		if (find_next(b, kv, from, &next) != RFS_ERR_OK)
+			return false;
+		if (next.chunk >= MACHINE_CHUNK_INLINE)
+			break;
+		if (!id_spans_has(&b->stored, next.chunk) &&
+		    is_missing(b, kv, next.chunk))
+			return false;
+		from = next.chunk + 1;
+	}
+	return true;
 }
 
 static void set_whole(struct backfill *b, bool whole)
@@ -361,7 +540,10 @@ static void end_walk(struct backfill *b)
 {
 	b->walking = false;
 	b->incomplete = b->again;
-	b->lost_count = enough_were_asked(b) ? b->failed : 0;
+	b->lost_count =
+		b->caught_up && !*b->deps.disk_full && enough_were_asked(b)
+			? b->failed
+			: 0;
 	if (b->missing > 0)
 		log_notice("backfill: %" PRIu64 " chunks were missing, %" PRIu64
 			   " still are",
@@ -380,6 +562,8 @@ static void end_walk(struct backfill *b)
 		b->doublings = 0;
 	else if (b->doublings < RETRY_DOUBLINGS)
 		b->doublings++;
+	/* A disk that refuses chunks has asked for the next walk already. */
+	b->again &= b->failed == 0 || (b->covers_all && !*b->deps.disk_full);
 	if (b->failed > 0)
 		walk_again(b);
 	if (!log_may_help)
@@ -387,11 +571,14 @@ static void end_walk(struct backfill *b)
 	b->has_found_all = b->may_find_all && b->missing == 0;
 	/* A fetched chunk may not have been kept: another walk tells. */
 	b->again |= b->store.mode == CATALOG_RETURNING && !b->has_found_all;
-	/* The log may still have what no peer has. */
+	/* The log may still have what no peer has. A second replay helps only
+	 * if the disk has got room since the first. */
 	if (log_may_help && b->caught_up && !*b->deps.disk_full &&
-	    enough_were_asked(b) && state_must_replay(b->deps.state))
+	    enough_were_asked(b) &&
+	    (state_must_replay(b->deps.state) ||
+	     (b->was_full && state_unkept_count(b->deps.state) > 0)))
 		runtime_fail(b->deps.rt, RFS_ERR_CORRUPT);
-	if (b->caught_up && (b->failed == 0 || enough_were_asked(b)))
+	if (b->covers_all && (b->failed == 0 || enough_were_asked(b)))
 		set_whole(b, true);
 }
 
@@ -399,50 +586,65 @@ static void end_walk(struct backfill *b)
 static bool walk(struct backfill *b, struct kv *kv)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + STEP_NS;
+	struct id_spans *ahead = &b->ahead;
 	struct next next;
 
-	for (uint32_t i = 0; i < STEP_CHUNKS && !b->at_end; i++) {
-		if (find_next(b, kv, &next) != RFS_ERR_OK) {
-			b->may_find_all = false;
-			return true;
-		}
-		b->at_end = next.chunk >= b->end;
-		if (b->at_end || !walk_one(b, kv, next.chunk, &next.known))
+	for (uint32_t i = 0; i < STEP_CHUNKS && ahead->count > 0; i++) {
+		if (find_next(b, kv, ahead->list[0].first, &next) != RFS_ERR_OK)
+			return false;
+		if (next.chunk >= b->end)
+			ahead->count = 0;
+		id_spans_drop_below(ahead, next.chunk);
+		if (!id_spans_has(ahead, next.chunk))
+			continue;
+		if (!walk_one(b, kv, next.chunk, &next.known))
 			break;
-		b->cursor = next.chunk + 1;
+		b->walked_count++;
+		id_spans_drop_below(ahead, next.chunk + 1);
 		if (clock_raw_ns() > until_raw_ns)
 			break;
 	}
-	return b->at_end && b->on_their_way == 0;
+	return ahead->count == 0 && b->on_their_way == 0;
 }
 
-static bool may_walk(struct backfill *b)
+/* The next walk takes over what this one has not proven. */
+static void drop_walk(struct backfill *b)
 {
-	const struct members *members = b->deps.members;
-
-	for (uint32_t i = 0; i < members->count; i++)
-		if (cluster_is_connected(b->deps.cluster,
-					 members->list[i].node.id))
-			return true;
-	return members->count == 1;
+	id_spans_join(&b->todo, &b->ahead);
+	for (uint32_t i = 0; i < WANTED_MAX; i++)
+		if (b->wanted[i].backfill)
+			id_spans_add(&b->todo, b->wanted[i].chunk,
+				     b->wanted[i].chunk);
+	b->ahead.count = b->on_their_way = 0;
+	b->walking = false;
 }
 
-/* Data in a log entry is kept when the entry is applied. A walk that also
- * looked at what clients write meanwhile would never end, and the node would
- * never count as whole. */
-static uint64_t end_now(const struct backfill *b)
+static bool should_walk(const struct backfill *b)
 {
-	return MACHINE_CHUNK_INLINE | (state_applied(b->deps.state) + 1) << 8;
+	if (b->walking || clock_raw_ns() < b->walk_not_before_ns)
+		return false;
+	return state_unkept_count(b->deps.state) > 0 ||
+	       (b->again && b->caught_up && !(b->whole && *b->deps.disk_full));
 }
 
-static void begin_walk(struct backfill *b)
+static void begin_walk(struct backfill *b, struct kv *kv)
 {
+	if (b->caught_up && !b->has_sampled && !sample_is_here(b, kv)) {
+		log_warn("backfill: chunk files have vanished from this disk; "
+			 "looking for all chunks");
+		id_spans_add_all(&b->todo);
+	}
+	b->has_sampled |= b->caught_up;
+	/* Evicted chunks are needed again. */
+	if (b->store.mode == CATALOG_RETURNING || b->store.damaged_count > 0)
+		id_spans_add_all(&b->todo);
+	b->ahead = b->todo;
+	b->todo.count = 0;
 	b->again = false;
 	b->walking = true;
+	b->covers_all = b->caught_up;
 	b->peer_came = false;
-	b->cursor = 0;
 	b->end = end_now(b);
-	b->at_end = false;
 	b->unkept = state_unkept_count(b->deps.state);
 	b->missing = 0;
 	b->fetched = 0;
@@ -452,7 +654,7 @@ static void begin_walk(struct backfill *b)
 	b->walks++;
 	b->has_found_all = false;
 	b->may_find_all = b->store.mode == CATALOG_RETURNING && b->caught_up &&
-			  b->on_their_way == 0 &&
+			  b->wanted_count == 0 &&
 			  !cache_is_evicting(b->deps.cache);
 }
 
@@ -465,6 +667,7 @@ static void follow_store(struct backfill *b, struct kv *kv)
 		return;
 	if (catalog.mode_index != b->store.mode_index ||
 	    catalog.damaged_count != b->store.damaged_count) {
+		id_spans_add_all(&b->todo);
 		b->again |= b->caught_up;
 		b->walk_not_before_ns = 0;
 		b->may_find_all = b->has_found_all = false;
@@ -473,6 +676,21 @@ static void follow_store(struct backfill *b, struct kv *kv)
 	b->store.mode_index = catalog.mode_index;
 	b->store.damaged_count = catalog.damaged_count;
 	b->store.has_queued_all = catalog.scanned_below == UINT64_MAX;
+}
+
+/* Notices a pause of this process, room on the disk, and lost records. */
+static void follow_host(struct backfill *b)
+{
+	if (clock_raw_ns() - b->turn_raw_ns > AWAY_NS)
+		b->away_until_raw_ns = clock_raw_ns() + AWAY_NS;
+	b->turn_raw_ns = clock_raw_ns();
+	b->was_full = state_unkept_count(b->deps.state) > 0 &&
+		      (b->was_full || *b->deps.disk_full);
+	if (b->is_full && !*b->deps.disk_full)
+		b->walk_not_before_ns = 0;
+	b->is_full = *b->deps.disk_full;
+	if (packs_take_doubts(b->deps.packs, &b->todo))
+		need_walk(b);
 }
 
 static void pace_turns(struct backfill *b)
@@ -492,15 +710,14 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
+	follow_host(b);
 	if (state_begin_read(b->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	follow_store(b, &kv);
 	look_at_named(b, &kv);
 	repair_due(b, &kv);
-	if (!b->walking && !*b->deps.disk_full &&
-	    (b->again || state_unkept_count(b->deps.state) > 0) &&
-	    clock_raw_ns() >= b->walk_not_before_ns && may_walk(b))
-		begin_walk(b);
+	if (should_walk(b))
+		begin_walk(b, &kv);
 	if (state_went_back(b->deps.state))
 		b->may_find_all = false;
 	const bool is_over = b->walking && walk(b, &kv);
@@ -508,6 +725,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	state_end_read(b->deps.state, &kv);
 	if (is_over)
 		end_walk(b);
+	if (is_over || clock_raw_ns() - b->noted_raw_ns > NOTE_NS)
+		update_note(b);
 	sync_fetched(b);
 	tell_raftd(b);
 	pace_turns(b);
@@ -515,23 +734,32 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 void backfill_walk(struct backfill *b)
 {
+	drop_walk(b);
 	b->caught_up = true;
-	if (may_walk(b))
-		begin_walk(b);
-	else
-		b->again = true;
-	pace_turns(b);
+	b->deps.ledger->is_behind = false;
+	b->walk_not_before_ns = 0;
+	need_walk(b);
+	ledger_retry_all(b->deps.ledger);
+	backfill_wake(b);
+}
+
+uint64_t backfill_walked_count(const struct backfill *b)
+{
+	return b->walked_count;
 }
 
 void backfill_restart(struct backfill *b)
 {
+	drop_walk(b);
+	id_spans_join(&b->todo, &b->unnamed);
+	b->deps.ledger->is_behind = true;
 	b->caught_up = b->may_find_all = b->has_found_all = false;
 	set_whole(b, false);
 }
 
 bool backfill_lacks_only_lost(const struct backfill *b)
 {
-	return backfill_missing(b) <= b->lost_count;
+	return b->missing - b->fetched <= b->lost_count;
 }
 
 bool backfill_is_whole(const struct backfill *b)
@@ -552,8 +780,7 @@ uint64_t backfill_found_all(const struct backfill *b, uint64_t mode_index)
 void backfill_settle(struct backfill *b)
 {
 	for (size_t i = 0; i < b->count; i++) {
-		const uint64_t chunk =
-			b->ring[(b->first + i) & (b->capacity - 1)].piece.chunk;
+		const uint64_t chunk = named_chunk(b, i);
 
 		if (!cache_is_here(b->deps.cache, chunk))
 			ledger_note(b->deps.ledger, chunk);
@@ -570,19 +797,41 @@ bool backfill_is_working(const struct backfill *b)
 		return true;
 	return !*b->deps.disk_full && cache_has_room(b->deps.cache) &&
 	       (ledger->has_unsynced || b->is_syncing ||
-		(!b->whole && b->walking));
+		(!b->whole && (b->walking ? !b->is_stuck : should_walk(b))));
 }
 
 void backfill_peer_came(struct backfill *b)
 {
 	ledger_retry_all(b->deps.ledger);
 	b->peer_came = true;
+	if (b->whole)
+		b->away_until_raw_ns = clock_raw_ns() + AWAY_NS;
 	b->walk_not_before_ns = 0;
 }
 
+/* A named chunk mostly arrives by itself. It does not if it was sent while a
+ * link was down, or while this process stood still. */
+static uint64_t count_expected(const struct backfill *b)
+{
+	uint64_t count = 0;
+
+	if (clock_raw_ns() > b->away_until_raw_ns ||
+	    b->store.mode == CATALOG_ON)
+		return 0;
+	for (size_t i = 0; i < b->count; i += b->count / WANTED_MAX + 1)
+		count += !cache_is_here(b->deps.cache, named_chunk(b, i));
+	return count;
+}
+
+/* The ledger forgets a failed chunk as soon as it is repaired or freed. */
 uint64_t backfill_missing(const struct backfill *b)
 {
-	return b->missing - b->fetched;
+	const struct ledger *ledger = b->deps.ledger;
+
+	return b->wanted_count + count_expected(b) +
+	       (ledger_is_complete(ledger)
+			? MIN(b->failed, ledger_count(ledger))
+			: b->failed);
 }
 
 bool backfill_has_work(const struct backfill *b)
@@ -606,7 +855,7 @@ bool backfill_lacks(const struct backfill *b, struct kv *kv, uint64_t chunk)
 
 		if (named->due_raw_ns <= now_ns)
 			break;
-		if (named->piece.chunk == chunk)
+		if (named->chunk == chunk)
 			return false;
 	}
 	return true;
@@ -619,6 +868,12 @@ struct backfill *backfill_new(const struct backfill_deps *deps)
 	if (!b)
 		return NULL;
 	b->deps = *deps;
+	b->todo = b->stored = packs_note(deps->packs)->unproven;
+	b->store.mode_index = packs_note(deps->packs)->store_mode_index;
+	b->turn_raw_ns = clock_raw_ns();
+	deps->ledger->is_behind = true;
+	id_spans_add_all(&b->unnamed);
+	find_unnamed(b);
 	ev_timer_init(&b->turn, on_turn, TURN_SEC, TURN_SEC);
 	b->turn.data = b;
 	ev_timer_start(deps->rt->loop, &b->turn);
@@ -630,6 +885,8 @@ void backfill_free(struct backfill *b)
 	if (!b)
 		return;
 	ev_timer_stop(b->deps.rt->loop, &b->turn);
+	if (!*b->deps.rt->failed)
+		update_note(b);
 	free(b->ring);
 	free(b);
 }

@@ -1,9 +1,12 @@
 /* Fetches chunks that the state names and this disk lacks, a few at a time.
  *
  * Three sources: the ledger, entries just applied (their chunks mostly arrive
- * by themselves, so they are looked at a little later), and a walk over all
- * chunks after a start or a restored snapshot. A chunk that may be evicted
- * (catalog.h) is not missing.
+ * by themselves, so they are looked at a little later), and a walk over the
+ * unproven ids. A chunk that may be evicted (catalog.h) is not missing.
+ *
+ * An id is unproven until its chunk was seen here, or no entry can name it any
+ * more. The note of the packs stores those ids (SAFETY.md D15). So the walk
+ * after a start or a restored base covers only what the node has missed.
  */
 #ifndef RAFTFS_STORAGED_DATA_BACKFILL_H
 #define RAFTFS_STORAGED_DATA_BACKFILL_H
@@ -20,6 +23,7 @@ struct backfill;
 struct backfill_deps {
 	const struct runtime *rt;
 	struct state *state;
+	struct packs *packs;
 	struct cache *cache;
 	const struct members *members;
 	struct raftd_link *raftd_link;
@@ -37,11 +41,17 @@ void backfill_free(struct backfill *backfill);
 void backfill_named(struct backfill *backfill,
 		    const struct command_piece *piece);
 
-/* Walk over everything, from the start. */
+/* All ids are unproven again. */
+void backfill_doubt_all(struct backfill *backfill);
+
+/* The chunks that walks have looked at since the start. */
+uint64_t backfill_walked_count(const struct backfill *backfill);
+
+/* The state has caught up: walk over the unproven ids. */
 void backfill_walk(struct backfill *backfill);
 
-/* The state was replaced by another: nothing is known of its data before the
- * next walk. */
+/* The state was replaced by another: nothing is known of its new data before
+ * the next walk. */
 void backfill_restart(struct backfill *backfill);
 
 /* Whether a walk since then ended with all data that exists: a chunk counts as
@@ -68,7 +78,7 @@ bool backfill_is_working(const struct backfill *backfill);
 /* A peer has connected: it may have chunks that no other node had. */
 void backfill_peer_came(struct backfill *backfill);
 
-/* Found missing by the walk under way, or the last one, and not here yet. */
+/* Chunks that were found missing, and are not here yet. */
 uint64_t backfill_missing(const struct backfill *backfill);
 
 /* No more are missing than the last walk could get from no node. */

@@ -12,7 +12,6 @@
 #include "storaged/bucket/verify.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/counters.h"
-#include "storaged/data/chunk_gc.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packs.h"
@@ -21,7 +20,7 @@
 #define TURN_SEC 0.02
 #define SLICE	 1024u /* chunks that one step of a turn looks at */
 #define OPEN_MAX 64u
-/* A walk of the packs may miss records, and a replay of the log adds some. */
+/* A replay of the log adds records. */
 #define RELIST_NS (600 * NS_PER_SEC)
 /* For how long a read from the store is evidence. A downloaded copy has longer:
  * the store had the only one before, and a long read of cold data must not
@@ -45,14 +44,14 @@ struct listing {
 	uint64_t *files;
 	size_t count;
 	size_t capacity;
-	size_t slot; /* of the packs */
+	uint32_t next_pack;
+	bool has_all_packs;
 };
 
 struct cache {
 	struct work removal; /* first: a work is its cache */
 	uint64_t doomed[SLICE];
 	uint32_t doomed_count; /* not 0: the removal runs */
-	uint64_t doomed_bytes;
 
 	struct cache_deps deps;
 	struct state *state;
@@ -220,16 +219,9 @@ static void begin_listing(struct cache *cache, struct kv *kv)
 	work_submit(cache->deps.objects->pool, &cache->listing.work);
 }
 
-struct judging {
-	struct cache *cache;
-	struct kv *kv;
-};
-
-static void judge_record(void *ctx, uint64_t chunk)
+static void note_record(void *ctx, uint64_t id)
 {
-	const struct judging *judging = ctx;
-
-	consider(judging->cache, judging->kv, chunk);
+	note_file(ctx, id, 0);
 }
 
 static void judge_slice(struct cache *cache, struct kv *kv)
@@ -240,10 +232,13 @@ static void judge_slice(struct cache *cache, struct kv *kv)
 		consider(cache, kv, listing->files[--listing->count]);
 	if (listing->count > 0)
 		return;
-	listing->slot = packs_walk(cache->deps.packs, listing->slot, SLICE,
-				   judge_record, &(struct judging){cache, kv});
-	if (listing->slot != 0)
+	if (!listing->has_all_packs) {
+		listing->next_pack =
+			packs_walk(cache->deps.packs, listing->next_pack,
+				   note_record, listing);
+		listing->has_all_packs = listing->next_pack == 0;
 		return;
+	}
 	free(listing->files);
 	*listing = (struct listing){.step = LISTING_NONE};
 }
@@ -273,10 +268,7 @@ static void on_removed(struct work *work)
 {
 	struct cache *cache = (struct cache *)work;
 
-	chunk_gc_count_file(cache->deps.chunk_gc,
-			    -(int64_t)cache->doomed_bytes);
 	cache->doomed_count = 0;
-	cache->doomed_bytes = 0;
 }
 
 static void evict_copy(struct cache *cache, struct copy *copy)
@@ -285,7 +277,6 @@ static void evict_copy(struct cache *cache, struct copy *copy)
 		packs_delete(cache->deps.packs, copy->chunk);
 	} else {
 		cache->doomed[cache->doomed_count++] = copy->chunk;
-		cache->doomed_bytes += copy->bytes + CHUNKFILE_HEAD_BYTES;
 	}
 	cache->deps.objects->counters->evicted_bytes += copy->bytes;
 	cache->room.moved_raw_ns = clock_raw_ns();

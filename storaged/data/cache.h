@@ -19,7 +19,6 @@ struct cache_deps {
 	struct downloads *downloads;
 	struct packs *packs;
 	struct chunks *chunks;
-	struct chunk_gc *chunk_gc;
 	const bool *disk_full;
 };
 

@@ -34,8 +34,6 @@ struct chunk_gc {
 	size_t kept;
 	struct ev_timer letting_go; /* active: slices are left */
 	bool must_repeat;	    /* another pass follows this one */
-	uint64_t file_bytes;
-	struct sweep *sweep; /* under way, or NULL */
 };
 
 /* A batch of large chunks on its way to a worker. */
@@ -44,22 +42,6 @@ struct removal {
 	struct chunk_gc *gc;
 	uint64_t *chunks;
 	size_t count;
-	uint64_t removed_bytes;
-};
-
-/* Lists the files on a worker, then judges files and packs a slice a turn. */
-struct sweep {
-	struct work work;
-	struct chunk_gc *gc;
-	uint64_t *chunks;
-	size_t count;
-	size_t capacity;
-	uint64_t file_bytes;
-	size_t judged; /* of chunks */
-	size_t slot;   /* of the packs */
-	size_t found;
-	struct ev_timer turn;
-	struct kv *kv; /* during a turn */
 };
 
 #define SLICE	 1024
@@ -92,27 +74,31 @@ uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *gc)
 	return gc->waiting_bytes;
 }
 
-uint64_t chunk_gc_file_bytes(const struct chunk_gc *gc)
+bool chunk_gc_has_room(const struct chunk_gc *gc)
 {
-	return gc->file_bytes;
+	return gc->list.count < CHUNK_GC_MAX / 2;
 }
 
-void chunk_gc_count_file(struct chunk_gc *gc, int64_t bytes)
+bool chunk_gc_take_overflow(struct chunk_gc *gc)
 {
-	if (bytes < 0 && gc->file_bytes < (uint64_t)-bytes)
-		gc->file_bytes = 0;
-	else
-		gc->file_bytes += (uint64_t)bytes;
+	const bool has_overflowed = gc->list.has_overflowed;
+
+	gc->list.has_overflowed = false;
+	return has_overflowed;
 }
 
-/* False: out of memory. The chunk is then garbage until the next sweep. */
+/* False: there is no room. The chunk is then garbage until the next sweep. */
 static bool append(struct chunk_gc_list *list, struct freed_chunk freed)
 {
 	if (list->count == list->capacity) {
-		size_t capacity = list->capacity * 2 + 256;
+		size_t capacity = list->capacity ? list->capacity * 2 : 256;
 		struct freed_chunk *chunks =
-			realloc(list->chunks, capacity * sizeof(*chunks));
+			capacity > CHUNK_GC_MAX
+				? NULL
+				: realloc(list->chunks,
+					  capacity * sizeof(*chunks));
 
+		list->has_overflowed |= !chunks;
 		if (!chunks)
 			return false;
 		list->chunks = chunks;
@@ -184,18 +170,14 @@ static void removal_run(struct work *work)
 	struct removal *removal = (struct removal *)work;
 	struct chunks *chunks = removal->gc->deps.chunks;
 
-	for (size_t i = 0; i < removal->count; i++) {
-		removal->removed_bytes +=
-			chunks_file_bytes(chunks, removal->chunks[i]);
+	for (size_t i = 0; i < removal->count; i++)
 		chunks_delete(chunks, removal->chunks[i]);
-	}
 }
 
 static void removal_done(struct work *work)
 {
 	struct removal *removal = (struct removal *)work;
 
-	chunk_gc_count_file(removal->gc, -(int64_t)removal->removed_bytes);
 	free(removal->chunks);
 	free(removal);
 }
@@ -328,6 +310,7 @@ void chunk_gc_release(struct chunk_gc *gc, struct chunk_gc_hold *hold)
 	for (size_t i = 0; i < hold->kept.count; i++)
 		if (append(&gc->list, hold->kept.chunks[i]))
 			gc->waiting_bytes += hold->kept.chunks[i].bytes;
+	gc->list.has_overflowed |= hold->kept.has_overflowed;
 	free(hold->kept.chunks);
 	*hold = (struct chunk_gc_hold){.index = 0};
 }
@@ -372,121 +355,10 @@ void chunk_gc_agreed(struct chunk_gc *gc, uint64_t index)
 	chunk_gc_checkpoint(gc, gc->durable_index);
 }
 
-static bool sweep_note(void *ctx, uint64_t id, uint64_t file_bytes)
-{
-	struct sweep *sweep = ctx;
-
-	if (sweep->count == sweep->capacity) {
-		size_t capacity = sweep->capacity * 2 + 1024;
-		uint64_t *chunks =
-			realloc(sweep->chunks, capacity * sizeof(*chunks));
-
-		if (!chunks)
-			return false;
-		sweep->chunks = chunks;
-		sweep->capacity = capacity;
-	}
-	sweep->chunks[sweep->count++] = id;
-	sweep->file_bytes += file_bytes;
-	return true;
-}
-
-static void sweep_run(struct work *work)
-{
-	struct sweep *sweep = (struct sweep *)work;
-
-	chunks_each(sweep->gc->deps.chunks, sweep_note, sweep);
-}
-
-/* Nothing is removed here: only noted, to go with the next checkpoint. */
-static void judge(void *ctx, uint64_t chunk)
-{
-	struct sweep *sweep = ctx;
-	struct chunk_gc *gc = sweep->gc;
-
-	if (!is_unknown(sweep->kv, chunk))
-		return;
-	sweep->found++;
-	chunk_gc_freed(gc, chunk, state_applied(gc->deps.state));
-}
-
-/* True once everything was looked at. */
-static bool judge_slice(struct sweep *sweep)
-{
-	struct chunk_gc *gc = sweep->gc;
-	size_t end = sweep->judged + SLICE;
-
-	if (sweep->judged < sweep->count) {
-		while (sweep->judged < sweep->count && sweep->judged < end)
-			judge(sweep, sweep->chunks[sweep->judged++]);
-		return false;
-	}
-	sweep->slot =
-		packs_walk(gc->deps.packs, sweep->slot, SLICE, judge, sweep);
-	return sweep->slot == 0;
-}
-
-static void sweep_end(struct sweep *sweep)
-{
-	struct chunk_gc *gc = sweep->gc;
-
-	if (sweep->found > 0)
-		log_info("sweep: found %zu chunks that no file uses",
-			 sweep->found);
-	ev_timer_stop(gc->deps.rt->loop, &sweep->turn);
-	gc->sweep = NULL;
-	free(sweep->chunks);
-	free(sweep);
-}
-
-static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
-{
-	struct sweep *sweep = timer->data;
-	struct chunk_gc *gc = sweep->gc;
-	struct kv kv;
-
-	(void)loop;
-	(void)events;
-	/* An older state does not know the chunks of later entries. */
-	if (state_went_back(gc->deps.state) ||
-	    state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
-		return;
-	sweep->kv = &kv;
-	bool ended = judge_slice(sweep);
-	state_end_read(gc->deps.state, &kv);
-	if (ended)
-		sweep_end(sweep);
-}
-
-static void sweep_listed(struct work *work)
-{
-	struct sweep *sweep = (struct sweep *)work;
-
-	sweep->gc->file_bytes = sweep->file_bytes;
-	ev_timer_init(&sweep->turn, on_turn, 0., TURN_SEC);
-	sweep->turn.data = sweep;
-	ev_timer_start(sweep->gc->deps.rt->loop, &sweep->turn);
-}
-
-void chunk_gc_sweep(struct chunk_gc *gc)
-{
-	struct sweep *sweep = gc->sweep ? NULL : calloc(1, sizeof(*sweep));
-
-	if (!sweep)
-		return;
-	gc->sweep = sweep;
-	sweep->gc = gc;
-	ev_init(&sweep->turn, on_turn);
-	sweep->work = (struct work){.run = sweep_run, .done = sweep_listed};
-	work_submit(gc->deps.pool, &sweep->work);
-}
-
 void chunk_gc_free(struct chunk_gc *gc)
 {
 	if (!gc)
 		return;
-	if (gc->sweep)
-		sweep_end(gc->sweep);
 	ev_timer_stop(gc->deps.rt->loop, &gc->letting_go);
 	free(gc->list.chunks);
 	free(gc);

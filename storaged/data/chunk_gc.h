@@ -4,7 +4,7 @@
  * catches up: they go when a checkpoint at or past the entry that freed them
  * is durable. A wrong state may free chunks that are in use, so a majority must
  * also have confirmed the state at or past that entry (E6b). The list is in
- * memory; after a start a sweep finds what a list before it knew.
+ * memory, and holds CHUNK_GC_MAX chunks. sweep.h finds those that it has lost.
  */
 #ifndef RAFTFS_STORAGED_DATA_CHUNK_GC_H
 #define RAFTFS_STORAGED_DATA_CHUNK_GC_H
@@ -14,6 +14,8 @@
 
 #include "storaged/runtime.h"
 
+#define CHUNK_GC_MAX 131072u
+
 struct chunk_gc;
 struct lmdbkv;
 
@@ -22,6 +24,7 @@ struct chunk_gc_list {
 	struct freed_chunk *chunks;
 	size_t count;
 	size_t capacity;
+	bool has_overflowed;
 };
 
 struct chunk_gc_deps {
@@ -75,18 +78,16 @@ bool chunk_gc_is_held(const struct chunk_gc *gc);
 /* The lowest index of a view; UINT64_MAX: there is none. */
 uint64_t chunk_gc_held_index(const struct chunk_gc *gc);
 
-/* Look through both stores for chunks the state does not know. Only once this
- * node has caught up with a read index: before, it may know too little. */
-void chunk_gc_sweep(struct chunk_gc *gc);
+/* The list is less than half full. */
+bool chunk_gc_has_room(const struct chunk_gc *gc);
+
+/* True: a chunk did not fit into the list since the last call. */
+bool chunk_gc_take_overflow(struct chunk_gc *gc);
 
 /* Chunks that wait to go, without those that a hold was found to keep. */
 uint64_t chunk_gc_waiting(const struct chunk_gc *gc);
 
 /* Their size; a chunk file counts as the largest that there can be. */
 uint64_t chunk_gc_waiting_bytes(const struct chunk_gc *gc);
-
-/* Large chunks on this disk, as the sweep and the puts since counted them. */
-uint64_t chunk_gc_file_bytes(const struct chunk_gc *gc);
-void chunk_gc_count_file(struct chunk_gc *gc, int64_t bytes);
 
 #endif

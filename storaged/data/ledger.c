@@ -43,7 +43,7 @@ static struct entry *find_or_add(struct ledger *ledger, uint64_t chunk)
 	if (!entry ||
 	    !table_add(&ledger->entries, entry, &entry->link, &entry->chunk)) {
 		free(entry);
-		ledger->overflows++;
+		id_spans_add(&ledger->overflow, chunk, chunk);
 		return NULL;
 	}
 	ledger->untried_count++;
@@ -62,6 +62,7 @@ void ledger_failed(struct ledger *ledger, uint64_t chunk, bool is_lost)
 	if (!entry)
 		return;
 	ledger->untried_count -= entry->failures == 0;
+	is_lost &= !ledger->is_behind;
 	ledger->changes += entry->is_lost != is_lost;
 	entry->is_lost = is_lost;
 	entry->due_raw_ns = clock_raw_ns() + (RETRY_NS << entry->failures);
@@ -89,6 +90,11 @@ void ledger_retry_all(struct ledger *ledger)
 		entry->due_raw_ns = 0;
 	}
 	ledger->untried_count = ledger_count(ledger);
+}
+
+bool ledger_is_complete(const struct ledger *ledger)
+{
+	return ledger->overflow.count == 0 && ledger->rereading.count == 0;
 }
 
 bool ledger_has(const struct ledger *ledger, uint64_t chunk)

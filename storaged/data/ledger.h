@@ -7,13 +7,15 @@
  *	    '--ledger_clear(): the copy was replaced, or is not needed
  *
  * Reads and the scrub note chunks, and backfill.h fetches them. The ledger
- * holds LEDGER_MAX chunks. Beyond that it is incomplete, until a pass of the
- * scrub has noted all of them. No call does I/O or reads the state.
+ * holds LEDGER_MAX chunks. Of more it keeps only spans of ids, and is
+ * incomplete until the scrub has read those again.
+ * No call does I/O or reads the state.
  */
 #ifndef RAFTFS_STORAGED_DATA_LEDGER_H
 #define RAFTFS_STORAGED_DATA_LEDGER_H
 
 #include "common/table.h"
+#include "storaged/core/copies/id_spans.h"
 
 #define LEDGER_MAX 8192u
 
@@ -21,8 +23,12 @@
 struct ledger {
 	struct table entries;
 	size_t untried_count;
-	uint64_t changes;   /* counts the changes of the lists */
-	uint64_t overflows; /* chunks that did not fit; the scrub resets it */
+	uint64_t changes;	   /* counts the changes of the lists */
+	struct id_spans overflow;  /* has the chunks that did not fit */
+	struct id_spans rereading; /* the scrub has taken these from there */
+	/* The state has not caught up. It may name chunks that all nodes have
+	 * deleted since, so none counts as lost. */
+	bool is_behind;
 	/* A small chunk was fetched, and the packs were not synced since. */
 	bool has_unsynced;
 };
@@ -36,6 +42,7 @@ void ledger_failed(struct ledger *ledger, uint64_t chunk, bool is_lost);
 void ledger_clear(struct ledger *ledger, uint64_t chunk);
 void ledger_retry_all(struct ledger *ledger);
 
+bool ledger_is_complete(const struct ledger *ledger);
 bool ledger_has(const struct ledger *ledger, uint64_t chunk);
 size_t ledger_count(const struct ledger *ledger);
 

@@ -46,9 +46,6 @@ static void group_done(struct work *work)
 		struct put *put = group->puts[i];
 
 		if (put->chunk.err == RFS_ERR_OK) {
-			chunk_gc_count_file(queue->deps.chunk_gc,
-					    put->chunk.bytes +
-						    CHUNKFILE_HEAD_BYTES);
 			chunk_gc_stored(queue->deps.chunk_gc, put->chunk.id);
 			cache_kept(queue->deps.cache, put->chunk.id);
 		}

@@ -73,7 +73,8 @@ static void release_chunks(struct checkpoint *cp)
 		cp->released_index =
 			MAX(cp->released_index, cp->copy.meta.index);
 	else if (clock_raw_ns() >= cp->reader_raw_ns)
-		cp->released_index = checkpoint_newest(cp)->index;
+		cp->released_index =
+			MAX(cp->released_index, checkpoint_newest(cp)->index);
 	cp->events->released(
 		cp->ctx, MIN(cp->released_index, checkpoint_newest(cp)->index));
 }
@@ -262,13 +263,18 @@ static void begin_sync(struct checkpoint *cp, bool has_changes,
 }
 
 /* Data that could not be kept, or that a failed sync left in doubt, is durable
- * in the log alone (D4). A state that waits for a peer's base is too old. */
+ * in the log alone (D4). */
+static bool lacks_data(const struct checkpoint *cp)
+{
+	return state_unkept_count(cp->deps.state) > 0 ||
+	       packs_must_copy(cp->deps.packs);
+}
+
+/* A state that waits for a peer's base is too old. */
 static bool may_begin(const struct checkpoint *cp)
 {
-	return state_unkept_count(cp->deps.state) == 0 &&
-	       !packs_must_copy(cp->deps.packs) &&
-	       deltas_tail(cp->deltas)->index >=
-		       MAX(checkpoint_newest(cp)->index, 1);
+	return !lacks_data(cp) && deltas_tail(cp->deltas)->index >=
+					  MAX(checkpoint_newest(cp)->index, 1);
 }
 
 /* No checkpoint is possible before space is freed. The entries that free it are
@@ -391,6 +397,13 @@ static bool base_is_due(const struct checkpoint *cp, bool disk_full)
 
 void checkpoint_tick(struct checkpoint *cp, bool disk_full)
 {
+	/* The next checkpoint waits for room, so room cannot wait for it (D17).
+	 */
+	if (disk_full && lacks_data(cp) && !cp->copy.is_running) {
+		cp->released_index =
+			MAX(cp->released_index, state_applied(cp->deps.state));
+		cp->events->released(cp->ctx, cp->released_index);
+	}
 	if (!cp->copy.is_running && base_is_due(cp, disk_full))
 		cp->base_wanted = true;
 	if (!cp->copy.is_running && !cp->base_wanted &&

@@ -73,8 +73,7 @@ static void fill_data(const struct control_data *data)
 	struct packs_usage packs;
 
 	packs_usage(data->packs, &packs);
-	status.chunk_bytes =
-		packs.file_bytes + chunk_gc_file_bytes(data->chunk_gc);
+	status.chunk_bytes = packs.file_bytes + chunks_bytes(data->chunks);
 	status.failed_syncs = packs.failed_syncs;
 	status.free_bytes = disk_free_bytes(chunks_dir_fd(data->chunks));
 	status.disk_full = *data->disk_full;

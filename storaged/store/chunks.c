@@ -17,13 +17,18 @@
 #include "storaged/store/direct.h"
 #include "storaged/store/disk.h"
 
-#define DIRS (256u * 4096u)
+#define INNER_DIRS 4096u
+#define DIRS	   (256u * INNER_DIRS)
+#define WALK_FILES 4096u
 
 struct chunks {
 	int dir_fd;
 	int tmp_fd;
 	_Atomic uint64_t tmp_next;
 	struct direct direct;
+	_Atomic int64_t bytes;
+	_Atomic uint32_t walked_dirs; /* by chunks_walk(); they hold: */
+	_Atomic int64_t walked_bytes;
 	/* Directories whose own names this process has made durable: one that
 	 * is found may stem from a process that died before it could. */
 	_Atomic uint8_t durable_dirs[DIRS / 8];
@@ -235,12 +240,40 @@ uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id)
 							  : 0;
 }
 
+/* The number of the directory that holds id. */
+static uint32_t dir_number(uint64_t id)
+{
+	return (uint32_t)(id >> 8 & (DIRS - 1));
+}
+
+static void count_bytes(struct chunks *chunks, uint64_t id, int64_t bytes)
+{
+	chunks->bytes += bytes;
+	if (dir_number(id) < chunks->walked_dirs)
+		chunks->walked_bytes += bytes;
+}
+
+uint64_t chunks_bytes(const struct chunks *chunks)
+{
+	const int64_t bytes = chunks->bytes;
+
+	return bytes > 0 ? (uint64_t)bytes : 0;
+}
+
+void chunks_set_bytes(struct chunks *chunks, uint64_t bytes)
+{
+	chunks->bytes = (int64_t)bytes;
+}
+
 void chunks_delete(struct chunks *chunks, uint64_t id)
 {
+	const uint64_t bytes = chunks_file_bytes(chunks, id);
 	char path[PATH_BYTES];
 
 	path_file(id, path);
-	if (unlinkat(chunks->dir_fd, path, 0) != 0 && errno != ENOENT)
+	if (unlinkat(chunks->dir_fd, path, 0) == 0)
+		count_bytes(chunks, id, -(int64_t)bytes);
+	else if (errno != ENOENT)
 		log_errno("chunks: delete %s", path);
 }
 
@@ -368,22 +401,21 @@ static void put_name(struct chunks *chunks, struct chunk_put *put,
 {
 	if (aside->fd < 0)
 		return;
+	const int64_t old_bytes = (int64_t)chunks_file_bytes(chunks, put->id);
+
 	if (put->err == RFS_ERR_OK && fdatasync(aside->fd) != 0)
 		put->err = rfs_err_from_errno(errno);
 	if (put->err == RFS_ERR_OK)
 		put->err = rename_in(chunks, aside->name, put->id);
-	if (put->err != RFS_ERR_OK) {
+	if (put->err == RFS_ERR_OK) {
+		count_bytes(chunks, put->id,
+			    CHUNKFILE_HEAD_BYTES + put->bytes - old_bytes);
+	} else {
 		log_warn("chunks: store %016" PRIx64 ": %s", put->id,
 			 rfs_err_text(put->err));
 		unlinkat(chunks->tmp_fd, aside->name, 0);
 	}
 	close(aside->fd);
-}
-
-/* The number of the directory that holds id. */
-static uint32_t dir_number(uint64_t id)
-{
-	return (uint32_t)(id >> 8 & (DIRS - 1));
 }
 
 static enum rfs_err sync_dir(struct chunks *chunks, const char *path)
@@ -509,4 +541,67 @@ void chunks_each(struct chunks *chunks,
 	struct walk walk = { .call = call, .ctx = ctx };
 
 	walk_dir(chunks->dir_fd, ".", 2, &walk);
+}
+
+struct counting {
+	struct chunks *chunks;
+	void (*call)(void *ctx, uint64_t id);
+	void *ctx;
+	uint32_t count;
+};
+
+static bool count_file(void *ctx, uint64_t id, uint64_t file_bytes)
+{
+	struct counting *counting = ctx;
+
+	counting->count++;
+	counting->chunks->walked_bytes += (int64_t)file_bytes;
+	counting->call(counting->ctx, id);
+	return true;
+}
+
+/* Walks inside one outer directory, and returns where to go on. */
+static uint32_t walk_outer(struct counting *counting, uint32_t from)
+{
+	struct chunks *chunks = counting->chunks;
+	struct walk walk = { .call = count_file, .ctx = counting };
+	const uint32_t end = (from / INNER_DIRS + 1) * INNER_DIRS;
+	bool exists[INNER_DIRS] = { false };
+	struct dirent **names;
+	char path[PATH_BYTES];
+
+	snprintf(path, sizeof(path), "%02x", from / INNER_DIRS);
+	const int count = scandirat(chunks->dir_fd, path, &names, NULL, NULL);
+
+	if (count < 0)
+		return end;
+	for (int i = 0; i < count; i++) {
+		exists[strtoul(names[i]->d_name, NULL, 16) % INNER_DIRS] = true;
+		free(names[i]);
+	}
+	free(names);
+	for (; from < end && counting->count < WALK_FILES; from++) {
+		if (!exists[from % INNER_DIRS])
+			continue;
+		path_dir((uint64_t)from << 8, path);
+		walk_dir(chunks->dir_fd, path, 0, &walk);
+		counting->count++;
+		chunks->walked_dirs = from + 1;
+	}
+	return from;
+}
+
+uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
+		     void (*call)(void *ctx, uint64_t id), void *ctx)
+{
+	struct counting counting = { chunks, call, ctx, 0 };
+
+	if (from == 0)
+		chunks->walked_bytes = chunks->walked_dirs = 0;
+	while (from < DIRS && counting.count < WALK_FILES)
+		chunks->walked_dirs = from = walk_outer(&counting, from);
+	if (from < DIRS)
+		return from;
+	chunks->bytes = chunks->walked_bytes;
+	return 0;
 }

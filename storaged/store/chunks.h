@@ -89,6 +89,16 @@ void chunks_each(struct chunks *chunks,
 		 bool (*call)(void *ctx, uint64_t id, uint64_t file_bytes),
 		 void *ctx);
 
+/* Call for the chunks of some directories: a few thousand. Begin with 0, and go
+ * on with the result until that is 0. One such walk at a time. */
+uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
+		     void (*call)(void *ctx, uint64_t id), void *ctx);
+
+/* The length of all files, as it was set or as the last walk has counted it,
+ * with the changes since. These two calls do not block. */
+uint64_t chunks_bytes(const struct chunks *chunks);
+void chunks_set_bytes(struct chunks *chunks, uint64_t bytes);
+
 /* The directory, for disk_free_bytes(). Stays the store's. */
 int chunks_dir_fd(const struct chunks *chunks);
 

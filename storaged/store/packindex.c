@@ -110,3 +110,15 @@ bool packindex_remove(struct packindex *index, uint64_t id)
 	index->used--;
 	return true;
 }
+
+static int by_offset(const void *a, const void *b)
+{
+	const struct pack_place *left = a, *right = b;
+
+	return (left->offset > right->offset) - (left->offset < right->offset);
+}
+
+void packindex_sort_by_offset(struct pack_place *places, size_t count)
+{
+	qsort(places, count, sizeof(*places), by_offset);
+}

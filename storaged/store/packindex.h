@@ -1,8 +1,8 @@
-/* The index of the pack store: the place of each record, by its id.
+/* The index of one pack in memory: the place of each record, by its id.
  *
- * It has an entry for each small file of the cluster, and is built at each
- * start. So the places lie in one array and not in common/table.h, which needs
- * more than twice the memory and time for a million of them. */
+ * A full disk has no room for index files, and then all small files of the
+ * cluster have an entry. So the places lie in one array and not in
+ * common/table.h, which needs more than twice the memory and time. */
 #ifndef RAFTFS_STORAGED_STORE_PACKINDEX_H
 #define RAFTFS_STORAGED_STORE_PACKINDEX_H
 
@@ -37,5 +37,7 @@ const struct pack_place *packindex_find(const struct packindex *index,
 					uint64_t id);
 
 bool packindex_remove(struct packindex *index, uint64_t id);
+
+void packindex_sort_by_offset(struct pack_place *places, size_t count);
 
 #endif

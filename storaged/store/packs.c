@@ -9,46 +9,31 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "common/units.h"
 #include "storaged/store/disk.h"
-#include "storaged/store/packindex.h"
 #include "storaged/store/packrecord.h"
+#include "storaged/store/packset.h"
 #include "storaged/store/packsync.h"
 
 #define RECORD_HEAD_BYTES PACKRECORD_HEAD_BYTES
-#define OPEN_FILES_MAX	  128u
-#define LOOK_BYTES	  256u /* what looking at a record counts at most */
-#define LOOK_SHARE	  16u  /* or this part of its size */
+#define PACK_RECORDS 65536u /* so many live ones fill a pack too */
+#define MOVE_BYTES 256u /* a move counts so much more than its data */
 #define AHEAD_BYTES	  (4u * 1024 * 1024)
 #define TAIL_BYTES	  (256u * 1024) /* wait to be written together */
 #define RECENT_SLOTS	  1024u
 #define RECENT_BYTES	  1000u
 #define DEAD_SHARE	  5u /* a pack is compacted if more than this part is dead */
 #define LAST_DEAD_BYTES	  (256u * 1024) /* the last one: and at least so much */
-
-struct pack {
-	uint32_t number;
-	int fd; /* -1: closed for now */
-	uint64_t used_ticks;
-	uint64_t file_bytes;
-	uint64_t live_bytes; /* heads and padding included */
-	uint64_t durable_bytes; /* a sync proved so many */
-	/* Found at open, with records behind durable_bytes: a sync of an earlier
-	 * process may have failed on them. */
-	bool found;
-	uint64_t found_records;
-	/* A sync failed: what the disk holds is unknown. Its records are copied
-	 * to another pack, as by compaction. */
-	bool failed;
-	enum { PACK_KEPT, PACK_EMPTIED, PACK_DOOMED } fate;
-};
-/* A pack emptied by compaction goes once its copies are durable: EMPTIED,
- * DOOMED by the next sync that begins, removed when that one succeeded. */
+#define TRIM_SHARE 256u /* a pack is trimmed for this part of it, */
+#define TRIM_MIN_BYTES 4096u /* and at least so much */
+#define TASKS_MAX 4u /* indexes and trims in one sync */
+/* Indexes leave this much of the disk to the log and the state. */
+#define INDEX_SPARE_BYTES (16 * MIB)
 
 /* A small record that was read lately and was sound, by its id. */
 struct recent {
@@ -57,23 +42,27 @@ struct recent {
 	uint8_t data[RECENT_BYTES];
 };
 
+struct compaction {
+	struct pack *pack; /* NULL: none is under way */
+	struct pack_place *places; /* of its live records, by offset */
+	uint32_t count, next;
+};
+
 struct packs {
-	int dir_fd;
+	struct packset *set; /* its last pack is appended to */
 	uint64_t pack_bytes;
-	struct pack *list; /* ascending by number; the last one is appended to */
-	size_t count;
-	size_t capacity;
-	size_t open_files;
-	uint64_t ticks;
-	struct packindex index;
-	uint64_t live_bytes; /* data only */
-	uint32_t compacting; /* pack number; 0: none */
-	uint64_t compact_offset;
+	struct compaction compaction;
+	uint64_t put_bytes; /* since packs_take_debt_bytes() */
+	bool is_disk_full;
+	bool lacks_room; /* for the copies of the last compaction */
 	bool syncing;
+	bool is_finishing;
 	bool sealed; /* never append to the last one: found at open, or failed */
+	bool index_failed; /* the last one that was written */
+	uint64_t good_sync; /* the last that succeeded, as syncs_begun counts */
 	uint64_t failed_syncs;
 	uint64_t lost; /* live records found damaged, until packs_lost_reset() */
-	struct packsync_mark mark; /* as found at open */
+	struct packsync_mark mark; /* as found at open, but for its note */
 	bool has_mark; /* false: an older version left these packs */
 	uint32_t last_number; /* the highest ever used */
 	/* Records at the end of the last pack that are not written yet. */
@@ -83,125 +72,56 @@ struct packs {
 	struct recent *recent;
 };
 
-static bool is_durable(const struct pack *pack)
+static struct pack *find_pack(const struct packs *packs, uint32_t number)
 {
-	return pack->durable_bytes >= pack->file_bytes;
+	struct pack *pack = packset_from(packs->set, number);
+
+	CHECK(pack != NULL && pack->number == number);
+	return pack;
 }
 
-static struct pack *find_pack(struct packs *packs, uint32_t number)
+static bool takes_records(const struct packs *packs, const struct pack *pack)
 {
-	size_t low = 0;
-	size_t high = packs->count;
-
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (packs->list[middle].number < number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	if (low == packs->count || packs->list[low].number != number)
-		return NULL;
-	return &packs->list[low];
+	return pack == packset_last(packs->set) && !packs->sealed;
 }
 
-/* Only an open descriptor is sure to hear of a write that failed: what is not
- * synced yet stays open. */
-static void close_coldest(struct packs *packs)
+static void seal(struct packs *packs, const struct pack *pack)
 {
-	struct pack *coldest = NULL;
-
-	for (size_t i = 0; i < packs->count; i++) {
-		struct pack *pack = &packs->list[i];
-
-		if (pack->fd >= 0 && (pack->found || is_durable(pack)) &&
-		    (!coldest || pack->used_ticks < coldest->used_ticks))
-			coldest = pack;
-	}
-	if (coldest) {
-		close(coldest->fd);
-		coldest->fd = -1;
-		packs->open_files--;
-	}
+	packs->sealed |= pack == packset_last(packs->set);
 }
 
-static enum rfs_err pack_open(struct packs *packs, struct pack *pack,
-			      bool create)
-{
-	char name[32];
-
-	pack->used_ticks = ++packs->ticks;
-	if (pack->fd >= 0)
-		return RFS_ERR_OK;
-	if (packs->open_files >= OPEN_FILES_MAX)
-		close_coldest(packs);
-	packsync_name(pack->number, name);
-	pack->fd = openat(packs->dir_fd, name,
-			  O_RDWR | O_CLOEXEC | (create ? O_CREAT | O_EXCL : 0),
-			  0600);
-	if (pack->fd < 0) {
-		log_errno("packs: open %s", name);
-		return rfs_err_from_errno(errno);
-	}
-	packs->open_files++;
-	return RFS_ERR_OK;
-}
-
-static enum rfs_err list_add(struct packs *packs, uint32_t number)
-{
-	if (packs->count == packs->capacity) {
-		size_t capacity = packs->capacity ? packs->capacity * 2 : 64;
-		struct pack *list =
-			realloc(packs->list, capacity * sizeof(*list));
-
-		if (!list)
-			return RFS_ERR_NOMEM;
-		packs->list = list;
-		packs->capacity = capacity;
-	}
-	packs->list[packs->count++] = (struct pack){ .number = number,
-						     .fd = -1 };
-	return RFS_ERR_OK;
-}
-
-static void list_remove(struct packs *packs, struct pack *pack)
-{
-	size_t at = (size_t)(pack - packs->list);
-
-	if (pack->fd >= 0) {
-		close(pack->fd);
-		packs->open_files--;
-	}
-	memmove(pack, pack + 1, (packs->count - at - 1) * sizeof(*pack));
-	packs->count--;
-}
-
-/* Account a record as live, taking the place of an older one of that id. */
 /* Ids of data in entries differ above the lowest byte. */
 static struct recent *recent_of(struct packs *packs, uint64_t id)
 {
 	return &packs->recent[(id ^ id >> 8) % RECENT_SLOTS];
 }
 
-static enum rfs_err index_add(struct packs *packs, struct pack *pack,
-			      const struct packrecord_head *head, uint64_t offset)
+/* A record at the end of the last pack takes the place of older ones. */
+static enum rfs_err add_record(struct packs *packs, uint64_t id, uint32_t bytes)
 {
-	const struct pack_place place = { .id = head->id,
-					  .pack = pack->number,
-					  .offset = (uint32_t)offset,
-					  .bytes = head->bytes };
+	struct pack *pack = packset_last(packs->set);
+	const struct pack_place place = {id, pack->number,
+					 (uint32_t)pack->file_bytes, bytes};
+	const enum rfs_err err = packset_add(packs->set, &place);
 
-	packs_delete(packs, head->id);
-	if (recent_of(packs, head->id)->id == head->id)
-		recent_of(packs, head->id)->bytes = 0;
-	enum rfs_err err = packindex_set(&packs->index, &place);
-	if (err == RFS_ERR_OK) {
-		pack->live_bytes += packrecord_bytes(head->bytes);
-		packs->live_bytes += head->bytes;
-	}
+	if (recent_of(packs, id)->id == id)
+		recent_of(packs, id)->bytes = 0;
+	if (err == RFS_ERR_OK)
+		pack->file_bytes += packrecord_bytes(bytes);
 	return err;
 }
+
+static void doubt(struct packs *packs, uint64_t id)
+{
+	id_spans_add(&packs->set->doubts, id, id);
+}
+
+static bool has_room_for_index(const struct packs *packs)
+{
+	return disk_free_bytes(packs->set->dir_fd) >= INDEX_SPARE_BYTES;
+}
+
+/* --- opening --- */
 
 /* How much of a pack found at open the mark of the last sync vouches for. */
 static uint64_t proven_bytes(const struct packs *packs, const struct pack *pack)
@@ -215,201 +135,151 @@ static uint64_t proven_bytes(const struct packs *packs, const struct pack *pack)
 	return mark->bytes;
 }
 
-/* Rebuild the index from the heads of one pack. */
-static enum rfs_err scan_pack(struct packs *packs, struct pack *pack)
+/* At once, so that a migration has only one pack's index in memory. */
+static void index_found(struct packs *packs, struct pack *pack)
 {
-	struct packrecord_reader reader = { 0 };
-	struct packrecord_head head;
-	struct stat st;
-	uint64_t end = 0; /* of the last record */
-	uint64_t skipped = 0;
-	bool unproven_gap = false;
+	struct pack_place *places = packset_places(packs->set, pack);
 
-	enum rfs_err err = pack_open(packs, pack, false);
-	if (err == RFS_ERR_OK && fstat(pack->fd, &st) != 0)
-		err = RFS_ERR_IO;
+	if (places &&
+	    indexfile_write(packs->set->dir_fd, pack->number, pack->file_bytes,
+			    places, pack->live.records) == RFS_ERR_OK)
+		packset_use_file(packs->set, pack, places, pack->live.records);
+	free(places);
+}
+
+static enum rfs_err load_pack(struct packs *packs, uint32_t number)
+{
+	struct pack *pack = packset_append(packs->set, number);
+	bool is_torn;
+
+	if (!pack)
+		return RFS_ERR_NOMEM;
+	enum rfs_err err = packset_measure(packs->set, pack);
+
 	if (err != RFS_ERR_OK)
 		return err;
-	pack->file_bytes = (uint64_t)st.st_size;
 	pack->durable_bytes = proven_bytes(packs, pack);
 	pack->found = true;
-	reader.fd = pack->fd;
-	for (uint64_t offset = 0;; offset = end) {
-		err = packrecord_find(&reader, &offset, pack->file_bytes,
-				      &head);
-		if (err == RFS_ERR_OK)
-			err = index_add(packs, pack, &head, offset);
-		if (err != RFS_ERR_OK)
-			break;
-		skipped += offset - end;
-		unproven_gap |= offset > end && offset > pack->durable_bytes;
-		end = offset + packrecord_bytes(head.bytes);
-		pack->found_records += offset >= pack->durable_bytes;
-	}
-	if (err != RFS_ERR_NOENT)
+	packs->last_number = MAX(packs->last_number, number);
+	err = packset_load(packs->set, pack, &is_torn);
+	if (err != RFS_ERR_OK)
 		return err;
-	skipped += pack->file_bytes - end;
-	if (skipped > 0)
-		log_warn("packs: %08" PRIx32 ".pack: %" PRIu64
-			 " bytes are not valid records",
-			 pack->number, skipped);
-	/* Records may have stood there that the last sync did not cover. */
-	unproven_gap |= end < pack->file_bytes &&
-			pack->durable_bytes < pack->file_bytes;
-	packs->lost += unproven_gap && packs->has_mark;
+	packs->lost += is_torn && packs->has_mark;
+	if (!pack->index && pack_is_durable(pack) && has_room_for_index(packs))
+		index_found(packs, pack);
 	return RFS_ERR_OK;
 }
 
-static int compare_numbers(const void *a, const void *b)
+static bool parse_name(const char *name, const char *suffix, uint32_t *number)
 {
-	uint32_t left = ((const struct pack *)a)->number;
-	uint32_t right = ((const struct pack *)b)->number;
-
-	return left < right ? -1 : left > right;
+	*number = (uint32_t)strtoul(name, NULL, 16);
+	return strspn(name, "0123456789abcdef") == 8 &&
+	       strcmp(name + 8, suffix) == 0;
 }
 
-static enum rfs_err scan_dir(struct packs *packs)
+static int by_name(const struct dirent **a, const struct dirent **b)
 {
-	DIR *dir = fdopendir(dup(packs->dir_fd));
-	struct dirent *entry;
-	enum rfs_err err = dir ? RFS_ERR_OK : RFS_ERR_IO;
+	return strcmp((*a)->d_name, (*b)->d_name);
+}
 
-	while (err == RFS_ERR_OK && (entry = readdir(dir))) {
-		uint32_t number;
-		char end;
+/* An earlier release takes deleted records for live, and may come to rely on
+ * them. It may also use the number of a pack again. So no index outlives its
+ * run. In the sorted names, a pack follows its index. */
+static enum rfs_err remove_stale_indexes(const struct packs *packs,
+					 struct dirent **names, int count)
+{
+	const int dir_fd = packs->set->dir_fd;
+	bool has_removed = false;
+	uint32_t number, next;
 
-		if (sscanf(entry->d_name, "%8" SCNx32 ".pac%c", &number,
-			   &end) == 2)
-			err = list_add(packs, number);
+	for (int i = 0; i < count; i++) {
+		if (!parse_name(names[i]->d_name, ".index", &number))
+			continue;
+		if (packs->mark.has_rest && i + 1 < count &&
+		    parse_name(names[i + 1]->d_name, ".pack", &next) &&
+		    next == number)
+			continue;
+		if (!indexfile_remove(dir_fd, number))
+			return RFS_ERR_IO;
+		has_removed = true;
 	}
-	if (dir)
-		closedir(dir);
-	if (packs->count > 0)
-		qsort(packs->list, packs->count, sizeof(*packs->list),
-		      compare_numbers);
-	for (size_t i = 0; err == RFS_ERR_OK && i < packs->count; i++)
-		err = scan_pack(packs, &packs->list[i]);
+	return has_removed && fsync(dir_fd) != 0 ? RFS_ERR_IO : RFS_ERR_OK;
+}
+
+/* A failure leaves the mark as it was, and the next sync stores one. */
+static void store_found_mark(struct packs *packs)
+{
+	packs->has_mark |=
+		packsync_store(packs->set->dir_fd, &packs->mark) == RFS_ERR_OK;
+}
+
+static enum rfs_err load_packs(struct packs *packs)
+{
+	struct dirent **names;
+	const int count =
+		scandirat(packs->set->dir_fd, ".", &names, NULL, by_name);
+	uint32_t number;
+
+	if (count < 0)
+		return RFS_ERR_IO;
+	enum rfs_err err = remove_stale_indexes(packs, names, count);
+
+	/* A migration that is interrupted keeps the indexes that it has made. */
+	if (!err && packs->has_mark && !packs->mark.has_rest)
+		store_found_mark(packs);
+	for (int i = 0; i < count; i++) {
+		if (!err && parse_name(names[i]->d_name, ".pack", &number))
+			err = load_pack(packs, number);
+		free(names[i]);
+	}
+	free(names);
 	return err;
 }
 
-/* Records that could not be written are not here. */
-static void drop_tail(struct packs *packs, struct pack *pack, uint64_t bytes)
+static enum rfs_err load_dir(struct packs *packs)
 {
-	struct packrecord_head head;
+	struct packset *set = packs->set;
+	uint64_t total_bytes = 0;
 
-	pack->file_bytes -= bytes;
-	for (uint64_t at = 0; at < bytes; at += packrecord_bytes(head.bytes)) {
-		CHECK(packrecord_head(packs->tail + at, &head));
-		const struct pack_place *found =
-			packindex_find(&packs->index, head.id);
-
-		if (!found || found->pack != pack->number ||
-		    found->offset != pack->file_bytes + at)
-			continue;
-		packs_delete(packs, head.id);
-		packs->unwritten++;
-	}
-}
-
-static void write_tail(struct packs *packs)
-{
-	uint64_t bytes = packs->tail_bytes;
-
-	if (bytes == 0)
-		return;
-	struct pack *pack = &packs->list[packs->count - 1];
-	enum rfs_err err = pack_open(packs, pack, false);
-
-	packs->tail_bytes = 0;
-	if (err == RFS_ERR_OK)
-		err = disk_write(pack->fd, packs->tail, bytes,
-				 pack->file_bytes - bytes);
-	if (err != RFS_ERR_OK)
-		drop_tail(packs, pack, bytes);
-}
-
-uint64_t packs_flush(struct packs *packs)
-{
-	write_tail(packs);
-	uint64_t unwritten = packs->unwritten;
-
-	packs->unwritten = 0;
-	return unwritten;
-}
-
-/* A fresh pack at the end of the list. */
-static enum rfs_err start_pack(struct packs *packs)
-{
-	write_tail(packs);
-	enum rfs_err err = list_add(packs, packs->last_number + 1);
+	packs->has_mark = packsync_load(set->dir_fd, &packs->mark);
+	packs->last_number = packs->mark.number;
+	if (!packs->mark.has_rest)
+		id_spans_add_all(&packs->mark.note.unproven);
+	const enum rfs_err err = load_packs(packs);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	err = pack_open(packs, &packs->list[packs->count - 1], true);
-	if (err != RFS_ERR_OK) {
-		packs->count--;
-		return err;
-	}
-	packs->last_number++;
-	packs->sealed = false;
+	/* From the first pack on, so that only older versions leave none. */
+	if (!packs->has_mark && set->count == 0)
+		store_found_mark(packs);
+	for (size_t i = 0; i < set->count; i++)
+		total_bytes += set->list[i]->durable_bytes;
+	if (total_bytes < packs->mark.total_bytes)
+		id_spans_add_all(&set->doubts);
 	return RFS_ERR_OK;
-}
-
-/* There is a pack to append to. */
-static enum rfs_err have_room(struct packs *packs)
-{
-	if (packs->count > 0 && !packs->sealed &&
-	    packs->list[packs->count - 1].file_bytes < packs->pack_bytes)
-		return RFS_ERR_OK;
-	return start_pack(packs);
-}
-
-static enum rfs_err load_mark(struct packs *packs)
-{
-	enum rfs_err err = packsync_load(packs->dir_fd, &packs->mark);
-
-	packs->has_mark = err == RFS_ERR_OK;
-	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
-}
-
-/* From the first pack on, so that only those of older versions have none. */
-static void begin_marking(struct packs *packs)
-{
-	if (packs->has_mark || packs->count > 0)
-		return;
-	packs->has_mark = packsync_store(packs->dir_fd, &packs->mark) ==
-			  RFS_ERR_OK;
 }
 
 enum rfs_err packs_open(const char *dir, uint64_t pack_bytes,
 			struct packs **out)
 {
 	struct packs *packs = calloc(1, sizeof(*packs));
+	int dir_fd;
 
 	if (!packs)
 		return RFS_ERR_NOMEM;
 	CHECK(pack_bytes <= UINT32_MAX - 2 * PACKS_RECORD_MAX);
 	packs->pack_bytes = pack_bytes;
-	packs->recent = calloc(RECENT_SLOTS, sizeof(*packs->recent));
-	enum rfs_err err = packs->recent ? disk_open_dir(AT_FDCWD, dir,
-							 &packs->dir_fd)
-					 : RFS_ERR_NOMEM;
-	if (err != RFS_ERR_OK) {
-		free(packs->recent);
-		free(packs);
-		return err;
-	}
-	err = load_mark(packs);
-	if (err == RFS_ERR_OK)
-		err = scan_dir(packs);
-	begin_marking(packs);
-	packs->last_number = packs->mark.number;
-	if (packs->count > 0 &&
-	    packs->list[packs->count - 1].number > packs->last_number)
-		packs->last_number = packs->list[packs->count - 1].number;
 	/* The last pack may end in a torn record. The next one is made when it is
 	 * needed, so that opening works on a full disk. */
 	packs->sealed = true;
+	enum rfs_err err = disk_open_dir(AT_FDCWD, dir, &dir_fd);
+
+	if (err == RFS_ERR_OK) {
+		packs->set = packset_new(dir_fd);
+		packs->recent = calloc(RECENT_SLOTS, sizeof(*packs->recent));
+		err = packs->set && packs->recent ? load_dir(packs)
+						  : RFS_ERR_NOMEM;
+	}
 	if (err != RFS_ERR_OK) {
 		log_error("packs: open %s: %s", dir, rfs_err_text(err));
 		packs_close(packs);
@@ -425,24 +295,129 @@ void packs_close(struct packs *packs)
 		return;
 	free(packs->tail);
 	free(packs->recent);
-	while (packs->count > 0)
-		list_remove(packs, &packs->list[packs->count - 1]);
-	packindex_fini(&packs->index);
-	close(packs->dir_fd);
-	free(packs->list);
+	free(packs->compaction.places);
+	packset_free(packs->set);
 	free(packs);
+}
+
+struct packnote *packs_note(struct packs *packs)
+{
+	return &packs->mark.note;
+}
+
+bool packs_take_doubts(struct packs *packs, struct id_spans *ids)
+{
+	struct id_spans *doubts = &packs->set->doubts;
+	const bool has_some = doubts->count > 0;
+
+	id_spans_join(ids, doubts);
+	id_spans_join(&packs->mark.note.unproven, doubts);
+	doubts->count = 0;
+	return has_some;
+}
+
+/* --- records --- */
+
+/* Records that could not be written are not here. */
+static void drop_tail(struct packs *packs, struct pack *pack, uint64_t bytes)
+{
+	struct packrecord_head head;
+
+	pack->file_bytes -= bytes;
+	for (uint64_t at = 0; at < bytes; at += packrecord_bytes(head.bytes)) {
+		CHECK(packrecord_head(packs->tail + at, &head));
+		const struct pack_place *found =
+			packindex_find(&pack->table, head.id);
+
+		if (!found || found->offset != pack->file_bytes + at)
+			continue;
+		packs_delete(packs, head.id);
+		doubt(packs, head.id);
+		packs->unwritten++;
+	}
+}
+
+/* A part of a record must not stay behind the end: the pack would not have the
+ * length that its index names. */
+static enum rfs_err write_end(struct packs *packs, struct pack *pack,
+			      struct bytes image, uint64_t offset)
+{
+	enum rfs_err err = packset_open(packs->set, pack, false);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = disk_write(pack->fd, image.data, image.bytes, offset);
+	if (err != RFS_ERR_OK && ftruncate(pack->fd, (off_t)offset) != 0)
+		log_errno("packs: truncate %08" PRIx32 ".pack", pack->number);
+	return err;
+}
+
+static void write_tail(struct packs *packs)
+{
+	const struct bytes tail = {packs->tail, packs->tail_bytes};
+
+	if (tail.bytes == 0)
+		return;
+	struct pack *pack = packset_last(packs->set);
+
+	packs->tail_bytes = 0;
+	if (write_end(packs, pack, tail, pack->file_bytes - tail.bytes))
+		drop_tail(packs, pack, tail.bytes);
+}
+
+uint64_t packs_flush(struct packs *packs)
+{
+	write_tail(packs);
+	uint64_t unwritten = packs->unwritten;
+
+	packs->unwritten = 0;
+	return unwritten;
+}
+
+/* A fresh pack at the end of the list. */
+static enum rfs_err start_pack(struct packs *packs)
+{
+	write_tail(packs);
+	struct pack *pack = packset_append(packs->set, packs->last_number + 1);
+
+	if (!pack)
+		return RFS_ERR_NOMEM;
+	const enum rfs_err err = packset_open(packs->set, pack, true);
+
+	if (err != RFS_ERR_OK) {
+		packset_remove(packs->set, pack);
+		return err;
+	}
+	packs->last_number++;
+	packs->sealed = false;
+	return RFS_ERR_OK;
+}
+
+/* There is a pack to append to. */
+static enum rfs_err have_room(struct packs *packs)
+{
+	const struct pack *last = packset_last(packs->set);
+
+	if (last && !packs->sealed && last->file_bytes < packs->pack_bytes &&
+	    last->live.records < PACK_RECORDS)
+		return RFS_ERR_OK;
+	return start_pack(packs);
+}
+
+bool packs_has_room(const struct packs *packs)
+{
+	return disk_free_bytes(packs->set->dir_fd) >
+	       packrecord_bytes(PACKS_RECORD_MAX);
 }
 
 bool packs_has(const struct packs *packs, uint64_t id)
 {
-	return packindex_find(&packs->index, id) != NULL;
+	return packs_record_bytes(packs, id) > 0;
 }
 
 uint32_t packs_record_bytes(const struct packs *packs, uint64_t id)
 {
-	const struct pack_place *found = packindex_find(&packs->index, id);
-
-	return found ? found->bytes : 0;
+	return packset_find(packs->set, id).bytes;
 }
 
 /* Only what is in memory; a file system that cannot tell has it all there, or
@@ -466,9 +441,8 @@ static enum rfs_err read_record(struct packs *packs,
 	struct pack *pack = find_pack(packs, place->pack);
 	uint32_t bytes = RECORD_HEAD_BYTES + place->bytes;
 
-	CHECK(pack != NULL);
 	CHECK(packs->tail_bytes == 0);
-	enum rfs_err err = pack_open(packs, pack, false);
+	enum rfs_err err = packset_open(packs->set, pack, false);
 	if (err == RFS_ERR_OK)
 		err = now ? read_now(pack->fd, image, bytes, place->offset)
 			  : disk_read(pack->fd, image, bytes, place->offset);
@@ -480,29 +454,28 @@ static enum rfs_err read_record(struct packs *packs,
 enum rfs_err packs_get(struct packs *packs, uint64_t id, void *data,
 		       uint32_t size, uint32_t *bytes)
 {
-	write_tail(packs);
-	const struct pack_place *found = packindex_find(&packs->index, id);
+	const struct pack_place found = packs_locate(packs, id);
 
-	if (!found)
+	if (found.bytes == 0)
 		return RFS_ERR_NOENT;
-	if (found->bytes > size)
+	if (found.bytes > size)
 		return RFS_ERR_CORRUPT;
 	struct recent *recent = recent_of(packs, id);
-	*bytes = found->bytes;
-	if (recent->id == id && recent->bytes == found->bytes) {
-		memcpy(data, recent->data, found->bytes);
+	*bytes = found.bytes;
+	if (recent->id == id && recent->bytes == found.bytes) {
+		memcpy(data, recent->data, found.bytes);
 		return RFS_ERR_OK;
 	}
-	uint8_t *image = malloc(RECORD_HEAD_BYTES + found->bytes);
+	uint8_t *image = malloc(RECORD_HEAD_BYTES + found.bytes);
 	if (!image)
 		return RFS_ERR_NOMEM;
-	enum rfs_err err = read_record(packs, found, true, image);
+	enum rfs_err err = read_record(packs, &found, true, image);
 	if (err == RFS_ERR_OK)
-		memcpy(data, image + RECORD_HEAD_BYTES, found->bytes);
-	if (err == RFS_ERR_OK && found->bytes <= RECENT_BYTES) {
+		memcpy(data, image + RECORD_HEAD_BYTES, found.bytes);
+	if (err == RFS_ERR_OK && found.bytes <= RECENT_BYTES) {
 		recent->id = id;
-		recent->bytes = found->bytes;
-		memcpy(recent->data, data, found->bytes);
+		recent->bytes = found.bytes;
+		memcpy(recent->data, data, found.bytes);
 	}
 	free(image);
 	return err;
@@ -511,22 +484,20 @@ enum rfs_err packs_get(struct packs *packs, uint64_t id, void *data,
 enum rfs_err packs_find(struct packs *packs, uint64_t id,
 			struct packs_record *record)
 {
-	write_tail(packs);
-	const struct pack_place *found = packindex_find(&packs->index, id);
+	const struct pack_place found = packs_locate(packs, id);
 
-	if (!found)
+	if (found.bytes == 0)
 		return RFS_ERR_NOENT;
-	struct pack *pack = find_pack(packs, found->pack);
-	CHECK(pack != NULL);
-	enum rfs_err err = pack_open(packs, pack, false);
+	struct pack *pack = find_pack(packs, found.pack);
+	enum rfs_err err = packset_open(packs->set, pack, false);
 	if (err != RFS_ERR_OK)
 		return err;
 	int fd = fcntl(pack->fd, F_DUPFD_CLOEXEC, 0);
 	if (fd < 0)
 		return rfs_err_from_errno(errno);
 	*record = (struct packs_record){ .id = id,
-					 .offset = found->offset,
-					 .bytes = found->bytes,
+					 .offset = found.offset,
+					 .bytes = found.bytes,
 					 .fd = fd };
 	return RFS_ERR_OK;
 }
@@ -552,9 +523,7 @@ enum rfs_err packs_read(struct packs_record *record, void *data)
 struct pack_place packs_locate(struct packs *packs, uint64_t id)
 {
 	write_tail(packs);
-	const struct pack_place *found = packindex_find(&packs->index, id);
-
-	return found ? *found : (struct pack_place){ .bytes = 0 };
+	return packset_find(packs->set, id);
 }
 
 int packs_open_raw(const struct packs *packs, uint32_t number)
@@ -562,7 +531,7 @@ int packs_open_raw(const struct packs *packs, uint32_t number)
 	char name[32];
 
 	packsync_name(number, name);
-	return disk_open_uncached(packs->dir_fd, name);
+	return disk_open_uncached(packs->set->dir_fd, name);
 }
 
 static bool is_here(struct packs *packs, uint64_t id, const void *data,
@@ -570,41 +539,39 @@ static bool is_here(struct packs *packs, uint64_t id, const void *data,
 {
 	if (!packs_has(packs, id))
 		return false;
-	write_tail(packs);
-	const struct pack_place *found = packindex_find(&packs->index, id);
+	const struct pack_place found = packs_locate(packs, id);
 
-	if (!found || found->bytes != bytes)
+	if (found.bytes != bytes)
 		return false;
 	uint8_t *image = malloc(RECORD_HEAD_BYTES + bytes);
-	bool same = image && read_record(packs, found, false, image) == RFS_ERR_OK &&
+	bool same = image && read_record(packs, &found, false, image) == RFS_ERR_OK &&
 		    memcmp(image + RECORD_HEAD_BYTES, data, bytes) == 0;
 	free(image);
 	return same;
 }
 
-/* On failure the file may hold a part of a record behind its end; the next
- * append overwrites it. */
-static enum rfs_err append(struct packs *packs, uint64_t id, const void *data,
-			   uint32_t bytes)
+static enum rfs_err append_image(struct packs *packs, uint64_t id,
+				 const uint8_t *image, uint32_t bytes)
 {
-	struct pack *pack = &packs->list[packs->count - 1];
-	const struct packrecord_head head = { .bytes = bytes, .id = id };
+	enum rfs_err err = have_room(packs);
 
-	enum rfs_err err = pack_open(packs, pack, false);
 	if (err != RFS_ERR_OK)
 		return err;
-	uint64_t all = packrecord_bytes(bytes);
-	uint8_t *image = calloc(1, all);
-	if (!image)
-		return RFS_ERR_NOMEM;
-	packrecord_make(image, id, data, bytes);
-	err = disk_write(pack->fd, image, all, pack->file_bytes);
-	free(image);
-	if (err != RFS_ERR_OK)
-		return err;
-	err = index_add(packs, pack, &head, pack->file_bytes);
+	struct pack *pack = packset_last(packs->set);
+
+	err = write_end(packs, pack,
+			(struct bytes){image, packrecord_bytes(bytes)},
+			pack->file_bytes);
+	return err == RFS_ERR_OK ? add_record(packs, id, bytes) : err;
+}
+
+static enum rfs_err count_put(struct packs *packs, uint64_t id, uint32_t bytes,
+			      enum rfs_err err)
+{
 	if (err == RFS_ERR_OK)
-		pack->file_bytes += all;
+		packs->put_bytes += MOVE_BYTES + bytes;
+	else
+		doubt(packs, id);
 	return err;
 }
 
@@ -621,65 +588,240 @@ enum rfs_err packs_replace(struct packs *packs, uint64_t id, const void *data,
 {
 	CHECK(bytes > 0);
 	CHECK(bytes <= PACKS_RECORD_MAX);
-	write_tail(packs);
-	enum rfs_err err = have_room(packs);
+	uint8_t *image = calloc(1, packrecord_bytes(bytes));
+	enum rfs_err err = RFS_ERR_NOMEM;
 
-	return err == RFS_ERR_OK ? append(packs, id, data, bytes) : err;
+	write_tail(packs);
+	if (image) {
+		packrecord_make(image, id, data, bytes);
+		err = append_image(packs, id, image, bytes);
+	}
+	free(image);
+	return count_put(packs, id, bytes, err);
 }
 
 enum rfs_err packs_put_later(struct packs *packs, uint64_t id, const void *data,
 			     uint32_t bytes)
 {
-	const struct packrecord_head head = { .bytes = bytes, .id = id };
 	uint64_t all = packrecord_bytes(bytes);
 
-	if (all > TAIL_BYTES / 4 || packs_has(packs, id))
+	if (!packs->tail)
+		packs->tail = malloc(TAIL_BYTES);
+	if (!packs->tail || all > TAIL_BYTES / 4 || packs_has(packs, id))
 		return packs_put(packs, id, data, bytes);
 	if (packs->tail_bytes + all > TAIL_BYTES)
 		write_tail(packs);
-	if (!packs->tail && !(packs->tail = malloc(TAIL_BYTES)))
-		return RFS_ERR_NOMEM;
 	enum rfs_err err = have_room(packs);
-	if (err != RFS_ERR_OK)
-		return err;
 
-	struct pack *pack = &packs->list[packs->count - 1];
-	uint8_t *image = packs->tail + packs->tail_bytes;
+	if (err == RFS_ERR_OK)
+		err = add_record(packs, id, bytes);
+	if (err == RFS_ERR_OK) {
+		uint8_t *image = packs->tail + packs->tail_bytes;
 
-	memset(image, 0, all);
-	packrecord_make(image, id, data, bytes);
-	err = index_add(packs, pack, &head, pack->file_bytes);
-	if (err != RFS_ERR_OK)
-		return err;
-	packs->tail_bytes += all;
-	pack->file_bytes += all;
-	return RFS_ERR_OK;
+		memset(image, 0, all);
+		packrecord_make(image, id, data, bytes);
+		packs->tail_bytes += all;
+	}
+	return count_put(packs, id, bytes, err);
 }
 
 void packs_delete(struct packs *packs, uint64_t id)
 {
-	const struct pack_place *found = packindex_find(&packs->index, id);
-
-	if (!found)
-		return;
-	struct pack *pack = find_pack(packs, found->pack);
-	CHECK(pack != NULL);
-	CHECK(pack->live_bytes >= packrecord_bytes(found->bytes));
-	pack->live_bytes -= packrecord_bytes(found->bytes);
-	packs->live_bytes -= found->bytes;
-	packindex_remove(&packs->index, id);
+	packset_delete(packs->set, id);
 }
 
-size_t packs_walk(const struct packs *packs, size_t from, size_t slots,
-		  void (*call)(void *ctx, uint64_t id), void *ctx)
+uint32_t packs_walk(const struct packs *packs, uint32_t from,
+		    void (*call)(void *ctx, uint64_t id), void *ctx)
 {
-	size_t end = packs->index.slot_count;
+	struct pack *pack = packset_from(packs->set, from);
 
-	for (; from < end && slots > 0; from++, slots--)
-		if (packs->index.slots[from].bytes)
-			call(ctx, packs->index.slots[from].id);
-	return from < end ? from : 0;
+	if (!pack)
+		return 0;
+	struct pack_place *places = packset_places(packs->set, pack);
+	const uint32_t count = places ? pack->live.records : 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		call(ctx, places[i].id);
+	free(places);
+	return pack == packset_last(packs->set) ? 0 : pack->number + 1;
 }
+
+/* --- indexes and trims, as tasks of a sync --- */
+
+static uint64_t dead_bytes(const struct pack *pack)
+{
+	return pack->file_bytes - pack->live.bytes;
+}
+
+static bool is_at_rest(const struct packs *packs, const struct pack *pack)
+{
+	return pack->fate == PACK_KEPT && !pack->failed &&
+	       !pack->is_unreadable && pack->trim != TRIM_RUNS &&
+	       pack != packs->compaction.pack;
+}
+
+static bool wants_trim(const struct packs *packs, const struct pack *pack)
+{
+	const uint64_t least_bytes =
+		pack->trimmed_dead_bytes +
+		MAX(pack->file_bytes / TRIM_SHARE, TRIM_MIN_BYTES);
+
+	return !packs->is_finishing &&
+	       (pack->trim == TRIM_COPIED ||
+		((packs->is_disk_full || packs->lacks_room) &&
+		 dead_bytes(pack) >= least_bytes));
+}
+
+static bool wants_index(const struct packs *packs, const struct pack *pack)
+{
+	return !pack->index && !takes_records(packs, pack);
+}
+
+/* Records that replace some of this pack are not durable yet. */
+static bool awaits_sync(const struct packs *packs, const struct pack *pack)
+{
+	return pack->needed_sync > packs->good_sync;
+}
+
+static struct packsync_task *add_task(const struct packs *packs,
+				      struct packs_sync *sync,
+				      const struct pack *pack,
+				      enum packsync_kind kind)
+{
+	struct packsync_task *task = &sync->tasks[sync->task_count++];
+
+	*task = (struct packsync_task){
+		.kind = kind,
+		.number = pack->number,
+		.needs_sync = awaits_sync(packs, pack) || !pack_is_durable(pack),
+		.pack_bytes = pack->file_bytes,
+		.count = pack->live.records,
+		.err = RFS_ERR_BUSY};
+	return task;
+}
+
+static void plan_trim(struct packs *packs, struct packs_sync *sync,
+		      struct pack *pack)
+{
+	const enum packsync_kind kind = pack->trim == TRIM_COPIED
+						? PACKSYNC_SECOND_TRIM
+						: PACKSYNC_FIRST_TRIM;
+	struct pack_place *places = packset_places(packs->set, pack);
+
+	if (!places || !packset_use_table(packs->set, pack, places)) {
+		free(places);
+		return;
+	}
+	seal(packs, pack);
+	pack->trim = TRIM_RUNS;
+	add_task(packs, sync, pack, kind)->places = places;
+}
+
+static void plan_index(struct packs *packs, struct packs_sync *sync,
+		       struct pack *pack)
+{
+	struct pack_place *places = packset_places(packs->set, pack);
+
+	if (places)
+		add_task(packs, sync, pack, PACKSYNC_INDEX)->places = places;
+}
+
+static void plan_deletions(struct packs *packs, struct packs_sync *sync,
+			   struct pack *pack)
+{
+	struct indexfile_deletions *deletions = indexfile_take_deletions(
+		pack->index, &pack->live, packs->is_finishing);
+
+	if (deletions)
+		add_task(packs, sync, pack, PACKSYNC_DELETIONS)->deletions =
+			deletions;
+}
+
+static void plan_tasks(struct packs *packs, struct packs_sync *sync)
+{
+	uint32_t indexes_left = has_room_for_index(packs) ? TASKS_MAX : 0;
+	uint32_t trims_left = TASKS_MAX;
+
+	for (size_t i = 0; i < packs->set->count; i++) {
+		struct pack *pack = packs->set->list[i];
+
+		if (!is_at_rest(packs, pack) ||
+		    (sync->partial && awaits_sync(packs, pack)))
+			continue;
+		if (trims_left > 0 && wants_trim(packs, pack)) {
+			trims_left--;
+			plan_trim(packs, sync, pack);
+		} else if (indexes_left > 0 && wants_index(packs, pack)) {
+			indexes_left--;
+			plan_index(packs, sync, pack);
+		} else if (pack->index) {
+			plan_deletions(packs, sync, pack);
+		}
+	}
+}
+
+static void end_trim(struct packs *packs, struct pack *pack,
+		     const struct packsync_task *task)
+{
+	uint64_t kept_bytes = 0;
+
+	pack->trim = TRIM_NONE;
+	if (task->err == RFS_ERR_BUSY || packset_measure(packs->set, pack))
+		return;
+	pack->durable_bytes = MIN(pack->durable_bytes, pack->file_bytes);
+	if (task->err != RFS_ERR_OK) {
+		log_warn("packs: free space in %08" PRIx32 ".pack: %s",
+			 pack->number, rfs_err_text(task->err));
+		pack->trimmed_dead_bytes = dead_bytes(pack);
+		return;
+	}
+	for (uint32_t i = 0; i < task->count; i++) {
+		const struct pack_place *place = &task->places[i];
+		const struct pack_place *old =
+			packindex_find(&pack->table, place->id);
+
+		kept_bytes += packrecord_bytes(place->bytes);
+		if (old && old->offset != place->offset &&
+		    packindex_set(&pack->table, place) == RFS_ERR_OK)
+			pack->trim = TRIM_COPIED;
+	}
+	pack->trimmed_dead_bytes = pack->file_bytes - kept_bytes;
+}
+
+static void end_task(struct packs *packs, const struct packsync_task *task)
+{
+	struct pack *pack = find_pack(packs, task->number);
+
+	if (task->kind == PACKSYNC_INDEX)
+		packs->index_failed = task->err != RFS_ERR_OK ||
+				      !packset_use_file(packs->set, pack,
+							task->places, task->count);
+	else if (task->kind != PACKSYNC_DELETIONS)
+		end_trim(packs, pack, task);
+}
+
+void packs_set_disk_full(struct packs *packs, bool is_full)
+{
+	packs->is_disk_full = is_full;
+}
+
+bool packs_want_sync(const struct packs *packs)
+{
+	bool lacks_index = false;
+
+	for (size_t i = 0; i < packs->set->count; i++) {
+		const struct pack *pack = packs->set->list[i];
+		const bool rests = is_at_rest(packs, pack);
+
+		if (pack->fate == PACK_EMPTIED ||
+		    (rests && wants_trim(packs, pack)))
+			return true;
+		lacks_index |= rests && wants_index(packs, pack);
+	}
+	return lacks_index && !packs->index_failed && has_room_for_index(packs);
+}
+
+/* --- syncing --- */
 
 /* Everything behind durable_bytes, in all packs but those that go. */
 static void add_to_sync(struct packs *packs, struct packs_sync *sync,
@@ -696,21 +838,24 @@ static void add_to_sync(struct packs *packs, struct packs_sync *sync,
 					.err = RFS_ERR_BUSY };
 	/* One that was written by us hears of failures by its own descriptor;
 	 * the worker opens the others, for there may be many. */
-	if (!pack->found && pack_open(packs, pack, false) == RFS_ERR_OK)
+	if (!pack->found && packset_open(packs->set, pack, false) == RFS_ERR_OK)
 		file->fd = fcntl(pack->fd, F_DUPFD_CLOEXEC, 0);
 }
 
 struct packs_sync *packs_sync_begin(struct packs *packs)
 {
-	struct packs_sync *sync = packsync_new(packs->dir_fd, packs->count);
+	struct packset *set = packs->set;
+	struct packs_sync *sync = packsync_new(set->dir_fd, set->count);
 
 	CHECK(!packs->syncing);
 	if (!sync)
 		return NULL;
 	write_tail(packs);
 	packs->syncing = true;
-	for (size_t i = 0; i < packs->count; i++) {
-		struct pack *pack = &packs->list[i];
+	set->syncs_begun++;
+	sync->mark.number = packs->last_number;
+	for (size_t i = 0; i < set->count; i++) {
+		struct pack *pack = set->list[i];
 
 		if (pack->fate == PACK_EMPTIED)
 			pack->fate = PACK_DOOMED;
@@ -718,30 +863,38 @@ struct packs_sync *packs_sync_begin(struct packs *packs)
 			continue;
 		if (pack->failed)
 			sync->partial = true;
-		else if (!is_durable(pack))
+		else if (!pack_is_durable(pack))
 			add_to_sync(packs, sync, pack);
-		sync->mark = (struct packsync_mark){ pack->number,
-						     pack->file_bytes };
+		if (pack->number == packs->last_number)
+			sync->mark.bytes = pack->file_bytes;
+		sync->mark.total_bytes += pack->file_bytes;
 	}
+	plan_tasks(packs, sync);
+	sync->mark.note = packs->mark.note;
+	id_spans_join(&sync->mark.note.unproven, &set->doubts);
 	return sync;
 }
 
-static void remove_doomed(struct packs *packs, bool durable)
+static void remove_doomed(struct packs *packs)
 {
-	for (size_t i = packs->count; i-- > 0;) {
-		struct pack *pack = &packs->list[i];
+	struct packset *set = packs->set;
+
+	for (size_t i = set->count; i-- > 0;) {
+		struct pack *pack = set->list[i];
 		char name[32];
 
 		if (pack->fate != PACK_DOOMED)
 			continue;
-		if (!durable) {
+		if (awaits_sync(packs, pack)) {
 			pack->fate = PACK_EMPTIED;
 			continue;
 		}
+		CHECK(pack->live.records == 0);
 		packsync_name(pack->number, name);
-		if (unlinkat(packs->dir_fd, name, 0) != 0)
+		if (unlinkat(set->dir_fd, name, 0) != 0)
 			log_errno("packs: remove %s", name);
-		list_remove(packs, pack);
+		indexfile_remove(set->dir_fd, pack->number);
+		packset_remove(set, pack);
 	}
 }
 
@@ -750,8 +903,7 @@ static void remove_doomed(struct packs *packs, bool durable)
 static void sync_failed(struct packs *packs, struct pack *pack)
 {
 	pack->failed = true;
-	if (pack == &packs->list[packs->count - 1])
-		packs->sealed = true;
+	seal(packs, pack);
 }
 
 static void end_file(struct packs *packs, const struct packsync_file *file,
@@ -759,7 +911,7 @@ static void end_file(struct packs *packs, const struct packsync_file *file,
 {
 	struct pack *pack = find_pack(packs, file->number);
 
-	if (!pack || file->err == RFS_ERR_BUSY)
+	if (file->err == RFS_ERR_BUSY)
 		return;
 	/* The name of a new pack is durable with the directory. */
 	if (file->err != RFS_ERR_OK ||
@@ -790,15 +942,37 @@ void packs_sync_end(struct packs *packs, struct packs_sync *sync,
 	}
 	packs->failed_syncs += failed;
 	packs->syncing = false;
-	remove_doomed(packs, err == RFS_ERR_OK);
+	if (err == RFS_ERR_OK)
+		packs->good_sync = packs->set->syncs_begun;
+	for (size_t i = 0; i < sync->task_count; i++)
+		end_task(packs, &sync->tasks[i]);
+	remove_doomed(packs);
 	packsync_free(sync);
+}
+
+static void end_compaction(struct packs *packs)
+{
+	free(packs->compaction.places);
+	packs->compaction = (struct compaction){.pack = NULL};
+}
+
+void packs_finish(struct packs *packs)
+{
+	if (packs->syncing)
+		return;
+	end_compaction(packs);
+	packs->sealed = packs->is_finishing = true;
+	struct packs_sync *sync = packs_sync_begin(packs);
+
+	if (sync)
+		packs_sync_end(packs, sync, packs_sync_run(sync));
 }
 
 bool packs_must_copy(const struct packs *packs)
 {
-	for (size_t i = 0; i < packs->count; i++)
-		if (packs->list[i].failed &&
-		    packs->list[i].fate == PACK_KEPT)
+	for (size_t i = 0; i < packs->set->count; i++)
+		if (packs->set->list[i]->failed &&
+		    packs->set->list[i]->fate == PACK_KEPT)
 			return true;
 	return false;
 }
@@ -813,145 +987,145 @@ void packs_lost_reset(struct packs *packs)
 	packs->lost = 0;
 }
 
+/* --- compaction --- */
+
+/* On a full disk a trim comes first, because copies would use the reserve. */
 static bool is_wasteful(const struct packs *packs, const struct pack *pack)
 {
-	const uint64_t dead_bytes = pack->file_bytes - pack->live_bytes;
-
-	return pack->fate == PACK_KEPT &&
-	       dead_bytes * DEAD_SHARE > pack->file_bytes &&
-	       (pack != &packs->list[packs->count - 1] ||
-		dead_bytes >= LAST_DEAD_BYTES);
+	if (pack->live.records == 0 && !takes_records(packs, pack))
+		return pack->fate == PACK_KEPT && pack->trim != TRIM_RUNS;
+	return is_at_rest(packs, pack) &&
+	       !(packs->is_disk_full && wants_trim(packs, pack)) &&
+	       dead_bytes(pack) * DEAD_SHARE > pack->file_bytes &&
+	       (pack != packset_last(packs->set) ||
+		dead_bytes(pack) >= LAST_DEAD_BYTES);
 }
 
-/* One whose sync failed, or the emptiest of the wasteful ones. */
-static struct pack *pick_victim(struct packs *packs)
+/* A dead pack, since it makes room for the others. Otherwise one whose sync
+ * failed, or the wasteful one with the smallest live share. */
+static struct pack *pick_victim(const struct packs *packs)
 {
-	struct pack *victim = NULL;
+	struct pack *victim = NULL, *failed = NULL;
 
-	for (size_t i = 0; i < packs->count; i++) {
-		struct pack *pack = &packs->list[i];
+	for (size_t i = 0; i < packs->set->count; i++) {
+		struct pack *pack = packs->set->list[i];
 
-		if (pack->failed && pack->fate == PACK_KEPT)
+		if (!failed && pack->failed && pack->fate == PACK_KEPT)
+			failed = pack;
+		if (!is_wasteful(packs, pack))
+			continue;
+		if (pack->live.records == 0)
 			return pack;
-		if (is_wasteful(packs, pack) &&
-		    (!victim || pack->live_bytes < victim->live_bytes))
+		if (!victim || pack->live.bytes * victim->file_bytes <
+				       victim->live.bytes * pack->file_bytes)
 			victim = pack;
 	}
-	return victim;
+	return failed ? failed : victim;
 }
 
-/* Copy the next record out if it is the live one of its id; move on. */
-static enum rfs_err move_record(struct packs *packs,
-				struct packrecord_reader *reader,
-				uint64_t *copied)
+static bool begin_compaction(struct packs *packs)
 {
-	const uint32_t number = packs->compacting;
-	uint64_t *offset = &packs->compact_offset;
-	struct packrecord_head head;
-	struct pack *pack = find_pack(packs, number);
-	enum rfs_err err = pack_open(packs, pack, false);
+	struct pack *pack = pick_victim(packs);
+
+	packs->lacks_room = pack && !pack->failed &&
+			    disk_free_bytes(packs->set->dir_fd) / 2 < pack->live.bytes;
+	if (!pack || packs->lacks_room)
+		return false;
+	write_tail(packs);
+	seal(packs, pack);
+	struct pack_place *places = packset_places(packs->set, pack);
+
+	if (!places)
+		return false;
+	packindex_sort_by_offset(places, pack->live.records);
+	packs->compaction = (struct compaction){
+		.pack = pack, .places = places, .count = pack->live.records};
+	return true;
+}
+
+/* Copy the record out if it is still the live one of its id. After an error it
+ * stays where it is. */
+static enum rfs_err move_record(struct packs *packs, uint64_t id)
+{
+	struct pack *pack = packs->compaction.pack;
+	const struct pack_place place = packset_find(packs->set, id);
+
+	if (place.bytes == 0 || place.pack != pack->number) {
+		packset_delete_older(packs->set, id, place.pack);
+		return RFS_ERR_OK;
+	}
+	enum rfs_err err = packset_open(packs->set, pack, false);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	reader->fd = pack->fd;
-	err = packrecord_find(reader, offset, pack->file_bytes, &head);
-	if (err != RFS_ERR_OK)
-		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
-	*copied += MIN(packrecord_bytes(head.bytes) / LOOK_SHARE, LOOK_BYTES);
-	const struct pack_place *found = packindex_find(&packs->index, head.id);
-	if (found && found->pack == number && found->offset == *offset) {
-		uint8_t *whole = malloc(RECORD_HEAD_BYTES + head.bytes);
+	uint8_t *image = calloc(1, packrecord_bytes(place.bytes));
 
-		err = whole ? read_record(packs, found, false, whole) : RFS_ERR_NOMEM;
-		if (err == RFS_ERR_OK) {
-			err = append(packs, head.id, whole + RECORD_HEAD_BYTES,
-				     head.bytes);
-		} else if (err == RFS_ERR_CORRUPT || err == RFS_ERR_IO) {
-			/* Damaged: gone from here, to be had from a peer. */
-			packs_delete(packs, head.id);
-			packs->lost++;
-			err = RFS_ERR_OK;
-		}
-		free(whole);
-		*copied += LOOK_BYTES + head.bytes;
+	err = image ? read_record(packs, &place, false, image) : RFS_ERR_NOMEM;
+	if (err == RFS_ERR_OK) {
+		err = append_image(packs, id, image, place.bytes);
+	} else if (err == RFS_ERR_CORRUPT || err == RFS_ERR_IO) {
+		/* Damaged: gone from here, to be had from a peer. The pack stays
+		 * until a stored note has the doubt. */
+		packset_delete_older(packs->set, id, pack->number + 1);
+		doubt(packs, id);
+		packs->lost++;
+		err = RFS_ERR_OK;
 	}
-	/* After an error the record is still live here. */
-	if (err == RFS_ERR_OK)
-		*offset += packrecord_bytes(head.bytes);
+	free(image);
 	return err;
-}
-
-/* Records that are still indexed there have a damaged head. They are dropped and
- * fetched from a peer. */
-static void drop_rest(struct packs *packs, uint32_t number)
-{
-	for (size_t i = 0; i < packs->index.slot_count; i++) {
-		struct pack_place *slot = &packs->index.slots[i];
-
-		while (slot->bytes && slot->pack == number) {
-			packs_delete(packs, slot->id);
-			packs->lost++;
-		}
-	}
-}
-
-static bool is_compacted(struct packs *packs)
-{
-	const struct pack *pack = find_pack(packs, packs->compacting);
-
-	return pack->live_bytes == 0 ||
-	       packs->compact_offset + RECORD_HEAD_BYTES > pack->file_bytes;
 }
 
 bool packs_compact(struct packs *packs, uint64_t bytes_max)
 {
-	struct pack *pack = packs->compacting
-				    ? find_pack(packs, packs->compacting)
-				    : pick_victim(packs);
-	struct packrecord_reader reader = { 0 };
+	struct compaction *job = &packs->compaction;
+	enum rfs_err err = RFS_ERR_OK;
 	uint64_t copied = 0;
 
-	if (!pack)
+	if (!job->pack && !begin_compaction(packs))
 		return false;
+	struct pack *pack = job->pack;
+
 	write_tail(packs);
-	packs->sealed |= pack == &packs->list[packs->count - 1];
-	if (packs->compacting == 0)
-		packs->compact_offset = 0;
-	packs->compacting = pack->number;
-	while (copied < bytes_max && !is_compacted(packs))
-		if (have_room(packs) != RFS_ERR_OK ||
-		    move_record(packs, &reader, &copied) != RFS_ERR_OK) {
-			/* On a full disk, a dead pack may go first. */
-			packs->compacting = 0;
-			return false;
-		}
-	pack = find_pack(packs, packs->compacting);
-	if (is_compacted(packs)) {
-		if (pack->live_bytes > 0)
-			drop_rest(packs, pack->number);
-		pack->fate = PACK_EMPTIED;
-		packs->compacting = 0;
-	} else if (pack_open(packs, pack, false) == RFS_ERR_OK) {
-		posix_fadvise(pack->fd, (off_t)packs->compact_offset,
-			      (off_t)AHEAD_BYTES, POSIX_FADV_WILLNEED);
+	while (!err && copied < bytes_max && job->next < job->count) {
+		const struct pack_place *place = &job->places[job->next++];
+
+		copied += MOVE_BYTES + place->bytes;
+		err = move_record(packs, place->id);
 	}
-	return true;
+	if (!err && job->next < job->count && pack->live.records > 0) {
+		if (pack->fd >= 0)
+			posix_fadvise(pack->fd, job->places[job->next].offset,
+				      (off_t)AHEAD_BYTES, POSIX_FADV_WILLNEED);
+		return true;
+	}
+	packs->lacks_room = err == RFS_ERR_NOSPC;
+	if (pack->live.records == 0)
+		pack->fate = PACK_EMPTIED;
+	end_compaction(packs);
+	return pack->fate == PACK_EMPTIED;
 }
 
-bool packs_has_emptied(const struct packs *packs)
+/* To free one byte, compaction copies up to DEAD_SHARE - 1. */
+uint64_t packs_take_debt_bytes(struct packs *packs)
 {
-	for (size_t i = 0; i < packs->count; i++)
-		if (packs->list[i].fate == PACK_EMPTIED)
-			return true;
-	return false;
+	const uint64_t bytes = packs->put_bytes * (DEAD_SHARE - 1);
+
+	packs->put_bytes = 0;
+	return bytes;
 }
 
 void packs_usage(const struct packs *packs, struct packs_usage *usage)
 {
-	*usage = (struct packs_usage){ .packs = packs->count,
-				       .records = packs->index.used,
-				       .live_bytes = packs->live_bytes,
-				       .failed_syncs = packs->failed_syncs };
-	for (size_t i = 0; i < packs->count; i++)
-		usage->file_bytes += packs->list[i].file_bytes;
+	*usage = (struct packs_usage){.packs = packs->set->count,
+				      .failed_syncs = packs->failed_syncs,
+				      .bad_indexes = packs->set->rescans};
+	for (size_t i = 0; i < packs->set->count; i++) {
+		const struct pack *pack = packs->set->list[i];
+
+		usage->records += pack->live.records;
+		usage->records_in_memory += pack->table.used;
+		usage->live_bytes += pack->live.data_bytes;
+		usage->file_bytes += pack->file_bytes -
+				     MIN(pack->hole_bytes, dead_bytes(pack));
+	}
 }

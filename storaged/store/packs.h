@@ -2,10 +2,11 @@
  *
  * The bytes of a small write rode in the Raft log, which is their durability;
  * here they are appended without a sync. A checkpoint syncs the packs before
- * the log may forget the entries. The index lives in memory and is rebuilt at
- * open from the record heads.
+ * the log may forget the entries. A sync also gives each full pack an index.
+ * Opening reads the head of each index, and scans the packs that have none.
  *
  *	DIR/NNNNNNNN.pack	records, one after another (packrecord.h)
+ *	DIR/NNNNNNNN.index	their places, by id (indexfile.h)
  *	DIR/synced		how far they are durable (packsync.h)
  *
  * Nothing counts as durable before a sync of this process succeeded or the
@@ -14,12 +15,12 @@
  * copied to a new pack, and records found at open behind the mark are written
  * again before they are synced.
  *
- * A deleted record stays until its pack is compacted, and is there again after
- * a reopening until it is deleted again (packs_walk() finds such). An id may be put again after a
- * delete, as happens when the log is replayed over an older state.
+ * A deleted record stays until its pack is compacted. After a crash or the loss
+ * of an index it may be there again (packs_walk() finds such). An id may be put
+ * again after a delete, as happens when the log is replayed over an older state.
  *
  * Threads: the loop's only, but for packs_sync_run(), packs_read() and
- * packs_open_raw().
+ * packs_open_raw(). A lookup may wait for one block of an index.
  */
 #ifndef RAFTFS_STORAGED_STORE_PACKS_H
 #define RAFTFS_STORAGED_STORE_PACKS_H
@@ -30,6 +31,7 @@
 
 #include "common/err.h"
 #include "storaged/store/packindex.h"
+#include "storaged/store/packnote.h"
 #include "storaged/store/packrecord.h"
 
 #define PACKS_RECORD_MAX PACKRECORD_DATA_MAX
@@ -43,6 +45,8 @@ struct packs_usage {
 	uint64_t live_bytes;
 	uint64_t file_bytes;
 	uint64_t failed_syncs;
+	uint64_t bad_indexes; /* found since the opening */
+	uint64_t records_in_memory; /* their packs have no index file */
 };
 
 /* dir is made if absent; pack_bytes is when a pack is full. A torn end is left
@@ -50,6 +54,17 @@ struct packs_usage {
 RFS_MUST_USE enum rfs_err packs_open(const char *dir, uint64_t pack_bytes,
 				     struct packs **packs);
 void packs_close(struct packs *packs);
+
+/* Before an orderly close: sync, and write all indexes and deletions, so that
+ * the next opening scans nothing. Blocks. A failure costs only that scan. */
+void packs_finish(struct packs *packs);
+
+/* The note, for its owners to read and change. */
+struct packnote *packs_note(struct packs *packs);
+
+/* Adds the ids of which records may have been lost or refused since the last
+ * call. Until then they count as unproven in each stored note. False: none. */
+bool packs_take_doubts(struct packs *packs, struct id_spans *ids);
 
 /* Append. When id is here with the same sound content nothing is written;
  * damaged or different content is superseded. IO, NOSPC, NOMEM: not stored.
@@ -70,6 +85,9 @@ RFS_MUST_USE enum rfs_err packs_put_later(struct packs *packs, uint64_t id,
  * last call could not be written: they are gone. */
 RFS_MUST_USE uint64_t packs_flush(struct packs *packs);
 
+/* The disk has room for a record of any size. */
+bool packs_has_room(const struct packs *packs);
+
 bool packs_has(const struct packs *packs, uint64_t id);
 
 /* Of its data; 0: it is not here. */
@@ -84,7 +102,8 @@ RFS_MUST_USE enum rfs_err packs_get(struct packs *packs, uint64_t id,
 
 /* The same in two steps: find on the loop, read on any one thread (blocks),
  * which ends it. In between the record may be deleted; what is read is it all
- * the same. find: NOENT, IO. read: CORRUPT, IO, NOMEM; data has room for
+ * the same, unless a full disk has needed its place.
+ * find: NOENT, IO. read: CORRUPT, IO, NOMEM; data has room for
  * record.bytes. */
 struct packs_record {
 	uint64_t id;
@@ -104,15 +123,15 @@ int packs_open_raw(const struct packs *packs, uint32_t number);
 /* Nothing happens when it is not here. */
 void packs_delete(struct packs *packs, uint64_t id);
 
-/* Call for the records in some slots of the index, from the slot `from` on;
- * returns the slot to go on at, 0 after the last. Puts and deletes between two
- * calls may make a walk miss records or meet them twice. */
-size_t packs_walk(const struct packs *packs, size_t from, size_t slots,
-		  void (*call)(void *ctx, uint64_t id), void *ctx);
+/* Call for the records of one pack. Begin with 0, and go on with the result
+ * until that is 0. A walk may meet a record twice if compaction moves it. */
+uint32_t packs_walk(const struct packs *packs, uint32_t from,
+		    void (*call)(void *ctx, uint64_t id), void *ctx);
 
 /* Durability in three steps: begin and end on the loop, run on any one thread
  * (blocks). Covers what was put before begin. NULL: out of memory. End frees
- * it, and removes compacted packs when err is OK. One at a time.
+ * it, and removes compacted packs when err is OK. One at a time. It needs no
+ * free space or inode.
  *
  * run: IO, NOSPC, CORRUPT, NOMEM: some of it is not durable; packs_must_copy()
  * says so from end on. */
@@ -134,12 +153,20 @@ void packs_lost_reset(struct packs *packs);
 
 /* Copy about bytes_max of live records out of a pack whose sync failed, or one
  * of which more than a fifth is dead, and have the kernel read what the next call
- * will want; looking at records that are dead counts a little. False when there
- * is no such pack. The pack itself goes after the next sync. */
+ * will want. False when there is no such pack, or no room for the copies. The
+ * pack itself goes after the next sync. */
 bool packs_compact(struct packs *packs, uint64_t bytes_max);
 
-/* A sync would remove a pack. */
-bool packs_has_emptied(const struct packs *packs);
+/* Compaction must copy so much more to keep up with the puts since the last
+ * call. */
+uint64_t packs_take_debt_bytes(struct packs *packs);
+
+/* While the disk is full, or compaction finds no room, syncs free dead space in
+ * place (packtrim.h). */
+void packs_set_disk_full(struct packs *packs, bool is_full);
+
+/* A sync would free space, or write the index of a pack. */
+bool packs_want_sync(const struct packs *packs);
 
 void packs_usage(const struct packs *packs, struct packs_usage *usage);
 

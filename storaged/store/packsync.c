@@ -9,13 +9,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/check.h"
 #include "common/crc32c.h"
 #include "common/os/log.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packrecord.h"
+#include "storaged/store/packtrim.h"
 
 #define MARK_NAME  "synced"
 #define MARK_BYTES 36u /* with the 0 behind it */
+#define FILE_BYTES 512u
+#define SUM_AT	   (FILE_BYTES - 4)
+#define VERSION	   1u
 
 static void mark_print(const struct packsync_mark *mark, char text[MARK_BYTES])
 {
@@ -26,29 +31,77 @@ static void mark_print(const struct packsync_mark *mark, char text[MARK_BYTES])
 		 crc32c(0, text, (size_t)at));
 }
 
-enum rfs_err packsync_load(int dir_fd, struct packsync_mark *mark)
+static bool decode_rest(const char image[FILE_BYTES],
+			struct packsync_mark *mark)
 {
-	char text[MARK_BYTES + 1] = "";
+	struct reader r;
+
+	reader_init(&r, image + SUM_AT, FILE_BYTES - SUM_AT);
+	if (reader_u32le(&r) != crc32c(0, image, SUM_AT))
+		return false;
+	reader_init(&r, image + MARK_BYTES, SUM_AT - MARK_BYTES);
+	if (reader_u32le(&r) != VERSION)
+		return false;
+	mark->total_bytes = reader_u64le(&r);
+	mark->note.store_mode_index = reader_u64le(&r);
+	mark->note.chunk_file_bytes = reader_u64le(&r);
+	mark->note.swept_wall_ns = (int64_t)reader_u64le(&r);
+	id_spans_decode(&mark->note.unproven, &r);
+	return true;
+}
+
+bool packsync_load(int dir_fd, struct packsync_mark *mark)
+{
+	struct packsync_mark found = {0};
+	char image[FILE_BYTES + 1] = "";
 	char sound[MARK_BYTES];
 	size_t bytes = 0;
-	enum rfs_err err =
-		disk_load(dir_fd, MARK_NAME, text, MARK_BYTES, &bytes);
 
-	if (err != RFS_ERR_OK)
-		return err;
-	if (sscanf(text, "%8" SCNx32 " %16" SCNx64, &mark->number,
-		   &mark->bytes) != 2)
-		return RFS_ERR_NOENT;
-	mark_print(mark, sound);
-	return strcmp(text, sound) == 0 ? RFS_ERR_OK : RFS_ERR_NOENT;
+	*mark = found;
+	if (disk_load(dir_fd, MARK_NAME, image, FILE_BYTES, &bytes) ||
+	    sscanf(image, "%8" SCNx32 " %16" SCNx64, &found.number,
+		   &found.bytes) != 2)
+		return false;
+	mark_print(&found, sound);
+	if (strcmp(image, sound) != 0)
+		return false;
+	found.has_rest = decode_rest(image, &found);
+	*mark = found;
+	return true;
+}
+
+static void encode_mark(const struct packsync_mark *mark,
+			char image[FILE_BYTES])
+{
+	struct writer w;
+
+	mark_print(mark, image);
+	writer_init(&w, image + MARK_BYTES, SUM_AT - MARK_BYTES);
+	writer_u32le(&w, VERSION);
+	writer_u64le(&w, mark->total_bytes);
+	writer_u64le(&w, mark->note.store_mode_index);
+	writer_u64le(&w, mark->note.chunk_file_bytes);
+	writer_u64le(&w, (uint64_t)mark->note.swept_wall_ns);
+	id_spans_encode(&mark->note.unproven, &w);
+	CHECK(!w.bad);
+	writer_init(&w, image + SUM_AT, FILE_BYTES - SUM_AT);
+	writer_u32le(&w, crc32c(0, image, SUM_AT));
 }
 
 enum rfs_err packsync_store(int dir_fd, const struct packsync_mark *mark)
 {
-	char text[MARK_BYTES];
+	char image[FILE_BYTES] = "";
+	const int fd = openat(dir_fd, MARK_NAME, O_WRONLY | O_CLOEXEC);
 
-	mark_print(mark, text);
-	return disk_replace(dir_fd, MARK_NAME, text, MARK_BYTES - 1);
+	encode_mark(mark, image);
+	if (fd < 0)
+		return disk_replace(dir_fd, MARK_NAME, image, FILE_BYTES);
+	enum rfs_err err = disk_write(fd, image, FILE_BYTES, 0);
+
+	if (err == RFS_ERR_OK && fdatasync(fd) != 0)
+		err = rfs_err_from_errno(errno);
+	close(fd);
+	return err;
 }
 
 struct packs_sync *packsync_new(int dir_fd, size_t count)
@@ -59,8 +112,9 @@ struct packs_sync *packsync_new(int dir_fd, size_t count)
 		return NULL;
 	sync->dir_err = RFS_ERR_BUSY;
 	sync->files = calloc(count + 1, sizeof(*sync->files));
+	sync->tasks = calloc(count + 1, sizeof(*sync->tasks));
 	sync->dir_fd = dup(dir_fd);
-	if (!sync->files || sync->dir_fd < 0) {
+	if (!sync->files || !sync->tasks || sync->dir_fd < 0) {
 		packsync_free(sync);
 		return NULL;
 	}
@@ -74,6 +128,11 @@ void packsync_free(struct packs_sync *sync)
 			close(sync->files[i].fd);
 	if (sync->dir_fd >= 0)
 		close(sync->dir_fd);
+	for (size_t i = 0; i < sync->task_count; i++) {
+		free(sync->tasks[i].deletions);
+		free(sync->tasks[i].places);
+	}
+	free(sync->tasks);
 	free(sync->files);
 	free(sync);
 }
@@ -118,6 +177,39 @@ static enum rfs_err sync_file(int dir_fd, struct packsync_file *file)
 	return err;
 }
 
+/* The index goes first, because it would name places that are no more. */
+static enum rfs_err trim(int dir_fd, struct packsync_task *task)
+{
+	char name[32];
+
+	if (!indexfile_remove(dir_fd, task->number) || fsync(dir_fd) != 0)
+		return RFS_ERR_IO;
+	packsync_name(task->number, name);
+	const int fd = openat(dir_fd, name, O_RDWR | O_CLOEXEC);
+
+	if (fd < 0)
+		return rfs_err_from_errno(errno);
+	packindex_sort_by_offset(task->places, task->count);
+	const enum rfs_err err =
+		packtrim_run(fd, task->places, task->count,
+			     task->kind == PACKSYNC_FIRST_TRIM);
+
+	close(fd);
+	return err;
+}
+
+static enum rfs_err run_task(int dir_fd, struct packsync_task *task)
+{
+	if (task->kind == PACKSYNC_DELETIONS) {
+		indexfile_write_deletions(dir_fd, task->deletions);
+		return RFS_ERR_OK;
+	}
+	if (task->kind == PACKSYNC_INDEX)
+		return indexfile_write(dir_fd, task->number, task->pack_bytes,
+				       task->places, task->count);
+	return trim(dir_fd, task);
+}
+
 enum rfs_err packsync_run(struct packs_sync *sync)
 {
 	enum rfs_err result = sync->partial ? RFS_ERR_BUSY : RFS_ERR_OK;
@@ -149,5 +241,9 @@ enum rfs_err packsync_run(struct packs_sync *sync)
 	if (result == RFS_ERR_OK &&
 	    packsync_store(sync->dir_fd, &sync->mark) != RFS_ERR_OK)
 		log_warn("packs: the mark of this sync is not written");
+	for (size_t i = 0; i < sync->task_count; i++)
+		if (result == RFS_ERR_OK || !sync->tasks[i].needs_sync)
+			sync->tasks[i].err =
+				run_task(sync->dir_fd, &sync->tasks[i]);
 	return result;
 }

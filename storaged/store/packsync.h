@@ -5,6 +5,16 @@
  *
  * The mark tells the next start which records may exist in the page cache
  * alone: those behind it are written once more before the next sync.
+ *
+ * The file has one sector, and is written in place. It begins with a line of
+ * text and a zero byte. The rest is little-endian:
+ *
+ *	u32 version, u64 length of all packs, the note (u64 each:
+ *	store_mode_index, chunk_file_bytes, swept_wall_ns; then `unproven`),
+ *	zeros, u32 CRC32C of all before
+ *
+ * Releases that keep no indexes read and write only the line. So a mark without
+ * the rest shows that indexes and note may be out of date.
  */
 #ifndef RAFTFS_STORAGED_STORE_PACKSYNC_H
 #define RAFTFS_STORAGED_STORE_PACKSYNC_H
@@ -14,16 +24,21 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "storaged/store/indexfile.h"
+#include "storaged/store/packnote.h"
 
 struct packsync_mark {
 	uint32_t number;
 	uint64_t bytes;
+	bool has_rest;
+	uint64_t total_bytes;
+	struct packnote note;
 };
 
-/* NOENT: there is none, or it is damaged; IO (logged). */
-RFS_MUST_USE enum rfs_err packsync_load(int dir_fd, struct packsync_mark *mark);
+/* False: there is none, or it is damaged; *mark is all zero then. */
+RFS_MUST_USE bool packsync_load(int dir_fd, struct packsync_mark *mark);
 
-/* Atomic and durable. IO, NOSPC (logged). */
+/* Durable. Only the first mark needs room. IO, NOSPC (not logged). */
 RFS_MUST_USE enum rfs_err packsync_store(int dir_fd,
 					 const struct packsync_mark *mark);
 
@@ -41,16 +56,37 @@ struct packsync_file {
 	enum rfs_err err;
 };
 
+/* Work on one pack. It makes the loss of the dead records final, so it waits
+ * until the records that replace them are durable (D14). */
+struct packsync_task {
+	enum packsync_kind {
+		PACKSYNC_DELETIONS,
+		PACKSYNC_INDEX,
+		PACKSYNC_FIRST_TRIM,
+		PACKSYNC_SECOND_TRIM,
+	} kind;
+	uint32_t number;
+	bool needs_sync; /* false: it runs even if the sync fails */
+	struct indexfile_deletions *deletions;
+	uint64_t pack_bytes;
+	struct pack_place *places; /* of the live records */
+	uint32_t count;
+	enum rfs_err err; /* BUSY: not tried */
+};
+
 struct packs_sync {
 	int dir_fd;
 	struct packsync_file *files;
 	size_t count;
+	struct packsync_task *tasks;
+	size_t task_count;
 	bool partial; /* some records are not covered: see packs_must_copy() */
 	struct packsync_mark mark; /* to be left when all goes well */
 	enum rfs_err dir_err;	   /* of the directory; BUSY: not tried */
 };
 
-/* NULL: out of memory. files has room for count; dir_fd is copied. */
+/* NULL: out of memory. files and tasks have room for count; dir_fd is
+ * copied. */
 struct packs_sync *packsync_new(int dir_fd, size_t count);
 void packsync_free(struct packs_sync *sync);
 

@@ -23,7 +23,7 @@ MUTANTS = {
     'copies-removal-unread': ('storaged/copies/removal.c', '? DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_RECENT',
                               '? DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_LEDGER'),
     'copies-removal-unjudged': (TALLY, '&& j.removal.short_count == 0;', ';'),
-    'copies-promoted-empty': (BACKFILL, 'b->whole && ledger->overflows == 0 &&', 'true || ledger->overflows == 0 &&'),
+    'copies-promoted-empty': (BACKFILL, 'b->whole && ledger_is_complete', 'true || ledger_is_complete'),
     # E5: copies that agree correct nothing.
     'copies-no-rehash': (SALVAGE, 'if (s->deps->has_stopped ||', 'if (s->deps ||'),
     # E8: the status does not show bad copies.

@@ -28,7 +28,7 @@ MUTANTS = {
         'storaged/store/state.c', 'state->unkept > 0 ? "lacking" : "running"',
         '"running"'),
     'checkpoint-covers-unkept-data': (
-        'storaged/log/checkpoint.c', 'state_unkept_count(cp->deps.state) == 0', 'true'),
+        'storaged/log/checkpoint.c', 'state_unkept_count(cp->deps.state) > 0', 'false'),
     'sound-snapshot-is-passed-over': (
         'storaged/store/snapshot.c', '!is_unreadable(snapshots, &names[i])', 'false'),
     'durable-snapshot-is-taken-back': (

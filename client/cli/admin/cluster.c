@@ -125,6 +125,12 @@ static bool time_settled(const struct collect_node *node)
 	       llabs(storage->file_time_ns - storage->wall_ns) < NS_PER_SEC;
 }
 
+static bool node_settled(const struct collect_node *node)
+{
+	return time_settled(node) && (node->storage->storage->copies == NULL ||
+				      node->storage->storage->copies->complete);
+}
+
 /* The first node that is not; -1: all are. only: this one alone, or -1. */
 static int first_not(const struct cluster *cluster, int only,
 		     bool (*is)(const struct collect_node *node))
@@ -185,7 +191,7 @@ static void wait_until_synced(const struct cluster *cluster)
 	int64_t until_ns = clock_raw_ns() + SYNC_LIMIT_NS;
 
 	while (clock_raw_ns() < until_ns &&
-	       first_not(cluster, -1, time_settled) >= 0)
+	       first_not(cluster, -1, node_settled) >= 0)
 		nap_ms(50);
 }
 

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "storaged/data/backfill.h"
+#include "storaged/log/checkpoint.h"
 #include "storaged/storaged.h"
 #include "storaged/store/replay.h"
 #include "tests/sim/changes.h"
@@ -62,6 +63,26 @@ void port_node_on_apply(struct world *world,
 {
 	world->daemons->applied = call;
 	world->daemons->applied_ctx = ctx;
+}
+
+REPLACE(checkpoint_tick, note_blocked);
+ORIGINAL(checkpoint_tick, tick_only);
+
+void note_blocked(struct checkpoint *checkpoint, bool disk_full)
+{
+	struct daemon *daemon = daemon_of(task_current()->node);
+	const struct storaged *s = daemon->storaged;
+
+	if (disk_full &&
+	    (state_unkept_count(s->state) > 0 || packs_must_copy(s->packs)) &&
+	    state_applied(s->state) > daemon->volume.blocked_index)
+		daemon->volume.blocked_index = state_applied(s->state);
+	tick_only(checkpoint, disk_full);
+}
+
+uint64_t port_node_blocked_index(const struct world *world, uint32_t node)
+{
+	return world->daemons->nodes[node].volume.blocked_index;
 }
 
 REPLACE(state_apply, apply_and_tell);
@@ -172,8 +193,8 @@ void port_node_chunks(struct world *world, uint32_t node,
 		chunk_cache_each(&world->daemons->nodes[node].volume.chunks,
 				 chunks, add_id, &ids);
 	close_chunks(world, node, chunks);
-	for (size_t slot = 0;
-	     s && (slot = packs_walk(s->packs, slot, 4096, add_id, &ids)) != 0;)
+	for (uint32_t pack = 0;
+	     s && (pack = packs_walk(s->packs, pack, add_id, &ids)) != 0;)
 		continue;
 	task_enter(before);
 	if (ids.count > 0)

@@ -167,6 +167,8 @@ void port_node_on_apply(struct world *world,
 /* The index of the newest checkpoint on its disk; 0: none. Also if it is down.
  */
 uint64_t port_node_checkpoint(struct world *world, uint32_t node);
+/* Chunks that were freed up to here may go without one (D17). */
+uint64_t port_node_blocked_index(const struct world *world, uint32_t node);
 
 /* Call for each chunk of a node, by ascending id. packed: it came in a log
  * entry and is in a pack; such chunks are listed only while the node is up. The

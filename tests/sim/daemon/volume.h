@@ -22,6 +22,8 @@ struct volume {
 	int64_t full_until_ns; /* no file can grow */
 	bool fails_sync;       /* the next one, with EIO */
 	bool had_errors;       /* a call failed, or a record decayed */
+	/* Applied when a full disk last blocked checkpoints (D17). */
+	uint64_t blocked_index;
 	bool is_torn; /* a pack, until storaged has all its records again */
 	int64_t damaged_ns; /* see port_node_damaged_ns() */
 };

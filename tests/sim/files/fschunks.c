@@ -481,7 +481,9 @@ static void check_deletion(struct world *world, uint32_t node,
 	}
 	world_cover(world, COVER_CHUNKS_DELETED);
 	world_trace(world, node + 1, "chunk %016" PRIx64 " is gone", chunk->id);
-	if (chunk->freed_index == 0 || chunk->freed_index > checkpoint)
+	if (chunk->freed_index == 0 ||
+	    (chunk->freed_index > checkpoint &&
+	     chunk->freed_index > port_node_blocked_index(world, node)))
 		world_violate(world, node + 1, "chunk-kept",
 			      "chunk %016" PRIx64 " is gone; entry %" PRIu64
 			      " frees it, and the checkpoint is at %" PRIu64,

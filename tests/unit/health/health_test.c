@@ -482,6 +482,27 @@ static void a_held_child_a_bad_clock_and_a_full_disk_are_faults(void **state)
 	assert_non_null(strstr(verdict.line, "clock UNSYNCED"));
 }
 
+static void a_node_without_evidence_of_its_data_is_not_healthy(void **state)
+{
+	DistributedFs__CopiesStatus copies =
+		DISTRIBUTED_FS__COPIES_STATUS__INIT;
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw(&s);
+	s.stores[2].copies = &copies;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+	assert_non_null(strstr(verdict.faults[0].fault, "n3: has not yet"));
+	copies.complete = true;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.fault_count, 0);
+	s.stores[2].chunks_missing = 1;
+	health_check(&s.nodes, "-d run", &verdict);
+	assert_int_equal(verdict.fault_count, 1);
+}
+
 static void a_held_grpc_face_is_told_and_harms_nobody(void **state)
 {
 	DistributedFs__ChildStatus grpc = DISTRIBUTED_FS__CHILD_STATUS__INIT;
@@ -950,6 +971,8 @@ static void objectd_counts_only_while_the_store_is_used(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			a_node_without_evidence_of_its_data_is_not_healthy),
 		cmocka_unit_test(a_healthy_cluster_takes_one_line),
 		cmocka_unit_test(the_store_and_its_faults_are_shown),
 		cmocka_unit_test(objectd_counts_only_while_the_store_is_used),

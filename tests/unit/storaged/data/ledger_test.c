@@ -48,14 +48,27 @@ static void a_full_ledger_says_so_also_after_a_restart(void **state)
 	assert_true(scrub_file_decode(image, bytes, &found, &loaded));
 	assert_true(found.state == PASS_BACKGROUND && found.cursor == 77);
 	assert_int_equal(ledger_count(&loaded), LEDGER_MAX);
-	assert_int_equal(loaded.overflows, 2);
+	assert_int_equal(loaded.overflow.count, 1);
+	assert_int_equal(loaded.overflow.list[0].first, LEDGER_MAX + 1);
+	assert_int_equal(loaded.overflow.list[0].last, LEDGER_MAX + 2);
 	ledger_fini(&ledger);
 	ledger_fini(&loaded);
+}
+
+static void no_chunk_is_lost_while_the_state_is_behind(void **state)
+{
+	struct ledger ledger = {.is_behind = true};
+
+	(void)state;
+	ledger_failed(&ledger, 8, true);
+	assert_int_equal(ledger_list(&ledger, true, NULL), 0);
+	ledger_fini(&ledger);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(no_chunk_is_lost_while_the_state_is_behind),
 		cmocka_unit_test(a_chunk_is_taken_once_until_it_is_due_again),
 		cmocka_unit_test(a_full_ledger_says_so_also_after_a_restart),
 	};

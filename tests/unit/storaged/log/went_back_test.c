@@ -10,6 +10,7 @@
 
 #include "common/units.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/data/sweep.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/log/state_scrub.h"
@@ -153,7 +154,8 @@ static void a_backup_does_not_get_the_older_state(void **state)
 
 static bool has_listed(struct trio *trio)
 {
-	return chunk_gc_file_bytes(trio->nodes[0].s.chunk_gc) > 0;
+	sweep_set_caught_up(trio->nodes[0].s.sweep, true);
+	return sweep_listed_count(trio->nodes[0].s.sweep) > 0;
 }
 
 static void count_tick(struct ev_loop *loop, ev_timer *timer, int events)
@@ -178,8 +180,6 @@ static void a_sweep_spares_the_chunks_of_later_entries(void **state)
 
 	(void)state;
 	go_back();
-	chunk_gc_count_file(gc, -(int64_t)chunk_gc_file_bytes(gc));
-	chunk_gc_sweep(gc);
 	trio_until(f.trio, has_listed);
 	ev_timer_init(&ticks, count_tick, 0.02, 0.02);
 	ev_timer_start(f.trio->loop, &ticks);

@@ -245,9 +245,10 @@ static uint64_t file_bytes_after_compaction(struct fixture *f)
 
 	for (int i = 0; i < 1000 && packs_compact(f->packs, 16 * KIB); i++)
 		;
-	assert_true(packs_has_emptied(f->packs));
-	sync_now(f);
-	assert_false(packs_has_emptied(f->packs));
+	assert_true(packs_want_sync(f->packs));
+	for (int i = 0; i < 10 && packs_want_sync(f->packs); i++)
+		sync_now(f);
+	assert_false(packs_want_sync(f->packs));
 	packs_usage(f->packs, &usage);
 	return usage.file_bytes;
 }
@@ -317,14 +318,14 @@ static void a_walk_in_slices_meets_every_record_once(void **state)
 {
 	struct fixture *f = *state;
 	uint64_t sum = 0;
-	size_t slot = 0;
+	uint32_t slot = 0;
 
 	for (uint64_t id = 1; id <= 3000; id++)
 		put(f, id, 16);
 	for (uint64_t id = 3; id <= 3000; id += 3)
 		packs_delete(f->packs, id);
 	do
-		slot = packs_walk(f->packs, slot, 100, add_id, &sum);
+		slot = packs_walk(f->packs, slot, add_id, &sum);
 	while (slot != 0);
 	assert_int_equal(sum, 3000 * 3001 / 2 - 3 * (1000 * 1001 / 2));
 	for (uint64_t id = 1; id <= 3000; id++)
@@ -381,6 +382,115 @@ static void a_record_is_moved_again_after_a_failed_write(void **state)
 	assert_holds(f, 200, 256);
 }
 
+static struct packs_usage usage_of(const struct fixture *f)
+{
+	struct packs_usage usage;
+
+	packs_usage(f->packs, &usage);
+	return usage;
+}
+
+static const char *path_of(const struct fixture *f, const char *name)
+{
+	static char path[128];
+
+	snprintf(path, sizeof(path), "%s/%s", f->dir, name);
+	return path;
+}
+
+/* Two packs with indexes. Record 1 is deleted, and all ids are proven. */
+static void fill_and_finish(struct fixture *f)
+{
+	for (uint64_t id = 1; id <= 20; id++)
+		put(f, id, 4000);
+	sync_now(f);
+	packs_delete(f->packs, 1);
+	packs_note(f->packs)->unproven.count = 0;
+	packs_finish(f->packs);
+}
+
+static void assert_holds_the_rest(struct fixture *f)
+{
+	for (uint64_t id = 2; id <= 20; id++)
+		assert_holds(f, id, 4000);
+}
+
+static void a_start_takes_records_and_deletions_from_the_indexes(void **state)
+{
+	struct fixture *f = *state;
+	struct id_spans doubts = {0};
+
+	fill_and_finish(f);
+	reopen(f);
+	assert_false(packs_has(f->packs, 1));
+	assert_holds_the_rest(f);
+	assert_int_equal(usage_of(f).records, 19);
+	assert_int_equal(usage_of(f).records_in_memory, 0);
+	assert_false(packs_take_doubts(f->packs, &doubts));
+	assert_int_equal(packs_note(f->packs)->unproven.count, 0);
+}
+
+static void a_damaged_or_missing_index_loses_nothing(void **state)
+{
+	struct fixture *f = *state;
+
+	fill_and_finish(f);
+	for (int at = 0; at < 320; at += at < 76 ? 4 : 61) {
+		scratch_flip(path_of(f, "00000001.index"), at);
+		reopen(f);
+		assert_holds_the_rest(f);
+		sync_now(f);
+		assert_int_equal(usage_of(f).records_in_memory, 0);
+		packs_delete(f->packs, 1);
+		packs_finish(f->packs);
+	}
+	assert_int_equal(unlink(path_of(f, "00000001.index")), 0);
+	reopen(f);
+	assert_int_equal(unlink(path_of(f, "00000002.index")), 0);
+	assert_holds_the_rest(f);
+	assert_int_equal(usage_of(f).bad_indexes, 1);
+}
+
+/* Such a release writes only the first line of the mark. */
+static void no_index_outlives_the_run_of_an_earlier_release(void **state)
+{
+	struct fixture *f = *state;
+
+	fill_and_finish(f);
+	assert_int_equal(truncate(path_of(f, "synced"), 35), 0);
+	reopen(f);
+	assert_holds(f, 1, 4000);
+	assert_holds_the_rest(f);
+	assert_int_equal(usage_of(f).records_in_memory, 0);
+	assert_true(id_spans_has(&packs_note(f->packs)->unproven, 2));
+}
+
+static void a_pack_that_vanishes_puts_all_ids_in_doubt(void **state)
+{
+	struct fixture *f = *state;
+
+	fill_and_finish(f);
+	assert_int_equal(unlink(path_of(f, "00000001.pack")), 0);
+	reopen(f);
+	sync_now(f);
+	reopen(f);
+	assert_true(id_spans_has(&packs_note(f->packs)->unproven, 2));
+}
+
+static void ids_in_any_order_are_found(void **state)
+{
+	struct fixture *f = *state;
+
+	for (uint64_t i = 0; i < 6007; i++)
+		put(f, (i * 1237 % 6007) << 16, 8);
+	packs_finish(f->packs);
+	assert_int_equal(usage_of(f).records_in_memory, 0);
+	for (uint64_t i = 0; i < 6007; i++) {
+		assert_holds(f, i << 16, 8);
+		assert_false(packs_has(f->packs, (i << 16) + 1));
+	}
+}
+
 int main(void)
 {
 #define STORE_TEST(name)                                                       \
@@ -403,6 +513,12 @@ int main(void)
 		STORE_TEST(small_dead_records_are_passed_quickly),
 		STORE_TEST(a_record_is_moved_again_after_a_failed_write),
 		STORE_TEST(a_walk_in_slices_meets_every_record_once),
+		STORE_TEST(
+			a_start_takes_records_and_deletions_from_the_indexes),
+		STORE_TEST(a_damaged_or_missing_index_loses_nothing),
+		STORE_TEST(no_index_outlives_the_run_of_an_earlier_release),
+		STORE_TEST(a_pack_that_vanishes_puts_all_ids_in_doubt),
+		STORE_TEST(ids_in_any_order_are_found),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

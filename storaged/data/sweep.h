@@ -1,0 +1,42 @@
+/* Finds chunks on this disk that the state does not know, for chunk_gc.h.
+ *
+ * A stop, a restored base and a full list of freed chunks leave such garbage.
+ * A sweep looks at all chunks, so it begins at once only if that pays: the disk
+ * is full, has few chunks, or has 1/32 more than the state names. Otherwise it
+ * waits for an hour, and until the last sweep is a week old. It has the ids of
+ * one pack or of a few directories in memory.
+ */
+#ifndef RAFTFS_STORAGED_DATA_SWEEP_H
+#define RAFTFS_STORAGED_DATA_SWEEP_H
+
+#include "storaged/runtime.h"
+
+struct sweep;
+
+struct sweep_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct state *state;
+	struct packs *packs;
+	struct chunks *chunks;
+	struct chunk_gc *chunk_gc;
+	struct read_barrier *read_barrier;
+	const bool *disk_full;
+};
+
+/* NULL: no memory. Free it after the workers and the barrier have stopped; it
+ * may be NULL. */
+struct sweep *sweep_new(const struct sweep_deps *deps);
+void sweep_free(struct sweep *sweep);
+
+/* True: the state has all that was committed when it was opened or restored.
+ * Before that it knows too little, and nothing is judged. */
+void sweep_set_caught_up(struct sweep *sweep, bool is_caught_up);
+
+/* Once a second. */
+void sweep_tick(struct sweep *sweep);
+
+/* The chunks that sweeps have listed since the start. */
+uint64_t sweep_listed_count(const struct sweep *sweep);
+
+#endif

@@ -1,0 +1,31 @@
+"""Rules D14 to D17: indexes of packs, evidence that a node is whole, and freeing on a full disk."""
+
+PACKS = 'storaged/store/packs.c'
+BACKFILL = 'storaged/data/backfill.c'
+
+MUTANTS = {
+    'd14-trim-before-copies': ('storaged/store/packsync.c', '!sync->tasks[i].needs_sync', 'true'),
+    'd14-removal-before-copies': (PACKS, 'if (awaits_sync(packs, pack)) {', 'if (false) {'),
+    'd14-torn-copy-counts': ('storaged/store/packset.c', 'return !is_sound;', 'return false;'),
+    'd14-index-is-believed': ('storaged/store/indexfile.c', 'crc32c(0, data, bytes) != sum', 'false'),
+    'd14-index-outlives-downgrade': (PACKS, 'packs->mark.has_rest && i + 1', 'i + 1'),
+    'd15-note-before-data': ('storaged/store/packsync.c', 'result == RFS_ERR_OK && packsync_store', 'packsync_store'),
+    'd15-lost-pack-unnoticed': (PACKS, 'total_bytes < packs->mark.total_bytes', 'false'),
+    'd15-stop-forgets': (BACKFILL, 'id_spans_join(ids, &b->todo);', ''),
+    'd15-base-proves': (BACKFILL, 'id_spans_join(&b->todo, &b->unnamed);', ''),
+    'd15-grants-are-proven': (BACKFILL, 'id_spans_add(ctx, grant->first, grant->first + grant->count - 1);', ''),
+    'd16-copies-unsynced': ('storaged/store/packtrim.c', '!err && fdatasync(fd) != 0', 'false'),
+    'd16-index-stays': ('storaged/store/packsync.c', '!indexfile_remove(dir_fd, task->number) ||', ''),
+    'd17-any-full-disk': ('storaged/log/checkpoint.c', 'disk_full && lacks_data(cp) &&', 'disk_full &&'),
+}
+
+ASKED: dict[str, str | list[str]] = {name: 'storaged/store/packs_powercut_test' for name in MUTANTS}
+ASKED.update({
+    'd14-index-is-believed': 'storaged/store/packs_test',
+    'd14-index-outlives-downgrade': 'storaged/store/packs_test',
+    'd15-lost-pack-unnoticed': 'storaged/store/packs_test',
+    'd15-stop-forgets': 'storaged/data/backfill_test',
+    'd15-base-proves': ['--scenario', 'files'],
+    'd15-grants-are-proven': ['--scenario', 'files'],
+    'd17-any-full-disk': ['--scenario', 'files'],
+})

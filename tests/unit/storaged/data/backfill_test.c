@@ -1,0 +1,161 @@
+/* A node looks only at what it has missed, and is whole only with evidence. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <stdio.h>
+
+#include "storaged/copies/chunk_scrub.h"
+#include "storaged/data/backfill.h"
+#include "storaged/store/chunks.h"
+#include "storaged/store/state.h"
+#include "tests/unit/storaged/trio.h"
+
+#define OLD_FILES 40u
+
+static const uint8_t large[300000];
+
+static struct storaged *third(struct trio *trio)
+{
+	return &trio->nodes[2].s;
+}
+
+static bool is_complete(struct trio *trio)
+{
+	return chunk_scrub_is_complete(third(trio)->scrub) &&
+	       ledger_count(&third(trio)->ledger) == 0;
+}
+
+static bool count_file(void *ctx, uint64_t id, uint64_t file_bytes)
+{
+	(void)id;
+	(void)file_bytes;
+	++*(uint32_t *)ctx;
+	return true;
+}
+
+static bool has_one_file(struct trio *trio)
+{
+	uint32_t count = 0;
+
+	chunks_each(third(trio)->chunks, count_file, &count);
+	return count == 1;
+}
+
+static bool delete_file(void *ctx, uint64_t id, uint64_t file_bytes)
+{
+	(void)file_bytes;
+	chunks_delete(ctx, id);
+	return true;
+}
+
+static int begin(void **state)
+{
+	struct trio *trio = trio_new(3);
+	char name[16];
+
+	trio_until(trio, is_complete);
+	for (uint32_t i = 0; i < OLD_FILES; i++) {
+		snprintf(name, sizeof(name), "%u", i);
+		assert_int_equal(trio_put(trio, 1, name, large, 100),
+				 RFS_ERR_OK);
+	}
+	trio_until(trio, trio_all_applied);
+	*state = trio;
+	return 0;
+}
+
+static int end(void **state)
+{
+	trio_free(*state);
+	return 0;
+}
+
+static void put_large(struct trio *trio)
+{
+	assert_int_equal(trio_put(trio, 1, "large", large, sizeof(large)),
+			 RFS_ERR_OK);
+}
+
+static void a_start_looks_only_at_what_was_missed(void **state)
+{
+	struct trio *trio = *state;
+
+	trio_stop(trio, 3);
+	put_large(trio);
+	trio_start(trio, 3);
+	trio_until(trio, is_complete);
+	assert_true(has_one_file(trio));
+	assert_int_equal(backfill_walked_count(third(trio)->backfill), 1);
+}
+
+static void a_stop_keeps_what_was_not_proven(void **state)
+{
+	struct trio *trio = *state;
+
+	trio_stop(trio, 3);
+	put_large(trio);
+	trio_start(trio, 3);
+	backfill_doubt_all(third(trio)->backfill);
+	trio_stop(trio, 3);
+	trio_start(trio, 3);
+	trio_until(trio, is_complete);
+	assert_int_equal(backfill_walked_count(third(trio)->backfill),
+			 OLD_FILES + 1);
+}
+
+static void an_overflow_of_the_ledger_needs_no_pass(void **state)
+{
+	struct trio *trio = *state;
+	struct storaged *s = third(trio);
+	const uint64_t last = MACHINE_CHUNK_INLINE | trio->last_index << 8;
+
+	s->config.storage.scrub_interval_ns = 0;
+	assert_true(packs_has(s->packs, last));
+	packs_delete(s->packs, last);
+	for (uint64_t id = 1; id <= LEDGER_MAX; id++)
+		ledger_note(&s->ledger, id);
+	ledger_note(&s->ledger, last);
+	assert_false(chunk_scrub_is_complete(s->scrub));
+	trio_until(trio, is_complete);
+	assert_true(packs_has(s->packs, last));
+}
+
+static void chunk_files_that_vanish_during_a_stop_come_back(void **state)
+{
+	struct trio *trio = *state;
+	struct packs *packs;
+	char path[CONFIG_PATH_MAX + 32];
+
+	put_large(trio);
+	trio_until(trio, has_one_file);
+	trio_until(trio, trio_all_applied);
+	chunks_each(third(trio)->chunks, delete_file, third(trio)->chunks);
+	snprintf(path, sizeof(path), "%s/storaged/packs",
+		 third(trio)->config.data_dir);
+	trio_stop(trio, 3);
+	/* As if the range of that chunk's id had ended long ago. */
+	assert_int_equal(packs_open(path, PACKS_FULL_BYTES, &packs),
+			 RFS_ERR_OK);
+	id_spans_drop_below(&packs_note(packs)->unproven, MACHINE_CHUNK_INLINE);
+	packs_finish(packs);
+	packs_close(packs);
+	trio_start(trio, 3);
+	trio_until(trio, is_complete);
+	assert_true(has_one_file(trio));
+}
+
+int main(void)
+{
+#define TRIO_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+	const struct CMUnitTest tests[] = {
+		TRIO_TEST(a_start_looks_only_at_what_was_missed),
+		TRIO_TEST(a_stop_keeps_what_was_not_proven),
+		TRIO_TEST(an_overflow_of_the_ledger_needs_no_pass),
+		TRIO_TEST(chunk_files_that_vanish_during_a_stop_come_back),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
