@@ -785,7 +785,11 @@ static void end_trim(struct packs *packs, struct pack *pack,
 		    packindex_set(&pack->table, place) == RFS_ERR_OK)
 			pack->trim = TRIM_COPIED;
 	}
-	pack->trimmed_dead_bytes = pack->file_bytes - kept_bytes;
+	/* Gaps that have opened since the first trim are not filled yet. */
+	if (task->kind == PACKSYNC_SECOND_TRIM)
+		kept_bytes = task->pack_bytes - pack->trimmed_dead_bytes;
+	pack->trimmed_dead_bytes =
+		pack->file_bytes - MIN(kept_bytes, pack->file_bytes);
 }
 
 static void end_task(struct packs *packs, const struct packsync_task *task)

@@ -250,8 +250,12 @@ static void dead_records_are_freed_without_any_room(void **state)
 	struct packs_usage before, now;
 
 	(void)state;
-	begin_world(1, 300);
+	begin_world(1, 120);
 	set_full(true);
+	/* Most records die between the two trims of their pack. */
+	for (uint64_t id = 0; id < w.next_id; id += 10)
+		drop(id);
+	sync_packs(false);
 	for (uint64_t id = 0; id < w.next_id; id += 2)
 		drop(id);
 	packs_usage(w.packs, &before);
