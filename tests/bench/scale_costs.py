@@ -26,7 +26,7 @@ from scale_rig import FILES_PER_DIR, MIB, Rig, length_of, space_of, wait_for
 FILE_BYTES = 1024
 BLOCK_BYTES = 4096
 FULL_SIZE = 100_000  # a smaller first size shrinks the jobs too
-BATCH_FILES = 30_000  # the entries of two batches exceed raft.snapshot_after
+BATCH_FILES = 30_000  # their entries exceed raft.snapshot_after
 OVERWRITES, OVERWRITES_PER_S = 1024, 50
 IMAGE_MIB, IMAGE_ROUNDS, IMAGE_SNAPSHOTS, IMAGE_REST_S, IMAGE_TARGET = 32, 32, 2, 60, 1.5
 FREED_S = 6  # freed chunks wait for a checkpoint

@@ -35,10 +35,7 @@ DISK_SIZE = "8G"  # sparse
 # No reserve or buffer of a node is larger. The queues between its daemons have this size without an option.
 BUFFER_BYTES_MAX = RESERVE_BYTES = 64 * MIB
 OPTIONS = f"""
-raft {{
-    snapshot_after = {BUFFER_BYTES_MAX // 2}
-    log_bytes_max = {BUFFER_BYTES_MAX}
-}}
+log {{ level = info }}
 storage {{
     reserve = {RESERVE_BYTES}
     watch_memory = {BUFFER_BYTES_MAX}
@@ -132,6 +129,9 @@ class Node:
     def raftfs(self, *words: object) -> Command:
         return Command(self.lab.programs / "raftfs", "-c", self.conf, *words)
 
+    def chunk_files(self) -> set[Path]:
+        return set(self.disk.path.glob("storaged/chunks/**/*.chunk"))
+
     def is_whole_voter(self) -> bool:
         command = self.raftfs("status", "--json")
         self.lab.timeline.finish(command)
@@ -181,9 +181,10 @@ class Lab:
         self.timeline.wait(f"the success of {command.args!r}", succeeded)
         return command.output()
 
-    def remove_snapshots(self) -> bool:
-        names = sorted(set(re.findall(r"soak\d+", self.insist("snapshot", "list"))))
-        return not names or self.timeline.finish(self.raftfs("snapshot", "remove", *names))
+    def remove_snapshots(self) -> None:
+        """One attempt, which a fault may foil."""
+        if names := re.findall(r"soak\d+", self.insist("snapshot", "list")):
+            self.timeline.finish(self.raftfs("snapshot", "remove", *names))
 
     def leader(self) -> Node | None:
         status = self.raftfs("status")

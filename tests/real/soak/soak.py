@@ -58,6 +58,8 @@ def reap_until(driver: int, directory: Path) -> None:
             with open(directory / "crashes", "a") as file:
                 print(f"{name} crashed at {time.strftime('%T', time.gmtime())}:",
                       signal.strsignal(child.si_status), file=file)
+    if child and child.si_code != os.CLD_EXITED:
+        print("the driver has ended by a signal:", signal.strsignal(child.si_status), flush=True)
 
 
 def run_inside(settings: argparse.Namespace, directory: Path) -> None:

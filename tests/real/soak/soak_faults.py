@@ -12,12 +12,15 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from lab import MIB, RESERVE_BYTES, SESSION_END_S, Host, Lab, Node
+from old_tree import METADATA_BYTES
 from processes import Command
 from timeline import Failure
 from volume import QUOTA, Volume
 
 FILLER_BYTES = 8 * MIB
 FILLER_COUNT = 12  # before the disks shrink, so that the judges cannot take their room
+FREED_CHUNKS = FILLER_COUNT * FILLER_BYTES // MIB * 3 // 4  # a node may lack some
+SMALL_DISK_FREE_BYTES = RESERVE_BYTES + METADATA_BYTES + 4 * FILLER_BYTES  # a node also keeps room for a base
 
 
 @dataclass
@@ -169,33 +172,34 @@ def pause_majority(strike: Strike) -> None:
 
 
 def fill_disks(strike: Strike) -> None:
-    """The disks stay small until the removal of files and snapshots has made room on each."""
+    """The disks stay small until each node has deleted the removed data, and a write works again."""
     lab, numbers, filler = strike.lab, itertools.count(), strike.lab.dir / "filler"
-    full_nodes = list(lab.nodes)
 
     def is_refused() -> bool:
         put = lab.raftfs("put", filler, f"/filler/{next(numbers)}")
         return not lab.timeline.finish(put) and "no space" in put.output().lower()
 
     def have_room() -> bool:
-        full_nodes[:] = [node for node in full_nodes if node.disk.free_bytes() < RESERVE_BYTES + 4 * FILLER_BYTES]
-        return not full_nodes
+        """A snapshot just after the rm still keeps the files, because mounts may have them open."""
+        lab.remove_snapshots()
+        gone_counts = [sum(not path.exists() for path in paths) for paths in new_chunks]
+        return min(gone_counts) >= FREED_CHUNKS and lab.timeline.finish(lab.raftfs("put", filler, "/refill"))
 
     with lab.disk_work, contextlib.ExitStack() as small_disks:
         filler.write_bytes(strike.random.randbytes(FILLER_BYTES))
+        old_chunks = {path for node in lab.nodes for path in node.chunk_files()}
         lab.insist("mkdir", "-p", "/filler")
         for _ in range(FILLER_COUNT):
             lab.insist("put", filler, f"/filler/{next(numbers)}")
         for node in lab.nodes:
             lab.timeline.wait(f"{node.name} to have all data", node.is_whole_voter)
         for node in lab.nodes:
-            small_disks.enter_context(node.disk.shrunk(RESERVE_BYTES + 2 * FILLER_BYTES))
+            small_disks.enter_context(node.disk.shrunk(SMALL_DISK_FREE_BYTES))
         strike.await_cure("the disks to fill", is_refused)
         strike.last("on all nodes")
+        new_chunks = [node.chunk_files() - old_chunks for node in lab.nodes]
         strike.await_cure("rm on full disks", lambda: lab.timeline.finish(lab.raftfs("rm", "-rf", "/filler")))
-        strike.await_cure("the removal of snapshots on full disks", lab.remove_snapshots)
         strike.await_cure("the space of removed files", have_room)
-        strike.await_cure("a write after rm", lambda: lab.timeline.finish(lab.raftfs("put", filler, "/refill")))
     lab.timeline.say("  the disks have room again")
 
 
