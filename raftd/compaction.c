@@ -63,8 +63,8 @@ bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
 	return true;
 }
 
-/* Both claims end before storaged refuses data. That of an absent member also
- * leaves room for the next base. */
+/* Both claims end before storaged refuses data; its reserve includes room for a
+ * base. That of an absent member also allows for a base that is being made. */
 struct backlog_policy compaction_backlog_policy(const struct config *config,
 						const struct raft_view *view,
 						uint64_t base_bytes,
@@ -72,8 +72,8 @@ struct backlog_policy compaction_backlog_policy(const struct config *config,
 						int64_t now_raw_ns)
 {
 	const uint64_t segment_bytes = config->raft.segment_bytes;
-	const uint64_t free_bytes =
-		config->storage.reserve_bytes + 2 * segment_bytes;
+	const uint64_t free_bytes = config->storage.reserve_bytes + base_bytes +
+				    base_bytes / 16 + 2 * segment_bytes;
 	const bool advances =
 		now_raw_ns - MAX(view->catchup_raw_ns, sent_raw_ns) <
 		CATCHUP_PATIENCE_NS;

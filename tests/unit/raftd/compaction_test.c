@@ -63,10 +63,10 @@ static void only_a_peer_that_advances_may_exceed_a_base(void **state)
 	(void)state;
 	assert_int_equal(policy.absent.index, 5);
 	assert_int_equal(policy.absent.bytes_max, 3 * GIB);
-	assert_true(policy.absent.free_bytes > 3 * GIB + 64 * MIB);
+	assert_true(policy.absent.free_bytes > 6 * GIB + 64 * MIB);
 	assert_int_equal(policy.catching_up.index, 9);
 	assert_int_equal(policy.catching_up.bytes_max, UINT64_MAX);
-	assert_true(policy.catching_up.free_bytes > 64 * MIB);
+	assert_true(policy.catching_up.free_bytes > 3 * GIB + 64 * MIB);
 	policy = compaction_backlog_policy(&config, &view, KIB, 0, day_ns);
 	assert_int_equal(policy.absent.bytes_max, 192 * MIB);
 	assert_int_equal(policy.catching_up.index, UINT64_MAX);
