@@ -9,7 +9,7 @@
 # open files, and one very large file. These defaults need 75 GiB of disk space.
 #
 #	FILES=10000000	empty files in one directory, made by 256 clients
-#	LOG_MAX=0	raft.log_bytes_max for them; 0 lets the log grow
+#	LOG_MAX=0	raft.log_bytes_max for them; 0 is the default
 #	GIB=64		size of the file that is written and read through a mount
 #
 # 0 leaves a part out. Names: scale.Nm.* is measured while the Nth million of
