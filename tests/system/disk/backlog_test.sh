@@ -6,6 +6,7 @@
 
 extra_conf='raft {
 	segment = 8MiB
+	log_bytes_max = 8MiB
 	snapshot_after = 1MiB
 	snapshot_after_entries = 20
 }'

@@ -266,6 +266,25 @@ static void damage_costs_only_the_entries_up_to_it(void **state)
 	assert_int_equal(last_unreadable(f), 29);
 }
 
+static void do_nothing(struct work *work)
+{
+	(void)work;
+}
+
+static void note_done(struct work *work)
+{
+	work->done = NULL;
+}
+
+/* The worker keeps the order, and each job of the backlog begins the next. */
+static void finish_jobs(struct fixture *f)
+{
+	struct work work = {.run = do_nothing, .done = note_done};
+
+	work_submit(f->worker, &work);
+	TURN_UNTIL(f, work.done == NULL);
+}
+
 static void segments_stay_while_a_claim_holds(void **state)
 {
 	struct fixture *f = *state;
@@ -281,12 +300,12 @@ static void segments_stay_while_a_claim_holds(void **state)
 	cover_all(f);
 	backlog_set_policy(backlog, &policy);
 	TURN_UNTIL(f, find(f, "*.old", NULL) <= 4);
-	append(f, 1);
+	finish_jobs(f);
 	assert_int_equal(backlog_first_index(backlog), PER_SEGMENT + 1);
 	policy.catching_up.index = UINT64_MAX;
 	backlog_set_policy(backlog, &policy);
 	TURN_UNTIL(f, find(f, "*.old", NULL) <= 3);
-	append(f, 1);
+	finish_jobs(f);
 	assert_int_equal(backlog_first_index(backlog), 2 * PER_SEGMENT + 1);
 	policy.absent.free_bytes = UINT64_MAX; /* the disk is short */
 	backlog_set_policy(backlog, &policy);
