@@ -81,12 +81,23 @@ static int64_t stamp_at(const struct loop *loop, uint64_t index)
 		       0;
 }
 
+/* storaged has a checkpoint of all that it applied, and the log ends before it. */
+static bool has_later_checkpoint(const struct loop *loop)
+{
+	const struct raft_snapshot_meta *at = transfer_beyond(loop->transfer);
+
+	return at->index > loop->view.last_index &&
+	       at->index >= storage_applied(loop->storage) &&
+	       at->term <= loop->view.term;
+}
+
 static void describe(const struct loop *loop)
 {
 	const struct raft_membership *membership = raft_membership(loop->raft);
 	const struct raft_view *view = &loop->view;
 	DistributedFs__RescueStatus *status = &answer.status;
 	uint64_t applied = storage_applied(loop->storage);
+	uint64_t held = view->durable_index;
 
 	distributed_fs__rescue_status__init(status);
 	status->node = (char *)config_self(loop->config)->name;
@@ -100,8 +111,15 @@ static void describe(const struct loop *loop)
 	status->last_ts_ns = stamp_at(loop, view->last_index);
 	status->others = answer.others;
 	status->other_ids = answer.ids;
-	if (view->floor.index > view->durable_index) {
-		status->lost_from = view->durable_index + 1;
+	if (has_later_checkpoint(loop)) {
+		const struct raft_snapshot_meta *at =
+			transfer_beyond(loop->transfer);
+
+		held = status->commit_index = status->last_index = at->index;
+		status->commit_ts_ns = status->last_ts_ns = at->stamp.ts_ns;
+	}
+	if (view->floor.index > held) {
+		status->lost_from = held + 1;
 		status->lost_to = view->floor.index;
 	}
 	for (uint32_t i = 0; i < membership->count; i++) {
@@ -121,7 +139,8 @@ static void describe(const struct loop *loop)
 
 /* A new cluster numbers its entries from the end of this log on. storaged skips
  * numbers that it has applied, so it must not be ahead: new writes would time out
- * and have no effect. It is ahead when the log lost entries. */
+ * and have no effect. It is ahead when the log lost entries. The log then goes on
+ * after its checkpoint. */
 static enum rfs_err check_storaged(const struct loop *loop)
 {
 	uint64_t applied = storage_applied(loop->storage);
@@ -130,14 +149,15 @@ static enum rfs_err check_storaged(const struct loop *loop)
 		return refuse(RFS_ERR_BUSY,
 			      "storaged is not connected to raftd: try again "
 			      "when it runs");
-	if (applied > loop->view.last_index)
-		return refuse(RFS_ERR_BUSY,
-			      "storaged has applied entry %" PRIu64
-			      ", but the log ends with %" PRIu64
-			      ": stop this node, remove storaged/state.mdb in "
-			      "its data_dir, start it, and ask again",
-			      applied, loop->view.last_index);
-	return RFS_ERR_OK;
+	if (applied <= loop->view.last_index || has_later_checkpoint(loop))
+		return RFS_ERR_OK;
+	storage_want_snapshot(loop->storage, 0);
+	return refuse(RFS_ERR_BUSY,
+		      "storaged has applied entry %" PRIu64
+		      ", but the log ends with %" PRIu64
+		      ": ask again when it has made a checkpoint; see its log "
+		      "if that takes more than some seconds",
+		      applied, loop->view.last_index);
 }
 
 static enum rfs_err check(const struct loop *loop)
@@ -204,6 +224,12 @@ enum rfs_err rescue_request(struct loop *loop,
 	if (!names_all_others(request))
 		return refuse(RFS_ERR_INVALID,
 			      "name all other members, and no others");
+	if (has_later_checkpoint(loop))
+		err = transfer_adopt_beyond(loop->transfer,
+					    loop->view.last_index);
+	if (err != RFS_ERR_OK)
+		return refuse(err, "cannot note storaged's checkpoint: %s",
+			      rfs_err_text(err));
 	log_warn("members: rescue: this node goes on alone");
 	step_post(loop, &event);
 	return RFS_ERR_OK;

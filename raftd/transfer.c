@@ -64,10 +64,13 @@ static bool describe(struct transfer *transfer, struct snapfile_meta *meta)
 	}
 	if (add_from_log(transfer, meta))
 		return true;
-	if (meta->at.index > transfer->noted.at.index)
+	if (meta->at.index >
+	    MAX(transfer->noted.at.index, transfer->beyond.at.index)) {
+		transfer->beyond = *meta;
 		log_warn("snapshot: storaged's snapshot at %ju is outside the "
 			 "log",
 			 (uintmax_t)meta->at.index);
+	}
 	return false;
 }
 
@@ -118,6 +121,34 @@ void transfer_taken(struct transfer *transfer,
 	close(fd);
 	/* storaged has deleted the base before it, whose space must be free. */
 	transfer_take_newest(transfer, &(struct snapfile_meta){0}, -1);
+}
+
+const struct raft_snapshot_meta *
+transfer_beyond(const struct transfer *transfer)
+{
+	return &transfer->beyond.at;
+}
+
+enum rfs_err transfer_adopt_beyond(struct transfer *transfer,
+				   uint64_t last_index)
+{
+	struct snapfile_meta meta = transfer->beyond;
+	struct raft_membership membership;
+
+	if (transfer->noting_index > transfer->noted.at.index)
+		return RFS_ERR_BUSY;
+	CHECK(transfer->events->log_at(transfer->ctx, last_index, &membership,
+				       &meta.window));
+	meta.membership_bytes =
+		raft_membership_encode(&membership, meta.membership);
+	const enum rfs_err err = snapfile_save_meta(transfer->meta_path, &meta);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	transfer->noted = meta;
+	transfer->events->installed(transfer->ctx, &meta.at, &membership,
+				    &meta.window);
+	return RFS_ERR_OK;
 }
 
 /* ---- asking ---- */

@@ -96,6 +96,13 @@ bool transfer_progress(const struct transfer *transfer, uint32_t node,
 /* storaged still waits for a snapshot it needs. */
 bool transfer_is_awaited(const struct transfer *transfer);
 
+/* storaged's checkpoint after the end of the log; index 0: none. */
+const struct raft_snapshot_meta *transfer_beyond(const struct transfer *transfer);
+/* For a rescue: install that checkpoint, with the members and leases as of
+ * last_index. Blocks. BUSY: another note is being written. IO, NOSPC (logged). */
+RFS_MUST_USE enum rfs_err transfer_adopt_beyond(struct transfer *transfer,
+						uint64_t last_index);
+
 /* Call it after each step. */
 void transfer_follow(struct transfer *transfer, const struct raft_view *view);
 

@@ -326,6 +326,7 @@ static void on_restored_noted(struct transfer *transfer,
 
 void transfer_attached(struct transfer *transfer)
 {
+	transfer->beyond.at.index = 0;
 	transfer->behind_index = 0; /* it will say so again if it still is */
 	if (transfer->in.state == INCOMING_WAITING ||
 	    transfer->in.state == INCOMING_RESTORING)

@@ -93,6 +93,7 @@ struct transfer {
 	struct snapfile_meta noted; /* the newest checkpoint, in snapshot.meta */
 	uint64_t noting_index;	    /* of the last note that was begun */
 	struct snapfile_meta unnoted; /* its note failed; index 0: none */
+	struct snapfile_meta beyond; /* storaged's, after the end of the log */
 	struct snapfile_meta announced; /* storaged makes a base there */
 
 	/* Our newest base; fd -1: none at hand. */

@@ -38,11 +38,18 @@ for_each put_number {1..8}
 ok "a cluster of one takes files" $?
 stop 1
 damage_log
+cp -a "$W/n1/data" "$W/damaged"
 start 1
-wait_until 60 rescue_says "storaged has applied entry"
-ok "a rescue is refused while storaged is ahead of the damaged log" $?
+wait_until 60 rescue_says "n1 can go on alone" && rescue --give-up none &&
+	wait_until 60 serving 1 && put_number 9 && [ "$(rfs 1 cat /f9)" = 9 ]
+ok "a rescue goes on after storaged's checkpoint, which is ahead of the log" $?
+crash 1
+start 1
+wait_until 60 serving 1 && [ "$(rfs 1 ls / | wc -l)" = 9 ]
+ok "so no file is lost" $?
 stop 1
-rm "$W/n1/data/storaged/state.mdb"
+rm -r "$W/n1/data/storaged" "$W/n1/data/raftd" "$W/n1/data/members.conf"
+mv "$W/damaged/raftd" "$W/n1/data"
 start 1
 wait_until 60 rescue_says "n1 can go on alone"
 ok "without that state the node tells what it holds" $?
