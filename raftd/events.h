@@ -16,7 +16,7 @@ extern const struct scrub_events events_of_scrub;
 /* The log is durable up to there (disk.h). */
 void events_persisted(void *ctx, uint64_t index, uint64_t term);
 
-/* A recalls_done. */
+/* A logreads_done. */
 bool events_recalled(void *ctx, const struct raft_recalled *recalled);
 
 #endif

@@ -124,7 +124,7 @@ static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
 	step_want_snapshot(loop);
 	step_limit_backlog(loop);
 	if (!loop->holding) /* held messages may borrow from a reader */
-		recalls_free_idle(loop->recalls, now_ns);
+		logreads_free_idle(loop->logreads, now_ns);
 	event.unfit = condition_note(&loop->condition, &facts, now_ns);
 	if (loop->view.role == RAFT_LEADER ||
 	    ++loop->condition_checks % FOLLOWER_CHECKS == 0)
@@ -251,10 +251,10 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 	loop->scrub = scrub_new(loop->ev, loop->worker, loop->disk, path,
 				config->raft.scrub_interval_ns, &events_of_scrub,
 				loop);
-	loop->recalls = recalls_new(loop->bulk_worker, disk_backlog(loop->disk),
+	loop->logreads = logreads_new(loop->bulk_worker, disk_backlog(loop->disk),
 				    path, events_recalled, loop);
 	if (loop->transfer == NULL || loop->control == NULL ||
-	    loop->scrub == NULL || loop->recalls == NULL)
+	    loop->scrub == NULL || loop->logreads == NULL)
 		return RFS_ERR_IO;
 	return init_watchers(loop);
 }
@@ -328,7 +328,7 @@ void loop_free(struct loop *loop)
 		control_server_free(loop->control);
 	work_pool_abandon(loop->worker);
 	work_pool_abandon(loop->bulk_worker);
-	recalls_free(loop->recalls);
+	logreads_free(loop->logreads);
 	memofile_close(loop->memofile, loop->raft);
 	logpage_free(loop->logpage);
 	transfer_free(loop->transfer);

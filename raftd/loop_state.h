@@ -22,7 +22,7 @@
 #include "raftd/pages.h"
 #include "raftd/peers.h"
 #include "raftd/questions.h"
-#include "raftd/recalls.h"
+#include "raftd/logreads.h"
 #include "raftd/store/disk.h"
 #include "raftd/store/hardstate_writer.h"
 #include "raftd/store/scrub.h"
@@ -42,7 +42,7 @@ struct loop {
 	struct work_pool *worker;
 	struct work_pool *bulk_worker; /* for peers that lag; may take minutes */
 	struct disk *disk;
-	struct recalls *recalls;
+	struct logreads *logreads;
 	int64_t no_room_raw_ns; /* since when proposals find none; 0: they do */
 	struct scrub *scrub;
 	struct hardstate_file *hardstate_file;

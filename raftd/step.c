@@ -170,7 +170,7 @@ static void write_log(struct loop *loop, const struct raft_effects *effects)
 static void send_base(struct loop *loop, uint32_t node)
 {
 	const struct raft_view *view = &loop->view;
-	uint64_t index = recalls_first_index(loop->recalls);
+	uint64_t index = logreads_first_index(loop->logreads);
 
 	for (uint32_t i = 0; i < view->peer_count; i++)
 		if (view->peers[i].id == node)
@@ -189,7 +189,7 @@ static void send_messages(struct loop *loop, const struct raft_effects *effects)
 			send_base(loop, message->to);
 	}
 	for (uint32_t i = 0; i < effects->recall_count; i++)
-		recalls_begin(loop->recalls, &effects->recalls[i]);
+		logreads_begin(loop->logreads, &effects->recalls[i]);
 }
 
 static void answer(struct loop *loop, const struct raft_effects *effects)

@@ -1,5 +1,5 @@
 /* A list of readers; each is a job of the worker. */
-#include "raftd/recalls.h"
+#include "raftd/logreads.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 struct recall_job {
 	struct work work; /* first: a struct work is cast to its job */
 	struct recall_job *next;
-	struct recalls *recalls;
+	struct logreads *logreads;
 	struct wal_recall *reader;
 	bool busy, answering;
 	struct raft_recall again;
@@ -30,11 +30,11 @@ struct recall_job {
 	uint64_t readable_index; /* after a failed read; else 0 */
 };
 
-struct recalls {
+struct logreads {
 	struct work_pool *worker;
 	const struct backlog *backlog;
 	char dir[WAL_PATH_BYTES];
-	recalls_done *done;
+	logreads_done *done;
 	void *ctx;
 	struct recall_job *jobs;
 	uint64_t readable_index; /* there is damage before this entry */
@@ -63,45 +63,45 @@ static void read_entries(struct work *work)
 static void on_read(struct work *work)
 {
 	struct recall_job *job = (struct recall_job *)work;
-	struct recalls *recalls = job->recalls;
+	struct logreads *logreads = job->logreads;
 
-	if (job->readable_index > recalls->readable_index) {
-		recalls->readable_index = job->readable_index;
+	if (job->readable_index > logreads->readable_index) {
+		logreads->readable_index = job->readable_index;
 		log_warn("log: entries before %" PRIu64 " cannot be read from "
 			 "%s; a node that lacks them gets a snapshot",
-			 job->readable_index, recalls->dir);
+			 job->readable_index, logreads->dir);
 	}
 	job->again.peer = RAFT_NOBODY;
 	job->answering = true;
-	if (!recalls->done(recalls->ctx, &job->answer))
+	if (!logreads->done(logreads->ctx, &job->answer))
 		job->again = job->answer.asked;
 	job->busy = job->answering = false;
 	if (job->again.peer != RAFT_NOBODY)
-		recalls_begin(recalls, &job->again);
+		logreads_begin(logreads, &job->again);
 }
 
 /* A busy job of that peer is of an earlier term. */
-static struct recall_job *job_for(struct recalls *recalls, uint32_t peer)
+static struct recall_job *job_for(struct logreads *logreads, uint32_t peer)
 {
 	struct recall_job *job;
 
-	LL_FOREACH (recalls->jobs, job)
+	LL_FOREACH (logreads->jobs, job)
 		if (job->answer.asked.peer == peer &&
 		    (!job->busy || job->answering))
 			return job;
 	job = calloc(1, sizeof(*job));
 	CHECK(job != NULL);
 	job->work = (struct work){.run = read_entries, .done = on_read};
-	job->recalls = recalls;
-	job->reader = wal_recall_new(recalls->dir);
+	job->logreads = logreads;
+	job->reader = wal_recall_new(logreads->dir);
 	CHECK(job->reader != NULL);
-	LL_PREPEND(recalls->jobs, job);
+	LL_PREPEND(logreads->jobs, job);
 	return job;
 }
 
-void recalls_begin(struct recalls *recalls, const struct raft_recall *recall)
+void logreads_begin(struct logreads *logreads, const struct raft_recall *recall)
 {
-	struct recall_job *job = job_for(recalls, recall->peer);
+	struct recall_job *job = job_for(logreads, recall->peer);
 	const uint64_t index = recall->previous_index;
 
 	if (job->answering) {
@@ -112,18 +112,18 @@ void recalls_begin(struct recalls *recalls, const struct raft_recall *recall)
 	job->used_raw_ns = clock_raw_ns();
 	job->answer = (struct raft_recalled){.asked = *recall};
 	job->readable_index = 0;
-	job->found = index >= recalls->readable_index &&
-		     backlog_find(recalls->backlog, index, recall->last_index,
+	job->found = index >= logreads->readable_index &&
+		     backlog_find(logreads->backlog, index, recall->last_index,
 				  &job->previous) &&
-		     backlog_find(recalls->backlog, index + 1,
+		     backlog_find(logreads->backlog, index + 1,
 				  recall->last_index, &job->first);
-	work_submit(recalls->worker, &job->work);
+	work_submit(logreads->worker, &job->work);
 }
 
-uint64_t recalls_first_index(const struct recalls *recalls)
+uint64_t logreads_first_index(const struct logreads *logreads)
 {
-	return MAX(backlog_first_index(recalls->backlog),
-		   recalls->readable_index);
+	return MAX(backlog_first_index(logreads->backlog),
+		   logreads->readable_index);
 }
 
 static void free_job(struct recall_job **link)
@@ -135,9 +135,9 @@ static void free_job(struct recall_job **link)
 	free(job);
 }
 
-void recalls_free_idle(struct recalls *recalls, int64_t now_raw_ns)
+void logreads_free_idle(struct logreads *logreads, int64_t now_raw_ns)
 {
-	for (struct recall_job **link = &recalls->jobs; *link != NULL;) {
+	for (struct recall_job **link = &logreads->jobs; *link != NULL;) {
 		if (!(*link)->busy &&
 		    now_raw_ns - (*link)->used_raw_ns > IDLE_NS)
 			free_job(link);
@@ -146,23 +146,23 @@ void recalls_free_idle(struct recalls *recalls, int64_t now_raw_ns)
 	}
 }
 
-struct recalls *recalls_new(struct work_pool *worker,
-			    const struct backlog *backlog, const char *dir,
-			    recalls_done *done, void *ctx)
+struct logreads *logreads_new(struct work_pool *worker,
+			      const struct backlog *backlog, const char *dir,
+			      logreads_done *done, void *ctx)
 {
-	struct recalls *recalls = malloc(sizeof(*recalls));
+	struct logreads *logreads = malloc(sizeof(*logreads));
 
-	if (recalls == NULL)
+	if (logreads == NULL)
 		return NULL;
-	*recalls = (struct recalls){
+	*logreads = (struct logreads){
 		.worker = worker, .backlog = backlog, .done = done, .ctx = ctx};
-	snprintf(recalls->dir, sizeof(recalls->dir), "%s", dir);
-	return recalls;
+	snprintf(logreads->dir, sizeof(logreads->dir), "%s", dir);
+	return logreads;
 }
 
-void recalls_free(struct recalls *recalls)
+void logreads_free(struct logreads *logreads)
 {
-	while (recalls != NULL && recalls->jobs != NULL)
-		free_job(&recalls->jobs);
-	free(recalls);
+	while (logreads != NULL && logreads->jobs != NULL)
+		free_job(&logreads->jobs);
+	free(logreads);
 }
