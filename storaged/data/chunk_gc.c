@@ -217,8 +217,7 @@ static bool may_name(struct lmdbkv *env, uint64_t chunk)
 	return err != RFS_ERR_OK || answer.state == QUERY_CHUNK_USED;
 }
 
-/* True: a hold has taken the chunk, so later checkpoints need not look at it.
- */
+/* True: a hold has taken the chunk, so later checkpoints skip it. */
 static bool give_to_hold(struct chunk_gc *gc, const struct freed_chunk *freed)
 {
 	struct chunk_gc_hold *hold;

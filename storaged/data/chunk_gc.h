@@ -70,8 +70,7 @@ struct chunk_gc_hold {
 
 /* No chunk that was freed after hold->index may have been deleted yet. */
 void chunk_gc_hold(struct chunk_gc *gc, struct chunk_gc_hold *hold);
-/* Its chunks go with the next checkpoint. The hold may be zeroed or released.
- */
+/* Its chunks go with the next checkpoint. A zeroed hold is ignored. */
 void chunk_gc_release(struct chunk_gc *gc, struct chunk_gc_hold *hold);
 
 bool chunk_gc_is_held(const struct chunk_gc *gc);

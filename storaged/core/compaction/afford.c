@@ -18,8 +18,7 @@ enum waste_need afford_least(const struct afford_node *nodes, uint32_t count,
 	for (uint32_t i = 0; i < count; i++) {
 		const struct afford_node *node = &nodes[i];
 
-		/* Speed is not worth a lost copy, or a chunk beside its copy.
-		 */
+		/* Speed is not worth a lost copy, or a second one. */
 		if (!node->answers || node->disk_full || node->keeps_freed)
 			least = MAX(least, WASTE_DEAD);
 		if (!node->answers)

@@ -55,8 +55,7 @@ void agenda_allow(struct agenda *agenda, enum waste_need least,
 RFS_MUST_USE enum rfs_err agenda_step(struct agenda *agenda, struct kv *kv,
 				      int64_t now_ns, struct waste_plan *plan);
 
-/* True: rewrite now. False: that is not allowed, and a backlog has the window.
- */
+/* True: rewrite now. False: the window has entered a backlog. */
 bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
 		  int64_t now_ns);
 /* The rewrite has failed: judge the window again after a while. */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "storaged/core/compaction/relocate.h"
 #include "storaged/core/compaction/versions.h"
 
@@ -268,6 +269,7 @@ static void add_runs(struct look *l, const struct item *items, uint32_t count,
 	uint32_t end = l->run_count, own_count = 0;
 	uint64_t near_bytes = 0;
 
+	CHECK(count > 0);
 	for (uint32_t i = 0; i < count;) {
 		struct run run = make_run(items + i, count - i, record);
 

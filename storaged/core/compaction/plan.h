@@ -8,8 +8,7 @@
 #define WASTE_DEAD_MIN_BYTES 512u
 #define WASTE_DEAD_SHARE     8u
 /* Chunk files may have this part while their file is busy. So a rewrite copies
- * at most so many bytes for each dead one. Packs have dead bytes of their own.
- */
+ * at most so many bytes for each dead one. Packs have dead bytes too. */
 #define WASTE_BUSY_SHARE 4u
 
 #define WASTE_CRUMBS_MIN 16u /* seams */

@@ -5,8 +5,7 @@
 #include "storaged/core/compaction/versions.h"
 #include "storaged/core/snapshot/undo.h"
 
-/* The last source that begins at or before the extent's bytes; else all zero.
- */
+/* The last source that begins at or before the extent's bytes; else zero. */
 static struct command_source source_before(struct bytes sources,
 					   const struct chunkmap_extent *extent)
 {

@@ -159,8 +159,7 @@ void chunkmap_remove(struct apply *a, uint64_t map,
 		     const struct chunkmap_extent *extent);
 void chunkmap_uncount(struct apply *a, uint64_t chunk);
 
-/* `right` takes over the extent that lies before it in the map and the chunk.
- */
+/* `right` takes over the extent before it in the map and the chunk. */
 void chunkmap_join(struct apply *a, uint64_t map,
 		   const struct chunkmap_extent *left,
 		   struct chunkmap_extent *right);
