@@ -209,7 +209,7 @@ static bool may_name(struct lmdbkv *env, uint64_t chunk)
 	struct query_chunk answer;
 	struct kv kv;
 
-	if (!env || lmdbkv_begin_read(env, &kv) != RFS_ERR_OK)
+	if (lmdbkv_begin_read(env, &kv) != RFS_ERR_OK)
 		return true;
 	const enum rfs_err err = query_chunk(&kv, chunk, &answer);
 

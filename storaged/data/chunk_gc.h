@@ -59,10 +59,8 @@ void chunk_gc_agreed(struct chunk_gc *gc, uint64_t index);
  * fields. */
 struct chunk_gc_hold {
 	uint64_t index;
-	/* That state, read on the loop's thread. NULL: it cannot be read yet,
-	 * so every chunk that is freed after the index stays. */
-	struct lmdbkv *env;
-	bool is_view; /* it needs the objects of that state too */
+	struct lmdbkv *env; /* that state; read on the loop's thread */
+	bool is_view;	    /* it needs the objects of that state too */
 
 	struct chunk_gc_hold *prev, *next;
 	struct chunk_gc_list kept;

@@ -23,10 +23,10 @@ BY_TEST = {
         'compact-bounded': (COMPACT, 'm->looks_left--;', ''),
         'compact-undo': ('storaged/core/machine.c', 'a->command->op != COMMAND_COMPACT &&', ''),
         'relocate-same-chunk': (RELOCATE, 'source.chunk != old ||', ''),
-        'relocate-all-bytes': (RELOCATE, 'skipped + bytes > source.bytes', 'skipped >= source.bytes || !bytes'),
         'relocate-join': (VERSIONS, 'left->after_ns == right->after_ns &&', ''),
     },
     'layers_test': {
+        'relocate-all-bytes': (RELOCATE, 'skipped + bytes > source.bytes', 'skipped >= source.bytes || !bytes'),
         'relocate-undo': ('storaged/core/machine.c', 'a->command->op != COMMAND_RELOCATE', 'true'),
         'relocate-once': (LAYERS, 'item->chunk_offset < end ||', ''),
         'relocate-keep': ('storaged/core/snapshot/undo.c', 'chunkmap_keep(a->kv, saved->extent.chunk);', ''),

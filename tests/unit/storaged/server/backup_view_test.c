@@ -120,7 +120,17 @@ static uint64_t put_packed(struct trio *trio, const char *name,
 	return MACHINE_CHUNK_INLINE | trio->reply->raft_index << 8;
 }
 
-/* Two more checkpoints: the view's own file has lost its name, too. */
+/* For a few seconds after a base, no checkpoint releases chunks. */
+static bool has_judged_freed(struct trio *trio)
+{
+	struct storaged *s = &trio->nodes[0].s;
+
+	if (chunk_gc_waiting(s->chunk_gc) == 0)
+		return true;
+	checkpoint_want(s->checkpoint);
+	return false;
+}
+
 static void only_its_own_data_stays_until_the_view_is_closed(void **state)
 {
 	struct trio *trio = *state;
@@ -142,7 +152,7 @@ static void only_its_own_data_stays_until_the_view_is_closed(void **state)
 	const uint64_t unseen = put_packed(trio, "x", "0");
 	const uint64_t first = put_packed(trio, "x", "1");
 
-	make_checkpoint(trio);
+	trio_until(trio, has_judged_freed);
 	assert_false(packs_has(s->packs, unseen));
 	assert_reads(trio, view, small_ino, "text");
 	assert_int_equal(
@@ -154,7 +164,7 @@ static void only_its_own_data_stays_until_the_view_is_closed(void **state)
 	/* A new view takes the place of the old one. */
 	assert_int_equal(open_view(trio, &view), RFS_ERR_OK);
 	assert_int_equal(trio_put(trio, 1, "x", "2", 1), RFS_ERR_OK);
-	make_checkpoint(trio);
+	trio_until(trio, has_judged_freed);
 	assert_int_equal(
 		ask(trio, DISTRIBUTED_FS__FILE_OP__OP_GETATTR, view, small_ino),
 		RFS_ERR_NOENT);

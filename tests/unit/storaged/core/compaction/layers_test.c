@@ -330,6 +330,22 @@ static void versions_that_were_made_after_the_copy_move_too(void **state)
 	assert_shows(r, past, 0, 2000);
 }
 
+static void a_version_that_was_copied_in_part_stays(void **state)
+{
+	struct rewriter *r = *state;
+	const uint64_t ino = make_file(r), past = snapshot(r, ino);
+
+	rewriter_truncate(r, ino, 2000);
+	assert_true(rewriter_look(r, ino, 0));
+	r->plan.parts[0].length = r->plan.bytes = 3000;
+	struct rewrite *rewrite = rewriter_prepare(r, false);
+
+	assert_int_equal(rewriter_apply(r, &rewrite->command), RFS_ERR_OK);
+	free(rewrite);
+	assert_int_equal(rewriter_meta(r).chunk_bytes, MIB + 3000);
+	assert_shows(r, past, 0, MIB);
+}
+
 static void one_key_may_have_more_versions_than_a_look_takes(void **state)
 {
 	struct rewriter *r = *state;
@@ -401,6 +417,7 @@ int main(void)
 		TEST(a_clone_with_a_few_writes_goes_on_sharing),
 		TEST(versions_in_two_windows_are_copied_once),
 		TEST(versions_that_were_made_after_the_copy_move_too),
+		TEST(a_version_that_was_copied_in_part_stays),
 		TEST(one_key_may_have_more_versions_than_a_look_takes),
 		TEST(appends_are_joined_without_a_second_copy),
 		TEST(a_full_disk_gets_hollow_chunks_back_in_parts),
