@@ -277,17 +277,10 @@ static bool may_begin(const struct checkpoint *cp)
 					  MAX(checkpoint_newest(cp)->index, 1);
 }
 
-/* No checkpoint is possible before space is freed. The entries that free it are
- * committed, so a state that goes back applies them again (F7). */
-static void release_without_checkpoint(struct checkpoint *cp)
+static bool lacks_base(const struct checkpoint *cp)
 {
-	cp->copy.began_raw_ns = clock_raw_ns();
-	base_failed(cp, RFS_ERR_NOSPC);
-	if (state_went_back(cp->deps.state))
-		return;
-	cp->released_index =
-		MAX(cp->released_index, state_applied(cp->deps.state));
-	cp->events->released(cp->ctx, state_applied(cp->deps.state));
+	return deltas_have_gap(cp->deltas) && !cp->copy.is_running &&
+	       !base_fits(cp);
 }
 
 static void begin_wanted(struct checkpoint *cp)
@@ -299,8 +292,10 @@ static void begin_wanted(struct checkpoint *cp)
 
 	if (!tries_base && (!cp->wanted || has_gap))
 		return;
-	if (has_gap && !base_fits(cp)) {
-		release_without_checkpoint(cp);
+	/* A commit might fail, and undo the entries that free space. */
+	if (lacks_base(cp)) {
+		cp->copy.began_raw_ns = clock_raw_ns();
+		base_failed(cp, RFS_ERR_NOSPC);
 		return;
 	}
 	cp->events->commit(cp->ctx);
@@ -395,11 +390,16 @@ static bool base_is_due(const struct checkpoint *cp, bool disk_full)
 	       tail->dead_bytes >= dead_max;
 }
 
+static bool awaits_room(const struct checkpoint *cp)
+{
+	return (lacks_data(cp) && !cp->copy.is_running) || lacks_base(cp);
+}
+
 void checkpoint_tick(struct checkpoint *cp, bool disk_full)
 {
 	/* The next checkpoint waits for room, so room cannot wait for it (D17).
 	 */
-	if (disk_full && lacks_data(cp) && !cp->copy.is_running) {
+	if (disk_full && awaits_room(cp) && !state_went_back(cp->deps.state)) {
 		cp->released_index =
 			MAX(cp->released_index, state_applied(cp->deps.state));
 		cp->events->released(cp->ctx, cp->released_index);
@@ -409,6 +409,8 @@ void checkpoint_tick(struct checkpoint *cp, bool disk_full)
 	if (!cp->copy.is_running && !cp->base_wanted &&
 	    clock_raw_ns() > cp->retry_raw_ns + READER_NS)
 		cp->base_err = RFS_ERR_OK;
+	if (checkpoint_newest(cp)->index == deltas_tail(cp->deltas)->index)
+		cp->sync_err = RFS_ERR_OK;
 	cp->wanted |= cp->sync_err != RFS_ERR_OK;
 	go_on(cp);
 }

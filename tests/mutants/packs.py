@@ -16,7 +16,7 @@ MUTANTS = {
     'd15-grants-are-proven': (BACKFILL, 'id_spans_add(ctx, grant->first, grant->first + grant->count - 1);', ''),
     'd16-copies-unsynced': ('storaged/store/packtrim.c', '!err && fdatasync(fd) != 0', 'false'),
     'd16-index-stays': ('storaged/store/packsync.c', '!indexfile_remove(dir_fd, task->number) ||', ''),
-    'd17-any-full-disk': ('storaged/log/checkpoint.c', 'disk_full && lacks_data(cp) &&', 'disk_full &&'),
+    'd17-any-full-disk': ('storaged/log/checkpoint.c', 'disk_full && awaits_room(cp) &&', 'disk_full &&'),
 }
 
 ASKED: dict[str, str | list[str]] = {name: 'storaged/store/packs_powercut_test' for name in MUTANTS}
