@@ -39,6 +39,7 @@
 #define RECLAIM_MANY	   256u
 #define RECLAIM_MUCH_BYTES (256 * KIB)
 #define RECLAIM_MUCH_NS	   (5 * NS_PER_SEC)
+#define RECLAIM_NOW_BYTES  (8 * MIB)
 #define RECLAIM_ANY_NS	   (600 * NS_PER_SEC)
 #define COMPACT_SEC	   0.05
 #define COMPACT_BYTES	   (512 * KIB) /* a turn: the loop waits for it */
@@ -346,14 +347,15 @@ static void want_checkpoint(struct housekeeping *housekeeping)
 
 	if (waiting == 0 || checkpoint_is_running(deps->checkpoint))
 		return;
-	const bool frees_much =
-		waiting >= RECLAIM_MANY ||
-		chunk_gc_waiting_bytes(deps->chunk_gc) >= RECLAIM_MUCH_BYTES;
+	const uint64_t bytes = chunk_gc_waiting_bytes(deps->chunk_gc);
+	const bool is_worth =
+		bytes >= RECLAIM_NOW_BYTES ||
+		(age_ns > RECLAIM_MUCH_NS &&
+		 (waiting >= RECLAIM_MANY || bytes >= RECLAIM_MUCH_BYTES));
 	/* Until the first scan, the log can still repair a damaged state. */
 	const bool is_scanned = state_scrub_count(deps->state_scrub) > 0;
 
-	if (*deps->disk_full ||
-	    (frees_much && is_scanned && age_ns > RECLAIM_MUCH_NS) ||
+	if (*deps->disk_full || (is_worth && is_scanned) ||
 	    age_ns > RECLAIM_ANY_NS)
 		checkpoint_want(deps->checkpoint);
 }
