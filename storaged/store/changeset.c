@@ -1,6 +1,7 @@
 /* Encodes changed records, and estimates their size in a base. */
 #include "storaged/store/changeset.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "storaged/store/totals.h"
@@ -24,23 +25,36 @@ static uint64_t base_bytes(struct bytes key, struct bytes value)
 		       : node + roundup(PAGE_HEAD_BYTES + data, PAGE_BYTES);
 }
 
+static bool make_room(struct changeset *set, size_t bytes)
+{
+	if (set->bytes + bytes <= set->room_bytes)
+		return true;
+	const size_t room_bytes = 2 * set->room_bytes + bytes + PAGE_BYTES;
+	uint8_t *records = realloc(set->records, room_bytes);
+
+	if (!records)
+		return false;
+	set->records = records;
+	set->room_bytes = room_bytes;
+	return true;
+}
+
 static void add(struct changeset *set, struct bytes key, struct bytes value,
 		uint32_t length)
 {
 	const size_t bytes = HEAD_BYTES + key.bytes + value.bytes;
-	uint8_t *room = buffer_reserve(&set->records, bytes);
 	struct writer w;
 
-	if (!room) {
+	if (!make_room(set, bytes)) {
 		set->is_incomplete = true;
 		return;
 	}
-	writer_init(&w, room, bytes);
+	writer_init(&w, set->records + set->bytes, bytes);
 	writer_u16le(&w, (uint16_t)key.bytes);
 	writer_u32le(&w, length);
 	writer_put(&w, key.data, key.bytes);
 	writer_put(&w, value.data, value.bytes);
-	buffer_commit(&set->records, bytes);
+	set->bytes += bytes;
 }
 
 void changeset_put(struct changeset *set, struct bytes key, struct bytes value)
@@ -66,7 +80,7 @@ void changeset_outdate(struct changeset *set, struct bytes key,
 
 void changeset_clear(struct changeset *set)
 {
-	buffer_fini(&set->records);
+	free(set->records);
 	*set = (struct changeset){.dead_bytes = 0};
 }
 

@@ -10,12 +10,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "proto/buffer.h"
 #include "storaged/core/record/kv.h"
 
 /* All zero is an empty set. */
 struct changeset {
-	struct buffer records;
+	uint8_t *records;
+	size_t bytes;
+	size_t room_bytes;
 	int64_t grown_bytes; /* by so much a base of the state has grown */
 	uint64_t dead_bytes; /* stored records that a new base would not need */
 	bool is_incomplete;  /* memory ran out */

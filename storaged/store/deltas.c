@@ -113,7 +113,7 @@ enum rfs_err deltas_append(struct deltas *deltas, const struct changeset *set,
 	*next = deltas->tail;
 	if (set->is_incomplete)
 		return RFS_ERR_NOMEM;
-	if (buffer_bytes(&set->records) == 0)
+	if (set->bytes == 0)
 		return RFS_ERR_OK;
 	next->index = index;
 	next->totals = totals;
@@ -122,9 +122,7 @@ enum rfs_err deltas_append(struct deltas *deltas, const struct changeset *set,
 	if (deltas->fd < 0)
 		return RFS_ERR_OK;
 	return changefile_write(deltas->fd, &deltas->tail,
-				(struct bytes){buffer_front(&set->records),
-					       buffer_bytes(&set->records)},
-				next);
+				(struct bytes){set->records, set->bytes}, next);
 }
 
 void deltas_committed(struct deltas *deltas)

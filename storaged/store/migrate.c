@@ -186,7 +186,7 @@ static enum rfs_err compare_all(struct records *base, struct records *state,
 		}
 		compare_next(base, state, &set, &seen);
 		err = base->kv.failed ? RFS_ERR_IO : state->kv.failed;
-		if (err || buffer_bytes(&set.records) < PART_BYTES)
+		if (err || set.bytes < PART_BYTES)
 			continue;
 		err = take(ctx, &set, base->at.applied_index,
 			   (struct totals){0, 0});
