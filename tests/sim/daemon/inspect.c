@@ -6,6 +6,7 @@
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/storaged.h"
+#include "storaged/store/deltas.h"
 #include "storaged/store/replay.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
@@ -74,7 +75,8 @@ void note_blocked(struct checkpoint *checkpoint, bool disk_full)
 	const struct storaged *s = daemon->storaged;
 
 	if (disk_full &&
-	    (state_unkept_count(s->state) > 0 || packs_must_copy(s->packs)) &&
+	    (state_unkept_count(s->state) > 0 || packs_must_copy(s->packs) ||
+	     deltas_have_gap(state_deltas(s->state))) &&
 	    state_applied(s->state) > daemon->volume.blocked_index)
 		daemon->volume.blocked_index = state_applied(s->state);
 	tick_only(checkpoint, disk_full);

@@ -2,6 +2,8 @@
 # A node without peers has its metadata twice, and each copy repairs the other.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
 
 extra_conf='raft {
 	snapshot_after_entries = 50
@@ -32,3 +34,12 @@ for kind in snap changes; do
 	wait_until 30 has_tree /$kind && has_tree /first >/dev/null
 	ok "the state is rebuilt from it" $?
 done
+
+# A directory has the name that a new base needs.
+mkdir "$dir/snapshots/copying.tmp"
+spoil "$dir"/snapshots/*.snap
+rfs 1 scrub >/dev/null
+expect_fault CHECKPOINT_FAILING n1
+rmdir "$dir/snapshots/copying.tmp"
+wait_until 30 all_say ^healthy
+ok "the repair is repeated until it works" $?
