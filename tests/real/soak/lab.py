@@ -36,6 +36,10 @@ DISK_SIZE = "8G"  # sparse
 BUFFER_BYTES_MAX = RESERVE_BYTES = 64 * MIB
 OPTIONS = f"""
 log {{ level = info }}
+raft {{
+    snapshot_after = {BUFFER_BYTES_MAX // 4}
+    log_bytes_max = {BUFFER_BYTES_MAX * 3 // 4}
+}}
 storage {{
     reserve = {RESERVE_BYTES}
     watch_memory = {BUFFER_BYTES_MAX}
