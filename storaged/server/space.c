@@ -111,7 +111,8 @@ bool space_refuses_metadata(const struct space_deps *deps,
 	 */
 	if (command->op == COMMAND_SETXATTR && command->ino == INODE_ROOT)
 		return false;
-	return *deps->disk_full && op_has(command->op, OP_ADDS_RECORDS) &&
+	return op_has(command->op, OP_ADDS_RECORDS) &&
+	       !cache_admits_logged(deps->cache) &&
 	       !peer_space_others_have_room(deps->peers) &&
 	       disk_unused_bytes(chunks_dir_fd(deps->chunks)) <
 		       state_reserve_bytes(deps->state, 0) + spare_bytes;
