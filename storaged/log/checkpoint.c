@@ -152,9 +152,9 @@ static void copy_done(struct work *work)
 static bool base_fits(const struct checkpoint *cp)
 {
 	const int dir_fd = snapshots_dir_fd(cp->deps.snapshots);
+	const uint64_t bytes = deltas_tail(cp->deltas)->live_bytes;
 
-	return disk_unused_bytes(dir_fd) >=
-		       deltas_tail(cp->deltas)->live_bytes &&
+	return disk_unused_bytes(dir_fd) >= bytes + bytes / 32 + 64 * KIB &&
 	       (!disk_lacks_inodes(dir_fd) ||
 		disk_free_bytes(dir_fd) >= 2 * MIB);
 }

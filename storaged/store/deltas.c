@@ -183,14 +183,19 @@ static enum rfs_err open_tail(struct deltas *deltas)
 			       &deltas->fd);
 }
 
+/* Without room the parts are still counted: they give the size of a base. */
 static enum rfs_err append_part(void *ctx, const struct changeset *set,
 				uint64_t index, struct totals totals)
 {
-	const enum rfs_err err = deltas_append(ctx, set, index, totals);
+	struct deltas *deltas = ctx;
+	const enum rfs_err err = deltas_append(deltas, set, index, totals);
 
-	if (err == RFS_ERR_OK)
-		deltas_committed(ctx);
-	return err;
+	if (err == RFS_ERR_NOSPC)
+		close_file(&deltas->fd);
+	else if (err != RFS_ERR_OK)
+		return err;
+	deltas_committed(deltas);
+	return RFS_ERR_OK;
 }
 
 /* A new base would do as well, but a full disk has no room for it. */
@@ -204,8 +209,10 @@ static enum rfs_err append_difference(struct deltas *deltas, struct lmdbkv *env)
 		return RFS_ERR_NOENT;
 	enum rfs_err err = open_tail(deltas);
 
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK || err == RFS_ERR_NOSPC)
 		err = migrate_difference(base, env, append_part, deltas);
+	if (err == RFS_ERR_OK && deltas->fd < 0)
+		err = RFS_ERR_NOSPC;
 	lmdbkv_close(base);
 	if (err != RFS_ERR_OK)
 		changefile_keep(deltas->dir_fd, UINT64_MAX, 0);
