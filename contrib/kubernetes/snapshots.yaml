@@ -24,7 +24,7 @@ spec:
       securityContext: {runAsUser: 0}
       containers:
         - name: driver
-          image: localhost/raftfs:0.11.0
+          image: localhost/raftfs:0.12.0
           command: [raftfs-csi, --endpoint=/run/csi/socket, --source=/run/raftfs/files.sock]
           volumeMounts:
             - {name: csi, mountPath: /run/csi}

@@ -1,7 +1,7 @@
 # The CSI driver of raftfs; see docs/KUBERNETES.md. Each host must be a node or a remote
 # client of the raftfs cluster.
 variable "image" {
-  default = "localhost/raftfs:0.11.0"
+  default = "localhost/raftfs:0.12.0"
 }
 
 job "raftfs" {
