@@ -252,6 +252,44 @@ bool packset_use_file(struct packset *set, struct pack *pack,
 	return true;
 }
 
+/* --- the window --- */
+
+/* As indexfile_may_have(). The last pack may get any id. */
+static bool may_have(const struct packset *set, const struct pack *pack,
+		     uint64_t id, struct id_span *span)
+{
+	*span = (struct id_span){0, UINT64_MAX};
+	if (!pack->index && pack == packset_last(set))
+		return true;
+	if (id < pack->ids.first) {
+		span->last = pack->ids.first - 1;
+		return false;
+	}
+	if (id > pack->ids.last) {
+		span->first = pack->ids.last + 1;
+		return false;
+	}
+	*span = pack->ids;
+	return !pack->index || indexfile_may_have(pack->index, id, span);
+}
+
+static void move_window(struct packset *set, uint64_t id)
+{
+	struct id_span *window = &set->window;
+	struct id_span span;
+
+	if (window->first <= id && id <= window->last)
+		return;
+	*window = (struct id_span){0, UINT64_MAX};
+	set->candidate_count = 0;
+	for (size_t i = set->count; i-- > 0;) {
+		if (may_have(set, set->list[i], id, &span))
+			set->candidates[set->candidate_count++] = set->list[i];
+		window->first = MAX(window->first, span.first);
+		window->last = MIN(window->last, span.last);
+	}
+}
+
 /* --- scanning --- */
 
 static bool is_damaged(const struct pack *pack, const struct pack_place *place)
@@ -268,14 +306,31 @@ static bool is_damaged(const struct pack *pack, const struct pack_place *place)
 	return !is_sound;
 }
 
-/* A power cut may leave a head without its data: behind the last sync, or where
- * a trim has freed a copy. Such a record must not replace a sound one. */
-static bool is_torn_record(const struct pack *pack,
-			   const struct pack_place *place)
+/* A power cut may leave a head without its data: behind the last sync, where a
+ * trim has freed a copy, or in a pack whose removal it has undone. Such a
+ * record must not replace a sound one. */
+static bool needs_check(struct packset *set, const struct pack *pack,
+			const struct pack *made, const struct pack_place *place)
 {
-	return (place->offset >= pack->durable_bytes ||
-		packindex_find(&pack->table, place->id)) &&
-	       is_damaged(pack, place);
+	if (place->offset >= pack->durable_bytes ||
+	    packindex_find(&made->table, place->id))
+		return true;
+	/* A lookup has found the index damaged, and still uses the window. */
+	if (pack->index)
+		return true;
+	move_window(set, place->id);
+	for (size_t i = 0; i < set->candidate_count; i++) {
+		const struct pack *other = set->candidates[i];
+		struct pack_place found;
+		uint32_t entry;
+
+		if (other->index
+			    ? indexfile_find(other->index, place->id, &found,
+					     &entry) != RFS_ERR_NOENT
+			    : packindex_find(&other->table, place->id) != NULL)
+			return true;
+	}
+	return false;
 }
 
 struct skipped {
@@ -298,9 +353,7 @@ static enum rfs_err scan(struct packset *set, struct pack *pack, bool *is_torn)
 {
 	enum rfs_err err = packset_open(set, pack, false);
 	struct packrecord_reader reader = {.fd = pack->fd};
-	struct pack made = {.ids = no_ids,
-			    .fd = pack->fd,
-			    .durable_bytes = pack->durable_bytes};
+	struct pack made = {.ids = no_ids};
 	struct skipped skipped = {0};
 	struct packrecord_head head;
 	uint64_t offset = 0, end = 0; /* of the last record that was taken */
@@ -314,7 +367,8 @@ static enum rfs_err scan(struct packset *set, struct pack *pack, bool *is_torn)
 
 		pack->found_records += offset >= pack->durable_bytes;
 		offset += packrecord_bytes(head.bytes);
-		if (is_torn_record(&made, &place))
+		if (needs_check(set, pack, &made, &place) &&
+		    is_damaged(pack, &place))
 			continue;
 		skip(&skipped, pack, end, place.offset);
 		end = offset;
@@ -389,42 +443,6 @@ enum rfs_err packset_load(struct packset *set, struct pack *pack, bool *is_torn)
 }
 
 /* --- records --- */
-
-/* As indexfile_may_have(). The last pack may get any id. */
-static bool may_have(const struct packset *set, const struct pack *pack,
-		     uint64_t id, struct id_span *span)
-{
-	*span = (struct id_span){0, UINT64_MAX};
-	if (!pack->index && pack == packset_last(set))
-		return true;
-	if (id < pack->ids.first) {
-		span->last = pack->ids.first - 1;
-		return false;
-	}
-	if (id > pack->ids.last) {
-		span->first = pack->ids.last + 1;
-		return false;
-	}
-	*span = pack->ids;
-	return !pack->index || indexfile_may_have(pack->index, id, span);
-}
-
-static void move_window(struct packset *set, uint64_t id)
-{
-	struct id_span *window = &set->window;
-	struct id_span span;
-
-	if (window->first <= id && id <= window->last)
-		return;
-	*window = (struct id_span){0, UINT64_MAX};
-	set->candidate_count = 0;
-	for (size_t i = set->count; i-- > 0;) {
-		if (may_have(set, set->list[i], id, &span))
-			set->candidates[set->candidate_count++] = set->list[i];
-		window->first = MAX(window->first, span.first);
-		window->last = MIN(window->last, span.last);
-	}
-}
 
 static bool find_in(struct packset *set, struct pack *pack, uint64_t id,
 		    struct pack_place *place, uint32_t *entry)

@@ -477,6 +477,20 @@ static void a_pack_that_vanishes_puts_all_ids_in_doubt(void **state)
 	assert_true(id_spans_has(&packs_note(f->packs)->unproven, 2));
 }
 
+static void a_torn_copy_in_a_later_pack_replaces_nothing(void **state)
+{
+	struct fixture *f = *state;
+
+	put(f, 7, 1000);
+	reopen(f);
+	put(f, 7, 2000);
+	sync_now(f);
+	assert_int_equal(unlink(path_of(f, "00000001.index")), 0);
+	scratch_flip(path_of(f, "00000002.pack"), 500);
+	reopen(f);
+	assert_holds(f, 7, 1000);
+}
+
 static void ids_in_any_order_are_found(void **state)
 {
 	struct fixture *f = *state;
@@ -518,6 +532,7 @@ int main(void)
 		STORE_TEST(a_damaged_or_missing_index_loses_nothing),
 		STORE_TEST(no_index_outlives_the_run_of_an_earlier_release),
 		STORE_TEST(a_pack_that_vanishes_puts_all_ids_in_doubt),
+		STORE_TEST(a_torn_copy_in_a_later_pack_replaces_nothing),
 		STORE_TEST(ids_in_any_order_are_found),
 	};
 
