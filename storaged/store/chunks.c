@@ -596,8 +596,10 @@ uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 {
 	struct counting counting = { chunks, call, ctx, 0 };
 
-	if (from == 0)
-		chunks->walked_bytes = chunks->walked_dirs = 0;
+	if (from == 0) {
+		chunks->walked_dirs = 0;
+		chunks->walked_bytes = 0;
+	}
 	while (from < DIRS && counting.count < WALK_FILES)
 		chunks->walked_dirs = from = walk_outer(&counting, from);
 	if (from < DIRS)

@@ -19,13 +19,13 @@ MUTANTS = {
     'd17-any-full-disk': ('storaged/log/checkpoint.c', 'disk_full && awaits_room(cp) &&', 'disk_full &&'),
 }
 
-ASKED: dict[str, str | list[str]] = {name: 'storaged/store/packs_powercut_test' for name in MUTANTS}
+ASKED = {name: 'storaged/store/packs_powercut_test' for name in MUTANTS}
 ASKED.update({
     'd14-index-is-believed': 'storaged/store/packs_test',
     'd14-index-outlives-downgrade': 'storaged/store/packs_test',
     'd15-lost-pack-unnoticed': 'storaged/store/packs_test',
     'd15-stop-forgets': 'storaged/data/backfill_test',
-    'd15-base-proves': ['--scenario', 'files'],
-    'd15-grants-are-proven': ['--scenario', 'files'],
-    'd17-any-full-disk': ['--scenario', 'files'],
+    'd15-base-proves': 'storaged/data/backfill_test',
+    'd15-grants-are-proven': 'storaged/data/backfill_test',
+    'd17-any-full-disk': 'storaged/data/backfill_test',
 })

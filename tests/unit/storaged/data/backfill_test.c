@@ -9,6 +9,8 @@
 
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/data/backfill.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/log/checkpoint.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/state.h"
 #include "tests/unit/storaged/trio.h"
@@ -106,6 +108,41 @@ static void a_stop_keeps_what_was_not_proven(void **state)
 			 OLD_FILES + 1);
 }
 
+/* A base names chunks without any event. The deleted file stands for one of
+ * them, with an id of a range that was granted before. */
+static void a_restored_base_leaves_its_new_chunks_unproven(void **state)
+{
+	struct trio *trio = *state;
+
+	put_large(trio);
+	trio_until(trio, has_one_file);
+	trio_until(trio, trio_all_applied);
+	trio_stop(trio, 3);
+	trio_start(trio, 3);
+	trio_until(trio, is_complete);
+	struct storaged *s = third(trio);
+
+	chunks_each(s->chunks, delete_file, s->chunks);
+	backfill_restart(s->backfill);
+	assert_false(is_complete(trio));
+	backfill_walk(s->backfill);
+	trio_until(trio, is_complete);
+	assert_true(has_one_file(trio));
+}
+
+static void a_full_disk_with_all_data_frees_only_by_checkpoints(void **state)
+{
+	struct trio *trio = *state;
+	struct storaged *s = third(trio);
+
+	checkpoint_stop(s->checkpoint);
+	assert_int_equal(trio_put(trio, 1, "0", large, 50), RFS_ERR_OK);
+	trio_until(trio, trio_all_applied);
+	chunk_gc_agreed(s->chunk_gc, UINT64_MAX);
+	checkpoint_tick(s->checkpoint, true);
+	assert_true(chunk_gc_waiting(s->chunk_gc) > 0);
+}
+
 static void an_overflow_of_the_ledger_needs_no_pass(void **state)
 {
 	struct trio *trio = *state;
@@ -153,6 +190,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TRIO_TEST(a_start_looks_only_at_what_was_missed),
 		TRIO_TEST(a_stop_keeps_what_was_not_proven),
+		TRIO_TEST(a_restored_base_leaves_its_new_chunks_unproven),
+		TRIO_TEST(a_full_disk_with_all_data_frees_only_by_checkpoints),
 		TRIO_TEST(an_overflow_of_the_ledger_needs_no_pass),
 		TRIO_TEST(chunk_files_that_vanish_during_a_stop_come_back),
 	};
