@@ -33,6 +33,7 @@ struct deltas {
 	struct changefile_mark split;
 	struct changefile_mark tail;
 	struct changefile_mark appended;
+	uint64_t room_bytes;
 	uint64_t room_end;
 };
 
@@ -132,6 +133,7 @@ void deltas_committed(struct deltas *deltas)
 
 void deltas_keep_room(struct deltas *deltas, uint64_t bytes)
 {
+	deltas->room_bytes = bytes;
 	if (deltas->fd >= 0)
 		disk_keep_room(deltas->fd, deltas->tail.offset, bytes,
 			       &deltas->room_end);
@@ -289,6 +291,7 @@ enum rfs_err deltas_split(struct deltas *deltas)
 	deltas->room_end = 0;
 	tail->file = tail->index;
 	tail->offset = CHANGEFILE_HEAD_BYTES;
+	deltas_keep_room(deltas, deltas->room_bytes);
 	return RFS_ERR_OK;
 }
 

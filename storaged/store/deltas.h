@@ -42,7 +42,8 @@ RFS_MUST_USE enum rfs_err deltas_append(struct deltas *deltas,
 					uint64_t index, struct totals totals);
 void deltas_committed(struct deltas *deltas);
 
-/* Allocates so much behind the last frame, as far as the disk has it. */
+/* Allocates so much behind the last frame, as far as the disk has it. A split
+ * does the same for its file. */
 void deltas_keep_room(struct deltas *deltas, uint64_t bytes);
 
 /* A checkpoint of the committed state in three steps; one at a time. */
