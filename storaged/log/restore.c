@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -121,13 +122,25 @@ static void begin(void *ctx)
 	work_submit(deps->pool, &restore->work);
 }
 
+/* raftd repeats its request after start_anew(). */
+static bool is_restored(const struct restore_deps *deps,
+			const struct snapshot_meta *meta)
+{
+	const struct snapshot_meta *base =
+		deltas_base(state_deltas(deps->state));
+
+	return state_applied(deps->state) == meta->index &&
+	       memcmp(base->sha256, meta->sha256, HASH_BYTES) == 0;
+}
+
 void restore_start(const struct restore_deps *deps,
 		   const struct snapshot_meta *meta, int fd)
 {
-	if (*deps->restoring) {
+	if (*deps->restoring || is_restored(deps, meta)) {
 		close(fd);
 		raftd_link_restored(deps->raftd_link, meta->index,
-				    RFS_ERR_BUSY);
+				    *deps->restoring ? RFS_ERR_BUSY
+						     : RFS_ERR_OK);
 		return;
 	}
 	struct restore *restore = malloc(sizeof(*restore));
