@@ -44,6 +44,7 @@
 #define COMPACT_SEC	   0.05
 #define COMPACT_BYTES	   (512 * KIB) /* a turn: the loop waits for it */
 #define COMPACT_DEBT_BYTES (256 * MIB) /* at most */
+#define TRASH_SEC	   0.005
 #define OVERDUE_MAX	   32u
 
 struct housekeeping {
@@ -51,6 +52,7 @@ struct housekeeping {
 	const struct housekeeping_events *events;
 	void *ctx;
 	struct ev_timer second;
+	struct ev_timer trash; /* active: trash waits for other commands */
 	struct ev_timer compacting;
 	uint64_t debt_bytes; /* of the compaction of packs */
 	uint64_t ticks;
@@ -318,7 +320,6 @@ static void take_trash_out(struct housekeeping *housekeeping)
 	struct kv kv;
 
 	if (housekeeping->taking_trash_out ||
-	    submit_waiting(deps->submit) > 0 ||
 	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	const bool has_work =
@@ -327,8 +328,19 @@ static void take_trash_out(struct housekeeping *housekeeping)
 	state_end_read(deps->state, &kv);
 	if (!has_work)
 		return;
+	if (submit_waiting(deps->submit) > 0) {
+		ev_timer_again(deps->rt->loop, &housekeeping->trash);
+		return;
+	}
 	housekeeping->taking_trash_out = true;
 	submit_command(deps->submit, &command, on_trash_done, housekeeping);
+}
+
+static void on_trash(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	(void)events;
+	ev_timer_stop(loop, timer);
+	take_trash_out(timer->data);
 }
 
 /* --- space to be had --- */
@@ -452,6 +464,9 @@ struct housekeeping *housekeeping_new(const struct housekeeping_deps *deps,
 	ev_timer_init(&housekeeping->second, on_second, 0.1, SECOND);
 	housekeeping->second.data = housekeeping;
 	ev_timer_start(deps->rt->loop, &housekeeping->second);
+	ev_init(&housekeeping->trash, on_trash);
+	housekeeping->trash.repeat = TRASH_SEC;
+	housekeeping->trash.data = housekeeping;
 	ev_init(&housekeeping->compacting, on_compact);
 	housekeeping->compacting.repeat = COMPACT_SEC;
 	housekeeping->compacting.data = housekeeping;
@@ -464,5 +479,6 @@ void housekeeping_free(struct housekeeping *housekeeping)
 		return;
 	ev_timer_stop(housekeeping->deps.rt->loop, &housekeeping->second);
 	ev_timer_stop(housekeeping->deps.rt->loop, &housekeeping->compacting);
+	ev_timer_stop(housekeeping->deps.rt->loop, &housekeeping->trash);
 	free(housekeeping);
 }
