@@ -1,6 +1,7 @@
 /* Blocks by class: the power of two that each is large. */
 #include "proto/block.h"
 
+#include <malloc.h>
 #include <pthread.h>
 #include <stdalign.h>
 #include <stdint.h>
@@ -9,7 +10,7 @@
 #include "common/list.h"
 
 #define CLASS_MIN 6u  /* 64 bytes */
-#define CLASS_MAX 24u /* 16 MiB */
+#define CLASS_MAX 22u /* 4 MiB */
 
 #if defined(__SANITIZE_ADDRESS__)
 #define KEEPS 0
@@ -22,7 +23,7 @@
 #define KEEPS 1
 #endif
 
-_Static_assert((size_t)1 << CLASS_MAX == 4 * BLOCK_KEEP_BYTES, "as promised");
+_Static_assert((size_t)1 << CLASS_MAX == BLOCK_KEEP_BYTES, "as promised");
 
 struct block {
 	struct block *next; /* in the pool */
@@ -99,8 +100,7 @@ void block_hold(void *bytes)
 static int is_kept(unsigned int class)
 {
 	return KEEPS && class <= CLASS_MAX &&
-	       (pool.count[class] == 0 ||
-		(pool.count[class] + 1) << class <= BLOCK_KEEP_BYTES);
+	       (pool.count[class] + 1) << class <= BLOCK_KEEP_BYTES;
 }
 
 void block_give(void *bytes)
@@ -120,4 +120,10 @@ void block_give(void *bytes)
 	}
 	pthread_mutex_unlock(&pool.mutex);
 	free(block);
+}
+
+void block_return_large(void)
+{
+	mallopt(M_MMAP_THRESHOLD, 2 * BLOCK_KEEP_BYTES);
+	mallopt(M_TRIM_THRESHOLD, 4 * BLOCK_KEEP_BYTES);
 }

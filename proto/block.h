@@ -1,5 +1,5 @@
 /* Blocks of memory, kept for the next who needs one as large: messages, buffers
- * and OpenSSL in one process share them. Once it has seen its largest traffic,
+ * and OpenSSL in one process share them. Once it has seen its usual traffic,
  * nothing is allocated any more.
  *
  * Under AddressSanitizer nothing is kept, so that use after free shows.
@@ -9,8 +9,7 @@
 
 #include <stddef.h>
 
-/* Of one size: one is kept, or as many as are so many bytes. None of those that
- * are larger than that four times over. */
+/* Of each size, blocks of so many bytes together are kept. */
 #define BLOCK_KEEP_BYTES (4u * 1024 * 1024)
 
 /* For at least so many bytes, aligned for anything; *capacity: how many they
@@ -25,5 +24,9 @@ void block_hold(void *bytes);
 
 /* May be NULL. Threads: any. */
 void block_give(void *bytes);
+
+/* For a daemon, at its start: larger blocks go back to the kernel. The heap
+ * would keep each queue of a burst, in all the sizes that it grew through. */
+void block_return_large(void);
 
 #endif

@@ -11,6 +11,7 @@
 #include "common/os/keys.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "proto/block.h"
 #include "raftd/calls.h"
 #include "raftd/loop.h"
 #include "raftd/recover.h"
@@ -83,6 +84,7 @@ int main(int argc, char **argv)
 	if (about_print(argc, argv, "raftfs-raftd", usage))
 		return 0;
 	log_init("raftfs-raftd", NULL);
+	block_return_large();
 	if (argc == 3 && strcmp(argv[1], "--recover") == 0)
 		return config_load(argv[2], &config_errors_log, &config) ||
 		       recover_log(&config, stdin);

@@ -7,6 +7,7 @@
 #include "common/os/escape.h"
 #include "common/os/log.h"
 #include "proto/archive.h"
+#include "proto/block.h"
 #include "proto/supervised.h"
 #include "storaged/calls.h"
 #include "storaged/loop.h"
@@ -37,6 +38,7 @@ int main(int argc, char **argv)
 	if (about_print(argc, argv, "raftfs-storaged", usage))
 		return 0;
 	log_init("raftfs-storaged", NULL);
+	block_return_large();
 	if (argc == 2 && strcmp(argv[1], "--recover") == 0)
 		return recover();
 	if (argc > 1 || !supervised_is()) {
