@@ -615,7 +615,6 @@ static bool make_operations(struct storaged *s)
 		.recalls = s->recalls,
 		.space = &s->space,
 		.counters = &s->counters,
-		.cache = s->cache,
 	});
 	if (!s->mutations)
 		return false;

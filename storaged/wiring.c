@@ -403,6 +403,7 @@ static void on_tick(void *ctx, bool leads)
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
 	cache_tick(s->cache);
+	peer_space_tick(&s->peer_space);
 	sweep_tick(s->sweep);
 	chunk_scrub_tick(s->scrub);
 	census_tick(s->census);

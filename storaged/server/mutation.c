@@ -18,7 +18,6 @@
 #include "storaged/server/admission.h"
 #include "storaged/server/keepalives.h"
 #include "storaged/counters.h"
-#include "storaged/data/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/request/convert.h"
 #include "storaged/core/record/meta.h"
@@ -71,7 +70,7 @@ static const struct mutation_deps *deps_of(const struct request *request)
 
 static bool lacks_room(const struct mutation_deps *deps)
 {
-	return !cache_admits_logged(deps->cache);
+	return !space_admits_logged(deps->space);
 }
 
 static void end_change(struct request *request)

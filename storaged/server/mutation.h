@@ -22,7 +22,6 @@ struct mutation_deps {
 	struct recalls *recalls;
 	const struct space_deps *space;
 	struct counters *counters;
-	struct cache *cache;
 };
 
 /* NULL: out of memory. */

@@ -5,7 +5,8 @@
 #include "common/units.h"
 #include "storaged/store/disk.h"
 
-#define ASK_NS NS_PER_SEC
+#define ASK_NS	    NS_PER_SEC
+#define ASK_FULL_NS (100 * NS_PER_MS) /* while a peer uses its reserve */
 
 static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
 {
@@ -19,6 +20,8 @@ static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
 	report->lack_bytes = own_bytes > status->free_bytes
 				     ? own_bytes - status->free_bytes
 				     : 0;
+	report->unused_bytes =
+		status->lacks_inodes ? UINT64_MAX : status->free_bytes;
 	if (status->disk_full)
 		report->lack_bytes = UINT64_MAX;
 }
@@ -42,38 +45,62 @@ void peer_space_ask(struct peer_space *space)
 	}
 }
 
-static bool decide(const struct peer_space *space, uint64_t lack_bytes,
-		   bool with_self)
+static bool is_enough(const struct peer_space *space, uint64_t lack_bytes)
 {
 	uint32_t set = 0;
 
 	for (uint32_t i = 0; i < space->members->count; i++) {
 		const uint32_t node = space->members->list[i].node.id;
 
-		if (node == runtime_self(space->rt)
-			    ? with_self
-			    : (cluster_is_connected(space->cluster, node) &&
-			       space->reports[i].lack_bytes <= lack_bytes))
+		if (node == runtime_self(space->rt) ||
+		    (cluster_is_connected(space->cluster, node) &&
+		     space->reports[i].lack_bytes <= lack_bytes))
 			set |= 1u << i;
 	}
 	return members_decide(space->members, set);
 }
 
-static bool is_enough(const struct peer_space *space, uint64_t lack_bytes)
+static bool has_full_peer(const struct peer_space *space)
 {
-	return decide(space, lack_bytes, true);
+	for (uint32_t i = 0; i < space->members->count; i++)
+		if (space->reports[i].lack_bytes == UINT64_MAX)
+			return true;
+	return false;
 }
 
 static void refresh(struct peer_space *space)
 {
-	if (clock_raw_ns() - space->asked_raw_ns >= ASK_NS)
+	if (clock_raw_ns() - space->asked_raw_ns >=
+	    (has_full_peer(space) ? ASK_FULL_NS : ASK_NS))
 		peer_space_ask(space);
 }
 
-bool peer_space_others_have_room(struct peer_space *space)
+void peer_space_tick(struct peer_space *space)
 {
+	if (has_full_peer(space))
+		refresh(space);
+}
+
+bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
+			 bool own_is_short)
+{
+	uint32_t set = 0;
+
 	refresh(space);
-	return decide(space, UINT64_MAX - 1, false);
+	for (uint32_t i = 0; i < space->members->count; i++) {
+		const struct peer_space_report *report = &space->reports[i];
+		const uint32_t node = space->members->list[i].node.id;
+		const bool is_short = report->lack_bytes == UINT64_MAX &&
+				      report->unused_bytes < bytes;
+
+		if (node == runtime_self(space->rt)
+			    ? !own_is_short
+			    : cluster_is_connected(space->cluster, node) &&
+				      !is_short)
+			set |= 1u << i;
+	}
+	return !members_decide(space->members, set) &&
+	       is_enough(space, UINT64_MAX);
 }
 
 /* Without a majority, data waits and is not refused. */

@@ -19,6 +19,7 @@ struct peer_space {
 		uint32_t node;
 		bool is_asked;
 		uint64_t lack_bytes; /* UINT64_MAX: its disk is full */
+		uint64_t unused_bytes;
 	} reports[CONFIG_NODES_MAX]; /* by the place among the members */
 };
 
@@ -29,7 +30,12 @@ void peer_space_ask(struct peer_space *space);
  * does not wait, and asks again if the answers are old. */
 uint64_t peer_space_lack_bytes(struct peer_space *space);
 
-/* The other connected nodes are a majority, and their disks are not full. */
-bool peer_space_others_have_room(struct peer_space *space);
+/* A majority is connected, but none can do without a disk that is full and has
+ * less than so many bytes. own_is_short says that of this node. */
+bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
+			 bool own_is_short);
+
+/* Once a second: the report of a full disk must not outlast it. */
+void peer_space_tick(struct peer_space *space);
 
 #endif

@@ -101,21 +101,33 @@ enum rfs_err space_for(const struct space_deps *deps,
 	return err;
 }
 
+bool space_admits_logged(const struct space_deps *deps)
+{
+	const uint64_t lack_bytes = peer_space_lack_bytes(deps->peers);
+
+	/* The reserve covers a small difference between the disks. */
+	return cache_admits_logged(deps->cache) &&
+	       (lack_bytes <= deps->rt->config->storage.reserve_bytes / 4 ||
+		lack_bytes < local_free_bytes(deps));
+}
+
 bool space_refuses_metadata(const struct space_deps *deps,
 			    const struct command *command)
 {
-	const uint64_t spare_bytes =
-		state_spare_bytes(deps->rt->config->storage.reserve_bytes);
-
 	/* Mutes and schedules are such attributes, and their size has a limit.
 	 */
-	if (command->op == COMMAND_SETXATTR && command->ino == INODE_ROOT)
+	if (!op_has(command->op, OP_ADDS_RECORDS) ||
+	    (command->op == COMMAND_SETXATTR && command->ino == INODE_ROOT))
 		return false;
-	return op_has(command->op, OP_ADDS_RECORDS) &&
-	       !cache_admits_logged(deps->cache) &&
-	       !peer_space_others_have_room(deps->peers) &&
-	       disk_unused_bytes(chunks_dir_fd(deps->chunks)) <
-		       state_reserve_bytes(deps->state, 0) + spare_bytes;
+	const uint64_t least_bytes =
+		state_reserve_bytes(deps->state, 0) +
+		state_spare_bytes(deps->rt->config->storage.reserve_bytes);
+
+	return peer_space_is_short(
+		deps->peers, least_bytes,
+		!cache_admits_logged(deps->cache) &&
+			disk_unused_bytes(chunks_dir_fd(deps->chunks)) <
+				least_bytes);
 }
 
 /* While a quota is being counted, its room is not known. */

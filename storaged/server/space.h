@@ -37,6 +37,10 @@ struct space space_now(const struct space_deps *deps, struct kv *kv);
 RFS_MUST_USE enum rfs_err space_for(const struct space_deps *deps,
 				    const struct command *command);
 
+/* File data may travel in the log, where no node can refuse it: this disk and a
+ * majority have room. */
+bool space_admits_logged(const struct space_deps *deps);
+
 /* The command adds metadata, and that would take the room of the next base
  * (D9). */
 bool space_refuses_metadata(const struct space_deps *deps,

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# Two nodes have smaller disks than the one that takes the writes. Small files and
+# metadata travel in the log, and must not use up the reserves of those two.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+needs_fuse
+
+extra_conf='raft {
+	segment = 8MiB
+	snapshot_after = 4MiB
+}
+storage {
+	reserve = 32MiB
+	map = 1GiB
+}'
+world 3
+for n in 2 3; do
+	mount -t tmpfs -o size=96m,mode=700 raftfs-test "$W/n$n/data" || exit 1
+	mounts+=("$W/n$n/data")
+done
+start 1 2 3
+wait_until 60 serving && mount_tree "$W/n1/run/files.sock" "$W/m" && mkdir "$W/m/d"
+ok "the cluster serves" $?
+
+head -c 60000 /dev/urandom >"$W/small"
+is_refused() { # command that takes a number
+	for i in $(seq 1500); do "$1" "$i" || break; done 2>&1 | grep -qi 'no space left'
+}
+add_file() { rfs 1 put "$W/small" "/d/$1"; }
+is_refused add_file
+ok "small files are refused in time" $?
+wait_until 10 grep -q 'storaged.*disk full' "$W/n3/log"
+value=$(printf %060000d 0)
+add_attribute() { : >"$W/m/d/a$1" && setfattr -n user.a -v "$value" "$W/m/d/a$1"; }
+is_refused add_attribute
+ok "so are attributes" $?
+rfs 1 rm -r /d && wait_until 60 for_each has_room 2 3 && wait_until 20 rfs 1 put "$W/small" /again
+ok "their removal makes room on all nodes" $?
