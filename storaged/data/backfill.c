@@ -573,10 +573,12 @@ static void end_walk(struct backfill *b)
 	b->again |= b->store.mode == CATALOG_RETURNING && !b->has_found_all;
 	/* The log may still have what no peer has. A second replay helps only
 	 * if the disk has got room since the first. */
-	if (log_may_help && b->caught_up && !*b->deps.disk_full &&
+	if (log_may_help && b->caught_up &&
+	    (!*b->deps.disk_full || packs_has_room(b->deps.packs)) &&
 	    enough_were_asked(b) &&
 	    (state_must_replay(b->deps.state) ||
-	     (b->was_full && state_unkept_count(b->deps.state) > 0)))
+	     (b->was_full && !*b->deps.disk_full &&
+	      state_unkept_count(b->deps.state) > 0)))
 		runtime_fail(b->deps.rt, RFS_ERR_CORRUPT);
 	if (b->covers_all && (b->failed == 0 || enough_were_asked(b)))
 		set_whole(b, true);

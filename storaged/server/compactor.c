@@ -174,6 +174,11 @@ static enum waste_need least_need(struct compactor *c)
 	struct afford_node nodes[CONFIG_NODES_MAX];
 	uint32_t open = 0;
 
+	/* Reports are seconds old, and the other disks may have filled too. A
+	 * copy in the log that no disk takes is unreadable until one has room
+	 * (D4). */
+	if (disk_unused_bytes(chunks_dir_fd(deps->chunks)) < reserve_bytes / 4)
+		return WASTE_NEEDS;
 	for (uint32_t i = 0; i < deps->members->count; i++) {
 		const uint32_t node = deps->members->list[i].node.id;
 		const struct report *report = node == runtime_self(deps->rt)
