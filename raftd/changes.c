@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
+#include "common/units.h"
 #include "proto/member.h"
 #include "raftd/greeting.h"
 #include "raftd/membersfile.h"
@@ -181,8 +183,10 @@ static void saved(struct work *work)
 				   offsetof(struct changes, work));
 
 	changes->writing = false;
-	if (changes->err != RFS_ERR_OK)
-		return; /* told; the next step tries again */
+	if (changes->err != RFS_ERR_OK) {
+		changes->failed_raw_ns = clock_raw_ns();
+		return;
+	}
 	changes->written_index = changes->writing_index;
 	tell_supervisor(changes);
 }
@@ -213,6 +217,9 @@ static void write_members(struct changes *changes, const struct raft_view *view,
 	if (index == 0 || index == changes->written_index || changes->writing ||
 	    index > view->commit_index || view->standing == RAFT_JOINER ||
 	    (index > view->durable_index && index > snapshot_index))
+		return;
+	if (changes->err != RFS_ERR_OK &&
+	    clock_raw_ns() - changes->failed_raw_ns < NS_PER_SEC)
 		return;
 	gather_members(changes, membership);
 	changes->writing = true;

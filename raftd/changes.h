@@ -33,6 +33,7 @@ struct changes {
 	uint64_t writing_index;
 	struct config_members members;
 	enum rfs_err err;
+	int64_t failed_raw_ns;
 	uint64_t written_index; /* 0: not since this process began */
 
 	/* A peer reported that this node was removed; our own log may not have
