@@ -55,4 +55,10 @@ void checks_lost_data(struct findings *found)
 	SAY(fault->next,
 	    "restore or remove the files in this list: %s scrub damaged",
 	    found->raftfs);
+	for (size_t i = 0; i < found->nodes->count; i++)
+		if (collect_disk_is_full(&found->nodes->node[i]))
+			SAY(fault->next,
+			    "first free space on %s: its log may still have "
+			    "this data",
+			    collect_name(&found->nodes->node[i]));
 }

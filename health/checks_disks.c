@@ -33,12 +33,17 @@ void checks_lost_log(struct findings *found, const struct collect_node *node)
 static void check_checkpoints(struct findings *found, const char *name,
 			      const DistributedFs__StorageStatus *storage)
 {
-	if (storage == NULL || storage->checkpoint_err == RFS_ERR_OK ||
-	    (storage->disk_full && storage->checkpoint_err == RFS_ERR_NOSPC))
+	if (storage == NULL || storage->checkpoint_err == RFS_ERR_OK)
 		return;
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_CHECKPOINT_FAILING, name);
 
+	if (storage->checkpoint_err == RFS_ERR_NOSPC) {
+		SAY(fault->fault, "%s: no room for a copy of its metadata",
+		    name);
+		SAY(fault->next, "remove files, or free space on %s", name);
+		return;
+	}
 	SAY(fault->fault, "%s: cannot save its metadata: %s", name,
 	    rfs_err_text((enum rfs_err)storage->checkpoint_err));
 	SAY(fault->next, "on %s, check the disk: dmesg; journalctl -u raftfs",
@@ -65,7 +70,13 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 	} else if (collect_disk_is_full(node)) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full", name);
-		if (store_mode_is(store_of(node), "off"))
+		if (storage != NULL && storage->free_bytes < MIB)
+			SAY(fault->next,
+			    "free space on %s; if removing files from the "
+			    "cluster does not help, enlarge or replace its "
+			    "disk",
+			    name);
+		else if (store_mode_is(store_of(node), "off"))
 			SAY(fault->next, "free space on %s; see: %s df", name,
 			    found->raftfs);
 		else
