@@ -186,6 +186,13 @@ static bool make_bucket(struct storaged *s)
 
 static bool make_sweep(struct storaged *s)
 {
+	s->freed_poll = (struct freed_poll){
+		.rt = &s->rt,
+		.state = s->state,
+		.cluster = s->cluster,
+		.members = &s->members,
+		.chunk_gc = s->chunk_gc,
+	};
 	s->sweep = sweep_new(&(struct sweep_deps){
 		.rt = &s->rt,
 		.pool = s->pool,
@@ -195,6 +202,7 @@ static bool make_sweep(struct storaged *s)
 		.chunk_gc = s->chunk_gc,
 		.read_barrier = s->read_barrier,
 		.disk_full = &s->disk_full,
+		.poll = &s->freed_poll,
 	});
 	return s->sweep != NULL;
 }

@@ -19,6 +19,7 @@
 #include "shm/shiftpage.h"
 #include "storaged/auth/roll.h"
 #include "storaged/counters.h"
+#include "storaged/data/freed_poll.h"
 #include "storaged/data/ledger.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/data/salvage.h"
@@ -94,6 +95,7 @@ struct storaged {
 
 	struct chunk_gc *chunk_gc;
 	struct sweep *sweep;
+	struct freed_poll freed_poll;
 	struct agreement *agreement;
 	struct putqueue *putqueue;
 	struct chunk_ids *chunk_ids;

@@ -154,13 +154,18 @@ static bool was_issued(struct kv *kv, uint64_t chunk)
 					    : chunk < meta.next_chunk;
 }
 
+bool chunk_gc_is_freed(struct kv *kv, uint64_t chunk)
+{
+	return is_unknown(kv, chunk) && was_issued(kv, chunk);
+}
+
 void chunk_gc_stored(struct chunk_gc *gc, uint64_t chunk)
 {
 	struct kv kv;
 
 	if (state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
 		return;
-	if (is_unknown(&kv, chunk) && was_issued(&kv, chunk))
+	if (chunk_gc_is_freed(&kv, chunk))
 		chunk_gc_freed(gc, chunk, state_applied(gc->deps.state));
 	state_end_read(gc->deps.state, &kv);
 }
@@ -201,6 +206,21 @@ static void remove_files(struct chunk_gc *gc, const uint64_t *chunks,
 	removal->gc = gc;
 	removal->work = (struct work){.run = removal_run, .done = removal_done};
 	work_submit(gc->deps.pool, &removal->work);
+}
+
+void chunk_gc_delete_now(struct chunk_gc *gc, uint64_t *chunks, size_t count)
+{
+	size_t file_count = 0;
+
+	if (chunk_gc_is_held(gc))
+		return;
+	for (size_t i = 0; i < count; i++) {
+		if (chunks[i] & MACHINE_CHUNK_INLINE)
+			packs_delete(gc->deps.packs, chunks[i]);
+		else
+			chunks[file_count++] = chunks[i];
+	}
+	remove_files(gc, chunks, file_count);
 }
 
 /* A state that cannot be read may name any chunk. */

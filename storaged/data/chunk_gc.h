@@ -17,6 +17,7 @@
 #define CHUNK_GC_MAX 131072u
 
 struct chunk_gc;
+struct kv;
 struct lmdbkv;
 
 /* Private to chunk_gc.c. */
@@ -46,6 +47,13 @@ void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 /* A fetch or an upload has stored this chunk. The entry that freed it may have
  * been applied meanwhile, and its deletion be over: then it is noted again. */
 void chunk_gc_stored(struct chunk_gc *gc, uint64_t chunk);
+
+/* This state has issued the id, and no entry can name it any more. */
+bool chunk_gc_is_freed(struct kv *kv, uint64_t chunk);
+
+/* A majority has freed these chunks in later entries (D18). Nothing happens
+ * while there is a hold. The list is overwritten. */
+void chunk_gc_delete_now(struct chunk_gc *gc, uint64_t *chunks, size_t count);
 
 /* A checkpoint at index is durable. */
 void chunk_gc_checkpoint(struct chunk_gc *gc, uint64_t index);

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/os/log.h"
@@ -11,6 +12,7 @@
 #include "common/units.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/data/freed_poll.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/state.h"
@@ -30,7 +32,9 @@ struct sweep {
 	bool is_caught_up;
 	bool is_owed; /* there may be garbage, since: */
 	int64_t owed_raw_ns;
-	uint64_t bad_indexes; /* of the packs, at the last tick */
+	int64_t began_raw_ns;
+	int64_t rested_raw_ns; /* the last one is as long ago as it took */
+	uint64_t bad_indexes;  /* of the packs, at the last tick */
 
 	enum { SWEEP_FILES, SWEEP_PACKS, SWEEP_LISTED } step;
 	uint32_t cursor;
@@ -80,6 +84,9 @@ static void end_sweep(struct sweep *sweep)
 		log_info("sweep: found %" PRIu64 " chunks that no file uses",
 			 sweep->found_count);
 	packs_note(sweep->deps.packs)->swept_wall_ns = clock_wall_ns();
+	sweep->rested_raw_ns =
+		clock_raw_ns() +
+		MIN(clock_raw_ns() - sweep->began_raw_ns, WAIT_NS);
 	ev_timer_stop(sweep->deps.rt->loop, &sweep->turn);
 	free(sweep->batch);
 	sweep->batch = NULL;
@@ -140,18 +147,35 @@ static bool judge_slice(struct sweep *sweep, struct kv *kv)
 	return true;
 }
 
+/* They may not answer, so the own state has to judge these chunks later. */
+static void ask_peers(struct sweep *sweep)
+{
+	const size_t count = MIN(sweep->count, FREED_POLL_CHUNKS_MAX);
+
+	if (freed_poll_ask(sweep->deps.poll,
+			   sweep->batch + sweep->count - count, count))
+		sweep->count -= count;
+	sweep->is_owed = true;
+}
+
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct sweep *sweep = timer->data;
 	struct state *state = sweep->deps.state;
+	const bool is_stuck = sweep->deps.poll->is_stuck;
 	struct kv kv;
 
 	(void)loop;
 	(void)events;
-	if (sweep->is_waiting || !chunk_gc_has_room(sweep->deps.chunk_gc))
+	if (sweep->is_waiting ||
+	    (!is_stuck && !chunk_gc_has_room(sweep->deps.chunk_gc)))
 		return;
 	if (sweep->count == 0) {
 		list_batch(sweep);
+		return;
+	}
+	if (is_stuck) {
+		ask_peers(sweep);
 		return;
 	}
 	/* An older state does not know the chunks of later entries. */
@@ -218,6 +242,14 @@ static void note_file_bytes(const struct sweep_deps *deps)
 	packs_note(deps->packs)->chunk_file_bytes = chunks_bytes(deps->chunks);
 }
 
+static bool is_due(const struct sweep *sweep, const struct packs_usage *packs)
+{
+	if (sweep->deps.poll->is_stuck)
+		return clock_raw_ns() >= sweep->rested_raw_ns;
+	return sweep->is_owed && sweep->is_caught_up &&
+	       (is_overdue(sweep) || would_pay(&sweep->deps, packs));
+}
+
 void sweep_tick(struct sweep *sweep)
 {
 	const struct sweep_deps *deps = &sweep->deps;
@@ -229,12 +261,12 @@ void sweep_tick(struct sweep *sweep)
 	    packs.bad_indexes > sweep->bad_indexes)
 		owe(sweep);
 	sweep->bad_indexes = packs.bad_indexes;
-	if (!sweep->is_owed || !sweep->is_caught_up ||
-	    ev_is_active(&sweep->turn) ||
-	    !(is_overdue(sweep) || would_pay(deps, &packs)))
+	freed_poll_tick(deps->poll, *deps->disk_full);
+	if (ev_is_active(&sweep->turn) || !is_due(sweep, &packs))
 		return;
 	sweep->is_owed = false;
 	sweep->step = SWEEP_FILES;
+	sweep->began_raw_ns = clock_raw_ns();
 	sweep->found_count = 0;
 	ev_timer_again(deps->rt->loop, &sweep->turn);
 }

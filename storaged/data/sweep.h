@@ -5,6 +5,9 @@
  * is full, has few chunks, or has 1/32 more than the state names. Otherwise it
  * waits for an hour, and until the last sweep is a week old. It has the ids of
  * one pack or of a few directories in memory.
+ *
+ * A node that is stuck on a full disk sweeps again and again, and lets its
+ * peers judge (freed_poll.h).
  */
 #ifndef RAFTFS_STORAGED_DATA_SWEEP_H
 #define RAFTFS_STORAGED_DATA_SWEEP_H
@@ -21,6 +24,7 @@ struct sweep_deps {
 	struct chunks *chunks;
 	struct chunk_gc *chunk_gc;
 	struct read_barrier *read_barrier;
+	struct freed_poll *poll;
 	const bool *disk_full;
 };
 

@@ -12,6 +12,7 @@
 #include "storaged/copies/agreement.h"
 #include "storaged/counters.h"
 #include "storaged/data/backfill.h"
+#include "storaged/data/freed_poll.h"
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
@@ -264,6 +265,16 @@ enum rfs_err control_reply(void *ctx,
 	return answer(deps, request, reply);
 }
 
+static void fill_freed(const struct control_deps *deps,
+		       const DistributedFs__ControlRequest *asked)
+{
+	static uint8_t is_freed[FREED_POLL_CHUNKS_MAX];
+
+	freed_poll_answer(deps->state, asked->chunks, asked->n_chunks,
+			  is_freed);
+	status.freed_chunks = (ProtobufCBinaryData){asked->n_chunks, is_freed};
+}
+
 void control_report(struct control_deps *deps,
 		    const DistributedFs__ControlRequest *asked,
 		    DistributedFs__ControlReply *reply)
@@ -274,6 +285,8 @@ void control_report(struct control_deps *deps,
 	request.detailed = asked != NULL && asked->detailed;
 	request.copies = asked == NULL ? NULL : asked->copies;
 	control_reply_settle(reply, answer(deps, &request, reply));
+	if (asked != NULL && asked->n_chunks <= FREED_POLL_CHUNKS_MAX)
+		fill_freed(deps, asked);
 	if (!request.detailed)
 		reply->activity = NULL;
 	reply->supervisor = reports_supervisor(deps->peers.reports);

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "storaged/data/backfill.h"
+#include "storaged/data/chunk_gc.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/storaged.h"
 #include "storaged/store/deltas.h"
@@ -80,6 +81,20 @@ void note_blocked(struct checkpoint *checkpoint, bool disk_full)
 	    state_applied(s->state) > daemon->volume.blocked_index)
 		daemon->volume.blocked_index = state_applied(s->state);
 	tick_only(checkpoint, disk_full);
+}
+
+REPLACE(chunk_gc_delete_now, note_polled);
+ORIGINAL(chunk_gc_delete_now, delete_only);
+
+/* A committed entry must still have freed them (D18). */
+void note_polled(struct chunk_gc *gc, uint64_t *chunks, size_t count)
+{
+	const struct task *task = task_current();
+
+	if (count > 0)
+		daemon_of(task->node)->volume.blocked_index =
+			task->world->facts->committed_last;
+	delete_only(gc, chunks, count);
 }
 
 uint64_t port_node_blocked_index(const struct world *world, uint32_t node)

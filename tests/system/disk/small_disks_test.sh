@@ -36,3 +36,14 @@ is_refused add_attribute
 ok "so are attributes" $?
 rfs 1 rm -r /d && wait_until 60 for_each has_room 2 3 && wait_until 20 rfs 1 put "$W/small" /again
 ok "their removal makes room on all nodes" $?
+
+# With room on a majority, the writes go on until n3 cannot apply them.
+mount -o remount,size=512m "$W/n2/data"
+put_large() { head -c 20M /dev/urandom | rfs 3 put - /d/large; }
+rfs 1 mkdir /d && wait_until 30 put_large && wait_until 30 rfs 3 scrub
+head -c 200M /dev/zero 2>/dev/null >"$W/n3/data/other"
+for i in $(seq 100); do add_attribute "$i"; done
+wait_until 30 grep -q 'no free space to apply' "$W/n3/log"
+ok "n3 has no room for the next entries" $?
+rfs 1 rm /d/large && wait_until 60 rfs 3 -t 2 stat /d/a100
+ok "a later removal gives it room" $?
