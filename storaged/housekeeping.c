@@ -4,6 +4,7 @@
 #include "storaged/housekeeping.h"
 
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,6 +35,7 @@
 
 #define SECOND		   1.0
 #define GRANTS_EVERY	   60u /* seconds */
+#define TRIM_EVERY	   10u
 #define SETTLED_AFTER	   30u
 #define GRANT_LIFE_NS	   (24 * 3600 * NS_PER_SEC)
 #define RECLAIM_MANY	   256u
@@ -438,6 +440,10 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 		take_trash_out(housekeeping);
 	if (++housekeeping->ticks % GRANTS_EVERY == 0)
 		expire_grants(housekeeping, leads);
+	/* The heap would keep what a burst has used, and the next adds to it.
+	 */
+	if (housekeeping->ticks % TRIM_EVERY == 0)
+		malloc_trim(0);
 	if (housekeeping->ticks == SETTLED_AFTER)
 		state_settled(deps->state);
 	if (!ev_is_active(&housekeeping->compacting))
