@@ -3,7 +3,7 @@
 # their targets (scale_costs.py). It needs a loop device and 15 GiB of disk space.
 #
 #	SIZES='100000 1000000'	files of 1 KiB
-#	ROUNDS=3		for the median of a writer's longest wait
+#	ROUNDS=5		for the median of a writer's longest wait
 #
 # With one of the following, it instead runs one node with very many files, many
 # open files, and one very large file. These defaults need 75 GiB of disk space.
@@ -22,7 +22,7 @@ set -euo pipefail
 if [ -z "${FILES:-}${LOG_MAX:-}${GIB:-}" ]; then
 	trap 'umount -lq "$D/n3/data" || true; remove_cluster' EXIT
 	read -ra sizes <<<"${SIZES:-100000 1000000}"
-	python3 -B tests/bench/scale_costs.py "$B" "$D" "${ROUNDS:-3}" "${sizes[@]}"
+	python3 -B tests/bench/scale_costs.py "$B" "$D" "${ROUNDS:-5}" "${sizes[@]}"
 	exit
 fi
 FILES=${FILES:-10000000}

@@ -200,6 +200,7 @@ class Jobs:
     def waits(self) -> None:
         rig, raftfs = self.rig, self.rig.leader.raftfs
         longest_ms: dict[str, list[float]] = collections.defaultdict(list)
+        os.sync()  # the pages of the growth are no cost of these jobs
         for _ in range(self.rounds):
             with self.small_writer(longest_ms["import"]):
                 rig.import_files("batch", self.batch_files, FILE_BYTES)
@@ -283,6 +284,7 @@ class Jobs:
         for job in (self.grow, self.image, self.waits, self.overwrites, self.clean_start, self.catch_up,
                     self.power_cut, self.imports):
             job()
+            print(f"peak memory until the end of {job.__name__}: {rig.peak_memory_bytes // MIB} MiB", file=sys.stderr)
         self.add("anonymous memory: peak MiB of any node", rig.peak_memory_bytes / MIB, within=1.5, at_most=256)
         self.add("log: peak MiB on disk", rig.peak_log_bytes / MIB)
         self.add("bases for each byte of changes, so far",
