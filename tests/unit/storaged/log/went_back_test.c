@@ -28,9 +28,10 @@ static struct {
 	enum rfs_err err;
 } f;
 
+/* The first base would otherwise come by itself, during a test. */
 static bool has_checkpoint(struct trio *trio)
 {
-	return checkpoint_newest(trio->nodes[0].s.checkpoint)->index > 0;
+	return checkpoint_want_base(trio->nodes[0].s.checkpoint, 1) != NULL;
 }
 
 static bool is_whole(struct trio *trio)
@@ -47,7 +48,6 @@ static int begin(void **state)
 	f.s = &f.trio->nodes[0].s;
 	f.calls = 0;
 	trio_until(f.trio, is_whole);
-	checkpoint_want(f.s->checkpoint);
 	trio_until(f.trio, has_checkpoint);
 	assert_int_equal(trio_put(f.trio, 1, "small", data, 10), RFS_ERR_OK);
 	assert_int_equal(trio_put(f.trio, 1, "f", data, sizeof(data)),
