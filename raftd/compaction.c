@@ -17,17 +17,28 @@
 /* Making a base and restoring one show no progress, and may take so long. */
 #define CATCHUP_PATIENCE_NS (3600 * NS_PER_SEC)
 
+/* The options are upper limits. A checkpoint is cheap, and saves memory. */
+#define EARLY_BYTES (16 * MIB)
+
+static uint64_t due_bytes(const struct config *config)
+{
+	const uint64_t most_bytes = config->raft.snapshot_after_bytes;
+
+	return MIN(most_bytes, MAX(most_bytes / 4, EARLY_BYTES));
+}
+
 void compaction_set_limits(const struct config *config,
 			   struct raft_config *raft)
 {
 	const uint64_t entries = config->raft.snapshot_after_entries;
 
 	raft->log_entries_max = entries + MAX(entries, SLACK_ENTRIES);
-	raft->log_bytes_max = config_log_bytes(config);
+	raft->log_bytes_max = MIN(config_log_bytes(config),
+				  3 * MAX(due_bytes(config), EARLY_BYTES));
 	raft->log_entries_capacity = CAPACITY_ENTRIES;
 	raft->log_bytes_capacity = CAPACITY_BYTES;
 	raft->margin_entries = entries / 2;
-	raft->margin_bytes = config->raft.snapshot_after_bytes / 2;
+	raft->margin_bytes = due_bytes(config) / 2;
 }
 
 /* D8: entries count whether they are committed or not, as they do in memory. */
@@ -39,7 +50,7 @@ bool compaction_is_due(const struct config *config,
 	return view->commit_index > view->snapshot_index &&
 	       (entries >= config->raft.snapshot_after_entries ||
 		view->log_bytes + entries * WAL_RECORD_HEAD_BYTES >=
-			config->raft.snapshot_after_bytes);
+			due_bytes(config));
 }
 
 bool compaction_ask(struct compaction *compaction, int64_t now_raw_ns)
@@ -84,7 +95,6 @@ struct backlog_policy compaction_backlog_policy(const struct config *config,
 			   free_bytes + base_bytes},
 		.catching_up = {advances ? view->catchup_index : UINT64_MAX,
 				UINT64_MAX, free_bytes},
-		.pool_bytes =
-			config->raft.snapshot_after_bytes + 3 * segment_bytes,
+		.pool_bytes = due_bytes(config) + 3 * segment_bytes,
 	};
 }

@@ -284,7 +284,7 @@ const struct config_node *config_self(const struct config *config);
  * timesyncd uses only for UDP. Not for a client. */
 uint16_t config_metrics_port(const struct config *config);
 
-/* raft.log_bytes_max; if that is 0, what follows from raft.snapshot_after. */
+/* raft.log_bytes_max; if that is 0, the default. */
 uint64_t config_log_bytes(const struct config *config);
 
 /* timesyncd needs TCP and certificates: a server has NTS, or nts_ca is set. */

@@ -23,13 +23,8 @@ uint16_t config_metrics_port(const struct config *config)
 
 uint64_t config_log_bytes(const struct config *config)
 {
-	const uint64_t bytes = 3 * config->raft.snapshot_after_bytes;
-
-	if (config->raft.log_bytes_max != 0)
-		return config->raft.log_bytes_max;
-	if (bytes < 48 * MIB)
-		return 48 * MIB;
-	return bytes < 192 * MIB ? bytes : 192 * MIB;
+	return config->raft.log_bytes_max != 0 ? config->raft.log_bytes_max
+					       : 192 * MIB;
 }
 
 const struct config_node *config_node(const struct config *config, uint32_t id)
