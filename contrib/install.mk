@@ -20,6 +20,8 @@ D_UDEV     = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib,/etc)/udev/rules.d
 
 EXTRA_CFLAGS += -DRAFTFS_VERSION='"$(VERSION)"' \
 	-DRAFTFS_SBINDIR='"$(PREFIX)/sbin"'
+$(patsubst %.c,$B/%.o,$(shell grep -rl --include='*.c' RAFTFS_VERSION client common proto services $(DAEMONS))): \
+	contrib/install.mk
 PROGRAMS    := $(addprefix $B/,raftfs raftfs-mount raftfs-bench)
 DAEMON_BINS := $(DAEMONS:%=$B/raftfs-%) $B/raftfs-objectd $B/raftfs-monitor $B/raftfs-docker \
 	$(if $(HAVE_GRPC),$B/raftfs-grpc $B/raftfs-csi)
