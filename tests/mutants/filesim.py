@@ -17,7 +17,7 @@ MUTANTS = {
     # Chunks that arrive after their deletion.
     'gc-late-file': ('storaged/data/putqueue.c',
                      'chunk_gc_stored(queue->deps.chunk_gc, put->chunk.id);', ''),
-    'gc-late-behind': ('storaged/data/chunk_gc.c', '&& was_issued(&kv, chunk)', ''),
+    'gc-late-behind': ('storaged/data/chunk_gc.c', '&& was_issued(kv, chunk)', ''),
     'fetch-any-hash': ('storaged/data/fetch.c', 'if (job->checked == RFS_ERR_OK) {', 'if (true) {'),
     'backfill-none': ('storaged/data/backfill.c', 'if (named->due_raw_ns > now_ns) return; if (',
                       'if (named->due_raw_ns > now_ns) return; if (false && '),

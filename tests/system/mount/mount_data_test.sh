@@ -29,7 +29,7 @@ extra_conf='raft {
 	segment = 8MiB
 }
 storage {
-	reserve = 400MiB
+	reserve = 800MiB
 	map = 1GiB
 }'
 world 3
@@ -112,11 +112,10 @@ ok "damage on the node of the mount reaches no reader" $?
 
 # A disk no larger than the reserve stays full, whatever its node deletes.
 resize() { mount -o "remount,size=$1" "$W/n2/data" && mount -o "remount,size=$1" "$W/n3/data"; }
-resize 400m
+DISK_A=$W/n2/data DISK_B=$W/n3/data SMALL=size=800m check written without-room full
 says_full() { status_of "$1" | grep -qE '"disk_full": *true'; }
 wait_until 60 says_full 2 && wait_until 60 says_full 3
 ok "two of three disks are full" $?
-check written without-room full
 resize 8g
 wait_until 60 for_each has_room 2 3
 ok "they have room again" $?

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 
@@ -278,6 +279,18 @@ static bool syncs(int fd, int expected)
 	return fsync(fd) == (expected ? -1 : 0) && errno == expected;
 }
 
+/* Remounts the disks $DISK_A and $DISK_B with $SMALL. A command could not do
+ * that: its exec would close the descriptors, and so send their data. */
+static bool shrink_disks(void)
+{
+	const char *a = getenv("DISK_A"), *b = getenv("DISK_B");
+	const char *small = getenv("SMALL");
+
+	return a && b && mount(NULL, a, NULL, MS_REMOUNT, small) == 0 &&
+	       mount(NULL, b, NULL, MS_REMOUNT, small) == 0 &&
+	       usleep(10000) == 0;
+}
+
 /* Of two descriptors; a child that ends closes its copies before they ask. */
 static bool each_is_told(const char *there)
 {
@@ -288,7 +301,8 @@ static bool each_is_told(const char *there)
 
 	(void)there;
 	memset(block, 'n', sizeof(block));
-	if (pwrite(one, block, sizeof(block), 0) != sizeof(block))
+	if (pwrite(one, block, sizeof(block), 0) != sizeof(block) ||
+	    !shrink_disks())
 		return false;
 	if (fork() == 0)
 		_exit(0);
@@ -309,6 +323,8 @@ static bool next_write_fails_itself(const char *there)
 
 	(void)there;
 	memset(block, 'n', sizeof(block));
+	if (!shrink_disks())
+		return false;
 	for (int i = 0; i < 100; i++) {
 		snprintf(name, sizeof(name), "f%d", i);
 		const int fd = at(".", name, O_WRONLY | O_CREAT);
