@@ -95,7 +95,8 @@ rfs 3 backup "$W/full" >"$W/backup" 2>&1 &&
 	((dated >= $(ctime_of /later) / S))
 ok "a backup is not older than its files" $?
 
-# The backup made a checkpoint, after which a restarted node's log begins.
+# The log of a restarted node begins half as many entries before its checkpoint.
+echo 'raft { snapshot_after_entries = 40 }' >>"$W/n3/raftfs.conf"
 is_compacted() { rfs 3 log 2>&1 >/dev/null | grep -q "no longer in the log"; }
 dates_last() { [ "$(entry 3 last | field ts_ns)" = "$last" ]; }
 restart_3() { stop 3 && start 3 && wait_until 60 serving 3 && is_compacted; }
@@ -103,6 +104,7 @@ logs_last() { put /last x && last=$(ctime_of /last) && wait_until 5 dates_last; 
 wait_until 60 restart_3 && wait_until 60 logs_last && pause 3 storaged && dates_last
 ok "a compacted log has these times too, also without storaged" $?
 resume 3
+sed -i '$d' "$W/n3/raftfs.conf"
 
 stop 1 2 3
 start_with $((86400 * S))
