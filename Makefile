@@ -147,6 +147,10 @@ $(TEST_BIN): $B/%: $B/%.o $$(call helpers_of,$$*) $(TEST_LIBS)
 	$(call say,LINK)$(CC) $(ALL_LDFLAGS) -o $@ $< -Wl,--start-group \
 		$(filter %.a,$^) -Wl,--end-group -lcmocka -lfuse3 -larchive $(LIBS)
 
+# To optimize a test takes longer than to run it, except for a few models.
+TEST_MODELS := $B/tests/unit/storaged/core/record/% $B/tests/unit/timesyncd/core/%
+$(filter-out $(TEST_MODELS),$(TEST_BIN:=.o)): private ALL_CFLAGS += $(if $(SAN),,-O0 -U_FORTIFY_SOURCE)
+
 # It sees which options each command accepts.
 $B/tests/unit/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
 # It cuts the power at a sync.
