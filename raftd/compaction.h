@@ -30,7 +30,7 @@ bool compaction_ask(struct compaction *compaction, int64_t now_raw_ns);
 bool compaction_take_offer(struct compaction *compaction, uint64_t commit_index,
 			   struct raft_snapshot_meta *meta);
 
-/* What the disk keeps of the log that was cut. base_bytes: the size of a base.
+/* The limits of the backlog on the disk. base_bytes: the size of a base.
  * sent_raw_ns: when a transfer of one last advanced. */
 struct backlog_policy compaction_backlog_policy(const struct config *config,
 						const struct raft_view *view,

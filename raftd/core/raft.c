@@ -6,7 +6,7 @@
 
 #include "common/check.h"
 
-/* What the disk holds must fit, whatever the configuration says now. Until the
+/* The stored log must fit, whatever the configuration says now. Until the
  * next snapshot there is room for some more, which may be what frees the disk. */
 static bool raft_allocate_log(struct raft *raft,
 			      const struct raft_restart *restart)

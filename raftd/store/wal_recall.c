@@ -171,7 +171,7 @@ static void take_record(void *ctx, const struct wal_record *head,
 	recall->next_index++;
 }
 
-/* Where to begin; NULL: nowhere. The read ends before the next cut. */
+/* The start of the read, or NULL. It ends before the next cut. */
 static const struct point *plan_read(struct wal_recall *recall)
 {
 	for (size_t i = recall->point_count; i-- > 0;) {

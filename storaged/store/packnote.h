@@ -1,4 +1,4 @@
-/* What a node knows about its chunks, so that a start need not look at all of
+/* A node's evidence about its chunks, so that a start need not look at all of
  * them. Each sync of the packs stores the note as it was when the sync began,
  * after the records are durable (SAFETY.md D15). */
 #ifndef RAFTFS_STORAGED_STORE_PACKNOTE_H

@@ -17,7 +17,7 @@
 
 _Static_assert(ITEMS_MAX < RELOCATE_READS_MAX, "an entry reaches all items");
 
-/* What a version is. A run has the traits of all its versions. */
+/* Traits of a version. A run has those of all its versions. */
 #define IS_OWN	   1u /* in the range, not beside it */
 #define IS_OLDEST  2u
 #define IS_PRESENT 4u

@@ -36,7 +36,7 @@ struct waste_query {
 };
 
 struct waste_plan {
-	/* What was judged, within one window. The next query begins at
+	/* The judged range, within one window. The next query begins at
 	 * range.to, with next_after_ns. */
 	struct machine_range range;
 	int64_t next_after_ns;

@@ -31,7 +31,7 @@ struct versions {
 void versions_begin(struct versions *walk, struct kv *kv, uint64_t map,
 		    uint64_t offset, int64_t after_ns);
 
-/* Where the next version ends; UINT64_MAX: there is none. */
+/* The end of the next version; UINT64_MAX: there is none. */
 uint64_t versions_next_end(const struct versions *walk);
 
 /* False: no further one ends at or before `to`, which is below UINT64_MAX. */
