@@ -10,9 +10,14 @@
 flip() { # node, word, distance
 	python3 - "$W/n$1/data/storaged" "$2" "$3" <<-'EOF'
 		import pathlib, sys
+		def content(f):
+		    try:
+		        return f.read_bytes()
+		    except FileNotFoundError:  # the node deletes freed chunks meanwhile
+		        return b''
 		flipped = False
 		for f in pathlib.Path(sys.argv[1]).rglob('*'):
-		    if f.suffix in ('.chunk', '.pack') and (at := f.read_bytes().rfind(sys.argv[2].encode())) >= 0:
+		    if f.suffix in ('.chunk', '.pack') and (at := content(f).rfind(sys.argv[2].encode())) >= 0:
 		        with open(f, 'r+b') as h:
 		            h.seek(at + int(sys.argv[3]))
 		            byte = h.read(1)[0]
@@ -26,7 +31,7 @@ make_file() { # name, bytes: its content begins with "content-of-NAME"
 	{ printf 'content-of-%s' "$1" && head -c "$2" /dev/urandom; } >"$W/$1"
 	rfs 1 put "$W/$1" "/$1"
 }
-file_of() { grep -rlF "content-of-$2" "$W/n$1/data/storaged/chunks"; }
+file_of() { grep . <(grep -rlsF "content-of-$2" "$W/n$1/data/storaged/chunks"); }
 reads() { rfs "$1" cat "/$2" | cmp -s - "$W/$2"; }
 found() { # by the last pass of all nodes
 	rfs 1 scrub status --json | python3 -c \
