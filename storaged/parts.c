@@ -33,7 +33,7 @@
 #include "storaged/request/recalls.h"
 #include "storaged/notify/watches.h"
 #include "storaged/objects/archiver.h"
-#include "storaged/copies/census.h"
+#include "storaged/copies/bad_chunks_collect.h"
 #include "storaged/copies/damaged.h"
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/status/copies_control.h"
@@ -292,7 +292,7 @@ static bool make_fetching(struct storaged *s)
 		.chunk_gc = s->chunk_gc,
 		.cache = s->cache,
 		.downloads = s->downloads,
-		.ledger = &s->ledger,
+		.bad_chunks = &s->bad_chunks,
 		.salvage = &s->salvage,
 		.counters = &s->counters,
 	});
@@ -324,7 +324,7 @@ static bool make_fetching(struct storaged *s)
 		.members = &s->members,
 		.raftd_link = s->raftd_link,
 		.cluster = s->cluster,
-		.ledger = &s->ledger,
+		.bad_chunks = &s->bad_chunks,
 		.checkpoint = s->checkpoint,
 		.fetch = s->fetch,
 		.disk_full = &s->disk_full,
@@ -349,16 +349,16 @@ static bool make_copies(struct storaged *s)
 		.chunks = s->chunks,
 		.members = &s->members,
 		.read_barrier = s->read_barrier,
-		.ledger = &s->ledger,
+		.bad_chunks = &s->bad_chunks,
 		.backfill = s->backfill,
 		.counters = &s->counters,
 	});
-	s->census = census_new(&(struct census_deps){
+	s->collect = bad_chunks_collect_new(&(struct bad_chunks_collect_deps){
 		.rt = &s->rt,
 		.state = s->state,
 		.members = &s->members,
 		.cluster = s->cluster,
-		.ledger = &s->ledger,
+		.bad_chunks = &s->bad_chunks,
 		.scrub = s->scrub,
 		.state_scrub = s->state_scrub,
 	});
@@ -368,7 +368,7 @@ static bool make_copies(struct storaged *s)
 		.scrub = s->scrub,
 		.object_scrub = &s->object_scrub,
 		.state_scrub = s->state_scrub,
-		.census = s->census,
+		.collect = s->collect,
 		.counters = &s->counters,
 	});
 	s->drain = (struct drain){
@@ -378,7 +378,7 @@ static bool make_copies(struct storaged *s)
 		.checkpoint = s->checkpoint,
 		.scrub = s->scrub,
 	};
-	return s->scrub && s->census && s->copies_control;
+	return s->scrub && s->collect && s->copies_control;
 }
 
 /* Lower parts first: a part receives those made before it. */
@@ -510,7 +510,7 @@ static bool make_enrolling(struct storaged *s)
 		.roll = &s->roll,
 	};
 	s->joins = joins_new(&(struct joins_deps){
-		.census = s->census,
+		.collect = s->collect,
 		.rt = &s->rt,
 		.state = s->state,
 		.submit = s->submit,
@@ -849,11 +849,11 @@ void parts_free(struct storaged *s)
 	compactor_free(s->compactor);
 	damaged_free(s->damaged);
 	copies_control_free(s->copies_control);
-	census_free(s->census);
+	bad_chunks_collect_free(s->collect);
 	chunk_scrub_free(s->scrub);
 	missing_free(s->missing);
 	backfill_free(s->backfill);
-	ledger_fini(&s->ledger);
+	bad_chunks_fini(&s->bad_chunks);
 	uploads_free(s->uploads);
 	chunk_ids_free(s->chunk_ids);
 	putqueue_free(s->putqueue);

@@ -20,7 +20,7 @@
 #include "storaged/auth/roll.h"
 #include "storaged/counters.h"
 #include "storaged/data/freed_poll.h"
-#include "storaged/data/ledger.h"
+#include "storaged/data/bad_chunks.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/data/salvage.h"
 #include "storaged/enroll/inviting.h"
@@ -100,7 +100,7 @@ struct storaged {
 	struct putqueue *putqueue;
 	struct chunk_ids *chunk_ids;
 	struct uploads *uploads;
-	struct ledger ledger;
+	struct bad_chunks bad_chunks;
 	struct salvage_deps salvage;
 	struct fetch *fetch;
 	struct readchunk_deps readchunk;
@@ -109,7 +109,7 @@ struct storaged {
 	struct missing *missing;
 	struct compactor *compactor;
 	struct chunk_scrub *scrub;
-	struct census *census;
+	struct bad_chunks_collect *collect;
 
 	struct wallclocks *wallclocks;
 	struct leadertime *leadertime;

@@ -6,7 +6,7 @@
 #include "common/os/process.h"
 #include "storaged/request/remote_holds.h"
 #include "storaged/copies/agreement.h"
-#include "storaged/copies/census.h"
+#include "storaged/copies/bad_chunks_collect.h"
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
@@ -104,7 +104,7 @@ static void on_suspect(void *ctx, uint64_t chunk)
 {
 	struct storaged *s = ctx;
 
-	ledger_note(&s->ledger, chunk);
+	bad_chunks_note(&s->bad_chunks, chunk);
 	backfill_wake(s->backfill);
 }
 
@@ -114,7 +114,7 @@ static void on_freed(void *ctx, uint64_t chunk, uint64_t index)
 
 	chunk_gc_freed(s->chunk_gc, chunk, index);
 	cache_freed(s->cache, chunk);
-	ledger_clear(&s->ledger, chunk);
+	bad_chunks_clear(&s->bad_chunks, chunk);
 }
 
 static void on_expired(void *ctx, uint64_t first, uint64_t count,
@@ -406,7 +406,7 @@ static void on_tick(void *ctx, bool leads)
 	peer_space_tick(&s->peer_space);
 	sweep_tick(s->sweep);
 	chunk_scrub_tick(s->scrub);
-	census_tick(s->census);
+	bad_chunks_collect_tick(s->collect);
 	drain_tick(&s->drain);
 	lease_timer_wake(s->lease_timer);
 	state_scrub_tick(s->state_scrub);

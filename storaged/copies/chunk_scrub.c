@@ -66,7 +66,7 @@ struct saving {
 	size_t bytes;
 	/* Of the last image. */
 	struct pass pass;
-	uint64_t ledger_changes;
+	uint64_t bad_chunks_changes;
 	int64_t raw_ns;
 };
 
@@ -83,7 +83,8 @@ struct chunk_scrub {
 	uint64_t next; /* the first chunk that no batch has; UINT64_MAX: none */
 	uint64_t files_end, packs_end; /* later chunks came after it began */
 	struct batch batches[BATCHES];
-	struct batch rereading; /* chunks that the ledger had no room for */
+	struct batch
+		rereading; /* chunks that the bad-chunk list had no room for */
 
 	uint64_t fresh[FRESH_MAX];
 	uint32_t fresh_first, fresh_count;
@@ -159,12 +160,12 @@ static bool note_finding(struct chunk_scrub *scrub, struct kv *kv,
 	    !backfill_lacks(deps->backfill, kv, item->chunk))
 		return false;
 	if (item->err != RFS_ERR_NOMEM &&
-	    !ledger_has(deps->ledger, item->chunk)) {
+	    !bad_chunks_has(deps->bad_chunks, item->chunk)) {
 		log_warn("scrub: chunk %016" PRIx64 " is %s", item->chunk,
 			 item->err == RFS_ERR_NOENT ? "absent" : "damaged");
 		deps->counters->chunks_bad += item->err != RFS_ERR_NOENT;
 	}
-	ledger_note(deps->ledger, item->chunk);
+	bad_chunks_note(deps->bad_chunks, item->chunk);
 	return true;
 }
 
@@ -176,7 +177,7 @@ static uint64_t note_findings(struct chunk_scrub *scrub,
 	struct kv kv;
 
 	if (state_begin_read(scrub->deps.state, &kv) != RFS_ERR_OK) {
-		id_spans_add_all(&scrub->deps.ledger->overflow);
+		id_spans_add_all(&scrub->deps.bad_chunks->overflow);
 		return 0;
 	}
 	for (uint32_t i = 0; i < batch->count; i++) {
@@ -346,7 +347,7 @@ static bool start_batch(struct chunk_scrub *scrub, struct batch *batch)
 	return true;
 }
 
-/* --- the overflow of the ledger --- */
+/* --- the overflow of the bad-chunk list --- */
 
 static void on_reread(struct work *work)
 {
@@ -357,7 +358,7 @@ static void on_reread(struct work *work)
 	if (scrub->has_stopped)
 		return;
 	note_findings(scrub, batch);
-	id_spans_drop_below(&scrub->deps.ledger->rereading,
+	id_spans_drop_below(&scrub->deps.bad_chunks->rereading,
 			    batch->items[batch->count - 1].chunk + 1);
 	go_on(scrub);
 }
@@ -367,18 +368,18 @@ static bool take_unlisted(void *ctx, uint64_t chunk,
 {
 	struct batch *batch = ctx;
 
-	return chunk <= batch->scrub->deps.ledger->rereading.list[0].last &&
+	return chunk <= batch->scrub->deps.bad_chunks->rereading.list[0].last &&
 	       add_item(batch, chunk, record);
 }
 
-static void take_overflow(struct ledger *ledger, struct kv *kv,
+static void take_overflow(struct bad_chunks *bad_chunks, struct kv *kv,
 			  struct batch *batch)
 {
-	struct id_spans *spans = &ledger->rereading;
+	struct id_spans *spans = &bad_chunks->rereading;
 
 	if (spans->count == 0) {
-		*spans = ledger->overflow;
-		ledger->overflow.count = 0;
+		*spans = bad_chunks->overflow;
+		bad_chunks->overflow.count = 0;
 	}
 	while (spans->count > 0 &&
 	       !query_chunks(kv, spans->list[0].first, take_unlisted, batch) &&
@@ -387,23 +388,23 @@ static void take_overflow(struct ledger *ledger, struct kv *kv,
 			id_spans_drop_below(spans, spans->list[1].first);
 		else
 			spans->count = 0;
-		ledger->changes++;
+		bad_chunks->changes++;
 	}
 }
 
 /* The node is not whole until this has ended, so it has no pace. */
 static void reread_overflow(struct chunk_scrub *scrub)
 {
-	struct ledger *ledger = scrub->deps.ledger;
+	struct bad_chunks *bad_chunks = scrub->deps.bad_chunks;
 	struct batch *batch = &scrub->rereading;
 	struct kv kv;
 
-	if (batch->is_under_way || ledger_is_complete(ledger) ||
-	    ledger_count(ledger) > LEDGER_MAX - BATCH_CHUNKS ||
+	if (batch->is_under_way || bad_chunks_is_complete(bad_chunks) ||
+	    bad_chunks_count(bad_chunks) > BAD_CHUNKS_MAX - BATCH_CHUNKS ||
 	    state_begin_read(scrub->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	batch->bytes = batch->count = 0;
-	take_overflow(ledger, &kv, batch);
+	take_overflow(bad_chunks, &kv, batch);
 	state_end_read(scrub->deps.state, &kv);
 	if (batch->count == 0) {
 		rawcopy_reader_fini(&batch->reader);
@@ -452,10 +453,11 @@ static void move_cursor(struct chunk_scrub *scrub)
 		end_pass(scrub);
 }
 
-/* A pass that finds much waits for the repairs, so that the ledger has room. */
+/* A pass that finds much waits for the repairs, so that the bad-chunk list has
+ * room. */
 static bool outruns_repairs(const struct chunk_scrub *scrub)
 {
-	return scrub->deps.ledger->untried_count >= LEDGER_MAX / 4;
+	return scrub->deps.bad_chunks->untried_count >= BAD_CHUNKS_MAX / 4;
 }
 
 static void go_on(struct chunk_scrub *scrub)
@@ -511,7 +513,7 @@ static bool is_worth_saving(const struct chunk_scrub *scrub)
 	if (last->has_failed || last->pass.cursor != pass->cursor)
 		if (clock_raw_ns() - last->raw_ns > SAVE_CURSOR_NS)
 			return true;
-	return last->ledger_changes != scrub->deps.ledger->changes ||
+	return last->bad_chunks_changes != scrub->deps.bad_chunks->changes ||
 	       last->pass.number != pass->number ||
 	       last->pass.state != pass->state;
 }
@@ -523,10 +525,10 @@ static void save(struct chunk_scrub *scrub)
 	if (saving->is_under_way || saving->dir_fd < 0 ||
 	    !is_worth_saving(scrub))
 		return;
-	saving->bytes = scrub_file_encode(&scrub->pass, scrub->deps.ledger,
+	saving->bytes = scrub_file_encode(&scrub->pass, scrub->deps.bad_chunks,
 					  saving->image);
 	saving->pass = scrub->pass;
-	saving->ledger_changes = scrub->deps.ledger->changes;
+	saving->bad_chunks_changes = scrub->deps.bad_chunks->changes;
 	saving->raw_ns = clock_raw_ns();
 	saving->is_under_way = true;
 	saving->work = (struct work){.run = write_file, .done = on_written};
@@ -545,10 +547,10 @@ static void load(struct chunk_scrub *scrub)
 			   sizeof(saving->image),
 			   &saving->bytes) == RFS_ERR_OK &&
 		 !scrub_file_decode(saving->image, saving->bytes, &scrub->pass,
-				    scrub->deps.ledger))
+				    scrub->deps.bad_chunks))
 		log_warn("scrub: its file is damaged; a new pass begins");
 	saving->pass = scrub->pass;
-	saving->ledger_changes = scrub->deps.ledger->changes;
+	saving->bad_chunks_changes = scrub->deps.bad_chunks->changes;
 }
 
 /* --- events --- */
@@ -659,7 +661,7 @@ bool chunk_scrub_is_working(const struct chunk_scrub *scrub)
 bool chunk_scrub_is_complete(const struct chunk_scrub *scrub)
 {
 	return scrub->is_caught_up && !scrub->is_cut_off &&
-	       ledger_is_complete(scrub->deps.ledger) &&
+	       bad_chunks_is_complete(scrub->deps.bad_chunks) &&
 	       state_unkept_count(scrub->deps.state) == 0 &&
 	       backfill_is_whole(scrub->deps.backfill);
 }

@@ -1,9 +1,9 @@
 /* Reads every chunk on this disk back, and compares it with the hash in the
  * state (SAFETY.md E1). core/copies/pass.h says when and how fast.
  *
- * A copy that is damaged or absent goes into the ledger, and backfill.h
- * replaces it. The pass and the ledger are kept in the file `scrub`, so both
- * outlive the process.
+ * A copy that is damaged or absent goes into the bad-chunk list, and backfill.h
+ * replaces it. The pass and the bad-chunk list are kept in the file `scrub`, so
+ * both outlive the process.
  *
  * Each large chunk is also hashed by one node soon after it was written,
  * because until then only the writing node has computed its hash (E5).
@@ -24,7 +24,7 @@ struct chunk_scrub_deps {
 	struct chunks *chunks;
 	const struct members *members;
 	struct read_barrier *read_barrier;
-	struct ledger *ledger;
+	struct bad_chunks *bad_chunks;
 	struct backfill *backfill;
 	struct counters *counters;
 };
@@ -55,7 +55,7 @@ void chunk_scrub_verify(struct chunk_scrub *scrub,
 bool chunk_scrub_is_working(const struct chunk_scrub *scrub);
 
 /* As far as this node knows, it has a sound copy of each chunk that it needs
- * and that the ledger does not list. */
+ * and that the bad-chunk list does not name. */
 bool chunk_scrub_is_complete(const struct chunk_scrub *scrub);
 
 void chunk_scrub_status(const struct chunk_scrub *scrub,

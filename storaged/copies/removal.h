@@ -1,19 +1,21 @@
 /* The evidence that `raftfs members remove` needs (SAFETY.md E4).
  *
  * If the node answers, all others read their copies back and repair them while
- * it is still there. If it does not, their ledgers decide. The caller begins
- * once, and then asks until the verdict is not TALLY_WAIT.
+ * it is still there. If it does not, their bad-chunk lists decide. The caller
+ * begins once, and then asks until the verdict is not COPY_COUNT_WAIT.
  */
 #ifndef RAFTFS_STORAGED_COPIES_REMOVAL_H
 #define RAFTFS_STORAGED_COPIES_REMOVAL_H
 
-#include "storaged/copies/census.h"
+#include "storaged/copies/bad_chunks_collect.h"
 
 /* is_replaced: a new node takes its place, and votes only when it has all data.
  * Then no copy needs to be read back. */
-void removal_begin(struct census *census, uint32_t leaving, bool is_replaced);
+void removal_begin(struct bad_chunks_collect *collect, uint32_t leaving,
+		   bool is_replaced);
 
-struct tally_removal removal_judge(struct census *census, struct kv *kv,
-				   uint32_t leaving, bool is_replaced);
+struct copy_count_removal removal_judge(struct bad_chunks_collect *collect,
+					struct kv *kv, uint32_t leaving,
+					bool is_replaced);
 
 #endif

@@ -10,16 +10,17 @@
 #define MAGIC	0x52465343u /* "RFSC" */
 #define VERSION 1u
 
-size_t scrub_file_encode(const struct pass *pass, const struct ledger *ledger,
+size_t scrub_file_encode(const struct pass *pass,
+			 const struct bad_chunks *bad_chunks,
 			 uint8_t image[SCRUB_FILE_MAX_BYTES])
 {
-	uint64_t *ids = calloc(ledger_count(ledger) + 1, sizeof(*ids));
-	struct id_spans others = ledger->overflow;
+	uint64_t *ids = calloc(bad_chunks_count(bad_chunks) + 1, sizeof(*ids));
+	struct id_spans others = bad_chunks->overflow;
 	struct writer w;
 
 	if (ids == NULL)
 		return 0;
-	const size_t count = ledger_list(ledger, false, ids);
+	const size_t count = bad_chunks_list(bad_chunks, false, ids);
 
 	writer_init(&w, image, SCRUB_FILE_MAX_BYTES);
 	writer_u32le(&w, MAGIC);
@@ -35,7 +36,7 @@ size_t scrub_file_encode(const struct pass *pass, const struct ledger *ledger,
 	writer_u64le(&w, (uint64_t)pass->last_took_ns);
 	writer_u64le(&w, pass->last_bytes);
 	writer_u64le(&w, pass->last_bad_count);
-	id_spans_join(&others, &ledger->rereading);
+	id_spans_join(&others, &bad_chunks->rereading);
 	writer_u64le(&w, others.count);
 	writer_u64le(&w, count);
 	for (size_t i = 0; i < count; i++)
@@ -60,7 +61,7 @@ static bool has_right_sum(const uint8_t *image, size_t bytes)
 }
 
 bool scrub_file_decode(const uint8_t *image, size_t bytes, struct pass *pass,
-		       struct ledger *ledger)
+		       struct bad_chunks *bad_chunks)
 {
 	struct pass found = {.state = PASS_IDLE};
 	struct reader r;
@@ -89,8 +90,8 @@ bool scrub_file_decode(const uint8_t *image, size_t bytes, struct pass *pass,
 	found.state = (enum pass_state)state;
 	*pass = found;
 	for (uint64_t i = 0; i < count; i++)
-		ledger_note(ledger, reader_u64le(&r));
+		bad_chunks_note(bad_chunks, reader_u64le(&r));
 	if (overflows > 0)
-		id_spans_decode(&ledger->overflow, &r);
+		id_spans_decode(&bad_chunks->overflow, &r);
 	return true;
 }

@@ -20,7 +20,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/data/fetch.h"
-#include "storaged/data/ledger.h"
+#include "storaged/data/bad_chunks.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/members.h"
@@ -144,7 +144,8 @@ static void grow(struct backfill *b)
 
 /* --- unproven ids --- */
 
-/* Chunks of `todo` may be missing, and the ledger does not list them. */
+/* Chunks of `todo` may be missing, and the bad-chunk list does not name them.
+ */
 static void need_walk(struct backfill *b)
 {
 	b->whole = b->covers_all = false;
@@ -310,7 +311,7 @@ static void fetch_wanted(struct backfill *b, struct wanted wanted,
 	     !(is_in_log(b, wanted.chunk) && packs_has_room(b->deps.packs))) ||
 	    !cache_has_room(b->deps.cache)) {
 		b->again = true;
-		ledger_failed(b->deps.ledger, wanted.chunk, false);
+		bad_chunks_failed(b->deps.bad_chunks, wanted.chunk, false);
 		count_outcome(b, &wanted, false);
 		return;
 	}
@@ -344,7 +345,7 @@ static void look_at_named(struct backfill *b, struct kv *kv)
 	}
 }
 
-/* --- the ledger --- */
+/* --- the bad-chunk list --- */
 
 void backfill_wake(struct backfill *b)
 {
@@ -368,11 +369,11 @@ static void repair(struct backfill *b, struct kv *kv, uint64_t chunk)
 
 	if (err == RFS_ERR_OK && (known.state != QUERY_CHUNK_USED ||
 				  (!is_here && !is_missing(b, kv, chunk))))
-		ledger_clear(b->deps.ledger, chunk);
+		bad_chunks_clear(b->deps.bad_chunks, chunk);
 	else if (err != RFS_ERR_OK ||
 		 (!is_here &&
 		  (*b->deps.disk_full || !cache_has_room(b->deps.cache))))
-		ledger_failed(b->deps.ledger, chunk, false);
+		bad_chunks_failed(b->deps.bad_chunks, chunk, false);
 	else
 		fetch_to_keep(b->deps.fetch, chunk, known.sha256, known.bytes,
 			      on_repaired, b);
@@ -386,7 +387,7 @@ static void repair_due(struct backfill *b, struct kv *kv)
 	for (uint32_t i = 0; i < STEP_CHUNKS && b->caught_up &&
 			     !state_went_back(b->deps.state) &&
 			     fetch_active(b->deps.fetch) < FETCHES_MAX &&
-			     ledger_take_due(b->deps.ledger, &chunk);
+			     bad_chunks_take_due(b->deps.bad_chunks, &chunk);
 	     i++)
 		repair(b, kv, chunk);
 }
@@ -395,7 +396,7 @@ static void repair_due(struct backfill *b, struct kv *kv)
 static void sync_fetched(struct backfill *b)
 {
 	struct checkpoint *checkpoint = b->deps.checkpoint;
-	struct ledger *ledger = b->deps.ledger;
+	struct bad_chunks *bad_chunks = b->deps.bad_chunks;
 
 	if (checkpoint_is_running(checkpoint))
 		return;
@@ -403,9 +404,9 @@ static void sync_fetched(struct backfill *b)
 		b->is_syncing &&
 		checkpoint_pack_syncs(checkpoint) == b->syncs_before;
 
-	b->is_syncing = ledger->has_unsynced && !has_failed && !b->walking;
-	ledger->has_unsynced =
-		!b->is_syncing && (ledger->has_unsynced || has_failed);
+	b->is_syncing = bad_chunks->has_unsynced && !has_failed && !b->walking;
+	bad_chunks->has_unsynced =
+		!b->is_syncing && (bad_chunks->has_unsynced || has_failed);
 	b->syncs_before = checkpoint_pack_syncs(checkpoint);
 	if (b->is_syncing ||
 	    (b->sync_raw_ns != 0 && clock_raw_ns() > b->sync_raw_ns)) {
@@ -417,11 +418,11 @@ static void sync_fetched(struct backfill *b)
 
 static void tell_raftd(struct backfill *b)
 {
-	const struct ledger *ledger = b->deps.ledger;
-	const bool is_filled =
-		b->whole && ledger_is_complete(ledger) &&
-		!ledger->has_unsynced && !b->is_syncing &&
-		ledger_list(ledger, true, NULL) == ledger_count(ledger);
+	const struct bad_chunks *bad_chunks = b->deps.bad_chunks;
+	const bool is_filled = b->whole && bad_chunks_is_complete(bad_chunks) &&
+			       !bad_chunks->has_unsynced && !b->is_syncing &&
+			       bad_chunks_list(bad_chunks, true, NULL) ==
+				       bad_chunks_count(bad_chunks);
 
 	if (is_filled != b->is_filled)
 		raftd_link_set_filling(b->deps.raftd_link, !is_filled);
@@ -699,7 +700,7 @@ static void pace_turns(struct backfill *b)
 {
 	const bool has_work = b->walking || b->again || b->count > 0 ||
 			      b->is_syncing ||
-			      b->deps.ledger->untried_count > 0;
+			      b->deps.bad_chunks->untried_count > 0;
 
 	b->turn.repeat = has_work ? TURN_SEC : IDLE_SEC;
 	ev_timer_again(b->deps.rt->loop, &b->turn);
@@ -738,10 +739,10 @@ void backfill_walk(struct backfill *b)
 {
 	drop_walk(b);
 	b->caught_up = true;
-	b->deps.ledger->is_behind = false;
+	b->deps.bad_chunks->is_behind = false;
 	b->walk_not_before_ns = 0;
 	need_walk(b);
-	ledger_retry_all(b->deps.ledger);
+	bad_chunks_retry_all(b->deps.bad_chunks);
 	backfill_wake(b);
 }
 
@@ -754,7 +755,7 @@ void backfill_restart(struct backfill *b)
 {
 	drop_walk(b);
 	id_spans_join(&b->todo, &b->unnamed);
-	b->deps.ledger->is_behind = true;
+	b->deps.bad_chunks->is_behind = true;
 	b->caught_up = b->may_find_all = b->has_found_all = false;
 	set_whole(b, false);
 }
@@ -773,7 +774,7 @@ uint64_t backfill_found_all(const struct backfill *b, uint64_t mode_index)
 {
 	return b->has_found_all && b->store.mode_index == mode_index &&
 			       state_unkept_count(b->deps.state) == 0 &&
-			       ledger_count(b->deps.ledger) == 0 &&
+			       bad_chunks_count(b->deps.bad_chunks) == 0 &&
 			       !state_went_back(b->deps.state)
 		       ? b->walks
 		       : 0;
@@ -785,26 +786,26 @@ void backfill_settle(struct backfill *b)
 		const uint64_t chunk = named_chunk(b, i);
 
 		if (!cache_is_here(b->deps.cache, chunk))
-			ledger_note(b->deps.ledger, chunk);
+			bad_chunks_note(b->deps.bad_chunks, chunk);
 	}
-	ledger_retry_all(b->deps.ledger);
+	bad_chunks_retry_all(b->deps.bad_chunks);
 	backfill_wake(b);
 }
 
 bool backfill_is_working(const struct backfill *b)
 {
-	const struct ledger *ledger = b->deps.ledger;
+	const struct bad_chunks *bad_chunks = b->deps.bad_chunks;
 
-	if (ledger->untried_count > 0)
+	if (bad_chunks->untried_count > 0)
 		return true;
 	return !*b->deps.disk_full && cache_has_room(b->deps.cache) &&
-	       (ledger->has_unsynced || b->is_syncing ||
+	       (bad_chunks->has_unsynced || b->is_syncing ||
 		(!b->whole && (b->walking ? !b->is_stuck : should_walk(b))));
 }
 
 void backfill_peer_came(struct backfill *b)
 {
-	ledger_retry_all(b->deps.ledger);
+	bad_chunks_retry_all(b->deps.bad_chunks);
 	b->peer_came = true;
 	if (b->whole)
 		b->away_until_raw_ns = clock_raw_ns() + AWAY_NS;
@@ -825,21 +826,22 @@ static uint64_t count_expected(const struct backfill *b)
 	return count;
 }
 
-/* The ledger forgets a failed chunk as soon as it is repaired or freed. */
+/* The bad-chunk list forgets a failed chunk as soon as it is repaired or freed.
+ */
 uint64_t backfill_missing(const struct backfill *b)
 {
-	const struct ledger *ledger = b->deps.ledger;
+	const struct bad_chunks *bad_chunks = b->deps.bad_chunks;
 
 	return b->wanted_count + count_expected(b) +
-	       (ledger_is_complete(ledger)
-			? MIN(b->failed, ledger_count(ledger))
+	       (bad_chunks_is_complete(bad_chunks)
+			? MIN(b->failed, bad_chunks_count(bad_chunks))
 			: b->failed);
 }
 
 bool backfill_has_work(const struct backfill *b)
 {
 	return b->incomplete || b->again || *b->deps.disk_full ||
-	       ledger_count(b->deps.ledger) > 0 ||
+	       bad_chunks_count(b->deps.bad_chunks) > 0 ||
 	       state_unkept_count(b->deps.state) > 0 ||
 	       fetch_active(b->deps.fetch) > 0;
 }
@@ -849,7 +851,7 @@ bool backfill_lacks(const struct backfill *b, struct kv *kv, uint64_t chunk)
 	int64_t now_ns = clock_raw_ns();
 
 	if (!is_missing(b, kv, chunk))
-		return ledger_has(b->deps.ledger, chunk) &&
+		return bad_chunks_has(b->deps.bad_chunks, chunk) &&
 		       cache_is_here(b->deps.cache, chunk);
 	for (size_t i = b->count; i-- > 0;) {
 		const struct named *named =
@@ -873,7 +875,7 @@ struct backfill *backfill_new(const struct backfill_deps *deps)
 	b->todo = b->stored = packs_note(deps->packs)->unproven;
 	b->store.mode_index = packs_note(deps->packs)->store_mode_index;
 	b->turn_raw_ns = clock_raw_ns();
-	deps->ledger->is_behind = true;
+	deps->bad_chunks->is_behind = true;
 	id_spans_add_all(&b->unnamed);
 	find_unnamed(b);
 	ev_timer_init(&b->turn, on_turn, TURN_SEC, TURN_SEC);

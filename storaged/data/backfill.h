@@ -1,8 +1,8 @@
 /* Fetches chunks that the state names and this disk lacks, a few at a time.
  *
- * Three sources: the ledger, entries just applied (their chunks mostly arrive
- * by themselves, so they are looked at a little later), and a walk over the
- * unproven ids. A chunk that may be evicted (catalog.h) is not missing.
+ * Three sources: the bad-chunk list, entries just applied (their chunks mostly
+ * arrive by themselves, so they are looked at a little later), and a walk over
+ * the unproven ids. A chunk that may be evicted (catalog.h) is not missing.
  *
  * An id is unproven until its chunk was seen here, or no entry can name it any
  * more. The note of the packs stores those ids (SAFETY.md D15). So the walk
@@ -29,7 +29,7 @@ struct backfill_deps {
 	struct raftd_link *raftd_link;
 	struct cluster *cluster;
 	struct fetch *fetch;
-	struct ledger *ledger;
+	struct bad_chunks *bad_chunks;
 	struct checkpoint *checkpoint;
 	const bool *disk_full;
 };
@@ -56,7 +56,8 @@ void backfill_restart(struct backfill *backfill);
 
 /* Whether a walk since then ended with all data that exists: a chunk counts as
  * lost when enough nodes were asked and none has it. raftd promotes a learner
- * (LocalFilling) only when, besides, no member can have a chunk of the ledger.
+ * (LocalFilling) only when, besides, no member can have a chunk of the
+ * bad-chunk list.
  */
 bool backfill_is_whole(const struct backfill *backfill);
 
@@ -66,12 +67,12 @@ bool backfill_is_whole(const struct backfill *backfill);
 uint64_t backfill_found_all(const struct backfill *backfill,
 			    uint64_t mode_index);
 
-/* The ledger has new chunks. */
+/* The bad-chunk list has new chunks. */
 void backfill_wake(struct backfill *backfill);
 
-/* Put the chunks that are still expected into the ledger, and try all of the
- * ledger again. backfill_is_working() is true until each was tried, and the
- * results are durable. */
+/* Put the chunks that are still expected into the bad-chunk list, and try all
+ * of the bad-chunk list again. backfill_is_working() is true until each was
+ * tried, and the results are durable. */
 void backfill_settle(struct backfill *backfill);
 bool backfill_is_working(const struct backfill *backfill);
 

@@ -38,7 +38,7 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/core/query.h"
 #include "storaged/data/chunk_gc.h"
-#include "storaged/data/ledger.h"
+#include "storaged/data/bad_chunks.h"
 #include "storaged/data/putqueue.h"
 #include "storaged/data/salvage.h"
 #include "storaged/data/cache.h"
@@ -231,8 +231,8 @@ static void end_job(struct job *job, enum rfs_err err)
 	struct fetch *fetch = job->fetch;
 
 	if (err != RFS_ERR_OK)
-		ledger_failed(fetch->deps.ledger, job->chunk,
-			      err == RFS_ERR_NOENT);
+		bad_chunks_failed(fetch->deps.bad_chunks, job->chunk,
+				  err == RFS_ERR_NOENT);
 	table_remove(&fetch->jobs, job);
 	leave_step(job);
 	job->step = JOB_ENDED;
@@ -252,14 +252,14 @@ static void end_job(struct job *job, enum rfs_err err)
 static void on_stored(struct put *put)
 {
 	struct job *job = job_of_put(put);
-	struct ledger *ledger = job->fetch->deps.ledger;
+	struct bad_chunks *bad_chunks = job->fetch->deps.bad_chunks;
 
 	if (put->chunk.err == RFS_ERR_OK) {
-		ledger_clear(ledger, job->chunk);
+		bad_chunks_clear(bad_chunks, job->chunk);
 	} else {
 		log_warn("fetch: chunk %016" PRIx64 " not kept: %s", job->chunk,
 			 rfs_err_text(put->chunk.err));
-		ledger_failed(ledger, job->chunk, false);
+		bad_chunks_failed(bad_chunks, job->chunk, false);
 	}
 	if (put->chunk.err == RFS_ERR_OK && job->data_from == FROM_STORE)
 		cache_downloaded(job->fetch->deps.cache, job->chunk,
@@ -289,7 +289,7 @@ static void write_chunk(struct job *job)
 	job->put.chunk.err =
 		packs_replace(deps->packs, job->chunk, job->data, job->bytes);
 	if (job->put.chunk.err == RFS_ERR_OK) {
-		deps->ledger->has_unsynced |= job->must_keep;
+		deps->bad_chunks->has_unsynced |= job->must_keep;
 		chunk_gc_stored(deps->chunk_gc, job->chunk);
 		cache_kept(deps->cache, job->chunk);
 	}
@@ -775,7 +775,7 @@ void *fetch_block_of(const struct fetch *fetch, uint64_t chunk)
 
 bool fetch_distrusts(const struct fetch *fetch, uint64_t chunk)
 {
-	return ledger_has(fetch->deps.ledger, chunk);
+	return bad_chunks_has(fetch->deps.bad_chunks, chunk);
 }
 
 void fetch_repair(struct fetch *fetch, uint64_t chunk)
@@ -793,7 +793,7 @@ void fetch_repair(struct fetch *fetch, uint64_t chunk)
 	state_end_read(fetch->deps.state, &kv);
 	if (err != RFS_ERR_OK || known.state != QUERY_CHUNK_USED)
 		return;
-	ledger_note(fetch->deps.ledger, chunk);
+	bad_chunks_note(fetch->deps.bad_chunks, chunk);
 	fetch_to_keep(fetch, chunk, known.sha256, known.bytes, NULL, NULL);
 }
 

@@ -2,8 +2,8 @@
  *
  * A copy is judged by the hash in the replicated state, never by the sender's
  * word. Without an object store, a sound one is stored here before it is handed
- * on. With one, only fetch_to_keep() promises that. The ledger learns each
- * outcome.
+ * on. With one, only fetch_to_keep() promises that. The bad-chunk list learns
+ * each outcome.
  */
 #ifndef RAFTFS_STORAGED_DATA_FETCH_H
 #define RAFTFS_STORAGED_DATA_FETCH_H
@@ -31,7 +31,7 @@ struct fetch_deps {
 	struct chunk_gc *chunk_gc;
 	struct cache *cache;
 	struct downloads *downloads;
-	struct ledger *ledger;
+	struct bad_chunks *bad_chunks;
 	const struct salvage_deps *salvage;
 	struct counters *counters;
 };
@@ -70,7 +70,7 @@ bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
  * NULL: it cannot be held. */
 void *fetch_block_of(const struct fetch *fetch, uint64_t chunk);
 
-/* True: the ledger lists the chunk, so a copy here must not be used. */
+/* True: the bad-chunk list names the chunk, so a copy here must not be used. */
 bool fetch_distrusts(const struct fetch *fetch, uint64_t chunk);
 
 /* The copy here is damaged: replace it, if the state still knows it. */

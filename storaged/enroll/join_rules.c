@@ -222,15 +222,15 @@ enum rfs_err join_rules_place(struct join_case *join,
 
 /* SAFETY.md E4. */
 enum rfs_err join_rules_removal(struct join_case *join,
-				const struct tally_removal *tally)
+				const struct copy_count_removal *copy_count)
 {
 	const char *name = join->leaving->name;
 
-	if (tally->verdict == TALLY_WAIT)
+	if (copy_count->verdict == COPY_COUNT_WAIT)
 		return refuse(join, RFS_ERR_BUSY,
 			      "the nodes verify their copies before %s leaves",
 			      name);
-	if (tally->verdict == TALLY_MUST_STAY && !join->is_forced)
+	if (copy_count->verdict == COPY_COUNT_MUST_STAY && !join->is_forced)
 		return refuse(join, RFS_ERR_EXIST,
 			      "without %s, some data would have too few sound "
 			      "copies; \"raftfs members remove %s\" on a node "

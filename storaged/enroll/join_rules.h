@@ -5,7 +5,7 @@
 #include "common/config/config.h"
 #include "proto/control.pb-c.h"
 #include "storaged/core/auth/invitations.h"
-#include "storaged/core/copies/tally.h"
+#include "storaged/core/copies/copy_count.h"
 
 #define JOIN_REASON_BYTES 512
 
@@ -37,9 +37,11 @@ RFS_MUST_USE enum rfs_err
 join_rules_place(struct join_case *join, const struct config *config,
 		 const DistributedFs__MembersStatus *status);
 
-/* May join->leaving be removed, by this tally? BUSY: it is not known yet. */
-RFS_MUST_USE enum rfs_err join_rules_removal(struct join_case *join,
-					     const struct tally_removal *tally);
+/* May join->leaving be removed, by this copy_count? BUSY: it is not known yet.
+ */
+RFS_MUST_USE enum rfs_err
+join_rules_removal(struct join_case *join,
+		   const struct copy_count_removal *copy_count);
 
 /* The configuration of a host that has joined; free() it. A node gets the first
  * section_count clients of `config`; a client gets itself and the relays. NULL:

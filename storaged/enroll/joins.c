@@ -257,18 +257,18 @@ static enum rfs_err judge_removal(struct join *join)
 	struct kv kv;
 
 	if (joins->leaving != id || now - joins->judged_at > RESUME_SEC)
-		removal_begin(deps->census, id, false);
+		removal_begin(deps->collect, id, false);
 	joins->leaving = id;
 	joins->judged_at = now;
 	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return RFS_ERR_BUSY;
-	const struct tally_removal tally =
-		removal_judge(deps->census, &kv, id, false);
+	const struct copy_count_removal copy_count =
+		removal_judge(deps->collect, &kv, id, false);
 	const bool has_failed = kv.failed;
 
 	state_end_read(deps->state, &kv);
 	return has_failed ? RFS_ERR_IO
-			  : join_rules_removal(&join->facts, &tally);
+			  : join_rules_removal(&join->facts, &copy_count);
 }
 
 /* The token stays unused. The host asks again, and is then a new node. */

@@ -24,7 +24,7 @@ struct joins_deps {
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;
 	const struct roll *roll;
-	struct census *census;
+	struct bad_chunks_collect *collect;
 };
 
 /* NULL: no memory. */

@@ -1,10 +1,10 @@
-/* Passes requests to the scrub and the census, and their results to the walks
+/* Passes requests to the scrub and the collect, and their results to the walks
  * that find paths. */
 #include "storaged/status/copies_control.h"
 
 #include <stdlib.h>
 
-#include "storaged/copies/census.h"
+#include "storaged/copies/bad_chunks_collect.h"
 #include "storaged/copies/damaged.h"
 #include "storaged/copies/removal.h"
 #include "storaged/copies/chunk_scrub.h"
@@ -17,10 +17,10 @@
 
 /* A search for the files with the last copy on a node, or with few copies. */
 struct search {
-	struct census *census;
+	struct bad_chunks_collect *collect;
 	uint32_t leaving; /* 0: copies_max decides */
 	uint32_t copies_max;
-	const struct tally *tally; /* during a slice of the walk */
+	const struct copy_count *copy_count; /* during a slice of the walk */
 	struct damaged *walk;
 };
 
@@ -36,9 +36,9 @@ static bool search_has_any(void *ctx, struct kv *kv)
 	struct search *search = ctx;
 	bool has_any = search->leaving != 0;
 
-	search->tally = census_tally(search->census, kv);
-	for (uint32_t i = 0; i < search->tally->count; i++)
-		has_any |= search->tally->nodes[i].bad.count > 0;
+	search->copy_count = bad_chunks_collect_copies(search->collect, kv);
+	for (uint32_t i = 0; i < search->copy_count->count; i++)
+		has_any |= search->copy_count->nodes[i].bad.count > 0;
 	return has_any;
 }
 
@@ -46,15 +46,16 @@ static bool search_counts(void *ctx, struct kv *kv, uint64_t chunk,
 			  bool in_snapshot)
 {
 	const struct search *search = ctx;
-	const struct tally *tally = search->tally;
+	const struct copy_count *copy_count = search->copy_count;
 
 	(void)in_snapshot;
 	if (search->leaving != 0)
-		return tally_is_last_copy(tally, search->leaving, chunk);
-	const uint32_t copies = tally_copies(tally, chunk);
+		return copy_count_is_last_copy(copy_count, search->leaving,
+					       chunk);
+	const uint32_t copies = copy_count_of(copy_count, chunk);
 
-	return copies <= search->copies_max && copies < tally->count &&
-	       tally->needs_nodes(kv, chunk);
+	return copies <= search->copies_max && copies < copy_count->count &&
+	       copy_count->needs_nodes(kv, chunk);
 }
 
 static bool search_init(struct search *search,
@@ -63,7 +64,7 @@ static bool search_init(struct search *search,
 	const struct damaged_rule rule = {search_has_any, search_counts,
 					  search};
 
-	search->census = deps->census;
+	search->collect = deps->collect;
 	search->walk = damaged_new(deps->rt, deps->state, &rule);
 	return search->walk != NULL;
 }
@@ -92,14 +93,14 @@ static enum rfs_err judge_removal(struct copies_control *control,
 	struct kv kv;
 
 	if (request->verify != DEPTH(NOTHING))
-		removal_begin(deps->census, request->leaving,
+		removal_begin(deps->collect, request->leaving,
 			      request->replaced);
 	enum rfs_err err = state_begin_read(deps->state, &kv);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	const struct tally_removal removal = removal_judge(
-		deps->census, &kv, request->leaving, request->replaced);
+	const struct copy_count_removal removal = removal_judge(
+		deps->collect, &kv, request->leaving, request->replaced);
 
 	err = kv.failed ? RFS_ERR_IO : RFS_ERR_OK;
 	state_end_read(deps->state, &kv);
@@ -126,20 +127,20 @@ enum rfs_err copies_control_answer(struct copies_control *control,
 	if (copies->leaving != 0)
 		err = judge_removal(control, copies);
 	else if (copies->verify != DEPTH(NOTHING))
-		census_verify(deps->census, copies->verify, 0);
+		bad_chunks_collect_verify(deps->collect, copies->verify, 0);
 	if (copies->leaving == 0 && copies->verify == DEPTH(ALL)) {
 		object_scrub_hurry(deps->object_scrub);
 		state_scrub_hurry(deps->state_scrub);
 	}
-	census_refresh(deps->census);
-	census_report(deps->census, &control->report);
+	bad_chunks_collect_refresh(deps->collect);
+	bad_chunks_collect_report(deps->collect, &control->report);
 	reply->copies = &control->report;
 	return err;
 }
 
 void copies_control_refresh(struct copies_control *control)
 {
-	census_refresh(control->deps.census);
+	bad_chunks_collect_refresh(control->deps.collect);
 }
 
 DistributedFs__CopiesStatus *
@@ -158,7 +159,7 @@ copies_control_status(struct copies_control *control,
 	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return NULL;
 	DistributedFs__CopiesStatus *status =
-		census_status(deps->census, &kv, of_peer != NULL);
+		bad_chunks_collect_status(deps->collect, &kv, of_peer != NULL);
 
 	state_end_read(deps->state, &kv);
 	status->hashes_corrected = deps->counters->hashes_corrected;

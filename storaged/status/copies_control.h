@@ -14,7 +14,7 @@ struct copies_control_deps {
 	struct chunk_scrub *scrub;
 	struct object_scrub *object_scrub;
 	struct state_scrub *state_scrub;
-	struct census *census;
+	struct bad_chunks_collect *collect;
 	const struct counters *counters;
 };
 
@@ -31,11 +31,11 @@ copies_control_answer(struct copies_control *control,
 		      const DistributedFs__ControlRequest *request,
 		      DistributedFs__ControlReply *reply);
 
-/* The next status has the ledgers of the peers as they are now. */
+/* The next status has the bad-chunk lists of the peers as they are now. */
 void copies_control_refresh(struct copies_control *control);
 
-/* of_peer: the request of a peer's census, which is carried out first; or NULL.
- * NULL: the state cannot be read. */
+/* of_peer: the request of a peer's collect, which is carried out first; or
+ * NULL. NULL: the state cannot be read. */
 DistributedFs__CopiesStatus *
 copies_control_status(struct copies_control *control,
 		      const DistributedFs__CopiesRequest *of_peer);

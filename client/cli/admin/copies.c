@@ -13,7 +13,7 @@
 #include "common/output/quote.h"
 #include "common/os/clock.h"
 #include "common/units.h"
-#include "storaged/core/copies/tally.h"
+#include "storaged/core/copies/copy_count.h"
 
 #define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
 
@@ -168,13 +168,14 @@ int copies_list_files(struct cli *cli, const char *what,
 
 static bool has_verdict(const DistributedFs__CopiesReport *report)
 {
-	return report->verdict != TALLY_WAIT;
+	return report->verdict != COPY_COUNT_WAIT;
 }
 
 /* The verdict may change when a node that is just starting answers. */
 static bool lacks_voters(const DistributedFs__CopiesReport *report)
 {
-	return report->verdict == TALLY_MUST_STAY && report->last_chunks == 0 &&
+	return report->verdict == COPY_COUNT_MUST_STAY &&
+	       report->last_chunks == 0 &&
 	       report->answering_nodes < report->needed_copies;
 }
 
@@ -248,7 +249,7 @@ int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
 	if (status != CLI_OK)
 		return removal->is_forced ? CLI_OK : status;
 	const DistributedFs__CopiesReport *report = reply->copies;
-	const bool must_stay = report->verdict == TALLY_MUST_STAY;
+	const bool must_stay = report->verdict == COPY_COUNT_MUST_STAY;
 
 	if (must_stay)
 		tell_obstacles(removal, report);

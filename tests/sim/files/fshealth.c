@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "common/check.h"
-#include "storaged/copies/census.h"
+#include "storaged/copies/bad_chunks_collect.h"
 #include "storaged/storaged.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port.h"
@@ -24,7 +24,8 @@ static const DistributedFs__CopiesStatus *status_of(struct world *world,
 	struct task *before = task_enter(daemon->task);
 
 	if (port_node_begin_read(world, node, &kv)) {
-		status = census_status(daemon->storaged->census, &kv, false);
+		status = bad_chunks_collect_status(daemon->storaged->collect,
+						   &kv, false);
 		port_node_end_read(world, node, &kv);
 	}
 	task_enter(before);

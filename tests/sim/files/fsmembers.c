@@ -13,7 +13,7 @@
 
 #include "common/check.h"
 #include "storaged/copies/removal.h"
-#include "storaged/data/ledger.h"
+#include "storaged/data/bad_chunks.h"
 #include "storaged/storaged.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/daemon/daemons.h"
@@ -123,7 +123,7 @@ static void begin(struct fsmembers *members)
 
 /* --- the judgement --- */
 
-static bool is_in_all_ledgers(const struct fsmembers *members, uint64_t chunk)
+static bool is_in_all_lists(const struct fsmembers *members, uint64_t chunk)
 {
 	const struct world *world = members->world;
 	const uint32_t others = port_members(world) & ~bit_of(members->leaver);
@@ -131,15 +131,17 @@ static bool is_in_all_ledgers(const struct fsmembers *members, uint64_t chunk)
 	for (uint32_t i = 0; i < world->node_count; i++) {
 		const struct storaged *s = world->daemons->nodes[i].storaged;
 
-		if (others >> i & 1 && !(s && ledger_has(&s->ledger, chunk)))
+		if (others >> i & 1 &&
+		    !(s && bad_chunks_has(&s->bad_chunks, chunk)))
 			return false;
 	}
 	return true;
 }
 
-/* E4 leaves a silent node to the ledgers, and they cannot know of damage that
- * no scrub has reached. The operator therefore waits for the scrub. */
-static bool ledgers_know_enough(struct fsmembers *members)
+/* E4 leaves a silent node to the bad-chunk lists, and they cannot know of
+ * damage that no scrub has reached. The operator therefore waits for the scrub.
+ */
+static bool lists_know_enough(struct fsmembers *members)
 {
 	struct fschunks *chunks = fsorder_chunks(members->order);
 
@@ -148,7 +150,7 @@ static bool ledgers_know_enough(struct fsmembers *members)
 		if (chunk->decayed &&
 		    !fsdecay_can_spare(members->decay, members->leaver,
 				       chunk) &&
-		    !is_in_all_ledgers(members, chunk->id))
+		    !is_in_all_lists(members, chunk->id))
 			return false;
 	return true;
 }
@@ -185,28 +187,29 @@ static void begin_judgement(struct fsmembers *members)
 
 	if (!daemon->task || !task_runs(daemon->task))
 		return;
-	const bool is_known = ledgers_know_enough(members);
+	const bool is_known = lists_know_enough(members);
 	struct task *before = task_enter(daemon->task);
 
-	if (is_known || census_answers(daemon->storaged->census, leaver)) {
+	if (is_known ||
+	    bad_chunks_collect_answers(daemon->storaged->collect, leaver)) {
 		world_trace(members->world, daemon->task->node->id,
 			    "judges the removal of %u", leaver);
-		removal_begin(daemon->storaged->census, leaver,
+		removal_begin(daemon->storaged->collect, leaver,
 			      members->joiner != NULL);
 		members->judge = daemon->task;
 	}
 	task_enter(before);
 }
 
-static enum tally_verdict ask_for_verdict(struct fsmembers *members)
+static enum copy_count_verdict ask_for_verdict(struct fsmembers *members)
 {
 	struct storaged *s = daemon_of(members->judge->node)->storaged;
 	struct task *before = task_enter(members->judge);
-	enum tally_verdict verdict = TALLY_WAIT;
+	enum copy_count_verdict verdict = COPY_COUNT_WAIT;
 	struct kv kv;
 
 	if (state_begin_read(s->state, &kv) == RFS_ERR_OK) {
-		verdict = removal_judge(s->census, &kv, members->leaver->id,
+		verdict = removal_judge(s->collect, &kv, members->leaver->id,
 					members->joiner != NULL)
 				  .verdict;
 		state_end_read(s->state, &kv);
@@ -223,18 +226,19 @@ static void judge(struct fsmembers *members)
 	}
 	if (!task_runs(members->judge))
 		return;
-	const enum tally_verdict verdict = ask_for_verdict(members);
+	const enum copy_count_verdict verdict = ask_for_verdict(members);
 
-	if (verdict == TALLY_WAIT)
+	if (verdict == COPY_COUNT_WAIT)
 		return;
 	world_trace(members->world, members->judge->node->id, "node %u %s",
 		    members->leaver->id,
-		    verdict == TALLY_MAY_LEAVE ? "may leave" : "must stay");
+		    verdict == COPY_COUNT_MAY_LEAVE ? "may leave"
+						    : "must stay");
 	members->judge = NULL;
 	members->judged_ns = members->world->now_ns;
-	if (verdict == TALLY_MUST_STAY)
+	if (verdict == COPY_COUNT_MUST_STAY)
 		world_cover(members->world, COVER_REMOVALS_REFUSED);
-	if (verdict == TALLY_MAY_LEAVE || help_along(members))
+	if (verdict == COPY_COUNT_MAY_LEAVE || help_along(members))
 		members->step = STEP_ASKING;
 	else
 		members->due_ns = members->judged_ns + NS_PER_SEC;

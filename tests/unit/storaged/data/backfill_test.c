@@ -27,7 +27,7 @@ static struct storaged *third(struct trio *trio)
 static bool is_complete(struct trio *trio)
 {
 	return chunk_scrub_is_complete(third(trio)->scrub) &&
-	       ledger_count(&third(trio)->ledger) == 0;
+	       bad_chunks_count(&third(trio)->bad_chunks) == 0;
 }
 
 static bool count_file(void *ctx, uint64_t id, uint64_t file_bytes)
@@ -143,7 +143,7 @@ static void a_full_disk_with_all_data_frees_only_by_checkpoints(void **state)
 	assert_true(chunk_gc_waiting(s->chunk_gc) > 0);
 }
 
-static void an_overflow_of_the_ledger_needs_no_pass(void **state)
+static void an_overflow_of_the_list_needs_no_pass(void **state)
 {
 	struct trio *trio = *state;
 	struct storaged *s = third(trio);
@@ -152,9 +152,9 @@ static void an_overflow_of_the_ledger_needs_no_pass(void **state)
 	s->config.storage.scrub_interval_ns = 0;
 	assert_true(packs_has(s->packs, last));
 	packs_delete(s->packs, last);
-	for (uint64_t id = 1; id <= LEDGER_MAX; id++)
-		ledger_note(&s->ledger, id);
-	ledger_note(&s->ledger, last);
+	for (uint64_t id = 1; id <= BAD_CHUNKS_MAX; id++)
+		bad_chunks_note(&s->bad_chunks, id);
+	bad_chunks_note(&s->bad_chunks, last);
 	assert_false(chunk_scrub_is_complete(s->scrub));
 	trio_until(trio, is_complete);
 	assert_true(packs_has(s->packs, last));
@@ -192,7 +192,7 @@ int main(void)
 		TRIO_TEST(a_stop_keeps_what_was_not_proven),
 		TRIO_TEST(a_restored_base_leaves_its_new_chunks_unproven),
 		TRIO_TEST(a_full_disk_with_all_data_frees_only_by_checkpoints),
-		TRIO_TEST(an_overflow_of_the_ledger_needs_no_pass),
+		TRIO_TEST(an_overflow_of_the_list_needs_no_pass),
 		TRIO_TEST(chunk_files_that_vanish_during_a_stop_come_back),
 	};
 

@@ -175,17 +175,17 @@ static void only_a_dead_member_is_replaced_by_its_name(void **state)
 
 static void the_last_copy_leaves_only_by_force(void **state)
 {
-	struct tally_removal tally = {.verdict = TALLY_WAIT};
+	struct copy_count_removal copy_count = {.verdict = COPY_COUNT_WAIT};
 
 	(void)state;
 	join.leaving = &nodes[0];
-	assert_int_equal(join_rules_removal(&join, &tally), RFS_ERR_BUSY);
-	tally.verdict = TALLY_MAY_LEAVE;
-	assert_int_equal(join_rules_removal(&join, &tally), RFS_ERR_OK);
-	tally.verdict = TALLY_MUST_STAY;
-	assert_int_equal(join_rules_removal(&join, &tally), RFS_ERR_EXIST);
+	assert_int_equal(join_rules_removal(&join, &copy_count), RFS_ERR_BUSY);
+	copy_count.verdict = COPY_COUNT_MAY_LEAVE;
+	assert_int_equal(join_rules_removal(&join, &copy_count), RFS_ERR_OK);
+	copy_count.verdict = COPY_COUNT_MUST_STAY;
+	assert_int_equal(join_rules_removal(&join, &copy_count), RFS_ERR_EXIST);
 	join.is_forced = true;
-	assert_int_equal(join_rules_removal(&join, &tally), RFS_ERR_OK);
+	assert_int_equal(join_rules_removal(&join, &copy_count), RFS_ERR_OK);
 }
 
 #define TEST(name) cmocka_unit_test_setup(name, setup)

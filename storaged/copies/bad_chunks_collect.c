@@ -1,5 +1,5 @@
 /* Keeps the last answer of each member, with one request to it at a time. */
-#include "storaged/copies/census.h"
+#include "storaged/copies/bad_chunks_collect.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
-#include "storaged/data/ledger.h"
+#include "storaged/data/bad_chunks.h"
 #include "storaged/log/state_scrub.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
@@ -21,7 +21,8 @@
 #define SILENCE_NS (3 * NS_PER_SEC)
 #define EXPIRY_NS  (60 * NS_PER_SEC) /* of an answer */
 
-_Static_assert(CONFIG_NODES_MAX <= TALLY_NODES_MAX, "a tally has all members");
+_Static_assert(CONFIG_NODES_MAX <= COPY_COUNT_NODES_MAX,
+	       "a copy_count has all members");
 
 struct id_list {
 	uint64_t *ids;
@@ -30,7 +31,7 @@ struct id_list {
 
 /* The last answer of one member. */
 struct view {
-	struct census *census;
+	struct bad_chunks_collect *collect;
 	uint32_t node;			  /* 0: the slot is free */
 	int64_t asked_raw_ns;		  /* 0: no request is under way */
 	int64_t answered_raw_ns;	  /* 0: it has not answered */
@@ -42,15 +43,15 @@ struct view {
 	DistributedFs__ScrubPass scrub, store_scrub;
 };
 
-struct census {
-	struct census_deps deps;
+struct bad_chunks_collect {
+	struct bad_chunks_collect_deps deps;
 	struct view views[2 * CONFIG_NODES_MAX]; /* also of members that left */
 	struct view own;
-	uint64_t own_changes; /* of the ledger, when it was listed */
+	uint64_t own_changes; /* of the bad-chunk list, when it was listed */
 	int64_t refreshed_raw_ns;
 
-	struct tally tally;
-	uint64_t by_copies[TALLY_NODES_MAX + 1];
+	struct copy_count copy_count;
+	uint64_t by_copies[COPY_COUNT_NODES_MAX + 1];
 	DistributedFs__CopiesStatus status;
 	DistributedFs__NodeCopies nodes[CONFIG_NODES_MAX];
 	DistributedFs__NodeCopies *node_list[CONFIG_NODES_MAX];
@@ -78,57 +79,61 @@ static void forget_answer(struct view *view)
 	view->has_scrub = view->has_store_scrub = false;
 }
 
-static const struct view *find_view(const struct census *census, uint32_t node)
+static const struct view *find_view(const struct bad_chunks_collect *collect,
+				    uint32_t node)
 {
 	for (uint32_t i = 0; i < 2 * CONFIG_NODES_MAX; i++)
-		if (census->views[i].node == node)
-			return &census->views[i];
+		if (collect->views[i].node == node)
+			return &collect->views[i];
 	return NULL;
 }
 
-static struct view *peer_view(struct census *census, uint32_t node)
+static struct view *peer_view(struct bad_chunks_collect *collect, uint32_t node)
 {
-	struct view *view = (struct view *)find_view(census, node);
+	struct view *view = (struct view *)find_view(collect, node);
 
 	if (view != NULL)
 		return view;
 	for (uint32_t i = 0;; i++) {
 		CHECK(i < 2 * CONFIG_NODES_MAX);
-		struct view *slot = &census->views[i];
+		struct view *slot = &collect->views[i];
 
 		if (slot->asked_raw_ns != 0 ||
-		    members_find(census->deps.members, slot->node))
+		    members_find(collect->deps.members, slot->node))
 			continue;
 		forget_answer(slot);
-		*slot = (struct view){.census = census, .node = node};
+		*slot = (struct view){.collect = collect, .node = node};
 		return slot;
 	}
 }
 
-static const struct view *own_view(struct census *census)
+static const struct view *own_view(struct bad_chunks_collect *collect)
 {
-	const struct ledger *ledger = census->deps.ledger;
-	struct view *own = &census->own;
+	const struct bad_chunks *bad_chunks = collect->deps.bad_chunks;
+	struct view *own = &collect->own;
 
-	if (census->own_changes != ledger->changes) {
-		set_list(&own->bad, NULL, ledger_count(ledger));
-		ledger_list(ledger, false, own->bad.ids);
-		set_list(&own->lost, NULL, ledger_list(ledger, true, NULL));
-		ledger_list(ledger, true, own->lost.ids);
-		census->own_changes = ledger->changes;
+	if (collect->own_changes != bad_chunks->changes) {
+		set_list(&own->bad, NULL, bad_chunks_count(bad_chunks));
+		bad_chunks_list(bad_chunks, false, own->bad.ids);
+		set_list(&own->lost, NULL,
+			 bad_chunks_list(bad_chunks, true, NULL));
+		bad_chunks_list(bad_chunks, true, own->lost.ids);
+		collect->own_changes = bad_chunks->changes;
 	}
-	own->is_working = chunk_scrub_is_working(census->deps.scrub) ||
-			  state_scrub_is_working(census->deps.state_scrub);
-	own->is_complete = chunk_scrub_is_complete(census->deps.scrub);
+	own->is_working = chunk_scrub_is_working(collect->deps.scrub) ||
+			  state_scrub_is_working(collect->deps.state_scrub);
+	own->is_complete = chunk_scrub_is_complete(collect->deps.scrub);
 	own->has_scrub = true;
-	chunk_scrub_status(census->deps.scrub, &own->scrub);
+	chunk_scrub_status(collect->deps.scrub, &own->scrub);
 	return own;
 }
 
-static const struct view *view_of(struct census *census, uint32_t node)
+static const struct view *view_of(struct bad_chunks_collect *collect,
+				  uint32_t node)
 {
-	return node == runtime_self(census->deps.rt) ? own_view(census)
-						     : peer_view(census, node);
+	return node == runtime_self(collect->deps.rt)
+		       ? own_view(collect)
+		       : peer_view(collect, node);
 }
 
 /* --- asking --- */
@@ -159,7 +164,8 @@ static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
 	view->answered_raw_ns = clock_raw_ns();
 	view->awaits_verify = view->depth != DEPTH(NOTHING);
 	if (copies == NULL) {
-		/* A release without a ledger knows only what is absent. */
+		/* A release without a bad-chunk list knows only what is absent.
+		 */
 		view->is_complete = status->chunks_missing == 0 &&
 				    status->files_lacking == 0;
 	} else {
@@ -190,8 +196,8 @@ static void ask(struct view *view)
 				? DEPTH(RECENT)
 				: view->depth;
 	request.copies = &copies;
-	if (cluster_ask_report(view->census->deps.cluster, view->node, &request,
-			       on_answer, view) != RFS_ERR_OK) {
+	if (cluster_ask_report(view->collect->deps.cluster, view->node,
+			       &request, on_answer, view) != RFS_ERR_OK) {
 		forget_answer(view);
 		return;
 	}
@@ -199,33 +205,34 @@ static void ask(struct view *view)
 	view->depth = DEPTH(NOTHING);
 }
 
-void census_refresh(struct census *census)
+void bad_chunks_collect_refresh(struct bad_chunks_collect *collect)
 {
-	const struct members *members = census->deps.members;
+	const struct members *members = collect->deps.members;
 
-	if (clock_raw_ns() - census->refreshed_raw_ns < REFRESH_NS)
+	if (clock_raw_ns() - collect->refreshed_raw_ns < REFRESH_NS)
 		return;
-	census->refreshed_raw_ns = clock_raw_ns();
+	collect->refreshed_raw_ns = clock_raw_ns();
 	for (uint32_t i = 0; i < members->count; i++)
-		if (members->list[i].node.id != runtime_self(census->deps.rt))
-			ask(peer_view(census, members->list[i].node.id));
+		if (members->list[i].node.id != runtime_self(collect->deps.rt))
+			ask(peer_view(collect, members->list[i].node.id));
 }
 
-void census_verify(struct census *census, DistributedFs__VerifyDepth depth,
-		   uint32_t except)
+void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
+			       DistributedFs__VerifyDepth depth,
+			       uint32_t except)
 {
-	const struct members *members = census->deps.members;
+	const struct members *members = collect->deps.members;
 
 	for (uint32_t i = 0; i < members->count; i++) {
 		const uint32_t node = members->list[i].node.id;
 
 		if (node == except)
 			continue;
-		if (node == runtime_self(census->deps.rt)) {
-			chunk_scrub_verify(census->deps.scrub, depth);
+		if (node == runtime_self(collect->deps.rt)) {
+			chunk_scrub_verify(collect->deps.scrub, depth);
 			continue;
 		}
-		struct view *view = peer_view(census, node);
+		struct view *view = peer_view(collect, node);
 
 		view->depth = MAX(view->depth, depth);
 		view->awaits_verify = true;
@@ -233,27 +240,28 @@ void census_verify(struct census *census, DistributedFs__VerifyDepth depth,
 	}
 }
 
-void census_tick(struct census *census)
+void bad_chunks_collect_tick(struct bad_chunks_collect *collect)
 {
-	bool has_bad = ledger_count(census->deps.ledger) > 0;
+	bool has_bad = bad_chunks_count(collect->deps.bad_chunks) > 0;
 
 	for (uint32_t i = 0; i < 2 * CONFIG_NODES_MAX; i++) {
-		struct view *view = &census->views[i];
+		struct view *view = &collect->views[i];
 
 		if (clock_raw_ns() - view->answered_raw_ns > EXPIRY_NS)
 			forget_answer(view);
 		has_bad |= view->bad.count > 0;
 	}
 	if (has_bad)
-		census_refresh(census);
+		bad_chunks_collect_refresh(collect);
 }
 
-bool census_answers(const struct census *census, uint32_t node)
+bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
+				uint32_t node)
 {
-	const struct view *view = find_view(census, node);
+	const struct view *view = find_view(collect, node);
 
-	return node == runtime_self(census->deps.rt) ||
-	       (cluster_is_connected(census->deps.cluster, node) &&
+	return node == runtime_self(collect->deps.rt) ||
+	       (cluster_is_connected(collect->deps.cluster, node) &&
 		(view == NULL || view->asked_raw_ns == 0 ||
 		 clock_raw_ns() - view->asked_raw_ns < SILENCE_NS));
 }
@@ -269,14 +277,14 @@ static bool needs_nodes(void *ctx, uint64_t chunk)
 		!catalog_may_evict(ctx, chunk));
 }
 
-static struct tally_node node_of(struct census *census,
-				 const struct member *member)
+static struct copy_count_node node_of(struct bad_chunks_collect *collect,
+				      const struct member *member)
 {
 	const uint32_t id = member->node.id;
-	const struct view *view = view_of(census, id);
-	const bool answers = census_answers(census, id);
+	const struct view *view = view_of(collect, id);
+	const bool answers = bad_chunks_collect_answers(collect, id);
 
-	return (struct tally_node){
+	return (struct copy_count_node){
 		.id = id,
 		.is_voter = member->voter,
 		.answers = answers,
@@ -288,31 +296,33 @@ static struct tally_node node_of(struct census *census,
 	};
 }
 
-const struct tally *census_tally(struct census *census, struct kv *kv)
+const struct copy_count *
+bad_chunks_collect_copies(struct bad_chunks_collect *collect, struct kv *kv)
 {
-	const struct members *members = census->deps.members;
-	struct tally *tally = &census->tally;
+	const struct members *members = collect->deps.members;
+	struct copy_count *copy_count = &collect->copy_count;
 
-	tally->count = members->count;
-	tally->needs_nodes = needs_nodes;
-	tally->ctx = kv;
+	copy_count->count = members->count;
+	copy_count->needs_nodes = needs_nodes;
+	copy_count->ctx = kv;
 	for (uint32_t i = 0; i < members->count; i++)
-		tally->nodes[i] = node_of(census, &members->list[i]);
-	return tally;
+		copy_count->nodes[i] = node_of(collect, &members->list[i]);
+	return copy_count;
 }
 
-DistributedFs__CopiesStatus *census_status(struct census *census, struct kv *kv,
-					   bool with_ids)
+DistributedFs__CopiesStatus *
+bad_chunks_collect_status(struct bad_chunks_collect *collect, struct kv *kv,
+			  bool with_ids)
 {
-	DistributedFs__CopiesStatus *status = &census->status;
-	const struct view *own = own_view(census);
+	DistributedFs__CopiesStatus *status = &collect->status;
+	const struct view *own = own_view(collect);
 
 	distributed_fs__copies_status__init(status);
-	status->scrub = &census->own.scrub;
+	status->scrub = &collect->own.scrub;
 	status->bad = own->bad.count;
 	status->complete = own->is_complete;
 	status->working = own->is_working;
-	status->overflowed = !ledger_is_complete(census->deps.ledger);
+	status->overflowed = !bad_chunks_is_complete(collect->deps.bad_chunks);
 	if (with_ids) {
 		status->bad_ids = own->bad.ids;
 		status->n_bad_ids = own->bad.count;
@@ -320,27 +330,29 @@ DistributedFs__CopiesStatus *census_status(struct census *census, struct kv *kv,
 		status->n_lost_ids = own->lost.count;
 		return status;
 	}
-	tally_count(census_tally(census, kv), census->by_copies);
-	status->by_copies = census->by_copies;
-	status->n_by_copies = census->deps.members->count;
-	status->chunks_lost = census->by_copies[0];
+	copy_count_sum(bad_chunks_collect_copies(collect, kv),
+		       collect->by_copies);
+	status->by_copies = collect->by_copies;
+	status->n_by_copies = collect->deps.members->count;
+	status->chunks_lost = collect->by_copies[0];
 	for (size_t i = 1; i < status->n_by_copies; i++)
-		status->chunks_short += census->by_copies[i];
+		status->chunks_short += collect->by_copies[i];
 	return status;
 }
 
-void census_report(struct census *census, DistributedFs__CopiesReport *report)
+void bad_chunks_collect_report(struct bad_chunks_collect *collect,
+			       DistributedFs__CopiesReport *report)
 {
-	const struct members *members = census->deps.members;
+	const struct members *members = collect->deps.members;
 
-	report->nodes = census->node_list;
+	report->nodes = collect->node_list;
 	report->n_nodes = members->count;
 	report->current = true;
 	for (uint32_t i = 0; i < members->count; i++) {
 		const struct member *member = &members->list[i];
-		const struct tally_node known = node_of(census, member);
-		struct view *view = (struct view *)view_of(census, known.id);
-		DistributedFs__NodeCopies *node = &census->nodes[i];
+		const struct copy_count_node known = node_of(collect, member);
+		struct view *view = (struct view *)view_of(collect, known.id);
+		DistributedFs__NodeCopies *node = &collect->nodes[i];
 
 		distributed_fs__node_copies__init(node);
 		node->id = known.id;
@@ -352,28 +364,29 @@ void census_report(struct census *census, DistributedFs__CopiesReport *report)
 		node->scrub = view->has_scrub ? &view->scrub : NULL;
 		node->store_scrub =
 			view->has_store_scrub ? &view->store_scrub : NULL;
-		census->node_list[i] = node;
+		collect->node_list[i] = node;
 		report->current &=
-			!known.answers || view == &census->own ||
+			!known.answers || view == &collect->own ||
 			clock_raw_ns() - view->answered_raw_ns < NS_PER_SEC;
 	}
 }
 
-struct census *census_new(const struct census_deps *deps)
+struct bad_chunks_collect *
+bad_chunks_collect_new(const struct bad_chunks_collect_deps *deps)
 {
-	struct census *census = calloc(1, sizeof(*census));
+	struct bad_chunks_collect *collect = calloc(1, sizeof(*collect));
 
-	if (census != NULL)
-		census->deps = *deps;
-	return census;
+	if (collect != NULL)
+		collect->deps = *deps;
+	return collect;
 }
 
-void census_free(struct census *census)
+void bad_chunks_collect_free(struct bad_chunks_collect *collect)
 {
-	if (census == NULL)
+	if (collect == NULL)
 		return;
 	for (uint32_t i = 0; i < 2 * CONFIG_NODES_MAX; i++)
-		forget_answer(&census->views[i]);
-	forget_answer(&census->own);
-	free(census);
+		forget_answer(&collect->views[i]);
+	forget_answer(&collect->own);
+	free(collect);
 }

@@ -10,9 +10,9 @@ BY_TEST = {
     'assemble_test': {
         'assemble-unhashed': (CORE + 'assemble.c', 'job->has_right_hash(job->ctx, data, job->bytes)', 'true'),
     },
-    'tally_test': {
-        'tally-trusts-incomplete': (CORE + 'tally.c', 'node->is_complete &&', ''),
-        'tally-ignores-ledgers': (CORE + 'tally.c', 'j.removal.short_count == 0', 'true'),
+    'copy_count_test': {
+        'copy_count-trusts-incomplete': (CORE + 'copy_count.c', 'node->is_complete &&', ''),
+        'copy_count-ignores-lists': (CORE + 'copy_count.c', 'j.removal.short_count == 0', 'true'),
     },
 }
 

@@ -1,0 +1,63 @@
+/* Collects the bad-chunk lists of all members, so that any node can count
+ * copies (core/copies/copy_count.h).
+ *
+ * The members are asked only while a known bad-chunk list names something, or
+ * while somebody asks this node. A sound, idle cluster sends nothing.
+ */
+#ifndef RAFTFS_STORAGED_COPIES_BAD_CHUNKS_COLLECT_H
+#define RAFTFS_STORAGED_COPIES_BAD_CHUNKS_COLLECT_H
+
+#include "proto/scrub.pb-c.h"
+#include "storaged/core/copies/copy_count.h"
+#include "storaged/core/record/kv.h"
+#include "storaged/runtime.h"
+
+struct bad_chunks_collect;
+
+struct bad_chunks_collect_deps {
+	const struct runtime *rt;
+	struct state *state;
+	const struct members *members;
+	struct cluster *cluster;
+	const struct bad_chunks *bad_chunks;
+	struct chunk_scrub *scrub;
+	const struct state_scrub *state_scrub;
+};
+
+/* NULL: no memory. Free it after cluster_stop_asking(); it may be NULL. */
+struct bad_chunks_collect *
+bad_chunks_collect_new(const struct bad_chunks_collect_deps *deps);
+void bad_chunks_collect_free(struct bad_chunks_collect *collect);
+
+/* Once a second. */
+void bad_chunks_collect_tick(struct bad_chunks_collect *collect);
+
+/* Ask the members now, unless that was done a moment ago. */
+void bad_chunks_collect_refresh(struct bad_chunks_collect *collect);
+
+/* chunk_scrub_verify() on all members but `except`, which may be 0. Each counts
+ * as working until it has answered. */
+void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
+			       DistributedFs__VerifyDepth depth,
+			       uint32_t except);
+
+/* This node, or one that has a link to it and does not leave requests open. */
+bool bad_chunks_collect_answers(const struct bad_chunks_collect *collect,
+				uint32_t node);
+
+/* The bad-chunk lists as they are known now. The result reads kv, and is valid
+ * until the loop runs again. */
+const struct copy_count *
+bad_chunks_collect_copies(struct bad_chunks_collect *collect, struct kv *kv);
+
+/* For the status of this node, valid until the next call. with_ids: for a peer.
+ * The fields about files are left to the caller. */
+DistributedFs__CopiesStatus *
+bad_chunks_collect_status(struct bad_chunks_collect *collect, struct kv *kv,
+			  bool with_ids);
+
+/* Reports the last answer of each member; valid as above. */
+void bad_chunks_collect_report(struct bad_chunks_collect *collect,
+			       DistributedFs__CopiesReport *report);
+
+#endif

@@ -1,0 +1,168 @@
+/* Looks each listed chunk up in all bad-chunk lists. */
+#include "storaged/core/copies/copy_count.h"
+
+#include <string.h>
+
+static bool lists(struct copy_count_list list, uint64_t chunk)
+{
+	size_t low = 0, high = list.count;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (list.ids[middle] < chunk)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low < list.count && list.ids[low] == chunk;
+}
+
+/* Of the first `count` nodes. */
+static bool any_lists(const struct copy_count *copy_count, uint32_t count,
+		      uint64_t chunk)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (lists(copy_count->nodes[i].bad, chunk))
+			return true;
+	return false;
+}
+
+/* Calls visit once for each chunk that some bad-chunk list names. */
+static void each_listed(const struct copy_count *copy_count,
+			void (*visit)(const struct copy_count *copy_count,
+				      uint64_t chunk, void *ctx),
+			void *ctx)
+{
+	for (uint32_t i = 0; i < copy_count->count; i++) {
+		const struct copy_count_list bad = copy_count->nodes[i].bad;
+
+		for (size_t at = 0; at < bad.count; at++)
+			if (!any_lists(copy_count, i, bad.ids[at]) &&
+			    copy_count->needs_nodes(copy_count->ctx,
+						    bad.ids[at]))
+				visit(copy_count, bad.ids[at], ctx);
+	}
+}
+
+uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk)
+{
+	uint32_t copies = 0;
+
+	for (uint32_t i = 0; i < copy_count->count; i++) {
+		if (lists(copy_count->nodes[i].lost, chunk))
+			return 0;
+		copies += !lists(copy_count->nodes[i].bad, chunk);
+	}
+	return copies;
+}
+
+static void count_chunk(const struct copy_count *copy_count, uint64_t chunk,
+			void *ctx)
+{
+	uint64_t *chunks = ctx;
+
+	chunks[copy_count_of(copy_count, chunk)]++;
+}
+
+void copy_count_sum(const struct copy_count *copy_count,
+		    uint64_t chunks[COPY_COUNT_NODES_MAX + 1])
+{
+	memset(chunks, 0, (COPY_COUNT_NODES_MAX + 1) * sizeof(*chunks));
+	each_listed(copy_count, count_chunk, chunks);
+}
+
+/* --- removal --- */
+
+static bool gives_evidence(const struct copy_count_node *node, uint32_t leaving)
+{
+	return node->id != leaving && node->is_voter && node->answers &&
+	       node->is_complete && !node->is_working;
+}
+
+static uint32_t copies_elsewhere(const struct copy_count *copy_count,
+				 uint32_t leaving, uint64_t chunk)
+{
+	uint32_t copies = 0;
+
+	for (uint32_t i = 0; i < copy_count->count; i++)
+		copies += gives_evidence(&copy_count->nodes[i], leaving) &&
+			  !lists(copy_count->nodes[i].bad, chunk);
+	return copies;
+}
+
+/* A damaged copy counts too: its sound blocks may be the last ones. Only a
+ * chunk that could not be assembled with the node's help is lost already. */
+static bool may_supply(const struct copy_count *copy_count, uint32_t leaving,
+		       uint64_t chunk)
+{
+	bool is_lost = false;
+
+	for (uint32_t i = 0; i < copy_count->count; i++) {
+		if (copy_count->nodes[i].id == leaving &&
+		    !copy_count->nodes[i].answers)
+			return true;
+		is_lost |= lists(copy_count->nodes[i].lost, chunk);
+	}
+	return !is_lost;
+}
+
+bool copy_count_is_last_copy(const struct copy_count *copy_count,
+			     uint32_t leaving, uint64_t chunk)
+{
+	return copies_elsewhere(copy_count, leaving, chunk) == 0 &&
+	       may_supply(copy_count, leaving, chunk) &&
+	       copy_count->needs_nodes(copy_count->ctx, chunk);
+}
+
+struct judging {
+	uint32_t leaving;
+	struct copy_count_removal removal;
+};
+
+static void judge_chunk(const struct copy_count *copy_count, uint64_t chunk,
+			void *ctx)
+{
+	struct judging *j = ctx;
+	const uint32_t copies = copies_elsewhere(copy_count, j->leaving, chunk);
+
+	if (copies >= j->removal.needed_copies ||
+	    !may_supply(copy_count, j->leaving, chunk))
+		return;
+	j->removal.short_count++;
+	j->removal.last_count += copies == 0;
+}
+
+struct copy_count_removal
+copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving)
+{
+	struct judging j = {.leaving = leaving};
+	bool answers = false, others_work = false;
+	uint32_t voter_count = 0;
+
+	for (uint32_t i = 0; i < copy_count->count; i++) {
+		const struct copy_count_node *node = &copy_count->nodes[i];
+
+		if (node->id == leaving) {
+			answers = node->answers;
+			continue;
+		}
+		voter_count += node->is_voter;
+		j.removal.answer_count += node->is_voter && node->answers;
+		others_work |= node->is_voter && node->is_working;
+		j.removal.complete_count += gives_evidence(node, leaving);
+	}
+	j.removal.needed_copies = answers ? voter_count / 2 + 1 : 1;
+	each_listed(copy_count, judge_chunk, &j);
+	const bool is_enough =
+		j.removal.complete_count >= j.removal.needed_copies &&
+		j.removal.short_count == 0;
+
+	/* A node that answers stays until all others have repaired from it. */
+	if (others_work && (answers || !is_enough))
+		j.removal.verdict = COPY_COUNT_WAIT;
+	else
+		j.removal.verdict =
+			is_enough ? COPY_COUNT_MAY_LEAVE : COPY_COUNT_MUST_STAY;
+	return j.removal;
+}

@@ -1,0 +1,73 @@
+/* Counts the sound copies of chunks from the bad-chunk lists of all nodes, and
+ * decides whether a node may leave (SAFETY.md E3, E4).
+ *
+ * A bad-chunk list names only the chunks of which its node has no sound copy. A
+ * chunk that no bad-chunk list names has a copy on each node whose bad-chunk
+ * list is complete. Pure.
+ */
+#ifndef RAFTFS_STORAGED_CORE_COPIES_COPY_COUNT_H
+#define RAFTFS_STORAGED_CORE_COPIES_COPY_COUNT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define COPY_COUNT_NODES_MAX 9u
+
+/* Chunk ids in ascending order. */
+struct copy_count_list {
+	const uint64_t *ids;
+	size_t count;
+};
+
+struct copy_count_node {
+	uint32_t id;
+	bool is_voter;
+	bool answers;
+	bool is_working;  /* it is still reading or repairing */
+	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
+	struct copy_count_list bad;
+	struct copy_count_list lost; /* of those: no member could supply them */
+};
+
+struct copy_count {
+	struct copy_count_node nodes[COPY_COUNT_NODES_MAX];
+	uint32_t count;
+	/* False for a chunk that is free, or that the object store has. */
+	bool (*needs_nodes)(void *ctx, uint64_t chunk);
+	void *ctx;
+};
+
+/* The copies of a chunk that may be sound. A node that does not answer keeps
+ * the benefit of the doubt, unless the chunk is known to be lost. */
+uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk);
+
+/* chunks[n] becomes the number of listed chunks with n copies. */
+void copy_count_sum(const struct copy_count *copy_count,
+		    uint64_t chunks[COPY_COUNT_NODES_MAX + 1]);
+
+/* Values are sent to the command. */
+enum copy_count_verdict {
+	COPY_COUNT_WAIT = 0,
+	COPY_COUNT_MAY_LEAVE = 1,
+	COPY_COUNT_MUST_STAY = 2
+};
+
+struct copy_count_removal {
+	enum copy_count_verdict verdict;
+	/* On the other voters: a majority, or 1 if the node does not answer. */
+	uint32_t needed_copies;
+	uint32_t answer_count;	 /* other voters that answer */
+	uint32_t complete_count; /* of those: with a complete bad-chunk list */
+	uint64_t short_count;	 /* listed chunks with fewer copies there */
+	uint64_t last_count;	 /* of those: with none */
+};
+
+struct copy_count_removal
+copy_count_judge_removal(const struct copy_count *copy_count, uint32_t leaving);
+
+/* The node may have a sound copy, and no other voter is known to have one. */
+bool copy_count_is_last_copy(const struct copy_count *copy_count,
+			     uint32_t leaving, uint64_t chunk);
+
+#endif
