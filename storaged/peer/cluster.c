@@ -442,6 +442,21 @@ enum rfs_err cluster_get_image(struct cluster *cluster, uint32_t node,
 		   &question, NULL);
 }
 
+enum rfs_err cluster_get_object(struct cluster *cluster, uint32_t node,
+				const char *name, uint64_t offset,
+				uint32_t bytes, cluster_get_done *done,
+				void *ctx)
+{
+	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
+	const struct question question = {.get_done = done, .ctx = ctx};
+
+	get.object = (char *)name;
+	get.object_offset = offset;
+	get.object_bytes = bytes;
+	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+		   &question, NULL);
+}
+
 enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
 			    cluster_report_done *done, void *ctx)
 {

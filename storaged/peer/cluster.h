@@ -114,6 +114,14 @@ RFS_MUST_USE enum rfs_err cluster_get_image(struct cluster *cluster,
 					    uint32_t node, uint64_t chunk,
 					    cluster_get_done *done, void *ctx);
 
+/* The same for a range of an object, which that node reads from the store. With
+ * an error, data is the store's reason; without one, the store was not asked.
+ */
+RFS_MUST_USE enum rfs_err cluster_get_object(struct cluster *cluster,
+					     uint32_t node, const char *name,
+					     uint64_t offset, uint32_t bytes,
+					     cluster_get_done *done, void *ctx);
+
 /* Have it send its status, which is borrowed for the call; NULL: none came. */
 typedef void cluster_report_done(void *ctx,
 				 const DistributedFs__StorageStatus *status);
