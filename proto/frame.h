@@ -66,6 +66,7 @@ enum frame_type {
 	FRAME_FILES_REPLY,
 	FRAME_FILES_HELLO = 420, /* of a remote client; no body */
 	FRAME_FILES_WELCOME,
+	FRAME_FILES_GUEST_HELLO, /* of a client on another node; no body */
 	/* membership.proto: storaged to timesyncd */
 	FRAME_ROLL = 422,
 	/* enroll.proto: a host that joins to storaged */

@@ -16,6 +16,10 @@
 #define KEY_TEXT_BYTES	 48 /* base64 of a public key, and a NUL */
 #define KEY_SIGNATURE_BYTES 64
 
+/* A new key has one of these endings until the cluster has taken it. */
+#define KEY_ENDING_JOIN "next"
+#define KEY_ENDING_REKEY "rekey"
+
 struct node_key {
 	uint8_t public_key[KEY_PUBLIC_BYTES];
 	uint8_t seed[KEY_SEED_BYTES]; /* secret; wipe with keys_wipe() */
