@@ -23,6 +23,7 @@
 #include <openssl/err.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -37,6 +38,7 @@
 #define READ_BYTES	  (64u * 1024)
 #define BYTES_A_TURN	  (256u * 1024) /* each way, then others get theirs */
 #define SETUP_TIMEOUT_SEC 5.0
+#define PROGRESS_BYTES	  UINT64_C(8192)
 #define FDS_MAX		  8
 
 enum conn_state { CONN_CONNECTING, CONN_HANDSHAKE, CONN_OPENING, CONN_OPEN };
@@ -938,6 +940,30 @@ void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
 {
 	*sent_bytes += conn->sent_total;
 	*received_bytes += conn->received_total;
+}
+
+static bool pass_mark(uint64_t position, uint64_t *mark)
+{
+	if (position < *mark + PROGRESS_BYTES)
+		return false;
+	*mark = position;
+	return true;
+}
+
+/* The kernel's count includes the overhead of TLS. */
+bool conn_has_delivered(const struct conn *conn, uint64_t *mark)
+{
+	int unacked = 0;
+
+	(void)ioctl(conn->fd, TIOCOUTQ, &unacked);
+	return conn->sent_total > (uint64_t)unacked &&
+	       pass_mark(conn->sent_total - (uint64_t)unacked, mark) &&
+	       conn_queued_bytes(conn) + (size_t)unacked >= PROGRESS_BYTES;
+}
+
+bool conn_has_received(const struct conn *conn, uint64_t *mark)
+{
+	return pass_mark(conn->received_total, mark);
 }
 
 int conn_take_fd(struct conn *conn)

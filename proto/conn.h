@@ -143,6 +143,13 @@ uint64_t conn_moved_bytes(const struct conn *conn);
 void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
 		      uint64_t *received_bytes);
 
+/* Notices bulk data on a TCP connection, in one direction. True: 8 KiB or more
+ * have crossed since *mark was set, and it is set again. Sent bytes count when
+ * the peer's kernel has acknowledged them, and only while as many still wait.
+ * *mark begins at 0. */
+bool conn_has_delivered(const struct conn *conn, uint64_t *mark);
+bool conn_has_received(const struct conn *conn, uint64_t *mark);
+
 /* The descriptor that came with the frame being delivered; owned by the
  * caller then; -1 when none came. Untaken ones are closed. */
 int conn_take_fd(struct conn *conn);

@@ -80,6 +80,8 @@ enum frame_type {
 	FRAME_OBJECT_REPLY,
 	/* relay.proto: storaged to storaged by way of their raftds */
 	FRAME_RELAY = 600,
+	/* links.h: in place of a hello, on a lane; no body */
+	FRAME_LANE = 800,
 };
 
 struct frame_head {

@@ -35,6 +35,7 @@ struct links {
 	uint32_t count;
 	struct inbound *inbound;
 	unsigned int inbound_count;
+	bool is_paused;
 
 	/* links_set() and links_greet_again() until the next turn of the loop:
 	 * then no callback of a link is under way. */
@@ -140,8 +141,21 @@ static void try_next_address(struct link *link)
 	names_pick(host, true, picked);
 }
 
+static void close_lanes(struct link *link)
+{
+	for (uint32_t i = 0; i < LINK_LANES_MAX; i++) {
+		if (link->lanes[i] == NULL)
+			continue;
+		conn_add_traffic(link->lanes[i], &link->sent_bytes,
+				 &link->received_bytes);
+		conn_close(link->lanes[i]);
+		link->lanes[i] = NULL;
+	}
+}
+
 static void dial_later(struct link *link)
 {
+	close_lanes(link);
 	if (link->out != NULL)
 		conn_add_traffic(link->out, &link->sent_bytes,
 				 &link->received_bytes);
@@ -207,7 +221,7 @@ static void on_dialled_closed(struct conn *conn, void *ctx, enum rfs_err why)
 		link_note_refusal(link, REFUSALS_CODE_VERSION,
 				  REFUSALS_OTHER_VERSION);
 	link->failed = why;
-	dial_later(link);
+	close_dialled(link); /* conn may be a lane */
 	if (!was_ready)
 		return;
 	log_info("%s %s: connection lost: %s", link->links->kind->name,
@@ -220,6 +234,38 @@ static const struct conn_events dialled_events = {
 	.frame = on_answer,
 	.closed = on_dialled_closed,
 };
+
+static const struct conn_events lane_events = {
+	.frame = on_answer,
+	.closed = on_dialled_closed,
+};
+
+void link_open_lanes(struct link *link, uint32_t count)
+{
+	const struct links *links = link->links;
+
+	CHECK(link->ready && count <= LINK_LANES_MAX && link->lanes[0] == NULL);
+	for (uint32_t i = 0; i < count; i++) {
+		struct conn *lane = conn_dial_tls(
+			links->ev, links->tls, link->picked[link->on_fallback],
+			port_of(links, place_of(link)), link->node.key,
+			links->kind->queue_bytes, &lane_events, link);
+
+		if (lane == NULL ||
+		    conn_send(lane, FRAME_LANE, NULL, -1) != RFS_ERR_OK) {
+			conn_close(lane);
+			return;
+		}
+		address_notice_silence(conn_fd(lane));
+		link->lanes[i] = lane;
+	}
+}
+
+struct conn *link_lane(const struct link *link, uint32_t lane)
+{
+	CHECK(link->ready && lane < LINK_LANES_MAX);
+	return link->lanes[lane] != NULL ? link->lanes[lane] : link->out;
+}
 
 static void dial(struct link *link)
 {
@@ -337,18 +383,57 @@ static void on_patience_ended(struct ev_loop *ev, ev_timer *timer, int revents)
 	close_inbound(timer->data);
 }
 
-static void welcome(struct link *link, struct inbound *in)
+/* The peer's connection, and its lanes. */
+static void close_accepted(const struct link *link)
 {
-	struct inbound *old = link->in;
+	struct inbound *in, *next;
 
+	DL_FOREACH_SAFE (link->links->inbound, in, next)
+		if (in->link == link)
+			close_inbound(in);
+}
+
+static void attach_inbound(struct link *link, struct inbound *in)
+{
 	ev_timer_stop(link->links->ev, &in->patience);
 	conn_limit_frames(in->conn, FRAME_BODY_BYTES_MAX);
 	in->link = link;
+	if (link->links->is_paused)
+		conn_pause(in->conn);
+}
+
+static void welcome(struct link *link, struct inbound *in)
+{
+	close_accepted(link);
+	attach_inbound(link, in);
 	link->in = in;
 	link_note_refusal(link, REFUSALS_CODE_NONE, "");
-	if (old != NULL)
-		close_inbound(old);
 	dial_at_once(link);
+}
+
+/* NULL: the key that TLS has proved is no peer's. */
+static struct link *link_by_key(const struct links *links,
+				const struct conn *conn)
+{
+	for (uint32_t i = 0; i < links->count; i++)
+		if (memcmp(links->list[i]->node.key, conn_peer_key(conn),
+			   sizeof(links->list[i]->node.key)) == 0)
+			return links->list[i];
+	return NULL;
+}
+
+static void accept_lane(struct inbound *in)
+{
+	struct link *link = link_by_key(in->links, in->conn);
+	const struct inbound *other;
+	uint32_t count = 0;
+
+	DL_FOREACH (in->links->inbound, other)
+		count += other->link == link;
+	if (link != NULL && link->in != NULL && count <= LINK_LANES_MAX)
+		attach_inbound(link, in);
+	else
+		close_inbound(in);
 }
 
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
@@ -359,6 +444,10 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 
 	if (in->link != NULL) {
 		kind->frame(in, frame);
+		return;
+	}
+	if (frame->type == FRAME_LANE) {
+		accept_lane(in);
 		return;
 	}
 	if (kind->take_client != NULL &&
@@ -374,28 +463,32 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 }
 
 /* Its hello cannot be read, but TLS has proved its key. */
-static void note_other_version(struct links *links, const struct conn *conn)
+static void note_other_version(const struct links *links,
+			       const struct conn *conn)
 {
-	for (uint32_t i = 0; i < links->count; i++)
-		if (memcmp(links->list[i]->node.key, conn_peer_key(conn),
-			   sizeof(links->list[i]->node.key)) == 0)
-			link_note_refusal(links->list[i], REFUSALS_CODE_VERSION,
-					  REFUSALS_OTHER_VERSION);
+	struct link *link = link_by_key(links, conn);
+
+	if (link != NULL)
+		link_note_refusal(link, REFUSALS_CODE_VERSION,
+				  REFUSALS_OTHER_VERSION);
 }
 
 static void on_inbound_closed(struct conn *conn, void *ctx, enum rfs_err why)
 {
 	struct inbound *in = ctx;
 	const struct links_kind *kind = in->links->kind;
-	struct link *link = in->link;
+	/* After a lane's end, the peer's last frames must still be read. */
+	struct link *link = in->link && in->link->in == in ? in->link : NULL;
 
 	if (why == RFS_ERR_DENIED)
 		log_info("%s: refused a connection without a key", kind->name);
 	if (why == RFS_ERR_VERSION)
 		note_other_version(in->links, conn);
 	forget_inbound(in);
-	if (link != NULL)
-		kind->lost(link, false);
+	if (link == NULL)
+		return;
+	close_accepted(link);
+	kind->lost(link, false);
 }
 
 static const struct conn_events inbound_events = {
@@ -430,6 +523,19 @@ static void on_accepted(void *ctx, int fd)
 	ev_timer_start(links->ev, &in->patience);
 	DL_PREPEND(links->inbound, in);
 	links->inbound_count++;
+}
+
+void links_pause(struct links *links, bool is_paused)
+{
+	const struct inbound *in;
+
+	links->is_paused = is_paused;
+	DL_FOREACH (links->inbound, in) {
+		if (in->link != NULL && is_paused)
+			conn_pause(in->conn);
+		else
+			conn_resume(in->conn);
+	}
 }
 
 void inbound_hold(struct inbound *in, size_t bytes)
@@ -479,6 +585,10 @@ struct link *links_find(const struct links *links, uint32_t node)
 
 bool link_loses_packets(const struct link *link)
 {
+	for (uint32_t i = 0; i < LINK_LANES_MAX; i++)
+		if (link->lanes[i] != NULL &&
+		    address_loses_packets(conn_fd(link->lanes[i])))
+			return true;
 	return link->ready && link->out != NULL &&
 	       address_loses_packets(conn_fd(link->out));
 }
@@ -496,14 +606,21 @@ static const char *why_not_ready(const struct link *link)
 static void report_traffic(const struct link *link,
 			   DistributedFs__LinkStatus *status)
 {
+	const struct inbound *in;
+
 	status->sent_bytes = link->sent_bytes;
 	status->received_bytes = link->received_bytes;
 	if (link->out != NULL)
 		conn_add_traffic(link->out, &status->sent_bytes,
 				 &status->received_bytes);
-	if (link->in != NULL)
-		conn_add_traffic(link->in->conn, &status->sent_bytes,
-				 &status->received_bytes);
+	for (uint32_t i = 0; i < LINK_LANES_MAX; i++)
+		if (link->lanes[i] != NULL)
+			conn_add_traffic(link->lanes[i], &status->sent_bytes,
+					 &status->received_bytes);
+	DL_FOREACH (link->links->inbound, in)
+		if (in->link == link)
+			conn_add_traffic(in->conn, &status->sent_bytes,
+					 &status->received_bytes);
 }
 
 void link_status(const struct link *link, DistributedFs__LinkStatus *status)
@@ -552,8 +669,7 @@ static void remove_link(struct links *links, uint32_t i)
 		(--links->count - i) * sizeof(links->list[0]));
 	close_dialled(link);
 	ev_timer_stop(links->ev, &link->redial);
-	if (link->in != NULL)
-		close_inbound(link->in);
+	close_accepted(link);
 	if (links->kind->removed != NULL)
 		links->kind->removed(link);
 	free(link);
@@ -577,8 +693,7 @@ static void close_connections(struct links *links)
 {
 	for (uint32_t i = 0; i < links->count; i++) {
 		close_dialled(links->list[i]);
-		if (links->list[i]->in != NULL)
-			close_inbound(links->list[i]->in);
+		close_accepted(links->list[i]);
 	}
 }
 

@@ -13,6 +13,11 @@
  * send 4 KiB, lasts 3 s, and TLS has proved some key: so a node that is refused
  * is told the reason.
  *
+ * A ready link may dial lanes: more connections, for bulk data. Other frames
+ * then wait behind that data in no queue and no socket (SAFETY.md E16). A lane
+ * is accepted by its key while that peer's hello stands. Its frames reach the
+ * same callbacks. A link and its lanes end together.
+ *
  * The owner says which nodes are peers (links_set()), writes and judges the
  * hellos, and takes all later frames. All calls and callbacks are on the loop.
  */
@@ -36,6 +41,7 @@
 	64u /* accepted connections, peers' and strangers'                     \
 	     */
 #define LINK_REFUSED_MAX 256
+#define LINK_LANES_MAX	 2u
 
 struct links;
 
@@ -57,6 +63,7 @@ struct link {
 	/* The address in use for node.address, and for the fallback. */
 	char picked[2][NAMES_ADDRESS_BYTES];
 	char why_down[128]; /* for the status of a name, or "" */
+	struct conn *lanes[LINK_LANES_MAX]; /* dialled; NULL: not in use */
 	double redial_sec;
 	ev_timer redial;
 	uint64_t sent_bytes; /* on connections that have ended */
@@ -131,6 +138,9 @@ void links_set_fallbacks(struct links *links,
  * link counts as lost. */
 void links_greet_again(struct links *links);
 
+/* While paused, the frames of greeted peers' connections stay unread. */
+void links_pause(struct links *links, bool is_paused);
+
 /* The i-th link, NULL after the last; by the id of its node, NULL: no peer. */
 struct link *links_at(const struct links *links, uint32_t i);
 struct link *links_find(const struct links *links, uint32_t node);
@@ -146,6 +156,11 @@ void link_status(const struct link *link, DistributedFs__LinkStatus *status);
 void link_accepted(struct link *link);
 void link_refused(struct link *link, const char *code, const char *why,
 		  double again_sec);
+
+/* After link_accepted(), if the peer has said that it accepts lanes. */
+void link_open_lanes(struct link *link, uint32_t count);
+/* Of a ready link; it takes frames at once. Without that lane: link->out. */
+struct conn *link_lane(const struct link *link, uint32_t lane);
 
 /* Keep the reason for the status, "" for none; it is logged when it is new. */
 void link_note_refusal(struct link *link, const char *code, const char *why);

@@ -32,7 +32,8 @@ struct peer {
 	struct link link; /* first: proto/links.h makes both */
 	ev_timer ping;	  /* while the link is ready */
 	unsigned int ping_count;
-	int64_t heard_raw_ns; /* the last frame on link.out */
+	int64_t heard_raw_ns;	 /* the last frame or progress on link.out */
+	uint64_t delivered_mark; /* for conn_has_delivered() */
 	uint64_t incarnation; /* of the process that last greeted us or answered
 			       */
 	char release[PEERS_RELEASE_MAX]; /* of the same; "" if it did not say */
@@ -149,6 +150,9 @@ static void on_hello_reply(void *ctx, void *message)
 		link_refused(link, REFUSALS_CODE_OTHER, why, 0.);
 	} else {
 		link_accepted(link);
+		if (reply->lanes)
+			link_open_lanes(link, 1);
+		peer->delivered_mark = 0;
 		peer->incarnation = reply->incarnation;
 		keep_release(link, reply->release, reply->reads_names);
 		peer->ping_count = 0;
@@ -185,6 +189,7 @@ static void answer_hello(struct inbound *in,
 	reply.fresh = peers->roster->fresh;
 	reply.release = (char *)RAFTFS_VERSION;
 	reply.reads_names = true;
+	reply.lanes = true;
 	if (inbound_send(in, FRAME_PEER_HELLO_REPLY, &reply.base) != RFS_ERR_OK)
 		log_debug("peers: hello not answered");
 }
@@ -244,6 +249,9 @@ static void on_ping_due(struct ev_loop *ev, ev_timer *timer, int revents)
 		ev_timer_stop(ev, timer);
 		return;
 	}
+	/* On a thin link, a ping waits behind large entries. */
+	if (conn_has_delivered(link->out, &peer->delivered_mark))
+		peer->heard_raw_ns = clock_raw_ns();
 	if (clock_raw_ns() - peer->heard_raw_ns > SILENCE_MAX_NS) {
 		link_break(link);
 		return;
@@ -500,6 +508,13 @@ void peers_show(struct peers *peers, const void *image, uint32_t bytes)
 
 /* ---- sending ---- */
 
+static bool is_bulk(enum frame_type type, const ProtobufCMessage *message)
+{
+	return type == FRAME_PEER_SNAPSHOT_CHUNK ||
+	       (type == FRAME_RELAY &&
+		((const DistributedFs__Relay *)message)->data.len > 0);
+}
+
 enum rfs_err peers_send_frame(struct peers *peers, uint32_t node,
 			      enum frame_type type,
 			      const ProtobufCMessage *message)
@@ -508,7 +523,9 @@ enum rfs_err peers_send_frame(struct peers *peers, uint32_t node,
 
 	if (link == NULL || !link->ready)
 		return RFS_ERR_CLOSED;
-	return conn_send(link->out, type, message, -1);
+	return conn_send(is_bulk(type, message) ? link_lane(link, 0)
+						: link->out,
+			 type, message, -1);
 }
 
 static void send_whole(struct peers *peers, const struct raft_message *message)
@@ -652,20 +669,12 @@ struct peers *peers_new(struct ev_loop *ev, const struct config *config,
 
 void peers_pause(struct peers *peers)
 {
-	struct link *link;
-
-	for (uint32_t i = 0; (link = links_at(peers->links, i)) != NULL; i++)
-		if (link->in != NULL)
-			conn_pause(link->in->conn);
+	links_pause(peers->links, true);
 }
 
 void peers_resume(struct peers *peers)
 {
-	struct link *link;
-
-	for (uint32_t i = 0; (link = links_at(peers->links, i)) != NULL; i++)
-		if (link->in != NULL)
-			conn_resume(link->in->conn);
+	links_pause(peers->links, false);
 }
 
 void peers_free(struct peers *peers)

@@ -1,6 +1,6 @@
 /* Transfers snapshots: to peers that lag, from a leader, and into storaged.
  *
- * Sending: 256 KiB chunks, read beside the loop, a few in flight; each is
+ * Sending: 256 KiB chunks, read beside the loop, within a window; each is
  * acknowledged with the offset the receiver holds, so a broken stream goes on
  * where it was, with the same base, whatever newer ones there are (D12). Only a
  * stream without progress for RAFT_CATCHUP_SILENCE_NS is given up and
@@ -29,7 +29,7 @@
 #include "raftd/store/snapfile.h"
 
 #define TRANSFER_CHUNK_BYTES (256u * 1024)
-#define TRANSFER_IN_FLIGHT   4
+#define TRANSFER_IN_FLIGHT   16 /* at most */
 #define TRANSFER_STALL_NS    (10 * NS_PER_SEC)
 
 struct transfer;

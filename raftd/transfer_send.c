@@ -12,6 +12,25 @@
 
 #define RETRY_NS (1 * NS_PER_SEC)
 
+static const struct flow_window_limits window_limits = {
+	.min_bytes = 2 * (uint64_t)TRANSFER_CHUNK_BYTES,
+	.max_bytes = TRANSFER_IN_FLIGHT * (uint64_t)TRANSFER_CHUNK_BYTES,
+	.delay_ns = NS_PER_SEC,
+};
+
+static int64_t *sent_time_at(struct outgoing *out, uint64_t offset)
+{
+	return &out->sent_raw_ns[offset / TRANSFER_CHUNK_BYTES %
+				 TRANSFER_IN_FLIGHT];
+}
+
+/* Nothing is in flight any more, and the stream continues there. */
+static void resume_at(struct outgoing *out, uint64_t offset)
+{
+	flow_window_dropped(&out->window, out->window.flight_bytes);
+	out->sent = offset;
+}
+
 static struct outgoing *outgoing_to(struct transfer *transfer, uint32_t node)
 {
 	struct outgoing *unused = NULL;
@@ -108,6 +127,9 @@ static void read_done(struct work *work)
 	if (out->asked_where && out->read_offset == out->sent) {
 		if (!send_chunk(transfer, out, (size_t)out->read_bytes))
 			return;
+		*sent_time_at(out, out->sent) = clock_raw_ns();
+		flow_window_begin(&out->window, (uint64_t)out->read_bytes,
+				  clock_raw_ns());
 		out->sent += (uint64_t)out->read_bytes;
 	}
 	send_more(transfer, out);
@@ -123,9 +145,7 @@ static bool awaits_vouch(const struct outgoing *out)
 static void send_more(struct transfer *transfer, struct outgoing *out)
 {
 	if (!out->asked_where || out->reading || out->sent >= out->meta.bytes ||
-	    awaits_vouch(out) ||
-	    out->sent - out->acked >=
-		    TRANSFER_IN_FLIGHT * (uint64_t)TRANSFER_CHUNK_BYTES)
+	    awaits_vouch(out) || !flow_window_has_room(&out->window))
 		return;
 	out->reading = true;
 	out->read_offset = out->sent;
@@ -153,6 +173,7 @@ static void start_sending(struct transfer *transfer, uint32_t node,
 		.progress_raw_ns = clock_raw_ns(),
 		.patience_ns = RETRY_NS,
 	};
+	flow_window_init(&out->window, &window_limits);
 	transfer->sending_count++;
 	CHECK(out->fd >= 0);
 	CHECK(out->chunk != NULL);
@@ -221,10 +242,15 @@ static void note_progress(struct transfer *transfer, struct outgoing *out,
 		/* The peer answers, so what was sent is lost. The patience
 		 * doubles, or repetitions would fill a slow link. */
 		out->patience_ns = 2 * (now_ns - out->progress_raw_ns);
-		out->sent = offset;
+		resume_at(out, offset);
 	}
-	out->acked = offset;
 	out->sent = MAX(out->sent, offset);
+	if (out->window.flight_bytes > out->sent - offset)
+		flow_window_arrived(&out->window,
+				    out->window.flight_bytes -
+					    (out->sent - offset),
+				    *sent_time_at(out, out->acked), now_ns);
+	out->acked = offset;
 }
 
 void transfer_ack(struct transfer *transfer, uint32_t node,
@@ -249,7 +275,7 @@ void transfer_ack(struct transfer *transfer, uint32_t node,
 	}
 	if (!out->asked_where || ack->next_offset < out->acked) {
 		out->asked_where = true;
-		out->sent = ack->next_offset;
+		resume_at(out, ack->next_offset);
 	}
 	note_progress(transfer, out, ack->next_offset);
 	if (out->acked == out->meta.bytes) {

@@ -6,11 +6,13 @@
 #include <ev.h>
 #include <sys/types.h>
 
+#include "common/flow_window.h"
 #include "common/os/work.h"
 #include "proto/buffer.h"
 #include "raftd/storage.h"
 #include "raftd/peers.h"
 #include "raftd/store/snapfile.h"
+#include "raftd/transfer.h"
 
 #define TRANSFER_PATH_BYTES 400
 
@@ -34,6 +36,8 @@ struct outgoing {
 	ssize_t read_bytes;
 	uint64_t sent;
 	uint64_t acked;
+	struct flow_window window; /* has the bytes from acked to sent */
+	int64_t sent_raw_ns[TRANSFER_IN_FLIGHT]; /* by the chunk's number */
 	bool asked_where; /* the first ack tells where to begin */
 	bool begun;	  /* the peer has answered that it lacks some of it */
 	bool complained;  /* since the last progress */

@@ -75,6 +75,7 @@ static struct link *judge_hello(const struct serve_peers_deps *deps,
 		why = "not ready for this node yet: it will try again";
 	answer.command_version = COMMAND_VERSION;
 	answer.reports = true;
+	answer.lanes = true;
 	if (why) {
 		answer.err = RFS_ERR_DENIED;
 		answer.reason = (char *)why;
@@ -254,7 +255,12 @@ static void chunk_read(void *ctx, enum rfs_err err, const uint8_t *data,
 	done.err = err;
 	done.data.data = (uint8_t *)data;
 	done.data.len = bytes;
-	reply(sending->in, FRAME_STORE_CHUNK_GET_DONE, &done.base);
+	if (inbound_send(sending->in, FRAME_STORE_CHUNK_GET_DONE, &done.base) ==
+	    RFS_ERR_FULL) {
+		done.err = RFS_ERR_CLOSED;
+		done.data.len = 0;
+		reply(sending->in, FRAME_STORE_CHUNK_GET_DONE, &done.base);
+	}
 	inbound_release(sending->in, 0);
 	free(sending);
 }

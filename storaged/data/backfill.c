@@ -30,7 +30,6 @@
 #define IDLE_SEC	  1.0  /* less than NAMED_WAIT_NS */
 #define STEP_CHUNKS	  4096 /* looked at in one turn of the walk, */
 #define STEP_NS		  (5 * NS_PER_MS) /* or so long: a look may need the disk */
-#define FETCHES_MAX	  16
 #define NAMED_WAIT_NS	  (2 * NS_PER_SEC)
 #define RETRY_WAIT_NS	  (10 * NS_PER_SEC)
 #define RETRY_DOUBLINGS	  5u /* while objects are damaged */
@@ -296,8 +295,7 @@ static void on_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 
 static bool may_fetch(const struct backfill *b)
 {
-	return fetch_active(b->deps.fetch) < FETCHES_MAX &&
-	       b->wanted_count < WANTED_MAX;
+	return fetch_has_room(b->deps.fetch) && b->wanted_count < WANTED_MAX;
 }
 
 /* The reserve of a full disk takes only data that blocks checkpoints (D4). A
@@ -384,10 +382,10 @@ static void repair_due(struct backfill *b, struct kv *kv)
 {
 	uint64_t chunk;
 
-	for (uint32_t i = 0; i < STEP_CHUNKS && b->caught_up &&
-			     !state_went_back(b->deps.state) &&
-			     fetch_active(b->deps.fetch) < FETCHES_MAX &&
-			     bad_chunks_take_due(b->deps.bad_chunks, &chunk);
+	for (uint32_t i = 0;
+	     i < STEP_CHUNKS && b->caught_up &&
+	     !state_went_back(b->deps.state) && fetch_has_room(b->deps.fetch) &&
+	     bad_chunks_take_due(b->deps.bad_chunks, &chunk);
 	     i++)
 		repair(b, kv, chunk);
 }

@@ -119,6 +119,13 @@ enum rfs_err chunk_ids_take(struct chunk_ids *ids, uint64_t *chunk)
 	return RFS_ERR_OK;
 }
 
+void chunk_ids_renew(struct chunk_ids *ids, uint64_t chunk)
+{
+	for (uint32_t i = 0; i < SETTLING_MAX; i++)
+		if (chunk - ids->settling[i].first < ids->settling[i].count)
+			ids->settling[i].since_raw_ns = clock_raw_ns();
+}
+
 void chunk_ids_forget(struct chunk_ids *ids)
 {
 	retire(ids, &ids->current);

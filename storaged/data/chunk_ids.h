@@ -32,4 +32,7 @@ void chunk_ids_forget(struct chunk_ids *ids);
 /* May ids of the grant that starts there still be used here? */
 bool chunk_ids_in_use(const struct chunk_ids *ids, uint64_t first);
 
+/* The upload of this chunk goes on: its grant stays in use. */
+void chunk_ids_renew(struct chunk_ids *ids, uint64_t chunk);
+
 #endif

@@ -12,6 +12,9 @@
  * reached may have the data: only when every peer said that it has no sound
  * copy, and salvage.h finds none in their remains, is the chunk lost.
  *
+ * The peer with the shortest expected wait is asked first. While its lane makes
+ * progress, a second one is asked only if that is far quicker (SAFETY.md E15).
+ *
  * For a chunk in the object store, the connected peers get a short time, and
  * then the store is asked. If the store fails or is slow, the search among the
  * peers goes on as above. Readers get such a chunk before it is on this disk.
@@ -25,6 +28,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -51,15 +55,22 @@
 
 #define SILENCE_SEC  1.0 /* then somebody else is asked as well */
 #define SILENCES_MAX 5u	 /* with nobody left to be asked */
-/* With a copy in the store, a peer that is silent for so long is left out. */
+#define FAR_QUICKER  4	 /* times */
+/* With a copy in the store, a peer may be silent for so long, */
 #define HASTE_SEC	 0.2
-#define LEFT_OUT_NS	 (5 * NS_PER_SEC)
+#define HASTE_WAIT_NS	 (500 * NS_PER_MS) /* or be expected to take so long */
 #define AHEAD_MAX_BYTES	 (32 * MIB) /* on their way, and nobody waits yet */
 #define BEHIND_MAX_BYTES (16 * MIB) /* being written, and could be left out */
 #define SPARE_MAX_BYTES	 (48 * MIB) /* in memory only */
 #define SPARE_SEC	 5.0
 #define FROM_STORE	 UINT32_MAX /* in place of a node */
 #define FROM_SALVAGE	 (UINT32_MAX - 1)
+
+static const struct flow_window_limits keeping_limits = {
+	.min_bytes = 2 * MIB,
+	.max_bytes = 32 * MIB,
+	.delay_ns = NS_PER_SEC,
+};
 
 enum purpose { FOR_USE, FOR_READER, FOR_KEEPING };
 
@@ -92,6 +103,8 @@ struct ask {
 	struct ask *prev, *next;
 	struct job *job; /* NULL: ended */
 	uint32_t node;
+	bool is_relayed;
+	int64_t sent_raw_ns;
 };
 
 /* One chunk on its way. */
@@ -106,10 +119,11 @@ struct job {
 	struct download download;
 	enum store_step store;
 	bool must_keep;
-	bool is_cold;	/* counted in fetch.cold */
-	bool is_ahead;	/* in fetch.ahead_bytes */
-	bool is_behind; /* in fetch.behind_bytes */
-	uint8_t *head;	/* of its file, made with the hash */
+	int64_t keeping_raw_ns; /* in fetch.keeping since then; 0: it is not */
+	bool is_cold;		/* counted in fetch.cold */
+	bool is_ahead;		/* in fetch.ahead_bytes */
+	bool is_behind;		/* in fetch.behind_bytes */
+	uint8_t *head;		/* of its file, made with the hash */
 	size_t head_bytes;
 	uint64_t chunk;
 	uint8_t sha256[HASH_BYTES];
@@ -138,13 +152,11 @@ struct fetch {
 	uint64_t ahead_bytes;
 	uint64_t behind_bytes;
 	uint64_t spare_bytes;
-	struct left_out {
-		uint32_t node;
-		int64_t until_raw_ns;
-	} left_out[CONFIG_NODES_MAX];
+	struct flow_window keeping; /* fetch_to_keep(), up to the disk */
 };
 
 static void ask_on(struct job *job);
+static bool follow_progress(struct job *job);
 static void keep_in_memory(struct job *job);
 
 static struct job *job_of_put(struct put *put)
@@ -226,6 +238,19 @@ static void tell(struct job *job, enum rfs_err err)
 	}
 }
 
+static void leave_window(const struct job *job, enum rfs_err err)
+{
+	struct flow_window *keeping = &job->fetch->keeping;
+
+	if (job->keeping_raw_ns == 0)
+		return;
+	if (err == RFS_ERR_OK)
+		flow_window_arrived(keeping, job->bytes, job->keeping_raw_ns,
+				    clock_raw_ns());
+	else
+		flow_window_dropped(keeping, job->bytes);
+}
+
 static void end_job(struct job *job, enum rfs_err err)
 {
 	struct fetch *fetch = job->fetch;
@@ -234,6 +259,7 @@ static void end_job(struct job *job, enum rfs_err err)
 		bad_chunks_failed(fetch->deps.bad_chunks, job->chunk,
 				  err == RFS_ERR_NOENT);
 	table_remove(&fetch->jobs, job);
+	leave_window(job, err);
 	leave_step(job);
 	job->step = JOB_ENDED;
 	forget_asks(job);
@@ -480,7 +506,8 @@ static void on_answer(void *ctx, enum rfs_err err, const void *data,
 		holder->bad |= err != RFS_ERR_CLOSED;
 		job->saw_damage |=
 			err != RFS_ERR_CLOSED && err != RFS_ERR_NOENT;
-		ask_on(job);
+		if (!follow_progress(job))
+			ask_on(job);
 		return;
 	}
 	check(job, (struct loan){.data = {data, bytes}}, node);
@@ -494,11 +521,15 @@ static bool ask(struct job *job, struct holder *holder, bool relayed)
 	struct ask *ask = malloc(sizeof(*ask));
 
 	CHECK(ask != NULL);
-	*ask = (struct ask){.job = job, .node = holder->node};
-	enum rfs_err err = relayed ? relay_get(deps->relay, holder->node,
-					       job->chunk, on_answer, ask)
-				   : cluster_get(deps->cluster, holder->node,
-						 job->chunk, on_answer, ask);
+	*ask = (struct ask){.job = job,
+			    .node = holder->node,
+			    .is_relayed = relayed,
+			    .sent_raw_ns = clock_raw_ns()};
+	enum rfs_err err =
+		relayed ? relay_get(deps->relay, holder->node, job->chunk,
+				    job->bytes, on_answer, ask)
+			: cluster_get(deps->cluster, holder->node, job->chunk,
+				      job->bytes, on_answer, ask);
 	if (err != RFS_ERR_OK) {
 		free(ask);
 		/* Others are being relayed: the next turn tries again. */
@@ -515,31 +546,26 @@ static bool may_ask_store(const struct job *job)
 	return job->download.place.object != 0 && job->store == STORE_UNASKED;
 }
 
-static void leave_out_silent(const struct job *job)
+/* The time until that peer has sent all that it was asked for, and so many
+ * bytes more. INT64_MAX: it is not connected. */
+static int64_t peer_wait_ns(const struct job *job, uint32_t node,
+			    uint32_t bytes)
 {
-	const struct ask *ask;
+	const struct flow_window *window =
+		cluster_window(job->fetch->deps.cluster, node, CLUSTER_GETS);
 
-	DL_FOREACH (job->asks, ask) {
-		struct left_out *out =
-			&job->fetch->left_out[ask->node % CONFIG_NODES_MAX];
-
-		*out = (struct left_out){ask->node,
-					 clock_raw_ns() + LEFT_OUT_NS};
-	}
+	return window ? flow_window_wait_ns(window, bytes, clock_raw_ns())
+		      : INT64_MAX;
 }
 
-static bool is_left_out(const struct fetch *fetch, uint32_t node)
-{
-	const struct left_out *out = &fetch->left_out[node % CONFIG_NODES_MAX];
-
-	return out->node == node && clock_raw_ns() < out->until_raw_ns;
-}
-
-/* Start at a peer that the chunk's number picks, to spread the load. */
-static bool ask_next(struct job *job, bool relayed)
+/* The quickest peer that was not asked in this way, and is expected within
+ * limit_ns. Among equals the chunk's number picks, to spread the load. */
+static struct holder *best_holder(struct job *job, bool relayed,
+				  int64_t limit_ns)
 {
 	const struct fetch_deps *deps = &job->fetch->deps;
-	uint32_t count = deps->members->count;
+	const uint32_t count = deps->members->count;
+	struct holder *best = NULL;
 
 	for (uint32_t i = 0; i < count; i++) {
 		uint32_t at = (uint32_t)((job->chunk + i) % count);
@@ -547,17 +573,85 @@ static bool ask_next(struct job *job, bool relayed)
 		struct holder *holder = node != runtime_self(deps->rt)
 						? holder_of(job, node)
 						: NULL;
+		const int64_t wait_ns =
+			relayed ? 0 : peer_wait_ns(job, node, job->bytes);
 
-		if (!holder || holder->bad ||
-		    (relayed ? holder->relayed : holder->asked) ||
-		    (may_ask_store(job) && is_left_out(job->fetch, node)))
+		if (!holder || holder->bad || wait_ns > limit_ns ||
+		    (relayed ? holder->relayed : holder->asked))
 			continue;
-		if (!relayed)
-			holder->asked = true;
-		if (ask(job, holder, relayed))
+		best = holder;
+		limit_ns = wait_ns - 1;
+	}
+	return best;
+}
+
+static bool ask_next(struct job *job, bool relayed)
+{
+	const int64_t limit_ns = may_ask_store(job) ? HASTE_WAIT_NS : INT64_MAX;
+	struct holder *holder;
+
+	while ((holder = best_holder(job, relayed, limit_ns))) {
+		if (relayed)
+			return ask(job, holder, true);
+		holder->asked = true;
+		if (ask(job, holder, false))
 			return true;
 	}
 	return false;
+}
+
+/* The relay sees only whole chunks, so it gets their usual time as well. */
+static bool is_moving(const struct ask *ask, const struct flow_window *window,
+		      int64_t limit_ns)
+{
+	const int64_t silent_ns =
+		flow_window_silent_ns(window, ask->sent_raw_ns, clock_raw_ns());
+
+	if (ask->is_relayed)
+		return silent_ns < limit_ns / 2 + 2 * window->pace_ns;
+	return window->moved_ns > ask->sent_raw_ns && silent_ns < limit_ns;
+}
+
+/* The shortest expected wait among the job's questions that make progress.
+ * INT64_MAX: none does. */
+static int64_t moving_wait_ns(const struct job *job, double silence_sec)
+{
+	const struct fetch_deps *deps = &job->fetch->deps;
+	const int64_t now_ns = clock_raw_ns();
+	int64_t least_ns = INT64_MAX;
+	const struct ask *ask;
+
+	DL_FOREACH (job->asks, ask) {
+		const struct flow_window *window =
+			ask->is_relayed
+				? relay_window(deps->relay)
+				: cluster_window(deps->cluster, ask->node,
+						 CLUSTER_GETS);
+
+		if (!window ||
+		    !is_moving(ask, window, (int64_t)(silence_sec * 1e9)))
+			continue;
+		const int64_t wait_ns = flow_window_wait_ns(window, 0, now_ns);
+
+		least_ns = MIN(least_ns, wait_ns);
+	}
+	return least_ns;
+}
+
+/* True: an answer is on its way, and the job has another turn. */
+static bool follow_progress(struct job *job)
+{
+	const double turn_sec = may_ask_store(job) ? HASTE_SEC : SILENCE_SEC;
+	const int64_t wait_ns = moving_wait_ns(job, turn_sec);
+
+	if (wait_ns == INT64_MAX ||
+	    (may_ask_store(job) && wait_ns > 2 * HASTE_WAIT_NS))
+		return false;
+	job->silences = 0;
+	if (best_holder(job, false, wait_ns / FAR_QUICKER))
+		ask_next(job, false);
+	set_turn(job, turn_sec);
+	return true;
 }
 
 static bool all_are_bad(const struct job *job)
@@ -677,8 +771,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		return;
 	if (!job->is_located)
 		locate(job);
-	if (may_ask_store(job))
-		leave_out_silent(job);
+	if (follow_progress(job))
+		return;
 	job->silences += job->asks != NULL;
 	ask_on(job);
 }
@@ -720,6 +814,11 @@ static void want(struct fetch *fetch, uint64_t chunk,
 		job->must_keep = true;
 		set_cold(job, false);
 	}
+	if (purpose == FOR_KEEPING && job->keeping_raw_ns == 0) {
+		job->keeping_raw_ns = clock_raw_ns();
+		flow_window_begin(&fetch->keeping, job->bytes,
+				  job->keeping_raw_ns);
+	}
 	if (job->step == JOB_SPARE || job->is_behind)
 		set_turn(job, 0.);
 	if (!done)
@@ -751,6 +850,12 @@ void fetch_to_keep(struct fetch *fetch, uint64_t chunk,
 		   fetch_done *done, void *ctx)
 {
 	want(fetch, chunk, sha256, bytes, FOR_KEEPING, done, ctx);
+}
+
+bool fetch_has_room(const struct fetch *fetch)
+{
+	return flow_window_has_room(&fetch->keeping) &&
+	       fetch_active(fetch) < FETCH_ACTIVE_MAX / 4;
 }
 
 bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
@@ -806,8 +911,10 @@ struct fetch *fetch_new(const struct fetch_deps *deps)
 {
 	struct fetch *fetch = calloc(1, sizeof(*fetch));
 
-	if (fetch)
-		fetch->deps = *deps;
+	if (!fetch)
+		return NULL;
+	fetch->deps = *deps;
+	flow_window_init(&fetch->keeping, &keeping_limits);
 	return fetch;
 }
 

@@ -62,6 +62,9 @@ void fetch_to_keep(struct fetch *fetch, uint64_t chunk,
 		   const uint8_t sha256[HASH_BYTES], uint32_t bytes,
 		   fetch_done *done, void *ctx);
 
+/* The window has room for one more fetch_to_keep() that nobody waits for. */
+bool fetch_has_room(const struct fetch *fetch);
+
 /* A reader will probably want it soon. False: too much is on its way. */
 bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
 		 const uint8_t sha256[HASH_BYTES], uint32_t bytes);

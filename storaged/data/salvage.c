@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/work.h"
+#include "common/units.h"
 #include "storaged/core/command.h"
 #include "storaged/core/copies/assemble.h"
 #include "storaged/core/machine.h"
@@ -18,7 +20,8 @@
 #include "storaged/peer/members.h"
 #include "storaged/store/rawcopy.h"
 
-#define SILENCE_SEC 5.0
+#define SILENCE_NS (5 * NS_PER_SEC)
+#define LOOK_SEC   1.0
 
 /* --- this node's image --- */
 
@@ -89,6 +92,7 @@ struct salvage {
 	struct bytes images[CONFIG_NODES_MAX];
 	uint32_t waiting_count;
 	struct ev_timer silence;
+	int64_t asked_raw_ns;
 	bool lacks_answer;
 
 	enum { FOUND_NOTHING, FOUND_BLOCKS, FOUND_WRONG_HASH } found;
@@ -232,11 +236,26 @@ static void stop_waiting(struct salvage *s)
 	work_submit(s->deps->pool, &s->work);
 }
 
+static int64_t silent_ns(const struct salvage *s, uint32_t place)
+{
+	const struct flow_window *window = cluster_window(
+		s->deps->cluster, s->members.list[place].node.id, CLUSTER_GETS);
+	const int64_t now_ns = clock_raw_ns();
+
+	return window ? flow_window_silent_ns(window, s->asked_raw_ns, now_ns)
+		      : now_ns - s->asked_raw_ns;
+}
+
 static void on_silence(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
+	struct salvage *s = timer->data;
+
 	(void)loop;
 	(void)events;
-	stop_waiting(timer->data);
+	for (uint32_t i = 0; i < s->members.count; i++)
+		if (s->requests[i] && silent_ns(s, i) < SILENCE_NS)
+			return;
+	stop_waiting(s);
 }
 
 static void on_image(void *ctx, enum rfs_err err, const void *image,
@@ -276,8 +295,8 @@ static void request_image(struct salvage *s, uint32_t place)
 		salvage_read_image(deps, s->chunk, on_image, request);
 	else if (cluster_is_older(deps->cluster, node, COMMAND_VERSION_COPIES))
 		on_image(request, RFS_ERR_NOENT, NULL, 0);
-	else if (cluster_get_image(deps->cluster, node, s->chunk, on_image,
-				   request) != RFS_ERR_OK)
+	else if (cluster_get_image(deps->cluster, node, s->chunk, s->bytes,
+				   on_image, request) != RFS_ERR_OK)
 		on_image(request, RFS_ERR_CLOSED, NULL, 0);
 }
 
@@ -298,7 +317,8 @@ void salvage_start(const struct salvage_deps *deps, uint64_t chunk,
 			      .data = malloc(bytes)};
 	CHECK(s->data != NULL);
 	memcpy(s->sha256, sha256, HASH_BYTES);
-	ev_timer_init(&s->silence, on_silence, SILENCE_SEC, 0.);
+	s->asked_raw_ns = clock_raw_ns();
+	ev_timer_init(&s->silence, on_silence, LOOK_SEC, LOOK_SEC);
 	s->silence.data = s;
 	ev_timer_start(deps->rt->loop, &s->silence);
 	for (uint32_t i = 0; i < s->members.count; i++)

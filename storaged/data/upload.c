@@ -28,6 +28,11 @@
  * upload lasts longer. It must reach the log before its ids have settled: see
  * chunk_ids.c. */
 #define SLOWED_PATIENCE_NS (40 * NS_PER_SEC)
+/* After a majority has the data, other copies may still leave for so long. A
+ * slower peer fetches them (NAMED_WAIT_NS in backfill.c). */
+#define LINGER_NS	 (500 * NS_PER_MS)
+#define MOVING_NS	 (500 * NS_PER_MS) /* since the last progress of a lane */
+#define MOVING_SENDS_MAX 4u /* more repetitions of a copy are no progress */
 
 enum copy_state {
 	COPY_NONE = 0, /* to be sent */
@@ -42,6 +47,7 @@ struct copy {
 	enum rfs_err err;
 	uint8_t sha256[HASH_BYTES];
 	uint32_t busy_count;
+	uint32_t send_count;
 	int64_t not_before_raw_ns;
 };
 
@@ -70,8 +76,8 @@ struct upload {
 	struct ev_timer turn;
 	int64_t since_raw_ns;
 	int64_t crowded_raw_ns; /* when a disk last had no room; 0: never */
-	int64_t until_raw_ns;
-	uint32_t outstanding; /* answers that will still come */
+	int64_t until_raw_ns;	/* lent to cluster_put() */
+	uint32_t outstanding;	/* answers that will still come */
 	uint32_t piece_count;
 	void *block; /* holds the data of all pieces */
 	struct piece pieces[];
@@ -112,6 +118,8 @@ static void end_upload(struct upload *upload, enum rfs_err err)
 			memcpy(pieces[i].sha256, piece->sha256, HASH_BYTES);
 	}
 	upload->done = NULL;
+	upload->until_raw_ns =
+		err == RFS_ERR_OK ? clock_raw_ns() + LINGER_NS : 0;
 	DL_DELETE(upload->uploads->under_way, upload);
 	ev_timer_stop(upload->deps->rt->loop, &upload->turn);
 	done(upload->ctx, err, pieces, upload->piece_count);
@@ -241,11 +249,12 @@ static void send_to_peer(struct piece *piece, struct copy *copy)
 		upload->deps->cluster, copy->node, piece->chunk,
 		(struct bytes){piece->head, piece->head_bytes},
 		&(struct loan){upload->block, {piece->data, piece->bytes}},
-		on_peer, ref);
+		&upload->until_raw_ns, on_peer, ref);
 	if (err != RFS_ERR_OK) {
 		free(ref);
 		return;
 	}
+	copy->send_count++;
 	copy->state = COPY_SENT;
 	upload->outstanding++;
 }
@@ -354,6 +363,47 @@ static bool is_slowed(const struct upload *upload, int64_t now_ns)
 	       upload->slowed(upload->ctx);
 }
 
+/* The piece is not stored yet, but will be if the lanes that move go on. */
+static bool is_on_its_way(struct piece *piece, int64_t now_ns)
+{
+	const struct upload_deps *deps = piece->upload->deps;
+	uint32_t durable = 0, moving = 0;
+
+	for (uint32_t i = 0; piece->tried_here && i < deps->members->count;
+	     i++) {
+		const uint32_t node = deps->members->list[i].node.id;
+		const struct copy *copy = copy_of(piece, node);
+		const struct flow_window *window =
+			cluster_window(deps->cluster, node, CLUSTER_PUTS);
+
+		if (copy && is_durable(piece, copy))
+			durable |= UINT32_C(1) << i;
+		else if (copy && window && copy->state <= COPY_SENT &&
+			 copy->send_count <= MOVING_SENDS_MAX &&
+			 now_ns - window->moved_ns < MOVING_NS)
+			moving |= UINT32_C(1) << i;
+	}
+	return !members_decide(deps->members, durable) &&
+	       members_decide(deps->members, durable | moving);
+}
+
+/* The first bytes prove nothing: the kernel of a hung peer takes them too. */
+static void follow_progress(struct upload *upload, int64_t now_ns)
+{
+	bool moves = false;
+
+	if (now_ns - upload->since_raw_ns < 2 * MOVING_NS)
+		return;
+	for (uint32_t i = 0; i < upload->piece_count && !moves; i++)
+		moves = is_on_its_way(&upload->pieces[i], now_ns);
+	if (!moves || (upload->slowed && !upload->slowed(upload->ctx)))
+		return;
+	upload->until_raw_ns = now_ns + STORAGED_PATIENCE_NS;
+	for (uint32_t i = 0; i < upload->piece_count; i++)
+		chunk_ids_renew(upload->deps->chunk_ids,
+				upload->pieces[i].chunk);
+}
+
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct upload *upload = timer->data;
@@ -365,6 +415,7 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		upload->until_raw_ns =
 			MIN(now_ns + STORAGED_PATIENCE_NS,
 			    upload->since_raw_ns + SLOWED_PATIENCE_NS);
+	follow_progress(upload, now_ns);
 	if (now_ns > upload->until_raw_ns) {
 		end_upload(upload, upload->crowded_raw_ns ? RFS_ERR_BUSY
 							  : RFS_ERR_NO_QUORUM);

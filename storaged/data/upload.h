@@ -56,8 +56,9 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    upload_done *done, void *ctx);
 
 /* `slowed` is called, with the ctx of `done`, many times a second while disks
- * wait for an object that is on its way to the store. While it returns true,
- * the upload may take longer than STORAGED_PATIENCE_NS. */
+ * wait for an object that is on its way to the store, or while the data crosses
+ * a slow link. While it returns true, the upload may take longer than
+ * STORAGED_PATIENCE_NS. */
 typedef bool upload_slowed(void *ctx);
 void upload_on_slowed(struct upload *upload, upload_slowed *slowed);
 

@@ -16,7 +16,6 @@
 #include "storaged/peer/cluster.h"
 #include "storaged/runtime.h"
 
-#define RELAY_CHUNKS_MAX    4u /* asked for by us, under way */
 #define RELAY_QUESTIONS_MAX 64u
 
 struct relay;
@@ -34,8 +33,11 @@ void relay_free(struct relay *relay); /* after relay_stop() */
 
 /* As cluster_get(). FULL: enough are under way; ask again later. */
 RFS_MUST_USE enum rfs_err relay_get(struct relay *relay, uint32_t node,
-				    uint64_t chunk, cluster_get_done *done,
-				    void *ctx);
+				    uint64_t chunk, uint32_t bytes,
+				    cluster_get_done *done, void *ctx);
+
+/* The window of all gets. It sees progress only in whole chunks. */
+const struct flow_window *relay_window(const struct relay *relay);
 
 /* As cluster_forward(). */
 RFS_MUST_USE enum rfs_err relay_forward(struct relay *relay, uint32_t node,

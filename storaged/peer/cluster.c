@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/list.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
 #include "proto/dispatch.h"
@@ -14,7 +16,16 @@
 #include "storaged/peer/pending.h"
 #include "storaged/store/state.h"
 
-#define QUEUE_BYTES (64 * MIB)
+#define QUEUE_BYTES	  (64 * MIB)
+#define WAITING_MAX_BYTES (32 * MIB) /* of puts for one peer */
+#define LOOK_SEC	  0.1
+#define SILENCE_MAX_NS	  (60 * NS_PER_SEC)
+
+static const struct flow_window_limits window_limits = {
+	.min_bytes = 2 * MIB,
+	.max_bytes = 48 * MIB,
+	.delay_ns = NS_PER_SEC,
+};
 
 struct question {
 	struct pending_link link;
@@ -23,6 +34,27 @@ struct question {
 	cluster_get_done *get_done;
 	cluster_report_done *report_done;
 	void *ctx;
+
+	/* Of a put or a get. */
+	struct question *prev, *next;
+	uint64_t bytes;
+	int64_t sent_raw_ns;
+};
+
+struct waiting_put {
+	struct waiting_put *prev, *next;
+	uint64_t chunk;
+	struct bytes head;
+	struct loan data;
+	const int64_t *until_raw_ns;
+	cluster_put_done *done;
+	void *ctx;
+};
+
+struct lane {
+	struct flow_window window;
+	struct question *sent; /* the oldest first */
+	uint64_t mark; /* for conn_has_delivered() or conn_has_received() */
 };
 
 struct peer {
@@ -31,6 +63,9 @@ struct peer {
 	uint32_t command_version; /* when met; as in its hello */
 	bool reports;		  /* the same */
 	struct pending questions;
+	struct lane lanes[CLUSTER_LANES];
+	struct waiting_put *waiting;
+	uint64_t waiting_bytes;
 };
 
 struct cluster {
@@ -39,6 +74,7 @@ struct cluster {
 	void *ctx;
 	struct links_kind kind;
 	struct links *links;
+	struct ev_timer look; /* runs while chunks are under way */
 	bool stopped;
 };
 
@@ -50,6 +86,42 @@ static struct peer *peer_at(const struct cluster *cluster, uint32_t i)
 static struct peer *peer_of(const struct cluster *cluster, uint32_t node)
 {
 	return (struct peer *)links_find(cluster->links, node);
+}
+
+/* --- open questions --- */
+
+/* NULL: it is not about a chunk. */
+static struct lane *lane_of(struct peer *peer, const struct question *question)
+{
+	if (question->put_done)
+		return &peer->lanes[CLUSTER_PUTS];
+	return question->get_done ? &peer->lanes[CLUSTER_GETS] : NULL;
+}
+
+static void leave_lane(struct peer *peer, struct question *question,
+		       bool has_arrived)
+{
+	struct lane *lane = lane_of(peer, question);
+
+	if (!lane)
+		return;
+	DL_DELETE(lane->sent, question);
+	if (has_arrived)
+		flow_window_arrived(&lane->window, question->bytes,
+				    question->sent_raw_ns, clock_raw_ns());
+	else
+		flow_window_dropped(&lane->window, question->bytes);
+}
+
+/* NULL: it has ended already. */
+static struct question *take_question(struct peer *peer, uint64_t id,
+				      uint32_t err)
+{
+	struct question *question = pending_take(&peer->questions, id);
+
+	if (question)
+		leave_lane(peer, question, err == RFS_ERR_OK);
+	return question;
 }
 
 static void fail_question(struct question *question)
@@ -65,12 +137,130 @@ static void fail_question(struct question *question)
 	free(question);
 }
 
+/* Number the question, then send it; *id is a field of message. loan may be
+ * NULL. */
+static enum rfs_err ask(struct cluster *cluster, uint32_t node,
+			enum frame_type type, const ProtobufCMessage *message,
+			uint64_t *id, const struct question *asked,
+			const struct loan *loan)
+{
+	struct peer *peer = peer_of(cluster, node);
+
+	if (cluster->stopped || !peer || !peer->link.ready)
+		return RFS_ERR_CLOSED;
+	struct question *question = malloc(sizeof(*question));
+	if (!question)
+		return RFS_ERR_NOMEM;
+	*question = *asked;
+	*id = pending_add(&peer->questions, question, &question->link);
+	struct lane *lane = lane_of(peer, question);
+	struct conn *conn =
+		lane ? link_lane(&peer->link, (uint32_t)(lane - peer->lanes))
+		     : peer->link.out;
+	enum rfs_err err = conn_send_lent(conn, type, message, loan);
+	if (err != RFS_ERR_OK) {
+		pending_take(&peer->questions, *id);
+		free(question);
+	} else if (lane) {
+		question->sent_raw_ns = clock_raw_ns();
+		flow_window_begin(&lane->window, question->bytes,
+				  question->sent_raw_ns);
+		DL_APPEND(lane->sent, question);
+		if (!ev_is_active(&cluster->look))
+			ev_timer_again(cluster->deps.rt->loop, &cluster->look);
+	}
+	return err;
+}
+
+/* --- chunks under way --- */
+
+static enum rfs_err send_put(const struct peer *peer,
+			     const struct waiting_put *put)
+{
+	DistributedFs__ChunkPut message = DISTRIBUTED_FS__CHUNK_PUT__INIT;
+	const struct question question = {.put_done = put->done,
+					  .ctx = put->ctx,
+					  .bytes = put->head.bytes +
+						   put->data.data.bytes};
+
+	message.chunk = put->chunk;
+	message.head.data = (uint8_t *)put->head.data;
+	message.head.len = put->head.bytes;
+	message.data.data = (uint8_t *)put->data.data.data;
+	message.data.len = put->data.data.bytes;
+	return ask(peer->link.ctx, peer->link.node.id, FRAME_STORE_CHUNK_PUT,
+		   &message.base, &message.id, &question, &put->data);
+}
+
+static void end_waiting(struct peer *peer, bool sends)
+{
+	struct waiting_put *put = DL_SHIFT(peer->waiting);
+
+	peer->waiting_bytes -= put->data.data.bytes;
+	if (!sends || send_put(peer, put) != RFS_ERR_OK)
+		put->done(put->ctx, RFS_ERR_CLOSED, NULL);
+	free(put);
+}
+
+static void send_waiting(struct peer *peer)
+{
+	while (peer->waiting) {
+		const bool is_wanted =
+			clock_raw_ns() < *peer->waiting->until_raw_ns;
+
+		if (is_wanted &&
+		    !flow_window_has_room(&peer->lanes[CLUSTER_PUTS].window))
+			return;
+		end_waiting(peer, is_wanted);
+	}
+}
+
+static void follow_lane(struct peer *peer, enum cluster_lane which)
+{
+	const struct conn *conn = link_lane(&peer->link, which);
+	struct lane *lane = &peer->lanes[which];
+	const int64_t now_ns = clock_raw_ns();
+
+	if (which == CLUSTER_PUTS ? conn_has_delivered(conn, &lane->mark)
+				  : conn_has_received(conn, &lane->mark))
+		flow_window_moved(&lane->window, now_ns);
+	while (lane->sent &&
+	       flow_window_silent_ns(&lane->window, lane->sent->sent_raw_ns,
+				     now_ns) > SILENCE_MAX_NS)
+		fail_question(take_question(peer, lane->sent->link.id,
+					    RFS_ERR_CLOSED));
+}
+
+static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	const struct cluster *cluster = timer->data;
+	struct peer *peer;
+
+	(void)events;
+	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++) {
+		if (!peer->link.ready)
+			continue;
+		follow_lane(peer, CLUSTER_PUTS);
+		follow_lane(peer, CLUSTER_GETS);
+		send_waiting(peer);
+	}
+	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
+		if (peer->lanes[CLUSTER_PUTS].sent ||
+		    peer->lanes[CLUSTER_GETS].sent)
+			return;
+	ev_timer_stop(loop, timer);
+}
+
 static void fail_questions(struct peer *peer)
 {
 	struct question *question;
 
-	while ((question = pending_take_any(&peer->questions)))
+	while ((question = pending_take_any(&peer->questions))) {
+		leave_lane(peer, question, false);
 		fail_question(question);
+	}
+	while (peer->waiting)
+		end_waiting(peer, false);
 }
 
 /* --- the link to a peer --- */
@@ -106,6 +296,13 @@ static void on_hello_reply(void *ctx, void *message)
 	peer->command_version = reply->command_version;
 	peer->reports = reply->reports;
 	link_accepted(&peer->link);
+	if (reply->lanes)
+		link_open_lanes(&peer->link, CLUSTER_LANES);
+	for (uint32_t i = 0; i < CLUSTER_LANES; i++) {
+		CHECK(peer->lanes[i].sent == NULL);
+		flow_window_init(&peer->lanes[i].window, &window_limits);
+		peer->lanes[i].mark = 0;
+	}
 	cluster->events->connected(cluster->ctx);
 }
 
@@ -113,7 +310,7 @@ static void on_forward_done(void *ctx, void *message)
 {
 	struct peer *peer = ctx;
 	const DistributedFs__StoreForwardDone *done = message;
-	struct question *question = pending_take(&peer->questions, done->id);
+	struct question *question = take_question(peer, done->id, done->err);
 
 	if (question && question->proposed)
 		question->proposed(question->ctx, (enum rfs_err)done->err,
@@ -125,7 +322,7 @@ static void on_put_done(void *ctx, void *message)
 {
 	struct peer *peer = ctx;
 	const DistributedFs__ChunkPutDone *done = message;
-	struct question *question = pending_take(&peer->questions, done->id);
+	struct question *question = take_question(peer, done->id, done->err);
 
 	if (question && question->put_done) {
 		enum rfs_err err = (enum rfs_err)done->err;
@@ -135,13 +332,14 @@ static void on_put_done(void *ctx, void *message)
 		question->put_done(question->ctx, err, done->sha256.data);
 	}
 	free(question);
+	send_waiting(peer);
 }
 
 static void on_get_done(void *ctx, void *message)
 {
 	struct peer *peer = ctx;
 	const DistributedFs__ChunkGetDone *done = message;
-	struct question *question = pending_take(&peer->questions, done->id);
+	struct question *question = take_question(peer, done->id, done->err);
 
 	if (question && question->get_done)
 		question->get_done(question->ctx, (enum rfs_err)done->err,
@@ -157,7 +355,7 @@ static void on_control_done(void *ctx, void *message)
 
 	if (reports_take(cluster->deps.reports, peer->link.node.id, done))
 		return;
-	struct question *question = pending_take(&peer->questions, done->id);
+	struct question *question = take_question(peer, done->id, RFS_ERR_OK);
 
 	if (question && question->report_done)
 		question->report_done(question->ctx,
@@ -252,6 +450,8 @@ struct cluster *cluster_new(const struct cluster_deps *deps,
 	cluster->deps = *deps;
 	cluster->events = events;
 	cluster->ctx = ctx;
+	ev_timer_init(&cluster->look, on_look, LOOK_SEC, LOOK_SEC);
+	cluster->look.data = cluster;
 	cluster->kind = (struct links_kind){
 		.name = "storaged",
 		.link_bytes = sizeof(struct peer),
@@ -293,6 +493,7 @@ void cluster_free(struct cluster *cluster)
 	if (!cluster)
 		return;
 	links_free(cluster->links);
+	ev_timer_stop(cluster->deps.rt->loop, &cluster->look);
 	free(cluster);
 }
 
@@ -334,6 +535,14 @@ bool cluster_is_connected(const struct cluster *cluster, uint32_t node)
 	return peer && peer->link.ready;
 }
 
+const struct flow_window *cluster_window(const struct cluster *cluster,
+					 uint32_t node, enum cluster_lane lane)
+{
+	const struct peer *peer = peer_of(cluster, node);
+
+	return peer && peer->link.ready ? &peer->lanes[lane].window : NULL;
+}
+
 const struct links *cluster_links(const struct cluster *cluster)
 {
 	return cluster->links;
@@ -363,30 +572,6 @@ void cluster_tell_silent(const struct cluster *cluster, char *text, size_t size)
 	}
 }
 
-/* Number the question, then send it; *id is a field of message. loan may be
- * NULL. */
-static enum rfs_err ask(struct cluster *cluster, uint32_t node,
-			enum frame_type type, const ProtobufCMessage *message,
-			uint64_t *id, const struct question *asked,
-			const struct loan *loan)
-{
-	struct peer *peer = peer_of(cluster, node);
-
-	if (cluster->stopped || !peer || !peer->link.ready)
-		return RFS_ERR_CLOSED;
-	struct question *question = malloc(sizeof(*question));
-	if (!question)
-		return RFS_ERR_NOMEM;
-	*question = *asked;
-	*id = pending_add(&peer->questions, question, &question->link);
-	enum rfs_err err = conn_send_lent(peer->link.out, type, message, loan);
-	if (err != RFS_ERR_OK) {
-		pending_take(&peer->questions, *id);
-		free(question);
-	}
-	return err;
-}
-
 enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
 			     struct bytes command, bool numbered,
 			     cluster_forwarded *proposed, void *ctx)
@@ -404,25 +589,40 @@ enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
 
 enum rfs_err cluster_put(struct cluster *cluster, uint32_t node, uint64_t chunk,
 			 struct bytes head, const struct loan *data,
-			 cluster_put_done *done, void *ctx)
+			 const int64_t *until_raw_ns, cluster_put_done *done,
+			 void *ctx)
 {
-	DistributedFs__ChunkPut put = DISTRIBUTED_FS__CHUNK_PUT__INIT;
-	const struct question question = {.put_done = done, .ctx = ctx};
+	struct peer *peer = peer_of(cluster, node);
+	const struct waiting_put put = {.chunk = chunk,
+					.head = head,
+					.data = *data,
+					.until_raw_ns = until_raw_ns,
+					.done = done,
+					.ctx = ctx};
 
-	put.chunk = chunk;
-	put.head.data = (uint8_t *)head.data;
-	put.head.len = head.bytes;
-	put.data.data = (uint8_t *)data->data.data;
-	put.data.len = data->data.bytes;
-	return ask(cluster, node, FRAME_STORE_CHUNK_PUT, &put.base, &put.id,
-		   &question, data);
+	if (cluster->stopped || !peer || !peer->link.ready)
+		return RFS_ERR_CLOSED;
+	if (!peer->waiting &&
+	    flow_window_has_room(&peer->lanes[CLUSTER_PUTS].window))
+		return send_put(peer, &put);
+	if (peer->waiting_bytes >= WAITING_MAX_BYTES)
+		return RFS_ERR_FULL;
+	struct waiting_put *waiting = malloc(sizeof(*waiting));
+
+	if (!waiting)
+		return RFS_ERR_NOMEM;
+	*waiting = put;
+	DL_APPEND(peer->waiting, waiting);
+	peer->waiting_bytes += data->data.bytes;
+	return RFS_ERR_OK;
 }
 
 enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
-			 cluster_get_done *done, void *ctx)
+			 uint32_t bytes, cluster_get_done *done, void *ctx)
 {
 	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
-	const struct question question = {.get_done = done, .ctx = ctx};
+	const struct question question = {
+		.get_done = done, .ctx = ctx, .bytes = bytes};
 
 	get.chunk = chunk;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
@@ -430,11 +630,12 @@ enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
 }
 
 enum rfs_err cluster_get_image(struct cluster *cluster, uint32_t node,
-			       uint64_t chunk, cluster_get_done *done,
-			       void *ctx)
+			       uint64_t chunk, uint32_t bytes,
+			       cluster_get_done *done, void *ctx)
 {
 	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
-	const struct question question = {.get_done = done, .ctx = ctx};
+	const struct question question = {
+		.get_done = done, .ctx = ctx, .bytes = bytes};
 
 	get.chunk = chunk;
 	get.image = true;
@@ -448,7 +649,8 @@ enum rfs_err cluster_get_object(struct cluster *cluster, uint32_t node,
 				void *ctx)
 {
 	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
-	const struct question question = {.get_done = done, .ctx = ctx};
+	const struct question question = {
+		.get_done = done, .ctx = ctx, .bytes = bytes};
 
 	get.object = (char *)name;
 	get.object_offset = offset;

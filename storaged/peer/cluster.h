@@ -2,6 +2,9 @@
  * Their questions to this node are serve_peers.h's.
  *
  * The members (members.h) are the peers; they change at run time.
+ *
+ * Puts and gets of chunks each have a lane to each peer, with a window
+ * (common/flow_window.h). They end with CLOSED after a minute without progress.
  */
 #ifndef RAFTFS_STORAGED_PEER_CLUSTER_H
 #define RAFTFS_STORAGED_PEER_CLUSTER_H
@@ -11,6 +14,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "common/flow_window.h"
 #include "proto/outqueue.h"
 #include "proto/forward.pb-c.h"
 #include "proto/links.h"
@@ -68,6 +72,12 @@ bool cluster_is_older(const struct cluster *cluster, uint32_t node,
 /* May questions be sent to that node now? */
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
 
+enum cluster_lane { CLUSTER_PUTS, CLUSTER_GETS, CLUSTER_LANES };
+
+/* Valid until the next event. NULL: that node is not connected. */
+const struct flow_window *cluster_window(const struct cluster *cluster,
+					 uint32_t node, enum cluster_lane lane);
+
 /* For reports and the status. */
 const struct links *cluster_links(const struct cluster *cluster);
 /* As reports_ask. */
@@ -92,26 +102,33 @@ cluster_forward(struct cluster *cluster, uint32_t node, struct bytes command,
 		bool numbered, cluster_forwarded *proposed, void *ctx);
 
 /* Have it store a chunk durably; head is as in struct chunk_put. sha256 is that
- * of its copy, valid if OK. BUSY: it does not know the grant yet. NOSPC, IO. */
+ * of its copy, valid if OK. BUSY: it does not know the grant yet. NOSPC, IO.
+ *
+ * Puts wait in order for room in the window. One that still waits at
+ * *until_raw_ns ends with CLOSED. That time may change; it is borrowed until
+ * done, as are the bytes of head and data. */
 typedef void cluster_put_done(void *ctx, enum rfs_err err,
 			      const uint8_t *sha256);
 RFS_MUST_USE enum rfs_err cluster_put(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, struct bytes head,
 				      const struct loan *data,
+				      const int64_t *until_raw_ns,
 				      cluster_put_done *done, void *ctx);
 
 /* Have it send a chunk; data is not verified here, and borrowed for the call.
- * NOENT: it has none. CORRUPT: it has a damaged one. */
+ * NOENT: it has none. CORRUPT: it has a damaged one. A get is sent at once;
+ * its expected bytes count in the window. */
 typedef void cluster_get_done(void *ctx, enum rfs_err err, const void *data,
 			      size_t bytes);
 RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
-				      uint64_t chunk, cluster_get_done *done,
-				      void *ctx);
+				      uint64_t chunk, uint32_t bytes,
+				      cluster_get_done *done, void *ctx);
 
 /* The same for the image of its copy (store/rawcopy.h), also a damaged one. The
  * node must know COMMAND_VERSION_COPIES. */
 RFS_MUST_USE enum rfs_err cluster_get_image(struct cluster *cluster,
 					    uint32_t node, uint64_t chunk,
+					    uint32_t bytes,
 					    cluster_get_done *done, void *ctx);
 
 /* The same for a range of an object, which that node reads from the store. With
