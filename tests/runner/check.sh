@@ -110,6 +110,7 @@ long_computes() {
 	compute tally sim-diverge "$B/raftfs-sim" --scenario diverge --seeds 4
 	compute tally sim-cache "$B/raftfs-sim" --scenario cache --seeds 6
 	compute tally sim-owners "$B/raftfs-sim" --scenario owners --seeds 6
+	compute tally sim-thin "$B/raftfs-sim" --scenario thin --seeds 2
 	compute tally clocksim "$B/raftfs-clocksim" --check --seeds 1
 	compute tally replay "${MAKE[@]}" replay
 	compute step tidy "${MAKE[@]}" tidy

@@ -76,7 +76,7 @@ check-objects: objects-server
 	@$(MAKE) --no-print-directory -j2 installable
 	@B=$B bash tests/real/objects/run.sh $(TESTS)
 
-bench-objects: objects-server
+bench-objects bench-thin: objects-server
 objects-server:
 	@sh tests/runner/deps.sh $(RUN_DEPS) $(OBJECTS_DEPS)
 	@B=$B sh tests/real/objects/install.sh

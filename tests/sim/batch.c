@@ -39,6 +39,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_DIVERGE] = "diverge",
 	[SCENARIO_CACHE] = "cache",
 	[SCENARIO_OWNERS] = "owners",
+	[SCENARIO_THIN] = "thin",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)

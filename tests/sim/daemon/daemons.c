@@ -61,6 +61,8 @@ static void draw_config(struct world *world, struct config *config)
 	config->storage.reserve_bytes = MIB;
 	config->storage.session_timeout_ns =
 		world_between(world, 5, 20) * NS_PER_SEC;
+	if (world->options.scenario == SCENARIO_THIN)
+		config->storage.session_timeout_ns = 60 * NS_PER_SEC;
 	config->storage.clients = config->storage.flight = ample;
 	config->storage.sessions = config->storage.open_files = ample;
 	config->objects.scrub_bytes_per_sec = MIB;

@@ -31,6 +31,9 @@ struct daemon {
 	struct volume volume;
 	int64_t port_blocked_until_ns; /* the storage port, both ways */
 	int64_t link_slow_until_ns;    /* between raftd and storaged */
+	int64_t thin_bytes_per_sec; /* of each stream with a peer; 0: no limit
+				     */
+	uint64_t thin_bytes;	    /* bulk data sent to it at that rate */
 };
 
 struct daemons {

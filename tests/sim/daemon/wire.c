@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -15,12 +16,13 @@
 #include "tests/sim/daemon/replace.h"
 #include "tests/sim/network.h"
 
-#define FIRST_FD      (1 << 30) /* above the kernel's limit */
-#define WINDOW_BYTES  (128 * KIB)
-#define SILENCE_NS    (5 * NS_PER_SEC)
-#define RETRANSMIT_NS (100 * NS_PER_MS)
-#define CLIENT_WAY_NS (50 * NS_PER_US)
-#define SPLIT_CHANCE  0.03
+#define FIRST_FD	   (1 << 30) /* above the kernel's limit */
+#define WINDOW_BYTES	   (128 * KIB)
+#define SILENCE_NS	   (5 * NS_PER_SEC)
+#define RETRANSMIT_NS	   (100 * NS_PER_MS)
+#define CLIENT_WAY_NS	   (50 * NS_PER_US)
+#define SPLIT_CHANCE	   0.03
+#define THIN_SEGMENT_BYTES (4 * KIB)
 
 enum segment_kind { SEGMENT_DATA, SEGMENT_OPEN, SEGMENT_END };
 
@@ -48,6 +50,7 @@ struct wire {
 	bool delivering; /* a call of deliver() is posted */
 	struct segment *under_way, *arrived; /* towards this end */
 	size_t unread_bytes;		     /* in both lists */
+	int64_t busy_until_ns; /* of a thin link towards this end */
 };
 
 struct listener {
@@ -131,6 +134,29 @@ static int64_t way_ns(const struct wire *to)
 	return NODE_IPC_NS;
 }
 
+/* Bytes a second; 0: no limit. */
+static int64_t thin_rate(const struct wire *to)
+{
+	if (!to->node || !to->peer->node || is_local(to))
+		return 0;
+	return MAX(daemon_of(to->node)->thin_bytes_per_sec,
+		   daemon_of(to->peer->node)->thin_bytes_per_sec);
+}
+
+/* The wait for a thin link. Small segments are free, because the size of a
+ * status differs between runs. */
+static int64_t occupy_link(struct wire *to, size_t bytes)
+{
+	const int64_t now_ns = to->world->now_ns, rate = thin_rate(to);
+
+	if (rate == 0 || bytes < THIN_SEGMENT_BYTES)
+		return 0;
+	daemon_of(to->node)->thin_bytes += bytes;
+	to->busy_until_ns = MAX(to->busy_until_ns, now_ns) +
+			    (int64_t)bytes * NS_PER_SEC / rate;
+	return to->busy_until_ns - now_ns;
+}
+
 static void wake_owner(const struct wire *wire)
 {
 	if (wire->owner && !wire->closed)
@@ -169,7 +195,7 @@ static struct segment *send_segment(struct wire *to, enum segment_kind kind,
 				    const void *data, size_t bytes)
 {
 	struct segment *segment = malloc(sizeof(*segment) + bytes);
-	const int64_t after_ns = way_ns(to);
+	const int64_t after_ns = way_ns(to) + occupy_link(to, bytes);
 
 	CHECK(segment);
 	*segment = (struct segment){.kind = kind,
@@ -380,7 +406,9 @@ ssize_t send_message(int fd, const struct msghdr *message, int flags)
 {
 	struct wire *wire = wire_of(fd);
 	const uint8_t *data = message->msg_iov[0].iov_base;
-	const size_t bytes = message->msg_iov[0].iov_len;
+	const bool is_thin = thin_rate(wire) > 0;
+	const size_t bytes = MIN(message->msg_iov[0].iov_len,
+				 is_thin ? THIN_SEGMENT_BYTES : SIZE_MAX);
 
 	(void)flags;
 	CHECK(message->msg_iovlen == 1 && bytes > 0);
@@ -388,7 +416,7 @@ ssize_t send_message(int fd, const struct msghdr *message, int flags)
 		return fail_with(EPIPE);
 	if (wire->peer->unread_bytes >= WINDOW_BYTES)
 		return fail_with(EAGAIN);
-	const bool splits = world_chance(wire->world, SPLIT_CHANCE);
+	const bool splits = !is_thin && world_chance(wire->world, SPLIT_CHANCE);
 	const size_t first = splits ? (bytes + 1) / 2 : bytes;
 
 	send_segment(wire->peer, SEGMENT_DATA, data, first)->passed_fd =

@@ -8,6 +8,7 @@
 #include "tests/sim/client/owner_workload.h"
 #include "tests/sim/daemon/diverge.h"
 #include "tests/sim/daemon/images.h"
+#include "tests/sim/daemon/thin.h"
 #include "tests/sim/files/fsload.h"
 #include "tests/sim/client/lock_workload.h"
 
@@ -61,6 +62,12 @@ static const struct workload *const owners[WORKLOADS_MAX + 1] = {
 	NULL,
 };
 
+/* Transfers over a thin link. */
+static const struct workload *const thin[WORKLOADS_MAX + 1] = {
+	&thin_workload,
+	NULL,
+};
+
 const struct workload *const *workloads_of(enum sim_scenario scenario)
 {
 	if (scenario == SCENARIO_FILES || scenario == SCENARIO_OBJECTS ||
@@ -78,6 +85,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 		return cache;
 	if (scenario == SCENARIO_OWNERS)
 		return owners;
+	if (scenario == SCENARIO_THIN)
+		return thin;
 	CHECK(scenario == SCENARIO_DELEGATIONS);
 	return delegations;
 }

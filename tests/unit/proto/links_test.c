@@ -221,6 +221,53 @@ static void a_lost_peer_is_reported_and_dialled_again(void **state)
 	assert_int_equal(f.sides[0].added, 1);
 }
 
+static void open_lane_and_ask(void)
+{
+	start(0);
+	start(1);
+	turn_until(both_ready);
+	struct link *link = links_at(f.sides[0].links, 0);
+
+	assert_ptr_equal(link_lane(link, 0), link->out);
+	link_open_lanes(link, 1);
+	assert_int_equal(
+		conn_send(link_lane(link, 0), FRAME_PEER_PING, NULL, -1),
+		RFS_ERR_OK);
+}
+
+static bool first_lost_dialled(void)
+{
+	return f.sides[0].lost_dialled == 1 && f.sides[1].lost_accepted == 1;
+}
+
+static void a_lane_is_answered_apart_and_ends_with_its_link(void **state)
+{
+	(void)state;
+	open_lane_and_ask();
+	conn_pause(links_at(f.sides[1].links, 0)->in->conn);
+	turn_until(first_has_answer);
+	links_pause(f.sides[1].links, false);
+	shutdown(conn_fd(link_lane(links_at(f.sides[0].links, 0), 0)),
+		 SHUT_RDWR);
+	turn_until(first_lost_dialled);
+	turn_until(both_ready);
+}
+
+static bool first_lost_one(void)
+{
+	return f.sides[0].lost_dialled == 1;
+}
+
+static void a_lane_needs_a_hello_that_stands(void **state)
+{
+	(void)state;
+	open_lane_and_ask();
+	conn_pause(links_at(f.sides[0].links, 0)->out);
+	links_greet_again(f.sides[1].links);
+	turn_until(first_lost_one);
+	assert_int_equal(f.sides[0].answers, 0);
+}
+
 static bool first_is_refused(void)
 {
 	return links_at(f.sides[0].links, 0) &&
@@ -403,6 +450,8 @@ int main(void)
 		TEST(a_refused_node_gets_the_reason_and_tries_again),
 		TEST(a_node_with_another_key_is_not_dialled_to),
 		TEST(a_removed_node_is_hung_up_on),
+		TEST(a_lane_is_answered_apart_and_ends_with_its_link),
+		TEST(a_lane_needs_a_hello_that_stands),
 		TEST(a_node_with_a_new_address_is_dialled_there),
 		TEST(an_answer_may_come_after_its_connection_is_gone),
 		TEST(connections_over_the_limit_are_refused),

@@ -1,0 +1,16 @@
+/* The scenario `thin`. After the faults, each stream between one follower's
+ * storaged and its peers becomes so slow that a MiB takes longer than any time
+ * limit. That node uploads a MiB, and then fetches one that it has missed.
+ *
+ *	thin-upload   the upload succeeds at the first attempt (E15)
+ *	thin-command  a command beside it does not wait for its chunks (E16)
+ *	thin-waste    the fetches keep 0.8 of the bytes that they cause (E15)
+ */
+#ifndef RAFTFS_TESTS_SIM_DAEMON_THIN_H
+#define RAFTFS_TESTS_SIM_DAEMON_THIN_H
+
+#include "tests/sim/daemon/port.h"
+
+extern const struct workload thin_workload;
+
+#endif

@@ -1,0 +1,22 @@
+# Links of a limited rate.
+# shellcheck shell=bash
+#
+#	thin N RATE      limit the link of host N in both directions: thin 3 10mbit
+#	widen N          remove the limit
+#	received_mib N   by that host, since its start
+#	keeps_mib N MIB  the node has so much in chunk files
+
+thin() { # N rate
+	local limit=(root tbf rate "$2" burst 32k latency 50ms)
+	tc -n "$NS-hub" qdisc replace dev "p$1" "${limit[@]}" &&
+		in_node "$1" tc qdisc replace dev eth0 "${limit[@]}"
+}
+
+widen() { tc -n "$NS-hub" qdisc del dev "p$1" root && in_node "$1" tc qdisc del dev eth0 root; }
+
+received_mib() { in_node "$1" cat /proc/self/net/dev | awk '$1 == "eth0:" { print int($2 / 1048576) }'; }
+
+keeps_mib() { # N mib
+	find "$W/n$1/data/storaged/chunks" -name '*.chunk' -printf '%s\n' |
+		awk -v mib="$2" '{ sum += int($1 / 65536) } END { exit sum < mib * 16 }'
+}
