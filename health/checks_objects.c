@@ -63,16 +63,43 @@ with_most_files(const struct findings *found,
 	return best;
 }
 
+/* Only a node that has read a damaged object knows the store's answer. */
+static const char *damage_reason(const struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__ObjectsStatus *store =
+			store_of(&found->nodes->node[i]);
+
+		if (store != NULL && store->damage_reason[0] != '\0')
+			return store->damage_reason;
+	}
+	return "";
+}
+
+static bool awaits_uploads(const struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__ObjectsStatus *store =
+			store_of(&found->nodes->node[i]);
+
+		if (store != NULL && store->checkpoint_awaits_uploads)
+			return true;
+	}
+	return false;
+}
+
 static void add_damage(struct findings *found,
 		       const DistributedFs__ObjectsStatus *store)
 {
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_OBJECTS_DAMAGED, "");
+	const char *reason = damage_reason(found);
 
 	SAY(fault->fault,
-	    "%" PRIu64 " object%s missing or damaged in the store",
+	    "%" PRIu64 " object%s missing or damaged in the store%s%s",
 	    store->damaged_objects,
-	    store->damaged_objects == 1 ? " is" : "s are");
+	    store->damaged_objects == 1 ? " is" : "s are",
+	    reason[0] ? ": " : "", reason);
 	store = with_most_files(found, store);
 	findings_name_files(fault, store->damaged_paths, store->n_damaged_paths,
 			    store->damaged_files);
@@ -112,8 +139,14 @@ static void look_at_checkpoint(struct findings *found,
 	else
 		SAY(fault->fault, "the bucket has no checkpoint after %s",
 		    show_span(age_ns, age));
-	SAY(fault->next,
-	    "on the leader: raftfs objects check; its log has the reason");
+	if (awaits_uploads(found))
+		SAY(fault->next,
+		    "it follows the upload of the waiting data; see: %s "
+		    "objects",
+		    found->raftfs);
+	else
+		SAY(fault->next, "on the leader: raftfs objects check; its log "
+				 "has the reason");
 }
 
 void checks_store(struct findings *found)

@@ -40,6 +40,7 @@
 #include "storaged/objects/uploader.h"
 #include "storaged/data/cache.h"
 #include "storaged/bucket/download.h"
+#include "storaged/bucket/store_route.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/log/relay.h"
 #include "storaged/serve_relay.h"
@@ -178,10 +179,12 @@ static bool make_bucket(struct storaged *s)
 		.submit = s->submit,
 		.counters = &s->counters,
 		.bucket = bucket_new(&s->rt),
+		.backlog_wait = &s->backlog_wait,
 		.home = s->home | 1,
 	};
 	s->objects.store_probe = store_probe_new(&s->objects);
-	return s->objects.bucket && s->objects.store_probe;
+	s->objects.route = store_route_new(&s->objects, s->cluster);
+	return s->objects.bucket && s->objects.store_probe && s->objects.route;
 }
 
 static bool make_sweep(struct storaged *s)
@@ -601,6 +604,7 @@ static bool make_operations(struct storaged *s)
 	};
 	s->reads = (struct read_deps){
 		.state = s->state,
+		.downloads = s->downloads,
 		.cluster = s->cluster,
 		.read_barrier = s->read_barrier,
 		.readfile = s->readfile,
@@ -724,6 +728,7 @@ static bool make_peer_server(struct storaged *s)
 {
 	s->serve_peers = (struct serve_peers_deps){
 		.rt = &s->rt,
+		.store_route = s->objects.route,
 		.state = s->state,
 		.members = &s->members,
 		.raftd_link = s->raftd_link,
@@ -860,6 +865,7 @@ void parts_free(struct storaged *s)
 	object_scrub_fini(&s->object_scrub);
 	downloads_free(s->downloads);
 	suspects_free(s->objects.suspects);
+	store_route_free(s->objects.route);
 	cache_free(s->cache);
 	agreement_free(s->agreement);
 	sweep_free(s->sweep);

@@ -12,6 +12,7 @@
 #include "proto/dispatch.h"
 #include "proto/forward.pb-c.h"
 #include "proto/storage.pb-c.h"
+#include "storaged/bucket/store_route.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/members.h"
@@ -281,7 +282,11 @@ static void on_chunk_get(void *ctx, void *message)
 	CHECK(sending != NULL);
 	*sending = (struct sending){.in = in, .id = asked->id};
 	inbound_hold(in, 0);
-	if (asked->image)
+	if (asked->object[0] != '\0')
+		store_route_serve(call->deps->store_route, asked->object,
+				  asked->object_offset, asked->object_bytes,
+				  image_read, sending);
+	else if (asked->image)
 		salvage_read_image(call->deps->salvage, asked->chunk,
 				   image_read, sending);
 	else

@@ -18,6 +18,7 @@
 #include "proto/conn.h"
 #include "shm/shiftpage.h"
 #include "storaged/auth/roll.h"
+#include "storaged/core/objects/backlog_wait.h"
 #include "storaged/counters.h"
 #include "storaged/data/freed_poll.h"
 #include "storaged/data/bad_chunks.h"
@@ -123,6 +124,7 @@ struct storaged {
 	/* The object store. */
 	uint64_t home; /* storaged/bucket/host_id.h */
 	struct objects_deps objects;
+	struct backlog_wait backlog_wait;
 	struct uploader *uploader;
 	struct generation generation;
 	struct handover handover;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/tree/handle.h"
+#include "client/lib/failure_text.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
 #include "client/cli/usage.h"
@@ -58,7 +59,8 @@ int cli_fail(const char *path, enum rfs_err err)
 {
 	if (err == RFS_ERR_TIMEDOUT || err == RFS_ERR_UNKNOWN)
 		has_timed_out = true;
-	print_failure(path, rfs_err_text(err), raftfs_reason());
+	print_failure(path, failure_text(err, raftfs_reason()),
+		      raftfs_reason());
 	if (err == RFS_ERR_NO_QUORUM)
 		return CLI_NO_QUORUM;
 	return err == RFS_ERR_CLOSED ? CLI_UNREACHABLE : CLI_FAILED;

@@ -6,6 +6,7 @@
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/lease/gate.h"
+#include "client/lib/failure_text.h"
 #include "common/os/log.h"
 
 /* Buffered reads are background requests. At this limit the kernel sends no
@@ -43,8 +44,7 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 {
 	if (is_remarkable(err))
 		log_warn("%s, inode %llu: %s: %s", what,
-			 (unsigned long long)ino, rfs_err_text(err),
-			 raftfs_reason());
+			 (unsigned long long)ino, failure_text(err, raftfs_reason()), raftfs_reason());
 	fuse_reply_err(req, rfs_err_errno(err));
 }
 

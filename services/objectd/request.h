@@ -17,6 +17,8 @@ struct s3 {
 	struct config_objects config;
 	struct secrets secrets;
 	int64_t skew_ns; /* the store's clock minus ours, once it has refused */
+	/* Totals of object data, also of requests that have not ended. */
+	uint64_t received_bytes, sent_bytes;
 };
 
 enum s3_op { S3_GET, S3_PUT, S3_DELETE, S3_LIST };

@@ -20,8 +20,7 @@
 #define PATIENCE_NS    (10 * NS_PER_SEC)
 #define PAUSE_FIRST_MS 50u
 #define PAUSE_MAX_MS   2000u
-#define ATTEMPT_SEC    75L
-#define UPLOAD_SEC     900L /* four objects at a time need 0.6 Mbit/s */
+#define ATTEMPT_SEC    75L /* GET and PUT have no limit while bytes move */
 #define TEXT_BYTES_MAX (4u << 20)
 #define BUFFER_BYTES   (256L * 1024)
 
@@ -173,6 +172,7 @@ static size_t give_body(char *to, size_t size, size_t count, void *ctx)
 	if (bytes > 0)
 		memcpy(to, request->data + request->moved_bytes, bytes);
 	request->moved_bytes += bytes;
+	request->s3->sent_bytes += bytes;
 	return bytes;
 }
 
@@ -199,6 +199,7 @@ static bool take_object(struct s3_request *request, struct bytes piece)
 
 	memcpy(request->data + request->got_bytes, piece.data + skipped, taken);
 	request->got_bytes += taken;
+	request->s3->received_bytes += piece.bytes;
 	request->moved_bytes += piece.bytes;
 	return skipped + taken == piece.bytes;
 }
@@ -238,8 +239,8 @@ static void set_options(struct s3_request *request, CURL *easy)
 	const struct s3 *s3 = request->s3;
 
 	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request->headers);
-	curl_easy_setopt(easy, CURLOPT_TIMEOUT,
-			 request->op == S3_PUT ? UPLOAD_SEC : ATTEMPT_SEC);
+	if (request->op != S3_GET && request->op != S3_PUT)
+		curl_easy_setopt(easy, CURLOPT_TIMEOUT, ATTEMPT_SEC);
 	curl_easy_setopt(easy, CURLOPT_USERAGENT, "raftfs");
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);

@@ -6,6 +6,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -17,10 +18,11 @@
 #include "proto/conn.h"
 #include "proto/outqueue.h"
 
-#define QUEUE_BYTES   (16u << 20)
-#define REQUEST_BYTES 4096u
-#define CALLS_MAX     4096u /* of a client; more are not read */
-#define WAIT_NS	      (30 * NS_PER_SEC)
+#define QUEUE_BYTES    (16u << 20)
+#define REQUEST_BYTES  4096u
+#define CALLS_MAX      4096u		 /* of a client; more are not read */
+#define WAIT_NS	       (30 * NS_PER_SEC) /* in a lane without progress */
+#define PROGRESS_BYTES (16 * KIB)	 /* in a second */
 
 struct client {
 	struct client *prev, *next; /* while it is connected */
@@ -29,11 +31,14 @@ struct client {
 	unsigned int job_count;
 	bool is_paused;
 	bool is_only;
+	bool wants_progress;
 };
 
 struct lane {
 	unsigned int room;
 	struct job *waiting;
+	uint64_t moved_bytes; /* at the last tick */
+	int64_t progress_raw_ns;
 };
 
 static struct {
@@ -105,7 +110,9 @@ static void advance_lane(struct lane *lane, struct work_pool *workers)
 		const struct client *client = job->owner;
 		const bool is_wanted =
 			client->conn != NULL &&
-			clock_raw_ns() - job->since_raw_ns < WAIT_NS;
+			clock_raw_ns() - MAX(job->since_raw_ns,
+					     lane->progress_raw_ns) <
+				WAIT_NS;
 
 		if (is_wanted && lane->room == 0)
 			return;
@@ -122,11 +129,43 @@ static void advance_lane(struct lane *lane, struct work_pool *workers)
 	}
 }
 
-void service_tick(void)
+static void advance_lanes(void)
 {
 	advance_lane(&service.gets, service.get_workers);
 	advance_lane(&service.puts, service.put_workers);
 	advance_lane(&service.others, NULL);
+}
+
+static bool note_progress(struct lane *lane, uint64_t moved_bytes)
+{
+	const bool has_moved =
+		moved_bytes - lane->moved_bytes >= PROGRESS_BYTES;
+
+	lane->moved_bytes = moved_bytes;
+	if (has_moved)
+		lane->progress_raw_ns = clock_raw_ns();
+	return has_moved;
+}
+
+/* A client with a full queue has replies to read, and needs no notice. */
+static void report_progress(void)
+{
+	DistributedFs__ObjectReply notice = DISTRIBUTED_FS__OBJECT_REPLY__INIT;
+	const struct client *client;
+
+	notice.is_progress = true;
+	DL_FOREACH (service.clients, client)
+		if (client->wants_progress && client->job_count > 0)
+			(void)!conn_send(client->conn, FRAME_OBJECT_REPLY,
+					 &notice.base, -1);
+}
+
+void service_tick(void)
+{
+	note_progress(&service.puts, service.s3.sent_bytes);
+	if (note_progress(&service.gets, service.s3.received_bytes))
+		report_progress();
+	advance_lanes();
 }
 
 static void on_done(struct job *job)
@@ -143,7 +182,7 @@ static void on_done(struct job *job)
 			 job->is_trial ? "trial" : verbs[job->request.op],
 			 job->request.name, job->reply.reason);
 	answer(job);
-	service_tick();
+	advance_lanes();
 }
 
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
@@ -162,6 +201,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	}
 	struct job *job = job_new(asked, conn_take_fd(conn));
 
+	client->wants_progress |= asked->wants_progress;
 	frame_free(asked);
 	job->owner = client;
 	job->since_raw_ns = clock_raw_ns();
@@ -178,14 +218,14 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	struct lane *lane = lane_of(job);
 
 	DL_APPEND(lane->waiting, job);
-	service_tick();
+	advance_lanes();
 }
 
 static void on_drained(struct conn *conn, void *ctx)
 {
 	(void)conn;
 	send_replies(ctx);
-	service_tick();
+	advance_lanes();
 }
 
 static void on_closed(struct conn *conn, void *ctx, enum rfs_err why)

@@ -10,6 +10,7 @@
 
 #include "common/check.h"
 #include "common/list.h"
+#include "common/os/clock.h"
 #include "proto/address.h"
 #include "proto/arena.h"
 #include "proto/conn.h"
@@ -37,7 +38,8 @@ struct bucket {
 	uint64_t last_id;
 	uint64_t lost_count; /* of connections */
 	bool has_stopped;
-	char fault[256];
+	int64_t progress_raw_ns;
+	char fault[BUCKET_FAULT_BYTES];
 };
 
 bool bucket_body_new(struct bucket_body *body, size_t room)
@@ -64,6 +66,15 @@ void bucket_body_free(struct bucket_body *body)
 	body->data = NULL;
 }
 
+/* Stores answer 403 for an archived object, but some use 400 or 409, also for a
+ * disabled KMS key. 408 and 429 ask for a retry. */
+static bool is_refusal(const char *reason)
+{
+	return strncmp(reason, "HTTP 4", 6) == 0 &&
+	       strncmp(reason, "HTTP 408", 8) != 0 &&
+	       strncmp(reason, "HTTP 429", 8) != 0;
+}
+
 static void end_call(struct call *call, const DistributedFs__ObjectReply *reply,
 		     void *block)
 {
@@ -76,6 +87,9 @@ static void end_call(struct call *call, const DistributedFs__ObjectReply *reply,
 	if (err == RFS_ERR_IO && call->is_put &&
 	    strncmp(reply->reason, "HTTP ", 5) == 0)
 		err = RFS_ERR_NOSPC;
+	if (err == RFS_ERR_IO && call->wanted_bytes > 0 &&
+	    is_refusal(reply->reason))
+		err = RFS_ERR_ACCESS;
 	if (call->listed != NULL)
 		call->listed(call->ctx, err, reply->names, reply->n_names,
 			     reply->has_more);
@@ -139,7 +153,9 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	struct call *call = NULL;
 
 	(void)conn;
-	if (reply != NULL)
+	if (reply != NULL && reply->is_progress)
+		bucket->progress_raw_ns = clock_raw_ns();
+	else if (reply != NULL)
 		DL_SEARCH_SCALAR(bucket->sent, call, id, reply->id);
 	if (call != NULL) {
 		DL_DELETE(bucket->sent, call);
@@ -199,6 +215,7 @@ static DistributedFs__ObjectRequest request_for(DistributedFs__ObjectOp op,
 		DISTRIBUTED_FS__OBJECT_REQUEST__INIT;
 
 	asked.op = op;
+	asked.wants_progress = true;
 	asked.name = (char *)name;
 	return asked;
 }
@@ -257,6 +274,11 @@ void bucket_list(struct bucket *bucket, const char *prefix, const char *after,
 uint64_t bucket_connection(const struct bucket *bucket)
 {
 	return bucket->lost_count;
+}
+
+int64_t bucket_progress_raw_ns(const struct bucket *bucket)
+{
+	return bucket->progress_raw_ns;
 }
 
 const char *bucket_fault(const struct bucket *bucket)

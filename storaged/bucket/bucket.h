@@ -7,6 +7,7 @@
  *
  *	NOENT	 the store says that this object does not exist
  *	CORRUPT	 it is shorter than asked for, or cannot be decrypted
+ *	ACCESS	 the store refuses a GET: the object is archived or forbidden
  *	NOSPC	 the store has answered a PUT with an error, as a full one does;
  *		 otherwise as below
  *	other	 the store or objectd is away, refuses, or is not configured; a
@@ -18,8 +19,9 @@
 #include "proto/outqueue.h"
 #include "storaged/runtime.h"
 
-#define BUCKET_PUT_MAX (32u << 20)
-#define BUCKET_GET_MAX (3u << 20)
+#define BUCKET_PUT_MAX	   (32u << 20)
+#define BUCKET_GET_MAX	   (3u << 20)
+#define BUCKET_FAULT_BYTES 256
 
 struct bucket;
 
@@ -68,6 +70,9 @@ void bucket_list(struct bucket *bucket, const char *prefix, const char *after,
 /* The number of the connection to objectd. Endpoint, bucket, prefix and key
  * stay the same for as long as it does. */
 uint64_t bucket_connection(const struct bucket *bucket);
+
+/* When objectd last reported that the data of a GET is arriving; 0: never. */
+int64_t bucket_progress_raw_ns(const struct bucket *bucket);
 
 /* Why the last request that failed did so, without secrets. Never NULL. */
 const char *bucket_fault(const struct bucket *bucket);

@@ -1,13 +1,18 @@
-/* Collects downloads for a moment, and sorts them into ranges. */
+/* Collects downloads for a moment, sorts them into ranges, and paces those. */
 #include "storaged/bucket/download.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
+#include "common/flow_window.h"
 #include "common/list.h"
+#include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/object_name.h"
+#include "storaged/bucket/store_route.h"
 #include "storaged/counters.h"
 #include "storaged/store/state.h"
 
@@ -15,16 +20,31 @@
 /* Chunks that are read ahead together come here as the peers deny them. */
 #define GATHER_SEC 0.001
 
+static const struct flow_window_limits limits = {.min_bytes = 2 * MIB,
+						 .max_bytes = 48 * MIB,
+						 .delay_ns = 3 * NS_PER_SEC};
+
+enum { LANE_URGENT, LANE_NEEDED, LANE_CHECK, LANE_COUNT };
+
+struct download_lane {
+	struct download *queue;
+	uint32_t range_count; /* under way */
+};
+
 struct downloads {
 	const struct objects_deps *deps;
-	struct download *queue;
+	struct download *gathered;
+	struct download_lane lanes[LANE_COUNT];
+	struct flow_window window;
 	struct download *refused; /* they fail without a request */
 	struct ev_timer sending;
 	bool has_stopped;
 };
 
 struct range {
-	struct counters *counters;
+	struct downloads *downloads;
+	struct download_lane *lane;
+	int64_t begun_raw_ns;
 	bool is_needed; /* by a part that is no check */
 	struct download *parts;
 	uint64_t start;
@@ -53,15 +73,62 @@ bool download_locate(struct downloads *downloads, struct download *download)
 
 /* --- requests --- */
 
+static void send_soon(struct downloads *downloads)
+{
+	if (downloads->has_stopped || ev_is_active(&downloads->sending))
+		return;
+	ev_timer_set(&downloads->sending, GATHER_SEC, 0.);
+	ev_timer_start(downloads->deps->rt->loop, &downloads->sending);
+}
+
+static void move_to(struct download_lane *lane, struct download *download)
+{
+	if (download->lane == lane)
+		return;
+	if (download->lane != NULL)
+		DL_DELETE(download->lane->queue, download);
+	download->lane = lane;
+	DL_APPEND(lane->queue, download);
+}
+
+/* A failure can take many seconds. The other chunks of that object must not
+ * hold up their lane one after the other. */
+static void hurry_siblings(const struct range *range)
+{
+	struct download *waiting, *next;
+
+	DL_FOREACH_SAFE (range->lane->queue, waiting, next)
+		if (waiting->place.object == range->parts->place.object)
+			move_to(&range->downloads->lanes[LANE_URGENT], waiting);
+}
+
+static void leave_window(const struct range *range, enum rfs_err err)
+{
+	struct flow_window *window = &range->downloads->window;
+	const uint64_t bytes = range->end - range->start;
+
+	range->lane->range_count--;
+	if (err == RFS_ERR_OK) {
+		flow_window_arrived(window, bytes, range->begun_raw_ns,
+				    clock_raw_ns());
+	} else {
+		flow_window_dropped(window, bytes);
+		hurry_siblings(range);
+	}
+	send_soon(range->downloads);
+}
+
 static void on_range(void *ctx, enum rfs_err err, struct loan got)
 {
 	struct range *range = ctx;
+	struct counters *counters = range->downloads->deps->counters;
 	struct download *part;
 
+	leave_window(range, err);
 	if (range->is_needed)
-		range->counters->downloaded_bytes += got.data.bytes;
+		counters->downloaded_bytes += got.data.bytes;
 	else
-		range->counters->verified_bytes += got.data.bytes;
+		counters->verified_bytes += got.data.bytes;
 	while ((part = DL_SHIFT(range->parts))) {
 		struct loan own = {.block = got.block};
 
@@ -91,45 +158,90 @@ static int by_place(const struct download *a, const struct download *b)
 static bool fits(const struct range *range, const struct download *next)
 {
 	const uint64_t start = next->place.offset;
+	const uint64_t most_bytes =
+		MIN(range->downloads->window.limit_bytes / 2, BUCKET_GET_MAX);
 
 	return next->place.object == range->parts->place.object &&
 	       !next->object.is_damaged && start >= range->end &&
 	       start - range->end <= GAP_MAX_BYTES &&
-	       start + next->bytes - range->start <= BUCKET_GET_MAX;
+	       start + next->bytes - range->start <= most_bytes;
 }
 
-static void send_range(struct downloads *downloads)
+static void send_range(struct downloads *downloads, struct download_lane *lane)
 {
-	const struct catalog_object *object = &downloads->queue->object;
+	const struct catalog_object *object = &lane->queue->object;
 	struct range *range = malloc(sizeof(*range));
 	char name[OBJECT_NAME_BYTES];
 
 	CHECK(range != NULL);
-	*range = (struct range){.counters = downloads->deps->counters,
-				.start = downloads->queue->place.offset};
+	*range = (struct range){.downloads = downloads,
+				.lane = lane,
+				.begun_raw_ns = clock_raw_ns(),
+				.start = lane->queue->place.offset};
 	do {
-		struct download *part = DL_SHIFT(downloads->queue);
+		struct download *part = DL_SHIFT(lane->queue);
 
+		part->lane = NULL;
 		DL_APPEND(range->parts, part);
 		range->is_needed |= !part->is_check;
 		range->end = (uint64_t)part->place.offset + part->bytes;
-	} while (downloads->queue != NULL && fits(range, downloads->queue));
+	} while (lane->queue != NULL && fits(range, lane->queue));
+	lane->range_count++;
+	flow_window_begin(&downloads->window, range->end - range->start,
+			  range->begun_raw_ns);
 	object_name_of(name, object->generation, false, object->id,
 		       object->salt);
-	bucket_get(downloads->deps->bucket, name, range->start,
-		   (uint32_t)(range->end - range->start), on_range, range);
+	store_route_get(downloads->deps->route, name, range->start,
+			(uint32_t)(range->end - range->start), on_range, range);
+}
+
+/* Each lane may have one range under way, so that none starves. */
+static bool may_send(const struct downloads *downloads,
+		     const struct download_lane *lane)
+{
+	const bool has_room =
+		lane == &downloads->lanes[LANE_URGENT]
+			? downloads->window.flight_bytes < limits.max_bytes
+			: flow_window_has_room(&downloads->window);
+
+	return lane->queue != NULL && (has_room || lane->range_count == 0);
+}
+
+/* NULL: none may send. The lanes share the window equally. */
+static struct download_lane *next_lane(struct downloads *downloads)
+{
+	struct download_lane *best = NULL;
+
+	for (uint32_t i = 0; i < LANE_COUNT; i++) {
+		struct download_lane *lane = &downloads->lanes[i];
+
+		if (may_send(downloads, lane) &&
+		    (best == NULL || lane->range_count < best->range_count))
+			best = lane;
+	}
+	return best;
+}
+
+static uint32_t lane_of(const struct download *download)
+{
+	if (download->has_reader)
+		return LANE_URGENT;
+	return download->is_check ? LANE_CHECK : LANE_NEEDED;
 }
 
 static void on_sending(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct downloads *downloads = timer->data;
 	struct download *refused = downloads->refused, *download;
+	struct download_lane *lane;
 
 	(void)loop;
 	(void)events;
-	DL_SORT(downloads->queue, by_place);
-	while (downloads->queue != NULL)
-		send_range(downloads);
+	DL_SORT(downloads->gathered, by_place);
+	while ((download = DL_SHIFT(downloads->gathered)))
+		move_to(&downloads->lanes[lane_of(download)], download);
+	while ((lane = next_lane(downloads)))
+		send_range(downloads, lane);
 	downloads->refused = NULL;
 	while ((download = DL_SHIFT(refused)))
 		download->done(download, download->remembered,
@@ -144,13 +256,19 @@ void download_start(struct downloads *downloads, struct download *download)
 		suspects_admit(downloads->deps->suspects, &download->object,
 			       download->place.offset, download->has_reader);
 	if (download->remembered == RFS_ERR_OK)
-		DL_APPEND(downloads->queue, download);
+		DL_APPEND(downloads->gathered, download);
 	else
 		DL_APPEND(downloads->refused, download);
-	if (ev_is_active(&downloads->sending))
+	send_soon(downloads);
+}
+
+void download_hurry(struct downloads *downloads, struct download *download)
+{
+	download->has_reader = true;
+	if (download->lane == NULL || downloads->has_stopped)
 		return;
-	ev_timer_set(&downloads->sending, GATHER_SEC, 0.);
-	ev_timer_start(downloads->deps->rt->loop, &downloads->sending);
+	move_to(&downloads->lanes[LANE_URGENT], download);
+	send_soon(downloads);
 }
 
 /* --- damage --- */
@@ -168,11 +286,14 @@ bool download_blame(struct downloads *downloads,
 					    .has_hash = true};
 		memcpy(read.sha256, download->sha256, HASH_BYTES);
 	}
+	if (download->request.err != RFS_ERR_OK)
+		read.reason = store_route_reason(deps->route);
 	if (download->remembered == RFS_ERR_OK)
 		suspects_add(deps->suspects, &download->object,
 			     download->place.offset, &read);
 	return !downloads->has_stopped &&
-	       store_probe_is_good(deps->store_probe) &&
+	       (store_probe_is_good(deps->store_probe) ||
+		store_route_has_peer(deps->route)) &&
 	       suspects_is_damaged(deps->suspects, download->object.id);
 }
 
@@ -183,6 +304,25 @@ void download_confirm(struct downloads *downloads,
 		       download->place.offset);
 }
 
+bool download_explain(struct downloads *downloads, uint64_t chunk, char *text,
+		      size_t size)
+{
+	struct download download = {.chunk = chunk};
+	const struct catalog_object *object = &download.object;
+	const char *reason =
+		download_locate(downloads, &download)
+			? suspects_reason(downloads->deps->suspects, object->id)
+			: NULL;
+	char name[OBJECT_NAME_BYTES];
+
+	if (reason == NULL)
+		return false;
+	object_name_of(name, object->generation, false, object->id,
+		       object->salt);
+	snprintf(text, size, "object store: %s; object %s", reason, name);
+	return true;
+}
+
 struct downloads *downloads_new(const struct objects_deps *deps)
 {
 	struct downloads *downloads = calloc(1, sizeof(*downloads));
@@ -190,6 +330,7 @@ struct downloads *downloads_new(const struct objects_deps *deps)
 	if (downloads == NULL)
 		return NULL;
 	downloads->deps = deps;
+	flow_window_init(&downloads->window, &limits);
 	ev_timer_init(&downloads->sending, on_sending, 0., 0.);
 	downloads->sending.data = downloads;
 	return downloads;
@@ -200,7 +341,9 @@ void downloads_stop(struct downloads *downloads)
 	if (downloads == NULL)
 		return;
 	downloads->has_stopped = true;
-	downloads->queue = downloads->refused = NULL;
+	downloads->gathered = downloads->refused = NULL;
+	for (uint32_t i = 0; i < LANE_COUNT; i++)
+		downloads->lanes[i].queue = NULL;
 	ev_timer_stop(downloads->deps->rt->loop, &downloads->sending);
 }
 

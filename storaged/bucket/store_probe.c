@@ -25,6 +25,7 @@ struct store_probe {
 	struct objects_deps deps;
 	bool is_caught_up;
 	bool is_probing;
+	bool was_proven; /* by the last probe that ended */
 	uint64_t asked;	 /* the generation of that probe; 0: it is outdated */
 	uint64_t proven; /* the generation of the last one; 0: it failed */
 	uint64_t connection; /* on which an identity was found last */
@@ -71,6 +72,7 @@ static void set_fault(struct store_probe *store_probe, const char *fault)
 static void end_probe(struct store_probe *store_probe, bool is_proven)
 {
 	store_probe->answered_raw_ns = clock_raw_ns();
+	store_probe->was_proven = is_proven;
 	store_probe->proven = is_proven ? store_probe->asked : 0;
 	store_probe->next_raw_ns = is_proven ? clock_raw_ns() + GOOD_NS : 0;
 	if (is_proven)
@@ -175,6 +177,7 @@ void store_probe_tick(struct store_probe *store_probe)
 
 	if (!store_probe_catalog(store_probe, &catalog)) {
 		store_probe->proven = 0;
+		store_probe->was_proven = false;
 		store_probe->fault[0] = '\0';
 		return;
 	}
@@ -244,6 +247,12 @@ bool store_probe_is_good(const struct store_probe *store_probe)
 	return store_probe->proven != 0 &&
 	       store_probe_is_same_store(store_probe) &&
 	       store_probe_is_current(store_probe);
+}
+
+bool store_probe_is_trusted(const struct store_probe *store_probe)
+{
+	return store_probe->was_proven &&
+	       store_probe_is_same_store(store_probe);
 }
 
 /* A store may serve reads and refuse changes. */

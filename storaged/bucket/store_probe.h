@@ -24,7 +24,9 @@ struct objects_deps {
 	struct counters *counters;
 	struct bucket *bucket;
 	struct store_probe *store_probe;
+	struct store_route *route;
 	struct suspects *suspects;
+	struct backlog_wait *backlog_wait;
 	uint64_t home; /* host_id.h */
 };
 
@@ -54,6 +56,9 @@ bool store_probe_is_current(const struct store_probe *store_probe);
 bool store_probe_is_same_store(const struct store_probe *store_probe);
 /* Both, and the last probe found the identity. */
 bool store_probe_is_good(const struct store_probe *store_probe);
+/* The last probe that ended found the identity, with objectd's present
+ * settings. A doubt does not change this. */
+bool store_probe_is_trusted(const struct store_probe *store_probe);
 /* The identity was found a moment ago. While it is called, the probes follow
  * each other quickly. It does not read the state. */
 bool store_probe_confirm(struct store_probe *store_probe);

@@ -2,6 +2,7 @@
 #include "storaged/bucket/suspects.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -12,6 +13,7 @@
 #include "common/os/log.h"
 #include "common/table.h"
 #include "proto/object_name.h"
+#include "storaged/bucket/store_route.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/store/state.h"
 
@@ -23,6 +25,7 @@
 #define PAUSE_FIRST_NS	 (100 * NS_PER_MS) /* doubles with each strike */
 #define PAUSE_MAX_NS	 (5 * NS_PER_SEC)
 #define EXPLICIT_STRIKES 5u
+#define REFUSED_NS	 (10 * NS_PER_SEC)
 #define LASTING_NS	 (30 * NS_PER_SEC)
 
 #define READER_RETRY_NS (2 * NS_PER_SEC)
@@ -47,6 +50,7 @@ struct suspect {
 	struct failed_read read; /* the first one, with the latest error */
 	uint32_t *offsets;	 /* of the chunks that failed */
 	uint32_t offset_count;
+	char reason[BUCKET_FAULT_BYTES];
 	uint32_t unclear_count;
 	int64_t asked_raw_ns;
 
@@ -66,12 +70,30 @@ struct suspects {
 	struct ev_timer turn;
 	uint64_t control_after; /* the control object is the next one */
 	struct submit_once report;
+	char damage_reason[BUCKET_FAULT_BYTES];
 };
 
 /* The store itself has said what is wrong. */
 static bool is_explicit(enum rfs_err err)
 {
 	return err == RFS_ERR_NOENT || err == RFS_ERR_CORRUPT;
+}
+
+static bool hits_whole_object(enum rfs_err err)
+{
+	return err == RFS_ERR_NOENT || err == RFS_ERR_ACCESS;
+}
+
+static void note_reason(struct suspect *suspect, const char *reason)
+{
+	snprintf(suspect->reason, sizeof(suspect->reason), "%s",
+		 reason != NULL ? reason : "the object has wrong bytes");
+}
+
+static void publish_reason(const struct suspect *suspect)
+{
+	memcpy(suspect->suspects->damage_reason, suspect->reason,
+	       sizeof(suspect->reason));
 }
 
 static bool has_offset(const struct suspect *suspect, uint64_t offset)
@@ -113,8 +135,8 @@ static void get(struct suspect *suspect, const struct catalog_object *object,
 	object_name_of(name, object->generation, false, object->id,
 		       object->salt);
 	suspect->is_asking = true;
-	bucket_get(suspect->suspects->deps->bucket, name, offset, bytes, done,
-		   suspect);
+	store_route_get(suspect->suspects->deps->route, name, offset, bytes,
+			done, suspect);
 }
 
 /* False: the answer is of no use any more, and the suspect may be gone. */
@@ -131,19 +153,24 @@ static bool take_answer(struct suspect *suspect)
 static void strike(struct suspect *suspect)
 {
 	const enum rfs_err err = suspect->read.err;
+	const int64_t lasting_ns =
+		err == RFS_ERR_ACCESS ? REFUSED_NS : LASTING_NS;
 
 	suspect->strikes++;
 	suspect->explicit_strikes += is_explicit(err);
 	suspect->lasted_ns += clock_raw_ns() - suspect->round_raw_ns;
 	if (suspect->explicit_strikes < EXPLICIT_STRIKES &&
-	    (suspect->strikes < 2 || suspect->lasted_ns < LASTING_NS))
+	    (suspect->strikes < 2 || suspect->lasted_ns < lasting_ns))
 		return;
 	suspect->verdict = VERDICT_UNREPORTED;
-	log_error("object store: object %016" PRIx64 " %s", suspect->object.id,
+	publish_reason(suspect);
+	log_error("object store: object %016" PRIx64 " %s: %s",
+		  suspect->object.id,
 		  err == RFS_ERR_NOENT ? "is missing"
 		  : err == RFS_ERR_CORRUPT
 			  ? "is cut off, or has wrong bytes"
-			  : "cannot be read, although the store works");
+			  : "cannot be read, although the store works",
+		  suspect->reason);
 }
 
 static void on_control(void *ctx, enum rfs_err err, struct loan got)
@@ -155,7 +182,8 @@ static void on_control(void *ctx, enum rfs_err err, struct loan got)
 	if (!take_answer(suspect))
 		return;
 	if (err == RFS_ERR_OK &&
-	    store_probe_is_same_store(suspects->deps->store_probe)) {
+	    (store_probe_is_same_store(suspects->deps->store_probe) ||
+	     store_route_has_peer(suspects->deps->route))) {
 		strike(suspect);
 	} else {
 		suspect->explicit_strikes = 0;
@@ -196,7 +224,8 @@ static bool find_control(struct suspects *suspects,
 }
 
 /* An error without a reason may hit all data, or all large reads, and spare the
- * identity. So its control is a like read of other data, if there is any. */
+ * identity. So its control is a like read of other data, if there is any. A
+ * lifecycle rule or a policy may well refuse all data, and that is reported. */
 static void read_control(struct suspect *suspect)
 {
 	struct catalog_object other;
@@ -206,6 +235,7 @@ static void read_control(struct suspect *suspect)
 
 	suspect->control = suspect->suspects->control_after;
 	if (!is_explicit(suspect->read.err) &&
+	    suspect->read.err != RFS_ERR_ACCESS &&
 	    find_control(suspect->suspects, &other)) {
 		suspect->control = other.id;
 		get(suspect, &other, 0,
@@ -214,7 +244,7 @@ static void read_control(struct suspect *suspect)
 	} else if (store_probe_catalog(deps->store_probe, &catalog)) {
 		object_name_in(name, catalog.generation, OBJECT_NAME_IDENTITY);
 		suspect->is_asking = true;
-		bucket_get(deps->bucket, name, 0, 1, on_control, suspect);
+		store_route_get(deps->route, name, 0, 1, on_control, suspect);
 	}
 }
 
@@ -225,6 +255,9 @@ static void on_repeated(void *ctx, enum rfs_err err, struct loan got)
 
 	if (!take_answer(suspect))
 		return;
+	note_reason(suspect,
+		    err ? store_route_reason(suspect->suspects->deps->route)
+			: NULL);
 	if (err == RFS_ERR_OK && suspect->read.has_hash) {
 		hash_bytes(got.data.data, got.data.bytes, sha256);
 		if (memcmp(sha256, suspect->read.sha256, HASH_BYTES) != 0)
@@ -268,7 +301,8 @@ static void examine(struct suspects *suspects, struct suspect *suspect)
 		return;
 	if (suspect->verdict == VERDICT_UNREPORTED)
 		report(suspects, suspect);
-	else if (!store_probe_is_good(suspects->deps->store_probe))
+	else if (!store_probe_is_good(suspects->deps->store_probe) &&
+		 !store_route_has_peer(suspects->deps->route))
 		suspect->round_raw_ns = clock_raw_ns();
 	else if (clock_raw_ns() - suspect->round_raw_ns >= pause_ns)
 		get(suspect, &suspect->object, suspect->read.offset,
@@ -339,8 +373,12 @@ void suspects_add(struct suspects *suspects,
 	if (suspect == NULL)
 		suspect = make(suspects, object, read);
 	suspect->asked_raw_ns = clock_raw_ns();
-	if (suspect->verdict == VERDICT_DAMAGED)
+	note_reason(suspect, read->reason);
+	if (suspect->verdict == VERDICT_DAMAGED) {
 		suspect->read.err = read->err;
+		if (read->err != RFS_ERR_CLOSED)
+			publish_reason(suspect);
+	}
 	if (has_offset(suspect, offset))
 		return;
 	/* This may be the beginning of an outage. */
@@ -361,7 +399,8 @@ void suspects_clear(struct suspects *suspects, uint64_t id, uint64_t offset)
 	suspect->unclear_count = 0;
 	/* An open case ends by its own read, which may cover other chunks. */
 	if (suspect->verdict == VERDICT_DAMAGED &&
-	    (suspect->read.err == RFS_ERR_NOENT || has_offset(suspect, offset)))
+	    (hits_whole_object(suspect->read.err) ||
+	     has_offset(suspect, offset)))
 		forget(suspects, suspect);
 }
 
@@ -372,7 +411,7 @@ enum rfs_err suspects_admit(struct suspects *suspects,
 	struct suspect *suspect = find(suspects, object);
 
 	if (suspect == NULL ||
-	    !(suspect->read.err == RFS_ERR_NOENT ||
+	    !(hits_whole_object(suspect->read.err) ||
 	      has_offset(suspect, offset) ||
 	      (!has_reader && suspect->unclear_count >= UNCLEAR_MAX)))
 		return RFS_ERR_OK;
@@ -393,6 +432,18 @@ bool suspects_is_damaged(const struct suspects *suspects, uint64_t id)
 	const struct suspect *suspect = table_find(&suspects->table, id);
 
 	return suspect != NULL && suspect->verdict == VERDICT_DAMAGED;
+}
+
+const char *suspects_reason(const struct suspects *suspects, uint64_t id)
+{
+	const struct suspect *suspect = table_find(&suspects->table, id);
+
+	return suspect != NULL ? suspect->reason : NULL;
+}
+
+const char *suspects_damage_reason(const struct suspects *suspects)
+{
+	return suspects->damage_reason;
 }
 
 struct suspects *suspects_new(const struct objects_deps *deps)

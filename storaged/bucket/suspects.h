@@ -6,8 +6,9 @@
  *
  * The failed read is repeated with growing pauses. A failure counts only if
  * another object can be read right after it (SAFETY.md E4c). A missing, short
- * or wrong object is damaged after 3 s. Any other error must last for 30 s.
- * The log is then told.
+ * or wrong object is damaged after 3 s, and an archived or forbidden one after
+ * 10 s. Any other error must last for 30 s. The log is then told. A read that
+ * works through any node clears the object (store_route.h).
  */
 #ifndef RAFTFS_STORAGED_BUCKET_SUSPECTS_H
 #define RAFTFS_STORAGED_BUCKET_SUSPECTS_H
@@ -18,7 +19,8 @@
 struct suspects;
 
 struct failed_read {
-	enum rfs_err err; /* as in bucket.h; CORRUPT also for a wrong hash */
+	enum rfs_err err;   /* as in bucket.h; CORRUPT also for a wrong hash */
+	const char *reason; /* borrowed for the call; NULL: a wrong hash */
 	uint64_t offset;
 	uint32_t bytes;
 	bool has_hash; /* the bytes are one chunk, with this hash */
@@ -52,5 +54,10 @@ enum rfs_err suspects_admit(struct suspects *suspects,
 bool suspects_has(const struct suspects *suspects, uint64_t id);
 /* It has failed lastingly, by this node's reads or by the log. */
 bool suspects_is_damaged(const struct suspects *suspects, uint64_t id);
+
+/* The reason of its last failure, for people; NULL unless suspects_has(). */
+const char *suspects_reason(const struct suspects *suspects, uint64_t id);
+/* The same for the damaged object that failed last; "" if there was none. */
+const char *suspects_damage_reason(const struct suspects *suspects);
 
 #endif

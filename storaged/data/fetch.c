@@ -810,6 +810,8 @@ static void want(struct fetch *fetch, uint64_t chunk,
 	if (!job)
 		job = job_new(fetch, chunk, sha256, bytes);
 	job->wanted |= purpose == FOR_READER;
+	if (job->wanted)
+		download_hurry(fetch->deps.downloads, &job->download);
 	if (purpose == FOR_KEEPING) {
 		job->must_keep = true;
 		set_cold(job, false);

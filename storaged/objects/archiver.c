@@ -13,6 +13,7 @@
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "proto/archive.h"
+#include "storaged/core/objects/backlog_wait.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/core/objects/upload_stall.h"
 #include "storaged/core/record/chunkmap.h"
@@ -28,9 +29,7 @@
 /* A chunk that begins in one part may end in the next. */
 #define BODY_BYTES                                                             \
 	(ARCHIVE_PART_BYTES + ARCHIVE_CHUNK_HEAD_BYTES + CHUNKFILE_DATA_MAX)
-#define RETRY_NS     (5 * NS_PER_SEC)
-#define BACKLOG_MAX  (64 * MIB) /* is carried along without waiting */
-#define SHRINKING_NS (10 * NS_PER_SEC)
+#define RETRY_NS (5 * NS_PER_SEC)
 
 enum phase { IDLE, COPYING, UPLOADING };
 
@@ -56,9 +55,6 @@ struct archiver {
 	bool is_wanted;
 	bool has_stopped;
 	int64_t not_before_raw_ns;
-	/* The lowest backlog since a checkpoint is due; 0: none was seen. */
-	uint64_t low_bytes;
-	int64_t low_raw_ns;
 	uint64_t wanted_index; /* COPYING */
 	/* The stamp of the last entry, and when a tick first saw it. */
 	int64_t seen_ts_ns;
@@ -80,7 +76,6 @@ static void release(struct archiver *archiver)
 		close(upload->fd);
 	*upload = (struct upload){.fd = -1};
 	archiver->phase = IDLE;
-	archiver->low_bytes = 0;
 }
 
 static void order(struct archiver *archiver, struct command command,
@@ -345,6 +340,10 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		add_chunk(archiver);
 	else if (!is_still_open(archiver))
 		give_up(archiver, "upload", "the leader has changed");
+	else if (!upload->has_all &&
+		 backlog_wait_resumes(archiver->deps.objects->backlog_wait))
+		give_up(archiver, "upload",
+			"the waiting data is uploaded first");
 	else if (upload->filled > 0)
 		put_part(archiver);
 	else
@@ -482,18 +481,6 @@ static bool look(const struct archiver *archiver, const struct catalog *catalog,
 	return true;
 }
 
-/* Each new low prolongs the wait. Steady writing soon brings none. */
-static bool is_backlog_shrinking(struct archiver *archiver, uint64_t bytes)
-{
-	if (bytes <= BACKLOG_MAX)
-		return false;
-	if (archiver->low_bytes == 0 || bytes < archiver->low_bytes) {
-		archiver->low_bytes = bytes;
-		archiver->low_raw_ns = clock_raw_ns();
-	}
-	return clock_raw_ns() - archiver->low_raw_ns < SHRINKING_NS;
-}
-
 /* Before the scan has ended, not all chunks without a place are listed as
  * waiting. */
 static bool is_due(struct archiver *archiver, const struct catalog *catalog)
@@ -508,7 +495,8 @@ static bool is_due(struct archiver *archiver, const struct catalog *catalog)
 	return (archiver->is_wanted ||
 		standing.newest_id < catalog->mode_index ||
 		standing.age_ns >= config->objects.checkpoint_interval_ns) &&
-	       !is_backlog_shrinking(archiver, standing.backlog_bytes);
+	       !backlog_wait_holds(archiver->deps.objects->backlog_wait,
+				   standing.backlog_bytes);
 }
 
 void archiver_tick(struct archiver *archiver)
@@ -528,6 +516,9 @@ void archiver_tick(struct archiver *archiver)
 		archiver->is_wanted =
 			leads(archiver) &&
 			(archiver->is_wanted || archiver->phase == COPYING);
+		if (!leads(archiver) ||
+		    !store_probe_is_trusted(deps->objects->store_probe))
+			*deps->objects->backlog_wait = (struct backlog_wait){0};
 		archiver->refusals = (struct upload_stall_refusals){0};
 		release(archiver);
 		return;

@@ -38,8 +38,11 @@ static void on_probed(void *ctx, enum rfs_err err, struct loan got)
 	scrub->is_probing = false;
 	if (err != RFS_ERR_OK)
 		suspects_add(scrub->deps->suspects, &scrub->probed, last,
-			     &(struct failed_read){
-				     .err = err, .offset = last, .bytes = 1});
+			     &(struct failed_read){.err = err,
+						   .reason = bucket_fault(
+							   scrub->deps->bucket),
+						   .offset = last,
+						   .bytes = 1});
 }
 
 static void probe(struct object_scrub *scrub)

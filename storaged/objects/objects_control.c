@@ -7,6 +7,8 @@
 
 #include "common/check.h"
 #include "common/os/clock.h"
+#include "storaged/bucket/store_route.h"
+#include "storaged/core/objects/backlog_wait.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/counters.h"
 #include "storaged/log/submit.h"
@@ -223,6 +225,8 @@ objects_control_status(const struct objects_control *control,
 	status.checkpoint_interval_ns =
 		deps->rt->config->objects.checkpoint_interval_ns;
 	status.fault = (char *)store_probe_fault(deps->store_probe);
+	if (status.fault[0] == '\0')
+		status.fault = (char *)store_route_fault(deps->route);
 	status.reachable = store_probe_is_good(deps->store_probe) &&
 			   status.fault[0] == '\0';
 	status.was_refused = store_probe_was_refused(deps->store_probe);
@@ -232,6 +236,10 @@ objects_control_status(const struct objects_control *control,
 	status.object_bytes = catalog.object_bytes;
 	status.objects = catalog.object_count;
 	status.damaged_objects = catalog.damaged_count;
+	if (catalog.damaged_count > 0)
+		status.damage_reason =
+			(char *)suspects_damage_reason(deps->suspects);
+	status.checkpoint_awaits_uploads = deps->backlog_wait->round_bytes != 0;
 	if (catalog.mode == CATALOG_EMPTYING)
 		return &status;
 	status.stored_bytes = catalog.stored_bytes;

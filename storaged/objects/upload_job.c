@@ -219,6 +219,8 @@ static void read_more(struct upload_job *job)
 
 bool upload_job_start(struct upload_job *job)
 {
+	if (job->body.room < job->batch.room)
+		bucket_body_free(&job->body);
 	if (job->body.data == NULL &&
 	    !bucket_body_new(&job->body, job->batch.room))
 		return false;

@@ -23,6 +23,7 @@ struct upload_job {
 	void *ctx;
 	struct upload_batch batch;
 	uint64_t generation;
+	int64_t begun_raw_ns;
 
 	bool is_under_way;
 	bool awaits_id;

@@ -3,7 +3,9 @@
 
 #include <stdlib.h>
 
+#include "common/flow_window.h"
 #include "common/os/clock.h"
+#include "storaged/core/objects/backlog_wait.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/core/query.h"
 #include "storaged/objects/upload_job.h"
@@ -16,11 +18,18 @@
 #define REWRITE_NS (10 * NS_PER_SEC) /* between passes over the sets */
 #define PAUSE_NS   NS_PER_SEC	     /* after a failure */
 
+static const struct flow_window_limits limits = {
+	.min_bytes = 4 * MIB * (SHIPMENTS - 1),
+	.max_bytes = (uint64_t)UPLOADER_OBJECT_BYTES * (SHIPMENTS - 1),
+	.delay_ns = 10 * NS_PER_SEC,
+};
+
 struct uploader {
 	const struct objects_deps *deps;
 	bool has_stopped;
 	struct ev_timer turn;
 	struct upload_job shipments[SHIPMENTS];
+	struct flow_window window; /* of the chunks that wait */
 	uint64_t cursor;	 /* over the waiting chunks, round and round */
 	bool was_full;		 /* the last batch was, so more may wait */
 	int64_t gathered_raw_ns; /* when a small batch is due; 0: none waits */
@@ -35,8 +44,16 @@ static void on_shipped(struct upload_job *job, bool is_whole)
 {
 	struct uploader *uploader = job->ctx;
 
-	if (!is_whole && job != &uploader->shipments[SHIPMENTS - 1])
+	if (!job->batch.is_rewrite && is_whole) {
+		flow_window_arrived(&uploader->window, job->batch.bytes,
+				    job->begun_raw_ns, clock_raw_ns());
+		backlog_wait_note_stored(uploader->deps->backlog_wait,
+					 job->batch.bytes);
+	} else if (!job->batch.is_rewrite) {
+		flow_window_dropped(&uploader->window, job->batch.bytes);
+		backlog_wait_note_failed(uploader->deps->backlog_wait);
 		uploader->paused_raw_ns = clock_raw_ns() + PAUSE_NS;
+	}
 	if (!uploader->has_stopped)
 		ev_feed_event(uploader->deps->rt->loop, &uploader->turn,
 			      EV_TIMER);
@@ -121,9 +138,13 @@ static void choose_new(struct uploader *uploader, struct kv *kv,
 {
 	if (!is_due(uploader, kv, catalog))
 		return;
+	batch->room =
+		(uint32_t)(uploader->window.limit_bytes / (SHIPMENTS - 1));
 	choose_waiting(uploader, kv, batch);
-	/* Many small chunks fill an object long before their bytes do. */
-	uploader->was_full = batch->count == CATALOG_CHUNKS_MAX;
+	/* Many small chunks, or a small window, fill an object early. */
+	uploader->was_full =
+		batch->count == CATALOG_CHUNKS_MAX ||
+		(batch->is_full && batch->room < UPLOADER_OBJECT_BYTES);
 	if (batch->is_full || uploader->cursor == 0)
 		uploader->gathered_raw_ns = 0;
 }
@@ -167,8 +188,14 @@ static void ship(struct uploader *uploader, const struct catalog *catalog,
 		choose_old(uploader, &kv, &job->batch);
 	state_end_read(uploader->deps->state, &kv);
 	job->generation = catalog->generation;
-	if (job->batch.count > 0 && !upload_job_start(job))
+	job->begun_raw_ns = clock_raw_ns();
+	if (job->batch.count == 0)
+		return;
+	if (!upload_job_start(job))
 		uploader->paused_raw_ns = clock_raw_ns() + PAUSE_NS;
+	else if (!job->batch.is_rewrite)
+		flow_window_begin(&uploader->window, job->batch.bytes,
+				  job->begun_raw_ns);
 }
 
 static bool is_ours(const struct uploader *uploader, uint64_t id)
@@ -238,6 +265,7 @@ struct uploader *uploader_new(const struct objects_deps *deps,
 	if (uploader == NULL)
 		return NULL;
 	uploader->deps = deps;
+	flow_window_init(&uploader->window, &limits);
 	uploader->rewriting = CATALOG_SET_DAMAGED;
 	ev_timer_init(&uploader->turn, on_turn, 0., TURN_SEC);
 	uploader->turn.data = uploader;

@@ -5,6 +5,9 @@
  * It takes the chunks that wait, and those of damaged and mostly dead objects.
  * A chunk that no node can supply is left out, and is tried again later. An
  * object that is open and not under way here is abandoned.
+ *
+ * Three new objects share a window (common/flow_window.h). On a slow link they
+ * are smaller, so that they free the disks sooner and a failure loses less.
  */
 #ifndef RAFTFS_STORAGED_OBJECTS_UPLOADER_H
 #define RAFTFS_STORAGED_OBJECTS_UPLOADER_H

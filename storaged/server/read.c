@@ -13,6 +13,7 @@
 #include "storaged/data/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/request/convert.h"
+#include "storaged/bucket/download.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
@@ -335,11 +336,18 @@ static enum rfs_err look_space(struct request *request, struct kv *kv,
 	return err;
 }
 
-static void read_failed(struct request *request, enum rfs_err err)
+static void read_failed(struct request *request, enum rfs_err err,
+			uint64_t chunk)
 {
 	char silent[300];
 	char reason[400];
 
+	if ((err == RFS_ERR_IO || err == RFS_ERR_NO_QUORUM) &&
+	    download_explain(deps_of(request)->downloads, chunk, reason,
+			     sizeof(reason))) {
+		request_fail(request, err, reason);
+		return;
+	}
 	if (err == RFS_ERR_IO) {
 		request_fail(request, err,
 			     "no node has a sound copy of the data");
@@ -452,7 +460,7 @@ static void read_done(void *ctx, enum rfs_err err,
 	DistributedFs__FileAttr attr = DISTRIBUTED_FS__FILE_ATTR__INIT;
 
 	if (err != RFS_ERR_OK) {
-		read_failed(request, err);
+		read_failed(request, err, answer->failed_chunk);
 		return;
 	}
 	convert_attr(&answer->inode, &attr);

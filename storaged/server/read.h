@@ -11,6 +11,7 @@
 struct read_deps {
 	struct state *state;
 	struct cluster *cluster;
+	struct downloads *downloads;
 	struct read_barrier *read_barrier;
 	struct readfile *readfile;
 	struct ticketing *ticketing;

@@ -56,6 +56,7 @@ struct read_job {
 	uint32_t fetching;
 	bool lost;	/* a chunk could not be had, */
 	bool unreached; /* perhaps because a node could not be reached */
+	uint64_t failed_chunk;
 	int64_t since_raw_ns;
 	struct ev_timer again;
 
@@ -89,9 +90,10 @@ static void end_read(struct read_job *job, enum rfs_err err)
 		.block = job->fetched.block,
 		.bytes = job->bytes,
 		.inode = job->inode,
+		.failed_chunk = job->failed_chunk,
 	};
 
-	job->done(job->ctx, err, err == RFS_ERR_OK ? &answer : NULL);
+	job->done(job->ctx, err, &answer);
 	ev_timer_stop(job->deps->rt->loop, &job->again);
 	backup_view_release(job->view);
 	if (job->loan)
@@ -464,6 +466,8 @@ static void fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 		take_fetched(stretch, data);
 	else
 		job->lost = true;
+	if (err != RFS_ERR_OK)
+		job->failed_chunk = stretch->extent.chunk;
 	job->unreached |= err == RFS_ERR_CLOSED;
 	if (--job->fetching == 0)
 		try_again(job);

@@ -51,14 +51,15 @@ struct readfile_loan {
 struct readfile_answer {
 	const struct readfile_loan *loan; /* NULL: there is data */
 	const uint8_t *data;
-	void *block;	    /* that data lies in, to be held; may be NULL */
-	uint32_t bytes;	    /* less than asked only at the end of the file */
-	struct inode inode; /* of the version that the data is from */
+	void *block;	       /* that data lies in, to be held; may be NULL */
+	uint32_t bytes;	       /* less than asked only at the end of the file */
+	struct inode inode;    /* of the version that the data is from */
+	uint64_t failed_chunk; /* could not be fetched; 0: none */
 };
 
-/* OK: the answer is borrowed for the call; else NULL. IO: no node has a sound
- * copy of a part. NO_QUORUM: nodes that may have one could not be reached for
- * two seconds: cluster_tell_silent(). */
+/* The answer is borrowed for the call; after an error only failed_chunk is
+ * valid. IO: no node has a sound copy of a part. NO_QUORUM: the store, or nodes
+ * that may have one, could not be reached for two seconds. */
 typedef void readfile_done(void *ctx, enum rfs_err err,
 			   const struct readfile_answer *answer);
 

@@ -8,11 +8,11 @@ MUTANTS = {
                               'true'),
     'evidence-of-other-object': (CACHE, 'copy->sound_object == object.id &&', ''),
     'evidence-any-bytes': ('storaged/bucket/verify.c', 'job->matches ? RFS_ERR_OK : RFS_ERR_CORRUPT', 'RFS_ERR_OK'),
-    'evidence-without-control': (SUSPECTS, 'if (err == RFS_ERR_OK && store_probe_is_same_store',
-                                 '(void)err; if (store_probe_is_same_store'),
+    'evidence-without-control': (SUSPECTS, 'if (err == RFS_ERR_OK && (store_probe_is_same_store',
+                                 '(void)err; if ((store_probe_is_same_store'),
     'evidence-identity-as-control': (SUSPECTS, '!is_explicit(suspect->read.err) &&', 'false &&'),
     'evidence-first-strike': (SUSPECTS, 'suspect->explicit_strikes < EXPLICIT_STRIKES', 'suspect->explicit_strikes < 1'),
-    'evidence-short-error': (SUSPECTS, 'suspect->lasted_ns < LASTING_NS', 'false'),
+    'evidence-short-error': (SUSPECTS, 'suspect->lasted_ns < lasting_ns', 'lasting_ns == 0'),
     'evidence-asks-always': (SUSPECTS, 'return suspect->read.err;', 'return RFS_ERR_OK;'),
 }
 

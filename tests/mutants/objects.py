@@ -1,8 +1,10 @@
-"""Rules O1 to O6 of the object store."""
+"""Rules O1 to O9 of the object store."""
 
 CATALOG = 'storaged/core/objects/catalog.c'
 ORDERS = 'storaged/core/objects/commands_catalog.c'
 OBJECT = 'storaged/core/objects/commands_object.c'
+ROUTE = 'storaged/bucket/store_route.c'
+WAIT = 'storaged/core/objects/backlog_wait.c'
 
 MUTANTS = {
     'objects-evict-waiting': (CATALOG, 'return !catalog_find(kv, chunk, &place, &object) && !object.is_damaged &&',
@@ -23,8 +25,19 @@ MUTANTS = {
     'objects-delete-foreign': (CATALOG, '&& catalog_owns(catalog, object) &&', '&&'),
     'objects-empty-early': (ORDERS, 'node == NULL || !node->has_returned', 'node == NULL'),
     'objects-old-return': (ORDERS, 'catalog->nodes[i].has_returned = false;', ';'),
+    'objects-no-detour': (ROUTE, 'read->peers[at].read != NULL ||', 'true ||'),
+    'objects-serve-wrong-bucket': (ROUTE, 'return store_probe_is_trusted(deps->store_probe);', 'return deps != NULL;'),
 }
 
-SIMULATED = ('objects-store-failed', 'objects-pass-checkpoints')
+SIMULATED = ('objects-store-failed', 'objects-pass-checkpoints', 'objects-no-detour',
+             'objects-serve-wrong-bucket')
 ASKED = {name: ['--scenario', 'objects'] if name in SIMULATED else 'storaged/core/objects/commands_test'
          for name in MUTANTS}
+
+OF_WAIT = {
+    'objects-wait-for-ever': (WAIT, 'backlog_bytes > wait->round_bytes / 4 * 3', 'false'),
+    'objects-wait-two-rounds': (WAIT, 'backlog_bytes > wait->round_bytes / 4 * 3', 'true'),
+    'objects-wait-for-failures': (WAIT, 'wait->failure_score >= SCORE_FAILING', 'false'),
+}
+MUTANTS |= OF_WAIT
+ASKED |= dict.fromkeys(OF_WAIT, 'storaged/core/objects/backlog_wait_test')

@@ -8,6 +8,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/core/resend.h"
+#include "client/lib/failure_text.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -70,8 +71,8 @@ static void on_lost(void *ctx, uint64_t ino, enum rfs_err err)
 					      .writer = file->writers.list[i]};
 	if (!stops_has_loss(file->stops, ino))
 		log_warn("inode %llu: data could not be written back: %s: %s",
-			 (unsigned long long)ino, rfs_err_text(err),
-			 raftfs_reason());
+			 (unsigned long long)ino,
+			 failure_text(err, raftfs_reason()), raftfs_reason());
 	stops_add(file->stops, &loss);
 }
 

@@ -21,7 +21,7 @@
 #include "common/units.h"
 
 #define ROOM_STALL_NS (5 * NS_PER_SEC)
-/* Longer than raftfs-objectd lets an upload take. */
+/* Writers do not wait for an upload that takes even longer. */
 #define ROOM_UPLOAD_NS (1000 * NS_PER_SEC)
 
 struct room {

@@ -1,6 +1,7 @@
 """refusing.py ADDRESS PORT STORE_PORT FLAG: a relay in front of the test's S3 server.
 
 While the file FLAG exists, it answers each PUT as a bucket at its quota does.
+While FLAG.archived exists, it answers each GET of file data as for an archived object.
 """
 import http.client
 import os
@@ -9,6 +10,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 ADDRESS, PORT, STORE_PORT, FLAG = sys.argv[1:]
 REFUSAL = b'<Error><Code>QuotaExceeded</Code></Error>'
+ARCHIVED = b'<Error><Code>InvalidObjectState</Code></Error>'
 OWN_HEADERS = ('content-length', 'transfer-encoding', 'connection')
 
 
@@ -28,6 +30,9 @@ class Relay(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
         if self.command == 'PUT' and os.path.exists(FLAG):
             self.answer(403, [], REFUSAL)
+            return
+        if self.command == 'GET' and '/data/' in self.path and os.path.exists(FLAG + '.archived'):
+            self.answer(403, [], ARCHIVED)
             return
         store = http.client.HTTPConnection(ADDRESS, int(STORE_PORT))
         store.request(self.command, self.path, body or None, dict(self.headers))

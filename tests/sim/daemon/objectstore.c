@@ -37,7 +37,7 @@ struct call {
 	char name[OBJECT_NAME_BYTES], after[OBJECT_NAME_BYTES];
 	uint64_t offset;
 	struct bytes data;
-	bool fails, is_refused;
+	bool fails, is_refused, is_misled;
 	bucket_done *done;
 	bucket_listed *listed;
 	void *ctx;
@@ -50,6 +50,7 @@ static struct {
 	uint64_t refused_id; /* the highest of a refused checkpoint */
 	void (*deleting)(void *ctx, const char *name);
 	void *deleting_ctx;
+	uint32_t misled_id;
 } store;
 
 REPLACE(bucket_put, put_object);
@@ -58,6 +59,7 @@ REPLACE(bucket_delete, delete_object);
 REPLACE(bucket_list, list_objects);
 REPLACE(bucket_try, try_store);
 REPLACE(bucket_stop, stop_calls);
+REPLACE(bucket_fault, give_fault);
 REPLACE(control_server_hold, hold_no_question);
 REPLACE(control_question_answer, answer_nobody);
 
@@ -114,6 +116,19 @@ void objectstore_on_delete(void (*call)(void *ctx, const char *name), void *ctx)
 {
 	store.deleting = call;
 	store.deleting_ctx = ctx;
+}
+
+void objectstore_mislead(uint32_t node_id)
+{
+	store.misled_id = node_id;
+}
+
+const char *give_fault(const struct bucket *bucket)
+{
+	static char text[] = "a simulated fault"; /* mishaps.c writes to it */
+
+	(void)bucket;
+	return text;
 }
 
 static void take_effect(void *ctx)
@@ -177,7 +192,7 @@ static void answer_get(const struct call *call)
 	const struct object *object = find(call->name);
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (!object || object->decay == DECAY_VANISHED)
+	if (!object || call->is_misled || object->decay == DECAY_VANISHED)
 		err = RFS_ERR_NOENT;
 	else if (object->decay == DECAY_UNREADABLE)
 		err = RFS_ERR_CLOSED;
@@ -264,7 +279,10 @@ static void begin(struct bucket *bucket, const char *name, struct call model)
 			world->now_ns + world_between(world, 1, 8) * NS_PER_SEC;
 	call->fails = faults && (world->now_ns < store.away_until_ns ||
 				 world_chance(world, 0.05));
-	if (exceeds_quota(world, call)) {
+	call->is_misled = task->node->index + 1 == store.misled_id;
+	if (call->is_misled) {
+		call->fails |= call->kind != CALL_GET;
+	} else if (exceeds_quota(world, call)) {
 		refuse(world, call);
 	} else if (!call->fails) {
 		task_post_outside(world, way_ns, take_effect, call);

@@ -11,6 +11,7 @@
 #define RAFTFS_TESTS_SIM_DAEMON_OBJECTSTORE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/bytes.h"
 
@@ -23,6 +24,10 @@ bool objectstore_is_sound(const char *name);
 
 /* Has the quota refused a checkpoint that began after this one? */
 bool objectstore_refused_after(uint64_t checkpoint_id);
+
+/* The node with this id uses an empty bucket that refuses all changes; 0: none
+ * does. */
+void objectstore_mislead(uint32_t node_id);
 
 /* Call before each deletion that takes effect. */
 void objectstore_on_delete(void (*call)(void *ctx, const char *name),

@@ -7,10 +7,77 @@
 #include "proto/object_name.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/core/record/chunkmap.h"
+#include "storaged/data/fetch.h"
 #include "storaged/storaged.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/objectstore.h"
 #include "tests/sim/daemon/port.h"
+
+#define DETOUR_TRIES_MAX 40u /* one in a second */
+
+/* A seed has a process of its own. */
+static struct {
+	struct fsorder *order;
+	struct node *node; /* has a wrong bucket; NULL: none does */
+	uint32_t tries;
+} detour;
+
+static void mislead(struct node *node)
+{
+	detour.node = node;
+	objectstore_mislead(node ? node->index + 1 : 0);
+}
+
+/* 0: no chunk in use lies in a sound object. */
+static uint64_t find_stored_chunk(struct kv *kv, struct query_chunk *record)
+{
+	struct catalog_object object = {.id = 0};
+	uint64_t chunks[CATALOG_CHUNKS_MAX];
+	char name[OBJECT_NAME_BYTES];
+
+	while (catalog_next_object(kv, &object)) {
+		const uint32_t count = catalog_contents(kv, object.id, chunks);
+
+		object_name_of(name, object.generation, false, object.id,
+			       object.salt);
+		if (object.live_bytes == 0 || !objectstore_is_sound(name))
+			continue;
+		for (uint32_t i = 0; i < count; i++)
+			if (chunkmap_chunk(kv, chunks[i], record) == RFS_ERR_OK)
+				return chunks[i];
+	}
+	return 0;
+}
+
+static void on_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
+		       uint32_t bytes)
+{
+	(void)ctx;
+	(void)data;
+	(void)bytes;
+	if (err == RFS_ERR_OK)
+		mislead(NULL);
+}
+
+static void try_detour(void *ctx)
+{
+	struct node *node = ctx;
+	struct query_chunk record;
+	struct kv kv;
+
+	fsorder_begin_read(detour.order, &kv);
+	const uint64_t chunk = find_stored_chunk(&kv, &record);
+
+	fsorder_end_read(detour.order);
+	if (chunk == 0)
+		mislead(NULL);
+	else if (++detour.tries > DETOUR_TRIES_MAX)
+		world_violate(node->world, node->index + 1, "object-detour",
+			      "chunk %016" PRIx64 " cannot be fetched", chunk);
+	else
+		fetch_for_reader(daemon_of(node)->storaged->fetch, chunk,
+				 record.sha256, record.bytes, on_fetched, NULL);
+}
 
 static void give_order(void *ctx)
 {
@@ -30,6 +97,15 @@ static void operate(void *ctx)
 	struct node *node =
 		&world->nodes[world_between(world, 0, world->node_count - 1)];
 
+	if (!world->faults_on && detour.node != NULL) {
+		if (port_node_is_up(world, detour.node->index))
+			task_post(daemon_of(detour.node)->task, 0, try_detour,
+				  detour.node);
+		task_post_outside(world, NS_PER_SEC, operate, world);
+		return;
+	}
+	if (world->faults_on && world_chance(world, 0.1))
+		mislead(detour.node ? NULL : node);
 	if (port_node_is_up(world, node->index))
 		task_post(daemon_of(node)->task, 0, give_order, node);
 	task_post_outside(world, world_exponential(world, 3 * NS_PER_SEC),
@@ -85,6 +161,7 @@ static void check_deletion(void *ctx, const char *name)
 
 void fsobjects_start(struct world *world, struct fsorder *order)
 {
+	detour.order = order;
 	objectstore_on_delete(check_deletion, order);
 	task_post_outside(world, NS_PER_SEC, operate, world);
 }

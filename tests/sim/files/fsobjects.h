@@ -8,6 +8,9 @@
  *               refused, and no chunk of the object is in use
  *  object-evidence
  *               no node evicts a chunk in use that never had a sound object
+ *  object-detour
+ *               O8, O9: after the faults, a node with a wrong bucket can fetch
+ *               a chunk of a sound object
  */
 #ifndef RAFTFS_TESTS_SIM_FILES_FSOBJECTS_H
 #define RAFTFS_TESTS_SIM_FILES_FSOBJECTS_H

@@ -12,6 +12,7 @@
 #include "common/os/work.h"
 #include "proto/object_name.h"
 #include "storaged/bucket/download.h"
+#include "storaged/bucket/store_route.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/counters.h"
 #include "storaged/data/cache.h"
@@ -28,6 +29,7 @@ struct fixture {
 	struct config config;
 	struct runtime rt;
 	struct counters counters;
+	struct members members;
 	struct objects_deps objects;
 	struct chunks *chunks;
 	struct downloads *downloads;
@@ -49,6 +51,15 @@ static struct fake_store {
 	enum rfs_err bad_err; /* OK: it has other bytes */
 	bool is_data_away;    /* all objects fail, and the identity does not */
 	bool is_away;
+	bool is_stuck; /* no request ends */
+	int64_t progress_ns;
+	enum rfs_err peer_err;
+	struct peer_answer {
+		cluster_get_done *done;
+		void *ctx;
+		uint32_t bytes;
+	} peer_answers[32];
+	uint32_t peer_answer_count;
 	uint32_t bad_requests;
 	struct answer {
 		bucket_done *done;
@@ -68,6 +79,49 @@ REPLACE(store_probe_doubt, doubt);
 REPLACE(store_probe_is_good, is_good);
 REPLACE(store_probe_confirm, confirm);
 REPLACE(disk_free_bytes, large_disk);
+REPLACE(store_probe_is_trusted, is_trusted);
+REPLACE(store_probe_is_current, is_current);
+REPLACE(bucket_fault, fault);
+REPLACE(bucket_progress_raw_ns, progress);
+REPLACE(cluster_get_object, get_through_peer);
+
+bool is_trusted(const struct store_probe *store_probe)
+{
+	(void)store_probe;
+	return store_answers;
+}
+
+bool is_current(const struct store_probe *store_probe)
+{
+	(void)store_probe;
+	return true;
+}
+
+const char *fault(const struct bucket *bucket)
+{
+	(void)bucket;
+	return "refused";
+}
+
+int64_t progress(const struct bucket *bucket)
+{
+	(void)bucket;
+	return store.progress_ns;
+}
+
+enum rfs_err get_through_peer(struct cluster *cluster, uint32_t node,
+			      const char *name, uint64_t offset, uint32_t bytes,
+			      cluster_get_done *done, void *ctx)
+{
+	(void)cluster;
+	(void)node;
+	(void)name;
+	(void)offset;
+	assert_true(store.peer_answer_count < 32);
+	store.peer_answers[store.peer_answer_count++] =
+		(struct peer_answer){done, ctx, store.peer_err ? 0 : bytes};
+	return RFS_ERR_OK;
+}
 
 void get(struct bucket *bucket, const char *name, uint64_t offset,
 	 uint32_t bytes, bucket_done *done, void *ctx)
@@ -161,6 +215,7 @@ static int setup(void **state)
 	f.objects = (struct objects_deps){.rt = &f.rt,
 					  .pool = work_pool_new(f.rt.loop, 1),
 					  .state = f.d->state,
+					  .members = &f.members,
 					  .counters = &f.counters};
 	work_pool_drain(f.objects.pool); /* all work is done at once */
 	snprintf(path, sizeof(path), "%s/chunks", f.d->dir);
@@ -168,6 +223,7 @@ static int setup(void **state)
 	fixture = &f;
 	now_ns = NS_PER_SEC;
 	store = (struct fake_store){.bad_object = 0};
+	f.objects.route = store_route_new(&f.objects, NULL);
 	f.objects.suspects = suspects_new(&f.objects);
 	f.downloads = downloads_new(&f.objects);
 	f.cache = cache_new(&(struct cache_deps){.objects = &f.objects,
@@ -193,6 +249,7 @@ static int teardown(void **state)
 	cache_free(f->cache);
 	downloads_free(f->downloads);
 	suspects_free(f->objects.suspects);
+	store_route_free(f->objects.route);
 	chunks_close(f->chunks);
 	work_pool_free(f->objects.pool);
 	ev_loop_destroy(f->rt.loop);
@@ -243,6 +300,15 @@ static void take_turn(struct fixture *f)
 {
 	ev_sleep(0.051);
 	ev_run(f->rt.loop, EVRUN_NOWAIT);
+	for (uint32_t i = 0; i < store.peer_answer_count; i++) {
+		const struct peer_answer *answer = &store.peer_answers[i];
+
+		answer->done(answer->ctx, store.peer_err, "data",
+			     answer->bytes);
+	}
+	store.peer_answer_count = 0;
+	if (store.is_stuck)
+		return;
 	for (uint32_t i = 0; i < store.answer_count; i++) {
 		const struct answer *answer = &store.answers[i];
 
@@ -473,6 +539,81 @@ static void a_lost_object_is_seldom_asked_for(void **state)
 	assert_in_range(ask_often(f, &download), 5, 10);
 }
 
+static void a_refused_object_is_reported_with_the_reason(void **state)
+{
+	struct fixture *f = *state;
+	const uint64_t chunk = spoil(f, RFS_ERR_ACCESS);
+	char text[160];
+
+	pass_time(f, 4, 2 * NS_PER_SEC);
+	assert_false(is_damaged(f, store.bad_object));
+	pass_time(f, 8, 2 * NS_PER_SEC);
+	assert_true(is_damaged(f, store.bad_object));
+	assert_true(download_explain(f->downloads, chunk, text, sizeof(text)));
+	assert_non_null(strstr(text, "refused"));
+}
+
+static void an_object_that_a_peer_reads_is_sound(void **state)
+{
+	struct fixture *f = *state;
+
+	f->members.count = 1;
+	spoil(f, RFS_ERR_ACCESS);
+	pass_time(f, 6, 0);
+	assert_string_equal(store_route_fault(f->objects.route), "refused");
+	pass_time(f, 8, 5 * NS_PER_SEC);
+	assert_false(is_damaged(f, store.bad_object));
+}
+
+static void note_result(void *ctx, enum rfs_err err, struct loan got)
+{
+	(void)got;
+	*(enum rfs_err *)ctx = err;
+}
+
+/* *result is BUSY until the read has ended. */
+static void read_object(struct fixture *f, enum rfs_err *result)
+{
+	char name[OBJECT_NAME_BYTES];
+
+	*result = RFS_ERR_BUSY;
+	f->members.count = 1;
+	object_name_of(name, GENERATION, false, 1, 1);
+	store_route_get(f->objects.route, name, 0, BYTES, note_result, result);
+}
+
+static void a_peer_is_asked_only_when_the_progress_ends(void **state)
+{
+	struct fixture *f = *state;
+	enum rfs_err result;
+
+	store.is_stuck = true;
+	read_object(f, &result);
+	for (int i = 0; i < 12; i++) {
+		store.progress_ns = now_ns;
+		pass_time(f, 1, NS_PER_SEC);
+	}
+	assert_int_equal(result, RFS_ERR_BUSY);
+	pass_time(f, 8, 3 * NS_PER_SEC);
+	assert_int_equal(result, RFS_ERR_OK);
+	store.is_stuck = false;
+	take_turn(f);
+}
+
+/* The peer answers as an earlier release does. */
+static void a_wrong_bucket_proves_no_loss(void **state)
+{
+	struct fixture *f = *state;
+	enum rfs_err result;
+
+	store_answers = false;
+	store.bad_object = 1;
+	store.bad_err = store.peer_err = RFS_ERR_NOENT;
+	read_object(f, &result);
+	take_turn(f);
+	assert_int_equal(result, RFS_ERR_CLOSED);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -489,6 +630,10 @@ int main(void)
 		TEST(an_outage_is_no_damage),
 		TEST(a_download_is_evidence_for_its_object_only),
 		TEST(a_lost_object_is_seldom_asked_for),
+		TEST(a_refused_object_is_reported_with_the_reason),
+		TEST(an_object_that_a_peer_reads_is_sound),
+		TEST(a_peer_is_asked_only_when_the_progress_ends),
+		TEST(a_wrong_bucket_proves_no_loss),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,22 @@
+/* Chooses the words for an error that is shown together with its reason. */
+#ifndef RAFTFS_CLIENT_LIB_FAILURE_TEXT_H
+#define RAFTFS_CLIENT_LIB_FAILURE_TEXT_H
+
+#include <stdbool.h>
+#include <string.h>
+
+#include "common/err.h"
+
+/* A node also answers NO_QUORUM if it cannot reach a peer's disk or the object
+ * store, because all clients then try again. Its reason says which. */
+static inline const char *failure_text(enum rfs_err err, const char *reason)
+{
+	const bool is_about_data = strstr(reason, "the data ") == reason ||
+				   strstr(reason, "object store: ") == reason;
+
+	return err == RFS_ERR_NO_QUORUM && is_about_data
+		       ? "file data cannot be transferred now"
+		       : rfs_err_text(err);
+}
+
+#endif

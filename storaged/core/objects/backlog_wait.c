@@ -1,0 +1,44 @@
+/* Counts the bytes of a round, and weighs failures against successes. */
+#include "storaged/core/objects/backlog_wait.h"
+
+/* One broken link fails all three uploads that are under way. */
+#define SCORE_FAILING 4u
+#define SCORE_MAX     7u
+
+#define FAILED_ROUNDS_MAX 2u
+
+void backlog_wait_note_stored(struct backlog_wait *wait, uint64_t bytes)
+{
+	wait->uploaded_bytes += bytes;
+	wait->failure_score /= 2;
+}
+
+void backlog_wait_note_failed(struct backlog_wait *wait)
+{
+	wait->failure_score += wait->failure_score < SCORE_MAX;
+}
+
+bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes)
+{
+	const bool is_large = backlog_bytes > BACKLOG_WAIT_CARRIED_BYTES;
+
+	wait->was_cut_short = is_large && wait->failure_score >= SCORE_FAILING;
+	if (!is_large || wait->was_cut_short) {
+		wait->round_bytes = 0;
+	} else if (wait->uploaded_bytes >= wait->round_bytes) {
+		if (wait->round_bytes == 0)
+			wait->failed_rounds = 0;
+		else if (backlog_bytes > wait->round_bytes / 4 * 3)
+			wait->failed_rounds++;
+		wait->round_bytes = wait->failed_rounds < FAILED_ROUNDS_MAX
+					    ? backlog_bytes
+					    : 0;
+		wait->uploaded_bytes = 0;
+	}
+	return wait->round_bytes != 0;
+}
+
+bool backlog_wait_resumes(const struct backlog_wait *wait)
+{
+	return wait->was_cut_short && wait->failure_score == 0;
+}

@@ -1,0 +1,41 @@
+/* Decides how long a checkpoint that is due waits for the uploads.
+ *
+ * A checkpoint carries all chunks that are not uploaded yet, so they cross the
+ * link twice. It therefore waits in rounds. A round ends when the bytes that
+ * waited at its start have been uploaded. A round fails if the backlog has not
+ * shrunk by a quarter. One failed round may be a burst of writes; the second
+ * ends the wait. The rule needs no clock, and holds at any rate.
+ *
+ * A checkpoint does not wait for uploads that keep failing.
+ */
+#ifndef RAFTFS_STORAGED_CORE_OBJECTS_BACKLOG_WAIT_H
+#define RAFTFS_STORAGED_CORE_OBJECTS_BACKLOG_WAIT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/units.h"
+
+#define BACKLOG_WAIT_CARRIED_BYTES (4 * MIB) /* are not worth a wait */
+
+/* All zero at first, after an outage, and on a follower. */
+struct backlog_wait {
+	uint64_t round_bytes; /* the backlog at its start; 0: no round runs */
+	uint64_t uploaded_bytes; /* in this round */
+	uint32_t failed_rounds;
+	uint32_t failure_score;
+	bool was_cut_short; /* by failures */
+};
+
+/* An upload of waiting chunks has ended. */
+void backlog_wait_note_stored(struct backlog_wait *wait, uint64_t bytes);
+void backlog_wait_note_failed(struct backlog_wait *wait);
+
+/* Call it while a checkpoint is due. False: the checkpoint begins now. */
+bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes);
+
+/* True if the checkpoint began because uploads failed, and they work again. It
+ * is then cheaper to abandon it. */
+bool backlog_wait_resumes(const struct backlog_wait *wait);
+
+#endif
