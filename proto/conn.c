@@ -966,6 +966,11 @@ bool conn_has_received(const struct conn *conn, uint64_t *mark)
 	return pass_mark(conn->received_total, mark);
 }
 
+bool conn_is_amid_large_frame(const struct conn *conn)
+{
+	return rest_of_large_frame(conn) > 0;
+}
+
 int conn_take_fd(struct conn *conn)
 {
 	int fd = conn->frame_fd;

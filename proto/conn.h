@@ -150,6 +150,9 @@ void conn_add_traffic(const struct conn *conn, uint64_t *sent_bytes,
 bool conn_has_delivered(const struct conn *conn, uint64_t *mark);
 bool conn_has_received(const struct conn *conn, uint64_t *mark);
 
+/* A part of a frame of more than 64 KiB is here. */
+bool conn_is_amid_large_frame(const struct conn *conn);
+
 /* The descriptor that came with the frame being delivered; owned by the
  * caller then; -1 when none came. Untaken ones are closed. */
 int conn_take_fd(struct conn *conn);

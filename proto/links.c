@@ -593,6 +593,16 @@ bool link_loses_packets(const struct link *link)
 	       address_loses_packets(conn_fd(link->out));
 }
 
+bool link_is_pushing(const struct link *link)
+{
+	const struct inbound *in;
+
+	DL_FOREACH (link->links->inbound, in)
+		if (in->link == link && conn_is_amid_large_frame(in->conn))
+			return true;
+	return false;
+}
+
 static const char *why_not_ready(const struct link *link)
 {
 	if (link_loses_packets(link))

@@ -412,6 +412,8 @@ static void receive(struct channel *channel, int64_t now_ns)
 		    !take_frame(channel, type, body, bytes, now_ns))
 			err = RFS_ERR_INVALID;
 	}
+	if (heard && channel->link.ssl != NULL)
+		inflight_note_download(&channel->inflight, channel->link.start < channel->link.end, now_ns);
 	if (heard)
 		inflight_heard(&channel->inflight, now_ns);
 	if (err != RFS_ERR_BUSY)

@@ -56,6 +56,8 @@
 #define SILENCE_SEC  1.0 /* then somebody else is asked as well */
 #define SILENCES_MAX 5u	 /* with nobody left to be asked */
 #define FAR_QUICKER  4	 /* times */
+/* A peer that uploads needs its link, so others are preferred by this time. */
+#define PUSHING_NS (300 * NS_PER_MS)
 /* With a copy in the store, a peer may be silent for so long, */
 #define HASTE_SEC	 0.2
 #define HASTE_WAIT_NS	 (500 * NS_PER_MS) /* or be expected to take so long */
@@ -546,16 +548,20 @@ static bool may_ask_store(const struct job *job)
 	return job->download.place.object != 0 && job->store == STORE_UNASKED;
 }
 
-/* The time until that peer has sent all that it was asked for, and so many
- * bytes more. INT64_MAX: it is not connected. */
-static int64_t peer_wait_ns(const struct job *job, uint32_t node,
-			    uint32_t bytes)
+/* The expected time until that peer has sent the chunk, behind all others.
+ * INT64_MAX: it is not connected. */
+static int64_t peer_wait_ns(const struct job *job, uint32_t node)
 {
+	const struct cluster *cluster = job->fetch->deps.cluster;
 	const struct flow_window *window =
-		cluster_window(job->fetch->deps.cluster, node, CLUSTER_GETS);
+		cluster_window(cluster, node, CLUSTER_GETS);
 
-	return window ? flow_window_wait_ns(window, bytes, clock_raw_ns())
-		      : INT64_MAX;
+	if (!window)
+		return INT64_MAX;
+	const struct link *link = links_find(cluster_links(cluster), node);
+
+	return flow_window_wait_ns(window, job->bytes, clock_raw_ns()) +
+	       (link_is_pushing(link) ? PUSHING_NS : 0);
 }
 
 /* The quickest peer that was not asked in this way, and is expected within
@@ -573,8 +579,7 @@ static struct holder *best_holder(struct job *job, bool relayed,
 		struct holder *holder = node != runtime_self(deps->rt)
 						? holder_of(job, node)
 						: NULL;
-		const int64_t wait_ns =
-			relayed ? 0 : peer_wait_ns(job, node, job->bytes);
+		const int64_t wait_ns = relayed ? 0 : peer_wait_ns(job, node);
 
 		if (!holder || holder->bad || wait_ns > limit_ns ||
 		    (relayed ? holder->relayed : holder->asked))
@@ -871,6 +876,13 @@ bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
 	job_new(fetch, chunk, sha256, bytes)->is_ahead = true;
 	fetch->ahead_bytes += bytes;
 	return true;
+}
+
+bool fetch_is_moving(const struct fetch *fetch, uint64_t chunk)
+{
+	const struct job *job = table_find(&fetch->jobs, chunk);
+
+	return job && moving_wait_ns(job, SILENCE_SEC) != INT64_MAX;
 }
 
 void *fetch_block_of(const struct fetch *fetch, uint64_t chunk)

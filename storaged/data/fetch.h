@@ -69,6 +69,9 @@ bool fetch_has_room(const struct fetch *fetch);
 bool fetch_ahead(struct fetch *fetch, uint64_t chunk,
 		 const uint8_t sha256[HASH_BYTES], uint32_t bytes);
 
+/* A peer was asked for the chunk, and its lane makes progress. */
+bool fetch_is_moving(const struct fetch *fetch, uint64_t chunk);
+
 /* From inside fetch_done: the block (proto/block.h) that its data lies in.
  * NULL: it cannot be held. */
 void *fetch_block_of(const struct fetch *fetch, uint64_t chunk);

@@ -3,10 +3,14 @@
 #include "storaged/request/request.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "proto/outqueue.h"
 #include "common/os/clock.h"
+#include "common/units.h"
+
+#define SLOWED_NOTICE_NS (250 * NS_PER_MS)
 
 #define ENTRIES_DEFAULT 256u
 #define ENTRIES_MAX	2048u
@@ -104,4 +108,18 @@ uint32_t request_entries_max(const DistributedFs__FileRequest *asked)
 	uint32_t max = asked->count ? asked->count : ENTRIES_DEFAULT;
 
 	return max > ENTRIES_MAX ? ENTRIES_MAX : max;
+}
+
+void request_tell_slowed(const struct request *request)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct client *client = request->client;
+	const int64_t untold_ns = clock_raw_ns() - client->slowed_raw_ns;
+
+	if (client->conn == NULL || untold_ns < SLOWED_NOTICE_NS ||
+	    conn_queued_bytes(client->conn) > 0)
+		return;
+	client->slowed_raw_ns += untold_ns;
+	notice.slowed_ms = (uint32_t)(MIN(untold_ns, NS_PER_SEC) / NS_PER_MS);
+	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
 }

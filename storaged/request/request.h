@@ -88,4 +88,8 @@ uint32_t request_entries_max(const DistributedFs__FileRequest *asked);
 /* Give up one of client->refs. The last one frees the client. */
 void request_release_client(struct client *client);
 
+/* Tell the client that its data makes slow progress: FileReply.slowed_ms. Call
+ * it at least once a second meanwhile. */
+void request_tell_slowed(const struct request *request);
+
 #endif

@@ -50,8 +50,6 @@
 
 #define OWNER_TEXT_BYTES (COMMAND_LABEL_MAX + 64u)
 
-#define SLOWED_NOTICE_NS (250 * NS_PER_MS)
-
 struct mutations {
 	struct mutation_deps deps;
 	struct keepalives *keepalives;
@@ -335,19 +333,12 @@ static void fail_upload(struct request *request, enum rfs_err err)
  * leader, no object can be entered as stored, so the wait may have no end. */
 static bool on_slowed(void *ctx)
 {
-	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	const struct request *request = ctx;
-	struct client *client = request->client;
-	const int64_t untold_ns = clock_raw_ns() - client->slowed_raw_ns;
 
-	if (client->conn == NULL ||
+	if (request->client->conn == NULL ||
 	    runtime_leader(deps_of(request)->rt, NULL) == 0)
 		return false;
-	if (untold_ns < SLOWED_NOTICE_NS || conn_queued_bytes(client->conn) > 0)
-		return true;
-	client->slowed_raw_ns += untold_ns;
-	notice.slowed_ms = (uint32_t)(MIN(untold_ns, NS_PER_SEC) / NS_PER_MS);
-	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
+	request_tell_slowed(request);
 	return true;
 }
 

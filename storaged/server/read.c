@@ -477,6 +477,11 @@ static void read_done(void *ctx, enum rfs_err err,
 	request_reply_in(request, &reply, answer->block);
 }
 
+static void on_slowed(void *ctx)
+{
+	request_tell_slowed(ctx);
+}
+
 static void start_read(struct request *request, struct backup_view *view,
 		       bool lend)
 {
@@ -488,6 +493,7 @@ static void start_read(struct request *request, struct backup_view *view,
 		.lend = lend,
 		.lend_holes = request->message->lend_holes,
 		.no_wait = request->message->no_wait,
+		.slowed = on_slowed,
 	};
 
 	readfile_start(deps_of(request)->readfile, &question, read_done,

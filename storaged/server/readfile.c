@@ -30,6 +30,7 @@
 
 #define TRIES_MAX 20
 #define AGAIN_SEC 0.1
+#define WATCH_SEC 0.5
 /* Then the client is told why it waits; it asks again until its own limit. */
 #define UNREACHED_NS (2 * NS_PER_SEC)
 
@@ -59,6 +60,8 @@ struct read_job {
 	uint64_t failed_chunk;
 	int64_t since_raw_ns;
 	struct ev_timer again;
+	void (*slowed)(void *ctx);
+	struct ev_timer watch; /* from the first fetch on, for `slowed` */
 
 	uint8_t *data;
 	uint32_t bytes;	     /* of the answer so far */
@@ -95,6 +98,7 @@ static void end_read(struct read_job *job, enum rfs_err err)
 
 	job->done(job->ctx, err, &answer);
 	ev_timer_stop(job->deps->rt->loop, &job->again);
+	ev_timer_stop(job->deps->rt->loop, &job->watch);
 	backup_view_release(job->view);
 	if (job->loan)
 		close(job->loan->fd);
@@ -473,6 +477,21 @@ static void fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 		try_again(job);
 }
 
+static void on_watch(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	const struct read_job *job = timer->data;
+
+	(void)loop;
+	(void)events;
+	for (size_t i = 0; job->fetching > 0 && i < job->count; i++) {
+		if (fetch_is_moving(job->deps->fetch,
+				    job->stretches[i].extent.chunk)) {
+			job->slowed(job->ctx);
+			return;
+		}
+	}
+}
+
 static void fetch_rest(struct read_job *job)
 {
 	job->lost = job->unreached = false;
@@ -497,6 +516,8 @@ static void fetch_rest(struct read_job *job)
 				 extent->sha256, extent->chunk_bytes, fetched,
 				 stretch);
 	}
+	if (job->fetching > 1 && job->slowed)
+		ev_timer_again(job->deps->rt->loop, &job->watch);
 	if (job->fetching > 1 && job->ino != 0 &&
 	    cache_is_in_use(job->deps->cache))
 		read_ahead_missed(&job->readfile->ahead, job->ino, job->offset,
@@ -564,6 +585,8 @@ static struct read_job *new_job(struct readfile *readfile, readfile_done *done,
 	job->since_raw_ns = clock_raw_ns();
 	ev_init(&job->again, on_again);
 	job->again.data = job;
+	ev_timer_init(&job->watch, on_watch, WATCH_SEC, WATCH_SEC);
+	job->watch.data = job;
 	return job;
 }
 
@@ -580,6 +603,7 @@ void readfile_start(struct readfile *readfile,
 			      ? (uint32_t)question->length
 			      : READFILE_MAX_BYTES;
 	job->lend = question->lend;
+	job->slowed = question->slowed;
 	job->lend_holes = question->lend_holes;
 	job->no_wait = question->no_wait && cache_is_in_use(job->deps->cache);
 	map_and_read(job);

@@ -73,6 +73,9 @@ struct readfile_question {
 	bool lend;	 /* a loan will do */
 	bool lend_holes; /* also one with holes */
 	bool no_wait;	 /* BUSY instead of a wait for the object store */
+	/* Called twice a second, with the ctx of `done`, while the data crosses
+	 * a slow link. May be NULL. */
+	void (*slowed)(void *ctx);
 };
 
 /* The read barrier was passed before. done may be called from inside. */

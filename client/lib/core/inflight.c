@@ -7,7 +7,7 @@
 #include "common/check.h"
 #include "common/units.h"
 
-#define UPLOAD_GAP_NS	  (10 * NS_PER_SEC) /* a longer pause is an outage */
+#define PAUSE_MAX_NS	  (10 * NS_PER_SEC) /* a longer pause is an outage */
 #define BACKOFF_MIN_NS	  (2 * NS_PER_MS)
 #define BACKOFF_MAX_NS	  (100 * NS_PER_MS)
 #define REFUSED_ROTATE_NS NS_PER_SEC /* then ask another node */
@@ -344,9 +344,31 @@ void inflight_slowed(struct inflight *inflight, int64_t waited_ns)
 
 	inflight->slowed_ns += waited_ns;
 	DL_FOREACH (inflight->calls, call)
-		if (call->request.data.len > 0)
+		if (call->request.data.len > 0 ||
+		    call->request.op == DISTRIBUTED_FS__FILE_OP__OP_READ)
 			call->deadline_ns =
 				units_add_sat(call->deadline_ns, waited_ns);
+}
+
+static void extend_limits(struct inflight *inflight, int64_t waited_ns)
+{
+	struct call *call;
+
+	inflight->slowed_ns += waited_ns;
+	DL_FOREACH (inflight->calls, call)
+		call->deadline_ns = units_add_sat(call->deadline_ns, waited_ns);
+}
+
+/* During an upload, inflight_note_queue() excuses the same time. */
+void inflight_note_download(struct inflight *inflight, bool is_partial,
+			    int64_t now_ns)
+{
+	const int64_t waited_ns = now_ns - inflight->partial_ns;
+
+	if (inflight->partial_ns != 0 && inflight->queued_bytes == 0 &&
+	    waited_ns <= PAUSE_MAX_NS)
+		extend_limits(inflight, waited_ns);
+	inflight->partial_ns = is_partial ? now_ns : 0;
 }
 
 void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
@@ -354,17 +376,14 @@ void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
 {
 	const size_t before_bytes = inflight->queued_bytes;
 	const int64_t waited_ns = now_ns - inflight->progress_ns;
-	struct call *call;
 
 	inflight->queued_bytes = queued_bytes;
 	if (before_bytes > 0 && queued_bytes >= before_bytes)
 		return;
 	inflight->progress_ns = now_ns;
-	if (before_bytes == 0 || queued_bytes == 0 || waited_ns > UPLOAD_GAP_NS)
+	if (before_bytes == 0 || queued_bytes == 0 || waited_ns > PAUSE_MAX_NS)
 		return;
-	inflight->slowed_ns += waited_ns;
-	DL_FOREACH (inflight->calls, call)
-		call->deadline_ns = units_add_sat(call->deadline_ns, waited_ns);
+	extend_limits(inflight, waited_ns);
 	if (inflight->silent_ns != 0)
 		inflight->silent_ns = now_ns;
 }
@@ -427,6 +446,7 @@ void inflight_link_lost(struct inflight *inflight, int64_t now_ns)
 	inflight->connected = false;
 	inflight->sending = NULL;
 	inflight->queued_bytes = 0;
+	inflight->partial_ns = 0;
 	inflight->refused_ns = 0;
 	inflight->silent_ns = 0;
 	DL_FOREACH (inflight->calls, call) {

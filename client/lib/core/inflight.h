@@ -62,6 +62,7 @@ struct inflight {
 	_Atomic int64_t slowed_ns;
 	size_t queued_bytes;
 	int64_t progress_ns; /* when the queue began, or last shrank */
+	int64_t partial_ns;  /* when an unfinished frame last grew; 0: none */
 };
 
 void inflight_init(struct inflight *inflight, size_t node_count, bool remote);
@@ -120,8 +121,8 @@ bool inflight_answered(struct inflight *inflight, struct call *call,
 /* Bytes have arrived. Call this after their answers. */
 void inflight_heard(struct inflight *inflight, int64_t now_ns);
 
-/* The node has made data wait so long for a slow object store. The time limits
- * of the calls with data move by as much. */
+/* The node has made data wait so long for a slow link. The time limits of
+ * reads and of the calls with data move by as much. */
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
 
 /* So many bytes of an upload wait in the socket. If that is less than before,
@@ -130,6 +131,11 @@ void inflight_slowed(struct inflight *inflight, int64_t waited_ns);
  * So the pauses of a lossy link do not add up. */
 void inflight_note_queue(struct inflight *inflight, size_t queued_bytes,
 			 int64_t now_ns);
+
+/* Bytes have arrived; is_partial: they end inside a frame. All answers wait
+ * behind that frame, so the time in which it grows counts against no limit. */
+void inflight_note_download(struct inflight *inflight, bool is_partial,
+			    int64_t now_ns);
 
 /* The node does not serve this client. To ask it, or another one, again at once
  * would not help: a limit is reached, or the key is not accepted. */

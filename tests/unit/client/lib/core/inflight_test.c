@@ -38,12 +38,26 @@ static void time_between_uploads_counts(void **state)
 	assert_int_equal(excused_s((size_t[]){9, 0, 0, 9, 8}, 5), 1);
 }
 
+static void only_the_time_inside_a_reply_is_excused(void **state)
+{
+	struct inflight inflight;
+
+	(void)state;
+	inflight_init(&inflight, 1, true);
+	inflight_note_download(&inflight, true, 1 * NS_PER_SEC);
+	inflight_note_download(&inflight, false, 3 * NS_PER_SEC);
+	inflight_note_download(&inflight, true, 7 * NS_PER_SEC);
+	inflight_note_download(&inflight, true, 60 * NS_PER_SEC);
+	assert_int_equal(inflight.slowed_ns, 2 * NS_PER_SEC);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(pauses_of_a_lossy_link_do_not_add_up),
 		cmocka_unit_test(a_pause_counts_until_it_ends),
 		cmocka_unit_test(time_between_uploads_counts),
+		cmocka_unit_test(only_the_time_inside_a_reply_is_excused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
