@@ -7,6 +7,7 @@ SIMULATED = {
     'e15-upload-deadline': ('storaged/data/upload.c', 'upload->until_raw_ns = now_ns + STORAGED_PATIENCE_NS;', ''),
     'e15-fetch-deadline': ('storaged/data/fetch.c', 'if (follow_progress(job)) return;', ''),
     'e15-whole-chunks-only': (CLUSTER, 'flow_window_moved(&lane->window, now_ns);', '(void)now_ns;'),
+    'e15-stays-with-slow': ('storaged/data/fetch.c', 'wait_ns / FAR_QUICKER', '0'),
     'e16-one-connection': (CLUSTER, 'if (reply->lanes)', 'if (false)'),
 }
 TESTED = {

@@ -10,6 +10,7 @@
 
 #define CHUNK_COUNT 16u /* in a MiB */
 #define STEP_NS	    (100 * NS_PER_MS)
+#define AWAY_NS	    (10 * NS_PER_SEC)
 #define LIMIT_NS    (120 * NS_PER_SEC)
 /* Less than the time after which a node forwards a command again. */
 #define COMMAND_NS (2500 * NS_PER_MS)
@@ -90,9 +91,10 @@ static void count_chunk(void *ctx, uint64_t id, bool packed)
 	*(uint32_t *)ctx += !packed;
 }
 
-static void await_chunks(struct world *world, uint32_t wanted_count)
+static void await_chunks(struct world *world, uint32_t wanted_count,
+			 int64_t limit_ns, const char *invariant)
 {
-	const int64_t end_ns = world->now_ns + LIMIT_NS;
+	const int64_t end_ns = world->now_ns + limit_ns;
 
 	for (uint32_t node = 0; node < world->node_count;) {
 		uint32_t count = 0;
@@ -103,7 +105,7 @@ static void await_chunks(struct world *world, uint32_t wanted_count)
 		} else if (world->now_ns < end_ns) {
 			world_run_until(world, world->now_ns + NS_PER_SEC);
 		} else {
-			world_violate(world, node + 1, "thin-waste",
+			world_violate(world, node + 1, invariant,
 				      "only %u chunks have arrived", count);
 			return;
 		}
@@ -119,7 +121,19 @@ static void upload(struct thin *thin)
 	begin_put(thin, thin->node->index, "empty", 0, &thin->small);
 	expect_ok(world, &thin->small, COMMAND_NS, "thin-command");
 	expect_ok(world, &thin->large, LIMIT_NS, "thin-upload");
-	await_chunks(world, CHUNK_COUNT);
+	await_chunks(world, CHUNK_COUNT, LIMIT_NS, "thin-waste");
+}
+
+static void put_without(struct thin *thin, struct node *absent,
+			const char *name)
+{
+	struct world *world = thin->world;
+
+	daemons_restart(absent, AWAY_NS);
+	world_run_until(world, world->now_ns + AWAY_NS / 2);
+	begin_put(thin, (absent->index + 1) % world->node_count, name, MIB,
+		  &thin->large);
+	expect_ok(world, &thin->large, LIMIT_NS, "thin-upload");
 }
 
 static void repair(struct thin *thin)
@@ -127,18 +141,29 @@ static void repair(struct thin *thin)
 	struct world *world = thin->world;
 	struct daemon *daemon = daemon_of(thin->node);
 
-	daemons_restart(thin->node, 10 * NS_PER_SEC);
-	world_run_until(world, world->now_ns + 2 * NS_PER_SEC);
-	begin_put(thin, (thin->node->index + 1) % world->node_count, "missed",
-		  MIB, &thin->large);
-	expect_ok(world, &thin->large, LIMIT_NS, "thin-upload");
+	put_without(thin, thin->node, "missed");
 	daemon->thin_bytes = 0;
-	await_chunks(world, 2 * CHUNK_COUNT);
+	await_chunks(world, 2 * CHUNK_COUNT, LIMIT_NS, "thin-waste");
 	world_run_until(world, world->now_ns + 10 * NS_PER_SEC);
 	if (daemon->thin_bytes > MIB * 10 / 8)
 		world_violate(world, thin->node->id, "thin-waste",
 			      "it has received %ju bytes for one MiB",
 			      (uintmax_t)daemon->thin_bytes);
+}
+
+static void work_beside(struct thin *thin)
+{
+	struct world *world = thin->world;
+	struct daemon *daemon = daemon_of(thin->node);
+	struct node *other = &world->nodes[world->node_count - 1];
+
+	daemon->thin_bytes_per_sec = 0;
+	put_without(thin, other, "shared");
+	world_run_until(world, world->now_ns + NS_PER_SEC);
+	daemon->thin_bytes_per_sec = 16 * KIB;
+	await_chunks(world, 3 * CHUNK_COUNT, 2 * AWAY_NS, "thin-peer");
+	begin_put(thin, other->index, "beside", MIB, &thin->large);
+	expect_ok(world, &thin->large, AWAY_NS, "thin-peer");
 }
 
 static void run_script(struct world *world, void *ctx)
@@ -150,6 +175,7 @@ static void run_script(struct world *world, void *ctx)
 		world_between(world, 32, 64) * (int64_t)KIB;
 	upload(thin);
 	repair(thin);
+	work_beside(thin);
 }
 
 static void *start(struct world *world)
