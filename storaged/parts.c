@@ -662,6 +662,12 @@ static bool make_server(struct storaged *s)
 		.ticketing = s->ticketing,
 		.roll = &s->roll,
 	};
+	s->sickness.deps = (struct sickness_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.read_barrier = s->read_barrier,
+		.submit = s->submit,
+	};
 	s->serve = serve_new(&(struct serve_deps){
 		.rt = &s->rt,
 		.roll = &s->roll,
@@ -675,6 +681,8 @@ static bool make_server(struct storaged *s)
 		.submit = s->submit,
 		.router = &s->router,
 		.members = &s->member_feed.image,
+		.nodes = &s->members,
+		.sickness = &s->sickness,
 	});
 	return s->serve != NULL;
 }

@@ -41,6 +41,7 @@
 #include "storaged/server/quotas.h"
 #include "storaged/server/read.h"
 #include "storaged/server/router.h"
+#include "storaged/server/sickness.h"
 #include "storaged/server/snapshot_dirs.h"
 #include "storaged/server/space.h"
 #include "storaged/status/control.h"
@@ -156,6 +157,7 @@ struct storaged {
 	struct views *views;
 	struct router_deps router;
 	struct member_feed member_feed;
+	struct sickness sickness;
 	struct serve *serve;
 
 	struct copies_control *copies_control;

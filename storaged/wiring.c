@@ -254,6 +254,7 @@ static void on_members(void *ctx, const struct members *members)
 	struct storaged *s = ctx;
 
 	cluster_set_members(s->cluster, members);
+	serve_reloaded(s->serve);
 	member_feed_report(&s->member_feed, members);
 	if (member_feed_look(&s->member_feed))
 		tell_members(s);

@@ -275,6 +275,21 @@ void read_barrier_pass(struct read_barrier *barrier,
 	ask(barrier);
 }
 
+int64_t read_barrier_oldest_raw_ns(const struct read_barrier *barrier)
+{
+	const struct waiter *lists[] = {
+		barrier->unasked, barrier->reaching,
+		barrier->asking ? barrier->asking->waiters : NULL};
+	const struct waiter *waiter;
+	int64_t oldest_ns = 0;
+
+	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
+		DL_FOREACH (lists[i], waiter)
+			if (oldest_ns == 0 || waiter->since_raw_ns < oldest_ns)
+				oldest_ns = waiter->since_raw_ns;
+	return oldest_ns;
+}
+
 void read_barrier_undone(struct read_barrier *barrier)
 {
 	barrier->proved_boot_ns = 0;

@@ -43,6 +43,9 @@ void read_barrier_pass(struct read_barrier *barrier,
 		       const struct conflicts_query *query, int64_t stale_ns,
 		       read_barrier_done *done, void *ctx);
 
+/* When the read came that has waited longest. 0: none waits. */
+int64_t read_barrier_oldest_raw_ns(const struct read_barrier *barrier);
+
 /* Another term began: those who wait may try again. */
 void read_barrier_retry(struct read_barrier *barrier);
 

@@ -78,6 +78,7 @@ struct submit {
 	struct submission *all; /* newest first */
 	struct table by_seq;
 	uint64_t count;
+	int64_t progress_raw_ns;
 	uint64_t leader_term;
 	uint32_t leader;
 	struct recent recent[RECENT]; /* by index modulo RECENT */
@@ -132,6 +133,8 @@ static void end_submission(struct submit *submit, struct submission *sub,
 		unindex_submission(submit, sub);
 	DL_DELETE(submit->all, sub);
 	submit->count--;
+	if (err == RFS_ERR_OK)
+		submit->progress_raw_ns = clock_raw_ns();
 	drop_attempt(sub);
 	sub->done(sub->ctx, err, result);
 	free(sub);
@@ -359,7 +362,8 @@ void submit_command_after(struct submit *submit, const struct command *command,
 	sub->ctx = ctx;
 	sub->since_raw_ns = clock_raw_ns();
 	DL_PREPEND(submit->all, sub);
-	submit->count++;
+	if (submit->count++ == 0)
+		submit->progress_raw_ns = sub->since_raw_ns;
 	sub->indexed = sub->key.seq > 0;
 	if (sub->indexed)
 		index_submission(submit, sub);
@@ -475,4 +479,9 @@ void submit_restart(struct submit *submit)
 uint64_t submit_waiting(const struct submit *submit)
 {
 	return submit->count;
+}
+
+int64_t submit_progress_raw_ns(const struct submit *submit)
+{
+	return submit->count > 0 ? submit->progress_raw_ns : 0;
 }

@@ -185,7 +185,7 @@ void mountpages_answer(struct mountpages *pages, struct request *request)
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	int fd = fd_of(pages, request_page_kind(request->message));
 
-	if (request->client->who.uid != 0)
+	if (request->client->who.uid != 0 || request->client->is_guest)
 		request_fail(request, RFS_ERR_PERM, NULL);
 	else if (fd < 0)
 		request_fail(request, RFS_ERR_INVALID, "no such page");

@@ -205,6 +205,11 @@ void meter_end(const struct metered *metered, int64_t raw_ns)
 	latency_add(&meter->meters->latency[kind], took_ns);
 }
 
+bool meter_is_waiting(const struct meter *meter)
+{
+	return meter->client.waiting > 0;
+}
+
 void meters_report(struct meters *meters, bool detailed,
 		   DistributedFs__Activity *activity)
 {

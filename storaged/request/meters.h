@@ -52,4 +52,7 @@ void meter_end(const struct metered *metered, int64_t raw_ns);
 void meters_report(struct meters *meters, bool detailed,
 		   DistributedFs__Activity *activity);
 
+/* Does a read or a change of this client wait for its answer? */
+bool meter_is_waiting(const struct meter *meter);
+
 #endif

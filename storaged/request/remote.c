@@ -88,6 +88,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.by_number = asked->by_number;
 	allowed.by_descriptor = asked->by_descriptor;
 	allowed.buffers = asked->buffers;
+	allowed.hears_sickness = asked->hears_sickness;
 	allowed.cluster = asked->cluster;
 	allowed.at_ns = asked->at_ns;
 	allowed.at_relative = asked->at_relative;
@@ -162,8 +163,9 @@ void remote_welcome(const struct runtime *rt, struct conn *conn,
 
 	welcome.err = err;
 	welcome.reason = (char *)reason;
+	welcome.leads = err == RFS_ERR_OK &&
+			runtime_leader(rt, NULL) == runtime_self(rt);
 	if (remote != NULL) {
-		welcome.leads = runtime_leader(rt, NULL) == runtime_self(rt);
 		welcome.path = (char *)remote->config.allow.path;
 		welcome.writes = remote->config.allow.writes;
 		welcome.squashes_all = remote->users.squashes_others;

@@ -52,7 +52,7 @@ void remote_identify(const struct remote_deps *deps, struct client *client,
 bool remote_is_current(const struct remote *remote,
 		       const struct config *config);
 
-/* Answer the hello. remote NULL: the client is refused with err and reason. */
+/* Answer the hello. remote NULL: the client is a guest, or is refused. */
 void remote_welcome(const struct runtime *rt, struct conn *conn,
 		    const struct remote *remote, enum rfs_err err,
 		    const char *reason);

@@ -19,7 +19,10 @@ struct client {
 	struct conn *conn; /* NULL: gone */
 	struct command_user who;
 	char label[ACCESS_LABEL_BYTES]; /* of its sessions */
-	struct remote *remote;		/* NULL: on the unix socket */
+	struct remote *remote; /* NULL: on the unix socket, or a guest */
+	/* A guest is root on another node, and has proved that node's key. */
+	bool is_guest;
+	bool has_passed_barrier; /* by FileRequest.if_well */
 	/* Rewrites each reply to a remote client; else NULL. */
 	void (*translate)(const struct request *request,
 			  DistributedFs__FileReply *reply);
@@ -29,6 +32,9 @@ struct client {
 	uint64_t session;	 /* that it named or got last; 0: none */
 	bool buffers;		 /* as its last request said */
 	bool knows_of_stop;
+	bool hears_sickness; /* as in FileRequest, like the next */
+	bool fails_over;
+	bool knows_of_sickness;
 	uint32_t refs; /* the connection, and its requests */
 	uint32_t requests;
 	struct meter *meter;

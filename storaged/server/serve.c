@@ -1,6 +1,8 @@
 /* Accepts clients, admits their requests, and passes these to router.c. */
 #include "proto/file_op.h"
 #include "storaged/auth/roll.h"
+#include "storaged/log/read_barrier.h"
+#include "storaged/peer/members.h"
 #include "storaged/server/serve.h"
 
 #include <stdio.h>
@@ -21,6 +23,7 @@
 #include "storaged/request/request.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/router.h"
+#include "storaged/server/sickness.h"
 #include "storaged/store/state.h"
 
 #define REQUESTS_MAX 1024u /* of one client at a time */
@@ -54,6 +57,45 @@ static bool admit_local(struct request *request)
 	return err == RFS_ERR_OK;
 }
 
+static void on_well(void *ctx, enum rfs_err err)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct request *request = ctx;
+	struct client *client = request->client;
+
+	if (err != RFS_ERR_OK || client->conn == NULL) {
+		request_fail(request, RFS_ERR_BUSY, NULL);
+		return;
+	}
+	client->has_passed_barrier = true;
+	reply.raft_index = state_applied(client->serve->deps.state);
+	request_reply(request, &reply);
+}
+
+/* After an election all waits are overdue, so the barrier judges the log. */
+static void answer_if_well(struct request *request)
+{
+	const struct serve_deps *deps = &request->client->serve->deps;
+
+	sickness_probe_disk(deps->sickness);
+	if (sickness_is_of_disk(deps->sickness))
+		request_fail(request, RFS_ERR_BUSY, "its disk does not answer");
+	else
+		read_barrier_pass(deps->read_barrier, NULL, 0, on_well,
+				  request);
+}
+
+/* Before the barrier, this node may not know that the key was revoked. */
+static bool admit_guest(struct request *request)
+{
+	request->message->lend = false;
+	request->message->stale_ms = 0;
+	if (request->client->has_passed_barrier)
+		return true;
+	request_fail(request, RFS_ERR_DENIED, NULL);
+	return false;
+}
+
 static void start(struct request *request)
 {
 	const struct client *client = request->client;
@@ -64,7 +106,11 @@ static void start(struct request *request)
 	    !roll_section(client->serve->deps.roll,
 			  client->remote->config.name))
 		request->message->stale_ms = 0;
-	if (client->remote ? remote_admit(request) : admit_local(request))
+	if (request->message->if_well && client->who.uid == 0)
+		answer_if_well(request);
+	else if (client->remote	    ? remote_admit(request)
+		 : client->is_guest ? admit_guest(request)
+				    : admit_local(request))
 		router_start(client->serve->deps.router, request);
 }
 
@@ -76,6 +122,30 @@ void serve_turn(struct turn *turn)
 		start(request);
 	else
 		request_fail(request, RFS_ERR_CLOSED, NULL);
+}
+
+static void tell_members(const struct client *client)
+{
+	const struct membership_image *image = client->serve->deps.members;
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	notice.members.data = (uint8_t *)image->data;
+	notice.members.len = image->bytes;
+	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
+}
+
+static void note_wishes(struct client *client,
+			const DistributedFs__FileRequest *message)
+{
+	if (message->session != 0)
+		client->session = message->session;
+	client->buffers = message->buffers;
+	client->hears_sickness = message->hears_sickness;
+	if (message->fails_over && !client->fails_over &&
+	    client->who.uid == 0) {
+		client->fails_over = true;
+		tell_members(client);
+	}
 }
 
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
@@ -100,9 +170,7 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	request->message = message;
 	request->bytes = frame->body_bytes;
 	meter_begin(&request->metered, client->meter, message, now_ns);
-	if (message->session != 0)
-		client->session = message->session;
-	client->buffers = message->buffers;
+	note_wishes(client, message);
 	client->refs++;
 	client->requests++;
 	if (client->requests > REQUESTS_MAX)
@@ -232,14 +300,66 @@ static void refuse_stranger(const struct runtime *rt, struct conn *conn)
 	remote_welcome(rt, conn, NULL, RFS_ERR_DENIED, reason);
 }
 
+/* Takes over the connection and the client. False: both are refused. */
+static bool welcome(struct serve *serve, struct client *client,
+		    struct conn *conn, const char *name)
+{
+	const struct serve_deps *deps = &serve->deps;
+	char reason[SHARE_REASON_BYTES];
+
+	if (!admission_connection(client->share, reason)) {
+		remote_welcome(deps->rt, conn, NULL, RFS_ERR_LIMIT, reason);
+		request_release_client(client);
+		return false;
+	}
+	client->conn = conn;
+	client->meter = meter_open_remote(deps->meters, name);
+	conn_hand_over(conn, SIZE_MAX, &client_events, client);
+	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
+	add_client(serve, client);
+	remote_welcome(deps->rt, conn, client->remote, RFS_ERR_OK, "");
+	return true;
+}
+
+/* NULL: no member has the key of this connection. */
+static const struct config_node *node_of(const struct serve *serve,
+					 const struct conn *conn)
+{
+	const struct members *nodes = serve->deps.nodes;
+
+	for (uint32_t i = 0; i < nodes->count; i++)
+		if (memcmp(nodes->list[i].node.key, conn_peer_key(conn),
+			   CONFIG_KEY_BYTES) == 0)
+			return &nodes->list[i].node;
+	return NULL;
+}
+
+static bool take_guest(struct serve *serve, struct conn *conn)
+{
+	const struct config_node *node = node_of(serve, conn);
+
+	if (node == NULL) {
+		remote_welcome(serve->deps.rt, conn, NULL, RFS_ERR_DENIED,
+			       "no member has the key of this host");
+		return false;
+	}
+	struct client *client = new_client(serve);
+
+	client->is_guest = true;
+	client->share = share_of(serve->deps.user_limits, 0);
+	access_label(&client->who, client->label);
+	return welcome(serve, client, conn, node->name);
+}
+
 bool serve_remote(struct serve *serve, struct conn *conn,
 		  const struct frame *frame)
 {
 	const struct serve_deps *deps = &serve->deps;
 	const struct config_client *config =
 		config_client_by_key(deps->rt->config, conn_peer_key(conn));
-	char reason[SHARE_REASON_BYTES];
 
+	if (frame->type == FRAME_FILES_GUEST_HELLO)
+		return take_guest(serve, conn);
 	if (frame->type != FRAME_FILES_HELLO)
 		return false;
 	if (!config) {
@@ -255,17 +375,8 @@ bool serve_remote(struct serve *serve, struct conn *conn,
 	struct client *client = new_client(serve);
 
 	remote_identify(&serve->remote, client, config);
-	if (!admission_connection(client->share, reason)) {
-		remote_welcome(deps->rt, conn, NULL, RFS_ERR_LIMIT, reason);
-		request_release_client(client);
+	if (!welcome(serve, client, conn, config->name))
 		return false;
-	}
-	client->conn = conn;
-	client->meter = meter_open_remote(deps->meters, config->name);
-	conn_hand_over(conn, SIZE_MAX, &client_events, client);
-	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
-	add_client(serve, client);
-	remote_welcome(deps->rt, conn, client->remote, RFS_ERR_OK, "");
 	log_info("client %s: connected", config->name);
 	return true;
 }
@@ -275,11 +386,17 @@ void serve_reloaded(struct serve *serve)
 	struct client *client, *next;
 
 	DL_FOREACH_SAFE (serve->first, client, next) {
-		if (!client->remote ||
-		    remote_is_current(client->remote, serve->deps.rt->config))
+		if (client->is_guest && node_of(serve, client->conn) == NULL)
+			log_notice("a guest's key is no member's any more; "
+				   "disconnected");
+		else if (client->remote &&
+			 !remote_is_current(client->remote,
+					    serve->deps.rt->config))
+			log_notice(
+				"client %s: removed or changed; disconnected",
+				client->remote->config.name);
+		else
 			continue;
-		log_notice("client %s: removed or changed; disconnected",
-			   client->remote->config.name);
 		conn_close(client->conn);
 		forget(client);
 	}
@@ -336,7 +453,8 @@ static void renew_uploaders(struct serve *serve, struct kv *kv)
 	struct client *client;
 
 	DL_FOREACH (serve->first, client) {
-		if (!client->remote || client->upload_raw_ns == 0 ||
+		if (!(client->remote || client->is_guest) ||
+		    client->upload_raw_ns == 0 ||
 		    now_ns - client->upload_raw_ns < UPLOAD_NS ||
 		    received_bytes(client->conn) == client->upload_bytes ||
 		    access_owns_session(kv, client->label, client->session) !=
@@ -348,6 +466,35 @@ static void renew_uploaders(struct serve *serve, struct kv *kv)
 		client->upload_raw_ns = now_ns;
 		client->upload_bytes = received_bytes(client->conn);
 		submit_command(serve->deps.submit, &renew, on_renewed, NULL);
+	}
+}
+
+/* --- sickness --- */
+
+static void tell_sickness(struct serve *serve)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	const bool is_sick = sickness_is_present(serve->deps.sickness);
+	struct client *client;
+
+	notice.node_is_sick = is_sick;
+	notice.node_is_well = !is_sick;
+	DL_FOREACH (serve->first, client) {
+		const bool waits =
+			client->requests > 0 || client->upload_raw_ns != 0;
+		const bool is_news = client->knows_of_sickness != is_sick &&
+				     (waits || !is_sick);
+
+		if (!client->hears_sickness)
+			continue;
+		if (meter_is_waiting(client->meter))
+			sickness_probe_disk(serve->deps.sickness);
+		if (!is_news && !(client->fails_over && waits &&
+				  conn_queued_bytes(client->conn) == 0))
+			continue;
+		client->knows_of_sickness = is_sick;
+		(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base,
+				 -1);
 	}
 }
 
@@ -399,6 +546,7 @@ static void on_tell(struct ev_loop *loop, struct ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	drop_stuck(serve);
+	tell_sickness(serve);
 	if (!serve->first ||
 	    state_begin_read(serve->deps.state, &kv) != RFS_ERR_OK)
 		return;
@@ -495,15 +643,11 @@ uint32_t serve_announce_stop(struct serve *serve)
 
 void serve_tell_members(struct serve *serve)
 {
-	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
 	struct client *client;
 
-	notice.members.data = (uint8_t *)serve->deps.members->data;
-	notice.members.len = serve->deps.members->bytes;
 	DL_FOREACH (serve->first, client)
-		if (client->remote)
-			(void)!conn_send(client->conn, FRAME_FILES_REPLY,
-					 &notice.base, -1);
+		if (client->remote || client->fails_over)
+			tell_members(client);
 }
 
 uint32_t serve_clients(const struct serve *serve)

@@ -1,6 +1,7 @@
 /* Clients: the mount, the command, any program with libraftfs, on the unix
  * socket <run_dir>/files.sock. Anyone may connect; SO_PEERCRED says who it is.
- * Remote clients come by the storage port, and their key says who they are.
+ * Remote clients and guests come by the storage port, and their key says who
+ * they are.
  */
 #ifndef RAFTFS_STORAGED_SERVER_SERVE_H
 #define RAFTFS_STORAGED_SERVER_SERVE_H
@@ -28,6 +29,8 @@ struct serve_deps {
 	struct remote_holds *remote_holds;
 	const struct router_deps *router;
 	const struct membership_image *members;
+	const struct members *nodes; /* their keys admit guests */
+	struct sickness *sickness;
 };
 
 /* NULL: logged. */
@@ -48,10 +51,10 @@ uint32_t serve_announce_stop(struct serve *serve);
 bool serve_remote(struct serve *serve, struct conn *conn,
 		  const struct frame *frame);
 
-/* Disconnect the remote clients whose rights have changed. */
+/* Disconnect the remote clients and guests whose rights have changed. */
 void serve_reloaded(struct serve *serve);
 
-/* Send *deps.members, which has changed, to the remote clients. */
+/* Send *deps.members, which has changed, to the clients that dial them. */
 void serve_tell_members(struct serve *serve);
 
 /* For fair_queue_new(): carry out the request whose turn it is. */

@@ -1,0 +1,43 @@
+/* Judges whether this node keeps its clients waiting (rule F42).
+ *
+ * A client cannot tell that by itself: some requests wait on purpose, and a
+ * node without a disk or a leader still answers others. A node is sick while
+ * one of these has lasted a second:
+ *
+ *	a read waits at the read barrier
+ *	commands wait, and none of them is applied
+ *	a worker thread does not return from a small read of the disk
+ */
+#ifndef RAFTFS_STORAGED_SERVER_SICKNESS_H
+#define RAFTFS_STORAGED_SERVER_SICKNESS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/os/work.h"
+#include "storaged/runtime.h"
+
+struct sickness_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	struct read_barrier *read_barrier;
+	struct submit *submit;
+};
+
+/* Zero at first, except for deps. It must outlive the pool's threads. */
+struct sickness {
+	struct work probe; /* first: the work is its sickness */
+	struct sickness_deps deps;
+	int64_t probe_raw_ns; /* its start; 0: none is under way */
+	char probe_path[CONFIG_PATH_MAX + 32];
+};
+
+/* Begins a read of the disk, unless one is under way. Call it while clients
+ * wait, so that the disk of an idle node can sleep. */
+void sickness_probe_disk(struct sickness *sickness);
+
+bool sickness_is_present(const struct sickness *sickness);
+/* The same for the last of the three causes. */
+bool sickness_is_of_disk(const struct sickness *sickness);
+
+#endif
