@@ -1,13 +1,13 @@
 /* Whole blocks are read, those at the ends too. */
 #include "client/lib/lent.h"
 
-#include <errno.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "client/lib/timed_read.h"
 #include "common/check.h"
 
 /* The bytes between start and end that are no holes. UINT64_MAX: the holes make
@@ -84,10 +84,8 @@ void lent_free(struct lent *lent)
 static enum rfs_err read_all(int fd, uint8_t *to, size_t bytes, off_t offset)
 {
 	while (bytes > 0) {
-		ssize_t got = pread(fd, to, bytes, offset);
+		ssize_t got = timed_read(fd, to, bytes, offset);
 
-		if (got < 0 && errno == EINTR)
-			continue;
 		if (got < 0)
 			return RFS_ERR_IO;
 		if (got == 0)

@@ -36,7 +36,8 @@ void lent_free(struct lent *lent); /* NULL is allowed */
 #define LENT_ROOM(bytes) ((bytes) + (size_t)2 * BLOCKSUM_BYTES)
 
 /* Bytes of the file from offset, all within start and end; *data points into
- * room. CORRUPT: they are damaged, the node has to find sound ones; IO. */
+ * room. CORRUPT: they are damaged, the node has to find sound ones. IO: the
+ * disk fails or hangs. */
 RFS_MUST_USE enum rfs_err lent_read(const struct lent *lent, uint64_t offset,
 				    size_t bytes, void *room,
 				    const void **data);

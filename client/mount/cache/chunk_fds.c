@@ -6,6 +6,8 @@
 
 #include "common/os/clock.h"
 
+#define CLOSE_BATCH 32u
+
 static worker_thread_turn give_back;
 
 void chunk_fds_init(struct chunk_fds *chunk_fds)
@@ -14,20 +16,39 @@ void chunk_fds_init(struct chunk_fds *chunk_fds)
 	worker_thread_init(&chunk_fds->sweeper, give_back, chunk_fds);
 }
 
+/* Without the lock. */
+static void close_all(struct chunk_fds *chunk_fds, struct chunk_fd *list)
+{
+	while (list != NULL) {
+		struct chunk_fd *next = list->next;
+
+		lent_free(list->lent);
+		free(list);
+		chunk_fds->unused_count--;
+		list = next;
+	}
+}
+
+bool chunk_fds_have_room(const struct chunk_fds *chunk_fds)
+{
+	return chunk_fds->unused_count < CHUNK_FDS_MAX;
+}
+
 /* Under the lock, as all that follows. */
-static void leave(struct chunk_fd *chunk_fd)
+static void leave(struct chunk_fds *chunk_fds, struct chunk_fd *chunk_fd)
 {
 	if (--chunk_fd->users > 0)
 		return;
-	lent_free(chunk_fd->lent);
-	free(chunk_fd);
+	chunk_fd->next = chunk_fds->unused;
+	chunk_fds->unused = chunk_fd;
+	chunk_fds->unused_count++;
 }
 
 static void empty(struct chunk_fds *chunk_fds, struct chunk_fd **place)
 {
 	if (*place == NULL)
 		return;
-	leave(*place);
+	leave(chunk_fds, *place);
 	*place = NULL;
 	chunk_fds->count--;
 }
@@ -37,6 +58,7 @@ void chunk_fds_fini(struct chunk_fds *chunk_fds)
 	worker_thread_stop(&chunk_fds->sweeper);
 	for (size_t i = 0; i < CHUNK_FDS_MAX; i++)
 		empty(chunk_fds, &chunk_fds->place[i]);
+	close_all(chunk_fds, chunk_fds->unused);
 	pthread_mutex_destroy(&chunk_fds->lock);
 }
 
@@ -54,8 +76,11 @@ static int64_t give_back(void *ctx)
 			    CHUNK_FDS_IDLE_NS)
 			empty(chunk_fds, &chunk_fds->place[i]);
 	const size_t left = chunk_fds->count;
+	struct chunk_fd *unused = chunk_fds->unused;
 
+	chunk_fds->unused = NULL;
 	pthread_mutex_unlock(&chunk_fds->lock);
+	close_all(chunk_fds, unused);
 	return left > 0 ? CHUNK_FDS_IDLE_NS / 2 : -1;
 }
 
@@ -137,6 +162,11 @@ struct chunk_fd *chunk_fds_add(struct chunk_fds *chunk_fds, uint64_t ino,
 void chunk_fds_end(struct chunk_fds *chunk_fds, struct chunk_fd *chunk_fd)
 {
 	pthread_mutex_lock(&chunk_fds->lock);
-	leave(chunk_fd);
+	leave(chunk_fds, chunk_fd);
+	const bool is_due =
+		chunk_fds->count == 0 || chunk_fds->unused_count >= CLOSE_BATCH;
+
 	pthread_mutex_unlock(&chunk_fds->lock);
+	if (is_due)
+		worker_thread_wake(&chunk_fds->sweeper);
 }

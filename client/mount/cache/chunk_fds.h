@@ -3,7 +3,8 @@
  * not changed.
  *
  * One that nobody has read for a while is given back: its file takes space
- * after the cluster has deleted it.
+ * after the cluster has deleted it. Only the sweeper closes descriptors,
+ * because the last close(2) of a deleted file waits for the disk.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CACHE_CHUNK_FDS_H
 #define RAFTFS_CLIENT_MOUNT_CACHE_CHUNK_FDS_H
@@ -24,7 +25,8 @@ struct chunk_fd {
 	uint64_t file_bytes;
 	struct lent *lent;
 	int64_t used_raw_ns;
-	unsigned int users; /* the table is one */
+	unsigned int users;    /* the table is one */
+	struct chunk_fd *next; /* of those to close */
 };
 
 /* Thread-safe. */
@@ -32,6 +34,8 @@ struct chunk_fds {
 	pthread_mutex_t lock;
 	struct chunk_fd *place[CHUNK_FDS_MAX]; /* by file and window */
 	size_t count;
+	struct chunk_fd *unused;
+	_Atomic size_t unused_count; /* with those that are being closed */
 	struct worker_thread sweeper;
 };
 
@@ -44,6 +48,9 @@ void chunk_fds_fini(struct chunk_fds *chunk_fds);
  * chunk_fds_end(). */
 struct chunk_fd *chunk_fds_find(struct chunk_fds *chunk_fds, uint64_t ino,
 				uint64_t offset, size_t bytes);
+
+/* False: the sweeper is far behind, so ask for no further descriptor. */
+bool chunk_fds_have_room(const struct chunk_fds *chunk_fds);
 
 /* Keep what came with a read at offset; answer->lent is taken over. Also to be
  * ended. NULL: out of memory. */

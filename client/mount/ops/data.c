@@ -529,6 +529,8 @@ static enum rfs_err read_part(struct mount *mount, struct part *part,
 {
 	if (read_known(mount, part))
 		return RFS_ERR_OK;
+	if (!chunk_fds_have_room(&mount->chunk_fds))
+		return ask(mount, part, flags);
 	enum rfs_err err = ask(mount, part, flags | WINDOW_LEND);
 
 	/* The node finds out as well, and fetches sound data from another. */
