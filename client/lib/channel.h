@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/core/failover.h"
 #include "client/lib/core/inflight.h"
 #include "client/lib/dial.h"
 #include "client/lib/endpoints.h"
@@ -30,6 +31,8 @@ struct channel {
 	pthread_mutex_t lock; /* everything below */
 	struct inflight inflight;
 	struct endpoints endpoints;
+struct failover failover; /* with endpoints.guest */
+bool is_searching; /* a thread uses that guest without the lock */
 	struct link link;
 	int wake_fd; /* eventfd: look again */
 	bool pumping;
@@ -42,7 +45,7 @@ struct channel {
 
 	char connect_reason[CHANNEL_REASON_MAX]; /* of the last failure */
 	struct dial_export export; /* remote: as of the last connection */
-	bool must_save;		   /* remote: members were learned */
+	bool must_save;		   /* members were learned */
 
 	/* The node's last notice of orphans; 0: none since somebody took it. */
 	_Atomic uint64_t orphans_index;

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/core/failover.h"
 #include "client/lib/tlslink.h"
+#include "client/lib/wire.h"
 #include "common/os/clock.h"
 #include "common/os/resolver.h"
 #include "common/units.h"
@@ -19,7 +21,7 @@
 
 /* From worst to best. */
 enum outcome {
-	OUTCOME_TWICE, /* another attempt goes to the same address */
+	OUTCOME_UNUSED, /* left out, or another attempt has its address */
 	OUTCOME_PENDING,
 	OUTCOME_FAILED,
 	OUTCOME_WRONG_KEY,
@@ -105,7 +107,7 @@ static bool is_covered(const struct attempt *attempt, const char *address)
 static void connect_to(struct attempt *attempt, const char *address)
 {
 	if (is_covered(attempt, address)) {
-		attempt->outcome = OUTCOME_TWICE;
+		attempt->outcome = OUTCOME_UNUSED;
 		return;
 	}
 	snprintf(attempt->address, sizeof(attempt->address), "%s", address);
@@ -134,26 +136,80 @@ static void on_resolved(void *ctx, const struct resolver_answer *answer)
 			   answer->addresses[i]);
 }
 
+static size_t index_of(const struct attempt *attempt)
+{
+	return (size_t)(attempt->member - attempt->round->members->nodes);
+}
+
 /* Attempt N is for target N. False: out of memory. */
 static bool begin_attempts(struct round *round)
 {
 	const size_t count = known_targets(&round->dial->known, round->targets);
 
-	for (size_t i = 0; i < count; i++)
-		if (resolver_lookup(round->resolver, round->targets[i].host,
-				    on_resolved,
-				    add_attempt(round, &round->targets[i])) ==
-		    NULL)
+	for (size_t i = 0; i < count; i++) {
+		struct attempt *attempt =
+			add_attempt(round, &round->targets[i]);
+
+		if (round->dial->is_guest &&
+		    (attempt->member == NULL ||
+		     round->dial->avoid[index_of(attempt)])) {
+			attempt->outcome = OUTCOME_UNUSED;
+			attempt->why = "no other node is known";
+		} else if (resolver_lookup(round->resolver,
+					   round->targets[i].host, on_resolved,
+					   attempt) == NULL) {
 			return false;
+		}
+	}
 	return true;
 }
 
 /* --- going on --- */
 
+/* The request fits into the buffer of any socket. */
+enum rfs_err dial_ask_well(struct link *link)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	uint8_t head[WIRE_HEAD_BYTES_MAX];
+	struct iovec parts[2];
+	size_t sent_bytes = 0;
+
+	failover_ask(&request);
+	wire_encode(&request, head, parts);
+	return link_send(link, parts, 2, &sent_bytes) == RFS_ERR_OK
+		       ? RFS_ERR_OK
+		       : RFS_ERR_CLOSED;
+}
+
+enum rfs_err dial_take_well(struct link *link, uint64_t *index)
+{
+	uint16_t type;
+	uint8_t *body;
+	size_t bytes;
+	enum rfs_err err = link_receive(link);
+
+	if (err == RFS_ERR_OK)
+		err = link_frame(link, &type, &body, &bytes);
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_BUSY ? err : RFS_ERR_CLOSED;
+	DistributedFs__FileReply *reply =
+		type == FRAME_FILES_REPLY ? wire_decode(body, bytes, NULL)
+					  : NULL;
+
+	if (reply != NULL && reply->err == RFS_ERR_OK)
+		*index = reply->raft_index;
+	else
+		err = RFS_ERR_CLOSED;
+	distributed_fs__file_reply__free_unpacked(reply, NULL);
+	return err;
+}
+
 static enum rfs_err greet(struct attempt *attempt)
 {
-	const struct frame_head head = {.type = FRAME_FILES_HELLO,
-					.version = FRAME_VERSION};
+	const struct frame_head head = {
+		.type = attempt->round->dial->is_guest ? FRAME_FILES_GUEST_HELLO
+						       : FRAME_FILES_HELLO,
+		.version = FRAME_VERSION};
 	uint8_t hello[FRAME_HEAD_BYTES];
 	const struct iovec part = {hello, sizeof(hello)};
 	uint16_t type;
@@ -194,13 +250,27 @@ static enum rfs_err identify(struct attempt *attempt)
 	return RFS_ERR_OK;
 }
 
-static size_t index_of(const struct attempt *attempt)
+static enum outcome accepted(const struct attempt *attempt)
 {
-	return (size_t)(attempt->member - attempt->round->members->nodes);
+	return attempt->welcome->leads ? OUTCOME_LEADER : OUTCOME_FOLLOWER;
+}
+
+/* A guest is welcome, and has asked whether the node is well. */
+static enum outcome await_well(struct attempt *attempt)
+{
+	uint64_t index;
+	const enum rfs_err err = dial_take_well(&attempt->link, &index);
+
+	attempt->why = "it cannot serve now";
+	if (err == RFS_ERR_BUSY)
+		return OUTCOME_PENDING;
+	return err == RFS_ERR_OK ? accepted(attempt) : OUTCOME_FAILED;
 }
 
 static enum outcome advance(struct attempt *attempt)
 {
+	if (attempt->welcome != NULL)
+		return await_well(attempt);
 	enum rfs_err err = identify(attempt);
 
 	if (err == RFS_ERR_DENIED) {
@@ -227,7 +297,10 @@ static enum outcome advance(struct attempt *attempt)
 		return OUTCOME_REFUSED;
 	if (attempt->round->dial->avoid[index_of(attempt)])
 		return OUTCOME_AVOIDED;
-	return attempt->welcome->leads ? OUTCOME_LEADER : OUTCOME_FOLLOWER;
+	if (!attempt->round->dial->is_guest)
+		return accepted(attempt);
+	return dial_ask_well(&attempt->link) == RFS_ERR_OK ? await_well(attempt)
+							   : OUTCOME_FAILED;
 }
 
 /* Returns how many are still pending; the loop watches their sockets. */
@@ -305,8 +378,9 @@ static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 		known_label(best->target, label);
 		snprintf(dial->reason, sizeof(dial->reason),
 			 "cannot connect to %s: %s", label, best->why);
-		return welcome != NULL ? (enum rfs_err)welcome->err
-				       : RFS_ERR_CLOSED;
+		return best->outcome == OUTCOME_REFUSED
+			       ? (enum rfs_err)welcome->err
+			       : RFS_ERR_CLOSED;
 	}
 	snprintf(export->allow.path, sizeof(export->allow.path), "%s",
 		 welcome->path);

@@ -28,6 +28,9 @@ struct dial {
 	struct tls *tls;
 	struct known known;	      /* its members are the endpoints */
 	bool avoid[CONFIG_NODES_MAX]; /* taken only if no other answers */
+	/* A guest (guest.h) takes only a node that is well, and none to avoid.
+	 */
+	bool is_guest;
 	int64_t until_raw_ns;
 	/* After a node has failed, wait only so long for the silent ones: it
 	 * may be back by then, and a session must be renewed. 0: no such limit.
@@ -44,5 +47,11 @@ struct dial {
 /* Blocks. CLOSED: no node answers; DENIED, LIMIT: those that answer refuse;
  * NOMEM. */
 RFS_MUST_USE enum rfs_err dial_nodes(struct dial *dial);
+
+/* Ask the node on a new link whether it is well, and take its answer with its
+ * log index. Neither blocks. BUSY: there is no answer yet. CLOSED: it is not
+ * well. */
+RFS_MUST_USE enum rfs_err dial_ask_well(struct link *link);
+RFS_MUST_USE enum rfs_err dial_take_well(struct link *link, uint64_t *index);
 
 #endif

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/lib/guest.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/relocate.h"
 #include "common/os/vmclock.h"
@@ -162,7 +163,7 @@ static enum rfs_err add_remote(struct endpoints *endpoints,
 	}
 	endpoints->tls = tls_new_in_library(&key);
 	keys_wipe(&key);
-	known_init(&endpoints->known, config);
+	known_init(&endpoints->known, config, config->data_dir);
 	endpoints_list_members(endpoints);
 	return endpoints->tls != NULL ? RFS_ERR_OK : RFS_ERR_NOMEM;
 }
@@ -236,6 +237,7 @@ enum rfs_err endpoints_find(const char *where, struct endpoints *endpoints,
 	reason[0] = '\0';
 	endpoints->count = 0;
 	endpoints->tls = NULL;
+	endpoints->guest = NULL;
 	where = or_default(where);
 	if (strchr(where, ',') != NULL)
 		return from_list(where, endpoints, &sentence);
@@ -255,4 +257,17 @@ enum rfs_err endpoints_find(const char *where, struct endpoints *endpoints,
 	if (S_ISSOCK(st.st_mode))
 		return from_list(where, endpoints, &sentence);
 	return from_config(where, endpoints, &sentence);
+}
+
+void endpoints_add_guest(const char *where, struct endpoints *endpoints)
+{
+	struct config *config = calloc(1, sizeof(*config));
+	struct stat st;
+
+	where = or_default(where);
+	if (config != NULL && endpoints->tls == NULL && stat(where, &st) == 0 &&
+	    S_ISREG(st.st_mode) &&
+	    endpoints_node_config(where, NULL, config) == RFS_ERR_OK)
+		endpoints->guest = guest_new(config, &endpoints->known);
+	free(config);
 }

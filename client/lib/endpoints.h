@@ -19,6 +19,9 @@ struct endpoints {
 	 * endpoints_find() frees it with tls_free(). NULL: unix sockets. */
 	struct tls *tls;
 	struct known known;
+	/* Of a client on a node that fails over; else NULL. It is freed
+	 * likewise, by guest_free(). */
+	struct guest *guest;
 };
 
 /* As raftfs_open() takes it. NOENT, INVALID (a fault of the text or of a
@@ -27,6 +30,10 @@ struct endpoints {
 RFS_MUST_USE enum rfs_err endpoints_find(const char *where,
 					 struct endpoints *endpoints,
 					 char *reason, size_t reason_bytes);
+
+/* After endpoints_find(): sets guest and known, if `where` names the
+ * configuration of a node whose key this process can read. */
+void endpoints_add_guest(const char *where, struct endpoints *endpoints);
 
 /* Set path and count by the members of endpoints->known. */
 void endpoints_list_members(struct endpoints *endpoints);

@@ -14,12 +14,13 @@
 #define LOCK_TRIES   50
 #define LOCK_STEP_US 10000
 
-void known_init(struct known *known, const struct config *config)
+void known_init(struct known *known, const struct config *config,
+		const char *dir)
 {
 	*known = (struct known){.written.count = config->node_count};
 	memcpy(known->written.nodes, config->nodes, sizeof(config->nodes));
 	memcpy(known->cluster_id, config->cluster_id, CONFIG_NAME_MAX);
-	membership_path(config, config->data_dir, known->path);
+	membership_path(config, dir, known->path);
 	membership_load(known->path, known->cluster_id, &known->learned);
 }
 
@@ -28,13 +29,12 @@ const struct membership *known_members(const struct known *known)
 	return known->learned.count > 0 ? &known->learned : &known->written;
 }
 
-bool known_learn(struct known *known, struct bytes image,
-		 const uint8_t teller[CONFIG_KEY_BYTES])
+bool known_learn(struct known *known, struct bytes image, const uint8_t *teller)
 {
 	struct membership told;
 
 	if (!membership_decode(image, known->cluster_id, &told) ||
-	    membership_find(&told, teller) == NULL ||
+	    (teller != NULL && membership_find(&told, teller) == NULL) ||
 	    !membership_replaces(told.index, told.cluster, &known->learned))
 		return false;
 	known->learned = told;

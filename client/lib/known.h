@@ -34,16 +34,17 @@ struct known {
 	struct known_hosts hosts;
 };
 
-/* Reads the file of learned members in data_dir. */
-void known_init(struct known *known, const struct config *config);
+/* Reads the file of learned members in dir. */
+void known_init(struct known *known, const struct config *config,
+		const char *dir);
 
 /* At least one. */
 const struct membership *known_members(const struct known *known);
 
-/* Take the image that the member with this key has sent. False: it is no news,
- * or not valid. */
+/* Take the image that the member with this key has sent; NULL: any member.
+ * False: it is no news, or not valid. */
 bool known_learn(struct known *known, struct bytes image,
-		 const uint8_t teller[CONFIG_KEY_BYTES]);
+		 const uint8_t *teller);
 
 /* Write the learned members to the file, if this user may. Blocks. */
 void known_save(const struct known *known);

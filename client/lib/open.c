@@ -9,6 +9,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "client/lib/guest.h"
 #include "client/lib/session.h"
 #include "common/units.h"
 #include "proto/tls.h"
@@ -44,7 +45,8 @@ discard:
 	return err;
 }
 
-enum rfs_err raftfs_open(const char *where, struct raftfs **fs)
+static enum rfs_err open_where(const char *where, bool fails_over,
+			       struct raftfs **fs)
 {
 	char reason[CHANNEL_REASON_MAX];
 	struct endpoints endpoints;
@@ -54,10 +56,24 @@ enum rfs_err raftfs_open(const char *where, struct raftfs **fs)
 	session_set_reason(reason);
 	if (err != RFS_ERR_OK)
 		return err;
+	if (fails_over)
+		endpoints_add_guest(where, &endpoints);
 	err = open_at(&endpoints, fs);
-	if (err != RFS_ERR_OK)
+	if (err != RFS_ERR_OK) {
 		tls_free(endpoints.tls);
+		guest_free(endpoints.guest);
+	}
 	return err;
+}
+
+enum rfs_err raftfs_open(const char *where, struct raftfs **fs)
+{
+	return open_where(where, false, fs);
+}
+
+enum rfs_err open_with_failover(const char *where, struct raftfs **fs)
+{
+	return open_where(where, true, fs);
 }
 
 void raftfs_close(struct raftfs *fs)
@@ -67,6 +83,7 @@ void raftfs_close(struct raftfs *fs)
 	session_close(fs);
 	channel_fini(&fs->channel);
 	tls_free(fs->channel.endpoints.tls);
+	guest_free(fs->channel.endpoints.guest);
 	free(fs->keep);
 	close(fs->stop_fd);
 	pthread_mutex_destroy(&fs->opening);

@@ -130,7 +130,7 @@ static enum rfs_err connect_within(struct raftfs *fs, int64_t wait_ns)
 
 static int open_cluster(const struct options *options, struct raftfs **fs)
 {
-	if (raftfs_open(options->where, fs) != RFS_ERR_OK) {
+	if (open_with_failover(options->where, fs) != RFS_ERR_OK) {
 		fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 		return EXIT_UNREACHABLE;
 	}

@@ -86,9 +86,10 @@ spec:
       containers:
         - name: driver
           image: localhost/raftfs:0.12.0
-          command: [raftfs-csi, --endpoint=/run/csi/socket, --source=/run/raftfs/files.sock]
+          command: [raftfs-csi, --endpoint=/run/csi/socket]
           volumeMounts:
             - {name: csi, mountPath: /run/csi}
+            - {name: config, mountPath: /etc/raftfs, readOnly: true}
             - {name: sockets, mountPath: /run/raftfs, readOnly: true}
         - name: provisioner
           image: registry.k8s.io/sig-storage/csi-provisioner:v6.3.0
@@ -100,6 +101,7 @@ spec:
           volumeMounts: [{name: csi, mountPath: /run/csi}]
       volumes:
         - {name: csi, emptyDir: {}}
+        - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
         - {name: sockets, hostPath: {path: /run/raftfs, type: Directory}}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -25,9 +25,10 @@ spec:
       containers:
         - name: driver
           image: localhost/raftfs:0.12.0
-          command: [raftfs-csi, --endpoint=/run/csi/socket, --source=/run/raftfs/files.sock]
+          command: [raftfs-csi, --endpoint=/run/csi/socket]
           volumeMounts:
             - {name: csi, mountPath: /run/csi}
+            - {name: config, mountPath: /etc/raftfs, readOnly: true}
             - {name: sockets, mountPath: /run/raftfs, readOnly: true}
         - name: snapshotter
           image: registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0
@@ -35,4 +36,5 @@ spec:
           volumeMounts: [{name: csi, mountPath: /run/csi}]
       volumes:
         - {name: csi, emptyDir: {}}
+        - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
         - {name: sockets, hostPath: {path: /run/raftfs, type: Directory}}

@@ -44,9 +44,8 @@ job "raftfs" {
       config {
         image        = var.image
         command      = "raftfs-csi"
-        args         = ["--source=/run/raftfs/files.sock"]
-        network_mode = "none"
-        volumes      = ["/run/raftfs:/run/raftfs:ro"]
+        network_mode = "host" # for the other nodes, while its own is down
+        volumes      = ["/etc/raftfs:/etc/raftfs:ro", "/run/raftfs:/run/raftfs:ro"]
         healthchecks { disable = true }
       }
       csi_plugin {

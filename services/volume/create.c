@@ -567,7 +567,7 @@ enum rfs_err volume_store_open(const struct volume_store_config *config,
 				  "the root \"%.200s\" must be an absolute "
 				  "path without \"..\"",
 				  root);
-	else if ((err = raftfs_open(config->source, &store->fs)))
+	else if ((err = open_with_failover(config->source, &store->fs)))
 		volume_fail_cluster(err, "cannot use %s",
 				    config->source ? config->source
 						   : RAFTFS_CONF);

@@ -342,7 +342,7 @@ static enum rfs_err end_session(const struct volume_host *host,
 		return RFS_ERR_OK;
 	if (err != RFS_ERR_OK)
 		return volume_fail_errno("cannot read the session of %s", path);
-	err = raftfs_open(host->source, &fs);
+	err = open_with_failover(host->source, &fs);
 	if (err == RFS_ERR_OK)
 		err = owner_end_session(&fs->channel, session,
 					clock_raw_ns() + limit_ns);

@@ -17,7 +17,6 @@
 #include "storaged/core/command.h"
 
 #define RETRY_NS (100 * NS_PER_MS)
-#define NEXT_KEY "next" /* the ending of its file */
 
 struct joiner {
 	struct cli *cli;
@@ -213,7 +212,8 @@ static bool wants_next_key(const struct joiner *joiner)
 {
 	const struct newhost *host = joiner->host;
 
-	return joiner->replaces || newhost_has_next_key(host, NEXT_KEY) ||
+	return joiner->replaces ||
+	       newhost_has_next_key(host, KEY_ENDING_JOIN) ||
 	       (joiner->call.token.for_client &&
 		(host->is_configured || host->is_key_saved));
 }
@@ -221,7 +221,7 @@ static bool wants_next_key(const struct joiner *joiner)
 static int take_next_key(struct joiner *joiner)
 {
 	joiner->is_renewed = true;
-	return newhost_next_key(joiner->host, NEXT_KEY);
+	return newhost_next_key(joiner->host, KEY_ENDING_JOIN);
 }
 
 /* Go on as a host that has never had a configuration. */

@@ -122,7 +122,7 @@ static int rekey_node(struct cli *cli, struct newhost *host)
 {
 	const struct config *config = &host->config;
 	char key[KEY_TEXT_BYTES];
-	int status = newhost_next_key(host, "rekey");
+	int status = newhost_next_key(host, KEY_ENDING_REKEY);
 
 	if (status == CLI_OK)
 		status = newhost_check_key_line(host);

@@ -237,6 +237,9 @@ struct call *inflight_next_send(struct inflight *inflight,
 			continue;
 		call->request.acked_below =
 			lowest_unacknowledged(inflight, call->request.session);
+		call->request.fails_over = inflight->fails_over;
+		call->request.hears_sickness =
+			inflight->fails_over || inflight->node_count > 1;
 		call->state = CALL_SENDING;
 		inflight->sending = call;
 		return call;
@@ -323,19 +326,27 @@ bool inflight_answered(struct inflight *inflight, struct call *call,
 	return true;
 }
 
+void inflight_take_notice(struct inflight *inflight,
+			  const DistributedFs__FileReply *notice)
+{
+	if (notice->node_is_sick || notice->node_is_well)
+		inflight->is_node_sick = notice->node_is_sick;
+	if (notice->slowed_ms > 0)
+		inflight_slowed(inflight, notice->slowed_ms * NS_PER_MS);
+}
+
 void inflight_heard(struct inflight *inflight, int64_t now_ns)
 {
 	const size_t node = inflight->node;
-	const struct call *call;
+	const struct call *call = inflight->calls;
 
+	while (call != NULL && !is_unanswered(call))
+		call = call->next;
+	if (call != NULL && inflight->is_node_sick)
+		return;
 	inflight->patience_ns = PATIENCE_MIN_NS;
 	inflight->avoid_ns[node] = 0;
-	inflight->silent_ns = 0;
-	DL_FOREACH (inflight->calls, call)
-		if (is_unanswered(call)) {
-			inflight->silent_ns = now_ns;
-			return;
-		}
+	inflight->silent_ns = call != NULL ? now_ns : 0;
 }
 
 void inflight_slowed(struct inflight *inflight, int64_t waited_ns)
@@ -444,6 +455,7 @@ void inflight_link_lost(struct inflight *inflight, int64_t now_ns)
 	struct call *call;
 
 	inflight->connected = false;
+	inflight->is_node_sick = false;
 	inflight->sending = NULL;
 	inflight->queued_bytes = 0;
 	inflight->partial_ns = 0;

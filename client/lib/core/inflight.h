@@ -19,7 +19,8 @@
  * refuses, another one is asked the same: after some seconds, and within a
  * third of the time limit of any call in flight. A silence lasts from the first
  * request that was not answered, also when the caller has given that one up and
- * asked again. A silent node is avoided for a while.
+ * asked again. A node that calls itself sick counts as silent, whatever else it
+ * answers. A silent node is avoided for a while.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_INFLIGHT_H
 #define RAFTFS_CLIENT_LIB_CORE_INFLIGHT_H
@@ -52,6 +53,8 @@ struct inflight {
 	bool remote;	     /* all nodes are dialled at once */
 	_Atomic size_t node; /* may be read without the host's lock */
 	bool connected;
+	bool fails_over;    /* failover.h chooses the node */
+	bool is_node_sick;  /* by its last notice */
 	int64_t connect_ns; /* not before */
 	int64_t connect_backoff_ns;
 	int64_t refused_ns;  /* since when only refusals; 0: no */
@@ -117,6 +120,10 @@ struct call *inflight_find(const struct inflight *inflight, uint64_t id);
  * frees the reply. */
 bool inflight_answered(struct inflight *inflight, struct call *call,
 		       int64_t now_ns);
+
+/* A reply without an id has arrived. */
+void inflight_take_notice(struct inflight *inflight,
+			  const DistributedFs__FileReply *notice);
 
 /* Bytes have arrived. Call this after their answers. */
 void inflight_heard(struct inflight *inflight, int64_t now_ns);

@@ -307,7 +307,7 @@ static enum deleg_core_step try_change(
 
 	for (;;) {
 		change->file_ns =
-			deleg->core.is_remote
+			deleg->core.is_remote || session_is_away(deleg->fs)
 				? session_file_ns(deleg->fs)
 				: nodepages_file_ns(&deleg->cache->pages);
 		if (change->file_ns == 0)

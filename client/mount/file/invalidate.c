@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
 #include "client/mount/base/fuse_compat.h"
 #include "common/os/log.h"
 #include "common/treehash.h"
@@ -74,6 +75,12 @@ static void look_at(struct invalidate *invalidate,
 		page_cache_follow_size(invalidate->pages, &attr);
 }
 
+/* The marks of a node that is not well may stand still. */
+static bool must_poll(const struct invalidate *invalidate)
+{
+	return invalidate->polls || session_is_away(invalidate->cache->fs);
+}
+
 void invalidate_look(struct invalidate *invalidate)
 {
 	struct files_seen *seen;
@@ -81,7 +88,7 @@ void invalidate_look(struct invalidate *invalidate)
 
 	invalidate->looks_again = false;
 	for (size_t i = 0; i < count && !invalidate->stopping; i++)
-		if (invalidate->polls ||
+		if (must_poll(invalidate) ||
 		    nodepages_is_marked(&invalidate->cache->pages,
 					treehash_inode(seen[i].ino),
 					seen[i].index))
@@ -89,32 +96,34 @@ void invalidate_look(struct invalidate *invalidate)
 	free(seen);
 }
 
+static void follow_marks(struct invalidate *invalidate, uint32_t *turns)
+{
+	if (!invalidate->looks_again &&
+	    !nodepages_wait(&invalidate->cache->pages, turns, WAIT_NS))
+		return;
+	if (invalidate->files->count > 0 || invalidate->looks_again)
+		invalidate_look(invalidate);
+	usleep(LOOK_US);
+}
+
+static void poll_files(struct invalidate *invalidate, uint32_t step)
+{
+	usleep(POLL_STEP_US);
+	if (step % POLL_STEPS == 0 ||
+	    (step % POLL_STEPS == 1 && invalidate->looks_again))
+		invalidate_look(invalidate);
+}
+
 static void *run(void *arg)
 {
 	struct invalidate *invalidate = arg;
-	uint32_t turns = 0;
+	uint32_t turns = 0, step = 0;
 
-	while (!invalidate->stopping) {
-		if (!invalidate->looks_again &&
-		    !nodepages_wait(&invalidate->cache->pages, &turns, WAIT_NS))
-			continue;
-		if (invalidate->files->count > 0 || invalidate->looks_again)
-			invalidate_look(invalidate);
-		usleep(LOOK_US);
-	}
-	return NULL;
-}
-
-static void *run_polling(void *arg)
-{
-	struct invalidate *invalidate = arg;
-
-	for (uint32_t step = 1; !invalidate->stopping; step++) {
-		usleep(POLL_STEP_US);
-		if (step % POLL_STEPS == 0 ||
-		    (step % POLL_STEPS == 1 && invalidate->looks_again))
-			invalidate_look(invalidate);
-	}
+	while (!invalidate->stopping)
+		if (must_poll(invalidate))
+			poll_files(invalidate, ++step);
+		else
+			follow_marks(invalidate, &turns);
 	return NULL;
 }
 
@@ -126,9 +135,7 @@ void invalidate_start(struct invalidate *invalidate, struct cache *cache,
 	if (cache->store == NULL && !invalidate->polls)
 		return;
 	invalidate->started =
-		pthread_create(&invalidate->thread, NULL,
-			       invalidate->polls ? run_polling : run,
-			       invalidate) == 0;
+		pthread_create(&invalidate->thread, NULL, run, invalidate) == 0;
 	if (!invalidate->started)
 		log_warn("cannot start a thread: mapped files show changes of "
 			 "other nodes only when they are opened again");

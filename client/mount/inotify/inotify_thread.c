@@ -131,7 +131,7 @@ static void *run(void *arg)
 enum rfs_err inotify_thread_open(struct inotify_thread *notify,
 				 const char *where, struct raftfs *mount_fs)
 {
-	enum rfs_err err = raftfs_open(where, &notify->fs);
+	enum rfs_err err = open_with_failover(where, &notify->fs);
 
 	if (err != RFS_ERR_OK)
 		return err;

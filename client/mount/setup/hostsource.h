@@ -1,7 +1,7 @@
 /* The source of a mount in the form of NFS: "HOST[:PORT],...:/DIR".
  *
  * A configuration says who this host is and which keys the nodes have. A remote
- * client dials the hosts and all members. A node uses its own socket, so one
+ * client dials the hosts and all members. A node prefers its own socket, so one
  * line of fstab serves every host. Failures are printed.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_HOSTSOURCE_H

@@ -77,7 +77,7 @@ on 3 'mount -o remount,ro /mnt; ! touch /mnt/ro 2>/dev/null || exit 1
 	mount -o remount,rw /mnt; touch /mnt/rw'
 ok "the mount of fstab can be remounted" $?
 # shellcheck disable=SC2016 # for the host's shell
-on 3 'mount -t raftfs -o commit=300,timeout=2s /etc/raftfs/raftfs.conf /srv
+on 3 'mount -t raftfs -o commit=300,timeout=2s /run/raftfs/files.sock /srv
 	mkdir /srv/lost; for i in $(seq 50); do echo $i >/srv/lost/$i; done
 	storaged=$(pgrep -x raftfs-storaged); kill -STOP $storaged
 	umount /srv || failed=1; kill -CONT $storaged; [ "$failed" ]' 2>"$W/said" &&

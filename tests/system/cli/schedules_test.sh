@@ -16,7 +16,7 @@ mount -t tmpfs -o size=4m disk "$disk" || exit 1
 mounts+=("$disk" "$W/m")
 as_node 1 init && as_node 2 join 10.77.7.1 "$(token_in "$W/said1")" &&
 	as_node 3 join 10.77.7.1 "$(token_in "$W/said2")" || exit 1
-"$B/raftfs-mount" "$W/n1/raftfs.conf" "$W/m" || exit 1
+"$B/raftfs-mount" "$W/n1/run/files.sock" "$W/m" || exit 1
 
 quiet() { on "$@" >"$W/out" 2>&1 || { cat "$W/out" && return 1; }; } # N args...
 shows() { on "$1" "${@:3}" | grep -q -- "$2"; }                      # N text args...
