@@ -111,6 +111,7 @@ long_computes() {
 	compute tally sim-cache "$B/raftfs-sim" --scenario cache --seeds 6
 	compute tally sim-owners "$B/raftfs-sim" --scenario owners --seeds 6
 	compute tally sim-thin "$B/raftfs-sim" --scenario thin --seeds 2
+	compute tally sim-failover "$B/raftfs-sim" --scenario failover --seeds 4
 	compute tally clocksim "$B/raftfs-clocksim" --check --seeds 1
 	compute tally replay "${MAKE[@]}" replay
 	compute step tidy "${MAKE[@]}" tidy
@@ -149,6 +150,7 @@ real_waits() {
 	tally containers-docker bash tests/real/containers/docker_test.sh
 	tally image "${MAKE[@]}" check-image
 	tally objects-on_off bash tests/real/objects/on_off_test.sh
+	tally postgres bash tests/real/postgres_test.sh
 	tally containers-csi bash tests/real/containers/csi_test.sh
 }
 

@@ -40,6 +40,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_CACHE] = "cache",
 	[SCENARIO_OWNERS] = "owners",
 	[SCENARIO_THIN] = "thin",
+	[SCENARIO_FAILOVER] = "failover",
 };
 
 static struct sim_options options_of(const struct batch *batch, uint64_t seed)

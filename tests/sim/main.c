@@ -19,7 +19,7 @@ static const char usage_text[] =
 	"scenarios: mixed calm idle crashes partitions clocks disks changes "
 	"hostile beyond-rho figure-8 forget founders timeline\n"
 	"with the real storaged: files locks delegations leases objects "
-	"copies cache owners thin\n"
+	"copies cache owners failover thin\n"
 	"A seed fixes everything: same seed and options, same run.\n";
 
 static void parse_scenario(struct batch *batch, const char *name)

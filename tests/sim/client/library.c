@@ -112,6 +112,8 @@ static void take_reply(struct library *library,
 {
 	struct call *call = inflight_find(&library->inflight, reply->id);
 
+	if (reply->id == 0)
+		inflight_take_notice(&library->inflight, reply);
 	if (call == NULL)
 		return;
 	const size_t bytes = distributed_fs__file_reply__get_packed_size(reply);
@@ -175,13 +177,26 @@ static uint32_t node_of(const struct library *library, size_t endpoint)
 			  library->world->node_count);
 }
 
+static void connect_to(struct library *library, uint32_t node, size_t endpoint)
+{
+	static const struct port_events events = {on_reply, on_closed};
+
+	if (library->conn != NULL)
+		drop_link(library);
+	library->node = node;
+	library->conn = port_connect(library->port, node, &events, library);
+	inflight_connected(&library->inflight, endpoint);
+	failover_connected(&library->failover,
+			   node != node_of(library, endpoint), raw_ns(library));
+}
+
 /* connect(2) to a unix socket fails at once if nobody listens. */
 static void connect_any(struct library *library, int64_t now_ns)
 {
-	static const struct port_events events = {on_reply, on_closed};
 	struct inflight *inflight = &library->inflight;
 	size_t order[INFLIGHT_NODES_MAX];
 
+	library->failover.has_tried_home = inflight->fails_over;
 	inflight_connect_order(inflight, now_ns, order);
 	for (size_t i = 0; i < inflight->node_count; i++) {
 		const uint32_t node = node_of(library, order[i]);
@@ -189,13 +204,89 @@ static void connect_any(struct library *library, int64_t now_ns)
 		if (now_ns < library->unreachable_ns ||
 		    !port_node_is_up(library->world, node))
 			continue;
-		library->conn =
-			port_connect(library->port, node, &events, library);
-		inflight_connected(inflight, order[i]);
+		connect_to(library, node, order[i]);
 		return;
 	}
 	inflight_connect_failed(inflight, now_ns);
 }
+
+/* --- failing over, as guest.c; root has the same rights on each socket --- */
+
+static void on_well(void *ctx, struct port_conn *conn,
+		    const DistributedFs__FileReply *reply)
+{
+	struct library *library = ctx;
+
+	for (uint32_t node = 0; node < SIM_NODES_MAX; node++)
+		if (library->asked[node] == conn && reply->err == RFS_ERR_OK)
+			library->well_nodes |= 1u << node;
+	pump(library);
+}
+
+static void on_question_closed(void *ctx, struct port_conn *conn, bool refused)
+{
+	struct library *library = ctx;
+
+	(void)refused;
+	for (uint32_t node = 0; node < SIM_NODES_MAX; node++)
+		if (library->asked[node] == conn)
+			library->asked[node] = NULL;
+}
+
+static void ask_if_well(struct library *library, uint32_t node)
+{
+	static const struct port_events events = {on_well, on_question_closed};
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+
+	if (library->asked[node] != NULL)
+		port_close(library->asked[node]);
+	library->well_nodes &= ~(1u << node);
+	library->asked[node] =
+		port_connect(library->port, node, &events, library);
+	failover_ask(&request);
+	port_send(library->asked[node], &request);
+}
+
+static void search(struct library *library, int64_t now_ns)
+{
+	struct failover *failover = &library->failover;
+	const bool is_due =
+		now_ns >= failover_search_due_ns(failover, &library->inflight);
+	const uint32_t others = ~(1u << node_of(library, 0)) &
+				~(library->conn ? 1u << library->node : 0);
+	const uint32_t well = library->well_nodes & others;
+
+	if (library->search_until_ns == 0 && is_due) {
+		library->search_until_ns = now_ns + FAILOVER_ASK_NS;
+		for (uint32_t node = 0; node < library->world->node_count;
+		     node++)
+			if (others >> node & 1)
+				ask_if_well(library, node);
+	} else if (library->search_until_ns != 0 &&
+		   (well != 0 || now_ns >= library->search_until_ns)) {
+		library->search_until_ns = 0;
+		library->well_nodes &= ~others;
+		if (well != 0 && is_due)
+			connect_to(library, (uint32_t)__builtin_ctz(well), 0);
+		else
+			failover_search_failed(failover, now_ns);
+	}
+}
+
+static void check_home(struct library *library, int64_t now_ns)
+{
+	const uint32_t home = node_of(library, 0);
+	const bool is_well = library->well_nodes >> home & 1;
+
+	library->well_nodes &= ~(1u << home);
+	if (failover_checked(&library->failover, &library->inflight, is_well,
+			     now_ns))
+		connect_to(library, home, 0);
+	else
+		ask_if_well(library, home);
+}
+
+/* --- sending, as channel.c --- */
 
 /* The answer of a node that refuses the call by itself; OK: it does not. */
 static enum rfs_err draw_refusal(const struct library *library,
@@ -252,6 +343,9 @@ static void pump(struct library *library)
 		inflight_leave(inflight, now_ns);
 		drop_link(library);
 	}
+	if (failover_is_check_due(&library->failover, now_ns))
+		check_home(library, now_ns);
+	search(library, now_ns);
 	if (inflight->calls != NULL && inflight_may_connect(inflight, now_ns))
 		connect_any(library, now_ns);
 	send_due(library, now_ns);
@@ -264,7 +358,11 @@ static void pump(struct library *library)
 	port_cancel(library->port, library->timer);
 	if (inflight->calls == NULL)
 		return;
-	const int64_t due_ns = inflight_due_ns(inflight, INT64_MAX);
+	const int64_t due_ns = inflight_due_ns(
+		inflight,
+		library->search_until_ns != 0
+			? library->search_until_ns
+			: failover_search_due_ns(&library->failover, inflight));
 
 	library->timer =
 		port_after(library->port, due_ns > now_ns ? due_ns - now_ns : 0,
@@ -754,6 +852,12 @@ static void keep_session(void *ctx)
 	}
 }
 
+static bool fails_over(const struct library *library)
+{
+	return library->options.one_node &&
+	       library->world->options.scenario == SCENARIO_FAILOVER;
+}
+
 struct library *library_new(struct world *world,
 			    const struct library_options *options)
 {
@@ -769,6 +873,7 @@ struct library *library_new(struct world *world,
 	inflight_init(&library->inflight,
 		      options->one_node ? 1 : world->node_count,
 		      options->remote);
+	library->inflight.fails_over = fails_over(library);
 	library->inflight.session.saved = &library->saved;
 	session_lease_save(&library->inflight.session);
 	tickets_init(&library->tickets);
@@ -796,6 +901,8 @@ void library_crash(struct library *library)
 	fences_fini(&library->fences);
 	library->fences = (struct fences){.latest = 0};
 	inflight_init(inflight, inflight->node_count, inflight->remote);
+	inflight->fails_over = fails_over(library);
+	library->failover = (struct failover){.is_away = false};
 	inflight->session.saved = &library->saved;
 	CHECK(session_lease_recover(&inflight->session));
 	wake(library, keep_session, library);

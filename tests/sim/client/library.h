@@ -9,6 +9,7 @@
 
 #include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
+#include "client/lib/core/failover.h"
 #include "client/lib/core/ownership.h"
 #include "client/lib/tickets.h"
 #include "tests/sim/daemon/port.h"
@@ -21,7 +22,9 @@ struct library_options {
 	uint32_t stale_ms;   /* raftfs_set_staleness() */
 	uint64_t session_ms; /* -o session; 0: not given */
 	uint32_t first_node;
-	bool one_node; /* it knows no other, like a mount on that node */
+	/* It is a mount on that node. It fails over in the scenario of that
+	 * name. */
+	bool one_node;
 	/* The chance that a node refuses a change with BUSY, as it does when
 	 * the user has too much in flight. */
 	double busy_chance;
@@ -56,6 +59,11 @@ struct library {
 	struct tickets tickets;
 	struct applock_doubt *doubts;
 
+	struct failover failover;
+	struct port_conn *asked[SIM_NODES_MAX]; /* whether they are well */
+	uint32_t well_nodes;			/* a bit for each yes */
+	int64_t search_until_ns;		/* 0: it does not search */
+	uint32_t node;				/* of conn */
 	struct port_conn *conn;
 	uint64_t timer;
 	int64_t unreachable_ns;	       /* connections fail until then */

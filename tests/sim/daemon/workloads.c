@@ -4,6 +4,7 @@
 #include "common/check.h"
 #include "tests/sim/client/cache_workload.h"
 #include "tests/sim/client/deleg_workload.h"
+#include "tests/sim/client/failover_workload.h"
 #include "tests/sim/client/lease_workload.h"
 #include "tests/sim/client/owner_workload.h"
 #include "tests/sim/daemon/diverge.h"
@@ -68,6 +69,13 @@ static const struct workload *const thin[WORKLOADS_MAX + 1] = {
 	NULL,
 };
 
+/* Mounts on nodes go on through other nodes, with their locks. */
+static const struct workload *const failover[WORKLOADS_MAX + 1] = {
+	&lock_workload,
+	&failover_workload,
+	NULL,
+};
+
 const struct workload *const *workloads_of(enum sim_scenario scenario)
 {
 	if (scenario == SCENARIO_FILES || scenario == SCENARIO_OBJECTS ||
@@ -87,6 +95,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 		return owners;
 	if (scenario == SCENARIO_THIN)
 		return thin;
+	if (scenario == SCENARIO_FAILOVER)
+		return failover;
 	CHECK(scenario == SCENARIO_DELEGATIONS);
 	return delegations;
 }
