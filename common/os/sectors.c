@@ -1,0 +1,135 @@
+/* Repeats a failed read page by page, and replaces a sector by writing it
+ * whole. */
+#include "common/os/sectors.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/os/log.h"
+
+#define FOLIO_MAX_BYTES ((off_t)2 << 20)
+
+static _Atomic uint64_t read_errors;
+
+uint64_t sectors_read_errors(void)
+{
+	return read_errors;
+}
+
+static off_t sector_of(off_t offset)
+{
+	return offset - offset % SECTORS_BYTES;
+}
+
+void sectors_drop_cache(int fd)
+{
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+}
+
+ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset)
+{
+	const ssize_t got = pread(fd, data, bytes, offset);
+
+	if (got >= 0 || errno != EIO)
+		return got;
+	read_errors++;
+	/* Without read-ahead, each page gets a folio of its own. */
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+	(void)posix_fadvise(fd, offset - offset % FOLIO_MAX_BYTES,
+			    FOLIO_MAX_BYTES, POSIX_FADV_DONTNEED);
+	return pread(fd, data, bytes, offset);
+}
+
+ssize_t sectors_read_remains(int fd, void *data, size_t bytes, off_t offset,
+			     uint32_t *bad_count)
+{
+	size_t done = 0;
+
+	while (done < bytes) {
+		const off_t at = offset + (off_t)done;
+		uint8_t *to = (uint8_t *)data + done;
+		ssize_t got = sectors_pread(fd, to, bytes - done, at);
+
+		if (got == 0)
+			break;
+		if (got < 0 && errno == EINTR)
+			continue;
+		if (got < 0 && errno != EIO)
+			return -1;
+		if (got < 0) {
+			got = MIN((ssize_t)(bytes - done),
+				  SECTORS_BYTES - at % SECTORS_BYTES);
+			memset(to, 0xff, (size_t)got);
+			(*bad_count)++;
+		}
+		done += (size_t)got;
+	}
+	return (ssize_t)done;
+}
+
+static bool is_unreadable(int fd, off_t sector)
+{
+	uint8_t byte;
+
+	return sectors_pread(fd, &byte, 1, sector) < 0 && errno == EIO;
+}
+
+/* The file keeps its length. False: errno is EIO. */
+static bool replace_if_unreadable(int fd, off_t sector)
+{
+	/* A second thread must not erase what the first has written since. */
+	static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+	static const uint8_t zeros[SECTORS_BYTES];
+	struct stat st;
+
+	pthread_mutex_lock(&mutex);
+	const bool is_replaced =
+		is_unreadable(fd, sector) && fstat(fd, &st) == 0 &&
+		pwrite(fd, zeros, SECTORS_BYTES, sector) == SECTORS_BYTES &&
+		(st.st_size >= sector + SECTORS_BYTES ||
+		 ftruncate(fd, st.st_size) == 0);
+
+	pthread_mutex_unlock(&mutex);
+	if (is_replaced)
+		log_warn("disk: the sector at offset %jd of inode %ju was "
+			 "unreadable, and is overwritten; check the disk",
+			 (intmax_t)sector, (uintmax_t)st.st_ino);
+	errno = EIO;
+	return is_replaced;
+}
+
+ssize_t sectors_pwrite(int fd, const void *data, size_t bytes, off_t offset)
+{
+	const off_t last = sector_of(offset + (off_t)bytes - 1);
+	ssize_t written = pwrite(fd, data, bytes, offset);
+
+	if (written >= 0 || errno != EIO)
+		return written;
+	/* A short write makes the last sector the first of the next call. */
+	if (last > offset && is_unreadable(fd, last)) {
+		bytes = (size_t)(last - offset);
+		written = pwrite(fd, data, bytes, offset);
+	}
+	if (written < 0 && replace_if_unreadable(fd, sector_of(offset)))
+		written = pwrite(fd, data, bytes, offset);
+	return written;
+}
+
+/* The check comes first: ext4 aborts its journal if it cannot read the sector.
+ */
+int sectors_ftruncate(int fd, off_t bytes)
+{
+	const off_t sector = sector_of(bytes);
+
+	if (sector < bytes && is_unreadable(fd, sector) &&
+	    !replace_if_unreadable(fd, sector))
+		return -1;
+	return ftruncate(fd, bytes);
+}

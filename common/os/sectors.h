@@ -1,0 +1,41 @@
+/* File I/O in which an unreadable sector costs only its own bytes (SAFETY.md
+ * E12). Linux widens that damage in three ways:
+ *
+ *  - The page cache reads folios of up to 2 MiB, and fails each as a whole.
+ *  - A write to a part of a sector reads the rest first. So it fails for good,
+ *    although the disk would replace a sector that is written whole.
+ *  - A truncation into the sector can make the whole file system read-only.
+ *
+ * These calls differ from the system calls only at such a sector. They block,
+ * and any thread may use them. The descriptor must be open for reading, and the
+ * sandbox must allow @fadvise, @stat and @ftruncate.
+ */
+#ifndef RAFTFS_COMMON_OS_SECTORS_H
+#define RAFTFS_COMMON_OS_SECTORS_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+#define SECTORS_BYTES 4096
+
+/* As pread(2). EIO: the sector at the offset is unreadable. The descriptor has
+ * no read-ahead after an error. */
+ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset);
+
+/* Reads up to the end of the range or of the file. Unreadable sectors give
+ * bytes of 0xff, and are added to *bad_count. -1: another error; see errno. */
+ssize_t sectors_read_remains(int fd, void *data, size_t bytes, off_t offset,
+			     uint32_t *bad_count);
+
+/* As pwrite(2) and ftruncate(2). An unreadable sector in their way becomes
+ * zeros first (logged). The file's own checksums must show that loss. */
+ssize_t sectors_pwrite(int fd, const void *data, size_t bytes, off_t offset);
+int sectors_ftruncate(int fd, off_t bytes);
+
+/* The reads of this process that have met EIO. */
+uint64_t sectors_read_errors(void);
+
+/* The next reads come from the disk, except for dirty and mapped pages. */
+void sectors_drop_cache(int fd);
+
+#endif
