@@ -248,7 +248,8 @@ static enum rfs_err make_parts(struct loop *loop, const struct node_key *key)
 	snprintf(path, sizeof(path), "%s/%s", config->run_dir, SOCKETS_RAFTD);
 	loop->control = control_server_new(loop->ev, path, control_request, loop);
 	snprintf(path, sizeof(path), "%s/raftd/wal", config->data_dir);
-	loop->scrub = scrub_new(loop->ev, loop->worker, loop->disk, path,
+	loop->scrub = scrub_new(loop->ev, loop->worker, loop->disk,
+				loop->hardstate_file, loop->dir,
 				config->raft.scrub_interval_ns, &events_of_scrub,
 				loop);
 	loop->logreads = logreads_new(loop->bulk_worker, disk_backlog(loop->disk),

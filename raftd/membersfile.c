@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/config/members_sum.h"
+#include "common/crc32c.h"
 #include "common/os/directory.h"
 #include "common/os/diskerr.h"
 #include "common/os/log.h"
@@ -52,6 +54,8 @@ static char *make_text(uint64_t index, const struct config_members *members,
 		"# raftfs.conf. Changed by: raftfs members\n",
 		index);
 	config_print_members(members->nodes, members->count, out);
+	if (fflush(out) == 0)
+		fprintf(out, MEMBERS_SUM_PREFIX "%08" PRIx32 "\n", crc32c(0, text, *bytes));
 	if (fclose(out) == 0)
 		return text;
 	free(text);

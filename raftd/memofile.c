@@ -13,6 +13,7 @@
 #include "common/crc32c.h"
 #include "common/config/config.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 #include "common/units.h"
 
 #define MEMO_MAGIC   0x4d544652u /* "RFTM" */
@@ -106,7 +107,7 @@ static bool decode(const struct memofile *file, struct raft_restart *restart)
 static void write_image(struct work *work)
 {
 	struct memofile *file = (struct memofile *)work;
-	ssize_t bytes = pwrite(file->fd, file->image, MEMO_BYTES, 0);
+	ssize_t bytes = sectors_pwrite(file->fd, file->image, MEMO_BYTES, 0);
 
 	file->error = bytes < 0 ? errno : 0;
 }

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 #include "raftd/transfer_state.h"
 
 #define RETRY_NS (1 * NS_PER_SEC)
@@ -98,9 +99,12 @@ static bool send_chunk(struct transfer *transfer, struct outgoing *out,
 static void read_work(struct work *work)
 {
 	struct outgoing *out = (struct outgoing *)work;
+	uint32_t bad_count = 0;
 
-	out->read_bytes = pread(out->fd, out->chunk, TRANSFER_CHUNK_BYTES,
-				(off_t)out->read_offset);
+	/* The receiver finds a bad sector by the hash: see drop_newest(). */
+	out->read_bytes =
+		sectors_read_remains(out->fd, out->chunk, TRANSFER_CHUNK_BYTES,
+				     (off_t)out->read_offset, &bad_count);
 	if (out->read_bytes <= 0)
 		log_errno("snapshot: reading at offset %ju",
 			  (uintmax_t)out->read_offset);

@@ -26,6 +26,8 @@
 #include "common/config/config_schema.h"
 #include "common/config/config_servers.h"
 #include "common/config/config_text.h"
+#include "common/config/members_sum.h"
+#include "common/crc32c.h"
 #include "common/units.h"
 
 #define FILE_BYTES_MAX (1024 * 1024)
@@ -834,6 +836,29 @@ enum rfs_err config_load_handed(int fd, struct config *config)
 	return load_open(fd, "raftfs.conf", true, &errors, config);
 }
 
+/* A wrong bit in a key or an address would keep the node from starting. Files
+ * of earlier releases have no sum. */
+static void check_members_sum(struct load *load, const char *path)
+{
+	FILE *in = fopen(path, "re");
+	const size_t length = strlen(MEMBERS_SUM_PREFIX);
+	uint32_t sum = 0;
+	char line[256];
+
+	if (in == NULL)
+		return;
+	while (fgets(line, sizeof(line), in) != NULL) {
+		if (strncmp(line, MEMBERS_SUM_PREFIX, length) == 0 &&
+		    strtoul(line + length, NULL, 16) != sum)
+			config_fault(&load->source, (struct config_place){0, 0},
+				     "",
+				     "wrong checksum; raftd will write the "
+				     "file again");
+		sum = crc32c(sum, line, strlen(line));
+	}
+	fclose(in);
+}
+
 enum rfs_err config_load_members(const char *path,
 				 const struct config_errors *errors,
 				 struct config_members *members)
@@ -848,6 +873,7 @@ enum rfs_err config_load_members(const char *path,
 	config = calloc(1, sizeof(*config));
 	if (load != NULL && config != NULL) {
 		load_path(load, path);
+		check_members_sum(load, path);
 		err = complete(load, true, path, config);
 	} else {
 		free(load);

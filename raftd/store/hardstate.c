@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 #include "common/os/directory.h"
 #include "common/os/diskerr.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 
 #define MAGIC	     0x48534652u /* "RFSH" */
 #define VERSION	     4u
@@ -26,6 +28,8 @@
 struct hardstate_file {
 	char path[512];
 	int fd;
+	pthread_mutex_t mutex; /* of writes */
+	struct hardstate written;
 	uint64_t write_count;
 	_Atomic uint64_t sync_count; /* read by another thread */
 };
@@ -90,10 +94,11 @@ static enum rfs_err write_copies(struct hardstate_file *file,
 {
 	uint8_t image[RECORD_BYTES];
 
+	file->written = *state;
 	encode(state, ++file->write_count, image);
 	errno = 0; /* a short write does not set it */
 	for (unsigned int i = 0; i < COPY_COUNT; i++) {
-		if (pwrite(file->fd, image, sizeof(image), i * PAGE_BYTES) !=
+		if (sectors_pwrite(file->fd, image, sizeof(image), i * PAGE_BYTES) !=
 		    (ssize_t)sizeof(image))
 			return diskerr();
 	}
@@ -104,13 +109,43 @@ static enum rfs_err write_copies(struct hardstate_file *file,
 enum rfs_err hardstate_write(struct hardstate_file *file,
 			     const struct hardstate *state)
 {
+	pthread_mutex_lock(&file->mutex);
 	enum rfs_err err = write_copies(file, state);
 
+	pthread_mutex_unlock(&file->mutex);
 	if (err == RFS_ERR_IO)
 		log_errno("hardstate: writing %s failed; what is on the disk "
 			  "is unknown",
 			  file->path);
 	return err;
+}
+
+static enum rfs_err read_copy(const struct hardstate_file *file, unsigned int i,
+			      struct hardstate *state, uint64_t *write_count)
+{
+	uint8_t image[RECORD_BYTES];
+	enum rfs_err err = RFS_ERR_CORRUPT;
+
+	if (sectors_pread(file->fd, image, sizeof(image), i * PAGE_BYTES) ==
+	    (ssize_t)sizeof(image))
+		err = decode(image, state, write_count);
+	if (err == RFS_ERR_CORRUPT)
+		log_warn("hardstate: %s: copy %u at offset %u is bad",
+			 file->path, i, i * PAGE_BYTES);
+	return err;
+}
+
+/* The reads take no lock, so that no vote waits for them. */
+enum rfs_err hardstate_scrub(struct hardstate_file *file, bool *was_bad)
+{
+	struct hardstate copy;
+	uint64_t write_count;
+
+	sectors_drop_cache(file->fd);
+	*was_bad = false;
+	for (unsigned int i = 0; i < COPY_COUNT; i++)
+		*was_bad |= read_copy(file, i, &copy, &write_count) != RFS_ERR_OK;
+	return *was_bad ? hardstate_write(file, &file->written) : RFS_ERR_OK;
 }
 
 /* The newer good copy; a bad one is reported and made good again. */
@@ -120,25 +155,18 @@ static enum rfs_err read_copies(struct hardstate_file *file,
 	unsigned int good_count = 0;
 
 	for (unsigned int i = 0; i < COPY_COUNT; i++) {
-		uint8_t image[RECORD_BYTES];
 		struct hardstate copy;
 		uint64_t write_count;
-		enum rfs_err err = RFS_ERR_CORRUPT;
+		const enum rfs_err err = read_copy(file, i, &copy, &write_count);
 
-		if (pread(file->fd, image, sizeof(image), i * PAGE_BYTES) ==
-		    (ssize_t)sizeof(image))
-			err = decode(image, &copy, &write_count);
 		if (err == RFS_ERR_VERSION) {
 			log_error("hardstate: %s was written by another "
 				  "version",
 				  file->path);
 			return err;
 		}
-		if (err != RFS_ERR_OK) {
-			log_warn("hardstate: %s: copy %u at offset %u is bad",
-				 file->path, i, i * PAGE_BYTES);
+		if (err != RFS_ERR_OK)
 			continue;
-		}
 		if (good_count++ == 0 || write_count > file->write_count) {
 			file->write_count = write_count;
 			*state = copy;
@@ -189,6 +217,7 @@ enum rfs_err hardstate_open(const char *path, struct hardstate_file **opened,
 
 	if (file == NULL)
 		return RFS_ERR_NOMEM;
+	pthread_mutex_init(&file->mutex, NULL);
 	snprintf(file->path, sizeof(file->path), "%s", path);
 	file->fd = open(path, O_RDWR | O_CLOEXEC);
 	if (file->fd >= 0) {
@@ -219,5 +248,6 @@ void hardstate_close(struct hardstate_file *file)
 		return;
 	if (file->fd >= 0)
 		close(file->fd);
+	pthread_mutex_destroy(&file->mutex);
 	free(file);
 }

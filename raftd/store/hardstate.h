@@ -41,6 +41,11 @@ RFS_MUST_USE enum rfs_err hardstate_open(const char *path,
 RFS_MUST_USE enum rfs_err hardstate_write(struct hardstate_file *file,
 					  const struct hardstate *state);
 
+/* Reads both copies from the disk. If one is bad, the last write is repeated,
+ * with its errors. It may run beside hardstate_write(). */
+RFS_MUST_USE enum rfs_err hardstate_scrub(struct hardstate_file *file,
+					  bool *was_bad);
+
 uint64_t hardstate_syncs(const struct hardstate_file *file);
 
 /* file may be NULL. */

@@ -1,8 +1,8 @@
 /* The scrubber's rounds: a timer, one step on the worker thread, its result.
  *
- *	rest -> read -> read ... -> read -> next segment ... -> rest
- *		  '-> bad -> rewrite -> read again
- *			 '-> cannot: ask for a snapshot, look further on
+ *	rest -> notes -> read ... -> read -> next segment ... -> rest
+ *			   '-> bad -> rewrite -> read again
+ *				  '-> cannot: ask for a snapshot, look further on
  */
 #include "raftd/store/scrub.h"
 
@@ -13,19 +13,22 @@
 #include "common/check.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "raftd/store/snapfile.h"
 #include "raftd/store/wal_scrub.h"
 
 #define REWRITE_ENTRIES_MAX 4096
 #define REWRITE_BYTES_MAX   (8 * MIB)
 
-enum step { STEP_READ, STEP_REWRITE_HEADER, STEP_REWRITE_RECORDS };
+enum step { STEP_HARDSTATE, STEP_NOTE, STEP_READ, STEP_REWRITE_HEADER, STEP_REWRITE_RECORDS };
 
 struct scrub {
 	struct work work; /* first: a struct work is cast to its scrub */
 	struct ev_loop *ev;
 	struct work_pool *worker;
 	struct disk *disk;
+	struct hardstate_file *hardstate;
 	char dir[480];
+	char note_path[480];
 	double interval_sec;
 	const struct scrub_events *events;
 	void *ctx;
@@ -41,6 +44,7 @@ struct scrub {
 	enum step step;
 	uint8_t *records;
 	size_t records_bytes;
+	bool was_bad; /* the hard state, or the note */
 	enum rfs_err err;
 };
 
@@ -64,6 +68,12 @@ static void do_work(struct work *work)
 	struct scrub *scrub = (struct scrub *)work;
 
 	switch (scrub->step) {
+	case STEP_HARDSTATE:
+		scrub->err = hardstate_scrub(scrub->hardstate, &scrub->was_bad);
+		break;
+	case STEP_NOTE:
+		scrub->err = snapfile_scrub_meta(scrub->note_path, &scrub->was_bad);
+		break;
 	case STEP_READ:
 		scrub->err = wal_scrub(scrub->dir, &scrub->extent,
 				       &scrub->cursor);
@@ -106,7 +116,7 @@ static void on_timer(struct ev_loop *ev, ev_timer *timer, int revents)
 	(void)ev;
 	(void)revents;
 	if (scrub->extent.seq == 0)
-		next_segment(scrub);
+		begin(scrub, STEP_HARDSTATE);
 	else
 		begin(scrub, STEP_READ);
 }
@@ -224,20 +234,47 @@ static void was_rewritten(struct scrub *scrub)
 	again_in(scrub, scrub->step == STEP_REWRITE_HEADER ? 1. : SCRUB_STEP_SEC);
 }
 
+static void count_small_file(struct scrub *scrub)
+{
+	scrub->counters.bad += scrub->was_bad;
+	scrub->counters.mended += scrub->was_bad && scrub->err == RFS_ERR_OK;
+}
+
+static void hardstate_was_read(struct scrub *scrub)
+{
+	if (scrub->err == RFS_ERR_IO)
+		disk_die();
+	count_small_file(scrub);
+	begin(scrub, STEP_NOTE);
+}
+
+/* The next snapshot writes both copies. */
+static void note_was_read(struct scrub *scrub)
+{
+	if (scrub->err != RFS_ERR_OK)
+		scrub->events->want_snapshot(scrub->ctx);
+	count_small_file(scrub);
+	next_segment(scrub);
+}
+
 static void on_done(struct work *work)
 {
 	struct scrub *scrub = (struct scrub *)work;
 
-	if (scrub->step == STEP_READ)
+	if (scrub->step == STEP_HARDSTATE)
+		hardstate_was_read(scrub);
+	else if (scrub->step == STEP_NOTE)
+		note_was_read(scrub);
+	else if (scrub->step == STEP_READ)
 		was_read(scrub);
 	else
 		was_rewritten(scrub);
 }
 
 struct scrub *scrub_new(struct ev_loop *ev, struct work_pool *worker,
-			struct disk *disk, const char *dir,
-			int64_t interval_ns, const struct scrub_events *events,
-			void *ctx)
+			struct disk *disk, struct hardstate_file *hardstate,
+			const char *dir, int64_t interval_ns,
+			const struct scrub_events *events, void *ctx)
 {
 	struct scrub *scrub = calloc(1, sizeof(*scrub));
 
@@ -248,7 +285,9 @@ struct scrub *scrub_new(struct ev_loop *ev, struct work_pool *worker,
 	scrub->ev = ev;
 	scrub->worker = worker;
 	scrub->disk = disk;
-	snprintf(scrub->dir, sizeof(scrub->dir), "%s", dir);
+	scrub->hardstate = hardstate;
+	snprintf(scrub->dir, sizeof(scrub->dir), "%s/wal", dir);
+	snprintf(scrub->note_path, sizeof(scrub->note_path), "%s/snapshot.meta", dir);
 	scrub->interval_sec = (double)interval_ns / (double)NS_PER_SEC;
 	scrub->events = events;
 	scrub->ctx = ctx;

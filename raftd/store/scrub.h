@@ -7,7 +7,7 @@
  * for at once; until then a restart would have it repaired by the other nodes.
  *
  * It reads WAL_SCRUB_BYTES at a time, SCRUB_STEP_SEC apart, on the worker
- * thread.
+ * thread. Each pass begins with the hard state and the note of the snapshot.
  */
 #ifndef RAFTFS_RAFTD_STORE_SCRUB_H
 #define RAFTFS_RAFTD_STORE_SCRUB_H
@@ -18,6 +18,7 @@
 #include "common/os/work.h"
 #include "raftd/core/raft.h"
 #include "raftd/store/disk.h"
+#include "raftd/store/hardstate.h"
 
 #define SCRUB_STEP_SEC 0.1
 
@@ -37,12 +38,12 @@ struct scrub_counters {
 	uint64_t mended; /* of those, in place */
 };
 
-/* interval_ns: from the end of one pass to the next; 0: never. dir as given to
- * wal_open(). NULL: out of memory. */
+/* interval_ns: from the end of one pass to the next; 0: never. dir is
+ * data_dir/raftd. NULL: out of memory. */
 struct scrub *scrub_new(struct ev_loop *ev, struct work_pool *worker,
-			struct disk *disk, const char *dir,
-			int64_t interval_ns, const struct scrub_events *events,
-			void *ctx);
+			struct disk *disk, struct hardstate_file *hardstate,
+			const char *dir, int64_t interval_ns,
+			const struct scrub_events *events, void *ctx);
 
 const struct scrub_counters *scrub_counters(const struct scrub *scrub);
 

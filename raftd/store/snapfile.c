@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <openssl/evp.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "common/os/directory.h"
 #include "common/os/diskerr.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 
 #define MAGIC	   0x54534652u /* "RFST" */
 #define VERSION	   3u
@@ -30,6 +32,9 @@
 
 _Static_assert(FALLBACK_OFFSET + META_BYTES <= COPY_BYTES,
 	       "a note fits its page");
+
+/* A scrub must not put back a note that another thread has replaced. */
+static pthread_mutex_t note_mutex = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
 
 void snapfile_membership(const struct snapfile_meta *meta,
 			 struct raft_membership *membership)
@@ -128,7 +133,7 @@ static enum rfs_err read_copy(int fd, off_t offset, unsigned int copy,
 {
 	uint8_t image[META_BYTES];
 	const ssize_t bytes =
-		pread(fd, image, sizeof(image), offset + (off_t)copy * COPY_BYTES);
+		sectors_pread(fd, image, sizeof(image), offset + (off_t)copy * COPY_BYTES);
 
 	if (bytes < 0)
 		return RFS_ERR_CORRUPT;
@@ -148,7 +153,7 @@ static int write_copies(int fd, off_t offset, const struct snapfile_meta *meta)
 		encode(meta, image);
 	for (unsigned int i = 0; i < 2; i++) {
 		errno = ENOSPC; /* a short write does not set it */
-		if (pwrite(fd, image, bytes,
+		if (sectors_pwrite(fd, image, bytes,
 			   offset + (off_t)(first ^ i) * COPY_BYTES) !=
 			    (ssize_t)bytes ||
 		    fdatasync(fd) != 0)
@@ -239,10 +244,12 @@ enum rfs_err snapfile_save_meta(const char *path,
 {
 	enum rfs_err err = RFS_ERR_OK;
 
+	pthread_mutex_lock(&note_mutex);
 	if (write_note(path, meta) != 0) {
 		err = diskerr();
 		log_errno("snapshot: writing %s", path);
 	}
+	pthread_mutex_unlock(&note_mutex);
 	return err;
 }
 
@@ -261,6 +268,25 @@ enum rfs_err snapfile_load_meta(const char *path, struct snapfile_meta *meta)
 			  path);
 	/* A copy may be bad, or older, or in the page cache alone. */
 	return err == RFS_ERR_OK ? snapfile_save_meta(path, meta) : err;
+}
+
+enum rfs_err snapfile_scrub_meta(const char *path, bool *was_bad)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct snapfile_meta meta;
+
+	*was_bad = false;
+	if (fd < 0)
+		return RFS_ERR_OK;
+	pthread_mutex_lock(&note_mutex);
+	sectors_drop_cache(fd);
+	*was_bad = read_copy(fd, 0, 0, &meta) || read_copy(fd, 0, 1, &meta);
+	const enum rfs_err err =
+		*was_bad ? snapfile_load_meta(path, &meta) : RFS_ERR_OK;
+
+	pthread_mutex_unlock(&note_mutex);
+	close(fd);
+	return err;
 }
 
 int snapfile_remove_meta(const char *path)
@@ -283,7 +309,7 @@ enum rfs_err snapfile_hash(int fd, uint64_t *bytes,
 	CHECK(step != NULL);
 	CHECK(EVP_DigestInit_ex(hash, EVP_sha256(), NULL) == 1);
 	*bytes = 0;
-	while ((n = pread(fd, step, STEP_BYTES, (off_t)*bytes)) > 0) {
+	while ((n = sectors_pread(fd, step, STEP_BYTES, (off_t)*bytes)) > 0) {
 		CHECK(EVP_DigestUpdate(hash, step, (size_t)n) == 1);
 		*bytes += (uint64_t)n;
 	}

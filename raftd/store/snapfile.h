@@ -44,6 +44,9 @@ RFS_MUST_USE enum rfs_err snapfile_save_meta(const char *path,
 /* NOENT: none was saved. CORRUPT, IO, NOSPC (logged). */
 RFS_MUST_USE enum rfs_err snapfile_load_meta(const char *path,
 					     struct snapfile_meta *meta);
+/* Reads both copies from the disk, and repairs a bad one from the other. It may
+ * run beside a save. Errors are those of a load. */
+RFS_MUST_USE enum rfs_err snapfile_scrub_meta(const char *path, bool *was_bad);
 /* Durable. 0, or -1 with errno. */
 RFS_MUST_USE int snapfile_remove_meta(const char *path);
 

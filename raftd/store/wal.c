@@ -13,6 +13,7 @@
 #include "common/os/diskerr.h"
 #include "common/os/log.h"
 #include "common/os/probe.h"
+#include "common/os/sectors.h"
 #include "raftd/store/wal_state.h"
 
 static const uint8_t zeros[4 * WAL_PAGE_BYTES];
@@ -110,7 +111,7 @@ enum rfs_err wal_pwrite(int fd, const void *data, size_t bytes, uint64_t at)
 	const uint8_t *from = data;
 
 	while (bytes > 0) {
-		ssize_t n = pwrite(fd, from, bytes, (off_t)at);
+		ssize_t n = sectors_pwrite(fd, from, bytes, (off_t)at);
 
 		if (n < 0 && errno == EINTR)
 			continue;

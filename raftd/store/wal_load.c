@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 
-#define UNREADABLE 0xee /* in place of bytes that cannot be read: no record */
 
 static const char another_log[] = "it belongs to another log";
 
@@ -70,25 +70,16 @@ enum rfs_err wal_list_segments(struct wal *wal)
 static enum rfs_err read_all(int fd, const struct wal *wal,
 			     struct wal_image *image)
 {
-	for (uint64_t at = 0; at < image->bytes;) {
-		uint64_t left = image->bytes - at;
-		ssize_t n = pread(fd, image->data + at, left, (off_t)at);
+	uint32_t bad_count = 0;
 
-		if (n > 0) {
-			at += (uint64_t)n;
-			continue;
-		}
-		if (n < 0 && errno == EINTR)
-			continue;
-		log_errno("wal: reading %s/%s at offset %" PRIu64, wal->dir,
-			  image->name, at);
-		if (n == 0 || errno != EIO)
-			return RFS_ERR_IO;
-		if (left > WAL_PAGE_BYTES - at % WAL_PAGE_BYTES)
-			left = WAL_PAGE_BYTES - at % WAL_PAGE_BYTES;
-		memset(image->data + at, UNREADABLE, left);
-		at += left;
+	if (sectors_read_remains(fd, image->data, image->bytes, 0, &bad_count) !=
+	    (ssize_t)image->bytes) {
+		log_errno("wal: reading %s/%s", wal->dir, image->name);
+		return RFS_ERR_IO;
 	}
+	if (bad_count > 0)
+		log_error("wal: reading %s/%s: %s in %" PRIu32 " sectors", wal->dir,
+			  image->name, strerror(EIO), bad_count);
 	return RFS_ERR_OK;
 }
 

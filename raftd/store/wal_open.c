@@ -23,6 +23,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 
 static size_t last_segment(const struct wal *wal)
 {
@@ -343,7 +344,7 @@ static enum rfs_err forget_unused_last(struct wal *wal)
 	fd = openat(wal->dir_fd, name, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return RFS_ERR_IO;
-	n = pread(fd, start, sizeof(start), 0);
+	n = sectors_pread(fd, start, sizeof(start), 0);
 	close(fd);
 	if (n != (ssize_t)sizeof(start) || !wal_all_zero(start, sizeof(start)))
 		return RFS_ERR_OK;
@@ -362,7 +363,7 @@ static bool has_own_mark(int fd, uint64_t log_id, uint64_t seq)
 	uint8_t image[WAL_MARK_BYTES];
 	struct wal_mark_image mark;
 
-	return pread(fd, image, sizeof(image), (off_t)slot * WAL_PAGE_BYTES) !=
+	return sectors_pread(fd, image, sizeof(image), (off_t)slot * WAL_PAGE_BYTES) !=
 		       (ssize_t)sizeof(image) ||
 	       wal_mark_decode(image, log_id, seq, slot, &mark) == RFS_ERR_OK;
 }
@@ -386,7 +387,7 @@ static enum rfs_err resume_wrap(struct wal *wal, const struct wal_known *known)
 
 	if (fd < 0)
 		return RFS_ERR_OK; /* wal_load() reports it */
-	if (pread(fd, image, sizeof(image), 0) == (ssize_t)sizeof(image) &&
+	if (sectors_pread(fd, image, sizeof(image), 0) == (ssize_t)sizeof(image) &&
 	    wal_header_decode(image, &header, &chain) == RFS_ERR_OK &&
 	    header.log_id == known->log_id &&
 	    header.seq + 1 == wal->segments[0].seq &&

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/os/sectors.h"
 #include "raftd/store/wal_scrub.h"
 
 /* Entry cursor.last_index + 1 follows here, and counts. */
@@ -97,7 +98,8 @@ static void begin_scan(struct wal_recall *recall, int fd,
 
 	recall->seq = extent->seq;
 	recall->scanned = (struct wal_cursor){.offset = WAL_DATA_OFFSET};
-	if (pread(fd, image, sizeof(image), 0) != (ssize_t)sizeof(image) ||
+	if (sectors_pread(fd, image, sizeof(image), 0) !=
+		    (ssize_t)sizeof(image) ||
 	    wal_header_decode(image, &header, &recall->scanned.chain) !=
 		    RFS_ERR_OK) {
 		recall->scanned.lost = true;

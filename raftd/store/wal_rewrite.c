@@ -1,5 +1,6 @@
 /* Putting back what has gone bad in a segment, in its place. */
 #include "common/os/diskerr.h"
+#include "common/os/sectors.h"
 #include "raftd/store/wal_scrub.h"
 
 #include <fcntl.h>
@@ -80,14 +81,14 @@ static bool continues(int fd, const struct wal_extent *extent, uint64_t offset,
 
 	if (offset == extent->end)
 		return chain == extent->end_chain;
-	if (pread(fd, image, sizeof(image), (off_t)offset) !=
+	if (sectors_pread(fd, image, sizeof(image), (off_t)offset) !=
 		    (ssize_t)sizeof(image) ||
 	    !wal_record_head(image, extent->end - offset, &place, &head))
 		return false;
 	bytes = wal_record_bytes(head.body_bytes);
 	record = malloc(bytes);
 	if (record != NULL &&
-	    pread(fd, record, bytes, (off_t)offset) == (ssize_t)bytes)
+	    sectors_pread(fd, record, bytes, (off_t)offset) == (ssize_t)bytes)
 		fits = wal_record_chain(chain, record, bytes) == head.chain;
 	free(record);
 	return fits;

@@ -11,6 +11,7 @@
 
 #include "common/bytes.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 
 /* Bytes of a segment from `from` on. */
 struct window {
@@ -45,7 +46,7 @@ static enum rfs_err read_window(int fd, uint64_t offset, uint64_t end,
 {
 	uint64_t page = offset % WAL_PAGE_BYTES;
 	uint8_t *data;
-	uint64_t got = 0;
+	uint32_t bad_count = 0;
 
 	window->from = offset - page;
 	window->bytes = end - window->from;
@@ -59,18 +60,11 @@ static enum rfs_err read_window(int fd, uint64_t offset, uint64_t end,
 		posix_fadvise(fd, (off_t)window->from,
 			      (off_t)(window->bytes + WAL_PAGE_BYTES),
 			      POSIX_FADV_DONTNEED);
-	while (got < window->bytes) {
-		ssize_t n = pread(fd, data + got, window->bytes - got,
-				  (off_t)(window->from + got));
+	const ssize_t got = sectors_read_remains(fd, data, window->bytes,
+						 (off_t)window->from, &bad_count);
 
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			break;
-		got += (uint64_t)n;
-	}
-	window->bytes = got;
-	return got > page ? RFS_ERR_OK : RFS_ERR_CORRUPT;
+	window->bytes = got > 0 ? (uint64_t)got : 0;
+	return window->bytes > page ? RFS_ERR_OK : RFS_ERR_CORRUPT;
 }
 
 static bool marks_are_good(const struct wal_extent *extent,

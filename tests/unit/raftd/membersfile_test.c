@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,6 +61,21 @@ static void what_is_written_reads_back(void **state)
 	assert_int_equal(got.count, 2);
 }
 
+static void a_wrong_bit_in_a_port_is_noticed(void **state)
+{
+	static struct config_members got;
+	char text[2048] = "";
+
+	(void)state;
+	assert_int_equal(membersfile_save(path, 17, &members), RFS_ERR_OK);
+	const int fd = open(path, O_RDWR | O_CLOEXEC);
+
+	assert_true(read(fd, text, sizeof(text) - 1) > 0);
+	assert_int_equal(pwrite(fd, "6", 1, strstr(text, "7001") - text), 1);
+	close(fd);
+	assert_int_not_equal(config_load_members(path, NULL, &got), RFS_ERR_OK);
+}
+
 static void the_same_is_not_written_again(void **state)
 {
 	struct stat before, after;
@@ -106,6 +122,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(what_is_written_reads_back),
+		TEST(a_wrong_bit_in_a_port_is_noticed),
 		TEST(the_same_is_not_written_again),
 		TEST(the_newer_of_two_at_one_place_is_named),
 		TEST(a_missing_directory_is_an_io_error),
