@@ -690,6 +690,8 @@ static void follow_host(struct backfill *b)
 	if (b->is_full && !*b->deps.disk_full)
 		b->walk_not_before_ns = 0;
 	b->is_full = *b->deps.disk_full;
+	for (uint64_t chunk; packs_take_damaged(b->deps.packs, &chunk);)
+		bad_chunks_note(b->deps.bad_chunks, chunk);
 	if (packs_take_doubts(b->deps.packs, &b->todo))
 		need_walk(b);
 }

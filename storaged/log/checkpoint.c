@@ -343,6 +343,8 @@ struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
 	cp->ctx = ctx;
 	cp->deltas = state_deltas(deps->state);
 	cp->copy.cp = cp;
+	cp->is_damaged =
+		state_how_started(deps->state) == STATE_START_BAD_CHECKPOINT;
 	cp->released_index = checkpoint_newest(cp)->index;
 	return cp;
 }

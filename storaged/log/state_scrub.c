@@ -8,6 +8,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 #include "common/os/work.h"
 #include "common/units.h"
 #include "storaged/log/checkpoint.h"
@@ -58,21 +59,34 @@ static bool go_on(void *ctx)
 	return !atomic_load(&scrub->stop);
 }
 
+static enum rfs_err verify_checkpoint(const struct state_scrub *scrub)
+{
+	struct snapshots *snapshots = scrub->deps.snapshots;
+
+	if (changefile_has_bad_note(snapshots_dir_fd(snapshots),
+				    scrub->base.index, scrub->checkpoint_index))
+		return RFS_ERR_CORRUPT;
+	return replay_verify(snapshots, &scrub->base, scrub->checkpoint_index,
+			     &scrub->stop);
+}
+
 static void scrub_run(struct work *work)
 {
 	struct state_scrub *scrub = (struct state_scrub *)work;
 
 	atomic_store(&scrub->working, true);
+	if (scrub->checkpoint_index > 0 && !atomic_load(&scrub->stop)) {
+		scrub->checkpoint_err = verify_checkpoint(scrub);
+		/* Otherwise the cache may have the last sound copy. */
+		if (scrub->checkpoint_err == RFS_ERR_OK)
+			sectors_drop_cache(scrub->pin.fd);
+	}
 	scrub->slice_raw_ns = clock_raw_ns();
 	scrub->err =
 		atomic_load(&scrub->stop)
 			? RFS_ERR_BUSY
 			: lmdbscan_check(scrub->pin.fd, &scrub->pin.version,
 					 NULL, go_on, scrub);
-	if (scrub->err == RFS_ERR_OK && scrub->checkpoint_index > 0)
-		scrub->checkpoint_err =
-			replay_verify(scrub->deps.snapshots, &scrub->base,
-				      scrub->checkpoint_index, &scrub->stop);
 	atomic_store(&scrub->working, false);
 }
 
@@ -92,6 +106,8 @@ static void judge_checkpoint(struct state_scrub *scrub, int64_t now_ns)
 	    scrub->checkpoint_err == RFS_ERR_NOMEM)
 		return;
 	scrub->checkpoint_due_raw_ns = now_ns + CHECKPOINT_EVERY_NS;
+	if (scrub->checkpoint_err == RFS_ERR_OK)
+		state_discard_old(scrub->deps.state);
 	if (scrub->checkpoint_err == RFS_ERR_OK ||
 	    (snapshots_newest(scrub->deps.snapshots, &base) == RFS_ERR_OK &&
 	     base.index > scrub->base.index))
@@ -200,7 +216,9 @@ struct state_scrub *state_scrub_new(const struct state_scrub_deps *deps)
 	scrub->count = state_was_scanned(deps->state);
 	scrub->last_raw_ns = clock_raw_ns();
 	scrub->due_raw_ns = scrub->last_raw_ns + REST_LEAST_NS;
-	scrub->checkpoint_due_raw_ns = scrub->last_raw_ns + CHECKPOINT_FIRST_NS;
+	if (state_how_started(deps->state) != STATE_START_AFTER_DEATH)
+		scrub->checkpoint_due_raw_ns =
+			scrub->last_raw_ns + CHECKPOINT_FIRST_NS;
 	return scrub;
 }
 

@@ -214,6 +214,19 @@ static void put_part(struct archiver *archiver)
 
 /* --- the content --- */
 
+/* Older checkpoints in the store are deleted for this one (E13). */
+static enum rfs_err verify_base(const struct upload *upload)
+{
+	uint8_t sha256[HASH_BYTES];
+	uint64_t bytes;
+	const enum rfs_err err = hash_file(upload->fd, &bytes, sha256);
+
+	return !err && memcmp(sha256, upload->archive.state_sha256,
+			      HASH_BYTES) != 0
+		       ? RFS_ERR_CORRUPT
+		       : err;
+}
+
 static void read_state(struct work *work)
 {
 	struct upload *upload = &((struct archiver *)work)->upload;
@@ -223,6 +236,8 @@ static void read_state(struct work *work)
 		MIN(archive->state_bytes - archive->bytes, ARCHIVE_PART_BYTES);
 	upload->read_err = disk_read(upload->fd, upload->body.data,
 				     upload->filled, archive->bytes);
+	if (upload->read_err == RFS_ERR_OK && archive->bytes == 0)
+		upload->read_err = verify_base(upload);
 }
 
 static void on_state_read(struct work *work)
@@ -231,6 +246,8 @@ static void on_state_read(struct work *work)
 	struct upload *upload = &archiver->upload;
 
 	upload->archive.bytes += upload->filled;
+	if (upload->read_err != RFS_ERR_OK && !archiver->has_stopped)
+		checkpoint_replace(archiver->deps.checkpoint);
 	if (upload->read_err != RFS_ERR_OK)
 		give_up(archiver, "reading the snapshot",
 			rfs_err_text(upload->read_err));

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/os/confine.h"
+#include "common/os/sectors.h"
 #include "common/os/stall.h"
 #include "proto/activity.h"
 #include "proto/reports.h"
@@ -75,6 +76,7 @@ static void fill_data(const struct control_data *data)
 
 	packs_usage(data->packs, &packs);
 	status.chunk_bytes = packs.file_bytes + chunks_bytes(data->chunks);
+	status.read_errors = sectors_read_errors();
 	status.failed_syncs = packs.failed_syncs;
 	status.free_bytes = disk_free_bytes(chunks_dir_fd(data->chunks));
 	status.disk_full = *data->disk_full;

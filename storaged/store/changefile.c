@@ -21,6 +21,7 @@
 
 #include "common/check.h"
 #include "common/crc32c.h"
+#include "common/os/sectors.h"
 #include "storaged/store/disk.h"
 
 #define VERSION	   1u
@@ -191,7 +192,7 @@ static enum rfs_err walk_file(int dir_fd, struct changefile_mark *at,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	disk_drop_cache(frame.fd);
+	sectors_drop_cache(frame.fd);
 	while (err == RFS_ERR_OK && at->index < index) {
 		frame.from = *at;
 		err = read_frame(&frame, &buffer);
@@ -319,4 +320,24 @@ enum rfs_err changefile_load_note(int dir_fd, uint64_t first,
 	}
 	closedir(dir);
 	return err;
+}
+
+bool changefile_has_bad_note(int dir_fd, uint64_t first, uint64_t index)
+{
+	struct changefile_note note;
+	unsigned int copy;
+	int fd = -1;
+
+	if (changefile_load_note(dir_fd, first, &note, &copy) != RFS_ERR_OK ||
+	    note.mark.index != index ||
+	    changefile_open(dir_fd, note.mark.file, 0, &fd) != RFS_ERR_OK)
+		return false;
+	const uint64_t file = note.mark.file;
+
+	sectors_drop_cache(fd);
+	const bool is_sound =
+		read_note(fd, file, 0, &note) && read_note(fd, file, 1, &note);
+
+	close(fd);
+	return !is_sound;
 }

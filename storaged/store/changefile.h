@@ -89,4 +89,8 @@ RFS_MUST_USE enum rfs_err changefile_load_note(int dir_fd, uint64_t first,
 					       struct changefile_note *note,
 					       unsigned int *copy);
 
+/* True: that note has this log index, and one of its copies is bad on the disk.
+ */
+bool changefile_has_bad_note(int dir_fd, uint64_t first, uint64_t index);
+
 #endif

@@ -11,6 +11,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 #include "storaged/core/query.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/store/disk.h"
@@ -280,7 +281,7 @@ enum rfs_err deltas_split(struct deltas *deltas)
 		return err;
 	/* The frame of a failed commit would lead a walk past the new file. */
 	if (deltas->fd >= 0 &&
-	    ftruncate(deltas->fd, (off_t)tail->offset) != 0) {
+	    sectors_ftruncate(deltas->fd, (off_t)tail->offset) != 0) {
 		close(fd);
 		return RFS_ERR_IO;
 	}

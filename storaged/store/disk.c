@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 #include "common/units.h"
 
 /* Linux cuts longer advice to the read-ahead size of the device. */
@@ -53,7 +54,7 @@ enum rfs_err disk_write(int fd, const void *data, size_t bytes, uint64_t offset)
 	const char *at = data;
 
 	while (bytes > 0) {
-		ssize_t n = pwrite(fd, at, bytes, (off_t)offset);
+		ssize_t n = sectors_pwrite(fd, at, bytes, (off_t)offset);
 
 		if (n < 0 && errno == EINTR)
 			continue;
@@ -71,7 +72,7 @@ enum rfs_err disk_read(int fd, void *data, size_t bytes, uint64_t offset)
 	char *at = data;
 
 	while (bytes > 0) {
-		ssize_t n = pread(fd, at, bytes, (off_t)offset);
+		ssize_t n = sectors_pread(fd, at, bytes, (off_t)offset);
 
 		if (n < 0 && errno == EINTR)
 			continue;
@@ -97,7 +98,7 @@ enum rfs_err disk_load(int dir_fd, const char *name, void *data, size_t size,
 		log_errno("open %s", name);
 		return RFS_ERR_IO;
 	}
-	ssize_t n = read(fd, data, size);
+	ssize_t n = sectors_pread(fd, data, size, 0);
 	if (n < 0)
 		log_errno("read %s", name);
 	else
@@ -183,11 +184,6 @@ void disk_keep_room(int fd, uint64_t end, uint64_t bytes, uint64_t *room_end)
 		*room_end += step;
 }
 
-void disk_drop_cache(int fd)
-{
-	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-}
-
 DIR *disk_list(int dir_fd)
 {
 	const int fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -215,7 +211,7 @@ bool disk_prefetch(int fd, bool (*go_on)(void *ctx), void *ctx)
 				    POSIX_FADV_WILLNEED);
 		if (at < PREFETCH_AHEAD_BYTES)
 			continue;
-		if (pread(fd, &byte, 1, at - PREFETCH_AHEAD_BYTES) < 0)
+		if (sectors_pread(fd, &byte, 1, at - PREFETCH_AHEAD_BYTES) < 0)
 			break;
 		if (go_on && at % PREFETCH_AHEAD_BYTES == 0 && !go_on(ctx))
 			return false;

@@ -23,7 +23,8 @@ RFS_MUST_USE enum rfs_err disk_open_dir(int dir_fd, const char *name,
 int disk_open_uncached(int dir_fd, const char *name);
 
 /* All of data at offset, and all of bytes from offset; short reads are
- * CORRUPT (the file ends early), others IO or NOSPC. Not logged. */
+ * CORRUPT (the file ends early), others IO or NOSPC. Not logged.
+ * Unreadable sectors are treated as in common/os/sectors.h. */
 RFS_MUST_USE enum rfs_err disk_write(int fd, const void *data, size_t bytes,
 				     uint64_t offset);
 RFS_MUST_USE enum rfs_err disk_read(int fd, void *data, size_t bytes,
@@ -51,9 +52,6 @@ bool disk_lacks_inodes(int fd);
 /* Keep about so many bytes allocated behind `end`, so that the file can grow on
  * a full disk. Its size stays. *room_end remembers how far; 0 at first. */
 void disk_keep_room(int fd, uint64_t end, uint64_t bytes, uint64_t *room_end);
-
-/* The next reads of what was written back come from the disk. */
-void disk_drop_cache(int fd);
 
 /* Bring a whole file into the page cache, in order. A tree that is walked
  * otherwise waits for the disk once for each page. Blocks; errors are left for

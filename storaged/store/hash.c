@@ -8,6 +8,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 
 #define HASH_PIECE_BYTES (256 * 1024)
 
@@ -38,7 +39,8 @@ static enum rfs_err hash_pieces(int fd, EVP_MD_CTX *md, uint8_t *piece,
 {
 	*bytes = 0;
 	while (!stop || !atomic_load(stop)) {
-		ssize_t n = pread(fd, piece, HASH_PIECE_BYTES, (off_t)*bytes);
+		ssize_t n = sectors_pread(fd, piece, HASH_PIECE_BYTES,
+					  (off_t)*bytes);
 
 		if (n < 0) {
 			log_errno("hash: read at %ju", (uintmax_t)*bytes);

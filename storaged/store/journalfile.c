@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/crc32c.h"
+#include "common/os/sectors.h"
 #include "common/units.h"
 #include "storaged/store/disk.h"
 
@@ -138,9 +139,10 @@ static bool open_with_room(struct journalfile *file)
 	}
 	if (file->fd >= 0)
 		return true;
-	file->fd = openat(file->dir_fd, NAME, O_WRONLY | O_CREAT | O_CLOEXEC,
-			  0600);
-	if (file->fd >= 0 && ftruncate(file->fd, (off_t)file->bytes) != 0)
+	file->fd =
+		openat(file->dir_fd, NAME, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (file->fd >= 0 &&
+	    sectors_ftruncate(file->fd, (off_t)file->bytes) != 0)
 		close_fd(file);
 	return file->fd >= 0;
 }

@@ -141,7 +141,7 @@ static enum rfs_err read_meta(int fd, uint64_t offset,
 	const uint8_t *meta = page + PAGE_HEAD_BYTES;
 
 	if (err != RFS_ERR_OK)
-		return err;
+		return RFS_ERR_CORRUPT;
 	*version = (struct lmdbscan_version){ .page_bytes = get32(meta + 24),
 					      .free = get_tree(meta + 24),
 					      .main = get_tree(meta + 72),
@@ -208,8 +208,8 @@ static enum rfs_err read_page(struct scan *scan, uint64_t page, uint8_t *image,
 	if (err == RFS_ERR_CORRUPT)
 		return bad(scan, page, "is behind the end of the file");
 	if (err != RFS_ERR_OK)
-		log_errno("state: read page %" PRIu64, page);
-	else if (get64(image) != page)
+		return bad(scan, page, "cannot be read from the disk");
+	if (get64(image) != page)
 		return bad(scan, page, "has the number of another page");
 	return err;
 }

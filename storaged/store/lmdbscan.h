@@ -45,7 +45,7 @@ struct lmdbscan_version {
 RFS_MUST_USE enum rfs_err lmdbscan_knows_library(void);
 
 /* The version of that transaction; 0: the newest. NOENT: it is not among the
- * last two; NOTSUP, CORRUPT, IO (logged). */
+ * last two; NOTSUP, CORRUPT (logged). */
 RFS_MUST_USE enum rfs_err lmdbscan_find(int fd, uint64_t txnid,
 					struct lmdbscan_version *version);
 
@@ -54,8 +54,8 @@ typedef bool lmdbscan_go_on(void *ctx);
 
 /* Nobody may reuse the version's pages meanwhile: see lmdbkv_pin(). OK: all is
  * sound; *totals, if not NULL, is what it holds. VERSION: records without
- * checksums, as written before there were any. CORRUPT, IO (logged), NOMEM;
- * BUSY: ended by go_on. */
+ * checksums, as written before there were any. CORRUPT (logged): a page is
+ * damaged or unreadable. NOMEM; BUSY: ended by go_on. */
 RFS_MUST_USE enum rfs_err lmdbscan_check(int fd,
 					 const struct lmdbscan_version *version,
 					 struct totals *totals,

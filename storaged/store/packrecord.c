@@ -7,9 +7,12 @@
 #include "common/bytes.h"
 #include "common/check.h"
 #include "common/crc32c.h"
+#include "common/os/sectors.h"
 #include "storaged/store/disk.h"
 
 #define RECORD_MAGIC 0x52465052u /* "RFPR" */
+/* More suggest an outage of the disk, which must not empty its packs. */
+#define BAD_READS_MAX 64u
 
 uint64_t packrecord_bytes(uint32_t data_bytes)
 {
@@ -83,8 +86,11 @@ static enum rfs_err read_head(struct packrecord_reader *reader, uint64_t offset,
 		reader->bytes = left < sizeof(reader->piece)
 					? left
 					: sizeof(reader->piece);
-		err = disk_read(reader->fd, reader->piece, reader->bytes,
-				offset);
+		if (sectors_read_remains(reader->fd, reader->piece, reader->bytes,
+					 (off_t)offset, &reader->bad_count) !=
+			    (ssize_t)reader->bytes ||
+		    reader->bad_count > BAD_READS_MAX)
+			err = RFS_ERR_IO;
 	}
 	*head = reader->piece + (offset - reader->offset);
 	return err;

@@ -41,14 +41,16 @@ bool packrecord_is_sound(const uint8_t *image, uint64_t id, uint32_t bytes);
 /* For walks over the heads of a pack. Set fd, the rest zero. */
 struct packrecord_reader {
 	int fd;
-	uint64_t offset; /* of the piece */
+	uint32_t bad_count; /* reads of a sector that failed */
+	uint64_t offset;    /* of the piece */
 	size_t bytes;
 	uint8_t piece[8192];
 };
 
 /* The first record at or behind *offset that ends before `end`: its head, and
  * in *offset its place. Records are aligned, so what is damaged in between is
- * passed over. NOENT: there is none; IO. */
+ * passed over, also an unreadable sector. NOENT: there is none; IO: many
+ * sectors are unreadable. */
 RFS_MUST_USE enum rfs_err packrecord_find(struct packrecord_reader *reader,
 					  uint64_t *offset, uint64_t end,
 					  struct packrecord_head *head);

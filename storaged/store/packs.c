@@ -14,6 +14,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 #include "common/units.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packrecord.h"
@@ -32,6 +33,7 @@
 #define TRIM_SHARE 256u /* a pack is trimmed for this part of it, */
 #define TRIM_MIN_BYTES 4096u /* and at least so much */
 #define TASKS_MAX 4u /* indexes and trims in one sync */
+#define DAMAGED_MAX 256u /* ids wait for their repair; the scrub finds others */
 /* Indexes leave this much of the disk to the log and the state. */
 #define INDEX_SPARE_BYTES (16 * MIB)
 
@@ -62,6 +64,8 @@ struct packs {
 	uint64_t good_sync; /* the last that succeeded, as syncs_begun counts */
 	uint64_t failed_syncs;
 	uint64_t lost; /* live records found damaged, until packs_lost_reset() */
+	uint64_t damaged[DAMAGED_MAX];
+	uint32_t damaged_count;
 	struct packsync_mark mark; /* as found at open, but for its note */
 	bool has_mark; /* false: an older version left these packs */
 	uint32_t last_number; /* the highest ever used */
@@ -123,11 +127,26 @@ static bool has_room_for_index(const struct packs *packs)
 
 /* --- opening --- */
 
+static bool has_sound_index(const struct packs *packs, const struct pack *pack)
+{
+	struct indexfile *index;
+	struct pack_counts counts;
+
+	if (indexfile_open(packs->set->cache, pack->number, pack->file_bytes,
+			   &counts, &index) != RFS_ERR_OK)
+		return false;
+	indexfile_close(index);
+	return true;
+}
+
 /* How much of a pack found at open the mark of the last sync vouches for. */
 static uint64_t proven_bytes(const struct packs *packs, const struct pack *pack)
 {
 	const struct packsync_mark *mark = &packs->mark;
 
+	/* Only a durable pack gets an index. */
+	if (mark->is_damaged)
+		return has_sound_index(packs, pack) ? pack->file_bytes : 0;
 	if (!packs->has_mark || pack->number > mark->number)
 		return 0;
 	if (pack->number < mark->number || pack->file_bytes < mark->bytes)
@@ -316,6 +335,14 @@ bool packs_take_doubts(struct packs *packs, struct id_spans *ids)
 	return has_some;
 }
 
+bool packs_take_damaged(struct packs *packs, uint64_t *id)
+{
+	if (packs->damaged_count == 0)
+		return false;
+	*id = packs->damaged[--packs->damaged_count];
+	return true;
+}
+
 /* --- records --- */
 
 /* Records that could not be written are not here. */
@@ -347,7 +374,7 @@ static enum rfs_err write_end(struct packs *packs, struct pack *pack,
 	if (err != RFS_ERR_OK)
 		return err;
 	err = disk_write(pack->fd, image.data, image.bytes, offset);
-	if (err != RFS_ERR_OK && ftruncate(pack->fd, (off_t)offset) != 0)
+	if (err != RFS_ERR_OK && sectors_ftruncate(pack->fd, (off_t)offset) != 0)
 		log_errno("packs: truncate %08" PRIx32 ".pack", pack->number);
 	return err;
 }
@@ -999,6 +1026,8 @@ static bool is_wasteful(const struct packs *packs, const struct pack *pack)
 	if (pack->live.records == 0 && !takes_records(packs, pack))
 		return pack->fate == PACK_KEPT && pack->trim != TRIM_RUNS;
 	return is_at_rest(packs, pack) &&
+	       (pack->damaged_records == 0 ||
+		pack->live.records < pack->damaged_records) &&
 	       !(packs->is_disk_full && wants_trim(packs, pack)) &&
 	       dead_bytes(pack) * DEAD_SHARE > pack->file_bytes &&
 	       (pack != packset_last(packs->set) ||
@@ -1047,6 +1076,23 @@ static bool begin_compaction(struct packs *packs)
 	return true;
 }
 
+/* Its sound blocks may be the last ones, so it stays until it is replaced (E14).
+ * A pack whose sync has failed must go: then its remains move. */
+static enum rfs_err keep_damaged(struct packs *packs,
+				 const struct pack_place *place, uint8_t *image)
+{
+	const struct pack *pack = packs->compaction.pack;
+	uint32_t bad_count = 0;
+
+	if (packs->damaged_count < DAMAGED_MAX)
+		packs->damaged[packs->damaged_count++] = place->id;
+	if (!pack->failed)
+		return RFS_ERR_OK;
+	(void)sectors_read_remains(pack->fd, image, RECORD_HEAD_BYTES + place->bytes,
+				   place->offset, &bad_count);
+	return append_image(packs, place->id, image, place->bytes);
+}
+
 /* Copy the record out if it is still the live one of its id. After an error it
  * stays where it is. */
 static enum rfs_err move_record(struct packs *packs, uint64_t id)
@@ -1064,16 +1110,18 @@ static enum rfs_err move_record(struct packs *packs, uint64_t id)
 		return err;
 	uint8_t *image = calloc(1, packrecord_bytes(place.bytes));
 
-	err = image ? read_record(packs, &place, false, image) : RFS_ERR_NOMEM;
-	if (err == RFS_ERR_OK) {
+	if (!image)
+		return RFS_ERR_NOMEM;
+	if (read_record(packs, &place, false, image) == RFS_ERR_OK) {
 		err = append_image(packs, id, image, place.bytes);
-	} else if (err == RFS_ERR_CORRUPT || err == RFS_ERR_IO) {
-		/* Damaged: gone from here, to be had from a peer. The pack stays
+	} else if (place.offset < pack->durable_bytes) {
+		err = keep_damaged(packs, &place, image);
+	} else {
+		/* It was never synced, so the log or a peer has it. The pack stays
 		 * until a stored note has the doubt. */
 		packset_delete_older(packs->set, id, pack->number + 1);
 		doubt(packs, id);
 		packs->lost++;
-		err = RFS_ERR_OK;
 	}
 	free(image);
 	return err;
@@ -1102,6 +1150,7 @@ bool packs_compact(struct packs *packs, uint64_t bytes_max)
 				      (off_t)AHEAD_BYTES, POSIX_FADV_WILLNEED);
 		return true;
 	}
+	pack->damaged_records = err ? 0 : pack->live.records;
 	packs->lacks_room = err == RFS_ERR_NOSPC;
 	if (pack->live.records == 0)
 		pack->fate = PACK_EMPTIED;

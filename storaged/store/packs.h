@@ -66,6 +66,10 @@ struct packnote *packs_note(struct packs *packs);
  * call. Until then they count as unproven in each stored note. False: none. */
 bool packs_take_doubts(struct packs *packs, struct id_spans *ids);
 
+/* The id of a record that compaction has found damaged. Its pack stays until
+ * the record is replaced or deleted. False: there is none. */
+bool packs_take_damaged(struct packs *packs, uint64_t *id);
+
 /* Append. When id is here with the same sound content nothing is written;
  * damaged or different content is superseded. IO, NOSPC, NOMEM: not stored.
  * bytes in 1..PACKS_RECORD_MAX. */

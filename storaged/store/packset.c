@@ -306,31 +306,45 @@ static bool is_damaged(const struct pack *pack, const struct pack_place *place)
 	return !is_sound;
 }
 
+static bool may_have_record(const struct pack *pack, uint64_t id)
+{
+	struct pack_place found;
+	uint32_t entry;
+
+	if (id < pack->ids.first || id > pack->ids.last)
+		return false;
+	return pack->index ? indexfile_find(pack->index, id, &found, &entry) !=
+				     RFS_ERR_NOENT
+			   : packindex_find(&pack->table, id) != NULL;
+}
+
+static bool is_in_any(struct pack *const *packs, size_t count, uint64_t id)
+{
+	for (size_t i = 0; i < count; i++)
+		if (may_have_record(packs[i], id))
+			return true;
+	return false;
+}
+
 /* A power cut may leave a head without its data: behind the last sync, where a
  * trim has freed a copy, or in a pack whose removal it has undone. Such a
- * record must not replace a sound one. */
-static bool needs_check(struct packset *set, const struct pack *pack,
-			const struct pack *made, const struct pack_place *place)
+ * record must not replace a sound one. Any other damaged record stays, because
+ * a repair may need its sound blocks (E14). */
+static bool is_torn_copy(struct packset *set, const struct pack *pack,
+			 const struct pack *made,
+			 const struct pack_place *place)
 {
 	if (place->offset >= pack->durable_bytes ||
 	    packindex_find(&made->table, place->id))
-		return true;
+		return is_damaged(pack, place);
 	/* A lookup has found the index damaged, and still uses the window. */
 	if (pack->index)
-		return true;
+		return is_damaged(pack, place) &&
+		       is_in_any(set->list, position_of(set, pack->number),
+				 place->id);
 	move_window(set, place->id);
-	for (size_t i = 0; i < set->candidate_count; i++) {
-		const struct pack *other = set->candidates[i];
-		struct pack_place found;
-		uint32_t entry;
-
-		if (other->index
-			    ? indexfile_find(other->index, place->id, &found,
-					     &entry) != RFS_ERR_NOENT
-			    : packindex_find(&other->table, place->id) != NULL)
-			return true;
-	}
-	return false;
+	return is_in_any(set->candidates, set->candidate_count, place->id) &&
+	       is_damaged(pack, place);
 }
 
 struct skipped {
@@ -367,8 +381,7 @@ static enum rfs_err scan(struct packset *set, struct pack *pack, bool *is_torn)
 
 		pack->found_records += offset >= pack->durable_bytes;
 		offset += packrecord_bytes(head.bytes);
-		if (needs_check(set, pack, &made, &place) &&
-		    is_damaged(pack, &place))
+		if (is_torn_copy(set, pack, &made, &place))
 			continue;
 		skip(&skipped, pack, end, place.offset);
 		end = offset;

@@ -37,6 +37,7 @@ struct pack {
 	bool failed;
 	/* This sync makes the records durable that have replaced some here. */
 	uint64_t needed_sync;
+	uint32_t damaged_records;    /* the last compaction left them here */
 	uint64_t trimmed_dead_bytes; /* no trim would free these */
 	enum { TRIM_NONE, TRIM_RUNS, TRIM_COPIED } trim;
 	/* A pack emptied by compaction goes once its copies are durable:

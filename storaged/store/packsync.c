@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -50,23 +51,40 @@ static bool decode_rest(const char image[FILE_BYTES],
 	return true;
 }
 
+static bool decode_line(const char *image, struct packsync_mark *mark)
+{
+	char sound[MARK_BYTES];
+
+	if (sscanf(image, "%8" SCNx32 " %16" SCNx64, &mark->number,
+		   &mark->bytes) != 2)
+		return false;
+	mark_print(mark, sound);
+	return strcmp(image, sound) == 0;
+}
+
 bool packsync_load(int dir_fd, struct packsync_mark *mark)
 {
 	struct packsync_mark found = {0};
 	char image[FILE_BYTES + 1] = "";
-	char sound[MARK_BYTES];
 	size_t bytes = 0;
+	struct stat st;
 
 	*mark = found;
-	if (disk_load(dir_fd, MARK_NAME, image, FILE_BYTES, &bytes) ||
-	    sscanf(image, "%8" SCNx32 " %16" SCNx64, &found.number,
-		   &found.bytes) != 2)
+	if (fstatat(dir_fd, MARK_NAME, &st, 0) != 0)
 		return false;
-	mark_print(&found, sound);
-	if (strcmp(image, sound) != 0)
+	found.has_rest = st.st_size == FILE_BYTES;
+	if (!disk_load(dir_fd, MARK_NAME, image, FILE_BYTES, &bytes) &&
+	    decode_line(image, &found) &&
+	    (!found.has_rest || decode_rest(image, &found))) {
+		*mark = found;
+		return true;
+	}
+	log_warn("packs: the file " MARK_NAME
+		 " is damaged; looking for all chunks");
+	if (!found.has_rest)
 		return false;
-	found.has_rest = decode_rest(image, &found);
-	*mark = found;
+	mark->has_rest = mark->is_damaged = true;
+	id_spans_add_all(&mark->note.unproven);
 	return true;
 }
 
@@ -91,7 +109,7 @@ static void encode_mark(const struct packsync_mark *mark,
 enum rfs_err packsync_store(int dir_fd, const struct packsync_mark *mark)
 {
 	char image[FILE_BYTES] = "";
-	const int fd = openat(dir_fd, MARK_NAME, O_WRONLY | O_CLOEXEC);
+	const int fd = openat(dir_fd, MARK_NAME, O_RDWR | O_CLOEXEC);
 
 	encode_mark(mark, image);
 	if (fd < 0)

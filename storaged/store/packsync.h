@@ -31,11 +31,13 @@ struct packsync_mark {
 	uint32_t number;
 	uint64_t bytes;
 	bool has_rest;
+	bool is_damaged; /* it proves no pack and no id */
 	uint64_t total_bytes;
 	struct packnote note;
 };
 
-/* False: there is none, or it is damaged; *mark is all zero then. */
+/* False: there is none, or a damaged one of an earlier release; *mark is all
+ * zero then. */
 RFS_MUST_USE bool packsync_load(int dir_fd, struct packsync_mark *mark);
 
 /* Durable. Only the first mark needs room. IO, NOSPC (not logged). */

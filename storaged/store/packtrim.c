@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "common/os/sectors.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packrecord.h"
 
@@ -94,7 +95,7 @@ enum rfs_err packtrim_run(int fd, struct pack_place *places, uint32_t count,
 		end = places[i].offset +
 		      (uint32_t)packrecord_bytes(places[i].bytes);
 	}
-	if (!err && ftruncate(fd, end) != 0)
+	if (!err && sectors_ftruncate(fd, end) != 0)
 		err = rfs_err_from_errno(errno);
 	if (!err && may_copy)
 		fill_gaps(fd, places, gaps, count);

@@ -138,7 +138,8 @@ enum rfs_err replay_checkpoint(struct snapshots *snapshots, const char *path,
 static enum rfs_err go_on(void *stop, const struct changefile_frame *frame)
 {
 	(void)frame;
-	return atomic_load((atomic_bool *)stop) ? RFS_ERR_BUSY : RFS_ERR_OK;
+	return stop && atomic_load((atomic_bool *)stop) ? RFS_ERR_BUSY
+							: RFS_ERR_OK;
 }
 
 enum rfs_err replay_verify(struct snapshots *snapshots,

@@ -17,7 +17,8 @@ RFS_MUST_USE enum rfs_err replay_checkpoint(struct snapshots *snapshots,
 					    const char *path, uint64_t *index);
 
 /* Reads the checkpoint at that index, or a later one, from the disk and checks
- * it. CORRUPT, IO, NOENT: it is damaged. BUSY: *stop was set. NOMEM. */
+ * it. CORRUPT, IO, NOENT: it is damaged. BUSY: *stop was set; stop may be
+ * NULL. NOMEM. */
 RFS_MUST_USE enum rfs_err replay_verify(struct snapshots *snapshots,
 					const struct snapshot_meta *base,
 					uint64_t index,

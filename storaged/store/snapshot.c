@@ -13,6 +13,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 #include "storaged/core/query.h"
 #include "storaged/store/changefile.h"
 #include "storaged/store/disk.h"
@@ -199,22 +200,24 @@ static enum rfs_err read_meta(const char *path, struct snapshot_meta *meta)
 	return err;
 }
 
-static enum rfs_err sync_and_hash(struct snapshots *snapshots,
-				  const char *name, const atomic_bool *stop,
-				  struct snapshot_meta *meta)
+/* The file will replace a sound base, so it is read back from the disk (E13).
+ * Damage must not go from here into snapshots, to peers, or over a later start. */
+static enum rfs_err sync_and_check(const char *path, const atomic_bool *stop,
+				   struct snapshot_meta *meta)
 {
-	int fd = openat(snapshots->dir_fd, name, O_RDONLY | O_CLOEXEC);
-	enum rfs_err err = RFS_ERR_IO;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	enum rfs_err err;
 
 	if (fd < 0 || fsync(fd) != 0) {
 		err = rfs_err_from_errno(errno);
-		log_errno("snapshot: sync %s", name);
+		log_errno("snapshot: sync %s", path);
 	} else {
+		sectors_drop_cache(fd);
 		err = hash_file_until(fd, stop, &meta->bytes, meta->sha256);
 	}
 	if (fd >= 0)
 		close(fd);
-	return err;
+	return err == RFS_ERR_OK ? lmdbscan_file_until(path, stop) : err;
 }
 
 enum rfs_err snapshots_copy(struct snapshots *snapshots,
@@ -226,12 +229,8 @@ enum rfs_err snapshots_copy(struct snapshots *snapshots,
 	snprintf(path, sizeof(path), "%s/%s", snapshots->dir, COPY_NAME);
 	discard_copy(snapshots);
 	enum rfs_err err = lmdbkv_copy(pin, path, stop);
-	/* Damage must not go from here into snapshots, to peers, or over a later
-	 * start. */
 	if (err == RFS_ERR_OK)
-		err = lmdbscan_file_until(path, stop);
-	if (err == RFS_ERR_OK)
-		err = sync_and_hash(snapshots, COPY_NAME, stop, meta);
+		err = sync_and_check(path, stop, meta);
 	if (err == RFS_ERR_OK)
 		err = read_meta(path, meta);
 	if (err != RFS_ERR_OK)
@@ -301,9 +300,10 @@ static enum rfs_err copy_file(int from_fd, int to_fd)
 	}
 }
 
-/* Copy fd to a new durable file; what it hashes to is in *meta. */
+/* Copy fd to a new durable file; what it hashes to is in *meta. A base is
+ * read back from the disk for that (E13). */
 static enum rfs_err copy_durably(int fd, int dir_fd, const char *name,
-				 struct snapshot_meta *meta)
+				 bool is_base, struct snapshot_meta *meta)
 {
 	int to = openat(dir_fd, name, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC,
 			0600);
@@ -315,6 +315,8 @@ static enum rfs_err copy_durably(int fd, int dir_fd, const char *name,
 	enum rfs_err err = copy_file(fd, to);
 	if (err == RFS_ERR_OK && fsync(to) != 0)
 		err = rfs_err_from_errno(errno);
+	if (is_base)
+		sectors_drop_cache(to);
 	if (err == RFS_ERR_OK)
 		err = hash_file(to, &meta->bytes, meta->sha256);
 	else
@@ -338,7 +340,7 @@ enum rfs_err snapshots_receive(struct snapshots *snapshots, int fd,
 
 	snprintf(path, sizeof(path), "%s/%s", snapshots->dir, COME_NAME);
 	enum rfs_err err =
-		copy_durably(fd, snapshots->dir_fd, COME_NAME, &got);
+		copy_durably(fd, snapshots->dir_fd, COME_NAME, true, &got);
 	if (err == RFS_ERR_OK && !same_content(&got, meta))
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK)
@@ -413,7 +415,7 @@ enum rfs_err snapshots_verify(struct snapshots *snapshots,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	disk_drop_cache(fd);
+	sectors_drop_cache(fd);
 	err = hash_file_until(fd, stop, &found.bytes, found.sha256);
 	close(fd);
 	if (err == RFS_ERR_OK &&
@@ -444,7 +446,7 @@ static enum rfs_err restore_one(struct snapshots *snapshots,
 	if (err != RFS_ERR_OK)
 		return err;
 	*meta = name->meta;
-	err = copy_durably(fd, AT_FDCWD, path, meta);
+	err = copy_durably(fd, AT_FDCWD, path, false, meta);
 	close(fd);
 	if (err == RFS_ERR_OK &&
 	    memcmp(meta->sha256, name->meta.sha256, HASH_BYTES) != 0)

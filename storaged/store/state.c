@@ -24,6 +24,7 @@
 #include "storaged/store/lmdbscan.h"
 #include "storaged/store/replay.h"
 
+#define OLD_NAME "state.mdb.old"
 #define MARK_BYTES	 96
 #define BATCH_ROOM_BYTES (128 * MIB) /* more than any batch can dirty */
 #define QUICK_SCAN_BYTES (16 * MIB)  /* such a scan delays no start */
@@ -68,6 +69,7 @@ struct state {
 	struct deltas *deltas;
 	struct changeset changed; /* by the open transaction */
 	bool was_scanned;
+	enum state_start start;
 	struct machine *store;
 	struct journal *journal; /* both NULL: none is kept */
 	struct journalfile *journalfile;
@@ -127,7 +129,7 @@ static enum rfs_err write_mark(struct state *state, const char *word,
 	size_t length = strlen(mark);
 	memset(mark + length, ' ', MARK_BYTES - length);
 	mark[MARK_BYTES - 1] = '\n';
-	int fd = openat(state->dir_fd, "mark", O_WRONLY | O_CREAT | O_CLOEXEC,
+	int fd = openat(state->dir_fd, "mark", O_RDWR | O_CREAT | O_CLOEXEC,
 			0600);
 	if (fd < 0) {
 		log_errno("state: open mark");
@@ -172,6 +174,11 @@ static bool mark_allows(struct state *state)
 	return strcmp(word, "running") == 0 && state->boot_id[0] &&
 	       strcmp(boot_id, state->boot_id) == 0 &&
 	       state->deaths < STATE_DEATHS_MAX;
+}
+
+void state_discard_old(struct state *state)
+{
+	unlinkat(state->dir_fd, OLD_NAME, 0);
 }
 
 static void discard_env(struct state *state)
@@ -232,17 +239,67 @@ static enum rfs_err open_env(struct state *state)
 	return RFS_ERR_OK;
 }
 
-/* Discard what is there; begin from the newest sound snapshot, or from
- * nothing. The mark says "restoring" meanwhile, which allows nothing. */
+static bool has_file(const struct state *state, const char *name)
+{
+	return faccessat(state->dir_fd, name, F_OK, 0) == 0;
+}
+
+static bool checkpoint_is_sound(const struct state *state, uint64_t index)
+{
+	struct snapshot_meta base;
+
+	return snapshots_newest(state->snapshots, &base) != RFS_ERR_IO &&
+	       replay_verify(state->snapshots, &base, index, NULL) == RFS_ERR_OK;
+}
+
+/* The totals show whether a power cut has left all pages of one commit. */
+static bool env_can_stand_in(const struct state *state, uint64_t least_index)
+{
+	struct snapshot_meta meta;
+	struct lmdbkv *env;
+
+	if (lmdbscan_file(state->path) != RFS_ERR_OK ||
+	    lmdbkv_open_readonly(state->path, &env) != RFS_ERR_OK)
+		return false;
+	const enum rfs_err err = snapshots_describe(env, &meta);
+
+	lmdbkv_close(env);
+	return err == RFS_ERR_OK && meta.index >= least_index;
+}
+
+/* An environment that is aside already is the better one: its successor began
+ * from the damaged checkpoint. */
+static void set_env_aside(const struct state *state)
+{
+	log_error("state: neither %s nor its checkpoint is sound; keeping it as "
+		  OLD_NAME " until the log or a peer has replaced it", state->path);
+	if (!has_file(state, OLD_NAME) &&
+	    renameat(state->dir_fd, "state.mdb", state->dir_fd, OLD_NAME) != 0)
+		log_errno("state: rename %s", state->path);
+}
+
+/* Begin from the checkpoint, or from nothing. The environment is deleted only
+ * if the checkpoint is sound (E13). The mark says "restoring" meanwhile, which
+ * allows nothing. */
 static enum rfs_err start_over(struct state *state)
 {
-	uint64_t index;
+	uint64_t index = replay_newest_index(state->snapshots);
 	enum rfs_err err = write_mark(state, "restoring", 0);
 
 	state->deaths = 0;
 	state->replayed = state->was_scanned = true;
 	if (err != RFS_ERR_OK)
 		return err;
+	if (checkpoint_is_sound(state, index)) {
+		state_discard_old(state);
+	} else if (env_can_stand_in(state, index)) {
+		log_warn("state: the checkpoint is damaged, but %s is sound; "
+			 "writing a new base from it", state->path);
+		state->start = STATE_START_BAD_CHECKPOINT;
+		return open_env(state);
+	} else if (has_file(state, "state.mdb")) {
+		set_env_aside(state);
+	}
 	discard_env(state);
 	err = replay_checkpoint(state->snapshots, state->path, &index);
 	if (err == RFS_ERR_OK)
@@ -292,6 +349,12 @@ static enum rfs_err open_or_start_over(struct state *state)
 		err = scan_unless_clean(state);
 		if (err == RFS_ERR_OK)
 			err = open_env(state);
+		/* LMDB could not read a meta page. */
+		if (err == RFS_ERR_IO && !state->was_scanned &&
+		    lmdbscan_file(state->path) == RFS_ERR_CORRUPT)
+			err = RFS_ERR_CORRUPT;
+		if (err == RFS_ERR_OK && state->deaths > 0)
+			state->start = STATE_START_AFTER_DEATH;
 		if (err == RFS_ERR_OK)
 			err = reach_newest_snapshot(state);
 		if (err == RFS_ERR_VERSION)
@@ -810,6 +873,7 @@ enum rfs_err state_restore(struct state *state)
 		log_errno("state: rename %s", state->staged_path);
 		return RFS_ERR_IO;
 	}
+	state_discard_old(state);
 	may_go_back(state);
 	enum rfs_err err = open_env(state);
 
@@ -836,6 +900,11 @@ struct deltas *state_deltas(struct state *state)
 bool state_was_scanned(const struct state *state)
 {
 	return state->was_scanned;
+}
+
+enum state_start state_how_started(const struct state *state)
+{
+	return state->start;
 }
 
 uint64_t state_spare_bytes(uint64_t reserve_bytes)

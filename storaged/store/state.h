@@ -10,7 +10,8 @@
  *
  * The environment is not synced while running. After a power cut (another boot
  * id, no clean mark) it is discarded and the newest checkpoint takes its place
- * (deltas.h); the log does the rest.
+ * (deltas.h); the log does the rest. If that checkpoint is damaged, a sound
+ * environment stays in use, and any other is kept as DIR/state.mdb.old.
  *
  * The loop's thread only; lmdbkv_copy() of state_env() excepted.
  */
@@ -152,6 +153,17 @@ struct deltas *state_deltas(struct state *state);
 
 /* False: the start left the scan to the caller. */
 bool state_was_scanned(const struct state *state);
+
+/* The start's evidence about the checkpoint. */
+enum state_start {
+	STATE_START_USUAL,
+	STATE_START_AFTER_DEATH, /* perhaps by SIGBUS, from a mapped base */
+	STATE_START_BAD_CHECKPOINT,
+};
+enum state_start state_how_started(const struct state *state);
+
+/* Call it when state and checkpoint are verified: deletes state.mdb.old. */
+void state_discard_old(struct state *state);
 
 /* The free space that file data must leave, for this storage.reserve: there is
  * always room for a new base. */

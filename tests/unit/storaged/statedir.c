@@ -228,3 +228,12 @@ int statedir_teardown(void **state)
 	free(d);
 	return 0;
 }
+
+void statedir_lose(struct statedir *d)
+{
+	char path[128];
+
+	statedir_close(d, false);
+	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
+	assert_int_equal(remove(path), 0);
+}

@@ -33,6 +33,8 @@ void statedir_open(struct statedir *d);
 /* The same, but the state may refuse; then d->state is NULL. */
 enum rfs_err statedir_try_open(struct statedir *d);
 void statedir_close(struct statedir *d, bool clean);
+/* Close it, and remove the environment: only the checkpoint is left. */
+void statedir_lose(struct statedir *d);
 
 /* The next entry; in a session and under the next seq where the op wants it.
  * Not committed. */

@@ -190,7 +190,8 @@ static void unreadable_changes_stay_for_the_next_start(void **state)
 	const uint64_t last = tail(d)->offset - 1;
 
 	flip(d, base.index, last);
-	rebuild(d);
+	statedir_lose(d);
+	statedir_open(d);
 	assert_int_equal(state_applied(d->state), base.index);
 	assert_true(deltas_have_gap(state_deltas(d->state)));
 	flip(d, base.index, last);

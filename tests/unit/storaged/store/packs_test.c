@@ -465,6 +465,47 @@ static void no_index_outlives_the_run_of_an_earlier_release(void **state)
 	assert_true(id_spans_has(&packs_note(f->packs)->unproven, 2));
 }
 
+static void a_damaged_mark_costs_no_index(void **state)
+{
+	struct fixture *f = *state;
+
+	fill_and_finish(f);
+	scratch_flip(path_of(f, "synced"), 3);
+	reopen(f);
+	assert_int_equal(usage_of(f).records_in_memory, 0);
+	assert_false(packs_has(f->packs, 1));
+	assert_true(id_spans_has(&packs_note(f->packs)->unproven, 2));
+}
+
+static void a_damaged_record_stays_until_it_is_replaced(void **state)
+{
+	struct fixture *f = *state;
+	uint64_t id;
+
+	fill_and_finish(f);
+	reopen(f);
+	scratch_flip(path_of(f, "00000001.pack"), 5000);
+	assert_int_equal(unlink(path_of(f, "00000001.index")), 0);
+	for (id = 4; id <= 14; id++)
+		packs_delete(f->packs, id);
+	for (int i = 0; i < 2; i++) {
+		assert_false(packs_compact(f->packs, MIB));
+		packs_set_disk_full(f->packs, true);
+		sync_now(f);
+	}
+	packs_set_disk_full(f->packs, false);
+	assert_int_equal(try_get(f, 2), RFS_ERR_CORRUPT);
+	assert_true(packs_take_damaged(f->packs, &id));
+	assert_int_equal(id, 2);
+	assert_false(packs_take_damaged(f->packs, &id));
+	put(f, 2, 4000);
+	assert_true(packs_compact(f->packs, MIB));
+	sync_now(f);
+	assert_int_equal(access(path_of(f, "00000001.pack"), F_OK), -1);
+	assert_holds(f, 2, 4000);
+	assert_holds(f, 3, 4000);
+}
+
 static void a_pack_that_vanishes_puts_all_ids_in_doubt(void **state)
 {
 	struct fixture *f = *state;
@@ -531,6 +572,8 @@ int main(void)
 			a_start_takes_records_and_deletions_from_the_indexes),
 		STORE_TEST(a_damaged_or_missing_index_loses_nothing),
 		STORE_TEST(no_index_outlives_the_run_of_an_earlier_release),
+		STORE_TEST(a_damaged_mark_costs_no_index),
+		STORE_TEST(a_damaged_record_stays_until_it_is_replaced),
 		STORE_TEST(a_pack_that_vanishes_puts_all_ids_in_doubt),
 		STORE_TEST(a_torn_copy_in_a_later_pack_replaces_nothing),
 		STORE_TEST(ids_in_any_order_are_found),

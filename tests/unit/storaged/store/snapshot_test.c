@@ -106,8 +106,7 @@ static void one_that_is_readable_again_is_used_at_the_next_start(void **state)
 	take(d, &meta);
 	path_of(d, meta.index, path);
 	scratch_flip(path, 9000);
-	state_condemn(d->state);
-	statedir_close(d, false);
+	statedir_lose(d);
 	statedir_open(d);
 	assert_int_equal(state_applied(d->state), 0);
 	statedir_close(d, true);

@@ -414,6 +414,49 @@ static void damage_while_it_was_stopped_is_found_at_the_start(void **state)
 	assert_true(statedir_has(d, "some-directory"));
 }
 
+static void cut_power_with_bad_checkpoint(struct statedir *d)
+{
+	char path[128];
+
+	statedir_mkdir(d, "some-directory");
+	statedir_checkpoint(d);
+	statedir_close(d, false);
+	set_mark(d, "another-boot running 0\n");
+	snprintf(path, sizeof(path), "%s/snapshots/%016d.changes", d->dir, 0);
+	scratch_flip(path, 8300);
+}
+
+static void a_sound_state_stands_in_for_a_damaged_checkpoint(void **state)
+{
+	struct statedir *d = *state;
+
+	cut_power_with_bad_checkpoint(d);
+	statedir_open(d);
+	assert_true(statedir_has(d, "some-directory"));
+	assert_int_equal(state_how_started(d->state),
+			 STATE_START_BAD_CHECKPOINT);
+}
+
+static void a_damaged_state_is_kept_while_nothing_replaces_it(void **state)
+{
+	struct statedir *d = *state;
+	struct stat old, kept;
+	char path[128];
+
+	cut_power_with_bad_checkpoint(d);
+	damage(d, "some-directory");
+	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
+	assert_int_equal(stat(path, &old), 0);
+	statedir_open(d);
+	state_condemn(d->state);
+	statedir_close(d, false);
+	statedir_open(d);
+	assert_int_equal(state_applied(d->state), 0);
+	snprintf(path, sizeof(path), "%s/state.mdb.old", d->dir);
+	assert_int_equal(stat(path, &kept), 0);
+	assert_int_equal(kept.st_ino, old.st_ino);
+}
+
 static void a_damaged_state_becomes_no_snapshot(void **state)
 {
 	struct statedir *d = *state;
@@ -494,6 +537,8 @@ int main(void)
 		STATE_TEST(a_condemned_state_is_not_used_again),
 		STATE_TEST(a_process_that_dies_again_and_again_starts_over),
 		STATE_TEST(damage_while_it_was_stopped_is_found_at_the_start),
+		STATE_TEST(a_sound_state_stands_in_for_a_damaged_checkpoint),
+		STATE_TEST(a_damaged_state_is_kept_while_nothing_replaces_it),
 		STATE_TEST(a_damaged_state_becomes_no_snapshot),
 		STATE_TEST(a_replay_over_an_older_state_comes_to_the_same),
 		STATE_TEST(one_entry_that_takes_long_reports_that_it_goes_on),
