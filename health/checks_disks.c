@@ -158,10 +158,13 @@ void checks_disk_errors(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
-	uint64_t in_log = raft == NULL ? 0 : raft->scrub_bad + raft->repairs;
-	uint64_t in_data =
-		storage == NULL ? 0
-				: storage->chunks_bad + storage->failed_syncs;
+	uint64_t in_log = raft == NULL ? 0
+				       : raft->scrub_bad + raft->repairs +
+						 raft->read_errors;
+	uint64_t in_data = storage == NULL ? 0
+					   : storage->chunks_bad +
+						     storage->failed_syncs +
+						     storage->read_errors;
 	struct verdict_fault *fault;
 
 	if (in_log == 0 && in_data == 0)

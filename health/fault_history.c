@@ -9,6 +9,7 @@
 
 #include "common/crc32c.h"
 #include "common/os/log.h"
+#include "common/os/sectors.h"
 
 #define RECORD_VERSION 1u
 
@@ -77,9 +78,10 @@ static void load(struct fault_history *history, int fd)
 	struct record record;
 
 	for (size_t i = 0; i < FAULT_HISTORY_MAX; i++) {
-		if (read(fd, &record, sizeof(record)) != sizeof(record))
-			break;
-		if (is_sound(&record) &&
+		if (sectors_pread(fd, &record, sizeof(record),
+				  (off_t)(i * sizeof(record))) ==
+			    sizeof(record) &&
+		    is_sound(&record) &&
 		    record.serial > history->records[i].serial)
 			history->records[i] = record;
 	}
@@ -94,7 +96,8 @@ static void save(struct fault_history *history, struct record *record)
 	record->crc = checksum(record);
 	for (int i = 0; i < COPIES; i++)
 		if (history->fds[i] >= 0 &&
-		    pwrite(history->fds[i], record, sizeof(*record), at) < 0)
+		    sectors_pwrite(history->fds[i], record, sizeof(*record),
+				   at) < 0)
 			log_errno("cannot write " FAULT_HISTORY_FILE " in %s",
 				  i == COPY_RUN ? "run_dir" : "data_dir");
 }

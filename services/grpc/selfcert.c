@@ -109,11 +109,26 @@ static bool covers(X509 *certificate, const char *host)
 		       : X509_check_host(certificate, host, 0, 0, NULL) == 1;
 }
 
+static bool is_intact(const struct selfcert *own)
+{
+	if (own->key == NULL || own->certificate == NULL)
+		return false;
+	EVP_PKEY_CTX *pair = EVP_PKEY_CTX_new(own->key, NULL);
+	const bool is_sound =
+		pair != NULL && EVP_PKEY_pairwise_check(pair) == 1 &&
+		X509_check_private_key(own->certificate, own->key) == 1 &&
+		X509_verify(own->certificate, own->key) == 1;
+
+	EVP_PKEY_CTX_free(pair);
+	ERR_clear_error();
+	return is_sound;
+}
+
 static bool fits(const struct config *config, const struct selfcert *own)
 {
 	const struct config_node *self = config_self(config);
 
-	return X509_check_private_key(own->certificate, own->key) == 1 &&
+	return is_intact(own) &&
 	       X509_check_host(own->certificate, self->name, 0, 0, NULL) == 1 &&
 	       covers(own->certificate, self->address) &&
 	       covers(own->certificate, config->grpc.address);
@@ -188,6 +203,26 @@ static enum rfs_err read_pem(const char *path, struct selfcert *own)
 	return err;
 }
 
+/* Clients trust exactly this certificate, so a new one is no repair. */
+static enum rfs_err read_or_repair(const char *path, const char *copy_path,
+				   struct selfcert *own)
+{
+	const enum rfs_err err = read_pem(path, own);
+	struct selfcert copy = {0};
+
+	if ((err != RFS_ERR_OK && err != RFS_ERR_CORRUPT) || is_intact(own))
+		return err;
+	if (read_pem(copy_path, &copy) != RFS_ERR_OK || !is_intact(&copy)) {
+		selfcert_fini(&copy);
+		return err;
+	}
+	log_warn("grpc: %s is damaged; restoring it from its copy", path);
+	selfcert_fini(own);
+	*own = copy;
+	(void)write_pem(path, 0400, own->certificate, own->key);
+	return RFS_ERR_OK;
+}
+
 /* Under the key that is there, or a new one. */
 static enum rfs_err renew(const struct config *config, const char *path,
 			  struct selfcert *own)
@@ -209,7 +244,7 @@ static enum rfs_err renew(const struct config *config, const char *path,
 
 enum rfs_err selfcert_load(const struct config *config, struct selfcert *own)
 {
-	char path[PATH_BYTES];
+	char path[PATH_BYTES], copy_path[PATH_BYTES];
 	enum rfs_err err;
 
 	*own = (struct selfcert){0};
@@ -218,12 +253,13 @@ enum rfs_err selfcert_load(const struct config *config, struct selfcert *own)
 	if (err != RFS_ERR_OK)
 		return err;
 	snprintf(path, sizeof(path), "%s/grpc/own.pem", config->data_dir);
-	err = read_pem(path, own);
-	if (err == RFS_ERR_NOENT ||
-	    (err == RFS_ERR_OK &&
-	     (own->certificate == NULL || !fits(config, own))))
+	snprintf(copy_path, sizeof(copy_path), "%s/grpc/copy.pem",
+		 config->data_dir);
+	err = read_or_repair(path, copy_path, own);
+	if (err == RFS_ERR_NOENT || (err == RFS_ERR_OK && !fits(config, own)))
 		err = renew(config, path, own);
 	if (err == RFS_ERR_OK) {
+		(void)write_pem(copy_path, 0400, own->certificate, own->key);
 		snprintf(path, sizeof(path), "%s/%s", config->run_dir,
 			 SELFCERT_FILE);
 		err = write_pem(path, 0444, own->certificate, NULL);

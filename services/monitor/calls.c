@@ -15,7 +15,7 @@ void calls_confine_monitor(void)
 		"@sockopt", "@receive", "@send",
 		/* the fault history, /proc, a new configuration or log */
 		"@open", "@close", "@read", "@write", "@seek", "@stat",
-		"@fcntl", "ioctl", "@dup",
+		"@fcntl", "ioctl", "@dup", "@fadvise", "@ftruncate",
 		/* a thread for each question */
 		"@clone", "@priority", NULL};
 

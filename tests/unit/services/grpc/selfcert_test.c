@@ -187,6 +187,8 @@ static void what_is_no_key_is_not_replaced(void **state)
 	assert_non_null(out);
 	fputs("nothing of the kind\n", out);
 	fclose(out);
+	path_of(place, "data/grpc/copy.pem", path, sizeof(path));
+	assert_int_equal(remove(path), 0);
 	assert_int_equal(selfcert_load(&place->config, &own), RFS_ERR_CORRUPT);
 	assert_null(own.key);
 }
