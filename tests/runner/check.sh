@@ -108,6 +108,7 @@ long_computes() {
 	compute tally sim-copies "$B/raftfs-sim" --scenario copies --seeds 8
 	compute tally sim-images "$B/raftfs-sim" --scenario images --seeds 6
 	compute tally sim-diverge "$B/raftfs-sim" --scenario diverge --seeds 4
+	compute tally sim-sectors "$B/raftfs-sim" --scenario sectors --seeds 4
 	compute tally sim-cache "$B/raftfs-sim" --scenario cache --seeds 6
 	compute tally sim-owners "$B/raftfs-sim" --scenario owners --seeds 6
 	compute tally sim-thin "$B/raftfs-sim" --scenario thin --seeds 2

@@ -37,6 +37,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_COPIES] = "copies",
 	[SCENARIO_IMAGES] = "images",
 	[SCENARIO_DIVERGE] = "diverge",
+	[SCENARIO_SECTORS] = "sectors",
 	[SCENARIO_CACHE] = "cache",
 	[SCENARIO_OWNERS] = "owners",
 	[SCENARIO_THIN] = "thin",

@@ -20,6 +20,10 @@
 	X(IMAGES, "disks put back to an image", false)                         \
 	X(IMAGES_OF_LEADERS, "leaders stopped for that", false)                \
 	X(IMAGES_OLD, "images older than the node's snapshot", false)          \
+	X(FILES_DAMAGED, "files of any kind damaged", false)                   \
+	X(SECTOR_READS, "reads that met a bad sector", false)                  \
+	X(SECTOR_WRITES, "writes that met a bad sector", false)                \
+	X(STATES_KEPT, "states kept for a damaged checkpoint", false)          \
 	X(WRONG_APPLIES, "entries applied wrongly", false)                     \
 	X(REBUILDS, "states given up for that", false)                         \
 	X(LAGS, "moments with a lag that status must show", false)             \

@@ -90,6 +90,7 @@ void daemons_init(struct world *world)
 	mallopt(M_MMAP_THRESHOLD, 128 * KIB);
 	draw_config(world, &daemons->config);
 	if (world->options.scenario == SCENARIO_IMAGES ||
+	    world->options.scenario == SCENARIO_SECTORS ||
 	    world->options.scenario == SCENARIO_DIVERGE ||
 	    (world->options.scenario != SCENARIO_COPIES &&
 	     world->node_count >= 3 && world_chance(world, 0.7)))

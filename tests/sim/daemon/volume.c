@@ -16,6 +16,7 @@
 
 #include "common/check.h"
 #include "storaged/store/chunkfile.h"
+#include "tests/sim/daemon/badsectors.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/replace.h"
 
@@ -476,6 +477,8 @@ ssize_t write_file(int fd, const void *data, size_t bytes, off_t offset)
 
 	if (volume && volume->full_until_ns > 0 && fstat(fd, &st) == 0 &&
 	    offset + (off_t)bytes > st.st_size && is_full(volume))
+		return -1;
+	if (badsectors_refuse_write(fd, bytes, offset))
 		return -1;
 	return real_pwrite(fd, data, bytes, offset);
 }

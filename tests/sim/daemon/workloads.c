@@ -8,6 +8,7 @@
 #include "tests/sim/client/lease_workload.h"
 #include "tests/sim/client/owner_workload.h"
 #include "tests/sim/daemon/diverge.h"
+#include "tests/sim/daemon/filerot.h"
 #include "tests/sim/daemon/images.h"
 #include "tests/sim/daemon/thin.h"
 #include "tests/sim/files/fsload.h"
@@ -29,6 +30,13 @@ static const struct workload *const images[WORKLOADS_MAX + 1] = {
 /* The same, while one node applies entries wrongly. */
 static const struct workload *const diverge[WORKLOADS_MAX + 1] = {
 	&diverge_workload,
+	&fsload_workload,
+	NULL,
+};
+
+/* The same, while all kinds of files of one node decay. */
+static const struct workload *const sectors[WORKLOADS_MAX + 1] = {
+	&filerot_workload,
 	&fsload_workload,
 	NULL,
 };
@@ -85,6 +93,8 @@ const struct workload *const *workloads_of(enum sim_scenario scenario)
 		return images;
 	if (scenario == SCENARIO_DIVERGE)
 		return diverge;
+	if (scenario == SCENARIO_SECTORS)
+		return sectors;
 	if (scenario == SCENARIO_LOCKS)
 		return locks;
 	if (scenario == SCENARIO_LEASES)
