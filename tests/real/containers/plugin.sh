@@ -148,6 +148,10 @@ check_dead_host() {
 check_outage() {
 	local began reader
 	end 1 plugin && start_plugin 1 --wait 2s && hold 1 data patient && hold 1 small idle
+	stop 1
+	engine 1 exec patient touch /v/elsewhere && create 1 away && within 1 away 'touch /v/x'
+	ok "without the host's own node, containers go on, and new ones start" $?
+	start 1 && wait_until 20 serving && wait_until 10 is_unclaimed away && remove 1 away
 	stop 2 3
 	wait_until 10 refuses . rfs 1 -t 1 stat /
 	engine 1 exec patient cat /v/greeting >"$W/read" &
