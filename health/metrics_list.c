@@ -189,7 +189,7 @@ const struct metrics_row metrics_rows[] = {
 	COPIES("bad", "storage_chunks_unsound",
 	       "Chunks of which this node has no sound copy."),
 	COPIES("chunks_short", "storage_chunks_short_of_copies",
-	       "Chunks with a sound copy on some members, but not on all."),
+	       "Chunks that some members report as unsound, but not all."),
 	COPIES("chunks_lost", "storage_chunks_lost",
 	       "Chunks with a sound copy on no member."),
 	COPIES("hashes_corrected", "storage_hashes_corrected_total",

@@ -321,6 +321,8 @@ static bool make_fetching(struct storaged *s)
 		return false;
 	s->backfill = backfill_new(&(struct backfill_deps){
 		.rt = &s->rt,
+		.pool = s->pool,
+		.chunks = s->chunks,
 		.packs = s->packs,
 		.state = s->state,
 		.cache = s->cache,
@@ -329,6 +331,7 @@ static bool make_fetching(struct storaged *s)
 		.cluster = s->cluster,
 		.bad_chunks = &s->bad_chunks,
 		.checkpoint = s->checkpoint,
+		.counters = &s->counters,
 		.fetch = s->fetch,
 		.disk_full = &s->disk_full,
 	});
@@ -358,6 +361,7 @@ static bool make_copies(struct storaged *s)
 	});
 	s->collect = bad_chunks_collect_new(&(struct bad_chunks_collect_deps){
 		.rt = &s->rt,
+		.backfill = s->backfill,
 		.state = s->state,
 		.members = &s->members,
 		.cluster = s->cluster,

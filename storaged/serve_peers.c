@@ -185,12 +185,25 @@ static void arrival_stored(struct put *put)
 	arrival_answer((struct arrival *)put, put->chunk.err);
 }
 
+/* A file under an id that the sender may still name is from a lost history. */
+static bool find_owner(void *ctx, const struct query_grant *grant)
+{
+	struct arrival *arrival = ctx;
+
+	if (arrival->asked->chunk - grant->first >= grant->count)
+		return true;
+	arrival->put.chunk.supersedes =
+		grant->node == arrival->in->link->node.id;
+	return false;
+}
+
 /* A chunk is only taken in under a grant this node has applied: then no sweep
  * can mistake it for one that was freed, and none comes back after that. */
 static enum rfs_err may_store(const struct serve_peers_deps *deps,
-			      struct inbound *in,
-			      const DistributedFs__ChunkPut *asked)
+			      struct arrival *arrival)
 {
+	const DistributedFs__ChunkPut *asked = arrival->asked;
+	const struct inbound *in = arrival->in;
 	struct query_chunk known;
 	struct kv kv;
 
@@ -207,6 +220,8 @@ static enum rfs_err may_store(const struct serve_peers_deps *deps,
 	if (err != RFS_ERR_OK)
 		return err;
 	err = query_chunk(&kv, asked->chunk, &known);
+	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_GRANTED)
+		err = query_grants(&kv, find_owner, arrival);
 	state_end_read(deps->state, &kv);
 	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_UNKNOWN)
 		err = RFS_ERR_BUSY;
@@ -223,7 +238,7 @@ static void on_chunk_put(void *ctx, void *message)
 	CHECK(arrival != NULL);
 	arrival->in = in;
 	arrival->asked = asked;
-	enum rfs_err err = may_store(call->deps, in, asked);
+	enum rfs_err err = may_store(call->deps, arrival);
 	inbound_hold(in, asked->data.len);
 	if (err != RFS_ERR_OK) {
 		arrival_answer(arrival, err);
@@ -290,8 +305,8 @@ static void on_chunk_get(void *ctx, void *message)
 		salvage_read_image(call->deps->salvage, asked->chunk,
 				   image_read, sending);
 	else
-		readchunk_start(call->deps->readchunk, asked->chunk, chunk_read,
-				sending);
+		readchunk_start(call->deps->readchunk, asked->chunk, NULL,
+				chunk_read, sending);
 }
 
 /* --- the status --- */

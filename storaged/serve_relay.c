@@ -75,8 +75,8 @@ void serve_relay_answer(struct serve_relay *server,
 				  .chunk = asked->chunk};
 	server->served_count++;
 	if (asked->chunk != 0) {
-		readchunk_start(server->deps.readchunk, asked->chunk, read_done,
-				served);
+		readchunk_start(server->deps.readchunk, asked->chunk, NULL,
+				read_done, served);
 		return;
 	}
 	const struct bytes command = {.data = asked->command.data,

@@ -282,7 +282,7 @@ static void on_restore(void *ctx, const struct snapshot_meta *meta, int fd)
 	restore_start(&s->restore, meta, fd);
 }
 
-void wiring_restored(void *ctx)
+void wiring_restored(void *ctx, const struct id_spans *changed)
 {
 	struct storaged *s = ctx;
 
@@ -295,7 +295,8 @@ void wiring_restored(void *ctx)
 	store_probe_set_caught_up(s->objects.store_probe, false);
 	housekeeping_restart(s->housekeeping);
 	sweep_set_caught_up(s->sweep, false);
-	backfill_restart(s->backfill);
+	chunk_ids_forget(s->chunk_ids); /* they may be of a lost history */
+	backfill_restart(s->backfill, changed);
 	chunk_scrub_restart(s->scrub);
 }
 

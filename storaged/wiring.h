@@ -19,7 +19,7 @@ extern const struct housekeeping_events wiring_housekeeping;
 void wiring_fail(void *ctx, enum rfs_err why);
 
 /* As restore_deps.restored. */
-void wiring_restored(void *ctx);
+void wiring_restored(void *ctx, const struct id_spans *changed);
 
 /* Tell all that depend on the remote clients, if the roll has changed. */
 void wiring_follow_clients(struct storaged *s);

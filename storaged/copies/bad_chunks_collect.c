@@ -10,10 +10,12 @@
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
+#include "storaged/data/backfill.h"
 #include "storaged/data/bad_chunks.h"
 #include "storaged/log/state_scrub.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
+#include "storaged/store/state.h"
 
 #define DEPTH(name) DISTRIBUTED_FS__VERIFY_DEPTH__VERIFY_##name
 
@@ -37,7 +39,10 @@ struct view {
 	int64_t answered_raw_ns;	  /* 0: it has not answered */
 	DistributedFs__VerifyDepth depth; /* still to be sent */
 	bool awaits_verify;		  /* it has not confirmed that yet */
+	DistributedFs__VerifyDepth unfinished; /* it has not ended this one */
 	bool is_working, is_complete;
+	uint64_t applied_index;
+	struct id_spans awaited;
 	struct id_list bad, lost;
 	bool has_scrub, has_store_scrub;
 	DistributedFs__ScrubPass scrub, store_scrub;
@@ -49,9 +54,12 @@ struct bad_chunks_collect {
 	struct view own;
 	uint64_t own_changes; /* of the bad-chunk list, when it was listed */
 	int64_t refreshed_raw_ns;
+	uint64_t goal_index;
+	int64_t goal_raw_ns;
 
 	struct copy_count copy_count;
 	uint64_t by_copies[COPY_COUNT_NODES_MAX + 1];
+	uint64_t awaited_ids[2 * ID_SPANS_MAX];
 	DistributedFs__CopiesStatus status;
 	DistributedFs__NodeCopies nodes[CONFIG_NODES_MAX];
 	DistributedFs__NodeCopies *node_list[CONFIG_NODES_MAX];
@@ -75,6 +83,7 @@ static void forget_answer(struct view *view)
 	set_list(&view->bad, NULL, 0);
 	set_list(&view->lost, NULL, 0);
 	view->answered_raw_ns = 0;
+	view->awaited.count = 0;
 	view->is_working = view->is_complete = false;
 	view->has_scrub = view->has_store_scrub = false;
 }
@@ -123,6 +132,9 @@ static const struct view *own_view(struct bad_chunks_collect *collect)
 	own->is_working = chunk_scrub_is_working(collect->deps.scrub) ||
 			  state_scrub_is_working(collect->deps.state_scrub);
 	own->is_complete = chunk_scrub_is_complete(collect->deps.scrub);
+	own->applied_index = state_applied(collect->deps.state);
+	own->awaited.count = 0;
+	backfill_awaited(collect->deps.backfill, &own->awaited);
 	own->has_scrub = true;
 	chunk_scrub_status(collect->deps.scrub, &own->scrub);
 	return own;
@@ -149,6 +161,25 @@ static bool copy_pass(DistributedFs__ScrubPass *to,
 	return true;
 }
 
+static void take_awaited(struct view *view,
+			 const DistributedFs__CopiesStatus *copies)
+{
+	const uint64_t *ids = copies->awaited_ids;
+
+	for (size_t i = 0; i + 1 < copies->n_awaited_ids; i += 2)
+		id_spans_add(&view->awaited, ids[i], MAX(ids[i], ids[i + 1]));
+}
+
+/* The node may restart, and forget a verification that it has accepted. */
+static void on_link_lost(struct view *view)
+{
+	if (view->is_working && view->unfinished != DEPTH(NOTHING)) {
+		view->depth = MAX(view->depth, view->unfinished);
+		view->awaits_verify = true;
+	}
+	forget_answer(view);
+}
+
 static void ask(struct view *view);
 
 static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
@@ -156,12 +187,15 @@ static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
 	struct view *view = ctx;
 
 	view->asked_raw_ns = 0;
-	forget_answer(view);
-	if (status == NULL)
+	if (status == NULL) {
+		on_link_lost(view);
 		return;
+	}
 	const DistributedFs__CopiesStatus *copies = status->copies;
 
+	forget_answer(view);
 	view->answered_raw_ns = clock_raw_ns();
+	view->applied_index = status->applied_index;
 	view->awaits_verify = view->depth != DEPTH(NOTHING);
 	if (copies == NULL) {
 		/* A release without a bad-chunk list knows only what is absent.
@@ -171,6 +205,7 @@ static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
 	} else {
 		view->is_working = copies->working;
 		view->is_complete = copies->complete;
+		take_awaited(view, copies);
 		set_list(&view->bad, copies->bad_ids, copies->n_bad_ids);
 		set_list(&view->lost, copies->lost_ids, copies->n_lost_ids);
 		view->has_scrub = copy_pass(&view->scrub, copies->scrub);
@@ -180,6 +215,8 @@ static void on_answer(void *ctx, const DistributedFs__StorageStatus *status)
 	}
 	if (view->awaits_verify)
 		ask(view);
+	else if (!view->is_working)
+		view->unfinished = DEPTH(NOTHING);
 }
 
 static void ask(struct view *view)
@@ -198,7 +235,7 @@ static void ask(struct view *view)
 	request.copies = &copies;
 	if (cluster_ask_report(view->collect->deps.cluster, view->node,
 			       &request, on_answer, view) != RFS_ERR_OK) {
-		forget_answer(view);
+		on_link_lost(view);
 		return;
 	}
 	view->asked_raw_ns = clock_raw_ns();
@@ -215,6 +252,12 @@ void bad_chunks_collect_refresh(struct bad_chunks_collect *collect)
 	for (uint32_t i = 0; i < members->count; i++)
 		if (members->list[i].node.id != runtime_self(collect->deps.rt))
 			ask(peer_view(collect, members->list[i].node.id));
+}
+
+void bad_chunks_collect_set_goal(struct bad_chunks_collect *collect)
+{
+	collect->goal_index = state_applied(collect->deps.state);
+	collect->goal_raw_ns = clock_raw_ns();
 }
 
 void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
@@ -234,7 +277,7 @@ void bad_chunks_collect_verify(struct bad_chunks_collect *collect,
 		}
 		struct view *view = peer_view(collect, node);
 
-		view->depth = MAX(view->depth, depth);
+		view->unfinished = view->depth = MAX(view->depth, depth);
 		view->awaits_verify = true;
 		ask(view);
 	}
@@ -291,6 +334,9 @@ static struct copy_count_node node_of(struct bad_chunks_collect *collect,
 		.is_working =
 			answers && (view->is_working || view->awaits_verify),
 		.is_complete = view->is_complete,
+		.is_behind =
+			answers && view->applied_index < collect->goal_index,
+		.awaited = view->awaited,
 		.bad = {view->bad.ids, view->bad.count},
 		.lost = {view->lost.ids, view->lost.count},
 	};
@@ -328,6 +374,13 @@ bad_chunks_collect_status(struct bad_chunks_collect *collect, struct kv *kv,
 		status->n_bad_ids = own->bad.count;
 		status->lost_ids = own->lost.ids;
 		status->n_lost_ids = own->lost.count;
+		status->awaited_ids = collect->awaited_ids;
+		status->n_awaited_ids = 2 * (size_t)own->awaited.count;
+		for (size_t i = 0; i < own->awaited.count; i++) {
+			status->awaited_ids[2 * i] = own->awaited.list[i].first;
+			status->awaited_ids[2 * i + 1] =
+				own->awaited.list[i].last;
+		}
 		return status;
 	}
 	copy_count_sum(bad_chunks_collect_copies(collect, kv),
@@ -360,6 +413,7 @@ void bad_chunks_collect_report(struct bad_chunks_collect *collect,
 		node->answers = known.answers;
 		node->working = known.is_working;
 		node->complete = known.is_complete;
+		node->behind = known.is_behind;
 		node->bad = known.bad.count;
 		node->scrub = view->has_scrub ? &view->scrub : NULL;
 		node->store_scrub =
@@ -368,6 +422,9 @@ void bad_chunks_collect_report(struct bad_chunks_collect *collect,
 		report->current &=
 			!known.answers || view == &collect->own ||
 			clock_raw_ns() - view->answered_raw_ns < NS_PER_SEC;
+		report->current &=
+			!known.is_behind ||
+			clock_raw_ns() - collect->goal_raw_ns > NS_PER_SEC;
 	}
 }
 

@@ -20,6 +20,7 @@ struct bad_chunks_collect_deps {
 	const struct members *members;
 	struct cluster *cluster;
 	const struct bad_chunks *bad_chunks;
+	const struct backfill *backfill;
 	struct chunk_scrub *scrub;
 	const struct state_scrub *state_scrub;
 };
@@ -34,6 +35,11 @@ void bad_chunks_collect_tick(struct bad_chunks_collect *collect);
 
 /* Ask the members now, unless that was done a moment ago. */
 void bad_chunks_collect_refresh(struct bad_chunks_collect *collect);
+
+/* From now on, a member is behind until it has applied all entries that this
+ * node has applied now. A report is not current before each has had a second
+ * for that. */
+void bad_chunks_collect_set_goal(struct bad_chunks_collect *collect);
 
 /* chunk_scrub_verify() on all members but `except`, which may be 0. Each counts
  * as working until it has answered. */

@@ -9,6 +9,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/check.h"
@@ -19,11 +20,14 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
 #include "storaged/core/record/meta.h"
+#include "storaged/counters.h"
 #include "storaged/data/fetch.h"
 #include "storaged/data/bad_chunks.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/data/cache.h"
+#include "storaged/data/copy_check.h"
 #include "storaged/peer/members.h"
+#include "storaged/store/chunks.h"
 #include "storaged/store/state.h"
 
 #define TURN_SEC	  0.05
@@ -51,6 +55,7 @@ struct wanted {
 
 struct named {
 	uint64_t chunk;
+	uint8_t sha256[HASH_BYTES];
 	int64_t due_raw_ns;
 };
 
@@ -60,7 +65,9 @@ struct backfill {
 	struct named *ring; /* in order of due time */
 	size_t first;
 	size_t count;
-	size_t capacity; /* a power of two, or 0 */
+	size_t capacity;       /* a power of two, or 0 */
+	size_t settling_count; /* of the first ones: somebody waits for them */
+	struct copy_check *ring_check, *walk_check;
 
 	struct wanted wanted[WANTED_MAX];
 	uint32_t wanted_count;
@@ -111,12 +118,49 @@ struct backfill {
 	bool has_found_all; /* and has */
 };
 
-/* The object store does not stand in for it, and it is not here. */
+/* The object store does not stand in for it. */
+static bool is_needed(const struct backfill *b, struct kv *kv, uint64_t chunk)
+{
+	return !(b->store.mode != CATALOG_OFF && catalog_may_evict(kv, chunk));
+}
+
 static bool is_missing(const struct backfill *b, struct kv *kv, uint64_t chunk)
 {
-	return !(b->store.mode != CATALOG_OFF &&
-		 catalog_may_evict(kv, chunk)) &&
-	       !cache_is_here(b->deps.cache, chunk);
+	return is_needed(b, kv, chunk) && !cache_is_here(b->deps.cache, chunk);
+}
+
+enum finding {
+	FOUND_PROOF, /* the copy has the state's hash, or none is needed */
+	FOUND_NONE,
+	FOUND_WRONG,
+	FOUND_UNREAD,
+};
+
+static enum finding look_for(const struct backfill *b, struct copy_check *check,
+			     struct kv *kv, uint64_t chunk,
+			     const struct query_chunk *known)
+{
+	if (!is_needed(b, kv, chunk))
+		return FOUND_PROOF;
+	if (!cache_is_here(b->deps.cache, chunk))
+		return FOUND_NONE;
+	const enum copy_check_result result =
+		copy_check_find(check, chunk, known->sha256);
+
+	if (result == COPY_CHECK_UNKNOWN)
+		return FOUND_UNREAD;
+	return result == COPY_CHECK_MATCHES ? FOUND_PROOF : FOUND_WRONG;
+}
+
+static void note_wrong(struct backfill *b, uint64_t chunk)
+{
+	if (bad_chunks_has(b->deps.bad_chunks, chunk))
+		return;
+	log_warn("backfill: chunk %016" PRIx64 " is damaged, or has other "
+		 "content; replacing it",
+		 chunk);
+	b->deps.counters->chunks_bad++;
+	bad_chunks_note(b->deps.bad_chunks, chunk);
 }
 
 static bool has_place(struct kv *kv, uint64_t chunk)
@@ -190,9 +234,22 @@ static void find_unnamed(struct backfill *b)
 	state_end_read(b->deps.state, &kv);
 }
 
+static struct named *named_at(const struct backfill *b, size_t at)
+{
+	return &b->ring[(b->first + at) & (b->capacity - 1)];
+}
+
 static uint64_t named_chunk(const struct backfill *b, size_t at)
 {
-	return b->ring[(b->first + at) & (b->capacity - 1)].chunk;
+	return named_at(b, at)->chunk;
+}
+
+static void add_wanted(const struct backfill *b, struct id_spans *ids)
+{
+	for (uint32_t i = 0; i < WANTED_MAX; i++)
+		if (b->wanted[i].backfill)
+			id_spans_add(ids, b->wanted[i].chunk,
+				     b->wanted[i].chunk);
 }
 
 static void update_note(struct backfill *b)
@@ -206,10 +263,7 @@ static void update_note(struct backfill *b)
 	id_spans_join(ids, &b->ahead);
 	for (size_t i = 0; i < b->count; i++)
 		id_spans_add(ids, named_chunk(b, i), named_chunk(b, i));
-	for (uint32_t i = 0; i < WANTED_MAX; i++)
-		if (b->wanted[i].backfill)
-			id_spans_add(ids, b->wanted[i].chunk,
-				     b->wanted[i].chunk);
+	add_wanted(b, ids);
 	note->store_mode_index = b->store.mode_index;
 }
 
@@ -232,9 +286,11 @@ void backfill_named(struct backfill *b, const struct command_piece *piece)
 	}
 	if (b->count == b->capacity)
 		grow(b);
-	b->ring[(b->first + b->count++) & (b->capacity - 1)] =
-		(struct named){.chunk = piece->chunk,
-			       .due_raw_ns = clock_raw_ns() + NAMED_WAIT_NS};
+	struct named *named = named_at(b, b->count++);
+
+	named->chunk = piece->chunk;
+	memcpy(named->sha256, piece->sha256, HASH_BYTES);
+	named->due_raw_ns = clock_raw_ns() + NAMED_WAIT_NS;
 }
 
 /* A new walk finds the chunks that could not be fetched. */
@@ -284,9 +340,11 @@ static void on_fetched(void *ctx, enum rfs_err err, const uint8_t *data,
 
 	(void)data;
 	(void)bytes;
-	count_outcome(b, wanted,
-		      err == RFS_ERR_OK &&
-			      cache_is_here(b->deps.cache, wanted->chunk));
+	count_outcome(
+		b, wanted,
+		err == RFS_ERR_OK &&
+			cache_is_here(b->deps.cache, wanted->chunk) &&
+			!bad_chunks_has(b->deps.bad_chunks, wanted->chunk));
 	wanted->backfill = NULL;
 	b->wanted_count--;
 	want_note_stored(b);
@@ -323,21 +381,48 @@ static void fetch_wanted(struct backfill *b, struct wanted wanted,
 		      on_fetched, slot);
 }
 
+/* The hash of the first chunk may have been corrected since its entry. */
+static void check_named(struct backfill *b, const struct query_chunk *first)
+{
+	if (!copy_check_reset(b->ring_check))
+		return;
+	memcpy(named_at(b, 0)->sha256, first->sha256, HASH_BYTES);
+	for (size_t i = 0; i < MIN(b->count, COPY_CHECK_BATCH_MAX); i++)
+		copy_check_add(b->ring_check, named_chunk(b, i),
+			       named_at(b, i)->sha256);
+	copy_check_start(b->ring_check);
+}
+
+/* False: its copy must be read first. */
+static bool prove_named(struct backfill *b, struct kv *kv, uint64_t chunk)
+{
+	struct query_chunk known;
+
+	if (query_chunk(kv, chunk, &known) || known.state != QUERY_CHUNK_USED)
+		return true;
+	const enum finding found =
+		look_for(b, b->ring_check, kv, chunk, &known);
+
+	if (found == FOUND_UNREAD)
+		check_named(b, &known);
+	if (found == FOUND_WRONG)
+		note_wrong(b, chunk);
+	if (found == FOUND_WRONG || found == FOUND_NONE)
+		fetch_wanted(b, (struct wanted){.chunk = chunk}, &known);
+	return found != FOUND_UNREAD;
+}
+
 static void look_at_named(struct backfill *b, struct kv *kv)
 {
 	int64_t now_ns = clock_raw_ns();
 
 	while (b->count > 0 && may_fetch(b)) {
 		const struct named *named = &b->ring[b->first];
-		struct query_chunk known;
 
-		if (named->due_raw_ns > now_ns)
+		if ((named->due_raw_ns > now_ns && b->settling_count == 0) ||
+		    !prove_named(b, kv, named->chunk))
 			return;
-		if (is_missing(b, kv, named->chunk) &&
-		    !query_chunk(kv, named->chunk, &known) &&
-		    known.state == QUERY_CHUNK_USED)
-			fetch_wanted(b, (struct wanted){.chunk = named->chunk},
-				     &known);
+		b->settling_count -= b->settling_count > 0;
 		b->first = (b->first + 1) & (b->capacity - 1);
 		b->count--;
 	}
@@ -440,27 +525,6 @@ static bool has_source(const struct backfill *b)
 	return members->count == 1;
 }
 
-/* False: the walk does not get past this chunk in this turn. */
-static bool walk_one(struct backfill *b, struct kv *kv, uint64_t chunk,
-		     const struct query_chunk *known)
-{
-	b->is_stuck = false;
-	if (!is_missing(b, kv, chunk))
-		return true;
-	b->incomplete = true;
-	b->is_stuck = !has_source(b) || !cache_has_room(b->deps.cache);
-	if (b->is_stuck || !may_fetch(b))
-		return false;
-	b->missing++;
-	b->on_their_way++;
-	fetch_wanted(b,
-		     (struct wanted){.chunk = chunk,
-				     .walk = b->walks,
-				     .has_place = has_place(kv, chunk)},
-		     known);
-	return true;
-}
-
 struct next {
 	uint64_t chunk; /* UINT64_MAX: there is none */
 	struct query_chunk known;
@@ -485,6 +549,57 @@ static enum rfs_err find_next(const struct backfill *b, struct kv *kv,
 			return kv->failed ? RFS_ERR_IO : RFS_ERR_OK;
 	}
 	return query_chunks(kv, from, take_first, next);
+}
+
+/* Reads the copies that the walk will look at next. */
+static void check_ahead(struct backfill *b, struct kv *kv)
+{
+	struct id_spans ids = b->ahead;
+	struct next next;
+
+	if (!copy_check_reset(b->walk_check))
+		return;
+	for (uint32_t i = 0; i < COPY_CHECK_BATCH_MAX && ids.count > 0; i++) {
+		if (find_next(b, kv, ids.list[0].first, &next) != RFS_ERR_OK ||
+		    next.chunk >= b->end)
+			break;
+		if (id_spans_has(&ids, next.chunk) &&
+		    is_needed(b, kv, next.chunk) &&
+		    !copy_check_add(b->walk_check, next.chunk,
+				    next.known.sha256))
+			break;
+		id_spans_drop_below(&ids, next.chunk + 1);
+	}
+	copy_check_start(b->walk_check);
+}
+
+/* False: the walk does not get past this chunk in this turn. */
+static bool walk_one(struct backfill *b, struct kv *kv, uint64_t chunk,
+		     const struct query_chunk *known)
+{
+	const enum finding found = look_for(b, b->walk_check, kv, chunk, known);
+
+	b->is_stuck = false;
+	if (found == FOUND_PROOF)
+		return true;
+	if (found == FOUND_UNREAD) {
+		check_ahead(b, kv);
+		return false;
+	}
+	b->incomplete = true;
+	b->is_stuck = !has_source(b) || !cache_has_room(b->deps.cache);
+	if (b->is_stuck || !may_fetch(b))
+		return false;
+	if (found == FOUND_WRONG)
+		note_wrong(b, chunk);
+	b->missing++;
+	b->on_their_way++;
+	fetch_wanted(b,
+		     (struct wanted){.chunk = chunk,
+				     .walk = b->walks,
+				     .has_place = has_place(kv, chunk)},
+		     known);
+	return true;
 }
 
 /* Chunk files that were removed while the node was down leave no other trace.
@@ -612,10 +727,7 @@ static bool walk(struct backfill *b, struct kv *kv)
 static void drop_walk(struct backfill *b)
 {
 	id_spans_join(&b->todo, &b->ahead);
-	for (uint32_t i = 0; i < WANTED_MAX; i++)
-		if (b->wanted[i].backfill)
-			id_spans_add(&b->todo, b->wanted[i].chunk,
-				     b->wanted[i].chunk);
+	add_wanted(b, &b->todo);
 	b->ahead.count = b->on_their_way = 0;
 	b->walking = false;
 }
@@ -639,6 +751,7 @@ static void begin_walk(struct backfill *b, struct kv *kv)
 	/* Evicted chunks are needed again. */
 	if (b->store.mode == CATALOG_RETURNING || b->store.damaged_count > 0)
 		id_spans_add_all(&b->todo);
+	copy_check_reset(b->walk_check);
 	b->ahead = b->todo;
 	b->todo.count = 0;
 	b->again = false;
@@ -751,10 +864,12 @@ uint64_t backfill_walked_count(const struct backfill *b)
 	return b->walked_count;
 }
 
-void backfill_restart(struct backfill *b)
+void backfill_restart(struct backfill *b, const struct id_spans *changed)
 {
 	drop_walk(b);
-	id_spans_join(&b->todo, &b->unnamed);
+	id_spans_join(&b->todo, changed);
+	update_note(b);
+	b->sync_raw_ns = clock_raw_ns();
 	b->deps.bad_chunks->is_behind = true;
 	b->caught_up = b->may_find_all = b->has_found_all = false;
 	set_whole(b, false);
@@ -782,6 +897,7 @@ uint64_t backfill_found_all(const struct backfill *b, uint64_t mode_index)
 
 void backfill_settle(struct backfill *b)
 {
+	b->settling_count = b->count;
 	for (size_t i = 0; i < b->count; i++) {
 		const uint64_t chunk = named_chunk(b, i);
 
@@ -796,7 +912,7 @@ bool backfill_is_working(const struct backfill *b)
 {
 	const struct bad_chunks *bad_chunks = b->deps.bad_chunks;
 
-	if (bad_chunks->untried_count > 0)
+	if (bad_chunks->untried_count > 0 || b->settling_count > 0)
 		return true;
 	return !*b->deps.disk_full && cache_has_room(b->deps.cache) &&
 	       (bad_chunks->has_unsynced || b->is_syncing ||
@@ -838,6 +954,18 @@ uint64_t backfill_missing(const struct backfill *b)
 			: b->failed);
 }
 
+void backfill_awaited(const struct backfill *b, struct id_spans *ids)
+{
+	for (size_t i = 0; i < b->count; i++) {
+		const struct named *named = named_at(b, i);
+
+		if (!chunks_was_put(b->deps.chunks, named->chunk,
+				    named->sha256))
+			id_spans_add(ids, named->chunk, named->chunk);
+	}
+	add_wanted(b, ids);
+}
+
 bool backfill_has_work(const struct backfill *b)
 {
 	return b->incomplete || b->again || *b->deps.disk_full ||
@@ -854,8 +982,7 @@ bool backfill_lacks(const struct backfill *b, struct kv *kv, uint64_t chunk)
 		return bad_chunks_has(b->deps.bad_chunks, chunk) &&
 		       cache_is_here(b->deps.cache, chunk);
 	for (size_t i = b->count; i-- > 0;) {
-		const struct named *named =
-			&b->ring[(b->first + i) & (b->capacity - 1)];
+		const struct named *named = named_at(b, i);
 
 		if (named->due_raw_ns <= now_ns)
 			break;
@@ -865,19 +992,41 @@ bool backfill_lacks(const struct backfill *b, struct kv *kv, uint64_t chunk)
 	return true;
 }
 
+static void on_checked(void *ctx)
+{
+	backfill_wake(ctx);
+}
+
+static void free_memory(struct backfill *b)
+{
+	copy_check_free(b->ring_check);
+	copy_check_free(b->walk_check);
+	free(b->ring);
+	free(b);
+}
+
 struct backfill *backfill_new(const struct backfill_deps *deps)
 {
 	struct backfill *b = calloc(1, sizeof(*b));
 
 	if (!b)
 		return NULL;
+	const struct copy_check_deps checks = {deps->pool, deps->packs,
+					       deps->chunks, on_checked, b};
+
+	b->ring_check = copy_check_new(&checks);
+	b->walk_check = copy_check_new(&checks);
+	if (!b->ring_check || !b->walk_check) {
+		free_memory(b);
+		return NULL;
+	}
 	b->deps = *deps;
 	b->todo = b->stored = packs_note(deps->packs)->unproven;
 	b->store.mode_index = packs_note(deps->packs)->store_mode_index;
 	b->turn_raw_ns = clock_raw_ns();
 	deps->bad_chunks->is_behind = true;
 	id_spans_add_all(&b->unnamed);
-	find_unnamed(b);
+	update_note(b); /* the state may be older than the stored note */
 	ev_timer_init(&b->turn, on_turn, TURN_SEC, TURN_SEC);
 	b->turn.data = b;
 	ev_timer_start(deps->rt->loop, &b->turn);
@@ -891,6 +1040,5 @@ void backfill_free(struct backfill *b)
 	ev_timer_stop(b->deps.rt->loop, &b->turn);
 	if (!*b->deps.rt->failed)
 		update_note(b);
-	free(b->ring);
-	free(b);
+	free_memory(b);
 }

@@ -4,9 +4,10 @@
  * arrive by themselves, so they are looked at a little later), and a walk over
  * the unproven ids. A chunk that may be evicted (catalog.h) is not missing.
  *
- * An id is unproven until its chunk was seen here, or no entry can name it any
- * more. The note of the packs stores those ids (SAFETY.md D15). So the walk
- * after a start or a restored base covers only what the node has missed.
+ * An id is unproven until its chunk was seen here with the state's hash
+ * (copy_check.h), or no entry can name it any more. The note of the packs
+ * stores those ids (SAFETY.md D15). So the walk after a start or a restored
+ * base covers only what the node has missed.
  */
 #ifndef RAFTFS_STORAGED_DATA_BACKFILL_H
 #define RAFTFS_STORAGED_DATA_BACKFILL_H
@@ -15,6 +16,7 @@
 #include <stdint.h>
 
 #include "storaged/core/command.h"
+#include "storaged/core/copies/id_spans.h"
 #include "storaged/core/record/kv.h"
 #include "storaged/runtime.h"
 
@@ -23,7 +25,9 @@ struct backfill;
 struct backfill_deps {
 	const struct runtime *rt;
 	struct state *state;
+	struct work_pool *pool;
 	struct packs *packs;
+	struct chunks *chunks;
 	struct cache *cache;
 	const struct members *members;
 	struct raftd_link *raftd_link;
@@ -31,6 +35,7 @@ struct backfill_deps {
 	struct fetch *fetch;
 	struct bad_chunks *bad_chunks;
 	struct checkpoint *checkpoint;
+	struct counters *counters;
 	const bool *disk_full;
 };
 
@@ -50,9 +55,10 @@ uint64_t backfill_walked_count(const struct backfill *backfill);
 /* The state has caught up: walk over the unproven ids. */
 void backfill_walk(struct backfill *backfill);
 
-/* The state was replaced by another: nothing is known of its new data before
- * the next walk. */
-void backfill_restart(struct backfill *backfill);
+/* The state was replaced by another: nothing is known of the changed chunks
+ * before the next walk. */
+void backfill_restart(struct backfill *backfill,
+		      const struct id_spans *changed);
 
 /* Whether a walk since then ended with all data that exists: a chunk counts as
  * lost when enough nodes were asked and none has it. raftd promotes a learner
@@ -81,6 +87,10 @@ void backfill_peer_came(struct backfill *backfill);
 
 /* Chunks that were found missing, and are not here yet. */
 uint64_t backfill_missing(const struct backfill *backfill);
+
+/* Adds the chunks that entries have named, and that may not have arrived yet.
+ * A node that is whole lacks no others, except those of the bad-chunk list. */
+void backfill_awaited(const struct backfill *backfill, struct id_spans *ids);
 
 /* No more are missing than the last walk could get from no node. */
 bool backfill_lacks_only_lost(const struct backfill *backfill);

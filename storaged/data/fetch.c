@@ -88,6 +88,7 @@ enum job_step {
 
 struct waiter {
 	bool is_after_write;
+	bool wants_other; /* the state has changed its hash during the job */
 	fetch_done *done;
 	void *ctx;
 	struct waiter *prev, *next;
@@ -235,7 +236,9 @@ static void tell(struct job *job, enum rfs_err err)
 			DL_APPEND(job->waiters, waiter);
 			continue;
 		}
-		waiter->done(waiter->ctx, err, job->data, job->bytes);
+		waiter->done(waiter->ctx,
+			     waiter->wants_other ? RFS_ERR_CLOSED : err,
+			     job->data, job->bytes);
 		free(waiter);
 	}
 }
@@ -754,7 +757,7 @@ static void serve_from_memory(struct job *job)
 		job->step = JOB_WRITING;
 		job->fetch->active++;
 		write_chunk(job);
-	} else if (job->waiters) {
+	} else if (job->waiters && !job->waiters->wants_other) {
 		set_turn(job, SPARE_SEC);
 		tell(job, RFS_ERR_OK);
 	} else {
@@ -835,6 +838,7 @@ static void want(struct fetch *fetch, uint64_t chunk,
 	*waiter = (struct waiter){.is_after_write = purpose == FOR_KEEPING,
 				  .done = done,
 				  .ctx = ctx};
+	waiter->wants_other = memcmp(job->sha256, sha256, HASH_BYTES) != 0;
 	DL_PREPEND(job->waiters, waiter);
 }
 

@@ -3,6 +3,7 @@
 #include "storaged/data/readchunk.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/check.h"
 #include "common/os/work.h"
@@ -18,6 +19,8 @@ struct reading {
 	readchunk_done *done;
 	void *ctx;
 	uint64_t chunk;
+	const uint8_t *sha256; /* NULL, or it points to: */
+	uint8_t expected[HASH_BYTES];
 	struct packs_record packed; /* of a small one */
 	enum rfs_err err;
 	uint8_t *data;
@@ -34,6 +37,13 @@ static void answer(struct reading *reading)
 	free(reading);
 }
 
+static void check_record(struct reading *reading)
+{
+	if (reading->err == RFS_ERR_OK && reading->sha256 != NULL &&
+	    !hash_matches(reading->data, reading->bytes, reading->sha256))
+		reading->err = RFS_ERR_CORRUPT;
+}
+
 static void read_chunk(struct work *work)
 {
 	struct reading *reading = (struct reading *)work;
@@ -42,6 +52,7 @@ static void read_chunk(struct work *work)
 
 	if (reading->chunk & MACHINE_CHUNK_INLINE) {
 		reading->err = packs_read(&reading->packed, reading->data);
+		check_record(reading);
 		return;
 	}
 	reading->err =
@@ -49,10 +60,11 @@ static void read_chunk(struct work *work)
 	if (reading->err != RFS_ERR_OK)
 		return;
 	reading->data = malloc(reading->bytes);
-	reading->err = reading->data
-			       ? chunks_read(chunks, reading->chunk, NULL, 0,
-					     reading->bytes, reading->data)
-			       : RFS_ERR_NOMEM;
+	reading->err =
+		reading->data
+			? chunks_read(chunks, reading->chunk, reading->sha256,
+				      0, reading->bytes, reading->data)
+			: RFS_ERR_NOMEM;
 }
 
 static void on_read(struct work *work)
@@ -69,6 +81,7 @@ static bool read_packed(struct reading *reading)
 	CHECK(reading->data != NULL);
 	reading->err = packs_get(packs, reading->chunk, reading->data,
 				 COMMAND_INLINE_MAX_BYTES, &reading->bytes);
+	check_record(reading);
 	if (reading->err != RFS_ERR_BUSY)
 		return true;
 	reading->err = packs_find(packs, reading->chunk, &reading->packed);
@@ -77,13 +90,15 @@ static bool read_packed(struct reading *reading)
 }
 
 void readchunk_start(const struct readchunk_deps *deps, uint64_t chunk,
-		     readchunk_done *done, void *ctx)
+		     const uint8_t *sha256, readchunk_done *done, void *ctx)
 {
 	struct reading *reading = calloc(1, sizeof(*reading));
 
 	CHECK(reading != NULL);
 	reading->deps = deps;
 	reading->chunk = chunk;
+	if (sha256 != NULL)
+		reading->sha256 = memcpy(reading->expected, sha256, HASH_BYTES);
 	reading->done = done;
 	reading->ctx = ctx;
 	if (chunk & MACHINE_CHUNK_INLINE && read_packed(reading)) {

@@ -18,8 +18,10 @@ struct readchunk_deps {
 typedef void readchunk_done(void *ctx, enum rfs_err err, const uint8_t *data,
 			    uint32_t bytes);
 
-/* done is called once, perhaps from inside. */
+/* done is called once, perhaps from inside. The copy must match sha256, which
+ * is copied. It is NULL for a peer: the peer checks the data by its own state,
+ * which may be newer than this one. */
 void readchunk_start(const struct readchunk_deps *deps, uint64_t chunk,
-		     readchunk_done *done, void *ctx);
+		     const uint8_t *sha256, readchunk_done *done, void *ctx);
 
 #endif

@@ -282,6 +282,7 @@ static void store_here(struct piece *piece, struct copy *copy)
 		.data = piece->data,
 		.bytes = piece->bytes,
 		.head = {piece->head, piece->head_bytes},
+		.supersedes = true,
 	};
 	piece->put.done = on_local;
 	copy->state = COPY_SENT;

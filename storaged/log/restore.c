@@ -29,6 +29,7 @@ struct restore {
 	bool is_covered;    /* the own checkpoint is at least as new */
 	bool has_replaced;  /* the own checkpoint is gone */
 	uint64_t own_bytes; /* about its size */
+	struct id_spans changed;
 	enum rfs_err err;
 };
 
@@ -51,9 +52,8 @@ static enum rfs_err take_base(struct restore *restore)
 	return snapshots_receive(snapshots, restore->fd, &restore->meta);
 }
 
-static void receive_snapshot(struct work *work)
+static void stage_snapshot(struct restore *restore)
 {
-	struct restore *restore = (struct restore *)work;
 	const struct restore_deps *deps = restore->deps;
 
 	/* raftd gives the log up for this snapshot: what it names of our packs
@@ -68,9 +68,19 @@ static void receive_snapshot(struct work *work)
 		restore->err = state_stage(deps->state, restore->meta.index);
 }
 
+static void receive_snapshot(struct work *work)
+{
+	struct restore *restore = (struct restore *)work;
+
+	stage_snapshot(restore);
+	if (restore->err == RFS_ERR_OK)
+		state_compare_staged(restore->deps->state, &restore->changed);
+}
+
 /* Requests that waited for entries which the snapshot replaced must ask again.
  */
-static void replace_state(const struct restore_deps *deps)
+static void replace_state(const struct restore_deps *deps,
+			  const struct id_spans *changed)
 {
 	const enum rfs_err err = state_restore(deps->state);
 
@@ -79,7 +89,7 @@ static void replace_state(const struct restore_deps *deps)
 		return;
 	}
 	applier_forget(deps->applier);
-	deps->restored(deps->ctx);
+	deps->restored(deps->ctx, changed);
 }
 
 /* The next start removes the old state first, and so needs less room. */
@@ -99,7 +109,7 @@ static void on_received(struct work *work)
 	packs_sync_end(deps->packs, restore->sync, restore->sync_err);
 	*deps->restoring = false;
 	if (err == RFS_ERR_OK)
-		replace_state(deps);
+		replace_state(deps, &restore->changed);
 	else if (restore->has_replaced)
 		start_anew(deps, err);
 	if (!*deps->rt->failed)
@@ -117,6 +127,8 @@ static void begin(void *ctx)
 		deltas_checkpoint(deltas)->index >= restore->meta.index;
 	restore->own_bytes = deltas_tail(deltas)->live_bytes +
 			     deltas_tail(deltas)->dead_bytes;
+	/* A start from the new base could not compare it with this state. */
+	id_spans_add_all(&packs_note(deps->packs)->unproven);
 	restore->sync = packs_sync_begin(deps->packs);
 	CHECK(restore->sync != NULL);
 	work_submit(deps->pool, &restore->work);

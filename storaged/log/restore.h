@@ -1,6 +1,7 @@
 /* Replaces the whole state by a snapshot that raftd received.
  *
- *	worker  sync the packs, verify the snapshot, lay it beside the state
+ *	worker  sync the packs, verify the snapshot, lay it beside the state,
+ *	        compare the chunks of the two
  *	loop    rename it over the state
  */
 #ifndef RAFTFS_STORAGED_LOG_RESTORE_H
@@ -8,6 +9,7 @@
 
 #include <stdbool.h>
 
+#include "storaged/core/copies/id_spans.h"
 #include "storaged/runtime.h"
 #include "storaged/store/snapshot.h"
 
@@ -23,8 +25,8 @@ struct restore_deps {
 	struct state_scrub *state_scrub;
 	bool *restoring; /* written here alone */
 	/* The state has skipped entries: requests that waited for them must
-	 * ask again. */
-	void (*restored)(void *ctx);
+	 * ask again. `changed` has the chunks that are new or differ. */
+	void (*restored)(void *ctx, const struct id_spans *changed);
 	void *ctx;
 };
 

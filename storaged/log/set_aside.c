@@ -1,5 +1,5 @@
 /* Packs belong to the dropped history. The log gives the ids of their chunks to
- * other data now, and a read checks a packed chunk only by its own checksum. */
+ * other data now, which would replace the last copies of the lost writes. */
 #include "storaged/log/set_aside.h"
 
 #include <inttypes.h>

@@ -316,7 +316,7 @@ static void add_chunk(struct archiver *archiver)
 		go_on(archiver);
 	else
 		readchunk_start(archiver->deps.readchunk, upload->chunk,
-				on_chunk_read, archiver);
+				upload->record.sha256, on_chunk_read, archiver);
 }
 
 static bool leads(const struct archiver *archiver)

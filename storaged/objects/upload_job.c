@@ -204,9 +204,9 @@ static void read_more(struct upload_job *job)
 		       job->next_piece < job->batch.count) {
 			read->job = job;
 			read->piece = &job->batch.pieces[job->next_piece++];
-			readchunk_start(job->readchunk,
-					read->piece->chunk.chunk, on_read,
-					read);
+			readchunk_start(
+				job->readchunk, read->piece->chunk.chunk,
+				read->piece->chunk.sha256, on_read, read);
 		}
 		is_busy |= read->piece != NULL;
 	}

@@ -297,14 +297,17 @@ static bool follows(const struct read_job *job, const struct stretch *stretch)
 	       stretch->extent.chunk == stretch[-1].extent.chunk;
 }
 
-/* The whole chunk has come, with this result. */
+/* A record was read from a pack, with this result. Unlike a chunk file, it does
+ * not say which hash it has. */
 static void fill_run(struct stretch *first, enum rfs_err err,
 		     const uint8_t *whole, uint32_t bytes)
 {
 	struct read_job *job = first->job;
 	struct stretch *stretch = first;
 
-	if (err == RFS_ERR_OK && bytes != first->extent.chunk_bytes)
+	if (err == RFS_ERR_OK &&
+	    (bytes != first->extent.chunk_bytes ||
+	     !hash_matches(whole, bytes, first->extent.sha256)))
 		err = RFS_ERR_CORRUPT;
 	do {
 		stretch->err = err;
@@ -322,7 +325,6 @@ static bool begin_packed(struct stretch *stretch, uint8_t *whole)
 	const struct query_extent *extent = &stretch->extent;
 	struct packs *packs = stretch->job->deps->packs;
 	uint32_t bytes = 0;
-	/* Unlike a chunk file, a record does not say which hash it has. */
 	enum rfs_err err =
 		fetch_distrusts(stretch->job->deps->fetch, extent->chunk)
 			? RFS_ERR_NOENT

@@ -28,6 +28,7 @@ struct copies_control {
 	struct copies_control_deps deps;
 	struct search lost;  /* for the status */
 	struct search asked; /* for a command */
+	bool has_begun_removal;
 	DistributedFs__CopiesReport report;
 };
 
@@ -36,7 +37,12 @@ static bool search_has_any(void *ctx, struct kv *kv)
 	struct search *search = ctx;
 	bool has_any = search->leaving != 0;
 
+	/* A long walk would outlast the answers. */
+	if (search->copies_max > 0)
+		bad_chunks_collect_refresh(search->collect);
 	search->copy_count = bad_chunks_collect_copies(search->collect, kv);
+	if (search->copies_max > 0)
+		return copy_count_has_doubts(search->copy_count);
 	for (uint32_t i = 0; i < search->copy_count->count; i++)
 		has_any |= search->copy_count->nodes[i].bad.count > 0;
 	return has_any;
@@ -92,9 +98,11 @@ static enum rfs_err judge_removal(struct copies_control *control,
 	DistributedFs__CopiesReport *report = &control->report;
 	struct kv kv;
 
-	if (request->verify != DEPTH(NOTHING))
+	/* The command may have begun before this process. */
+	if (request->verify != DEPTH(NOTHING) || !control->has_begun_removal)
 		removal_begin(deps->collect, request->leaving,
 			      request->replaced);
+	control->has_begun_removal = true;
 	enum rfs_err err = state_begin_read(deps->state, &kv);
 
 	if (err != RFS_ERR_OK)
@@ -124,6 +132,8 @@ enum rfs_err copies_control_answer(struct copies_control *control,
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DAMAGED)
 		return list_files(&control->asked, request, reply);
 	distributed_fs__copies_report__init(&control->report);
+	if (copies->sets_goal)
+		bad_chunks_collect_set_goal(deps->collect);
 	if (copies->leaving != 0)
 		err = judge_removal(control, copies);
 	else if (copies->verify != DEPTH(NOTHING))

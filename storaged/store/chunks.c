@@ -20,6 +20,7 @@
 #define INNER_DIRS 4096u
 #define DIRS	   (256u * INNER_DIRS)
 #define WALK_FILES 4096u
+#define RECENT_MAX 16384u
 
 struct chunks {
 	int dir_fd;
@@ -32,6 +33,7 @@ struct chunks {
 	/* Directories whose own names this process has made durable: one that
 	 * is found may stem from a process that died before it could. */
 	_Atomic uint8_t durable_dirs[DIRS / 8];
+	_Atomic uint64_t recent_puts[RECENT_MAX]; /* put_tag(), by id */
 };
 
 #define PATH_BYTES 64
@@ -222,6 +224,20 @@ int chunks_open_raw(const struct chunks *chunks, uint64_t id)
 	return disk_open_uncached(chunks->dir_fd, path);
 }
 
+static uint64_t put_tag(uint64_t id, const uint8_t sha256[HASH_BYTES])
+{
+	uint64_t words[HASH_BYTES / sizeof(uint64_t)];
+
+	memcpy(words, sha256, HASH_BYTES);
+	return id ^ words[0] ^ words[1] ^ words[2] ^ words[3];
+}
+
+bool chunks_was_put(const struct chunks *chunks, uint64_t id,
+		    const uint8_t sha256[HASH_BYTES])
+{
+	return chunks->recent_puts[id % RECENT_MAX] == put_tag(id, sha256);
+}
+
 bool chunks_has(struct chunks *chunks, uint64_t id)
 {
 	char path[PATH_BYTES];
@@ -350,12 +366,16 @@ static void put_write(struct chunks *chunks, struct chunk_put *put,
 		put->err = RFS_ERR_NOMEM;
 		return;
 	}
-	if (chunkfile_adopt(file, put->head, put->id, put->data, put->bytes) !=
-	    RFS_ERR_OK)
+	const bool is_confirmed =
+		chunkfile_adopt(file, put->head, put->id, put->data,
+				put->bytes) == RFS_ERR_OK;
+
+	if (!is_confirmed)
 		chunkfile_describe(file, put->id, put->data, put->bytes);
 	memcpy(put->sha256, file->sha256, HASH_BYTES);
 	put->err = put->replaces ? RFS_ERR_NOENT : already_here(chunks, put);
-	if (put->err == RFS_ERR_NOENT)
+	if (put->err == RFS_ERR_NOENT ||
+	    (put->err == RFS_ERR_EXIST && put->supersedes && is_confirmed))
 		put->err = write_aside(chunks, put, file, aside);
 	free(file);
 }
@@ -408,6 +428,8 @@ static void put_name(struct chunks *chunks, struct chunk_put *put,
 	if (put->err == RFS_ERR_OK)
 		put->err = rename_in(chunks, aside->name, put->id);
 	if (put->err == RFS_ERR_OK) {
+		chunks->recent_puts[put->id % RECENT_MAX] =
+			put_tag(put->id, put->sha256);
 		count_bytes(chunks, put->id,
 			    CHUNKFILE_HEAD_BYTES + put->bytes - old_bytes);
 	} else {

@@ -36,6 +36,9 @@ struct chunk_put {
 	bool uncached; /* no reader is expected soon: keep it out of the cache
 			*/
 	bool replaces; /* a file that is here is bad, however it reads now */
+	/* The writer owns the id, so another content here is from a lost
+	 * history. It gives way if `head` confirms the data. */
+	bool supersedes;
 	/* results */
 	enum rfs_err err; /* OK: durable. EXIST: another content holds this
 			   * id. IO, NOSPC. */
@@ -73,6 +76,11 @@ RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
 
 /* For rawcopy.h: a descriptor as disk_open_uncached() returns it. */
 int chunks_open_raw(const struct chunks *chunks, uint64_t id);
+
+/* The last put of this id had this hash. Only recent puts of this process are
+ * known, and the file may be gone since. Does not block. */
+bool chunks_was_put(const struct chunks *chunks, uint64_t id,
+		    const uint8_t sha256[HASH_BYTES]);
 
 /* There is a file of that name; says nothing about its content. */
 bool chunks_has(struct chunks *chunks, uint64_t id);

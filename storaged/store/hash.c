@@ -4,13 +4,16 @@
 #include <openssl/evp.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/check.h"
+#include "common/crc32c.h"
 #include "common/os/log.h"
 #include "common/os/sectors.h"
 
 #define HASH_PIECE_BYTES (256 * 1024)
+#define MATCHED_MAX	 65536u
 
 static EVP_MD *sha256;
 
@@ -32,6 +35,25 @@ void hash_bytes(const void *data, size_t bytes, uint8_t hash[HASH_BYTES])
 
 	CHECK(ok == 1);
 	CHECK(length == HASH_BYTES);
+}
+
+bool hash_matches(const void *data, size_t bytes,
+		  const uint8_t hash[HASH_BYTES])
+{
+	/* An entry is a fact about a content, so it never becomes outdated. */
+	static _Atomic uint64_t matched[MATCHED_MAX];
+	_Atomic uint64_t *entry = &matched[hash[0] << 8 | hash[1]];
+	const uint64_t sums = (uint64_t)crc32c(0, hash, HASH_BYTES) << 32 |
+			      crc32c(0, data, bytes);
+	uint8_t found[HASH_BYTES];
+
+	if (atomic_load_explicit(entry, memory_order_relaxed) == sums)
+		return true;
+	hash_bytes(data, bytes, found);
+	if (memcmp(found, hash, HASH_BYTES) != 0)
+		return false;
+	atomic_store_explicit(entry, sums, memory_order_relaxed);
+	return true;
 }
 
 static enum rfs_err hash_pieces(int fd, EVP_MD_CTX *md, uint8_t *piece,

@@ -3,6 +3,7 @@
 #define RAFTFS_STORAGED_STORE_HASH_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -12,6 +13,11 @@
 
 /* Any thread. Cannot fail: a broken OpenSSL is a CHECK. */
 void hash_bytes(const void *data, size_t bytes, uint8_t hash[HASH_BYTES]);
+
+/* The data has this hash. Any thread. The process remembers the CRC32C of data
+ * that has matched recently, so a repeated check costs only that sum. */
+bool hash_matches(const void *data, size_t bytes,
+		  const uint8_t hash[HASH_BYTES]);
 
 /* The whole of an open file, from its start; the file position is not moved.
  * Blocks. *bytes: how much was hashed. IO (logged). Any thread. */

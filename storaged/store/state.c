@@ -16,6 +16,7 @@
 #include "common/units.h"
 #include "storaged/core/command.h"
 #include "storaged/core/op_table.h"
+#include "storaged/store/chunk_diff.h"
 #include "storaged/store/deltas.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/format.h"
@@ -569,14 +570,13 @@ static void count_unkept(struct state *state, uint64_t chunks)
  * alone: the entry is applied all the same, and a peer has the data. */
 static void keep_data(struct state *state, const struct machine_chunk *stored)
 {
-	uint8_t hash[HASH_BYTES];
 	enum rfs_err err =
 		packs_put_later(state->packs, stored->chunk, stored->data.data,
 				(uint32_t)stored->data.bytes);
 
 	/* If the hash is what is wrong, no node has better data than this. */
-	hash_bytes(stored->data.data, stored->data.bytes, hash);
-	if (memcmp(hash, stored->sha256, HASH_BYTES) != 0 &&
+	if (!hash_matches(stored->data.data, stored->data.bytes,
+			  stored->sha256) &&
 	    state->events->suspect)
 		state->events->suspect(state->ctx, stored->chunk);
 	if (err == RFS_ERR_OK)
@@ -860,6 +860,11 @@ enum rfs_err state_stage(const struct state *state, uint64_t least_index)
 		return err;
 	unlink(state->staged_path);
 	return RFS_ERR_NOENT;
+}
+
+void state_compare_staged(const struct state *state, struct id_spans *ids)
+{
+	chunk_diff_find(state->path, state->staged_path, ids);
 }
 
 enum rfs_err state_restore(struct state *state)

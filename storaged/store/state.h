@@ -139,6 +139,10 @@ RFS_MUST_USE enum rfs_err state_digest(struct state *state,
 RFS_MUST_USE enum rfs_err state_stage(const struct state *state,
 				      uint64_t least_index);
 
+/* As chunk_diff_find(), from the state to the staged one. For the same worker;
+ * nothing may be applied meanwhile. */
+void state_compare_staged(const struct state *state, struct id_spans *ids);
+
 /* Replace everything by what was staged: a rename. No batch, read or copy may
  * be under way. A death on either side of it leaves one of the two, whole. */
 RFS_MUST_USE enum rfs_err state_restore(struct state *state);

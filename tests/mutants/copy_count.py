@@ -11,7 +11,7 @@ BY_TEST = {
         'assemble-unhashed': (CORE + 'assemble.c', 'job->has_right_hash(job->ctx, data, job->bytes)', 'true'),
     },
     'copy_count_test': {
-        'copy_count-trusts-incomplete': (CORE + 'copy_count.c', 'node->is_complete &&', ''),
+        'copy_count-trusts-incomplete': (CORE + 'copy_count.c', 'node->is_complete && !node->is_working', '!node->is_working'),
         'copy_count-ignores-lists': (CORE + 'copy_count.c', 'j.removal.short_count == 0', 'true'),
     },
 }

@@ -12,7 +12,7 @@ MUTANTS = {
     'd15-note-before-data': ('storaged/store/packsync.c', 'result == RFS_ERR_OK && packsync_store', 'packsync_store'),
     'd15-lost-pack-unnoticed': (PACKS, 'total_bytes < packs->mark.total_bytes', 'false'),
     'd15-stop-forgets': (BACKFILL, 'id_spans_join(ids, &b->todo);', ''),
-    'd15-base-proves': (BACKFILL, 'id_spans_join(&b->todo, &b->unnamed);', ''),
+    'd15-base-proves': (BACKFILL, 'id_spans_join(&b->todo, changed);', ''),
     'd15-grants-are-proven': (BACKFILL, 'id_spans_add(ctx, grant->first, grant->first + grant->count - 1);', ''),
     'd16-copies-unsynced': ('storaged/store/packtrim.c', '!err && fdatasync(fd) != 0', 'false'),
     'd16-index-stays': ('storaged/store/packsync.c', '!indexfile_remove(dir_fd, task->number) ||', ''),

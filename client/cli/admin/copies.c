@@ -92,6 +92,7 @@ int copies_await(struct cli *cli, const char *what,
 			show_progress((*reply)->copies, &shown);
 		collect_free(*reply);
 		copies.verify = DEPTH(NOTHING);
+		copies.sets_goal = false;
 		is_late = timeout_ns > 0 && took_ns > timeout_ns;
 		nap();
 	}

@@ -70,6 +70,8 @@ static const char *remark_on(const DistributedFs__NodeCopies *node)
 		return "an earlier release";
 	if (node->working)
 		return "repairing";
+	if (node->behind)
+		return "behind";
 	return node->complete && node->bad == 0 ? "sound" : "lacks copies";
 }
 
@@ -162,6 +164,29 @@ static int tell_result(struct cli *cli,
 	return CLI_FAILED;
 }
 
+static void tell_uncounted(const DistributedFs__CopiesReport *report,
+			   uint32_t copies_max)
+{
+	for (size_t i = 0; i < report->n_nodes; i++) {
+		const DistributedFs__NodeCopies *node = report->nodes[i];
+		const char *reason;
+
+		if (!node->answers)
+			reason = "does not answer";
+		else if (node->behind)
+			reason = "is behind the log";
+		else if (!node->complete)
+			reason = "has not checked all of its data";
+		else
+			continue;
+		fprintf(stderr,
+			"raftfs: scrub: %s %s, so %s; see: raftfs status\n",
+			node->name, reason,
+			copies_max > 0 ? "its copies do not count"
+				       : "the list may be incomplete");
+	}
+}
+
 static int run(struct cli *cli, const char *verb, const struct wish *wish)
 {
 	DistributedFs__CopiesRequest request =
@@ -171,16 +196,19 @@ static int run(struct cli *cli, const char *verb, const struct wish *wish)
 
 	request.verify = *verb == '\0' ? DEPTH(ALL) : DEPTH(NOTHING);
 	request.copies_max = wish->copies_max;
+	request.sets_goal = *verb != '\0';
 	int status = copies_await(cli, "scrub", request, wish->timeout_ns,
 				  waits ? is_at_rest : is_current, &reply);
 
 	if (status != CLI_OK)
 		return status;
-	if (strcmp(verb, "damaged") == 0)
+	if (strcmp(verb, "damaged") == 0) {
+		tell_uncounted(reply->copies, wish->copies_max);
 		status =
 			copies_list_files(cli, "scrub", &request, stdout, NULL);
-	else
+	} else {
 		print_report(cli, reply->copies);
+	}
 	if (waits)
 		status = tell_result(cli, reply->copies);
 	collect_free(reply);

@@ -45,16 +45,43 @@ static void each_listed(const struct copy_count *copy_count,
 	}
 }
 
+static bool knows_its_copies(const struct copy_count_node *node)
+{
+	return node->answers && node->is_complete && !node->is_behind;
+}
+
+bool copy_count_has_doubts(const struct copy_count *copy_count)
+{
+	for (uint32_t i = 0; i < copy_count->count; i++) {
+		const struct copy_count_node *node = &copy_count->nodes[i];
+
+		if (!knows_its_copies(node) || node->bad.count > 0 ||
+		    node->awaited.count > 0)
+			return true;
+	}
+	return false;
+}
+
+bool copy_count_confirms(const struct copy_count_node *node, uint64_t chunk)
+{
+	return knows_its_copies(node) && !lists(node->bad, chunk) &&
+	       !id_spans_has(&node->awaited, chunk);
+}
+
 uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk)
 {
 	uint32_t copies = 0;
+	bool may_exist = false;
 
 	for (uint32_t i = 0; i < copy_count->count; i++) {
-		if (lists(copy_count->nodes[i].lost, chunk))
+		const struct copy_count_node *node = &copy_count->nodes[i];
+
+		if (lists(node->lost, chunk))
 			return 0;
-		copies += !lists(copy_count->nodes[i].bad, chunk);
+		may_exist |= !lists(node->bad, chunk);
+		copies += copy_count_confirms(node, chunk);
 	}
-	return copies;
+	return copies > 0 ? copies : may_exist;
 }
 
 static void count_chunk(const struct copy_count *copy_count, uint64_t chunk,

@@ -1,5 +1,5 @@
 /* Counts the sound copies of chunks from the bad-chunk lists of all nodes, and
- * decides whether a node may leave (SAFETY.md E3, E4).
+ * decides whether a node may leave (SAFETY.md E3, E4, E11).
  *
  * A bad-chunk list names only the chunks of which its node has no sound copy. A
  * chunk that no bad-chunk list names has a copy on each node whose bad-chunk
@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "storaged/core/copies/id_spans.h"
 
 #define COPY_COUNT_NODES_MAX 9u
 
@@ -26,6 +28,8 @@ struct copy_count_node {
 	bool answers;
 	bool is_working;  /* it is still reading or repairing */
 	bool is_complete; /* it has a sound copy of each chunk not in `bad` */
+	bool is_behind;	  /* it does not know all chunks yet */
+	struct id_spans awaited; /* they may still be on their way to it */
 	struct copy_count_list bad;
 	struct copy_count_list lost; /* of those: no member could supply them */
 };
@@ -38,8 +42,14 @@ struct copy_count {
 	void *ctx;
 };
 
-/* The copies of a chunk that may be sound. A node that does not answer keeps
- * the benefit of the doubt, unless the chunk is known to be lost. */
+/* False: all nodes confirm a copy of each chunk. */
+bool copy_count_has_doubts(const struct copy_count *copy_count);
+
+/* A node that is silent, behind or incomplete confirms no copy. */
+bool copy_count_confirms(const struct copy_count_node *node, uint64_t chunk);
+
+/* The confirmed copies. Silence is no evidence of a loss either, so the result
+ * is at least 1 while some node may have the chunk. */
 uint32_t copy_count_of(const struct copy_count *copy_count, uint64_t chunk);
 
 /* chunks[n] becomes the number of listed chunks with n copies. */

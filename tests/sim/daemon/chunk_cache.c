@@ -25,15 +25,15 @@ static struct table *own_ids(void)
 	return &daemon_of(task_current()->node)->volume.chunks.ids;
 }
 
-static void note_change(uint64_t id)
+static void note_change(struct table *ids, uint64_t id)
 {
-	struct cached *cached = table_find(own_ids(), id);
+	struct cached *cached = table_find(ids, id);
 
 	if (!cached) {
 		cached = calloc(1, sizeof(*cached));
 		CHECK(cached);
 		cached->id = id;
-		CHECK(table_add(own_ids(), cached, &cached->link, &cached->id));
+		CHECK(table_add(ids, cached, &cached->link, &cached->id));
 	}
 	cached->is_known = false;
 }
@@ -51,13 +51,13 @@ void put_chunks(struct chunks *chunks, struct chunk_put *const *puts,
 {
 	real_chunks_put(chunks, puts, count);
 	for (uint32_t i = 0; i < count; i++)
-		note_change(puts[i]->id);
+		note_change(own_ids(), puts[i]->id);
 }
 
 void delete_chunk(struct chunks *chunks, uint64_t id)
 {
 	real_chunks_delete(chunks, id);
-	note_change(id);
+	note_change(own_ids(), id);
 }
 
 bool has_chunk(struct chunks *chunks, uint64_t id)
@@ -65,6 +65,13 @@ bool has_chunk(struct chunks *chunks, uint64_t id)
 	struct cached *cached = table_find(own_ids(), id);
 
 	return cached && is_here(cached, chunks);
+}
+
+void chunk_cache_plant(struct chunk_cache *cache, struct chunks *chunks,
+		       struct chunk_put *put)
+{
+	real_chunks_put(chunks, &put, 1);
+	note_change(&cache->ids, put->id);
 }
 
 void chunk_cache_forget(struct chunk_cache *cache)

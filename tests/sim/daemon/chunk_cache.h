@@ -17,6 +17,10 @@ struct chunk_cache {
 /* Files have come or gone, and not by storaged. */
 void chunk_cache_forget(struct chunk_cache *cache);
 
+/* Stores a chunk from outside of storaged. */
+void chunk_cache_plant(struct chunk_cache *cache, struct chunks *chunks,
+		       struct chunk_put *put);
+
 /* Call for each chunk file of `chunks`, the store on that disk. */
 void chunk_cache_each(struct chunk_cache *cache, struct chunks *chunks,
 		      void (*call)(void *ctx, uint64_t id), void *ctx);

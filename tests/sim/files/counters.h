@@ -23,6 +23,8 @@
 	X(CHUNKS_EVICTED, "evictions of chunks checked", false)                \
 	X(COPIES_DECAYED, "copies that decayed beside a sound one", false)     \
 	X(RECORDS_DECAYED, "records of packs that decayed", false)             \
+	X(COPIES_FOREIGN, "copies with another content and right sums", false) \
+	X(COUNTS_SHORT, "counts checked while a member lacks the copy", false) \
 	X(COPIES_DELETED, "chunk files that vanished", false)                  \
 	X(CHUNKS_SCATTERED, "chunks left without a whole copy", false)         \
 	X(CHUNKS_LOST, "chunks destroyed on all nodes", false)                 \

@@ -1,13 +1,14 @@
 /* Each strike first looks at the disks to see what it may damage. */
 #include "tests/sim/files/fsdecay.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "common/check.h"
-#include "storaged/store/chunkfile.h"
+#include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/hashes.h"
@@ -186,6 +187,86 @@ static void damage_copy(struct fsdecay *decay, struct fschunk *chunk,
 	}
 }
 
+/* --- copies of another history --- */
+
+/* It differs on each node, because equal copies would correct the hash. */
+static uint8_t *foreign_data(const struct fschunk *chunk, uint32_t node)
+{
+	uint8_t *data = malloc(chunk->bytes);
+
+	CHECK(data);
+	for (uint32_t i = 0; i < chunk->bytes; i++)
+		data[i] = (uint8_t)(chunk->data[i] + node + 1);
+	return data;
+}
+
+static void plant_record(struct fsdecay *decay, struct fschunk *chunk,
+			 uint32_t node)
+{
+	const size_t bytes = packrecord_bytes(chunk->bytes);
+	uint8_t *data = foreign_data(chunk, node), *image = calloc(1, bytes);
+	struct packs_record record;
+	char path[32];
+
+	CHECK(image);
+	CHECK(port_node_find_record(decay->world, node, chunk->id, &record));
+	packrecord_make(image, chunk->id, data, chunk->bytes);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", record.fd);
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	CHECK(fd >= 0);
+	CHECK(pwrite(fd, image, bytes, (off_t)record.offset) == (ssize_t)bytes);
+	close(fd);
+	close(record.fd);
+	free(image);
+	free(data);
+	world_cover(decay->world, COVER_COPIES_FOREIGN);
+	note_damage(decay, chunk, node, "gets a foreign record");
+}
+
+/* The put fails if the node has a sound file. */
+static void plant_file(struct fsdecay *decay, const struct fschunk *chunk,
+		       uint32_t node)
+{
+	struct volume *volume = volume_of(decay, node);
+	uint8_t *data = foreign_data(chunk, node);
+	struct chunk_put put = {
+		.id = chunk->id, .data = data, .bytes = chunk->bytes};
+	char path[sizeof(volume->path) + 32];
+	struct chunks *chunks;
+
+	snprintf(path, sizeof(path), "%s/storaged/chunks", volume->path);
+	if (access(path, F_OK) == 0 &&
+	    chunks_open(path, &chunks) == RFS_ERR_OK) {
+		chunk_cache_plant(&volume->chunks, chunks, &put);
+		chunks_close(chunks);
+		world_cover(decay->world, COVER_COPIES_FOREIGN);
+	}
+	free(data);
+}
+
+static void plant_foreign(struct fsdecay *decay)
+{
+	struct world *world = decay->world;
+	struct fschunks *chunks = fsorder_chunks(decay->order);
+	const uint32_t node =
+		(uint32_t)world_between(world, 0, world->node_count - 1);
+	const uint32_t bit = 1u << node;
+
+	for (struct fschunk *chunk = NULL;
+	     (chunk = fschunks_next(chunks, chunk));) {
+		if (!may_strike(chunk) || chunk->decayed & bit)
+			continue;
+		if (!is_packed(chunk) && !port_node_is_up(world, node) &&
+		    !((chunk->listers | chunk->holders) & bit))
+			plant_file(decay, chunk, node);
+		else if (is_packed(chunk) && world_chance(world, 0.1) &&
+			 is_whole_on(decay, chunk, node) &&
+			 is_safe_on(decay, chunk, staying(decay) & ~bit))
+			plant_record(decay, chunk, node);
+	}
+}
+
 /* --- strikes --- */
 
 static void decay_one(struct fsdecay *decay)
@@ -251,6 +332,7 @@ static void strike(void *ctx)
 	struct world *world = decay->world;
 
 	if (world->faults_on) {
+		plant_foreign(decay);
 		strike_once(decay);
 		task_post_outside(world,
 				  world_exponential(world, STRIKE_GAP_NS),

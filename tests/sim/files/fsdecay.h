@@ -5,6 +5,8 @@
  *  decay    a chunk file is damaged or vanishes, or a record of a pack
  *  scatter  each copy of a chunk loses other blocks, so that none is whole
  *  destroy  all copies lose the same block; in every third seed
+ *  foreign  a copy has other content with right checksums, as a lost history
+ *           leaves it: a record, or a file that a stopped node has not got yet
  *  spoil    the writing node computes a wrong hash; in every second seed
  *
  * Except for `destroy`, each block stays sound on a member that is not leaving.

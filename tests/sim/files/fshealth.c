@@ -53,12 +53,61 @@ static void demand_alarm(struct world *world, uint32_t node,
 				      1e9);
 }
 
+/* A node cannot know at once of damage to a copy that it had. */
+static void check_copies(struct world *world, uint32_t asker,
+			 const struct copy_count *count,
+			 const struct fschunk *chunk)
+{
+	for (uint32_t i = 0; i < count->count; i++) {
+		const uint32_t node = count->nodes[i].id - 1;
+
+		if ((chunk->holders | chunk->decayed) >> node & 1 ||
+		    port_node_damaged_ns(world, node) > 0)
+			continue;
+		world_cover(world, COVER_COUNTS_SHORT);
+		if (copy_count_confirms(&count->nodes[i], chunk->id))
+			world_violate(world, asker + 1, "false-copy",
+				      "counts chunk %016" PRIx64 " on node %u",
+				      chunk->id, node + 1);
+	}
+}
+
+/* As `raftfs scrub damaged --copies`, with the answers that the node has. */
+static void count_copies(struct world *world, struct fschunks *chunks,
+			 uint32_t node)
+{
+	const struct daemon *daemon = &world->daemons->nodes[node];
+	struct kv kv;
+
+	if (!daemon->task || !task_runs(daemon->task))
+		return;
+	struct task *before = task_enter(daemon->task);
+
+	if (port_node_begin_read(world, node, &kv)) {
+		const struct storaged *s = daemon->storaged;
+
+		bad_chunks_collect_set_goal(s->collect);
+		const struct copy_count *count =
+			bad_chunks_collect_copies(s->collect, &kv);
+
+		for (struct fschunk *chunk = NULL;
+		     (chunk = fschunks_next(chunks, chunk));)
+			if (!(chunk->id & MACHINE_CHUNK_INLINE) &&
+			    chunk->named_index <= state_applied(s->state))
+				check_copies(world, node, count, chunk);
+		port_node_end_read(world, node, &kv);
+	}
+	task_enter(before);
+}
+
 void fshealth_inspect(struct world *world, struct fschunks *chunks)
 {
 	const int64_t due_ns =
 		DUE_INTERVALS * port_config(world)->storage.scrub_interval_ns;
 	const uint32_t members = port_members(world);
 
+	for (uint32_t node = 0; node < world->node_count; node++)
+		count_copies(world, chunks, node);
 	for (struct fschunk *chunk = NULL;
 	     (chunk = fschunks_next(chunks, chunk));) {
 		const uint32_t bad = members & chunk->decayed & ~chunk->holders;

@@ -6,11 +6,15 @@
 #include <cmocka.h>
 
 #include <stdio.h>
+#include <string.h>
 
 #include "storaged/copies/chunk_scrub.h"
+#include "storaged/core/record/keys.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/data/readchunk.h"
 #include "storaged/log/checkpoint.h"
+#include "storaged/store/chunk_diff.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/state.h"
 #include "tests/unit/storaged/trio.h"
@@ -109,7 +113,7 @@ static void a_stop_keeps_what_was_not_proven(void **state)
 }
 
 /* A base names chunks without any event. The deleted file stands for one of
- * them, with an id of a range that was granted before. */
+ * them. */
 static void a_restored_base_leaves_its_new_chunks_unproven(void **state)
 {
 	struct trio *trio = *state;
@@ -123,7 +127,8 @@ static void a_restored_base_leaves_its_new_chunks_unproven(void **state)
 	struct storaged *s = third(trio);
 
 	chunks_each(s->chunks, delete_file, s->chunks);
-	backfill_restart(s->backfill);
+	backfill_restart(s->backfill,
+			 &(struct id_spans){1, {{0, MACHINE_CHUNK_INLINE}}});
 	assert_false(is_complete(trio));
 	backfill_walk(s->backfill);
 	trio_until(trio, is_complete);
@@ -184,6 +189,166 @@ static void chunk_files_that_vanish_during_a_stop_come_back(void **state)
 	assert_true(has_one_file(trio));
 }
 
+/* --- copies of another history --- */
+
+static const uint8_t foreign[100] = "of a lost history";
+
+static uint64_t last_record(const struct trio *trio)
+{
+	return MACHINE_CHUNK_INLINE | trio->last_index << 8;
+}
+
+static uint64_t plant_record(struct trio *trio)
+{
+	assert_int_equal(packs_put(third(trio)->packs, last_record(trio),
+				   foreign, sizeof(foreign)),
+			 RFS_ERR_OK);
+	return last_record(trio);
+}
+
+static void plant_file(struct storaged *s, uint64_t id)
+{
+	struct chunk_put put = {.id = id,
+				.data = foreign,
+				.bytes = sizeof(foreign),
+				.replaces = true};
+	struct chunk_put *const puts[] = {&put};
+
+	chunks_put(s->chunks, puts, 1);
+	assert_int_equal(put.err, RFS_ERR_OK);
+}
+
+static bool take_id(void *ctx, uint64_t id, uint64_t file_bytes)
+{
+	(void)file_bytes;
+	*(uint64_t *)ctx = id;
+	return false;
+}
+
+static uint64_t put_first_file(struct trio *trio)
+{
+	uint64_t id = 0;
+
+	put_large(trio);
+	trio_until(trio, has_one_file);
+	trio_until(trio, trio_all_applied);
+	chunks_each(third(trio)->chunks, take_id, &id);
+	return id;
+}
+
+static void a_foreign_record_is_not_served(void **state)
+{
+	struct trio *trio = *state;
+
+	plant_record(trio);
+	assert_int_equal(trio_read(trio, 3, trio_find(trio, 3, "39"), 0, 100),
+			 RFS_ERR_OK);
+	assert_memory_equal(trio->reply->data.data, large, 100);
+}
+
+static void expect_corrupt(void *ctx, enum rfs_err err, const uint8_t *data,
+			   uint32_t bytes)
+{
+	(void)ctx, (void)data, (void)bytes;
+	assert_int_equal(err, RFS_ERR_CORRUPT);
+}
+
+static bool has_fetched(struct trio *trio)
+{
+	return third(trio)->counters.chunks_fetched > 0;
+}
+
+static void a_foreign_record_is_not_archived(void **state)
+{
+	struct trio *trio = *state;
+	uint8_t sha256[HASH_BYTES];
+
+	hash_bytes(large, 100, sha256);
+	readchunk_start(&third(trio)->readchunk, plant_record(trio), sha256,
+			expect_corrupt, NULL);
+	trio_until(trio, has_fetched);
+}
+
+static void a_node_is_whole_only_without_foreign_copies(void **state)
+{
+	struct trio *trio = *state;
+	struct storaged *s = third(trio);
+
+	s->config.storage.scrub_interval_ns = 0;
+	plant_record(trio);
+	plant_file(s, put_first_file(trio));
+	backfill_doubt_all(s->backfill);
+	trio_until(trio, is_complete);
+	assert_int_equal(s->counters.chunks_fetched, 2);
+}
+
+static void foreign_files_fail_no_write(void **state)
+{
+	struct trio *trio = *state;
+	const uint64_t next = put_first_file(trio) + 1;
+
+	trio_stop(trio, 2);
+	plant_file(&trio->nodes[0].s, next);
+	plant_file(third(trio), next);
+	put_large(trio);
+	assert_true(chunks_file_bytes(third(trio)->chunks, next) >
+		    sizeof(large));
+}
+
+static void granted_ids_stay_unproven(void **state)
+{
+	struct trio *trio = *state;
+	const uint64_t next = put_first_file(trio) + 1;
+
+	trio_stop(trio, 3);
+	trio_start(trio, 3);
+	trio_until(trio, is_complete);
+	assert_true(
+		id_spans_has(&packs_note(third(trio)->packs)->unproven, next));
+}
+
+static void change_hash(const char *path, uint64_t chunk)
+{
+	uint8_t record[8 + HASH_BYTES];
+	struct lmdbkv *env;
+	struct bytes value;
+	struct key key;
+	struct kv kv;
+
+	assert_int_equal(lmdbkv_open(path, 1u << 24, &env), RFS_ERR_OK);
+	assert_int_equal(lmdbkv_begin_write(env, &kv), RFS_ERR_OK);
+	assert_int_equal(
+		kv_get(&kv, key_number(&key, KEY_CHUNK, chunk), &value),
+		RFS_ERR_OK);
+	memcpy(record, value.data, sizeof(record));
+	record[8] ^= 1;
+	kv_put(&kv, key_number(&key, KEY_CHUNK, chunk),
+	       (struct bytes){record, sizeof(record)});
+	assert_int_equal(lmdbkv_commit(env, &kv), RFS_ERR_OK);
+	lmdbkv_close(env);
+}
+
+static void a_base_changes_new_chunks_and_those_with_another_hash(void **state)
+{
+	struct trio *trio = *state;
+	const uint64_t reused = last_record(trio);
+	char paths[2][CONFIG_PATH_MAX + 32];
+	struct id_spans ids = {0};
+
+	for (uint32_t i = 0; i < 2; i++)
+		snprintf(paths[i], sizeof(paths[i]), "%s/storaged/state.mdb",
+			 trio->nodes[i + 1].s.config.data_dir);
+	trio_stop(trio, 2);
+	const uint64_t added = put_first_file(trio);
+
+	trio_stop(trio, 3);
+	change_hash(paths[0], reused);
+	chunk_diff_find(paths[0], paths[1], &ids);
+	assert_int_equal(ids.count, 2);
+	assert_true(ids.list[0].first == added && ids.list[0].last == added);
+	assert_true(ids.list[1].first == reused && ids.list[1].last == reused);
+}
+
 int main(void)
 {
 #define TRIO_TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -194,6 +359,13 @@ int main(void)
 		TRIO_TEST(a_full_disk_with_all_data_frees_only_by_checkpoints),
 		TRIO_TEST(an_overflow_of_the_list_needs_no_pass),
 		TRIO_TEST(chunk_files_that_vanish_during_a_stop_come_back),
+		TRIO_TEST(a_foreign_record_is_not_served),
+		TRIO_TEST(a_foreign_record_is_not_archived),
+		TRIO_TEST(a_node_is_whole_only_without_foreign_copies),
+		TRIO_TEST(foreign_files_fail_no_write),
+		TRIO_TEST(granted_ids_stay_unproven),
+		TRIO_TEST(
+			a_base_changes_new_chunks_and_those_with_another_hash),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -51,6 +51,24 @@ static void each_chunk_in_use_is_counted_once(void **state)
 	assert_int_equal(copy_count_of(&copy_count, 5), 0);
 }
 
+static void silence_proves_neither_a_copy_nor_a_loss(void **state)
+{
+	struct copy_count copy_count = three_sound_nodes();
+
+	(void)state;
+	assert_false(copy_count_has_doubts(&copy_count));
+	id_spans_add(&copy_count.nodes[2].awaited, 5, 5);
+	assert_true(copy_count_has_doubts(&copy_count));
+	assert_int_equal(copy_count_of(&copy_count, 5), 2);
+	assert_int_equal(copy_count_of(&copy_count, 6), 3);
+	copy_count.nodes[2].answers = false;
+	assert_int_equal(copy_count_of(&copy_count, 6), 2);
+	copy_count.nodes[1].is_behind = true;
+	assert_int_equal(copy_count_of(&copy_count, 6), 1);
+	copy_count.nodes[0].bad = (struct copy_count_list){five, 1};
+	assert_int_equal(copy_count_of(&copy_count, 5), 1);
+}
+
 static void a_node_that_answers_leaves_a_verified_majority(void **state)
 {
 	struct copy_count copy_count = three_sound_nodes();
@@ -92,6 +110,7 @@ int main(void)
 		cmocka_unit_test(each_chunk_in_use_is_counted_once),
 		cmocka_unit_test(
 			a_node_that_answers_leaves_a_verified_majority),
+		cmocka_unit_test(silence_proves_neither_a_copy_nor_a_loss),
 		cmocka_unit_test(a_silent_node_stays_only_for_a_last_copy),
 	};
 

@@ -1,0 +1,48 @@
+/* Finds out whether copies on this disk have the hashes that the state names
+ * (SAFETY.md E10a). The id alone does not say so: a cluster that goes back to
+ * an earlier image uses ids again.
+ *
+ * A chunk file that this process has just stored needs no read. Other copies
+ * are read in batches on a worker: the head of a file, or a whole record of a
+ * pack. The caller asks about one chunk. If the answer is not known, it starts
+ * a batch with that chunk and the following ones, and asks again later.
+ */
+#ifndef RAFTFS_STORAGED_DATA_COPY_CHECK_H
+#define RAFTFS_STORAGED_DATA_COPY_CHECK_H
+
+#include "storaged/store/hash.h"
+
+#define COPY_CHECK_BATCH_MAX 256u
+
+struct copy_check;
+
+struct copy_check_deps {
+	struct work_pool *pool;
+	struct packs *packs;
+	struct chunks *chunks;
+	void (*done)(void *ctx); /* a batch has ended */
+	void *ctx;
+};
+
+enum copy_check_result {
+	COPY_CHECK_UNKNOWN,
+	COPY_CHECK_MATCHES,
+	COPY_CHECK_WRONG, /* another content, or it cannot be read */
+};
+
+/* NULL: no memory. Free it after the workers; it may be NULL. */
+struct copy_check *copy_check_new(const struct copy_check_deps *deps);
+void copy_check_free(struct copy_check *check);
+
+/* For a chunk that is on this disk. Ask in the order of the batch. */
+enum copy_check_result copy_check_find(struct copy_check *check, uint64_t chunk,
+				       const uint8_t sha256[HASH_BYTES]);
+
+/* Forgets the last batch. False: it is still under way; add nothing. */
+bool copy_check_reset(struct copy_check *check);
+/* False: the batch is full now. */
+bool copy_check_add(struct copy_check *check, uint64_t chunk,
+		    const uint8_t sha256[HASH_BYTES]);
+void copy_check_start(struct copy_check *check);
+
+#endif
