@@ -13,7 +13,7 @@ checks_of_node checks_supervisor, checks_daemons, checks_services,
 	checks_restarts, checks_sandboxes, checks_address;
 
 /* checks_links.c: the connections from this node to the others. */
-checks_of_node checks_peers, checks_links, checks_time_links;
+checks_of_node checks_peers, checks_links, checks_link_flaws, checks_time_links;
 
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;

@@ -1,4 +1,4 @@
-/* Finds nodes and ports that cannot be reached, and tells the two apart. */
+/* Finds nodes and ports that cannot be reached, and links that are bad. */
 #include <string.h>
 
 #include "health/checks.h"
@@ -235,6 +235,80 @@ void checks_links(struct findings *found, const struct collect_node *node)
 			continue;
 		for (size_t d = 0; d < LINKED_COUNT; d++)
 			check_link(found, node, to, linked[d]);
+	}
+}
+
+/* --- links that are slow or lose packets --- */
+
+/* Both ends report a link. */
+static bool has_flaw_between(const struct verdict *verdict, const char *a,
+			     const char *b)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		const struct verdict_fault *fault = &verdict->faults[i];
+
+		if ((fault->code == FAULT_LINK_LOSSY ||
+		     fault->code == FAULT_LINK_SLOW) &&
+		    strcmp(fault->node, a) == 0 && strcmp(fault->part, b) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void add_flaw(struct findings *found, const char *name,
+		     const DistributedFs__RaftPeer *peer)
+{
+	const bool slow = strcmp(peer->link_flaw, "slow") == 0;
+	const char *from = peer->link_flaw_inbound ? peer->name : name;
+	const char *to = peer->link_flaw_inbound ? name : peer->name;
+	const char *suspect = peer->link_flaw_here ? name : peer->name;
+	struct verdict_fault *fault = findings_add(
+		found, slow ? FAULT_LINK_SLOW : FAULT_LINK_LOSSY, suspect);
+
+	SAY(fault->part, "%s", peer->link_flaw_here ? peer->name : name);
+	if (slow) {
+		SAY(fault->fault,
+		    "%s: the link from %s to %s carries only %.1f Mbit/s, much "
+		    "less than other links",
+		    suspect, from, to, peer->link_bytes_per_sec * 8e-6);
+		SAY(fault->next,
+		    "on %s: check the speed of the port (ethtool) and rate "
+		    "limits (tc qdisc)",
+		    suspect);
+	} else if (strcmp(peer->link_flaw, "mtu") == 0) {
+		SAY(fault->fault,
+		    "%s: the link from %s to %s drops large packets (%u bytes "
+		    "of "
+		    "data); an MTU on the path is probably too small",
+		    suspect, from, to, peer->link_dropped_bytes);
+		SAY(fault->next,
+		    "compare the MTU of %s (ip link) with that of its switch "
+		    "port and of tunnels",
+		    suspect);
+	} else {
+		SAY(fault->fault,
+		    "%s: the link between %s and %s loses %.1f%% of the "
+		    "packets",
+		    suspect, from, to, peer->link_loss_permille / 10.);
+		SAY(fault->next,
+		    "on %s: check the cable, the switch port and the error "
+		    "counters (ip -s link)",
+		    suspect);
+	}
+}
+
+void checks_link_flaws(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const char *name = collect_name(node);
+
+	for (size_t i = 0; raft != NULL && i < raft->n_peers; i++) {
+		const DistributedFs__RaftPeer *peer = raft->peers[i];
+
+		if (peer->link_flaw[0] != '\0' &&
+		    !has_flaw_between(found->verdict, name, peer->name) &&
+		    !has_flaw_between(found->verdict, peer->name, name))
+			add_flaw(found, name, peer);
 	}
 }
 

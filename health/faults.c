@@ -36,6 +36,12 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "other connections carry what they can; the cluster survives one "
 	     "failure less"),
 	KIND(LINK_REFUSED, WARNING, "the cluster survives one failure less"),
+	KIND(LINK_LOSSY, WARNING,
+	     "clients of this node may wait; all writes wait if a majority "
+	     "needs this link"),
+	KIND(LINK_SLOW, NOTICE,
+	     "clients of this node are slow; all writes are slow if a majority "
+	     "needs this link"),
 	KIND(PROTOCOL_MISMATCH, WARNING,
 	     "the cluster survives one failure less"),
 	KIND(DISK_FULL, WARNING,

@@ -421,14 +421,15 @@ static bool judge_outsider(struct findings *found)
 
 /* Causes come before their consequences, and other notices last. */
 static checks_of_node *const checks[] = {
-	checks_sandboxes, checks_lost_log,	checks_supervisor,
-	checks_address,	  checks_daemons,	checks_peers,
-	checks_links,	  checks_disk,		checks_going_back,
-	checks_agreement, checks_progress,	checks_storage,
-	checks_scrub,	  checks_store_access,	checks_time_links,
-	checks_drift,	  checks_clock_quality, checks_clock_devices,
-	checks_file_time, checks_services,	checks_disk_errors,
-	checks_restarts,  checks_host_clock,	checks_mounts,
+	checks_sandboxes,     checks_lost_log,	checks_supervisor,
+	checks_address,	      checks_daemons,	checks_link_flaws,
+	checks_peers,	      checks_links,	checks_disk,
+	checks_going_back,    checks_agreement, checks_progress,
+	checks_storage,	      checks_scrub,	checks_store_access,
+	checks_time_links,    checks_drift,	checks_clock_quality,
+	checks_clock_devices, checks_file_time, checks_services,
+	checks_disk_errors,   checks_restarts,	checks_host_clock,
+	checks_mounts,
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,

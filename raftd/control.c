@@ -36,6 +36,26 @@ static const char *const rtt_from[] = {
 	[RAFT_RTT_UNKNOWN] = "unknown",
 };
 
+static void fill_flaw(const struct loop *loop, DistributedFs__RaftPeer *peer)
+{
+	static const char *const names[] = {
+		[LINK_FLAW_NONE] = "",
+		[LINK_FLAW_SLOW] = "slow",
+		[LINK_FLAW_MTU] = "mtu",
+		[LINK_FLAW_LOSSY] = "lossy",
+	};
+	const struct link_verdict verdict =
+		peers_link_verdict(loop->peers, peer->node);
+
+	peer->link_flaw = (char *)names[verdict.flaw];
+	peer->link_flaw_inbound =
+		verdict.reading.peer == config_self(loop->config)->id;
+	peer->link_flaw_here = verdict.here;
+	peer->link_bytes_per_sec = verdict.reading.bytes_per_sec;
+	peer->link_loss_permille = verdict.reading.loss_permille;
+	peer->link_dropped_bytes = verdict.reading.dropped_bytes;
+}
+
 static void fill_peer(const struct loop *loop,
 		      const struct raft_peer_view *view,
 		      DistributedFs__RaftPeer *peer)
@@ -64,6 +84,7 @@ static void fill_peer(const struct loop *loop,
 	peer->release = (char *)peers_release(loop->peers, view->id);
 	peer->learner = !view->voter;
 	peer->reads = view->reads;
+	fill_flaw(loop, peer);
 	if (view->went_back.acknowledged_index == 0)
 		return;
 	peer->went_back_from = view->went_back.acknowledged_index;

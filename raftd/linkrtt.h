@@ -13,4 +13,7 @@
 /* Of a connected socket; 0: not TCP, or nothing measured yet. One system call. */
 int64_t linkrtt_least_ns(int fd);
 
+/* The size of its full segments, TCP's header included; 0: not TCP. */
+uint32_t linkrtt_segment_bytes(int fd);
+
 #endif

@@ -99,6 +99,14 @@ static void on_heartbeat(struct ev_loop *ev, ev_timer *timer, int revents)
 
 /* ---- the condition of this node ---- */
 
+static void log_condition(uint32_t was, uint32_t unfit)
+{
+	if (unfit & ~was)
+		log_warn("not fit to lead: %s", raft_unfit_text(unfit & ~was));
+	else if (unfit == 0 && was != 0)
+		log_notice("fit to lead again");
+}
+
 /* Check whether this node is fit to lead. A storaged that hangs does not say so:
  * the leader asks it at each check, a follower at every fourth. */
 static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
@@ -125,17 +133,16 @@ static void check_condition(struct ev_loop *ev, ev_timer *timer, int revents)
 	step_limit_backlog(loop);
 	if (!loop->holding) /* held messages may borrow from a reader */
 		logreads_free_idle(loop->logreads, now_ns);
-	event.unfit = condition_note(&loop->condition, &facts, now_ns);
+	event.unfit = condition_note(&loop->condition, &facts, now_ns) |
+		      peers_probe(loop->peers, raft_membership(loop->raft),
+				  loop->view.commit_index);
 	if (loop->view.role == RAFT_LEADER ||
 	    ++loop->condition_checks % FOLLOWER_CHECKS == 0)
 		storage_ask(loop->storage, now_ns);
 	if (event.unfit == loop->unfit)
 		return;
-	if (event.unfit & ~loop->unfit)
-		log_warn("not fit to lead: %s",
-			 raft_unfit_text(event.unfit & ~loop->unfit));
-	else if (event.unfit == 0)
-		log_notice("fit to lead again");
+	log_condition(loop->unfit & ~RAFT_LINKS_GOOD,
+		      event.unfit & ~RAFT_LINKS_GOOD);
 	loop->unfit = event.unfit;
 	step_post(loop, &event);
 }

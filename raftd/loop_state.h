@@ -79,7 +79,7 @@ struct loop {
 	struct compaction compaction;
 	int64_t majority_linked_raw_ns; /* when it was last (rescue.h) */
 	struct condition condition;
-	uint32_t unfit; /* RAFT_UNFIT_HOST bits that the raft was last told */
+	uint32_t unfit; /* of the last RAFT_EV_HOST */
 	uint32_t condition_checks;
 	struct lag lag;
 	struct dropped dropped;

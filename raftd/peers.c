@@ -14,8 +14,10 @@
 #include "proto/dispatch.h"
 #include "proto/links.h"
 #include "raftd/convert.h"
+#include "raftd/datagrams.h"
 #include "raftd/death_notices.h"
 #include "raftd/greeting.h"
+#include "raftd/link_probes.h"
 #include "raftd/linkrtt.h"
 
 #define PING_FIRST_SEC	  0.05
@@ -38,6 +40,7 @@ struct peer {
 			       */
 	char release[PEERS_RELEASE_MAX]; /* of the same; "" if it did not say */
 	enum peers_names names;		 /* of the same */
+	struct link_probes_path path;
 };
 
 struct peers_question {
@@ -52,7 +55,9 @@ struct peers {
 	const struct peers_events *events;
 	void *ctx;
 	struct links *links;
-	struct death_notices *death_notices;
+	struct datagrams *datagrams;
+	struct death_notices death_notices;
+	struct link_probes probes;
 	uint32_t shown_bytes;
 	uint8_t shown[RAFT_MEMBERSHIP_BYTES_MAX];
 	uint64_t bad_messages;
@@ -114,6 +119,18 @@ static const char *refusal_code(bool forgotten)
 	return forgotten ? REFUSALS_CODE_LOST_LOG : REFUSALS_CODE_OTHER;
 }
 
+static void send_ping(struct link *link)
+{
+	DistributedFs__Ping ping = DISTRIBUTED_FS__PING__INIT;
+	struct peers *peers = link->ctx;
+
+	link_probes_tell(&peers->probes, &ping);
+	ping.raw_ns = clock_raw_ns();
+	/* A full queue means that the peer is slow; its silence will tell. */
+	if (conn_send(link->out, FRAME_PEER_PING, &ping.base, -1) != RFS_ERR_OK)
+		log_debug("peer %s: ping not sent", link->node.name);
+}
+
 static void on_refusal(struct link *link,
 		       const DistributedFs__PeerHelloReply *reply)
 {
@@ -157,8 +174,11 @@ static void on_hello_reply(void *ctx, void *message)
 		keep_release(link, reply->release, reply->reads_names);
 		peer->ping_count = 0;
 		ev_timer_stop(peers->ev, &peer->ping);
-		ev_timer_set(&peer->ping, 0., PING_FIRST_SEC);
+		ev_timer_set(&peer->ping, PING_FIRST_SEC, PING_FIRST_SEC);
 		ev_timer_start(peers->ev, &peer->ping);
+		link_probes_follow(&peer->path, conn_fd(link->out));
+		/* First, because a larger frame may never arrive. */
+		send_ping(link);
 		show_members(link);
 		report_tcp_rtt(link);
 	}
@@ -242,7 +262,6 @@ static void on_ping_due(struct ev_loop *ev, ev_timer *timer, int revents)
 {
 	struct peer *peer = timer->data;
 	struct link *link = &peer->link;
-	DistributedFs__Ping ping = DISTRIBUTED_FS__PING__INIT;
 
 	(void)revents;
 	if (!link->ready) {
@@ -262,10 +281,7 @@ static void on_ping_due(struct ev_loop *ev, ev_timer *timer, int revents)
 	}
 	if (peer->ping_count % PINGS_A_TCP_RTT == 0)
 		report_tcp_rtt(link);
-	ping.raw_ns = clock_raw_ns();
-	/* A full queue means that the peer is slow; its silence will tell. */
-	if (conn_send(link->out, FRAME_PEER_PING, &ping.base, -1) != RFS_ERR_OK)
-		log_debug("peer %s: ping not sent", link->node.name);
+	send_ping(link);
 }
 
 static void on_pong(void *ctx, void *message)
@@ -327,8 +343,14 @@ static void on_message(void *ctx, void *message)
 static void on_ping(void *ctx, void *message)
 {
 	const DistributedFs__Ping *ping = message;
+	DistributedFs__Ping pong = DISTRIBUTED_FS__PING__INIT;
+	struct inbound *in = ctx;
+	struct peers *peers = in->ctx;
 
-	if (inbound_send(ctx, FRAME_PEER_PONG, &ping->base) != RFS_ERR_OK)
+	link_probes_hear(&peers->probes, &((struct peer *)in->link)->path,
+			 in->link->node.id, ping);
+	pong.raw_ns = ping->raw_ns;
+	if (inbound_send(in, FRAME_PEER_PONG, &pong.base) != RFS_ERR_OK)
 		log_debug("peers: pong not sent");
 }
 
@@ -506,6 +528,50 @@ void peers_show(struct peers *peers, const void *image, uint32_t bytes)
 		show_members(link);
 }
 
+/* ---- datagrams ---- */
+
+static void on_datagram(void *ctx, const uint8_t *image, size_t bytes,
+			int64_t wall_ns)
+{
+	struct peers *peers = ctx;
+	struct link_probes_datagram datagram;
+	const struct peer *peer;
+
+	if (!link_probes_parse(&peers->probes, image, bytes, wall_ns,
+			       &datagram)) {
+		death_notices_take(&peers->death_notices, image, bytes);
+		return;
+	}
+	peer = (struct peer *)links_find(peers->links, datagram.sender);
+	if (peer != NULL)
+		link_probes_take(&peers->probes, &peer->path, &datagram);
+}
+
+uint32_t peers_probe(struct peers *peers,
+		     const struct raft_membership *membership,
+		     uint64_t commit_index)
+{
+	struct link_map *map = &peers->probes.map;
+	struct link_gauge *gauge =
+		link_map_tick(map, membership, commit_index, clock_raw_ns());
+	struct peer *peer = NULL;
+
+	if (gauge != NULL)
+		peer = (struct peer *)links_find(peers->links,
+						 gauge->reading.peer);
+	if (peer == NULL)
+		return map->condition;
+	if (peer->link.ready)
+		link_probes_follow(&peer->path, conn_fd(peer->link.out));
+	link_probes_send(&peers->probes, &peer->path, gauge);
+	return map->condition;
+}
+
+struct link_verdict peers_link_verdict(const struct peers *peers, uint32_t node)
+{
+	return link_map_verdict(&peers->probes.map, node);
+}
+
 /* ---- sending ---- */
 
 static bool is_bulk(enum frame_type type, const ProtobufCMessage *message)
@@ -657,12 +723,18 @@ struct peers *peers_new(struct ev_loop *ev, const struct config *config,
 	peers->ctx = ctx;
 	peers->links = links_new(ev, &kind, config_self(config), key, peers);
 	if (peers->links != NULL)
-		peers->death_notices =
-			death_notices_new(ev, config, roster, on_death, peers);
-	if (peers->death_notices == NULL) {
+		peers->datagrams = datagrams_new(ev, config_self(config),
+						 on_datagram, peers);
+	if (peers->datagrams == NULL) {
 		peers_free(peers);
 		return NULL;
 	}
+	peers->death_notices = (struct death_notices){.config = config,
+						      .roster = roster,
+						      .read = on_death,
+						      .ctx = peers};
+	link_probes_init(&peers->probes, config_self(config)->id,
+			 datagrams_fd(peers->datagrams));
 	peers_refresh(peers, false);
 	return peers;
 }
@@ -681,7 +753,7 @@ void peers_free(struct peers *peers)
 {
 	if (peers == NULL)
 		return;
-	death_notices_free(peers->death_notices);
+	datagrams_free(peers->datagrams);
 	links_free(peers->links);
 	free(peers);
 }

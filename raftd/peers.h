@@ -1,5 +1,5 @@
 /* The other nodes' raftd: Raft's messages, snapshots, pings and questions to the
- * leader, over the links of proto/links.h, and death notices over UDP.
+ * leader, over the links of proto/links.h, and death notices and probes over UDP.
  *
  * A message that cannot be sent now is dropped: Raft treats it as lost. The roster
  * says who the peers are; greeting.h judges their hellos. A removed node is told so
@@ -27,6 +27,7 @@
 #include "relay.pb-c.h"
 #include "proto/frame.h"
 #include "proto/links.h"
+#include "raftd/core/link_map.h"
 #include "raftd/core/raft.h"
 #include "raftd/roster.h"
 
@@ -97,6 +98,13 @@ RFS_MUST_USE enum rfs_err peers_send_frame(struct peers *peers, uint32_t node,
 /* Answer the peer that asked through `control`. */
 void peers_answer(struct peers_question *question,
 		  const DistributedFs__PeerControlDone *done);
+
+/* Measure the links; call it four times a second. Returns their condition:
+ * RAFT_UNFIT_LINK, RAFT_LINKS_GOOD or 0. */
+uint32_t peers_probe(struct peers *peers,
+		     const struct raft_membership *membership,
+		     uint64_t commit_index);
+struct link_verdict peers_link_verdict(const struct peers *peers, uint32_t node);
 
 /* For reports and the status. */
 const struct links *peers_links(const struct peers *peers);

@@ -197,6 +197,7 @@ static void append_follow(struct raft *raft, const struct raft_message *m)
 	leader->led_term = m->term;
 	raft->met_leader = true;
 	raft->campaigns = 0;
+	raft->fitness.yield_until_raw_ns = 0;
 	raft->leader_heard_raw_ns = raft->now.raw_ns;
 	election_timer_reset(raft);
 	idle_follow(raft, m->append.rest_ns);

@@ -159,7 +159,7 @@ void election_start(struct raft *raft, bool transfer)
 
 void election_begin(struct raft *raft)
 {
-	if (election_may_stand(raft)) {
+	if (election_may_stand(raft) && !fitness_yields(raft)) {
 		election_start(raft, false);
 		return;
 	}

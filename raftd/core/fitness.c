@@ -23,6 +23,7 @@ void fitness_start_leading(struct raft *raft)
 	fitness->reasons = 0;
 	fitness->since_raw_ns = raft->now.raw_ns;
 	fitness->rank = 0;
+	fitness->yield_until_raw_ns = 0;
 	for (uint32_t i = 0; i < raft->peer_count; i++) {
 		raft->peers[i].condition = 0;
 		raft->peers[i].disk = (struct rtt){ 0 };
@@ -35,7 +36,7 @@ uint32_t fitness_condition(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
 	int64_t now_ns = raft->now.raw_ns;
-	uint32_t condition = fitness->host;
+	uint32_t condition = fitness->host | fitness->links;
 
 	if (fitness->clock_lost_raw_ns != 0 &&
 	    now_ns - fitness->clock_lost_raw_ns >= FITNESS_CLOCK_NS)
@@ -133,6 +134,17 @@ static bool has_clock(const struct raft *raft, uint32_t position)
 	return (raft->peers[position].condition & RAFT_UNFIT_CLOCK) == 0;
 }
 
+/* Lower is better. Only a leader with bad links needs proof of good ones. */
+static uint32_t link_class(const struct raft *raft, uint32_t position)
+{
+	const uint32_t condition = raft->peers[position].condition;
+
+	if (condition & RAFT_UNFIT_LINK)
+		return 2;
+	return raft->fitness.links == RAFT_UNFIT_LINK &&
+	       (condition & RAFT_LINKS_GOOD) == 0;
+}
+
 /* Durations within a factor of four are alike, and all quick ones. */
 static uint32_t disk_class(int64_t disk_ns)
 {
@@ -149,7 +161,7 @@ static uint32_t distance(const struct raft *raft, uint32_t position)
 	return raft->peers[position].id - raft->config.self;
 }
 
-/* Does a go before b? By use, clock, disk and log. */
+/* Does a go before b? By use, links, clock, disk and log. */
 static bool goes_before(const struct raft *raft, uint32_t a, uint32_t b)
 {
 	uint64_t commit = raft->commit_index;
@@ -161,6 +173,8 @@ static bool goes_before(const struct raft *raft, uint32_t a, uint32_t b)
 
 	if (useful_a != useful_b)
 		return useful_a;
+	if (link_class(raft, a) != link_class(raft, b))
+		return link_class(raft, a) < link_class(raft, b);
 	if (has_clock(raft, a) != has_clock(raft, b))
 		return has_clock(raft, a);
 	if (disk_a != disk_b)
@@ -243,11 +257,14 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 		reasons &= ~RAFT_UNFIT_CLOCK;
 	if (most_contradict(raft))
 		reasons |= RAFT_UNFIT_CONTRADICTED;
+	/* Their figure includes the time on our links. */
 	if (is_much_slower(theirs_ns, ours_ns))
-		reasons &= RAFT_UNFIT_HOST;
+		reasons &= RAFT_UNFIT_HOST | RAFT_UNFIT_LINK;
 	if (raft->peers[best].disk.smoothed_ns != 0 &&
 	    is_much_slower(ours_ns, theirs_ns))
 		reasons |= RAFT_UNFIT_SLOW_DISK;
+	if (link_class(raft, best) != 0)
+		reasons &= RAFT_UNFIT_HOST;
 	return reasons;
 }
 
@@ -284,11 +301,28 @@ static void note_hand_over(struct raft *raft, uint32_t to)
 		   raft_unfit_text(fitness->reasons));
 }
 
-void fitness_kept(struct raft *raft)
+bool fitness_kept(struct raft *raft)
 {
+	if ((raft->fitness.reasons & RAFT_UNFIT_LINK) &&
+	    best_position(raft) != MEMBERS_NONE)
+		return false;
 	if (raft->fitness.reasons != 0)
 		raft->fitness.again_raw_ns =
 			raft->now.raw_ns + FITNESS_LASTS_NS;
+	return true;
+}
+
+bool fitness_yields(struct raft *raft)
+{
+	struct fitness *fitness = &raft->fitness;
+
+	if (fitness->links != RAFT_UNFIT_LINK)
+		return false;
+	if (fitness->yield_until_raw_ns == 0)
+		fitness->yield_until_raw_ns =
+			raft->now.raw_ns +
+			2 * raft->config.election_timeout_max_ns;
+	return raft->now.raw_ns < fitness->yield_until_raw_ns;
 }
 
 uint32_t fitness_look(struct raft *raft)
@@ -303,6 +337,7 @@ uint32_t fitness_look(struct raft *raft)
 	best = best_position(raft);
 	reasons = best == MEMBERS_NONE ? fitness_condition(raft) :
 					 reasons_to_go(raft, best);
+	reasons &= ~RAFT_LINKS_GOOD;
 	if (fitness->forced_term == raft->term)
 		reasons &= RAFT_UNFIT_HOST;
 	if (reasons == 0 || (reasons & fitness->reasons) == 0)
@@ -322,6 +357,8 @@ const char *raft_unfit_text(uint32_t unfit)
 		return "its storaged does not serve";
 	if (unfit & RAFT_UNFIT_HUNG)
 		return "its storaged hangs";
+	if (unfit & RAFT_UNFIT_LINK)
+		return "its network link is slow or loses packets";
 	if (unfit & RAFT_UNFIT_CONTRADICTED)
 		return "most of the others' clocks contradict its stamps";
 	if (unfit & RAFT_UNFIT_CLOCK)
@@ -347,7 +384,8 @@ enum raft_transfer raft_transfer_answer(const struct raft *raft, uint32_t peer,
 	if (raft->peers[at].progress.state == PROGRESS_SNAPSHOT ||
 	    raft->peers[at].progress.lagging.active)
 		return RAFT_TRANSFER_BEHIND;
-	if (!is_eligible(raft, at))
+	if (!is_eligible(raft, at) ||
+	    (!force && (raft->peers[at].condition & RAFT_UNFIT_LINK)))
 		return RAFT_TRANSFER_UNFIT;
 	return !force && is_much_slower(fitness_peer_disk_ns(raft, at),
 					fitness_disk_ns(raft)) ?

@@ -2,7 +2,8 @@
  *
  * A leader can be useless although its raft works: its log cannot grow, its
  * storaged is gone or hangs, its clock is of no use or contradicted by most of
- * the others, its disk is much slower than theirs. It then hands over (thesis
+ * the others, its disk is much slower than theirs, its links are bad
+ * (link_map.h). It then hands over (thesis
  * 3.10), with its lease given up, to the best follower - never to one that is
  * no better, and not again and again: a reason must last, two hand-overs are
  * seconds apart at least, and each makes the next one rarer.
@@ -24,6 +25,8 @@ struct rtt;
 
 struct fitness {
 	uint32_t host;		  /* RAFT_UNFIT_*: the host's word */
+	uint32_t links;		  /* RAFT_UNFIT_LINK, RAFT_LINKS_GOOD or 0 */
+	int64_t yield_until_raw_ns; /* 0: a leader was heard since it yielded */
 	int64_t clock_lost_raw_ns; /* when it became unusable; 0: it is not */
 	int64_t contradicted_raw_ns; /* following: when a stamp last was; 0 */
 	uint32_t rank; /* following: our place in line, from 1; 0: not told */
@@ -59,8 +62,13 @@ void fitness_note_disk(struct rtt *disk, int64_t took_ns);
 int64_t fitness_disk_ns(const struct raft *raft);
 int64_t fitness_peer_disk_ns(const struct raft *raft, uint32_t position);
 
-/* Nobody took over: no reason to wait long before the next attempt. */
-void fitness_kept(struct raft *raft);
+/* Nobody took over. True: this leader goes on, and tries again soon. False: it
+ * must step down, because a hand-over may never pass its links. */
+bool fitness_kept(struct raft *raft);
+
+/* No leader is heard. True: this node leaves the election to those with better
+ * links. It does so only for a while, because its log may be needed. */
+bool fitness_yields(struct raft *raft);
 
 /* Leader, in every step: the node to hand over to now, or RAFT_NOBODY. */
 uint32_t fitness_look(struct raft *raft);

@@ -363,6 +363,8 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 		break;
 	case RAFT_EV_HOST:
 		raft->fitness.host = event->unfit & RAFT_UNFIT_HOST;
+		raft->fitness.links =
+			event->unfit & (RAFT_UNFIT_LINK | RAFT_LINKS_GOOD);
 		break;
 	case RAFT_EV_CONFIGURE:
 		configure_request(raft, &event->configure);

@@ -268,7 +268,7 @@ struct raft_floor {
 };
 
 /* What keeps a node from being of use as a leader, as bits (fitness.h). The
- * host knows the first three; the core sees the others. */
+ * host knows the first three and the last two; the core sees the others. */
 #define RAFT_UNFIT_DISK_FULL	1u  /* its log cannot grow */
 #define RAFT_UNFIT_UNSERVED	2u  /* its storaged is gone, or restores */
 #define RAFT_UNFIT_HUNG		4u  /* its storaged does not answer, or apply */
@@ -276,6 +276,8 @@ struct raft_floor {
 #define RAFT_UNFIT_CONTRADICTED 16u /* leader: by most of the others' clocks */
 #define RAFT_UNFIT_SLOW_DISK	32u /* leader: much slower than another one's */
 #define RAFT_CONTRADICTS	64u /* follower: its clock, the leader's stamps */
+#define RAFT_UNFIT_LINK		128u /* each of its quorums needs a bad link */
+#define RAFT_LINKS_GOOD		256u /* no fault: it has a quorum over good links */
 #define RAFT_UNFIT_HOST                                                        \
 	(RAFT_UNFIT_DISK_FULL | RAFT_UNFIT_UNSERVED | RAFT_UNFIT_HUNG)
 
@@ -529,7 +531,7 @@ struct raft_event {
 		/* PEER_LOST, SNAPSHOT_FAILED; TRANSFER: RAFT_NOBODY is who
 		 * should lead next, if there is one */
 		uint32_t peer;
-		uint32_t unfit; /* HOST: bits of RAFT_UNFIT_HOST, from now on */
+		uint32_t unfit; /* HOST: the bits that it knows, from now on */
 		/* SNAPSHOT_TAKEN, _INSTALLED. The host puts one in place only
 		 * while its index is above effects.commit_index. */
 		struct {
@@ -545,8 +547,8 @@ struct raft_event {
 		int64_t lease_ns;		 /* LEASE: as in raft_config */
 	};
 	/* TRANSFER: an operator insists. The peer becomes leader although its
-	 * disk is slow or its clock unusable, and does not hand over for these
-	 * reasons during that term. */
+	 * disk or link is slow or its clock unusable, and does not hand over for
+	 * these reasons during that term. */
 	bool force;
 };
 

@@ -28,6 +28,9 @@
 #define READERS_LATE_NS	       (10 * NS_PER_MS)
 #define READERS_SILENCE_FACTOR 3
 #define READERS_KEEP_UP_NS     NS_PER_SEC
+/* The same for a holder with bad links, which would soon be late again. */
+#define READERS_BAD_LATE_NS    NS_PER_MS
+#define READERS_BAD_KEEP_UP_NS (30 * NS_PER_SEC)
 
 /* May the node hold reader leases? A learner may not: nobody waits for one
  * (R-11). While a membership is not committed, a successor may not know it. */
@@ -149,13 +152,18 @@ void readers_hear_answer(struct raft *raft, struct peer *peer,
 	(void)raft;
 }
 
+static void refuse(const struct raft *raft, struct lent *reader, int64_t for_ns)
+{
+	if (reader->refused_until_raw_ns < raft->now.raw_ns + for_ns)
+		reader->refused_until_raw_ns = raft->now.raw_ns + for_ns;
+}
+
 /* It was silent: whatever the reason, it has to show that it keeps up. */
 void readers_note_silence(struct raft *raft, struct peer *peer)
 {
 	if (raft->now.raw_ns - peer->heard_raw_ns >
 	    READERS_SILENCE_FACTOR * rtt_election_timeout_ns(raft))
-		peer->progress.reader.refused_until_raw_ns =
-			raft->now.raw_ns + READERS_KEEP_UP_NS;
+		refuse(raft, &peer->progress.reader, READERS_KEEP_UP_NS);
 }
 
 void readers_hear_question(struct raft *raft, const struct raft_message *m)
@@ -200,6 +208,17 @@ static bool is_close(const struct raft *raft, const struct lent *reader)
 			READERS_LATE_NS);
 }
 
+/* Its receipts would wait for that disk: see readers_owes_receipt(). */
+static bool has_stuck_disk(const struct raft *raft, const struct progress *p)
+{
+	const uint64_t next = p->match_index + 1;
+
+	return next <= raft->commit_index &&
+	       (next < log_first_index(&raft->log) ||
+		raft->now.raw_ns - log_received_raw_ns(&raft->log, next) >
+			READERS_KEEP_UP_NS);
+}
+
 /* L1. From here on nothing is committed that it has not received. */
 void readers_grant(struct raft *raft, struct raft_message *reply)
 {
@@ -211,6 +230,7 @@ void readers_grant(struct raft *raft, struct raft_message *reply)
 	    raft->commit_index < raft->term_first_index ||
 	    !reads_lease_until(raft, &until_ns) || !may_hold(raft, reply->to) ||
 	    !all_are_aware(raft) ||
+	    has_stuck_disk(raft, &peer_meet(raft, reply->to)->progress) ||
 	    !absent_allows(raft, &peer_meet(raft, reply->to)->progress) ||
 	    !is_close(raft, reader))
 		return;
@@ -232,16 +252,20 @@ static bool has_left(const struct raft *raft, uint32_t at)
 		       raft->membership.index;
 }
 
-static void note_late(struct raft *raft, struct lent *reader, bool late)
+static void note_late(struct raft *raft, struct peer *peer, bool late)
 {
+	const bool bad = (peer->condition & RAFT_UNFIT_LINK) != 0;
+	struct lent *reader = &peer->progress.reader;
+
 	if (late && reader->late_raw_ns == 0) {
 		reader->late_raw_ns = raft->now.raw_ns;
 		raft->counters.commits_waited_reader++;
 	}
 	if (reader->late_raw_ns != 0 &&
-	    raft->now.raw_ns - reader->late_raw_ns > READERS_LATE_NS)
-		reader->refused_until_raw_ns =
-			raft->now.raw_ns + READERS_KEEP_UP_NS;
+	    raft->now.raw_ns - reader->late_raw_ns >
+		    (bad ? READERS_BAD_LATE_NS : READERS_LATE_NS))
+		refuse(raft, reader,
+		       bad ? READERS_BAD_KEEP_UP_NS : READERS_KEEP_UP_NS);
 	if (!late)
 		reader->late_raw_ns = 0;
 }
@@ -258,7 +282,7 @@ uint64_t readers_received(struct raft *raft, uint64_t reached)
 			    reader->received_index < reached &&
 			    !has_left(raft, i);
 
-		note_late(raft, reader, late);
+		note_late(raft, &raft->peers[i], late);
 		if (!late)
 			continue;
 		if (reader->received_index < least)

@@ -86,9 +86,8 @@ void transfer_advance(struct raft *raft)
 		return;
 	if (raft->now.raw_ns >= raft->transfer_deadline_raw_ns) {
 		raft_story(raft, "%u did not take over", raft->transfer_to);
-		fitness_kept(raft);
 		transfer_end(raft);
-		if (!election_may_stand(raft))
+		if (!fitness_kept(raft) || !election_may_stand(raft))
 			become_follower(raft, raft->term, RAFT_NOBODY);
 		return;
 	}

@@ -29,6 +29,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_BEYOND_RHO] = "beyond-rho",
 	[SCENARIO_FOUNDERS] = "founders",
 	[SCENARIO_TIMELINE] = "timeline",
+	[SCENARIO_LINKS] = "links",
 	[SCENARIO_FILES] = "files",
 	[SCENARIO_LOCKS] = "locks",
 	[SCENARIO_DELEGATIONS] = "delegations",
@@ -55,9 +56,11 @@ static struct sim_options options_of(const struct batch *batch, uint64_t seed)
 	options.node_count = batch->nodes ? batch->nodes : sizes[seed % 8];
 	if (batch->scenario >= 0)
 		options.scenario = (enum sim_scenario)batch->scenario;
+	else if (seed % 42 == 41)
+		options.scenario = SCENARIO_LINKS;
 	else if (seed % 3 == 0)
 		options.scenario =
-			(enum sim_scenario)(seed / 3 % SCENARIO_FILES);
+			(enum sim_scenario)(seed / 3 % SCENARIO_LINKS);
 	else if (seed % 6 == 1 && !options.record) /* they have no trace */
 		options.scenario = (enum sim_scenario)(
 			SCENARIO_FILES +

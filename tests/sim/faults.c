@@ -517,7 +517,8 @@ void faults_init(struct world *world)
 			    : (kinds[i].scenarios >> scenario) & 1)
 			faults->weights[i] = kinds[i].weight;
 	world->faults_on =
-		scenario != SCENARIO_CALM && scenario != SCENARIO_IDLE;
+		scenario != SCENARIO_CALM && scenario != SCENARIO_IDLE &&
+		scenario != SCENARIO_LINKS;
 	if (world->faults_on && schedules_apply(world))
 		schedules_init(world);
 	else if (world->faults_on)

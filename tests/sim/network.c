@@ -82,7 +82,9 @@ static struct flight *flight_new(struct world *world, uint32_t from,
 		.generation = world->network->streams[from][to].generation,
 		.incarnation = world->nodes[to].procs[PROC_RAFTD].incarnation,
 	};
-	if (count)
+	if (count && world->network->drops_entries[from])
+		flight->message.append.count = 0;
+	else if (count)
 		memcpy(flight->facts, facts, row);
 	return flight;
 }

@@ -49,6 +49,7 @@ struct packet {
 struct network {
 	int64_t delay_ns[SIM_NODES_MAX][SIM_NODES_MAX];
 	int blocked[SIM_NODES_MAX][SIM_NODES_MAX];
+	bool drops_entries[SIM_NODES_MAX]; /* of this sender: they are large */
 	struct stream {
 		uint32_t generation;
 		int64_t last_delivery_ns;

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "tests/sim/bad_links.h"
 #include "tests/sim/changes.h"
 #include "tests/sim/checks.h"
 #include "tests/sim/clients.h"
@@ -152,7 +153,10 @@ static void run_raft_scenario(struct world *world)
 	faults_init(world);
 	changes_init(world);
 	settings_init(world);
-	world_run_until(world, world->options.duration_ns);
+	if (world->options.scenario == SCENARIO_LINKS)
+		bad_links_run(world);
+	else
+		world_run_until(world, world->options.duration_ns);
 	recover(world);
 	record_close(world);
 }

@@ -52,6 +52,7 @@ enum sim_scenario {
 	SCENARIO_FORGET,     /* another */
 	SCENARIO_FOUNDERS,   /* start late, lose their disks, and crash */
 	SCENARIO_TIMELINE,   /* a quiet log; clock daemons and nodes restart */
+	SCENARIO_LINKS,	     /* see bad_links.h */
 	SCENARIO_FILES,	     /* these run the real storaged: daemon/port.h */
 	SCENARIO_LOCKS,
 	SCENARIO_DELEGATIONS,

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "proto/death.h"
+#include "raftd/datagrams.h"
 #include "raftd/death_notices.h"
 #include "tests/unit/ports.h"
 
@@ -20,7 +21,8 @@ struct fixture {
 	struct config config;
 	struct roster roster;
 	struct node_key key[2];
-	struct death_notices *notices;
+	struct death_notices notices;
+	struct datagrams *datagrams;
 	uint32_t node;
 	uint64_t incarnation;
 	uint64_t term_led;
@@ -36,6 +38,13 @@ static void on_read(void *ctx, uint32_t node, uint64_t incarnation,
 	f->incarnation = incarnation;
 	f->term_led = term_led;
 	f->read_count++;
+}
+
+static void on_datagram(void *ctx, const uint8_t *image, size_t bytes,
+			int64_t wall_ns)
+{
+	assert_true(wall_ns > 0);
+	death_notices_take(ctx, image, bytes);
 }
 
 static int setup(void **state)
@@ -58,8 +67,13 @@ static int setup(void **state)
 	memset(f->config.digest, 0xd1, sizeof(f->config.digest));
 	f->ev = ev_loop_new(EVFLAG_AUTO);
 	roster_init(&f->roster, &f->config);
-	f->notices = death_notices_new(f->ev, &f->config, &f->roster, on_read, f);
-	assert_non_null(f->notices);
+	f->notices = (struct death_notices){.config = &f->config,
+					    .roster = &f->roster,
+					    .read = on_read,
+					    .ctx = f};
+	f->datagrams = datagrams_new(f->ev, &f->config.nodes[0], on_datagram,
+				     &f->notices);
+	assert_non_null(f->datagrams);
 	*state = f;
 	return 0;
 }
@@ -68,7 +82,7 @@ static int teardown(void **state)
 {
 	struct fixture *f = *state;
 
-	death_notices_free(f->notices);
+	datagrams_free(f->datagrams);
 	ev_loop_destroy(f->ev);
 	return 0;
 }

@@ -1,0 +1,93 @@
+/* Measures the link to one peer, by rounds of datagrams that the peer echoes
+ * (SAFETY.md E17). Unlike a probe over TCP, a lost one holds up no message.
+ *
+ *	small, large, small, small, and in some rounds a train of medium ones
+ *
+ * The large one has the size of TCP's full packets. If it alone is lost, the
+ * path is an MTU black hole (RFC 2923). The train is sent at once, and arrives
+ * spaced by the rate of the narrowest hop (packet dispersion).
+ *
+ * A busy link or host is not a bad one. Other traffic delays a train, but
+ * hardly spreads it. A loss counts only if no queue explains it. The times of
+ * arrival are the kernels', so they do not include a wait for the processor.
+ *
+ * Probes carry wall times, of which only differences on one host are used. A
+ * step of such a clock spoils one round, and no result rests on one round.
+ */
+#ifndef RAFTFS_RAFTD_CORE_LINK_GAUGE_H
+#define RAFTFS_RAFTD_CORE_LINK_GAUGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define LINK_GAUGE_PROBES_MAX  60u
+#define LINK_GAUGE_SMALL_BYTES 40u
+#define LINK_GAUGE_TRAINS      8u /* over which losses are counted */
+
+/* The result for one direction. Losses include those of the echoes. */
+struct link_reading {
+	uint32_t peer;
+	bool settled; /* the last round has confirmed it */
+	bool lossy;
+	bool narrow; /* bytes_per_sec is the link's rate; else a lower bound */
+	uint32_t loss_permille;
+	uint32_t dropped_bytes; /* such payloads never arrive; 0: all do */
+	uint32_t bytes_per_sec; /* 0: not known */
+};
+
+struct link_echo {
+	uint32_t round;
+	uint32_t index;
+	int64_t arrived_wall_ns;  /* the probe, on the peer's clock */
+	int64_t held_ns;	  /* from then until the echo left */
+	int64_t returned_wall_ns; /* the echo, on this host's clock */
+};
+
+/* Begins as all zero, except for reading.peer. */
+struct link_gauge {
+	struct link_reading reading;
+
+	uint32_t round;
+	uint32_t probe_count; /* 0: the round has ended */
+	uint32_t echo_count, echo_count_at_tick;
+	uint32_t large_bytes;
+	int64_t began_raw_ns;
+	struct link_probe {
+		bool echoed;
+		int64_t sent_wall_ns, arrived_wall_ns, rtt_ns;
+	} probes[LINK_GAUGE_PROBES_MAX];
+
+	int64_t base_rtt_ns; /* without a queue; 0: not known */
+	uint32_t train_length;
+	uint32_t train_count;
+	struct link_losses {
+		uint32_t echo_count, hole_count;
+	} trains[LINK_GAUGE_TRAINS];
+	/* Numbers of rounds in a row. */
+	uint32_t silent_rounds, unsettled_rounds;
+	uint32_t large_lost_rounds, other_rate_rounds;
+};
+
+/* The time from which the next round may begin; INT64_MAX: one is under way. */
+int64_t link_gauge_due_raw_ns(const struct link_gauge *gauge);
+
+/* Begin a round of gauge->probe_count probes. `in_use`: clients write, so a
+ * train is worth its traffic. */
+void link_gauge_begin(struct link_gauge *gauge, bool in_use, int64_t raw_ns);
+
+/* The host sends this probe now. Returns the size of its payload. full_bytes is
+ * the payload that makes a packet as large as TCP's. */
+uint32_t link_gauge_send(struct link_gauge *gauge, uint32_t index,
+			 uint32_t full_bytes, int64_t wall_ns);
+
+/* Late, repeated and impossible echoes are ignored. */
+void link_gauge_echo(struct link_gauge *gauge, const struct link_echo *echo);
+
+/* Call this a few times a second. It ends a round whose echoes have ceased. */
+void link_gauge_tick(struct link_gauge *gauge, int64_t raw_ns);
+
+/* Is the difference more than noise? */
+bool link_gauge_differ(const struct link_reading *a,
+		       const struct link_reading *b);
+
+#endif

@@ -1,0 +1,29 @@
+/* The UDP socket on raft_port, for death notices and the probes of links. */
+#ifndef RAFTFS_RAFTD_DATAGRAMS_H
+#define RAFTFS_RAFTD_DATAGRAMS_H
+
+#include <ev.h>
+#include <stdint.h>
+
+#include "common/config/config.h"
+
+#define DATAGRAMS_FRONT_BYTES 256
+
+struct datagrams;
+
+/* A datagram from anybody, cut to DATAGRAMS_FRONT_BYTES and borrowed. wall_ns
+ * is the time at which the kernel received it. */
+typedef void datagrams_read(void *ctx, const uint8_t *image, size_t bytes,
+			    int64_t wall_ns);
+
+/* NULL: cannot bind (logged), or no memory. */
+struct datagrams *datagrams_new(struct ev_loop *ev,
+				const struct config_node *self,
+				datagrams_read *read, void *ctx);
+
+/* The socket, for sending. It does not block. */
+int datagrams_fd(const struct datagrams *datagrams);
+
+void datagrams_free(struct datagrams *datagrams); /* may be NULL */
+
+#endif

@@ -1,0 +1,20 @@
+/* The scenario `links` (SAFETY.md E17): the port of the leader, or of all
+ * nodes, becomes thin, lossy, saturated or an MTU black hole, and then well
+ * again.
+ *
+ * Each node runs the real raftd/core/link_map.h on probes that pass a model of
+ * the ports. A black hole also takes the entries out of Raft's messages.
+ *
+ * link-leader  a node with a bad port leads, while the others have good ones
+ * link-alarm   a node with a port like the others' counts as unfit
+ * link-named   a verdict names the wrong flaw or end, or outlasts the fault
+ */
+#ifndef RAFTFS_TESTS_SIM_BAD_LINKS_H
+#define RAFTFS_TESTS_SIM_BAD_LINKS_H
+
+#include "tests/sim/world.h"
+
+/* Runs the world through one such fault, which the seed chooses. */
+void bad_links_run(struct world *world);
+
+#endif
