@@ -63,10 +63,10 @@ groups:
           description: *next
 
       - alert: RaftfsLinkDown
-        expr: job_code_node_severity:raftfs_fault:max{code=~"ADDRESS_MISSING|LINK_DOWN|LINK_REFUSED|PROTOCOL_MISMATCH|TIME_LINK_DOWN"}
+        expr: job_code_node_severity:raftfs_fault:max{code=~"ADDRESS_MISSING|LINK_DOWN|LINK_LOSSY|LINK_REFUSED|LINK_SLOW|PROTOCOL_MISMATCH|TIME_LINK_DOWN"}
         for: 2m
         annotations:
-          summary: "A connection to {{ $labels.node }} fails."
+          summary: "A connection to {{ $labels.node }} fails or is slow."
           description: *next
 
       - alert: RaftfsDiskFull

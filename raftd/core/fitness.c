@@ -9,6 +9,7 @@
 #define FITNESS_CLOCK_NS      (2 * NS_PER_SEC) /* unusable for so long */
 #define FITNESS_CONTRADICT_NS (1 * NS_PER_SEC) /* a report stands so long */
 #define FITNESS_LASTS_NS      (500 * NS_PER_MS)
+#define FITNESS_URGENT_NS     (1 * NS_PER_SEC)
 #define FITNESS_AGAIN_NS      (5 * NS_PER_SEC)
 #define FITNESS_AGAIN_MAX_NS  (320 * NS_PER_SEC)
 #define FITNESS_DISK_MIN_NS   (20 * NS_PER_MS) /* quicker is quick enough */
@@ -268,12 +269,25 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 	return reasons;
 }
 
+/* All writes wait for a hung storaged, so its pause does not grow. */
+static bool is_urgent(const struct raft *raft)
+{
+	const struct fitness *fitness = &raft->fitness;
+
+	return raft->transfer_to == RAFT_NOBODY &&
+	       (fitness->reasons & RAFT_UNFIT_HUNG) != 0 &&
+	       raft->now.raw_ns - fitness->since_raw_ns >= FITNESS_URGENT_NS &&
+	       raft->now.raw_ns - fitness->last.raw_ns >= FITNESS_AGAIN_NS;
+}
+
 /* What the host says of itself it has seen last already. */
 static bool is_due(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
 	int64_t lasted_ns = raft->now.raw_ns - fitness->since_raw_ns;
 
+	if (is_urgent(raft))
+		return true;
 	if (raft->transfer_to != RAFT_NOBODY || fitness->reasons == 0 ||
 	    raft->now.raw_ns < fitness->again_raw_ns)
 		return false;

@@ -3,10 +3,10 @@
  * A leader can be useless although its raft works: its log cannot grow, its
  * storaged is gone or hangs, its clock is of no use or contradicted by most of
  * the others, its disk is much slower than theirs, its links are bad
- * (link_map.h). It then hands over (thesis
- * 3.10), with its lease given up, to the best follower - never to one that is
- * no better, and not again and again: a reason must last, two hand-overs are
- * seconds apart at least, and each makes the next one rarer.
+ * (link_map.h). It then hands over (thesis 3.10), with its lease given up, to
+ * the best follower - never to one that is no better, and not again and again:
+ * a reason must last, two hand-overs are seconds apart at least, and each makes
+ * the next one rarer.
  *
  * What is known of followers: their own word in every answer, and how long
  * they take to make entries durable, measured against this node's own disk by

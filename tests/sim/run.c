@@ -54,6 +54,8 @@ static void draw_profile(struct world *world)
 		profile->external = world_chance(world, 0.5);
 	else if (world->options.scenario == SCENARIO_MIXED)
 		profile->external = world_chance(world, 0.15);
+	if (world->options.scenario == SCENARIO_LINKS)
+		profile->think_ns *= 5;
 	profile->inflight_entries = 64;
 	schedules_profile(world);
 	if (world->options.scenario >= SCENARIO_FILES)

@@ -17,7 +17,8 @@ struct fixture {
 	struct raft *raft;
 	struct raft_effects effects;
 	int64_t now_ns;
-	uint64_t last; /* entry of the leader's log */
+	uint64_t last;	    /* entry of the leader's log */
+	uint32_t condition; /* that node 2 reports */
 };
 
 static void step(struct fixture *f, struct raft_event *event)
@@ -47,11 +48,13 @@ static void acknowledge(struct fixture *f, uint32_t from, uint64_t session)
 	receive(f, &(struct raft_message){
 			   .type = RAFT_MSG_APPEND_REPLY,
 			   .from = from,
-			   .append_reply = {.accepted = true,
-					    .match_index = f->last,
-					    .reads = true,
-					    .session = session,
-					    .received_index = f->last}});
+			   .append_reply = {
+				   .accepted = true,
+				   .match_index = f->last,
+				   .reads = true,
+				   .condition = from == 2 ? f->condition : 0,
+				   .session = session,
+				   .received_index = f->last}});
 }
 
 static void persist(struct fixture *f)
@@ -198,6 +201,55 @@ static void one_session_at_a_time(void **state)
 	assert_int_equal(f->effects.commit_index, 3);
 }
 
+/* Nodes 1 and 3 commit an entry after that time. */
+static void write_after(struct fixture *f, int64_t pause_ns)
+{
+	f->now_ns += pause_ns;
+	propose(f);
+	acknowledge(f, 3, 0);
+}
+
+static void a_reader_with_bad_links_delays_writers_once(void **state)
+{
+	struct fixture *f = *state;
+
+	f->condition = RAFT_UNFIT_LINK;
+	acknowledge(f, 2, 0);
+	assert_true(ask(f, 7, 2) > 0);
+	write_after(f, 0);
+	f->now_ns += 3 * NS_PER_MS;
+	acknowledge(f, 2, 7);
+	for (int i = 0; i < 3; i++) {
+		write_after(f, 900 * NS_PER_MS);
+		acknowledge(f, 2, 7);
+	}
+	assert_int_equal(ask(f, 7, f->last), 0);
+	for (int i = 0; i < 40; i++) {
+		acknowledge(f, 2, 7);
+		write_after(f, 900 * NS_PER_MS);
+	}
+	acknowledge(f, 2, 7);
+	assert_true(ask(f, 7, f->last) > 0);
+}
+
+static void a_reader_with_a_frozen_disk_gets_no_lease(void **state)
+{
+	struct fixture *f = *state;
+	struct raft_message alive = {.type = RAFT_MSG_APPEND_REPLY,
+				     .from = 2,
+				     .append_reply = {.accepted = true,
+						      .match_index = 2,
+						      .reads = true}};
+
+	for (int i = 0; i < 3; i++) {
+		write_after(f, 600 * NS_PER_MS);
+		receive(f, &alive);
+	}
+	assert_int_equal(ask(f, 7, f->last), 0);
+	acknowledge(f, 2, 7);
+	assert_true(ask(f, 7, f->last) > 0);
+}
+
 /* It costs writers one lease, once. */
 static void a_reader_that_fell_behind_has_to_keep_up_first(void **state)
 {
@@ -335,6 +387,8 @@ int main(void)
 		TEST(a_receipt_of_another_life_does_not_count),
 		TEST(one_session_at_a_time),
 		TEST(a_reader_that_fell_behind_has_to_keep_up_first),
+		TEST(a_reader_with_bad_links_delays_writers_once),
+		TEST(a_reader_with_a_frozen_disk_gets_no_lease),
 		TEST(a_reader_that_stops_is_not_waited_for),
 		TEST(a_voter_of_an_older_version_forbids_leases),
 		TEST(a_lease_for_an_earlier_life_is_not_taken),
