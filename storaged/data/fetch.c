@@ -55,6 +55,7 @@
 
 #define SILENCE_SEC  1.0 /* then somebody else is asked as well */
 #define SILENCES_MAX 5u	 /* with nobody left to be asked */
+#define PAUSE_TURNS  3	 /* TCP may pause so long on a crowded link */
 #define FAR_QUICKER  4	 /* times */
 /* A peer that uploads needs its link, so others are preferred by this time. */
 #define PUSHING_NS (300 * NS_PER_MS)
@@ -608,7 +609,8 @@ static bool ask_next(struct job *job, bool relayed)
 	return false;
 }
 
-/* The relay sees only whole chunks, so it gets their usual time as well. */
+/* The relay sees only whole chunks, so it gets their usual time as well. A job
+ * in a hurry does not wait for a lane that has not moved at all. */
 static bool is_moving(const struct ask *ask, const struct flow_window *window,
 		      int64_t limit_ns)
 {
@@ -617,7 +619,10 @@ static bool is_moving(const struct ask *ask, const struct flow_window *window,
 
 	if (ask->is_relayed)
 		return silent_ns < limit_ns / 2 + 2 * window->pace_ns;
-	return window->moved_ns > ask->sent_raw_ns && silent_ns < limit_ns;
+	if (window->moved_ns <= ask->sent_raw_ns &&
+	    (ask->job->wanted || may_ask_store(ask->job)))
+		return false;
+	return silent_ns < PAUSE_TURNS * limit_ns;
 }
 
 /* The shortest expected wait among the job's questions that make progress.
