@@ -126,6 +126,12 @@ void chunk_ids_renew(struct chunk_ids *ids, uint64_t chunk)
 			ids->settling[i].since_raw_ns = clock_raw_ns();
 }
 
+void chunk_ids_outdate(struct chunk_ids *ids)
+{
+	ids->current.used = ids->current.count;
+	ids->reserve.used = ids->reserve.count;
+}
+
 void chunk_ids_forget(struct chunk_ids *ids)
 {
 	retire(ids, &ids->current);

@@ -29,6 +29,10 @@ void chunk_ids_prepare(struct chunk_ids *ids);
 /* Forget the supply (the state says it is not ours any more). */
 void chunk_ids_forget(struct chunk_ids *ids);
 
+/* The members have changed, so the state will refuse the ids at hand. The next
+ * upload gets new ones, instead of sending its data twice. */
+void chunk_ids_outdate(struct chunk_ids *ids);
+
 /* May ids of the grant that starts there still be used here? */
 bool chunk_ids_in_use(const struct chunk_ids *ids, uint64_t first);
 

@@ -609,8 +609,8 @@ static bool ask_next(struct job *job, bool relayed)
 	return false;
 }
 
-/* The relay sees only whole chunks, so it gets their usual time as well. A job
- * in a hurry does not wait for a lane that has not moved at all. */
+/* The relay sees only whole chunks, so it gets a few times their usual time. A
+ * job in a hurry does not wait for a lane that has not moved at all. */
 static bool is_moving(const struct ask *ask, const struct flow_window *window,
 		      int64_t limit_ns)
 {
@@ -618,7 +618,7 @@ static bool is_moving(const struct ask *ask, const struct flow_window *window,
 		flow_window_silent_ns(window, ask->sent_raw_ns, clock_raw_ns());
 
 	if (ask->is_relayed)
-		return silent_ns < limit_ns / 2 + 2 * window->pace_ns;
+		return silent_ns < 2 * window->pace_ns;
 	if (window->moved_ns <= ask->sent_raw_ns &&
 	    (ask->job->wanted || may_ask_store(ask->job)))
 		return false;

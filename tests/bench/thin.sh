@@ -13,6 +13,7 @@
 #	store-write, store-read     a single node with an object store
 #
 # thin.mkdir_ms.LINK is the median time of `raftfs mkdir` at that node during the upload.
+# WORKS is a regular expression that selects some of the names.
 if [ $# = 0 ]; then
 	for link in ${LINKS:-5 10 100 5/2 10/2 100/2}; do bash "$0" "$link" || exit; done
 	exit
@@ -44,6 +45,7 @@ lose_packets() { # N
 }
 
 measure() { # work host mib command...
+	[[ $1 =~ ${WORKS:-.} ]] || { must "${@:4}" && return; }
 	must thin "$2" "${MBIT}mbit"
 	[ -z "$LOSS" ] || must lose_packets "$2"
 	local began=$EPOCHREALTIME

@@ -17,3 +17,6 @@ TESTED = {
 
 MUTANTS = SIMULATED | TESTED
 ASKED = dict.fromkeys(SIMULATED, ['--scenario', 'thin']) | dict.fromkeys(TESTED, 'common/flow_window_test')
+
+MUTANTS['e15-void-ids'] = ('storaged/wiring.c', 'chunk_ids_outdate(s->chunk_ids);', '')
+ASKED['e15-void-ids'] = 'storaged/peer/cluster_test'

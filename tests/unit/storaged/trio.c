@@ -343,12 +343,18 @@ static void client_frame(struct conn *conn, void *ctx,
 
 	(void)conn;
 	assert_int_equal(frame->type, FRAME_FILES_REPLY);
+	DistributedFs__FileReply *reply = (DistributedFs__FileReply *)frame_unpack(
+		frame, &distributed_fs__file_reply__descriptor);
+
+	if (reply->slowed_ms > 0) { /* a busy host looks like a slow link */
+		frame_free(reply);
+		return;
+	}
 	if (node->trio->is_pipelined && node->trio->reply)
 		frame_free(node->trio->reply);
 	else
 		assert_null(node->trio->reply);
-	node->trio->reply = (DistributedFs__FileReply *)frame_unpack(
-		frame, &distributed_fs__file_reply__descriptor);
+	node->trio->reply = reply;
 }
 
 static void client_closed(struct conn *conn, void *ctx, enum rfs_err why)

@@ -217,6 +217,19 @@ while_two_sets_rule_copies_of_the_new_one_are_not_enough(void **state)
 	put_without_two_and_three(*state, "Bbbvv", "v--vv");
 }
 
+static void data_is_sent_once_after_a_change_of_members(void **state)
+{
+	struct trio *trio = *state;
+
+	assert_int_equal(trio_put(trio, 1, "f", large, LARGE_BYTES),
+			 RFS_ERR_OK);
+	trio_set_members(trio, "vvv--");
+	trio_until(trio, trio_all_applied);
+	assert_int_equal(trio_put(trio, 1, "g", large, LARGE_BYTES),
+			 RFS_ERR_OK);
+	assert_int_equal(chunks_on(trio, 1), 2);
+}
+
 int main(void)
 {
 #define FIVE(name) cmocka_unit_test_setup_teardown(name, five, end)
@@ -226,6 +239,7 @@ int main(void)
 		FIVE(who_comes_is_whole_though_clients_go_on_writing),
 		FIVE(who_comes_does_not_wait_for_what_nobody_has),
 		FIVE(the_copies_of_learners_do_not_count),
+		FIVE(data_is_sent_once_after_a_change_of_members),
 		FIVE(while_two_sets_rule_copies_of_the_new_one_are_not_enough),
 	};
 
