@@ -12,6 +12,7 @@
 #	remote-write, remote-read   a remote mount
 #	store-write, store-read     a single node with an object store
 #
+# thin.useful.WORK.LINK is the same bytes over all that the link has carried.
 # thin.mkdir_ms.LINK is the median time of `raftfs mkdir` at that node during the upload.
 # WORKS is a regular expression that selects some of the names.
 if [ $# = 0 ]; then
@@ -51,16 +52,18 @@ measure() { # work host mib command...
 	local began=$EPOCHREALTIME
 	must "${@:4}"
 	awk "BEGIN { printf \"figure thin.$1.$LINK %.2f\n\", $3 * 8.388608 / ($EPOCHREALTIME - $began) / $MBIT }"
+	awk "BEGIN { printf \"figure thin.useful.$1.$LINK %.2f\n\", $3 * 1048576 / $(carried_bytes "$2") }"
 	widen "$2" && heal && in_hub nft flush ruleset
 }
 
-stream() {
+listen() {
 	in_node 5 python3 -c '
 import socket
 peer = socket.create_server(("10.77.7.5", 7000)).accept()[0]
-while peer.recv(1 << 20): pass' &
-	wait_until 5 in_node 1 bash -c "head -c ${MIB}M /dev/zero >/dev/tcp/10.77.7.5/7000" && wait $!
+while peer.recv(1 << 20): pass'
 }
+listens() { in_node 5 ss -ltn | grep -q :7000; }
+stream() { in_node 1 bash -c "head -c ${MIB}M /dev/zero >/dev/tcp/10.77.7.5/7000" && wait "$listener"; }
 
 repair() { start 3 && wait_until 30 keeps_mib 3 "$MIB"; }
 
@@ -103,6 +106,9 @@ write_store() { put_file 6 /cold "${MIB}M" && wait_until 30 all_uploaded 6; }
 extra_conf='raft { snapshot_after_entries = 100 segment = 8MiB }'
 world 6 3
 far_admit
+listen &
+listener=$!
+must wait_until 10 listens
 measure tcp 5 "$MIB" stream
 
 start 1 2 3

@@ -3,7 +3,7 @@
 #
 #	thin N RATE      limit the link of host N in both directions: thin 3 10mbit
 #	widen N          remove the limit
-#	received_mib N   by that host, since its start
+#	carried_bytes N  since `thin`, in the busier direction
 #	keeps_mib N MIB  the node has so much in chunk files
 
 thin() { # N rate
@@ -14,7 +14,10 @@ thin() { # N rate
 
 widen() { tc -n "$NS-hub" qdisc del dev "p$1" root && in_node "$1" tc qdisc del dev eth0 root; }
 
-received_mib() { in_node "$1" cat /proc/self/net/dev | awk '$1 == "eth0:" { print int($2 / 1048576) }'; }
+carried_bytes() { # N
+	{ tc -s -n "$NS-hub" qdisc show dev "p$1" && in_node "$1" tc -s qdisc show dev eth0; } |
+		awk '$1 == "Sent" { print $2 }' | sort -n | tail -n 1
+}
 
 keeps_mib() { # N mib
 	find "$W/n$1/data/storaged/chunks" -name '*.chunk' -printf '%s\n' |

@@ -224,6 +224,7 @@ static void data_is_sent_once_after_a_change_of_members(void **state)
 	assert_int_equal(trio_put(trio, 1, "f", large, LARGE_BYTES),
 			 RFS_ERR_OK);
 	trio_set_members(trio, "vvv--");
+	trio_log_members(trio);
 	trio_until(trio, trio_all_applied);
 	assert_int_equal(trio_put(trio, 1, "g", large, LARGE_BYTES),
 			 RFS_ERR_OK);
