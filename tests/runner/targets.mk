@@ -67,7 +67,9 @@ check-kernels: deps-system
 soak:
 	@RUNLEVEL=1 sh tests/runner/deps.sh $(RUN_DEPS) $(SOAK_DEPS)
 	@$(if $(FROM),,$(MAKE) --no-print-directory -j2 installable)
+	@$(MAKE) --no-print-directory -j2 $B/tests/system/programs/sickdisk
 	@/usr/bin/python3 -B tests/real/soak/soak.py --programs '$(or $(FROM),$B)' \
+		--sickdisk $B/tests/system/programs/sickdisk \
 		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
 		--judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)'
 

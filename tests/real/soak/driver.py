@@ -19,6 +19,7 @@ from timeline import Failure, Hang, Timeline
 from volume import Volume
 
 FAULT_GAP_S = (1, 9)
+SICKNESS_GAP_S = (5, 20)
 SNAPSHOT_GAP_S = 7
 SNAPSHOTS_KEPT = 3
 
@@ -28,7 +29,7 @@ class Driver:
         self.settings = settings
         self.seed = seed
         self.timeline = Timeline()
-        self.lab = Lab(settings.programs, directory, self.timeline)
+        self.lab = Lab(settings.programs, settings.sickdisk, directory, self.timeline, seed)
         self.threads: list[threading.Thread] = []
         self.strikes: list[Strike] = []
         self.failures: list[str] = []
@@ -47,7 +48,7 @@ class Driver:
         nodes = self.lab.nodes
         node = None if is_remote else nodes[(random.Random(f"{self.seed} {judge}").randrange(6) + side) % len(nodes)]
         owner = "exclusive" if self.lab.has_exclusive else ""
-        options = ",".join(filter(None, [f"subdir=/{judge}", owner, SOFT if turn % 2 else HARD, options]))
+        options = ",".join(filter(None, [owner, SOFT if turn % 2 else HARD, options]))
         host = Host(self.lab, f"{judge}-{'ab'[side]}", node, options, judge)
         self.timeline.say(f"host {host.name}: {node.name if node else 'remote'}, {options}")
         return host
@@ -79,7 +80,8 @@ class Driver:
     def schedule(self) -> Iterator[tuple[float, Strike]]:
         """Shuffled rounds of all faults, so that short runs meet each. It depends only on the settings."""
         chance = random.Random(self.seed)
-        names = [name for name in self.settings.faults for _ in range(FAULTS[name].per_round)]
+        names = [name for name in self.settings.faults if not FAULTS[name].is_sickness
+                 for _ in range(FAULTS[name].per_round)]
         at_s = 0.0
         met = set()
         while names:
@@ -95,6 +97,24 @@ class Driver:
                 for volume in chance.sample(self.volumes, max(1, round(fault.share * len(self.volumes)))):
                     yield at_s, Strike(name, self.lab, self.reader, volume, chance.uniform(*fault.duration_s),
                                        random.Random(chance.random()))
+
+    def inject_sicknesses(self) -> None:
+        """Each ends in time, so they do not make a run longer."""
+        chance = random.Random(f"{self.seed} sicknesses")
+        names = [name for name in self.settings.faults if FAULTS[name].is_sickness]
+        end_s = self.timeline.now_s() + self.settings.minutes * 60
+        while names:
+            chance.shuffle(names)
+            for name in names:
+                strike = Strike(name, self.lab, self.reader, self.volumes[0], chance.uniform(*FAULTS[name].duration_s),
+                                random.Random(chance.random()))
+                if self.over.wait(chance.uniform(*SICKNESS_GAP_S)) or self.timeline.now_s() + strike.duration_s > end_s:
+                    return
+                self.strikes.append(strike)
+                FAULTS[name].function(strike)
+
+    def verify_copies(self) -> None:
+        self.lab.insist("scrub")
 
     def sleep_until(self, until_s: float) -> bool:
         """Returns False at once if all judges have failed."""
@@ -127,6 +147,7 @@ class Driver:
         before = {volume: volume.acknowledged_count() for volume in self.volumes}
         self.timeline.say("the faults begin")
         self.spawn(self.roll_snapshots)
+        self.spawn(self.inject_sicknesses)
         self.inject_faults()
         self.over.set()
         for thread in self.threads:
@@ -136,6 +157,7 @@ class Driver:
         for volume in self.volumes:
             volume.finishing = True
         self.spawn(functools.partial(old_tree.verify, self.lab, self.lab.newest_node))
+        self.spawn(self.verify_copies)
         for thread in *self.volumes, *self.threads:
             thread.join()
         for volume in idle:

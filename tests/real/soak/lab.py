@@ -1,7 +1,7 @@
 """The soak's cluster, and the hosts that mount it.
 
 All share one loopback interface. A host is one mount, whose processes have a group id of their
-own. That id finds them after a restart, and selects their packets.
+own. That id finds them after a restart, and selects their packets. Nodes have one too.
 """
 import contextlib
 import itertools
@@ -21,6 +21,7 @@ from timeline import Timeline
 
 NODES = (1, 2, 3)
 BASE_PORT = 7100
+NODE_PORTS = 10
 # name: whether it is a remote client, and its options
 KINDS = {
     "default": (False, ""),
@@ -32,6 +33,7 @@ SESSION_END_S = 18  # both sessions have ended after this silence
 KILL_INTERVAL_S = 8  # the watcher gives up at the tenth crash in a minute
 MIB = 1 << 20
 DISK_SIZE = "8G"  # sparse
+DISK_OPTIONS = "nobarrier,noinit_itable"
 # No reserve or buffer of a node is larger. The queues between its daemons have this size without an option.
 BUFFER_BYTES_MAX = RESERVE_BYTES = 64 * MIB
 OPTIONS = f"""
@@ -83,17 +85,22 @@ class Disk:
     def __init__(self, image: Path, path: Path) -> None:
         self.image = image
         self.path = path
+        self.busy = threading.Lock()  # while it is frozen, damaged or replaced
         path.mkdir(parents=True)
         self.insert()
 
     def insert(self) -> None:
-        Command("mkfs.ext4", "-q", "-m0", self.image, DISK_SIZE).must_succeed()
-        Command("mount", "-o", "loop,nobarrier,noinit_itable", self.image, self.path).must_succeed()
+        Command("mkfs.ext4", "-q", "-m0", "-b4096", self.image, DISK_SIZE).must_succeed()
+        self.mount()
+
+    def mount(self) -> None:
+        Command("mount", "-o", f"loop,{DISK_OPTIONS}", self.image, self.path).must_succeed()
 
     def replace(self) -> None:
-        detach(self.path, abort=False)
-        self.image.unlink()
-        self.insert()
+        with self.busy:
+            detach(self.path, abort=False)
+            self.image.unlink()
+            self.insert()
 
     def free_bytes(self) -> int:
         return shutil.disk_usage(self.path).free
@@ -106,14 +113,31 @@ class Disk:
             yield
 
 
+class SickDisk(Disk):
+    """It can freeze and get bad sectors: tests/system/programs/sickdisk.c."""
+
+    def __init__(self, image: Path, path: Path, program: Path) -> None:
+        self.program = program
+        super().__init__(image, path)
+
+    def order(self, *words: object) -> Command:
+        return Command(self.program, self.image, *words)
+
+    def mount(self) -> None:
+        self.order("mount", self.path, DISK_OPTIONS).must_succeed()
+
+
 class Node:
-    def __init__(self, lab: "Lab", number: int) -> None:
+    def __init__(self, lab: "Lab", number: int, disk: Disk) -> None:
         self.lab = lab
         self.name = f"n{number}"
         self.dir = lab.dir / "cluster" / self.name
         self.conf = self.dir / "raftfs.conf"
-        self.storage_port = BASE_PORT + 10 * (number - 1) + 2
-        self.disk = Disk(lab.dir / f"{self.name}.ext4", self.dir / "data")
+        self.first_port = BASE_PORT + NODE_PORTS * (number - 1)
+        self.storage_port = self.first_port + 2
+        self.gid = next(lab.gids)
+        self.disk = disk
+        self.excused_aborts: list[str] = []  # names of daemons
         self.paused = Condition(lambda on: switch_stopped(self.processes, on))
         self.dead = Condition(lambda on: self.kill() if on else self.start())
 
@@ -123,15 +147,32 @@ class Node:
 
     def kill(self) -> None:
         switch_stopped(self.processes, True)
-        send(self.processes(), signal.SIGKILL)
+        victims = self.processes()
+        send(victims, signal.SIGKILL)
+        # On a frozen disk they cannot end yet, and keep their locks and ports.
+        self.lab.timeline.wait(f"the end of {self.name}",
+                               lambda: not any(Path(f"/proc/{p.pid}").exists() for p in victims))
 
     def start(self) -> None:
         Command("setsid", "-f", self.lab.programs / "raftfs-supervisor", "-c", self.conf,
-                log=self.dir / "log").must_succeed()
+                log=self.dir / "log", group=self.gid).must_succeed()
         self.lab.timeline.wait(f"the start of {self.name}", self.processes)
 
     def raftfs(self, *words: object) -> Command:
-        return Command(self.lab.programs / "raftfs", "-c", self.conf, *words)
+        return Command(self.lab.programs / "raftfs", "-c", self.conf, *words, group=self.gid)  # a join starts the node
+
+    @contextlib.contextmanager
+    def link_rule(self, hook: str, action: str) -> Iterator[None]:
+        """Applies an nftables statement to all packets from and to this node. One rule at a time."""
+        ports = f"{self.first_port}-{self.first_port + NODE_PORTS - 1}"
+        matches = (f"ct mark {self.gid}", f"th sport {ports}", f"th dport {ports}")
+        Command("nft", f"add table ip link; add chain ip link sick; add rule ip link sick {action};"
+                f"add chain ip link choose {{ type filter hook {hook} priority 0; }};",
+                *(f"add rule ip link choose {match} goto sick;" for match in matches)).must_succeed()
+        try:
+            yield
+        finally:
+            Command("nft", "delete table ip link").must_succeed()
 
     def chunk_files(self) -> set[Path]:
         return set(self.disk.path.glob("storaged/chunks/**/*.chunk"))
@@ -144,17 +185,32 @@ class Node:
             return own["raft"]["standing"] == "voter" and own["storage"]["copies"]["complete"]
         return False
 
+    @contextlib.contextmanager
+    def watchdog_excused(self) -> Iterator[None]:
+        """Meanwhile the supervisor may abort daemons that hang."""
+        start = len(text_of(self.dir / "log"))
+        yield
+        self.excused_aborts += re.findall(r"(\w+): no heartbeat; aborting", text_of(self.dir / "log")[start:])
+
     def crashes(self) -> list[str]:
-        return re.findall(r".* died: signal (?!9 |15 ).*", text_of(self.dir / "log"))
+        log = text_of(self.dir / "log")
+        for daemon in self.excused_aborts:
+            log = log.replace(f"{daemon} died: signal 6 ", "", 1)
+        return re.findall(r".* died: signal (?!9 |15 ).*", log)
 
 
 class Lab:
-    def __init__(self, programs: Path, directory: Path, timeline: Timeline) -> None:
+    def __init__(self, programs: Path, sickdisk: Path, directory: Path, timeline: Timeline, seed: int) -> None:
         self.programs = programs
         self.dir = directory
         self.timeline = timeline
         self.gids = itertools.count(50000)
-        self.nodes = [Node(self, number) for number in NODES]
+        # Only one disk loses data, so that each chunk keeps a copy.
+        places = {number: (directory / f"n{number}.ext4", directory / f"cluster/n{number}/data") for number in NODES}
+        sick = NODES[(seed + 1) % len(NODES)]
+        self.sick_disk = SickDisk(*places[sick], sickdisk)
+        self.nodes = [Node(self, n, self.sick_disk if n == sick else Disk(*places[n])) for n in NODES]
+        self.sick_node = self.nodes[NODES.index(sick)]
         self.newest_node = self.nodes[-1]
         self.disk_work = threading.Lock()  # the operator fills or replaces disks, one job at a time
         usage = Command(programs / "raftfs-mount", "-h").must_succeed()
@@ -167,7 +223,11 @@ class Lab:
         self.raftfs("cluster", "down").must_succeed()
         for node in self.nodes:
             node.conf.write_text(node.conf.read_text() + OPTIONS)
-        self.raftfs("cluster", "up").must_succeed()
+            Command("nft", f"insert rule ip soak out ct state new meta skgid {node.gid}",
+                    f"ct mark set {node.gid}").must_succeed()
+            node.start()
+        for node in self.nodes:
+            timeline.wait(f"{node.name} to serve", node.is_whole_voter)
 
     def raftfs(self, *words: object) -> Command:
         return Command(self.programs / "raftfs", "-d", self.dir / "cluster", *words)
@@ -197,7 +257,7 @@ class Lab:
 
 
 class Host:
-    """Mounts through one node, or as a remote client if node is None."""
+    """Mounts on a node, or as a remote client if node is None. A volume's mount on a node fails over."""
 
     def __init__(self, lab: Lab, name: str, node: Node | None, options: str, volume: str | None) -> None:
         self.lab = lab
@@ -209,7 +269,12 @@ class Host:
         self.dir = lab.dir / "hosts" / name
         self.path = self.dir / "mnt"
         self.program = lab.programs / "raftfs-mount"
-        self.source = node.dir / "run/files.sock" if node else self.dir / "raftfs.conf"
+        self.source = str(node.dir / "run/files.sock" if node else self.dir / "raftfs.conf")
+        if node and volume:
+            self.source = ",".join(other.name for other in lab.nodes) + f":/{volume}"
+            self.options += f",config={node.conf}"
+        elif volume:
+            self.options += f",subdir=/{volume}"
         self.in_service = False
         self.next_kill_s = 0.0
         self.cut = Condition(self.switch_cut)

@@ -36,6 +36,8 @@ def names_of(known: Collection[str]) -> Callable[[str], list[str]]:
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--programs", type=lambda text: Path(text).resolve(), default="build")
+    parser.add_argument("--sickdisk", type=lambda text: Path(text).resolve(),
+                        default="build/tests/system/programs/sickdisk")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1])
     parser.add_argument("--minutes", type=float, default=10)
     for option, known in ("--judges", [*JUDGES]), ("--kinds", [*KINDS]), ("--faults", [*FAULTS, "none"]):

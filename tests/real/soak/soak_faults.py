@@ -17,6 +17,9 @@ from processes import Command
 from timeline import Failure
 from volume import QUOTA, Volume
 
+SPOILED_FILES = ("chunks/**/*.chunk", "packs/*.pack", "packs/*.index", "snapshots/*")
+SECTORS_PER_KIND = 3
+THAW_S = 3  # of the duration of a freeze: the disk works off its queue
 FILLER_BYTES = 8 * MIB
 FILLER_COUNT = 12  # before the disks shrink, so that the judges cannot take their room
 FREED_CHUNKS = FILLER_COUNT * FILLER_BYTES // MIB * 3 // 4  # a node may lack some
@@ -151,7 +154,7 @@ def read_elsewhere(strike: Strike) -> None:
 
 def kill_node(strike: Strike, node: Node | None = None) -> None:
     node = node or strike.random.choice(strike.lab.nodes)
-    with node.dead.held():
+    with strike.lab.timeline.during(strike.name), node.dead.held():
         strike.last(node.name)
 
 
@@ -206,11 +209,13 @@ def fill_disks(strike: Strike) -> None:
 def replace_node(strike: Strike) -> None:
     """Follows "Replace a disk" in DEPLOY.md. Other faults may interrupt the join, and the operator repeats it."""
     lab = strike.lab
-    node, helper = strike.random.sample(lab.nodes, 2)
+    node = lab.sick_node
+    helper = strike.random.choice([other for other in lab.nodes if other is not node])
     with lab.disk_work:
         token = lab.insist("invite", "-q").split()[-1]
         words = ("join", "--replace", f"127.0.0.1:{helper.storage_port}", token)
         strike.announce(node.name)
+        lab.timeline.mark(strike.name, None)
         with node.dead.held():
             node.disk.replace()
             join = node.raftfs(*words)
@@ -229,6 +234,50 @@ def replace_node(strike: Strike) -> None:
     lab.timeline.say(f"  the new {node.name} has all data")
 
 
+def spoil_sectors(strike: Strike) -> None:
+    """The sectors stay bad until they are written. Files may vanish meanwhile, or have holes."""
+    lab, disk, count = strike.lab, strike.lab.sick_disk, 0
+    with disk.busy:
+        for pattern in SPOILED_FILES * SECTORS_PER_KIND:
+            with contextlib.suppress(FileNotFoundError):
+                if paths := sorted(disk.path.glob(f"storaged/{pattern}")):
+                    path = strike.random.choice(paths)
+                    offset = int(strike.random.random() * path.stat().st_size)
+                    count += disk.order("spoil", path, offset).wait() == 0
+    if count:
+        strike.announce(f"{lab.sick_node.name}: {count}")
+        lab.timeline.finish(lab.raftfs("scrub", "--no-wait"))
+
+
+def freeze_disk(strike: Strike) -> None:
+    disk = strike.lab.sick_disk
+    with disk.busy, strike.lab.sick_node.watchdog_excused():
+        disk.order("freeze", round(strike.duration_s) - THAW_S).must_succeed()
+        strike.announce(strike.lab.sick_node.name)
+        time.sleep(strike.duration_s)
+
+
+def thin_link(strike: Strike) -> None:
+    """Both directions share the rate. Packets without the class pass the queue."""
+    node, rate = strike.random.choice(strike.lab.nodes), f"{strike.random.randrange(10, 40)}mbit"
+    for words in ("qdisc add dev lo root handle 1: htb",
+                  f"class add dev lo parent 1: classid 1:1 htb rate {rate} burst 128k cburst 128k quantum 65536",
+                  "qdisc add dev lo parent 1:1 bfifo limit 256k"):
+        Command("tc", *words.split()).must_succeed()
+    with node.link_rule("postrouting", 'meta priority set "1:1"'):
+        strike.announce(f"{node.name} at {rate}")
+        time.sleep(strike.duration_s)
+    Command("tc", "qdisc", "del", "dev", "lo", "root").must_succeed()
+
+
+def lose_packets(strike: Strike) -> None:
+    """They are dropped on arrival, because a sender would notice its own drops."""
+    node, percent = strike.random.choice(strike.lab.nodes), strike.random.randrange(2, 10)
+    with node.link_rule("input", f"numgen random mod 100 < {percent} drop"):
+        strike.announce(f"{node.name} with {percent} %")
+        time.sleep(strike.duration_s)
+
+
 @dataclass
 class Fault:
     function: Callable[[Strike], None]
@@ -237,6 +286,7 @@ class Fault:
     per_round: int = 1
     by_operator: bool = False  # runs in the volume's thread, because it starts programs or mounts
     cure_s: float = 0  # after the first round, it strikes only while so much time is left
+    is_sickness: bool = False  # of one disk or link; these strike one at a time, beside the rounds of the others
 
 
 FAULTS = {
@@ -256,4 +306,8 @@ FAULTS = {
     "majority-pause": Fault(pause_majority, (2, 12)),
     "disks-full": Fault(fill_disks, (3, 8), cure_s=90),
     "node-replace": Fault(replace_node, cure_s=90),
+    "bad-sectors": Fault(spoil_sectors, is_sickness=True),
+    "disk-freeze": Fault(freeze_disk, (13, 19), is_sickness=True),
+    "link-thin": Fault(thin_link, (8, 15), is_sickness=True),
+    "link-lossy": Fault(lose_packets, (8, 15), is_sickness=True),
 }
