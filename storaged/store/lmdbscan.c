@@ -133,6 +133,13 @@ static struct lmdbscan_tree get_tree(const uint8_t *db)
 				       .root = get64(db + 40) };
 }
 
+/* A wrong flag would change how LMDB compares keys or reads leaves. */
+static bool has_flags(const uint8_t *db, uint16_t flags)
+{
+	return (get16(db + 4) &
+		(MDB_REVERSEKEY | MDB_DUPSORT | MDB_INTEGERKEY)) == flags;
+}
+
 static enum rfs_err read_meta(int fd, uint64_t offset,
 			      struct lmdbscan_version *version)
 {
@@ -150,6 +157,7 @@ static enum rfs_err read_meta(int fd, uint64_t offset,
 	if (!(get16(page + 10) & PAGE_META) || get32(meta) != META_MAGIC ||
 	    get32(meta + 4) != META_VERSION || version->page_bytes < PAGE_BYTES_MIN ||
 	    version->page_bytes > PAGE_BYTES_MAX ||
+	    !has_flags(meta + 24, MDB_INTEGERKEY) || !has_flags(meta + 72, 0) ||
 	    version->free.depth > DEPTH_MAX || version->main.depth > DEPTH_MAX)
 		return RFS_ERR_CORRUPT;
 	return RFS_ERR_OK;

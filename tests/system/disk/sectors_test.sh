@@ -110,6 +110,14 @@ recovers "peers replace state and checkpoint"
 logged 'keeping it as state.mdb.old' && wait_until 10 test ! -e "$state.old"
 ok "the old state stayed until then" $?
 
+stop 2 3
+rm -r "$W/n2/data/storaged"
+for base in "$data"/storaged/snapshots/*.snap; do spoil "$base" 8192; done
+start 2
+is_back() { echo "$SECONDS" | rfs 1 -t 2 put - /probe && rfs 2 -t 2 stat /tree/large; }
+wait_until 10 is_back
+ok "a peer gets a new base in place of one with a bad sector" $?
+
 note_files
 # shellcheck disable=SC2016 # backquotes of Markdown
 mapfile -t kinds < <(awk -F'|' '/^\| `/ { print $2 }' docs/internals/DISK.md | grep -o '`[^`]*`' | tr -d '`')

@@ -457,6 +457,23 @@ static void a_damaged_state_is_kept_while_nothing_replaces_it(void **state)
 	assert_int_equal(kept.st_ino, old.st_ino);
 }
 
+static void a_wrong_flag_in_a_meta_page_is_damage(void **state)
+{
+	const uint8_t flags = MDB_DUPSORT;
+	struct statedir *d = *state;
+	char path[128];
+
+	statedir_close(d, true);
+	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
+	const int fd = open(path, O_RDWR | O_CLOEXEC);
+
+	assert_int_equal(pwrite(fd, &flags, 1, 92), 1);
+	close(fd);
+	assert_int_equal(lmdbscan_file(path), RFS_ERR_CORRUPT);
+	statedir_open(d);
+	assert_int_equal(state_applied(d->state), d->index);
+}
+
 static void a_damaged_state_becomes_no_snapshot(void **state)
 {
 	struct statedir *d = *state;
@@ -539,6 +556,7 @@ int main(void)
 		STATE_TEST(damage_while_it_was_stopped_is_found_at_the_start),
 		STATE_TEST(a_sound_state_stands_in_for_a_damaged_checkpoint),
 		STATE_TEST(a_damaged_state_is_kept_while_nothing_replaces_it),
+		STATE_TEST(a_wrong_flag_in_a_meta_page_is_damage),
 		STATE_TEST(a_damaged_state_becomes_no_snapshot),
 		STATE_TEST(a_replay_over_an_older_state_comes_to_the_same),
 		STATE_TEST(one_entry_that_takes_long_reports_that_it_goes_on),
