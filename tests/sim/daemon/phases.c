@@ -19,7 +19,8 @@
 #define LIMIT_NS   (180 * NS_PER_SEC) /* for anything, once it is calm */
 /* storaged ends the chunk id ranges of its earlier lives once a minute. That is
  * also longer than a session with its grace, a hold and a request. */
-#define REST_NS (65 * NS_PER_SEC)
+#define REST_NS		 (65 * NS_PER_SEC)
+#define LAST_CHECKPOINTS 3 /* at most: some clients never stop renewing */
 
 struct phases {
 	const struct workload *const *workloads;
@@ -101,6 +102,18 @@ static void calm_down(struct world *world, const struct phases *phases)
 			       workloads[i]->name);
 }
 
+/* False: an entry was committed meanwhile. */
+static bool checkpoint_all(struct world *world)
+{
+	const uint64_t index = world->facts->committed_last;
+
+	for (uint32_t i = 0; i < world->node_count; i++)
+		raftd_side_want_checkpoint(&world->nodes[i]);
+	world_run_until(world, world->now_ns + 2 * NS_PER_SEC);
+	expect(world, all_caught_up, NULL, "applying the log");
+	return world->facts->committed_last == index;
+}
+
 /* Chunks of uploads that failed stay as long as their id range, which a restart
  * ends. But a restart also sweeps, and would hide chunks that were forgotten:
  * so half of the seeds have one. Freed chunks go with the next checkpoint, and
@@ -118,10 +131,10 @@ static void rest(struct world *world)
 	expect(world, probe_is_done, probe_start(world),
 	       "a session on every node");
 	expect(world, all_caught_up, NULL, "applying the log");
-	for (uint32_t i = 0; i < world->node_count; i++)
-		raftd_side_want_checkpoint(&world->nodes[i]);
-	world_run_until(world, world->now_ns + 2 * NS_PER_SEC);
-	expect(world, all_caught_up, NULL, "applying the log");
+	/* A late entry may end an id range, and so free more chunks. */
+	for (uint32_t i = 0; i < LAST_CHECKPOINTS; i++)
+		if (checkpoint_all(world))
+			break;
 }
 
 void phases_run(struct world *world)
