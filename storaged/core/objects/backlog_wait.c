@@ -21,11 +21,18 @@ void backlog_wait_note_failed(struct backlog_wait *wait)
 bool backlog_wait_holds(struct backlog_wait *wait, uint64_t backlog_bytes)
 {
 	const bool is_large = backlog_bytes > BACKLOG_WAIT_CARRIED_BYTES;
+	const bool is_failing = wait->failure_score >= SCORE_FAILING;
+	/* Removed files leave the backlog without an upload. */
+	const uint64_t possible_bytes = wait->uploaded_bytes + backlog_bytes;
 
-	wait->was_cut_short = is_large && wait->failure_score >= SCORE_FAILING;
-	if (!is_large || wait->was_cut_short) {
+	if (wait->round_bytes > possible_bytes)
+		wait->round_bytes = possible_bytes;
+	const bool has_ended = wait->uploaded_bytes >= wait->round_bytes;
+
+	wait->was_cut_short = is_large && is_failing;
+	if (is_failing || (has_ended && !is_large)) {
 		wait->round_bytes = 0;
-	} else if (wait->uploaded_bytes >= wait->round_bytes) {
+	} else if (has_ended) {
 		if (wait->round_bytes == 0)
 			wait->failed_rounds = 0;
 		else if (backlog_bytes > wait->round_bytes / 4 * 3)

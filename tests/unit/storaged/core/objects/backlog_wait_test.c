@@ -18,9 +18,12 @@ static uint64_t carried_bytes(uint64_t written_bytes)
 	uint64_t backlog = BACKLOG_BYTES, uploaded = 0;
 
 	while (backlog_wait_holds(&wait, backlog)) {
-		backlog_wait_note_stored(&wait, OBJECT_BYTES);
-		backlog = backlog + written_bytes - OBJECT_BYTES;
-		uploaded += OBJECT_BYTES;
+		const uint64_t bytes =
+			backlog < OBJECT_BYTES ? backlog : OBJECT_BYTES;
+
+		backlog_wait_note_stored(&wait, bytes);
+		backlog = backlog + written_bytes - bytes;
+		uploaded += bytes;
 		assert_true(uploaded <= 5 * BACKLOG_BYTES);
 	}
 	return backlog;
@@ -29,7 +32,7 @@ static uint64_t carried_bytes(uint64_t written_bytes)
 static void a_backlog_that_shrinks_is_not_carried(void **state)
 {
 	(void)state;
-	assert_true(carried_bytes(0) <= BACKLOG_WAIT_CARRIED_BYTES);
+	assert_true(carried_bytes(0) == 0);
 	assert_true(carried_bytes(2 * MIB) <= BACKLOG_WAIT_CARRIED_BYTES);
 }
 
@@ -48,6 +51,17 @@ static void a_burst_during_the_wait_is_not_carried(void **state)
 	assert_true(backlog_wait_holds(&wait, 2 * OBJECT_BYTES));
 	backlog_wait_note_stored(&wait, 2 * OBJECT_BYTES);
 	assert_true(backlog_wait_holds(&wait, BACKLOG_BYTES));
+}
+
+static void removed_files_are_not_waited_for(void **state)
+{
+	struct backlog_wait wait = {0};
+
+	(void)state;
+	assert_true(backlog_wait_holds(&wait, BACKLOG_BYTES));
+	assert_true(backlog_wait_holds(&wait, KIB));
+	backlog_wait_note_stored(&wait, KIB);
+	assert_false(backlog_wait_holds(&wait, KIB));
 }
 
 static void fail_uploads(struct backlog_wait *wait, int count)
@@ -79,6 +93,7 @@ int main(void)
 		cmocka_unit_test(a_backlog_that_shrinks_is_not_carried),
 		cmocka_unit_test(no_writer_puts_a_checkpoint_off_for_ever),
 		cmocka_unit_test(a_burst_during_the_wait_is_not_carried),
+		cmocka_unit_test(removed_files_are_not_waited_for),
 		cmocka_unit_test(only_lasting_failures_end_the_wait),
 	};
 
