@@ -67,13 +67,13 @@ stream() { in_node 1 bash -c "head -c ${MIB}M /dev/zero >/dev/tcp/10.77.7.5/7000
 
 repair() { start 3 && wait_until 30 keeps_mib 3 "$MIB"; }
 
-# Random attributes make the checkpoint large.
+# Each random attribute adds 32 KiB to the checkpoint.
 add_metadata() { # mib
 	python3 - "$W/m" "$1" <<-'EOF'
 		import os, sys
 		for i in range(int(sys.argv[2]) * 32):
 		    os.mkdir(f'{sys.argv[1]}/d{i}')
-		    os.setxattr(f'{sys.argv[1]}/d{i}', 'user.a', os.urandom(32768))
+		    os.setxattr(f'{sys.argv[1]}/d{i}', 'user.a', os.urandom(32500))
 	EOF
 }
 

@@ -49,5 +49,6 @@ start_name_server() { # N
 
 # raftd and storaged have dialled that address.
 talks_to() { # N address
-	[ "$(in_node "$1" ss -Htn state established "dst $2 and ( dport = 7101 or dport = 7102 )" | wc -l)" = 2 ]
+	[ "$(in_node "$1" ss -Htn state established "dst $2 and ( dport = 7101 or dport = 7102 )" |
+		grep -o ':710[12]\b' | sort -u | wc -l)" = 2 ]
 }
