@@ -29,7 +29,6 @@
 #include "raftd/store/snapfile.h"
 
 #define TRANSFER_CHUNK_BYTES (256u * 1024)
-#define TRANSFER_IN_FLIGHT   16 /* at most */
 #define TRANSFER_STALL_NS    (10 * NS_PER_SEC)
 
 struct transfer;

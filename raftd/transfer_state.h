@@ -12,9 +12,9 @@
 #include "raftd/storage.h"
 #include "raftd/peers.h"
 #include "raftd/store/snapfile.h"
-#include "raftd/transfer.h"
 
 #define TRANSFER_PATH_BYTES 400
+#define TRANSFER_IN_FLIGHT  16 /* chunks, at most */
 
 /* A slow node makes or sends a base at this rate, 10 MB/s. Work on a base is
  * waited for as long as repeating it elsewhere would take. */

@@ -57,6 +57,9 @@
 #define SILENCES_MAX 5u	 /* with nobody left to be asked */
 #define PAUSE_TURNS  3	 /* TCP may pause so long on a crowded link */
 #define FAR_QUICKER  4	 /* times */
+/* The thin link may be this node's own. So without a reader, only a longer wait
+ * than this is worth a second copy. */
+#define TEDIOUS_NS (5 * NS_PER_SEC)
 /* A peer that uploads needs its link, so others are preferred by this time. */
 #define PUSHING_NS (300 * NS_PER_MS)
 /* With a copy in the store, a peer may be silent for so long, */
@@ -661,7 +664,8 @@ static bool follow_progress(struct job *job)
 	    (may_ask_store(job) && wait_ns > 2 * HASTE_WAIT_NS))
 		return false;
 	job->silences = 0;
-	if (best_holder(job, false, wait_ns / FAR_QUICKER))
+	if ((job->wanted || wait_ns > TEDIOUS_NS) &&
+	    best_holder(job, false, wait_ns / FAR_QUICKER))
 		ask_next(job, false);
 	set_turn(job, turn_sec);
 	return true;

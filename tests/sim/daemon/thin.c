@@ -142,6 +142,7 @@ static void repair(struct thin *thin)
 	struct daemon *daemon = daemon_of(thin->node);
 
 	put_without(thin, thin->node, "missed");
+	daemon->thin_bytes_per_sec = 14 * KIB; /* a chunk outlasts a pause */
 	daemon->thin_bytes = 0;
 	await_chunks(world, 2 * CHUNK_COUNT, LIMIT_NS, "thin-waste");
 	world_run_until(world, world->now_ns + 10 * NS_PER_SEC);
