@@ -42,7 +42,7 @@ misapply 2
 expect_fault STATES_DIFFER n3
 has 3 /wrong2 && has 1 /right2 && [ ! -e "$W/n1/data/storaged/wrong.mdb" ]
 ok "one node does not outvote another" $?
-wait_until 30 outgrows_n2 "$last" && spoil_backlog 3 && start 2 &&
+wait_until 30 outgrows_n2 "$last" && spoil_backlog 3 && make_leader 3 && start 2 &&
 	wait_until 20 grep -q 'snapshot: sending .* to n2' "$W/n3/log" &&
 	keeps_for 5 has 1 /right2 && ! grep 'n2 has received' "$W/n3/log"
 ok "nor by handing its state to a third" $?
