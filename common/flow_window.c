@@ -43,6 +43,7 @@ void flow_window_begin(struct flow_window *window, uint64_t bytes,
 	if (window->flight_bytes == 0)
 		window->served_ns = now_ns;
 	window->flight_bytes += bytes;
+	window->filled_bytes = window->flight_bytes;
 }
 
 /* A window that is less than half used says nothing about a larger one. */
@@ -54,7 +55,8 @@ static uint64_t next_limit(const struct flow_window *window, uint64_t bytes,
 
 	if (took_ns <= delay_ns)
 		return window->limit_bytes +
-		       (2 * used >= window->limit_bytes ? bytes : 0);
+		       (2 * window->filled_bytes > window->limit_bytes ? bytes
+								       : 0);
 	const double late = 1. - (double)delay_ns / (double)took_ns;
 
 	return used - MIN(used, (uint64_t)((double)bytes * late));

@@ -25,7 +25,8 @@ struct flow_window {
 	struct flow_window_limits limits;
 	uint64_t limit_bytes;
 	uint64_t flight_bytes;
-	int64_t moved_ns;  /* the last progress; 0: none yet */
+	uint64_t filled_bytes; /* in flight after the last begin */
+	int64_t moved_ns;      /* the last progress; 0: none yet */
 	int64_t served_ns; /* the last arrival, or the end of an idle time */
 	int64_t newest_ns; /* the latest begin of a transfer that has arrived */
 	/* Decaying sums: the path was busy so long for so many bytes. */

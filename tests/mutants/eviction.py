@@ -23,8 +23,7 @@ BY_TEST = {
         'room-stall-is-not-slow': (ROOM, 'now_raw_ns < room->next_write_raw_ns', 'false'),
     },
     'client/lib/core/exchange_test': {
-        'room-wait-times-out': ('client/lib/core/inflight.c', 'if (call->request.data.len > 0)',
-                                'if (false)'),
+        'room-wait-times-out': ('client/lib/core/inflight.c', 'if (call->request.data.len > 0 ||', 'if ('),
     },
 }
 

@@ -71,10 +71,26 @@ static void progress_counts_until_a_transfer_is_overtaken(void **state)
 	assert_int_equal(flow_window_silent_ns(&window, s, 92 * s), 91 * s);
 }
 
+static void it_doubles_when_a_round_arrives_at_once(void **state)
+{
+	struct flow_window window;
+
+	(void)state;
+	flow_window_init(&window, &limits);
+	for (int round = 0; round < 3; round++) {
+		while (flow_window_has_room(&window))
+			flow_window_begin(&window, MIB, 1);
+		while (window.flight_bytes > 0)
+			flow_window_arrived(&window, MIB, 1, 1);
+	}
+	assert_int_equal(window.limit_bytes, 16 * MIB);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_follows_a_rate_that_changes),
+		cmocka_unit_test(it_doubles_when_a_round_arrives_at_once),
 		cmocka_unit_test(progress_counts_until_a_transfer_is_overtaken),
 	};
 
