@@ -248,7 +248,8 @@ static void a_node_that_lacks_data_opens_no_view(void **state)
 	struct trio *trio = *state;
 	uint64_t view;
 
-	backfill_restart(trio->nodes[0].s.backfill);
+	backfill_restart(trio->nodes[0].s.backfill,
+			 &(struct id_spans){.count = 0});
 	assert_int_equal(open_view(trio, &view), RFS_ERR_NOT_WHOLE);
 }
 
