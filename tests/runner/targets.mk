@@ -40,7 +40,7 @@ $(CHECK_PARTS): check-%: deps-system
 
 check-real: deps-real
 deps-real: objects-server
-	@RUNLEVEL=1 sh tests/runner/deps.sh postgresql
+	@RUNLEVEL=1 sh tests/runner/deps.sh $(SOAK_DEPS)
 	@ONLY_COMPOSE=1 sh tests/real/containers/install.sh $(IMAGE_DEPS) $(DOCKER_DEPS) \
 		$(HOSTS_DEPS) $(PACKAGE_DEPS) busybox-static sqlite3
 
