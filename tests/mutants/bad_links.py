@@ -18,6 +18,8 @@ BY_SIMULATOR = {
                                'gauge->base_rtt_ns / 4) return INT64_MAX;'),
     'e17-busy-host-is-slow': (GAUGE, '&& gap_ns / 2 > sent_ns[GAPS / 2]', ''),
     'e17-loss-never-ends': (GAUGE, 'reading->lossy = false;', '(void)0;'),
+    'e17-frozen-disk-reads': (READERS, 'return next <= raft->commit_index &&',
+                              'return false &&'),
 }
 BY_FITNESS_TEST = {
     'e17-any-successor': (FITNESS, 'if (link_class(raft, best) != 0)',
@@ -30,8 +32,6 @@ BY_FITNESS_TEST = {
 BY_READERS_TEST = {
     'e17-bad-link-reads': (READERS, '(peer->condition & RAFT_UNFIT_LINK) != 0',
                            'false'),
-    'e17-frozen-disk-reads': (READERS, 'return next <= raft->commit_index &&',
-                              'return false &&'),
 }
 
 MUTANTS = {**BY_SIMULATOR, **BY_FITNESS_TEST, **BY_READERS_TEST}

@@ -213,6 +213,32 @@ static void check_stays_follower(struct bad_links *links, uint32_t victim)
 	}
 }
 
+static void check_frozen_follower(struct bad_links *links)
+{
+	struct world *world = links->world;
+	const struct node *leader = &world->nodes[await_leader(links)];
+	struct node *frozen =
+		&world->nodes[(leader->index + 1) % world->node_count];
+
+	frozen->disk.slow_ns = 6 * NS_PER_SEC;
+	run_for(links, 1);
+	const uint64_t committed = leader->host.view.commit_index;
+	const int64_t end_raw_ns = node_raw(world, frozen) + 2 * NS_PER_SEC +
+				   world->profile.lease_longest_ns;
+
+	for (uint32_t step = 0; step < 400; step++) {
+		world_run_until(world, world->now_ns + 10 * NS_PER_MS);
+		if (frozen->host.view.durable_index < committed &&
+		    frozen->page.role != RAFT_LEADER &&
+		    frozen->page.lease_valid &&
+		    frozen->page.lease_until_raw_ns > end_raw_ns)
+			world_violate(
+				world, frozen->id, "frozen-reader",
+				"it gets reader leases while its disk hangs");
+	}
+	frozen->disk.slow_ns = 0;
+}
+
 void bad_links_run(struct world *world)
 {
 	const struct trouble *trouble =
@@ -245,5 +271,6 @@ void bad_links_run(struct world *world)
 	check_verdicts(links, victim, LINK_FLAW_NONE);
 	links->may_be_unfit = 0;
 	run_for(links, 1);
+	check_frozen_follower(links);
 	free(links);
 }

@@ -8,6 +8,7 @@
  * link-leader  a node with a bad port leads, while the others have good ones
  * link-alarm   a node with a port like the others' counts as unfit
  * link-named   a verdict names the wrong flaw or end, or outlasts the fault
+ * frozen-reader  afterwards, a follower with a frozen disk gets reader leases
  */
 #ifndef RAFTFS_TESTS_SIM_BAD_LINKS_H
 #define RAFTFS_TESTS_SIM_BAD_LINKS_H
