@@ -29,7 +29,7 @@ enum rfs_err channel_init(struct channel *channel,
 	inflight_init(&channel->inflight, endpoints->count,
 		      endpoints->tls != NULL);
 	channel->inflight.fails_over = endpoints->guest != NULL;
-link_init(&channel->link);
+	link_init(&channel->link);
 	channel->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (channel->wake_fd < 0)
 		return rfs_err_from_errno(errno);
@@ -98,7 +98,9 @@ static void explain_expiry(const struct channel *channel, struct call *call)
 	if (channel->inflight.connected)
 		snprintf(call->reason, sizeof(call->reason),
 			 "no answer from %s in time",
-			 channel->failover.is_away ? "any node" : channel->endpoints.path[node]);
+			 channel->failover.is_away
+				 ? "any node"
+				 : channel->endpoints.path[node]);
 	else
 		memcpy(call->reason, channel->connect_reason,
 		       sizeof(call->reason));
@@ -138,10 +140,10 @@ static void learn_members(struct channel *channel, struct bytes image)
 	uint8_t key[CONFIG_KEY_BYTES];
 
 	if (channel->endpoints.guest != NULL)
-channel->must_save |= known_learn(known, image, NULL);
-if (channel->endpoints.tls == NULL)
-return;
-memcpy(key, known_members(known)->nodes[node].key, sizeof(key));
+		channel->must_save |= known_learn(known, image, NULL);
+	if (channel->endpoints.tls == NULL)
+		return;
+	memcpy(key, known_members(known)->nodes[node].key, sizeof(key));
 	if (!known_learn(known, image, key))
 		return;
 	const struct membership *members = known_members(known);
@@ -198,11 +200,11 @@ static void expire(struct channel *channel, int64_t now_ns)
 
 static void note_home(struct channel *channel, int64_t now_ns)
 {
-if (channel->failover.is_away) {
-log_notice("using this host's node again");
-guest_end_check(channel->endpoints.guest);
-}
-failover_connected(&channel->failover, false, now_ns);
+	if (channel->failover.is_away) {
+		log_notice("using this host's node again");
+		guest_end_check(channel->endpoints.guest);
+	}
+	failover_connected(&channel->failover, false, now_ns);
 }
 
 static enum rfs_err connect_local(struct channel *channel, int64_t now_ns)
@@ -212,13 +214,13 @@ static enum rfs_err connect_local(struct channel *channel, int64_t now_ns)
 	size_t order[INFLIGHT_NODES_MAX];
 
 	channel->failover.has_tried_home = endpoints->guest != NULL;
-inflight_connect_order(&channel->inflight, now_ns, order);
+	inflight_connect_order(&channel->inflight, now_ns, order);
 	for (size_t i = 0; i < endpoints->count; i++) {
 		if (link_connect(&channel->link, endpoints->path[order[i]]) !=
 		    RFS_ERR_OK)
 			continue;
 		inflight_connected(&channel->inflight, order[i]);
-note_home(channel, now_ns);
+		note_home(channel, now_ns);
 		return RFS_ERR_OK;
 	}
 	snprintf(channel->connect_reason, sizeof(channel->connect_reason),
@@ -298,83 +300,92 @@ static void receive(struct channel *channel, int64_t now_ns);
 
 static int64_t search_due_ns(const struct channel *channel)
 {
-return failover_search_due_ns(&channel->failover, &channel->inflight);
+	return failover_search_due_ns(&channel->failover, &channel->inflight);
 }
 
 /* Perhaps nobody has looked, and the node has answered. */
 static bool needs_other_node(struct channel *channel, int64_t now_ns)
 {
-if (now_ns >= search_due_ns(channel))
-receive(channel, now_ns);
-return now_ns >= search_due_ns(channel);
+	if (now_ns >= search_due_ns(channel))
+		receive(channel, now_ns);
+	return now_ns >= search_due_ns(channel);
 }
 
 /* Takes over the link. The calls in flight are sent again. */
-static void change_link(struct channel *channel, const struct link *link, int64_t now_ns)
+static void change_link(struct channel *channel, const struct link *link,
+			int64_t now_ns)
 {
-link_lost(channel, now_ns);
-link_fini(&channel->link);
-channel->link = *link;
-channel->is_new = true;
-inflight_connected(&channel->inflight, 0);
+	link_lost(channel, now_ns);
+	link_fini(&channel->link);
+	channel->link = *link;
+	channel->is_new = true;
+	inflight_connected(&channel->inflight, 0);
 }
 
 static const char *why_useless(const struct inflight *inflight)
 {
-if (!inflight->connected)
-return "is gone";
-return inflight->is_node_sick ? "waits for its disk or for the leader" : "does not answer";
+	if (!inflight->connected)
+		return "is gone";
+	return inflight->is_node_sick ? "waits for its disk or for the leader"
+				      : "does not answer";
 }
 
 /* The lock is given up meanwhile. */
 static void search_other_node(struct channel *channel, int64_t now_ns)
 {
-const bool was_away = channel->failover.is_away;
-const bool is_at_host = was_away && channel->inflight.connected;
-struct dial dial = {.known = channel->endpoints.known, .until_raw_ns = now_ns + FAILOVER_ASK_NS};
+	const bool was_away = channel->failover.is_away;
+	const bool is_at_host = was_away && channel->inflight.connected;
+	struct dial dial = {.known = channel->endpoints.known,
+			    .until_raw_ns = now_ns + FAILOVER_ASK_NS};
 
-channel->is_searching = true;
-pthread_mutex_unlock(&channel->lock);
-const enum rfs_err err = guest_search(channel->endpoints.guest, is_at_host, &dial);
+	channel->is_searching = true;
+	pthread_mutex_unlock(&channel->lock);
+	const enum rfs_err err =
+		guest_search(channel->endpoints.guest, is_at_host, &dial);
 
-pthread_mutex_lock(&channel->lock);
-channel->is_searching = false;
-now_ns = clock_raw_ns();
-if (err != RFS_ERR_OK || !needs_other_node(channel, now_ns)) {
-link_fini(&dial.link);
-failover_search_failed(&channel->failover, now_ns);
-return;
-}
-log_notice("%s %s; going on through %s", was_away ? "the other node" : "this host's node", why_useless(&channel->inflight),
-known_members(&dial.known)->nodes[dial.index].name);
-change_link(channel, &dial.link, now_ns);
-failover_connected(&channel->failover, true, now_ns);
+	pthread_mutex_lock(&channel->lock);
+	channel->is_searching = false;
+	now_ns = clock_raw_ns();
+	if (err != RFS_ERR_OK || !needs_other_node(channel, now_ns)) {
+		link_fini(&dial.link);
+		failover_search_failed(&channel->failover, now_ns);
+		return;
+	}
+	log_notice("%s %s; going on through %s",
+		   was_away ? "the other node" : "this host's node",
+		   why_useless(&channel->inflight),
+		   known_members(&dial.known)->nodes[dial.index].name);
+	change_link(channel, &dial.link, now_ns);
+	failover_connected(&channel->failover, true, now_ns);
 }
 
 static void return_if_well(struct channel *channel, int64_t now_ns)
 {
-const char *socket = channel->endpoints.path[0];
-const bool is_well = guest_check_home(channel->endpoints.guest, socket, channel->inflight.known_index);
-struct link link;
+	const char *socket = channel->endpoints.path[0];
+	const bool is_well = guest_check_home(channel->endpoints.guest, socket,
+					      channel->inflight.known_index);
+	struct link link;
 
-link_init(&link);
-if (!failover_checked(&channel->failover, &channel->inflight, is_well, now_ns) || link_connect(&link, socket) != RFS_ERR_OK)
-return;
-change_link(channel, &link, now_ns);
-note_home(channel, now_ns);
+	link_init(&link);
+	if (!failover_checked(&channel->failover, &channel->inflight, is_well,
+			      now_ns) ||
+	    link_connect(&link, socket) != RFS_ERR_OK)
+		return;
+	change_link(channel, &link, now_ns);
+	note_home(channel, now_ns);
 }
 
 /* Returns the time afterwards. */
 static int64_t fail_over(struct channel *channel, int64_t now_ns)
 {
-if (channel->is_searching)
-return now_ns;
-if (failover_is_check_due(&channel->failover, now_ns))
-return_if_well(channel, now_ns);
-if (!needs_other_node(channel, now_ns))
-return now_ns;
-search_other_node(channel, now_ns);
-return clock_raw_ns();
+	if (channel->is_searching)
+		return now_ns;
+	if (failover_is_check_due(&channel->failover, now_ns))
+		return_if_well(channel, now_ns);
+	if (!needs_other_node(channel, now_ns))
+		return now_ns;
+	search_other_node(channel, now_ns);
+	return clock_raw_ns();
 }
 
 enum rfs_err channel_connect(struct channel *channel, int64_t until_ns,
@@ -385,18 +396,16 @@ enum rfs_err channel_connect(struct channel *channel, int64_t until_ns,
 	pthread_mutex_lock(&channel->lock);
 	if (channel->link.fd < 0)
 		err = connect_any(channel, clock_raw_ns(), until_ns);
-if (err == RFS_ERR_CLOSED)
-(void)fail_over(channel, clock_raw_ns());
-if (channel->link.fd >= 0)
-err = RFS_ERR_OK;
+	if (err == RFS_ERR_CLOSED)
+		(void)fail_over(channel, clock_raw_ns());
+	if (channel->link.fd >= 0)
+		err = RFS_ERR_OK;
 	memcpy(reason, channel->connect_reason, CHANNEL_REASON_MAX);
 	unlock_and_save(channel);
 	return err;
 }
 
 /* --- sending --- */
-
-
 
 static enum rfs_err go_on_sending(struct channel *channel, int64_t now_ns)
 {
@@ -518,7 +527,9 @@ static void receive(struct channel *channel, int64_t now_ns)
 			err = RFS_ERR_INVALID;
 	}
 	if (heard && channel->link.ssl != NULL)
-		inflight_note_download(&channel->inflight, channel->link.start < channel->link.end, now_ns);
+		inflight_note_download(&channel->inflight,
+				       channel->link.start < channel->link.end,
+				       now_ns);
 	if (heard)
 		inflight_heard(&channel->inflight, now_ns);
 	if (err != RFS_ERR_BUSY)
@@ -564,15 +575,19 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 	CHECK(!channel->pumping);
 	channel->pumping = true;
 	rotate_if_useless(channel, now_ns);
-now_ns = fail_over(channel, now_ns);
+	now_ns = fail_over(channel, now_ns);
 	if (inflight_may_connect(&channel->inflight, now_ns)) {
 		(void)connect_any(channel, now_ns, until_ns);
 		now_ns = clock_raw_ns();
 	}
 	send_due(channel, now_ns);
 
-	int64_t due_ns = inflight_due_ns(&channel->inflight, MIN(until_ns, search_due_ns(channel)));
-	int64_t poll_ns = channel->endpoints.count > 1 || channel->inflight.fails_over ? NS_PER_SEC : INT64_MAX;
+	int64_t due_ns = inflight_due_ns(&channel->inflight,
+					 MIN(until_ns, search_due_ns(channel)));
+	int64_t poll_ns =
+		channel->endpoints.count > 1 || channel->inflight.fails_over
+			? NS_PER_SEC
+			: INT64_MAX;
 	int fd = channel->link.fd;
 	bool writable = channel->inflight.sending != NULL;
 	const size_t queued_bytes = upload_bytes(channel);

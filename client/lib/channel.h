@@ -31,8 +31,8 @@ struct channel {
 	pthread_mutex_t lock; /* everything below */
 	struct inflight inflight;
 	struct endpoints endpoints;
-struct failover failover; /* with endpoints.guest */
-bool is_searching; /* a thread uses that guest without the lock */
+	struct failover failover; /* with endpoints.guest */
+	bool is_searching; /* a thread uses that guest without the lock */
 	struct link link;
 	int wake_fd; /* eventfd: look again */
 	bool pumping;

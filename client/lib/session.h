@@ -83,12 +83,13 @@ struct raftfs {
 
 /* raftfs_open() for mounts and volume drivers. With the configuration of a node
  * they go on through another node while theirs is not well (guest.h). */
-RFS_MUST_USE enum rfs_err open_with_failover(const char *where, struct raftfs **fs);
+RFS_MUST_USE enum rfs_err open_with_failover(const char *where,
+					     struct raftfs **fs);
 
 /* Is it a guest of another node now? */
 static inline bool session_is_away(const struct raftfs *fs)
 {
-return fs->channel.failover.is_away;
+	return fs->channel.failover.is_away;
 }
 
 static inline uint64_t session_root(const struct raftfs *fs)
