@@ -2,6 +2,7 @@
 #include "storaged/objects/uploader.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/flow_window.h"
 #include "common/os/clock.h"
@@ -18,6 +19,11 @@
 #define REWRITE_NS (10 * NS_PER_SEC) /* between passes over the sets */
 #define PAUSE_NS   NS_PER_SEC	     /* after a failure */
 
+/* Uploads that begin together also end together, and the link then idles. So
+ * slow ones begin a quarter of their duration apart, within these limits. */
+#define SPACING_MIN_NS (250 * NS_PER_MS)
+#define SPACING_MAX_NS (2 * NS_PER_SEC)
+
 static const struct flow_window_limits limits = {
 	.min_bytes = 4 * MIB * (SHIPMENTS - 1),
 	.max_bytes = (uint64_t)UPLOADER_OBJECT_BYTES * (SHIPMENTS - 1),
@@ -33,6 +39,10 @@ struct uploader {
 	uint64_t cursor;	 /* over the waiting chunks, round and round */
 	bool was_full;		 /* the last batch was, so more may wait */
 	int64_t gathered_raw_ns; /* when a small batch is due; 0: none waits */
+	uint64_t seen_bytes;	 /* of all chunks, */
+	int64_t changed_raw_ns;	 /* and when they were last seen to change */
+	int64_t took_ns;	 /* of the last upload */
+	int64_t begun_raw_ns;	 /* of the newest one */
 	int64_t paused_raw_ns;
 	enum catalog_set rewriting; /* DAMAGED, then SPARSE */
 	uint64_t rewrite_cursor;
@@ -45,6 +55,7 @@ static void on_shipped(struct upload_job *job, bool is_whole)
 	struct uploader *uploader = job->ctx;
 
 	if (!job->batch.is_rewrite && is_whole) {
+		uploader->took_ns = clock_raw_ns() - job->begun_raw_ns;
 		flow_window_arrived(&uploader->window, job->batch.bytes,
 				    job->begun_raw_ns, clock_raw_ns());
 		backlog_wait_note_stored(uploader->deps->backlog_wait,
@@ -125,19 +136,36 @@ static bool is_due(struct uploader *uploader, struct kv *kv,
 		uploader->gathered_raw_ns = 0;
 		return false;
 	}
+	if (state.chunk_bytes != uploader->seen_bytes)
+		uploader->changed_raw_ns = now_ns;
+	uploader->seen_bytes = state.chunk_bytes;
+	/* The rest of a backlog has waited already. */
 	if (uploader->gathered_raw_ns == 0)
-		uploader->gathered_raw_ns = now_ns + GATHER_NS;
+		uploader->gathered_raw_ns = (uploader->window.flight_bytes > 0
+						     ? uploader->changed_raw_ns
+						     : now_ns) +
+					    GATHER_NS;
 	return now_ns >= uploader->paused_raw_ns &&
 	       (uploader->was_full || now_ns >= uploader->gathered_raw_ns ||
 		state.chunk_bytes - taken_bytes >= UPLOADER_OBJECT_BYTES);
+}
+
+static bool is_too_close(const struct uploader *uploader)
+{
+	const int64_t spacing_ns = MIN(uploader->took_ns / 4, SPACING_MAX_NS);
+
+	return uploader->window.flight_bytes > 0 &&
+	       spacing_ns >= SPACING_MIN_NS &&
+	       clock_raw_ns() - uploader->begun_raw_ns < spacing_ns;
 }
 
 static void choose_new(struct uploader *uploader, struct kv *kv,
 		       const struct catalog *catalog,
 		       struct upload_batch *batch)
 {
-	if (!is_due(uploader, kv, catalog))
+	if (!is_due(uploader, kv, catalog) || is_too_close(uploader))
 		return;
+	uploader->begun_raw_ns = clock_raw_ns();
 	batch->room =
 		(uint32_t)(uploader->window.limit_bytes / (SHIPMENTS - 1));
 	choose_waiting(uploader, kv, batch);
