@@ -89,6 +89,12 @@ static bool is_final(enum rfs_err err)
 	return err == RFS_ERR_NOENT || err == RFS_ERR_CORRUPT;
 }
 
+/* A refusal says more about the object than another node's broken way does. */
+static bool takes_error(const struct routed_read *read, enum rfs_err err)
+{
+	return read->err != RFS_ERR_ACCESS || is_final(err);
+}
+
 static void end_request(struct routed_read *read, bool has_data,
 			struct loan got)
 {
@@ -122,7 +128,7 @@ static void on_own_answer(void *ctx, enum rfs_err err, struct loan got)
 	} else {
 		snprintf(read->own_fault, sizeof(read->own_fault), "%s",
 			 bucket_fault(route->deps->bucket));
-		if (has_own_store(route->deps))
+		if (has_own_store(route->deps) && takes_error(read, err))
 			read->err = err;
 		if (read->came_from_peer)
 			begin_detour(read);
@@ -148,7 +154,7 @@ static void on_peer_answer(void *ctx, enum rfs_err err, const void *data,
 		read->came_from_peer = true;
 		if (read->own != OWN_UNASKED)
 			begin_detour(read);
-	} else if (err != RFS_ERR_OK && bytes > 0) {
+	} else if (err != RFS_ERR_OK && bytes > 0 && takes_error(read, err)) {
 		read->err = err;
 		snprintf(read->reason, sizeof(read->reason), "%.*s", (int)bytes,
 			 (const char *)data);
@@ -221,8 +227,9 @@ static void watch_silence(struct routed_read *read)
 	    (read->open_peer_count > 0 && peer_ns < PEER_SILENCE_NS &&
 	     !is_lost))
 		return;
-	if (!ask_next(read) && read->own != OWN_ASKED &&
-	    (is_lost || read->err != RFS_ERR_CLOSED))
+	if (!ask_next(read) &&
+	    (read->own == OWN_ASKED ? read->err == RFS_ERR_ACCESS
+				    : is_lost || read->err != RFS_ERR_CLOSED))
 		answer(read, read->err, (struct loan){0});
 }
 
