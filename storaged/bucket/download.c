@@ -297,11 +297,11 @@ bool download_blame(struct downloads *downloads,
 	       suspects_is_damaged(deps->suspects, download->object.id);
 }
 
-void download_confirm(struct downloads *downloads,
+bool download_confirm(struct downloads *downloads,
 		      const struct download *download)
 {
-	suspects_clear(downloads->deps->suspects, download->object.id,
-		       download->place.offset);
+	return suspects_clear(downloads->deps->suspects, download->object.id,
+			      download->place.offset);
 }
 
 bool download_explain(struct downloads *downloads, uint64_t chunk, char *text,

@@ -53,8 +53,8 @@ void download_hurry(struct downloads *downloads, struct download *download);
  * may be the wrong store. */
 bool download_blame(struct downloads *downloads,
 		    const struct download *download, enum rfs_err err);
-/* Its data had the right hash. */
-void download_confirm(struct downloads *downloads,
+/* Its data had the right hash. True: a damaged object is back. */
+bool download_confirm(struct downloads *downloads,
 		      const struct download *download);
 
 /* Says for people why the store does not deliver this chunk. False: the chunk

@@ -390,18 +390,20 @@ void suspects_add(struct suspects *suspects,
 	suspect->offsets[suspect->offset_count++] = (uint32_t)offset;
 }
 
-void suspects_clear(struct suspects *suspects, uint64_t id, uint64_t offset)
+bool suspects_clear(struct suspects *suspects, uint64_t id, uint64_t offset)
 {
 	struct suspect *suspect = table_find(&suspects->table, id);
 
 	if (suspect == NULL)
-		return;
+		return false;
 	suspect->unclear_count = 0;
 	/* An open case ends by its own read, which may cover other chunks. */
-	if (suspect->verdict == VERDICT_DAMAGED &&
-	    (hits_whole_object(suspect->read.err) ||
-	     has_offset(suspect, offset)))
-		forget(suspects, suspect);
+	if (suspect->verdict != VERDICT_DAMAGED ||
+	    !(hits_whole_object(suspect->read.err) ||
+	      has_offset(suspect, offset)))
+		return false;
+	forget(suspects, suspect);
+	return true;
 }
 
 enum rfs_err suspects_admit(struct suspects *suspects,

@@ -41,8 +41,8 @@ void suspects_free(struct suspects *suspects);
 void suspects_add(struct suspects *suspects,
 		  const struct catalog_object *object, uint64_t offset,
 		  const struct failed_read *read);
-/* The chunk was read, with the right hash. */
-void suspects_clear(struct suspects *suspects, uint64_t id, uint64_t offset);
+/* The chunk was read, with the right hash. True: a damaged object is back. */
+bool suspects_clear(struct suspects *suspects, uint64_t id, uint64_t offset);
 
 /* OK: send a request for this chunk. Otherwise the error that it had a short
  * while ago. For a waiting reader that while is 2 s, and else 30 s. */

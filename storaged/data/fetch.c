@@ -423,9 +423,10 @@ static void check_done(struct work *work)
 	struct job *job = (struct job *)work;
 
 	if (job->checked == RFS_ERR_OK) {
-		if (job->data_from == FROM_STORE)
-			download_confirm(job->fetch->deps.downloads,
-					 &job->download);
+		if (job->data_from == FROM_STORE &&
+		    download_confirm(job->fetch->deps.downloads,
+				     &job->download))
+			bad_chunks_retry_all(job->fetch->deps.bad_chunks);
 		take_proven(job);
 		return;
 	}
