@@ -3,6 +3,7 @@
 
 #include "health/checks.h"
 #include "common/output/show.h"
+#include "health/store.h"
 
 static const DistributedFs__CopiesStatus *
 copies_of(const struct findings *found, const struct collect_node *node)
@@ -30,6 +31,18 @@ void checks_scrub(struct findings *found, const struct collect_node *node)
 	    found->raftfs);
 }
 
+static bool has_damaged_objects(const struct findings *found)
+{
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const DistributedFs__ObjectsStatus *store =
+			store_of(&found->nodes->node[i]);
+
+		if (store != NULL && store->damaged_objects > 0)
+			return true;
+	}
+	return false;
+}
+
 void checks_lost_data(struct findings *found)
 {
 	const DistributedFs__CopiesStatus *worst = NULL;
@@ -53,7 +66,11 @@ void checks_lost_data(struct findings *found)
 	findings_name_files(fault, worst->lost_paths, worst->n_lost_paths,
 			    worst->lost_files);
 	SAY(fault->next,
-	    "restore or remove the files in this list: %s scrub damaged",
+	    "%srestore or remove the files in this list: %s scrub damaged",
+	    has_damaged_objects(found)
+		    ? "first see OBJECTS_DAMAGED: the store may still have "
+		      "this data; then "
+		    : "",
 	    found->raftfs);
 	for (size_t i = 0; i < found->nodes->count; i++)
 		if (collect_disk_is_full(&found->nodes->node[i]))

@@ -104,8 +104,8 @@ static void add_damage(struct findings *found,
 	findings_name_files(fault, store->damaged_paths, store->n_damaged_paths,
 			    store->damaged_files);
 	SAY(fault->next,
-	    "restore or remove the files that stay in this list: %s objects "
-	    "damaged",
+	    "get the objects back in the store; else restore or remove the "
+	    "files that stay in this list: %s objects damaged",
 	    found->raftfs);
 }
 

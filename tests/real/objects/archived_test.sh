@@ -8,6 +8,7 @@ RELAY_PORT=8334
 
 fails_with() { [[ $(rfs 1 -t "$1" cat /file 2>&1 >/dev/null) == *"$2"*InvalidObjectState* ]]; }
 is_reported() { [[ $(rfs 1 status) == *InvalidObjectState*/file* ]]; }
+advises() { [[ $(rfs 1 status) == *"$1"* ]]; }
 
 objects_conf='cache = 0'
 world 1
@@ -26,6 +27,8 @@ fails_with 50s "I/O failed"
 ok "a reader that waits gets an I/O error with it" $?
 wait_until 30 is_reported && [ "$(objects 1 damaged)" = /file ]
 ok "status and the list name the file" $?
+wait_until 30 advises "get the objects back" && ! advises "next:   restore or remove"
+ok "status advises no removal before the store was tried" $?
 
 rm "$W/flag.archived"
 wait_until 20 holds 1 /file $BYTES && wait_until 90 objects_is 1 damaged_objects 0
