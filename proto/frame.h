@@ -50,6 +50,7 @@ enum frame_type {
 	FRAME_LOCAL_FILLING,
 	FRAME_LOCAL_HAND_OVER = 230,
 	FRAME_LOCAL_VOUCH,
+	FRAME_LOCAL_SCRUB,
 	/* storage.proto: storaged to storaged */
 	FRAME_STORE_HELLO = 300,
 	FRAME_STORE_HELLO_REPLY,

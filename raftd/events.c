@@ -180,6 +180,13 @@ static void on_filling(void *ctx, bool filling)
 	step_post(ctx, &event);
 }
 
+static void on_scrub(void *ctx, uint64_t number)
+{
+	const struct loop *loop = ctx;
+
+	scrub_hurry(loop->scrub, number);
+}
+
 static void on_hand_over(void *ctx, uint32_t node)
 {
 	struct loop *loop = ctx;
@@ -349,6 +356,7 @@ const struct storage_events events_of_storage = {
 	.contradicted = on_contradicted,
 	.filling = on_filling,
 	.hand_over = on_hand_over,
+	.scrub = on_scrub,
 	.needed = on_needed,
 	.time_point = on_time_point,
 	.relay = on_storage_relay,
@@ -449,8 +457,16 @@ static void on_want_snapshot(void *ctx)
 		storage_want_snapshot(loop->storage, loop->view.log_bytes);
 }
 
+static void on_scrubbed(void *ctx, uint64_t number)
+{
+	const struct loop *loop = ctx;
+
+	storage_scrubbed(loop->storage, number);
+}
+
 const struct scrub_events events_of_scrub = {
 	.entry = on_entry,
 	.covered_index = on_covered,
 	.want_snapshot = on_want_snapshot,
+	.hurried_pass_ended = on_scrubbed,
 };

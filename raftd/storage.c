@@ -596,6 +596,26 @@ static void on_filling(void *ctx, void *message)
 	storage->events->filling(storage->ctx, said->filling);
 }
 
+void storage_scrubbed(struct storage *storage, uint64_t number)
+{
+	DistributedFs__LocalScrub done = DISTRIBUTED_FS__LOCAL_SCRUB__INIT;
+
+	done.number = number;
+	if (storage->attached)
+		send(storage, FRAME_LOCAL_SCRUB, &done.base, -1);
+}
+
+static void on_scrub(void *ctx, void *message)
+{
+	struct storage *storage = ctx;
+	const DistributedFs__LocalScrub *said = message;
+
+	if (storage->events->scrub != NULL)
+		storage->events->scrub(storage->ctx, said->number);
+	else
+		storage_scrubbed(storage, said->number);
+}
+
 static void on_hand_over(void *ctx, void *message)
 {
 	struct storage *storage = ctx;
@@ -637,6 +657,7 @@ static const struct dispatch handlers[] = {
 	DISPATCH(FRAME_LOCAL_RESTORE_DONE, local_restore_done, on_restore_done),
 	DISPATCH(FRAME_LOCAL_FILLING, local_filling, on_filling),
 	DISPATCH(FRAME_LOCAL_HAND_OVER, local_hand_over, on_hand_over),
+	DISPATCH(FRAME_LOCAL_SCRUB, local_scrub, on_scrub),
 	DISPATCH(FRAME_LOCAL_ATTACH, local_attach, on_attach),
 	DISPATCH(FRAME_RELAY, relay, on_relay),
 	DISPATCH_END,

@@ -52,6 +52,8 @@ struct storage_events {
 	void (*filling)(void *ctx, bool filling);
 	/* It asks that this node lead instead. May be NULL. */
 	void (*hand_over)(void *ctx, uint32_t node);
+	/* LocalScrub; answer by storage_scrubbed(). May be NULL. */
+	void (*scrub)(void *ctx, uint64_t number);
 	/* A client waits for a command that went to the leader. */
 	void (*needed)(void *ctx);
 	/* A point for timepoints.h. */
@@ -106,6 +108,8 @@ bool storage_relay(struct storage *storage, const DistributedFs__Relay *relay);
 
 /* Ask for a checkpoint. */
 void storage_want_snapshot(struct storage *storage, uint64_t log_bytes);
+
+void storage_scrubbed(struct storage *storage, uint64_t number);
 
 /* A peer needs a base at this index or later. */
 void storage_want_file(struct storage *storage, uint64_t index);

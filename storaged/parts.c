@@ -102,6 +102,7 @@ static bool make_log(struct storaged *s)
 		.state = s->state,
 		.snapshots = s->snapshots,
 		.checkpoint = s->checkpoint,
+		.raftd_link = s->raftd_link,
 		.restoring = &s->restoring,
 	});
 	if (!s->state_scrub)

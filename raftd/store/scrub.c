@@ -34,6 +34,8 @@ struct scrub {
 	void *ctx;
 	ev_timer timer;
 	struct scrub_counters counters;
+	bool is_passing;
+	uint64_t next_number, number; /* of scrub_hurry(); 0: none */
 
 	/* The segment being read; seq 0: between two passes. */
 	struct wal_extent extent;
@@ -53,6 +55,12 @@ static void again_in(struct scrub *scrub, double sec)
 	ev_timer_stop(scrub->ev, &scrub->timer);
 	ev_timer_set(&scrub->timer, sec, 0.);
 	ev_timer_start(scrub->ev, &scrub->timer);
+}
+
+static double step_sec(const struct scrub *scrub)
+{
+	return scrub->number != 0 || scrub->next_number != 0 ? 0. :
+							       SCRUB_STEP_SEC;
 }
 
 static void begin(struct scrub *scrub, enum step step)
@@ -91,6 +99,34 @@ static void do_work(struct work *work)
 
 /* ---- on the loop ---- */
 
+static void begin_pass(struct scrub *scrub)
+{
+	scrub->is_passing = true;
+	scrub->number = scrub->next_number;
+	scrub->next_number = 0;
+	begin(scrub, STEP_HARDSTATE);
+}
+
+static void end_pass(struct scrub *scrub)
+{
+	scrub->is_passing = false;
+	scrub->extent.seq = 0;
+	scrub->counters.passes++;
+	if (scrub->number != 0)
+		scrub->events->hurried_pass_ended(scrub->ctx, scrub->number);
+	if (scrub->next_number != 0)
+		again_in(scrub, 0.);
+	else if (scrub->interval_sec > 0)
+		again_in(scrub, scrub->interval_sec);
+}
+
+void scrub_hurry(struct scrub *scrub, uint64_t number)
+{
+	scrub->next_number = number;
+	if (!scrub->is_passing)
+		again_in(scrub, 0.);
+}
+
 static void next_segment(struct scrub *scrub)
 {
 	uint64_t seq = scrub->extent.seq;
@@ -99,14 +135,12 @@ static void next_segment(struct scrub *scrub)
 	scrub->tried = false;
 	do {
 		if (!disk_extent_after(scrub->disk, seq, &scrub->extent)) {
-			scrub->extent.seq = 0;
-			scrub->counters.passes++;
-			again_in(scrub, scrub->interval_sec);
+			end_pass(scrub);
 			return;
 		}
 		seq = scrub->extent.seq;
 	} while (scrub->extent.end < WAL_DATA_OFFSET);
-	again_in(scrub, SCRUB_STEP_SEC);
+	again_in(scrub, step_sec(scrub));
 }
 
 static void on_timer(struct ev_loop *ev, ev_timer *timer, int revents)
@@ -115,8 +149,8 @@ static void on_timer(struct ev_loop *ev, ev_timer *timer, int revents)
 
 	(void)ev;
 	(void)revents;
-	if (scrub->extent.seq == 0)
-		begin(scrub, STEP_HARDSTATE);
+	if (!scrub->is_passing)
+		begin_pass(scrub);
 	else
 		begin(scrub, STEP_READ);
 }
@@ -163,7 +197,7 @@ static void give_up(struct scrub *scrub)
 	if (scrub->cursor.offset >= scrub->extent.end)
 		next_segment(scrub);
 	else
-		again_in(scrub, SCRUB_STEP_SEC);
+		again_in(scrub, step_sec(scrub));
 }
 
 static void cannot_mend(struct scrub *scrub)
@@ -208,7 +242,7 @@ static void was_read(struct scrub *scrub)
 		next_segment(scrub);
 	} else {
 		scrub->tried = false;
-		again_in(scrub, SCRUB_STEP_SEC);
+		again_in(scrub, step_sec(scrub));
 	}
 }
 
@@ -231,7 +265,7 @@ static void was_rewritten(struct scrub *scrub)
 		   (uintmax_t)scrub->extent.seq,
 		   (uintmax_t)scrub->cursor.offset);
 	/* Read again, when the writer has seen to the marks too. */
-	again_in(scrub, scrub->step == STEP_REWRITE_HEADER ? 1. : SCRUB_STEP_SEC);
+	again_in(scrub, scrub->step == STEP_REWRITE_HEADER ? 1. : step_sec(scrub));
 }
 
 static void count_small_file(struct scrub *scrub)

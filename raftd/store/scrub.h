@@ -30,6 +30,7 @@ struct scrub_events {
 	const struct raft_entry *(*entry)(void *ctx, uint64_t index);
 	uint64_t (*covered_index)(void *ctx); /* by the newest snapshot */
 	void (*want_snapshot)(void *ctx);
+	void (*hurried_pass_ended)(void *ctx, uint64_t number);
 };
 
 struct scrub_counters {
@@ -44,6 +45,9 @@ struct scrub *scrub_new(struct ev_loop *ev, struct work_pool *worker,
 			struct disk *disk, struct hardstate_file *hardstate,
 			const char *dir, int64_t interval_ns,
 			const struct scrub_events *events, void *ctx);
+
+/* Makes a new pass without pauses, and reports its end by `number`, not 0. */
+void scrub_hurry(struct scrub *scrub, uint64_t number);
 
 const struct scrub_counters *scrub_counters(const struct scrub *scrub);
 

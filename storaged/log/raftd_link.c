@@ -40,6 +40,7 @@ struct raftd_link {
 	bool attached;		/* we said where we stand; entries may come */
 	bool filling;
 	uint64_t vouched_index;
+	uint64_t scrub_number; /* its answer is awaited; 0: none is */
 	struct pending questions;
 	uint64_t told_applied;
 	int64_t needed_raw_ns;
@@ -63,6 +64,7 @@ static void lose_link(struct raftd_link *raftd)
 
 	raftd->link = NULL;
 	raftd->attached = false;
+	raftd->scrub_number = 0;
 	applier_forget(raftd->deps.applier);
 	while ((question = pending_take_any(&raftd->questions)))
 		answer(question, RFS_ERR_CLOSED, 0, 0);
@@ -168,6 +170,24 @@ void raftd_link_set_filling(struct raftd_link *raftd, bool filling)
 {
 	raftd->filling = filling;
 	tell_filling(raftd);
+}
+
+void raftd_link_scrub(struct raftd_link *raftd)
+{
+	DistributedFs__LocalScrub scrub = DISTRIBUTED_FS__LOCAL_SCRUB__INIT;
+
+	/* An earlier release would not answer. */
+	if (!raftd->attached || !raftd->takes_checkpoints)
+		return;
+	scrub.number = (uint64_t)clock_raw_ns();
+	if (conn_send(raftd->link, FRAME_LOCAL_SCRUB, &scrub.base, -1) ==
+	    RFS_ERR_OK)
+		raftd->scrub_number = scrub.number;
+}
+
+bool raftd_link_is_scrubbing(const struct raftd_link *raftd)
+{
+	return raftd->scrub_number != 0;
 }
 
 void raftd_link_hand_over(struct raftd_link *raftd, uint32_t node)
@@ -383,6 +403,15 @@ static void on_ping(void *ctx, void *message)
 	send_frame(ctx, FRAME_LOCAL_PONG, message, -1);
 }
 
+static void on_scrubbed(void *ctx, void *message)
+{
+	struct raftd_link *raftd = ctx;
+	const DistributedFs__LocalScrub *done = message;
+
+	if (done->number == raftd->scrub_number)
+		raftd->scrub_number = 0;
+}
+
 static void on_relay(void *ctx, void *message)
 {
 	struct raftd_link *raftd = ctx;
@@ -408,6 +437,7 @@ static const struct dispatch handlers[] = {
 	DISPATCH(FRAME_LOCAL_MEMBERS, local_members, on_members),
 	DISPATCH(FRAME_LOCAL_ATTACH, local_attach, on_attach_answered),
 	DISPATCH(FRAME_LOCAL_PING, ping, on_ping),
+	DISPATCH(FRAME_LOCAL_SCRUB, local_scrub, on_scrubbed),
 	DISPATCH(FRAME_RELAY, relay, on_relay),
 	DISPATCH_END,
 };

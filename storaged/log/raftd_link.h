@@ -118,6 +118,10 @@ void raftd_link_restored(struct raftd_link *raftd, uint64_t index,
 /* See LocalFilling; true at first. Told again at each attach. */
 void raftd_link_set_filling(struct raftd_link *raftd, bool filling);
 
+/* Asks raftd to verify and repair its log now. It does so at each start too. */
+void raftd_link_scrub(struct raftd_link *raftd);
+bool raftd_link_is_scrubbing(const struct raftd_link *raftd);
+
 /* Asks raftd to transfer leadership. It does so only if that node is fit. */
 void raftd_link_hand_over(struct raftd_link *raftd, uint32_t node);
 

@@ -12,6 +12,7 @@
 #include "common/os/work.h"
 #include "common/units.h"
 #include "storaged/log/checkpoint.h"
+#include "storaged/log/raftd_link.h"
 #include "storaged/store/deltas.h"
 #include "storaged/store/replay.h"
 #include "storaged/store/state.h"
@@ -156,12 +157,14 @@ static void plan_checkpoint(struct state_scrub *scrub)
 void state_scrub_hurry(struct state_scrub *scrub)
 {
 	scrub->is_hurried = true;
+	raftd_link_scrub(scrub->deps.raftd_link);
 	state_scrub_tick(scrub);
 }
 
 bool state_scrub_is_working(const struct state_scrub *scrub)
 {
 	return scrub->is_hurried || scrub->is_awaited ||
+	       raftd_link_is_scrubbing(scrub->deps.raftd_link) ||
 	       checkpoint_is_repairing(scrub->deps.checkpoint);
 }
 

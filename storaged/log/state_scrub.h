@@ -24,6 +24,7 @@ struct state_scrub_deps {
 	struct state *state;
 	struct snapshots *snapshots;
 	struct checkpoint *checkpoint;
+	struct raftd_link *raftd_link;
 	const bool *restoring;
 };
 
@@ -34,8 +35,8 @@ void state_scrub_free(struct state_scrub *scrub);
 /* Once a second: scan if it is time to. */
 void state_scrub_tick(struct state_scrub *scrub);
 
-/* Scan state and checkpoint now. state_scrub_is_working() is true until that
- * and a repair have ended. */
+/* Scan state, checkpoint and log now. state_scrub_is_working() is true until
+ * that and a repair have ended. */
 void state_scrub_hurry(struct state_scrub *scrub);
 bool state_scrub_is_working(const struct state_scrub *scrub);
 

@@ -7,8 +7,8 @@
 . tests/system/lib/faults.sh
 
 # Flip a bit so many bytes behind the first occurrence of a word in a node's data.
-flip() { # node, word, distance
-	python3 - "$W/n$1/data/storaged" "$2" "$3" <<-'EOF'
+flip() { # node, word, distance, [daemon]
+	python3 - "$W/n$1/data/${4:-storaged}" "$2" "$3" <<-'EOF'
 		import pathlib, sys
 		def content(f):
 		    try:
@@ -17,7 +17,7 @@ flip() { # node, word, distance
 		        return b''
 		flipped = False
 		for f in pathlib.Path(sys.argv[1]).rglob('*'):
-		    if f.suffix in ('.chunk', '.pack') and (at := content(f).rfind(sys.argv[2].encode())) >= 0:
+		    if f.suffix in ('.chunk', '.pack', '.wal') and (at := content(f).rfind(sys.argv[2].encode())) >= 0:
 		        with open(f, 'r+b') as h:
 		            h.seek(at + int(sys.argv[3]))
 		            byte = h.read(1)[0]
@@ -59,6 +59,11 @@ sleep 2 # until then a chunk that is absent counts as on its way
 ok "it finds an empty file, an absent one of a snapshot, and a damaged record" $?
 scrub && [ "$(found)" = 0 ]
 ok "they are repaired" $?
+
+logs() { grep -rqF "$2" "$W/n$1/data/raftd/wal"; }
+rfs 1 mkdir /in-the-log && wait_until 20 logs 3 in-the-log && rfs 1 mkdir /later-entry &&
+	wait_until 20 logs 3 later-entry && flip 3 in-the-log 1 raftd && scrub && logs 3 in-the-log
+ok "it repairs a damaged record of the log" $?
 
 flip_all() { flip 1 "content-of-$1" 1000 && flip 2 "content-of-$1" "$2" && flip 3 "content-of-$1" "$3"; }
 flip_all large 11000 21000 && flip_all small 11000 21000 && wait_until 20 scrub && reads 2 large && reads 2 small
