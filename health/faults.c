@@ -82,8 +82,8 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(SCRUB_OVERDUE, WARNING,
 	     "copies on this node may be damaged without anybody knowing"),
 	KIND(STORE_UNREACHABLE, WARNING,
-	     "this node evicts nothing, and reads only data that some node "
-	     "has; writes end when the disks are full; nothing is lost"),
+	     "this node evicts nothing, and reads the store only through "
+	     "others; writes end when the disks are full; nothing is lost"),
 	KIND(UPLOADS_BEHIND, WARNING,
 	     "writes are slow, and are refused (no space) when the disks are "
 	     "full; nothing is lost"),
