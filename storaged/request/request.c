@@ -54,7 +54,8 @@ static enum rfs_err send_reply(struct request *request,
 	else if (reply->attr && client->who.uid != 0)
 		ticketing_show(client->ticketing, &client->who,
 			       &client->reached, reply->attr);
-	if (!client->conn)
+	/* A damaged state ends the daemon. The client then asks again. */
+	if (!client->conn || *client->daemon_failed)
 		return RFS_ERR_CLOSED;
 	if (!block)
 		return conn_send(client->conn, FRAME_FILES_REPLY, &reply->base,

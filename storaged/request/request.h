@@ -28,6 +28,7 @@ struct client {
 			  DistributedFs__FileReply *reply);
 	struct fair_queue *fair_queue;
 	struct ticketing *ticketing;
+	const bool *daemon_failed; /* as in runtime.h */
 	struct reached *reached; /* or NULL */
 	uint64_t session;	 /* that it named or got last; 0: none */
 	bool buffers;		 /* as its last request said */

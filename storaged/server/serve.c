@@ -246,6 +246,7 @@ static struct client *new_client(struct serve *serve)
 	client->serve = serve;
 	client->fair_queue = serve->deps.fair_queue;
 	client->ticketing = serve->deps.ticketing;
+	client->daemon_failed = serve->deps.rt->failed;
 	client->refs = 1;
 	return client;
 }

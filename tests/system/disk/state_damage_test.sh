@@ -67,6 +67,12 @@ has_all_names() {
 }
 wait_until 10 has_all_names
 ok "the rebuilt state is in its file" $?
+grep -abo file-number-140 "$state" | while IFS=: read -r at _; do
+	printf g | dd of="$state" bs=1 seek="$at" conv=notrunc status=none
+done
+[ "$(rfs "$victim" cat /tree/dir0/file-number-140)" = "content of file 140" ] &&
+	wait_until 20 has_all_names
+ok "the reader of a damaged name waits for the repair, and gets no error" $?
 before=$(rebuilds)
 flip 300
 everywhere "300 bits flipped in the running n$victim"
