@@ -29,9 +29,9 @@ struct client {
 	struct fair_queue *fair_queue;
 	struct ticketing *ticketing;
 	const bool *daemon_failed; /* as in runtime.h */
-	struct reached *reached; /* or NULL */
-	uint64_t session;	 /* that it named or got last; 0: none */
-	bool buffers;		 /* as its last request said */
+	struct reached *reached;   /* or NULL */
+	uint64_t session;	   /* that it named or got last; 0: none */
+	bool buffers;		   /* as its last request said */
 	bool knows_of_stop;
 	bool hears_sickness; /* as in FileRequest, like the next */
 	bool fails_over;
