@@ -158,8 +158,8 @@ static const char *fault_of(struct standing standing)
 	return NULL;
 }
 
-/* The bad member that the fewest agree with, then the least exact. NULL: none.
- */
+/* Of the members that the fewest agree with, the least exact bad one. NULL:
+ * none of them has its strikes yet. */
 static struct lineup_seat *worst_of(struct lineup *lineup, uint32_t entry)
 {
 	struct lineup_seat *worst = NULL;
@@ -169,16 +169,17 @@ static struct lineup_seat *worst_of(struct lineup *lineup, uint32_t entry)
 		struct lineup_seat *seat = &lineup->seats[i];
 		struct standing standing;
 
-		if (!belongs(seat, entry) || !is_bad(seat))
+		if (!belongs(seat, entry) || !is_heard(seat))
 			continue;
 		standing = standing_of(lineup, seat);
 		if (fault_of(standing) == NULL || standing.agreeing > fewest)
 			continue;
-		if (worst != NULL && standing.agreeing == fewest &&
-		    error_ns(seat) <= error_ns(worst))
-			continue;
-		worst = seat;
+		if (standing.agreeing < fewest)
+			worst = NULL;
 		fewest = standing.agreeing;
+		if (is_bad(seat) &&
+		    (worst == NULL || error_ns(seat) > error_ns(worst)))
+			worst = seat;
 	}
 	return worst;
 }

@@ -341,6 +341,22 @@ static void wrong_members_are_replaced_one_by_one(void **state)
 	assert_int_equal(lineup_due_ns(&lineup), INT64_MAX);
 }
 
+static void a_right_member_that_answers_first_stays(void **state)
+{
+	(void)state;
+	begin();
+	CONFIGURE(POOL("many"));
+	resolve(0, "abwx");
+	poll_all(1);
+	for (int i = 0; i < LINEUP_STRIKES; i++)
+		answer(0, 0, 5);
+	resolve(0, "c");
+	assert_string_equal(votes(), "abwx");
+	poll_all(LINEUP_STRIKES);
+	resolve(0, "c");
+	assert_string_equal(votes(), "abcx");
+}
+
 static void a_tie_is_broken(void **state)
 {
 	(void)state;
@@ -516,6 +532,7 @@ int main(void)
 		cmocka_unit_test(
 			pools_fill_up_to_four_seats_and_names_take_eight),
 		cmocka_unit_test(wrong_members_are_replaced_one_by_one),
+		cmocka_unit_test(a_right_member_that_answers_first_stays),
 		cmocka_unit_test(a_tie_is_broken),
 		cmocka_unit_test(
 			a_slow_member_is_replaced_and_banned_for_a_while),
