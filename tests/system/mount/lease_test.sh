@@ -230,17 +230,29 @@ warm_up
 none_stale "a warm stat needs no FUSE request on any of them"
 
 # The second and third change meet a lease that is gone, or just being taken.
+# A mapping waits 2 s for its lease, and not for a broken one. So a round that a busy
+# host has held up may show a stale mapping, and is repeated.
+change_thrice() { # mount
+	local round before began_ms
+	for ((round = 0; round < 6; round++)); do
+		found=$(sed -E "s/ $UNMAPPED//g" <<<"$found")
+		before=$(breaks)
+		warm_up
+		began_ms=$(date +%s%3N)
+		for _ in 1 2 3; do
+			change "$1"
+			judge
+		done
+		[[ $found =~ $UNMAPPED ]] || break
+		(($(date +%s%3N) - began_ms >= 2000)) || [ "$(breaks)" != "$before" ] || break
+		echo "a slow round is repeated:$found"
+	done
+}
+
 record_log 1
 recorder=$!
 for writer in one two-commit far far-commit; do
-	before=$(breaks)
-	warm_up
-	for _ in 1 2 3; do
-		change $writer
-		judge
-	done
-	# A busy host can hold a mount up until its lease is broken.
-	[ "$(breaks)" = "$before" ] || found=$(sed -E "s/ $UNMAPPED//g" <<<"$found")
+	change_thrice $writer
 	none_stale "all mounts show the changes of \"$writer\" at once, also in mappings"
 done
 kill "$recorder"
