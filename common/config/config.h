@@ -147,6 +147,8 @@ struct config {
 		bool nts_bootstrap;
 		uint16_t serve_ntp; /* UDP port; 0: off */
 		bool discipline_system_clock;
+		int64_t step_threshold_ns;
+		double step_limit; /* a whole number; -1: no limit */
 		bool follow_wall_clock;
 		char vmclock[CONFIG_PATH_MAX];	  /* empty: off */
 		char clockbound[CONFIG_PATH_MAX]; /* empty: off */

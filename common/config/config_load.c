@@ -444,6 +444,11 @@ static void check_together(struct config_source *source,
 	       "cannot be combined with time_sync.reference = system: the "
 	       "clock would follow itself");
 	demand(source,
+	       config->time_sync.step_limit ==
+		       (int32_t)config->time_sync.step_limit,
+	       "time_sync", "step_limit",
+	       "must be a whole number, or -1 for no limit");
+	demand(source,
 	       config->raft.election_timeout_min_ns <
 		       config->raft.election_timeout_max_ns,
 	       "raft", "election_timeout_min",
