@@ -236,7 +236,7 @@ int handouts_make_config(const struct config *config)
 			close(fd);
 		return -1;
 	}
-	config_print(config, out);
+	config_print_exact(config, out);
 	good = ferror(out) == 0;
 	good = fclose(out) == 0 && good;
 	if (!good || fcntl(fd, F_ADD_SEALS,

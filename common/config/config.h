@@ -128,12 +128,15 @@ struct config {
 		int64_t sync_interval_ns;
 		uint32_t min_peers;
 		uint32_t max_peers;
+		/* These three apply to servers only if a file sets them. */
+		bool sync_interval_set, min_peers_set, max_peers_set;
 		int64_t timeout_ns;
 		double drift_threshold;
 		double adjustment_rate;
 		uint32_t history_size;
 		uint32_t burst; /* exchanges in one round */
 		double max_rate_ppm;
+		double bound_growth_ppm; /* see config_bound_growth_ppm() */
 		double max_slew_ppm;
 		int64_t max_correction_ns; /* of all slews in an hour */
 		int64_t target_bound_ns;
@@ -142,13 +145,14 @@ struct config {
 		int64_t max_rtt_ns;
 		enum config_reference reference;
 		struct config_servers servers;
+		char servers_dir[CONFIG_PATH_MAX]; /* empty: none */
 		char refclocks[CONFIG_PATH_MAX];
 		char nts_ca[CONFIG_PATH_MAX]; /* empty: the system's */
 		bool nts_bootstrap;
 		uint16_t serve_ntp; /* UDP port; 0: off */
 		bool discipline_system_clock;
 		int64_t step_threshold_ns;
-		double step_limit; /* a whole number; -1: no limit */
+		int32_t step_limit; /* -1: no limit */
 		bool follow_wall_clock;
 		char vmclock[CONFIG_PATH_MAX];	  /* empty: off */
 		char clockbound[CONFIG_PATH_MAX]; /* empty: off */
@@ -289,6 +293,9 @@ uint16_t config_metrics_port(const struct config *config);
 /* raft.log_bytes_max; if that is 0, the default. */
 uint64_t config_log_bytes(const struct config *config);
 
+/* time_sync.bound_growth_ppm; if that is 0, max_rate_ppm. */
+double config_bound_growth_ppm(const struct config *config);
+
 /* timesyncd needs TCP and certificates: a server has NTS, or nts_ca is set. */
 bool config_uses_nts(const struct config *config);
 
@@ -307,6 +314,9 @@ const char *config_reload_blocker(const struct config *a,
 void config_print(const struct config *config, void *out_file);
 /* The same for scripts: durations in nanoseconds, sizes in bytes. */
 void config_print_plain(const struct config *config, void *out_file);
+/* The same for daemons. It leaves out a default that would count as set, so
+ * the text reads back to an equal struct. */
+void config_print_exact(const struct config *config, void *out_file);
 
 /* Told for each option that differs, with both values as text. shared: all
  * nodes must have the same. */

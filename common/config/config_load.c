@@ -100,6 +100,7 @@ static void refuse_value(struct config_source *source,
 {
 	switch (option->kind) {
 	case OPTION_U32:
+	case OPTION_I32:
 	case OPTION_U64:
 	case OPTION_PORT:
 	case OPTION_DOUBLE:
@@ -142,6 +143,8 @@ static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
 		return 0;
 	}
 	*set = here;
+	if (option_set_offset(option) != 0)
+		*((bool *)&loading->config + option_set_offset(option)) = true;
 	if (!option_parse(option, text,
 			  base_of(&loading->config, option, instance), reason))
 		refuse_value(source, option, instance, text, reason);
@@ -443,11 +446,6 @@ static void check_together(struct config_source *source,
 	       "time_sync", "discipline_system_clock",
 	       "cannot be combined with time_sync.reference = system: the "
 	       "clock would follow itself");
-	demand(source,
-	       config->time_sync.step_limit ==
-		       (int32_t)config->time_sync.step_limit,
-	       "time_sync", "step_limit",
-	       "must be a whole number, or -1 for no limit");
 	demand(source,
 	       config->raft.election_timeout_min_ns <
 		       config->raft.election_timeout_max_ns,

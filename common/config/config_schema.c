@@ -94,6 +94,8 @@ const struct option config_options[] = {
 	OPT(time_sync, "burst", burst, OPTION_U32, 0, 1, 8, "1"),
 	OPT(time_sync, "max_rate_ppm", max_rate_ppm, OPTION_DOUBLE,
 	    OPTION_AGREED, 1, 10000, "200"),
+	OPT(time_sync, "bound_growth_ppm", bound_growth_ppm, OPTION_DOUBLE, 0,
+	    0, 10000, "0"),
 	OPT(time_sync, "max_slew_ppm", max_slew_ppm, OPTION_DOUBLE, 0, 1, 10000,
 	    "500"),
 	OPT(time_sync, "max_correction", max_correction_ns, D, 0, 1 * MS,
@@ -118,8 +120,7 @@ const struct option config_options[] = {
 	    OPTION_BOOL, OPTION_FIXED, 0, 0, "false"),
 	OPT(time_sync, "step_threshold", step_threshold_ns, D, OPTION_SECONDS,
 	    1 * MS, DAY, "1s"),
-	OPT(time_sync, "step_limit", step_limit, OPTION_DOUBLE, 0, -1, 1e6,
-	    "3"),
+	OPT(time_sync, "step_limit", step_limit, OPTION_I32, 0, -1, 1e6, "3"),
 	OPT(time_sync, "follow_wall_clock", follow_wall_clock, OPTION_BOOL, 0, 0,
 	    0, "true"),
 	OPT(time_sync, "vmclock", vmclock, OPTION_PATH, OPTION_FIXED, 0, 255,
@@ -251,6 +252,22 @@ bool option_section_exists(const char *section)
 	return false;
 }
 
+size_t option_set_offset(const struct option *option)
+{
+	if (option_section_is_titled(option->section))
+		return 0;
+	switch (option->offset) {
+	case offsetof(struct config, time_sync.sync_interval_ns):
+		return offsetof(struct config, time_sync.sync_interval_set);
+	case offsetof(struct config, time_sync.min_peers):
+		return offsetof(struct config, time_sync.min_peers_set);
+	case offsetof(struct config, time_sync.max_peers):
+		return offsetof(struct config, time_sync.max_peers_set);
+	default:
+		return 0;
+	}
+}
+
 /* "10 ms", "64 KiB" or "3", as the kind wants it. */
 static const char *bound_text(const struct option *option, double bound,
 			      char *buf, size_t size)
@@ -363,13 +380,17 @@ static bool parse_address(const struct option *option, const char *text,
 static bool parse_integer(const struct option *option, const char *text,
 			  void *place, char *reason)
 {
+	const bool negative = option->kind == OPTION_I32 && text[0] == '-';
 	uint64_t value = UINT64_MAX;
 
-	if (value_parse_digits(text, 10, &value) == RFS_ERR_INVALID)
+	if (value_parse_digits(text + negative, 10, &value) == RFS_ERR_INVALID)
 		return fail(reason, "must be a whole number");
-	if (!in_range(option, (double)value, reason))
+	if (!in_range(option, negative ? -(double)value : (double)value,
+		      reason))
 		return false;
-	if (option->kind == OPTION_PORT)
+	if (option->kind == OPTION_I32)
+		*(int32_t *)place = negative ? -(int32_t)value : (int32_t)value;
+	else if (option->kind == OPTION_PORT)
 		*(uint16_t *)place = (uint16_t)value;
 	else if (option->kind == OPTION_U64)
 		*(uint64_t *)place = value;
@@ -518,6 +539,7 @@ bool option_parse(const struct option *option, const char *text, void *base,
 		       fail(reason, "must be a public key as printed by "
 				    "raftfs keygen (44 characters)");
 	case OPTION_U32:
+	case OPTION_I32:
 	case OPTION_U64:
 	case OPTION_PORT:
 		return parse_integer(option, text, place, reason);
@@ -566,6 +588,10 @@ void option_format(const struct option *option, const void *base,
 	case OPTION_U32:
 		snprintf(text, OPTION_VALUE_MAX, "%" PRIu32,
 			 *(const uint32_t *)place);
+		break;
+	case OPTION_I32:
+		snprintf(text, OPTION_VALUE_MAX, "%" PRId32,
+			 *(const int32_t *)place);
 		break;
 	case OPTION_PORT:
 		snprintf(text, OPTION_VALUE_MAX, "%u",

@@ -19,6 +19,7 @@ enum option_kind {
 	OPTION_ADDRESS,	  /* char[], a host name or an address, canonical */
 	OPTION_KEY,	  /* uint8_t[32], base64 in the file */
 	OPTION_U32,	  /* uint32_t */
+	OPTION_I32,	  /* int32_t */
 	OPTION_U64,	  /* uint64_t, a count */
 	OPTION_PORT,	  /* uint16_t */
 	OPTION_DURATION,  /* int64_t nanoseconds */
@@ -65,6 +66,10 @@ bool option_section_is_titled(const char *section);
 /* NULL when there is none. */
 const struct option *option_find(const char *section, const char *name);
 bool option_section_exists(const char *section);
+
+/* Some options mean more when a file sets them, even to the default. Returns
+ * the offset of the bool in struct config that records this; 0 for others. */
+size_t option_set_offset(const struct option *option);
 
 #define OPTION_REASON_MAX 160
 #define OPTION_VALUE_MAX  (CONFIG_PATH_MAX + 8)

@@ -27,6 +27,13 @@ uint64_t config_log_bytes(const struct config *config)
 					       : 192 * MIB;
 }
 
+double config_bound_growth_ppm(const struct config *config)
+{
+	return config->time_sync.bound_growth_ppm > 0
+		       ? config->time_sync.bound_growth_ppm
+		       : config->time_sync.max_rate_ppm;
+}
+
 const struct config_node *config_node(const struct config *config, uint32_t id)
 {
 	for (uint32_t i = 0; i < config->node_count; i++) {
@@ -168,6 +175,7 @@ void config_compare(const struct config *a, const struct config *b,
 	diff_clients(a, b, diff);
 }
 
+/* An empty text leaves the option out. */
 typedef void formatter(const struct option *option, const void *base,
 		       char text[OPTION_VALUE_MAX]);
 
@@ -188,6 +196,8 @@ static void print_section(const char *section, const char *title,
 		if (strcmp(option->section, section) != 0)
 			continue;
 		format(option, base, value);
+		if (value[0] == '\0')
+			continue;
 		fprintf(out, "%s%s = %s\n", top ? "" : "\t", option->name,
 			value);
 	}
@@ -225,6 +235,21 @@ void config_print(const struct config *config, void *out_file)
 void config_print_plain(const struct config *config, void *out_file)
 {
 	print_all(config, option_format, out_file);
+}
+
+static void show_if_set(const struct option *option, const void *base,
+			char text[OPTION_VALUE_MAX])
+{
+	const size_t set = option_set_offset(option);
+
+	text[0] = '\0';
+	if (set == 0 || *((const bool *)base + set))
+		option_show(option, base, text);
+}
+
+void config_print_exact(const struct config *config, void *out_file)
+{
+	print_all(config, show_if_set, out_file);
 }
 
 void config_print_members(const struct config_node *nodes, uint32_t count,

@@ -18,7 +18,7 @@
 #include "common/config/config_schema.h"
 
 #define CONFIG_FILES_MAX    64
-#define CONFIG_OPTIONS_MAX  112
+#define CONFIG_OPTIONS_MAX  120
 #define CONFIG_SECTIONS_MAX 16
 
 struct config_place {

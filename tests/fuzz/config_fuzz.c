@@ -47,7 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 	out = open_memstream(&text, &printed);
 	if (out == NULL)
 		abort();
-	config_print(&first, out);
+	config_print_exact(&first, out);
 	fclose(out);
 	if (load(text, printed, &second) != RFS_ERR_OK ||
 	    memcmp(&first, &second, sizeof(first)) != 0)

@@ -589,16 +589,20 @@ static void printing_reads_back_the_same(void **state)
 
 	(void)state;
 	assert_int_equal(load(HEAD NODES "raft { lease = 123456789ns }\n"
-					 "time_sync { drift_threshold = 0.3 }\n"
+					 "time_sync { drift_threshold = 0.3\n"
+					 "min_peers = 3 step_limit = -1 }\n"
 					 "supervisor { user = \"nobody\" }",
 			      &a),
 			 RFS_ERR_OK);
 	out = open_memstream(&text, &bytes);
-	config_print(&a, out);
+	config_print_exact(&a, out);
 	fclose(out);
 	assert_int_equal(load(text, &b), RFS_ERR_OK);
 	free(text);
 	assert_memory_equal(&a, &b, sizeof(a));
+	assert_true(b.time_sync.min_peers_set);
+	assert_false(b.time_sync.max_peers_set);
+	assert_int_equal(b.time_sync.step_limit, -1);
 }
 
 static void the_digest_covers_what_nodes_must_agree_on(void **state)
@@ -949,8 +953,11 @@ static void the_sample_shows_the_defaults(void **state)
 		count++;
 	}
 	assert_int_equal(load(text, &shown), RFS_ERR_OK);
+	/* A default that is written out applies to servers too. */
+	plain.time_sync.sync_interval_set = true;
+	plain.time_sync.min_peers_set = plain.time_sync.max_peers_set = true;
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 90);
+	assert_int_equal(count, 93);
 }
 
 static void a_missing_file_is_an_io_error(void **state)
