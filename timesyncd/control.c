@@ -288,7 +288,8 @@ enum rfs_err control_answer_status(void *ctx,
 	answer.status.vmclock_fault = (char *)vmclock_fault();
 	answer.status.clockbound_fault =
 		(char *)clockbound_fault(&daemon->clockbound);
-	steer_status(&daemon->steer, shown_utc_clock(&daemon->shown),
+	steer_status(&daemon->steer, &daemon->shown.aim,
+		     shown_utc_clock(&daemon->shown)->epoch == REFERENCE_EPOCH,
 		     &answer.status);
 	tiers_status(daemon->tiers, &answer.status);
 	reply->timesync = &answer.status;

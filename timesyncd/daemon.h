@@ -51,12 +51,12 @@ struct daemon {
 	struct paths paths; /* TCP's round trips, where the probes count */
 	struct stamps last; /* cross-reading, by the second timer */
 	struct timesync_clock after_suspend; /* host_clock() */
-	struct timesync_clock served;	     /* to followers */
+	struct timesync_clock served;	     /* to followers, or by NTP */
 	struct control_server *control;
 	struct history history; /* of what was published */
 	struct latency exchange_rtt;
 	char drift_path[CONFIG_PATH_MAX + 32];
-	char utc_path[CONFIG_PATH_MAX + 32]; /* exists if the host has had UTC */
+	char rate_path[CONFIG_PATH_MAX + 32];
 	char epoch_path[CONFIG_PATH_MAX + 32];
 	int64_t started_ns; /* raw */
 	int64_t drift_saved_ns;

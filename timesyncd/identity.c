@@ -48,7 +48,7 @@ static void identify_by_references(const struct daemon *daemon,
 static bool most_nodes_agree(const struct daemon *daemon)
 {
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
-	uint32_t count = timesync_peers(daemon->timesync, views);
+	uint32_t count = timesync_peers(daemon->layers.timeline, views);
 	uint32_t asked = daemon->followed == NULL, agreeing = asked;
 
 	for (uint32_t i = 0; i < count; i++) {
@@ -64,7 +64,8 @@ static bool most_nodes_agree(const struct daemon *daemon)
 static void identify_by_cluster(const struct daemon *daemon,
 				struct ntp_identity *identity)
 {
-	const struct timesync_clock *clock = timesync_clock(daemon->timesync);
+	const struct timesync_clock *clock =
+		timesync_clock(daemon->layers.timeline);
 	int64_t led_ns = clock->void_after_ns - daemon->settings.void_after_ns;
 
 	if (clock->stratum == 1 && led_ns < clock->asof_ns)
@@ -84,7 +85,8 @@ void identity_fill(const struct daemon *daemon, struct ntp_identity *identity)
 		.precision = (int8_t)ceil(
 			log2((double)daemon->settings.precision_ns / 1e9)),
 	};
-	if (daemon->config.time_sync.reference == CONFIG_REFERENCE_CLUSTER)
+	if (daemon->config.time_sync.reference == CONFIG_REFERENCE_CLUSTER ||
+	    aim_serves_local(&daemon->shown.aim, &daemon->shown.fallback))
 		identify_by_cluster(daemon, identity);
 	else
 		identify_by_references(daemon, identity);

@@ -33,6 +33,8 @@
 /* Alone there is no consensus page to watch; breaks show on each answer. */
 #define LOOK_ALONE_S	   0.250
 #define DRIFT_SAVE_EVERY_NS (300 * NS_PER_SEC)
+/* The correction of an oscillator that is 10 % slow. */
+#define RATE_LIMIT_PPB 112000000
 /* The probes are loaded beside us at start, and may take a while. */
 #define PATHS_PATIENCE_NS (30 * NS_PER_SEC)
 
@@ -91,6 +93,15 @@ static const struct timesync_clock *host_shown_utc(void *ctx)
 	struct daemon *daemon = ctx;
 
 	return awake(daemon, shown_utc_clock(&daemon->shown));
+}
+
+static const struct timesync_clock *host_ntp_clock(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	daemon->served =
+		aim_served(&daemon->shown.aim, &daemon->shown.fallback);
+	return awake(daemon, &daemon->served);
 }
 
 static const struct timesync_clock *host_shown(void *ctx)
@@ -226,6 +237,40 @@ static void host_identify(void *ctx, struct ntp_identity *identity)
 
 /* -- the drift file ------------------------------------------------------ */
 
+static void load_rate(struct daemon *daemon)
+{
+	struct driftfile_row row;
+
+	if (driftfile_load(daemon->rate_path, RATE_LIMIT_PPB, &row, 1) == 0)
+		return;
+	daemon->shown.aim.has_learnt = true;
+	daemon->shown.aim.learnt_ppb = row.drift_ppb;
+	references_expect_rate(daemon->references, row.drift_ppb);
+	references_settings(daemon->references, &daemon->settings);
+}
+
+static void save_rate(struct daemon *daemon)
+{
+	const struct aim *aim = &daemon->shown.aim;
+	const struct driftfile_row row = { 0, (int32_t)aim->learnt_ppb };
+
+	if (!aim->has_learnt)
+		return;
+	references_expect_rate(daemon->references, row.drift_ppb);
+	if (driftfile_save(daemon->rate_path, &row, 1) != RFS_ERR_OK)
+		log_warn("the clock's rate will be learnt anew after a reboot");
+}
+
+/* More often at first, so that a host that soon loses power has a rate. */
+static bool is_save_due(const struct daemon *daemon)
+{
+	const int64_t age_ns = clock_raw_ns() - daemon->drift_saved_ns;
+
+	return age_ns > DRIFT_SAVE_EVERY_NS ||
+	       (daemon->shown.aim.learnt_sigma_ppb != 0 &&
+		age_ns > daemon->drift_saved_ns - daemon->started_ns);
+}
+
 static void load_drifts(struct daemon *daemon)
 {
 	struct driftfile_row rows[TIMESYNC_PEERS_MAX];
@@ -248,6 +293,7 @@ static void save_drifts(struct daemon *daemon)
 	uint32_t kept = 0;
 
 	daemon->drift_saved_ns = clock_raw_ns();
+	save_rate(daemon);
 	for (uint32_t i = 0; i < count; i++)
 		if (views[i].answered > 0)
 			rows[kept++] = (struct driftfile_row){
@@ -340,7 +386,7 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 		complaints_look(&daemon->complaints, clock_raw_ns(),
 				daemon->timesync, peers_counters(daemon->peers),
 				&daemon->settings.story);
-	if (clock_raw_ns() - daemon->drift_saved_ns > DRIFT_SAVE_EVERY_NS)
+	if (is_save_due(daemon))
 		save_drifts(daemon);
 }
 
@@ -411,8 +457,8 @@ static void open_data_dir(struct daemon *daemon)
 		log_warn("drifts will not be saved");
 	snprintf(daemon->drift_path, sizeof(daemon->drift_path),
 		 "%s/timesyncd/drift", daemon->config.data_dir);
-	snprintf(daemon->utc_path, sizeof(daemon->utc_path), "%s/timesyncd/had-utc", daemon->config.data_dir);
-	daemon->shown.fallback.had_utc = access(daemon->utc_path, F_OK) == 0;
+	snprintf(daemon->rate_path, sizeof(daemon->rate_path), "%s/rate", dir);
+	load_rate(daemon);
 	load_drifts(daemon);
 	daemon->drift_saved_ns = clock_raw_ns();
 }
@@ -469,7 +515,7 @@ static enum rfs_err open_outside(struct daemon *daemon)
 	};
 	const struct ntpserve_host ntpserve = {
 		.ctx = daemon,
-		.clock = host_shown_utc,
+		.clock = host_ntp_clock,
 		.identify = host_identify,
 	};
 	uint16_t port = daemon->config.time_sync.serve_ntp;
@@ -495,6 +541,7 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 		.seed = ~daemon->settings.seed,
 		.exchanges = *exchanges,
 		.shown = host_shown,
+		.fallback = &daemon->shown.fallback,
 		.tick = step_tick,
 	};
 
@@ -561,7 +608,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 	if (open_layers(daemon) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;
 	if (daemon->config.time_sync.discipline_system_clock)
-		steer_init(&daemon->steer, daemon->settings.max_slew_ppb,
+		steer_init(&daemon->steer, &daemon->shown.aim,
 			   daemon->settings.story, NULL);
 	daemon->peers =
 		peers_open(daemon->loop, &daemon->config, daemon->key, &host);

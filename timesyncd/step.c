@@ -1,10 +1,8 @@
 /* Steps the clock core: gives it an event, and carries out its effects. */
 #include "timesyncd/step.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -29,15 +27,21 @@ static void tell_supervisor(struct daemon *daemon,
 	process_notify(line);
 }
 
-static void steer_host_clock(struct daemon *daemon,
-			     const struct timesync_clock *clock)
+static void steer_host_clock(struct daemon *daemon)
 {
+	const struct sysclock_config config = {
+		.max_slew_ppb = daemon->settings.max_slew_ppb,
+		.step_threshold_ns = daemon->config.time_sync.step_threshold_ns,
+		.step_limit = daemon->config.time_sync.step_limit,
+	};
+	const struct sysclock *sysclock = &daemon->steer.sysclock;
+
 	if (!daemon->steer.on)
 		return;
-	steer_follow(&daemon->steer, clock);
+	steer_follow(&daemon->steer, &config, &daemon->shown.aim);
 	daemon->boundlog.of_wall = true;
 	daemon->boundlog.wall_rate_ppb =
-		sysclock_pace_ppb(&daemon->steer.sysclock);
+		sysclock->rate_ppb + (int64_t)sysclock->base_ppb;
 }
 
 void step_steer(struct daemon *daemon)
@@ -46,37 +50,21 @@ void step_steer(struct daemon *daemon)
 
 	if (!daemon->steer.on)
 		return;
-	steer_host_clock(daemon, clock);
+	steer_host_clock(daemon);
 	clockbound_update(&daemon->clockbound);
 	boundlog_add(&daemon->boundlog, clock);
-}
-
-static void remember_utc(const struct daemon *daemon)
-{
-	const int fd =
-		open(daemon->utc_path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd < 0)
-		log_warn("cannot make %s: a restart without references will "
-			 "give no time",
-			 daemon->utc_path);
-	else
-		close(fd);
 }
 
 /* raftd's leases get the timeline; every other face shows cluster time. */
 void step_publish(struct daemon *daemon)
 {
 	const struct layers *layers = &daemon->layers;
-	const bool had_utc = daemon->shown.fallback.had_utc;
 	const struct timesync_clock *clock =
 		shown_update(&daemon->shown, layers);
 
 	publish_clocks(&daemon->publish, timesync_clock(layers->timeline),
 		       layers_utc(layers), clock, daemon->last.slept_ns);
-	if (!had_utc && daemon->shown.fallback.had_utc)
-		remember_utc(daemon);
-	steer_host_clock(daemon, shown_utc_clock(&daemon->shown));
+	steer_host_clock(daemon);
 	boundlog_add(&daemon->boundlog, shown_utc_clock(&daemon->shown));
 	clockbound_update(&daemon->clockbound);
 	tell_supervisor(daemon, clock);
@@ -198,6 +186,8 @@ void step_poll_clocks(struct daemon *daemon)
 		note_wall_step(daemon, &now);
 	if (finding == STAMPS_WALL_SLEWED)
 		stamps_note_slew(&now);
+	if (now.vm_marker != daemon->last.vm_marker)
+		sysclock_restart(&daemon->steer.sysclock);
 	/* The first reading stands until the next suspend: many that are each
 	 * too short to be seen add up. */
 	if (finding != STAMPS_RAW_DISRUPTED)

@@ -12,7 +12,6 @@ MUTANTS = {
     'fallback-not-synced': (FALLBACK, 'clock->quality = TIMESYNC_HOLDOVER;', '(void)clock;'),
     'fallback-counted': (FALLBACK, 'disruptions += note_change(f);', '(void)note_change(f);'),
     'fallback-step': (FALLBACK, 'raw_ns - f->bounded_ns < FALLBACK_STEP_NS', 'raw_ns - f->bounded_ns < 0'),
-    'fallback-had-utc': (FALLBACK, '!f->had_utc || ', ''),
     'fallback-patience': (FALLBACK, 'raw_ns + FALLBACK_PATIENCE_NS;', 'raw_ns;'),
 }
 

@@ -148,6 +148,7 @@ void discipline_steer(struct discipline *discipline, int64_t raw_ns,
 		      int64_t offset_ns, double drift_ppb, double sigma_ns)
 {
 	offset_ns = into_aim(discipline, offset_ns);
+	discipline->sigma_ns = sigma_ns;
 	if (!discipline->started) {
 		discipline->started = true;
 		discipline->aimed = false;
@@ -159,6 +160,7 @@ void discipline_steer(struct discipline *discipline, int64_t raw_ns,
 	int64_t here_ns = discipline_offset_at(discipline, raw_ns);
 	double residual_ns = (double)(offset_ns - here_ns);
 
+	discipline->sigma_ns = hypot(sigma_ns, residual_ns);
 	/* ns per second is ppb. */
 	bend(discipline, raw_ns, offset_ns, drift_ppb,
 	     residual_ns * pull(discipline, residual_ns, sigma_ns));

@@ -33,6 +33,7 @@ struct discipline {
 	int32_t drift_ppb;  /* of the line: the target's drift and the slew */
 	double coast_ppb;   /* the last target's drift alone */
 	int32_t slew_ppb;   /* and what it is bent by besides */
+	double sigma_ns;    /* likely error of the line at the last target */
 	struct guard_budget budget;
 	uint64_t held_back; /* slews that the budget cut short */
 	bool aimed;

@@ -38,13 +38,11 @@ static bool falls_back(struct fallback *f, const struct timesync_clock *shifted,
 		f->patient_until_ns = raw_ns + FALLBACK_PATIENCE_NS;
 	f->began = true;
 	f->utc_disruptions = utc->disruptions;
-	if (has_bound(utc, raw_ns)) {
+	if (has_bound(utc, raw_ns))
 		f->bounded_ns = raw_ns;
-		f->had_utc = true;
-	}
 	if (f->on)
 		return !lasts(utc, raw_ns, RETURN_FOR_NS);
-	if (!f->had_utc || raw_ns < f->patient_until_ns ||
+	if (raw_ns < f->patient_until_ns ||
 	    (stepping && raw_ns - f->bounded_ns < FALLBACK_STEP_NS))
 		return false;
 	return !lasts(utc, raw_ns, LEAVE_BEFORE_NS) &&
@@ -73,7 +71,7 @@ static bool note_change(struct fallback *f)
 
 	f->bounded_epoch = f->shown.epoch;
 	/* Sources that are SYNCED without UTC no longer have a reference. */
-	f->lost = !is_utc && (f->lost || changed) &&
+	f->lost = !is_utc && (f->lost || changed || f->sources_lost) &&
 		  f->shown.quality != TIMESYNC_SYNCED;
 	return changed;
 }

@@ -4,9 +4,6 @@
  *	UTC --its bound is about to end, or does not begin--> fall-back
  *	fall-back --UTC has a bound that will last--> UTC
  *
- * A host that has never had UTC does not fall back. Its timeline began at an
- * unchecked wall clock, and programs would take that for UTC.
- *
  * Programs take SYNCED as a statement about UTC, so the fall-back is HOLDOVER
  * at best. It has another epoch. Time may jump either way at a change, so each
  * one raises the disruption counter. See "Two layers" in CLOCK.md.
@@ -25,10 +22,10 @@
 /* All zero at first. */
 struct fallback {
 	struct timesync_clock shown;
-	bool on;      /* this node shows its timeline in the place of UTC */
-	bool lost;    /* so it does, or a follower's sources do */
-	bool had_utc; /* ever; the shell keeps it across restarts */
-	bool began;   /* the next two are set */
+	bool on;   /* this node shows its timeline in the place of UTC */
+	bool lost; /* so it does, or a follower's sources do */
+	bool sources_lost; /* most of them say so; set by the caller */
+	bool began;	   /* the next two are set */
 	uint32_t utc_disruptions;
 	int64_t patient_until_ns;    /* raw */
 	int64_t bounded_ns;	     /* raw: when UTC last had a bound */

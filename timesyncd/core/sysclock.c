@@ -5,10 +5,10 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "timesyncd/core/reference.h"
-
 #define LOOK_EVERY_NS (900 * NS_PER_MS)
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
+/* The next look comes within this time, even if a publication just misses it. */
+#define LOOK_LATEST_NS (2 * NS_PER_SEC)
 #define SLEW_SHARE    0.5 /* of the difference, per second */
 #define FAST_SHARE    3.0
 #define LEARN_SHARE   0.125
@@ -16,19 +16,11 @@
 #define BASE_MAX_PPB  100000.0
 #define TICK_PPB      100000
 #define TICK_USUAL    10000
+#define TICKS_MAX     1000
 #define DAY_NS	      (86400 * NS_PER_SEC)
 /* Around midnight; cluster time spreads a leap second within this span. */
 #define LEAP_BEFORE_NS (15 * NS_PER_SEC)
 #define LEAP_AFTER_NS  (30 * NS_PER_SEC)
-
-void sysclock_init(struct sysclock *s, int64_t max_slew_ppb, int64_t rate_ppb,
-		   struct story story)
-{
-	*s = (struct sysclock){ .max_slew_ppb = max_slew_ppb,
-				.rate_ppb = rate_ppb,
-				.free_ppb = rate_ppb,
-				.story = story };
-}
 
 static double clip(double v, double limit)
 {
@@ -52,29 +44,28 @@ static void learn_base(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 	s->base_ppb += LEARN_SHARE * (base_ppb - s->base_ppb);
 }
 
-bool sysclock_is_utc(const struct timesync_clock *clock)
+/* After a long holdover the clock is as likely right as the fall-back is. */
+static bool leaves_holdover(const struct aim *aim)
 {
-	return clock->epoch == REFERENCE_EPOCH;
+	return aim->kind == AIM_FALLBACK && aim->holds;
 }
 
-struct interval sysclock_aim(const struct sysclock *s,
-			     const struct timesync_clock *clock, int64_t raw_ns)
+static bool is_too_far(const struct sysclock *s, const struct aim *aim,
+		       int64_t away_ns)
 {
-	if (!sysclock_is_utc(clock) && !s->was_synced &&
-	    clock->quality != TIMESYNC_SYNCED)
-		return (struct interval){ 1, 0 };
-	return timesync_clock_at(clock, raw_ns);
+	if (aim->kind == AIM_UTC)
+		return aim->unconfirmed &&
+		       llabs(away_ns) > s->config.step_threshold_ns;
+	return llabs(away_ns) > SYSCLOCK_WRONG_NS && !leaves_holdover(aim);
 }
 
-static void note_far(struct sysclock *s, bool is_utc, int64_t away_ns)
+static void note_far(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 {
-	bool too_far = !is_utc && llabs(away_ns) > SYSCLOCK_STEP_NS;
+	const bool too_far = is_too_far(s, aim, away_ns);
 
 	if (too_far && !s->too_far)
-		story(&s->story,
-		      "this host's clock is %.3f s off, which is too much to "
-		      "slew: set it once",
-		      (double)away_ns / -1e9);
+		story(&s->story, "this host's clock is %.3f s off; %s",
+		      (double)away_ns / -1e9, sysclock_remedy(s, aim));
 	s->too_far = too_far;
 }
 
@@ -88,54 +79,54 @@ static bool is_hurry(const struct sysclock *s, int64_t away_ns)
 	       (s->hurry ? SYSCLOCK_NEAR_NS : SYSCLOCK_FAR_NS);
 }
 
-static void take_rate(struct sysclock *s, double rate_ppb, double limit_ppb)
+static void take_rate(struct sysclock *s, double rate_ppb)
 {
-	bool was_fast = llabs(s->rate_ppb) > SYSCLOCK_RATE_MAX_PPB;
-
-	s->rate_ppb = llround(clip(rate_ppb, limit_ppb));
-	s->fast = was_fast || llabs(s->rate_ppb) > SYSCLOCK_RATE_MAX_PPB;
+	s->rate_ppb = llround(clip(rate_ppb, SYSCLOCK_RATE_MAX_PPB));
 }
 
-static void set_rate(struct sysclock *s, const struct timesync_clock *clock,
-		     int64_t away_ns)
+static void set_rate(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 {
-	double own_ppb = (double)clock->drift_ppb - s->base_ppb;
-	double limit_ppb = SYSCLOCK_RATE_MAX_PPB;
-	double slew_ppb = clip((double)away_ns * SLEW_SHARE,
-			       (double)s->max_slew_ppb);
+	double slew_ppb = (double)(aim->line.drift_ppb - aim->rate_ppb);
 
-	s->hurry = is_hurry(s, away_ns);
+	s->hurry = is_hurry(s, away_ns) && !leaves_holdover(aim);
 	if (s->too_far || s->leaping) {
-		take_rate(s, (double)s->free_ppb, limit_ppb);
+		take_rate(s, (double)s->free_ppb);
 		return;
 	}
-	s->free_ppb = llround(own_ppb);
-	if (s->hurry) {
-		limit_ppb = SYSCLOCK_RATE_FAST_PPB;
-		slew_ppb = (double)away_ns * FAST_SHARE;
-	}
-	take_rate(s, own_ppb + slew_ppb, limit_ppb);
+	s->free_ppb = llround((double)aim->rate_ppb - s->base_ppb);
+	slew_ppb += s->hurry ? (double)away_ns * FAST_SHARE :
+			       clip((double)away_ns * SLEW_SHARE,
+				    (double)s->config.max_slew_ppb);
+	take_rate(s, (double)s->free_ppb +
+			     clip(slew_ppb, SYSCLOCK_SLEW_FAST_PPB));
 }
 
-static void end_slew(struct sysclock *s)
+/* Orders that claim nothing about the error. */
+static struct sysclock_orders plain_orders(struct sysclock *s)
 {
-	s->rate_ppb = llround(clip((double)s->free_ppb, SYSCLOCK_RATE_MAX_PPB));
+	s->maxerror_us = SYSCLOCK_UNKNOWN_US;
+	return (struct sysclock_orders){ .set = true,
+					 .leap = s->leap,
+					 .rate_ppb = s->rate_ppb,
+					 .maxerror_us = SYSCLOCK_UNKNOWN_US,
+					 .esterror_us = SYSCLOCK_UNKNOWN_US };
+}
+
+void sysclock_init(struct sysclock *s, int64_t rate_ppb, struct story story,
+		   struct sysclock_orders *orders)
+{
+	*s = (struct sysclock){ .free_ppb = rate_ppb, .story = story };
+	take_rate(s, (double)rate_ppb);
+	*orders = plain_orders(s);
+}
+
+/* No aim: go on at its last rate, without the slew. */
+static struct sysclock_orders coast(struct sysclock *s)
+{
+	take_rate(s, (double)s->free_ppb);
 	s->hurry = false;
-	s->fast = false;
 	s->steering = false;
-}
-
-/* No bound: go on at cluster time's last rate, without the slew. The kernel
- * itself lets maxerror grow meanwhile. */
-static void coast(struct sysclock *s, const struct timesync_clock *clock,
-		  bool leap_ended, struct sysclock_orders *orders)
-{
-	if (!s->steering && !leap_ended && clock->quality != TIMESYNC_DISRUPTED)
-		return;
-	end_slew(s);
-	*orders = (struct sysclock_orders){ .set = true,
-					    .leap = s->leap,
-					    .rate_ppb = s->rate_ppb };
+	return plain_orders(s);
 }
 
 /* Follows the time of a known leap second. True: it is over now. */
@@ -158,87 +149,174 @@ static void note_leap(struct sysclock *s, const struct timesync_clock *clock,
 {
 	if (s->leaping)
 		return;
-	s->leap = llabs(away_ns) <= SYSCLOCK_STEP_NS ? clock->leap :
-						       TIMESYNC_LEAP_NONE;
+	s->leap = llabs(away_ns) <= SYSCLOCK_WRONG_NS ? clock->leap :
+							TIMESYNC_LEAP_NONE;
 	s->midnight_raw_ns = raw_ns + DAY_NS - utc_ns % DAY_NS;
 	(void)pass_leap(s, raw_ns);
 }
 
-/* True: the clock is to be stepped by away_ns. The start lasts until it is
- * near, because the first estimates may still move across the limit. */
-static bool is_first_step(struct sysclock *s, int64_t away_ns)
+static bool may_step(const struct sysclock *s)
 {
-	const bool steps = !s->started && llabs(away_ns) > SYSCLOCK_STEP_NS;
+	return s->config.step_limit < 0 ||
+	       s->start.updates < s->config.step_limit;
+}
 
-	s->started |= steps || llabs(away_ns) <= SYSCLOCK_FAR_NS;
+/* True: the clock is to be stepped by away_ns. Counts the updates. */
+static bool steps_to_utc(struct sysclock *s, const struct aim *aim,
+			 int64_t away_ns)
+{
+	const bool steps =
+		llabs(away_ns) > s->config.step_threshold_ns && may_step(s);
+
+	if (aim->unconfirmed || s->leaping ||
+	    aim->measured_ns < s->start.set_ns)
+		return false;
+	if (steps || s->start.updates == 0 ||
+	    aim->measured_ns - s->start.updated_ns >= SYSCLOCK_UPDATE_NS) {
+		s->start.updates++;
+		s->start.updated_ns = aim->measured_ns;
+	}
 	return steps;
 }
 
-void sysclock_follow(struct sysclock *s, const struct timesync_clock *clock,
-		     int64_t raw_ns, int64_t wall_ns, int64_t half_ns,
+static bool may_join(const struct sysclock *s)
+{
+	return !s->start.joined && s->start.updates == 0 && may_step(s);
+}
+
+/* The same for a fall-back. It is no update, so UTC may step the clock later. */
+static bool steps_to_fallback(struct sysclock *s, int64_t away_ns)
+{
+	if (s->start.fallback_ns == 0)
+		s->start.fallback_ns = s->raw_ns;
+	if (!may_join(s) || s->raw_ns - s->start.fallback_ns < SYSCLOCK_VOTE_NS)
+		return false;
+	s->start.joined = true;
+	return llabs(away_ns) > s->config.step_threshold_ns;
+}
+
+const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim)
+{
+	if (aim->kind == AIM_HOLDOVER)
+		return "it is corrected when the references answer";
+	if (aim->unconfirmed)
+		return "it is corrected when min_peers sources agree";
+	if (aim->kind == AIM_UTC && may_step(s))
+		return "it is slewed, until a measurement finds it beyond "
+		       "step_threshold";
+	if (aim->kind == AIM_UTC)
+		return "it is slewed by 5 %, because step_limit allows no "
+		       "further step before a restart of the service";
+	if (leaves_holdover(aim))
+		return "it is slewed to the cluster's own time";
+	if (aim->kind == AIM_FALLBACK && may_join(s))
+		return "it will be stepped to the cluster's own time";
+	return "set it once, because only UTC steps it";
+}
+
+static int64_t distance_ns(struct interval time, int64_t wall_ns)
+{
+	return larger(llabs(wall_ns - time.low_ns),
+		      llabs(time.high_ns - wall_ns));
+}
+
+/* The kernel adds 500 us to maxerror only after each second. So maxerror covers
+ * the clock at its new rate until the next look. */
+static void state_errors(struct sysclock *s, const struct aim *aim,
+			 int64_t away_ns, int64_t half_ns,
+			 struct sysclock_orders *orders)
+{
+	const int64_t apart_ppb = llabs(s->rate_ppb + llround(s->base_ppb) -
+					aim->line.drift_ppb);
+	const int64_t error_ns =
+		distance_ns(aim_at(aim, s->raw_ns), s->wall_ns) + half_ns +
+		units_scale_ppb(LOOK_LATEST_NS,
+				apart_ppb + aim->line.growth_ppb);
+	const int64_t likely_ns =
+		aim->sigma_ns + (s->leaping ? 0 : llabs(away_ns));
+
+	if (error_ns / 1000 + 1 >= SYSCLOCK_UNKNOWN_US)
+		return;
+	s->maxerror_us = error_ns / 1000 + 1;
+	orders->synchronised = true;
+	orders->maxerror_us = s->maxerror_us;
+	orders->esterror_us =
+		(likely_ns < error_ns ? likely_ns : error_ns) / 1000 + 1;
+}
+
+/* The first aim is used at once, because programs wait for the step. So is the
+ * end of an aim, and any news that makes the kernel's maxerror untrue. */
+static bool is_due(const struct sysclock *s, const struct aim *aim,
+		   int64_t raw_ns, int64_t wall_ns)
+{
+	const struct interval now = aim_at(aim, raw_ns);
+
+	if (!s->looked || s->steering == interval_is_empty(now))
+		return true;
+	if (s->maxerror_us != SYSCLOCK_UNKNOWN_US &&
+	    (!aim->proven || distance_ns(now, wall_ns) > s->maxerror_us * 1000))
+		return true;
+	return raw_ns - s->raw_ns >= (s->hurry ? LOOK_FAST_NS : LOOK_EVERY_NS);
+}
+
+void sysclock_follow(struct sysclock *s, const struct aim *aim, int64_t raw_ns,
+		     int64_t wall_ns, int64_t half_ns,
 		     struct sysclock_orders *orders)
 {
-	struct interval now = sysclock_aim(s, clock, raw_ns);
-	int64_t away_ns, error_ns, step_ns = 0;
-	const bool is_utc = sysclock_is_utc(clock);
+	const struct interval now = aim_at(aim, raw_ns);
+	int64_t away_ns, step_ns = 0;
 	bool leap_ended;
 
 	*orders = (struct sysclock_orders){ 0 };
-	/* The first bound is used at once: programs wait for the step. */
-	if (s->looked && (s->steering || interval_is_empty(now)) &&
-	    raw_ns - s->raw_ns < (s->hurry ? LOOK_FAST_NS : LOOK_EVERY_NS))
+	if (!is_due(s, aim, raw_ns, wall_ns))
 		return;
 	if (s->looked && raw_ns - s->raw_ns >= LOOK_FAST_NS)
 		learn_base(s, raw_ns, wall_ns);
 	s->looked = true;
-	s->was_synced |= !is_utc && clock->quality == TIMESYNC_SYNCED;
 	s->raw_ns = raw_ns;
 	s->wall_ns = wall_ns;
 	leap_ended = pass_leap(s, raw_ns);
 	if (interval_is_empty(now)) {
-		coast(s, clock, leap_ended, orders);
+		if (s->steering || leap_ended)
+			*orders = coast(s);
 		return;
 	}
 
 	away_ns = now.low_ns + (now.high_ns - now.low_ns) / 2 - wall_ns;
-	if (is_utc && is_first_step(s, away_ns)) {
+	if ((aim->kind == AIM_UTC && steps_to_utc(s, aim, away_ns)) ||
+	    (aim->kind == AIM_FALLBACK && steps_to_fallback(s, away_ns))) {
 		step_ns = away_ns;
 		wall_ns += step_ns;
 		away_ns = 0;
 		s->looked = false;
 	}
-	if (is_utc)
-		note_leap(s, clock, raw_ns, wall_ns + away_ns, away_ns);
-	note_far(s, is_utc, away_ns);
-	set_rate(s, clock, away_ns);
+	if (aim_is_utc(aim))
+		note_leap(s, &aim->line, raw_ns, wall_ns + away_ns, away_ns);
+	note_far(s, aim, away_ns);
+	set_rate(s, aim, away_ns);
 	s->steering = true;
-	error_ns = larger(llabs(wall_ns - now.low_ns),
-			  llabs(now.high_ns - wall_ns));
-	*orders = (struct sysclock_orders){
-		.set = true,
-		.step_ns = step_ns,
-		.leap = s->leap,
-		.rate_ppb = s->rate_ppb,
-		.synchronised = step_ns == 0 &&
-				llabs(away_ns) <= SYSCLOCK_STEP_NS,
-		.maxerror_us = (error_ns + half_ns) / 1000 + 1,
-		.esterror_us = llabs(away_ns) / 1000 + 1,
-	};
+	*orders = plain_orders(s);
+	orders->step_ns = step_ns;
+	if (aim->proven && step_ns == 0 && llabs(away_ns) <= SYSCLOCK_WRONG_NS)
+		state_errors(s, aim, away_ns, half_ns, orders);
 }
 
 void sysclock_was_set(struct sysclock *s)
 {
+	s->start.set_ns = s->raw_ns;
+	s->looked = false;
+}
+
+void sysclock_restart(struct sysclock *s)
+{
+	s->start = (struct sysclock_start){ 0 };
+	s->leap = TIMESYNC_LEAP_NONE;
 	s->looked = false;
 }
 
 void sysclock_leave(struct sysclock *s, struct sysclock_orders *orders)
 {
-	const bool was_steering = s->steering;
-
-	end_slew(s);
-	*orders = (struct sysclock_orders){ .set = was_steering,
-					    .leap = s->leap,
-					    .rate_ppb = s->rate_ppb };
+	*orders = s->steering ? coast(s) : (struct sysclock_orders){ 0 };
 }
 
 int64_t sysclock_pace_ppb(const struct sysclock *s)
@@ -253,7 +331,7 @@ void sysclock_kernel_rate(int64_t rate_ppb, int64_t *tick, int64_t *freq)
 	int64_t ticks = 0;
 
 	if (llabs(rate_ppb) > 4 * TICK_PPB)
-		ticks = rate_ppb / TICK_PPB;
+		ticks = (int64_t)clip((double)rate_ppb / TICK_PPB, TICKS_MAX);
 	*tick = TICK_USUAL + ticks;
 	*freq = (rate_ppb - ticks * TICK_PPB) * 65536 / 1000;
 }

@@ -405,6 +405,13 @@ static void resume_line(struct timesync *t, int64_t raw_ns, int reference,
 							    : middle_ns(aim));
 }
 
+static bool is_within(const struct discipline *line, int64_t raw_ns,
+		      struct interval aim)
+{
+	return line->started &&
+	       interval_contains(aim, discipline_offset_at(line, raw_ns));
+}
+
 static void tell_step(struct timesync *t, int64_t raw_ns, struct interval truth)
 {
 	int64_t by_ns =
@@ -445,7 +452,10 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 
 	struct interval aim = leap_aim(&t->utc.leap, raw_ns, selected->truth);
 
-	if (is_read)
+	/* Without news a line within its aim goes on, and keeps its rate. */
+	if (is_read ||
+	    (chosen < 0 && is_within(&t->discipline, raw_ns, aim) &&
+	     (state_keeps_utc(t) || selected->verdict == SELECT_ALONE)))
 		t->utc.wild = false;
 	else
 		resume_line(t, raw_ns, got.verdict.reference, aim);

@@ -10,6 +10,8 @@
 
 /* Kernel stamps are used up to this slew: twice the limit of ntpd. */
 #define SLEW_MAX_PPB 1000000
+/* This much of it is for the process's own steering. */
+#define SLEW_OWN_PPB 900000
 /* The most that adjtimex(2) allows: 10 % by the tick, and the frequency. */
 #define SLEW_FAST_PPB 101000000
 /* Close readings cannot show a fast slew, so one is remembered this long. */
@@ -22,7 +24,8 @@
 #define STAMP_AGE_MAX_NS NS_PER_SEC
 
 /* Of the process, as the clock is. */
-static bool disbelieved;
+static int64_t pace_ppb; /* of the wall clock against raw, but for a slew */
+static int64_t paced_raw_ns = INT64_MIN; /* since then */
 static int64_t slewed_until_raw_ns;
 
 void stamps_note_slew(const struct stamps *now)
@@ -30,9 +33,29 @@ void stamps_note_slew(const struct stamps *now)
 	slewed_until_raw_ns = now->raw_ns + SLEW_MEMORY_NS;
 }
 
-void stamps_believe(bool believed)
+static int64_t magnitude(int64_t v)
 {
-	disbelieved = !believed;
+	return v < 0 ? -v : v;
+}
+
+void stamps_note_rate(int64_t rate_ppb, int64_t raw_ns)
+{
+	/* The inner half returns to 0, so that a usual host has one pace. */
+	const bool is_usual = magnitude(rate_ppb) <= SLEW_OWN_PPB / 2;
+
+	if (is_usual ? pace_ppb == 0 :
+		       magnitude(rate_ppb - pace_ppb) <= SLEW_OWN_PPB)
+		return;
+	pace_ppb = is_usual ? 0 : rate_ppb;
+	paced_raw_ns = raw_ns;
+}
+
+/* A span of the wall clock, as one of raw. */
+static int64_t unpaced_ns(int64_t wall_ns)
+{
+	if (pace_ppb == 0)
+		return wall_ns;
+	return (int64_t)((__int128)wall_ns * PPB / (PPB + pace_ppb));
 }
 
 void stamps_read(struct stamps *now)
@@ -54,11 +77,6 @@ void stamps_read(struct stamps *now)
 	best.slept_ns = clock_slept_ns();
 	best.vm_marker = vmclock_marker();
 	*now = best;
-}
-
-static int64_t magnitude(int64_t v)
-{
-	return v < 0 ? -v : v;
 }
 
 /* By how much `now - last` differs on two clocks beyond what slewing may do,
@@ -92,20 +110,22 @@ enum stamps_finding stamps_compare(const struct stamps *last,
 		jump_ns += units_scale_ppb(raw_ns, SLEW_FAST_PPB);
 	if (raw_ns < 0 || came_apart_ns(boot_ns, raw_ns, slack_ns + jump_ns) > 0)
 		return STAMPS_RAW_DISRUPTED;
-	if (disbelieved || came_apart_ns(wall_ns, raw_ns, slack_ns) == 0)
+	if (last->raw_ns < paced_raw_ns ||
+	    came_apart_ns(unpaced_ns(wall_ns), raw_ns, slack_ns) == 0)
 		return STAMPS_FINE;
 	/* A slew moves boot time too, a step does not. */
 	return magnitude(wall_ns - boot_ns) > slack_ns ? STAMPS_WALL_STEPPED
 						       : STAMPS_WALL_SLEWED;
 }
 
-/* How long ago by the wall clock; negative: not to be believed. */
+/* How long ago by raw, but for a slew; negative: not to be believed. */
 static int64_t believed_age_ns(const struct stamps *last,
 			       const struct stamps *now, int64_t wall_stamp_ns)
 {
-	int64_t age_ns = now->wall_ns - wall_stamp_ns;
+	int64_t age_ns = unpaced_ns(now->wall_ns - wall_stamp_ns);
 
-	if (disbelieved || wall_stamp_ns == 0 || age_ns > STAMP_AGE_MAX_NS ||
+	if (wall_stamp_ns == 0 || age_ns > STAMP_AGE_MAX_NS ||
+	    last->raw_ns < paced_raw_ns || now->raw_ns - age_ns < paced_raw_ns ||
 	    now->raw_ns < slewed_until_raw_ns ||
 	    stamps_compare(last, now) != STAMPS_FINE)
 		return -1;
@@ -165,8 +185,11 @@ int64_t stamps_raw_of(const struct stamps *last, const struct stamps *now,
 	/* The wall clock is the second of four readings. */
 	int64_t now_raw_ns = now->raw_ns + width_ns(now) / 3;
 	int64_t last_raw_ns = last->raw_ns + width_ns(last) / 3;
-	int64_t span_ns = now->wall_ns - last->wall_ns;
-	int64_t age_ns = now->wall_ns - wall_ns;
+	int64_t span_ns = unpaced_ns(now->wall_ns - last->wall_ns);
+	int64_t age_ns = unpaced_ns(now->wall_ns - wall_ns);
+	const bool is_steady = now->raw_ns - age_ns >= paced_raw_ns &&
+			       now->raw_ns >= slewed_until_raw_ns;
+	const int64_t fast_ppb = SLEW_FAST_PPB + magnitude(pace_ppb);
 	int64_t slewed_ns = 0;
 
 	/* The mean rate since `last` estimates the slew, and counts as error. */
@@ -176,9 +199,8 @@ int64_t stamps_raw_of(const struct stamps *last, const struct stamps *now,
 				      span_ns);
 	*error_ns = width_ns(now) + magnitude(slewed_ns) + 1 +
 		    units_scale_ppb(magnitude(age_ns),
-				    disbelieved || now->raw_ns < slewed_until_raw_ns
-					    ? SLEW_FAST_PPB + SLEW_FAST_PPB / 8
-					    : SLEW_MAX_PPB);
+				    is_steady ? SLEW_MAX_PPB :
+						fast_ppb + fast_ppb / 8);
 	return now_raw_ns - age_ns + slewed_ns;
 }
 

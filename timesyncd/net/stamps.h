@@ -35,9 +35,9 @@ bool stamps_arrival(const struct stamps *last, const struct stamps *now,
 bool stamps_departure(const struct stamps *last, const struct stamps *now,
 		      int64_t wall_stamp_ns, int64_t *raw_ns);
 
-/* Whether kernel stamps are believed at all, as they are at first: not while
- * this process itself slews the wall clock fast, which also is no step. */
-void stamps_believe(bool believed);
+/* This process has set the wall clock's rate against raw, shortly before raw_ns.
+ * The 0.1 % count from that rate. Stamps across a larger change are not used. */
+void stamps_note_rate(int64_t rate_ppb, int64_t raw_ns);
 
 /* The change of the clocks between two cross-readings. */
 enum stamps_finding {

@@ -67,8 +67,8 @@ void boundlog_line(const struct boundlog *log,
 		bound_ns = larger(magnitude(wall_ns - now.low_ns),
 				  magnitude(now.high_ns - wall_ns)) +
 			   half_ns;
-		growth_ppb += WALL_RATE_SLACK_PPB + log->wall_rate_ppb -
-			      magnitude(clock->drift_ppb);
+		growth_ppb += WALL_RATE_SLACK_PPB +
+			      magnitude(log->wall_rate_ppb - clock->drift_ppb);
 		middle_ns = wall_ns;
 	}
 	/* In digits, not by a double: that has none left below 0.2 us. */

@@ -21,7 +21,7 @@ struct boundlog {
 	int fd; /* meant only if open */
 	bool open;
 	bool of_wall; /* the host's clock is the steered one */
-	int64_t wall_rate_ppb; /* at most so fast or slow it is steered */
+	int64_t wall_rate_ppb; /* its rate against raw */
 };
 
 /* All zero is a log that is not open: adding does nothing. */

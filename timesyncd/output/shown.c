@@ -62,6 +62,7 @@ const struct timesync_clock *shown_update(struct shown *shown,
 	clock = fallback_show(
 		&shown->fallback, scale_show(&shown->scale, timeline, raw_ns),
 		layers_utc(layers), layers_utc_is_stepping(layers), raw_ns);
+	aim_update(&shown->aim, layers, &shown->fallback, raw_ns);
 	if (shown_lacks_utc(shown) != lacked_utc)
 		tell_change(!lacked_utc);
 	shown->unsynced = (struct timesync_clock){

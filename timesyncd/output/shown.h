@@ -5,6 +5,7 @@
 #define RAFTFS_TIMESYNCD_OUTPUT_SHOWN_H
 
 #include "shm/shiftpage.h"
+#include "timesyncd/core/aim.h"
 #include "timesyncd/core/fallback.h"
 #include "timesyncd/core/layers.h"
 #include "timesyncd/core/scale.h"
@@ -13,6 +14,7 @@
 struct shown {
 	struct scale scale;
 	struct fallback fallback;
+	struct aim aim;
 	struct timesync_clock unsynced; /* for shown_utc_clock() */
 	const struct shiftpage *page;	/* NULL: none handed out yet */
 	bool plain;	    /* the timeline is cluster time: a mesh */
@@ -43,7 +45,7 @@ static inline bool shown_lacks_utc(const struct shown *shown)
 }
 
 /* As shown_clock(), but UNSYNCED while shown_lacks_utc(). For faces that cannot
- * state an epoch, and so claim UTC: NTP, ClockBound, the host's clock. */
+ * state an epoch, and so claim UTC: ClockBound and the bound log. */
 static inline const struct timesync_clock *
 shown_utc_clock(const struct shown *shown)
 {

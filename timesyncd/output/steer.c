@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "timesyncd/net/stamps.h"
 
@@ -16,6 +17,8 @@
 #define RIVAL_TURNS	3
 #define RIVAL_LEAST_NS	(180 * NS_PER_SEC)
 #define RIVAL_GAP_MAX_NS (2400 * NS_PER_SEC)
+/* A faster rate at the start is the slew of a daemon that was killed. */
+#define FOUND_RATE_MAX_PPB 900000
 
 static int adjust_kernel(struct timex *kernel)
 {
@@ -38,19 +41,33 @@ static bool call_kernel(struct steer *steer, struct timex change)
 	return false;
 }
 
-static struct timex rate_change(int64_t rate_ppb)
+static void set_kernel(struct steer *steer,
+		       const struct sysclock_orders *orders)
 {
+	struct timex change = {
+		.modes = ADJ_FREQUENCY | ADJ_TICK | ADJ_STATUS | ADJ_MAXERROR |
+			 ADJ_ESTERROR,
+		.status = orders->synchronised ? 0 : STA_UNSYNC,
+		.maxerror = orders->maxerror_us,
+		.esterror = orders->esterror_us,
+	};
 	int64_t tick, freq;
 
-	sysclock_kernel_rate(rate_ppb, &tick, &freq);
-	return (struct timex){ .modes = ADJ_FREQUENCY | ADJ_TICK,
-			       .tick = tick,
-			       .freq = freq };
+	sysclock_kernel_rate(orders->rate_ppb, &tick, &freq);
+	change.tick = tick;
+	change.freq = freq;
+	if (orders->leap != TIMESYNC_LEAP_NONE)
+		change.status |= orders->leap == TIMESYNC_LEAP_INSERT ?
+					 STA_INS :
+					 STA_DEL;
+	if (call_kernel(steer, change))
+		stamps_note_rate(orders->rate_ppb, clock_raw_ns());
 }
 
-void steer_init(struct steer *steer, int64_t max_slew_ppb, struct story story,
+void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 		int (*adjust)(struct timex *kernel))
 {
+	struct sysclock_orders orders;
 	int64_t rate_ppb;
 
 	*steer = (struct steer){
@@ -60,12 +77,13 @@ void steer_init(struct steer *steer, int64_t max_slew_ppb, struct story story,
 	if (!call_kernel(steer, (struct timex){ .modes = 0 }))
 		return;
 	rate_ppb = sysclock_rate_ppb(steer->kernel.tick, steer->kernel.freq);
-	/* A daemon that was killed during a fast slew has left that rate. */
-	if (llabs(rate_ppb) > SYSCLOCK_RATE_MAX_PPB)
+	if (aim->has_learnt)
+		rate_ppb = aim->learnt_ppb;
+	else if (llabs(rate_ppb) > FOUND_RATE_MAX_PPB)
 		rate_ppb = 0;
+	sysclock_init(&steer->sysclock, rate_ppb, story, &orders);
 	/* This also shows whether the process has the privilege. */
-	if (call_kernel(steer, rate_change(rate_ppb)))
-		sysclock_init(&steer->sysclock, max_slew_ppb, rate_ppb, story);
+	set_kernel(steer, &orders);
 }
 
 /* -- another daemon -------------------------------------------------------- */
@@ -133,7 +151,7 @@ static void keep_tai(struct steer *steer, const struct stamps *now)
 
 /* -- steering -------------------------------------------------------------- */
 
-static void step_clock(struct steer *steer, int64_t by_ns)
+static void step_clock(struct steer *steer, int64_t by_ns, const char *to)
 {
 	struct timex change = { .modes = ADJ_SETOFFSET };
 
@@ -145,35 +163,12 @@ static void step_clock(struct steer *steer, int64_t by_ns)
 		change.time.tv_usec += NS_PER_SEC / NS_PER_US;
 	}
 	if (call_kernel(steer, change))
-		log_notice("stepped this host's clock by %+.6f s to UTC",
-			   (double)by_ns / 1e9);
+		log_notice("stepped this host's clock by %+.6f s to %s",
+			   (double)by_ns / 1e9, to);
 }
 
-static void carry_out(struct steer *steer,
-		      const struct sysclock_orders *orders)
-{
-	struct timex change = rate_change(orders->rate_ppb);
-
-	if (!orders->set)
-		return;
-	if (orders->step_ns != 0)
-		step_clock(steer, orders->step_ns);
-	stamps_believe(!steer->sysclock.fast);
-	change.modes |= ADJ_STATUS;
-	change.status = orders->synchronised ? 0 : STA_UNSYNC;
-	if (orders->leap != TIMESYNC_LEAP_NONE)
-		change.status |= orders->leap == TIMESYNC_LEAP_INSERT ?
-					 STA_INS :
-					 STA_DEL;
-	if (orders->synchronised) {
-		change.modes |= ADJ_MAXERROR | ADJ_ESTERROR;
-		change.maxerror = orders->maxerror_us;
-		change.esterror = orders->esterror_us;
-	}
-	(void)call_kernel(steer, change);
-}
-
-void steer_follow(struct steer *steer, const struct timesync_clock *clock)
+void steer_follow(struct steer *steer, const struct sysclock_config *config,
+		  const struct aim *aim)
 {
 	struct sysclock_orders orders;
 	struct stamps now;
@@ -183,12 +178,16 @@ void steer_follow(struct steer *steer, const struct timesync_clock *clock)
 		return;
 	stamps_read(&now);
 	half_ns = (now.raw_after_ns - now.raw_ns + 1) / 2;
-	sysclock_follow(&steer->sysclock, clock, now.raw_ns + half_ns,
+	steer->sysclock.config = *config;
+	sysclock_follow(&steer->sysclock, aim, now.raw_ns + half_ns,
 			now.wall_ns, half_ns, &orders);
 	if (!orders.set)
 		return;
 	look_for_rival(steer, now.raw_ns);
-	carry_out(steer, &orders);
+	if (orders.step_ns != 0)
+		step_clock(steer, orders.step_ns,
+			   aim_is_utc(aim) ? "UTC" : "the cluster's own time");
+	set_kernel(steer, &orders);
 	/* The kernel counts a leap second that it makes. */
 	if (orders.synchronised && !steer->sysclock.leaping)
 		keep_tai(steer, &now);
@@ -206,15 +205,16 @@ void steer_leave(struct steer *steer)
 	if (!steer->on)
 		return;
 	sysclock_leave(&steer->sysclock, &orders);
-	carry_out(steer, &orders);
+	if (orders.set)
+		set_kernel(steer, &orders);
 }
 
 /* -- status ---------------------------------------------------------------- */
 
 #define SAY_FAULT(...) snprintf(steer->fault, sizeof(steer->fault), __VA_ARGS__)
 
-static void describe_fault(struct steer *steer, bool is_utc,
-			   bool has_bound, int64_t ahead_ns, int64_t raw_ns)
+static void describe_fault(struct steer *steer, const struct aim *aim,
+			   bool wants_utc, int64_t ahead_ns, int64_t raw_ns)
 {
 	steer->fault[0] = '\0';
 	if (!steer->on)
@@ -223,20 +223,20 @@ static void describe_fault(struct steer *steer, bool is_utc,
 		SAY_FAULT("another program steers it too, last %" PRId64
 			  " s ago; stop chronyd, ntpd or systemd-timesyncd",
 			  (int64_t)((raw_ns - steer->rival_raw_ns) / NS_PER_SEC));
-	else if (!has_bound)
-		SAY_FAULT("%s", is_utc ? "there is no bound to UTC" :
-					 "cluster time is not synchronised");
-	else if (llabs(ahead_ns) > SYSCLOCK_STEP_NS)
+	else if (llabs(ahead_ns) > SYSCLOCK_WRONG_NS)
 		SAY_FAULT("it is %.3f s %s; %s", (double)llabs(ahead_ns) / 1e9,
 			  ahead_ns > 0 ? "ahead" : "behind",
-			  is_utc ?
-				  "it is slewed by 5 %, and a restart of the "
-				  "service steps it" :
-				  "set it once, because only a cluster with a "
-				  "reference steps it");
+			  sysclock_remedy(&steer->sysclock, aim));
+	else if (!aim->proven && wants_utc)
+		SAY_FAULT("there is no bound to UTC; it %s",
+			  aim->kind == AIM_FALLBACK ?
+				  "follows the cluster's own time" :
+				  "keeps its rate");
+	else if (!aim->proven)
+		SAY_FAULT("cluster time is not synchronised");
 }
 
-void steer_status(struct steer *steer, const struct timesync_clock *clock,
+void steer_status(struct steer *steer, const struct aim *aim, bool wants_utc,
 		  DistributedFs__TimesyncStatus *status)
 {
 	struct stamps now;
@@ -245,12 +245,12 @@ void steer_status(struct steer *steer, const struct timesync_clock *clock,
 	if (!steer->on && steer->refusal == NULL)
 		return;
 	stamps_read(&now);
-	time = sysclock_aim(&steer->sysclock, clock, now.raw_ns);
+	time = aim_at(aim, now.raw_ns);
 	if (!interval_is_empty(time))
 		status->host_offset_ns = now.wall_ns - time.low_ns -
 					 (time.high_ns - time.low_ns) / 2;
-	describe_fault(steer, sysclock_is_utc(clock), !interval_is_empty(time),
-		       status->host_offset_ns, now.raw_ns);
+	describe_fault(steer, aim, wants_utc, status->host_offset_ns,
+		       now.raw_ns);
 	status->steers = true;
 	status->steer_fault = steer->fault;
 	status->tai_offset_s = (uint32_t)steer->kernel.tai;

@@ -31,13 +31,13 @@ struct steer {
 };
 
 /* Find out whether this process may: if not, one line says so, and nothing is
- * ever done. adjust NULL: the kernel's. */
-void steer_init(struct steer *steer, int64_t max_slew_ppb, struct story story,
+ * ever done. Sets the rate that aim has learnt. adjust NULL: the kernel's. */
+void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 		int (*adjust)(struct timex *kernel));
 
-/* After each publication. While the clock is slewed fast no kernel stamp is
- * believed (stamps_believe()). */
-void steer_follow(struct steer *steer, const struct timesync_clock *clock);
+/* After each publication. Tells stamps.h the clock's rate. */
+void steer_follow(struct steer *steer, const struct sysclock_config *config,
+		  const struct aim *aim);
 
 /* Somebody else set the clock: steer_follow() looks at it at once. */
 void steer_was_set(struct steer *steer);
@@ -47,7 +47,7 @@ void steer_leave(struct steer *steer);
 
 /* Fills the fields about the host's clock. They point into *steer until the
  * next call. */
-void steer_status(struct steer *steer, const struct timesync_clock *clock,
+void steer_status(struct steer *steer, const struct aim *aim, bool wants_utc,
 		  DistributedFs__TimesyncStatus *status);
 
 #endif

@@ -57,6 +57,7 @@ struct server {
 };
 
 struct references {
+	int32_t rate_ppb; /* references_expect_rate() */
 	struct ev_loop *loop;
 	const struct config *config;
 	struct references_host host;
@@ -425,6 +426,11 @@ void references_ask(struct references *references, uint32_t id,
 
 /* -- what others see ------------------------------------------------------- */
 
+void references_expect_rate(struct references *references, int32_t rate_ppb)
+{
+	references->rate_ppb = rate_ppb;
+}
+
 void references_settings(const struct references *references,
 			 struct timesync_config *settings)
 {
@@ -441,7 +447,7 @@ void references_settings(const struct references *references,
 		CHECK(at < TIMESYNC_PEERS_MAX);
 		settings->peer_count++;
 		settings->peers[at] = server->id;
-		settings->peer_drift_ppb[at] = 0;
+		settings->peer_drift_ppb[at] = references->rate_ppb;
 		settings->peer_public[at] = server->is_public;
 		settings->peer_gap_ns[at] = server->seat != NULL ?
 						    server->upstream.gap_ns :

@@ -51,4 +51,7 @@ bool references_rank(const struct references *references, uint32_t id,
 uint32_t references_rows(const struct references *references,
 			 struct references_row rows[REFERENCES_ROWS_MAX]);
 
+/* The rate of UTC against raw, as a first guess for servers that are new. */
+void references_expect_rate(struct references *references, int32_t rate_ppb);
+
 #endif

@@ -4,6 +4,8 @@
  *
  *	raftfs-drift 1
  *	NODE PPB		one line per peer
+ *
+ * The rate file has the same form. Its one line is for UTC, as node 0.
  */
 #ifndef RAFTFS_TIMESYNCD_STORE_DRIFTFILE_H
 #define RAFTFS_TIMESYNCD_STORE_DRIFTFILE_H

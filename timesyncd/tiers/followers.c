@@ -301,6 +301,16 @@ static void name_members(const struct followers *f,
 		*body = longer;
 }
 
+/* Only an answer with the longest numbers lacks the room. */
+static void tell_fallback(const struct followers *f,
+			  DistributedFs__TierBody *body)
+{
+	body->lacks_utc = f->host.lacks_utc != NULL && *f->host.lacks_utc;
+	if (body->lacks_utc && distributed_fs__tier_body__get_packed_size(
+				       body) > TIERPACKET_BODY_MAX)
+		body->lacks_utc = false;
+}
+
 static void send_answer(struct followers *f, const struct request *request,
 			struct session *session)
 {
@@ -325,6 +335,7 @@ static void send_answer(struct followers *f, const struct request *request,
 	session->t3_ns = clock_raw_ns();
 	answer.t3_ns = session->t3_ns;
 	tierpacket_put_reply(&body, &answer, scratch);
+	tell_fallback(f, &body);
 	name_members(f, &body);
 	respond(f, request, TIERPACKET_ANSWER, &body);
 }

@@ -28,6 +28,7 @@ struct followers_host {
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
 	const struct shiftline_promise *(*promise)(void *ctx);
+	const bool *lacks_utc; /* that clock is a fall-back; NULL: never */
 	struct follower_offer (*offer)(void *ctx);
 	/* This host's row of the tree; its texts are borrowed. */
 	void (*describe)(void *ctx, DistributedFs__TimeHost *host);

@@ -336,6 +336,7 @@ static bool on_answer(struct link *link, const struct timepacket_head *head,
 	link->last_nonce = head->nonce;
 	link->nudged = false;
 	link->source.refusal = NULL;
+	link->source.lacks_utc = body->lacks_utc;
 	if (!shiftline_promise_decode(
 		    (struct bytes){body->promise.data, body->promise.len},
 		    &link->source.promise))
@@ -464,6 +465,7 @@ static struct link *link_for(struct sources *s, const struct config *config,
 		return NULL;
 	source->id = link->source.id;
 	source->promise = link->source.promise;
+	source->lacks_utc = link->source.lacks_utc;
 	link->source = *source;
 	link->second_port = 0;
 	end(&link->fetch);

@@ -28,6 +28,7 @@ struct source {
 	uint16_t port;
 	const char *refusal; /* static text; NULL: none since its last answer */
 	struct shiftline_promise promise; /* of that answer; epoch 0: none */
+	bool lacks_utc;			  /* that answer had a fall-back */
 };
 
 struct sources_host {

@@ -182,21 +182,24 @@ static void on_refined(void *ctx, const struct timesync_exchange *exchange)
 	to->refined(to->ctx, exchange);
 }
 
-/* The shift that more than half of the sources state. */
+/* The shift and the fall-back that more than half of the sources state. */
 static void learn_shift(struct tiers *tiers)
 {
 	const struct peers_host *to = &tiers->host.exchanges;
 	struct shiftline_promise promises[TIMESYNC_PEERS_MAX], agreed;
-	uint32_t count = 0;
+	uint32_t count = 0, lacking = 0;
 
 	for (uint32_t i = 0; i < tiers->follower.count; i++) {
 		const struct follower_candidate *c =
 			&tiers->follower.candidates[i];
 
-		if (c->chosen)
-			promises[count++] =
-				sources_find(tiers->sources, c->id)->promise;
+		if (!c->chosen)
+			continue;
+		promises[count++] =
+			sources_find(tiers->sources, c->id)->promise;
+		lacking += sources_find(tiers->sources, c->id)->lacks_utc;
 	}
+	tiers->host.fallback->sources_lost = 2 * lacking > count;
 	if (count > 0 && scale_agreed(promises, count, &agreed))
 		to->promised(to->ctx, &agreed);
 }
@@ -518,6 +521,7 @@ void tiers_configure(struct tiers *tiers, const struct config *file,
 		.ctx = tiers,
 		.clock = own_clock,
 		.promise = own_promise,
+		.lacks_utc = &tiers->host.fallback->lost,
 		.offer = own_offer,
 		.describe = describe,
 		.send = send_packet,

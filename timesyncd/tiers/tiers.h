@@ -10,6 +10,7 @@
 #include <ev.h>
 
 #include "proto/control_server.h"
+#include "timesyncd/core/fallback.h"
 #include "timesyncd/peers/peers.h"
 
 struct tiers;
@@ -25,6 +26,8 @@ struct tiers_host {
 	struct peers_host exchanges;
 	/* The clock that users read; gets exchanges.ctx. */
 	const struct timesync_clock *(*shown)(void *ctx);
+	/* Borrowed. Followers are told `lost`; sources set `sources_lost`. */
+	struct fallback *fallback;
 	/* Step the core by a TICK; gets exchanges.ctx. */
 	void (*tick)(void *ctx);
 };

@@ -255,21 +255,10 @@ static void readers_keep_a_bound_while_the_server_goes_and_comes(void **state)
 	expect(REFERENCE_EPOCH, 2);
 }
 
-static void a_host_that_never_had_utc_shows_no_time(void **state)
+static void a_start_without_the_server_leaves_the_timeline(void **state)
 {
 	(void)state;
 	w.silent = true;
-	run(4 * FALLBACK_PATIENCE_NS);
-	assert_int_equal(timeline_of(0)->quality, TIMESYNC_SYNCED);
-	assert_int_equal(w.nodes[0].fallback.shown.quality, TIMESYNC_UNSYNCED);
-}
-
-static void a_restart_without_the_server_leaves_the_timeline(void **state)
-{
-	(void)state;
-	w.silent = true;
-	for (uint32_t i = 0; i < NODES; i++)
-		w.nodes[i].fallback.had_utc = true;
 	run(FALLBACK_PATIENCE_NS - S);
 	assert_int_equal(w.nodes[0].fallbacks, 0);
 	run(3 * S);
@@ -376,8 +365,7 @@ int main(void)
 #define IN_WORLD(test) cmocka_unit_test_setup_teardown(test, begin, end)
 	const struct CMUnitTest tests[] = {
 		IN_WORLD(readers_keep_a_bound_while_the_server_goes_and_comes),
-		IN_WORLD(a_host_that_never_had_utc_shows_no_time),
-		IN_WORLD(a_restart_without_the_server_leaves_the_timeline),
+		IN_WORLD(a_start_without_the_server_leaves_the_timeline),
 		IN_WORLD(a_step_of_the_server_is_no_loss),
 		IN_WORLD(an_earlier_release_bears_witness_of_utc_alone),
 		cmocka_unit_test(a_follower_counts_each_change_of_its_sources),

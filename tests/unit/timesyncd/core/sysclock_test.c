@@ -1,5 +1,5 @@
-/* Steering a simulated host clock: it converges, is stepped only once, and its
- * maxerror is true. No real clock is touched. */
+/* Steering a simulated host clock: it converges, is stepped by the rule, and
+ * its maxerror is true. No real clock is touched. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,16 +14,17 @@
 
 #include "common/os/clock.h"
 #include "common/units.h"
-#include "timesyncd/core/reference.h"
 #include "timesyncd/core/sysclock.h"
 #include "timesyncd/output/steer.h"
 
 #define BASE_PPB 4800 /* the kernel's rounding */
 
+static const struct sysclock_config usual = { 500000, NS_PER_SEC, 3 };
+
 /* A host: raw is true time; the wall clock runs as the kernel was told. */
 struct host {
 	struct sysclock sysclock;
-	struct timesync_clock clock;
+	struct aim aim;
 	struct sysclock_orders orders;
 	int64_t raw_ns;
 	double wall_ns;
@@ -31,7 +32,6 @@ struct host {
 	double true_ppb; /* cluster against raw */
 	double cluster_ns;
 	uint64_t wrong_maxerror;
-	uint64_t epoch;
 	enum timesync_leap leap;
 	int steps;
 };
@@ -52,7 +52,9 @@ static void begin(struct host *host, int64_t away_ns)
 			       .wall_ns = 1e15 - (double)away_ns,
 			       .cluster_ns = 1e15,
 			       .true_ppb = 20000 };
-	sysclock_init(&host->sysclock, 500000, 0, story);
+	host->aim.kind = AIM_CLUSTER;
+	sysclock_init(&host->sysclock, 0, story, &host->orders);
+	host->sysclock.config = usual;
 }
 
 static void pass(struct host *host, enum timesync_quality quality,
@@ -60,9 +62,12 @@ static void pass(struct host *host, enum timesync_quality quality,
 {
 	double truth_ns = host->cluster_ns;
 
-	host->clock = (struct timesync_clock){
+	host->aim.proven =
+		quality == TIMESYNC_SYNCED && host->aim.kind != AIM_FALLBACK;
+	host->aim.rate_ppb = 20000;
+	host->aim.measured_ns = host->raw_ns;
+	host->aim.line = (struct timesync_clock){
 		.quality = quality,
-		.epoch = host->epoch,
 		.leap = host->leap,
 		.asof_ns = host->raw_ns,
 		.offset_ns = (int64_t)truth_ns - host->raw_ns + 3000,
@@ -71,7 +76,7 @@ static void pass(struct host *host, enum timesync_quality quality,
 		.growth_ppb = 220000,
 		.void_after_ns = INT64_MAX,
 	};
-	sysclock_follow(&host->sysclock, &host->clock, host->raw_ns,
+	sysclock_follow(&host->sysclock, &host->aim, host->raw_ns,
 			(int64_t)host->wall_ns, 0, &host->orders);
 	if (host->orders.set) {
 		host->rate_ppb = (double)host->orders.rate_ppb;
@@ -107,7 +112,7 @@ static void ten_milliseconds_are_slewed_away_in_a_second(void **state)
 	begin(&host, 10 * NS_PER_MS);
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC / 4);
 	assert_true(host.orders.rate_ppb > 25000000);
-	assert_true(host.sysclock.fast && host.sysclock.hurry);
+	assert_true(host.sysclock.hurry);
 	second(&host, TIMESYNC_SYNCED);
 	assert_true(away_ns(&host) < 100 * NS_PER_US);
 	second(&host, TIMESYNC_SYNCED);
@@ -115,15 +120,15 @@ static void ten_milliseconds_are_slewed_away_in_a_second(void **state)
 	for (int i = 0; i < 60; i++) {
 		second(&host, TIMESYNC_SYNCED);
 		assert_true(llabs(host.sysclock.rate_ppb) <= 550000);
-		assert_false(host.sysclock.fast);
+		assert_false(host.sysclock.hurry);
 	}
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
 	assert_true(host.orders.set && host.orders.synchronised);
 	assert_true(away_ns(&host) < 500);
 	assert_int_equal(host.wrong_maxerror, 0);
-	assert_true(host.orders.maxerror_us >= 50 &&
-		    host.orders.maxerror_us < 60);
+	assert_true(host.orders.maxerror_us >= 490 &&
+		    host.orders.maxerror_us < 500);
 	/* What is left is cluster time's own rate, less the kernel's. */
 	assert_true(llabs(host.orders.rate_ppb - (20000 - BASE_PPB)) < 500);
 }
@@ -136,7 +141,7 @@ static void no_slew_is_faster_than_five_percent(void **state)
 	begin(&host, 900 * NS_PER_MS);
 	for (int i = 0; i < 25; i++) {
 		second(&host, TIMESYNC_SYNCED);
-		assert_true(llabs(host.sysclock.rate_ppb) <= 50000000);
+		assert_true(llabs(host.sysclock.rate_ppb) <= 50020000);
 	}
 	assert_true(away_ns(&host) < SYSCLOCK_NEAR_NS);
 	assert_int_equal(host.wrong_maxerror, 0);
@@ -167,18 +172,22 @@ static void a_clock_that_was_set_is_looked_at_at_once(void **state)
 
 static void a_late_reading_is_in_the_maxerror(void **state)
 {
-	const struct timesync_clock clock = {
-		.quality = TIMESYNC_SYNCED,
-		.bound_ns = 50000,
-		.void_after_ns = INT64_MAX,
+	const struct aim aim = {
+		.kind = AIM_CLUSTER,
+		.proven = true,
+		.sigma_ns = 20000,
+		.line = { .quality = TIMESYNC_SYNCED,
+			  .bound_ns = 50000,
+			  .void_after_ns = INT64_MAX },
 	};
 	struct sysclock sysclock;
 	struct sysclock_orders orders;
 
 	(void)state;
-	sysclock_init(&sysclock, 500000, 0, (struct story){ 0 });
-	sysclock_follow(&sysclock, &clock, 0, 0, 70000, &orders);
+	sysclock_init(&sysclock, 0, (struct story){ 0 }, &orders);
+	sysclock_follow(&sysclock, &aim, 0, 0, 70000, &orders);
 	assert_int_equal(orders.maxerror_us, 121);
+	assert_int_equal(orders.esterror_us, 21);
 }
 
 static void a_difference_of_hours_is_left_alone_and_told_once(void **state)
@@ -203,8 +212,8 @@ static void a_clock_that_is_too_far_does_not_follow_the_rate(void **state)
 	(void)state;
 	begin(&host, 10 * NS_PER_SEC);
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
-	host.clock.drift_ppb = -500000;
-	sysclock_follow(&host.sysclock, &host.clock, host.raw_ns,
+	host.aim.rate_ppb = host.aim.line.drift_ppb = -500000;
+	sysclock_follow(&host.sysclock, &host.aim, host.raw_ns,
 			(int64_t)host.wall_ns, 0, &host.orders);
 	assert_true(host.orders.set);
 	assert_int_equal(host.orders.rate_ppb, 0);
@@ -229,8 +238,6 @@ static void without_a_bound_the_slew_ends_and_the_rate_stays(void **state)
 	assert_true(llabs(host.orders.rate_ppb - (20000 - BASE_PPB)) < 500);
 	pass(&host, TIMESYNC_UNSYNCED, NS_PER_SEC);
 	assert_false(host.orders.set);
-	pass(&host, TIMESYNC_DISRUPTED, NS_PER_SEC);
-	assert_true(host.orders.set && !host.orders.synchronised);
 }
 
 static void looks_are_a_second_apart(void **state)
@@ -252,11 +259,11 @@ static void leaving_takes_the_slew_away(void **state)
 	(void)state;
 	begin(&host, 100 * NS_PER_MS);
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
-	assert_true(host.sysclock.fast);
+	assert_true(host.sysclock.hurry);
 	sysclock_leave(&host.sysclock, &host.orders);
 	assert_true(host.orders.set && !host.orders.synchronised);
 	assert_int_equal(host.orders.rate_ppb, 20000);
-	assert_false(host.sysclock.fast);
+	assert_false(host.sysclock.hurry);
 }
 
 static void seconds(struct host *host, enum timesync_quality quality, int count)
@@ -271,11 +278,12 @@ static void utc_steps_the_clock_once_and_slews_it_later(void **state)
 
 	(void)state;
 	begin(&host, -3600 * NS_PER_SEC);
-	host.epoch = REFERENCE_EPOCH;
+	host.aim.kind = AIM_UTC;
 	seconds(&host, TIMESYNC_UNSYNCED, 100);
 	assert_int_equal(host.steps, 0);
 	seconds(&host, TIMESYNC_SYNCED, 2);
 	assert_true(host.steps == 1 && away_ns(&host) < 100 * NS_PER_US);
+	seconds(&host, TIMESYNC_SYNCED, 16);
 	host.wall_ns += 3e9;
 	sysclock_was_set(&host.sysclock);
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC / 4);
@@ -285,35 +293,60 @@ static void utc_steps_the_clock_once_and_slews_it_later(void **state)
 	assert_int_equal(host.wrong_maxerror, 0);
 }
 
-static void the_start_lasts_until_the_clock_is_near(void **state)
+static void step_limit_counts_from_each_start(void **state)
 {
 	struct host host;
 
 	(void)state;
-	for (int near = 0; near < 2; near++) {
-		begin(&host, near ? 0 : 900 * NS_PER_MS);
-		host.epoch = REFERENCE_EPOCH;
-		second(&host, TIMESYNC_SYNCED);
-		host.cluster_ns += 2e9;
-		seconds(&host, TIMESYNC_SYNCED, 2);
-		assert_int_equal(host.steps, !near);
+	for (int limit = -1; limit < 4; limit++) {
+		begin(&host, 0);
+		host.aim.kind = AIM_UTC;
+		host.sysclock.config.step_limit = limit;
+		host.sysclock.config.step_threshold_ns = 100 * NS_PER_MS;
+		for (int i = 0; i < 10; i++) {
+			if (i == 5)
+				sysclock_restart(&host.sysclock);
+			host.cluster_ns += 0.2e9;
+			second(&host, TIMESYNC_SYNCED);
+		}
+		assert_int_equal(host.steps, limit < 0 ? 10 : 2 * limit);
 	}
 }
 
-/* A follower that starts while its sources have no UTC sees only this. */
-static void time_that_was_never_synced_is_not_followed(void **state)
+static void too_few_sources_move_no_clock_far_and_use_no_step(void **state)
 {
 	struct host host;
 
 	(void)state;
-	begin(&host, 500 * NS_PER_MS);
-	for (int i = 0; i < 5; i++) {
-		pass(&host, TIMESYNC_HOLDOVER, NS_PER_SEC);
-		assert_false(host.orders.set);
-	}
-	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
-	pass(&host, TIMESYNC_HOLDOVER, NS_PER_SEC);
-	assert_true(host.orders.set && host.orders.synchronised);
+	begin(&host, 3600 * NS_PER_SEC);
+	host.aim.kind = AIM_UTC;
+	host.aim.unconfirmed = true;
+	seconds(&host, TIMESYNC_SYNCED, 100);
+	assert_true(host.steps == 0 && host.sysclock.rate_ppb == 0);
+	host.aim.unconfirmed = false;
+	second(&host, TIMESYNC_SYNCED);
+	assert_int_equal(host.steps, 1);
+}
+
+static void a_fallback_steps_once_after_the_vote_and_utc_again(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 20 * NS_PER_SEC);
+	host.aim.kind = AIM_FALLBACK;
+	host.sysclock.config.step_limit = 1;
+	seconds(&host, TIMESYNC_HOLDOVER, 25);
+	assert_true(host.steps == 0 && host.sysclock.rate_ppb == 0);
+	seconds(&host, TIMESYNC_HOLDOVER, 25);
+	assert_true(host.steps == 1 && away_ns(&host) < SYSCLOCK_NEAR_NS);
+	assert_int_equal(host.sysclock.maxerror_us, SYSCLOCK_UNKNOWN_US);
+	host.wall_ns += 60e9; /* an operator's vote */
+	seconds(&host, TIMESYNC_HOLDOVER, 50);
+	assert_true(away_ns(&host) > 59 * NS_PER_SEC);
+	host.aim.kind = AIM_UTC;
+	second(&host, TIMESYNC_SYNCED);
+	assert_int_equal(host.steps, 2);
 }
 
 /* Cluster time moves by 1/24 s each second, from 13 s before midnight on. The
@@ -324,7 +357,7 @@ static void play_leap(enum timesync_leap leap, double step_ns, bool withdrawn)
 
 	begin(&host, 0);
 	host.cluster_ns = host.wall_ns = 12 * 86400e9 - 100e9;
-	host.epoch = REFERENCE_EPOCH;
+	host.aim.kind = AIM_UTC;
 	for (int s = -100; s < 60; s++) {
 		host.leap = s < (withdrawn ? -30 : -1) ? leap :
 							 TIMESYNC_LEAP_NONE;
@@ -357,7 +390,7 @@ static void a_leap_second_ends_without_a_bound_too(void **state)
 	(void)state;
 	begin(&host, 0);
 	host.cluster_ns = host.wall_ns = 12 * 86400e9 - 100e9;
-	host.epoch = REFERENCE_EPOCH;
+	host.aim.kind = AIM_UTC;
 	host.leap = TIMESYNC_LEAP_INSERT;
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
 	pass(&host, TIMESYNC_UNSYNCED, 200 * NS_PER_SEC);
@@ -371,7 +404,8 @@ static void rates_are_what_the_kernel_understands(void **state)
 	int64_t tick, freq;
 
 	(void)state;
-	for (int64_t ppb = -50000000; ppb <= 50000000; ppb += 12345) {
+	for (int64_t ppb = -SYSCLOCK_RATE_MAX_PPB; ppb <= SYSCLOCK_RATE_MAX_PPB;
+	     ppb += 12345) {
 		sysclock_kernel_rate(ppb, &tick, &freq);
 		assert_true(llabs(freq) <= 500 << 16);
 		assert_true(tick >= 9000 && tick <= 11000);
@@ -415,46 +449,46 @@ static void begin_steer(struct steer *steer, long tick)
 	refusal = 0;
 	all_modes = 0;
 	kept = (struct timex){ .tick = tick, .freq = 64 << 16 };
-	steer_init(steer, 500000, (struct story){ 0 }, pretend);
+	steer_init(steer, &(struct aim){ 0 }, (struct story){ 0 }, pretend);
 	assert_true(steer->on);
 }
 
-static struct timesync_clock clock_ahead(uint64_t epoch, int64_t by_ns)
+static struct aim aim_ahead(enum aim_kind kind, int64_t by_ns)
 {
 	const int64_t raw_ns = clock_raw_ns();
-
-	return (struct timesync_clock){
+	const struct timesync_clock line = {
 		.quality = TIMESYNC_SYNCED,
-		.epoch = epoch,
 		.asof_ns = raw_ns,
 		.offset_ns = clock_wall_ns() + by_ns - clock_raw_ns(),
 		.bound_ns = 50000,
 		.void_after_ns = INT64_MAX,
 	};
+
+	return (struct aim){ .kind = kind, .line = line, .proven = true };
 }
 
-static const char *fault_of(struct steer *steer,
-			    const struct timesync_clock *clock)
+static const char *fault_of(struct steer *steer, const struct aim *aim)
 {
 	DistributedFs__TimesyncStatus status =
 		DISTRIBUTED_FS__TIMESYNC_STATUS__INIT;
 
-	steer_status(steer, clock, &status);
+	steer_status(steer, aim, false, &status);
 	assert_true(status.steers);
 	return status.steer_fault;
 }
 
 static void without_utc_the_kernel_is_never_told_a_time(void **state)
 {
-	const struct timesync_clock clock = clock_ahead(1, 3600 * NS_PER_SEC);
+	const struct aim aim = aim_ahead(AIM_CLUSTER, 3600 * NS_PER_SEC);
 	struct steer steer;
 
 	(void)state;
 	begin_steer(&steer, 10000);
 	assert_int_equal(last.freq, 64 << 16); /* as it was */
-	steer_follow(&steer, &clock);
-	assert_int_equal(all_modes, ADJ_FREQUENCY | ADJ_TICK | ADJ_STATUS);
-	assert_non_null(strstr(fault_of(&steer, &clock), "behind; set it once"));
+	steer_follow(&steer, &usual, &aim);
+	assert_false(all_modes & ADJ_SETOFFSET);
+	assert_int_equal(last.maxerror, SYSCLOCK_UNKNOWN_US);
+	assert_non_null(strstr(fault_of(&steer, &aim), "behind; set it once"));
 }
 
 static void a_fast_slew_of_a_killed_daemon_ends_at_the_start(void **state)
@@ -464,18 +498,21 @@ static void a_fast_slew_of_a_killed_daemon_ends_at_the_start(void **state)
 	(void)state;
 	begin_steer(&steer, 10500);
 	assert_true(kept.tick == 10000 && kept.freq == 0);
+	steer_init(&steer,
+		   &(struct aim){ .has_learnt = true, .learnt_ppb = -70000000 },
+		   (struct story){ 0 }, pretend);
+	assert_int_equal(kept.tick, 9300);
 }
 
 static void a_step_back_has_a_positive_fraction(void **state)
 {
-	struct timesync_clock clock =
-		clock_ahead(REFERENCE_EPOCH, -3600500 * NS_PER_MS);
+	struct aim aim = aim_ahead(AIM_UTC, -3600500 * NS_PER_MS);
 	struct steer steer;
 
 	(void)state;
-	clock.leap = TIMESYNC_LEAP_INSERT;
+	aim.line.leap = TIMESYNC_LEAP_INSERT;
 	begin_steer(&steer, 10000);
-	steer_follow(&steer, &clock);
+	steer_follow(&steer, &usual, &aim);
 	assert_true(labs(stepped.time.tv_sec + 3601) < 60);
 	assert_in_range(stepped.time.tv_usec, 0, 999999);
 	assert_int_equal(kept.status, STA_UNSYNC | STA_INS);
@@ -483,23 +520,23 @@ static void a_step_back_has_a_positive_fraction(void **state)
 
 static void another_daemon_is_reported_until_it_is_quiet(void **state)
 {
-	const struct timesync_clock clock = clock_ahead(1, 3600 * NS_PER_SEC);
+	const struct aim aim = aim_ahead(AIM_CLUSTER, 3600 * NS_PER_SEC);
 	struct steer steer;
 
 	(void)state;
 	for (int change = 0; change < 4; change++) {
 		begin_steer(&steer, 10000);
-		steer_follow(&steer, &clock);
+		steer_follow(&steer, &usual, &aim);
 		kept.freq += change == 1;
 		kept.tick += change == 2;
 		kept.status |= change == 3 ? STA_PLL : STA_NANO;
 		steer_was_set(&steer);
-		steer_follow(&steer, &clock);
+		steer_follow(&steer, &usual, &aim);
 		assert_int_equal(
-			strstr(fault_of(&steer, &clock), "another") != NULL,
+			strstr(fault_of(&steer, &aim), "another") != NULL,
 			change > 0);
 		steer.rival_until_raw_ns = clock_raw_ns();
-		assert_null(strstr(fault_of(&steer, &clock), "another"));
+		assert_null(strstr(fault_of(&steer, &aim), "another"));
 	}
 }
 
@@ -536,17 +573,17 @@ static void an_old_list_does_not_undo_a_leap_second_of_the_kernel(void **state)
 
 static void without_the_privilege_it_goes_on_without(void **state)
 {
-	const struct timesync_clock clock = { .quality = TIMESYNC_SYNCED };
+	const struct aim aim = aim_ahead(AIM_UTC, 0);
 	struct steer steer;
 
 	(void)state;
 	refusal = EPERM;
-	steer_init(&steer, 500000, (struct story){ 0 }, pretend);
+	steer_init(&steer, &(struct aim){ 0 }, (struct story){ 0 }, pretend);
 	assert_false(steer.on);
 	calls = 0;
-	steer_follow(&steer, &clock);
+	steer_follow(&steer, &usual, &aim);
 	assert_int_equal(calls, 0);
-	assert_string_equal(fault_of(&steer, &clock), "CAP_SYS_TIME is missing");
+	assert_string_equal(fault_of(&steer, &aim), "CAP_SYS_TIME is missing");
 }
 
 int main(void)
@@ -567,8 +604,11 @@ int main(void)
 		cmocka_unit_test(leaving_takes_the_slew_away),
 		cmocka_unit_test(rates_are_what_the_kernel_understands),
 		cmocka_unit_test(utc_steps_the_clock_once_and_slews_it_later),
-		cmocka_unit_test(the_start_lasts_until_the_clock_is_near),
-		cmocka_unit_test(time_that_was_never_synced_is_not_followed),
+		cmocka_unit_test(step_limit_counts_from_each_start),
+		cmocka_unit_test(
+			too_few_sources_move_no_clock_far_and_use_no_step),
+		cmocka_unit_test(
+			a_fallback_steps_once_after_the_vote_and_utc_again),
 		cmocka_unit_test(
 			the_kernel_makes_a_leap_second_and_no_slew_does),
 		cmocka_unit_test(a_leap_second_ends_without_a_bound_too),

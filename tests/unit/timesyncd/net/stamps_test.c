@@ -183,6 +183,33 @@ static void a_migration_is_a_disruption(void **state)
 	assert_int_equal(stamps_compare(&last, &now), STAMPS_RAW_DISRUPTED);
 }
 
+static void stamps_count_from_the_rate_that_this_process_set(void **state)
+{
+	(void)state;
+	for (int64_t percent = -10; percent <= 10; percent += 5) {
+		const int64_t ms_ns = NS_PER_MS + percent * 10000; /* of wall */
+		const int64_t t_ns = INT64_MAX / 4;
+		const struct stamps last = { t_ns, t_ns, t_ns, t_ns, 1, 0 };
+		struct stamps now = last;
+		int64_t raw_ns, error_ns;
+
+		now.raw_after_ns = now.raw_ns += 100 * NS_PER_MS;
+		now.boot_ns = now.wall_ns += 100 * ms_ns;
+		stamps_note_rate(percent * 10000000, t_ns);
+		assert_true(stamps_arrival(&last, &now, now.wall_ns - ms_ns,
+					   &raw_ns));
+		assert_in_range(now.raw_ns - raw_ns, 998000, NS_PER_MS);
+		assert_true(stamps_departure(&last, &now, now.wall_ns - ms_ns,
+					     &raw_ns));
+		assert_in_range(now.raw_ns - raw_ns, NS_PER_MS, 1002000);
+		raw_ns = stamps_raw_of(&last, &now, now.wall_ns - ms_ns,
+				       &error_ns);
+		assert_true(now.raw_ns - raw_ns == NS_PER_MS && error_ns < 2000);
+		assert_false(stamps_arrival(&last, &now, t_ns - 9, &raw_ns));
+	}
+	stamps_note_rate(0, INT64_MIN);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -195,6 +222,8 @@ int main(void)
 		cmocka_unit_test(a_suspend_shows_as_boot_time_running_ahead),
 		cmocka_unit_test(a_raw_clock_that_goes_back_is_disrupted),
 		cmocka_unit_test(setting_the_date_is_not_a_disruption),
+		cmocka_unit_test(
+			stamps_count_from_the_rate_that_this_process_set),
 		cmocka_unit_test(slewing_is_fine),
 		cmocka_unit_test(real_clocks_agree_with_themselves),
 		cmocka_unit_test(a_fast_slew_is_no_suspend_and_no_step),
