@@ -12,6 +12,8 @@
 #define TIME_LEAST_NS (INT64_C(1704067200) * NS_PER_SEC)
 /* The likely error of a learnt rate; chrony's maxclockerror assumes as much. */
 #define RATE_SIGMA_PPB 1000
+/* A fall-back this far from the learnt rate has a bad oscillator behind it. */
+#define FALLBACK_WRONG_PPB 1000000
 /* A rate is learnt from measurements that span this long. */
 #define LEARN_NS (10 * NS_PER_SEC)
 /* Clients accept this root distance, and prefer any server that has UTC. */
@@ -121,20 +123,26 @@ static void hold_over(struct aim *aim, int64_t raw_ns)
 	aim->line = *held;
 }
 
-static void follow_shown(struct aim *aim, const struct timesync *timeline,
-			 const struct fallback *fallback)
+static int64_t shown_rate_ppb(const struct timesync *timeline,
+			      const struct timesync_clock *shown)
 {
 	const struct discipline *d = &timeline->discipline;
 
+	if (timeline->epoch.carried)
+		return shown->drift_ppb;
+	return shown->drift_ppb - (d->drift_ppb - llround(d->coast_ppb));
+}
+
+static void follow_shown(struct aim *aim, const struct timesync *timeline,
+			 const struct fallback *fallback)
+{
 	aim->kind = fallback->lost ? AIM_FALLBACK : AIM_CLUSTER;
 	aim->line = fallback->shown;
 	aim->proven = !fallback->lost;
-	aim->rate_ppb = aim->line.drift_ppb;
-	aim->sigma_ns = 0;
-	if (timeline->epoch.carried)
-		return;
-	aim->rate_ppb -= d->drift_ppb - llround(d->coast_ppb);
-	aim->sigma_ns = llround(d->sigma_ns);
+	aim->rate_ppb = shown_rate_ppb(timeline, &fallback->shown);
+	aim->sigma_ns = timeline->epoch.carried
+				? 0
+				: llround(timeline->discipline.sigma_ns);
 }
 
 static bool is_plausible(const struct timesync_clock *clock)
@@ -156,6 +164,9 @@ static bool takes_shown(struct aim *aim, const struct timesync *timeline,
 		aim->holds &= !aim->was_synced;
 		return aim->was_synced;
 	}
+	if (aim->has_learnt && llabs(shown_rate_ppb(timeline, shown) -
+				     aim->learnt_ppb) > FALLBACK_WRONG_PPB)
+		return false;
 	return timeline->peer_count > 0 && is_plausible(shown) &&
 	       (!aim->holds || raw_ns - aim->held.asof_ns >= AIM_HOLDOVER_NS);
 }

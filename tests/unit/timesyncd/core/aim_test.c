@@ -1,0 +1,373 @@
+/* A host from its server to its kernel, from a seed. The oscillator, a wrong
+ * first answer, outages, reboots and restores are drawn together. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include <math.h>
+#include <stdlib.h>
+
+#include "common/prng.h"
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/sysclock.h"
+
+#define S	NS_PER_SEC
+#define MS	NS_PER_MS
+#define STEP_NS (250 * MS)
+#define SEEDS	24
+#define SERVER	REFERENCE_SERVER_ID(1)
+/* 30 June 2027 ends. */
+#define MIDNIGHT_NS (INT64_C(1814400000) * S)
+
+static struct world {
+	uint64_t seed;
+	struct prng prng;
+	int64_t utc_ns, raw_ns, wall_ns;
+	int64_t oscillator_ppb;
+	struct sysclock_orders kernel;
+	int steps;
+
+	bool silent;
+	int64_t lie_ns; /* of the next answer */
+	bool misled;	/* the last answer was wrong */
+	enum timesync_leap leap;
+
+	uint32_t node_count; /* other nodes; none of them answers */
+	struct layers layers;
+	struct fallback fallback;
+	struct aim aim;
+	struct sysclock sysclock;
+	bool asked;
+	int64_t deadline_ns;
+} w;
+
+#define EXPECT(holds) expect(holds, #holds, __LINE__)
+
+static int64_t error_ns(void)
+{
+	return llabs(w.wall_ns - w.utc_ns);
+}
+
+static void expect(bool holds, const char *text, int line)
+{
+	if (!holds)
+		fail_msg("seed %d, line %d: %s; oscillator %.0f ppm, error "
+			 "%.6f s",
+			 (int)w.seed, line, text,
+			 (double)w.oscillator_ppb / 1e3,
+			 (double)error_ns() / 1e9);
+}
+
+static int64_t draw(int64_t low, int64_t high)
+{
+	return low + (int64_t)(prng_next(&w.prng) % (uint64_t)(high - low + 1));
+}
+
+static void pass(int64_t utc_ns)
+{
+	const int64_t raw_ns =
+		utc_ns + units_scale_ppb(utc_ns, w.oscillator_ppb);
+
+	w.utc_ns += utc_ns;
+	w.raw_ns += raw_ns;
+	w.wall_ns += raw_ns + units_scale_ppb(raw_ns, w.kernel.rate_ppb);
+	if (w.leap != TIMESYNC_LEAP_NONE && w.utc_ns >= MIDNIGHT_NS) {
+		w.utc_ns -= S;
+		w.wall_ns -= w.kernel.leap == w.leap ? S : 0;
+		w.leap = TIMESYNC_LEAP_NONE;
+	}
+}
+
+static void steer(void)
+{
+	struct sysclock_orders orders;
+
+	sysclock_follow(&w.sysclock, &w.aim, w.raw_ns, w.wall_ns, 0, &orders);
+	if (!orders.set)
+		return;
+	w.kernel = orders;
+	w.wall_ns += orders.step_ns;
+	w.steps += orders.step_ns != 0;
+}
+
+static void step(struct timesync_event event)
+{
+	struct timesync_effects effects;
+
+	event.raw_ns = w.raw_ns;
+	layers_step(&w.layers, &event, NULL, &effects);
+	w.deadline_ns = effects.deadline_ns;
+	for (uint32_t i = 0; i < effects.ask_count; i++)
+		w.asked |= effects.ask[i] == SERVER;
+	if (!effects.publish)
+		return;
+	fallback_show(&w.fallback, timesync_clock(w.layers.timeline),
+		      layers_utc(&w.layers), layers_utc_is_stepping(&w.layers),
+		      w.raw_ns);
+	aim_update(&w.aim, &w.layers, &w.fallback, w.raw_ns);
+	steer();
+}
+
+static void answer(void)
+{
+	struct timesync_exchange reply = {
+		.peer = SERVER, .t1_ns = w.raw_ns, .server_boot = 1};
+	const int64_t base_ns = MIDNIGHT_NS - 400 * 86400 * S;
+
+	w.asked = false;
+	if (w.silent) {
+		step((struct timesync_event){.type = TIMESYNC_EV_TIMEOUT,
+					     .peer = SERVER});
+		return;
+	}
+	pass(draw(50000, 55000));
+	reply.t2_ns = reply.t3_ns = w.utc_ns + w.lie_ns - base_ns;
+	pass(draw(50000, 55000));
+	reply.t4_ns = w.raw_ns;
+	reply.server_clock = (struct timesync_clock){
+		.quality = TIMESYNC_SYNCED,
+		.epoch = REFERENCE_EPOCH,
+		.asof_ns = reply.t2_ns,
+		.offset_ns = base_ns,
+		.bound_ns = 10000,
+		.void_after_ns = INT64_MAX,
+		.stratum = 1,
+		.leap = w.leap,
+	};
+	w.misled = w.lie_ns != 0;
+	w.lie_ns = 0;
+	step((struct timesync_event){.type = TIMESYNC_EV_REPLY,
+				     .reply = reply});
+}
+
+static void check_kernel(void)
+{
+	EXPECT(w.kernel.esterror_us <= w.kernel.maxerror_us);
+	if (!w.kernel.synchronised)
+		EXPECT(w.kernel.maxerror_us == SYSCLOCK_UNKNOWN_US);
+	else if (!w.misled)
+		EXPECT(error_ns() <= w.kernel.maxerror_us * 1000);
+}
+
+/* Returns the largest error of the host's clock. */
+static int64_t run(int64_t for_ns)
+{
+	int64_t worst_ns = 0;
+
+	for (; for_ns > 0; for_ns -= STEP_NS) {
+		pass(STEP_NS);
+		check_kernel();
+		if (w.raw_ns >= w.deadline_ns)
+			step((struct timesync_event){0});
+		if (w.asked)
+			answer();
+		if (w.sysclock.hurry)
+			steer();
+		check_kernel();
+		if (error_ns() > worst_ns)
+			worst_ns = error_ns();
+	}
+	return worst_ns;
+}
+
+static void lead(uint64_t term, int64_t time_ns)
+{
+	step((struct timesync_event){
+		.type = TIMESYNC_EV_EPOCH,
+		.epoch = {1, term, true, w.raw_ns, time_ns}});
+}
+
+/* Only the learnt rate survives. */
+static void boot(int64_t off_ns, int64_t void_after_ns)
+{
+	struct timesync_config config = {
+		.self = 1,
+		.peers = {2},
+		.peer_count = w.node_count + 1,
+		.sync_interval_ns = 60 * S,
+		.min_peers = 3,
+		.max_peers = 5,
+		.timeout_ns = S,
+		.drift_threshold = 0.1,
+		.adjustment_rate = 0.1,
+		.history_size = 10,
+		.max_rate_ppb = 200000,
+		.max_slew_ppb = 500000,
+		.max_correction_ns = 250 * MS,
+		.target_bound_ns = MS,
+		.void_after_ns = void_after_ns,
+		.max_rtt_ns = S / 2,
+		.precision_ns = 100,
+		.seed = w.seed,
+	};
+
+	config.peers[w.node_count] = SERVER;
+	config.peer_gap_ns[w.node_count] = 2 * S;
+	config.peer_drift_ppb[w.node_count] = (int32_t)w.aim.learnt_ppb;
+	w.raw_ns = 10 * S;
+	w.wall_ns = w.utc_ns + off_ns;
+	w.asked = false;
+	w.fallback = (struct fallback){0};
+	w.aim = (struct aim){.has_learnt = w.aim.has_learnt,
+			     .learnt_ppb = w.aim.learnt_ppb};
+	sysclock_init(&w.sysclock, w.aim.learnt_ppb, (struct story){0},
+		      &w.kernel);
+	w.sysclock.config = (struct sysclock_config){500000, S, 3};
+	layers_fini(&w.layers);
+	assert_int_equal(layers_init(&w.layers, &config, true, w.raw_ns),
+			 RFS_ERR_OK);
+	step((struct timesync_event){.type = TIMESYNC_EV_EPOCH,
+				     .epoch.epoch = REFERENCE_EPOCH});
+	lead(1, w.wall_ns);
+}
+
+static void begin(uint64_t seed)
+{
+	layers_fini(&w.layers);
+	w = (struct world){.seed = seed,
+			   .utc_ns = MIDNIGHT_NS - 100 * 86400 * S};
+	prng_seed(&w.prng, seed);
+}
+
+static void settle(void)
+{
+	w.silent = false;
+	for (int s = 0; s < 2000 && !w.kernel.synchronised; s++)
+		run(S);
+	run(150 * S);
+	EXPECT(w.kernel.synchronised && run(10 * S) < MS / 10);
+}
+
+static void lose_server(int64_t for_ns)
+{
+	w.silent = true;
+	EXPECT(run(for_ns) < MS / 10 + units_scale_ppb(for_ns, 1000));
+}
+
+static void play_episode(void)
+{
+	const int steps = w.steps;
+
+	switch (draw(0, 3)) {
+	case 0:
+		lose_server(draw(100, 8000) * S);
+		break;
+	case 1:
+		boot(0, draw(0, 1) ? 600 * S : 86400 * S);
+		lose_server(draw(10, 300) * S);
+		EXPECT(!w.kernel.synchronised);
+		break;
+	case 2: /* somebody sets the clock */
+		w.wall_ns += draw(-3 * S, 3 * S);
+		sysclock_was_set(&w.sysclock);
+		steer();
+		break;
+	default: /* a restore */
+		w.utc_ns += draw(2, 30000) * S;
+		step((struct timesync_event){.type = TIMESYNC_EV_DISRUPTION});
+		sysclock_restart(&w.sysclock);
+		EXPECT(w.aim.kind == AIM_NONE && !w.kernel.synchronised);
+		w.steps--;
+	}
+	settle();
+	EXPECT(w.steps == steps);
+}
+
+static void the_host_keeps_the_time_and_its_kernel_the_truth(void **state)
+{
+	(void)state;
+	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+		begin(seed);
+		w.oscillator_ppb = draw(-190000, 190000);
+		w.lie_ns = draw(-86400 * S, 86400 * S) >> draw(0, 24);
+		w.lie_ns *= draw(0, 1);
+		boot(draw(-3600 * S, 3600 * S) >> draw(0, 24),
+		     draw(0, 1) ? 600 * S : 86400 * S);
+		settle();
+		for (int i = 0; i < 4; i++)
+			play_episode();
+	}
+}
+
+static void a_leap_second_in_holdover_is_not_slewed_back(void **state)
+{
+	(void)state;
+	begin(1);
+	w.utc_ns = MIDNIGHT_NS - 600 * S;
+	w.leap = TIMESYNC_LEAP_INSERT;
+	boot(0, 20 * S);
+	settle();
+	lose_server(900 * S);
+	EXPECT(w.aim.kind == AIM_HOLDOVER && !w.sysclock.too_far);
+}
+
+static void a_node_joins_the_fallback_after_a_day_without_a_jump(void **state)
+{
+	(void)state;
+	begin(1);
+	w.node_count = 1;
+	boot(0, 20 * S);
+	settle();
+	lead(2, w.utc_ns + 2 * S);
+	lose_server(AIM_HOLDOVER_NS);
+	EXPECT(run(1000 * S) < 600 * MS);
+	run(4000 * S);
+	EXPECT(llabs(error_ns() - 2 * S) < MS && w.steps == 0);
+	EXPECT(!w.kernel.synchronised);
+}
+
+static void
+a_fallback_without_a_date_is_neither_followed_nor_served(void **state)
+{
+	(void)state;
+	begin(1);
+	w.node_count = 1;
+	w.silent = true;
+	boot(0, 20 * S);
+	lead(2, 100 * S);
+	EXPECT(run(60 * S) == 0);
+	EXPECT(aim_served(&w.aim, &w.fallback).quality == TIMESYNC_UNSYNCED);
+	lead(3, w.utc_ns + 9 * S);
+	run(60 * S);
+	EXPECT(llabs(error_ns() - 9 * S) < MS && !w.kernel.synchronised);
+	EXPECT(aim_served(&w.aim, &w.fallback).quality == TIMESYNC_HOLDOVER);
+	EXPECT(aim_served(&w.aim, &w.fallback).bound_ns == S);
+	settle();
+}
+
+static void a_fallback_on_a_bad_oscillator_is_not_followed(void **state)
+{
+	(void)state;
+	begin(1);
+	w.node_count = 1;
+	w.oscillator_ppb = 24000000;
+	w.aim = (struct aim){.has_learnt = true, .learnt_ppb = -23437500};
+	boot(0, 20 * S);
+	lose_server(100 * S);
+}
+
+static int end(void **state)
+{
+	(void)state;
+	layers_fini(&w.layers);
+	return 0;
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			the_host_keeps_the_time_and_its_kernel_the_truth),
+		cmocka_unit_test(a_leap_second_in_holdover_is_not_slewed_back),
+		cmocka_unit_test(
+			a_node_joins_the_fallback_after_a_day_without_a_jump),
+		cmocka_unit_test(
+			a_fallback_without_a_date_is_neither_followed_nor_served),
+		cmocka_unit_test(
+			a_fallback_on_a_bad_oscillator_is_not_followed),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, end);
+}
