@@ -31,8 +31,13 @@ is_at() { # N seconds: and the rest of the line of "show" matches a pattern
 }
 is_untouched() { is_at "$1" "${start_s[$1]}" '^64 0$'; } # 64 is STA_UNSYNC
 is_right() { is_at "$1" $UTC_S "^0 $tai\$"; }
-steps() { grep -c "stepped this host's clock" "$W/n$1/log"; }
+steps() { grep -c "stepped this host's clock .* to UTC" "$W/n$1/log"; }
 stepped_once() { [ "$(steps "$1")" = 1 ]; }
+stepped() { [ "$(steps "$1")" = "$2" ]; } # N times
+mark_vm() { # marker
+	python3 -c 'import struct, sys
+sys.stdout.buffer.write(struct.pack("<IIH6xQ4072x", 0x4b4c4356, 4096, 1, int(sys.argv[1])))' "$1" 1<>"$W/vmclock"
+}
 waits() { clock "$1" wait --host --timeout 120s; }
 
 tai=$(awk '/^[0-9]/ { last = $2 } END { print last }' /usr/share/zoneinfo/leap-seconds.list)
@@ -42,19 +47,19 @@ extra_conf="time_sync { $STEERS }
 	client \"n3\" { allow = \"none\" $(cat "$W/n3/key.line") }"
 node_conf 1 >"$W/n1/raftfs.conf"
 sed '/^self\|_dir\|^key_file/s/n1\([/"]\)/n3\1/' "$W/n1/raftfs.conf" >"$W/n3/raftfs.conf"
-echo "data_dir = \"$W/n2/data\" run_dir = \"$W/n2/run\" time_sync { $STEERS }" >"$W/n2/raftfs.conf"
-# A node that has had UTC before falls back to a time of its own.
-mkdir "$W/n1/data/timesyncd" && touch "$W/n1/data/timesyncd/had-utc"
+echo "data_dir = \"$W/n2/data\" run_dir = \"$W/n2/run\" time_sync { $STEERS
+	step_threshold = 2s step_limit = 1 vmclock = \"$W/vmclock\" }" >"$W/n2/raftfs.conf"
+mark_vm 1
 prefix[1]=$(simulated 1)
 start 1
 start_alone 2
 start_alone 3
 
 has_own_time() { says "$1" 'quality *HOLDOVER'; }
-wait_until 20 for_each has_own_time 1 3 && wait_until 20 says 2 UNSYNCED
+wait_until 20 for_each has_own_time 1 2 3
 ok "raftfs clock answers on a node, a single host and a follower" $?
-for_each is_untouched 1 2 3
-ok "no host is set to the time that stands in for UTC" $?
+wait_until 90 is_at 3 "${start_s[1]}" '^64 0$' && for_each is_untouched 1 2
+ok "without UTC the follower joins its node, and no kernel is synchronised" $?
 said=$(clock 2 wait --host --timeout 0)
 [ $? = 1 ] && [[ $said == *"no bound to UTC"* ]]
 ok "raftfs clock wait --host waits meanwhile, and says why" $?
@@ -67,13 +72,19 @@ ok "with a server, each is stepped once, is synchronised, and has the TAI offset
 ! grep 'beyond one second' "$W/n3/log"
 ok "the follower changed to UTC at once, although the other time was ahead" $?
 
-kernel 2 step -5
+kernel 2 step -50
 wait_until 10 says 2 'not kept: it is [0-9.]* s behind; it is slewed' && stepped_once 2
 ok "a later error is reported and slewed" $?
+mark_vm 2
+wait_until 60 stepped 2 2 && waits 2
+ok "a restore that VMClock reports steps it away" $?
+wait_until 120 test -s "$W/n2/data/timesyncd/rate"
+ok "the learnt rate is saved while the daemon runs" $?
 stop 2
+kernel 2 step -5
 start_alone 2
-waits 2 && [ "$(steps 2)" = 2 ]
-ok "a restart steps it away" $?
+waits 2 && stepped 2 3
+ok "a restart allows a step too" $?
 timeout 60 "$B/raftfs" -c "$W/n2/raftfs.conf" status 2>&1 | grep -q 'only for raftfs-timesyncd'
 ok "raftfs status explains that a single host is no node" $?
 
@@ -83,3 +94,10 @@ kernel 1 rate 17
 expect_fault HOST_CLOCK n1 1
 status_says 1 'another program steers it too'
 ok "the fault names the cause" $?
+
+stop 2
+printf 'raftfs-drift 1\n0 -123000\n' >"$W/n2/data/timesyncd/rate"
+sed -i 's/10.77.7.2/127.0.0.1:9/' "$W/n2/raftfs.conf"
+start_alone 2
+wait_until 30 has_own_time 2 && [ "$(kernel 2 show | awk '{ print $4 }')" = -123 ]
+ok "without a server, a start sets the saved rate" $?

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The simulated clock of the shim kerneltime.so, which must be preloaded.
 
-    kernelclock.py show        the clock minus the real one in s, status bits, TAI offset
+    kernelclock.py show        the clock minus the real one in s, status bits, TAI offset,
+                               frequency in ppm
     kernelclock.py rate PPM    set the frequency, as another time daemon would
     kernelclock.py step S      step the clock by whole seconds
 """
@@ -31,7 +32,8 @@ def main(verb: str, value: str = "0") -> None:
         sys.exit("kernelclock.py: adjtimex failed")
     if verb == "show":
         print(f"{(time.time_ns() - shim.kerneltime_real_ns()) / 1e9:.6f}",
-              *(struct.unpack_from("i", timex, at)[0] for at in (STATUS_AT, TAI_AT)))
+              *(struct.unpack_from("i", timex, at)[0] for at in (STATUS_AT, TAI_AT)),
+              struct.unpack_from("q", timex, FREQ_AT)[0] >> 16)
 
 
 main(*sys.argv[1:])
