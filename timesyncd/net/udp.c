@@ -57,6 +57,12 @@ static void ask_for_destinations(int fd, int family)
 }
 
 /* By fcntl: simulated networks know no flags in a socket's type. */
+static bool set_flags(int fd)
+{
+	return fcntl(fd, F_SETFD, FD_CLOEXEC) == 0 &&
+	       fcntl(fd, F_SETFL, O_NONBLOCK) == 0;
+}
+
 int udp_socket(int family)
 {
 	int fd = socket(family, SOCK_DGRAM, 0);
@@ -65,13 +71,17 @@ int udp_socket(int family)
 		log_errno("time socket");
 		return -1;
 	}
-	if (fcntl(fd, F_SETFD, FD_CLOEXEC) != 0 ||
-	    fcntl(fd, F_SETFL, O_NONBLOCK) != 0) {
+	if (!set_flags(fd)) {
 		log_errno("time socket: fcntl");
 		close(fd);
 		return -1;
 	}
 	return fd;
+}
+
+static bool is_wildcard(const char *address)
+{
+	return strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
 }
 
 int udp_open(const char *address, uint16_t port, bool *kernel_stamps)
@@ -88,7 +98,7 @@ int udp_open(const char *address, uint16_t port, bool *kernel_stamps)
 	if (fd < 0)
 		return -1;
 	tune(fd, where.ss_family);
-	if (!host_is_numeric(address))
+	if (!host_is_numeric(address) || (port != 0 && is_wildcard(address)))
 		ask_for_destinations(fd, where.ss_family);
 	*kernel_stamps = ask_for_stamps(fd);
 	if (address_bind(fd, &where, where_bytes) != 0) {
@@ -97,6 +107,27 @@ int udp_open(const char *address, uint16_t port, bool *kernel_stamps)
 		return -1;
 	}
 	return fd;
+}
+
+int udp_open_six(uint16_t port)
+{
+	const struct sockaddr_in6 where = {.sin6_family = AF_INET6,
+					   .sin6_port = htons(port)};
+	const int fd = socket(AF_INET6, SOCK_DGRAM, 0), on = 1;
+
+	if (fd < 0)
+		return -1;
+	tune(fd, AF_INET6);
+	ask_for_destinations(fd, AF_INET6);
+	(void)ask_for_stamps(fd);
+	if (set_flags(fd) &&
+	    setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) == 0 &&
+	    bind(fd, (const struct sockaddr *)&where, sizeof(where)) == 0)
+		return fd;
+	log_warn("time socket: bind :: port %u: %s; answering by IPv4 only",
+		 port, strerror(errno));
+	close(fd);
+	return -1;
 }
 
 static int64_t find_stamp(struct msghdr *message)

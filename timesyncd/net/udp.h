@@ -18,7 +18,7 @@ struct udp_datagram {
 	struct sockaddr_storage from;
 	socklen_t from_bytes;
 	/* Our address to which it went, IPv4 mapped; zero unless the socket
-	 * was opened by a name. */
+	 * was opened by a name, or serves all addresses. */
 	struct in6_addr to;
 	int64_t wall_stamp_ns; /* by the kernel, on arrival or departure; 0:
 				* none */
@@ -32,6 +32,10 @@ int udp_socket(int family);
 /* Bound, non-blocking, never fragmenting, stamped by the kernel if it can
  * (*kernel_stamps). A name means names_listen(). -1: logged. */
 int udp_open(const char *address, uint16_t port, bool *kernel_stamps);
+
+/* The same for all IPv6 addresses, beside a socket for all of IPv4. -1: this
+ * host has no IPv6, or the reason is logged. */
+int udp_open_six(uint16_t port);
 
 /* BUSY: none waiting. IO: counted by the caller; try again later. */
 RFS_MUST_USE enum rfs_err udp_receive(int fd, struct udp_datagram *datagram);

@@ -23,12 +23,17 @@
 #define ALL_PER_SECOND	 2000
 #define DATAGRAMS_PER_WAKEUP 64
 
+struct listener {
+	struct ntpserve *serve;
+	ev_io readable;
+	struct stamps last;
+};
+
 struct ntpserve {
 	struct ev_loop *loop;
 	struct ntpserve_host host;
-	int fd;
-	ev_io readable;
-	struct stamps last;
+	struct listener listeners[2]; /* the second one is for IPv6 */
+	uint32_t listener_count;
 	uint8_t key[crypto_shorthash_KEYBYTES];
 	struct bucket shares[SHARES];
 	struct bucket all;
@@ -66,7 +71,8 @@ static bool may_ask(struct ntpserve *serve, const struct sockaddr_storage *from)
 	       bucket_take(&serve->all, raw_ns);
 }
 
-static void answer(struct ntpserve *serve, const struct udp_datagram *datagram,
+static void answer(struct ntpserve *serve, int fd,
+		   const struct udp_datagram *datagram,
 		   const struct ntp_packet *question, int64_t receive_raw_ns)
 {
 	const struct ntpserve_host *host = &serve->host;
@@ -79,20 +85,21 @@ static void answer(struct ntpserve *serve, const struct udp_datagram *datagram,
 			receive_raw_ns, clock_raw_ns(), clock_wall_ns(), &packet))
 		return;
 	ntp_encode(&packet, data);
-	if (udp_answer(serve->fd, data, sizeof(data), datagram))
+	if (udp_answer(fd, data, sizeof(data), datagram))
 		serve->counters.answered++;
 }
 
-static void take(struct ntpserve *serve, const struct udp_datagram *datagram)
+static void take(struct listener *listener, const struct udp_datagram *datagram)
 {
+	struct ntpserve *serve = listener->serve;
 	struct ntp_packet question;
 	struct stamps now;
 	int64_t receive_raw_ns;
 
 	stamps_read(&now);
-	(void)stamps_arrival(&serve->last, &now, datagram->wall_stamp_ns,
+	(void)stamps_arrival(&listener->last, &now, datagram->wall_stamp_ns,
 			     &receive_raw_ns);
-	serve->last = now;
+	listener->last = now;
 	serve->counters.asked++;
 	if (!may_ask(serve, &datagram->from)) {
 		serve->counters.refused_rate++;
@@ -104,22 +111,35 @@ static void take(struct ntpserve *serve, const struct udp_datagram *datagram)
 		serve->counters.refused_other++;
 		return;
 	}
-	answer(serve, datagram, &question, receive_raw_ns);
+	answer(serve, listener->readable.fd, datagram, &question,
+	       receive_raw_ns);
 }
 
 static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 {
-	struct ntpserve *serve = io->data;
-
 	(void)loop;
 	(void)events;
 	for (int i = 0; i < DATAGRAMS_PER_WAKEUP; i++) {
 		struct udp_datagram datagram;
 
-		if (udp_receive(serve->fd, &datagram) != RFS_ERR_OK)
+		if (udp_receive(io->fd, &datagram) != RFS_ERR_OK)
 			return;
-		take(serve, &datagram);
+		take(io->data, &datagram);
 	}
+}
+
+static bool listen_on(struct ntpserve *serve, int fd)
+{
+	if (fd < 0)
+		return false;
+	struct listener *listener = &serve->listeners[serve->listener_count++];
+
+	listener->serve = serve;
+	stamps_read(&listener->last);
+	ev_io_init(&listener->readable, on_readable, fd, EV_READ);
+	listener->readable.data = listener;
+	ev_io_start(serve->loop, &listener->readable);
+	return true;
 }
 
 struct ntpserve *ntpserve_new(struct ev_loop *loop, const char *address,
@@ -139,15 +159,12 @@ struct ntpserve *ntpserve_new(struct ev_loop *loop, const char *address,
 		bucket_init(&serve->shares[i], SHARE_CAPACITY,
 			    SHARE_PER_SECOND, clock_raw_ns());
 	bucket_init(&serve->all, ALL_CAPACITY, ALL_PER_SECOND, clock_raw_ns());
-	stamps_read(&serve->last);
-	serve->fd = udp_open(address, port, &kernel_stamps);
-	if (serve->fd < 0) {
+	if (!listen_on(serve, udp_open(address, port, &kernel_stamps))) {
 		free(serve);
 		return NULL;
 	}
-	ev_io_init(&serve->readable, on_readable, serve->fd, EV_READ);
-	serve->readable.data = serve;
-	ev_io_start(loop, &serve->readable);
+	if (strcmp(names_listen(address), "0.0.0.0") == 0)
+		(void)listen_on(serve, udp_open_six(port));
 	return serve;
 }
 
@@ -155,8 +172,10 @@ void ntpserve_free(struct ntpserve *serve)
 {
 	if (serve == NULL)
 		return;
-	ev_io_stop(serve->loop, &serve->readable);
-	close(serve->fd);
+	for (uint32_t i = 0; i < serve->listener_count; i++) {
+		ev_io_stop(serve->loop, &serve->listeners[i].readable);
+		close(serve->listeners[i].readable.fd);
+	}
 	free(serve);
 }
 
