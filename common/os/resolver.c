@@ -442,18 +442,17 @@ void resolver_free(struct resolver *resolver)
 /* -- the helper process ---------------------------------------------------- */
 
 /* systemd-resolved, NetworkManager and resolvconf replace the file in a
- * directory of their own below /run, and RESOLV_CONF is a link to it. */
+ * directory of their own below /run, and RESOLV_CONF is a link to it. Early in
+ * a boot, the file, its directory or the link may not exist yet. */
 static const char *conf_directory(void)
 {
 	static char path[PATH_MAX];
-	char *last_slash;
 
-	if (realpath(RESOLV_CONF, path) == NULL ||
-	    strncmp(path, "/run/", 5) != 0)
+	if (realpath(RESOLV_CONF, path) == NULL)
+		return "/run";
+	if (strncmp(path, "/run/", 5) != 0)
 		return RESOLV_CONF;
-	last_slash = strrchr(path + 5, '/');
-	if (last_slash != NULL)
-		*last_slash = '\0';
+	*strrchr(path, '/') = '\0';
 	return path;
 }
 
