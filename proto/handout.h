@@ -43,6 +43,7 @@ enum handout_kind {
 				 * any] addresses of names: common/config/names.h */
 	HANDOUT_ROLL = 40,	/* [storaged, timesyncd] like LINK, for the members
 				 * and clients: timesyncd/tiers/rollfeed.h */
+	HANDOUT_VMCLOCK = 50,	/* [all, when it appears] time_sync.vmclock */
 	HANDOUT_LOG = 210,	/* [all, after a rotation] the new log file */
 };
 

@@ -129,6 +129,8 @@ static void give(struct supervised *supervised, const struct handout *handout,
 		logfile_adopt(fd);
 	else if (handout->kind == HANDOUT_NAMES)
 		names_import(fd);
+	else if (handout->kind == HANDOUT_VMCLOCK)
+		vmclock_adopt(fd);
 	else if (events->handed != NULL &&
 		 events->handed(supervised->ctx, handout, fd))
 		return;

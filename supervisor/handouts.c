@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/os/log.h"
+#include "common/os/vmclock.h"
 #include "common/config/names.h"
 #include "proto/handout.h"
 
@@ -219,6 +221,32 @@ void handouts_log(struct supervisor *supervisor)
 {
 	for (int i = 0; i < ORDER_CHILDREN; i++)
 		hand(&supervisor->children[i], HANDOUT_LOG, 0, STDERR_FILENO);
+}
+
+void handouts_vmclock(struct supervisor *supervisor)
+{
+	const struct config *config = &supervisor->config;
+	struct stat status;
+
+	if (supervisor->handed_vmclock ||
+	    stat(config->time_sync.vmclock, &status) != 0)
+		return;
+	/* A daemon that starts later must be able to open it too. */
+	if (config->supervisor.user[0] != '\0' && !(status.st_mode & S_IROTH))
+		return;
+	const int fd = vmclock_open(config->time_sync.vmclock, config->run_dir);
+
+	if (fd < 0)
+		return;
+	supervisor->handed_vmclock = true;
+	for (int i = 0; i < ORDER_CHILDREN; i++) {
+		struct child *child = &supervisor->children[i];
+
+		if (child->channel_fd >= 0 &&
+		    !hand(child, HANDOUT_VMCLOCK, 0, fd))
+			supervisor->handed_vmclock = false;
+	}
+	close(fd);
 }
 
 int handouts_make_config(const struct config *config)

@@ -23,6 +23,10 @@ void handouts_config(struct supervisor *supervisor);
 /* Our standard error, to all who run. */
 void handouts_log(struct supervisor *supervisor);
 
+/* The VMClock device, once it exists: the sandboxes of those who run hide it.
+ */
+void handouts_vmclock(struct supervisor *supervisor);
+
 /* Put the effective configuration into a new sealed memfd. -1: logged. */
 int handouts_make_config(const struct config *config);
 

@@ -50,6 +50,7 @@ static void on_endpoint_check(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
+	handouts_vmclock(supervisor);
 	members_check_endpoint(supervisor);
 	names_ask_missing(&supervisor->config);
 	children_follow_names(supervisor);

@@ -68,6 +68,7 @@ struct supervisor {
 	ev_timer pulse;		/* reads `running` every RUNNING_PULSE_NS */
 	ev_timer deadline; /* the earliest of the children's */
 	ev_io notified;
+	bool handed_vmclock;
 	ev_timer alive; /* WATCHDOG=1 to the init system */
 	ev_signal terminated;
 	ev_signal interrupted;

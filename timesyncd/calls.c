@@ -10,6 +10,7 @@
 #include "common/config/config_solo.h"
 #include "common/os/confine.h"
 #include "common/os/resolver.h"
+#include "timesyncd/references/opener.h"
 #include "timesyncd/store/leaplist.h"
 
 #define CALLS                                                                  \
@@ -22,18 +23,14 @@ static void confine_paths(const struct config *config)
 {
 	char own[CONFIG_PATH_MAX + 16], path[CONFIG_PATH_MAX];
 	const struct config_refclocks refclocks = config_refclocks_of(config);
-	struct confine_path paths[CONFINE_AUTHORITIES + CONFIG_REFCLOCKS_MAX +
-				  6] = {{own, CONFINE_ALL}};
+	struct confine_path paths[CONFINE_AUTHORITIES + 6] = {
+		{own, CONFINE_ALL}};
 	struct confine_path *next = paths + 1;
 
 	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
 	if (config->time_sync.reference == CONFIG_REFERENCE_NTP)
 		resolver_start_helper();
-	for (uint32_t i = 0; i < refclocks.count; i++) {
-		if (refclocks.list[i].kind == CONFIG_REFCLOCK_PHC)
-			*next++ = (struct confine_path){refclocks.list[i].path,
-							CONFINE_READ};
-	}
+	opener_start(config, config_is_solo(config));
 	if (config->time_sync.discipline_system_clock || refclocks.count > 0)
 		*next++ = (struct confine_path){LEAPLIST_DIR, CONFINE_READ};
 	/* It has no supervisor, and reads its file itself at a reload. */
@@ -60,9 +57,8 @@ void calls_confine_timesyncd(const struct config *config)
 	 * TCP no storage port. */
 	const char *const calls[] = {
 		CALLS,
-		/* Naming a family twice does no harm. */
-		config->time_sync.refclocks[0] != '\0' ? "@chmod" : "@stat",
 		config_uses_nts(config) ? CONFINE_INTERNET : CONFINE_DATAGRAMS,
+		/* Naming a family twice does no harm. */
 		config_is_solo(config) ? "@poll" : "@stat",
 		config_is_solo(config) ? "@readdir" : "@stat",
 		adjusts ? "@adjtime" : NULL,
@@ -87,6 +83,7 @@ void calls_confine_follower(const struct config *config)
 
 	snprintf(own, sizeof(own), "%s/timesyncd", config->data_dir);
 	snprintf(path, sizeof(path), "%s", config->path);
+	opener_start(config, true);
 	confine_files((const struct confine_path[]){
 		{own, CONFINE_ALL},
 		{config->run_dir, CONFINE_SOCKETS},

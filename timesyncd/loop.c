@@ -382,6 +382,8 @@ static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
 	look_for_paths(daemon);
 	tiers_second(daemon->tiers);
 	standalone_look(daemon);
+	references_look(daemon->references);
+	step_switch_steering(daemon);
 	if (daemon->alone)
 		complaints_look(&daemon->complaints, clock_raw_ns(),
 				daemon->timesync, peers_counters(daemon->peers),
@@ -607,9 +609,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 	stamps_read(&daemon->last);
 	if (open_layers(daemon) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;
-	if (daemon->config.time_sync.discipline_system_clock)
-		steer_init(&daemon->steer, &daemon->shown.aim,
-			   daemon->settings.story, NULL);
+	step_switch_steering(daemon);
 	daemon->peers =
 		peers_open(daemon->loop, &daemon->config, daemon->key, &host);
 	if (daemon->peers == NULL || open_tiers(daemon, &host) != RFS_ERR_OK)

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/os/log.h"
@@ -19,6 +20,7 @@
 #include "common/os/vmclock.h"
 #include "timesyncd/daemon.h"
 #include "timesyncd/net/lookups.h"
+#include "timesyncd/references/opener.h"
 #include "timesyncd/tiers/sources.h"
 #include "timesyncd/step.h"
 
@@ -59,6 +61,7 @@ static void make_cluster_of_one(const struct config *file,
 	config->self_index = 0;
 	config->time_sync.reference = CONFIG_REFERENCE_CLUSTER;
 	config->time_sync.servers.count = 0;
+	config->time_sync.servers_dir[0] = '\0';
 	config->time_sync.nts_ca[0] = '\0';
 }
 
@@ -151,11 +154,28 @@ static void follow_members(struct daemon *daemon)
 	step_tick(daemon);
 }
 
+static void look_for_vmclock(const struct config *config)
+{
+	struct stat status;
+
+	if (vmclock_is_watched() ||
+	    stat(config->time_sync.vmclock, &status) != 0)
+		return;
+	const int fd = opener_open(config, OPENER_VMCLOCK);
+
+	if (fd < 0)
+		return;
+	vmclock_adopt(fd);
+	close(fd);
+}
+
 void standalone_look(struct daemon *daemon)
 {
 	struct config *file;
 	const char *fixed;
 
+	if (daemon->alone)
+		look_for_vmclock(&daemon->config);
 	if (tiers_has_learned(daemon->tiers))
 		follow_members(daemon);
 	if (!reload_asked)

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -42,6 +44,30 @@ static void steer_host_clock(struct daemon *daemon)
 	daemon->boundlog.of_wall = true;
 	daemon->boundlog.wall_rate_ppb =
 		sysclock->rate_ppb + (int64_t)sysclock->base_ppb;
+}
+
+void step_switch_steering(struct daemon *daemon)
+{
+	static const char paused[] =
+		"it is switched off; run: timedatectl set-ntp true";
+	const char *path = getenv("RAFTFS_TIME_OFF");
+	struct steer *steer = &daemon->steer;
+	struct stat status;
+
+	if (!daemon->config.time_sync.discipline_system_clock)
+		return;
+	if (path == NULL || stat(path, &status) != 0) {
+		if (steer->refusal == paused)
+			log_notice("this host's clock is disciplined again");
+		else if (steer->on || steer->refusal != NULL)
+			return;
+		steer_init(steer, &daemon->shown.aim, daemon->settings.story,
+			   NULL);
+	} else if (steer->refusal != paused) {
+		steer_leave(steer);
+		*steer = (struct steer){.refusal = paused};
+		log_notice("this host's clock is not disciplined: %s", paused);
+	}
 }
 
 void step_steer(struct daemon *daemon)

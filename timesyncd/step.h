@@ -15,6 +15,10 @@ void step_tick(void *ctx);
 /* Write the clock to the pages, the host's clock, the log and the followers. */
 void step_publish(struct daemon *daemon);
 
+/* Begin to steer if discipline_system_clock says so, but pause while the file
+ * that RAFTFS_TIME_OFF names exists. The end of a pause counts as a start. */
+void step_switch_steering(struct daemon *daemon);
+
 /* Steer the host's clock between two publications. */
 void step_steer(struct daemon *daemon);
 

@@ -432,7 +432,8 @@ static void check_together(struct config_source *source,
 	       "must not exceed time_sync.sync_interval");
 	demand(source,
 	       config->time_sync.reference != CONFIG_REFERENCE_NTP ||
-		       config->time_sync.servers.count > 0 || has_refclocks,
+		       config->time_sync.servers.count > 0 || has_refclocks ||
+		       config->time_sync.servers_dir[0] != '\0',
 	       "time_sync", "servers",
 	       "must name a server when time_sync.reference is ntp, unless "
 	       "time_sync.refclocks names a clock");

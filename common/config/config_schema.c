@@ -109,6 +109,8 @@ const struct option config_options[] = {
 	OPT(time_sync, "reference", reference, OPTION_REFERENCE, OPTION_FIXED,
 	    0, 0, "cluster"),
 	OPT(time_sync, "servers", servers, OPTION_SERVERS, 0, 0, 0, ""),
+	OPT(time_sync, "servers_dir", servers_dir, OPTION_PATH, OPTION_FIXED, 0,
+	    255, ""),
 	OPT(time_sync, "refclocks", refclocks, OPTION_TEXT, OPTION_FIXED, 0, 0,
 	    ""),
 	OPT(time_sync, "nts_ca", nts_ca, OPTION_PATH, OPTION_FIXED, 0, 255, ""),

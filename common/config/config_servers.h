@@ -1,4 +1,4 @@
-/* The value of time_sync.servers as text and back. Only config*.c include this.
+/* The value of time_sync.servers as text and back.
  *
  *	HOST[:PORT]		an NTP server, by address or name
  *	pool://NAME[:PORT]	up to four servers of that name

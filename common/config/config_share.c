@@ -42,6 +42,13 @@ static void set_defaults(const char *section, void *base)
 	}
 }
 
+static bool is_set(const struct option *option, const void *base)
+{
+	const size_t offset = option_set_offset(option);
+
+	return offset != 0 && *((const bool *)base + offset);
+}
+
 /* `usual` has room for any section. A section of defaults is left out. */
 static void print_changed(const char *section, const char *title,
 			  const void *base, struct config *usual, FILE *out)
@@ -59,7 +66,7 @@ static void print_changed(const char *section, const char *title,
 			continue;
 		option_show(option, base, value);
 		option_show(option, usual, fallback);
-		if (strcmp(value, fallback) == 0 &&
+		if (strcmp(value, fallback) == 0 && !is_set(option, base) &&
 		    !(option->flags & OPTION_REQUIRED))
 			continue;
 		if (!is_open && title != NULL)

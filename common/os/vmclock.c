@@ -11,11 +11,13 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #define DEFAULT_PATH "/dev/vmclock0"
 #define SYSFS_PATH   "/sys/class/misc/vmclock0"
 #define LINK_NAME    "vmclock"
+#define OPEN_FLAGS   (O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)
 #define MAGIC	     0x4b4c4356u
 #define VERSION	     1
 /* Some milliseconds. The hypervisor needs far less for an update. */
@@ -42,6 +44,8 @@ struct leaps {
 const struct vmclock_page *_Atomic vmclock_mapped;
 static struct leaps *leaps; /* set before vmclock_mapped */
 static _Atomic uint32_t stuck_sequence;
+/* The first marker of a device that came late; else 0. */
+static _Atomic uint64_t late_marker;
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* of the rest */
 static char watched_path[PATH_MAX];
@@ -76,6 +80,8 @@ uint64_t vmclock_marker(void)
 
 bool vmclock_moved_since(uint64_t marker)
 {
+	if (marker == 0)
+		marker = late_marker;
 	return marker != 0 && vmclock_is_watched() &&
 	       vmclock_marker() != marker;
 }
@@ -95,30 +101,38 @@ int64_t vmclock_leap_ns(void)
 	return leaps->sum_ns;
 }
 
-/* Returns the fault; NULL: the page is mapped. */
-static const char *map_page(int fd)
+/* NULL: the file is no such device. */
+static struct vmclock_page *map_checked(int fd)
 {
 	/* The driver maps exactly one page. */
 	const size_t bytes = (size_t)sysconf(_SC_PAGESIZE);
-	const char *why = "it is no VMClock of version 1";
 	struct vmclock_page *page;
 	struct stat status;
 
 	if (fstat(fd, &status) != 0 ||
 	    (!S_ISCHR(status.st_mode) && status.st_size < (off_t)sizeof(*page)))
-		return why;
+		return NULL;
 	page = mmap(NULL, bytes, PROT_READ, MAP_SHARED, fd, 0);
 	if (page == MAP_FAILED)
-		return why;
-	if (le32toh(page->magic) == MAGIC &&
-	    le16toh(page->version) == VERSION) {
-		leaps = mmap(NULL, sizeof(*leaps), PROT_READ | PROT_WRITE,
-			     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-		why = leaps == MAP_FAILED ? "out of memory" : NULL;
-	}
-	if (why != NULL) {
-		munmap(page, bytes);
-		return why;
+		return NULL;
+	if (le32toh(page->magic) == MAGIC && le16toh(page->version) == VERSION)
+		return page;
+	munmap(page, bytes);
+	return NULL;
+}
+
+/* Returns the fault; NULL: the page is mapped. */
+static const char *map_page(int fd)
+{
+	struct vmclock_page *page = map_checked(fd);
+
+	if (page == NULL)
+		return "it is no VMClock of version 1";
+	leaps = mmap(NULL, sizeof(*leaps), PROT_READ | PROT_WRITE,
+		     MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (leaps == MAP_FAILED) {
+		munmap(page, sizeof(*page));
+		return "out of memory";
 	}
 	leaps->marker = read_marker(page);
 	vmclock_mapped = page;
@@ -127,7 +141,7 @@ static const char *map_page(int fd)
 
 static const char *open_page(const char *path)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	int fd = open(path, OPEN_FLAGS);
 	struct stat status;
 	const char *why;
 
@@ -181,6 +195,56 @@ void vmclock_link(const char *run_dir)
 		snprintf(fault, sizeof(fault),
 			 "%.255s: %s; programs notice a migration late", path,
 			 strerror(errno));
+	pthread_mutex_unlock(&lock);
+}
+
+int vmclock_open(const char *path, const char *run_dir)
+{
+	char link[PATH_MAX], target[PATH_MAX];
+	const int fd = open(path, OPEN_FLAGS);
+
+	if (fd < 0)
+		return -1;
+	struct vmclock_page *page = map_checked(fd);
+
+	if (page == NULL) {
+		close(fd);
+		errno = EINVAL;
+		return -1;
+	}
+	munmap(page, sizeof(*page));
+	snprintf(link, sizeof(link), "%s/" LINK_NAME, run_dir);
+	if (realpath(path, target) != NULL)
+		(void)!symlink(target, link);
+	return fd;
+}
+
+static void note_late(void)
+{
+	late_marker = leaps->marker;
+	fault[0] = '\0';
+}
+
+void vmclock_adopt(int fd)
+{
+	pthread_mutex_lock(&lock);
+	if (!vmclock_is_watched() && map_page(fd) == NULL)
+		note_late();
+	pthread_mutex_unlock(&lock);
+}
+
+void vmclock_retry(void)
+{
+	static _Atomic time_t tried_s;
+	const time_t now_s = time(NULL);
+
+	if (vmclock_is_watched() || tried_s == now_s)
+		return;
+	tried_s = now_s;
+	pthread_mutex_lock(&lock);
+	if (!vmclock_is_watched() && open_page(watched_path) == NULL &&
+	    vmclock_is_watched())
+		note_late();
 	pthread_mutex_unlock(&lock);
 }
 

@@ -31,6 +31,14 @@ void vmclock_watch_beside(const char *file);
 /* Makes that link in run_dir, or removes it if no device is mapped. */
 void vmclock_link(const char *run_dir);
 
+/* For a device that appears late. A process without a sandbox repeats its last
+ * vmclock_watch(), at most once a second. A confined one adopts the descriptor,
+ * which is borrowed, of another process's vmclock_open(). That makes the link
+ * too; -1: no device. */
+void vmclock_retry(void);
+int vmclock_open(const char *path, const char *run_dir);
+void vmclock_adopt(int fd);
+
 /* The reason of the last failure, with the path. "": it did not, or this
  * machine has no such device and the path is the default. */
 const char *vmclock_fault(void);
@@ -49,7 +57,8 @@ static inline bool vmclock_is_watched(void)
 uint64_t vmclock_marker(void);
 
 /* True if the marker differs from one that vmclock_marker() returned, also in
- * another process. False if either process has no device. */
+ * another process. False if either process has no device. If the device came
+ * late, 0 stands for the marker that it had then. */
 bool vmclock_moved_since(uint64_t marker);
 
 /* Returns a sum that grows by VMCLOCK_LEAP_NS or more whenever the marker has

@@ -26,13 +26,16 @@ MUTANTS = {
     'pool-ageing': (LINEUP, 'apart_ns, lineup->rho_ppb', 'apart_ns, 0 * lineup->rho_ppb'),
     'pool-ban': (LINEUP, 'offer->asked_ns + LINEUP_BAN_NS', 'offer->asked_ns'),
     'pool-pause': (LINEUP, 'entry->looked_ns + pause_of(lineup, index)', 'entry->looked_ns'),
-    'pool-four': (LINEUP, 'LINEUP_FILLED - singles', 'LINEUP_SEATS - singles'),
+    'pool-four': (LINEUP, 'filled - singles', 'LINEUP_SEATS - singles'),
+    'pool-max-peers': (LINEUP, '++count > lineup->max_seats', '++count > LINEUP_SEATS'),
+    'pool-spare-pause': (LINEUP, '2 * lineup->spare_pause_ns + ', ''),
+    'servers-min-peers': ('timesyncd/core/reference.c', 'count_of(agreeing) < roll->least', 'false'),
     'kernel-rtcsync': (KERNEL, '!lacks_only_rtcsync(kernel)',
                        '(!lacks_only_rtcsync(kernel) || state == TIME_ERROR)'),
     'kernel-ntpd': (KERNEL, 'others = STA_PLL | STA_FLL', 'others = STA_FLL'),
 }
 
 TESTS = {'ntp-rebase': 'upstream', 'leap': 'utc', 'ntp': 'ntp', 'pool': 'lineup',
-         'kernel': 'kernelclock'}
+         'kernel': 'kernelclock', 'servers': 'reference'}
 ASKED = {name: f'timesyncd/core/{TESTS.get(name) or TESTS[name.split("-")[0]]}_test'
          for name in MUTANTS}

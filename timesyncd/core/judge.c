@@ -75,11 +75,14 @@ static const char *why_silent(const struct timesync *t, const struct peer *peer,
 		return "is not synchronised itself";
 	if (peer->claim.epoch != t->epoch.number)
 		return "follows another epoch";
-	if (peer_bears_witness(peer, t->epoch.number, raw_ns))
-		return t->polling.resting
-			       ? "the node that asks all servers is followed"
-			       : "no majority of the servers agrees with it";
-	return "not heard recently";
+	if (!peer_bears_witness(peer, t->epoch.number, raw_ns))
+		return "not heard recently";
+	if (t->polling.resting)
+		return "the node that asks all servers is followed";
+	return t->config.min_references > 1
+		       ? "no majority of the servers agrees with it, or fewer "
+			 "than min_peers"
+		       : "no majority of the servers agrees with it";
 }
 
 static void name_voices(struct timesync *t, int64_t raw_ns,

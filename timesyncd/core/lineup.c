@@ -286,24 +286,47 @@ static void move(struct lineup *lineup, struct lineup_seat *seat,
 
 /* -- the configuration ----------------------------------------------------- */
 
+static uint32_t seats_to_fill(const struct lineup *lineup)
+{
+	const uint32_t wanted = lineup->max_seats != 0
+					? lineup->max_seats
+					: MAX(lineup->min_seats, LINEUP_FILLED);
+
+	return MIN(wanted, LINEUP_SEATS);
+}
+
+/* Names that have a seat come first, then the others in their order. */
+static void choose_spares(struct lineup *lineup, bool nts)
+{
+	uint32_t count = 0;
+
+	for (int seated = 1; seated >= 0 && lineup->max_seats != 0; seated--)
+		for (uint32_t i = 0; i < lineup->entry_count; i++)
+			if (lineup->entries[i].name.nts == nts &&
+			    (seats_of(lineup, i) > 0) == seated)
+				lineup->entries[i].spare =
+					++count > lineup->max_seats;
+}
+
 static void share_places(struct lineup *lineup)
 {
+	const uint32_t filled = seats_to_fill(lineup);
 	uint32_t singles = 0, pools = 0, left;
 	bool nts = false;
 
 	for (uint32_t i = 0; i < lineup->entry_count; i++)
 		nts |= lineup->entries[i].name.nts;
+	choose_spares(lineup, nts);
 	for (uint32_t i = 0; i < lineup->entry_count; i++) {
 		struct lineup_entry *entry = &lineup->entries[i];
 
-		entry->places = entry->name.nts == nts;
+		entry->places = entry->name.nts == nts && !entry->spare;
 		if (entry->name.pool)
 			pools += entry->places;
 		else
 			singles += entry->places;
 	}
-	left = singles + pools < LINEUP_FILLED ? LINEUP_FILLED - singles
-					       : pools;
+	left = singles + pools < filled ? filled - singles : pools;
 	for (uint32_t i = 0; i < lineup->entry_count && pools > 0; i++) {
 		struct lineup_entry *entry = &lineup->entries[i];
 
@@ -365,7 +388,7 @@ static void seat_new_names(struct lineup *lineup)
 		struct lineup_seat *seat;
 
 		is_new[i] = entry->places > 0 && seats_of(lineup, i) == 0;
-		if (entry->places == 0)
+		if (entry->places == 0 && !entry->spare)
 			story(&lineup->story,
 			      "NTP server %s is not used: it has no NTS, and "
 			      "others have",
@@ -408,6 +431,19 @@ void lineup_configure(struct lineup *lineup, const struct lineup_name *names,
 	trim_seats(lineup);
 	seat_new_names(lineup);
 	mark_duplicates(lineup);
+}
+
+uint32_t lineup_places(const struct lineup *lineup)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < lineup->entry_count; i++)
+		count += lineup->entries[i].places;
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		count -= lineup->seats[i].duplicate &&
+			 !name_of(lineup, &lineup->seats[i])->nts &&
+			 !name_of(lineup, &lineup->seats[i])->pool;
+	return count;
 }
 
 /* -- lookups --------------------------------------------------------------- */
@@ -632,6 +668,75 @@ void lineup_resolved(struct lineup *lineup, uint32_t index,
 		move(lineup, add_seat(lineup, index), address);
 	replace_worst(lineup, index, &offer);
 	mark_duplicates(lineup);
+}
+
+/* -- spares ---------------------------------------------------------------- */
+
+/* NULL: none. A seat with a lookup or a fetch under way must stay. */
+static struct lineup_seat *find_failed(struct lineup *lineup)
+{
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
+		struct lineup_seat *seat = &lineup->seats[i];
+
+		if (seat->id != 0 && is_dead(seat) &&
+		    !lineup->entries[seat->entry].looking &&
+		    (seat->where.address[0] != '\0' ||
+		     seat->holds >= LINEUP_DEAD_MISSES))
+			return seat;
+	}
+	return NULL;
+}
+
+/* Moves spare_turn to the next spare. NULL: there is none. */
+static struct lineup_entry *next_spare(struct lineup *lineup)
+{
+	for (uint32_t i = 1; i <= lineup->entry_count; i++) {
+		uint32_t at = (lineup->spare_turn + i) % lineup->entry_count;
+		struct lineup_entry *entry = &lineup->entries[at];
+
+		if (entry->spare &&
+		    is_free(lineup, entry->name.host, entry->name.port)) {
+			lineup->spare_turn = at;
+			return entry;
+		}
+	}
+	return NULL;
+}
+
+static bool all_have_answered(const struct lineup *lineup)
+{
+	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
+		if (lineup->seats[i].id != 0 && !lineup->seats[i].has_answered)
+			return false;
+	return true;
+}
+
+/* The core asks a new server in a burst, so the pause doubles in an outage. */
+bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns)
+{
+	struct lineup_seat *seat = find_failed(lineup);
+	struct lineup_entry *spare, *failed;
+
+	if (all_have_answered(lineup))
+		lineup->spare_pause_ns = 0;
+	if (seat == NULL ||
+	    raw_ns - lineup->spare_ns < lineup->spare_pause_ns ||
+	    (spare = next_spare(lineup)) == NULL)
+		return false;
+	failed = &lineup->entries[seat->entry];
+	CHECK(failed->places == 1);
+	story(&lineup->story, "NTP server %s gives no time: replacing it by %s",
+	      failed->name.host, spare->name.host);
+	*failed = (struct lineup_entry){.name = failed->name, .spare = true};
+	*spare = (struct lineup_entry){.name = spare->name, .places = 1};
+	free_seat(seat);
+	seat_new_names(lineup);
+	mark_duplicates(lineup);
+	lineup->spare_ns = raw_ns;
+	lineup->spare_pause_ns =
+		MIN(2 * lineup->spare_pause_ns + LINEUP_PAUSE_LEAST_NS,
+		    LINEUP_PAUSE_MOST_NS);
+	return true;
 }
 
 /* -- keys and answers ------------------------------------------------------ */

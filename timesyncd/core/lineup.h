@@ -8,6 +8,8 @@
  *  - A pool that is resolved has as many seats as it has members.
  *  - Of several seats with one address and port, only the first is asked. The
  *    others are peers only with NTS, and never answer.
+ *  - Pools fill up to max_seats instead, or to a larger min_seats. Names beyond
+ *    max_seats are spares, and take turns in place of a dead one.
  *  - If any name has NTS, the names without it get no seat.
  *  - A dead seat has its name looked up again, and moves to another address. It
  *    gets a new id then, so the core forgets the former server.
@@ -60,6 +62,7 @@ struct lineup_endpoint {
 struct lineup_entry {
 	struct lineup_name name;
 	uint32_t places; /* seats at most */
+	bool spare;
 	bool looking;
 	int64_t looked_ns, pause_ns; /* raw, as all instants here */
 	const char *unresolved;	     /* why the last lookup failed, or NULL */
@@ -97,6 +100,10 @@ struct lineup {
 	} banned[LINEUP_SHUNNED_MAX]; /* were wrong or slow */
 	uint32_t banned_count;
 	int64_t rho_ppb; /* by which claims age; the shell sets it */
+	/* The shell sets both before lineup_configure(); 0: no such limit. */
+	uint32_t min_seats, max_seats;
+	uint32_t spare_turn; /* the entry that was last seated as a spare */
+	int64_t spare_ns, spare_pause_ns;
 	struct story story;
 };
 
@@ -105,6 +112,12 @@ struct lineup {
  * cleared. */
 void lineup_configure(struct lineup *lineup, const struct lineup_name *names,
 		      uint32_t count);
+
+/* The number of votes if all names are resolved and all pools are full. */
+uint32_t lineup_places(const struct lineup *lineup);
+
+/* True: a spare has taken the seat of a dead server. */
+bool lineup_seat_spare(struct lineup *lineup, int64_t raw_ns);
 
 /* The seat is a peer of the core. */
 bool lineup_counts(const struct lineup *lineup, const struct lineup_seat *seat);

@@ -15,6 +15,8 @@ static bool decides(uint32_t agreeing, uint32_t heard, uint32_t all,
 {
 	uint32_t voters = heard | roll->resting;
 
+	if (count_of(agreeing) < roll->least)
+		return false;
 	if (count_of(agreeing) > count_of(all) / 2)
 		return true;
 	if ((agreeing & roll->trusted) == 0)

@@ -47,6 +47,7 @@ struct reference_roll {
 	uint32_t resting;  /* another node asks them: they always vote against */
 	uint32_t trusted;  /* they agreed at the last judgement */
 	uint32_t outvoted; /* the silence of others gives them no majority */
+	uint32_t least;	   /* a number: a smaller majority does not decide */
 };
 
 /* What a majority of the references says becomes the claim of the best of

@@ -144,6 +144,7 @@ struct timesync_config {
 	int64_t sync_interval_ns;  /* 60 s: the slow end */
 	uint32_t min_peers;	   /* 3 sources, self included, for SYNCED where
 				    * the cluster has that many */
+	uint32_t min_references;   /* that must agree; 0: any majority */
 	uint32_t max_peers;	   /* 5 asked per round at most, by distance
 				    * and spread (core/asking.h) */
 	int64_t timeout_ns;	   /* 1 s */

@@ -52,7 +52,7 @@ static bool is_silent(const struct peer *peer)
 static struct reference_roll call_roll(const struct timesync *t,
 				       const struct select_voice *voices)
 {
-	struct reference_roll roll = {0};
+	struct reference_roll roll = {.least = t->config.min_references};
 
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];

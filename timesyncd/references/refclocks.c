@@ -3,13 +3,11 @@
 #include "timesyncd/references/refclocks.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include "common/check.h"
@@ -18,6 +16,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 #include "timesyncd/store/leaplist.h"
+#include "timesyncd/references/opener.h"
 #include "timesyncd/references/phc.h"
 #include "timesyncd/net/stamps.h"
 
@@ -52,10 +51,10 @@ struct refclock {
 	const char *fault_told;
 	int64_t told_raw_ns;
 
+	ino_t inode; /* of its path, when it was last opened; 0: never */
 	struct phc phc;
 
 	ev_io socket;	       /* fd -1: not bound */
-	ino_t inode;	       /* of its name */
 	struct stamps last;    /* at the last datagram or request */
 	int64_t steady_raw_ns; /* older samples may precede a step of the wall
 				* clock */
@@ -64,6 +63,7 @@ struct refclock {
 
 struct refclocks {
 	struct ev_loop *loop;
+	const struct config *config;
 	struct references_host host;
 	uint32_t rho_ppb;
 	struct leaplist leaplist;
@@ -203,20 +203,11 @@ static bool answer(struct refclock *clock, struct refclock_reading reading,
 
 /* -- PTP hardware clocks --------------------------------------------------- */
 
-static bool open_phc(struct refclock *clock)
+static void close_phc(struct refclock *clock)
 {
-	clock->phc = (struct phc){
-		.fd = open(clock->config.path,
-			   O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK)};
 	if (clock->phc.fd >= 0)
-		return true;
-	/* The sandbox admits only the device that existed at the start. */
-	return note_fault(clock,
-			  errno == EACCES || errno == EPERM
-				  ? "let the daemons' user read the device, "
-				    "then restart timesyncd"
-				  : "cannot open the device",
-			  errno);
+		close(clock->phc.fd);
+	clock->phc = (struct phc){.fd = -1};
 }
 
 static bool read_phc(struct refclock *clock)
@@ -224,7 +215,7 @@ static bool read_phc(struct refclock *clock)
 	struct refclock_reading reading;
 	int error;
 
-	if (clock->phc.fd < 0 && !open_phc(clock))
+	if (clock->phc.fd < 0)
 		return false;
 	error = phc_read(&clock->phc, &reading);
 	if (error == EAGAIN)
@@ -237,8 +228,8 @@ static bool read_phc(struct refclock *clock)
 		clock->leap = TIMESYNC_LEAP_NONE;
 		return answer(clock, reading, false);
 	}
-	close(clock->phc.fd);
-	clock->phc.fd = -1;
+	if (error == ENODEV)
+		close_phc(clock);
 	if (error == ERANGE)
 		return note_fault(
 			clock,
@@ -302,47 +293,6 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
 	}
 }
 
-/* Removes only a socket that nobody reads: chronyd may still have this one. */
-static void remove_stale_socket(int fd, const struct sockaddr_un *address)
-{
-	struct stat status;
-
-	if (lstat(address->sun_path, &status) == 0 &&
-	    S_ISSOCK(status.st_mode) &&
-	    connect(fd, (const struct sockaddr *)address, sizeof(*address)) !=
-		    0 &&
-	    errno == ECONNREFUSED)
-		(void)unlink(address->sun_path);
-}
-
-static bool open_socket(struct refclock *clock)
-{
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	struct stat status;
-
-	if (fd < 0)
-		return note_fault(clock, "cannot make a socket", errno);
-	memcpy(address.sun_path, clock->config.path, sizeof(address.sun_path));
-	remove_stale_socket(fd, &address);
-	/* Any writer to the socket can set the time. */
-	if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
-	    chmod(address.sun_path, 0660) != 0 ||
-	    lstat(address.sun_path, &status) != 0) {
-		int error = errno;
-
-		close(fd);
-		return note_fault(clock,
-				  "cannot create the socket; remove the cause, "
-				  "then restart timesyncd and the sender",
-				  error);
-	}
-	clock->inode = status.st_ino;
-	ev_io_set(&clock->socket, fd, EV_READ);
-	ev_io_start(clock->all->loop, &clock->socket);
-	return true;
-}
-
 static void close_socket(struct refclock *clock)
 {
 	if (clock->socket.fd < 0)
@@ -354,18 +304,70 @@ static void close_socket(struct refclock *clock)
 
 static void explain_silence(struct refclock *clock)
 {
-	struct stat status;
-
-	if (clock->socket.fd >= 0 && (lstat(clock->config.path, &status) != 0 ||
-				      status.st_ino != clock->inode))
-		close_socket(clock);
-	if (clock->socket.fd < 0 && !open_socket(clock))
-		return;
-	if (!clock->has_datagram)
+	if (clock->socket.fd >= 0 && !clock->has_datagram)
 		(void)note_fault(clock,
 				 "no sample for 5 s; start the sender, such as "
 				 "gpsd, after timesyncd",
 				 0);
+}
+
+/* -- opening --------------------------------------------------------------- */
+
+/* 0: the path does not exist. The sandbox does not restrict stat(2). */
+static ino_t inode_of(const struct refclock *clock)
+{
+	struct stat status;
+
+	return stat(clock->config.path, &status) == 0 ? status.st_ino : 0;
+}
+
+static bool open_clock(struct refclock *clock)
+{
+	const bool is_socket = clock->config.kind == CONFIG_REFCLOCK_SOCK;
+	const int fd =
+		opener_open(clock->all->config,
+			    OPENER_REFCLOCK + clock->id - REFCLOCK_ID(0));
+
+	if (fd < 0 && errno == EINPROGRESS)
+		return false;
+	if (fd < 0 && is_socket)
+		return note_fault(clock, "cannot create the socket", errno);
+	if (fd < 0)
+		return note_fault(
+			clock,
+			errno == EACCES || errno == EPERM
+				? "let the daemons' user read the device"
+				: "cannot open the device",
+			errno);
+	clock->inode = inode_of(clock);
+	if (is_socket) {
+		ev_io_set(&clock->socket, fd, EV_READ);
+		ev_io_start(clock->all->loop, &clock->socket);
+	} else {
+		clock->phc.fd = fd;
+	}
+	return true;
+}
+
+bool refclocks_look(struct refclocks *refclocks)
+{
+	bool appeared = false;
+
+	for (uint32_t i = 0; i < refclocks->count; i++) {
+		struct refclock *clock = &refclocks->list[i];
+		const ino_t inode = clock->inode;
+
+		/* A sender that is connected needs no name. */
+		if (clock->fault != NULL &&
+		    (inode == 0 || inode_of(clock) != inode)) {
+			close_socket(clock);
+			close_phc(clock);
+		}
+		if (clock->socket.fd < 0 && clock->phc.fd < 0 &&
+		    open_clock(clock))
+			appeared |= clock->inode != inode;
+	}
+	return appeared;
 }
 
 /* -- asking ---------------------------------------------------------------- */
@@ -458,6 +460,7 @@ struct refclocks *refclocks_new(struct ev_loop *loop,
 	if (refclocks == NULL)
 		return NULL;
 	refclocks->loop = loop;
+	refclocks->config = config;
 	refclocks->host = *host;
 	refclocks->rho_ppb = (uint32_t)(config->time_sync.max_rate_ppm * 1000);
 	refclocks->count = listed.count;
@@ -472,10 +475,7 @@ struct refclocks *refclocks_new(struct ev_loop *loop,
 		ev_io_init(&clock->socket, on_readable, -1, EV_READ);
 		clock->timeout.data = clock->socket.data = clock;
 		stamps_read(&clock->last);
-		if (clock->config.kind == CONFIG_REFCLOCK_PHC)
-			(void)open_phc(clock);
-		else
-			(void)open_socket(clock);
+		(void)open_clock(clock);
 	}
 	return refclocks;
 }
@@ -489,8 +489,7 @@ void refclocks_free(struct refclocks *refclocks)
 
 		ev_timer_stop(refclocks->loop, &clock->timeout);
 		close_socket(clock);
-		if (clock->phc.fd >= 0)
-			close(clock->phc.fd);
+		close_phc(clock);
 	}
 	free(refclocks);
 }

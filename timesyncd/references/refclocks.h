@@ -3,7 +3,7 @@
  * send samples in chrony's SOCK protocol.
  *
  * A clock that cannot be opened is no error. It stays a peer that does not
- * answer, with the reason, and is opened again at each request.
+ * answer, with the reason, until refclocks_look() can open it.
  */
 #ifndef RAFTFS_TIMESYNCD_REFERENCES_REFCLOCKS_H
 #define RAFTFS_TIMESYNCD_REFERENCES_REFCLOCKS_H
@@ -19,11 +19,14 @@
 struct refclocks;
 
 /* Opens the devices and binds the sockets, so call it before the sandbox is set
- * up. NULL: out of memory. `host` is copied. */
+ * up. NULL: out of memory. `host` is copied; config is borrowed. */
 struct refclocks *refclocks_new(struct ev_loop *loop,
 				const struct config *config,
 				const struct references_host *host);
 void refclocks_free(struct refclocks *refclocks); /* may be NULL */
+
+/* Opens the clocks that were missing or are replaced. True: one is new. */
+bool refclocks_look(struct refclocks *refclocks);
 
 /* Appends the clocks to the core's peers. */
 void refclocks_settings(const struct refclocks *refclocks,

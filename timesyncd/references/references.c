@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/timex.h>
 #include <unistd.h>
 
@@ -431,6 +432,19 @@ void references_expect_rate(struct references *references, int32_t rate_ppb)
 	references->rate_ppb = rate_ppb;
 }
 
+/* As among nodes, min_peers asks for no more than all that are configured. */
+static uint32_t min_references(const struct references *references)
+{
+	const struct config *config = references->config;
+
+	if (!config->time_sync.min_peers_set || references->lineup == NULL)
+		return 0;
+	const uint32_t all = lineup_places(references->lineup) +
+			     config_refclocks_of(config).count;
+
+	return MIN(config->time_sync.min_peers, all);
+}
+
 void references_settings(const struct references *references,
 			 struct timesync_config *settings)
 {
@@ -454,6 +468,7 @@ void references_settings(const struct references *references,
 						    REFERENCE_SYSTEM_GAP_NS;
 	}
 	refclocks_settings(references->refclocks, settings);
+	settings->min_references = min_references(references);
 }
 
 static void describe(const struct lineup *lineup, const struct lineup_seat *seat,
@@ -490,11 +505,17 @@ uint32_t references_rows(const struct references *references,
 		if (lineup->seats[i].id != 0)
 			describe(lineup, &lineup->seats[i], &rows[count++]);
 	for (uint32_t i = 0; i < lineup->entry_count; i++)
-		if (lineup->entries[i].places == 0)
+		if (lineup->entries[i].spare)
+			rows[count++] = (struct references_row){
+				.name = lineup->entries[i].name.host,
+				.why = "a spare: not among the max_peers asked",
+			};
+		else if (lineup->entries[i].places == 0)
 			rows[count++] = (struct references_row){
 				.name = lineup->entries[i].name.host,
 				.why = "not used: it has no NTS, and others have",
 			};
+	count += servers_dir_row(references->finder, &rows[count]);
 	return count + refclocks_rows(references->refclocks, rows + count);
 }
 
@@ -595,6 +616,14 @@ void references_configure(struct references *references)
 		return;
 	servers_configure(references->finder);
 	(void)follow_seats(references);
+}
+
+void references_look(struct references *references)
+{
+	if (references->finder != NULL)
+		servers_look(references->finder);
+	if (refclocks_look(references->refclocks))
+		references->host.changed(references->host.ctx);
 }
 
 static uint32_t own_refid(const struct config *config)

@@ -18,7 +18,7 @@
 #include "timesyncd/core/timesync.h"
 #include "timesyncd/references/references_host.h"
 
-#define REFERENCES_ROWS_MAX (2 * CONFIG_SERVERS_MAX + CONFIG_REFCLOCKS_MAX)
+#define REFERENCES_ROWS_MAX (2 * CONFIG_SERVERS_MAX + CONFIG_REFCLOCKS_MAX + 1)
 
 struct references;
 
@@ -32,6 +32,9 @@ void references_free(struct references *references); /* may be NULL */
 /* The configuration has changed; references_settings() must follow. Servers that
  * stay keep their ids, keys and requests under way. */
 void references_configure(struct references *references);
+
+/* Call it once a second. It finds devices and servers that have appeared. */
+void references_look(struct references *references);
 
 /* Make the references among the core's peers those of today, with the gaps that
  * they allow. */

@@ -1,13 +1,18 @@
 /* One lookup for each name and one fetch for each seat, at most. */
 #include "timesyncd/references/servers.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/resolver.h"
 #include "timesyncd/references/keyfetch.h"
+#include "timesyncd/references/opener.h"
+#include "timesyncd/references/server_files.h"
 
 _Static_assert(CONFIG_SERVERS_MAX == LINEUP_SEATS &&
 		       CONFIG_PATH_MAX == LINEUP_HOST_BYTES &&
@@ -32,6 +37,8 @@ struct servers {
 	struct jobs jobs[LINEUP_SEATS];
 	ev_timer due;
 	int64_t passed_s; /* the last cluster time with a bound; 0: none */
+	char dir_words[SERVER_FILES_BYTES]; /* as last read */
+	int dir_error;			    /* as last logged */
 };
 
 static void announce(struct servers *servers)
@@ -156,14 +163,16 @@ void servers_tend(struct servers *servers)
 
 void servers_configure(struct servers *servers)
 {
-	const struct config_servers *list = &servers->config->time_sync.servers;
+	const struct config *config = servers->config;
+	struct config_servers list = config->time_sync.servers;
 	struct lineup_name names[LINEUP_SEATS] = {0};
 
 	if (servers->trust == NULL && config_uses_nts(servers->config))
 		servers->trust =
 			keyfetch_trust_new(servers->config->time_sync.nts_ca);
-	for (uint32_t i = 0; i < list->count; i++) {
-		const struct config_server *server = &list->list[i];
+	server_files_append(servers->dir_words, &list);
+	for (uint32_t i = 0; i < list.count; i++) {
+		const struct config_server *server = &list.list[i];
 
 		names[i] = (struct lineup_name){.port = server->port,
 						.numeric = server->numeric,
@@ -171,7 +180,13 @@ void servers_configure(struct servers *servers)
 						.nts = server->nts};
 		memcpy(names[i].host, server->address, sizeof(names[i].host));
 	}
-	lineup_configure(&servers->lineup, names, list->count);
+	servers->lineup.min_seats = config->time_sync.min_peers_set
+					    ? config->time_sync.min_peers
+					    : 0;
+	servers->lineup.max_seats = config->time_sync.max_peers_set
+					    ? config->time_sync.max_peers
+					    : 0;
+	lineup_configure(&servers->lineup, names, list.count);
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
 		struct jobs *jobs = &servers->jobs[i];
 
@@ -183,6 +198,56 @@ void servers_configure(struct servers *servers)
 		jobs->fetch = NULL;
 	}
 	set_timer(servers, clock_raw_ns());
+}
+
+/* True: the servers of time_sync.servers_dir have changed. */
+static bool read_dir(struct servers *servers)
+{
+	const char *dir = servers->config->time_sync.servers_dir;
+	char words[SERVER_FILES_BYTES] = "";
+
+	if (dir[0] == '\0')
+		return false;
+	const int fd = opener_open(servers->config, OPENER_SERVERS);
+
+	if (fd < 0 && errno != EINPROGRESS && errno != servers->dir_error) {
+		servers->dir_error = errno;
+		log_warn("time_sync.servers_dir: cannot read all files in %s: "
+			 "%s; the servers stay as they are",
+			 dir, strerror(errno));
+	}
+	if (fd < 0)
+		return false;
+	const ssize_t bytes = pread(fd, words, sizeof(words) - 1, 0);
+
+	close(fd);
+	servers->dir_error = 0;
+	if (bytes < 0 || strcmp(words, servers->dir_words) == 0)
+		return false;
+	memcpy(servers->dir_words, words, sizeof(words));
+	return true;
+}
+
+bool servers_dir_row(const struct servers *servers, struct references_row *row)
+{
+	const char *words = servers->dir_words;
+	const int error = servers->dir_error;
+
+	*row = (struct references_row){
+		.name = servers->config->time_sync.servers_dir};
+	snprintf(row->why, sizeof(row->why), "servers_dir: %s",
+		 error != 0 ? strerror(error) : "it names no server");
+	return row->name[0] != '\0' &&
+	       (error != 0 || words[strspn(words, " ")] == '\0');
+}
+
+void servers_look(struct servers *servers)
+{
+	if (read_dir(servers))
+		servers_configure(servers);
+	else if (!lineup_seat_spare(&servers->lineup, clock_raw_ns()))
+		return;
+	announce(servers);
 }
 
 struct lineup *servers_lineup(struct servers *servers)
@@ -217,6 +282,7 @@ struct servers *servers_new(struct ev_loop *loop, const struct config *config,
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++)
 		servers->jobs[i] =
 			(struct jobs){.servers = servers, .index = i};
+	(void)read_dir(servers);
 	servers_configure(servers);
 	return servers;
 }

@@ -15,6 +15,7 @@
 #include "common/config/config.h"
 #include "timesyncd/core/lineup.h"
 #include "timesyncd/core/timesync.h"
+#include "timesyncd/references/references_host.h"
 
 struct servers;
 
@@ -33,6 +34,12 @@ void servers_free(struct servers *servers); /* may be NULL */
 
 /* The configuration has changed. `changed` is not called for this. */
 void servers_configure(struct servers *servers);
+
+/* Follows time_sync.servers_dir, and replaces a dead server by a spare. */
+void servers_look(struct servers *servers);
+
+/* True: time_sync.servers_dir is unreadable or empty, and *row says so. */
+bool servers_dir_row(const struct servers *servers, struct references_row *row);
 
 /* Begin what is due. Call it after each change of the lineup; a timer does the
  * rest. */

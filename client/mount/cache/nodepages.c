@@ -66,8 +66,12 @@ static bool is_current(struct nodepages *pages, const struct nodepages_set *set)
 {
 	struct lease_point lease;
 
-	if (!lease_check(set->cons, set->clock, &lease) ||
-	    must_renew(pages, &lease))
+	if (!lease_check(set->cons, set->clock, &lease)) {
+		/* The node may have a device that this process still lacks. */
+		vmclock_retry();
+		return false;
+	}
+	if (must_renew(pages, &lease))
 		return false;
 	return coherence_covers(set->coherence, lease.term, lease.read_index);
 }

@@ -15,6 +15,8 @@
 
 /* Most VMClock devices cannot wake a thread. */
 #define VMCLOCK_LOOK_MS 20
+/* The device may appear after the start. */
+#define VMCLOCK_RETRY_MS 10000
 
 /* Under the lock. */
 static void pause_until(struct suspend *suspend, int64_t until_raw_ns)
@@ -58,9 +60,10 @@ static int end_pause_if_due(struct suspend *suspend)
 		pause_until(suspend, 0);
 	}
 	pthread_mutex_unlock(&suspend->lock);
-	if (vmclock_is_watched() && (left_ms < 0 || left_ms > VMCLOCK_LOOK_MS))
-		return VMCLOCK_LOOK_MS;
-	return (int)left_ms;
+	const int most_ms =
+		vmclock_is_watched() ? VMCLOCK_LOOK_MS : VMCLOCK_RETRY_MS;
+
+	return left_ms < 0 || left_ms > most_ms ? most_ms : (int)left_ms;
 }
 
 /* The timer never expires. Linux cancels it when the wall clock jumps against
@@ -88,6 +91,7 @@ static void *run(void *arg)
 		(void)poll(events, 2, end_pause_if_due(suspend));
 		(void)eventfd_read(suspend->wake_fd, &wakes);
 		(void)await_next_resume(suspend->resume_fd);
+		vmclock_retry();
 		if (leases_drop_if_slept(suspend->leases))
 			log_notice("the host was suspended or migrated while "
 				   "attributes were lent; the kernel has "

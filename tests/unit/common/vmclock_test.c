@@ -31,6 +31,24 @@ static void a_device_that_is_of_no_use_is_named(void **state)
 	assert_int_equal(vmclock_leap_ns(), 0);
 }
 
+/* A process maps one device for its life, so a child takes this one. */
+static void a_late_device_reports_to_those_who_had_no_marker(void **state)
+{
+	const pid_t child = fork();
+	int status;
+
+	(void)state;
+	if (child == 0) {
+		vmclock_adopt(vmclock_open(make_vmclock(), "/nonexistent"));
+		if (vmclock_moved_since(0) || vmclock_fault()[0] != '\0')
+			_exit(1);
+		vmclock_put(16, 1000);
+		_exit(!vmclock_moved_since(0));
+	}
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+}
+
 static void a_migration_ends_all_leases_on_boot_time(void **state)
 {
 	(void)state;
@@ -85,6 +103,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_device_that_is_of_no_use_is_named),
+		cmocka_unit_test(
+			a_late_device_reports_to_those_who_had_no_marker),
 		cmocka_unit_test(a_migration_ends_all_leases_on_boot_time),
 		cmocka_unit_test(a_child_shares_the_leaps),
 		cmocka_unit_test(an_update_that_never_ends_is_one_disruption),

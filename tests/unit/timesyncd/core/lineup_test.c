@@ -493,7 +493,11 @@ static void random_event(struct prng *prng)
 	if (kind == 0) {
 		for (uint32_t i = 0; i <= index; i++)
 			names[i] = all[prng_below(prng, COUNT(all))];
+		lineup.min_seats = (uint32_t)prng_below(prng, 10);
+		lineup.max_seats = (uint32_t)prng_below(prng, 10);
 		lineup_configure(&lineup, names, index + 1);
+	} else if (kind > 44) {
+		(void)lineup_seat_spare(&lineup, now_ns);
 	} else if (kind < 9) {
 		if (index < lineup.entry_count &&
 		    lineup_begin_lookup(&lineup, index, now_ns))
@@ -523,7 +527,48 @@ static void no_server_votes_twice_and_no_id_changes_its_server(void **state)
 		memcpy(was, lineup.seats, sizeof(was));
 		random_event(&prng);
 		check_seats(was);
+		assert_true(lineup.max_seats == 0 ||
+			    strlen(votes()) <= lineup.max_seats);
 	}
+}
+
+static void pools_follow_the_limits_that_are_set(void **state)
+{
+	(void)state;
+	begin();
+	lineup.min_seats = 5;
+	CONFIGURE(POOL("many"));
+	resolve(0, "abcdefgh");
+	assert_string_equal(votes(), "abcde");
+	lineup.max_seats = 7;
+	CONFIGURE(POOL("many"));
+	resolve(0, "abcdefgh");
+	assert_string_equal(votes(), "abcdefg");
+	lineup.min_seats = lineup.max_seats = 2;
+	CONFIGURE(POOL("many"));
+	assert_int_equal(strlen(votes()), 2);
+	CONFIGURE(NUMERIC("a"), NUMERIC("a"));
+	assert_int_equal(lineup_places(&lineup), 1);
+}
+
+static void spares_take_turns_ever_more_slowly(void **state)
+{
+	int turns = 0;
+
+	(void)state;
+	begin();
+	lineup.max_seats = 1;
+	CONFIGURE(NUMERIC("a"), NUMERIC("b"), NUMERIC("c"));
+	assert_false(lineup_seat_spare(&lineup, now_ns));
+	lineup_denied(&lineup, &lineup.seats[0]);
+	assert_true(lineup_seat_spare(&lineup, now_ns));
+	CONFIGURE(NUMERIC("a"), NUMERIC("b"), NUMERIC("c"));
+	for (; now_ns < 3600 * NS_PER_SEC; now_ns += NS_PER_SEC) {
+		assert_string_equal(votes(), turns % 2 == 0 ? "b" : "c");
+		let_die(0);
+		turns += lineup_seat_spare(&lineup, now_ns);
+	}
+	assert_in_range(turns, 8, 12);
 }
 
 int main(void)
@@ -532,7 +577,8 @@ int main(void)
 		cmocka_unit_test(
 			pools_fill_up_to_four_seats_and_names_take_eight),
 		cmocka_unit_test(wrong_members_are_replaced_one_by_one),
-		cmocka_unit_test(a_right_member_that_answers_first_stays),
+		cmocka_unit_test(pools_follow_the_limits_that_are_set),
+		cmocka_unit_test(spares_take_turns_ever_more_slowly),
 		cmocka_unit_test(a_tie_is_broken),
 		cmocka_unit_test(
 			a_slow_member_is_replaced_and_banned_for_a_while),

@@ -86,6 +86,19 @@ static void those_that_answer_decide(void **state)
 			 -1);
 }
 
+static void a_majority_must_reach_min_peers(void **state)
+{
+	(void)state;
+	for (uint32_t least = 0; least <= 3; least++) {
+		const struct reference_roll roll = {.least = least};
+		struct select_voice voices[5] = {
+			[2] = voice(5, 6), voice(900, 909), voice(900, 905)};
+
+		assert_int_equal(reference_choose(voices, gaps, 5, &roll),
+				 least <= 2 ? 4 : -1);
+	}
+}
+
 static void two_that_differ_are_none(void **state)
 {
 	struct select_voice voices[] = { voice(0, 1), voice(0, 1),
@@ -149,6 +162,7 @@ int main(void)
 			a_majority_of_them_outvotes_a_liar_and_the_nodes),
 		cmocka_unit_test(the_first_to_answer_is_not_believed_for_that),
 		cmocka_unit_test(those_that_answer_decide),
+		cmocka_unit_test(a_majority_must_reach_min_peers),
 		cmocka_unit_test(two_that_differ_are_none),
 		cmocka_unit_test(without_references_nothing_changes),
 		cmocka_unit_test(

@@ -1,0 +1,113 @@
+/* Reads the files of time_sync.servers_dir, and parses their words. */
+#include "timesyncd/references/server_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "common/config/config_servers.h"
+#include "common/os/log.h"
+
+#define KEY	       "NTP="
+#define FILE_BYTES_MAX 65536
+
+static int is_listed(const struct dirent *entry)
+{
+	return fnmatch("*.servers", entry->d_name, FNM_PERIOD) == 0;
+}
+
+/* Returns 0 or an errno. A part of a line is never taken, because a part of an
+ * address may be another address. */
+static int collect_file(const char *path, char words[SERVER_FILES_BYTES])
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+	static char text[FILE_BYTES_MAX];
+
+	if (fd < 0)
+		return errno == ENOENT ? 0 : errno;
+	const ssize_t bytes = read(fd, text, sizeof(text));
+	const int error = bytes < 0 ? errno : EFBIG;
+
+	close(fd);
+	if (bytes < 0 || bytes == sizeof(text))
+		return error;
+	text[bytes] = '\0';
+	for (char *rest = text; rest != NULL;) {
+		const char *line = strsep(&rest, "\n");
+		const size_t used = strlen(words);
+
+		if (strncmp(line, KEY, strlen(KEY)) == 0 &&
+		    used + strlen(line) < SERVER_FILES_BYTES)
+			snprintf(words + used, SERVER_FILES_BYTES - used, " %s",
+				 line + strlen(KEY));
+	}
+	return 0;
+}
+
+int server_files_collect(const char *dir)
+{
+	char words[SERVER_FILES_BYTES] = "", path[PATH_MAX];
+	struct dirent **names = NULL;
+	const int count = scandir(dir, &names, is_listed, alphasort);
+	int error = count < 0 && errno != ENOENT ? errno : 0;
+
+	for (int i = 0; i < count; i++) {
+		snprintf(path, sizeof(path), "%s/%s", dir, names[i]->d_name);
+		if (error == 0)
+			error = collect_file(path, words);
+		free(names[i]);
+	}
+	free(names);
+	errno = error;
+
+	const int fd = error == 0 ? memfd_create("servers", MFD_CLOEXEC) : -1;
+
+	if (fd < 0 || write(fd, words, strlen(words)) == (ssize_t)strlen(words))
+		return fd;
+	close(fd);
+	errno = ENOMEM;
+	return -1;
+}
+
+static bool contains(const struct config_servers *servers,
+		     const struct config_server *server)
+{
+	for (uint32_t i = 0; i < servers->count; i++)
+		if (servers->list[i].port == server->port &&
+		    strcmp(servers->list[i].address, server->address) == 0)
+			return true;
+	return false;
+}
+
+void server_files_append(const char *words, struct config_servers *servers)
+{
+	char copy[SERVER_FILES_BYTES], reason[CONFIG_SERVERS_REASON_BYTES];
+	struct config_servers one;
+	char *rest = copy;
+	const char *word;
+
+	snprintf(copy, sizeof(copy), "%s", words);
+	while ((word = strtok_r(rest, " ,\t\r", &rest)) != NULL) {
+		if (!config_servers_parse(word, &one, reason)) {
+			log_warn("time_sync.servers_dir: %s; ignored", reason);
+		} else if (one.list[0].nts) {
+			log_warn("time_sync.servers_dir: %s is ignored: NTS "
+				 "servers belong in time_sync.servers",
+				 word);
+		} else if (servers->count == CONFIG_SERVERS_MAX) {
+			log_notice("time_sync.servers_dir: %s and the rest are "
+				   "ignored: there are eight servers already",
+				   word);
+			return;
+		} else if (!contains(servers, &one.list[0])) {
+			servers->list[servers->count++] = one.list[0];
+		}
+	}
+}

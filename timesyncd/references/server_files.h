@@ -1,0 +1,23 @@
+/* NTP servers from the files *.servers of time_sync.servers_dir.
+ *
+ * A line "NTP=SERVER..." names servers as time_sync.servers does, but none with
+ * NTS. Other lines are ignored, so a file may be a link to the state of
+ * systemd-networkd. The hooks in contrib/dhcp write such files.
+ */
+#ifndef RAFTFS_TIMESYNCD_REFERENCES_SERVER_FILES_H
+#define RAFTFS_TIMESYNCD_REFERENCES_SERVER_FILES_H
+
+#include "common/config/config.h"
+
+/* The most text that is collected, with a final NUL. */
+#define SERVER_FILES_BYTES 4096
+
+/* Returns a file in memory with the words of those lines, in the order of the
+ * files' names. A missing directory counts as empty. -1: errno says why. */
+int server_files_collect(const char *dir);
+
+/* Appends the servers in such words to the list, each once. Logs the words that
+ * are wrong or find no room. */
+void server_files_append(const char *words, struct config_servers *servers);
+
+#endif
