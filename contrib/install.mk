@@ -16,7 +16,8 @@ D_SLEEP    = $(DESTDIR)/usr/lib/systemd/system-sleep
 # systemd reads units, and ld.so libraries, from some prefixes only.
 IN_USR    := $(filter /usr /usr/local,$(PREFIX))
 D_SYSTEMD  = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib/systemd/system,/etc/systemd/system)
-D_UDEV     = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib,/etc)/udev/rules.d
+D_SYSLIB   = $(DESTDIR)$(if $(IN_USR),$(PREFIX)/lib,/etc)
+D_UDEV     = $(D_SYSLIB)/udev/rules.d
 
 EXTRA_CFLAGS += -DRAFTFS_VERSION='"$(VERSION)"' \
 	-DRAFTFS_SBINDIR='"$(PREFIX)/sbin"'
@@ -119,26 +120,48 @@ install-doc: install-systemd
 install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
 	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
-		raftfs-follower.service raftfs-time-wait.service \
+		raftfs-follower.service raftfs-time.service raftfs-time-wait.service \
 		raftfs-docker.service raftfs-docker.socket; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
-	$(INSTALL) -D -m 644 -t $(D_UDEV) contrib/systemd/45-raftfs.rules
+	$(INSTALL) -D -m 644 -t $(D_UDEV) contrib/systemd/*.rules
+	$(INSTALL) -D -m 644 -t $(D_SYSLIB)/systemd/ntp-units.d contrib/systemd/40-raftfs.list
 	$(INSTALL) -d $(D_SYSTEMD)/raftfs.service.wants
 	for job in raftfs-backup raftfs-snapshot; do \
 		$(in_place) contrib/systemd/$$job.service >$(D_SYSTEMD)/$$job.service && \
 		$(INSTALL) -m 644 contrib/systemd/$$job.timer $(D_SYSTEMD) && \
 		ln -sf ../$$job.timer $(D_SYSTEMD)/raftfs.service.wants || exit 1; \
 	done
-	for script in raftfs-generator raftfs-fstab-generator; do \
+	for script in raftfs-generator raftfs-fstab-generator raftfs-time-generator; do \
 		$(in_place) contrib/systemd/$$script >$(D_SYSTEMD)-generators/$$script && \
 		chmod 755 $(D_SYSTEMD)-generators/$$script || exit 1; \
 	done
 	$(INSTALL) -m 755 contrib/systemd/unmount-at-shutdown $(D_LIBEXEC)
-	$(in_place) contrib/systemd/retry-mount >$(D_LIBEXEC)/retry-mount
-	chmod 755 $(D_LIBEXEC)/retry-mount
+	for script in retry-mount start-time-daemon; do \
+		$(in_place) contrib/systemd/$$script >$(D_LIBEXEC)/$$script && \
+		chmod 755 $(D_LIBEXEC)/$$script || exit 1; \
+	done
 	$(in_place) contrib/systemd/sleep-hook >$(D_SLEEP)/raftfs
 	chmod 755 $(D_SLEEP)/raftfs
+
+# The DHCP clients have fixed directories of hooks, whatever the prefix.
+D_DHCLIENT   = $(DESTDIR)/etc/dhcp/dhclient-exit-hooks.d
+D_DHCPCD     = $(DESTDIR)/usr/lib/dhcpcd/dhcpcd-hooks
+D_DISPATCHER = $(DESTDIR)/usr/lib/NetworkManager/dispatcher.d
+.PHONY: install-dhcp
+install-doc: install-dhcp
+install-dhcp:
+	$(INSTALL) -d $(D_LIBEXEC) $(D_DHCLIENT) $(D_DHCPCD) $(D_DISPATCHER)
+	$(INSTALL) -m 755 contrib/dhcp/dhcp-servers $(D_LIBEXEC)
+	$(in_place) contrib/dhcp/client-hook >$(D_DHCLIENT)/raftfs
+	$(in_place) contrib/dhcp/client-hook >$(D_DHCPCD)/60-raftfs
+	$(in_place) contrib/dhcp/networkmanager-hook >$(D_DISPATCHER)/60-raftfs
+	chmod 755 $(D_DISPATCHER)/60-raftfs
+	$(INSTALL) -D -m 644 contrib/dhcp/tmpfiles.conf $(D_SYSLIB)/tmpfiles.d/raftfs-dhcp.conf
+	for unit in dhcpcd dhcpcd@; do \
+		$(INSTALL) -D -m 644 contrib/dhcp/dhcpcd-unit.conf \
+			$(D_SYSTEMD)/$$unit.service.d/raftfs.conf || exit 1; \
+	done
 
 # A tarball of what git knows, and Debian packages built from it. An unpacked
 # release has no git.

@@ -21,7 +21,7 @@ PACKAGE_DEPS := build-essential debhelper dpkg-dev fakeroot lintian
 # besides, for `make fuzz` and `make check-deep`
 FUZZ_DEPS  := clang libclang-rt-dev
 # for `make check-hosts`, and for its part "kernel" and `make check-kernels`
-HOSTS_DEPS := debootstrap systemd-container git iproute2 nftables
+HOSTS_DEPS := debootstrap dnsmasq-base systemd-container git iproute2 nftables
 KERNEL_DEPS := qemu-system-x86 e2fsprogs debian-archive-keyring
 # besides, for `make check-objects`
 OBJECTS_DEPS := curl e2fsprogs faketime iproute2 jq nftables openssl python3 util-linux

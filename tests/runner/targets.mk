@@ -161,7 +161,8 @@ lint-py:
 # of its script, so they look unused.
 first_line = $(shell find contrib -type f -exec \
 	awk 'FNR == 1 && /^.!.*[\/ ]($(1))( |$$)/ { print FILENAME }' {} +)
-LINT_SH = $(sort .ci/run $(call first_line,(ba|da)?sh) $(wildcard tests/*.sh tests/*/*.sh \
+LINT_SH = $(sort .ci/run contrib/dhcp/client-hook \
+	$(call first_line,(ba|da)?sh) $(wildcard tests/*.sh tests/*/*.sh \
 	tests/*/*/*.sh contrib/*.sh contrib/*/*.sh contrib/*/*.bash \
 	$(addprefix debian/*.,preinst postinst prerm postrm config)))
 lint-sh:

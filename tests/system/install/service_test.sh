@@ -54,6 +54,15 @@ generate "$conf" && generated 'DeviceAllow=/dev/vmclock0 r' && ! generated Priva
 	generate "$conf" && generated PrivateDevices=no && generated 'DeviceAllow=char-ptp r'
 ok "the node sees PTP clocks only if it has one as a reference" $?
 
+masks_time() { # more lines
+	rm -f "$W/generated/raftfs-time.service"
+	configure "$1"
+	sed "s|@PREFIX@/bin|$B|" contrib/systemd/raftfs-time-generator | RAFTFS_CONF=$conf sh -s "$W/generated"
+	[ -L "$W/generated/raftfs-time.service" ]
+}
+masks_time '' && masks_time 'raft {' && ! masks_time 'time_sync { discipline_system_clock = true }'
+ok "timedatectl finds raftfs only where it keeps the host's clock" $?
+
 # --- fstab, whose last line has no newline
 ln -s place "$W/link"
 printf %s "/dev/sda1 /other ext4 nofail 0 0
