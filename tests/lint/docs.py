@@ -11,6 +11,7 @@ import os
 import pathlib
 import re
 import sys
+from collections.abc import Iterator
 
 os.chdir(sys.argv[1] if len(sys.argv) > 1 else pathlib.Path(__file__).parents[2])
 TOPS = ("bpf client common contrib docs health man proto raftd shm storaged supervisor "
@@ -263,10 +264,22 @@ def check_blocks():
     yield from differences(path, listed, manual_blocks())
 
 
+def check_chrony() -> Iterator[str]:
+    """Each directive that CHRONY.md translates has a test."""
+    path = "tests/lint/chrony.txt"
+    lines = find(r"^(\w.*?) \| (.*?) \| (.*)", read(path))
+    for directive, test, title in lines:
+        if title not in read(f"tests/*/{test}"):
+            yield f'{path}: {directive}: {test} lacks "{title}"'
+    cells = find(r"^\| (.*?) \|", read("docs/CHRONY.md"))[1:]
+    directives = [name for cell in cells for name in re.findall(r"`(.*?)`", cell) or [cell]]
+    yield from differences(path, sorted({line[0] for line in lines}), directives)
+
+
 def main():
     checks = (check_library, check_metrics, check_formats, check_options, check_rules,
               check_evidence, check_cited_files, check_faults, check_size, check_present,
-              check_blocks)
+              check_blocks, check_chrony)
     findings = [finding for check in checks for finding in check()]
     for finding in findings:
         print(finding)
