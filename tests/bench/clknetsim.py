@@ -1,49 +1,73 @@
 """Three standalone nodes, and one chronyd, on the same simulated servers and oscillator.
 
 Started by utc.sh. Both steer their simulated host clocks, and clknetsim logs the true
-error of those each second. SCENARIOS selects rows, and SEEDS (1) repeats them.
+error of those each second. The environment selects a part:
 
-Names: utc.SCENARIO.{raftfs,chronyd}.{requests_per_h,error_rms_us,error_max_us};
-utc.SCENARIO.{requests,error}_ratio, raftfs over chronyd;
-utc.SCENARIO.raftfs.{bound_mean_us,seconds_outside,seconds_without}.
-Requests are those of all nodes to the busiest server, the start included. The error is
-that of the worst node.
+    SCENARIOS   names of rows (all)
+    SEEDS       how many seeds (5), from SEED (1) on
+    NODES       of the cluster (3)
+    KEEP        a new directory that gets the logs of each run
+
+Names: utc.SCENARIO.{raftfs,chronyd}.{requests_per_h,error_rms_us,error_max_us,
+rate_rms_ppb,bound_mean_us}; utc.SCENARIO.{requests,error,rate,bound}_ratio, raftfs over
+chronyd; utc.SCENARIO.raftfs.{seconds_outside,seconds_without}.
+Requests are those of all nodes to the busiest server, the start included. Error and rate
+are those of the worst node. The rate is the change of the error in a second. The bound of
+chronyd is the root distance of its last update.
 """
 
+import calendar
 import collections
 import dataclasses
+import itertools
 import math
 import os
 import random
+import shutil
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 BUILD = Path(os.environ['B'])
 CLKNETSIM = Path(os.environ['CLKNETSIM'])
 START_S = 1796947200  # 2026-12-11
 LAN = '(+ 100e-6 (* 10e-6 (exponential)))'
+WAN = '(+ 10e-3 (* 1e-3 (exponential)))'
 POOL = 'pool.test'
+NODES = int(os.environ.get('NODES', '3'))
+PAUSE_S = 20
 
 
 @dataclasses.dataclass
 class Scenario:
-    wander: float  # of an oscillator's rate, each second
-    seconds: int
-    warm_s: int
-    path: str = ''  # one way to a server; without one the reference is a PHC
-
-    @property
-    def servers(self) -> int:
-        return 4 if self.path else 0
+    wander: float = 1e-9  # of an oscillator's rate, each second
+    seconds: int = 16000
+    warm_s: int = 4000
+    path: str = WAN  # one way to a server
+    servers: int = 4  # without any, the reference is a PHC
+    rate: float = 0  # of all oscillators, give or take 20 ppm
+    outage: bool = False  # no server answers after warm_s
+    pause: bool = False  # at warm_s all clocks lose 3 s within PAUSE_S
+    option: str = ''  # of time_sync
 
 
 SCENARIOS = {
-    'wan': Scenario(1e-9, 16000, 4000, '(+ 10e-3 (* 1e-3 (exponential)))'),
-    'wander': Scenario(1e-8, 16000, 4000, '(+ 10e-3 (* 1e-3 (exponential)))'),
-    'near': Scenario(1e-8, 16000, 4000, '(+ 5e-3 (* 100e-6 (exponential)))'),
-    'phc': Scenario(1e-9, 2000, 500),
+    'wan': Scenario(),
+    'wander': Scenario(wander=1e-8),
+    'near': Scenario(wander=1e-8, path='(+ 5e-3 (* 100e-6 (exponential)))'),
+    'phc': Scenario(seconds=2000, warm_s=500, servers=0),
+    'single': Scenario(servers=1),
+    'bell': Scenario(path='(+ 10e-3 (* 1e-3 (normal)))'),
+    'rate_250ppm': Scenario(rate=250e-6),
+    'rate_500ppm': Scenario(rate=-500e-6),
+    'rate_5percent': Scenario(rate=0.05),
+    'jitter': Scenario(path='(+ 10e-3 (* 100e-3 (exponential)))'),
+    'unstable': Scenario(wander=1e-7),
+    'outage': Scenario(warm_s=8800, outage=True, option='void_after = 1d'),
+    'growth': Scenario(option='bound_growth_ppm = 15'),
+    'pause': Scenario(seconds=7000, pause=True),
 }
 
 
@@ -51,6 +75,7 @@ SCENARIOS = {
 class Result:
     requests_per_h: list[float] = dataclasses.field(default_factory=list)
     errors: dict[int, list[float]] = dataclasses.field(default_factory=dict)
+    rates: dict[int, list[float]] = dataclasses.field(default_factory=dict)
     bounds: list[float] = dataclasses.field(default_factory=list)
     outside: int = 0
 
@@ -58,8 +83,18 @@ class Result:
         return sum(self.requests_per_h) / len(self.requests_per_h)
 
     def rms(self) -> float:
-        return max(math.sqrt(sum(e * e for e in errors) / len(errors))
-                   for errors in self.errors.values())
+        return max(map(rms, self.errors.values()))
+
+    def rate(self) -> float:
+        return max(map(rms, self.rates.values()))
+
+    def bound(self) -> float:
+        known = [bound for bound in self.bounds if math.isfinite(bound)]
+        return sum(known) / max(len(known), 1)
+
+
+def rms(values: list[float]) -> float:
+    return math.sqrt(sum(value * value for value in values) / len(values))
 
 
 def address(host: int) -> str:
@@ -68,19 +103,23 @@ def address(host: int) -> str:
 
 def write_world(work: Path, scenario: Scenario, clients: range, seed: int) -> None:
     lines = []
+    path = scenario.path
+    if scenario.outage:  # a negative delay drops the packet
+        path = f'(min {path} (+ {scenario.warm_s} (* -1 time)))'
     for host in clients:
         dice = random.Random(1000 * seed + host)
-        rate = dice.uniform(-20e-6, 20e-6)
+        rate = scenario.rate + dice.uniform(-20e-6, 20e-6)
         with open(work / f'rate.{host}', 'w') as rates:
-            for _ in range(scenario.seconds + 10):
+            for second in range(scenario.seconds + 10):
                 rate += dice.gauss(0, scenario.wander)
-                print(f'{rate:.15f}', file=rates)
+                paused = scenario.pause and 0 <= second - scenario.warm_s < PAUSE_S
+                print(f'{rate - paused * 3 / PAUSE_S:.15f}', file=rates)
         lines.append(f'node{host}_freq = (file "{work}/rate.{host}")')
         lines += [f'node{host}_delay{other} = {LAN}' for other in clients if other != host]
         for server in range(1, scenario.servers + 1):
-            lines.append(f'node{host}_delay{server} = {scenario.path}')
-            lines.append(f'node{server}_delay{host} = {scenario.path}')
-        if not scenario.path:
+            lines.append(f'node{host}_delay{server} = {path}')
+            lines.append(f'node{server}_delay{host} = {path}')
+        if not scenario.servers:
             lines.append(f'node{host}_refclock = (* 50e-9 (normal))')
     (work / 'world').write_text('\n'.join(lines) + '\n')
 
@@ -94,7 +133,8 @@ def chronyd(work: Path, host: int, lines: list[str]) -> list[str]:
 
 def chrony_client(work: Path, scenario: Scenario, host: int) -> list[str]:
     servers = [f'server {address(s)} iburst' for s in range(1, scenario.servers + 1)]
-    return chronyd(work, host, servers or ['refclock PHC /dev/ptp0 poll 2 dpoll -2'])
+    return chronyd(work, host, [*(servers or ['refclock PHC /dev/ptp0 poll 2 dpoll -2']),
+                                'makestep 1 3', f'logdir {work}', 'log tracking', 'logbanner 0'])
 
 
 def raftfs_nodes(work: Path, scenario: Scenario, hosts: range) -> list[list[str]]:
@@ -106,9 +146,10 @@ def raftfs_nodes(work: Path, scenario: Scenario, hosts: range) -> list[list[str]
                                        text=True)
         key = next(line for line in made.splitlines() if line.split()[:2] == ['key', '='])
         shared += f'node "n{host}" {{\nid = {host}\naddress = "{address(host)}"\n{key}\n}}\n'
-    source = (f'servers = "pool://{POOL}"' if scenario.path
+    source = (f'servers = "pool://{POOL}"' if scenario.servers
               else 'refclocks = "phc:/dev/ptp0,error=1us"')
-    shared += f'time_sync {{\nreference = "ntp"\n{source}\ndiscipline_system_clock = true\n}}\n'
+    shared += (f'time_sync {{\nreference = "ntp"\n{source}\n{scenario.option}\n'
+               'discipline_system_clock = true\n}\n')
     for host in hosts:
         (work / f'raftfs.{host}').write_text(
             f'self = "n{host}"\ndata_dir = "{work}/data.{host}"\nrun_dir = "{work}/run.{host}"\n'
@@ -146,7 +187,27 @@ def simulate(work: Path, scenario: Scenario, commands: list[list[str]], seed: in
         sys.exit(f'{logs}bench-utc: the simulation has ended early; statuses: {statuses}')
 
 
-def check_bounds(result: Result, log: Path, errors: list[float], warm_s: int) -> None:
+def root_distances(log: Path, scenario: Scenario) -> list[float]:
+    """Returns one value for each second after the warm-up."""
+    distances = [math.inf] * scenario.seconds
+    for line in log.read_text().splitlines():
+        at = max(calendar.timegm(time.strptime(line[:19], '%Y-%m-%d %H:%M:%S')) - START_S, 0)
+        delay, dispersion = map(float, line.split()[11:13])
+        distances[at:] = [delay / 2 + dispersion] * (scenario.seconds - at)
+    return distances[scenario.warm_s:]
+
+
+def unnoticed(scenario: Scenario, packets: list[list[str]]) -> range:
+    """Returns the seconds from a pause to the next answer of a server."""
+    if not scenario.pause:
+        return range(0)
+    answers = (float(packet[0]) for packet in packets if int(packet[1]) <= scenario.servers)
+    first = min((at for at in answers if at > scenario.warm_s + PAUSE_S), default=0)
+    return range(scenario.warm_s, math.ceil(first))
+
+
+def check_bounds(result: Result, log: Path, errors: list[float], warm_s: int,
+                 excused: range) -> None:
     """Holds the error of each second against the last claim before it."""
     claims = collections.deque(tuple(map(float, line.split()))
                                for line in log.read_text().splitlines())
@@ -156,14 +217,14 @@ def check_bounds(result: Result, log: Path, errors: list[float], warm_s: int) ->
         while claims and claims[0][0] <= now:
             at, bound, growth = claims.popleft()
         claimed = bound + growth * (now - at)
-        result.outside += abs(error) > claimed
+        result.outside += abs(error) > claimed and second not in excused
         if second >= warm_s:
             result.bounds.append(claimed)
 
 
-def run(result: Result, scenario: Scenario, ours: bool, seed: int) -> None:
+def run(result: Result, scenario: Scenario, ours: bool, seed: int, label: str) -> None:
     first = scenario.servers + 1
-    clients = range(first, first + (3 if ours else 1))
+    clients = range(first, first + (NODES if ours else 1))
     with tempfile.TemporaryDirectory() as name:
         work = Path(name)
         write_world(work, scenario, clients, seed)
@@ -171,14 +232,22 @@ def run(result: Result, scenario: Scenario, ours: bool, seed: int) -> None:
         commands += (raftfs_nodes(work, scenario, clients) if ours
                      else [chrony_client(work, scenario, first)])
         simulate(work, scenario, commands, seed)
+        if 'KEEP' in os.environ:
+            shutil.copytree(work, Path(os.environ['KEEP'], f'{label}.{seed}'),
+                            ignore=shutil.ignore_patterns('socket', 'run.*'))
+        packets = [line.split() for line in (work / 'packets').read_text().splitlines()]
         rows = [line.split() for line in (work / 'errors').read_text().splitlines()]
         for host in clients:
             errors = [float(row[host - 1]) for row in rows]
             result.errors.setdefault(host, []).extend(errors[scenario.warm_s:])
+            result.rates.setdefault(host, []).extend(
+                b - a for a, b in itertools.pairwise(errors[scenario.warm_s:]))
             if ours:
-                check_bounds(result, work / f'bound.{host}', errors, scenario.warm_s)
-        with open(work / 'packets') as packets:
-            received = collections.Counter(int(line.split()[2]) for line in packets)
+                check_bounds(result, work / f'bound.{host}', errors, scenario.warm_s,
+                             unnoticed(scenario, packets))
+            else:
+                result.bounds += root_distances(work / 'tracking.log', scenario)
+        received = collections.Counter(int(packet[2]) for packet in packets)
         result.requests_per_h.append(
             max((received[host] for host in range(1, first)), default=0) * 3600 / scenario.seconds)
 
@@ -187,24 +256,26 @@ def figure(name: str, value: float, unit: str) -> None:
     print(f'figure utc.{name} {value:.4g} {unit}')
 
 
-def compare(name: str, scenario: Scenario, seeds: int) -> int:
+def compare(name: str, scenario: Scenario, seeds: range) -> int:
     """Returns the seconds outside the bound."""
     ours, theirs = Result(), Result()
     for who, result in ('chronyd', theirs), ('raftfs', ours):
-        for seed in range(1, seeds + 1):
-            run(result, scenario, result is ours, seed)
-        if scenario.path:
+        for seed in seeds:
+            run(result, scenario, result is ours, seed, f'{name}.{who}')
+        if scenario.servers:
             figure(f'{name}.{who}.requests_per_h', result.requests(), '1/h')
         figure(f'{name}.{who}.error_rms_us', result.rms() * 1e6, 'us')
         figure(f'{name}.{who}.error_max_us',
                max(abs(e) for errors in result.errors.values() for e in errors) * 1e6, 'us')
-    bounds = [bound for bound in ours.bounds if math.isfinite(bound)]
-    figure(f'{name}.raftfs.bound_mean_us', sum(bounds) / max(len(bounds), 1) * 1e6, 'us')
-    figure(f'{name}.raftfs.seconds_without', len(ours.bounds) - len(bounds), 's')
+        figure(f'{name}.{who}.rate_rms_ppb', result.rate() * 1e9, 'ppb')
+        figure(f'{name}.{who}.bound_mean_us', result.bound() * 1e6, 'us')
+    figure(f'{name}.raftfs.seconds_without', ours.bounds.count(math.inf), 's')
     figure(f'{name}.raftfs.seconds_outside', ours.outside, 's')
-    if scenario.path:
+    if scenario.servers:
         figure(f'{name}.requests_ratio', ours.requests() / theirs.requests(), 'x')
     figure(f'{name}.error_ratio', ours.rms() / theirs.rms(), 'x')
+    figure(f'{name}.rate_ratio', ours.rate() / theirs.rate(), 'x')
+    figure(f'{name}.bound_ratio', ours.bound() / theirs.bound(), 'x')
     return ours.outside
 
 
@@ -212,12 +283,16 @@ def main() -> int:
     names = os.environ.get('SCENARIOS', '').split() or list(SCENARIOS)
     if not set(names) <= set(SCENARIOS):
         sys.exit(f'bench-utc: SCENARIOS must be some of: {" ".join(SCENARIOS)}')
+    first = int(os.environ.get('SEED', '1'))
+    seeds = range(first, first + int(os.environ.get('SEEDS', '5')))
+    outside = 0
     with tempfile.NamedTemporaryFile('w') as hosts:
-        hosts.writelines(f'{address(host)} {POOL}\n' for host in range(1, 5))
-        hosts.flush()
         subprocess.run(['mount', '--bind', hosts.name, '/etc/hosts'], check=True)
-        seeds = int(os.environ.get('SEEDS', '1'))
-        return int(sum(compare(name, SCENARIOS[name], seeds) for name in names) > 0)
+        for name in names:
+            Path(hosts.name).write_text(''.join(
+                f'{address(host + 1)} {POOL}\n' for host in range(SCENARIOS[name].servers)))
+            outside += compare(name, SCENARIOS[name], seeds)
+    return int(outside > 0)
 
 
 if __name__ == '__main__':
