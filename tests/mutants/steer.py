@@ -17,10 +17,10 @@ SIMULATED = {
     'steer-leap': (AIM, 'held->leap != TIMESYNC_LEAP_NONE &&', 'false &&'),
     'steer-no-date': (AIM, '>= TIME_LEAST_NS', '>= 0'),
     'steer-bad-rate': (AIM, '#define FALLBACK_WRONG_PPB 1000000', '#define FALLBACK_WRONG_PPB PPB'),
+    'steer-min-peers': ('timesyncd/core/utc.c', '.least = t->config.min_references', '.least = 0'),
     'steer-line-stays': ('timesyncd/core/utc.c', 'return line->started &&', 'return false &&'),
 }
 BY_UNIT_TEST = {
-    'steer-min-peers': (SYSCLOCK, 'aim->unconfirmed || s->leaping', 's->leaping'),
     'steer-vote-first': (SYSCLOCK, '< SYSCLOCK_VOTE_NS', '< 0'),
     'steer-next-look': (SYSCLOCK, 'units_scale_ppb(LOOK_LATEST_NS,', 'units_scale_ppb(0,'),
 }

@@ -179,7 +179,6 @@ void aim_update(struct aim *aim, const struct layers *layers,
 
 	aim->holds &= aim->held.disruptions == t->disruptions;
 	aim->proven = false;
-	aim->unconfirmed = false;
 	if (knows_utc(t, raw_ns)) {
 		follow_utc(aim, t, raw_ns);
 	} else if (takes_shown(aim, layers->timeline, fallback, raw_ns)) {

@@ -26,7 +26,6 @@ struct aim {
 	enum aim_kind kind;
 	struct timesync_clock line;
 	bool proven;	     /* the kernel may state the bound of the line */
-	bool unconfirmed;    /* fewer sources agree than min_peers demands */
 	int64_t rate_ppb;    /* of the line against raw, without its slew */
 	int64_t sigma_ns;    /* its likely error */
 	int64_t measured_ns; /* raw: the newest measurement of UTC */

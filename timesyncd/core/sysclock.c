@@ -50,18 +50,10 @@ static bool leaves_holdover(const struct aim *aim)
 	return aim->kind == AIM_FALLBACK && aim->holds;
 }
 
-static bool is_too_far(const struct sysclock *s, const struct aim *aim,
-		       int64_t away_ns)
-{
-	if (aim->kind == AIM_UTC)
-		return aim->unconfirmed &&
-		       llabs(away_ns) > s->config.step_threshold_ns;
-	return llabs(away_ns) > SYSCLOCK_WRONG_NS && !leaves_holdover(aim);
-}
-
 static void note_far(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 {
-	const bool too_far = is_too_far(s, aim, away_ns);
+	const bool too_far = llabs(away_ns) > SYSCLOCK_WRONG_NS &&
+			     aim->kind != AIM_UTC && !leaves_holdover(aim);
 
 	if (too_far && !s->too_far)
 		story(&s->story, "this host's clock is %.3f s off; %s",
@@ -168,8 +160,7 @@ static bool steps_to_utc(struct sysclock *s, const struct aim *aim,
 	const bool steps =
 		llabs(away_ns) > s->config.step_threshold_ns && may_step(s);
 
-	if (aim->unconfirmed || s->leaping ||
-	    aim->measured_ns < s->start.set_ns)
+	if (s->leaping || aim->measured_ns < s->start.set_ns)
 		return false;
 	if (steps || s->start.updates == 0 ||
 	    aim->measured_ns - s->start.updated_ns >= SYSCLOCK_UPDATE_NS) {
@@ -199,8 +190,6 @@ const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim)
 {
 	if (aim->kind == AIM_HOLDOVER)
 		return "it is corrected when the references answer";
-	if (aim->unconfirmed)
-		return "it is corrected when min_peers sources agree";
 	if (aim->kind == AIM_UTC && may_step(s))
 		return "it is slewed, until a measurement finds it beyond "
 		       "step_threshold";

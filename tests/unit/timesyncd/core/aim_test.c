@@ -35,6 +35,7 @@ static struct world {
 	enum timesync_leap leap;
 
 	uint32_t node_count; /* other nodes; none of them answers */
+	uint32_t min_references;
 	struct layers layers;
 	struct fallback fallback;
 	struct aim aim;
@@ -188,6 +189,7 @@ static void boot(int64_t off_ns, int64_t void_after_ns)
 		.peer_count = w.node_count + 1,
 		.sync_interval_ns = 60 * S,
 		.min_peers = 3,
+		.min_references = w.min_references,
 		.max_peers = 5,
 		.timeout_ns = S,
 		.drift_threshold = 0.1,
@@ -348,6 +350,16 @@ static void a_fallback_on_a_bad_oscillator_is_not_followed(void **state)
 	lose_server(100 * S);
 }
 
+static void fewer_servers_than_min_peers_step_no_clock(void **state)
+{
+	(void)state;
+	begin(1);
+	w.min_references = 2;
+	boot(3600 * S, 20 * S);
+	run(100 * S);
+	EXPECT(error_ns() == 3600 * S && w.sysclock.start.updates == 0);
+}
+
 static int end(void **state)
 {
 	(void)state;
@@ -367,6 +379,7 @@ int main(void)
 			a_fallback_without_a_date_is_neither_followed_nor_served),
 		cmocka_unit_test(
 			a_fallback_on_a_bad_oscillator_is_not_followed),
+		cmocka_unit_test(fewer_servers_than_min_peers_step_no_clock),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, end);

@@ -313,21 +313,6 @@ static void step_limit_counts_from_each_start(void **state)
 	}
 }
 
-static void too_few_sources_move_no_clock_far_and_use_no_step(void **state)
-{
-	struct host host;
-
-	(void)state;
-	begin(&host, 3600 * NS_PER_SEC);
-	host.aim.kind = AIM_UTC;
-	host.aim.unconfirmed = true;
-	seconds(&host, TIMESYNC_SYNCED, 100);
-	assert_true(host.steps == 0 && host.sysclock.rate_ppb == 0);
-	host.aim.unconfirmed = false;
-	second(&host, TIMESYNC_SYNCED);
-	assert_int_equal(host.steps, 1);
-}
-
 static void a_fallback_steps_once_after_the_vote_and_utc_again(void **state)
 {
 	struct host host;
@@ -605,8 +590,6 @@ int main(void)
 		cmocka_unit_test(rates_are_what_the_kernel_understands),
 		cmocka_unit_test(utc_steps_the_clock_once_and_slews_it_later),
 		cmocka_unit_test(step_limit_counts_from_each_start),
-		cmocka_unit_test(
-			too_few_sources_move_no_clock_far_and_use_no_step),
 		cmocka_unit_test(
 			a_fallback_steps_once_after_the_vote_and_utc_again),
 		cmocka_unit_test(
