@@ -802,7 +802,7 @@ static void end_requests(struct storaged *s)
 {
 	/* Clients learn that their polls end; then no new request comes. */
 	lockwatch_stop(s->lockwatch);
-	serve_free(s->serve);
+	serve_stop(s->serve);
 	s->inviting.has_stopped = true;
 	joins_stop(s->joins);
 	s->objects_control.has_stopped = true;
@@ -835,6 +835,7 @@ static void end_requests(struct storaged *s)
 	bucket_stop(s->objects.bucket);
 
 	/* No event reaches these any more. */
+	serve_free(s->serve);
 	fetch_free(s->fetch);
 	readfile_free(s->readfile);
 	watches_free(s->watches);

@@ -592,7 +592,7 @@ struct serve *serve_new(const struct serve_deps *deps)
 	return serve;
 }
 
-void serve_free(struct serve *serve)
+void serve_stop(struct serve *serve)
 {
 	struct turn *turn;
 	struct client *client, *next;
@@ -607,8 +607,16 @@ void serve_free(struct serve *serve)
 		backup_view_drop(client);
 		request_release_client(client);
 	}
-	ev_timer_stop(serve->deps.rt->loop, &serve->tell);
 	listener_free(serve->listener);
+	serve->listener = NULL;
+	serve->first = NULL;
+	serve->count = 0;
+}
+
+void serve_free(struct serve *serve)
+{
+	if (serve)
+		ev_timer_stop(serve->deps.rt->loop, &serve->tell);
 	free(serve);
 }
 

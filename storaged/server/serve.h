@@ -35,6 +35,11 @@ struct serve_deps {
 
 /* NULL: logged. */
 struct serve *serve_new(const struct serve_deps *deps);
+
+/* Closes all connections, and accepts no new ones. */
+void serve_stop(struct serve *serve);
+
+/* After serve_stop(), when no other module calls it any more. */
 void serve_free(struct serve *serve);
 
 /* This node's raftd is gone: clients that wait for an answer are hung up on.
