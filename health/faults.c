@@ -105,8 +105,8 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "cluster time may drift from UTC; leases and the order of changes "
 	     "are not affected"),
 	KIND(CLOCK_DRIFT, WARNING,
-	     "the drift is corrected, but error bounds and leases are not safe "
-	     "once it exceeds time_sync.max_rate_ppm"),
+	     "the drift is corrected; error bounds and leases are safe while "
+	     "each clock is within 10 % of the true rate"),
 	KIND(CLOCK_DEVICE, WARNING,
 	     "the node lacks a source of time, a guard against migrations, or "
 	     "the bound for ClockBound's clients"),

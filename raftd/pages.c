@@ -127,6 +127,8 @@ void pages_now(struct pages *pages, struct raft_now *now)
 		return;
 	now->usable = true;
 	now->epoch = sample.epoch;
+	now->drift_ppb = sample.drift_ppb;
+	now->growth_ppb = sample.growth_ppb;
 	now->exchange_ns = 2 * sample.part_delay_ns;
 }
 

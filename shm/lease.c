@@ -3,6 +3,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/vmclock.h"
+#include "common/oscillator.h"
 
 bool lease_holds(const struct cons_sample *cons,
 		 const struct clock_sample *clock, int64_t raw_now_ns,
@@ -40,7 +41,7 @@ bool lease_check(const struct conspage *cons_page,
 		.read_index = conspage_read_index(&cons),
 		.term = cons.term,
 		.left_ns = cons.lease_until_raw_ns - now_ns,
-		.whole_ns = cons.lease_ns,
+		.whole_ns = oscillator_least_ns(cons.lease_ns),
 	};
 	return true;
 }

@@ -194,6 +194,13 @@ int64_t session_end_boot_ns(struct raftfs *fs, uint64_t session)
 	return end_ns;
 }
 
+void session_renew_eagerly(struct raftfs *fs)
+{
+	pthread_mutex_lock(&fs->channel.lock);
+	lease_of(fs)->is_eager = true;
+	pthread_mutex_unlock(&fs->channel.lock);
+}
+
 uint64_t raftfs_session(struct raftfs *fs)
 {
 	pthread_mutex_lock(&fs->channel.lock);

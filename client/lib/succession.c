@@ -23,7 +23,8 @@ void succession_freeze(struct raftfs *fs)
 	handed->session = lease->id;
 	handed->next_seq = lease->next_seq;
 	handed->life_ns = lease->life_ns;
-	handed->renewed_boot_ns = lease->renewed_boot_ns;
+	/* Earlier releases read this, on another clock. */
+	handed->renewed_boot_ns = -lease->life_ns;
 	handed->keeps_files = lease->keeps_files;
 }
 
@@ -42,7 +43,8 @@ void succession_adopt(struct raftfs *fs)
 	lease->id = lease->latest_id = handed->session;
 	lease->next_seq = handed->next_seq;
 	lease->life_ns = handed->life_ns;
-	lease->renewed_boot_ns = handed->renewed_boot_ns;
+	/* The other process had a clock of its own: renew first. */
+	lease->renewed_boot_ns = -handed->life_ns;
 	lease->keeps_files = handed->keeps_files != 0;
 	session_lease_save(lease);
 	pthread_mutex_unlock(&fs->channel.lock);

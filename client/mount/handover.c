@@ -323,7 +323,7 @@ static void hand_over(struct handover *handover, struct handover_target *target)
 		return;
 	leases_pause(leases);
 	if (leases->is_enabled)
-		usleep(LEASES_BREAK_NS / NS_PER_US);
+		usleep(LEASES_LAPSE_NS / NS_PER_US);
 	session_limit(REQUEST_NS);
 	attempt_until_done(handover, target);
 	session_limit(0);

@@ -109,7 +109,7 @@ bool resume_restore(struct resume *resume)
 static void outwait_lease(void)
 {
 	const int64_t until_raw_ns =
-		mountstate->head.crash_raw_ns[0] + LEASES_BREAK_NS;
+		mountstate->head.crash_raw_ns[0] + LEASES_LAPSE_NS;
 	int64_t left_ns;
 
 	while ((left_ns = until_raw_ns - clock_raw_ns()) > 0)

@@ -45,7 +45,7 @@ int64_t clock_process_ns(void)
 	return read_ns(CLOCK_PROCESS_CPUTIME_ID);
 }
 
-int64_t clock_boot_ns(void)
+int64_t clock_slewed_boot_ns(void)
 {
 	const int64_t boot_ns = read_ns(CLOCK_BOOTTIME);
 
@@ -99,4 +99,19 @@ bool clock_slept_since(int64_t slept_ns)
 			break;
 	}
 	return true;
+}
+
+int64_t clock_slept_steady_ns(void)
+{
+	static _Atomic int64_t known_ns = INT64_MIN;
+	int64_t was_ns = known_ns;
+
+	if (was_ns != INT64_MIN && !clock_slept_since(was_ns))
+		return was_ns;
+	const int64_t slept_ns = clock_slept_ns();
+
+	while (was_ns < slept_ns &&
+	       !atomic_compare_exchange_weak(&known_ns, &was_ns, slept_ns))
+		continue;
+	return known_ns;
 }

@@ -12,8 +12,14 @@ int64_t clock_raw_ns(void);
 /* CLOCK_REALTIME: for humans. */
 int64_t clock_wall_ns(void);
 
-/* CLOCK_BOOTTIME (raw, if absent) plus vmclock_leap_ns(): counts suspends. */
+/* The clock of leases and sessions: raw, plus the time slept, plus
+ * vmclock_leap_ns(). No time daemon slews it. Its readings mean nothing to the
+ * kernel, or to another process unless that is a fork. */
 int64_t clock_boot_ns(void);
+
+/* CLOCK_BOOTTIME (raw, if absent) plus vmclock_leap_ns(). Time daemons slew it
+ * by up to 10 %, like all timers of the kernel: no lease may count on it. */
+int64_t clock_slewed_boot_ns(void);
 
 /* CLOCK_MONOTONIC: only for protocols that prescribe it. */
 int64_t clock_monotonic_ns(void);
@@ -38,5 +44,8 @@ int64_t clock_slept_ns(void);
 /* Was the machine suspended since clock_slept_ns() returned slept_ns? False for
  * a slept_ns of 0. */
 bool clock_slept_since(int64_t slept_ns);
+
+/* clock_slept_ns() without the noise of its reading: it never falls. */
+int64_t clock_slept_steady_ns(void);
 
 #endif

@@ -5,8 +5,11 @@
 #include "raftd/core/lease.h"
 
 #include "common/check.h"
+#include "common/oscillator.h"
 #include "common/units.h"
 #include "raftd/core/timestamp.h"
+
+#define ROUNDING_NS 5 /* of oscillator_least_ns() */
 
 void lease_clock_init(struct lease_clock *clock, uint32_t max_rate_ppb)
 {
@@ -17,6 +20,14 @@ void lease_clock_init(struct lease_clock *clock, uint32_t max_rate_ppb)
 static int64_t lease_skew_ns(const struct lease_clock *clock, int64_t ns)
 {
 	return units_scale_ppb(ns, clock->max_rate_ppb) + 1;
+}
+
+/* Another timeline, after one raw clock has counted from low_ns to high_ns. */
+static struct interval advance(struct interval time, int64_t low_ns,
+			       int64_t high_ns)
+{
+	return (struct interval){time.low_ns + oscillator_least_ns(low_ns),
+				 time.high_ns + oscillator_most_ns(high_ns)};
 }
 
 /* D(1 + 2 rho), rounded up. */
@@ -65,18 +76,13 @@ static struct interval read_at(const struct lease_clock *clock, uint64_t epoch,
 		if (one->epoch != epoch)
 			continue;
 		CHECK(elapsed_ns >= 0);
-		if (elapsed_ns == 0)
-			return one->time;
-		return interval_widen(interval_shift(one->time, elapsed_ns),
-				      lease_skew_ns(clock, elapsed_ns));
+		return advance(one->time, elapsed_ns, elapsed_ns);
 	}
 	return unknown;
 }
 
-/* The old timeline, carried on by the new one since the instant of the record:
- * two raw clocks, and rho between them. */
-static struct interval convert(const struct lease_clock *clock,
-			       const struct raft_handover *record,
+/* The old timeline, carried on by the new one since the record. */
+static struct interval convert(const struct raft_handover *record,
 			       struct interval now)
 {
 	int64_t low_ns = now.low_ns - record->new_ts_ns;
@@ -86,12 +92,7 @@ static struct interval convert(const struct lease_clock *clock,
 		low_ns = 0;
 	if (high_ns < 0)
 		high_ns = 0;
-	return (struct interval){
-		.low_ns = record->old.low_ns + low_ns -
-			  lease_skew_ns(clock, low_ns),
-		.high_ns = record->old.high_ns + high_ns +
-			   lease_skew_ns(clock, high_ns),
-	};
+	return advance(record->old, low_ns, high_ns);
 }
 
 /* From the epoch back through those that took over from it, which are newer. */
@@ -114,7 +115,7 @@ struct interval lease_clock_at(const struct lease_clock *clock, uint64_t epoch,
 		time = lease_clock_at(clock, clock->window->handovers[i].epoch,
 				      raw_ns);
 		if (!interval_is_empty(time))
-			return convert(clock, record, time);
+			return convert(record, time);
 	}
 	return unknown;
 }
@@ -129,8 +130,7 @@ uint64_t lease_clock_newest(const struct lease_clock *clock)
 	return newest;
 }
 
-/* Counting on our raw clock for span_ns of another clock's time: the slowest
- * allowed other clock makes 1 - rho of ours, so 1 + 2 rho of it is enough. */
+/* The instant at which even the slowest timeline shows an age of needed_ns. */
 static int64_t lease_by_interval_from(const struct lease_clock *clock,
 				      const struct lease_entry *entry,
 				      int64_t needed_ns, int64_t raw_ns)
@@ -145,7 +145,7 @@ static int64_t lease_by_interval_from(const struct lease_clock *clock,
 
 	if (left_ns < 0)
 		return raw_ns;
-	return units_add_sat(raw_ns, lease_padded_ns(clock, left_ns) + 1);
+	return units_add_sat(raw_ns, oscillator_most_ns(left_ns + ROUNDING_NS));
 }
 
 int64_t lease_older_from(const struct lease_clock *clock,
@@ -193,8 +193,7 @@ bool lease_inherited_until(const struct lease_clock *clock,
 		now.high_ns - entry->stamp.ts_ns + TIMESTAMP_LEAD_MAX_NS;
 	int64_t left_ns = duration_ns - age_ns;
 
-	/* The fastest allowed other clock makes 1 + rho of ours. */
-	left_ns -= lease_skew_ns(clock, left_ns) + 1;
+	left_ns = oscillator_least_ns(left_ns) - 1;
 	if (left_ns < 0)
 		return false;
 	*until_raw_ns = units_add_sat(raw_ns, left_ns);

@@ -11,15 +11,16 @@
  *
  *   exactly    this node made it in this term: its own raw clock says all
  *   interval   an interval once known for that timeline, carried on by this
- *		node's raw clock and widened by rho per elapsed time (I5)
+ *		node's raw clock and widened for any two oscillators (I5)
  *   duration   the entry was made before this node received it, so it is older
  *		than D once this node counted D(1 + 2 rho) since then (I6)
  *
- * older() asks for D(1 + 2 rho) of the entry's own time where D would do. With
- * that margin any raw clock has counted more than D since the entry was made:
- * (1 + 2r)(1 - r) > 1 for r < 1/2. So entries before it in the log, which were
- * made earlier on other clocks, are older(D) too: one entry answers for all
- * before it that have no longer D. Which ones are asked: setting.c.
+ * A reader uses only 4/5 of D (reads_lease.c). So once any raw clock has counted
+ * D since an entry was made, its lease is over on all clocks (I19). So are those
+ * of the entries before it that have no longer D: one entry answers for them.
+ * Which ones are asked: setting.c.
+ *
+ * The margins of 2 rho are for nodes before 0.12.0, which use all of D.
  */
 #ifndef RAFTFS_RAFTD_CORE_LEASE_H
 #define RAFTFS_RAFTD_CORE_LEASE_H

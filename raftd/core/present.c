@@ -2,6 +2,8 @@
  */
 #include "raftd/core/present.h"
 
+#include <sys/param.h>
+
 #include "common/units.h"
 #include "raftd/core/internal.h"
 
@@ -20,7 +22,7 @@ static int64_t steady_ns(const struct raft *raft)
 static struct raft_reckoning known_now(const struct raft *raft)
 {
 	return reckoning_at(raft->present.known, steady_ns(raft),
-			    &raft->config);
+			    raft->present.rates, &raft->config);
 }
 
 static void learn(struct raft *raft, struct raft_reckoning news)
@@ -111,14 +113,32 @@ void present_load(struct raft *raft, const struct raft_restart *restart)
 	/* Answers to an earlier life of this node must not match. */
 	raft->present.question = raft->config.seed >> 1;
 	raft->present.answered = true;
+	raft->present.rates.loss_ppb = raft->config.max_rate_ppb;
+	raft->present.rates.gain_ppb = raft->config.max_rate_ppb;
 	load_memo(raft, &restart->memo, restart->same_boot);
 	present_take_stamp(raft, log_last_stamp(&raft->log));
+}
+
+/* The page proves that two oscillators are more than rho apart. The rates never
+ * narrow again, because the next timeline may be that node's too. */
+static void widen_rates(struct reckoning_rates *rates,
+			const struct raft_now *now)
+{
+	const int64_t loss_ppb = (int64_t)now->growth_ppb - now->drift_ppb;
+	const int64_t gain_ppb = (int64_t)now->growth_ppb + now->drift_ppb;
+
+	if (loss_ppb >= 0 && gain_ppb >= 0)
+		return;
+	rates->loss_ppb = MAX(rates->loss_ppb, loss_ppb);
+	rates->gain_ppb = MAX(rates->gain_ppb, gain_ppb);
 }
 
 void present_take_now(struct raft *raft, bool disrupted, bool slept)
 {
 	struct present *present = &raft->present;
 
+	if (has_page(raft))
+		widen_rates(&present->rates, &raft->now);
 	if (disrupted) {
 		reckoning_doubt(&present->known);
 		present->disrupted = true;
@@ -247,7 +267,8 @@ static struct raft_reckoning read_answer(const struct raft *raft,
 	    m->time.answers != present->question)
 		return reached;
 	told.steady_ns = present->asked_steady_ns;
-	told = reckoning_at(told, steady_ns(raft), &raft->config);
+	told = reckoning_at(told, steady_ns(raft), raft->present.rates,
+			    &raft->config);
 	told.time.low_ns = m->time.low_ns;
 	if (present->disrupted) {
 		told.time.high_ns += RAFT_SLEEP_UNSEEN_NS;

@@ -22,6 +22,7 @@ struct peer;
 
 struct present {
 	struct raft_reckoning known;
+	struct reckoning_rates rates;
 	int64_t wall_lead_ns; /* see struct raft_memo */
 
 	/* This node's last question. */

@@ -168,6 +168,8 @@ struct raft_now {
 	bool usable;
 	uint64_t epoch;
 	struct interval cluster;
+	int32_t drift_ppb;   /* its rate against raw_ns, less 1, */
+	uint32_t growth_ppb; /* and the limit of that rate's error */
 	int64_t exchange_ns; /* round trip of the time exchange that the
 			      * interval rests on; 0: unknown */
 	uint32_t disruptions; /* page's counter; a change voids leases (I7).

@@ -20,6 +20,7 @@
 #include "raftd/core/internal.h"
 
 #include "common/check.h"
+#include "common/oscillator.h"
 #include "common/units.h"
 
 /* A holder that delays a commit for so long, or is not heard for some election
@@ -68,8 +69,8 @@ void readers_ask(struct raft *raft, struct raft_message *question)
 	question->read_index.received_index = raft->verified_index;
 }
 
-/* The leader counts on h + remaining on its own clock. Ours may be slower by
- * 2 rho, and may have stood still for a moment. */
+/* The lease counts from the question. Our clock may have stood still for a
+ * moment since. */
 void readers_take_grant(struct raft *raft, const struct raft_message *m)
 {
 	struct held *reader = &raft->reader;
@@ -234,12 +235,16 @@ void readers_grant(struct raft *raft, struct raft_message *reply)
 	    !absent_allows(raft, &peer_meet(raft, reply->to)->progress) ||
 	    !is_close(raft, reader))
 		return;
+	const int64_t remaining_ns = until_ns - raft->now.raw_ns;
+
+	/* The holder's clock may be the slowest, and ours the fastest. */
+	until_ns = raft->now.raw_ns + oscillator_most_ns(remaining_ns);
 	if (reader->until_raw_ns < until_ns)
 		reader->until_raw_ns = until_ns;
 	reader->asks = false;
 	reply->read_index_reply.session = reader->session;
 	reply->read_index_reply.raw_ns = reader->asked_raw_ns;
-	reply->read_index_reply.remaining_ns = until_ns - raft->now.raw_ns;
+	reply->read_index_reply.remaining_ns = remaining_ns;
 	reply->read_index_reply.index = raft->commit_index;
 	raft->counters.reader_leases++;
 }

@@ -18,6 +18,7 @@
 
 #include <string.h>
 
+#include "common/oscillator.h"
 #include "common/units.h"
 
 /* A round in flight began before this read came: it needs the next one. */
@@ -41,7 +42,7 @@ static void reads_extend(struct raft *raft)
 		return;
 	if (commit > raft->relinquished_index &&
 	    raft->now.raw_ns - log_received_raw_ns(&raft->log, commit) <=
-		    duration_ns / 2)
+		    oscillator_least_ns(duration_ns) / 2)
 		return;
 	if (raft_append_own(raft, RAFT_ENTRY_EXTEND, NULL, 0) == RFS_ERR_OK)
 		raft_story(raft, "renews the lease  entry %llu",

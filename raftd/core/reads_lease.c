@@ -2,6 +2,8 @@
  * The rules G3, G4 and I10 are listed in reads.c. */
 #include "raftd/core/internal.h"
 
+#include "common/oscillator.h"
+
 bool reads_own_term_committed(const struct raft *raft)
 {
 	return raft->commit_index >= raft->term_first_index;
@@ -25,7 +27,8 @@ static bool reads_lease_possible(const struct raft *raft)
 bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns)
 {
 	uint64_t commit = raft->commit_index;
-	int64_t duration_ns = setting_at(raft, commit).duration_ns;
+	int64_t duration_ns =
+		oscillator_least_ns(setting_at(raft, commit).duration_ns);
 	int64_t until;
 
 	if (duration_ns == 0 || !reads_lease_possible(raft))

@@ -9,6 +9,7 @@
 
 struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
 				   int64_t steady_ns,
+				   struct reckoning_rates rates,
 				   const struct raft_config *config)
 {
 	int64_t elapsed_ns = steady_ns - reckoning.steady_ns;
@@ -25,9 +26,10 @@ struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
 		reckoning_doubt(&reckoning);
 	}
 	reckoning.age_ns += elapsed_ns;
-	reckoning.time = interval_widen(
-		reckoning.time,
-		units_scale_ppb(elapsed_ns, config->max_rate_ppb) + 1);
+	reckoning.time.low_ns -=
+		units_scale_ppb(elapsed_ns, rates.loss_ppb) + 1;
+	reckoning.time.high_ns +=
+		units_scale_ppb(elapsed_ns, rates.gain_ppb) + 1;
 	return reckoning;
 }
 

@@ -15,12 +15,18 @@ static inline bool reckoning_is_bounded(const struct raft_reckoning *reckoning)
 	return reckoning->trust >= RAFT_TRUST_DOUBTED;
 }
 
-/* The same at a later instant of the steady clock. It widens by rho, but only
+/* A timeline may lose or gain so much on the steady clock. */
+struct reckoning_rates {
+	int64_t loss_ppb, gain_ppb;
+};
+
+/* The same at a later instant of the steady clock. It widens by the rates, only
  * for config->holdover_ns: no page shows the timeline after that, and a cluster
  * that stood for a week should not start two minutes ahead. Then it is doubted.
  */
 struct raft_reckoning reckoning_at(struct raft_reckoning reckoning,
 				   int64_t steady_ns,
+				   struct reckoning_rates rates,
 				   const struct raft_config *config);
 
 /* The steady clock may have missed some time, or jumped. */

@@ -14,7 +14,7 @@
 #include "storaged/store/state.h"
 
 #define TICK_SEC 0.025
-#define NOTES	 64u /* they span more than LEASES_BREAK_NS */
+#define NOTES	 96u /* they span LEASES_BREAK_NS, also if ticks are slewed */
 
 struct lease_timer {
 	struct lease_timer_deps deps;

@@ -8,7 +8,7 @@ MUTANTS = {
     'vmclock-raft': ('raftd/pages.c', 'pages->slept_ns++;', ''),
     'vmclock-raft-clock': ('raftd/pages.c', 'vmclock_moved_since(sample.vm_marker)', 'false'),
     'vmclock-hold': ('client/mount/delegation/deleg_state.c', 'vmclock_moved_since(deleg->vm_marker)', 'false'),
-    'vmclock-boot': ('common/os/clock.c', 'boot_ns + vmclock_leap_ns()', 'boot_ns'),
+    'vmclock-boot': ('common/os/clock_boot.c', 'boot_ns + vmclock_leap_ns()', 'boot_ns'),
     'vmclock-disrupts': ('timesyncd/net/stamps.c', 'now->vm_marker != last->vm_marker', 'false'),
     'vmclock-late': ('common/os/vmclock.c', 'late_marker = leaps->marker;', ''),
     'refclock-drift': ('timesyncd/core/refclock.c', 'units_scale_ppb(reading->error_ns, rho_ppb)',

@@ -9,7 +9,7 @@ MUTANTS = {
                        'int64_t start_ns = last.epoch ? 0 : present_start_ns(raft);'),
     'i13-from-low': (PRESENT, 'int64_t start_ns = known.time.high_ns;',
                      'int64_t start_ns = known.time.low_ns;'),
-    'i13-rho': (RECKONING, 'units_scale_ppb(elapsed_ns, config->max_rate_ppb) + 1', '1'),
+    'i13-rho': (RECKONING, 'units_scale_ppb(elapsed_ns, rates.gain_ppb) + 1', '1'),
     'i13-delivery': (PRESENT, 'told.steady_ns = present->asked_steady_ns;',
                      'told.steady_ns = steady_ns(raft);'),
     'i13-suspend': (PRESENT, 'raft->now.raw_ns + raft->now.slept_ns', 'raft->now.raw_ns'),

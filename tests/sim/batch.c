@@ -30,6 +30,7 @@ const char *const batch_scenario_names[SCENARIO_COUNT] = {
 	[SCENARIO_FOUNDERS] = "founders",
 	[SCENARIO_TIMELINE] = "timeline",
 	[SCENARIO_LINKS] = "links",
+	[SCENARIO_RATES] = "rates",
 	[SCENARIO_FILES] = "files",
 	[SCENARIO_LOCKS] = "locks",
 	[SCENARIO_DELEGATIONS] = "delegations",

@@ -13,13 +13,18 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The worst oscillator, and the fastest slew. */
+#define CLOCKS_ODD_PPB 100000000
+
 struct world;
 
 struct sim_clock {
 	int64_t true_ns;       /* start of the current stretch of even rate */
 	int64_t oscillator_ns; /* reading then */
 	int64_t rate_ppb;      /* from true time */
-	int64_t limit_ppb;     /* |rate_ppb| stays within */
+	int64_t centre_ppb;    /* 0 for an ordinary oscillator */
+	int64_t limit_ppb;     /* |rate_ppb - centre_ppb| stays within */
+	int64_t slew_ppb;      /* of the kernel's other clocks, against raw */
 	int64_t raw_ahead_ns;  /* raw - oscillator */
 	int64_t wall_ahead_ns; /* wall - true */
 	int64_t slept_ns;      /* suspended since it booted */
@@ -31,6 +36,12 @@ void clocks_init(struct world *world, struct sim_clock *clock);
 int64_t clocks_oscillator(const struct sim_clock *clock, int64_t true_ns);
 int64_t clocks_raw(const struct sim_clock *clock, int64_t true_ns);
 int64_t clocks_wall(const struct sim_clock *clock, int64_t true_ns);
+
+/* CLOCK_MONOTONIC at that reading of the raw clock. */
+int64_t clocks_slewed(const struct sim_clock *clock, int64_t raw_ns);
+
+/* The raw time that a timer of the kernel takes. */
+int64_t clocks_timer_ns(const struct sim_clock *clock, int64_t timeout_ns);
 
 /* The first instant, not before now, at which the raw clock shows raw_ns or
  * more if its rate stays as it is. */

@@ -17,7 +17,7 @@ static const char usage_text[] =
 	"                  [--skip CHECKS] [--trace FILE] [--stop]\n"
 	"                  [--soak MINUTES] [--decay-objects]\n"
 	"scenarios: mixed calm idle crashes partitions clocks disks changes "
-	"hostile beyond-rho figure-8 forget founders timeline links\n"
+	"hostile beyond-rho figure-8 forget founders timeline links rates\n"
 	"with the real storaged: files locks delegations leases objects "
 	"copies cache owners failover thin\n"
 	"A seed fixes everything: same seed and options, same run.\n";

@@ -82,7 +82,7 @@ MUTANTS = {
     'i7-readings': ('raftd/core/raft.c',
                     'lease_clock_forget(&raft->clock);', ''),
     'younger-margin': ('raftd/core/lease.c',
-                       'left_ns -= lease_skew_ns(clock, left_ns) + 1;', ''),
+                       'left_ns = oscillator_least_ns(left_ns) - 1;', ''),
     'i3-record': ('raftd/core/election.c', '.old = old,',
                   '.old = { old.high_ns, old.high_ns },'),
     'i4-rises': ('raftd/core/timestamp.c',
@@ -159,7 +159,7 @@ MUTANTS = {
     'i9-compacted': ('raftd/core/install_snapshot.c',
                      'setting_compacted(raft, index);', ''),
     'i9-records': ('raftd/core/lease.c',
-                   'return convert(clock, record, time);',
+                   'return convert(record, time);',
                    'return record->old;'),
     # Raft.
     'ack-before-durable': ('raftd/core/append_answer.c',
@@ -361,7 +361,7 @@ ASKED = {
         'repair-not-told repair-not-heard g6 i7-ages i10-not-its-own '
         'k').split(), 'story_test'),
     **dict.fromkeys((
-        'younger-margin i9-records i5-younger').split(), 'lease_test'),
+        'rho younger-margin i9-records i5-younger').split(), 'lease_test'),
     'detector-accident': 'detector_test',
     **dict.fromkeys((
         'vote-forgotten vote-not-durable').split(),

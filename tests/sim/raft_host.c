@@ -40,6 +40,8 @@ static struct raft_now read_clocks(struct world *world, struct node *node)
 		now.usable = true;
 		now.exchange_ns = 2 * page->part_delay_ns;
 		now.epoch = page->epoch;
+		now.drift_ppb = page->drift_ppb;
+		now.growth_ppb = page->growth_ppb;
 		now.cluster = timesync_clock_at(page, raw_ns);
 		checks_clock(world, node);
 	}

@@ -18,8 +18,9 @@ void record_open(struct world *world)
 		perror(world->options.record);
 		exit(2);
 	}
-	record(world, 0, "cluster %u 0 %u %d", world->node_count,
-	       world->profile.rho_ppb, !world->clock_rule_broken);
+	record(world, 0, "cluster %u 0 %u %d %d", world->node_count,
+	       world->profile.rho_ppb, !world->clock_rule_broken,
+	       world->profile.odd_clocks ? CLOCKS_ODD_PPB : 0);
 }
 
 void record_close(struct world *world)

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "common/check.h"
+#include "common/oscillator.h"
 
 #define ROUNDING_NS 100
 
@@ -56,6 +57,8 @@ static int64_t skew_ns(const struct world *world, int64_t ns)
 {
 	int64_t once_ns = units_scale_ppb(ns, world->profile.rho_ppb);
 
+	if (world->profile.odd_clocks)
+		return oscillator_most_ns(ns) - ns + ROUNDING_NS;
 	return once_ns + units_scale_ppb(once_ns, world->profile.rho_ppb) +
 	       ROUNDING_NS;
 }
@@ -196,7 +199,9 @@ static void check_made_up(struct world *world, const struct node *node,
 			  uint64_t term)
 {
 	struct timeline_checks *t = world->timeline;
-	bool excused = t->epochs[term].forgetful || node->time.lost_epoch != 0;
+	/* I13 covers odd clocks only once the pages have proven their rates. */
+	bool excused = t->epochs[term].forgetful ||
+		       node->time.lost_epoch != 0 || world->profile.odd_clocks;
 
 	for (uint64_t i = t->anew; i < term; i++) {
 		struct epoch *old = &t->epochs[i];

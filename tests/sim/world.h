@@ -53,6 +53,7 @@ enum sim_scenario {
 	SCENARIO_FOUNDERS,   /* start late, lose their disks, and crash */
 	SCENARIO_TIMELINE,   /* a quiet log; clock daemons and nodes restart */
 	SCENARIO_LINKS,	     /* see bad_links.h */
+	SCENARIO_RATES,	     /* odd clocks amid cuts, pauses and crashes */
 	SCENARIO_FILES,	     /* these run the real storaged: daemon/port.h */
 	SCENARIO_LOCKS,
 	SCENARIO_DELEGATIONS,
@@ -171,6 +172,7 @@ struct daemons;
 /* Drawn once per seed: what this cluster looks like. */
 struct world_profile {
 	uint32_t rho_ppb;
+	bool odd_clocks; /* oscillators and slews of up to 10 % */
 	int64_t lease_ns; /* as the files say, and the longest they ever did */
 	int64_t lease_longest_ns;
 	int64_t election_min_ns, election_max_ns, heartbeat_ns;

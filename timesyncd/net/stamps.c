@@ -68,7 +68,7 @@ void stamps_read(struct stamps *now)
 
 		try.raw_ns = clock_raw_ns();
 		try.wall_ns = clock_wall_ns();
-		try.boot_ns = clock_boot_ns();
+		try.boot_ns = clock_slewed_boot_ns();
 		try.raw_after_ns = clock_raw_ns();
 		if (i == 0 || try.raw_after_ns - try.raw_ns <
 				      best.raw_after_ns - best.raw_ns)

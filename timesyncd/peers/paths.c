@@ -36,7 +36,7 @@ void paths_fini(struct paths *paths)
 void paths_least(const struct paths *paths, uint32_t node, int64_t *rtt_ns,
 		 int64_t *age_ns)
 {
-	int64_t now_ns = clock_boot_ns() - vmclock_leap_ns();
+	int64_t now_ns = clock_slewed_boot_ns() - vmclock_leap_ns();
 
 	*rtt_ns = 0;
 	*age_ns = 0;

@@ -95,8 +95,8 @@ static struct job_limits limits_of(struct raftfs *fs, uint64_t session)
 	const int64_t life_ns = session_life_ns(fs);
 
 	return (struct job_limits){
-		.term_boot_ns = end_ns - MIN(life_ns / 4, TERM_BEFORE_NS),
-		.kill_boot_ns = end_ns - MIN(life_ns / 8, KILL_BEFORE_NS),
+		.term_boot_ns = end_ns - MIN(life_ns / 16 * 3, TERM_BEFORE_NS),
+		.kill_boot_ns = end_ns - MIN(life_ns / 16, KILL_BEFORE_NS),
 	};
 }
 
@@ -120,6 +120,7 @@ static int run(struct cli *cli, const char *path, uint64_t ino, char **command)
 
 	if (err != RFS_ERR_OK)
 		return cli_fail(path, err);
+	session_renew_eagerly(cli->fs);
 	catch_signals();
 	if (!job_start(&job, command, limits_of(cli->fs, session)))
 		return cli_fail_errno("fork");

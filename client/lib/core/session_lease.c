@@ -3,12 +3,11 @@
 
 #include <sys/param.h>
 
+#include "common/oscillator.h"
+
 #define LIFE_DEFAULT_NS (10 * NS_PER_SEC) /* a node that does not say */
 #define LIFE_MIN_NS	NS_PER_SEC
-/* The client's clock and cluster time may differ by one part in so many: twice
- * the default max_rate_ppm, and what NTP may slew, with room to spare. */
-#define DRIFT_PARTS 500
-#define TICK_MAX_NS (500 * NS_PER_MS)
+#define TICK_MAX_NS	(500 * NS_PER_MS)
 /* Periods are multiples of this, so that different lives share their beats. */
 #define BEAT_NS (10 * NS_PER_SEC / 6)
 
@@ -113,10 +112,8 @@ int64_t session_lease_end_ns(const struct session_lease *lease,
 {
 	if (session == 0 || session != lease->id)
 		return 0;
-	const int64_t life_ns = lease->life_ns;
-
 	return units_add_sat(lease->renewed_boot_ns,
-			     life_ns - life_ns / DRIFT_PARTS);
+			     oscillator_least_ns(lease->life_ns));
 }
 
 uint64_t session_lease_valid(const struct session_lease *lease, int64_t boot_ns)
@@ -129,6 +126,8 @@ static int64_t due_boot_ns(const struct session_lease *lease)
 {
 	const int64_t third_ns = lease->renewed_boot_ns + lease->life_ns / 3;
 
+	if (lease->is_eager)
+		return lease->renewed_boot_ns + lease->life_ns / 8;
 	return lease->beat_boot_ns == 0
 		       ? third_ns
 		       : MIN(lease->beat_boot_ns, third_ns + TICK_MAX_NS);

@@ -6,8 +6,8 @@
  *	                          +---+  RENEW_SESSION, at a third of its life
  *
  * A session stays in use after its lease has run out, because only the cluster
- * knows whether it has ended. Times are of CLOCK_BOOTTIME: sessions also expire
- * while a machine is suspended.
+ * knows whether it has ended. Times are of clock_boot_ns(): sessions also
+ * expire while a machine is suspended.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_SESSION_LEASE_H
 #define RAFTFS_CLIENT_LIB_CORE_SESSION_LEASE_H
@@ -37,6 +37,7 @@ struct session_lease {
 	int64_t renewed_boot_ns;
 	int64_t beat_boot_ns;	     /* of the next renewal; 0: not aligned */
 	_Atomic bool keeps_files;    /* may be read without the lock too */
+	bool is_eager;		     /* renews at an eighth of its life */
 	struct saved_session *saved; /* NULL: there is no copy */
 };
 

@@ -100,6 +100,16 @@ static bool make_timer(void)
 	return true;
 }
 
+/* The kernel has no timer on a raw clock. Its clock is read first, so a pause
+ * here makes the timer early. A slew can make it late by a ninth (K7). */
+static int64_t on_kernel_clock(int64_t boot_ns)
+{
+	const int64_t slewed_ns = clock_slewed_boot_ns();
+	const int64_t kernel_ns = slewed_ns - vmclock_leap_ns();
+
+	return kernel_ns + (boot_ns - clock_boot_ns());
+}
+
 /* 0 stops it. */
 static bool set_timer(int64_t boot_ns)
 {
@@ -120,9 +130,7 @@ ssize_t deadline_write(int fd, struct iovec *parts, int count,
 	outgoing.kind = kind;
 	atomic_signal_fence(memory_order_seq_cst);
 	outgoing.payload = &parts[1];
-	/* The kernel's boot time lacks the leaps of a migration. */
-	if (!set_timer(boot_ns - vmclock_leap_ns()) ||
-	    clock_boot_ns() >= boot_ns)
+	if (!set_timer(on_kernel_clock(boot_ns)) || clock_boot_ns() >= boot_ns)
 		on_late(LATE_SIGNAL);
 	const ssize_t bytes = writev(fd, parts, count);
 	const int failure = errno;

@@ -260,7 +260,7 @@ static bool check_names(struct leases *leases, const struct gate_round *round)
 	struct lent_dir *dir = round->dir;
 	struct suspects suspects = {.dir = dir->ino};
 
-	session_limit(LEASES_BREAK_NS);
+	session_limit(LEASES_LAPSE_NS);
 	leases_lock(leases);
 	const uint64_t numbers = leases->names.numbers;
 	const bool is_shut = dir->shut_until_raw_ns != 0;

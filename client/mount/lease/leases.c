@@ -82,7 +82,7 @@ static bool has_slept(const struct leases *leases)
 /* The kernel's timeouts have stood still in a suspend, unlike the lessee's. */
 static int64_t lapse_ns(const struct leases *leases)
 {
-	return has_slept(leases) ? clock_boot_ns() + LEASES_BREAK_NS
+	return has_slept(leases) ? clock_boot_ns() + LEASES_LAPSE_NS
 				 : lessee_lapse_ns(leases->lessee);
 }
 
@@ -106,7 +106,7 @@ void leases_pause(struct leases *leases)
 		return;
 	leases_lock(leases);
 	leases->pauses++;
-	take_all_back(leases, clock_boot_ns() + LEASES_BREAK_NS);
+	take_all_back(leases, clock_boot_ns() + LEASES_LAPSE_NS);
 	leases_unlock(leases);
 }
 

@@ -32,10 +32,10 @@ int sleep_hook_main(int argc, char **argv)
 		return EXIT_USAGE;
 	}
 	snprintf(order, sizeof(order), MOUNTCTL_PAUSE "%" PRId64 " %" PRId64,
-		 clock_boot_ns(), is_before ? PAUSE_NS : 0);
+		 clock_slewed_boot_ns(), is_before ? PAUSE_NS : 0);
 	/* systemd may have frozen the mounts of users. These lend no more, so
 	 * their timeouts are over at the limit. */
-	if (mountctl_ask_all(order, is_before ? LEASES_BREAK_NS : 0))
+	if (mountctl_ask_all(order, is_before ? LEASES_LAPSE_NS : 0))
 		return EXIT_SUCCESS;
 	perror("raftfs-mount: cannot list the mounts in /proc/net/unix");
 	return EXIT_FAILURE;

@@ -26,6 +26,7 @@
 #ifndef RAFTFS_STORAGED_CORE_SESSION_DELEGATIONS_H
 #define RAFTFS_STORAGED_CORE_SESSION_DELEGATIONS_H
 
+#include "common/oscillator.h"
 #include "storaged/core/apply.h"
 
 /* So many files one HOLD looks at, at most. */
@@ -44,8 +45,7 @@
 /* A leased hold lasts longer than this after its holder has sent the entry that
  * made it, or a batch that was applied; by the holder's raw clock (H8). Log
  * time gives it DELEGATIONS_SILENCE_NS, and 7/8 of the lease of its session.
- * The rest is for clock rates that differ by up to 1 %, and for the kernel's
- * attributes.
+ * The rest is for the rates of clocks, and 0.1 s for the kernel's attributes.
  */
 static inline int64_t delegations_lease_ns(int64_t session_ns)
 {
@@ -53,7 +53,7 @@ static inline int64_t delegations_lease_ns(int64_t session_ns)
 					 ? session_ns
 					 : DELEGATIONS_SILENCE_NS;
 
-	return limit_ns / 4 * 3;
+	return oscillator_least_ns(limit_ns / 8 * 7) - INT64_C(100000000);
 }
 
 /* Before the first entry of another epoch. Log time may jump there, so for

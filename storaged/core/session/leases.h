@@ -28,13 +28,18 @@
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LEASES_H
 #define RAFTFS_STORAGED_CORE_SESSION_LEASES_H
 
+#include "common/oscillator.h"
 #include "storaged/core/session/hold_records.h"
 
 #define LEASES_TIMEOUT_NS INT64_C(1000000000) /* the longest that is lent */
 #define LEASES_MARGIN_NS  INT64_C(250000000)  /* for replies under way */
 
-/* By the raw clock of a node. The rates of two clocks differ by at most 2 %. */
-#define LEASES_BREAK_NS ((LEASES_TIMEOUT_NS + LEASES_MARGIN_NS) / 100 * 102)
+/* After this time on a mount's raw clock, its kernel has nothing that was lent.
+ * The kernel's timeouts are slewed, which takes up to 117 ms of the margin. */
+#define LEASES_LAPSE_NS (LEASES_TIMEOUT_NS + LEASES_MARGIN_NS)
+
+/* The same on the raw clock of a node. */
+#define LEASES_BREAK_NS oscillator_most_ns(LEASES_LAPSE_NS)
 
 /* A lease with so many rows does not grow. */
 #define LEASES_ROWS_MAX	     262144u

@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "tests/sim/client/cache_mount.h"
 #include "tests/sim/client/cache_queue.h"
+#include "tests/sim/clocks.h"
 #include "tests/sim/cuts.h"
 
 #define MOUNTS	      3u /* at a time */
@@ -19,7 +20,7 @@
 #define FOLLOW_CHANCE 0.3
 #define DEAF_NS	      (20 * NS_PER_MS)
 #define OVERTIME_NS   (10 * NS_PER_SEC)
-#define SLOW_PPB      (-19000000) /* LEASES_BREAK_NS allows 2 % */
+#define SLOW_PPB      (-CLOCKS_ODD_PPB)
 
 /* A mount and its one program. */
 struct cache_process {

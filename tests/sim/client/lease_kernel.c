@@ -64,7 +64,8 @@ static void take(struct lease_kernel *kernel, struct lease_kernel_item *item,
 	drop(kernel, item);
 	item->attr = *attr;
 	if (timeout_ns > 0)
-		item->until_raw_ns = port_raw_ns(kernel->port) + timeout_ns;
+		item->until_raw_ns = port_raw_ns(kernel->port) +
+				     port_timer_ns(kernel->port, timeout_ns);
 }
 
 void lease_kernel_take_attr(struct lease_kernel *kernel, uint64_t stamp,

@@ -11,6 +11,9 @@
 /* A caller takes its reply so late at most: the margin, less K7's share. */
 #define CALLER_NS (LEASES_MARGIN_NS - LESSEE_REPLY_NS - NS_PER_MS)
 
+/* A slew lengthens the kernel's timeout, and the callers' clock may be slow. */
+#define ODD_CALLER_NS oscillator_least_ns(CALLER_NS - LEASES_TIMEOUT_NS / 9)
+
 struct lease_round {
 	struct lease_read read;
 	uint32_t dir;
@@ -66,8 +69,12 @@ static void write_reply(void *ctx)
 		request->attr_ns = request->name_ns = 0;
 	}
 	port_after(mount->group->port,
-		   is_slow ? world_between(world, 0, CALLER_NS) : 0, take_reply,
-		   request);
+		   is_slow ? world_between(world, 0,
+					   world->profile.odd_clocks
+						   ? ODD_CALLER_NS
+						   : CALLER_NS)
+			   : 0,
+		   take_reply, request);
 }
 
 static struct lessee_look look_of(const struct lease_request *request,

@@ -11,6 +11,7 @@
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_records.h"
 #include "tests/sim/client/lease_program.h"
+#include "tests/sim/clocks.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -20,7 +21,7 @@
 #define KILL_EVERY_NS (20 * NS_PER_SEC)
 #define WRITE_GAP_NS  (2 * NS_PER_SEC)
 #define TICK_NS	      (100 * NS_PER_MS)
-#define SLOW_PPB      (-19000000) /* LEASES_BREAK_NS allows 2 % */
+#define SLOW_PPB      (-CLOCKS_ODD_PPB)
 
 /* After the faults, the cluster gets RECOVERY_NS to elect and to catch up. Then
  * so many changes are timed. */

@@ -57,13 +57,27 @@ static void check_holder(const struct lock_checks *checks,
 			      byte, checks->inos[claim->file]);
 }
 
+/* Another program could get the lock, even if none asks for it now. */
+static void check_session(const struct lock_checks *checks,
+			  const struct lock_claim *claim)
+{
+	if (believes(checks, claim, 0) &&
+	    lock_checks_ended_session(checks, claim->library) != 0)
+		world_violate(checks->world, 0, "two holders",
+			      "%s counts on session %" PRIu64
+			      ", which has ended",
+			      claim->library->options.name, claim->session);
+}
+
 void lock_checks_holders(const struct lock_checks *checks)
 {
 	const struct lock_claim *claim;
 
-	DL_FOREACH (checks->claims, claim)
+	DL_FOREACH (checks->claims, claim) {
+		check_session(checks, claim);
 		for (uint32_t byte = 0; byte < LOCK_BYTES; byte++)
 			check_holder(checks, claim, byte);
+	}
 }
 
 void lock_checks_granted(struct lock_checks *checks, struct lock_claim *claim,

@@ -129,16 +129,27 @@ void break_loop(struct ev_loop *loop, int how)
 	task_wake(loop->task);
 }
 
+/* libev counts on CLOCK_MONOTONIC. */
+static double slewed_s(const struct ev_loop *loop, int64_t raw_ns)
+{
+	return (double)clocks_slewed(loop->task->clock, raw_ns) / 1e9;
+}
+
+static int64_t timer_raw_ns(const struct ev_loop *loop, double seconds)
+{
+	return clocks_timer_ns(loop->task->clock, llround(seconds * 1e9));
+}
+
 ev_tstamp loop_time(struct ev_loop *loop)
 {
-	return (double)task_raw_ns(loop->task) / 1e9;
+	return slewed_s(loop, task_raw_ns(loop->task));
 }
 
 /* As in libev, `at` of a timer that is not active is the time that is left. */
 void start_timer(struct ev_loop *loop, ev_timer *timer)
 {
 	start(loop, &loop->timers, timer,
-	      task_raw_ns(loop->task) + llround(timer->at * 1e9));
+	      task_raw_ns(loop->task) + timer_raw_ns(loop, timer->at));
 }
 
 void stop_timer(struct ev_loop *loop, ev_timer *timer)
@@ -148,7 +159,7 @@ void stop_timer(struct ev_loop *loop, ev_timer *timer)
 
 	if (was_active)
 		timer->at =
-			(double)(due_raw_ns - task_raw_ns(loop->task)) / 1e9;
+			slewed_s(loop, due_raw_ns - task_raw_ns(loop->task));
 }
 
 void restart_timer(struct ev_loop *loop, ev_timer *timer)
@@ -236,7 +247,7 @@ static void feed_timers(struct ev_loop *loop)
 	while (due-- > 0) {
 		ev_timer *timer = (ev_timer *)loop->timers.slots[due].watcher;
 		const int64_t next_ns = loop->timers.slots[due].key +
-					llround(timer->repeat * 1e9);
+					timer_raw_ns(loop, timer->repeat);
 
 		stop_timer(loop, timer);
 		if (timer->repeat > 0)

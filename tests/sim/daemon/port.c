@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/list.h"
+#include "common/os/clock.h"
 #include "proto/conn.h"
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port_faults.h"
@@ -89,7 +90,16 @@ int64_t port_raw_ns(const struct port *port)
 
 int64_t port_boot_ns(const struct port *port)
 {
-	return task_raw_ns(port->task) + port->clock.slept_ns;
+	struct task *before = task_enter(port->task);
+	const int64_t boot_ns = clock_boot_ns();
+
+	task_enter(before);
+	return boot_ns;
+}
+
+int64_t port_timer_ns(const struct port *port, int64_t timeout_ns)
+{
+	return clocks_timer_ns(&port->clock, timeout_ns);
 }
 
 /* --- timers --- */
@@ -125,7 +135,9 @@ uint64_t port_after(struct port *port, int64_t after_ns,
 				     .ctx = ctx};
 	CHECK(table_add(&port->timers, timer, &timer->link, &timer->number));
 	ev_timer_init(&timer->timer, on_timer,
-		      (double)(after_ns - ahead_ns) / 1e9, 0.);
+		      (double)clocks_slewed(&port->clock, after_ns - ahead_ns) /
+			      1e9,
+		      0.);
 	timer->timer.data = timer;
 	ev_timer_start(port->task->loop, &timer->timer);
 	return timer->number;

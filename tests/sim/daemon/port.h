@@ -86,9 +86,12 @@ void port_set_rate(struct port *port, int64_t rate_ppb);
  * callbacks it comes from inside port_suspend(). */
 void port_before_suspend(struct port *port, void (*call)(void *ctx), void *ctx);
 
-/* CLOCK_MONOTONIC_RAW, which a suspend stops, and CLOCK_BOOTTIME. */
+/* CLOCK_MONOTONIC_RAW, which a suspend stops, and clock_boot_ns(). */
 int64_t port_raw_ns(const struct port *port);
 int64_t port_boot_ns(const struct port *port);
+
+/* The raw time that a timeout takes in the port's kernel, which is slewed. */
+int64_t port_timer_ns(const struct port *port, int64_t timeout_ns);
 
 /* Call once, when port_raw_ns() has advanced by after_ns (>= 0). Returns a
  * number for port_cancel(), never 0. */

@@ -147,7 +147,8 @@ void task_serve(struct world *world, struct event *event)
 
 REPLACE(clock_raw_ns, read_raw_clock);
 REPLACE(clock_monotonic_ns, read_monotonic_clock);
-REPLACE(clock_boot_ns, read_boot_clock);
+REPLACE(clock_slewed_boot_ns, read_boot_clock);
+REPLACE(clock_slept_steady_ns, read_steady_time_slept);
 REPLACE(clock_wall_ns, read_wall_clock);
 REPLACE(clock_slept_ns, read_time_slept);
 REPLACE(clock_slept_since, has_slept_since);
@@ -164,12 +165,19 @@ int64_t read_raw_clock(void)
 
 int64_t read_monotonic_clock(void)
 {
-	return read_raw_clock();
+	CHECK(current);
+	return clocks_slewed(current->clock, read_raw_clock());
 }
 
 int64_t read_boot_clock(void)
 {
-	return read_raw_clock() + current->clock->slept_ns;
+	return read_monotonic_clock() + read_steady_time_slept();
+}
+
+int64_t read_steady_time_slept(void)
+{
+	CHECK(current);
+	return current->clock->slept_ns;
 }
 
 int64_t read_wall_clock(void)

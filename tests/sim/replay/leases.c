@@ -52,6 +52,7 @@ static const struct entry *youngest(const struct model *model,
 		if (!entry)
 			break;
 		age_ns = model->now_ns - entry->made_ns;
+		age_ns += (int64_t)((__int128)age_ns * model->odd_ppb / 1000000000);
 		if (age_ns >= model->longest_ns)
 			break;
 		if (age_ns < entry->lease_ns &&

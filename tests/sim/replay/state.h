@@ -104,6 +104,7 @@ struct model {
 	int64_t lease_ns; /* D before the first setting */
 	int64_t longest_ns; /* the longest D of any entry */
 	int64_t rho_ppb;
+	int64_t odd_ppb;
 	bool clocks_trusted;
 
 	bool configured; /* there is a configuration entry somewhere */

@@ -9,10 +9,12 @@
  * written, it is paused): a line stands where it is done. All indexes and
  * terms as in the paper, 0 for none.
  *
- *  0 cluster NODES LEASE_NS RHO_PPB TRUSTED   first line; nodes 1 to NODES
+ *  0 cluster NODES LEASE_NS RHO_PPB TRUSTED [ODD_PPB]
+ *			first line; nodes 1 to NODES
  *			vote until an entry says otherwise; LEASE_NS is D before
  *			the first setting, 0 in a run; TRUSTED 0: a clock
- *			breaks the rate rule, lease rules are not judged
+ *			breaks the rate rule, lease rules are not judged;
+ *			ODD_PPB: a clock may gain so much on true time
  *
  *  start TERM VOTE SNAPSHOT SNAPSHOT_TERM {LAST TERM}...   raftd runs, with
  *			what its disk held: the snapshot, and after it the

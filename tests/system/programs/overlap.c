@@ -31,7 +31,8 @@ static int compare_once(void)
 	for (int i = 0; i < count; i++) {
 		struct clock_sample sample;
 		struct interval at;
-		int64_t skewed_ns = raw_ns + raw_ns / 1000000 * ppm[i];
+		int64_t skewed_ns =
+			raw_ns + (int64_t)((__int128)raw_ns * ppm[i] / 1000000);
 
 		if (clockpage_read(pages[i], &sample) != RFS_ERR_OK)
 			return -1;

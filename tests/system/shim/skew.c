@@ -67,8 +67,10 @@ int clock_gettime(clockid_t id, struct timespec *now)
 	if (id == CLOCK_MONOTONIC_RAW) {
 		long long ns = now->tv_sec * 1000000000LL + now->tv_nsec;
 
-		shift(now, setting("SKEW_RAW_NS") +
-				   ns / 1000000 * setting("SKEW_RAW_PPM"));
+		shift(now,
+		      setting("SKEW_RAW_NS") +
+			      (long long)((__int128)ns *
+					  setting("SKEW_RAW_PPM") / 1000000));
 	} else if (id == CLOCK_REALTIME && !is_corrected()) {
 		shift(now, setting("SKEW_WALL_NS"));
 	}

@@ -46,12 +46,27 @@ static void an_unknown_past_tells_nothing(void **state)
 	assert_false(clock_slept_since(0));
 }
 
+static void leases_count_a_suspend_but_no_slew(void **state)
+{
+	const int64_t raw_ns = clock_raw_ns();
+	const int64_t before_ns = clock_boot_ns();
+
+	(void)state;
+	suspend_for(10 * NS_PER_SEC);
+	slewed_s += 3600;
+	const int64_t passed_ns = clock_boot_ns() - before_ns;
+
+	assert_true(passed_ns > -NS_PER_MS);
+	assert_true(passed_ns < clock_raw_ns() - raw_ns + 11 * NS_PER_SEC);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_machine_that_was_awake_has_not_slept),
 		cmocka_unit_test(a_suspend_shows_in_the_next_reading),
 		cmocka_unit_test(short_suspends_add_up),
+		cmocka_unit_test(leases_count_a_suspend_but_no_slew),
 		cmocka_unit_test(an_unknown_past_tells_nothing),
 	};
 

@@ -11,6 +11,8 @@
 #include "common/units.h"
 
 static int64_t suspended_ns;
+/* A time daemon has made the steered clocks gain so much. */
+static time_t slewed_s;
 
 /* As a suspend of that length looks to processes: CLOCK_BOOTTIME and
  * CLOCK_REALTIME went on, the monotonic clocks stood still. */
@@ -30,6 +32,8 @@ int clock_gettime(clockid_t id, struct timespec *now)
 		now->tv_sec = ns / NS_PER_SEC;
 		now->tv_nsec = ns % NS_PER_SEC;
 	}
+	if (status == 0 && (id == CLOCK_MONOTONIC || id == CLOCK_BOOTTIME))
+		now->tv_sec += slewed_s;
 	return (int)status;
 }
 

@@ -24,7 +24,7 @@ static void an_unknown_timeline_is_an_empty_interval(void **state)
 	assert_int_equal(lease_clock_newest(&clock), 0);
 }
 
-static void a_reading_widens_by_rho_as_it_ages(void **state)
+static void a_reading_widens_as_it_ages(void **state)
 {
 	struct lease_clock clock;
 	struct interval got;
@@ -36,8 +36,8 @@ static void a_reading_widens_by_rho_as_it_ages(void **state)
 	assert_int_equal(got.low_ns, 5000);
 	assert_int_equal(got.high_ns, 5010);
 	got = lease_clock_at(&clock, 3, 2000);
-	assert_int_equal(got.low_ns, 6000 - 101);
-	assert_int_equal(got.high_ns, 6010 + 101);
+	assert_int_equal(got.low_ns, 5800);
+	assert_int_equal(got.high_ns, 6260);
 }
 
 static void the_oldest_epoch_makes_room(void **state)
@@ -235,11 +235,11 @@ static void a_record_carries_an_old_timeline_on(void **state)
 	assert_true(interval_is_empty(lease_clock_at(&clock, 3, 0)));
 	clock.window = &window;
 	got = lease_clock_at(&clock, 3, 0);
-	assert_int_equal(got.low_ns, 2000 + 1000 - 101);
-	assert_int_equal(got.high_ns, 2005 + 1000 + 101);
+	assert_int_equal(got.low_ns, 2000 + 800);
+	assert_int_equal(got.high_ns, 2005 + 1250);
 	got = lease_clock_at(&clock, 2, 0);
-	assert_int_equal(got.low_ns, 100 + 1899 - 190);
-	assert_int_equal(got.high_ns, 110 + 2106 + 211);
+	assert_int_equal(got.low_ns, 100 + 1440);
+	assert_int_equal(got.high_ns, 110 + 2819);
 	assert_true(interval_is_empty(lease_clock_at(&clock, 1, 0)));
 	assert_true(interval_is_empty(lease_clock_at(&clock, 4, 0)));
 	/* What is known of it directly is asked first. */
@@ -258,10 +258,10 @@ static void what_a_record_tells_contains_the_truth(void **state)
 
 	prng_seed(&prng, 1);
 	for (int round = 0; round < 2000; round++) {
-		/* Any two differ by less than rho, 10 %. */
-		int64_t old_rate = 955 + (int64_t)prng_below(&prng, 91);
-		int64_t new_rate = 955 + (int64_t)prng_below(&prng, 91);
-		int64_t own_rate = 955 + (int64_t)prng_below(&prng, 91);
+		/* Each is off by up to 10 %. */
+		int64_t old_rate = 900 + (int64_t)prng_below(&prng, 201);
+		int64_t new_rate = 900 + (int64_t)prng_below(&prng, 201);
+		int64_t own_rate = 900 + (int64_t)prng_below(&prng, 201);
 		int64_t met = (int64_t)prng_below(&prng, 1000) * 1000;
 		int64_t read = met + (int64_t)prng_below(&prng, 1000) * 1000;
 		int64_t now = read + (int64_t)prng_below(&prng, 1000) * 1000;
@@ -296,7 +296,7 @@ int main(void)
 		cmocka_unit_test(a_record_carries_an_old_timeline_on),
 		cmocka_unit_test(what_a_record_tells_contains_the_truth),
 		cmocka_unit_test(an_unknown_timeline_is_an_empty_interval),
-		cmocka_unit_test(a_reading_widens_by_rho_as_it_ages),
+		cmocka_unit_test(a_reading_widens_as_it_ages),
 		cmocka_unit_test(the_oldest_epoch_makes_room),
 		cmocka_unit_test(a_new_reading_replaces_the_old_one),
 		cmocka_unit_test(

@@ -268,6 +268,30 @@ static void elect(struct world *w, uint32_t id, uint32_t voter)
 	run(w, 10 * WAY_NS);
 }
 
+/* Their pages once showed that the timeline gains a tenth on their clocks. */
+static void slow_oscillators_lose_no_time(void **state)
+{
+	struct world *w = begin(state, NODES);
+	const uint32_t leader = leader_of(w);
+
+	for (uint32_t id = other_than(leader); id != leader;
+	     id = other_than(id)) {
+		struct raft_now *ahead = &w->nodes[id].ahead;
+
+		ahead->usable = true;
+		ahead->epoch = view_of(w, leader).term;
+		ahead->cluster = (struct interval){UTC_NS, UTC_NS + HOUR_NS};
+		ahead->drift_ppb = PPB / 10;
+		step(w, id, (struct raft_event){.type = RAFT_EV_HOST});
+		ahead->usable = false;
+		ahead->raw_ns -= NS_PER_SEC;
+	}
+	w->nodes[leader].frozen = true;
+	w->flight_count = 0;
+	w->now_ns += 11 * NS_PER_SEC;
+	assert_ahead(w, 0, NS_PER_SEC / 2);
+}
+
 static void a_disruption_of_a_single_node_loses_no_time(void **state)
 {
 	struct world *w = begin(state, 1);
@@ -574,6 +598,7 @@ int main(void)
 		TEST(a_warm_voter_counts_from_an_earlier_releases_entry),
 		TEST(a_warm_candidate_counts_from_an_earlier_releases_entry),
 		TEST(a_timeline_is_hidden_until_a_quorum_can_bound_it),
+		TEST(slow_oscillators_lose_no_time),
 		TEST(nonsense_in_an_answer_is_ignored),
 	};
 

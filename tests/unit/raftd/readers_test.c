@@ -8,6 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "common/oscillator.h"
 #include "common/units.h"
 #include "raftd/core/raft.h"
 
@@ -165,7 +166,7 @@ static void or_until_the_lease_is_over(void **state)
 
 	propose(f);
 	acknowledge(f, 3, 0);
-	f->now_ns += left_ns;
+	f->now_ns += oscillator_most_ns(left_ns);
 	step(f, &(struct raft_event){.type = RAFT_EV_TICK});
 	assert_int_equal(f->effects.commit_index, 2);
 	assert_int_equal(f->effects.deadline_raw_ns, f->now_ns + 1);

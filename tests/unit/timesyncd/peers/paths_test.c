@@ -58,7 +58,7 @@ static int64_t least_ns(const struct fixture *f, uint32_t node)
 static void a_nodes_least_row_counts(void **state)
 {
 	struct fixture *f = *state;
-	uint64_t now_ns = (uint64_t)clock_boot_ns();
+	uint64_t now_ns = (uint64_t)clock_slewed_boot_ns();
 
 	f->rows[0] = (struct path_rtt){ 2, 0, 300, now_ns };
 	f->rows[1] = (struct path_rtt){ 2, 0, 200, now_ns };
@@ -73,7 +73,7 @@ static void a_nodes_least_row_counts(void **state)
 static void rows_too_old_or_never_filled_say_nothing(void **state)
 {
 	struct fixture *f = *state;
-	int64_t now_ns = clock_boot_ns();
+	int64_t now_ns = clock_slewed_boot_ns();
 	int64_t old_ns = now_ns - GUARD_TCP_AGE_MAX_NS - NS_PER_SEC;
 
 	f->rows[0] = (struct path_rtt){ 2, 0, 100, (uint64_t)old_ns };

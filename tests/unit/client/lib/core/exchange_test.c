@@ -161,10 +161,12 @@ static void a_late_renewal_does_not_extend_the_next_session(void **state)
 	session_lease_ask(&renewal, SESSION, 2 * NOW_NS);
 	open_session(SESSION + 1, NOW_NS);
 	session_lease_granted(&inflight.session, &renewal);
-	assert_int_equal(session_lease_valid(&inflight.session, LIFE_NS),
-			 SESSION + 1);
 	assert_int_equal(
-		session_lease_valid(&inflight.session, NOW_NS + LIFE_NS), 0);
+		session_lease_valid(&inflight.session, LIFE_NS / 5 * 4),
+		SESSION + 1);
+	assert_int_equal(session_lease_valid(&inflight.session,
+					     NOW_NS + LIFE_NS / 5 * 4),
+			 0);
 }
 
 static void locks_are_never_read_from_an_old_state(void **state)
@@ -221,15 +223,26 @@ static void a_lock_command_acknowledges_what_was_given_up(void **state)
 
 static void a_slow_clock_does_not_outlast_the_session(void **state)
 {
-	const int64_t slow_by_ns = LIFE_NS / 1000;
+	const int64_t slow_by_ns = LIFE_NS / 11 * 2;
 
 	(void)state;
 	assert_int_equal(
 		session_lease_valid(&inflight.session, LIFE_NS - slow_by_ns),
 		0);
 	assert_int_equal(
-		session_lease_valid(&inflight.session, LIFE_NS - NS_PER_SEC),
+		session_lease_valid(&inflight.session, LIFE_NS / 4 * 3),
 		SESSION);
+}
+
+static void an_eager_session_is_renewed_early(void **state)
+{
+	struct session_lease *lease = &inflight.session;
+
+	(void)state;
+	assert_int_equal(session_lease_due(lease, LIFE_NS / 8), 0);
+	lease->is_eager = true;
+	assert_int_equal(session_lease_due(lease, LIFE_NS / 9), 0);
+	assert_int_equal(session_lease_due(lease, LIFE_NS / 8), SESSION);
 }
 
 static void only_data_gets_more_time_from_a_slow_store(void **state)
@@ -260,6 +273,7 @@ int main(void)
 		TEST(a_full_node_does_not_speak_for_an_earlier_attempt),
 		TEST(a_lock_command_acknowledges_what_was_given_up),
 		TEST(a_slow_clock_does_not_outlast_the_session),
+		TEST(an_eager_session_is_renewed_early),
 		TEST(only_data_gets_more_time_from_a_slow_store),
 	};
 

@@ -156,7 +156,7 @@ static void a_short_session_shortens_the_lease(void **state)
 
 	scene->session_ns = 4 * NS_PER_SEC;
 	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
-	scene->now.raw_ns += 3 * NS_PER_SEC - 1;
+	scene->now.raw_ns += 2700 * NS_PER_MS - 1;
 	assert_true(deleg_core_has(&scene->core, scene->now, DIR));
 	scene->now.raw_ns++;
 	assert_false(deleg_core_has(&scene->core, scene->now, DIR));

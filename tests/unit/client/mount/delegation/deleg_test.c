@@ -139,7 +139,7 @@ static int set_up(void **state)
 	assert_int_equal(make_dir(scene, "held"), RFS_ERR_OK);
 	assert_int_equal(scene->changes, 1);
 	pthread_mutex_lock(&scene->deleg.lock);
-	assert_int_equal(scene->deleg.core.lease.whole_ns, 9 * NS_PER_SEC);
+	assert_int_equal(scene->deleg.core.lease.whole_ns, 8300 * NS_PER_MS);
 	scene->deleg.core.lease.whole_ns = HOUR_NS;
 	pthread_mutex_unlock(&scene->deleg.lock);
 	*state = scene;
