@@ -18,6 +18,10 @@ void daemon_settings(struct timesync_config *settings,
 			settings->peers[settings->peer_count++] =
 				config->nodes[i].id;
 	settings->sync_interval_ns = config->time_sync.sync_interval_ns;
+	settings->public_interval_ns =
+		config->time_sync.sync_interval_set
+			? config->time_sync.sync_interval_ns
+			: 0;
 	settings->min_peers = config->time_sync.min_peers;
 	settings->max_peers = config->time_sync.max_peers;
 	settings->timeout_ns = config->time_sync.timeout_ns;

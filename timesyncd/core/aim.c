@@ -62,7 +62,7 @@ static int64_t rate_sigma_ppb(const struct timesync *t)
 		if (t->peers[i].id == t->pace.master)
 			least_ppb = fmin(
 				least_ppb,
-				t->peers[i].filter.corridor.drift_sigma_ppb);
+				filter_drift_sigma_ppb(&t->peers[i].filter));
 	return llround(least_ppb);
 }
 

@@ -6,6 +6,8 @@
 #include <sys/param.h>
 
 #include "timesyncd/core/judge.h"
+#include "timesyncd/core/refclock.h"
+#include "timesyncd/core/reference.h"
 #include "timesyncd/core/schedule.h"
 
 #define AGAIN_NS (50 * NS_PER_MS)
@@ -209,11 +211,26 @@ static void ask_who_stopped_asking(struct timesync *t, int64_t raw_ns)
 	}
 }
 
+/* Each timeout in a row makes the pause before the next request to a server a
+ * third longer (RFC 5905, section 13). A reference clock costs no packet. */
+static int64_t least_gap_ns(const struct timesync *t, uint32_t index)
+{
+	const struct peer *peer = &t->peers[index];
+	int64_t gap_ns = t->config.peer_gap_ns[index];
+
+	if (gap_ns < REFERENCE_SERVER_GAP_NS || refclock_is_id(peer->id))
+		return gap_ns;
+	for (uint32_t i = REFERENCE_SILENT_MISSES;
+	     i <= peer->schedule.missed && gap_ns < POLLING_LEAST_NS; i++)
+		gap_ns = MIN(gap_ns + gap_ns / 3, POLLING_LEAST_NS);
+	return gap_ns;
+}
+
 /* A reference outside is not asked more often than its gap allows. */
 static int64_t due_ns(const struct timesync *t, uint32_t index)
 {
 	const struct schedule *schedule = &t->peers[index].schedule;
-	int64_t gap_ns = t->config.peer_gap_ns[index];
+	int64_t gap_ns = least_gap_ns(t, index);
 
 	if (t->config.peer_public[index])
 		return polling_due_ns(t, index);

@@ -44,6 +44,22 @@ void discipline_aim(struct discipline *discipline, struct interval aim)
 	discipline->aim = aim;
 }
 
+void discipline_narrow(struct discipline *discipline, struct interval aim)
+{
+	aim = interval_intersect(aim, discipline->aim);
+	if (!interval_is_empty(aim))
+		discipline->aim = aim;
+}
+
+void discipline_calm(struct discipline *discipline, double noise_ns,
+		     double calm_s)
+{
+	if (calm_s * discipline->adjustment_rate <= 1)
+		return;
+	discipline->noise_ns = noise_ns;
+	discipline->calm_s = calm_s;
+}
+
 int64_t discipline_offset_at(const struct discipline *discipline,
 			     int64_t raw_ns)
 {
@@ -87,6 +103,7 @@ static void set_line(struct discipline *discipline, int64_t raw_ns,
 {
 	discipline->asof_ns = raw_ns;
 	discipline->offset_ns = offset_ns;
+	discipline->noise_ns = 0;
 	discipline->coast_ppb =
 		clip(drift_ppb, (double)discipline->max_rate_ppb);
 	slew_ppb = clip(slew_ppb, slew_limit_ppb(discipline, raw_ns, slew_ppb));
@@ -107,6 +124,17 @@ static double pull(const struct discipline *discipline, double residual_ns,
 	return sure > 1 && slow * sure < fast ? slow * sure :
 	       sure > 1			      ? fast :
 						slow;
+}
+
+/* ns per second is ppb. */
+static double slew_for(const struct discipline *discipline, double residual_ns,
+		       double sigma_ns)
+{
+	double noise_ns = clip(residual_ns, discipline->noise_ns);
+	double rest_ns = residual_ns - noise_ns;
+
+	return noise_ns / fmax(discipline->calm_s, 1) +
+	       rest_ns * pull(discipline, rest_ns, sigma_ns);
 }
 
 static int64_t into_aim(const struct discipline *discipline, int64_t offset_ns)
@@ -161,9 +189,8 @@ void discipline_steer(struct discipline *discipline, int64_t raw_ns,
 	double residual_ns = (double)(offset_ns - here_ns);
 
 	discipline->sigma_ns = hypot(sigma_ns, residual_ns);
-	/* ns per second is ppb. */
 	bend(discipline, raw_ns, offset_ns, drift_ppb,
-	     residual_ns * pull(discipline, residual_ns, sigma_ns));
+	     slew_for(discipline, residual_ns, sigma_ns));
 }
 
 void discipline_coast(struct discipline *discipline, int64_t raw_ns)

@@ -39,6 +39,7 @@ struct discipline {
 	bool aimed;
 	struct interval aim; /* for the next bend */
 	bool catching_up;
+	double noise_ns, calm_s; /* for the next bend; 0: not calm */
 	/* settings */
 	double adjustment_rate; /* of the residual, per second */
 	int64_t max_slew_ppb;
@@ -60,6 +61,14 @@ void discipline_resume(struct discipline *discipline, int64_t raw_ns,
 
 /* At the next bend the line belongs within `aim`, which is not empty. */
 void discipline_aim(struct discipline *discipline, struct interval aim);
+
+/* Narrows that aim, unless there is none or the two do not meet. */
+void discipline_narrow(struct discipline *discipline, struct interval aim);
+
+/* At the next bend, up to noise_ns of the residual are slewed with the time
+ * constant calm_s, if adjustment_rate is faster than that. */
+void discipline_calm(struct discipline *discipline, double noise_ns,
+		     double calm_s);
 
 /* The offset the line says at raw_ns >= asof_ns. */
 int64_t discipline_offset_at(const struct discipline *discipline,

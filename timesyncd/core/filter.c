@@ -27,6 +27,7 @@ static void start_corridor(struct filter *filter, double drift_ppb,
 {
 	corridor_init(&filter->corridor, drift_ppb, spread_ppb);
 	filter->corridor.capacity = POINTS_FOR(filter->capacity);
+	filter->member = (struct ensemble_member){0};
 }
 
 void filter_init(struct filter *filter, uint32_t capacity,
@@ -64,17 +65,6 @@ void filter_expect_drift(struct filter *filter, double drift_ppb)
 	start_corridor(filter, drift_ppb, MEASURED_SPREAD_PPB);
 	filter->drift_known = true;
 	filter->tracker.on = false;
-}
-
-/* wander x age^1.5 / sqrt(3) = queue (corridor.h) */
-double filter_memory_s(const struct filter *filter)
-{
-	double wander_ppb = filter->tracker.on
-				    ? tracker_wander_ppb(&filter->tracker)
-				    : filter->corridor.wander_ppb;
-	double ratio = filter->corridor.queue_ns / wander_ppb;
-
-	return MAX(cbrt(3 * ratio * ratio), 1);
 }
 
 /* i = 0 is the newest. */
@@ -182,6 +172,8 @@ bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 		filter_clear(filter);
 	}
 	append(filter, sample, rho_ppb);
+	if (filter->sparse)
+		ensemble_add(&filter->member, sample, !steers);
 	if (steers || filter->corridor.upper.count == 0)
 		measure(filter, sample);
 	filter->drift_known =
@@ -198,6 +190,8 @@ int64_t filter_offset_at(const struct filter *filter, int64_t raw_ns)
 {
 	if (filter_is_smoothed(filter))
 		return smoother_offset_at(&filter->smoother, raw_ns);
+	if (filter->member.fitted)
+		return ensemble_offset_at(&filter->member, raw_ns);
 	if (filter->tracker.on)
 		return tracker_offset_at(&filter->tracker, raw_ns);
 	return corridor_offset_at(&filter->corridor, raw_ns);
@@ -207,7 +201,22 @@ double filter_drift_ppb(const struct filter *filter)
 {
 	if (filter_is_smoothed(filter))
 		return smoother_drift_ppb(&filter->smoother);
+	if (filter->member.fitted)
+		return filter->member.drift_ppb;
 	if (filter->tracker.on)
 		return tracker_drift_ppb(&filter->tracker);
 	return filter->corridor.drift_ppb;
+}
+
+double filter_sigma_at_ns(const struct filter *filter, int64_t raw_ns)
+{
+	if (filter->member.fitted)
+		return ensemble_sigma_at_ns(&filter->member, raw_ns);
+	return corridor_sigma_at_ns(&filter->corridor, raw_ns);
+}
+
+double filter_drift_sigma_ppb(const struct filter *filter)
+{
+	return filter->member.fitted ? filter->member.drift_sigma_ppb
+				     : filter->corridor.drift_sigma_ppb;
 }

@@ -16,6 +16,7 @@
 
 #include "common/interval.h"
 #include "timesyncd/core/corridor.h"
+#include "timesyncd/core/ensemble.h"
 #include "timesyncd/core/exchange.h"
 #include "timesyncd/core/smoother.h"
 #include "timesyncd/core/tracker.h"
@@ -33,6 +34,8 @@ struct filter {
 	struct tracker tracker; /* refines the corridor on long queues */
 	struct smoother smoother; /* replaces both where two_sided is set */
 	bool two_sided;		  /* the noise is no queue; the owner sets it */
+	struct ensemble_member member; /* replaces both while it is fitted */
+	bool sparse; /* a public server, so a member; the owner sets it */
 	bool drift_known; /* to a ppm or so: no longer a guess */
 	bool surprised;	  /* an exchange did not fit; the reader's to clear */
 };
@@ -50,10 +53,6 @@ void filter_estimate_anew(struct filter *filter);
 
 /* Estimate anew, from a drift that was measured by another way. */
 void filter_expect_drift(struct filter *filter, double drift_ppb);
-
-/* The time in which the wander of the clocks grows to the noise of the path.
- * Older samples add little to the estimate. */
-double filter_memory_s(const struct filter *filter);
 
 /* Take one more sample, not older than the last. steers: it may move the
  * estimate; else it only proves, unless nothing else is known. False: it
@@ -75,6 +74,10 @@ int64_t filter_offset_at(const struct filter *filter, int64_t raw_ns);
 
 /* Its rate: 1 ppb is a nanosecond more a second. */
 double filter_drift_ppb(const struct filter *filter);
+
+/* The likely errors of those two. */
+double filter_sigma_at_ns(const struct filter *filter, int64_t raw_ns);
+double filter_drift_sigma_ppb(const struct filter *filter);
 
 /* Newest (or newest burst) and minimum-delay samples; NULL while count is 0. */
 const struct exchange_sample *filter_newest(const struct filter *filter);

@@ -281,7 +281,7 @@ double peer_target_drift_ppb(const struct peer *peer)
 
 double peer_target_sigma_ns(const struct peer *peer, int64_t raw_ns)
 {
-	return corridor_sigma_at_ns(&peer->filter.corridor, raw_ns);
+	return filter_sigma_at_ns(&peer->filter, raw_ns);
 }
 
 double peer_target_doubt_ns(const struct peer *peer, int64_t raw_ns)

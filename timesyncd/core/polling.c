@@ -107,8 +107,9 @@ static int64_t memory_ns(const struct timesync *t)
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < t->peer_count; i++)
-		if (t->config.peer_public[i] && t->peers[i].truechimer) {
-			log_sum += log(filter_memory_s(&t->peers[i].filter));
+		if (t->peers[i].filter.member.fitted) {
+			log_sum += log(
+				ensemble_memory_s(&t->peers[i].filter.member));
 			count++;
 		}
 	return count > 0 ? llround(exp(log_sum / count) * 1e9) : INT64_MAX;
@@ -130,6 +131,8 @@ static int64_t next_interval_ns(struct timesync *t, int64_t raw_ns)
 	int64_t interval_ns = (raw_ns - t->polling.since_ns) / GROWTH_PARTS;
 
 	interval_ns = MIN(interval_ns, memory_ns(t));
+	if (t->config.public_interval_ns > 0)
+		interval_ns = MIN(interval_ns, t->config.public_interval_ns);
 	interval_ns = MAX(interval_ns, POLLING_LEAST_NS);
 	if (!t->utc.backed)
 		interval_ns *= nodes_heard(t);
@@ -212,7 +215,7 @@ void polling_sent(struct peer *peer)
 {
 	struct polling_server *server = &peer->polling;
 
-	peer->filter.tracker.sparse = true;
+	peer->filter.sparse = true;
 	server->urgent = false;
 	if (server->start_count < POLLING_START_REQUESTS)
 		server->start_count++;

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <math.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/units.h"
@@ -18,6 +19,10 @@
  * unequal directions of the path and its own sources. No exchange shows that.
  */
 #define BIAS_OF_DISTANCE 0.1
+/* A round of public servers moves the estimate by up to so many sigmas of its
+ * prediction. The line follows that within this part of the interval. */
+#define CALM_SIGMAS	 4.0
+#define CALM_OF_INTERVAL 0.5
 
 /* A node that does not say is taken for one that measures the carrier itself.
  */
@@ -278,6 +283,78 @@ static void tell_budget(struct timesync *t, uint64_t held_back)
 					"max_correction again");
 }
 
+/* Fits the public servers that agree, when their round is over. */
+static void fit_public(struct timesync *t)
+{
+	struct ensemble_member *members[ENSEMBLE_MEMBERS];
+	const struct corridor *guess = NULL;
+	uint32_t count = 0;
+	bool changed = false;
+
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_public[i] && t->peers[i].misses == 0 &&
+		    t->peers[i].schedule.outstanding)
+			return;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct filter *filter = &t->peers[i].filter;
+
+		if (!t->config.peer_public[i] || !t->peers[i].truechimer ||
+		    count == ENSEMBLE_MEMBERS ||
+		    filter->member.count < ENSEMBLE_POINTS_LEAST) {
+			filter->member.fitted = false;
+			continue;
+		}
+		members[count++] = &filter->member;
+		changed |= filter->member.has_news || !filter->member.fitted;
+		if (guess == NULL ||
+		    filter->corridor.drift_sigma_ppb < guess->drift_sigma_ppb)
+			guess = &filter->corridor;
+	}
+	if (guess != NULL && changed)
+		ensemble_fit(members, count, guess->drift_ppb,
+			     AGREE_SIGMAS * guess->drift_sigma_ppb);
+}
+
+/* A fast slew after each round would be noise in the rate of every host. */
+static void calm_line(struct timesync *t, const struct ensemble_member *member)
+{
+	int64_t interval_ns =
+		MIN(t->polling.interval_ns,
+		    (member->at_ns - member->points[0].at_ns) / 4);
+
+	discipline_calm(
+		&t->discipline,
+		CALM_SIGMAS * ensemble_sigma_at_ns(member,
+						   member->at_ns + interval_ns),
+		CALM_OF_INTERVAL * (double)interval_ns / 1e9);
+}
+
+/* The interval that contains the clocks of the guide and of all sources as near
+ * to UTC. Unlike the proven one, it leaves out their own bounds. A line outside
+ * of it differs from all of them for certain, whoever delays packets. */
+static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
+				       const struct peer *guide)
+{
+	struct interval span = {INT64_MAX, INT64_MIN};
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (!peer->truechimer || stratum_of(peer) > stratum_of(guide))
+			continue;
+
+		struct interval claim = bound_truth_at(
+			&peer->claim.witness, raw_ns, t->limits.rho_ppb);
+		int64_t inset_ns = peer->clock.bound_ns -
+				   units_scale_ppb(raw_ns - peer->heard_ns,
+						   t->config.max_slew_ppb);
+
+		span.low_ns = MIN(span.low_ns, claim.low_ns + inset_ns);
+		span.high_ns = MAX(span.high_ns, claim.high_ns - inset_ns);
+	}
+	return span;
+}
+
 /* Bend the line towards what `guide` and those beside it estimate, but never
  * towards a value that is proven wrong. Without a guide, coast. */
 static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
@@ -288,6 +365,13 @@ static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 	uint64_t held_back = d->held_back;
 
 	if (guide != NULL) {
+		fit_public(t);
+		if (guide->filter.member.fitted)
+			calm_line(t, &guide->filter.member);
+		if (t->epoch.number == REFERENCE_EPOCH &&
+		    !guide->filter.two_sided)
+			discipline_narrow(d, span_of_sources(t, raw_ns, guide));
+
 		struct estimate target = estimate_around(t, raw_ns, guide);
 
 		discipline_steer(d, raw_ns, clip_into(target.offset_ns, truth),

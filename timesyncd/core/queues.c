@@ -99,3 +99,32 @@ void queues_add(struct queues *queues, uint32_t number,
 
 	queues->lopsided = ratio > times || 1 / ratio > times;
 }
+
+/* The exponential moves the normal distribution; the packet cuts it at z. Far
+ * below 0 both the density and its integral vanish. Laplace's continued
+ * fraction gives their ratio there. */
+struct queues_posterior queues_posterior(double excess, double queue)
+{
+	const double z = excess - 1 / queue;
+
+	if (z < -8) {
+		const double rest = 2 / (-z + 3 / (-z + 4 / -z));
+		const double queued = 1 / (-z + rest);
+
+		return (struct queues_posterior){
+			.mean = excess - queued,
+			.variance = queued * (rest - queued),
+			.score = -excess * excess / 2 -
+				 log(sqrt(2 * M_PI) * (queued - z)),
+		};
+	}
+
+	const double below = erfc(-z / M_SQRT2) / 2;
+	const double mills = exp(-z * z / 2) / sqrt(2 * M_PI) / below;
+
+	return (struct queues_posterior){
+		.mean = 1 / queue - mills,
+		.variance = 1 - mills * (mills + z),
+		.score = log(below) + (0.5 / queue - excess) / queue,
+	};
+}

@@ -39,4 +39,12 @@ void queues_add(struct queues *queues, uint32_t number,
 /* The middle one of 1 to QUEUES_POINTS values; the higher one of two. */
 int64_t queues_median(const int64_t *values, uint32_t count);
 
+/* A wall is expected at 0, with a normal error of 1. A packet comes `excess`
+ * behind that, through an exponential queue with the mean `queue`. */
+struct queues_posterior {
+	double mean, variance; /* of the wall */
+	double score; /* logarithm of the packet's density, times the queue */
+};
+struct queues_posterior queues_posterior(double excess, double queue);
+
 #endif

@@ -170,6 +170,7 @@ struct timesync_config {
 	/* The reference is somebody else's server: one node asks it for all,
 	 * every 64 s or less often (core/polling.h). */
 	bool peer_public[TIMESYNC_PEERS_MAX];
+	int64_t public_interval_ns; /* their slow end; 0: the usual one */
 	uint64_t seed;
 	struct story story;
 };

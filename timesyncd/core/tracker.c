@@ -9,8 +9,6 @@
 /* With shorter queues the noise of the stamps matters, which is two-sided. */
 #define QUEUE_LEAST_NS 100000.0
 #define TRIPS_LEAST    48u
-/* Sparse points take hours to be that many, and wander shows from the start. */
-#define SPARSE_TRIPS_LEAST 8u
 /* The tracker beats the corridor if one direction alone queues this long. */
 #define ONE_WAY_LEAST_NS 50000.0
 /* Added to each weight, so that a model can return when the wander changes. */
@@ -85,21 +83,6 @@ static void predict(struct tracker_model *model, double age_s,
 	p[TRACKER_DELAY][TRACKER_DELAY] += square(DELAY_WALK * queue_ns);
 }
 
-static double density(double z)
-{
-	return exp(-square(z) / 2) / sqrt(2 * M_PI);
-}
-
-/* The normal density over its integral up to z. Both vanish far below 0, where
- * a queue is much shorter than the prediction's error: Laplace's continued
- * fraction serves there. */
-static double inverse_mills(double z)
-{
-	if (z > -REFUTED_SIGMAS)
-		return density(z) / (erfc(-z / M_SQRT2) / 2);
-	return -z + 1 / (-z + 2 / (-z + 3 / (-z + 4 / -z)));
-}
-
 /* Takes the newest point of a wall; turn is 1 for the upper, -1 for the lower.
  * False: it refutes the model. */
 static bool observe(struct tracker_model *model,
@@ -120,27 +103,21 @@ static bool observe(struct tracker_model *model,
 	const double variance =
 		turn * cross[TRACKER_OFFSET] + cross[TRACKER_DELAY];
 	const double sigma_ns = sqrt(variance);
-	/* The exponential moves the normal distribution; the point cuts it at
-	 * z. */
-	const double z = (excess_ns - variance / queue_ns) / sigma_ns;
 
 	if (!(excess_ns / sigma_ns > -REFUTED_SIGMAS))
 		return false;
 
-	const double mills = inverse_mills(z);
+	const struct queues_posterior got =
+		queues_posterior(excess_ns / sigma_ns, queue_ns / sigma_ns);
 
 	for (int i = 0; i < TRACKER_STATES; i++) {
-		model->mean[i] += cross[i] * (1 / queue_ns - mills / sigma_ns);
+		model->mean[i] += cross[i] * got.mean / sigma_ns;
 		for (int k = 0; k < TRACKER_STATES; k++)
 			model->covariance[i][k] -= cross[i] * cross[k] /
-						   variance * mills *
-						   (mills + z);
+						   variance *
+						   (1 - got.variance);
 	}
-	/* One likelihood in two forms: each overflows where the other holds. */
-	model->weight *= z > 0 ? erfc(-z / M_SQRT2) / 2 *
-					 exp(square(sigma_ns / queue_ns) / 2 -
-					     excess_ns / queue_ns)
-			       : density(excess_ns / sigma_ns) / mills;
+	model->weight *= exp(got.score);
 	return true;
 }
 
@@ -270,8 +247,7 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 	if (!is_queued_one_way(tracker, corridor))
 		tracker->two_way_ns = corridor->at_ns;
 	tracker->one_way = corridor->at_ns - tracker->two_way_ns >= ONE_WAY_NS;
-	if (!tracker->one_way && !is_always_queued(corridor) &&
-	    !(tracker->sparse && trips_known(corridor) >= SPARSE_TRIPS_LEAST)) {
+	if (!tracker->one_way && !is_always_queued(corridor)) {
 		tracker->on = false;
 		return;
 	}
@@ -288,15 +264,6 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor)
 double tracker_drift_ppb(const struct tracker *tracker)
 {
 	return mean_of(tracker, TRACKER_DRIFT);
-}
-
-double tracker_wander_ppb(const struct tracker *tracker)
-{
-	double log_sum = 0;
-
-	for (int i = 0; i < TRACKER_MODELS; i++)
-		log_sum += tracker->now.models[i].weight * log(wanders_ppb[i]);
-	return exp(log_sum);
 }
 
 int64_t tracker_offset_at(const struct tracker *tracker, int64_t raw_ns)

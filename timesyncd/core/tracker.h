@@ -41,7 +41,6 @@ struct tracker_bank {
 /* All zero: off. */
 struct tracker {
 	bool on;	    /* its estimate replaces the corridor's */
-	bool sparse;	    /* the owner says that points are minutes apart */
 	bool one_way;	    /* it takes each direction's own queue */
 	uint32_t passing;   /* points for which queues count as passing */
 	int64_t two_way_ns; /* our raw: a point last spoke against one_way */
@@ -58,8 +57,5 @@ void tracker_follow(struct tracker *tracker, const struct corridor *corridor);
 /* Other minus ours; only while it is on. */
 int64_t tracker_offset_at(const struct tracker *tracker, int64_t raw_ns);
 double tracker_drift_ppb(const struct tracker *tracker);
-
-/* Per square root of a second; only while it is on. */
-double tracker_wander_ppb(const struct tracker *tracker);
 
 #endif

@@ -1,0 +1,341 @@
+/* Replays the points of all servers through each model, and averages those. */
+#include "timesyncd/core/ensemble.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/check.h"
+#include "timesyncd/core/queues.h"
+
+#define JITTER_LEAST_NS 1000.0
+/* A packet may come so many sigmas, and one jitter, before its wall. */
+#define FITTING_SIGMAS 5.0
+/* A round trip that is so much longer than the walls are apart is late. */
+#define LATE_JITTERS 8.0
+/* So many late exchanges in a row are a longer route. */
+#define DETOUR_POINTS 3u
+/* Logarithms of the likelihood of a late exchange, and of a change. */
+#define LATE_SCORE   (-8.0)
+#define CHANGE_SCORE (-16.0)
+/* The guess of the drift loses its weight as the points span more time. */
+#define GUESS_FADES_PPB_PER_S 30.0
+
+/* Member m has the upper wall at 1 + 2 m, and the lower wall after it. */
+enum { DRIFT, STATES = 1 + 2 * ENSEMBLE_MEMBERS };
+
+/* The parts of the jitter: from pure queues to almost normal noise. */
+static const struct shape {
+	double queue, noise;
+} shapes[] = {{1, 0.02}, {0.9, 0.3}, {0.3, 0.9}};
+
+static const double wanders_ppb[] = {0.3, 1, 3, 10, 30, 100, 300, 1000, 10000};
+
+enum {
+	SHAPES = sizeof(shapes) / sizeof(shapes[0]),
+	MODELS = SHAPES * sizeof(wanders_ppb) / sizeof(wanders_ppb[0]),
+};
+
+_Static_assert(ENSEMBLE_POINTS <= QUEUES_POINTS, "the median takes them all");
+
+struct model {
+	struct shape shape;
+	double wander_ppb;
+	double score; /* logarithm of the likelihood */
+	uint32_t states;
+	double mean[STATES]; /* ppb; ns from the member's first offset */
+	double covariance[STATES][STATES];
+	uint32_t late_count[ENSEMBLE_MEMBERS]; /* in a row */
+};
+
+/* Weighted sums over the models. */
+struct moments {
+	double weight, mean, scatter;
+};
+
+static double square(double x)
+{
+	return x * x;
+}
+
+void ensemble_add(struct ensemble_member *member,
+		  const struct exchange_sample *sample, bool suspect)
+{
+	if (member->count > 0 &&
+	    sample->middle_ns <= member->points[member->count - 1].at_ns)
+		return;
+	if (member->count == ENSEMBLE_POINTS)
+		memmove(member->points, member->points + 1,
+			--member->count * sizeof(member->points[0]));
+	member->points[member->count++] = (struct ensemble_point){
+		.at_ns = sample->middle_ns,
+		.offset_ns = sample->offset_ns,
+		.delay_ns = sample->delay_ns,
+		.suspect = suspect,
+	};
+	member->has_news = true;
+}
+
+/* Successive round trips differ by 1.5 mean queues. The difference contains no
+ * clock, and a new route changes only one of them. */
+static double measure_jitter_ns(const struct ensemble_member *member)
+{
+	const uint32_t count = member->count - 1;
+	int64_t steps_ns[ENSEMBLE_POINTS] = {0};
+	int64_t most_ns, sum_ns = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		steps_ns[i] = llabs(member->points[i + 1].delay_ns -
+				    member->points[i].delay_ns);
+	most_ns = 5 * queues_median(steps_ns, count);
+	for (uint32_t i = 0; i < count; i++)
+		sum_ns += MIN(steps_ns[i], most_ns);
+	return fmax((double)sum_ns / count / 1.5, JITTER_LEAST_NS);
+}
+
+/* -- one model ------------------------------------------------------------- */
+
+/* All walls move together, by the drift and by its random walk. */
+static void predict(struct model *model, double age_s)
+{
+	double(*p)[STATES] = model->covariance;
+	const double walk = square(model->wander_ppb) * age_s;
+	const double shared = square(age_s) * (p[DRIFT][DRIFT] + walk / 3);
+
+	for (uint32_t i = 1; i < model->states; i++)
+		for (uint32_t k = 1; k < model->states; k++)
+			p[i][k] += age_s * (p[DRIFT][i] + p[DRIFT][k]) + shared;
+	for (uint32_t i = 1; i < model->states; i++) {
+		model->mean[i] += model->mean[DRIFT] * age_s;
+		p[DRIFT][i] += age_s * (p[DRIFT][DRIFT] + walk / 2);
+		p[i][DRIFT] = p[DRIFT][i];
+	}
+	p[DRIFT][DRIFT] += walk;
+}
+
+/* One direction of an exchange. */
+struct packet {
+	uint32_t wall;
+	double turn; /* 1: upper, -1: lower */
+	double y_ns, jitter_ns;
+};
+
+static double excess_of(const struct model *model, const struct packet *packet)
+{
+	return packet->turn * (packet->y_ns - model->mean[packet->wall]);
+}
+
+static double sigma_of(const struct model *model, const struct packet *packet)
+{
+	return sqrt(fmax(model->covariance[packet->wall][packet->wall], 0) +
+		    square(model->shape.noise * packet->jitter_ns));
+}
+
+static bool is_early(const struct model *model, const struct packet *packet)
+{
+	return -excess_of(model, packet) >
+	       FITTING_SIGMAS * sigma_of(model, packet) + packet->jitter_ns;
+}
+
+static void begin_wall(struct model *model, const struct packet *packet)
+{
+	const uint32_t wall = packet->wall;
+
+	for (uint32_t i = 0; i < model->states; i++)
+		model->covariance[wall][i] = model->covariance[i][wall] = 0;
+	model->covariance[wall][wall] = square(packet->jitter_ns);
+	model->mean[wall] = packet->y_ns - packet->turn * model->shape.queue *
+						   packet->jitter_ns;
+}
+
+static void observe(struct model *model, const struct packet *packet)
+{
+	const double sigma_ns = sigma_of(model, packet);
+	const double sigmas = excess_of(model, packet) / sigma_ns;
+	const struct queues_posterior got = queues_posterior(
+		sigmas, model->shape.queue * packet->jitter_ns / sigma_ns);
+	double gain[STATES];
+
+	for (uint32_t i = 0; i < model->states; i++)
+		gain[i] = model->covariance[packet->wall][i] / sigma_ns;
+	for (uint32_t i = 0; i < model->states; i++) {
+		model->mean[i] += packet->turn * gain[i] * got.mean;
+		for (uint32_t k = 0; k < model->states; k++)
+			model->covariance[i][k] -=
+				gain[i] * gain[k] * (1 - got.variance);
+	}
+	model->score += fmax(got.score - log(model->shape.queue), CHANGE_SCORE);
+}
+
+/* The member is the m-th of the fit. */
+static void take_point(struct model *model,
+		       const struct ensemble_member *member, uint32_t m,
+		       uint32_t index)
+{
+	const struct ensemble_point *point = &member->points[index];
+	const double y_ns =
+		(double)(point->offset_ns - member->points[0].offset_ns);
+	const double half_ns = (double)point->delay_ns / 2;
+	const struct packet both[] = {
+		{1 + 2 * m, 1, y_ns + half_ns, member->jitter_ns},
+		{2 + 2 * m, -1, y_ns - half_ns, member->jitter_ns},
+	};
+	/* The round trip needs no prediction of the clock. */
+	const double longer_ns =
+		excess_of(model, &both[0]) + excess_of(model, &both[1]);
+	const double far_ns = LATE_JITTERS * member->jitter_ns;
+
+	if (longer_ns <= far_ns)
+		model->late_count[m] = 0;
+	else if (!point->suspect)
+		model->late_count[m]++;
+	if (index == 0 || model->late_count[m] >= DETOUR_POINTS ||
+	    longer_ns < -far_ns || is_early(model, &both[0]) ||
+	    is_early(model, &both[1])) {
+		begin_wall(model, &both[0]);
+		begin_wall(model, &both[1]);
+		model->late_count[m] = 0;
+		model->score += CHANGE_SCORE;
+	} else if (longer_ns <= far_ns) {
+		observe(model, &both[0]);
+		observe(model, &both[1]);
+	} else {
+		model->score += LATE_SCORE;
+	}
+}
+
+/* Takes all points in the order of their time, from at_ns on. */
+static void replay(struct model *model, struct ensemble_member *const *members,
+		   uint32_t count, int64_t at_ns)
+{
+	uint32_t taken[ENSEMBLE_MEMBERS] = {0};
+
+	for (;;) {
+		int64_t next_ns = INT64_MAX;
+		uint32_t next = count;
+
+		for (uint32_t m = 0; m < count; m++)
+			if (taken[m] < members[m]->count &&
+			    members[m]->points[taken[m]].at_ns < next_ns) {
+				next_ns = members[m]->points[taken[m]].at_ns;
+				next = m;
+			}
+		if (next == count)
+			return;
+		predict(model, (double)(next_ns - at_ns) / 1e9);
+		take_point(model, members[next], next, taken[next]++);
+		at_ns = next_ns;
+	}
+}
+
+/* -- all models ------------------------------------------------------------ */
+
+struct average {
+	double best_score; /* it has the weight 1 */
+	struct moments drift, log_wander, offsets[ENSEMBLE_MEMBERS];
+};
+
+/* The earlier weights shrink by `kept`. Either that or `weight` is 1. */
+static void gather(struct moments *sum, double kept, double weight, double mean,
+		   double variance)
+{
+	const double before = sum->weight * kept, apart = mean - sum->mean;
+
+	sum->weight = before + weight;
+	sum->mean += apart * weight / sum->weight;
+	sum->scatter = sum->scatter * kept +
+		       weight * (fmax(variance, 0) +
+				 square(apart) * before / sum->weight);
+}
+
+static void weigh(struct average *average, const struct model *model)
+{
+	const double(*p)[STATES] = model->covariance;
+	const double best = fmax(average->best_score, model->score);
+	const double kept = exp(average->best_score - best);
+	const double weight = exp(model->score - best);
+
+	average->best_score = best;
+	gather(&average->drift, kept, weight, model->mean[DRIFT],
+	       p[DRIFT][DRIFT]);
+	gather(&average->log_wander, kept, weight, log(model->wander_ppb), 0);
+	for (uint32_t i = 1; i < model->states; i += 2)
+		gather(&average->offsets[i / 2], kept, weight,
+		       (model->mean[i] + model->mean[i + 1]) / 2,
+		       (p[i][i] + 2 * p[i][i + 1] + p[i + 1][i + 1]) / 4);
+}
+
+static void store_fit(struct ensemble_member *member,
+		      const struct average *average, uint32_t m, int64_t at_ns)
+{
+	const struct moments *offset = &average->offsets[m];
+	const struct moments *drift = &average->drift;
+
+	member->has_news = false;
+	member->fitted = true;
+	member->at_ns = at_ns;
+	member->offset_ns = member->points[0].offset_ns + llround(offset->mean);
+	member->offset_sigma_ns = sqrt(offset->scatter / offset->weight);
+	member->drift_ppb = drift->mean;
+	member->drift_sigma_ppb = sqrt(drift->scatter / drift->weight);
+	member->wander_ppb = exp(average->log_wander.mean);
+}
+
+void ensemble_fit(struct ensemble_member *const *members, uint32_t count,
+		  double drift_ppb, double sigma_ppb)
+{
+	struct average average = {.best_score = -INFINITY};
+	int64_t first_ns = INT64_MAX, last_ns = INT64_MIN;
+
+	CHECK(count >= 1 && count <= ENSEMBLE_MEMBERS);
+	for (uint32_t m = 0; m < count; m++) {
+		struct ensemble_member *member = members[m];
+
+		CHECK(member->count >= ENSEMBLE_POINTS_LEAST);
+		member->jitter_ns = measure_jitter_ns(member);
+		first_ns = MIN(first_ns, member->points[0].at_ns);
+		last_ns = MAX(last_ns, member->points[member->count - 1].at_ns);
+	}
+	sigma_ppb += GUESS_FADES_PPB_PER_S * (double)(last_ns - first_ns) / 1e9;
+	for (uint32_t i = 0; i < MODELS; i++) {
+		const double wander_ppb = wanders_ppb[i / SHAPES];
+		struct model model = {
+			.shape = shapes[i % SHAPES],
+			.wander_ppb = wander_ppb,
+			/* Most oscillators are crystals, which wander little.
+			 */
+			.score = -log(fmax(wander_ppb, 1)),
+			.states = 1 + 2 * count,
+			.mean = {drift_ppb},
+			.covariance = {{square(sigma_ppb)}},
+		};
+
+		replay(&model, members, count, first_ns);
+		weigh(&average, &model);
+	}
+	for (uint32_t m = 0; m < count; m++)
+		store_fit(members[m], &average, m, last_ns);
+}
+
+int64_t ensemble_offset_at(const struct ensemble_member *member, int64_t raw_ns)
+{
+	return member->offset_ns + llround((double)(raw_ns - member->at_ns) *
+					   member->drift_ppb / 1e9);
+}
+
+double ensemble_sigma_at_ns(const struct ensemble_member *member,
+			    int64_t raw_ns)
+{
+	const double age_s = fmax((double)(raw_ns - member->at_ns) / 1e9, 0);
+
+	return sqrt(square(member->offset_sigma_ns) +
+		    square(member->drift_sigma_ppb * age_s) +
+		    square(member->wander_ppb * age_s) * age_s / 3);
+}
+
+/* wander x age^1.5 / sqrt(3) = jitter */
+double ensemble_memory_s(const struct ensemble_member *member)
+{
+	return cbrt(3 * square(member->jitter_ns / member->wander_ppb));
+}
