@@ -100,7 +100,8 @@ static const struct timesync_clock *host_ntp_clock(void *ctx)
 	struct daemon *daemon = ctx;
 
 	daemon->served =
-		aim_served(&daemon->shown.aim, &daemon->shown.fallback);
+		aim_served(&daemon->shown.aim, &daemon->shown.fallback,
+			   clock_wall_ns() - clock_raw_ns());
 	return awake(daemon, &daemon->served);
 }
 

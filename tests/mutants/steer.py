@@ -16,12 +16,13 @@ SIMULATED = {
     'steer-holdover': (AIM, '>= AIM_HOLDOVER_NS', '>= 0'),
     'steer-leap': (AIM, 'held->leap != TIMESYNC_LEAP_NONE &&', 'false &&'),
     'steer-no-date': (AIM, '>= TIME_LEAST_NS', '>= 0'),
+    'steer-serve-voted': (AIM, '>= AIM_VOTE_NS', '>= 0'),
     'steer-bad-rate': (AIM, '#define FALLBACK_WRONG_PPB 1000000', '#define FALLBACK_WRONG_PPB PPB'),
     'steer-min-peers': ('timesyncd/core/utc.c', '.least = t->config.min_references', '.least = 0'),
     'steer-line-stays': ('timesyncd/core/utc.c', 'return line->started &&', 'return false &&'),
 }
 BY_UNIT_TEST = {
-    'steer-vote-first': (SYSCLOCK, '< SYSCLOCK_VOTE_NS', '< 0'),
+    'steer-vote-first': (SYSCLOCK, '|| !aim->voted', '|| aim == NULL'),
     'steer-next-look': (SYSCLOCK, 'units_scale_ppb(LOOK_LATEST_NS,', 'units_scale_ppb(0,'),
 }
 

@@ -179,6 +179,11 @@ void aim_update(struct aim *aim, const struct layers *layers,
 
 	aim->holds &= aim->held.disruptions == t->disruptions;
 	aim->proven = false;
+	if (aim->fell_back_ns == 0 && fallback->lost &&
+	    has_bound(&fallback->shown, raw_ns))
+		aim->fell_back_ns = raw_ns;
+	aim->voted = aim->fell_back_ns != 0 &&
+		     raw_ns - aim->fell_back_ns >= AIM_VOTE_NS;
 	if (knows_utc(t, raw_ns)) {
 		follow_utc(aim, t, raw_ns);
 	} else if (takes_shown(aim, layers->timeline, fallback, raw_ns)) {
@@ -197,7 +202,8 @@ struct interval aim_at(const struct aim *aim, int64_t raw_ns)
 }
 
 struct timesync_clock aim_served(const struct aim *aim,
-				 const struct fallback *fallback)
+				 const struct fallback *fallback,
+				 int64_t wall_offset_ns)
 {
 	const struct timesync_clock *served =
 		fallback->lost && aim->kind != AIM_NONE ? &aim->line
@@ -205,9 +211,12 @@ struct timesync_clock aim_served(const struct aim *aim,
 
 	if (!aim_serves_local(aim, fallback))
 		return *served;
+	if (!is_plausible(served) ||
+	    (!aim->voted && !aim->holds &&
+	     llabs(served->offset_ns - wall_offset_ns) > LOCAL_DISTANCE_NS))
+		return (struct timesync_clock){.quality = TIMESYNC_UNSYNCED};
 	return (struct timesync_clock){
-		.quality = is_plausible(served) ? served->quality
-						: TIMESYNC_UNSYNCED,
+		.quality = served->quality,
 		.asof_ns = served->asof_ns,
 		.offset_ns = served->offset_ns,
 		.drift_ppb = served->drift_ppb,

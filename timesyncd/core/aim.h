@@ -18,6 +18,8 @@
 
 /* An error of 1 ppm in the learnt rate adds up to 86 ms. */
 #define AIM_HOLDOVER_NS (86400 * NS_PER_SEC)
+/* storaged lets the wall clocks correct a fall-back 20 s after its start. */
+#define AIM_VOTE_NS (30 * NS_PER_SEC)
 
 enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC, AIM_HOLDOVER, AIM_FALLBACK };
 
@@ -32,7 +34,9 @@ struct aim {
 
 	bool holds; /* `held` is a line of UTC, and no disruption followed */
 	struct timesync_clock held;
-	bool was_synced; /* CLUSTER, at some update */
+	bool was_synced;      /* CLUSTER, at some update */
+	int64_t fell_back_ns; /* raw: the first fall-back began; 0: none yet */
+	bool voted;	      /* that was AIM_VOTE_NS ago */
 
 	/* The rate of UTC against raw. The shell keeps it across reboots. */
 	bool has_learnt;
@@ -60,8 +64,10 @@ static inline bool aim_serves_local(const struct aim *aim,
 	return fallback->lost && aim->kind != AIM_UTC;
 }
 
-/* The clock for NTP clients. */
+/* The clock for NTP clients; wall_offset_ns is the wall clock minus raw. Before
+ * the vote, they get no fall-back that this host's clock contradicts. */
 struct timesync_clock aim_served(const struct aim *aim,
-				 const struct fallback *fallback);
+				 const struct fallback *fallback,
+				 int64_t wall_offset_ns);
 
 #endif

@@ -176,11 +176,10 @@ static bool may_join(const struct sysclock *s)
 }
 
 /* The same for a fall-back. It is no update, so UTC may step the clock later. */
-static bool steps_to_fallback(struct sysclock *s, int64_t away_ns)
+static bool steps_to_fallback(struct sysclock *s, const struct aim *aim,
+			      int64_t away_ns)
 {
-	if (s->start.fallback_ns == 0)
-		s->start.fallback_ns = s->raw_ns;
-	if (!may_join(s) || s->raw_ns - s->start.fallback_ns < SYSCLOCK_VOTE_NS)
+	if (!may_join(s) || !aim->voted)
 		return false;
 	s->start.joined = true;
 	return llabs(away_ns) > s->config.step_threshold_ns;
@@ -273,7 +272,7 @@ void sysclock_follow(struct sysclock *s, const struct aim *aim, int64_t raw_ns,
 
 	away_ns = now.low_ns + (now.high_ns - now.low_ns) / 2 - wall_ns;
 	if ((aim->kind == AIM_UTC && steps_to_utc(s, aim, away_ns)) ||
-	    (aim->kind == AIM_FALLBACK && steps_to_fallback(s, away_ns))) {
+	    (aim->kind == AIM_FALLBACK && steps_to_fallback(s, aim, away_ns))) {
 		step_ns = away_ns;
 		wall_ns += step_ns;
 		away_ns = 0;

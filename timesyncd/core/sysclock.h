@@ -39,8 +39,6 @@
 #define SYSCLOCK_UNKNOWN_US 16000000
 /* Answers come in bursts. Those within this time count as one update. */
 #define SYSCLOCK_UPDATE_NS (8 * NS_PER_SEC)
-/* storaged lets the wall clocks correct a fall-back 20 s after its start. */
-#define SYSCLOCK_VOTE_NS (30 * NS_PER_SEC)
 
 struct sysclock_config {
 	int64_t max_slew_ppb;
@@ -63,7 +61,6 @@ struct sysclock {
 		int64_t updates;
 		int64_t updated_ns;  /* raw: measurement of the last update */
 		int64_t set_ns;	     /* raw: no older measurement steps it */
-		int64_t fallback_ns; /* raw: the first look at one; 0: none */
 		bool joined;	     /* a fall-back has had its turn to step */
 	} start;
 	enum timesync_leap leap; /* that the kernel is to make */

@@ -233,6 +233,11 @@ static void begin(uint64_t seed)
 	prng_seed(&w.prng, seed);
 }
 
+static struct timesync_clock served(void)
+{
+	return aim_served(&w.aim, &w.fallback, w.wall_ns - w.raw_ns);
+}
+
 static void settle(void)
 {
 	w.silent = false;
@@ -330,12 +335,14 @@ a_fallback_without_a_date_is_neither_followed_nor_served(void **state)
 	boot(0, 20 * S);
 	lead(2, 100 * S);
 	EXPECT(run(60 * S) == 0);
-	EXPECT(aim_served(&w.aim, &w.fallback).quality == TIMESYNC_UNSYNCED);
-	lead(3, w.utc_ns + 9 * S);
+	EXPECT(served().quality == TIMESYNC_UNSYNCED);
+	boot(0, 20 * S);
+	lead(2, w.utc_ns + 9 * S);
+	EXPECT(run(25 * S) == 0 && served().quality == TIMESYNC_UNSYNCED);
 	run(60 * S);
 	EXPECT(llabs(error_ns() - 9 * S) < MS && !w.kernel.synchronised);
-	EXPECT(aim_served(&w.aim, &w.fallback).quality == TIMESYNC_HOLDOVER);
-	EXPECT(aim_served(&w.aim, &w.fallback).bound_ns == S);
+	EXPECT(served().quality == TIMESYNC_HOLDOVER);
+	EXPECT(served().bound_ns == S);
 	settle();
 }
 

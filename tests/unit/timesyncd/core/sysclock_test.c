@@ -323,6 +323,7 @@ static void a_fallback_steps_once_after_the_vote_and_utc_again(void **state)
 	host.sysclock.config.step_limit = 1;
 	seconds(&host, TIMESYNC_HOLDOVER, 25);
 	assert_true(host.steps == 0 && host.sysclock.rate_ppb == 0);
+	host.aim.voted = true;
 	seconds(&host, TIMESYNC_HOLDOVER, 25);
 	assert_true(host.steps == 1 && away_ns(&host) < SYSCLOCK_NEAR_NS);
 	assert_int_equal(host.sysclock.maxerror_us, SYSCLOCK_UNKNOWN_US);
