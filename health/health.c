@@ -165,6 +165,16 @@ static void look_for_founders(struct findings *found)
 
 /* --- the line --- */
 
+/* Higher is worse. */
+static int clock_rank(const DistributedFs__TimesyncStatus *clock)
+{
+	if (strcmp(clock->quality, "SYNCED") == 0)
+		return 0;
+	if (strcmp(clock->quality, "HOLDOVER") != 0)
+		return 3;
+	return strcmp(clock->utc_quality, "UNSYNCED") == 0 ? 2 : 1;
+}
+
 /* The widest bound among the nodes: the honest one. */
 static void clock_summary(const struct findings *found, char text[64])
 {
@@ -179,9 +189,9 @@ static void clock_summary(const struct findings *found, char text[64])
 
 		if (clock == NULL)
 			continue;
-		if (worst == NULL || (strcmp(worst->quality, "SYNCED") == 0 &&
-				      (strcmp(clock->quality, "SYNCED") != 0 ||
-				       clock->bound_ns > worst->bound_ns)))
+		if (worst == NULL || clock_rank(clock) > clock_rank(worst) ||
+		    (clock_rank(clock) == clock_rank(worst) &&
+		     clock->bound_ns > worst->bound_ns))
 			worst = clock;
 	}
 	if (worst == NULL)
@@ -191,7 +201,10 @@ static void clock_summary(const struct findings *found, char text[64])
 			 units_format_duration(worst->bound_ns, bound,
 					       sizeof(bound)));
 	else
-		snprintf(text, 64, "clock %s", worst->quality);
+		snprintf(text, 64, "clock %s%s", worst->quality,
+			 strcmp(worst->utc_quality, "UNSYNCED") == 0
+				 ? ", UTC unknown"
+				 : "");
 }
 
 /* Only the leader's storaged reports file time. NULL: it did not answer. */

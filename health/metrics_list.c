@@ -48,6 +48,8 @@ const struct metrics_row metrics_rows[] = {
 	CLOCK("stratum", "clock_stratum",
 	      "Distance from the node that carries cluster time, which has 1; "
 	      "0: no bound."),
+	CLOCK("timeline_bound_ns", "clock_timeline_bound_seconds",
+	      "Error bound of the timeline, which orders events; 0: none."),
 	CLOCK("utc_sources", "clock_utc_sources",
 	      "External references that agree."),
 	CLOCK("poll_ns", "clock_poll_seconds",

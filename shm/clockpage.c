@@ -37,6 +37,19 @@ static void read_utc(const struct clockpage *page, struct clock_utc *utc)
 	utc->life_ms = SEQLOCK_GET(page->utc_life_ms);
 }
 
+static void read_second(const struct clockpage *page, struct clock_second *s)
+{
+	s->quality = (enum clock_quality)SEQLOCK_GET(page->second_quality);
+	s->disruptions = SEQLOCK_GET(page->second_disruptions);
+	s->epoch = SEQLOCK_GET(page->second_epoch);
+	s->asof_ns = SEQLOCK_GET(page->second_asof_ns);
+	s->offset_ns = SEQLOCK_GET(page->second_offset_ns);
+	s->bound_ns = SEQLOCK_GET(page->second_bound_ns);
+	s->drift_ppb = SEQLOCK_GET(page->second_drift_ppb);
+	s->growth_ppb = SEQLOCK_GET(page->second_growth_ppb);
+	s->void_after_ns = SEQLOCK_GET(page->second_void_after_ns);
+}
+
 static void read_fields(const struct clockpage *page, struct clock_sample *s)
 {
 	s->quality = (enum clock_quality)SEQLOCK_GET(page->quality);
@@ -61,6 +74,7 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	s->high_inset_ppb = SEQLOCK_GET(page->high_inset_ppb);
 	read_tsc(page, &s->tsc);
 	read_utc(page, &s->utc);
+	read_second(page, &s->second);
 }
 
 enum rfs_err clockpage_read(const struct clockpage *page,
@@ -114,6 +128,19 @@ static void write_utc(struct clockpage *page, const struct clock_utc *utc)
 	SEQLOCK_PUT(page->utc_life_ms, utc->life_ms);
 }
 
+static void write_second(struct clockpage *page, const struct clock_second *s)
+{
+	SEQLOCK_PUT(page->second_quality, (uint32_t)s->quality);
+	SEQLOCK_PUT(page->second_disruptions, s->disruptions);
+	SEQLOCK_PUT(page->second_epoch, s->epoch);
+	SEQLOCK_PUT(page->second_asof_ns, s->asof_ns);
+	SEQLOCK_PUT(page->second_offset_ns, s->offset_ns);
+	SEQLOCK_PUT(page->second_bound_ns, s->bound_ns);
+	SEQLOCK_PUT(page->second_drift_ppb, s->drift_ppb);
+	SEQLOCK_PUT(page->second_growth_ppb, s->growth_ppb);
+	SEQLOCK_PUT(page->second_void_after_ns, s->void_after_ns);
+}
+
 void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 {
 	int64_t slowest_ppb = s->drift_ppb - (int64_t)s->growth_ppb;
@@ -150,6 +177,7 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	SEQLOCK_PUT(page->high_inset_ppb, s->high_inset_ppb);
 	write_tsc(page, &s->tsc);
 	write_utc(page, &s->utc);
+	write_second(page, &s->second);
 	seqlock_write_end(&page->seq, odd);
 }
 
@@ -191,6 +219,23 @@ struct interval clock_sample_ends_at(const struct clock_sample *s,
 	at.low_ns += s->low_inset_ns + scale(age_ns, s->low_inset_ppb);
 	at.high_ns -= s->high_inset_ns + scale(age_ns, s->high_inset_ppb);
 	return at;
+}
+
+struct clock_sample clock_sample_second(const struct clock_sample *s)
+{
+	return (struct clock_sample){
+		.quality = s->second.quality,
+		.disruptions = s->second.disruptions,
+		.epoch = s->second.epoch,
+		.asof_ns = s->second.asof_ns,
+		.offset_ns = s->second.offset_ns,
+		.bound_ns = s->second.bound_ns,
+		.drift_ppb = s->second.drift_ppb,
+		.growth_ppb = s->second.growth_ppb,
+		.void_after_ns = s->second.void_after_ns,
+		.slept_ns = s->slept_ns,
+		.vm_marker = s->vm_marker,
+	};
 }
 
 static int64_t line_at(const struct clock_sample *s, int64_t raw_ns)

@@ -78,6 +78,23 @@ struct clock_utc {
 	enum clock_quality quality;
 };
 
+#define CLOCKPAGE_UTC_EPOCH (UINT64_C(1) << 62)
+
+/* A second clock of the same model. In the file it is that of
+ * rfsclock_timeline(). On the daemons' page it repeats the file's cluster time.
+ * Writers before 0.12.0 leave it zero, which is UNSYNCED. */
+struct clock_second {
+	enum clock_quality quality;
+	uint32_t disruptions;
+	uint64_t epoch;
+	int64_t asof_ns;
+	int64_t offset_ns;
+	int64_t bound_ns;
+	int32_t drift_ppb;
+	uint32_t growth_ppb;
+	int64_t void_after_ns;
+};
+
 /* A copy of the published clock, for readers. */
 struct clock_sample {
 	enum clock_quality quality;
@@ -103,6 +120,7 @@ struct clock_sample {
 	uint32_t low_inset_ppb, high_inset_ppb;
 	struct clock_tsc tsc;
 	struct clock_utc utc;
+	struct clock_second second;
 };
 
 /* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION,
@@ -158,7 +176,16 @@ struct clockpage {
 	_Atomic uint32_t utc_quality;
 	/* offset 320: zero in the pages of writers before 0.9.0 */
 	_Atomic uint64_t vm_marker;
-	uint8_t reserved1[56];
+	/* offset 328: struct clock_second */
+	_Atomic uint32_t second_quality;
+	_Atomic uint32_t second_disruptions;
+	_Atomic uint64_t second_epoch;
+	_Atomic int64_t second_asof_ns;
+	_Atomic int64_t second_offset_ns;
+	_Atomic int64_t second_bound_ns;
+	_Atomic int32_t second_drift_ppb;
+	_Atomic uint32_t second_growth_ppb;
+	_Atomic int64_t second_void_after_ns;
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 384, "six cache lines");
@@ -172,6 +199,7 @@ _Static_assert(offsetof(struct clockpage, tsc_base) == 192, "layout v2");
 _Static_assert(offsetof(struct clockpage, tsc_error_ns) == 256, "layout v2");
 _Static_assert(offsetof(struct clockpage, slept_ns) == 272, "layout v2");
 _Static_assert(offsetof(struct clockpage, utc_offset_ns) == 296, "layout v2");
+_Static_assert(offsetof(struct clockpage, second_epoch) == 336, "layout v2");
 _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "readers must not take a lock");
 
 /* Copy one consistent sample out of a mapped page.
@@ -200,6 +228,9 @@ struct interval clock_sample_at(const struct clock_sample *sample,
 /* The same, as narrow as is proven. Its middle is no estimate, and may go back. */
 struct interval clock_sample_ends_at(const struct clock_sample *sample,
 				     int64_t raw_ns);
+
+/* The second clock as a sample of its own. */
+struct clock_sample clock_sample_second(const struct clock_sample *sample);
 
 /* Sets sample->utc from a sample whose line is UTC. */
 void clock_sample_set_utc(struct clock_sample *sample,

@@ -568,6 +568,16 @@ int rfsclock_utc(struct rfsclock *clock, struct rfsclock_interval *now)
 	return err;
 }
 
+int rfsclock_timeline(struct rfsclock *clock, struct rfsclock_interval *now)
+{
+	struct clock_sample sample = {.quality = CLOCK_UNSYNCED};
+	int err = read_sample(clock, &sample);
+
+	sample = clock_sample_second(&sample);
+	fill_interval(clock, now, &sample, clock_raw_ns());
+	return err;
+}
+
 int rfsclock_use_tsc(struct rfsclock *clock, bool use)
 {
 	if (use && !tsc_is_invariant())
@@ -604,8 +614,8 @@ static void nap(int64_t for_ns)
 	nanosleep(&pause, NULL);
 }
 
-int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
-			     int64_t timeout_ns)
+static int wait_by(int (*reading)(struct rfsclock *, struct rfsclock_interval *),
+		   struct rfsclock *clock, int64_t ts_ns, int64_t timeout_ns)
 {
 	int64_t start_ns = clock_raw_ns();
 
@@ -614,7 +624,7 @@ int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
 		int64_t left_ns = NAP_MAX_NS;
 		int64_t waited_ns = clock_raw_ns() - start_ns;
 
-		(void)now_at_once(clock, &now);
+		(void)reading(clock, &now);
 		if (now.earliest_ns > ts_ns)
 			return 0;
 		if (timeout_ns >= 0 && waited_ns >= timeout_ns)
@@ -626,6 +636,18 @@ int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
 			left_ns = timeout_ns - waited_ns;
 		nap(left_ns);
 	}
+}
+
+int rfsclock_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
+			     int64_t timeout_ns)
+{
+	return wait_by(rfsclock_now, clock, ts_ns, timeout_ns);
+}
+
+int rfsclock_timeline_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
+				      int64_t timeout_ns)
+{
+	return wait_by(rfsclock_timeline, clock, ts_ns, timeout_ns);
 }
 
 static bool reads_tsc(struct rfsclock *clock, const struct clock_tsc *tsc)

@@ -92,6 +92,16 @@ int rfsclock_ends(struct rfsclock *clock, struct rfsclock_interval *now);
  * without an external reference, and while cluster time goes on without it. */
 int rfsclock_utc(struct rfsclock *clock, struct rfsclock_interval *now);
 
+/* As rfsclock_now(), but slower, and the interval contains the cluster's
+ * timeline. It orders events among the cluster's hosts, and no external
+ * reference widens it. Its values are no dates: compare them only with each
+ * other. It is UNSYNCED while this host hears no majority. */
+int rfsclock_timeline(struct rfsclock *clock, struct rfsclock_interval *now);
+
+/* As rfsclock_wait_until_past(), for a value of rfsclock_timeline(). */
+int rfsclock_timeline_wait_until_past(struct rfsclock *clock, int64_t ts_ns,
+				      int64_t timeout_ns);
+
 #ifdef __cplusplus
 }
 #endif

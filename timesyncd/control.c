@@ -109,13 +109,34 @@ static uint32_t fill_references(struct answer *answer, uint32_t count,
 	return count;
 }
 
+/* As a reader of the page finds it: a sample may have ended. */
+static char *quality_at(const struct timesync_clock *clock, int64_t raw_ns)
+{
+	const bool ended = clock->quality != TIMESYNC_DISRUPTED &&
+			   interval_is_empty(timesync_clock_at(clock, raw_ns));
+
+	return (char *)quality_names[ended ? TIMESYNC_UNSYNCED : clock->quality];
+}
+
+static void fill_timeline(DistributedFs__TimesyncStatus *status,
+			  const struct timesync_clock *clock, int64_t raw_ns)
+{
+	const struct interval now = timesync_clock_at(clock, raw_ns);
+
+	status->timeline_quality = quality_at(clock, raw_ns);
+	if (interval_is_empty(now))
+		return;
+	status->timeline_bound_ns = (now.high_ns - now.low_ns) / 2;
+	status->timeline_ns = now.low_ns + status->timeline_bound_ns;
+}
+
 static void fill_clock(DistributedFs__TimesyncStatus *status,
 		       const struct daemon *daemon, int64_t raw_ns)
 {
 	const struct timesync_clock *clock = shown_clock(&daemon->shown);
 	struct interval now = timesync_clock_at(clock, raw_ns);
 
-	status->quality = (char *)quality_names[clock->quality];
+	status->quality = quality_at(clock, raw_ns);
 	status->why = (char *)shown_why(&daemon->shown, &daemon->layers);
 	status->epoch = clock->epoch;
 	status->leader = daemon->watch.leader;
@@ -147,7 +168,7 @@ static void fill_utc(DistributedFs__TimesyncStatus *status,
 
 	if (daemon->layers.utc == NULL && utc->epoch != REFERENCE_EPOCH)
 		return;
-	status->utc_quality = (char *)quality_names[utc->quality];
+	status->utc_quality = quality_at(utc, raw_ns);
 	status->utc_why = (char *)timesync_why(daemon->timesync);
 	status->utc_bound_ns = interval_is_empty(timesync_clock_at(utc, raw_ns))
 				       ? -1
@@ -272,6 +293,7 @@ enum rfs_err control_answer_status(void *ctx,
 	distributed_fs__timesync_status__init(&answer.status);
 	answer.status.node = daemon->config.self;
 	fill_clock(&answer.status, daemon, raw_ns);
+	fill_timeline(&answer.status, &daemon->ordering.shown, raw_ns);
 	fill_packets(&answer.status, daemon);
 	fill_corrections(&answer.status, daemon, raw_ns);
 	fill_cost(&answer.status, daemon, raw_ns);

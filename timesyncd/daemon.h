@@ -11,6 +11,7 @@
 #include "common/os/keys.h"
 #include "proto/control_server.h"
 #include "proto/supervised.h"
+#include "timesyncd/core/ordering.h"
 #include "timesyncd/output/boundlog.h"
 #include "timesyncd/output/clockbound.h"
 #include "timesyncd/peers/complaints.h"
@@ -37,6 +38,9 @@ struct daemon {
 	struct layers layers;
 	/* The layer that has all sources: UTC, or else the timeline. */
 	struct timesync *timesync;
+	/* layers.timeline, or on a follower that of core/tierline.h. */
+	struct timesync *timeline;
+	struct ordering ordering;
 	struct peers *peers;
 	struct tiers *tiers;
 	int roll_fd; /* HANDOUT_ROLL, until there is `tiers`; 0: none */

@@ -20,6 +20,7 @@
 #include "proto/sockets.h"
 #include "timesyncd/calls.h"
 #include "timesyncd/core/reference.h"
+#include "timesyncd/core/tierline.h"
 #include "timesyncd/daemon.h"
 #include "timesyncd/net/lookups.h"
 #include "timesyncd/store/driftfile.h"
@@ -78,6 +79,14 @@ static const struct timesync_clock *host_served_clock(void *ctx)
 	daemon->served = fallback_served(&daemon->shown.fallback,
 					 timesync_clock(daemon->layers.timeline),
 					 layers_utc(&daemon->layers));
+	return awake(daemon, &daemon->served);
+}
+
+static const struct timesync_clock *host_served_timeline(void *ctx)
+{
+	struct daemon *daemon = ctx;
+
+	daemon->served = ordering_confirmed(daemon->timeline);
 	return awake(daemon, &daemon->served);
 }
 
@@ -541,9 +550,11 @@ static enum rfs_err open_tiers(struct daemon *daemon,
 		.key = daemon->key,
 		.peers = daemon->peers,
 		.timesync = daemon->timesync,
+		.timeline = daemon->timeline,
 		.seed = ~daemon->settings.seed,
 		.exchanges = *exchanges,
 		.shown = host_shown,
+		.served_timeline = host_served_timeline,
 		.fallback = &daemon->shown.fallback,
 		.tick = step_tick,
 	};
@@ -576,6 +587,11 @@ static enum rfs_err open_layers(struct daemon *daemon)
 			clock_raw_ns()) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;
 	daemon->timesync = layers->utc != NULL ? layers->utc : layers->timeline;
+	daemon->timeline = layers->timeline;
+	if (daemon->followed != NULL)
+		daemon->timeline = tierline_new(layers->timeline, clock_raw_ns());
+	if (daemon->timeline == NULL)
+		return RFS_ERR_NOMEM;
 	open_mesh(daemon);
 	daemon->shown.plain = daemon->meshed;
 	return RFS_ERR_OK;
@@ -644,6 +660,8 @@ static void close_all(struct daemon *daemon)
 	references_free(daemon->references);
 	tiers_free(daemon->tiers);
 	peers_close(daemon->peers);
+	if (daemon->timeline != daemon->layers.timeline)
+		timesync_free(daemon->timeline);
 	layers_fini(&daemon->layers);
 	watch_fini(&daemon->watch);
 	shown_fini(&daemon->shown);

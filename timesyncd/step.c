@@ -87,9 +87,14 @@ void step_publish(struct daemon *daemon)
 	const struct layers *layers = &daemon->layers;
 	const struct timesync_clock *clock =
 		shown_update(&daemon->shown, layers);
+	const struct timesync_clock confirmed =
+		ordering_confirmed(daemon->timeline);
 
-	publish_clocks(&daemon->publish, timesync_clock(layers->timeline),
-		       layers_utc(layers), clock, daemon->last.slept_ns);
+	publish_clocks(
+		&daemon->publish, timesync_clock(layers->timeline),
+		layers_utc(layers), clock,
+		ordering_show(&daemon->ordering, &confirmed, clock_raw_ns()),
+		daemon->last.slept_ns);
 	steer_host_clock(daemon);
 	boundlog_add(&daemon->boundlog, shown_utc_clock(&daemon->shown));
 	clockbound_update(&daemon->clockbound);
@@ -131,6 +136,8 @@ void step_core(struct daemon *daemon, struct timesync_event *event)
 		step_poll_clocks(daemon);
 	event->raw_ns = clock_raw_ns();
 	layers_step(&daemon->layers, event, utc_with(daemon, event), &effects);
+	if (daemon->followed != NULL)
+		tiers_step_timeline(daemon->tiers, event, &effects);
 	if (effects.publish)
 		step_publish(daemon);
 	for (uint32_t i = 0; i < effects.ask_count; i++)

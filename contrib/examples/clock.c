@@ -14,6 +14,7 @@ int main(int argc, char **argv)
 	static const char *const names[] = { "unsynced", "holdover", "synced",
 					     "disrupted" };
 	struct rfsclock_status status;
+	struct rfsclock_interval line;
 	struct rfsclock *clock;
 	int err = rfsclock_open(path, &clock);
 
@@ -36,6 +37,12 @@ int main(int argc, char **argv)
 			       "yes" :
 			       "no");
 	}
+	/* A commit wait: afterwards every host gets a greater stamp. */
+	if (rfsclock_timeline(clock, &line) == 0 &&
+	    line.latest_ns != INT64_MAX &&
+	    rfsclock_timeline_wait_until_past(clock, line.latest_ns,
+					      1000000000) == 0)
+		printf("stamp %" PRId64 "\n", line.latest_ns);
 	rfsclock_close(clock);
 	return 0;
 }

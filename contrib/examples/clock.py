@@ -29,6 +29,9 @@ class Clock:
             ctypes.c_char_p, ctypes.POINTER(ctypes.c_void_p)]
         self.lib.rfsclock_now.argtypes = [
             ctypes.c_void_p, ctypes.POINTER(Interval)]
+        self.lib.rfsclock_timeline.argtypes = self.lib.rfsclock_now.argtypes
+        self.lib.rfsclock_timeline_wait_until_past.argtypes = [
+            ctypes.c_void_p, ctypes.c_int64, ctypes.c_int64]
         self.lib.rfsclock_close.argtypes = [ctypes.c_void_p]
         self.lib.rfsclock_close.restype = None
         self.handle = ctypes.c_void_p()
@@ -47,6 +50,18 @@ class Clock:
                                           ctypes.byref(interval)))
         return interval
 
+    def timeline(self) -> Interval:
+        """The interval that orders events among the cluster's hosts."""
+        interval = Interval()
+        self._check(self.lib.rfsclock_timeline(self.handle,
+                                               ctypes.byref(interval)))
+        return interval
+
+    def timeline_wait_until_past(self, ts_ns: int, timeout_ns: int) -> None:
+        """Afterwards every host reads a latest_ns above ts_ns."""
+        self._check(self.lib.rfsclock_timeline_wait_until_past(
+            self.handle, ts_ns, timeout_ns))
+
     def close(self):
         """Give the page back."""
         self.lib.rfsclock_close(self.handle)
@@ -63,6 +78,10 @@ def main():
     if names[now.quality & 3] in ("synced", "holdover"):
         print("earliest", now.earliest_ns)
         print("latest", now.latest_ns)
+    line = clock.timeline()
+    if names[line.quality & 3] in ("synced", "holdover"):
+        clock.timeline_wait_until_past(line.latest_ns, 10**10)
+        print("stamp", line.latest_ns)
     clock.close()
 
 

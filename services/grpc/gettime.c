@@ -61,6 +61,17 @@ static void fill(DistributedFs__TimeReply *reply,
 	reply->growth_ppb = status->growth_ppb;
 }
 
+static void fill_timeline(DistributedFs__TimeReply *reply,
+			  struct rfsclock *clock)
+{
+	struct rfsclock_interval now;
+
+	if (rfsclock_timeline(clock, &now) != 0 || now.latest_ns == INT64_MAX)
+		return;
+	reply->timeline_earliest_ns = now.earliest_ns;
+	reply->timeline_latest_ns = now.latest_ns;
+}
+
 void gettime_handle(struct h2_call *call, void *ctx, const uint8_t *body,
 		    size_t bytes)
 {
@@ -79,6 +90,7 @@ void gettime_handle(struct h2_call *call, void *ctx, const uint8_t *body,
 		inquiry_ask(services->timesyncd, call, refuse);
 	} else {
 		fill(&reply, &status);
+		fill_timeline(&reply, services->clock);
 		reply.node = services->node;
 		reply.receive_raw_ns = h2_call_received_ns(call);
 		/* Over microseconds the drift is nothing. */

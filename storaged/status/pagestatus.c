@@ -74,18 +74,12 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 
 	if (!runtime_read_clock(rt, &sample))
 		return NULL;
-	now = clock_sample_utc_at(&sample, clock_raw_ns());
-	const bool has_utc = !interval_is_empty(now);
+	sample = clock_sample_second(&sample);
+	now = clock_sample_at(&sample, clock_raw_ns());
+	const bool has_utc = sample.epoch == CLOCKPAGE_UTC_EPOCH;
 	const bool wants_utc =
 		rt->config->time_sync.reference != CONFIG_REFERENCE_CLUSTER;
 
-	/* As timesyncd shows it (timesyncd/core/fallback.h). */
-	if (has_utc)
-		sample.quality = sample.utc.quality;
-	else
-		now = clock_sample_at(&sample, clock_raw_ns());
-	if (wants_utc && !has_utc && sample.quality == CLOCK_SYNCED)
-		sample.quality = CLOCK_HOLDOVER;
 	if (now.low_ns > now.high_ns && sample.quality != CLOCK_DISRUPTED)
 		sample.quality = CLOCK_UNSYNCED;
 	distributed_fs__timesync_status__init(&timesync);
@@ -95,7 +89,9 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 		timesync.bound_ns = (now.high_ns - now.low_ns) / 2;
 	if (wants_utc) {
 		timesync.utc_quality = has_utc ? timesync.quality : "UNSYNCED";
-		timesync.utc_bound_ns = has_utc ? timesync.bound_ns : -1;
+		timesync.utc_bound_ns = has_utc && !interval_is_empty(now)
+						? timesync.bound_ns
+						: -1;
 	}
 	return &timesync;
 }

@@ -13,7 +13,7 @@
 /* With from_page set: control.proto says which fields it has. */
 DistributedFs__RaftStatus *pagestatus_raft(const struct runtime *rt,
 					   const struct members *members);
-/* Only node, quality and bound_ns. */
+/* Only the node, and the qualities and bounds that its programs read. */
 DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt);
 
 #endif

@@ -256,7 +256,7 @@ static uint32_t merit_of(const struct follower *f, const struct timesync *t,
 			 const struct follower_candidate *c)
 {
 	return 4u * (c->grade == FOLLOWER_SYNCED) +
-	       2u * (c->id == t->epoch.leader) +
+	       2u * (c->id == t->epoch.leader || c->id == f->line_carrier) +
 	       (f->config.site != 0 && c->offer.site == f->config.site);
 }
 

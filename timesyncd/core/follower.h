@@ -48,6 +48,8 @@ struct follower_offer {
 	int64_t distance_ns; /* sum of the half round trips from a node */
 	uint32_t above[FOLLOWER_ABOVE_MAX];
 	uint32_t above_count;
+	uint32_t
+		line_carrier; /* of the timeline, also where the epoch is UTC */
 };
 
 /* From worst to best. */
@@ -86,6 +88,7 @@ struct follower {
 	struct prng prng;
 	struct follower_candidate candidates[FOLLOWER_CANDIDATES_MAX];
 	uint32_t count;
+	uint32_t line_carrier;	  /* set by tierline.h; 0: not known */
 	int64_t lacking_since_ns; /* no candidate of the first kind works */
 	int64_t behind_since_ns;  /* the sources state an earlier epoch */
 	bool second_kind;	  /* nodes for a leaf, relays for a relay */

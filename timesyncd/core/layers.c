@@ -145,12 +145,27 @@ static bool await_too(struct timesync *t, uint32_t id, int64_t raw_ns)
 	return true;
 }
 
+void layers_step_second(struct timesync *first, struct timesync *second,
+			const struct timesync_event *event,
+			struct timesync_effects *effects)
+{
+	struct timesync_effects own;
+
+	timesync_step(second, event, &own);
+	for (uint32_t i = 0; i < effects->ask_count; i++)
+		(void)await_too(second, effects->ask[i], event->raw_ns);
+	for (uint32_t i = 0; i < own.ask_count; i++)
+		if (await_too(first, own.ask[i], event->raw_ns))
+			effects->ask[effects->ask_count++] = own.ask[i];
+	effects->publish |= own.publish;
+	effects->deadline_ns = MIN(effects->deadline_ns, own.deadline_ns);
+}
+
 void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects)
 {
 	struct timesync_event for_timeline, for_utc;
-	struct timesync_effects of_utc;
 
 	if (layers->utc == NULL) {
 		timesync_step(layers->timeline, event, effects);
@@ -159,15 +174,7 @@ void layers_step(struct layers *layers, const struct timesync_event *event,
 	for_timeline = for_utc = *event;
 	route(server_utc, &for_timeline, &for_utc);
 	timesync_step(layers->timeline, &for_timeline, effects);
-	timesync_step(layers->utc, &for_utc, &of_utc);
-
-	for (uint32_t i = 0; i < effects->ask_count; i++)
-		(void)await_too(layers->utc, effects->ask[i], event->raw_ns);
-	for (uint32_t i = 0; i < of_utc.ask_count; i++)
-		if (await_too(layers->timeline, of_utc.ask[i], event->raw_ns))
-			effects->ask[effects->ask_count++] = of_utc.ask[i];
-	effects->publish |= of_utc.publish;
-	effects->deadline_ns = MIN(effects->deadline_ns, of_utc.deadline_ns);
+	layers_step_second(layers->timeline, layers->utc, &for_utc, effects);
 }
 
 bool layers_utc_is_stepping(const struct layers *layers)

@@ -39,6 +39,12 @@ void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects);
 
+/* Steps `second`, and adds its effects to those of the last step of `first`.
+ * Both instances then await every answer. */
+void layers_step_second(struct timesync *first, struct timesync *second,
+			const struct timesync_event *event,
+			struct timesync_effects *effects);
+
 /* NULL: there is no external reference. */
 static inline const struct timesync_clock *
 layers_utc(const struct layers *layers)

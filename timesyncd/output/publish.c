@@ -15,6 +15,7 @@ _Static_assert((int)TIMESYNC_UNSYNCED == (int)CLOCK_UNSYNCED, "same values");
 _Static_assert((int)TIMESYNC_HOLDOVER == (int)CLOCK_HOLDOVER, "same values");
 _Static_assert((int)TIMESYNC_SYNCED == (int)CLOCK_SYNCED, "same values");
 _Static_assert((int)TIMESYNC_DISRUPTED == (int)CLOCK_DISRUPTED, "same values");
+_Static_assert(REFERENCE_EPOCH == CLOCKPAGE_UTC_EPOCH, "same values");
 
 static void make_view(struct publish *publish, uint64_t generation,
 		      const char *run_dir)
@@ -143,6 +144,22 @@ static struct clock_sample sample_of(const struct publish *publish,
 	};
 }
 
+static struct clock_second second_of(const struct publish *publish,
+				     const struct timesync_clock *clock)
+{
+	return (struct clock_second){
+		.quality = (enum clock_quality)clock->quality,
+		.disruptions = publish_disruptions(publish, clock),
+		.epoch = clock->epoch,
+		.asof_ns = clock->asof_ns,
+		.offset_ns = clock->offset_ns,
+		.bound_ns = clock->bound_ns,
+		.drift_ppb = clock->drift_ppb,
+		.growth_ppb = clock->growth_ppb,
+		.void_after_ns = clock->void_after_ns,
+	};
+}
+
 static void add_utc(const struct publish *publish, struct clock_sample *sample,
 		    const struct timesync_clock *utc)
 {
@@ -157,17 +174,20 @@ static void add_utc(const struct publish *publish, struct clock_sample *sample,
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,
 		    const struct timesync_clock *utc,
-		    const struct timesync_clock *shown, int64_t slept_ns)
+		    const struct timesync_clock *shown,
+		    const struct timesync_clock *ordering, int64_t slept_ns)
 {
 	const int64_t wall_offset_ns = clock_wall_ns() - clock_raw_ns();
 	struct clock_sample sample =
 		sample_of(publish, timeline, wall_offset_ns, slept_ns);
 
 	add_utc(publish, &sample, utc);
+	sample.second = second_of(publish, shown);
 	if (publish->page != NULL)
 		clockpage_write(publish->page, &sample);
 	sample = sample_of(publish, shown, wall_offset_ns, slept_ns);
 	add_utc(publish, &sample, shown);
+	sample.second = second_of(publish, ordering);
 	if (publish->page != NULL)
 		fastline_add(&publish->fast, &sample);
 	if (publish->view != NULL)
@@ -177,5 +197,5 @@ void publish_clocks(struct publish *publish,
 void publish_clock(struct publish *publish, const struct timesync_clock *clock,
 		   int64_t slept_ns)
 {
-	publish_clocks(publish, clock, NULL, clock, slept_ns);
+	publish_clocks(publish, clock, NULL, clock, clock, slept_ns);
 }

@@ -39,14 +39,15 @@ uint32_t publish_disruptions(const struct publish *publish,
 			     const struct timesync_clock *clock);
 
 /* The daemons' page gets the timeline of the stamps and utc, which may be NULL.
- * The file gets cluster time.
+ * The file gets cluster time, and the clock of core/ordering.h.
  * slept_ns: clock_slept_ns() up to which they account for suspends. */
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,
 		    const struct timesync_clock *utc,
-		    const struct timesync_clock *shown, int64_t slept_ns);
+		    const struct timesync_clock *shown,
+		    const struct timesync_clock *ordering, int64_t slept_ns);
 
-/* The same, where the two are one. */
+/* The same, where all are one. */
 void publish_clock(struct publish *publish, const struct timesync_clock *clock,
 		   int64_t slept_ns);
 

@@ -318,6 +318,7 @@ static void send_answer(struct followers *f, const struct request *request,
 	struct follower_offer offer = f->host.offer(f->host.ctx);
 	DistributedFs__TierOffer message;
 	uint8_t scratch[TIMEPACKET_BYTES], promise[SHIFTLINE_PROMISE_BYTES];
+	uint8_t longer[TIMEPACKET_BYTES];
 	struct packet_answer answer = {
 		.t2_ns = request->arrival_ns,
 		.clock = *f->host.clock(f->host.ctx),
@@ -337,6 +338,10 @@ static void send_answer(struct followers *f, const struct request *request,
 	tierpacket_put_reply(&body, &answer, scratch);
 	tell_fallback(f, &body);
 	name_members(f, &body);
+	if (f->host.timeline != NULL)
+		tierpacket_put_timeline(&body, &answer,
+					f->host.timeline(f->host.ctx),
+					offer.line_carrier, longer);
 	respond(f, request, TIERPACKET_ANSWER, &body);
 }
 

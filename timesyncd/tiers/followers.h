@@ -28,6 +28,8 @@ struct followers_host {
 	/* The clock to tell others; borrowed until the next call. */
 	const struct timesync_clock *(*clock)(void *ctx);
 	const struct shiftline_promise *(*promise)(void *ctx);
+	/* As `clock`, for core/tierline.h; may be NULL. */
+	const struct timesync_clock *(*timeline)(void *ctx);
 	const bool *lacks_utc; /* that clock is a fall-back; NULL: never */
 	struct follower_offer (*offer)(void *ctx);
 	/* This host's row of the tree; its texts are borrowed. */

@@ -346,6 +346,9 @@ static bool on_answer(struct link *link, const struct timepacket_head *head,
 			     body->members_cluster);
 	if (refines)
 		host->refined(host->ctx, &before);
+	link->source.timeline = tierpacket_get_timeline(body, &answer);
+	offer.line_carrier =
+		answer.has_utc ? body->timeline_carrier : offer.carrier;
 	host->heard(host->ctx, exchange.peer, &offer, round_trip_ns(&exchange),
 		    &exchange);
 	return true;
@@ -466,6 +469,7 @@ static struct link *link_for(struct sources *s, const struct config *config,
 	source->id = link->source.id;
 	source->promise = link->source.promise;
 	source->lacks_utc = link->source.lacks_utc;
+	source->timeline = link->source.timeline;
 	link->source = *source;
 	link->second_port = 0;
 	end(&link->fetch);

@@ -29,6 +29,8 @@ struct source {
 	const char *refusal; /* static text; NULL: none since its last answer */
 	struct shiftline_promise promise; /* of that answer; epoch 0: none */
 	bool lacks_utc;			  /* that answer had a fall-back */
+	/* Of the exchange that `refined` or `heard` reports. */
+	struct timesync_clock timeline;
 };
 
 struct sources_host {

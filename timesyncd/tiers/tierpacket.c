@@ -8,6 +8,7 @@
 
 #include "common/bytes.h"
 #include "common/check.h"
+#include "timesyncd/core/reference.h"
 #include "common/units.h"
 
 /* No path is longer, and sums of such distances cannot overflow. */
@@ -151,6 +152,44 @@ bool tierpacket_get_reply(const DistributedFs__TierBody *body,
 		return false;
 	memcpy(scratch + TIMEPACKET_BODY_AT, body->reply.data, body->reply.len);
 	return packet_parse_reply(scratch, &head, answer) == RFS_ERR_OK;
+}
+
+void tierpacket_put_timeline(DistributedFs__TierBody *body,
+			     const struct packet_answer *answer,
+			     const struct timesync_clock *timeline,
+			     uint32_t carrier,
+			     uint8_t scratch[TIMEPACKET_BYTES])
+{
+	DistributedFs__TierBody longer = *body;
+	struct packet_answer both = *answer;
+
+	both.has_utc = true;
+	both.utc = *timeline;
+	tierpacket_put_reply(&longer, &both, scratch);
+	longer.timeline_epoch = timeline->epoch;
+	longer.timeline_carrier = carrier;
+	if (distributed_fs__tier_body__get_packed_size(&longer) <=
+	    TIERPACKET_BODY_MAX)
+		*body = longer;
+}
+
+struct timesync_clock
+tierpacket_get_timeline(const DistributedFs__TierBody *body,
+			const struct packet_answer *answer)
+{
+	struct timesync_clock clock = answer->clock;
+
+	if (answer->has_utc) {
+		clock = answer->utc;
+		clock.epoch = body->timeline_epoch;
+		/* The carrier is exact, but the image adds a rounding. */
+		if (clock.stratum == 1 && clock.growth_ppb == 0)
+			clock.bound_ns = 0;
+	}
+	if (clock.epoch == REFERENCE_EPOCH)
+		return (struct timesync_clock){.disruptions =
+						       clock.disruptions};
+	return clock;
 }
 
 char *tierpacket_address_text(const struct sockaddr_storage *address,

@@ -88,6 +88,18 @@ void tierpacket_put_reply(DistributedFs__TierBody *body,
 bool tierpacket_get_reply(const DistributedFs__TierBody *body,
 			  struct packet_answer *answer);
 
+/* Adds the server's timeline to a complete ANSWER, if there is room. `answer`
+ * is that of tierpacket_put_reply(); scratch must be another. */
+void tierpacket_put_timeline(DistributedFs__TierBody *body,
+			     const struct packet_answer *answer,
+			     const struct timesync_clock *timeline,
+			     uint32_t carrier,
+			     uint8_t scratch[TIMEPACKET_BYTES]);
+/* UNSYNCED if the answer has only UTC, as from a release before 0.12.0. */
+struct timesync_clock
+tierpacket_get_timeline(const DistributedFs__TierBody *body,
+			const struct packet_answer *answer);
+
 /* "192.0.2.1:7103" or "[2001:db8::1]:7103"; returns text. */
 struct sockaddr_storage;
 char *tierpacket_address_text(const struct sockaddr_storage *address,

@@ -10,6 +10,7 @@
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "timesyncd/core/scale.h"
+#include "timesyncd/core/tierline.h"
 #include "timesyncd/tiers/followers.h"
 #include "timesyncd/tiers/learner.h"
 #include "timesyncd/tiers/rollfeed.h"
@@ -22,7 +23,7 @@
 /* The parts of an answer whose change cannot wait for a follower's next poll.
  */
 struct news {
-	uint64_t epoch, shift_epoch, shift_serial;
+	uint64_t epoch, shift_epoch, shift_serial, line_epoch, line_quality;
 	uint32_t tier, quality, disruptions, leap;
 };
 
@@ -70,6 +71,13 @@ static const struct shiftline_promise *own_promise(void *ctx)
 	return tiers->host.exchanges.promise(tiers->host.exchanges.ctx);
 }
 
+static const struct timesync_clock *own_timeline(void *ctx)
+{
+	const struct tiers *tiers = ctx;
+
+	return tiers->host.served_timeline(tiers->host.exchanges.ctx);
+}
+
 static struct follower_offer own_offer(void *ctx)
 {
 	const struct tiers *tiers = ctx;
@@ -79,6 +87,9 @@ static struct follower_offer own_offer(void *ctx)
 	offer.quality = own_clock(ctx)->quality;
 	offer.epoch = own_clock(ctx)->epoch;
 	offer.site = tiers->site_tag;
+	if (!tiers->follows)
+		offer.line_carrier =
+			follower_offer(NULL, tiers->host.timeline).carrier;
 	return offer;
 }
 
@@ -266,13 +277,30 @@ void tiers_ask(struct tiers *tiers, uint32_t id, int64_t timeout_ns)
 
 /* -- after each step ------------------------------------------------------- */
 
+void tiers_step_timeline(struct tiers *tiers,
+			 const struct timesync_event *event,
+			 struct timesync_effects *effects)
+{
+	const struct source *source = NULL;
+
+	if (event->type == TIMESYNC_EV_REPLY ||
+	    event->type == TIMESYNC_EV_REFINED)
+		source = sources_find(tiers->sources, event->reply.peer);
+	tierline_step(tiers->host.timeline, tiers->host.timesync,
+		      &tiers->follower, event,
+		      source != NULL ? &source->timeline : NULL, effects);
+}
+
 void tiers_shown(struct tiers *tiers)
 {
+	const struct timesync_clock timeline = *own_timeline(tiers);
 	const struct timesync_clock *clock = own_clock(tiers);
 	const struct news news = {
 		.epoch = clock->epoch,
 		.shift_epoch = own_promise(tiers)->epoch,
 		.shift_serial = own_promise(tiers)->line.serial,
+		.line_epoch = timeline.epoch,
+		.line_quality = timeline.quality,
 		.tier = own_offer(tiers).tier,
 		.quality = (uint32_t)clock->quality,
 		.disruptions = clock->disruptions,
@@ -474,6 +502,7 @@ static void list_candidates(struct tiers *tiers,
 				tiers->follower.candidates[i].id;
 	settings->follows = true;
 	settings->story = (struct story){.line = story_line, .ctx = tiers};
+	tierline_configure(tiers->host.timeline, settings);
 }
 
 /* The clients of the roll are added to `config`. */
@@ -521,6 +550,7 @@ void tiers_configure(struct tiers *tiers, const struct config *file,
 		.ctx = tiers,
 		.clock = own_clock,
 		.promise = own_promise,
+		.timeline = own_timeline,
 		.lacks_utc = &tiers->host.fallback->lost,
 		.offer = own_offer,
 		.describe = describe,

@@ -21,11 +21,14 @@ struct tiers_host {
 	const struct node_key *key;
 	struct peers *peers;
 	struct timesync *timesync;
+	struct timesync *timeline; /* on a follower: core/tierline.h */
 	uint64_t seed;
 	/* Exchanges with sources are reported like those with peers. */
 	struct peers_host exchanges;
 	/* The clock that users read; gets exchanges.ctx. */
 	const struct timesync_clock *(*shown)(void *ctx);
+	/* The clock of `timeline` to tell followers; gets exchanges.ctx. */
+	const struct timesync_clock *(*served_timeline)(void *ctx);
 	/* Borrowed. Followers are told `lost`; sources set `sources_lost`. */
 	struct fallback *fallback;
 	/* Step the core by a TICK; gets exchanges.ctx. */
@@ -41,6 +44,11 @@ void tiers_free(struct tiers *tiers);
  * is borrowed until the next call. */
 void tiers_configure(struct tiers *tiers, const struct config *config,
 		     struct timesync_config *settings);
+
+/* On a follower, after the core has taken `event`: tierline_step(). */
+void tiers_step_timeline(struct tiers *tiers,
+			 const struct timesync_event *event,
+			 struct timesync_effects *effects);
 
 /* True: this follower has learned members, and needs tiers_configure(). */
 bool tiers_has_learned(const struct tiers *tiers);

@@ -131,6 +131,19 @@ static void print_utc(const char *label,
 	printf("\n");
 }
 
+static void print_timeline(const DistributedFs__TimesyncStatus *clock)
+{
+	char bound[24];
+
+	if (clock->timeline_quality[0] == '\0')
+		return;
+	printf("  timeline      %s", clock->timeline_quality);
+	if (clock->timeline_ns != 0)
+		printf(" +- %s", units_format_duration(clock->timeline_bound_ns,
+						       bound, sizeof(bound)));
+	printf("\n");
+}
+
 /* -- overview ------------------------------------------------------------ */
 
 /* The offset from the raw clock is for programs; people compare with the time
@@ -258,6 +271,7 @@ static void print_tracking(const struct collect_node *node)
 	printf("  quality       %s%s%s\n", clock->quality,
 	       clock->why[0] != '\0' ? ": " : "", clock->why);
 	print_utc("  UTC           ", clock);
+	print_timeline(clock);
 	printf("  epoch         %" PRIu64, clock->epoch);
 	if (clock->leader != 0)
 		printf(", led by node %" PRIu32, clock->leader);

@@ -13,6 +13,7 @@
 
 /* Texts are NULL and numbers UNKNOWN where no daemon has told them. */
 struct node_row {
+	const char *utc; /* its quality; NULL: there is no reference */
 	const char *name, *role, *release, *clock;
 	const char *heartbeat_reason, *heartbeat_why;
 	int64_t bound_ns, free_bytes, sync_ns, files_lacking, scrub_age_ns,
@@ -42,6 +43,8 @@ static struct node_row node_row(const struct collect_node *node)
 	struct node_row row = {
 		.name = collect_name(node),
 		.clock = clock ? clock->quality : NULL,
+		.utc = clock && clock->utc_quality[0] ? clock->utc_quality
+						      : NULL,
 		.bound_ns = UNKNOWN,
 		.free_bytes = storage ? (int64_t)storage->free_bytes : UNKNOWN,
 		.sync_ns = UNKNOWN,
@@ -237,6 +240,7 @@ static void node_json(struct json *json, const struct node_row *row)
 	json_text(json, "role", row->role);
 	json_text(json, "release", row->release);
 	json_text(json, "clock", row->clock);
+	json_text(json, "utc", row->utc);
 	number_json(json, "bound_ns", row->bound_ns);
 	number_json(json, "free_bytes", row->free_bytes);
 	json_bool(json, "disk_full", row->disk_full);

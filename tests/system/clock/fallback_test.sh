@@ -33,6 +33,11 @@ reads_without_a_quorum() {
 	before=$(reads_by_lease n2)
 	on n2 cat /a && on n2 cat /a && [ "$(reads_by_lease n2)" != "$before" ]
 }
+says_utc_is_unknown() {
+	{ on n1 status nodes --json || true; } |
+		jq -e '[.nodes[] | select(.clock == "HOLDOVER" and .utc == "UNSYNCED")] | length == 3' &&
+		[[ $(on n1 status) == *"UTC unknown"* ]]
+}
 has_fault() { on n1 status --json | jq -r ".faults[] | select(.code == \"$1\") | .fault" | grep -q "$2"; }
 expect_fault() { # code, text
 	await has_fault "$@"
@@ -61,6 +66,8 @@ await serves_local_clock
 ok "NTP clients get a local clock, a second wide" $?
 expect_fault UTC_LOST 'n1: no bound to UTC: system: '
 expect_fault UTC_LOST 'n3: no bound to UTC'
+await says_utc_is_unknown
+ok "the status shows each node's page, and that UTC is unknown" $?
 await on n1 put "$W/kernel" /a && await reads_without_a_quorum
 ok "leases go on" $?
 

@@ -76,7 +76,9 @@ def do_time(arguments, page):
     clock = Clock(page)
     client = Client(arguments)
     ask_time(client)
+    timelines = 0
     for _ in range(200):
+        past_ns = clock.timeline().earliest_ns
         before = clock.now()
         reply = ask_time(client)
         after = clock.now()
@@ -88,6 +90,13 @@ def do_time(arguments, page):
                 0 < bound and 0 < reply.round_trip_time < 1e9 and
                 reply.quality in (1, 2) and reply.epoch == after.epoch):
             return False, f"{reply} outside of its page"
+        if reply.timeline_latest_ns != 0:
+            timelines += 1
+            if (reply.timeline_latest_ns < past_ns or
+                    reply.timeline_earliest_ns > clock.timeline().latest_ns):
+                return False, f"{reply} outside of its timeline"
+    if timelines == 0:
+        return False, "no answer has the timeline"
     return True, (f"200 answers within +- {bound / 1e3:.1f} us of "
                   f"node {reply.node}'s page")
 

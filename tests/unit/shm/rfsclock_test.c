@@ -162,6 +162,38 @@ static void utc_has_a_bound_of_its_own(void **state)
 	assert_true(now.latest_ns > utc.asof_ns + utc.offset_ns);
 }
 
+static void the_timeline_is_a_clock_of_its_own(void **state)
+{
+	struct fixture *f = *state;
+	struct clock_sample sample = synced_sample();
+	struct rfsclock_interval now, later;
+
+	/* The page of an earlier release. */
+	clockpage_write(f->page, &sample);
+	assert_int_equal(rfsclock_timeline(f->clock, &now), 0);
+	assert_int_equal(now.quality, RFSCLOCK_UNSYNCED);
+	assert_int_equal(rfsclock_timeline_wait_until_past(f->clock, 0, 0),
+			 ETIMEDOUT);
+
+	sample.quality = CLOCK_UNSYNCED;
+	sample.second = (struct clock_second){.quality = CLOCK_SYNCED,
+					      .epoch = 4,
+					      .bound_ns = NS_PER_MS,
+					      .void_after_ns = INT64_MAX};
+	clockpage_write(f->page, &sample);
+	assert_int_equal(rfsclock_timeline(f->clock, &now), 0);
+	assert_int_equal(now.epoch, 4);
+	assert_int_equal(
+		rfsclock_timeline_wait_until_past(f->clock, now.latest_ns, -1),
+		0);
+	assert_int_equal(rfsclock_timeline(f->clock, &later), 0);
+	assert_true(later.earliest_ns > now.latest_ns);
+
+	suspend_for(NS_PER_SEC);
+	assert_int_equal(rfsclock_timeline(f->clock, &now), 0);
+	assert_int_equal(now.quality, RFSCLOCK_DISRUPTED);
+}
+
 /* timesyncd has not noticed yet. */
 static void there_is_no_bound_right_after_a_suspend(void **state)
 {
@@ -670,6 +702,7 @@ int main(void)
 		ON_PAGE(the_interval_holds_cluster_time),
 		ON_PAGE(each_end_moves_in_by_its_inset),
 		ON_PAGE(utc_has_a_bound_of_its_own),
+		ON_PAGE(the_timeline_is_a_clock_of_its_own),
 		ON_PAGE(there_is_no_bound_right_after_a_suspend),
 		ON_PAGE(without_a_bound_the_interval_is_everything),
 		ON_PAGE(a_page_its_writer_left_behind_becomes_unsynced),

@@ -1,0 +1,155 @@
+/* Keeps the last samples of recent epochs, and computes their hull. */
+#include "timesyncd/core/ordering.h"
+
+#include <sys/param.h>
+
+#include "timesyncd/core/state.h"
+
+/* A hand-over of the lead is over by then. */
+#define CONFIRMED_NS NS_PER_SEC
+/* Epochs that are further apart are not joined: a wait would last as long. */
+#define JUMP_NS NS_PER_SEC
+
+/* A mesh's carrier leads again as soon as a majority hears it, even if that
+ * majority has begun a later epoch meanwhile. */
+static bool is_left_behind(const struct timesync *t)
+{
+	uint32_t with_us = 1, ahead = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		if (!schedule_is_reachable(&t->peers[i].schedule))
+			continue;
+		if (t->peers[i].clock.epoch > t->epoch.number)
+			ahead++;
+		else
+			with_us++;
+	}
+	return t->epoch.leads && ahead > 0 && with_us < state_majority(t);
+}
+
+struct timesync_clock ordering_confirmed(const struct timesync *t)
+{
+	struct timesync_clock clock = t->clock;
+
+	if (clock.quality != TIMESYNC_DISRUPTED &&
+	    (clock.asof_ns - t->majority_ns > CONFIRMED_NS ||
+	     is_left_behind(t)))
+		clock.quality = TIMESYNC_UNSYNCED;
+	return clock;
+}
+
+static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
+{
+	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
+}
+
+static int64_t slowest_ppb(const struct timesync_clock *c)
+{
+	return (int64_t)c->drift_ppb - c->growth_ppb + c->low_inset_ppb;
+}
+
+static int64_t fastest_ppb(const struct timesync_clock *c)
+{
+	return (int64_t)c->drift_ppb + c->growth_ppb - c->high_inset_ppb;
+}
+
+/* `clock`, widened to contain `other` from raw_ns on. Both have a bound. */
+static struct timesync_clock hull(const struct timesync_clock *clock,
+				  const struct timesync_clock *other,
+				  int64_t raw_ns)
+{
+	const struct interval a = timesync_clock_ends_at(clock, raw_ns);
+	const struct interval b = timesync_clock_ends_at(other, raw_ns);
+	const int64_t low_ns = MIN(a.low_ns, b.low_ns);
+	const int64_t half_ns = (MAX(a.high_ns, b.high_ns) - low_ns + 1) / 2;
+	const int64_t low_ppb = MIN(slowest_ppb(clock), slowest_ppb(other));
+	const int64_t half_ppb =
+		(MAX(fastest_ppb(clock), fastest_ppb(other)) - low_ppb + 1) / 2;
+
+	return (struct timesync_clock){
+		.quality = clock->quality,
+		.epoch = clock->epoch,
+		.asof_ns = raw_ns,
+		.offset_ns = low_ns + half_ns - raw_ns,
+		.bound_ns = half_ns,
+		.drift_ppb = (int32_t)(low_ppb + half_ppb),
+		.growth_ppb = (uint32_t)half_ppb,
+		.void_after_ns = clock->void_after_ns,
+	};
+}
+
+static void drop_ended(struct ordering *o, int64_t raw_ns)
+{
+	uint32_t kept = 0;
+
+	for (uint32_t i = 0; i < o->earlier_count; i++)
+		if (has_bound(&o->earlier[i], raw_ns))
+			o->earlier[kept++] = o->earlier[i];
+	o->earlier_count = kept;
+}
+
+/* The epoch of o->newest has ended, and `next` has a bound. */
+static void retire_newest(struct ordering *o, const struct timesync_clock *next,
+			  int64_t raw_ns)
+{
+	struct timesync_clock *last = &o->earlier[ORDERING_EPOCHS - 1];
+	struct timesync_clock old = o->newest;
+	const struct interval near =
+		interval_widen(timesync_clock_at(next, raw_ns), JUMP_NS);
+
+	if (interval_is_empty(interval_intersect(
+		    near, timesync_clock_at(&old, raw_ns)))) {
+		o->jumps++;
+		o->earlier_count = 0;
+		return;
+	}
+	old.void_after_ns = old.asof_ns + ORDERING_OVERLAP_NS;
+	if (!has_bound(&old, raw_ns))
+		return;
+	if (o->earlier_count < ORDERING_EPOCHS)
+		o->earlier[o->earlier_count++] = old;
+	else
+		*last = hull(&old, last, raw_ns);
+}
+
+/* Until a new epoch is measured, the last sample of the old one runs out. */
+static void show_without_bound(struct ordering *o,
+			       const struct timesync_clock *timeline,
+			       int64_t raw_ns)
+{
+	if (has_bound(&o->newest, raw_ns) && has_bound(&o->shown, raw_ns) &&
+	    timeline->epoch != o->newest.epoch)
+		o->shown.quality = TIMESYNC_HOLDOVER;
+	else
+		o->shown = *timeline;
+}
+
+static void show_with_bound(struct ordering *o,
+			    const struct timesync_clock *timeline,
+			    int64_t raw_ns)
+{
+	drop_ended(o, raw_ns);
+	if (timeline->epoch != o->newest.epoch && has_bound(&o->newest, raw_ns))
+		retire_newest(o, timeline, raw_ns);
+	o->newest = *timeline;
+	o->newest.void_after_ns = INT64_MAX;
+	o->shown = *timeline;
+	for (uint32_t i = 0; i < o->earlier_count; i++)
+		o->shown = hull(&o->shown, &o->earlier[i], raw_ns);
+	o->shown.void_after_ns = MIN(timeline->void_after_ns,
+				     timeline->asof_ns + ORDERING_LIFE_NS);
+}
+
+const struct timesync_clock *
+ordering_show(struct ordering *o, const struct timesync_clock *timeline,
+	      int64_t raw_ns)
+{
+	if (timeline->disruptions != o->newest.disruptions)
+		*o = (struct ordering){.jumps = o->jumps};
+	if (has_bound(timeline, raw_ns))
+		show_with_bound(o, timeline, raw_ns);
+	else
+		show_without_bound(o, timeline, raw_ns);
+	o->shown.disruptions = timeline->disruptions + o->jumps;
+	return &o->shown;
+}

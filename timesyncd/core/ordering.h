@@ -1,0 +1,43 @@
+/* The clock of rfsclock_timeline(): the timeline, made fit to order the events
+ * of different hosts across a change of the epoch.
+ *
+ * Two readings are in order if both intervals contain one rising clock. Hosts
+ * learn of a new epoch at different times, so two rules provide that clock:
+ *
+ *  - An interval also contains each epoch that this host showed within
+ *    ORDERING_OVERLAP_NS.
+ *  - A host that could miss an election for that long has no interval. Such a
+ *    host hears no majority, or its daemon is dead.
+ *
+ * See "Ordering events" in CLOCK.md.
+ */
+#ifndef RAFTFS_TIMESYNCD_CORE_ORDERING_H
+#define RAFTFS_TIMESYNCD_CORE_ORDERING_H
+
+#include "common/units.h"
+#include "timesyncd/core/timesync.h"
+
+#define ORDERING_OVERLAP_NS (10 * NS_PER_SEC)
+/* A sample ends this long after it was made. */
+#define ORDERING_LIFE_NS (4 * NS_PER_SEC)
+#define ORDERING_EPOCHS	 4
+
+/* All zero at first. */
+struct ordering {
+	struct timesync_clock shown;
+	struct timesync_clock newest; /* the last sample that had a bound */
+	/* The same of earlier epochs, oldest first. */
+	struct timesync_clock earlier[ORDERING_EPOCHS];
+	uint32_t earlier_count;
+	uint32_t jumps; /* epochs that did not continue the one before */
+};
+
+/* The clock of a timeline's instance; UNSYNCED if no majority confirms it. */
+struct timesync_clock ordering_confirmed(const struct timesync *timeline);
+
+/* `timeline` is a result of ordering_confirmed(). Returns ordering->shown. */
+const struct timesync_clock *
+ordering_show(struct ordering *ordering, const struct timesync_clock *timeline,
+	      int64_t raw_ns);
+
+#endif
