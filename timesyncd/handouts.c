@@ -31,6 +31,8 @@ void daemon_settings(struct timesync_config *settings,
 	settings->burst = config->time_sync.burst;
 	settings->max_rate_ppb =
 		(uint32_t)(config->time_sync.max_rate_ppm * 1000);
+	settings->growth_ppb =
+		(uint32_t)(config_bound_growth_ppm(config) * 1000);
 	settings->max_slew_ppb =
 		(uint32_t)(config->time_sync.max_slew_ppm * 1000);
 	settings->max_correction_ns = config->time_sync.max_correction_ns;

@@ -619,6 +619,7 @@ static enum rfs_err open_all(struct daemon *daemon)
 	daemon_settings(&daemon->settings, &daemon->config);
 	if (open_references(daemon) != RFS_ERR_OK)
 		return RFS_ERR_NOMEM;
+	daemon->settings.has_leases = !daemon->alone;
 	daemon->settings.precision_ns = stamps_precision_ns();
 	daemon->settings.story = (struct story){ .line = story_line };
 	randombytes_buf(&daemon->settings.seed, sizeof(daemon->settings.seed));

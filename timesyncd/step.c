@@ -138,6 +138,9 @@ void step_core(struct daemon *daemon, struct timesync_event *event)
 	layers_step(&daemon->layers, event, utc_with(daemon, event), &effects);
 	if (daemon->followed != NULL)
 		tiers_step_timeline(daemon->tiers, event, &effects);
+	if (daemon->layers.utc != NULL)
+		references_age_by(daemon->references,
+				  timesync_rate(daemon->layers.utc));
 	if (effects.publish)
 		step_publish(daemon);
 	for (uint32_t i = 0; i < effects.ask_count; i++)

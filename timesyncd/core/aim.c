@@ -37,8 +37,9 @@ static struct timesync_clock line_of_utc(const struct timesync *t)
 {
 	const struct discipline *d = &t->discipline;
 	const struct interval truth =
-		bound_truth_at(&t->truth, t->clock.asof_ns, t->limits.rho_ppb);
+		bound_truth_at(&t->truth, t->clock.asof_ns, t->rate);
 	const int64_t offset_ns = discipline_offset_at(d, t->clock.asof_ns);
+	const struct bound_witness covered = dispute_cover(t, t->clock.asof_ns);
 	struct timesync_clock line = t->clock;
 
 	line.quality = TIMESYNC_HOLDOVER;
@@ -50,7 +51,7 @@ static struct timesync_clock line_of_utc(const struct timesync *t)
 			MIN(MAX(offset_ns, truth.low_ns), truth.high_ns);
 		line.drift_ppb = (int32_t)lround(d->coast_ppb);
 	}
-	bound_fill(&line, &t->truth, t->limits.rho_ppb);
+	bound_fill(&line, &covered, t->rate);
 	return line;
 }
 

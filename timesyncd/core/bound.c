@@ -5,7 +5,9 @@
 
 #include "common/check.h"
 #include "common/units.h"
-#include "timesyncd/core/exchange.h"
+
+/* The clock page holds rates below a half; the shift needs some of that. */
+#define PACE_MAX_PPB 480000000
 
 static int64_t max_ns(int64_t a, int64_t b)
 {
@@ -18,13 +20,13 @@ static int64_t min_ns(int64_t a, int64_t b)
 }
 
 struct interval bound_truth_at(const struct bound_witness *witness,
-			       int64_t raw_ns, int64_t rho_ppb)
+			       int64_t raw_ns, struct rate_range rate)
 {
-	return exchange_age(witness->truth, raw_ns - witness->at_ns, rho_ppb);
+	return rate_age(witness->truth, raw_ns - witness->at_ns, rate);
 }
 
 static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
-		       const struct bound_witness *witness, int64_t rho_ppb)
+		       const struct bound_witness *witness, struct rate_range rate)
 {
 	int64_t age_ns = max_ns(clock->asof_ns - witness->measured_ns, 0);
 	int64_t left_ns = half_ns;
@@ -32,7 +34,7 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	/* Older exchanges may have cut the interval below the sum of the parts:
 	 * what ages goes first, the round trip takes what is left. */
 	clock->part_unslewed_ns = clock->bound_ns - half_ns;
-	clock->part_drift_ns = min_ns(units_scale_ppb(age_ns, rho_ppb), left_ns);
+	clock->part_drift_ns = min_ns(units_scale_ppb(age_ns, rate_width_ppb(rate) / 2), left_ns);
 	left_ns -= clock->part_drift_ns;
 	clock->part_delay_ns = min_ns(witness->delay_ns / 2, left_ns);
 	clock->part_dispersion_ns = left_ns - clock->part_delay_ns;
@@ -44,7 +46,8 @@ static uint32_t inset(int64_t spare)
 	return (uint32_t)min_ns(spare, UINT32_MAX);
 }
 
-static void fill_insets(struct timesync_clock *clock, struct interval truth)
+static void fill_insets(struct timesync_clock *clock, struct interval truth,
+			struct rate_range rate)
 {
 	int64_t drift_ppb = clock->drift_ppb;
 
@@ -52,23 +55,23 @@ static void fill_insets(struct timesync_clock *clock, struct interval truth)
 		inset(clock->bound_ns - (clock->offset_ns - truth.low_ns));
 	clock->high_inset_ns =
 		inset(clock->bound_ns - (truth.high_ns - clock->offset_ns));
-	clock->low_inset_ppb = inset(llabs(drift_ppb) - drift_ppb);
-	clock->high_inset_ppb = inset(llabs(drift_ppb) + drift_ppb);
+	clock->low_inset_ppb = inset(clock->growth_ppb - (drift_ppb - rate.low_ppb));
+	clock->high_inset_ppb = inset(clock->growth_ppb - (rate.high_ppb - drift_ppb));
 }
 
 void bound_fill(struct timesync_clock *clock,
-		const struct bound_witness *witness, int64_t rho_ppb)
+		const struct bound_witness *witness, struct rate_range rate)
 {
 	struct interval truth =
-		bound_truth_at(witness, clock->asof_ns, rho_ppb);
+		bound_truth_at(witness, clock->asof_ns, rate);
 
 	CHECK(!interval_is_empty(truth));
 	clock->bound_ns = max_ns(clock->offset_ns - truth.low_ns,
 				 truth.high_ns - clock->offset_ns);
-	clock->growth_ppb = (uint32_t)(rho_ppb + llabs(clock->drift_ppb));
-	fill_insets(clock, truth);
+	clock->growth_ppb = (uint32_t)rate_reach_ppb(rate, clock->drift_ppb);
+	fill_insets(clock, truth, rate);
 	fill_parts(clock, (truth.high_ns - truth.low_ns + 1) / 2, witness,
-		   rho_ppb);
+		   rate);
 	CHECK(clock->bound_ns ==
 	      clock->part_delay_ns + clock->part_dispersion_ns +
 		      clock->part_drift_ns + clock->part_unslewed_ns);
@@ -76,9 +79,10 @@ void bound_fill(struct timesync_clock *clock,
 
 int64_t bound_useless_at_ns(const struct timesync_clock *clock)
 {
-	int64_t left_ns = BOUND_USABLE_NS - clock->bound_ns;
+	int64_t left_ns = BOUND_USABLE_NS + clock->far_ns - clock->bound_ns;
 
-	if (left_ns <= 0)
+	if (left_ns <= 0 ||
+	    llabs(clock->drift_ppb) + clock->growth_ppb > PACE_MAX_PPB)
 		return clock->asof_ns;
 	if (clock->growth_ppb == 0)
 		return INT64_MAX;

@@ -15,14 +15,6 @@ int64_t exchange_effective_rho_ppb(int64_t rho_ppb)
 	return rho_ppb + rho_ppb * rho_ppb / PPB + 1;
 }
 
-struct interval exchange_age(struct interval v, int64_t age_ns, int64_t rho_ppb)
-{
-	if (age_ns <= 0)
-		return v;
-	/* One more for what the division dropped. */
-	return interval_widen(v, units_scale_ppb(age_ns, rho_ppb) + 1);
-}
-
 enum rfs_err exchange_measure(const struct exchange_limits *limits,
 			      int64_t t1_ns, int64_t t2_ns, int64_t t3_ns,
 			      int64_t t4_ns, struct exchange_sample *sample)
@@ -81,7 +73,7 @@ enum rfs_err exchange_measure_served(const struct exchange_limits *limits,
 }
 
 struct interval exchange_proven_at(const struct exchange_sample *sample,
-				   int64_t raw_ns, int64_t rho_ppb)
+				   int64_t raw_ns, struct rate_range rate)
 {
-	return exchange_age(sample->proven, raw_ns - sample->at_ns, rho_ppb);
+	return rate_age(sample->proven, raw_ns - sample->at_ns, rate);
 }

@@ -18,6 +18,7 @@
 
 #include "common/err.h"
 #include "common/interval.h"
+#include "timesyncd/core/rate.h"
 
 /* No raw clock runs this long (36 years): sums of a few cannot overflow. */
 #define EXCHANGE_RAW_MAX_NS (INT64_C(1) << 60)
@@ -53,11 +54,7 @@ exchange_measure_served(const struct exchange_limits *limits, int64_t t1_ns,
 
 /* The proven interval at a later instant of our raw clock. */
 struct interval exchange_proven_at(const struct exchange_sample *sample,
-				   int64_t raw_ns, int64_t rho_ppb);
-
-/* v aged by age_ns >= 0: either clock may have gained rho on the other. */
-struct interval exchange_age(struct interval v, int64_t age_ns,
-			     int64_t rho_ppb);
+				   int64_t raw_ns, struct rate_range rate);
 
 /* The rate bound in force for a configured one: "within rho of each other"
  * leaves the ratio of the two rates a second-order term above rho. */

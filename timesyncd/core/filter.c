@@ -95,18 +95,29 @@ const struct exchange_sample *filter_best(const struct filter *filter)
 	return best;
 }
 
+struct rate_range filter_mean_rate(const struct filter *filter)
+{
+	return rate_gauge_mean(&filter->gauge);
+}
+
+struct rate_range filter_rate(const struct filter *filter, int64_t rho_ppb)
+{
+	return rate_allow(filter_mean_rate(filter), rho_ppb, rho_ppb);
+}
+
 struct interval filter_interval_at(const struct filter *filter, int64_t raw_ns,
 				   int64_t rho_ppb)
 {
 	struct interval all = { .low_ns = INT64_MAX, .high_ns = INT64_MIN };
+	struct rate_range rate = filter_rate(filter, rho_ppb);
 
 	if (filter->count == 0)
 		return all;
-	all = exchange_proven_at(sample_back(filter, 0), raw_ns, rho_ppb);
+	all = exchange_proven_at(sample_back(filter, 0), raw_ns, rate);
 	for (uint32_t i = 1; i < filter->count; i++)
 		all = interval_intersect(
 			all, exchange_proven_at(sample_back(filter, i), raw_ns,
-						rho_ppb));
+						rate));
 	return all;
 }
 
@@ -127,10 +138,10 @@ static void measure(struct filter *filter, const struct exchange_sample *sample)
 
 /* Both are proven, so their intersection is; the faster one estimates. */
 static void merge(struct exchange_sample *last,
-		  const struct exchange_sample *sample, int64_t rho_ppb)
+		  const struct exchange_sample *sample, struct rate_range rate)
 {
 	last->proven = interval_intersect(
-		exchange_proven_at(last, sample->at_ns, rho_ppb),
+		exchange_proven_at(last, sample->at_ns, rate),
 		sample->proven);
 	last->at_ns = sample->at_ns;
 	if (sample->delay_ns <= last->delay_ns) {
@@ -147,13 +158,28 @@ static void append(struct filter *filter, const struct exchange_sample *sample,
 
 	if (filter->count > 0 &&
 	    sample->at_ns - filter->ring[last].at_ns < FILTER_BURST_NS) {
-		merge(&filter->ring[last], sample, rho_ppb);
+		merge(&filter->ring[last], sample, filter_rate(filter, rho_ppb));
 		return;
 	}
 	filter->ring[filter->next_index] = *sample;
 	filter->next_index = (filter->next_index + 1) % filter->capacity;
 	if (filter->count < filter->capacity)
 		filter->count++;
+}
+
+/* A step that fitted the range before may not fit the narrower one. The rate is
+ * then measured again, from this sample on. */
+static void gauge_rate(struct filter *filter,
+		       const struct exchange_sample *sample, int64_t rho_ppb)
+{
+	rate_gauge_add(&filter->gauge, sample->at_ns, sample->proven, rho_ppb);
+	if (!interval_is_empty(
+		    filter_interval_at(filter, sample->at_ns, rho_ppb)))
+		return;
+	filter->count = 0;
+	filter->gauge = (struct rate_gauge){0};
+	append(filter, sample, rho_ppb);
+	rate_gauge_add(&filter->gauge, sample->at_ns, sample->proven, rho_ppb);
 }
 
 bool filter_add(struct filter *filter, const struct exchange_sample *sample,
@@ -174,6 +200,7 @@ bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 	append(filter, sample, rho_ppb);
 	if (filter->sparse)
 		ensemble_add(&filter->member, sample, !steers);
+	gauge_rate(filter, sample, rho_ppb);
 	if (steers || filter->corridor.upper.count == 0)
 		measure(filter, sample);
 	filter->drift_known =

@@ -1,8 +1,8 @@
 /* The clock filter of one peer: its last exchanges, and what they say together.
  *
- * Interval: each sample proves one, each ages by rho; all are true, so the
- * truth lies in the intersection. An empty intersection proves that one of the
- * two clocks broke its promise.
+ * Interval: each sample proves one, which ages by the measured rate, give or
+ * take rho (rate.h). All are true, so the truth lies in the intersection. An
+ * empty one proves that one of the two clocks jumped or changed its rate.
  *
  * Estimate: the corridor (corridor.h), a line between the least of each
  * direction. For both, a burst is one sample: the intersection of its proofs,
@@ -30,6 +30,7 @@ struct filter {
 	uint32_t capacity; /* 1..FILTER_HISTORY_MAX */
 	uint32_t count;
 	uint32_t next_index;
+	struct rate_gauge gauge;
 	struct corridor corridor;
 	struct tracker tracker; /* refines the corridor on long queues */
 	struct smoother smoother; /* replaces both where two_sided is set */
@@ -61,6 +62,12 @@ void filter_expect_drift(struct filter *filter, double drift_ppb);
 bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 		int64_t rho_ppb, bool steers, struct interval *held,
 		struct interval *met);
+
+/* The proven mean rate of the peer's raw clock against ours. */
+struct rate_range filter_mean_rate(const struct filter *filter);
+
+/* Its present rate, by which samples age. */
+struct rate_range filter_rate(const struct filter *filter, int64_t rho_ppb);
 
 /* Intersection at raw_ns; never empty when count > 0, empty else. */
 struct interval filter_interval_at(const struct filter *filter, int64_t raw_ns,

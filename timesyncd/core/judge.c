@@ -2,6 +2,7 @@
 #include "timesyncd/core/judge.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "common/units.h"
 #include "timesyncd/core/pace.h"
@@ -13,6 +14,8 @@
 
 /* A line that catches up has a bound that grows as fast. */
 #define CATCH_UP_REFRESH_NS (100 * NS_PER_MS)
+/* A source that states more leaves too little of the usable second. */
+#define FAR_LEAST_NS (750 * NS_PER_MS)
 
 static int leader_index(const struct timesync *t, int64_t raw_ns)
 {
@@ -20,6 +23,7 @@ static int leader_index(const struct timesync *t, int64_t raw_ns)
 		const struct peer *peer = &t->peers[i];
 
 		if (peer->id == t->epoch.leader && peer->claim.exact &&
+		    !dispute_defers(t, i) &&
 		    peer_bears_witness(peer, t->epoch.number, raw_ns))
 			return (int)i;
 	}
@@ -29,20 +33,19 @@ static int leader_index(const struct timesync *t, int64_t raw_ns)
 static void hear(const struct timesync *t, int64_t raw_ns,
 		 struct select_voice *self, struct select_voice *peers)
 {
-	int64_t rho_ppb = t->limits.rho_ppb;
-
 	*self = (struct select_voice){.heard = t->has_truth};
 	if (t->has_truth)
-		self->claim = bound_truth_at(&t->truth, raw_ns, rho_ppb);
+		self->claim = bound_truth_at(&t->truth, raw_ns, t->rate);
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
 
 		peers[i] = (struct select_voice){.heard = false};
-		if (!peer_bears_witness(peer, t->epoch.number, raw_ns))
+		if (!peer_bears_witness(peer, t->epoch.number, raw_ns) ||
+		    dispute_defers(t, i))
 			continue;
 		peers[i].heard = true;
 		peers[i].claim =
-			bound_truth_at(&peer->claim.witness, raw_ns, rho_ppb);
+			bound_truth_at(&peer->claim.witness, raw_ns, t->rate);
 	}
 }
 
@@ -71,6 +74,8 @@ static const char *why_silent(const struct timesync *t, const struct peer *peer,
 		return peer->why;
 	if (!schedule_is_reachable(&peer->schedule))
 		return "does not answer";
+	if (peer->party.recalled)
+		return "asked again, because a source contradicted the bound";
 	if (!peer->claim.valid)
 		return "is not synchronised itself";
 	if (peer->claim.epoch != t->epoch.number)
@@ -102,6 +107,7 @@ static void name_voices(struct timesync *t, int64_t raw_ns,
 			story(&t->config.story,
 			      "node %" PRIu32 " is a falseticker", peer->id);
 		peer->truechimer = agrees;
+		peer->party.agreed &= !lies;
 		if (agrees)
 			peer->why = "";
 		else if (lies)
@@ -149,8 +155,53 @@ static void allow_for_gaps(struct timesync *t)
 	}
 }
 
-static const char no_reference[] =
-	"no majority of the references answers and agrees";
+static const char *why_not_synced(const struct timesync *t, const char *few)
+{
+	if (t->dispute.open)
+		return "a source contradicts the bound: asking all sources";
+	return state_keeps_utc(t)
+		       ? "no majority of the references answers and agrees"
+		       : few;
+}
+
+/* The error that far sources state of themselves, as much as is in the bound. */
+static int64_t far_ns(const struct timesync *t)
+{
+	bool by_references = state_keeps_utc(t) && t->utc.relay == 0;
+	int64_t most_ns = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (peer->truechimer &&
+		    (t->config.peer_gap_ns[i] > 0) == by_references)
+			most_ns = MAX(most_ns, peer->clock.bound_ns);
+	}
+	most_ns = MIN(most_ns, (t->truth.truth.high_ns - t->truth.truth.low_ns) / 2);
+	if (t->epoch.number != REFERENCE_EPOCH || most_ns < FAR_LEAST_NS)
+		return 0;
+	return MIN(most_ns, BOUND_FAR_MAX_NS);
+}
+
+static void take_agreed(struct timesync *t, int64_t raw_ns,
+			const struct select_result *got,
+			const struct peer *guide)
+{
+	uint32_t sources = 1 + got->agreeing_count;
+	bool confirmed = state_keeps_utc(t) ? t->utc.backed
+					    : sources >= state_majority(t);
+
+	keep_truth(t, raw_ns, got->truth, guide);
+	if (confirmed) {
+		t->majority_ns = raw_ns;
+		t->clock.far_ns = far_ns(t);
+		ageing_measure(t);
+	}
+	dispute_settle(t, raw_ns, confirmed);
+	publication_measured(t, raw_ns, guide, sources,
+			     why_not_synced(t, vote_why_few(t)));
+	pace_set(t, guide);
+}
 
 static void follow(struct timesync *t, int64_t raw_ns)
 {
@@ -173,11 +224,10 @@ static void follow(struct timesync *t, int64_t raw_ns)
 	}
 	name_voices(t, raw_ns, voices, got.agreeing_mask);
 	name_denied(t, denied);
+	ageing_derive(t, raw_ns, leader_index(t, raw_ns));
 
 	const struct peer *guide =
 		publication_guide(t, leader, voices, got.agreeing_mask);
-	uint32_t sources = 1 + got.agreeing_count;
-	bool utc = state_keeps_utc(t);
 
 	switch (got.verdict) {
 	case SELECT_NOTHING:
@@ -198,16 +248,12 @@ static void follow(struct timesync *t, int64_t raw_ns)
 		publication_none(t, raw_ns, t->why);
 		break;
 	case SELECT_ALONE:
+		dispute_settle(t, raw_ns, false);
 		publication_measured(t, raw_ns, NULL, 1,
-				     utc ? no_reference : "nobody answers");
+				     why_not_synced(t, "nobody answers"));
 		break;
 	case SELECT_AGREED:
-		keep_truth(t, raw_ns, got.truth, guide);
-		if (utc ? t->utc.backed : sources >= state_majority(t))
-			t->majority_ns = raw_ns;
-		publication_measured(t, raw_ns, guide, sources,
-				     utc ? no_reference : vote_why_few(t));
-		pace_set(t, guide);
+		take_agreed(t, raw_ns, &got, guide);
 		break;
 	}
 }

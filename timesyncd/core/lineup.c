@@ -8,7 +8,6 @@
 #include <sys/param.h>
 
 #include "common/check.h"
-#include "timesyncd/core/exchange.h"
 #include "timesyncd/core/reference.h"
 
 #define NUMBER_MAX 999
@@ -116,10 +115,11 @@ static int64_t error_ns(const struct lineup_seat *seat)
 static bool agree(const struct lineup *lineup, const struct lineup_seat *a,
 		  const struct lineup_seat *b)
 {
-	int64_t apart_ns = llabs(a->heard_ns - b->heard_ns);
+	int64_t apart_ns = b->heard_ns - a->heard_ns;
 
 	return !interval_is_empty(interval_intersect(
-		exchange_age(a->claim, apart_ns, lineup->rho_ppb), b->claim));
+		rate_age(a->claim, apart_ns, lineup->rate),
+		rate_age(b->claim, -apart_ns, lineup->rate)));
 }
 
 /* Numbers of seats, compared with one of them. */

@@ -26,6 +26,7 @@
 #include "common/interval.h"
 #include "common/story.h"
 #include "common/units.h"
+#include "timesyncd/core/rate.h"
 #include "timesyncd/core/keyring.h"
 
 #define LINEUP_SEATS	     8
@@ -99,7 +100,7 @@ struct lineup {
 		int64_t until_ns;
 	} banned[LINEUP_SHUNNED_MAX]; /* were wrong or slow */
 	uint32_t banned_count;
-	int64_t rho_ppb; /* by which claims age; the shell sets it */
+	struct rate_range rate; /* by which claims age; the shell sets it */
 	/* The shell sets both before lineup_configure(); 0: no such limit. */
 	uint32_t min_seats, max_seats;
 	uint32_t spare_turn; /* the entry that was last seated as a spare */

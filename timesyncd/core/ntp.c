@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/units.h"
+#include "timesyncd/core/bound.h"
 #include "timesyncd/core/leap.h"
 #include "timesyncd/core/reference.h"
 
@@ -11,8 +12,6 @@
 #define ERA_S	     (INT64_C(1) << 32)
 #define KISS(a, b, c, d)                                                       \
 	((uint32_t)(a) << 24 | (uint32_t)(b) << 16 | (uint32_t)(c) << 8 | (d))
-/* Worse servers are as good as none (MAXDIST of the RFC is 1.5 s). */
-#define ROOT_DISTANCE_MAX_NS NS_PER_SEC
 /* log2 seconds; a forged kiss cannot silence a server for longer. */
 #define POLL_MAX 10
 
@@ -243,9 +242,9 @@ const char *ntp_verdict_text(enum ntp_verdict verdict)
 		[NTP_BAD_STRATUM] = "its stratum is above 15",
 		[NTP_BAD_STAMPS] = "its time stamps are zero or out of order",
 		[NTP_TOO_FAR] = "its root distance (delay / 2 + dispersion) is "
-				"1 s or more",
+				"more than 3 s",
 		[NTP_TOO_COARSE] = "its precision and root distance add up to "
-				   "1 s or more",
+				   "more than 3 s",
 		[NTP_LOOP] = "takes its time from this node",
 		[NTP_TOO_OFTEN] = "asks for fewer requests (RATE)",
 		[NTP_UNWELCOME] = "denies access (DENY or RSTR) and is not "
@@ -271,11 +270,11 @@ static enum ntp_verdict kiss(const struct ntp_packet *answer)
 	return NTP_KISSED;
 }
 
-/* Rounded up; 1 s stands for more too. */
+/* Rounded up; 4 s stand for more too. */
 static int64_t precision_ns(const struct ntp_packet *answer)
 {
 	if (answer->precision >= 0)
-		return NS_PER_SEC;
+		return NS_PER_SEC << (answer->precision < 2 ? answer->precision : 2);
 	if (answer->precision < -30)
 		return 1;
 	return (NS_PER_SEC >> -answer->precision) + 1;
@@ -317,9 +316,9 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 	if (answer->receive == 0 || answer->transmit == 0 || t2_ns < 0 ||
 	    t3_ns < t2_ns - 2 * stamp_error_ns)
 		return NTP_BAD_STAMPS;
-	if (bound_ns >= ROOT_DISTANCE_MAX_NS)
+	if (bound_ns > BOUND_FAR_MAX_NS)
 		return NTP_TOO_FAR;
-	if (bound_ns + stamp_error_ns >= ROOT_DISTANCE_MAX_NS)
+	if (bound_ns + stamp_error_ns > BOUND_FAR_MAX_NS)
 		return NTP_TOO_COARSE;
 
 	exchange->t2_ns = t2_ns - base_ns;

@@ -46,7 +46,7 @@ static bool is_in_range(const struct timesync_clock *clock, int64_t raw_ns)
 	       raw_ns - clock->asof_ns < CLOCK_AGE_MAX_NS &&
 	       clock->offset_ns > -(INT64_C(1) << 62) &&
 	       clock->offset_ns < (INT64_C(1) << 62) &&
-	       clock->bound_ns >= 0 && clock->bound_ns <= BOUND_USABLE_NS &&
+	       clock->bound_ns >= 0 && clock->bound_ns <= BOUND_MAX_NS &&
 	       clock->drift_ppb < PPB && clock->drift_ppb > -PPB &&
 	       clock->growth_ppb < PPB;
 }
@@ -152,6 +152,51 @@ static bool trusts_path(struct peer *peer, int64_t delay_ns, int64_t raw_ns)
 	return true;
 }
 
+/* The limits for one exchange with this peer, whatever its rate is now. */
+static struct exchange_limits limits_for(const struct peer *peer,
+					 const struct exchange_limits *limits)
+{
+	struct exchange_limits own = *limits;
+
+	own.rho_ppb =
+		rate_reach_ppb(filter_rate(&peer->filter, limits->rho_ppb), 0);
+	return own;
+}
+
+static enum rfs_err measure_within(const struct exchange_limits *limits,
+				   const struct timesync_exchange *exchange,
+				   struct exchange_sample *sample)
+{
+	enum rfs_err err =
+		exchange_measure(limits, exchange->t1_ns, exchange->t2_ns,
+				 exchange->t3_ns, exchange->t4_ns, sample);
+
+	/* A reference clock was read up to half of the "round trip" earlier. */
+	if (err == RFS_ERR_OK && refclock_is_id(exchange->peer))
+		sample->proven.low_ns -=
+			units_scale_ppb(sample->delay_ns / 2, limits->rho_ppb);
+	return err;
+}
+
+/* The measured rate does not apply to an exchange that contradicts it. */
+static enum rfs_err measure(const struct peer *peer,
+			    const struct timesync_exchange *exchange,
+			    const struct exchange_limits *limits,
+			    struct exchange_sample *sample)
+{
+	struct exchange_limits own = limits_for(peer, limits);
+
+	if (!is_new_clock(peer, exchange) &&
+	    measure_within(&own, exchange, sample) == RFS_ERR_OK &&
+	    !interval_is_empty(interval_intersect(
+		    sample->proven,
+		    filter_interval_at(&peer->filter, sample->at_ns,
+				       limits->rho_ppb))))
+		return RFS_ERR_OK;
+	own.rho_ppb = RATE_PAIR_MAX_PPB;
+	return measure_within(&own, exchange, sample);
+}
+
 enum peer_verdict peer_take(struct peer *peer,
 			    const struct timesync_exchange *exchange,
 			    const struct exchange_limits *limits,
@@ -160,9 +205,7 @@ enum peer_verdict peer_take(struct peer *peer,
 {
 	enum peer_verdict verdict = PEER_TAKEN;
 	struct exchange_sample sample;
-	enum rfs_err err = exchange_measure(limits, exchange->t1_ns,
-					    exchange->t2_ns, exchange->t3_ns,
-					    exchange->t4_ns, &sample);
+	enum rfs_err err = measure(peer, exchange, limits, &sample);
 
 	if (err != RFS_ERR_OK || exchange->t1_ns < trust_since_ns ||
 	    exchange->t4_ns > raw_ns || exchange->t4_ns < peer->heard_ns) {
@@ -180,6 +223,7 @@ enum peer_verdict peer_take(struct peer *peer,
 	peer->filter.two_sided = refclock_is_id(peer->id);
 	peer->boot = exchange->server_boot;
 	peer->heard_ns = exchange->t4_ns;
+	peer->party.recalled = false;
 
 	note_tcp(peer, exchange);
 	peer->delay_ns = sample.delay_ns;
@@ -208,9 +252,8 @@ enum peer_verdict peer_refine(struct peer *peer,
 	const struct exchange_sample *newest = filter_newest(&peer->filter);
 	struct exchange_sample sample;
 
-	if (exchange_measure(limits, exchange->t1_ns, exchange->t2_ns,
-			     exchange->t3_ns, exchange->t4_ns,
-			     &sample) != RFS_ERR_OK ||
+	if (peer->party.recalled ||
+	    measure(peer, exchange, limits, &sample) != RFS_ERR_OK ||
 	    exchange->t1_ns < trust_since_ns || newest == NULL ||
 	    exchange->t4_ns != newest->at_ns || is_new_clock(peer, exchange))
 		return PEER_REFUSED;
@@ -236,8 +279,9 @@ enum peer_verdict peer_take_served(struct peer *peer,
 {
 	const struct exchange_sample *newest = filter_newest(&peer->filter);
 	struct exchange_sample sample;
+	struct exchange_limits own = limits_for(peer, limits);
 
-	if (exchange_measure_served(limits, exchange->t1_ns, exchange->t2_ns,
+	if (exchange_measure_served(&own, exchange->t1_ns, exchange->t2_ns,
 				    exchange->t3_ns, exchange->t4_ns,
 				    &sample) != RFS_ERR_OK ||
 	    exchange->t2_ns < trust_since_ns || exchange->t3_ns > raw_ns ||
@@ -266,8 +310,10 @@ bool peer_bears_witness(const struct peer *peer, uint64_t epoch, int64_t raw_ns)
 
 int64_t peer_target_at(const struct peer *peer, int64_t raw_ns)
 {
-	int64_t age_ns = peer->heard_raw_ns - peer->clock.asof_ns +
-			 (raw_ns - peer->heard_ns);
+	int64_t since_ns = raw_ns - peer->heard_ns;
+	/* The peer's line runs on its own raw clock. */
+	int64_t age_ns = peer->heard_raw_ns - peer->clock.asof_ns + since_ns +
+			 units_scale_ppb(since_ns, llround(filter_drift_ppb(&peer->filter)));
 
 	return filter_offset_at(&peer->filter, raw_ns) +
 	       peer->clock.offset_ns +
@@ -276,7 +322,9 @@ int64_t peer_target_at(const struct peer *peer, int64_t raw_ns)
 
 double peer_target_drift_ppb(const struct peer *peer)
 {
-	return filter_drift_ppb(&peer->filter) + peer->clock.drift_ppb;
+	double raw_ppb = filter_drift_ppb(&peer->filter);
+
+	return raw_ppb + peer->clock.drift_ppb * (1 + raw_ppb / 1e9);
 }
 
 double peer_target_sigma_ns(const struct peer *peer, int64_t raw_ns)

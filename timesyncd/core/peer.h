@@ -8,7 +8,7 @@
  *	cluster - ours = (peer's raw - ours) + (cluster - peer's raw)
  *
  * Both terms are proven intervals, so their sum is one; and since it speaks of
- * one pair of raw clocks, the reference's and ours, it ages by rho.
+ * one pair of raw clocks, the reference's and ours, it ages by their rate.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_PEER_H
 #define RAFTFS_TIMESYNCD_CORE_PEER_H
@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "timesyncd/core/bound.h"
+#include "timesyncd/core/dispute.h"
 #include "timesyncd/core/exchange.h"
 #include "timesyncd/core/filter.h"
 #include "timesyncd/core/guard.h"
@@ -45,6 +46,7 @@ struct peer {
 	int64_t heard_raw_ns;	     /* peer's raw then (T3) */
 	int64_t heard_ns;	     /* ours then (T4); 0: never */
 	struct peer_claim claim;
+	struct dispute_party party;
 	int64_t contradicted_ns; /* ours; 0: never */
 	struct relapse relapse;	 /* of its clock, as seen from here */
 	struct patterns patterns;

@@ -344,7 +344,7 @@ static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 			continue;
 
 		struct interval claim = bound_truth_at(
-			&peer->claim.witness, raw_ns, t->limits.rho_ppb);
+			&peer->claim.witness, raw_ns, t->rate);
 		int64_t inset_ns = peer->clock.bound_ns -
 				   units_scale_ppb(raw_ns - peer->heard_ns,
 						   t->config.max_slew_ppb);
@@ -360,8 +360,8 @@ static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 {
 	struct discipline *d = &t->discipline;
-	struct interval truth =
-		bound_truth_at(&t->truth, raw_ns, t->limits.rho_ppb);
+	struct interval truth = bound_truth_at(&t->truth, raw_ns, t->rate);
+	struct bound_witness covered = dispute_cover(t, raw_ns);
 	uint64_t held_back = d->held_back;
 
 	if (guide != NULL) {
@@ -374,8 +374,11 @@ static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 
 		struct estimate target = estimate_around(t, raw_ns, guide);
 
-		discipline_steer(d, raw_ns, clip_into(target.offset_ns, truth),
-				 target.drift_ppb, target.sigma_ns);
+		discipline_steer(
+			d, raw_ns, clip_into(target.offset_ns, truth),
+			fmin(fmax(target.drift_ppb, (double)t->rate.low_ppb),
+			     (double)t->rate.high_ppb),
+			target.sigma_ns);
 	} else if (d->started) {
 		discipline_coast(d, raw_ns);
 	} else {
@@ -389,7 +392,7 @@ static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 	t->clock.asof_ns = raw_ns;
 	t->clock.offset_ns = d->offset_ns;
 	t->clock.drift_ppb = d->drift_ppb;
-	bound_fill(&t->clock, &t->truth, t->limits.rho_ppb);
+	bound_fill(&t->clock, &covered, t->rate);
 }
 
 /* Peers that answer, but cannot witness: their own clock broke as well. Were
@@ -411,6 +414,8 @@ static uint32_t abstaining(const struct timesync *t)
 
 static bool has_enough(const struct timesync *t, uint32_t sources)
 {
+	if (t->dispute.open)
+		return false;
 	if (state_keeps_utc(t))
 		return t->utc.backed;
 	return sources >= state_sources_needed(t) && vote_is_backed(t);
@@ -437,7 +442,10 @@ void publication_measured(struct timesync *t, int64_t raw_ns,
 		return;
 	}
 	if (useless_ns <= raw_ns) {
-		publication_none(t, raw_ns, "the bound is beyond one second");
+		publication_none(t, raw_ns,
+				 t->dispute.open
+					 ? why_not_synced
+					 : "the bound is beyond one second");
 		return;
 	}
 	t->clock.void_after_ns = void_ns < useless_ns ? void_ns : useless_ns;

@@ -42,6 +42,18 @@ static int narrowest(const struct select_voice *voices, uint32_t count,
 	return chosen;
 }
 
+/* An awaited reference may yet side with any of those heard. Without it, a liar
+ * and one wide claim would decide. claims has room for all references. */
+static struct interval allow_for_awaited(struct interval *claims, uint32_t heard,
+					 uint32_t awaited)
+{
+	uint32_t count = heard;
+
+	while (count < heard + awaited && count + 1 < 2 * heard)
+		claims[count++] = (struct interval){INT64_MIN, INT64_MAX};
+	return marzullo_select(claims, count).interval;
+}
+
 int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		     uint32_t count, const struct reference_roll *roll)
 {
@@ -75,7 +87,7 @@ int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		agreeing &= ~roll->outvoted;
 	chosen = narrowest(voices, count, agreeing);
 	if (chosen >= 0)
-		voices[chosen].claim = got.interval;
+		voices[chosen].claim = allow_for_awaited(claims, claim_count, count_of(roll->awaited));
 	return chosen;
 }
 

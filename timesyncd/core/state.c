@@ -82,6 +82,13 @@ void state_hurry_all(struct timesync *t, int64_t raw_ns)
 			state_hurry_public(&t->peers[i], raw_ns);
 }
 
+void state_forget_truth(struct timesync *t)
+{
+	t->has_truth = false;
+	ageing_forget(t);
+	dispute_drop(t);
+}
+
 void state_break(struct timesync *t, int64_t raw_ns, const char *why)
 {
 	bool began = relapse_note(&t->relapse, raw_ns);
@@ -96,7 +103,7 @@ void state_break(struct timesync *t, int64_t raw_ns, const char *why)
 	t->disrupted = true;
 	t->disruptions++;
 	t->trust_since_ns = raw_ns;
-	t->has_truth = false;
+	state_forget_truth(t);
 	t->why = why;
 	discipline_restart(&t->discipline);
 	for (uint32_t i = 0; i < t->peer_count; i++)

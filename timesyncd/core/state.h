@@ -4,6 +4,7 @@
 #define RAFTFS_TIMESYNCD_CORE_STATE_H
 
 #include "common/prng.h"
+#include "timesyncd/core/ageing.h"
 #include "timesyncd/core/bound.h"
 #include "timesyncd/core/discipline.h"
 #include "timesyncd/core/exchange.h"
@@ -35,6 +36,9 @@ struct timesync {
 
 	bool has_truth; /* of this epoch, by our own extrapolation */
 	struct bound_witness truth;
+	struct rate_range rate; /* by which it ages, and every claim */
+	struct ageing ageing;
+	struct dispute dispute;
 
 	bool disrupted;
 	uint32_t disruptions;
@@ -88,6 +92,9 @@ void state_hurry_public(struct peer *peer, int64_t raw_ns);
 
 /* Both, for all peers. */
 void state_hurry_all(struct timesync *t, int64_t raw_ns);
+
+/* Drops the extrapolation, and the rate by which it aged. */
+void state_forget_truth(struct timesync *t);
 
 /* This node's raw clock is not what it was: nothing measured against it holds,
  * and the published line may have to jump. why: static text. */

@@ -14,6 +14,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/units.h"
@@ -31,7 +32,8 @@ static void take_settings(struct timesync *t,
 {
 	t->config = *config;
 	t->limits = (struct exchange_limits){
-		.rho_ppb = exchange_effective_rho_ppb(config->max_rate_ppb),
+		.rho_ppb = exchange_effective_rho_ppb(
+			MAX(config->max_rate_ppb, config->growth_ppb)),
 		.precision_ns = config->precision_ns,
 		.max_rtt_ns = config->max_rtt_ns,
 	};
@@ -40,7 +42,7 @@ static void take_settings(struct timesync *t,
 	for (uint32_t i = 0; i < TIMESYNC_PEERS_MAX; i++)
 		t->peers[i].schedule.round = config->burst;
 	discipline_configure(&t->discipline, config->adjustment_rate,
-			     config->max_slew_ppb, t->limits.rho_ppb,
+			     config->max_slew_ppb, RATE_PAIR_MAX_PPB,
 			     config->max_correction_ns);
 }
 
@@ -60,6 +62,7 @@ struct timesync *timesync_new(const struct timesync_config *config,
 	t->clock.void_after_ns = raw_ns;
 	t->choose_ns = raw_ns;
 	t->denied = -1;
+	ageing_forget(t);
 	prng_seed(&t->prng, config->seed);
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		peer_init(&t->peers[i], config->peers[i], config->history_size,
@@ -296,6 +299,8 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 		break;
 	}
 	count_misses(t, raw_ns, peer, had_reference);
+	if (peer->refusal == NULL)
+		dispute_note_answer(t, peer, exchange->t1_ns, raw_ns);
 	patterns_watch_proofs(&peer->patterns, &peer->filter,
 			      t->config.drift_threshold * 1e6, peer->id,
 			      &t->config.story);
@@ -364,7 +369,7 @@ static void on_timeout(struct timesync *t, int64_t raw_ns, uint32_t id,
 static void begin_epoch(struct timesync *t, uint64_t number)
 {
 	t->epoch = (struct epoch){ .number = number };
-	t->has_truth = false;
+	state_forget_truth(t);
 	discipline_restart(&t->discipline);
 }
 
@@ -384,6 +389,7 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 
 	if (t->epoch.leads && !t->epoch.carried) {
 		t->epoch.carried = true;
+		t->rate = rate_within(t->limits.rho_ppb);
 		t->epoch.offset_ns = event->epoch.anchor_ts_ns -
 				     event->epoch.anchor_raw_ns;
 		t->majority_ns = event->raw_ns;

@@ -6,7 +6,7 @@
  *
  * Two outputs that never mix: the estimate (offset, drift) is as good as
  * statistics allow; the bound contains the epoch's timeline by proof, given
- * only that any two raw clocks differ in rate by at most max_rate_ppb (rho).
+ * only that its rate stays within growth_ppb of the measured one (core/rate.h).
  *
  * The timeline is carried by the Raft leader: epoch = its term, cluster time =
  * anchor_ts + (its raw - anchor_raw), its own error 0. Other nodes measure it.
@@ -21,6 +21,7 @@
 #include "common/err.h"
 #include "common/interval.h"
 #include "common/story.h"
+#include "timesyncd/core/rate.h"
 
 /* Other nodes, and references outside the cluster. */
 #define TIMESYNC_PEERS_MAX 20
@@ -60,10 +61,11 @@ struct timesync_clock {
 			   * between; 0: does not say */
 	enum timesync_leap leap;
 	uint32_t steps_back; /* of UTC; readers see them as disruptions */
+	int64_t far_ns; /* stated by far sources; adds to the usable bound */
 	/* The parts of bound_ns; they add up to it. */
 	int64_t part_delay_ns;	    /* half the round trip */
 	int64_t part_dispersion_ns; /* server's own bound, read precision */
-	int64_t part_drift_ns;	    /* rho x age */
+	int64_t part_drift_ns;	    /* growth x age */
 	int64_t part_unslewed_ns;   /* estimate not yet slewed to */
 	/* How far the two proven ends lie inside the line -+ its bound, at
 	 * asof_ns and more per second (core/bound.h). 0: they do not. */
@@ -154,6 +156,8 @@ struct timesync_config {
 	uint32_t history_size;	   /* 10 samples a peer */
 	uint32_t burst;		   /* exchanges in each round; 0 is one */
 	uint32_t max_rate_ppb;	   /* rho */
+	uint32_t growth_ppb;	   /* around the measured rate; 0: rho */
+	bool has_leases;	   /* the timeline's growth is at least rho */
 	uint32_t max_slew_ppb;
 	int64_t max_correction_ns; /* of all slews in an hour */
 	int64_t target_bound_ns;   /* poll as fast as this takes */
@@ -219,6 +223,7 @@ struct timesync_peer_view {
 	int64_t delay_ns;
 	int64_t jitter_ns;
 	int32_t drift_ppb;
+	struct rate_range rate; /* its proven mean; wide until measured */
 	int64_t last_heard_ns; /* raw; 0: never */
 	uint64_t asked, answered, timeouts, rejected;
 	uint64_t refined;  /* departure told by the next answer */
@@ -231,8 +236,7 @@ struct timesync_peer_view {
 	uint64_t doubted; /* exchanges far slower than TCP */
 	bool doubtful_path; /* several of them in a row */
 	bool drifting; /* drift_ppb is beyond drift_threshold */
-	uint64_t contradictions; /* answers that no raw clock within rho of
-				  * ours could have given after the others */
+	uint64_t contradictions; /* answers that do not fit its earlier ones */
 	uint32_t points;   /* exchanges the estimate rests on */
 	int64_t span_ns;   /* from the oldest of them to the newest */
 	uint32_t skew_ppb; /* one sigma of drift_ppb */
@@ -255,6 +259,13 @@ timesync_corrections(const struct timesync *timesync, int64_t raw_ns);
 
 /* The next request to this peer should ask for a follow-up (core/pace.h). */
 bool timesync_wants_follow_up(const struct timesync *timesync, uint32_t peer);
+
+/* The rate of the epoch's time against our raw clock, as the bound assumes. */
+struct rate_range timesync_rate(const struct timesync *timesync);
+
+/* This node's raw clock provably differs in rate by so much from at least half
+ * of the nodes that answer. 0: from none, or nothing is proven yet. */
+int64_t timesync_rate_apart_ppb(const struct timesync *timesync);
 
 /* Between rounds now; raw ns. */
 int64_t timesync_poll_ns(const struct timesync *timesync);

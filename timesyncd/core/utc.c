@@ -30,7 +30,7 @@ static struct select_voice own_voice(const struct timesync *t, int64_t raw_ns)
 		return (struct select_voice){.heard = false};
 	return (struct select_voice){
 		.heard = true,
-		.claim = bound_truth_at(&t->truth, raw_ns, t->limits.rho_ppb),
+		.claim = bound_truth_at(&t->truth, raw_ns, t->rate),
 	};
 }
 
@@ -64,7 +64,7 @@ static struct reference_roll call_roll(const struct timesync *t,
 			roll.resting |= bit;
 		else if (!voices[i].heard && !is_silent(peer))
 			roll.awaited |= bit;
-		if (peer->truechimer)
+		if (peer->truechimer && !t->dispute.open)
 			roll.trusted |= bit;
 		if (peer->outvoted_ns != 0)
 			roll.outvoted |= bit;
@@ -93,6 +93,8 @@ static int choose_relay(const struct timesync *t,
 	bool checks = self->heard && can_ask_references(t);
 	int chosen;
 
+	if (checks && t->dispute.by_reference)
+		return -1;
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		relays[i] = voices[i];
 		marks[i] = voices[i].heard && utc_is_relay(t, i) &&
@@ -165,6 +167,34 @@ static struct select_result select_under(const struct timesync *t,
 	return vote_judge(t, self, loyal, reference);
 }
 
+/* While the rate is hardly known, claims widen so fast that any two soon meet.
+ * So a new majority must also agree at the likely rate. */
+static bool likely_agree(const struct timesync *t, int64_t raw_ns,
+			 const struct select_voice *voices,
+			 const struct reference_roll *roll)
+{
+	const struct rate_range likely = {
+		t->ageing.likely_ppb - t->limits.rho_ppb,
+		t->ageing.likely_ppb + t->limits.rho_ppb};
+	struct select_voice narrow[TIMESYNC_PEERS_MAX];
+
+	if (t->utc.backed ||
+	    rate_width_ppb(t->rate) < 2 * rate_width_ppb(likely))
+		return true;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct bound_witness *claim = &t->peers[i].claim.witness;
+
+		narrow[i] = voices[i];
+		if (voices[i].heard)
+			narrow[i].claim = leap_cover(
+				&t->utc.leap,
+				bound_truth_at(claim, raw_ns, likely),
+				claim->measured_ns);
+	}
+	return reference_choose(narrow, t->config.peer_gap_ns, t->peer_count,
+				roll) >= 0;
+}
+
 /* Changes nothing but the voices. */
 static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 			    struct select_voice *voices)
@@ -182,6 +212,9 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 			voices[i].claim = leap_cover(
 				&t->utc.leap, voices[i].claim,
 				t->peers[i].claim.witness.measured_ns);
+	if (!likely_agree(t, raw_ns, voices, &roll))
+		for (uint32_t i = 0; i < count; i++)
+			voices[i].heard &= !is_reference(t, i);
 	chosen = reference_choose(voices, gap_ns, count, &roll);
 	find_witnesses(t, voices, witnesses);
 	if (chosen >= 0 && t->peers[chosen].id != REFERENCE_SYSTEM_ID) {
@@ -200,7 +233,8 @@ static struct weighed weigh(const struct timesync *t, int64_t raw_ns,
 	got.verdict.reference = chosen;
 	got.verdict.selected = select_under(t, &self, voices, count, chosen);
 	got.stepped = got.verdict.selected.verdict == SELECT_SELF_BROKE ||
-		      got.verdict.selected.verdict == SELECT_LEADER_BROKE;
+		      got.verdict.selected.verdict == SELECT_LEADER_BROKE ||
+		      (chosen >= 0 && t->dispute.overruled);
 	if (got.stepped) {
 		self.heard = false;
 		got.verdict.selected =
@@ -336,6 +370,7 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 	open_window(t, raw_ns, middle_ns(known.claim));
 	if (leap_close(&t->utc.leap, raw_ns, &t->truth.truth)) {
 		story(&t->config.story, "the leap second is over");
+		t->ageing.gauge.marked = false;
 		state_hurry_all(t, raw_ns);
 	}
 }
@@ -444,8 +479,10 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	    selected->verdict != SELECT_ALONE)
 		return got.verdict;
 	note_outvoted(t, raw_ns, voices, &got);
-	if (got.stepped)
+	if (got.stepped) {
 		tell_step(t, raw_ns, selected->truth);
+		state_forget_truth(t);
+	}
 	if (got.verdict.reference >= 0 &&
 	    !relapse_is_habit(&t->relapse, raw_ns))
 		t->disrupted = false;

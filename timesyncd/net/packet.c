@@ -25,7 +25,7 @@ static void encode_utc(const struct timesync_clock *utc, int64_t t3_ns,
 	int64_t offset_ns = 0, bound_ns = 0, life_ms = 0;
 	struct writer w;
 
-	if (!interval_is_empty(at) && at.high_ns - at.low_ns <= UINT32_MAX) {
+	if (!interval_is_empty(at) && (at.high_ns - at.low_ns) / 2 <= UINT32_MAX) {
 		bound_ns = (at.high_ns - at.low_ns) / 2;
 		offset_ns = at.low_ns + bound_ns - t3_ns;
 		life_ms = (utc->void_after_ns - t3_ns) / NS_PER_MS;

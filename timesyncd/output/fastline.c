@@ -96,9 +96,12 @@ void fastline_project(const struct tscline_point *point,
 	     sample->quality != CLOCK_HOLDOVER) ||
 	    left_ns <= 0 || age_ns < 0)
 		return;
+	/* The multiplier cannot express a nanosecond per cycle, or more. */
+	if (sample->drift_ppb > 0 &&
+	    scale_rate(point->rate, sample->drift_ppb) > UINT64_MAX - point->rate)
+		return;
 
-	/* The drift bends what is not exact too: a few parts in a million of
-	 * it, under the doubling. */
+	/* The drift scales the rate's error too. The doubling covers that. */
 	*tsc = (struct clock_tsc){
 		.base = point->base,
 		.shift = point->shift,

@@ -93,7 +93,7 @@ static void rate(struct server *server, const struct timesync_exchange *exchange
 	const struct config *config = server->references->config;
 	const struct timesync_clock *clock = &exchange->server_clock;
 	const struct exchange_limits limits = {
-		.rho_ppb = (int64_t)(config->time_sync.max_rate_ppm * 1000),
+		.rho_ppb = RATE_UTC_MAX_PPB,
 		.precision_ns = NS_PER_US,
 		.max_rtt_ns = config->time_sync.max_rtt_ns,
 	};
@@ -106,7 +106,6 @@ static void rate(struct server *server, const struct timesync_exchange *exchange
 		lineup_missed(lineup, server->seat);
 		return;
 	}
-	lineup->rho_ppb = limits.rho_ppb;
 	lineup_answered(
 		lineup, server->seat,
 		interval_widen(interval_shift(sample.proven, clock->offset_ns),
@@ -426,6 +425,12 @@ void references_ask(struct references *references, uint32_t id,
 }
 
 /* -- what others see ------------------------------------------------------- */
+
+void references_age_by(struct references *references, struct rate_range range)
+{
+	if (references->lineup != NULL)
+		references->lineup->rate = range;
+}
 
 void references_expect_rate(struct references *references, int32_t rate_ppb)
 {

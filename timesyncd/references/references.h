@@ -57,4 +57,7 @@ uint32_t references_rows(const struct references *references,
 /* The rate of UTC against raw, as a first guess for servers that are new. */
 void references_expect_rate(struct references *references, int32_t rate_ppb);
 
+/* The rate by which answers age when the members of a pool are compared. */
+void references_age_by(struct references *references, struct rate_range range);
+
 #endif

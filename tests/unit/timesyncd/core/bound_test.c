@@ -30,14 +30,14 @@ static void the_bound_reaches_the_further_end(void **state)
 	struct bound_witness witness = witness_of(0, 1000);
 	struct timesync_clock clock = { .asof_ns = 1000, .offset_ns = 300 };
 
-	bound_fill(&clock, &witness, RHO);
+	bound_fill(&clock, &witness, rate_within(RHO));
 	assert_int_equal(clock.bound_ns, 700);
 	assert_int_equal(clock.part_unslewed_ns, 200);
 	assert_int_equal(clock.part_delay_ns, 490);
 	assert_int_equal(clock.part_dispersion_ns, 10);
 	assert_int_equal(clock.part_drift_ns, 0);
 	clock.offset_ns = 5000;
-	bound_fill(&clock, &witness, RHO);
+	bound_fill(&clock, &witness, rate_within(RHO));
 	assert_int_equal(clock.bound_ns, 5000);
 }
 
@@ -47,7 +47,7 @@ static void it_grows_by_rho_and_the_lines_own_drift(void **state)
 	struct bound_witness witness = witness_of(0, 1000);
 	struct timesync_clock clock = { .asof_ns = 1000, .drift_ppb = -7000 };
 
-	bound_fill(&clock, &witness, RHO);
+	bound_fill(&clock, &witness, rate_within(RHO));
 	assert_int_equal(clock.growth_ppb, RHO + 7000);
 }
 
@@ -58,7 +58,7 @@ static void age_shows_in_the_part_of_drift(void **state)
 	struct timesync_clock clock = { .asof_ns = 1000 + NS_PER_SEC,
 					.offset_ns = 500 };
 
-	bound_fill(&clock, &witness, RHO);
+	bound_fill(&clock, &witness, rate_within(RHO));
 	assert_int_equal(clock.part_drift_ns, RHO);
 	assert_in_range(clock.bound_ns, RHO + 500, RHO + 503);
 }
@@ -88,13 +88,13 @@ static void the_interval_holds_a_moving_truth(void **state)
 		double truth = (double)prng_below(&prng, (uint64_t)width + 1) +
 			       rate * (double)(raw - witness.at_ns);
 
-		bound_fill(&clock, &witness, RHO);
+		bound_fill(&clock, &witness, rate_within(RHO));
 		assert_true(interval_contains(timesync_clock_at(&clock, raw),
 					      raw + (int64_t)truth));
 
 		/* Both ends are the witness's, wherever the line is. */
 		struct interval ends = timesync_clock_ends_at(&clock, raw);
-		struct interval proven = bound_truth_at(&witness, raw, RHO);
+		struct interval proven = bound_truth_at(&witness, raw, rate_within(RHO));
 
 		assert_true(interval_contains(ends, raw + (int64_t)truth));
 		assert_true(llabs(ends.low_ns - raw - proven.low_ns) < 8);

@@ -103,7 +103,7 @@ static void the_proof_ages_by_rho(void **state)
 	assert_int_equal(exchange_measure(&limits, 0, 100, 100, 200, &sample),
 			 RFS_ERR_OK);
 	later = exchange_proven_at(&sample, 200 + 10 * NS_PER_SEC,
-				   limits.rho_ppb);
+				   rate_within(limits.rho_ppb));
 	assert_true(sample.proven.low_ns - later.low_ns >= 2000410);
 	assert_true(later.high_ns - sample.proven.high_ns >= 2000410);
 	assert_true(later.high_ns - sample.proven.high_ns <= 2000412);

@@ -30,7 +30,7 @@ static int64_t now_ns;
 static void begin(void)
 {
 	memset(&lineup, 0, sizeof(lineup));
-	lineup.rho_ppb = 200000;
+	lineup.rate = rate_within(200000);
 	now_ns = 0;
 }
 

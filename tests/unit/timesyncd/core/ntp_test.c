@@ -310,7 +310,7 @@ static bool ask_near_leap(int64_t second_s, int64_t smear_ms, int64_t below_ms,
 	};
 	struct ntp_packet question;
 
-	bound_fill(&clock, &witness, 200000);
+	bound_fill(&clock, &witness, rate_within(200000));
 	ntp_question(99, &question);
 	return ntp_answer(&question, &clock, &self, 0, 0, 5, answer);
 }

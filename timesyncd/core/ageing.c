@@ -1,0 +1,153 @@
+/* Votes on the rate among the sources, and chooses the range in force. */
+#include "timesyncd/core/ageing.h"
+
+#include <sys/param.h>
+
+#include "timesyncd/core/marzullo.h"
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/state.h"
+
+/* Leases read the timeline's bound, and must assume no more than rho. */
+static int64_t growth_ppb(const struct timesync *t)
+{
+	if (t->config.growth_ppb == 0 ||
+	    (t->config.has_leases && t->epoch.number != REFERENCE_EPOCH))
+		return t->limits.rho_ppb;
+	return exchange_effective_rho_ppb(t->config.growth_ppb);
+}
+
+static struct rate_range allow(const struct timesync *t, struct rate_range mean)
+{
+	return rate_allow(mean, growth_ppb(t),
+			  exchange_effective_rho_ppb(t->config.max_rate_ppb));
+}
+
+static void choose_range(struct timesync *t)
+{
+	struct rate_range own = allow(t, rate_gauge_mean(&t->ageing.gauge));
+	struct rate_range derived = t->ageing.derived;
+
+	if (!rate_meets(own, derived))
+		own = rate_hull(own, derived);
+	else if (rate_width_ppb(derived) < rate_width_ppb(own))
+		own = derived;
+	t->rate = rate_clip(own, t->epoch.number == REFERENCE_EPOCH
+					 ? RATE_UTC_MAX_PPB
+					 : RATE_PAIR_MAX_PPB);
+}
+
+void ageing_forget(struct timesync *t)
+{
+	t->ageing = (struct ageing){.derived = rate_within(RATE_PAIR_MAX_PPB)};
+	choose_range(t);
+}
+
+void ageing_measure(struct timesync *t)
+{
+	rate_gauge_add(&t->ageing.gauge, t->truth.at_ns, t->truth.truth,
+		       growth_ppb(t));
+	choose_range(t);
+}
+
+/* -- the sources' rates ---------------------------------------------------- */
+
+struct ballot {
+	struct interval votes[TIMESYNC_PEERS_MAX]; /* in ppb */
+	uint32_t count;
+};
+
+static void cast(struct ballot *ballot, struct rate_range range)
+{
+	ballot->votes[ballot->count++] =
+		(struct interval){range.low_ppb, range.high_ppb};
+}
+
+/* False: there is no majority. */
+static bool count_ballot(const struct ballot *ballot, struct rate_range *range)
+{
+	struct interval got =
+		marzullo_select(ballot->votes, ballot->count).interval;
+
+	*range = (struct rate_range){got.low_ns, got.high_ns};
+	return !interval_is_empty(got);
+}
+
+/* A node's growth contains the allowance for a change of rate already. It is
+ * not added again, but ours applies where it is larger. */
+static struct rate_range rate_by_node(const struct timesync *t,
+				      const struct peer *peer)
+{
+	const struct timesync_clock *clock = &peer->clock;
+	int64_t spare_ppb = MAX(clock->growth_ppb - growth_ppb(t), 0);
+
+	return allow(t, rate_chain(filter_mean_rate(&peer->filter),
+				   (struct rate_range){
+					   clock->drift_ppb - spare_ppb,
+					   clock->drift_ppb + spare_ppb}));
+}
+
+/* A reference may slew its clock within its stated error. So the range covers
+ * both that its rate is right, and that ours is. */
+static bool ask_references(struct timesync *t, int64_t raw_ns,
+			   struct rate_range *range)
+{
+	struct ballot ballot = {.count = 0};
+	bool heard = false;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (t->config.peer_gap_ns[i] == 0 || peer->outvoted_ns != 0 ||
+		    peer->misses >= REFERENCE_SILENT_MISSES)
+			continue;
+		heard |= peer_bears_witness(peer, t->epoch.number, raw_ns);
+		cast(&ballot, peer->claim.valid
+				      ? filter_mean_rate(&peer->filter)
+				      : rate_within(RATE_PAIR_MAX_PPB));
+	}
+	if (!heard || !count_ballot(&ballot, range))
+		return false;
+	t->ageing.likely_ppb = rate_nearest_ppb(*range, 0);
+	*range = rate_hull(allow(t, *range), rate_within(t->limits.rho_ppb));
+	return true;
+}
+
+/* Nodes that only repeat each other can narrow the range, but not move it. */
+static bool ask_nodes(const struct timesync *t, int64_t raw_ns,
+		      struct rate_range *range)
+{
+	struct ballot ballot = {.count = 0};
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (t->config.peer_gap_ns[i] == 0 && peer->truechimer &&
+		    peer_bears_witness(peer, t->epoch.number, raw_ns) &&
+		    (t->utc.relay == 0 || utc_is_relay(t, i)))
+			cast(&ballot, rate_by_node(t, peer));
+	}
+	if (!count_ballot(&ballot, range))
+		return false;
+	if (t->utc.relay != 0 ||
+	    (t->config.follows && 2 * ballot.count > t->peer_count))
+		return true;
+	return range->low_ppb >= t->rate.low_ppb &&
+	       range->high_ppb <= t->rate.high_ppb &&
+	       rate_width_ppb(*range) < rate_width_ppb(t->rate) / 2;
+}
+
+void ageing_derive(struct timesync *t, int64_t raw_ns, int leader)
+{
+	struct rate_range range;
+
+	if (leader >= 0 && t->peers[leader].truechimer)
+		range = rate_by_node(t, &t->peers[leader]);
+	else if ((t->utc.relay != 0 || !ask_references(t, raw_ns, &range)) &&
+		 !ask_nodes(t, raw_ns, &range))
+		return;
+	t->ageing.derived = range;
+	/* The gauge may have taken an early step for a rate. */
+	if (!rate_meets(range, rate_gauge_mean(&t->ageing.gauge)))
+		t->ageing.gauge = (struct rate_gauge){0};
+	choose_range(t);
+}

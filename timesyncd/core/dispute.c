@@ -1,0 +1,194 @@
+/* Opens and settles disputes about the bound. */
+#include "timesyncd/core/dispute.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "timesyncd/core/reference.h"
+#include "timesyncd/core/state.h"
+
+#define WAIT_LEAST_NS (64 * NS_PER_SEC)
+#define WAIT_MOST_NS  (256 * WAIT_LEAST_NS)
+
+static bool is_reference(const struct timesync *t, const struct peer *peer)
+{
+	return t->config.peer_gap_ns[peer - t->peers] > 0;
+}
+
+static struct interval claim_at(const struct timesync *t,
+				const struct bound_witness *claim,
+				int64_t raw_ns)
+{
+	return leap_cover(&t->utc.leap, bound_truth_at(claim, raw_ns, t->rate),
+			  claim->measured_ns);
+}
+
+static bool meet(struct interval a, struct interval b)
+{
+	return !interval_is_empty(interval_intersect(a, b));
+}
+
+/* Answers that came while the request was under way are as new as its own. */
+static void open_dispute(struct timesync *t, const struct peer *source,
+			 int64_t asked_ns, int64_t raw_ns)
+{
+	t->dispute.open = true;
+	t->dispute.by_reference = is_reference(t, source);
+	t->dispute.source = source->id;
+	t->dispute.claim = source->claim.witness;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct peer *peer = &t->peers[i];
+
+		if (peer->heard_ns >= asked_ns)
+			continue;
+		peer->party.recalled |= peer->claim.valid;
+		peer->claim.valid = false;
+		peer->schedule.next_ns = MIN(peer->schedule.next_ns, raw_ns);
+	}
+	if (!state_is_news(t, raw_ns, source))
+		return;
+	story(&t->config.story,
+	      "node %" PRIu32 " contradicts the bound: asking all sources",
+	      source->id);
+	state_hurry_all(t, raw_ns);
+}
+
+/* A node needs no dispute with its leader: select.h ends SYNCED either way. */
+static bool may_open(const struct timesync *t, const struct peer *peer,
+		     int64_t raw_ns)
+{
+	const struct dispute_party *party = &peer->party;
+
+	if (t->dispute.open &&
+	    (t->dispute.by_reference || !is_reference(t, peer)))
+		return false;
+	return party->agreed &&
+	       (t->config.follows || peer->id != t->epoch.leader) &&
+	       (party->wait_ns == 0 ||
+		raw_ns - party->lost_ns >= party->wait_ns);
+}
+
+static bool most_references_dissent(const struct timesync *t)
+{
+	uint32_t voters = 0, against = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (!is_reference(t, peer) ||
+		    peer->misses >= REFERENCE_SILENT_MISSES)
+			continue;
+		voters++;
+		against += peer->claim.valid && peer->party.dissents &&
+			   peer->outvoted_ns == 0;
+	}
+	return against > 1 && 2 * against > voters;
+}
+
+void dispute_note_answer(struct timesync *t, struct peer *peer,
+			 int64_t asked_ns, int64_t raw_ns)
+{
+	struct dispute_party *party = &peer->party;
+
+	if (!peer->claim.valid || peer->claim.epoch != t->epoch.number ||
+	    t->epoch.carried)
+		return;
+	party->dissents = t->has_truth &&
+			  !meet(claim_at(t, &peer->claim.witness, raw_ns),
+				bound_truth_at(&t->truth, raw_ns, t->rate));
+	if (party->dissents && may_open(t, peer, raw_ns))
+		open_dispute(t, peer, asked_ns, raw_ns);
+	party->agreed = !party->dissents;
+	/* Our rate may have changed. Claims that age by the old one would never
+	 * agree with each other. */
+	if (!t->dispute.overruled && most_references_dissent(t)) {
+		t->dispute.overruled = true;
+		ageing_forget(t);
+	}
+}
+
+bool dispute_defers(const struct timesync *t, uint32_t index)
+{
+	const struct peer *node = &t->peers[index];
+
+	if (!t->dispute.open || t->config.follows || !node->party.dissents ||
+	    is_reference(t, node))
+		return false;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (peer->party.recalled && peer->chosen && peer->misses == 0 &&
+		    !is_reference(t, peer))
+			return true;
+	}
+	return false;
+}
+
+/* Nodes cannot refute a reference: they may have been paused with us. */
+static bool is_refuted(const struct timesync *t, int64_t raw_ns)
+{
+	const struct dispute *dispute = &t->dispute;
+	uint32_t backing = 0, against = 0;
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (!peer_bears_witness(peer, t->epoch.number, raw_ns) ||
+		    (dispute->by_reference && !is_reference(t, peer)))
+			continue;
+		if (peer->party.dissents)
+			against++;
+		else if (peer->outvoted_ns == 0)
+			backing +=
+				!meet(claim_at(t, &peer->claim.witness, raw_ns),
+				      claim_at(t, &dispute->claim, raw_ns));
+	}
+	return !dispute->overruled && backing >= MAX(against, 1);
+}
+
+void dispute_settle(struct timesync *t, int64_t raw_ns, bool confirmed)
+{
+	if (!t->dispute.open || !(confirmed || is_refuted(t, raw_ns)))
+		return;
+
+	struct peer *source = state_peer(t, t->dispute.source);
+
+	t->dispute = (struct dispute){0};
+	if (source == NULL)
+		return;
+
+	struct dispute_party *party = &source->party;
+
+	if (raw_ns - party->lost_ns > 2 * WAIT_MOST_NS)
+		party->wait_ns = 0;
+	party->wait_ns =
+		MIN(MAX(4 * party->wait_ns, WAIT_LEAST_NS), WAIT_MOST_NS);
+	party->lost_ns = raw_ns;
+}
+
+void dispute_drop(struct timesync *t)
+{
+	t->dispute = (struct dispute){0};
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct dispute_party *party = &t->peers[i].party;
+
+		party->agreed = party->dissents;
+		party->dissents = false;
+	}
+}
+
+struct bound_witness dispute_cover(const struct timesync *t, int64_t raw_ns)
+{
+	struct bound_witness both = t->truth;
+
+	if (!t->dispute.open)
+		return both;
+
+	struct interval own = bound_truth_at(&both, raw_ns, t->rate);
+	struct interval other = claim_at(t, &t->dispute.claim, raw_ns);
+
+	both.at_ns = raw_ns;
+	both.truth = (struct interval){MIN(own.low_ns, other.low_ns),
+				       MAX(own.high_ns, other.high_ns)};
+	return both;
+}
