@@ -62,12 +62,13 @@ static void read_node(struct run *run, uint32_t index)
 
 	if (reading.usable) {
 		measure->checks++;
-		if (!reading.holds && !server_step_is_unknown(run->sim, index))
+		if (!reading.holds && !server_step_is_unknown(run->sim, index) &&
+		    !storm_is_blind(run->sim, index))
 			complain(run, index, &reading);
 	}
 	if (reading.quality == TIMESYNC_SYNCED && pool_is_long_gone(run->sim))
 		complain(run, index, &reading);
-	if (reading.usable &&
+	if (reading.usable && !run->sim->scenario->storm &&
 	    (run->sim->scenario->utc || run->sim->scenario->pool > 0)) {
 		if (reading.time_ns < run->seen_ns[index])
 			complain(run, index, &reading);
@@ -165,6 +166,10 @@ void measure_run(struct measure *measure, const struct scenario *scenario,
 		if (tracing > 1)
 			printf("%10.3f error %.3f us\n", run.second,
 			       run.worst_us);
+	}
+	if (storm_keeps_down(sim)) {
+		fprintf(stderr, "%s: not SYNCED after the storm\n", scenario->name);
+		measure->violations++;
 	}
 
 	double span_s =

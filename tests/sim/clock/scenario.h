@@ -39,6 +39,9 @@ struct scenario {
 	double busy_bound_us; /* not 0: all nodes are busy */
 	uint32_t burst;
 	uint32_t max_rate_ppm;
+	uint32_t growth_ppm; /* 0: max_rate_ppm */
+	bool storm;	     /* storm.h */
+	uint32_t own_servers; /* so many of the pool are not public */
 	bool ruled;	     /* nobody elects: the mesh rule */
 	bool utc;	     /* the timeline is a server's (server.h) */
 	uint32_t pool;	     /* so many public servers give UTC (pool.h) */

@@ -179,6 +179,12 @@ static void cold(struct sim *sim, uint32_t second)
 	.target_bound_us = 1000, .pool = 4, .pool_delay_us = (delay),          \
 	.pool_jitter_us = (jitter)
 #define POOL POOL_AT(10000, 1000), .wander_ppb = 1
+#define STORM(count) \
+	.nodes = (count), .delay_us = 100, .jitter_us = 10, .wander_ppb = 1, \
+	.leader_wanders = true, RHO, .sync_interval_s = 60, \
+	.target_bound_us = 1000, .recovered_us = 1e6, .storm = true, \
+	.each_second = storm_second
+#define SERVERS .pool = 4, .pool_delay_us = 10000, .pool_jitter_us = 1000
 
 /* Targets: parts of what chronyd 4.3 reached on the same networks and
  * oscillators (2.9 us at about 16 s, 5.7 and 235 us at 64 s, 8.4 us through
@@ -326,6 +332,24 @@ const struct scenario scenarios[] = {
 	 .about = "the year 2040, in the second era of NTP",
 	 .target = {.always_bound = true}, .seconds = 200, .warm_s = 30,
 	 .each_second = pool_calm},
+	{POOL, .name = "pool_growth", .growth_ppm = 15,
+	 .about = "servers at 10 ms + 1 ms, and a growth of 15 ppm",
+	 .target = {.bound_mean_us = 16000, .always_bound = true},
+	 .seconds = 5000, .warm_s = 1000, .each_second = pool_calm},
+	{STORM(1), SERVERS, .name = "storm_host", .seconds = 12000,
+	 .about = "a host with public servers, and all faults at random",
+	 .target = {.pool_per_h = 90}},
+	{STORM(1), SERVERS, .name = "storm_mixed", .seconds = 12000,
+	 .about = "the same with one server of its own, and a growth of 15 ppm",
+	 .own_servers = 1, .growth_ppm = 15},
+	{STORM(1), SERVERS, .name = "storm_own", .seconds = 6000,
+	 .about = "the same with four servers of its own", .own_servers = 4},
+	{STORM(3), SERVERS, .name = "storm_pool", .seconds = 4000,
+	 .about = "three nodes with public servers, and all faults at random"},
+	{STORM(5), .name = "storm_nodes", .seconds = 2500,
+	 .about = "five nodes without a reference, and all faults at random"},
+	{STORM(5), .name = "storm_mesh", .seconds = 2500, .ruled = true,
+	 .about = "the same under the mesh rule"},
 	{LAN, RHO, EVERY_SECOND, .name = "hand_over",
 	 .about = "a new leader every 4 s", .seconds = 1200, .warm_s = 120,
 	 .leader_wanders = true, .each_second = hand_over},

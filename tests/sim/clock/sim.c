@@ -359,6 +359,14 @@ static void take_follow_up(struct sim *sim, const struct sim_event *follow_up)
 		tell_departure(sim, node, pending, TIMESYNC_EV_FOLLOW_UP);
 }
 
+/* An exchange that was under way during a pause need not show it. */
+static bool is_after_pause(const struct sim *sim,
+			   const struct timesync_exchange *exchange)
+{
+	return sim->now_ns - sim->fault_ns >
+	       2 * (exchange->t4_ns - exchange->t1_ns);
+}
+
 static void take_reply(struct sim *sim, const struct sim_event *reply)
 {
 	struct node *node = &sim->nodes[reply->node];
@@ -387,6 +395,8 @@ static void take_reply(struct sim *sim, const struct sim_event *reply)
 			      &event.reply.server_clock,
 			      event.reply.server_hears);
 	step(sim, node, &event);
+	if (is_after_pause(sim, &event.reply))
+		storm_answered(sim, node->index, reply->from + 1);
 }
 
 /* As timesyncd/references/references.c does it. */
@@ -423,6 +433,8 @@ static void take_ntp(struct sim *sim, const struct sim_event *answer)
 			.peer = id,
 			.refusal = upstream_fail(upstream)};
 	step(sim, node, &event);
+	if (verdict == NTP_TAKEN && is_after_pause(sim, &event.reply))
+		storm_answered(sim, node->index, id);
 }
 
 static void time_out(struct sim *sim, const struct sim_event *timeout)
@@ -556,6 +568,7 @@ static struct timesync_config config_of(struct sim *sim, struct node *node)
 		.adjustment_rate = 0.1,
 		.history_size = 10,
 		.max_rate_ppb = s->max_rate_ppm * 1000,
+		.growth_ppb = s->growth_ppm * 1000,
 		.max_slew_ppb = 500000,
 		.max_correction_ns = 250 * NS_PER_MS,
 		.target_bound_ns = (int64_t)(s->target_bound_us * 1e3),
@@ -570,8 +583,8 @@ static struct timesync_config config_of(struct sim *sim, struct node *node)
 
 	for (uint32_t i = 0; i < node->peer_count; i++) {
 		config.peers[i] = node->peers[i];
-		config.peer_public[i] = reference_is_id(node->peers[i]);
-		if (config.peer_public[i])
+		config.peer_public[i] = node->peers[i] > REFERENCE_SERVER_ID(s->own_servers);
+		if (reference_is_id(node->peers[i]))
 			config.peer_gap_ns[i] = REFERENCE_SERVER_GAP_NS;
 	}
 	if (s->utc && node->index != 0)
@@ -684,7 +697,7 @@ struct sim *sim_new(const struct scenario *scenario, uint64_t seed,
 	CHECK(sim->nodes != NULL);
 	for (uint32_t i = 0; i < sim->count; i++)
 		init_node(sim, i);
-	if (scenario->pool > 0)
+	if (scenario->pool > 0 || scenario->storm)
 		scenario->each_second(sim, 0);
 	if (scenario->utc || scenario->pool > 0)
 		add_epoch(sim, REFERENCE_EPOCH, 0, SERVER_START_NS);

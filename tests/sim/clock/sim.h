@@ -15,6 +15,7 @@
 #include "common/units.h"
 #include "tests/sim/clock/pool.h"
 #include "tests/sim/clock/scenario.h"
+#include "tests/sim/clock/storm.h"
 #include "tests/sim/clocks.h"
 #include "timesyncd/core/carrier.h"
 #include "timesyncd/core/timesync.h"
@@ -114,6 +115,7 @@ struct sim {
 	struct epoch_truth epochs[SIM_EPOCHS_MAX]; /* oldest first */
 	uint32_t epoch_count;
 	struct pool pool;
+	struct storm storm;
 	bool attacked; /* the way from node 1 to 2 takes longer */
 	struct burst bursts[4][4]; /* of the first nodes' links */
 	int64_t fault_ns; /* the end of the last disturbance, perhaps to come;
