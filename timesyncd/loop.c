@@ -286,7 +286,7 @@ static void load_drifts(struct daemon *daemon)
 	struct driftfile_row rows[TIMESYNC_PEERS_MAX];
 	struct timesync_config *settings = &daemon->settings;
 	uint32_t count = driftfile_load(daemon->drift_path,
-					(int32_t)settings->max_rate_ppb, rows,
+					RATE_PAIR_MAX_PPB, rows,
 					TIMESYNC_PEERS_MAX);
 
 	for (uint32_t i = 0; i < settings->peer_count; i++)

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "timesyncd/core/queues.h"
+#include "timesyncd/core/rate.h"
 
 /* Kernel stamps are no better than this, whatever the network is. */
 #define QUEUE_LEAST_NS 200.0
@@ -45,7 +46,7 @@
 #define DENSE_POINTS 8
 #define FIT_GAP_NS   INT64_C(250000000)
 /* No drift is beyond this: the search's limits. */
-#define DRIFT_MOST_PPB 1000000.0
+#define DRIFT_MOST_PPB ((double)RATE_PAIR_MAX_PPB)
 
 static double larger(double a, double b)
 {
@@ -497,10 +498,13 @@ static void merge(struct corridor *corridor, struct corridor_wall *wall,
 static void note_trip(struct corridor *corridor)
 {
 	uint32_t last = corridor->upper.count - 1;
+	int64_t apart_ns = corridor->upper.points[last].at_ns -
+		corridor->lower.points[corridor->lower.count - 1].at_ns;
 
 	corridor->trips_ns[(corridor->trip_count - 1) % CORRIDOR_TRIPS] =
 		corridor->upper.points[last].y_ns -
-		corridor->lower.points[corridor->lower.count - 1].y_ns;
+		corridor->lower.points[corridor->lower.count - 1].y_ns -
+		llround((double)apart_ns * corridor->drift_ppb / 1e9);
 }
 
 /* -- residuals ---------------------------------------------------------------
@@ -559,7 +563,7 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 
 	if (residual >
 	    sigmas * sigma_ns + IMPOSSIBLE_QUEUES * corridor->queue_ns) {
-		forget(corridor, STEP_SPREAD_PPB);
+		forget(corridor, larger(STEP_SPREAD_PPB, corridor->drift_sigma_ppb));
 		return false;
 	}
 	if (is_burst)

@@ -38,7 +38,7 @@ enum rfs_err exchange_measure(const struct exchange_limits *limits,
 
 	sample->at_ns = t4_ns;
 	sample->delay_ns = delay_ns > 0 ? delay_ns : 0;
-	sample->middle_ns = t4_ns - sample->delay_ns / 2;
+	sample->middle_ns = t4_ns - elapsed_ns / 2;
 	sample->offset_ns = ((t2_ns - t1_ns) + (t3_ns - t4_ns)) / 2;
 	sample->proven = (struct interval){
 		.low_ns = t3_ns - t4_ns - slack_ns,

@@ -3,7 +3,7 @@
 #include "timesyncd/core/filter.h"
 
 #include <math.h>
-#include <stddef.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "common/check.h"
@@ -125,10 +125,12 @@ struct interval filter_interval_at(const struct filter *filter, int64_t raw_ns,
 static void measure(struct filter *filter, const struct exchange_sample *sample)
 {
 	int64_t half_ns = sample->delay_ns / 2;
+	/* Exchanges of a burst can be compared only if the drift is known. */
+	int64_t merge_ns = filter->corridor.drift_sigma_ppb > 2 * UNKNOWN_SPREAD_PPB ? 1 : FILTER_BURST_NS;
 
 	if (!corridor_add(&filter->corridor, sample->middle_ns,
 			  sample->offset_ns + half_ns,
-			  sample->offset_ns - half_ns, FILTER_BURST_NS))
+			  sample->offset_ns - half_ns, merge_ns))
 		filter->surprised = true;
 	tracker_follow(&filter->tracker, &filter->corridor);
 	if (filter->two_sided)
@@ -182,6 +184,22 @@ static void gauge_rate(struct filter *filter,
 	rate_gauge_add(&filter->gauge, sample->at_ns, sample->proven, rho_ppb);
 }
 
+/* The corridor's prior is a crystal's. It starts again from the proven rate if
+ * that excludes its drift. */
+static void correct_prior(struct filter *filter, int64_t rho_ppb)
+{
+	struct rate_range mean = filter_mean_rate(filter);
+	int64_t drift_ppb = llround(filter->corridor.drift_ppb);
+	double half_ppb = (double)rate_width_ppb(mean) / 2;
+
+	if (llabs(rate_nearest_ppb(mean, drift_ppb) - drift_ppb) <= rho_ppb)
+		return;
+	corridor_init(&filter->corridor, (double)mean.low_ppb + half_ppb,
+		      MAX(half_ppb, UNKNOWN_SPREAD_PPB));
+	filter->corridor.capacity = POINTS_FOR(filter->capacity);
+	filter->tracker.on = false;
+}
+
 bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 		int64_t rho_ppb, bool steers, struct interval *held,
 		struct interval *met)
@@ -201,6 +219,7 @@ bool filter_add(struct filter *filter, const struct exchange_sample *sample,
 	if (filter->sparse)
 		ensemble_add(&filter->member, sample, !steers);
 	gauge_rate(filter, sample, rho_ppb);
+	correct_prior(filter, rho_ppb);
 	if (steers || filter->corridor.upper.count == 0)
 		measure(filter, sample);
 	filter->drift_known =

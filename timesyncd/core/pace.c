@@ -5,10 +5,13 @@
 
 #include "timesyncd/core/refclock.h"
 
+/* The rate of a clock that keeps breaking stays unknown at any pace. */
 static int64_t growth_ppb(const struct timesync *t)
 {
-	return t->clock.growth_ppb > 0 ? t->clock.growth_ppb
-				       : t->limits.rho_ppb;
+	if (t->clock.growth_ppb == 0 ||
+	    relapse_is_habit(&t->relapse, t->clock.asof_ns))
+		return t->limits.rho_ppb;
+	return t->clock.growth_ppb;
 }
 
 /* The bound that is wanted now. */

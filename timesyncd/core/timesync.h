@@ -223,7 +223,6 @@ struct timesync_peer_view {
 	int64_t delay_ns;
 	int64_t jitter_ns;
 	int32_t drift_ppb;
-	struct rate_range rate; /* its proven mean; wide until measured */
 	int64_t last_heard_ns; /* raw; 0: never */
 	uint64_t asked, answered, timeouts, rejected;
 	uint64_t refined;  /* departure told by the next answer */
@@ -262,10 +261,6 @@ bool timesync_wants_follow_up(const struct timesync *timesync, uint32_t peer);
 
 /* The rate of the epoch's time against our raw clock, as the bound assumes. */
 struct rate_range timesync_rate(const struct timesync *timesync);
-
-/* This node's raw clock provably differs in rate by so much from at least half
- * of the nodes that answer. 0: from none, or nothing is proven yet. */
-int64_t timesync_rate_apart_ppb(const struct timesync *timesync);
 
 /* Between rounds now; raw ns. */
 int64_t timesync_poll_ns(const struct timesync *timesync);

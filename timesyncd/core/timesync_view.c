@@ -1,7 +1,5 @@
 /* What the core shows of itself: the clock in force, why, and each peer's row.
  */
-#include <stdlib.h>
-
 #include "common/units.h"
 #include "timesyncd/core/judge.h"
 #include "timesyncd/core/state.h"
@@ -41,28 +39,6 @@ struct rate_range timesync_rate(const struct timesync *timesync)
 	return timesync->rate;
 }
 
-int64_t timesync_rate_apart_ppb(const struct timesync *timesync)
-{
-	int64_t sorted_ppb[TIMESYNC_PEERS_MAX] = {0};
-	uint32_t count = 0;
-
-	for (uint32_t i = 0; i < timesync->peer_count; i++) {
-		const struct peer *peer = &timesync->peers[i];
-		int64_t apart_ppb = llabs(
-			rate_nearest_ppb(filter_mean_rate(&peer->filter), 0));
-		uint32_t at = count;
-
-		if (timesync->config.peer_gap_ns[i] > 0 ||
-		    !schedule_is_reachable(&peer->schedule))
-			continue;
-		for (; at > 0 && sorted_ppb[at - 1] > apart_ppb; at--)
-			sorted_ppb[at] = sorted_ppb[at - 1];
-		sorted_ppb[at] = apart_ppb;
-		count++;
-	}
-	return sorted_ppb[count / 2];
-}
-
 /* As of the last publication. */
 static void fill_claim(struct timesync_peer_view *view,
 		       const struct timesync *t, const struct peer *peer)
@@ -94,7 +70,6 @@ static void fill_view(struct timesync_peer_view *view, const struct peer *peer)
 			&peer->filter.corridor, peer->filter.corridor.at_ns),
 		.drift_ppb = (int32_t)patterns_drift_ppb(&peer->patterns,
 							 &peer->filter),
-		.rate = filter_mean_rate(&peer->filter),
 		.last_heard_ns = peer->heard_ns,
 		.asked = peer->schedule.asked,
 		.answered = peer->schedule.answered,

@@ -371,6 +371,9 @@ static void heed_leap(struct timesync *t, int64_t raw_ns,
 	if (leap_close(&t->utc.leap, raw_ns, &t->truth.truth)) {
 		story(&t->config.story, "the leap second is over");
 		t->ageing.gauge.marked = false;
+		/* A source that ignores the leap is no sign of a pause. */
+		for (uint32_t i = 0; i < t->peer_count; i++)
+			t->peers[i].party.agreed = false;
 		state_hurry_all(t, raw_ns);
 	}
 }

@@ -309,7 +309,7 @@ static void count_lines(void *ctx, uint32_t id, const char *text)
 /* Nobody's attack, but as bad: an oscillator that keeps no promise, so that no
  * two of its measurements agree. It is not believed in between, asks no more
  * than others do, and fills nobody's log. */
-static void a_clock_beyond_rho_stays_disrupted_and_costs_little(void **state)
+static void a_broken_clock_stays_disrupted_and_costs_little(void **state)
 {
 	(void)state;
 	struct mesh *mesh = settled_mesh(3, 29);
@@ -319,8 +319,8 @@ static void a_clock_beyond_rho_stays_disrupted_and_costs_little(void **state)
 	mesh->quiet = true;
 	mesh->told = count_lines;
 	mesh->told_ctx = lines;
-	mesh->config.max_rate_ppb = 4000000; /* of the world, not the cores */
-	mesh->nodes[2].rate = 1 + 1e-3;
+	mesh->config.max_rate_ppb = PPB; /* of the world, not the cores */
+	mesh->nodes[2].rate = 1.4;
 	mesh_run(mesh, 300 * NS_PER_SEC);
 	requests = mesh->nodes[2].requests;
 	for (int i = 0; i < 600; i++) {
@@ -363,7 +363,7 @@ int main(void)
 		cmocka_unit_test(
 			a_doubtful_way_is_followed_where_there_is_no_other),
 		cmocka_unit_test(
-			a_clock_beyond_rho_stays_disrupted_and_costs_little),
+			a_broken_clock_stays_disrupted_and_costs_little),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

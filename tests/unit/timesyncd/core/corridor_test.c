@@ -11,6 +11,7 @@
 #include "common/prng.h"
 #include "common/units.h"
 #include "timesyncd/core/corridor.h"
+#include "timesyncd/core/rate.h"
 
 #define BURST_NS (50 * NS_PER_MS)
 #define FREE_PPB 20000.0
@@ -247,7 +248,7 @@ static void a_rate_beyond_reason_leaves_numbers(void **state)
 		pair.drift_ppb = rates_ppb[i];
 		run(&pair, 40, 2 * NS_PER_SEC);
 		assert_true(isfinite(pair.corridor.drift_ppb));
-		assert_true(fabs(pair.corridor.drift_ppb) <= 1e6 + 1);
+		assert_true(fabs(pair.corridor.drift_ppb) <= RATE_PAIR_MAX_PPB + 1);
 		assert_true(isfinite(
 			corridor_sigma_at_ns(&pair.corridor, pair.now_ns)));
 		assert_true(fabs(error_ns(&pair)) < 1e12);

@@ -76,7 +76,7 @@ static void a_burst_counts_as_one_sample(void **state)
 
 	struct interval at = filter_interval_at(&filter, 30 * NS_PER_MS, RHO);
 	assert_true(interval_contains(at, 1000));
-	assert_true(at.high_ns - at.low_ns < 9000);
+	assert_true(at.high_ns - at.low_ns <= 10000);
 }
 
 static void a_contradiction_keeps_only_the_new_sample(void **state)

@@ -202,7 +202,9 @@ static void wrong_answers_are_not_taken(void **state)
 	assert_int_equal(ntp_take(&bad, 99, 0, &exchange),
 			 NTP_BAD_STRATUM);
 	bad = good;
-	bad.root_dispersion_ns = NS_PER_SEC;
+	bad.root_dispersion_ns = 2900 * NS_PER_MS;
+	assert_int_equal(ntp_take(&bad, 99, 0, &exchange), NTP_TAKEN);
+	bad.root_dispersion_ns = 3100 * NS_PER_MS;
 	assert_int_equal(ntp_take(&bad, 99, 0, &exchange),
 			 NTP_TOO_FAR);
 	bad = good;
@@ -275,7 +277,7 @@ static void coarse_stamps_are_taken_and_hold_the_truth(void **state)
 	}
 }
 
-static void a_precision_of_a_second_is_refused(void **state)
+static void a_precision_of_four_seconds_is_refused(void **state)
 {
 	struct timesync_exchange exchange = { 0 };
 	struct ntp_packet question, answer;
@@ -286,7 +288,7 @@ static void a_precision_of_a_second_is_refused(void **state)
 	for (int precision = INT8_MIN; precision <= INT8_MAX; precision++) {
 		answer.precision = (int8_t)precision;
 		assert_int_equal(ntp_take(&answer, 99, 0, &exchange),
-				 precision < 0 ? NTP_TAKEN : NTP_TOO_COARSE);
+				 precision < 2 ? NTP_TAKEN : NTP_TOO_COARSE);
 	}
 }
 
@@ -368,7 +370,7 @@ int main(void)
 		cmocka_unit_test(a_leap_announcement_crosses_the_wire),
 		cmocka_unit_test(the_era_is_that_of_the_release),
 		cmocka_unit_test(coarse_stamps_are_taken_and_hold_the_truth),
-		cmocka_unit_test(a_precision_of_a_second_is_refused),
+		cmocka_unit_test(a_precision_of_four_seconds_is_refused),
 		cmocka_unit_test(a_leap_second_is_announced_and_not_smeared),
 		cmocka_unit_test(a_kiss_lengthens_the_gap_within_limits),
 	};

@@ -180,7 +180,7 @@ static void a_bound_out_of_reach_costs_a_limited_rate(void **state)
 	struct host far = settled(config, 15 * NS_PER_MS);
 
 	set_busy(&far, true);
-	run(&far, 100 * NS_PER_SEC);
+	run(&far, 2000 * NS_PER_SEC); /* until the rate is known */
 	run(&far, 200 * NS_PER_SEC);
 	assert_in_range(far.requests[MASTER], 9, 12);
 	assert_int_equal(far.follow_ups[MASTER], 0);

@@ -192,10 +192,13 @@ static void a_lie_about_an_exchange_of_its_own_contradicts(void **state)
 {
 	(void)state;
 	struct peer peer = new_peer();
+	struct timesync_exchange first =
+		exchange_at(1, 100 * NS_PER_US, 100 * NS_PER_US);
 	struct timesync_exchange ours =
 		exchange_at(2, 100 * NS_PER_US, 100 * NS_PER_US);
 	struct timesync_exchange theirs = served_at(2);
 
+	take(&peer, &first);
 	take(&peer, &ours);
 	theirs.t1_ns += 10 * NS_PER_MS;
 	theirs.t4_ns += 10 * NS_PER_MS;
