@@ -91,7 +91,15 @@ enum rfs_err filetime_steer(struct filetime *time, int64_t ts_ns,
 		return RFS_ERR_STALE;
 	if (bends_within(old, ts_ns, from_ns))
 		return RFS_ERR_BUSY;
-	if (order->move == FILETIME_ANNOUNCE || order->move == FILETIME_BEND)
+	if (order->move < FILETIME_STEP &&
+	    !filetime_order_in_band(
+		    order, shiftline_band_ppb(old->rate_ppb[SHIFTLINE_BENDS])))
+		return RFS_ERR_INVALID;
+	/* The first segment is empty, and must not keep another band alive. */
+	if (from_ns == ts_ns && shiftline_band_ppb(line.rate_ppb[0]) !=
+					shiftline_band_ppb(order->cruise_ppb))
+		line.rate_ppb[0] = order->cruise_ppb;
+	if (!filetime_order_jumps(order))
 		line.bend_ts_ns[1] = units_add_sat(from_ns, order->amount_ns);
 	else if (order->move == FILETIME_STEP_BACK ||
 		 order->amount_ns > line.origin_ns)
@@ -132,8 +140,8 @@ enum rfs_err filetime_order_decode(struct bytes image,
 	got.slew_ppb = (int32_t)reader_u32le(&r);
 	got.cruise_ppb = (int32_t)reader_u32le(&r);
 	if (image.bytes != FILETIME_ORDER_BYTES || move < FILETIME_ANNOUNCE ||
-	    move > FILETIME_STEP_BACK || !filetime_is_shift(got.amount_ns) ||
-	    (move < FILETIME_STEP && got.amount_ns < 0) ||
+	    move > FILETIME_TURN || !filetime_is_shift(got.amount_ns) ||
+	    (!filetime_order_jumps(&got) && got.amount_ns < 0) ||
 	    !shiftline_is_rate(got.slew_ppb) ||
 	    !shiftline_is_rate(got.cruise_ppb))
 		return RFS_ERR_INVALID;

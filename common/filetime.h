@@ -45,6 +45,9 @@ enum filetime_move {
 	/* The shift becomes amount_ns, unless it is larger already. */
 	FILETIME_STEP = 3,
 	FILETIME_STEP_BACK = 4, /* also if it is larger */
+	/* As BEND, but to rates of any band. It breaks the promises of the
+	 * line, so it counts as a step. */
+	FILETIME_TURN = 5,
 };
 
 #define FILETIME_ORDER_BYTES 21u
@@ -69,7 +72,8 @@ struct filetime filetime_enter_epoch(struct filetime time, int64_t elapsed_ns);
 void filetime_aim(struct filetime *time, int64_t target_ns, bool step_back);
 
 /* Carry out an order; *time is as of stamp ts_ns. STALE: the order is for
- * another line. BUSY: the line has a bend within the lead, which must stay. */
+ * another line. BUSY: the line has a bend within the lead, which must stay.
+ * INVALID: the order leaves the band without a step. */
 RFS_MUST_USE enum rfs_err filetime_steer(struct filetime *time, int64_t ts_ns,
 					 const struct filetime_order *order);
 
@@ -81,6 +85,19 @@ RFS_MUST_USE enum rfs_err filetime_order_decode(struct bytes image,
 
 /* File time at stamp ts_ns; `time` is as of stamp asof_ts_ns. */
 int64_t filetime_at(struct filetime time, int64_t asof_ts_ns, int64_t ts_ns);
+
+static inline bool filetime_order_jumps(const struct filetime_order *order)
+{
+	return order->move == FILETIME_STEP ||
+	       order->move == FILETIME_STEP_BACK;
+}
+
+static inline bool filetime_order_in_band(const struct filetime_order *order,
+					  int64_t band_ppb)
+{
+	return shiftline_band_ppb(order->slew_ppb) == band_ppb &&
+	       shiftline_band_ppb(order->cruise_ppb) == band_ppb;
+}
 
 static inline bool filetime_is_shift(int64_t ns)
 {

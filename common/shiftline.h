@@ -5,7 +5,8 @@
  * The line is replicated state (common/filetime.h). A log entry changes it only
  * from SHIFTLINE_LEAD_NS after its own stamp on, or by a step, which is
  * counted. So a node that knows all entries up to a stamp knows the shift that
- * far ahead. See "Cluster time" in CLOCK.md.
+ * far ahead. Beyond that it knows the band of the rate, which only a step
+ * changes. See "Cluster time" in CLOCK.md.
  */
 #ifndef RAFTFS_COMMON_SHIFTLINE_H
 #define RAFTFS_COMMON_SHIFTLINE_H
@@ -16,9 +17,10 @@
 #include "common/bytes.h"
 #include "common/units.h"
 
-/* These two are part of the log's format. */
+/* These three are part of the log's format. */
 #define SHIFTLINE_LEAD_NS      (128 * NS_PER_SEC)
-#define SHIFTLINE_RATE_MAX_PPB 500000
+#define SHIFTLINE_RATE_MAX_PPB 500000 /* from the middle of its band */
+#define SHIFTLINE_STEEPEST_PPB 250000000
 
 #define SHIFTLINE_BENDS		2
 #define SHIFTLINE_BYTES		52u
@@ -47,7 +49,16 @@ int32_t shiftline_rate_at(const struct shiftline *line, int64_t ts_ns);
 
 static inline bool shiftline_is_rate(int64_t ppb)
 {
-	return ppb >= -SHIFTLINE_RATE_MAX_PPB && ppb <= SHIFTLINE_RATE_MAX_PPB;
+	return ppb >= -SHIFTLINE_STEEPEST_PPB && ppb <= SHIFTLINE_STEEPEST_PPB;
+}
+
+/* The middle of a rate's band: the nearest multiple of 1000 ppm, in a tie the
+ * one nearer to 0. Releases before 0.12.0 know only band 0. */
+static inline int64_t shiftline_band_ppb(int64_t ppb)
+{
+	const int64_t half = SHIFTLINE_RATE_MAX_PPB;
+
+	return (ppb + (ppb < 0 ? 1 - half : half - 1)) / (2 * half) * 2 * half;
 }
 
 /* SHIFTLINE_BYTES. shiftline_read() is false if the bytes are no line. */

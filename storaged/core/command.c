@@ -41,6 +41,16 @@ const char *command_name(enum command_op op)
 
 /* A feature that was added to an existing op needs a newer format, so that a
  * node which does not know it stops. */
+static bool turns_time(const struct command *command)
+{
+	struct filetime_order order;
+
+	return command->op == COMMAND_STEER_TIME &&
+	       filetime_order_decode(command->data, &order) == RFS_ERR_OK &&
+	       (order.move == FILETIME_TURN ||
+		!filetime_order_in_band(&order, 0));
+}
+
 uint8_t command_version(const struct command *command)
 {
 	const uint32_t moves = COMMAND_COLLAPSE | COMMAND_INSERT;
@@ -67,6 +77,8 @@ uint8_t command_version(const struct command *command)
 	if (command->op == COMMAND_LEASE_RETURN &&
 	    (command->flags & COMMAND_HOLD_FILES))
 		return COMMAND_VERSION_RANGES;
+	if (turns_time(command))
+		return COMMAND_VERSION_TURN;
 	if (command->yields)
 		return COMMAND_VERSION_YIELDS;
 	if (command->linux_locks)

@@ -108,6 +108,9 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 #define COMMAND_KEEPALIVE_BYTES	   16u
 #define COMMAND_VERSION_KEEP_ALIVE 23u
 
+/* STEER_TIME with FILETIME_TURN, or with a rate outside band 0. */
+#define COMMAND_VERSION_TURN 23u
+
 /* Of the groups of a user so many count. */
 #define COMMAND_GROUPS_MAX 1024u
 

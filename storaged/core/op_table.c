@@ -253,6 +253,7 @@ static const struct op_row rows[] = {
 		.name = "steer-time",
 		.op_class = OP_CLASS_CLUSTER,
 		.since = COMMAND_VERSION_STEER,
+		.later = {COMMAND_VERSION_TURN},
 		.fields = F_TARGET | F_DATA,
 	},
 	[COMMAND_WRITE_SET] = {

@@ -3,6 +3,7 @@
 #include "storaged/time/wallclocks.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -16,6 +17,10 @@
 #include "storaged/store/state.h"
 
 #define ROUND_EVERY_NS (16 * NS_PER_SEC)
+/* After an election or an order the gap begins with this, and doubles. */
+#define ROUND_SOONEST_NS (125 * NS_PER_MS)
+/* Ticks are a second apart, but entries cause more of them. */
+#define ROUND_AGAIN_NS (500 * NS_PER_MS)
 /* 2024-01-01. A clock that shows less has not been set since its boot. */
 #define WALL_LEAST_NS (1704067200 * NS_PER_SEC)
 /* timesyncd slews the host's clock only within this distance (sysclock.h). */
@@ -46,6 +51,9 @@ struct wallclocks {
 	bool proposing;
 	bool unsure; /* the last order may still be on its way into the log */
 	struct wallsteer steer;
+	struct wallsteer_pace pace;
+	int64_t gap_ns; /* from this round to the next */
+	ev_timer soon;	/* for a gap that is shorter than a tick */
 	/* The state that this process found, and when it first saw a later
 	 * epoch. */
 	uint64_t found_epoch;
@@ -64,6 +72,9 @@ struct wallclocks {
 		int64_t began_ts_ns;
 		uint32_t voter_count;
 		uint32_t vote_count;
+		bool spent;	      /* an entry has followed from it */
+		int64_t own_bound_ns; /* not 0: the first vote is this node's
+					 UTC */
 		struct wallvote votes[CONFIG_NODES_MAX];
 	} round;
 };
@@ -123,9 +134,19 @@ struct interval wallclocks_reference(const struct runtime *rt)
 {
 	struct clock_sample sample;
 
-	if (!runtime_read_clock(rt, &sample))
+	if (!runtime_read_clock(rt, &sample) ||
+	    sample.second.epoch != CLOCKPAGE_UTC_EPOCH)
 		return (struct interval){1, 0};
-	return clock_sample_utc_at(&sample, clock_raw_ns());
+	sample = clock_sample_second(&sample);
+	return clock_sample_at(&sample, clock_raw_ns());
+}
+
+/* 0: this node has no UTC. */
+static int64_t utc_bound_ns(const struct runtime *rt)
+{
+	const struct interval utc = wallclocks_reference(rt);
+
+	return interval_is_empty(utc) ? 0 : (utc.high_ns - utc.low_ns) / 2;
 }
 
 /* Without UTC the shift keeps its rate, which is better than a wall clock that
@@ -262,15 +283,25 @@ static void promise(struct wallclocks *clocks, const struct query_state *state)
 
 /* --- deciding --- */
 
+static void set_gap(struct wallclocks *clocks, int64_t gap_ns)
+{
+	clocks->gap_ns = MIN(gap_ns, ROUND_EVERY_NS);
+	clocks->soon.repeat = gap_ns < NS_PER_SEC ? (double)gap_ns / 1e9 : 0;
+	ev_timer_again(clocks->deps.rt->loop, &clocks->soon);
+}
+
 static void on_applied(void *ctx, enum rfs_err err,
 		       const struct machine_result *result)
 {
 	struct wallclocks *clocks = ctx;
 
-	(void)result;
 	clocks->proposing = false;
 	if (err != RFS_ERR_NO_QUORUM)
 		clocks->unsure = err != RFS_ERR_OK;
+	if (err != RFS_ERR_OK || result->err != RFS_ERR_OK)
+		return;
+	clocks->round.spent = true;
+	set_gap(clocks, ROUND_SOONEST_NS);
 }
 
 static void propose(struct wallclocks *clocks, const struct command *command)
@@ -316,15 +347,15 @@ static void propose_order(struct wallclocks *clocks, const struct present *now,
 	struct command command = {.op = COMMAND_STEER_TIME,
 				  .data = {image, sizeof(image)}};
 
-	if (order->move >= FILETIME_STEP)
+	if (filetime_order_jumps(order))
 		tell_step(order->amount_ns - now->time.shift_ns);
 	filetime_order_encode(order, image);
 	command_set_time_epoch(&command, now->epoch);
 	propose(clocks, &command);
 }
 
-/* A node without UTC shows the shift, and relies on a promise. Orders are
- * announced until the last such promise has ended. */
+/* A node without UTC shows the shift, and relies on a promise. Without
+ * turns, orders are announced until the last such promise has ended. */
 static bool all_show_utc(const struct wallclocks *clocks,
 			 const struct present *now)
 {
@@ -333,14 +364,24 @@ static bool all_show_utc(const struct wallclocks *clocks,
 		       UTC_SPREADS_NS + SHIFTLINE_LEAD_NS;
 }
 
+static bool may_turn(const struct wallclocks *clocks)
+{
+	return cluster_all_apply(clocks->deps.cluster, COMMAND_VERSION_TURN);
+}
+
 static void decide_order(struct wallclocks *clocks, const struct present *now)
 {
+	const bool turns = may_turn(clocks);
 	const struct wallsteer_round round = {
 		.votes = clocks->round.votes,
 		.count = clocks->round.vote_count,
 		.voter_count = clocks->round.voter_count,
 		.ts_ns = clocks->round.began_ts_ns,
-		.of_reference = all_show_utc(clocks, now),
+		.of_reference = turns ? clocks->round.own_bound_ns > 0
+				      : all_show_utc(clocks, now),
+		.may_turn = turns,
+		.own = clocks->round.votes[0].shift,
+		.own_bound_ns = clocks->round.own_bound_ns,
 		.floor_ns = now->raw_ns - clocks->later_raw_ns < UNDO_NS
 				    ? clocks->found_ns
 				    : INT64_MAX,
@@ -379,6 +420,8 @@ static void decide(struct wallclocks *clocks)
 		clocks->measured_ts_ns = round->began_ts_ns;
 		clocks->measured = most;
 	}
+	if (round->spent)
+		return;
 	if (cluster_all_apply(clocks->deps.cluster, COMMAND_VERSION_STEER))
 		decide_order(clocks, &now);
 	else
@@ -424,42 +467,106 @@ static struct question *question_to(struct wallclocks *clocks, uint32_t node)
 	return NULL;
 }
 
+static void ask_self(struct wallclocks *clocks)
+{
+	const int64_t wall_ns = read_wall_ns(clocks, NULL);
+
+	if (wall_ns != 0)
+		clocks->round.own_bound_ns = utc_bound_ns(clocks->deps.rt);
+	add_vote(clocks, wall_ns, clocks->set_back);
+	if (clocks->round.vote_count == 0)
+		clocks->round.own_bound_ns = 0;
+}
+
 static void ask(struct wallclocks *clocks, uint32_t node)
 {
 	struct question *question = question_to(clocks, 0);
 
-	if (node == runtime_self(clocks->deps.rt)) {
-		const int64_t wall_ns = read_wall_ns(clocks, NULL);
-
-		add_vote(clocks, wall_ns, clocks->set_back);
-	} else if (question && !question_to(clocks, node) &&
-		   cluster_report(clocks->deps.cluster, node, on_answer,
-				  question) == RFS_ERR_OK) {
+	if (question && !question_to(clocks, node) &&
+	    cluster_report(clocks->deps.cluster, node, on_answer, question) ==
+		    RFS_ERR_OK)
 		*question = (struct question){clocks, node,
 					      clocks->round.began_raw_ns};
-	}
+}
+
+static void take_over(struct wallclocks *clocks, const struct present *now)
+{
+	struct filetime_order order;
+
+	clocks->steer = (struct wallsteer){0};
+	set_gap(clocks, ROUND_SOONEST_NS);
+	if (may_turn(clocks) &&
+	    wallsteer_take_over(&clocks->pace, &now->time.line, &order))
+		propose_order(clocks, now, &order);
 }
 
 static void begin_round(struct wallclocks *clocks, const struct present *now)
 {
 	const struct members *members = clocks->deps.members;
+	const struct member *self =
+		members_find(members, runtime_self(clocks->deps.rt));
 
 	if (clocks->round.epoch != now->epoch)
-		clocks->steer = (struct wallsteer){0};
+		take_over(clocks, now);
+	else
+		set_gap(clocks, 2 * clocks->gap_ns);
+	const int64_t raw_ns = clock_raw_ns();
+
 	clocks->round = (struct round){.epoch = now->epoch,
-				       .began_raw_ns = now->raw_ns,
-				       .began_ts_ns = now->ts_ns};
+				       .began_raw_ns = raw_ns,
+				       .began_ts_ns = now->ts_ns +
+						      (raw_ns - now->raw_ns)};
 	for (uint32_t i = 0; i < members->count; i++)
 		clocks->round.voter_count += members->list[i].voter;
+	if (self != NULL && self->voter)
+		ask_self(clocks);
 	for (uint32_t i = 0; i < members->count; i++)
-		if (members->list[i].voter)
+		if (members->list[i].voter && &members->list[i] != self)
 			ask(clocks, members->list[i].node.id);
+}
+
+/* wall_ns is this node's vote, read just before `now`. */
+static bool is_round_due(const struct wallclocks *clocks,
+			 const struct present *now, int64_t wall_ns)
+{
+	const struct round *round = &clocks->round;
+	const int64_t age_ns = now->raw_ns - round->began_raw_ns;
+	const int64_t bound_ns = utc_bound_ns(clocks->deps.rt);
+	const int64_t room_ns =
+		bound_ns > 0 ? wallsteer_room_ns(bound_ns) : FILETIME_STEP_NS;
+
+	/* take_over() may propose, and only one proposal is under way. */
+	if (round->epoch != now->epoch)
+		return !clocks->proposing;
+	/* A new round drops the answers that are on their way. */
+	if (age_ns < ROUND_AGAIN_NS)
+		return 2 * round->vote_count > round->voter_count &&
+		       age_ns >= clocks->gap_ns * 3 / 4;
+	return age_ns >= clocks->gap_ns ||
+	       (wall_ns != 0 && llabs(file_ns(now) - wall_ns) > room_ns) ||
+	       (clocks->measured_epoch != now->epoch &&
+		now->raw_ns - clocks->later_raw_ns < UNDO_NS);
+}
+
+static void note_pace(struct wallclocks *clocks,
+		      const struct query_state *state)
+{
+	struct clock_sample sample;
+
+	if (!runtime_read_clock(clocks->deps.rt, &sample) ||
+	    sample.epoch != state->epoch)
+		return;
+	const int64_t raw_ns = clock_raw_ns();
+	const struct interval stamp = clock_sample_ends_at(&sample, raw_ns);
+
+	if (!interval_is_empty(stamp))
+		wallsteer_pace_add(&clocks->pace, sample.epoch,
+				   sample.disruptions, raw_ns, stamp,
+				   &state->filetime.line);
 }
 
 void wallclocks_tick(struct wallclocks *clocks)
 {
-	const struct round *round = &clocks->round;
-	const int64_t wall_ns = read_wall_ns(clocks, NULL);
 	const struct wallclocks_deps *deps = &clocks->deps;
 	struct query_state state;
 	struct present now;
@@ -469,6 +576,9 @@ void wallclocks_tick(struct wallclocks *clocks)
 	if (state.epoch != clocks->found_epoch && clocks->later_raw_ns == 0)
 		clocks->later_raw_ns = clock_raw_ns();
 	promise(clocks, &state);
+	note_pace(clocks, &state);
+	const int64_t wall_ns = read_wall_ns(clocks, &state);
+
 	if (!present_of(deps->rt, &state, &now) ||
 	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_FILETIME))
 		return;
@@ -480,13 +590,15 @@ void wallclocks_tick(struct wallclocks *clocks)
 		return;
 	/* Voters that have not answered by now are not waited for. */
 	decide(clocks);
-	if (round->epoch != now.epoch ||
-	    now.raw_ns - round->began_raw_ns >= ROUND_EVERY_NS ||
-	    (wall_ns != 0 &&
-	     llabs(file_ns(&now) - wall_ns) > FILETIME_STEP_NS) ||
-	    (clocks->measured_epoch != now.epoch &&
-	     now.raw_ns - clocks->later_raw_ns < UNDO_NS))
+	if (is_round_due(clocks, &now, wall_ns))
 		begin_round(clocks, &now);
+}
+
+static void on_soon(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)events;
+	ev_timer_stop(loop, timer);
+	wallclocks_tick(timer->data);
 }
 
 /* Clock pages wait for the line of a new epoch, so it must not wait for a tick.
@@ -514,15 +626,20 @@ void wallclocks_shifted(struct wallclocks *clocks, uint64_t index)
 		ev_timer_again(clocks->deps.rt->loop, &clocks->readable);
 }
 
-/* The clocks were read after the round began, and have drifted by rho since. */
+/* The clocks were read after the round began, and have drifted by rho since:
+ * from the stamps, or under an odd oscillator from the line. */
 static int64_t error_ns(const struct wallclocks *clocks,
 			const struct present *now)
 {
 	const int64_t rho_ppb =
 		(int64_t)(clocks->deps.rt->config->time_sync.max_rate_ppm *
 			  1000);
-	const int64_t ahead_ns = now->time.shift_ns - clocks->measured.low_ns;
-	const int64_t behind_ns = clocks->measured.high_ns - now->time.shift_ns;
+	const int64_t cruise_ppb = now->time.line.rate_ppb[SHIFTLINE_BENDS];
+	const struct interval most = wallsteer_moved(
+		clocks->measured, clocks->measured_ts_ns, now->ts_ns,
+		llabs(cruise_ppb) > rho_ppb ? cruise_ppb : 0);
+	const int64_t ahead_ns = now->time.shift_ns - most.low_ns;
+	const int64_t behind_ns = most.high_ns - now->time.shift_ns;
 
 	if (clocks->measured_epoch != now->epoch)
 		return 0;
@@ -584,12 +701,16 @@ struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps)
 	}
 	ev_timer_init(&clocks->readable, on_readable, 0, READABLE_EVERY_S);
 	clocks->readable.data = clocks;
+	ev_timer_init(&clocks->soon, on_soon, 0, 0);
+	clocks->soon.data = clocks;
 	return clocks;
 }
 
 void wallclocks_free(struct wallclocks *clocks)
 {
-	if (clocks)
-		ev_timer_stop(clocks->deps.rt->loop, &clocks->readable);
+	if (!clocks)
+		return;
+	ev_timer_stop(clocks->deps.rt->loop, &clocks->readable);
+	ev_timer_stop(clocks->deps.rt->loop, &clocks->soon);
 	free(clocks);
 }

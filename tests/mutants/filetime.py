@@ -28,8 +28,8 @@ for test, table in {
         'filetime-strict': (LINE, '1 - elapsed_ns', '-elapsed_ns'),
     },
     'timesyncd/core/scale_test': {
-        'i15-lapse': (SCALE, 'return SHIFTLINE_RATE_MAX_PPB + llabs(rate_ppb);',
-                      'return 0;'),
+        'i15-lapse': (SCALE, 'if (end_ns < near_ns)', 'if (end_ns < near_ns)\n\t\treturn 0;\n\tif (false)'),
+        'i15-band': (LINE, 'if (order->move < FILETIME_STEP &&', 'if (false &&'),
         'i15-since': (SCALE, 'clock->bound_ns += wider_ns + moved_ns;\n\tclock->part_drift_ns += wider_ns + moved_ns;',
                       'clock->bound_ns += wider_ns;\n\tclock->part_drift_ns += wider_ns;'),
         'i15-life': (SCALE, 'if (end_ns != INT64_MAX)', 'if (end_ns == 0)'),
@@ -44,6 +44,8 @@ for test, table in {
     },
     'storaged/core/time/wallsteer_test': {
         'filetime-floor': (STEER, '> round->floor_ns', '> 0'),
+        'filetime-turn': (STEER, 'round->may_turn && needs_turn', 'false && needs_turn'),
+        'filetime-own': (STEER, 'return interval_is_empty(both) ?', 'return interval_is_empty(both) && false ?'),
         'filetime-rate': (STEER, 'steer->count < 3', 'steer->count < 3000000'),
     },
 }.items():

@@ -13,6 +13,8 @@
 #define ROUNDING_PPB 2
 /* Half of the widest usable bound: 200 ppm gain this much in 40 minutes. */
 #define GAINED_MAX_NS (500 * NS_PER_MS)
+/* The clock page holds slopes below a half. */
+#define SLOPE_MAX_PPB (PPB / 100 * 49)
 /* Later times are no reading of any clock, and sums of them could overflow. */
 #define TIME_MAX_NS (INT64_MAX / 8 * 7)
 
@@ -88,16 +90,28 @@ bool scale_agreed(const struct shiftline_promise *promises, uint32_t count,
 
 /* --- one sample --- */
 
-/* Clocks are sloped by 0.1 % at most, so raw and stamps are alike to 1/512. */
-static int64_t raw_for(int64_t stamps_ns)
+/* The raw time in which the timeline advances by stamps_ns at most. */
+static int64_t raw_for(const struct timesync_clock *timeline, int64_t stamps_ns)
 {
-	return stamps_ns - stamps_ns / 512;
+	const int64_t fastest_ppb =
+		max_of((int64_t)timeline->drift_ppb + timeline->growth_ppb, 0);
+
+	return stamps_ns - stamps_ns / 512 -
+	       units_scale_ppb(stamps_ns, min_of(fastest_ppb, PPB));
+}
+
+/* How far a rate is from the middle of the band that later orders keep to. */
+static int64_t off_band_ppb(const struct shiftline *line, int64_t rate_ppb)
+{
+	return llabs(rate_ppb -
+		     shiftline_band_ppb(line->rate_ppb[SHIFTLINE_BENDS]));
 }
 
 /* The rate of the shift while the sample lives differs from rate_ppb by the
  * result at most. A bend, or the end of the promise, that is far enough away
  * ends the sample instead: the page is rewritten before. */
-static int64_t rate_doubt_ppb(const struct shiftline_promise *held,
+static int64_t rate_doubt_ppb(const struct timesync_clock *timeline,
+			      const struct shiftline_promise *held,
 			      struct interval stamp, int64_t rate_ppb,
 			      int64_t *life_ns)
 {
@@ -106,8 +120,6 @@ static int64_t rate_doubt_ppb(const struct shiftline_promise *held,
 	int64_t doubt_ppb = 0, end_ns = held->until_ts_ns;
 
 	*life_ns = INT64_MAX;
-	if (end_ns < near_ns)
-		return SHIFTLINE_RATE_MAX_PPB + llabs(rate_ppb);
 	for (int i = 0; i < SHIFTLINE_BENDS; i++) {
 		const int64_t bend_ns = line->bend_ts_ns[i];
 
@@ -120,8 +132,11 @@ static int64_t rate_doubt_ppb(const struct shiftline_promise *held,
 				       llabs(line->rate_ppb[i + 1] -
 					     rate_ppb)));
 	}
+	if (end_ns < near_ns)
+		return max_of(doubt_ppb, SHIFTLINE_RATE_MAX_PPB +
+						 off_band_ppb(line, rate_ppb));
 	if (end_ns != INT64_MAX)
-		*life_ns = raw_for(end_ns - stamp.high_ns);
+		*life_ns = raw_for(timeline, end_ns - stamp.high_ns);
 	return doubt_ppb;
 }
 
@@ -140,7 +155,7 @@ static struct timesync_clock rebase(const struct timesync_clock *timeline,
 	return clock;
 }
 
-/* False: the sum is no time. */
+/* False: the sum is no time, or too steep. */
 static bool add_shift(struct timesync_clock *clock,
 		      const struct shiftline_promise *held,
 		      struct interval stamp)
@@ -152,7 +167,7 @@ static bool add_shift(struct timesync_clock *clock,
 	const int64_t unsure_ns = max_of(stamp.high_ns - held->until_ts_ns, 0);
 	int64_t life_ns;
 	const int64_t doubt_ppb =
-		rate_doubt_ppb(held, stamp, rate_ppb, &life_ns);
+		rate_doubt_ppb(clock, held, stamp, rate_ppb, &life_ns);
 	const int64_t steepest_ppb = llabs(rate_ppb) + doubt_ppb;
 	const int64_t wider_ns =
 		units_scale_ppb(clock->bound_ns, steepest_ppb) +
@@ -169,8 +184,10 @@ static bool add_shift(struct timesync_clock *clock,
 		    held->line.bend_ts_ns[i] > held->until_ts_ns)
 			moved_ns = max_of(
 				moved_ns,
-				units_scale_ppb(unsure_ns,
-						llabs(held->line.rate_ppb[i])));
+				units_scale_ppb(
+					unsure_ns,
+					off_band_ppb(&held->line,
+						     held->line.rate_ppb[i])));
 	clock->offset_ns += shift_ns;
 	clock->bound_ns += wider_ns + moved_ns;
 	clock->part_drift_ns += wider_ns + moved_ns;
@@ -187,7 +204,7 @@ static bool add_shift(struct timesync_clock *clock,
 			  units_scale_ppb(clock->drift_ppb, rate_ppb));
 	clock->void_after_ns = min_of(clock->void_after_ns,
 				      units_add_sat(clock->asof_ns, life_ns));
-	return true;
+	return llabs(clock->drift_ppb) + clock->growth_ppb < SLOPE_MAX_PPB;
 }
 
 /* The middle of the interval must not go back when a sample corrects the one

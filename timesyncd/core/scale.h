@@ -5,7 +5,7 @@
  * The clock core measures the timeline, and raftd's leases read that. This file
  * adds the shift, for the clock page and every other face of the clock. The
  * shift adds nothing to the bound while its promise lasts; afterwards the bound
- * grows by the largest rate that a line can have.
+ * grows by the furthest rate of the line's band.
  *
  * A step of the shift begins a new epoch: the epoch shown is the timeline's
  * plus the number of steps. A node that has not heard of a step shows the epoch

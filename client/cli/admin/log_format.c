@@ -153,7 +153,7 @@ static void say_steering(struct words *words, const struct command *command)
 
 	if (filetime_order_decode(command->data, &order) != RFS_ERR_OK)
 		say(words, "steer cluster time");
-	else if (order.move >= FILETIME_STEP)
+	else if (filetime_order_jumps(&order))
 		say(words, "step cluster time to the stamp %+.3f s",
 		    (double)order.amount_ns / 1e9);
 	else

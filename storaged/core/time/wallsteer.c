@@ -3,12 +3,22 @@
 
 #include <stdlib.h>
 
-/* Half of the line's range, so that a slew always has room. */
-#define CRUISE_MAX_PPB (SHIFTLINE_RATE_MAX_PPB / 2)
+/* An ordinary oscillator needs no more: half of band 0, so that a slew always
+ * has room. Any other is odd, and may need a turn. */
+#define CRUISE_ORDINARY_PPB (SHIFTLINE_RATE_MAX_PPB / 2)
+#define CRUISE_MAX_PPB	    (SHIFTLINE_STEEPEST_PPB / 2)
+/* Two ordinary oscillators differ by less. */
+#define UNLIKE_PPB 400000
+/* This error of the rate adds up to the tolerance within the lead. */
+#define LEAD_SPOILS_PPB 80000
+/* As fast as a clock page catches up. */
+#define TURN_SLEW_PPB  (PPB / 12)
+#define SHORT_TREND_NS (30 * NS_PER_SEC)
 /* An error is spread over this time, if the largest rate allows. NTP clients
  * follow 10 ms in 256 s, or 40 ppm, without a step. */
 #define SPREAD_NS	    (256 * NS_PER_SEC)
-#define SPREAD_REFERENCE_NS (16 * NS_PER_SEC)
+#define SPREAD_REFERENCE_NS (8 * NS_PER_SEC)
+#define SPREAD_URGENT_NS    NS_PER_SEC
 
 static int64_t clip(int64_t value, int64_t low, int64_t high)
 {
@@ -32,12 +42,56 @@ static int64_t tolerance_ns(const struct wallsteer_round *round)
 				   : WALLVOTE_TOLERANCE_NS;
 }
 
+int64_t wallsteer_room_ns(int64_t bound_ns)
+{
+	return clip(bound_ns / 2, WALLSTEER_REFERENCE_NS / 10,
+		    WALLSTEER_REFERENCE_NS);
+}
+
+static bool has_own(const struct wallsteer_round *round)
+{
+	return round->of_reference && round->own_bound_ns > 0;
+}
+
+/* The leader's own reading of UTC has no round trip in it. It stands for the
+ * majority, unless that contradicts it. */
+static struct interval narrow(const struct wallsteer_round *round,
+			      struct interval most)
+{
+	if (!has_own(round))
+		return most;
+	const struct interval both = interval_intersect(
+		most,
+		interval_widen(round->own,
+			       round->own_bound_ns + WALLSTEER_REFERENCE_NS));
+
+	return interval_is_empty(both) ? most : round->own;
+}
+
 /* --- the rate --- */
 
 static int64_t trend_ppb(const struct wallsteer *steer)
 {
 	return ratio(steer->last.shift_ns - steer->first.shift_ns, PPB,
 		     steer->last.ts_ns - steer->first.ts_ns);
+}
+
+static int64_t span_ns(const struct wallsteer *steer)
+{
+	return steer->last.ts_ns - steer->first.ts_ns;
+}
+
+static int64_t trend_error_ppb(const struct wallsteer *steer, int64_t noise_ns)
+{
+	return ratio(steer->first.half_ns + steer->last.half_ns + noise_ns, PPB,
+		     span_ns(steer));
+}
+
+static void extend(struct wallsteer *steer, struct wallsteer_point point)
+{
+	if (steer->count++ == 0)
+		steer->first = point;
+	steer->last = point;
 }
 
 /* A point off the trend begins a new one: clocks that were set tell no rate. */
@@ -51,6 +105,10 @@ static void add_point(struct wallsteer *steer,
 	if (half_ns > tolerance_ns(round) ||
 	    (steer->count > 0 && point.ts_ns <= steer->last.ts_ns))
 		return;
+	/* A point so near cannot show whether the first two span a jump. */
+	if (steer->count == 2 &&
+	    point.ts_ns - steer->last.ts_ns < span_ns(steer) / 2)
+		*steer = (struct wallsteer){1, steer->last, steer->last};
 	if (steer->count >= 2) {
 		const int64_t expected_ns =
 			units_add_sat(steer->last.shift_ns,
@@ -63,9 +121,7 @@ static void add_point(struct wallsteer *steer,
 		    expected_ns < point.shift_ns - room_ns)
 			steer->count = 0;
 	}
-	if (steer->count++ == 0)
-		steer->first = point;
-	steer->last = point;
+	extend(steer, point);
 }
 
 /* The trend, if it differs from the present rate by more than its own error. */
@@ -74,14 +130,60 @@ static int32_t cruise_ppb(const struct wallsteer *steer,
 {
 	if (steer->count < 3)
 		return was_ppb;
-	const int64_t ppb =
-		clip(trend_ppb(steer), -CRUISE_MAX_PPB, CRUISE_MAX_PPB);
-	const int64_t error_ppb =
-		ratio(steer->first.half_ns + steer->last.half_ns +
-			      tolerance_ns(round) / 10,
-		      PPB, steer->last.ts_ns - steer->first.ts_ns);
+	const int64_t most_ppb =
+		round->may_turn ? CRUISE_MAX_PPB : CRUISE_ORDINARY_PPB;
+	const int64_t ppb = clip(trend_ppb(steer), -most_ppb, most_ppb);
+	int64_t error_ppb = trend_error_ppb(steer, tolerance_ns(round) / 10);
 
+	/* An announced rate stays for minutes, so a rough one must be urgent.
+	 */
+	if (!round->of_reference && span_ns(steer) < SHORT_TREND_NS)
+		error_ppb = UNLIKE_PPB + 4 * error_ppb;
 	return llabs(ppb - was_ppb) > error_ppb ? (int32_t)ppb : was_ppb;
+}
+
+void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
+			uint32_t disruptions, int64_t raw_ns,
+			struct interval stamp, const struct shiftline *line)
+{
+	const int64_t half_ns = (stamp.high_ns - stamp.low_ns) / 2;
+	const int64_t line_ppb = line->rate_ppb[SHIFTLINE_BENDS];
+
+	if (half_ns > FILETIME_STEP_NS)
+		return;
+	/* The first readings of an epoch may be far wider than later ones. */
+	if (epoch != pace->epoch || disruptions != pace->disruptions ||
+	    pace->trend.first.half_ns > 2 * half_ns + NS_PER_MS)
+		pace->trend.count = 0;
+	pace->epoch = epoch;
+	pace->disruptions = disruptions;
+	extend(&pace->trend,
+	       (struct wallsteer_point){raw_ns, stamp.low_ns + half_ns - raw_ns,
+					half_ns});
+	if (span_ns(&pace->trend) < 2 * NS_PER_SEC)
+		return;
+	const int64_t ppb = clip(trend_ppb(&pace->trend), -PPB, PPB);
+
+	pace->ppb = ppb + line_ppb + units_scale_ppb(ppb, line_ppb);
+	pace->error_ppb = trend_error_ppb(&pace->trend, 0);
+}
+
+bool wallsteer_take_over(const struct wallsteer_pace *pace,
+			 const struct shiftline *line,
+			 struct filetime_order *order)
+{
+	/* Within its error, this node's oscillator is taken to be right. */
+	const int32_t ppb = llabs(pace->ppb) <= pace->error_ppb
+				    ? 0
+				    : (int32_t)clip(pace->ppb, -CRUISE_MAX_PPB,
+						    CRUISE_MAX_PPB);
+
+	*order = (struct filetime_order){.move = FILETIME_TURN,
+					 .serial = line->serial,
+					 .slew_ppb = ppb,
+					 .cruise_ppb = ppb};
+	return llabs(pace->ppb - line->rate_ppb[SHIFTLINE_BENDS]) >
+	       UNLIKE_PPB + pace->error_ppb;
 }
 
 /* --- orders --- */
@@ -112,68 +214,154 @@ static int64_t aim_ns(struct filetime time, int64_t ts_ns)
 			       time.line.rate_ppb[SHIFTLINE_BENDS]);
 }
 
-static void plan_slew(int64_t error_ns, int64_t spread_ns,
-		      struct filetime_order *order)
+static bool has_one_band(const struct shiftline *line)
 {
-	const int64_t extra_ppb =
-		clip(ratio(error_ns, PPB, spread_ns),
-		     -SHIFTLINE_RATE_MAX_PPB - order->cruise_ppb,
-		     SHIFTLINE_RATE_MAX_PPB - order->cruise_ppb);
+	const int64_t band_ppb =
+		shiftline_band_ppb(line->rate_ppb[SHIFTLINE_BENDS]);
 
-	order->slew_ppb = order->cruise_ppb + (int32_t)extra_ppb;
-	order->amount_ns = extra_ppb ? ratio(error_ns, PPB, extra_ppb) : 0;
+	return shiftline_band_ppb(line->rate_ppb[0]) == band_ppb &&
+	       shiftline_band_ppb(line->rate_ppb[1]) == band_ppb;
+}
+
+/* The part of extra_ppb that fits into the band of a rate. */
+static int64_t fit_band_ppb(int64_t rate_ppb, int64_t extra_ppb)
+{
+	const int64_t band_ppb = shiftline_band_ppb(rate_ppb);
+	const int64_t low_ppb =
+		band_ppb - SHIFTLINE_RATE_MAX_PPB + (band_ppb > 0);
+	const int64_t high_ppb =
+		band_ppb + SHIFTLINE_RATE_MAX_PPB - (band_ppb < 0);
+
+	return clip(extra_ppb, low_ppb - rate_ppb, high_ppb - rate_ppb);
+}
+
+/* The majority and the line, as of the present stamp. */
+struct course {
+	struct interval most;
+	struct filetime time;
+	int64_t ts_ns;
+	int64_t room_ns;
+	int32_t cruise_ppb; /* of the majority */
+};
+
+static struct interval most_after(const struct course *c, int64_t after_ns)
+{
+	return wallsteer_moved(c->most, 0, after_ns, c->cruise_ppb);
+}
+
+/* To the middle of the majority, or a little inside its nearer end. */
+static int64_t error_after_ns(const struct course *c, int64_t after_ns)
+{
+	const struct interval then = most_after(c, after_ns);
+	const int64_t inside_ns =
+		clip((then.high_ns - then.low_ns) / 2, 0, c->room_ns / 2);
+
+	return clip(aim_ns(c->time, c->ts_ns + after_ns),
+		    then.low_ns + inside_ns, then.high_ns - inside_ns) -
+	       filetime_advance(c->time, after_ns).shift_ns;
+}
+
+/* A fast slew misses its aim by the delay of its entry, so it is corrected only
+ * near its end. It then leaves the line: earlier followers cannot read it. */
+static bool is_on_course(const struct course *c, int64_t after_ns)
+{
+	const struct shiftline *line = &c->time.line;
+	int64_t room_ns = c->room_ns;
+
+	if (!has_one_band(line)) {
+		if (c->ts_ns >= line->bend_ts_ns[SHIFTLINE_BENDS - 1])
+			return false;
+		room_ns += llabs(aim_ns(c->time, c->ts_ns) / 4 -
+				 c->time.shift_ns / 4);
+	}
+	return interval_contains(
+		interval_widen(most_after(c, after_ns), room_ns),
+		aim_ns(c->time, c->ts_ns + after_ns));
+}
+
+/* Pages that show the shift see a turn as a disruption. So without a reference
+ * it is only for an odd oscillator that an announcement cannot correct. */
+static bool needs_turn(const struct wallsteer_round *round,
+		       const struct course *c)
+{
+	const int64_t was_ppb = c->time.line.rate_ppb[SHIFTLINE_BENDS];
+	const int64_t wanted_ppb = clip(
+		ratio(error_after_ns(c, SHIFTLINE_LEAD_NS), PPB, SPREAD_NS),
+		-LEAD_SPOILS_PPB, LEAD_SPOILS_PPB);
+
+	if (round->of_reference)
+		return true;
+	if (llabs(was_ppb) <= CRUISE_ORDINARY_PPB &&
+	    llabs(c->cruise_ppb) <= CRUISE_ORDINARY_PPB)
+		return false;
+	return llabs(c->cruise_ppb - was_ppb) > LEAD_SPOILS_PPB ||
+	       shiftline_band_ppb(c->cruise_ppb) !=
+		       shiftline_band_ppb(was_ppb) ||
+	       llabs(fit_band_ppb(c->cruise_ppb, wanted_ppb)) <
+		       llabs(wanted_ppb) / 4;
 }
 
 /* The majority and the line are compared where an order would take effect. */
-static bool order_slew(const struct wallsteer_round *round,
-		       struct interval most, struct filetime time,
-		       int64_t ts_ns, struct filetime_order *order)
+static bool order_slew(const struct wallsteer_round *round, struct course c,
+		       struct filetime_order *order)
 {
-	const int64_t from_ns =
-		ts_ns + (round->of_reference ? 0 : SHIFTLINE_LEAD_NS);
-	const struct interval then =
-		interval_shift(most, units_scale_ppb(from_ns - round->ts_ns,
-						     order->cruise_ppb));
-	const int64_t aimed_ns = aim_ns(time, from_ns);
-	const int64_t room_ns = tolerance_ns(round);
-	/* The middle of the majority, or a little inside its nearer end. */
-	const int64_t inside_ns =
-		clip((then.high_ns - then.low_ns) / 2, 0, room_ns / 2);
-	const int64_t at_ns = filetime_advance(time, from_ns - ts_ns).shift_ns;
+	const int64_t spread_ns =
+		round->of_reference ? SPREAD_REFERENCE_NS : SPREAD_NS;
+	int64_t error_ns, extra_ppb;
 
-	if (interval_contains(interval_widen(then, room_ns), aimed_ns))
+	if (is_on_course(&c, round->of_reference ? SPREAD_URGENT_NS
+						 : SHIFTLINE_LEAD_NS))
 		return false;
 	order->move = round->of_reference ? FILETIME_BEND : FILETIME_ANNOUNCE;
-	plan_slew(clip(aimed_ns, then.low_ns + inside_ns,
-		       then.high_ns - inside_ns) -
-			  at_ns,
-		  round->of_reference ? SPREAD_REFERENCE_NS : SPREAD_NS, order);
-	return filetime_steer(&time, ts_ns, order) == RFS_ERR_OK;
+	if (round->may_turn && needs_turn(round, &c))
+		order->move = FILETIME_TURN;
+	error_ns = error_after_ns(
+		&c, order->move == FILETIME_ANNOUNCE ? SHIFTLINE_LEAD_NS : 0);
+	extra_ppb = fit_band_ppb(c.cruise_ppb, ratio(error_ns, PPB, spread_ns));
+	if (order->move == FILETIME_TURN &&
+	    (llabs(error_ns) > 2 * c.room_ns ||
+	     (llabs(error_ns) > c.room_ns / 2 &&
+	      llabs(c.cruise_ppb) > CRUISE_ORDINARY_PPB)))
+		extra_ppb = clip(ratio(error_ns, PPB, SPREAD_URGENT_NS),
+				 -TURN_SLEW_PPB, TURN_SLEW_PPB);
+	order->slew_ppb = c.cruise_ppb + (int32_t)extra_ppb;
+	order->amount_ns = extra_ppb ? ratio(error_ns, PPB, extra_ppb) : 0;
+	return filetime_steer(&c.time, c.ts_ns, order) == RFS_ERR_OK;
 }
 
 bool wallsteer_decide(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct filetime time,
 		      int64_t ts_ns, struct filetime_order *order)
 {
-	const struct interval most = wallvote_majority(
-		round->votes, round->count, round->voter_count);
+	struct interval most = wallvote_majority(round->votes, round->count,
+						 round->voter_count);
 	const int32_t was_ppb = time.line.rate_ppb[SHIFTLINE_BENDS];
 
 	if (!filetime_is_shift(most.low_ns) || !filetime_is_shift(most.high_ns))
 		return false;
+	most = narrow(round, most);
 	add_point(steer, round, most);
+	const int32_t ppb = cruise_ppb(steer, round, was_ppb);
+	const int64_t room_ns = has_own(round)
+					? wallsteer_room_ns(round->own_bound_ns)
+					: tolerance_ns(round);
+
+	most = wallsteer_moved(most, round->ts_ns, ts_ns, ppb);
 	/* A step goes to the low end: being late is the error that a step
 	 * repairs. */
 	*order = (struct filetime_order){
 		.move = FILETIME_STEP,
 		.serial = time.line.serial,
 		.amount_ns = most.low_ns,
-		.cruise_ppb = cruise_ppb(steer, round, was_ppb),
+		.slew_ppb = ppb,
+		.cruise_ppb = ppb,
 	};
 	if (may_step_back(round, most, time, ts_ns))
 		order->move = FILETIME_STEP_BACK;
 	else if (most.low_ns <= time.shift_ns + FILETIME_STEP_NS &&
-		 !order_slew(round, most, time, ts_ns, order))
+		 !order_slew(round,
+			     (struct course){most, time, ts_ns, room_ns, ppb},
+			     order))
 		return false;
 	/* Oscillators wander, so the next rate rests on later rounds alone. */
 	if (order->cruise_ppb != was_ppb)

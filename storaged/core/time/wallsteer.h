@@ -20,6 +20,11 @@ struct wallsteer_round {
 	int64_t ts_ns; /* the stamp at which it began */
 	/* Clock pages show the reference, so nobody needs an announcement. */
 	bool of_reference;
+	bool may_turn; /* all nodes know FILETIME_TURN */
+	/* The leader's own vote, and its page's bound to UTC; 0: it has none.
+	 */
+	struct interval own;
+	int64_t own_bound_ns;
 	/* A majority may step file time back, but not behind this time. It
 	 * undoes the jump of a cold start. INT64_MAX: only all voters may. */
 	int64_t floor_ns;
@@ -40,5 +45,36 @@ struct wallsteer {
 bool wallsteer_decide(struct wallsteer *steer,
 		      const struct wallsteer_round *round, struct filetime time,
 		      int64_t ts_ns, struct filetime_order *order);
+
+/* The error that is left alone under a page with this bound to UTC. */
+int64_t wallsteer_room_ns(int64_t bound_ns);
+
+/* The rate of file time against one node's raw clock. All zero at first. */
+struct wallsteer_pace {
+	uint64_t epoch;
+	uint32_t disruptions;
+	struct wallsteer trend; /* of the stamps over the raw clock */
+	int64_t ppb, error_ppb;
+};
+
+/* Every node calls this with readings of its clock page, and the line of their
+ * epoch. */
+void wallsteer_pace_add(struct wallsteer_pace *pace, uint64_t epoch,
+			uint32_t disruptions, int64_t raw_ns,
+			struct interval stamp, const struct shiftline *line);
+
+/* The first order of a leader whose oscillator is unlike the last leader's. It
+ * keeps the rate of file time, and needs no votes. False: none is needed. */
+bool wallsteer_take_over(const struct wallsteer_pace *pace,
+			 const struct shiftline *line,
+			 struct filetime_order *order);
+
+/* The votes of stamp asof_ts_ns as they would be at ts_ns. */
+static inline struct interval wallsteer_moved(struct interval shift,
+					      int64_t asof_ts_ns, int64_t ts_ns,
+					      int64_t ppb)
+{
+	return interval_shift(shift, units_scale_ppb(ts_ns - asof_ts_ns, ppb));
+}
 
 #endif

@@ -112,7 +112,7 @@ static void an_order_counts_once_and_bad_ones_are_refused(void **state)
 	assert_int_equal(filetime_steer(&time, 5, &order), RFS_ERR_OK);
 	assert_int_equal(filetime_steer(&time, 5, &order), RFS_ERR_STALE);
 	assert_int_equal(filetime_at(time, 5, 5 + PPB), 5 + 2 * PPB + 7);
-	order.cruise_ppb = SHIFTLINE_RATE_MAX_PPB + 1;
+	order.cruise_ppb = SHIFTLINE_STEEPEST_PPB + 1;
 	filetime_order_encode(&order, image);
 	assert_int_equal(filetime_order_decode(bytes, &order), RFS_ERR_INVALID);
 }

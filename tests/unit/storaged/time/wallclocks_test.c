@@ -93,17 +93,19 @@ static void the_error_includes_the_bound_of_the_reference(void **state)
 		.offset_ns = PRESENT_NS - clock_raw_ns(),
 		.asof_ns = clock_raw_ns(),
 		.void_after_ns = INT64_MAX,
-		.utc = {.quality = CLOCK_SYNCED,
-			.bound_ns = 4 * NS_PER_SEC,
-			.life_ms = 600000},
+		.second = {.quality = CLOCK_SYNCED,
+			   .epoch = CLOCKPAGE_UTC_EPOCH,
+			   .offset_ns = PRESENT_NS - clock_raw_ns(),
+			   .bound_ns = 4 * NS_PER_SEC,
+			   .void_after_ns = INT64_MAX},
 	};
 
 	clockpage_write(node->clock_page, &sample);
 	node->s.config.time_sync.reference = CONFIG_REFERENCE_NTP;
 	wallclocks_report(node->s.wallclocks, &(struct query_state){.epoch = 1},
 			  &status);
-	assert_in_range(status.file_time_error_ns, sample.utc.bound_ns,
-			2 * (int64_t)sample.utc.bound_ns);
+	assert_in_range(status.file_time_error_ns, sample.second.bound_ns,
+			2 * sample.second.bound_ns);
 	trio_free(trio);
 }
 

@@ -1,4 +1,4 @@
-/* I25: readings of the timeline are in order among hosts, across epochs. */
+/* I21: readings of the timeline are in order among hosts, across epochs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -101,7 +101,10 @@ static int64_t middle_ns(const struct timesync_clock *clock, int64_t raw_ns)
 
 static int32_t any_rate(struct world *w)
 {
-	return (int32_t)between(w, -2, 2) * (SHIFTLINE_RATE_MAX_PPB / 2);
+	/* Some are outside the band, and must be refused. */
+	return (int32_t)(shiftline_band_ppb(
+				 w->time.line.rate_ppb[SHIFTLINE_BENDS]) +
+			 between(w, -3, 3) * (SHIFTLINE_RATE_MAX_PPB / 2));
 }
 
 /* I15, I16. The node is cut off, and its writer stalls, for minutes. */
@@ -111,6 +114,18 @@ static void run_storm(uint64_t seed, uint32_t *widened)
 	int64_t cut_until_ns = 0, stalled_until_ns = 0;
 	struct timesync_clock page;
 
+	/* The leader's oscillator is odd, and a fast slew is under way. */
+	if (seed % 3 == 0) {
+		w.drift_ppb = between(&w, -PPB / 10, PPB / 10);
+		assert_int_equal(
+			steer(&w,
+			      (struct filetime_order){
+				      FILETIME_TURN, 0,
+				      between(&w, 0, 400 * PPB),
+				      (int32_t)(-w.drift_ppb - PPB / 12),
+				      (int32_t)-w.drift_ppb}),
+			RFS_ERR_OK);
+	}
 	hear(&w);
 	page = show(&w);
 	for (int i = 0; i < 3000; i++) {
@@ -152,7 +167,7 @@ static void the_bound_holds_and_time_rises_whatever_is_missed(void **state)
 	uint32_t widened = 0;
 
 	(void)state;
-	for (uint64_t seed = 1; seed <= 40; seed++)
+	for (uint64_t seed = 1; seed <= 90; seed++)
 		run_storm(seed, &widened);
 	assert_true(widened > 1000);
 }

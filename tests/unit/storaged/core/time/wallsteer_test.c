@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "common/prng.h"
+#include "storaged/core/command.h"
 #include "storaged/core/time/wallsteer.h"
 
 #define START_NS (1800000000 * NS_PER_SEC)
@@ -25,6 +26,8 @@ struct run {
 	int64_t age_ns;
 	int64_t wall_ns, wall_ppb; /* the majority less the stamps */
 	int64_t noise_ns;
+	int64_t round_ns;
+	int64_t own_off_ns; /* the leader's UTC less the majority's */
 	uint32_t orders;
 	int64_t worst_ns, worst_ppb; /* of file time against the majority */
 };
@@ -35,13 +38,30 @@ static struct run new_run(int64_t wall_ppb, bool of_reference)
 		.rules = {.count = 3,
 			  .voter_count = 3,
 			  .of_reference = of_reference,
+			  .may_turn = true,
 			  .floor_ns = INT64_MAX},
 		.wall_ppb = wall_ppb,
+		.round_ns = ROUND_NS,
 		.noise_ns = of_reference ? 100 * NS_PER_US : NS_PER_MS,
 	};
 
 	prng_seed(&run.prng, 1);
 	return run;
+}
+
+static void assert_log_takes(const struct filetime_order *order, bool may_turn)
+{
+	uint8_t data[FILETIME_ORDER_BYTES], image[128];
+	struct command command = {.op = COMMAND_STEER_TIME,
+				  .target = 1,
+				  .data = {data, sizeof(data)}};
+	size_t bytes;
+
+	filetime_order_encode(order, data);
+	assert_int_equal(command_encode(&command, image, sizeof(image), &bytes),
+			 RFS_ERR_OK);
+	assert_int_equal(command_decode(image, bytes, &command), RFS_ERR_OK);
+	assert_true(may_turn || image[0] == COMMAND_VERSION_STEER);
 }
 
 /* The third voter is a day ahead. */
@@ -63,22 +83,24 @@ static void vote(struct run *run, bool set_back)
 	}
 	round.votes = votes;
 	round.ts_ns = ts_ns;
+	round.own.low_ns = round.own.high_ns = run->wall_ns + run->own_off_ns;
 	if (!wallsteer_decide(&run->steer, &round, run->time, ts_ns, &order))
 		return;
 	assert_int_equal(filetime_steer(&run->time, ts_ns, &order), RFS_ERR_OK);
+	assert_log_takes(&order, round.may_turn);
 	run->orders++;
 }
 
 static void pass(struct run *run, int64_t for_ns)
 {
 	run->worst_ns = run->worst_ppb = 0;
-	for (; for_ns > 0; for_ns -= ROUND_NS) {
+	for (; for_ns > 0; for_ns -= run->round_ns) {
 		const int64_t was_ns = run->time.shift_ns - run->wall_ns;
 
 		vote(run, false);
-		run->age_ns += ROUND_NS;
-		run->wall_ns += units_scale_ppb(ROUND_NS, run->wall_ppb);
-		run->time = filetime_advance(run->time, ROUND_NS);
+		run->age_ns += run->round_ns;
+		run->wall_ns += units_scale_ppb(run->round_ns, run->wall_ppb);
+		run->time = filetime_advance(run->time, run->round_ns);
 		const int64_t off_ns = run->time.shift_ns - run->wall_ns;
 
 		if (llabs(off_ns) > run->worst_ns)
@@ -151,6 +173,106 @@ static void a_majority_only_undoes_the_jump_of_a_cold_start(void **state)
 	assert_true(llabs(run.time.shift_ns + DAY_NS) <= NS_PER_MS);
 }
 
+static const int64_t odd_ppb[] = {480000,    -500000,	900000,
+				  -90909091, 111111111, 0};
+
+static void any_oscillator_follows(bool of_reference, int64_t after_ns,
+				   int64_t within_ns)
+{
+	struct run run = new_run(0, of_reference);
+
+	run.noise_ns = of_reference ? 30 * NS_PER_MS : NS_PER_MS;
+	run.rules.own_bound_ns = within_ns;
+	for (size_t i = 0; i < sizeof(odd_ppb) / sizeof(*odd_ppb); i++) {
+		run.wall_ppb = odd_ppb[i];
+		run.steer = (struct wallsteer){0};
+		run.round_ns = NS_PER_SEC / 4;
+		pass(&run, after_ns);
+		run.orders = 0;
+		run.round_ns = of_reference ? NS_PER_SEC : ROUND_NS;
+		pass(&run, HOUR_NS);
+		assert_in_range(run.worst_ns, 0,
+				of_reference ? within_ns : 40 * NS_PER_MS);
+		pass(&run, 6 * HOUR_NS);
+		assert_in_range(run.worst_ns, 0, within_ns);
+		assert_in_range(run.orders, 0, 8);
+	}
+	/* Earlier releases can read the line of an ordinary leader. */
+	for (int i = 0; i <= SHIFTLINE_BENDS; i++)
+		assert_int_equal(shiftline_band_ppb(run.time.line.rate_ppb[i]),
+				 0);
+}
+
+static void any_oscillator_stays_within_the_bound_to_utc(void **state)
+{
+	(void)state;
+	any_oscillator_follows(true, 4 * NS_PER_SEC, 300 * NS_PER_US);
+}
+
+static void any_oscillator_follows_the_wall_clocks(void **state)
+{
+	(void)state;
+	any_oscillator_follows(false, 60 * NS_PER_SEC, 12 * NS_PER_MS);
+}
+
+static void a_pause_or_a_step_back_of_utc_is_soon_made_up(void **state)
+{
+	static const int64_t jumps_ms[] = {3000, 100, -1000};
+	struct run run = new_run(20000, true);
+
+	(void)state;
+	run.round_ns = NS_PER_SEC;
+	for (size_t i = 0; i < sizeof(jumps_ms) / sizeof(*jumps_ms); i++) {
+		run.wall_ns += jumps_ms[i] * NS_PER_MS;
+		pass(&run, (jumps_ms[i] > 0 ? 2 : 14) * NS_PER_SEC);
+		pass(&run, HOUR_NS);
+		assert_in_range(run.worst_ns, 0, 2 * NS_PER_MS);
+	}
+}
+
+static void a_leader_with_a_wrong_utc_moves_nothing(void **state)
+{
+	struct run run = new_run(0, true);
+
+	(void)state;
+	run.rules.own_bound_ns = NS_PER_MS;
+	run.own_off_ns = DAY_NS;
+	pass(&run, HOUR_NS);
+	assert_int_equal(run.orders, 0);
+}
+
+static void earlier_releases_get_no_turn(void **state)
+{
+	struct run run = new_run(-900000, true);
+
+	(void)state;
+	run.rules.may_turn = false;
+	pass(&run, HOUR_NS);
+	assert_int_equal(run.time.line.steps, 0);
+	assert_int_equal(run.time.line.rate_ppb[1], -SHIFTLINE_RATE_MAX_PPB);
+}
+
+static void a_new_leader_keeps_the_rate_without_votes(void **state)
+{
+	const struct shiftline line = {.serial = 1,
+				       .rate_ppb[SHIFTLINE_BENDS] = -50000000};
+	struct wallsteer_pace pace = {0};
+	struct filetime_order order;
+
+	(void)state;
+	for (int64_t s = 1; s < 20; s++) {
+		const int64_t ts_ns =
+			START_NS + s * (s < 10 ? 1000 : 1100) * NS_PER_MS;
+
+		wallsteer_pace_add(&pace, s < 10 ? 1 : 2, 0, s * NS_PER_SEC,
+				   (struct interval){ts_ns, ts_ns}, &line);
+		if (s == 9)
+			assert_false(wallsteer_take_over(&pace, &line, &order));
+	}
+	assert_true(wallsteer_take_over(&pace, &line, &order));
+	assert_int_equal(order.cruise_ppb, 45000000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -158,6 +280,12 @@ int main(void)
 			a_week_stays_within_12_ms_and_needs_few_entries),
 		cmocka_unit_test(
 			a_reference_is_followed_within_2_ms_by_any_leader),
+		cmocka_unit_test(any_oscillator_stays_within_the_bound_to_utc),
+		cmocka_unit_test(any_oscillator_follows_the_wall_clocks),
+		cmocka_unit_test(a_pause_or_a_step_back_of_utc_is_soon_made_up),
+		cmocka_unit_test(a_leader_with_a_wrong_utc_moves_nothing),
+		cmocka_unit_test(earlier_releases_get_no_turn),
+		cmocka_unit_test(a_new_leader_keeps_the_rate_without_votes),
 		cmocka_unit_test(clocks_that_were_set_tell_no_rate),
 		cmocka_unit_test(
 			a_majority_only_undoes_the_jump_of_a_cold_start),

@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# The leader's oscillator is 10 % fast, and the next one's 5 % slow. File times follow
+# the wall clocks, and then a reference. They rise all the while.
+if [ -z "${OWN_NETWORK:-}" ] && unshare -n true 2>/dev/null; then
+	OWN_NETWORK=1 exec unshare -n bash "$0"
+fi
+# shellcheck source=tests/system/lib/small.sh
+. "$(dirname "$0")/../lib/small.sh"
+if [ -z "${OWN_NETWORK:-}" ]; then
+	skip "leaders with odd oscillators" "no network namespace; it needs root"
+	exit
+fi
+# shellcheck source=tests/system/clock/tiers.sh
+. tests/system/clock/tiers.sh
+ip link set lo up
+before_end() { end_hosts; }
+
+MARGIN_NS=20000000
+last_ns=0 fell=0
+now_ns() { echo $((${EPOCHREALTIME/[.,]/} * 1000)); }
+is_on_time() {
+	local from_ns to_ns ns
+	from_ns=$(now_ns)
+	echo x | on n3 put - /f || return 1
+	to_ns=$(now_ns)
+	ns=$(on n3 stat --json /f | grep -oP '"ctime_ns": *\K[0-9]+') || return 1
+	((ns > last_ns)) || fell=1
+	last_ns=$ns
+	((ns > from_ns - MARGIN_NS && ns < to_ns + MARGIN_NS))
+}
+stays_on_time() { for _ in 1 2 3 4; do sleep 0.7 && is_on_time || return 1; done; }
+
+echo 2000 >"$W/kernel"
+ppm=([1]=100000 [2]=-50000 [3]=0)
+sections=$(for n in 1 2 3; do node_section "n$n" $n 127.0.0.1 "71${n}0"; done)
+for reference in cluster system; do
+	for n in 1 2 3; do
+		time_sync="reference = \"$reference\"" host "n$n" "n$n" a "$sections"
+		run_host "n$n" node 0 env "KERNELTIME_FILE=$W/kernel" "SKEW_RAW_PPM=${ppm[n]}" \
+			"LD_PRELOAD=$B/kerneltime.so:$B/skew.so" "$B/raftfs-supervisor"
+	done
+	for n in 1 2; do
+		await on n3 leader transfer "n$n" && await stays_on_time
+		ok "reference $reference: file times are right under a leader at ${ppm[n]} ppm" $?
+	done
+	end_hosts
+done
+ok "no file time went back" $fell
