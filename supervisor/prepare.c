@@ -2,6 +2,7 @@
 #include "supervisor/prepare.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
@@ -108,6 +109,32 @@ static void give_leftover(const char *dir, const char *name, uid_t uid)
 		log_errno("%s: cannot change its owner", path);
 }
 
+/* raftfs-follower.service runs as root, and its host may become a node. The
+ * directory comes last: until then the user cannot put links in it. */
+static void give_clock_state(const struct config *config, uid_t uid)
+{
+	static const char *const names[] = {"drift", "rate", "."};
+	char path[CONFIG_PATH_MAX + 32];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s/timesyncd", config->data_dir);
+	const int fd =
+		open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	const bool is_roots =
+		fstat(fd, &st) == 0 && st.st_uid == 0 && !(st.st_mode & 022);
+
+	for (size_t i = 0; is_roots && i < sizeof(names) / sizeof(*names); i++)
+		if (fchownat(fd, names[i], uid, (gid_t)-1,
+			     AT_SYMLINK_NOFOLLOW) != 0 &&
+		    errno != ENOENT)
+			log_errno("%s/%s: cannot change its owner", path,
+				  names[i]);
+	close(fd);
+}
+
 bool prepare_for(struct config *config, const char *user)
 {
 	char *configured = config->supervisor.user;
@@ -135,6 +162,7 @@ bool prepare_for(struct config *config, const char *user)
 	(void)precheck_optional(config); /* for its warnings */
 	give_leftover(config->data_dir, "supervisor.lock", uid);
 	give_leftover(config->run_dir, SOCKETS_PID_FILE, uid);
+	give_clock_state(config, uid);
 	/* The node works without probes. */
 	if (config->supervisor.bpf && pins_make_root() == RFS_ERR_OK)
 		(void)give_to_user(config, PINS_ROOT);
