@@ -11,8 +11,9 @@ make_root() {
 	cp -a "$HOSTS/fresh" "$root" && cp "$HOSTS"/new/raftfs[_-]*.deb "$root/root" &&
 		chroot "$root" sh -ec 'DEBIAN_FRONTEND=noninteractive apt-get install --no-install-recommends \
 				systemd-timesyncd isc-dhcp-client dhcpcd network-manager
-			systemctl disable dhcpcd NetworkManager' || return
-	printf '%s\n' 'option ntp_servers' noarp nodelay >>"$root/etc/dhcpcd.conf"
+			systemctl disable dhcpcd NetworkManager
+			systemctl enable NetworkManager-dispatcher' || return
+	printf '%s\n' 'option ntp_servers' noarp nodelay nodev >"$root/etc/dhcpcd.conf"
 	printf '%s\n' NTP=10.77.7.2 FallbackNTP= >>"$root/etc/systemd/timesyncd.conf"
 	printf '%s\n' '[Match]' Name=eth0 '[Network]' DHCP=ipv4 >"$root/etc/systemd/network/eth0.network"
 	# It would not start in a container.
@@ -26,7 +27,7 @@ ntp_is() { [ "$(on 1 'timedatectl show --value -p NTP')" = "$1" ]; }
 tracking_says() { on 1 'raftfs clock tracking' | grep -q "$1"; }
 is_on() { ntp_is yes && tracking_says 'CAP_SYS_TIME is missing' && ! runs systemd-timesyncd; }
 is_off() { ntp_is no && tracking_says 'switched off'; }
-has_server() { on 1 'raftfs clock sources' | grep -q '^\*.*10.77.7.2'; }
+has_server() { on 1 'raftfs clock sources' | grep -q '^+.*10.77.7.2'; }
 has_none() { on 1 'raftfs clock sources' | grep -q 'names no server'; }
 leases() { # client, its start, its end
 	ip -n "$NS-n1" -4 address flush dev eth0 && ip -n "$NS-n1" link set eth0 up &&
@@ -63,7 +64,7 @@ on 1 'systemctl kill -s KILL raftfs-follower' && wait_until 5 is_on
 ok "the steering outlasts a crash" $?
 
 leases dhclient 'dhclient eth0' 'dhclient -r eth0'
-leases dhcpcd 'systemctl start dhcpcd' 'dhcpcd -k eth0; systemctl stop dhcpcd'
+leases dhcpcd 'systemctl start dhcpcd' 'systemctl stop dhcpcd'
 leases NetworkManager 'systemctl start NetworkManager
 	nmcli connection add type ethernet ifname eth0 con-name test; nmcli connection up test' \
 	'nmcli device disconnect eth0; systemctl stop NetworkManager'
@@ -73,8 +74,8 @@ must "the host becomes a node" on 1 "networkctl up eth0
 	systemctl disable --now raftfs-follower; mv /etc/raftfs/raftfs.conf time.conf
 	apt install ./raftfs_*.deb; raftfs init --name n1 --address 127.0.0.1
 	cat time.conf >>/etc/raftfs/raftfs.conf; systemctl daemon-reload; systemctl restart raftfs"
-wait_until 5 is_on && wait_until 10 has_server
-ok "a node is the time daemon too" $?
+wait_until 5 is_on && wait_until 10 has_server && ! journal 1 -u raftfs | grep 'drift file'
+ok "a node is the time daemon too, with the files of the single host" $?
 pids=$(on 1 'pgrep -u raftfs "supervis|raftd|storaged|timesync"')
 set_ntp false && wait_until 5 is_off && on 1 'raftfs mkdir /off' && set_ntp true && wait_until 5 is_on &&
 	[ "$(on 1 'pgrep -u raftfs "supervis|raftd|storaged|timesync"')" = "$pids" ]

@@ -12,6 +12,7 @@ start_single() { # N options of time_sync
 	# shellcheck disable=SC2086 # several words
 	nsenter --net="/run/netns/$NS-n1" ${prefix[$1]:-} "$B/raftfs-timesyncd" --foreground \
 		--config "$W/n$1/raftfs.conf" >>"$W/n$1/log" 2>&1 &
+	# shellcheck disable=SC2034 # for lib.sh
 	supervisor_pid[$1]=$!
 }
 serve_time() { # address [seconds ahead]

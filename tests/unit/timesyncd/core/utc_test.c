@@ -675,6 +675,16 @@ static void a_silent_public_server_is_asked_ever_more_rarely(void **state)
 	assert_int_equal(requests_in(2000 * S), 4);
 }
 
+static void requests_begin_with_a_burst_and_end_slowly(void **state)
+{
+	(void)state;
+	plan_public(1, 1);
+	start(0);
+	assert_in_range(requests_in(20 * S), 4, POLLING_START_REQUESTS);
+	run(9000 * S);
+	assert_in_range(requests_in(2200 * S), 2, 3);
+}
+
 static void a_kiss_slows_requests_down_and_ends_the_start(void **state)
 {
 	(void)state;
@@ -892,6 +902,7 @@ int main(void)
 		cmocka_unit_test(a_slow_first_answer_is_soon_forgotten),
 		cmocka_unit_test(so_is_a_slow_first_answer_of_the_leader),
 		cmocka_unit_test(a_long_gap_is_no_silence),
+		cmocka_unit_test(requests_begin_with_a_burst_and_end_slowly),
 		cmocka_unit_test(private_addresses_are_not_public),
 		cmocka_unit_test(nodes_do_not_keep_each_other_synced),
 		cmocka_unit_test(one_server_of_two_gives_time),
