@@ -286,9 +286,11 @@ static void widen_stamps(struct timesync_exchange *exchange, int64_t error_ns)
 {
 	exchange->t2_ns += error_ns;
 	exchange->t3_ns -= error_ns;
+	exchange->coarse_ns = 0;
 	if (exchange->t2_ns <= exchange->t3_ns)
 		return;
-	exchange->t1_ns -= exchange->t2_ns - exchange->t3_ns;
+	exchange->coarse_ns = exchange->t2_ns - exchange->t3_ns;
+	exchange->t1_ns -= exchange->coarse_ns;
 	exchange->t2_ns = exchange->t3_ns;
 }
 

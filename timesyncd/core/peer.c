@@ -186,6 +186,7 @@ static enum rfs_err measure(const struct peer *peer,
 {
 	struct exchange_limits own = limits_for(peer, limits);
 
+	own.max_rtt_ns += exchange->coarse_ns;
 	if (!is_new_clock(peer, exchange) &&
 	    measure_within(&own, exchange, sample) == RFS_ERR_OK &&
 	    !interval_is_empty(interval_intersect(
@@ -207,6 +208,7 @@ enum peer_verdict peer_take(struct peer *peer,
 	struct exchange_sample sample;
 	enum rfs_err err = measure(peer, exchange, limits, &sample);
 
+	trust_since_ns -= exchange->coarse_ns;
 	if (err != RFS_ERR_OK || exchange->t1_ns < trust_since_ns ||
 	    exchange->t4_ns > raw_ns || exchange->t4_ns < peer->heard_ns) {
 		peer->rejected++;
@@ -227,6 +229,7 @@ enum peer_verdict peer_take(struct peer *peer,
 
 	note_tcp(peer, exchange);
 	peer->delay_ns = sample.delay_ns;
+	peer->coarse_ns = exchange->coarse_ns;
 	peer->doubted += guard_doubt_ns(sample.delay_ns, peer->tcp_rtt_ns) != 0;
 	(void)guard_doubt_watch(&peer->way, sample.delay_ns, peer->tcp_rtt_ns);
 

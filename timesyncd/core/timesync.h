@@ -81,6 +81,7 @@ struct timesync_clock {
 struct timesync_exchange {
 	uint32_t peer;
 	int64_t t1_ns, t2_ns, t3_ns, t4_ns;
+	int64_t coarse_ns; /* t1 was moved back by this, for a server's precision */
 	struct timesync_clock server_clock;
 	uint64_t server_boot; /* changes when its raw clock may have restarted */
 	uint32_t server_hears; /* core/carrier.h; not looked at by the core */

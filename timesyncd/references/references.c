@@ -95,7 +95,7 @@ static void rate(struct server *server, const struct timesync_exchange *exchange
 	const struct exchange_limits limits = {
 		.rho_ppb = RATE_UTC_MAX_PPB,
 		.precision_ns = NS_PER_US,
-		.max_rtt_ns = config->time_sync.max_rtt_ns,
+		.max_rtt_ns = config->time_sync.max_rtt_ns + exchange->coarse_ns,
 	};
 	struct lineup *lineup = server->references->lineup;
 	struct exchange_sample sample;

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "common/prng.h"
+#include "timesyncd/core/ntp.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/sysclock.h"
 
@@ -30,8 +31,9 @@ static struct world {
 	int steps;
 
 	bool silent;
+	bool coarse;	/* the server reads whole seconds */
 	int64_t lie_ns; /* of the next answer */
-	bool misled;	/* the last answer was wrong */
+	int misled; /* answers until a lie is out of the time and the rate */
 	enum timesync_leap leap;
 
 	uint32_t node_count; /* other nodes; none of them answers */
@@ -137,7 +139,17 @@ static void answer(void)
 		.stratum = 1,
 		.leap = w.leap,
 	};
-	w.misled = w.lie_ns != 0;
+	if (w.coarse) {
+		const uint64_t stamp = ntp_stamp(w.utc_ns / S * S);
+		const struct ntp_packet packet = {.version = 4,
+						  .mode = NTP_MODE_SERVER,
+						  .stratum = 1,
+						  .receive = stamp,
+						  .transmit = stamp};
+
+		EXPECT(ntp_take(&packet, 0, base_ns, &reply) == NTP_TAKEN);
+	}
+	w.misled = w.lie_ns != 0 ? 3 : w.misled - 1;
 	w.lie_ns = 0;
 	step((struct timesync_event){.type = TIMESYNC_EV_REPLY,
 				     .reply = reply});
@@ -148,7 +160,7 @@ static void check_kernel(void)
 	EXPECT(w.kernel.esterror_us <= w.kernel.maxerror_us);
 	if (!w.kernel.synchronised)
 		EXPECT(w.kernel.maxerror_us == SYSCLOCK_UNKNOWN_US);
-	else if (!w.misled)
+	else if (w.misled <= 0)
 		EXPECT(error_ns() <= w.kernel.maxerror_us * 1000);
 }
 
@@ -287,7 +299,7 @@ static void the_host_keeps_the_time_and_its_kernel_the_truth(void **state)
 	(void)state;
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
 		begin(seed);
-		w.oscillator_ppb = draw(-190000, 190000);
+		w.oscillator_ppb = draw(-80000000, 100000000) >> draw(0, 12);
 		w.lie_ns = draw(-86400 * S, 86400 * S) >> draw(0, 24);
 		w.lie_ns *= draw(0, 1);
 		boot(draw(-3600 * S, 3600 * S) >> draw(0, 24),
@@ -367,6 +379,17 @@ static void fewer_servers_than_min_peers_step_no_clock(void **state)
 	EXPECT(error_ns() == 3600 * S && w.sysclock.start.updates == 0);
 }
 
+static void a_server_of_whole_seconds_is_better_than_a_fallback(void **state)
+{
+	(void)state;
+	begin(1);
+	w.coarse = true;
+	boot(3600 * S, 600 * S);
+	run(S);
+	for (int s = 0; s < 600; s++)
+		EXPECT(run(S) < 2 * S && !w.fallback.on);
+}
+
 static int end(void **state)
 {
 	(void)state;
@@ -387,6 +410,8 @@ int main(void)
 		cmocka_unit_test(
 			a_fallback_on_a_bad_oscillator_is_not_followed),
 		cmocka_unit_test(fewer_servers_than_min_peers_step_no_clock),
+		cmocka_unit_test(
+			a_server_of_whole_seconds_is_better_than_a_fallback),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, end);
