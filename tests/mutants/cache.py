@@ -3,8 +3,8 @@
 MUTANTS = {
     # The node's right to answer, and what its marks cover.
     'cache-lease': ('client/mount/cache/nodepages.c',
-                    'if (!lease_check(set->cons, set->clock, &lease) || '
-                    'must_renew(pages, &lease)) return false;',
+                    'if (!lease_check(set->cons, set->clock, &lease)) { vmclock_retry(); '
+                    'return false; } if (must_renew(pages, &lease)) return false;',
                     'if (!lease_check(set->cons, set->clock, &lease)) '
                     'return true;'),
     'cache-complete': ('shm/coherence.c',

@@ -12,8 +12,8 @@ MUTANTS = {
     'nts-answer-once': (NTS, 'session->awaits = false;', ''),
     'keyring-dates': (KEYRING, 'if (!fits_dates(&ring->keys, packet))',
                       'if (false)'),
-    'lineup-plain-beside-nts': (LINEUP, 'entry->places = entry->name.nts == nts;',
-                                'entry->places = 1;'),
+    'lineup-plain-beside-nts': (LINEUP, 'entry->places = entry->name.nts == nts &&',
+                                'entry->places ='),
     'lineup-one-vote': (LINEUP, 'seat->duplicate = original != NULL;', ''),
     'lineup-unresolved-counts': (LINEUP, '(!seat->duplicate || name_of(lineup, seat)->nts);',
                                  '(!seat->duplicate || name_of(lineup, seat)->nts) && '

@@ -66,8 +66,8 @@ static bool is_current(struct nodepages *pages, const struct nodepages_set *set)
 {
 	struct lease_point lease;
 
+	/* It also fails if the node has a VMClock that this process lacks. */
 	if (!lease_check(set->cons, set->clock, &lease)) {
-		/* The node may have a device that this process still lacks. */
 		vmclock_retry();
 		return false;
 	}
