@@ -10,21 +10,11 @@
 /* Epochs that are further apart are not joined: a wait would last as long. */
 #define JUMP_NS NS_PER_SEC
 
-/* A mesh's carrier leads again as soon as a majority hears it, even if that
- * majority has begun a later epoch meanwhile. */
-static bool is_left_behind(const struct timesync *t)
+/* A mesh's carrier leads while a majority hears it, even if that majority
+ * follows another epoch. */
+static bool leads_alone(const struct timesync *t)
 {
-	uint32_t with_us = 1, ahead = 0;
-
-	for (uint32_t i = 0; i < t->peer_count; i++) {
-		if (!schedule_is_reachable(&t->peers[i].schedule))
-			continue;
-		if (t->peers[i].clock.epoch > t->epoch.number)
-			ahead++;
-		else
-			with_us++;
-	}
-	return t->epoch.leads && ahead > 0 && with_us < state_majority(t);
+	return t->epoch.leads && state_sources(t) < state_majority(t);
 }
 
 struct timesync_clock ordering_confirmed(const struct timesync *t)
@@ -33,7 +23,7 @@ struct timesync_clock ordering_confirmed(const struct timesync *t)
 
 	if (clock.quality != TIMESYNC_DISRUPTED &&
 	    (clock.asof_ns - t->majority_ns > CONFIRMED_NS ||
-	     is_left_behind(t)))
+	     leads_alone(t)))
 		clock.quality = TIMESYNC_UNSYNCED;
 	return clock;
 }
