@@ -35,6 +35,7 @@ CLKNETSIM = Path(os.environ['CLKNETSIM'])
 START_S = 1796947200  # 2026-12-11
 LAN = '(+ 100e-6 (* 10e-6 (exponential)))'
 WAN = '(+ 10e-3 (* 1e-3 (exponential)))'
+NEAR = '(+ 5e-3 (* 100e-6 (exponential)))'
 POOL = 'pool.test'
 NODES = int(os.environ.get('NODES', '3'))
 PAUSE_S = 20
@@ -50,16 +51,18 @@ class Scenario:
     rate: float = 0  # of all oscillators, give or take 20 ppm
     outage: bool = False  # no server answers after warm_s
     pause: bool = False  # at warm_s all clocks lose 3 s within PAUSE_S
+    restless: bool = False  # the servers' clocks swing by 0.2 to 0.8 ms
     option: str = ''  # of time_sync
 
 
 SCENARIOS = {
     'wan': Scenario(),
     'wander': Scenario(wander=1e-8),
-    'near': Scenario(wander=1e-8, path='(+ 5e-3 (* 100e-6 (exponential)))'),
+    'near': Scenario(wander=1e-8, path=NEAR),
     'phc': Scenario(seconds=2000, warm_s=500, servers=0),
     'single': Scenario(servers=1),
     'bell': Scenario(path='(+ 10e-3 (* 1e-3 (normal)))'),
+    'restless': Scenario(path=NEAR, restless=True),
     'rate_250ppm': Scenario(rate=250e-6),
     'rate_500ppm': Scenario(rate=-500e-6),
     'rate_5percent': Scenario(rate=0.05),
@@ -102,7 +105,8 @@ def address(host: int) -> str:
 
 
 def write_world(work: Path, scenario: Scenario, clients: range, seed: int) -> None:
-    lines = []
+    lines = [f'node{server}_freq = (* 0.7e-6 (cosine {1700 * server + 100 * seed}))'
+             for server in range(1, scenario.servers + 1) if scenario.restless]
     path = scenario.path
     if scenario.outage:  # a negative delay drops the packet
         path = f'(min {path} (+ {scenario.warm_s} (* -1 time)))'

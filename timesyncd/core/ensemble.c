@@ -25,10 +25,15 @@
 /* Member m has the upper wall at 1 + 2 m, and the lower wall after it. */
 enum { DRIFT, STATES = 1 + 2 * ENSEMBLE_MEMBERS };
 
-/* The parts of the jitter: from pure queues to almost normal noise. */
+/* From pure queues to almost normal noise, and servers whose own clocks move.
+ */
 static const struct shape {
-	double queue, noise;
-} shapes[] = {{1, 0.02}, {0.9, 0.3}, {0.3, 0.9}};
+	double queue, noise; /* parts of the jitter */
+	double walk_ns;	     /* of each server, per square root of a second */
+} shapes[] = {
+	{1, 0.02, 0},	  {0.9, 0.3, 0},     {0.3, 0.9, 0},
+	{0.9, 0.3, 5000}, {0.9, 0.3, 50000},
+};
 
 static const double wanders_ppb[] = {0.3, 1, 3, 10, 30, 100, 300, 1000, 10000};
 
@@ -96,11 +101,13 @@ static double measure_jitter_ns(const struct ensemble_member *member)
 
 /* -- one model ------------------------------------------------------------- */
 
-/* All walls move together, by the drift and by its random walk. */
+/* All walls move together, by the drift and by its random walk. The two of
+ * one server also move with its own clock. */
 static void predict(struct model *model, double age_s)
 {
 	double(*p)[STATES] = model->covariance;
 	const double walk = square(model->wander_ppb) * age_s;
+	const double own = square(model->shape.walk_ns) * age_s;
 	const double shared = square(age_s) * (p[DRIFT][DRIFT] + walk / 3);
 
 	for (uint32_t i = 1; i < model->states; i++)
@@ -110,6 +117,8 @@ static void predict(struct model *model, double age_s)
 		model->mean[i] += model->mean[DRIFT] * age_s;
 		p[DRIFT][i] += age_s * (p[DRIFT][DRIFT] + walk / 2);
 		p[i][DRIFT] = p[DRIFT][i];
+		p[i][i] += own;
+		p[i][i % 2 == 1 ? i + 1 : i - 1] += own;
 	}
 	p[DRIFT][DRIFT] += walk;
 }

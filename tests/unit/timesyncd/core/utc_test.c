@@ -37,6 +37,7 @@ struct source {
 	bool smears; /* an inserted second, by 100 ppm from the start */
 	bool silent;
 	int64_t gap_ns;
+	int64_t dispersion_ns;
 	int64_t hold_ns; /* on the way of the next request */
 };
 
@@ -182,7 +183,7 @@ static void answer(uint32_t n, struct timesync_exchange *exchange)
 		.epoch = REFERENCE_EPOCH,
 		.asof_ns = exchange->t3_ns,
 		.offset_ns = w.start_ns - 9999 * S,
-		.bound_ns = 50000,
+		.bound_ns = 50000 + source->dispersion_ns,
 		.void_after_ns = INT64_MAX,
 		.stratum = 1,
 		/* Some servers keep announcing for a while. */
@@ -685,6 +686,64 @@ static void requests_begin_with_a_burst_and_end_slowly(void **state)
 	assert_in_range(requests_in(2200 * S), 2, 3);
 }
 
+static void slow_first_answers_leave_no_node_apart(void **state)
+{
+	(void)state;
+	plan_public(3, 1);
+	w.sources[0].dispersion_ns = 100 * NS_PER_MS;
+	w.sources[0].hold_ns = 160 * NS_PER_MS;
+	begin();
+	for (uint32_t n = 0; n < w.node_count; n++) {
+		read_clock(n);
+		assert_in_range(llabs(w.nodes[n].seen_ns - time_of(&w.utc)), 0,
+				2 * NS_PER_MS);
+	}
+	assert_int_equal(w.wrong + w.backwards, 0);
+}
+
+static void a_silent_private_server_is_asked_ever_more_rarely(void **state)
+{
+	(void)state;
+	plan(1, 1);
+	w.sources[0].silent = true;
+	begin();
+	run(35 * S);
+	assert_in_range(requests_in(60 * S), 1, 3);
+	run(200 * S);
+	assert_in_range(requests_in(640 * S), 9, 11);
+	w.sources[0].silent = false;
+	run(70 * S);
+	assert_int_equal(count_of(TIMESYNC_SYNCED), 1);
+	assert_in_range(requests_in(60 * S), 10, 31);
+}
+
+static void sync_interval_applies_within_the_rate_limit(void **state)
+{
+	(void)state;
+	plan_public(1, 1);
+	begin();
+	run(3000 * S);
+	w.nodes[0].config.public_interval_ns = 100 * S;
+	timesync_configure(w.nodes[0].core, &w.nodes[0].config);
+	run(400 * S);
+	assert_in_range(requests_in(1000 * S), 9, 10);
+	w.nodes[0].config.public_interval_ns = S;
+	timesync_configure(w.nodes[0].core, &w.nodes[0].config);
+	assert_in_range(requests_in(640 * S), 9, 10);
+}
+
+static void a_round_of_public_servers_barely_changes_the_rate(void **state)
+{
+	(void)state;
+	plan_public(1, 3);
+	begin();
+	run(2000 * S);
+	for (int second = 0; second < 2000; second++) {
+		run(S);
+		assert_in_range(clock_of(0)->drift_ppb, 29950, 30050);
+	}
+}
+
 static void a_kiss_slows_requests_down_and_ends_the_start(void **state)
 {
 	(void)state;
@@ -912,6 +971,12 @@ int main(void)
 		cmocka_unit_test(one_node_asks_for_all_and_another_takes_over),
 		cmocka_unit_test(
 			a_silent_public_server_is_asked_ever_more_rarely),
+		cmocka_unit_test(slow_first_answers_leave_no_node_apart),
+		cmocka_unit_test(
+			a_silent_private_server_is_asked_ever_more_rarely),
+		cmocka_unit_test(sync_interval_applies_within_the_rate_limit),
+		cmocka_unit_test(
+			a_round_of_public_servers_barely_changes_the_rate),
 		cmocka_unit_test(a_kiss_slows_requests_down_and_ends_the_start),
 		cmocka_unit_test(
 			a_server_that_keeps_stepping_gets_one_start_an_hour),

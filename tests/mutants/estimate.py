@@ -1,0 +1,20 @@
+"""Mutants of the rules by which timesyncd estimates UTC and asks its servers."""
+
+ENSEMBLE = 'timesyncd/core/ensemble.c'
+PUBLICATION = 'timesyncd/core/publication.c'
+
+OF_CLUSTER = {
+    'estimate-calm': (PUBLICATION, '#define CALM_OF_INTERVAL 0.5', '#define CALM_OF_INTERVAL 0'),
+    'estimate-narrow': (PUBLICATION, '!guide->filter.two_sided', 'false'),
+    'estimate-back-off': ('timesyncd/core/asking.c', 'gap_ns + gap_ns / 3', 'gap_ns'),
+    'estimate-interval': ('timesyncd/core/polling.c', 't->config.public_interval_ns > 0', 'false'),
+}
+OF_FILTER = {
+    'estimate-detour': (ENSEMBLE, '>= DETOUR_POINTS', '>= 99'),
+    'estimate-suspect': (ENSEMBLE, '!point->suspect', 'true'),
+    'estimate-step': (ENSEMBLE, '#define FITTING_SIGMAS 5.0', '#define FITTING_SIGMAS 5e9'),
+}
+
+MUTANTS = OF_CLUSTER | OF_FILTER
+ASKED = {name: 'timesyncd/core/utc_test' if name in OF_CLUSTER else 'timesyncd/core/ensemble_test'
+         for name in MUTANTS}
