@@ -8,10 +8,12 @@ OF_CLUSTER = {
     'estimate-narrow': (PUBLICATION, '!guide->filter.two_sided', 'false'),
     'estimate-back-off': ('timesyncd/core/asking.c', 'gap_ns + gap_ns / 3', 'gap_ns'),
     'estimate-interval': ('timesyncd/core/polling.c', 't->config.public_interval_ns > 0', 'false'),
+    'estimate-sooner': ('timesyncd/core/polling.c', 'polling->interval_ns / 4', '0'),
 }
 OF_FILTER = {
     'estimate-detour': (ENSEMBLE, '>= DETOUR_POINTS', '>= 99'),
     'estimate-suspect': (ENSEMBLE, '!point->suspect', 'true'),
+    'estimate-new-rate': (ENSEMBLE, '+= square(by_ppb)', '+= 0 * by_ppb'),
     'estimate-step': (ENSEMBLE, '#define FITTING_SIGMAS 5.0', '#define FITTING_SIGMAS 5e9'),
 }
 

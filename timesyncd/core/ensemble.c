@@ -52,6 +52,7 @@ struct model {
 	double mean[STATES]; /* ppb; ns from the member's first offset */
 	double covariance[STATES][STATES];
 	uint32_t late_count[ENSEMBLE_MEMBERS]; /* in a row */
+	uint32_t changed; /* bits by member: its last point began new walls */
 };
 
 /* Weighted sums over the models. */
@@ -177,6 +178,18 @@ static void observe(struct model *model, const struct packet *packet)
 	model->score += fmax(got.score - log(model->shape.queue), CHANGE_SCORE);
 }
 
+/* If most servers change at once, our own rate may have changed by that much.
+ */
+static void note_change(struct model *model, uint32_t m, double by_ppb)
+{
+	model->late_count[m] = 0;
+	model->score += CHANGE_SCORE;
+	model->changed |= UINT32_C(1) << m;
+	if (2 * (uint32_t)__builtin_popcount(model->changed) >
+	    model->states / 2)
+		model->covariance[DRIFT][DRIFT] += square(by_ppb);
+}
+
 /* The member is the m-th of the fit. */
 static void take_point(struct model *model,
 		       const struct ensemble_member *member, uint32_t m,
@@ -195,6 +208,7 @@ static void take_point(struct model *model,
 		excess_of(model, &both[0]) + excess_of(model, &both[1]);
 	const double far_ns = LATE_JITTERS * member->jitter_ns;
 
+	model->changed &= ~(UINT32_C(1) << m);
 	if (longer_ns <= far_ns)
 		model->late_count[m] = 0;
 	else if (!point->suspect)
@@ -202,10 +216,17 @@ static void take_point(struct model *model,
 	if (index == 0 || model->late_count[m] >= DETOUR_POINTS ||
 	    longer_ns < -far_ns || is_early(model, &both[0]) ||
 	    is_early(model, &both[1])) {
+		const double moved_ns = (excess_of(model, &both[0]) -
+					 excess_of(model, &both[1])) /
+					2;
+
+		if (index > 0)
+			note_change(model, m,
+				    1e9 * moved_ns /
+					    (double)(point->at_ns -
+						     point[-1].at_ns));
 		begin_wall(model, &both[0]);
 		begin_wall(model, &both[1]);
-		model->late_count[m] = 0;
-		model->score += CHANGE_SCORE;
 	} else if (longer_ns <= far_ns) {
 		observe(model, &both[0]);
 		observe(model, &both[1]);
@@ -346,5 +367,7 @@ double ensemble_sigma_at_ns(const struct ensemble_member *member,
 /* wander x age^1.5 / sqrt(3) = jitter */
 double ensemble_memory_s(const struct ensemble_member *member)
 {
-	return cbrt(3 * square(member->jitter_ns / member->wander_ppb));
+	return fmin(cbrt(3 * square(member->jitter_ns / member->wander_ppb)),
+		    LATE_JITTERS * member->jitter_ns /
+			    (member->drift_sigma_ppb + 1));
 }

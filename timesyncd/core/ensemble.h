@@ -61,7 +61,8 @@ int64_t ensemble_offset_at(const struct ensemble_member *member,
 double ensemble_sigma_at_ns(const struct ensemble_member *member,
 			    int64_t raw_ns);
 
-/* The time in which the wander of our clock grows to the noise of the path. */
+/* The time in which the wander of our clock grows to the noise of the path. It
+ * is shorter while the drift is in doubt. */
 double ensemble_memory_s(const struct ensemble_member *member);
 
 #endif

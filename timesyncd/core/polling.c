@@ -160,6 +160,10 @@ void polling_update(struct timesync *t, int64_t raw_ns)
 		rest(t);
 	else if (!polling->asking && !awaits_nodes(t, raw_ns))
 		begin_asking(t, raw_ns);
+	/* The last round has shown that the rate has changed. */
+	if (polling->asking && t->utc.backed &&
+	    polling->interval_ns / 4 > MAX(memory_ns(t), POLLING_LEAST_NS))
+		polling->interval_ns = next_interval_ns(t, raw_ns);
 	if (!polling->asking ||
 	    raw_ns < polling->round_ns + polling->interval_ns)
 		return;

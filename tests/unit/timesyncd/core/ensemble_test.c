@@ -139,7 +139,9 @@ static void a_new_rate_is_followed(void **state)
 	(void)state;
 	begin(100 * US, 0, 1);
 	w.drift_ppb += 20000;
-	run(4);
+	run(1);
+	assert_true(ensemble_memory_s(&w.members[0]) < 64);
+	run(1);
 	expect_within(300 * US, 2000);
 }
 

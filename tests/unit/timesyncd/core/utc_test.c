@@ -744,6 +744,17 @@ static void a_round_of_public_servers_barely_changes_the_rate(void **state)
 	}
 }
 
+static void a_surprise_brings_the_next_round_forward(void **state)
+{
+	(void)state;
+	plan_public(1, 1);
+	begin();
+	run(4000 * S);
+	while (requests_in(10 * S) == 0)
+		w.sources[0].ahead_ns += 100000;
+	assert_int_equal(requests_in(70 * S), 1);
+}
+
 static void a_kiss_slows_requests_down_and_ends_the_start(void **state)
 {
 	(void)state;
@@ -977,6 +988,7 @@ int main(void)
 		cmocka_unit_test(sync_interval_applies_within_the_rate_limit),
 		cmocka_unit_test(
 			a_round_of_public_servers_barely_changes_the_rate),
+		cmocka_unit_test(a_surprise_brings_the_next_round_forward),
 		cmocka_unit_test(a_kiss_slows_requests_down_and_ends_the_start),
 		cmocka_unit_test(
 			a_server_that_keeps_stepping_gets_one_start_an_hour),
