@@ -20,9 +20,9 @@
  */
 #define BIAS_OF_DISTANCE 0.1
 /* A round of public servers moves the estimate by up to so many sigmas of its
- * prediction. The line follows that within this part of the interval. */
-#define CALM_SIGMAS	 4.0
-#define CALM_OF_INTERVAL 0.5
+ * prediction. The line follows that within this part of the filter's memory. */
+#define CALM_SIGMAS    4.0
+#define CALM_OF_MEMORY 0.125
 
 /* A node that does not say is taken for one that measures the carrier itself.
  */
@@ -315,18 +315,22 @@ static void fit_public(struct timesync *t)
 			     AGREE_SIGMAS * guess->drift_sigma_ppb);
 }
 
-/* A fast slew after each round would be noise in the rate of every host. */
-static void calm_line(struct timesync *t, const struct ensemble_member *member)
+/* A fast slew after each round would be noise in the rate of every host. The
+ * slew pauses when an answer is missing: other nodes take it for a part of the
+ * rate, and would keep it through a holdover. */
+static void calm_line(struct timesync *t, const struct peer *guide)
 {
+	const struct ensemble_member *member = &guide->filter.member;
 	int64_t interval_ns =
 		MIN(t->polling.interval_ns,
-		    (member->at_ns - member->points[0].at_ns) / 4);
+		    (member->at_ns - member->points[0].at_ns) / 8);
+	double sigma_ns =
+		ensemble_sigma_at_ns(member, member->at_ns + interval_ns);
+	double calm_s = fmin(CALM_OF_MEMORY * ensemble_memory_s(member),
+			     2 * (double)interval_ns / 1e9);
 
-	discipline_calm(
-		&t->discipline,
-		CALM_SIGMAS * ensemble_sigma_at_ns(member,
-						   member->at_ns + interval_ns),
-		CALM_OF_INTERVAL * (double)interval_ns / 1e9);
+	discipline_calm(&t->discipline, CALM_SIGMAS * sigma_ns,
+			guide->misses > 0 ? INFINITY : calm_s);
 }
 
 /* The interval that contains the clocks of the guide and of all sources as near
@@ -367,7 +371,7 @@ static void steer(struct timesync *t, int64_t raw_ns, const struct peer *guide)
 	if (guide != NULL) {
 		fit_public(t);
 		if (guide->filter.member.fitted)
-			calm_line(t, &guide->filter.member);
+			calm_line(t, guide);
 		if (t->epoch.number == REFERENCE_EPOCH &&
 		    !guide->filter.two_sided)
 			discipline_narrow(d, span_of_sources(t, raw_ns, guide));
