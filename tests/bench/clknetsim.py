@@ -70,6 +70,8 @@ SCENARIOS = {
     'unstable': Scenario(wander=1e-7),
     'outage': Scenario(warm_s=8800, outage=True, option='void_after = 1d'),
     'growth': Scenario(option='bound_growth_ppm = 15'),
+    'growth_far': Scenario(path='(+ 20e-3 (* 1e-3 (exponential)))',
+                           option='bound_growth_ppm = 15'),
     'pause': Scenario(seconds=7000, pause=True),
 }
 

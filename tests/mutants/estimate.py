@@ -4,7 +4,7 @@ ENSEMBLE = 'timesyncd/core/ensemble.c'
 PUBLICATION = 'timesyncd/core/publication.c'
 
 OF_CLUSTER = {
-    'estimate-calm': (PUBLICATION, '#define CALM_OF_MEMORY 0.125', '#define CALM_OF_MEMORY 0'),
+    'estimate-calm': (PUBLICATION, 'CALM_SIGMAS * sigma_ns', '0 * sigma_ns'),
     'estimate-narrow': (PUBLICATION, '!guide->filter.two_sided', 'false'),
     'estimate-back-off': ('timesyncd/core/asking.c', 'gap_ns + gap_ns / 3', 'gap_ns'),
     'estimate-interval': ('timesyncd/core/polling.c', 't->config.public_interval_ns > 0', 'false'),

@@ -185,13 +185,17 @@ static void gauge_rate(struct filter *filter,
 }
 
 /* The corridor's prior is a crystal's. It starts again from the proven rate if
- * that excludes its drift. */
+ * that excludes its drift. Else a mere guess is widened to reach that rate. */
 static void correct_prior(struct filter *filter, int64_t rho_ppb)
 {
 	struct rate_range mean = filter_mean_rate(filter);
 	int64_t drift_ppb = llround(filter->corridor.drift_ppb);
 	double half_ppb = (double)rate_width_ppb(mean) / 2;
+	int64_t prior_ppb = llround(filter->corridor.prior_drift_ppb);
 
+	if (filter->corridor.prior_spread_ppb >= UNKNOWN_SPREAD_PPB &&
+	    (double)llabs(rate_nearest_ppb(mean, prior_ppb) - prior_ppb) > filter->corridor.prior_spread_ppb)
+		filter->corridor.prior_spread_ppb = (double)rate_reach_ppb(mean, prior_ppb);
 	if (llabs(rate_nearest_ppb(mean, drift_ppb) - drift_ppb) <= rho_ppb)
 		return;
 	corridor_init(&filter->corridor, (double)mean.low_ppb + half_ppb,

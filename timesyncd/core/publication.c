@@ -329,6 +329,7 @@ static void calm_line(struct timesync *t, const struct peer *guide)
 	double calm_s = fmin(CALM_OF_MEMORY * ensemble_memory_s(member),
 			     2 * (double)interval_ns / 1e9);
 
+	calm_s = fmax(calm_s, (double)interval_ns / 2e9);
 	discipline_calm(&t->discipline, CALM_SIGMAS * sigma_ns,
 			guide->misses > 0 ? INFINITY : calm_s);
 }
@@ -347,8 +348,8 @@ static struct interval span_of_sources(const struct timesync *t, int64_t raw_ns,
 		if (!peer->truechimer || stratum_of(peer) > stratum_of(guide))
 			continue;
 
-		struct interval claim = bound_truth_at(
-			&peer->claim.witness, raw_ns, t->rate);
+		struct interval claim =
+			bound_truth_at(&peer->claim.witness, raw_ns, t->rate);
 		int64_t inset_ns = peer->clock.bound_ns -
 				   units_scale_ppb(raw_ns - peer->heard_ns,
 						   t->config.max_slew_ppb);
