@@ -59,6 +59,8 @@ static struct sim_options options_of(const struct batch *batch, uint64_t seed)
 		options.scenario = (enum sim_scenario)batch->scenario;
 	else if (seed % 42 == 41)
 		options.scenario = SCENARIO_LINKS;
+	else if (seed % 21 == 5)
+		options.scenario = SCENARIO_RATES;
 	else if (seed % 3 == 0)
 		options.scenario =
 			(enum sim_scenario)(seed / 3 % SCENARIO_LINKS);

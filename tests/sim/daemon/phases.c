@@ -27,8 +27,18 @@ struct phases {
 	void *contexts[WORKLOADS_MAX];
 };
 
+static bool has_leases(enum sim_scenario scenario)
+{
+	return scenario == SCENARIO_FILES || scenario == SCENARIO_LOCKS ||
+	       scenario == SCENARIO_DELEGATIONS ||
+	       scenario == SCENARIO_LEASES || scenario == SCENARIO_CACHE ||
+	       scenario == SCENARIO_OWNERS;
+}
+
 void phases_profile(struct world *world)
 {
+	world->profile.odd_clocks = has_leases(world->options.scenario) &&
+				    world->options.seed % 5 >= 3;
 	world->profile.rho_ppb = 200000;
 	world->profile.external = false;
 	/* Without leases, every read needs a read index. */
