@@ -28,6 +28,8 @@ static void make_odd(struct world *world, struct sim_clock *clock)
 	clock->limit_ppb /= 3;
 	clock->centre_ppb =
 		draw_odd_ppb(world, CLOCKS_ODD_PPB - clock->limit_ppb);
+	if (world->profile.worst_clocks)
+		clock->centre_ppb = CLOCKS_ODD_PPB - clock->limit_ppb;
 	clock->rate_ppb = clock->centre_ppb;
 	clock->slew_ppb = draw_odd_ppb(world, CLOCKS_ODD_PPB);
 }

@@ -133,8 +133,8 @@ MUTANTS = {
            'if (commit == commit || commit !='),
     # The lease setting, and what a snapshot says of leases.
     'i8-own-d': ('raftd/core/reads_lease.c',
-                 'int64_t duration_ns = setting_at(raft, commit).duration_ns;',
-                 'int64_t duration_ns = raft->lease_wanted_ns;'),
+                 'setting_at(raft, commit).duration_ns',
+                 'raft->lease_wanted_ns'),
     'i8-own-d-waits': ('raftd/core/setting.c',
                        'log_stamp_at(&raft->log, last), '
                        'lease->duration_ns);',

@@ -173,6 +173,7 @@ struct daemons;
 struct world_profile {
 	uint32_t rho_ppb;
 	bool odd_clocks; /* oscillators and slews of up to 10 % */
+	bool worst_clocks; /* all nodes are so fast, and all clients so slow */
 	int64_t lease_ns; /* as the files say, and the longest they ever did */
 	int64_t lease_longest_ns;
 	int64_t election_min_ns, election_max_ns, heartbeat_ns;

@@ -7,6 +7,7 @@
 #include "client/lib/raftfs.h"
 #include "common/check.h"
 #include "proto/request_fields.h"
+#include "tests/sim/clocks.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -422,12 +423,18 @@ static void adopt_session(struct library_task *task, struct call *call)
 		library_adopt(library, call->err);
 }
 
+static void take_grant(struct library *library, const struct call *call)
+{
+	session_lease_granted(&library->inflight.session, call);
+	library->granted_ns = library->world->now_ns;
+}
+
 void library_adopt(struct library *library, enum rfs_err err)
 {
 	struct session_lease *lease = &library->inflight.session;
 
 	if (err == RFS_ERR_OK)
-		session_lease_granted(lease, &library->opening);
+		take_grant(library, &library->opening);
 	drop_reply(&library->opening);
 	if (err == RFS_ERR_OK && library->options.opened != NULL)
 		library->options.opened(library->options.ctx, lease->id);
@@ -507,7 +514,7 @@ static void on_renewed(void *ctx, struct call *call)
 	struct library_task *task = ctx;
 
 	if (call->err == RFS_ERR_OK) {
-		session_lease_granted(&task->library->inflight.session, call);
+		take_grant(task->library, call);
 		session_lease_align(&task->library->inflight.session, call,
 				    port_boot_ns(task->library->port));
 	}
@@ -526,8 +533,18 @@ static void renew(struct library_task task, uint64_t session)
 
 uint64_t library_session(const struct library *library)
 {
-	return session_lease_valid(&library->inflight.session,
-				   port_boot_ns(library->port));
+	const struct session_lease *lease = &library->inflight.session;
+	const uint64_t session =
+		session_lease_valid(lease, port_boot_ns(library->port));
+	const int64_t age_ns = library->world->now_ns - library->granted_ns;
+
+	if (session != 0 &&
+	    age_ns + units_scale_ppb(age_ns, CLOCKS_ODD_PPB) > lease->life_ns)
+		world_violate(
+			library->world, 0, "session-outlived",
+			"%s counts on a session that a fast leader may end",
+			library->options.name);
+	return session;
 }
 
 /* --- requests, as session.c --- */

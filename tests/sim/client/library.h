@@ -55,6 +55,7 @@ struct library {
 	struct port *port;
 	struct library_options options;
 	struct inflight inflight; /* .session is the lease */
+	int64_t granted_ns;	  /* true time of its last renewal */
 	struct fences fences;
 	struct tickets tickets;
 	struct applock_doubt *doubts;

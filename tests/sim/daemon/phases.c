@@ -39,6 +39,8 @@ void phases_profile(struct world *world)
 {
 	world->profile.odd_clocks = has_leases(world->options.scenario) &&
 				    world->options.seed % 5 >= 3;
+	world->profile.worst_clocks =
+		world->profile.odd_clocks && world->options.seed % 5 == 4;
 	world->profile.rho_ppb = 200000;
 	world->profile.external = false;
 	/* Without leases, every read needs a read index. */

@@ -59,6 +59,8 @@ struct port *port_new(struct world *world, const struct port_options *options)
 	port->spared = options->spared;
 	port->remote = options->remote;
 	clocks_init(world, &port->clock);
+	if (world->profile.worst_clocks)
+		port->clock.rate_ppb = port->clock.slew_ppb = -CLOCKS_ODD_PPB;
 	port->task = task_new(world, NULL, &port->process, &port->clock,
 			      options->name ? options->name : "client");
 	DL_APPEND(world->daemons->ports, port);
