@@ -42,6 +42,7 @@ MUTANTS = {
 }
 
 ASKED = {
+    'l1-from-the-answer': ['--scenario', 'rates'],
     'l1-any-session': 'raftd/readers_test',
     'l2-any-session': 'raftd/readers_test',
     'l2-two-sessions': 'raftd/readers_test',

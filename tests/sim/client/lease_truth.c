@@ -9,7 +9,9 @@
 #include "storaged/core/query.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_records.h"
+#include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
+#include "tests/sim/clocks.h"
 #include "tests/unit/storaged/memkv.h"
 
 /* A command that a lease has held up. */
@@ -297,6 +299,25 @@ static bool follow_tree(struct lease_truth *truth,
 	return changed;
 }
 
+/* K6: even the slowest mount has counted its time before its lease is broken.
+ */
+static void check_break(struct lease_truth *truth,
+			const struct machine_result *result)
+{
+	const uint64_t oldest = leases_oldest_recall(&truth->kv);
+	const int64_t age_ns = truth->world->now_ns - truth->recall_ns;
+
+	if (oldest == truth->recall_index)
+		return;
+	if (result->op == COMMAND_LEASE_BREAK &&
+	    age_ns - units_scale_ppb(age_ns, CLOCKS_ODD_PPB) < LEASES_LAPSE_NS)
+		world_violate(truth->world, 0, "broken-early",
+			      "a lease is broken %jd ns after its recall",
+			      (intmax_t)age_ns);
+	truth->recall_index = oldest;
+	truth->recall_ns = oldest == truth->index ? truth->world->now_ns : 0;
+}
+
 static void on_applied(void *ctx, const struct machine_entry *entry)
 {
 	struct lease_truth *truth = ctx;
@@ -319,6 +340,7 @@ static void on_applied(void *ctx, const struct machine_entry *entry)
 		    (uintmax_t)result.session, rfs_err_name(result.err));
 	if (result.op == COMMAND_LEASE_BREAK)
 		world_cover(truth->world, COVER_LEASE_BREAKS);
+	check_break(truth, &result);
 	check_waits(truth, &result);
 	note_wait(truth, entry, &result);
 	while (delegations_next(&truth->kv, &hold))

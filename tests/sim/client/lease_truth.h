@@ -43,6 +43,8 @@ struct lease_truth {
 	struct lease_history names[LEASE_PLACES];
 	struct command command; /* of the entry that is being applied */
 	struct lease_wait *waits;
+	uint64_t recall_index; /* of the oldest recall; 0: none */
+	int64_t recall_ns;     /* true time of that entry; 0: unknown */
 };
 
 /* Before any entry is applied. *truth is zero but for changed and ctx. */
