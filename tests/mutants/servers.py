@@ -23,7 +23,7 @@ MUTANTS = {
                   'standing.far_better > standing.heard'),
     'pool-strikes': (LINEUP, 'is_heard(seat) && seat->strikes >= LINEUP_STRIKES',
                      'is_heard(seat) && seat->strikes >= 1'),
-    'pool-ageing': (LINEUP, 'apart_ns, lineup->rho_ppb', 'apart_ns, 0 * lineup->rho_ppb'),
+    'pool-ageing': (LINEUP, 'b->heard_ns - a->heard_ns', '0'),
     'pool-ban': (LINEUP, 'offer->asked_ns + LINEUP_BAN_NS', 'offer->asked_ns'),
     'pool-pause': (LINEUP, 'entry->looked_ns + pause_of(lineup, index)', 'entry->looked_ns'),
     'pool-four': (LINEUP, 'filled - singles', 'LINEUP_SEATS - singles'),

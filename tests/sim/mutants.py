@@ -260,11 +260,8 @@ MUTANTS = {
                   'if (reading->end.offset < WAL_DATA_OFFSET)'),
     # The clock's bound.
     'bound-does-not-grow': ('timesyncd/core/bound.c',
-                            'clock->growth_ppb = (uint32_t)(rho_ppb + '
-                            'llabs(clock->drift_ppb));',
-                            'clock->growth_ppb = 1;'),
-    'samples-do-not-age': ('timesyncd/core/exchange.c',
-                           'units_scale_ppb(age_ns, rho_ppb) + 1', '1'),
+                            'rate_reach_ppb(rate, clock->drift_ppb);', '1;'),
+    'samples-do-not-age': ('timesyncd/core/rate.c', 'if (age_ns <= 0)', 'if (true)'),
     'server-bound-dropped': ('timesyncd/core/peer.c',
                              'clock->bound_ns + units_scale_ppb(age_ns, '
                              'clock->growth_ppb)',

@@ -97,8 +97,7 @@ static bool ask_references(struct timesync *t, int64_t raw_ns,
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
 
-		if (t->config.peer_gap_ns[i] == 0 || peer->outvoted_ns != 0 ||
-		    peer->misses >= REFERENCE_SILENT_MISSES)
+		if (!state_has_vote(t, peer) || peer->outvoted_ns != 0)
 			continue;
 		heard |= peer_bears_witness(peer, t->epoch.number, raw_ns);
 		cast(&ballot, peer->claim.valid

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
 #define WAIT_LEAST_NS (64 * NS_PER_SEC)
@@ -44,13 +43,15 @@ static void open_dispute(struct timesync *t, const struct peer *source,
 		peer->party.recalled |= peer->claim.valid;
 		peer->claim.valid = false;
 		peer->schedule.next_ns = MIN(peer->schedule.next_ns, raw_ns);
+		if (t->config.peer_public[i] && !peer->schedule.outstanding)
+			state_hurry_public(peer, raw_ns);
 	}
 	if (!state_is_news(t, raw_ns, source))
 		return;
 	story(&t->config.story,
 	      "node %" PRIu32 " contradicts the bound: asking all sources",
 	      source->id);
-	state_hurry_all(t, raw_ns);
+	state_hurry(t, raw_ns);
 }
 
 /* A node needs no dispute with its leader: select.h ends SYNCED either way. */
@@ -75,8 +76,7 @@ static bool most_references_dissent(const struct timesync *t)
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
 
-		if (!is_reference(t, peer) ||
-		    peer->misses >= REFERENCE_SILENT_MISSES)
+		if (!state_has_vote(t, peer))
 			continue;
 		voters++;
 		against += peer->claim.valid && peer->party.dissents &&
@@ -172,7 +172,9 @@ void dispute_drop(struct timesync *t)
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		struct dispute_party *party = &t->peers[i].party;
 
-		party->agreed = party->dissents;
+		/* A silent source has taken neither side. */
+		party->agreed = party->dissents ||
+				(party->agreed && t->peers[i].misses > 0);
 		party->dissents = false;
 	}
 }

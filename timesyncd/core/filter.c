@@ -169,19 +169,25 @@ static void append(struct filter *filter, const struct exchange_sample *sample,
 		filter->count++;
 }
 
+void filter_keep_newest(struct filter *filter)
+{
+	const struct exchange_sample *newest = filter_newest(filter);
+
+	if (newest == NULL)
+		return;
+	filter->count = 1;
+	filter->gauge = (struct rate_gauge){0};
+	rate_gauge_add(&filter->gauge, newest->at_ns, newest->proven, 0);
+}
+
 /* A step that fitted the range before may not fit the narrower one. The rate is
  * then measured again, from this sample on. */
 static void gauge_rate(struct filter *filter,
 		       const struct exchange_sample *sample, int64_t rho_ppb)
 {
 	rate_gauge_add(&filter->gauge, sample->at_ns, sample->proven, rho_ppb);
-	if (!interval_is_empty(
-		    filter_interval_at(filter, sample->at_ns, rho_ppb)))
-		return;
-	filter->count = 0;
-	filter->gauge = (struct rate_gauge){0};
-	append(filter, sample, rho_ppb);
-	rate_gauge_add(&filter->gauge, sample->at_ns, sample->proven, rho_ppb);
+	if (interval_is_empty(filter_interval_at(filter, sample->at_ns, rho_ppb)))
+		filter_keep_newest(filter);
 }
 
 /* The corridor's prior is a crystal's. It starts again from the proven rate if

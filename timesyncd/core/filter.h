@@ -49,6 +49,9 @@ void filter_init(struct filter *filter, uint32_t capacity,
 /* Forget all samples; the drift stays as the prior. */
 void filter_clear(struct filter *filter);
 
+/* Prove interval and rate anew, from the newest sample on. */
+void filter_keep_newest(struct filter *filter);
+
 /* Keep what is proven, and estimate anew: what comes takes another way. */
 void filter_estimate_anew(struct filter *filter);
 

@@ -42,6 +42,7 @@ struct peer {
 	struct schedule schedule;
 	struct polling_server polling; /* in its place for a public server */
 	uint32_t misses; /* requests in a row that brought no claim */
+	int64_t missed_ns; /* ours: the first of them was sent */
 	struct timesync_clock clock; /* as of the last answer */
 	int64_t heard_raw_ns;	     /* peer's raw then (T3) */
 	int64_t heard_ns;	     /* ours then (T4); 0: never */

@@ -42,14 +42,14 @@ static int narrowest(const struct select_voice *voices, uint32_t count,
 	return chosen;
 }
 
-/* An awaited reference may yet side with any of those heard. Without it, a liar
+/* An absent reference may yet side with any of those heard. Without it, a liar
  * and one wide claim would decide. claims has room for all references. */
-static struct interval allow_for_awaited(struct interval *claims, uint32_t heard,
-					 uint32_t awaited)
+static struct interval allow_for_absent(struct interval *claims, uint32_t heard,
+					 uint32_t absent)
 {
 	uint32_t count = heard;
 
-	while (count < heard + awaited && count + 1 < 2 * heard)
+	while (count < heard + absent && count + 1 < 2 * heard)
 		claims[count++] = (struct interval){INT64_MIN, INT64_MAX};
 	return marzullo_select(claims, count).interval;
 }
@@ -87,7 +87,7 @@ int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		agreeing &= ~roll->outvoted;
 	chosen = narrowest(voices, count, agreeing);
 	if (chosen >= 0)
-		voices[chosen].claim = allow_for_awaited(claims, claim_count, count_of(roll->awaited));
+		voices[chosen].claim = allow_for_absent(claims, claim_count, count_of(roll->awaited | roll->lost));
 	return chosen;
 }
 

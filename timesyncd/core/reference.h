@@ -44,7 +44,9 @@ struct reference_roll {
 	/* Not heard, and not yet silent. They vote against a majority of which
 	 * none is trusted, so the fastest answer does not decide alone. */
 	uint32_t awaited;
-	uint32_t resting;  /* another node asks them: they always vote against */
+	uint32_t resting;  /* they always vote against: another node asks them, or
+			    * none has answered since they fell silent */
+	uint32_t lost;	   /* they answered once, and are silent now */
 	uint32_t trusted;  /* they agreed at the last judgement */
 	uint32_t outvoted; /* the silence of others gives them no majority */
 	uint32_t least;	   /* a number: a smaller majority does not decide */

@@ -51,6 +51,19 @@ bool state_is_news(const struct timesync *t, int64_t raw_ns,
 	       !relapse_is_habit(&peer->relapse, raw_ns);
 }
 
+bool state_has_vote(const struct timesync *t, const struct peer *peer)
+{
+	if (t->config.peer_gap_ns[peer - t->peers] == 0)
+		return false;
+	if (peer->misses < REFERENCE_SILENT_MISSES)
+		return true;
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_gap_ns[i] > 0 && t->peers[i].claim.valid &&
+		    t->peers[i].heard_ns >= peer->missed_ns)
+			return false;
+	return peer->heard_ns != 0;
+}
+
 bool state_keeps_utc(const struct timesync *t)
 {
 	return t->epoch.number == REFERENCE_EPOCH && !t->config.follows;

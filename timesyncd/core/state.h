@@ -81,6 +81,11 @@ struct peer *state_peer(struct timesync *t, uint32_t id);
 bool state_is_news(const struct timesync *t, int64_t raw_ns,
 		   const struct peer *peer);
 
+/* The peer is a reference, and counts for their majority. A silent one does so
+ * until another has answered since. Otherwise, when all fall silent, the old
+ * answer of the last would decide alone. */
+bool state_has_vote(const struct timesync *t, const struct peer *peer);
+
 /* This is a node in the epoch of the references. A follower is none. */
 bool state_keeps_utc(const struct timesync *t);
 

@@ -229,6 +229,7 @@ static bool hears_reference(const struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		if (t->config.peer_gap_ns[i] > 0 &&
+		    (t->peers[i].misses == 0 || t->utc.backed) &&
 		    peer_bears_witness(&t->peers[i], t->epoch.number, raw_ns))
 			return true;
 	return false;
@@ -250,11 +251,31 @@ static void recall_silent(struct timesync *t, int64_t raw_ns)
 	}
 }
 
+/* Before a reference loses its vote, the others must show that they still
+ * answer (state_has_vote()). */
+static void note_miss(struct timesync *t, int64_t raw_ns, struct peer *peer)
+{
+	if (peer->misses++ == 0)
+		peer->missed_ns = peer->schedule.sent_ns;
+	if (peer->misses != REFERENCE_SILENT_MISSES - 1 || peer->heard_ns == 0 ||
+	    t->config.peer_gap_ns[peer - t->peers] == 0)
+		return;
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct peer *other = &t->peers[i];
+
+		if (t->config.peer_gap_ns[i] == 0 || other->misses > 0 ||
+		    other->heard_ns >= peer->missed_ns)
+			continue;
+		other->schedule.next_ns = MIN(other->schedule.next_ns, raw_ns);
+		other->polling.urgent = true;
+	}
+}
+
 static void count_misses(struct timesync *t, int64_t raw_ns, struct peer *peer,
 			 bool had_reference)
 {
 	if (peer->refusal != NULL || !peer->claim.valid) {
-		peer->misses++;
+		note_miss(t, raw_ns, peer);
 		return;
 	}
 	bool ends_outage =
@@ -361,7 +382,7 @@ static void on_timeout(struct timesync *t, int64_t raw_ns, uint32_t id,
 	if (peer == NULL ||
 	    !schedule_timed_out(&peer->schedule, raw_ns, &t->prng))
 		return;
-	peer->misses++;
+	note_miss(t, raw_ns, peer);
 	peer->refusal = refusal;
 	peer->rejected += refusal != NULL;
 }

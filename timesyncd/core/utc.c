@@ -64,6 +64,10 @@ static struct reference_roll call_roll(const struct timesync *t,
 			roll.resting |= bit;
 		else if (!voices[i].heard && !is_silent(peer))
 			roll.awaited |= bit;
+		else if (!voices[i].heard && state_has_vote(t, peer))
+			roll.resting |= bit;
+		if (is_silent(peer) && !voices[i].heard && peer->heard_ns != 0)
+			roll.lost |= bit;
 		if (peer->truechimer && !t->dispute.open)
 			roll.trusted |= bit;
 		if (peer->outvoted_ns != 0)
@@ -463,6 +467,21 @@ static void tell_step(struct timesync *t, int64_t raw_ns, struct interval truth)
 		      (double)by_ns / 1e9);
 }
 
+/* A reference whose rate was not known yet takes the step for a rate. */
+static void forget_rates(struct timesync *t)
+{
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		struct peer *peer = &t->peers[i];
+
+		if (!is_reference(t, i))
+			continue;
+		if (peer->party.dissents)
+			filter_keep_newest(&peer->filter);
+		else
+			peer->filter.gauge.marked = false;
+	}
+}
+
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 			     struct select_voice *voices)
 {
@@ -484,6 +503,7 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	note_outvoted(t, raw_ns, voices, &got);
 	if (got.stepped) {
 		tell_step(t, raw_ns, selected->truth);
+		forget_rates(t);
 		state_forget_truth(t);
 	}
 	if (got.verdict.reference >= 0 &&

@@ -309,9 +309,31 @@ static void one_voice_of_three_decides_nothing(void **state)
 			 SELECT_AGREED);
 }
 
+/* The leader, relays and leaves are up to 10 % off, each in its own way. */
+static void any_oscillator_is_followed_through_the_tiers(void **state)
+{
+	static const int64_t rates_ppm[] = {100000, -100000, 480, -50000, 0};
+	struct hierarchy *h = world(3, 4, false);
+
+	(void)state;
+	for (uint32_t i = 0; i < h->count; i++) {
+		h->hosts[i].clock.limit_ppb = PPB / 10;
+		clocks_set_rate(&h->hosts[i].clock, h->now_ns,
+				rates_ppm[i % 5] * 1000);
+	}
+	run_s(h, 600);
+	assert_all_synced(h, 1);
+	for (uint32_t i = 0; i < h->count; i++) {
+		assert_int_equal(clock_of(h, i)->disruptions, 0);
+		assert_in_range(clock_of(h, i)->growth_ppb, 0, 1000000);
+	}
+	end(h);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(any_oscillator_is_followed_through_the_tiers),
 		cmocka_unit_test(leaves_find_near_relays_and_spare_the_nodes),
 		cmocka_unit_test(a_named_site_comes_first),
 		cmocka_unit_test(

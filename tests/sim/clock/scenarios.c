@@ -338,7 +338,7 @@ const struct scenario scenarios[] = {
 	 .seconds = 5000, .warm_s = 1000, .each_second = pool_calm},
 	{STORM(1), SERVERS, .name = "storm_host", .seconds = 12000,
 	 .about = "a host with public servers, and all faults at random",
-	 .target = {.pool_per_h = 90}},
+	 .target = {.pool_per_h = 110}},
 	{STORM(1), SERVERS, .name = "storm_mixed", .seconds = 12000,
 	 .about = "the same with one server of its own, and a growth of 15 ppm",
 	 .own_servers = 1, .growth_ppm = 15},

@@ -396,6 +396,46 @@ static void a_step_of_most_references_is_followed(void **state)
 	}
 }
 
+static void a_far_server_is_followed_with_its_distance(void **state)
+{
+	(void)state;
+	plan(2, 1);
+	w.nodes[1].deaf = true;
+	w.sources[0].dispersion_ns = 2900 * NS_PER_MS;
+	w.sources[0].ahead_ns = 2 * S;
+	begin();
+	run(300 * S);
+	assert_int_equal(w.wrong + w.unsynced, 0);
+	assert_in_range(w.widest_ns, 2900 * NS_PER_MS, 3 * S);
+}
+
+static void a_server_that_lies_by_turns_keeps_no_clock_down(void **state)
+{
+	uint32_t down_s = 0;
+
+	(void)state;
+	plan(1, 3);
+	w.sources[1].gap_ns = w.sources[2].gap_ns = 8 * S;
+	begin();
+	for (int second = 0; second < 1200; second++) {
+		w.sources[0].ahead_ns = second / 7 % 2 * 5 * S;
+		run(S);
+		down_s += clock_of(0)->quality != TIMESYNC_SYNCED;
+	}
+	assert_in_range(down_s, 1, 40);
+	assert_int_equal(w.wrong, 0);
+}
+
+static void servers_that_disagree_give_no_time_at_the_start(void **state)
+{
+	(void)state;
+	plan(1, 2);
+	w.sources[1].ahead_ns = 100 * NS_PER_MS;
+	start(0);
+	run(20 * S);
+	assert_int_equal(w.widest_ns, 0);
+}
+
 static void a_step_of_a_minority_moves_nobody(void **state)
 {
 	(void)state;
@@ -963,6 +1003,11 @@ static void only_june_and_december_end_with_a_leap(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_far_server_is_followed_with_its_distance),
+		cmocka_unit_test(
+			a_server_that_lies_by_turns_keeps_no_clock_down),
+		cmocka_unit_test(
+			servers_that_disagree_give_no_time_at_the_start),
 		cmocka_unit_test(a_step_of_most_references_is_followed),
 		cmocka_unit_test(a_step_of_a_minority_moves_nobody),
 		cmocka_unit_test(a_long_step_back_is_told_to_readers),
