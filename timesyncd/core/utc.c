@@ -482,6 +482,32 @@ static void forget_rates(struct timesync *t)
 	}
 }
 
+/* The claims behind a step have aged by a rate that may have changed with it.
+ */
+static void widen_for_any_rate(const struct timesync *t, int64_t raw_ns,
+			       struct select_result *selected)
+{
+	struct select_voice voices[TIMESYNC_PEERS_MAX] = {0};
+
+	for (uint32_t i = 0; i < t->peer_count; i++) {
+		const struct bound_witness *claim = &t->peers[i].claim.witness;
+
+		voices[i].heard = (selected->agreeing_mask >> i & 1) != 0;
+		if (voices[i].heard)
+			voices[i].claim = leap_cover(
+				&t->utc.leap,
+				bound_truth_at(claim, raw_ns, t->rate),
+				claim->measured_ns);
+	}
+
+	struct reference_roll roll = call_roll(t, voices);
+	int chosen = reference_choose(voices, t->config.peer_gap_ns,
+				      t->peer_count, &roll);
+
+	if (chosen >= 0)
+		selected->truth = voices[chosen].claim;
+}
+
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 			     struct select_voice *voices)
 {
@@ -505,6 +531,8 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 		tell_step(t, raw_ns, selected->truth);
 		forget_rates(t);
 		state_forget_truth(t);
+		if (chosen >= 0)
+			widen_for_any_rate(t, raw_ns, selected);
 	}
 	if (got.verdict.reference >= 0 &&
 	    !relapse_is_habit(&t->relapse, raw_ns))

@@ -120,6 +120,7 @@ static void draw_fault(struct sim *sim, struct node *node, uint32_t second)
 		   node->index != sim_carrier(sim) &&
 		   count_unsynced(sim) == 0 && once_in(sim, 200)) {
 		pause_unseen(sim, node);
+		storm->paused_s = second;
 	}
 }
 
@@ -137,6 +138,11 @@ void storm_second(struct sim *sim, uint32_t second)
 	}
 	if (once_in(sim, 10))
 		draw_lie(sim);
+	/* Just after an outage the liar may be the only server that answers,
+	 * and no bound is promised then. */
+	if (storm->outage_until_s != 0 &&
+	    second < storm->outage_until_s + SETTLED_S)
+		sim->pool.servers[POOL_MAX - 1].ahead_ns = 0;
 	if (second == storm->outage_until_s)
 		set_outage(sim, node, false);
 	if (storm->shown_ns != 0 && sim->now_ns - storm->shown_ns > RELAYED_NS)

@@ -4,6 +4,8 @@ is the SKEW_RAW_PPM of its node. Pages are read as raftfs-clockpage(5) describes
 
     clockfaces.py now PAGE           earliest, latest, epoch, disruptions
     clockfaces.py library LIB PATH   the same from libraftfs-clock
+    clockfaces.py growth PATH        of the bound, in ppm
+    clockfaces.py wall PAGE          for 4 s: fail if it misses the wall clock
     clockfaces.py watch STOP PAGE... until the file STOP exists: fail if a page goes
                                      back unannounced, or two of one epoch differ
 """
@@ -25,7 +27,7 @@ def read(page):
         return None
     seq, quality, epoch, asof, offset, bound, drift, growth, void, breaks = FIELDS.unpack(data)
     raw = time.clock_gettime_ns(time.CLOCK_MONOTONIC_RAW)
-    raw += raw // 10**6 * int(ppm or 0)
+    raw += raw * int(ppm or 0) // 10**6
     if seq % 2 or before != after or quality not in (1, 2) or raw >= void:
         return None
     middle = raw + offset + drift * (raw - asof) // 10**9
@@ -61,7 +63,24 @@ def watch(stop, pages):
     sys.exit(count == 0)
 
 
+def contains_wall(page: str) -> None:
+    count = 0
+    for _ in range(80):
+        before, now, after = time.time_ns(), read(page), time.time_ns()
+        if now and (now[1] < before or now[0] > after):
+            sys.exit(f"{page} shows {now} between {before} and {after}")
+        count += bool(now)
+        time.sleep(0.05)
+    sys.exit(count == 0)
+
+
 def main(command, *args):
+    if command == "growth":
+        with open(args[0], "rb") as f:
+            print(FIELDS.unpack_from(f.read(), 64)[7] // 1000)
+        return
+    if command == "wall":
+        contains_wall(args[0])
     if command == "watch":
         watch(args[0], args[1:])
     now = read(*args) if command == "now" else library(*args)

@@ -58,6 +58,11 @@ static void the_line_holds_the_clock_at_every_raw_it_allows(void **state)
 			.void_after_ns = INT64_MAX,
 		};
 
+		/* Oscillators that are 10 % off, and rates not yet measured. */
+		if (i % 2 == 1) {
+			sample.drift_ppb *= 460;
+			sample.growth_ppb *= 230;
+		}
 		fastline_project(&point, &sample);
 		uint64_t age = prng_below(&prng, sample.tsc.life);
 		/* raw there, at its slowest and fastest, and its start off. */
@@ -88,6 +93,16 @@ static void the_line_holds_the_clock_at_every_raw_it_allows(void **state)
 						 sample.growth_ppb) +
 				 4000));
 	}
+}
+
+static void a_rate_beyond_the_multiplier_has_no_line(void **state)
+{
+	(void)state;
+	const struct tscline_point point = {.rate = UINT64_MAX / 5 * 4};
+	struct clock_sample sample = {.quality = CLOCK_SYNCED, .drift_ppb = 300000000, .void_after_ns = NS_PER_SEC};
+
+	fastline_project(&point, &sample);
+	assert_int_equal(sample.tsc.life, 0);
 }
 
 static void without_a_bound_there_is_no_line(void **state)
@@ -157,6 +172,7 @@ static void the_line_of_this_machine_holds(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_rate_beyond_the_multiplier_has_no_line),
 		cmocka_unit_test(
 			the_line_holds_the_clock_at_every_raw_it_allows),
 		cmocka_unit_test(without_a_bound_there_is_no_line),

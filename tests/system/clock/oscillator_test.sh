@@ -1,0 +1,27 @@
+#!/usr/bin/env bash
+# Single hosts with oscillators that are far off: the page contains UTC from the first answer
+# on, and its bound grows around the measured rate.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/clock/single.sh
+. tests/system/clock/single.sh
+
+faces() { python3 tests/system/clock/clockfaces.py "$@"; }
+grows_within() { # N, least and most ppm
+	local ppm
+	ppm=$(faces growth "$W/n$1/run/clock.page") &&
+		[ "$ppm" -ge "$2" ] && [ "$ppm" -le "$3" ]
+}
+
+world 1
+serve_time 127.0.0.11
+prefix[2]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=90000"
+prefix[3]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=-50000"
+start_single 2 'servers = "127.0.0.11"'
+start_single 3 'servers = "127.0.0.11" bound_growth_ppm = 5000'
+wait_until 60 is_synced 2 && faces wall "$W/n2/run/clock.page:90000"
+ok "a host that runs 9 % fast has a true bound" $?
+wait_until 60 is_synced 3 && faces wall "$W/n3/run/clock.page:-50000"
+ok "so has one that runs 5 % slow" $?
+wait_until 90 grows_within 2 200 4000 && wait_until 90 grows_within 3 5000 9000
+ok "the bound grows by bound_growth_ppm" $?
