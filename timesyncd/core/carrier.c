@@ -2,6 +2,7 @@
 #include "timesyncd/core/carrier.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "common/check.h"
 
@@ -14,6 +15,8 @@
 /* How often everybody is asked while the carrier is lost, or none is. */
 #define HURRY_LOST_NS  (2 * NS_PER_SEC)
 #define HURRY_START_NS (300 * NS_PER_MS)
+/* At 200 ppm a timeline goes astray in this time. */
+#define ASTRAY_LEAST_NS (500 * NS_PER_SEC)
 
 _Static_assert(CARRIER_NODES_MAX < RANKS, "a rank fits an epoch number");
 
@@ -291,6 +294,16 @@ static bool take_over(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	return tell(c, raw_ns, event);
 }
 
+/* An oscillator that is far off must not begin an epoch every few seconds. */
+static int64_t astray_ns(const struct timesync_clock *utc, int64_t age_ns)
+{
+	int64_t drift_ppb = llabs(utc->drift_ppb);
+
+	if (age_ns >= ASTRAY_LEAST_NS || drift_ppb <= utc->growth_ppb)
+		return CARRIER_ASTRAY_NS;
+	return CARRIER_ASTRAY_NS + units_scale_ppb(age_ns, drift_ppb + utc->growth_ppb);
+}
+
 bool carrier_follow_utc(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 			const struct timesync_clock *utc,
 			struct timesync_event *event)
@@ -301,7 +314,7 @@ bool carrier_follow_utc(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	const struct interval now = timesync_clock_at(utc, raw_ns);
 
 	if (interval_is_empty(now) ||
-	    interval_contains(interval_widen(now, CARRIER_ASTRAY_NS),
+	    interval_contains(interval_widen(now, astray_ns(utc, raw_ns - c->anchor_raw_ns)),
 			      c->anchor_ts_ns + (raw_ns - c->anchor_raw_ns)))
 		return false;
 	begin_round(c, wall_ns);

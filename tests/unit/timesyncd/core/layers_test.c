@@ -358,6 +358,10 @@ static void a_mesh_keeps_its_timeline_near_utc(void **state)
 			 UTC_NS);
 	utc.offset_ns += CARRIER_ASTRAY_NS / 2;
 	assert_false(carrier_follow_utc(&carrier, 60 * S, 0, &utc, &event));
+	utc.asof_ns = raw_ns;
+	utc.drift_ppb = 50000000;
+	assert_false(carrier_follow_utc(&carrier, 400 * S, 0, &utc, &event));
+	assert_true(carrier_follow_utc(&carrier, 600 * S, 0, &utc, &event));
 }
 
 int main(void)
