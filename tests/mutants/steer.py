@@ -7,7 +7,6 @@ SIMULATED = {
     'steer-second-step': (SYSCLOCK, 's->start.updates < s->config.step_limit', 's->start.updates < 1'),
     'steer-limit': (SYSCLOCK, 's->start.updates++;', ''),
     'steer-restore': (SYSCLOCK, 's->start = (struct sysclock_start){ 0 };', ''),
-    'steer-at-once': (SYSCLOCK, 'distance_ns(now, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
     'steer-unproven': (SYSCLOCK, 'aim->proven && step_ns == 0', 'step_ns == 0'),
     'steer-gently': (SYSCLOCK, 'is_hurry(s, away_ns) && !leaves_holdover(aim)', 'is_hurry(s, away_ns)'),
     'steer-disrupted': (AIM, 'aim->holds &= aim->held.disruptions == t->disruptions;', ''),
@@ -22,6 +21,7 @@ SIMULATED = {
     'steer-line-stays': ('timesyncd/core/utc.c', 'return line->started &&', 'return false &&'),
 }
 BY_UNIT_TEST = {
+    'steer-at-once': (SYSCLOCK, 'distance_ns(now, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
     'steer-vote-first': (SYSCLOCK, '|| !aim->voted', '|| aim == NULL'),
     'steer-next-look': (SYSCLOCK, 'units_scale_ppb(LOOK_LATEST_NS,', 'units_scale_ppb(0,'),
 }

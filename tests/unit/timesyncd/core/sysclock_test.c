@@ -252,6 +252,18 @@ static void looks_are_a_second_apart(void **state)
 	assert_false(host.orders.set);
 }
 
+static void news_beyond_maxerror_does_not_wait_for_a_look(void **state)
+{
+	struct host host;
+
+	(void)state;
+	begin(&host, 0);
+	pass(&host, TIMESYNC_SYNCED, NS_PER_MS);
+	host.cluster_ns += 5e6;
+	pass(&host, TIMESYNC_SYNCED, NS_PER_MS);
+	assert_true(host.orders.set && host.orders.maxerror_us > 5000);
+}
+
 static void leaving_takes_the_slew_away(void **state)
 {
 	struct host host;
@@ -587,6 +599,7 @@ int main(void)
 		cmocka_unit_test(
 			a_clock_that_is_too_far_does_not_follow_the_rate),
 		cmocka_unit_test(looks_are_a_second_apart),
+		cmocka_unit_test(news_beyond_maxerror_does_not_wait_for_a_look),
 		cmocka_unit_test(leaving_takes_the_slew_away),
 		cmocka_unit_test(rates_are_what_the_kernel_understands),
 		cmocka_unit_test(utc_steps_the_clock_once_and_slews_it_later),
