@@ -19,7 +19,7 @@ MUTANTS = {
 
 ASKED = {
     'suspend-raft': ['--scenario', 'clocks'],
-    'suspend-page': ['--scenario', 'clocks'],
+    'suspend-page': 'shm/lease_test',
     'suspend-lease': 'shm/lease_test',
     'suspend-clock': 'raftd/pages_test',
     'pause-counts': 'supervisor/running_test',

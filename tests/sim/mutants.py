@@ -356,7 +356,7 @@ ASKED = {
         'prevote-beside-a-leader check-quorum unfit-successor unfit-again '
         'unfit-all-slow unfit-one-contradicts unfit-no-clock unfit-unreported '
         'repair-not-told repair-not-heard g6 i7-ages i10-not-its-own '
-        'i10-not-last i8-last-only k').split(), 'story_test'),
+        'i10-not-last i8-last-only i11-other-death k').split(), 'story_test'),
     **dict.fromkeys((
         'rho younger-margin i9-records i5-younger').split(), 'lease_test'),
     'detector-accident': 'detector_test',
