@@ -7,7 +7,7 @@ KERNEL = 'timesyncd/core/kernelclock.c'
 MUTANTS = {
     'ntp-precision': (NTP, 'widen_stamps(exchange, stamp_error_ns);',
                       'widen_stamps(exchange, 0);'),
-    'ntp-precision-t1': (NTP, 'exchange->t1_ns -= exchange->t2_ns - exchange->t3_ns;', ''),
+    'ntp-precision-t1': (NTP, 'exchange->t1_ns -= exchange->coarse_ns;', ''),
     'ntp-precision-order': (NTP, 't3_ns < t2_ns - 2 * stamp_error_ns', 't3_ns < t2_ns'),
     'ntp-coarse': (NTP, 'return NTP_TOO_COARSE;', 'return NTP_TAKEN;'),
     'ntp-era': (NTP, 'while (NTP_RELEASE_S - s > ERA_S / 2)', 'while (-s > ERA_S / 2)'),

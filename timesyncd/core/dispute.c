@@ -111,14 +111,13 @@ bool dispute_defers(const struct timesync *t, uint32_t index)
 {
 	const struct peer *node = &t->peers[index];
 
-	if (!t->dispute.open || t->config.follows || !node->party.dissents ||
-	    is_reference(t, node))
+	if (t->config.follows || !node->party.dissents || is_reference(t, node))
 		return false;
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
 
 		if (peer->party.recalled && peer->chosen && peer->misses == 0 &&
-		    !is_reference(t, peer))
+		    !(t->config.peer_public[i] && t->polling.resting))
 			return true;
 	}
 	return false;

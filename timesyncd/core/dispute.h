@@ -42,8 +42,8 @@ struct dispute {
 void dispute_note_answer(struct timesync *t, struct peer *peer,
 			 int64_t asked_ns, int64_t raw_ns);
 
-/* The claim of the node at that index must wait for the other nodes' answers.
- * Otherwise the fastest two would be a majority. */
+/* The claim of the node at that index must wait for the sources that are asked
+ * again. Otherwise the fastest two nodes would be a majority. */
 bool dispute_defers(const struct timesync *t, uint32_t index);
 
 /* After a judgement that kept the extrapolation. confirmed: by a majority. */
