@@ -253,7 +253,8 @@ void clock_sample_set_utc(struct clock_sample *s, const struct clock_sample *utc
 		utc->growth_ppb + llabs((int64_t)utc->drift_ppb - s->drift_ppb);
 
 	s->utc = (struct clock_utc){.quality = CLOCK_UNSYNCED};
-	if (interval_is_empty(at) || (at.high_ns - at.low_ns) / 2 > UINT32_MAX - ROUNDING_NS)
+	if (interval_is_empty(at) ||
+	    (at.high_ns - at.low_ns) / 2 > UINT32_MAX - ROUNDING_NS)
 		return;
 	const int64_t half_ns = (at.high_ns - at.low_ns) / 2;
 	const int64_t bound_ns =

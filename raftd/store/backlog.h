@@ -8,7 +8,7 @@
  * can be made, the oldest is taken although it is needed (D13).
  *
  * Threads: the loop's, which never blocks after backlog_new(). Files are
- *changed on the worker, one at a time.
+ * changed on the worker, one at a time.
  */
 #ifndef RAFTFS_RAFTD_STORE_BACKLOG_H
 #define RAFTFS_RAFTD_STORE_BACKLOG_H

@@ -39,8 +39,6 @@ const char *command_name(enum command_op op)
 	return row ? row->name : "unknown";
 }
 
-/* A feature that was added to an existing op needs a newer format, so that a
- * node which does not know it stops. */
 static bool turns_time(const struct command *command)
 {
 	struct filetime_order order;
@@ -51,6 +49,8 @@ static bool turns_time(const struct command *command)
 		!filetime_order_in_band(&order, 0));
 }
 
+/* A feature that was added to an existing op needs a newer format, so that a
+ * node which does not know it stops. */
 uint8_t command_version(const struct command *command)
 {
 	const uint32_t moves = COMMAND_COLLAPSE | COMMAND_INSERT;

@@ -7,7 +7,7 @@
  *	    '--bad_chunks_clear(): the copy was replaced, or is not needed
  *
  * Reads and the scrub note chunks, and backfill.h fetches them. The bad-chunk
- *list holds BAD_CHUNKS_MAX chunks. Of more it keeps only spans of ids, and is
+ * list holds BAD_CHUNKS_MAX chunks. Of more it keeps only spans of ids, and is
  * incomplete until the scrub has read those again.
  * No call does I/O or reads the state.
  */

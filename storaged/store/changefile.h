@@ -3,8 +3,8 @@
  *	DIR/<index>.changes   two pages for the note, then frames
  *
  * The name is the log index of the state before the first frame, in hex. A
- *frame has the changes of one transaction (changeset.h). After the last frame
- *of a file, the file with that frame's index goes on.
+ * frame has the changes of one transaction (changeset.h). After the last frame
+ * of a file, the file with that frame's index goes on.
  *
  * The note says how far frames are a checkpoint. It is written in place, so it
  * needs no free space. It has two copies, which are never in flight together.

@@ -1,5 +1,5 @@
 /* Keeps the changes of the state since its base, and turns them into
- *checkpoints.
+ * checkpoints.
  *
  *	base (snapshot.h)   frames (changefile.h)
  *	[#############]     [##][#][###][#][##][#]

@@ -447,13 +447,18 @@ static const struct {
 	uint32_t scenarios; /* besides mixed: 1 << scenario */
 } kinds[] = {
 #define IN(name) (1u << SCENARIO_##name)
-	{crash, 4, IN(TIMELINE) | IN(FOUNDERS) | IN(CHANGES) | IN(CRASHES) | IN(BEYOND_RHO) | IN(RATES) | IN(DISKS)},
-	{reboot, 2, IN(FOUNDERS) | IN(CHANGES) | IN(CRASHES) | IN(BEYOND_RHO) | IN(RATES) | IN(DISKS)},
+	{crash, 4,
+	 IN(TIMELINE) | IN(FOUNDERS) | IN(CHANGES) | IN(CRASHES) |
+		 IN(BEYOND_RHO) | IN(RATES) | IN(DISKS)},
+	{reboot, 2,
+	 IN(FOUNDERS) | IN(CHANGES) | IN(CRASHES) | IN(BEYOND_RHO) | IN(RATES) |
+		 IN(DISKS)},
 	{outage, 1, IN(CRASHES) | IN(BEYOND_RHO) | IN(RATES)},
 	{pause_some, 4, IN(CHANGES) | IN(CLOCKS) | IN(BEYOND_RHO) | IN(RATES)},
 	{pause_mid_step, 3, IN(CLOCKS) | IN(CRASHES)},
 	{isolate, 6,
-	 IN(FOUNDERS) | IN(CHANGES) | IN(PARTITIONS) | IN(CLOCKS) | IN(BEYOND_RHO) | IN(RATES) | IN(DISKS)},
+	 IN(FOUNDERS) | IN(CHANGES) | IN(PARTITIONS) | IN(CLOCKS) |
+		 IN(BEYOND_RHO) | IN(RATES) | IN(DISKS)},
 	{split, 3, IN(CHANGES) | IN(PARTITIONS)},
 	{bridge, 2, IN(PARTITIONS)},
 	{cut_pair, 2, IN(PARTITIONS)},
@@ -468,11 +473,16 @@ static const struct {
 	{restart_everywhere, 1, IN(TIMELINE) | IN(CLOCKS)},
 	{suspend_some, 1, IN(TIMELINE)},
 	{disrupt, 3, IN(CLOCKS)},
-	{depose, 3, IN(TIMELINE) | IN(CHANGES) | IN(PARTITIONS) | IN(CLOCKS) | IN(HOSTILE)},
-	{transfer, 2, IN(TIMELINE) | IN(CHANGES) | IN(PARTITIONS) | IN(HOSTILE) | IN(BEYOND_RHO) | IN(RATES)},
+	{depose, 3,
+	 IN(TIMELINE) | IN(CHANGES) | IN(PARTITIONS) | IN(CLOCKS) |
+		 IN(HOSTILE)},
+	{transfer, 2,
+	 IN(TIMELINE) | IN(CHANGES) | IN(PARTITIONS) | IN(HOSTILE) |
+		 IN(BEYOND_RHO) | IN(RATES)},
 	{transfer_in_vain, 2, IN(PARTITIONS) | IN(HOSTILE)},
 	{false_hint, 1, IN(PARTITIONS) | IN(HOSTILE)},
-	{rough_network, 1, IN(CHANGES) | IN(PARTITIONS) | IN(HOSTILE) | IN(CLOCKS)},
+	{rough_network, 1,
+	 IN(CHANGES) | IN(PARTITIONS) | IN(HOSTILE) | IN(CLOCKS)},
 	{wild_network, 1, IN(PARTITIONS)},
 	{reset_stream, 2, IN(CHANGES) | IN(PARTITIONS) | IN(HOSTILE)},
 	{lose_disk, 2, IN(FOUNDERS)},

@@ -7,7 +7,7 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/* Leases read the timeline's bound, and must assume no more than rho. */
+/* raftd reads the timeline's bound, and may assume no more than rho. */
 static int64_t growth_ppb(const struct timesync *t)
 {
 	if (t->config.growth_ppb == 0 ||

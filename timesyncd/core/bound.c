@@ -34,7 +34,8 @@ static void fill_parts(struct timesync_clock *clock, int64_t half_ns,
 	/* Older exchanges may have cut the interval below the sum of the parts:
 	 * what ages goes first, the round trip takes what is left. */
 	clock->part_unslewed_ns = clock->bound_ns - half_ns;
-	clock->part_drift_ns = min_ns(units_scale_ppb(age_ns, rate_width_ppb(rate) / 2), left_ns);
+	clock->part_drift_ns = min_ns(
+		units_scale_ppb(age_ns, rate_width_ppb(rate) / 2), left_ns);
 	left_ns -= clock->part_drift_ns;
 	clock->part_delay_ns = min_ns(witness->delay_ns / 2, left_ns);
 	clock->part_dispersion_ns = left_ns - clock->part_delay_ns;
@@ -55,8 +56,10 @@ static void fill_insets(struct timesync_clock *clock, struct interval truth,
 		inset(clock->bound_ns - (clock->offset_ns - truth.low_ns));
 	clock->high_inset_ns =
 		inset(clock->bound_ns - (truth.high_ns - clock->offset_ns));
-	clock->low_inset_ppb = inset(clock->growth_ppb - (drift_ppb - rate.low_ppb));
-	clock->high_inset_ppb = inset(clock->growth_ppb - (rate.high_ppb - drift_ppb));
+	clock->low_inset_ppb =
+		inset(clock->growth_ppb - (drift_ppb - rate.low_ppb));
+	clock->high_inset_ppb =
+		inset(clock->growth_ppb - (rate.high_ppb - drift_ppb));
 }
 
 void bound_fill(struct timesync_clock *clock,

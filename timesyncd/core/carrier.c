@@ -301,7 +301,8 @@ static int64_t astray_ns(const struct timesync_clock *utc, int64_t age_ns)
 
 	if (age_ns >= ASTRAY_LEAST_NS || drift_ppb <= utc->growth_ppb)
 		return CARRIER_ASTRAY_NS;
-	return CARRIER_ASTRAY_NS + units_scale_ppb(age_ns, drift_ppb + utc->growth_ppb);
+	return CARRIER_ASTRAY_NS +
+	       units_scale_ppb(age_ns, drift_ppb + utc->growth_ppb);
 }
 
 bool carrier_follow_utc(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
@@ -314,8 +315,10 @@ bool carrier_follow_utc(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	const struct interval now = timesync_clock_at(utc, raw_ns);
 
 	if (interval_is_empty(now) ||
-	    interval_contains(interval_widen(now, astray_ns(utc, raw_ns - c->anchor_raw_ns)),
-			      c->anchor_ts_ns + (raw_ns - c->anchor_raw_ns)))
+	    interval_contains(
+		    interval_widen(now,
+				   astray_ns(utc, raw_ns - c->anchor_raw_ns)),
+		    c->anchor_ts_ns + (raw_ns - c->anchor_raw_ns)))
 		return false;
 	begin_round(c, wall_ns);
 	c->anchor_raw_ns = raw_ns;

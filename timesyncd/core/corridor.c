@@ -563,7 +563,8 @@ static bool judge(struct corridor *corridor, int64_t at_ns, int64_t upper_ns,
 
 	if (residual >
 	    sigmas * sigma_ns + IMPOSSIBLE_QUEUES * corridor->queue_ns) {
-		forget(corridor, larger(STEP_SPREAD_PPB, corridor->drift_sigma_ppb));
+		forget(corridor,
+		       larger(STEP_SPREAD_PPB, corridor->drift_sigma_ppb));
 		return false;
 	}
 	if (is_burst)

@@ -126,7 +126,10 @@ static void measure(struct filter *filter, const struct exchange_sample *sample)
 {
 	int64_t half_ns = sample->delay_ns / 2;
 	/* Exchanges of a burst can be compared only if the drift is known. */
-	int64_t merge_ns = filter->corridor.drift_sigma_ppb > 2 * UNKNOWN_SPREAD_PPB ? 1 : FILTER_BURST_NS;
+	int64_t merge_ns =
+		filter->corridor.drift_sigma_ppb > 2 * UNKNOWN_SPREAD_PPB
+			? 1
+			: FILTER_BURST_NS;
 
 	if (!corridor_add(&filter->corridor, sample->middle_ns,
 			  sample->offset_ns + half_ns,
@@ -200,8 +203,10 @@ static void correct_prior(struct filter *filter, int64_t rho_ppb)
 	int64_t prior_ppb = llround(filter->corridor.prior_drift_ppb);
 
 	if (filter->corridor.prior_spread_ppb >= UNKNOWN_SPREAD_PPB &&
-	    (double)llabs(rate_nearest_ppb(mean, prior_ppb) - prior_ppb) > filter->corridor.prior_spread_ppb)
-		filter->corridor.prior_spread_ppb = (double)rate_reach_ppb(mean, prior_ppb);
+	    (double)llabs(rate_nearest_ppb(mean, prior_ppb) - prior_ppb) >
+		    filter->corridor.prior_spread_ppb)
+		filter->corridor.prior_spread_ppb =
+			(double)rate_reach_ppb(mean, prior_ppb);
 	if (llabs(rate_nearest_ppb(mean, drift_ppb) - drift_ppb) <= rho_ppb)
 		return;
 	corridor_init(&filter->corridor, (double)mean.low_ppb + half_ppb,

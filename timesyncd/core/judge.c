@@ -175,9 +175,11 @@ static int64_t far_ns(const struct timesync *t)
 
 		if (peer->truechimer &&
 		    (t->config.peer_gap_ns[i] > 0) == by_references)
-			most_ns = MAX(most_ns, peer->clock.bound_ns + peer->coarse_ns);
+			most_ns = MAX(most_ns,
+				      peer->clock.bound_ns + peer->coarse_ns);
 	}
-	most_ns = MIN(most_ns, (t->truth.truth.high_ns - t->truth.truth.low_ns) / 2);
+	most_ns = MIN(most_ns,
+		      (t->truth.truth.high_ns - t->truth.truth.low_ns) / 2);
 	if (t->epoch.number != REFERENCE_EPOCH || most_ns < FAR_LEAST_NS)
 		return 0;
 	return MIN(most_ns, BOUND_FAR_MAX_NS);

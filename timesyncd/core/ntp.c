@@ -274,7 +274,8 @@ static enum ntp_verdict kiss(const struct ntp_packet *answer)
 static int64_t precision_ns(const struct ntp_packet *answer)
 {
 	if (answer->precision >= 0)
-		return NS_PER_SEC << (answer->precision < 2 ? answer->precision : 2);
+		return NS_PER_SEC
+		       << (answer->precision < 2 ? answer->precision : 2);
 	if (answer->precision < -30)
 		return 1;
 	return (NS_PER_SEC >> -answer->precision) + 1;

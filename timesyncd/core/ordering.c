@@ -22,8 +22,7 @@ struct timesync_clock ordering_confirmed(const struct timesync *t)
 	struct timesync_clock clock = t->clock;
 
 	if (clock.quality != TIMESYNC_DISRUPTED &&
-	    (clock.asof_ns - t->majority_ns > CONFIRMED_NS ||
-	     leads_alone(t)))
+	    (clock.asof_ns - t->majority_ns > CONFIRMED_NS || leads_alone(t)))
 		clock.quality = TIMESYNC_UNSYNCED;
 	return clock;
 }

@@ -315,8 +315,10 @@ int64_t peer_target_at(const struct peer *peer, int64_t raw_ns)
 {
 	int64_t since_ns = raw_ns - peer->heard_ns;
 	/* The peer's line runs on its own raw clock. */
-	int64_t age_ns = peer->heard_raw_ns - peer->clock.asof_ns + since_ns +
-			 units_scale_ppb(since_ns, llround(filter_drift_ppb(&peer->filter)));
+	int64_t age_ns =
+		peer->heard_raw_ns - peer->clock.asof_ns + since_ns +
+		units_scale_ppb(since_ns,
+				llround(filter_drift_ppb(&peer->filter)));
 
 	return filter_offset_at(&peer->filter, raw_ns) +
 	       peer->clock.offset_ns +

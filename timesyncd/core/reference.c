@@ -87,7 +87,9 @@ int reference_choose(struct select_voice *voices, const int64_t *gap_ns,
 		agreeing &= ~roll->outvoted;
 	chosen = narrowest(voices, count, agreeing);
 	if (chosen >= 0)
-		voices[chosen].claim = allow_for_absent(claims, claim_count, count_of(roll->awaited | roll->lost));
+		voices[chosen].claim =
+			allow_for_absent(claims, claim_count,
+					 count_of(roll->awaited | roll->lost));
 	return chosen;
 }
 

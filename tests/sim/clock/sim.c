@@ -583,7 +583,8 @@ static struct timesync_config config_of(struct sim *sim, struct node *node)
 
 	for (uint32_t i = 0; i < node->peer_count; i++) {
 		config.peers[i] = node->peers[i];
-		config.peer_public[i] = node->peers[i] > REFERENCE_SERVER_ID(s->own_servers);
+		config.peer_public[i] =
+			node->peers[i] > REFERENCE_SERVER_ID(s->own_servers);
 		if (reference_is_id(node->peers[i]))
 			config.peer_gap_ns[i] = REFERENCE_SERVER_GAP_NS;
 	}

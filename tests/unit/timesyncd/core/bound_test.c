@@ -94,7 +94,8 @@ static void the_interval_holds_a_moving_truth(void **state)
 
 		/* Both ends are the witness's, wherever the line is. */
 		struct interval ends = timesync_clock_ends_at(&clock, raw);
-		struct interval proven = bound_truth_at(&witness, raw, rate_within(RHO));
+		struct interval proven =
+			bound_truth_at(&witness, raw, rate_within(RHO));
 
 		assert_true(interval_contains(ends, raw + (int64_t)truth));
 		assert_true(llabs(ends.low_ns - raw - proven.low_ns) < 8);

@@ -99,7 +99,9 @@ static void a_rate_beyond_the_multiplier_has_no_line(void **state)
 {
 	(void)state;
 	const struct tscline_point point = {.rate = UINT64_MAX / 5 * 4};
-	struct clock_sample sample = {.quality = CLOCK_SYNCED, .drift_ppb = 300000000, .void_after_ns = NS_PER_SEC};
+	struct clock_sample sample = {.quality = CLOCK_SYNCED,
+				      .drift_ppb = 300000000,
+				      .void_after_ns = NS_PER_SEC};
 
 	fastline_project(&point, &sample);
 	assert_int_equal(sample.tsc.life, 0);
