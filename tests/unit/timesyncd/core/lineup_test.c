@@ -579,6 +579,7 @@ int main(void)
 		cmocka_unit_test(wrong_members_are_replaced_one_by_one),
 		cmocka_unit_test(pools_follow_the_limits_that_are_set),
 		cmocka_unit_test(spares_take_turns_ever_more_slowly),
+		cmocka_unit_test(a_right_member_that_answers_first_stays),
 		cmocka_unit_test(a_tie_is_broken),
 		cmocka_unit_test(
 			a_slow_member_is_replaced_and_banned_for_a_while),
