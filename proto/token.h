@@ -1,8 +1,7 @@
 /* Tokens, with which a host joins a cluster.
  *
  *	node1.TEXT or client1.TEXT
- *	TEXT: base64url of the pin (16 bytes), the secret (16) and a checksum
- * (4)
+ *	TEXT: base64url of pin (16 bytes), secret (16) and checksum (4)
  *
  * The pin is a hash of the cluster's key, which every node derives from the
  * cluster's secret. The token's secret is the seed of the invitation's key; it

@@ -1,9 +1,8 @@
 /* A local file in which the mount of a volume names its session (rule F40).
  * With it, a driver can end that session also if the mount is dead or hangs.
  *
- *	mount:  writes the new session, then reads the flag, then uses the
- * session driver: sets the flag, then reads the session, then ends it in the
- * log
+ *	mount:  writes the new session, reads the flag, then uses the session
+ *	driver: sets the flag, reads the session, then ends it in the log
  *
  * So the driver learns of each session that the mount can still use. The file
  * is ".NAME.session" beside the mount point NAME. Mount points are canonical.

@@ -1,7 +1,7 @@
 /* Walks a source tree and a target tree side by side, with several threads.
  * A walk of one tree has only a target. With one thread, which is the caller's,
- * the walk goes depth first in the order of the listings. Only memory limits the
- * depth.
+ * the walk goes depth first in the order of the listings. Only memory limits
+ * the depth.
  *
  * Each name is opened in its open directory, and no symbolic link is followed.
  * So the walk stays inside both trees, whatever others do to them meanwhile. A

@@ -4,8 +4,9 @@
  *	u32 magic, u32 version, u32 state, u32 has_ended
  *	u64 each: number, cursor, done_bytes, bad_count, began_wall_ns,
  *	          ended_wall_ns, last_took_ns, last_bytes, last_bad_count
- *	u64 not 0 if the bad-chunk list is incomplete, u64 count, and so many
- * chunk ids if it is incomplete: the spans of the other ids; if absent, all ids
+ *	u64 not 0 if the bad-chunk list is incomplete
+ *	u64 count, and so many chunk ids
+ *	if it is incomplete: the spans of the other ids; if absent, all ids
  *	u32 CRC32C of all before
  *
  * Without a sound file a new pass begins, and finds the same chunks again.

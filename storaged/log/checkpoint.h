@@ -1,8 +1,8 @@
 /* Makes checkpoints and bases (storaged/store/deltas.h).
  *
  *	checkpoint   loop    commit the state
- *	             worker  sync the packs, then the changes, and write the
- * note loop    tell raftd; let go of chunks that were freed before
+ *	             worker  sync the packs, then the changes; write the note
+ *	             loop    tell raftd; let go of chunks that were freed before
  *
  *	base         a checkpoint that also pins the state; then
  *	             worker  copy, scan, sync and publish that state

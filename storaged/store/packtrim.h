@@ -2,8 +2,8 @@
  * no free inode (SAFETY.md D16).
  *
  *	before		A . . B . C D E
- *	first trim	A E D B C C D E		copies the last records into
- * gaps second trim	A E D B C		frees their old places
+ *	first trim	A E D B C C D E		copies the last ones to gaps
+ *	second trim	A E D B C		frees their old places
  *
  * Each trim punches holes into the remaining gaps and cuts the dead end off. No
  * trim changes a byte of a record that it was given.

@@ -15,8 +15,8 @@
  *	forward, up to 2 s	at once
  *	forward, more		after UTC_CONFIRM_NS
  *	back, up to 30 s	time stands still until UTC is within a second
- *	back, more		after UTC_CONFIRM_NS the line steps back, and
- * the disruption counter tells readers so
+ *	back, more		after UTC_CONFIRM_NS the line steps back,
+ *				and the disruption counter tells readers so
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_UTC_H
 #define RAFTFS_TIMESYNCD_CORE_UTC_H

@@ -6,8 +6,7 @@
  *	LIST  with has_members  -> HOSTS    a part of the members' image
  *	either, without a valid cookie -> COOKIE   a new cookie, and my offer
  *	either, with a wrong key       -> REFUSAL  the header alone, no MAC
- *	after an ANSWER, at most once:    NUDGE    my offer has changed; ask
- * again
+ *	after an ANSWER, at most once:    NUDGE    a new offer; ask again
  *
  * All but a REFUSAL have one size. The cookie proves that the follower receives
  * at its address, so a replayed packet cannot aim more than its own size at a

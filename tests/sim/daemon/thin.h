@@ -5,8 +5,7 @@
  *	thin-upload   the upload succeeds at the first attempt (E15)
  *	thin-command  a command beside it does not wait for its chunks (E16)
  *	thin-waste    the fetches keep 0.8 of the bytes that they cause (E15)
- *	thin-peer     the other nodes write and fetch without waiting for it
- * (E15)
+ *	thin-peer     the others write and fetch without waiting for it (E15)
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_THIN_H
 #define RAFTFS_TESTS_SIM_DAEMON_THIN_H

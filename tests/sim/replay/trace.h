@@ -50,7 +50,8 @@
  *  point TOKEN INDEX WAY	   and given; WAY lease or quorum
  *  lease-read COMMIT KEY APPLIED   a leader's storaged answers a read by the
  *			page, which shows COMMIT. Its state at APPLIED is
- * further if it has outlived a raftd reader-read APPLIED RECEIVED TERM KEY
+ *			further if it has outlived a raftd
+ *  reader-read APPLIED RECEIVED TERM KEY
  *			another node's does so from its state at APPLIED; its
  *			page shows RECEIVED and TERM
  *

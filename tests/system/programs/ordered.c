@@ -1,9 +1,10 @@
 /* Is what a crash leaves a prefix of what a program did?
  *
- *	ordered run DIR STEPS	one change after the other, below DIR; "synced
- * N" after an fsync. Ends early when a call fails. ordered check DIR MIN
- * prints "prefix N" if the tree is as it was after N steps, for some N >= MIN.
- * Exit 0 if it is.
+ *	ordered run DIR STEPS	one change after the other, below DIR;
+ *				"synced N" after an fsync. Ends early when
+ *				a call fails.
+ *	ordered check DIR MIN	prints "prefix N" and exits 0 if the tree is
+ *				as it was after N steps, for some N >= MIN.
  *
  * A step is one system call that changes something. What it does follows from
  * its number and from what is there.
