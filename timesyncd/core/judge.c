@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "common/units.h"
+#include "timesyncd/core/forget.h"
 #include "timesyncd/core/pace.h"
 #include "timesyncd/core/publication.h"
 #include "timesyncd/core/reference.h"
@@ -246,7 +247,7 @@ static void follow(struct timesync *t, int64_t raw_ns)
 			      "], the others say [%" PRId64 ", %" PRId64 "]",
 			      got.held.low_ns, got.held.high_ns, got.met.low_ns,
 			      got.met.high_ns);
-		state_break(t, raw_ns, "this node's clock is in the minority");
+		forget_clock(t, raw_ns, "this node's clock is in the minority");
 		publication_none(t, raw_ns, t->why);
 		break;
 	case SELECT_ALONE:
@@ -278,7 +279,7 @@ static void carry(struct timesync *t, int64_t raw_ns)
 	}
 	name_voices(t, raw_ns, voices, agreeing_mask);
 	if (!t->disrupted && against >= state_majority(t))
-		state_break(t, raw_ns,
+		forget_clock(t, raw_ns,
 			    "the majority contradicts this "
 			    "node's clock");
 	if (t->disrupted)

@@ -1,4 +1,4 @@
-/* Counting nodes; forgetting what a broken clock measured. */
+/* Counts nodes and votes, and hurries exchanges. */
 #include "timesyncd/core/state.h"
 
 #include "timesyncd/core/reference.h"
@@ -93,34 +93,4 @@ void state_hurry_all(struct timesync *t, int64_t raw_ns)
 	for (uint32_t i = 0; i < t->peer_count; i++)
 		if (t->config.peer_public[i])
 			state_hurry_public(&t->peers[i], raw_ns);
-}
-
-void state_forget_truth(struct timesync *t)
-{
-	t->has_truth = false;
-	ageing_forget(t);
-	dispute_drop(t);
-}
-
-void state_break(struct timesync *t, int64_t raw_ns, const char *why)
-{
-	bool began = relapse_note(&t->relapse, raw_ns);
-	bool habit = relapse_is_habit(&t->relapse, raw_ns);
-
-	if (began)
-		story(&t->config.story,
-		      "disrupted repeatedly: this node's clock must run "
-		      "steadily for a while first");
-	else if (!habit)
-		story(&t->config.story, "disrupted: %s", why);
-	t->disrupted = true;
-	t->disruptions++;
-	t->trust_since_ns = raw_ns;
-	state_forget_truth(t);
-	t->why = why;
-	discipline_restart(&t->discipline);
-	for (uint32_t i = 0; i < t->peer_count; i++)
-		peer_forget(&t->peers[i]);
-	if (!habit)
-		state_hurry_all(t, raw_ns);
 }

@@ -98,11 +98,4 @@ void state_hurry_public(struct peer *peer, int64_t raw_ns);
 /* Both, for all peers. */
 void state_hurry_all(struct timesync *t, int64_t raw_ns);
 
-/* Drops the extrapolation, and the rate by which it aged. */
-void state_forget_truth(struct timesync *t);
-
-/* This node's raw clock is not what it was: nothing measured against it holds,
- * and the published line may have to jump. why: static text. */
-void state_break(struct timesync *t, int64_t raw_ns, const char *why);
-
 #endif

@@ -3,7 +3,7 @@
  * Every event ends the same way: judge_clock() asks select.h whom to believe and
  * publishes; then whoever is due is asked.
  *
- * Quality, and the edges between (all in judge_clock() and state_break()):
+ * Quality, and the edges between (all in judge_clock() and forget_clock()):
  *
  *	UNSYNCED --witnesses--> HOLDOVER --enough of them--> SYNCED
  *	SYNCED --too few agree--> HOLDOVER --void_after--> UNSYNCED
@@ -19,6 +19,7 @@
 #include "common/check.h"
 #include "common/units.h"
 #include "timesyncd/core/asking.h"
+#include "timesyncd/core/forget.h"
 #include "timesyncd/core/judge.h"
 #include "timesyncd/core/pace.h"
 #include "timesyncd/core/reference.h"
@@ -209,7 +210,7 @@ static void on_contradiction(struct timesync *t, int64_t raw_ns,
 	if (t->config.peer_public[peer - t->peers])
 		state_hurry_public(peer, raw_ns);
 	else if (contradicted_by_most(t, raw_ns))
-		state_break(t, raw_ns, "most peers contradict this node's "
+		forget_clock(t, raw_ns, "most peers contradict this node's "
 					   "raw clock");
 	else if (state_is_news(t, raw_ns, peer))
 		state_hurry(t, raw_ns);
@@ -390,7 +391,7 @@ static void on_timeout(struct timesync *t, int64_t raw_ns, uint32_t id,
 static void begin_epoch(struct timesync *t, uint64_t number)
 {
 	t->epoch = (struct epoch){ .number = number };
-	state_forget_truth(t);
+	forget_truth(t);
 	discipline_restart(&t->discipline);
 }
 
@@ -454,7 +455,7 @@ void timesync_step(struct timesync *t, const struct timesync_event *event,
 		on_epoch(t, event);
 		break;
 	case TIMESYNC_EV_DISRUPTION:
-		state_break(t, raw_ns, "suspend, pause or clock step");
+		forget_clock(t, raw_ns, "suspend, pause or clock step");
 		break;
 	case TIMESYNC_EV_ASK_ALL:
 		t->asks_all = event->all;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "timesyncd/core/forget.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 #include "timesyncd/core/vote.h"
@@ -530,7 +531,7 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	if (got.stepped) {
 		tell_step(t, raw_ns, selected->truth);
 		forget_rates(t);
-		state_forget_truth(t);
+		forget_truth(t);
 		if (chosen >= 0)
 			widen_for_any_rate(t, raw_ns, selected);
 	}

@@ -15,6 +15,7 @@ _Static_assert((int)TIMESYNC_UNSYNCED == (int)CLOCK_UNSYNCED, "same values");
 _Static_assert((int)TIMESYNC_HOLDOVER == (int)CLOCK_HOLDOVER, "same values");
 _Static_assert((int)TIMESYNC_SYNCED == (int)CLOCK_SYNCED, "same values");
 _Static_assert((int)TIMESYNC_DISRUPTED == (int)CLOCK_DISRUPTED, "same values");
+/* NOLINTNEXTLINE(misc-redundant-expression): two headers must agree */
 _Static_assert(REFERENCE_EPOCH == CLOCKPAGE_UTC_EPOCH, "same values");
 
 static void make_view(struct publish *publish, uint64_t generation,
