@@ -78,9 +78,10 @@ wait_until 30 talks_to 1 10.77.7.12
 ok "a hosts file that is replaced by a rename is read" $?
 wait_until 20 follower_reaches && grep -q 'n2.test resolves to 10.77.7.12 now' "$W/n4/log"
 ok "also by a follower, inside its sandbox" $?
-lookups=$(cat "/proc/$follower/task/$follower/children")
-kill -KILL "$follower" && wait_until 5 process_ended $((lookups))
-ok "its helper ends with it" $?
+read -ra helpers <"/proc/$follower/task/$follower/children"
+kill -KILL "$follower" && [ ${#helpers[@]} -gt 0 ] &&
+	wait_until 5 for_each process_ended "${helpers[@]}"
+ok "its helpers end with it" $?
 wait_until 30 talks_to 1 10.77.7.13 && wait_until 30 talks_to 3 10.77.7.12 && all_is_well 3 1 2
 ok "consensus, data and time follow running nodes to other addresses" $?
 [ "$processes" = "$(for_each node_pids 1 2 3)" ]

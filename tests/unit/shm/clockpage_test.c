@@ -289,7 +289,10 @@ static void the_layout_is_what_the_manual_says(void **state)
 		BODY(low_inset_ns), BODY(high_inset_ns), BODY(low_inset_ppb),
 		BODY(high_inset_ppb), BODY(utc_offset_ns), BODY(utc_bound_ns),
 		BODY(utc_growth_ppb), BODY(utc_life_ms), BODY(utc_quality),
-		BODY(vm_marker),
+		BODY(vm_marker), BODY(second_quality), BODY(second_disruptions),
+		BODY(second_epoch), BODY(second_asof_ns), BODY(second_offset_ns),
+		BODY(second_bound_ns), BODY(second_drift_ppb),
+		BODY(second_growth_ppb), BODY(second_void_after_ns),
 	};
 	const size_t count = sizeof(fields) / sizeof(fields[0]);
 	FILE *manual = fopen("man/raftfs-clockpage.5", "r");
