@@ -53,6 +53,7 @@ struct submission {
 	enum progress progress;
 	bool handed_out; /* someone may have appended it */
 	bool copied;	 /* and it was sent again after that */
+	bool skipped;	 /* a snapshot may hide its result */
 	struct attempt *attempt;
 	uint64_t index;
 	uint64_t term;
@@ -396,10 +397,13 @@ bool submit_once(struct submit *submit, struct submit_once *pending,
 	return true;
 }
 
-/* BUSY and HELD are not recorded, so another copy may still take effect. */
+/* BUSY and HELD are not recorded, so another copy may still take effect. An
+ * ended session has lost the answer to a copy that a snapshot contains. */
 static bool is_open_after(const struct submission *sub,
 			  const struct machine_result *result)
 {
+	if (result->err == RFS_ERR_NO_SESSION)
+		return sub->skipped;
 	return sub->copied &&
 	       (result->err == RFS_ERR_BUSY || result->err == RFS_ERR_HELD);
 }
@@ -469,11 +473,13 @@ void submit_restart(struct submit *submit)
 {
 	struct submission *sub;
 
-	DL_FOREACH (submit->all, sub)
+	DL_FOREACH (submit->all, sub) {
 		if (sub->progress != IDLE) {
 			sub->handed_out = true;
 			go_idle(sub, 0);
 		}
+		sub->skipped = sub->handed_out;
+	}
 }
 
 uint64_t submit_waiting(const struct submit *submit)

@@ -118,6 +118,20 @@ static void a_result_does_not_answer_what_its_callback_submits(void **state)
 		assert_int_equal(outcomes[i].count, 0);
 }
 
+static void an_ended_session_proves_nothing_after_a_snapshot(void **state)
+{
+	struct trio *trio = *state;
+	struct submit *submit = trio->nodes[0].s.submit;
+
+	command.session += 1000;
+	submit_command(submit, &command, on_done, &outcomes[0]);
+	submit_restart(submit);
+	submit_command(submit, &command, on_done, &outcomes[1]);
+	trio_until(trio, first_is_done);
+	assert_int_equal(outcomes[0].err, RFS_ERR_UNKNOWN);
+	assert_int_equal(outcomes[1].err, RFS_ERR_NO_SESSION);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -125,6 +139,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(one_entry_answers_all_repeats_of_its_command),
 		TEST(a_stop_ends_each_repeat_once),
+		TEST(an_ended_session_proves_nothing_after_a_snapshot),
 		TEST(a_result_does_not_answer_what_its_callback_submits),
 	};
 
