@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/crc32c.h"
+#include "storaged/copies/agreement.h"
 #include "storaged/core/query.h"
 #include "storaged/log/rebuild.h"
 #include "tests/sim/daemon/daemons.h"
@@ -11,7 +12,8 @@
 #include "tests/sim/daemon/replace.h"
 #include "tests/sim/node.h"
 
-#define FOUND_NS (15 * NS_PER_SEC)
+#define FOUND_NS    (15 * NS_PER_SEC)
+#define OPERATOR_NS (8 * NS_PER_SEC)
 
 static const uint8_t stray_image[] = {KV_HOST_PREFIX - 1};
 static const struct bytes stray = {stray_image, sizeof(stray_image)};
@@ -23,7 +25,11 @@ static struct {
 	bool has_spread;   /* a snapshot took the record to another node */
 	bool is_calm;
 	void *probe;
-	int64_t equal_ns; /* when the states were last seen equal */
+	int64_t equal_ns;    /* when the states were last seen equal */
+	uint64_t last_index; /* applied during the faults */
+	uint32_t applying;   /* nodes that have applied a later entry */
+	struct rebuild *rebuilds[SIM_NODES_MAX];
+	bool was_chosen; /* by the operator */
 } diverge;
 
 REPLACE(machine_apply, apply_wrongly);
@@ -38,6 +44,11 @@ enum rfs_err apply_wrongly(struct machine *store, struct kv *kv,
 		apply_rightly(store, kv, entry, result, effects);
 	const struct task *task = task_current();
 
+	if (diverge.is_calm && task && task->node &&
+	    entry->index > diverge.last_index)
+		diverge.applying |= 1u << task->node->index;
+	if (!diverge.is_calm && entry->index > diverge.last_index)
+		diverge.last_index = entry->index;
 	if (err != RFS_ERR_OK || effects->replayed || !diverge.node || !task ||
 	    task->node != diverge.node || task->world->now_ns < diverge.due_ns)
 		return err;
@@ -94,6 +105,47 @@ void check_rebuild(struct rebuild *rebuild, const char *reason)
 	/* Its checkpoints are lost, as with a disk. */
 	daemon_of(node)->volume.damaged_ns = world->now_ns;
 	begin_rebuild(rebuild, reason);
+}
+
+REPLACE(agreement_new, note_rebuild);
+ORIGINAL(agreement_new, new_agreement);
+
+struct agreement *note_rebuild(const struct agreement_deps *deps)
+{
+	diverge.rebuilds[task_current()->node->index] = deps->rebuild;
+	return new_agreement(deps);
+}
+
+/* Nodes that differ send no snapshot (E6c). So a node that needs one has no
+ * vote, and the others may have no majority. */
+static bool is_tied(const struct world *world)
+{
+	const uint32_t others = diverge.applying & ~(1u << diverge.node->index);
+
+	return 2 * (uint32_t)__builtin_popcount(others) <= world->node_count;
+}
+
+REPLACE(agreement_tick, play_operator);
+ORIGINAL(agreement_tick, tick_agreement);
+
+/* The operator ends a tie that the status shows (E6a). */
+void play_operator(struct agreement *agreement)
+{
+	DistributedFs__StorageStatus status =
+		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
+	struct node *node = task_current()->node;
+	struct world *world = node->world;
+
+	tick_agreement(agreement);
+	if (node != diverge.node || !diverge.is_calm || diverge.was_chosen ||
+	    world->now_ns - diverge.equal_ns < OPERATOR_NS || !is_tied(world))
+		return;
+	agreement_report(agreement, &status);
+	if (status.differing_index == 0)
+		return;
+	diverge.was_chosen = true;
+	diverge.equal_ns = world->now_ns;
+	check_rebuild(diverge.rebuilds[node->index], "the operator chose");
 }
 
 static bool are_equal(struct world *world)
