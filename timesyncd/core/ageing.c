@@ -122,7 +122,7 @@ static bool ask_nodes(const struct timesync *t, int64_t raw_ns,
 
 		if (t->config.peer_gap_ns[i] == 0 && peer->truechimer &&
 		    peer_bears_witness(peer, t->epoch.number, raw_ns) &&
-		    (t->utc.relay == 0 || utc_is_relay(t, i)))
+		    (t->utc.relay == 0 || state_is_relay(t, i)))
 			cast(&ballot, rate_by_node(t, peer));
 	}
 	if (!count_ballot(&ballot, range))

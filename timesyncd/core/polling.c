@@ -43,7 +43,7 @@ static bool another_node_asks(const struct timesync *t)
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
 
-		if (t->utc.backed && peer->truechimer && utc_is_relay(t, i) &&
+		if (t->utc.backed && peer->truechimer && state_is_relay(t, i) &&
 		    (peer->id < t->config.self || !has_own_majority(t)))
 			return true;
 	}

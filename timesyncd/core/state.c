@@ -64,6 +64,14 @@ bool state_has_vote(const struct timesync *t, const struct peer *peer)
 	return peer->heard_ns != 0;
 }
 
+bool state_is_relay(const struct timesync *t, uint32_t index)
+{
+	const struct timesync_clock *clock = &t->peers[index].clock;
+
+	return t->config.peer_gap_ns[index] == 0 &&
+	       clock->quality == TIMESYNC_SYNCED && clock->stratum == 2;
+}
+
 bool state_keeps_utc(const struct timesync *t)
 {
 	return t->epoch.number == REFERENCE_EPOCH && !t->config.follows;

@@ -98,4 +98,7 @@ void state_hurry_public(struct peer *peer, int64_t raw_ns);
 /* Both, for all peers. */
 void state_hurry_all(struct timesync *t, int64_t raw_ns);
 
+/* The peer at that index is a node, and was a relay when it last answered. */
+bool state_is_relay(const struct timesync *t, uint32_t index);
+
 #endif

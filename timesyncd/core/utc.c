@@ -37,14 +37,6 @@ static struct select_voice own_voice(const struct timesync *t, int64_t raw_ns)
 
 /* -- whom to believe ------------------------------------------------------- */
 
-bool utc_is_relay(const struct timesync *t, uint32_t index)
-{
-	const struct timesync_clock *clock = &t->peers[index].clock;
-
-	return !is_reference(t, index) && clock->quality == TIMESYNC_SYNCED &&
-	       clock->stratum == 2;
-}
-
 static bool is_silent(const struct peer *peer)
 {
 	return peer->misses >= REFERENCE_SILENT_MISSES;
@@ -102,7 +94,7 @@ static int choose_relay(const struct timesync *t,
 		return -1;
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		relays[i] = voices[i];
-		marks[i] = voices[i].heard && utc_is_relay(t, i) &&
+		marks[i] = voices[i].heard && state_is_relay(t, i) &&
 			   (!checks || meet(self->claim, voices[i].claim));
 	}
 	chosen = reference_choose(relays, marks, t->peer_count, &all_heard);
@@ -286,7 +278,7 @@ static bool has_vote(const struct timesync *t, uint32_t index, bool heard,
 		return is_reference(t, index) &&
 		       (heard || !is_silent(&t->peers[index]));
 	if (who == VOTERS_RELAYS)
-		return heard && utc_is_relay(t, index);
+		return heard && state_is_relay(t, index);
 	return heard && !is_reference(t, index);
 }
 

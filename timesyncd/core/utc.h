@@ -54,9 +54,6 @@ struct utc_verdict {
 	int denied;    /* index of a host's clock that is not believed; -1 */
 };
 
-/* The peer at that index is a node, and was a relay when it last answered. */
-bool utc_is_relay(const struct timesync *t, uint32_t index);
-
 /* In place of select_judge(). Changes the voices to what counts of them, and
  * prepares the discipline for the publication that follows. */
 struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
