@@ -9,7 +9,7 @@ MUTANTS = {
     'sources-nodes-count': ('timesyncd/core/publication.c', 'return t->utc.backed;',
                             'return t->utc.backed || sources > 2;'),
     'sources-void': ('timesyncd/core/judge.c', '? t->utc.backed :', '? true :'),
-    'sources-relay': (UTC, 'clock->stratum == 2;', 'clock->stratum >= 2;'),
+    'sources-relay': ('timesyncd/core/state.c', 'clock->stratum == 2;', 'clock->stratum >= 2;'),
     'sources-relay-checked': (UTC, 'self->heard && can_ask_references(t);',
                               'self->heard && can_ask_references(t) && false;'),
     'sources-silent': (UTC, '!voices[i].heard && !is_silent(peer)', '!voices[i].heard'),
