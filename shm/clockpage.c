@@ -74,6 +74,7 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	s->high_inset_ppb = SEQLOCK_GET(page->high_inset_ppb);
 	read_tsc(page, &s->tsc);
 	read_utc(page, &s->utc);
+	s->learnt_ppb = SEQLOCK_GET(page->learnt_ppb);
 	read_second(page, &s->second);
 }
 
@@ -177,6 +178,7 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	SEQLOCK_PUT(page->high_inset_ppb, s->high_inset_ppb);
 	write_tsc(page, &s->tsc);
 	write_utc(page, &s->utc);
+	SEQLOCK_PUT(page->learnt_ppb, s->learnt_ppb);
 	write_second(page, &s->second);
 	seqlock_write_end(&page->seq, odd);
 }

@@ -121,6 +121,8 @@ struct clock_sample {
 	struct clock_tsc tsc;
 	struct clock_utc utc;
 	struct clock_second second;
+	/* The last known rate of UTC against raw; no proof. 0: unknown. */
+	int32_t learnt_ppb;
 };
 
 /* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION,
@@ -186,9 +188,11 @@ struct clockpage {
 	_Atomic int32_t second_drift_ppb;
 	_Atomic uint32_t second_growth_ppb;
 	_Atomic int64_t second_void_after_ns;
+	/* offset 384 */
+	_Atomic int32_t learnt_ppb;
 } __attribute__((aligned(64)));
 
-_Static_assert(sizeof(struct clockpage) == 384, "six cache lines");
+_Static_assert(sizeof(struct clockpage) == 448, "seven cache lines");
 _Static_assert(offsetof(struct clockpage, vm_marker) == 320, "layout v2");
 _Static_assert(offsetof(struct clockpage, seq) == 64, "layout v2");
 _Static_assert(offsetof(struct clockpage, epoch) == 72, "layout v2");

@@ -90,6 +90,7 @@ void step_publish(struct daemon *daemon)
 	const struct timesync_clock confirmed =
 		ordering_confirmed(daemon->timeline);
 
+	daemon->publish.learnt_ppb = (int32_t)daemon->shown.aim.learnt_ppb;
 	publish_clocks(
 		&daemon->publish, timesync_clock(layers->timeline),
 		layers_utc(layers), clock,

@@ -492,7 +492,13 @@ static void ask(struct wallclocks *clocks, uint32_t node)
 static void take_over(struct wallclocks *clocks, const struct present *now)
 {
 	struct filetime_order order;
+	struct clock_sample sample;
 
+	/* After a start there is no measured pace. */
+	if (clocks->pace.error_ppb == 0 && has_reference(clocks->deps.rt) &&
+	    runtime_read_clock(clocks->deps.rt, &sample) &&
+	    sample.learnt_ppb != 0)
+		clocks->pace.ppb = sample.learnt_ppb;
 	clocks->steer = (struct wallsteer){0};
 	set_gap(clocks, ROUND_SOONEST_NS);
 	if (may_turn(clocks) &&

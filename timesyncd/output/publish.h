@@ -19,6 +19,7 @@ struct publish {
 	struct clockpage *view; /* NULL: could not be made */
 	uint32_t disruptions_base;
 	uint64_t vm_marker; /* the last one that the clocks account for */
+	int32_t learnt_ppb; /* set by the caller */
 	struct fastline fast;
 };
 

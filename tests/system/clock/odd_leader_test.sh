@@ -33,12 +33,15 @@ stays_on_time() { for _ in 1 2 3 4; do sleep 0.7 && is_on_time || return 1; done
 echo 2000 >"$W/kernel"
 ppm=([1]=100000 [2]=-50000 [3]=0)
 sections=$(for n in 1 2 3; do node_section "n$n" $n 127.0.0.1 "71${n}0"; done)
-for reference in cluster system; do
+start_nodes() { # options of time_sync
 	for n in 1 2 3; do
-		time_sync="reference = \"$reference\"" host "n$n" "n$n" a "$sections"
+		time_sync=$1 host "n$n" "n$n" a "$sections"
 		run_host "n$n" node 0 env "KERNELTIME_FILE=$W/kernel" "SKEW_RAW_PPM=${ppm[n]}" \
 			"LD_PRELOAD=$B/kerneltime.so:$B/skew.so" "$B/raftfs-supervisor"
 	done
+}
+for reference in cluster system; do
+	start_nodes "reference = \"$reference\""
 	for n in 1 2; do
 		await on n3 leader transfer "n$n" && await stays_on_time
 		ok "reference $reference: file times are right under a leader at ${ppm[n]} ppm" $?
@@ -46,3 +49,19 @@ for reference in cluster system; do
 	end_hosts
 done
 ok "no file time went back" $fell
+
+# One reading of file time has an unknown offset, so two of them bound its rate.
+keeps_rate() {
+	local from_ns to_ns ns first_ns
+	is_on_time
+	first_ns=$last_ns from_ns=$(now_ns)
+	sleep 4
+	is_on_time
+	to_ns=$(now_ns) ns=$((last_ns - first_ns - to_ns + from_ns))
+	((ns > -MARGIN_NS && ns < MARGIN_NS))
+}
+ppm=([1]=50000 [2]=50000 [3]=50000)
+for n in 1 2 3; do printf 'raftfs-drift 1\n0 -47619048\n' >"$W/n$n/data/timesyncd/rate"; done
+start_nodes 'reference = "ntp" servers = "127.0.0.1:9"'
+await keeps_rate
+ok "after a start without servers, file time has the learnt rate" $?
