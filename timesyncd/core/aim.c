@@ -202,6 +202,30 @@ struct interval aim_at(const struct aim *aim, int64_t raw_ns)
 	return timesync_clock_at(&aim->line, raw_ns);
 }
 
+bool aim_shift(const struct aim *aim, const struct layers *layers,
+	       int64_t raw_ns, struct shiftline *line)
+{
+	const struct interval stamp =
+		timesync_clock_at(&layers->timeline->clock, raw_ns);
+	const int32_t ppb = (int32_t)aim->learnt_ppb;
+	int64_t shift_ns = 0;
+
+	if (layers->utc == NULL || layers->timeline->peer_count > 0 ||
+	    !aim->has_learnt || interval_is_empty(stamp))
+		return false;
+	if (aim->holds && aim->held.disruptions == layers->utc->disruptions)
+		shift_ns = raw_ns + aim->held.offset_ns - stamp.low_ns +
+			   units_scale_ppb(raw_ns - aim->held.asof_ns, ppb);
+	*line = (struct shiftline){
+		.serial = line->serial + 1,
+		.origin_ts_ns = stamp.low_ns,
+		.origin_ns = shift_ns,
+		.bend_ts_ns = {stamp.low_ns, stamp.low_ns},
+		.rate_ppb = {ppb, ppb, ppb},
+	};
+	return true;
+}
+
 struct timesync_clock aim_served(const struct aim *aim,
 				 const struct fallback *fallback,
 				 int64_t wall_offset_ns)

@@ -8,11 +8,12 @@
  *
  * A disruption ends HOLDOVER. Hosts in HOLDOVER drift apart, so they change to
  * the fall-back after AIM_HOLDOVER_NS. A host without peers never follows it:
- * that time is only its own raw clock, without the learnt rate.
+ * that time follows the host, by aim_shift().
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_AIM_H
 #define RAFTFS_TIMESYNCD_CORE_AIM_H
 
+#include "common/shiftline.h"
 #include "timesyncd/core/fallback.h"
 #include "timesyncd/core/layers.h"
 
@@ -56,6 +57,11 @@ static inline bool aim_is_utc(const struct aim *aim)
 
 /* The middle is the estimate at raw_ns. Empty: there is none. */
 struct interval aim_at(const struct aim *aim, int64_t raw_ns);
+
+/* The shift for the timeline of a single host, so that its fall-back continues
+ * the last line of UTC at the learnt rate. False: `line` is unchanged. */
+bool aim_shift(const struct aim *aim, const struct layers *layers,
+	       int64_t raw_ns, struct shiftline *line);
 
 /* True: NTP clients get a local clock in the place of UTC. */
 static inline bool aim_serves_local(const struct aim *aim,

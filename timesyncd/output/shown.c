@@ -40,6 +40,18 @@ bool shown_look(struct shown *shown, const struct timesync_clock *timeline)
 	return scale_learn(&shown->scale, timeline, &promise);
 }
 
+/* The line may move only while nobody reads it, or at the start of an epoch. */
+static void shift_alone(struct shown *shown, const struct layers *layers,
+			int64_t raw_ns)
+{
+	struct shiftline *line = &shown->scale.held.line;
+
+	if (line->serial != 0 && (shown->fallback.on || !shown->aim.holds))
+		return;
+	if (aim_shift(&shown->aim, layers, raw_ns, line))
+		shown->scale.shown.quality = TIMESYNC_UNSYNCED;
+}
+
 static void tell_change(bool lacks_utc)
 {
 	if (lacks_utc)
@@ -59,6 +71,8 @@ const struct timesync_clock *shown_update(struct shown *shown,
 	const struct timesync_clock *clock;
 
 	(void)shown_look(shown, timeline);
+	if (shown->plain)
+		shift_alone(shown, layers, raw_ns);
 	clock = fallback_show(
 		&shown->fallback, scale_show(&shown->scale, timeline, raw_ns),
 		layers_utc(layers), layers_utc_is_stepping(layers), raw_ns);

@@ -17,7 +17,7 @@ struct shown {
 	struct aim aim;
 	struct timesync_clock unsynced; /* for shown_utc_clock() */
 	const struct shiftpage *page;	/* NULL: none handed out yet */
-	bool plain;	    /* the timeline is cluster time: a mesh */
+	bool plain;			/* no storaged tells a shift: a mesh */
 	int64_t ask_raw_ns; /* the leader is not asked before this */
 };
 

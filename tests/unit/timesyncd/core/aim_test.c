@@ -369,6 +369,24 @@ static void a_fallback_on_a_bad_oscillator_is_not_followed(void **state)
 	lose_server(100 * S);
 }
 
+static void the_fallback_of_a_single_host_continues_utc(void **state)
+{
+	struct shiftline line = {0};
+
+	(void)state;
+	begin(1);
+	w.oscillator_ppb = 50000000;
+	boot(7 * S, 20 * S);
+	settle();
+	EXPECT(aim_shift(&w.aim, &w.layers, w.raw_ns, &line));
+	lose_server(300 * S);
+	const int64_t ts_ns =
+		timesync_clock_at(timesync_clock(w.layers.timeline), w.raw_ns)
+			.low_ns;
+
+	EXPECT(llabs(ts_ns + shiftline_at(&line, ts_ns) - w.utc_ns) < MS);
+}
+
 static void fewer_servers_than_min_peers_step_no_clock(void **state)
 {
 	(void)state;
@@ -409,6 +427,7 @@ int main(void)
 			a_fallback_without_a_date_is_neither_followed_nor_served),
 		cmocka_unit_test(
 			a_fallback_on_a_bad_oscillator_is_not_followed),
+		cmocka_unit_test(the_fallback_of_a_single_host_continues_utc),
 		cmocka_unit_test(fewer_servers_than_min_peers_step_no_clock),
 		cmocka_unit_test(
 			a_server_of_whole_seconds_is_better_than_a_fallback),
