@@ -5,6 +5,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "common/filetime.h"
+
 #define LOOK_EVERY_NS (900 * NS_PER_MS)
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
 /* The next look comes within this time, even if a publication just misses it. */
@@ -50,15 +52,27 @@ static bool leaves_holdover(const struct aim *aim)
 	return aim->kind == AIM_FALLBACK && aim->holds;
 }
 
+/* The clock has a vote on a fall-back only if it is far off, and has never had
+ * UTC (storaged/time/wallclocks.c). */
+static bool obeys_fallback(const struct sysclock *s, const struct aim *aim,
+			   int64_t away_ns)
+{
+	return aim->kind == AIM_FALLBACK &&
+	       (aim->holds || s->start.updates > 0 ||
+		(aim->voted && llabs(away_ns) <= FILETIME_WRONG_NS));
+}
+
 static void note_far(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 {
 	const bool too_far = llabs(away_ns) > SYSCLOCK_WRONG_NS &&
-			     aim->kind != AIM_UTC && !leaves_holdover(aim);
+			     aim->kind != AIM_UTC &&
+			     !obeys_fallback(s, aim, away_ns);
+	const bool is_news = too_far && !s->too_far;
 
-	if (too_far && !s->too_far)
+	s->too_far = too_far;
+	if (is_news)
 		story(&s->story, "this host's clock is %.3f s off; %s",
 		      (double)away_ns / -1e9, sysclock_remedy(s, aim));
-	s->too_far = too_far;
 }
 
 /* Begun far away and ended near, so that what lies between is slewed in either
@@ -187,6 +201,9 @@ static bool steps_to_fallback(struct sysclock *s, const struct aim *aim,
 
 const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim)
 {
+	if (llabs(s->free_ppb) >= SYSCLOCK_RATE_MAX_PPB)
+		return "the kernel cannot correct its oscillator; choose "
+		       "another clocksource, or set step_limit = -1";
 	if (aim->kind == AIM_HOLDOVER)
 		return "it is corrected when the references answer";
 	if (aim->kind == AIM_UTC && may_step(s))
@@ -195,7 +212,7 @@ const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim)
 	if (aim->kind == AIM_UTC)
 		return "it is slewed by 5 %, because step_limit allows no "
 		       "further step before a restart of the service";
-	if (leaves_holdover(aim))
+	if (aim->kind == AIM_FALLBACK && !s->too_far)
 		return "it is slewed to the cluster's own time";
 	if (aim->kind == AIM_FALLBACK && may_join(s))
 		return "it will be stepped to the cluster's own time";

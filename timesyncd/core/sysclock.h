@@ -12,7 +12,8 @@
  * stepped in the first step_limit updates, and slewed later. Time that is not
  * UTC follows the wall clocks, and may be slewing towards this one. So a clock
  * that is SYSCLOCK_WRONG_NS from it keeps its rate. A fall-back may step it
- * once at the start, after the wall clocks have voted.
+ * once at the start, after the wall clocks have voted. Later it slews a clock
+ * that has no vote.
  *
  * The kernel makes an announced leap second at midnight. Cluster time spreads
  * it (leap.h), so the clock keeps its rate until that is over.

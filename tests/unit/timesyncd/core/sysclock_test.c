@@ -339,6 +339,9 @@ static void a_fallback_steps_once_after_the_vote_and_utc_again(void **state)
 	seconds(&host, TIMESYNC_HOLDOVER, 25);
 	assert_true(host.steps == 1 && away_ns(&host) < SYSCLOCK_NEAR_NS);
 	assert_int_equal(host.sysclock.maxerror_us, SYSCLOCK_UNKNOWN_US);
+	host.wall_ns -= 3e9; /* a pause */
+	seconds(&host, TIMESYNC_HOLDOVER, 90);
+	assert_true(host.steps == 1 && away_ns(&host) < SYSCLOCK_FAR_NS);
 	host.wall_ns += 60e9; /* an operator's vote */
 	seconds(&host, TIMESYNC_HOLDOVER, 50);
 	assert_true(away_ns(&host) > 59 * NS_PER_SEC);
