@@ -417,11 +417,13 @@ static bool check_refclocks(struct config_source *source,
 }
 
 /* Options that limit one another. */
-static void check_together(struct config_source *source,
-			   const struct config *config)
+static void check_together(struct config_source *source, struct config *config)
 {
 	const bool has_refclocks = check_refclocks(source, config);
 
+	if (!config->time_sync.min_peers_set &&
+	    config->time_sync.min_peers > config->time_sync.max_peers)
+		config->time_sync.min_peers = config->time_sync.max_peers;
 	demand(source,
 	       config->time_sync.min_peers <= config->time_sync.max_peers,
 	       "time_sync", "min_peers", "must not exceed time_sync.max_peers");

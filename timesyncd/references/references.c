@@ -437,7 +437,8 @@ void references_expect_rate(struct references *references, int32_t rate_ppb)
 	references->rate_ppb = rate_ppb;
 }
 
-/* As among nodes, min_peers asks for no more than all that are configured. */
+/* As among nodes, min_peers asks for no more than all that are configured.
+ * But DHCP may yet name more. */
 static uint32_t min_references(const struct references *references)
 {
 	const struct config *config = references->config;
@@ -447,6 +448,8 @@ static uint32_t min_references(const struct references *references)
 	const uint32_t all = lineup_places(references->lineup) +
 			     config_refclocks_of(config).count;
 
+	if (config->time_sync.servers_dir[0] != '\0')
+		return config->time_sync.min_peers;
 	return MIN(config->time_sync.min_peers, all);
 }
 

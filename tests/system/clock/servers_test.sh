@@ -31,10 +31,13 @@ start_single 3 'servers = "127.0.1.1 127.0.1.2 127.0.1.4" min_peers = 3'
 start_single 4 'servers = "127.0.1.9 127.0.1.1 127.0.1.2 127.0.1.3" min_peers = 2 max_peers = 2'
 start_single 5 "servers_dir = \"$W/dhcp\""
 start_single 6 'servers = "127.0.1.5" max_rtt = 20ms'
-start_single 7 'servers = "127.0.1.5"'
+start_single 7 'servers = "127.0.1.5" max_peers = 2'
+start_single 8 "servers = \"127.0.1.1\" servers_dir = \"$W/none\" min_peers = 2"
 
 wait_until 10 is_synced 2
 ok "min_peers asks for no more servers than are configured" $?
+wait_until 20 shows 8 sources min_peers && is_unsynced 8
+ok "unless DHCP may name more" $?
 wait_until 10 shows 3 sources '127.0.1.4.*never answered' && keeps_for 3 is_unsynced 3 &&
 	shows 3 sources min_peers
 ok "two of three servers are too few for min_peers = 3" $?
