@@ -76,29 +76,39 @@ def do_time(arguments, page):
     clock = Clock(page)
     client = Client(arguments)
     ask_time(client)
-    timelines = 0
+    told = shown = False
     for _ in range(200):
-        past_ns = clock.timeline().earliest_ns
+        first = clock.timeline()
         before = clock.now()
         reply = ask_time(client)
         after = clock.now()
+        last = clock.timeline()
         bound = reply.server_bound_ns
         if not (reply.server_time + bound >= before.earliest_ns and
                 reply.receive_time + bound >= before.earliest_ns and
                 reply.server_time - bound <= after.latest_ns and
                 reply.receive_time <= reply.server_time and
                 0 < bound and 0 < reply.round_trip_time < 1e9 and
-                reply.quality in (1, 2) and reply.epoch == after.epoch):
+                reply.quality in (1, 2) and
+                before.epoch <= reply.epoch <= after.epoch):
             return False, f"{reply} outside of its page"
+        shown |= first.quality in (1, 2) and last.quality in (1, 2)
         if reply.timeline_latest_ns != 0:
-            timelines += 1
-            if (reply.timeline_latest_ns < past_ns or
-                    reply.timeline_earliest_ns > clock.timeline().latest_ns):
+            told = True
+            if (reply.timeline_latest_ns < first.earliest_ns or
+                    reply.timeline_earliest_ns > last.latest_ns):
                 return False, f"{reply} outside of its timeline"
-    if timelines == 0:
-        return False, "no answer has the timeline"
+    if shown and not told:
+        return False, "the page has the timeline, but no answer has it"
     return True, (f"200 answers within +- {bound / 1e3:.1f} us of "
                   f"node {reply.node}'s page")
+
+
+def do_timeline(arguments: argparse.Namespace, expected: str) -> tuple[bool, str]:
+    """The timeline of an answer is "present" or "absent"."""
+    reply = ask_time(Client(arguments))
+    found = "present" if reply.timeline_latest_ns != 0 else "absent"
+    return found == expected, found
 
 
 def do_offset(arguments, page):

@@ -80,8 +80,8 @@ expect "alone a node has no time, and says why" \
 	call refused time UNAVAILABLE UNSYNCED
 expect "and is not healthy" call health "" NOT_SERVING
 start 2 3
-wait_until 20 call health "" SERVING
-ok "with the others it is" $?
+wait_until 20 call health "" SERVING && wait_until 10 call timeline present
+ok "with the others it is, and has the timeline" $?
 expect "time is what the clock page says" call time "$W/n1/run/clock.page"
 expect "four instants give an offset that the page agrees with" \
 	call offset "$W/n1/run/clock.page"
@@ -89,8 +89,8 @@ expect "the example of the manual" in_node 4 timeout 60 /usr/bin/python3 \
 	contrib/examples/grpc_time.py "$W/n1/run/grpc.pem" "10.77.7.1:$PORT"
 wait_until 10 status_names_leader
 ok "consensus is told: $said" $?
-expect "and that it is" \
-	call health distributed_fs.RaftStatusService SERVING
+wait_until 10 call health distributed_fs.RaftStatusService SERVING
+ok "and that it is" $?
 ! child_state 2 grpc ready && [ ! -e "$W/n2/run/grpc.pem" ]
 ok "where it has no port there is none" $?
 
@@ -124,12 +124,17 @@ expect "a flood of pings" call flood
 pause 1 raftd
 expect "a deadline ends a call that waits for raftd" \
 	call refused impatient DEADLINE_EXCEEDED
+# One of the two needs an election, whichever node has led.
+for_each make_leader 2 3 && wait_until 10 call timeline absent
+ok "a node whose raftd misses an election has no timeline" $?
 expect "while time is told" call time "$W/n1/run/clock.page"
 expect "a raftd that hangs is said to" \
 	call refused status UNAVAILABLE 'does not answer'
 resume 1
 wait_until 10 status_names_leader
 ok "and is asked again when it is back: $said" $?
+wait_until 10 call timeline present
+ok "the timeline returns with it" $?
 expect "latency" call bench 1000
 
 # -- the end ------------------------------------------------------------------
@@ -227,15 +232,17 @@ ok "no port: it is stopped" $?
 (exec nsenter --net="/run/netns/$NS-n1" /usr/bin/python3 -c "
 import socket, time
 squatter = socket.create_server(('10.77.7.1', $PORT))
-time.sleep(60)") &
+time.sleep(600)") &
 squatter=$!
-sleep 0.5
+is_taken() { in_node 1 ss -Hltn "sport = $PORT" | grep -q .; }
+wait_until 10 is_taken
 configure 1
 reload 1
 wait_until 20 child_state 1 grpc held
 ok "what cannot listen is held in the end" $?
 expect_fault SERVICE_DOWN n1
-timeout 10 "$B/raftfs" -c "$W/n1/raftfs.conf" status >"$W/status"
+is_healthy() { timeout 10 "$B/raftfs" -c "$W/n1/raftfs.conf" status >"$W/status"; }
+wait_until 10 is_healthy
 ok "the node is healthy all the same" $?
 grep -q 'grpc is held' "$W/status"
 ok "and says so in a line" $?
