@@ -49,7 +49,7 @@ ok "wrong requests are refused" $?
 on 5 join 10.77.7.2 "$(on 1 client add -q viewer /ci --read-only --squash all --anon-uid 7)" \
 	>/dev/null && [ "$(on 5 cat /jobs/greeting)" = hello ] &&
 	refuses 'only to read' on 5 mkdir /new &&
-	on 1 client list --json | jq -e '.[] | select(.name == "viewer") | .rights.anon_uid == 7' >/dev/null
+	on 1 client list --json | jq -ne 'input[] | select(.name == "viewer") | .rights.anon_uid == 7' >/dev/null
 ok "a client may be read-only and squashed" $?
 on 1 client add -q late /ci --expires 1ms >/dev/null && wait_until 10 eval 'row 2 late | grep -q expired'
 ok "the list shows an expired token" $?

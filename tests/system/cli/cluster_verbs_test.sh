@@ -7,7 +7,7 @@ cluster() { timeout 240 "$B/raftfs" cluster "$@" --dir "$W/c" >"$W/err" 2>&1; }
 supervisor() { head -n 1 "$W/c/$1/run/supervisor.pid"; } # node
 reads() { [ "$("$B/raftfs" -s "$W/c/$1/run/files.sock" -t "$2" cat /file 2>&1)" = text ]; } # node time
 
-cluster up --nodes 1 --base-port $((21000 + $$ % 60 * 30)) &&
+cluster up --nodes 1 --base-port $((30000 + $$ % 60 * 30)) &&
 	echo text | "$B/raftfs" -d "$W/c" put - /file || exit 1
 cluster pause n1 && ! reads n1 500ms
 ok "a paused node does not answer" $?

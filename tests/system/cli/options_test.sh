@@ -9,7 +9,7 @@ needs_fuse
 empty_world 4
 for n in 1 2; do ip -n "$NS-n$n" addr add "10.77.7.10$n/24" dev eth0; done
 listens() { in_node "$1" ss -Hltn | grep -q " $2 "; } # N address:port
-is_true() { jq -e "$1" >/dev/null; }                  # filter
+is_true() { jq -ne "input | $1" >/dev/null; }         # filter
 
 # --- the options of a new node
 as_node 1 init --address 10.77.7.101 --data-dir "$W/n1/disk" &&

@@ -6,10 +6,11 @@
 
 world 3
 start 1 2 3
-serving
+wait_until 60 serving
 make_leader 1
 
 clock() { # a Python expression over n2's clock, c
+	! leads 2 || make_leader 1
 	timeout 10 "$B/raftfs" -c "$W/n2/raftfs.conf" clock --json |
 		python3 -c 'import json, sys
 c = [n["clock"] for n in json.load(sys.stdin)["nodes"] if n["name"] == "n2"][0]

@@ -28,14 +28,15 @@ serves_local_clock() {
 		awk '{ good = $1 == 0 && $2 >= 10 && $2 < 15 && $4 >= 1 } END { exit !good }'
 }
 reads_by_lease() { on "$1" status --json | grep -o '"reads_by_lease": *[0-9]*' | tr -d '\n'; }
+# A lease may end before a second process has started.
 reads_without_a_quorum() {
 	local before
 	before=$(reads_by_lease n2)
-	on n2 cat /a && on n2 cat /a && [ "$(reads_by_lease n2)" != "$before" ]
+	on n2 cat /a /a /a /a /a /a /a /a && [ "$(reads_by_lease n2)" != "$before" ]
 }
 says_utc_is_unknown() {
 	{ on n1 status nodes --json || true; } |
-		jq -e '[.nodes[] | select(.clock == "HOLDOVER" and .utc == "UNSYNCED")] | length == 3' &&
+		jq -ne '[input.nodes[] | select(.clock == "HOLDOVER" and .utc == "UNSYNCED")] | length == 3' &&
 		[[ $(on n1 status) == *"UTC unknown"* ]]
 }
 has_fault() { on n1 status --json | jq -r ".faults[] | select(.code == \"$1\") | .fault" | grep -q "$2"; }

@@ -95,7 +95,7 @@ status_says 3 "time_sync.vmclock: $D/vmclock3: No such file"
 ok "so is a VMClock device that is configured and missing" $?
 
 set_phc a precise $((AHEAD_NS + 300000000))
-wait_until 10 status_says 1 "time_sync.refclocks: $D/a: " && has_utc 1
+wait_until 10 status_says 1 "time_sync.refclocks: $D/a: " && wait_until 10 has_utc 1
 ok "a clock that lies is outvoted and named" $?
 set_phc a gone 0
 wait_until 10 source_is 1 a 'No such device'

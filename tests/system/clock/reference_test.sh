@@ -56,7 +56,7 @@ reads_by_the_lease() { # path
 	local leader before
 	leader=$(leader_by 1) || return 1
 	before=$(reads_by_lease "$leader")
-	rfs "$leader" cat "$1" >/dev/null && rfs "$leader" cat "$1" >/dev/null &&
+	rfs "$leader" cat "$1" "$1" "$1" "$1" >/dev/null &&
 		[ "$(reads_by_lease "$leader")" -gt "$before" ]
 }
 before=$(date +%s.%N)

@@ -75,7 +75,8 @@ end_hosts() {
 
 on() { "$B/raftfs" -c "$W/$1/raftfs.conf" "${@:2}"; }
 
-of() { { on "$1" clock --json 2>/dev/null || true; } | jq -re ".nodes[0].clock | $2"; }
+# `input` fails without an answer; plain -e succeeds then in jq 1.6.
+of() { { on "$1" clock --json 2>/dev/null || true; } | jq -nre "input | .nodes[0].clock | $2"; }
 
 # Polls until the command works. The limit is ample for a busy host.
 await() {

@@ -80,7 +80,7 @@ ok "followers run in a sandbox, which lets notes to systemd pass" $?
 tree_is_whole() { on r1 clock tree >"$W/err" && grep -q '^nodes: 3, relays: 3, leaves: 3; 9 of 9' "$W/err"; }
 await tree_is_whole && grep -q '^ \{6,8\}leaves  *leaf  *4 s3 ' "$W/err"
 ok "raftfs clock tree shows every host below its source" $?
-{ on n2 clock tree --json || true; } | jq -e '[.hosts[] | select(.role == "node")] | length == 3' >"$W/err"
+{ on n2 clock tree --json || true; } | jq -ne '[input.hosts[] | select(.role == "node")] | length == 3' >"$W/err"
 ok "also on a node, and as JSON" $?
 
 # A leaf that starts while the relays work. Its group marks its packets.

@@ -26,8 +26,8 @@ follow() {
 	supervisor_pid[4]=$!
 }
 follows_only() { # name
-	remote clock --json | jq -e --arg name "$1" \
-		'.nodes[0].clock | .quality == "SYNCED" and [.peers[].name] == [$name]'
+	remote clock --json | jq -ne --arg name "$1" \
+		'input.nodes[0].clock | .quality == "SYNCED" and [.peers[].name] == [$name]'
 }
 
 start 1
