@@ -18,16 +18,17 @@ before_end() { end_hosts; }
 MARGIN_NS=20000000
 last_ns=0 fell=0
 now_ns() { echo $((${EPOCHREALTIME/[.,]/} * 1000)); }
-is_on_time() {
-	local from_ns to_ns ns
+# The file gets the time last_ns, between from_ns and to_ns of the wall clock.
+write_file() {
+	local ns
 	from_ns=$(now_ns)
 	echo x | on n3 put - /f || return 1
 	to_ns=$(now_ns)
 	ns=$(on n3 stat --json /f | grep -oP '"ctime_ns": *\K[0-9]+') || return 1
 	((ns > last_ns)) || fell=1
 	last_ns=$ns
-	((ns > from_ns - MARGIN_NS && ns < to_ns + MARGIN_NS))
 }
+is_on_time() { write_file && ((last_ns > from_ns - MARGIN_NS && last_ns < to_ns + MARGIN_NS)); }
 stays_on_time() { for _ in 1 2 3 4; do sleep 0.7 && is_on_time || return 1; done; }
 
 echo 2000 >"$W/kernel"
@@ -51,17 +52,18 @@ done
 ok "no file time went back" $fell
 
 # One reading of file time has an unknown offset, so two of them bound its rate.
+# Slow writes need a longer span to rule out the bare oscillator's 5 %.
 keeps_rate() {
-	local from_ns to_ns ns first_ns
-	is_on_time
-	first_ns=$last_ns from_ns=$(now_ns)
-	sleep 4
-	is_on_time
-	to_ns=$(now_ns) ns=$((last_ns - first_ns - to_ns + from_ns))
-	((ns > -MARGIN_NS && ns < MARGIN_NS))
+	write_file || return 1
+	local first_ns=$last_ns early_ns=$from_ns late_ns=$to_ns least_ns=0 most_ns=0
+	while ((most_ns - least_ns >= least_ns / 25)); do
+		sleep 4 && write_file || return 1
+		least_ns=$((from_ns - late_ns - MARGIN_NS)) most_ns=$((to_ns - early_ns + MARGIN_NS))
+		((last_ns - first_ns > least_ns && last_ns - first_ns < most_ns)) || return 1
+	done
 }
 ppm=([1]=50000 [2]=50000 [3]=50000)
 for n in 1 2 3; do printf 'raftfs-drift 1\n0 -47619048\n' >"$W/n$n/data/timesyncd/rate"; done
 start_nodes 'reference = "ntp" servers = "127.0.0.1:9"'
-await keeps_rate
+await write_file && await keeps_rate
 ok "after a start without servers, file time has the learnt rate" $?

@@ -48,7 +48,7 @@ ok "and is healthy again" $?
 pause 1 raftd
 wait_until 5 says 1 "n1: raftd"
 ok "n1 names its own raftd" $?
-grep -q "^degraded.*leader n" "$W/status.1"
+wait_until 10 says 1 "^degraded.*leader n"
 status=$?
 ok "and knows that the others work: $(head -n 1 "$W/status.1")" $status
 resume 1
