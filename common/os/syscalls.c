@@ -37,8 +37,11 @@ static const struct {
 	{"@write", {"write", "writev", "pwrite64", "pwritev", "pwritev2"}},
 
 	/* waiting */
-	{"@epoll", {"epoll_ctl", "epoll_wait", "epoll_pwait", "epoll_pwait2"}},
-	{"@epoll_create", {"epoll_create", "epoll_create1"}},
+	/* libev renews its set after an event for a closed descriptor that
+	 * another process still has open. */
+	{"@epoll",
+	 {"epoll_create", "epoll_create1", "epoll_ctl", "epoll_wait",
+	  "epoll_pwait", "epoll_pwait2"}},
 	{"@eventfd", {"eventfd", "eventfd2"}},
 	{"@poll",
 	 {"poll", "ppoll", "ppoll_time64", "select", "_newselect", "pselect6",

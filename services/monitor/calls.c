@@ -9,7 +9,7 @@ void calls_confine_monitor(void)
 {
 	static const char *const all[] = {
 		/* the loop, and that of libmicrohttpd */
-		"@epoll_create", "@epoll", "@eventfd", "@poll",
+		"@epoll", "@eventfd", "@poll",
 		/* HTTP, control sockets, the supervisor */
 		"socket", "bind", "listen", "@accept", "connect", "shutdown",
 		"@sockopt", "@receive", "@send",

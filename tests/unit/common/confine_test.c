@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include <errno.h>
+#include <ev.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
@@ -119,6 +120,36 @@ static void sockets_are_of_three_families_and_memory_is_data(void **state)
 {
 	(void)state;
 	assert_true(went_well(sockets_and_memory));
+}
+
+static void close_watched(struct ev_loop *loop, ev_io *io, int events)
+{
+	(void)events;
+	ev_io_stop(loop, io);
+	close(io->fd);
+}
+
+static int closes_a_shared_descriptor(void)
+{
+	static const char *const calls[] = {"@epoll", "@close", "@fcntl", NULL};
+	struct ev_loop *loop = ev_loop_new(EVBACKEND_EPOLL);
+	int ends[2];
+	ev_io io;
+
+	if (loop == NULL || pipe(ends) != 0)
+		return 1;
+	ev_io_init(&io, close_watched, dup(ends[1]), EV_WRITE);
+	ev_io_start(loop, &io);
+	confine_calls(calls);
+	for (int i = 0; i < 4; i++)
+		ev_run(loop, EVRUN_NOWAIT);
+	return ev_is_active(&io);
+}
+
+static void a_loop_survives_an_event_for_a_closed_descriptor(void **state)
+{
+	(void)state;
+	assert_true(went_well(closes_a_shared_descriptor));
 }
 
 static int pipe_fds[2];
@@ -334,6 +365,8 @@ int main(void)
 			calls_are_refused_in_threads_that_were_there_before),
 		cmocka_unit_test(the_user_cannot_allow_a_deadly_call),
 		cmocka_unit_test(sigsys_of_another_origin_ends_the_process),
+		cmocka_unit_test(
+			a_loop_survives_an_event_for_a_closed_descriptor),
 		cmocka_unit_test(a_refused_call_is_recorded),
 		cmocka_unit_test(
 			a_thread_that_blocks_sigsys_survives_a_refusal),
