@@ -76,6 +76,26 @@ static bool note_change(struct fallback *f)
 	return changed;
 }
 
+/* True: the clock returns from a time without a bound, and is behind what it
+ * showed before. A follower has no other sign that its sources began anew. */
+static bool note_return(struct fallback *f, struct interval was, bool counted,
+			int64_t raw_ns)
+{
+	const struct interval now = timesync_clock_at(&f->shown, raw_ns);
+
+	if (counted)
+		f->floor_ns = 0;
+	else if (!interval_is_empty(was))
+		f->floor_ns = was.low_ns;
+	if (interval_is_empty(now))
+		return false;
+	const bool is_back =
+		interval_is_empty(was) && now.high_ns < f->floor_ns;
+
+	f->floor_ns = now.low_ns;
+	return is_back;
+}
+
 static void cap_quality(struct timesync_clock *clock)
 {
 	if (clock->quality == TIMESYNC_SYNCED)
@@ -88,7 +108,9 @@ const struct timesync_clock *fallback_show(struct fallback *f,
 					   bool stepping, int64_t raw_ns)
 {
 	const bool was_on = f->on;
-	uint32_t disruptions = f->shown.disruptions;
+	const struct interval was = timesync_clock_at(&f->shown, raw_ns);
+	const uint32_t before = f->shown.disruptions;
+	uint32_t disruptions = before;
 
 	f->on = utc != NULL && falls_back(f, shifted, utc, stepping, raw_ns);
 	if (utc != NULL && !f->on) {
@@ -103,6 +125,7 @@ const struct timesync_clock *fallback_show(struct fallback *f,
 		new_disruptions(f, f->shown.disruptions, f->on == was_on);
 	if (has_bound(&f->shown, raw_ns))
 		disruptions += note_change(f);
+	disruptions += note_return(f, was, disruptions != before, raw_ns);
 	f->lost |= f->on;
 	f->shown.disruptions = disruptions;
 	return &f->shown;

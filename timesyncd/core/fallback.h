@@ -31,6 +31,7 @@ struct fallback {
 	int64_t bounded_ns;	     /* raw: when UTC last had a bound */
 	uint32_t source_disruptions; /* of the clock that `shown` copies */
 	uint64_t bounded_epoch; /* of the last sample with a bound; 0: none */
+	int64_t floor_ns; /* readers may have seen it under this counter */
 };
 
 /* The clock to show as of raw_ns; the result is fallback->shown. utc is NULL on

@@ -364,10 +364,30 @@ static void a_mesh_keeps_its_timeline_near_utc(void **state)
 	assert_true(carrier_follow_utc(&carrier, 600 * S, 0, &utc, &event));
 }
 
+static void a_return_to_an_earlier_time_is_a_disruption(void **state)
+{
+	const struct timesync_clock none = {0};
+	struct timesync_clock clock = {.quality = TIMESYNC_SYNCED,
+				       .offset_ns = 100 * NS_PER_SEC,
+				       .void_after_ns = INT64_MAX};
+	struct fallback fallback = {0};
+
+	(void)state;
+	for (uint32_t i = 1; i <= 4; i++) {
+		clock.epoch = i;
+		clock.offset_ns -= i == 3 ? 3 * NS_PER_SEC : 0;
+		fallback_show(&fallback, &none, NULL, false,
+			      i * NS_PER_SEC - 1);
+		fallback_show(&fallback, &clock, NULL, false, i * NS_PER_SEC);
+		assert_int_equal(fallback.shown.disruptions, i >= 3);
+	}
+}
+
 int main(void)
 {
 #define IN_WORLD(test) cmocka_unit_test_setup_teardown(test, begin, end)
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_return_to_an_earlier_time_is_a_disruption),
 		IN_WORLD(readers_keep_a_bound_while_the_server_goes_and_comes),
 		IN_WORLD(a_start_without_the_server_leaves_the_timeline),
 		IN_WORLD(a_step_of_the_server_is_no_loss),
