@@ -52,8 +52,9 @@ struct wallclocks {
 	bool unsure; /* the last order may still be on its way into the log */
 	struct wallsteer steer;
 	struct wallsteer_pace pace;
-	int64_t gap_ns; /* from this round to the next */
-	ev_timer soon;	/* for a gap that is shorter than a tick */
+	bool lacked_pace; /* at the last take_over() */
+	int64_t gap_ns;	  /* from this round to the next */
+	ev_timer soon;	  /* for a gap that is shorter than a tick */
 	/* The state that this process found, and when it first saw a later
 	 * epoch. */
 	uint64_t found_epoch;
@@ -489,16 +490,34 @@ static void ask(struct wallclocks *clocks, uint32_t node)
 					      clocks->round.began_raw_ns};
 }
 
-static void take_over(struct wallclocks *clocks, const struct present *now)
+/* 0: timesyncd knows no rate, or has not written its page yet. */
+static int32_t learnt_ppb(const struct runtime *rt)
 {
-	struct filetime_order order;
 	struct clock_sample sample;
 
+	return has_reference(rt) && runtime_read_clock(rt, &sample)
+		       ? sample.learnt_ppb
+		       : 0;
+}
+
+/* After a start, the election may come before timesyncd tells its rate. */
+static bool is_take_over_due(const struct wallclocks *clocks,
+			     const struct present *now)
+{
+	return clocks->round.epoch != now->epoch ||
+	       (clocks->lacked_pace && clocks->measured_epoch != now->epoch &&
+		learnt_ppb(clocks->deps.rt) != 0);
+}
+
+static void take_over(struct wallclocks *clocks, const struct present *now)
+{
+	const int32_t ppb = learnt_ppb(clocks->deps.rt);
+	struct filetime_order order;
+
 	/* After a start there is no measured pace. */
-	if (clocks->pace.error_ppb == 0 && has_reference(clocks->deps.rt) &&
-	    runtime_read_clock(clocks->deps.rt, &sample) &&
-	    sample.learnt_ppb != 0)
-		clocks->pace.ppb = sample.learnt_ppb;
+	if (clocks->pace.error_ppb == 0 && ppb != 0)
+		clocks->pace.ppb = ppb;
+	clocks->lacked_pace = clocks->pace.error_ppb == 0 && ppb == 0;
 	clocks->steer = (struct wallsteer){0};
 	set_gap(clocks, ROUND_SOONEST_NS);
 	if (may_turn(clocks) &&
@@ -512,7 +531,7 @@ static void begin_round(struct wallclocks *clocks, const struct present *now)
 	const struct member *self =
 		members_find(members, runtime_self(clocks->deps.rt));
 
-	if (clocks->round.epoch != now->epoch)
+	if (is_take_over_due(clocks, now) && !clocks->proposing)
 		take_over(clocks, now);
 	else
 		set_gap(clocks, 2 * clocks->gap_ns);
@@ -542,7 +561,7 @@ static bool is_round_due(const struct wallclocks *clocks,
 		bound_ns > 0 ? wallsteer_room_ns(bound_ns) : FILETIME_STEP_NS;
 
 	/* take_over() may propose, and only one proposal is under way. */
-	if (round->epoch != now->epoch)
+	if (is_take_over_due(clocks, now))
 		return !clocks->proposing;
 	/* A new round drops the answers that are on their way. */
 	if (age_ns < ROUND_AGAIN_NS)
