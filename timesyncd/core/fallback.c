@@ -10,6 +10,8 @@
 #define LEAVE_BEFORE_NS (3 * NS_PER_SEC / 2)
 /* More than that, so that a bound near its end causes one change only. */
 #define RETURN_FOR_NS (8 * NS_PER_SEC)
+/* An epoch that was shown for too long may have gained this on the next. */
+#define HANDOVER_NS (500 * NS_PER_MS)
 
 static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
 {
@@ -76,8 +78,8 @@ static bool note_change(struct fallback *f)
 	return changed;
 }
 
-/* True: the clock returns from a time without a bound, and is behind what it
- * showed before. A follower has no other sign that its sources began anew. */
+/* True: the clock is behind what it showed before. A follower has no other sign
+ * that its sources began anew. */
 static bool note_return(struct fallback *f, struct interval was, bool counted,
 			int64_t raw_ns)
 {
@@ -90,7 +92,8 @@ static bool note_return(struct fallback *f, struct interval was, bool counted,
 	if (interval_is_empty(now))
 		return false;
 	const bool is_back =
-		interval_is_empty(was) && now.high_ns < f->floor_ns;
+		now.high_ns <
+		f->floor_ns - (interval_is_empty(was) ? 0 : HANDOVER_NS);
 
 	f->floor_ns = now.low_ns;
 	return is_back;

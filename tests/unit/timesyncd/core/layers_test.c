@@ -381,6 +381,10 @@ static void a_return_to_an_earlier_time_is_a_disruption(void **state)
 		fallback_show(&fallback, &clock, NULL, false, i * NS_PER_SEC);
 		assert_int_equal(fallback.shown.disruptions, i >= 3);
 	}
+	clock.epoch++;
+	clock.offset_ns -= NS_PER_SEC;
+	fallback_show(&fallback, &clock, NULL, false, 5 * NS_PER_SEC);
+	assert_int_equal(fallback.shown.disruptions, 2);
 }
 
 int main(void)
