@@ -51,6 +51,15 @@ static bool is_own_drift(const DistributedFs__TimesyncStatus *clock,
 	return seen->time_port == 0 || (alike > 1 && 2 * alike > heard);
 }
 
+/* The observer measures the peer's rate against its own. Its own rate against
+ * the peer's is the reciprocal. */
+static double drift_ppm(const DistributedFs__TimesyncPeer *peer, bool own)
+{
+	double drift = peer->drift_ppb / 1e9;
+
+	return 1e6 * fabs(own ? drift / (1 + drift) : drift);
+}
+
 static bool has_drift_fault(const struct verdict *verdict, const char *node)
 {
 	for (size_t i = 0; i < verdict->fault_count; i++)
@@ -76,7 +85,7 @@ void checks_drift(struct findings *found, const struct collect_node *node)
 		SAY(fault->fault,
 		    "%s: its clock runs %.1f ppm %s than that of %s, beyond "
 		    "time_sync.drift_threshold",
-		    name, fabs(peer->drift_ppb / 1000.0),
+		    name, drift_ppm(peer, own),
 		    (peer->drift_ppb > 0) != own ? "faster" : "slower",
 		    own ? peer->name : collect_name(node));
 		SAY(fault->next,

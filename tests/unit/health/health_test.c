@@ -439,6 +439,9 @@ static void a_drift_against_a_reference_is_the_nodes_own(void **state)
 	assert_non_null(strstr(verdict.faults[0].fault,
 			       "n1: its clock runs 150.0 ppm slower than that "
 			       "of 192.0.2.1"));
+	s.clocks[0].peers[1]->drift_ppb = -148148148; /* 0.92 / 1.08 */
+	health_check(&s.nodes, "", &verdict);
+	assert_non_null(strstr(verdict.faults[0].fault, "173913.0 ppm faster"));
 	s.clocks[0].peers[1]->reach = 0;
 	health_check(&s.nodes, "", &verdict);
 	assert_int_equal(verdict.fault_count, 0);
