@@ -102,9 +102,8 @@ static void name_voices(struct timesync *t, int64_t raw_ns,
 
 		/* A node whose own clock broke cannot tell which peers are
 		 * wrong. */
-		if (lies && state_is_news(t, raw_ns, peer) &&
-		    (peer->truechimer ||
-		     (!t->disrupted && peer->why != falseticker)))
+		if (lies && !t->disrupted && state_is_news(t, raw_ns, peer) &&
+		    peer->why != falseticker)
 			story(&t->config.story,
 			      "node %" PRIu32 " is a falseticker", peer->id);
 		peer->truechimer = agrees;
