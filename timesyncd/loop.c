@@ -19,6 +19,7 @@
 #include "proto/handout.h"
 #include "proto/sockets.h"
 #include "timesyncd/calls.h"
+#include "timesyncd/core/polling.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/tierline.h"
 #include "timesyncd/daemon.h"
@@ -149,6 +150,21 @@ static void host_asked_by(void *ctx, uint32_t peer)
 	struct daemon *daemon = ctx;
 
 	timesync_asked_by(daemon->layers.timeline, peer);
+}
+
+static bool host_warns(void *ctx)
+{
+	const struct daemon *daemon = ctx;
+
+	return polling_warns(daemon->timesync, clock_raw_ns());
+}
+
+static void host_warned_by(void *ctx, uint32_t peer)
+{
+	struct daemon *daemon = ctx;
+
+	if (polling_warned_by(daemon->timesync, peer, clock_raw_ns()))
+		step_tick(daemon);
 }
 
 /* The round trip without the time that the peer took to answer. The peer's
@@ -605,6 +621,8 @@ static enum rfs_err open_all(struct daemon *daemon)
 		.utc = has_reference(daemon) ? host_clock : NULL,
 		.hears = host_hears,
 		.asked_by = host_asked_by,
+		.warns = host_warns,
+		.warned_by = host_warned_by,
 		.replied = host_replied,
 		.refined = host_refined,
 		.wants_follow_up = host_wants_follow_up,

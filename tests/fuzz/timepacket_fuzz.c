@@ -110,14 +110,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 	struct timepacket_head head;
 	struct packet_answer answer;
 	struct auth auth = { .secret = { 1 }, .cluster_id = "fuzz" };
-	bool follow_up;
 
 	if (timepacket_head_decode(data, bytes, &head) == RFS_ERR_OK) {
 		/* Nobody sealed it. */
 		if (auth_check(&auth, &head, data) == RFS_ERR_OK)
 			abort();
-		(void)!packet_parse_request(data, &head, &follow_up,
-					    &(bool){false});
+		(void)!packet_parse_request(data, &head,
+					    &(struct packet_flags){0});
 		(void)!packet_parse_follow_up(data, &head, &answer.t3_ns);
 		(void)!packet_parse_reply(data, &head, &answer);
 		show_shift((struct bytes){data + TIMEPACKET_BODY_AT,

@@ -7,6 +7,8 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
+#define CONFIRMING_ANSWERS 3
+
 /* raftd reads the timeline's bound, and may assume no more than rho. */
 static int64_t growth_ppb(const struct timesync *t)
 {
@@ -27,6 +29,8 @@ static void choose_range(struct timesync *t)
 	struct rate_range own = allow(t, rate_gauge_mean(&t->ageing.gauge));
 	struct rate_range derived = t->ageing.derived;
 
+	if (t->ageing.stage == AGEING_TENTATIVE)
+		own = rate_hull(own, rate_within(t->limits.rho_ppb));
 	if (!rate_meets(own, derived))
 		own = rate_hull(own, derived);
 	else if (rate_width_ppb(derived) < rate_width_ppb(own))
@@ -40,6 +44,12 @@ void ageing_forget(struct timesync *t)
 {
 	t->ageing = (struct ageing){.derived = rate_within(RATE_PAIR_MAX_PPB)};
 	choose_range(t);
+}
+
+void ageing_doubt(struct timesync *t)
+{
+	if (t->ageing.stage == AGEING_TENTATIVE)
+		t->ageing.gauge = (struct rate_gauge){0};
 }
 
 void ageing_measure(struct timesync *t)
@@ -92,6 +102,7 @@ static bool ask_references(struct timesync *t, int64_t raw_ns,
 			   struct rate_range *range)
 {
 	struct ballot ballot = {.count = 0};
+	uint32_t confirming = 0;
 	bool heard = false;
 
 	for (uint32_t i = 0; i < t->peer_count; i++) {
@@ -100,12 +111,17 @@ static bool ask_references(struct timesync *t, int64_t raw_ns,
 		if (!state_has_vote(t, peer) || peer->outvoted_ns != 0)
 			continue;
 		heard |= peer_bears_witness(peer, t->epoch.number, raw_ns);
+		confirming += peer->filter.in_a_row >= CONFIRMING_ANSWERS;
 		cast(&ballot, peer->claim.valid
 				      ? filter_mean_rate(&peer->filter)
 				      : rate_within(RATE_PAIR_MAX_PPB));
 	}
 	if (!heard || !count_ballot(&ballot, range))
 		return false;
+	if (2 * confirming > ballot.count)
+		t->ageing.stage = AGEING_CONFIRMED;
+	else if (t->ageing.stage == AGEING_UNKNOWN)
+		t->ageing.stage = AGEING_TENTATIVE;
 	t->ageing.likely_ppb = rate_nearest_ppb(*range, 0);
 	*range = rate_hull(allow(t, *range), rate_within(t->limits.rho_ppb));
 	return true;
@@ -145,6 +161,8 @@ void ageing_derive(struct timesync *t, int64_t raw_ns, int leader)
 		 !ask_nodes(t, raw_ns, &range))
 		return;
 	t->ageing.derived = range;
+	if (t->utc.relay != 0)
+		t->ageing.stage = AGEING_CONFIRMED;
 	/* The gauge may have taken an early step for a rate. */
 	if (!rate_meets(range, rate_gauge_mean(&t->ageing.gauge)))
 		t->ageing.gauge = (struct rate_gauge){0};

@@ -166,6 +166,7 @@ static void append(struct filter *filter, const struct exchange_sample *sample,
 		merge(&filter->ring[last], sample, filter_rate(filter, rho_ppb));
 		return;
 	}
+	filter->in_a_row++;
 	filter->ring[filter->next_index] = *sample;
 	filter->next_index = (filter->next_index + 1) % filter->capacity;
 	if (filter->count < filter->capacity)
@@ -179,6 +180,7 @@ void filter_keep_newest(struct filter *filter)
 	if (newest == NULL)
 		return;
 	filter->count = 1;
+	filter->in_a_row = 1;
 	filter->gauge = (struct rate_gauge){0};
 	rate_gauge_add(&filter->gauge, newest->at_ns, newest->proven, 0);
 }

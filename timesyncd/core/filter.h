@@ -30,6 +30,7 @@ struct filter {
 	uint32_t capacity; /* 1..FILTER_HISTORY_MAX */
 	uint32_t count;
 	uint32_t next_index;
+	uint64_t in_a_row; /* samples that fit one rate; a burst is one */
 	struct rate_gauge gauge;
 	struct corridor corridor;
 	struct tracker tracker; /* refines the corridor on long queues */

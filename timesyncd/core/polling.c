@@ -12,6 +12,8 @@
 #define GROWTH_PARTS 8
 /* Rounds come up to this part later, so that hosts do not stay in step. */
 #define JITTER_PARTS 32
+/* A warning outlasts the timeouts of lost requests. */
+#define WARNING_NS (3 * NS_PER_SEC)
 
 bool polling_is_public_address(const uint8_t *address, size_t bytes)
 {
@@ -96,6 +98,43 @@ static void begin_asking(struct timesync *t, int64_t raw_ns)
 			filter_expect_drift(&t->peers[i].filter,
 					    t->discipline.coast_ppb);
 	}
+}
+
+/* -- warnings -------------------------------------------------------------- */
+
+void polling_note_step(struct timesync *t, int64_t raw_ns)
+{
+	if (!t->polling.asking || relapse_is_habit(&t->utc.steps, raw_ns))
+		return;
+	t->polling.warns_until_ns = raw_ns + WARNING_NS;
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_gap_ns[i] == 0)
+			schedule_hurry(&t->peers[i].schedule, raw_ns);
+}
+
+bool polling_warns(const struct timesync *t, int64_t raw_ns)
+{
+	return raw_ns < t->polling.warns_until_ns;
+}
+
+/* The relay may be the one that is broken, so the extrapolation stays. */
+bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns)
+{
+	struct peer *relay = state_peer(t, id);
+
+	if (relay == NULL || id != t->utc.relay ||
+	    (t->utc.warned_ns != 0 &&
+	     raw_ns - t->utc.warned_ns < POLLING_LEAST_NS))
+		return false;
+	t->utc.warned_ns = raw_ns;
+	t->refresh_ns = raw_ns;
+	relay->claim.valid = false;
+	schedule_hurry(&relay->schedule, raw_ns);
+	/* A server that this node has never asked may open a dispute too. */
+	for (uint32_t i = 0; i < t->peer_count; i++)
+		if (t->config.peer_public[i] && t->peers[i].heard_ns == 0)
+			t->peers[i].party.agreed = true;
+	return true;
 }
 
 /* -- the interval ---------------------------------------------------------- */

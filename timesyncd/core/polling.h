@@ -15,6 +15,9 @@
  *    the noise of the path allow, and no further than a configured interval.
  *  - A silent server gets two retries after 64 s, then ever fewer.
  *  - A kiss of death RATE doubles the interval, and ends the start.
+ *
+ * Resting nodes have their bounds from the asking node. When the servers prove
+ * its bound wrong, it warns them, and they ask the servers themselves.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_POLLING_H
 #define RAFTFS_TIMESYNCD_CORE_POLLING_H
@@ -47,10 +50,11 @@ struct polling_server {
 /* All zero at the start. */
 struct polling {
 	bool asking;
-	bool resting;	     /* neither: the other nodes are awaited */
-	int64_t since_ns;    /* raw: asking since */
-	int64_t round_ns;    /* raw: the last round began */
-	int64_t interval_ns; /* from then to the next round */
+	bool resting;		/* neither: the other nodes are awaited */
+	int64_t since_ns;	/* raw: asking since */
+	int64_t round_ns;	/* raw: the last round began */
+	int64_t interval_ns;	/* from then to the next round */
+	int64_t warns_until_ns; /* raw */
 };
 
 /* True unless the address is a loopback, link-local or private one (RFC 1918,
@@ -59,6 +63,16 @@ bool polling_is_public_address(const uint8_t *address, size_t bytes);
 
 /* Before any request: decides whether this node asks, and begins rounds. */
 void polling_update(struct timesync *t, int64_t raw_ns);
+
+/* The references have proved the bound wrong. */
+void polling_note_step(struct timesync *t, int64_t raw_ns);
+
+/* True: a request to a node carries the warning. */
+bool polling_warns(const struct timesync *t, int64_t raw_ns);
+
+/* A request of the node with that id carried it. True: a TICK is due at once.
+ */
+bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns);
 
 /* The raw instant of the next request to the public server at that index;
  * INT64_MAX while this node does not ask. */

@@ -323,6 +323,9 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 	count_misses(t, raw_ns, peer, had_reference);
 	if (peer->refusal == NULL)
 		dispute_note_answer(t, peer, exchange->t1_ns, raw_ns);
+	if (reference_is_id(peer->id) && peer->contradicted_ns == raw_ns &&
+	    !peer->party.dissents)
+		ageing_doubt(t);
 	patterns_watch_proofs(&peer->patterns, &peer->filter,
 			      t->config.drift_threshold * 1e6, peer->id,
 			      &t->config.story);

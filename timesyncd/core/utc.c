@@ -522,6 +522,7 @@ struct utc_verdict utc_judge(struct timesync *t, int64_t raw_ns,
 	note_outvoted(t, raw_ns, voices, &got);
 	if (got.stepped) {
 		tell_step(t, raw_ns, selected->truth);
+		polling_note_step(t, raw_ns);
 		forget_rates(t);
 		forget_truth(t);
 		if (chosen >= 0)

@@ -42,8 +42,9 @@ struct utc {
 	int64_t seen_ns; /* latest cluster time that had a bound; 0: none */
 	bool wild;	 /* a large step waits for confirmation */
 	int64_t wild_since_ns;
-	bool backed;	/* by references or relays, at the last judgement */
-	uint32_t relay; /* id of the relay that is followed; 0: none */
+	bool backed;	   /* by references or relays, at the last judgement */
+	uint32_t relay;	   /* id of the relay that is followed; 0: none */
+	int64_t warned_ns; /* raw: a relay's warning last counted; 0: never */
 	struct relapse steps; /* only the first few are logged */
 };
 

@@ -96,7 +96,7 @@ static void fill(uint8_t packet[TIMEPACKET_BYTES], struct timepacket_head *head,
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    struct timepacket_head *head, int64_t cluster_ns,
 		    uint64_t last_nonce, int64_t last_elapsed_ns,
-		    bool follow_up)
+		    bool follow_up, bool warns)
 {
 	DistributedFs__TimeRequest request = DISTRIBUTED_FS__TIME_REQUEST__INIT;
 
@@ -105,6 +105,7 @@ void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 	request.last_elapsed_ns = last_elapsed_ns;
 	request.follow_up = follow_up;
 	request.layered = true;
+	request.warns = warns;
 	fill(packet, head, &request.base);
 }
 
@@ -158,7 +159,7 @@ void packet_reply(uint8_t packet[TIMEPACKET_BYTES],
 
 enum rfs_err packet_parse_request(const uint8_t *packet,
 				  const struct timepacket_head *head,
-				  bool *follow_up, bool *layered)
+				  struct packet_flags *flags)
 {
 	DistributedFs__TimeRequest *request =
 		distributed_fs__time_request__unpack(
@@ -166,8 +167,9 @@ enum rfs_err packet_parse_request(const uint8_t *packet,
 
 	if (request == NULL)
 		return RFS_ERR_INVALID;
-	*follow_up = request->follow_up;
-	*layered = request->layered;
+	flags->follow_up = request->follow_up;
+	flags->layered = request->layered;
+	flags->warns = request->warns;
 	distributed_fs__time_request__free_unpacked(request, NULL);
 	return RFS_ERR_OK;
 }

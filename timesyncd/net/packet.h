@@ -12,11 +12,16 @@
 #include "proto/timepacket.h"
 #include "timesyncd/core/timesync.h"
 
+/* See TimeRequest. */
+struct packet_flags {
+	bool follow_up, layered, warns;
+};
+
 /* Write header and request into packet; padded, not sealed. */
 void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 		    struct timepacket_head *head, int64_t cluster_ns,
 		    uint64_t last_nonce, int64_t last_elapsed_ns,
-		    bool follow_up);
+		    bool follow_up, bool warns);
 
 /* Likewise a follow-up: the kernel's T3 of the reply with head's nonce. */
 void packet_follow_up(uint8_t packet[TIMEPACKET_BYTES],
@@ -51,7 +56,7 @@ void packet_reply(uint8_t packet[TIMEPACKET_BYTES],
 /* INVALID: no such message in the body. */
 RFS_MUST_USE enum rfs_err packet_parse_request(const uint8_t *packet,
 					       const struct timepacket_head *head,
-					       bool *follow_up, bool *layered);
+					       struct packet_flags *flags);
 RFS_MUST_USE enum rfs_err
 packet_parse_follow_up(const uint8_t *packet,
 		       const struct timepacket_head *head, int64_t *t3_ns);

@@ -238,7 +238,8 @@ static void send_request(struct peer_link *link)
 	packet_request(packet, &head,
 		       cluster_now_ns(host->clock(host->ctx), clock_raw_ns()),
 		       link->last_nonce, link->last.t4_ns - link->last.t1_ns,
-		       link->asks_follow_up);
+		       link->asks_follow_up,
+		       host->warns != NULL && host->warns(host->ctx));
 	auth_seal(&link->auth, &head, packet);
 	/* Last: T1 is not in the packet, so its making costs no accuracy. */
 	link->departed_wall_ns = 0;
@@ -373,7 +374,7 @@ static void on_request(struct peer_link *link,
 		       const uint8_t *packet, int64_t t2_ns)
 {
 	struct peers *peers = link->peers;
-	bool layered;
+	struct packet_flags flags;
 
 	if (!knows(link, head) || !is_for_this_boot(peers, head)) {
 		on_hello(link, head);
@@ -383,12 +384,14 @@ static void on_request(struct peer_link *link,
 		peers->counters.refused_replay++;
 		return;
 	}
-	if (packet_parse_request(packet, head, &link->owes_follow_up,
-				 &layered) != RFS_ERR_OK) {
+	if (packet_parse_request(packet, head, &flags) != RFS_ERR_OK) {
 		peers->counters.refused_other++;
 		return;
 	}
-	send_reply(link, head, t2_ns, layered);
+	link->owes_follow_up = flags.follow_up;
+	send_reply(link, head, t2_ns, flags.layered);
+	if (flags.warns && peers->host.warned_by != NULL)
+		peers->host.warned_by(peers->host.ctx, link->id);
 }
 
 static void learn_boot(struct peer_link *link,

@@ -32,6 +32,10 @@ struct peers_host {
 	uint32_t (*hears)(void *ctx);
 	/* A request of this node is being answered. May be NULL. */
 	void (*asked_by)(void *ctx, uint32_t peer);
+	/* Whether the next request carries a warning, and the arrival of one
+	 * (core/polling.h). May be NULL. */
+	bool (*warns)(void *ctx);
+	void (*warned_by)(void *ctx, uint32_t peer);
 	/* An exchange is complete; borrowed for the call. */
 	void (*replied)(void *ctx, const struct timesync_exchange *exchange);
 	/* The exchange before, with a later T3: that of the kernel, which came

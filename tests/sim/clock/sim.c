@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "tests/sim/clock/links.h"
 #include "tests/sim/clock/server.h"
+#include "timesyncd/core/polling.h"
 #include "timesyncd/core/reference.h"
 
 #define TIMEOUT_NS NS_PER_SEC
@@ -141,6 +142,7 @@ static void ask(struct sim *sim, struct node *node, uint32_t peer_id)
 		.from = node->index,
 		.number = ++sim->numbers,
 		.follow_up = timesync_wants_follow_up(node->timesync, peer_id),
+		.warns = polling_warns(node->timesync, raw(sim, node)),
 		.exchange.t1_ns = raw(sim, node),
 	};
 	struct sim_event timeout = request;
@@ -466,6 +468,10 @@ static void happen(struct sim *sim, const struct sim_event *event)
 		break;
 	case SIM_REQUEST:
 		serve(sim, event);
+		if (event->warns &&
+		    polling_warned_by(node->timesync, event->from + 1,
+				      raw(sim, node)))
+			step(sim, node, &tick);
 		break;
 	case SIM_REPLY:
 		take_reply(sim, event);

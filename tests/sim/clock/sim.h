@@ -81,6 +81,7 @@ struct sim_event {
 	uint32_t from; /* index: the other end */
 	uint64_t number;
 	bool follow_up;	     /* REQUEST: one is wanted */
+	bool warns;	     /* REQUEST: see polling.h */
 	int64_t departed_ns; /* REPLY: the sender's raw then */
 	uint64_t boot; /* TICK, TIMEOUT, LOOK: of one life of the core */
 	struct timesync_exchange exchange;

@@ -8,6 +8,7 @@
 #include "timesyncd/core/reference.h"
 
 #define OSCILLATOR_MAX_PPB 100000000
+#define ORDINARY_PPB	   190000
 /* A node that rests learns of a pause from the servers after two retries. */
 #define RELAYED_NS (200 * NS_PER_SEC)
 /* Every source has been heard again so long after a pause or a restart. */
@@ -74,6 +75,23 @@ static void pause_unseen(struct sim *sim, struct node *node)
 	tell(sim, node->index, "pause", (double)by_ns / 1e9);
 }
 
+/* Between the first two answers, and short enough to pass for a rate. The bound
+ * is promised then only for an ordinary oscillator. */
+static void pause_early(struct sim *sim, const struct node *node)
+{
+	if (sim->count > 1 || fabs(node->rate_ppb) > ORDINARY_PPB ||
+	    count_unsynced(sim) > 0)
+		return;
+
+	double by_s = 0.1 + 0.1 * prng_unit(&sim->prng);
+
+	sim->pool.leapt_ns += llround(by_s * 1e9);
+	sim->storm.blind = 1;
+	sim->storm.shown_ns = 0;
+	sim->fault_ns = sim->now_ns;
+	tell(sim, node->index, "early pause", by_s);
+}
+
 /* The last server, or the last node, lies at times. */
 static void draw_lie(struct sim *sim)
 {
@@ -110,7 +128,7 @@ static void draw_fault(struct sim *sim, struct node *node, uint32_t second)
 		tell(sim, node->index, "restart", 1);
 		sim_stop(sim, node->index);
 		sim_start(sim, node->index);
-		storm->paused_s = second;
+		storm->paused_s = storm->started_s = second;
 		if (elects && node->index == sim_carrier(sim))
 			sim_elect(sim, node->index);
 	} else if (elects && node->index + 1 < sim->count &&
@@ -147,6 +165,8 @@ void storm_second(struct sim *sim, uint32_t second)
 		set_outage(sim, node, false);
 	if (storm->shown_ns != 0 && sim->now_ns - storm->shown_ns > RELAYED_NS)
 		storm->blind = 0;
+	if (second == storm->started_s + 1)
+		pause_early(sim, node);
 	if (storm->blind != 0)
 		storm->paused_s = second;
 	else if (left_s > STORM_CALM_S)

@@ -16,9 +16,10 @@
 struct sim;
 
 struct storm {
-	uint32_t blind;	   /* bits by index: paused, and no answer since */
-	uint32_t paused_s; /* the last second in which a node was blind */
-	int64_t shown_ns;  /* true time: a server first showed the pause; 0 */
+	uint32_t blind;	    /* bits by index: paused, and no answer since */
+	uint32_t paused_s;  /* the last second in which a node was blind */
+	int64_t shown_ns;   /* true time: a server first showed the pause; 0 */
+	uint32_t started_s; /* the last start of a node */
 	uint32_t outage_until_s;
 	uint32_t unsynced_s; /* at the end of the calm, summed over nodes */
 };

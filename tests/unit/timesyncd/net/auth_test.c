@@ -50,7 +50,7 @@ static struct timepacket_head sealed(const struct auth *auth,
 		.nonce = 0x1122334455667788,
 	};
 
-	packet_request(packet, &head, 42, 0, 0, false);
+	packet_request(packet, &head, 42, 0, 0, false, false);
 	auth_seal(auth, &head, packet);
 	return head;
 }
@@ -68,8 +68,8 @@ static void what_one_seals_the_other_accepts(void **state)
 	assert_int_equal(head.counter, 77);
 	assert_int_equal(head.nonce, 0x1122334455667788);
 	assert_int_equal(auth_check(&pair.b, &head, packet), RFS_ERR_OK);
-	assert_int_equal(packet_parse_request(packet, &head, &(bool){false},
-					      &(bool){false}),
+	assert_int_equal(packet_parse_request(packet, &head,
+					      &(struct packet_flags){0}),
 			 RFS_ERR_OK);
 }
 
