@@ -30,6 +30,8 @@ static void a_single_host_keeps_its_bound(void **state)
 	run_storm("storm_host", FIRST_SEED, 10);
 	/* A long pause between the second answer and the third. */
 	run_storm("storm_host", 39, 1);
+	/* The last server to fall silent must not decide alone. */
+	run_storm("storm_mixed", 10, 1);
 	run_storm("storm_mixed", FIRST_SEED, 6);
 	run_storm("storm_own", FIRST_SEED, 2);
 }
