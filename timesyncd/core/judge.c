@@ -106,6 +106,7 @@ static void name_voices(struct timesync *t, int64_t raw_ns,
 		    peer->why != falseticker)
 			story(&t->config.story,
 			      "node %" PRIu32 " is a falseticker", peer->id);
+		peer->party.agreed |= agrees && !peer->truechimer;
 		peer->truechimer = agrees;
 		peer->party.agreed &= !lies;
 		if (agrees)

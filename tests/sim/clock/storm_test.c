@@ -32,6 +32,7 @@ static void a_single_host_keeps_its_bound(void **state)
 	run_storm("storm_host", 39, 1);
 	/* The last server to fall silent must not decide alone. */
 	run_storm("storm_mixed", 10, 1);
+	run_storm("storm_mixed", 57, 1);
 	run_storm("storm_mixed", FIRST_SEED, 6);
 	run_storm("storm_own", FIRST_SEED, 2);
 }
