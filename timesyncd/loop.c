@@ -145,11 +145,11 @@ static uint32_t host_hears(void *ctx)
 	return daemon->meshed ? carrier_hears(&daemon->carrier) : 0;
 }
 
-static void host_asked_by(void *ctx, uint32_t peer)
+static void host_asked_by(void *ctx, uint32_t peer, bool unsynced)
 {
 	struct daemon *daemon = ctx;
 
-	timesync_asked_by(daemon->layers.timeline, peer);
+	timesync_asked_by(daemon->layers.timeline, peer, unsynced);
 }
 
 static bool host_warns(void *ctx)

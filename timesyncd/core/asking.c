@@ -183,12 +183,17 @@ static void ask_again_soon(struct timesync *t, int64_t raw_ns)
 	}
 }
 
-void timesync_asked_by(struct timesync *t, uint32_t id)
+void timesync_asked_by(struct timesync *t, uint32_t id, bool unsynced)
 {
 	struct peer *peer = state_peer(t, id);
 
-	if (peer != NULL)
-		peer->asked_us_ns = t->clock.asof_ns;
+	if (peer == NULL)
+		return;
+	peer->asked_us_ns = t->clock.asof_ns;
+	/* The cause may be a jump of our clock, which only an answer shows. */
+	if (unsynced && t->epoch.meshed && t->epoch.carried)
+		peer->schedule.next_ns =
+			MIN(peer->schedule.next_ns, t->clock.asof_ns);
 }
 
 /* The leader asks seldom, but its followers ask it as often as target_bound

@@ -222,6 +222,9 @@ static void follow(struct timesync *t, int64_t raw_ns)
 		denied = verdict.denied;
 	} else {
 		got = vote_judge(t, &self, voices, leader);
+		if (got.verdict == SELECT_SELF_BROKE &&
+		    state_suspects_carrier(t, raw_ns))
+			got.verdict = SELECT_LEADER_BROKE;
 		if (got.verdict == SELECT_AGREED || got.verdict == SELECT_ALONE)
 			discipline_aim(&t->discipline, got.truth);
 	}

@@ -8,6 +8,8 @@
 
 /* Published clocks older than this are history, not testimony. */
 #define CLOCK_AGE_MAX_NS (INT64_C(1) << 50)
+/* Contradictions this close together have one cause. */
+#define SAME_CAUSE_NS (5 * NS_PER_SEC)
 
 void peer_init(struct peer *peer, uint32_t id, uint32_t history_size,
 	       int32_t drift_ppb, int64_t raw_ns)
@@ -117,6 +119,12 @@ static void note_contradiction(struct peer *peer, int64_t raw_ns)
 {
 	peer->contradictions++;
 	peer->contradicted_ns = raw_ns;
+}
+
+bool peer_just_contradicted(const struct peer *peer, int64_t raw_ns)
+{
+	return peer->contradicted_ns != 0 &&
+	       raw_ns - peer->contradicted_ns < SAME_CAUSE_NS;
 }
 
 static void note_tcp(struct peer *peer,

@@ -108,6 +108,9 @@ enum peer_verdict peer_take_served(struct peer *peer,
 				   struct interval *held,
 				   struct interval *met);
 
+/* An exchange of the last few seconds was CONTRADICTED. */
+bool peer_just_contradicted(const struct peer *peer, int64_t raw_ns);
+
 /* The claim speaks of this epoch and its maker still answers. */
 bool peer_bears_witness(const struct peer *peer, uint64_t epoch,
 			int64_t raw_ns);

@@ -51,6 +51,22 @@ bool state_is_news(const struct timesync *t, int64_t raw_ns,
 	       !relapse_is_habit(&peer->relapse, raw_ns);
 }
 
+bool state_suspects_carrier(const struct timesync *t, int64_t raw_ns)
+{
+	uint32_t steady = 1;
+	bool jumped = false;
+
+	for (uint32_t i = 0; t->epoch.meshed && i < t->peer_count; i++) {
+		const struct peer *peer = &t->peers[i];
+
+		if (peer_just_contradicted(peer, raw_ns))
+			jumped |= peer->id == t->epoch.leader;
+		else if (peer->chosen && schedule_is_reachable(&peer->schedule))
+			steady++;
+	}
+	return jumped && steady >= state_majority(t);
+}
+
 bool state_has_vote(const struct timesync *t, const struct peer *peer)
 {
 	if (t->config.peer_gap_ns[peer - t->peers] == 0)

@@ -18,6 +18,7 @@ struct epoch {
 	uint32_t leader; /* 0: none known */
 	bool leads;	 /* this node is the reference */
 	bool carried;	 /* by our raw clock: we lead, or led, this epoch */
+	bool meshed;	 /* the leader is the carrier of a mesh */
 	bool broken;	 /* its carrier said so itself */
 	int64_t offset_ns; /* carried: cluster minus raw, exactly */
 };
@@ -80,6 +81,11 @@ struct peer *state_peer(struct timesync *t, uint32_t id);
  * for it, a few times only. */
 bool state_is_news(const struct timesync *t, int64_t raw_ns,
 		   const struct peer *peer);
+
+/* In a mesh, the carrier's raw clock has just jumped against ours, and the clocks
+ * of a majority have not. They count without a claim: a node withdraws its claim
+ * when it sees that jump. */
+bool state_suspects_carrier(const struct timesync *t, int64_t raw_ns);
 
 /* The peer is a reference, and counts for their majority. A silent one does so
  * until another has answered since. Otherwise, when all fall silent, the old

@@ -25,9 +25,6 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/* Contradictions this close together have one cause. */
-#define SAME_CAUSE_NS (5 * NS_PER_SEC)
-
 static void take_settings(struct timesync *t,
 			  const struct timesync_config *config)
 {
@@ -176,8 +173,7 @@ static bool contradicted_by_most(const struct timesync *t, int64_t raw_ns)
 		if (t->config.peer_public[i])
 			continue;
 		asked++;
-		if (t->peers[i].contradicted_ns == 0 ||
-		    raw_ns - t->peers[i].contradicted_ns >= SAME_CAUSE_NS ||
+		if (!peer_just_contradicted(&t->peers[i], raw_ns) ||
 		    relapse_is_habit(&t->peers[i].relapse, raw_ns))
 			continue;
 		count++;
@@ -337,8 +333,9 @@ static void on_reply(struct timesync *t, int64_t raw_ns,
 
 	bool wanting = t->epoch.number != 0 && !t->epoch.carried &&
 		       peer->id == t->epoch.leader &&
-		       !(peer->claim.valid &&
-			 peer->claim.epoch == t->epoch.number);
+		       (!peer->claim.valid ||
+			peer->claim.epoch != t->epoch.number ||
+			state_suspects_carrier(t, raw_ns));
 	schedule_answered(&peer->schedule, raw_ns, pace_interval_ns(t, peer),
 			  wanting, &t->prng);
 }
@@ -407,6 +404,7 @@ static void on_epoch(struct timesync *t, const struct timesync_event *event)
 	if (new_epoch)
 		begin_epoch(t, event->epoch.epoch);
 	t->epoch.leader = leader;
+	t->epoch.meshed = event->epoch.meshed;
 	/* A raftd that was restarted may name an older epoch for a while: the
 	 * one we know goes on, but nobody here leads it. */
 	t->epoch.leads = event->epoch.self && event->epoch.epoch != 0 &&

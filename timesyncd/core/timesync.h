@@ -124,6 +124,7 @@ struct timesync_event {
 			uint32_t leader; /* 0: none known */
 			uint64_t epoch;
 			bool self; /* we are the reference; anchors count */
+			bool meshed; /* chosen by core/carrier.h */
 			int64_t anchor_raw_ns;
 			int64_t anchor_ts_ns;
 		} epoch;
@@ -198,8 +199,9 @@ void timesync_step(struct timesync *timesync,
 		   const struct timesync_event *event,
 		   struct timesync_effects *effects);
 
-/* The peer has sent a request, so it is alive. No step is needed. */
-void timesync_asked_by(struct timesync *timesync, uint32_t peer);
+/* The peer has sent a request, so it is alive. unsynced: it has no bound for the
+ * timeline. No step is needed. */
+void timesync_asked_by(struct timesync *timesync, uint32_t peer, bool unsynced);
 
 /* The clock in force: what was last published. */
 const struct timesync_clock *timesync_clock(const struct timesync *timesync);

@@ -170,6 +170,7 @@ enum rfs_err packet_parse_request(const uint8_t *packet,
 	flags->follow_up = request->follow_up;
 	flags->layered = request->layered;
 	flags->warns = request->warns;
+	flags->unsynced = request->client_time == 0;
 	distributed_fs__time_request__free_unpacked(request, NULL);
 	return RFS_ERR_OK;
 }

@@ -14,7 +14,7 @@
 
 /* See TimeRequest. */
 struct packet_flags {
-	bool follow_up, layered, warns;
+	bool follow_up, layered, warns, unsynced;
 };
 
 /* Write header and request into packet; padded, not sealed. */

@@ -304,8 +304,6 @@ static void send_reply(struct peer_link *link,
 		.hears = host->hears != NULL ? host->hears(host->ctx) : 0,
 	};
 
-	if (host->asked_by != NULL)
-		host->asked_by(host->ctx, link->id);
 	if (link->answered_departed_ns != 0) {
 		answer.previous_nonce = link->answered_nonce;
 		answer.previous_t3_ns = link->answered_departed_ns;
@@ -388,6 +386,8 @@ static void on_request(struct peer_link *link,
 		peers->counters.refused_other++;
 		return;
 	}
+	if (peers->host.asked_by != NULL)
+		peers->host.asked_by(peers->host.ctx, link->id, flags.unsynced);
 	link->owes_follow_up = flags.follow_up;
 	send_reply(link, head, t2_ns, flags.layered);
 	if (flags.warns && peers->host.warned_by != NULL)

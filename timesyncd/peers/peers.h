@@ -31,7 +31,7 @@ struct peers_host {
 	/* The nodes that this node hears, for the answer (core/carrier.h). */
 	uint32_t (*hears)(void *ctx);
 	/* A request of this node is being answered. May be NULL. */
-	void (*asked_by)(void *ctx, uint32_t peer);
+	void (*asked_by)(void *ctx, uint32_t peer, bool unsynced);
 	/* Whether the next request carries a warning, and the arrival of one
 	 * (core/polling.h). May be NULL. */
 	bool (*warns)(void *ctx);

@@ -172,6 +172,7 @@ static void step_unchecked(struct mesh *mesh, uint32_t index,
 			.from = index,
 			.to = to,
 			.number = ++mesh->next_number,
+			.unsynced = mesh_bound_ns(mesh, index) == INT64_MAX,
 			.exchange = { .t1_ns = event->raw_ns },
 		};
 		struct mesh_packet timeout = request;
@@ -398,7 +399,7 @@ static void serve(struct mesh *mesh, const struct mesh_packet *request)
 
 	if (!node->up)
 		return;
-	timesync_asked_by(node->timesync, request->from + 1);
+	timesync_asked_by(node->timesync, request->from + 1, request->unsynced);
 	reply.kind = MESH_REPLY;
 	reply.from = index;
 	reply.to = request->from;

@@ -55,6 +55,7 @@ struct mesh_packet {
 	uint32_t from, to; /* indexes */
 	uint64_t number;
 	struct timesync_exchange exchange;
+	bool unsynced; /* a request: its sender has no bound */
 	/* A reply: when the one before it left. */
 	uint64_t previous_number;
 	int64_t previous_t3_ns;

@@ -240,6 +240,63 @@ static void a_carrier_whose_clock_broke_hands_over(void **state)
 	end_mesh(mesh);
 }
 
+/* The carrier's bound is wrong until an exchange shows the jump. */
+static void pause_carrier(struct mesh *mesh, int64_t pause_ns, int64_t run_ns)
+{
+	assert_int_equal(mesh->leader, 0);
+	assert_int_equal(mesh->violations, 0);
+	mesh->quiet = true;
+	mesh_jump(mesh, 0, -pause_ns, false);
+	mesh_run(mesh, run_ns);
+	mesh->violations = mesh->steps_back = 0;
+}
+
+static void the_majority_keeps_its_time_when_the_carrier_pauses(void **state)
+{
+	(void)state;
+	for (uint32_t seed = 0; seed < 6; seed++) {
+		struct mesh *mesh = new_mesh(3 + seed % 3, seed);
+		int64_t slow = seed < 3 ? 1 : 3; /* polls 5 or 15 s apart */
+
+		mesh->config.target_bound_ns *= slow;
+		mesh_start_all(mesh);
+		mesh_run(mesh, 30 * NS_PER_SEC);
+		/* The later pauses are a habit (relapse.h). */
+		for (int i = 0; i < 4; i++) {
+			uint64_t epoch = mesh->epoch;
+
+			pause_carrier(mesh, 800 * NS_PER_MS,
+				      slow * 15 * NS_PER_SEC);
+			assert_true(mesh->epoch > epoch);
+			mesh_run(mesh, 60 * NS_PER_SEC);
+			assert_all_synced(mesh);
+		}
+		for (uint32_t i = 1; i < mesh->count; i++)
+			assert_int_equal(mesh_clock(mesh, i)->disruptions, 0);
+		assert_continued(mesh);
+		end_mesh(mesh);
+	}
+}
+
+static void a_carrier_that_cannot_see_its_pause_is_followed(void **state)
+{
+	(void)state;
+	for (uint32_t count = 2; count <= 3; count++) {
+		struct mesh *mesh = settled_mesh(count, 15);
+
+		mesh_list(mesh, 0, 3); /* it asks only one other node */
+		mesh_run(mesh, 30 * NS_PER_SEC);
+		pause_carrier(mesh, 800 * NS_PER_MS,
+			      (count == 2 ? 6 : 20) * NS_PER_SEC);
+		assert_int_equal(mesh->carried_count, 1);
+		for (uint32_t i = 1; i < count; i++) {
+			assert_true(mesh_is_synced(mesh, i));
+			assert_int_equal(mesh_clock(mesh, i)->disruptions, 1);
+		}
+		end_mesh(mesh);
+	}
+}
+
 static void a_lone_node_whose_clock_broke_begins_anew(void **state)
 {
 	(void)state;
@@ -613,6 +670,10 @@ int main(void)
 			half_of_two_carries_nothing_new_and_the_pair_goes_on),
 		cmocka_unit_test(a_cut_between_two_changes_nothing),
 		cmocka_unit_test(a_carrier_whose_clock_broke_hands_over),
+		cmocka_unit_test(
+			the_majority_keeps_its_time_when_the_carrier_pauses),
+		cmocka_unit_test(
+			a_carrier_that_cannot_see_its_pause_is_followed),
 		cmocka_unit_test(a_lone_node_whose_clock_broke_begins_anew),
 		cmocka_unit_test(nine_start_one_timeline_whatever_max_peers_is),
 		cmocka_unit_test(the_followers_of_a_settled_mesh_ask_max_peers),
