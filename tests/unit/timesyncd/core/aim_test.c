@@ -187,9 +187,12 @@ static int64_t run(int64_t for_ns)
 
 static void lead(uint64_t term, int64_t time_ns)
 {
-	step((struct timesync_event){
-		.type = TIMESYNC_EV_EPOCH,
-		.epoch = {1, term, true, w.raw_ns, time_ns}});
+	step((struct timesync_event){.type = TIMESYNC_EV_EPOCH,
+				     .epoch = {.leader = 1,
+					       .epoch = term,
+					       .self = true,
+					       .anchor_raw_ns = w.raw_ns,
+					       .anchor_ts_ns = time_ns}});
 }
 
 /* Only the learnt rate survives. */
