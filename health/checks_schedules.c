@@ -1,8 +1,11 @@
 /* Finds schedules of backups and snapshots that have stopped working. */
+#include <string.h>
+
 #include "health/checks.h"
 #include "health/usage_summary.h"
 #include "common/output/show.h"
 #include "common/units.h"
+#include "proto/schedules.h"
 
 /* The timers fire at least once in this time. */
 #define GRACE_NS (3600 * NS_PER_SEC)
@@ -10,6 +13,46 @@
 static int64_t age_of(const struct usage_summary *sum, int64_t then_ns)
 {
 	return then_ns > 0 ? sum->now_ns - then_ns : sum->now_ns;
+}
+
+static bool is_down(const struct findings *found, const char *node)
+{
+	for (size_t i = 0; i < found->verdict->fault_count; i++) {
+		const struct verdict_fault *fault = &found->verdict->faults[i];
+
+		if ((fault->code == FAULT_NODE_DOWN ||
+		     fault->code == FAULT_NODE_SILENT) &&
+		    strcmp(fault->node, node) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* True: no run of the schedule can succeed, and the fault is added. */
+static bool check_backup_place(struct findings *found,
+			       const DistributedFs__Schedules *plan)
+{
+	const char *node = plan->backup_node, *cause;
+	const char *step = "on another node";
+
+	if (strcmp(plan->backup_failure, SCHEDULES_OTHER_CLUSTER) == 0) {
+		cause = SCHEDULES_OTHER_CLUSTER ", as after a restore";
+		step = "choose a new directory";
+	} else if (!findings_is_member(found, node)) {
+		cause = "this node is no longer a member";
+	} else if (is_down(found, node)) {
+		cause = "this node does not answer";
+		step = "start it; or on another node";
+	} else {
+		return false;
+	}
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_BACKUP_FAILING, node);
+
+	SAY(fault->fault, "%s: the scheduled backups to %s have stopped: %s",
+	    node, plan->backup_dir, cause);
+	SAY(fault->next, "%s: %s backup schedule DIR", step, found->raftfs);
+	return true;
 }
 
 /* A backup may take half of its interval. */
@@ -22,7 +65,7 @@ static void check_backups(struct findings *found,
 	const bool has_failed = plan->backup_failure[0] != '\0';
 	char age[SHOW_SPAN_BYTES];
 
-	if (plan->backup_node[0] == '\0' ||
+	if (plan->backup_node[0] == '\0' || check_backup_place(found, plan) ||
 	    (!has_failed &&
 	     age_ns - GRACE_NS <= units_add_sat(every_ns, every_ns / 2)))
 		return;

@@ -16,6 +16,9 @@
 #define SCHEDULES_SNAPSHOT_PLAN SCHEDULES_PREFIX "snapshot-plan"
 #define SCHEDULES_SNAPSHOT_RUN	SCHEDULES_PREFIX "snapshot-run"
 
+/* The backup_failure that no further run can cure, as after a restore. */
+#define SCHEDULES_OTHER_CLUSTER "it has the backups of another cluster"
+
 #define SCHEDULES_PART_BYTES 512
 #define SCHEDULES_DIR_MAX    256 /* with a NUL */
 

@@ -158,12 +158,15 @@ static const struct usage_command commands[] = {
 	 "raftfs snapshot window 24h\n"},
 	{"backup",
 	 "[--since EARLIER] FILE\n"
-	 "	       verify FILE...\n"
-	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] DIR\n"
+	 "	       list [DIR] | status\n"
+	 "	       verify DIR | FILE...\n"
+	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] [DIR]\n"
 	 "	       schedule off | show | run [--if-due]",
 	 "write all files of one instant to a tar archive; - is stdout",
 	 "--since EARLIER\tstore only the content that changed since this "
 	 "backup\n"
+	 "list\tshow the backups in DIR, or those of the schedule\n"
+	 "status\tshow the schedule, the last backup and any fault\n"
 	 "verify\tcheck every byte of backups; needs no cluster\n"
 	 "schedule\tlet this node make backups in DIR by itself\n"
 	 "--every LENGTH\tschedule: in whole hours; 1d by default\n"
@@ -174,10 +177,12 @@ static const struct usage_command commands[] = {
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
 	 "raftfs backup verify full.tar more.tar\n"},
-	{"restore", "[--into DIR] FILE...",
-	 "restore a backup and its increments into a new cluster",
+	{"restore", "[--at TIME] [--only PATH] [--into DIR] BACKUP-DIR | FILE...",
+	 "restore a backup into a new cluster, or one path of it",
+	 "--at TIME\tthe last backup up to this time, or the one of this name\n"
+	 "--only PATH\trestore only this file or directory; it must not exist\n"
 	 "--into DIR\trestore into this new or empty directory; without it "
-	 "the whole tree must be empty\n",
+	 "or --only, the whole tree must be empty\n",
 	 "raftfs restore --into /restored full.tar more.tar\n"},
 	{"status",
 	 "[raft] [--json] [--watch]\n"

@@ -22,6 +22,7 @@
 #include "common/os/keys.h"
 #include "common/units.h"
 #include "common/value.h"
+#include "health/usage_summary.h"
 #include "proto/sockets.h"
 
 #define LOOK_NS	       (200 * NS_PER_MS)
@@ -672,23 +673,54 @@ static int check_copies(struct change *change,
 		       : status;
 }
 
+/* Returns the name of the node that leaves if it makes the scheduled backups,
+ * or NULL. Ask before the change: a removed node may not answer. */
+static const char *find_backup_node(struct change *change,
+				    const DistributedFs__MembersStatus *members)
+{
+	const bool is_replaced = change->kind == KIND(REPLACE);
+	const DistributedFs__MemberStatus *member =
+		by_id(members, is_replaced ? change->replaces_id : change->id);
+
+	if ((change->kind != KIND(REMOVE) && !is_replaced) || member == NULL ||
+	    !collect_all(&change->nodes))
+		return NULL;
+	const DistributedFs__Schedules *plan =
+		usage_summary_of(&change->nodes).schedules;
+
+	if (plan == NULL ||
+	    strcmp(plan->backup_node, members_name(member)) != 0)
+		return NULL;
+	return is_replaced ? change->replaces : change->name;
+}
+
 static int run(struct change *change)
 {
 	DistributedFs__ControlReply *reply;
 	enum rfs_err err = look(change, &reply);
+	const char *backup_node = NULL;
 	int status = CLI_OK;
 
 	if (err != RFS_ERR_OK)
 		status = members_fail("members", err, reply);
 	else
 		status = resolve(change, reply->members);
-	if (status == CLI_OK)
+	if (status == CLI_OK) {
+		backup_node = find_backup_node(change, reply->members);
 		status = check_copies(change, reply->members);
+	}
 	collect_free(reply);
 	if (status == CLI_OK)
 		status = request(change);
 	if (status != CLI_OK)
 		return status;
+	if (backup_node != NULL)
+		fprintf(stderr,
+			"raftfs: the scheduled backups stop when %s leaves; "
+			"run "
+			"this on a node that stays: raftfs backup schedule "
+			"DIR\n",
+			backup_node);
 	if (change->no_wait) {
 		printf("log entry %" PRIu64 "; %s will have id %u\n",
 		       change->entry, change->name, change->id);

@@ -319,7 +319,8 @@ static bool is_of_this_cluster(const struct backup_set *set,
 }
 
 int backup_make(struct cli *cli, const char *path,
-		const struct backup_set *before, enum backup_fallback fallback)
+		const struct backup_set *before, enum backup_fallback fallback,
+		struct backup_outcome *outcome)
 {
 	static const struct backup_set none;
 	struct backup backup = {.hashing = false};
@@ -328,6 +329,7 @@ int backup_make(struct cli *cli, const char *path,
 	struct raftfs *fs = open_view(cli, &view);
 	bool ok = fs != NULL;
 
+	*outcome = (struct backup_outcome){.bytes = 0};
 	if (ok && before->count > 0 && !is_of_this_cluster(before, &view)) {
 		ok = fallback == BACKUP_OR_FULL;
 		before = &none;
@@ -366,6 +368,10 @@ int backup_make(struct cli *cli, const char *path,
 	int status = backup.transfer.status;
 
 	ok = ok && backup.unsaved_count == 0;
+	if (backup.out != NULL)
+		*outcome = (struct backup_outcome){
+			backup_out_bytes(backup.out),
+			backup_out_lacks_room(backup.out)};
 	free_backup(&backup);
 	raftfs_close(fs);
 	return ok ? CLI_OK : cli_worst(status, CLI_FAILED);

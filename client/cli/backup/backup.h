@@ -4,6 +4,7 @@
 
 #include "client/cli/backup/backup_file.h"
 #include "client/cli/backup/manifest.h"
+#include "client/cli/backup/restore_part.h"
 #include "client/cli/cli.h"
 
 /* Some backups that belong together: a full one and its incremental ones. */
@@ -30,10 +31,16 @@ const char *backup_when(const struct manifest_head *head,
 /* The choice if the previous backup cannot be continued in this cluster. */
 enum backup_fallback { BACKUP_OR_FAIL, BACKUP_OR_FULL };
 
+struct backup_outcome {
+	uint64_t bytes;	 /* of the archive, as far as it was made */
+	bool lacks_room; /* the disk that it goes to is full */
+};
+
 /* Write a backup; a full one if `before` is empty. Returns the exit code. A
  * backup that lacks unreadable files fails, and is kept. */
 int backup_make(struct cli *cli, const char *path,
-		const struct backup_set *before, enum backup_fallback fallback);
+		const struct backup_set *before, enum backup_fallback fallback,
+		struct backup_outcome *outcome);
 
 /* Tell the cluster that a complete backup began at this time. A failure is only
  * reported: the backup is good all the same. */
@@ -41,6 +48,18 @@ void backup_note(struct cli *cli, int64_t began_ns);
 
 /* Read every byte. False: it is damaged or lacks files, which is reported. */
 bool backup_is_whole(struct backup_in *in, const struct manifest *manifest);
+
+/* The same for a file that is not open. */
+bool backup_file_is_whole(char *path);
+
+/* The head without its settings. False: the error is reported, and *head is
+ * unchanged. */
+bool backup_head_of(char *path, struct manifest_head *head);
+
+/* Restore a chain into this directory; the last manifest is cut down to `part`.
+ * Returns the exit code. */
+int restore_into(struct cli *cli, const struct backup_set *set,
+		 struct restore_part part, const char *path);
 
 /* raftfs backup verify FILE...; returns the exit code. */
 int backup_verify(char **paths, size_t count);

@@ -1,7 +1,12 @@
 /* raftfs backup: its options and subcommands. */
+#include <fcntl.h>
+#include <linux/magic.h>
 #include <string.h>
+#include <sys/vfs.h>
+#include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_schedule.h"
 #include "client/cli/files/schedule.h"
 #include "client/lib/endpoints.h"
@@ -36,10 +41,56 @@ static bool take_option(void *ctx, int letter, const char *value)
 	return true;
 }
 
+/* A mount shows the inode numbers of its cluster. */
+static bool is_in_cluster(const struct cli *cli, int fd)
+{
+	struct raftfs_attr attr;
+	struct statfs space;
+	struct stat file;
+
+	return fstatfs(fd, &space) == 0 && space.f_type == FUSE_SUPER_MAGIC &&
+	       fstat(fd, &file) == 0 && S_ISREG(file.st_mode) &&
+	       raftfs_getattr(cli->fs, file.st_ino, &attr) == RFS_ERR_OK &&
+	       attr.size == (uint64_t)file.st_size;
+}
+
+static bool is_null_device(int fd)
+{
+	struct stat file, null;
+
+	return fstat(fd, &file) == 0 && S_ISCHR(file.st_mode) &&
+	       stat("/dev/null", &null) == 0 && file.st_rdev == null.st_rdev;
+}
+
+/* False: the finished backup would not outlive the cluster, which is reported.
+ */
+static bool counts(const struct cli *cli, const char *path)
+{
+	const int fd = strcmp(path, "-") == 0
+			       ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
+			       : open(path, O_PATH | O_CLOEXEC);
+	const char *reason = NULL;
+
+	if (fd < 0)
+		return true;
+	if (is_in_cluster(cli, fd))
+		reason = "it is in the cluster itself, so it does not count as "
+			 "a "
+			 "backup; write to another file system";
+	else if (is_null_device(fd))
+		reason = "the output is discarded, so it does not count as a "
+			 "backup";
+	close(fd);
+	if (reason != NULL)
+		backup_say("backup", path, reason);
+	return reason == NULL;
+}
+
 static int backup_to(struct cli *cli, const char *path, char *since)
 {
 	const int64_t began_ns = clock_wall_ns();
 	struct backup_set before = {.count = 0};
+	struct backup_outcome outcome;
 	int status = CLI_OK;
 
 	if (endpoints_are_remote(cli->where))
@@ -49,11 +100,80 @@ static int backup_to(struct cli *cli, const char *path, char *since)
 	if (status == CLI_OK)
 		status = cli_open(cli);
 	if (status == CLI_OK)
-		status = backup_make(cli, path, &before, BACKUP_OR_FAIL);
-	if (status == CLI_OK)
+		status = backup_make(cli, path, &before, BACKUP_OR_FAIL,
+				     &outcome);
+	if (status == CLI_OK && counts(cli, path))
 		backup_note(cli, began_ns);
 	backup_set_free(&before);
 	return status;
+}
+
+static int verify_operand(char *path)
+{
+	struct backup_list list;
+	struct stat file;
+	int status = CLI_OK;
+
+	if (stat(path, &file) != 0 || !S_ISDIR(file.st_mode))
+		return backup_verify(&path, 1);
+	if (!backup_list_read(&list, &path, 1, BACKUP_LIST_ALL) ||
+	    list.count == 0) {
+		backup_say("backup verify", path, "found no backups");
+		status = CLI_FAILED;
+	}
+	for (size_t i = 0; i < list.count; i++) {
+		struct backup_list_item *item = &list.items[i];
+
+		if (item->state == BACKUP_LIST_DAMAGED ||
+		    backup_verify(&item->path, 1) != CLI_OK)
+			item->state = BACKUP_LIST_DAMAGED;
+		else if (backup_list_chain_length(item) > 0)
+			continue;
+		else
+			backup_say("backup verify", item->path,
+				   "its base is damaged or missing");
+		status = CLI_FAILED;
+	}
+	backup_list_free(&list);
+	return status;
+}
+
+static int verify(char **paths, size_t count)
+{
+	int status = CLI_OK;
+
+	if (count == 0)
+		return cli_usage("backup", "backup verify: FILE is missing");
+	for (size_t i = 0; i < count; i++)
+		status = cli_worst(status, verify_operand(paths[i]));
+	return status;
+}
+
+static int refuse_option(const char *verb)
+{
+	return cli_usage("backup", "backup %s does not take that option", verb);
+}
+
+static int schedule(struct cli *cli, const struct options *options,
+		    char **operands, size_t count)
+{
+	const char *word = count > 0 ? operands[0] : "";
+	const bool runs = strcmp(word, "run") == 0;
+	const bool shows =
+		count > 0 ? strcmp(word, "show") == 0 : !options->has_schedule;
+	const bool changes = !runs && !shows && strcmp(word, "off") != 0;
+
+	if ((options->has_schedule && !changes) || (options->if_due && !runs) ||
+	    options->since != NULL)
+		return refuse_option("schedule");
+	if (count > 1)
+		return cli_usage("backup",
+				 "backup schedule: too many operands");
+	if (runs)
+		return backup_schedule_run(cli, options->if_due);
+	return shows ? backup_schedule_ask(cli, BACKUP_SCHEDULE_SHOW)
+		     : backup_schedule_set(cli, count > 0 ? word : NULL,
+					   &options->schedule);
 }
 
 int command_backup(struct cli *cli, int argc, char **argv)
@@ -75,31 +195,28 @@ int command_backup(struct cli *cli, int argc, char **argv)
 
 	if (status != CLI_OK)
 		return status;
-	const char *verb = argc > 0 ? argv[0] : "";
-	/* A single operand is a file, whatever its name. */
-	const bool schedules = argc > 1 && strcmp(verb, "schedule") == 0;
-	const bool runs = schedules && strcmp(argv[1], "run") == 0;
-	const bool shows = schedules && strcmp(argv[1], "show") == 0;
-	const bool turns_on =
-		schedules && !runs && !shows && strcmp(argv[1], "off") != 0;
+	if (argc == 0)
+		return cli_usage("backup", "backup: FILE is missing");
+	const char *verb = argv[0];
+	const size_t count = (size_t)argc - 1;
+	const bool verifies = strcmp(verb, "verify") == 0;
+	const bool lists = strcmp(verb, "list") == 0;
+	const bool asks = strcmp(verb, "status") == 0;
 
-	if ((options.has_schedule && !turns_on) || (options.if_due && !runs) ||
-	    (options.since != NULL && schedules))
-		return cli_usage("backup",
-				 "backup %s does not take that option", verb);
-	if (schedules && argc > 2)
-		return cli_usage("backup",
-				 "backup schedule: too many operands");
-	if (runs)
-		return backup_schedule_run(cli, options.if_due);
-	if (schedules)
-		return backup_schedule_set(cli, shows ? NULL : argv[1],
-					   &options.schedule);
-	if (strcmp(verb, "verify") == 0)
-		return argc > 1 && options.since == NULL
-			       ? backup_verify(argv + 1, (size_t)argc - 1)
-			       : cli_usage("backup",
-					   "backup verify: FILE is missing");
-	return argc == 1 ? backup_to(cli, verb, options.since)
-			 : cli_usage("backup", "backup: FILE is missing");
+	if (strcmp(verb, "schedule") == 0)
+		return schedule(cli, &options, argv + 1, count);
+	if (options.has_schedule || options.if_due ||
+	    (options.since != NULL && (verifies || lists || asks)))
+		return refuse_option(verb);
+	if (verifies)
+		return verify(argv + 1, count);
+	if (lists)
+		return count > 0
+			       ? backup_list_show(cli, argv + 1, count)
+			       : backup_schedule_ask(cli, BACKUP_SCHEDULE_LIST);
+	if (count > 0)
+		return cli_usage("backup", "backup %s: too many operands",
+				 verb);
+	return asks ? backup_schedule_ask(cli, BACKUP_SCHEDULE_STATUS)
+		    : backup_to(cli, verb, options.since);
 }

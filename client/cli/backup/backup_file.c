@@ -78,6 +78,7 @@ struct backup_out {
 	uint64_t bytes;
 	uint64_t crc64;
 	bool failed;
+	bool lacks_room;
 };
 
 /* The backup whose file a signal has to remove, or NULL. */
@@ -242,6 +243,7 @@ static void flush(struct backup_out *out)
 			done += (size_t)part;
 		} else if (errno != EINTR) {
 			out->failed = true;
+			out->lacks_room = errno == ENOSPC || errno == EDQUOT;
 			cli_fail_errno(out->path);
 		}
 	}
@@ -266,6 +268,11 @@ bool backup_out_write(struct backup_out *out, const void *data, size_t bytes)
 			flush(out);
 	}
 	return !out->failed;
+}
+
+bool backup_out_lacks_room(const struct backup_out *out)
+{
+	return out->lacks_room;
 }
 
 uint64_t backup_out_bytes(const struct backup_out *out)
@@ -334,6 +341,7 @@ bool backup_out_finish(struct backup_out *out)
 			err = handle_error_of_host();
 	}
 	out->failed = err != RFS_ERR_OK;
+	out->lacks_room = err == RFS_ERR_NOSPC || err == RFS_ERR_DQUOT;
 	if (out->failed)
 		cli_fail_handle(out->path, err);
 	return !out->failed;

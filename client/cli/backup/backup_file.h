@@ -51,6 +51,9 @@ struct backup_out *backup_out_new(const char *path);
 /* False: it failed now or before; said once. */
 bool backup_out_write(struct backup_out *out, const void *data, size_t bytes);
 
+/* It has failed because the disk or a quota is full. */
+bool backup_out_lacks_room(const struct backup_out *out);
+
 /* Of all that was written so far. */
 uint64_t backup_out_bytes(const struct backup_out *out);
 uint64_t backup_out_crc64(struct backup_out *out);

@@ -12,11 +12,15 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_series.h"
 #include "client/cli/files/schedule.h"
+#include "common/check.h"
 #include "common/os/mounts.h"
 #include "common/output/quote.h"
+#include "common/output/show.h"
 #include "common/units.h"
+#include "health/health.h"
 
 #define LABEL_NAME	 "raftfs-backups"
 #define DEFAULT_KEEP	 7
@@ -37,6 +41,13 @@ static int open_label(const char *dir, int flags)
 
 	snprintf(path, sizeof(path), "%s/" LABEL_NAME, dir);
 	return open(path, flags | O_RDWR | O_NOFOLLOW | O_CLOEXEC, 0600);
+}
+
+static const char *explain_open_label(void)
+{
+	return errno == ENOENT ? "the directory or its file " LABEL_NAME
+				 " is missing; is the disk mounted?"
+			       : strerror(errno);
 }
 
 static bool read_label(int fd, struct label *label)
@@ -85,15 +96,14 @@ static bool is_on_raftfs(const char *dir)
 	return is_found;
 }
 
-/* Would a full backup leave a tenth of the disk free? */
-static bool has_spare_room(const char *dir, uint64_t used_bytes)
+/* A full backup must leave a tenth of the root disk free. */
+static uint64_t spare_bytes_of(const char *dir, uint64_t used_bytes)
 {
 	struct statvfs disk;
 
-	return statvfs(dir, &disk) == 0 &&
-	       (uint64_t)disk.f_bavail * disk.f_frsize >=
-		       used_bytes +
-			       (uint64_t)disk.f_blocks / 10 * disk.f_frsize;
+	if (!is_on_root_disk(dir) || statvfs(dir, &disk) != 0)
+		return 0;
+	return used_bytes + (uint64_t)disk.f_blocks / 10 * disk.f_frsize;
 }
 
 /* --- this node --- */
@@ -140,7 +150,7 @@ static const char *fill_directory(struct cli *cli,
 				  const struct schedule_survey *survey,
 				  int label_fd)
 {
-	const char *dir = survey->sum.schedules->backup_dir;
+	char *dir = survey->sum.schedules->backup_dir;
 	struct label label;
 	uint64_t lineage;
 
@@ -150,14 +160,19 @@ static const char *fill_directory(struct cli *cli,
 	if (!find_lineage(&survey->nodes, &lineage))
 		return "raftd does not answer";
 	if (label.lineage != lineage)
-		return "it has the backups of another cluster";
+		return SCHEDULES_OTHER_CLUSTER;
 	if (is_on_root_disk(dir) && !label.allows_root_disk)
 		return "it is on the root disk; is its own disk mounted?";
-	if (is_on_root_disk(dir) &&
-	    !has_spare_room(dir, survey->sum.used_bytes))
-		return "a full backup would leave less than a tenth of the "
-		       "root disk free";
-	return backup_series_add(cli, dir, label.keep, survey->sum.now_ns);
+	if (is_on_raftfs(dir))
+		return "it is on a raftfs mount";
+	const struct backup_series_order order = {
+		.dir = dir,
+		.keep = label.keep,
+		.spare_bytes = spare_bytes_of(dir, survey->sum.used_bytes),
+		.now_ns = survey->sum.now_ns,
+	};
+
+	return backup_series_add(cli, &order);
 }
 
 /* The open label also keeps the disk from being unmounted. */
@@ -169,10 +184,7 @@ static int run(struct cli *cli, const struct schedule_survey *survey)
 	int status;
 
 	if (fd < 0)
-		failure = errno == ENOENT
-				  ? "the directory or its file " LABEL_NAME
-				    " is missing; is the disk mounted?"
-				  : strerror(errno);
+		failure = explain_open_label();
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) != 0 &&
 	    errno == EWOULDBLOCK) {
 		backup_say("backup", plan->backup_dir,
@@ -230,7 +242,158 @@ int backup_schedule_run(struct cli *cli, bool if_due)
 	return status;
 }
 
-/* --- schedule --- */
+/* --- questions --- */
+
+static void print_plan(const DistributedFs__Schedules *plan)
+{
+	if (plan->backup_node[0] == '\0') {
+		puts("off");
+		return;
+	}
+	printf("%s makes a backup every %" PRId64 "h in ", plan->backup_node,
+	       plan->backup_every_ns / HOUR_NS);
+	quote_print(stdout, plan->backup_dir);
+	putchar('\n');
+}
+
+static void put_positive(struct json *json, const char *key, int64_t value)
+{
+	if (value > 0)
+		json_int(json, key, value);
+	else
+		json_text(json, key, NULL);
+}
+
+/* The caller closes the object. */
+static void open_plan(struct json *json, const DistributedFs__Schedules *plan)
+{
+	const bool is_on = plan->backup_node[0] != '\0';
+
+	json_init(json, stdout);
+	json_open(json, NULL, '{');
+	json_bool(json, "scheduled", is_on);
+	json_text(json, "node", is_on ? plan->backup_node : NULL);
+	json_text(json, "directory", is_on ? plan->backup_dir : NULL);
+	put_positive(json, "every_ns", plan->backup_every_ns);
+	put_positive(json, "keep", plan->backup_keep);
+}
+
+static void show_plan(const struct cli *cli,
+		      const DistributedFs__Schedules *plan)
+{
+	struct json json;
+
+	if (cli->json) {
+		open_plan(&json, plan);
+		json_close(&json, '}');
+	} else {
+		print_plan(plan);
+	}
+}
+
+static void show_status(const struct cli *cli, const struct usage_summary *sum,
+			const struct verdict_fault *fault)
+{
+	const DistributedFs__Schedules *plan = sum->schedules;
+	char age[SHOW_SPAN_BYTES];
+	struct json json;
+
+	if (cli->json) {
+		open_plan(&json, plan);
+		put_positive(&json, "last_backup_ns", plan->last_backup_ns);
+		json_text(&json, "fault", fault != NULL ? fault->fault : NULL);
+		json_text(&json, "next", fault != NULL ? fault->next : NULL);
+		json_close(&json, '}');
+		return;
+	}
+	printf("schedule:    ");
+	print_plan(plan);
+	if (plan->backup_keep > 0)
+		printf("keep:        %" PRIu32 "\n", plan->backup_keep);
+	if (sum->backup_age_ns >= 0)
+		printf("last backup: %s ago\n",
+		       show_span(sum->backup_age_ns, age));
+	else
+		puts("last backup: none");
+	if (fault != NULL)
+		printf("fault:       %s\nnext:        %s\n", fault->fault,
+		       fault->next);
+}
+
+static int answer_status(const struct cli *cli,
+			 const struct schedule_survey *survey)
+{
+	struct verdict *verdict = malloc(sizeof(*verdict));
+	const struct verdict_fault *fault = NULL;
+
+	CHECK(verdict != NULL);
+	health_check(&survey->nodes, "", verdict);
+	for (size_t i = 0; i < verdict->fault_count; i++)
+		if (verdict->faults[i].code == FAULT_BACKUP_FAILING)
+			fault = &verdict->faults[i];
+	show_status(cli, &survey->sum, fault);
+	const int status = fault != NULL ? CLI_FAILED : CLI_OK;
+
+	free(verdict);
+	return status;
+}
+
+/* For a command without DIR. False: the reason is reported. */
+static bool has_directory_here(const struct schedule_survey *survey,
+			       const DistributedFs__Schedules *plan,
+			       const char *verb)
+{
+	if (plan->backup_node[0] == '\0')
+		fprintf(stderr,
+			"raftfs: backup %s: there is no schedule; name a "
+			"directory\n",
+			verb);
+	else if (!is_here(&survey->nodes, plan->backup_node))
+		fprintf(stderr,
+			"raftfs: backup %s: the backups are in %s on %s; run "
+			"this there, or name a directory\n",
+			verb, plan->backup_dir, plan->backup_node);
+	else
+		return true;
+	return false;
+}
+
+static int answer_list(const struct cli *cli,
+		       const struct schedule_survey *survey)
+{
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
+
+	if (!has_directory_here(survey, plan, "list"))
+		return CLI_FAILED;
+	const int fd = open_label(plan->backup_dir, O_PATH);
+
+	if (fd < 0) {
+		backup_say("backup list", plan->backup_dir,
+			   explain_open_label());
+		return CLI_FAILED;
+	}
+	close(fd);
+	return backup_list_show(cli, &plan->backup_dir, 1);
+}
+
+int backup_schedule_ask(struct cli *cli, enum backup_schedule_question question)
+{
+	struct schedule_survey survey;
+	int status = schedule_survey(cli, "backup", &survey);
+
+	if (status != CLI_OK)
+		return status;
+	if (question == BACKUP_SCHEDULE_LIST)
+		status = answer_list(cli, &survey);
+	else if (question == BACKUP_SCHEDULE_STATUS)
+		status = answer_status(cli, &survey);
+	else
+		show_plan(cli, survey.sum.schedules);
+	collect_nodes_free(&survey.nodes);
+	return status;
+}
+
+/* --- changes --- */
 
 static const char *judge_directory(const char *dir, bool allows_root_disk)
 {
@@ -247,78 +410,98 @@ static const char *judge_directory(const char *dir, bool allows_root_disk)
 	return NULL;
 }
 
-/* label->keep 0: as before. Returns the failure, or NULL. */
-static const char *label_directory(const char *dir, struct label *label)
+/* False: the directory has no sound label. */
+static bool find_label(const char *dir, struct label *label)
+{
+	const int fd = open_label(dir, 0);
+	const bool is_found = fd >= 0 && read_label(fd, label);
+
+	if (fd >= 0)
+		close(fd);
+	return is_found;
+}
+
+/* Returns the failure, or NULL. */
+static const char *label_directory(const char *dir, int flags,
+				   const struct label *label)
 {
 	const char *failure = judge_directory(dir, label->allows_root_disk);
 	struct label old;
 
 	if (failure != NULL)
 		return failure;
-	const int fd = open_label(dir, O_CREAT);
+	const int fd = open_label(dir, flags);
 
 	if (fd < 0)
-		return strerror(errno);
-	if (!read_label(fd, &old))
-		old = (struct label){label->lineage, DEFAULT_KEEP, false};
-	if (label->keep == 0)
-		label->keep = old.keep;
-	if (old.lineage != label->lineage)
-		failure = "it has the backups of another cluster; choose "
-			  "another directory";
+		return explain_open_label();
+	if (read_label(fd, &old) && old.lineage != label->lineage)
+		failure = SCHEDULES_OTHER_CLUSTER "; choose another directory";
 	else if (!write_label(fd, label))
 		failure = strerror(errno);
 	close(fd);
 	return failure;
 }
 
-static void print_plan(const DistributedFs__Schedules *plan)
+/* A change of interval or count does not hide that the backups have stopped. */
+static int store_plan(struct cli *cli, const DistributedFs__Schedules *plan,
+		      bool is_new, int64_t now_ns)
 {
-	if (plan->backup_node[0] == '\0') {
-		puts("off");
-		return;
-	}
-	printf("%s makes a backup every %" PRId64 "h in ", plan->backup_node,
-	       plan->backup_every_ns / HOUR_NS);
-	quote_print(stdout, plan->backup_dir);
-	putchar('\n');
-}
-
-static int turn_on(struct cli *cli, const struct schedule_survey *survey,
-		   const char *operand,
-		   const struct backup_schedule_options *options)
-{
-	DistributedFs__Schedules plan = DISTRIBUTED_FS__SCHEDULES__INIT;
-	DistributedFs__Schedules first = DISTRIBUTED_FS__SCHEDULES__INIT;
-	struct label label = {0, options->keep, options->allows_root_disk};
-	char dir[PATH_MAX];
-
-	if (realpath(operand, dir) == NULL)
-		return cli_fail_errno(operand);
-	const char *failure = find_lineage(&survey->nodes, &label.lineage)
-				      ? label_directory(dir, &label)
-				      : "raftd does not answer";
-
-	if (failure != NULL) {
-		backup_say("backup schedule", dir, failure);
-		return CLI_FAILED;
-	}
-	plan.backup_node = (char *)collect_name(&survey->nodes.node[0]);
-	plan.backup_dir = dir;
-	plan.backup_every_ns =
-		options->every_ns ? options->every_ns : DEFAULT_EVERY_NS;
-	first.backup_run_ns = survey->sum.now_ns;
-	int status = schedule_write(cli, SCHEDULES_BACKUP_RUN, &first);
+	int status = is_new ? note_run(cli, now_ns, NULL) : CLI_OK;
 
 	if (status == CLI_OK)
-		status = schedule_write(cli, SCHEDULES_BACKUP_PLAN, &plan);
+		status = schedule_write(cli, SCHEDULES_BACKUP_PLAN, plan);
 	if (status != CLI_OK)
 		return status;
-	print_plan(&plan);
-	printf("the newest %" PRIu32
-	       " are kept; \"raftfs backup schedule run\" makes one now\n",
-	       label.keep);
+	show_plan(cli, plan);
+	if (!cli->json)
+		printf("the newest %" PRIu32 " are kept; \"raftfs backup "
+					     "schedule run\" makes one now\n",
+		       plan->backup_keep);
 	return CLI_OK;
+}
+
+static int change_plan(struct cli *cli, const struct schedule_survey *survey,
+		       const DistributedFs__Schedules *old, const char *operand,
+		       const struct backup_schedule_options *options)
+{
+	DistributedFs__Schedules plan = *old;
+	struct label label;
+	char dir[PATH_MAX];
+
+	if (operand == NULL && !has_directory_here(survey, old, "schedule"))
+		return CLI_FAILED;
+	if (operand != NULL &&
+	    (plan.backup_dir = realpath(operand, dir)) == NULL)
+		return cli_fail_errno(operand);
+	const bool has_label = find_label(plan.backup_dir, &label);
+	const bool is_new = !has_label ||
+			    !is_here(&survey->nodes, old->backup_node) ||
+			    strcmp(plan.backup_dir, old->backup_dir) != 0;
+
+	if (!has_label)
+		label = (struct label){.keep = old->backup_keep
+						       ? old->backup_keep
+						       : DEFAULT_KEEP};
+	plan.backup_keep = label.keep =
+		options->keep ? options->keep : label.keep;
+	label.allows_root_disk |= options->allows_root_disk;
+	const char *failure =
+		find_lineage(&survey->nodes, &label.lineage)
+			? label_directory(plan.backup_dir,
+					  operand != NULL ? O_CREAT : 0, &label)
+			: "raftd does not answer";
+
+	if (failure != NULL) {
+		backup_say("backup schedule", plan.backup_dir, failure);
+		return CLI_FAILED;
+	}
+	if (is_new)
+		plan.backup_node = (char *)collect_name(&survey->nodes.node[0]);
+	if (options->every_ns > 0)
+		plan.backup_every_ns = options->every_ns;
+	if (plan.backup_every_ns <= 0)
+		plan.backup_every_ns = DEFAULT_EVERY_NS;
+	return store_plan(cli, &plan, is_new, survey->sum.now_ns);
 }
 
 int backup_schedule_set(struct cli *cli, const char *dir,
@@ -330,13 +513,18 @@ int backup_schedule_set(struct cli *cli, const char *dir,
 
 	if (status != CLI_OK)
 		return status;
-	if (dir == NULL)
-		print_plan(survey.sum.schedules);
-	else if ((status = cli_open(cli)) == CLI_OK)
-		status = strcmp(dir, "off") == 0
-				 ? schedule_write(cli, SCHEDULES_BACKUP_PLAN,
-						  &none)
-				 : turn_on(cli, &survey, dir, options);
+	status = cli_open(cli);
+	if (status == CLI_OK && dir != NULL && strcmp(dir, "off") == 0) {
+		status = schedule_write(cli, SCHEDULES_BACKUP_PLAN, &none);
+	} else if (status == CLI_OK) {
+		DistributedFs__Schedules *old =
+			schedule_read(cli, SCHEDULES_BACKUP_PLAN);
+
+		status = old != NULL
+				 ? change_plan(cli, &survey, old, dir, options)
+				 : CLI_FAILED;
+		schedule_free(old);
+	}
 	collect_nodes_free(&survey.nodes);
 	return status;
 }

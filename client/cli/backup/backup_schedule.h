@@ -9,14 +9,23 @@
 
 #include "client/cli/cli.h"
 
-/* 0: the option was not given. */
+/* 0: the option was not given, so that setting stays. */
 struct backup_schedule_options {
 	int64_t every_ns;
 	uint32_t keep;
 	bool allows_root_disk;
 };
 
-/* dir: "off", or NULL to show the schedule. Both return an exit code. */
+enum backup_schedule_question {
+	BACKUP_SCHEDULE_SHOW,
+	BACKUP_SCHEDULE_STATUS,
+	BACKUP_SCHEDULE_LIST, /* the backups in its directory */
+};
+
+/* Each function returns an exit code. */
+int backup_schedule_ask(struct cli *cli,
+			enum backup_schedule_question question);
+/* dir: also "off", or NULL for the present one. */
 int backup_schedule_set(struct cli *cli, const char *dir,
 			const struct backup_schedule_options *options);
 /* if_due: do nothing unless this node has to make a backup now. */

@@ -1,107 +1,75 @@
-/* Adds a backup to a directory, and removes old ones. */
+/* Adds a backup to a directory, and removes old ones (SAFETY.md, B7). */
 #include "client/cli/backup/backup_series.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_list.h"
 #include "common/check.h"
 #include "common/units.h"
 
-#define CHAIN_MAX	7
-#define NEXT_NAME	"next.tar"
-#define INCOMPLETE_NAME "incomplete.tar"
+#define CHAIN_MAX 7
+/* A disk with less room may refuse even an empty file. */
+#define FULL_BELOW_BYTES (64u * 1024)
+
+static const char no_access[] = "the directory cannot be read or changed";
+static const char no_file[] =
+	"no file was made: the disk fails, or the cluster does not answer";
+static const char no_room[] = "the disk is full, and has no room for a backup "
+			      "beside the last whole chain";
 
 struct series {
-	const char *dir;
-	struct dirent **files; /* oldest first */
-	size_t count;
+	struct cli *cli;
+	const struct backup_series_order *order;
+	struct backup_list list; /* a removed file stays in it, as damaged */
 };
 
 static char *path_of(const struct series *series, const char *name,
 		     char path[PATH_MAX])
 {
-	CHECK(snprintf(path, PATH_MAX, "%s/%s", series->dir, name) < PATH_MAX);
+	CHECK(snprintf(path, PATH_MAX, "%s/%s", series->order->dir, name) <
+	      PATH_MAX);
 	return path;
-}
-
-static int is_backup(const struct dirent *file)
-{
-	char kind[5] = "";
-	int end = 0;
-
-	return sscanf(file->d_name, "%*9[0-9]-%*8[0-9]T%*6[0-9]Z-%4[a-z].tar%n",
-		      kind, &end) == 1 &&
-	       end > 0 && file->d_name[end] == '\0' &&
-	       (strcmp(kind, "full") == 0 || strcmp(kind, "incr") == 0);
-}
-
-static unsigned long number_of(const struct dirent *file)
-{
-	return strtoul(file->d_name, NULL, 10);
-}
-
-static int by_number(const struct dirent **a, const struct dirent **b)
-{
-	return (number_of(*a) > number_of(*b)) -
-	       (number_of(*a) < number_of(*b));
-}
-
-static void free_list(struct series *series)
-{
-	for (size_t i = 0; i < series->count; i++)
-		free(series->files[i]);
-	free(series->files);
-	series->files = NULL;
-	series->count = 0;
 }
 
 static bool read_list(struct series *series)
 {
-	free_list(series);
-	const int count =
-		scandir(series->dir, &series->files, is_backup, by_number);
-
-	if (count < 0)
-		cli_fail_errno(series->dir);
-	else
-		series->count = (size_t)count;
-	return count >= 0;
+	backup_list_free(&series->list);
+	return backup_list_read(&series->list, &series->order->dir, 1,
+				BACKUP_LIST_SCHEDULED);
 }
+
+static struct backup_list_item *newest_of(const struct series *series)
+{
+	const struct backup_list *list = &series->list;
+
+	return list->count > 0 ? &list->items[list->count - 1] : NULL;
+}
+
+/* --- removing --- */
 
 /* The start of the chain whose last file is end - 1. */
 static size_t chain_start(const struct series *series, size_t end)
 {
-	while (end > 0 && strstr(series->files[--end]->d_name, "-full") == NULL)
+	while (end > 0 && !series->list.items[--end].is_full)
 		continue;
 	return end;
 }
 
-/* Read a chain, and count its backups that can be restored. */
-static size_t count_sound(const struct series *series, size_t start, size_t end)
+static size_t chain_end(const struct series *series, size_t start)
 {
-	uint64_t index = 0;
-	size_t at = start;
-
-	for (bool is_sound = true; is_sound && at < end; at += is_sound) {
-		char path[PATH_MAX];
-		struct backup_set one;
-		char *name = path_of(series, series->files[at]->d_name, path);
-
-		is_sound = backup_set_open(&one, &name, 1) &&
-			   one.manifests[0].head.since == index &&
-			   backup_is_whole(one.files[0], &one.manifests[0]);
-		if (is_sound)
-			index = one.manifests[0].head.index;
-		backup_set_free(&one);
-	}
-	return at - start;
+	while (++start < series->list.count &&
+	       !series->list.items[start].is_full)
+		continue;
+	return start;
 }
 
 static bool remove_file(const struct series *series, const char *name)
@@ -115,113 +83,257 @@ static bool remove_file(const struct series *series, const char *name)
 	return true;
 }
 
-/* The newest chain was just verified. Files go newest first, so an interruption
- * leaves no backup without its base. */
-static bool prune(const struct series *series, uint32_t keep)
+/* Files go newest first, so an interruption leaves none without its base. */
+static bool remove_range(struct series *series, size_t start, size_t end)
 {
-	size_t end = chain_start(series, series->count);
-	size_t sound_count = series->count - end;
+	while (end > start) {
+		struct backup_list_item *item = &series->list.items[--end];
 
-	while (end > 0 && sound_count < keep) {
-		const size_t start = chain_start(series, end);
-
-		if (start > 0)
-			sound_count += count_sound(series, start, end);
-		end = start;
-	}
-	while (end > 0)
-		if (!remove_file(series, series->files[--end]->d_name))
+		if (!remove_file(series, item->name))
 			return false;
-	return remove_file(series, INCOMPLETE_NAME);
+		item->state = BACKUP_LIST_DAMAGED;
+		item->bytes = 0;
+	}
+	return true;
 }
+
+/* The first file that the newest `keep` backups need. Those that are known to
+ * be damaged do not count; with `verifies`, each one that counts is read. */
+static size_t first_needed(struct series *series, uint32_t keep, bool verifies)
+{
+	for (size_t at = series->list.count; at-- > 0;) {
+		struct backup_list_item *item = &series->list.items[at];
+		const bool counts =
+			verifies ? backup_list_verify_chain(item)
+				 : backup_list_chain_length(item) > 0;
+
+		if (counts && --keep == 0)
+			return chain_start(series, at + 1);
+	}
+	return 0;
+}
+
+/* Earlier backups are read only if that may allow a removal. */
+static bool prune(struct series *series)
+{
+	const uint32_t keep = series->order->keep;
+
+	return first_needed(series, keep, false) == 0 ||
+	       remove_range(series, 0, first_needed(series, keep, true));
+}
+
+/* --- room --- */
+
+static uint64_t free_bytes(const struct series *series)
+{
+	struct statvfs disk;
+
+	return statvfs(series->order->dir, &disk) == 0
+		       ? (uint64_t)disk.f_bavail * disk.f_frsize
+		       : UINT64_MAX;
+}
+
+static uint64_t bytes_of(const struct series *series, size_t start, size_t end)
+{
+	uint64_t bytes = 0;
+
+	while (start < end)
+		bytes += series->list.items[start++].bytes;
+	return bytes;
+}
+
+/* Remove at least one chain, and go on until so much is free. The oldest go
+ * first, and the last whole one stays. False: that would not be enough, so all
+ * stay. */
+static bool make_room(struct series *series, uint64_t needed_bytes)
+{
+	const size_t count = series->list.count;
+	const uint64_t room_bytes = free_bytes(series);
+	uint64_t missing_bytes =
+		needed_bytes > room_bytes ? needed_bytes - room_bytes : 1;
+
+	if (bytes_of(series, 0, count) < missing_bytes)
+		return false;
+	const size_t kept = first_needed(series, 1, true);
+
+	if (bytes_of(series, 0, kept) +
+		    bytes_of(series, chain_end(series, kept), count) <
+	    missing_bytes)
+		return false;
+	backup_say(
+		"backup", series->order->dir,
+		"the disk is full; removing old backups, so fewer may be kept");
+	for (size_t start = 0, end; missing_bytes > 0; start = end) {
+		CHECK(start < count);
+		end = chain_end(series, start);
+		if (start == kept)
+			continue;
+		missing_bytes -=
+			MIN(missing_bytes, bytes_of(series, start, end));
+		if (!remove_range(series, start, end))
+			return false;
+	}
+	return true;
+}
+
+/* --- adding --- */
 
 /* The name is durable before an older backup is removed. */
 static bool rename_next(const struct series *series, const char *name)
 {
-	const int fd = open(series->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	const bool ok = fd >= 0 && renameat(fd, NEXT_NAME, fd, name) == 0 &&
+	const char *dir = series->order->dir;
+	const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const bool ok = fd >= 0 &&
+			renameat(fd, BACKUP_LIST_NEXT, fd, name) == 0 &&
 			(fsync(fd) == 0 || errno == EINVAL);
 
 	if (!ok)
-		cli_fail_errno(series->dir);
+		cli_fail_errno(dir);
 	if (fd >= 0)
 		close(fd);
 	return ok;
 }
 
-static bool publish(const struct series *series, bool is_full, int64_t now_ns)
+static const char *publish(const struct series *series, char *next)
 {
-	const time_t seconds = now_ns / NS_PER_SEC;
+	const struct backup_list_item *newest = newest_of(series);
+	const time_t seconds = series->order->now_ns / NS_PER_SEC;
+	const struct timespec times[] = {{.tv_sec = seconds},
+					 {.tv_sec = seconds}};
+	struct manifest_head head;
 	char name[80], date[32];
 	struct tm tm;
 
+	if (!backup_head_of(next, &head) || !backup_file_is_whole(next))
+		return "the new file is damaged or incomplete";
+	/* If this fails, the file is only read more often. */
+	(void)utimensat(AT_FDCWD, next, times, AT_SYMLINK_NOFOLLOW);
 	CHECK(gmtime_r(&seconds, &tm) != NULL);
 	strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", &tm);
 	snprintf(name, sizeof(name), "%06lu-%s-%s.tar",
-		 series->count > 0
-			 ? number_of(series->files[series->count - 1]) + 1
-			 : 1,
-		 date, is_full ? "full" : "incr");
+		 newest != NULL ? newest->number + 1 : 1, date,
+		 head.since == 0 ? "full" : "incr");
 	if (!rename_next(series, name))
-		return false;
-	printf("made %s/%s\n", series->dir, name);
-	return true;
+		return "the new file cannot be renamed";
+	printf("made %s/%s\n", series->order->dir, name);
+	return NULL;
 }
 
-/* `before` stays empty if the next backup has to be a full one. */
-static void open_base(const struct series *series, uint32_t keep,
-		      char path[PATH_MAX], struct backup_set *before)
+/* A base that has turned out to be damaged is not continued. */
+static bool write_file(const struct series *series,
+		       struct backup_list_item *base, const char *path,
+		       struct backup_outcome *outcome)
 {
-	const size_t start = chain_start(series, series->count);
-	const size_t length = series->count - start;
+	struct backup_set before = {.count = 0};
 
-	if (length == 0 || length >= keep || length >= CHAIN_MAX ||
-	    count_sound(series, start, series->count) < length)
-		return;
-	path_of(series, series->files[series->count - 1]->d_name, path);
-	if (!backup_set_open(before, &path, 1))
-		backup_set_free(before);
-}
-
-static const char *write_next(struct cli *cli, const struct series *series,
-			      uint32_t keep, int64_t now_ns)
-{
-	struct backup_set before = {.count = 0}, made = {.count = 0};
-	char base[PATH_MAX], path[PATH_MAX];
-	char *next = path_of(series, NEXT_NAME, path);
-	const char *failure = NULL;
-
-	open_base(series, keep, base, &before);
-	const int status = backup_make(cli, next, &before, BACKUP_OR_FULL);
+	if (backup_list_chain_length(base) > 0 &&
+	    !backup_set_open(&before, &base->path, 1))
+		backup_set_free(&before);
+	const int status = backup_make(series->cli, path, &before,
+				       BACKUP_OR_FULL, outcome);
 
 	backup_set_free(&before);
-	if (status != CLI_OK && access(next, F_OK) != 0)
-		return "no file was made: the disk is full or fails, or the "
-		       "cluster does not answer";
-	if (status != CLI_OK) {
-		rename_next(series, INCOMPLETE_NAME);
-		return "some files cannot be read; the others are "
-		       "in " INCOMPLETE_NAME;
+	return status == CLI_OK;
+}
+
+/* base NULL: a full backup. Only a trial tells how much room a backup needs. */
+static const char *write_next(struct series *series,
+			      struct backup_list_item *base)
+{
+	struct backup_outcome outcome;
+	char next[PATH_MAX];
+
+	path_of(series, BACKUP_LIST_NEXT, next);
+	while (!write_file(series, base, next, &outcome)) {
+		if (access(next, F_OK) == 0) {
+			rename_next(series, BACKUP_LIST_INCOMPLETE);
+			return "some files cannot be read; the others are "
+			       "in " BACKUP_LIST_INCOMPLETE;
+		}
+		if (!outcome.lacks_room &&
+		    free_bytes(series) >= FULL_BELOW_BYTES)
+			return no_file;
+		if (chain_start(series, series->list.count) == 0)
+			return no_room;
+		fprintf(stderr, "backup: measuring the room that it needs\n");
+		if (!write_file(series, base, "/dev/null", &outcome) ||
+		    !make_room(series, outcome.bytes))
+			return no_room;
 	}
-	if (!backup_set_open(&made, &next, 1) ||
-	    !backup_is_whole(made.files[0], &made.manifests[0]))
-		failure = "the new file is damaged or incomplete";
-	else if (!publish(series, made.manifests[0].head.since == 0, now_ns))
-		failure = "the new file cannot be renamed";
-	backup_set_free(&made);
+	return publish(series, next);
+}
+
+/* NULL: a full backup is due. */
+static struct backup_list_item *choose_base(const struct series *series)
+{
+	struct backup_list_item *newest = newest_of(series);
+	const size_t length = backup_list_chain_length(newest);
+
+	if (length == 0 || length >= series->order->keep || length >= CHAIN_MAX)
+		return NULL;
+	for (struct backup_list_item *item = newest; item; item = item->base)
+		if (item->is_touched && !backup_list_verify_file(item))
+			return NULL;
+	return newest;
+}
+
+/* Each kind of backup stands in for the other. */
+static const char *write_any(struct series *series)
+{
+	struct backup_list_item *base = choose_base(series);
+	const char *failure = write_next(series, base);
+
+	if (failure == no_file && base != NULL) {
+		fprintf(stderr, "backup: trying a full backup instead\n");
+		return write_next(series, NULL);
+	}
+	if (failure == no_room && base == NULL &&
+	    backup_list_verify_chain(newest_of(series))) {
+		fprintf(stderr,
+			"backup: trying an incremental backup instead\n");
+		return write_next(series, newest_of(series));
+	}
 	return failure;
 }
 
-const char *backup_series_add(struct cli *cli, const char *dir, uint32_t keep,
-			      int64_t now_ns)
+static const char *add_and_prune(struct series *series)
 {
-	struct series series = {.dir = dir};
-	const char *failure = "the directory cannot be read or changed";
+	const char *failure = write_any(series);
 
-	if (read_list(&series) && remove_file(&series, NEXT_NAME))
-		failure = write_next(cli, &series, keep, now_ns);
-	if (failure == NULL && !(read_list(&series) && prune(&series, keep)))
-		failure = "old backups cannot be removed";
-	free_list(&series);
+	if (failure != NULL)
+		return failure;
+	if (!read_list(series) || series->list.count == 0)
+		return no_access;
+	if (newest_of(series)->state == BACKUP_LIST_UNREAD)
+		newest_of(series)->state = BACKUP_LIST_WHOLE;
+	return prune(series) && remove_file(series, BACKUP_LIST_INCOMPLETE)
+		       ? NULL
+		       : "old backups cannot be removed";
+}
+
+static const char *add(struct series *series)
+{
+	const uint64_t spare_bytes = series->order->spare_bytes;
+
+	if (!read_list(series) || !remove_file(series, BACKUP_LIST_NEXT))
+		return no_access;
+	if (free_bytes(series) < spare_bytes && !make_room(series, spare_bytes))
+		return "a full backup would leave less than a tenth of the "
+		       "root disk free";
+	const char *failure = add_and_prune(series);
+
+	/* Pruning may find damage in the chain that was just continued. */
+	if (failure == NULL && backup_list_chain_length(newest_of(series)) == 0)
+		failure = add_and_prune(series);
+	return failure;
+}
+
+const char *backup_series_add(struct cli *cli,
+			      const struct backup_series_order *order)
+{
+	struct series series = {.cli = cli, .order = order};
+	const char *failure = add(&series);
+
+	backup_list_free(&series.list);
 	return failure;
 }

@@ -6,16 +6,27 @@
  * A chain is a full backup with the incremental ones after it. A backup gets
  * such a name only when it is complete and was read back. Files with other
  * names are neither counted nor removed.
+ *
+ * A file gets the time in its name as its mtime. While it keeps that, it is
+ * continued without being read again.
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SERIES_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SERIES_H
 
 #include "client/cli/cli.h"
 
+struct backup_series_order {
+	char *dir;
+	uint32_t keep;
+	uint64_t spare_bytes; /* must be free before it begins: the root disk */
+	int64_t now_ns;
+};
+
 /* Add a backup. Then remove the chains that the newest `keep` sound backups do
- * not need. The caller has locked the directory, and called cli_open(). Returns
- * NULL, or a short static reason; the details are on stderr. */
-const char *backup_series_add(struct cli *cli, const char *dir, uint32_t keep,
-			      int64_t now_ns);
+ * not need. A full disk costs further chains, but never the last whole one. The
+ * caller has locked the directory, and called cli_open(). Returns NULL, or a
+ * short static reason; the details are on stderr. */
+const char *backup_series_add(struct cli *cli,
+			      const struct backup_series_order *order);
 
 #endif

@@ -101,3 +101,16 @@ bool backup_set_is_chain(const struct backup_set *set)
 	}
 	return true;
 }
+
+bool backup_head_of(char *path, struct manifest_head *head)
+{
+	struct backup_set one;
+	const bool ok = backup_set_open(&one, &path, 1);
+
+	if (ok) {
+		*head = one.manifests[0].head;
+		head->settings = (struct manifest_settings){.are_known = false};
+	}
+	backup_set_free(&one);
+	return ok;
+}

@@ -5,8 +5,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/cli/backup/backup_clients.h"
+#include "client/cli/files/schedule.h"
+#include "common/os/clock.h"
 #include "common/units.h"
 
 /* --- backup --- */
@@ -29,6 +32,21 @@ static int by_ino(const void *a, const void *b)
 	return left < right ? -1 : left > right;
 }
 
+/* Protocol Buffers decode concatenated messages as their union. */
+static bool read_plan(struct raftfs *fs, const char *name,
+		      struct manifest_settings *settings)
+{
+	size_t bytes;
+	const enum rfs_err err =
+		raftfs_getxattr(fs, RAFTFS_ROOT_INO, name,
+				settings->plans + settings->plans_bytes,
+				SCHEDULES_PART_BYTES, &bytes);
+
+	if (err == RFS_ERR_OK)
+		settings->plans_bytes += bytes;
+	return err == RFS_ERR_OK || err == RFS_ERR_NODATA;
+}
+
 bool backup_settings_read(struct raftfs *fs, struct manifest_settings *settings)
 {
 	struct raftfs_history history = {.window_ns = 0};
@@ -44,6 +62,9 @@ bool backup_settings_read(struct raftfs *fs, struct manifest_settings *settings)
 	settings->window_ns = history.window_ns;
 	settings->step_ns = history.step_ns;
 	settings->snapshot_count = history.snapshots;
+	settings->knows_plans =
+		read_plan(fs, SCHEDULES_BACKUP_PLAN, settings) &&
+		read_plan(fs, SCHEDULES_SNAPSHOT_PLAN, settings);
 	return true;
 }
 
@@ -54,6 +75,11 @@ void backup_settings_say_omitted(const struct manifest_settings *settings,
 		fprintf(stderr,
 			"%s: not in this backup of an earlier release: quotas, "
 			"snapshots and the window, if there were any\n",
+			verb);
+	if (settings->are_known && !settings->knows_plans)
+		fprintf(stderr,
+			"%s: not in this backup: the schedules of backups "
+			"and snapshots, if there were any\n",
 			verb);
 	if (settings->snapshot_count > 0)
 		fprintf(stderr, "%s: not in the backup: %" PRIu64 " %s\n", verb,
@@ -147,6 +173,93 @@ static void set_clients(const struct setting *setting,
 		atomic_store(&setting->transfer->status, CLI_FAILED);
 }
 
+static void store_part(struct setting *setting, const char *name,
+		       const DistributedFs__Schedules *part)
+{
+	note(setting, name, schedule_store(setting->transfer->cli, name, part));
+}
+
+/* A schedule that the new cluster already has is newer than the saved one. */
+static bool takes_plan(struct setting *setting, const char *name,
+		       const char *what)
+{
+	uint8_t value[SCHEDULES_PART_BYTES];
+	size_t bytes;
+
+	if (!setting->is_whole_cluster) {
+		fprintf(stderr,
+			"restore: left out by --into: the %s schedule\n", what);
+		return false;
+	}
+	const enum rfs_err err =
+		raftfs_getxattr(setting->transfer->cli->fs, RAFTFS_ROOT_INO,
+				name, value, sizeof(value), &bytes);
+
+	if (err == RFS_ERR_NODATA || (err == RFS_ERR_OK && bytes == 0))
+		return true;
+	if (err == RFS_ERR_OK)
+		fprintf(stderr,
+			"restore: this cluster keeps its own %s schedule\n",
+			what);
+	note(setting, name, err);
+	return false;
+}
+
+static void set_snapshot_plan(struct setting *setting,
+			      const DistributedFs__Schedules *saved)
+{
+	DistributedFs__Schedules plan = DISTRIBUTED_FS__SCHEDULES__INIT;
+	DistributedFs__Schedules run = DISTRIBUTED_FS__SCHEDULES__INIT;
+
+	plan.keep_hourly = saved->keep_hourly;
+	plan.keep_daily = saved->keep_daily;
+	plan.keep_weekly = saved->keep_weekly;
+	run.snapshot_run_ns = clock_wall_ns();
+	store_part(setting, SCHEDULES_SNAPSHOT_RUN, &run);
+	store_part(setting, SCHEDULES_SNAPSHOT_PLAN, &plan);
+}
+
+/* The directory still belongs to the old cluster: a trial restore must not
+ * displace its backups. So the schedule comes back as a fault. */
+static void set_backup_plan(struct setting *setting,
+			    const DistributedFs__Schedules *saved)
+{
+	DistributedFs__Schedules plan = DISTRIBUTED_FS__SCHEDULES__INIT;
+	DistributedFs__Schedules run = DISTRIBUTED_FS__SCHEDULES__INIT;
+
+	plan.backup_node = saved->backup_node;
+	plan.backup_dir = saved->backup_dir;
+	plan.backup_every_ns = saved->backup_every_ns;
+	plan.backup_keep = saved->backup_keep;
+	run.backup_failure = (char *)SCHEDULES_OTHER_CLUSTER;
+	store_part(setting, SCHEDULES_BACKUP_RUN, &run);
+	store_part(setting, SCHEDULES_BACKUP_PLAN, &plan);
+	fprintf(stderr,
+		"restore: the backup schedule has stopped until you give it "
+		"a new directory: raftfs backup schedule DIR\n");
+}
+
+static void set_plans(struct setting *setting,
+		      const struct manifest_settings *settings)
+{
+	DistributedFs__Schedules *saved = distributed_fs__schedules__unpack(
+		NULL, settings->plans_bytes, settings->plans);
+
+	if (saved == NULL || strlen(saved->backup_node) >= CONFIG_NAME_MAX ||
+	    strlen(saved->backup_dir) >= SCHEDULES_DIR_MAX) {
+		note(setting, "the saved schedules", RFS_ERR_INVALID);
+		schedule_free(saved);
+		return;
+	}
+	if (usage_summary_snapshot_period_ns(saved) > 0 &&
+	    takes_plan(setting, SCHEDULES_SNAPSHOT_PLAN, "snapshot"))
+		set_snapshot_plan(setting, saved);
+	if (saved->backup_node[0] != '\0' &&
+	    takes_plan(setting, SCHEDULES_BACKUP_PLAN, "backup"))
+		set_backup_plan(setting, saved);
+	schedule_free(saved);
+}
+
 enum rfs_err backup_settings_restore(const struct manifest_settings *settings,
 				     const struct restore_tree *tree,
 				     struct transfer *transfer)
@@ -166,5 +279,6 @@ enum rfs_err backup_settings_restore(const struct manifest_settings *settings,
 		set_window(&setting, settings);
 	if (settings->client_count > 0)
 		set_clients(&setting, settings);
+	set_plans(&setting, settings);
 	return setting.err;
 }

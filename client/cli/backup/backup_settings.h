@@ -1,6 +1,6 @@
 /* The state of a cluster that belongs to no file: quotas, the window,
- * snapshots. A backup saves each, or names it; a restore sets each, or names
- * it. */
+ * snapshots, schedules. A backup saves each, or names it; a restore sets each,
+ * or names it. */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SETTINGS_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SETTINGS_H
 

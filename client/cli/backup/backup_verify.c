@@ -109,3 +109,13 @@ int backup_verify(char **paths, size_t count)
 	}
 	return status;
 }
+
+bool backup_file_is_whole(char *path)
+{
+	struct backup_set one;
+	const bool ok = backup_set_open(&one, &path, 1) &&
+			backup_is_whole(one.files[0], &one.manifests[0]);
+
+	backup_set_free(&one);
+	return ok;
+}

@@ -53,6 +53,10 @@ static void put_settings(FILE *out, const struct manifest_settings *settings)
 			 client->anon_gid, client->allow);
 		put_text(out, "client", text);
 	}
+	if (settings->knows_plans) {
+		fputs(" plans=", out);
+		put_escaped(out, settings->plans, settings->plans_bytes);
+	}
 }
 
 void manifest_write_head(FILE *out, const struct manifest_head *head)
@@ -378,6 +382,18 @@ static enum rfs_err take_client(char *text, struct manifest_settings *settings)
 	return RFS_ERR_OK;
 }
 
+static enum rfs_err take_plans(char *text, struct manifest_settings *settings)
+{
+	size_t bytes;
+
+	if (!unescape(text, &bytes) || bytes > sizeof(settings->plans))
+		return RFS_ERR_CORRUPT;
+	memcpy(settings->plans, text, bytes);
+	settings->plans_bytes = bytes;
+	settings->knows_plans = true;
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err take_settings(char *line,
 				  struct manifest_settings *settings)
 {
@@ -393,6 +409,8 @@ static enum rfs_err take_settings(char *line,
 			err = take_quota(value, settings);
 		if (strcmp(key, "client") == 0)
 			err = take_client(value, settings);
+		if (strcmp(key, "plans") == 0)
+			err = take_plans(value, settings);
 		if (strcmp(key, "window") == 0 &&
 		    sscanf(value, "%" SCNd64 ",%" SCNd64, &settings->window_ns,
 			   &settings->step_ns) != 2)

@@ -29,6 +29,7 @@
 #include <stdio.h>
 
 #include "client/lib/raftfs.h"
+#include "proto/schedules.h"
 
 #define MANIFEST_HASH_BYTES 32
 #define MANIFEST_NOT_SAVED  UINT64_MAX
@@ -54,6 +55,10 @@ struct manifest_settings {
 	size_t quota_count;
 	struct manifest_client *clients;
 	size_t client_count;
+	bool knows_plans; /* earlier releases did not save them */
+	/* The field `plans`: those of both schedules, as one packed message. */
+	uint8_t plans[2 * SCHEDULES_PART_BYTES];
+	size_t plans_bytes;
 };
 
 struct manifest_head {

@@ -220,7 +220,7 @@ static void take_contents(struct restore *restore, struct backup_in *in,
 		if (!take_content(restore, in, node))
 			whole = false;
 	}
-	if (whole && !backup_in_is_sound(in))
+	if (whole && restore->target.part.ino == 0 && !backup_in_is_sound(in))
 		backup_say("restore", backup_in_path(in),
 			   "damaged, but only in parts that are not needed");
 }
@@ -290,6 +290,10 @@ static bool restore_all(struct restore *restore, const struct backup_set *set)
 		    !succeeds(restore, restore_target_filled(target, is_whole)))
 			return false;
 	}
+	if (target->part.is_file)
+		return succeeds(restore,
+				restore_target_end_file(
+					target, &restore->tree.nodes[1]));
 	maker_finish_dir(restore->maker, &restore->tree.nodes[0]);
 	maker_wait(restore->maker);
 	return !maker_has_stopped(restore->maker) &&
@@ -323,15 +327,15 @@ static int run_restore(struct cli *cli, struct restore *restore,
 	return status;
 }
 
-static int restore_into(struct cli *cli, const struct backup_set *set,
-			const char *path)
+int restore_into(struct cli *cli, const struct backup_set *set,
+		 struct restore_part part, const char *path)
 {
 	const struct manifest *last = &set->manifests[set->count - 1];
 	struct restore restore = {.maker = NULL};
 	enum rfs_err err = restore_tree_new(last, &restore.tree);
 	int status =
 		err == RFS_ERR_OK
-			? restore_target_open(cli, path, &last->head,
+			? restore_target_open(cli, path, last, part,
 					      &restore.target)
 			: cli_fail(backup_in_path(set->files[set->count - 1]),
 				   err);
@@ -339,33 +343,5 @@ static int restore_into(struct cli *cli, const struct backup_set *set,
 	if (status == CLI_OK)
 		status = run_restore(cli, &restore, set);
 	restore_tree_free(&restore.tree);
-	return status;
-}
-
-static bool take_into(void *ctx, int letter, const char *value)
-{
-	(void)letter;
-	*(const char **)ctx = value;
-	return true;
-}
-
-int command_restore(struct cli *cli, int argc, char **argv)
-{
-	const char *into = "/";
-	struct backup_set set = {.count = 0};
-	int status = cli_options(cli, &argc, &argv, "I:", take_into, &into);
-
-	if (status != CLI_OK)
-		return status;
-	if (argc == 0)
-		return cli_usage("restore", "restore: FILE is missing");
-	if (!backup_set_open(&set, argv, (size_t)argc) ||
-	    !backup_set_is_chain(&set))
-		status = CLI_FAILED;
-	if (status == CLI_OK)
-		status = cli_open(cli);
-	if (status == CLI_OK)
-		status = restore_into(cli, &set, into);
-	backup_set_free(&set);
 	return status;
 }

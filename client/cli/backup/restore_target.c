@@ -9,7 +9,7 @@
 #include "client/tree/place.h"
 #include "storaged/core/auth/acl.h"
 
-#define MARK_BYTES (RAFTFS_CLUSTER_MAX + 64)
+#define MARK_BYTES (RAFTFS_CLUSTER_MAX + 96)
 
 /* --- the mark --- */
 
@@ -32,6 +32,9 @@ static const char *mark_of(const struct restore_target *target,
 
 	snprintf(text, MARK_BYTES, "%s %" PRIu64 " %" PRId64 " %s",
 		 words[stage], head->index, head->ts_ns, head->cluster);
+	if (target->part.ino != 0)
+		snprintf(strchr(text, '\0'), MARK_BYTES - strlen(text),
+			 " only %" PRIu64, target->part.ino);
 	return text;
 }
 
@@ -54,6 +57,13 @@ static enum rfs_err remove_xattr(const struct handle *dir, const char *name)
 							      : err;
 }
 
+static enum rfs_err refuse_filled(void)
+{
+	return handle_refuse(RFS_ERR_NOTEMPTY,
+			     "not empty: restore into a new cluster, "
+			     "or with --into DIR into a new directory");
+}
+
 /* The stage of a directory that is not empty. */
 static enum rfs_err read_mark(struct restore_target *target)
 {
@@ -64,9 +74,7 @@ static enum rfs_err read_mark(struct restore_target *target)
 					      sizeof(is) - 1, &bytes);
 
 	if (err == RFS_ERR_NODATA || err == RFS_ERR_RANGE)
-		return handle_refuse(RFS_ERR_NOTEMPTY,
-				     "not empty: restore into a new cluster, "
-				     "or with --into DIR into a new directory");
+		return refuse_filled();
 	if (err != RFS_ERR_OK)
 		return err;
 	for (int stage = RESTORE_FILLING; stage <= RESTORE_PARTIAL; stage++)
@@ -107,6 +115,10 @@ static enum rfs_err find_or_make(struct cli *cli, const char *path,
 	struct place place;
 	enum rfs_err err = place_open(cli->fs, path, PLACE_FOLLOW, &place);
 
+	if (err == RFS_ERR_NOENT)
+		return handle_refuse(err,
+				     "a directory above it is missing; make or "
+				     "restore that first, or use --into DIR");
 	if (err != RFS_ERR_OK)
 		return err;
 	if (!handle_is_open(&place.file))
@@ -150,15 +162,67 @@ int restore_target_enter(struct restore_target *target)
 							: read_mark(target));
 }
 
+int restore_target_probe(struct cli *cli, const char *path)
+{
+	const int status = cli_open(cli);
+	struct place place;
+	const struct handle *dir = &place.file;
+	char mark[MARK_BYTES];
+	size_t bytes;
+
+	if (status != CLI_OK ||
+	    place_open(cli->fs, path, PLACE_FOLLOW, &place) != RFS_ERR_OK ||
+	    !handle_is_open(dir) || is_empty(dir) ||
+	    dir->ops->getxattr(dir, mark_name(dir), mark, sizeof(mark),
+			       &bytes) != RFS_ERR_NODATA)
+		return status;
+	return cli_fail_handle(path, refuse_filled());
+}
+
+/* The file is made exclusively too. This check comes before it is copied. */
+static enum rfs_err check_free(const struct handle *dir, const char *name)
+{
+	struct handle file;
+	const enum rfs_err err =
+		dir->ops->open(dir, name, NULL, HANDLE_LOOK, &file);
+
+	if (err == RFS_ERR_OK)
+		return handle_refuse(
+			RFS_ERR_EXIST,
+			"a file of that name exists there; move it "
+			"away, or use --into DIR");
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+}
+
 int restore_target_open(struct cli *cli, const char *path,
-			const struct manifest_head *head,
+			const struct manifest *last, struct restore_part part,
 			struct restore_target *target)
 {
-	*target = (struct restore_target){.path = path, .head = head};
+	*target = (struct restore_target){
+		.path = path, .head = &last->head, .part = part};
 	enum rfs_err err = find_or_make(cli, path, &target->dir);
 
-	return err == RFS_ERR_OK ? restore_target_enter(target)
-				 : status_of(target, err);
+	if (err == RFS_ERR_OK && !part.is_file)
+		return restore_target_enter(target);
+	if (err == RFS_ERR_OK)
+		err = check_free(&target->dir, last->entries[1].path);
+	return status_of(target, err);
+}
+
+int restore_target_end_file(const struct restore_target *target,
+			    const struct restore_node *node)
+{
+	const struct manifest_entry *entry = node->entry;
+	const struct handle file =
+		handle_of_inode(target->dir.fs, target->dir.who,
+				&(struct raftfs_attr){.ino = node->ino});
+
+	if (node->ino == 0 || S_ISLNK(entry->attr.mode))
+		return CLI_OK;
+	for (size_t i = 0; i < entry->xattr_count; i++)
+		if (strcmp(entry->xattrs[i].name, ACL_ACCESS_NAME) == 0)
+			return CLI_OK;
+	return status_of(target, remove_xattr(&file, ACL_ACCESS_NAME));
 }
 
 int restore_target_filled(const struct restore_target *target, bool is_whole)

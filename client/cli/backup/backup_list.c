@@ -1,0 +1,308 @@
+/* Finds backups, puts them in order, links each to its base, and prints them.
+ */
+#include "client/cli/backup/backup_list.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "client/cli/backup/backup.h"
+#include "common/check.h"
+#include "common/output/quote.h"
+#include "common/output/show.h"
+#include "common/units.h"
+
+/* --- files --- */
+
+static const char *name_of(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
+}
+
+static void parse_name(struct backup_list_item *item)
+{
+	const size_t digits = strspn(item->name, "0123456789");
+	struct tm tm = {0};
+	const char *kind =
+		strptime(item->name + digits, "-%Y%m%dT%H%M%SZ-", &tm);
+
+	if (digits > 9 || kind == NULL ||
+	    (strcmp(kind, "full.tar") != 0 && strcmp(kind, "incr.tar") != 0))
+		return;
+	item->number = digits > 0 ? strtoul(item->name, NULL, 10) : 0;
+	item->named_sec = timegm(&tm);
+	item->is_full = kind[0] == 'f';
+}
+
+bool backup_list_is_scheduled(const char *path)
+{
+	struct backup_list_item item = {.name = name_of(path)};
+
+	parse_name(&item);
+	return item.number != 0;
+}
+
+static void read_head(struct backup_list_item *item)
+{
+	struct stat file = {.st_size = 0};
+
+	if (stat(item->path, &file) == 0)
+		item->bytes = (uint64_t)file.st_size;
+	item->is_touched = file.st_mtim.tv_sec != item->named_sec ||
+			   file.st_mtim.tv_nsec != 0;
+	if (backup_head_of(item->path, &item->head)) {
+		item->is_full = item->head.since == 0;
+		return;
+	}
+	const int64_t sec = item->number ? item->named_sec : file.st_mtime;
+
+	item->state = BACKUP_LIST_DAMAGED;
+	item->head.ts_ns =
+		MIN(MAX(sec, 0), INT64_MAX / NS_PER_SEC) * NS_PER_SEC;
+	item->head.stamp_ns = item->head.ts_ns;
+}
+
+static void add_file(struct backup_list *list, const char *path,
+		     enum backup_list_scope scope)
+{
+	const char *name = name_of(path);
+
+	if (strcmp(name, BACKUP_LIST_NEXT) == 0 ||
+	    strcmp(name, BACKUP_LIST_INCOMPLETE) == 0 ||
+	    (scope == BACKUP_LIST_SCHEDULED && !backup_list_is_scheduled(name)))
+		return;
+	struct backup_list_item *items =
+		reallocarray(list->items, list->count + 1, sizeof(*items));
+
+	CHECK(items != NULL);
+	list->items = items;
+	struct backup_list_item *item = &items[list->count++];
+
+	*item = (struct backup_list_item){.path = strdup(path)};
+	CHECK(item->path != NULL);
+	item->name = name_of(item->path);
+	parse_name(item);
+	read_head(item);
+}
+
+static int is_archive(const struct dirent *file)
+{
+	return fnmatch("*.tar", file->d_name, FNM_PERIOD) == 0;
+}
+
+static bool add_operand(struct backup_list *list, const char *operand,
+			enum backup_list_scope scope)
+{
+	struct dirent **files;
+	const int count = scandir(operand, &files, is_archive, alphasort);
+
+	if (count < 0 && errno != ENOTDIR)
+		return cli_fail_errno(operand) == CLI_OK;
+	if (count < 0) {
+		add_file(list, operand, scope);
+		return true;
+	}
+	for (int i = 0; i < count; i++) {
+		char *path;
+
+		CHECK(asprintf(&path, "%s%s%s", operand,
+			       *name_of(operand) != '\0' ? "/" : "",
+			       files[i]->d_name) > 0);
+		add_file(list, path, scope);
+		free(path);
+		free(files[i]);
+	}
+	free(files);
+	return true;
+}
+
+/* --- order --- */
+
+#define ORDER(a, b) (((a) > (b)) - ((a) < (b)))
+
+static int compare_directories(const struct backup_list_item *left,
+			       const struct backup_list_item *right)
+{
+	const size_t bytes = (size_t)(left->name - left->path);
+	const size_t other = (size_t)(right->name - right->path);
+
+	return bytes != other ? ORDER(bytes, other)
+			      : memcmp(left->path, right->path, bytes);
+}
+
+static int by_number(const void *a, const void *b)
+{
+	const struct backup_list_item *left = a, *right = b;
+	const int order = compare_directories(left, right);
+
+	return order != 0 ? order : ORDER(left->number, right->number);
+}
+
+static int by_stamp(const void *a, const void *b)
+{
+	const struct backup_list_item *left = a, *right = b;
+
+	if (left->head.stamp_ns != right->head.stamp_ns)
+		return ORDER(left->head.stamp_ns, right->head.stamp_ns);
+	if (left->number != right->number)
+		return ORDER(left->number, right->number);
+	return ORDER(left->head.since, right->head.since);
+}
+
+/* The numbers of a schedule rise also where stamps do not, as after images. */
+static void sort(struct backup_list *list)
+{
+	struct backup_list_item *items = list->items;
+
+	qsort(items, list->count, sizeof(*items), by_number);
+	for (size_t i = 1; i < list->count; i++)
+		if (items[i - 1].number != 0 &&
+		    compare_directories(&items[i - 1], &items[i]) == 0)
+			items[i].head.stamp_ns =
+				MAX(items[i].head.stamp_ns,
+				    items[i - 1].head.stamp_ns);
+	qsort(items, list->count, sizeof(*items), by_stamp);
+}
+
+/* After images, two backups may have one index and different trees. */
+static bool continues(const struct backup_list_item *item,
+		      const struct backup_list_item *base)
+{
+	return item->head.since != 0 && item->head.since == base->head.index &&
+	       strcmp(item->head.cluster, base->head.cluster) == 0 &&
+	       (item->number == 0 || item->number == base->number + 1);
+}
+
+bool backup_list_read(struct backup_list *list, char *const *paths,
+		      size_t count, enum backup_list_scope scope)
+{
+	*list = (struct backup_list){.count = 0};
+	for (size_t i = 0; i < count; i++)
+		if (!add_operand(list, paths[i], scope))
+			return false;
+	if (list->count > 1)
+		sort(list);
+	for (size_t i = 0; i < list->count; i++)
+		for (size_t k = i; k-- > 0 && list->items[i].base == NULL;)
+			if (continues(&list->items[i], &list->items[k]))
+				list->items[i].base = &list->items[k];
+	return true;
+}
+
+void backup_list_free(struct backup_list *list)
+{
+	for (size_t i = 0; i < list->count; i++)
+		free(list->items[i].path);
+	free(list->items);
+	*list = (struct backup_list){.count = 0};
+}
+
+/* --- chains --- */
+
+size_t backup_list_chain_length(const struct backup_list_item *item)
+{
+	for (size_t length = 1;
+	     item != NULL && item->state != BACKUP_LIST_DAMAGED;
+	     item = item->base, length++)
+		if (item->is_full)
+			return length;
+	return 0;
+}
+
+bool backup_list_verify_file(struct backup_list_item *item)
+{
+	if (item->state == BACKUP_LIST_UNREAD)
+		item->state = backup_file_is_whole(item->path)
+				      ? BACKUP_LIST_WHOLE
+				      : BACKUP_LIST_DAMAGED;
+	return item->state == BACKUP_LIST_WHOLE;
+}
+
+bool backup_list_verify_chain(struct backup_list_item *item)
+{
+	bool is_whole = backup_list_chain_length(item) > 0;
+
+	for (; is_whole && item != NULL; item = item->base)
+		is_whole = backup_list_verify_file(item);
+	return is_whole;
+}
+
+/* --- output --- */
+
+static const char *state_of(const struct backup_list_item *item)
+{
+	if (item->state == BACKUP_LIST_DAMAGED)
+		return "damaged";
+	return backup_list_chain_length(item) > 0 ? "restorable" : "no-base";
+}
+
+static const char *kind_of(const struct backup_list_item *item)
+{
+	if (item->head.index == 0 && item->number == 0)
+		return "unknown";
+	return item->is_full ? "full" : "incremental";
+}
+
+static void print_json(const struct backup_list *list)
+{
+	struct json json;
+
+	json_init(&json, stdout);
+	json_open(&json, NULL, '[');
+	for (size_t i = 0; i < list->count; i++) {
+		const struct backup_list_item *item = &list->items[i];
+
+		json_open(&json, NULL, '{');
+		json_text(&json, "path", item->path);
+		json_int(&json, "time_ns", item->head.ts_ns);
+		json_text(&json, "kind", kind_of(item));
+		json_uint(&json, "bytes", item->bytes);
+		json_text(&json, "state", state_of(item));
+		json_text(&json, "base", item->base ? item->base->path : NULL);
+		json_text(&json, "cluster", item->head.cluster);
+		json_uint(&json, "index", item->head.index);
+		json_close(&json, '}');
+	}
+	json_close(&json, ']');
+}
+
+#define ROW "%-20s  %-11s  %5s  %-10s  "
+
+static void print_table(const struct backup_list *list)
+{
+	printf(ROW "FILE\n", "TIME", "KIND", "SIZE", "STATE");
+	for (size_t i = 0; i < list->count; i++) {
+		const struct backup_list_item *item = &list->items[i];
+		const time_t seconds = item->head.ts_ns / NS_PER_SEC;
+		char date[32], size[SHOW_SIZE_BYTES];
+		struct tm tm;
+
+		CHECK(gmtime_r(&seconds, &tm) != NULL);
+		strftime(date, sizeof(date), "%FT%TZ", &tm);
+		printf(ROW, date, kind_of(item),
+		       show_size(item->bytes, true, size), state_of(item));
+		quote_print(stdout, item->path);
+		putchar('\n');
+	}
+}
+
+int backup_list_show(const struct cli *cli, char *const *paths, size_t count)
+{
+	struct backup_list list;
+	const bool ok = backup_list_read(&list, paths, count, BACKUP_LIST_ALL);
+
+	if (ok && cli->json)
+		print_json(&list);
+	else if (ok && list.count > 0)
+		print_table(&list);
+	else if (ok)
+		backup_say("backup list", paths[0], "it has no backups");
+	backup_list_free(&list);
+	return ok ? CLI_OK : CLI_FAILED;
+}

@@ -1,0 +1,63 @@
+/* The backups in some directories or files, and the chains that they form.
+ *
+ * A chain is a full backup with the incremental ones that continue it. Making
+ * the list reads only the head of each file. It needs no cluster.
+ */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_LIST_H
+#define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_LIST_H
+
+#include "client/cli/backup/manifest.h"
+#include "client/cli/cli.h"
+
+/* Files of a schedule that have not passed their check. No list has them. */
+#define BACKUP_LIST_NEXT       "next.tar"
+#define BACKUP_LIST_INCOMPLETE "incomplete.tar"
+
+enum backup_list_state {
+	BACKUP_LIST_UNREAD, /* only its head was read */
+	BACKUP_LIST_WHOLE,
+	BACKUP_LIST_DAMAGED,
+};
+
+struct backup_list_item {
+	char *path;
+	const char *name;     /* the end of path */
+	unsigned long number; /* in the name that a schedule gave it; or 0 */
+	int64_t named_sec;    /* the time in that name */
+	bool is_touched;      /* its mtime is not that time */
+	bool is_full;
+	uint64_t bytes;
+	enum backup_list_state state;
+	struct manifest_head head;     /* index 0: only its times are set */
+	struct backup_list_item *base; /* NULL: it needs none, or lacks it */
+};
+
+struct backup_list {
+	struct backup_list_item *items; /* oldest first */
+	size_t count;
+};
+
+enum backup_list_scope { BACKUP_LIST_ALL, BACKUP_LIST_SCHEDULED };
+
+/* A directory stands for its files *.tar. False: the error is reported.
+ * backup_list_free() follows in either case. */
+bool backup_list_read(struct backup_list *list, char *const *paths,
+		      size_t count, enum backup_list_scope scope);
+void backup_list_free(struct backup_list *list);
+
+/* Has a schedule given the file its name? */
+bool backup_list_is_scheduled(const char *path);
+
+/* The number of files that a restore of this backup needs. 0: one of them is
+ * missing, or is known to be damaged. */
+size_t backup_list_chain_length(const struct backup_list_item *item);
+
+/* Read every byte of this file, or of all that it needs. No file is read twice.
+ * False: the damage is reported. */
+bool backup_list_verify_file(struct backup_list_item *item);
+bool backup_list_verify_chain(struct backup_list_item *item);
+
+/* raftfs backup list; returns the exit code. */
+int backup_list_show(const struct cli *cli, char *const *paths, size_t count);
+
+#endif

@@ -1,0 +1,280 @@
+/* raftfs restore: its options, and the choice of a chain of backups. */
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_list.h"
+#include "client/cli/backup/restore_target.h"
+#include "client/lib/when.h"
+#include "common/check.h"
+#include "common/os/clock.h"
+#include "common/units.h"
+
+struct options {
+	const char *into; /* NULL: the place that it had */
+	const char *only; /* NULL: all */
+};
+
+static bool take_option(void *ctx, int letter, const char *value)
+{
+	struct options *options = ctx;
+
+	if (letter == 'I') {
+		options->into = value;
+		return true;
+	}
+	if (options->only != NULL || value[0] == '\0')
+		return false;
+	options->only = value;
+	return true;
+}
+
+/* --- one chain --- */
+
+static int restore_set(struct cli *cli, struct backup_set *set,
+		       const struct options *options)
+{
+	const char *only = options->only != NULL ? options->only : "/";
+	const char *into = options->into;
+	const size_t last = set->count - 1;
+	struct restore_part part;
+
+	if (restore_part_cut(&set->manifests[last], only, &part) !=
+	    RFS_ERR_OK) {
+		backup_say(backup_in_path(set->files[last]), only,
+			   "not in this backup; --at chooses an earlier one, "
+			   "see: raftfs backup list");
+		return CLI_FAILED;
+	}
+	char *place = strdup(only);
+	int status = cli->fs != NULL ? CLI_OK : cli_open(cli);
+
+	CHECK(place != NULL);
+	if (into == NULL)
+		into = part.is_file ? dirname(place) : place;
+	if (status == CLI_OK)
+		status = restore_into(cli, set, part, into);
+	free(place);
+	return status;
+}
+
+static int restore_files(struct cli *cli, char **paths, size_t count,
+			 const struct options *options)
+{
+	struct backup_set set = {.count = 0};
+	int status = CLI_FAILED;
+
+	if (backup_set_open(&set, paths, count) && backup_set_is_chain(&set))
+		status = restore_set(cli, &set, options);
+	backup_set_free(&set);
+	return status;
+}
+
+static int restore_item(struct cli *cli, const struct backup_list_item *last,
+			const struct options *options)
+{
+	size_t count = 1;
+
+	for (const struct backup_list_item *at = last->base; at; at = at->base)
+		count++;
+	char **paths = calloc(count, sizeof(*paths));
+
+	CHECK(paths != NULL);
+	fprintf(stderr, "restore: from %s\n", last->path);
+	for (size_t i = count; last != NULL; last = last->base)
+		paths[--i] = last->path;
+	const int status = restore_files(cli, paths, count, options);
+
+	free(paths);
+	return status;
+}
+
+/* --- the choice --- */
+
+/* A whole second includes all of it, because `backup list` shows no more. */
+static bool parse_time(const char *text, int64_t *until_ns)
+{
+	struct when when;
+
+	if (when_parse(text, &when) != RFS_ERR_OK)
+		return false;
+	*until_ns = when.relative ? clock_wall_ns() + when.ns : when.ns;
+	if (*until_ns % NS_PER_SEC == 0)
+		*until_ns = units_add_sat(*until_ns, NS_PER_SEC - 1);
+	return true;
+}
+
+static bool is_of_one_cluster(const struct backup_list *list)
+{
+	const char *cluster = NULL;
+
+	for (size_t i = 0; i < list->count; i++) {
+		const struct manifest_head *head = &list->items[i].head;
+
+		if (head->index == 0)
+			continue;
+		if (cluster != NULL && strcmp(cluster, head->cluster) != 0) {
+			fprintf(stderr,
+				"raftfs: restore: there are backups of the "
+				"clusters "
+				"\"%s\" and \"%s\"; choose one with --at "
+				"FILE\n",
+				cluster, head->cluster);
+			return false;
+		}
+		cluster = head->cluster;
+	}
+	return true;
+}
+
+/* Damage to the contents shows only when they are read. That has to be before
+ * the restore if an earlier backup could stand in. If none is whole, the newest
+ * still gives its undamaged files. */
+static struct backup_list_item *choose(const struct backup_list *list,
+				       int64_t until_ns, bool verifies)
+{
+	struct backup_list_item *newest = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; i < list->count; i++) {
+		if (list->items[i].head.ts_ns > until_ns ||
+		    backup_list_chain_length(&list->items[i]) == 0)
+			continue;
+		newest = &list->items[i];
+		count++;
+	}
+	for (size_t i = list->count; verifies && count > 1 && i-- > 0;)
+		if (list->items[i].head.ts_ns <= until_ns &&
+		    backup_list_verify_chain(&list->items[i]))
+			return &list->items[i];
+	return newest;
+}
+
+static bool has_all_files(const struct backup_list_item *item)
+{
+	while (item->base != NULL)
+		item = item->base;
+	return item->is_full && item->head.index != 0;
+}
+
+/* An archive that has neither a head nor a number may be of another program. */
+static int say_skipped(const struct backup_list *list,
+		       const struct backup_list_item *chosen, int64_t until_ns)
+{
+	int status = CLI_OK;
+
+	for (const struct backup_list_item *item = chosen + 1;
+	     item < list->items + list->count; item++) {
+		if (item->head.ts_ns > until_ns ||
+		    (item->head.index == 0 && item->number == 0))
+			continue;
+		backup_say("restore", item->path,
+			   has_all_files(item) ? "newer, but NOT RESTORED: its "
+						 "chain is damaged; "
+						 "--at with this name gives "
+						 "its undamaged files"
+					       : "newer, but NOT RESTORED: a "
+						 "file of its chain is "
+						 "damaged or missing");
+		status = CLI_FAILED;
+	}
+	return status;
+}
+
+static int restore_chosen(struct cli *cli, const struct backup_list *list,
+			  const struct options *options)
+{
+	int64_t until_ns = INT64_MAX;
+
+	for (size_t i = 0; cli->at != NULL && i < list->count; i++)
+		if (strcmp(cli->at, list->items[i].name) == 0 ||
+		    strcmp(cli->at, list->items[i].path) == 0)
+			return restore_item(cli, &list->items[i], options);
+	if (cli->at != NULL && !parse_time(cli->at, &until_ns))
+		return cli_usage("restore",
+				 "restore: --at %s: expected the name of a "
+				 "backup, or %s",
+				 cli->at, WHEN_FORMS);
+	if (!is_of_one_cluster(list))
+		return CLI_FAILED;
+	/* The choice may take hours, so a wrong target is reported first. */
+	const int status =
+		options->only != NULL
+			? CLI_OK
+			: restore_target_probe(
+				  cli, options->into ? options->into : "/");
+
+	if (status != CLI_OK)
+		return status;
+	const struct backup_list_item *chosen =
+		choose(list, until_ns, options->only == NULL);
+
+	if (chosen == NULL) {
+		fprintf(stderr,
+			"raftfs: restore: found no backup%s that can be "
+			"restored; "
+			"see: raftfs backup list DIR\n",
+			cli->at != NULL ? " up to that time" : "");
+		return CLI_FAILED;
+	}
+	const int result = restore_item(cli, chosen, options);
+
+	return cli_worst(result, say_skipped(list, chosen, until_ns));
+}
+
+/* Do the heads say that these files are one chain, in this order? */
+static bool is_one_chain(char **paths, size_t count)
+{
+	struct manifest_head head = {.index = 0};
+
+	for (size_t i = 0; i < count; i++) {
+		const uint64_t index = head.index;
+
+		if (!backup_head_of(paths[i], &head) || head.since != index)
+			return false;
+	}
+	return true;
+}
+
+/* Files that a person has named and ordered leave no choice. */
+static bool needs_choice(char **paths, size_t count)
+{
+	bool has_scheduled = false;
+	struct stat file;
+
+	for (size_t i = 0; i < count; i++) {
+		if (stat(paths[i], &file) == 0 && S_ISDIR(file.st_mode))
+			return true;
+		has_scheduled |= backup_list_is_scheduled(paths[i]);
+	}
+	return has_scheduled && count > 1 && !is_one_chain(paths, count);
+}
+
+int command_restore(struct cli *cli, int argc, char **argv)
+{
+	static const struct option longs[] = {
+		{"into", required_argument, NULL, 'I'},
+		{"only", required_argument, NULL, 'o'},
+		{"at", required_argument, NULL, '@'},
+		{"json", no_argument, NULL, 'j'},
+		{"help", no_argument, NULL, 'h'},
+		{NULL, 0, NULL, 0},
+	};
+	struct options options = {.into = NULL};
+	struct backup_list list;
+	int status = cli_long_options(cli, "restore", &argc, &argv,
+				      "hI:", longs, take_option, &options);
+
+	if (status != CLI_OK)
+		return status;
+	if (argc == 0)
+		return cli_usage("restore", "restore: FILE is missing");
+	if (cli->at == NULL && !needs_choice(argv, (size_t)argc))
+		return restore_files(cli, argv, (size_t)argc, &options);
+	status = backup_list_read(&list, argv, (size_t)argc, BACKUP_LIST_ALL)
+			 ? restore_chosen(cli, &list, &options)
+			 : CLI_FAILED;
+	backup_list_free(&list);
+	return status;
+}
