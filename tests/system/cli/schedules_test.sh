@@ -58,8 +58,8 @@ make_old() { # part tag
 }
 quiet 1 backup schedule "$disk" && make_old backup-run 33
 expect_fault BACKUP_FAILING n1 1 2 3
-shows 2 "$disk" backup schedule show && (cd "$W" && quiet 1 backup schedule && [ -s schedule ])
-ok "the schedule can be shown, and a backup may have its name" $?
+shows 2 "$disk" backup schedule show
+ok "the schedule can be shown" $?
 quiet 2 backup schedule off
 
 # --- restore

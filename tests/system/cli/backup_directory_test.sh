@@ -1,0 +1,107 @@
+#!/usr/bin/env bash
+# A directory of backups: its list, the choice of a chain, single paths, a full
+# disk, images, and the ways in which a schedule ends.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/enroll.sh
+. tests/system/lib/enroll.sh
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
+
+needs_fuse
+empty_world 3
+disk=$W/disk m=$W/m
+mkdir "$disk" "$m"
+mount -t tmpfs -o size=8m disk "$disk" || exit 1
+mounts+=("$disk" "$m")
+as_node 1 init && "$B/raftfs-mount" "$W/n1/run/files.sock" "$m" || exit 1
+
+quiet() { on "$@" >"$W/out" 2>&1 || { cat "$W/out" && return 1; }; } # N args...
+shows() { on "$1" "${@:3}" >"$W/shown" 2>&1; grep -q -- "$2" "$W/shown"; } # N text args...
+is() { [ "$1" = "$2" ] || { echo "got '$1' instead of '$2'" && return 1; }; }
+has() { is "$(find "$disk" -maxdepth 1 -name '0*.tar' -printf '%f\n' | sort | sed -E 's/^0*([0-9]+)-.*-(.).*/\1\2/' | xargs)" "$1"; }
+day() { echo "day-$1" | on 1 put - /day && quiet 1 backup schedule run; }
+plan() { on "$1" backup schedule --json | jq -r '"\(.node) \(.every_ns / 3600e9) \(.keep)"'; }
+rot() { # file text: changes a byte of that text, and keeps the file's time
+	touch -r "$1" "$W/time" && LC_ALL=C sed -i "s/$2/X${2#?}/" "$1" && touch -r "$W/time" "$1"
+}
+fill() { cat /dev/zero >>"$disk/ballast" 2>/dev/null; true; }
+
+# --- questions and settings
+shows 1 'does not count' backup "$m/a.tar" && on 1 backup - >"$m/b.tar" 2>"$W/out" && grep -q 'does not count' "$W/out" &&
+	quiet 1 backup /dev/null && shows 1 'last backup: none' backup status && rm "$m"/?.tar
+ok "a backup into the cluster itself does not count" $?
+(cd "$disk" && shows 1 ^off backup schedule && refuses 'no schedule' on 1 backup list && quiet 1 backup status &&
+	is "$(ls)" '' && quiet 1 backup ./list && rm list)
+ok "list, status and schedule are questions, and ./list is a file" $?
+mkdir "$disk/first"
+quiet 1 backup schedule --every 2h "$disk/first" && quiet 1 backup schedule --keep 3 && quiet 1 backup schedule "$disk" &&
+	is "$(plan 1)" 'n1 2 3'
+ok "changing one setting keeps the others" $?
+
+# --- the choice of a chain
+mkdir -p "$m/p/sub" "$m/p2" "$m/q"
+echo linked >"$m/first" && ln "$m/first" "$m/q/a" && ln "$m/first" "$m/q/b"
+head -c 100000 /dev/urandom >"$W/data" && cp "$W/data" "$m/p/sub/data" && cp "$m/p/sub/data" "$m/clone"
+chown 7:8 "$m/p" "$m/q/a" && chmod 751 "$m/p"
+quiet 1 quota set /p/sub bytes=1MiB && day 1 && day 2 && sleep 1.1 && day 3 && day 4 && day 5 && has '1f 2i 3i 4f 5i' || exit 1
+states() { on 1 backup list --json "$@" 2>/dev/null | jq -r '.[].state[:1]' | xargs; }
+is "$(states)" 'r r r r r' && quiet 1 backup verify "$disk" && quiet 1 restore --into /r1 "$disk" &&
+	quiet 1 restore --into /r2 "$disk"/*.tar && is "$(cat "$m"/r[12]/day | xargs)" 'day-5 day-5'
+ok "a directory, or all its files, give the newest state" $?
+quiet 1 restore --at "$(on 1 backup list | awk '/000002-/ { print $1 }')" --into /r3 "$disk" && is "$(cat "$m/r3/day")" day-2 &&
+	refuses 'no backup up to' on 1 restore --at 2001-01-01 --into /r4 "$disk" && refuses 'not empty' on 1 restore "$disk"
+ok "a time of the list gives that backup" $?
+cp -a "$disk" "$W/copy" && rot "$W"/copy/000004-* linked && refuses 'NOT RESTORED' on 1 restore --into /r4 "$W/copy" &&
+	truncate -s -1 "$W"/copy/000004-* && is "$(states "$W/copy")" 'r r r d n' && refuses 'its base' on 1 backup verify "$W/copy" &&
+	refuses 'NOT RESTORED' on 1 restore --into /r5 "$W"/copy/*.tar && is "$(cat "$m"/r[45]/day | xargs)" 'day-3 day-3'
+ok "the chain before a damaged one stands in, and that is an error" $?
+
+# --- one path
+echo newer >"$m/day"
+refuses exists on 1 restore --only /day "$disk" && refuses 'not empty' on 1 restore --only /p "$disk" &&
+	refuses 'not in this backup' on 1 restore --only /da "$disk" && is "$(cat "$m/day")" newer
+ok "the restore of one path replaces nothing" $?
+rm -r "$m/p" "$m/q" "$m/day"
+quiet 1 restore --only p/ "$disk" && cmp "$W/data" "$m/p/sub/data" && is "$(stat -c %u:%g:%a "$m/p") $(ls "$m/p")" '7:8:751 sub' &&
+	shows 1 '\(^\| \)/p/sub' quota list && quiet 1 restore --only /q "$disk" && is "$(stat -c %h:%u "$m/q/b") $(cat "$m/q/a")" '2:7 linked'
+ok "a directory comes back with its quota, and with data that it shared" $?
+setfacl -d -m u:9:rwx "$m/p" && quiet 1 restore --only /day "$disk" && quiet 1 restore --only /q/b --into /p "$disk" &&
+	is "$(cat "$m/day" "$m/p/b" | xargs) $(stat -c %u:%a "$m/p")" 'day-5 linked 7:751' && is "$(getfacl -ps "$m/p/b")" ''
+ok "a file comes back into a directory that is in use" $?
+rm -r "$m"/r? "$m/p/b"
+
+# --- a full disk
+quiet 1 backup schedule --keep 30 && head -c 1000000 /dev/urandom >"$m/large" && fill &&
+	refuses 'disk is full' on 1 backup schedule run && has '1f 2i 3i 4f 5i' && refuses 'disk is full' on 1 backup status
+ok "no backup is removed if that would not make enough room" $?
+rm "$m/large"
+day 6 && has '4f 5i 6i' && quiet 1 backup status
+ok "else the oldest chain makes room" $?
+fill && refuses 'last whole chain' on 1 backup schedule run && has '4f 5i 6i'
+ok "the last chain stays" $?
+rm "$disk/ballast"
+quiet 1 backup schedule --keep 3 && day 7 && day 8 && rot "$disk"/000007-* linked && fill && day 9 && has '4f 5i 6i 9f'
+ok "a damaged chain goes before the last whole one" $?
+rm "$disk/ballast"
+day 10 && rot "$disk"/000009-* linked && day 11 && has '4f 5i 6i 9f 10i 11i 12f'
+ok "damage that shows before a removal stops it, and starts a new chain" $?
+
+# --- images
+files() { for i in $(seq "$2"); do echo "$1" | on 1 put - "/$1$i" || return 1; done; } # name count
+umount "$m" && stop 1 && cp -a "$W/n1/data" "$W/image" && start 1 && wait_until 30 shows 1 ^healthy status && files lost 3 && day 13 &&
+	stop 1 && rm -r "$W/n1/data" && mv "$W/image" "$W/n1/data" && start 1 && wait_until 30 shows 1 ^healthy status &&
+	files kept 20 && quiet 1 snapshot schedule daily=5 && day 14 &&
+	as_node 2 init && quiet 2 restore "$disk" && is "$(on 2 cat /kept1 /day | xargs)" 'kept day-14' && refuses . on 2 stat /lost1
+ok "after an image, the next backup has the present files" $?
+
+# --- the end of a schedule
+shows 2 daily=5 snapshot schedule && shows 2 BACKUP_FAILING status && refuses 'after a restore' on 2 backup status &&
+	mkdir "$disk/new" && quiet 2 backup schedule "$disk/new" && is "$(plan 2)" 'n2 2 3' && quiet 2 backup status
+ok "after a restore, snapshots go on, and backups ask for a directory" $?
+as_node 3 join 10.77.7.2 "$(on 2 invite -q)" && quiet 3 backup schedule "$disk/new" && wait_until 30 shows 2 ^n3 backup schedule &&
+	stop 3 && wait_until 30 shows 2 'stopped: this node does not answer' backup status
+ok "a schedule whose node is down is a fault at once" $?
+start 3 && wait_until 30 shows 2 ^healthy status && shows 3 'scheduled backups stop' leave &&
+	wait_until 30 shows 2 'stopped: this node is no longer a member' status
+ok "so is one whose node has left, and leave says it" $?
