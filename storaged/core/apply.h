@@ -46,6 +46,9 @@ struct apply {
 	size_t part_at;
 	struct command *part_command;
 	enum rfs_err (*run)(struct apply *a);
+
+	struct clone_progress *clone; /* clone.h */
+	bool is_clone;		      /* the command is an item of a CLONE */
 };
 
 /* Load an inode that another record promises: its absence is CORRUPT. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/clone_list.h"
 #include "common/filetime.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
@@ -341,6 +342,25 @@ static enum rfs_err check_range(const struct command *command)
 	return RFS_ERR_OK;
 }
 
+_Static_assert(CLONE_LIST_ITEMS_MAX <= COMMAND_PARTS_MAX, "an item is a part");
+
+static enum rfs_err check_clone(struct bytes list)
+{
+	struct clone_list_item item;
+	enum rfs_err err;
+	uint32_t count = 0;
+	struct reader r;
+
+	reader_init(&r, list.data, list.bytes);
+	do {
+		if (++count > CLONE_LIST_ITEMS_MAX ||
+		    !clone_list_next(&r, &item))
+			return RFS_ERR_INVALID;
+		err = command_check_name(item.name);
+	} while (!err && reader_left(&r) > 0);
+	return err;
+}
+
 static enum rfs_err check_copy(const struct command *command)
 {
 	if (command->target == 0)
@@ -590,6 +610,8 @@ static enum rfs_err check_op(const struct command *command)
 		return check_fallocate(command);
 	case COMMAND_COPY:
 		return check_copy(command);
+	case COMMAND_CLONE:
+		return check_clone(command->data);
 	case COMMAND_LEASE:
 	case COMMAND_LEASE_RETURN:
 		return command_check_runs(command->data);

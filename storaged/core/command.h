@@ -64,6 +64,7 @@
 #define COMMAND_VERSION_LAPSES 22u /* HOLD_LAPSING, BATCH with HOLD_LATE */
 #define COMMAND_VERSION_COMPACT	    14u
 #define COMMAND_VERSION_RELOCATE    23u
+#define COMMAND_VERSION_CLONE	    23u
 #define COMMAND_VERSION_BOUNDS	    14u /* ADOPT_BOUNDS */
 #define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
 #define COMMAND_VERSION_DATED	    15u /* DATE_MOMENTS */
@@ -288,6 +289,8 @@ enum command_op {
 	 * shows at offset what target has from `size` on -> bytes, perhaps fewer
 	 * than length */
 	COMMAND_COPY = 82,
+	/* [data: common/clone_list.h] clone.h -> value = clone_list_pack() */
+	COMMAND_CLONE = 190,
 	/* [data: inode u64 and version u64 of each] they were read */
 	COMMAND_ACCESSED = 83,
 	/* As HOLD_NUMBERS, for batches with HOLD_REMOTE (batch.h). */

@@ -10,6 +10,7 @@
 #include "storaged/core/bounds.h"
 #include "storaged/core/compaction/compact.h"
 #include "storaged/core/compaction/relocate.h"
+#include "storaged/core/tree/clone.h"
 #include "storaged/core/tree/content.h"
 #include "storaged/core/time/entrytime.h"
 #include "storaged/core/record/chunkmap.h"
@@ -38,6 +39,7 @@
 struct machine {
 	struct command command; /* the one being applied */
 	struct command part;	/* and the part of it, if it is a batch */
+	struct clone_progress clone;
 	struct freed freed;
 	struct undo_writer undo;
 	struct journal *journal;
@@ -129,6 +131,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,
 	[COMMAND_COPY] = content_copy,
+	[COMMAND_CLONE] = clone_run,
 	[COMMAND_ACCESSED] = content_accessed,
 	[COMMAND_HOLD_UNUSED] = delegations_take_numbers,
 	[COMMAND_SNAPSHOT] = history_snapshot,
@@ -389,6 +392,7 @@ enum rfs_err machine_apply(struct machine *store, struct kv *kv,
 		.part_at = entry->part_at,
 		.part_command = &store->part,
 		.run = run_as_is,
+		.clone = &store->clone,
 	};
 	enum rfs_err err;
 

@@ -418,6 +418,13 @@ static const struct op_row rows[] = {
 			F_OFFSET | F_LENGTH,
 		.flags = COMMAND_KILLPRIV,
 	},
+	[COMMAND_CLONE] = {
+		.name = "clone",
+		.op_class = OP_CLASS_INODE,
+		.since = COMMAND_VERSION_CLONE,
+		.traits = OP_ADDS_RECORDS | OP_REPLIES_VALUE,
+		.fields = F_ONCE | F_DATA,
+	},
 	[COMMAND_ACCESSED] = {
 		.name = "accessed",
 		.op_class = OP_CLASS_INODE,

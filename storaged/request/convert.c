@@ -50,6 +50,7 @@ SAME(RESERVE);
 SAME(OWN);
 SAME(MAKE_UNNAMED);
 SAME(COPY);
+SAME(CLONE);
 SAME(ACCESSED);
 SAME(SNAPSHOT);
 SAME(REMOVE_SNAPSHOT);
@@ -362,6 +363,7 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 	case COMMAND_SET_WINDOW:
 		take_window(request, command);
 		return RFS_ERR_OK;
+	case COMMAND_CLONE:
 	case COMMAND_ACCESSED:
 		command->ino = 0;
 		command->data = view(request->data);

@@ -260,6 +260,18 @@ static enum rfs_err look_orphans(struct request *request, struct kv *kv)
 	return err;
 }
 
+/* NO_SESSION would tell the client that its own session has ended. */
+static enum rfs_err look_session(struct kv *kv, uint64_t number,
+				 DistributedFs__FileReply *reply)
+{
+	struct query_session session;
+	const enum rfs_err err = query_session(kv, number, &session);
+
+	if (err == RFS_ERR_OK)
+		reply->value = (uint64_t)session.opened_ts_ns;
+	return err == RFS_ERR_NO_SESSION ? RFS_ERR_OK : err;
+}
+
 struct naming {
 	const struct command_user *who;
 	ProtobufCBinaryData *names;
@@ -528,6 +540,9 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 		return look_map(request, kv);
 	case DISTRIBUTED_FS__FILE_OP__OP_LOCKS:
 		err = lockwatch_look(request, kv, &reply);
+		break;
+	case DISTRIBUTED_FS__FILE_OP__OP_FIND_SESSION:
+		err = look_session(kv, request->message->cookie, &reply);
 		break;
 	case DISTRIBUTED_FS__FILE_OP__OP_LEASES:
 		return lease_reads_answer(request, kv, index);

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "common/clone_list.h"
 #include "common/check.h"
 #include "common/filetime.h"
 #include "common/units.h"
@@ -329,6 +330,18 @@ static void say_accessed(struct words *words, const struct command *command)
 	    command->data.bytes / command_accessed_bytes(command->data));
 }
 
+static void say_clone(struct words *words, const struct command *command)
+{
+	struct clone_list_item item;
+	size_t count = 0;
+	struct reader r;
+
+	reader_init(&r, command->data.data, command->data.bytes);
+	while (clone_list_next(&r, &item))
+		count++;
+	say(words, "%s: %zu names", command_name(command->op), count);
+}
+
 static void say_keep_alive(struct words *words, const struct command *command)
 {
 	say(words, "%s: %zu sessions", command_name(command->op),
@@ -479,6 +492,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_SET_WINDOW] = say_window,
 	[COMMAND_COMPACT] = say_compact,
 	[COMMAND_RELOCATE] = say_compact,
+	[COMMAND_CLONE] = say_clone,
 	[COMMAND_ACCESSED] = say_accessed,
 	[COMMAND_FALLOCATE] = say_fallocate,
 };

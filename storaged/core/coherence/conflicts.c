@@ -8,6 +8,8 @@
 
 #include <stdlib.h>
 
+#include "common/clone_list.h"
+#include "common/pastino.h"
 #include "common/treehash.h"
 #include "storaged/core/batch.h"
 #include "storaged/core/record/dirent.h"
@@ -232,6 +234,22 @@ static void touch_parts(struct conflicts *limbo, struct kv *kv)
 	}
 }
 
+static void touch_clones(struct conflicts *limbo, struct kv *kv)
+{
+	struct clone_list_item item;
+	struct reader r;
+
+	limbo->makes = true;
+	reader_init(&r, limbo->command.data.data, limbo->command.data.bytes);
+	while (clone_list_next(&r, &item)) {
+		if (!clone_list_is_earlier(item.dir))
+			touch_name(limbo, kv, item.dir, item.name);
+		if (!clone_list_is_earlier(item.source) &&
+		    !pastino_is(item.source))
+			touch(limbo, item.source, TOUCH_STAT);
+	}
+}
+
 static void touch_accessed(struct conflicts *limbo)
 {
 	struct reader r;
@@ -392,6 +410,9 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 		return;
 	case COMMAND_BATCH:
 		touch_parts(limbo, kv);
+		return;
+	case COMMAND_CLONE:
+		touch_clones(limbo, kv);
 		return;
 	case COMMAND_CLOSE_SESSION:
 	case COMMAND_EXPIRE_SESSIONS:

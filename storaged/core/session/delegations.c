@@ -166,6 +166,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
+	case COMMAND_CLONE: /* each item is admitted */
 	case COMMAND_LEASE:
 	case COMMAND_LEASE_RETURN:
 		return true;

@@ -45,7 +45,8 @@ void namespace_touch_dir(struct apply *a, struct inode *dir)
 {
 	struct machine_result *result = a->result;
 
-	dir->mtime_ns = a->file_ns;
+	if (!a->is_clone)
+		dir->mtime_ns = a->file_ns;
 	apply_save(a, dir);
 	CHECK(result->dir_count < MACHINE_DIRS_MAX);
 	result->dirs[result->dir_count++] = *dir;
@@ -113,13 +114,14 @@ static void inode_make(struct apply *a, const struct inode *parent,
 		inode->nlink = 2;
 		inode->parent = parent->ino;
 	}
-	if (parent->mode & INODE_SETGID) {
+	if ((parent->mode & INODE_SETGID) && !a->is_clone) {
 		inode->gid = parent->gid;
 		if (inode_is(inode, INODE_TYPE_DIR))
 			inode->mode |= INODE_SETGID;
 	}
 	inode->quota = quota_inherit(a, parent);
-	privileges_inherit(a, parent, inode);
+	if (!a->is_clone)
+		privileges_inherit(a, parent, inode);
 	a->meta.inode_count++;
 }
 

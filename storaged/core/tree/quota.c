@@ -366,7 +366,7 @@ enum rfs_err quota_may_make(struct apply *a, const struct inode *parent)
 		return RFS_ERR_OK;
 	return ask(a, parent->quota, a->command->uid, 1,
 		   command_content_bytes(a->command) +
-			   inherited_bytes(a, parent));
+			   (a->is_clone ? 0 : inherited_bytes(a, parent)));
 }
 
 enum rfs_err quota_may_grow(struct apply *a, const struct inode *inode,

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "common/clone_list.h"
 #include "common/locktable.h"
 #include "common/pastino.h"
 #include "storaged/core/batch.h"
@@ -514,6 +515,31 @@ static void draw_owner(struct mixed *m, struct command *c)
 	c->target = one_in(m, 4) ? below(m, m->fs->index + 1) : 0;
 }
 
+static uint64_t or_earlier(struct mixed *m, uint64_t ino)
+{
+	return one_in(m, 5) ? CLONE_LIST_EARLIER + below(m, 3) : ino;
+}
+
+static void draw_clone(struct mixed *m, struct command *c)
+{
+	static uint8_t list[4 * CLONE_LIST_ITEM_MAX_BYTES];
+	struct writer w;
+
+	writer_init(&w, list, sizeof(list));
+	for (uint64_t left = 1 + below(m, 4); left > 0; left--) {
+		struct clone_list_item item = {.name = pick_name(m)};
+		const uint64_t ino =
+			pick(m, ONE_OF(m, INODE_TYPE_REGULAR, INODE_TYPE_DIR,
+				       INODE_TYPE_SYMLINK));
+
+		item.source =
+			one_in(m, 4) ? or_earlier(m, ino) : mixed_past(m, ino);
+		item.dir = or_earlier(m, pick(m, INODE_TYPE_DIR));
+		clone_list_put(&w, &item);
+	}
+	c->data = (struct bytes){list, writer_bytes(&w)};
+}
+
 static void draw_batch(struct mixed *m, struct command *c);
 
 static const struct choice {
@@ -585,6 +611,7 @@ static const struct choice {
 	{COMMAND_BATCH, 24, draw_batch},
 	{COMMAND_LEASE, 2, draw_lease},
 	{COMMAND_LEASE_RETURN, 6, draw_lease},
+	{COMMAND_CLONE, 4, draw_clone},
 	{COMMAND_OWN, 2, draw_owner},
 	{COMMAND_HOLD_FILE, 1, draw_range},
 	{COMMAND_LEASE_BREAK, 8, draw_other},

@@ -61,6 +61,7 @@ static const enum command_op all_ops[] = {
 	COMMAND_SET_ACL,
 	COMMAND_MAKE_UNNAMED,
 	COMMAND_COPY,
+	COMMAND_CLONE,
 	COMMAND_ACCESSED,
 	COMMAND_CATALOG,
 	COMMAND_OBJECT,
@@ -140,7 +141,8 @@ static void make_sound(enum command_op op, struct command *command)
 	else if (op == COMMAND_LEASE_BREAK)
 		command->offset = 65;
 	else if (op_class(op) == OP_CLASS_XATTR ||
-		 (op_class(op) == OP_CLASS_INODE && op != COMMAND_ACCESSED))
+		 (op_class(op) == OP_CLASS_INODE && op != COMMAND_ACCESSED &&
+		  op != COMMAND_CLONE))
 		command->ino = 5;
 	switch (op) {
 	case COMMAND_OPEN_SESSION:
@@ -240,6 +242,9 @@ static void make_sound(enum command_op op, struct command *command)
 		command->target = 6;
 		command->size_bytes = 4096;
 		command->length = 77;
+		break;
+	case COMMAND_CLONE:
+		command->data = testfs_text("a sourcea parent\4name");
 		break;
 	case COMMAND_KEEP_ALIVE:
 	case COMMAND_ACCESSED:
@@ -457,6 +462,7 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_SETTLE:
 	case COMMAND_OPEN_KEEPER:
 		return 2;
+	case COMMAND_CLONE:
 	case COMMAND_KEEP_ALIVE:
 		return 23;
 	case COMMAND_EXPIRE_KEEPING:

@@ -288,12 +288,17 @@ static void tickets_and_sessions_end_with_the_export(void **state)
 
 static void what_is_not_listed_is_refused(void **state)
 {
-	const DistributedFs__FileOp ops[] = {
-		OP(PAGE),	OP(OPEN_VIEW),
-		OP(HOLD),	OP(SET_QUOTA),
-		OP(SNAPSHOT),	OP(REMOVE_SNAPSHOT),
-		OP(SET_WINDOW), OP(ACCESSED),
-		9999,		84};
+	const DistributedFs__FileOp ops[] = {OP(PAGE),
+					     OP(OPEN_VIEW),
+					     OP(HOLD),
+					     OP(SET_QUOTA),
+					     OP(SNAPSHOT),
+					     OP(REMOVE_SNAPSHOT),
+					     OP(SET_WINDOW),
+					     OP(ACCESSED),
+					     OP(CLONE),
+					     9999,
+					     84};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(ops) / sizeof(*ops); i++)

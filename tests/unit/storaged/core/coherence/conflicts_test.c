@@ -10,6 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "common/clone_list.h"
 #include "storaged/core/batch.h"
 #include "storaged/core/coherence/conflicts.h"
 #include "storaged/core/session/orphans.h"
@@ -571,6 +572,21 @@ static void a_batch_changes_what_its_parts_change(void **state)
 	assert_false(may_find(hand, 1, "bb"));
 }
 
+static void a_clone_changes_its_directories_and_links(void **state)
+{
+	struct hand *hand = *state;
+	uint8_t data[CLONE_LIST_ITEM_MAX_BYTES];
+	struct writer w;
+
+	writer_init(&w, data, sizeof(data));
+	clone_list_put(&w, &(struct clone_list_item){3, 2, testfs_text("new")});
+	in_limbo(hand, (struct command){.op = COMMAND_CLONE,
+					.data = {data, writer_bytes(&w)}});
+	assert_true(may_find(hand, 2, "new"));
+	assert_true(may_stat(hand, 3));
+	assert_false(may_stat(hand, 4));
+}
+
 static void a_write_of_ranges_changes_each_of_them(void **state)
 {
 	struct hand *hand = *state;
@@ -615,6 +631,7 @@ int main(void)
 		BY_HAND(what_has_a_size_of_its_own_is_given_up_when_full),
 		BY_HAND(once_something_is_held_anything_may_change),
 		BY_HAND(a_batch_changes_what_its_parts_change),
+		BY_HAND(a_clone_changes_its_directories_and_links),
 		BY_HAND(what_cannot_be_read_may_change_anything),
 		BY_HAND(a_write_of_ranges_changes_each_of_them),
 		BY_HAND(a_delegated_file_may_change_without_an_entry),

@@ -1,0 +1,66 @@
+/* The data and the result of a CLONE, as request and as log command.
+ *
+ * The data is a row of items: u64 source, u64 directory, u8 length, name. Each
+ * makes that name. If the source is an inode of the past (pastino.h), the name
+ * gets a new inode that equals it. Otherwise it is a link to the source. */
+#ifndef RAFTFS_COMMON_CLONE_LIST_H
+#define RAFTFS_COMMON_CLONE_LIST_H
+
+#include "common/bytes.h"
+
+#define CLONE_LIST_ITEMS_MAX	  256u
+#define CLONE_LIST_ITEM_MAX_BYTES (17u + UINT8_MAX)
+
+/* This number plus N stands for the inode that item N of the list has made. */
+#define CLONE_LIST_EARLIER (UINT64_C(1) << 62)
+
+struct clone_list_item {
+	uint64_t source, dir;
+	struct bytes name; /* a view */
+};
+
+struct clone_list_result {
+	uint64_t first_ino; /* item N has made the inode first_ino + N */
+	uint32_t count;	    /* at least 1; the caller sends the others again */
+	/* The last inode lacks its content and its extended attributes. */
+	bool is_last_bare;
+};
+
+static inline bool clone_list_is_earlier(uint64_t ino)
+{
+	return ino >> 62 == 1;
+}
+
+static inline void clone_list_put(struct writer *w,
+				  const struct clone_list_item *item)
+{
+	writer_u64le(w, item->source);
+	writer_u64le(w, item->dir);
+	writer_u8(w, (uint8_t)item->name.bytes);
+	writer_put(w, item->name.data, item->name.bytes);
+}
+
+/* False: no whole item is left. */
+static inline bool clone_list_next(struct reader *r,
+				   struct clone_list_item *item)
+{
+	item->source = reader_u64le(r);
+	item->dir = reader_u64le(r);
+	item->name.bytes = reader_u8(r);
+	item->name.data = reader_take(r, item->name.bytes);
+	return !r->bad;
+}
+
+static inline uint64_t clone_list_pack(struct clone_list_result result)
+{
+	return result.first_ino << 10 | (uint64_t)result.count << 1 |
+	       result.is_last_bare;
+}
+
+static inline struct clone_list_result clone_list_unpack(uint64_t value)
+{
+	return (struct clone_list_result){value >> 10, value >> 1 & 511,
+					  value & 1};
+}
+
+#endif
