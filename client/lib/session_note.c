@@ -106,6 +106,19 @@ enum rfs_err session_note_open(const char *mountpoint, uint64_t id, int *fd)
 	return keep_if_ok(err, opened, fd);
 }
 
+uint64_t session_note_read(const char *mountpoint)
+{
+	const int fd = open_note(mountpoint, 0);
+	uint64_t words[NOTE_WORDS];
+
+	if (fd < 0)
+		return 0;
+	const bool has_read = read_words(fd, words);
+
+	close(fd);
+	return has_read ? words[NOTE_SESSION] : 0;
+}
+
 enum rfs_err session_note_revoke(const char *mountpoint, uint64_t *session)
 {
 	const int fd = open_note(mountpoint, 0);

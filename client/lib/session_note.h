@@ -32,6 +32,9 @@ RFS_MUST_USE enum rfs_err session_note_write(int fd, uint64_t session);
 
 /* --- the driver --- */
 
+/* Returns the last session, or 0. */
+uint64_t session_note_read(const char *mountpoint);
+
 /* Forbids new sessions, and gives the last one, or 0. NOENT: no note. IO. */
 RFS_MUST_USE enum rfs_err session_note_revoke(const char *mountpoint,
 					      uint64_t *session);

@@ -121,20 +121,6 @@ static void reply_size(struct rpc *rpc, uint64_t bytes)
 	rpc_reply(rpc, &reply.base);
 }
 
-/* A reply would promise that a snapshot's moment is final, and an unfinished
- * copy may have to begin again. */
-static bool create(struct rpc *rpc, const struct volume_spec *spec,
-		   struct volume *volume)
-{
-	if (!rpc_check(rpc, volume_create(rpc->driver->store, spec,
-					  COPY_WAIT_NS, volume)))
-		return false;
-	return volume->is_ready ||
-	       rpc_refuse(rpc, CODE_ABORTED,
-			  "\"%s\" is still being copied: ask again",
-			  volume->id);
-}
-
 /* --- volumes --- */
 
 /* A copy keeps the owner and mode of its source, whatever its class says. */
@@ -179,8 +165,16 @@ static void create_volume(struct rpc *rpc)
 	struct volume_spec spec;
 	struct volume volume;
 
-	if (!take_spec(rpc, &spec) || !create(rpc, &spec, &volume))
+	if (!take_spec(rpc, &spec) ||
+	    !rpc_check(rpc, volume_create(rpc->driver->store, &spec,
+					  COPY_WAIT_NS, &volume)))
 		return;
+	if (!volume.is_ready) {
+		rpc_refuse(rpc, CODE_ABORTED,
+			   "\"%s\" is still being copied: ask again",
+			   volume.id);
+		return;
+	}
 	describe_volume(&volume, &message);
 	rpc_reply(rpc, &message.reply.base);
 }
@@ -199,7 +193,8 @@ static void get_volume(struct rpc *rpc)
 	struct volume_message message;
 	struct volume volume;
 
-	if (!take_volume(rpc, request->volume_id, NULL, 0, &volume))
+	if (!rpc_check(rpc, volume_find(rpc->driver->store, VOLUME_KIND_VOLUME,
+					request->volume_id, &volume)))
 		return;
 	describe_volume(&volume, &message);
 	add_condition(rpc, &volume, &message);
@@ -283,6 +278,7 @@ static void get_capacity(struct rpc *rpc)
 
 /* --- snapshots --- */
 
+/* Programs may be frozen until the reply, so it does not wait for the copy. */
 static void create_snapshot(struct rpc *rpc)
 {
 	const Csi__CreateSnapshot *request = rpc->request;
@@ -295,7 +291,8 @@ static void create_snapshot(struct rpc *rpc)
 
 	if (!take_parameters(rpc, request->parameters, request->n_parameters,
 			     &spec) ||
-	    !create(rpc, &spec, &snapshot))
+	    !rpc_check(rpc,
+		       volume_create(rpc->driver->store, &spec, 0, &snapshot)))
 		return;
 	describe_snapshot(&snapshot, &message);
 	rpc_reply(rpc, &message.reply.base);
@@ -438,7 +435,7 @@ const struct rpc_method controller_methods[] = {
 	{CONTROLLER "ControllerGetCapabilities", get_capabilities,
 	 .type = &csi__empty__descriptor},
 	{CONTROLLER "CreateVolume", create_volume,
-	 .type = &csi__create_volume__descriptor, .lane = RPC_LANE_CLUSTER,
+	 .type = &csi__create_volume__descriptor, .lane = RPC_LANE_COPY,
 	 .is_change = true, .required = {"name", "volume_capabilities"}},
 	{CONTROLLER "DeleteVolume", delete_volume,
 	 .type = &csi__volume_id__descriptor, .lane = RPC_LANE_CLUSTER,
@@ -457,7 +454,7 @@ const struct rpc_method controller_methods[] = {
 	{CONTROLLER "ListVolumes", list_volumes, .type = &csi__list__descriptor,
 	 .lane = RPC_LANE_CLUSTER},
 	{CONTROLLER "CreateSnapshot", create_snapshot,
-	 .type = &csi__create_snapshot__descriptor, .lane = RPC_LANE_CLUSTER,
+	 .type = &csi__create_snapshot__descriptor, .lane = RPC_LANE_CUT,
 	 .is_change = true, .required = {"name", "source_volume_id"}},
 	{CONTROLLER "DeleteSnapshot", delete_snapshot,
 	 .type = &csi__snapshot_id__descriptor, .lane = RPC_LANE_CLUSTER,

@@ -1,4 +1,5 @@
-/* The way of a call: arrives -> waits for its subject -> runs -> is answered.
+/* The way of a call: arrives -> waits for its subject and a thread -> runs ->
+ * is answered.
  */
 #include "services/csi/jobs.h"
 
@@ -14,7 +15,6 @@
 #define REQUEST_BYTES_MAX 65536u
 #define CALL_NS_MAX	  (600 * NS_PER_SEC)
 #define LANE_THREADS	  16u
-#define LANE_JOBS_MAX	  512u
 
 struct rpc_job {
 	struct work work; /* the first member */
@@ -23,6 +23,7 @@ struct rpc_job {
 	const struct rpc_method *method;
 	struct h2_call *call;	       /* NULL: the caller has given up */
 	char subject[VOLUME_ID_BYTES]; /* "": it waits for no other job */
+	bool has_begun;
 	struct rpc rpc;
 };
 
@@ -94,7 +95,6 @@ static void answer_and_free(struct rpc_job *job)
 		log_notice("%s(%s): done", name, job->subject);
 	h2_call_resume(&job->call, &job->rpc);
 	DL_DELETE(job->jobs->all, job);
-	job->jobs->job_count[job->method->lane]--;
 	arena_free(job->rpc.request);
 	arena_free(job->rpc.reply);
 	free(job);
@@ -114,9 +114,29 @@ static bool must_wait(const struct rpc_job *job)
 	return false;
 }
 
-static void submit(struct rpc_job *job)
+/* A job waits only as long as its caller, so the queue needs no limit beside
+ * those of the connections. */
+static void start_waiting(struct jobs *jobs)
 {
-	work_submit(job->jobs->pools[job->method->lane], &job->work);
+	struct rpc_job *job, *next;
+
+	DL_FOREACH_SAFE (jobs->all, job, next) {
+		const enum rpc_lane lane = job->method->lane;
+
+		if (job->has_begun)
+			continue;
+		if (job->call == NULL) {
+			rpc_refuse(
+				&job->rpc, CODE_DEADLINE_EXCEEDED,
+				"not begun, because its caller has given up");
+			answer_and_free(job);
+		} else if (jobs->running_count[lane] < LANE_THREADS &&
+			   !must_wait(job)) {
+			job->has_begun = true;
+			jobs->running_count[lane]++;
+			work_submit(jobs->pools[lane], &job->work);
+		}
+	}
 }
 
 static void on_worker(struct work *work)
@@ -128,20 +148,12 @@ static void on_worker(struct work *work)
 
 static void on_done(struct work *work)
 {
-	struct rpc_job *done = (struct rpc_job *)work, *job, *next;
+	struct rpc_job *job = (struct rpc_job *)work;
+	struct jobs *jobs = job->jobs;
 
-	DL_FOREACH_SAFE (done->next, job, next) {
-		if (!share_subject(done, job))
-			continue;
-		if (job->call != NULL) {
-			submit(job);
-			break;
-		}
-		rpc_refuse(&job->rpc, CODE_DEADLINE_EXCEEDED,
-			   "not begun, because its caller has given up");
-		answer_and_free(job);
-	}
-	answer_and_free(done);
+	jobs->running_count[job->method->lane]--;
+	answer_and_free(job);
+	start_waiting(jobs);
 }
 
 /* False: the job has its answer already. */
@@ -155,13 +167,9 @@ static bool begin(struct rpc_job *job)
 		method->run(&job->rpc);
 		return false;
 	}
-	if (job->jobs->job_count[method->lane] > LANE_JOBS_MAX)
-		return rpc_refuse(&job->rpc, CODE_UNAVAILABLE,
-				  "too many calls wait: see `raftfs status`");
 	if (method->is_change)
 		name_subject(job);
-	if (!must_wait(job))
-		submit(job);
+	start_waiting(job->jobs);
 	return true;
 }
 
@@ -182,7 +190,6 @@ static void on_call(struct h2_call *call, void *ctx, const uint8_t *request,
 	job->rpc.request = arena_unpack(job->method->type, request, bytes);
 	h2_call_park(call, &job->call, answer);
 	DL_APPEND(jobs->all, job);
-	jobs->job_count[job->method->lane]++;
 	if (!begin(job))
 		answer_and_free(job);
 }

@@ -20,7 +20,7 @@ struct jobs {
 	struct h2_method routes[JOBS_METHODS_MAX];
 	const struct rpc_method *methods[JOBS_METHODS_MAX]; /* of each route */
 	struct work_pool *pools[RPC_LANES];
-	size_t job_count[RPC_LANES];
+	size_t running_count[RPC_LANES];
 	struct rpc_job *all; /* in the order of arrival */
 };
 

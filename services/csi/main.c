@@ -12,6 +12,7 @@
 
 #include "services/csi/jobs.h"
 #include "services/grpc/callers.h"
+#include "services/volume/users.h"
 #include "common/os/about.h"
 #include "common/os/escape.h"
 #include "common/os/log.h"
@@ -126,9 +127,13 @@ static void watch_signal(struct csi_server *server, struct ev_loop *loop,
 	ev_signal_start(loop, stop);
 }
 
-static void *upgrade_mounts(void *host)
+static void *tend_mounts(void *ctx)
 {
-	volume_host_upgrade(host);
+	const struct csi_driver *driver = ctx;
+
+	volume_host_upgrade(&driver->host);
+	users_follow(&(struct users_host){driver->store, driver->host.driver,
+					  driver->node_id});
 	return NULL;
 }
 
@@ -150,7 +155,7 @@ static bool start(struct csi_server *server, struct ev_loop *loop)
 	if (server->callers == NULL ||
 	    callers_listen_unix(server->callers, path) != RFS_ERR_OK)
 		return false;
-	if (pthread_create(&thread, NULL, upgrade_mounts, &driver->host) == 0)
+	if (pthread_create(&thread, NULL, tend_mounts, driver) == 0)
 		pthread_detach(thread);
 	else
 		log_warn("cannot start a thread: mounts keep their program");

@@ -1,6 +1,7 @@
 /* The node service. A volume is mounted once on a host, and bound into each
  * workload. So they share the kernel's pages, as SQLite's WAL mode needs. */
 #include "services/csi/take.h"
+#include "services/volume/users.h"
 
 /* Numbers of the specification. */
 enum node_feature {
@@ -38,10 +39,13 @@ static bool mount_volume(struct rpc *rpc, const struct volume *volume,
 {
 	const struct volume_host *host = &rpc->driver->host;
 	const bool is_new = !volume_host_is_mounted(host, path);
+	const struct users_host user = {rpc->driver->store, host->driver,
+					rpc->driver->node_id};
 
 	if (!rpc_check(rpc, volume_host_mount(host, volume, options, path)))
 		return false;
-	if (!owns || rpc_check(rpc, volume_host_own(host, path)))
+	if ((!owns || rpc_check(rpc, volume_host_own(host, path))) &&
+	    rpc_check(rpc, users_add(&user, volume)))
 		return true;
 	if (is_new)
 		(void)!volume_host_unmount(host, path);

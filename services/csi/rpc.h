@@ -33,6 +33,8 @@ enum rpc_lane {
 	RPC_LANE_NONE,
 	RPC_LANE_MOUNT,
 	RPC_LANE_CLUSTER,
+	RPC_LANE_CUT, /* also the cluster, but programs are frozen meanwhile */
+	RPC_LANE_COPY,
 	RPC_LANES,
 };
 

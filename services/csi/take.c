@@ -143,6 +143,5 @@ bool take_volume(struct rpc *rpc, const char *id, Csi__Pair *const *context,
 	if (path != NULL)
 		return rpc_check(rpc,
 				 volume_find_directory(store, path, volume));
-	return rpc_check(rpc,
-			 volume_find(store, VOLUME_KIND_VOLUME, id, volume));
+	return rpc_check(rpc, volume_locate(store, id, volume));
 }

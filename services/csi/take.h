@@ -32,7 +32,7 @@ RFS_MUST_USE bool take_range(struct rpc *rpc, const Csi__Range *range,
 RFS_MUST_USE bool take_parameters(struct rpc *rpc, Csi__Pair *const *pairs,
 				  size_t count, struct volume_spec *spec);
 
-/* Finds the volume in the cluster. If the context has a path, it is that
+/* As volume_locate() does. If the context has a path, it is that
  * directory, and the id means nothing. */
 RFS_MUST_USE bool take_volume(struct rpc *rpc, const char *id,
 			      Csi__Pair *const *context, size_t count,

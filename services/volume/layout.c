@@ -8,6 +8,8 @@
 #include "services/volume/internal.h"
 #include "common/units.h"
 
+#define RECORD_XATTR "trusted.volume.record"
+
 void layout_token(char token[STORE_TOKEN_CHARS + 1])
 {
 	uint64_t number;
@@ -43,6 +45,49 @@ const char *layout_noun(enum volume_kind kind)
 	return kind == VOLUME_KIND_SNAPSHOT ? "snapshot" : "volume";
 }
 
+enum rfs_err layout_write_record(struct volume_store *store, uint64_t dir,
+				 const struct volume_record *record)
+{
+	char text[VOLUME_RECORD_BYTES];
+	const size_t bytes = volume_record_format(record, text);
+	struct raftfs_attr attr;
+	enum rfs_err err =
+		raftfs_put(store->fs, dir, STORE_RECORD, text, bytes,
+			   &(struct raftfs_new){.mode = 0600}, &attr);
+
+	if (err == RFS_ERR_OK)
+		err = raftfs_setxattr(store->fs, TREE_ROOT_USER, attr.ino,
+				      RECORD_XATTR, text, bytes, 0);
+	return err ? volume_fail_cluster(err, "cannot write its record") : err;
+}
+
+bool layout_has_plain_record(struct volume_store *store, uint64_t dir)
+{
+	struct raftfs_attr attr;
+	size_t bytes;
+
+	return !raftfs_lookup(store->fs, dir, STORE_RECORD, &attr) &&
+	       S_ISREG(attr.mode) && attr.uid == 0 &&
+	       raftfs_getxattr(store->fs, attr.ino, RECORD_XATTR, NULL, 0,
+			       &bytes) == RFS_ERR_NODATA;
+}
+
+static enum rfs_err read_text(struct raftfs *fs, const struct raftfs_attr *file,
+			      char text[VOLUME_RECORD_BYTES], size_t *got)
+{
+	struct volume_record record;
+	enum rfs_err err = raftfs_getxattr(fs, file->ino, RECORD_XATTR, text,
+					   VOLUME_RECORD_BYTES, got);
+
+	if (err ? err != RFS_ERR_NODATA : *got == file->size)
+		return err;
+	err = raftfs_read(fs, file->ino, 0, text, VOLUME_RECORD_BYTES, got);
+	if (!err && volume_record_parse(text, *got, &record) == RFS_ERR_OK)
+		(void)!raftfs_setxattr(fs, TREE_ROOT_USER, file->ino,
+				       RECORD_XATTR, text, *got, 0);
+	return err;
+}
+
 enum rfs_err layout_read_record(struct volume_store *store, uint64_t dir,
 				struct volume_record *record)
 {
@@ -52,8 +97,7 @@ enum rfs_err layout_read_record(struct volume_store *store, uint64_t dir,
 	enum rfs_err err = raftfs_lookup(store->fs, dir, STORE_RECORD, &attr);
 
 	if (err == RFS_ERR_OK && S_ISREG(attr.mode) && attr.uid == 0)
-		err = raftfs_read(store->fs, attr.ino, 0, text, sizeof(text),
-				  &got);
+		err = read_text(store->fs, &attr, text, &got);
 	if (err != RFS_ERR_OK)
 		return volume_fail_cluster(err == RFS_ERR_STALE ? RFS_ERR_NOENT
 								: err,
@@ -80,7 +124,7 @@ enum rfs_err layout_discard(struct volume_store *store, uint64_t dir,
 		return volume_fail_cluster(err, "cannot move %s to the trash",
 					   name);
 	pthread_mutex_lock(&store->lock);
-	store->has_trash = true;
+	store->discard_count++;
 	pthread_cond_broadcast(&store->changed);
 	pthread_mutex_unlock(&store->lock);
 	return RFS_ERR_OK;
@@ -108,6 +152,13 @@ void layout_moment_name(uint64_t work, const char *moment,
 {
 	snprintf(name, STORE_NAME_BYTES, "volume-copy-%" PRIu64 "-%.*s", work,
 		 STORE_TOKEN_CHARS, moment);
+}
+
+void layout_cut_name(uint64_t snapshots, const char *token, const char *id,
+		     char name[STORE_NAME_BYTES])
+{
+	snprintf(name, STORE_NAME_BYTES, "volume-cut-%" PRIu64 "-%s%s%s",
+		 snapshots, token, id[0] != '\0' ? "-" : "", id);
 }
 
 void layout_wait(struct volume_store *store, int64_t wait_ns)

@@ -1,4 +1,4 @@
-/* The thread that removes deleted volumes, and the remains of dead drivers. */
+/* The threads that remove deleted volumes, and take over from dead drivers. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
-/* volume_store_close() waits for this thread, also in an outage. */
+/* volume_store_close() waits for these threads, also in an outage. */
 #define REQUEST_NS (3 * NS_PER_SEC)
 
 /* Unfinished work as it was last seen. Its driver changes it regularly, so no
@@ -69,11 +69,43 @@ static bool is_needed(const struct listing *work, const char *moment)
 	return false;
 }
 
-/* Work is made before its snapshot, so the snapshots are listed first. */
-void reaper_drop_moments(struct volume_store *store, uint64_t work)
+static void drop_moment(struct volume_store *store, const char *name,
+			const char *token)
 {
+	const enum rfs_err err = raftfs_snapshot_remove(store->fs, name);
+
+	(void)token;
+	if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
+		log_warn("cannot remove the snapshot %s yet: %s", name,
+			 rfs_err_text(err));
+}
+
+/* A cut moves from .work to .snapshots, so it is looked for in that order. */
+static void adopt_cut(struct volume_store *store, const char *name,
+		      const char *token)
+{
+	struct volume snapshot;
+
+	if (strlen(token) <= STORE_TOKEN_CHARS)
+		return;
+	const enum rfs_err err = store_find_cut(
+		store, token + STORE_TOKEN_CHARS + 1, token, &snapshot);
+
+	if (err == RFS_ERR_OK)
+		copier_add_cut(store, &snapshot, true);
+	else if (err == RFS_ERR_NOENT)
+		drop_moment(store, name, token);
+}
+
+/* Visits the snapshots with this prefix that no attempt uses. Work is made
+ * before its snapshot, so the snapshots are listed first. */
+static void visit_unused(struct volume_store *store, uint64_t work,
+			 const char *prefix,
+			 void (*visit)(struct volume_store *store,
+				       const char *name, const char *token))
+{
+	const size_t bytes = strlen(prefix);
 	struct raftfs_snapshot *list = NULL;
-	char prefix[STORE_NAME_BYTES];
 	struct listing names;
 	size_t count = 0;
 
@@ -82,22 +114,57 @@ void reaper_drop_moments(struct volume_store *store, uint64_t work)
 		return;
 	if (tree_list(store->fs, work, &names) != RFS_ERR_OK)
 		count = 0;
-	layout_moment_name(work, "", prefix);
-	for (size_t i = 0; i < count; i++) {
-		const char *name = list[i].name;
-
-		if (strncmp(name, prefix, strlen(prefix)) != 0 ||
-		    is_needed(&names, name + strlen(prefix)))
-			continue;
-		const enum rfs_err err =
-			raftfs_snapshot_remove(store->fs, name);
-
-		if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
-			log_warn("cannot remove the snapshot %s yet: %s", name,
-				 rfs_err_text(err));
-	}
+	for (size_t i = 0; i < count && !store->is_stopped; i++)
+		if (strncmp(list[i].name, prefix, bytes) == 0 &&
+		    !is_needed(&names, list[i].name + bytes))
+			visit(store, list[i].name, list[i].name + bytes);
 	listing_free(&names);
 	free(list);
+}
+
+void reaper_drop_moments(struct volume_store *store, uint64_t work)
+{
+	char prefix[STORE_NAME_BYTES];
+
+	layout_moment_name(work, "", prefix);
+	visit_unused(store, work, prefix, drop_moment);
+}
+
+static void adopt_cuts(struct volume_store *store, uint64_t work)
+{
+	char prefix[STORE_NAME_BYTES];
+	uint64_t snapshots;
+
+	if (layout_open(store, STORE_SNAPSHOTS, false, &snapshots) ||
+	    !snapshots)
+		return;
+	layout_cut_name(snapshots, "", "", prefix);
+	visit_unused(store, work, prefix, adopt_cut);
+}
+
+/* Reads each record, so that those of 0.10 get their copy before the object
+ * store is away. False: it must be repeated. */
+static bool read_records(struct volume_store *store, enum volume_kind kind)
+{
+	struct volume_record record;
+	struct listing names;
+	bool is_done = true;
+	uint64_t parent;
+
+	if (layout_open(store, layout_parent(kind), false, &parent) ||
+	    tree_list(store->fs, parent, &names))
+		return false;
+	for (size_t i = 0; i < names.count && is_done && !store->is_stopped;
+	     i++) {
+		const enum rfs_err err = layout_read_record(
+			store, names.entries[i].attr.ino, &record);
+
+		is_done = err == RFS_ERR_OK || err == RFS_ERR_NOENT ||
+			  err == RFS_ERR_NOTDIR || err == RFS_ERR_CORRUPT ||
+			  err == RFS_ERR_VERSION;
+	}
+	listing_free(&names);
+	return is_done;
 }
 
 static void empty_trash(struct volume_store *store)
@@ -117,25 +184,49 @@ static void empty_trash(struct volume_store *store)
 	listing_free(&names);
 }
 
-void *reaper_run(void *ctx)
+/* Ends early if something was discarded since the last call. */
+static void rest(struct volume_store *store, uint64_t *discard_count)
+{
+	const int64_t end_raw_ns = clock_raw_ns() + store->abandoned_ns / 2;
+	int64_t left_ns;
+
+	pthread_mutex_lock(&store->lock);
+	while (*discard_count == store->discard_count && !store->is_stopped &&
+	       (left_ns = end_raw_ns - clock_raw_ns()) > 0)
+		layout_wait(store, left_ns);
+	*discard_count = store->discard_count;
+	pthread_mutex_unlock(&store->lock);
+}
+
+void *reaper_tend_work(void *ctx)
 {
 	struct volume_store *store = ctx;
 	struct sightings sightings = {.count = 0};
-	uint64_t work;
+	uint64_t work, discard_count = 0;
+	bool has_read = false;
 
 	session_limit(REQUEST_NS);
-	while (!store->is_stopped) {
-		if (!layout_open(store, STORE_WORK, false, &work) && work) {
-			discard_abandoned(store, work, &sightings);
-			reaper_drop_moments(store, work);
-		}
-		empty_trash(store);
-		pthread_mutex_lock(&store->lock);
-		if (!store->has_trash && !store->is_stopped)
-			layout_wait(store, store->abandoned_ns / 2);
-		store->has_trash = false;
-		pthread_mutex_unlock(&store->lock);
+	for (; !store->is_stopped; rest(store, &discard_count)) {
+		if (layout_open(store, STORE_WORK, false, &work) || !work)
+			continue;
+		discard_abandoned(store, work, &sightings);
+		reaper_drop_moments(store, work);
+		adopt_cuts(store, work);
+		has_read =
+			has_read || (read_records(store, VOLUME_KIND_VOLUME) &&
+				     read_records(store, VOLUME_KIND_SNAPSHOT));
 	}
 	free(sightings.list);
+	return NULL;
+}
+
+void *reaper_empty_trash(void *ctx)
+{
+	struct volume_store *store = ctx;
+	uint64_t discard_count = 0;
+
+	session_limit(REQUEST_NS);
+	for (; !store->is_stopped; rest(store, &discard_count))
+		empty_trash(store);
 	return NULL;
 }

@@ -107,6 +107,7 @@ enum rfs_err volume_find_directory(struct volume_store *store, const char *path,
 /* A volume's own directory, which holds its record. */
 struct home {
 	uint64_t parent, ino;
+	bool skips_file; /* as for volume_locate() */
 	struct volume_record record;
 };
 
@@ -125,6 +126,7 @@ static enum rfs_err open_home(struct volume_store *store, enum volume_kind kind,
 			      const char *id, struct home *home)
 {
 	enum rfs_err err = RFS_ERR_OK;
+	uint64_t data;
 
 	if (!volume_id_is_valid(id))
 		return RFS_ERR_NOENT;
@@ -136,12 +138,29 @@ static enum rfs_err open_home(struct volume_store *store, enum volume_kind kind,
 	err = tree_open_dir(store->fs, home->parent, id, false, 0, &home->ino);
 	if (err != RFS_ERR_OK)
 		return err == RFS_ERR_NOTDIR ? RFS_ERR_CORRUPT : err;
+	if (home->skips_file && layout_has_plain_record(store, home->ino) &&
+	    !tree_open_dir(store->fs, home->ino, STORE_DATA, false, 0, &data))
+		return RFS_ERR_OK;
 	return layout_read_record(store, home->ino, &home->record);
 }
 
-static enum rfs_err describe(struct volume_store *store, enum volume_kind kind,
-			     const char *id, struct home *home,
-			     struct volume *volume)
+/* NOENT: its deletion cannot be undone. A cut has no data, so it ends with the
+ * first step of a deletion. */
+static enum rfs_err open_data(struct volume_store *store,
+			      const struct home *home, uint64_t *data)
+{
+	uint64_t claims;
+
+	return home->record.cut[0] != '\0'
+		       ? tree_open_dir(store->fs, home->ino, STORE_CLAIMS,
+				       false, 0, &claims)
+		       : tree_open_dir(store->fs, home->ino, STORE_DATA, false,
+				       0, data);
+}
+
+static enum rfs_err describe_once(struct volume_store *store,
+				  enum volume_kind kind, const char *id,
+				  struct home *home, struct volume *volume)
 {
 	struct volume found = {.is_ready = true};
 	enum rfs_err err = open_home(store, kind, id, home);
@@ -162,8 +181,8 @@ static enum rfs_err describe(struct volume_store *store, enum volume_kind kind,
 			 id);
 		found.bytes = home->record.bytes;
 		found.files = home->record.files;
-		err = tree_open_dir(store->fs, home->ino, STORE_DATA, false, 0,
-				    &found.ino);
+		found.is_ready = home->record.cut[0] == '\0';
+		err = open_data(store, home, &found.ino);
 		if (err == RFS_ERR_OK && kind == VOLUME_KIND_VOLUME)
 			err = read_limits(store, &found);
 	}
@@ -177,10 +196,44 @@ static enum rfs_err describe(struct volume_store *store, enum volume_kind kind,
 	return RFS_ERR_OK;
 }
 
+/* The directory of a snapshot is exchanged when it gets ready. */
+static enum rfs_err describe(struct volume_store *store, enum volume_kind kind,
+			     const char *id, struct home *home,
+			     struct volume *volume)
+{
+	enum rfs_err err;
+	uint64_t before;
+
+	do {
+		before = home->ino;
+		err = describe_once(store, kind, id, home, volume);
+	} while (err == RFS_ERR_NOENT && home->ino != before);
+	return err;
+}
+
 enum rfs_err volume_find(struct volume_store *store, enum volume_kind kind,
 			 const char *id, struct volume *volume)
 {
 	return describe(store, kind, id, &(struct home){.parent = 0}, volume);
+}
+
+enum rfs_err volume_locate(struct volume_store *store, const char *id,
+			   struct volume *volume)
+{
+	return describe(store, VOLUME_KIND_VOLUME, id,
+			&(struct home){.skips_file = true}, volume);
+}
+
+enum rfs_err store_find_cut(struct volume_store *store, const char *id,
+			    const char *token, struct volume *snapshot)
+{
+	const enum rfs_err err =
+		volume_find(store, VOLUME_KIND_SNAPSHOT, id, snapshot);
+
+	if (err == RFS_ERR_OK &&
+	    strncmp(snapshot->record.cut, token, STORE_TOKEN_CHARS) != 0)
+		return RFS_ERR_NOENT;
+	return err;
 }
 
 static enum rfs_err list_page(struct volume_store *store,
@@ -261,15 +314,18 @@ static enum rfs_err remove_if_empty(struct volume_store *store, const char *id,
 		       : volume_fail_cluster(err, "cannot delete it");
 }
 
-/* Each step names the old directory by its inode, or needs it to be empty. So a
- * slow driver cannot harm a new volume with the same name. */
-static enum rfs_err remove_home(struct volume_store *store, const char *id,
-				const struct home *home)
+/* A driver records its mount and then looks for `claims`. So either it fails,
+ * or the second check here sees it. */
+static enum rfs_err close_to_users(struct volume_store *store, const char *id,
+				   const struct home *home)
 {
 	char hosts[VOLUME_OPTIONS_BYTES] = "";
-	enum rfs_err err = raftfs_rmdir(store->fs, TREE_ROOT_USER, home->ino,
-					STORE_CLAIMS);
+	uint64_t claims;
+	enum rfs_err err = users_need_none(store, home->ino);
 
+	if (err != RFS_ERR_OK)
+		return err;
+	err = raftfs_rmdir(store->fs, TREE_ROOT_USER, home->ino, STORE_CLAIMS);
 	if (err == RFS_ERR_NOTEMPTY &&
 	    volume_claims(store, id, hosts, sizeof(hosts)) == RFS_ERR_OK)
 		return volume_fail(err,
@@ -279,7 +335,22 @@ static enum rfs_err remove_home(struct volume_store *store, const char *id,
 				   hosts, store->root, id);
 	if (!is_done(err))
 		return volume_fail_cluster(err, "cannot delete it");
-	err = layout_discard(store, home->ino, STORE_DATA);
+	err = users_need_none(store, home->ino);
+	if (err == RFS_ERR_NOTEMPTY)
+		(void)!tree_open_dir(store->fs, home->ino, STORE_CLAIMS, true,
+				     0700, &claims);
+	return err;
+}
+
+/* Each step names the old directory by its inode, or needs it to be empty. So a
+ * slow driver cannot harm a new volume with the same name. */
+static enum rfs_err remove_home(struct volume_store *store, const char *id,
+				const struct home *home)
+{
+	enum rfs_err err = close_to_users(store, id, home);
+
+	if (err == RFS_ERR_OK)
+		err = layout_discard(store, home->ino, STORE_DATA);
 	if (err != RFS_ERR_OK)
 		return err;
 	err = raftfs_unlink(store->fs, TREE_ROOT_USER, home->ino, STORE_RECORD);
@@ -295,13 +366,13 @@ void store_clear_remains(struct volume_store *store, enum volume_kind kind,
 
 	if (open_home(store, kind, id, &home) == RFS_ERR_OK &&
 	    home.record.existing[0] == '\0' &&
-	    tree_open_dir(store->fs, home.ino, STORE_DATA, false, 0, &data) ==
-		    RFS_ERR_NOENT)
+	    open_data(store, &home, &data) == RFS_ERR_NOENT &&
+	    (kind == VOLUME_KIND_VOLUME || !store_cancel_work(store, kind, id)))
 		remove_home(store, id, &home);
 }
 
-static enum rfs_err cancel_work(struct volume_store *store,
-				enum volume_kind kind, const char *id)
+enum rfs_err store_cancel_work(struct volume_store *store,
+			       enum volume_kind kind, const char *id)
 {
 	struct listing names;
 	uint64_t work;
@@ -317,6 +388,25 @@ static enum rfs_err cancel_work(struct volume_store *store,
 	return err;
 }
 
+/* Opens a snapshot, and sees to it that no copy is exchanged for it any more:
+ * see draft_resume(). */
+static enum rfs_err open_to_delete(struct volume_store *store, const char *id,
+				   struct home *home)
+{
+	for (uint64_t closed = 0;; closed = home->ino) {
+		enum rfs_err err =
+			open_home(store, VOLUME_KIND_SNAPSHOT, id, home);
+
+		if (home->ino == closed)
+			return err;
+		if (err == RFS_ERR_NOENT)
+			continue;
+		if (err || (err = close_to_users(store, id, home)) ||
+		    (err = store_cancel_work(store, VOLUME_KIND_SNAPSHOT, id)))
+			return err;
+	}
+}
+
 enum rfs_err volume_delete(struct volume_store *store, enum volume_kind kind,
 			   const char *id)
 {
@@ -324,10 +414,12 @@ enum rfs_err volume_delete(struct volume_store *store, enum volume_kind kind,
 
 	if (!volume_id_is_valid(id))
 		return RFS_ERR_OK;
-	enum rfs_err err = cancel_work(store, kind, id);
+	enum rfs_err err = store_cancel_work(store, kind, id);
 
 	if (err == RFS_ERR_OK)
-		err = open_home(store, kind, id, &home);
+		err = kind == VOLUME_KIND_SNAPSHOT
+			      ? open_to_delete(store, id, &home)
+			      : open_home(store, kind, id, &home);
 	if (err == RFS_ERR_OK)
 		err = remove_home(store, id, &home);
 	else if (err == RFS_ERR_NOENT && home.ino != 0)

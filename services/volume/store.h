@@ -32,8 +32,8 @@ struct volume_store_config {
 	int64_t abandoned_ns;
 };
 
-/* Needs no answer of the cluster. Starts the thread that empties the trash, so
- * block signals first. The strings are copied. */
+/* Needs no answer of the cluster. Starts threads for copies and for the trash,
+ * so block signals first. The strings are copied. */
 RFS_MUST_USE enum rfs_err
 volume_store_open(const struct volume_store_config *config,
 		  struct volume_store **store);
@@ -51,13 +51,17 @@ RFS_MUST_USE enum rfs_err volume_store_space(struct volume_store *store,
  *
  * A copy shows its source at one moment, record.created_ns, which has passed
  * when the call returns. If copying takes longer than wait_ns, it goes on in
- * the background and is_ready is false: repeat the call. Until then the other
- * functions do not see it, except volume_delete(). After an error, or a minute
- * without a driver, the copy begins again with a later moment.
+ * the background and is_ready is false: repeat the call.
+ *
+ * A snapshot exists from then on, and its moment is final. A volume is seen
+ * only by volume_delete() until it is ready. After an error, or with another
+ * driver, it begins again with a later moment. It first waits up to wait_ns for
+ * a source that is not ready.
  *
  * EXIST: the name has a volume that does not satisfy `spec`; NOENT: the source
  * or the existing directory is missing; RANGE: the source is larger than the
- * volume; BUSY: too many copies are running. */
+ * volume; FULL: the cluster has too many snapshots; CORRUPT: the snapshot
+ * has lost its moment. */
 RFS_MUST_USE enum rfs_err volume_create(struct volume_store *store,
 					const struct volume_spec *spec,
 					int64_t wait_ns, struct volume *volume);
@@ -66,6 +70,11 @@ RFS_MUST_USE enum rfs_err volume_create(struct volume_store *store,
 RFS_MUST_USE enum rfs_err volume_find(struct volume_store *store,
 				      enum volume_kind kind, const char *id,
 				      struct volume *volume);
+
+/* The same for a volume, but its record may stay empty. So a volume of 0.10 is
+ * found without the object store. */
+RFS_MUST_USE enum rfs_err volume_locate(struct volume_store *store,
+					const char *id, struct volume *volume);
 
 /* Describes any directory as a static volume without a record; its id is "".
  * The path must not come from a volume id. INVALID: it is relative, has "..",
@@ -91,7 +100,7 @@ RFS_MUST_USE enum rfs_err volume_list(struct volume_store *store,
 
 /* Takes a few commits; the data is removed in the background. An unfinished
  * copy is cancelled, and an existing directory stays. OK also if there is no
- * such volume. NOTEMPTY: a host has claimed it. */
+ * such volume. NOTEMPTY: a host has claimed it, or mounted it (users.h). */
 RFS_MUST_USE enum rfs_err volume_delete(struct volume_store *store,
 					enum volume_kind kind, const char *id);
 

@@ -8,8 +8,12 @@
 #include <string.h>
 
 #include "services/volume/reason.h"
+#include "client/lib/session.h"
 #include "client/tree/content.h"
 #include "client/tree/walk.h"
+#include "common/check.h"
+#include "common/clone_list.h"
+#include "common/pastino.h"
 #include "common/table.h"
 
 #define THREADS 16u /* their changes share commits */
@@ -22,10 +26,11 @@ struct job {
 	char reason[VOLUME_REASON_BYTES];
 	pthread_mutex_t links_lock;
 	struct table links;
+	struct batch *batch; /* NULL: each file has its own commands */
 };
 
-/* The copy of a file that has several names. */
-struct link {
+/* The copy of a file that has several names; in a batch also of a directory. */
+struct copy_of {
 	struct table_link link;
 	uint64_t from, to;
 };
@@ -100,12 +105,14 @@ static void on_failure(void *report, const char *path, enum rfs_err err)
 }
 
 static enum rfs_err run_walk(const struct walk_verb *verb, struct handle *from,
-			     struct place *to, const atomic_bool *is_stopped)
+			     struct place *to, struct batch *batch,
+			     const atomic_bool *is_stopped)
 {
 	struct job job = {.report.fail = on_failure,
 			  .is_stopped = is_stopped,
+			  .batch = batch,
 			  .links_lock = PTHREAD_MUTEX_INITIALIZER};
-	struct link *link;
+	struct copy_of *link;
 
 	if (walk_begin(&job.walk, verb, &job.report, &job)) {
 		walk_add(&job.walk, from, to->name, to, to->name);
@@ -118,7 +125,7 @@ static enum rfs_err run_walk(const struct walk_verb *verb, struct handle *from,
 		       : RFS_ERR_OK;
 }
 
-/* --- copying --- */
+/* --- copying file by file, for remote clients and older nodes --- */
 
 /* Nobody sees the new tree yet, so its files need no drafts. */
 static enum rfs_err make_file(struct walk_item *item)
@@ -145,7 +152,7 @@ static enum rfs_err make_or_link(struct job *job, struct walk_item *item)
 	enum rfs_err err = RFS_ERR_NOMEM;
 
 	pthread_mutex_lock(&job->links_lock);
-	struct link *link = table_find(&job->links, item->from.attr.ino);
+	struct copy_of *link = table_find(&job->links, item->from.attr.ino);
 
 	if (link != NULL) {
 		const struct handle copy = handle_of(item->dir->fs, link->to);
@@ -198,6 +205,167 @@ static enum rfs_err visit_copy(struct walk *walk, struct walk_item *item)
 	return err ? err : copy_attributes(walk, item);
 }
 
+/* --- copying in batches --- */
+
+struct waiting_name {
+	struct raftfs_attr source;
+	const struct copy_of *dir;
+	struct copy_of *copy; /* NULL: no later name refers to it */
+	bool is_link;	      /* an earlier name has made `copy` */
+	char name[RAFTFS_NAME_MAX + 1];
+};
+
+struct batch {
+	struct raftfs *fs;
+	struct copy_of top;
+	bool has_begun;
+	size_t count;
+	struct waiting_name names[CLONE_LIST_ITEMS_MAX];
+	uint8_t list[CLONE_LIST_ITEMS_MAX * CLONE_LIST_ITEM_MAX_BYTES];
+};
+
+static size_t encode_batch(struct batch *batch)
+{
+	struct writer w;
+
+	writer_init(&w, batch->list, sizeof(batch->list));
+	for (size_t i = 0; i < batch->count; i++) {
+		const struct waiting_name *next = &batch->names[i];
+		const struct clone_list_item item = {
+			next->is_link ? next->copy->to : next->source.ino,
+			next->dir->to,
+			{(const uint8_t *)next->name, strlen(next->name)}};
+
+		clone_list_put(&w, &item);
+		if (next->copy != NULL && !next->is_link)
+			next->copy->to = CLONE_LIST_EARLIER + i;
+	}
+	CHECK(!w.bad);
+	return writer_bytes(&w);
+}
+
+static enum rfs_err fill_bare(struct raftfs *fs,
+			      const struct raftfs_attr *source, uint64_t ino)
+{
+	struct walk_item item = {
+		.from = handle_of_inode(fs, TREE_ROOT_USER, source),
+		.to = handle_of(fs, ino)};
+	enum rfs_err err = item.to.ops->refresh(&item.to);
+
+	if (err == RFS_ERR_OK && S_ISREG(source->mode) && source->size > 0 &&
+	    !(err = content_copy_file(&item.from, &item.to, false)))
+		err = item.to.ops->refresh(&item.to);
+	return err ? err : copy_attributes(NULL, &item);
+}
+
+/* Makes at least one of the waiting names. */
+static enum rfs_err send_batch(struct batch *batch)
+{
+	struct waiting_name *names = batch->names;
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_CLONE);
+	call.mutation = true;
+	call.request.data =
+		(ProtobufCBinaryData){encode_batch(batch), batch->list};
+	enum rfs_err err = session_run(batch->fs, &call);
+	const struct clone_list_result done =
+		clone_list_unpack(err ? 0 : call.reply->value);
+
+	call_fini(&call);
+	if (done.count == 0 || done.count > batch->count)
+		return err ? err : RFS_ERR_IO;
+	batch->has_begun = true;
+	for (size_t i = 0; i < done.count; i++)
+		if (names[i].copy != NULL && !names[i].is_link)
+			names[i].copy->to = done.first_ino + i;
+	if (done.is_last_bare)
+		err = fill_bare(batch->fs, &names[done.count - 1].source,
+				done.first_ino + done.count - 1);
+	batch->count -= done.count;
+	memmove(names, names + done.count, batch->count * sizeof(*names));
+	return err;
+}
+
+static enum rfs_err add_name(struct job *job, const struct walk_item *item)
+{
+	const struct raftfs_attr *attr = &item->to.attr;
+	struct batch *batch = job->batch;
+	struct waiting_name *next = &batch->names[batch->count];
+	struct copy_of *copy = table_find(&job->links, attr->ino);
+
+	CHECK(batch->count < CLONE_LIST_ITEMS_MAX && pastino_is(attr->ino));
+	next->is_link = copy != NULL;
+	if (copy == NULL && (S_ISDIR(attr->mode) || attr->nlink > 1)) {
+		if ((copy = calloc(1, sizeof(*copy))) == NULL)
+			return RFS_ERR_NOMEM;
+		copy->from = attr->ino;
+		if (!table_add(&job->links, copy, &copy->link, &copy->from)) {
+			free(copy);
+			return RFS_ERR_NOMEM;
+		}
+	}
+	next->source = *attr;
+	next->copy = copy;
+	next->dir = item->depth == 1
+			    ? &batch->top
+			    : table_find(&job->links, item->dir->attr.ino);
+	snprintf(next->name, sizeof(next->name), "%s", item->name);
+	return ++batch->count == CLONE_LIST_ITEMS_MAX ? send_batch(batch)
+						      : RFS_ERR_OK;
+}
+
+/* This walk has one tree, so item->to is the source. */
+static enum rfs_err visit_batched(struct walk *walk, struct walk_item *item)
+{
+	struct job *job = walk->ctx;
+
+	if (*job->is_stopped)
+		return RFS_ERR_CLOSED;
+	const enum rfs_err err =
+		item->depth > 0 ? add_name(job, item) : RFS_ERR_OK;
+
+	return err || !S_ISDIR(item->to.attr.mode) ? err
+						   : walk_descend(walk, item);
+}
+
+static enum rfs_err leave_batched(struct walk *walk, struct walk_item *item)
+{
+	const struct job *job = walk->ctx;
+	struct batch *batch = job->batch;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (item->depth > 0)
+		return RFS_ERR_OK;
+	while (batch->count > 0 && err == RFS_ERR_OK)
+		err = *job->is_stopped ? RFS_ERR_CLOSED : send_batch(batch);
+	return err ? err : fill_bare(batch->fs, &item->to.attr, batch->top.to);
+}
+
+/* False: the cluster refuses batches, and nothing was copied. */
+static bool copy_batched(const struct handle *source, uint64_t to,
+			 const atomic_bool *is_stopped, enum rfs_err *err)
+{
+	static const struct walk_verb verb = {.threads = 1,
+					      .visits_extra = true,
+					      .visit = visit_batched,
+					      .leave = leave_batched};
+	struct batch *batch = calloc(1, sizeof(*batch));
+
+	if (batch == NULL)
+		return false;
+	batch->fs = source->fs;
+	batch->top.to = to;
+	*err = run_walk(&verb, &(struct handle){.ops = NULL},
+			&(struct place){.name = ".", .file = *source}, batch,
+			is_stopped);
+	const bool has_begun = batch->has_begun;
+
+	free(batch);
+	return has_begun || (*err != RFS_ERR_NOTSUP &&
+			     *err != RFS_ERR_INVALID && *err != RFS_ERR_PERM);
+}
+
 enum rfs_err tree_copy(struct raftfs *fs, uint64_t from, uint64_t to,
 		       const atomic_bool *is_stopped)
 {
@@ -206,12 +374,14 @@ enum rfs_err tree_copy(struct raftfs *fs, uint64_t from, uint64_t to,
 					      .leave = copy_attributes};
 	struct handle source = handle_of(fs, from);
 	struct place target = {.name = ".", .file = handle_of(fs, to)};
-	const enum rfs_err err = source.ops->refresh(&source);
+	enum rfs_err err = source.ops->refresh(&source);
 
 	if (err != RFS_ERR_OK)
 		return volume_fail_cluster(err, "cannot read the source");
+	if (pastino_is(from) && copy_batched(&source, to, is_stopped, &err))
+		return err;
 	target.file.attr.mode = S_IFDIR;
-	return run_walk(&verb, &source, &target, is_stopped);
+	return run_walk(&verb, &source, &target, NULL, is_stopped);
 }
 
 /* --- removing --- */
@@ -251,6 +421,6 @@ enum rfs_err tree_remove(struct raftfs *fs, uint64_t parent, const char *name,
 			       ? volume_fail_cluster(err, "\"%s\"", name)
 			       : RFS_ERR_OK;
 	snprintf(place.name, sizeof(place.name), "%s", name);
-	return run_walk(&verb, &(struct handle){.ops = NULL}, &place,
+	return run_walk(&verb, &(struct handle){.ops = NULL}, &place, NULL,
 			is_stopped);
 }

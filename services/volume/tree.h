@@ -26,7 +26,8 @@ RFS_MUST_USE enum rfs_err tree_open_path(struct raftfs *fs, uint64_t top,
 					 uint64_t *ino);
 
 /* Makes the empty directory `to` equal to `from`, which must not change. Files
- * share their data. CLOSED: *is_stopped was set. */
+ * share their data. A directory of the past is copied in batches.
+ * CLOSED: *is_stopped was set. */
 RFS_MUST_USE enum rfs_err tree_copy(struct raftfs *fs, uint64_t from,
 				    uint64_t to, const atomic_bool *is_stopped);
 

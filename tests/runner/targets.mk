@@ -76,7 +76,7 @@ soak:
 # A real S3 server: docs/OBJECTS.md.
 .PHONY: check-objects objects-server
 check-objects: objects-server
-	@$(MAKE) --no-print-directory -j2 installable
+	@$(MAKE) --no-print-directory -j2 installable $B/tests/system/programs/volumes
 	@B=$B bash tests/real/objects/run.sh $(TESTS)
 
 bench-objects bench-thin: objects-server

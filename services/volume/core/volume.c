@@ -138,9 +138,10 @@ size_t volume_record_format(const struct volume_record *record,
 {
 	return (size_t)snprintf(
 		text, VOLUME_RECORD_BYTES,
-		RECORD_FORMAT "1\ncreated_ns=%" PRId64 "\nbytes=%" PRIu64
+		RECORD_FORMAT "%s%s\ncreated_ns=%" PRId64 "\nbytes=%" PRIu64
 			      "\nfiles=%" PRIu64
 			      "\n%s=%s\nexisting=%s\noptions=%s\n",
+		record->cut[0] != '\0' ? "2\ncut=" : "1", record->cut,
 		record->created_ns, record->bytes, record->files,
 		record->source_kind == VOLUME_KIND_SNAPSHOT ? "from_snapshot"
 							    : "from_volume",
@@ -166,6 +167,8 @@ static bool take_field(const char *key, const char *value,
 		return take_text(value, record->existing, VOLUME_PATH_BYTES);
 	if (strcmp(key, "options") == 0)
 		return take_text(value, record->options, VOLUME_OPTIONS_BYTES);
+	if (strcmp(key, "cut") == 0)
+		return take_text(value, record->cut, VOLUME_TOKEN_BYTES);
 	if (strcmp(key, "created_ns") == 0)
 		record->created_ns = (int64_t)number;
 	else if (strcmp(key, "bytes") == 0)
@@ -189,7 +192,8 @@ enum rfs_err volume_record_parse(const char *text, size_t bytes,
 	copy[bytes] = '\0';
 	if (strncmp(copy, RECORD_FORMAT, strlen(RECORD_FORMAT)) != 0)
 		return RFS_ERR_CORRUPT;
-	if (strncmp(copy + strlen(RECORD_FORMAT), "1\n", 2) != 0)
+	if (strncmp(copy + strlen(RECORD_FORMAT), "1\n", 2) != 0 &&
+	    strncmp(copy + strlen(RECORD_FORMAT), "2\ncut=", 6) != 0)
 		return RFS_ERR_VERSION;
 	for (char *line = copy; *line != '\0';) {
 		char *end = strchr(line, '\n');

@@ -14,6 +14,7 @@
 #define VOLUME_PATH_BYTES    1024
 #define VOLUME_OPTIONS_BYTES 512
 #define VOLUME_RECORD_BYTES  4096
+#define VOLUME_TOKEN_BYTES   17
 
 /* Volumes and snapshots have separate ids. */
 enum volume_kind {
@@ -32,6 +33,9 @@ struct volume_record {
 	int64_t created_ns;		    /* since the epoch */
 	/* A snapshot: the limits of a volume that is made from it. */
 	uint64_t bytes, files;
+	/* Not "": this snapshot has no data yet. The token names the snapshot
+	 * of the cluster that has its moment. */
+	char cut[VOLUME_TOKEN_BYTES];
 };
 
 struct volume {
@@ -86,7 +90,8 @@ const char *volume_spec_fault(const struct volume_spec *spec);
 const char *volume_spec_conflict(const struct volume_spec *spec,
 				 const struct volume *volume);
 
-/* Lines of key=value. Returns the length. */
+/* Lines of key=value. Returns the length. A record with a cut has format 2,
+ * because drivers of 0.10 would take its snapshot for a deleted one. */
 size_t volume_record_format(const struct volume_record *record,
 			    char text[VOLUME_RECORD_BYTES]);
 

@@ -266,13 +266,14 @@ def limits_and_copies(name, *flags):
           expand(name, 16 * MIB) == expand(name, MIB) == 16 * MIB and write(top / "f", data) == 0)
     check(f"{name}: its usage is right",
           stats(name).usage[0].used == 12 * MIB and not stats(name).condition.is_abnormal)
-    assert call("CreateSnapshot", name=name, source_volume_id=name).snapshot.is_ready
+    call("CreateSnapshot", name=name, source_volume_id=name)
     write(top / "f", b"later")
     create("clone", 0, source={"volume": {"id": name}}, parameters=pairs(uid="9"))
     errors = [write(top / str(i)) for i in range(55)]
     check(f"{name}: a full volume is abnormal",
           errors[-1] == errno.EDQUOT and stats(name).condition.is_abnormal and
           call("ControllerGetVolume", volume_id=name).status.condition.is_abnormal)
+    expect("FAILED_PRECONDITION", f"{name}: deleting it in use", call, "DeleteVolume", volume_id=name)
     detach(name)
     call("DeleteVolume", volume_id=name)
     create("restored", 0, source={"snapshot": {"id": name}})
@@ -285,6 +286,17 @@ def limits_and_copies(name, *flags):
               (top / "f").read_bytes() == content and top.stat().st_uid == 7)
         detach(copy)
         call("DeleteVolume", volume_id=copy)
+
+
+def many_snapshots() -> None:
+    def cut(name: str) -> bool:
+        return bool(call("CreateSnapshot", name=name, source_volume_id="many").snapshot.is_ready)
+
+    names = [f"queued-{number}" for number in range(80)]
+    check("80 snapshots at once are all cut", set(threads.map(lambda name: code(cut, name), names)) == {"OK"})
+    check("and get ready", eventually(lambda: all(map(cut, names))))
+    for name in names:
+        call("DeleteSnapshot", snapshot_id=name)
 
 
 def large_deletion():
@@ -373,6 +385,7 @@ if sys.argv[1] == "node":
     repeated_calls()
     limits_and_copies("plain")
     limits_and_copies("cached", "lease", "commit=5")
+    many_snapshots()
     large_deletion()
     deaths()
     single_writers()

@@ -141,7 +141,8 @@ succeeds "Nomad grows the volume" create_from s/1GiB/2GiB/
 succeeds "the same tasks see the new size" wait_until 10 both_see 2097152
 
 succeeds "it takes a snapshot of the volume in use" ask volume snapshot create shared tuesday
-[ "$(ask volume snapshot list -plugin raftfs | grep -c 'day .* true')" = 2 ]
+are_ready() { [ "$(ask volume snapshot list -plugin raftfs | grep -c 'day .* true')" = 2 ]; }
+wait_until 60 are_ready
 ok "and lists both snapshots" $?
 succeeds "it restores one" create_from 's/shared/restored/; s/1GiB/2GiB/; 1i snapshot_id = "tuesday"'
 succeeds "and clones the volume" create_from 's/shared/clone/; s/1GiB/2GiB/; 1i clone_id = "shared"'

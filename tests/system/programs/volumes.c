@@ -4,7 +4,7 @@
  *
  * It prints the result, or the name and reason of an error. With then=kill it
  * dies after the call. With then=stay its background work goes on, and with
- * then=rest for a second. */
+ * then=rest for a second. With then=follow it also records its mounts. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "services/volume/host.h"
+#include "services/volume/users.h"
 #include "common/os/log.h"
 #include "common/units.h"
 
@@ -50,7 +50,7 @@ static enum volume_kind kind_of(const char *key)
 static enum rfs_err create(struct volume_store *store, const char *name,
 			   struct volume *volume)
 {
-	const struct volume_spec spec = {
+	struct volume_spec spec = {
 		.kind = kind_of("kind"),
 		.name = name,
 		.bytes = number_of("bytes", 0),
@@ -58,10 +58,16 @@ static enum rfs_err create(struct volume_store *store, const char *name,
 		.source_kind = kind_of("from_kind"),
 		.existing = text_of("path"),
 	};
+	const int64_t wait_ns = (int64_t)number_of("wait_s", 300) * NS_PER_SEC;
+	enum rfs_err err = volume_create(store, &spec, wait_ns, volume);
+	char numbered[VOLUME_ID_BYTES];
 
-	return volume_create(store, &spec,
-			     (int64_t)number_of("wait_s", 300) * NS_PER_SEC,
-			     volume);
+	spec.name = numbered;
+	for (uint64_t i = 1; i < number_of("count", 1) && !err; i++) {
+		snprintf(numbered, sizeof(numbered), "%s%" PRIu64, name, i);
+		err = volume_create(store, &spec, wait_ns, volume);
+	}
+	return err;
 }
 
 static enum rfs_err list(struct volume_store *store, const char *after)
@@ -125,10 +131,16 @@ static enum rfs_err run(struct volume_store *store, const char *verb,
 		return volume_claim(store, name, text_of("host"));
 	if (strcmp(verb, "release") == 0)
 		return volume_release(store, name, text_of("host"));
-	if (strcmp(verb, "find") == 0 || strcmp(verb, "mount") == 0)
-		err = volume_find(store, kind_of("kind"), name, volume);
-	return err || !strcmp(verb, "find") ? err
-					    : use_host(verb, name, volume);
+	if (strcmp(verb, "find") == 0)
+		return volume_find(store, kind_of("kind"), name, volume);
+	if (strcmp(verb, "locate") == 0)
+		return volume_locate(store, name, volume);
+	if (strcmp(verb, "mount") == 0)
+		err = volume_locate(store, name, volume);
+	if (err || (err = use_host(verb, name, volume)) || !text_of("user"))
+		return err;
+	return users_add(&(struct users_host){store, "test", text_of("user")},
+			 volume);
 }
 
 int main(int argc, char **argv)
@@ -159,6 +171,8 @@ int main(int argc, char **argv)
 		raise(SIGKILL);
 	if (is_set("then", "stay"))
 		pause();
+	if (is_set("then", "follow") && store != NULL)
+		users_follow(&(struct users_host){store, "test", "here"});
 	if (is_set("then", "rest"))
 		sleep(1);
 	volume_store_close(store);

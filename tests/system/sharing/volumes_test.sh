@@ -102,8 +102,9 @@ ok "an existing directory outlasts its volume" $?
 	echo program >setid && chown 7:8 setid && chmod 6755 setid && setcap cap_net_raw=p setid
 	setfattr -n user.note -v text third . && setfattr -n trusted.empty deep
 	setfacl -m u:9:rw third && setfacl -m d:g:10:rx,u:11:x deep && chmod g+s deep
+	ln third many/last && setfattr -n user.large -v "$(seq -s, 3000)" deep/2 setid
 	chown 12:13 . && chmod 1770 .
-	seq -f many/%g 150 | xargs -P 8 -n 20 touch
+	seq -f many/%g 300 | xargs -P 8 -n 20 touch
 	touch -d 2001-02-03 deep/1 large
 )
 picture "$V/a/data" >"$W/picture"
@@ -133,7 +134,7 @@ ok "they can be deleted below a quota" $?
 # --- drivers that die or compete
 
 gives ready=0 create frozen kind=snapshot from=back wait_s=0 then=kill &&
-	moment=$(grep -o 'created=.*' "$W/said") && gives ^NOENT find frozen kind=snapshot &&
+	moment=$(grep -o 'created=.*' "$W/said") && gives "$moment" find frozen kind=snapshot &&
 	rm -r "$V/back/data/deep" && echo later >>"$V/back/data/large" &&
 	gives "ready=1.*$moment" create frozen kind=snapshot from=back && is_copy "$V/.snapshots/frozen/data"
 ok "a copy keeps its moment when its driver is killed and its source changes" $?

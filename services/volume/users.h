@@ -1,0 +1,25 @@
+/* Keeps volume_delete() from the volumes that are mounted.
+ *
+ * A driver records the session of each of its mounts in the volume. The record
+ * counts while that session lives. So it outlasts the driver, and ends by
+ * itself with an unmount or with the host. Any thread. */
+#ifndef RAFTFS_SERVICES_VOLUME_USERS_H
+#define RAFTFS_SERVICES_VOLUME_USERS_H
+
+#include "services/volume/host.h"
+
+struct users_host {
+	struct volume_store *store;
+	const char *driver; /* as in volume_host */
+	const char *name;   /* for people */
+};
+
+/* Records this host's mounts of the volume. NOENT: its deletion has begun.
+ * Other failures, as in a full cluster, are left to users_follow(). */
+RFS_MUST_USE enum rfs_err users_add(const struct users_host *host,
+				    const struct volume *volume);
+
+/* Records all mounts of the driver, and their later sessions. Never returns. */
+void users_follow(const struct users_host *host);
+
+#endif
