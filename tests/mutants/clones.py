@@ -1,4 +1,4 @@
-"""Rule V8: copies of many inodes in one entry."""
+"""Rule V9: copies of many inodes in one entry."""
 
 CLONE = 'storaged/core/tree/clone.c'
 NAMES = 'storaged/core/tree/namespace.c'
