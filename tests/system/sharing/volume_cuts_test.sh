@@ -21,7 +21,7 @@ start 1
 wait_until 60 serving 1
 export RAFTFS_SOCKET=$W/n1/run/files.sock RAFTFS_CGROUP_OF=0 PATH=$B:$PATH
 T=$W/tree V=$W/tree/volumes
-mounts=("$T" "$W/at")
+mounts=("$T" "$W/at" "$W/dead")
 mkdir "$T" && raftfs-mount "$RAFTFS_SOCKET" "$T" || exit
 
 says() { # pattern program argument...
@@ -89,8 +89,8 @@ new "$DONE" mount c at="$W/at" user=far && new '^NOTEMPTY.*mounted on far' delet
 	new "$DONE" unmount "$W/at" && new "$DONE" delete c
 ok "a mounted volume is not deleted, also if its driver has ended" $?
 is_recorded() { getfattr -m - "$V/d" | grep volume.mount; }
-old ready=1 create d && new "$DONE" mount d at="$W/at" && beside_driver is_recorded && new ^NOTEMPTY delete d
+old ready=1 create d && new "$DONE" mount d at="$W/dead" && beside_driver is_recorded && new ^NOTEMPTY delete d
 ok "a driver records the mounts that it finds" $?
-server=$(pgrep -f "fsname=test:.* $W/at\$") && watcher=$(pgrep -P "$server") &&
+server=$(pgrep -f "fsname=test:.* $W/dead\$") && watcher=$(pgrep -P "$server") &&
 	kill -STOP "$server" "$watcher" && kill -KILL "$watcher" "$server" && wait_until 60 new "$DONE" delete d
 ok "a dead host does not keep its volume" $?
