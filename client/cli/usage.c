@@ -157,7 +157,8 @@ static const struct usage_command commands[] = {
 	 "raftfs snapshot restore --to /photos.monday monday /photos\n"
 	 "raftfs snapshot window 24h\n"},
 	{"backup",
-	 "[--since EARLIER] FILE\n"
+	 "[--compact] [--since EARLIER] FILE\n"
+	 "	       export BACKUP... FILE\n"
 	 "	       list [DIR] | status\n"
 	 "	       verify DIR | FILE...\n"
 	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] [DIR]\n"
@@ -165,6 +166,8 @@ static const struct usage_command commands[] = {
 	 "write all files of one instant to a tar archive; - is stdout",
 	 "--since EARLIER\tstore only the content that changed since this "
 	 "backup\n"
+	 "--compact\tstore shared data once, and later only changed ranges; not for tar\n"
+	 "export\tturn a backup and its chain into a plain tar; needs no cluster\n"
 	 "list\tshow the backups in DIR, or those of the schedule\n"
 	 "status\tshow the schedule, the last backup and any fault\n"
 	 "verify\tcheck every byte of backups; needs no cluster\n"

@@ -145,6 +145,71 @@ enum rfs_err raftfs_next_data(struct raftfs *fs, uint64_t ino, uint64_t offset,
 	return err;
 }
 
+static void add_extent(struct view_extent *list, size_t *count, const struct view_extent *extent)
+{
+	struct view_extent *last = *count > 0 ? &list[*count - 1] : NULL;
+
+	if (last != NULL && last->offset + last->bytes == extent->offset &&
+	    last->chunk_offset + last->bytes == extent->chunk_offset &&
+	    memcmp(last->chunk, extent->chunk, VIEW_HASH_BYTES) == 0)
+		last->bytes += extent->bytes;
+	else
+		list[(*count)++] = *extent;
+}
+
+/* rest->start moves to where the next page begins. */
+static enum rfs_err add_extents(const DistributedFs__FileReply *reply, struct raftfs_stretch *rest, struct view_extent **list, size_t *count)
+{
+	const size_t more = reply->n_names;
+	uint64_t at = rest->start;
+
+	if (reply->value == 0)
+		return RFS_ERR_NOTSUP;
+	if (reply->n_versions != more || reply->n_stretches != 2 * (more + !reply->end))
+		return RFS_ERR_CORRUPT;
+	const uint64_t next = reply->end ? rest->end : reply->stretches[2 * more];
+	struct view_extent *grown = reallocarray(*list, *count + more + 1, sizeof(*grown));
+
+	if (grown == NULL)
+		return RFS_ERR_NOMEM;
+	*list = grown;
+	if (next <= at || next > rest->end)
+		return RFS_ERR_CORRUPT;
+	for (size_t i = 0; i < more; i++) {
+		const uint64_t start = reply->stretches[2 * i];
+		const uint64_t end = reply->stretches[2 * i + 1];
+		struct view_extent extent = {.offset = start, .bytes = (uint32_t)(end - start), .chunk_offset = (uint32_t)reply->versions[i]};
+
+		if (start < at || end <= start || end > next || reply->names[i].len != VIEW_HASH_BYTES)
+			return RFS_ERR_CORRUPT;
+		memcpy(extent.chunk, reply->names[i].data, VIEW_HASH_BYTES);
+		add_extent(grown, count, &extent);
+		at = end;
+	}
+	rest->start = next;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err view_extents(struct raftfs *fs, uint64_t ino, struct raftfs_stretch range, struct view_extent **list, size_t *count)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	*count = 0;
+	while (range.start < range.end && err == RFS_ERR_OK) {
+		struct call call;
+
+		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_MAP);
+		call.request.ino = ino;
+		call.request.offset = range.start;
+		call.request.length = range.end - range.start;
+		err = session_run(fs, &call);
+		if (err == RFS_ERR_OK)
+			err = add_extents(call.reply, &range, list, count);
+		call_fini(&call);
+	}
+	return err;
+}
+
 uint32_t raftfs_page_xattr_bytes(const struct raftfs_page *page, size_t index)
 {
 	const DistributedFs__FileReply *reply = page->reply;

@@ -10,4 +10,22 @@ RFS_MUST_USE enum rfs_err view_open_stamped(struct raftfs *fs,
 					    struct raftfs_view *view,
 					    int64_t *stamp_ns);
 
+#define VIEW_HASH_BYTES 32
+
+/* A range of a file that shows a range of a chunk. */
+struct view_extent {
+	uint64_t offset;
+	uint32_t bytes;
+	uint32_t chunk_offset;
+	uint8_t chunk[VIEW_HASH_BYTES]; /* the SHA-256 of the whole chunk */
+};
+
+/* The extents of at most one window of a file in the open view, in order. The
+ * rest of the range is holes. The caller frees *list, which begins as NULL,
+ * also after an error. NOTSUP: the node runs an earlier release. */
+RFS_MUST_USE enum rfs_err view_extents(struct raftfs *fs, uint64_t ino,
+				       struct raftfs_stretch range,
+				       struct view_extent **list,
+				       size_t *count);
+
 #endif

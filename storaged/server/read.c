@@ -373,13 +373,29 @@ static void read_failed(struct request *request, enum rfs_err err,
 	request_fail(request, err, err == RFS_ERR_NO_QUORUM ? reason : NULL);
 }
 
+struct mapped_chunks {
+	ProtobufCBinaryData names[MAP_EXTENTS_MAX];
+	uint64_t offsets[MAP_EXTENTS_MAX];
+	uint8_t hashes[MAP_EXTENTS_MAX][COMMAND_HASH_BYTES];
+};
+
+static void map_chunk(struct mapped_chunks *chunks, size_t i,
+		      const struct query_extent *extent)
+{
+	memcpy(chunks->hashes[i], extent->sha256, COMMAND_HASH_BYTES);
+	chunks->names[i] =
+		(ProtobufCBinaryData){COMMAND_HASH_BYTES, chunks->hashes[i]};
+	chunks->offsets[i] = extent->chunk_offset;
+}
+
 /* Neighbouring extents are one stretch. Ends early so that a file of many
  * extents does not hold up the loop. */
 struct mapping {
-	uint64_t *stretches; /* start and end of each */
-	size_t count;	     /* of numbers */
-	uint32_t seen;	     /* extents and holes */
-	uint64_t at;	     /* where the next one starts */
+	uint64_t *stretches;	      /* start and end of each */
+	size_t count;		      /* of numbers */
+	uint32_t seen;		      /* extents and holes */
+	uint64_t at;		      /* where the next one starts */
+	struct mapped_chunks *chunks; /* not NULL: extents stay apart */
 };
 
 static bool map_extent(void *ctx, const struct query_extent *extent)
@@ -392,8 +408,10 @@ static bool map_extent(void *ctx, const struct query_extent *extent)
 	mapping->at = end;
 	if (extent->chunk == 0)
 		return true;
-	if (mapping->count > 0 &&
-	    mapping->stretches[mapping->count - 1] == extent->offset) {
+	if (mapping->chunks) {
+		map_chunk(mapping->chunks, mapping->count / 2, extent);
+	} else if (mapping->count > 0 &&
+		   mapping->stretches[mapping->count - 1] == extent->offset) {
 		mapping->stretches[mapping->count - 1] = end;
 		return true;
 	}
@@ -412,8 +430,21 @@ static enum rfs_err look_map(struct request *request, struct kv *kv)
 	mapping.stretches =
 		malloc((MAP_EXTENTS_MAX + 1) * 2 * sizeof(uint64_t));
 	CHECK(mapping.stretches != NULL);
-	enum rfs_err err = query_map(kv, asked->ino, asked->offset,
-				     INODE_SIZE_MAX, map_extent, &mapping);
+	/* A chunk may hold data of other files, and only root has a view. */
+	if (asked->view != 0 && asked->length > 0) {
+		mapping.chunks = malloc(sizeof(*mapping.chunks));
+		CHECK(mapping.chunks != NULL);
+		reply.names = mapping.chunks->names;
+		reply.versions = mapping.chunks->offsets;
+		reply.value = asked->length;
+	}
+	enum rfs_err err =
+		query_map(kv, asked->ino, asked->offset,
+			  mapping.chunks ? asked->length : INODE_SIZE_MAX,
+			  map_extent, &mapping);
+
+	if (mapping.chunks)
+		reply.n_names = reply.n_versions = mapping.count / 2;
 	if (err == RFS_ERR_OK) {
 		reply.end = mapping.seen <= MAP_EXTENTS_MAX;
 		if (!reply.end) {
@@ -425,6 +456,7 @@ static enum rfs_err look_map(struct request *request, struct kv *kv)
 		request_reply(request, &reply);
 	}
 	free(mapping.stretches);
+	free(mapping.chunks);
 	return err;
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # make bench-scale: the costs of the same jobs in a small and a large tree, with
-# their targets (scale_costs.py). It needs a loop device and 15 GiB of disk space.
+# their targets (scale_costs.py). It needs a loop device and 18 GiB of disk space.
 #
 #	SIZES='100000 1000000'	files of 1 KiB
 #	ROUNDS=5		for the median of a writer's longest wait

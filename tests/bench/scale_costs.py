@@ -29,6 +29,7 @@ FULL_SIZE = 100_000  # a smaller first size shrinks the jobs too
 BATCH_FILES = 30_000  # their entries exceed raft.snapshot_after
 OVERWRITES, OVERWRITES_PER_S = 1024, 50
 IMAGE_MIB, IMAGE_ROUNDS, IMAGE_SNAPSHOTS, IMAGE_REST_S, IMAGE_TARGET = 32, 32, 2, 60, 1.5
+BACKUP_WRITES, BACKUP_MEMORY_MIB = 4, 128
 FREED_S = 6  # freed chunks wait for a checkpoint
 
 
@@ -241,6 +242,28 @@ class Jobs:
         for part in "data", "changes", "log":
             self.add(f"each file: bytes of {part}", cost[part] / count)
 
+    def backups(self) -> None:
+        """Between two backups, whole chunks of an image are replaced, and the tree is renamed."""
+        rig, node, name = self.rig, self.rig.leader, f"saved{self.size}"
+        full, increment = rig.mount.parent / "full.tar", rig.mount.parent / "increment.tar"
+        rig.write_file(name, IMAGE_MIB)
+        rig.await_rest(FREED_S)
+        peaks = {"full backup": node.peak_bytes("backup", "--compact", full)}
+        with open(rig.mount / name, "r+b", 0) as file:
+            for mib in random.sample(range(IMAGE_MIB), BACKUP_WRITES):
+                os.pwrite(file.fileno(), random.randbytes(MIB), mib * MIB)
+        (rig.mount / f"tree{self.size}").rename(rig.mount / f"moved{self.size}")
+        start_s = time.monotonic()
+        peaks["increment"] = node.peak_bytes("backup", "--since", full, increment)
+        self.add("increment: seconds", time.monotonic() - start_s)
+        self.add(f"increment after {BACKUP_WRITES} MiB of changed chunks: MiB", increment.stat().st_size / MIB,
+                 at_most=1.25 * BACKUP_WRITES + 1)
+        peaks["backup verify"] = node.peak_bytes("backup", "verify", full, increment)
+        for job, peak_bytes in peaks.items():
+            self.add(f"{job}: peak MiB of memory", peak_bytes / MIB, at_most=BACKUP_MEMORY_MIB)
+        full.unlink()
+        increment.unlink()
+
     def cold_start(self, job: str, within: float | None) -> None:
         rig = self.rig
         rig.drop_cache()
@@ -282,7 +305,7 @@ class Jobs:
         with rig.sampling:
             rig.peak_memory_bytes = rig.peak_log_bytes = 0
         for job in (self.grow, self.image, self.waits, self.overwrites, self.clean_start, self.catch_up,
-                    self.power_cut, self.imports):
+                    self.power_cut, self.imports, self.backups):
             job()
             print(f"peak memory until the end of {job.__name__}: {rig.peak_memory_bytes // MIB} MiB", file=sys.stderr)
         self.add("anonymous memory: peak MiB of any node", rig.peak_memory_bytes / MIB, within=1.5, at_most=256)

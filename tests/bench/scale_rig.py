@@ -69,6 +69,15 @@ class Node:
     def raftfs(self, *words: object) -> str:
         return execute(*self.cli, *words)
 
+    def peak_bytes(self, *words: object) -> int:
+        """Runs a command, and returns its largest resident size. That includes mapped files."""
+        pid = os.posix_spawn(self.cli[0], [*self.cli, *map(str, words)], os.environ,
+                             file_actions=[(os.POSIX_SPAWN_DUP2, 2, 1)])
+        _, status, usage = os.wait4(pid, 0)
+        if status != 0:
+            raise RuntimeError(f"{words} failed")
+        return usage.ru_maxrss << 10
+
     def status(self, daemon: str) -> dict[str, Any]:
         """Empty while the daemon does not answer."""
         text = subprocess.run([*self.cli, "status", "--json"], capture_output=True).stdout

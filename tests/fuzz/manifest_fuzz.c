@@ -43,8 +43,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 	if (text == NULL)
 		abort();
 	memcpy(mempcpy(text, HEAD, head_bytes), data, bytes);
-	enum rfs_err err = manifest_parse(text, head_bytes + bytes, &manifest);
+	FILE *in = fmemopen(text, head_bytes + bytes, "r");
 
+	if (in == NULL)
+		abort();
+	enum rfs_err err =
+		manifest_read(in, &manifest, manifest_add, &manifest);
+
+	fclose(in);
 	free(text);
 	if (err != RFS_ERR_OK)
 		return 0;

@@ -49,6 +49,15 @@ TARGETS = {
                                    'err == RFS_ERR_OK && !is_empty(&target->dir)',
                                    'false'),
 }
-MUTANTS.update(FILES | TARGETS)
+CHAINS = {
+    'backup-span-hash': ('client/cli/backup/backup_content.c',
+                         'memcmp(sha256, span->sha256, sizeof(sha256)) == 0', 'true'),
+    'backup-chain-base': ('client/cli/backup/manifest.c',
+                          'head->follows_crc64 == base->file_crc64', 'true'),
+    'backup-chain-tree': ('client/cli/backup/backup_set.c',
+                          'inventory_checksum(set->map) == head->tree_crc64', 'true'),
+}
+MUTANTS.update(FILES | TARGETS | CHAINS)
+ASKED.update({name: 'client/cli/backup/inventory_test' for name in CHAINS})
 ASKED.update({name: 'client/cli/backup/backup_test' for name in FILES})
 ASKED.update({name: 'client/cli/backup/restore_target_test' for name in TARGETS})

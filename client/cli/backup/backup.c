@@ -8,12 +8,10 @@
 #include <time.h>
 
 #include "client/cli/backup/backup_clients.h"
-#include "client/cli/backup/backup_read.h"
+#include "client/cli/backup/backup_write.h"
 #include "client/cli/backup/backup_settings.h"
 #include "client/cli/cli.h"
-#include "client/cli/backup/content_hash.h"
 #include "client/cli/backup/tar_in.h"
-#include "client/cli/backup/tar_out.h"
 #include "client/cli/files/schedule.h"
 #include "client/lib/view.h"
 #include "common/os/clock.h"
@@ -21,206 +19,51 @@
 
 #define OPEN_TIMEOUT_NS (600 * NS_PER_SEC) /* a checkpoint of a large state */
 #define AGAIN_NS	(500 * NS_PER_MS)
-#define SHOW_NS		(200 * NS_PER_MS)
 
 /* --- writing --- */
 
 struct backup {
 	struct transfer transfer;
 	struct backup_out *out;
-	struct tar_out *tar;
-	char *text; /* the manifest */
-	size_t text_bytes;
-	FILE *manifest;
+	struct backup_set base; /* it has a map even if it has no files */
 	struct manifest_head head;
-	struct manifest_entry entry; /* its content is being written */
-	struct content_hash hash;
-	struct backup_first *names; /* of that entry, or NULL */
-	bool hashing;
-	uint64_t unsaved_count; /* of files that could not be read */
-	int64_t shown_ns;
 };
 
-/* An incremental backup stores what changed; the manifest has the rest. */
-static bool is_stored(const struct backup *backup,
-		      const struct backup_piece *piece)
-{
-	const struct manifest_entry *entry = &piece->entry;
-
-	if (entry->again)
-		return piece->names->stored;
-	if (entry->from != 0) /* an earlier backup has the content, or none */
-		return false;
-	return backup->head.since == 0 || piece->is_retried ||
-	       entry->attr.version > backup->head.since;
-}
-
-static bool begin_entry(struct backup *backup, struct backup_piece *piece)
-{
-	struct manifest_entry *entry = &piece->entry;
-	bool has_content = S_ISREG(entry->attr.mode) && entry->attr.size > 0 &&
-			   !entry->again;
-
-	if (piece->is_unreadable)
-		entry->from = MANIFEST_NOT_SAVED;
-	bool stored = is_stored(backup, piece);
-
-	if (has_content && entry->from == 0) {
-		entry->from = backup->head.index;
-		entry->at = tar_out_at(backup->tar);
-		backup->hashing = !piece->hashed;
-		if (backup->hashing)
-			content_hash_begin(&backup->hash);
-	}
-	const char *link = piece->names != NULL && entry->again
-				   ? piece->names->path
-				   : NULL;
-
-	if (piece->names != NULL && !entry->again)
-		piece->names->stored = stored;
-	if (stored && !tar_out_entry(backup->tar, entry, piece->stretches,
-				     piece->stretch_count, link))
-		return false;
-	/* Its hash is known when its last piece was written. */
-	backup->entry = *entry;
-	backup->names = piece->names;
-	memset(entry, 0, sizeof(*entry));
-	return true;
-}
-
-/* A later piece of a large file cannot be read. */
-static bool withdraw_entry(struct backup *backup)
-{
-	backup->entry.from = MANIFEST_NOT_SAVED;
-	backup->entry.at = 0;
-	if (backup->names != NULL)
-		backup->names->stored = false;
-	return tar_out_withdraw(backup->tar, &backup->entry);
-}
-
-static bool put_piece(struct backup *backup, struct backup_piece *piece)
-{
-	if (piece->first && !begin_entry(backup, piece))
-		return false;
-	if (piece->is_unreadable && backup->entry.from != MANIFEST_NOT_SAVED &&
-	    !withdraw_entry(backup))
-		return false;
-	const bool is_saved = backup->entry.from != MANIFEST_NOT_SAVED;
-
-	if (piece->bytes > 0 && is_saved) {
-		if (backup->hashing)
-			content_hash_add(&backup->hash, piece->offset,
-					 piece->data, piece->bytes);
-		if (!tar_out_data(backup->tar, piece->offset, piece->data,
-				  piece->bytes))
-			return false;
-		backup->transfer.done_bytes += piece->bytes;
-	}
-	if (!piece->last)
-		return true;
-	if (backup->hashing) {
-		content_hash_end(&backup->hash, backup->entry.sha256);
-		backup->hashing = false;
-	}
-	if (!is_saved) {
-		backup_say("backup", backup->entry.path,
-			   "no sound copy of its data can be read; not saved");
-		memset(backup->entry.sha256, 0, sizeof(backup->entry.sha256));
-		backup->unsaved_count++;
-	}
-	manifest_write(backup->manifest, &backup->entry);
-	manifest_entry_free(&backup->entry);
-	backup->transfer.done_files += is_saved;
-	return true;
-}
-
-static void show(struct backup *backup)
-{
-	int64_t now_ns = clock_raw_ns();
-
-	if (now_ns - backup->shown_ns < SHOW_NS)
-		return;
-	backup->shown_ns = now_ns;
-	transfer_show(&backup->transfer);
-}
-
-static bool put_all(struct backup *backup, struct raftfs *fs,
-		    const struct manifest *before)
-{
-	/* Two backups with one index cannot both hold contents. */
-	struct backup_read *read =
-		backup_read_new(&backup->transfer, fs, before,
-				!manifest_is_unchanged(&backup->head));
-	struct backup_piece *piece;
-	bool ok = true;
-
-	while (ok && (piece = backup_read_take(read)) != NULL) {
-		ok = put_piece(backup, piece);
-		backup_piece_free(piece);
-		show(backup);
-	}
-	backup_read_free(read);
-	return ok && backup->transfer.status == CLI_OK;
-}
-
-static bool put_first_member(struct backup *backup)
-{
-	char *text = NULL;
-	size_t bytes = 0;
-	FILE *out = open_memstream(&text, &bytes);
-
-	if (out == NULL)
-		return false;
-	manifest_write_head(out, &backup->head);
-	fclose(out);
-	bool ok = tar_out_text(backup->tar, TAR_FIRST_NAME, text, bytes);
-
-	free(text);
-	return ok;
-}
-
-static bool put_manifest(struct backup *backup)
-{
-	bool ok = !ferror(backup->manifest);
-
-	if (fclose(backup->manifest) != 0)
-		ok = false;
-	backup->manifest = NULL;
-	if (!ok) {
-		cli_fail("the manifest", RFS_ERR_NOMEM);
-		return false;
-	}
-	return tar_out_end(backup->tar, backup->text, backup->text_bytes);
-}
-
 static bool write_backup(struct backup *backup, struct raftfs *fs,
-			 const char *path, const struct manifest *before)
+			 const char *path)
 {
 	backup->out = backup_out_new(path);
 	if (backup->out == NULL)
 		return false;
-	backup->tar = tar_out_new(backup->out);
-	backup->manifest = open_memstream(&backup->text, &backup->text_bytes);
-	if (backup->tar == NULL || backup->manifest == NULL)
+	struct backup_write *write =
+		backup_write_new(backup->out, &backup->head, backup->base.map,
+				 &backup->transfer);
+
+	if (write == NULL)
 		return false;
-	manifest_write_head(backup->manifest, &backup->head);
-	return put_first_member(backup) && put_all(backup, fs, before) &&
-	       put_manifest(backup) && backup_out_finish(backup->out);
+	struct backup_read *read = backup_read_new(
+		&backup->transfer, fs, &backup->head, backup->base.map);
+	struct backup_piece *piece;
+	bool ok = true;
+
+	while (ok && (piece = backup_read_take(read)) != NULL) {
+		ok = backup_write_piece(write, piece);
+		transfer_advance(&backup->transfer,
+				 piece->is_unchanged ? 0 : piece->bytes);
+		backup_piece_free(piece);
+	}
+	backup_read_free(read);
+	ok = ok && backup->transfer.status == CLI_OK &&
+	     backup_write_finish(write);
+	backup_write_free(write);
+	return ok;
 }
 
 static void free_backup(struct backup *backup)
 {
-	uint8_t unused[MANIFEST_HASH_BYTES];
-
-	if (backup->hashing)
-		content_hash_end(&backup->hash, unused);
-	if (backup->manifest != NULL)
-		fclose(backup->manifest);
-	free(backup->text);
 	free(backup->head.settings.quotas);
 	free(backup->head.settings.clients);
-	manifest_entry_free(&backup->entry);
-	tar_out_free(backup->tar);
+	backup_set_free(&backup->base);
 	backup_out_free(backup->out);
 	transfer_fini(&backup->transfer);
 }
@@ -318,39 +161,71 @@ static bool is_of_this_cluster(const struct backup_set *set,
 	return false;
 }
 
+static bool load_base(struct backup_set *base, const struct backup_set *before,
+		      enum backup_form form)
+{
+	char *path = (char *)backup_in_path(before->files[0]);
+
+	if (backup_set_head(before)->is_compact)
+		return backup_set_open_chain(base, path) &&
+		       backup_set_load_inventory(base);
+	if (form != BACKUP_AS_BEFORE) {
+		backup_say("backup", path,
+			   "it is plain, so compact backups must begin with a "
+			   "full one");
+		return false;
+	}
+	return backup_set_open(base, &path, 1) &&
+	       backup_set_load_inventory(base) &&
+	       backup_set_walk(base, inventory_load_inode, base->map);
+}
+
+static bool choose_base(struct backup *backup, const struct backup_set *before,
+			enum backup_form form, const struct stamped_view *view)
+{
+	struct manifest_head *head = &backup->head;
+
+	*head = (struct manifest_head){.index = view->shown.index,
+				       .ts_ns = view->shown.ts_ns,
+				       .stamp_ns = view->stamp_ns,
+				       .is_compact = form != BACKUP_AS_BEFORE};
+	memcpy(head->cluster, view->shown.cluster, sizeof(head->cluster));
+	if (before->count > 0 && is_of_this_cluster(before, view) &&
+	    load_base(&backup->base, before, form)) {
+		const struct manifest_head *base =
+			backup_set_head(&backup->base);
+
+		head->since = base->index;
+		head->follows_crc64 = base->file_crc64;
+		head->is_compact = base->is_compact;
+		return true;
+	}
+	backup_set_free(&backup->base);
+	if (before->count == 0 || form == BACKUP_COMPACT_OR_FULL)
+		backup->base.map = scratch_new();
+	return backup->base.map != NULL;
+}
+
 int backup_make(struct cli *cli, const char *path,
-		const struct backup_set *before, enum backup_fallback fallback,
+		const struct backup_set *before, enum backup_form form,
 		struct backup_outcome *outcome)
 {
-	static const struct backup_set none;
-	struct backup backup = {.hashing = false};
+	struct backup backup = {.out = NULL};
 	struct stamped_view view;
 	char when[BACKUP_WHEN_BYTES];
 	struct raftfs *fs = open_view(cli, &view);
-	bool ok = fs != NULL;
+	bool ok = fs != NULL && choose_base(&backup, before, form, &view);
 
 	*outcome = (struct backup_outcome){.bytes = 0};
-	if (ok && before->count > 0 && !is_of_this_cluster(before, &view)) {
-		ok = fallback == BACKUP_OR_FULL;
-		before = &none;
-	}
 	if (!ok) {
 		raftfs_close(fs);
 		return CLI_FAILED;
 	}
 	transfer_begin(&backup.transfer, cli, "backup");
 	backup.transfer.report.found_files = view.shown.inodes;
-	backup.head = (struct manifest_head){.index = view.shown.index,
-					     .ts_ns = view.shown.ts_ns,
-					     .stamp_ns = view.stamp_ns};
-	memcpy(backup.head.cluster, view.shown.cluster,
-	       sizeof(view.shown.cluster));
-	if (before->count > 0)
-		backup.head.since = before->manifests[0].head.index;
 	ok = backup_settings_read(fs, &backup.head.settings) &&
 	     backup_clients_read(cli, fs, &backup.head.settings) &&
-	     write_backup(&backup, fs, path,
-			  before->count > 0 ? before->manifests : NULL);
+	     write_backup(&backup, fs, path);
 	backup.transfer.quiet = !ok;
 	transfer_summary(&backup.transfer);
 	if (ok)
@@ -358,16 +233,17 @@ int backup_make(struct cli *cli, const char *path,
 	if (ok)
 		fprintf(stderr, "backup: %s%s\n",
 			backup_when(&backup.head, when),
-			backup.unsaved_count > 0 ? ": NOT COMPLETE, see above; "
-						   "all other files are saved"
-						 : "");
+			backup.head.unsaved_count > 0
+				? ": NOT COMPLETE, see above; "
+				  "all other files are saved"
+				: "");
 	else
 		fprintf(stderr, "raftfs: backup: not done%s\n",
 			strcmp(path, "-") == 0 ? "; the output cannot be used"
 					       : "; no file was made");
 	int status = backup.transfer.status;
 
-	ok = ok && backup.unsaved_count == 0;
+	ok = ok && backup.head.unsaved_count == 0;
 	if (backup.out != NULL)
 		*outcome = (struct backup_outcome){
 			backup_out_bytes(backup.out),

@@ -12,12 +12,32 @@ struct backup_set {
 	struct backup_in **files;
 	struct manifest *manifests;
 	size_t count;
+	struct scratch *map; /* the inventory, once it is loaded */
 };
 
-/* Open files and read their manifests. False: said. backup_set_free() follows
- * in either case. */
+static inline const struct manifest_head *
+backup_set_head(const struct backup_set *set)
+{
+	return &set->manifests[set->count - 1].head;
+}
+
+/* Open files and read the heads of their manifests. False: said.
+ * backup_set_free() follows in either case. */
 bool backup_set_open(struct backup_set *set, char **paths, size_t count);
 void backup_set_free(struct backup_set *set);
+
+/* The same for one backup and those that it continues. They are found in its
+ * directory by their checksums, whatever their names. */
+bool backup_set_open_chain(struct backup_set *set, const char *path);
+
+/* Load the inventory of the last backup, which needs its chain if it is
+ * compact. No file data is read. False: said. */
+bool backup_set_load_inventory(struct backup_set *set);
+
+/* After that, once: give the names of the last backup to take. False: said, or
+ * take refused. */
+bool backup_set_walk(const struct backup_set *set, manifest_take *take,
+		     void *ctx);
 
 /* The first is a full backup, and each other one continues the one before it.
  * False: said, with the order they would have to be in. */
@@ -28,8 +48,11 @@ bool backup_set_is_chain(const struct backup_set *set);
 const char *backup_when(const struct manifest_head *head,
 			char text[BACKUP_WHEN_BYTES]);
 
-/* The choice if the previous backup cannot be continued in this cluster. */
-enum backup_fallback { BACKUP_OR_FAIL, BACKUP_OR_FULL };
+enum backup_form {
+	BACKUP_AS_BEFORE, /* a full backup is plain */
+	BACKUP_COMPACT,
+	BACKUP_COMPACT_OR_FULL, /* full if `before` cannot be continued */
+};
 
 struct backup_outcome {
 	uint64_t bytes;	 /* of the archive, as far as it was made */
@@ -39,7 +62,7 @@ struct backup_outcome {
 /* Write a backup; a full one if `before` is empty. Returns the exit code. A
  * backup that lacks unreadable files fails, and is kept. */
 int backup_make(struct cli *cli, const char *path,
-		const struct backup_set *before, enum backup_fallback fallback,
+		const struct backup_set *before, enum backup_form form,
 		struct backup_outcome *outcome);
 
 /* Tell the cluster that a complete backup began at this time. A failure is only
@@ -47,9 +70,6 @@ int backup_make(struct cli *cli, const char *path,
 void backup_note(struct cli *cli, int64_t began_ns);
 
 /* Read every byte. False: it is damaged or lacks files, which is reported. */
-bool backup_is_whole(struct backup_in *in, const struct manifest *manifest);
-
-/* The same for a file that is not open. */
 bool backup_file_is_whole(char *path);
 
 /* The head without its settings. False: the error is reported, and *head is
@@ -63,5 +83,8 @@ int restore_into(struct cli *cli, const struct backup_set *set,
 
 /* raftfs backup verify FILE...; returns the exit code. */
 int backup_verify(char **paths, size_t count);
+
+/* raftfs backup export FROM... TO; returns the exit code. */
+int backup_export(char **from, size_t count, const char *to);
 
 #endif

@@ -15,6 +15,7 @@
 
 struct options {
 	char *since;
+	enum backup_form form;
 	bool if_due;
 	bool has_schedule;
 	struct backup_schedule_options schedule;
@@ -25,9 +26,11 @@ static bool take_option(void *ctx, int letter, const char *value)
 	struct options *options = ctx;
 	struct backup_schedule_options *schedule = &options->schedule;
 
-	options->has_schedule |= letter != 'S' && letter != 'i';
+	options->has_schedule |= strchr("ekr", letter) != NULL;
 	options->if_due |= letter == 'i';
 	schedule->allows_root_disk |= letter == 'r';
+	if (letter == 'C')
+		options->form = BACKUP_COMPACT;
 	if (letter == 'S')
 		options->since = (char *)value;
 	if (letter == 'k')
@@ -86,7 +89,8 @@ static bool counts(const struct cli *cli, const char *path)
 	return reason == NULL;
 }
 
-static int backup_to(struct cli *cli, const char *path, char *since)
+static int backup_to(struct cli *cli, const char *path, char *since,
+		     enum backup_form form)
 {
 	const int64_t began_ns = clock_wall_ns();
 	struct backup_set before = {.count = 0};
@@ -100,8 +104,7 @@ static int backup_to(struct cli *cli, const char *path, char *since)
 	if (status == CLI_OK)
 		status = cli_open(cli);
 	if (status == CLI_OK)
-		status = backup_make(cli, path, &before, BACKUP_OR_FAIL,
-				     &outcome);
+		status = backup_make(cli, path, &before, form, &outcome);
 	if (status == CLI_OK && counts(cli, path))
 		backup_note(cli, began_ns);
 	backup_set_free(&before);
@@ -180,6 +183,7 @@ int command_backup(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"since", required_argument, NULL, 'S'},
+		{"compact", no_argument, NULL, 'C'},
 		{"every", required_argument, NULL, 'e'},
 		{"keep", required_argument, NULL, 'k'},
 		{"root-disk", no_argument, NULL, 'r'},
@@ -201,15 +205,22 @@ int command_backup(struct cli *cli, int argc, char **argv)
 	const size_t count = (size_t)argc - 1;
 	const bool verifies = strcmp(verb, "verify") == 0;
 	const bool lists = strcmp(verb, "list") == 0;
+	const bool exports = strcmp(verb, "export") == 0;
 	const bool asks = strcmp(verb, "status") == 0;
 
 	if (strcmp(verb, "schedule") == 0)
 		return schedule(cli, &options, argv + 1, count);
 	if (options.has_schedule || options.if_due ||
-	    (options.since != NULL && (verifies || lists || asks)))
+	    ((options.since != NULL || options.form == BACKUP_COMPACT) &&
+	     (verifies || lists || asks || exports)))
 		return refuse_option(verb);
 	if (verifies)
 		return verify(argv + 1, count);
+	if (exports)
+		return count >= 2
+			       ? backup_export(argv + 1, count - 1, argv[count])
+			       : cli_usage("backup", "backup export: needs "
+						     "BACKUP and FILE");
 	if (lists)
 		return count > 0
 			       ? backup_list_show(cli, argv + 1, count)
@@ -218,5 +229,5 @@ int command_backup(struct cli *cli, int argc, char **argv)
 		return cli_usage("backup", "backup %s: too many operands",
 				 verb);
 	return asks ? backup_schedule_ask(cli, BACKUP_SCHEDULE_STATUS)
-		    : backup_to(cli, verb, options.since);
+		    : backup_to(cli, verb, options.since, options.form);
 }

@@ -12,11 +12,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/cli/cli.h"
+#include "client/cli/copy/transfer.h"
 #include "client/tree/place.h"
+#include "common/check.h"
 #include "common/output/quote.h"
 #include "client/cli/backup/tar_head.h"
 
@@ -366,7 +369,8 @@ void backup_out_free(struct backup_out *out)
 
 struct backup_in {
 	struct handle file;
-	const char *path;
+	char *path;
+	struct transfer *transfer;
 	struct backup_end end;
 	bool end_is_sound; /* the header of the last member, and the zeros */
 	uint64_t summed_bytes; /* from the start */
@@ -432,10 +436,9 @@ struct backup_in *backup_in_open(const char *path)
 		cli_fail(path, RFS_ERR_NOMEM);
 		return NULL;
 	}
-	in->path = path;
-	in->buffer = malloc(BUFFER_BYTES);
+	in->path = strdup(path);
 	enum rfs_err err =
-		in->buffer != NULL ? open_in(path, &in->file) : RFS_ERR_NOMEM;
+		in->path != NULL ? open_in(path, &in->file) : RFS_ERR_NOMEM;
 
 	if (err == RFS_ERR_OK && take_tail(in))
 		return in;
@@ -452,12 +455,23 @@ struct backup_in *backup_in_open(const char *path)
 	return NULL;
 }
 
+bool backup_in_has_crc64(const char *path, uint64_t crc64)
+{
+	struct backup_in in = {.path = NULL};
+	const bool has = open_in(path, &in.file) == RFS_ERR_OK &&
+			 take_tail(&in) && in.end.crc64 == crc64;
+
+	handle_close(&in.file);
+	return has;
+}
+
 void backup_in_close(struct backup_in *in)
 {
 	if (in == NULL)
 		return;
 	handle_close(&in->file);
 	free(in->buffer);
+	free(in->path);
 	free(in);
 }
 
@@ -475,6 +489,9 @@ static ssize_t fill(struct backup_in *in, uint64_t offset)
 {
 	ssize_t got;
 
+	if (in->buffer == NULL)
+		in->buffer = malloc(BUFFER_BYTES);
+	CHECK(in->buffer != NULL);
 	do
 		got = pread(in->file.fd, in->buffer, BUFFER_BYTES,
 			    (off_t)offset);
@@ -498,16 +515,30 @@ static void sum_up_to(struct backup_in *in, uint64_t offset)
 
 		in->crc64 = backup_crc64(in->crc64, in->buffer, part);
 		in->summed_bytes += part;
+		if (in->transfer != NULL)
+			transfer_advance(in->transfer, part);
 	}
+}
+
+/* A reader of some parts must not wait for the whole file. */
+static bool is_in_order(const struct backup_in *in, uint64_t offset)
+{
+	return offset < in->end.manifest_at &&
+	       (in->transfer != NULL ||
+		offset < in->summed_bytes + BUFFER_BYTES);
+}
+
+static bool is_buffered(const struct backup_in *in, uint64_t offset)
+{
+	return offset >= in->buffer_at &&
+	       offset - in->buffer_at < in->buffer_bytes;
 }
 
 ssize_t backup_in_read(struct backup_in *in, uint64_t offset, const void **data)
 {
-	/* A reader of the manifest alone must not wait for the whole file. */
-	if (offset < in->end.manifest_at)
+	if (is_in_order(in, offset))
 		sum_up_to(in, offset + 1);
-	if (offset < in->buffer_at ||
-	    offset - in->buffer_at >= in->buffer_bytes) {
+	if (!is_buffered(in, offset)) {
 		ssize_t got = fill(in, offset);
 
 		if (got <= 0)
@@ -515,6 +546,67 @@ ssize_t backup_in_read(struct backup_in *in, uint64_t offset, const void **data)
 	}
 	*data = in->buffer + (offset - in->buffer_at);
 	return (ssize_t)(in->buffer_bytes - (offset - in->buffer_at));
+}
+
+bool backup_in_copy(struct backup_in *in, uint64_t offset, void *data,
+		    size_t bytes)
+{
+	while (bytes > 0) {
+		if (in->transfer != NULL && is_in_order(in, offset))
+			sum_up_to(in, offset + 1);
+		if (!is_buffered(in, offset))
+			return read_at(in->file.fd, data, bytes, offset);
+		const size_t at = offset - in->buffer_at;
+		const size_t part = MIN(bytes, in->buffer_bytes - at);
+
+		data = mempcpy(data, in->buffer + at, part);
+		offset += part;
+		bytes -= part;
+	}
+	return true;
+}
+
+struct stream {
+	int fd;
+	uint64_t offset;
+	uint64_t left_bytes;
+};
+
+static ssize_t read_stream(void *cookie, char *data, size_t bytes)
+{
+	struct stream *stream = cookie;
+
+	bytes = MIN(bytes, stream->left_bytes);
+	if (bytes > 0 && !read_at(stream->fd, data, bytes, stream->offset))
+		return -1;
+	stream->offset += bytes;
+	stream->left_bytes -= bytes;
+	return (ssize_t)bytes;
+}
+
+static int close_stream(void *cookie)
+{
+	free(cookie);
+	return 0;
+}
+
+FILE *backup_in_stream(struct backup_in *in, uint64_t offset, uint64_t bytes)
+{
+	const cookie_io_functions_t calls = {.read = read_stream,
+					     .close = close_stream};
+	struct stream *stream = malloc(sizeof(*stream));
+
+	CHECK(stream != NULL);
+	*stream = (struct stream){in->file.fd, offset, bytes};
+	FILE *file = fopencookie(stream, "r", calls);
+
+	CHECK(file != NULL);
+	return file;
+}
+
+void backup_in_report_to(struct backup_in *in, struct transfer *transfer)
+{
+	in->transfer = transfer;
 }
 
 bool backup_in_is_sound(struct backup_in *in)

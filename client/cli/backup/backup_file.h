@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <sys/types.h>
 
 #define BACKUP_END_NAME	  "raftfs-end"
@@ -76,6 +77,9 @@ struct backup_in;
 struct backup_in *backup_in_open(const char *path);
 void backup_in_close(struct backup_in *in);
 
+/* Is this a backup whose end has that CRC? Says nothing. */
+bool backup_in_has_crc64(const char *path, uint64_t crc64);
+
 const struct backup_end *backup_in_end(const struct backup_in *in);
 const char *backup_in_path(const struct backup_in *in);
 
@@ -83,6 +87,17 @@ const char *backup_in_path(const struct backup_in *in);
  * after a fault (said). */
 ssize_t backup_in_read(struct backup_in *in, uint64_t offset,
 		       const void **data);
+
+/* Exactly these bytes. False: they cannot be read. */
+bool backup_in_copy(struct backup_in *in, uint64_t offset, void *data,
+		    size_t bytes);
+
+/* A stream of these bytes, which does not disturb other reads. */
+FILE *backup_in_stream(struct backup_in *in, uint64_t offset, uint64_t bytes);
+
+/* Count the bytes that the CRC has covered as progress. NULL: no more. */
+struct transfer;
+void backup_in_report_to(struct backup_in *in, struct transfer *transfer);
 
 /* Is every byte as it was written? Reads what has not been read in order. */
 bool backup_in_is_sound(struct backup_in *in);

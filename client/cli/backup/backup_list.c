@@ -174,8 +174,7 @@ static void sort(struct backup_list *list)
 static bool continues(const struct backup_list_item *item,
 		      const struct backup_list_item *base)
 {
-	return item->head.since != 0 && item->head.since == base->head.index &&
-	       strcmp(item->head.cluster, base->head.cluster) == 0 &&
+	return manifest_follows(&item->head, &base->head) &&
 	       (item->number == 0 || item->number == base->number + 1);
 }
 

@@ -2,10 +2,10 @@
 #include "client/cli/backup/backup_read.h"
 
 #include <pthread.h>
-#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/cli/backup/backup_file.h"
 #include "client/cli/backup/content_hash.h"
@@ -16,20 +16,22 @@
 #include "storaged/core/record/inode.h"
 
 #define THREADS	   16u
-#define ROOM	   96u /* pieces, each at most one window */
+#define ROOM	   32u /* pieces, each at most one window */
 #define HASH_BYTES (8u * RAFTFS_WINDOW_BYTES)
+/* Compaction gives an unchanged file other chunks, which later clones share. So
+ * the extents of a larger file are always looked up. */
+#define SETTLED_MAX_BYTES (64u * 1024)
 
 struct backup_read {
 	struct walk_report report; /* first: on_failure() */
 	struct transfer *transfer;
 	struct raftfs *fs;
-	const struct manifest *before;
-	const struct manifest_entry **by_ino; /* of before */
-	size_t by_ino_count;
+	const struct manifest_head *head;
+	struct scratch *map;
 	struct ordered_pool *queue;
 	pthread_t walker;
-	void *names; /* tsearch() of struct backup_first */
-	bool retries;
+	bool has_probed;
+	bool has_extents; /* nodes of earlier releases tell none */
 	_Atomic uint64_t unreadable_ino; /* its other pieces are not tried */
 	atomic_bool failed;
 };
@@ -56,40 +58,6 @@ static void *must(void *memory)
 
 /* --- the backup before this one --- */
 
-static int by_ino(const void *a, const void *b)
-{
-	uint64_t left = (*(const struct manifest_entry *const *)a)->attr.ino;
-	uint64_t right = (*(const struct manifest_entry *const *)b)->attr.ino;
-
-	return left < right ? -1 : left > right;
-}
-
-static void sort_before(struct backup_read *read)
-{
-	const struct manifest *before = read->before;
-
-	read->by_ino = must(calloc(before->count, sizeof(*read->by_ino)));
-	for (size_t i = 0; i < before->count; i++)
-		if (!before->entries[i].again)
-			read->by_ino[read->by_ino_count++] =
-				&before->entries[i];
-	qsort(read->by_ino, read->by_ino_count, sizeof(*read->by_ino), by_ino);
-}
-
-static const struct manifest_entry *find_before(const struct backup_read *read,
-						uint64_t ino)
-{
-	const struct manifest_entry key = {.attr = {.ino = ino}};
-	const struct manifest_entry *const wanted = &key;
-
-	if (read->before == NULL)
-		return NULL;
-	const struct manifest_entry **found =
-		bsearch(&wanted, read->by_ino, read->by_ino_count,
-			sizeof(*read->by_ino), by_ino);
-	return found != NULL ? *found : NULL;
-}
-
 static void keep_content(struct manifest_entry *entry,
 			 const struct manifest_entry *before)
 {
@@ -98,52 +66,35 @@ static void keep_content(struct manifest_entry *entry,
 	memcpy(entry->sha256, before->sha256, sizeof(entry->sha256));
 }
 
-static void copy_xattrs(struct manifest_entry *entry,
-			const struct manifest_entry *before)
-{
-	if (before->xattr_count == 0)
-		return;
-	entry->xattrs =
-		must(calloc(before->xattr_count, sizeof(*entry->xattrs)));
-	for (size_t i = 0; i < before->xattr_count; i++) {
-		const struct manifest_xattr *from = &before->xattrs[i];
-		uint8_t *value = must(malloc(from->bytes + 1));
-
-		memcpy(value, from->value, from->bytes);
-		entry->xattrs[i] = (struct manifest_xattr){
-			.name = must(strdup(from->name)),
-			.value = value,
-			.bytes = from->bytes,
-		};
-	}
-	entry->xattr_count = before->xattr_count;
-}
-
 /* An inode not changed since then is in that backup, with the same last change.
  * Another cluster's, even one restored from a backup, has other times. */
 static bool take_unchanged(struct backup_read *read, struct backup_piece *piece)
 {
 	struct manifest_entry *entry = &piece->entry;
-	const struct manifest_entry *before = find_before(read, piece->ino);
+	struct manifest_entry *before = &piece->before;
 
-	if (before == NULL || before->attr.version != entry->attr.version ||
+	if (scratch_has_failed(read->map))
+		return false;
+	if (before->attr.ino == 0 ||
+	    before->attr.version != entry->attr.version ||
 	    before->attr.ctime_ns != entry->attr.ctime_ns ||
 	    (S_ISREG(entry->attr.mode) &&
 	     before->attr.size != entry->attr.size)) {
 		if (!atomic_exchange(&read->failed, true)) {
 			backup_say("the earlier backup", entry->path,
 				   "differs, though not changed since: that "
-				   "backup is of another cluster; make a full "
-				   "one");
+				   "backup is of another cluster, or the nodes "
+				   "went back to images; make a full one");
 			atomic_store(&read->transfer->status, CLI_FAILED);
 		}
 		return false;
 	}
 	if (before->from != 0)
 		keep_content(entry, before);
-	if (before->target != NULL)
-		entry->target = must(strdup(before->target));
-	copy_xattrs(entry, before);
+	entry->target = before->target;
+	entry->xattrs = before->xattrs;
+	entry->xattr_count = before->xattr_count;
+	*before = (struct manifest_entry){.path = before->path};
 	return true;
 }
 
@@ -186,31 +137,102 @@ static enum rfs_err read_xattrs(struct raftfs *fs, struct backup_piece *piece)
 	return err;
 }
 
-/* The whole of a small file, or a part of a large one. */
-static enum rfs_err read_data(struct raftfs *fs, struct backup_piece *piece)
+static enum rfs_err read_range(const struct backup_read *read,
+			       struct backup_piece *piece,
+			       struct raftfs_stretch range)
 {
-	struct content_hash hash;
+	const size_t bytes = range.end - range.start;
 	size_t got = 0;
 
-	piece->data = must(malloc(piece->bytes));
-	enum rfs_err err = raftfs_read(fs, piece->ino, piece->offset,
-				       piece->data, piece->bytes, &got);
+	if (bytes == 0)
+		return RFS_ERR_OK;
+	if (read->unreadable_ino == piece->ino)
+		return RFS_ERR_IO;
+	if (piece->data == NULL)
+		piece->data = must(malloc(piece->bytes));
+	const enum rfs_err err = raftfs_read(
+		read->fs, piece->ino, range.start,
+		piece->data + (range.start - piece->offset), bytes, &got);
 
-	if (err == RFS_ERR_OK && got != piece->bytes)
-		err = RFS_ERR_CORRUPT;
-	if (err != RFS_ERR_OK || !piece->first || !piece->last)
-		return err;
-	content_hash_begin(&hash);
-	content_hash_add(&hash, piece->offset, piece->data, piece->bytes);
-	content_hash_end(&hash, piece->entry.sha256);
-	piece->hashed = true;
-	if (piece->before != NULL &&
-	    memcmp(piece->before->sha256, piece->entry.sha256,
-		   sizeof(piece->entry.sha256)) == 0) {
-		keep_content(&piece->entry, piece->before);
-		piece->bytes = 0;
+	return err == RFS_ERR_OK && got != bytes ? RFS_ERR_CORRUPT : err;
+}
+
+/* Read the ranges that the chain lacks; neighbours in one request. */
+static enum rfs_err read_missing(const struct backup_read *read,
+				 struct backup_piece *piece)
+{
+	struct raftfs_stretch run = {0, 0};
+	enum rfs_err err = RFS_ERR_OK;
+
+	for (size_t i = 0; i < piece->extent_count; i++) {
+		struct view_extent rest = piece->extents[i], part;
+		struct inventory_span span;
+
+		while (rest.bytes > 0 && err == RFS_ERR_OK) {
+			if (inventory_cut(read->map, INVENTORY_STORED, &rest,
+					  &part, &span))
+				continue;
+			if (part.offset != run.end) {
+				err = read_range(read, piece, run);
+				run.start = part.offset;
+			}
+			run.end = part.offset + part.bytes;
+		}
 	}
-	return RFS_ERR_OK;
+	return err != RFS_ERR_OK ? err : read_range(read, piece, run);
+}
+
+/* Without extents from the node, the data of a piece counts as one chunk. */
+static void name_by_content(struct backup_piece *piece)
+{
+	piece->extents = must(calloc(1, sizeof(*piece->extents)));
+	piece->extent_count = 1;
+	piece->extents->offset = piece->offset;
+	piece->extents->bytes = (uint32_t)piece->bytes;
+	content_hash_of(piece->data, piece->bytes, piece->extents->chunk);
+}
+
+static bool may_be_as_before(const struct backup_piece *piece)
+{
+	return piece->before.from != 0 &&
+	       piece->before.from != MANIFEST_NOT_SAVED &&
+	       piece->before.attr.size == piece->entry.attr.size;
+}
+
+static void hash_small(struct backup_piece *piece)
+{
+	content_hash_of(piece->data, piece->bytes, piece->entry.sha256);
+	piece->hashed = true;
+	if (may_be_as_before(piece) &&
+	    memcmp(piece->before.sha256, piece->entry.sha256,
+		   sizeof(piece->entry.sha256)) == 0)
+		keep_content(&piece->entry, &piece->before);
+}
+
+/* The whole of a small file, or a part of a large one. */
+static enum rfs_err read_data(const struct backup_read *read,
+			      struct backup_piece *piece)
+{
+	const struct raftfs_stretch all = {piece->offset,
+					   piece->offset + piece->bytes};
+	const bool is_compact = read->head->is_compact;
+	const bool needs_extents = is_compact || !piece->first ||
+				   piece->bytes >= INVENTORY_SHARED_MIN_BYTES;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (needs_extents && read->has_extents)
+		err = view_extents(read->fs, piece->ino, all, &piece->extents,
+				   &piece->extent_count);
+	if (err != RFS_ERR_OK || piece->is_kept)
+		return err;
+	if (is_compact && read->has_extents)
+		return read_missing(read, piece);
+	err = read_range(read, piece, all);
+	if (err == RFS_ERR_OK && needs_extents && !read->has_extents)
+		name_by_content(piece);
+	if (err == RFS_ERR_OK && !is_compact && piece->first)
+		hash_small(piece);
+	return err;
 }
 
 static void read_piece(void *ctx, void *job)
@@ -227,9 +249,7 @@ static void read_piece(void *ctx, void *job)
 	if (err == RFS_ERR_OK && piece->has_xattrs)
 		err = read_xattrs(read->fs, piece);
 	if (err == RFS_ERR_OK && piece->bytes > 0) {
-		err = read->unreadable_ino == piece->ino
-			      ? RFS_ERR_IO
-			      : read_data(read->fs, piece);
+		err = read_data(read, piece);
 		piece->is_unreadable = is_damage(err);
 	}
 	if (piece->is_unreadable)
@@ -304,7 +324,7 @@ static bool is_as_before(struct backup_read *read, struct backup_piece *piece,
 	content_hash_end(&hash, sha256);
 	free(data);
 	return !read->failed &&
-	       memcmp(sha256, piece->before->sha256, sizeof(sha256)) == 0;
+	       memcmp(sha256, piece->before.sha256, sizeof(sha256)) == 0;
 }
 
 static struct backup_piece *next_piece(const char *path, uint64_t ino)
@@ -321,6 +341,7 @@ static bool give_pieces(struct backup_read *read, struct backup_piece *first,
 			const struct raftfs_stretch *stretches, size_t count)
 {
 	const uint64_t ino = first->ino;
+	const bool is_kept = first->is_kept, is_unchanged = first->is_unchanged;
 	char *path = must(strdup(first->entry.path));
 	bool ok = give(read, first);
 
@@ -333,6 +354,8 @@ static bool give_pieces(struct backup_read *read, struct backup_piece *first,
 			uint64_t window =
 				RAFTFS_WINDOW_BYTES - at % RAFTFS_WINDOW_BYTES;
 
+			piece->is_kept = is_kept;
+			piece->is_unchanged = is_unchanged;
 			piece->offset = at;
 			piece->bytes = left < window ? left : window;
 			at += piece->bytes;
@@ -356,11 +379,12 @@ static bool give_large(struct backup_read *read, struct backup_piece *piece)
 	struct raftfs_stretch *stretches = stretches_of(read, piece, &count);
 	bool ok;
 
-	if (piece->before != NULL &&
+	if (may_be_as_before(piece) &&
 	    is_as_before(read, piece, stretches, count)) {
-		keep_content(&piece->entry, piece->before);
-		free(stretches);
-		return give(read, piece);
+		keep_content(&piece->entry, &piece->before);
+		piece->is_kept = true;
+		if (!read->has_extents)
+			inventory_keep_extents(read->map, piece->ino);
 	}
 	piece->last = false;
 	if (count != 1 || stretches[0].start != 0 ||
@@ -377,71 +401,68 @@ static bool give_large(struct backup_read *read, struct backup_piece *piece)
 	return ok;
 }
 
-static int by_number(const void *a, const void *b)
+/* This precedes the first piece with data, so the readers need no lock. */
+static void probe_extents(struct backup_read *read, uint64_t ino)
 {
-	uint64_t left = ((const struct backup_first *)a)->ino;
-	uint64_t right = ((const struct backup_first *)b)->ino;
+	struct view_extent *extents = NULL;
+	size_t count;
 
-	return left < right ? -1 : left > right;
+	read->has_probed = true;
+	read->has_extents =
+		view_extents(read->fs, ino, (struct raftfs_stretch){0, 1},
+			     &extents, &count) != RFS_ERR_NOTSUP;
+	free(extents);
 }
 
-/* True: the inode had a name before this one. */
-static bool is_further_name(struct backup_read *read,
-			    struct backup_piece *piece)
+static bool give_content(struct backup_read *read, struct backup_piece *piece)
 {
-	struct backup_first *name = must(calloc(1, sizeof(*name)));
+	const struct raftfs_attr *attr = &piece->entry.attr;
 
-	name->ino = piece->ino;
-	struct backup_first **found =
-		must(tsearch(name, &read->names, by_number));
-
-	piece->names = *found;
-	if (*found != name) {
-		free(name);
-		return true;
-	}
-	name->path = must(strdup(piece->entry.path));
-	return false;
-}
-
-static bool plan(struct backup_read *read, char *path,
-		 const struct raftfs_attr *attr, bool has_xattrs)
-{
-	struct backup_piece *piece = must(calloc(1, sizeof(*piece)));
-	struct manifest_entry *entry = &piece->entry;
-
-	piece->first = true;
-	piece->last = true;
-	piece->ino = attr->ino;
-	entry->path = path;
-	entry->attr = *attr;
-	if (!S_ISDIR(attr->mode) && attr->nlink > 1 &&
-	    is_further_name(read, piece)) {
-		entry->again = true;
+	if (!read->has_probed)
+		probe_extents(read, attr->ino);
+	if (piece->is_unchanged &&
+	    (attr->size <= SETTLED_MAX_BYTES || !read->has_extents) &&
+	    inventory_keep_extents(read->map, attr->ino))
 		return give(read, piece);
-	}
-	const struct manifest_entry *before = find_before(read, attr->ino);
-
-	piece->is_retried = read->retries && before != NULL &&
-			    before->from == MANIFEST_NOT_SAVED;
-	if (read->before != NULL && attr->version <= read->before->head.index &&
-	    !piece->is_retried) {
-		if (take_unchanged(read, piece))
-			return give(read, piece);
-		backup_piece_free(piece);
-		return false;
-	}
-	piece->has_xattrs = has_xattrs;
-	if (!S_ISREG(attr->mode) || attr->size == 0)
-		return give(read, piece);
-	if (before != NULL && before->from != 0 && !piece->is_retried &&
-	    before->attr.size == attr->size)
-		piece->before = before;
+	piece->is_kept = piece->entry.from != 0;
 	if (attr->size > RAFTFS_WINDOW_BYTES ||
 	    attr->blocks < (attr->size + 511) / 512)
 		return give_large(read, piece);
 	piece->bytes = attr->size;
 	return give(read, piece);
+}
+
+static bool plan(struct backup_read *read, const struct walk_item *item)
+{
+	const struct manifest_head *head = read->head;
+	const struct raftfs_attr *attr = &item->to.attr;
+	struct backup_piece *piece = next_piece(
+		item->depth > 0 ? item->to_path + 1 : ".", attr->ino);
+
+	piece->first = true;
+	piece->last = true;
+	piece->parent_ino = item->depth > 0 ? item->parent->to.attr.ino : 0;
+	piece->entry.attr = *attr;
+	piece->entry.again = !S_ISDIR(attr->mode) && attr->nlink > 1 &&
+			     inventory_was_visited(read->map, attr->ino);
+	if (piece->entry.again)
+		return give(read, piece);
+	/* Two plain backups with one index cannot both hold contents. */
+	if (head->since != 0 &&
+	    inventory_find_inode(read->map, attr->ino, &piece->before))
+		piece->is_retried =
+			piece->before.from == MANIFEST_NOT_SAVED &&
+			(head->is_compact || !manifest_is_unchanged(head));
+	piece->is_unchanged = head->since != 0 &&
+			      attr->version <= head->since &&
+			      !piece->is_retried;
+	if (piece->is_unchanged && !take_unchanged(read, piece)) {
+		backup_piece_free(piece);
+		return false;
+	}
+	piece->has_xattrs = !piece->is_unchanged && !item->lacks_xattrs;
+	return S_ISREG(attr->mode) && attr->size > 0 ? give_content(read, piece)
+						     : give(read, piece);
 }
 
 /* --- walking --- */
@@ -474,10 +495,7 @@ static void listed(struct walk *walk, const struct walk_item *dir,
  * default ACL at the next other name. */
 static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 {
-	char *path = must(strdup(item->depth > 0 ? item->to_path + 1 : "."));
-
-	walk->is_stopped =
-		!plan(walk->ctx, path, &item->to.attr, !item->lacks_xattrs);
+	walk->is_stopped = !plan(walk->ctx, item);
 	return S_ISDIR(item->to.attr.mode) && !walk->is_stopped
 		       ? walk_descend(walk, item)
 		       : RFS_ERR_OK;
@@ -488,13 +506,8 @@ static void on_failure(void *report, const char *path, enum rfs_err err)
 	fail(report, path[1] != '\0' ? path + 1 : ".", err);
 }
 
-static void *plan_all(void *arg)
+static void walk_view(struct backup_read *read, const struct walk_verb *verb)
 {
-	static const struct walk_verb verb = {.threads = 1,
-					      .visits_extra = true,
-					      .visit = visit,
-					      .listed = listed};
-	struct backup_read *read = arg;
 	struct raftfs_attr root;
 	enum rfs_err err = raftfs_getattr(read->fs, RAFTFS_ROOT_INO, &root);
 
@@ -502,10 +515,34 @@ static void *plan_all(void *arg)
 	if (err != RFS_ERR_OK)
 		fail(read, "/", err);
 	else
-		walk_tree(&verb, &read->report, read,
+		walk_tree(verb, &read->report, read,
 			  handle_of_inode(read->fs, read->transfer->cli->who,
 					  &root),
 			  "/");
+}
+
+static enum rfs_err count_changed(struct walk *walk, struct walk_item *item)
+{
+	const struct backup_read *read = walk->ctx;
+	const struct raftfs_attr *attr = &item->to.attr;
+
+	if (S_ISREG(attr->mode) && attr->version > read->head->since)
+		read->transfer->total_bytes +=
+			MIN(attr->size, attr->blocks * 512) /
+			MAX(attr->nlink, 1);
+	transfer_advance(read->transfer, 0);
+	return S_ISDIR(attr->mode) ? walk_descend(walk, item) : RFS_ERR_OK;
+}
+
+static void *plan_all(void *arg)
+{
+	static const struct walk_verb verb = {.threads = 1,
+					      .visits_extra = true,
+					      .visit = visit,
+					      .listed = listed};
+	struct backup_read *read = arg;
+
+	walk_view(read, &verb);
 	/* A signal ends the walk; its part must not pass for a whole backup. */
 	if (interrupt_is_pending())
 		atomic_store(&read->transfer->status, CLI_FAILED);
@@ -517,17 +554,20 @@ static void *plan_all(void *arg)
 
 struct backup_read *backup_read_new(struct transfer *transfer,
 				    struct raftfs *fs,
-				    const struct manifest *before, bool retries)
+				    const struct manifest_head *head,
+				    struct scratch *map)
 {
+	static const struct walk_verb count = {
+		.threads = 1, .visits_extra = true, .visit = count_changed};
 	struct backup_read *read = must(calloc(1, sizeof(*read)));
 
 	read->transfer = transfer;
 	read->fs = fs;
-	read->before = before;
-	read->retries = retries;
-	if (before != NULL)
-		sort_before(read);
+	read->head = head;
+	read->map = map;
 	read->queue = must(ordered_pool_new(THREADS, ROOM, read_piece, read));
+	if (transfer->progress)
+		walk_view(read, &count);
 	CHECK(pthread_create(&read->walker, NULL, plan_all, read) == 0);
 	return read;
 }
@@ -547,17 +587,11 @@ void backup_piece_free(struct backup_piece *piece)
 	if (piece == NULL)
 		return;
 	manifest_entry_free(&piece->entry);
+	manifest_entry_free(&piece->before);
+	free(piece->extents);
 	free(piece->stretches);
 	free(piece->data);
 	free(piece);
-}
-
-static void free_first(void *node)
-{
-	struct backup_first *name = node;
-
-	free(name->path);
-	free(name);
 }
 
 void backup_read_free(struct backup_read *read)
@@ -572,7 +606,5 @@ void backup_read_free(struct backup_read *read)
 		backup_piece_free(piece);
 	pthread_join(read->walker, NULL);
 	ordered_pool_free(read->queue);
-	tdestroy(read->names, free_first);
-	free(read->by_ino);
 	free(read);
 }

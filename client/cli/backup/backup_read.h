@@ -12,29 +12,26 @@
 
 #include <stdatomic.h>
 
-#include "client/cli/backup/manifest.h"
+#include "client/cli/backup/inventory.h"
 #include "client/cli/copy/transfer.h"
-
-/* The first name of an inode that has several. */
-struct backup_first {
-	uint64_t ino;
-	char *path;
-	bool stored; /* for the taker's use */
-};
 
 struct backup_piece {
 	/* First piece of a name: */
 	bool first;
 	struct manifest_entry entry;
-	struct backup_first *names;	  /* NULL: it has only one */
+	uint64_t parent_ino;
 	struct raftfs_stretch *stretches; /* of data; NULL: no holes */
 	size_t stretch_count;
 
-	/* Content, unless entry.from says that an earlier backup has it. */
+	/* Content, unless entry.from says that an earlier backup has it. For a
+	 * compact backup, only the ranges that no stored span has are read. */
 	uint8_t *data;
 	uint64_t offset;
 	size_t bytes;
 	bool hashed; /* entry.sha256 is set */
+	struct view_extent *extents;
+	size_t extent_count;
+	bool is_unchanged; /* the file, since the backup before */
 
 	bool is_unreadable; /* no node has a sound copy of this data */
 	bool is_retried;    /* the backup before could not read the file */
@@ -44,18 +41,19 @@ struct backup_piece {
 	/* The reader's own: */
 	uint64_t ino;
 	bool has_xattrs;
-	const struct manifest_entry *before; /* maybe the same content */
+	bool is_kept; /* an earlier plain backup has the content */
+	struct manifest_entry before; /* the inode in the backup before */
 };
 
 struct backup_read;
 
-/* transfer counts, and its status is set after a failure (said once). before:
- * the manifest of the backup to continue, or NULL. All are borrowed. retries:
- * read the files that `before` has not saved. */
+/* transfer counts, and its status is set after a failure (said once). head is
+ * that of the new backup, and map has the inventory of the one before. All are
+ * borrowed. */
 struct backup_read *backup_read_new(struct transfer *transfer,
 				    struct raftfs *fs,
-				    const struct manifest *before,
-				    bool retries);
+				    const struct manifest_head *head,
+				    struct scratch *map);
 
 /* NULL: no more, or a failure. The caller frees it. */
 struct backup_piece *backup_read_take(struct backup_read *read);

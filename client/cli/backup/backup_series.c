@@ -230,7 +230,7 @@ static bool write_file(const struct series *series,
 	    !backup_set_open(&before, &base->path, 1))
 		backup_set_free(&before);
 	const int status = backup_make(series->cli, path, &before,
-				       BACKUP_OR_FULL, outcome);
+				       BACKUP_COMPACT_OR_FULL, outcome);
 
 	backup_set_free(&before);
 	return status == CLI_OK;

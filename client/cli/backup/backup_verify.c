@@ -4,95 +4,116 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/backup/backup.h"
-#include "client/cli/cli.h"
-#include "client/cli/backup/tar_in.h"
+#include "client/cli/backup/backup_content.h"
+#include "client/cli/copy/transfer.h"
+#include "common/check.h"
 
-static int by_place(const void *a, const void *b)
+struct check {
+	struct backup_in *in;
+	const struct manifest_head *head;
+	uint64_t name_count;
+	uint64_t content_count;
+	bool is_damaged;
+	bool lacks_files;
+};
+
+static bool check_name(void *ctx, struct manifest_entry *entry)
 {
-	uint64_t left = (*(const struct manifest_entry *const *)a)->at;
-	uint64_t right = (*(const struct manifest_entry *const *)b)->at;
+	struct check *check = ctx;
+	const char *fault = NULL;
 
-	return left < right ? -1 : left > right;
+	check->name_count++;
+	if (entry->from == MANIFEST_NOT_SAVED) {
+		check->lacks_files = true;
+		fault = "not saved: the backup could not read it";
+	} else if (entry->from == check->head->index &&
+		   !manifest_is_unchanged(check->head)) {
+		check->content_count++;
+		fault = tar_in_content(check->in, entry, NULL, NULL);
+		check->is_damaged |= fault != NULL;
+	}
+	if (fault != NULL)
+		backup_say(backup_in_path(check->in), entry->path, fault);
+	return true;
 }
 
-/* The contents that this backup stores, sorted by place. */
-static size_t list_stored(const struct manifest *manifest,
-			  const struct manifest_entry **stored)
+static void say_count(const struct check *check, uint64_t count,
+		      const char *what)
 {
-	size_t count = 0;
-
-	if (manifest_is_unchanged(&manifest->head))
-		return 0;
-	for (size_t i = 0; i < manifest->count; i++)
-		if (manifest->entries[i].from == manifest->head.index)
-			stored[count++] = &manifest->entries[i];
-	qsort(stored, count, sizeof(struct manifest_entry *), by_place);
-	return count;
+	if (count > 0)
+		fprintf(stderr,
+			"raftfs: %s: %s: %" PRIu64
+			"; this names the files: raftfs backup export %s "
+			"/dev/null\n",
+			backup_in_path(check->in), what, count,
+			backup_in_path(check->in));
 }
 
-static bool check(struct backup_in *in, const struct manifest *manifest,
-		  size_t *content_count)
+/* The names of the files may be in other backups of the chain. */
+static bool check_spans(struct check *check)
 {
-	const struct manifest_entry **stored =
-		calloc(manifest->count, sizeof(struct manifest_entry *));
-	bool whole = true;
-	bool is_complete = true;
+	FILE *records = tar_in_open(check->in, &check->head->inventory);
+	struct inventory_span span;
+	uint64_t damaged_count = 0;
 
-	if (stored == NULL) {
-		cli_fail(backup_in_path(in), RFS_ERR_NOMEM);
+	if (records == NULL) {
+		backup_say(backup_in_path(check->in), "its inventory",
+			   "damaged");
 		return false;
 	}
-	const size_t count = list_stored(manifest, stored);
+	uint8_t *data = malloc(RAFTFS_WINDOW_BYTES);
 
-	for (size_t i = 0; i < count; i++) {
-		const char *fault = tar_in_content(in, stored[i], NULL, NULL);
+	CHECK(data != NULL);
+	for (; inventory_read_span(records, &span); check->content_count++)
+		damaged_count +=
+			!backup_content_read_span(check->in, &span, data);
+	free(data);
+	fclose(records);
+	say_count(check, damaged_count, "ranges with damaged content");
+	say_count(check, check->head->unsaved_count,
+		  "unreadable files that were not saved");
+	check->name_count = check->head->name_count;
+	check->lacks_files = check->head->unsaved_count > 0;
+	return damaged_count == 0;
+}
 
-		if (fault != NULL) {
-			whole = false;
-			backup_say(backup_in_path(in), stored[i]->path, fault);
-		}
-	}
-	free(stored);
-	for (size_t i = 0; i < manifest->count; i++) {
-		if (manifest->entries[i].from != MANIFEST_NOT_SAVED)
-			continue;
-		is_complete = false;
-		backup_say(backup_in_path(in), manifest->entries[i].path,
-			   "not saved: the backup could not read it");
-	}
-	if (!whole)
-		return false;
-	if (!backup_in_is_sound(in)) {
+static bool is_whole(const struct backup_set *one, struct check *check)
+{
+	struct backup_in *in = one->files[0];
+	struct transfer transfer;
+
+	*check = (struct check){.in = in, .head = backup_set_head(one)};
+	transfer_begin(&transfer, NULL, "verify");
+	transfer.total_bytes = backup_in_end(in)->bytes;
+	backup_in_report_to(in, &transfer);
+	bool ok = check->head->is_compact
+			  ? check_spans(check)
+			  : tar_in_names(in, check_name, check) &&
+				    !check->is_damaged;
+
+	if (ok && !backup_in_is_sound(in)) {
 		backup_say(backup_in_path(in), "between the contents",
 			   "damaged; the content of every file is whole");
-		return false;
+		ok = false;
 	}
-	*content_count = count;
-	return is_complete;
+	backup_in_report_to(in, NULL);
+	transfer_fini(&transfer);
+	return ok && !check->lacks_files;
 }
 
-bool backup_is_whole(struct backup_in *in, const struct manifest *manifest)
+static void say_whole(const struct check *check)
 {
-	size_t count;
-
-	return check(in, manifest, &count);
-}
-
-static bool verify(struct backup_in *in, const struct manifest *manifest)
-{
+	const char *path = backup_in_path(check->in);
 	char when[BACKUP_WHEN_BYTES];
-	size_t count;
 
-	if (!check(in, manifest, &count))
-		return false;
-	printf("%s: whole: %s, %zu names, %zu contents\n", backup_in_path(in),
-	       backup_when(&manifest->head, when), manifest->count, count);
-	if (manifest->head.since != 0)
+	printf("%s: whole: %s, %" PRIu64 " names, %" PRIu64 " %s\n", path,
+	       backup_when(check->head, when), check->name_count,
+	       check->content_count,
+	       check->head->is_compact ? "ranges of data" : "contents");
+	if (check->head->since != 0)
 		printf("%s: incremental: a restore needs the backup at index "
 		       "%" PRIu64 " too\n",
-		       backup_in_path(in), manifest->head.since);
-	return true;
+		       path, check->head->since);
 }
 
 int backup_verify(char **paths, size_t count)
@@ -101,9 +122,12 @@ int backup_verify(char **paths, size_t count)
 
 	for (size_t i = 0; i < count; i++) {
 		struct backup_set one;
+		struct check check;
 
-		if (!backup_set_open(&one, &paths[i], 1) ||
-		    !verify(one.files[0], &one.manifests[0]))
+		if (backup_set_open(&one, &paths[i], 1) &&
+		    is_whole(&one, &check))
+			say_whole(&check);
+		else
 			status = CLI_FAILED;
 		backup_set_free(&one);
 	}
@@ -113,8 +137,9 @@ int backup_verify(char **paths, size_t count)
 bool backup_file_is_whole(char *path)
 {
 	struct backup_set one;
-	const bool ok = backup_set_open(&one, &path, 1) &&
-			backup_is_whole(one.files[0], &one.manifests[0]);
+	struct check check;
+	const bool ok =
+		backup_set_open(&one, &path, 1) && is_whole(&one, &check);
 
 	backup_set_free(&one);
 	return ok;

@@ -34,3 +34,9 @@ void content_hash_end(struct content_hash *hash,
 	EVP_MD_CTX_free(hash->digest);
 	hash->digest = NULL;
 }
+
+void content_hash_of(const void *data, size_t bytes,
+		     uint8_t sha256[MANIFEST_HASH_BYTES])
+{
+	CHECK(EVP_Digest(data, bytes, sha256, NULL, EVP_sha256(), NULL) == 1);
+}

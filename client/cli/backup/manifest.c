@@ -1,4 +1,4 @@
-/* Writes a manifest line by line, and parses a whole one. */
+/* Writes and parses a manifest line by line. */
 #include "client/cli/backup/manifest.h"
 
 #include <inttypes.h>
@@ -6,8 +6,11 @@
 #include <string.h>
 #include <sys/sysmacros.h>
 
-#define FIRST_LINE "#raftfs-manifest "
-#define VERSION	   1
+#include "common/check.h"
+
+#define FIRST_LINE	"#raftfs-manifest "
+#define PLAIN_VERSION	1
+#define COMPACT_VERSION 2
 
 /* --- writing --- */
 
@@ -61,12 +64,22 @@ static void put_settings(FILE *out, const struct manifest_settings *settings)
 
 void manifest_write_head(FILE *out, const struct manifest_head *head)
 {
-	fprintf(out, FIRST_LINE "%d\n#cluster=", VERSION);
+	fprintf(out, FIRST_LINE "%d\n#cluster=",
+		head->is_compact ? COMPACT_VERSION : PLAIN_VERSION);
 	put_escaped(out, head->cluster, strlen(head->cluster));
 	fprintf(out, " index=%" PRIu64 " time=%" PRId64 " since=%" PRIu64,
 		head->index, head->ts_ns, head->since);
 	if (head->stamp_ns != head->ts_ns)
 		fprintf(out, " stamp=%" PRId64, head->stamp_ns);
+	if (head->inventory.at != 0)
+		fprintf(out,
+			" follows=%" PRIx64 " inventory=%" PRIu64 ",%" PRIu64
+			",%" PRIx64 " tree=%" PRIx64 " names=%" PRIu64
+			" data=%" PRIu64 " unsaved=%" PRIu64,
+			head->follows_crc64, head->inventory.at,
+			head->inventory.bytes, head->inventory.crc64,
+			head->tree_crc64, head->name_count, head->data_bytes,
+			head->unsaved_count);
 	if (head->settings.are_known)
 		put_settings(out, &head->settings);
 	putc('\n', out);
@@ -297,8 +310,7 @@ static bool take_field(char *field, struct manifest_entry *entry)
 	return take_numeric(field, value, entry);
 }
 
-/* A restore relies on this: a path never leaves the target directory. */
-static bool is_sane(const struct manifest_entry *entry)
+bool manifest_is_sane(const struct manifest_entry *entry)
 {
 	const char *at = entry->path;
 
@@ -321,7 +333,7 @@ static bool is_sane(const struct manifest_entry *entry)
 	}
 }
 
-static bool take_line(char *line, struct manifest_entry *entry)
+bool manifest_parse_line(char *line, struct manifest_entry *entry)
 {
 	char *rest = NULL;
 	char *field = strtok_r(line, " ", &rest);
@@ -334,7 +346,7 @@ static bool take_line(char *line, struct manifest_entry *entry)
 	while ((field = strtok_r(NULL, " ", &rest)) != NULL)
 		if (!take_field(field, entry))
 			return false;
-	return is_sane(entry);
+	return manifest_is_sane(entry);
 }
 
 static enum rfs_err take_quota(const char *text,
@@ -424,11 +436,26 @@ static enum rfs_err take_settings(char *line,
 	return err;
 }
 
-static enum rfs_err take_head(char **at, struct manifest_head *head)
+static bool take_inventory(const char *line, struct manifest_head *head)
+{
+	const char *fields = strstr(line, " follows=");
+
+	if (fields == NULL)
+		return !head->is_compact;
+	return sscanf(fields,
+		      " follows=%" SCNx64 " inventory=%" SCNu64 ",%" SCNu64
+		      ",%" SCNx64 " tree=%" SCNx64 " names=%" SCNu64
+		      " data=%" SCNu64 " unsaved=%" SCNu64,
+		      &head->follows_crc64, &head->inventory.at,
+		      &head->inventory.bytes, &head->inventory.crc64,
+		      &head->tree_crc64, &head->name_count, &head->data_bytes,
+		      &head->unsaved_count) == 8;
+}
+
+static enum rfs_err take_head(const char *first, char *second,
+			      struct manifest_head *head)
 {
 	char cluster[4 * RAFTFS_CLUSTER_MAX];
-	char *first = strsep(at, "\n");
-	char *second = strsep(at, "\n");
 	size_t bytes;
 	int version;
 
@@ -436,8 +463,9 @@ static enum rfs_err take_head(char **at, struct manifest_head *head)
 	if (first == NULL || second == NULL ||
 	    sscanf(first, FIRST_LINE "%d", &version) != 1)
 		return RFS_ERR_CORRUPT;
-	if (version > VERSION)
+	if (version > COMPACT_VERSION)
 		return RFS_ERR_VERSION;
+	head->is_compact = version == COMPACT_VERSION;
 	if (sscanf(second,
 		   "#cluster=%255s index=%" SCNu64 " time=%" SCNd64
 		   " since=%" SCNu64,
@@ -450,48 +478,91 @@ static enum rfs_err take_head(char **at, struct manifest_head *head)
 	head->stamp_ns = head->ts_ns;
 	if (stamp && sscanf(stamp, " stamp=%" SCNd64, &head->stamp_ns) != 1)
 		return RFS_ERR_CORRUPT;
+	if (!take_inventory(second, head))
+		return RFS_ERR_CORRUPT;
 	return take_settings(second, &head->settings);
 }
 
-static enum rfs_err add_line(struct manifest *manifest, size_t *room,
-			     char *line)
+bool manifest_add(void *manifest, struct manifest_entry *entry)
 {
-	if (manifest->count == *room) {
-		size_t more = *room * 2 + 1024;
-		struct manifest_entry *entries =
-			realloc(manifest->entries, more * sizeof(*entries));
+	struct manifest *to = manifest;
 
-		if (entries == NULL)
-			return RFS_ERR_NOMEM;
-		manifest->entries = entries;
-		*room = more;
+	if (to->count == to->room) {
+		to->room = to->room * 2 + 1024;
+		to->entries =
+			reallocarray(to->entries, to->room, sizeof(*entry));
+		CHECK(to->entries != NULL);
 	}
-	/* Counted first: manifest_free() frees what there is of it. */
-	return take_line(line, &manifest->entries[manifest->count++])
-		       ? RFS_ERR_OK
-		       : RFS_ERR_CORRUPT;
+	to->entries[to->count++] = *entry;
+	memset(entry, 0, sizeof(*entry));
+	return true;
 }
 
-enum rfs_err manifest_parse(char *text, size_t bytes, struct manifest *manifest)
+/* The caller frees it. NULL: no whole line of text follows. */
+static char *read_line(FILE *in)
 {
-	char *at = text;
+	char *line = NULL;
 	size_t room = 0;
+	const ssize_t bytes = getline(&line, &room, in);
+
+	if (bytes <= 0 || strchr(line, '\n') == NULL) {
+		free(line);
+		return NULL;
+	}
+	line[bytes - 1] = '\0';
+	return line;
+}
+
+static enum rfs_err read_name(FILE *in, bool is_root, manifest_take *take,
+			      void *ctx)
+{
+	struct manifest_entry entry = {.path = NULL};
+	enum rfs_err err = RFS_ERR_CORRUPT;
+	char *line = read_line(in);
+
+	if (line != NULL && manifest_parse_line(line, &entry) &&
+	    is_root == (strcmp(entry.path, ".") == 0))
+		err = take(ctx, &entry) ? RFS_ERR_OK : RFS_ERR_CLOSED;
+	manifest_entry_free(&entry);
+	free(line);
+	return err;
+}
+
+static enum rfs_err read_names(FILE *in, manifest_take *take, void *ctx)
+{
+	enum rfs_err err = read_name(in, true, take, ctx);
+
+	while (err == RFS_ERR_OK && ungetc(getc(in), in) != EOF)
+		err = read_name(in, false, take, ctx);
+	return ferror(in) ? RFS_ERR_CORRUPT : err;
+}
+
+enum rfs_err manifest_read(FILE *in, struct manifest *manifest,
+			   manifest_take *take, void *ctx)
+{
+	char *first = read_line(in);
+	char *second = read_line(in);
 
 	memset(manifest, 0, sizeof(*manifest));
-	if (bytes == 0 || text[bytes - 1] != '\n' ||
-	    memchr(text, '\0', bytes) != NULL)
-		return RFS_ERR_CORRUPT;
-	text[bytes - 1] = '\0';
-	enum rfs_err err = take_head(&at, &manifest->head);
+	enum rfs_err err = take_head(first, second, &manifest->head);
 
-	while (err == RFS_ERR_OK && at != NULL)
-		err = add_line(manifest, &room, strsep(&at, "\n"));
-	if (err == RFS_ERR_OK && (manifest->count == 0 ||
-				  strcmp(manifest->entries[0].path, ".") != 0))
-		err = RFS_ERR_CORRUPT;
+	free(first);
+	free(second);
+	if (err == RFS_ERR_OK && take != NULL)
+		err = read_names(in, take, ctx);
 	if (err != RFS_ERR_OK)
 		manifest_free(manifest);
 	return err;
+}
+
+bool manifest_follows(const struct manifest_head *head,
+		      const struct manifest_head *base)
+{
+	return head->since != 0 && head->since == base->index &&
+	       strcmp(head->cluster, base->cluster) == 0 &&
+	       head->is_compact == base->is_compact &&
+	       (head->follows_crc64 == 0 ||
+		head->follows_crc64 == base->file_crc64);
 }
 
 void manifest_entry_free(struct manifest_entry *entry)

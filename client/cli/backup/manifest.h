@@ -19,6 +19,9 @@
  * that archive member begins: an incremental backup leaves out what an earlier
  * one has. A file that could not be read is from MANIFEST_NOT_SAVED. No backup
  * has that index, so earlier releases also restore the rest and name the file.
+ *
+ * The manifest of a compact backup has version 2, and only the first two lines.
+ * Its names are in the inventory (inventory.h).
  */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_MANIFEST_H
 #define RAFTFS_CLIENT_CLI_BACKUP_MANIFEST_H
@@ -61,6 +64,13 @@ struct manifest_settings {
 	size_t plans_bytes;
 };
 
+/* The data of a member of the archive. */
+struct manifest_place {
+	uint64_t at;
+	uint64_t bytes;
+	uint64_t crc64;
+};
+
 struct manifest_head {
 	char cluster[RAFTFS_CLUSTER_MAX];
 	uint64_t index;	  /* of the log */
@@ -70,7 +80,21 @@ struct manifest_head {
 	uint64_t since; /* index of the backup that this one continues; 0: full
 			 */
 	struct manifest_settings settings;
+	bool is_compact;
+	uint64_t file_crc64; /* from the end of its file; not in the text */
+	/* The rest is 0 in backups of earlier releases. */
+	uint64_t follows_crc64; /* file_crc64 of the backup that it continues */
+	struct manifest_place inventory;
+	uint64_t tree_crc64; /* inventory_checksum() */
+	uint64_t name_count;
+	uint64_t data_bytes; /* of all files, shared or not */
+	uint64_t unsaved_count;
 };
+
+/* After nodes went back to images, two backups may have one index. Only the
+ * checksum tells them apart. */
+bool manifest_follows(const struct manifest_head *head,
+		      const struct manifest_head *base);
 
 /* Nothing was committed since the backup before: contents `from` this index are
  * in that one. */
@@ -107,11 +131,26 @@ struct manifest {
 	struct manifest_head head;
 	struct manifest_entry *entries;
 	size_t count;
+	size_t room;
 };
 
-/* text is changed. CORRUPT: not a manifest; VERSION: of a newer format. */
-RFS_MUST_USE enum rfs_err manifest_parse(char *text, size_t bytes,
-					 struct manifest *manifest);
+/* Gets each name. It may keep the entry, if it leaves zeros there. False: stop.
+ */
+typedef bool manifest_take(void *ctx, struct manifest_entry *entry);
+/* One that appends to a struct manifest. */
+bool manifest_add(void *manifest, struct manifest_entry *entry);
+
+/* Read manifest->head, and then the names unless take is NULL. manifest_free()
+ * follows success. CORRUPT: not a manifest; VERSION: of a newer format; CLOSED:
+ * take has stopped it. */
+RFS_MUST_USE enum rfs_err manifest_read(FILE *in, struct manifest *manifest,
+					manifest_take *take, void *ctx);
+
+/* One line without its end, which is changed. Free the entry in either case. */
+bool manifest_parse_line(char *line, struct manifest_entry *entry);
+/* A restore relies on this: a path never leaves the target directory. */
+bool manifest_is_sane(const struct manifest_entry *entry);
+
 void manifest_free(struct manifest *manifest);
 void manifest_entry_free(struct manifest_entry *entry);
 

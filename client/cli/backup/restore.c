@@ -6,11 +6,10 @@
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_settings.h"
 #include "client/cli/cli.h"
-#include "client/cli/backup/restore_make.h"
+#include "client/cli/backup/restore_content.h"
 #include "client/cli/backup/restore_target.h"
 #include "client/cli/backup/restore_tree.h"
-#include "client/cli/backup/tar_head.h"
-#include "client/cli/backup/tar_in.h"
+#include "client/tree/place.h"
 #include "common/check.h"
 
 struct restore {
@@ -18,6 +17,7 @@ struct restore {
 	struct restore_target target;
 	struct restore_tree tree;
 	struct maker *maker;
+	struct restore_content_size size;
 };
 
 /* --- names --- */
@@ -94,151 +94,37 @@ static void finish_dirs(struct restore *restore)
 
 /* --- contents --- */
 
-/* A content on its way into a file, one window at a time. */
-struct content {
-	struct maker *maker;
-	struct restore_node *node;
-	struct maker_file *file; /* NULL: no window was sent yet */
-	bool failed;		 /* the file could not be begun */
-	uint64_t next;		 /* where data would follow without a hole */
-	uint8_t *data;
-	uint64_t offset;
-	size_t bytes;
-};
-
-static void send_window(struct content *content)
+/* A plain backup is read in order, so its CRC costs little more. */
+static void make_contents(struct restore *restore, const struct backup_set *set)
 {
-	if (content->file == NULL && !content->failed)
-		content->file = maker_file_begin(content->maker, content->node);
-	content->failed = content->file == NULL;
-	if (content->bytes > 0 && !content->failed)
-		maker_file_piece(content->file, content->offset, content->data,
-				 content->bytes);
-	else
-		free(content->data);
-	content->data = NULL;
-	content->bytes = 0;
+	if (!restore_content_make(set, &restore->tree, restore->maker,
+				  &restore->transfer) ||
+	    restore->target.part.ino != 0 || backup_set_head(set)->is_compact)
+		return;
+	for (size_t i = 0; i < set->count; i++)
+		if (!maker_has_stopped(restore->maker) &&
+		    !backup_in_is_sound(set->files[i]))
+			backup_say("restore", backup_in_path(set->files[i]),
+				   "damaged, but only in parts that are not "
+				   "needed");
 }
 
-/* A backup widens data to whole blocks. The zeros beside a hole are left out
- * again, because they would count for quotas. */
-static void end_at_hole(struct content *content)
+/* A directory with names is refused later, or holds an interrupted restore,
+ * whose files have taken their room already. */
+static bool has_room(struct cli *cli, const struct restore *restore,
+		     struct restore_part part, const char *path)
 {
-	for (size_t i = 1; i < TAR_BLOCK_BYTES && content->bytes > 0 &&
-			   content->data[content->bytes - 1] == 0;
-	     i++)
-		content->bytes--;
-	send_window(content);
-}
+	struct place place;
+	uint64_t ino = RAFTFS_ROOT_INO;
 
-static void add_to_windows(struct content *content, uint64_t offset,
-			   const uint8_t *data, size_t bytes)
-{
-	const uint64_t size = content->node->entry->attr.size;
+	if (place_open(cli->fs, path, PLACE_FOLLOW, &place) == RFS_ERR_OK) {
+		const bool exists = handle_is_open(&place.file);
 
-	while (bytes > 0) {
-		uint64_t room =
-			RAFTFS_WINDOW_BYTES - offset % RAFTFS_WINDOW_BYTES;
-		size_t part = bytes < room ? bytes : (size_t)room;
-
-		if (content->bytes > 0 && room == RAFTFS_WINDOW_BYTES)
-			send_window(content);
-		if (content->data == NULL) {
-			content->data = malloc(size < room ? size : room);
-			CHECK(content->data != NULL);
-			content->offset = offset;
-		}
-		memcpy(content->data + content->bytes, data, part);
-		content->bytes += part;
-		offset += part;
-		data += part;
-		bytes -= part;
+		if (exists && place.file.attr.size > 0 && !part.is_file)
+			return true;
+		ino = exists ? place.file.attr.ino : place.dir.attr.ino;
 	}
-}
-
-static bool take_data(void *ctx, uint64_t offset, const void *from,
-		      size_t bytes)
-{
-	struct content *content = ctx;
-	const uint8_t *data = from;
-	size_t zeros = 0;
-
-	if (offset != content->next) {
-		end_at_hole(content);
-		while (zeros < bytes && zeros < TAR_BLOCK_BYTES - 1 &&
-		       data[zeros] == 0)
-			zeros++;
-	}
-	add_to_windows(content, offset + zeros, data + zeros, bytes - zeros);
-	content->next = offset + bytes;
-	return !content->failed && !maker_has_stopped(content->maker);
-}
-
-/* False: it is damaged (said). */
-static bool take_content(struct restore *restore, struct backup_in *in,
-			 struct restore_node *node)
-{
-	const uint64_t size = node->entry->attr.size;
-	struct content content = {.maker = restore->maker, .node = node};
-	const char *fault =
-		tar_in_content(in, node->entry, take_data, &content);
-	char text[64];
-
-	if (fault != NULL)
-		free(content.data);
-	else if (content.bytes == size)
-		maker_small(restore->maker, node, content.data, size);
-	else if (content.next < size)
-		end_at_hole(&content);
-	else
-		send_window(&content);
-	if (content.file != NULL)
-		maker_file_end(content.file, fault == NULL);
-	if (fault == NULL || content.failed ||
-	    maker_has_stopped(restore->maker))
-		return true;
-	snprintf(text, sizeof(text), "%s; not restored", fault);
-	backup_say(backup_in_path(in), node->entry->path, text);
-	atomic_store(&restore->transfer.status, CLI_FAILED);
-	return false;
-}
-
-static void take_contents(struct restore *restore, struct backup_in *in,
-			  const struct manifest_head *head)
-{
-	const struct restore_tree *tree = &restore->tree;
-	bool whole = true;
-
-	for (size_t i = 0; i < tree->content_count; i++) {
-		struct restore_node *node = tree->contents[i];
-
-		if (maker_has_stopped(restore->maker))
-			return;
-		if (node->entry->from != head->index || node->seen)
-			continue;
-		node->seen = true;
-		if (!take_content(restore, in, node))
-			whole = false;
-	}
-	if (whole && restore->target.part.ino == 0 && !backup_in_is_sound(in))
-		backup_say("restore", backup_in_path(in),
-			   "damaged, but only in parts that are not needed");
-}
-
-static void say_missing(struct restore *restore)
-{
-	for (size_t i = 0; i < restore->tree.content_count; i++) {
-		const struct restore_node *node = restore->tree.contents[i];
-
-		if (node->seen || maker_has_stopped(restore->maker))
-			continue;
-		atomic_store(&restore->transfer.status, CLI_FAILED);
-		backup_say(
-			"restore", node->entry->path,
-			node->entry->from == MANIFEST_NOT_SAVED
-				? "the backup could not read it; not restored"
-				: "content missing; not restored");
-	}
+	return restore_content_fits(cli, ino, &restore->tree, restore->size);
 }
 
 /* --- the command --- */
@@ -251,9 +137,7 @@ static void fill(struct restore *restore, const struct backup_set *set)
 	if (restore->target.found == RESTORE_FILLING)
 		find_made(restore);
 	make_plain(restore);
-	for (size_t i = 0; i < set->count; i++)
-		take_contents(restore, set->files[i], &set->manifests[i].head);
-	say_missing(restore);
+	make_contents(restore, set);
 	make_links(restore);
 	finish_dirs(restore);
 	if (!maker_has_stopped(restore->maker))
@@ -308,6 +192,7 @@ static int run_restore(struct cli *cli, struct restore *restore,
 
 	transfer_begin(&restore->transfer, cli, "restore");
 	restore->transfer.report.found_files = last->count;
+	restore->transfer.total_bytes = restore->size.unique_bytes;
 	restore->tree.nodes[0].ino = restore->target.dir.attr.ino;
 	restore->maker = maker_new(&restore->transfer,
 				   restore->target.found == RESTORE_FILLING);
@@ -333,13 +218,16 @@ int restore_into(struct cli *cli, const struct backup_set *set,
 	const struct manifest *last = &set->manifests[set->count - 1];
 	struct restore restore = {.maker = NULL};
 	enum rfs_err err = restore_tree_new(last, &restore.tree);
-	int status =
-		err == RFS_ERR_OK
-			? restore_target_open(cli, path, last, part,
-					      &restore.target)
-			: cli_fail(backup_in_path(set->files[set->count - 1]),
-				   err);
+	int status = CLI_FAILED;
 
+	if (err != RFS_ERR_OK)
+		status = cli_fail(backup_in_path(set->files[set->count - 1]),
+				  err);
+	else
+		restore.size = restore_content_measure(set, &restore.tree);
+	if (err == RFS_ERR_OK && has_room(cli, &restore, part, path))
+		status = restore_target_open(cli, path, last, part,
+					     &restore.target);
 	if (status == CLI_OK)
 		status = run_restore(cli, &restore, set);
 	restore_tree_free(&restore.tree);

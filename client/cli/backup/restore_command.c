@@ -40,6 +40,9 @@ static int restore_set(struct cli *cli, struct backup_set *set,
 	const size_t last = set->count - 1;
 	struct restore_part part;
 
+	if (!backup_set_load_inventory(set) ||
+	    !backup_set_walk(set, manifest_add, &set->manifests[last]))
+		return CLI_FAILED;
 	if (restore_part_cut(&set->manifests[last], only, &part) !=
 	    RFS_ERR_OK) {
 		backup_say(backup_in_path(set->files[last]), only,

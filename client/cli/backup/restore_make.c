@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/cli/backup/backup_file.h"
 #include "client/tree/draft.h"
@@ -31,6 +32,8 @@ struct maker_file {
 	struct restore_node *node;
 	struct handle dir;
 	struct draft draft;
+	pthread_mutex_t lock; /* of the draft, which the first piece begins */
+	bool has_draft;
 	atomic_uint pieces; /* under way, and one until the end */
 	atomic_bool failed;
 	bool sound;
@@ -44,6 +47,7 @@ struct task {
 	uint8_t *data;
 	uint64_t offset;
 	size_t bytes;
+	struct raftfs_copy share;
 };
 
 /* Every later run would fail in the same way, and only for this name. */
@@ -299,32 +303,107 @@ static void publish(struct maker_file *file)
 	count(file->maker, node, err);
 }
 
+static void fail_file(struct maker_file *file, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK && !atomic_exchange(&file->failed, true))
+		fail(file->maker, file->node, err);
+}
+
+static bool is_ready(struct maker_file *file)
+{
+	const struct raftfs_new as = new_of(file->node->entry);
+
+	if (maker_has_stopped(file->maker))
+		return false;
+	pthread_mutex_lock(&file->lock);
+	if (!file->has_draft && !file->failed) {
+		fail_file(file,
+			  draft_begin(&file->draft, &file->dir, &as, NULL));
+		file->has_draft = !file->failed;
+	}
+	pthread_mutex_unlock(&file->lock);
+	return !file->failed;
+}
+
 static void release(struct maker_file *file)
 {
 	if (atomic_fetch_sub(&file->pieces, 1) != 1)
 		return;
-	if (file->sound && !file->failed && !maker_has_stopped(file->maker))
+	if (file->sound && is_ready(file))
 		publish(file);
-	draft_end(&file->draft);
+	if (file->has_draft)
+		draft_end(&file->draft);
+	pthread_mutex_destroy(&file->lock);
 	free(file);
+}
+
+static enum rfs_err write_piece(struct maker_file *file, uint64_t offset,
+				const uint8_t *from, size_t bytes)
+{
+	const struct handle *made = &file->draft.file;
+	const struct raftfs_stretch part = {offset, offset + bytes};
+	const struct handle_data data = {from, &part, 1};
+	const enum rfs_err err = made->ops->write(made, &data);
+
+	if (err == RFS_ERR_OK)
+		file->maker->transfer->done_bytes += bytes;
+	return err;
 }
 
 static void run_piece(struct maker *maker, struct task *task)
 {
+	(void)maker;
+	if (is_ready(task->file))
+		fail_file(task->file, write_piece(task->file, task->offset,
+						  task->data, task->bytes));
+	release(task->file);
+}
+
+/* A cluster of an early release cannot share, and gets a copy. */
+static enum rfs_err share_some(struct maker_file *file,
+			       const struct raftfs_copy *share, uint64_t *done)
+{
+	const struct cli *cli = file->maker->transfer->cli;
+	enum rfs_err err = raftfs_copy_range(cli->fs, cli->who, share, done);
+
+	if (err != RFS_ERR_NOTSUP)
+		return handle_error_of_cluster(err);
+	size_t bytes = MIN(share->bytes, RAFTFS_WINDOW_BYTES);
+	uint8_t *data = malloc(bytes);
+
+	CHECK(data != NULL);
+	err = handle_error_of_cluster(raftfs_read(cli->fs, share->from_ino,
+						  share->from_offset, data,
+						  bytes, &bytes));
+	if (err == RFS_ERR_OK && bytes > 0)
+		err = write_piece(file, share->offset, data, bytes);
+	*done = bytes;
+	free(data);
+	return err;
+}
+
+/* A draft gets its size last. Until then it may end before some zeros. */
+static void run_share(struct maker *maker, struct task *task)
+{
 	struct maker_file *file = task->file;
-	const struct handle *made = &file->draft.file;
-	const struct raftfs_stretch part = {task->offset,
-					    task->offset + task->bytes};
-	const struct handle_data data = {task->data, &part, 1};
+	struct raftfs_copy rest = task->share;
+	const bool is_own = rest.from_ino == 0;
+	uint64_t done = 1;
 
-	if (!file->failed && !maker_has_stopped(maker)) {
-		enum rfs_err err = made->ops->write(made, &data);
-
-		if (err == RFS_ERR_OK)
-			maker->transfer->done_bytes += task->bytes;
-		else if (!atomic_exchange(&file->failed, true))
-			fail(maker, file->node, err);
+	(void)maker;
+	while (rest.bytes > 0 && done > 0 && is_ready(file)) {
+		rest.ino = file->draft.file.attr.ino;
+		if (is_own)
+			rest.from_ino = rest.ino;
+		fail_file(file, share_some(file, &rest, &done));
+		rest.from_offset += done;
+		rest.offset += done;
+		rest.bytes -= done;
 	}
+	if (done == 0 && !is_own)
+		fail_file(file, handle_refuse(RFS_ERR_INVALID,
+					      "a file that has its data was "
+					      "shortened meanwhile"));
 	release(file);
 }
 
@@ -405,21 +484,11 @@ void maker_finish_dir(struct maker *maker, struct restore_node *node)
 struct maker_file *maker_file_begin(struct maker *maker,
 				    struct restore_node *node)
 {
-	const struct raftfs_new as = new_of(node->entry);
-
-	if (!has_place(node) || maker_has_stopped(maker))
-		return NULL;
 	struct maker_file *file = calloc(1, sizeof(*file));
 
 	CHECK(file != NULL);
 	file->dir = handle_of(maker, node->parent);
-	enum rfs_err err = draft_begin(&file->draft, &file->dir, &as, NULL);
-
-	if (err != RFS_ERR_OK) {
-		fail(maker, node, err);
-		free(file);
-		return NULL;
-	}
+	pthread_mutex_init(&file->lock, NULL);
 	file->maker = maker;
 	file->node = node;
 	file->pieces = 1;
@@ -435,6 +504,13 @@ void maker_file_piece(struct maker_file *file, uint64_t offset, uint8_t *data,
 				       .data = data,
 				       .offset = offset,
 				       .bytes = bytes});
+}
+
+void maker_file_share(struct maker_file *file, const struct raftfs_copy *share)
+{
+	file->pieces++;
+	add(file->maker,
+	    (struct task){.run = run_share, .file = file, .share = *share});
 }
 
 void maker_file_end(struct maker_file *file, bool sound)

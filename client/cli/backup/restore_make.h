@@ -46,12 +46,15 @@ void maker_finish_dir(struct maker *maker, struct restore_node *node);
 void maker_wait(struct maker *maker);
 
 /* Any other file: begin, pieces in any order (each within one window; data is
- * taken), end. Only a sound one gets its name. NULL: said. */
+ * taken), end. Only a sound one gets its name. Its directory must exist. */
 struct maker_file;
 struct maker_file *maker_file_begin(struct maker *maker,
 				    struct restore_node *node);
 void maker_file_piece(struct maker_file *file, uint64_t offset, uint8_t *data,
 		      size_t bytes);
+/* A piece that another file has; with from_ino 0, this one. It must be written.
+ */
+void maker_file_share(struct maker_file *file, const struct raftfs_copy *share);
 void maker_file_end(struct maker_file *file, bool sound);
 
 #endif

@@ -12,19 +12,30 @@
 #include "client/cli/backup/tar_head.h"
 #include "common/check.h"
 
+/* Every head is smaller, so a compact manifest is always checked. */
+#define SMALL_MANIFEST_BYTES (16u << 20)
+
 /* --- contents --- */
 
 struct cursor {
 	struct backup_in *in;
 	uint64_t at;
+	struct archive_entry *head;
+	char *block; /* not NULL: read only this one block at a time */
 };
 
 static la_ssize_t on_read(struct archive *archive, void *ctx, const void **data)
 {
 	struct cursor *cursor = ctx;
-	ssize_t got = backup_in_read(cursor->in, cursor->at, data);
+	ssize_t got = -1;
 
 	(void)archive;
+	*data = cursor->block;
+	if (cursor->block == NULL)
+		got = backup_in_read(cursor->in, cursor->at, data);
+	else if (backup_in_copy(cursor->in, cursor->at, cursor->block,
+				TAR_BLOCK_BYTES))
+		got = TAR_BLOCK_BYTES;
 	if (got > 0)
 		cursor->at += (uint64_t)got;
 	return got;
@@ -33,17 +44,15 @@ static la_ssize_t on_read(struct archive *archive, void *ctx, const void **data)
 static bool read_head(struct archive *archive, struct cursor *cursor,
 		      uint64_t size)
 {
-	struct archive_entry *head;
-
 	if (archive_read_support_format_tar(archive) != ARCHIVE_OK ||
 	    archive_read_open(archive, cursor, NULL, on_read, NULL) !=
 		    ARCHIVE_OK)
 		return false;
-	const int result = archive_read_next_header(archive, &head);
+	const int result = archive_read_next_header(archive, &cursor->head);
 
 	/* A warning: the locale cannot show the name, which is not used. */
 	return (result == ARCHIVE_OK || result == ARCHIVE_WARN) &&
-	       (uint64_t)archive_entry_size(head) == size;
+	       (uint64_t)archive_entry_size(cursor->head) == size;
 }
 
 static bool read_data(struct archive *archive,
@@ -93,67 +102,121 @@ const char *tar_in_content(struct backup_in *in,
 	return fault;
 }
 
-/* --- the manifest --- */
-
-static bool read_all(struct backup_in *in, uint64_t at, char *to, size_t bytes)
+static bool read_map(struct archive_entry *head, tar_in_take *take, void *ctx)
 {
-	while (bytes > 0) {
-		const void *data;
-		ssize_t got = backup_in_read(in, at, &data);
+	const la_int64_t size = archive_entry_size(head);
+	la_int64_t at, bytes, end = 0;
 
-		if (got <= 0)
+	if (archive_entry_sparse_reset(head) == 0)
+		return take(ctx, 0, NULL, (size_t)size);
+	while (archive_entry_sparse_next(head, &at, &bytes) == ARCHIVE_OK) {
+		if (at < end || bytes < 0 || bytes > size - at ||
+		    (bytes > 0 &&
+		     !take(ctx, (uint64_t)at, NULL, (size_t)bytes)))
 			return false;
-		const size_t part = (size_t)got < bytes ? (size_t)got : bytes;
-
-		memcpy(to, data, part);
-		to += part;
-		at += part;
-		bytes -= part;
+		end = at + bytes;
 	}
 	return true;
 }
 
-/* The text has a CRC of its own, so it is found without trust in its header.
- * That is one block, or three if the size needs a pax record. */
-static enum rfs_err parse_member(char *member, size_t bytes, uint64_t crc64,
-				 struct manifest *manifest)
+const char *tar_in_map(struct backup_in *in, const struct manifest_entry *entry,
+		       tar_in_take *take, void *ctx)
 {
-	for (size_t at = TAR_BLOCK_BYTES;
-	     at <= 3 * TAR_BLOCK_BYTES && at < bytes;
-	     at += 2 * TAR_BLOCK_BYTES) {
-		size_t end = bytes;
+	char block[TAR_BLOCK_BYTES];
+	struct cursor cursor = {.in = in, .at = entry->at, .block = block};
+	struct archive *archive = archive_read_new();
 
-		while (end > at && member[end - 1] != '\n')
-			end--;
-		if (backup_crc64(0, member + at, end - at) == crc64)
-			return manifest_parse(member + at, end - at, manifest);
-	}
-	return RFS_ERR_CORRUPT;
+	CHECK(archive != NULL);
+	const bool ok = read_head(archive, &cursor, entry->attr.size) &&
+			read_map(cursor.head, take, ctx);
+
+	archive_read_free(archive);
+	return ok ? NULL : "header damaged";
 }
 
-bool tar_in_manifest(struct backup_in *in, struct manifest *manifest)
+/* --- the manifest --- */
+
+FILE *tar_in_open(struct backup_in *in, const struct manifest_place *place)
+{
+	FILE *file = backup_in_stream(in, place->at, place->bytes);
+	uint64_t crc64 = 0;
+	char block[BUFSIZ];
+
+	while (!feof(file) && !ferror(file))
+		crc64 = backup_crc64(crc64, block,
+				     fread(block, 1, sizeof(block), file));
+	const bool is_sound = !ferror(file) && crc64 == place->crc64;
+
+	fclose(file);
+	return is_sound ? backup_in_stream(in, place->at, place->bytes) : NULL;
+}
+
+/* The text has a CRC of its own, so it is found without trust in its header.
+ * That is one block, or three if the size needs a pax record. */
+static bool find_text(struct backup_in *in, struct manifest_place *text)
 {
 	const struct backup_end *end = backup_in_end(in);
-	const uint64_t bytes = end->bytes - end->manifest_at;
-	char *member = bytes < SIZE_MAX / 2 ? malloc(bytes) : NULL;
-	enum rfs_err err = member != NULL ? RFS_ERR_CORRUPT : RFS_ERR_NOMEM;
+	char first, last[TAR_BLOCK_BYTES];
 
-	if (member != NULL && read_all(in, end->manifest_at, member, bytes))
-		err = parse_member(member, bytes, end->manifest_crc64,
-				   manifest);
-	free(member);
+	text->at = end->manifest_at + TAR_BLOCK_BYTES;
+	text->crc64 = end->manifest_crc64;
+	if (!backup_in_copy(in, text->at, &first, 1))
+		return false;
+	if (first != '#')
+		text->at += 2 * TAR_BLOCK_BYTES;
+	if (text->at + sizeof(last) > end->bytes ||
+	    !backup_in_copy(in, end->bytes - sizeof(last), last, sizeof(last)))
+		return false;
+	text->bytes = end->bytes - text->at;
+	for (size_t i = sizeof(last); i > 0 && last[i - 1] != '\n'; i--)
+		text->bytes--;
+	return true;
+}
+
+static bool read_manifest(struct backup_in *in, struct manifest *manifest,
+			  manifest_take *take, void *ctx)
+{
+	enum rfs_err err = RFS_ERR_CORRUPT;
+	struct manifest_place text;
+	FILE *file = NULL;
+
+	if (find_text(in, &text))
+		file = take == NULL && text.bytes > SMALL_MANIFEST_BYTES
+			       ? backup_in_stream(in, text.at, text.bytes)
+			       : tar_in_open(in, &text);
+	if (file != NULL) {
+		err = manifest_read(file, manifest, take, ctx);
+		fclose(file);
+	}
 	if (err == RFS_ERR_NOMEM)
 		cli_fail(backup_in_path(in), err);
 	else if (err == RFS_ERR_VERSION)
 		fprintf(stderr,
 			"raftfs: %s: written by a newer raftfs, which is "
-			"needed "
-			"to read it\n",
+			"needed to read it\n",
 			backup_in_path(in));
-	else if (err != RFS_ERR_OK)
+	else if (err == RFS_ERR_CORRUPT)
 		fprintf(stderr,
 			"raftfs: %s: its manifest is damaged; tar(1) can still "
 			"unpack the files that it stores\n",
 			backup_in_path(in));
 	return err == RFS_ERR_OK;
+}
+
+bool tar_in_head(struct backup_in *in, struct manifest *manifest)
+{
+	if (!read_manifest(in, manifest, NULL, NULL))
+		return false;
+	manifest->head.file_crc64 = backup_in_end(in)->crc64;
+	return true;
+}
+
+bool tar_in_names(struct backup_in *in, manifest_take *take, void *ctx)
+{
+	struct manifest manifest;
+
+	if (!read_manifest(in, &manifest, take, ctx))
+		return false;
+	manifest_free(&manifest);
+	return true;
 }

@@ -9,8 +9,15 @@
 #include "client/cli/backup/backup_file.h"
 #include "client/cli/backup/manifest.h"
 
-/* Read the manifest of an open backup. False: said. */
-bool tar_in_manifest(struct backup_in *in, struct manifest *manifest);
+/* Read the head of the manifest. The CRC of a large one is left to
+ * tar_in_names(). False: said. */
+bool tar_in_head(struct backup_in *in, struct manifest *manifest);
+
+/* Give the names of a plain backup to take. False: said, or take refused. */
+bool tar_in_names(struct backup_in *in, manifest_take *take, void *ctx);
+
+/* A stream of a member's data. NULL: it does not have its CRC. */
+FILE *tar_in_open(struct backup_in *in, const struct manifest_place *place);
 
 /* Takes the next bytes of a content, which lie within the file's size; what was
  * passed over is a hole. False: no more is wanted. */
@@ -23,5 +30,9 @@ typedef bool tar_in_take(void *ctx, uint64_t offset, const void *data,
 const char *tar_in_content(struct backup_in *in,
 			   const struct manifest_entry *entry,
 			   tar_in_take *take, void *ctx);
+
+/* The same for the stretches of the content; take gets no data. */
+const char *tar_in_map(struct backup_in *in, const struct manifest_entry *entry,
+		       tar_in_take *take, void *ctx);
 
 #endif

@@ -163,14 +163,44 @@ bool tar_out_withdraw(struct tar_out *tar, const struct manifest_entry *entry)
 	return tar_out_entry(tar, &link, NULL, 0, NULL);
 }
 
-bool tar_out_text(struct tar_out *tar, const char *name, const void *text,
-		  size_t bytes)
+static bool put_own_head(struct tar_out *tar, const char *name, uint64_t bytes)
 {
 	const struct manifest_entry entry = {
 		.attr = {.mode = S_IFREG | 0600, .size = bytes}};
 	const struct tar_member member = {.name = name, .entry = &entry};
 
-	return put_head(tar, &member) && tar_out_data(tar, 0, text, bytes);
+	return put_head(tar, &member);
+}
+
+bool tar_out_text(struct tar_out *tar, const char *name, const void *text,
+		  size_t bytes)
+{
+	return put_own_head(tar, name, bytes) &&
+	       tar_out_data(tar, 0, text, bytes);
+}
+
+bool tar_out_file(struct tar_out *tar, const char *name, const char *text,
+		  FILE *rest, struct manifest_place *place)
+{
+	size_t bytes = strlen(text);
+	char block[16384];
+
+	*place = (struct manifest_place){.bytes = bytes +
+						  (uint64_t)ftello(rest)};
+	if (!put_own_head(tar, name, place->bytes))
+		return false;
+	place->at = tar_out_at(tar);
+	while (tar_out_data(tar, tar->offset, text, bytes)) {
+		place->crc64 = backup_crc64(place->crc64, text, bytes);
+		if (tar->left_bytes == 0)
+			return true;
+		bytes = MIN(tar->left_bytes, sizeof(block));
+		if ((text != block && fseeko(rest, 0, SEEK_SET) != 0) ||
+		    fread(block, bytes, 1, rest) != 1)
+			return cli_fail_errno(name) == CLI_OK;
+		text = block;
+	}
+	return false;
 }
 
 uint64_t tar_out_at(struct tar_out *tar)
@@ -178,16 +208,17 @@ uint64_t tar_out_at(struct tar_out *tar)
 	return backup_out_bytes(tar->out);
 }
 
-bool tar_out_end(struct tar_out *tar, const char *manifest, size_t bytes)
+bool tar_out_end(struct tar_out *tar, const char *head, FILE *names)
 {
+	struct manifest_place manifest;
 	char text[BACKUP_END_BYTES];
 	struct backup_end end = {.manifest_at = tar_out_at(tar)};
 
-	if (!tar_out_text(tar, TAR_MANIFEST_NAME, manifest, bytes))
+	if (!tar_out_file(tar, TAR_MANIFEST_NAME, head, names, &manifest))
 		return false;
 	end.bytes = backup_out_bytes(tar->out);
 	end.crc64 = backup_out_crc64(tar->out);
-	end.manifest_crc64 = backup_crc64(0, manifest, bytes);
+	end.manifest_crc64 = manifest.crc64;
 	backup_end_format(&end, text);
 	return tar_out_text(tar, BACKUP_END_NAME, text, sizeof(text)) &&
 	       backup_out_write(tar->out, zeros, sizeof(zeros));

@@ -11,6 +11,10 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
+#define SHOW_NS		(200 * NS_PER_MS)
+#define FILE_COST_BYTES 16384u /* a file takes about as long as so much data   \
+				*/
+
 static void on_failure(void *report, const char *path, enum rfs_err err)
 {
 	transfer_fail_handle(report, path, err);
@@ -89,6 +93,28 @@ static double eta_s(uint64_t done, uint64_t found, double spent)
 	return spent * (double)(found - done) / (double)done;
 }
 
+static void show_bytes(const struct transfer *transfer)
+{
+	const uint64_t total = transfer->total_bytes;
+	const uint64_t passed =
+		transfer->passed_bytes < total ? transfer->passed_bytes : total;
+	const double spent = seconds(transfer);
+	char done[24], all[24], rate[24], files[64] = "";
+
+	if (transfer->report.found_files > 0)
+		snprintf(files, sizeof(files),
+			 "%" PRIu64 " of %" PRIu64 " files, ",
+			 transfer->done_files, transfer->report.found_files);
+	dprintf(STDERR_FILENO, "\r%s: %s of %s, %s%s/s, ETA %.0f s\033[K",
+		transfer->verb, units_format_size(passed, done, sizeof(done)),
+		units_format_size(total, all, sizeof(all)), files,
+		units_format_size((uint64_t)((double)passed / spent), rate,
+				  sizeof(rate)),
+		eta_s(passed + transfer->done_files * FILE_COST_BYTES,
+		      total + transfer->report.found_files * FILE_COST_BYTES,
+		      spent));
+}
+
 void transfer_show(void *ctx)
 {
 	const struct transfer *transfer = ctx;
@@ -101,6 +127,10 @@ void transfer_show(void *ctx)
 
 	if (!transfer->progress)
 		return;
+	if (transfer->total_bytes > 0) {
+		show_bytes(transfer);
+		return;
+	}
 	dprintf(STDERR_FILENO,
 		"\r%s: %" PRIu64 " of %" PRIu64 " files, %s, %s/s, "
 		"%.0f files/s, ETA %.0f s\033[K",
@@ -112,6 +142,16 @@ void transfer_show(void *ctx)
 			sizeof(rate)),
 		(double)transfer->done_files / spent,
 		by_bytes > by_files ? by_bytes : by_files);
+}
+
+void transfer_advance(struct transfer *transfer, uint64_t bytes)
+{
+	transfer->passed_bytes += bytes;
+	if (!transfer->progress ||
+	    clock_raw_ns() - transfer->shown_ns < SHOW_NS)
+		return;
+	transfer->shown_ns = clock_raw_ns();
+	transfer_show(transfer);
 }
 
 void transfer_summary(struct transfer *transfer)

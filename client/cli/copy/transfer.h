@@ -18,6 +18,10 @@ struct transfer {
 	bool quiet;	  /* no summary */
 	bool progress;	  /* stderr is a terminal */
 	int64_t started_ns;
+	int64_t shown_ns;
+	/* If the work is known beforehand, progress goes by these. */
+	uint64_t total_bytes;
+	uint64_t passed_bytes;
 
 	_Atomic uint64_t done_files;
 	_Atomic uint64_t done_bytes;
@@ -41,6 +45,9 @@ RFS_MUST_USE int transfer_print_tree(struct cli *cli,
 
 /* Call it now and then; ctx is the transfer. */
 void transfer_show(void *ctx);
+
+/* Add to passed_bytes, and show that now and then. One thread only. */
+void transfer_advance(struct transfer *transfer, uint64_t bytes);
 
 /* Both erase the progress line. The totals go to stderr. */
 void transfer_summary(struct transfer *transfer);

@@ -33,3 +33,15 @@ r backup --since "$W/full.tar" "$W/next.tar" 2>/dev/null &&
 ok "the next incremental backup saves it" $?
 names_it r restore --into /first "$W/full.tar" && [ "$(r cat /first/z)" = sound ]
 ok "restore names it, and restores the rest" $?
+
+r rm -r /both /first 2>/dev/null && r backup --compact "$W/compact" 2>/dev/null
+dd if=/dev/zero of="$chunk" bs=4k seek=16 count=1 conv=notrunc status=none
+r chmod 600 /large && r backup --since "$W/compact" "$W/more" 2>/dev/null &&
+	r backup export "$W/more" - 2>/dev/null | tar -x -C "$W/out" &&
+	cmp "$W/out/tree/large" "$W/large"
+ok "a compact increment does not read the data that its chain has" $?
+names_it r backup --compact "$W/lacking" && cp "$W/chunk" "$chunk" &&
+	r backup --since "$W/lacking" "$W/mended" 2>/dev/null &&
+	r restore --into /mended "$W/"{lacking,mended} 2>/dev/null &&
+	r cat /mended/link | cmp - "$W/large"
+ok "a compact backup names an unreadable file, and the next one saves it" $?

@@ -70,8 +70,11 @@ ok "backup names the snapshots and earlier times that it omits" $?
 # --- interruptions ---
 
 # The read of the backup's sixth MiB is in the middle of team/large.
+strace -o "$W/reads" -s 0 -P "$W/b.tar" -e trace=pread64 raftfs -d "$W/b" restore --into /trial "$W/b.tar" 2>"$W/err"
+b rm -r /trial 2>"$W/err"
+sixth=$(awk '/, 5242880\)/ { print NR; exit }' "$W/reads")
 killed() { # restore's arguments
-	! strace -o /dev/null -P "$W/b.tar" -e trace=pread64 -e inject=pread64:signal=KILL:when=8 \
+	! strace -o /dev/null -P "$W/b.tar" -e trace=pread64 -e inject=pread64:signal=KILL:when="$sixth" \
 		raftfs -d "$W/b" restore "$@"
 } 2>"$W/err"
 
@@ -112,7 +115,8 @@ b snapshot window off >/dev/null && b quota clear user=4321 &&
 	grep -q 'left out.*snapshot window' "$W/err"
 ok "--into sets the quotas of directories, and names the cluster's settings" $?
 
-b mkdir /tight && b quota set /tight bytes=3MiB &&
+# The check for room counts only bytes.
+b mkdir /tight && b quota set /tight files=20 &&
 	fails 'quota exceeded' b restore --into /tight/in "$W/b.tar" &&
 	grep -q 'the same command continues it' "$W/err" && b quota clear /tight &&
 	echo mine >"$W/n/tight/in/holes" &&

@@ -69,20 +69,17 @@ static bool write_backup(bool finish)
 		.attr = {.ino = 1, .mode = S_IFDIR | 0755}};
 	struct backup_out *out = backup_out_new(path);
 	struct tar_out *tar = out != NULL ? tar_out_new(out) : NULL;
-	char *text;
-	size_t bytes;
 
 	if (tar == NULL)
 		return false;
-	FILE *manifest = open_memstream(&text, &bytes);
+	FILE *manifest = tmpfile();
 
 	manifest_write_head(manifest, &head);
 	assert_true(tar_out_entry(tar, &root, NULL, 0, NULL));
 	manifest_write(manifest, &root);
 	put_files(tar, manifest);
+	assert_true(tar_out_end(tar, "", manifest));
 	fclose(manifest);
-	assert_true(tar_out_end(tar, text, bytes));
-	free(text);
 	bool ok = finish && backup_out_finish(out);
 
 	tar_out_free(tar);
@@ -219,10 +216,10 @@ static void one_changed_bit_anywhere_is_found(void **state)
 static int count_whole(void)
 {
 	struct backup_in *in = backup_in_open(path);
-	struct manifest manifest;
+	struct manifest manifest = {.count = 0};
 	int count = -1;
 
-	if (in != NULL && tar_in_manifest(in, &manifest)) {
+	if (in != NULL && tar_in_names(in, manifest_add, &manifest)) {
 		count = 0;
 		for (size_t i = 1; i < manifest.count; i++)
 			count += !tar_in_content(in, &manifest.entries[i], NULL,

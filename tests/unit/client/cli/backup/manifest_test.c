@@ -21,10 +21,10 @@ static const struct manifest_head head = {
 
 static enum rfs_err parse(const char *text, struct manifest *manifest)
 {
-	char *copy = strdup(text);
-	enum rfs_err err = manifest_parse(copy, strlen(copy), manifest);
+	FILE *in = fmemopen((char *)text, strlen(text), "r");
+	enum rfs_err err = manifest_read(in, manifest, manifest_add, manifest);
 
-	free(copy);
+	fclose(in);
 	return err;
 }
 
@@ -194,7 +194,7 @@ static void what_is_no_manifest_is_refused(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
 		assert_int_equal(parse(texts[i], &manifest), RFS_ERR_CORRUPT);
-	assert_int_equal(parse("#raftfs-manifest 2\n#new\n", &manifest),
+	assert_int_equal(parse("#raftfs-manifest 3\n#new\n", &manifest),
 			 RFS_ERR_VERSION);
 }
 

@@ -1,0 +1,419 @@
+/* Plans which ranges of a file are shared, and writes the others in windows. */
+#include "client/cli/backup/restore_content.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "client/cli/backup/backup_content.h"
+#include "client/cli/backup/tar_head.h"
+#include "common/check.h"
+#include "common/units.h"
+
+/* A name takes at least this much in a node's state and checkpoints. */
+#define NAME_BYTES 512u
+/* The holes of a smaller file are not worth a read of its tar header. */
+#define HOLES_MIN_BYTES (64u * 1024)
+
+struct filling {
+	const struct backup_set *set;
+	const struct restore_tree *tree;
+	struct backup_content *reader;
+	struct maker *maker; /* NULL: the data is only counted */
+	struct transfer *transfer;
+	enum inventory_spans table;
+	size_t settled_count; /* so many contents are made, or have failed */
+	bool failed;
+};
+
+/* A content on its way into a file, one window at a time. */
+struct content {
+	struct filling *filling;
+	size_t position; /* in tree->contents */
+	struct restore_node *node;
+	struct raftfs_copy *shares; /* by offset; from_ino 0: of this file */
+	size_t share_count, share_room;
+	size_t next_share; /* the earlier ones are passed */
+	uint64_t shared_bytes;
+	struct maker_file *file; /* NULL: nothing was sent yet */
+	uint64_t next;		 /* where data would follow without a hole */
+	uint8_t *data;
+	uint64_t offset;
+	size_t bytes;
+};
+
+/* --- sharing --- */
+
+static void add_share(struct content *content, struct raftfs_copy share)
+{
+	content->shared_bytes += share.bytes;
+	if (content->share_count > 0) {
+		struct raftfs_copy *last =
+			&content->shares[content->share_count - 1];
+
+		if (last->from_ino == share.from_ino &&
+		    last->from_offset + last->bytes == share.from_offset &&
+		    last->offset + last->bytes == share.offset) {
+			last->bytes += share.bytes;
+			return;
+		}
+	}
+	if (content->share_count == content->share_room) {
+		content->share_room = 2 * content->share_room + 1;
+		content->shares = reallocarray(
+			content->shares, content->share_room, sizeof(share));
+		CHECK(content->shares != NULL);
+	}
+	content->shares[content->share_count++] = share;
+}
+
+/* False: the file that was to hold the span is not there, or is unreadable. */
+static bool find_source(const struct content *content,
+			const struct inventory_span *span, uint64_t *ino)
+{
+	struct filling *filling = content->filling;
+	const struct restore_node *source = filling->tree->contents[span->file];
+
+	*ino = 0;
+	if (filling->maker == NULL || source == content->node)
+		return true;
+	if (!source->seen && span->file >= filling->settled_count) {
+		maker_wait(filling->maker);
+		filling->settled_count = content->position;
+	}
+	*ino = source->ino;
+	return *ino != 0 && (filling->transfer->cli->who.uid == 0 ||
+			     (source->entry->attr.mode & S_IRUSR) != 0);
+}
+
+static void plan_extent(struct content *content, struct view_extent rest)
+{
+	struct scratch *map = content->filling->set->map;
+	const enum inventory_spans table = content->filling->table;
+
+	while (rest.bytes > 0) {
+		const struct view_extent uncut = rest;
+		struct raftfs_copy share = {.offset = rest.offset};
+		struct inventory_span span;
+		struct view_extent part;
+
+		if (!inventory_cut(map, table, &rest, &part, &span)) {
+			span.file = content->position;
+			span.at = part.offset;
+			inventory_add_span(map, table, &span);
+		} else if (find_source(content, &span, &share.from_ino)) {
+			share.from_offset = span.at + (part.chunk_offset -
+						       span.chunk_offset);
+			share.bytes = part.bytes;
+			add_share(content, share);
+		} else {
+			inventory_remove_span(map, table, &span);
+			rest = uncut;
+		}
+	}
+}
+
+/* The caller frees the shares. */
+static struct content plan(struct filling *filling, size_t position)
+{
+	struct content content = {.filling = filling,
+				  .position = position,
+				  .node = filling->tree->contents[position]};
+	const struct raftfs_attr *attr = &content.node->entry->attr;
+	struct view_extent extent = {.bytes = 0};
+
+	while (attr->size >= INVENTORY_SHARED_MIN_BYTES &&
+	       inventory_next_extent(filling->set->map, attr->ino, &extent))
+		plan_extent(&content, extent);
+	return content;
+}
+
+/* Is the byte at offset shared? *bytes is cut to the run for which the answer
+ * holds. Offsets must not go back. */
+static bool is_shared(struct content *content, uint64_t offset, uint64_t *bytes)
+{
+	for (; content->next_share < content->share_count;
+	     content->next_share++) {
+		const struct raftfs_copy *share =
+			&content->shares[content->next_share];
+		const bool has_begun = share->offset <= offset;
+		const uint64_t end =
+			share->offset + (has_begun ? share->bytes : 0);
+
+		if (end > offset) {
+			*bytes = MIN(*bytes, end - offset);
+			return has_begun;
+		}
+	}
+	return false;
+}
+
+static bool wants_range(void *ctx, uint64_t offset, uint64_t bytes)
+{
+	uint64_t run_bytes = bytes;
+
+	return !is_shared(ctx, offset, &run_bytes) || run_bytes < bytes;
+}
+
+/* Ranges of the same file are shared after its data is written. */
+static void send_shares(const struct content *content)
+{
+	bool is_written = false;
+
+	for (size_t i = 0; i < content->share_count; i++) {
+		if (content->shares[i].from_ino == 0 && !is_written) {
+			maker_wait(content->filling->maker);
+			is_written = true;
+		}
+		maker_file_share(content->file, &content->shares[i]);
+	}
+}
+
+/* --- data --- */
+
+static void send_window(struct content *content)
+{
+	if (content->file == NULL)
+		content->file = maker_file_begin(content->filling->maker,
+						 content->node);
+	if (content->bytes > 0)
+		maker_file_piece(content->file, content->offset, content->data,
+				 content->bytes);
+	else
+		free(content->data);
+	content->data = NULL;
+	content->bytes = 0;
+}
+
+/* A plain backup widens data to whole blocks. The zeros beside a hole are left
+ * out again, because they would count for quotas. */
+static size_t padding_max(const struct content *content)
+{
+	return backup_set_head(content->filling->set)->is_compact
+		       ? 0
+		       : TAR_BLOCK_BYTES - 1;
+}
+
+static void end_at_hole(struct content *content)
+{
+	while (content->bytes > 0 && content->data[content->bytes - 1] == 0 &&
+	       content->offset + content->bytes + padding_max(content) >
+		       content->next)
+		content->bytes--;
+	send_window(content);
+}
+
+/* The data lies within one window. */
+static void add_to_window(struct content *content, uint64_t offset,
+			  const uint8_t *data, size_t bytes)
+{
+	const uint64_t room =
+		RAFTFS_WINDOW_BYTES - offset % RAFTFS_WINDOW_BYTES;
+
+	if (content->bytes > 0 && (room == RAFTFS_WINDOW_BYTES ||
+				   offset != content->offset + content->bytes))
+		send_window(content);
+	if (content->data == NULL) {
+		content->data =
+			malloc(MIN(content->node->entry->attr.size, room));
+		CHECK(content->data != NULL);
+		content->offset = offset;
+	}
+	memcpy(content->data + content->bytes, data, bytes);
+	content->bytes += bytes;
+	transfer_advance(content->filling->transfer, bytes);
+}
+
+static bool take_data(void *ctx, uint64_t offset, const void *from,
+		      size_t bytes)
+{
+	struct content *content = ctx;
+	const uint8_t *data = from;
+	size_t done = 0;
+
+	if (offset != content->next) {
+		end_at_hole(content);
+		while (done < MIN(bytes, padding_max(content)) &&
+		       data[done] == 0)
+			done++;
+	}
+	while (done < bytes) {
+		const uint64_t at = offset + done;
+		uint64_t part =
+			MIN(bytes - done,
+			    RAFTFS_WINDOW_BYTES - at % RAFTFS_WINDOW_BYTES);
+
+		if (!is_shared(content, at, &part))
+			add_to_window(content, at, data + done, part);
+		done += part;
+	}
+	content->next = offset + bytes;
+	return !maker_has_stopped(content->filling->maker);
+}
+
+static const char *make_file(struct filling *filling, size_t position)
+{
+	struct content content = plan(filling, position);
+	const struct manifest_entry *entry = content.node->entry;
+	const char *fault = backup_content_read(
+		filling->reader, entry, wants_range, take_data, &content);
+
+	if (fault != NULL)
+		free(content.data);
+	else if (content.data != NULL && content.bytes == entry->attr.size)
+		maker_small(filling->maker, content.node, content.data,
+			    content.bytes);
+	else if (content.next < entry->attr.size)
+		end_at_hole(&content);
+	else
+		send_window(&content);
+	if (content.file != NULL && fault == NULL)
+		send_shares(&content);
+	if (content.file != NULL)
+		maker_file_end(content.file, fault == NULL);
+	free(content.shares);
+	if (scratch_has_failed(filling->set->map))
+		maker_note_error(filling->maker, RFS_ERR_IO);
+	return fault;
+}
+
+/* --- room --- */
+
+static bool add_bytes(void *ctx, uint64_t offset, const void *data,
+		      size_t bytes)
+{
+	(void)offset;
+	(void)data;
+	*(uint64_t *)ctx += bytes;
+	return true;
+}
+
+static uint64_t data_bytes_of(const struct filling *filling,
+			      const struct manifest_entry *entry)
+{
+	struct view_extent extent = {.bytes = 0};
+	uint64_t bytes = 0;
+
+	while (inventory_next_extent(filling->set->map, entry->attr.ino,
+				     &extent))
+		bytes += extent.bytes;
+	if (bytes > 0)
+		return bytes;
+	if (entry->attr.size < HOLES_MIN_BYTES)
+		return entry->attr.size;
+	(void)backup_content_map(filling->reader, entry, add_bytes, &bytes);
+	return bytes;
+}
+
+/* Note the ranges of a content as if it was made. */
+static void count(struct filling *filling, size_t position,
+		  struct restore_content_size *size)
+{
+	const struct content content = plan(filling, position);
+	const uint64_t bytes = data_bytes_of(filling, content.node->entry);
+
+	size->data_bytes += bytes;
+	size->unique_bytes += bytes - MIN(bytes, content.shared_bytes);
+	free(content.shares);
+}
+
+struct restore_content_size
+restore_content_measure(const struct backup_set *set,
+			const struct restore_tree *tree)
+{
+	struct filling filling = {set, tree, backup_content_new(set),
+				  .table = INVENTORY_COUNTED};
+	struct restore_content_size size = {0, 0};
+
+	for (size_t i = 0; i < tree->content_count; i++)
+		if (tree->contents[i]->entry->from != MANIFEST_NOT_SAVED)
+			count(&filling, i, &size);
+	backup_content_free(filling.reader);
+	return size;
+}
+
+static bool has_room(uint64_t bytes, uint64_t free_bytes, const char *where,
+		     const char *advice)
+{
+	char needs[24], has[24];
+
+	if (bytes <= free_bytes)
+		return true;
+	fprintf(stderr,
+		"raftfs: restore: not enough space: it needs %s, and %s has %s "
+		"free; %s. Nothing was restored\n",
+		units_format_size(bytes, needs, sizeof(needs)), where,
+		units_format_size(free_bytes, has, sizeof(has)), advice);
+	return false;
+}
+
+bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
+			  const struct restore_tree *tree,
+			  struct restore_content_size size)
+{
+	struct raftfs_space disks, quota;
+	uint64_t free_files;
+
+	/* The restore itself reports a cluster that does not answer. */
+	if (raftfs_statfs(cli->fs, &disks) != RFS_ERR_OK ||
+	    raftfs_statfs_at(cli->fs, dir_ino, &quota, &free_files) !=
+		    RFS_ERR_OK)
+		return true;
+	const bool quota_is_tighter = quota.total_bytes != disks.total_bytes &&
+				      quota.free_bytes < disks.free_bytes;
+
+	return has_room(size.unique_bytes + tree->count * NAME_BYTES,
+			disks.free_bytes, "the cluster",
+			"remove files, or use larger disks") &&
+	       (!quota_is_tighter ||
+		has_room(size.data_bytes, quota.free_bytes,
+			 "the quota of the target",
+			 "raise it with: raftfs quota set"));
+}
+
+/* --- all files --- */
+
+static void make_or_report(struct filling *filling, size_t position)
+{
+	const struct manifest_entry *entry =
+		filling->tree->contents[position]->entry;
+	const bool is_saved = entry->from != MANIFEST_NOT_SAVED;
+	const char *fault = is_saved ? make_file(filling, position)
+				     : "the backup could not read it";
+	char text[64];
+
+	if (fault == NULL || maker_has_stopped(filling->maker))
+		return;
+	snprintf(text, sizeof(text), "%s; not restored", fault);
+	backup_say(is_saved ? backup_content_path(filling->reader) : "restore",
+		   entry->path, text);
+	atomic_store(&filling->transfer->status, CLI_FAILED);
+	filling->failed |= is_saved;
+}
+
+bool restore_content_make(const struct backup_set *set,
+			  const struct restore_tree *tree, struct maker *maker,
+			  struct transfer *transfer)
+{
+	struct filling filling = {set,	 tree,	   backup_content_new(set),
+				  maker, transfer, .table = INVENTORY_RESTORED};
+	struct restore_content_size earlier = {0, 0};
+
+	/* The files of an interrupted run are shared too. */
+	for (size_t i = 0; i < tree->content_count; i++) {
+		const struct restore_node *node = tree->contents[i];
+
+		if (node->seen && node->ino != 0 &&
+		    node->entry->from != MANIFEST_NOT_SAVED)
+			count(&filling, i, &earlier);
+	}
+	transfer->total_bytes -=
+		MIN(transfer->total_bytes, earlier.unique_bytes);
+	for (size_t i = 0; i < tree->content_count && !maker_has_stopped(maker);
+	     i++)
+		if (!tree->contents[i]->seen &&
+		    tree->contents[i]->parent->ino != 0)
+			make_or_report(&filling, i);
+	backup_content_free(filling.reader);
+	return !filling.failed;
+}

@@ -1,0 +1,54 @@
+/* A sorted map in a temporary file, for tables that grow with the tree. Its
+ * memory does not grow. The file is in $TMPDIR or /var/tmp, and has no name.
+ *
+ * Any thread may call. The first error is reported. After it nothing is stored
+ * or found, so check scratch_has_failed() before a result is used. */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_SCRATCH_H
+#define RAFTFS_CLIENT_CLI_BACKUP_SCRATCH_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "common/bytes.h"
+
+#define SCRATCH_KEY_MAX 272
+
+struct scratch_key {
+	size_t bytes;
+	uint8_t data[SCRATCH_KEY_MAX];
+};
+
+/* Begin with value NULL, and free() it after the last use of the record. */
+struct scratch_record {
+	struct scratch_key key;
+	char *value; /* a NUL follows it */
+	size_t bytes;
+};
+
+struct scratch;
+
+/* NULL: the error is reported. */
+struct scratch *scratch_new(void);
+void scratch_free(struct scratch *scratch);
+bool scratch_has_failed(const struct scratch *scratch);
+
+/* A table's letter and a number. Such keys sort by their numbers. */
+struct scratch_key scratch_key_of(char table, uint64_t number);
+void scratch_key_add(struct scratch_key *key, const void *data, size_t bytes);
+void scratch_key_add_number(struct scratch_key *key, uint64_t number);
+
+/* An empty value removes the key. */
+void scratch_put(struct scratch *scratch, const struct scratch_key *key,
+		 const void *value, size_t bytes);
+/* Fill in the value of record->key. */
+bool scratch_get(struct scratch *scratch, struct scratch_record *record);
+/* Go to the next larger key, if it begins with the same prefix_bytes. */
+bool scratch_next(struct scratch *scratch, struct scratch_record *record,
+		  size_t prefix_bytes);
+
+/* A temporary file in the same place. NULL: the error is reported. */
+FILE *scratch_open_file(void);
+/* Report an error of such a file. */
+void scratch_say(int error);
+
+#endif
