@@ -25,6 +25,13 @@ static const struct unit sizes[] = {
 	/* As ls -h and du -h print them. */
 	{ "K", 0x1p10 },  { "M", 0x1p20 },  { "G", 0x1p30 },
 	{ "T", 0x1p40 },  { "P", 0x1p50 },  { "E", 0x1p60 },
+	/* As users of Docker and Kubernetes write them. */
+	{ "k", 0x1p10 },  { "m", 0x1p20 },  { "g", 0x1p30 },
+	{ "t", 0x1p40 },  { "p", 0x1p50 },  { "Ki", 0x1p10 },
+	{ "Mi", 0x1p20 }, { "Gi", 0x1p30 }, { "Ti", 0x1p40 },
+	{ "Pi", 0x1p50 }, { "Ei", 0x1p60 }, { "b", 1 },
+	{ "kB", 1e3 },	  { "kb", 1e3 },    { "mb", 1e6 },
+	{ "gb", 1e9 },	  { "tb", 1e12 },
 };
 
 /* Plain, no-break and narrow no-break ones: editors put them before units. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define VALUE_CHARS "0123456789.dhimnsuBGKMT"
+#define VALUE_CHARS "0123456789.bdghikmnstuBGKMT"
 
 /* Each name has a blank before and after it. */
 #define ALLOWED                                                                \

@@ -30,6 +30,23 @@ static void each_option_sets_its_field(void **state)
 	assert_false(spec.has_uid || spec.bytes);
 }
 
+static void sizes_have_the_units_of_docker_and_kubernetes(void **state)
+{
+	static const char *const sizes[] = {"10g", "10Gi", "10240m", "10240Mi"};
+	struct volume_spec spec;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++) {
+		json_t *options = json_pack("{ssss}", "size", sizes[i], "mount",
+					    "cache=1g");
+
+		assert_int_equal(create_options_parse("v", options, &spec),
+				 RFS_ERR_OK);
+		assert_int_equal(spec.bytes, UINT64_C(10) << 30);
+		json_decref(options);
+	}
+}
+
 static void expect_refusal(json_t *options, const char *reason)
 {
 	struct volume_spec spec;
@@ -62,6 +79,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_option_sets_its_field),
+		cmocka_unit_test(sizes_have_the_units_of_docker_and_kubernetes),
 		cmocka_unit_test(a_refusal_names_its_option),
 	};
 
