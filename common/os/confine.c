@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <linux/landlock.h>
 #include <seccomp.h>
 #include <stdbool.h>
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -420,6 +422,101 @@ void confine_calls(const char *const *calls)
 	if (result == 0)
 		state.call_count = filter.allowed_count;
 	else
+		log_notice("system calls are not confined: seccomp: %s",
+			   strerror(-result));
+}
+
+/* --- processes that start mounts --- */
+
+static bool mounts_need(unsigned int capability)
+{
+	switch (capability) {
+	case CAP_SYS_ADMIN:
+	case CAP_SYS_CHROOT:   /* setns(2), at an upgrade */
+	case CAP_SYS_PTRACE:   /* /proc of callers and of process 1 */
+	case CAP_DAC_OVERRIDE: /* the node's key and chunks */
+	case CAP_FOWNER:       /* the replay of events for inotify */
+	case CAP_FSETID:
+	case CAP_KILL:
+	case CAP_NET_ADMIN: /* SO_SNDBUFFORCE */
+	case CAP_SYS_NICE:
+	case CAP_SYS_RESOURCE:
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* With no_new_privs, execve(2) gives none back, not even to root. */
+static bool drop_other_capabilities(void)
+{
+	struct __user_cap_header_struct head = {
+		.version = _LINUX_CAPABILITY_VERSION_3};
+	struct __user_cap_data_struct sets[2] = {0};
+
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+	    syscall(SYS_capget, &head, sets) != 0)
+		return false;
+	for (unsigned int bit = 0; bit < 64; bit++) {
+		const uint32_t others = ~(UINT32_C(1) << bit % 32);
+
+		if (mounts_need(bit))
+			continue;
+		(void)prctl(PR_CAPBSET_DROP, bit, 0, 0, 0);
+		sets[bit / 32].effective &= others;
+		sets[bit / 32].permitted &= others;
+		sets[bit / 32].inheritable &= others;
+	}
+	return syscall(SYS_capset, &head, sets) == 0;
+}
+
+static int load_for_mounter(struct filter *filter)
+{
+	/* The remaining capabilities would allow these. */
+	static const char *const refused[] = {
+		"add_key",
+		"bpf",
+		"chroot",
+		"fanotify_init",
+		"keyctl",
+		"perf_event_open",
+		"pivot_root",
+		"process_vm_writev",
+		"ptrace",
+		"quotactl",
+		"quotactl_fd",
+		"request_key",
+		"setdomainname",
+		"sethostname",
+		"swapoff",
+		"swapon",
+		"syslog",
+		"userfaultfd",
+		NULL,
+	};
+	const int result = refuse_list(filter, refused, SCMP_ACT_ERRNO(EPERM));
+
+	/* Before Linux 5.16, a filter would switch a slow mitigation on. */
+	(void)seccomp_attr_set(filter->rules, SCMP_FLTATR_CTL_SSB, 1);
+	return result != 0 ? result : seccomp_load(filter->rules);
+}
+
+void confine_mounter(void)
+{
+	struct filter filter = {.refusal = SCMP_ACT_ALLOW};
+	int result = -ENOMEM;
+
+	if (!drop_other_capabilities())
+		log_notice("capabilities are not confined: %s",
+			   strerror(errno));
+	if (INSTRUMENTED)
+		return;
+	filter.rules = seccomp_init(SCMP_ACT_ALLOW);
+	if (filter.rules != NULL) {
+		result = load_for_mounter(&filter);
+		seccomp_release(filter.rules);
+	}
+	if (result != 0)
 		log_notice("system calls are not confined: seccomp: %s",
 			   strerror(-result));
 }

@@ -50,6 +50,12 @@ void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
  * By seccomp. Needs no_new_privs. */
 void confine_calls(const char *const *calls);
 
+/* For a process of root that starts mounts, in place of the two above: Landlock
+ * forbids mounting, and a mount inherits each limit and keeps it when it runs a
+ * later release. So this takes only capabilities and system calls for which no
+ * mount has a use. Those fail with EPERM. Call it before there are threads. */
+void confine_mounter(void);
+
 /* The limits in force, for the status: "35 system calls; files by landlock 7".
  * It also names parts that are off. Never NULL. */
 const char *confine_text(void);

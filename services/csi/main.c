@@ -14,6 +14,7 @@
 #include "services/grpc/callers.h"
 #include "services/volume/users.h"
 #include "common/os/about.h"
+#include "common/os/confine.h"
 #include "common/os/escape.h"
 #include "common/os/log.h"
 #include "common/version.h"
@@ -183,6 +184,7 @@ int main(int argc, char **argv)
 	}
 	log_init("raftfs-csi", server.driver.node_id);
 	umask(027);
+	confine_mounter();
 	signal(SIGPIPE, SIG_IGN);
 	/* The default loop would collect the children of the volume code. */
 	struct ev_loop *loop = ev_loop_new(EVFLAG_SIGNALFD);

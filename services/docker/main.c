@@ -10,6 +10,7 @@
 #include "services/docker/attach.h"
 #include "services/docker/plugin_http.h"
 #include "common/os/about.h"
+#include "common/os/confine.h"
 #include "common/os/dirlock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
@@ -155,6 +156,7 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	umask(077);
+	confine_mounter();
 	if (process_make_dir(ATTACH_RUN_DIR) ||
 	    process_make_dir(ATTACH_STATE_DIR) ||
 	    dirlock_take(ATTACH_RUN_DIR, "plugin", NS_PER_SEC, &lock))
