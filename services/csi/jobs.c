@@ -146,13 +146,29 @@ static void on_worker(struct work *work)
 	job->method->run(&job->rpc);
 }
 
+static void queue_sequel(struct rpc_job *job)
+{
+	struct jobs *jobs = job->jobs;
+
+	CHECK(!job->method->is_change && job->rpc.sequel->is_change);
+	job->method = job->rpc.sequel;
+	job->rpc.sequel = NULL;
+	DL_DELETE(jobs->all, job);
+	DL_APPEND(jobs->all, job);
+	name_subject(job);
+	job->has_begun = false;
+}
+
 static void on_done(struct work *work)
 {
 	struct rpc_job *job = (struct rpc_job *)work;
 	struct jobs *jobs = job->jobs;
 
 	jobs->running_count[job->method->lane]--;
-	answer_and_free(job);
+	if (job->rpc.sequel != NULL)
+		queue_sequel(job);
+	else
+		answer_and_free(job);
 	start_waiting(jobs);
 }
 

@@ -1,7 +1,14 @@
 /* The node service. A volume is mounted once on a host, and bound into each
  * workload. So they share the kernel's pages, as SQLite's WAL mode needs. */
+#include <string.h>
+
+#include "services/csi/published.h"
 #include "services/csi/take.h"
 #include "services/volume/users.h"
+#include "common/os/log.h"
+#include "proto/arena.h"
+
+#define NODE "/csi.v1.Node/"
 
 /* Numbers of the specification. */
 enum node_feature {
@@ -109,6 +116,8 @@ static void publish(struct rpc *rpc)
 			   volume_host_bind(host, staged, request->target_path,
 					    request->is_read_only ||
 						    use.is_read_only));
+	if (rpc->reply != NULL)
+		published_save(request);
 }
 
 /* These two do not look the volume up: pods must end in an outage, and
@@ -117,6 +126,7 @@ static void unpublish(struct rpc *rpc)
 {
 	const Csi__VolumeAt *request = rpc->request;
 
+	published_remove(request->path);
 	rpc_finish(rpc, volume_host_unbind(&rpc->driver->host, request->path));
 }
 
@@ -141,26 +151,23 @@ static Csi__Usage usage_of(enum usage_unit unit, uint64_t total, uint64_t used,
 
 /* A mount that does not answer gets zeros, because a kubelet ignores the
  * condition in a reply without figures. */
-static void get_stats(struct rpc *rpc)
+static void reply_stats(struct rpc *rpc, enum rfs_err err,
+			const struct volume_usage *usage)
 {
-	const Csi__VolumeAt *request = rpc->request;
 	Csi__Condition condition = CSI__CONDITION__INIT;
 	Csi__Stats reply = CSI__STATS__INIT;
-	struct volume_usage usage = {.total_bytes = 0};
-	const enum rfs_err err =
-		volume_host_check(&rpc->driver->host, request->path, &usage);
 
 	if (err == RFS_ERR_NOENT) {
 		rpc_finish(rpc, err);
 		return;
 	}
-	Csi__Usage bytes = usage_of(USAGE_BYTES, usage.total_bytes,
-				    usage.used_bytes, usage.free_bytes);
-	Csi__Usage files = usage_of(USAGE_INODES, usage.total_files,
-				    usage.used_files, usage.free_files);
+	Csi__Usage bytes = usage_of(USAGE_BYTES, usage->total_bytes,
+				    usage->used_bytes, usage->free_bytes);
+	Csi__Usage files = usage_of(USAGE_INODES, usage->total_files,
+				    usage->used_files, usage->free_files);
 
 	if (err == RFS_ERR_OK) {
-		rpc_judge_usage(&usage, &condition);
+		rpc_judge_usage(usage, &condition);
 	} else {
 		condition.is_abnormal = true;
 		condition.text = (char *)volume_reason();
@@ -171,7 +178,45 @@ static void get_stats(struct rpc *rpc)
 	rpc_reply(rpc, &reply.base);
 }
 
-#define NODE "/csi.v1.Node/"
+/* A kubelet restarts a container without a new request to publish. The reply
+ * still tells of the dead mount, because running containers keep it. */
+static void repair(struct rpc *rpc)
+{
+	const Csi__VolumeAt *request = rpc->request;
+	struct volume_usage usage = {.total_bytes = 0};
+	const enum rfs_err err =
+		volume_host_check(&rpc->driver->host, request->path, &usage);
+	Csi__Publish *saved = published_load(request->path);
+	struct rpc again = {.driver = rpc->driver, .request = saved};
+
+	reply_stats(rpc, err, &usage);
+	if (err == RFS_ERR_CLOSED && saved != NULL &&
+	    saved->volume_capability != NULL &&
+	    strcmp(saved->volume_id, request->volume_id) == 0) {
+		publish(&again);
+		if (again.reply == NULL)
+			log_warn("cannot replace the dead mount at %s: %s",
+				 request->path, again.reason);
+	}
+	arena_free(again.reply);
+	arena_free(saved);
+}
+
+static void get_stats(struct rpc *rpc)
+{
+	static const struct rpc_method repairing = {
+		NODE "NodeGetVolumeStats", repair, .lane = RPC_LANE_CLUSTER,
+		.is_change = true, .required = {"volume_id"}};
+	const Csi__VolumeAt *request = rpc->request;
+	struct volume_usage usage = {.total_bytes = 0};
+	const enum rfs_err err =
+		volume_host_check(&rpc->driver->host, request->path, &usage);
+
+	if (err == RFS_ERR_CLOSED)
+		rpc->sequel = &repairing;
+	else
+		reply_stats(rpc, err, &usage);
+}
 
 const struct rpc_method node_methods[] = {
 	{NODE "NodeGetCapabilities", get_capabilities,

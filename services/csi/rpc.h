@@ -24,6 +24,8 @@ struct rpc {
 	void *request;		 /* has the method's type */
 	ProtobufCMessage *reply; /* in an arena; NULL: the call is refused */
 	enum code code;
+	/* In place of an answer: the call arrives again, for this method. */
+	const struct rpc_method *sequel;
 	char reason[VOLUME_REASON_BYTES];
 };
 

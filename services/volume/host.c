@@ -539,11 +539,12 @@ enum rfs_err volume_host_own(const struct volume_host *host, const char *path)
 
 struct binding {
 	const char *from, *to;
-	bool is_read_only;
+	bool is_read_only, replaces;
 };
 
 /* A later remount would not reach the copies in other mount namespaces, so the
- * bind is read-only before it is attached. */
+ * bind is read-only before it is attached. An old bind goes only when the new
+ * one is ready, because a container could start on the bare directory. */
 static int run_bind(void *ctx)
 {
 	const struct binding *binding = ctx;
@@ -554,6 +555,8 @@ static int run_bind(void *ctx)
 	    (binding->is_read_only &&
 	     mount_setattr(tree, "", AT_EMPTY_PATH, &attr, sizeof(attr)) !=
 		     0) ||
+	    (binding->replaces &&
+	     umount2(binding->to, MNT_DETACH | UMOUNT_NOFOLLOW) != 0) ||
 	    move_mount(tree, "", AT_FDCWD, binding->to,
 		       MOVE_MOUNT_F_EMPTY_PATH) != 0)
 		return errno;
@@ -577,13 +580,14 @@ enum rfs_err volume_host_bind(const struct volume_host *host, const char *path,
 							     : "for writing");
 	if (to.is_mounted && strcmp(to.source, from.source) != 0)
 		return refuse_other(&to);
-	if ((err = detach(host, target, &to)) ||
-	    (err = make_mount_point(to.path)))
+	if (!to.is_mounted && (err = make_mount_point(to.path)))
 		return err;
 	const int status = child_run(&(struct child){
 		.run = run_bind,
-		.ctx = &(struct binding){from.path, to.path, is_read_only},
-		.limit_ns = PROBE_NS,
+		.ctx = &(struct binding){from.path, to.path, is_read_only,
+					 to.is_mounted},
+		.limit_ns = to.is_mounted ? COMMIT_NS : PROBE_NS,
+		.goes_on = to.is_mounted,
 	});
 
 	errno = status > 0 ? status : ETIMEDOUT;

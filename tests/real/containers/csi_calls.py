@@ -313,6 +313,14 @@ def large_deletion():
         lambda: (trash := raftfs("ls", "/csi/.trash")).returncode == 0 and not trash.stdout))
 
 
+def kill_mount(volume: str) -> None:
+    pids = mount_pids(volume)
+    for number in (signal.SIGSTOP, signal.SIGKILL):
+        for pid in reversed(pids):
+            os.kill(pid, number)
+    assert eventually(lambda: write(f"/mnt/{volume}/f") == errno.ENOTCONN)
+
+
 def deaths():
     top = attach("many")
     with open(top / "log", "wb", 0) as log:
@@ -325,14 +333,16 @@ def deaths():
             check("the next one upgrades the mount", eventually(
                 lambda: len(now := mount_pids("many")) == 2 and before[1] not in now))
     check("an open file notices nothing", (top / "log").read_bytes() == b"xx")
-    pids = mount_pids("many")
-    for number in (signal.SIGSTOP, signal.SIGKILL):
-        for pid in reversed(pids):
-            os.kill(pid, number)
+    reader = publish("many", "reader", is_read_only=True)
+    kill_mount("many")
     check("a dead mount is abnormal", eventually(lambda: "died" in stats("many").condition.text))
+    check("that question has replaced it, also for a later driver", write(top / "f") == 0)
+    kill_mount("many")
     check("the next workload gets a live one", write(publish("many", "second") / "f") == 0)
-    detach("many", "second")
-    check("the dead one can be removed", not mounts())
+    call("NodeGetVolumeStats", volume_id="many", path=str(reader))
+    check("a repaired reader stays read-only", write(reader / "f") == errno.EROFS)
+    detach("many", "second", "reader")
+    check("the dead one can be removed", not mounts() and not os.listxattr("/mnt"))
 
 
 def single_writers():
