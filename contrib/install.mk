@@ -121,12 +121,13 @@ install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
 	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
 		raftfs-follower.service raftfs-time.service raftfs-time-wait.service \
-		raftfs-docker.service raftfs-docker.socket; do \
+		raftfs-docker.service raftfs-docker.socket raftfs-podman.service; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
 	$(INSTALL) -D -m 644 -t $(D_UDEV) contrib/systemd/*.rules
 	$(INSTALL) -D -m 644 -t $(D_SYSLIB)/systemd/ntp-units.d contrib/systemd/40-raftfs.list
-	$(INSTALL) -d $(D_SYSTEMD)/raftfs.service.wants
+	$(INSTALL) -d $(D_SYSTEMD)/raftfs.service.wants $(D_SYSTEMD)/podman-restart.service.wants
+	ln -sf ../raftfs-podman.service $(D_SYSTEMD)/podman-restart.service.wants
 	for job in raftfs-backup raftfs-snapshot; do \
 		$(in_place) contrib/systemd/$$job.service >$(D_SYSTEMD)/$$job.service && \
 		$(INSTALL) -m 644 contrib/systemd/$$job.timer $(D_SYSTEMD) && \
@@ -137,7 +138,7 @@ install-systemd:
 		chmod 755 $(D_SYSTEMD)-generators/$$script || exit 1; \
 	done
 	$(INSTALL) -m 755 contrib/systemd/unmount-at-shutdown $(D_LIBEXEC)
-	for script in retry-mount start-time-daemon; do \
+	for script in retry-mount start-time-daemon start-podman-containers; do \
 		$(in_place) contrib/systemd/$$script >$(D_LIBEXEC)/$$script && \
 		chmod 755 $(D_LIBEXEC)/$$script || exit 1; \
 	done

@@ -9,6 +9,7 @@
 
 #include "services/docker/attach.h"
 #include "services/docker/create_options.h"
+#include "services/docker/dockerd.h"
 #include "services/docker/namefile.h"
 #include "client/lib/session.h"
 #include "common/list.h"
@@ -32,6 +33,11 @@
 #define SWEEP_S	   2
 #define REFRESH_NS (60 * NS_PER_SEC)
 
+/* dockerd stores the error of a container some time after a refusal. So the
+ * plugin looks for such containers in several rounds. */
+#define ROUND_S 5
+#define ROUNDS	12
+
 /* The right to change one volume. It lies on the stack of its thread. */
 struct volume_lock {
 	struct volume_lock *prev, *next;
@@ -43,6 +49,7 @@ struct plugin {
 	struct attach attach;
 	struct volume_store *_Atomic store; /* NULL until it is configured */
 	atomic_bool is_cluster_away;
+	atomic_int rounds_left;
 
 	pthread_mutex_t lock; /* for opening the store, and for the rest */
 	pthread_cond_t unlocked;
@@ -375,6 +382,19 @@ static const char *user_of(const struct plugin_request *request)
 	return user ? user : "";
 }
 
+static enum rfs_err refuse_for_outage(struct plugin *plugin, enum rfs_err err)
+{
+	plugin->rounds_left = ROUNDS;
+	return volume_fail(err, DOCKERD_OUTAGE ": %s", volume_reason());
+}
+
+static bool is_outage(enum rfs_err err)
+{
+	return err == RFS_ERR_BUSY || err == RFS_ERR_TIMEDOUT ||
+	       err == RFS_ERR_UNKNOWN || err == RFS_ERR_NO_QUORUM ||
+	       err == RFS_ERR_NO_SESSION || err == RFS_ERR_CLOSED;
+}
+
 /* The next sweep undoes the first steps of a call that fails. */
 static enum rfs_err serve_mount(struct plugin *plugin,
 				const struct plugin_request *request)
@@ -383,11 +403,13 @@ static enum rfs_err serve_mount(struct plugin *plugin,
 	enum rfs_err err = await_cluster(plugin);
 
 	if (err != RFS_ERR_OK)
-		return err;
+		return refuse_for_outage(plugin, err);
 	lock_volume(plugin, request->id, &lock);
 	err = attach_add_user(&plugin->attach, plugin->store, request->id,
 			      user_of(request));
 	unlock_volume(plugin, &lock);
+	if (is_outage(err))
+		return refuse_for_outage(plugin, err);
 	return err ? err : serve_path(plugin, request);
 }
 
@@ -482,7 +504,7 @@ static void release_unused(struct plugin *plugin)
 	json_decref(claimed);
 }
 
-/* On a host without a cluster, only calls look for the configuration again. */
+/* On a host without a cluster, other threads look for the configuration. */
 static void *run_sweeps(void *ctx)
 {
 	struct plugin *plugin = ctx;
@@ -501,6 +523,29 @@ static void *run_sweeps(void *ctx)
 			refresh_raw_ns = clock_raw_ns() + REFRESH_NS;
 		}
 		release_unused(plugin);
+	}
+	return NULL;
+}
+
+/* This has its own thread, because a starting dockerd answers late. */
+static void *assist_dockerd(void *ctx)
+{
+	struct plugin *plugin = ctx;
+	int64_t loaded_by = 0;
+
+	for (;; sleep(ROUND_S)) {
+		const int64_t instance = dockerd_instance();
+
+		if (instance == 0 || open_store(plugin) != RFS_ERR_OK)
+			continue;
+		if (instance != loaded_by && dockerd_load_plugin()) {
+			loaded_by = instance;
+			plugin->rounds_left = ROUNDS;
+		}
+		if (plugin->rounds_left > 0 &&
+		    reach_cluster(plugin, QUESTION_NS) == RFS_ERR_OK &&
+		    dockerd_start_stranded())
+			plugin->rounds_left--;
 	}
 	return NULL;
 }
@@ -533,6 +578,7 @@ enum rfs_err plugin_start(const struct plugin_config *config,
 		return err;
 	only.config = *config;
 	if (!start_thread(run_sweeps, &only) ||
+	    !start_thread(assist_dockerd, &only) ||
 	    !start_thread(upgrade_mounts, &only.attach.host))
 		return volume_fail(RFS_ERR_NOMEM, "cannot start a thread");
 	*plugin = &only;
