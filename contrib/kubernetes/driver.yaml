@@ -82,11 +82,15 @@ spec:
       priorityClassName: system-cluster-critical
       nodeSelector: {raftfs.csi/controller: "true"}
       tolerations: [{operator: Exists}]
-      securityContext: {runAsUser: 0}
+      securityContext: {runAsUser: 0, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: driver
           image: localhost/raftfs:0.12.0
           command: [raftfs-csi, --endpoint=/run/csi/socket]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL], add: [DAC_OVERRIDE]} # for the node's key
           volumeMounts:
             - {name: csi, mountPath: /run/csi}
             - {name: config, mountPath: /etc/raftfs, readOnly: true}
@@ -94,16 +98,19 @@ spec:
         - name: provisioner
           image: registry.k8s.io/sig-storage/csi-provisioner:v6.3.0
           args: [--leader-election, --timeout=90s]
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: csi, mountPath: /run/csi}]
         - name: resizer
           image: registry.k8s.io/sig-storage/csi-resizer:v2.2.1
           args: [--leader-election, --timeout=90s, --handle-volume-inuse-error=false]
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: csi, mountPath: /run/csi}]
       volumes:
         - {name: csi, emptyDir: {}}
         - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
-        - {name: sockets, hostPath: {path: /run/raftfs, type: Directory}}
+        - {name: sockets, hostPath: {path: /run/raftfs, type: DirectoryOrCreate}}
 ---
+# docs/internals/CONFORMANCE.md compares these rules with those that the helpers document.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: raftfs-controller}
@@ -112,20 +119,29 @@ rules:
     resources: [persistentvolumes]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
-    resources: [persistentvolumeclaims, persistentvolumeclaims/status]
+    resources: [persistentvolumeclaims]
     verbs: [get, list, watch, update, patch]
   - apiGroups: [""]
+    resources: [persistentvolumeclaims/status]
+    verbs: [patch]
+  - apiGroups: [""]
     resources: [events]
-    verbs: [create, patch]
-  - apiGroups: ["", storage.k8s.io]
-    resources: [nodes, storageclasses, volumeattributesclasses]
+    verbs: [list, watch, create, update, patch]
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get, list, watch]
+  - apiGroups: [storage.k8s.io]
+    resources: [csinodes, storageclasses, volumeattributesclasses]
     verbs: [get, list, watch]
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshotclasses]
     verbs: [get, list, watch]
   - apiGroups: [snapshot.storage.k8s.io]
-    resources: [volumesnapshots, volumesnapshotcontents, volumesnapshotcontents/status]
+    resources: [volumesnapshots, volumesnapshotcontents]
     verbs: [get, list, watch, update, patch]
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshotcontents/status]
+    verbs: [update, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -137,7 +153,9 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: election, namespace: raftfs}
 rules:
-  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [get, list, watch, create, update, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -21,11 +21,15 @@ spec:
       serviceAccountName: controller
       nodeSelector: {raftfs.csi/controller: "true"}
       tolerations: [{operator: Exists}]
-      securityContext: {runAsUser: 0}
+      securityContext: {runAsUser: 0, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: driver
           image: localhost/raftfs:0.12.0
           command: [raftfs-csi, --endpoint=/run/csi/socket]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL], add: [DAC_OVERRIDE]} # for the node's key
           volumeMounts:
             - {name: csi, mountPath: /run/csi}
             - {name: config, mountPath: /etc/raftfs, readOnly: true}
@@ -33,8 +37,9 @@ spec:
         - name: snapshotter
           image: registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0
           args: [--leader-election, --timeout=90s, --feature-gates=CSIVolumeGroupSnapshot=false]
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: csi, mountPath: /run/csi}]
       volumes:
         - {name: csi, emptyDir: {}}
         - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
-        - {name: sockets, hostPath: {path: /run/raftfs, type: Directory}}
+        - {name: sockets, hostPath: {path: /run/raftfs, type: DirectoryOrCreate}}
