@@ -28,7 +28,7 @@ follow_manual() { # number
 		"$(manual_block KUBERNETES.md 'From three hosts to a shared claim' "$1" || echo false)"
 }
 
-start_control_plane() {
+make_credentials() {
 	local token
 	token=$(openssl rand -hex 16)
 	openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=kubernetes \
@@ -42,8 +42,12 @@ start_control_plane() {
 		clusters: [{name: test, cluster: {server: "https://$API", certificate-authority: api.crt}}]
 		users: [{name: admin, user: {token: "$token"}}]
 	EOF
-	in_node 1 ip address add $API/32 dev lo
-	spawn 1 etcd etcd --data-dir /run/etcd
+}
+
+start_control_plane() {
+	[ -e "$KUBECONFIG" ] || make_credentials
+	in_node 1 ip address replace $API/32 dev lo
+	spawn 1 etcd etcd --data-dir /var/lib/etcd
 	spawn 1 apiserver kube-apiserver --etcd-servers http://127.0.0.1:2379 --secure-port 443 \
 		--advertise-address 10.77.7.1 --service-cluster-ip-range ${API%.*}.0/24 \
 		--tls-cert-file "$W/api.crt" --tls-private-key-file "$W/api.key" \
@@ -63,8 +67,8 @@ start_containerd() { # N
 		ipam: {type: "host-local", subnet: $subnet, routes: [{dst: "10.77.0.0/16"}]}}' \
 		>"$W/h$1/cni/pods.conf"
 	if [ "$1" != 1 ]; then
-		in_node "$1" ip route add $API via 10.77.7.1
-		in_node 1 ip route add "10.77.1$1.0/24" via "10.77.7.$1"
+		in_node "$1" ip route replace $API via 10.77.7.1
+		in_node 1 ip route replace "10.77.1$1.0/24" via "10.77.7.$1"
 	fi
 	cat >"$W/h$1/containerd.toml" <<-EOF
 		version = 2
@@ -139,9 +143,9 @@ claim() { # name mode [field]
 # Each pod also has the directory $W/out at /out, which outlasts its host.
 pod() { # name N claim script
 	jq -n --arg name "$1" --arg node "n$2" --arg claim "$3" --arg script "$4" \
-		--arg image "$BUSYBOX" --arg out "$W/out" '{
+		--arg image "$BUSYBOX" --arg out "$W/out" --arg restart "${RESTART:-Never}" '{
 		apiVersion: "v1", kind: "Pod", metadata: {name: $name},
-		spec: {nodeName: $node, restartPolicy: "Never", terminationGracePeriodSeconds: 1,
+		spec: {nodeName: $node, restartPolicy: $restart, terminationGracePeriodSeconds: 1,
 			containers: [{name: "main", image: $image, command: ["sh", "-c", $script],
 				volumeMounts: [{name: "data", mountPath: "/data"},
 					{name: "out", mountPath: "/out"}]}],

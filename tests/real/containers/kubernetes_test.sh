@@ -102,10 +102,34 @@ test_disturbances() {
 		jq -e '[.items[].status.containerStatuses[].restartCount] == [0, 0]' >/dev/null
 	ok "none of them was restarted" $?
 	mount_pids 4 | xargs kill -KILL
-	succeeds "after its mount is killed, the database loses its locks" \
-		wait_until 10 test -s "$W/out/first.errors"
-	succeeds "and goes on in the same pod" goes_on first
+	succeeds "the database outlasts a kill of its mount" is_undisturbed first
 	kube delete deployment/writers pod/reader pod/viewer >/dev/null
+}
+
+# The container ends at its first error, and the kubelet restarts it.
+start_server() { # N
+	RESTART=Always pod server "$1" photos \
+		'while date >>/data/note; do echo row- >>/out/server.rows; sleep 0.1; done'
+}
+
+kill_mounts() { # N
+	local pids
+	pids=$(mount_pids "$1") && pids+=" $(pgrep -P "${pids//$'\n'/,}")" &&
+		xargs kill -STOP <<<"$pids" && xargs kill -KILL <<<"$pids"
+}
+
+test_returns() {
+	start_server 2 >/dev/null && goes_on server
+	succeeds "the drivers and their mounts have a sandbox" are_confined 2 '^raftfs-csi|raftfs-mount -o'
+	kill_mounts 2 && goes_on server
+	ok "a pod goes on after all processes of its mount have died" $?
+	power_cut
+	plug 3
+	start 1
+	succeeds "after a power cut, Kubernetes starts without a majority" start_kubernetes 2
+	succeeds "and fails to mount" wait_until 60 grep 'MountDevice failed.*code = Unavailable' "$W/h2/kubelet.log"
+	start 3
+	succeeds "the pod returns with the majority, though its own node stays down" wait_until 60 goes_on server
 }
 
 # The next pod waits already, so the time is that of the locks alone.
@@ -199,3 +223,4 @@ else
 fi
 test_disturbances
 test_moves
+test_returns

@@ -13,6 +13,7 @@
 #	host_pids N PATTERN   the processes of host N whose command line matches, as
 #	                      this shell numbers them
 #	power_off N           kill all processes of host N, but not its raftfs node
+#	power_cut             kill all hosts and all raftfs nodes
 #	unplug N, plug N      cut the link of host N and its node, and restore it
 #	busybox_image [PROGRAM...]  write the image $BUSYBOX to $W/busybox.tar, in the format
 #	                      of `docker save`; with these programs and their libraries
@@ -162,12 +163,27 @@ end() { # N name [signal]
 
 host_pids() { pgrep --ns "${host_init[$1]}" --nslist pid -f -- "$2"; } # N pattern
 
+# Bit 7 of the capabilities is CAP_SETUID.
+are_confined() { # N pattern
+	local pid pids
+	pids=$(host_pids "$@") || return
+	for pid in $pids; do
+		[ "$(grep -cP '^(NoNewPrivs:\t1|Seccomp:\t2|CapPrm:.*[0-7].)$' "/proc/$pid/status")" = 3 ] || return
+	done
+}
+
 # The kernel kills all processes of a namespace when its first one ends.
 power_off() { # N
 	kill -KILL "${host_init[$1]}"
 	wait_until 10 process_ended "${host_init[$1]}"
 	unset "host_init[$1]"
 	wait_until 5 remove_cgroups "$1"
+}
+
+power_cut() {
+	local n
+	for n in "${!host_init[@]}"; do power_off "$n"; done
+	for n in "${!supervisor_pid[@]}"; do crash "$n" 2>/dev/null; done
 }
 
 unplug() { ip -n "$NS-hub" link set "p$1" nomaster; } # N

@@ -67,8 +67,8 @@ is_healthy() {
 }
 
 # Each host appends its name to a file that it keeps open, and notes the size that it sees.
-run_writers() {
-	ask job run -detach - <<-EOF
+run_writers() { # [edit]
+	sed "${1:-}" <<-EOF | ask job run -detach -
 		job "writers" {
 			group "writers" {
 				count = 2
@@ -118,6 +118,7 @@ delete_volume() { wait_until 20 ask volume delete "$1"; }
 before_hosts_end() {
 	[ "$failed" -gt 0 ] || return 0
 	ask job status raftfs
+	ask job status writers
 	tail -n 8 "$W"/h?/var/lib/nomad/alloc/*/alloc/logs/*.stderr.0
 }
 
@@ -153,6 +154,24 @@ ok "it shows the driver's reason for a refusal" $?
 rfs 1 mkdir /photos
 succeeds "it registers an existing directory" create_from \
 	's/shared/photos/; /^capacity/d; 1i external_id = "photos"\ncontext { path = "/photos" }' register
+
+stop 1
+succeeds "the controller works without its own node" create_from s/shared/away/
+start 1
+wait_until 60 serving
+delete_volume away
+
+# From here on the job has Nomad's default policies. Those end a task after about 2 min.
+run_writers '/restart {/d; /reschedule {/,/}/c update { max_parallel = 0 }' >/dev/null
+power_cut
+start 1
+succeeds "after a power cut, Nomad starts without a majority" start_nomad 1 true
+succeeds "also on the remote client" start_nomad 4 false
+sleep 130
+start 2 3
+succeeds "the drivers get healthy when it boots" wait_until 30 is_healthy
+create_from s/1GiB/3GiB/ >/dev/null
+succeeds "and the tasks write again" wait_until 100 both_see 3145728 || exit 1
 
 ask job stop -purge writers >/dev/null
 succeeds "the mounts end with the job" wait_until 20 for_each has_no_mounts 1 4

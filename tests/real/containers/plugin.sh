@@ -123,6 +123,7 @@ check_restarts() {
 	local signal
 	engine 1 run -d --name writer -v data:/v busybox sh -ec \
 		'exec >>/v/log; while :; do echo line; sync /v/log; sleep 0.1; done' >/dev/null
+	succeeds "the plugin and its mount have a sandbox" are_confined 1 raftfs-docker
 	for signal in TERM KILL; do
 		end 1 plugin $signal && writer_goes_on && start_plugin 1 && within 1 data true &&
 			refuses 'in use on h1-' remove 2 data

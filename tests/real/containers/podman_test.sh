@@ -34,3 +34,9 @@ check_outage
 hold 2 data service && refuses 'in use on h2-' engine 1 volume prune -f &&
 	engine 2 exec service grep -q hello /v/greeting && refuses 'no such' rfs 1 stat /docker-volumes/owned
 ok "prune deletes volumes, except those that run elsewhere" $?
+
+hold 2 data always --restart always && power_cut && boot 2 && start_plugin 2 --wait 2s
+spawn 2 starter sh contrib/systemd/start-podman-containers
+succeeds "after a power cut, a container cannot start" wait_until 30 grep 'not available' "$W/h2/starter.log"
+start 1 2 3
+succeeds "it returns with the majority" wait_until 30 engine 2 exec always grep hello /v/greeting
