@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import old_tree
+from backups import Backups
 from judge_main import JUDGES
 from lab import HARD, KINDS, SOFT, Host, Lab
 from processes import text_of
@@ -40,6 +41,7 @@ class Driver:
         self.reader = Host(self.lab, "reader", self.lab.nodes[-1], "ro,noatime," + SOFT, None)
         self.volumes = [Volume(self.lab, name, [self.make_host(name, 0), self.make_host(name, 1)], seed)
                         for name in settings.judges]
+        self.backups = Backups(self.lab, self.volumes)
 
     def make_host(self, judge: str, side: int) -> Host:
         """Consecutive seeds start a judge on each kind of mount in turn, and on hard and soft ones."""
@@ -116,6 +118,12 @@ class Driver:
     def verify_copies(self) -> None:
         self.lab.insist("scrub")
 
+    def restore(self) -> None:
+        self.timeline.say("the last backup is restored onto new disks")
+        lab = Lab(self.lab.programs, self.settings.sickdisk, self.lab.dir / "restored", self.timeline, self.seed, 1)
+        self.backups.restore_into(lab)
+        self.failures += [crash for node in lab.nodes for crash in node.crashes()]
+
     def sleep_until(self, until_s: float) -> bool:
         """Returns False at once if all judges have failed."""
         for volume in self.volumes:
@@ -147,6 +155,7 @@ class Driver:
         before = {volume: volume.acknowledged_count() for volume in self.volumes}
         self.timeline.say("the faults begin")
         self.spawn(self.roll_snapshots)
+        self.spawn(functools.partial(self.backups.roll, self.over))
         self.spawn(self.inject_sicknesses)
         self.inject_faults()
         self.over.set()
@@ -156,12 +165,14 @@ class Driver:
         idle = [volume for volume in self.volumes if volume.acknowledged_count() == before[volume]]
         for volume in self.volumes:
             volume.finishing = True
-        self.spawn(functools.partial(old_tree.verify, self.lab, self.lab.newest_node))
+        self.spawn(functools.partial(old_tree.verify, self.lab, self.lab.newest_node, self.lab.dir))
         self.spawn(self.verify_copies)
         for thread in *self.volumes, *self.threads:
             thread.join()
         for volume in idle:
             volume.failure = volume.failure or "no commit between the first fault and the last"
+        self.spawn(self.restore)
+        self.threads[-1].join()
         return self.report()
 
     def report(self) -> list[bool]:
@@ -171,7 +182,8 @@ class Driver:
         faults = collections.Counter(strike.name for strike in self.strikes if strike.happened)
         rows = [(f"{v.name}: {v.acknowledged_count()} acknowledged; restarts: {listed(v.restarts)}", v.failure)
                 for v in self.volumes]
-        rows.append((f"cluster: {self.snapshot_count} snapshots; faults: {listed(faults)}", "; ".join(self.failures)))
+        rows.append((f"cluster: {self.snapshot_count} snapshots, {self.backups.count} backups; faults: {listed(faults)}",
+                     "; ".join(self.failures)))
         for text, failure in rows:
             print(f"FAIL seed {self.seed} {text}\n     {failure}" if failure else f"ok   seed {self.seed} {text}")
         return [not failure for _, failure in rows]

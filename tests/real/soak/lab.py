@@ -133,7 +133,7 @@ class Node:
         self.name = f"n{number}"
         self.dir = lab.dir / "cluster" / self.name
         self.conf = self.dir / "raftfs.conf"
-        self.first_port = BASE_PORT + NODE_PORTS * (number - 1)
+        self.first_port = lab.base_port + NODE_PORTS * (number - 1)
         self.storage_port = self.first_port + 2
         self.gid = next(lab.gids)
         self.disk = disk
@@ -200,11 +200,14 @@ class Node:
 
 
 class Lab:
-    def __init__(self, programs: Path, sickdisk: Path, directory: Path, timeline: Timeline, seed: int) -> None:
+    def __init__(self, programs: Path, sickdisk: Path, directory: Path, timeline: Timeline, seed: int,
+                 generation: int = 0) -> None:
+        """Labs of different generations can run side by side."""
+        self.base_port = BASE_PORT + 100 * generation
         self.programs = programs
         self.dir = directory
         self.timeline = timeline
-        self.gids = itertools.count(50000)
+        self.gids = itertools.count(50000 + 1000 * generation)
         # Only one disk loses data, so that each chunk keeps a copy.
         places = {number: (directory / f"n{number}.ext4", directory / f"cluster/n{number}/data") for number in NODES}
         sick = NODES[(seed + 1) % len(NODES)]
@@ -219,7 +222,7 @@ class Lab:
         Command("nft", "add table ip soak; add set ip soak cut { type mark; };"
                 "add chain ip soak out { type filter hook output priority 0; };"
                 "add rule ip soak out ct mark @cut drop").must_succeed()
-        self.raftfs("cluster", "up", "--nodes", len(NODES), "--base-port", BASE_PORT).must_succeed()
+        self.raftfs("cluster", "up", "--nodes", len(NODES), "--base-port", self.base_port).must_succeed()
         self.raftfs("cluster", "down").must_succeed()
         for node in self.nodes:
             node.conf.write_text(node.conf.read_text() + OPTIONS)
@@ -285,7 +288,7 @@ class Host:
 
     def join(self) -> None:
         token = self.lab.insist("client", "add", "-q", self.name, "/", "--squash", "none").split()[-1]
-        Command(self.lab.programs / "raftfs", "-c", self.source, "join", f"127.0.0.1:{BASE_PORT + 2}",
+        Command(self.lab.programs / "raftfs", "-c", self.source, "join", f"127.0.0.1:{self.lab.base_port + 2}",
                 token).must_succeed()
         # The mark of the connection also selects the answers of the nodes.
         Command("nft", f"insert rule ip soak out meta skgid {self.gid} ct mark set {self.gid}").must_succeed()

@@ -6,6 +6,7 @@ import os
 import random
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from lab import BUFFER_BYTES_MAX, Host, Lab, Node
 from processes import Command
@@ -42,11 +43,11 @@ def plant(lab: Lab) -> None:
     lab.timeline.say(f"/{NAME} has {FILE_COUNT} files and {METADATA_BYTES >> 20} MiB of attributes")
 
 
-def verify(lab: Lab, node: Node) -> None:
+def verify(lab: Lab, node: Node, planted_in: Path) -> None:
     """Reads the whole tree through this node. Call it after the last fault."""
     host = Host(lab, "verifier", node, "ro,noatime", None)
     host.mount()
-    difference = Command("diff", "-rq", lab.dir / NAME, host.path / NAME)
+    difference = Command("diff", "-rq", planted_in / NAME, host.path / NAME)
     if not lab.timeline.finish(difference):
         raise Failure(f"/{NAME} has changed on {node.name}: {difference.output()[:500]}")
     for path, value in attributes():

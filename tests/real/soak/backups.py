@@ -1,0 +1,77 @@
+"""Scheduled backups under the faults, and the restore of the last one into a second cluster.
+
+A backup shows one instant, as a power cut does. So each program must recover from it, with all that it had acknowledged
+before the backup began.
+"""
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import old_tree
+from judge import Record
+from lab import HARD, Disk, Host, Lab
+from timeline import Failure
+from volume import QUOTA, Volume
+
+GAP_S = 20
+
+
+def numbers_of(volume: Volume, state: str) -> set[int]:
+    return Record(volume.dir / "0").of_all_runs(state)
+
+
+class Backups:
+    def __init__(self, lab: Lab, volumes: list[Volume]) -> None:
+        self.lab = lab
+        self.volumes = volumes
+        self.disk = Disk(lab.dir / "backups.ext4", lab.dir / "backups")
+        self.count = 0
+        self.acknowledged: dict[str, set[int]] = {}  # by judge, before the last good backup
+        lab.insist("backup", "schedule", self.disk.path)
+
+    def attempt(self) -> bool:
+        acknowledged = {volume.name: numbers_of(volume, "acknowledged") for volume in self.volumes}
+        command = self.lab.raftfs("backup", "schedule", "run")
+        if not self.lab.timeline.finish(command):
+            self.lab.timeline.say(f"  a backup fails: {command.output().splitlines()[:1]}")
+            return False
+        self.acknowledged = acknowledged
+        self.count += 1
+        return True
+
+    def roll(self, over: threading.Event) -> None:
+        """A fault may foil a backup. If it was the last one, the schedule has to recover."""
+        is_good = self.attempt()
+        while not over.wait(GAP_S):
+            is_good = self.attempt()
+        if not is_good:
+            self.lab.timeline.wait("a scheduled backup", self.attempt)
+
+    def check_volume(self, lab: Lab, old: Volume) -> None:
+        node = lab.nodes[self.volumes.index(old) % len(lab.nodes)]
+        host = Host(lab, f"{old.name}-restored", node, HARD, old.name)
+        volume = Volume(lab, old.name, [host, host], old.seed)
+        volume.runs = [*old.runs]  # only the first run creates the files
+        record = Record(volume.dir / "0")
+        record.dir.mkdir(parents=True)
+        for state, numbers in ("acknowledged", self.acknowledged[old.name]), ("attempted", numbers_of(old, "attempted")):
+            for number in numbers:
+                record.add(state, number)
+        if f"/{old.name}" not in lab.insist("quota", "list").split():
+            raise Failure(f"the restored /{old.name} has no quota")
+        lab.insist("quota", "set", f"/{old.name}", QUOTA)  # a fault may have lowered the saved one
+        volume.boot()
+        if not volume.stop_program():
+            raise Failure(f"{old.name} fails on its restored files: {volume.last_error}")
+        host.unmount()
+
+    def restore_into(self, lab: Lab) -> None:
+        command = lab.raftfs("-t", "60s", "restore", self.disk.path)
+        if not lab.timeline.finish(command):
+            raise Failure(f"the restore fails: {command.output()[-1000:]}")
+        lab.timeline.say(f"  {command.output().splitlines()[0]}")
+        with ThreadPoolExecutor(len(self.volumes)) as pool:
+            checks = [pool.submit(self.check_volume, lab, volume) for volume in self.volumes if not volume.failure]
+            old_tree.verify(lab, lab.newest_node, self.lab.dir)
+            for check in checks:
+                check.result()
+        lab.timeline.say("  the programs have checked their restored data")
