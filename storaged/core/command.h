@@ -67,6 +67,7 @@
 #define COMMAND_VERSION_CLONE	    23u
 #define COMMAND_VERSION_BOUNDS	    14u /* ADOPT_BOUNDS */
 #define COMMAND_VERSION_LINUX_LOCKS 14u /* command.linux_locks, LOCK_RESET */
+#define COMMAND_VERSION_PAST_QUOTAS 23u /* KEEP_QUOTAS */
 #define COMMAND_VERSION_DATED	    15u /* DATE_MOMENTS */
 #define COMMAND_VERSION_LEASES	    16u /* LEASE, LEASE_RETURN, LEASE_BREAK */
 #define COMMAND_VERSION_RESERVE	    16u /* HOLD_RESERVING, RESERVE */
@@ -318,6 +319,9 @@ enum command_op {
 	/* [] Later moments are dated by cluster time instead of their stamps. No
 	 * session, no seq. */
 	COMMAND_DATE_MOMENTS = 125,
+	/* [] The same, and from now on all moments keep the limits of directory
+	 * quotas. No session, no seq. */
+	COMMAND_KEEP_QUOTAS = 195,
 
 	/* Invitations and clients: invitations.h. No session, no seq. */
 	/* [name: of a client, empty: for a node; data: the invitation's key, then

@@ -141,6 +141,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_RELOCATE] = relocate_apply,
 	[COMMAND_ADOPT_BOUNDS] = bounds_adopt,
 	[COMMAND_DATE_MOMENTS] = history_date_moments,
+	[COMMAND_KEEP_QUOTAS] = history_keep_quotas,
 	[COMMAND_INVITE] = invitations_make,
 	[COMMAND_INVITE_EVICTING] = invitations_make,
 	[COMMAND_REDEEM] = invitations_redeem,

@@ -484,6 +484,11 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_CLUSTER,
 		.since = COMMAND_VERSION_DATED,
 	},
+	[COMMAND_KEEP_QUOTAS] = {
+		.name = "keep-quotas",
+		.op_class = OP_CLASS_CLUSTER,
+		.since = COMMAND_VERSION_PAST_QUOTAS,
+	},
 	[COMMAND_INVITE] = {
 		.name = "invite",
 		.op_class = OP_CLASS_CLUSTER,

@@ -158,6 +158,20 @@ static void show_exported(struct listing *listing,
 	show(listing, &ledger);
 }
 
+/* Of the past, only the limits of a directory's own quota are shown. */
+static enum rfs_err show_past(struct listing *listing, struct kv *kv,
+			      const struct inode *inode)
+{
+	struct quota_usage ledger;
+	enum rfs_err err = quota_usage_of(kv, inode, &ledger);
+
+	if (!err && ledger.ino == inode->ino) {
+		ledger.bytes = ledger.files = ledger.uncounted = 0;
+		show(listing, &ledger);
+	}
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
+}
+
 static enum rfs_err show_one(struct listing *listing,
 			     const struct request *request, struct kv *kv)
 {
@@ -167,6 +181,8 @@ static enum rfs_err show_one(struct listing *listing,
 
 	if (err)
 		return err;
+	if (request->moment_bits)
+		return show_past(listing, kv, &inode);
 	err = find_one(request, kv, &inode, &ledger);
 	if (!err && request->client->remote)
 		show_exported(listing, request, kv, ledger, true);
@@ -248,8 +264,9 @@ enum rfs_err quotas_list(struct request *request, struct kv *kv)
 
 	listing.count = listing.dir_count = 0;
 	listing.resume_cookie = 0;
-	listing.recounting = deferred_has(kv, DEFERRED_RECOUNT);
-	if (asked->ino != 0)
+	listing.recounting =
+		!request->moment_bits && deferred_has(kv, DEFERRED_RECOUNT);
+	if (asked->ino != 0 || request->moment_bits)
 		err = show_one(&listing, request, kv);
 	else if (request->client->remote)
 		err = show_all_exported(&listing, request, kv);

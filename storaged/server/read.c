@@ -691,7 +691,8 @@ static void look(struct request *request)
 				 : backup_view_index(deps->state, view);
 
 	err = pastino_is(asked->ino) &&
-			      file_op_has(asked->op, FILE_OP_READS_INODE)
+			      (file_op_has(asked->op, FILE_OP_READS_INODE) ||
+			       asked->op == DISTRIBUTED_FS__FILE_OP__OP_QUOTAS)
 		      ? look_past(request, &kv)
 		      : look_present(request, &kv, index);
 	backup_view_end_read(deps->state, view, &kv);

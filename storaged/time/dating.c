@@ -1,5 +1,5 @@
-/* Proposes COMMAND_DATE_MOMENTS before a command that needs it, or on the
- * leader's tick. */
+/* Proposes COMMAND_DATE_MOMENTS or COMMAND_KEEP_QUOTAS before a command that
+ * needs it, or on the leader's tick. */
 #include "storaged/time/dating.h"
 
 #include <stdlib.h>
@@ -14,20 +14,31 @@ struct dating {
 };
 
 static const struct command date_moments = {.op = COMMAND_DATE_MOMENTS};
+static const struct command keep_quotas = {.op = COMMAND_KEEP_QUOTAS};
 
-static bool is_due(struct dating *dating, bool needs_window)
+/* makes_moment: the next command does. NULL: none is due. */
+static const struct command *due_command(struct dating *dating,
+					 bool makes_moment)
 {
+	struct cluster *cluster = dating->deps.cluster;
 	struct meta meta;
 	struct kv kv;
 
-	if (!cluster_all_apply(dating->deps.cluster, COMMAND_VERSION_DATED) ||
+	if (!cluster_all_apply(cluster, COMMAND_VERSION_DATED) ||
 	    state_begin_read(dating->deps.state, &kv) != RFS_ERR_OK)
-		return false;
+		return NULL;
 	enum rfs_err err = meta_load(&kv, &meta);
 
 	state_end_read(dating->deps.state, &kv);
-	return err == RFS_ERR_OK && !meta.history.era_ns &&
-	       (!needs_window || meta.history.window_ns);
+	if (err != RFS_ERR_OK)
+		return NULL;
+	if (!meta.keeps_quotas && meta.quota_count > 0 &&
+	    (makes_moment || meta.history.moment_count > 0) &&
+	    cluster_all_apply(cluster, COMMAND_VERSION_PAST_QUOTAS))
+		return &keep_quotas;
+	return !meta.history.era_ns && (makes_moment || meta.history.window_ns)
+		       ? &date_moments
+		       : NULL;
 }
 
 bool dating_before(struct dating *dating, const struct command *command,
@@ -35,10 +46,13 @@ bool dating_before(struct dating *dating, const struct command *command,
 {
 	if ((command->op != COMMAND_SNAPSHOT &&
 	     command->op != COMMAND_SET_WINDOW) ||
-	    command->user.uid != 0 || !is_due(dating, false))
+	    command->user.uid != 0)
 		return false;
-	submit_command(dating->deps.submit, &date_moments, done, ctx);
-	return true;
+	const struct command *due = due_command(dating, true);
+
+	if (due)
+		submit_command(dating->deps.submit, due, done, ctx);
+	return due != NULL;
 }
 
 static void on_done(void *ctx, enum rfs_err err,
@@ -53,10 +67,13 @@ static void on_done(void *ctx, enum rfs_err err,
 
 void dating_tick(struct dating *dating)
 {
-	if (dating->under_way || !is_due(dating, true))
+	const struct command *due =
+		dating->under_way ? NULL : due_command(dating, false);
+
+	if (!due)
 		return;
 	dating->under_way = true;
-	submit_command(dating->deps.submit, &date_moments, on_done, dating);
+	submit_command(dating->deps.submit, due, on_done, dating);
 }
 
 struct dating *dating_new(const struct dating_deps *deps)

@@ -1,5 +1,5 @@
-/* Proposes COMMAND_DATE_MOMENTS once all nodes can apply it, and a moment needs
- * it. */
+/* Proposes COMMAND_DATE_MOMENTS or COMMAND_KEEP_QUOTAS once all nodes can apply
+ * it, and a moment needs it. */
 #ifndef RAFTFS_STORAGED_TIME_DATING_H
 #define RAFTFS_STORAGED_TIME_DATING_H
 
@@ -23,8 +23,7 @@ void dating_free(struct dating *dating); /* may be NULL */
 bool dating_before(struct dating *dating, const struct command *command,
 		   submit_done *done, void *ctx);
 
-/* For a window that an earlier release has set. Call on the leader, about once
- * a second. */
+/* For moments that exist already. Call on the leader, about once a second. */
 void dating_tick(struct dating *dating);
 
 #endif

@@ -7,6 +7,8 @@ MUTANTS = {
     'undo-older': ('storaged/core/snapshot/undo.c',
                    'older->ts_ns, &image) == ts_ns)',
                    'older->ts_ns, &image) == 0)'),
+    'undo-quota': ('storaged/core/snapshot/undo.c', '(writer->keeps_quotas && !value)', 'false'),
+    'undo-quota-early': ('storaged/core/snapshot/undo.c', '(writer->keeps_quotas && !value)', '!value'),
     'undo-chunk': ('storaged/core/record/chunkmap.c',
                    'if (record->refs > 0 || record->kept > 0) {',
                    'if (record->refs > 0) {'),

@@ -430,6 +430,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_END_OVERDUE] = say_op,
 	[COMMAND_ADOPT_BOUNDS] = say_op,
 	[COMMAND_DATE_MOMENTS] = say_dating,
+	[COMMAND_KEEP_QUOTAS] = say_op,
 	[COMMAND_SHIFT_TIME] = say_shift,
 	[COMMAND_STEER_TIME] = say_steering,
 	[COMMAND_SECRET] = say_secret,

@@ -12,6 +12,7 @@
 #include "client/tree/draft.h"
 #include "client/tree/put_file.h"
 #include "client/cli/copy/transfer.h"
+#include "client/cli/files/rollback_quota.h"
 #include "client/tree/walk.h"
 #include "common/check.h"
 #include "common/pastino.h"
@@ -45,6 +46,8 @@ struct note {
 	bool is_inside; /* all its names are to be replaced */
 	unsigned int pass;
 	uint32_t blocked_names; /* in that pass */
+	bool lacks_quota;	/* a directory, which is to get these limits */
+	uint64_t bytes_max, files_max;
 };
 
 static int by_ino(const void *a, const void *b)
@@ -324,6 +327,40 @@ static enum rfs_err restore_file(struct rollback *r, struct walk_item *item)
 	return err;
 }
 
+/* --- quotas --- */
+
+static enum rfs_err begin_quota(struct rollback *r,
+				const struct walk_item *item)
+{
+	struct raftfs_quota due;
+	const enum rfs_err err =
+		rollback_quota_begin(&item->from, &item->to, &due);
+
+	if (err != RFS_ERR_OK || due.ino == 0)
+		return err;
+	pthread_mutex_lock(&r->lock);
+	struct note *note = edit_note(r, due.ino);
+
+	note->lacks_quota = true;
+	note->pass = r->pass;
+	note->bytes_max = due.bytes_max;
+	note->files_max = due.files_max;
+	pthread_mutex_unlock(&r->lock);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err end_quota(struct rollback *r, const struct walk_item *item)
+{
+	const struct note note = read_note(r, item->to.attr.ino);
+	const struct raftfs_quota due = {.ino = note.ino,
+					 .bytes_max = note.bytes_max,
+					 .files_max = note.files_max};
+
+	return note.lacks_quota && note.pass == r->pass
+		       ? rollback_quota_end(item->to.fs, item->to_path, &due)
+		       : RFS_ERR_OK;
+}
+
 /* --- the walk --- */
 
 static bool is_dir(const struct handle *file)
@@ -343,6 +380,9 @@ static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 		err = place_make_dir(item->dir, item->name, &as, &item->to,
 				     &item->is_new);
 	r->dirs_made += item->is_new;
+	if (err == RFS_ERR_OK && is_dir(&item->from) && !is_unchanged(item) &&
+	    (r->pass == 1 || item->is_new))
+		err = begin_quota(r, item);
 	if (err == RFS_ERR_OK)
 		err = walk_make_writable(&item->to);
 	return err == RFS_ERR_OK ? walk_descend(walk, item) : err;
@@ -369,7 +409,9 @@ static enum rfs_err leave(struct walk *walk, struct walk_item *item)
 	enum rfs_err err;
 
 	if (is_dir(&item->from)) {
-		err = item->to.ops->refresh(&item->to);
+		err = end_quota(r, item);
+		if (err == RFS_ERR_OK)
+			err = item->to.ops->refresh(&item->to);
 		if (err != RFS_ERR_OK || is_unchanged(item))
 			return err;
 		return restore_attributes(&item->from, &item->to);

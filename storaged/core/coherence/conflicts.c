@@ -380,6 +380,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 		return; /* no query here shows sessions, grants, pins or locks
 			 */
 	case COMMAND_DATE_MOMENTS:
+	case COMMAND_KEEP_QUOTAS:
 	case COMMAND_SNAPSHOT:
 	case COMMAND_REMOVE_SNAPSHOT:
 	case COMMAND_SET_WINDOW:

@@ -62,6 +62,9 @@ static void write_history(struct writer *w, const struct meta_history *history)
 /* A flag without a field: meta.has_catalog. */
 #define META_CATALOG (1u << 20)
 
+/* Another one: meta.keeps_quotas. */
+#define META_KEEPS_QUOTAS (1u << 21)
+
 enum rfs_err meta_image(struct kv *kv, struct bytes *image)
 {
 	struct key key;
@@ -91,7 +94,8 @@ enum rfs_err meta_decode(struct bytes value, struct meta *meta)
 	reader_init(&r, value.data, value.bytes);
 	version = reader_u32le(&r);
 	meta->has_catalog = version & META_CATALOG;
-	version &= ~META_CATALOG;
+	meta->keeps_quotas = version & META_KEEPS_QUOTAS;
+	version &= ~(META_CATALOG | META_KEEPS_QUOTAS);
 	if (version & META_SHIFTED) {
 		version &= ~META_SHIFTED;
 		value.bytes -= META_SHIFTED_BYTES;
@@ -179,6 +183,7 @@ void meta_save(struct kv *kv, const struct meta *meta)
 			     (meta->filetime.line.serial ? META_STEERED : 0) |
 			     (meta->history.era_ns ? META_DATED : 0) |
 			     (meta->has_catalog ? META_CATALOG : 0) |
+			     (meta->keeps_quotas ? META_KEEPS_QUOTAS : 0) |
 			     (meta->bounded ? META_BOUNDED : 0));
 	if (shifted) {
 		writer_u64le(&w, (uint64_t)meta->filetime.shift_ns);

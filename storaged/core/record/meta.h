@@ -44,8 +44,9 @@ struct meta {
 		hold_count; /* also ended ones, until nothing is left of them */
 	uint64_t traits;    /* that inodes may have (inode.h) */
 	struct meta_history history;
-	bool has_catalog; /* an object store is in use: objects/catalog.h */
-	bool bounded;	  /* the rules of bounds.h apply */
+	bool keeps_quotas; /* moments keep their limits: snapshot/undo.h */
+	bool has_catalog;  /* an object store is in use: objects/catalog.h */
+	bool bounded;	   /* the rules of bounds.h apply */
 	/* Quotas count the inodes below this number by those rules. */
 	uint64_t recounted_below;
 };

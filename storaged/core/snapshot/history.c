@@ -117,7 +117,7 @@ void history_begin(struct apply *a, struct undo_writer *writer)
 
 	if (history->due_ns && time_ns(a) > due_time_ns(history))
 		end_step(a, a->unslewed_before_ns);
-	undo_begin(writer, a->kv);
+	undo_begin(writer, a->kv, a->meta.keeps_quotas);
 	a->kv = &writer->kv;
 }
 
@@ -152,6 +152,12 @@ enum rfs_err history_date_moments(struct apply *a)
 	a->meta.history.era_ns = a->ts_ns;
 	mark_step(a, a->ts_ns);
 	return RFS_ERR_OK;
+}
+
+enum rfs_err history_keep_quotas(struct apply *a)
+{
+	a->meta.keeps_quotas = true;
+	return history_date_moments(a);
 }
 
 void history_follow_step(struct apply *a)

@@ -44,6 +44,8 @@ enum rfs_err history_set_window(struct apply *a);
 
 /* COMMAND_DATE_MOMENTS. Only the first one changes anything. */
 enum rfs_err history_date_moments(struct apply *a);
+/* COMMAND_KEEP_QUOTAS, likewise. */
+enum rfs_err history_keep_quotas(struct apply *a);
 
 /* Call after the command: it may have stepped cluster time. */
 void history_follow_step(struct apply *a);

@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "common/check.h"
+#include "storaged/core/record/quota_usage.h"
 
 #define TIME_BYTES KEYS_HEAD_BYTES /* with the letter, or the 0, before it */
 
@@ -45,7 +46,11 @@ static struct bytes list_key(struct undo_key *to, struct bytes key,
 
 bool undo_covers(struct bytes key)
 {
+	uint64_t quota;
+
 	switch (key.data[0]) {
+	case KEY_QUOTA:
+		return key_is_pair(key, KEY_QUOTA, QUOTA_USAGE_DIR, &quota);
 	case KEY_XATTR:
 	case KEY_COOKIE:
 	case KEY_NAME:
@@ -62,11 +67,13 @@ bool undo_covers(struct bytes key)
 bool undo_is_newer(struct bytes key, const struct moment *moment)
 {
 	const uint64_t number = key_first_number(key.data);
-	uint64_t cookie;
+	uint64_t cookie, quota;
 
 	/* Map 0 has extents only during chunkmap_move(). */
 	if (number == 0 || number >= moment->next_ino)
 		return true;
+	if (key_is_pair(key, KEY_QUOTA, number, &quota))
+		return quota > moment->index;
 	return key_is_pair(key, KEY_COOKIE, number, &cookie) &&
 	       (cookie & MACHINE_INDEX_MASK) >
 		       moment->index + QUERY_COOKIE_FIRST;
@@ -268,7 +275,8 @@ static enum rfs_err change(struct undo_writer *writer, struct bytes key,
 	struct undo_extent old;
 	struct key copy;
 
-	if (undo_covers(key)) {
+	if (undo_covers(key) &&
+	    (key.data[0] != KEY_QUOTA || (writer->keeps_quotas && !value))) {
 		writer->tree_changed = true;
 		key.data = memcpy(copy.data, key.data, key.bytes);
 		if (must_save(writer, key))
@@ -312,7 +320,7 @@ static enum rfs_err op_next(void *txn, struct bytes *found, struct bytes *value)
 	return kv_next(((struct undo_writer *)txn)->below, found, value);
 }
 
-void undo_begin(struct undo_writer *writer, struct kv *below)
+void undo_begin(struct undo_writer *writer, struct kv *below, bool keeps_quotas)
 {
 	static const struct kv_ops ops = {
 		.get = op_get,
@@ -324,6 +332,7 @@ void undo_begin(struct undo_writer *writer, struct kv *below)
 
 	writer->kv = (struct kv){.ops = &ops, .txn = writer};
 	writer->below = below;
+	writer->keeps_quotas = keeps_quotas;
 	writer->tree_changed = false;
 	writer->knows_newest = false;
 }

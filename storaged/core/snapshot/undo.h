@@ -5,6 +5,9 @@
  * shows the first undo record at or after its own time, and without one the
  * present record. A saved extent keeps its chunk (V2).
  *
+ * The record of a directory quota changes with each write, so it is saved only
+ * when it is erased. A moment shows its limits, but not its usage (V8).
+ *
  * Every function that takes a transaction moves its cursor.
  */
 #ifndef RAFTFS_STORAGED_CORE_SNAPSHOT_UNDO_H
@@ -17,6 +20,7 @@
 struct undo_writer {
 	struct kv kv;
 	struct kv *below;
+	bool keeps_quotas;
 	bool tree_changed;
 	bool knows_newest;
 	struct moment newest; /* all zero: there is none */
@@ -25,9 +29,11 @@ struct undo_writer {
 
 /* Write through writer->kv from now on. The newest moment is looked up at the
  * first change of the tree, and must stay the newest from then on. */
-void undo_begin(struct undo_writer *writer, struct kv *below);
+void undo_begin(struct undo_writer *writer, struct kv *below,
+		bool keeps_quotas);
 
-/* Inodes, names, extents, symbolic links and extended attributes. */
+/* Inodes, names, extents, symbolic links, extended attributes and directory
+ * quotas. */
 bool undo_covers(struct bytes key);
 
 /* Does such a key alone show that its record was made after the moment? Then it

@@ -286,6 +286,8 @@ static enum rfs_err set_dir(struct apply *a)
 	if (clears(a->command, err ? NULL : &ledger))
 		return err ? RFS_ERR_NODATA : clear_dir(a, &dir, &ledger);
 	if (!err) {
+		/* Moments keep the limits of an erased record (undo.h). */
+		quota_usage_erase(a->kv, &ledger);
 		set_limits(a, &ledger);
 		return RFS_ERR_OK;
 	}

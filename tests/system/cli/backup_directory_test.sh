@@ -71,6 +71,15 @@ setfacl -d -m u:9:rwx "$m/p" && quiet 1 restore --only /day "$disk" && quiet 1 r
 ok "a file comes back into a directory that is in use" $?
 rm -r "$m"/r? "$m/p/b"
 
+# --- quotas of a snapshot
+limits() { for dir in /p /p/sub; do on 1 quota list --json $dir | jq '.[0].bytes_max'; done | xargs; }
+quiet 1 quota set /p bytes=2000 && quiet 1 quota set /p/sub bytes=1000 && quiet 1 snapshot create s &&
+	quiet 1 quota set /p bytes=3000 && quiet 1 rm -r /p && quiet 1 snapshot restore s /p && cmp "$W/data" "$m/p/sub/data" &&
+	is "$(limits)" '2000 1000'
+ok "a snapshot gives directories their quotas back, also nested and exceeded ones" $?
+quiet 1 quota set /p bytes=4000 && touch "$m/p/new" && quiet 1 snapshot restore s /p && is "$(limits)" '4000 1000'
+ok "a quota that a directory has now stays" $?
+
 # --- a full disk
 quiet 1 backup schedule --keep 30 && head -c 1000000 /dev/urandom >"$m/large" && fill &&
 	refuses 'disk is full' on 1 backup schedule run && has '1f 2i 3i 4f 5i' && refuses 'disk is full' on 1 backup status

@@ -571,6 +571,7 @@ static const struct choice {
 	{COMMAND_REMOVE_SNAPSHOT, 3, draw_other},
 	{COMMAND_SET_WINDOW, 1, draw_other},
 	{COMMAND_DATE_MOMENTS, 1, draw_other},
+	{COMMAND_KEEP_QUOTAS, 1, draw_other},
 	{COMMAND_ADOPT_BOUNDS, 4, draw_other},
 	{COMMAND_SET_QUOTA, 3, draw_quota},
 	{COMMAND_CREATE, 10, draw_make},

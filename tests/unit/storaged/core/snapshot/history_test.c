@@ -14,6 +14,7 @@
 #include "common/pastino.h"
 #include "common/units.h"
 #include "storaged/core/record/keys.h"
+#include "storaged/core/record/quota_usage.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/snapshot/timetravel.h"
@@ -114,6 +115,18 @@ struct model {
 	uint32_t count;
 };
 
+static uint32_t sum_limits(struct kv *kv, uint64_t ino, uint32_t sum)
+{
+	struct quota_usage quota;
+	struct inode inode;
+
+	if (inode_load(kv, ino, &inode) || quota_usage_of(kv, &inode, &quota))
+		return sum;
+	const uint64_t limits[] = {quota.ino, quota.bytes_max, quota.files_max};
+
+	return crc32c(sum, limits, sizeof(limits));
+}
+
 static uint32_t sum_inode(struct kv *kv, uint64_t ino, uint32_t sum)
 {
 	struct conflicts_query q = {
@@ -138,6 +151,7 @@ static uint32_t sum_inode(struct kv *kv, uint64_t ino, uint32_t sum)
 /* Of all answers about a moment; tag 0: about the present. */
 static uint32_t sum_tree(struct testfs *fs, uint64_t tag)
 {
+	const bool keeps_quotas = meta_of(fs).keeps_quotas;
 	struct kv present = testfs_begin_read(fs), *kv;
 	struct past past;
 	uint32_t sum = 0;
@@ -148,6 +162,8 @@ static uint32_t sum_tree(struct testfs *fs, uint64_t tag)
 					   &kv),
 				 RFS_ERR_OK);
 		sum = sum_inode(kv, ino, sum);
+		if (keeps_quotas)
+			sum = sum_limits(kv, ino, sum);
 	}
 	testfs_end_read(fs);
 	return sum;
@@ -248,6 +264,15 @@ static void copy_back(struct model *m)
 	(void)testfs_apply(m->drawn.fs, &copy);
 }
 
+static void change_quota(struct model *m)
+{
+	struct command set = {.op = COMMAND_SET_QUOTA, .target = INODE_ROOT};
+
+	set.flags = below(m, 4) ? 0 : COMMAND_QUOTA_CLEAR;
+	set.size_bytes = 100000 + below(m, 1000);
+	(void)testfs_apply(m->drawn.fs, &set);
+}
+
 /* Drawn commands may end the session. */
 static bool reopen(struct testfs *fs)
 {
@@ -285,6 +310,8 @@ static void add_entry(struct model *m)
 			m->from_ns = fs->ts_ns;
 	} else if (choice < 11) {
 		copy_back(m);
+	} else if (choice < 16 && meta_of(fs).keeps_quotas) {
+		change_quota(m);
 	} else {
 		m->drawn.session = fs->session;
 		(void)testfs_apply_image(fs, image,
@@ -315,6 +342,29 @@ static void end_history(struct model *m)
 	testfs_end_read(fs);
 }
 
+/* A node of an earlier release must reach the same state. */
+static void quotas_are_not_kept_before_their_command(void **state)
+{
+	struct testfs *fs = testfs_new();
+	struct command set = {.op = COMMAND_SET_QUOTA,
+			      .target = INODE_ROOT,
+			      .size_bytes = 1000};
+	struct command again = set;
+	struct bytes key, value;
+
+	(void)state;
+	assert_int_equal(testfs_apply(fs, &set), RFS_ERR_OK);
+	snapshot(fs, "s");
+	assert_int_equal(testfs_apply(fs, &again), RFS_ERR_OK);
+	struct kv kv = testfs_begin_read(fs);
+
+	assert_int_equal(kv_seek(&kv, testfs_text("U"), &key, &value),
+			 RFS_ERR_OK);
+	assert_int_not_equal(key.data[0], KEY_UNDO);
+	testfs_end_read(fs);
+	testfs_free(fs);
+}
+
 static void play(uint64_t seed)
 {
 	struct testfs *fs = testfs_new();
@@ -323,6 +373,12 @@ static void play(uint64_t seed)
 	prng_seed(&m.drawn.prng, seed);
 	make_file(fs, "a", "first");
 	make_file(fs, "outside of the drawn names", "second");
+	if (seed % 4 == 0)
+		assert_int_equal(
+			testfs_apply(
+				fs,
+				&(struct command){.op = COMMAND_KEEP_QUOTAS}),
+			RFS_ERR_OK);
 	while (m.count < STEPS) {
 		fs->ts_ns += (int64_t)below(&m, 200) * NS_PER_MS;
 		add_entry(&m);
@@ -565,6 +621,7 @@ static void wrong_requests_change_nothing(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(quotas_are_not_kept_before_their_command),
 		cmocka_unit_test(moments_answer_as_the_present_did),
 		TEST(a_write_costs_more_only_while_there_are_moments),
 		TEST(a_deleted_file_comes_back_for_those_who_could_read_it),

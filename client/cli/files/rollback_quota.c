@@ -1,0 +1,76 @@
+/* Reads the earlier quota of a directory, and sets it again. */
+#include "client/cli/files/rollback_quota.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/output/quote.h"
+
+/* The limit of a quota that only keeps the arriving files out of an outer one.
+ * After an interruption, the next restore recognizes it. */
+#define INTERIM_FILES ((uint64_t)INT64_MAX)
+
+/* quota->ino 0: the directory counts for none. */
+static enum rfs_err read_quota(const struct handle *dir,
+			       struct raftfs_quota *quota)
+{
+	struct raftfs_quota *list = NULL;
+	size_t count = 0;
+	const enum rfs_err err =
+		raftfs_quotas(dir->fs, dir->attr.ino, &list, &count);
+
+	*quota = count > 0 ? list[0] : (struct raftfs_quota){.ino = 0};
+	free(list);
+	/* NOENT: an earlier release knows no quotas of the past. */
+	return err == RFS_ERR_NOENT ? RFS_ERR_OK : handle_error_of_cluster(err);
+}
+
+static bool is_forbidden(enum rfs_err err)
+{
+	return err == RFS_ERR_PERM || err == RFS_ERR_DENIED ||
+	       err == RFS_ERR_ACCESS || err == RFS_ERR_NOTSUP;
+}
+
+enum rfs_err rollback_quota_begin(const struct handle *then,
+				  const struct handle *now,
+				  struct raftfs_quota *due)
+{
+	const struct raftfs_quota interim = {.ino = now->attr.ino,
+					     .files_max = INTERIM_FILES};
+	struct raftfs_quota present;
+	enum rfs_err err = read_quota(then, due);
+
+	if (err != RFS_ERR_OK || due->ino == 0)
+		return err;
+	err = read_quota(now, &present);
+	const bool has_own = present.ino == interim.ino &&
+			     present.files_max != INTERIM_FILES;
+
+	due->ino = has_own ? 0 : interim.ino;
+	if (err != RFS_ERR_OK || has_own || present.ino == 0)
+		return err;
+	err = raftfs_set_quota(now->fs, &interim);
+	return is_forbidden(err) ? RFS_ERR_OK : handle_error_of_cluster(err);
+}
+
+enum rfs_err rollback_quota_end(struct raftfs *fs, const char *path,
+				const struct raftfs_quota *due)
+{
+	const enum rfs_err err = raftfs_set_quota(fs, due);
+
+	if (!is_forbidden(err))
+		return handle_error_of_cluster(err);
+	flockfile(stderr);
+	fputs("raftfs: a quota is not restored; as root on a node: raftfs "
+	      "quota set ",
+	      stderr);
+	quote_print(stderr, path);
+	if (due->bytes_max > 0)
+		fprintf(stderr, " bytes=%" PRIu64, due->bytes_max);
+	if (due->files_max > 0)
+		fprintf(stderr, " files=%" PRIu64, due->files_max);
+	fputc('\n', stderr);
+	funlockfile(stderr);
+	return RFS_ERR_OK;
+}

@@ -1,0 +1,21 @@
+/* Gives a directory that is restored from a snapshot the quota that it had.
+ *
+ * A quota that the directory has now stays. The limits are set after its files,
+ * which may exceed them. Any thread may call these functions.
+ */
+#ifndef RAFTFS_CLIENT_CLI_FILES_ROLLBACK_QUOTA_H
+#define RAFTFS_CLIENT_CLI_FILES_ROLLBACK_QUOTA_H
+
+#include "client/tree/handle.h"
+
+/* Call before the files. due->ino is 0 if there is nothing to restore. */
+RFS_MUST_USE enum rfs_err rollback_quota_begin(const struct handle *then,
+					       const struct handle *now,
+					       struct raftfs_quota *due);
+
+/* Call after them. A user who may not set quotas gets a message instead. */
+RFS_MUST_USE enum rfs_err rollback_quota_end(struct raftfs *fs,
+					     const char *path,
+					     const struct raftfs_quota *due);
+
+#endif
