@@ -61,6 +61,7 @@ _raftfs() {
 	_raftfs_target
 	case $prev in
 	--at)
+		[[ $command != restore ]] || return
 		_raftfs_snapshots
 		return
 		;;
@@ -100,11 +101,13 @@ _raftfs() {
 		;;
 	backup)
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
-		[[ $verb == verify ]] || mapfile -t -O ${#COMPREPLY[@]} \
-			COMPREPLY < <(compgen -W 'verify schedule --since' -- "$cur")
+		[[ -n $verb ]] || mapfile -t -O ${#COMPREPLY[@]} \
+			COMPREPLY < <(compgen -W 'list status verify schedule --since' -- "$cur")
+		[[ $verb != schedule ]] || mapfile -t -O ${#COMPREPLY[@]} \
+			COMPREPLY < <(compgen -W 'off run show' -- "$cur")
 		;;
 	restore)
-		if [[ $prev == --into ]]; then
+		if [[ $prev == --into || $prev == --only ]]; then
 			_raftfs_paths
 			return
 		fi

@@ -442,11 +442,11 @@ static const char *label_directory(const char *dir, int flags,
 	return failure;
 }
 
-/* A change of interval or count does not hide that the backups have stopped. */
+/* A command that names the directory begins anew: a backup is due at once. */
 static int store_plan(struct cli *cli, const DistributedFs__Schedules *plan,
-		      bool is_new, int64_t now_ns)
+		      bool begins, int64_t now_ns)
 {
-	int status = is_new ? note_run(cli, now_ns, NULL) : CLI_OK;
+	int status = begins ? note_run(cli, now_ns, NULL) : CLI_OK;
 
 	if (status == CLI_OK)
 		status = schedule_write(cli, SCHEDULES_BACKUP_PLAN, plan);
@@ -455,7 +455,7 @@ static int store_plan(struct cli *cli, const DistributedFs__Schedules *plan,
 	show_plan(cli, plan);
 	if (!cli->json)
 		printf("the newest %" PRIu32 " are kept; \"raftfs backup "
-					     "schedule run\" makes one now\n",
+		       "schedule run\" makes one now\n",
 		       plan->backup_keep);
 	return CLI_OK;
 }
@@ -473,12 +473,7 @@ static int change_plan(struct cli *cli, const struct schedule_survey *survey,
 	if (operand != NULL &&
 	    (plan.backup_dir = realpath(operand, dir)) == NULL)
 		return cli_fail_errno(operand);
-	const bool has_label = find_label(plan.backup_dir, &label);
-	const bool is_new = !has_label ||
-			    !is_here(&survey->nodes, old->backup_node) ||
-			    strcmp(plan.backup_dir, old->backup_dir) != 0;
-
-	if (!has_label)
+	if (!find_label(plan.backup_dir, &label))
 		label = (struct label){.keep = old->backup_keep
 						       ? old->backup_keep
 						       : DEFAULT_KEEP};
@@ -495,13 +490,13 @@ static int change_plan(struct cli *cli, const struct schedule_survey *survey,
 		backup_say("backup schedule", plan.backup_dir, failure);
 		return CLI_FAILED;
 	}
-	if (is_new)
+	if (!is_here(&survey->nodes, old->backup_node))
 		plan.backup_node = (char *)collect_name(&survey->nodes.node[0]);
 	if (options->every_ns > 0)
 		plan.backup_every_ns = options->every_ns;
 	if (plan.backup_every_ns <= 0)
 		plan.backup_every_ns = DEFAULT_EVERY_NS;
-	return store_plan(cli, &plan, is_new, survey->sum.now_ns);
+	return store_plan(cli, &plan, operand != NULL, survey->sum.now_ns);
 }
 
 int backup_schedule_set(struct cli *cli, const char *dir,
