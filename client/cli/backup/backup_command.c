@@ -1,6 +1,7 @@
 /* raftfs backup: its options and subcommands. */
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -152,6 +153,33 @@ static int verify(char **paths, size_t count)
 	return status;
 }
 
+/* A directory stands for its newest backup. */
+static int export_backup(char **from, size_t count, const char *to)
+{
+	struct backup_list_item *newest = NULL;
+	struct backup_list list;
+	struct stat file;
+	int status = CLI_FAILED;
+
+	if (count > 1 || stat(from[0], &file) != 0 || !S_ISDIR(file.st_mode))
+		return backup_export(from, count, to);
+	if (backup_list_read(&list, from, 1, BACKUP_LIST_ALL))
+		for (size_t i = 0; i < list.count; i++)
+			if (!backup_list_is_foreign(&list.items[i]))
+				newest = &list.items[i];
+	if (newest != NULL) {
+		char **chain = backup_list_chain(newest, &count);
+
+		fprintf(stderr, "backup export: from %s\n", newest->path);
+		status = backup_export(chain, count, to);
+		free(chain);
+	} else {
+		backup_say("backup export", from[0], "found no backups");
+	}
+	backup_list_free(&list);
+	return status;
+}
+
 static int refuse_option(const char *verb)
 {
 	return cli_usage("backup", "backup %s does not take that option", verb);
@@ -218,7 +246,7 @@ int command_backup(struct cli *cli, int argc, char **argv)
 		return verify(argv + 1, count);
 	if (exports)
 		return count >= 2
-			       ? backup_export(argv + 1, count - 1, argv[count])
+			       ? export_backup(argv + 1, count - 1, argv[count])
 			       : cli_usage("backup", "backup export: needs "
 						     "BACKUP and FILE");
 	if (lists)

@@ -204,6 +204,19 @@ void backup_list_free(struct backup_list *list)
 
 /* --- chains --- */
 
+char **backup_list_chain(const struct backup_list_item *item, size_t *count)
+{
+	*count = 1;
+	for (const struct backup_list_item *at = item->base; at; at = at->base)
+		++*count;
+	char **paths = calloc(*count, sizeof(*paths));
+
+	CHECK(paths != NULL);
+	for (size_t i = *count; item != NULL; item = item->base)
+		paths[--i] = item->path;
+	return paths;
+}
+
 size_t backup_list_chain_length(const struct backup_list_item *item)
 {
 	for (size_t length = 1;
@@ -243,7 +256,7 @@ static const char *state_of(const struct backup_list_item *item)
 
 static const char *kind_of(const struct backup_list_item *item)
 {
-	if (item->head.index == 0 && item->number == 0)
+	if (backup_list_is_foreign(item))
 		return "unknown";
 	return item->is_full ? "full" : "incremental";
 }

@@ -48,6 +48,16 @@ void backup_list_free(struct backup_list *list);
 /* Has a schedule given the file its name? */
 bool backup_list_is_scheduled(const char *path);
 
+/* An archive without a head and a number may be of another program. */
+static inline bool backup_list_is_foreign(const struct backup_list_item *item)
+{
+	return item->head.index == 0 && item->number == 0;
+}
+
+/* The paths of its bases, oldest first, and its own. The caller frees the
+ * array. */
+char **backup_list_chain(const struct backup_list_item *item, size_t *count);
+
 /* The number of files that a restore of this backup needs. 0: one of them is
  * missing, or is known to be damaged. */
 size_t backup_list_chain_length(const struct backup_list_item *item);

@@ -77,16 +77,10 @@ static int restore_files(struct cli *cli, char **paths, size_t count,
 static int restore_item(struct cli *cli, const struct backup_list_item *last,
 			const struct options *options)
 {
-	size_t count = 1;
+	size_t count;
+	char **paths = backup_list_chain(last, &count);
 
-	for (const struct backup_list_item *at = last->base; at; at = at->base)
-		count++;
-	char **paths = calloc(count, sizeof(*paths));
-
-	CHECK(paths != NULL);
 	fprintf(stderr, "restore: from %s\n", last->path);
-	for (size_t i = count; last != NULL; last = last->base)
-		paths[--i] = last->path;
 	const int status = restore_files(cli, paths, count, options);
 
 	free(paths);
@@ -161,7 +155,6 @@ static bool has_all_files(const struct backup_list_item *item)
 	return item->is_full && item->head.index != 0;
 }
 
-/* An archive that has neither a head nor a number may be of another program. */
 static int say_skipped(const struct backup_list *list,
 		       const struct backup_list_item *chosen, int64_t until_ns)
 {
@@ -169,8 +162,7 @@ static int say_skipped(const struct backup_list *list,
 
 	for (const struct backup_list_item *item = chosen + 1;
 	     item < list->items + list->count; item++) {
-		if (item->head.ts_ns > until_ns ||
-		    (item->head.index == 0 && item->number == 0))
+		if (item->head.ts_ns > until_ns || backup_list_is_foreign(item))
 			continue;
 		backup_say("restore", item->path,
 			   has_all_files(item) ? "newer, but NOT RESTORED: its "

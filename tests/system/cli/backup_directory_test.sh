@@ -25,6 +25,10 @@ plan() { on "$1" backup schedule --json | jq -r '"\(.node) \(.every_ns / 3600e9)
 rot() { # file text: changes a byte of that text, and keeps the file's time
 	touch -r "$1" "$W/time" && LC_ALL=C sed -i "s/$2/X${2#?}/" "$1" && touch -r "$W/time" "$1"
 }
+halt() { # N: a supervisor that init or join has started is no child, so stop does not wait for it
+	local pid=${supervisor_pid[$1]}
+	stop "$1" && wait_until 30 process_ended "$pid"
+}
 fill() { cat /dev/zero >>"$disk/ballast" 2>/dev/null; true; }
 
 # --- questions and settings
@@ -49,6 +53,8 @@ states() { on 1 backup list --json "$@" 2>/dev/null | jq -r '.[].state[:1]' | xa
 is "$(states)" 'r r r r r' && quiet 1 backup verify "$disk" && quiet 1 restore --into /r1 "$disk" &&
 	quiet 1 restore --into /r2 "$disk"/*.tar && is "$(cat "$m"/r[12]/day | xargs)" 'day-5 day-5'
 ok "a directory, or all its files, give the newest state" $?
+quiet 1 backup export "$disk" "$W/plain.tar" && is "$(tar -xOf "$W/plain.tar" tree/day)" day-5
+ok "so does its export" $?
 quiet 1 restore --at "$(on 1 backup list | awk '/000002-/ { print $1 }')" --into /r3 "$disk" && is "$(cat "$m/r3/day")" day-2 &&
 	refuses 'no backup up to' on 1 restore --at 2001-01-01 --into /r4 "$disk" && refuses 'not empty' on 1 restore "$disk"
 ok "a time of the list gives that backup" $?
@@ -98,8 +104,8 @@ ok "damage that shows before a removal stops it, and starts a new chain" $?
 
 # --- images
 files() { for i in $(seq "$2"); do echo "$1" | on 1 put - "/$1$i" || return 1; done; } # name count
-umount "$m" && stop 1 && cp -a "$W/n1/data" "$W/image" && start 1 && wait_until 30 shows 1 ^healthy status && files lost 3 && day 13 &&
-	stop 1 && rm -r "$W/n1/data" && mv "$W/image" "$W/n1/data" && start 1 && wait_until 30 shows 1 ^healthy status &&
+umount "$m" && halt 1 && cp -a "$W/n1/data" "$W/image" && start 1 && wait_until 30 on 1 mkdir -p /p && files lost 3 && day 13 &&
+	halt 1 && rm -r "$W/n1/data" && mv "$W/image" "$W/n1/data" && start 1 && wait_until 30 on 1 mkdir -p /p &&
 	files kept 20 && quiet 1 snapshot schedule daily=5 && day 14 &&
 	as_node 2 init && quiet 2 restore "$disk" && is "$(on 2 cat /kept1 /day | xargs)" 'kept day-14' && refuses . on 2 stat /lost1
 ok "after an image, the next backup has the present files" $?
@@ -109,8 +115,9 @@ shows 2 daily=5 snapshot schedule && shows 2 BACKUP_FAILING status && refuses 'a
 	mkdir "$disk/new" && quiet 2 backup schedule "$disk/new" && is "$(plan 2)" 'n2 2 3' && quiet 2 backup status
 ok "after a restore, snapshots go on, and backups ask for a directory" $?
 as_node 3 join 10.77.7.2 "$(on 2 invite -q)" && quiet 3 backup schedule "$disk/new" && wait_until 30 shows 2 ^n3 backup schedule &&
-	stop 3 && wait_until 30 shows 2 'stopped: this node does not answer' backup status
+	halt 3 && wait_until 30 shows 2 'stopped: this node does not answer' backup status
 ok "a schedule whose node is down is a fault at once" $?
-start 3 && wait_until 30 shows 2 ^healthy status && shows 3 'scheduled backups stop' leave &&
+start 3 && wait_until 30 on 3 mkdir -p /p && wait_until 30 on 2 backup status &&
+	shows 3 'scheduled backups stop' leave &&
 	wait_until 30 shows 2 'stopped: this node is no longer a member' status
 ok "so is one whose node has left, and leave says it" $?
