@@ -75,12 +75,19 @@ void listing_sort(struct listing *listing)
 enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
 			  struct listing *listing)
 {
+	*listing = (struct listing){.count = 0};
+	return listing_read_more(fs, ino, SIZE_MAX, listing);
+}
+
+enum rfs_err listing_read_more(struct raftfs *fs, uint64_t ino,
+			       size_t count_min, struct listing *listing)
+{
 	enum rfs_err err = RFS_ERR_OK;
-	uint64_t cookie = 0;
+	uint64_t cookie = listing->cookie;
 	bool end = false;
 
-	*listing = (struct listing){.count = 0};
-	while (!end && err == RFS_ERR_OK) {
+	listing_free(listing);
+	while (!end && listing->count < count_min && err == RFS_ERR_OK) {
 		struct raftfs_page page;
 
 		err = raftfs_readdir(fs, ino, cookie, true, &page);
@@ -97,6 +104,8 @@ enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
 		listing_free(listing);
 		return err;
 	}
+	listing->has_more = !end;
+	listing->cookie = cookie;
 	listing_sort(listing);
 	return RFS_ERR_OK;
 }

@@ -16,12 +16,19 @@ struct listing {
 	struct listing_entry *entries;
 	size_t count;
 	size_t room;
+	bool has_more; /* only after listing_read_more() */
+	uint64_t cookie;
 };
 
 /* Every entry with its attributes; version 0: only inode and type are known,
  * because this user may not search the directory. Freed by listing_free(). */
 RFS_MUST_USE enum rfs_err listing_read(struct raftfs *fs, uint64_t ino,
 				       struct listing *listing);
+/* Replace the entries by the next ones: the pages that reach count_min. Begin
+ * with a listing of zeros. */
+RFS_MUST_USE enum rfs_err listing_read_more(struct raftfs *fs, uint64_t ino,
+					    size_t count_min,
+					    struct listing *listing);
 void listing_free(struct listing *listing);
 
 /* For listings from elsewhere: add each name, then sort. */

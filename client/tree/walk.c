@@ -239,6 +239,14 @@ static void visit_next_name(struct walk *walk, struct walk_item *dir)
 	visit(walk, item, open_both(walk, item, seen));
 }
 
+/* walk_descend() has the directory run again, for its next names. */
+static void list_next_batch(struct walk *walk, struct walk_item *dir)
+{
+	dir->to_next = 0;
+	call(walk, dir, RFS_ERR_OK, walk_descend);
+	release(walk, dir);
+}
+
 static void run(void *ctx, struct pool_task *task)
 {
 	struct walk_item *item = (struct walk_item *)task;
@@ -248,6 +256,9 @@ static void run(void *ctx, struct pool_task *task)
 		walk->is_stopped = true;
 	if (walk->is_stopped)
 		release(walk, item);
+	else if (item->to_names.has_more &&
+		 item->to_next == item->to_names.count)
+		list_next_batch(walk, item);
 	else if (item->has_descended)
 		visit_next_name(walk, item);
 	else
@@ -292,7 +303,11 @@ enum rfs_err walk_descend(struct walk *walk, struct walk_item *item)
 	if (is_dir(&item->from))
 		err = item->from.ops->list(&item->from, names);
 	item->source_failed = err != RFS_ERR_OK;
-	if (err == RFS_ERR_OK && walk->verb->visits_extra && !item->is_new)
+	if (walk->verb->batch_names > 0)
+		err = handle_error_of_cluster(
+			listing_read_more(item->to.fs, item->to.attr.ino,
+					  walk->verb->batch_names, names));
+	else if (err == RFS_ERR_OK && walk->verb->visits_extra && !item->is_new)
 		err = list_target(item);
 	if (err != RFS_ERR_OK)
 		return err;

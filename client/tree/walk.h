@@ -49,6 +49,9 @@ struct walk;
 struct walk_verb {
 	unsigned int threads;
 	bool visits_extra; /* also the names that only the target has */
+	/* Not 0: list about so many names at a time. Only for one thread, and
+	 * one tree of the cluster. */
+	size_t batch_names;
 	enum rfs_err (*visit)(struct walk *walk, struct walk_item *item);
 	/* The rest may be NULL. In a walk of one tree, listed() may sort the
 	 * names, and take some out. */

@@ -102,7 +102,7 @@ _raftfs() {
 	backup)
 		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
 		[[ -n $verb ]] || mapfile -t -O ${#COMPREPLY[@]} \
-			COMPREPLY < <(compgen -W 'list status verify export schedule --since' -- "$cur")
+			COMPREPLY < <(compgen -W 'list status verify export schedule --compact --since' -- "$cur")
 		[[ $verb != schedule ]] || mapfile -t -O ${#COMPREPLY[@]} \
 			COMPREPLY < <(compgen -W 'off run show' -- "$cur")
 		;;

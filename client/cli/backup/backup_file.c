@@ -371,6 +371,7 @@ struct backup_in {
 	struct handle file;
 	char *path;
 	struct transfer *transfer;
+	bool sums_all;
 	struct backup_end end;
 	bool end_is_sound; /* the header of the last member, and the zeros */
 	uint64_t summed_bytes; /* from the start */
@@ -521,11 +522,10 @@ static void sum_up_to(struct backup_in *in, uint64_t offset)
 }
 
 /* A reader of some parts must not wait for the whole file. */
-static bool is_in_order(const struct backup_in *in, uint64_t offset)
+static void sum_before_read(struct backup_in *in, uint64_t offset)
 {
-	return offset < in->end.manifest_at &&
-	       (in->transfer != NULL ||
-		offset < in->summed_bytes + BUFFER_BYTES);
+	if (in->sums_all && offset < in->end.manifest_at)
+		sum_up_to(in, offset + 1);
 }
 
 static bool is_buffered(const struct backup_in *in, uint64_t offset)
@@ -536,8 +536,7 @@ static bool is_buffered(const struct backup_in *in, uint64_t offset)
 
 ssize_t backup_in_read(struct backup_in *in, uint64_t offset, const void **data)
 {
-	if (is_in_order(in, offset))
-		sum_up_to(in, offset + 1);
+	sum_before_read(in, offset);
 	if (!is_buffered(in, offset)) {
 		ssize_t got = fill(in, offset);
 
@@ -552,8 +551,7 @@ bool backup_in_copy(struct backup_in *in, uint64_t offset, void *data,
 		    size_t bytes)
 {
 	while (bytes > 0) {
-		if (in->transfer != NULL && is_in_order(in, offset))
-			sum_up_to(in, offset + 1);
+		sum_before_read(in, offset);
 		if (!is_buffered(in, offset))
 			return read_at(in->file.fd, data, bytes, offset);
 		const size_t at = offset - in->buffer_at;
@@ -604,8 +602,9 @@ FILE *backup_in_stream(struct backup_in *in, uint64_t offset, uint64_t bytes)
 	return file;
 }
 
-void backup_in_report_to(struct backup_in *in, struct transfer *transfer)
+void backup_in_sum_all(struct backup_in *in, struct transfer *transfer)
 {
+	in->sums_all = true;
 	in->transfer = transfer;
 }
 

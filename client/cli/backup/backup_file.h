@@ -95,9 +95,10 @@ bool backup_in_copy(struct backup_in *in, uint64_t offset, void *data,
 /* A stream of these bytes, which does not disturb other reads. */
 FILE *backup_in_stream(struct backup_in *in, uint64_t offset, uint64_t bytes);
 
-/* Count the bytes that the CRC has covered as progress. NULL: no more. */
+/* backup_in_is_sound() will follow, so reads also sum what they skip. Those
+ * bytes count as the progress of transfer, which may be NULL. */
 struct transfer;
-void backup_in_report_to(struct backup_in *in, struct transfer *transfer);
+void backup_in_sum_all(struct backup_in *in, struct transfer *transfer);
 
 /* Is every byte as it was written? Reads what has not been read in order. */
 bool backup_in_is_sound(struct backup_in *in);

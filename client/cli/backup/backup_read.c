@@ -15,9 +15,10 @@
 #include "common/check.h"
 #include "storaged/core/record/inode.h"
 
-#define THREADS	   16u
-#define ROOM	   32u /* pieces, each at most one window */
-#define HASH_BYTES (8u * RAFTFS_WINDOW_BYTES)
+#define THREADS	    16u
+#define ROOM	    32u /* pieces, each at most one window */
+#define BATCH_NAMES 1024u
+#define HASH_BYTES  (8u * RAFTFS_WINDOW_BYTES)
 /* Compaction gives an unchanged file other chunks, which later clones share. So
  * the extents of a larger file are always looked up. */
 #define SETTLED_MAX_BYTES (64u * 1024)
@@ -538,6 +539,7 @@ static void *plan_all(void *arg)
 {
 	static const struct walk_verb verb = {.threads = 1,
 					      .visits_extra = true,
+					      .batch_names = BATCH_NAMES,
 					      .visit = visit,
 					      .listed = listed};
 	struct backup_read *read = arg;
@@ -557,8 +559,10 @@ struct backup_read *backup_read_new(struct transfer *transfer,
 				    const struct manifest_head *head,
 				    struct scratch *map)
 {
-	static const struct walk_verb count = {
-		.threads = 1, .visits_extra = true, .visit = count_changed};
+	static const struct walk_verb count = {.threads = 1,
+					       .visits_extra = true,
+					       .batch_names = BATCH_NAMES,
+					       .visit = count_changed};
 	struct backup_read *read = must(calloc(1, sizeof(*read)));
 
 	read->transfer = transfer;

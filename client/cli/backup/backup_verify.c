@@ -85,7 +85,7 @@ static bool is_whole(const struct backup_set *one, struct check *check)
 	*check = (struct check){.in = in, .head = backup_set_head(one)};
 	transfer_begin(&transfer, NULL, "verify");
 	transfer.total_bytes = backup_in_end(in)->bytes;
-	backup_in_report_to(in, &transfer);
+	backup_in_sum_all(in, &transfer);
 	bool ok = check->head->is_compact
 			  ? check_spans(check)
 			  : tar_in_names(in, check_name, check) &&
@@ -96,7 +96,7 @@ static bool is_whole(const struct backup_set *one, struct check *check)
 			   "damaged; the content of every file is whole");
 		ok = false;
 	}
-	backup_in_report_to(in, NULL);
+	backup_in_sum_all(in, NULL);
 	transfer_fini(&transfer);
 	return ok && !check->lacks_files;
 }

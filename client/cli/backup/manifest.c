@@ -513,8 +513,8 @@ static char *read_line(FILE *in)
 	return line;
 }
 
-static enum rfs_err read_name(FILE *in, bool is_root, manifest_take *take,
-			      void *ctx)
+enum rfs_err manifest_read_name(FILE *in, bool is_root, manifest_take *take,
+				void *ctx)
 {
 	struct manifest_entry entry = {.path = NULL};
 	enum rfs_err err = RFS_ERR_CORRUPT;
@@ -530,10 +530,10 @@ static enum rfs_err read_name(FILE *in, bool is_root, manifest_take *take,
 
 static enum rfs_err read_names(FILE *in, manifest_take *take, void *ctx)
 {
-	enum rfs_err err = read_name(in, true, take, ctx);
+	enum rfs_err err = manifest_read_name(in, true, take, ctx);
 
 	while (err == RFS_ERR_OK && ungetc(getc(in), in) != EOF)
-		err = read_name(in, false, take, ctx);
+		err = manifest_read_name(in, false, take, ctx);
 	return ferror(in) ? RFS_ERR_CORRUPT : err;
 }
 

@@ -146,6 +146,10 @@ bool manifest_add(void *manifest, struct manifest_entry *entry);
 RFS_MUST_USE enum rfs_err manifest_read(FILE *in, struct manifest *manifest,
 					manifest_take *take, void *ctx);
 
+/* The next line of names. */
+RFS_MUST_USE enum rfs_err manifest_read_name(FILE *in, bool is_root,
+					     manifest_take *take, void *ctx);
+
 /* One line without its end, which is changed. Free the entry in either case. */
 bool manifest_parse_line(char *line, struct manifest_entry *entry);
 /* A restore relies on this: a path never leaves the target directory. */

@@ -15,7 +15,9 @@
 struct restore {
 	struct transfer transfer;
 	struct restore_target target;
-	struct restore_tree tree;
+	struct restore_part part;
+	struct restore_tree tree; /* without the loose files */
+	struct restore_content *content;
 	struct maker *maker;
 	struct restore_content_size size;
 };
@@ -37,10 +39,10 @@ static void make_dirs(struct restore *restore)
 	maker_wait(restore->maker);
 }
 
-static void find_made(struct restore *restore)
+static void find_made(struct restore *restore, const struct restore_tree *tree)
 {
-	for (size_t i = 0; i < restore->tree.count; i++) {
-		struct restore_node *node = &restore->tree.nodes[i];
+	for (size_t i = 0; i < tree->count; i++) {
+		struct restore_node *node = &tree->nodes[i];
 
 		if (!node->entry->again && !S_ISDIR(node->entry->attr.mode))
 			maker_find(restore->maker, node);
@@ -48,10 +50,10 @@ static void find_made(struct restore *restore)
 	maker_wait(restore->maker);
 }
 
-static void make_plain(struct restore *restore)
+static void make_plain(struct restore *restore, const struct restore_tree *tree)
 {
-	for (size_t i = 0; i < restore->tree.count; i++) {
-		struct restore_node *node = &restore->tree.nodes[i];
+	for (size_t i = 0; i < tree->count; i++) {
+		struct restore_node *node = &tree->nodes[i];
 		const struct manifest_entry *entry = node->entry;
 
 		if (!entry->again && !S_ISDIR(entry->attr.mode) &&
@@ -94,15 +96,65 @@ static void finish_dirs(struct restore *restore)
 
 /* --- contents --- */
 
-/* A plain backup is read in order, so its CRC costs little more. */
-static void make_contents(struct restore *restore, const struct backup_set *set)
+static bool take_batch(struct restore *restore, const struct restore_tree *tree)
 {
-	if (!restore_content_make(set, &restore->tree, restore->maker,
-				  &restore->transfer) ||
-	    restore->target.part.ino != 0 || backup_set_head(set)->is_compact)
-		return;
-	for (size_t i = 0; i < set->count; i++)
+	if (restore->maker == NULL) {
+		restore_content_measure(restore->content, tree, &restore->size);
+		return true;
+	}
+	if (restore->target.found == RESTORE_FILLING)
+		find_made(restore, tree);
+	make_plain(restore, tree);
+	restore_content_make(restore->content, tree);
+	return !maker_has_stopped(restore->maker);
+}
+
+/* Make all files, or measure them while there is no maker. */
+static enum rfs_err take_files(struct restore *restore,
+			       const struct backup_set *set)
+{
+	uint64_t left_count = restore->part.loose_count;
+	enum rfs_err err = RFS_ERR_OK;
+	bool goes_on = true;
+
+	restore->content =
+		restore_content_new(set, restore->maker, &restore->transfer);
+	while (goes_on && left_count > 0) {
+		struct restore_tree tree = {.count = 0};
+		struct manifest batch;
+
+		err = restore_part_read_batch(&restore->part, left_count,
+					      &batch);
+		if (err == RFS_ERR_OK)
+			err = restore_tree_new_batch(&batch, &restore->tree,
+						     &tree);
+		goes_on = err == RFS_ERR_OK && take_batch(restore, &tree);
+		left_count -= batch.count;
+		restore_tree_free(&tree);
+		manifest_free(&batch);
+	}
+	if (goes_on)
+		take_batch(restore, &restore->tree);
+	restore_content_free(restore->content);
+	return err;
+}
+
+/* A plain backup is read in order, so its CRC costs little more. */
+static void make_files(struct restore *restore, const struct backup_set *set)
+{
+	const bool checks_all =
+		restore->part.ino == 0 && !backup_set_head(set)->is_compact;
+
+	for (size_t i = 0; checks_all && i < set->count; i++)
+		backup_in_sum_all(set->files[i], NULL);
+	const enum rfs_err err = take_files(restore, set);
+
+	if (err != RFS_ERR_OK)
+		transfer_fail(&restore->transfer, "the list of files", err);
+	maker_note_error(restore->maker, err);
+	for (size_t i = 0; checks_all && i < set->count; i++)
 		if (!maker_has_stopped(restore->maker) &&
+		    restore->transfer.status == CLI_OK &&
 		    !backup_in_is_sound(set->files[i]))
 			backup_say("restore", backup_in_path(set->files[i]),
 				   "damaged, but only in parts that are not "
@@ -124,7 +176,7 @@ static bool has_room(struct cli *cli, const struct restore *restore,
 			return true;
 		ino = exists ? place.file.attr.ino : place.dir.attr.ino;
 	}
-	return restore_content_fits(cli, ino, &restore->tree, restore->size);
+	return restore_content_fits(cli, ino, restore->size);
 }
 
 /* --- the command --- */
@@ -134,10 +186,7 @@ static void fill(struct restore *restore, const struct backup_set *set)
 	const struct manifest_head *last = &set->manifests[set->count - 1].head;
 
 	make_dirs(restore);
-	if (restore->target.found == RESTORE_FILLING)
-		find_made(restore);
-	make_plain(restore);
-	make_contents(restore, set);
+	make_files(restore, set);
 	make_links(restore);
 	finish_dirs(restore);
 	if (!maker_has_stopped(restore->maker))
@@ -191,7 +240,7 @@ static int run_restore(struct cli *cli, struct restore *restore,
 	char when[BACKUP_WHEN_BYTES];
 
 	transfer_begin(&restore->transfer, cli, "restore");
-	restore->transfer.report.found_files = last->count;
+	restore->transfer.report.found_files = restore->size.name_count;
 	restore->transfer.total_bytes = restore->size.unique_bytes;
 	restore->tree.nodes[0].ino = restore->target.dir.attr.ino;
 	restore->maker = maker_new(&restore->transfer,
@@ -216,16 +265,16 @@ int restore_into(struct cli *cli, const struct backup_set *set,
 		 struct restore_part part, const char *path)
 {
 	const struct manifest *last = &set->manifests[set->count - 1];
-	struct restore restore = {.maker = NULL};
+	struct restore restore = {.part = part};
 	enum rfs_err err = restore_tree_new(last, &restore.tree);
 	int status = CLI_FAILED;
 
+	if (err == RFS_ERR_OK)
+		err = take_files(&restore, set);
 	if (err != RFS_ERR_OK)
 		status = cli_fail(backup_in_path(set->files[set->count - 1]),
 				  err);
-	else
-		restore.size = restore_content_measure(set, &restore.tree);
-	if (err == RFS_ERR_OK && has_room(cli, &restore, part, path))
+	else if (has_room(cli, &restore, part, path))
 		status = restore_target_open(cli, path, last, part,
 					     &restore.target);
 	if (status == CLI_OK)

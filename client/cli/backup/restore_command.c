@@ -39,17 +39,14 @@ static int restore_set(struct cli *cli, struct backup_set *set,
 	const char *into = options->into;
 	const size_t last = set->count - 1;
 	struct restore_part part;
+	const enum rfs_err err = restore_part_load(set, only, &part);
 
-	if (!backup_set_load_inventory(set) ||
-	    !backup_set_walk(set, manifest_add, &set->manifests[last]))
-		return CLI_FAILED;
-	if (restore_part_cut(&set->manifests[last], only, &part) !=
-	    RFS_ERR_OK) {
+	if (err == RFS_ERR_NOENT)
 		backup_say(backup_in_path(set->files[last]), only,
 			   "not in this backup; --at chooses an earlier one, "
 			   "see: raftfs backup list");
+	if (err != RFS_ERR_OK)
 		return CLI_FAILED;
-	}
 	char *place = strdup(only);
 	int status = cli->fs != NULL ? CLI_OK : cli_open(cli);
 
@@ -59,6 +56,7 @@ static int restore_set(struct cli *cli, struct backup_set *set,
 	if (status == CLI_OK)
 		status = restore_into(cli, set, part, into);
 	free(place);
+	fclose(part.loose);
 	return status;
 }
 

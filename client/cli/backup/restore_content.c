@@ -15,21 +15,23 @@
 /* The holes of a smaller file are not worth a read of its tar header. */
 #define HOLES_MIN_BYTES (64u * 1024)
 
-struct filling {
+struct restore_content {
 	const struct backup_set *set;
 	const struct restore_tree *tree;
 	struct backup_content *reader;
 	struct maker *maker; /* NULL: the data is only counted */
 	struct transfer *transfer;
 	enum inventory_spans table;
-	size_t settled_count; /* so many contents are made, or have failed */
-	bool failed;
+	/* Contents are numbered across all trees. */
+	size_t first_number;
+	size_t settled_count; /* so many are made, or have failed */
+	uint64_t *inos; /* of those; 0: not made, or this user cannot read it */
 };
 
 /* A content on its way into a file, one window at a time. */
 struct content {
-	struct filling *filling;
-	size_t position; /* in tree->contents */
+	struct restore_content *filling;
+	size_t number;
 	struct restore_node *node;
 	struct raftfs_copy *shares; /* by offset; from_ino 0: of this file */
 	size_t share_count, share_room;
@@ -67,23 +69,35 @@ static void add_share(struct content *content, struct raftfs_copy share)
 	content->shares[content->share_count++] = share;
 }
 
+static void settle(struct restore_content *filling, size_t count)
+{
+	const bool is_root = filling->transfer->cli->who.uid == 0;
+
+	maker_wait(filling->maker);
+	for (size_t i = filling->settled_count; i < count; i++) {
+		const struct restore_node *node =
+			filling->tree->contents[i - filling->first_number];
+
+		filling->inos[i] = is_root || (node->entry->attr.mode & S_IRUSR)
+					   ? node->ino
+					   : 0;
+	}
+	filling->settled_count = count;
+}
+
 /* False: the file that was to hold the span is not there, or is unreadable. */
 static bool find_source(const struct content *content,
 			const struct inventory_span *span, uint64_t *ino)
 {
-	struct filling *filling = content->filling;
-	const struct restore_node *source = filling->tree->contents[span->file];
+	struct restore_content *filling = content->filling;
 
 	*ino = 0;
-	if (filling->maker == NULL || source == content->node)
+	if (filling->maker == NULL || span->file == content->number)
 		return true;
-	if (!source->seen && span->file >= filling->settled_count) {
-		maker_wait(filling->maker);
-		filling->settled_count = content->position;
-	}
-	*ino = source->ino;
-	return *ino != 0 && (filling->transfer->cli->who.uid == 0 ||
-			     (source->entry->attr.mode & S_IRUSR) != 0);
+	if (span->file >= filling->settled_count)
+		settle(filling, content->number);
+	*ino = filling->inos[span->file];
+	return *ino != 0;
 }
 
 static void plan_extent(struct content *content, struct view_extent rest)
@@ -98,7 +112,7 @@ static void plan_extent(struct content *content, struct view_extent rest)
 		struct view_extent part;
 
 		if (!inventory_cut(map, table, &rest, &part, &span)) {
-			span.file = content->position;
+			span.file = content->number;
 			span.at = part.offset;
 			inventory_add_span(map, table, &span);
 		} else if (find_source(content, &span, &share.from_ino)) {
@@ -114,10 +128,10 @@ static void plan_extent(struct content *content, struct view_extent rest)
 }
 
 /* The caller frees the shares. */
-static struct content plan(struct filling *filling, size_t position)
+static struct content plan(struct restore_content *filling, size_t position)
 {
 	struct content content = {.filling = filling,
-				  .position = position,
+				  .number = filling->first_number + position,
 				  .node = filling->tree->contents[position]};
 	const struct raftfs_attr *attr = &content.node->entry->attr;
 	struct view_extent extent = {.bytes = 0};
@@ -251,7 +265,7 @@ static bool take_data(void *ctx, uint64_t offset, const void *from,
 	return !maker_has_stopped(content->filling->maker);
 }
 
-static const char *make_file(struct filling *filling, size_t position)
+static const char *make_file(struct restore_content *filling, size_t position)
 {
 	struct content content = plan(filling, position);
 	const struct manifest_entry *entry = content.node->entry;
@@ -288,7 +302,7 @@ static bool add_bytes(void *ctx, uint64_t offset, const void *data,
 	return true;
 }
 
-static uint64_t data_bytes_of(const struct filling *filling,
+static uint64_t data_bytes_of(const struct restore_content *filling,
 			      const struct manifest_entry *entry)
 {
 	struct view_extent extent = {.bytes = 0};
@@ -306,7 +320,7 @@ static uint64_t data_bytes_of(const struct filling *filling,
 }
 
 /* Note the ranges of a content as if it was made. */
-static void count(struct filling *filling, size_t position,
+static void count(struct restore_content *filling, size_t position,
 		  struct restore_content_size *size)
 {
 	const struct content content = plan(filling, position);
@@ -317,19 +331,15 @@ static void count(struct filling *filling, size_t position,
 	free(content.shares);
 }
 
-struct restore_content_size
-restore_content_measure(const struct backup_set *set,
-			const struct restore_tree *tree)
+void restore_content_measure(struct restore_content *filling,
+			     const struct restore_tree *tree,
+			     struct restore_content_size *size)
 {
-	struct filling filling = {set, tree, backup_content_new(set),
-				  .table = INVENTORY_COUNTED};
-	struct restore_content_size size = {0, 0};
-
+	filling->tree = tree;
+	size->name_count += tree->count;
 	for (size_t i = 0; i < tree->content_count; i++)
 		if (tree->contents[i]->entry->from != MANIFEST_NOT_SAVED)
-			count(&filling, i, &size);
-	backup_content_free(filling.reader);
-	return size;
+			count(filling, i, size);
 }
 
 static bool has_room(uint64_t bytes, uint64_t free_bytes, const char *where,
@@ -348,7 +358,6 @@ static bool has_room(uint64_t bytes, uint64_t free_bytes, const char *where,
 }
 
 bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
-			  const struct restore_tree *tree,
 			  struct restore_content_size size)
 {
 	struct raftfs_space disks, quota;
@@ -362,7 +371,7 @@ bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
 	const bool quota_is_tighter = quota.total_bytes != disks.total_bytes &&
 				      quota.free_bytes < disks.free_bytes;
 
-	return has_room(size.unique_bytes + tree->count * NAME_BYTES,
+	return has_room(size.unique_bytes + size.name_count * NAME_BYTES,
 			disks.free_bytes, "the cluster",
 			"remove files, or use larger disks") &&
 	       (!quota_is_tighter ||
@@ -373,7 +382,7 @@ bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
 
 /* --- all files --- */
 
-static void make_or_report(struct filling *filling, size_t position)
+static void make_or_report(struct restore_content *filling, size_t position)
 {
 	const struct manifest_entry *entry =
 		filling->tree->contents[position]->entry;
@@ -388,32 +397,56 @@ static void make_or_report(struct filling *filling, size_t position)
 	backup_say(is_saved ? backup_content_path(filling->reader) : "restore",
 		   entry->path, text);
 	atomic_store(&filling->transfer->status, CLI_FAILED);
-	filling->failed |= is_saved;
 }
 
-bool restore_content_make(const struct backup_set *set,
-			  const struct restore_tree *tree, struct maker *maker,
-			  struct transfer *transfer)
+/* The files of an interrupted run are shared too. */
+void restore_content_make(struct restore_content *filling,
+			  const struct restore_tree *tree)
 {
-	struct filling filling = {set,	 tree,	   backup_content_new(set),
-				  maker, transfer, .table = INVENTORY_RESTORED};
-	struct restore_content_size earlier = {0, 0};
+	const size_t end = filling->first_number + tree->content_count;
+	uint64_t *total_bytes = &filling->transfer->total_bytes;
 
-	/* The files of an interrupted run are shared too. */
-	for (size_t i = 0; i < tree->content_count; i++) {
+	filling->tree = tree;
+	filling->inos =
+		reallocarray(filling->inos, end + 1, sizeof(*filling->inos));
+	CHECK(filling->inos != NULL);
+	for (size_t i = 0;
+	     i < tree->content_count && !maker_has_stopped(filling->maker);
+	     i++) {
 		const struct restore_node *node = tree->contents[i];
+		struct restore_content_size earlier = {.data_bytes = 0};
 
-		if (node->seen && node->ino != 0 &&
-		    node->entry->from != MANIFEST_NOT_SAVED)
-			count(&filling, i, &earlier);
+		if (!node->seen && node->parent->ino != 0)
+			make_or_report(filling, i);
+		else if (node->ino != 0 &&
+			 node->entry->from != MANIFEST_NOT_SAVED)
+			count(filling, i, &earlier);
+		*total_bytes -= MIN(*total_bytes, earlier.unique_bytes);
 	}
-	transfer->total_bytes -=
-		MIN(transfer->total_bytes, earlier.unique_bytes);
-	for (size_t i = 0; i < tree->content_count && !maker_has_stopped(maker);
-	     i++)
-		if (!tree->contents[i]->seen &&
-		    tree->contents[i]->parent->ino != 0)
-			make_or_report(&filling, i);
-	backup_content_free(filling.reader);
-	return !filling.failed;
+	settle(filling, end);
+	filling->first_number = end;
+}
+
+struct restore_content *restore_content_new(const struct backup_set *set,
+					    struct maker *maker,
+					    struct transfer *transfer)
+{
+	struct restore_content *filling = malloc(sizeof(*filling));
+
+	CHECK(filling != NULL);
+	*filling = (struct restore_content){
+		.set = set,
+		.reader = backup_content_new(set),
+		.maker = maker,
+		.transfer = transfer,
+		.table =
+			maker != NULL ? INVENTORY_RESTORED : INVENTORY_COUNTED};
+	return filling;
+}
+
+void restore_content_free(struct restore_content *filling)
+{
+	backup_content_free(filling->reader);
+	free(filling->inos);
+	free(filling);
 }

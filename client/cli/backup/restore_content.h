@@ -9,23 +9,31 @@
 struct restore_content_size {
 	uint64_t data_bytes;   /* of all files, as quotas count them */
 	uint64_t unique_bytes; /* shared data counts once */
+	uint64_t name_count;
 };
 
-/* Once for each set, which is loaded. */
-struct restore_content_size
-restore_content_measure(const struct backup_set *set,
-			const struct restore_tree *tree);
+struct restore_content;
 
-/* Do the disks and the quota of this directory have room for the tree? False:
- * the lack is reported. */
+/* One pass over the files of a loaded set. Without a maker it can only measure.
+ * A set allows one pass of each kind. All arguments are borrowed. */
+struct restore_content *restore_content_new(const struct backup_set *set,
+					    struct maker *maker,
+					    struct transfer *transfer);
+void restore_content_free(struct restore_content *filling);
+
+/* Add the next files to *size. */
+void restore_content_measure(struct restore_content *filling,
+			     const struct restore_tree *tree,
+			     struct restore_content_size *size);
+
+/* Do the disks and the quota of this directory have room? False: the lack is
+ * reported. */
 bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
-			  const struct restore_tree *tree,
 			  struct restore_content_size size);
 
-/* Make the files of tree->contents that were not seen. Their directories exist.
- * False: some are damaged in the backup, and were named. */
-bool restore_content_make(const struct backup_set *set,
-			  const struct restore_tree *tree, struct maker *maker,
-			  struct transfer *transfer);
+/* Make the files of tree->contents that were not seen, and wait for them. Their
+ * directories exist. Damaged ones are named. */
+void restore_content_make(struct restore_content *filling,
+			  const struct restore_tree *tree);
 
 #endif

@@ -16,7 +16,7 @@
 #include "common/check.h"
 
 #define THREADS 32u
-#define ROOM	96u /* tasks, each with at most one window of data */
+#define ROOM	48u /* tasks, each with at most one window of data */
 
 struct maker {
 	struct transfer *transfer;

@@ -5,7 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/backup/backup.h"
+#include "client/cli/backup/scratch.h"
 #include "common/check.h"
+
+#define BATCH_BYTES (4 << 20) /* of text */
 
 /* The path as a manifest has it, but "" for the root. The caller frees it. */
 static char *normalize(const char *path)
@@ -98,8 +102,8 @@ static void cut_settings(struct manifest_settings *settings)
 static struct restore_part cut(struct manifest *manifest,
 			       struct manifest_entry *named, const char *top)
 {
-	const struct restore_part part = {named->attr.ino,
-					  !S_ISDIR(named->attr.mode)};
+	const struct restore_part part = {
+		.ino = named->attr.ino, .is_file = !S_ISDIR(named->attr.mode)};
 	const char *end = part.is_file ? strrchr(top, '/') : strchr(top, '\0');
 	const size_t prefix_bytes = end != NULL ? (size_t)(end - top) + 1 : 0;
 	size_t count = 1;
@@ -126,10 +130,9 @@ static struct restore_part cut(struct manifest *manifest,
 	return part;
 }
 
-enum rfs_err restore_part_cut(struct manifest *manifest, const char *path,
-			      struct restore_part *part)
+static enum rfs_err cut_at(struct manifest *manifest, const char *top,
+			   struct restore_part *part)
 {
-	char *top = normalize(path);
 	bool is_found = top[0] == '\0';
 
 	if (is_found)
@@ -139,6 +142,83 @@ enum rfs_err restore_part_cut(struct manifest *manifest, const char *path,
 		if (is_found)
 			*part = cut(manifest, &manifest->entries[i], top);
 	}
-	free(top);
 	return is_found ? RFS_ERR_OK : RFS_ERR_NOENT;
+}
+
+struct loading {
+	struct manifest *kept;
+	char *top;
+	FILE *loose;
+	uint64_t loose_count;
+};
+
+static bool sort_name(void *ctx, struct manifest_entry *entry)
+{
+	struct loading *loading = ctx;
+	const size_t top_bytes = strlen(loading->top);
+	struct manifest_entry below = *entry;
+
+	if (entry->again || S_ISDIR(entry->attr.mode) ||
+	    entry->attr.nlink > 1 || strcmp(entry->path, loading->top) == 0)
+		return manifest_add(loading->kept, entry);
+	if (top_bytes > 0 && !is_inside(entry, loading->top))
+		return true;
+	below.path += top_bytes + (top_bytes > 0);
+	manifest_write(loading->loose, &below);
+	loading->loose_count++;
+	return true;
+}
+
+static bool load_names(struct backup_set *set, struct loading *loading)
+{
+	if (!backup_set_load_inventory(set) ||
+	    !backup_set_walk(set, sort_name, loading))
+		return false;
+	if (fflush(loading->loose) == 0 && !ferror(loading->loose))
+		return true;
+	scratch_say(errno);
+	return false;
+}
+
+enum rfs_err restore_part_load(struct backup_set *set, const char *path,
+			       struct restore_part *part)
+{
+	struct loading loading = {.kept = &set->manifests[set->count - 1],
+				  .loose = scratch_open_file()};
+
+	if (loading.loose == NULL)
+		return RFS_ERR_IO;
+	loading.top = normalize(path);
+	const enum rfs_err err =
+		load_names(set, &loading)
+			? cut_at(loading.kept, loading.top, part)
+			: RFS_ERR_IO;
+
+	free(loading.top);
+	if (err != RFS_ERR_OK) {
+		fclose(loading.loose);
+		return err;
+	}
+	part->loose = loading.loose;
+	part->loose_count = loading.loose_count;
+	return RFS_ERR_OK;
+}
+
+enum rfs_err restore_part_read_batch(const struct restore_part *part,
+				     uint64_t left_count,
+				     struct manifest *batch)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	*batch = (struct manifest){.count = 0};
+	if (left_count == part->loose_count &&
+	    fseeko(part->loose, 0, SEEK_SET) != 0)
+		return RFS_ERR_IO;
+	const off_t end = ftello(part->loose) + BATCH_BYTES;
+
+	while (err == RFS_ERR_OK && batch->count < left_count &&
+	       ftello(part->loose) < end)
+		err = manifest_read_name(part->loose, false, manifest_add,
+					 batch);
+	return err;
 }

@@ -68,11 +68,12 @@ static uint32_t depth_of(const char *path)
 }
 
 /* Neighbours mostly have one parent: look at the last one first. */
-static enum rfs_err find_parents(struct restore_tree *tree)
+static enum rfs_err find_parents(const struct restore_tree *frame,
+				 struct restore_tree *tree)
 {
-	struct restore_node *last = &tree->nodes[0];
+	struct restore_node *last = &frame->nodes[0];
 
-	for (size_t i = 1; i < tree->count; i++) {
+	for (size_t i = tree == frame ? 1 : 0; i < tree->count; i++) {
 		struct restore_node *node = &tree->nodes[i];
 		const char *path = node->entry->path;
 		const char *slash = strrchr(path, '/');
@@ -80,7 +81,7 @@ static enum rfs_err find_parents(struct restore_tree *tree)
 
 		node->name = slash != NULL ? slash + 1 : path;
 		if (slash == NULL) {
-			node->parent = &tree->nodes[0];
+			node->parent = &frame->nodes[0];
 			continue;
 		}
 		if (strncmp(last->entry->path, path, bytes) != 0 ||
@@ -90,7 +91,8 @@ static enum rfs_err find_parents(struct restore_tree *tree)
 
 			if (dir.path == NULL)
 				return RFS_ERR_NOMEM;
-			last = find(tree->dirs, tree->dir_count, &dir, by_path);
+			last = find(frame->dirs_by_path, frame->dir_count, &dir,
+				    by_path);
 			free(dir.path);
 			if (last == NULL)
 				return RFS_ERR_CORRUPT;
@@ -130,13 +132,22 @@ static enum rfs_err find_first_names(struct restore_tree *tree)
 enum rfs_err restore_tree_new(const struct manifest *manifest,
 			      struct restore_tree *tree)
 {
+	return restore_tree_new_batch(manifest, tree, tree);
+}
+
+enum rfs_err restore_tree_new_batch(const struct manifest *manifest,
+				    const struct restore_tree *frame,
+				    struct restore_tree *tree)
+{
 	const size_t pointer = sizeof(struct restore_node *);
 
 	*tree = (struct restore_tree){.count = manifest->count};
 	tree->nodes = calloc(tree->count, sizeof(*tree->nodes));
 	tree->dirs = calloc(tree->count, pointer);
+	tree->dirs_by_path = calloc(tree->count, pointer);
 	tree->contents = calloc(tree->count, pointer);
-	if (tree->nodes == NULL || tree->dirs == NULL || tree->contents == NULL)
+	if (tree->nodes == NULL || tree->dirs == NULL ||
+	    tree->dirs_by_path == NULL || tree->contents == NULL)
 		return RFS_ERR_NOMEM;
 	for (size_t i = 0; i < tree->count; i++) {
 		struct restore_node *node = &tree->nodes[i];
@@ -149,8 +160,9 @@ enum rfs_err restore_tree_new(const struct manifest *manifest,
 			tree->contents[tree->content_count++] = node;
 	}
 	qsort(tree->dirs, tree->dir_count, pointer, by_path);
+	memcpy(tree->dirs_by_path, tree->dirs, tree->dir_count * pointer);
 	qsort(tree->contents, tree->content_count, pointer, by_content);
-	enum rfs_err err = find_parents(tree);
+	enum rfs_err err = find_parents(frame, tree);
 
 	if (err == RFS_ERR_OK)
 		err = find_first_names(tree);
@@ -162,6 +174,7 @@ void restore_tree_free(struct restore_tree *tree)
 {
 	free(tree->nodes);
 	free(tree->dirs);
+	free(tree->dirs_by_path);
 	free(tree->contents);
 	*tree = (struct restore_tree){.count = 0};
 }

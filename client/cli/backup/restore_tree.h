@@ -19,6 +19,7 @@ struct restore_tree {
 	struct restore_node *nodes; /* as in the manifest; the root first */
 	size_t count;
 	struct restore_node **dirs; /* by depth */
+	struct restore_node **dirs_by_path;
 	size_t dir_count;
 	struct restore_node **contents; /* files that have one, by place */
 	size_t content_count;
@@ -27,6 +28,11 @@ struct restore_tree {
 /* manifest is borrowed. CORRUPT: a name without its directory; NOMEM. */
 RFS_MUST_USE enum rfs_err restore_tree_new(const struct manifest *manifest,
 					   struct restore_tree *tree);
+/* The same for further files in the directories of `frame`. It has no root. */
+RFS_MUST_USE enum rfs_err
+restore_tree_new_batch(const struct manifest *manifest,
+		       const struct restore_tree *frame,
+		       struct restore_tree *tree);
 void restore_tree_free(struct restore_tree *tree);
 
 #endif

@@ -39,7 +39,7 @@ void scratch_say(int error)
 {
 	fprintf(stderr,
 		"raftfs: temporary file in %s: %s; set TMPDIR to a directory "
-		"with 1 KiB of room for each file\n",
+		"with 2 KiB of room for each file\n",
 		directory(), mdb_strerror(error));
 }
 
