@@ -106,7 +106,8 @@ start_kubelet() { # N
 		evictionHard: {memory.available: 1Mi}
 	EOF
 	spawn "$1" kubelet kubelet --config "$W/h$1/kubelet.yaml" --kubeconfig "$KUBECONFIG" \
-		--hostname-override "n$1" --node-ip "10.77.7.$1"
+		--hostname-override "n$1" --node-ip "10.77.7.$1" \
+		--container-runtime-endpoint unix:///run/containerd/containerd.sock
 }
 
 start_kubernetes() { # hosts
