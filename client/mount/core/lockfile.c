@@ -540,26 +540,37 @@ static enum rfs_err take_there(struct lockfile *file)
 		   &file->request->lock, taken_there);
 }
 
+static void note_foreign_index(struct lockfile *file)
+{
+	if (!file->warned)
+		file->notes |= LOCKFILE_NOTE_FOREIGN_INDEX;
+	file->warned = true;
+}
+
+/* After LOCKCALL_TEST. */
+static bool may_be_foreign_index(const struct lockfile *file)
+{
+	const struct lock *other = &file->call.in_way;
+
+	return file->call.value != 0 && other->session != file->session &&
+	       walindex_is_lock(other);
+}
+
 static enum rfs_err read_index(struct lockfile *file, enum rfs_err err)
 {
 	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
 		return err;
 	if (err != RFS_ERR_OK || !walindex_is_magic((uint32_t)file->call.value))
 		return take_there(file);
-	if (!file->warned)
-		file->notes |= LOCKFILE_NOTE_FOREIGN_INDEX;
-	file->warned = true;
+	note_foreign_index(file);
 	return RFS_ERR_NO_LOCKS;
 }
 
 static enum rfs_err tested_index(struct lockfile *file, enum rfs_err err)
 {
-	const struct lock *other = &file->call.in_way;
-
 	if (err != RFS_ERR_OK)
 		return err;
-	if (file->call.value == 0 || other->session == file->session ||
-	    !walindex_is_lock(other))
+	if (!may_be_foreign_index(file))
 		return take_there(file);
 	return ask(file, LOCKCALL_READ_MAGIC, NULL, read_index);
 }
@@ -626,11 +637,29 @@ static enum rfs_err take(struct lockfile *file, enum rfs_err err)
 
 /* --- testing --- */
 
+/* SQLite trusts an index on which it sees a shared lock. That holder's session
+ * can end before the next call, with its last commit missing from the index. An
+ * exclusive lock makes SQLite test again, and then rebuild the index. */
+static enum rfs_err show_index_as_taken(struct lockfile *file, enum rfs_err err)
+{
+	const bool is_index = err == RFS_ERR_OK &&
+			      walindex_is_magic((uint32_t)file->call.value);
+
+	if (is_index)
+		note_foreign_index(file);
+	if (is_index || lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
+		file->request->lock.exclusive = true;
+	return RFS_ERR_OK;
+}
+
 static enum rfs_err tested(struct lockfile *file, enum rfs_err err)
 {
 	file->request->found = err == RFS_ERR_OK && file->call.value != 0;
 	if (file->request->found)
 		file->request->lock = file->call.in_way;
+	if (file->request->found && may_be_foreign_index(file))
+		return ask(file, LOCKCALL_READ_MAGIC, NULL,
+			   show_index_as_taken);
 	return lockcall_is_old_cluster(err) ? RFS_ERR_OK : err;
 }
 

@@ -138,7 +138,9 @@ def wal_mode(here, there):
     verdict("SQLite in WAL mode works for two programs on one mount",
             [a(sql, here, insert), beside(sql, here, insert)] == [0, 0])
     verdict("it is refused on a second mount", b(sql, there, insert) == "refused")
-    verdict("and goes on working on the first", a(sql, here, insert) == 0)
+    verdict("which sees an exclusive lock, and so never trusts that index",
+            Program(f"{there}-shm")(in_the_way)[0] == F_WRLCK)
+    verdict("SQLite goes on working on the first", a(sql, here, insert) == 0)
     a(close_database, here)
     beside(close_database, here)
     verdict("when that has closed it, the second finds all rows",
