@@ -176,6 +176,28 @@ static bool make_room(struct series *series, uint64_t needed_bytes)
 	return true;
 }
 
+static uint64_t incomplete_bytes(const struct series *series)
+{
+	char path[PATH_MAX];
+	struct stat file;
+
+	return lstat(path_of(series, BACKUP_LIST_INCOMPLETE, path), &file) == 0
+		       ? (uint64_t)file.st_size
+		       : 0;
+}
+
+/* An incomplete backup has the newest data, so it is the last to go. */
+static bool displace_incomplete(struct series *series, uint64_t needed_bytes)
+{
+	const uint64_t bytes = incomplete_bytes(series);
+	const uint64_t rest_bytes = needed_bytes - MIN(needed_bytes, bytes);
+
+	return bytes > 0 &&
+	       (free_bytes(series) >= rest_bytes ||
+		make_room(series, rest_bytes)) &&
+	       remove_file(series, BACKUP_LIST_INCOMPLETE);
+}
+
 /* --- adding --- */
 
 /* The name is durable before an older backup is removed. */
@@ -253,11 +275,13 @@ static const char *write_next(struct series *series,
 		if (!outcome.lacks_room &&
 		    free_bytes(series) >= FULL_BELOW_BYTES)
 			return no_file;
-		if (chain_start(series, series->list.count) == 0)
+		if (chain_start(series, series->list.count) == 0 &&
+		    incomplete_bytes(series) == 0)
 			return no_room;
 		fprintf(stderr, "backup: measuring the room that it needs\n");
 		if (!write_file(series, base, "/dev/null", &outcome) ||
-		    !make_room(series, outcome.bytes))
+		    !(make_room(series, outcome.bytes) ||
+		      displace_incomplete(series, outcome.bytes)))
 			return no_room;
 	}
 	return publish(series, next);
@@ -283,6 +307,9 @@ static const char *write_any(struct series *series)
 	struct backup_list_item *base = choose_base(series);
 	const char *failure = write_next(series, base);
 
+	/* The restart of a node must not cost a full backup. */
+	if (failure == no_file && base != NULL)
+		failure = write_next(series, base);
 	if (failure == no_file && base != NULL) {
 		fprintf(stderr, "backup: trying a full backup instead\n");
 		return write_next(series, NULL);

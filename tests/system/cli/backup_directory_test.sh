@@ -95,8 +95,9 @@ day 6 && has '4f 5i 6i' && quiet 1 backup status
 ok "else the oldest chain makes room" $?
 fill && refuses 'last whole chain' on 1 backup schedule run && has '4f 5i 6i'
 ok "the last chain stays" $?
-rm "$disk/ballast"
-quiet 1 backup schedule --keep 3 && day 7 && day 8 && rot "$disk"/000007-* linked && fill && day 9 && has '4f 5i 6i 9f'
+mv "$disk/ballast" "$disk/incomplete.tar" && quiet 1 backup schedule --keep 3 && day 7 && has '4f 5i 6i 7f'
+ok "an incomplete backup gives way to a complete one" $?
+day 8 && rot "$disk"/000007-* linked && fill && day 9 && has '4f 5i 6i 9f'
 ok "a damaged chain goes before the last whole one" $?
 rm "$disk/ballast"
 day 10 && rot "$disk"/000009-* linked && day 11 && has '4f 5i 6i 9f 10i 11i 12f'
