@@ -53,7 +53,8 @@ class Backups:
         volume.runs = [*old.runs]  # only the first run creates the files
         record = Record(volume.dir / "0")
         record.dir.mkdir(parents=True)
-        for state, numbers in ("acknowledged", self.acknowledged[old.name]), ("attempted", numbers_of(old, "attempted")):
+        states = {"acknowledged": self.acknowledged[old.name], "attempted": numbers_of(old, "attempted")}
+        for state, numbers in states.items():
             for number in numbers:
                 record.add(state, number)
         if f"/{old.name}" not in lab.insist("quota", "list").split():

@@ -182,8 +182,8 @@ class Driver:
         faults = collections.Counter(strike.name for strike in self.strikes if strike.happened)
         rows = [(f"{v.name}: {v.acknowledged_count()} acknowledged; restarts: {listed(v.restarts)}", v.failure)
                 for v in self.volumes]
-        rows.append((f"cluster: {self.snapshot_count} snapshots, {self.backups.count} backups; faults: {listed(faults)}",
-                     "; ".join(self.failures)))
+        made = f"{self.snapshot_count} snapshots, {self.backups.count} backups"
+        rows.append((f"cluster: {made}; faults: {listed(faults)}", "; ".join(self.failures)))
         for text, failure in rows:
             print(f"FAIL seed {self.seed} {text}\n     {failure}" if failure else f"ok   seed {self.seed} {text}")
         return [not failure for _, failure in rows]
