@@ -30,8 +30,10 @@ class Backups:
 
     def attempt(self) -> bool:
         acknowledged = {volume.name: numbers_of(volume, "acknowledged") for volume in self.volumes}
-        command = self.lab.raftfs("backup", "schedule", "run")
-        if not self.lab.timeline.finish(command):
+        with self.lab.base_use:
+            command = self.lab.raftfs("backup", "schedule", "run")
+            is_good = self.lab.timeline.finish(command)
+        if not is_good:
             self.lab.timeline.say(f"  a backup fails: {command.output().splitlines()[:1]}")
             return False
         self.acknowledged = acknowledged

@@ -216,6 +216,7 @@ class Lab:
         self.sick_node = self.nodes[NODES.index(sick)]
         self.newest_node = self.nodes[-1]
         self.disk_work = threading.Lock()  # the operator fills or replaces disks, one job at a time
+        self.base_use = threading.Lock()  # a backup maps a base, or a fault spoils one
         usage = Command(programs / "raftfs-mount", "-h").must_succeed()
         self.has_exclusive = bool(re.search(r"\bexclusive\b", usage))
         Command("ip", "link", "set", "lo", "up").must_succeed()

@@ -17,7 +17,7 @@ from processes import Command
 from timeline import Failure
 from volume import QUOTA, Volume
 
-SPOILED_FILES = ("chunks/**/*.chunk", "packs/*.pack", "packs/*.index", "snapshots/*")
+SPOILED_FILES = ("chunks/**/*.chunk", "packs/*.pack", "packs/*.index")
 SECTORS_PER_KIND = 3
 THAW_S = 3  # of the duration of a freeze: the disk works off its queue
 FILLER_BYTES = 8 * MIB
@@ -235,10 +235,17 @@ def replace_node(strike: Strike) -> None:
 
 
 def spoil_sectors(strike: Strike) -> None:
-    """The sectors stay bad until they are written. Files may vanish meanwhile, or have holes."""
+    """The sectors stay bad until they are written. Files may vanish meanwhile, or have holes.
+
+    The base is spared during a backup, because a bad sector in a mapping ends storaged (DISK.md).
+    """
     lab, disk, count = strike.lab, strike.lab.sick_disk, 0
-    with disk.busy:
-        for pattern in SPOILED_FILES * SECTORS_PER_KIND:
+    with disk.busy, contextlib.ExitStack() as locks:
+        patterns = [*SPOILED_FILES]
+        if lab.base_use.acquire(blocking=False):
+            locks.callback(lab.base_use.release)
+            patterns.append("snapshots/*")
+        for pattern in patterns * SECTORS_PER_KIND:
             with contextlib.suppress(FileNotFoundError):
                 if paths := sorted(disk.path.glob(f"storaged/{pattern}")):
                     path = strike.random.choice(paths)
