@@ -8,6 +8,7 @@ MUTANTS = {
     'clone-admit': (CLONE, 'a->meta.hold_count ?', 'false ?'),
     'clone-quota': (CLONE, 'from->range.data_bytes + from->inode.xattr_bytes', '0'),
     'clone-short': (CLONE, '|| from->range.length < size_bytes', ''),
+    'clone-moment': (CLONE, 'shown_gather(&past->kv,', 'shown_gather(a->kv,'),
     'clone-work': (CLONE, 'a->clone->record_count < CLONE_RECORDS_MAX', 'true'),
     'clone-group': (NAMES, '&& !a->is_clone)', ')'),
     'clone-mtime': (NAMES, 'if (!a->is_clone) dir->mtime_ns', 'dir->mtime_ns'),
@@ -15,5 +16,6 @@ MUTANTS = {
                     'touch_clones(limbo, kv);', '(void)touch_clones;'),
 }
 
-ASKED = dict.fromkeys(MUTANTS, 'storaged/core/tree/clone_test')
-ASKED['clone-limbo'] = 'storaged/core/coherence/conflicts_test'
+OTHERS = {'clone-limbo': 'storaged/core/coherence/conflicts_test',
+          'clone-moment': ['--scenario', 'files']}
+ASKED = {name: OTHERS.get(name, 'storaged/core/tree/clone_test') for name in MUTANTS}

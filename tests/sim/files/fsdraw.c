@@ -125,6 +125,11 @@ static void draw_content(struct world *world, const struct fs_tree *tree,
 			draw_any_time(world, tree, false, &op->other);
 
 		op->other_offset = below(world, source->content.bytes + 10);
+		if (pastino_is(op->other) && !source->is_dir && near % 2 == 0) {
+			op->kind = FS_CLONE;
+			draw_place(world, tree, &op->ino, &op->name);
+			return;
+		}
 	}
 	if (op->kind != FS_WRITE) {
 		op->offset = near;

@@ -185,7 +185,8 @@ static enum rfs_err make(struct change *c, uint64_t *name)
 	const struct fs_op *op = c->op;
 	struct fs_inode *inode = edit(c, *name);
 
-	if (inode && (op->kind == FS_MKDIR || op->flags & FS_EXCLUSIVE))
+	if (inode && (op->kind == FS_MKDIR || op->kind == FS_CLONE ||
+		      op->flags & FS_EXCLUSIVE))
 		return RFS_ERR_EXIST;
 	if (inode && inode->is_dir)
 		return RFS_ERR_ISDIR;
@@ -298,6 +299,19 @@ static enum rfs_err change_name(struct change *c)
 	}
 }
 
+static enum rfs_err clone_file(struct change *c)
+{
+	const struct fs_tree *tree = tree_of(c->before, c->op->other);
+	const struct fs_inode *source =
+		tree ? fsmodel_find(tree, pastino_own(c->op->other)) : NULL;
+	const enum rfs_err err = source ? change_name(c) : RFS_ERR_NOENT;
+
+	if (!err)
+		c->tree->inodes[c->tree->count - 1].content = source->content;
+	c->subject = 0;
+	return err;
+}
+
 /* --- changes --- */
 
 static enum rfs_err change_snapshot(struct change *c)
@@ -326,6 +340,8 @@ const struct fs_tree *fsmodel_change(const struct fs_tree *tree,
 			c.tree->inodes[c.tree->count++] = tree->inodes[i];
 	if (op->kind == FS_SNAPSHOT || op->kind == FS_REMOVE_SNAPSHOT)
 		err = change_snapshot(&c);
+	else if (op->kind == FS_CLONE)
+		err = clone_file(&c);
 	else if (fsmodel_changes_content(op->kind))
 		err = change_content(&c);
 	else

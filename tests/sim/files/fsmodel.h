@@ -34,6 +34,7 @@ enum fs_kind {
 	FS_TRUNCATE,	    /* [ino length] */
 	FS_PUNCH,	    /* [ino offset length] */
 	FS_COPY,	    /* [ino offset length other other_offset] */
+	FS_CLONE,	    /* [ino name other: a file of the past] */
 	FS_SNAPSHOT,	    /* [name] */
 	FS_REMOVE_SNAPSHOT, /* [name] */
 	/* Reads. Their ino may be a number of the past: common/pastino.h. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/check.h"
+#include "common/clone_list.h"
 #include "common/pastino.h"
 #include "storaged/core/snapshot/moment.h"
 #include "tests/sim/facts.h"
@@ -70,6 +71,8 @@ static uint64_t number_made(struct fsorder *order, const struct fs_op *op,
 
 	if (op->kind == FS_COPY)
 		return result->value;
+	if (op->kind == FS_CLONE)
+		return clone_list_unpack(result->value).first_ino;
 	if (op->kind != FS_SNAPSHOT)
 		return result->attr.ino;
 	replica_begin_read(&order->replica, &kv);

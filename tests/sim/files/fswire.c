@@ -27,6 +27,7 @@ static const struct {
 	[FS_TRUNCATE] = {"truncate", OP(SETATTR), false, true},
 	[FS_PUNCH] = {"punch", OP(FALLOCATE), false, true},
 	[FS_COPY] = {"copy", OP(COPY), false, true},
+	[FS_CLONE] = {"clone", OP(CLONE), true, false},
 	[FS_SNAPSHOT] = {"snapshot", OP(SNAPSHOT), true, false},
 	[FS_REMOVE_SNAPSHOT] = {"remove-snapshot", OP(REMOVE_SNAPSHOT), true,
 				false},
@@ -57,6 +58,17 @@ void fswire_encode(const struct fs_op *op, struct fswire_request *request)
 
 	distributed_fs__file_request__init(message);
 	message->op = kinds[op->kind].op;
+	if (op->kind == FS_CLONE) {
+		struct writer w;
+
+		writer_init(&w, request->list, sizeof(request->list));
+		clone_list_put(
+			&w, &(struct clone_list_item){op->other, op->ino,
+						      fswire_name(op->name)});
+		message->data =
+			field((struct bytes){request->list, writer_bytes(&w)});
+		return;
+	}
 	message->ino = op->ino;
 	message->target_ino = op->other;
 	message->flags = op->flags;

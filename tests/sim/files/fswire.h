@@ -2,12 +2,14 @@
 #ifndef RAFTFS_TESTS_SIM_FILES_FSWIRE_H
 #define RAFTFS_TESTS_SIM_FILES_FSWIRE_H
 
+#include "common/clone_list.h"
 #include "proto/files.pb-c.h"
 #include "tests/sim/files/fsmodel.h"
 
 struct fswire_request {
 	DistributedFs__FileRequest message; /* without id, session and seq */
 	DistributedFs__FileAttr attr;
+	uint8_t list[CLONE_LIST_ITEM_MAX_BYTES];
 };
 
 struct fswire_text {
