@@ -29,7 +29,7 @@ enum copy_stage {
 struct copy_job {
 	struct copy_job *prev, *next;
 	struct volume volume;
-	struct draft draft; /* dir is 0 while it has no attempt */
+	struct attempt attempt; /* dir is 0 while it has no attempt */
 	enum copy_stage stage;
 	bool yields;
 	atomic_bool is_stopped;
@@ -66,20 +66,20 @@ static void remove_job(struct volume_store *store, struct copy_job *job)
 /* --- callers --- */
 
 static enum rfs_err add_job(struct volume_store *store,
-			    const struct draft *draft, bool yields)
+			    const struct attempt *attempt, bool yields)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
 	pthread_mutex_lock(&store->lock);
-	struct copy_job *job = find_job(store, &draft->volume);
+	struct copy_job *job = find_job(store, &attempt->volume);
 
 	if (job != NULL) {
 		job->yields &= yields;
 		err = volume_fail(RFS_ERR_BUSY,
 				  "it is being copied: ask again");
 	} else if ((job = malloc(sizeof(*job))) != NULL) {
-		*job = (struct copy_job){.volume = draft->volume,
-					 .draft = *draft,
+		*job = (struct copy_job){.volume = attempt->volume,
+					 .attempt = *attempt,
 					 .yields = yields,
 					 .touched_raw_ns = clock_raw_ns()};
 		DL_APPEND(store->jobs, job);
@@ -92,16 +92,16 @@ static enum rfs_err add_job(struct volume_store *store,
 }
 
 enum rfs_err copier_add_volume(struct volume_store *store,
-			       const struct draft *draft)
+			       const struct attempt *attempt)
 {
-	return add_job(store, draft, false);
+	return add_job(store, attempt, false);
 }
 
 /* Without memory, the reaper finds the cut later. */
 void copier_add_cut(struct volume_store *store, const struct volume *snapshot,
 		    bool yields)
 {
-	(void)add_job(store, &(struct draft){.volume = *snapshot}, yields);
+	(void)add_job(store, &(struct attempt){.volume = *snapshot}, yields);
 }
 
 enum rfs_err copier_await(struct volume_store *store, struct volume *volume,
@@ -135,27 +135,28 @@ void copier_free(struct volume_store *store)
 
 /* --- copying --- */
 
-static bool is_discarded(struct volume_store *store, const struct draft *draft)
+static bool is_discarded(struct volume_store *store,
+			 const struct attempt *attempt)
 {
 	struct raftfs_attr attr;
 
-	return raftfs_lookup(store->fs, draft->work, draft->name, &attr) ==
+	return raftfs_lookup(store->fs, attempt->work, attempt->name, &attr) ==
 	       RFS_ERR_NOENT;
 }
 
 static enum rfs_err copy_and_publish(struct volume_store *store,
-				     const struct draft *draft,
+				     const struct attempt *attempt,
 				     const atomic_bool *is_stopped)
 {
 	const enum rfs_err err =
-		tree_copy(store->fs, draft->from, draft->data, is_stopped);
+		tree_copy(store->fs, attempt->from, attempt->data, is_stopped);
 
 	if (err == RFS_ERR_OK)
-		return draft_publish(store, draft);
-	if (is_discarded(store, draft))
+		return attempt_publish(store, attempt);
+	if (is_discarded(store, attempt))
 		return volume_fail(RFS_ERR_BUSY, "it was deleted meanwhile");
-	return volume_fail(err == RFS_ERR_DQUOT && draft->volume.bytes &&
-					   draft->kind == VOLUME_KIND_VOLUME
+	return volume_fail(err == RFS_ERR_DQUOT && attempt->volume.bytes &&
+					   attempt->kind == VOLUME_KIND_VOLUME
 				   ? RFS_ERR_RANGE
 				   : err,
 			   "cannot copy its source: %s", volume_reason());
@@ -165,22 +166,22 @@ static enum rfs_err copy_and_publish(struct volume_store *store,
 static enum rfs_err run_job(struct volume_store *store, struct copy_job *job,
 			    bool yields)
 {
-	struct draft draft = {.kind = VOLUME_KIND_SNAPSHOT,
-			      .volume = job->volume};
+	struct attempt attempt = {.kind = VOLUME_KIND_SNAPSHOT,
+				  .volume = job->volume};
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (is_of_cut(job)) {
-		err = draft_resume(store, yields, &draft);
+		err = attempt_resume(store, yields, &attempt);
 		pthread_mutex_lock(&store->lock);
-		job->draft = draft;
+		job->attempt = attempt;
 		job->is_stopped = store->is_stopped;
 		job->touched_raw_ns = clock_raw_ns();
 		pthread_mutex_unlock(&store->lock);
 	}
 	if (err == RFS_ERR_OK)
-		err = copy_and_publish(store, &job->draft, &job->is_stopped);
+		err = copy_and_publish(store, &job->attempt, &job->is_stopped);
 	if (err == RFS_ERR_OK || !store->is_stopped)
-		draft_clean_up(store, &job->draft, err);
+		attempt_clean_up(store, &job->attempt, err);
 	return err == RFS_ERR_EXIST && is_of_cut(job) ? RFS_ERR_OK : err;
 }
 
@@ -245,7 +246,7 @@ void *copier_run(void *ctx)
 		const enum rfs_err err = run_job(store, job, yields);
 
 		pthread_mutex_lock(&store->lock);
-		job->draft.dir = 0;
+		job->attempt.dir = 0;
 		if (err != RFS_ERR_OK)
 			note_failure(store, job, err);
 		else if (yields && !job->yields)
@@ -264,19 +265,19 @@ void *copier_run(void *ctx)
 /* It gives store->lock up meanwhile, so the job may end. */
 static void touch_attempt(struct volume_store *store, struct copy_job *job)
 {
-	const struct draft draft = job->draft;
+	const struct attempt attempt = job->attempt;
 	struct raftfs_attr attr = {.ino = 0};
 
 	job->touched_raw_ns = clock_raw_ns();
 	pthread_mutex_unlock(&store->lock);
-	const bool is_gone = is_discarded(store, &draft);
+	const bool is_gone = is_discarded(store, &attempt);
 
 	if (!is_gone)
-		(void)!raftfs_setattr(store->fs, TREE_ROOT_USER, draft.dir,
+		(void)!raftfs_setattr(store->fs, TREE_ROOT_USER, attempt.dir,
 				      &attr, RAFTFS_SET_MTIME_NOW, &attr);
 	pthread_mutex_lock(&store->lock);
 	for (job = store->jobs; job != NULL && is_gone; job = job->next)
-		if (job->draft.dir == draft.dir)
+		if (job->attempt.dir == attempt.dir)
 			job->is_stopped = true;
 }
 
@@ -292,7 +293,7 @@ void *copier_keep_alive(void *ctx)
 			clock_raw_ns() - store->abandoned_ns / 6;
 
 		job = store->jobs;
-		while (job && (job->draft.dir == 0 ||
+		while (job && (job->attempt.dir == 0 ||
 			       job->touched_raw_ns > old_raw_ns))
 			job = job->next;
 		if (job != NULL)

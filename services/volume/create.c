@@ -47,56 +47,60 @@ static enum rfs_err await_source(struct volume_store *store,
 }
 
 static enum rfs_err begin(struct volume_store *store,
-			  const struct volume_spec *spec, struct draft *draft)
+			  const struct volume_spec *spec,
+			  struct attempt *attempt)
 {
-	store_clear_remains(store, spec->kind, draft->volume.id);
-	enum rfs_err err = draft_prepare(store, spec, draft);
+	store_clear_remains(store, spec->kind, attempt->volume.id);
+	enum rfs_err err = attempt_prepare(store, spec, attempt);
 
 	if (err == RFS_ERR_OK)
 		err = spec->kind == VOLUME_KIND_VOLUME &&
 				      spec->source_id != NULL
-			      ? copier_add_volume(store, draft)
-			      : draft_publish(store, draft);
+			      ? copier_add_volume(store, attempt)
+			      : attempt_publish(store, attempt);
 	if (err != RFS_ERR_OK)
-		draft_clean_up(store, draft, err);
+		attempt_clean_up(store, attempt, err);
 	return err;
 }
 
-static enum rfs_err await_clone(struct volume_store *store, struct draft *draft,
-				int64_t wait_ns, bool *is_running)
+static enum rfs_err await_clone(struct volume_store *store,
+				struct attempt *attempt, int64_t wait_ns,
+				bool *is_running)
 {
 	*is_running = false;
-	return draft->kind == VOLUME_KIND_VOLUME
-		       ? copier_await(store, &draft->volume, wait_ns,
+	return attempt->kind == VOLUME_KIND_VOLUME
+		       ? copier_await(store, &attempt->volume, wait_ns,
 				      is_running)
 		       : RFS_ERR_OK;
 }
 
 static enum rfs_err find_or_make(struct volume_store *store,
 				 const struct volume_spec *spec,
-				 int64_t wait_ns, struct draft *draft)
+				 int64_t wait_ns, struct attempt *attempt)
 {
 	struct volume found;
 	bool is_running;
-	enum rfs_err made = await_clone(store, draft, 0, &is_running);
+	enum rfs_err made = await_clone(store, attempt, 0, &is_running);
 	char reason[VOLUME_REASON_BYTES];
 
 	snprintf(reason, sizeof(reason), "%s", volume_reason());
 	enum rfs_err err =
-		volume_find(store, spec->kind, draft->volume.id, &found);
+		volume_find(store, spec->kind, attempt->volume.id, &found);
 
 	if (err == RFS_ERR_NOENT) {
 		if (made != RFS_ERR_OK && made != RFS_ERR_BUSY)
 			volume_fail(made, "%s", reason);
 		else if (!is_running &&
 			 !(made = await_source(store, spec, wait_ns)))
-			made = begin(store, spec, draft);
+			made = begin(store, spec, attempt);
 		if (made == RFS_ERR_OK)
-			made = await_clone(store, draft, wait_ns, &is_running);
+			made = await_clone(store, attempt, wait_ns,
+					   &is_running);
 		if (is_running)
 			return RFS_ERR_OK;
 		snprintf(reason, sizeof(reason), "%s", volume_reason());
-		err = volume_find(store, spec->kind, draft->volume.id, &found);
+		err = volume_find(store, spec->kind, attempt->volume.id,
+				  &found);
 		if (err == RFS_ERR_NOENT && made == RFS_ERR_EXIST)
 			return volume_fail(made,
 					   "a directory that is no volume "
@@ -105,7 +109,7 @@ static enum rfs_err find_or_make(struct volume_store *store,
 			return volume_fail(made, "%s", reason);
 	}
 	if (err == RFS_ERR_OK)
-		draft->volume = found;
+		attempt->volume = found;
 	return err == RFS_ERR_NOENT ? RFS_ERR_BUSY : err;
 }
 
@@ -113,31 +117,31 @@ enum rfs_err volume_create(struct volume_store *store,
 			   const struct volume_spec *spec, int64_t wait_ns,
 			   struct volume *volume)
 {
-	struct draft draft = {.kind = spec->kind, .owner = *spec};
+	struct attempt attempt = {.kind = spec->kind, .owner = *spec};
 	const char *fault = volume_spec_fault(spec);
 
-	if (fault != NULL || !volume_id_of_name(spec->name, draft.volume.id))
+	if (fault != NULL || !volume_id_of_name(spec->name, attempt.volume.id))
 		return volume_fail(RFS_ERR_INVALID, "%s", fault ? fault : "");
-	enum rfs_err err = find_or_make(store, spec, wait_ns, &draft);
+	enum rfs_err err = find_or_make(store, spec, wait_ns, &attempt);
 
 	if (err == RFS_ERR_OK && spec->kind == VOLUME_KIND_SNAPSHOT)
-		err = finish_snapshot(store, wait_ns, &draft.volume);
+		err = finish_snapshot(store, wait_ns, &attempt.volume);
 	if (err != RFS_ERR_OK)
 		return store_explain(
 			store, volume_fail(err, "cannot make the %s \"%s\": %s",
 					   layout_noun(spec->kind),
-					   draft.volume.id, volume_reason()));
+					   attempt.volume.id, volume_reason()));
 	struct volume_spec spelled = *spec;
 	char path[VOLUME_PATH_BYTES];
 
 	if (spec->existing && value_path(spec->existing, path, sizeof(path)))
 		spelled.existing = path;
-	fault = volume_spec_conflict(&spelled, &draft.volume);
+	fault = volume_spec_conflict(&spelled, &attempt.volume);
 	if (fault != NULL)
 		return volume_fail(
 			RFS_ERR_EXIST, "the %s \"%s\" exists with %s",
-			layout_noun(spec->kind), draft.volume.id, fault);
-	*volume = draft.volume;
+			layout_noun(spec->kind), attempt.volume.id, fault);
+	*volume = attempt.volume;
 	return RFS_ERR_OK;
 }
 

@@ -89,11 +89,11 @@ void layout_cut_name(uint64_t snapshots, const char *token, const char *id,
 /* Waits for store->changed; the caller has store->lock. */
 void layout_wait(struct volume_store *store, int64_t wait_ns);
 
-/* --- draft.c --- */
+/* --- attempt.c --- */
 
 /* One attempt in .work. The caller sets the first three fields, of `volume` at
  * least the id. */
-struct draft {
+struct attempt {
 	enum volume_kind kind;
 	struct volume volume;
 	struct volume_spec owner; /* without its strings */
@@ -105,23 +105,23 @@ struct draft {
 };
 
 /* Makes all but the content of `data`. A snapshot gets only its cut. */
-RFS_MUST_USE enum rfs_err draft_prepare(struct volume_store *store,
-					const struct volume_spec *spec,
-					struct draft *draft);
+RFS_MUST_USE enum rfs_err attempt_prepare(struct volume_store *store,
+					  const struct volume_spec *spec,
+					  struct attempt *attempt);
 
-/* The same for the copy of the published cut draft->volume. EXIST: no copy is
+/* The same for the copy of the published cut attempt->volume. EXIST: no copy is
  * needed any more, or `yields` is set and there is another attempt. CORRUPT:
  * the moment is lost. */
-RFS_MUST_USE enum rfs_err draft_resume(struct volume_store *store, bool yields,
-				       struct draft *draft);
+RFS_MUST_USE enum rfs_err attempt_resume(struct volume_store *store,
+					 bool yields, struct attempt *attempt);
 
-/* EXIST: the name is taken; BUSY: the draft was discarded. */
-RFS_MUST_USE enum rfs_err draft_publish(struct volume_store *store,
-					const struct draft *draft);
+/* EXIST: the name is taken; BUSY: the attempt was discarded. */
+RFS_MUST_USE enum rfs_err attempt_publish(struct volume_store *store,
+					  const struct attempt *attempt);
 
 /* After a failure or a copy, with its result. It keeps volume_reason(). */
-void draft_clean_up(struct volume_store *store, const struct draft *draft,
-		    enum rfs_err err);
+void attempt_clean_up(struct volume_store *store, const struct attempt *attempt,
+		      enum rfs_err err);
 
 /* --- copier.c --- */
 
@@ -131,10 +131,10 @@ void *copier_keep_alive(void *store);
 
 /* Queues the copy of a prepared volume. BUSY: it is queued already. */
 RFS_MUST_USE enum rfs_err copier_add_volume(struct volume_store *store,
-					    const struct draft *draft);
+					    const struct attempt *attempt);
 
 /* Queues the copy of a published cut, unless it is queued. The copy is repeated
- * until it succeeds. `yields`: as in draft_resume(). */
+ * until it succeeds. `yields`: as in attempt_resume(). */
 void copier_add_cut(struct volume_store *store, const struct volume *snapshot,
 		    bool yields);
 

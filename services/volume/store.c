@@ -389,7 +389,7 @@ enum rfs_err store_cancel_work(struct volume_store *store,
 }
 
 /* Opens a snapshot, and sees to it that no copy is exchanged for it any more:
- * see draft_resume(). */
+ * see attempt_resume(). */
 static enum rfs_err open_to_delete(struct volume_store *store, const char *id,
 				   struct home *home)
 {

@@ -36,22 +36,22 @@ static enum rfs_err name_cut(struct volume_store *store,
  * there.
  */
 static enum rfs_err freeze_source(struct volume_store *store,
-				  struct draft *draft, const char *moment,
+				  struct attempt *attempt, const char *moment,
 				  const struct volume *source)
 {
 	struct raftfs_snapshot snapshot;
 	char name[STORE_NAME_BYTES];
 	enum rfs_err err = RFS_ERR_OK;
 
-	draft->from = source->ino;
+	attempt->from = source->ino;
 	if (session_is_remote(store->fs) &&
-	    draft->volume.record.source_kind == VOLUME_KIND_SNAPSHOT)
+	    attempt->volume.record.source_kind == VOLUME_KIND_SNAPSHOT)
 		return RFS_ERR_OK;
-	if (draft->kind == VOLUME_KIND_SNAPSHOT) {
-		memcpy(draft->volume.record.cut, moment, VOLUME_TOKEN_BYTES);
-		err = name_cut(store, &draft->volume, name);
+	if (attempt->kind == VOLUME_KIND_SNAPSHOT) {
+		memcpy(attempt->volume.record.cut, moment, VOLUME_TOKEN_BYTES);
+		err = name_cut(store, &attempt->volume, name);
 	} else {
-		layout_moment_name(draft->work, moment, name);
+		layout_moment_name(attempt->work, moment, name);
 	}
 	if (err != RFS_ERR_OK)
 		return err;
@@ -64,9 +64,9 @@ static enum rfs_err freeze_source(struct volume_store *store,
 		err = raftfs_snapshot_find(store->fs, name, &snapshot);
 	if (err != RFS_ERR_OK)
 		return volume_fail_cluster(err, "cannot freeze its source");
-	draft->volume.record.created_ns = snapshot.ts_ns;
+	attempt->volume.record.created_ns = snapshot.ts_ns;
 	return tree_open_path(store->fs, snapshot.root, source->path, false,
-			      &draft->from);
+			      &attempt->from);
 }
 
 static enum rfs_err choose_limits(const struct volume_spec *spec,
@@ -88,11 +88,12 @@ static enum rfs_err choose_limits(const struct volume_spec *spec,
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err describe_draft(struct volume_store *store,
-				   const struct volume_spec *spec,
-				   struct draft *draft, struct volume *source)
+static enum rfs_err describe_attempt(struct volume_store *store,
+				     const struct volume_spec *spec,
+				     struct attempt *attempt,
+				     struct volume *source)
 {
-	struct volume_record *record = &draft->volume.record;
+	struct volume_record *record = &attempt->volume.record;
 	enum rfs_err err = RFS_ERR_OK;
 
 	record->created_ns = clock_wall_ns();
@@ -113,89 +114,92 @@ static enum rfs_err describe_draft(struct volume_store *store,
 				RFS_ERR_BUSY,
 				"its source is still being copied: ask again");
 	}
-	return err ? err : choose_limits(spec, source, &draft->volume);
+	return err ? err : choose_limits(spec, source, &attempt->volume);
 }
 
 /* Checks that root owns the attempt, because another user's record could be
  * neither used nor deleted. Removes the group and the ACL that its files would
  * inherit. */
-static enum rfs_err isolate_draft(struct volume_store *store,
-				  const struct draft *draft)
+static enum rfs_err isolate_attempt(struct volume_store *store,
+				    const struct attempt *attempt)
 {
 	struct raftfs_attr attr;
-	enum rfs_err err = raftfs_setattr(store->fs, TREE_ROOT_USER, draft->dir,
-					  &(struct raftfs_attr){.mode = 0700},
-					  RAFTFS_SET_MODE, &attr);
+	enum rfs_err err = raftfs_setattr(
+		store->fs, TREE_ROOT_USER, attempt->dir,
+		&(struct raftfs_attr){.mode = 0700}, RAFTFS_SET_MODE, &attr);
 
 	if (err == RFS_ERR_OK && attr.uid != 0)
 		return volume_fail(
 			RFS_ERR_ACCESS,
 			"the cluster does not take this driver for root");
 	if (err == RFS_ERR_OK)
-		err = raftfs_removexattr(store->fs, TREE_ROOT_USER, draft->dir,
+		err = raftfs_removexattr(store->fs, TREE_ROOT_USER,
+					 attempt->dir,
 					 "system.posix_acl_default");
 	if (err && err != RFS_ERR_NODATA && err != RFS_ERR_NOTSUP)
 		return volume_fail_cluster(err, "cannot prepare its directory");
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err fill_draft(struct volume_store *store, struct draft *draft)
+static enum rfs_err fill_attempt(struct volume_store *store,
+				 struct attempt *attempt)
 {
-	const struct volume *volume = &draft->volume;
+	const struct volume *volume = &attempt->volume;
 	uint64_t claims;
 	enum rfs_err err =
-		layout_write_record(store, draft->dir, &volume->record);
+		layout_write_record(store, attempt->dir, &volume->record);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	err = tree_open_dir(store->fs, draft->dir, STORE_CLAIMS, true, 0700,
+	err = tree_open_dir(store->fs, attempt->dir, STORE_CLAIMS, true, 0700,
 			    &claims);
 	if (err != RFS_ERR_OK || volume->record.existing[0] != '\0' ||
 	    volume->record.cut[0] != '\0')
 		return err;
-	err = tree_open_dir(store->fs, draft->dir, STORE_DATA, true, 0755,
-			    &draft->data);
-	if (err != RFS_ERR_OK || draft->kind == VOLUME_KIND_SNAPSHOT ||
+	err = tree_open_dir(store->fs, attempt->dir, STORE_DATA, true, 0755,
+			    &attempt->data);
+	if (err != RFS_ERR_OK || attempt->kind == VOLUME_KIND_SNAPSHOT ||
 	    (volume->bytes == 0 && volume->files == 0))
 		return err;
 	err = raftfs_set_quota(
-		store->fs, &(struct raftfs_quota){.ino = draft->data,
+		store->fs, &(struct raftfs_quota){.ino = attempt->data,
 						  .bytes_max = volume->bytes,
 						  .files_max = volume->files});
 	return err ? volume_fail_cluster(err, "cannot set its quota") : err;
 }
 
 static enum rfs_err open_attempt(struct volume_store *store, const char *moment,
-				 struct draft *draft)
+				 struct attempt *attempt)
 {
-	char attempt[VOLUME_TOKEN_BYTES];
+	char token[VOLUME_TOKEN_BYTES];
 	uint64_t trash;
 	/* The trash is made now, because a full cluster must allow deleting. */
 	enum rfs_err err = layout_open(store, STORE_TRASH, true, &trash);
 
-	if (err || (err = layout_open(store, STORE_WORK, true, &draft->work)))
+	if (err || (err = layout_open(store, STORE_WORK, true, &attempt->work)))
 		return err;
-	layout_token(attempt);
-	snprintf(draft->name, sizeof(draft->name), "%s-%s.%s.%s",
-		 layout_noun(draft->kind), draft->volume.id, moment, attempt);
-	err = tree_open_dir(store->fs, draft->work, draft->name, true, 0700,
-			    &draft->dir);
-	return err ? err : isolate_draft(store, draft);
+	layout_token(token);
+	snprintf(attempt->name, sizeof(attempt->name), "%s-%s.%s.%s",
+		 layout_noun(attempt->kind), attempt->volume.id, moment, token);
+	err = tree_open_dir(store->fs, attempt->work, attempt->name, true, 0700,
+			    &attempt->dir);
+	return err ? err : isolate_attempt(store, attempt);
 }
 
-enum rfs_err draft_prepare(struct volume_store *store,
-			   const struct volume_spec *spec, struct draft *draft)
+enum rfs_err attempt_prepare(struct volume_store *store,
+			     const struct volume_spec *spec,
+			     struct attempt *attempt)
 {
 	char moment[VOLUME_TOKEN_BYTES];
 	struct volume source = {.ino = 0};
-	enum rfs_err err = describe_draft(store, spec, draft, &source);
+	enum rfs_err err = describe_attempt(store, spec, attempt, &source);
 
 	layout_token(moment);
 	if (err == RFS_ERR_OK)
-		err = open_attempt(store, moment, draft);
+		err = open_attempt(store, moment, attempt);
 	if (err == RFS_ERR_OK && spec->source_id != NULL)
-		err = freeze_source(store, draft, moment, &source);
-	return err ? err : fill_draft(store, draft);
+		err = freeze_source(store, attempt, moment, &source);
+	return err ? err : fill_attempt(store, attempt);
 }
 
 /* --- the data of a snapshot --- */
@@ -218,31 +222,32 @@ static bool has_attempt(struct volume_store *store, const char *id)
 }
 
 /* The source is looked up at the moment, because it may be deleted by now. */
-static enum rfs_err open_cut(struct volume_store *store, struct draft *draft)
+static enum rfs_err open_cut(struct volume_store *store,
+			     struct attempt *attempt)
 {
 	struct raftfs_snapshot cut;
 	struct volume_record source;
 	uint64_t home;
-	enum rfs_err err = name_cut(store, &draft->volume, draft->cut_name);
+	enum rfs_err err = name_cut(store, &attempt->volume, attempt->cut_name);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	err = raftfs_snapshot_find(store->fs, draft->cut_name, &cut);
+	err = raftfs_snapshot_find(store->fs, attempt->cut_name, &cut);
 	if (err == RFS_ERR_NOENT && !session_is_remote(store->fs))
 		return volume_fail(RFS_ERR_CORRUPT,
 				   "its moment is lost, because the cluster "
 				   "has no snapshot %s: delete it",
-				   draft->cut_name);
+				   attempt->cut_name);
 	if (err != RFS_ERR_OK)
 		return volume_fail_cluster(err, "cannot find its moment");
 	if ((err = tree_open_path(store->fs, cut.root, store->root, false,
 				  &home)) ||
 	    (err = tree_open_dir(store->fs, home,
-				 draft->volume.record.source_id, false, 0,
+				 attempt->volume.record.source_id, false, 0,
 				 &home)))
 		return err;
 	err = tree_open_dir(store->fs, home, STORE_DATA, false, 0,
-			    &draft->from);
+			    &attempt->from);
 	if (err != RFS_ERR_NOENT ||
 	    (err = layout_read_record(store, home, &source)))
 		return err;
@@ -250,39 +255,39 @@ static enum rfs_err open_cut(struct volume_store *store, struct draft *draft)
 		return volume_fail(RFS_ERR_CORRUPT,
 				   "its source has no data: delete it");
 	return tree_open_path(store->fs, cut.root, source.existing, false,
-			      &draft->from);
+			      &attempt->from);
 }
 
 /* The cut is checked after the attempt exists, and a deletion marks the cut
  * before it cancels the attempts. So no copy replaces a later snapshot. */
-enum rfs_err draft_resume(struct volume_store *store, bool yields,
-			  struct draft *draft)
+enum rfs_err attempt_resume(struct volume_store *store, bool yields,
+			    struct attempt *attempt)
 {
-	struct volume *volume = &draft->volume, found;
+	struct volume *volume = &attempt->volume, found;
 	char token[VOLUME_TOKEN_BYTES];
 
 	if (yields && has_attempt(store, volume->id))
 		return RFS_ERR_EXIST;
 	memcpy(token, volume->record.cut, sizeof(token));
-	enum rfs_err err = open_cut(store, draft);
+	enum rfs_err err = open_cut(store, attempt);
 
 	if (err == RFS_ERR_OK)
-		err = open_attempt(store, token, draft);
+		err = open_attempt(store, token, attempt);
 	const enum rfs_err wanted =
 		store_find_cut(store, volume->id, token, &found);
 
 	if (wanted != RFS_ERR_OK)
 		return wanted == RFS_ERR_NOENT ? RFS_ERR_EXIST : wanted;
 	volume->record.cut[0] = '\0';
-	return err ? err : fill_draft(store, draft);
+	return err ? err : fill_attempt(store, attempt);
 }
 
 /* --- publishing --- */
 
 static enum rfs_err set_owner(struct volume_store *store,
-			      const struct draft *draft)
+			      const struct attempt *attempt)
 {
-	const struct volume_spec *owner = &draft->owner;
+	const struct volume_spec *owner = &attempt->owner;
 	const uint32_t set = (owner->has_uid ? RAFTFS_SET_UID : 0) |
 			     (owner->has_gid ? RAFTFS_SET_GID : 0) |
 			     (owner->has_mode ? RAFTFS_SET_MODE : 0);
@@ -290,7 +295,7 @@ static enum rfs_err set_owner(struct volume_store *store,
 		.uid = owner->uid, .gid = owner->gid, .mode = owner->mode};
 	struct raftfs_attr now;
 	const enum rfs_err err =
-		set ? raftfs_setattr(store->fs, TREE_ROOT_USER, draft->data,
+		set ? raftfs_setattr(store->fs, TREE_ROOT_USER, attempt->data,
 				     &want, set, &now)
 		    : RFS_ERR_OK;
 
@@ -298,35 +303,35 @@ static enum rfs_err set_owner(struct volume_store *store,
 }
 
 static enum rfs_err check_source(struct volume_store *store,
-				 const struct draft *draft)
+				 const struct attempt *attempt)
 {
 	struct volume source;
 
-	if (draft->from == 0 || pastino_is(draft->from))
+	if (attempt->from == 0 || pastino_is(attempt->from))
 		return RFS_ERR_OK;
 	const enum rfs_err err =
 		volume_find(store, VOLUME_KIND_SNAPSHOT,
-			    draft->volume.record.source_id, &source);
+			    attempt->volume.record.source_id, &source);
 
-	if (err == RFS_ERR_OK && source.ino != draft->from)
+	if (err == RFS_ERR_OK && source.ino != attempt->from)
 		return volume_fail(RFS_ERR_BUSY, "its source was replaced");
 	return err;
 }
 
 /* A plain rename replaces only an empty directory. */
-enum rfs_err draft_publish(struct volume_store *store,
-			   const struct draft *draft)
+enum rfs_err attempt_publish(struct volume_store *store,
+			     const struct attempt *attempt)
 {
 	uint64_t parent;
-	enum rfs_err err = set_owner(store, draft);
+	enum rfs_err err = set_owner(store, attempt);
 
-	if (err || (err = check_source(store, draft)) ||
-	    (err = layout_open(store, layout_parent(draft->kind), true,
+	if (err || (err = check_source(store, attempt)) ||
+	    (err = layout_open(store, layout_parent(attempt->kind), true,
 			       &parent)))
 		return err;
-	err = raftfs_rename(store->fs, TREE_ROOT_USER, draft->work, draft->name,
-			    parent, draft->volume.id,
-			    draft->cut_name[0] != '\0' ? RENAME_EXCHANGE : 0);
+	err = raftfs_rename(store->fs, TREE_ROOT_USER, attempt->work,
+			    attempt->name, parent, attempt->volume.id,
+			    attempt->cut_name[0] != '\0' ? RENAME_EXCHANGE : 0);
 	if (err == RFS_ERR_NOTEMPTY || err == RFS_ERR_NOTDIR)
 		return RFS_ERR_EXIST;
 	if (err == RFS_ERR_NOENT)
@@ -335,21 +340,22 @@ enum rfs_err draft_publish(struct volume_store *store,
 }
 
 /* After a success, other attempts are useless, and would keep their moment. */
-void draft_clean_up(struct volume_store *store, const struct draft *draft,
-		    enum rfs_err err)
+void attempt_clean_up(struct volume_store *store, const struct attempt *attempt,
+		      enum rfs_err err)
 {
 	char reason[VOLUME_REASON_BYTES];
 
-	if (draft->dir == 0)
+	if (attempt->dir == 0)
 		return;
 	snprintf(reason, sizeof(reason), "%s", volume_reason());
 	if (err != RFS_ERR_OK)
-		(void)!layout_discard(store, draft->work, draft->name);
+		(void)!layout_discard(store, attempt->work, attempt->name);
 	else
-		(void)!store_cancel_work(store, draft->kind, draft->volume.id);
-	if (err == RFS_ERR_OK && draft->cut_name[0] != '\0')
-		(void)!raftfs_snapshot_remove(store->fs, draft->cut_name);
-	else if (draft->volume.record.source_id[0] != '\0')
-		reaper_drop_moments(store, draft->work);
+		(void)!store_cancel_work(store, attempt->kind,
+					 attempt->volume.id);
+	if (err == RFS_ERR_OK && attempt->cut_name[0] != '\0')
+		(void)!raftfs_snapshot_remove(store->fs, attempt->cut_name);
+	else if (attempt->volume.record.source_id[0] != '\0')
+		reaper_drop_moments(store, attempt->work);
 	volume_fail(err, "%s", reason);
 }
