@@ -215,10 +215,11 @@ struct waiting_name {
 	char name[RAFTFS_NAME_MAX + 1];
 };
 
+/* Under job->links_lock. The threads only list directories side by side. */
 struct batch {
 	struct raftfs *fs;
 	struct copy_of top;
-	bool has_begun;
+	bool has_begun, has_failed;
 	size_t count;
 	struct waiting_name names[CLONE_LIST_ITEMS_MAX];
 	uint8_t list[CLONE_LIST_ITEMS_MAX * CLONE_LIST_ITEM_MAX_BYTES];
@@ -319,12 +320,16 @@ static enum rfs_err add_name(struct job *job, const struct walk_item *item)
 static enum rfs_err visit_batched(struct walk *walk, struct walk_item *item)
 {
 	struct job *job = walk->ctx;
+	enum rfs_err err = RFS_ERR_OK;
 
 	if (*job->is_stopped)
 		return RFS_ERR_CLOSED;
-	const enum rfs_err err =
-		item->depth > 0 ? add_name(job, item) : RFS_ERR_OK;
-
+	pthread_mutex_lock(&job->links_lock);
+	if (item->depth > 0 && !job->batch->has_failed) {
+		err = add_name(job, item);
+		job->batch->has_failed = err != RFS_ERR_OK;
+	}
+	pthread_mutex_unlock(&job->links_lock);
 	return err || !S_ISDIR(item->to.attr.mode) ? err
 						   : walk_descend(walk, item);
 }
@@ -346,7 +351,7 @@ static enum rfs_err leave_batched(struct walk *walk, struct walk_item *item)
 static bool copy_batched(const struct handle *source, uint64_t to,
 			 const atomic_bool *is_stopped, enum rfs_err *err)
 {
-	static const struct walk_verb verb = {.threads = 1,
+	static const struct walk_verb verb = {.threads = THREADS,
 					      .visits_extra = true,
 					      .visit = visit_batched,
 					      .leave = leave_batched};

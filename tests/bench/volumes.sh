@@ -38,7 +38,7 @@ for n in range(int(sys.argv[1]) // 5):
 	setfacl -m d:g:8:rx ./*
 }
 
-measure() { # name kind directory
+measure() { # name kind
 	local before began count
 	before=$(entries) began=$(now_ms)
 	driver create "$1" "kind=$2" from=source
@@ -46,7 +46,6 @@ measure() { # name kind directory
 	count=$(($(entries) - before))
 	echo "figure volumes.$1.entries $count"
 	echo "figure volumes.$1.files_per_entry $((FILES / count))"
-	[ "$(picture "$3")" = "$original" ] || { echo "the $1 differs from its source" >&2 && exit 1; }
 }
 
 cluster up --nodes 3
@@ -54,9 +53,10 @@ driver create source bytes=0x40000000
 mkdir -p "$D/mnt"
 "$B/raftfs-mount" -o commit=5,noatime "$D/n1/raftfs.conf" "$D/mnt"
 (cd "$V/source/data" && fill)
-original=$(picture "$V/source/data")
-measure snapshot snapshot "$V/.snapshots/snapshot/data"
-measure clone volume "$V/clone/data"
+measure snapshot snapshot
+measure clone volume
 began=$(now_ms)
 driver create cut kind=snapshot from=source wait_s=0
 echo "figure volumes.cut_ms $(($(now_ms) - began))"
+for id in source clone .snapshots/snapshot; do picture "$V/$id/data" & done | uniq -c >"$D/sums"
+grep -q '^ *3 ' "$D/sums" || { echo "a copy differs from its source" >&2 && exit 1; }
