@@ -8,6 +8,7 @@
 
 #include "client/lib/session.h"
 #include "services/volume/internal.h"
+#include "common/pastino.h"
 #include "common/units.h"
 #include "common/value.h"
 
@@ -92,6 +93,10 @@ enum rfs_err volume_find_directory(struct volume_store *store, const char *path,
 	enum rfs_err err = tree_open_path(store->fs, RAFTFS_ROOT_INO,
 					  found.path, false, &found.ino);
 
+	if (err == RFS_ERR_OK && pastino_is(found.ino))
+		err = volume_fail(
+			RFS_ERR_INVALID,
+			"a directory of a snapshot cannot be a volume");
 	if (err == RFS_ERR_OK)
 		err = read_limits(store, &found);
 	if (err == RFS_ERR_NOTDIR || err == RFS_ERR_NAMETOOLONG)

@@ -78,7 +78,8 @@ RFS_MUST_USE enum rfs_err volume_locate(struct volume_store *store,
 
 /* Describes any directory as a static volume without a record; its id is "".
  * The path must not come from a volume id. INVALID: it is relative, has "..",
- * leads through a symbolic link, or would show the records of volumes. */
+ * leads through a symbolic link or into the past, or would show the records of
+ * volumes. */
 RFS_MUST_USE enum rfs_err volume_find_directory(struct volume_store *store,
 						const char *path,
 						struct volume *volume);
