@@ -18,13 +18,18 @@ static void put_escaped(FILE *out, const void *data, size_t bytes)
 {
 	const uint8_t *at = data;
 
+	flockfile(out);
 	for (size_t i = 0; i < bytes; i++) {
 		if (at[i] > ' ' && at[i] < 0x7f && at[i] != '\\' &&
-		    at[i] != '=')
-			putc(at[i], out);
-		else
-			fprintf(out, "\\%03o", at[i]);
+		    at[i] != '=') {
+			putc_unlocked(at[i], out);
+			continue;
+		}
+		putc_unlocked('\\', out);
+		for (int shift = 6; shift >= 0; shift -= 3)
+			putc_unlocked('0' + ((at[i] >> shift) & 7), out);
 	}
+	funlockfile(out);
 }
 
 static void put_text(FILE *out, const char *key, const char *text)
