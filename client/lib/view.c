@@ -147,9 +147,9 @@ enum rfs_err raftfs_next_data(struct raftfs *fs, uint64_t ino, uint64_t offset,
 
 static void add_extent(struct view_extent *list, size_t *count, const struct view_extent *extent)
 {
-	struct view_extent *last = *count > 0 ? &list[*count - 1] : NULL;
+	struct view_extent *last = &list[*count > 0 ? *count - 1 : 0];
 
-	if (last != NULL && last->offset + last->bytes == extent->offset &&
+	if (*count > 0 && last->offset + last->bytes == extent->offset &&
 	    last->chunk_offset + last->bytes == extent->chunk_offset &&
 	    memcmp(last->chunk, extent->chunk, VIEW_HASH_BYTES) == 0)
 		last->bytes += extent->bytes;

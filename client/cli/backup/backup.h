@@ -4,7 +4,6 @@
 
 #include "client/cli/backup/backup_file.h"
 #include "client/cli/backup/manifest.h"
-#include "client/cli/backup/restore_part.h"
 #include "client/cli/cli.h"
 
 /* Some backups that belong together: a full one and its incremental ones. */
@@ -75,6 +74,8 @@ bool backup_file_is_whole(char *path);
 /* The head without its settings. False: the error is reported, and *head is
  * unchanged. */
 bool backup_head_of(char *path, struct manifest_head *head);
+
+struct restore_part;
 
 /* Restore a chain into this directory; the last manifest is cut down to `part`.
  * Returns the exit code. */

@@ -5,7 +5,7 @@
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_RESTORE_PART_H
 #define RAFTFS_CLIENT_CLI_BACKUP_RESTORE_PART_H
 
-#include "client/cli/backup/manifest.h"
+#include "client/cli/backup/backup.h"
 
 struct restore_part {
 	uint64_t ino; /* in the backup; 0: the whole tree */
@@ -19,7 +19,6 @@ struct restore_part {
  * directories remain. The names go into the last manifest of the set. The
  * caller closes part->loose. NOENT: there is no such path; other errors are
  * reported. */
-struct backup_set;
 RFS_MUST_USE enum rfs_err restore_part_load(struct backup_set *set,
 					    const char *path,
 					    struct restore_part *part);

@@ -9,6 +9,7 @@ import random
 import shutil
 import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 MIB = 1 << 20
@@ -53,7 +54,7 @@ def change(top: Path) -> None:
         write(new, 0)
         return
     file, path = random.choice(files), random.choice(paths)
-    random.choice((
+    changes: tuple[Callable[[], object], ...] = (
         lambda: write(new, 0),
         lambda: write(file, amount()),
         lambda: write(file, amount()),
@@ -69,7 +70,8 @@ def change(top: Path) -> None:
         lambda: os.setxattr(path, "user.note", random.randbytes(9)),
         lambda: path.chmod(random.randrange(0o1000)),
         new.mkdir,
-    ))()
+    )
+    random.choice(changes)()
 
 
 def execute(*words: object) -> None:
@@ -97,7 +99,8 @@ def main(directory: str, seed: str, rounds: str) -> None:
         for _ in range(CHANGES_PER_ROUND):
             change(Path("m"))
         wanted = describe(Path("m"))
-        for form, options in ("plain", []), ("compact", ["--compact"]):
+        for form in "plain", "compact":
+            options = ["--compact"] if form == "compact" else []
             chain = [f"{form}{each}" for each in range(number + 1)]
             execute("raftfs", "-d", "a", "backup", *(["--since", chain[-2]] if number else options), chain[-1])
             if number % 2 == 1:
