@@ -22,6 +22,9 @@
 /* Compaction gives an unchanged file other chunks, which later clones share. So
  * the extents of a larger file are always looked up. */
 #define SETTLED_MAX_BYTES (64u * 1024)
+/* A plain backup saves the request for the extents of so small a file. It is
+ * shared as a whole, or not at all. */
+#define WHOLE_MAX_BYTES (16u * 1024)
 
 struct backup_read {
 	struct walk_report report; /* first: on_failure() */
@@ -190,7 +193,12 @@ static void name_by_content(struct backup_piece *piece)
 	piece->extent_count = 1;
 	piece->extents->offset = piece->offset;
 	piece->extents->bytes = (uint32_t)piece->bytes;
-	content_hash_of(piece->data, piece->bytes, piece->extents->chunk);
+	if (piece->hashed)
+		memcpy(piece->extents->chunk, piece->entry.sha256,
+		       VIEW_HASH_BYTES);
+	else
+		content_hash_of(piece->data, piece->bytes,
+				piece->extents->chunk);
 }
 
 static bool may_be_as_before(const struct backup_piece *piece)
@@ -217,11 +225,11 @@ static enum rfs_err read_data(const struct backup_read *read,
 	const struct raftfs_stretch all = {piece->offset,
 					   piece->offset + piece->bytes};
 	const bool is_compact = read->head->is_compact;
-	const bool needs_extents = is_compact || !piece->first ||
-				   piece->bytes >= INVENTORY_SHARED_MIN_BYTES;
+	const bool asks = read->has_extents && (is_compact || !piece->first ||
+						piece->bytes > WHOLE_MAX_BYTES);
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (needs_extents && read->has_extents)
+	if (asks)
 		err = view_extents(read->fs, piece->ino, all, &piece->extents,
 				   &piece->extent_count);
 	if (err != RFS_ERR_OK || piece->is_kept)
@@ -229,10 +237,10 @@ static enum rfs_err read_data(const struct backup_read *read,
 	if (is_compact && read->has_extents)
 		return read_missing(read, piece);
 	err = read_range(read, piece, all);
-	if (err == RFS_ERR_OK && needs_extents && !read->has_extents)
-		name_by_content(piece);
 	if (err == RFS_ERR_OK && !is_compact && piece->first)
 		hash_small(piece);
+	if (err == RFS_ERR_OK && !asks)
+		name_by_content(piece);
 	return err;
 }
 

@@ -12,9 +12,6 @@
 #include "client/cli/backup/scratch.h"
 #include "client/lib/view.h"
 
-/* A smaller file is restored unshared. Its inode takes more than its data. */
-#define INVENTORY_SHARED_MIN_BYTES 256u
-
 /* --- the new tree --- */
 
 void inventory_add_name(struct scratch *map, uint64_t parent_ino,

@@ -12,6 +12,8 @@
 
 /* A name takes at least this much in a node's state and checkpoints. */
 #define NAME_BYTES 512u
+/* A smaller file is restored unshared. Its inode takes more than its data. */
+#define SHARED_MIN_BYTES 256u
 /* The holes of a smaller file are not worth a read of its tar header. */
 #define HOLES_MIN_BYTES (64u * 1024)
 
@@ -136,7 +138,7 @@ static struct content plan(struct restore_content *filling, size_t position)
 	const struct raftfs_attr *attr = &content.node->entry->attr;
 	struct view_extent extent = {.bytes = 0};
 
-	while (attr->size >= INVENTORY_SHARED_MIN_BYTES &&
+	while (attr->size >= SHARED_MIN_BYTES &&
 	       inventory_next_extent(filling->set->map, attr->ino, &extent))
 		plan_extent(&content, extent);
 	return content;
