@@ -356,6 +356,6 @@ void attempt_clean_up(struct volume_store *store, const struct attempt *attempt,
 	if (err == RFS_ERR_OK && attempt->cut_name[0] != '\0')
 		(void)!raftfs_snapshot_remove(store->fs, attempt->cut_name);
 	else if (attempt->volume.record.source_id[0] != '\0')
-		reaper_drop_moments(store, attempt->work);
+		source_snapshot_drop_unused(store, attempt->work);
 	volume_fail(err, "%s", reason);
 }

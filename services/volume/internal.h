@@ -159,8 +159,22 @@ RFS_MUST_USE enum rfs_err users_need_none(struct volume_store *store,
 void *reaper_tend_work(void *store);
 void *reaper_empty_trash(void *store);
 
+/* --- source_snapshot.c --- */
+
+/* Visits the snapshots with this prefix that no attempt uses. `token` is the
+ * rest of the name. */
+void source_snapshot_visit_unused(struct volume_store *store, uint64_t work,
+				  const char *prefix,
+				  void (*visit)(struct volume_store *store,
+						const char *name,
+						const char *token));
+
+/* A visitor that removes the snapshot. */
+void source_snapshot_drop(struct volume_store *store, const char *name,
+			  const char *token);
+
 /* Removes the snapshots of the tree that no unfinished work needs. */
-void reaper_drop_moments(struct volume_store *store, uint64_t work);
+void source_snapshot_drop_unused(struct volume_store *store, uint64_t work);
 
 /* --- store.c --- */
 

@@ -57,29 +57,6 @@ static void discard_abandoned(struct volume_store *store, uint64_t work,
 	*before = now;
 }
 
-static bool is_needed(const struct listing *work, const char *moment)
-{
-	for (size_t i = 0; i < work->count; i++) {
-		const char *its = layout_work_moment(work->entries[i].name,
-						     VOLUME_KIND_VOLUME, NULL);
-
-		if (its && strncmp(its, moment, STORE_TOKEN_CHARS) == 0)
-			return true;
-	}
-	return false;
-}
-
-static void drop_moment(struct volume_store *store, const char *name,
-			const char *token)
-{
-	const enum rfs_err err = raftfs_snapshot_remove(store->fs, name);
-
-	(void)token;
-	if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
-		log_warn("cannot remove the snapshot %s yet: %s", name,
-			 rfs_err_text(err));
-}
-
 /* A cut moves from .work to .snapshots, so it is looked for in that order. */
 static void adopt_cut(struct volume_store *store, const char *name,
 		      const char *token)
@@ -94,40 +71,7 @@ static void adopt_cut(struct volume_store *store, const char *name,
 	if (err == RFS_ERR_OK)
 		copier_add_cut(store, &snapshot, true);
 	else if (err == RFS_ERR_NOENT)
-		drop_moment(store, name, token);
-}
-
-/* Visits the snapshots with this prefix that no attempt uses. Work is made
- * before its snapshot, so the snapshots are listed first. */
-static void visit_unused(struct volume_store *store, uint64_t work,
-			 const char *prefix,
-			 void (*visit)(struct volume_store *store,
-				       const char *name, const char *token))
-{
-	const size_t bytes = strlen(prefix);
-	struct raftfs_snapshot *list = NULL;
-	struct listing names;
-	size_t count = 0;
-
-	if (session_is_remote(store->fs) ||
-	    raftfs_snapshots(store->fs, &list, &count) != RFS_ERR_OK)
-		return;
-	if (tree_list(store->fs, work, &names) != RFS_ERR_OK)
-		count = 0;
-	for (size_t i = 0; i < count && !store->is_stopped; i++)
-		if (strncmp(list[i].name, prefix, bytes) == 0 &&
-		    !is_needed(&names, list[i].name + bytes))
-			visit(store, list[i].name, list[i].name + bytes);
-	listing_free(&names);
-	free(list);
-}
-
-void reaper_drop_moments(struct volume_store *store, uint64_t work)
-{
-	char prefix[STORE_NAME_BYTES];
-
-	layout_moment_name(work, "", prefix);
-	visit_unused(store, work, prefix, drop_moment);
+		source_snapshot_drop(store, name, token);
 }
 
 static void adopt_cuts(struct volume_store *store, uint64_t work)
@@ -139,7 +83,7 @@ static void adopt_cuts(struct volume_store *store, uint64_t work)
 	    !snapshots)
 		return;
 	layout_cut_name(snapshots, "", "", prefix);
-	visit_unused(store, work, prefix, adopt_cut);
+	source_snapshot_visit_unused(store, work, prefix, adopt_cut);
 }
 
 /* Reads each record, so that those of 0.10 get their copy before the object
@@ -210,7 +154,7 @@ void *reaper_tend_work(void *ctx)
 		if (layout_open(store, STORE_WORK, false, &work) || !work)
 			continue;
 		discard_abandoned(store, work, &sightings);
-		reaper_drop_moments(store, work);
+		source_snapshot_drop_unused(store, work);
 		adopt_cuts(store, work);
 		has_read =
 			has_read || (read_records(store, VOLUME_KIND_VOLUME) &&

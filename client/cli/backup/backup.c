@@ -48,8 +48,8 @@ static bool write_backup(struct backup *backup, struct raftfs *fs,
 
 	while (ok && (piece = backup_read_take(read)) != NULL) {
 		ok = backup_write_piece(write, piece);
-		transfer_advance(&backup->transfer,
-				 piece->is_unchanged ? 0 : piece->bytes);
+		transfer_add_done(&backup->transfer,
+				  piece->is_unchanged ? 0 : piece->bytes);
 		backup_piece_free(piece);
 	}
 	backup_read_free(read);

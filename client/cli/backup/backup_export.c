@@ -48,7 +48,7 @@ static bool put(struct conversion *job, struct backup_piece piece)
 		job->has_failed = !backup_write_piece(job->write, &piece);
 	manifest_entry_free(&piece.entry);
 	job->offset = piece.offset + piece.bytes;
-	transfer_advance(&job->transfer, piece.bytes);
+	transfer_add_done(&job->transfer, piece.bytes);
 	return !job->has_failed;
 }
 

@@ -517,7 +517,7 @@ static void sum_up_to(struct backup_in *in, uint64_t offset)
 		in->crc64 = backup_crc64(in->crc64, in->buffer, part);
 		in->summed_bytes += part;
 		if (in->transfer != NULL)
-			transfer_advance(in->transfer, part);
+			transfer_add_done(in->transfer, part);
 	}
 }
 

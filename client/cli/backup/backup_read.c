@@ -539,7 +539,7 @@ static enum rfs_err count_changed(struct walk *walk, struct walk_item *item)
 		read->transfer->total_bytes +=
 			MIN(attr->size, attr->blocks * 512) /
 			MAX(attr->nlink, 1);
-	transfer_advance(read->transfer, 0);
+	transfer_add_done(read->transfer, 0);
 	return S_ISDIR(attr->mode) ? walk_descend(walk, item) : RFS_ERR_OK;
 }
 

@@ -11,8 +11,8 @@
 #include "common/check.h"
 #include "common/units.h"
 
-#define FIRST_NAMES 'f' /* a table: inode -> attributes and path of a member   \
-			 */
+/* A table from an inode to the attributes and path of its member. */
+#define FIRST_NAMES 'f'
 
 struct backup_write {
 	struct backup_out *out;

@@ -237,7 +237,7 @@ static void add_to_window(struct content *content, uint64_t offset,
 	}
 	memcpy(content->data + content->bytes, data, bytes);
 	content->bytes += bytes;
-	transfer_advance(content->filling->transfer, bytes);
+	transfer_add_done(content->filling->transfer, bytes);
 }
 
 static bool take_data(void *ctx, uint64_t offset, const void *from,

@@ -11,9 +11,9 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 
-#define SHOW_NS		(200 * NS_PER_MS)
-#define FILE_COST_BYTES 16384u /* a file takes about as long as so much data   \
-				*/
+#define SHOW_NS (200 * NS_PER_MS)
+/* A file takes about as long as so much data. */
+#define FILE_COST_BYTES 16384u
 
 static void on_failure(void *report, const char *path, enum rfs_err err)
 {
@@ -144,7 +144,7 @@ void transfer_show(void *ctx)
 		by_bytes > by_files ? by_bytes : by_files);
 }
 
-void transfer_advance(struct transfer *transfer, uint64_t bytes)
+void transfer_add_done(struct transfer *transfer, uint64_t bytes)
 {
 	transfer->passed_bytes += bytes;
 	if (!transfer->progress ||

@@ -47,7 +47,7 @@ RFS_MUST_USE int transfer_print_tree(struct cli *cli,
 void transfer_show(void *ctx);
 
 /* Add to passed_bytes, and show that now and then. One thread only. */
-void transfer_advance(struct transfer *transfer, uint64_t bytes);
+void transfer_add_done(struct transfer *transfer, uint64_t bytes);
 
 /* Both erase the progress line. The totals go to stderr. */
 void transfer_summary(struct transfer *transfer);
