@@ -71,6 +71,9 @@ void backup_note(struct cli *cli, int64_t began_ns);
 /* Read every byte. False: it is damaged or lacks files, which is reported. */
 bool backup_file_is_whole(char *path);
 
+/* The same, but damage that costs a restore nothing does not count. */
+bool backup_file_has_contents(char *path);
+
 /* The head without its settings. False: the error is reported, and *head is
  * unchanged. */
 bool backup_head_of(char *path, struct manifest_head *head);

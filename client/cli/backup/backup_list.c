@@ -227,22 +227,38 @@ size_t backup_list_chain_length(const struct backup_list_item *item)
 	return 0;
 }
 
-bool backup_list_verify_file(struct backup_list_item *item)
+static bool verify_file(struct backup_list_item *item,
+			bool (*passes)(char *path))
 {
 	if (item->state == BACKUP_LIST_UNREAD)
-		item->state = backup_file_is_whole(item->path)
-				      ? BACKUP_LIST_WHOLE
-				      : BACKUP_LIST_DAMAGED;
+		item->state = passes(item->path) ? BACKUP_LIST_WHOLE
+						 : BACKUP_LIST_DAMAGED;
 	return item->state == BACKUP_LIST_WHOLE;
 }
 
-bool backup_list_verify_chain(struct backup_list_item *item)
+static bool verify_chain(struct backup_list_item *item,
+			 bool (*passes)(char *path))
 {
 	bool is_whole = backup_list_chain_length(item) > 0;
 
 	for (; is_whole && item != NULL; item = item->base)
-		is_whole = backup_list_verify_file(item);
+		is_whole = verify_file(item, passes);
 	return is_whole;
+}
+
+bool backup_list_verify_file(struct backup_list_item *item)
+{
+	return verify_file(item, backup_file_is_whole);
+}
+
+bool backup_list_verify_chain(struct backup_list_item *item)
+{
+	return verify_chain(item, backup_file_is_whole);
+}
+
+bool backup_list_verify_contents(struct backup_list_item *item)
+{
+	return verify_chain(item, backup_file_has_contents);
 }
 
 /* --- output --- */

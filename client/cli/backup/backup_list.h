@@ -67,6 +67,9 @@ size_t backup_list_chain_length(const struct backup_list_item *item);
 bool backup_list_verify_file(struct backup_list_item *item);
 bool backup_list_verify_chain(struct backup_list_item *item);
 
+/* For a restore: a chain also passes if its damage is between the contents. */
+bool backup_list_verify_contents(struct backup_list_item *item);
+
 /* raftfs backup list; returns the exit code. */
 int backup_list_show(const struct cli *cli, char *const *paths, size_t count);
 

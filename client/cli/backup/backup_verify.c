@@ -15,6 +15,7 @@ struct check {
 	uint64_t content_count;
 	bool is_damaged;
 	bool lacks_files;
+	bool has_contents; /* of all files */
 };
 
 static bool check_name(void *ctx, struct manifest_entry *entry)
@@ -91,6 +92,7 @@ static bool is_whole(const struct backup_set *one, struct check *check)
 			  : tar_in_names(in, check_name, check) &&
 				    !check->is_damaged;
 
+	check->has_contents = ok && !check->lacks_files;
 	if (ok && !backup_in_is_sound(in)) {
 		backup_say(backup_in_path(in), "between the contents",
 			   "damaged; the content of every file is whole");
@@ -134,13 +136,26 @@ int backup_verify(char **paths, size_t count)
 	return status;
 }
 
-bool backup_file_is_whole(char *path)
+static bool check_file(char *path, struct check *check)
 {
 	struct backup_set one;
-	struct check check;
 	const bool ok =
-		backup_set_open(&one, &path, 1) && is_whole(&one, &check);
+		backup_set_open(&one, &path, 1) && is_whole(&one, check);
 
 	backup_set_free(&one);
 	return ok;
+}
+
+bool backup_file_is_whole(char *path)
+{
+	struct check check;
+
+	return check_file(path, &check);
+}
+
+bool backup_file_has_contents(char *path)
+{
+	struct check check = {.has_contents = false};
+
+	return check_file(path, &check) || check.has_contents;
 }

@@ -141,7 +141,7 @@ static struct backup_list_item *choose(const struct backup_list *list,
 	}
 	for (size_t i = list->count; verifies && count > 1 && i-- > 0;)
 		if (list->items[i].head.ts_ns <= until_ns &&
-		    backup_list_verify_chain(&list->items[i]))
+		    backup_list_verify_contents(&list->items[i]))
 			return &list->items[i];
 	return newest;
 }

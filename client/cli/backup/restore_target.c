@@ -189,8 +189,8 @@ static enum rfs_err check_free(const struct handle *dir, const char *name)
 	if (err == RFS_ERR_OK)
 		return handle_refuse(
 			RFS_ERR_EXIST,
-			"a file of that name exists there; move it "
-			"away, or use --into DIR");
+			"the file to restore exists in this directory; "
+			"move it away, or use --into DIR");
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 }
 

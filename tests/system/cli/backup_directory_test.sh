@@ -62,6 +62,9 @@ cp -a "$disk" "$W/copy" && rot "$W"/copy/000004-* linked && refuses 'NOT RESTORE
 	truncate -s -1 "$W"/copy/000004-* && is "$(states "$W/copy")" 'r r r d n' && refuses 'its base' on 1 backup verify "$W/copy" &&
 	refuses 'NOT RESTORED' on 1 restore --into /r5 "$W"/copy/*.tar && is "$(cat "$m"/r[45]/day | xargs)" 'day-3 day-3'
 ok "the chain before a damaged one stands in, and that is an error" $?
+cp -a "$disk" "$W/padded" && printf X | dd of="$(echo "$W"/padded/000005-*)" bs=1 seek=1023 conv=notrunc status=none &&
+	refuses damaged on 1 backup verify "$W/padded" && quiet 1 restore --into /r6 "$W/padded" && is "$(cat "$m/r6/day")" day-5
+ok "damage between the contents costs no backup" $?
 
 # --- one path
 echo newer >"$m/day"
@@ -75,6 +78,9 @@ ok "a directory comes back with its quota, and with data that it shared" $?
 setfacl -d -m u:9:rwx "$m/p" && quiet 1 restore --only /day "$disk" && quiet 1 restore --only /q/b --into /p "$disk" &&
 	is "$(cat "$m/day" "$m/p/b" | xargs) $(stat -c %u:%a "$m/p")" 'day-5 linked 7:751' && is "$(getfacl -ps "$m/p/b")" ''
 ok "a file comes back into a directory that is in use" $?
+mkdir "$m/r7" && quiet 1 quota set /r7 bytes=5000000 && quiet 1 restore --only /p/sub --into /r7 "$disk" &&
+	is "$(on 1 quota list --json /r7 | jq '.[0].bytes_max')" 5000000
+ok "a target keeps its own quota" $?
 rm -r "$m"/r? "$m/p/b"
 
 # --- quotas of a snapshot
