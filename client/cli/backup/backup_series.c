@@ -142,9 +142,23 @@ static uint64_t bytes_of(const struct series *series, size_t start, size_t end)
 	return bytes;
 }
 
-/* Remove at least one chain, and go on until so much is free. The oldest go
- * first, and the last whole one stays. False: that would not be enough, so all
- * stay. */
+/* Removes chains from `start` on, up to `stop` or until nothing is missing. */
+static bool remove_chains(struct series *series, size_t start, size_t stop,
+			  uint64_t *missing_bytes)
+{
+	for (size_t end; start < stop && *missing_bytes > 0; start = end) {
+		end = chain_end(series, start);
+		*missing_bytes -=
+			MIN(*missing_bytes, bytes_of(series, start, end));
+		if (!remove_range(series, start, end))
+			return false;
+	}
+	return true;
+}
+
+/* Remove at least one chain, and go on until so much is free. Damaged ones go
+ * first, then the oldest, and the last whole one stays. False: that would not
+ * be enough, so all stay. */
 static bool make_room(struct series *series, uint64_t needed_bytes)
 {
 	const size_t count = series->list.count;
@@ -163,17 +177,9 @@ static bool make_room(struct series *series, uint64_t needed_bytes)
 	backup_say(
 		"backup", series->order->dir,
 		"the disk is full; removing old backups, so fewer may be kept");
-	for (size_t start = 0, end; missing_bytes > 0; start = end) {
-		CHECK(start < count);
-		end = chain_end(series, start);
-		if (start == kept)
-			continue;
-		missing_bytes -=
-			MIN(missing_bytes, bytes_of(series, start, end));
-		if (!remove_range(series, start, end))
-			return false;
-	}
-	return true;
+	return remove_chains(series, chain_end(series, kept), count,
+			     &missing_bytes) &&
+	       remove_chains(series, 0, kept, &missing_bytes);
 }
 
 static uint64_t incomplete_bytes(const struct series *series)

@@ -81,10 +81,11 @@ static enum rfs_err read_mark(struct restore_target *target)
 		if (strcmp(is, mark_of(target, stage, want)) == 0)
 			target->found = stage;
 	if (target->found == RESTORE_EMPTY)
-		return handle_refuse(RFS_ERR_NOTEMPTY,
-				     "not empty: it holds an unfinished "
-				     "restore of another backup; continue with "
-				     "the same files, or empty it");
+		return handle_refuse(
+			RFS_ERR_NOTEMPTY,
+			"not empty: it holds an unfinished "
+			"restore of another backup; continue with "
+			"the same files or with --at, or empty it");
 	if (target->found == RESTORE_FILLING &&
 	    (dir->attr.uid != dir->who.uid || (dir->attr.mode & 077) != 0))
 		return handle_refuse(RFS_ERR_PERM,

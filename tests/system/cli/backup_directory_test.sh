@@ -108,6 +108,10 @@ ok "a damaged chain goes before the last whole one" $?
 rm "$disk/ballast"
 day 10 && rot "$disk"/000009-* linked && day 11 && has '4f 5i 6i 9f 10i 11i 12f'
 ok "damage that shows before a removal stops it, and starts a new chain" $?
+quiet 1 backup schedule --keep 30 && day 12 && day 12 && truncate -s -1 "$disk"/000012-* &&
+	sed -i s/Xinked/linked/ "$disk"/000009-* && fill && day 12 && has '4f 5i 6i 9f 10i 11i 15f' &&
+	rm "$disk/ballast" && quiet 1 backup schedule --keep 3
+ok "a damaged chain also goes before an older whole one" $?
 
 # --- images
 files() { for i in $(seq "$2"); do echo "$1" | on 1 put - "/$1$i" || return 1; done; } # name count
