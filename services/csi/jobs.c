@@ -228,7 +228,8 @@ enum rfs_err jobs_init(struct jobs *jobs, struct ev_loop *loop,
 		.service = {.methods = jobs->routes,
 			    .ctx = jobs,
 			    .request_bytes_max = REQUEST_BYTES_MAX,
-			    .call_ns_max = CALL_NS_MAX},
+			    .call_ns_max = CALL_NS_MAX,
+			    .is_lenient = true},
 		.driver = driver,
 	};
 	add_methods(jobs, identity_methods);

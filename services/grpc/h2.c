@@ -516,6 +516,8 @@ static nghttp2_session *new_session(struct h2 *h2)
 		nghttp2_session_callbacks_set_on_stream_close_callback(
 			callbacks, on_stream_close);
 		nghttp2_option_set_no_closed_streams(options, 1);
+		nghttp2_option_set_no_http_messaging(options,
+						     h2->service->is_lenient);
 		nghttp2_option_set_max_outbound_ack(options, OUTBOUND_ACKS);
 		nghttp2_option_set_stream_reset_rate_limit(
 			options, RESETS_BURST, RESETS_RATE);

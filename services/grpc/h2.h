@@ -41,6 +41,9 @@ struct h2_service {
 	void *ctx;
 	size_t request_bytes_max;
 	int64_t call_ns_max;
+	/* HTTP's rules for header fields are not checked. Older kubelets send
+	 * the socket's path as :authority, which those rules forbid. */
+	bool is_lenient;
 };
 
 struct h2_host {

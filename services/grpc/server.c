@@ -271,8 +271,12 @@ static enum rfs_err open_all(struct server *server)
 	if (err != RFS_ERR_OK)
 		return err;
 	server->service = (struct h2_service){
-		methods, sizeof(methods) / sizeof(*methods), &server->services,
-		H2_REQUEST_BYTES_MAX, H2_CALL_NS_MAX};
+		.methods = methods,
+		.method_count = sizeof(methods) / sizeof(*methods),
+		.ctx = &server->services,
+		.request_bytes_max = H2_REQUEST_BYTES_MAX,
+		.call_ns_max = H2_CALL_NS_MAX,
+	};
 	server->callers = callers_new(server->loop, &server->service);
 	if (server->callers == NULL)
 		return RFS_ERR_NOMEM;

@@ -129,7 +129,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 				       "\0\0\0\4\0\0\0\0";
 	struct fuzz fuzz = {.now_ns = 1};
 	const struct h2_service service = {
-		methods, 2, &fuzz, H2_REQUEST_BYTES_MAX, H2_CALL_NS_MAX};
+		.methods = methods,
+		.method_count = 2,
+		.ctx = &fuzz,
+		.request_bytes_max = H2_REQUEST_BYTES_MAX,
+		.call_ns_max = H2_CALL_NS_MAX,
+	};
 	const struct h2_host host = {&fuzz, fuzz_now, fuzz_rtt,
 				     fuzz_wants_send};
 

@@ -158,6 +158,9 @@ def command_line():
     check("the options name driver and node",
           (call("GetPluginInfo").name, call("NodeGetInfo").id) == ("my.csi", "here"))
     check("only root may open the socket", os.stat("/run/csi.sock").st_mode & 0o777 == 0o600)
+    old = grpc.insecure_channel(ENDPOINT, [("grpc.default_authority", "/run/csi.sock")])
+    expect("OK", "an older kubelet names the socket as the authority",
+           old.unary_unary("/pluginregistration.Registration/GetInfo"), b"")
     write("/run/file")
     for status, words in ((2, "--endpoint tcp://localhost:1"), (2, "--endpoint /run/file"),
                           (2, "--name a,b"), (2, "--node-id="), (2, "word"), (1, "--root a"),

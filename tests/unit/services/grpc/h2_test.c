@@ -289,7 +289,12 @@ static int set_up(void **state)
 
 	scene->now_ns = 1000;
 	scene->service = (struct h2_service){
-		methods, 2, scene, H2_REQUEST_BYTES_MAX, H2_CALL_NS_MAX};
+		.methods = methods,
+		.method_count = 2,
+		.ctx = scene,
+		.request_bytes_max = H2_REQUEST_BYTES_MAX,
+		.call_ns_max = H2_CALL_NS_MAX,
+	};
 	scene->host =
 		(struct h2_host){scene, test_now, test_rtt, test_wants_send};
 	scene->h2 = h2_new(&scene->service, &scene->host);
