@@ -73,6 +73,11 @@ static void add_file(struct backup_list *list, const char *path,
 {
 	const char *name = name_of(path);
 
+	if (strcmp(name, BACKUP_LIST_INCOMPLETE) == 0 &&
+	    list->incomplete == NULL) {
+		list->incomplete = strdup(path);
+		CHECK(list->incomplete != NULL);
+	}
 	if (strcmp(name, BACKUP_LIST_NEXT) == 0 ||
 	    strcmp(name, BACKUP_LIST_INCOMPLETE) == 0 ||
 	    (scope == BACKUP_LIST_SCHEDULED && !backup_list_is_scheduled(name)))
@@ -198,6 +203,7 @@ void backup_list_free(struct backup_list *list)
 {
 	for (size_t i = 0; i < list->count; i++)
 		free(list->items[i].path);
+	free(list->incomplete);
 	free(list->items);
 	*list = (struct backup_list){.count = 0};
 }

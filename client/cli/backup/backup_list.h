@@ -35,6 +35,7 @@ struct backup_list_item {
 struct backup_list {
 	struct backup_list_item *items; /* oldest first */
 	size_t count;
+	char *incomplete; /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
 };
 
 enum backup_list_scope { BACKUP_LIST_ALL, BACKUP_LIST_SCHEDULED };

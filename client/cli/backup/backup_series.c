@@ -285,9 +285,10 @@ static const char *write_next(struct series *series,
 		    incomplete_bytes(series) == 0)
 			return no_room;
 		fprintf(stderr, "backup: measuring the room that it needs\n");
-		if (!write_file(series, base, "/dev/null", &outcome) ||
-		    !(make_room(series, outcome.bytes) ||
-		      displace_incomplete(series, outcome.bytes)))
+		if (!write_file(series, base, "/dev/null", &outcome))
+			return base != NULL ? no_file : no_room;
+		if (!make_room(series, outcome.bytes) &&
+		    !displace_incomplete(series, outcome.bytes))
 			return no_room;
 	}
 	return publish(series, next);

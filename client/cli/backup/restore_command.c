@@ -216,6 +216,14 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 	return cli_worst(result, say_skipped(list, chosen, until_ns));
 }
 
+static int say_incomplete(const char *path)
+{
+	backup_say("restore", path,
+		   "newer, but NOT RESTORED: it lacks unreadable files; to use "
+		   "it, name the files of its chain and then this one");
+	return CLI_FAILED;
+}
+
 /* Do the heads say that these files are one chain, in this order? */
 static bool is_one_chain(char **paths, size_t count)
 {
@@ -268,6 +276,8 @@ int command_restore(struct cli *cli, int argc, char **argv)
 	status = backup_list_read(&list, argv, (size_t)argc, BACKUP_LIST_ALL)
 			 ? restore_chosen(cli, &list, &options)
 			 : CLI_FAILED;
+	if (list.incomplete != NULL && cli->at == NULL)
+		status = cli_worst(status, say_incomplete(list.incomplete));
 	backup_list_free(&list);
 	return status;
 }

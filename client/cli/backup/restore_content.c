@@ -375,7 +375,8 @@ bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
 
 	return has_room(size.unique_bytes + size.name_count * NAME_BYTES,
 			disks.free_bytes, "the cluster",
-			"remove files, or use larger disks") &&
+			"remove files, or use larger disks; after an "
+			"interrupted restore, wait a few minutes") &&
 	       (!quota_is_tighter ||
 		has_room(size.data_bytes, quota.free_bytes,
 			 "the quota of the target",

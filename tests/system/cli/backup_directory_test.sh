@@ -65,6 +65,9 @@ ok "the chain before a damaged one stands in, and that is an error" $?
 cp -a "$disk" "$W/padded" && printf X | dd of="$(echo "$W"/padded/000005-*)" bs=1 seek=1023 conv=notrunc status=none &&
 	refuses damaged on 1 backup verify "$W/padded" && quiet 1 restore --into /r6 "$W/padded" && is "$(cat "$m/r6/day")" day-5
 ok "damage between the contents costs no backup" $?
+mv "$W"/padded/000005-* "$W/padded/incomplete.tar" && refuses 'incomplete.tar: newer' on 1 restore --into /r8 "$W/padded" &&
+	is "$(cat "$m/r8/day")" day-4
+ok "a newer backup that lacks files is named" $?
 
 # --- one path
 echo newer >"$m/day"
@@ -110,20 +113,21 @@ day 10 && rot "$disk"/000009-* linked && day 11 && has '4f 5i 6i 9f 10i 11i 12f'
 ok "damage that shows before a removal stops it, and starts a new chain" $?
 quiet 1 backup schedule --keep 30 && day 12 && day 12 && truncate -s -1 "$disk"/000012-* &&
 	sed -i s/Xinked/linked/ "$disk"/000009-* && fill && day 12 && has '4f 5i 6i 9f 10i 11i 15f' &&
-	rm "$disk/ballast" && quiet 1 backup schedule --keep 3
+	rm "$disk/ballast"
 ok "a damaged chain also goes before an older whole one" $?
 
 # --- images
 files() { for i in $(seq "$2"); do echo "$1" | on 1 put - "/$1$i" || return 1; done; } # name count
 umount "$m" && halt 1 && cp -a "$W/n1/data" "$W/image" && start 1 && wait_until 30 on 1 mkdir -p /p && files lost 3 && day 13 &&
 	halt 1 && rm -r "$W/n1/data" && mv "$W/image" "$W/n1/data" && start 1 && wait_until 30 on 1 mkdir -p /p &&
-	files kept 20 && quiet 1 snapshot schedule daily=5 && day 14 &&
+	files kept 20 && quiet 1 snapshot schedule daily=5 && fill && day 14 &&
+	rm "$disk/ballast" &&
 	as_node 2 init && quiet 2 restore "$disk" && is "$(on 2 cat /kept1 /day | xargs)" 'kept day-14' && refuses . on 2 stat /lost1
-ok "after an image, the next backup has the present files" $?
+ok "after an image, and on a full disk, the next backup has the present files" $?
 
 # --- the end of a schedule
 shows 2 daily=5 snapshot schedule && shows 2 BACKUP_FAILING status && refuses 'after a restore' on 2 backup status &&
-	mkdir "$disk/new" && quiet 2 backup schedule "$disk/new" && is "$(plan 2)" 'n2 2 3' && quiet 2 backup status
+	mkdir "$disk/new" && quiet 2 backup schedule "$disk/new" && is "$(plan 2)" 'n2 2 30' && quiet 2 backup status
 ok "after a restore, snapshots go on, and backups ask for a directory" $?
 as_node 3 join 10.77.7.2 "$(on 2 invite -q)" && quiet 3 backup schedule "$disk/new" && wait_until 30 shows 2 ^n3 backup schedule &&
 	halt 3 && wait_until 30 shows 2 'stopped: this node does not answer' backup status
