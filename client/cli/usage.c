@@ -176,7 +176,8 @@ static const struct usage_command commands[] = {
 	 "--keep N\tschedule: keep the newest N; 7 by default\n"
 	 "--root-disk\tschedule: allow a DIR on the root file system\n"
 	 "schedule run\tmake a scheduled backup now\n"
-	 "--if-due\trun: only if one is due here, as the timer does\n",
+	 "--if-due\trun: only if one is due here, as the timer does\n"
+	 "--json\tlist, status and schedule: print JSON\n",
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
 	 "raftfs backup verify full.tar more.tar\n"},
