@@ -56,7 +56,7 @@ const char *layout_parent(enum volume_kind kind);
 const char *layout_noun(enum volume_kind kind);
 
 /* A record is a file, with a copy in an extended attribute. Unlike file data,
- * that is never evicted to the object store. Reading adds a missing copy. */
+ * that is never evicted to the object store. Records of 0.10 have no copy. */
 RFS_MUST_USE enum rfs_err
 layout_write_record(struct volume_store *store, uint64_t dir,
 		    const struct volume_record *record);

@@ -75,17 +75,12 @@ bool layout_has_plain_record(struct volume_store *store, uint64_t dir)
 static enum rfs_err read_text(struct raftfs *fs, const struct raftfs_attr *file,
 			      char text[VOLUME_RECORD_BYTES], size_t *got)
 {
-	struct volume_record record;
-	enum rfs_err err = raftfs_getxattr(fs, file->ino, RECORD_XATTR, text,
-					   VOLUME_RECORD_BYTES, got);
+	const enum rfs_err err = raftfs_getxattr(
+		fs, file->ino, RECORD_XATTR, text, VOLUME_RECORD_BYTES, got);
 
 	if (err ? err != RFS_ERR_NODATA : *got == file->size)
 		return err;
-	err = raftfs_read(fs, file->ino, 0, text, VOLUME_RECORD_BYTES, got);
-	if (!err && volume_record_parse(text, *got, &record) == RFS_ERR_OK)
-		(void)!raftfs_setxattr(fs, TREE_ROOT_USER, file->ino,
-				       RECORD_XATTR, text, *got, 0);
-	return err;
+	return raftfs_read(fs, file->ino, 0, text, VOLUME_RECORD_BYTES, got);
 }
 
 enum rfs_err layout_read_record(struct volume_store *store, uint64_t dir,

@@ -86,31 +86,6 @@ static void adopt_cuts(struct volume_store *store, uint64_t work)
 	source_snapshot_visit_unused(store, work, prefix, adopt_cut);
 }
 
-/* Reads each record, so that those of 0.10 get their copy before the object
- * store is away. False: it must be repeated. */
-static bool read_records(struct volume_store *store, enum volume_kind kind)
-{
-	struct volume_record record;
-	struct listing names;
-	bool is_done = true;
-	uint64_t parent;
-
-	if (layout_open(store, layout_parent(kind), false, &parent) ||
-	    tree_list(store->fs, parent, &names))
-		return false;
-	for (size_t i = 0; i < names.count && is_done && !store->is_stopped;
-	     i++) {
-		const enum rfs_err err = layout_read_record(
-			store, names.entries[i].attr.ino, &record);
-
-		is_done = err == RFS_ERR_OK || err == RFS_ERR_NOENT ||
-			  err == RFS_ERR_NOTDIR || err == RFS_ERR_CORRUPT ||
-			  err == RFS_ERR_VERSION;
-	}
-	listing_free(&names);
-	return is_done;
-}
-
 static void empty_trash(struct volume_store *store)
 {
 	struct listing names;
@@ -147,7 +122,6 @@ void *reaper_tend_work(void *ctx)
 	struct volume_store *store = ctx;
 	struct sightings sightings = {.count = 0};
 	uint64_t work, discard_count = 0;
-	bool has_read = false;
 
 	session_limit(REQUEST_NS);
 	for (; !store->is_stopped; rest(store, &discard_count)) {
@@ -156,9 +130,6 @@ void *reaper_tend_work(void *ctx)
 		discard_abandoned(store, work, &sightings);
 		source_snapshot_drop_unused(store, work);
 		adopt_cuts(store, work);
-		has_read =
-			has_read || (read_records(store, VOLUME_KIND_VOLUME) &&
-				     read_records(store, VOLUME_KIND_SNAPSHOT));
 	}
 	free(sightings.list);
 	return NULL;

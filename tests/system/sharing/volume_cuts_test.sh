@@ -59,8 +59,8 @@ wait_until 60 serving 1 && new ready=1 create b from=before from_kind=snapshot &
 	old ready=1 create c from=slow from_kind=snapshot && is_copy c && old "$DONE" delete b &&
 	new "$DONE" delete before kind=snapshot && rfs 1 log --since -1h >"$W/log" && grep -q 'clone: 43 names' "$W/log"
 ok "both drivers restore and delete each other's work, the new one with one entry for all files" $?
-beside_driver getfattr -n trusted.volume.record "$V/c/record"
-ok "an old record gets a copy that needs no object store" $?
+new "$DONE" find c && [ -z "$(getfattr -m - "$V/c/record")" ]
+ok "an old record is read, and stays as it is" $?
 
 # --- cuts
 
