@@ -43,7 +43,7 @@ ok "messages escape control characters" $?
 declare -A operands=(
 	[put]="$W/help /g" [get]="/f $W/got" [cat]=/f [stat]=/f [mkdir]=/d [rm]="-f /none"
 	[mv]="/g /h" [cp]="/f /i" [ln]="/f /j" [chmod]="644 /f" [chown]="0 /f"
-	[watch]="--since 1 --no-wait /" [lock]="/f true" [backup]="$W/b.tar"
+	[watch]="--since 1 --no-wait /" [lock]="/f true" [backup]=status
 	[restore]="--into /r $W/b.tar" [top]="--count 1 --interval 100ms" [keygen]="$W/key"
 	[config]="show $W/n1/raftfs.conf" [scrub]=status
 )
@@ -52,6 +52,7 @@ prints_json() { # command
 	rfs 1 --json "$1" ${operands[$1]:-} 2>"$W/said" >"$W/$1.out"
 	[[ $(head -c 1 "$W/$1.out") == ['[{'] ]]
 }
+rfs 1 backup "$W/b.tar" 2>"$W/said" || exit 1
 "$B/raftfs" --help >"$W/help"
 listed=$(sed -n '/^ *--json/,/^$/p' "$W/help")
 wrong=
