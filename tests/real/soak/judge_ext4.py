@@ -11,6 +11,9 @@ from processes import Command, detach, mount_types, text_of
 
 LOOP_CONFIGURE, LOOP_CTL_GET_FREE, LO_FLAGS_AUTOCLEAR = 0x4C0A, 0x4C82, 4
 LOOP_CONFIG = struct.Struct("=I56xI240x")  # fd and info.lo_flags of struct loop_config
+# By default, e2fsck writes each changed field of the superblock, and then its checksum, by a call of its own.
+# A fault between these calls leaves a wrong checksum on any file system. A virtual disk gets whole sectors.
+WHOLE_BLOCKS = {"UNIX_IO_FORCE_BOUNCE": "1"}
 
 
 def attach(image: Path) -> BinaryIO:
@@ -45,7 +48,7 @@ class Ext4(Judge):
                 self.image, "32M")
 
     def start(self) -> None:
-        execute("e2fsck", "-p", "-E", "journal_only", self.image)
+        execute("e2fsck", "-p", "-E", "journal_only", self.image, env=os.environ | WHOLE_BLOCKS)
         execute("e2fsck", "-fn", self.image)
         top = self.run_dir / "ext4"
         top.mkdir()
