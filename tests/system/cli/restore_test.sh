@@ -73,9 +73,16 @@ ok "backup names the snapshots and earlier times that it omits" $?
 strace -o "$W/reads" -s 0 -P "$W/b.tar" -e trace=pread64 raftfs -d "$W/b" restore --into /trial "$W/b.tar" 2>"$W/err"
 b rm -r /trial 2>"$W/err"
 sixth=$(awk '/, 5242880\)/ { print NR; exit }' "$W/reads")
+# Only the reading thread stalls there. The others finish the files that it has read.
 killed() { # restore's arguments
-	! strace -o /dev/null -P "$W/b.tar" -e trace=pread64 -e inject=pread64:signal=KILL:when="$sixth" \
-		raftfs -d "$W/b" restore "$@"
+	: >"$W/reads"
+	strace -o "$W/reads" -s 0 -P "$W/b.tar" -e trace=pread64 -e inject=pread64:delay_enter=600s:when="$sixth" \
+		raftfs -d "$W/b" restore "$@" &
+	for _ in $(seq 600); do
+		! { [ "$(grep -c ^pread "$W/reads")" = "$sixth" ] && [ -e "$W/n/holes" ]; } || break
+		sleep 0.1
+	done
+	kill -KILL "$(pgrep -P $!)" $! && ! wait $!
 } 2>"$W/err"
 
 killed "$W/b.tar" && [ -d "$W/n/team" ] && [ -z "$(ls -A "$W/n/team")" ]
