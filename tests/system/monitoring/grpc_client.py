@@ -7,6 +7,8 @@ Prints what came of it, one line; exit 0 when it is what the command expects.
 PYTHONPATH must lead to the compiled .proto files and to contrib/examples.
 """
 import argparse
+import os
+import signal
 import socket
 import ssl
 import statistics
@@ -222,15 +224,18 @@ def do_many(arguments, calls):
     return told == len(futures), f"{told} of {calls} calls in flight answered"
 
 
-def do_flight(arguments, ready):
-    """A call that lasts; the file says when it is under way."""
+def do_flight(arguments, raftd_pid, grpc_pid):
+    """The server is told to stop while a call waits for raftd. It waits for
+    only 2 s, so no process may have to start meanwhile."""
     client = Client(arguments)
     ask_time(client)
+    os.kill(int(raftd_pid), signal.SIGSTOP)
     future = client.get_status.future(raft_status.RaftStatusRequest(),
                                       timeout=8)
     time.sleep(0.3)
-    with open(ready, "w", encoding="ascii"):
-        pass
+    os.kill(int(grpc_pid), signal.SIGTERM)
+    time.sleep(0.3)
+    os.kill(int(raftd_pid), signal.SIGCONT)
     reply = future.result()
     return reply.term > 0, f"answered: {reply.role} of term {reply.term}"
 
@@ -238,7 +243,6 @@ def do_flight(arguments, ready):
 def do_stay(arguments, ready, go):
     """One channel across whatever happens between two files: a call that
     finds the old connection dead fails, as gRPC has it, and is made again."""
-    import os
     client = Client(arguments)
     ask_time(client)
     with open(ready, "w", encoding="ascii"):

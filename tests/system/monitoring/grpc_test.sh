@@ -138,17 +138,8 @@ ok "the timeline returns with it" $?
 expect "latency" call bench 1000
 
 # -- the end ------------------------------------------------------------------
-pause 1 raftd
-call flight "$W/flight" >"$W/flight.out" 2>&1 &
-flying=$!
-wait_until 10 test -e "$W/flight"
 mark 1
-kill -TERM "$(child_pid 1 grpc)"
-sleep 0.3
-resume 1
-wait $flying
-ok "a call in flight is answered though it stops: $(tr '\n' ' ' <"$W/flight.out")" \
-	$((!$(grep -c '^answered' "$W/flight.out")))
+expect "a call in flight is answered though it stops" call flight "$(child_pid 1 raftd)" "$(child_pid 1 grpc)"
 wait_until 10 logged 1 'grpc died: exit 0'
 ok "and then it ends by itself" $?
 wait_until 10 child_state 1 grpc ready
