@@ -106,9 +106,10 @@ ok "all attributes of that file are back" $?
 # --- settings ---
 
 limits() { "$1" quota list | awk 'NR > 1 { print $(NF - 3), $(NF - 1), $NF }' | sort; }
-is_counted() { "$1" quota list >"$W/out" && ! grep -q counting "$W/out"; }
+# The list has the removed directories of /trial until the mount has said that they are not open.
+is_settled() { "$1" quota list >"$W/out" && ! grep -qE 'counting|inode [0-9]' "$W/out"; }
 for _ in $(seq 300); do
-	! { is_counted a && is_counted b; } || break
+	! { is_settled a && is_settled b; } || break
 	sleep 0.2
 done
 diff <(limits a) <(limits b) >"$W/err" && [ "$(limits b | wc -l)" = 3 ]
