@@ -23,7 +23,7 @@ rate() { # pod|host work
 	[ "$1" = host ] || fio=(kube exec fio -- fio --directory=/data)
 	# shellcheck disable=SC2086 # a list of options
 	"${fio[@]}" --name="$2" --output-format=json ${FIO_OPTIONS[$2]} |
-		jq -e '.jobs[0] | select(.error == 0) | .read.iops + .write.iops'
+		jq -en 'input | .jobs[0] | select(.error == 0) | .read.iops + .write.iops'
 }
 
 measure() { # work

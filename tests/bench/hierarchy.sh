@@ -86,7 +86,7 @@ start_leaves() { # first, last
 
 # All of that many leaves are SYNCED, in the third tier and the nodes' epoch.
 settled() {
-	{ on n1 clock tree --json || true; } | jq -e --argjson n "$1" '.hosts as $all |
+	{ on n1 clock tree --json || true; } | jq -en --argjson n "$1" 'input | .hosts as $all |
 		[$all[] | select(.role == "leaf" and .quality == "SYNCED" and .tier == 3 and
 			.epoch == ([$all[].epoch] | max))] | length == $n'
 }

@@ -58,7 +58,7 @@ replace_driver() { # N kill|update
 
 reports_usage() { # N
 	kube get --raw "/api/v1/nodes/n$1/proxy/stats/summary" |
-		jq -e '.pods[].volume[]? | select(.pvcRef.name == "database") | .usedBytes > 0'
+		jq -en 'input | .pods[].volume[]? | select(.pvcRef.name == "database") | .usedBytes > 0'
 }
 
 lacks_no_row() { # pod that reads, files of acknowledged rows...
@@ -99,7 +99,7 @@ test_disturbances() {
 	succeeds "it waits out an outage of all nodes" is_undisturbed first
 	succeeds "and so do the other pods" wait_until 20 both_write
 	kube get pods -l app=writers -o json |
-		jq -e '[.items[].status.containerStatuses[].restartCount] == [0, 0]' >/dev/null
+		jq -en 'input | [.items[].status.containerStatuses[].restartCount] == [0, 0]' >/dev/null
 	ok "none of them was restarted" $?
 	mount_pids 4 | xargs kill -KILL
 	succeeds "the database outlasts a kill of its mount" is_undisturbed first

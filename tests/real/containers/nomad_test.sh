@@ -63,7 +63,7 @@ start_nomad() { # N is_server
 has_joined() { ask node status | grep " h$1 .* ready"; } # N
 
 is_healthy() {
-	ask plugin status -json raftfs | jq -e '.ControllersHealthy == 1 and .NodesHealthy == 2'
+	ask plugin status -json raftfs | jq -en 'input | .ControllersHealthy == 1 and .NodesHealthy == 2'
 }
 
 # Each host appends its name to a file that it keeps open, and notes the size that it sees.

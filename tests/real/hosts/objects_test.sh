@@ -23,7 +23,7 @@ give_secrets() { # N
 WRITE='seq 3000000 >/mnt/numbers; sync /mnt/numbers'
 VERIFY='mount -t raftfs /etc/raftfs/raftfs.conf /mnt; seq 3000000 | cmp - /mnt/numbers'
 counts_file() { # N counter
-	on "$1" 'raftfs objects --json' | jq -e ".nodes[0].objects.$2 > 2e7" >/dev/null
+	on "$1" 'raftfs objects --json' | jq -en "input | .nodes[0].objects.$2 > 2e7" >/dev/null
 }
 
 world 2
