@@ -6,7 +6,8 @@
 
 needs_fuse
 
-chunk_files() { find "$W/n$1/data/storaged/chunks" -name '*.chunk' | wc -l; }
+# Whole MiBs only: once there is room again, the rest of a cut chunk may go into a small file.
+chunk_files() { find "$W/n$1/data/storaged/chunks" -name '*.chunk' -size +1000k | wc -l; }
 has_only_large() { [ "$(chunk_files "$1")" -eq 2 ]; } # N
 has_all_chunks() { [ "$(chunk_files "$1")" -eq 10 ]; } # N
 says() { status_of "$1" | grep -q "\"$2\": *true"; }  # N field
