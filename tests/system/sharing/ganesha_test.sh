@@ -25,6 +25,8 @@ cp -r contrib/ganesha "$W/etc"
 # Later versions want CAP_SYS_RESOURCE, which a container may lack.
 ganesha.nfsd -v | grep -q 'V[45]\.' ||
 	sed -i '/^NFS_CORE_PARAM/a Allow_Set_Io_Flusher_Fail = true;' "$W/etc/ganesha.conf"
+# Host 1 must keep the address while it loses its session, which takes about three checks.
+sed -i 's/fall 3$/fall 100/' "$W/etc/keepalived.conf"
 # The hosts have no systemd.
 cat >"$W/etc/systemctl" <<-EOF
 	#!/bin/sh
