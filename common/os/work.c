@@ -9,7 +9,13 @@
 #include <unistd.h>
 
 #include "common/list.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/units.h"
+
+/* Hundreds of large reads may end together. The loop must serve its other
+ * clients and its heartbeat between their answers. */
+#define SLICE_NS (10 * NS_PER_MS)
 
 struct work_pool {
 	struct ev_loop *loop;
@@ -17,6 +23,7 @@ struct work_pool {
 	struct pool *threads; /* NULL: they have ended */
 	pthread_mutex_t lock;
 	struct work *finished; /* under lock */
+	struct work *due;      /* the loop has taken them from `finished` */
 };
 
 /* The loop may have been given priority; its workers need none. */
@@ -38,23 +45,28 @@ static void run(void *ctx, struct pool_task *task)
 	ev_async_send(pool->loop, &pool->wake);
 }
 
-static void deliver(struct work_pool *pool)
+static void deliver(struct work_pool *pool, int64_t until_raw_ns)
 {
-	struct work *finished, *work;
+	struct work *work;
 
 	pthread_mutex_lock(&pool->lock);
-	finished = pool->finished;
+	DL_CONCAT(pool->due, pool->finished);
 	pool->finished = NULL;
 	pthread_mutex_unlock(&pool->lock);
-	while ((work = DL_SHIFT(finished)) != NULL)
+	while ((work = DL_SHIFT(pool->due)) != NULL) {
 		work->done(work);
+		if (pool->due && clock_raw_ns() >= until_raw_ns) {
+			ev_async_send(pool->loop, &pool->wake);
+			return;
+		}
+	}
 }
 
 static void on_wake(struct ev_loop *loop, struct ev_async *wake, int events)
 {
 	(void)loop;
 	(void)events;
-	deliver(wake->data);
+	deliver(wake->data, clock_raw_ns() + SLICE_NS);
 }
 
 /* Signals are the loop's: workers are born with them blocked. SIGSYS belongs to
@@ -109,7 +121,7 @@ void work_pool_drain(struct work_pool *pool)
 	if (!pool || !pool->threads)
 		return;
 	end_threads(pool);
-	deliver(pool);
+	deliver(pool, INT64_MAX);
 }
 
 void work_pool_free(struct work_pool *pool)

@@ -8,6 +8,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <unistd.h>
 
 #include "common/os/work.h"
 
@@ -100,12 +101,44 @@ static void draining_finishes_what_waits_and_what_follows_from_it(void **state)
 	ev_loop_destroy(loop);
 }
 
+static void done_slowly(struct work *work)
+{
+	usleep(4000);
+	((struct item *)work)->dones = ++done_count;
+}
+
+static void slow_endings_let_the_loop_turn_and_keep_their_order(void **state)
+{
+	struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
+	struct work_pool *pool = work_pool_new(loop, 1);
+	struct item items[20];
+
+	(void)state;
+	done_count = 0;
+	for (int i = 0; i < 20; i++) {
+		items[i] = make_item(loop);
+		items[i].work.done = done_slowly;
+		work_submit(pool, &items[i].work);
+	}
+	while (items[19].runs == 0)
+		usleep(1000);
+	while (done_count < 10)
+		ev_run(loop, EVRUN_ONCE);
+	assert_in_range(done_count, 10, 12);
+	work_pool_free(pool);
+	for (int i = 0; i < 20; i++)
+		assert_int_equal(items[i].dones, i + 1);
+	ev_loop_destroy(loop);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_item_runs_once_on_another_thread),
 		cmocka_unit_test(
 			draining_finishes_what_waits_and_what_follows_from_it),
+		cmocka_unit_test(
+			slow_endings_let_the_loop_turn_and_keep_their_order),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
