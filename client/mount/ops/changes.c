@@ -283,13 +283,17 @@ static enum rfs_err find_fence(struct change *change)
 		return RFS_ERR_OK;
 	const bool may_wait = !change->fi->writepage;
 
-	if (may_wait ? locks_are_lost(&mount->locks, open->ino)
-		     : locks_have_ended(&mount->locks, open->ino))
+	if (may_wait && locks_are_lost(&mount->locks, open->ino))
 		return RFS_ERR_IO;
 	const enum rfs_err err =
 		stops_fence(&mount->files.stops, mount->fs, open,
 			    change->process, may_wait, &change->fence);
 
+	/* The session can end at any step. The file's error has precedence. */
+	if (locks_have_ended(&mount->locks, open->ino)) {
+		session_set_reason(FENCES_REASON);
+		return RFS_ERR_IO;
+	}
 	if (change->fence == 0)
 		change->fence = locks_session(&mount->locks, open->ino);
 	return err;
