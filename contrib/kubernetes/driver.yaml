@@ -44,7 +44,7 @@ spec:
       tolerations: [{operator: Exists}]
       containers:
         - name: driver
-          image: localhost/raftfs:0.12.0
+          image: localhost/raftfs:0.13.0
           command:
             - raftfs-csi
             - --endpoint=/var/lib/kubelet/plugins_registry/raftfs.csi.sock
@@ -85,7 +85,7 @@ spec:
       securityContext: {runAsUser: 0, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: driver
-          image: localhost/raftfs:0.12.0
+          image: localhost/raftfs:0.13.0
           command: [raftfs-csi, --endpoint=/run/csi/socket]
           securityContext:
             allowPrivilegeEscalation: false
