@@ -120,10 +120,15 @@ system_tests() { # quick|long|all
 		}' tests/system/times.txt - | sort -s -k 1,1nr | awk '{ print $2 }'
 }
 
+# A new mount namespace copies the mounts that it sees, and keeps them from ending.
+# So no test sees those of another.
+apart=()
+! unshare --mount true 2>/dev/null || apart=(unshare --mount)
+
 start_system_tests() { # names
 	local name
 	for name in "$@"; do
-		tally "${name}_test" bash tests/system/*/"${name}_test.sh"
+		tally "${name}_test" "${apart[@]}" bash tests/system/*/"${name}_test.sh"
 	done
 }
 
@@ -138,7 +143,7 @@ start_in_modes() { # "mode..." names
 	local name mode
 	for name in "${@:2}"; do
 		for mode in $1; do
-			tally "$name-$mode" env MOUNT_MODE="$mode" bash tests/system/*/"${name}_test.sh"
+			tally "$name-$mode" env MOUNT_MODE="$mode" "${apart[@]}" bash tests/system/*/"${name}_test.sh"
 		done
 	done
 }
