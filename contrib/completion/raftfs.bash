@@ -211,7 +211,7 @@ _raftfs_mount() {
 	--sleep) mapfile -t COMPREPLY < <(compgen -W 'pre post' -- "$cur") ;;
 	-o)
 		[[ $cur != *,* ]] || before=${cur%,*},
-		mapfile -t COMPREPLY < <(compgen -P "$before" -W 'lease nolease nosuspend
+		mapfile -t COMPREPLY < <(compgen -P "$before" -W 'fast lease nolease nosuspend
 			commit= cache= timeout= attr_timeout= attr_writeback sync_dio exclusive
 			hard soft session=
 			subdir= inotify remount ro noatime _netdev' -- "${cur##*,}")

@@ -1,4 +1,4 @@
-# The CSI driver of raftfs, and the storage class "raftfs"; see docs/KUBERNETES.md.
+# The CSI driver of raftfs, and its two storage classes; see docs/KUBERNETES.md.
 # Each host must be a node or a remote client of the raftfs cluster.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
@@ -7,7 +7,17 @@ provisioner: raftfs.csi
 allowVolumeExpansion: true
 parameters:
   mode: "0777" # pods of any user can write
-mountOptions: [] # such as [lease]; see raftfs-csi(8)
+mountOptions: [] # such as [noatime]; see raftfs-csi(8)
+---
+# A power cut of a pod's host can lose the last 5 s of changes that were not synced.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: raftfs-fast}
+provisioner: raftfs.csi
+allowVolumeExpansion: true
+parameters:
+  mode: "0777"
+mountOptions: [fast, nosuspend] # remove nosuspend if hosts suspend
 ---
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver

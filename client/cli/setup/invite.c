@@ -145,12 +145,13 @@ int invite_print_next(struct cli *cli, const char *what)
 		       "%u. Next:\n"
 		       "  mount -t raftfs %s:/ /mnt\n"
 		       "  raftfs client add NAME /DIR    (for a host that only "
-		       "mounts)\n",
+		       "mounts)\n" INVITE_OFFER_FAST,
 		       present.voter_count, (present.voter_count - 1) / 2,
 		       present.names);
 		return CLI_OK;
 	}
-	printf("No failure is tolerated until the cluster has 3 voters; it has "
+	printf(INVITE_OFFER_FAST
+	       "No failure is tolerated until the cluster has 3 voters; it has "
 	       "%u.\n",
 	       present.voter_count);
 	status = invite_make(cli, what, &asked, &invite);

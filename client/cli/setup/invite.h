@@ -39,6 +39,11 @@ bool invite_take_lifetime(struct invite *invite, const char *value);
 void invite_print(const struct cli *cli, const struct invite *invite,
 		  bool is_quiet, const char *lead);
 
+#define INVITE_OFFER_FAST                                                      \
+	"Mount with -o fast for work with many files. A power cut of that "    \
+	"host "                                                                \
+	"can then\nlose the last 5 s of changes that were not synced.\n"
+
 /* At the end of init and join: how many failures the cluster survives, and the
  * next command. An exit code. */
 RFS_MUST_USE int invite_print_next(struct cli *cli, const char *what);

@@ -353,7 +353,7 @@ static void welcome_client(const struct config *config)
 		printf("%s%s", i > 0 ? "," : "", config->nodes[i].name);
 	putchar(':');
 	print_for_shell(allow->path);
-	printf(" /mnt\n");
+	printf(" /mnt\n" INVITE_OFFER_FAST);
 }
 
 /* The node runs, and has found that its disk lacks what it has promised. */

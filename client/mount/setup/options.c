@@ -19,6 +19,7 @@
 #include "proto/request_fields.h"
 
 #define COMMIT_SECONDS_MAX 300
+#define FAST_COMMIT_NS	   (5 * NS_PER_SEC)
 #define SESSION_MAX_NS	   (86400 * NS_PER_SEC)
 
 static const struct fuse_opt option_table[] = {
@@ -41,6 +42,7 @@ static const struct fuse_opt option_table[] = {
 	{"exclusive", offsetof(struct options, exclusive), 1},
 	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
 	{"sync_dio", offsetof(struct options, sync_dio), 1},
+	{"fast", offsetof(struct options, fast), 1},
 	{"lease", offsetof(struct options, lease), 1},
 	{"nolease", offsetof(struct options, lease), -1},
 	{"nosuspend", offsetof(struct options, nosuspend), 1},
@@ -103,6 +105,11 @@ static void usage(FILE *out)
 		"for the boot\n"
 		"  -f                  stay in the foreground\n"
 		"  -d                  foreground, and show every request\n"
+		"  -o fast             lease,commit=5: a power cut of this "
+		"host "
+		"can lose the\n"
+		"                      last 5 s of changes that were not "
+		"synced\n"
 		"  -o config=FILE      with HOST:/DIR: this host's "
 		"configuration\n"
 		"                      (" RAFTFS_CONF ")\n"
@@ -196,7 +203,7 @@ static int read_cache_size(const struct options *options, uint64_t *bytes)
 /* As ext4 has it: seconds, and 0 is what holds without the option. */
 static int read_commit(const struct options *options, int64_t *commit_ns)
 {
-	*commit_ns = 0;
+	*commit_ns = options->fast ? FAST_COMMIT_NS : 0;
 	if (options->commit == NULL ||
 	    (value_duration(options->commit, 0, COMMIT_SECONDS_MAX * NS_PER_SEC,
 			    commit_ns) &&
@@ -246,6 +253,8 @@ static int read_attr_timeout(struct options *options)
  */
 static void read_lease(struct options *options)
 {
+	if (options->lease == 0)
+		options->lease = options->fast;
 	if (options->lease <= 0 ||
 	    (!options->inotify && options->attr_timeout_s <= 0))
 		return;
@@ -285,7 +294,7 @@ void options_list_settings(const struct options *options, bool all,
 	char attr_timeout[40] = "";
 	char subdir[MOUNTCTL_TEXT_BYTES / 2] = "";
 
-	if (all || options->commit != NULL)
+	if (all || options->fast || options->commit != NULL)
 		snprintf(commit, sizeof(commit), "commit=%" PRId64 ",",
 			 options->commit_ns / NS_PER_SEC);
 	if (all || options->timeout != NULL)

@@ -32,6 +32,7 @@ struct options {
 	int sync_dio;
 	int lease; /* 1: lease; -1: nolease; 0: neither was given */
 	int hard;  /* 1: hard; -1: soft; 0: neither was given */
+	int fast;  /* gives lease and commit other defaults */
 	int nosuspend;
 	int exclusive;
 	int wait;	     /* for a node that is still starting */

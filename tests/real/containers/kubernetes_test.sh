@@ -182,8 +182,8 @@ take_snapshot() {
 	kube wait --for jsonpath=.status.readyToUse=true --timeout 300s volumesnapshot/monday
 }
 
-copy_is_whole() { # name mode source
-	CLASS=leased claim "$1" "$2" "dataSource: {$3}" && pod "$1" 2 "$1" 'sleep 1000000' &&
+copy_is_whole() { # name mode source class
+	CLASS=$4 claim "$1" "$2" "dataSource: {$3}" && pod "$1" 2 "$1" 'sleep 1000000' &&
 		is_ready "$1" && lacks_no_row "$1" "$W/rows.before"
 }
 
@@ -201,9 +201,9 @@ test_helpers() {
 	cp "$W/out/first.rows" "$W/rows.before"
 	succeeds "a snapshot of the running database gets ready" take_snapshot
 	succeeds "a claim from it has all rows" copy_is_whole restored ReadWriteOncePod \
-		'apiGroup: snapshot.storage.k8s.io, kind: VolumeSnapshot, name: monday'
+		'apiGroup: snapshot.storage.k8s.io, kind: VolumeSnapshot, name: monday' raftfs-fast
 	succeeds "and so has a clone" copy_is_whole clone ReadWriteOnce \
-		'kind: PersistentVolumeClaim, name: database'
+		'kind: PersistentVolumeClaim, name: database' leased
 	succeeds "the class sets mount options" says clone 'cat /proc/mounts' ' /data .*noexec'
 	has_copies 3 && kube delete {pod,pvc}/{restored,clone} volumesnapshot/monday >/dev/null &&
 		wait_until 30 has_copies 0

@@ -35,7 +35,7 @@ become_remote() {
 
 for mode in ${MOUNT_MODE//-/ }; do
 	case $mode in
-	commit) has_option 'commit=|attr_writeback' || options+=(-o commit=5) ;;
+	commit) has_option 'fast|commit=|attr_writeback' || options+=(-o commit=5) ;;
 	lease) has_option 'nolease|attr_timeout=|inotify' || options+=(-o lease) ;;
 	attr_writeback) options+=(-o attr_writeback) ;;
 	attr_timeout)

@@ -88,6 +88,8 @@ heal
 as_node 3 join $n1 --token-file "$W/token" && [ "$(voters)" = 3 ] &&
 	grep -q 'id 3' "$W/said3" && grep -q 'mount -t raftfs n1,n2,n3:/' "$W/said3"
 ok "the repeated join ends it, through another node" $?
+grep -q -- '-o fast' "$W/said1" && grep -q -- '-o fast' "$W/said3"
+ok "init and join offer the fast mode" $?
 wait_until 20 on 3 status && ! on 3 status | grep 'no failure'
 ok "three voters are healthy" $?
 

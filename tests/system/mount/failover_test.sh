@@ -36,7 +36,7 @@ start 1 2 3
 wait_until 30 serving || exit 2
 conf=$W/n1/raftfs.conf
 head -c 3M /dev/urandom >"$W/data"
-attach m n1,n2,n3:/ "config=$conf" && attach fast "$conf" lease,commit=5 &&
+attach m n1,n2,n3:/ "config=$conf" && attach fast "$conf" fast &&
 	attach pinned "$W/n1/run/files.sock" timeout=2s && mkdir "$W/fast/dir" || exit 2
 echo kept >"$W/m/removed" && (umask 077 && echo secret >"$W/m/secret") && printf old >"$W/m/mapped"
 # The nodes that start later must not inherit these.

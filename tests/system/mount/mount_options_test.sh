@@ -46,6 +46,14 @@ refuses "cannot be turned off" by raftfs noacl && refuses nonsense by raftfs non
 	! is_mounted "$M"
 ok "options that cannot be followed are refused" $?
 
+# A remount accepts only the settings that the mount has.
+has_settings() { "$B/raftfs-mount" -o "remount,$1" "$conf" "$M"; }
+"$B/raftfs-mount" -o fast "$conf" "$M" && has_settings lease,commit=5 && has_settings fast && umount "$M"
+ok "fast is lease,commit=5" $?
+"$B/raftfs-mount" -o commit=1,fast,nolease "$conf" "$M" && has_settings nolease,commit=1 &&
+	refuses "commit=5 cannot be set" has_settings fast && umount "$M"
+ok "other options win over fast, in any order" $?
+
 # --- remounting
 "$MOUNT" -f -o commit=300,fsname=name "$conf" "$M" &
 pid=$!

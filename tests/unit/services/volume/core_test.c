@@ -117,7 +117,8 @@ static void options_cannot_choose_another_directory(void **state)
 	char why[VOLUME_OPTIONS_BYTES];
 
 	(void)state;
-	EACH(text, "", "ro", "lease,commit=5,cache=64MiB,timeout=1.5min")
+	EACH(text, "", "ro", "fast",
+	     "lease,commit=5,cache=64MiB,timeout=1.5min")
 	assert_true(volume_options_check(*text, why));
 	EACH(text, "ro,subdir=/", "config=1", "fsname=1", "ro,", "ro rw",
 	     "commit", "commit=", "commit=5\\", "ro=1", "remount")
