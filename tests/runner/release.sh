@@ -25,7 +25,7 @@ target() { # name, make's arguments...
 for name in check check-{long,builds,real,deep,mount,objects,containers,hosts,kernels,arm64} conform mutants; do
 	target "$name" "$name"
 done
-for seed in 1 2 3; do
+for seed in 1 2 3 4; do
 	target "soak-$seed" soak SEED=$seed MINUTES=10
 done
 for commit in $(releases); do

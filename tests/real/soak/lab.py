@@ -25,8 +25,9 @@ NODE_PORTS = 10
 # name: whether it is a remote client, and its options
 KINDS = {
     "default": (False, ""),
-    "lease-commit": (False, "lease,nosuspend,commit=5"),
+    "lease-commit": (False, "fast,nosuspend"),
     "remote": (True, ""),
+    "remote-lease-commit": (True, "fast,nosuspend"),
 }
 HARD, SOFT = "hard,session=10s", "timeout=8s,session=12s"
 SESSION_END_S = 18  # both sessions have ended after this silence
