@@ -1,29 +1,23 @@
-/* One answer for each thread. */
+/* Copies an answer out of its reply. */
 #include "client/lib/answer.h"
 
-static _Thread_local struct answer last;
-
-const struct answer *answer_last(void)
+void answer_take(struct answer *answer, const DistributedFs__FileReply *reply)
 {
-	return &last;
-}
-
-void answer_take(const DistributedFs__FileReply *reply)
-{
-	last.index = 0;
-	last.previous_version = 0;
-	last.has_attr = false;
-	last.dir_count = 0;
+	answer->index = 0;
+	answer->previous_version = 0;
+	answer->has_attr = false;
+	answer->dir_count = 0;
 	if (reply == NULL)
 		return;
-	last.index = reply->raft_index;
-	last.previous_version = reply->previous_version;
-	last.has_attr = reply->attr != NULL;
-	if (last.has_attr)
-		last.attr = *reply->attr;
-	while (last.dir_count < reply->n_dirs &&
-	       last.dir_count < ANSWER_DIRS_MAX) {
-		last.dirs[last.dir_count] = *reply->dirs[last.dir_count];
-		last.dir_count++;
+	answer->index = reply->raft_index;
+	answer->previous_version = reply->previous_version;
+	answer->has_attr = reply->attr != NULL;
+	if (answer->has_attr)
+		answer->attr = *reply->attr;
+	while (answer->dir_count < reply->n_dirs &&
+	       answer->dir_count < ANSWER_DIRS_MAX) {
+		answer->dirs[answer->dir_count] =
+			*reply->dirs[answer->dir_count];
+		answer->dir_count++;
 	}
 }

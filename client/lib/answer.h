@@ -1,4 +1,4 @@
-/* More about this thread's last answer than the public calls return: for the
+/* More about an answer than the public calls return: for the
  * mount, which keeps answers. Not part of the interface of libraftfs. */
 #ifndef RAFTFS_CLIENT_LIB_ANSWER_H
 #define RAFTFS_CLIENT_LIB_ANSWER_H
@@ -25,10 +25,7 @@ struct answer {
 	size_t dir_count;
 };
 
-/* Valid until the thread's next call. Never NULL. */
-const struct answer *answer_last(void);
-
-/* Remember a reply; NULL: there was none. */
-void answer_take(const DistributedFs__FileReply *reply);
+/* reply NULL: there was none. */
+void answer_take(struct answer *answer, const DistributedFs__FileReply *reply);
 
 #endif

@@ -14,38 +14,11 @@
 #include "client/lib/wire.h"
 #include "common/bytes.h"
 
-static _Thread_local struct {
-	bool is_set;
-	uid_t uid;
-	gid_t gid;
-	pid_t pid;
-	asker_groups *groups; /* NULL: it has none */
-	void *groups_ctx;
-} other;
+#define GROUPS_LINE "Groups:"
 
-void asker_set(uid_t uid, gid_t gid, pid_t pid)
+uid_t asker_uid(const struct asker *asker)
 {
-	other.is_set = true;
-	other.uid = uid;
-	other.gid = gid;
-	other.pid = pid;
-	other.groups = NULL;
-}
-
-void asker_set_groups(asker_groups *groups, void *ctx)
-{
-	other.groups = groups;
-	other.groups_ctx = ctx;
-}
-
-pid_t asker_thread(void)
-{
-	return other.pid;
-}
-
-uid_t asker_uid(void)
-{
-	return other.is_set ? other.uid : geteuid();
+	return asker->is_other ? asker->uid : geteuid();
 }
 
 static void write_own_groups(struct writer *w)
@@ -60,16 +33,38 @@ static void write_own_groups(struct writer *w)
 	free(groups);
 }
 
-static void write_other_groups(struct writer *w)
+static void write_numbers(struct writer *w, const char *text)
 {
-	gid_t groups[WIRE_GROUPS_MAX];
-	const int count = other.groups != NULL
-				  ? other.groups(other.groups_ctx,
-						 WIRE_GROUPS_MAX, groups)
-				  : 0;
+	for (unsigned int i = 0; i < WIRE_GROUPS_MAX; i++) {
+		char *end;
+		const unsigned long number = strtoul(text, &end, 10);
 
-	for (int i = 0; i < count && i < (int)WIRE_GROUPS_MAX; i++)
-		writer_u32le(w, groups[i]);
+		if (end == text)
+			return;
+		writer_u32le(w, (uint32_t)number);
+		text = end;
+	}
+}
+
+/* fuse_req_getgroups() needs the request, which its reply frees. */
+static void write_groups_of(struct writer *w, pid_t thread)
+{
+	char path[64], *line = NULL;
+	size_t room = 0;
+
+	snprintf(path, sizeof(path), "/proc/%d/task/%d/status", (int)thread,
+		 (int)thread);
+	FILE *status = fopen(path, "re");
+
+	if (status == NULL)
+		return;
+	while (getline(&line, &room, status) > 0)
+		if (strncmp(line, GROUPS_LINE, strlen(GROUPS_LINE)) == 0) {
+			write_numbers(w, line + strlen(GROUPS_LINE));
+			break;
+		}
+	free(line);
+	fclose(status);
 }
 
 static bool needs_groups(const DistributedFs__FileRequest *request)
@@ -87,24 +82,24 @@ static bool needs_groups(const DistributedFs__FileRequest *request)
 	}
 }
 
-void asker_name(DistributedFs__FileRequest *request)
+void asker_name(const struct asker *asker, DistributedFs__FileRequest *request)
 {
 	ProtobufCBinaryData *groups = &request->caller_groups;
 	const size_t bytes = WIRE_GROUPS_MAX * sizeof(uint32_t);
 	struct writer w;
 
-	request->caller_uid = asker_uid();
-	request->caller_gid = other.is_set ? other.gid : getegid();
+	request->caller_uid = asker_uid(asker);
+	request->caller_gid = asker->is_other ? asker->gid : getegid();
 	if (groups->data != NULL || !needs_groups(request))
 		return;
 	groups->data = malloc(bytes);
 	if (groups->data == NULL)
 		return;
 	writer_init(&w, groups->data, bytes);
-	if (other.is_set)
-		write_other_groups(&w);
-	else
+	if (!asker->is_other)
 		write_own_groups(&w);
+	else if (asker->has_groups)
+		write_groups_of(&w, asker->thread);
 	groups->len = writer_bytes(&w);
 }
 
@@ -124,27 +119,28 @@ static bool is_file(const struct statx *file, const char *path)
 	       file->stx_dev_minor == other_file.stx_dev_minor;
 }
 
-static bool executes(const char *path)
+static bool executes(const struct asker *asker, const char *path)
 {
 	char link[32];
 	struct statx program;
 
-	snprintf(link, sizeof(link), "/proc/%d/exe", (int)other.pid);
-	return other.is_set && identify(link, &program) &&
+	snprintf(link, sizeof(link), "/proc/%d/exe", (int)asker->thread);
+	return asker->is_other && identify(link, &program) &&
 	       is_file(&program, path);
 }
 
-bool asker_is_umount(void)
+bool asker_is_umount(const struct asker *asker)
 {
-	return executes(ASKER_UMOUNT);
+	return executes(asker, ASKER_UMOUNT);
 }
 
-bool asker_is_unmounting(const DistributedFs__FileRequest *request,
+bool asker_is_unmounting(const struct asker *asker,
+			 const DistributedFs__FileRequest *request,
 			 uint64_t root)
 {
-	if (!other.is_set || request->ino != root ||
+	if (!asker->is_other || request->ino != root ||
 	    (request->op != DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
 	     request->op != DISTRIBUTED_FS__FILE_OP__OP_STATFS))
 		return false;
-	return asker_is_umount() || executes("/proc/self/exe");
+	return asker_is_umount(asker) || executes(asker, "/proc/self/exe");
 }

@@ -92,6 +92,10 @@ static inline bool change_write_is_plain(const struct change_write *write)
 struct raftfs_pending *change_write_begin(struct raftfs *fs,
 					  const struct change_write *write);
 
+/* As raftfs_write_end(), in the context of fs. */
+enum rfs_err change_write_end(struct raftfs *fs,
+			      struct raftfs_pending *pending);
+
 /* Both halves. A large append is stored again if the cluster asks for that. */
 RFS_MUST_USE enum rfs_err change_write_run(struct raftfs *fs,
 					   const struct change_write *write);

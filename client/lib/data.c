@@ -13,7 +13,7 @@
 #define STORE_TRIES 5u
 
 struct raftfs_pending {
-	struct raftfs *fs;
+	struct raftfs *fs; /* without a context: another thread may end it */
 	struct call call;
 	DistributedFs__FileAttr attr;
 	uint8_t receipts[]; /* of a large append */
@@ -160,14 +160,15 @@ static void add_attributes(struct raftfs_pending *pending,
 }
 
 /* The request then has the receipts in place of the data, and no stamp. */
-static enum rfs_err store_first(struct raftfs_pending *pending,
+static enum rfs_err store_first(struct raftfs *fs,
+				struct raftfs_pending *pending,
 				const struct change_write *write)
 {
 	DistributedFs__FileRequest *request = &pending->call.request;
 	struct writer w;
 
 	writer_init(&w, pending->receipts, APPEND_RECEIPTS_BYTES);
-	const enum rfs_err err = append_store(pending->fs, write, &w);
+	const enum rfs_err err = append_store(fs, write, &w);
 
 	request->op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
 	request->flags |= DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED;
@@ -188,17 +189,17 @@ struct raftfs_pending *change_write_begin(struct raftfs *fs,
 
 	if (pending == NULL)
 		return NULL;
-	pending->fs = fs;
+	pending->fs = &fs->shared->own;
 	describe_write(pending, write);
 	if (write->set.set != 0)
 		add_attributes(pending, &write->set);
 	if (is_large)
 		pending->call.err = write->data.bytes <= RAFTFS_APPEND_BYTES_MAX
-					    ? store_first(pending, write)
+					    ? store_first(fs, pending, write)
 					    : RFS_ERR_FBIG;
 	if (pending->call.err == RFS_ERR_OK &&
 	    session_begin(fs, &pending->call) == RFS_ERR_OK)
-		channel_flush(&fs->channel, &pending->call);
+		channel_flush(&fs->shared->channel, &pending->call);
 	else
 		pending->fs = NULL; /* not in flight: the error is in call */
 	return pending;
@@ -226,18 +227,22 @@ bool change_write_has_left(const struct raftfs_pending *pending)
 bool change_write_try_end(struct raftfs_pending *pending)
 {
 	return pending->fs == NULL ||
-	       channel_try_end(&pending->fs->channel, &pending->call);
+	       channel_try_end(&pending->fs->shared->channel, &pending->call);
 }
 
-enum rfs_err raftfs_write_end(struct raftfs_pending *pending)
+enum rfs_err change_write_end(struct raftfs *fs, struct raftfs_pending *pending)
 {
-	enum rfs_err err = pending->fs != NULL
-				   ? session_end(pending->fs, &pending->call)
-				   : pending->call.err;
+	enum rfs_err err = pending->fs != NULL ? session_end(fs, &pending->call)
+					       : pending->call.err;
 
 	call_fini(&pending->call);
 	free(pending);
 	return err;
+}
+
+enum rfs_err raftfs_write_end(struct raftfs_pending *pending)
+{
+	return change_write_end(pending->fs, pending);
 }
 
 enum rfs_err change_write_run(struct raftfs *fs,
@@ -248,7 +253,7 @@ enum rfs_err change_write_run(struct raftfs *fs,
 	for (size_t i = 0; i < STORE_TRIES && err == RFS_ERR_NOT_STORED; i++) {
 		struct raftfs_pending *pending = change_write_begin(fs, write);
 
-		err = pending != NULL ? raftfs_write_end(pending)
+		err = pending != NULL ? change_write_end(fs, pending)
 				      : RFS_ERR_NOMEM;
 	}
 	return err;
@@ -278,7 +283,7 @@ enum rfs_err raftfs_write(struct raftfs *fs, struct raftfs_who who,
 		size_t part = in_window(offset + done, bytes - done);
 
 		if (*slot != NULL)
-			err = raftfs_write_end(*slot);
+			err = change_write_end(fs, *slot);
 		*slot = NULL;
 		if (err != RFS_ERR_OK)
 			break;
@@ -291,7 +296,7 @@ enum rfs_err raftfs_write(struct raftfs *fs, struct raftfs_who who,
 	for (size_t i = 0; i < WIDTH; i++) {
 		if (ring[i] == NULL)
 			continue;
-		enum rfs_err one = raftfs_write_end(ring[i]);
+		enum rfs_err one = change_write_end(fs, ring[i]);
 
 		if (err == RFS_ERR_OK)
 			err = one;

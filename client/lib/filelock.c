@@ -7,39 +7,40 @@
 #include "client/lib/session.h"
 #include "common/os/clock.h"
 
-/* Under fs->doubting. */
+/* Under fs->shared->doubting. */
 static enum rfs_err end_doubts(struct raftfs *fs)
 {
 	enum rfs_err err = RFS_ERR_OK;
 	struct lockcall call;
 
-	while (err == RFS_ERR_OK && applock_next_doubt(fs->doubts, &call)) {
+	while (err == RFS_ERR_OK &&
+	       applock_next_doubt(fs->shared->doubts, &call)) {
 		locks_run(fs, &call);
-		err = applock_doubt_answered(&fs->doubts, &call);
+		err = applock_doubt_answered(&fs->shared->doubts, &call);
 	}
 	return err;
 }
 
 static void end_doubts_unless_busy(struct raftfs *fs)
 {
-	if (pthread_mutex_trylock(&fs->doubting) != 0)
+	if (pthread_mutex_trylock(&fs->shared->doubting) != 0)
 		return;
 	(void)end_doubts(fs);
-	pthread_mutex_unlock(&fs->doubting);
+	pthread_mutex_unlock(&fs->shared->doubting);
 }
 
 static enum applock_need step(struct raftfs *fs, struct applock *applock)
 {
-	pthread_mutex_lock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
 	const enum applock_need need =
-		applock_step(applock, &fs->fences, clock_raw_ns());
+		applock_step(applock, &fs->shared->fences, clock_raw_ns());
 
-	pthread_mutex_unlock(&fs->channel.lock);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	if (applock->in_doubt) {
-		pthread_mutex_lock(&fs->doubting);
-		applock_add_doubt(&fs->doubts, applock);
-		pthread_mutex_unlock(&fs->doubting);
-		fs->end_doubts = end_doubts_unless_busy;
+		pthread_mutex_lock(&fs->shared->doubting);
+		applock_add_doubt(&fs->shared->doubts, applock);
+		pthread_mutex_unlock(&fs->shared->doubting);
+		fs->shared->end_doubts = end_doubts_unless_busy;
 	}
 	return need;
 }
@@ -47,15 +48,15 @@ static enum applock_need step(struct raftfs *fs, struct applock *applock)
 static enum rfs_err drive(struct raftfs *fs, struct applock *applock)
 {
 	applock->pid = (uint32_t)getpid();
-	applock->timeout_ns = fs->timeout_ns;
+	applock->timeout_ns = fs->shared->timeout_ns;
 	for (;;) {
 		switch (step(fs, applock)) {
 		case APPLOCK_NEEDS_NOTHING:
 			return applock->err;
 		case APPLOCK_NEEDS_SETTLE:
-			pthread_mutex_lock(&fs->doubting);
+			pthread_mutex_lock(&fs->shared->doubting);
 			applock->call.err = end_doubts(fs);
-			pthread_mutex_unlock(&fs->doubting);
+			pthread_mutex_unlock(&fs->shared->doubting);
 			break;
 		case APPLOCK_NEEDS_CALL:
 			locks_run(fs, &applock->call);

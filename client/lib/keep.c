@@ -38,7 +38,7 @@ static int64_t upkeep_deadline_ns(void)
 /* After a failure the next notice starts it again. */
 static void settle(struct raftfs *fs, uint64_t index)
 {
-	struct keep *keep = fs->keep;
+	struct keep *keep = fs->shared->keep;
 	struct call call;
 
 	if (index <= keep->settled)
@@ -65,8 +65,8 @@ static enum rfs_err ask_program(struct keep *keep,
 			*seen = keep->due_index;
 			return RFS_ERR_OK;
 		}
-		enum rfs_err err = keep->program.removed(keep->program.ctx,
-							 orphan->ino);
+		enum rfs_err err =
+			keep->program.removed(keep->program.ctx, orphan->ino);
 
 		if (err != RFS_ERR_OK)
 			return err;
@@ -79,7 +79,7 @@ static enum rfs_err ask_program(struct keep *keep,
  * The page of a node that lags behind says nothing of what came later. */
 static bool look_at_page(struct raftfs *fs, uint64_t *seen)
 {
-	struct keep *keep = fs->keep;
+	struct keep *keep = fs->shared->keep;
 	struct call call;
 	bool more = false;
 
@@ -103,7 +103,7 @@ static bool look_at_page(struct raftfs *fs, uint64_t *seen)
 
 static void look_at_orphans(struct raftfs *fs)
 {
-	uint64_t seen = fs->keep->settled;
+	uint64_t seen = fs->shared->keep->settled;
 
 	while (look_at_page(fs, &seen))
 		settle(fs, seen);
@@ -117,7 +117,7 @@ static void ask_for_notices(struct raftfs *fs)
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_ORPHANS);
-	call.request.session = fs->keep->session;
+	call.request.session = fs->shared->keep->session;
 	call.request.cookie = UINT64_MAX;
 	call.deadline_ns = upkeep_deadline_ns();
 	(void)!session_run_plain(fs, &call);
@@ -134,7 +134,7 @@ static void begin_session(struct keep *keep, uint64_t session)
 
 static void turn(struct raftfs *fs)
 {
-	struct keep *keep = fs->keep;
+	struct keep *keep = fs->shared->keep;
 	uint64_t session = session_ensure(fs, upkeep_deadline_ns());
 
 	if (session == 0)
@@ -142,12 +142,13 @@ static void turn(struct raftfs *fs)
 	if (session != keep->session) {
 		begin_session(keep, session);
 		keep->program.reopened(keep->program.ctx);
-		fs->channel.is_new = true;
+		fs->shared->channel.is_new = true;
 	}
 	if (raftfs_keeps_files(fs) &&
-	    atomic_exchange(&fs->channel.is_new, false))
+	    atomic_exchange(&fs->shared->channel.is_new, false))
 		ask_for_notices(fs);
-	uint64_t notice = atomic_exchange(&fs->channel.orphans_index, 0);
+	uint64_t notice =
+		atomic_exchange(&fs->shared->channel.orphans_index, 0);
 	int64_t now_ns = clock_raw_ns();
 
 	if (!raftfs_keeps_files(fs) && now_ns >= keep->upgrade_raw_ns) {
@@ -167,19 +168,20 @@ static void turn(struct raftfs *fs)
 
 bool raftfs_keeps_files(const struct raftfs *fs)
 {
-	return fs->channel.inflight.session.keeps_files;
+	return fs->shared->channel.inflight.session.keeps_files;
 }
 
 enum rfs_err raftfs_keep_files(struct raftfs *fs,
 			       const struct raftfs_keeper *keeper)
 {
-	fs->keep = calloc(1, sizeof(*fs->keep));
-	if (fs->keep == NULL)
+	fs->shared->keep = calloc(1, sizeof(*fs->shared->keep));
+	if (fs->shared->keep == NULL)
 		return RFS_ERR_NOMEM;
-	fs->keep->program = *keeper;
-	fs->flags = DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES;
-	begin_session(fs->keep, session_ensure(fs, upkeep_deadline_ns()));
-	fs->keep->upgrade_raw_ns = clock_raw_ns() + UPGRADE_NS;
-	fs->turn = turn;
+	fs->shared->keep->program = *keeper;
+	fs->shared->flags = DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES;
+	begin_session(fs->shared->keep,
+		      session_ensure(fs, upkeep_deadline_ns()));
+	fs->shared->keep->upgrade_raw_ns = clock_raw_ns() + UPGRADE_NS;
+	fs->shared->turn = turn;
 	return RFS_ERR_OK;
 }

@@ -17,31 +17,32 @@
 static enum rfs_err open_at(const struct endpoints *endpoints,
 			    struct raftfs **out)
 {
-	struct raftfs *fs = calloc(1, sizeof(*fs));
+	struct conversation *shared = calloc(1, sizeof(*shared));
 
-	if (fs == NULL)
+	if (shared == NULL)
 		return RFS_ERR_NOMEM;
-	enum rfs_err err = channel_init(&fs->channel, endpoints);
+	enum rfs_err err = channel_init(&shared->channel, endpoints);
 
 	if (err != RFS_ERR_OK)
 		goto discard;
-	fs->stop_fd = eventfd(0, EFD_CLOEXEC);
-	if (fs->stop_fd < 0) {
+	shared->stop_fd = eventfd(0, EFD_CLOEXEC);
+	if (shared->stop_fd < 0) {
 		err = rfs_err_from_errno(errno);
 		goto discard_channel;
 	}
-	fs->timeout_ns = RAFTFS_TIMEOUT_NS;
-	pthread_mutex_init(&fs->opening, NULL);
-	tickets_init(&fs->tickets);
-	pthread_mutex_init(&fs->doubting, NULL);
-	session_prefer_leader(fs);
-	*out = fs;
+	shared->timeout_ns = RAFTFS_TIMEOUT_NS;
+	pthread_mutex_init(&shared->opening, NULL);
+	tickets_init(&shared->tickets);
+	pthread_mutex_init(&shared->doubting, NULL);
+	shared->own.shared = shared;
+	*out = &shared->own;
+	session_prefer_leader(*out);
 	return RFS_ERR_OK;
 
 discard_channel:
-	channel_fini(&fs->channel);
+	channel_fini(&shared->channel);
 discard:
-	free(fs);
+	free(shared);
 	return err;
 }
 
@@ -81,37 +82,38 @@ void raftfs_close(struct raftfs *fs)
 	if (fs == NULL)
 		return;
 	session_close(fs);
-	channel_fini(&fs->channel);
-	tls_free(fs->channel.endpoints.tls);
-	guest_free(fs->channel.endpoints.guest);
-	free(fs->keep);
-	close(fs->stop_fd);
-	pthread_mutex_destroy(&fs->opening);
-	tickets_fini(&fs->tickets);
-	fences_fini(&fs->fences);
-	pthread_mutex_destroy(&fs->doubting);
-	free(fs);
+	channel_fini(&fs->shared->channel);
+	tls_free(fs->shared->channel.endpoints.tls);
+	guest_free(fs->shared->channel.endpoints.guest);
+	free(fs->shared->keep);
+	close(fs->shared->stop_fd);
+	pthread_mutex_destroy(&fs->shared->opening);
+	tickets_fini(&fs->shared->tickets);
+	fences_fini(&fs->shared->fences);
+	pthread_mutex_destroy(&fs->shared->doubting);
+	free(fs->shared);
 }
 
 void raftfs_set_timeout(struct raftfs *fs, int64_t timeout_ns)
 {
-	fs->timeout_ns = timeout_ns < NS_PER_MS ? NS_PER_MS : timeout_ns;
+	fs->shared->timeout_ns =
+		timeout_ns < NS_PER_MS ? NS_PER_MS : timeout_ns;
 }
 
 void raftfs_set_staleness(struct raftfs *fs, int64_t stale_ns)
 {
 	const int64_t stale_ms = stale_ns / NS_PER_MS;
 
-	fs->stale_ms = stale_ms < 0	       ? 0
-		       : stale_ms > UINT32_MAX ? UINT32_MAX
-					       : (uint32_t)stale_ms;
+	fs->shared->stale_ms = stale_ms < 0	       ? 0
+			       : stale_ms > UINT32_MAX ? UINT32_MAX
+						       : (uint32_t)stale_ms;
 }
 
 enum rfs_err raftfs_connect(struct raftfs *fs)
 {
 	char reason[CHANNEL_REASON_MAX];
-	enum rfs_err err =
-		channel_connect(&fs->channel, session_deadline_ns(fs), reason);
+	enum rfs_err err = channel_connect(&fs->shared->channel,
+					   session_deadline_ns(fs), reason);
 
 	if (err != RFS_ERR_OK)
 		session_set_reason(reason);
@@ -121,19 +123,19 @@ enum rfs_err raftfs_connect(struct raftfs *fs)
 const char *raftfs_endpoint(const struct raftfs *fs)
 {
 	/* GCC 12 reads an atomic object plainly if it is an array's index. */
-	const size_t index = fs->channel.inflight.node;
+	const size_t index = fs->shared->channel.inflight.node;
 
-	return fs->channel.endpoints.path[index];
+	return fs->shared->channel.endpoints.path[index];
 }
 
 size_t raftfs_endpoint_count(const struct raftfs *fs)
 {
-	return fs->channel.endpoints.count;
+	return fs->shared->channel.endpoints.count;
 }
 
 const char *raftfs_endpoint_at(const struct raftfs *fs, size_t index)
 {
-	return fs->channel.endpoints.path[index];
+	return fs->shared->channel.endpoints.path[index];
 }
 
 void raftfs_attr_stat(const struct raftfs_attr *attr, struct stat *st)

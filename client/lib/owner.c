@@ -28,6 +28,7 @@ void owner_stop(struct owner *owner, const char *reason)
 }
 
 static enum rfs_err run_on_session(struct channel *channel,
+				   const struct asker *asker,
 				   DistributedFs__FileOp op, uint64_t session,
 				   int64_t deadline_ns)
 {
@@ -38,6 +39,7 @@ static enum rfs_err run_on_session(struct channel *channel,
 	call_init(&call, op);
 	call.request.session = session;
 	call.deadline_ns = deadline_ns;
+	call.asker = asker;
 	const enum rfs_err err = channel_run(channel, &call);
 
 	call_fini(&call);
@@ -48,22 +50,25 @@ enum rfs_err owner_end_session(struct channel *channel, uint64_t session,
 			       int64_t deadline_ns)
 {
 	const enum rfs_err err = run_on_session(
-		channel, DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION, session,
-		deadline_ns);
+		channel, NULL, DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION,
+		session, deadline_ns);
 
 	return err == RFS_ERR_NO_SESSION ? RFS_ERR_OK : err;
 }
 
 /* Closing an expired session would drop the answers that the cluster keeps. */
-static enum rfs_err end_if_alive(struct channel *channel, uint64_t session,
+static enum rfs_err end_if_alive(struct channel *channel,
+				 const struct asker *asker, uint64_t session,
 				 int64_t deadline_ns)
 {
-	const enum rfs_err err = run_on_session(
-		channel, DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION, session,
-		deadline_ns);
+	enum rfs_err err = run_on_session(
+		channel, asker, DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION,
+		session, deadline_ns);
 
 	if (err == RFS_ERR_OK)
-		return owner_end_session(channel, session, deadline_ns);
+		err = run_on_session(channel, asker,
+				     DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION,
+				     session, deadline_ns);
 	return err == RFS_ERR_NO_SESSION ? RFS_ERR_OK : err;
 }
 
@@ -108,8 +113,9 @@ static enum rfs_err note_session(struct owner *owner, uint64_t session,
 
 /* The cluster's record and the note name one session each, so the earlier one
  * must end first. It still lives if a crash has made the mount forget it. */
-enum rfs_err owner_admit(struct owner *owner, uint64_t session,
-			 int64_t deadline_ns, char reason[CALL_REASON_MAX])
+enum rfs_err owner_admit(struct owner *owner, const struct asker *asker,
+			 uint64_t session, int64_t deadline_ns,
+			 char reason[CALL_REASON_MAX])
 {
 	struct ownership *state = owner->state;
 	enum rfs_err err = RFS_ERR_OK;
@@ -118,7 +124,8 @@ enum rfs_err owner_admit(struct owner *owner, uint64_t session,
 	if (!owner_is_guarded(owner))
 		return RFS_ERR_OK;
 	if (state->session != session)
-		err = end_if_alive(owner->channel, state->session, deadline_ns);
+		err = end_if_alive(owner->channel, asker, state->session,
+				   deadline_ns);
 	if (err != RFS_ERR_OK)
 		return err;
 	state->session = session;
@@ -128,6 +135,7 @@ enum rfs_err owner_admit(struct owner *owner, uint64_t session,
 		return err;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
 	call.deadline_ns = deadline_ns;
+	call.asker = asker;
 	err = owner_ask(owner, session, &call);
 	memcpy(reason, call.reason, CALL_REASON_MAX);
 	call_fini(&call);

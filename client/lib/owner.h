@@ -1,8 +1,8 @@
 /* The requests of a mount that owns its root or serves a volume. The decisions
  * are those of core/ownership.h.
  *
- * All functions accept a connection without fs->owner.state, except where they
- * say otherwise. A `reason` gets the text of an error.
+ * All functions accept a connection without fs->shared->owner.state, except
+ * where they say otherwise. A `reason` gets the text of an error.
  */
 #ifndef RAFTFS_CLIENT_LIB_OWNER_H
 #define RAFTFS_CLIENT_LIB_OWNER_H
@@ -28,7 +28,7 @@ struct owner {
 	struct channel *channel;
 	struct tickets *tickets;
 	uint64_t dir; /* the root of the mount */
-	/* session_note.h, under fs->opening; 0: it is not open. */
+	/* session_note.h, under fs->shared->opening; 0: it is not open. */
 	int note_fd;
 	const char *mountpoint; /* for that note */
 	/* The last session that this process has opened. */
@@ -57,14 +57,15 @@ RFS_MUST_USE enum rfs_err owner_check(const struct owner *owner,
 				      char reason[CALL_REASON_MAX]);
 
 /* Takes the root in this session, or confirms the token. It needs the state and
- * fs->opening. `call` is new, with a deadline, and gets the answer. */
+ * fs->shared->opening. `call` is new, with a deadline, and gets the answer. */
 RFS_MUST_USE enum rfs_err owner_ask(struct owner *owner, uint64_t session,
 				    struct call *call);
 
-/* Under fs->opening, before a session is used. NOT_OWNER: the mount is stopped.
- * After other errors a later session can succeed. */
-RFS_MUST_USE enum rfs_err owner_admit(struct owner *owner, uint64_t session,
-				      int64_t deadline_ns,
+/* Under fs->shared->opening, before a session is used. NOT_OWNER: the mount is
+ * stopped. After other errors a later session can succeed. */
+RFS_MUST_USE enum rfs_err owner_admit(struct owner *owner,
+				      const struct asker *asker,
+				      uint64_t session, int64_t deadline_ns,
 				      char reason[CALL_REASON_MAX]);
 
 /* From now on, each change fails with NOT_OWNER. It needs the state, and does

@@ -25,7 +25,7 @@ struct walk {
 
 void raftfs_set_root(struct raftfs *fs, uint64_t ino)
 {
-	fs->root = ino;
+	fs->shared->root = ino;
 }
 
 static enum rfs_err put_rest(struct walk *walk, const char *first,

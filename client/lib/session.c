@@ -9,8 +9,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "client/lib/answer.h"
-#include "client/lib/asker.h"
 #include "client/lib/control.h"
 #include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
@@ -23,22 +21,15 @@
 #define UMOUNT_LIMIT_NS NS_PER_SEC
 #define LEADER_LOOK_NS	(5 * NS_PER_SEC)
 
+/* raftfs_reason() takes no argument. */
 static _Thread_local char last_reason[CHANNEL_REASON_MAX];
-static _Thread_local struct saved_call *saved_call;
-/* In place of the program's time limit, while a thread must not wait long. */
-static _Thread_local int64_t limit_ns;
-
-void session_save_calls(struct saved_call *saved)
-{
-	saved_call = saved;
-}
 
 uint64_t session_file_fence(struct raftfs *fs, uint64_t ino)
 {
-	pthread_mutex_lock(&fs->channel.lock);
-	const uint64_t session = fences_get(&fs->fences, ino);
+	pthread_mutex_lock(&fs->shared->channel.lock);
+	const uint64_t session = fences_get(&fs->shared->fences, ino);
 
-	pthread_mutex_unlock(&fs->channel.lock);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	return session;
 }
 
@@ -47,12 +38,12 @@ enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
 {
 	enum rfs_err err = RFS_ERR_OK;
 
-	pthread_mutex_lock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
 	if (session != 0)
-		err = fences_set(&fs->fences, ino, session);
+		err = fences_set(&fs->shared->fences, ino, session);
 	else
-		fences_remove(&fs->fences, ino);
-	pthread_mutex_unlock(&fs->channel.lock);
+		fences_remove(&fs->shared->fences, ino);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	return err;
 }
 
@@ -66,19 +57,14 @@ const char *raftfs_reason(void)
 	return last_reason;
 }
 
-void session_limit(int64_t within_ns)
-{
-	limit_ns = within_ns;
-}
-
 int64_t session_slowed_ns(const struct raftfs *fs)
 {
-	return fs->channel.inflight.slowed_ns;
+	return fs->shared->channel.inflight.slowed_ns;
 }
 
 int64_t session_limit_ns(const struct raftfs *fs)
 {
-	return limit_ns != 0 ? limit_ns : fs->timeout_ns;
+	return fs->limit_ns != 0 ? fs->limit_ns : fs->shared->timeout_ns;
 }
 
 int64_t session_deadline_ns(const struct raftfs *fs)
@@ -88,7 +74,7 @@ int64_t session_deadline_ns(const struct raftfs *fs)
 
 int64_t session_file_ns(const struct raftfs *fs)
 {
-	const int64_t offset_ns = fs->file_offset_ns;
+	const int64_t offset_ns = fs->shared->file_offset_ns;
 
 	return offset_ns != 0 ? clock_raw_ns() + offset_ns : 0;
 }
@@ -96,31 +82,32 @@ int64_t session_file_ns(const struct raftfs *fs)
 /* Under channel.lock. */
 static struct session_lease *lease_of(struct raftfs *fs)
 {
-	return &fs->channel.inflight.session;
+	return &fs->shared->channel.inflight.session;
 }
 
 uint64_t session_in_use(struct raftfs *fs)
 {
-	pthread_mutex_lock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
 	uint64_t session = lease_of(fs)->id;
 
-	pthread_mutex_unlock(&fs->channel.lock);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	return session;
 }
 
 bool session_export(struct raftfs *fs, struct dial_export *export)
 {
-	pthread_mutex_lock(&fs->channel.lock);
-	const bool is_known = fs->channel.inflight.connected;
+	pthread_mutex_lock(&fs->shared->channel.lock);
+	const bool is_known = fs->shared->channel.inflight.connected;
 
-	*export = fs->channel.export;
-	pthread_mutex_unlock(&fs->channel.lock);
+	*export = fs->shared->channel.export;
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	return is_known;
 }
 
 enum rfs_err session_run_plain(struct raftfs *fs, struct call *call)
 {
-	return channel_run(&fs->channel, call);
+	call->asker = &fs->asker;
+	return channel_run(&fs->shared->channel, call);
 }
 
 /* A call that renews this session, or opens one. */
@@ -134,16 +121,17 @@ static void lease_call_init(struct call *call, uint64_t session,
 
 static void lease_granted(struct raftfs *fs, const struct call *call)
 {
-	pthread_mutex_lock(&fs->channel.lock);
-	if (!owner_is_stopped(&fs->owner))
+	pthread_mutex_lock(&fs->shared->channel.lock);
+	if (!owner_is_stopped(&fs->shared->owner))
 		session_lease_granted(lease_of(fs), call);
 	session_lease_align(lease_of(fs), call, clock_boot_ns());
-	if (fs->succession != NULL)
-		fs->succession->session = lease_of(fs)->id;
-	pthread_mutex_unlock(&fs->channel.lock);
+	if (fs->shared->succession != NULL)
+		fs->shared->succession->session = lease_of(fs)->id;
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 }
 
-static enum rfs_err renew(struct raftfs *fs, uint64_t session, int64_t within_ns)
+static enum rfs_err renew(struct raftfs *fs, uint64_t session,
+			  int64_t within_ns)
 {
 	struct call call;
 
@@ -161,14 +149,14 @@ static enum rfs_err renew(struct raftfs *fs, uint64_t session, int64_t within_ns
 
 enum rfs_err session_renew(struct raftfs *fs, uint64_t session)
 {
-	return renew(fs, session, fs->timeout_ns);
+	return renew(fs, session, fs->shared->timeout_ns);
 }
 
 void session_flushed(struct raftfs *fs)
 {
 	struct call call;
 
-	if (!channel_flushed(&fs->channel))
+	if (!channel_flushed(&fs->shared->channel))
 		return;
 	/* Any request will do, and its answer does not matter. */
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
@@ -179,35 +167,35 @@ void session_flushed(struct raftfs *fs)
 
 void session_prefer_leader(struct raftfs *fs)
 {
-	const struct endpoints *endpoints = &fs->channel.endpoints;
+	const struct endpoints *endpoints = &fs->shared->channel.endpoints;
 
 	if (endpoints->count > 1 && !session_is_remote(fs))
-		channel_prefer(&fs->channel, control_leader(endpoints));
+		channel_prefer(&fs->shared->channel, control_leader(endpoints));
 }
 
 int64_t session_end_boot_ns(struct raftfs *fs, uint64_t session)
 {
-	pthread_mutex_lock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
 	const int64_t end_ns = session_lease_end_ns(lease_of(fs), session);
 
-	pthread_mutex_unlock(&fs->channel.lock);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	return end_ns;
 }
 
 void session_renew_eagerly(struct raftfs *fs)
 {
-	pthread_mutex_lock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
 	lease_of(fs)->is_eager = true;
-	pthread_mutex_unlock(&fs->channel.lock);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 }
 
 uint64_t raftfs_session(struct raftfs *fs)
 {
-	pthread_mutex_lock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
 	const uint64_t session =
 		session_lease_valid(lease_of(fs), clock_boot_ns());
 
-	pthread_mutex_unlock(&fs->channel.lock);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	return session;
 }
 
@@ -220,34 +208,33 @@ enum rfs_err session_confirm(struct raftfs *fs, uint64_t session)
 
 static void keep_session(struct raftfs *fs)
 {
-	void (*end_doubts)(struct raftfs *fs) = fs->end_doubts;
+	void (*end_doubts)(struct raftfs *fs) = fs->shared->end_doubts;
+	struct raftfs brief = session_within(fs, SESSION_LEASE_RENEW_LIMIT_NS);
 
-	pthread_mutex_lock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
 	const uint64_t due = session_lease_due(lease_of(fs), clock_boot_ns());
 
-	pthread_mutex_unlock(&fs->channel.lock);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 	if (due == 0)
-		channel_turn(&fs->channel, 0);
+		channel_turn(&fs->shared->channel, 0);
 	else if (renew(fs, due, SESSION_LEASE_RENEW_LIMIT_NS) != RFS_ERR_OK)
 		return;
-	limit_ns = SESSION_LEASE_RENEW_LIMIT_NS;
 	if (end_doubts != NULL)
-		end_doubts(fs);
-	limit_ns = 0;
+		end_doubts(&brief);
 }
 
 static void *keeper(void *arg)
 {
 	struct raftfs *fs = arg;
-	struct pollfd stop = {.fd = fs->stop_fd, .events = POLLIN};
+	struct pollfd stop = {.fd = fs->shared->stop_fd, .events = POLLIN};
 	int64_t looked_ns = clock_raw_ns();
 
 	for (;;) {
-		pthread_mutex_lock(&fs->channel.lock);
+		pthread_mutex_lock(&fs->shared->channel.lock);
 		const int64_t tick_ns =
 			session_lease_tick_ns(lease_of(fs), clock_boot_ns());
 
-		pthread_mutex_unlock(&fs->channel.lock);
+		pthread_mutex_unlock(&fs->shared->channel.lock);
 		if (poll(&stop, 1, (int)(tick_ns / NS_PER_MS)) > 0)
 			return NULL;
 		int64_t now_ns = clock_raw_ns();
@@ -257,33 +244,35 @@ static void *keeper(void *arg)
 			looked_ns = now_ns;
 		}
 		keep_session(fs);
-		void (*turn)(struct raftfs *fs) = fs->turn;
+		void (*turn)(struct raftfs *fs) = fs->shared->turn;
 
 		if (turn != NULL)
 			turn(fs);
 	}
 }
 
-/* Under fs->opening. */
+/* Under fs->shared->opening. */
 static void start_keeper(struct raftfs *fs)
 {
-	if (!fs->keeper_started)
-		fs->keeper_started =
-			pthread_create(&fs->keeper, NULL, keeper, fs) == 0;
+	if (!fs->shared->keeper_started)
+		fs->shared->keeper_started =
+			pthread_create(&fs->shared->keeper, NULL, keeper,
+				       &fs->shared->own) == 0;
 }
 
 static void open_call_init(const struct raftfs *fs, struct call *call,
 			   int64_t deadline_ns)
 {
 	lease_call_init(call, 0, deadline_ns);
-	call->request.flags = fs->flags;
-	request_set_session_ms(&call->request,
-			       (uint64_t)(fs->wanted_life_ns / NS_PER_MS));
+	call->request.flags = fs->shared->flags;
+	request_set_session_ms(
+		&call->request,
+		(uint64_t)(fs->shared->wanted_life_ns / NS_PER_MS));
 }
 
 static void warn_of_other_life(const struct raftfs *fs)
 {
-	const int64_t wanted_ms = fs->wanted_life_ns / NS_PER_MS;
+	const int64_t wanted_ms = fs->shared->wanted_life_ns / NS_PER_MS;
 	const int64_t life_ms = session_life_ns(fs) / NS_PER_MS;
 
 	if (wanted_ms != 0 && life_ms != wanted_ms)
@@ -297,7 +286,7 @@ static void warn_of_other_life(const struct raftfs *fs)
 
 static void adopt_session(struct raftfs *fs, const struct call *call)
 {
-	fs->owner.admitted = call->reply->session;
+	fs->shared->owner.admitted = call->reply->session;
 	lease_granted(fs, call);
 	warn_of_other_life(fs);
 	start_keeper(fs);
@@ -305,14 +294,15 @@ static void adopt_session(struct raftfs *fs, const struct call *call)
 
 static void close_session(struct raftfs *fs, uint64_t session)
 {
-	(void)!owner_end_session(&fs->channel, session,
+	(void)!owner_end_session(&fs->shared->channel, session,
 				 units_add_sat(clock_raw_ns(), CLOSE_LIMIT_NS));
 }
 
 /* `call` has opened a session. A refused one would delay removals (F14). */
 static enum rfs_err admit_session(struct raftfs *fs, struct call *call)
 {
-	const enum rfs_err err = owner_admit(&fs->owner, call->reply->session,
+	const enum rfs_err err = owner_admit(&fs->shared->owner, &fs->asker,
+					     call->reply->session,
 					     call->deadline_ns, call->reason);
 
 	if (err != RFS_ERR_OK)
@@ -323,10 +313,11 @@ static enum rfs_err admit_session(struct raftfs *fs, struct call *call)
 /* Opening twice is harmless: the first session expires unused. */
 static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 {
+	const struct session_guard *guard = &fs->shared->guard;
 	struct call call;
 
-	pthread_mutex_lock(&fs->opening);
-	enum rfs_err err = owner_check(&fs->owner, wanting->reason);
+	pthread_mutex_lock(&fs->shared->opening);
+	enum rfs_err err = owner_check(&fs->shared->owner, wanting->reason);
 
 	if (err != RFS_ERR_OK || session_in_use(fs) != 0)
 		goto out;
@@ -336,17 +327,17 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 	err = session_run_plain(fs, &call);
 	if (err == RFS_ERR_OK)
 		err = admit_session(fs, &call);
-	fs->opened = &call;
-	if (err == RFS_ERR_OK && fs->before_session != NULL)
-		err = fs->before_session(fs->session_ctx, fs);
-	fs->opened = NULL;
+	fs->shared->opened = &call;
+	if (err == RFS_ERR_OK && guard->before_session != NULL)
+		err = guard->before_session(guard->ctx, fs);
+	fs->shared->opened = NULL;
 	if (err == RFS_ERR_OK)
 		adopt_session(fs, &call);
 	else
 		memcpy(wanting->reason, call.reason, sizeof(call.reason));
 	call_fini(&call);
 out:
-	pthread_mutex_unlock(&fs->opening);
+	pthread_mutex_unlock(&fs->shared->opening);
 	return err;
 }
 
@@ -354,16 +345,16 @@ void session_upgrade(struct raftfs *fs, int64_t deadline_ns)
 {
 	struct call call;
 
-	pthread_mutex_lock(&fs->opening);
+	pthread_mutex_lock(&fs->shared->opening);
 	open_call_init(fs, &call, deadline_ns);
 	enum rfs_err err = session_run_plain(fs, &call);
 
 	if (err == RFS_ERR_OK && call.reply->keeps_files &&
-	    !owner_is_guarded(&fs->owner))
+	    !owner_is_guarded(&fs->shared->owner))
 		adopt_session(fs, &call);
 	else if (err == RFS_ERR_OK)
 		close_session(fs, call.reply->session);
-	pthread_mutex_unlock(&fs->opening);
+	pthread_mutex_unlock(&fs->shared->opening);
 	call_fini(&call);
 }
 
@@ -375,9 +366,9 @@ uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns)
 	wanting.deadline_ns = deadline_ns;
 	(void)!ensure_session(fs, &wanting);
 	call_fini(&wanting);
-	pthread_mutex_lock(&fs->opening);
+	pthread_mutex_lock(&fs->shared->opening);
 	start_keeper(fs);
-	pthread_mutex_unlock(&fs->opening);
+	pthread_mutex_unlock(&fs->shared->opening);
 	return session_in_use(fs);
 }
 
@@ -398,11 +389,11 @@ enum rfs_err session_open(struct raftfs *fs, uint64_t *session)
 
 static void identify(struct raftfs *fs, struct call *call)
 {
-	tickets_show(&fs->tickets, &call->request);
+	tickets_show(&fs->shared->tickets, &call->request);
 	if (session_is_remote(fs)) {
-		call->request.mounted = fs->mounted;
-		call->request.kernel_checked = fs->kernel_checked;
-		asker_name(&call->request);
+		call->request.mounted = fs->shared->mounted;
+		call->request.kernel_checked = fs->shared->kernel_checked;
+		asker_name(&fs->asker, &call->request);
 	}
 }
 
@@ -410,7 +401,7 @@ static void identify(struct raftfs *fs, struct call *call)
  * files take longer than a session lasts. */
 static enum rfs_err renew_opened(struct raftfs *fs)
 {
-	struct call *opened = fs->opened;
+	struct call *opened = fs->shared->opened;
 	struct call call;
 
 	if (clock_boot_ns() - opened->asked_boot_ns < session_life_ns(fs) / 3)
@@ -445,13 +436,13 @@ enum rfs_err session_version(struct raftfs *fs, uint64_t ino, uint64_t *version)
 	return renewed != RFS_ERR_OK ? renewed : err;
 }
 
-/* latest_id changes only under fs->opening, which the caller has. */
+/* latest_id changes only under fs->shared->opening, which the caller has. */
 enum rfs_err session_last_index(struct raftfs *fs, uint64_t *index)
 {
 	const uint64_t session = lease_of(fs)->latest_id;
 	struct call call;
 
-	*index = MAX(session, fs->channel.inflight.changed_index);
+	*index = MAX(session, fs->shared->channel.inflight.changed_index);
 	if (session == 0)
 		return RFS_ERR_OK;
 	lease_call_init(&call, session, session_deadline_ns(fs));
@@ -465,9 +456,9 @@ enum rfs_err session_last_index(struct raftfs *fs, uint64_t *index)
 
 static void bind_to_fence(struct raftfs *fs, struct call *call)
 {
-	pthread_mutex_lock(&fs->channel.lock);
-	exchange_bind(&fs->fences, call);
-	pthread_mutex_unlock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
+	exchange_bind(&fs->shared->fences, call);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
 }
 
 static enum rfs_err look_up_name(struct raftfs *fs, struct call *call,
@@ -492,7 +483,7 @@ static enum rfs_err look_up_name(struct raftfs *fs, struct call *call,
 static struct exchange_event meet_need(struct raftfs *fs, struct call *call)
 {
 	struct exchange_event event = {.err = RFS_ERR_OK};
-	struct channel *channel = &fs->channel;
+	struct channel *channel = &fs->shared->channel;
 
 	if (call->need == CALL_NEEDS_ANSWER) {
 		channel_await_end(channel, call);
@@ -514,18 +505,19 @@ static struct exchange_event meet_need(struct raftfs *fs, struct call *call)
 /* Step the call until it has this need, or has ended. True: it has ended. */
 static bool drive(struct raftfs *fs, struct call *call, enum call_need until)
 {
-	struct channel *channel = &fs->channel;
+	struct channel *channel = &fs->shared->channel;
 	enum call_need need;
 
+	call->asker = &fs->asker;
 	pthread_mutex_lock(&channel->lock);
 	do {
 		const struct exchange_event event = meet_need(fs, call);
 
 		/* A later process of a stopped mount inherits its session. */
-		if (owner_is_stopped(&fs->owner))
+		if (owner_is_stopped(&fs->shared->owner))
 			lease_of(fs)->id = 0;
-		need = exchange_step(&channel->inflight, &fs->fences, call,
-				     &event);
+		need = exchange_step(&channel->inflight, &fs->shared->fences,
+				     call, &event);
 		if (need == CALL_NEEDS_ANSWER)
 			channel_send(channel, call);
 	} while (need != until && need != CALL_NEEDS_NOTHING);
@@ -533,48 +525,52 @@ static bool drive(struct raftfs *fs, struct call *call, enum call_need until)
 	return need == CALL_NEEDS_NOTHING;
 }
 
-static int64_t deadline_of(const struct raftfs *fs, const struct call *call)
+/* The guard's wait has a time limit of its own. */
+static enum rfs_err pass_guard(struct raftfs *fs, struct call *call)
 {
-	return asker_is_unmounting(&call->request, session_root(fs))
-		       ? clock_raw_ns() + UMOUNT_LIMIT_NS
-		       : session_deadline_ns(fs);
-}
+	const struct session_guard *guard = &fs->shared->guard;
+	const struct raftfs timed =
+		asker_is_unmounting(&fs->asker, &call->request,
+				    session_root(fs))
+			? session_within(fs, UMOUNT_LIMIT_NS)
+			: *fs;
 
-/* The wait for earlier changes has a time limit of its own. */
-static enum rfs_err let_pass(struct raftfs *fs, struct call *call)
-{
-	if (call->first || fs->before_call == NULL)
+	call->deadline_ns = session_deadline_ns(&timed);
+	if (guard->before_call == NULL)
 		return RFS_ERR_OK;
-	call->deadline_ns = deadline_of(fs, call);
-	return fs->before_call(fs->before_ctx, call);
+	const enum rfs_err err = guard->before_call(guard->ctx, fs, call);
+
+	call->deadline_ns = session_deadline_ns(&timed);
+	return err;
 }
 
 static void tell_ended(struct raftfs *fs, const struct call *call)
 {
-	if (call->mutation && fs->after_change != NULL)
-		fs->after_change(fs->change_ctx, call);
+	const struct session_guard *guard = &fs->shared->guard;
+
+	if (guard->after_call != NULL)
+		guard->after_call(guard->ctx, call);
+	if (fs->answer != NULL)
+		answer_take(fs->answer, call->reply);
+	if (call->err != RFS_ERR_OK)
+		session_set_reason(call->reason);
 }
 
 enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 {
 	if (call->saved == NULL && exchange_changes_tree(call))
-		call->saved = saved_call;
+		call->saved = fs->saved;
 	if (call->mutation)
 		bind_to_fence(fs, call);
-	const enum rfs_err passed = let_pass(fs, call);
+	const enum rfs_err passed = pass_guard(fs, call);
 
-	call->deadline_ns = deadline_of(fs, call);
-	exchange_allow_old(call, fs->stale_ms, fs->view);
+	exchange_allow_old(call, fs->shared->stale_ms, fs->shared->view);
 	identify(fs, call);
 	call->need = CALL_NEEDS_START;
 	call->err = passed;
-	if (call->mutation && fs->before_change != NULL)
-		fs->before_change(fs->change_ctx, call);
 	if (passed == RFS_ERR_OK && !drive(fs, call, CALL_NEEDS_ANSWER))
 		return RFS_ERR_OK;
 	tell_ended(fs, call);
-	answer_take(NULL);
-	session_set_reason(call->reason);
 	return call->err;
 }
 
@@ -583,7 +579,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 static void confirm_read(struct raftfs *fs, struct call *call)
 {
 	if (call->mutation || call->is_for_status || call->reply == NULL ||
-	    !owner_has_token(&fs->owner) || raftfs_session(fs) != 0)
+	    !owner_has_token(&fs->shared->owner) || raftfs_session(fs) != 0)
 		return;
 	enum rfs_err err = renew(fs, session_in_use(fs),
 				 call->deadline_ns - clock_raw_ns());
@@ -601,13 +597,11 @@ enum rfs_err session_end(struct raftfs *fs, struct call *call)
 	(void)drive(fs, call, CALL_NEEDS_NOTHING);
 	confirm_read(fs, call);
 	tell_ended(fs, call);
-	answer_take(call->reply);
-	if (call->err != RFS_ERR_OK)
-		session_set_reason(call->reason);
-	else
-		tickets_learn(&fs->tickets, call->reply);
+	if (call->err == RFS_ERR_OK)
+		tickets_learn(&fs->shared->tickets, call->reply);
 	if (call->err == RFS_ERR_OK && call->mutation && call->reply->ts_ns)
-		fs->file_offset_ns = call->reply->ts_ns - clock_raw_ns();
+		fs->shared->file_offset_ns =
+			call->reply->ts_ns - clock_raw_ns();
 	return call->err;
 }
 
@@ -624,11 +618,11 @@ void session_close(struct raftfs *fs)
 {
 	const uint64_t one = 1;
 
-	if (fs->keeper_started) {
-		(void)!write(fs->stop_fd, &one, sizeof(one));
-		pthread_join(fs->keeper, NULL);
+	if (fs->shared->keeper_started) {
+		(void)!write(fs->shared->stop_fd, &one, sizeof(one));
+		pthread_join(fs->shared->keeper, NULL);
 	}
 	if (session_in_use(fs) != 0)
 		close_session(fs, session_in_use(fs));
-	applock_free_doubts(&fs->doubts);
+	applock_free_doubts(&fs->shared->doubts);
 }

@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/answer.h"
+#include "client/lib/asker.h"
 #include "client/lib/channel.h"
 #include "client/lib/core/fences.h"
 #include "client/lib/owner.h"
@@ -33,53 +35,87 @@ struct succession {
 	uint64_t keeps_files;
 };
 
+/* A handle: the conversation, and the context of the calls that are made
+ * through it. A copy is a handle too, and needs no end. So whoever has a
+ * context of its own sets it in a copy, and passes that. */
 struct raftfs {
+	struct conversation *shared;
+	struct asker asker;
+	int64_t limit_ns; /* of each call; 0: the program's time limit */
+	/* Gets the progress of changes of the tree, unless they have their own
+	 * record. May be NULL. */
+	struct saved_call *saved;
+	struct answer *answer; /* gets that of each call; may be NULL */
+};
+
+/* A mount keeps changes back, and lends attributes to its kernel. Its rules
+ * hold for all calls, also for those that the library makes by itself. */
+struct session_guard {
+	/* Before a call is first sent. An error ends the call. */
+	enum rfs_err (*before_call)(void *ctx, struct raftfs *fs,
+				    const struct call *call);
+	void (*after_call)(void *ctx, const struct call *call);
+	/* A session is open and not used yet. This may call only
+	 * session_version() and session_last_index(). After its error, that
+	 * session is not used. */
+	enum rfs_err (*before_session)(void *ctx, struct raftfs *fs);
+	void *ctx;
+};
+
+struct conversation {
+	struct raftfs own; /* the handle of raftfs_open(), without a context */
 	struct channel channel;
 	struct tickets tickets;
 	struct owner owner;
 	struct fences fences; /* under channel.lock */
 	pthread_mutex_t doubting;
 	struct applock_doubt *doubts; /* filelock.c's, under doubting */
-	/* Called by the keeper thread while the session is fresh. May be NULL. */
+	/* Called by the keeper thread while the session is fresh. May be NULL.
+	 */
 	void (*_Atomic end_doubts)(struct raftfs *fs);
 	_Atomic int64_t timeout_ns;
 	_Atomic uint32_t stale_ms; /* of reads; 0: linearizable */
 	_Atomic uint64_t view;	   /* reads are of it; 0: of now */
 	_Atomic uint64_t root;	   /* of paths; 0: RAFTFS_ROOT_INO */
-	pthread_mutex_t opening; /* one OPEN_SESSION at a time */
-	bool keeper_started;	 /* under opening */
+	pthread_mutex_t opening;   /* one OPEN_SESSION at a time */
+	bool keeper_started;	   /* under opening */
 	pthread_t keeper;
-	int stop_fd;	 /* eventfd: keeper, stop */
-	uint32_t flags;	 /* enum SessionFlag: of every session opened */
+	int stop_fd;		/* eventfd: keeper, stop */
+	uint32_t flags;		/* enum SessionFlag: of every session opened */
 	int64_t wanted_life_ns; /* of every session opened; 0: the cluster's */
 	/* Called by the keeper thread, twice a second. NULL: nothing to do. */
 	void (*_Atomic turn)(struct raftfs *fs);
-	struct keep *keep; /* keep.c's */
-	/* Set by a mount that has answered changes and not sent them yet
-	 * (client/mount/delegation/deleg.h), before any call; else NULL. before_call
-	 * runs before each call that is not call.first; its error ends it. */
-	enum rfs_err (*before_call)(void *ctx, const struct call *call);
-	bool (*is_behind)(void *ctx, uint64_t ino);
-	void *before_ctx;
+	struct keep *keep;	    /* keep.c's */
+	struct session_guard guard; /* set before any call; each may be NULL */
 	/* File time less the raw clock, by the last answer to a change. */
 	_Atomic int64_t file_offset_ns;
-	/* Set by a mount with a lease (client/mount/lease/own.h), before any call;
-	 * else NULL. They run before a mutation is first sent, and at its end. */
-	void (*before_change)(void *ctx, const struct call *call);
-	void (*after_change)(void *ctx, const struct call *call);
-	void *change_ctx;
 	struct succession *succession; /* NULL, except in a mount */
-
-	/* Set by a mount before any call; else NULL. It runs when a session is
-	 * open and not used yet, and may call only session_version() and
-	 * session_last_index(). After its error, that session is not used. */
-	enum rfs_err (*before_session)(void *ctx, struct raftfs *fs);
-	void *session_ctx;
-	struct call *opened; /* that session's opening, meanwhile */
+	struct call *opened; /* the opening, during guard.before_session */
 	/* As in FileRequest; set before any call. */
 	bool mounted;
 	bool kernel_checked;
 };
+
+/* A handle whose calls have this time limit. */
+static inline struct raftfs session_within(const struct raftfs *fs,
+					   int64_t limit_ns)
+{
+	struct raftfs brief = *fs;
+
+	brief.limit_ns = limit_ns;
+	return brief;
+}
+
+/* A handle whose last answer is in *answer; that is empty until then. */
+static inline struct raftfs session_noting(const struct raftfs *fs,
+					   struct answer *answer)
+{
+	struct raftfs noting = *fs;
+
+	answer_take(answer, NULL);
+	noting.answer = answer;
+	return noting;
+}
 
 /* raftfs_open() for mounts and volume drivers. With the configuration of a node
  * they go on through another node while theirs is not well (guest.h). */
@@ -89,30 +125,23 @@ RFS_MUST_USE enum rfs_err open_with_failover(const char *where,
 /* Is it a guest of another node now? */
 static inline bool session_is_away(const struct raftfs *fs)
 {
-	return fs->channel.failover.is_away;
+	return fs->shared->channel.failover.is_away;
 }
 
 static inline uint64_t session_root(const struct raftfs *fs)
 {
-	return fs->root != 0 ? fs->root : RAFTFS_ROOT_INO;
+	return fs->shared->root != 0 ? fs->shared->root : RAFTFS_ROOT_INO;
 }
 
 static inline bool session_is_remote(const struct raftfs *fs)
 {
-	return fs->channel.endpoints.tls != NULL;
-}
-
-/* Does the cluster lack changes of this inode that a program has made here?
- * Then no answer about it may be given again. */
-static inline bool session_is_behind(const struct raftfs *fs, uint64_t ino)
-{
-	return fs->is_behind != NULL && fs->is_behind(fs->before_ctx, ino);
+	return fs->shared->channel.endpoints.tls != NULL;
 }
 
 /* How long the cluster keeps a session that is not renewed. */
 static inline int64_t session_life_ns(const struct raftfs *fs)
 {
-	return fs->channel.inflight.session.life_ns;
+	return fs->shared->channel.inflight.session.life_ns;
 }
 
 /* The time of files for a client without a node's pages. It is behind by the
@@ -129,8 +158,8 @@ uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns);
 /* The session in use, which is opened if there is none. */
 RFS_MUST_USE enum rfs_err session_open(struct raftfs *fs, uint64_t *session);
 
-/* The rights of a remote client, which a reload of the nodes can change. False: it
- * has no connection, so they are not known. */
+/* The rights of a remote client, which a reload of the nodes can change. False:
+ * it has no connection, so they are not known. */
 RFS_MUST_USE bool session_export(struct raftfs *fs, struct dial_export *export);
 
 /* Might the node take a caller for another user? */
@@ -145,14 +174,10 @@ static inline bool session_squashes(struct raftfs *fs)
 /* 0: none. It may have expired unnoticed. */
 uint64_t session_in_use(struct raftfs *fs);
 
-/* Changes of the tree that this thread begins from now on keep their progress
- * in this record, unless they have their own. NULL: they no longer do. */
-void session_save_calls(struct saved_call *saved);
-
 /* The highest log index of any answer so far. */
 static inline uint64_t session_known_index(const struct raftfs *fs)
 {
-	return fs->channel.inflight.known_index;
+	return fs->shared->channel.inflight.known_index;
 }
 
 /* The version of an inode, whatever changes wait in this client. */
@@ -164,7 +189,8 @@ RFS_MUST_USE enum rfs_err session_version(struct raftfs *fs, uint64_t ino,
 RFS_MUST_USE enum rfs_err session_last_index(struct raftfs *fs,
 					     uint64_t *index);
 
-/* fences_get() and fences_set() from any thread; session 0 removes the fence. */
+/* fences_get() and fences_set() from any thread; session 0 removes the fence.
+ */
 uint64_t session_file_fence(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
 					     uint64_t session);
@@ -197,10 +223,6 @@ void session_flushed(struct raftfs *fs);
 
 /* With several nodes known, talk to the one that leads. */
 void session_prefer_leader(struct raftfs *fs);
-
-/* Calls of this thread get this time limit instead of the program's. 0: they no
- * longer do. */
-void session_limit(int64_t within_ns);
 
 /* Time limit for a call that starts now. */
 int64_t session_limit_ns(const struct raftfs *fs);

@@ -204,12 +204,14 @@ static enum rfs_err change(struct raftfs *fs, DistributedFs__FileOp op,
 
 enum rfs_err raftfs_snapshot_create(struct raftfs *fs, const char *name)
 {
-	enum rfs_err err = raftfs_sync_point(fs);
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
+	const enum rfs_err err = raftfs_sync_point(&noting);
 
 	if (err != RFS_ERR_OK)
 		return err;
 	return change(fs, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOT, name,
-		      answer_last()->index);
+		      answer.index);
 }
 
 enum rfs_err raftfs_snapshot_remove(struct raftfs *fs, const char *name)

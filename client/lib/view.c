@@ -29,7 +29,7 @@ enum rfs_err raftfs_view_open(struct raftfs *fs, struct raftfs_view *view)
 }
 
 enum rfs_err view_open_stamped(struct raftfs *fs, struct raftfs_view *view,
-		       int64_t *stamp_ns)
+			       int64_t *stamp_ns)
 {
 	struct call call;
 
@@ -38,7 +38,7 @@ enum rfs_err view_open_stamped(struct raftfs *fs, struct raftfs_view *view,
 		session_set_reason("a view needs one node: name one socket");
 		return RFS_ERR_INVALID;
 	}
-	fs->view = 0;
+	fs->shared->view = 0;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW);
 	enum rfs_err err = session_run(fs, &call);
 
@@ -49,7 +49,7 @@ enum rfs_err view_open_stamped(struct raftfs *fs, struct raftfs_view *view,
 		/* Nodes of earlier releases give the stamp as the time. */
 		*stamp_ns = call.reply->stamp_ns ? call.reply->stamp_ns
 						 : view->ts_ns;
-		fs->view = view->index;
+		fs->shared->view = view->index;
 	}
 	call_fini(&call);
 	return err;
@@ -145,7 +145,8 @@ enum rfs_err raftfs_next_data(struct raftfs *fs, uint64_t ino, uint64_t offset,
 	return err;
 }
 
-static void add_extent(struct view_extent *list, size_t *count, const struct view_extent *extent)
+static void add_extent(struct view_extent *list, size_t *count,
+		       const struct view_extent *extent)
 {
 	struct view_extent *last = &list[*count > 0 ? *count - 1 : 0];
 
@@ -158,17 +159,22 @@ static void add_extent(struct view_extent *list, size_t *count, const struct vie
 }
 
 /* rest->start moves to where the next page begins. */
-static enum rfs_err add_extents(const DistributedFs__FileReply *reply, struct raftfs_stretch *rest, struct view_extent **list, size_t *count)
+static enum rfs_err add_extents(const DistributedFs__FileReply *reply,
+				struct raftfs_stretch *rest,
+				struct view_extent **list, size_t *count)
 {
 	const size_t more = reply->n_names;
 	uint64_t at = rest->start;
 
 	if (reply->value == 0)
 		return RFS_ERR_NOTSUP;
-	if (reply->n_versions != more || reply->n_stretches != 2 * (more + !reply->end))
+	if (reply->n_versions != more ||
+	    reply->n_stretches != 2 * (more + !reply->end))
 		return RFS_ERR_CORRUPT;
-	const uint64_t next = reply->end ? rest->end : reply->stretches[2 * more];
-	struct view_extent *grown = reallocarray(*list, *count + more + 1, sizeof(*grown));
+	const uint64_t next =
+		reply->end ? rest->end : reply->stretches[2 * more];
+	struct view_extent *grown =
+		reallocarray(*list, *count + more + 1, sizeof(*grown));
 
 	if (grown == NULL)
 		return RFS_ERR_NOMEM;
@@ -178,9 +184,13 @@ static enum rfs_err add_extents(const DistributedFs__FileReply *reply, struct ra
 	for (size_t i = 0; i < more; i++) {
 		const uint64_t start = reply->stretches[2 * i];
 		const uint64_t end = reply->stretches[2 * i + 1];
-		struct view_extent extent = {.offset = start, .bytes = (uint32_t)(end - start), .chunk_offset = (uint32_t)reply->versions[i]};
+		struct view_extent extent = {
+			.offset = start,
+			.bytes = (uint32_t)(end - start),
+			.chunk_offset = (uint32_t)reply->versions[i]};
 
-		if (start < at || end <= start || end > next || reply->names[i].len != VIEW_HASH_BYTES)
+		if (start < at || end <= start || end > next ||
+		    reply->names[i].len != VIEW_HASH_BYTES)
 			return RFS_ERR_CORRUPT;
 		memcpy(extent.chunk, reply->names[i].data, VIEW_HASH_BYTES);
 		add_extent(grown, count, &extent);
@@ -190,7 +200,9 @@ static enum rfs_err add_extents(const DistributedFs__FileReply *reply, struct ra
 	return RFS_ERR_OK;
 }
 
-enum rfs_err view_extents(struct raftfs *fs, uint64_t ino, struct raftfs_stretch range, struct view_extent **list, size_t *count)
+enum rfs_err view_extents(struct raftfs *fs, uint64_t ino,
+			  struct raftfs_stretch range,
+			  struct view_extent **list, size_t *count)
 {
 	enum rfs_err err = RFS_ERR_OK;
 

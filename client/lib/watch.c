@@ -54,7 +54,7 @@ static enum rfs_err ask(struct raftfs_watch *watch, uint32_t flags,
 	for (size_t i = 0; i < raftfs_endpoint_count(watch->fs) &&
 			   (err == RFS_ERR_FORGOTTEN || err == RFS_ERR_INVALID);
 	     i++) {
-		channel_prefer(&watch->fs->channel, i);
+		channel_prefer(&watch->fs->shared->channel, i);
 		err = ask_node(watch, flags, wait_ns);
 	}
 	watch->taken = 0;
@@ -151,7 +151,7 @@ static void take_change(struct raftfs_watch *watch,
 /* The channel leaves a node that is silent for a third of the time limit. */
 static int64_t one_wait_ns(const struct raftfs *fs, int64_t left_ns)
 {
-	int64_t most_ns = fs->timeout_ns / 6;
+	int64_t most_ns = fs->shared->timeout_ns / 6;
 
 	if (most_ns > NS_PER_SEC)
 		most_ns = NS_PER_SEC;

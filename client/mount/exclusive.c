@@ -33,14 +33,15 @@ static enum rfs_err end_call(struct call *call, enum rfs_err err)
 }
 
 /* The keeper thread of a session in use would not survive fork(2). */
-static enum rfs_err open_first_session(struct exclusive *exclusive)
+static enum rfs_err open_first_session(struct exclusive *exclusive,
+				       struct raftfs *fs)
 {
-	struct raftfs *fs = exclusive->mount->fs;
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION);
-	request_set_session_ms(&call.request,
-			       (uint64_t)(fs->wanted_life_ns / NS_PER_MS));
+	request_set_session_ms(
+		&call.request,
+		(uint64_t)(fs->shared->wanted_life_ns / NS_PER_MS));
 	call.deadline_ns = session_deadline_ns(fs);
 	const enum rfs_err err = session_run_plain(fs, &call);
 
@@ -51,17 +52,16 @@ static enum rfs_err open_first_session(struct exclusive *exclusive)
 
 static void end_first_session(struct exclusive *exclusive)
 {
-	(void)!owner_end_session(&exclusive->mount->fs->channel,
+	(void)!owner_end_session(&exclusive->mount->fs->shared->channel,
 				 exclusive->first_session,
 				 clock_raw_ns() + NS_PER_SEC);
 	exclusive->first_session = 0;
 }
 
 /* With LOCKED, *renewed is the stamp of the other owner's last renewal. */
-static enum rfs_err take_once(struct exclusive *exclusive, bool is_mounted,
-			      uint64_t *renewed)
+static enum rfs_err take_once(struct exclusive *exclusive, struct raftfs *fs,
+			      bool is_mounted, uint64_t *renewed)
 {
-	struct raftfs *fs = exclusive->mount->fs;
 	enum rfs_err err = RFS_ERR_OK;
 	uint64_t session = 0;
 	struct call call;
@@ -69,15 +69,15 @@ static enum rfs_err take_once(struct exclusive *exclusive, bool is_mounted,
 	if (is_mounted)
 		err = session_open(fs, &session);
 	else if (exclusive->first_session == 0)
-		err = open_first_session(exclusive);
+		err = open_first_session(exclusive, fs);
 	if (err != RFS_ERR_OK)
 		return err;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
-	pthread_mutex_lock(&fs->opening);
+	pthread_mutex_lock(&fs->shared->opening);
 	call.deadline_ns = session_deadline_ns(fs);
-	err = owner_ask(&fs->owner,
+	err = owner_ask(&fs->shared->owner,
 			is_mounted ? session : exclusive->first_session, &call);
-	pthread_mutex_unlock(&fs->opening);
+	pthread_mutex_unlock(&fs->shared->opening);
 	if (err == RFS_ERR_LOCKED)
 		*renewed = call.reply->value;
 	if (err == RFS_ERR_NO_SESSION && !is_mounted)
@@ -94,14 +94,15 @@ static enum rfs_err take_once(struct exclusive *exclusive, bool is_mounted,
 
 /* The wait has an end, because a session is either renewed or expires. The last
  * renewal of a dead owner may still wait in its node at the first refusal. */
-static enum rfs_err take(struct exclusive *exclusive, bool is_mounted)
+static enum rfs_err take(struct exclusive *exclusive, struct raftfs *fs,
+			 bool is_mounted)
 {
 	uint64_t last_renewed = 0, renewed = 0;
 	unsigned refusals = 0;
 
 	for (;; usleep(ASK_AGAIN_US)) {
 		const enum rfs_err err =
-			take_once(exclusive, is_mounted, &renewed);
+			take_once(exclusive, fs, is_mounted, &renewed);
 
 		if (err == RFS_ERR_NO_SESSION)
 			continue;
@@ -124,7 +125,7 @@ static const char *advice_for(enum rfs_err err)
 
 int exclusive_take(struct exclusive *exclusive, const char *dir)
 {
-	const enum rfs_err err = take(exclusive, false);
+	const enum rfs_err err = take(exclusive, exclusive->mount->fs, false);
 
 	if (err == RFS_ERR_OK)
 		return EXIT_SUCCESS;
@@ -141,24 +142,24 @@ static bool confirm_session(struct raftfs *fs)
 {
 	char reason[CALL_REASON_MAX];
 
-	if (pthread_mutex_trylock(&fs->opening) != 0)
+	if (pthread_mutex_trylock(&fs->shared->opening) != 0)
 		return false;
 	const uint64_t session = session_in_use(fs);
 	const bool is_confirmed =
 		session != 0 &&
-		(session == fs->owner.admitted ||
-		 owner_admit(&fs->owner, session, session_deadline_ns(fs),
-			     reason) == RFS_ERR_OK);
+		(session == fs->shared->owner.admitted ||
+		 owner_admit(&fs->shared->owner, &fs->asker, session,
+			     session_deadline_ns(fs), reason) == RFS_ERR_OK);
 
-	pthread_mutex_unlock(&fs->opening);
+	pthread_mutex_unlock(&fs->shared->opening);
 	return is_confirmed;
 }
 
 /* More attempts after a refusal would displace the owner in its next outage. */
-static void take_if_possible(struct exclusive *exclusive)
+static void take_if_possible(struct exclusive *exclusive, struct raftfs *fs)
 {
 	uint64_t renewed;
-	const enum rfs_err err = take_once(exclusive, true, &renewed);
+	const enum rfs_err err = take_once(exclusive, fs, true, &renewed);
 
 	if (err == RFS_ERR_NOTSUP || err == RFS_ERR_NO_SESSION ||
 	    lockcall_is_outage(err))
@@ -196,23 +197,24 @@ static int64_t keep_up(void *ctx)
 			report_stop(exclusive);
 		return -1;
 	}
-	session_limit(UPKEEP_NS);
+	struct raftfs brief = session_within(exclusive->mount->fs, UPKEEP_NS);
+
 	if (!exclusive->is_confirmed)
-		exclusive->is_confirmed = confirm_session(exclusive->mount->fs);
+		exclusive->is_confirmed = confirm_session(&brief);
 	if (exclusive->is_confirmed)
 		end_first_session(exclusive);
 	if (state->is_wanted)
-		take_if_possible(exclusive);
+		take_if_possible(exclusive, &brief);
 	return state->is_wanted ? WANTED_NS : LOOK_NS;
 }
 
 void exclusive_init(struct exclusive *exclusive, struct mount *mount)
 {
 	exclusive->mount = mount;
-	mount->fs->owner = (struct owner){
+	mount->fs->shared->owner = (struct owner){
 		.state = &mountstate->head.ownership,
-		.channel = &mount->fs->channel,
-		.tickets = &mount->fs->tickets,
+		.channel = &mount->fs->shared->channel,
+		.tickets = &mount->fs->shared->tickets,
 		.dir = subdir_root(),
 		.mountpoint = mountstate->head.mountpoint,
 	};
@@ -221,7 +223,7 @@ void exclusive_init(struct exclusive *exclusive, struct mount *mount)
 
 void exclusive_start(struct exclusive *exclusive)
 {
-	if (owner_is_guarded(&exclusive->mount->fs->owner))
+	if (owner_is_guarded(&exclusive->mount->fs->shared->owner))
 		(void)worker_thread_wake(&exclusive->thread);
 }
 
@@ -235,10 +237,10 @@ void exclusive_fini(struct exclusive *exclusive)
 
 /* --- drivers --- */
 
-/* Under fs->opening. */
+/* Under fs->shared->opening. */
 static enum rfs_err create_note(struct raftfs *fs)
 {
-	struct owner *owner = &fs->owner;
+	struct owner *owner = &fs->shared->owner;
 	char reason[CALL_REASON_MAX];
 	const uint64_t id = (uint64_t)arc4random() << 32 | arc4random() | 1;
 
@@ -259,22 +261,23 @@ static enum rfs_err create_note(struct raftfs *fs)
 
 static enum rfs_err ensure_note(struct raftfs *fs)
 {
-	if (fs->owner.state->note_id != 0)
+	if (fs->shared->owner.state->note_id != 0)
 		return RFS_ERR_OK;
-	pthread_mutex_lock(&fs->opening);
-	const enum rfs_err err =
-		fs->owner.state->note_id == 0 ? create_note(fs) : RFS_ERR_OK;
+	pthread_mutex_lock(&fs->shared->opening);
+	const enum rfs_err err = fs->shared->owner.state->note_id == 0
+					 ? create_note(fs)
+					 : RFS_ERR_OK;
 
-	pthread_mutex_unlock(&fs->opening);
+	pthread_mutex_unlock(&fs->shared->opening);
 	return err;
 }
 
 /* A client that may not change the directory needs no owner. */
-static enum rfs_err own_volume(struct exclusive *exclusive)
+static enum rfs_err own_volume(struct exclusive *exclusive, struct raftfs *fs)
 {
 	struct ownership *state = &mountstate->head.ownership;
 	const enum rfs_err err =
-		state->token != 0 ? RFS_ERR_OK : take(exclusive, true);
+		state->token != 0 ? RFS_ERR_OK : take(exclusive, fs, true);
 
 	state->is_wanted = err == RFS_ERR_NOTSUP;
 	if (err != RFS_ERR_NOTSUP && err != RFS_ERR_ROFS &&
@@ -290,15 +293,13 @@ void exclusive_answer(struct exclusive *exclusive, const char *verb,
 {
 	const struct ownership *state = &mountstate->head.ownership;
 	struct raftfs *fs = exclusive->mount->fs;
-
-	session_limit(DRIVER_NS);
-	enum rfs_err err = ensure_note(fs);
+	struct raftfs brief = session_within(fs, DRIVER_NS);
+	enum rfs_err err = ensure_note(&brief);
 
 	if (err == RFS_ERR_OK && strcmp(verb, MOUNTCTL_VOLUME_OWN) == 0)
-		err = own_volume(exclusive);
+		err = own_volume(exclusive, &brief);
 	if (err == RFS_ERR_OK && strcmp(verb, MOUNTCTL_VOLUME_STOP) == 0)
-		owner_stop(&fs->owner, OWNER_RELEASED);
-	session_limit(0);
+		owner_stop(&fs->shared->owner, OWNER_RELEASED);
 	(void)worker_thread_wake(&exclusive->thread);
 	if (state->is_stopped)
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, "%s",

@@ -207,10 +207,10 @@ static void have_executed(struct handover *handover,
 
 /* --- attempts --- */
 
-static bool commit(struct mount *mount)
+static bool commit(struct mount *mount, struct raftfs *fs)
 {
-	return deleg_give_up(&mount->deleg) &&
-	       files_commit(&mount->files, NULL);
+	return deleg_give_up(&mount->deleg, fs) &&
+	       files_commit(&mount->files, fs, NULL);
 }
 
 /* A notification and the rest of an append both need further requests. */
@@ -264,21 +264,22 @@ static bool freeze(struct mount *mount)
 }
 
 /* False: try again. */
-static bool attempt(struct handover *handover, struct handover_target *target)
+static bool attempt(struct handover *handover, struct raftfs *fs,
+		    struct handover_target *target)
 {
 	struct mount *mount = handover->mount;
 	const int64_t until_raw_ns = clock_raw_ns() + PAUSE_NS;
 
 	requests_pause(until_raw_ns);
-	if (!await_whole_appends(mount, until_raw_ns) || !commit(mount) ||
+	if (!await_whole_appends(mount, until_raw_ns) || !commit(mount, fs) ||
 	    !freeze(mount))
 		return false;
 	const bool is_sealed = requests_seal();
 
 	if (is_sealed) {
-		succession_freeze(mount->fs);
+		succession_freeze(fs);
 		have_executed(handover, target);
-		succession_thaw(mount->fs);
+		succession_thaw(fs);
 	}
 	fuse_compat_thaw();
 	locks_thaw(&mount->locks);
@@ -286,7 +287,7 @@ static bool attempt(struct handover *handover, struct handover_target *target)
 }
 
 /* The first commit makes the pause short. */
-static void attempt_until_done(struct handover *handover,
+static void attempt_until_done(struct handover *handover, struct raftfs *fs,
 			       struct handover_target *target)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + ATTEMPTS_NS;
@@ -295,12 +296,12 @@ static void attempt_until_done(struct handover *handover,
 	(void)refuse(target, "the mount or the cluster is too busy; try again");
 	while (!is_over && !handover->is_cancelled &&
 	       clock_raw_ns() < until_raw_ns) {
-		if (!commit(handover->mount)) {
+		if (!commit(handover->mount, fs)) {
 			(void)refuse(target, "changes wait for the cluster");
 			return;
 		}
 		pthread_mutex_lock(&handover->notify->echoing);
-		is_over = attempt(handover, target);
+		is_over = attempt(handover, fs, target);
 		requests_pause(0);
 		pthread_mutex_unlock(&handover->notify->echoing);
 		usleep(BETWEEN_US);
@@ -312,6 +313,7 @@ static void attempt_until_done(struct handover *handover,
 static void hand_over(struct handover *handover, struct handover_target *target)
 {
 	struct leases *leases = &handover->mount->leases;
+	struct raftfs brief = session_within(handover->mount->fs, REQUEST_NS);
 
 	if (mountstate->head.is_incomplete) {
 		(void)refuse(target, "this mount could not record its state; "
@@ -324,9 +326,7 @@ static void hand_over(struct handover *handover, struct handover_target *target)
 	leases_pause(leases);
 	if (leases->is_enabled)
 		usleep(LEASES_LAPSE_NS / NS_PER_US);
-	session_limit(REQUEST_NS);
-	attempt_until_done(handover, target);
-	session_limit(0);
+	attempt_until_done(handover, &brief, target);
 	leases_resume(leases);
 }
 

@@ -12,7 +12,6 @@
 #include "client/lib/session.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
-#include "client/mount/lease/own.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/serving.h"
 #include "client/mount/setup/background.h"
@@ -134,9 +133,9 @@ static int open_cluster(const struct options *options, struct raftfs **fs)
 		fprintf(stderr, "raftfs-mount: %s\n", raftfs_reason());
 		return EXIT_UNREACHABLE;
 	}
-	channel_set_hosts(&(*fs)->channel, &options->source.hosts);
+	channel_set_hosts(&(*fs)->shared->channel, &options->source.hosts);
 	raftfs_set_timeout(*fs, options->timeout_ns);
-	(*fs)->wanted_life_ns = options->session_ns;
+	(*fs)->shared->wanted_life_ns = options->session_ns;
 	return EXIT_SUCCESS;
 }
 
@@ -229,7 +228,6 @@ static bool start_leases(struct mount *mount)
 	if (!leases_init(&mount->leases, &deps))
 		return false;
 	gate_init(&mount->leases);
-	own_init(&mount->leases);
 	if (mount->remote)
 		remotemount_share(mount);
 	return true;
@@ -252,11 +250,10 @@ static int open_mount(struct mount *mount, const struct options *options)
 
 	if (status != EXIT_SUCCESS)
 		return status;
-	tickets_attach(&mount->fs->tickets, &mountstate->tickets);
+	tickets_attach(&mount->fs->shared->tickets, &mountstate->tickets);
 	succession_follow(mount->fs, &mountstate->head.session,
 			  &mountstate->head.saved_session);
-	mount->fs->before_session = files_fence_overtaken;
-	mount->fs->session_ctx = &mount->files;
+	mount_guard_calls(mount);
 	return EXIT_SUCCESS;
 }
 

@@ -7,6 +7,7 @@
 #include "client/mount/base/opens.h"
 #include "client/mount/lease/gate.h"
 #include "client/lib/failure_text.h"
+#include "client/mount/lease/own.h"
 #include "common/os/log.h"
 
 /* Buffered reads are background requests. At this limit the kernel sends no
@@ -14,6 +15,55 @@
 #define BACKGROUND_MAX 16384u
 /* From here on, the kernel reads only what programs ask for. */
 #define CONGESTED_FROM 48u
+
+static enum rfs_err before_call(void *ctx, struct raftfs *fs,
+				const struct call *call)
+{
+	struct mount *mount = ctx;
+	const enum rfs_err err =
+		mount->deleg.is_enabled
+			? deleg_let_pass(&mount->deleg, fs, call)
+			: RFS_ERR_OK;
+
+	if (call->mutation && mount->leases.is_enabled)
+		own_before_command(&mount->leases, call);
+	return err;
+}
+
+static void after_call(void *ctx, const struct call *call)
+{
+	struct mount *mount = ctx;
+
+	if (call->mutation && mount->leases.is_enabled)
+		own_after_command(&mount->leases, call);
+}
+
+static enum rfs_err before_session(void *ctx, struct raftfs *fs)
+{
+	struct mount *mount = ctx;
+
+	return files_fence_overtaken(&mount->files, fs);
+}
+
+void mount_guard_calls(struct mount *mount)
+{
+	mount->fs->shared->guard = (struct session_guard){
+		before_call, after_call, before_session, mount};
+}
+
+struct raftfs mount_fs(fuse_req_t req)
+{
+	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+
+	return (struct raftfs){
+		.shared = mount_of(req)->fs->shared,
+		.asker = {.is_other = true,
+			  .uid = ctx->uid,
+			  .gid = ctx->gid,
+			  .thread = ctx->pid,
+			  .has_groups = true},
+	};
+}
 
 struct raftfs_who mount_who(fuse_req_t req)
 {
@@ -44,7 +94,8 @@ void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 {
 	if (is_remarkable(err))
 		log_warn("%s, inode %llu: %s: %s", what,
-			 (unsigned long long)ino, failure_text(err, raftfs_reason()), raftfs_reason());
+			 (unsigned long long)ino,
+			 failure_text(err, raftfs_reason()), raftfs_reason());
 	fuse_reply_err(req, rfs_err_errno(err));
 }
 
@@ -58,50 +109,54 @@ enum rfs_err mount_check(fuse_req_t req, const struct fuse_file_info *fi,
 		return RFS_ERR_OK;
 	return stops_check(&mount->files.stops, open,
 			   fi->writepage ? LOSS_BACKGROUND : call,
-			   fuse_req_ctx(req)->pid);
+			   fuse_req_ctx(req)->pid, requests_current()->id);
 }
 
-enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
+enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs, uint64_t ino,
 			   struct raftfs_attr *attr)
 {
-	enum rfs_err err = deleg_getattr(&mount->deleg, ino, attr)
-				   ? RFS_ERR_OK
-				   : cache_getattr(&mount->cache, ino, attr);
+	enum rfs_err err =
+		deleg_getattr(&mount->deleg, ino, attr)
+			? RFS_ERR_OK
+			: cache_getattr(&mount->cache, fs, ino, attr);
 
 	orphans_excuse(&mount->orphans, ino, &err, attr);
 	return orphans_look_again(err);
 }
 
-static enum rfs_err get_committed(void *mount, uint64_t ino,
+static enum rfs_err get_committed(void *mount, struct raftfs *fs, uint64_t ino,
 				  struct raftfs_attr *attr)
 {
-	return mount_getattr(mount, ino, attr);
+	return mount_getattr(mount, fs, ino, attr);
 }
 
-bool mount_overlay(struct mount *mount, uint64_t ino, struct raftfs_attr *attr)
+bool mount_overlay(struct mount *mount, struct raftfs *fs, uint64_t ino,
+		   struct raftfs_attr *attr)
 {
-	return overlay_getattr(&mount->overlay, ino, get_committed, mount, attr);
+	return overlay_getattr(&mount->overlay, fs, ino, get_committed, mount,
+			       attr);
 }
 
-enum rfs_err mount_fresh(struct mount *mount, struct raftfs_attr *attr)
+enum rfs_err mount_fresh(struct mount *mount, struct raftfs *fs,
+			 struct raftfs_attr *attr)
 {
 	struct raftfs_attr shown;
 
 	if (deleg_getattr(&mount->deleg, attr->ino, attr))
 		return RFS_ERR_OK;
-	if (mount_overlay(mount, attr->ino, &shown)) {
+	if (mount_overlay(mount, fs, attr->ino, &shown)) {
 		*attr = shown;
 		return RFS_ERR_OK;
 	}
 	const bool wrote = files_has_dirty(&mount->files, attr->ino);
 
-	if (wrote && files_show(&mount->files, attr->ino) != RFS_ERR_OK)
+	if (wrote && files_show(&mount->files, fs, attr->ino) != RFS_ERR_OK)
 		return RFS_ERR_TIMEDOUT;
 	/* A write-back of data that was shown may have ended meanwhile. */
 	if (!wrote && !overlay_is_right(&mount->overlay, attr->ino))
 		return RFS_ERR_OK;
 	return orphans_look_again(
-		cache_getattr(&mount->cache, attr->ino, attr));
+		cache_getattr(&mount->cache, fs, attr->ino, attr));
 }
 
 double mount_attr_timeout_s(struct mount *mount, bool renew_only,
@@ -123,7 +178,7 @@ static void drop_lost_attributes(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
 
-	(void)fuse_compat_drop_attributes(mount->session, ino, NULL, NULL);
+	(void)fuse_compat_drop_attributes(mount->session, ino, NULL);
 }
 
 static void drop_lost_pages(void *ctx, uint64_t ino)
@@ -158,7 +213,8 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 		conn->want &= ~(unsigned int)FUSE_CAP_READDIRPLUS;
 	/* The target of a symbolic link never changes. */
 	if (mount->leases.is_enabled)
-		conn->want |= conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
+		conn->want |=
+			conn->capable & (unsigned int)FUSE_CAP_CACHE_SYMLINKS;
 	conn->want |= conn->capable & (unsigned int)FUSE_CAP_EXPORT_SUPPORT;
 	/* The kernel checks ACLs. A default ACL replaces the umask, so that is
 	 * applied here. */

@@ -40,7 +40,7 @@
 
 struct mount {
 	struct inodes inodes;
-	struct raftfs *fs;
+	struct raftfs *fs; /* for the mount's own calls; see mount_fs() */
 	struct cache cache;
 	struct invalidate invalidate;
 	struct event_replay event_replay;
@@ -73,21 +73,16 @@ extern const struct fuse_lowlevel_ops mount_ops;
 void mount_init(void *userdata, struct fuse_conn_info *conn);
 void mount_destroy(void *userdata);
 
-static inline int mount_groups_of(void *req, int room, gid_t *groups)
-{
-	return fuse_req_getgroups(req, room, groups);
-}
+/* Makes all calls to the node keep rules H7, K12 and Q9. */
+void mount_guard_calls(struct mount *mount);
 
-/* Also makes the request's caller the user that this thread acts for. The reply
- * frees the request, so fuse_compat.c then withdraws its groups. */
 static inline struct mount *mount_of(fuse_req_t req)
 {
-	const struct fuse_ctx *ctx = fuse_req_ctx(req);
-
-	asker_set(ctx->uid, ctx->gid, ctx->pid);
-	asker_set_groups(mount_groups_of, req);
 	return fuse_req_userdata(req);
 }
+
+/* A handle that asks for the request's caller. It outlasts the reply. */
+struct raftfs mount_fs(fuse_req_t req);
 
 /* For whom the request is. */
 struct raftfs_who mount_who(fuse_req_t req);
@@ -105,17 +100,17 @@ RFS_MUST_USE enum rfs_err mount_check(fuse_req_t req,
 
 /* From the delegation, the cache or the cluster; data that waits in an open
  * file does not count. STALE: the inode is gone. */
-RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, uint64_t ino,
-					struct raftfs_attr *attr);
+RFS_MUST_USE enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs,
+					uint64_t ino, struct raftfs_attr *attr);
 
 /* The same with the data that waits in an open file (Q2). False: commit that
  * data first; *attr is undefined. */
-RFS_MUST_USE bool mount_overlay(struct mount *mount, uint64_t ino,
-				struct raftfs_attr *attr);
+RFS_MUST_USE bool mount_overlay(struct mount *mount, struct raftfs *fs,
+				uint64_t ino, struct raftfs_attr *attr);
 
 /* Adds to *attr the data that waits in an open file: by the overlay, or by a
  * commit. *attr is valid only after RFS_ERR_OK. */
-RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount,
+RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount, struct raftfs *fs,
 				      struct raftfs_attr *attr);
 
 /* How long the kernel may keep *attr. Arguments as for deleg_lend(). */

@@ -8,18 +8,18 @@
 
 #define OPEN_FOR_EXEC 0x20 /* the kernel's flag for execve(2) */
 
-static enum rfs_err ask(struct mount *mount, uint64_t ino, int wanted,
-			uint64_t *version)
+static enum rfs_err ask(struct mount *mount, struct raftfs *fs, uint64_t ino,
+			int wanted, uint64_t *version)
 {
 	struct call call;
 	enum rfs_err err;
 
-	if (deleg_permits(&mount->deleg, ino, (uint32_t)wanted, &err))
+	if (deleg_permits(&mount->deleg, fs, ino, (uint32_t)wanted, &err))
 		return err;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
 	call.request.ino = ino;
 	call.request.wanted = (uint32_t)wanted;
-	err = session_run(mount->fs, &call);
+	err = session_run(fs, &call);
 	if (err == RFS_ERR_OK && call.reply->attr != NULL)
 		*version = call.reply->attr->version;
 	call_fini(&call);
@@ -31,28 +31,30 @@ void remotemount_resume(struct mount *mount, bool anonymous)
 	mount->remote = session_is_remote(mount->fs);
 	if (!mount->remote)
 		return;
-	mount->fs->mounted = true;
+	mount->fs->shared->mounted = true;
 	mount->anonymous = anonymous;
-	mount->fs->kernel_checked = !anonymous;
+	mount->fs->shared->kernel_checked = !anonymous;
 }
 
 enum rfs_err remotemount_init(struct mount *mount)
 {
 	uint64_t version;
 
-	remotemount_resume(mount, mount->fs->channel.export.squashes_all);
-	return mount->remote ? ask(mount, RAFTFS_ROOT_INO, F_OK, &version)
-			     : RFS_ERR_OK;
+	remotemount_resume(mount,
+			   mount->fs->shared->channel.export.squashes_all);
+	return mount->remote
+		       ? ask(mount, mount->fs, RAFTFS_ROOT_INO, F_OK, &version)
+		       : RFS_ERR_OK;
 }
 
-enum rfs_err remotemount_fetch_ticket(struct mount *mount, uint64_t ino)
+enum rfs_err remotemount_fetch_ticket(struct raftfs *fs, uint64_t ino)
 {
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
 	call.request.ino = ino;
 	call.request.by_number = true;
-	const enum rfs_err err = session_run(mount->fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 
 	call_fini(&call);
 	return err;
@@ -60,12 +62,12 @@ enum rfs_err remotemount_fetch_ticket(struct mount *mount, uint64_t ino)
 
 /* The kernel's check counts unless the node takes the caller for somebody else,
  * or squashes the caller's group 0. */
-static bool allows(void *ctx, const struct raftfs_attr *attr, bool has_acl,
-		   int wanted)
+static bool allows(void *ctx, struct raftfs *fs, const struct raftfs_attr *attr,
+		   bool has_acl, int wanted)
 {
 	const struct mount *mount = ctx;
 	const uint32_t for_all = (uint32_t)wanted * 0111u;
-	const uid_t uid = asker_uid();
+	const uid_t uid = asker_uid(&fs->asker);
 	struct dial_export export;
 
 	if (!session_export(mount->fs, &export) ||
@@ -96,8 +98,8 @@ bool remotemount_hides(struct mount *mount, uint64_t dir)
 	       !cache_is_public(&mount->cache, dir);
 }
 
-enum rfs_err remotemount_open(struct mount *mount, uint64_t ino, int flags,
-			      uint64_t *version)
+enum rfs_err remotemount_open(struct mount *mount, struct raftfs *fs,
+			      uint64_t ino, int flags, uint64_t *version)
 {
 	int wanted = 0;
 
@@ -107,15 +109,16 @@ enum rfs_err remotemount_open(struct mount *mount, uint64_t ino, int flags,
 		wanted |= W_OK;
 	if (flags & OPEN_FOR_EXEC)
 		wanted = X_OK;
-	if (cache_allows(&mount->cache, ino, wanted, version))
+	if (cache_allows(&mount->cache, fs, ino, wanted, version))
 		return RFS_ERR_OK;
-	return ask(mount, ino, wanted, version);
+	return ask(mount, fs, ino, wanted, version);
 }
 
 void remotemount_access(fuse_req_t req, fuse_ino_t ino, int mask)
 {
+	struct raftfs fs = mount_fs(req);
 	uint64_t version;
 
 	mount_reply(req, "access", ino,
-		    ask(mount_of(req), ino, mask, &version));
+		    ask(mount_of(req), &fs, ino, mask, &version));
 }

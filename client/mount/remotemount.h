@@ -27,12 +27,13 @@ bool remotemount_hides(struct mount *mount, uint64_t dir);
 
 /* May the caller open the file with these flags? *version: of the file; it
  * stays as it is if the file is held. */
-RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount, uint64_t ino,
+RFS_MUST_USE enum rfs_err remotemount_open(struct mount *mount,
+					   struct raftfs *fs, uint64_t ino,
 					   int flags, uint64_t *version);
 
 /* For an inode that was not reached by name. STALE: this client gets none that
  * way (rule X2). */
-RFS_MUST_USE enum rfs_err remotemount_fetch_ticket(struct mount *mount,
+RFS_MUST_USE enum rfs_err remotemount_fetch_ticket(struct raftfs *fs,
 						   uint64_t ino);
 
 #endif

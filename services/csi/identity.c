@@ -1,6 +1,5 @@
 /* The identity service, and the registration with a kubelet. */
 #include "services/csi/rpc.h"
-#include "client/lib/session.h"
 #include "common/os/log.h"
 #include "common/units.h"
 #include "common/version.h"
@@ -40,12 +39,9 @@ static void probe(struct rpc *rpc)
 {
 	Csi__Readiness reply = CSI__READINESS__INIT;
 	Csi__Flag ready = CSI__FLAG__INIT;
-	uint64_t total_bytes, free_bytes;
 
-	session_limit(PROBE_NS);
-	ready.value = volume_store_space(rpc->driver->store, &total_bytes,
-					 &free_bytes) == RFS_ERR_OK;
-	session_limit(0);
+	ready.value =
+		volume_store_probe(rpc->driver->store, PROBE_NS) == RFS_ERR_OK;
 	if (!ready.value)
 		log_warn("not ready: %s", volume_reason());
 	reply.ready = &ready;

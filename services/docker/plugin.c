@@ -7,11 +7,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/lib/raftfs.h"
 #include "services/docker/attach.h"
 #include "services/docker/create_options.h"
 #include "services/docker/dockerd.h"
 #include "services/docker/namefile.h"
-#include "client/lib/session.h"
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/config/config.h"
@@ -27,7 +27,7 @@
 /* Time limits of requests to the cluster. dockerd asks about each new name,
  * also for its local volumes, so only the first question waits out an election.
  */
-#define QUESTION_NS (3 * NS_PER_SEC)
+#define QUESTION_NS VOLUME_BRIEF_NS
 #define OUTAGE_NS   (250 * NS_PER_MS)
 
 #define SWEEP_S	   2
@@ -139,13 +139,11 @@ static enum rfs_err open_store(struct plugin *plugin)
  */
 static enum rfs_err reach_cluster(struct plugin *plugin, int64_t limit_ns)
 {
-	uint64_t total_bytes, free_bytes;
 	enum rfs_err err = open_store(plugin);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	session_limit(limit_ns);
-	err = volume_store_space(plugin->store, &total_bytes, &free_bytes);
+	err = volume_store_probe(plugin->store, limit_ns);
 	plugin->is_cluster_away = err != RFS_ERR_OK;
 	return err ? volume_fail(err, "%s; see `raftfs status`",
 				 volume_reason())
@@ -154,27 +152,22 @@ static enum rfs_err reach_cluster(struct plugin *plugin, int64_t limit_ns)
 
 static bool cluster_answers(struct plugin *plugin)
 {
-	const enum rfs_err err = reach_cluster(
-		plugin, plugin->is_cluster_away ? OUTAGE_NS : QUESTION_NS);
-
-	session_limit(QUESTION_NS);
-	return err == RFS_ERR_OK;
+	return reach_cluster(plugin, plugin->is_cluster_away
+					     ? OUTAGE_NS
+					     : QUESTION_NS) == RFS_ERR_OK;
 }
 
 static enum rfs_err await_cluster(struct plugin *plugin)
 {
-	const enum rfs_err err = reach_cluster(plugin, plugin->config.wait_ns);
-
-	session_limit(0);
-	return err;
+	return reach_cluster(plugin, plugin->config.wait_ns);
 }
 
 /* Looks a volume up, and records the answer. */
 static enum rfs_err find_volume(struct plugin *plugin, const char *id,
 				struct volume *volume)
 {
-	const enum rfs_err err =
-		volume_find(plugin->store, VOLUME_KIND_VOLUME, id, volume);
+	const enum rfs_err err = volume_find(volume_store_brief(plugin->store),
+					     VOLUME_KIND_VOLUME, id, volume);
 
 	if (err == RFS_ERR_OK || err == RFS_ERR_NOENT)
 		warn_of(namefile_change(KNOWN,
@@ -211,7 +204,8 @@ static json_t *fetch_names(struct plugin *plugin)
 	size_t count;
 
 	if (!cluster_answers(plugin) ||
-	    volume_list(plugin->store, &all, &list, &count, &has_more))
+	    volume_list(volume_store_brief(plugin->store), &all, &list, &count,
+			&has_more))
 		return NULL;
 	json_t *names = json_array();
 
@@ -256,13 +250,14 @@ static void describe_status(struct plugin *plugin, const struct volume *volume,
 		json_object_set_new(status, "files",
 				    json_integer((json_int_t)volume->files));
 	if ((volume->bytes != 0 || volume->files != 0) &&
-	    !volume_measure(plugin->store, volume, &usage))
+	    !volume_measure(volume_store_brief(plugin->store), volume, &usage))
 		json_object_update_new(status,
 				       json_pack("{s:I, s:I}", "used_bytes",
 						 (json_int_t)usage.used_bytes,
 						 "used_files",
 						 (json_int_t)usage.used_files));
-	if (!volume_claims(plugin->store, volume->id, hosts, sizeof(hosts)))
+	if (!volume_claims(volume_store_brief(plugin->store), volume->id, hosts,
+			   sizeof(hosts)))
 		set_text(status, "hosts", hosts);
 }
 
@@ -418,8 +413,9 @@ static enum rfs_err serve_mount(struct plugin *plugin,
 static enum rfs_err serve_unmount(struct plugin *plugin,
 				  const struct plugin_request *request)
 {
-	struct volume_store *store =
-		cluster_answers(plugin) ? plugin->store : NULL;
+	struct volume_store *store = cluster_answers(plugin)
+					     ? volume_store_brief(plugin->store)
+					     : NULL;
 	struct volume_lock lock;
 
 	lock_volume(plugin, request->id, &lock);
@@ -497,7 +493,8 @@ static void release_unused(struct plugin *plugin)
 		if (err != RFS_ERR_OK && !cluster_answers(plugin))
 			break;
 		lock_volume(plugin, id, &lock);
-		err = attach_release(&plugin->attach, plugin->store, id);
+		err = attach_release(&plugin->attach,
+				     volume_store_brief(plugin->store), id);
 		unlock_volume(plugin, &lock);
 		warn_of(err);
 	}

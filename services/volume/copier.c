@@ -3,11 +3,11 @@
  *	queued -> running -> removed
  *	             |
  *	           failed -> a volume: removed when a caller has fetched the
- *error
+ * error
  *	                  -> a snapshot: running again, after a pause
  *
  * Each waiting copy has a snapshot of the cluster, whose limit bounds the
- *queue. */
+ * queue. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ enum copy_stage {
 	COPY_FAILED,
 };
 
-/* All but is_stopped is under store->lock. */
+/* All but is_stopped is under store->work->lock. */
 struct copy_job {
 	struct copy_job *prev, *next;
 	struct volume volume;
@@ -48,7 +48,7 @@ static bool is_of_cut(const struct copy_job *job)
 static struct copy_job *find_job(const struct volume_store *store,
 				 const struct volume *volume)
 {
-	struct copy_job *job = store->jobs;
+	struct copy_job *job = store->work->jobs;
 
 	while (job != NULL &&
 	       (strcmp(job->volume.id, volume->id) != 0 ||
@@ -59,7 +59,7 @@ static struct copy_job *find_job(const struct volume_store *store,
 
 static void remove_job(struct volume_store *store, struct copy_job *job)
 {
-	DL_DELETE(store->jobs, job);
+	DL_DELETE(store->work->jobs, job);
 	free(job);
 }
 
@@ -70,7 +70,7 @@ static enum rfs_err add_job(struct volume_store *store,
 {
 	enum rfs_err err = RFS_ERR_OK;
 
-	pthread_mutex_lock(&store->lock);
+	pthread_mutex_lock(&store->work->lock);
 	struct copy_job *job = find_job(store, &attempt->volume);
 
 	if (job != NULL) {
@@ -82,12 +82,12 @@ static enum rfs_err add_job(struct volume_store *store,
 					 .attempt = *attempt,
 					 .yields = yields,
 					 .touched_raw_ns = clock_raw_ns()};
-		DL_APPEND(store->jobs, job);
-		pthread_cond_broadcast(&store->changed);
+		DL_APPEND(store->work->jobs, job);
+		pthread_cond_broadcast(&store->work->changed);
 	} else {
 		err = volume_fail(RFS_ERR_NOMEM, "out of memory");
 	}
-	pthread_mutex_unlock(&store->lock);
+	pthread_mutex_unlock(&store->work->lock);
 	return err;
 }
 
@@ -111,7 +111,7 @@ enum rfs_err copier_await(struct volume_store *store, struct volume *volume,
 	enum rfs_err err = RFS_ERR_OK;
 	struct copy_job *job;
 
-	pthread_mutex_lock(&store->lock);
+	pthread_mutex_lock(&store->work->lock);
 	while ((job = find_job(store, volume)) != NULL &&
 	       job->stage != COPY_FAILED && clock_raw_ns() < end_raw_ns)
 		layout_wait(store, 50 * NS_PER_MS);
@@ -123,14 +123,14 @@ enum rfs_err copier_await(struct volume_store *store, struct volume *volume,
 		if (!is_of_cut(job))
 			remove_job(store, job);
 	}
-	pthread_mutex_unlock(&store->lock);
+	pthread_mutex_unlock(&store->work->lock);
 	return err;
 }
 
 void copier_free(struct volume_store *store)
 {
-	while (store->jobs != NULL)
-		remove_job(store, store->jobs);
+	while (store->work->jobs != NULL)
+		remove_job(store, store->work->jobs);
 }
 
 /* --- copying --- */
@@ -162,7 +162,7 @@ static enum rfs_err copy_and_publish(struct volume_store *store,
 			   "cannot copy its source: %s", volume_reason());
 }
 
-/* The caller does not have store->lock. */
+/* The caller does not have store->work->lock. */
 static enum rfs_err run_job(struct volume_store *store, struct copy_job *job,
 			    bool yields)
 {
@@ -172,15 +172,15 @@ static enum rfs_err run_job(struct volume_store *store, struct copy_job *job,
 
 	if (is_of_cut(job)) {
 		err = attempt_resume(store, yields, &attempt);
-		pthread_mutex_lock(&store->lock);
+		pthread_mutex_lock(&store->work->lock);
 		job->attempt = attempt;
-		job->is_stopped = store->is_stopped;
+		job->is_stopped = store->work->is_stopped;
 		job->touched_raw_ns = clock_raw_ns();
-		pthread_mutex_unlock(&store->lock);
+		pthread_mutex_unlock(&store->work->lock);
 	}
 	if (err == RFS_ERR_OK)
 		err = copy_and_publish(store, &job->attempt, &job->is_stopped);
-	if (err == RFS_ERR_OK || !store->is_stopped)
+	if (err == RFS_ERR_OK || !store->work->is_stopped)
 		attempt_clean_up(store, &job->attempt, err);
 	return err == RFS_ERR_EXIST && is_of_cut(job) ? RFS_ERR_OK : err;
 }
@@ -197,7 +197,7 @@ static void note_failure(const struct volume_store *store, struct copy_job *job,
 		MIN(2 * job->pause_ns + store->abandoned_ns / 30, most_ns);
 	job->due_raw_ns =
 		clock_raw_ns() + (is_of_cut(job) ? job->pause_ns : 2 * most_ns);
-	if (is_of_cut(job) && err != RFS_ERR_BUSY && !store->is_stopped)
+	if (is_of_cut(job) && err != RFS_ERR_BUSY && !store->work->is_stopped)
 		log_warn("the snapshot \"%s\" is not ready, and its copy will "
 			 "be repeated: %s",
 			 job->volume.id, job->reason);
@@ -209,7 +209,7 @@ static struct copy_job *next_job(struct volume_store *store)
 	const int64_t now_raw_ns = clock_raw_ns();
 	struct copy_job *job, *next;
 
-	DL_FOREACH_SAFE (store->jobs, job, next) {
+	DL_FOREACH_SAFE (store->work->jobs, job, next) {
 		if (job->stage == COPY_RUNNING || now_raw_ns < job->due_raw_ns)
 			continue;
 		if (job->stage == COPY_QUEUED || is_of_cut(job))
@@ -221,8 +221,8 @@ static struct copy_job *next_job(struct volume_store *store)
 
 static void wait_for_work(struct volume_store *store)
 {
-	if (store->jobs == NULL)
-		pthread_cond_wait(&store->changed, &store->lock);
+	if (store->work->jobs == NULL)
+		pthread_cond_wait(&store->work->changed, &store->work->lock);
 	else
 		layout_wait(store, store->abandoned_ns / 60);
 }
@@ -231,8 +231,8 @@ void *copier_run(void *ctx)
 {
 	struct volume_store *store = ctx;
 
-	pthread_mutex_lock(&store->lock);
-	while (!store->is_stopped) {
+	pthread_mutex_lock(&store->work->lock);
+	while (!store->work->is_stopped) {
 		struct copy_job *job = next_job(store);
 
 		if (job == NULL) {
@@ -242,10 +242,10 @@ void *copier_run(void *ctx)
 		const bool yields = job->yields;
 
 		job->stage = COPY_RUNNING;
-		pthread_mutex_unlock(&store->lock);
+		pthread_mutex_unlock(&store->work->lock);
 		const enum rfs_err err = run_job(store, job, yields);
 
-		pthread_mutex_lock(&store->lock);
+		pthread_mutex_lock(&store->work->lock);
 		job->attempt.dir = 0;
 		if (err != RFS_ERR_OK)
 			note_failure(store, job, err);
@@ -254,29 +254,29 @@ void *copier_run(void *ctx)
 				COPY_QUEUED; /* A caller waits for it now. */
 		else
 			remove_job(store, job);
-		pthread_cond_broadcast(&store->changed);
+		pthread_cond_broadcast(&store->work->changed);
 	}
-	pthread_mutex_unlock(&store->lock);
+	pthread_mutex_unlock(&store->work->lock);
 	return NULL;
 }
 
 /* --- signs of life --- */
 
-/* It gives store->lock up meanwhile, so the job may end. */
+/* It gives store->work->lock up meanwhile, so the job may end. */
 static void touch_attempt(struct volume_store *store, struct copy_job *job)
 {
 	const struct attempt attempt = job->attempt;
 	struct raftfs_attr attr = {.ino = 0};
 
 	job->touched_raw_ns = clock_raw_ns();
-	pthread_mutex_unlock(&store->lock);
+	pthread_mutex_unlock(&store->work->lock);
 	const bool is_gone = is_discarded(store, &attempt);
 
 	if (!is_gone)
 		(void)!raftfs_setattr(store->fs, TREE_ROOT_USER, attempt.dir,
 				      &attr, RAFTFS_SET_MTIME_NOW, &attr);
-	pthread_mutex_lock(&store->lock);
-	for (job = store->jobs; job != NULL && is_gone; job = job->next)
+	pthread_mutex_lock(&store->work->lock);
+	for (job = store->work->jobs; job != NULL && is_gone; job = job->next)
 		if (job->attempt.dir == attempt.dir)
 			job->is_stopped = true;
 }
@@ -287,12 +287,12 @@ void *copier_keep_alive(void *ctx)
 	struct volume_store *store = ctx;
 	struct copy_job *job;
 
-	pthread_mutex_lock(&store->lock);
-	while (!store->is_stopped) {
+	pthread_mutex_lock(&store->work->lock);
+	while (!store->work->is_stopped) {
 		const int64_t old_raw_ns =
 			clock_raw_ns() - store->abandoned_ns / 6;
 
-		job = store->jobs;
+		job = store->work->jobs;
 		while (job && (job->attempt.dir == 0 ||
 			       job->touched_raw_ns > old_raw_ns))
 			job = job->next;
@@ -301,8 +301,8 @@ void *copier_keep_alive(void *ctx)
 		else
 			wait_for_work(store);
 	}
-	for (job = store->jobs; job != NULL; job = job->next)
+	for (job = store->work->jobs; job != NULL; job = job->next)
 		job->is_stopped = true;
-	pthread_mutex_unlock(&store->lock);
+	pthread_mutex_unlock(&store->work->lock);
 	return NULL;
 }

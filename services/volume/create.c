@@ -152,8 +152,11 @@ static enum rfs_err start_threads(struct volume_store *store)
 	static void *(*const others[STORE_THREADS - STORE_COPIERS])(void *) = {
 		copier_keep_alive, reaper_tend_work, reaper_empty_trash};
 
-	for (size_t i = 0; i < STORE_THREADS; i++, store->thread_count++)
-		if (pthread_create(&store->threads[i], NULL,
+	store->work->brief_fs = session_within(store->fs, VOLUME_BRIEF_NS);
+	store->work->brief = *store;
+	store->work->brief.fs = &store->work->brief_fs;
+	for (size_t i = 0; i < STORE_THREADS; i++, store->work->thread_count++)
+		if (pthread_create(&store->work->threads[i], NULL,
 				   i < STORE_COPIERS
 					   ? copier_run
 					   : others[i - STORE_COPIERS],
@@ -167,16 +170,20 @@ enum rfs_err volume_store_open(const struct volume_store_config *config,
 			       struct volume_store **opened)
 {
 	const char *root = config->root ? config->root : VOLUME_ROOT;
-	struct volume_store *store = malloc(sizeof(*store));
+	struct store_work *work = malloc(sizeof(*work));
 	enum rfs_err err;
 
-	if (store == NULL || sodium_init() < 0) {
-		free(store);
+	if (work == NULL || sodium_init() < 0) {
+		free(work);
 		return volume_fail(RFS_ERR_NOMEM, "out of memory");
 	}
-	*store = (struct volume_store){
-		.abandoned_ns = config->abandoned_ns ? config->abandoned_ns
-						     : 60 * NS_PER_SEC,
+	struct volume_store *store = &work->store;
+
+	*work = (struct store_work){
+		.store.work = work,
+		.store.abandoned_ns = config->abandoned_ns
+					      ? config->abandoned_ns
+					      : 60 * NS_PER_SEC,
 		.expand_lock = PTHREAD_MUTEX_INITIALIZER,
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 		.changed = PTHREAD_COND_INITIALIZER,
@@ -205,13 +212,13 @@ void volume_store_close(struct volume_store *store)
 {
 	if (store == NULL)
 		return;
-	pthread_mutex_lock(&store->lock);
-	store->is_stopped = true;
-	pthread_cond_broadcast(&store->changed);
-	pthread_mutex_unlock(&store->lock);
-	for (size_t i = 0; i < store->thread_count; i++)
-		pthread_join(store->threads[i], NULL);
+	pthread_mutex_lock(&store->work->lock);
+	store->work->is_stopped = true;
+	pthread_cond_broadcast(&store->work->changed);
+	pthread_mutex_unlock(&store->work->lock);
+	for (size_t i = 0; i < store->work->thread_count; i++)
+		pthread_join(store->work->threads[i], NULL);
 	copier_free(store);
 	raftfs_close(store->fs);
-	free(store);
+	free(store->work);
 }

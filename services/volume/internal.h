@@ -10,6 +10,7 @@
 
 #include <pthread.h>
 
+#include "client/lib/session.h"
 #include "services/volume/core/volume.h"
 #include "services/volume/reason.h"
 #include "services/volume/tree.h"
@@ -28,10 +29,17 @@
 #define STORE_COPIERS 4
 #define STORE_THREADS (STORE_COPIERS + 3)
 
+/* It never changes, so a copy with another handle is the same store. */
 struct volume_store {
 	struct raftfs *fs;
 	char root[VOLUME_PATH_BYTES / 2];
 	int64_t abandoned_ns;
+	struct store_work *work;
+};
+
+struct store_work {
+	struct volume_store store, brief;
+	struct raftfs brief_fs;
 	pthread_mutex_t expand_lock;
 	pthread_t threads[STORE_THREADS];
 	size_t thread_count;
@@ -86,7 +94,7 @@ void layout_moment_name(uint64_t work, const char *moment,
 void layout_cut_name(uint64_t snapshots, const char *token, const char *id,
 		     char name[STORE_NAME_BYTES]);
 
-/* Waits for store->changed; the caller has store->lock. */
+/* Waits for store->work->changed; the caller has store->work->lock. */
 void layout_wait(struct volume_store *store, int64_t wait_ns);
 
 /* --- attempt.c --- */

@@ -118,10 +118,10 @@ enum rfs_err layout_discard(struct volume_store *store, uint64_t dir,
 	if (err && err != RFS_ERR_NOENT && err != RFS_ERR_STALE)
 		return volume_fail_cluster(err, "cannot move %s to the trash",
 					   name);
-	pthread_mutex_lock(&store->lock);
-	store->discard_count++;
-	pthread_cond_broadcast(&store->changed);
-	pthread_mutex_unlock(&store->lock);
+	pthread_mutex_lock(&store->work->lock);
+	store->work->discard_count++;
+	pthread_cond_broadcast(&store->work->changed);
+	pthread_mutex_unlock(&store->work->lock);
 	return RFS_ERR_OK;
 }
 
@@ -164,6 +164,6 @@ void layout_wait(struct volume_store *store, int64_t wait_ns)
 	wait_ns += until.tv_nsec;
 	until.tv_sec += wait_ns / NS_PER_SEC;
 	until.tv_nsec = wait_ns % NS_PER_SEC;
-	pthread_cond_clockwait(&store->changed, &store->lock, CLOCK_MONOTONIC,
-			       &until);
+	pthread_cond_clockwait(&store->work->changed, &store->work->lock,
+			       CLOCK_MONOTONIC, &until);
 }

@@ -1,15 +1,13 @@
-/* The threads that remove deleted volumes, and take over from dead drivers. */
+/* The threads that remove deleted volumes, and take over from dead drivers.
+ * volume_store_close() waits for them also in an outage, so requests are brief.
+ */
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/session.h"
 #include "services/volume/internal.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/units.h"
-
-/* volume_store_close() waits for these threads, also in an outage. */
-#define REQUEST_NS (3 * NS_PER_SEC)
+#include "services/volume/store.h"
 
 /* Unfinished work as it was last seen. Its driver changes it regularly, so no
  * clocks of different hosts are compared. */
@@ -91,13 +89,13 @@ static void empty_trash(struct volume_store *store)
 	struct listing names;
 	uint64_t trash;
 
-	if (store->is_stopped ||
+	if (store->work->is_stopped ||
 	    layout_open(store, STORE_TRASH, false, &trash) ||
 	    tree_list(store->fs, trash, &names))
 		return;
-	for (size_t i = 0; i < names.count && !store->is_stopped; i++)
+	for (size_t i = 0; i < names.count && !store->work->is_stopped; i++)
 		if (tree_remove(store->fs, trash, names.entries[i].name,
-				&store->is_stopped) != RFS_ERR_OK)
+				&store->work->is_stopped) != RFS_ERR_OK)
 			log_info("%s in the trash is left for later: %s",
 				 names.entries[i].name, volume_reason());
 	listing_free(&names);
@@ -109,22 +107,22 @@ static void rest(struct volume_store *store, uint64_t *discard_count)
 	const int64_t end_raw_ns = clock_raw_ns() + store->abandoned_ns / 2;
 	int64_t left_ns;
 
-	pthread_mutex_lock(&store->lock);
-	while (*discard_count == store->discard_count && !store->is_stopped &&
+	pthread_mutex_lock(&store->work->lock);
+	while (*discard_count == store->work->discard_count &&
+	       !store->work->is_stopped &&
 	       (left_ns = end_raw_ns - clock_raw_ns()) > 0)
 		layout_wait(store, left_ns);
-	*discard_count = store->discard_count;
-	pthread_mutex_unlock(&store->lock);
+	*discard_count = store->work->discard_count;
+	pthread_mutex_unlock(&store->work->lock);
 }
 
 void *reaper_tend_work(void *ctx)
 {
-	struct volume_store *store = ctx;
+	struct volume_store *store = volume_store_brief(ctx);
 	struct sightings sightings = {.count = 0};
 	uint64_t work, discard_count = 0;
 
-	session_limit(REQUEST_NS);
-	for (; !store->is_stopped; rest(store, &discard_count)) {
+	for (; !store->work->is_stopped; rest(store, &discard_count)) {
 		if (layout_open(store, STORE_WORK, false, &work) || !work)
 			continue;
 		discard_abandoned(store, work, &sightings);
@@ -137,11 +135,10 @@ void *reaper_tend_work(void *ctx)
 
 void *reaper_empty_trash(void *ctx)
 {
-	struct volume_store *store = ctx;
+	struct volume_store *store = volume_store_brief(ctx);
 	uint64_t discard_count = 0;
 
-	session_limit(REQUEST_NS);
-	for (; !store->is_stopped; rest(store, &discard_count))
+	for (; !store->work->is_stopped; rest(store, &discard_count))
 		empty_trash(store);
 	return NULL;
 }

@@ -47,7 +47,7 @@ void source_snapshot_visit_unused(struct volume_store *store, uint64_t work,
 		return;
 	if (tree_list(store->fs, work, &names) != RFS_ERR_OK)
 		count = 0;
-	for (size_t i = 0; i < count && !store->is_stopped; i++)
+	for (size_t i = 0; i < count && !store->work->is_stopped; i++)
 		if (strncmp(list[i].name, prefix, bytes) == 0 &&
 		    !is_needed(&names, list[i].name + bytes))
 			visit(store, list[i].name, list[i].name + bytes);

@@ -46,6 +46,21 @@ enum rfs_err volume_store_space(struct volume_store *store,
 	return RFS_ERR_OK;
 }
 
+enum rfs_err volume_store_probe(struct volume_store *store, int64_t limit_ns)
+{
+	struct raftfs fs = session_within(store->fs, limit_ns);
+	struct volume_store timed = *store;
+	uint64_t total_bytes, free_bytes;
+
+	timed.fs = &fs;
+	return volume_store_space(&timed, &total_bytes, &free_bytes);
+}
+
+struct volume_store *volume_store_brief(struct volume_store *store)
+{
+	return &store->work->brief;
+}
+
 /* The directory's own quota; zero if it has none. */
 static enum rfs_err read_quota(struct volume_store *store, uint64_t ino,
 			       struct raftfs_quota *own)
@@ -474,9 +489,9 @@ enum rfs_err volume_expand(struct volume_store *store, const char *id,
 				   "volume \"%s\" is an existing directory: "
 				   "use `raftfs quota set %s`",
 				   id, found.path);
-	pthread_mutex_lock(&store->expand_lock);
+	pthread_mutex_lock(&store->work->expand_lock);
 	err = raise_quota(store, home.ino, bytes, &found);
-	pthread_mutex_unlock(&store->expand_lock);
+	pthread_mutex_unlock(&store->work->expand_lock);
 	if (err != RFS_ERR_OK)
 		return fail_on(store, err, VOLUME_KIND_VOLUME, id);
 	*volume = found;

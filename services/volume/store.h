@@ -17,6 +17,7 @@
 #ifndef RAFTFS_SERVICES_VOLUME_STORE_H
 #define RAFTFS_SERVICES_VOLUME_STORE_H
 
+#include "common/units.h"
 #include "services/volume/core/volume.h"
 #include "services/volume/reason.h"
 
@@ -41,8 +42,15 @@ volume_store_open(const struct volume_store_config *config,
 /* Stops the threads. No other call may be running. NULL is allowed. */
 void volume_store_close(struct volume_store *store);
 
-/* Whether the cluster answers; gives its size and free space, or those of a
- * quota above the root. */
+/* The same store; each of its requests has this time limit. */
+#define VOLUME_BRIEF_NS (3 * NS_PER_SEC)
+struct volume_store *volume_store_brief(struct volume_store *store);
+
+/* Does the cluster answer within this time? */
+RFS_MUST_USE enum rfs_err volume_store_probe(struct volume_store *store,
+					     int64_t limit_ns);
+
+/* The cluster's size and free space, or those of a quota above the root. */
 RFS_MUST_USE enum rfs_err volume_store_space(struct volume_store *store,
 					     uint64_t *total_bytes,
 					     uint64_t *free_bytes);

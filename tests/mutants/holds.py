@@ -103,7 +103,7 @@ HOLDER = {
 }
 MUTANTS |= HOLDER
 MUTANTS['hold-see-cache'] = ('client/mount/cache/cache.c',
-                             '|| session_is_behind(cache->fs, ino))', ')')
+                             '|| cache_is_behind(cache, ino))', ')')
 
 ASKED = {name: 'storaged/core/session/delegations_test' for name in MUTANTS}
 ASKED.update({name: 'storaged/core/session/deleg_tree_test' for name in

@@ -111,7 +111,7 @@ GATE: Table = {
 }
 
 LATE: Table = {
-    'lease-no-timer': (DEADLINE, '!set_timer(on_kernel_clock(boot_ns)) ||', ''),
+    'lease-no-timer': (DEADLINE, '!set_timer(outgoing->timer, on_kernel_clock(boot_ns)) ||', ''),
     'lease-late-listing': (DEADLINE, 'expire_entry(&entry->entry_out);', ''),
     'lease-late-drop': (DEADLINE, 'drop->ino = 0;', ''),
 }

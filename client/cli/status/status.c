@@ -224,14 +224,16 @@ static int ask_as_remote(struct cli *cli, struct verdict *verdict)
 	if (status != CLI_OK)
 		return status;
 	enum rfs_err err = raftfs_getattr(cli->fs, RAFTFS_ROOT_INO, &root);
-	const struct config_allow *allow = &cli->fs->channel.export.allow;
+	const struct config_allow *allow =
+		&cli->fs->shared->channel.export.allow;
 
 	if (err != RFS_ERR_OK)
 		return cli_fail("/", err);
-	pthread_mutex_lock(&cli->fs->channel.lock);
-	const uint32_t members = cli->fs->channel.endpoints.known.learned.count;
+	pthread_mutex_lock(&cli->fs->shared->channel.lock);
+	const uint32_t members =
+		cli->fs->shared->channel.endpoints.known.learned.count;
 
-	pthread_mutex_unlock(&cli->fs->channel.lock);
+	pthread_mutex_unlock(&cli->fs->shared->channel.lock);
 	verdict->knows_tolerance = members == 1 || members == 2;
 	snprintf(verdict->line, sizeof(verdict->line),
 		 "remote client: %s serves %s, %s%s", raftfs_endpoint(cli->fs),

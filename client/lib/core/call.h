@@ -79,7 +79,9 @@ struct call {
 	int64_t backoff_ns;
 	struct call *prev, *next;
 
-	void *waiter; /* the host's; NULL: nobody waits for the call */
+	/* The host's. */
+	void *waiter;		   /* NULL: nobody waits for the call */
+	const struct asker *asker; /* for whom it waits; may be NULL */
 };
 
 #endif

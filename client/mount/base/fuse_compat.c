@@ -15,12 +15,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "client/lib/asker.h"
 #include "client/mount/base/mountstate.h"
 #include "client/mount/base/requests.h"
 #include "client/mount/base/subdir.h"
 #include "common/check.h"
-#include "common/os/process.h"
 
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
 /* Both carry a struct fuse_create_in and a name, and have the same answer. */
@@ -38,44 +36,10 @@ static void translate(void *request, size_t bytes)
 }
 #endif
 
-/* This thread reads requests, so it must never wait for one (M8). */
-static _Thread_local bool is_worker;
-
-static _Thread_local struct detour {
-	fuse_compat_writer *writer; /* NULL: none */
-	void *ctx;
-} reply_detour, notice_detour;
-
-static ssize_t write_through(struct detour *detour, int fd, struct iovec *parts,
-			     int count)
-{
-	const struct detour once = *detour;
-
-	detour->writer = NULL;
-	return once.writer != NULL ? once.writer(once.ctx, fd, parts, count)
-				   : writev(fd, parts, count);
-}
-
-void fuse_compat_reply_through(fuse_compat_writer *writer, void *ctx)
-{
-	reply_detour = (struct detour){writer, ctx};
-}
-
-int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
-				fuse_compat_writer *writer, void *ctx)
-{
-	notice_detour = (struct detour){writer, ctx};
-	const int result = fuse_lowlevel_notify_inval_inode(
-		session, subdir_node_id(ino), -1, 0);
-
-	notice_detour.writer = NULL;
-	return -result;
-}
-
 void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino,
 			    uint64_t offset, uint64_t bytes)
 {
-	CHECK(!is_worker);
+	CHECK(!requests_is_worker());
 	(void)fuse_lowlevel_notify_inval_inode(session, subdir_node_id(ino),
 					       (off_t)offset, (off_t)bytes);
 }
@@ -83,12 +47,10 @@ void fuse_compat_drop_pages(struct fuse_session *session, uint64_t ino,
 void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 			   const char *name)
 {
-	CHECK(!is_worker);
+	CHECK(!requests_is_worker());
 	(void)fuse_lowlevel_notify_inval_entry(session, subdir_node_id(dir),
 					       name, strlen(name));
 }
-
-static ssize_t write_reply(int fd, struct iovec *parts, int count);
 
 /* A stopped mount serves only the requests that free something (F39). */
 static bool refuse_if_stopped(int fd, const void *request)
@@ -113,23 +75,17 @@ static bool refuse_if_stopped(int fd, const void *request)
 	case FUSE_RELEASEDIR:
 		return false;
 	default:
-		(void)write_reply(fd, &(struct iovec){&reply, sizeof(reply)},
-				  1);
+		(void)requests_reply(fd, &(struct iovec){&reply, sizeof(reply)},
+				     1);
 		return true;
 	}
 }
 
 static ssize_t read_request(int fd, void *buffer, size_t room, void *userdata)
 {
-	/* A program waits for each request, and most take microseconds. */
-	if (!is_worker)
-		process_wake_soon();
-	is_worker = true;
 	ssize_t bytes = requests_read(fd, buffer, room);
 
 	(void)userdata;
-	asker_set_groups(NULL, NULL); /* also after a reply by another thread */
-	reply_detour.writer = NULL;
 	if (bytes > 0 && refuse_if_stopped(fd, buffer)) {
 		errno = EINTR; /* libfuse reads again */
 		return -1;
@@ -152,34 +108,19 @@ static pthread_rwlock_t notifying = PTHREAD_RWLOCK_INITIALIZER;
 static _Atomic unsigned int notice_count; /* of those that are being written */
 static _Atomic bool closing;
 
-static ssize_t write_reply(int fd, struct iovec *parts, int count)
+static ssize_t notify(int fd, struct iovec *parts, int count,
+		      const struct requests_writer *writer)
 {
-	const struct fuse_out_header *head = parts[0].iov_base;
-	struct request_entry *entry = requests_begin_reply(head->unique);
-	const ssize_t bytes = write_through(&reply_detour, fd, parts, count);
-	const int eno = errno;
-
-	requests_end_reply(entry);
-	asker_set_groups(NULL, NULL);
-	errno = eno;
-	return bytes;
-}
-
-static ssize_t write_answer(int fd, struct iovec *parts, int count,
-			    void *userdata)
-{
-	const struct fuse_out_header *head = parts[0].iov_base;
 	ssize_t bytes = -1;
 
-	(void)userdata;
-	if (head->unique != 0)
-		return write_reply(fd, parts, count);
 	pthread_rwlock_rdlock(&notifying);
 	notice_count++;
 	if (closing)
 		errno = ENODEV;
+	else if (writer != NULL)
+		bytes = writer->write(writer->ctx, fd, parts, count);
 	else
-		bytes = write_through(&notice_detour, fd, parts, count);
+		bytes = writev(fd, parts, count);
 	/* After an unmount, Linux 6.1 says ENOENT and 7.3 says EINVAL. libfuse
 	 * would log the latter, once for each inode. */
 	if (bytes < 0 && errno == EINVAL &&
@@ -188,6 +129,31 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	notice_count--;
 	pthread_rwlock_unlock(&notifying);
 	return bytes;
+}
+
+static ssize_t write_answer(int fd, struct iovec *parts, int count,
+			    void *userdata)
+{
+	const struct fuse_out_header *head = parts[0].iov_base;
+
+	(void)userdata;
+	return head->unique != 0 ? requests_reply(fd, parts, count)
+				 : notify(fd, parts, count, NULL);
+}
+
+int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
+				const struct requests_writer *writer)
+{
+	struct fuse_notify_inval_inode_out drop = {.ino = subdir_node_id(ino),
+						   .off = -1};
+	struct fuse_out_header head = {.len = sizeof(head) + sizeof(drop),
+				       .error = FUSE_NOTIFY_INVAL_INODE};
+	struct iovec parts[] = {{&head, sizeof(head)}, {&drop, sizeof(drop)}};
+
+	if (session == NULL)
+		return ENODEV;
+	return notify(fuse_session_fd(session), parts, 2, writer) < 0 ? errno
+								      : 0;
 }
 
 /* No notification sets only the size, but STORE raises it before it copies its
@@ -206,8 +172,8 @@ void fuse_compat_raise_size(struct fuse_session *session, uint64_t ino,
 				{&store, sizeof(store)},
 				{NULL, store.size}};
 
-	CHECK(!is_worker);
-	(void)write_answer(fuse_session_fd(session), parts, 3, NULL);
+	CHECK(!requests_is_worker());
+	(void)notify(fuse_session_fd(session), parts, 3, NULL);
 }
 
 bool fuse_compat_has_unread(struct fuse_session *session)

@@ -6,10 +6,9 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/types.h>
-#include <sys/uio.h>
 
 struct fuse_session;
+struct requests_writer;
 
 /* libfuse before 3.17 has no operation for O_TMPFILE. There, the request
  * arrives as one to create this name, which no file can have. */
@@ -18,17 +17,10 @@ struct fuse_session;
 /* fd: /dev/fuse, after the mount. False: out of memory. */
 bool fuse_compat_install(struct fuse_session *session, int fd);
 
-/* In place of writev(2). parts[0] is the header. */
-typedef ssize_t fuse_compat_writer(void *ctx, int fd, struct iovec *parts,
-				   int count);
-
-/* The next reply of this thread is written by that function. */
-void fuse_compat_reply_through(fuse_compat_writer *writer, void *ctx);
-
 /* Make the kernel drop the attributes of an inode, and none of its pages. It
- * does not block. Returns 0 or an errno. */
+ * does not block. writer may be NULL. Returns 0 or an errno. */
 int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,
-				fuse_compat_writer *writer, void *ctx);
+				const struct requests_writer *writer);
 
 /* The next three functions can wait until a FUSE worker has answered a request.
  * So no worker may call them, which is checked. Nor may a thread that workers

@@ -20,15 +20,18 @@ static struct {
 	_Atomic int64_t until_raw_ns; /* 0: the mount has not ended */
 } hard;
 
-static _Thread_local bool has_own_calls;
+static bool gives_up_call(const struct call *call)
+{
+	return hard_gives_up(call->asker, call);
+}
 
 void hard_start(struct raftfs *fs, hard_has_ended *has_ended, void *ctx)
 {
 	hard.has_ended = has_ended;
 	hard.ctx = ctx;
-	hard.timeout_ns = fs->timeout_ns;
+	hard.timeout_ns = fs->shared->timeout_ns;
 	hard.fs = fs;
-	fs->channel.gives_up = hard_gives_up;
+	fs->shared->channel.gives_up = gives_up_call;
 	raftfs_set_timeout(fs, CHANNEL_NO_LIMIT);
 }
 
@@ -43,16 +46,11 @@ void hard_end(void)
 		raftfs_set_timeout(hard.fs, hard.timeout_ns);
 }
 
-void hard_mark_own_calls(bool are_own)
-{
-	has_own_calls = are_own;
-}
-
 /* Other changes belong to the whole mount. Cached data stays when its call is
  * given up. */
 static bool concerns_only_caller(const struct call *call)
 {
-	if (call == NULL || has_own_calls || exchange_changes_tree(call))
+	if (call == NULL || exchange_changes_tree(call))
 		return true;
 	switch (call->request.op) {
 	case OP(WRITE): /* a piece of a large append */
@@ -70,7 +68,7 @@ static bool concerns_only_caller(const struct call *call)
 
 /* libfuse's loop returns only after its threads, so they must notice the end.
  */
-bool hard_gives_up(const struct call *call)
+bool hard_gives_up(const struct asker *asker, const struct call *call)
 {
 	if (hard.fs == NULL)
 		return false;
@@ -78,5 +76,7 @@ bool hard_gives_up(const struct call *call)
 		hard_end();
 	if (hard.until_raw_ns != 0 && clock_raw_ns() >= hard.until_raw_ns)
 		return true;
-	return concerns_only_caller(call) && caller_is_killed(asker_thread());
+	return asker != NULL &&
+	       (asker->owns_calls || concerns_only_caller(call)) &&
+	       caller_is_killed(asker->thread);
 }

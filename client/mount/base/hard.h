@@ -16,6 +16,7 @@
 
 #include <stdbool.h>
 
+struct asker;
 struct call;
 struct raftfs;
 
@@ -30,12 +31,10 @@ void hard_start(struct raftfs *fs, hard_has_ended *has_ended, void *ctx);
  * has_ended() is no longer asked. */
 void hard_end(void);
 
-/* Should this thread stop its wait? `call` is the one that would fail, or NULL
- * if only the caller's request would. This is slow, so ask only after a wait.
+/* Should the wait for this asker end? `call` is the one that would fail, or
+ * NULL if only the caller's request would. This is slow, so ask only after a
+ * wait.
  */
-bool hard_gives_up(const struct call *call);
-
-/* While this is set, the calls of this thread concern only its caller. */
-void hard_mark_own_calls(bool are_own);
+bool hard_gives_up(const struct asker *asker, const struct call *call);
 
 #endif

@@ -18,6 +18,7 @@
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/clock.h"
+#include "common/os/process.h"
 #include "common/table.h"
 
 #define PAUSE_LOOK_US 1000u
@@ -33,6 +34,7 @@ struct request_entry {
 	uint64_t id;
 	bool may_stay; /* unanswered during a hand-over */
 	uint8_t *body; /* all of a long request; else NULL */
+	struct requests_writer writer;
 	struct request_entry *prev, *next;
 };
 
@@ -56,20 +58,12 @@ static struct {
 	pid_t distrusted_thread;
 } requests = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* The request that this thread has read last. */
+/* libfuse passes nothing from the function that reads a request to its
+ * operation, but calls both in one thread. */
 static _Thread_local struct {
-	uint64_t id;
-	struct request_entry *entry; /* valid until the reply */
-} current;
-
-static pid_t own_thread(void)
-{
-	static _Thread_local pid_t thread;
-
-	if (thread == 0)
-		thread = gettid();
-	return thread;
-}
+	pid_t thread; /* 0: this is no worker */
+	struct request_info request;
+} worker;
 
 static struct mountstate_request *record_of(const struct request_entry *entry)
 {
@@ -226,8 +220,16 @@ static void enter(struct request_entry *entry)
 	const struct mountstate_request *record = record_of(entry);
 	const struct fuse_in_header head = head_of(record);
 
-	entry->id = current.id = head.unique;
-	current.entry = entry;
+	worker.request =
+		(struct request_info){.id = head.unique,
+				      .thread = (pid_t)head.pid,
+				      .saved = &progress_of(entry)->call};
+	if (entry->body != NULL)
+		worker.request.long_data = (const char *)entry->body +
+					   sizeof(head) +
+					   sizeof(struct fuse_write_in);
+	entry->id = head.unique;
+	entry->writer.write = NULL;
 	entry->may_stay =
 		head.opcode == FUSE_SETLKW || head.opcode == FUSE_READ;
 	CHECK(table_add(&requests.unanswered, entry, &entry->in_table,
@@ -306,6 +308,11 @@ static void end_reading(struct request_entry *entry)
  */
 ssize_t requests_read(int fd, void *buffer, size_t room)
 {
+	if (!requests_is_worker()) {
+		worker.thread = gettid();
+		/* A program waits for each request, and most are short. */
+		process_wake_soon();
+	}
 	pthread_mutex_lock(&requests.lock);
 	struct mountstate_request *record = await_turn();
 	ssize_t bytes;
@@ -319,7 +326,7 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 
 	take_body(entry, (uint64_t)__builtin_ctzll(~requests.used_bodies));
 	saved_call_reset(&progress_of(entry)->call);
-	record->thread = own_thread();
+	record->thread = worker.thread;
 	record->is_used = true;
 	DL_APPEND(requests.reading, entry);
 	pthread_mutex_unlock(&requests.lock);
@@ -345,22 +352,14 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 	return -1;
 }
 
-uint64_t requests_current(void)
+const struct request_info *requests_current(void)
 {
-	return current.id;
+	return &worker.request;
 }
 
-const char *requests_write_data(const char *given)
+bool requests_is_worker(void)
 {
-	if (current.entry == NULL || current.entry->body == NULL)
-		return given;
-	return (const char *)current.entry->body +
-	       sizeof(struct fuse_in_header) + sizeof(struct fuse_write_in);
-}
-
-struct saved_call *requests_saved_call(void)
-{
-	return current.entry != NULL ? &progress_of(current.entry)->call : NULL;
+	return worker.thread != 0;
 }
 
 uint64_t requests_id_of(const struct saved_call *call)
@@ -372,23 +371,33 @@ uint64_t requests_id_of(const struct saved_call *call)
 
 /* --- replying --- */
 
-struct request_entry *requests_begin_reply(uint64_t id)
+void requests_reply_through(uint64_t id, const struct requests_writer *writer)
+{
+	pthread_mutex_lock(&requests.lock);
+	struct request_entry *entry = table_find(&requests.unanswered, id);
+
+	if (entry != NULL)
+		entry->writer =
+			writer != NULL ? *writer : (struct requests_writer){0};
+	pthread_mutex_unlock(&requests.lock);
+}
+
+static struct request_entry *begin_reply(uint64_t id)
 {
 	pthread_mutex_lock(&requests.lock);
 	struct request_entry *entry = table_find(&requests.unanswered, id);
 
 	if (entry != NULL) {
 		table_remove(&requests.unanswered, entry);
-		record_of(entry)->thread = own_thread();
+		record_of(entry)->thread =
+			requests_is_worker() ? worker.thread : gettid();
 	}
 	pthread_mutex_unlock(&requests.lock);
 	return entry;
 }
 
-void requests_end_reply(struct request_entry *entry)
+static void end_reply(struct request_entry *entry)
 {
-	if (entry == NULL)
-		return;
 	if (entry->body != NULL) {
 		pthread_mutex_lock(&requests.lock);
 		give_body(entry->body);
@@ -397,6 +406,25 @@ void requests_end_reply(struct request_entry *entry)
 	}
 	requests.busy_count -= !entry->may_stay;
 	mountstate_give(MOUNTSTATE_REQUEST, record_of(entry));
+}
+
+ssize_t requests_reply(int fd, struct iovec *parts, int count)
+{
+	const struct fuse_out_header *head = parts[0].iov_base;
+	struct request_entry *entry = begin_reply(head->unique);
+
+	if (entry == NULL)
+		return writev(fd, parts, count);
+	const struct requests_writer *writer = &entry->writer;
+	const ssize_t bytes =
+		writer->write != NULL
+			? writer->write(writer->ctx, fd, parts, count)
+			: writev(fd, parts, count);
+	const int eno = errno;
+
+	end_reply(entry);
+	errno = eno;
+	return bytes;
 }
 
 /* --- a pause --- */

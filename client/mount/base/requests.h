@@ -15,6 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
+#include <sys/uio.h>
 
 #include "common/err.h"
 
@@ -25,24 +26,35 @@
 /* As read(2). It waits during a pause, and gives repeated requests first. */
 ssize_t requests_read(int fd, void *buffer, size_t room);
 
-/* The id of the request that this thread has read last. */
-uint64_t requests_current(void);
+/* What libfuse does not tell an operation. It is valid until the reply. */
+struct request_info {
+	uint64_t id;
+	pid_t thread;		  /* of the caller */
+	struct saved_call *saved; /* the progress of its change */
+	const char *long_data;	  /* of a WRITE; NULL: libfuse has the data */
+};
 
-/* The next two are about that request, until its reply. */
+/* The request that this thread has read last; all zero if there is none. Only
+ * operations call this, and they pass the result on. */
+const struct request_info *requests_current(void);
 
-/* The data of a WRITE, for which libfuse has given this pointer. Long data lies
- * only in the shared state. */
-const char *requests_write_data(const char *given);
-
-/* The progress of the change that it asks for. NULL: no request was read. */
-struct saved_call *requests_saved_call(void);
+/* Does this thread read requests? */
+bool requests_is_worker(void);
 
 /* The id of the request that has this record. */
 uint64_t requests_id_of(const struct saved_call *call);
 
-/* These two stand around the writing of a reply. NULL is a valid result. */
-struct request_entry *requests_begin_reply(uint64_t id);
-void requests_end_reply(struct request_entry *entry);
+/* In place of writev(2). parts[0] is the header. */
+struct requests_writer {
+	ssize_t (*write)(void *ctx, int fd, struct iovec *parts, int count);
+	void *ctx;
+};
+
+/* The reply to this request is written by that writer; NULL: by writev(2). */
+void requests_reply_through(uint64_t id, const struct requests_writer *writer);
+
+/* As writev(2) of a reply. It ends the record of its request. */
+ssize_t requests_reply(int fd, struct iovec *parts, int count);
 
 /* --- a pause, for a hand-over --- */
 

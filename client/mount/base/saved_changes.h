@@ -31,7 +31,7 @@ struct saved_changes_new {
 
 	/* The change completes this request, which must not happen again after
 	 * a crash. NULL: it completes none. */
-	struct saved_call *request; /* of requests_saved_call() */
+	struct saved_call *request; /* as in struct request_info */
 	uint64_t ino; /* the subject, for the reply to that request */
 };
 

@@ -13,7 +13,7 @@ static uint64_t root = RAFTFS_ROOT_INO;
 static void set_root(struct raftfs *fs, uint64_t ticket)
 {
 	raftfs_set_root(fs, root);
-	tickets_pin(&fs->tickets, root, ticket);
+	tickets_pin(&fs->shared->tickets, root, ticket);
 }
 
 enum rfs_err subdir_enter(struct raftfs *fs, const char *path)
@@ -26,19 +26,19 @@ enum rfs_err subdir_enter(struct raftfs *fs, const char *path)
 	if (!S_ISDIR(attr.mode))
 		return RFS_ERR_NOTDIR;
 	root = attr.ino;
-	set_root(fs, tickets_get(&fs->tickets, root));
+	set_root(fs, tickets_get(&fs->shared->tickets, root));
 	return RFS_ERR_OK;
 }
 
 void subdir_resume(struct raftfs *fs, uint64_t ino)
 {
 	root = ino;
-	set_root(fs, tickets_get(&fs->tickets, root));
+	set_root(fs, tickets_get(&fs->shared->tickets, root));
 }
 
 void subdir_share(struct raftfs *from, struct raftfs *to)
 {
-	set_root(to, tickets_get(&from->tickets, root));
+	set_root(to, tickets_get(&from->shared->tickets, root));
 }
 
 uint64_t subdir_root(void)

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/lib/answer.h"
 #include "client/lib/convert.h"
 #include "client/lib/session.h"
 #include "common/os/log.h"
@@ -187,7 +186,7 @@ static bool attr_known(struct cache *cache, uint64_t ino,
 {
 	struct cache_rest rest;
 
-	if (cache->store == NULL || session_is_behind(cache->fs, ino))
+	if (cache->store == NULL || cache_is_behind(cache, ino))
 		return false;
 	if (!find_attr(cache, ino, known, &rest)) {
 		nodepages_note(&cache->pages, false);
@@ -196,23 +195,23 @@ static bool attr_known(struct cache *cache, uint64_t ino,
 	return still_right(cache, &rest, 1);
 }
 
-static bool is_allowed(struct cache *cache, const struct known_attr *known,
-		       int wanted)
+static bool is_allowed(struct cache *cache, struct raftfs *fs,
+		       const struct known_attr *known, int wanted)
 {
 	return cache->judge.allows == NULL ||
-	       cache->judge.allows(cache->judge.allows_ctx, &known->attr,
+	       cache->judge.allows(cache->judge.allows_ctx, fs, &known->attr,
 				   known->traits &
 					   DISTRIBUTED_FS__TRAIT__TRAIT_ACL,
 				   wanted);
 }
 
-bool cache_allows(struct cache *cache, uint64_t ino, int wanted,
-		  uint64_t *version)
+bool cache_allows(struct cache *cache, struct raftfs *fs, uint64_t ino,
+		  int wanted, uint64_t *version)
 {
 	struct known_attr known;
 
 	if (!attr_known(cache, ino, &known) ||
-	    !is_allowed(cache, &known, wanted))
+	    !is_allowed(cache, fs, &known, wanted))
 		return false;
 	*version = known.attr.version;
 	return true;
@@ -233,12 +232,13 @@ bool cache_known_name(struct cache *cache, uint64_t parent, const char *name,
 	const struct cachestore_key key = key_of_name(KIND_NAME, parent, name);
 	struct cache_rest rest = {.ino = parent, .hash = key.hash};
 
-	return cache->store != NULL && !session_is_behind(cache->fs, parent) &&
+	return cache->store != NULL && !cache_is_behind(cache, parent) &&
 	       find_name(cache, &key, ino, &rest.index) &&
 	       still_right(cache, &rest, 1);
 }
 
-static bool lookup_known(struct cache *cache, uint64_t parent, const char *name,
+static bool lookup_known(struct cache *cache, struct raftfs *fs,
+			 uint64_t parent, const char *name,
 			 struct raftfs_attr *attr, enum rfs_err *err)
 {
 	const struct cachestore_key key = key_of_name(KIND_NAME, parent, name);
@@ -253,7 +253,7 @@ static bool lookup_known(struct cache *cache, uint64_t parent, const char *name,
 	}
 	if (!still_right(cache, rests, ino != 0 ? 2 : 1) ||
 	    (cache->judge.allows != NULL &&
-	     !cache_allows(cache, parent, X_OK, &(uint64_t){0})))
+	     !cache_allows(cache, fs, parent, X_OK, &(uint64_t){0})))
 		return false;
 	if (ino != 0)
 		*attr = known.attr;
@@ -261,60 +261,64 @@ static bool lookup_known(struct cache *cache, uint64_t parent, const char *name,
 	return true;
 }
 
-enum rfs_err cache_lookup(struct cache *cache, uint64_t parent,
-			  const char *name, struct raftfs_attr *attr)
+enum rfs_err cache_lookup(struct cache *cache, struct raftfs *fs,
+			  uint64_t parent, const char *name,
+			  struct raftfs_attr *attr)
 {
 	enum rfs_err err;
 
-	if (cache->store != NULL && !session_is_behind(cache->fs, parent) &&
-	    lookup_known(cache, parent, name, attr, &err))
+	if (cache->store != NULL && !cache_is_behind(cache, parent) &&
+	    lookup_known(cache, fs, parent, name, attr, &err))
 		return err;
-	err = raftfs_lookup(cache->fs, parent, name, attr);
-	const struct answer *answer = answer_last();
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
 
+	err = raftfs_lookup(&noting, parent, name, attr);
 	if (err == RFS_ERR_OK) {
-		keep_attr(cache, answer->index, &answer->attr);
-		keep_name(cache, answer->index, parent, name, attr->ino);
+		keep_attr(cache, answer.index, &answer.attr);
+		keep_name(cache, answer.index, parent, name, attr->ino);
 	} else if (err == RFS_ERR_NOENT) {
-		keep_name(cache, answer->index, parent, name, 0);
+		keep_name(cache, answer.index, parent, name, 0);
 	}
 	return err;
 }
 
-static enum rfs_err look_at(struct cache *cache, uint64_t ino,
-			    struct known_attr *known)
+static enum rfs_err look_at(struct cache *cache, struct raftfs *fs,
+			    uint64_t ino, struct known_attr *known)
 {
 	struct raftfs_attr attr;
 
 	if (attr_known(cache, ino, known))
 		return RFS_ERR_OK;
-	enum rfs_err err = raftfs_getattr(cache->fs, ino, &attr);
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
+	enum rfs_err err = raftfs_getattr(&noting, ino, &attr);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	*known = known_of(&answer_last()->attr);
-	keep_attr(cache, answer_last()->index, &answer_last()->attr);
+	*known = known_of(&answer.attr);
+	keep_attr(cache, answer.index, &answer.attr);
 	return RFS_ERR_OK;
 }
 
-enum rfs_err cache_getattr(struct cache *cache, uint64_t ino,
+enum rfs_err cache_getattr(struct cache *cache, struct raftfs *fs, uint64_t ino,
 			   struct raftfs_attr *attr)
 {
 	struct known_attr known;
-	enum rfs_err err = look_at(cache, ino, &known);
+	enum rfs_err err = look_at(cache, fs, ino, &known);
 
 	if (err == RFS_ERR_OK)
 		*attr = known.attr;
 	return err;
 }
 
-bool cache_known(struct cache *cache, uint64_t parent, const char *name,
-		 struct raftfs_attr *attr)
+bool cache_known(struct cache *cache, struct raftfs *fs, uint64_t parent,
+		 const char *name, struct raftfs_attr *attr)
 {
 	enum rfs_err err;
 
 	return cache->store != NULL &&
-	       lookup_known(cache, parent, name, attr, &err) &&
+	       lookup_known(cache, fs, parent, name, attr, &err) &&
 	       err == RFS_ERR_OK;
 }
 
@@ -322,14 +326,14 @@ bool cache_known(struct cache *cache, uint64_t parent, const char *name,
 
 /* A copy of what is kept under the key if it is right; NULL: ask. Attributes
  * that are right as well prove that the inode has a name: see keep_attr(). */
-static void *value_known(struct cache *cache, const struct cachestore_key *key,
-			 size_t *bytes)
+static void *value_known(struct cache *cache, struct raftfs *fs,
+			 const struct cachestore_key *key, size_t *bytes)
 {
 	struct cache_rest rests[2] = {
 		{.ino = key->ino, .hash = treehash_inode(key->ino)}};
 	struct known_attr known;
 
-	if (cache->store == NULL || session_is_behind(cache->fs, key->ino))
+	if (cache->store == NULL || cache_is_behind(cache, key->ino))
 		return NULL;
 	void *value =
 		cachestore_copy(cache->store, key, &rests[0].index, bytes);
@@ -339,33 +343,36 @@ static void *value_known(struct cache *cache, const struct cachestore_key *key,
 		free(value);
 		return NULL;
 	}
-	if (is_allowed(cache, &known, R_OK) && still_right(cache, rests, 2))
+	if (is_allowed(cache, fs, &known, R_OK) && still_right(cache, rests, 2))
 		return value;
 	free(value);
 	return NULL;
 }
 
 static void keep_value(struct cache *cache, const struct cachestore_key *key,
-		       const void *value, size_t bytes)
+		       uint64_t index, const void *value, size_t bytes)
 {
-	uint64_t index = answer_last()->index;
 
 	if (keeps(cache, index))
 		cachestore_put(cache->store, key, index, value, bytes);
 }
 
-enum rfs_err cache_readlink(struct cache *cache, uint64_t ino, char **target)
+enum rfs_err cache_readlink(struct cache *cache, struct raftfs *fs,
+			    uint64_t ino, char **target)
 {
 	const struct cachestore_key key = key_of_inode(KIND_TARGET, ino);
 	size_t bytes;
 
-	*target = value_known(cache, &key, &bytes);
+	*target = value_known(cache, fs, &key, &bytes);
 	if (*target != NULL)
 		return RFS_ERR_OK;
-	enum rfs_err err = raftfs_readlink(cache->fs, ino, target);
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
+	enum rfs_err err = raftfs_readlink(&noting, ino, target);
 
 	if (err == RFS_ERR_OK)
-		keep_value(cache, &key, *target, strlen(*target) + 1);
+		keep_value(cache, &key, answer.index, *target,
+			   strlen(*target) + 1);
 	return err;
 }
 
@@ -401,8 +408,8 @@ static uint32_t trait_of(const char *name)
 }
 
 /* NODATA if the inode certainly has no such attribute. */
-static enum rfs_err may_have_xattr(struct cache *cache, uint64_t ino,
-				   const char *name)
+static enum rfs_err may_have_xattr(struct cache *cache, struct raftfs *fs,
+				   uint64_t ino, const char *name)
 {
 	const uint32_t trait = trait_of(name);
 	struct known_attr known;
@@ -411,38 +418,42 @@ static enum rfs_err may_have_xattr(struct cache *cache, uint64_t ino,
 		return attr_known(cache, ino, &known) && known.xattr_bytes == 0
 			       ? RFS_ERR_NODATA
 			       : RFS_ERR_OK;
-	enum rfs_err err = look_at(cache, ino, &known);
+	enum rfs_err err = look_at(cache, fs, ino, &known);
 
 	if (err != RFS_ERR_OK)
 		return err;
 	return known.traits & trait ? RFS_ERR_OK : RFS_ERR_NODATA;
 }
 
-enum rfs_err cache_getxattr(struct cache *cache, uint64_t ino, const char *name,
-			    void *value, size_t bytes, size_t *got)
+enum rfs_err cache_getxattr(struct cache *cache, struct raftfs *fs,
+			    uint64_t ino, const char *name, void *value,
+			    size_t bytes, size_t *got)
 {
 	const struct cachestore_key key = key_of_name(KIND_XATTR, ino, name);
 	size_t kept_bytes;
-	enum rfs_err err = may_have_xattr(cache, ino, name);
+	enum rfs_err err = may_have_xattr(cache, fs, ino, name);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	void *kept = value_known(cache, &key, &kept_bytes);
+	void *kept = value_known(cache, fs, &key, &kept_bytes);
 
 	if (kept != NULL) {
 		err = give(kept, kept_bytes, value, bytes, got);
 		free(kept);
 		return err;
 	}
-	err = raftfs_getxattr(cache->fs, ino, name, value, bytes, got);
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
 
+	err = raftfs_getxattr(&noting, ino, name, value, bytes, got);
 	if (err == RFS_ERR_OK && bytes > 0)
-		keep_value(cache, &key, value, *got);
+		keep_value(cache, &key, answer.index, value, *got);
 	return err;
 }
 
-enum rfs_err cache_listxattr(struct cache *cache, uint64_t ino, char *names,
-			     size_t bytes, size_t *got)
+enum rfs_err cache_listxattr(struct cache *cache, struct raftfs *fs,
+			     uint64_t ino, char *names, size_t bytes,
+			     size_t *got)
 {
 	const struct cachestore_key key = key_of_inode(KIND_XATTRS, ino);
 	struct known_attr known;
@@ -450,7 +461,7 @@ enum rfs_err cache_listxattr(struct cache *cache, uint64_t ino, char *names,
 
 	if (attr_known(cache, ino, &known) && known.xattr_bytes == 0)
 		return give(NULL, 0, names, bytes, got);
-	void *kept = value_known(cache, &key, &kept_bytes);
+	void *kept = value_known(cache, fs, &key, &kept_bytes);
 
 	if (kept != NULL) {
 		enum rfs_err err = give(kept, kept_bytes, names, bytes, got);
@@ -458,20 +469,23 @@ enum rfs_err cache_listxattr(struct cache *cache, uint64_t ino, char *names,
 		free(kept);
 		return err;
 	}
-	enum rfs_err err = raftfs_listxattr(cache->fs, ino, names, bytes, got);
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
+	enum rfs_err err = raftfs_listxattr(&noting, ino, names, bytes, got);
 
 	if (err == RFS_ERR_OK && bytes > 0)
-		keep_value(cache, &key, names, *got);
+		keep_value(cache, &key, answer.index, names, *got);
 	return err;
 }
 
 /* --- listings --- */
 
-void *cache_listing(struct cache *cache, uint64_t dir, size_t *bytes)
+void *cache_listing(struct cache *cache, struct raftfs *fs, uint64_t dir,
+		    size_t *bytes)
 {
 	const struct cachestore_key key = key_of_inode(KIND_LISTING, dir);
 
-	return value_known(cache, &key, bytes);
+	return value_known(cache, fs, &key, bytes);
 }
 
 void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
@@ -479,15 +493,14 @@ void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
 {
 	const struct cachestore_key key = key_of_inode(KIND_LISTING, dir);
 
-	if (keeps(cache, index))
-		cachestore_put(cache->store, &key, index, listing, bytes);
+	keep_value(cache, &key, index, listing, bytes);
 }
 
 void cache_keep_page(struct cache *cache, uint64_t dir,
 		     const struct raftfs_page *page)
 {
 	const DistributedFs__FileReply *reply = page->reply;
-	uint64_t index = answer_last()->index;
+	const uint64_t index = reply->raft_index;
 
 	for (size_t i = 0; i < page->count && keeps(cache, index); i++) {
 		const struct raftfs_entry *entry = &page->entries[i];
@@ -501,10 +514,8 @@ void cache_keep_page(struct cache *cache, uint64_t dir,
 
 /* --- changes made through this mount --- */
 
-void cache_changed(struct cache *cache)
+void cache_changed(struct cache *cache, const struct answer *answer)
 {
-	const struct answer *answer = answer_last();
-
 	cache_count_change(cache);
 	if (answer->has_attr)
 		keep_attr(cache, answer->index, &answer->attr);
@@ -512,26 +523,25 @@ void cache_changed(struct cache *cache)
 		keep_attr(cache, answer->index, &answer->dirs[i]);
 }
 
-void cache_named(struct cache *cache, uint64_t dir, const char *name)
+void cache_named(struct cache *cache, const struct answer *answer, uint64_t dir,
+		 const char *name)
 {
-	const struct answer *answer = answer_last();
-
 	if (answer->has_attr)
 		keep_name(cache, answer->index, dir, name, answer->attr.ino);
-	cache_changed(cache);
+	cache_changed(cache, answer);
 }
 
-void cache_unnamed(struct cache *cache, uint64_t dir, const char *name)
+void cache_unnamed(struct cache *cache, const struct answer *answer,
+		   uint64_t dir, const char *name)
 {
-	keep_name(cache, answer_last()->index, dir, name, 0);
-	cache_changed(cache);
+	keep_name(cache, answer->index, dir, name, 0);
+	cache_changed(cache, answer);
 }
 
 /* If both names were links to one file, rename(2) has left both. */
-void cache_moved_from(struct cache *cache, uint64_t dir, const char *name)
+void cache_moved_from(struct cache *cache, const struct answer *answer,
+		      uint64_t dir, const char *name)
 {
-	const struct answer *answer = answer_last();
-
 	if (answer->has_attr && answer->attr.nlink == 1)
 		keep_name(cache, answer->index, dir, name, 0);
 }

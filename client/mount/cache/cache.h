@@ -17,7 +17,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "client/lib/raftfs.h"
+#include "client/lib/session.h"
 #include "client/mount/cache/cachestore.h"
 #include "client/mount/cache/nodepages.h"
 
@@ -34,15 +34,19 @@ struct cache_rest {
 struct cache_judge {
 	bool (*proves)(void *ctx, const struct cache_rest *rests, size_t count);
 	void *proves_ctx;
-	/* Would the node surely allow the present caller this, as in access(2)?
+	/* Would the node surely allow the asker this, as in access(2)?
 	 */
-	bool (*allows)(void *ctx, const struct raftfs_attr *attr, bool has_acl,
+	bool (*allows)(void *ctx, struct raftfs *fs,
+		       const struct raftfs_attr *attr, bool has_acl,
 		       int wanted);
 	void *allows_ctx;
 };
 
 struct cache {
 	struct cache_judge judge; /* zero: the pages decide */
+	/* Set by a delegation, for cache_is_behind(); else NULL. */
+	bool (*is_behind)(void *ctx, uint64_t ino);
+	void *behind_ctx;
 	struct raftfs *fs;
 	struct cachestore *store; /* NULL: nothing is kept */
 	size_t bytes_max;
@@ -63,40 +67,51 @@ struct cache_counts {
 };
 struct cache_counts cache_count(struct cache *cache);
 
+/* Does the cluster lack changes of this inode that a program has made here?
+ * Then no answer about it may be given again. */
+static inline bool cache_is_behind(const struct cache *cache, uint64_t ino)
+{
+	return cache->is_behind != NULL &&
+	       cache->is_behind(cache->behind_ctx, ino);
+}
+
 /* As the calls of raftfs.h. */
-RFS_MUST_USE enum rfs_err cache_lookup(struct cache *cache, uint64_t parent,
-				       const char *name,
+RFS_MUST_USE enum rfs_err cache_lookup(struct cache *cache, struct raftfs *fs,
+				       uint64_t parent, const char *name,
 				       struct raftfs_attr *attr);
-RFS_MUST_USE enum rfs_err cache_getattr(struct cache *cache, uint64_t ino,
-					struct raftfs_attr *attr);
+RFS_MUST_USE enum rfs_err cache_getattr(struct cache *cache, struct raftfs *fs,
+					uint64_t ino, struct raftfs_attr *attr);
 /* cache_lookup() without a question. False: absent, or not known. */
-RFS_MUST_USE bool cache_known(struct cache *cache, uint64_t parent,
-			      const char *name, struct raftfs_attr *attr);
+RFS_MUST_USE bool cache_known(struct cache *cache, struct raftfs *fs,
+			      uint64_t parent, const char *name,
+			      struct raftfs_attr *attr);
 /* The same for the name alone; *ino 0: it is absent. */
 RFS_MUST_USE bool cache_known_name(struct cache *cache, uint64_t parent,
 				   const char *name, uint64_t *ino);
 /* Without a question: does the judge allow it? *version: of the inode. */
-RFS_MUST_USE bool cache_allows(struct cache *cache, uint64_t ino, int wanted,
-			       uint64_t *version);
+RFS_MUST_USE bool cache_allows(struct cache *cache, struct raftfs *fs,
+			       uint64_t ino, int wanted, uint64_t *version);
 /* Without a question: may every user search this directory? */
 RFS_MUST_USE bool cache_is_public(struct cache *cache, uint64_t dir);
-RFS_MUST_USE enum rfs_err cache_readlink(struct cache *cache, uint64_t ino,
-					 char **target);
-RFS_MUST_USE enum rfs_err cache_getxattr(struct cache *cache, uint64_t ino,
-					 const char *name, void *value,
-					 size_t bytes, size_t *got);
-RFS_MUST_USE enum rfs_err cache_listxattr(struct cache *cache, uint64_t ino,
+RFS_MUST_USE enum rfs_err cache_readlink(struct cache *cache, struct raftfs *fs,
+					 uint64_t ino, char **target);
+RFS_MUST_USE enum rfs_err cache_getxattr(struct cache *cache, struct raftfs *fs,
+					 uint64_t ino, const char *name,
+					 void *value, size_t bytes,
+					 size_t *got);
+RFS_MUST_USE enum rfs_err cache_listxattr(struct cache *cache,
+					  struct raftfs *fs, uint64_t ino,
 					  char *names, size_t bytes,
 					  size_t *got);
 
 /* A listing as the caller put it, to be freed by him; NULL: not known. */
-void *cache_listing(struct cache *cache, uint64_t dir, size_t *bytes);
+void *cache_listing(struct cache *cache, struct raftfs *fs, uint64_t dir,
+		    size_t *bytes);
 /* index: of the answer that began the listing. */
 void cache_keep_listing(struct cache *cache, uint64_t dir, uint64_t index,
 			const void *listing, size_t bytes);
 
-/* Keep names and attributes of a page that was asked for with attributes, right
- * after that call. */
+/* Keep names and attributes of a page that was asked for with attributes. */
 void cache_keep_page(struct cache *cache, uint64_t dir,
 		     const struct raftfs_page *page);
 
@@ -106,14 +121,16 @@ static inline void cache_count_change(struct cache *cache)
 	cache->changes++;
 }
 
-/* The last call of this thread changed something through this mount: keep the
- * attributes that it answered with. */
-void cache_changed(struct cache *cache);
+/* Keep the attributes in the answer to a change through this mount. */
+void cache_changed(struct cache *cache, const struct answer *answer);
 /* The same, and the name means that inode now; or it is gone. */
-void cache_named(struct cache *cache, uint64_t dir, const char *name);
-void cache_unnamed(struct cache *cache, uint64_t dir, const char *name);
-/* The last call was a rename of this name to another one, and put nothing in
+void cache_named(struct cache *cache, const struct answer *answer, uint64_t dir,
+		 const char *name);
+void cache_unnamed(struct cache *cache, const struct answer *answer,
+		   uint64_t dir, const char *name);
+/* The change was a rename of this name to another one, and put nothing in
  * its place. */
-void cache_moved_from(struct cache *cache, uint64_t dir, const char *name);
+void cache_moved_from(struct cache *cache, const struct answer *answer,
+		      uint64_t dir, const char *name);
 
 #endif

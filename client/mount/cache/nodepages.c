@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <sched.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -29,14 +30,10 @@ void nodepages_init(struct nodepages *pages, struct raftfs *fs)
 
 /* --- readers --- */
 
-static struct nodepages_stripe *stripe_of_thread(struct nodepages *pages)
+static struct nodepages_stripe *nearest_stripe(struct nodepages *pages)
 {
-	static _Atomic unsigned int threads;
-	static _Thread_local unsigned int number;
-
-	if (number == 0)
-		number = ++threads;
-	return &pages->stripes[number % NODEPAGES_STRIPES];
+	return &pages->stripes[(unsigned int)sched_getcpu() %
+			       NODEPAGES_STRIPES];
 }
 
 static void want(struct nodepages *pages)
@@ -84,7 +81,7 @@ static bool is_replaced(const struct nodepages_set *set)
 
 bool nodepages_begin(struct nodepages *pages, struct nodepages_stripe **stripe)
 {
-	struct nodepages_stripe *mine = stripe_of_thread(pages);
+	struct nodepages_stripe *mine = nearest_stripe(pages);
 
 	pthread_mutex_lock(&mine->lock);
 	if (mine->set.cons != NULL && is_current(pages, &mine->set)) {
@@ -108,7 +105,7 @@ void nodepages_end(struct nodepages_stripe *stripe, bool given)
 
 void nodepages_note(struct nodepages *pages, bool given)
 {
-	struct nodepages_stripe *mine = stripe_of_thread(pages);
+	struct nodepages_stripe *mine = nearest_stripe(pages);
 
 	pthread_mutex_lock(&mine->lock);
 	nodepages_end(mine, given);
@@ -133,7 +130,7 @@ struct nodepages_counts nodepages_count(struct nodepages *pages)
 
 bool nodepages_is_marked(struct nodepages *pages, uint64_t hash, uint64_t since)
 {
-	struct nodepages_stripe *mine = stripe_of_thread(pages);
+	struct nodepages_stripe *mine = nearest_stripe(pages);
 
 	pthread_mutex_lock(&mine->lock);
 	bool marked = mine->set.coherence != NULL &&
@@ -164,7 +161,7 @@ bool nodepages_wait(struct nodepages *pages, uint32_t *turns,
 
 uint64_t nodepages_complete(struct nodepages *pages)
 {
-	struct nodepages_stripe *mine = stripe_of_thread(pages);
+	struct nodepages_stripe *mine = nearest_stripe(pages);
 
 	pthread_mutex_lock(&mine->lock);
 	const struct coherence_page *page = mine->set.coherence;
@@ -176,7 +173,7 @@ uint64_t nodepages_complete(struct nodepages *pages)
 
 int64_t nodepages_file_ns(struct nodepages *pages)
 {
-	struct nodepages_stripe *mine = stripe_of_thread(pages);
+	struct nodepages_stripe *mine = nearest_stripe(pages);
 	struct interval now = {.low_ns = 1, .high_ns = 0};
 	struct clock_sample sample;
 	int64_t file_ns = 0;

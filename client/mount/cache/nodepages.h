@@ -25,7 +25,7 @@ struct nodepages_set {
 	const struct coherence_page *coherence;
 };
 
-/* Readers lock one stripe, each thread its own as far as there are enough; who
+/* Readers lock one stripe, that of their processor; who
  * replaces the pages locks all of them. The last one is for nodepages_wait(),
  * which holds it long. */
 struct nodepages_stripe {

@@ -6,7 +6,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "client/lib/asker.h"
 #include "client/mount/base/condwait.h"
 #include "common/check.h"
 #include "common/list.h"
@@ -199,7 +198,7 @@ void page_cache_expect_reply(struct page_cache *pages, uint64_t ino)
 	inodes_unlock(pages->inodes, entry);
 }
 
-enum page_cache_state page_cache_tell(struct page_cache *pages,
+enum page_cache_state page_cache_tell(struct page_cache *pages, pid_t thread,
 				      const struct raftfs_attr *attr,
 				      enum page_cache_request request)
 {
@@ -210,7 +209,7 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 	if (entry == NULL)
 		return PAGE_CACHE_RIGHT;
 	/* A truncation or chown is announced too, and no WRITE follows. */
-	if (is_same_thread(asker_thread(), entry->pages.appender))
+	if (is_same_thread(thread, entry->pages.appender))
 		end_append(&entry->pages);
 	const enum page_cache_state state =
 		tell_known(pages, &entry->pages, attr, request);
@@ -218,7 +217,7 @@ enum page_cache_state page_cache_tell(struct page_cache *pages,
 	if (request == PAGE_CACHE_BY_DESCRIPTOR)
 		entry->pages.asked_until_raw_ns = 0;
 	if (request == PAGE_CACHE_BY_DESCRIPTOR && entry->pages.is_appended)
-		let_reader_pass(pages, &entry->pages, asker_thread());
+		let_reader_pass(pages, &entry->pages, thread);
 	inodes_unlock(pages->inodes, entry);
 	return state;
 }
@@ -710,7 +709,8 @@ static void outwait_readers(struct page_cache *pages, uint64_t ino)
 	}
 }
 
-void page_cache_announce(struct page_cache *pages, uint64_t ino, bool is_alone)
+void page_cache_announce(struct page_cache *pages, pid_t thread, uint64_t ino,
+			 bool is_alone)
 {
 	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
 
@@ -722,11 +722,11 @@ void page_cache_announce(struct page_cache *pages, uint64_t ino, bool is_alone)
 		known->is_appended && (!is_alone || known->raises > 0);
 	const bool meets_reader =
 		is_doubtful &&
-		(known->raises > 0 || has_other_reader(known, asker_thread()));
+		(known->raises > 0 || has_other_reader(known, thread));
 
 	if (known->is_appended) {
 		known->append_until_raw_ns = clock_raw_ns() + pages->wait_ns;
-		known->appender = asker_thread();
+		known->appender = thread;
 		known->turn_until_raw_ns =
 			is_doubtful ? known->append_until_raw_ns : 0;
 		known->read_until_raw_ns = 0;

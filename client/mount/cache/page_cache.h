@@ -106,7 +106,7 @@ enum page_cache_request {
 void page_cache_expect_reply(struct page_cache *pages, uint64_t ino);
 
 /* Call before each reply with attributes. */
-enum page_cache_state page_cache_tell(struct page_cache *pages,
+enum page_cache_state page_cache_tell(struct page_cache *pages, pid_t thread,
 				      const struct raftfs_attr *attr,
 				      enum page_cache_request request);
 
@@ -197,7 +197,8 @@ void page_cache_await(struct page_cache *pages, struct page_cache_goal goal);
 
 /* The kernel announces a buffered write(2), and has touched no page yet
  * (record.h). is_alone: no other host can write the file now. */
-void page_cache_announce(struct page_cache *pages, uint64_t ino, bool is_alone);
+void page_cache_announce(struct page_cache *pages, pid_t thread, uint64_t ino,
+			 bool is_alone);
 
 struct page_cache_write {
 	uint64_t ino;

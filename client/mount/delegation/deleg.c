@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/answer.h"
 #include "client/lib/session.h"
 #include "client/mount/core/deleg_core_flush.h"
 #include "client/mount/core/deleg_core_ops.h"
@@ -25,7 +24,7 @@
 
 /* Under the lock, which is given up meanwhile. TIMEDOUT. */
 static enum rfs_err settle_without_limit(struct deleg_state *deleg,
-					 uint64_t change,
+					 struct raftfs *fs, uint64_t change,
 					 const struct call *call)
 {
 	int64_t ask_raw_ns = clock_raw_ns() + CHANNEL_ASK_NS;
@@ -34,7 +33,7 @@ static enum rfs_err settle_without_limit(struct deleg_state *deleg,
 		if (deleg_state_wait(deleg, ask_raw_ns))
 			continue;
 		deleg_state_unlock(deleg);
-		const bool gives_up = hard_gives_up(call);
+		const bool gives_up = hard_gives_up(&fs->asker, call);
 
 		deleg_state_lock(deleg);
 		if (gives_up)
@@ -46,22 +45,21 @@ static enum rfs_err settle_without_limit(struct deleg_state *deleg,
 
 /* Under the lock. TIMEDOUT. `call` waits for this, if it is not NULL. The time
  * begins anew with each batch that arrives, so a slow link fails no call. */
-static enum rfs_err settle(struct deleg_state *deleg, uint64_t change,
-			   const struct call *call)
+static enum rfs_err settle(struct deleg_state *deleg, struct raftfs *fs,
+			   uint64_t change, const struct call *call)
 {
-	int64_t deadline_raw_ns = call != NULL ? call->deadline_ns
-					       : session_deadline_ns(deleg->fs);
+	int64_t deadline_raw_ns =
+		call != NULL ? call->deadline_ns : session_deadline_ns(fs);
 
 	if (deadline_raw_ns == CHANNEL_NO_LIMIT)
-		return settle_without_limit(deleg, change, call);
+		return settle_without_limit(deleg, fs, change, call);
 	const int64_t limit_ns = deadline_raw_ns - clock_raw_ns();
 
 	while (!deleg_core_is_settled(&deleg->core, change)) {
 		const uint64_t done = deleg->core.done;
-		const int64_t before_ns = session_slowed_ns(deleg->fs);
+		const int64_t before_ns = session_slowed_ns(fs);
 		const bool is_early = deleg_state_wait(deleg, deadline_raw_ns);
-		const int64_t slowed_ns =
-			session_slowed_ns(deleg->fs) - before_ns;
+		const int64_t slowed_ns = session_slowed_ns(fs) - before_ns;
 
 		if (deleg->core.done != done)
 			deadline_raw_ns =
@@ -75,31 +73,32 @@ static enum rfs_err settle(struct deleg_state *deleg, uint64_t change,
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err settle_all(struct deleg_state *deleg)
+static enum rfs_err settle_all(struct deleg_state *deleg, struct raftfs *fs)
 {
-	return settle(deleg, deleg_core_sync(&deleg->core), NULL);
+	return settle(deleg, fs, deleg_core_sync(&deleg->core), NULL);
 }
 
-enum rfs_err deleg_sync(struct deleg_state *deleg)
+enum rfs_err deleg_sync(struct deleg_state *deleg, struct raftfs *fs)
 {
 	if (!deleg->is_enabled)
 		return RFS_ERR_OK;
 	deleg_state_lock(deleg);
-	const enum rfs_err err = settle_all(deleg);
+	const enum rfs_err err = settle_all(deleg, fs);
 
 	deleg_state_unlock(deleg);
 	return err;
 }
 
-static enum rfs_err before_call(void *ctx, const struct call *call)
+enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
+			    const struct call *call)
 {
-	struct deleg_state *deleg = ctx;
-
+	if (call->first)
+		return RFS_ERR_OK;
 	deleg_state_lock(deleg);
 	const struct deleg_core_barrier barrier = deleg_core_barrier_begin(
 		&deleg->core, &call->request, call->mutation);
 
-	(void)settle(deleg, barrier.change, call);
+	(void)settle(deleg, fs, barrier.change, call);
 	const enum rfs_err err = deleg_core_barrier_end(&deleg->core, &barrier);
 
 	deleg_state_unlock(deleg);
@@ -135,7 +134,7 @@ static bool send_next(struct deleg_state *deleg, struct call *call,
 
 	/* The parts before one that fails have made their inodes. */
 	if (err != RFS_ERR_OK && call->reply != NULL)
-		tickets_learn(&deleg->fs->tickets, call->reply);
+		tickets_learn(&deleg->fs->shared->tickets, call->reply);
 	deleg_state_lock(deleg);
 	const bool lost = deleg_core_flush_heard(
 		&deleg->core, deleg_state_now(deleg), err, call->reply);
@@ -215,16 +214,15 @@ void deleg_init(struct deleg_state *deleg, struct cache *cache,
 	if (!deleg->is_enabled)
 		return;
 	init_threads(deleg);
-	deleg->fs->before_ctx = deleg;
-	deleg->fs->before_call = before_call;
-	deleg->fs->is_behind = is_behind;
+	cache->is_behind = is_behind;
+	cache->behind_ctx = deleg;
 }
 
-bool deleg_give_up(struct deleg_state *deleg)
+bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs)
 {
 	deleg_state_lock(deleg);
 	deleg_core_begin_end(&deleg->core);
-	const bool sent = settle_all(deleg) == RFS_ERR_OK;
+	const bool sent = settle_all(deleg, fs) == RFS_ERR_OK;
 	const int64_t end_raw_ns = clock_raw_ns() + GIVE_UP_NS;
 
 	while (deleg->core.state == DELEG_CORE_ENDING &&
@@ -298,7 +296,8 @@ void deleg_stop(struct deleg_state *deleg)
 /* Under the lock. Repeats deleg_core_change() or deleg_core_write() while it
  * waits. */
 static enum deleg_core_step try_change(
-	struct deleg_state *deleg, struct deleg_core_change *change,
+	struct deleg_state *deleg, struct raftfs *fs,
+	struct deleg_core_change *change,
 	enum deleg_core_step (*try)(struct deleg_core *, struct deleg_core_now,
 				    struct deleg_core_change *))
 {
@@ -307,13 +306,13 @@ static enum deleg_core_step try_change(
 
 	for (;;) {
 		change->file_ns =
-			deleg->core.is_remote || session_is_away(deleg->fs)
-				? session_file_ns(deleg->fs)
+			deleg->core.is_remote || session_is_away(fs)
+				? session_file_ns(fs)
 				: nodepages_file_ns(&deleg->cache->pages);
 		if (change->file_ns == 0)
 			change->wall_ns = clock_wall_ns();
 		change->cannot_save = !saved_changes_have_room();
-		change->command = deleg_user_command(deleg, asked, &user);
+		change->command = deleg_user_command(deleg, fs, asked, &user);
 		const enum deleg_core_step step =
 			try(&deleg->core, deleg_state_now(deleg), change);
 
@@ -327,11 +326,12 @@ static enum deleg_core_step try_change(
 }
 
 static enum deleg_core_step next_step(struct deleg_state *deleg,
+				      struct raftfs *fs,
 				      struct deleg_core_change *change)
 {
 	deleg_state_lock(deleg);
 	enum deleg_core_step step =
-		try_change(deleg, change, deleg_core_change);
+		try_change(deleg, fs, change, deleg_core_change);
 
 	if (step == DELEG_CORE_OUTSIDE && change->may_acquire &&
 	    (change->dir = deleg_acquire_choose(deleg, change->command)) != 0) {
@@ -350,9 +350,9 @@ static enum rfs_err check(const struct command *command)
 	return command_check(&whole);
 }
 
-bool deleg_change(struct deleg_state *deleg, const struct command *command,
-		  struct deleg_origin origin, struct raftfs_attr *attr,
-		  enum rfs_err *err)
+bool deleg_change(struct deleg_state *deleg, struct raftfs *fs,
+		  const struct command *command, struct deleg_origin origin,
+		  struct raftfs_attr *attr, enum rfs_err *err)
 {
 	struct deleg_core_change change = {
 		.command = command, .origin = origin, .attr = attr};
@@ -363,18 +363,17 @@ bool deleg_change(struct deleg_state *deleg, const struct command *command,
 	*err = check(command);
 	if (*err != RFS_ERR_OK)
 		return true;
-	while ((step = next_step(deleg, &change)) != DELEG_CORE_DONE) {
+	while ((step = next_step(deleg, fs, &change)) != DELEG_CORE_DONE) {
 		if (step == DELEG_CORE_OUTSIDE)
 			return false;
 		if (step == DELEG_CORE_NUMBERS)
-			deleg_acquire_numbers(deleg);
+			deleg_acquire_numbers(deleg, fs);
 		else if (step == DELEG_CORE_RESERVE)
-			deleg_acquire_room(deleg, &change);
+			deleg_acquire_room(deleg, fs, &change);
 		else
 			change.was_refused =
-				!deleg_acquire_take(deleg, change.dir);
+				!deleg_acquire_take(deleg, fs, change.dir);
 	}
-	answer_take(NULL); /* the cluster has said nothing */
 	*err = change.err;
 	return true;
 }
@@ -388,8 +387,9 @@ void deleg_leave(struct deleg_state *deleg)
 	deleg_state_unlock(deleg);
 }
 
-bool deleg_write(struct deleg_state *deleg, const struct command *write,
-		 struct deleg_origin origin, enum rfs_err *err)
+bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
+		 const struct command *write, struct deleg_origin origin,
+		 enum rfs_err *err)
 {
 	if (!deleg->is_enabled)
 		return false;
@@ -398,14 +398,14 @@ bool deleg_write(struct deleg_state *deleg, const struct command *write,
 	for (;;) {
 		deleg_state_lock(deleg);
 		const enum deleg_core_step step =
-			try_change(deleg, &change, deleg_core_write);
+			try_change(deleg, fs, &change, deleg_core_write);
 
 		deleg_state_unlock(deleg);
 		if (step == DELEG_CORE_DONE)
 			*err = change.err;
 		if (step != DELEG_CORE_RESERVE)
 			return step == DELEG_CORE_DONE;
-		deleg_acquire_room(deleg, &change);
+		deleg_acquire_room(deleg, fs, &change);
 	}
 }
 
@@ -443,6 +443,7 @@ void deleg_disown(struct deleg_state *deleg, uint64_t ino)
 /* --- reads --- */
 
 static enum deleg_core_lookup_step look_up(struct deleg_state *deleg,
+					   struct raftfs *fs,
 					   struct deleg_core_lookup *lookup)
 {
 	enum deleg_core_lookup_step step = DELEG_CORE_LOOKUP_DONE;
@@ -452,7 +453,7 @@ static enum deleg_core_lookup_step look_up(struct deleg_state *deleg,
 
 	if (deleg->core.is_remote &&
 	    deleg_core_has(&deleg->core, now, lookup->dir) &&
-	    !deleg_user_may(deleg, lookup->dir, PERMISSIONS_SEARCH))
+	    !deleg_user_may(deleg, fs, lookup->dir, PERMISSIONS_SEARCH))
 		lookup->err = RFS_ERR_ACCESS;
 	else
 		step = deleg_core_lookup(&deleg->core, now, lookup);
@@ -460,28 +461,28 @@ static enum deleg_core_lookup_step look_up(struct deleg_state *deleg,
 	return step;
 }
 
-bool deleg_lookup(struct deleg_state *deleg, uint64_t dir, const char *name,
-		  struct raftfs_attr *attr, enum rfs_err *err)
+bool deleg_lookup(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
+		  const char *name, struct raftfs_attr *attr, enum rfs_err *err)
 {
 	if (!deleg->is_enabled)
 		return false;
 	struct deleg_core_lookup lookup = {.dir = dir, .name = name};
-	enum deleg_core_lookup_step step = look_up(deleg, &lookup);
+	enum deleg_core_lookup_step step = look_up(deleg, fs, &lookup);
 
 	if (step == DELEG_CORE_LOOKUP_ATTR) {
 		lookup.is_open = files_is_open(deleg->files, lookup.ino);
-		lookup.err =
-			cache_getattr(deleg->cache, lookup.ino, &lookup.attr);
-		step = look_up(deleg, &lookup);
+		lookup.err = cache_getattr(deleg->cache, fs, lookup.ino,
+					   &lookup.attr);
+		step = look_up(deleg, fs, &lookup);
 	}
 	if (step == DELEG_CORE_LOOKUP_NAME) {
 		lookup.err =
-			cache_lookup(deleg->cache, dir, name, &lookup.attr);
-		step = look_up(deleg, &lookup);
+			cache_lookup(deleg->cache, fs, dir, name, &lookup.attr);
+		step = look_up(deleg, fs, &lookup);
 	}
 	if (step == DELEG_CORE_LOOKUP_AGAIN)
-		lookup.err = orphans_look_again(
-			cache_getattr(deleg->cache, lookup.ino, &lookup.attr));
+		lookup.err = orphans_look_again(cache_getattr(
+			deleg->cache, fs, lookup.ino, &lookup.attr));
 	if (step == DELEG_CORE_LOOKUP_PLAIN)
 		return false;
 	*err = lookup.err;
@@ -523,18 +524,20 @@ bool deleg_has(struct deleg_state *deleg, uint64_t ino)
 	return true;
 }
 
-bool deleg_permits(struct deleg_state *deleg, uint64_t ino, uint32_t wanted,
-		   enum rfs_err *err)
+bool deleg_permits(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
+		   uint32_t wanted, enum rfs_err *err)
 {
 	if (lock_tree(deleg, ino) == NULL)
 		return false;
-	*err = deleg_user_may(deleg, ino, wanted) ? RFS_ERR_OK : RFS_ERR_ACCESS;
+	*err = deleg_user_may(deleg, fs, ino, wanted) ? RFS_ERR_OK
+						      : RFS_ERR_ACCESS;
 	deleg_state_unlock(deleg);
 	return true;
 }
 
-bool deleg_getxattr(struct deleg_state *deleg, uint64_t ino, const char *name,
-		    void *value, size_t bytes, size_t *got, enum rfs_err *err)
+bool deleg_getxattr(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
+		    const char *name, void *value, size_t bytes, size_t *got,
+		    enum rfs_err *err)
 {
 	struct deleg_tree *tree = lock_tree(deleg, ino);
 
@@ -542,7 +545,7 @@ bool deleg_getxattr(struct deleg_state *deleg, uint64_t ino, const char *name,
 		return false;
 	const bool is_shown =
 		strncmp(name, USER_XATTRS, strlen(USER_XATTRS)) != 0 ||
-		deleg_user_may(deleg, ino, PERMISSIONS_READ);
+		deleg_user_may(deleg, fs, ino, PERMISSIONS_READ);
 
 	*err = is_shown
 		       ? deleg_tree_getxattr(tree, ino, name, value, bytes, got)
@@ -589,7 +592,7 @@ bool deleg_read(struct deleg_state *deleg, uint64_t ino, uint64_t offset,
 	return err == RFS_ERR_OK;
 }
 
-bool deleg_list(struct deleg_state *deleg, uint64_t dir,
+bool deleg_list(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
 		void (*each)(void *ctx, const struct raftfs_entry *entry),
 		void *ctx)
 {
@@ -597,9 +600,10 @@ bool deleg_list(struct deleg_state *deleg, uint64_t dir,
 
 	if (tree == NULL)
 		return false;
-	const enum rfs_err err = deleg_user_may(deleg, dir, PERMISSIONS_READ)
-					 ? deleg_tree_list(tree, dir, each, ctx)
-					 : RFS_ERR_ACCESS;
+	const enum rfs_err err =
+		deleg_user_may(deleg, fs, dir, PERMISSIONS_READ)
+			? deleg_tree_list(tree, dir, each, ctx)
+			: RFS_ERR_ACCESS;
 
 	deleg_state_unlock(deleg);
 	return err == RFS_ERR_OK;

@@ -7,7 +7,7 @@
  *
  * An operation need not know of delegations to be right. Every call of
  * libraftfs first waits for the delegated changes that it depends on
- * (raftfs.before_call), and the cache gives no answer that lacks them (H7). The
+ * (deleg_let_pass()), and the cache gives no answer that lacks them (H7). The
  * reads below only save that wait.
  *
  * If the cluster does not hear of the mount for too long, the delegation
@@ -25,7 +25,7 @@ void deleg_init(struct deleg_state *deleg, struct cache *cache,
 		struct files *files, int64_t commit_ns);
 
 /* End the present delegation, and wait for that. False: changes still wait. */
-bool deleg_give_up(struct deleg_state *deleg);
+bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs);
 
 /* Has the cluster no delegation of this mount, and is none being taken? */
 bool deleg_is_idle(struct deleg_state *deleg);
@@ -45,14 +45,15 @@ void deleg_stop(struct deleg_state *deleg);
 
 /* A change of names or attributes. True: done, *err is the answer, *attr its
  * subject. False: do it outside, then call deleg_leave(). */
-bool deleg_change(struct deleg_state *deleg, const struct command *command,
-		  struct deleg_origin origin, struct raftfs_attr *attr,
-		  enum rfs_err *err);
+bool deleg_change(struct deleg_state *deleg, struct raftfs *fs,
+		  const struct command *command, struct deleg_origin origin,
+		  struct raftfs_attr *attr, enum rfs_err *err);
 void deleg_leave(struct deleg_state *deleg);
 
 /* A COMMAND_WRITE. False: it goes outside; there is nothing to leave. */
-bool deleg_write(struct deleg_state *deleg, const struct command *write,
-		 struct deleg_origin origin, enum rfs_err *err);
+bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
+		 const struct command *write, struct deleg_origin origin,
+		 enum rfs_err *err);
 
 /* Something that only the cluster can do is going to happen to the inode. */
 void deleg_send_away(struct deleg_state *deleg, uint64_t ino);
@@ -66,21 +67,24 @@ void deleg_enter(struct deleg_state *deleg, uint64_t ino);
 void deleg_disown(struct deleg_state *deleg, uint64_t ino);
 
 /* Answers from here. False: ask the cache or the cluster. */
-bool deleg_lookup(struct deleg_state *deleg, uint64_t dir, const char *name,
-		  struct raftfs_attr *attr, enum rfs_err *err);
+bool deleg_lookup(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
+		  const char *name, struct raftfs_attr *attr,
+		  enum rfs_err *err);
 bool deleg_getattr(struct deleg_state *deleg, uint64_t ino,
 		   struct raftfs_attr *attr);
-bool deleg_permits(struct deleg_state *deleg, uint64_t ino, uint32_t wanted,
+bool deleg_permits(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
+		   uint32_t wanted,
 		   enum rfs_err *err); /* wanted: as in access(2) */
-bool deleg_getxattr(struct deleg_state *deleg, uint64_t ino, const char *name,
-		    void *value, size_t bytes, size_t *got, enum rfs_err *err);
+bool deleg_getxattr(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
+		    const char *name, void *value, size_t bytes, size_t *got,
+		    enum rfs_err *err);
 bool deleg_listxattr(struct deleg_state *deleg, uint64_t ino, char *names,
 		     size_t bytes, size_t *got, enum rfs_err *err);
 bool deleg_readlink(struct deleg_state *deleg, uint64_t ino, char **target,
 		    enum rfs_err *err);
 bool deleg_read(struct deleg_state *deleg, uint64_t ino, uint64_t offset,
 		void *data, size_t bytes, size_t *got);
-bool deleg_list(struct deleg_state *deleg, uint64_t dir,
+bool deleg_list(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
 		void (*each)(void *ctx, const struct raftfs_entry *entry),
 		void *ctx);
 
@@ -94,6 +98,13 @@ bool deleg_lend(struct deleg_state *deleg, bool renew_only,
 
 /* Wait until everything done so far is in the cluster, or lost: to confirm it
  * to a program, call stops_check() afterwards. TIMEDOUT. */
-RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg);
+RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg,
+				     struct raftfs *fs);
+
+/* Waits for the delegated changes that must come before this call. Its deadline
+ * limits the wait. */
+RFS_MUST_USE enum rfs_err deleg_let_pass(struct deleg_state *deleg,
+					 struct raftfs *fs,
+					 const struct call *call);
 
 #endif

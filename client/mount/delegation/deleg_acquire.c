@@ -88,7 +88,7 @@ uint64_t deleg_acquire_choose(struct deleg_state *deleg,
 		&deleg->core, deleg_state_now(deleg), dir, &entry->dir.heat);
 
 	inodes_unlock(deleg->inodes, entry);
-	if (!pays || deleg->fs->channel.node_stops)
+	if (!pays || deleg->fs->shared->channel.node_stops)
 		return 0;
 	if (raftfs_keeps_files(deleg->fs))
 		return dir;
@@ -124,12 +124,12 @@ static void send_request(struct raftfs *fs, struct deleg_core_acquire *acquire,
 	deleg_core_acquire_heard(acquire, &answer);
 }
 
-static void read_page(struct deleg_state *deleg,
+static void read_page(struct deleg_state *deleg, struct raftfs *fs,
 		      struct deleg_core_acquire *acquire)
 {
 	struct raftfs_page page;
-	const enum rfs_err err = raftfs_readdir(deleg->fs, acquire->dir,
-						acquire->cookie, true, &page);
+	const enum rfs_err err =
+		raftfs_readdir(fs, acquire->dir, acquire->cookie, true, &page);
 
 	if (err == RFS_ERR_OK)
 		cache_keep_page(deleg->cache, acquire->dir, &page);
@@ -137,7 +137,7 @@ static void read_page(struct deleg_state *deleg,
 }
 
 /* False: there is no more step. */
-static bool take_step(struct deleg_state *deleg,
+static bool take_step(struct deleg_state *deleg, struct raftfs *fs,
 		      struct deleg_core_acquire *acquire)
 {
 	enum deleg_core_acquire_step step;
@@ -151,14 +151,15 @@ static bool take_step(struct deleg_state *deleg,
 		(void)deleg_state_wait(deleg, INT64_MAX);
 	deleg_state_unlock(deleg);
 	if (step == DELEG_CORE_ACQUIRE_SEND)
-		send_request(deleg->fs, acquire, &call);
+		send_request(fs, acquire, &call);
 	else if (step == DELEG_CORE_ACQUIRE_READ)
-		read_page(deleg, acquire);
+		read_page(deleg, fs, acquire);
 	call_fini(&call);
 	return step != DELEG_CORE_ACQUIRE_END;
 }
 
-bool deleg_acquire_take(struct deleg_state *deleg, uint64_t dir)
+bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
+			uint64_t dir)
 {
 	struct deleg_core_acquire acquire;
 
@@ -167,12 +168,12 @@ bool deleg_acquire_take(struct deleg_state *deleg, uint64_t dir)
 	deleg_state_lock(deleg);
 	deleg_core_acquire_begin(&deleg->core, &acquire, dir);
 	deleg_state_unlock(deleg);
-	while (take_step(deleg, &acquire))
+	while (take_step(deleg, fs, &acquire))
 		continue;
 	deleg_state_lock(deleg);
 	const struct deleg_core_now now = deleg_state_now(deleg);
 	const uint64_t session =
-		deleg->fs->channel.node_stops ? 0 : raftfs_session(deleg->fs);
+		fs->shared->channel.node_stops ? 0 : raftfs_session(fs);
 	const enum deleg_core_acquired acquired =
 		deleg_core_acquire_end(&deleg->core, now, &acquire, session);
 
@@ -189,7 +190,7 @@ bool deleg_acquire_take(struct deleg_state *deleg, uint64_t dir)
 	return acquired == DELEG_CORE_HELD;
 }
 
-void deleg_acquire_numbers(struct deleg_state *deleg)
+void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs)
 {
 	struct call call;
 
@@ -197,7 +198,7 @@ void deleg_acquire_numbers(struct deleg_state *deleg)
 	deleg_state_lock(deleg);
 	deleg_core_acquire_numbers(&deleg->core, &call.request);
 	deleg_state_unlock(deleg);
-	const enum rfs_err err = session_run(deleg->fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 
 	deleg_state_lock(deleg);
 	deleg_core_acquire_numbers_heard(&deleg->core, &call.request, err,
@@ -209,7 +210,7 @@ void deleg_acquire_numbers(struct deleg_state *deleg)
 /* Without room, a change of names or attributes ends the delegation. The
  * directory is not taken again at once, so that the mount's other directories
  * stay delegated. */
-void deleg_acquire_room(struct deleg_state *deleg,
+void deleg_acquire_room(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_change *change)
 {
 	const struct command *command = change->command;
@@ -217,7 +218,7 @@ void deleg_acquire_room(struct deleg_state *deleg,
 
 	deleg_state_call_init(&call);
 	deleg_core_reserve(change, &call.request);
-	const enum rfs_err err = session_run(deleg->fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 
 	deleg_state_lock(deleg);
 	deleg_core_reserve_heard(&deleg->core, change, err, call.reply);

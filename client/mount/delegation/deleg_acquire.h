@@ -15,13 +15,14 @@ uint64_t deleg_acquire_choose(struct deleg_state *deleg,
 
 /* Without the lock. False: it is not delegated. Waits for changes under way
  * outside, and for the cluster; for no other client. */
-bool deleg_acquire_take(struct deleg_state *deleg, uint64_t dir);
+bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
+			uint64_t dir);
 
 /* Without the lock: more inode numbers, or the end of the delegation. */
-void deleg_acquire_numbers(struct deleg_state *deleg);
+void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs);
 
 /* Without the lock: the step DELEG_CORE_RESERVE. */
-void deleg_acquire_room(struct deleg_state *deleg,
+void deleg_acquire_room(struct deleg_state *deleg, struct raftfs *fs,
 			struct deleg_core_change *change);
 
 /* Under the lock. Logs why -o commit has no effect on the inode, each reason

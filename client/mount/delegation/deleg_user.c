@@ -17,27 +17,27 @@ static bool find_users(struct raftfs *fs, struct export_users *users)
 {
 	if (!session_is_remote(fs))
 		return false;
-	pthread_mutex_lock(&fs->channel.lock);
+	pthread_mutex_lock(&fs->shared->channel.lock);
 	*users = (struct export_users){
-		.squashes_root = !fs->channel.export.trusts_root,
-		.squashes_others = fs->channel.export.squashes_all,
-		.anon_uid = fs->channel.export.anon_uid,
-		.anon_gid = fs->channel.export.anon_gid,
+		.squashes_root = !fs->shared->channel.export.trusts_root,
+		.squashes_others = fs->shared->channel.export.squashes_all,
+		.anon_uid = fs->shared->channel.export.anon_uid,
+		.anon_gid = fs->shared->channel.export.anon_gid,
 	};
-	pthread_mutex_unlock(&fs->channel.lock);
-	return users->squashes_root || !fs->kernel_checked;
+	pthread_mutex_unlock(&fs->shared->channel.lock);
+	return users->squashes_root || !fs->shared->kernel_checked;
 }
 
 /* To learn the groups costs a file in /proc. *groups is for free(); NULL: they
  * are not wanted. */
 static struct command_user caller(const struct export_users *users,
-				  uint8_t **groups)
+				  struct raftfs *fs, uint8_t **groups)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = groups != NULL && !users->squashes_others ? OP(LOOKUP)
 							       : OP(GETATTR);
-	asker_name(&request);
+	asker_name(&fs->asker, &request);
 	if (groups != NULL)
 		*groups = request.caller_groups.data;
 	return export_user(users, request.caller_uid, request.caller_gid,
@@ -94,6 +94,7 @@ static bool writes_to_open_file(struct deleg_tree *tree,
 }
 
 const struct command *deleg_user_command(struct deleg_state *deleg,
+					 struct raftfs *fs,
 					 const struct command *asked,
 					 struct deleg_user *room)
 {
@@ -101,12 +102,11 @@ const struct command *deleg_user_command(struct deleg_state *deleg,
 	struct export_users users;
 
 	room->groups = NULL;
-	if (deleg->core.state != DELEG_CORE_ACTIVE ||
-	    !find_users(deleg->fs, &users))
+	if (deleg->core.state != DELEG_CORE_ACTIVE || !find_users(fs, &users))
 		return asked;
 	*command = *asked;
 	command->user = caller(
-		&users, asked->op == COMMAND_WRITE ? NULL : &room->groups);
+		&users, fs, asked->op == COMMAND_WRITE ? NULL : &room->groups);
 	command->user.writes = writes_to_open_file(deleg->core.tree, command);
 	if (op_has(asked->op, OP_MAKES_NAMED)) {
 		command->uid = export_uid(&users, asked->uid);
@@ -126,21 +126,22 @@ static bool depends_on_groups(const struct inode *inode, uint32_t uid,
 		((inode->mode ^ inode->mode >> 3) & wanted));
 }
 
-bool deleg_user_may(struct deleg_state *deleg, uint64_t ino, uint32_t wanted)
+bool deleg_user_may(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
+		    uint32_t wanted)
 {
 	struct kv *kv = deleg_tree_records(deleg->core.tree);
 	struct export_users users;
 	struct inode inode;
 	uint8_t *groups = NULL;
 
-	if (!find_users(deleg->fs, &users))
+	if (!find_users(fs, &users))
 		return true;
 	if (inode_load(kv, ino, &inode) != RFS_ERR_OK)
 		return false;
-	struct command_user user = caller(&users, NULL);
+	struct command_user user = caller(&users, fs, NULL);
 
 	if (depends_on_groups(&inode, user.uid, wanted))
-		user = caller(&users, &groups);
+		user = caller(&users, fs, &groups);
 	const enum rfs_err err = permissions_allow(kv, &user, &inode, wanted);
 
 	free(groups);

@@ -22,10 +22,12 @@ struct deleg_user {
 /* The command as the node would make it: `asked` itself, or room->command. If
  * the copy lacks what its permissions depend on, the change will go outside. */
 const struct command *deleg_user_command(struct deleg_state *deleg,
+					 struct raftfs *fs,
 					 const struct command *asked,
 					 struct deleg_user *room);
 
 /* May the caller do this (permissions.h) to an inode that deleg_core_has()? */
-bool deleg_user_may(struct deleg_state *deleg, uint64_t ino, uint32_t wanted);
+bool deleg_user_may(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
+		    uint32_t wanted);
 
 #endif

@@ -190,7 +190,7 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 		(void)note_left(files,
 				files_have_left_writes(files)
 					? RFS_ERR_TIMEDOUT
-					: write_cache_drain(&file->cache));
+					: write_cache_drain(&file->cache, fs));
 	pthread_mutex_lock(&files->lock);
 	CHECK(file->opens > 0);
 	file->opens--;
@@ -203,11 +203,11 @@ void files_close(struct files *files, struct raftfs *fs, struct handle *handle)
 		destroy(fs, file);
 }
 
-void files_close_handle(struct files *files, uint64_t number)
+void files_close_handle(struct files *files, struct raftfs *fs, uint64_t number)
 {
 	struct handle *handle = opens_object(number);
 
-	files_close(files, handle->file->cache.fs, handle);
+	files_close(files, fs, handle);
 	opens_remove(number);
 }
 
@@ -303,15 +303,16 @@ static void write_back(void *ctx, const uint64_t *inos, size_t count)
 	for (size_t i = 0; i < count; i++) {
 		due[i] = use_if_due(files, inos[i]);
 		if (due[i] != NULL && slow == NULL &&
-		    !write_cache_push(&due[i]->cache))
+		    !write_cache_push(&due[i]->cache, due[i]->cache.fs))
 			slow = due[i];
 	}
 	if (slow != NULL)
-		(void)write_cache_settle(&slow->cache, CHANNEL_ASK_NS);
+		(void)write_cache_settle(&slow->cache, slow->cache.fs,
+					 CHANNEL_ASK_NS);
 	for (size_t i = 0; i < count; i++) {
 		if (due[i] != NULL && slow == NULL &&
-		    write_cache_settle(&due[i]->cache, CHANNEL_ASK_NS) !=
-			    RFS_ERR_OK)
+		    write_cache_settle(&due[i]->cache, due[i]->cache.fs,
+				       CHANNEL_ASK_NS) != RFS_ERR_OK)
 			slow = due[i];
 		if (due[i] != slow)
 			put_back(files, due[i]);
@@ -331,8 +332,8 @@ static enum rfs_err commit_complete(struct files *files, struct raftfs *fs)
 
 		if (file == NULL)
 			continue;
-		if (i >= count || !write_cache_push(&file->cache))
-			err = write_cache_settle(&file->cache,
+		if (i >= count || !write_cache_push(&file->cache, fs))
+			err = write_cache_settle(&file->cache, fs,
 						 session_limit_ns(fs));
 		unuse(files, file);
 	}
@@ -354,17 +355,18 @@ static enum rfs_err await_memory(struct files *files, struct raftfs *fs)
 	return RFS_ERR_OK;
 }
 
-enum rfs_err files_make_room(struct files *files, struct handle *handle,
-			     uint64_t bytes, struct write_cache_write *write)
+enum rfs_err files_make_room(struct files *files, struct raftfs *fs,
+			     struct handle *handle, uint64_t bytes,
+			     struct write_cache_write *write)
 {
 	struct headroom *headroom = &handle->file->headroom;
 	const struct write_cache *cache = &handle->file->cache;
 	enum headroom_verdict verdict =
-		headroom_judge(headroom, cache, bytes, &write->room_bytes);
+		headroom_judge(headroom, fs, cache, bytes, &write->room_bytes);
 
 	if (verdict == HEADROOM_COMMIT)
-		verdict = commit_complete(files, cache->fs) == RFS_ERR_OK
-				  ? headroom_judge(headroom, cache, bytes,
+		verdict = commit_complete(files, fs) == RFS_ERR_OK
+				  ? headroom_judge(headroom, fs, cache, bytes,
 						   &write->room_bytes)
 				  : HEADROOM_NO_ANSWER;
 	if (verdict == HEADROOM_NO_ANSWER && !write->is_mapped)
@@ -373,17 +375,18 @@ enum rfs_err files_make_room(struct files *files, struct handle *handle,
 		write->room_bytes = 0; /* no part of a durable write waits */
 	write->through |=
 		verdict == HEADROOM_THROUGH || verdict == HEADROOM_COMMIT;
-	return await_memory(files, cache->fs);
+	return await_memory(files, fs);
 }
 
-enum rfs_err files_write(struct files *files, struct handle *handle,
-			 pid_t process, const struct write_cache_write *write)
+enum rfs_err files_write(struct files *files, struct raftfs *fs,
+			 struct handle *handle, pid_t process,
+			 const struct write_cache_write *write)
 {
 	struct file *file = handle->file;
 	const uint64_t loss_count = file->cache.loss_count;
 
 	begin_write(file, process);
-	const enum rfs_err err = write_cache_write(&file->cache, write);
+	const enum rfs_err err = write_cache_write(&file->cache, fs, write);
 
 	file->writers.busy--;
 	if (err == RFS_ERR_OK && write->through &&
@@ -394,24 +397,25 @@ enum rfs_err files_write(struct files *files, struct handle *handle,
 	return note_left(files, err);
 }
 
-enum rfs_err files_drain(struct files *files, uint64_t ino)
+enum rfs_err files_drain(struct files *files, struct raftfs *fs, uint64_t ino)
 {
 	struct file *file = use(files, ino);
 
 	if (file == NULL)
 		return RFS_ERR_OK;
 	const enum rfs_err err = write_cache_since(&file->cache) != 0
-					 ? write_cache_drain(&file->cache)
+					 ? write_cache_drain(&file->cache, fs)
 					 : RFS_ERR_OK;
 
 	unuse(files, file);
 	return note_left(files, err);
 }
 
-enum rfs_err files_show(struct files *files, uint64_t ino)
+enum rfs_err files_show(struct files *files, struct raftfs *fs, uint64_t ino)
 {
-	return files_drain(files, ino) == RFS_ERR_TIMEDOUT ? RFS_ERR_TIMEDOUT
-							   : RFS_ERR_OK;
+	return files_drain(files, fs, ino) == RFS_ERR_TIMEDOUT
+		       ? RFS_ERR_TIMEDOUT
+		       : RFS_ERR_OK;
 }
 
 void files_announce(struct files *files, uint64_t ino, pid_t thread)
@@ -463,17 +467,17 @@ bool files_is_read_back(struct files *files, uint64_t ino)
 	return is_again;
 }
 
-void files_send_stamps(struct files *files, uint64_t ino)
+void files_send_stamps(struct files *files, struct raftfs *fs, uint64_t ino)
 {
 	struct file *file = use(files, ino);
 
 	if (file == NULL)
 		return;
-	write_cache_send_stamps(&file->cache);
+	write_cache_send_stamps(&file->cache, fs);
 	unuse(files, file);
 }
 
-bool files_view(struct files *files, uint64_t ino,
+bool files_view(struct files *files, struct raftfs *fs, uint64_t ino,
 		struct write_cache_view *view)
 {
 	struct file *file = use(files, ino);
@@ -482,8 +486,8 @@ bool files_view(struct files *files, uint64_t ino,
 		return false;
 	if (!file->cache.queue
 		     .sends_stamps) /* opened again under the delegation */
-		write_cache_send_stamps(&file->cache);
-	const bool shows = write_cache_view(&file->cache, view);
+		write_cache_send_stamps(&file->cache, fs);
+	const bool shows = write_cache_view(&file->cache, fs, view);
 
 	unuse(files, file);
 	return shows;
@@ -501,7 +505,7 @@ uint64_t files_progress(struct files *files, uint64_t ino)
 	return progress;
 }
 
-enum rfs_err files_set(struct files *files, uint64_t ino,
+enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 		       const struct change_set *set, struct raftfs_attr *attr,
 		       bool *done)
 {
@@ -512,7 +516,7 @@ enum rfs_err files_set(struct files *files, uint64_t ino,
 	if (file == NULL)
 		return RFS_ERR_OK;
 	if (write_cache_since(&file->cache) != 0)
-		err = write_cache_set(&file->cache, set, attr, done);
+		err = write_cache_set(&file->cache, fs, set, attr, done);
 	unuse(files, file);
 	return err;
 }
@@ -531,7 +535,8 @@ bool files_set_late(struct files *files, uint64_t ino,
 }
 
 /* ending: after one file had no answer, the data of all is given up. */
-static bool drain_each(struct files *files, bool ending, unsigned int *lost)
+static bool drain_each(struct files *files, struct raftfs *fs, bool ending,
+		       unsigned int *lost)
 {
 	uint64_t *inos;
 	const size_t count = files_list(files, &inos);
@@ -548,7 +553,7 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 		if (file == NULL)
 			continue;
 		if (answered && write_cache_since(&file->cache) != 0 &&
-		    write_cache_drain(&file->cache) == RFS_ERR_TIMEDOUT)
+		    write_cache_drain(&file->cache, fs) == RFS_ERR_TIMEDOUT)
 			answered = false;
 		if (!answered && ending) {
 			raftfs_set_timeout(file->cache.fs, LAST_TRY_NS);
@@ -562,29 +567,29 @@ static bool drain_each(struct files *files, bool ending, unsigned int *lost)
 	return answered;
 }
 
-bool files_commit(struct files *files, unsigned int *lost)
+bool files_commit(struct files *files, struct raftfs *fs, unsigned int *lost)
 {
-	return drain_each(files, false, lost);
+	return drain_each(files, fs, false, lost);
 }
 
-bool files_commit_left(struct files *files)
+bool files_commit_left(struct files *files, struct raftfs *fs)
 {
 	const uint64_t left_count = files->left_count;
 
 	if (!files_have_left_writes(files))
 		return true;
-	if (!files_commit(files, NULL))
+	if (!files_commit(files, fs, NULL))
 		return false;
 	files->left_committed = left_count;
 	return true;
 }
 
-unsigned int files_drain_all(struct files *files)
+unsigned int files_drain_all(struct files *files, struct raftfs *fs)
 {
 	unsigned int lost;
 
 	flush_queue_stop(&files->flushes, FLUSH_DATA);
-	(void)drain_each(files, true, &lost);
+	(void)drain_each(files, fs, true, &lost);
 	if (lost > 0)
 		log_warn("the mount ends; in %u open files the latest writes "
 			 "may be lost, and no program was told",
@@ -628,9 +633,8 @@ static enum rfs_err fence_if_overtaken(struct files *files, struct raftfs *fs,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err files_fence_overtaken(void *ctx, struct raftfs *fs)
+enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs)
 {
-	struct files *files = ctx;
 	uint64_t last_index = 0;
 	uint64_t *inos;
 	const size_t count = files_list(files, &inos);

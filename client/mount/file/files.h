@@ -92,7 +92,8 @@ struct handle *files_open(struct files *files, struct raftfs *fs, uint64_t ino,
 void files_close(struct files *files, struct raftfs *fs, struct handle *handle);
 
 /* The same by a handle of opens.h, which ends too. */
-void files_close_handle(struct files *files, uint64_t number);
+void files_close_handle(struct files *files, struct raftfs *fs,
+			uint64_t number);
 
 /* Takes the inodes and their data over from the shared state. The caller opens
  * their descriptions, and then calls files_end_resume(). Returns in how many
@@ -107,11 +108,12 @@ bool files_have_open_record(struct files *files);
  * room is short, and sets write->through if this write must not wait. TIMEDOUT.
  */
 RFS_MUST_USE enum rfs_err files_make_room(struct files *files,
+					  struct raftfs *fs,
 					  struct handle *handle, uint64_t bytes,
 					  struct write_cache_write *write);
 
 /* As write_cache_write(); what waits is written back after FILES_DELAY_NS. */
-RFS_MUST_USE enum rfs_err files_write(struct files *files,
+RFS_MUST_USE enum rfs_err files_write(struct files *files, struct raftfs *fs,
 				      struct handle *handle, pid_t process,
 				      const struct write_cache_write *write);
 
@@ -119,21 +121,23 @@ RFS_MUST_USE enum rfs_err files_write(struct files *files,
 void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err);
 
 /* write_cache_drain(), if ino is open. */
-RFS_MUST_USE enum rfs_err files_drain(struct files *files, uint64_t ino);
+RFS_MUST_USE enum rfs_err files_drain(struct files *files, struct raftfs *fs,
+				      uint64_t ino);
 
 /* The same before a look at the cluster, which a loss does not concern.
  * TIMEDOUT: the cluster's state lacks data, so no program may see it. */
-RFS_MUST_USE enum rfs_err files_show(struct files *files, uint64_t ino);
+RFS_MUST_USE enum rfs_err files_show(struct files *files, struct raftfs *fs,
+				     uint64_t ino);
 
 /* Has a program gone on although its data was not committed, after a time-out,
  * a kill, or a crash of the mount? */
 bool files_have_left_writes(const struct files *files);
 
 /* Commits such data. False: it still waits. */
-RFS_MUST_USE bool files_commit_left(struct files *files);
+RFS_MUST_USE bool files_commit_left(struct files *files, struct raftfs *fs);
 
-/* raftfs.before_session, with the files as ctx (Q9). */
-enum rfs_err files_fence_overtaken(void *ctx, struct raftfs *fs);
+/* Before a new session is used (Q9). */
+enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs);
 
 /* False: all that was written to ino through this mount is in the cluster. */
 bool files_is_open(struct files *files, uint64_t ino);
@@ -156,14 +160,14 @@ bool files_may_have_dirty(struct files *files);
 bool files_is_read_back(struct files *files, uint64_t ino);
 
 /* The calls of write_cache.h, if ino is open. */
-void files_send_stamps(struct files *files, uint64_t ino);
-RFS_MUST_USE bool files_view(struct files *files, uint64_t ino,
-			     struct write_cache_view *view);
+void files_send_stamps(struct files *files, struct raftfs *fs, uint64_t ino);
+RFS_MUST_USE bool files_view(struct files *files, struct raftfs *fs,
+			     uint64_t ino, struct write_cache_view *view);
 uint64_t files_progress(struct files *files, uint64_t ino);
 
 /* If data waits in ino, write it and set attributes in one step. *done false:
  * they still have to be set, after files_drain(). */
-enum rfs_err files_set(struct files *files, uint64_t ino,
+enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 		       const struct change_set *set, struct raftfs_attr *attr,
 		       bool *done);
 
@@ -204,11 +208,11 @@ bool files_saw(struct files *files, uint64_t ino, uint64_t index);
  * files data is lost that neither a program nor this call has reported; NULL
  * leaves that for later. False: the cluster does not answer, and data may still
  * wait. */
-bool files_commit(struct files *files, unsigned int *lost);
+bool files_commit(struct files *files, struct raftfs *fs, unsigned int *lost);
 
 /* The mount ends: write everything that waits anywhere. When the cluster does
  * not answer, only the first file waits for the whole time limit. Returns in
  * how many files data is lost that no program was told of (logged). */
-unsigned int files_drain_all(struct files *files);
+unsigned int files_drain_all(struct files *files, struct raftfs *fs);
 
 #endif

@@ -12,13 +12,14 @@
 
 /* A node of an earlier version does not know the question. False: no node has
  * answered. */
-static bool ask_room(const struct write_cache *cache, uint64_t *room_bytes)
+static bool ask_room(const struct write_cache *cache, struct raftfs *fs,
+		     uint64_t *room_bytes)
 {
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_ROOM);
 	call.request.ino = cache->ino;
-	const enum rfs_err err = session_run(cache->fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 
 	*room_bytes = ROOM_AMPLE;
 	if (err == RFS_ERR_OK && call.reply->free_bytes < ROOM_AMPLE)
@@ -30,6 +31,7 @@ static bool ask_room(const struct write_cache *cache, uint64_t *room_bytes)
 /* The node's answer lacks the data that was uncommitted at the question. The
  * mount does not know which files share a quota, so all of them count. */
 enum headroom_verdict headroom_judge(struct headroom *headroom,
+				     struct raftfs *fs,
 				     const struct write_cache *cache,
 				     uint64_t bytes, uint64_t *room_bytes)
 {
@@ -40,7 +42,7 @@ enum headroom_verdict headroom_judge(struct headroom *headroom,
 	if (!is_failing && clock_raw_ns() < headroom->until_raw_ns &&
 	    totals.taken_bytes + bytes <= headroom->taken_bytes_max)
 		return HEADROOM_CACHE;
-	if (!ask_room(cache, room_bytes))
+	if (!ask_room(cache, fs, room_bytes))
 		return HEADROOM_NO_ANSWER;
 	const uint64_t share_bytes =
 		is_failing || *room_bytes < HEADROOM_MARGIN_BYTES

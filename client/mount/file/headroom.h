@@ -32,6 +32,7 @@ enum headroom_verdict {
 /* For so many more bytes in the cache's file. It may ask the node, and then
  * sets *room_bytes. */
 enum headroom_verdict headroom_judge(struct headroom *headroom,
+				     struct raftfs *fs,
 				     const struct write_cache *cache,
 				     uint64_t bytes, uint64_t *room_bytes);
 

@@ -46,7 +46,8 @@ static void look_at(struct invalidate *invalidate,
 				nodepages_complete(&invalidate->cache->pages));
 		return;
 	}
-	if (cache_getattr(invalidate->cache, seen->ino, &attr) != RFS_ERR_OK)
+	if (cache_getattr(invalidate->cache, invalidate->cache->fs, seen->ino,
+			  &attr) != RFS_ERR_OK)
 		return;
 	if (invalidate->overlay != NULL &&
 	    overlay_is_alone(invalidate->overlay, seen->ino, &version) &&

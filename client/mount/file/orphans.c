@@ -127,14 +127,13 @@ void orphans_pin_again(struct orphans *orphans)
 		reopened(orphans);
 }
 
-enum rfs_err orphans_keep(struct orphans *orphans,
+enum rfs_err orphans_keep(struct orphans *orphans, struct raftfs *fs,
 			  const struct raftfs_attr *attr)
 {
 	/* Version 0: the file is held, and the cluster may not know it yet. */
 	if (attr->nlink > 0 || attr->version == 0)
 		return RFS_ERR_OK;
-	return orphans_look_again(
-		files_pin(orphans->files, orphans->fs, attr->ino));
+	return orphans_look_again(files_pin(orphans->files, fs, attr->ino));
 }
 
 bool orphans_is_removed_dir(struct orphans *orphans, uint64_t ino,

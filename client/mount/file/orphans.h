@@ -43,6 +43,7 @@ void orphans_pin_again(struct orphans *orphans);
 /* The inode is in the table of open files, and *attr was read after it was
  * entered there: see to it that it stays. STALE: it is gone. */
 RFS_MUST_USE enum rfs_err orphans_keep(struct orphans *orphans,
+				       struct raftfs *fs,
 				       const struct raftfs_attr *attr);
 
 /* True: it is a removed directory, and *attr has its last attributes. */

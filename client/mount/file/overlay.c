@@ -19,11 +19,12 @@ static enum rfs_err send_return(struct overlay *overlay,
 	struct writer w;
 	struct call call;
 
-	if (!files_commit_left(overlay->files))
+	if (!files_commit_left(overlay->files, overlay->fs))
 		return RFS_ERR_TIMEDOUT;
 	writer_init(&w, runs, sizeof(runs));
 	for (size_t i = 0; i < next->count; i++) {
-		if (files_show(overlay->files, next->inos[i]) != RFS_ERR_OK)
+		if (files_show(overlay->files, overlay->fs, next->inos[i]) !=
+		    RFS_ERR_OK)
 			return RFS_ERR_TIMEDOUT;
 		writer_u64le(&w, next->inos[i]);
 		writer_u64le(&w, next->inos[i]);
@@ -97,7 +98,7 @@ void overlay_stop(struct overlay *overlay)
 
 /* Data that was sent before the delegation gets the time of its entry, so no
  * program may see its stamp. */
-static void take(struct overlay *overlay, uint64_t ino)
+static void take(struct overlay *overlay, struct raftfs *fs, uint64_t ino)
 {
 	const int64_t began_ns = clock_boot_ns();
 	struct call call;
@@ -106,10 +107,10 @@ static void take(struct overlay *overlay, uint64_t ino)
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD_FILE);
 	call.mutation = true;
 	call.request.ino = ino;
-	const enum rfs_err err = session_run(overlay->fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 
 	if (err == RFS_ERR_OK)
-		files_send_stamps(overlay->files, ino);
+		files_send_stamps(overlay->files, fs, ino);
 	pthread_mutex_lock(&overlay->lock);
 	file_deleg_taken(&overlay->deleg, ino, began_ns, err, call.reply);
 	const bool listens = file_deleg_listens(&overlay->deleg);
@@ -120,14 +121,14 @@ static void take(struct overlay *overlay, uint64_t ino)
 		recall_listener_wake(&overlay->listener);
 }
 
-static void confirm(struct overlay *overlay, uint64_t ino)
+static void confirm(struct overlay *overlay, struct raftfs *fs, uint64_t ino)
 {
 	const int64_t began_ns = clock_boot_ns();
 	struct call call;
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_LEASES);
 	call.request.ino = ino;
-	const enum rfs_err err = session_run(overlay->fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 
 	pthread_mutex_lock(&overlay->lock);
 	file_deleg_confirmed(&overlay->deleg, ino, began_ns, err, call.reply);
@@ -152,7 +153,7 @@ bool overlay_is_right(struct overlay *overlay, uint64_t ino)
 	return overlay_is_alone(overlay, ino, &(uint64_t){0});
 }
 
-bool overlay_begin(struct overlay *overlay, uint64_t ino,
+bool overlay_begin(struct overlay *overlay, struct raftfs *fs, uint64_t ino,
 		   struct write_cache_view *view)
 {
 	if (!files_is_read_back(overlay->files, ino))
@@ -163,11 +164,11 @@ bool overlay_begin(struct overlay *overlay, uint64_t ino,
 
 	pthread_mutex_unlock(&overlay->lock);
 	if (step == FILE_DELEG_TAKE)
-		take(overlay, ino);
+		take(overlay, fs, ino);
 	else if (step == FILE_DELEG_CONFIRM)
-		confirm(overlay, ino);
+		confirm(overlay, fs, ino);
 	return step != FILE_DELEG_COMMIT &&
-	       files_view(overlay->files, ino, view);
+	       files_view(overlay->files, fs, ino, view);
 }
 
 /* The blocks count overwritten data twice, up to the size of the file. Too few
@@ -188,16 +189,16 @@ static void lay_over(const struct write_cache_view *view,
 
 /* The commit may remove set-id bits. A truncation, or an append that is counted
  * twice, shows in view.progress. */
-bool overlay_getattr(struct overlay *overlay, uint64_t ino, overlay_get *get,
-		     void *ctx, struct raftfs_attr *attr)
+bool overlay_getattr(struct overlay *overlay, struct raftfs *fs, uint64_t ino,
+		     overlay_get *get, void *ctx, struct raftfs_attr *attr)
 {
 	for (unsigned int tries = 0; tries < GETATTR_TRIES; tries++) {
 		struct write_cache_view view = {.bytes = 0};
 
-		if (!overlay_begin(overlay, ino, &view))
+		if (!overlay_begin(overlay, fs, ino, &view))
 			return false;
 		write_cache_view_fini(&view);
-		if (get(ctx, ino, attr) != RFS_ERR_OK ||
+		if (get(ctx, fs, ino, attr) != RFS_ERR_OK ||
 		    (attr->mode & (S_ISUID | S_ISGID)) ||
 		    !overlay_is_right(overlay, ino))
 			return false;

@@ -35,15 +35,15 @@ void overlay_stop(struct overlay *overlay);
 
 /* The caller sets view->offset and view->bytes, and zeroes the rest. It may
  * wait for the cluster. After true, call write_cache_view_fini(). */
-RFS_MUST_USE bool overlay_begin(struct overlay *overlay, uint64_t ino,
-				struct write_cache_view *view);
+RFS_MUST_USE bool overlay_begin(struct overlay *overlay, struct raftfs *fs,
+				uint64_t ino, struct write_cache_view *view);
 RFS_MUST_USE bool overlay_is_right(struct overlay *overlay, uint64_t ino);
 
 /* Steps 1 to 3 for attributes; get() is step 2. False: *attr is undefined. */
-typedef enum rfs_err overlay_get(void *ctx, uint64_t ino,
+typedef enum rfs_err overlay_get(void *ctx, struct raftfs *fs, uint64_t ino,
 				 struct raftfs_attr *attr);
-RFS_MUST_USE bool overlay_getattr(struct overlay *overlay, uint64_t ino,
-				  overlay_get *get, void *ctx,
+RFS_MUST_USE bool overlay_getattr(struct overlay *overlay, struct raftfs *fs,
+				  uint64_t ino, overlay_get *get, void *ctx,
 				  struct raftfs_attr *attr);
 
 /* True: so far, only this mount has changed the file after *version. */

@@ -52,8 +52,8 @@ static void search_name(struct raftfs *fs, uint64_t dir, uint64_t ino,
 }
 
 /* Returns the directory of that name; 0: it is not known. */
-static uint64_t find_name(const struct stop_reports *reports, uint64_t ino,
-			  char name[NAME_MAX + 1])
+static uint64_t find_name(const struct stop_reports *reports, struct raftfs *fs,
+			  uint64_t ino, char name[NAME_MAX + 1])
 {
 	struct inodes *inodes = reports->files->inodes;
 	struct inodes_entry *entry = inodes_lock(inodes, ino);
@@ -68,7 +68,7 @@ static uint64_t find_name(const struct stop_reports *reports, uint64_t ino,
 		snprintf(name, NAME_MAX + 1, "%s", entry->dir.name);
 	inodes_unlock(inodes, entry);
 	if (!is_known && parent != 0)
-		search_name(reports->fs, parent, ino, name);
+		search_name(fs, parent, ino, name);
 	return parent;
 }
 
@@ -84,14 +84,14 @@ static bool prepend(char path[REQUEST_STOPS_TEXT_BYTES], const char *text)
 }
 
 /* A path that is too long lacks its beginning. */
-static void find_path(const struct stop_reports *reports,
+static void find_path(const struct stop_reports *reports, struct raftfs *fs,
 		      struct stop_reports_file *file)
 {
 	char name[NAME_MAX + 2] = "/";
 	uint64_t ino = file->ino;
 
 	while (ino != 0 && ino != subdir_root()) {
-		ino = find_name(reports, ino, name + 1);
+		ino = find_name(reports, fs, ino, name + 1);
 		if (!prepend(file->path, name))
 			return;
 	}
@@ -99,7 +99,8 @@ static void find_path(const struct stop_reports *reports,
 }
 
 /* NOENT: the file is gone. TIMEDOUT. */
-static enum rfs_err name_file(const struct stop_reports *reports, uint64_t ino,
+static enum rfs_err name_file(const struct stop_reports *reports,
+			      struct raftfs *fs, uint64_t ino,
 			      struct stop_reports_file *file)
 {
 	struct raftfs_attr attr;
@@ -110,7 +111,7 @@ static enum rfs_err name_file(const struct stop_reports *reports, uint64_t ino,
 			*file = reports->named[i];
 	if (file->path[0] != '\0' && inodes_has(reports->files->inodes, ino))
 		return RFS_ERR_OK;
-	const enum rfs_err err = raftfs_getattr(reports->fs, ino, &attr);
+	const enum rfs_err err = raftfs_getattr(fs, ino, &attr);
 
 	if (err == RFS_ERR_NOENT && !files_is_open(reports->files, ino))
 		return err;
@@ -118,17 +119,20 @@ static enum rfs_err name_file(const struct stop_reports *reports, uint64_t ino,
 		return RFS_ERR_TIMEDOUT;
 	if (file->path[0] != '\0')
 		return RFS_ERR_OK;
+	struct raftfs owner = *fs;
+
 	/* A node may squash root, which then cannot list the directory. */
 	if (err == RFS_ERR_OK)
-		asker_set(attr.uid, attr.gid, 0);
-	find_path(reports, file);
+		owner.asker = (struct asker){
+			.is_other = true, .uid = attr.uid, .gid = attr.gid};
+	find_path(reports, &owner, file);
 	return RFS_ERR_OK;
 }
 
 /* --- reports --- */
 
 static enum rfs_err send_report(const struct stop_reports *reports,
-				size_t file_count)
+				struct raftfs *fs, size_t file_count)
 {
 	char texts[(1 + REQUEST_STOPS_PATHS_MAX) * REQUEST_STOPS_TEXT_BYTES] =
 		"";
@@ -144,7 +148,7 @@ static enum rfs_err send_report(const struct stop_reports *reports,
 	call.request.count = (uint32_t)file_count;
 	call.request.data =
 		(ProtobufCBinaryData){(size_t)(end - texts), (uint8_t *)texts};
-	const enum rfs_err err = session_run(reports->fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 
 	call_fini(&call);
 	return err;
@@ -153,19 +157,20 @@ static enum rfs_err send_report(const struct stop_reports *reports,
 static int64_t report(void *ctx)
 {
 	struct stop_reports *reports = ctx;
+	struct raftfs brief = session_within(reports->fs, REQUEST_NS);
 	struct stop_reports_file named[REQUEST_STOPS_PATHS_MAX] = {{.ino = 0}};
 	uint64_t *inos;
 	const size_t count = stops_list(&reports->files->stops, &inos);
 	size_t named_count = 0, gone_count = 0;
 	enum rfs_err err = RFS_ERR_OK;
 
-	session_limit(REQUEST_NS);
 	for (size_t i = 0; i < count && named_count < REQUEST_STOPS_PATHS_MAX &&
 			   err != RFS_ERR_TIMEDOUT;
 	     i++) {
-		err = reports->thread.stopping ? RFS_ERR_TIMEDOUT
-					       : name_file(reports, inos[i],
-							   &named[named_count]);
+		err = reports->thread.stopping
+			      ? RFS_ERR_TIMEDOUT
+			      : name_file(reports, &brief, inos[i],
+					  &named[named_count]);
 		named_count += err == RFS_ERR_OK;
 		gone_count += err == RFS_ERR_NOENT;
 		if (err == RFS_ERR_NOENT)
@@ -175,7 +180,7 @@ static int64_t report(void *ctx)
 	if (err == RFS_ERR_TIMEDOUT)
 		return PERIOD_NS;
 	memcpy(reports->named, named, sizeof(named));
-	err = send_report(reports, count - gone_count);
+	err = send_report(reports, &brief, count - gone_count);
 	return count > 0 || lockcall_is_outage(err) ? PERIOD_NS : -1;
 }
 

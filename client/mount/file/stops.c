@@ -8,7 +8,6 @@
 #include "client/lib/session.h"
 #include "client/mount/base/caller.h"
 #include "client/mount/base/opens.h"
-#include "client/mount/base/requests.h"
 #include "client/mount/base/subdir.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -35,7 +34,7 @@ static void save_cursor(struct mountstate_open *open, struct loss_cursor cursor)
 }
 
 static enum rfs_err check(struct stops *stops, struct mountstate_open *open,
-			  enum loss_call call, pid_t process)
+			  enum loss_call call, pid_t process, uint64_t request)
 {
 	struct loss_cursor cursor = {
 		.ino = subject_of(open),
@@ -47,7 +46,7 @@ static enum rfs_err check(struct stops *stops, struct mountstate_open *open,
 		losses_check(&stops->losses, &cursor, call, process);
 
 	if (err != RFS_ERR_OK && call == LOSS_SYNC)
-		open->told_by = requests_current();
+		open->told_by = request;
 	save_cursor(open, cursor);
 	return err;
 }
@@ -69,7 +68,7 @@ void stops_open(struct stops *stops, struct mountstate_open *open)
 }
 
 enum rfs_err stops_check(struct stops *stops, struct mountstate_open *open,
-			 enum loss_call call, pid_t thread)
+			 enum loss_call call, pid_t thread, uint64_t request)
 {
 	if (open->loss_count == stops->losses.count && open->stop == 0 &&
 	    !(call == LOSS_SYNC && open->inherits_loss))
@@ -77,7 +76,7 @@ enum rfs_err stops_check(struct stops *stops, struct mountstate_open *open,
 	const pid_t process = caller_process(thread);
 
 	pthread_mutex_lock(&stops->lock);
-	const enum rfs_err err = check(stops, open, call, process);
+	const enum rfs_err err = check(stops, open, call, process, request);
 
 	pthread_mutex_unlock(&stops->lock);
 	return err;
@@ -333,7 +332,7 @@ static void sweep_description(void *ctx, struct mountstate_open *open)
 {
 	struct sweep *sweep = ctx;
 
-	if (check(sweep->stops, open, LOSS_BACKGROUND, 0) != RFS_ERR_OK)
+	if (check(sweep->stops, open, LOSS_BACKGROUND, 0, 0) != RFS_ERR_OK)
 		append(&sweep->stopped, open->ino);
 }
 

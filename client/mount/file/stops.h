@@ -83,7 +83,8 @@ void stops_open(struct stops *stops, struct mountstate_open *open);
 /* The error that the thread's request gets, or OK. */
 RFS_MUST_USE enum rfs_err stops_check(struct stops *stops,
 				      struct mountstate_open *open,
-				      enum loss_call call, pid_t thread);
+				      enum loss_call call, pid_t thread,
+				      uint64_t request);
 
 /* As in core/losses.h. */
 RFS_MUST_USE enum rfs_err stops_rely_on(struct stops *stops, uint64_t ino,

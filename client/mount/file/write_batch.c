@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/answer.h"
 #include "client/lib/succession.h"
 #include "client/mount/core/resend.h"
 #include "common/check.h"
@@ -261,11 +260,16 @@ bool write_batch_await(struct write_batch *batch, struct raftfs *fs)
 enum rfs_err write_batch_end(struct write_batch *batch, struct raftfs *fs)
 {
 	struct raftfs_pending *pending = batch->pending;
+	struct raftfs noting = session_noting(fs, &batch->answer);
 
 	batch->pending = NULL;
-	if (pending != NULL)
-		return raftfs_write_end(pending);
-	answer_take(NULL);
+	if (pending != NULL) {
+		const enum rfs_err err = change_write_end(&noting, pending);
+
+		if (fs->answer != NULL)
+			*fs->answer = batch->answer;
+		return err;
+	}
 	switch (succession_outcome(fs, &batch->changes->call)) {
 	case SAVED_CALL_DONE:
 		return RFS_ERR_OK;

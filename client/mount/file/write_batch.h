@@ -4,6 +4,7 @@
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_WRITE_BATCH_H
 #define RAFTFS_CLIENT_MOUNT_FILE_WRITE_BATCH_H
 
+#include "client/lib/answer.h"
 #include "client/lib/change.h"
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/core/rangeset.h"
@@ -63,6 +64,7 @@ struct write_batch {
 	uint8_t *appended;		   /* of several appends, end to end */
 	struct change_write write;
 	struct raftfs_pending *pending; /* NULL: this process has not sent it */
+	struct answer answer;		/* to its last attempt */
 
 	/* The rest belongs to write_queue.c. */
 	struct write_batch *prev, *next;

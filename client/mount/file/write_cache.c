@@ -5,8 +5,6 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#include "client/lib/answer.h"
-#include "client/lib/asker.h"
 #include "client/lib/convert.h"
 #include "client/lib/succession.h"
 #include "client/mount/base/condwait.h"
@@ -89,9 +87,9 @@ static void lose(struct write_cache *cache, enum rfs_err err)
 
 /* After an answer. If nobody else has changed the file since what the kernel
  * has seen, it has now seen this write as well. */
-static void note_own_change(struct write_cache *cache)
+static void note_own_change(struct write_cache *cache,
+			    const struct answer *answer)
 {
-	const struct answer *answer = answer_last();
 
 	if (answer->previous_version > 0 &&
 	    answer->previous_version <= cache->seen_index &&
@@ -106,11 +104,11 @@ static void end_command(void *ctx, struct write_batch *batch, enum rfs_err err)
 	if (err != RFS_ERR_OK)
 		lose(cache, err);
 	else
-		note_own_change(cache);
+		note_own_change(cache, &batch->answer);
 	if (err == RFS_ERR_OK && batch->result != NULL &&
-	    answer_last()->has_attr) {
+	    batch->answer.has_attr) {
 		batch->result->is_set = true;
-		convert_stat(&answer_last()->attr, &batch->result->attr);
+		convert_stat(&batch->answer.attr, &batch->result->attr);
 	}
 	cache->progress++;
 	ended_bytes += batch->saved_bytes;
@@ -195,11 +193,11 @@ static void seal_complete(struct write_cache *cache)
 /* --- appended records --- */
 
 /* Waits until the record that is open now has ended. */
-static void await_record(struct write_cache *cache)
+static void await_record(struct write_cache *cache, struct raftfs *fs)
 {
 	const uint64_t number = cache->record.number;
 
-	record_look(&cache->record, asker_thread());
+	record_look(&cache->record, fs->asker.thread);
 	while (cache->record.number == number && has_open_record(cache))
 		(void)condwait_until(&cache->queue.changed, &cache->queue.lock,
 				     cache->record.open_until_raw_ns);
@@ -359,33 +357,34 @@ static void merge(struct write_cache *cache, struct mountstate_change *change)
 /* --- writing --- */
 
 /* Returns TIMEDOUT, or the cause of a loss during the wait. */
-static enum rfs_err await(struct write_cache *cache, enum write_queue_goal goal)
+static enum rfs_err await(struct write_cache *cache, struct raftfs *fs,
+			  enum write_queue_goal goal)
 {
 	const uint64_t loss_count = cache->loss_count;
-	const enum rfs_err err = write_queue_await(&cache->queue, goal,
-						   session_limit_ns(cache->fs));
+	const enum rfs_err err = write_queue_await(&cache->queue, fs, goal,
+						   session_limit_ns(fs));
 
 	return err != RFS_ERR_OK || cache->loss_count == loss_count
 		       ? err
 		       : cache->loss_err;
 }
 
-static enum rfs_err drain(struct write_cache *cache)
+static enum rfs_err drain(struct write_cache *cache, struct raftfs *fs)
 {
-	await_record(cache);
+	await_record(cache, fs);
 	seal_complete(cache);
-	return await(cache, WRITE_QUEUE_ENDED);
+	return await(cache, fs, WRITE_QUEUE_ENDED);
 }
 
 /* Q7: a writer waits until all that is sealed has left. */
-static enum rfs_err keep_limits(struct write_cache *cache)
+static enum rfs_err keep_limits(struct write_cache *cache, struct raftfs *fs)
 {
 	const struct write_cache_totals totals = write_cache_totals();
 
 	if (totals.taken_bytes - totals.ended_bytes <= WRITE_CACHE_MOUNT_BYTES)
-		return await(cache, WRITE_QUEUE_SENT);
+		return await(cache, fs, WRITE_QUEUE_SENT);
 	seal_complete(cache);
-	return await(cache, WRITE_QUEUE_ENDED);
+	return await(cache, fs, WRITE_QUEUE_ENDED);
 }
 
 static enum rfs_err save(struct write_cache *cache, struct saved_write head,
@@ -431,7 +430,7 @@ static enum rfs_err save_write(struct write_cache *cache,
 }
 
 /* Nothing waits between two parts of a record, which would end meanwhile. */
-static enum rfs_err take(struct write_cache *cache,
+static enum rfs_err take(struct write_cache *cache, struct raftfs *fs,
 			 const struct write_cache_write *write, bool is_more)
 {
 	const struct record *record = &cache->record;
@@ -449,20 +448,20 @@ static enum rfs_err take(struct write_cache *cache,
 
 	if (write->append)
 		seal_for(cache, &head, write->bytes);
-	enum rfs_err err =
-		is_more || write->is_mapped ? RFS_ERR_OK : keep_limits(cache);
+	enum rfs_err err = is_more || write->is_mapped ? RFS_ERR_OK
+						       : keep_limits(cache, fs);
 
 	while (!write->append && has_open_record(cache))
-		await_record(cache);
+		await_record(cache, fs);
 	if (err == RFS_ERR_OK)
 		err = save_write(cache, head, write);
 	if (err == RFS_ERR_OK && !has_open_record(cache))
-		(void)keep_limits(cache); /* this write is taken */
+		(void)keep_limits(cache, fs); /* this write is taken */
 	return err;
 }
 
 /* The program hears the result, so a failure is nobody else's concern. */
-static enum rfs_err write_now(struct write_cache *cache,
+static enum rfs_err write_now(struct write_cache *cache, struct raftfs *fs,
 			      const struct write_cache_write *write)
 {
 	const struct change_write command = {
@@ -474,17 +473,19 @@ static enum rfs_err write_now(struct write_cache *cache,
 		.session = write->session,
 		.saved = write->request,
 	};
-	enum rfs_err err = drain(cache);
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
+	enum rfs_err err = drain(cache, fs);
 
 	if (err != RFS_ERR_OK)
 		return err;
 	taken_bytes += write->bytes;
 	unlock(cache);
-	err = change_write_run(cache->fs, &command);
+	err = change_write_run(&noting, &command);
 	lock(cache);
 	ended_bytes += write->bytes;
 	if (err == RFS_ERR_OK)
-		note_own_change(cache);
+		note_own_change(cache, &answer);
 	return err;
 }
 
@@ -492,7 +493,7 @@ static enum rfs_err write_now(struct write_cache *cache,
  * does not fit is sent after them, and the program gets a short count. A
  * time-out must not fail a part that stays: the program would append it again.
  */
-static enum rfs_err write_through(struct write_cache *cache,
+static enum rfs_err write_through(struct write_cache *cache, struct raftfs *fs,
 				  const struct write_cache_write *write,
 				  bool is_more)
 {
@@ -504,17 +505,17 @@ static enum rfs_err write_through(struct write_cache *cache,
 	if (!waits && is_more)
 		end_record(cache);
 	if (!waits && !write->is_mapped)
-		return write_now(cache, write);
-	enum rfs_err err = take(cache, write, is_more);
+		return write_now(cache, fs, write);
+	enum rfs_err err = take(cache, fs, write, is_more);
 
 	if (err != RFS_ERR_OK || has_open_record(cache))
 		return err;
 	end_record(cache);
-	err = drain(cache);
+	err = drain(cache, fs);
 	return err == RFS_ERR_TIMEDOUT ? RFS_ERR_OK : err;
 }
 
-enum rfs_err write_cache_write(struct write_cache *cache,
+enum rfs_err write_cache_write(struct write_cache *cache, struct raftfs *fs,
 			       const struct write_cache_write *write)
 {
 	if (write->offset > RAFTFS_FILE_BYTES_MAX ||
@@ -525,9 +526,9 @@ enum rfs_err write_cache_write(struct write_cache *cache,
 
 	if (write->append && !is_more)
 		end_record(cache);
-	const enum rfs_err err = write->through
-					 ? write_through(cache, write, is_more)
-					 : take(cache, write, is_more);
+	const enum rfs_err err =
+		write->through ? write_through(cache, fs, write, is_more)
+			       : take(cache, fs, write, is_more);
 
 	unlock(cache);
 	return err;
@@ -563,30 +564,31 @@ int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns)
 	return due_ns;
 }
 
-bool write_cache_push(struct write_cache *cache)
+bool write_cache_push(struct write_cache *cache, struct raftfs *fs)
 {
 	lock(cache);
 	seal_complete(cache);
-	const bool has_reached = write_queue_send(&cache->queue);
+	const bool has_reached = write_queue_send(&cache->queue, fs);
 
 	unlock(cache);
 	return has_reached;
 }
 
-enum rfs_err write_cache_settle(struct write_cache *cache, int64_t limit_ns)
+enum rfs_err write_cache_settle(struct write_cache *cache, struct raftfs *fs,
+				int64_t limit_ns)
 {
 	lock(cache);
-	const enum rfs_err err =
-		write_queue_await(&cache->queue, WRITE_QUEUE_ENDED, limit_ns);
+	const enum rfs_err err = write_queue_await(&cache->queue, fs,
+						   WRITE_QUEUE_ENDED, limit_ns);
 
 	unlock(cache);
 	return err;
 }
 
-enum rfs_err write_cache_drain(struct write_cache *cache)
+enum rfs_err write_cache_drain(struct write_cache *cache, struct raftfs *fs)
 {
 	lock(cache);
-	const enum rfs_err err = drain(cache);
+	const enum rfs_err err = drain(cache, fs);
 
 	unlock(cache);
 	return err;
@@ -596,7 +598,7 @@ void write_cache_abandon(struct write_cache *cache)
 {
 	lock(cache);
 	seal_all(cache);
-	write_queue_abandon(&cache->queue);
+	write_queue_abandon(&cache->queue, cache->fs);
 	unlock(cache);
 }
 
@@ -642,7 +644,7 @@ void write_cache_fence_overtaken(struct write_cache *cache, uint64_t version,
 /* --- attributes --- */
 
 /* If the two cannot be committed together, the data goes alone. */
-static enum rfs_err commit_with(struct write_cache *cache,
+static enum rfs_err commit_with(struct write_cache *cache, struct raftfs *fs,
 				const struct change_set *set,
 				struct write_batch_result *result)
 {
@@ -651,7 +653,7 @@ static enum rfs_err commit_with(struct write_cache *cache,
 
 	batch->write.set = *set;
 	batch->result = result;
-	const enum rfs_err err = drain(cache);
+	const enum rfs_err err = drain(cache, fs);
 
 	DL_FOREACH (cache->queue.batches, batch)
 		if (batch->result == result)
@@ -659,19 +661,19 @@ static enum rfs_err commit_with(struct write_cache *cache,
 	return err;
 }
 
-enum rfs_err write_cache_set(struct write_cache *cache,
+enum rfs_err write_cache_set(struct write_cache *cache, struct raftfs *fs,
 			     const struct change_set *set,
 			     struct raftfs_attr *attr, bool *done)
 {
 	struct write_batch_result result = {.is_set = false};
 
 	lock(cache);
-	enum rfs_err err = await(cache, WRITE_QUEUE_ENDED);
+	enum rfs_err err = await(cache, fs, WRITE_QUEUE_ENDED);
 
 	if (err == RFS_ERR_OK && cache->dirty.count == 1 &&
 	    !cache->queue.sends_stamps && cache->late.set == 0 &&
 	    cache->queue.batches == NULL)
-		err = commit_with(cache, set, &result);
+		err = commit_with(cache, fs, set, &result);
 	unlock(cache);
 	*done = result.is_set;
 	if (result.is_set)
@@ -724,12 +726,12 @@ bool write_cache_set_late(struct write_cache *cache,
 
 /* --- showing (overlay.h) --- */
 
-void write_cache_send_stamps(struct write_cache *cache)
+void write_cache_send_stamps(struct write_cache *cache, struct raftfs *fs)
 {
 	lock(cache);
 	cache->queue.sends_stamps = true;
-	await_record(cache);
-	(void)await(cache, WRITE_QUEUE_ENDED);
+	await_record(cache, fs);
+	(void)await(cache, fs, WRITE_QUEUE_ENDED);
 	unlock(cache);
 }
 
@@ -752,7 +754,8 @@ static bool add_to_view(struct write_cache_view *view,
 
 /* Newer data is laid over older. Nobody knows whether the cluster's size has an
  * append that is in flight. */
-bool write_cache_view(struct write_cache *cache, struct write_cache_view *view)
+bool write_cache_view(struct write_cache *cache, struct raftfs *fs,
+		      struct write_cache_view *view)
 {
 	const struct write_batch *batch;
 
@@ -761,7 +764,7 @@ bool write_cache_view(struct write_cache *cache, struct write_cache_view *view)
 		     cache->appended_bytes <=
 			     (view->bytes == 0 ? RAFTFS_WINDOW_BYTES : 0);
 
-	record_look(&cache->record, asker_thread());
+	record_look(&cache->record, fs->asker.thread);
 	DL_FOREACH (cache->queue.batches, batch)
 		shows = shows && !batch->write.append &&
 			batch->write.set.set == 0 &&

@@ -99,7 +99,7 @@ bool write_cache_resume(struct write_cache *cache);
 /* The caller has seen saved_changes_have_room(). After an error the write is
  * not taken. FBIG: it ends beyond the largest file. */
 RFS_MUST_USE enum rfs_err
-write_cache_write(struct write_cache *cache,
+write_cache_write(struct write_cache *cache, struct raftfs *fs,
 		  const struct write_cache_write *write);
 
 /* It is an append, and the kernel may have more of the same write(2). */
@@ -132,14 +132,16 @@ int64_t write_cache_since(struct write_cache *cache);
 int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns);
 
 /* Seals the data that waits, except an open record; then write_queue_send(). */
-bool write_cache_push(struct write_cache *cache);
+bool write_cache_push(struct write_cache *cache, struct raftfs *fs);
 
 /* Waits for all that is sealed, as write_queue_await(). */
-enum rfs_err write_cache_settle(struct write_cache *cache, int64_t limit_ns);
+enum rfs_err write_cache_settle(struct write_cache *cache, struct raftfs *fs,
+				int64_t limit_ns);
 
 /* Waits until everything written before the call is committed or lost. Returns
  * TIMEDOUT, or the cause of a loss during the call. */
-RFS_MUST_USE enum rfs_err write_cache_drain(struct write_cache *cache);
+RFS_MUST_USE enum rfs_err write_cache_drain(struct write_cache *cache,
+					    struct raftfs *fs);
 
 /* The mount ends: all data that waits is lost. */
 void write_cache_abandon(struct write_cache *cache);
@@ -155,6 +157,7 @@ void write_cache_fence_overtaken(struct write_cache *cache, uint64_t version,
  * one step. *done false: they still have to be set, after write_cache_drain().
  */
 RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
+					  struct raftfs *fs,
 					  const struct change_set *set,
 					  struct raftfs_attr *attr, bool *done);
 
@@ -169,7 +172,7 @@ bool write_cache_set_late(struct write_cache *cache,
 
 /* Commands carry the stamp of their latest write from now on. Waits for those
  * in flight. No view is given before this call. */
-void write_cache_send_stamps(struct write_cache *cache);
+void write_cache_send_stamps(struct write_cache *cache, struct raftfs *fs);
 
 /* The data that the cluster may lack (overlay.h). */
 struct write_cache_view {
@@ -186,7 +189,7 @@ struct write_cache_view {
 
 /* False: the data must be committed first. Only the size of appends can be
  * shown, so a view of bytes fails for them. */
-RFS_MUST_USE bool write_cache_view(struct write_cache *cache,
+RFS_MUST_USE bool write_cache_view(struct write_cache *cache, struct raftfs *fs,
 				   struct write_cache_view *view);
 void write_cache_view_fini(struct write_cache_view *view);
 uint64_t write_cache_progress(struct write_cache *cache);

@@ -176,7 +176,8 @@ static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
 	return err == RFS_ERR_UNKNOWN ? RFS_ERR_TIMEDOUT : err;
 }
 
-static bool send_batch(struct write_queue *queue, struct write_batch *batch)
+static bool send_batch(struct write_queue *queue, struct raftfs *fs,
+		       struct write_batch *batch)
 {
 	const bool has_stamp = queue->sends_stamps &&
 			       batch->write.set.set == 0 &&
@@ -185,7 +186,7 @@ static bool send_batch(struct write_queue *queue, struct write_batch *batch)
 	set_state(queue, batch, WRITE_BATCH_SENDING);
 	batch->write.stamp_ns = has_stamp ? batch->stamp_ns : 0;
 	pthread_mutex_unlock(&queue->lock);
-	const enum rfs_err err = hand_over(queue->fs, batch);
+	const enum rfs_err err = hand_over(fs, batch);
 
 	pthread_mutex_lock(&queue->lock);
 	if (err == RFS_ERR_OK)
@@ -195,17 +196,17 @@ static bool send_batch(struct write_queue *queue, struct write_batch *batch)
 	return err == RFS_ERR_OK;
 }
 
-static void fetch_answer(struct write_queue *queue, struct write_batch *batch,
-			 bool waits)
+static void fetch_answer(struct write_queue *queue, struct raftfs *fs,
+			 struct write_batch *batch, bool waits)
 {
 	enum rfs_err err = RFS_ERR_OK;
 
 	set_state(queue, batch, WRITE_BATCH_FETCHING);
 	pthread_mutex_unlock(&queue->lock);
-	const bool ends = !waits || write_batch_await(batch, queue->fs);
+	const bool ends = !waits || write_batch_await(batch, fs);
 
 	if (ends)
-		err = write_batch_end(batch, queue->fs);
+		err = write_batch_end(batch, fs);
 	pthread_mutex_lock(&queue->lock);
 	if (ends)
 		end_attempt(queue, batch, err);
@@ -213,15 +214,15 @@ static void fetch_answer(struct write_queue *queue, struct write_batch *batch,
 		set_state(queue, batch, WRITE_BATCH_SENT);
 }
 
-static void step(struct write_queue *queue, uint64_t last)
+static void step(struct write_queue *queue, struct raftfs *fs, uint64_t last)
 {
 	struct write_batch *next = next_to_send(queue);
 	struct write_batch *sent = first_in(queue, TO(SENT));
 
 	if (next != NULL && next->number <= last)
-		(void)send_batch(queue, next);
+		(void)send_batch(queue, fs, next);
 	else if (sent != NULL && sent->number <= last)
-		fetch_answer(queue, sent, true);
+		fetch_answer(queue, fs, sent, true);
 	else
 		(void)condwait_until(&queue->changed, &queue->lock,
 				     clock_raw_ns() + RETRY_NS);
@@ -229,12 +230,12 @@ static void step(struct write_queue *queue, uint64_t last)
 
 /* --- waiting --- */
 
-bool write_queue_send(struct write_queue *queue)
+bool write_queue_send(struct write_queue *queue, struct raftfs *fs)
 {
 	struct write_batch *next;
 
 	while ((next = next_to_send(queue)) != NULL)
-		if (!send_batch(queue, next))
+		if (!send_batch(queue, fs, next))
 			return false;
 	return true;
 }
@@ -255,8 +256,8 @@ static int64_t waiting_clock_ns(const struct write_queue *queue)
 	return clock_raw_ns() - session_slowed_ns(queue->fs);
 }
 
-static bool gives_up(struct write_queue *queue, int64_t since_ns,
-		     int64_t limit_ns)
+static bool gives_up(struct write_queue *queue, struct raftfs *fs,
+		     int64_t since_ns, int64_t limit_ns)
 {
 	const int64_t waited_ns = waiting_clock_ns(queue) - since_ns;
 
@@ -265,13 +266,13 @@ static bool gives_up(struct write_queue *queue, int64_t since_ns,
 	if (waited_ns < CHANNEL_ASK_NS)
 		return false;
 	pthread_mutex_unlock(&queue->lock);
-	const bool is_unwanted = hard_gives_up(NULL);
+	const bool is_unwanted = hard_gives_up(&fs->asker, NULL);
 
 	pthread_mutex_lock(&queue->lock);
 	return is_unwanted;
 }
 
-enum rfs_err write_queue_await(struct write_queue *queue,
+enum rfs_err write_queue_await(struct write_queue *queue, struct raftfs *fs,
 			       enum write_queue_goal goal, int64_t limit_ns)
 {
 	const uint64_t last = queue->number;
@@ -282,17 +283,17 @@ enum rfs_err write_queue_await(struct write_queue *queue,
 		if (ended_count != queue->ended_count) {
 			ended_count = queue->ended_count;
 			since_ns = waiting_clock_ns(queue);
-		} else if (gives_up(queue, since_ns, limit_ns)) {
+		} else if (gives_up(queue, fs, since_ns, limit_ns)) {
 			session_set_reason(
 				"written data still waits for the cluster");
 			return RFS_ERR_TIMEDOUT;
 		}
-		step(queue, last);
+		step(queue, fs, last);
 	}
 	return RFS_ERR_OK;
 }
 
-void write_queue_abandon(struct write_queue *queue)
+void write_queue_abandon(struct write_queue *queue, struct raftfs *fs)
 {
 	struct write_batch *batch;
 
@@ -300,7 +301,7 @@ void write_queue_abandon(struct write_queue *queue)
 		if (batch->state == WRITE_BATCH_WAITING)
 			end_batch(queue, batch, RFS_ERR_CLOSED);
 		else if (batch->state == WRITE_BATCH_SENT)
-			fetch_answer(queue, batch, false);
+			fetch_answer(queue, fs, batch, false);
 		else
 			pthread_cond_wait(&queue->changed, &queue->lock);
 	}

@@ -30,7 +30,7 @@
 #define WRITE_QUEUE_SHARE 8u
 
 /* A command is committed, or with an error lost. It has left the queue, and the
- * callee frees it. answer_last() is its answer. */
+ * callee frees it. */
 typedef void write_queue_ended(void *ctx, struct write_batch *batch,
 			       enum rfs_err err);
 
@@ -55,7 +55,7 @@ void write_queue_add(struct write_queue *queue, struct write_batch *batch,
 		     bool is_sent);
 
 /* Sends what needs no answer first. False: the cluster cannot be reached. */
-bool write_queue_send(struct write_queue *queue);
+bool write_queue_send(struct write_queue *queue, struct raftfs *fs);
 
 enum write_queue_goal {
 	WRITE_QUEUE_SENT,
@@ -65,10 +65,11 @@ enum write_queue_goal {
 /* Works until the present commands have reached the goal. TIMEDOUT: none has
  * ended for limit_ns, or the caller has given up (hard.h). */
 RFS_MUST_USE enum rfs_err write_queue_await(struct write_queue *queue,
+					    struct raftfs *fs,
 					    enum write_queue_goal goal,
 					    int64_t limit_ns);
 
 /* All commands without an answer are lost. */
-void write_queue_abandon(struct write_queue *queue);
+void write_queue_abandon(struct write_queue *queue, struct raftfs *fs);
 
 #endif

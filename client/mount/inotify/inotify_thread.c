@@ -135,12 +135,12 @@ enum rfs_err inotify_thread_open(struct inotify_thread *notify,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	channel_set_hosts(&notify->fs->channel,
-			  &mount_fs->channel.endpoints.known.hosts);
+	channel_set_hosts(&notify->fs->shared->channel,
+			  &mount_fs->shared->channel.endpoints.known.hosts);
 	subdir_share(mount_fs, notify->fs);
 	/* A remote mount watches for all its users, also if root is squashed.
 	 */
-	notify->fs->mounted = true;
+	notify->fs->shared->mounted = true;
 	/* A restart must not depend on the cluster, so the thread does it. */
 	if (mountstate->head.server_pid == 0)
 		err = open_watch(notify);

@@ -167,7 +167,8 @@ static void recall_known(struct leases *leases, struct suspects *suspects)
 	}
 }
 
-static enum rfs_err look_up(struct leases *leases, struct suspects *suspects)
+static enum rfs_err look_up(struct leases *leases, struct raftfs *fs,
+			    struct suspects *suspects)
 {
 	for (size_t i = 0; i < suspects->count; i++) {
 		struct suspect *suspect = &suspects->all[i];
@@ -176,10 +177,10 @@ static enum rfs_err look_up(struct leases *leases, struct suspects *suspects)
 
 		if (suspect->is_known)
 			continue;
-		if (!deleg_lookup(leases->deps.deleg, suspects->dir,
+		if (!deleg_lookup(leases->deps.deleg, fs, suspects->dir,
 				  suspect->name, &attr, &err))
-			err = cache_lookup(leases->deps.cache, suspects->dir,
-					   suspect->name, &attr);
+			err = cache_lookup(leases->deps.cache, fs,
+					   suspects->dir, suspect->name, &attr);
 		if (err != RFS_ERR_OK && err != RFS_ERR_NOENT)
 			return err;
 		learn(suspects, suspect, err == RFS_ERR_OK ? attr.ino : 0);
@@ -195,7 +196,7 @@ static int name_order(const void *a, const void *b)
 
 /* Learns only the names that are listed. One that is renamed meanwhile may be
  * missing, so the others still need a lookup. */
-static enum rfs_err list(struct leases *leases, struct suspects *suspects)
+static enum rfs_err list(struct raftfs *fs, struct suspects *suspects)
 {
 	struct raftfs_page page = {.end = false};
 	uint64_t cookie = 0;
@@ -203,8 +204,8 @@ static enum rfs_err list(struct leases *leases, struct suspects *suspects)
 	qsort(suspects->all, suspects->count, sizeof(*suspects->all),
 	      name_order);
 	for (bool end = false; !end; raftfs_page_free(&page)) {
-		const enum rfs_err err = raftfs_readdir(
-			leases->deps.fs, suspects->dir, cookie, false, &page);
+		const enum rfs_err err =
+			raftfs_readdir(fs, suspects->dir, cookie, false, &page);
 
 		if (err != RFS_ERR_OK)
 			return err;
@@ -224,8 +225,8 @@ static enum rfs_err list(struct leases *leases, struct suspects *suspects)
 	return RFS_ERR_OK;
 }
 
-static bool compare(struct leases *leases, struct suspects *suspects,
-		    uint64_t name_count)
+static bool compare(struct leases *leases, struct raftfs *fs,
+		    struct suspects *suspects, uint64_t name_count)
 {
 	const bool is_delegated = deleg_has(leases->deps.deleg, suspects->dir);
 
@@ -233,8 +234,8 @@ static bool compare(struct leases *leases, struct suspects *suspects,
 		recall_known(leases, suspects);
 	if (!is_delegated &&
 	    suspects->unknown_count > 1 + name_count / LOOKUP_COST)
-		(void)list(leases, suspects);
-	return look_up(leases, suspects) == RFS_ERR_OK;
+		(void)list(fs, suspects);
+	return look_up(leases, fs, suspects) == RFS_ERR_OK;
 }
 
 static void drop_changed(struct leases *leases, const struct suspects *suspects)
@@ -255,12 +256,12 @@ static void drop_changed(struct leases *leases, const struct suspects *suspects)
 
 /* Without the lock. Blocks for the cluster, and for the directory's lock.
  * False: the names could not be compared. */
-static bool check_names(struct leases *leases, const struct gate_round *round)
+static bool check_names(struct leases *leases, struct raftfs *fs,
+			const struct gate_round *round)
 {
 	struct lent_dir *dir = round->dir;
 	struct suspects suspects = {.dir = dir->ino};
 
-	session_limit(LEASES_LAPSE_NS);
 	leases_lock(leases);
 	const uint64_t numbers = leases->names.numbers;
 	const bool is_shut = dir->shut_until_raw_ns != 0;
@@ -270,7 +271,7 @@ static bool check_names(struct leases *leases, const struct gate_round *round)
 	if (is_shut)
 		fuse_compat_drop_name(leases->deps.session, dir->ino, NO_NAME);
 	if (round->compares && done) {
-		done = compare(leases, &suspects, round->name_count);
+		done = compare(leases, fs, &suspects, round->name_count);
 		drop_changed(leases, &suspects);
 	}
 	free(suspects.all);
@@ -288,7 +289,8 @@ static void run_round(void *ctx, struct pool_task *task)
 {
 	struct leases *leases = ctx;
 	struct gate_round *running = (struct gate_round *)task;
-	const bool done = check_names(leases, running);
+	struct raftfs brief = session_within(leases->deps.fs, LEASES_LAPSE_NS);
+	const bool done = check_names(leases, &brief, running);
 	struct gate_waiter *waiter;
 
 	leases_lock(leases);

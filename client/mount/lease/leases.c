@@ -9,6 +9,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/condwait.h"
 #include "client/mount/base/fuse_compat.h"
+#include "client/mount/base/requests.h"
 #include "client/mount/lease/deadline.h"
 #include "common/os/keyhash.h"
 #include "common/os/log.h"
@@ -52,10 +53,12 @@ static ssize_t write_drop(void *ctx, int fd, struct iovec *parts, int count)
 static void drop_attributes(struct leases *leases, uint64_t ino,
 			    int64_t until_ns, bool retries)
 {
+	const struct requests_writer writer = {write_drop, &until_ns};
+
 	while (clock_boot_ns() < until_ns &&
 	       inodes_has(leases->deps.inodes, ino) &&
 	       fuse_compat_drop_attributes(leases->deps.session, ino,
-					   write_drop, &until_ns) == ENOENT &&
+					   &writer) == ENOENT &&
 	       retries)
 		usleep(FORGET_US);
 }
@@ -167,14 +170,15 @@ struct leases_counts leases_count(struct leases *leases)
 
 /* A drop voids a reply to GETATTR that is under way. That is harmless only if
  * the kernel has these attributes already, or if no read(2) waits for them. */
-static bool may_drop_pages(struct leases *leases, uint64_t ino)
+static bool may_drop_pages(struct leases *leases, struct raftfs *fs,
+			   uint64_t ino)
 {
 	struct raftfs_attr attr;
 	struct inodes_entry *entry;
 
 	if (!files_is_open(leases->deps.files, ino) ||
-	    session_is_behind(leases->deps.fs, ino) ||
-	    cache_getattr(leases->deps.cache, ino, &attr) != RFS_ERR_OK ||
+	    cache_is_behind(leases->deps.cache, ino) ||
+	    cache_getattr(leases->deps.cache, fs, ino, &attr) != RFS_ERR_OK ||
 	    (entry = inodes_lock_file(leases->deps.inodes, ino)) == NULL)
 		return false;
 	const bool may = entry->seen.is_mapped ||
@@ -185,12 +189,12 @@ static bool may_drop_pages(struct leases *leases, uint64_t ino)
 }
 
 /* Under the lock, which is given up meanwhile. */
-static void drop_pages(struct leases *leases, uint64_t ino)
+static void drop_pages(struct leases *leases, struct raftfs *fs, uint64_t ino)
 {
 	struct files *files = leases->deps.files;
 
 	leases_unlock(leases);
-	const bool drops = may_drop_pages(leases, ino);
+	const bool drops = may_drop_pages(leases, fs, ino);
 
 	leases_lock(leases);
 	leases->is_refilled = drops;
@@ -226,7 +230,7 @@ static void note_mapped(struct leases *leases, uint64_t ino)
 	inodes_unlock(leases->deps.inodes, entry);
 }
 
-void leases_await(struct leases *leases, uint64_t ino)
+void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino)
 {
 	const int64_t began_ns = clock_raw_ns();
 	struct raftfs_attr attr;
@@ -237,7 +241,8 @@ void leases_await(struct leases *leases, uint64_t ino)
 	while (!may_fill(leases, ino, clock_raw_ns() - began_ns)) {
 		leases_unlock(leases);
 		note_mapped(leases, ino);
-		if (cache_getattr(leases->deps.cache, ino, &attr) != RFS_ERR_OK)
+		if (cache_getattr(leases->deps.cache, fs, ino, &attr) !=
+		    RFS_ERR_OK)
 			return;
 		leases_lock(leases);
 		lessee_hurry(leases->lessee,
@@ -266,17 +271,17 @@ static void write_runs(struct leases *leases, struct writer *w)
 		const struct hold_run *run = &step->runs[i];
 
 		writer_u64le(w, run->first);
-		writer_u64le(w, by_ticket
-					? tickets_get(&fs->tickets, run->first)
-					: run->last);
+		writer_u64le(w, by_ticket ? tickets_get(&fs->shared->tickets,
+							run->first)
+					  : run->last);
 	}
 }
 
 /* The caller frees call->request.data. */
-static enum rfs_err send_step(struct leases *leases, struct call *call)
+static enum rfs_err send_step(struct leases *leases, struct raftfs *fs,
+			      struct call *call)
 {
 	const struct lessee_step *step = leases->step;
-	struct raftfs *fs = leases->deps.fs;
 	ProtobufCBinaryData *data = &call->request.data;
 	struct writer w;
 
@@ -327,7 +332,7 @@ static void warn_if_refused(struct leases *leases, enum rfs_err err)
 }
 
 /* Under the lock, which is given up meanwhile. */
-static void carry_out(struct leases *leases)
+static void carry_out(struct leases *leases, struct raftfs *fs)
 {
 	const struct lessee_step *step = leases->step;
 	struct call call;
@@ -338,9 +343,9 @@ static void carry_out(struct leases *leases)
 	     i++)
 		leases_take_back(leases, step->runs[i]);
 	if (step->recalled_ino != 0)
-		drop_pages(leases, step->recalled_ino);
+		drop_pages(leases, fs, step->recalled_ino);
 	leases_unlock(leases);
-	const enum rfs_err err = send_step(leases, &call);
+	const enum rfs_err err = send_step(leases, fs, &call);
 	const struct lessee_answer answer = answer_of(&call, err);
 
 	leases_lock(leases);
@@ -351,7 +356,7 @@ static void carry_out(struct leases *leases)
 }
 
 /* False: nothing is due. */
-static bool take_step(struct leases *leases)
+static bool take_step(struct leases *leases, struct raftfs *fs)
 {
 	uint64_t *inos = NULL;
 	struct lessee_open open = {.count = 0};
@@ -364,7 +369,7 @@ static bool take_step(struct leases *leases)
 	lessee_next(leases->lessee, clock_boot_ns(), open, leases->step);
 	free(inos);
 	if (leases->step->kind != LESSEE_WAIT)
-		carry_out(leases);
+		carry_out(leases, fs);
 	if (leases->step->kind == LESSEE_ASK)
 		recall_listener_wake(&leases->listener);
 	pthread_cond_broadcast(&leases->stepped);
@@ -374,11 +379,11 @@ static bool take_step(struct leases *leases)
 static int64_t turn(void *ctx)
 {
 	struct leases *leases = ctx;
+	struct raftfs brief = session_within(leases->deps.fs, CALL_LIMIT_NS);
 
-	session_limit(CALL_LIMIT_NS);
 	leases_lock(leases);
 	leases->is_stepping = true;
-	while (take_step(leases))
+	while (take_step(leases, &brief))
 		continue;
 	leases->is_stepping = false;
 	const int64_t due_ns = leases->due_ns =
@@ -463,20 +468,19 @@ void leases_fini(struct leases *leases)
 {
 	if (!leases->is_enabled)
 		return;
+	struct raftfs brief = session_within(leases->deps.fs, LAST_LIMIT_NS);
+
 	worker_thread_stop(&leases->thread);
-	session_limit(LAST_LIMIT_NS);
 	leases_lock(leases);
 	leases->is_stepping = true;
 	lessee_reset(leases->lessee);
 	lessee_next(leases->lessee, INT64_MAX, (struct lessee_open){.count = 0},
 		    leases->step);
 	if (leases->lessee->may_have)
-		carry_out(leases);
+		carry_out(leases, &brief);
 	leases_unlock(leases);
-	session_limit(0);
 	recall_listener_stop(&leases->listener);
 	leases->is_enabled = false;
-	leases->deps.fs->before_change = leases->deps.fs->after_change = NULL;
 	lent_names_fini(&leases->names);
 	lessee_free(leases->lessee);
 	free(leases->step);

@@ -85,7 +85,7 @@ void leases_reset(struct leases *leases);
 
 /* Before a READ for a mapping: wait a moment until the file is leased, so that
  * the pages are dropped before it changes. */
-void leases_await(struct leases *leases, uint64_t ino);
+void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino);
 
 struct leases_counts {
 	size_t blocks; /* that have a leased inode */

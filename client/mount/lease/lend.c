@@ -4,9 +4,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-#include "client/lib/asker.h"
 #include "client/lib/session.h"
-#include "client/mount/base/fuse_compat.h"
 #include "common/pastino.h"
 #include "common/treehash.h"
 
@@ -14,9 +12,10 @@
 #define MADE_NS	     (4 * NS_PER_MS)
 
 void lend_begin(struct lend *lend, struct leases *leases,
-		enum deadline_kind kind)
+		const struct request_info *request, enum deadline_kind kind)
 {
-	*lend = (struct lend){.leases = leases, .kind = kind};
+	*lend = (struct lend){
+		.leases = leases, .request = *request, .kind = kind};
 	if (!leases->is_enabled)
 		return;
 	leases_lock(leases);
@@ -37,7 +36,9 @@ static double promise(struct lend *lend, int64_t timeout_ns,
 {
 	if (timeout_ns > 0 && lend->deadline_ns == 0) {
 		lend->deadline_ns = now.lease_ns + LESSEE_REPLY_NS;
-		fuse_compat_reply_through(write_by_deadline, lend);
+		requests_reply_through(
+			lend->request.id,
+			&(struct requests_writer){write_by_deadline, lend});
 	}
 	return (double)timeout_ns / (double)NS_PER_SEC;
 }
@@ -60,7 +61,7 @@ static int64_t lend_attributes(const struct lend *lend,
 		.ino = attr->ino,
 		.version = attr->version,
 		.is_getattr = lend->kind == DEADLINE_ATTR,
-		.caller = asker_thread(),
+		.caller = lend->request.thread,
 		.now_ns = now.lease_ns,
 	};
 	struct inodes_entry *entry =
@@ -237,8 +238,9 @@ bool lend_proves(void *ctx, const struct cache_rest *rests, size_t count)
 {
 	struct leases *leases = ctx;
 	const uint64_t subject = rests[count - 1].ino;
-	bool proven = subject == RAFTFS_ROOT_INO ||
-		      tickets_get(&leases->deps.fs->tickets, subject) != 0;
+	bool proven =
+		subject == RAFTFS_ROOT_INO ||
+		tickets_get(&leases->deps.fs->shared->tickets, subject) != 0;
 
 	leases_lock(leases);
 	const int64_t now_ns = clock_boot_ns();

@@ -1,24 +1,26 @@
 /* The timeouts of replies under a lease (rules K3, K7 to K9, LEASES.md).
  *
  * A request calls lend_begin() before its first read. If a later call lends
- * anything, the thread's next reply has a deadline (deadline.h).
+ * anything, its reply has a deadline (deadline.h).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LEASE_LEND_H
 #define RAFTFS_CLIENT_MOUNT_LEASE_LEND_H
 
+#include "client/mount/base/requests.h"
 #include "client/mount/lease/deadline.h"
 #include "client/mount/lease/leases.h"
 
 /* Of one request; it must live until the reply is written. */
 struct lend {
 	struct leases *leases;
+	struct request_info request;
 	enum deadline_kind kind;
 	uint64_t tick;
 	int64_t deadline_ns; /* 0: nothing is lent yet */
 };
 
 void lend_begin(struct lend *lend, struct leases *leases,
-		enum deadline_kind kind);
+		const struct request_info *request, enum deadline_kind kind);
 
 struct lend_timeouts {
 	double attr_s;

@@ -22,9 +22,8 @@ static uint64_t target_of(const DistributedFs__FileRequest *request)
 	return request->op == OP(COPY) ? 0 : request->target_ino;
 }
 
-static void before_command(void *ctx, const struct call *call)
+void own_before_command(struct leases *leases, const struct call *call)
 {
-	struct leases *leases = ctx;
 	const uint64_t inos[] = {call->request.ino, target_of(&call->request)};
 
 	if (!file_op_has(call->request.op, FILE_OP_CHANGES_INODE))
@@ -37,9 +36,8 @@ static void before_command(void *ctx, const struct call *call)
 	leases_unlock(leases);
 }
 
-static void after_command(void *ctx, const struct call *call)
+void own_after_command(struct leases *leases, const struct call *call)
 {
-	struct leases *leases = ctx;
 	const uint64_t inos[] = {call->request.ino, target_of(&call->request)};
 	const uint64_t index =
 		call->reply != NULL ? call->reply->raft_index : 0;
@@ -56,15 +54,6 @@ static void after_command(void *ctx, const struct call *call)
 	if (call->err == RFS_ERR_UNKNOWN)
 		lessee_reset(leases->lessee);
 	leases_unlock(leases);
-}
-
-void own_init(struct leases *leases)
-{
-	struct raftfs *fs = leases->deps.fs;
-
-	fs->change_ctx = leases;
-	fs->before_change = before_command;
-	fs->after_change = after_command;
 }
 
 /* --- requests --- */
@@ -94,8 +83,9 @@ static bool is_taken(const struct own *own, uint64_t ino)
 	return taken;
 }
 
-/* in_command: before_command() takes it back if the change leaves this mount.
- * Until then the kernel may keep the permissions, which saves a GETATTR. */
+/* in_command: own_before_command() takes it back if the change leaves this
+ * mount. Until then the kernel may keep the permissions, which saves a GETATTR.
+ */
 static void begin_inode(struct own *own, uint64_t ino, bool in_command)
 {
 	if (ino == 0)
@@ -118,8 +108,8 @@ static void follow_names(struct own *own)
 		lessee_reset(leases->lessee);
 }
 
-static enum rfs_err find_named(struct leases *leases, struct lent_place place,
-			       uint64_t *ino)
+static enum rfs_err find_named(struct leases *leases, struct raftfs *fs,
+			       struct lent_place place, uint64_t *ino)
 {
 	struct raftfs_attr attr;
 	enum rfs_err err;
@@ -127,10 +117,10 @@ static enum rfs_err find_named(struct leases *leases, struct lent_place place,
 	if (!deleg_has(leases->deps.deleg, place.dir) &&
 	    cache_known_name(leases->deps.cache, place.dir, place.name, ino))
 		return RFS_ERR_OK;
-	if (!deleg_lookup(leases->deps.deleg, place.dir, place.name, &attr,
+	if (!deleg_lookup(leases->deps.deleg, fs, place.dir, place.name, &attr,
 			  &err))
-		err = cache_lookup(leases->deps.cache, place.dir, place.name,
-				   &attr);
+		err = cache_lookup(leases->deps.cache, fs, place.dir,
+				   place.name, &attr);
 	*ino = err == RFS_ERR_OK ? attr.ino : 0;
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 }
@@ -173,8 +163,9 @@ static void describe(struct own *own, const struct command *command)
 	}
 }
 
-enum rfs_err own_begin(struct own *own, struct leases *leases,
-		       const struct command *command, pid_t thread)
+enum rfs_err own_begin(struct own *own, struct raftfs *fs,
+		       struct leases *leases, const struct command *command,
+		       const struct request_info *request)
 {
 	uint64_t named[2] = {0, 0};
 	enum rfs_err err = RFS_ERR_OK;
@@ -184,8 +175,10 @@ enum rfs_err own_begin(struct own *own, struct leases *leases,
 		return RFS_ERR_OK;
 	*own = (struct own){
 		.leases = leases,
-		.thread = thread,
-		.lend = {.leases = leases, .kind = DEADLINE_ENTRY},
+		.thread = request->thread,
+		.lend = {.leases = leases,
+			 .request = *request,
+			 .kind = DEADLINE_ENTRY},
 	};
 	describe(own, command);
 	const size_t places = place_count(own);
@@ -196,7 +189,7 @@ enum rfs_err own_begin(struct own *own, struct leases *leases,
 		leases_unlock(leases);
 	}
 	for (size_t i = 0; i < places && own->unnames && err == RFS_ERR_OK; i++)
-		err = find_named(leases, own->places[i], &named[i]);
+		err = find_named(leases, fs, own->places[i], &named[i]);
 	leases_lock(leases);
 	own->tick = leases->lessee->tick;
 	begin_inode(own, own->ino, true);

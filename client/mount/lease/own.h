@@ -9,7 +9,8 @@
 
 /* Follow the commands that libraftfs sends. Writes and batches also leave the
  * mount in the background, long after the reply to their FUSE request. */
-void own_init(struct leases *leases);
+void own_before_command(struct leases *leases, const struct call *call);
+void own_after_command(struct leases *leases, const struct call *call);
 
 #define OWN_HASHES_MAX 6u
 
@@ -38,9 +39,10 @@ struct own {
 
 /* Stops the lending of what the command changes. An error: the names could not
  * be looked up, and the request must fail. */
-RFS_MUST_USE enum rfs_err own_begin(struct own *own, struct leases *leases,
+RFS_MUST_USE enum rfs_err own_begin(struct own *own, struct raftfs *fs,
+				    struct leases *leases,
 				    const struct command *command,
-				    pid_t thread);
+				    const struct request_info *request);
 
 /* Ends the change, before its reply. If it has made an inode, that has *attr,
  * and *entry gets the timeouts that the lease allows. */

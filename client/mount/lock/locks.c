@@ -40,7 +40,7 @@ struct request {
 	struct locks *locks;
 	struct locks_entry *entry;
 	fuse_req_t req; /* NULL: of a close */
-	struct fuse_ctx asker;
+	struct asker asker;
 	uint64_t handle;
 	bool *served; /* of a close that still waits; under locks->lock */
 };
@@ -405,12 +405,13 @@ static void run_call(struct locks *locks, struct lockfile *file,
 		     struct request *request)
 {
 	const bool has_caller = request != NULL && request->req != NULL;
+	struct raftfs fs = *locks->fs;
 
-	hard_mark_own_calls(has_caller);
-	locks_run(locks->fs, &file->call);
-	hard_mark_own_calls(false);
+	if (has_caller)
+		fs.asker = request->asker;
+	locks_run(&fs, &file->call);
 	if (has_caller && lockcall_is_outage(file->call.err) &&
-	    hard_gives_up(NULL))
+	    hard_gives_up(&fs.asker, NULL))
 		request->base.timeout_ns = 0;
 }
 
@@ -420,9 +421,6 @@ static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 	struct lockfile *file = &entry->file;
 	struct request *request = (struct request *)file->request;
 
-	if (request != NULL && request->req != NULL)
-		asker_set(request->asker.uid, request->asker.gid,
-			  request->asker.pid);
 	if (lockfile_call_changes(file)) {
 		pthread_mutex_lock(&locks->lock);
 		save(entry);
@@ -541,7 +539,7 @@ static struct request *new_request(struct locks *locks,
 	request->base.lock = asked->lock;
 	request->base.blocks = asked->blocks;
 	request->base.begun_raw_ns = clock_raw_ns();
-	request->base.timeout_ns = locks->fs->timeout_ns;
+	request->base.timeout_ns = locks->fs->shared->timeout_ns;
 	return request;
 }
 
@@ -582,11 +580,16 @@ static bool submit(struct request *request)
 void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
 	       uint64_t handle, const struct lockfile_request *asked)
 {
+	const struct fuse_ctx *caller = fuse_req_ctx(req);
 	struct request *request = new_request(locks, asked);
 	bool ended = true;
 
 	request->req = req;
-	request->asker = *fuse_req_ctx(req);
+	request->asker = (struct asker){.is_other = true,
+					.uid = caller->uid,
+					.gid = caller->gid,
+					.thread = caller->pid,
+					.owns_calls = true};
 	request->handle = handle;
 	if (asked->blocks)
 		fuse_req_interrupt_func(req, on_interrupt, request);
@@ -718,13 +721,13 @@ bool locks_have_ended(struct locks *locks, uint64_t ino)
 }
 
 /* After a pause, requests of programs come before locks_lose(). */
-bool locks_are_lost(struct locks *locks, uint64_t ino)
+bool locks_are_lost(struct locks *locks, struct raftfs *fs, uint64_t ino)
 {
 	const uint64_t session = locks_session(locks, ino);
 
-	if (session == 0 || session_confirm(locks->fs, session) == RFS_ERR_OK)
+	if (session == 0 || session_confirm(fs, session) == RFS_ERR_OK)
 		return false;
-	session_set_reason(session_in_use(locks->fs) != session
+	session_set_reason(session_in_use(fs) != session
 				   ? FENCES_REASON
 				   : "the cluster does not confirm the locks");
 	return true;

@@ -82,7 +82,7 @@ void locks_lose(struct locks *locks);
 uint64_t locks_session(struct locks *locks, uint64_t ino);
 
 /* Has a lock of this file been lost? Then its data must not be used. */
-bool locks_are_lost(struct locks *locks, uint64_t ino);
+bool locks_are_lost(struct locks *locks, struct raftfs *fs, uint64_t ino);
 
 /* The same, as far as the mount knows. It never waits for the cluster. */
 bool locks_have_ended(struct locks *locks, uint64_t ino);

@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <sys/statvfs.h>
 
-#include "client/lib/asker.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
@@ -26,14 +25,14 @@ _Static_assert(FUSE_SET_ATTR_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
 
 /* As write_cache_set_late(). A new mode would also change an ACL, so the file
  * must have no extended attributes. */
-static bool set_late(struct mount *mount, uint64_t ino,
+static bool set_late(struct mount *mount, struct raftfs *fs, uint64_t ino,
 		     const struct change_set *change, struct raftfs_attr *attr)
 {
 	size_t xattr_bytes;
 
 	return mount->attr_writeback && files_has_dirty(&mount->files, ino) &&
-	       cache_getattr(&mount->cache, ino, attr) == RFS_ERR_OK &&
-	       cache_listxattr(&mount->cache, ino, NULL, 0, &xattr_bytes) ==
+	       cache_getattr(&mount->cache, fs, ino, attr) == RFS_ERR_OK &&
+	       cache_listxattr(&mount->cache, fs, ino, NULL, 0, &xattr_bytes) ==
 		       RFS_ERR_OK &&
 	       xattr_bytes == 0 &&
 	       files_set_late(&mount->files, ino, change, attr);
@@ -72,6 +71,7 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 {
 	const uint64_t ino = dentries_ino(node_id);
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
 	struct lend lend;
 
@@ -79,20 +79,20 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 		return;
 	if (fi != NULL)
 		page_cache_expect_reply(&mount->pages, ino);
-	if (set_late(mount, ino, NULL, &attr)) {
+	if (set_late(mount, &fs, ino, NULL, &attr)) {
 		reply_getattr(req, &attr, 0, fi);
 		return;
 	}
-	if (mount_overlay(mount, ino, &attr)) {
+	if (mount_overlay(mount, &fs, ino, &attr)) {
 		note_reader(&attr, fi);
 		reply_getattr(req, &attr, 0, fi);
 		return;
 	}
-	enum rfs_err err = files_show(&mount->files, ino);
+	enum rfs_err err = files_show(&mount->files, &fs, ino);
 
-	lend_begin(&lend, &mount->leases, DEADLINE_ATTR);
+	lend_begin(&lend, &mount->leases, requests_current(), DEADLINE_ATTR);
 	if (err == RFS_ERR_OK)
-		err = mount_getattr(mount, ino, &attr);
+		err = mount_getattr(mount, &fs, ino, &attr);
 	if (refuse_stopped(req, fi))
 		return;
 	if (err != RFS_ERR_OK) {
@@ -134,7 +134,7 @@ void attr_drop(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
 
-	(void)fuse_compat_drop_attributes(mount->session, ino, NULL, NULL);
+	(void)fuse_compat_drop_attributes(mount->session, ino, NULL);
 }
 
 /* The kernel asks for "now" as a time and a bit that makes it now; the
@@ -154,13 +154,13 @@ static enum rfs_err prepare_setattr(struct change *change)
 {
 	const struct change_set set = changes_set_of(change);
 
-	change->is_done = set_late(change->mount, change->command.ino, &set,
-				   &change->attr);
+	change->is_done = set_late(change->mount, change->fs,
+				   change->command.ino, &set, &change->attr);
 	return RFS_ERR_OK;
 }
 
 /* Data written before this call must not arrive after it. */
-static enum rfs_err setattr_at_node(struct change *change)
+static enum rfs_err setattr_at_node(struct change *change, struct raftfs *fs)
 {
 	struct mount *mount = change->mount;
 	const uint64_t ino = change->command.ino;
@@ -169,13 +169,14 @@ static enum rfs_err setattr_at_node(struct change *change)
 	bool done = false;
 
 	if (!(set.set & RAFTFS_SET_SIZE))
-		err = files_set(&mount->files, ino, &set, &change->attr, &done);
+		err = files_set(&mount->files, fs, ino, &set, &change->attr,
+				&done);
 	if (done || err != RFS_ERR_OK)
 		return err;
-	err = files_drain(&mount->files, ino);
+	err = files_drain(&mount->files, fs, ino);
 	if (err != RFS_ERR_OK)
 		return err;
-	return change_setattr(mount->fs, ino, &set, &change->attr);
+	return change_setattr(fs, ino, &set, &change->attr);
 }
 
 static enum rfs_err finish_setattr(struct change *change, enum rfs_err err)
@@ -185,10 +186,10 @@ static enum rfs_err finish_setattr(struct change *change, enum rfs_err err)
 	if (err == RFS_ERR_ACCESS && !change->is_at_node &&
 	    changes_set_of(change).by_descriptor) {
 		deleg_send_away(&change->mount->deleg, change->command.ino);
-		err = setattr_at_node(change);
+		err = setattr_at_node(change, change->fs);
 	}
 	if (err == RFS_ERR_OK && !change->is_done) {
-		cache_changed(&change->mount->cache);
+		cache_changed(&change->mount->cache, &change->answer);
 		change->attr_timeout_s = change->mount->attr_timeout_s;
 	}
 	if (err == RFS_ERR_OK && (change->command.set_mask & RAFTFS_SET_SIZE) &&
@@ -235,18 +236,17 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 
 void attr_statfs(fuse_req_t req, fuse_ino_t ino)
 {
-	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	struct raftfs_space space;
 	uint64_t free_files;
 
 	/* From statfs(2), umount(8) would learn only the type "fuse" and miss
 	 * our helper. If the call fails, it reads the type from mountinfo. */
-	if (asker_is_umount()) {
+	if (asker_is_umount(&fs.asker)) {
 		fuse_reply_err(req, EOPNOTSUPP);
 		return;
 	}
-	enum rfs_err err =
-		raftfs_statfs_at(mount->fs, ino, &space, &free_files);
+	enum rfs_err err = raftfs_statfs_at(&fs, ino, &space, &free_files);
 
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "statfs", ino, err);

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "client/lib/answer.h"
 #include "client/lib/succession.h"
 #include "client/mount/base/requests.h"
 #include "client/mount/base/caller.h"
@@ -42,12 +41,11 @@ struct command changes_make_command(fuse_req_t req, enum command_op op,
 	};
 }
 
-enum rfs_err changes_make_at_node(struct change *change)
+enum rfs_err changes_make_at_node(struct change *change, struct raftfs *fs)
 {
 	const struct command *command = &change->command;
 	const bool is_unnamed = command->op == COMMAND_MAKE_UNNAMED;
 	const char *name = changes_string(command->name);
-	struct raftfs *fs = change->mount->fs;
 	const struct raftfs_new as = {
 		.who = change->who,
 		.mode = command->mode,
@@ -115,14 +113,12 @@ struct change_set changes_set_of(const struct change *change)
 static enum rfs_err at_node(struct change *change)
 {
 	const enum command_op op = change->command.op;
+	struct raftfs fs = session_noting(change->fs, &change->answer);
 
 	change->is_at_node = true;
 	if (op != COMMAND_COPY && op != COMMAND_MAKE_UNNAMED)
-		session_save_calls(change->saved);
-	const enum rfs_err err = change->kind->at_node(change);
-
-	session_save_calls(NULL);
-	return err;
+		fs.saved = change->saved;
+	return change->kind->at_node(change, &fs);
 }
 
 static struct deleg_origin origin_of(const struct change *change)
@@ -187,7 +183,8 @@ static enum rfs_err delegation_or_node(struct change *change)
 
 	switch (kind->route) {
 	case CHANGE_WRITE:
-		return deleg_write(deleg, command, origin_of(change), &err)
+		return deleg_write(deleg, change->fs, command,
+				   origin_of(change), &err)
 			       ? err
 			       : after_delegation(change);
 	case CHANGE_NODE_ONLY:
@@ -198,7 +195,7 @@ static enum rfs_err delegation_or_node(struct change *change)
 		break;
 	case CHANGE_NAMES:
 	case CHANGE_ATTRIBUTES:
-		if (deleg_change(deleg, command, origin_of(change),
+		if (deleg_change(deleg, change->fs, command, origin_of(change),
 				 &change->attr, &err))
 			return err;
 		break;
@@ -238,20 +235,20 @@ static enum rfs_err find_result(struct change *change, uint64_t ino)
 	if (reply == CHANGE_REPLY_EMPTY || reply == CHANGE_REPLY_BYTES)
 		return RFS_ERR_OK;
 	if (!has_entry(change->kind))
-		return mount_getattr(change->mount, command->ino,
+		return mount_getattr(change->mount, change->fs, command->ino,
 				     &change->attr);
-	if (dentries_find(change->mount, command->ino,
+	if (dentries_find(change->mount, change->fs, command->ino,
 			  changes_string(command->name),
 			  &change->attr) == RFS_ERR_OK &&
 	    change->attr.ino == ino)
 		return RFS_ERR_OK;
-	return mount_getattr(change->mount, ino, &change->attr);
+	return mount_getattr(change->mount, change->fs, ino, &change->attr);
 }
 
 /* P1: a request that is repeated after a crash may have had its effect. */
 static enum rfs_err recover(struct change *change, bool *was_done)
 {
-	struct raftfs *fs = change->mount->fs;
+	struct raftfs *fs = change->fs;
 
 	if (change->saved == NULL)
 		return RFS_ERR_OK;
@@ -267,7 +264,6 @@ static enum rfs_err recover(struct change *change, bool *was_done)
 	const enum rfs_err err =
 		find_result(change, checked_word_get(&change->saved->ino));
 
-	answer_take(NULL);
 	return err == RFS_ERR_OK ? err : RFS_ERR_UNKNOWN;
 }
 
@@ -283,10 +279,10 @@ static enum rfs_err find_fence(struct change *change)
 		return RFS_ERR_OK;
 	const bool may_wait = !change->fi->writepage;
 
-	if (may_wait && locks_are_lost(&mount->locks, open->ino))
+	if (may_wait && locks_are_lost(&mount->locks, change->fs, open->ino))
 		return RFS_ERR_IO;
 	const enum rfs_err err =
-		stops_fence(&mount->files.stops, mount->fs, open,
+		stops_fence(&mount->files.stops, change->fs, open,
 			    change->process, may_wait, &change->fence);
 
 	/* The session can end at any step. The file's error has precedence. */
@@ -322,6 +318,7 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 enum rfs_err changes_repeat(struct change *change)
 {
 	change->is_at_node = false;
+	answer_take(&change->answer, NULL);
 	return delegation_or_node(change);
 }
 
@@ -332,10 +329,10 @@ enum rfs_err changes_run_within(const struct change *outer,
 
 	change->req = outer->req;
 	change->mount = outer->mount;
+	change->fs = outer->fs;
 	change->who = outer->who;
-	enum rfs_err err =
-		own_begin(&own, &change->mount->leases, &change->command,
-			  fuse_req_ctx(change->req)->pid);
+	enum rfs_err err = own_begin(&own, change->fs, &change->mount->leases,
+				     &change->command, requests_current());
 
 	err = run_steps(change, err);
 	own_end(&own, err, &change->attr, NULL);
@@ -351,10 +348,11 @@ static bool prepare_entry(const struct change *change,
 	const uint64_t parent = change->command.ino;
 
 	return change->kind->reply == CHANGE_REPLY_CREATE
-		       ? reply_prepare_entry(mount, parent, &change->attr,
+		       ? reply_prepare_entry(mount, change->fs, parent,
+					     &change->attr,
 					     mount->attr_timeout_s, entry)
-		       : reply_prepare_named(mount, parent, &change->attr,
-					     entry);
+		       : reply_prepare_named(mount, change->fs, parent,
+					     &change->attr, entry);
 }
 
 /* False: the kernel did not get the entry or the description. */
@@ -387,16 +385,19 @@ void changes_serve(fuse_req_t req, struct change *change)
 {
 	const struct change_kind *kind = change->kind;
 	struct mount *mount = mount_of(req);
+	const struct request_info *request = requests_current();
+	struct raftfs fs = mount_fs(req);
 	struct fuse_entry_param entry;
 	struct own own;
 
 	change->req = req;
 	change->mount = mount;
+	change->fs = &fs;
 	change->who = mount_who(req);
-	change->saved = requests_saved_call();
+	change->saved = request->saved;
 
-	enum rfs_err err = own_begin(&own, &mount->leases, &change->command,
-				     fuse_req_ctx(req)->pid);
+	enum rfs_err err = own_begin(&own, change->fs, &mount->leases,
+				     &change->command, request);
 
 	err = run_steps(change, err);
 	const bool is_opened =
@@ -425,5 +426,5 @@ void changes_serve(fuse_req_t req, struct change *change)
 	if (!arrived && err == RFS_ERR_OK && has_entry(kind))
 		inodes_forget(&mount->inodes, change->attr.ino, 1);
 	if (!arrived && is_opened)
-		files_close_handle(&mount->files, change->fi->fh);
+		files_close_handle(&mount->files, &fs, change->fi->fh);
 }

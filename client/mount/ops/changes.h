@@ -40,8 +40,9 @@ struct change_kind {
 	enum change_reply reply;
 	/* Optional. Runs first; an error or is_done ends the change. */
 	enum rfs_err (*prepare)(struct change *change);
-	/* Makes the change if no delegation has made it. */
-	enum rfs_err (*at_node)(struct change *change);
+	/* Makes the change if no delegation has made it. fs records its
+	 * progress and its answer. */
+	enum rfs_err (*at_node)(struct change *change, struct raftfs *fs);
 	/* Optional. Gets every outcome, and returns the program's. */
 	enum rfs_err (*finish)(struct change *change, enum rfs_err err);
 };
@@ -57,6 +58,7 @@ struct change {
 	/* Set by changes_serve() before the first step. */
 	fuse_req_t req;
 	struct mount *mount;
+	struct raftfs *fs; /* asks for the caller */
 	struct raftfs_who who;
 	pid_t process; /* of a change through a description; 0: not known */
 	uint64_t loss_count; /* of the mount, before the step prepare */
@@ -64,6 +66,7 @@ struct change {
 	struct saved_call *saved; /* its progress, for a crash; may be NULL */
 
 	/* Results of the steps. */
+	struct answer answer;	 /* to the last call of at_node; else empty */
 	bool is_done;		 /* prepare has made the change */
 	bool is_at_node;	 /* at_node has run */
 	bool has_found;		 /* the entry was looked up, and not made now */
@@ -98,7 +101,8 @@ struct command changes_make_command(fuse_req_t req, enum command_op op,
 				    uint64_t parent, const char *name,
 				    uint32_t mode);
 /* The at_node step of such a command. */
-RFS_MUST_USE enum rfs_err changes_make_at_node(struct change *change);
+RFS_MUST_USE enum rfs_err changes_make_at_node(struct change *change,
+					       struct raftfs *fs);
 
 /* A COMMAND_SETATTR, and back. */
 struct command changes_set_command(uint64_t ino, const struct change_set *set);

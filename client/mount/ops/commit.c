@@ -53,8 +53,9 @@ static int64_t commit_for_node(void *ctx)
 {
 	struct mount *mount = ctx;
 
-	if (mount->fs->channel.node_stops && deleg_give_up(&mount->deleg) &&
-	    files_commit(&mount->files, NULL))
+	if (mount->fs->shared->channel.node_stops &&
+	    deleg_give_up(&mount->deleg, mount->fs) &&
+	    files_commit(&mount->files, mount->fs, NULL))
 		session_flushed(mount->fs);
 	return -1;
 }
@@ -70,15 +71,17 @@ void commit_when_node_stops(struct mount *mount)
 {
 	worker_thread_init(&mount->committer, commit_for_node, mount);
 	if (!mount->remote || mount->deleg.is_enabled)
-		channel_buffers(&mount->fs->channel, wake_committer, mount);
+		channel_buffers(&mount->fs->shared->channel, wake_committer,
+				mount);
 }
 
 void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct missing missing = {.lost_files = 0};
 
-	missing.waiting = !deleg_give_up(&mount->deleg) ||
-			  !files_commit(&mount->files, &missing.lost_files);
+	missing.waiting =
+		!deleg_give_up(&mount->deleg, mount->fs) ||
+		!files_commit(&mount->files, mount->fs, &missing.lost_files);
 	missing.lost_changes = stops_take_changes(&mount->files.stops);
 	(void)describe(&missing, MOUNTCTL_COMMITTED, reply);
 }
@@ -90,7 +93,7 @@ void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 	if (!deleg_finish(&mount->deleg))
 		raftfs_set_timeout(mount->fs, LAST_TRY_NS);
 	missing.lost_changes = stops_take_changes(&mount->files.stops);
-	missing.lost_files = files_drain_all(&mount->files);
+	missing.lost_files = files_drain_all(&mount->files, mount->fs);
 	if (!describe(&missing, MOUNTCTL_ENDED, reply))
 		log_error("the mount ends, and %s",
 			  reply + strlen(MOUNTCTL_FAILED));

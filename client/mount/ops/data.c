@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "client/lib/answer.h"
 #include "client/lib/session.h"
 #include "client/mount/base/caller.h"
 #include "client/mount/base/hard.h"
@@ -38,14 +37,15 @@ static enum rfs_err of_handle(enum rfs_err err)
 	return err == RFS_ERR_NOENT ? RFS_ERR_STALE : err;
 }
 
-/* As mount_of(), for a request that the kernel may send in the background. Its
+/* As mount_fs(), for a request that the kernel may send in the background. Its
  * thread may be in the middle of a later write(2) by now: record.h. */
-static struct mount *mount_of_background(fuse_req_t req)
+static struct raftfs background_fs(fuse_req_t req)
 {
-	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+	struct raftfs fs = mount_fs(req);
 
-	asker_set(ctx->uid, ctx->gid, 0);
-	return fuse_req_userdata(req);
+	fs.asker.thread = 0;
+	fs.asker.has_groups = false;
+	return fs;
 }
 
 /* --- opening --- */
@@ -64,18 +64,20 @@ static void set_mode(const struct mount *mount, struct handle *handle,
 }
 
 /* After an error the description is closed. */
-static enum rfs_err give_handle(struct mount *mount, struct fuse_file_info *fi,
+static enum rfs_err give_handle(struct mount *mount, struct raftfs *fs,
+				struct fuse_file_info *fi,
 				struct handle *handle)
 {
-	stops_follow_session(&mount->files.stops, mount->fs);
+	stops_follow_session(&mount->files.stops, fs);
 	fi->fh = opens_add(&(struct mountstate_open){
 		.object = handle,
 		.ino = handle->file->ino,
 		.flags = (uint32_t)fi->flags,
-		.opener = caller_process(asker_thread()),
+		.opened_by = requests_current()->id,
+		.opener = caller_process(fs->asker.thread),
 	});
 	if (fi->fh == 0) {
-		files_close(&mount->files, mount->fs, handle);
+		files_close(&mount->files, fs, handle);
 		return RFS_ERR_NOMEM;
 	}
 	set_mode(mount, handle, fi->flags);
@@ -103,17 +105,17 @@ static enum rfs_err open_made(struct change *change)
 	const uint64_t ino = change->attr.ino;
 	const bool unnamed = change->command.op == COMMAND_MAKE_UNNAMED;
 	struct handle *handle =
-		files_open(&mount->files, mount->fs, ino, answer_last()->index);
+		files_open(&mount->files, mount->fs, ino, change->answer.index);
 
 	if (handle == NULL) {
 		if (unnamed)
-			(void)!raftfs_unpin(mount->fs, ino);
+			(void)!raftfs_unpin(change->fs, ino);
 		return RFS_ERR_NOMEM;
 	}
 	if (unnamed)
 		files_are_pinned(&mount->files, ino);
 	deleg_disown(&mount->deleg, ino);
-	return give_handle(mount, change->fi, handle);
+	return give_handle(mount, change->fs, change->fi, handle);
 }
 
 static enum rfs_err open_found(struct change *create);
@@ -133,16 +135,16 @@ static enum rfs_err finish_create(struct change *change, enum rfs_err err)
 	}
 	if (err != RFS_ERR_OK)
 		return err;
-	cache_named(&change->mount->cache, change->command.ino,
+	cache_named(&change->mount->cache, &change->answer, change->command.ino,
 		    changes_string(change->command.name));
 	return open_made(change);
 }
 
 /* The directory may exist only under the delegation so far. */
-static enum rfs_err tmpfile_at_node(struct change *change)
+static enum rfs_err tmpfile_at_node(struct change *change, struct raftfs *fs)
 {
-	(void)!deleg_sync(&change->mount->deleg);
-	return changes_make_at_node(change);
+	(void)!deleg_sync(&change->mount->deleg, fs);
+	return changes_make_at_node(change, fs);
 }
 
 static enum rfs_err finish_tmpfile(struct change *change, enum rfs_err err)
@@ -225,19 +227,20 @@ static void decide_about_pages(struct mount *mount,
 }
 
 /* The first half of an open. *version: of the file, on a remote mount. */
-static enum rfs_err begin_open(struct mount *mount, uint64_t ino, int flags,
-			       uint64_t *version)
+static enum rfs_err begin_open(struct mount *mount, struct raftfs *fs,
+			       uint64_t ino, int flags, uint64_t *version)
 {
 	readahead_raise(&mount->readahead);
-	if (files_show(&mount->files, ino) != RFS_ERR_OK)
+	if (files_show(&mount->files, fs, ino) != RFS_ERR_OK)
 		return RFS_ERR_TIMEDOUT;
-	return mount->remote ? remotemount_open(mount, ino, flags, version)
+	return mount->remote ? remotemount_open(mount, fs, ino, flags, version)
 			     : RFS_ERR_OK;
 }
 
 /* The second half. On success, fi has the new handle. */
-static enum rfs_err end_open(struct mount *mount, uint64_t ino,
-			     uint64_t version, struct fuse_file_info *fi)
+static enum rfs_err end_open(struct mount *mount, struct raftfs *fs,
+			     uint64_t ino, uint64_t version,
+			     struct fuse_file_info *fi)
 {
 	const uint64_t seen_index =
 		mount->remote ? version
@@ -251,15 +254,15 @@ static enum rfs_err end_open(struct mount *mount, uint64_t ino,
 	deleg_disown(&mount->deleg, ino);
 	if (fi->flags & O_TRUNC)
 		stops_emptied(&mount->files.stops, ino);
-	enum rfs_err err = mount_getattr(mount, ino, &attr);
+	enum rfs_err err = mount_getattr(mount, fs, ino, &attr);
 
 	if (err == RFS_ERR_OK)
-		err = orphans_keep(&mount->orphans, &attr);
+		err = orphans_keep(&mount->orphans, fs, &attr);
 	if (err != RFS_ERR_OK) {
-		files_close(&mount->files, mount->fs, handle);
+		files_close(&mount->files, fs, handle);
 		return err;
 	}
-	err = give_handle(mount, fi, handle);
+	err = give_handle(mount, fs, fi, handle);
 	if (err == RFS_ERR_OK)
 		decide_about_pages(mount, &attr, handle, fi);
 	return err;
@@ -268,17 +271,17 @@ static enum rfs_err end_open(struct mount *mount, uint64_t ino,
 /* An open with O_TRUNC is a change. ctx is the version of begin_open(). */
 static enum rfs_err prepare_truncate(struct change *change)
 {
-	return begin_open(change->mount, change->command.ino, change->fi->flags,
-			  change->ctx);
+	return begin_open(change->mount, change->fs, change->command.ino,
+			  change->fi->flags, change->ctx);
 }
 
 /* An empty file too: its times must move. */
-static enum rfs_err truncate_at_node(struct change *change)
+static enum rfs_err truncate_at_node(struct change *change, struct raftfs *fs)
 {
 	const struct change_set set = changes_set_of(change);
 
-	return raftfs_setattr(change->mount->fs, set.who, change->command.ino,
-			      &set.want, set.set, &change->attr);
+	return raftfs_setattr(fs, set.who, change->command.ino, &set.want,
+			      set.set, &change->attr);
 }
 
 static enum rfs_err finish_truncate(struct change *change, enum rfs_err err)
@@ -286,8 +289,8 @@ static enum rfs_err finish_truncate(struct change *change, enum rfs_err err)
 	const uint64_t *version = change->ctx;
 
 	if (err == RFS_ERR_OK)
-		err = end_open(change->mount, change->command.ino, *version,
-			       change->fi);
+		err = end_open(change->mount, change->fs, change->command.ino,
+			       *version, change->fi);
 	return of_handle(err);
 }
 
@@ -331,7 +334,7 @@ static enum rfs_err open_found(struct change *create)
 	struct fuse_file_info *fi = create->fi;
 	const uint64_t parent = create->command.ino;
 	uint64_t version = 0;
-	enum rfs_err err = dentries_find(mount, parent,
+	enum rfs_err err = dentries_find(mount, create->fs, parent,
 					 changes_string(create->command.name),
 					 &create->attr);
 	const uint64_t ino = create->attr.ino;
@@ -346,9 +349,9 @@ static enum rfs_err open_found(struct change *create)
 		err = changes_run_within(create, &change);
 		create->attr = change.attr;
 	} else if (err == RFS_ERR_OK) {
-		err = begin_open(mount, ino, fi->flags, &version);
+		err = begin_open(mount, create->fs, ino, fi->flags, &version);
 		if (err == RFS_ERR_OK)
-			err = end_open(mount, ino, version, fi);
+			err = end_open(mount, create->fs, ino, version, fi);
 	}
 	create->has_found = err == RFS_ERR_OK;
 	return err == RFS_ERR_STALE ? RFS_ERR_NOENT : err;
@@ -365,27 +368,29 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	}
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	uint64_t version = 0;
-	enum rfs_err err = begin_open(mount, ino, fi->flags, &version);
+	enum rfs_err err = begin_open(mount, &fs, ino, fi->flags, &version);
 
 	if (err == RFS_ERR_OK)
-		err = end_open(mount, ino, version, fi);
+		err = end_open(mount, &fs, ino, version, fi);
 	if (err != RFS_ERR_OK)
 		mount_reply(req, "open", ino, of_handle(err));
 	else if (fuse_reply_open(req, fi) == -ENOENT)
-		files_close_handle(&mount->files, fi->fh);
+		files_close_handle(&mount->files, &fs, fi->fh);
 }
 
 void data_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	struct mount *mount = mount_of_background(req);
+	struct mount *mount = mount_of(req);
+	struct raftfs fs = background_fs(req);
 
 	if (handle_of(fi) == NULL) {
 		fuse_reply_err(req, 0);
 		return;
 	}
 	locks_close(&mount->locks, ino, fi, true);
-	files_close_handle(&mount->files, fi->fh);
+	files_close_handle(&mount->files, &fs, fi->fh);
 	fuse_reply_err(req, 0);
 }
 
@@ -485,7 +490,8 @@ static enum rfs_err read_chunk_fd(struct chunk_fds *chunk_fds,
 }
 
 /* From a chunk that was lent earlier, if the file has not changed since. */
-static bool read_known(struct mount *mount, struct part *part)
+static bool read_known(struct mount *mount, struct raftfs *fs,
+		       struct part *part)
 {
 	struct chunk_fd *chunk_fd = chunk_fds_find(&mount->chunk_fds, part->ino,
 						   part->offset, part->bytes);
@@ -493,7 +499,7 @@ static bool read_known(struct mount *mount, struct part *part)
 
 	if (chunk_fd == NULL)
 		return false;
-	if (cache_getattr(&mount->cache, part->ino, &attr) != RFS_ERR_OK ||
+	if (cache_getattr(&mount->cache, fs, part->ino, &attr) != RFS_ERR_OK ||
 	    attr.version != chunk_fd->version) {
 		chunk_fds_end(&mount->chunk_fds, chunk_fd);
 		return false;
@@ -501,12 +507,12 @@ static bool read_known(struct mount *mount, struct part *part)
 	return read_chunk_fd(&mount->chunk_fds, chunk_fd, part) == RFS_ERR_OK;
 }
 
-static enum rfs_err ask(struct mount *mount, struct part *part,
-			unsigned int flags)
+static enum rfs_err ask(struct mount *mount, struct raftfs *fs,
+			struct part *part, unsigned int flags)
 {
 	struct window_answer answer;
-	enum rfs_err err = window_read(mount->fs, part->ino, part->offset,
-				       part->room, part->bytes, flags, &answer);
+	enum rfs_err err = window_read(fs, part->ino, part->offset, part->room,
+				       part->bytes, flags, &answer);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -524,38 +530,39 @@ static enum rfs_err ask(struct mount *mount, struct part *part,
 	return RFS_ERR_OK;
 }
 
-static enum rfs_err read_part(struct mount *mount, struct part *part,
-			      unsigned int flags)
+static enum rfs_err read_part(struct mount *mount, struct raftfs *fs,
+			      struct part *part, unsigned int flags)
 {
-	if (read_known(mount, part))
+	if (read_known(mount, fs, part))
 		return RFS_ERR_OK;
 	if (!chunk_fds_have_room(&mount->chunk_fds))
-		return ask(mount, part, flags);
-	enum rfs_err err = ask(mount, part, flags | WINDOW_LEND);
+		return ask(mount, fs, part, flags);
+	enum rfs_err err = ask(mount, fs, part, flags | WINDOW_LEND);
 
 	/* The node finds out as well, and fetches sound data from another. */
 	if (err == RFS_ERR_CORRUPT || err == RFS_ERR_IO)
-		err = ask(mount, part, flags);
+		err = ask(mount, fs, part, flags);
 	return err;
 }
 
 /* False: the file's data must be committed first. */
-static bool read_overlaid(struct mount *mount, struct part *part,
-			  unsigned int flags, enum rfs_err *err)
+static bool read_overlaid(struct mount *mount, struct raftfs *fs,
+			  struct part *part, unsigned int flags,
+			  enum rfs_err *err)
 {
 	struct write_cache_view view = {.offset = part->offset,
 					.bytes = part->bytes};
 	struct part read = *part;
 
 	if (part->bytes == 0 ||
-	    !overlay_begin(&mount->overlay, part->ino, &view))
+	    !overlay_begin(&mount->overlay, fs, part->ino, &view))
 		return false;
 	const size_t dirty_end =
 		view.end > view.offset ? MIN(view.end - view.offset, view.bytes)
 				       : 0;
 
 	read.data = read.room;
-	*err = view.data.bytes < view.bytes ? read_part(mount, &read, flags)
+	*err = view.data.bytes < view.bytes ? read_part(mount, fs, &read, flags)
 					    : RFS_ERR_OK;
 	if (*err == RFS_ERR_OK &&
 	    (view.data.count > 0 || read.bytes < dirty_end)) {
@@ -577,8 +584,8 @@ static bool read_overlaid(struct mount *mount, struct part *part,
 }
 
 /* Once for each version of the file. */
-static void note_access(struct mount *mount, struct handle *handle,
-			const struct part *part)
+static void note_access(struct mount *mount, struct raftfs *fs,
+			struct handle *handle, const struct part *part)
 {
 	struct raftfs_attr attr;
 
@@ -586,7 +593,7 @@ static void note_access(struct mount *mount, struct handle *handle,
 	    part->version == handle->read_version)
 		return;
 	handle->read_version = part->version;
-	if (cache_getattr(&mount->cache, part->ino, &attr) == RFS_ERR_OK)
+	if (cache_getattr(&mount->cache, fs, part->ino, &attr) == RFS_ERR_OK)
 		atime_note(&mount->atime, &attr);
 }
 
@@ -624,7 +631,8 @@ static void reply_read(struct mount *mount, const struct read_request *request,
 static bool serve_read(const struct read_request *request, unsigned int flags)
 {
 	fuse_req_t req = request->req;
-	struct mount *mount = mount_of_background(req);
+	struct mount *mount = mount_of(req);
+	struct raftfs fs = background_fs(req);
 	struct handle *handle = handle_of(&request->fi);
 	const uint64_t ino = request->ino;
 	const size_t bytes = request->bytes;
@@ -640,7 +648,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		fuse_reply_err(req, part.room == NULL ? ENOMEM : EINVAL);
 		return true;
 	}
-	if (locks_are_lost(&mount->locks, ino)) {
+	if (locks_are_lost(&mount->locks, &fs, ino)) {
 		fuse_reply_err(req, EIO);
 		return true;
 	}
@@ -657,13 +665,13 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		reply_read(mount, request, &part);
 		return true;
 	}
-	if (!read_overlaid(mount, &part, flags, &err)) {
-		err = files_show(&mount->files, ino);
+	if (!read_overlaid(mount, &fs, &part, flags, &err)) {
+		err = files_show(&mount->files, &fs, ino);
 		if (err == RFS_ERR_OK && !handle->is_read && !handle->direct &&
 		    !pastino_is(ino))
-			leases_await(&mount->leases, ino);
+			leases_await(&mount->leases, &fs, ino);
 		if (err == RFS_ERR_OK)
-			err = read_part(mount, &part, flags);
+			err = read_part(mount, &fs, &part, flags);
 	}
 	if (err == RFS_ERR_BUSY && (flags & WINDOW_NO_WAIT))
 		return false;
@@ -673,7 +681,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		mount_reply(req, "read", ino, of_handle(err));
 		return true;
 	}
-	note_access(mount, handle, &part);
+	note_access(mount, &fs, handle, &part);
 	reply_read(mount, request, &part);
 	return true;
 }
@@ -707,7 +715,7 @@ static void queue_read(struct slow_reads *reads,
 void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	       struct fuse_file_info *fi)
 {
-	struct slow_reads *reads = &mount_of_background(req)->slow_reads;
+	struct slow_reads *reads = &mount_of(req)->slow_reads;
 	const struct read_request request = {
 		.req = req,
 		.ino = ino,
@@ -739,9 +747,10 @@ static enum rfs_err end_sync(fuse_req_t req, const struct fuse_file_info *fi,
 			     enum rfs_err err)
 {
 	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs fs = mount_fs(req);
 
 	if (err == RFS_ERR_OK)
-		err = deleg_sync(&mount->deleg);
+		err = deleg_sync(&mount->deleg, &fs);
 	const enum rfs_err stop = mount_check(req, fi, LOSS_SYNC);
 
 	return stop != RFS_ERR_OK ? stop : err;
@@ -786,24 +795,23 @@ static enum rfs_err prepare_write(struct change *change)
 }
 
 /* The data waits in the file's write cache if it may (F10). */
-static enum rfs_err write_at_node(struct change *change)
+static enum rfs_err write_at_node(struct change *change, struct raftfs *fs)
 {
 	struct mount *mount = change->mount;
 	struct handle *handle = handle_of(change->fi);
 	struct write_cache_write *write = change->ctx;
 	enum rfs_err err =
-		files_make_room(&mount->files, handle, write->bytes, write);
+		files_make_room(&mount->files, fs, handle, write->bytes, write);
 
 	/* Pages that were changed under a lock can come after its release. */
 	if (write->is_mapped && write->session == 0)
-		write->session =
-			session_file_fence(mount->fs, change->command.ino);
+		write->session = session_file_fence(fs, change->command.ino);
 	/* A loss may have come to light meanwhile. */
 	if (err == RFS_ERR_OK)
 		err = mount_check(change->req, change->fi, LOSS_USE);
 	if (err != RFS_ERR_OK)
 		return err;
-	return files_write(&mount->files, handle, change->process, write);
+	return files_write(&mount->files, fs, handle, change->process, write);
 }
 
 static void note_written(const struct change *change)
@@ -858,13 +866,16 @@ static const struct change_kind write_kind = {
 void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		off_t offset, struct fuse_file_info *fi)
 {
+	const char *long_data = requests_current()->long_data;
 	struct write_cache_write write;
 	struct change change = {
 		.kind = &write_kind,
 		.command = {.op = COMMAND_WRITE,
 			    .ino = ino,
 			    .offset = (uint64_t)offset,
-			    .data = {(const uint8_t *)requests_write_data(data),
+			    .data = {(const uint8_t *)(long_data != NULL
+							       ? long_data
+							       : data),
 				     bytes}},
 		.fi = fi,
 		.ctx = &write,
@@ -880,28 +891,33 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 
 /* The answer to the last write has the attributes that the
  * kernel asks for next. */
-static enum rfs_err commit_written(struct mount *mount, struct handle *handle)
+static enum rfs_err commit_written(struct mount *mount, struct raftfs *fs,
+				   struct handle *handle)
 {
-	answer_take(NULL); /* only that of a write counts */
-	const enum rfs_err err = files_drain(&mount->files, handle->file->ino);
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
+	const enum rfs_err err =
+		files_drain(&mount->files, &noting, handle->file->ino);
 
 	if (err == RFS_ERR_OK)
-		cache_changed(&mount->cache);
+		cache_changed(&mount->cache, &answer);
 	return err;
 }
 
 void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	struct handle *handle = handle_of(fi);
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (handle->writable)
-		err = commit_written(mount, handle);
+		err = commit_written(mount, &fs, handle);
 	else /* The next owner of a lock must see what was written under it. */
-		(void)!files_show(&mount->files, ino);
+		(void)!files_show(&mount->files, &fs, ino);
 	/* The locks of a killed program then end in data_release(). */
-	if (files_have_left_writes(&mount->files) && hard_gives_up(NULL)) {
+	if (files_have_left_writes(&mount->files) &&
+	    hard_gives_up(&fs.asker, NULL)) {
 		fuse_reply_err(req, EINTR);
 		return;
 	}
@@ -919,13 +935,14 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 		struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	struct handle *handle = handle_of(fi);
 
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
 	write_cache_end_record(&handle->file->cache);
 	const enum rfs_err err =
-		end_sync(req, fi, commit_written(mount, handle));
+		end_sync(req, fi, commit_written(mount, &fs, handle));
 
 	mount_reply(req, "fsync", ino, of_handle(err));
 }
@@ -952,13 +969,14 @@ static bool zeroes_by_write(const struct change *change, enum rfs_err *err)
 
 	if (command->flags != COMMAND_ZERO ||
 	    command->length > HEADROOM_MARGIN_BYTES ||
-	    !mount_overlay(mount, command->ino, &attr) ||
+	    !mount_overlay(mount, change->fs, command->ino, &attr) ||
 	    command->offset < attr.size ||
-	    files_make_room(&mount->files, handle, command->length, &write) !=
-		    RFS_ERR_OK ||
+	    files_make_room(&mount->files, change->fs, handle, command->length,
+			    &write) != RFS_ERR_OK ||
 	    write.through)
 		return false;
-	*err = files_write(&mount->files, handle, change->process, &write);
+	*err = files_write(&mount->files, change->fs, handle, change->process,
+			   &write);
 	if (*err == RFS_ERR_OK)
 		page_cache_wrote(&mount->pages, &(struct page_cache_write){
 							.ino = command->ino,
@@ -967,7 +985,7 @@ static bool zeroes_by_write(const struct change *change, enum rfs_err *err)
 	return true;
 }
 
-static enum rfs_err fallocate_at_node(struct change *change)
+static enum rfs_err fallocate_at_node(struct change *change, struct raftfs *fs)
 {
 	struct mount *mount = change->mount;
 	const struct command *command = &change->command;
@@ -978,10 +996,9 @@ static enum rfs_err fallocate_at_node(struct change *change)
 	if (zeroes_by_write(change, &err))
 		return of_handle(err);
 	/* Earlier writes must not land after this. */
-	err = files_drain(&mount->files, command->ino);
+	err = files_drain(&mount->files, fs, command->ino);
 	if (err == RFS_ERR_OK)
-		err = change_fallocate(mount->fs, change->who, &range,
-				       change->fence);
+		err = change_fallocate(fs, change->who, &range, change->fence);
 	return of_handle(err);
 }
 

@@ -27,27 +27,28 @@ uint64_t dentries_ino(fuse_ino_t node_id)
 
 /* A delegated directory knows only its stored names, and /.raftfs is not one.
  */
-static enum rfs_err lookup_unlisted(struct mount *mount, uint64_t parent,
-				    const char *name, struct raftfs_attr *attr)
+static enum rfs_err lookup_unlisted(struct mount *mount, struct raftfs *fs,
+				    uint64_t parent, const char *name,
+				    struct raftfs_attr *attr)
 {
 	if (parent != RAFTFS_ROOT_INO || strcmp(name, PASTINO_TOP_NAME) != 0)
 		return RFS_ERR_NOENT;
-	enum rfs_err err = deleg_sync(&mount->deleg);
+	enum rfs_err err = deleg_sync(&mount->deleg, fs);
 
-	return err != RFS_ERR_OK ? err
-				 : raftfs_lookup(mount->fs, parent, name, attr);
+	return err != RFS_ERR_OK ? err : raftfs_lookup(fs, parent, name, attr);
 }
 
-enum rfs_err dentries_find(struct mount *mount, uint64_t parent,
-			   const char *name, struct raftfs_attr *attr)
+enum rfs_err dentries_find(struct mount *mount, struct raftfs *fs,
+			   uint64_t parent, const char *name,
+			   struct raftfs_attr *attr)
 {
 	enum rfs_err err;
 
-	if (!deleg_lookup(&mount->deleg, parent, name, attr, &err))
-		err = cache_lookup(&mount->cache, parent, name, attr);
+	if (!deleg_lookup(&mount->deleg, fs, parent, name, attr, &err))
+		err = cache_lookup(&mount->cache, fs, parent, name, attr);
 	else if (err == RFS_ERR_NOENT)
-		err = lookup_unlisted(mount, parent, name, attr);
-	return err == RFS_ERR_OK ? mount_fresh(mount, attr) : err;
+		err = lookup_unlisted(mount, fs, parent, name, attr);
+	return err == RFS_ERR_OK ? mount_fresh(mount, fs, attr) : err;
 }
 
 /* --- dropping an old name --- */
@@ -69,12 +70,12 @@ static void *run_drop(void *ctx)
 }
 
 /* Could the kernel have this name rightly by now? */
-static bool may_be_current(struct mount *mount,
+static bool may_be_current(struct mount *mount, struct raftfs *fs,
 			   const struct inodes_place *place)
 {
 	struct raftfs_attr attr;
 	const enum rfs_err err =
-		dentries_find(mount, place->parent, place->name, &attr);
+		dentries_find(mount, fs, place->parent, place->name, &attr);
 
 	return err == RFS_ERR_OK ? inodes_has(&mount->inodes, attr.ino)
 				 : err != RFS_ERR_NOENT;
@@ -82,10 +83,11 @@ static bool may_be_current(struct mount *mount,
 
 /* Frees the place. The drop needs the old parent's lock, whose holder may wait
  * for this lookup. So another thread drops, and the wait is limited. */
-static void drop_old_name(struct mount *mount, struct inodes_place *place)
+static void drop_old_name(struct mount *mount, struct raftfs *fs,
+			  struct inodes_place *place)
 {
 	struct drop *drop =
-		may_be_current(mount, place) ? NULL : malloc(sizeof(*drop));
+		may_be_current(mount, fs, place) ? NULL : malloc(sizeof(*drop));
 	struct timespec until;
 	pthread_t thread;
 
@@ -156,6 +158,7 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 		      const struct raftfs_attr *attr)
 {
 	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs fs = mount_fs(req);
 
 	if (!S_ISDIR(attr->mode) || attr->ino > PASTINO_OWN_MAX ||
 	    !may_have_moved(&mount->inodes, attr->ino, parent))
@@ -183,7 +186,7 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 	}
 	inodes_unlock(&mount->inodes, entry);
 	if (left != NULL)
-		drop_old_name(mount, left);
+		drop_old_name(mount, &fs, left);
 	if (!needs_proxy)
 		return false;
 	raftfs_attr_stat(attr, &proxy.attr);

@@ -21,8 +21,8 @@
 uint64_t dentries_ino(fuse_ino_t node_id);
 
 /* Looks a name up, and sends no reply. */
-RFS_MUST_USE enum rfs_err dentries_find(struct mount *mount, uint64_t parent,
-					const char *name,
+RFS_MUST_USE enum rfs_err dentries_find(struct mount *mount, struct raftfs *fs,
+					uint64_t parent, const char *name,
 					struct raftfs_attr *attr);
 
 /* Call it before the reply to a lookup that found *attr. It may wait for two

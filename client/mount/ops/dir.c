@@ -24,7 +24,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/answer.h"
 #include "client/lib/session.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/reply.h"
@@ -142,16 +141,20 @@ static void close_dir(struct dir *dir, uint64_t handle)
 void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
-	const enum rfs_err err = mount_getattr(mount, ino, &attr);
+	const enum rfs_err err = mount_getattr(mount, &fs, ino, &attr);
 
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "opendir", ino, err);
 		return;
 	}
 	struct dir *dir = new_dir();
-	const struct mountstate_open open = {
-		.object = dir, .ino = ino, .is_dir = true};
+	const struct mountstate_open open = {.object = dir,
+					     .ino = ino,
+					     .is_dir = true,
+					     .opened_by =
+						     requests_current()->id};
 
 	fi->fh = dir != NULL ? opens_add(&open) : 0;
 	if (fi->fh == 0) {
@@ -200,7 +203,8 @@ void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 	       struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
-	enum rfs_err err = deleg_sync(&mount->deleg);
+	struct raftfs fs = mount_fs(req);
+	enum rfs_err err = deleg_sync(&mount->deleg, &fs);
 
 	/* Other names are committed when the call that made them returns. */
 	(void)datasync;
@@ -337,11 +341,12 @@ static void keep_listing(struct mount *mount, uint64_t ino,
 	free(listing);
 }
 
-static bool take_listing(struct mount *mount, uint64_t ino, struct dir *dir)
+static bool take_listing(struct mount *mount, struct raftfs *fs, uint64_t ino,
+			 struct dir *dir)
 {
 	size_t bytes;
 	struct listing_head *listing =
-		cache_listing(&mount->cache, ino, &bytes);
+		cache_listing(&mount->cache, fs, ino, &bytes);
 
 	if (listing == NULL)
 		return false;
@@ -403,11 +408,12 @@ static void order_by_hash(struct dir *dir)
 	dir->is_hashed = true;
 }
 
-static bool take_held(struct mount *mount, uint64_t ino, struct dir *dir)
+static bool take_held(struct mount *mount, struct raftfs *fs, uint64_t ino,
+		      struct dir *dir)
 {
 	struct gathering gathering = {.dir = dir};
 
-	if (!deleg_list(&mount->deleg, ino, add_held, &gathering))
+	if (!deleg_list(&mount->deleg, fs, ino, add_held, &gathering))
 		return false;
 	if (gathering.failed) {
 		forget(dir);
@@ -442,16 +448,18 @@ static void keep_attrs(struct dir *dir, const struct raftfs_page *page,
 		dir->latest.attrs[i] = page->entries[i].attr;
 }
 
-static enum rfs_err read_page(struct mount *mount, uint64_t ino,
-			      struct dir *dir, bool plus)
+static enum rfs_err read_page(struct mount *mount, struct raftfs *fs,
+			      uint64_t ino, struct dir *dir, bool plus)
 {
 	const bool with_attr = plus || is_worth_attributes(mount, dir);
 	const struct dir_attrs asked = {.first = dir->count,
 					.asked_raw_ns = clock_raw_ns(),
 					.changes = mount->cache.changes};
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
 	struct raftfs_page page;
 	enum rfs_err err =
-		raftfs_readdir(mount->fs, ino, dir->cookie, with_attr, &page);
+		raftfs_readdir(&noting, ino, dir->cookie, with_attr, &page);
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -462,7 +470,7 @@ static enum rfs_err read_page(struct mount *mount, uint64_t ino,
 	if (with_attr)
 		cache_keep_page(&mount->cache, ino, &page);
 	if (dir->cookie == dir->after)
-		dir->index = answer_last()->index;
+		dir->index = answer.index;
 	else if (dir->index != 0)
 		drop_newer(&page, dir->index);
 	err = keep_page(dir, &page);
@@ -477,11 +485,12 @@ static enum rfs_err read_page(struct mount *mount, uint64_t ino,
 }
 
 /* Until entry `index` is here or the directory ends. */
-static enum rfs_err read_up_to(struct mount *mount, uint64_t ino,
-			       struct dir *dir, size_t index, bool plus)
+static enum rfs_err read_up_to(struct mount *mount, struct raftfs *fs,
+			       uint64_t ino, struct dir *dir, size_t index,
+			       bool plus)
 {
 	while (index >= dir->count && !dir->end) {
-		enum rfs_err err = read_page(mount, ino, dir, plus);
+		enum rfs_err err = read_page(mount, fs, ino, dir, plus);
 
 		if (err != RFS_ERR_OK)
 			return err;
@@ -502,19 +511,20 @@ static bool continues(const struct dir *dir, uint64_t offset)
 	       (dir->end || offset - DOTS <= dir->cookie);
 }
 
-static enum rfs_err begin_at(struct mount *mount, uint64_t ino, struct dir *dir,
-			     uint64_t offset)
+static enum rfs_err begin_at(struct mount *mount, struct raftfs *fs,
+			     uint64_t ino, struct dir *dir, uint64_t offset)
 {
 	const bool is_hashed = offset >= HASHED;
 
 	forget(dir);
-	if ((offset == DOTS || is_hashed) && take_held(mount, ino, dir))
+	if ((offset == DOTS || is_hashed) && take_held(mount, fs, ino, dir))
 		return RFS_ERR_OK;
-	if (!take_listing(mount, ino, dir) && !is_hashed)
+	if (!take_listing(mount, fs, ino, dir) && !is_hashed)
 		dir->after = dir->cookie = offset - DOTS;
 	if (!is_hashed)
 		return RFS_ERR_OK;
-	const enum rfs_err err = read_up_to(mount, ino, dir, SIZE_MAX, false);
+	const enum rfs_err err =
+		read_up_to(mount, fs, ino, dir, SIZE_MAX, false);
 
 	if (err == RFS_ERR_OK)
 		order_by_hash(dir);
@@ -541,6 +551,7 @@ static size_t index_after(const struct dir *dir, uint64_t offset)
 struct fill {
 	fuse_req_t req;
 	struct mount *mount;
+	struct raftfs *fs;
 	uint64_t ino; /* of the directory */
 	uint64_t handle;
 	char *buffer;
@@ -611,12 +622,12 @@ static double find_attr(const struct fill *fill, const struct dir *dir,
 	/* Its size may be ahead of the cluster's. */
 	if (files_is_open(&mount->files, listed->ino))
 		return 0;
-	if (deleg_lookup(&mount->deleg, fill->ino, name, attr, &err))
+	if (deleg_lookup(&mount->deleg, fill->fs, fill->ino, name, attr, &err))
 		return err == RFS_ERR_OK ? mount->attr_timeout_s : 0;
 	/* An inode can be held without this directory. */
 	if (deleg_getattr(&mount->deleg, listed->ino, attr))
 		return 0;
-	if (cache_known(&mount->cache, fill->ino, name, attr))
+	if (cache_known(&mount->cache, fill->fs, fill->ino, name, attr))
 		return mount->attr_timeout_s;
 	return find_in_page(mount, &dir->latest, index, attr);
 }
@@ -631,13 +642,14 @@ static bool prepare_lent(struct fill *fill, const char *name, uint64_t ino,
 
 	if (fill->is_repeated || files_is_open(&mount->files, ino))
 		return false;
-	if (!deleg_lookup(&mount->deleg, fill->ino, name, &attr, &err) &&
+	if (!deleg_lookup(&mount->deleg, fill->fs, fill->ino, name, &attr,
+			  &err) &&
 	    (deleg_getattr(&mount->deleg, ino, &attr) ||
-	     session_is_behind(mount->fs, fill->ino) ||
-	     !cache_known(&mount->cache, fill->ino, name, &attr)))
+	     cache_is_behind(&mount->cache, fill->ino) ||
+	     !cache_known(&mount->cache, fill->fs, fill->ino, name, &attr)))
 		return false;
 	return err == RFS_ERR_OK && attr.ino == ino &&
-	       reply_prepare_lent(mount, &fill->lend,
+	       reply_prepare_lent(mount, fill->fs, &fill->lend,
 				  &(struct lend_entry){fill->ino, name,
 						       fill->is_private, &attr},
 				  entry);
@@ -656,8 +668,8 @@ static bool prepare_plus(struct fill *fill, const struct dir *dir, size_t index,
 	const double timeout_s = find_attr(fill, dir, index, &attr);
 
 	return timeout_s > 0 && attr.ino == listed->ino && attr.mode != 0 &&
-	       reply_prepare_entry(fill->mount, fill->ino, &attr, timeout_s,
-				   entry);
+	       reply_prepare_entry(fill->mount, fill->fs, fill->ino, &attr,
+				   timeout_s, entry);
 }
 
 /* False: it does not fit any more. */
@@ -684,11 +696,12 @@ static enum rfs_err fill_names(struct fill *fill, struct dir *dir,
 {
 	const bool begins = !continues(dir, offset);
 	enum rfs_err err =
-		begins ? begin_at(fill->mount, fill->ino, dir, offset)
+		begins ? begin_at(fill->mount, fill->fs, fill->ino, dir, offset)
 		       : RFS_ERR_OK;
 
 	for (size_t at = index_after(dir, offset); err == RFS_ERR_OK; at++) {
-		err = read_up_to(fill->mount, fill->ino, dir, at, fill->plus);
+		err = read_up_to(fill->mount, fill->fs, fill->ino, dir, at,
+				 fill->plus);
 		if (at >= dir->count)
 			break;
 		if (!is_after_start(dir, dir->entries[at].offset) &&
@@ -720,14 +733,14 @@ static enum rfs_err fill_from(struct fill *fill, struct dir *dir,
 	return fill->used > 0 ? RFS_ERR_OK : err;
 }
 
-static void note_access(struct mount *mount, uint64_t ino)
+static void note_access(struct mount *mount, struct raftfs *fs, uint64_t ino)
 {
 	struct raftfs_attr attr;
 
 	/* To ask for a held directory would commit its changes. */
 	if (mount->atime.rule != ATIME_NEVER &&
 	    !deleg_has(&mount->deleg, ino) &&
-	    cache_getattr(&mount->cache, ino, &attr) == RFS_ERR_OK)
+	    cache_getattr(&mount->cache, fs, ino, &attr) == RFS_ERR_OK)
 		atime_note(&mount->atime, &attr);
 }
 
@@ -757,7 +770,8 @@ static int64_t note_listed(const struct fill *fill, bool is_lent)
 
 static void begin_lending(struct fill *fill, off_t offset)
 {
-	lend_begin(&fill->lend, &fill->mount->leases, DEADLINE_LISTING);
+	lend_begin(&fill->lend, &fill->mount->leases, requests_current(),
+		   DEADLINE_LISTING);
 	fill->is_private = remotemount_hides(fill->mount, fill->ino);
 	fill->is_repeated =
 		offset == 0 &&
@@ -784,7 +798,7 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 	if (offset == 0) {
 		forget_start(dir);
 		forget(dir);
-		note_access(fill->mount, fill->ino);
+		note_access(fill->mount, fill->fs, fill->ino);
 	}
 	enum rfs_err err = fill_from(fill, dir, (uint64_t)offset);
 
@@ -797,7 +811,9 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 static void read_any(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 		     struct fuse_file_info *fi, bool plus)
 {
+	struct raftfs fs = mount_fs(req);
 	struct fill fill = {.req = req,
+			    .fs = &fs,
 			    .mount = mount_of(req),
 			    .ino = ino,
 			    .handle = fi->fh,

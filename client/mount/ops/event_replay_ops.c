@@ -75,12 +75,13 @@ static enum rfs_err attr_for(fuse_req_t req, uint64_t ino,
 {
 	const struct raftfs_change *change = shown_to(req);
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (!deleg_getattr(&mount->deleg, ino, attr))
-		err = cache_getattr(&mount->cache, ino, attr);
+		err = cache_getattr(&mount->cache, &fs, ino, attr);
 	if (err == RFS_ERR_OK)
-		err = mount_fresh(mount, attr);
+		err = mount_fresh(mount, &fs, attr);
 	if (err == RFS_ERR_NOENT || err == RFS_ERR_STALE)
 		*attr = made_up(ino, mode_of(change, ino));
 	else if (err != RFS_ERR_OK)
@@ -114,13 +115,14 @@ static void reply_stand_in(fuse_req_t req, uint64_t ino, uint32_t mode)
  * kernel would show it empty for as long as a program has it open. */
 static bool has_only_left(fuse_req_t req, uint64_t ino)
 {
+	struct raftfs fs = mount_fs(req);
 	const struct raftfs_change *change = shown_to(req);
 	struct raftfs_attr attr;
 
 	if (change->kind != RAFTFS_CHANGE_REMOVE || ino != change->ino ||
 	    !S_ISDIR(change->mode))
 		return false;
-	const enum rfs_err err = raftfs_getattr(mount_of(req)->fs, ino, &attr);
+	const enum rfs_err err = raftfs_getattr(&fs, ino, &attr);
 
 	return err == RFS_ERR_OK ? attr.nlink > 0 : err != RFS_ERR_NOENT;
 }

@@ -7,32 +7,31 @@
 #include "client/mount/remotemount.h"
 #include "common/pastino.h"
 
-static enum rfs_err find_self(struct mount *mount, uint64_t ino,
-			      struct raftfs_attr *attr)
+static enum rfs_err find_self(struct mount *mount, struct raftfs *fs,
+			      uint64_t ino, struct raftfs_attr *attr)
 {
-	enum rfs_err err = mount_getattr(mount, ino, attr);
+	enum rfs_err err = mount_getattr(mount, fs, ino, attr);
 
 	if (err == RFS_ERR_STALE && mount->remote) {
-		err = remotemount_fetch_ticket(mount, ino);
+		err = remotemount_fetch_ticket(fs, ino);
 		if (err == RFS_ERR_OK)
-			err = mount_getattr(mount, ino, attr);
+			err = mount_getattr(mount, fs, ino, attr);
 	}
 	/* A remote client knows its root by another number than the nodes. */
 	return err == RFS_ERR_OK && attr->ino != ino ? RFS_ERR_STALE : err;
 }
 
 /* The cache and the delegated tree know only stored names. */
-static enum rfs_err find_parent(struct mount *mount, uint64_t ino,
-				struct raftfs_attr *attr)
+static enum rfs_err find_parent(struct mount *mount, struct raftfs *fs,
+				uint64_t ino, struct raftfs_attr *attr)
 {
 	/* The root of a moment is its own parent in the node's records. */
 	if (pastino_is(ino) && !pastino_is_fixed(ino) &&
 	    pastino_own(ino) == RAFTFS_ROOT_INO)
-		return mount_getattr(mount, PASTINO_SNAPSHOTS, attr);
-	const enum rfs_err err = deleg_sync(&mount->deleg);
+		return mount_getattr(mount, fs, PASTINO_SNAPSHOTS, attr);
+	const enum rfs_err err = deleg_sync(&mount->deleg, fs);
 
-	return err != RFS_ERR_OK ? err
-				 : raftfs_lookup(mount->fs, ino, "..", attr);
+	return err != RFS_ERR_OK ? err : raftfs_lookup(fs, ino, "..", attr);
 }
 
 bool exports_lookup(fuse_req_t req, fuse_ino_t ino, const char *name)
@@ -43,11 +42,12 @@ bool exports_lookup(fuse_req_t req, fuse_ino_t ino, const char *name)
 	if (!is_self && strcmp(name, "..") != 0)
 		return false;
 	struct mount *mount = mount_of(req);
-	enum rfs_err err = is_self ? find_self(mount, ino, &attr)
-				   : find_parent(mount, ino, &attr);
+	struct raftfs fs = mount_fs(req);
+	enum rfs_err err = is_self ? find_self(mount, &fs, ino, &attr)
+				   : find_parent(mount, &fs, ino, &attr);
 
 	if (err == RFS_ERR_OK)
-		err = mount_fresh(mount, &attr);
+		err = mount_fresh(mount, &fs, &attr);
 	/* A removed inode stays for a while, and for those who have it open. */
 	if (err == RFS_ERR_OK && attr.nlink == 0)
 		err = RFS_ERR_STALE;

@@ -18,8 +18,8 @@ static void write_mapped(void *ctx, uint64_t ino)
 
 	if (files_is_open(&mount->files, ino))
 		data_forget_pages(mount, ino);
-	while (files_show(&mount->files, ino) != RFS_ERR_OK ||
-	       !files_commit_left(&mount->files))
+	while (files_show(&mount->files, mount->fs, ino) != RFS_ERR_OK ||
+	       !files_commit_left(&mount->files, mount->fs))
 		continue;
 }
 
@@ -46,9 +46,10 @@ static void reply_refreshed(void *ctx)
 static void reply_granted(fuse_req_t req, uint64_t ino)
 {
 	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
 
-	if (mount_getattr(mount, ino, &attr) != RFS_ERR_OK)
+	if (mount_getattr(mount, &fs, ino, &attr) != RFS_ERR_OK)
 		attr = (struct raftfs_attr){
 			.ino = ino, .version = PAGE_CACHE_VERSION_UNKNOWN};
 	if (files_has_seen(&mount->files, ino, attr.version)) {
@@ -125,6 +126,7 @@ static void change(fuse_req_t req, uint64_t ino, uint64_t handle,
 		   const struct lockfile_request *asked)
 {
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 
 	/* Nobody can write to a file of the past, so its locks need no record.
 	 */
@@ -134,7 +136,7 @@ static void change(fuse_req_t req, uint64_t ino, uint64_t handle,
 	}
 	/* The next owner of the lock, on any node, sees what write(2) wrote. */
 	if (!asked->lock.exclusive &&
-	    files_show(&mount->files, ino) != RFS_ERR_OK)
+	    files_show(&mount->files, &fs, ino) != RFS_ERR_OK)
 		mount_reply(req, "lock", ino, RFS_ERR_TIMEDOUT);
 	else
 		locks_ask(&mount->locks, req, ino, handle, asked);

@@ -16,14 +16,15 @@ static uint32_t wanted_by(int flags)
 							: 0);
 }
 
-static bool load_acl(struct mount *mount, uint64_t ino, struct acl *acl)
+static bool load_acl(struct mount *mount, struct raftfs *fs, uint64_t ino,
+		     struct acl *acl)
 {
 	uint8_t image[ACL_IMAGE_MAX_BYTES];
 	size_t bytes;
-	enum rfs_err err = deleg_sync(&mount->deleg);
+	enum rfs_err err = deleg_sync(&mount->deleg, fs);
 
 	if (err == RFS_ERR_OK)
-		err = cache_getxattr(&mount->cache, ino,
+		err = cache_getxattr(&mount->cache, fs, ino,
 				     "system.posix_acl_access", image,
 				     sizeof(image), &bytes);
 	if (err == RFS_ERR_OK)
@@ -47,6 +48,7 @@ static bool load_groups(fuse_req_t req, struct writer *w)
 static bool is_permitted(fuse_req_t req, const struct raftfs_attr *file,
 			 uint32_t wanted)
 {
+	struct raftfs fs = mount_fs(req);
 	const struct fuse_ctx *ctx = fuse_req_ctx(req);
 	const struct inode inode = {
 		.mode = file->mode, .uid = file->uid, .gid = file->gid};
@@ -59,7 +61,7 @@ static bool is_permitted(fuse_req_t req, const struct raftfs_attr *file,
 	writer_init(&w, groups, sizeof(groups));
 	if (ctx->uid != file->uid &&
 	    !(load_groups(req, &w) &&
-	      load_acl(fuse_req_userdata(req), file->ino, &acl)))
+	      load_acl(fuse_req_userdata(req), &fs, file->ino, &acl)))
 		return false;
 	const struct command_user user = {
 		.uid = ctx->uid,
@@ -71,11 +73,11 @@ static bool is_permitted(fuse_req_t req, const struct raftfs_attr *file,
 }
 
 /* The sysctl fs.protected_regular may apply. */
-static bool may_be_sticky(struct mount *mount, uint64_t dir)
+static bool may_be_sticky(struct mount *mount, struct raftfs *fs, uint64_t dir)
 {
 	struct raftfs_attr attr;
 
-	return mount_getattr(mount, dir, &attr) != RFS_ERR_OK ||
+	return mount_getattr(mount, fs, dir, &attr) != RFS_ERR_OK ||
 	       (attr.mode & S_ISVTX);
 }
 
@@ -83,6 +85,7 @@ bool may_open(fuse_req_t req, uint64_t parent, const struct raftfs_attr *file,
 	      int flags)
 {
 	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs fs = mount_fs(req);
 
 	if (!S_ISREG(file->mode))
 		return false;
@@ -91,7 +94,7 @@ bool may_open(fuse_req_t req, uint64_t parent, const struct raftfs_attr *file,
 	    files_is_open(&mount->files, file->ino))
 		return false;
 	if (file->uid != fuse_req_ctx(req)->uid &&
-	    ((flags & O_NOATIME) || may_be_sticky(mount, parent)))
+	    ((flags & O_NOATIME) || may_be_sticky(mount, &fs, parent)))
 		return false;
 	return mount->anonymous || is_permitted(req, file, wanted_by(flags));
 }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/answer.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/exports.h"
@@ -14,14 +13,15 @@
 void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 {
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
 	struct lend lend;
 
 	if (dentries_leave_proxy(req, parent) ||
 	    exports_lookup(req, parent, name))
 		return;
-	lend_begin(&lend, &mount->leases, DEADLINE_ENTRY);
-	const enum rfs_err err = dentries_find(mount, parent, name, &attr);
+	lend_begin(&lend, &mount->leases, requests_current(), DEADLINE_ENTRY);
+	const enum rfs_err err = dentries_find(mount, &fs, parent, name, &attr);
 
 	if (err == RFS_ERR_OK && dentries_prepare(req, parent, name, &attr))
 		return;
@@ -50,7 +50,8 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 static enum rfs_err finish_make(struct change *change, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
-		cache_named(&change->mount->cache, change->command.ino,
+		cache_named(&change->mount->cache, &change->answer,
+			    change->command.ino,
 			    changes_string(change->command.name));
 	return err;
 }
@@ -120,10 +121,10 @@ void names_symlink(fuse_req_t req, const char *target, fuse_ino_t parent,
 /* --- link --- */
 
 /* A file gets a new name only with all that was written to it (F11). */
-static enum rfs_err check_content(struct mount *mount, uint64_t ino,
-				  bool is_dir)
+static enum rfs_err check_content(struct mount *mount, struct raftfs *fs,
+				  uint64_t ino, bool is_dir)
 {
-	const enum rfs_err err = files_drain(&mount->files, ino);
+	const enum rfs_err err = files_drain(&mount->files, fs, ino);
 	const enum rfs_err loss =
 		stops_rely_on(&mount->files.stops, ino, is_dir);
 
@@ -132,34 +133,32 @@ static enum rfs_err check_content(struct mount *mount, uint64_t ino,
 
 static enum rfs_err prepare_link(struct change *change)
 {
-	return check_content(change->mount, change->command.target, false);
+	return check_content(change->mount, change->fs, change->command.target,
+			     false);
 }
 
-static enum rfs_err link_at_node(struct change *change)
+static enum rfs_err link_at_node(struct change *change, struct raftfs *fs)
 {
 	const struct command *command = &change->command;
 
-	return raftfs_link(change->mount->fs, change->who, command->target,
-			   command->ino, changes_string(command->name),
-			   &change->attr);
+	return raftfs_link(fs, change->who, command->target, command->ino,
+			   changes_string(command->name), &change->attr);
 }
 
 /* The delegation knows neither size nor times of a file that is away. */
-static enum rfs_err complete_attr(struct mount *mount, struct raftfs_attr *attr)
+static enum rfs_err complete_attr(struct mount *mount, struct raftfs *fs,
+				  struct raftfs_attr *attr)
 {
 	if (deleg_getattr(&mount->deleg, attr->ino, attr))
 		return RFS_ERR_OK;
-	enum rfs_err err = cache_getattr(&mount->cache, attr->ino, attr);
-
-	answer_take(NULL); /* that answer says nothing about the new name */
-	return err;
+	return cache_getattr(&mount->cache, fs, attr->ino, attr);
 }
 
 /* Has it lost its last name? */
-static bool is_gone(struct mount *mount, uint64_t ino)
+static bool is_gone(struct raftfs *fs, uint64_t ino)
 {
 	struct raftfs_attr attr;
-	enum rfs_err err = raftfs_getattr(mount->fs, ino, &attr);
+	enum rfs_err err = raftfs_getattr(fs, ino, &attr);
 
 	return err == RFS_ERR_NOENT || (err == RFS_ERR_OK && attr.nlink == 0);
 }
@@ -167,9 +166,8 @@ static bool is_gone(struct mount *mount, uint64_t ino)
 static enum rfs_err finish_link(struct change *change, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK && !change->is_at_node)
-		err = complete_attr(change->mount, &change->attr);
-	if (err == RFS_ERR_NOENT &&
-	    is_gone(change->mount, change->command.target))
+		err = complete_attr(change->mount, change->fs, &change->attr);
+	if (err == RFS_ERR_NOENT && is_gone(change->fs, change->command.target))
 		return RFS_ERR_STALE;
 	return finish_make(change, err);
 }
@@ -201,31 +199,30 @@ void names_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent,
 
 /* A cluster with nodes of an earlier version does not ask this mount before it
  * takes a removed file apart: what is open here is pinned beforehand. */
-static void pin_if_not_asked(struct mount *mount, uint64_t parent,
-			     const char *name)
+static void pin_if_not_asked(struct mount *mount, struct raftfs *fs,
+			     uint64_t parent, const char *name)
 {
 	struct raftfs_attr attr;
 
-	if (raftfs_keeps_files(mount->fs) || mount->files.count == 0 ||
-	    raftfs_lookup(mount->fs, parent, name, &attr) != RFS_ERR_OK)
+	if (raftfs_keeps_files(fs) || mount->files.count == 0 ||
+	    raftfs_lookup(fs, parent, name, &attr) != RFS_ERR_OK)
 		return;
-	(void)!files_pin(&mount->files, mount->fs, attr.ino);
+	(void)!files_pin(&mount->files, fs, attr.ino);
 }
 
 /* In "gzip <a >a.gz && rm a", the loss of a.gz can fall between the two. */
 static enum rfs_err prepare_unlink(struct change *change)
 {
-	pin_if_not_asked(change->mount, change->command.ino,
+	pin_if_not_asked(change->mount, change->fs, change->command.ino,
 			 changes_string(change->command.name));
 	return stops_rely_on(&change->mount->files.stops, change->command.ino,
 			     true);
 }
 
-static enum rfs_err remove_at_node(struct change *change)
+static enum rfs_err remove_at_node(struct change *change, struct raftfs *fs)
 {
 	const struct command *command = &change->command;
 	const char *name = changes_string(command->name);
-	struct raftfs *fs = change->mount->fs;
 
 	return command->op == COMMAND_RMDIR
 		       ? raftfs_rmdir(fs, change->who, command->ino, name)
@@ -235,7 +232,8 @@ static enum rfs_err remove_at_node(struct change *change)
 static enum rfs_err finish_remove(struct change *change, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
-		cache_unnamed(&change->mount->cache, change->command.ino,
+		cache_unnamed(&change->mount->cache, &change->answer,
+			      change->command.ino,
 			      changes_string(change->command.name));
 	return err;
 }
@@ -283,8 +281,8 @@ void names_rmdir(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 /* --- rename --- */
 
-static enum rfs_err check_moved(struct mount *mount, uint64_t dir,
-				struct bytes name)
+static enum rfs_err check_moved(struct mount *mount, struct raftfs *fs,
+				uint64_t dir, struct bytes name)
 {
 	const char *text = changes_string(name);
 	struct raftfs_attr attr;
@@ -294,11 +292,11 @@ static enum rfs_err check_moved(struct mount *mount, uint64_t dir,
 	if (!files_may_have_dirty(&mount->files) &&
 	    !stops_any(&mount->files.stops))
 		return RFS_ERR_OK;
-	if (!deleg_lookup(&mount->deleg, dir, text, &attr, &err))
-		err = cache_lookup(&mount->cache, dir, text, &attr);
+	if (!deleg_lookup(&mount->deleg, fs, dir, text, &attr, &err))
+		err = cache_lookup(&mount->cache, fs, dir, text, &attr);
 	return err != RFS_ERR_OK
 		       ? err
-		       : check_content(mount, attr.ino, S_ISDIR(attr.mode));
+		       : check_content(mount, fs, attr.ino, S_ISDIR(attr.mode));
 }
 
 static enum rfs_err prepare_rename(struct change *change)
@@ -306,34 +304,35 @@ static enum rfs_err prepare_rename(struct change *change)
 	const struct command *command = &change->command;
 
 	if (!(command->flags & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
-		pin_if_not_asked(change->mount, command->target,
+		pin_if_not_asked(change->mount, change->fs, command->target,
 				 changes_string(command->target_name));
-	const enum rfs_err err =
-		check_moved(change->mount, command->ino, command->name);
+	const enum rfs_err err = check_moved(change->mount, change->fs,
+					     command->ino, command->name);
 
 	if (err != RFS_ERR_OK || !(command->flags & RENAME_EXCHANGE))
 		return err;
-	return check_moved(change->mount, command->target,
+	return check_moved(change->mount, change->fs, command->target,
 			   command->target_name);
 }
 
-static enum rfs_err rename_at_node(struct change *change)
+static enum rfs_err rename_at_node(struct change *change, struct raftfs *fs)
 {
 	const struct command *command = &change->command;
 
-	return raftfs_rename(change->mount->fs, change->who, command->ino,
+	return raftfs_rename(fs, change->who, command->ino,
 			     changes_string(command->name), command->target,
 			     changes_string(command->target_name),
 			     command->flags);
 }
 
 /* For an inode that the rename has given this name. ino 0: not known. */
-static void note_move(struct mount *mount, uint64_t ino, uint64_t parent,
-		      const char *name)
+static void note_move(struct mount *mount, struct raftfs *fs, uint64_t ino,
+		      uint64_t parent, const char *name)
 {
 	struct raftfs_attr attr = {.ino = ino};
 
-	if (ino != 0 || dentries_find(mount, parent, name, &attr) == RFS_ERR_OK)
+	if (ino != 0 ||
+	    dentries_find(mount, fs, parent, name, &attr) == RFS_ERR_OK)
 		dentries_note_move(mount, attr.ino, parent, name);
 }
 
@@ -341,7 +340,7 @@ static uint64_t renamed_ino(const struct change *change)
 {
 	if (!change->is_at_node)
 		return change->attr.ino;
-	return answer_last()->has_attr ? answer_last()->attr.ino : 0;
+	return change->answer.has_attr ? change->answer.attr.ino : 0;
 }
 
 static enum rfs_err finish_rename(struct change *change, enum rfs_err err)
@@ -355,12 +354,12 @@ static enum rfs_err finish_rename(struct change *change, enum rfs_err err)
 		return err;
 	if (!(command->flags & ~(unsigned int)RENAME_NOREPLACE) &&
 	    (command->ino != command->target || strcmp(name, new_name) != 0))
-		cache_moved_from(cache, command->ino, name);
-	cache_named(cache, command->target, new_name);
-	note_move(change->mount, renamed_ino(change), command->target,
-		  new_name);
+		cache_moved_from(cache, &change->answer, command->ino, name);
+	cache_named(cache, &change->answer, command->target, new_name);
+	note_move(change->mount, change->fs, renamed_ino(change),
+		  command->target, new_name);
 	if (command->flags & RENAME_EXCHANGE)
-		note_move(change->mount, 0, command->ino, name);
+		note_move(change->mount, change->fs, 0, command->ino, name);
 	return RFS_ERR_OK;
 }
 
@@ -400,10 +399,11 @@ void names_readlink(fuse_req_t req, fuse_ino_t ino)
 {
 	char *target;
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	enum rfs_err err;
 
 	if (!deleg_readlink(&mount->deleg, ino, &target, &err))
-		err = cache_readlink(&mount->cache, ino, &target);
+		err = cache_readlink(&mount->cache, &fs, ino, &target);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "readlink", ino, orphans_look_again(err));
 		return;

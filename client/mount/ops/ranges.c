@@ -11,16 +11,16 @@
 
 /* The first data at or after the offset, in the cluster or in the write cache.
  * False: the file's data must be committed first. */
-static bool next_overlaid(struct mount *mount, uint64_t ino, uint64_t offset,
-			  struct raftfs_stretch *next)
+static bool next_overlaid(struct mount *mount, struct raftfs *fs, uint64_t ino,
+			  uint64_t offset, struct raftfs_stretch *next)
 {
 	/* One byte, because a view has no place for appends. */
 	struct write_cache_view view = {.offset = offset, .bytes = 1};
 
-	if (!overlay_begin(&mount->overlay, ino, &view))
+	if (!overlay_begin(&mount->overlay, fs, ino, &view))
 		return false;
 	write_cache_view_fini(&view);
-	if (raftfs_next_data(mount->fs, ino, offset, next) != RFS_ERR_OK)
+	if (raftfs_next_data(fs, ino, offset, next) != RFS_ERR_OK)
 		return false;
 	if (view.next.end > 0 &&
 	    (next->end == 0 || view.next.start < next->start))
@@ -30,17 +30,17 @@ static bool next_overlaid(struct mount *mount, uint64_t ino, uint64_t offset,
 
 /* Dirty and committed stretches can touch each other, so one that covers the
  * offset is followed to its end. False: as above. */
-static bool join_overlaid(struct mount *mount, uint64_t ino, uint64_t offset,
-			  struct raftfs_stretch *next)
+static bool join_overlaid(struct mount *mount, struct raftfs *fs, uint64_t ino,
+			  uint64_t offset, struct raftfs_stretch *next)
 {
 	struct raftfs_stretch more;
 
-	if (!next_overlaid(mount, ino, offset, next))
+	if (!next_overlaid(mount, fs, ino, offset, next))
 		return false;
 	if (next->end == 0 || next->start > offset)
 		return true;
 	for (unsigned int i = 0; i < JOINS_MAX; i++) {
-		if (!next_overlaid(mount, ino, next->end, &more))
+		if (!next_overlaid(mount, fs, ino, next->end, &more))
 			return false;
 		if (more.end == 0 || more.start > next->end)
 			return true;
@@ -49,34 +49,35 @@ static bool join_overlaid(struct mount *mount, uint64_t ino, uint64_t offset,
 	return false;
 }
 
-static enum rfs_err next_data(struct mount *mount, uint64_t ino,
-			      uint64_t offset, struct raftfs_stretch *next)
+static enum rfs_err next_data(struct mount *mount, struct raftfs *fs,
+			      uint64_t ino, uint64_t offset,
+			      struct raftfs_stretch *next)
 {
-	if (join_overlaid(mount, ino, offset, next))
+	if (join_overlaid(mount, fs, ino, offset, next))
 		return RFS_ERR_OK;
-	if (files_show(&mount->files, ino) != RFS_ERR_OK)
+	if (files_show(&mount->files, fs, ino) != RFS_ERR_OK)
 		return RFS_ERR_TIMEDOUT;
-	return raftfs_next_data(mount->fs, ino, offset, next);
+	return raftfs_next_data(fs, ino, offset, next);
 }
 
 /* Find the next data, or the next hole, from offset on. The end of the file
  * counts as a hole. */
-static enum rfs_err seek(struct mount *mount, uint64_t ino, uint64_t offset,
-			 bool data, uint64_t *found)
+static enum rfs_err seek(struct mount *mount, struct raftfs *fs, uint64_t ino,
+			 uint64_t offset, bool data, uint64_t *found)
 {
 	struct raftfs_stretch next;
 	struct raftfs_attr attr;
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (!mount_overlay(mount, ino, &attr)) {
-		err = files_show(&mount->files, ino);
+	if (!mount_overlay(mount, fs, ino, &attr)) {
+		err = files_show(&mount->files, fs, ino);
 		if (err == RFS_ERR_OK)
-			err = cache_getattr(&mount->cache, ino, &attr);
+			err = cache_getattr(&mount->cache, fs, ino, &attr);
 	}
 	if (err == RFS_ERR_OK && offset >= attr.size)
 		return RFS_ERR_NODATA;
 	if (err == RFS_ERR_OK)
-		err = next_data(mount, ino, offset, &next);
+		err = next_data(mount, fs, ino, offset, &next);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (data && next.end == 0)
@@ -93,14 +94,15 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 		 struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	uint64_t found = 0;
 
 	if ((whence != SEEK_DATA && whence != SEEK_HOLE) || offset < 0) {
 		fuse_reply_err(req, offset < 0 ? ENXIO : EINVAL);
 		return;
 	}
-	enum rfs_err err =
-		seek(mount, ino, (uint64_t)offset, whence == SEEK_DATA, &found);
+	enum rfs_err err = seek(mount, &fs, ino, (uint64_t)offset,
+				whence == SEEK_DATA, &found);
 	const enum rfs_err stop = mount_check(req, fi, LOSS_USE);
 
 	if (stop != RFS_ERR_OK)
@@ -114,29 +116,29 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 }
 
 /* ctx is the struct raftfs_copy. */
-static enum rfs_err copy_at_node(struct change *change)
+static enum rfs_err copy_at_node(struct change *change, struct raftfs *fs)
 {
 	struct mount *mount = change->mount;
 	const struct raftfs_copy *copy = change->ctx;
-	enum rfs_err err = files_drain(&mount->files, copy->from_ino);
+	enum rfs_err err = files_drain(&mount->files, fs, copy->from_ino);
 
 	if (err == RFS_ERR_OK)
-		err = files_drain(&mount->files, copy->ino);
+		err = files_drain(&mount->files, fs, copy->ino);
 	/* The copy must not take the room of cached data. */
 	if (err == RFS_ERR_OK && files_may_have_dirty(&mount->files))
-		err = files_make_room(&mount->files,
+		err = files_make_room(&mount->files, fs,
 				      opens_object(change->fi->fh), copy->bytes,
 				      &(struct write_cache_write){0});
 	if (err != RFS_ERR_OK)
 		return err;
-	return change_copy(mount->fs, change->who, copy, change->fence,
+	return change_copy(fs, change->who, copy, change->fence,
 			   &change->bytes);
 }
 
 static enum rfs_err finish_copy(struct change *change, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
-		cache_changed(&change->mount->cache);
+		cache_changed(&change->mount->cache, &change->answer);
 	/* The kernel has checked the ranges and the descriptors. So the node is
 	 * of an earlier version, or the caller could not open the source now.
 	 * Then the kernel reads and writes instead. */

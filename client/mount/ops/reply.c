@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/subdir.h"
 #include "common/pastino.h"
 
@@ -19,13 +18,13 @@ struct told {
 	double timeout_s;
 };
 
-static enum page_cache_state tell(struct mount *mount,
+static enum page_cache_state tell(struct mount *mount, struct raftfs *fs,
 				  const struct raftfs_attr *attr,
 				  enum page_cache_request request,
 				  struct stat *st, double *timeout_s)
 {
 	enum page_cache_state state =
-		page_cache_tell(&mount->pages, attr, request);
+		page_cache_tell(&mount->pages, fs->asker.thread, attr, request);
 	struct raftfs_attr shown = *attr;
 
 	if (state == PAGE_CACHE_GROWN &&
@@ -56,9 +55,9 @@ static bool count(struct mount *mount, uint64_t parent,
 			    parent);
 }
 
-static void fill(struct mount *mount, const struct raftfs_attr *attr,
-		 double attr_timeout_s, double entry_timeout_s,
-		 struct fuse_entry_param *entry)
+static void fill(struct mount *mount, struct raftfs *fs,
+		 const struct raftfs_attr *attr, double attr_timeout_s,
+		 double entry_timeout_s, struct fuse_entry_param *entry)
 {
 	const uint64_t node_id = subdir_node_id(attr->ino);
 
@@ -69,23 +68,23 @@ static void fill(struct mount *mount, const struct raftfs_attr *attr,
 		.attr_timeout = attr_timeout_s,
 		.entry_timeout = entry_timeout_s,
 	};
-	if (tell(mount, attr, PAGE_CACHE_BY_NAME, &entry->attr,
+	if (tell(mount, fs, attr, PAGE_CACHE_BY_NAME, &entry->attr,
 		 &entry->attr_timeout) == PAGE_CACHE_GROWN)
 		page_cache_await(&mount->pages, page_cache_goal_of(attr));
 }
 
-bool reply_prepare_entry(struct mount *mount, uint64_t parent,
-			 const struct raftfs_attr *attr, double timeout_s,
-			 struct fuse_entry_param *entry)
+bool reply_prepare_entry(struct mount *mount, struct raftfs *fs,
+			 uint64_t parent, const struct raftfs_attr *attr,
+			 double timeout_s, struct fuse_entry_param *entry)
 {
 	if (!count(mount, parent, attr))
 		return false;
-	fill(mount, attr, timeout_s, timeout_s, entry);
+	fill(mount, fs, attr, timeout_s, timeout_s, entry);
 	return true;
 }
 
-bool reply_prepare_named(struct mount *mount, uint64_t parent,
-			 const struct raftfs_attr *attr,
+bool reply_prepare_named(struct mount *mount, struct raftfs *fs,
+			 uint64_t parent, const struct raftfs_attr *attr,
 			 struct fuse_entry_param *entry)
 {
 	struct raftfs_attr latest = *attr;
@@ -95,7 +94,7 @@ bool reply_prepare_named(struct mount *mount, uint64_t parent,
 		return false;
 	const double timeout_s = mount_attr_timeout_s(mount, true, &latest);
 
-	fill(mount, &latest, timeout_s, mount->attr_timeout_s, entry);
+	fill(mount, fs, &latest, timeout_s, mount->attr_timeout_s, entry);
 	return true;
 }
 
@@ -103,23 +102,24 @@ void reply_entry(fuse_req_t req, uint64_t parent,
 		 const struct raftfs_attr *attr)
 {
 	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs fs = mount_fs(req);
 	struct fuse_entry_param entry;
 
-	if (!reply_prepare_named(mount, parent, attr, &entry))
+	if (!reply_prepare_named(mount, &fs, parent, attr, &entry))
 		fuse_reply_err(req, ENOMEM);
 	else if (fuse_reply_entry(req, &entry) != 0)
 		inodes_forget(&mount->inodes, attr->ino, 1);
 }
 
-bool reply_prepare_lent(struct mount *mount, struct lend *lend,
-			const struct lend_entry *name,
+bool reply_prepare_lent(struct mount *mount, struct raftfs *fs,
+			struct lend *lend, const struct lend_entry *name,
 			struct fuse_entry_param *entry)
 {
 	if (!count(mount, name->dir, name->attr))
 		return false;
 	const struct lend_timeouts lent = lend_entry(lend, name);
 
-	fill(mount, name->attr, lent.attr_s, lent.name_s, entry);
+	fill(mount, fs, name->attr, lent.attr_s, lent.name_s, entry);
 	return true;
 }
 
@@ -127,6 +127,7 @@ void reply_lent_entry(fuse_req_t req, struct lend *lend,
 		      const struct lend_entry *name)
 {
 	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs fs = mount_fs(req);
 	struct fuse_entry_param entry = {.ino = 0};
 
 	if (name->attr == NULL) {
@@ -135,7 +136,7 @@ void reply_lent_entry(fuse_req_t req, struct lend *lend,
 			fuse_reply_entry(req, &entry);
 		else
 			fuse_reply_err(req, ENOENT);
-	} else if (!reply_prepare_lent(mount, lend, name, &entry)) {
+	} else if (!reply_prepare_lent(mount, &fs, lend, name, &entry)) {
 		fuse_reply_err(req, ENOMEM);
 	} else if (fuse_reply_entry(req, &entry) != 0) {
 		inodes_forget(&mount->inodes, name->attr->ino, 1);
@@ -164,7 +165,7 @@ static void send_after_drop(struct mount *mount, const struct raftfs_attr *attr,
 	*copy = *told;
 	/* Another thread may write it, and it lends nothing. */
 	copy->timeout_s = 0;
-	fuse_compat_reply_through(NULL, NULL);
+	requests_reply_through(requests_current()->id, NULL);
 	if (page_cache_refresh(&mount->pages, page_cache_goal_of(attr),
 			       send_told, copy))
 		return;
@@ -180,6 +181,7 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 		   double timeout_s, const struct fuse_file_info *fi)
 {
 	struct mount *mount = fuse_req_userdata(req);
+	struct raftfs fs = mount_fs(req);
 	struct told told = {.req = req, .timeout_s = timeout_s};
 	struct raftfs_attr shown = *attr;
 	uint64_t version;
@@ -189,7 +191,7 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 	const bool has_foreign_pages =
 		is_alone && !page_cache_keep(&mount->pages, version, &shown);
 	const enum page_cache_state state =
-		tell(mount, &shown,
+		tell(mount, &fs, &shown,
 		     fi != NULL ? PAGE_CACHE_BY_DESCRIPTOR : PAGE_CACHE_BY_NAME,
 		     &told.st, &told.timeout_s);
 
@@ -205,9 +207,10 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,
 		   double timeout_s)
 {
+	struct raftfs fs = mount_fs(req);
 	struct stat st;
 
-	(void)tell(fuse_req_userdata(req), attr, PAGE_CACHE_SETATTR, &st,
+	(void)tell(fuse_req_userdata(req), &fs, attr, PAGE_CACHE_SETATTR, &st,
 		   &timeout_s);
 	fuse_reply_attr(req, &st, timeout_s);
 }

@@ -17,20 +17,23 @@ void reply_lent_entry(fuse_req_t req, struct lend *lend,
 		      const struct lend_entry *name);
 
 /* As reply_prepare_entry(), under a lease. */
-RFS_MUST_USE bool reply_prepare_lent(struct mount *mount, struct lend *lend,
+RFS_MUST_USE bool reply_prepare_lent(struct mount *mount, struct raftfs *fs,
+				     struct lend *lend,
 				     const struct lend_entry *name,
 				     struct fuse_entry_param *entry);
 
 /* The entry that reply_entry() would send; the result is as for
  * reply_prepare_entry(). */
-RFS_MUST_USE bool reply_prepare_named(struct mount *mount, uint64_t parent,
+RFS_MUST_USE bool reply_prepare_named(struct mount *mount, struct raftfs *fs,
+				      uint64_t parent,
 				      const struct raftfs_attr *attr,
 				      struct fuse_entry_param *entry);
 
 /* For READDIRPLUS and CREATE; the kernel may keep *entry for timeout_s. True:
  * it is counted; call inodes_forget() if the kernel does not get it. False: out
  * of memory. */
-RFS_MUST_USE bool reply_prepare_entry(struct mount *mount, uint64_t parent,
+RFS_MUST_USE bool reply_prepare_entry(struct mount *mount, struct raftfs *fs,
+				      uint64_t parent,
 				      const struct raftfs_attr *attr,
 				      double timeout_s,
 				      struct fuse_entry_param *entry);

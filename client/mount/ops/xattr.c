@@ -59,21 +59,23 @@ static bool is_in_group(fuse_req_t req, gid_t gid)
  * file's group. The kernel knows, but libfuse does not pass that on. */
 static bool drops_set_gid(fuse_req_t req, uint64_t ino, const char *name)
 {
+	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
 
 	return fuse_req_ctx(req)->uid != 0 && strcmp(name, ACL) == 0 &&
-	       cache_getattr(&mount_of(req)->cache, ino, &attr) == RFS_ERR_OK &&
+	       cache_getattr(&mount_of(req)->cache, &fs, ino, &attr) ==
+		       RFS_ERR_OK &&
 	       (attr.mode & S_ISGID) && !is_in_group(req, attr.gid);
 }
 
-static enum rfs_err set_at_node(struct change *change)
+static enum rfs_err set_at_node(struct change *change, struct raftfs *fs)
 {
 	struct mount *mount = change->mount;
 	const struct command *command = &change->command;
 	const char *name = changes_string(command->name);
 	uint32_t how = command->flags;
 	/* drops_set_gid() must see a chmod that a delegation has made. */
-	enum rfs_err err = deleg_sync(&mount->deleg);
+	enum rfs_err err = deleg_sync(&mount->deleg, fs);
 
 	if (err == RFS_ERR_OK && drops_set_gid(change->req, command->ino, name))
 		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;
@@ -81,10 +83,10 @@ static enum rfs_err set_at_node(struct change *change)
 	 * change the ACL. */
 	if (err == RFS_ERR_OK &&
 	    (strcmp(name, CAPABILITY) == 0 || mount->attr_writeback))
-		err = files_show(&mount->files, command->ino);
+		err = files_show(&mount->files, fs, command->ino);
 	if (err != RFS_ERR_OK)
 		return err;
-	return raftfs_setxattr(mount->fs, change->who, command->ino, name,
+	return raftfs_setxattr(fs, change->who, command->ino, name,
 			       command->data.data, command->data.bytes, how);
 }
 
@@ -163,6 +165,7 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 {
 	const uint64_t ino = dentries_ino(node_id);
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	char *value = NULL;
 	enum rfs_err err;
 	size_t got;
@@ -177,7 +180,7 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 	}
 	if (strcmp(name, CAPABILITY) == 0 && bytes == 0) {
 		files_announce(&mount->files, ino, fuse_req_ctx(req)->pid);
-		page_cache_announce(&mount->pages, ino,
+		page_cache_announce(&mount->pages, fs.asker.thread, ino,
 				    overlay_is_right(&mount->overlay, ino));
 	}
 	if (strcmp(name, CAPABILITY) == 0 &&
@@ -189,9 +192,10 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 		fuse_reply_err(req, ENOMEM);
 		return;
 	}
-	if (!deleg_getxattr(&mount->deleg, ino, name, value, bytes, &got, &err))
-		err = cache_getxattr(&mount->cache, ino, name, value, bytes,
-				     &got);
+	if (!deleg_getxattr(&mount->deleg, &fs, ino, name, value, bytes, &got,
+			    &err))
+		err = cache_getxattr(&mount->cache, &fs, ino, name, value,
+				     bytes, &got);
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount, ino))
 		err = RFS_ERR_NODATA;
 	if (err != RFS_ERR_OK)
@@ -224,6 +228,7 @@ static size_t without_trusted(char *names, size_t bytes)
 void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 {
 	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
 	char *names = malloc(XATTR_LIST_MAX);
 	size_t got = 0;
 	enum rfs_err err;
@@ -234,8 +239,8 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 	}
 	if (!deleg_listxattr(&mount->deleg, ino, names, XATTR_LIST_MAX, &got,
 			     &err))
-		err = cache_listxattr(&mount->cache, ino, names, XATTR_LIST_MAX,
-				      &got);
+		err = cache_listxattr(&mount->cache, &fs, ino, names,
+				      XATTR_LIST_MAX, &got);
 	if (err == RFS_ERR_NOENT && is_removed_dir(mount_of(req), ino)) {
 		err = RFS_ERR_OK;
 		got = 0;
@@ -253,10 +258,9 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 	free(names);
 }
 
-static enum rfs_err remove_at_node(struct change *change)
+static enum rfs_err remove_at_node(struct change *change, struct raftfs *fs)
 {
-	return raftfs_removexattr(change->mount->fs, change->who,
-				  change->command.ino,
+	return raftfs_removexattr(fs, change->who, change->command.ino,
 				  changes_string(change->command.name));
 }
 

@@ -528,7 +528,7 @@ static void poll_for_recalls(void *ctx)
 	library_run(call, on_polled, mount);
 }
 
-/* --- other requests, as before_call() in deleg.c --- */
+/* --- other requests, as deleg_let_pass() --- */
 
 static void set_deadline(struct deleg_op *op)
 {

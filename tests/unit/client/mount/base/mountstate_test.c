@@ -184,15 +184,27 @@ static uint64_t next_failure(void)
 	return 0;
 }
 
+/* The reply goes nowhere. */
+static void end_request(uint64_t id)
+{
+	struct fuse_out_header head = {.unique = id};
+
+	(void)requests_reply(-1, &(struct iovec){&head, sizeof(head)}, 1);
+}
+
+static void open_by_next_request(void)
+{
+	(void)read_request();
+	(void)opens_add(&(struct mountstate_open){
+		.ino = INO, .opened_by = requests_current()->id});
+}
+
 static void answer_only_the_first(void)
 {
-	const struct mountstate_open open = {.ino = INO};
 
-	(void)read_request();
-	(void)opens_add(&open);
-	requests_end_reply(requests_begin_reply(2));
-	(void)read_request();
-	(void)opens_add(&open);
+	open_by_next_request();
+	end_request(2);
+	open_by_next_request();
 	for (int i = 0; i < 4; i++)
 		(void)read_request();
 }
@@ -227,9 +239,9 @@ static void without_the_session_no_change_is_repeated(void **state)
 
 	requests_pause(INT64_MAX);
 	assert_false(requests_are_quiet());
-	requests_end_reply(requests_begin_reply(4));
+	end_request(4);
 	assert_true(requests_are_quiet());
-	requests_end_reply(requests_begin_reply(12));
+	end_request(12);
 	requests_pause(clock_raw_ns());
 	assert_false(requests_seal());
 }
@@ -297,7 +309,7 @@ static void a_file_reports_the_data_that_a_crash_has_lost(void **state)
 	}
 	assert_false(inodes_has(&inodes, INO));
 	assert_true(inodes_has(&inodes, INO + 1));
-	(void)files_drain_all(&files);
+	(void)files_drain_all(&files, NULL);
 	files_fini(&files);
 	inodes_fini(&inodes);
 }
@@ -431,10 +443,11 @@ static void answer_nothing(void)
 
 	checked_word_set(&count, 0);
 	(void)read_request();
-	(void)saved_changes_add(
-		(struct saved_changes_list){INO, &count},
-		&(struct saved_changes_new){.request = requests_saved_call()});
-	saved_call_reset(requests_saved_call()); /* as if it had died earlier */
+	(void)saved_changes_add((struct saved_changes_list){INO, &count},
+				&(struct saved_changes_new){
+					.request = requests_current()->saved});
+	saved_call_reset(
+		requests_current()->saved); /* as if it had died earlier */
 	(void)read_request();
 }
 
@@ -462,15 +475,15 @@ static void a_change_is_repeated_with_its_data_and_progress(void **state)
 	saved_changes_resume(true);
 	assert_int_equal(saved_changes_end_resume(), 0);
 	assert_int_equal(read_request(), 20);
-	assert_int_equal(saved_call_state(requests_saved_call()),
+	assert_int_equal(saved_call_state(requests_current()->saved),
 			 SAVED_CALL_DONE);
 	assert_int_equal(read_request(), 22);
-	assert_int_equal(saved_call_state(requests_saved_call()),
+	assert_int_equal(saved_call_state(requests_current()->saved),
 			 SAVED_CALL_UNDONE);
-	assert_memory_equal(requests_write_data(NULL), message.data,
+	assert_memory_equal(requests_current()->long_data, message.data,
 			    sizeof(message.data));
-	requests_end_reply(requests_begin_reply(20));
-	requests_end_reply(requests_begin_reply(22));
+	end_request(20);
+	end_request(22);
 	raftfs_close(fs);
 	fake_stop(&fake);
 	tree_fini(&tree);

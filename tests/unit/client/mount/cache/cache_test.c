@@ -188,8 +188,9 @@ static uint64_t size_by_name(struct scene *scene)
 {
 	struct raftfs_attr attr;
 
-	assert_int_equal(cache_lookup(&scene->cache, DIR, "file", &attr),
-			 RFS_ERR_OK);
+	assert_int_equal(
+		cache_lookup(&scene->cache, scene->fs, DIR, "file", &attr),
+		RFS_ERR_OK);
 	assert_int_equal(attr.ino, FILE1);
 	return attr.size;
 }
@@ -198,7 +199,7 @@ static uint64_t size_of(struct scene *scene)
 {
 	struct raftfs_attr attr;
 
-	assert_int_equal(cache_getattr(&scene->cache, FILE1, &attr),
+	assert_int_equal(cache_getattr(&scene->cache, scene->fs, FILE1, &attr),
 			 RFS_ERR_OK);
 	return attr.size;
 }
@@ -235,8 +236,8 @@ static void an_answer_that_lacks_held_changes_is_not_given(void **state)
 
 	know(scene);
 	cache_keep_listing(&scene->cache, FILE1, scene->index, "list", 4);
-	scene->fs->is_behind = is_always_behind;
-	assert_null(cache_listing(&scene->cache, FILE1, &bytes));
+	scene->cache.is_behind = is_always_behind;
+	assert_null(cache_listing(&scene->cache, scene->fs, FILE1, &bytes));
 	assert_int_equal(size_of(scene), 200);
 	scene->size = 300;
 	assert_int_equal(size_by_name(scene), 300);
@@ -249,7 +250,7 @@ static void changes_through_the_mount_are_counted(void **state)
 
 	know(scene);
 	assert_int_equal(scene->cache.changes, 0);
-	cache_unnamed(&scene->cache, DIR, "other");
+	cache_unnamed(&scene->cache, &(struct answer){0}, DIR, "other");
 	assert_int_equal(scene->cache.changes, 1);
 }
 
@@ -264,13 +265,14 @@ static void what_is_known_is_answered_without_a_question(void **state)
 		assert_int_equal(size_of(scene), 100);
 	}
 	assert_int_equal(scene->questions, 1);
-	assert_false(cache_known(&scene->cache, DIR, "other", &attr));
-	assert_true(cache_known(&scene->cache, DIR, "file", &attr));
+	assert_false(
+		cache_known(&scene->cache, scene->fs, DIR, "other", &attr));
+	assert_true(cache_known(&scene->cache, scene->fs, DIR, "file", &attr));
 	assert_int_equal(scene->questions, 1);
 	for (int i = 0; i < 3; i++)
-		assert_int_equal(
-			cache_lookup(&scene->cache, DIR, "absent", &attr),
-			RFS_ERR_NOENT);
+		assert_int_equal(cache_lookup(&scene->cache, scene->fs, DIR,
+					      "absent", &attr),
+				 RFS_ERR_NOENT);
 	assert_int_equal(scene->questions, 2);
 
 	struct cache_counts counts = cache_count(&scene->cache);
@@ -307,11 +309,13 @@ static void an_absent_name_may_have_come(void **state)
 	struct scene *scene = *state;
 	struct raftfs_attr attr;
 
-	assert_int_equal(cache_lookup(&scene->cache, DIR, "absent", &attr),
-			 RFS_ERR_NOENT);
+	assert_int_equal(
+		cache_lookup(&scene->cache, scene->fs, DIR, "absent", &attr),
+		RFS_ERR_NOENT);
 	commit_change(scene, treehash_name(DIR, "absent", 6));
-	assert_int_equal(cache_lookup(&scene->cache, DIR, "absent", &attr),
-			 RFS_ERR_NOENT);
+	assert_int_equal(
+		cache_lookup(&scene->cache, scene->fs, DIR, "absent", &attr),
+		RFS_ERR_NOENT);
 	assert_int_equal(scene->questions, 2);
 }
 
@@ -438,10 +442,10 @@ static void without_extended_attributes_nobody_is_asked_for_them(void **state)
 	size_t got;
 
 	know(scene);
-	assert_int_equal(cache_getxattr(&scene->cache, FILE1, "user.a", value,
-					sizeof(value), &got),
+	assert_int_equal(cache_getxattr(&scene->cache, scene->fs, FILE1,
+					"user.a", value, sizeof(value), &got),
 			 RFS_ERR_NODATA);
-	assert_int_equal(cache_listxattr(&scene->cache, FILE1, value,
+	assert_int_equal(cache_listxattr(&scene->cache, scene->fs, FILE1, value,
 					 sizeof(value), &got),
 			 RFS_ERR_OK);
 	assert_int_equal(got, 0);
@@ -458,20 +462,22 @@ static void values_and_link_targets_are_kept(void **state)
 	scene->xattr_bytes = 10;
 	know(scene);
 	for (int i = 0; i < 2; i++) {
-		assert_int_equal(cache_getxattr(&scene->cache, FILE1, "user.a",
-						value, sizeof(value), &got),
+		assert_int_equal(cache_getxattr(&scene->cache, scene->fs, FILE1,
+						"user.a", value, sizeof(value),
+						&got),
 				 RFS_ERR_OK);
 		assert_int_equal(got, 4);
 		assert_memory_equal(value, "text", 4);
-		assert_int_equal(cache_readlink(&scene->cache, FILE1, &target),
+		assert_int_equal(cache_readlink(&scene->cache, scene->fs, FILE1,
+						&target),
 				 RFS_ERR_OK);
 		assert_string_equal(target, "text");
 		free(target);
 	}
 	assert_int_equal(scene->questions, 3);
-	assert_int_equal(
-		cache_getxattr(&scene->cache, FILE1, "user.a", value, 3, &got),
-		RFS_ERR_RANGE);
+	assert_int_equal(cache_getxattr(&scene->cache, scene->fs, FILE1,
+					"user.a", value, 3, &got),
+			 RFS_ERR_RANGE);
 }
 
 static void a_listing_goes_with_its_directory(void **state)
@@ -481,12 +487,12 @@ static void a_listing_goes_with_its_directory(void **state)
 
 	know(scene); /* the file stands for a directory */
 	cache_keep_listing(&scene->cache, FILE1, 10, "names", 6);
-	char *listing = cache_listing(&scene->cache, FILE1, &bytes);
+	char *listing = cache_listing(&scene->cache, scene->fs, FILE1, &bytes);
 
 	assert_string_equal(listing, "names");
 	free(listing);
 	commit_change(scene, treehash_inode(FILE1));
-	assert_null(cache_listing(&scene->cache, FILE1, &bytes));
+	assert_null(cache_listing(&scene->cache, scene->fs, FILE1, &bytes));
 }
 
 static void of_size_0_it_keeps_nothing(void **state)
@@ -502,16 +508,16 @@ static void of_size_0_it_keeps_nothing(void **state)
 /* As if a change through this mount had been answered so. */
 static void take_answer(struct scene *scene, DistributedFs__FileAttr attr)
 {
-	answer_take(&(DistributedFs__FileReply){.raft_index = scene->index,
-						.attr = &attr});
-	cache_changed(&scene->cache);
+	cache_changed(&scene->cache, &(struct answer){.index = scene->index,
+						      .has_attr = true,
+						      .attr = attr});
 }
 
 static enum rfs_err look_up(struct scene *scene, const char *name)
 {
 	struct raftfs_attr attr;
 
-	return cache_lookup(&scene->cache, DIR, name, &attr);
+	return cache_lookup(&scene->cache, scene->fs, DIR, name, &attr);
 }
 
 static void a_directory_that_was_empty_has_only_marked_names(void **state)
@@ -539,12 +545,14 @@ static void a_directory_that_was_empty_has_only_marked_names(void **state)
 static void a_renamed_file_has_left_its_only_name(void **state)
 {
 	struct scene *scene = *state;
+	struct answer answer = {
+		.index = scene->index, .has_attr = true, .attr.ino = FILE1};
 
-	take_answer(scene, (DistributedFs__FileAttr){.ino = FILE1, .nlink = 1});
-	cache_moved_from(&scene->cache, DIR, "only");
+	answer.attr.nlink = 1;
+	cache_moved_from(&scene->cache, &answer, DIR, "only");
 	assert_int_equal(look_up(scene, "only"), RFS_ERR_NOENT);
-	take_answer(scene, (DistributedFs__FileAttr){.ino = FILE1, .nlink = 2});
-	cache_moved_from(&scene->cache, DIR, "link");
+	answer.attr.nlink = 2;
+	cache_moved_from(&scene->cache, &answer, DIR, "link");
 	assert_int_equal(look_up(scene, "link"), RFS_ERR_OK);
 }
 

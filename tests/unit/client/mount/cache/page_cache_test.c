@@ -9,7 +9,6 @@
 #include <semaphore.h>
 #include <unistd.h>
 
-#include "client/lib/asker.h"
 #include "client/mount/cache/page_cache.h"
 
 #define INO  7u
@@ -61,7 +60,7 @@ static enum page_cache_state tell(uint64_t version, int64_t mtime_ns,
 					 .mtime_ns = mtime_ns,
 					 .size = size};
 
-	return page_cache_tell(&pages, &attr,
+	return page_cache_tell(&pages, 0, &attr,
 			       compared ? PAGE_CACHE_BY_NAME
 					: PAGE_CACHE_SETATTR);
 }
@@ -93,7 +92,6 @@ static int set_up(void **state)
 {
 	(void)state;
 	drops = 0;
-	asker_set(0, 0, 0);
 	sem_init(&may_drop, 0, 0);
 	sem_init(&finished, 0, 0);
 	inodes_init(&inodes);
@@ -284,7 +282,7 @@ static void own_writes_raise_the_size_without_a_drop(void **state)
 	(void)state;
 	allow_drops();
 	page_cache_read(&pages, INO, 1, PAGE);
-	page_cache_announce(&pages, INO, false);
+	page_cache_announce(&pages, 0, INO, false);
 	page_cache_wrote(&pages,
 			 &(struct page_cache_write){.ino = INO,
 						    .offset = 8,
@@ -303,7 +301,7 @@ static enum page_cache_state tell_mode(mode_t mode, uint64_t size,
 					 .mtime_ns = (int64_t)size,
 					 .size = size};
 
-	return page_cache_tell(&pages, &attr, request);
+	return page_cache_tell(&pages, 0, &attr, request);
 }
 
 static void new_permissions_are_not_overtaken(void **state)
@@ -392,10 +390,10 @@ static void an_append_finds_no_last_page(void **state)
 	allow_drops();
 	page_cache_expect_append(&pages, INO);
 	page_cache_read(&pages, INO, 1, PAGE);
-	page_cache_announce(&pages, INO, false);
+	page_cache_announce(&pages, 0, INO, false);
 	assert_int_equal(drops, 1);
 	append(8, 8, true);
-	page_cache_announce(&pages, INO, false);
+	page_cache_announce(&pages, 0, INO, false);
 	assert_int_equal(drops, 1);
 	/* A reader comes between the announcement and the WRITE. */
 	page_cache_read(&pages, INO, 1, PAGE);
@@ -409,7 +407,7 @@ static void whole_pages_of_an_append_go_only_for_a_reader(void **state)
 	allow_drops();
 	append(0, 2 * PAGE, false);
 	page_cache_read(&pages, INO, 1, PAGE);
-	page_cache_announce(&pages, INO, false);
+	page_cache_announce(&pages, 0, INO, false);
 	assert_int_equal(drops, 0);
 	append(2 * PAGE, 3 * PAGE + 1, true);
 	assert_int_equal(drops, 1);
@@ -423,7 +421,7 @@ static void the_size_does_not_rise_during_an_append(void **state)
 	allow_drops();
 	pages.announce_ns = 0;
 	page_cache_expect_append(&pages, INO);
-	page_cache_announce(&pages, INO, false);
+	page_cache_announce(&pages, 0, INO, false);
 	page_cache_refresh(&pages, goal(11, 100), done, &finished);
 	pass_dropper();
 	assert_int_equal(raised_size, 0);
@@ -442,7 +440,7 @@ static void readers_wait_for_an_append_that_began_before(void **state)
 	pass_dropper();
 	assert_int_equal(raised_size, 100);
 	assert_int_equal(sem_trywait(&finished), -1);
-	page_cache_announce(&pages, INO, false);
+	page_cache_announce(&pages, 0, INO, false);
 	append(8, 8, true);
 	sem_wait(&finished);
 	assert_int_equal(drops, 2);
@@ -456,15 +454,13 @@ static enum page_cache_state begin_read(pid_t thread)
 					 .mtime_ns = 1000,
 					 .size = 8};
 
-	asker_set(0, 0, thread);
-	return page_cache_tell(&pages, &attr, PAGE_CACHE_BY_DESCRIPTOR);
+	return page_cache_tell(&pages, thread, &attr, PAGE_CACHE_BY_DESCRIPTOR);
 }
 
 static void announce(pid_t thread, bool is_alone)
 {
-	asker_set(0, 0, thread);
 	page_cache_expect_append(&pages, INO);
-	page_cache_announce(&pages, INO, is_alone);
+	page_cache_announce(&pages, thread, INO, is_alone);
 }
 
 static void a_reader_waits_for_an_append_of_another_thread(void **state)

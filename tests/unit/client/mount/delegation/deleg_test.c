@@ -101,6 +101,12 @@ static enum fake_verdict answer(void *ctx,
 	return FAKE_ANSWER;
 }
 
+static enum rfs_err before_call(void *deleg, struct raftfs *fs,
+				const struct call *call)
+{
+	return deleg_let_pass(deleg, fs, call);
+}
+
 static enum rfs_err make_dir(struct scene *scene, const char *name)
 {
 	const struct command command = {
@@ -113,7 +119,7 @@ static enum rfs_err make_dir(struct scene *scene, const char *name)
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	if (deleg_change(&scene->deleg, &command,
+	if (deleg_change(&scene->deleg, scene->fs, &command,
 			 (struct deleg_origin){.fence = 0}, &attr, &err))
 		return err;
 	err = raftfs_mkdir(scene->fs, DIR, name, &as, &attr);
@@ -132,6 +138,8 @@ static int set_up(void **state)
 	cache_init(&scene->cache, scene->fs, 0);
 	files_init(&scene->files, &scene->inodes);
 	deleg_init(&scene->deleg, &scene->cache, &scene->files, HOUR_NS);
+	scene->fs->shared->guard = (struct session_guard){
+		.before_call = before_call, .ctx = &scene->deleg};
 	inodes_init(&scene->inodes);
 	scene->deleg.inodes = scene->deleg.lent.inodes = &scene->inodes;
 	assert_true(inodes_count(&scene->inodes, DIR, true, RAFTFS_ROOT_INO));
@@ -185,7 +193,7 @@ static void age_lease(struct scene *scene, int64_t raw_ns, int64_t slept_ns)
 static void lose_hold(struct scene *scene)
 {
 	scene->batch_err = RFS_ERR_HOLD_LOST;
-	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->deleg, scene->fs), RFS_ERR_OK);
 }
 
 static enum rfs_err sync_new_descriptor(struct scene *scene, uint64_t ino)
@@ -193,8 +201,8 @@ static enum rfs_err sync_new_descriptor(struct scene *scene, uint64_t ino)
 	struct mountstate_open open = {.ino = ino};
 
 	stops_open(&scene->files.stops, &open);
-	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
-	return stops_check(&scene->files.stops, &open, LOSS_SYNC, 0);
+	assert_int_equal(deleg_sync(&scene->deleg, scene->fs), RFS_ERR_OK);
+	return stops_check(&scene->files.stops, &open, LOSS_SYNC, 0, 0);
 }
 
 /* --- H7 --- */
@@ -204,11 +212,11 @@ static void a_question_about_a_held_inode_follows_its_changes(void **state)
 	struct scene *scene = *state;
 	struct raftfs_stretch stretch;
 
-	assert_true(session_is_behind(scene->fs, FIRST_INO));
+	assert_true(cache_is_behind(&scene->cache, FIRST_INO));
 	assert_int_equal(raftfs_next_data(scene->fs, FIRST_INO, 0, &stretch),
 			 RFS_ERR_OK);
 	assert_int_equal(scene->batches, 1);
-	assert_false(session_is_behind(scene->fs, FIRST_INO));
+	assert_false(cache_is_behind(&scene->cache, FIRST_INO));
 	assert_true(deleg_has(&scene->deleg, FIRST_INO));
 }
 
@@ -217,7 +225,7 @@ static void a_question_about_another_inode_commits_nothing(void **state)
 	struct scene *scene = *state;
 	struct raftfs_attr attr;
 
-	assert_false(session_is_behind(scene->fs, ELSEWHERE));
+	assert_false(cache_is_behind(&scene->cache, ELSEWHERE));
 	assert_int_equal(raftfs_getattr(scene->fs, ELSEWHERE, &attr),
 			 RFS_ERR_OK);
 	assert_int_equal(scene->batches, 0);
@@ -240,7 +248,8 @@ static void a_name_outside_shows_the_held_attributes(void **state)
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	assert_true(deleg_lookup(&scene->deleg, ELSEWHERE, "d", &attr, &err));
+	assert_true(deleg_lookup(&scene->deleg, scene->fs, ELSEWHERE, "d",
+				 &attr, &err));
 	assert_int_equal(err, RFS_ERR_OK);
 	assert_int_equal(attr.nlink, 3);
 	assert_int_equal(scene->batches, 0);
@@ -265,7 +274,7 @@ static void assert_nothing_is_answered(struct scene *scene)
 	assert_false(deleg_getattr(&scene->deleg, DIR, &attr));
 	assert_false(deleg_lend(&scene->deleg, false, &attr));
 	assert_int_equal(make_dir(scene, "late"), RFS_ERR_TIMEDOUT);
-	assert_int_equal(cache_getattr(&scene->cache, DIR, &attr),
+	assert_int_equal(cache_getattr(&scene->cache, scene->fs, DIR, &attr),
 			 RFS_ERR_TIMEDOUT);
 }
 
@@ -343,22 +352,24 @@ static void the_lease_counts_from_the_first_attempt(void **state)
 
 	stop_batches(scene);
 	while (asked_ns == 0) {
-		assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_TIMEDOUT);
+		assert_int_equal(deleg_sync(&scene->deleg, scene->fs),
+				 RFS_ERR_TIMEDOUT);
 		pthread_mutex_lock(&scene->deleg.lock);
 		if (scene->deleg.core.is_repeating)
 			asked_ns = scene->deleg.core.first_try.raw_ns;
 		pthread_mutex_unlock(&scene->deleg.lock);
 	}
 	for (int i = 0; i < 3; i++)
-		assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_TIMEDOUT);
+		assert_int_equal(deleg_sync(&scene->deleg, scene->fs),
+				 RFS_ERR_TIMEDOUT);
 	resume_batches(scene);
-	assert_int_equal(deleg_sync(&scene->deleg), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->deleg, scene->fs), RFS_ERR_OK);
 	assert_int_equal(lease_start_ns(scene), asked_ns);
 }
 
 static void await_end(struct scene *scene)
 {
-	assert_true(deleg_give_up(&scene->deleg));
+	assert_true(deleg_give_up(&scene->deleg, scene->fs));
 	pthread_mutex_lock(&scene->deleg.lock);
 	while (scene->deleg.core.state != DELEG_CORE_NONE)
 		pthread_cond_wait(&scene->deleg.changed, &scene->deleg.lock);
@@ -375,7 +386,7 @@ static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
 	deleg_core_return_unused(&scene->deleg.core,
 				 0); /* it keeps listening */
 	deleg_state_unlock(&scene->deleg);
-	assert_false(deleg_acquire_take(&scene->deleg, DIR));
+	assert_false(deleg_acquire_take(&scene->deleg, scene->fs, DIR));
 	assert_int_equal(scene->wanted, 0);
 	assert_false(deleg_has(&scene->deleg, DIR));
 }

@@ -44,7 +44,7 @@ static int tear_down(void **state)
 	struct scene *scene = *state;
 
 	/* The write-back thread may have been at a file when it was closed. */
-	(void)files_drain_all(&scene->files);
+	(void)files_drain_all(&scene->files, scene->fs);
 	assert_int_equal(scene->files.count, 0);
 	files_fini(&scene->files);
 	inodes_fini(&inodes);
@@ -65,7 +65,7 @@ static enum rfs_err put_at(struct scene *scene, struct handle *handle,
 		.bytes = strlen(text),
 	};
 
-	return files_write(&scene->files, handle, getpid(), &write);
+	return files_write(&scene->files, scene->fs, handle, getpid(), &write);
 }
 
 static void put(struct scene *scene, struct handle *handle, const char *text)
@@ -106,10 +106,11 @@ static void a_look_writes_what_waits(void **state)
 	struct handle *file = open_file(s);
 
 	put(s, file, "abc");
-	assert_int_equal(files_show(&s->files, s->ino + 1), RFS_ERR_OK);
+	assert_int_equal(files_show(&s->files, s->fs, s->ino + 1), RFS_ERR_OK);
 	assert_int_equal(s->tree.writes, 0);
 	for (int i = 0; i < 2; i++) {
-		assert_int_equal(files_show(&s->files, s->ino), RFS_ERR_OK);
+		assert_int_equal(files_show(&s->files, s->fs, s->ino),
+				 RFS_ERR_OK);
 		assert_int_equal(s->tree.writes, 1);
 	}
 	files_close(&s->files, s->fs, file);
@@ -137,8 +138,9 @@ static bool set_mode(struct scene *s, enum rfs_err expected)
 	struct raftfs_attr attr;
 	bool done;
 
-	assert_int_equal(files_set(&s->files, s->ino, &set, &attr, &done),
-			 expected);
+	assert_int_equal(
+		files_set(&s->files, s->fs, s->ino, &set, &attr, &done),
+		expected);
 	if (done && expected == RFS_ERR_OK) {
 		assert_int_equal(attr.mode & 07777, 0600);
 		assert_int_equal(attr.size, s->tree.inode[s->ino].size);
@@ -214,7 +216,7 @@ static void the_end_of_the_mount_writes_everything(void **state)
 	struct handle *file = open_file(s);
 
 	put(s, file, "abc");
-	assert_int_equal(files_drain_all(&s->files), 0);
+	assert_int_equal(files_drain_all(&s->files, s->fs), 0);
 	assert_int_equal(s->tree.writes, 1);
 	files_close(&s->files, s->fs, file);
 }
@@ -238,7 +240,7 @@ static void the_end_of_the_mount_does_not_wait_for_ever(void **state)
 	}
 	raftfs_set_timeout(s->fs, 100 * 1000 * 1000);
 	s->tree.hold_writes = true;
-	assert_int_equal(files_drain_all(&s->files), 3);
+	assert_int_equal(files_drain_all(&s->files, s->fs), 3);
 	s->tree.hold_writes = false;
 	for (int i = 0; i < 3; i++)
 		files_close(&s->files, s->fs, handles[i]);
@@ -291,9 +293,9 @@ static void a_failure_nobody_was_told_of_waits_for_the_next_open(void **state)
 					       .opener = getpid()};
 
 		stops_open(&s->files.stops, &open);
-		assert_int_equal(
-			stops_check(&s->files.stops, &open, LOSS_USE, getpid()),
-			i == 0 ? RFS_ERR_NOSPC : RFS_ERR_OK);
+		assert_int_equal(stops_check(&s->files.stops, &open, LOSS_USE,
+					     getpid(), 0),
+				 i == 0 ? RFS_ERR_NOSPC : RFS_ERR_OK);
 	}
 }
 

@@ -60,12 +60,12 @@ static void failures_of_release_0_10_become_losses(void **state)
 	inode->untold = RFS_ERR_DQUOT;
 	for (int i = 0; i < 2; i++) {
 		restart();
-		assert_int_equal(stops_check(&stops, told, LOSS_SYNC, 0),
+		assert_int_equal(stops_check(&stops, told, LOSS_SYNC, 0, 0),
 				 RFS_ERR_OK);
-		assert_int_equal(stops_check(&stops, untold, LOSS_USE, 0),
+		assert_int_equal(stops_check(&stops, untold, LOSS_USE, 0, 0),
 				 RFS_ERR_NOSPC);
 		assert_int_equal(stops_check(&stops, open_file(CLOSED_INO),
-					     LOSS_SYNC, 0),
+					     LOSS_SYNC, 0, 0),
 				 i == 0 ? RFS_ERR_DQUOT : RFS_ERR_OK);
 	}
 }

@@ -74,7 +74,7 @@ static enum rfs_err put_bytes(struct scene *scene, uint64_t offset, bool append,
 		.bytes = bytes,
 	};
 
-	return write_cache_write(&scene->cache, &write);
+	return write_cache_write(&scene->cache, scene->fs, &write);
 }
 
 static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
@@ -84,7 +84,7 @@ static enum rfs_err put(struct scene *scene, uint64_t offset, const char *text)
 
 static enum rfs_err drain(struct scene *scene)
 {
-	return write_cache_drain(&scene->cache);
+	return write_cache_drain(&scene->cache, scene->fs);
 }
 
 static void small_sequential_writes_travel_as_one(void **state)
@@ -134,8 +134,9 @@ static unsigned int scatter(struct write_cache *buffer)
 	unsigned int count = 0;
 
 	for (; write.offset < 100; write.offset += 2) {
-		assert_int_equal(write_cache_write(buffer, &write), RFS_ERR_OK);
-		write_cache_push(buffer);
+		assert_int_equal(write_cache_write(buffer, buffer->fs, &write),
+				 RFS_ERR_OK);
+		write_cache_push(buffer, buffer->fs);
 	}
 	for (struct write_batch *b = buffer->queue.batches; b; b = b->next)
 		count += b->state != WRITE_BATCH_WAITING;
@@ -152,9 +153,9 @@ static void only_a_lone_writer_exceeds_its_share(void **state)
 	assert_int_equal(scatter(&scene->cache), WRITE_QUEUE_WIDTH);
 	assert_int_equal(scatter(&other), WRITE_QUEUE_SHARE);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
-	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
+	assert_int_equal(write_cache_drain(&other, scene->fs), RFS_ERR_OK);
 	assert_int_equal(scatter(&other), WRITE_QUEUE_WIDTH);
-	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
+	assert_int_equal(write_cache_drain(&other, scene->fs), RFS_ERR_OK);
 	write_cache_fini(&other);
 }
 
@@ -386,7 +387,7 @@ static enum rfs_err append_through(struct scene *scene, uint64_t offset,
 		.bytes = bytes,
 	};
 
-	return write_cache_write(&scene->cache, &write);
+	return write_cache_write(&scene->cache, scene->fs, &write);
 }
 
 static void a_write_through_fails_itself_and_only_once(void **state)
@@ -444,8 +445,8 @@ static void the_write_back_leaves_an_open_record(void **state)
 	assert_int_equal(put_bytes(scene, 0, true, data, 100), RFS_ERR_OK);
 	assert_int_equal(put_bytes(scene, 100, true, data, 3996), RFS_ERR_OK);
 	scene->cache.record.open_until_raw_ns = INT64_MAX;
-	write_cache_push(&scene->cache);
-	write_cache_settle(&scene->cache, INT64_MAX);
+	write_cache_push(&scene->cache, scene->fs);
+	write_cache_settle(&scene->cache, scene->fs, INT64_MAX);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
 	assert_int_equal(write_cache_due_raw_ns(&scene->cache, 1), INT64_MAX);
 	write_cache_end_record(&scene->cache);
@@ -475,14 +476,16 @@ static void a_write_under_a_lock_ends_with_its_session(void **state)
 					  .bytes = 3,
 					  .session = session_in_use(scene->fs)};
 
-	assert_int_equal(write_cache_write(&scene->cache, &write), RFS_ERR_OK);
+	assert_int_equal(write_cache_write(&scene->cache, scene->fs, &write),
+			 RFS_ERR_OK);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	write.data = "new";
-	assert_int_equal(write_cache_write(&scene->cache, &write), RFS_ERR_OK);
+	assert_int_equal(write_cache_write(&scene->cache, scene->fs, &write),
+			 RFS_ERR_OK);
 	/* As after a long pause: the library has opened another session. */
-	pthread_mutex_lock(&scene->fs->channel.lock);
-	scene->fs->channel.inflight.session.id++;
-	pthread_mutex_unlock(&scene->fs->channel.lock);
+	pthread_mutex_lock(&scene->fs->shared->channel.lock);
+	scene->fs->shared->channel.inflight.session.id++;
+	pthread_mutex_unlock(&scene->fs->shared->channel.lock);
 	(void)drain(scene);
 	assert_int_equal(scene->lost, RFS_ERR_IO);
 	assert_memory_equal(scene->tree.inode[scene->ino].data, "old", 3);
@@ -512,7 +515,8 @@ static void assert_committed(struct scene *scene, const char *text,
 static void write_to(struct write_cache *cache, struct write_cache_write write)
 {
 
-	assert_int_equal(write_cache_write(cache, &write), RFS_ERR_OK);
+	assert_int_equal(write_cache_write(cache, cache->fs, &write),
+			 RFS_ERR_OK);
 }
 
 #define WRITE_TO(cache, ...)                                                   \
@@ -537,7 +541,7 @@ static void a_write_waits_for_one_in_flight_that_it_overlaps(void **state)
 	scene->tree.refuse_ranges = RFS_ERR_LIMIT;
 	must_put(scene, 0, "old");
 	must_put(scene, 4, "old");
-	write_cache_push(&scene->cache);
+	write_cache_push(&scene->cache, scene->fs);
 	must_put(scene, 5, "new");
 	assert_committed(scene, "old\0onew", 8);
 }
@@ -647,7 +651,8 @@ static void all_files_together_keep_a_limited_number_of_bytes(void **state)
 	nearly_fill(&scene->cache, 1);
 	assert_int_equal(write_cache_since(&scene->cache), 0);
 	for (size_t i = 0; i < count; i++) {
-		assert_int_equal(write_cache_drain(&others[i]), RFS_ERR_OK);
+		assert_int_equal(write_cache_drain(&others[i], scene->fs),
+				 RFS_ERR_OK);
 		write_cache_fini(&others[i]);
 	}
 	nearly_fill(&scene->cache, 1);
@@ -663,12 +668,12 @@ static void a_view_has_data_in_flight_under_newer_data(void **state)
 	struct write_cache_view view = {.offset = 1, .bytes = 8};
 	uint8_t seen[] = "........";
 
-	write_cache_send_stamps(&scene->cache);
+	write_cache_send_stamps(&scene->cache, scene->fs);
 	must_put(scene, 0, "abcd");
 	must_put(scene, 20, "end");
-	write_cache_push(&scene->cache);
+	write_cache_push(&scene->cache, scene->fs);
 	must_put(scene, 3, "XY");
-	assert_true(write_cache_view(&scene->cache, &view));
+	assert_true(write_cache_view(&scene->cache, scene->fs, &view));
 	rangeset_lay_over(&view.data, 1, seen, 8);
 	write_cache_view_fini(&view);
 	assert_string_equal((char *)seen, "bcXY....");
@@ -676,14 +681,14 @@ static void a_view_has_data_in_flight_under_newer_data(void **state)
 	assert_int_equal(scene->cache.queue.number, 1);
 
 	view = (struct write_cache_view){.offset = 5};
-	assert_true(write_cache_view(&scene->cache, &view));
+	assert_true(write_cache_view(&scene->cache, scene->fs, &view));
 	assert_int_equal(view.next.start, 20);
 	assert_int_equal(view.next.end, 23);
 	assert_int_equal(view.progress, write_cache_progress(&scene->cache));
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_not_equal(view.progress,
 			     write_cache_progress(&scene->cache));
-	assert_false(write_cache_view(&scene->cache,
+	assert_false(write_cache_view(&scene->cache, scene->fs,
 				      &(struct write_cache_view){.bytes = 8}));
 }
 
@@ -692,18 +697,18 @@ static void a_view_has_only_the_size_of_appends_that_wait(void **state)
 	struct scene *scene = *state;
 	struct write_cache_view view = {.bytes = 0};
 
-	write_cache_send_stamps(&scene->cache);
+	write_cache_send_stamps(&scene->cache, scene->fs);
 	assert_int_equal(put_bytes(scene, 0, true, "abc", 3), RFS_ERR_OK);
-	assert_true(write_cache_view(&scene->cache, &view));
+	assert_true(write_cache_view(&scene->cache, scene->fs, &view));
 	assert_int_equal(view.appended_bytes, 3);
-	assert_false(write_cache_view(&scene->cache,
+	assert_false(write_cache_view(&scene->cache, scene->fs,
 				      &(struct write_cache_view){.bytes = 1}));
 	write_cache_end_record(&scene->cache);
-	write_cache_push(&scene->cache);
+	write_cache_push(&scene->cache, scene->fs);
 	assert_int_not_equal(view.progress,
 			     write_cache_progress(&scene->cache));
 	assert_int_equal(put_bytes(scene, 3, true, "def", 3), RFS_ERR_OK);
-	assert_false(write_cache_view(&scene->cache,
+	assert_false(write_cache_view(&scene->cache, scene->fs,
 				      &(struct write_cache_view){.bytes = 0}));
 	assert_committed(scene, "abcdef", 6);
 }
@@ -714,16 +719,16 @@ static void a_commit_carries_the_stamp_that_a_view_showed(void **state)
 	struct write_cache_view view = {.bytes = 0};
 
 	WRITE_TO(&scene->cache, .data = "a", .bytes = 1, .stamp_ns = 500);
-	assert_false(write_cache_view(&scene->cache,
+	assert_false(write_cache_view(&scene->cache, scene->fs,
 				      &(struct write_cache_view){.bytes = 0}));
-	write_cache_push(&scene->cache);
-	write_cache_send_stamps(&scene->cache);
+	write_cache_push(&scene->cache, scene->fs);
+	write_cache_send_stamps(&scene->cache, scene->fs);
 	assert_int_equal(write_cache_since(&scene->cache), 0);
 	assert_int_equal(scene->tree.range_writes, 0);
 
 	/* A clock that goes back must not hide a write. */
 	WRITE_TO(&scene->cache, .data = "b", .bytes = 1, .stamp_ns = 400);
-	assert_true(write_cache_view(&scene->cache, &view));
+	assert_true(write_cache_view(&scene->cache, scene->fs, &view));
 	assert_int_equal(view.stamp_ns, 501);
 	assert_committed(scene, "b", 1);
 	assert_int_equal(scene->tree.stamp_ns, 501);
@@ -737,7 +742,7 @@ static void an_older_node_gets_plain_writes(void **state)
 
 	write_cache_init(&appender, scene->fs, scene->ino,
 			 mountstate_take(MOUNTSTATE_FILE));
-	write_cache_send_stamps(&appender);
+	write_cache_send_stamps(&appender, scene->fs);
 	write_cache_init(&other, scene->fs, scene->ino,
 			 mountstate_take(MOUNTSTATE_FILE));
 	write_cache_init(&third, scene->fs, scene->ino,
@@ -751,17 +756,17 @@ static void an_older_node_gets_plain_writes(void **state)
 	WRITE_TO(&appender, .append = true, .data = "e", .bytes = 1);
 	scene->tree.refuse_ranges = RFS_ERR_PERM; /* for a remote client */
 	write_cache_end_record(&appender);
-	write_cache_push(&appender);
+	write_cache_push(&appender, scene->fs);
 	assert_committed(scene, "a\0c", 3);
 	scene->tree.refuse_ranges = RFS_ERR_INVALID;
-	assert_int_equal(write_cache_drain(&other), RFS_ERR_OK);
-	assert_int_equal(write_cache_drain(&appender), RFS_ERR_OK);
+	assert_int_equal(write_cache_drain(&other, scene->fs), RFS_ERR_OK);
+	assert_int_equal(write_cache_drain(&appender, scene->fs), RFS_ERR_OK);
 	scene->tree.refuse_ranges = RFS_ERR_NOTSUP;
-	assert_int_equal(write_cache_drain(&third), RFS_ERR_OK);
+	assert_int_equal(write_cache_drain(&third, scene->fs), RFS_ERR_OK);
 	assert_committed(scene, "abcdef\0h", 8);
 	assert_int_equal(scene->tree.range_writes, 4);
 
-	write_cache_send_stamps(&scene->cache);
+	write_cache_send_stamps(&scene->cache, scene->fs);
 	must_put(scene, 0, "A");
 	must_put(scene, 2, "C");
 	assert_committed(scene, "AbCdef\0h", 8);

@@ -125,6 +125,11 @@ static struct raftfs *fs;
 static struct files files;
 static struct handle *handle;
 
+static enum rfs_err before_session(void *ctx, struct raftfs *opening)
+{
+	return files_fence_overtaken(ctx, opening);
+}
+
 static void connect_mount(void)
 {
 	assert_int_equal(raftfs_open(node.fake.path, &fs), RFS_ERR_OK);
@@ -132,8 +137,8 @@ static void connect_mount(void)
 			  &mountstate->head.saved_session);
 	files_init(&files, NULL);
 	flush_queue_stop(&files.flushes, FLUSH_DATA);
-	fs->before_session = files_fence_overtaken;
-	fs->session_ctx = &files;
+	fs->shared->guard = (struct session_guard){
+		.before_session = before_session, .ctx = &files};
 }
 
 static void start_mount(void)
@@ -170,7 +175,7 @@ static int tear_down(void **state)
 static void write_text(struct write_cache_write write)
 {
 	write.bytes = strlen(write.data);
-	assert_int_equal(files_write(&files, handle, getpid(), &write),
+	assert_int_equal(files_write(&files, fs, handle, getpid(), &write),
 			 RFS_ERR_OK);
 }
 
@@ -179,7 +184,7 @@ static void write_text(struct write_cache_write write)
 
 static void assert_file(const char *text, bool has_loss)
 {
-	assert_int_equal(files_show(&files, INO), RFS_ERR_OK);
+	assert_int_equal(files_show(&files, fs, INO), RFS_ERR_OK);
 	assert_string_equal((char *)node.tree.inode[INO].data, text);
 	assert_int_equal(stops_has_loss(&files.stops, INO), has_loss);
 }
@@ -191,9 +196,9 @@ static void append_into_outage(enum link_fault link)
 	start_mount();
 	WRITE("one", .append = true);
 	node.link = link;
-	session_limit(NS_PER_MS);
-	assert_int_equal(files_show(&files, INO), RFS_ERR_TIMEDOUT);
-	session_limit(0);
+	struct raftfs brief = session_within(fs, NS_PER_MS);
+
+	assert_int_equal(files_show(&files, &brief, INO), RFS_ERR_TIMEDOUT);
 	await_lost_request();
 }
 
@@ -210,7 +215,7 @@ static void a_time_out_keeps_the_data_of_a_closed_file(void **state)
 	files_close(&files, fs, handle);
 	assert_true(files_have_left_writes(&files));
 	end_outage();
-	assert_true(files_commit_left(&files));
+	assert_true(files_commit_left(&files, fs));
 	assert_int_equal(files.count, 0);
 	handle = files_open(&files, fs, INO, 0);
 	assert_file("one", false);
@@ -303,17 +308,17 @@ static void the_data_of_other_files_counts_against_the_room(void **state)
 
 	node.room_bytes = HEADROOM_MARGIN_BYTES + 8 * (uint64_t)MIB;
 	WRITE("one");
-	assert_int_equal(files_make_room(&files, other, MIB - 3, &write),
+	assert_int_equal(files_make_room(&files, fs, other, MIB - 3, &write),
 			 RFS_ERR_OK);
 	assert_int_equal(node.tree.writes, 0);
-	assert_int_equal(files_make_room(&files, other, MIB - 2, &write),
+	assert_int_equal(files_make_room(&files, fs, other, MIB - 2, &write),
 			 RFS_ERR_OK);
 	assert_int_equal(node.tree.writes, 1);
 	assert_false(write.through);
 
 	WRITE("two");
 	node.room_bytes = MIB + 2;
-	assert_int_equal(files_make_room(&files, other, MIB, &write),
+	assert_int_equal(files_make_room(&files, fs, other, MIB, &write),
 			 RFS_ERR_OK);
 	assert_int_equal(node.tree.writes, 2);
 	assert_true(write.through);
@@ -333,7 +338,7 @@ static void crash_while_writing(enum link_fault link)
 	if (child == 0) {
 		start_mount();
 		WRITE("one", .append = true);
-		(void)write_cache_push(&handle->file->cache);
+		(void)write_cache_push(&handle->file->cache, fs);
 		WRITE("two", .offset = 3);
 		WRITE("W", .offset = 4);
 		(void)raise(SIGKILL);
