@@ -598,7 +598,8 @@ bool link_is_pushing(const struct link *link)
 	const struct inbound *in;
 
 	DL_FOREACH (link->links->inbound, in)
-		if (in->link == link && conn_is_amid_large_frame(in->conn))
+		if (in->link == link &&
+		    (in->held_bytes > 0 || conn_is_amid_large_frame(in->conn)))
 			return true;
 	return false;
 }

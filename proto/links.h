@@ -148,7 +148,8 @@ struct link *links_find(const struct links *links, uint32_t node);
 /* It is ready, but its packets do not arrive. Its status then has a `why`. */
 bool link_loses_packets(const struct link *link);
 
-/* The peer is sending a large frame on a connection that it has dialled. */
+/* The peer is sending bulk data on a connection that it has dialled: a large
+ * frame has begun, or bytes are held. */
 bool link_is_pushing(const struct link *link);
 
 /* For the status; what *status points to is valid until the next event. */

@@ -10,6 +10,7 @@
 #include "storaged/auth/ticketing.h"
 #include "storaged/auth/user_limits.h"
 #include "storaged/copies/agreement.h"
+#include "storaged/data/arrivals.h"
 #include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/sweep.h"
@@ -268,7 +269,15 @@ static bool make_storing(struct storaged *s)
 		.chunk_ids = s->chunk_ids,
 		.cache = s->cache,
 	});
-	return s->uploads != NULL;
+	s->arrivals = arrivals_new(&(struct arrivals_deps){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.putqueue = s->putqueue,
+		.cache = s->cache,
+	});
+	return s->uploads != NULL && s->arrivals != NULL;
 }
 
 static bool make_fetching(struct storaged *s)
@@ -742,14 +751,12 @@ static bool make_peer_server(struct storaged *s)
 	s->serve_peers = (struct serve_peers_deps){
 		.rt = &s->rt,
 		.store_route = s->objects.route,
-		.state = s->state,
 		.members = &s->members,
 		.raftd_link = s->raftd_link,
-		.putqueue = s->putqueue,
+		.arrivals = s->arrivals,
 		.readchunk = &s->readchunk,
 		.salvage = &s->salvage,
 		.control = &s->control,
-		.cache = s->cache,
 	};
 	s->serve_relay = serve_relay_new(&(struct serve_relay_deps){
 		.raftd_link = s->raftd_link,
@@ -873,6 +880,7 @@ void parts_free(struct storaged *s)
 	missing_free(s->missing);
 	backfill_free(s->backfill);
 	bad_chunks_fini(&s->bad_chunks);
+	arrivals_free(s->arrivals);
 	uploads_free(s->uploads);
 	chunk_ids_free(s->chunk_ids);
 	putqueue_free(s->putqueue);

@@ -8,22 +8,16 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
-#include "common/units.h"
 #include "proto/dispatch.h"
 #include "proto/forward.pb-c.h"
 #include "proto/storage.pb-c.h"
 #include "storaged/bucket/store_route.h"
 #include "storaged/log/raftd_link.h"
-#include "storaged/data/cache.h"
+#include "storaged/data/arrivals.h"
 #include "storaged/peer/members.h"
 #include "storaged/status/control.h"
-#include "storaged/core/query.h"
 #include "storaged/data/readchunk.h"
-#include "storaged/data/putqueue.h"
 #include "storaged/data/salvage.h"
-#include "storaged/store/state.h"
-
-#define HELD_BYTES_MAX (64 * MIB) /* being stored for one connection */
 
 /* The context of a handler. */
 struct call {
@@ -77,6 +71,7 @@ static struct link *judge_hello(const struct serve_peers_deps *deps,
 	answer.command_version = COMMAND_VERSION;
 	answer.reports = true;
 	answer.lanes = true;
+	answer.chains = true;
 	if (why) {
 		answer.err = RFS_ERR_DENIED;
 		answer.reason = (char *)why;
@@ -157,101 +152,11 @@ static void on_forward(void *ctx, void *message)
 
 /* --- chunks to store --- */
 
-struct arrival {
-	struct put put; /* first: a put is its arrival */
-	struct inbound *in;
-	DistributedFs__ChunkPut *asked;
-};
-
-static void arrival_answer(struct arrival *arrival, enum rfs_err err)
-{
-	struct inbound *in = arrival->in;
-	DistributedFs__ChunkPutDone done = DISTRIBUTED_FS__CHUNK_PUT_DONE__INIT;
-
-	done.id = arrival->asked->id;
-	done.err = err;
-	if (err == RFS_ERR_OK) {
-		done.sha256.data = arrival->put.chunk.sha256;
-		done.sha256.len = HASH_BYTES;
-	}
-	reply(in, FRAME_STORE_CHUNK_PUT_DONE, &done.base);
-	inbound_release(in, arrival->asked->data.len);
-	frame_free(arrival->asked);
-	free(arrival);
-}
-
-static void arrival_stored(struct put *put)
-{
-	arrival_answer((struct arrival *)put, put->chunk.err);
-}
-
-/* A file under an id that the sender may still name is from a lost history. */
-static bool find_owner(void *ctx, const struct query_grant *grant)
-{
-	struct arrival *arrival = ctx;
-
-	if (arrival->asked->chunk - grant->first >= grant->count)
-		return true;
-	arrival->put.chunk.supersedes =
-		grant->node == arrival->in->link->node.id;
-	return false;
-}
-
-/* A chunk is only taken in under a grant this node has applied: then no sweep
- * can mistake it for one that was freed, and none comes back after that. */
-static enum rfs_err may_store(const struct serve_peers_deps *deps,
-			      struct arrival *arrival)
-{
-	const DistributedFs__ChunkPut *asked = arrival->asked;
-	const struct inbound *in = arrival->in;
-	struct query_chunk known;
-	struct kv kv;
-
-	if (asked->chunk & MACHINE_CHUNK_INLINE || asked->data.len == 0 ||
-	    asked->data.len > COMMAND_CHUNK_MAX_BYTES)
-		return RFS_ERR_INVALID;
-	const enum room_answer room = cache_admit(deps->cache, asked->data.len);
-
-	if (room == ROOM_NO)
-		return RFS_ERR_NOSPC;
-	if (room == ROOM_WAIT || in->held_bytes > HELD_BYTES_MAX)
-		return RFS_ERR_BUSY;
-	enum rfs_err err = state_begin_read(deps->state, &kv);
-	if (err != RFS_ERR_OK)
-		return err;
-	err = query_chunk(&kv, asked->chunk, &known);
-	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_GRANTED)
-		err = query_grants(&kv, find_owner, arrival);
-	state_end_read(deps->state, &kv);
-	if (err == RFS_ERR_OK && known.state == QUERY_CHUNK_UNKNOWN)
-		err = RFS_ERR_BUSY;
-	return err;
-}
-
 static void on_chunk_put(void *ctx, void *message)
 {
 	const struct call *call = ctx;
-	struct inbound *in = call->in;
-	DistributedFs__ChunkPut *asked = message;
-	struct arrival *arrival = calloc(1, sizeof(*arrival));
 
-	CHECK(arrival != NULL);
-	arrival->in = in;
-	arrival->asked = asked;
-	enum rfs_err err = may_store(call->deps, arrival);
-	inbound_hold(in, asked->data.len);
-	if (err != RFS_ERR_OK) {
-		arrival_answer(arrival, err);
-		return;
-	}
-	arrival->put.chunk.id = asked->chunk;
-	arrival->put.chunk.data = asked->data.data;
-	arrival->put.chunk.bytes = (uint32_t)asked->data.len;
-	arrival->put.chunk.head =
-		(struct bytes){asked->head.data, asked->head.len};
-	arrival->put.chunk.uncached = true;
-	arrival->put.done = arrival_stored;
-	putqueue_add(call->deps->putqueue, &arrival->put);
+	arrivals_take(call->deps->arrivals, call->in, message);
 }
 
 /* --- chunks to send --- */
@@ -334,7 +239,7 @@ static void on_control(void *ctx, void *message)
 
 static const struct dispatch handlers[] = {
 	DISPATCH(FRAME_STORE_FORWARD, store_forward, on_forward),
-	DISPATCH_KEEP(FRAME_STORE_CHUNK_PUT, chunk_put, on_chunk_put),
+	DISPATCH(FRAME_STORE_CHUNK_PUT, chunk_put, on_chunk_put),
 	DISPATCH(FRAME_STORE_CHUNK_GET, chunk_get, on_chunk_get),
 	DISPATCH(FRAME_STORE_CONTROL, peer_control, on_control),
 	DISPATCH_END,

@@ -10,14 +10,12 @@
 
 struct serve_peers_deps {
 	const struct runtime *rt;
-	struct state *state;
 	const struct members *members;
 	struct raftd_link *raftd_link;
-	struct putqueue *putqueue;
+	struct arrivals *arrivals;
 	const struct readchunk_deps *readchunk;
 	const struct salvage_deps *salvage;
 	struct control_deps *control;
-	struct cache *cache;
 	struct store_route *store_route;
 };
 

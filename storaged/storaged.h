@@ -102,6 +102,7 @@ struct storaged {
 	struct putqueue *putqueue;
 	struct chunk_ids *chunk_ids;
 	struct uploads *uploads;
+	struct arrivals *arrivals;
 	struct bad_chunks bad_chunks;
 	struct salvage_deps salvage;
 	struct fetch *fetch;

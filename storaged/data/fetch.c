@@ -561,8 +561,7 @@ static bool may_ask_store(const struct job *job)
 static int64_t peer_wait_ns(const struct job *job, uint32_t node)
 {
 	const struct cluster *cluster = job->fetch->deps.cluster;
-	const struct flow_window *window =
-		cluster_window(cluster, node, CLUSTER_GETS);
+	const struct flow_window *window = cluster_gets(cluster, node);
 
 	if (!window)
 		return INT64_MAX;
@@ -642,8 +641,7 @@ static int64_t moving_wait_ns(const struct job *job, double silence_sec)
 		const struct flow_window *window =
 			ask->is_relayed
 				? relay_window(deps->relay)
-				: cluster_window(deps->cluster, ask->node,
-						 CLUSTER_GETS);
+				: cluster_gets(deps->cluster, ask->node);
 
 		if (!window ||
 		    !is_moving(ask, window, (int64_t)(silence_sec * 1e9)))

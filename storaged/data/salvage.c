@@ -238,8 +238,8 @@ static void stop_waiting(struct salvage *s)
 
 static int64_t silent_ns(const struct salvage *s, uint32_t place)
 {
-	const struct flow_window *window = cluster_window(
-		s->deps->cluster, s->members.list[place].node.id, CLUSTER_GETS);
+	const struct flow_window *window =
+		cluster_gets(s->deps->cluster, s->members.list[place].node.id);
 	const int64_t now_ns = clock_raw_ns();
 
 	return window ? flow_window_silent_ns(window, s->asked_raw_ns, now_ns)

@@ -12,9 +12,9 @@
 #include "common/os/log.h"
 #include "common/os/work.h"
 #include "proto/block.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/data/spread.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/members.h"
 
@@ -76,22 +76,19 @@ struct upload {
 	struct ev_timer turn;
 	int64_t since_raw_ns;
 	int64_t crowded_raw_ns; /* when a disk last had no room; 0: never */
-	int64_t until_raw_ns;	/* lent to cluster_put() */
+	int64_t until_raw_ns;	/* lent to spread_put() */
 	uint32_t outstanding;	/* answers that will still come */
 	uint32_t piece_count;
-	void *block; /* holds the data of all pieces */
+	size_t direct_bytes; /* its size; 0: it may use the chain */
+	void *block;	     /* holds the data of all pieces */
 	struct piece pieces[];
 };
 
 struct uploads {
 	struct upload_deps deps;
 	struct upload *under_way;
-};
-
-/* The copy that an answer belongs to. It keeps its place while it is SENT. */
-struct copy_ref {
-	struct piece *piece;
-	struct copy *copy;
+	size_t direct_bytes; /* of those */
+	struct spread *spread;
 };
 
 static void look_at_copies(struct upload *upload);
@@ -120,6 +117,7 @@ static void end_upload(struct upload *upload, enum rfs_err err)
 	upload->done = NULL;
 	upload->until_raw_ns =
 		err == RFS_ERR_OK ? clock_raw_ns() + LINGER_NS : 0;
+	upload->uploads->direct_bytes -= upload->direct_bytes;
 	DL_DELETE(upload->uploads->under_way, upload);
 	ev_timer_stop(upload->deps->rt->loop, &upload->turn);
 	done(upload->ctx, err, pieces, upload->piece_count);
@@ -219,44 +217,44 @@ static void on_local(struct put *put)
 }
 
 /* BUSY (the grant is not known there yet) and a broken connection may mend. */
-static void on_peer(void *ctx, enum rfs_err err, const uint8_t *sha256)
+static void on_peer(void *ctx, uint32_t node, enum rfs_err err,
+		    const uint8_t *sha256)
 {
-	struct copy_ref *ref = ctx;
-	struct upload *upload = ref->piece->upload;
+	struct piece *piece = ctx;
+	struct upload *upload = piece->upload;
+	struct copy *copy = copy_of(piece, node); /* SENT keeps its place */
 
 	upload->outstanding--;
-	take_answer(ref->copy, err, sha256);
+	take_answer(copy, err, sha256);
 	if (err == RFS_ERR_BUSY || err == RFS_ERR_CLOSED)
-		ref->copy->state = COPY_NONE;
-	if (err == RFS_ERR_BUSY && ++ref->copy->busy_count > 1 &&
+		copy->state = COPY_NONE;
+	if (err == RFS_ERR_BUSY && ++copy->busy_count > 1 &&
 	    cache_is_in_use(upload->deps->cache)) {
-		ref->copy->not_before_raw_ns = clock_raw_ns() + RESEND_NS;
+		copy->not_before_raw_ns = clock_raw_ns() + RESEND_NS;
 		upload->crowded_raw_ns = clock_raw_ns();
 	}
-	free(ref);
 	look_at_copies(upload);
 	maybe_free(upload);
 }
 
-static void send_to_peer(struct piece *piece, struct copy *copy)
+static void send_to_peers(struct piece *piece, const struct chain_route *peers)
 {
 	struct upload *upload = piece->upload;
-	struct copy_ref *ref = malloc(sizeof(*ref));
+	const struct spread_order order = {
+		.chunk = {.id = piece->chunk,
+			  .bytes = piece->bytes,
+			  .uploader = runtime_self(upload->deps->rt),
+			  .head = {piece->head, piece->head_bytes}},
+		.data = {upload->block, {piece->data, piece->bytes}},
+		.sha256 = piece->sha256,
+		.may_chain = upload->direct_bytes == 0,
+		.until_raw_ns = &upload->until_raw_ns,
+		.answered = on_peer,
+		.ctx = piece,
+	};
 
-	CHECK(ref != NULL);
-	*ref = (struct copy_ref){.piece = piece, .copy = copy};
-	enum rfs_err err = cluster_put(
-		upload->deps->cluster, copy->node, piece->chunk,
-		(struct bytes){piece->head, piece->head_bytes},
-		&(struct loan){upload->block, {piece->data, piece->bytes}},
-		&upload->until_raw_ns, on_peer, ref);
-	if (err != RFS_ERR_OK) {
-		free(ref);
-		return;
-	}
-	copy->send_count++;
-	copy->state = COPY_SENT;
-	upload->outstanding++;
+	upload->outstanding += peers->count;
+	spread_put(upload->uploads->spread, &order, peers);
 }
 
 /* A full disk here leaves it to the others. */
@@ -296,6 +294,7 @@ static void send_copies(struct piece *piece)
 	const uint32_t self = runtime_self(deps->rt);
 	struct copy *own =
 		members_find(deps->members, self) ? copy_of(piece, self) : NULL;
+	struct chain_route peers = {.count = 0};
 
 	if (own && own->state == COPY_NONE)
 		store_here(piece, own);
@@ -305,10 +304,17 @@ static void send_copies(struct piece *piece)
 		uint32_t node = deps->members->list[i].node.id;
 		struct copy *copy = copy_of(piece, node);
 
-		if (node != self && copy && copy->state == COPY_NONE &&
-		    clock_raw_ns() >= copy->not_before_raw_ns)
-			send_to_peer(piece, copy);
+		if (!copy || copy->state != COPY_NONE ||
+		    clock_raw_ns() < copy->not_before_raw_ns ||
+		    !spread_accepts(piece->upload->uploads->spread, node))
+			continue;
+		copy->send_count++;
+		copy->state = COPY_SENT;
+		CHECK(peers.count < CHAIN_NODES_MAX);
+		peers.nodes[peers.count++] = node;
 	}
+	if (peers.count > 0)
+		send_to_peers(piece, &peers);
 }
 
 static struct piece *piece_of(struct work *work)
@@ -374,14 +380,14 @@ static bool is_on_its_way(struct piece *piece, int64_t now_ns)
 	     i++) {
 		const uint32_t node = deps->members->list[i].node.id;
 		const struct copy *copy = copy_of(piece, node);
-		const struct flow_window *window =
-			cluster_window(deps->cluster, node, CLUSTER_PUTS);
+		const int64_t moved_ns =
+			spread_moved_ns(piece->upload->uploads->spread, node);
 
 		if (copy && is_durable(piece, copy))
 			durable |= UINT32_C(1) << i;
-		else if (copy && window && copy->state <= COPY_SENT &&
+		else if (copy && moved_ns != 0 && copy->state <= COPY_SENT &&
 			 copy->send_count <= MOVING_SENDS_MAX &&
-			 now_ns - window->moved_ns < MOVING_NS)
+			 now_ns - moved_ns < MOVING_NS)
 			moving |= UINT32_C(1) << i;
 	}
 	return !members_decide(deps->members, durable) &&
@@ -498,6 +504,9 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 
 	upload->uploads = uploads;
 	upload->deps = &uploads->deps;
+	if (!chain_is_worthwhile(bytes, uploads->direct_bytes))
+		upload->direct_bytes = bytes;
+	uploads->direct_bytes += upload->direct_bytes;
 	DL_APPEND(uploads->under_way, upload);
 	upload->done = done;
 	upload->ctx = ctx;
@@ -526,9 +535,14 @@ struct uploads *uploads_new(const struct upload_deps *deps)
 {
 	struct uploads *uploads = calloc(1, sizeof(*uploads));
 
-	if (uploads)
-		uploads->deps = *deps;
-	return uploads;
+	if (!uploads)
+		return NULL;
+	uploads->deps = *deps;
+	uploads->spread = spread_new(deps->rt, deps->cluster);
+	if (uploads->spread)
+		return uploads;
+	free(uploads);
+	return NULL;
 }
 
 void uploads_stop(struct uploads *uploads)
@@ -543,5 +557,7 @@ void uploads_stop(struct uploads *uploads)
 
 void uploads_free(struct uploads *uploads)
 {
+	if (uploads)
+		spread_free(uploads->spread);
 	free(uploads);
 }

@@ -2,7 +2,7 @@
  *
  * Cut at the windows of the file, under ids of this node's grant. A worker
  * makes the head of each piece, with its hash and block sums. This node and
- * every peer then check the data against that head and store it, in parallel.
+ * every peer (spread.h) then check the data against that head and store it.
  * Done when every piece is durable with that hash on a majority (SAFETY.md F1).
  */
 #ifndef RAFTFS_STORAGED_DATA_UPLOAD_H

@@ -14,12 +14,12 @@
 #include "proto/storage.pb-c.h"
 #include "storaged/peer/members.h"
 #include "storaged/peer/pending.h"
+#include "storaged/peer/put_lane.h"
 #include "storaged/store/state.h"
 
-#define QUEUE_BYTES	  (64 * MIB)
-#define WAITING_MAX_BYTES (32 * MIB) /* of puts for one peer */
-#define LOOK_SEC	  0.1
-#define SILENCE_MAX_NS	  (60 * NS_PER_SEC)
+#define QUEUE_BYTES    (64 * MIB)
+#define LOOK_SEC       0.1
+#define SILENCE_MAX_NS (60 * NS_PER_SEC)
 
 static const struct flow_window_limits window_limits = {
 	.min_bytes = 2 * MIB,
@@ -29,32 +29,23 @@ static const struct flow_window_limits window_limits = {
 
 struct question {
 	struct pending_link link;
-	cluster_forwarded *proposed; /* one of the four */
-	cluster_put_done *put_done;
+	cluster_forwarded *proposed; /* one of these */
 	cluster_get_done *get_done;
 	cluster_report_done *report_done;
 	void *ctx;
 
-	/* Of a put or a get. */
+	/* Of a get. */
 	struct question *prev, *next;
 	uint64_t bytes;
 	int64_t sent_raw_ns;
 };
 
-struct waiting_put {
-	struct waiting_put *prev, *next;
-	uint64_t chunk;
-	struct bytes head;
-	struct loan data;
-	const int64_t *until_raw_ns;
-	cluster_put_done *done;
-	void *ctx;
-};
+enum { LANE_PUTS, LANE_GETS, LANE_COUNT };
 
 struct lane {
 	struct flow_window window;
 	struct question *sent; /* the oldest first */
-	uint64_t mark; /* for conn_has_delivered() or conn_has_received() */
+	uint64_t mark;	       /* for conn_has_received() */
 };
 
 struct peer {
@@ -63,9 +54,8 @@ struct peer {
 	uint32_t command_version; /* when met; as in its hello */
 	bool reports;		  /* the same */
 	struct pending questions;
-	struct lane lanes[CLUSTER_LANES];
-	struct waiting_put *waiting;
-	uint64_t waiting_bytes;
+	struct put_lane *puts; /* while the link is ready */
+	struct lane gets;
 };
 
 struct cluster {
@@ -74,7 +64,7 @@ struct cluster {
 	void *ctx;
 	struct links_kind kind;
 	struct links *links;
-	struct ev_timer look; /* runs while chunks are under way */
+	struct ev_timer look; /* runs while gets are under way */
 	bool stopped;
 };
 
@@ -90,12 +80,10 @@ static struct peer *peer_of(const struct cluster *cluster, uint32_t node)
 
 /* --- open questions --- */
 
-/* NULL: it is not about a chunk. */
+/* NULL: it is no get. */
 static struct lane *lane_of(struct peer *peer, const struct question *question)
 {
-	if (question->put_done)
-		return &peer->lanes[CLUSTER_PUTS];
-	return question->get_done ? &peer->lanes[CLUSTER_GETS] : NULL;
+	return question->get_done ? &peer->gets : NULL;
 }
 
 static void leave_lane(struct peer *peer, struct question *question,
@@ -128,8 +116,6 @@ static void fail_question(struct question *question)
 {
 	if (question->proposed)
 		question->proposed(question->ctx, RFS_ERR_CLOSED, 0, 0);
-	else if (question->put_done)
-		question->put_done(question->ctx, RFS_ERR_CLOSED, NULL);
 	else if (question->report_done)
 		question->report_done(question->ctx, NULL);
 	else
@@ -137,12 +123,10 @@ static void fail_question(struct question *question)
 	free(question);
 }
 
-/* Number the question, then send it; *id is a field of message. loan may be
- * NULL. */
+/* Number the question, then send it; *id is a field of message. */
 static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 			enum frame_type type, const ProtobufCMessage *message,
-			uint64_t *id, const struct question *asked,
-			const struct loan *loan)
+			uint64_t *id, const struct question *asked)
 {
 	struct peer *peer = peer_of(cluster, node);
 
@@ -155,9 +139,8 @@ static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 	*id = pending_add(&peer->questions, question, &question->link);
 	struct lane *lane = lane_of(peer, question);
 	struct conn *conn =
-		lane ? link_lane(&peer->link, (uint32_t)(lane - peer->lanes))
-		     : peer->link.out;
-	enum rfs_err err = conn_send_lent(conn, type, message, loan);
+		lane ? link_lane(&peer->link, LANE_GETS) : peer->link.out;
+	enum rfs_err err = conn_send(conn, type, message, -1);
 	if (err != RFS_ERR_OK) {
 		pending_take(&peer->questions, *id);
 		free(question);
@@ -174,55 +157,12 @@ static enum rfs_err ask(struct cluster *cluster, uint32_t node,
 
 /* --- chunks under way --- */
 
-static enum rfs_err send_put(const struct peer *peer,
-			     const struct waiting_put *put)
+static void follow_gets(struct peer *peer)
 {
-	DistributedFs__ChunkPut message = DISTRIBUTED_FS__CHUNK_PUT__INIT;
-	const struct question question = {.put_done = put->done,
-					  .ctx = put->ctx,
-					  .bytes = put->head.bytes +
-						   put->data.data.bytes};
-
-	message.chunk = put->chunk;
-	message.head.data = (uint8_t *)put->head.data;
-	message.head.len = put->head.bytes;
-	message.data.data = (uint8_t *)put->data.data.data;
-	message.data.len = put->data.data.bytes;
-	return ask(peer->link.ctx, peer->link.node.id, FRAME_STORE_CHUNK_PUT,
-		   &message.base, &message.id, &question, &put->data);
-}
-
-static void end_waiting(struct peer *peer, bool sends)
-{
-	struct waiting_put *put = DL_SHIFT(peer->waiting);
-
-	peer->waiting_bytes -= put->data.data.bytes;
-	if (!sends || send_put(peer, put) != RFS_ERR_OK)
-		put->done(put->ctx, RFS_ERR_CLOSED, NULL);
-	free(put);
-}
-
-static void send_waiting(struct peer *peer)
-{
-	while (peer->waiting) {
-		const bool is_wanted =
-			clock_raw_ns() < *peer->waiting->until_raw_ns;
-
-		if (is_wanted &&
-		    !flow_window_has_room(&peer->lanes[CLUSTER_PUTS].window))
-			return;
-		end_waiting(peer, is_wanted);
-	}
-}
-
-static void follow_lane(struct peer *peer, enum cluster_lane which)
-{
-	const struct conn *conn = link_lane(&peer->link, which);
-	struct lane *lane = &peer->lanes[which];
+	struct lane *lane = &peer->gets;
 	const int64_t now_ns = clock_raw_ns();
 
-	if (which == CLUSTER_PUTS ? conn_has_delivered(conn, &lane->mark)
-				  : conn_has_received(conn, &lane->mark))
+	if (conn_has_received(link_lane(&peer->link, LANE_GETS), &lane->mark))
 		flow_window_moved(&lane->window, now_ns);
 	while (lane->sent &&
 	       flow_window_silent_ns(&lane->window, lane->sent->sent_raw_ns,
@@ -237,30 +177,26 @@ static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
 	struct peer *peer;
 
 	(void)events;
-	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++) {
-		if (!peer->link.ready)
-			continue;
-		follow_lane(peer, CLUSTER_PUTS);
-		follow_lane(peer, CLUSTER_GETS);
-		send_waiting(peer);
-	}
 	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
-		if (peer->lanes[CLUSTER_PUTS].sent ||
-		    peer->lanes[CLUSTER_GETS].sent)
+		if (peer->link.ready)
+			follow_gets(peer);
+	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
+		if (peer->gets.sent)
 			return;
 	ev_timer_stop(loop, timer);
 }
 
 static void fail_questions(struct peer *peer)
 {
+	struct put_lane *puts = peer->puts;
 	struct question *question;
 
+	peer->puts = NULL;
+	put_lane_free(puts);
 	while ((question = pending_take_any(&peer->questions))) {
 		leave_lane(peer, question, false);
 		fail_question(question);
 	}
-	while (peer->waiting)
-		end_waiting(peer, false);
 }
 
 /* --- the link to a peer --- */
@@ -297,12 +233,13 @@ static void on_hello_reply(void *ctx, void *message)
 	peer->reports = reply->reports;
 	link_accepted(&peer->link);
 	if (reply->lanes)
-		link_open_lanes(&peer->link, CLUSTER_LANES);
-	for (uint32_t i = 0; i < CLUSTER_LANES; i++) {
-		CHECK(peer->lanes[i].sent == NULL);
-		flow_window_init(&peer->lanes[i].window, &window_limits);
-		peer->lanes[i].mark = 0;
-	}
+		link_open_lanes(&peer->link, LANE_COUNT);
+	CHECK(peer->puts == NULL && peer->gets.sent == NULL);
+	peer->puts =
+		put_lane_new(cluster->deps.rt->loop, &peer->link,
+			     link_lane(&peer->link, LANE_PUTS), reply->chains);
+	flow_window_init(&peer->gets.window, &window_limits);
+	peer->gets.mark = 0;
 	cluster->events->connected(cluster->ctx);
 }
 
@@ -320,19 +257,10 @@ static void on_forward_done(void *ctx, void *message)
 
 static void on_put_done(void *ctx, void *message)
 {
-	struct peer *peer = ctx;
-	const DistributedFs__ChunkPutDone *done = message;
-	struct question *question = take_question(peer, done->id, done->err);
+	const struct peer *peer = ctx;
 
-	if (question && question->put_done) {
-		enum rfs_err err = (enum rfs_err)done->err;
-
-		if (err == RFS_ERR_OK && done->sha256.len != HASH_BYTES)
-			err = RFS_ERR_INVALID;
-		question->put_done(question->ctx, err, done->sha256.data);
-	}
-	free(question);
-	send_waiting(peer);
+	if (peer->puts)
+		put_lane_take(peer->puts, message);
 }
 
 static void on_get_done(void *ctx, void *message)
@@ -535,12 +463,19 @@ bool cluster_is_connected(const struct cluster *cluster, uint32_t node)
 	return peer && peer->link.ready;
 }
 
-const struct flow_window *cluster_window(const struct cluster *cluster,
-					 uint32_t node, enum cluster_lane lane)
+struct put_lane *cluster_puts(const struct cluster *cluster, uint32_t node)
 {
 	const struct peer *peer = peer_of(cluster, node);
 
-	return peer && peer->link.ready ? &peer->lanes[lane].window : NULL;
+	return peer ? peer->puts : NULL;
+}
+
+const struct flow_window *cluster_gets(const struct cluster *cluster,
+				       uint32_t node)
+{
+	const struct peer *peer = peer_of(cluster, node);
+
+	return peer && peer->link.ready ? &peer->gets.window : NULL;
 }
 
 const struct links *cluster_links(const struct cluster *cluster)
@@ -584,37 +519,7 @@ enum rfs_err cluster_forward(struct cluster *cluster, uint32_t node,
 	forward.command.len = command.bytes;
 	forward.numbered = numbered;
 	return ask(cluster, node, FRAME_STORE_FORWARD, &forward.base,
-		   &forward.id, &question, NULL);
-}
-
-enum rfs_err cluster_put(struct cluster *cluster, uint32_t node, uint64_t chunk,
-			 struct bytes head, const struct loan *data,
-			 const int64_t *until_raw_ns, cluster_put_done *done,
-			 void *ctx)
-{
-	struct peer *peer = peer_of(cluster, node);
-	const struct waiting_put put = {.chunk = chunk,
-					.head = head,
-					.data = *data,
-					.until_raw_ns = until_raw_ns,
-					.done = done,
-					.ctx = ctx};
-
-	if (cluster->stopped || !peer || !peer->link.ready)
-		return RFS_ERR_CLOSED;
-	if (!peer->waiting &&
-	    flow_window_has_room(&peer->lanes[CLUSTER_PUTS].window))
-		return send_put(peer, &put);
-	if (peer->waiting_bytes >= WAITING_MAX_BYTES)
-		return RFS_ERR_FULL;
-	struct waiting_put *waiting = malloc(sizeof(*waiting));
-
-	if (!waiting)
-		return RFS_ERR_NOMEM;
-	*waiting = put;
-	DL_APPEND(peer->waiting, waiting);
-	peer->waiting_bytes += data->data.bytes;
-	return RFS_ERR_OK;
+		   &forward.id, &question);
 }
 
 enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
@@ -626,7 +531,7 @@ enum rfs_err cluster_get(struct cluster *cluster, uint32_t node, uint64_t chunk,
 
 	get.chunk = chunk;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
-		   &question, NULL);
+		   &question);
 }
 
 enum rfs_err cluster_get_image(struct cluster *cluster, uint32_t node,
@@ -640,7 +545,7 @@ enum rfs_err cluster_get_image(struct cluster *cluster, uint32_t node,
 	get.chunk = chunk;
 	get.image = true;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
-		   &question, NULL);
+		   &question);
 }
 
 enum rfs_err cluster_get_object(struct cluster *cluster, uint32_t node,
@@ -656,7 +561,7 @@ enum rfs_err cluster_get_object(struct cluster *cluster, uint32_t node,
 	get.object_offset = offset;
 	get.object_bytes = bytes;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
-		   &question, NULL);
+		   &question);
 }
 
 enum rfs_err cluster_report(struct cluster *cluster, uint32_t node,
@@ -674,7 +579,7 @@ enum rfs_err cluster_ask_report(struct cluster *cluster, uint32_t node,
 
 	control.request = (DistributedFs__ControlRequest *)request;
 	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
-		   &control.id, &question, NULL);
+		   &control.id, &question);
 }
 
 enum rfs_err cluster_ask_digests(struct cluster *cluster, uint32_t node,
@@ -685,5 +590,5 @@ enum rfs_err cluster_ask_digests(struct cluster *cluster, uint32_t node,
 
 	control.only_digests = true;
 	return ask(cluster, node, FRAME_STORE_CONTROL, &control.base,
-		   &control.id, &question, NULL);
+		   &control.id, &question);
 }

@@ -3,8 +3,9 @@
  *
  * The members (members.h) are the peers; they change at run time.
  *
- * Puts and gets of chunks each have a lane to each peer, with a window
- * (common/flow_window.h). They end with CLOSED after a minute without progress.
+ * Puts (put_lane.h) and gets of chunks each have a lane to each peer. Gets have
+ * a window (common/flow_window.h). Both end with CLOSED after a minute without
+ * progress.
  */
 #ifndef RAFTFS_STORAGED_PEER_CLUSTER_H
 #define RAFTFS_STORAGED_PEER_CLUSTER_H
@@ -13,9 +14,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/bytes.h"
 #include "common/err.h"
 #include "common/flow_window.h"
-#include "proto/outqueue.h"
 #include "proto/forward.pb-c.h"
 #include "proto/links.h"
 #include "storaged/peer/members.h"
@@ -72,11 +73,10 @@ bool cluster_is_older(const struct cluster *cluster, uint32_t node,
 /* May questions be sent to that node now? */
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
 
-enum cluster_lane { CLUSTER_PUTS, CLUSTER_GETS, CLUSTER_LANES };
-
-/* Valid until the next event. NULL: that node is not connected. */
-const struct flow_window *cluster_window(const struct cluster *cluster,
-					 uint32_t node, enum cluster_lane lane);
+/* Both are valid until the next event. NULL: that node is not connected. */
+struct put_lane *cluster_puts(const struct cluster *cluster, uint32_t node);
+const struct flow_window *cluster_gets(const struct cluster *cluster,
+				       uint32_t node);
 
 /* For reports and the status. */
 const struct links *cluster_links(const struct cluster *cluster);
@@ -100,20 +100,6 @@ typedef void cluster_forwarded(void *ctx, enum rfs_err err, uint64_t index,
 RFS_MUST_USE enum rfs_err
 cluster_forward(struct cluster *cluster, uint32_t node, struct bytes command,
 		bool numbered, cluster_forwarded *proposed, void *ctx);
-
-/* Have it store a chunk durably; head is as in struct chunk_put. sha256 is that
- * of its copy, valid if OK. BUSY: it does not know the grant yet. NOSPC, IO.
- *
- * Puts wait in order for room in the window. One that still waits at
- * *until_raw_ns ends with CLOSED. That time may change; it is borrowed until
- * done, as are the bytes of head and data. */
-typedef void cluster_put_done(void *ctx, enum rfs_err err,
-			      const uint8_t *sha256);
-RFS_MUST_USE enum rfs_err cluster_put(struct cluster *cluster, uint32_t node,
-				      uint64_t chunk, struct bytes head,
-				      const struct loan *data,
-				      const int64_t *until_raw_ns,
-				      cluster_put_done *done, void *ctx);
 
 /* Have it send a chunk; data is not verified here, and borrowed for the call.
  * NOENT: it has none. CORRUPT: it has a damaged one. A get is sent at once;

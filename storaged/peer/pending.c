@@ -11,9 +11,14 @@ uint64_t pending_add(struct pending *pending, void *item,
 	return link->id;
 }
 
+void *pending_find(const struct pending *pending, uint64_t id)
+{
+	return table_find(&pending->items, id);
+}
+
 void *pending_take(struct pending *pending, uint64_t id)
 {
-	void *item = table_find(&pending->items, id);
+	void *item = pending_find(pending, id);
 
 	if (item)
 		table_remove(&pending->items, item);

@@ -22,7 +22,9 @@ struct pending_link {
 uint64_t pending_add(struct pending *pending, void *item,
 		     struct pending_link *link);
 
-/* Take it out; NULL when that id is not (or no longer) here. */
+/* NULL when that id is not (or no longer) here. */
+void *pending_find(const struct pending *pending, uint64_t id);
+/* The same, and take it out. */
 void *pending_take(struct pending *pending, uint64_t id);
 
 /* Take out the oldest one; NULL when none is left. */

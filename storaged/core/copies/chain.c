@@ -1,0 +1,104 @@
+/* The order of a chain, its pace, and the verdict on a hop. */
+#include "storaged/core/copies/chain.h"
+
+#include <sys/param.h>
+
+#include "common/check.h"
+#include "common/units.h"
+
+#define DIRECT_MAX_BYTES (256 * KIB)
+#define PROBE_NS	 (2 * NS_PER_SEC)
+#define PACE_LIFE_NS	 (2 * PROBE_NS)
+/* The time of less data is mostly latency, or the burst of a shaper. */
+#define SAMPLE_MIN_BYTES (512 * KIB)
+/* Each hop delays a chunk by one slice, and each slice costs processor time. */
+#define SLICE_MS	8
+#define SLICE_MIN_BYTES (32 * KIB)
+#define ASIDE_MIN_NS	NS_PER_SEC
+#define ASIDE_MAX_NS	(32 * NS_PER_SEC)
+/* Longer than TCP's shortest retransmission timeout. */
+#define PERIOD_MS 280
+/* A sound hop has half of the pace while it shares its link with another. */
+#define SLOW_PERCENT	    40
+#define FLOOR_BYTES_PER_SEC (384 * KIB)
+
+bool chain_is_worthwhile(uint64_t bytes, uint64_t direct_bytes)
+{
+	return bytes + direct_bytes > DIRECT_MAX_BYTES;
+}
+
+/* The unsigned difference is the distance along the ring. */
+static void sort_from(uint32_t first, struct chain_route *route)
+{
+	for (uint32_t i = 1; i < route->count; i++) {
+		const uint32_t node = route->nodes[i];
+		uint32_t at = i;
+
+		for (; at > 0 && route->nodes[at - 1] - first > node - first;
+		     at--)
+			route->nodes[at] = route->nodes[at - 1];
+		route->nodes[at] = node;
+	}
+}
+
+void chain_order(struct chain *chain, uint32_t self, struct chain_route *route,
+		 int64_t now_ns)
+{
+	CHECK(route->count >= 2);
+	sort_from(self, route);
+	if (now_ns < chain->probe_ns)
+		return;
+	chain->probe_ns = now_ns + PROBE_NS;
+	sort_from(route->nodes[1], route);
+}
+
+void chain_measure(struct chain *chain, uint64_t bytes, int64_t took_ns,
+		   int64_t now_ns)
+{
+	if (bytes < SAMPLE_MIN_BYTES || took_ns <= 0)
+		return;
+	const uint64_t rate = bytes * NS_PER_SEC / (uint64_t)took_ns;
+
+	if (rate < chain->pace_bytes_per_sec && now_ns < chain->pace_until_ns)
+		return;
+	chain->pace_bytes_per_sec = rate;
+	chain->pace_until_ns = now_ns + PACE_LIFE_NS;
+}
+
+uint64_t chain_slice_bytes(const struct chain *chain)
+{
+	const uint64_t bytes = chain->pace_bytes_per_sec / 1000 * SLICE_MS;
+
+	return MAX(bytes - bytes % SLICE_MIN_BYTES, SLICE_MIN_BYTES);
+}
+
+/* The time doubles for a peer that fails again soon after its return. */
+void chain_set_aside(struct chain_peer *peer, int64_t now_ns)
+{
+	if (peer->aside_ns == 0 || now_ns - peer->aside_until_ns > ASIDE_MAX_NS)
+		peer->aside_ns = ASIDE_MIN_NS;
+	else if (!chain_is_aside(peer, now_ns))
+		peer->aside_ns = MIN(2 * peer->aside_ns, ASIDE_MAX_NS);
+	peer->aside_until_ns = now_ns + peer->aside_ns;
+}
+
+bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns)
+{
+	return now_ns < peer->aside_until_ns;
+}
+
+/* A hop must deliver its backlog within a period, or its share of the pace.
+ * After a late look, this node may not have read the receiver's replies yet. */
+bool chain_hop_is_slow(struct chain_hop *hop, int64_t now_ns)
+{
+	const int64_t passed_ms = (now_ns - hop->since_ns) / NS_PER_MS;
+	const bool is_behind = hop->received < hop->goal;
+	const uint64_t rate = MAX(hop->pace_bytes_per_sec / 100 * SLOW_PERCENT,
+				  FLOOR_BYTES_PER_SEC);
+
+	if (is_behind && passed_ms < PERIOD_MS)
+		return false;
+	hop->since_ns = now_ns;
+	hop->goal = MIN(hop->sent, hop->received + rate / 1000 * PERIOD_MS);
+	return is_behind && passed_ms < PERIOD_MS + 2 * CHAIN_LOOK_MS;
+}

@@ -1,0 +1,72 @@
+/* Decides the route of a chunk from the node that uploads it to its peers
+ * (SAFETY.md F43, F44). Pure: the caller passes the time of one monotonic
+ * clock.
+ *
+ * A chain follows the ring of node ids. Each node then sends to one peer and
+ * receives from one, however many nodes upload.
+ *
+ * The uploader measures the pace: the best recent rate of a first hop. A hop
+ * that stays far below the pace is slow. Its receiver is set aside for a while,
+ * and gets its copies directly.
+ *
+ * A slow first peer looks like a slow link of the uploader. So now and then one
+ * chunk, the probe, begins at the second peer.
+ */
+#ifndef RAFTFS_STORAGED_CORE_COPIES_CHAIN_H
+#define RAFTFS_STORAGED_CORE_COPIES_CHAIN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define CHAIN_NODES_MAX 8u
+
+struct chain_route {
+	uint32_t nodes[CHAIN_NODES_MAX];
+	uint32_t count;
+};
+
+/* Of the uploader. All three structs begin as zeros. */
+struct chain {
+	uint64_t pace_bytes_per_sec; /* 0: not known */
+	int64_t pace_until_ns;	     /* then a lower rate replaces it */
+	int64_t probe_ns;	     /* when the next one is due */
+};
+
+/* The uploader's opinion of a peer. */
+struct chain_peer {
+	int64_t aside_until_ns;
+	int64_t aside_ns;
+};
+
+/* The sender's end of a hop. Positions count bytes. */
+struct chain_hop {
+	uint64_t sent, received; /* the caller advances both */
+	uint64_t pace_bytes_per_sec;
+	/* The present period. */
+	int64_t since_ns;
+	uint64_t goal; /* for `received` */
+};
+
+/* Is a chain better for an upload, while others of direct_bytes go directly? */
+bool chain_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
+
+/* Sorts two or more peers of `self` into the order for the next chunk. */
+void chain_order(struct chain *chain, uint32_t self, struct chain_route *route,
+		 int64_t now_ns);
+
+/* A first hop has carried so much between the start of a chunk and its arrival.
+ */
+void chain_measure(struct chain *chain, uint64_t bytes, int64_t took_ns,
+		   int64_t now_ns);
+
+/* A node passes a chunk on in slices of this size. */
+uint64_t chain_slice_bytes(const struct chain *chain);
+
+void chain_set_aside(struct chain_peer *peer, int64_t now_ns);
+bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns);
+
+/* Call it every CHAIN_LOOK_MS while the hop is in use. */
+#define CHAIN_LOOK_MS 100
+bool chain_hop_is_slow(struct chain_hop *hop, int64_t now_ns);
+
+#endif

@@ -1,0 +1,34 @@
+/* Takes the chunks that peers send (peer/put_lane.h), and stores them.
+ *
+ * Each slice goes on to the next node of its chain at once, even if this disk
+ * is slow or full. The answers of the later nodes return the same way, each
+ * with its own hash (SAFETY.md F43).
+ */
+#ifndef RAFTFS_STORAGED_DATA_ARRIVALS_H
+#define RAFTFS_STORAGED_DATA_ARRIVALS_H
+
+#include "proto/links.h"
+#include "proto/storage.pb-c.h"
+#include "storaged/runtime.h"
+
+struct arrivals;
+
+struct arrivals_deps {
+	const struct runtime *rt;
+	struct state *state;
+	const struct members *members;
+	struct cluster *cluster;
+	struct putqueue *putqueue;
+	struct cache *cache;
+};
+
+/* NULL: out of memory. */
+struct arrivals *arrivals_new(const struct arrivals_deps *deps);
+/* Once no answer of a worker or a peer can come. Takes NULL. */
+void arrivals_free(struct arrivals *arrivals);
+
+/* The message is from frame_unpack(), and borrowed for the call. */
+void arrivals_take(struct arrivals *arrivals, struct inbound *in,
+		   const DistributedFs__ChunkPut *slice);
+
+#endif

@@ -1,0 +1,47 @@
+/* Brings the chunks of this node's uploads to its peers: along a chain, or
+ * directly (core/copies/chain.h).
+ *
+ * The chain has one window (common/flow_window.h), which a chunk leaves when it
+ * has arrived at the last node. So that copy does not fall behind. Direct
+ * copies have a window for each peer, so a slow peer delays no other.
+ */
+#ifndef RAFTFS_STORAGED_DATA_SPREAD_H
+#define RAFTFS_STORAGED_DATA_SPREAD_H
+
+#include "storaged/peer/cluster.h"
+#include "storaged/peer/put_lane.h"
+
+struct spread;
+
+/* What it points to is borrowed until the last answer. */
+struct spread_order {
+	struct put_chunk chunk;
+	struct loan data;
+	const uint8_t *sha256;
+	bool may_chain;
+	/* A copy that still waits then ends with CLOSED. The time may change.
+	 */
+	const int64_t *until_raw_ns;
+	/* Once for each node, from the loop; as PUT_ANSWERED. */
+	void (*answered)(void *ctx, uint32_t node, enum rfs_err err,
+			 const uint8_t *sha256);
+	void *ctx;
+};
+
+/* NULL: out of memory. */
+struct spread *spread_new(const struct runtime *rt, struct cluster *cluster);
+/* After cluster_stop_asking(). Waiting copies end with CLOSED. */
+void spread_free(struct spread *spread);
+
+/* False: that peer is not connected, or too much waits for it. */
+bool spread_accepts(struct spread *spread, uint32_t node);
+
+/* The peers may be in any order. Chunks leave in the order of these calls. */
+void spread_put(struct spread *spread, const struct spread_order *order,
+		const struct chain_route *peers);
+
+/* When data for that peer has last made progress; 0: never, or it is not
+ * connected. */
+int64_t spread_moved_ns(struct spread *spread, uint32_t node);
+
+#endif
