@@ -951,14 +951,26 @@ static bool pass_mark(uint64_t position, uint64_t *mark)
 }
 
 /* The kernel's count includes the overhead of TLS. */
+static size_t unacked_bytes(const struct conn *conn)
+{
+	int bytes = 0;
+
+	(void)ioctl(conn->fd, TIOCOUTQ, &bytes);
+	return (size_t)bytes;
+}
+
+size_t conn_undelivered_bytes(const struct conn *conn)
+{
+	return conn_queued_bytes(conn) + unacked_bytes(conn);
+}
+
 bool conn_has_delivered(const struct conn *conn, uint64_t *mark)
 {
-	int unacked = 0;
+	const size_t unacked = unacked_bytes(conn);
 
-	(void)ioctl(conn->fd, TIOCOUTQ, &unacked);
-	return conn->sent_total > (uint64_t)unacked &&
-	       pass_mark(conn->sent_total - (uint64_t)unacked, mark) &&
-	       conn_queued_bytes(conn) + (size_t)unacked >= PROGRESS_BYTES;
+	return conn->sent_total > unacked &&
+	       pass_mark(conn->sent_total - unacked, mark) &&
+	       conn_queued_bytes(conn) + unacked >= PROGRESS_BYTES;
 }
 
 bool conn_has_received(const struct conn *conn, uint64_t *mark)

@@ -135,6 +135,8 @@ void conn_pause(struct conn *conn);
 void conn_resume(struct conn *conn);
 
 size_t conn_queued_bytes(const struct conn *conn);
+/* The same, with the bytes that the other host has not acknowledged. */
+size_t conn_undelivered_bytes(const struct conn *conn);
 
 /* Bytes sent and received so far: a count that stands still while there is
  * something to send or to receive means that the peer does nothing. */

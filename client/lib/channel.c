@@ -184,6 +184,7 @@ static void link_lost(struct channel *channel, int64_t now_ns)
 	channel->node_stops = false;
 	channel->flushed = false;
 	inflight_link_lost(&channel->inflight, now_ns);
+	spread_link_lost(&channel->spread);
 	/* Closing does not wake a thread that polls the descriptor. */
 	if (channel->pumping)
 		wake(channel);
@@ -313,13 +314,13 @@ static bool needs_other_node(struct channel *channel, int64_t now_ns)
 
 /* Takes over the link. The calls in flight are sent again. */
 static void change_link(struct channel *channel, const struct link *link,
-			int64_t now_ns)
+			size_t node, int64_t now_ns)
 {
 	link_lost(channel, now_ns);
 	link_fini(&channel->link);
 	channel->link = *link;
 	channel->is_new = true;
-	inflight_connected(&channel->inflight, 0);
+	inflight_connected(&channel->inflight, node);
 }
 
 static const char *why_useless(const struct inflight *inflight)
@@ -355,7 +356,7 @@ static void search_other_node(struct channel *channel, int64_t now_ns)
 		   was_away ? "the other node" : "this host's node",
 		   why_useless(&channel->inflight),
 		   known_members(&dial.known)->nodes[dial.index].name);
-	change_link(channel, &dial.link, now_ns);
+	change_link(channel, &dial.link, 0, now_ns);
 	failover_connected(&channel->failover, true, now_ns);
 }
 
@@ -371,7 +372,7 @@ static void return_if_well(struct channel *channel, int64_t now_ns)
 			      now_ns) ||
 	    link_connect(&link, socket) != RFS_ERR_OK)
 		return;
-	change_link(channel, &link, now_ns);
+	change_link(channel, &link, 0, now_ns);
 	note_home(channel, now_ns);
 }
 
@@ -403,6 +404,101 @@ enum rfs_err channel_connect(struct channel *channel, int64_t until_ns,
 	memcpy(reason, channel->connect_reason, CHANNEL_REASON_MAX);
 	unlock_and_save(channel);
 	return err;
+}
+
+/* --- spreading --- */
+
+static void pass_on(struct channel *channel);
+
+static bool is_read(const struct call *call)
+{
+	return call->request.op == DISTRIBUTED_FS__FILE_OP__OP_READ;
+}
+
+/* Only a reader searches, so renewals and recalls do not wait for that. */
+static bool should_spread(const struct channel *channel, const struct call *call)
+{
+	if (!is_read(call) || channel->is_searching)
+		return false;
+	const int64_t now_ns = clock_raw_ns();
+
+	return call->deadline_ns - now_ns > 2 * SPREAD_SEARCH_NS &&
+	       spread_is_search_due(&channel->spread, &channel->inflight, now_ns);
+}
+
+static void wake_searcher(struct channel *channel, int64_t now_ns)
+{
+	const struct call *call;
+
+	if (!spread_is_search_due(&channel->spread, &channel->inflight, now_ns))
+		return;
+	DL_FOREACH (channel->inflight.calls, call)
+		if (should_spread(channel, call))
+			wake_waiter(call);
+}
+
+/* Each node has its own configuration of this client. */
+static bool is_same_export(const struct dial_export *a, const struct dial_export *b)
+{
+	return strcmp(a->allow.path, b->allow.path) == 0 &&
+	       a->allow.writes == b->allow.writes &&
+	       a->squashes_all == b->squashes_all &&
+	       a->trusts_root == b->trusts_root && a->anon_uid == b->anon_uid &&
+	       a->anon_gid == b->anon_gid;
+}
+
+/* False: the reason for the search has ended, or the node is no choice. */
+static bool move_to(struct channel *channel, const struct dial *dial)
+{
+	const struct membership *members = known_members(&channel->endpoints.known);
+	const struct config_node *chosen = membership_find(
+		members, known_members(&dial->known)->nodes[dial->index].key);
+
+	if (chosen == NULL || channel->spread.older_count == 0 ||
+	    !is_same_export(&channel->export, &dial->export))
+		return false;
+	log_debug("going on through %s, which has fewer readers", chosen->name);
+	change_link(channel, &dial->link, (size_t)(chosen - members->nodes), clock_raw_ns());
+	learn_members(channel, (struct bytes){dial->members.data, dial->members.bytes});
+	return true;
+}
+
+/* The lock is given up meanwhile, and other threads go on with the old link. */
+static void search_better_place(struct channel *channel)
+{
+	const int64_t now_ns = clock_raw_ns();
+	struct spread_place here = {.older_count = channel->spread.older_count};
+	struct dial dial = {.tls = channel->endpoints.tls,
+			    .known = channel->endpoints.known,
+			    .here = &here,
+			    .until_raw_ns = now_ns + SPREAD_SEARCH_NS};
+
+	link_rtt(&channel->link, &here.min_rtt_ns, &here.rtt_ns);
+	for (size_t i = 0; i < channel->endpoints.count; i++)
+		dial.avoid[i] = i == channel->inflight.node ||
+inflight_avoids(&channel->inflight, i, now_ns) ||
+				spread_shuns(&channel->spread, i, now_ns);
+	link_init(&dial.link);
+	channel->is_searching = true;
+	pass_on(channel);
+	pthread_mutex_unlock(&channel->lock);
+	const enum rfs_err err = dial_nodes(&dial);
+
+	pthread_mutex_lock(&channel->lock);
+	const bool has_moved = err == RFS_ERR_OK && move_to(channel, &dial);
+
+	if (!has_moved)
+		link_fini(&dial.link);
+	spread_searched(&channel->spread, has_moved, clock_raw_ns());
+	channel->is_searching = false;
+}
+
+static void leave_if_slower(struct channel *channel, int64_t now_ns)
+{
+	if (!spread_judge_move(&channel->spread, channel->inflight.node, now_ns))
+		return;
+	inflight_leave(&channel->inflight, now_ns);
+	link_lost(channel, now_ns);
 }
 
 /* --- sending --- */
@@ -468,6 +564,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	if (notice->orphans_index > 0)
 		channel->orphans_index = notice->orphans_index;
 	inflight_take_notice(&channel->inflight, notice);
+	if (notice->stream_place > 0 && channel->endpoints.tls != NULL)
+		spread_told(&channel->spread, notice->stream_place - 1, clock_raw_ns());
 	if (notice->members.len > 0)
 		learn_members(channel, (struct bytes){notice->members.data,
 						      notice->members.len});
@@ -501,6 +599,8 @@ static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 	call->reply = wire_decode(body, bytes, call->sink);
 	if (call->reply == NULL)
 		return false;
+	if (call->sink != NULL)
+		spread_read(&channel->spread, call->sink->got, call->begun_ns, now_ns);
 	if (call->fd < 0)
 		call->fd = link_take_fd(&channel->link);
 	if (!inflight_answered(&channel->inflight, call, now_ns))
@@ -575,6 +675,7 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 	CHECK(!channel->pumping);
 	channel->pumping = true;
 	rotate_if_useless(channel, now_ns);
+	leave_if_slower(channel, now_ns);
 	now_ns = fail_over(channel, now_ns);
 	if (inflight_may_connect(&channel->inflight, now_ns)) {
 		(void)connect_any(channel, now_ns, until_ns);
@@ -608,6 +709,7 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 		inflight_note_queue(&channel->inflight, upload_bytes(channel),
 				    now_ns);
 	receive(channel, now_ns);
+	wake_searcher(channel, now_ns);
 	expire(channel, now_ns);
 	channel->pumping = false;
 }
@@ -731,8 +833,12 @@ void channel_await_end(struct channel *channel, struct call *call)
 		call->deadline_ns = clock_raw_ns();
 		expire(channel, call->deadline_ns);
 	}
-	while (call->state != CALL_DONE)
-		pump_or_sleep(channel, call);
+	while (call->state != CALL_DONE) {
+		if (should_spread(channel, call))
+			search_better_place(channel);
+		else
+			pump_or_sleep(channel, call);
+	}
 }
 
 enum rfs_err channel_run(struct channel *channel, struct call *call)

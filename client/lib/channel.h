@@ -32,7 +32,8 @@ struct channel {
 	struct inflight inflight;
 	struct endpoints endpoints;
 	struct failover failover; /* with endpoints.guest */
-	bool is_searching; /* a thread uses that guest without the lock */
+	struct spread spread; /* of a remote client */
+	bool is_searching; /* a thread dials for one of these, without the lock */
 	struct link link;
 	int wake_fd; /* eventfd: look again */
 	bool pumping;

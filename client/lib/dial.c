@@ -42,6 +42,7 @@ struct attempt {
 	const char *why;    /* it failed */
 	size_t hello_bytes; /* sent */
 	DistributedFs__FileWelcome *welcome;
+	uint32_t streams; /* by the node's last answer */
 };
 
 /* The loop is private to one call, and only waits: advance_all() acts. */
@@ -65,6 +66,11 @@ static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	(void)events;
 	ev_timer_stop(loop, timer);
+}
+
+static bool needs_well_node(const struct dial *dial)
+{
+	return dial->is_guest || dial->here != NULL;
 }
 
 /* --- beginning --- */
@@ -150,7 +156,7 @@ static bool begin_attempts(struct round *round)
 		struct attempt *attempt =
 			add_attempt(round, &round->targets[i]);
 
-		if (round->dial->is_guest &&
+		if (needs_well_node(round->dial) &&
 		    (attempt->member == NULL ||
 		     round->dial->avoid[index_of(attempt)])) {
 			attempt->outcome = OUTCOME_UNUSED;
@@ -167,7 +173,7 @@ static bool begin_attempts(struct round *round)
 /* --- going on --- */
 
 /* The request fits into the buffer of any socket. */
-enum rfs_err dial_ask_well(struct link *link)
+static enum rfs_err ask(struct link *link, uint32_t streams_below)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	uint8_t head[WIRE_HEAD_BYTES_MAX];
@@ -175,13 +181,21 @@ enum rfs_err dial_ask_well(struct link *link)
 	size_t sent_bytes = 0;
 
 	failover_ask(&request);
+	request.if_well = streams_below == 0;
+	request.streams_below = streams_below;
 	wire_encode(&request, head, parts);
 	return link_send(link, parts, 2, &sent_bytes) == RFS_ERR_OK
 		       ? RFS_ERR_OK
 		       : RFS_ERR_CLOSED;
 }
 
-enum rfs_err dial_take_well(struct link *link, uint64_t *index)
+enum rfs_err dial_ask_well(struct link *link)
+{
+	return ask(link, 0);
+}
+
+static enum rfs_err take_answer(struct link *link, uint64_t *index,
+				uint32_t *streams)
 {
 	uint16_t type;
 	uint8_t *body;
@@ -196,12 +210,19 @@ enum rfs_err dial_take_well(struct link *link, uint64_t *index)
 		type == FRAME_FILES_REPLY ? wire_decode(body, bytes, NULL)
 					  : NULL;
 
-	if (reply != NULL && reply->err == RFS_ERR_OK)
+	if (reply != NULL && reply->id != 0 && reply->err == RFS_ERR_OK) {
 		*index = reply->raft_index;
-	else
+		*streams = reply->streams;
+	} else {
 		err = RFS_ERR_CLOSED;
+	}
 	distributed_fs__file_reply__free_unpacked(reply, NULL);
 	return err;
+}
+
+enum rfs_err dial_take_well(struct link *link, uint64_t *index)
+{
+	return take_answer(link, index, &(uint32_t){0});
 }
 
 static enum rfs_err greet(struct attempt *attempt)
@@ -252,14 +273,18 @@ static enum rfs_err identify(struct attempt *attempt)
 
 static enum outcome accepted(const struct attempt *attempt)
 {
-	return attempt->welcome->leads ? OUTCOME_LEADER : OUTCOME_FOLLOWER;
+	return attempt->welcome->leads && attempt->round->dial->here == NULL
+		       ? OUTCOME_LEADER
+		       : OUTCOME_FOLLOWER;
 }
 
-/* A guest is welcome, and has asked whether the node is well. */
+/* The client is welcome, and has asked whether the node is well, or for a
+ * place. */
 static enum outcome await_well(struct attempt *attempt)
 {
 	uint64_t index;
-	const enum rfs_err err = dial_take_well(&attempt->link, &index);
+	const enum rfs_err err =
+		take_answer(&attempt->link, &index, &attempt->streams);
 
 	attempt->why = "it cannot serve now";
 	if (err == RFS_ERR_BUSY)
@@ -297,7 +322,7 @@ static enum outcome advance(struct attempt *attempt)
 		return OUTCOME_REFUSED;
 	if (attempt->round->dial->avoid[index_of(attempt)])
 		return OUTCOME_AVOIDED;
-	if (!attempt->round->dial->is_guest)
+	if (!needs_well_node(attempt->round->dial))
 		return accepted(attempt);
 	return dial_ask_well(&attempt->link) == RFS_ERR_OK ? await_well(attempt)
 							   : OUTCOME_FAILED;
@@ -364,6 +389,60 @@ static struct attempt *wait_for_best(struct round *round)
 	}
 }
 
+/* --- a better place --- */
+
+/* NULL: no node that is well has one. */
+static struct attempt *find_better_place(struct round *round)
+{
+	struct spread_place offers[ATTEMPTS_MAX] = {{0}};
+	struct attempt *offering[ATTEMPTS_MAX + 1];
+	size_t count = 0;
+
+	for (size_t i = 0; i < round->count; i++) {
+		struct attempt *attempt = &round->attempts[i];
+		struct spread_place *offer = &offers[count];
+
+		if (attempt->outcome != OUTCOME_FOLLOWER)
+			continue;
+		offer->older_count = attempt->streams;
+		link_rtt(&attempt->link, &offer->min_rtt_ns, &offer->rtt_ns);
+		offering[count++] = attempt;
+	}
+	offering[count] = NULL;
+	return offering[spread_choose(round->dial->here, offers, count)];
+}
+
+/* False: another client was faster, or the node has failed. */
+static bool claim_place(struct attempt *attempt)
+{
+	const int64_t until_ns = attempt->round->dial->until_raw_ns;
+	const uint32_t below = attempt->streams + 1;
+
+	attempt->outcome = ask(&attempt->link, below) == RFS_ERR_OK
+				   ? OUTCOME_PENDING
+				   : OUTCOME_FAILED;
+	while (attempt->outcome == OUTCOME_PENDING &&
+	       clock_raw_ns() < until_ns) {
+		link_wait(attempt->link.fd, false, -1,
+			  until_ns - clock_raw_ns());
+		attempt->outcome = await_well(attempt);
+	}
+	return attempt->outcome == OUTCOME_FOLLOWER && attempt->streams < below;
+}
+
+/* NULL: the client stays where it is. */
+static struct attempt *choose(struct round *round)
+{
+	struct attempt *best = wait_for_best(round);
+
+	if (round->dial->here == NULL)
+		return best;
+	do
+		best = find_better_place(round);
+	while (best != NULL && !claim_place(best));
+	return best;
+}
+
 /* --- the end --- */
 
 static enum rfs_err take_result(struct dial *dial, struct attempt *best)
@@ -426,8 +505,11 @@ enum rfs_err dial_nodes(struct dial *dial)
 	round->loop = ev_loop_new(EVBACKEND_POLL | EVFLAG_NOENV);
 	if (round->loop != NULL)
 		round->resolver = resolver_new(round->loop);
-	if (round->resolver != NULL && begin_attempts(round))
-		err = take_result(dial, wait_for_best(round));
+	if (round->resolver != NULL && begin_attempts(round)) {
+		struct attempt *best = choose(round);
+
+		err = best != NULL ? take_result(dial, best) : RFS_ERR_CLOSED;
+	}
 	free_round(round);
 	return err;
 }

@@ -8,6 +8,7 @@
 #ifndef RAFTFS_CLIENT_LIB_DIAL_H
 #define RAFTFS_CLIENT_LIB_DIAL_H
 
+#include "client/lib/core/spread.h"
 #include "client/lib/known.h"
 #include "client/lib/link.h"
 
@@ -31,6 +32,9 @@ struct dial {
 	/* A guest (guest.h) takes only a node that is well, and none to avoid.
 	 */
 	bool is_guest;
+	/* Not NULL: likewise, and only a node that gives the client a better
+	 * place than this one. */
+	const struct spread_place *here;
 	int64_t until_raw_ns;
 	/* After a node has failed, wait only so long for the silent ones: it
 	 * may be back by then, and a session must be renewed. 0: no such limit.

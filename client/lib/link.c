@@ -2,6 +2,8 @@
 #include "client/lib/link.h"
 
 #include <errno.h>
+#include <linux/tcp.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -264,6 +266,16 @@ size_t link_queued_bytes(const struct link *link)
 	int bytes;
 
 	return ioctl(link->fd, TIOCOUTQ, &bytes) == 0 ? (size_t)bytes : 0;
+}
+
+void link_rtt(const struct link *link, int64_t *min_ns, int64_t *smoothed_ns)
+{
+	struct tcp_info info = {.tcpi_rtt = 0};
+	socklen_t bytes = sizeof(info);
+
+	(void)getsockopt(link->fd, IPPROTO_TCP, TCP_INFO, &info, &bytes);
+	*min_ns = info.tcpi_min_rtt * NS_PER_US;
+	*smoothed_ns = info.tcpi_rtt * NS_PER_US;
 }
 
 void link_wait(int fd, bool writable, int wake_fd, int64_t timeout_ns)

@@ -56,6 +56,10 @@ int link_take_fd(struct link *link);
 /* The bytes that were sent, and that the other host has not acknowledged. */
 size_t link_queued_bytes(const struct link *link);
 
+/* The least and the smoothed round-trip time of a TCP link. The kernel measures
+ * them, so busy processes do not count. */
+void link_rtt(const struct link *link, int64_t *min_ns, int64_t *smoothed_ns);
+
 /* Sleep until the descriptor is readable (or writable), wake_fd is, or
  * timeout_ns passed (rounded up to a millisecond). fd may be -1. */
 void link_wait(int fd, bool writable, int wake_fd, int64_t timeout_ns);

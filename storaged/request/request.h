@@ -6,6 +6,7 @@
 #include "proto/files.pb-c.h"
 #include "storaged/auth/access.h"
 #include "storaged/core/command.h"
+#include "storaged/core/streams.h"
 #include "storaged/request/meters.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/auth/user_limits.h"
@@ -28,6 +29,8 @@ struct client {
 			  DistributedFs__FileReply *reply);
 	struct fair_queue *fair_queue;
 	struct ticketing *ticketing;
+	struct streams *streams;
+	struct stream stream;
 	const bool *daemon_failed; /* as in runtime.h */
 	struct reached *reached;   /* or NULL */
 	uint64_t session;	   /* that it named or got last; 0: none */

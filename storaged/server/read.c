@@ -18,6 +18,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/log/read_barrier.h"
+#include "storaged/server/crowding.h"
 #include "storaged/server/snapshot_dirs.h"
 #include "storaged/server/lease_reads.h"
 #include "storaged/server/quotas.h"
@@ -516,6 +517,7 @@ static void read_done(void *ctx, enum rfs_err err,
 					  0, on_fresh_for_data, request);
 		return;
 	}
+	crowding_note_read(request->client, answer->bytes);
 	reply.data.data = (uint8_t *)answer->data;
 	reply.data.len = answer->bytes;
 	request_reply_in(request, &reply, answer->block);

@@ -22,6 +22,7 @@
 #include "storaged/request/remote.h"
 #include "storaged/request/request.h"
 #include "storaged/server/backup_view.h"
+#include "storaged/server/crowding.h"
 #include "storaged/server/router.h"
 #include "storaged/server/sickness.h"
 #include "storaged/store/state.h"
@@ -37,6 +38,7 @@ struct serve {
 	struct remote_deps remote;
 	struct listener *listener;
 	struct ev_timer tell;
+	struct streams streams;
 	struct client *first;
 	uint32_t count;
 };
@@ -57,9 +59,23 @@ static bool admit_local(struct request *request)
 	return err == RFS_ERR_OK;
 }
 
-static void on_well(void *ctx, enum rfs_err err)
+static void reply_well(void *ctx)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct request *request = ctx;
+	const struct client *client = request->client;
+
+	if (client->conn != NULL) {
+		reply.raft_index = state_applied(client->serve->deps.state);
+		reply.streams = streams_count(client->streams, clock_raw_ns());
+	}
+	request_reply(request, &reply);
+}
+
+/* A remote client would leave a node that works, so the disk must answer too.
+ */
+static void on_well(void *ctx, enum rfs_err err)
+{
 	struct request *request = ctx;
 	struct client *client = request->client;
 
@@ -68,8 +84,11 @@ static void on_well(void *ctx, enum rfs_err err)
 		return;
 	}
 	client->has_passed_barrier = true;
-	reply.raft_index = state_applied(client->serve->deps.state);
-	request_reply(request, &reply);
+	if (client->remote)
+		sickness_await_disk(client->serve->deps.sickness, reply_well,
+				    request);
+	else
+		reply_well(request);
 }
 
 /* After an election all waits are overdue, so the barrier judges the log. */
@@ -106,8 +125,11 @@ static void start(struct request *request)
 	    !roll_section(client->serve->deps.roll,
 			  client->remote->config.name))
 		request->message->stale_ms = 0;
-	if (request->message->if_well && client->who.uid == 0)
+	if (request->message->if_well &&
+	    (client->who.uid == 0 || client->remote))
 		answer_if_well(request);
+	else if (request->message->streams_below != 0 && client->remote)
+		crowding_answer_claim(request);
 	else if (client->remote	    ? remote_admit(request)
 		 : client->is_guest ? admit_guest(request)
 				    : admit_local(request))
@@ -218,6 +240,7 @@ static void forget(struct client *client)
 {
 	DL_DELETE(client->serve->first, client);
 	client->serve->count--;
+	streams_remove(client->streams, &client->stream);
 	share_add(client->share, SHARE_CLIENTS, -1);
 	client->conn = NULL;
 	backup_view_drop(client);
@@ -244,6 +267,7 @@ static struct client *new_client(struct serve *serve)
 
 	CHECK(client != NULL);
 	client->serve = serve;
+	client->streams = &serve->streams;
 	client->fair_queue = serve->deps.fair_queue;
 	client->ticketing = serve->deps.ticketing;
 	client->daemon_failed = serve->deps.rt->failed;
@@ -564,6 +588,7 @@ struct serve *serve_new(const struct serve_deps *deps)
 	if (!serve)
 		return NULL;
 	serve->deps = *deps;
+	crowding_init(&serve->streams);
 	serve->admission = (struct admission_deps){
 		.rt = deps->rt,
 		.state = deps->state,
@@ -602,6 +627,7 @@ void serve_stop(struct serve *serve)
 	while ((turn = fair_queue_drop(serve->deps.fair_queue)) != NULL)
 		request_fail((struct request *)turn, RFS_ERR_CLOSED, NULL);
 	DL_FOREACH_SAFE (serve->first, client, next) {
+		streams_remove(client->streams, &client->stream);
 		conn_close(client->conn);
 		client->conn = NULL;
 		backup_view_drop(client);

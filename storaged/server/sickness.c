@@ -3,8 +3,10 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/log/read_barrier.h"
@@ -15,11 +17,18 @@
 /* A little less than two ticks of serve.c. */
 #define SICK_NS (950 * NS_PER_MS)
 
+struct probe {
+	struct work work; /* first: a work is its probe */
+	void (*done)(void *ctx);
+	void *ctx;
+	char path[CONFIG_PATH_MAX + 32];
+};
+
 /* Only the duration counts. Errors are the scrub's matter. */
 static void read_disk(struct work *work)
 {
-	const struct sickness *sickness = (struct sickness *)work;
-	const int fd = disk_open_uncached(AT_FDCWD, sickness->probe_path);
+	const struct probe *probe = (struct probe *)work;
+	const int fd = disk_open_uncached(AT_FDCWD, probe->path);
 	_Alignas(DIRECT_ALIGN_BYTES) uint8_t block[DIRECT_ALIGN_BYTES];
 
 	if (fd < 0)
@@ -30,18 +39,38 @@ static void read_disk(struct work *work)
 
 static void on_disk_read(struct work *work)
 {
-	((struct sickness *)work)->probe_raw_ns = 0;
+	struct probe *probe = (struct probe *)work;
+
+	probe->done(probe->ctx);
+	free(probe);
+}
+
+void sickness_await_disk(struct sickness *sickness, void (*done)(void *ctx),
+			 void *ctx)
+{
+	struct probe *probe = malloc(sizeof(*probe));
+
+	CHECK(probe != NULL);
+	*probe =
+		(struct probe){.work = {.run = read_disk, .done = on_disk_read},
+			       .done = done,
+			       .ctx = ctx};
+	snprintf(probe->path, sizeof(probe->path), "%s/storaged/mark",
+		 sickness->deps.rt->config->data_dir);
+	work_submit(sickness->deps.pool, &probe->work);
+}
+
+static void on_probed(void *sickness)
+{
+	((struct sickness *)sickness)->probe_raw_ns = 0;
 }
 
 void sickness_probe_disk(struct sickness *sickness)
 {
 	if (sickness->probe_raw_ns != 0)
 		return;
-	snprintf(sickness->probe_path, sizeof(sickness->probe_path),
-		 "%s/storaged/mark", sickness->deps.rt->config->data_dir);
-	sickness->probe = (struct work){.run = read_disk, .done = on_disk_read};
 	sickness->probe_raw_ns = clock_raw_ns();
-	work_submit(sickness->deps.pool, &sickness->probe);
+	sickness_await_disk(sickness, on_probed, sickness);
 }
 
 static bool is_overdue(int64_t since_raw_ns)

@@ -26,15 +26,17 @@ struct sickness_deps {
 
 /* Zero at first, except for deps. It must outlive the pool's threads. */
 struct sickness {
-	struct work probe; /* first: the work is its sickness */
 	struct sickness_deps deps;
-	int64_t probe_raw_ns; /* its start; 0: none is under way */
-	char probe_path[CONFIG_PATH_MAX + 32];
+	int64_t probe_raw_ns; /* start of the probe under way; 0: none */
 };
 
 /* Begins a read of the disk, unless one is under way. Call it while clients
  * wait, so that the disk of an idle node can sleep. */
 void sickness_probe_disk(struct sickness *sickness);
+
+/* Reads the disk once more, and then calls done() on the loop. */
+void sickness_await_disk(struct sickness *sickness, void (*done)(void *ctx),
+			 void *ctx);
 
 bool sickness_is_present(const struct sickness *sickness);
 /* The same for the last of the three causes. */

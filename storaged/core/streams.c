@@ -1,0 +1,91 @@
+/* A leaky bucket for each connection, and a list of those that it has filled.
+ */
+#include "storaged/core/streams.h"
+
+#include <stddef.h>
+#include <sys/param.h>
+
+#include "common/list.h"
+#include "common/units.h"
+
+#define BUCKET_NS    (500 * NS_PER_MS)
+#define BUCKET_BYTES ((int64_t)MIB)
+#define COUNT_NS     (50 * NS_PER_MS)
+
+void streams_remove(struct streams *streams, struct stream *stream)
+{
+	if (stream->prev != NULL)
+		DL_DELETE(streams->oldest, stream);
+	stream->prev = NULL;
+}
+
+static void remove_if_ended(struct streams *streams, struct stream *stream,
+			    int64_t now_ns)
+{
+	if (stream->prev != NULL && now_ns >= stream->until_ns &&
+	    !streams->has_backlog(stream))
+		streams_remove(streams, stream);
+}
+
+static void fill_bucket(struct streams *streams, struct stream *stream,
+			int64_t now_ns)
+{
+	stream->until_ns = now_ns + BUCKET_NS;
+	if (stream->prev != NULL)
+		return;
+	stream->since_ns = stream->count_ns = now_ns;
+	DL_APPEND(streams->oldest, stream);
+}
+
+uint32_t streams_count(struct streams *streams, int64_t now_ns)
+{
+	struct stream *stream, *next;
+	uint32_t count = 0;
+
+	DL_FOREACH_SAFE (streams->oldest, stream, next) {
+		remove_if_ended(streams, stream, now_ns);
+		count += stream->prev != NULL;
+	}
+	return count;
+}
+
+/* Clients that read one after the other do not compete. */
+static uint32_t count_older(struct streams *streams,
+			    const struct stream *stream, int64_t now_ns)
+{
+	uint32_t count = 0;
+
+	for (const struct stream *older = streams->oldest; older != stream;
+	     older = older->next)
+		count += (older->read_ns >= stream->since_ns &&
+			  now_ns < older->until_ns) ||
+			 streams->has_backlog(older);
+	return count;
+}
+
+bool streams_read(struct streams *streams, struct stream *stream,
+		  uint32_t bytes, int64_t now_ns)
+{
+	const uint32_t told_count = stream->older_count;
+
+	remove_if_ended(streams, stream, now_ns);
+	stream->read_ns = now_ns;
+	stream->until_ns = MAX(stream->until_ns, now_ns) +
+			   bytes * BUCKET_NS / BUCKET_BYTES;
+	if (stream->until_ns >= now_ns + BUCKET_NS)
+		fill_bucket(streams, stream, now_ns);
+	if (stream->prev == NULL || now_ns < stream->count_ns)
+		return false;
+	stream->count_ns = now_ns + COUNT_NS;
+	stream->older_count = count_older(streams, stream, now_ns);
+	return stream->older_count > 0 || told_count > 0;
+}
+
+bool streams_claim(struct streams *streams, struct stream *stream,
+		   uint32_t below, int64_t now_ns)
+{
+	if (streams_count(streams, now_ns) >= below)
+		return false;
+	fill_bucket(streams, stream, now_ns);
+	return true;
+}
