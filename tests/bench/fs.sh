@@ -3,6 +3,7 @@
 # floors. Each work is done on one system after the other, ROUNDS times.
 #
 #	gluster, moosefs	Debian's, with three copies; MooseFS does not sync to disk
+#	cephfs			likewise, by ceph-fuse; it syncs as raftfs does
 #	bindfs			one FUSE layer on the local disk
 #	floor			the least that a durable change costs: commitfloor.c
 #	dd			three dd conv=fsync at the same time
@@ -27,21 +28,23 @@ set -eu
 shopt -s inherit_errexit
 cd "$(dirname "$0")/../.."
 B=$(realpath "${B:-build}")
+# shellcheck source=tests/bench/fs_peers.sh
+. tests/bench/fs_peers.sh
 
 LOOKS="stat list git_status open"
 CHANGES="chmod rename unlink mkdir"
 TREES="create create8 untar git_commit rm_r"
 DATA="randread sync sqlite first read"
 PROGRAMS="bulk mke2fs link qcow2 random sync8 pg_init pg_clients"
-OTHERS="gluster moosefs bindfs"
+OTHERS="gluster moosefs cephfs bindfs"
 declare -A table=( # further options | works | peers
 	[warm]="|$LOOKS|$OTHERS"
 	[remote]="|$LOOKS|moosefs bindfs"
-	[commit]="commit=5|$CHANGES $TREES|moosefs bindfs"
+	[commit]="commit=5|$CHANGES $TREES|moosefs cephfs bindfs"
 	[durable]="|$CHANGES|floor $OTHERS"
 	[write]="|write|dd $OTHERS"
 	[shared]="|shared|nolease"
-	[programs]="nolease|$PROGRAMS|gluster moosefs"
+	[programs]="nolease|$PROGRAMS|moosefs cephfs"
 	[rest]="|$TREES $DATA|$OTHERS"
 	[plain]="|$LOOKS $CHANGES $TREES write $DATA|$OTHERS"
 )
@@ -64,10 +67,9 @@ install_packages() {
 	local packages=(fuse3 git sqlite3 nftables)
 	for row in $ROWS; do
 		read_row "$row"
-		[[ $peers != *gluster* ]] || packages+=(glusterfs-{server,client})
-		[[ $peers != *moosefs* ]] || packages+=(moosefs-{master,chunkserver,client})
+		# shellcheck disable=SC2207 # a list of names
+		packages+=($(packages_of "$peers"))
 		[ "$row" != programs ] || packages+=(e2fsprogs fio postgresql qemu-utils)
-		[[ $peers != *bindfs* ]] || packages+=(bindfs)
 	done
 	RUNLEVEL=1 sh tests/runner/deps.sh "${packages[@]}"
 }
@@ -91,14 +93,17 @@ EACH=${EACH:-1}
 RTT_MS=${RTT_MS:-1}
 MIB=${MIB:-256}
 export RAFTFS_NOSUSPEND=1 # no sleep hook reaches these namespaces
-# shellcheck source=tests/bench/fs_peers.sh
-. tests/bench/fs_peers.sh
 # shellcheck source=tests/bench/fs_remote.sh
 . tests/bench/fs_remote.sh
 # shellcheck source=tests/bench/fs_works.sh
 . tests/bench/fs_works.sh
 # shellcheck source=tests/bench/fs_programs.sh
 . tests/bench/fs_programs.sh
+
+# All hosts are this one.
+on() { "${@:2}"; }
+as_server() { on "$@"; }
+address_of() { echo "$ADDRESS"; }
 
 finish() {
 	local status=$?
@@ -156,6 +161,7 @@ prepare() { # system
 		if [ ! -d "$D/mnt/$1" ]; then
 			mkdir "$D/mnt/$1"
 			"start_$1"
+			"mount_$1" 1 "$D/mnt/$1"
 		fi
 		"$load" "$D/mnt/$1/bench" prepare $works
 		;;

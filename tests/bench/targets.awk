@@ -5,7 +5,8 @@
 NR == FNR {
 	if (NF && !/^#/) {
 		pattern[++count] = "^" $1 "$"
-		least[count] = $2
+		limit[count] = $2
+		sign[count] = $3 == "most" ? -1 : 1
 	}
 	next
 }
@@ -14,5 +15,5 @@ NR == FNR {
 	for (i = 1; i <= count && $2 !~ pattern[i]; i++)
 		continue
 	if (i <= count)
-		print "target", $2, least[i], ($3 >= least[i] ? "reached" : "missed")
+		print "target", $2, limit[i], (sign[i] * ($3 - limit[i]) >= 0 ? "reached" : "missed")
 }

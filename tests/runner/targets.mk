@@ -7,7 +7,7 @@ help:
 	@echo 'make lint           all linters; .ci/run runs them with the longer tests'
 	@echo 'make format         format new C files'
 	@echo 'make check-release  every check; it takes hours, and resumes'
-	@echo 'make bench-NAME     figures beside the peers: fs, raft, clock and others'
+	@echo 'make bench-NAME     figures beside the peers: fs, lan, raft, clock and others'
 	@echo 'make install        by the FHS (DESTDIR, PREFIX); `make uninstall` undoes it'
 	@echo 'make package        Debian packages'
 	@echo 'make clean          remove $B/'

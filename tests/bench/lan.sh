@@ -1,0 +1,171 @@
+#!/usr/bin/env bash
+# make bench-lan: raftfs, MooseFS and CephFS on hosts with limited links and slow syncs.
+# Each host is a network namespace. The systems take turns, with three copies and default
+# options; lan_works.py has the works, and targets.txt the targets.
+#
+#	row		Mbit/s	ms for a sync	works
+#	wire		100	0		streams, random writes, three readers
+#	five		100	0		streams, with five nodes and without peers
+#	fast		1000	4		programs that walk a tree, with -o fast
+#	default		1000	4		the same without options
+#	cpu		any	0		a large file
+#
+# Names are lan.ROW.PLACE.WORK.SYSTEM; above 1, a ratio means that raftfs is faster.
+#
+#	ROWS="wire fast" ROUNDS=3 PEERS="moosefs cephfs"
+#	MBIT=40 SYNC_MS=10	in place of the row's; choose links that the processors can fill
+#	PLACES="node client"	where the programs walk their trees
+#	FROM=DIRECTORY		the programs of another build
+set -eu
+shopt -s inherit_errexit
+cd "$(dirname "$0")/../.."
+B=$(realpath "${B:-build}")
+D=$B/bench-lan
+FROM=${FROM:-$B}
+ROWS=${ROWS:-wire five fast default cpu}
+PEERS=${PEERS-moosefs cephfs}
+declare -A table=( # nodes, Mbit/s, ms for a sync, mount options
+	[wire]="3 100 0 defaults"
+	[five]="5 100 0 defaults"
+	[fast]="3 1000 4 fast"
+	[default]="3 1000 4 defaults"
+	[cpu]="3 0 0 defaults"
+)
+# Host 1 leads. The hosts from 6 on are only clients.
+HOSTS=(1 2 3 4 5 6 7 8)
+MOUNTING=(2 3 6 7 8)
+export RAFTFS_NOSUSPEND=1 # no sleep hook reaches these namespaces
+# shellcheck source=tests/bench/fs_peers.sh
+. tests/bench/fs_peers.sh
+
+refuse() {
+	echo "bench-lan: $1" >&2
+	exit 2
+}
+
+if [ -z "${LAN_ALONE:-}" ]; then
+	[[ $UID = 0 && -c /dev/fuse ]] || refuse "needs root and /dev/fuse"
+	for row in $ROWS; do
+		[ -n "${table[$row]:-}" ] || refuse "there is no row \"$row\"; the rows are: ${!table[*]}"
+	done
+	for peer in $PEERS; do
+		[[ $peer = moosefs || $peer = cephfs ]] || refuse "the peers are moosefs and cephfs"
+	done
+	# shellcheck disable=SC2046 # a list of names
+	RUNLEVEL=1 sh tests/runner/deps.sh fuse3 git iproute2 python3 rsync $(packages_of "$PEERS")
+	rm -rf "$D"
+	trap 'rm -rf "$D"' EXIT
+	LAN_ALONE=1 B=$B unshare --net --mount --pid --fork --kill-child --mount-proc bash tests/bench/lan.sh
+	exit
+fi
+
+# --- the hosts
+
+address_of() { echo "10.77.11.$1"; }
+on() { nsenter --net="$D/host$1" "${@:2}"; }
+as_server() { on "$1" env "SLOWSYNC_FILE=$D/disk/ms" "LD_PRELOAD=$B/slowsync.so" "${@:2}"; }
+
+make_hosts() {
+	local host
+	ip link add switch up type bridge
+	for host in "${HOSTS[@]}"; do
+		touch "$D/host$host"
+		unshare --net="$D/host$host" ip link set lo up
+		ip link add "port$host" up master switch type veth peer name eth0 netns "$D/host$host"
+		on "$host" ip address add "$(address_of "$host")/24" dev eth0
+		on "$host" ip link set eth0 up
+	done
+}
+
+# In both directions, with a queue of 20 ms.
+limit_links() { # Mbit/s, or 0
+	local host queue=(tbf rate "$1mbit" burst 128k latency 20ms)
+	[ "$1" != 0 ] || queue=(noqueue)
+	for host in "${HOSTS[@]}"; do
+		tc qdisc replace dev "port$host" root "${queue[@]}"
+		on "$host" tc qdisc replace dev eth0 root "${queue[@]}"
+	done
+}
+
+# --- raftfs
+
+new_key() { "$FROM/raftfs" keygen "$D/raftfs/$1.key" | grep 'key *='; }
+rfs() { "$FROM/raftfs" -c "$D/raftfs/1.conf" "$@"; }
+
+describe_cluster() { # nodes
+	local host
+	echo 'cluster { id = bench }'
+	for host in "${HOSTS[@]}"; do
+		if ((host <= $1)); then
+			echo "node h$host { id = $host address = $(address_of "$host") $(new_key "$host") }"
+		else
+			echo "client h$host { allow = rw:/ squash = none $(new_key "$host") }"
+		fi
+	done
+}
+
+start_raftfs() { # nodes
+	local host cluster home
+	mkdir "$D/raftfs"
+	cluster=$(describe_cluster "$1")
+	supervisors=()
+	for host in "${HOSTS[@]}"; do
+		home=$D/raftfs/$host
+		printf '%s\n' "self = h$host" "key_file = \"$home.key\"" "$cluster" >"$home.conf"
+		((host <= $1)) || continue
+		mkdir -p "$home"/{data,run}
+		printf '%s\n' "data_dir = \"$home/data\"" "run_dir = \"$home/run\"" >>"$home.conf"
+		# shellcheck disable=SC2016 # for the inner shell
+		supervisors+=("$(as_server "$host" sh -c 'setsid "$0" -c "$1.conf" >"$1.log" 2>&1 & echo $!' \
+			"$FROM/raftfs-supervisor" "$home")")
+	done
+	try_until 60 rfs status
+	try_until 60 rfs leader transfer --force h1
+}
+
+mount_raftfs() { on "$1" "$FROM/raftfs-mount" -o "$options" "$D/raftfs/$1.conf" "$2"; }
+
+stop_raftfs() {
+	local host pid
+	for host in "${MOUNTING[@]}"; do on "$host" "$FROM/raftfs-mount" -u "$D/mnt/raftfs.$host"; done
+	kill "${supervisors[@]}"
+	for pid in "${supervisors[@]}"; do try_until 60 test ! -e "/proc/$pid"; done
+	rm -rf "$D/raftfs"
+}
+
+# --- the rows
+
+mount_everywhere() { # system
+	local host
+	for host in "${MOUNTING[@]}"; do
+		mkdir -p "$D/mnt/$1.$host"
+		"mount_$1" "$host" "$D/mnt/$1.$host"
+	done
+}
+
+run_row() { # row
+	local nodes mbit sync_ms options peers=$PEERS
+	read -r nodes mbit sync_ms options <<<"${table[$1]}"
+	[ "$mbit" = 0 ] || mbit=${MBIT:-$mbit}
+	[ "$nodes" = 3 ] || peers=
+	echo "row $1: $nodes nodes, $mbit Mbit/s, ${SYNC_MS:-$sync_ms} ms more for a sync, -o $options"
+	echo "${SYNC_MS:-$sync_ms}" >"$D/disk/ms"
+	limit_links "$mbit"
+	start_raftfs "$nodes"
+	mount_everywhere raftfs
+	# shellcheck disable=SC2086 # lists
+	python3 tests/bench/lan_works.py "$1" "$D" --mbit "$mbit" --rounds "${ROUNDS:-3}" \
+		--raftfs "$FROM/raftfs" --places ${PLACES:-node client} --systems raftfs $peers >"$D/values"
+	sort -s -k 1,1 "$D/values" | awk -f tests/bench/figures.awk |
+		awk -f tests/bench/targets.awk tests/bench/targets.txt -
+	stop_raftfs
+}
+
+mkdir -p "$D/disk"
+trap 'tail -n 5 "$D/setup.log" >&2' ERR
+make_hosts
+for peer in $PEERS; do
+	"start_$peer"
+	mount_everywhere "$peer"
+done
+for row in $ROWS; do run_row "$row"; done

@@ -1,0 +1,223 @@
+"""The works of lan.sh. Prints lines "NAME ROUND SYSTEM VALUE" for figures.awk.
+
+Every time ends when the work is durable. On limited links, a transfer is given as its share of one link's rate.
+"""
+import argparse
+import json
+import os
+import random
+import re
+import statistics
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+
+MIB = 1 << 20
+PAGE = 4096
+NODE, OTHER_NODE = 2, 3
+CLIENTS = (6, 7, 8)
+# place: the host that works, and the one that looks at its work
+PLACES = {"node": (NODE, OTHER_NODE), "client": CLIENTS[:2]}
+STREAM_S = 4
+LARGE_BYTES = 256 * MIB
+
+Figures = Iterator[tuple[str, float]]
+
+
+@dataclass
+class System:
+    name: str
+    settings: argparse.Namespace
+
+    def mount(self, host: int) -> Path:
+        return Path(self.settings.top, "mnt", f"{self.name}.{host}")
+
+    def link_bytes(self, seconds: float) -> int:
+        return int(self.settings.mbit * 125_000 * seconds)
+
+    def sent_bytes(self, host: int) -> int:
+        """As the switch has received them."""
+        port = json.loads(subprocess.check_output(["ip", "-s", "-j", "link", "show", f"port{host}"]))[0]
+        return int(port["stats64"]["rx"]["bytes"])
+
+    def flushes(self) -> int:
+        """Of the one disk that all nodes share."""
+        device = os.stat(self.settings.top).st_dev
+        disk = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}").resolve()
+        if (disk / "partition").exists():
+            disk = disk.parent
+        return int((disk / "stat").read_text().split()[15]) if disk.exists() else 0
+
+    def commits(self) -> int:
+        if self.name != "raftfs":
+            return 0
+        status = subprocess.run([self.settings.raftfs, "-c", self.settings.top / "raftfs/1.conf", "--json", "status"],
+                                capture_output=True, text=True, check=False).stdout
+        return int(re.findall(r'"commit_index": *(\d+)', status)[0])
+
+
+def seconds_of(work: Callable[..., object], *arguments: object) -> float:
+    start_s = time.perf_counter()
+    work(*arguments)
+    return time.perf_counter() - start_s
+
+
+# --- file data
+
+def write_stream(path: Path, data: bytes) -> None:
+    with path.open("wb", buffering=0) as file:
+        for at in range(0, len(data), MIB):
+            file.write(memoryview(data)[at:at + MIB])
+        os.fsync(file)
+
+
+def write_scattered(path: Path, data: bytes) -> None:
+    """With gaps, so that no cache can join the pages."""
+    with path.open("wb", buffering=0) as file:
+        for at in random.Random(1).sample(range(0, len(data), PAGE), len(data) // PAGE):
+            os.pwrite(file.fileno(), data[at:at + PAGE], 3 * at)
+        os.fsync(file)
+
+
+def read_back(path: Path, data: bytes) -> None:
+    with path.open("rb") as file:
+        for at in range(0, len(data), MIB):
+            if file.read(MIB) != data[at:at + MIB]:
+                raise RuntimeError(f"{path} differs in the MiB at {at}")
+
+
+def small_sync_s(path: Path, is_over: Callable[[], bool]) -> float:
+    waits_s: list[float] = []
+    with path.open("wb", buffering=0) as file:
+        while not (waits_s and is_over()):
+            time.sleep(0.02)
+            waits_s.append(seconds_of(os.pwrite, file.fileno(), os.urandom(PAGE), 0) + seconds_of(os.fsync, file))
+    path.unlink()
+    return statistics.median(waits_s)
+
+
+def streams(system: System) -> Figures:
+    """From a node and from a client, while another node syncs small writes."""
+    for place, (host, _) in PLACES.items():
+        data = os.urandom(system.link_bytes(STREAM_S))
+        path = system.mount(host) / "stream"
+        sent = system.sent_bytes(host)
+        with ThreadPoolExecutor() as pool:
+            stream = pool.submit(seconds_of, write_stream, path, data)
+            yield f"{place}.small_syncs", 1 / small_sync_s(system.mount(OTHER_NODE) / "small", stream.done)
+        yield f"{place}.stream", STREAM_S / stream.result()
+        time.sleep(1)  # for the last copy
+        if system.name == "raftfs":
+            yield f"{place}.sent_per_byte", (system.sent_bytes(host) - sent) / len(data)
+        path.unlink()
+
+
+def wire(system: System) -> Figures:
+    yield from streams(system)
+    path = system.mount(NODE) / "scattered"
+    yield "node.random", 1 / seconds_of(write_scattered, path, os.urandom(system.link_bytes(1)))
+    path.unlink()
+
+    # Each client gets a file of its own, which no cache of that host has seen.
+    files = {client: os.urandom(system.link_bytes(STREAM_S)) for client in CLIENTS}
+    name = f"read-{time.monotonic_ns()}-"
+    flushes = system.flushes()
+    for client, data in files.items():
+        write_stream(system.mount(NODE) / f"{name}{client}", data)
+    flushes = system.flushes() - flushes
+    if system.name == "raftfs" and flushes > 0:
+        yield "node.flushes_per_mib", flushes * MIB / sum(map(len, files.values()))
+    time.sleep(1)
+    paths = [system.mount(client) / f"{name}{client}" for client in files]
+    with ThreadPoolExecutor() as pool:
+        together_s = seconds_of(lambda: list(pool.map(read_back, paths, files.values())))
+    yield "clients.read", len(files) * STREAM_S / together_s
+    for path in paths:
+        path.unlink()
+
+
+def large_file(system: System) -> Figures:
+    """MiB a second."""
+    data = os.urandom(LARGE_BYTES)
+    name = f"large-{time.monotonic_ns()}"
+    yield "node.write", LARGE_BYTES / MIB / seconds_of(write_stream, system.mount(NODE) / name, data)
+    os.sync()  # MooseFS would write during the next work
+    yield "client.read", LARGE_BYTES / MIB / seconds_of(read_back, system.mount(CLIENTS[0]) / name, data)
+    (system.mount(NODE) / name).unlink()
+    time.sleep(2)
+
+
+# --- trees
+
+NEW_TREES = {
+    "git_clone": 'git clone -q "$SOURCE.git" cloned',
+    "rsync": 'rsync -a "$SOURCE/" copied',
+    "untar": 'mkdir tree && tar -C tree -xf "$SOURCE.tar"',
+}
+# Another host lists the tree before each of these.
+OLD_TREES = {
+    "chmod": "chmod -R g+w tree",
+    "sed": "find tree -type f -exec sed -i 1d {} +",
+    "rsync_over": 'rsync -a "$SOURCE/" tree',
+    "rm": "rm -r tree",
+}
+MAKE_SOURCE = """
+    cp -r /usr/include/linux "$SOURCE"; cd "$SOURCE"; tar -cf "$SOURCE.tar" .
+    git init -q --bare "$SOURCE.git"; export GIT_DIR=$SOURCE.git GIT_WORK_TREE=$SOURCE
+    git add .; git -c user.name=bench -c user.email=bench@localhost commit -qm bench; git gc -q
+"""
+
+
+def trees(system: System) -> Figures:
+    """Files a second, and commits for a file."""
+    source = system.settings.top / "source"
+
+    def shell(script: str, directory: Path) -> None:
+        subprocess.run(["sh", "-ec", script], cwd=directory, env=os.environ | {"SOURCE": str(source)},
+                       stdout=subprocess.DEVNULL, check=True)
+
+    def change(name: str, script: str, directory: Path) -> Figures:
+        commits = system.commits()
+        yield name, count / seconds_of(shell, f"{script}; sync .", directory)
+        if system.name == "raftfs":
+            yield f"{name}.commits", (system.commits() - commits) / count
+
+    if not source.exists():
+        shell(MAKE_SOURCE, source.parent)
+    count = sum(1 for _ in source.rglob("*"))
+    for place in system.settings.places:
+        name = f"trees-{time.monotonic_ns()}"
+        here, there = (system.mount(host) / name for host in PLACES[place])
+        here.mkdir()
+        for work, script in NEW_TREES.items():
+            yield from change(f"{place}.{work}", script, here)
+        yield f"{place}.first_ls", count / seconds_of(shell, "ls -lR tree", there)
+        for work, script in OLD_TREES.items():
+            shell("ls -lR tree", there)
+            yield from change(f"{place}.{work}", script, here)
+
+
+ROWS = {"wire": wire, "five": streams, "fast": trees, "default": trees, "cpu": large_file}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("row", choices=ROWS)
+    parser.add_argument("top", type=Path)
+    parser.add_argument("--mbit", type=int, required=True)
+    parser.add_argument("--rounds", type=int, required=True)
+    parser.add_argument("--raftfs", required=True)
+    parser.add_argument("--places", nargs="+", choices=PLACES, required=True)
+    parser.add_argument("--systems", nargs="+", required=True)
+    settings = parser.parse_args()
+    for turn in range(1, settings.rounds + 1):
+        for name in settings.systems:
+            for work, value in ROWS[settings.row](System(name, settings)):
+                print(f"lan.{settings.row}.{work} {turn} {name} {value}", flush=True)
+
+
+if __name__ == "__main__":
+    main()
