@@ -1,4 +1,4 @@
-/* A leaky bucket for each connection, and a list of those that it has filled.
+/* A leaky bucket for each connection, and a list of the streams.
  */
 #include "storaged/core/streams.h"
 
@@ -10,7 +10,8 @@
 
 #define BUCKET_NS    (500 * NS_PER_MS)
 #define BUCKET_BYTES ((int64_t)MIB)
-#define COUNT_NS     (50 * NS_PER_MS)
+#define BEGIN_NS (BUCKET_NS / 4)
+#define COUNT_NS     (20 * NS_PER_MS)
 
 void streams_remove(struct streams *streams, struct stream *stream)
 {
@@ -27,10 +28,9 @@ static void remove_if_ended(struct streams *streams, struct stream *stream,
 		streams_remove(streams, stream);
 }
 
-static void fill_bucket(struct streams *streams, struct stream *stream,
+static void add_stream(struct streams *streams, struct stream *stream,
 			int64_t now_ns)
 {
-	stream->until_ns = now_ns + BUCKET_NS;
 	if (stream->prev != NULL)
 		return;
 	stream->since_ns = stream->count_ns = now_ns;
@@ -72,8 +72,9 @@ bool streams_read(struct streams *streams, struct stream *stream,
 	stream->read_ns = now_ns;
 	stream->until_ns = MAX(stream->until_ns, now_ns) +
 			   bytes * BUCKET_NS / BUCKET_BYTES;
-	if (stream->until_ns >= now_ns + BUCKET_NS)
-		fill_bucket(streams, stream, now_ns);
+	stream->until_ns = MIN(stream->until_ns, now_ns + BUCKET_NS);
+	if (stream->until_ns >= now_ns + BEGIN_NS)
+		add_stream(streams, stream, now_ns);
 	if (stream->prev == NULL || now_ns < stream->count_ns)
 		return false;
 	stream->count_ns = now_ns + COUNT_NS;
@@ -86,6 +87,7 @@ bool streams_claim(struct streams *streams, struct stream *stream,
 {
 	if (streams_count(streams, now_ns) >= below)
 		return false;
-	fill_bucket(streams, stream, now_ns);
+	stream->until_ns = now_ns + BUCKET_NS;
+	add_stream(streams, stream, now_ns);
 	return true;
 }

@@ -1,7 +1,7 @@
 /* Counts the remote clients that compete for this node's link (rule F45).
  *
- * A connection becomes a stream when it has read 1 MiB more than 2 MiB/s
- * explain. It ends as one half a second after its last such read, unless data
+ * A connection becomes a stream when it has read 256 KiB more than 2 MiB/s
+ * explain. It ends at most half a second after its last such read, unless data
  * still waits for it. Each stream is told how many older ones there are, and
  * client/lib/core/spread.h acts on that. Times are of the raw clock.
  */

@@ -15,6 +15,7 @@
 #include "common/os/work.h"
 #include "common/pastino.h"
 #include "common/units.h"
+#include "proto/block.h"
 #include "proto/outqueue.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/record/shown.h"
@@ -27,6 +28,8 @@
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
+
+#define LENT_MIN_BYTES (64u * 1024)
 
 #define TRIES_MAX 20
 #define AGAIN_SEC 0.1
@@ -63,7 +66,7 @@ struct read_job {
 	void (*slowed)(void *ctx);
 	struct ev_timer watch; /* from the first fetch on, for `slowed` */
 
-	uint8_t *data;
+	uint8_t *data; /* a block */
 	uint32_t bytes;	     /* of the answer so far */
 	struct loan fetched; /* all of the answer, instead of data */
 	struct inode inode;
@@ -85,12 +88,20 @@ struct readfile {
 
 static void map_and_read(struct read_job *job);
 
+/* NULL: the answer is small. A copy then leaves together with its head. */
+static void *answer_block(const struct read_job *job)
+{
+	if (job->fetched.block)
+		return job->fetched.block;
+	return job->bytes >= LENT_MIN_BYTES ? job->data : NULL;
+}
+
 static void end_read(struct read_job *job, enum rfs_err err)
 {
 	const struct readfile_answer answer = {
 		.loan = job->loan,
 		.data = job->fetched.block ? job->fetched.data.data : job->data,
-		.block = job->fetched.block,
+		.block = answer_block(job),
 		.bytes = job->bytes,
 		.inode = job->inode,
 		.failed_chunk = job->failed_chunk,
@@ -104,7 +115,7 @@ static void end_read(struct read_job *job, enum rfs_err err)
 		close(job->loan->fd);
 	free(job->loan);
 	free(job->stretches);
-	free(job->data);
+	block_give(job->data);
 	free(job);
 }
 
@@ -160,10 +171,13 @@ static bool meets_hole(const struct read_job *job)
 /* Holes are zeros. */
 static void make_room(struct read_job *job)
 {
-	free(job->data);
-	job->data = meets_hole(job) ? calloc(1, job->length + 1)
-				    : malloc(job->length + 1);
+	size_t capacity;
+
+	block_give(job->data);
+	job->data = block_take(job->bytes, &capacity);
 	CHECK(job->data != NULL);
+	if (meets_hole(job))
+		memset(job->data, 0, job->bytes);
 }
 
 /* One chunk file holds it all: note which part of the file it holds. */

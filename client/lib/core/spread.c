@@ -16,7 +16,7 @@
 
 /* Less data may be a burst. The first search waits briefly for a sample. */
 #define SAMPLE_BYTES (512 * 1024)
-#define SAMPLE_NS    (50 * NS_PER_MS)
+#define SAMPLE_NS    (20 * NS_PER_MS)
 
 void spread_told(struct spread *spread, uint32_t older_count, int64_t now_ns)
 {
