@@ -741,12 +741,13 @@ static bool has_no_limit(const struct channel *channel, const struct call *call)
 	       channel->gives_up != NULL;
 }
 
-static void sleep_briefly(struct channel *channel, pthread_cond_t *changed)
+static void sleep_for(struct channel *channel, pthread_cond_t *changed,
+		      int64_t wait_ns)
 {
 	struct timespec until;
 
 	clock_gettime(CLOCK_MONOTONIC, &until);
-	const int64_t until_ns = units_from_timespec(until) + CHANNEL_ASK_NS;
+	const int64_t until_ns = units_from_timespec(until) + wait_ns;
 
 	until = (struct timespec){until_ns / NS_PER_SEC, until_ns % NS_PER_SEC};
 	(void)pthread_cond_clockwait(changed, &channel->lock, CLOCK_MONOTONIC,
@@ -762,7 +763,7 @@ static void await_event(struct channel *channel, const struct call *call,
 		     call->persists || call->deadline_ns == CHANNEL_NO_LIMIT);
 	else if (call->persists || changed == &channel->room ||
 		 has_no_limit(channel, call))
-		sleep_briefly(channel, changed);
+		sleep_for(channel, changed, CHANNEL_ASK_NS);
 	else
 		pthread_cond_wait(changed, &channel->lock);
 }
@@ -914,5 +915,87 @@ void channel_turn(struct channel *channel, int64_t timeout_ns)
 	pthread_mutex_lock(&channel->lock);
 	if (!channel->pumping)
 		pump(channel, clock_raw_ns() + timeout_ns, false);
+	channel_unlock(channel);
+}
+
+/* --- groups of calls --- */
+
+void channel_group_begin(struct channel *channel, struct channel_group *group,
+			 unsigned int index)
+{
+	struct call *call = &group->calls[index];
+
+	group->begun |= 1u << index;
+	pthread_mutex_lock(&channel->lock);
+	call->err = channel_await_room(channel, call);
+	if (call->err == RFS_ERR_OK) {
+		inflight_add(&channel->inflight, call, clock_raw_ns());
+		channel_send(channel, call);
+	} else {
+		call->state = CALL_DONE;
+	}
+	channel_unlock(channel);
+}
+
+static int take_ended(struct channel_group *group)
+{
+	for (unsigned int i = 0; i < CHANNEL_GROUP_MAX; i++)
+		if ((group->begun & 1u << i) &&
+		    group->calls[i].state == CALL_DONE) {
+			group->begun &= ~(1u << i);
+			return (int)i;
+		}
+	return -1;
+}
+
+static void set_waiter(struct channel_group *group, pthread_cond_t *changed)
+{
+	for (unsigned int i = 0; i < CHANNEL_GROUP_MAX; i++)
+		group->calls[i].waiter = changed;
+}
+
+int channel_group_await(struct channel *channel, struct channel_group *group,
+			int64_t until_ns)
+{
+	int64_t left_ns;
+	int index;
+
+	pthread_mutex_lock(&channel->lock);
+	while ((index = take_ended(group)) < 0 && !group->is_woken &&
+	       (left_ns = until_ns - clock_raw_ns()) > 0) {
+		if (!channel->pumping) {
+			pump(channel, until_ns, false);
+			continue;
+		}
+		set_waiter(group, &group->changed);
+		sleep_for(channel, &group->changed, left_ns);
+		set_waiter(group, NULL);
+	}
+	group->is_woken = false;
+	channel_unlock(channel);
+	return index;
+}
+
+void channel_group_wake(struct channel *channel, struct channel_group *group)
+{
+	pthread_mutex_lock(&channel->lock);
+	group->is_woken = true;
+	pthread_cond_signal(&group->changed);
+	if (channel->pumping)
+		wake(channel);
+	pthread_mutex_unlock(&channel->lock);
+}
+
+void channel_group_cancel(struct channel *channel, struct channel_group *group)
+{
+	const int64_t now_ns = clock_raw_ns();
+	int index;
+
+	pthread_mutex_lock(&channel->lock);
+	for (unsigned int i = 0; i < CHANNEL_GROUP_MAX; i++)
+		group->calls[i].deadline_ns = now_ns;
+	expire(channel, now_ns);
+	while ((index = take_ended(group)) >= 0)
+		call_fini(&group->calls[index]);
 	channel_unlock(channel);
 }

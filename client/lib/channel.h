@@ -103,6 +103,28 @@ void channel_flush(struct channel *channel, struct call *call);
  * flight. */
 bool channel_try_end(struct channel *channel, struct call *call);
 
+/* Several requests without a seq, for which one thread waits. */
+#define CHANNEL_GROUP_MAX 8u
+struct channel_group {
+	struct call calls[CHANNEL_GROUP_MAX];
+	unsigned int begun; /* a bit for each call; only that thread uses it */
+	pthread_cond_t changed;
+	bool is_woken;
+};
+
+/* Begin the call with this index. It waits only for room. */
+void channel_group_begin(struct channel *channel, struct channel_group *group,
+			 unsigned int index);
+
+/* Returns the index of a call that has ended; -1 at that time, or after a wake.
+ * One must have begun. */
+int channel_group_await(struct channel *channel, struct channel_group *group,
+			int64_t until_ns);
+void channel_group_wake(struct channel *channel, struct channel_group *group);
+
+/* End all calls now, and free their replies. */
+void channel_group_cancel(struct channel *channel, struct channel_group *group);
+
 /* The program keeps changes back. A node that is about to stop
  * then waits for channel_flushed(), for a limited time. on_node_stops() is
  * called under the channel's lock, by the thread that pumps. */

@@ -217,6 +217,7 @@ static bool start_leases(struct mount *mount)
 {
 	const struct leases_deps deps = {
 		.fs = mount->fs,
+		.listener = &mount->recalls,
 		.inodes = &mount->inodes,
 		.files = &mount->files,
 		.cache = &mount->cache,
@@ -264,9 +265,11 @@ static void init_modules(struct mount *mount, const struct options *options)
 	exclusive_init(&serving.exclusive, mount);
 	cache_init(&mount->cache, mount->fs,
 		   has_cache ? options->cache_bytes : 0);
-	deleg_init(&mount->deleg, &mount->cache, &mount->files,
+	recall_listener_init(&mount->recalls, mount->fs);
+	deleg_init(&mount->deleg, &mount->cache, &mount->files, &mount->recalls,
 		   options->commit_ns);
-	overlay_init(&mount->overlay, mount->fs, &mount->files);
+	overlay_init(&mount->overlay, mount->fs, &mount->files,
+		     &mount->recalls);
 	lockops_init(mount);
 	atime_init(&mount->atime, &mount->cache, &mount->files);
 	mount->orphans.locks = &mount->locks;

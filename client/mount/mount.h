@@ -45,6 +45,7 @@ struct mount {
 	struct invalidate invalidate;
 	struct event_replay event_replay;
 	struct files files;
+	struct recall_listener recalls;
 	struct overlay overlay;
 	struct deleg_state deleg;
 	struct leases leases;

@@ -284,6 +284,7 @@ int serving_run(struct serving *serving)
 	fuse_compat_end_notifications();
 	unmount(mount->session);
 	finish(mount, &serving->ctl, status);
+	recall_listener_stop(&mount->recalls);
 	saved_changes_stop();
 	suspend_stop(&mount->suspend);
 	inotify_thread_stop(&serving->notify);

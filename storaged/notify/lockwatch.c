@@ -5,12 +5,15 @@
 
 #include "common/list.h"
 #include "proto/request_fields.h"
+#include "storaged/core/session/delegations.h"
+#include "storaged/core/session/leases.h"
 #include "storaged/core/session/locks.h"
-#include "storaged/request/recalls.h"
 #include "storaged/store/state.h"
 
 #define EVENTS	   256u
 #define ANSWER_SEC 1.0
+
+#define KIND(name) DISTRIBUTED_FS__RECALL_KINDS__RECALLS_##name
 
 struct question {
 	struct question *prev, *next;
@@ -51,34 +54,83 @@ static bool find_event(const struct lockwatch *watch, struct kv *kv,
 	return false;
 }
 
+static bool is_combined(const DistributedFs__FileRequest *poll)
+{
+	return poll->op == DISTRIBUTED_FS__FILE_OP__OP_RECALLS;
+}
+
+/* Each EventsFlag is half of its kind. */
+static uint32_t kinds_of(const DistributedFs__FileRequest *poll)
+{
+	if (is_combined(poll))
+		return poll->flags;
+	return poll->flags != 0 ? poll->flags * 2 : KIND(LOCKS);
+}
+
+/* Returns the kind that *reply is about, or 0. Locks come last, because only
+ * their events can follow each other without a pause. */
+static uint32_t find_news(const struct lockwatch *watch, struct kv *kv,
+			  const DistributedFs__FileRequest *poll,
+			  DistributedFs__FileReply *reply)
+{
+	const uint32_t kinds = kinds_of(poll);
+	struct hold hold;
+
+	if ((kinds & KIND(LEASE)) && leases_find(kv, poll->session, &hold) &&
+	    hold.recalled) {
+		reply->value = hold.number;
+		return KIND(LEASE);
+	}
+	if ((kinds & KIND(FILES)) &&
+	    leases_find_file(kv, poll->session, 0, &hold) && hold.recalled) {
+		reply->value = hold.number;
+		reply->locks_ino = hold.wanted;
+		return KIND(FILES);
+	}
+	if (kinds & KIND(HOLDS))
+		reply->value = delegations_recalled(kv, poll->session,
+						    &reply->locks_ino);
+	if (reply->value != 0)
+		return KIND(HOLDS);
+	if (!(kinds & KIND(LOCKS)))
+		return 0;
+	/* A recall passes over no event, so the poll keeps its place. */
+	reply->raft_index = poll->cookie;
+	reply->locks_ino = locks_recalled(kv, poll->session);
+	reply->locks_lent = reply->locks_ino != 0;
+	if (reply->locks_lent ||
+	    find_event(watch, kv, poll, &reply->locks_ino, &reply->raft_index))
+		return KIND(LOCKS);
+	return 0;
+}
+
 /* False: there is nothing to tell yet. */
 static bool answer_if_known(struct lockwatch *watch, struct request *request)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	const DistributedFs__FileRequest *poll = request->message;
 	struct kv kv;
 
 	if (state_begin_read(watch->deps.state, &kv) != RFS_ERR_OK) {
 		request_fail(request, RFS_ERR_IO, NULL);
 		return true;
 	}
-	const bool known = recalls_pending(&kv, poll, &reply) ||
-			   (!recalls_is_for_holds(poll) &&
-			    find_event(watch, &kv, poll, &reply.locks_ino,
-				       &reply.raft_index));
-
+	reply.recall_kinds = find_news(watch, &kv, request->message, &reply);
 	state_end_read(watch->deps.state, &kv);
-	if (known)
-		request_reply(request, &reply);
-	return known;
+	if (reply.recall_kinds == 0)
+		return false;
+	request_reply(request, &reply);
+	return true;
 }
 
-static void answer_no_news(struct request *request, uint64_t index)
+static void answer_no_news(struct lockwatch *watch, struct question *question)
 {
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
 
-	reply.raft_index = index;
-	request_reply(request, &reply);
+	reply.raft_index = state_applied(watch->deps.state);
+	reply.recall_kinds = kinds_of(question->request->message);
+	DL_DELETE(watch->first, question);
+	request_reply(question->request, &reply);
+	free(question);
 }
 
 void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index)
@@ -100,23 +152,32 @@ void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index)
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct lockwatch *watch = timer->data;
-	uint64_t index = state_applied(watch->deps.state);
 	struct question *question, *next;
 
 	(void)events;
-	DL_FOREACH_SAFE (watch->first, question, next) {
-		if (ev_now(loop) - question->since < ANSWER_SEC)
-			continue;
-		DL_DELETE(watch->first, question);
-		answer_no_news(question->request, index);
-		free(question);
-	}
+	DL_FOREACH_SAFE (watch->first, question, next)
+		if (ev_now(loop) - question->since >= ANSWER_SEC)
+			answer_no_news(watch, question);
 	if (watch->first == NULL)
 		ev_timer_stop(loop, timer);
 }
 
+static void end_combined(struct lockwatch *watch, const struct client *client)
+{
+	struct question *question;
+
+	DL_FOREACH (watch->first, question)
+		if (question->request->client == client &&
+		    is_combined(question->request->message)) {
+			answer_no_news(watch, question);
+			return;
+		}
+}
+
 void lockwatch_start(struct lockwatch *watch, struct request *request)
 {
+	if (is_combined(request->message))
+		end_combined(watch, request->client);
 	if (answer_if_known(watch, request))
 		return;
 	struct question *question = malloc(sizeof(*question));

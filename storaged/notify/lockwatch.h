@@ -1,11 +1,11 @@
-/* Tells clients about their locks: that one they wait for may have been
- * granted, or that a lock table they borrowed is wanted back.
+/* Tells clients that a lock which they wait for may have been granted, or that
+ * a delegation or a lease is recalled.
  *
- * A client keeps one question open (OP_LOCK_EVENTS). It is answered with the
- * first file where something happened after the log index that the client
- * names, or with none after a second. The latest events are remembered, so
- * nothing is missed between two questions. A client that holds directories
- * (core/session/delegations.h) asks likewise whether to return them.
+ * A client keeps one question open (OP_RECALLS); before 0.13, one for each kind
+ * (OP_LOCK_EVENTS). It is answered with a recall, with the first file whose
+ * locks changed after the log index that the client names, or with nothing
+ * after a second. The latest events are remembered, so nothing is missed
+ * between two questions.
  */
 #ifndef RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
 #define RAFTFS_STORAGED_NOTIFY_LOCKWATCH_H
@@ -33,7 +33,7 @@ void lockwatch_free(struct lockwatch *watch); /* after the stop */
  * holds were recalled. */
 void lockwatch_event(struct lockwatch *watch, uint64_t ino, uint64_t index);
 
-/* Answers OP_LOCK_EVENTS, now or later. */
+/* Answers either question, now or later. */
 void lockwatch_start(struct lockwatch *watch, struct request *request);
 
 /* Answers OP_LOCKS from the state in kv. */

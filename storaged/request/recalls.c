@@ -1,12 +1,10 @@
-/* Proposes recalls for reads, one at a time, and reports recalls to holders. */
+/* Proposes recalls for reads, one at a time. */
 #include "storaged/request/recalls.h"
 
 #include <stdlib.h>
 
 #include "common/os/clock.h"
 #include "common/units.h"
-#include "storaged/core/session/leases.h"
-#include "storaged/core/session/locks.h"
 #include "storaged/log/submit.h"
 #include "storaged/store/state.h"
 
@@ -71,36 +69,6 @@ bool recalls_older(struct recalls *recalls, struct kv *kv, uint64_t index)
 	if (any)
 		recall(recalls, 0, true);
 	return any;
-}
-
-/* A recall of locks passes over no event, so the poll keeps its place. */
-bool recalls_pending(struct kv *kv, const DistributedFs__FileRequest *poll,
-		     DistributedFs__FileReply *reply)
-{
-	struct hold lease;
-
-	if (poll->flags & DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_LEASE) {
-		if (leases_find(kv, poll->session, &lease) && lease.recalled)
-			reply->value = lease.number;
-		return reply->value != 0;
-	}
-	if (poll->flags & DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES) {
-		if (!leases_find_file(kv, poll->session, 0, &lease) ||
-		    !lease.recalled)
-			return false;
-		reply->value = lease.number;
-		reply->locks_ino = lease.wanted;
-		return true;
-	}
-	if (recalls_is_for_holds(poll)) {
-		reply->value = delegations_recalled(kv, poll->session,
-						    &reply->locks_ino);
-		return reply->value != 0;
-	}
-	reply->locks_ino = locks_recalled(kv, poll->session);
-	reply->locks_lent = reply->locks_ino != 0;
-	reply->raft_index = poll->cookie;
-	return reply->locks_lent;
 }
 
 struct recalls *recalls_new(const struct recalls_deps *deps)

@@ -4,7 +4,8 @@
  * A command of another session marks the delegation as recalled when it is
  * applied. A read has no entry, so this module proposes one for it (rule H1,
  * SAFETY.md). Either gets BUSY, and the client's library sends it again.
- * The holder's poll names the delegation until it is returned.
+ * The holder's poll (notify/lockwatch.h) names the delegation until it is
+ * returned.
  */
 #ifndef RAFTFS_STORAGED_REQUEST_RECALLS_H
 #define RAFTFS_STORAGED_REQUEST_RECALLS_H
@@ -12,7 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "proto/files.pb-c.h"
 #include "storaged/core/session/delegations.h"
 
 struct recalls;
@@ -34,19 +34,5 @@ RFS_MUST_USE bool recalls_in_way(struct recalls *recalls, struct kv *kv,
 /* Is there a hold that began up to this index? Then all are being recalled. */
 RFS_MUST_USE bool recalls_older(struct recalls *recalls, struct kv *kv,
 				uint64_t index);
-
-/* For a poll (OP_LOCK_EVENTS): is its session to return a delegation of the
- * kind that it names? Then *reply is filled in. */
-RFS_MUST_USE bool recalls_pending(struct kv *kv,
-				  const DistributedFs__FileRequest *poll,
-				  DistributedFs__FileReply *reply);
-
-/* Of any kind. */
-static inline bool recalls_is_for_holds(const DistributedFs__FileRequest *poll)
-{
-	return poll->flags & (DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_HOLDS |
-			      DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_LEASE |
-			      DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES);
-}
 
 #endif

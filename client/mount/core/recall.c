@@ -48,6 +48,93 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 	return before != 0 && before == recall->recalled ? REPEATED_NS : 0;
 }
 
+/* --- all kinds together --- */
+
+#define SAME_BIT(kind)                                                         \
+	_Static_assert(1 << RECALL_##kind ==                                   \
+			       DISTRIBUTED_FS__RECALL_KINDS__RECALLS_##kind,   \
+		       "one bit")
+SAME_BIT(LOCKS);
+SAME_BIT(HOLDS);
+SAME_BIT(LEASE);
+SAME_BIT(FILES);
+
+void recall_polls_init(struct recall_polls *all)
+{
+	*all = (struct recall_polls){.is_node_old = false};
+	for (unsigned int kind = 0; kind < RECALL_KINDS; kind++)
+		all->kinds[kind].kind = (enum recall_kind)kind;
+}
+
+/* A poll that replaces others keeps their kinds. So it is replaced three times
+ * at most, however often the wanted kinds change. */
+int recall_polls_next(struct recall_polls *all, unsigned int wanted,
+		      DistributedFs__FileRequest *request)
+{
+	struct recall_poll *poll = NULL;
+	unsigned int asked = 0;
+
+	for (size_t i = 0; i < RECALL_POLLS_MAX; i++) {
+		asked |= all->polls[i].kinds;
+		if (!all->polls[i].is_open)
+			poll = &all->polls[i];
+	}
+	if ((wanted & ~asked) == 0 || poll == NULL)
+		return -1;
+	if (all->is_node_old) {
+		const int kind = __builtin_ctz(wanted & ~asked);
+
+		poll->kinds = 1u << kind;
+		recall_request(&all->kinds[kind], request);
+	} else {
+		for (size_t i = 0; i < RECALL_POLLS_MAX; i++)
+			all->polls[i].kinds = 0;
+		request->op = DISTRIBUTED_FS__FILE_OP__OP_RECALLS;
+		request->flags = poll->kinds = wanted | asked;
+		request->cookie = all->kinds[RECALL_LOCKS].index;
+	}
+	poll->is_open = true;
+	return (int)(poll - all->polls);
+}
+
+/* An old node refuses the request at once; the error depends on its release
+ * and on the kind of client. */
+static bool is_unknown_to_node(const struct call *call)
+{
+	return call->request.op == DISTRIBUTED_FS__FILE_OP__OP_RECALLS &&
+	       call->err != RFS_ERR_OK && call->reply != NULL;
+}
+
+/* The answer to a replaced poll does not count: the later poll gets the same.
+ */
+enum recall_kind recall_polls_ended(struct recall_polls *all, int index,
+				    const struct call *call, int64_t now_ns,
+				    struct recall_notice *notice)
+{
+	unsigned int kinds = all->polls[index].kinds;
+	enum recall_kind kind = RECALL_LOCKS;
+
+	all->polls[index] = (struct recall_poll){.is_open = false};
+	*notice = (struct recall_notice){.object = 0};
+	if (is_unknown_to_node(call)) {
+		all->is_node_old = true;
+		return kind;
+	}
+	if (call->err == RFS_ERR_OK && call->reply->recall_kinds != 0) {
+		all->is_node_old = false;
+		kinds &= call->reply->recall_kinds;
+	}
+	for (; kinds != 0; kinds &= kinds - 1) {
+		kind = (enum recall_kind)__builtin_ctz(kinds);
+		all->paused_until_ns[kind] =
+			now_ns + recall_heard(&all->kinds[kind], call->err,
+					      call->reply, notice);
+	}
+	return kind;
+}
+
+/* --- the pause after a return --- */
+
 int64_t recall_pause_ns(struct recall_pause *pause, int64_t held_ns)
 {
 	const int64_t wanted_ns =

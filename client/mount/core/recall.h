@@ -1,14 +1,12 @@
 /* The holder's side of a recall, for all kinds of delegation and leases.
  *
- * A session that has a delegation keeps one poll open (OP_LOCK_EVENTS). Its
+ * A session that has a delegation keeps one poll open (OP_RECALLS). Its
  * node answers when another session wants the delegation, or with nothing after
  * a second. It repeats the recall at each poll until the delegation is
  * returned. The holder flushes, returns the delegation, and takes none for a
  * pause.
  *
- * A node of an earlier release reports one kind for each poll, so each kind has
- * a struct recall of its own. Pure: recall_listener.h and the simulator drive
- * it.
+ * Pure: recall_listener.h drives it, and the simulator drives single kinds.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_RECALL_H
 #define RAFTFS_CLIENT_MOUNT_CORE_RECALL_H
@@ -16,6 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/core/call.h"
 #include "common/err.h"
 #include "common/units.h"
 #include "proto/files.pb-c.h"
@@ -24,6 +23,7 @@
 #define RECALL_POLL_LIMIT_NS (5 * NS_PER_SEC)
 
 enum recall_kind { RECALL_LOCKS = 0, RECALL_HOLDS, RECALL_LEASE, RECALL_FILES };
+#define RECALL_KINDS 4u
 
 struct recall_notice {
 	/* The inode of a lock table, or the number of a delegation. 0: no news.
@@ -41,7 +41,8 @@ struct recall {
 	uint64_t recalled; /* the object, if the last poll recalled one */
 };
 
-/* Make an initialized request the next poll. It has no sequence number. */
+/* Make an initialized request a poll for this kind alone. It has no sequence
+ * number. */
 void recall_request(const struct recall *recall,
 		    DistributedFs__FileRequest *request);
 
@@ -50,6 +51,37 @@ void recall_request(const struct recall *recall,
 int64_t recall_heard(struct recall *recall, enum rfs_err err,
 		     const DistributedFs__FileReply *reply,
 		     struct recall_notice *notice);
+
+/* --- all kinds together; a set of kinds has a bit for each --- */
+
+/* A node before 0.13 needs a poll for each kind. The rest is for polls that
+ * were replaced, and have no answer yet. */
+#define RECALL_POLLS_MAX (2 * RECALL_KINDS)
+
+struct recall_polls {
+	struct recall kinds[RECALL_KINDS];
+	int64_t paused_until_ns[RECALL_KINDS];
+	bool is_node_old;
+	struct recall_poll {
+		bool is_open;
+		unsigned int kinds; /* 0: it was replaced */
+	} polls[RECALL_POLLS_MAX];
+};
+
+void recall_polls_init(struct recall_polls *all);
+
+/* If no open poll asks for one of the wanted kinds: makes the initialized
+ * request a poll, and returns its index. Else -1. Call it until then. */
+int recall_polls_next(struct recall_polls *all, unsigned int wanted,
+		      DistributedFs__FileRequest *request);
+
+/* Takes the result of that poll. Returns the kind of *notice. A kind must not
+ * be wanted before its paused_until_ns. */
+enum recall_kind recall_polls_ended(struct recall_polls *all, int index,
+				    const struct call *call, int64_t now_ns,
+				    struct recall_notice *notice);
+
+/* --- the pause after a return --- */
 
 struct recall_pause {
 	int64_t min_ns;

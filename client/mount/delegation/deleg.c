@@ -173,7 +173,7 @@ static bool listens(void *ctx)
 	return does;
 }
 
-static void on_recall(void *ctx, const struct recall_notice *notice)
+static int64_t on_recall(void *ctx, const struct recall_notice *notice)
 {
 	struct deleg_state *deleg = ctx;
 
@@ -181,39 +181,32 @@ static void on_recall(void *ctx, const struct recall_notice *notice)
 	deleg_core_recalled(&deleg->core, deleg_state_now(deleg),
 			    notice->object);
 	deleg_state_unlock(deleg);
+	return 0;
 }
 
-/* The threads start with the first delegation. */
-static void init_threads(struct deleg_state *deleg)
-{
-	static const struct recall_listener_ops ops = {listens, on_recall};
-
-	flush_queue_serve(&deleg->files->flushes, FLUSH_HELD, flush, deleg);
-	recall_listener_init(&deleg->listener, deleg->fs, RECALL_HOLDS, &ops,
-			     deleg);
-}
-
-/* The listener's last poll overlaps the last batches. */
-static void stop_threads(struct deleg_state *deleg)
+static void stop_sending(struct deleg_state *deleg)
 {
 	deleg_state_lock(deleg);
 	deleg_core_stop(&deleg->core);
 	while (!deleg_core_is_idle(&deleg->core))
 		(void)deleg_state_wait(deleg, INT64_MAX);
 	deleg_state_unlock(deleg);
-	recall_listener_stop(&deleg->listener);
 	flush_queue_stop(&deleg->files->flushes, FLUSH_HELD);
 }
 
 /* --- beginning and end --- */
 
 void deleg_init(struct deleg_state *deleg, struct cache *cache,
-		struct files *files, int64_t commit_ns)
+		struct files *files, struct recall_listener *listener,
+		int64_t commit_ns)
 {
 	deleg_state_init(deleg, cache, files, commit_ns);
 	if (!deleg->is_enabled)
 		return;
-	init_threads(deleg);
+	flush_queue_serve(&files->flushes, FLUSH_HELD, flush, deleg);
+	deleg->listener = listener;
+	listener->holders[RECALL_HOLDS] =
+		(struct recall_holder){listens, on_recall, deleg};
 	cache->is_behind = is_behind;
 	cache->behind_ctx = deleg;
 }
@@ -287,7 +280,7 @@ bool deleg_finish(struct deleg_state *deleg)
 void deleg_stop(struct deleg_state *deleg)
 {
 	if (deleg->is_enabled)
-		stop_threads(deleg);
+		stop_sending(deleg);
 	risks_fini(&deleg->core.risks);
 }
 

@@ -22,7 +22,8 @@
 
 /* cache->fs has had no call yet. */
 void deleg_init(struct deleg_state *deleg, struct cache *cache,
-		struct files *files, int64_t commit_ns);
+		struct files *files, struct recall_listener *listener,
+		int64_t commit_ns);
 
 /* End the present delegation, and wait for that. False: changes still wait. */
 bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs);

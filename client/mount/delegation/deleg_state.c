@@ -95,7 +95,7 @@ static void carry_out(struct deleg_state *deleg)
 	if (effects & DELEG_CORE_FLUSH)
 		flush_queue_add(&deleg->files->flushes, &deleg->flush, 0);
 	if (effects & DELEG_CORE_LISTEN)
-		recall_listener_wake(&deleg->listener);
+		recall_listener_wake(deleg->listener, RECALL_HOLDS);
 	if (effects & DELEG_CORE_WAKE)
 		pthread_cond_broadcast(&deleg->changed);
 }

@@ -30,7 +30,7 @@ struct deleg_state {
 	void (*lost)(void *ctx);
 	void *lost_ctx;
 	struct flush_item flush;
-	struct recall_listener listener;
+	struct recall_listener *listener;
 
 	pthread_mutex_t lock; /* the rest */
 	pthread_cond_t changed;

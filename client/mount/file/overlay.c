@@ -4,13 +4,15 @@
 #include <sys/param.h>
 
 #include "client/lib/session.h"
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "storaged/core/record/stamp.h"
 
 /* Each try fails only if a write-back ends during it. */
 #define GETATTR_TRIES 3u
+#define LOOK_NS	      NS_PER_SEC /* for delegations that are not used */
 
-/* --- the listener's thread --- */
+/* --- returning --- */
 
 static enum rfs_err send_return(struct overlay *overlay,
 				const struct file_deleg_return *next)
@@ -40,8 +42,18 @@ static enum rfs_err send_return(struct overlay *overlay,
 	return err;
 }
 
-/* Runs before each poll, so once a second and after each recall. */
-static bool return_and_listen(void *ctx)
+static bool listens(void *ctx)
+{
+	struct overlay *overlay = ctx;
+
+	pthread_mutex_lock(&overlay->lock);
+	const bool does = file_deleg_listens(&overlay->deleg);
+
+	pthread_mutex_unlock(&overlay->lock);
+	return does;
+}
+
+static int64_t return_due(void *ctx)
 {
 	struct overlay *overlay = ctx;
 	struct file_deleg_return next;
@@ -56,42 +68,49 @@ static bool return_and_listen(void *ctx)
 		file_deleg_returned(&overlay->deleg, &next, err,
 				    clock_boot_ns());
 	}
-	const bool listens = file_deleg_listens(&overlay->deleg);
-
 	pthread_mutex_unlock(&overlay->lock);
-	return listens;
+	if (!listens(overlay))
+		return -1;
+	recall_listener_wake(overlay->listener, RECALL_FILES);
+	return LOOK_NS;
 }
 
-static void heard(void *ctx, const struct recall_notice *notice)
+static void wake_returner(struct overlay *overlay)
+{
+	CHECK(worker_thread_wake(&overlay->returner) ||
+	      overlay->returner.stopping);
+}
+
+static int64_t heard(void *ctx, const struct recall_notice *notice)
 {
 	struct overlay *overlay = ctx;
 
 	pthread_mutex_lock(&overlay->lock);
 	file_deleg_recall(&overlay->deleg, notice->wanted);
 	pthread_mutex_unlock(&overlay->lock);
+	wake_returner(overlay);
+	return LOOK_NS;
 }
 
 void overlay_init(struct overlay *overlay, struct raftfs *fs,
-		  struct files *files)
+		  struct files *files, struct recall_listener *listener)
 {
-	static const struct recall_listener_ops ops = {return_and_listen,
-						       heard};
-
-	*overlay = (struct overlay){.fs = fs, .files = files};
+	*overlay = (struct overlay){
+		.fs = fs, .files = files, .listener = listener};
 	pthread_mutex_init(&overlay->lock, NULL);
-	recall_listener_init(&overlay->listener, fs, RECALL_FILES, &ops,
-			     overlay);
+	worker_thread_init(&overlay->returner, return_due, overlay);
+	listener->holders[RECALL_FILES] =
+		(struct recall_holder){listens, heard, overlay};
 }
 
 void overlay_resume(struct overlay *overlay)
 {
-	heard(overlay, &(struct recall_notice){.wanted = 0});
-	recall_listener_wake(&overlay->listener);
+	(void)heard(overlay, &(struct recall_notice){.wanted = 0});
 }
 
 void overlay_stop(struct overlay *overlay)
 {
-	recall_listener_stop(&overlay->listener);
+	worker_thread_stop(&overlay->returner);
 }
 
 /* --- FUSE workers --- */
@@ -113,12 +132,10 @@ static void take(struct overlay *overlay, struct raftfs *fs, uint64_t ino)
 		files_send_stamps(overlay->files, fs, ino);
 	pthread_mutex_lock(&overlay->lock);
 	file_deleg_taken(&overlay->deleg, ino, began_ns, err, call.reply);
-	const bool listens = file_deleg_listens(&overlay->deleg);
-
 	pthread_mutex_unlock(&overlay->lock);
 	call_fini(&call);
-	if (listens)
-		recall_listener_wake(&overlay->listener);
+	if (listens(overlay))
+		wake_returner(overlay);
 }
 
 static void confirm(struct overlay *overlay, struct raftfs *fs, uint64_t ino)

@@ -20,14 +20,15 @@
 struct overlay {
 	struct raftfs *fs;
 	struct files *files;
-	struct recall_listener listener;
+	struct recall_listener *listener;
+	struct worker_thread returner;
 	_Atomic bool is_in_use; /* a delegation was asked for */
 	pthread_mutex_t lock;
 	struct file_deleg deleg;
 };
 
 void overlay_init(struct overlay *overlay, struct raftfs *fs,
-		  struct files *files);
+		  struct files *files, struct recall_listener *listener);
 /* Returns the delegations that an earlier process had in this session. */
 void overlay_resume(struct overlay *overlay);
 /* The end of the session returns the delegations. */

@@ -371,7 +371,7 @@ static bool take_step(struct leases *leases, struct raftfs *fs)
 	if (leases->step->kind != LESSEE_WAIT)
 		carry_out(leases, fs);
 	if (leases->step->kind == LESSEE_ASK)
-		recall_listener_wake(&leases->listener);
+		recall_listener_wake(leases->deps.listener, RECALL_LEASE);
 	pthread_cond_broadcast(&leases->stepped);
 	return true;
 }
@@ -386,6 +386,10 @@ static int64_t turn(void *ctx)
 	while (take_step(leases, &brief))
 		continue;
 	leases->is_stepping = false;
+	if (leases->has_heard && !leases->lessee->must_check) {
+		leases->has_heard = false;
+		recall_listener_wake(leases->deps.listener, RECALL_LEASE);
+	}
 	const int64_t due_ns = leases->due_ns =
 		leases->is_stopping ? INT64_MAX : lessee_due_ns(leases->lessee);
 	const int64_t now_ns = clock_boot_ns();
@@ -410,24 +414,17 @@ static bool listens(void *ctx)
 	return may_have;
 }
 
-/* The node would repeat the recall at once, so wait until it is answered. */
-static void heard(void *ctx, const struct recall_notice *notice)
+static int64_t heard(void *ctx, const struct recall_notice *notice)
 {
 	struct leases *leases = ctx;
-	const int64_t until_raw_ns = clock_raw_ns() + HEARD_NS;
 
 	(void)notice;
 	leases_lock(leases);
 	lessee_heard(leases->lessee);
+	leases->has_heard = true;
 	leases_unlock(leases);
-	leases_lock(leases);
-	while ((leases->lessee->must_check || leases->is_stepping) &&
-	       condwait_until(&leases->stepped, &leases->lock, until_raw_ns))
-		continue;
-	leases_unlock(leases);
+	return HEARD_NS;
 }
-
-static const struct recall_listener_ops listener_ops = {listens, heard};
 
 /* --- beginning and end --- */
 
@@ -448,8 +445,8 @@ bool leases_init(struct leases *leases, const struct leases_deps *deps)
 	pthread_mutex_init(&leases->lock, NULL);
 	pthread_cond_init(&leases->stepped, NULL);
 	worker_thread_init(&leases->thread, turn, leases);
-	recall_listener_init(&leases->listener, deps->fs, RECALL_LEASE,
-			     &listener_ops, leases);
+	deps->listener->holders[RECALL_LEASE] =
+		(struct recall_holder){listens, heard, leases};
 	leases->is_enabled = true;
 	return true;
 }
@@ -479,7 +476,6 @@ void leases_fini(struct leases *leases)
 	if (leases->lessee->may_have)
 		carry_out(leases, &brief);
 	leases_unlock(leases);
-	recall_listener_stop(&leases->listener);
 	leases->is_enabled = false;
 	lent_names_fini(&leases->names);
 	lessee_free(leases->lessee);

@@ -29,6 +29,7 @@ struct fuse_session;
 
 struct leases_deps {
 	struct raftfs *fs;
+	struct recall_listener *listener;
 	struct inodes *inodes;
 	struct files *files;
 	struct cache *cache;
@@ -42,7 +43,6 @@ struct leases {
 	struct leases_deps deps;
 	struct worker_thread thread;
 	struct lessee_step *step; /* the thread's */
-	struct recall_listener listener;
 	struct worker_thread gatekeeper;
 
 	pthread_mutex_t lock; /* the rest */
@@ -51,6 +51,7 @@ struct leases {
 	struct lent_names names;
 	int64_t due_ns; /* the thread comes back by then */
 	bool is_stepping;
+	bool has_heard; /* a recall, and has not woken the listener since */
 	unsigned int pauses;
 	int64_t slept_ns;   /* clock_slept_ns() before anything was lent */
 	uint64_t vm_marker; /* vmclock_marker(), likewise */

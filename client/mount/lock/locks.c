@@ -54,6 +54,7 @@ struct locks_entry {
 	bool taken;			   /* a thread works on `file` */
 	bool has_left_attempt; /* of a request in incoming: see drive() */
 	bool is_in_round;
+	bool has_heard; /* a recall, and has not woken the listener since */
 	bool may_have_released; /* the last process did, and died */
 	bool kicked;		/* another round is needed */
 	int64_t due_raw_ns;	/* for the sweeper */
@@ -112,7 +113,7 @@ static struct locks_entry *find_or_add(struct locks *locks, uint64_t ino)
 	start(locks);
 	if (locks->count++ == 0) {
 		pthread_cond_broadcast(&locks->changed);
-		recall_listener_wake(&locks->listener);
+		recall_listener_wake(locks->listener, RECALL_LOCKS);
 	}
 	return entry;
 }
@@ -502,6 +503,10 @@ static void make_round(struct locks_entry *entry)
 	pthread_mutex_lock(&locks->lock);
 	entry->is_in_round = false;
 	save(entry);
+	if (entry->has_heard && !entry->file.recalled) {
+		entry->has_heard = false;
+		recall_listener_wake(locks->listener, RECALL_LOCKS);
+	}
 	pthread_cond_broadcast(&locks->served);
 }
 
@@ -870,23 +875,20 @@ static bool has_entries(void *ctx)
 	return locks->count > 0;
 }
 
-/* The node repeats a recall until the delegation is returned. */
-static void take_notice(void *ctx, const struct recall_notice *notice)
+static int64_t take_notice(void *ctx, const struct recall_notice *notice)
 {
 	struct locks *locks = ctx;
-	const int64_t until_ns = clock_raw_ns() + RECALL_NS;
 
 	pthread_mutex_lock(&locks->lock);
 	struct locks_entry *entry = find(locks, notice->object);
+	const bool is_recall = entry != NULL && notice->recalled;
 
-	if (entry != NULL && notice->recalled)
-		entry->file.recalled = true;
-	if (entry != NULL && (notice->recalled || entry->taken))
+	if (is_recall)
+		entry->file.recalled = entry->has_heard = true;
+	if (is_recall || (entry != NULL && entry->taken))
 		kick(entry);
-	while (entry != NULL && entry->file.recalled && !locks->stopping &&
-	       wait_until(locks, &locks->served, until_ns))
-		entry = find(locks, notice->object);
 	pthread_mutex_unlock(&locks->lock);
+	return is_recall ? RECALL_NS : 0;
 }
 
 static void start(struct locks *locks)
@@ -897,13 +899,12 @@ static void start(struct locks *locks)
 	locks->started = true;
 }
 
-void locks_init(struct locks *locks, struct raftfs *fs)
+void locks_init(struct locks *locks, struct raftfs *fs,
+		struct recall_listener *listener)
 {
-	static const struct recall_listener_ops ops = {has_entries,
-						       take_notice};
-
-	*locks = (struct locks){.fs = fs};
-	recall_listener_init(&locks->listener, fs, RECALL_LOCKS, &ops, locks);
+	*locks = (struct locks){.fs = fs, .listener = listener};
+	listener->holders[RECALL_LOCKS] =
+		(struct recall_holder){has_entries, take_notice, locks};
 	pthread_mutex_init(&locks->lock, NULL);
 	pthread_cond_init(&locks->changed, NULL);
 	pthread_cond_init(&locks->served, NULL);
@@ -941,7 +942,6 @@ void locks_stop(struct locks *locks)
 	if (!started)
 		return;
 	pthread_join(locks->sweeper, NULL);
-	recall_listener_stop(&locks->listener);
 	pthread_mutex_lock(&locks->lock);
 	table_for_each (&locks->entries, entry)
 		discard(entry);

@@ -56,11 +56,12 @@ struct locks {
 	bool started;
 	bool stopping;
 	pthread_t sweeper;
-	int64_t sweep_raw_ns;		 /* when it looks at the entries next */
-	struct recall_listener listener; /* while there are entries */
+	int64_t sweep_raw_ns; /* when it looks at the entries next */
+	struct recall_listener *listener;
 };
 
-void locks_init(struct locks *locks, struct raftfs *fs);
+void locks_init(struct locks *locks, struct raftfs *fs,
+		struct recall_listener *listener);
 
 /* Ends the threads; requests that still wait are interrupted. */
 void locks_stop(struct locks *locks);

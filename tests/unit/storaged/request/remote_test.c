@@ -1497,6 +1497,12 @@ static void a_reader_recalls_the_file_of_a_remote_client(void **state)
 	request.flags = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES;
 	assert_int_equal(send_remote(), RFS_ERR_OK);
 	assert_int_equal(reply->locks_ino, file.ino);
+	prepare(OP(RECALLS), (struct handle){0}, "");
+	request.flags = UINT32_MAX;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	assert_int_equal(reply->recall_kinds,
+			 DISTRIBUTED_FS__RECALL_KINDS__RECALLS_FILES);
+	assert_int_equal(reply->locks_ino, file.ino);
 	assert_int_equal(send_ranges(file, "ab", 2, RANGES(0, 1, 2, 2)),
 			 RFS_ERR_OK);
 	prepare_run(OP(LEASE_RETURN), file.ino, file.ino);

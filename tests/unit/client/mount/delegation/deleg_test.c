@@ -25,6 +25,7 @@
 struct scene {
 	struct fake_server fake;
 	struct raftfs *fs;
+	struct recall_listener recalls;
 	struct cache cache;
 	struct files files;
 	struct inodes inodes;
@@ -71,7 +72,8 @@ static void answer_about_hold(struct scene *scene,
 	} else if (request->op == OP(HOLD_NUMBERS)) {
 		reply->err = wanted != 0 ? RFS_ERR_BUSY : RFS_ERR_OK;
 		reply->value = FIRST_INO;
-	} else if (request->op == OP(LOCK_EVENTS)) {
+	} else if (request->op == OP(RECALLS) ||
+		   request->op == OP(LOCK_EVENTS)) {
 		reply->value = wanted != 0 ? scene->recalled : 0;
 		if (reply->value == 0)
 			reply->err = RFS_ERR_INVALID; /* the listener pauses */
@@ -137,7 +139,9 @@ static int set_up(void **state)
 	assert_int_equal(raftfs_open(scene->fake.path, &scene->fs), RFS_ERR_OK);
 	cache_init(&scene->cache, scene->fs, 0);
 	files_init(&scene->files, &scene->inodes);
-	deleg_init(&scene->deleg, &scene->cache, &scene->files, HOUR_NS);
+	recall_listener_init(&scene->recalls, scene->fs);
+	deleg_init(&scene->deleg, &scene->cache, &scene->files, &scene->recalls,
+		   HOUR_NS);
 	scene->fs->shared->guard = (struct session_guard){
 		.before_call = before_call, .ctx = &scene->deleg};
 	inodes_init(&scene->inodes);
@@ -171,6 +175,7 @@ static int tear_down(void **state)
 	struct scene *scene = *state;
 
 	resume_batches(scene);
+	recall_listener_stop(&scene->recalls);
 	deleg_stop(&scene->deleg);
 	files_fini(&scene->files);
 	inodes_fini(&scene->inodes);
