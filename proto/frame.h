@@ -60,6 +60,8 @@ enum frame_type {
 	FRAME_STORE_CHUNK_PUT_DONE,
 	FRAME_STORE_CHUNK_GET,
 	FRAME_STORE_CHUNK_GET_DONE,
+	FRAME_STORE_CHUNK_SYNC = 320,
+	FRAME_STORE_CHUNK_SYNC_DONE,
 	FRAME_STORE_CONTROL = 340, /* forward.proto: what is your status */
 	FRAME_STORE_CONTROL_DONE,
 	/* files.proto: clients to storaged */

@@ -32,7 +32,7 @@ void calls_confine(void)
 		"@open", "@close", "@read", "@write", "@seek", "@sync",
 		"@fadvise", "@ftruncate", "copy_file_range", "@stat", "@statfs",
 		"@access", "@readdir", "@mkdir", "@rename", "@unlink", "@fcntl",
-		"@chmod", "memfd_create", "@symlink", "fallocate",
+		"@chmod", "memfd_create", "@symlink", "fallocate", "linkat",
 		/* clients, peers, raftd, the supervisor */
 		"socket", "connect", "bind", "listen", "@accept", "@send",
 		"@receive", "@sockopt", "@user", "@dup", "ioctl",

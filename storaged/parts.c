@@ -19,6 +19,7 @@
 #include "storaged/data/fetch.h"
 #include "storaged/data/missing.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/data/staging.h"
 #include "storaged/data/upload.h"
 #include "storaged/enroll/joins.h"
 #include "storaged/housekeeping.h"
@@ -56,7 +57,7 @@
 #include "storaged/time/wallclocks.h"
 #include "storaged/wiring.h"
 
-#define WORKERS 4u
+#define WORKERS 6u /* puts take up to four */
 
 /* From raftd's log to the state, and from the state to checkpoints. */
 static bool make_log(struct storaged *s)
@@ -246,13 +247,21 @@ static bool make_storing(struct storaged *s)
 	});
 	if (!s->cache || !s->downloads || !s->objects.suspects)
 		return false;
-	s->putqueue = putqueue_new(&(struct putqueue_deps){
+	s->staging = staging_new(&(struct staging_deps){
+		.loop = s->loop,
 		.cache = s->cache,
 		.pool = s->pool,
 		.chunks = s->chunks,
 		.chunk_gc = s->chunk_gc,
 	});
-	if (!s->putqueue)
+	s->putqueue = putqueue_new(&(struct putqueue_deps){
+		.staging = s->staging,
+		.cache = s->cache,
+		.pool = s->pool,
+		.chunks = s->chunks,
+		.chunk_gc = s->chunk_gc,
+	});
+	if (!s->staging || !s->putqueue)
 		return false;
 	s->chunk_ids = chunk_ids_new(&(struct chunk_ids_deps){
 		.rt = &s->rt,
@@ -635,6 +644,8 @@ static bool make_operations(struct storaged *s)
 		.submit = s->submit,
 		.read_barrier = s->read_barrier,
 		.chunk_ids = s->chunk_ids,
+		.members = &s->members,
+		.staging = s->staging,
 		.uploads = s->uploads,
 		.dating = s->dating,
 		.ticketing = s->ticketing,
@@ -749,6 +760,7 @@ static void make_control(struct storaged *s)
 static bool make_peer_server(struct storaged *s)
 {
 	s->serve_peers = (struct serve_peers_deps){
+		.staging = s->staging,
 		.rt = &s->rt,
 		.store_route = s->objects.route,
 		.members = &s->members,
@@ -829,6 +841,7 @@ static void end_requests(struct storaged *s)
 	mutations_stop(s->mutations);
 	views_stop(s->views);
 	uploads_stop(s->uploads);
+	staging_stop(s->staging);
 	downloads_stop(s->downloads);
 	suspects_stop(s->objects.suspects);
 	bucket_stop(s->objects.bucket);
@@ -884,6 +897,7 @@ void parts_free(struct storaged *s)
 	uploads_free(s->uploads);
 	chunk_ids_free(s->chunk_ids);
 	putqueue_free(s->putqueue);
+	staging_free(s->staging);
 	object_scrub_fini(&s->object_scrub);
 	downloads_free(s->downloads);
 	suspects_free(s->objects.suspects);

@@ -18,6 +18,8 @@
 #include "storaged/status/control.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/data/salvage.h"
+#include "storaged/data/staging.h"
+#include "storaged/store/hash.h"
 
 /* The context of a handler. */
 struct call {
@@ -70,6 +72,7 @@ static struct link *judge_hello(const struct serve_peers_deps *deps,
 		why = "not ready for this node yet: it will try again";
 	answer.command_version = COMMAND_VERSION;
 	answer.reports = true;
+	answer.stages = true;
 	answer.lanes = true;
 	answer.chains = true;
 	if (why) {
@@ -214,6 +217,45 @@ static void on_chunk_get(void *ctx, void *message)
 				chunk_read, sending);
 }
 
+/* --- chunks to sync --- */
+
+static void chunks_synced(void *ctx, uint64_t durable)
+{
+	struct sending *sending = ctx;
+	DistributedFs__ChunkSyncDone done =
+		DISTRIBUTED_FS__CHUNK_SYNC_DONE__INIT;
+
+	done.id = sending->id;
+	done.durable = durable;
+	reply(sending->in, FRAME_STORE_CHUNK_SYNC_DONE, &done.base);
+	inbound_release(sending->in, 0);
+	free(sending);
+}
+
+static void on_chunk_sync(void *ctx, void *message)
+{
+	const struct call *call = ctx;
+	const DistributedFs__ChunkSync *asked = message;
+	struct command_piece pieces[STAGING_SYNC_MAX] = {0};
+	struct sending *sending = malloc(sizeof(*sending));
+
+	CHECK(sending != NULL);
+	*sending = (struct sending){.in = call->in, .id = asked->id};
+	inbound_hold(call->in, 0);
+	if (asked->n_chunks > STAGING_SYNC_MAX ||
+	    asked->hashes.len != asked->n_chunks * HASH_BYTES) {
+		chunks_synced(sending, 0);
+		return;
+	}
+	for (size_t i = 0; i < asked->n_chunks; i++) {
+		pieces[i].chunk = asked->chunks[i];
+		memcpy(pieces[i].sha256, asked->hashes.data + i * HASH_BYTES,
+		       HASH_BYTES);
+	}
+	staging_sync(call->deps->staging, pieces, (uint32_t)asked->n_chunks,
+		     chunks_synced, sending);
+}
+
 /* --- the status --- */
 
 static void on_control(void *ctx, void *message)
@@ -241,6 +283,7 @@ static const struct dispatch handlers[] = {
 	DISPATCH(FRAME_STORE_FORWARD, store_forward, on_forward),
 	DISPATCH(FRAME_STORE_CHUNK_PUT, chunk_put, on_chunk_put),
 	DISPATCH(FRAME_STORE_CHUNK_GET, chunk_get, on_chunk_get),
+	DISPATCH(FRAME_STORE_CHUNK_SYNC, chunk_sync, on_chunk_sync),
 	DISPATCH(FRAME_STORE_CONTROL, peer_control, on_control),
 	DISPATCH_END,
 };

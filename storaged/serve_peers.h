@@ -13,6 +13,7 @@ struct serve_peers_deps {
 	const struct members *members;
 	struct raftd_link *raftd_link;
 	struct arrivals *arrivals;
+	struct staging *staging;
 	const struct readchunk_deps *readchunk;
 	const struct salvage_deps *salvage;
 	struct control_deps *control;

@@ -100,6 +100,7 @@ struct storaged {
 	struct freed_poll freed_poll;
 	struct agreement *agreement;
 	struct putqueue *putqueue;
+	struct staging *staging;
 	struct chunk_ids *chunk_ids;
 	struct uploads *uploads;
 	struct arrivals *arrivals;

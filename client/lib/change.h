@@ -79,6 +79,9 @@ struct change_write {
 	struct saved_call *saved;
 	bool persists;
 	bool is_retry;
+	/* No program waits for it yet. If it fills a window, the node may hold
+	 * it for a group, until change_await_stream(). */
+	bool streams;
 };
 
 /* Nodes of earlier releases refuse all others: NOTSUP, INVALID or PERM. */
@@ -95,6 +98,20 @@ struct raftfs_pending *change_write_begin(struct raftfs *fs,
 /* As raftfs_write_end(), in the context of fs. */
 enum rfs_err change_write_end(struct raftfs *fs,
 			      struct raftfs_pending *pending);
+
+/* A stream needs so many writes in flight: the node's group of 32, and those
+ * that keep the links busy while that group is committed. */
+#define CHANGE_STREAM_WIDTH 40u
+
+/* Tells the node that a program waits for the writes of this file that are in
+ * flight. Never waits. */
+void change_await_stream(struct raftfs *fs, uint64_t ino);
+
+/* Is the outcome here? Never waits. */
+bool change_write_has_ended(const struct raftfs_pending *pending);
+
+/* Lengthens the time limit. */
+void change_write_extend(struct raftfs_pending *pending, int64_t by_ns);
 
 /* Both halves. A large append is stored again if the cluster asks for that. */
 RFS_MUST_USE enum rfs_err change_write_run(struct raftfs *fs,

@@ -41,9 +41,18 @@ enum rfs_err channel_init(struct channel *channel,
 static void refuse_all(struct channel *channel, enum rfs_err err,
 		       const char *reason);
 
+/* No thread waits for such a call, so the channel frees it. */
+static bool is_detached(const struct call *call)
+{
+	return call->is_probe || call->request.awaits_streams;
+}
+
 void channel_fini(struct channel *channel)
 {
-	CHECK(channel->inflight.call_count == channel->inflight.probe_count);
+	const struct call *call;
+
+	DL_FOREACH (channel->inflight.calls, call)
+		CHECK(is_detached(call));
 	refuse_all(channel, RFS_ERR_CLOSED, "");
 	link_fini(&channel->link);
 	close(channel->wake_fd);
@@ -116,7 +125,7 @@ static void hand_out_ended(struct channel *channel)
 			explain_expiry(channel, call);
 		wake_waiter(call);
 		pthread_cond_broadcast(&channel->room);
-		if (call->is_probe) {
+		if (is_detached(call)) {
 			call_fini(call);
 			free(call);
 		}
@@ -864,6 +873,24 @@ void channel_flush(struct channel *channel, struct call *call)
 	       (!call->persists || clock_raw_ns() < until_ns))
 		pump_or_sleep(channel, call);
 	channel_unlock(channel);
+}
+
+/* Without this notice the node only answers later. */
+void channel_await_stream(struct channel *channel, uint64_t ino)
+{
+	pthread_mutex_lock(&channel->lock);
+	struct call *notice = inflight_end_stream(&channel->inflight, ino)
+				      ? malloc(sizeof(*notice)) : NULL;
+
+	if (notice != NULL) {
+		call_init(notice, DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT);
+		notice->request.awaits_streams = true;
+		notice->deadline_ns = CHANNEL_NO_LIMIT;
+		inflight_add(&channel->inflight, notice, clock_raw_ns());
+		if (channel->pumping)
+			wake(channel);
+	}
+	pthread_mutex_unlock(&channel->lock);
 }
 
 bool channel_try_end(struct channel *channel, struct call *call)

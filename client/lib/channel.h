@@ -146,4 +146,7 @@ void channel_prefer(struct channel *channel, size_t endpoint_index);
  * after at most timeout_ns, sooner when another thread pumps. */
 void channel_turn(struct channel *channel, int64_t timeout_ns);
 
+/* As change_await_stream(). Without the lock. */
+void channel_await_stream(struct channel *channel, uint64_t ino);
+
 #endif

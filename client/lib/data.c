@@ -1,5 +1,4 @@
-/* File contents: reads and writes cut at 1 MiB windows and kept in flight
- * together, WIDTH at a time. */
+/* File contents: reads of WIDTH windows at a time, and single writes. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +7,7 @@
 #include "client/lib/convert.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/session.h"
+#include "common/units.h"
 
 #define WIDTH	    8u
 #define STORE_TRIES 5u
@@ -134,6 +134,8 @@ static void describe_write(struct raftfs_pending *pending,
 	request->data.len = write->data.bytes;
 	request->ranges.data = (uint8_t *)write->ranges.data;
 	request->ranges.len = write->ranges.bytes;
+	request->streams = write->streams && !write->append &&
+			   write->data.bytes == RAFTFS_WINDOW_BYTES;
 	if (write->append)
 		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
 	if (write->stamp_ns != 0) {
@@ -224,6 +226,32 @@ bool change_write_has_left(const struct raftfs_pending *pending)
 	return pending->fs != NULL;
 }
 
+void change_await_stream(struct raftfs *fs, uint64_t ino)
+{
+	channel_await_stream(&fs->shared->channel, ino);
+}
+
+bool change_write_has_ended(const struct raftfs_pending *pending)
+{
+	if (pending->fs == NULL)
+		return true;
+	pthread_mutex_lock(&pending->fs->shared->channel.lock);
+	const bool has_ended = pending->call.state == CALL_DONE;
+
+	pthread_mutex_unlock(&pending->fs->shared->channel.lock);
+	return has_ended;
+}
+
+void change_write_extend(struct raftfs_pending *pending, int64_t by_ns)
+{
+	if (pending->fs == NULL)
+		return;
+	pthread_mutex_lock(&pending->fs->shared->channel.lock);
+	pending->call.deadline_ns =
+		units_add_sat(pending->call.deadline_ns, by_ns);
+	pthread_mutex_unlock(&pending->fs->shared->channel.lock);
+}
+
 bool change_write_try_end(struct raftfs_pending *pending)
 {
 	return pending->fs == NULL ||
@@ -266,40 +294,4 @@ enum rfs_err raftfs_append(struct raftfs *fs, struct raftfs_who who,
 		.who = who, .ino = ino, .append = true, .data = {data, bytes}};
 
 	return change_write_run(fs, &write);
-}
-
-enum rfs_err raftfs_write(struct raftfs *fs, struct raftfs_who who,
-			  uint64_t ino, uint64_t offset, const void *data,
-			  size_t bytes)
-{
-	struct raftfs_pending *ring[WIDTH] = {NULL};
-	const uint8_t *from = data;
-	enum rfs_err err = RFS_ERR_OK;
-	size_t done = 0;
-
-	/* The ring is full at every turn but the first and last WIDTH. */
-	for (size_t turn = 0; done < bytes && err == RFS_ERR_OK; turn++) {
-		struct raftfs_pending **slot = &ring[turn % WIDTH];
-		size_t part = in_window(offset + done, bytes - done);
-
-		if (*slot != NULL)
-			err = change_write_end(fs, *slot);
-		*slot = NULL;
-		if (err != RFS_ERR_OK)
-			break;
-		*slot = raftfs_write_begin(fs, who, ino, offset + done, false,
-					   from + done, part);
-		if (*slot == NULL)
-			err = RFS_ERR_NOMEM;
-		done += part;
-	}
-	for (size_t i = 0; i < WIDTH; i++) {
-		if (ring[i] == NULL)
-			continue;
-		enum rfs_err one = change_write_end(fs, ring[i]);
-
-		if (err == RFS_ERR_OK)
-			err = one;
-	}
-	return err;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/pipeline.h"
 #include "client/tree/interrupt.h"
 
 /* The part of a large file that is in memory at a time. */
@@ -280,6 +281,25 @@ static enum rfs_err transmit(struct content *c, struct output *out, bool yields)
 	return err;
 }
 
+/* Pieces stay in flight while the next ones are read. */
+static enum rfs_err upload(struct content *c, struct output *out, bool yields)
+{
+	struct handle *to = out->to;
+	struct pipeline pipeline = {.fs = to->fs,
+				    .who = to->who,
+				    .ino = to->attr.ino,
+				    .copies = true};
+
+	to->pipeline = &pipeline;
+	enum rfs_err err = transmit(c, out, yields);
+
+	to->pipeline = NULL;
+	if (err == RFS_ERR_OK)
+		err = handle_error_of_cluster(pipeline_drain(&pipeline));
+	pipeline_fini(&pipeline);
+	return err;
+}
+
 /* NOTSUP: the cluster cannot share data yet, and nothing was done. */
 static enum rfs_err share(struct content *c, struct output *out)
 {
@@ -316,7 +336,8 @@ enum rfs_err content_copy_to(struct content *c, struct handle *to, bool yields)
 	if (to->fs != NULL && to->fs == c->from->fs)
 		err = share(c, &out);
 	if (err == RFS_ERR_NOTSUP)
-		err = transmit(c, &out, yields);
+		err = to->fs != NULL ? upload(c, &out, yields)
+				     : transmit(c, &out, yields);
 	if (err != RFS_ERR_OK || to->is_stream || out.size == c->offset)
 		return err;
 	return to->ops->set(to, &(struct raftfs_attr){.size = c->offset},

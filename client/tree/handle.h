@@ -19,6 +19,8 @@ struct handle {
 	struct raftfs_attr attr;
 	struct raftfs *fs; /* NULL: a file of this host */
 	bool is_pinned;
+	struct pipeline
+		*pipeline; /* if set, write() leaves its data in there */
 	/* Only for a file of this host: */
 	int fd;
 	uint64_t dev;

@@ -5,7 +5,7 @@
 
 #include "client/tree/handle.h"
 
-#define WRITES_AT_ONCE 16u
+#include "client/lib/pipeline.h"
 
 static enum rfs_err cluster_open(const struct handle *dir, const char *name,
 				 const struct raftfs_attr *seen,
@@ -176,46 +176,25 @@ static enum rfs_err cluster_read(const struct handle *file, uint64_t offset,
 						   offset, data, bytes, got));
 }
 
-/* Returns the first error: `err`, or that of the write. */
-static enum rfs_err end_write(struct raftfs_pending **write, enum rfs_err err)
-{
-	const enum rfs_err own =
-		*write != NULL ? raftfs_write_end(*write) : RFS_ERR_OK;
-
-	*write = NULL;
-	return err != RFS_ERR_OK ? err : handle_error_of_cluster(own);
-}
-
 /* The stretches travel together, so that many short ones share commits. */
 static enum rfs_err cluster_write(const struct handle *file,
 				  const struct handle_data *data)
 {
-	struct raftfs_pending *ring[WRITES_AT_ONCE] = {0};
-	const uint64_t first = data->parts[0].start;
+	struct pipeline own = {
+		.fs = file->fs, .who = file->who, .ino = file->attr.ino};
+	struct pipeline *pipeline = file->pipeline ? file->pipeline : &own;
 	enum rfs_err err = RFS_ERR_OK;
-	uint64_t at = first;
 
-	for (size_t i = 0, turn = 0; i < data->count; turn++) {
-		struct raftfs_pending **slot = &ring[turn % WRITES_AT_ONCE];
-		uint64_t end =
-			at - at % RAFTFS_WINDOW_BYTES + RAFTFS_WINDOW_BYTES;
+	for (size_t i = 0; i < data->count && err == RFS_ERR_OK; i++) {
+		const struct raftfs_stretch *part = &data->parts[i];
 
-		if (end > data->parts[i].end)
-			end = data->parts[i].end;
-		err = end_write(slot, err);
-		if (err != RFS_ERR_OK)
-			break;
-		*slot = raftfs_write_begin(
-			file->fs, file->who, file->attr.ino, at, false,
-			data->bytes + (at - first), (size_t)(end - at));
-		if (*slot == NULL)
-			err = RFS_ERR_NOMEM;
-		at = end;
-		if (at == data->parts[i].end && ++i < data->count)
-			at = data->parts[i].start;
+		err = pipeline_write(
+			pipeline, part->start,
+			data->bytes + (part->start - data->parts[0].start),
+			(size_t)(part->end - part->start));
 	}
-	for (size_t i = 0; i < WRITES_AT_ONCE; i++)
-		err = end_write(&ring[i], err);
+	err = handle_error_of_cluster(err ? err : pipeline_drain(&own));
+	pipeline_fini(&own);
 	return err;
 }
 

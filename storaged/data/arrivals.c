@@ -137,6 +137,7 @@ static enum rfs_err may_store(struct arrival *arrival)
 static void store(struct arrival *arrival)
 {
 	DL_DELETE(arrival->arrivals->partial, arrival);
+	arrival->put.staged = arrival->chunk.staged;
 	arrival->put.done = on_stored;
 	arrival->put.chunk = (struct chunk_put){
 		.id = arrival->chunk.id,
@@ -245,6 +246,7 @@ static struct arrival *begin(struct arrivals *arrivals, struct inbound *in,
 		.id = first->chunk,
 		.bytes = (uint32_t)bytes,
 		.uploader = first->mark ? first->uploader : in->link->node.id,
+		.staged = first->staged,
 		.head = {arrival->head, first->head.len},
 	};
 	if (first->head.len > 0)

@@ -9,6 +9,7 @@
 #include "common/os/work.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/cache.h"
+#include "storaged/data/staging.h"
 
 #define GROUPS_MAX     2
 #define GROUP_PUTS_MAX 32
@@ -97,6 +98,10 @@ void putqueue_free(struct putqueue *queue)
 void putqueue_add(struct putqueue *queue, struct put *put)
 {
 	CHECK(put->done != NULL);
+	if (put->staged) {
+		staging_add(queue->deps.staging, put);
+		return;
+	}
 	DL_APPEND(queue->waiting, put);
 	start_groups(queue);
 }

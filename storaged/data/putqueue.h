@@ -11,10 +11,12 @@ struct putqueue_deps {
 	struct chunks *chunks;
 	struct chunk_gc *chunk_gc;
 	struct cache *cache;
+	struct staging *staging;
 };
 
 struct put {
 	struct chunk_put chunk; /* results in here when done() is called */
+	bool staged; /* OK then only says that it is written: staging.h */
 	void (*done)(struct put *put);
 	struct put *prev, *next; /* the queue's */
 };

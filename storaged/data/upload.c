@@ -243,6 +243,7 @@ static void send_to_peers(struct piece *piece, const struct chain_route *peers)
 	const struct spread_order order = {
 		.chunk = {.id = piece->chunk,
 			  .bytes = piece->bytes,
+			  .staged = piece->put.staged,
 			  .uploader = runtime_self(upload->deps->rt),
 			  .head = {piece->head, piece->head_bytes}},
 		.data = {upload->block, {piece->data, piece->bytes}},
@@ -523,6 +524,12 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 void upload_on_slowed(struct upload *upload, upload_slowed *slowed)
 {
 	upload->slowed = slowed;
+}
+
+void upload_stage(struct upload *upload)
+{
+	for (uint32_t i = 0; i < upload->piece_count; i++)
+		upload->pieces[i].put.staged = true;
 }
 
 void upload_abandon(struct upload *upload)

@@ -62,6 +62,10 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 typedef bool upload_slowed(void *ctx);
 void upload_on_slowed(struct upload *upload, upload_slowed *slowed);
 
+/* Right after upload_start(): the pieces are only staged. They need a sync
+ * (group_sync.h) before a command may name them. */
+void upload_stage(struct upload *upload);
+
 /* Call done now, with CLOSED. */
 void upload_abandon(struct upload *upload);
 

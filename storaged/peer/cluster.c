@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -30,6 +31,7 @@ static const struct flow_window_limits window_limits = {
 struct question {
 	struct pending_link link;
 	cluster_forwarded *proposed; /* one of these */
+	cluster_synced *synced;
 	cluster_get_done *get_done;
 	cluster_report_done *report_done;
 	void *ctx;
@@ -53,6 +55,7 @@ struct peer {
 	bool met;		  /* it has accepted us before */
 	uint32_t command_version; /* when met; as in its hello */
 	bool reports;		  /* the same */
+	bool stages;		  /* the same */
 	struct pending questions;
 	struct put_lane *puts; /* while the link is ready */
 	struct lane gets;
@@ -116,6 +119,8 @@ static void fail_question(struct question *question)
 {
 	if (question->proposed)
 		question->proposed(question->ctx, RFS_ERR_CLOSED, 0, 0);
+	else if (question->synced)
+		question->synced(question->ctx, 0);
 	else if (question->report_done)
 		question->report_done(question->ctx, NULL);
 	else
@@ -231,6 +236,7 @@ static void on_hello_reply(void *ctx, void *message)
 	peer->met = true;
 	peer->command_version = reply->command_version;
 	peer->reports = reply->reports;
+	peer->stages = reply->stages;
 	link_accepted(&peer->link);
 	if (reply->lanes)
 		link_open_lanes(&peer->link, LANE_COUNT);
@@ -261,6 +267,16 @@ static void on_put_done(void *ctx, void *message)
 
 	if (peer->puts)
 		put_lane_take(peer->puts, message);
+}
+
+static void on_sync_done(void *ctx, void *message)
+{
+	const DistributedFs__ChunkSyncDone *done = message;
+	struct question *question = take_question(ctx, done->id, RFS_ERR_OK);
+
+	if (question && question->synced)
+		question->synced(question->ctx, done->durable);
+	free(question);
 }
 
 static void on_get_done(void *ctx, void *message)
@@ -296,6 +312,7 @@ static const struct dispatch handlers[] = {
 	DISPATCH(FRAME_STORE_FORWARD_DONE, store_forward_done, on_forward_done),
 	DISPATCH(FRAME_STORE_CHUNK_PUT_DONE, chunk_put_done, on_put_done),
 	DISPATCH(FRAME_STORE_CHUNK_GET_DONE, chunk_get_done, on_get_done),
+	DISPATCH(FRAME_STORE_CHUNK_SYNC_DONE, chunk_sync_done, on_sync_done),
 	DISPATCH(FRAME_STORE_HELLO_REPLY, store_hello_reply, on_hello_reply),
 	DISPATCH(FRAME_STORE_CONTROL_DONE, peer_control_done, on_control_done),
 	DISPATCH_END,
@@ -447,6 +464,16 @@ bool cluster_all_apply(const struct cluster *cluster, uint32_t command_version)
 	return cluster_applies(cluster, command_version);
 }
 
+bool cluster_all_stage(const struct cluster *cluster)
+{
+	const struct peer *peer;
+
+	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
+		if (!peer->stages)
+			return false;
+	return true;
+}
+
 bool cluster_is_older(const struct cluster *cluster, uint32_t node,
 		      uint32_t command_version)
 {
@@ -561,6 +588,28 @@ enum rfs_err cluster_get_object(struct cluster *cluster, uint32_t node,
 	get.object_offset = offset;
 	get.object_bytes = bytes;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+		   &question);
+}
+
+enum rfs_err cluster_sync(struct cluster *cluster, uint32_t node,
+			  const struct command_piece *pieces, uint32_t count,
+			  cluster_synced *done, void *ctx)
+{
+	DistributedFs__ChunkSync sync = DISTRIBUTED_FS__CHUNK_SYNC__INIT;
+	const struct question question = {.synced = done, .ctx = ctx};
+	uint8_t hashes[CLUSTER_SYNC_MAX][HASH_BYTES];
+	uint64_t chunks[CLUSTER_SYNC_MAX];
+
+	CHECK(count <= CLUSTER_SYNC_MAX);
+	for (uint32_t i = 0; i < count; i++) {
+		chunks[i] = pieces[i].chunk;
+		memcpy(hashes[i], pieces[i].sha256, HASH_BYTES);
+	}
+	sync.chunks = chunks;
+	sync.n_chunks = count;
+	sync.hashes.data = (uint8_t *)hashes;
+	sync.hashes.len = (size_t)count * HASH_BYTES;
+	return ask(cluster, node, FRAME_STORE_CHUNK_SYNC, &sync.base, &sync.id,
 		   &question);
 }
 

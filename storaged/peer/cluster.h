@@ -142,4 +142,17 @@ RFS_MUST_USE enum rfs_err cluster_ask_digests(struct cluster *cluster,
 					      cluster_report_done *done,
 					      void *ctx);
 
+/* All peers have said that they stage chunks. Until then a node may go back to
+ * a release that cannot read bundles. */
+bool cluster_all_stage(const struct cluster *cluster);
+
+/* As staging_sync(), on a peer. A lost connection gives no bits. */
+#define CLUSTER_SYNC_MAX 64u
+struct command_piece;
+typedef void cluster_synced(void *ctx, uint64_t durable);
+RFS_MUST_USE enum rfs_err cluster_sync(struct cluster *cluster, uint32_t node,
+				       const struct command_piece *pieces,
+				       uint32_t count, cluster_synced *done,
+				       void *ctx);
+
 #endif

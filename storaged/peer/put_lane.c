@@ -190,6 +190,7 @@ void put_lane_send(struct pass *pass, const struct loan *slice)
 		message.chunk = chunk->id;
 		message.chunk_bytes = chunk->bytes;
 		message.uploader = chunk->uploader;
+		message.staged = chunk->staged;
 		message.head.data = (uint8_t *)chunk->head.data;
 		message.head.len = chunk->head.bytes;
 		message.onward = pass->route.nodes + 1;

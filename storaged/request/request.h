@@ -35,6 +35,7 @@ struct client {
 	struct reached *reached;   /* or NULL */
 	uint64_t session;	   /* that it named or got last; 0: none */
 	bool buffers;		   /* as its last request said */
+	uint64_t awaited_id;	   /* of its last FileRequest.awaits_streams */
 	bool knows_of_stop;
 	bool hears_sickness; /* as in FileRequest, like the next */
 	bool fails_over;
@@ -68,6 +69,7 @@ struct request {
 	uint64_t held_bytes;	 /* counted in the user's share: admission.h */
 	struct command *command; /* owned; changes only */
 	uint32_t tries;
+	struct streamed *streamed;  /* server/streams.h; or NULL */
 	int64_t waits_since_raw_ns; /* 0: its command never had to wait */
 	struct metered metered;
 	/* A read of the past: the bits that name its moment (common/pastino.h).

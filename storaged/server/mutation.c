@@ -33,6 +33,7 @@
 #include "storaged/request/remote.h"
 #include "storaged/request/request.h"
 #include "storaged/server/space.h"
+#include "storaged/server/streams.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/upload.h"
 #include "proto/request_fields.h"
@@ -53,6 +54,7 @@
 struct mutations {
 	struct mutation_deps deps;
 	struct keepalives *keepalives;
+	struct streams *streams;
 	bool adopts_bounds; /* done, or under way */
 };
 
@@ -64,6 +66,13 @@ static const struct mutation_deps *deps_of(const struct request *request)
 	const struct mutations *mutations = request->owner;
 
 	return &mutations->deps;
+}
+
+static struct streams *streams_of(const struct request *request)
+{
+	const struct mutations *mutations = request->owner;
+
+	return mutations->streams;
 }
 
 static bool lacks_room(const struct mutation_deps *deps)
@@ -321,6 +330,8 @@ static void fail_upload(struct request *request, enum rfs_err err)
 {
 	const char *reason = NULL;
 
+	if (request->streamed)
+		streams_leave(streams_of(request), request);
 	if (err == RFS_ERR_NO_QUORUM)
 		reason = "the data did not reach a majority of disks";
 	if (err == RFS_ERR_BUSY)
@@ -351,6 +362,26 @@ static void upload_data(struct request *request, uint64_t offset,
 		arena_held_block(request->message), done, request);
 
 	upload_on_slowed(upload, on_slowed);
+	if (request->streamed)
+		upload_stage(upload);
+}
+
+static void submit_content(struct request *request)
+{
+	if (request->streamed)
+		streams_staged(streams_of(request), request);
+	else
+		submit(request);
+}
+
+static void on_streamed(struct request *request, enum rfs_err err)
+{
+	if (err == RFS_ERR_OK)
+		submit(request);
+	else if (err == RFS_ERR_NOT_STORED)
+		place_content(request);
+	else
+		fail(request, err, NULL);
 }
 
 static void on_uploaded(void *ctx, enum rfs_err err,
@@ -364,7 +395,7 @@ static void on_uploaded(void *ctx, enum rfs_err err,
 	}
 	request->command->piece_count = count;
 	memcpy(request->command->pieces, pieces, count * sizeof(*pieces));
-	submit(request);
+	submit_content(request);
 }
 
 /* Small data is part of the entry, unless this disk has no room for it: then it
@@ -377,7 +408,7 @@ static void place_content(struct request *request)
 
 	command->piece_count = 0;
 	if (data->len == 0) {
-		submit(request);
+		submit_content(request);
 		return;
 	}
 	if (data->len <= deps->rt->config->storage.inline_max_bytes &&
@@ -385,7 +416,7 @@ static void place_content(struct request *request)
 		command->data.data = data->data;
 		command->data.bytes = data->len;
 		hash_bytes(data->data, data->len, command->sha256);
-		submit(request);
+		submit_content(request);
 		return;
 	}
 	upload_data(request,
@@ -450,6 +481,12 @@ static void name_stored(struct request *request)
 		submit(request);
 }
 
+static void write_content(struct request *request)
+{
+	streams_offer(streams_of(request), request);
+	place_content(request);
+}
+
 static void perform(struct request *request)
 {
 	enum rfs_err err = space_for(deps_of(request)->space, request->command);
@@ -459,7 +496,7 @@ static void perform(struct request *request)
 	else if (has_flag(request, STORED))
 		name_stored(request);
 	else if (convert_has_content(request->message))
-		place_content(request);
+		write_content(request);
 	else
 		submit(request);
 }
@@ -775,6 +812,17 @@ void mutation_start(struct mutations *mutations, struct request *request)
 	start_command(request, false);
 }
 
+void mutations_await_streams(struct mutations *mutations,
+			     struct request *request)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct client *client = request->client;
+
+	client->awaited_id = MAX(client->awaited_id, request->message->id);
+	streams_look(mutations->streams);
+	request_reply(request, &reply);
+}
+
 struct mutations *mutations_new(const struct mutation_deps *deps)
 {
 	struct mutations *mutations = calloc(1, sizeof(*mutations));
@@ -789,21 +837,34 @@ struct mutations *mutations_new(const struct mutation_deps *deps)
 		.submit = deps->submit,
 		.done = on_submitted,
 	});
-	if (mutations->keepalives)
+	mutations->streams = streams_new(
+		&(struct group_sync_deps){
+			.rt = deps->rt,
+			.members = deps->members,
+			.cluster = deps->cluster,
+			.staging = deps->staging,
+		},
+		on_streamed);
+	if (mutations->keepalives && mutations->streams)
 		return mutations;
-	free(mutations);
+	mutations_free(mutations);
 	return NULL;
 }
 
 void mutations_stop(struct mutations *mutations)
 {
-	if (mutations)
-		keepalives_flush(mutations->keepalives);
+	if (!mutations)
+		return;
+	streams_stop(mutations->streams);
+	keepalives_flush(mutations->keepalives);
 }
 
 void mutations_free(struct mutations *mutations)
 {
-	if (mutations)
+	if (!mutations)
+		return;
+	streams_free(mutations->streams);
+	if (mutations->keepalives)
 		keepalives_free(mutations->keepalives);
 	free(mutations);
 }

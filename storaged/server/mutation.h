@@ -17,6 +17,8 @@ struct mutation_deps {
 	struct read_barrier *read_barrier;
 	struct chunk_ids *chunk_ids;
 	struct uploads *uploads;
+	const struct members *members;
+	struct staging *staging;
 	struct dating *dating;
 	struct ticketing *ticketing;
 	struct recalls *recalls;
@@ -32,5 +34,9 @@ void mutations_free(struct mutations *mutations); /* may be NULL */
 
 /* Carry the request through to its answer. */
 void mutation_start(struct mutations *mutations, struct request *request);
+
+/* Answers a request with FileRequest.awaits_streams. */
+void mutations_await_streams(struct mutations *mutations,
+			     struct request *request);
 
 #endif

@@ -475,7 +475,7 @@ static bool reply_loan(struct request *request, DistributedFs__FileReply *reply,
 	lent.end = loan->end;
 	lent.chunk_offset = loan->chunk_offset;
 	lent.chunk_bytes = file->bytes;
-	lent.data_offset = CHUNKFILE_HEAD_BYTES;
+	lent.data_offset = file->data_offset;
 	lent.block_sums = (uint32_t *)file->block_crc;
 	lent.n_block_sums = (file->bytes + CHUNKFILE_BLOCK_BYTES - 1) /
 			    CHUNKFILE_BLOCK_BYTES;

@@ -406,7 +406,8 @@ static enum rfs_err read_chunk_file(const struct stretch *stretch,
 			return err;
 		opened->chunk = extent->chunk;
 	}
-	return chunks_read_lent(opened->fd, &opened->file, extent->chunk_offset,
+	return chunks_read_lent(stretch->job->deps->chunks, opened->fd,
+				&opened->file, extent->chunk_offset,
 				(uint32_t)extent->length,
 				stretch->job->data + stretch->at);
 }

@@ -30,6 +30,10 @@ static void start_by_class(const struct router_deps *deps,
 
 void router_start(const struct router_deps *deps, struct request *request)
 {
+	if (request->message->awaits_streams) {
+		mutations_await_streams(deps->mutations, request);
+		return;
+	}
 	switch (request->message->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_OPEN_VIEW:
 		backup_view_open(deps->views, request);

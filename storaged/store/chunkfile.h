@@ -30,6 +30,7 @@ struct chunkfile {
 	uint32_t bytes;
 	uint8_t sha256[HASH_BYTES];
 	uint32_t block_crc[CHUNKFILE_BLOCKS_MAX];
+	uint32_t data_offset; /* in the open file; only chunks.h sets it */
 };
 
 /* Fill *file from data; bytes in 1..CHUNKFILE_DATA_MAX. */

@@ -27,6 +27,7 @@ struct chunks {
 	int tmp_fd;
 	_Atomic uint64_t tmp_next;
 	struct direct direct;
+	_Atomic bool has_links; /* a hard link has worked */
 	_Atomic int64_t bytes;
 	_Atomic uint32_t walked_dirs; /* by chunks_walk(); they hold: */
 	_Atomic int64_t walked_bytes;
@@ -103,6 +104,21 @@ int chunks_dir_fd(const struct chunks *chunks)
 	return chunks->dir_fd;
 }
 
+static struct bundle_slot slot_in(int fd, uint64_t id)
+{
+	struct stat st;
+
+	return bundle_slot_of(
+		id, fd >= 0 && fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0);
+}
+
+/* A deletion empties a slot under its readers. That is no damage. */
+static enum rfs_err unless_deleted(struct chunks *chunks, uint64_t id,
+				   enum rfs_err err)
+{
+	return err == RFS_ERR_CORRUPT && !chunks_has(chunks, id) ? RFS_ERR_NOENT : err;
+}
+
 /* Open for reading and decode the head. */
 static enum rfs_err open_chunk(struct chunks *chunks, uint64_t id, int *out,
 			       struct chunkfile *file)
@@ -118,13 +134,15 @@ static enum rfs_err open_chunk(struct chunks *chunks, uint64_t id, int *out,
 		log_errno("chunks: open %s", path);
 		return RFS_ERR_IO;
 	}
-	enum rfs_err err = disk_read(fd, head, sizeof(head), 0);
+	const uint64_t offset = slot_in(fd, id).offset;
+	enum rfs_err err = disk_read(fd, head, sizeof(head), offset);
 	if (err == RFS_ERR_OK)
 		err = chunkfile_decode(head, id, file);
 	if (err != RFS_ERR_OK) {
 		close(fd);
-		return err;
+		return unless_deleted(chunks, id, err);
 	}
+	file->data_offset = (uint32_t)offset + CHUNKFILE_HEAD_BYTES;
 	*out = fd;
 	return RFS_ERR_OK;
 }
@@ -147,7 +165,7 @@ static enum rfs_err read_blocks(int fd, const struct chunkfile *file,
 	if (!blocks)
 		return RFS_ERR_NOMEM;
 	enum rfs_err err = disk_read(fd, blocks, end - start,
-				     CHUNKFILE_HEAD_BYTES + start);
+				     (uint64_t)file->data_offset + start);
 	if (err == RFS_ERR_OK)
 		err = chunkfile_check(file, first, blocks, end - start);
 	if (!bounces)
@@ -158,12 +176,14 @@ static enum rfs_err read_blocks(int fd, const struct chunkfile *file,
 	return err;
 }
 
-enum rfs_err chunks_read_lent(int fd, const struct chunkfile *file,
+enum rfs_err chunks_read_lent(struct chunks *chunks, int fd, const struct chunkfile *file,
 			      uint32_t offset, uint32_t bytes, void *data)
 {
 	if (offset > file->bytes || bytes > file->bytes - offset)
 		return RFS_ERR_CORRUPT;
-	return bytes ? read_blocks(fd, file, offset, bytes, data) : RFS_ERR_OK;
+	if (bytes == 0)
+		return RFS_ERR_OK;
+	return unless_deleted(chunks, file->id, read_blocks(fd, file, offset, bytes, data));
 }
 
 enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
@@ -179,7 +199,7 @@ enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
 	if (sha256 && memcmp(file.sha256, sha256, HASH_BYTES) != 0)
 		err = RFS_ERR_CORRUPT;
 	else
-		err = chunks_read_lent(fd, &file, offset, bytes, data);
+		err = chunks_read_lent(chunks, fd, &file, offset, bytes, data);
 	close(fd);
 	return err;
 }
@@ -216,12 +236,15 @@ enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id, uint32_t *bytes,
 	return RFS_ERR_OK;
 }
 
-int chunks_open_raw(const struct chunks *chunks, uint64_t id)
+int chunks_open_raw(const struct chunks *chunks, uint64_t id, struct bundle_slot *slot)
 {
 	char path[PATH_BYTES];
 
 	path_file(id, path);
-	return disk_open_uncached(chunks->dir_fd, path);
+	const int fd = disk_open_uncached(chunks->dir_fd, path);
+
+	*slot = slot_in(fd, id);
+	return fd;
 }
 
 static uint64_t put_tag(uint64_t id, const uint8_t sha256[HASH_BYTES])
@@ -252,7 +275,7 @@ uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id)
 	struct stat st;
 
 	path_file(id, path);
-	return fstatat(chunks->dir_fd, path, &st, 0) == 0 ? (uint64_t)st.st_size
+	return fstatat(chunks->dir_fd, path, &st, 0) == 0 ? bundle_slot_of(id, (uint64_t)st.st_size).bytes
 							  : 0;
 }
 
@@ -281,16 +304,42 @@ void chunks_set_bytes(struct chunks *chunks, uint64_t bytes)
 	chunks->bytes = (int64_t)bytes;
 }
 
+/* Call this before a name is removed or replaced. -1: no other name keeps its
+ * file, so its blocks go by themselves. */
+static int open_if_shared(const struct chunks *chunks, uint64_t id)
+{
+	char path[PATH_BYTES];
+	struct stat st;
+
+	path_file(id, path);
+	if (fstatat(chunks->dir_fd, path, &st, 0) != 0 || st.st_nlink < 2)
+		return -1;
+	return openat(chunks->dir_fd, path, O_WRONLY | O_CLOEXEC);
+}
+
+static void free_slot(int fd, uint64_t id)
+{
+	const struct bundle_slot slot = slot_in(fd, id);
+
+	if (slot.is_shared && !bundle_free_slot(fd, slot))
+		log_errno("chunks: free the blocks of %016" PRIx64, id);
+}
+
 void chunks_delete(struct chunks *chunks, uint64_t id)
 {
 	const uint64_t bytes = chunks_file_bytes(chunks, id);
+	const int fd = open_if_shared(chunks, id);
 	char path[PATH_BYTES];
 
 	path_file(id, path);
-	if (unlinkat(chunks->dir_fd, path, 0) == 0)
+	if (unlinkat(chunks->dir_fd, path, 0) == 0) {
 		count_bytes(chunks, id, -(int64_t)bytes);
-	else if (errno != ENOENT)
+		free_slot(fd, id);
+	} else if (errno != ENOENT) {
 		log_errno("chunks: delete %s", path);
+	}
+	if (fd >= 0)
+		close(fd);
 }
 
 /* OK: this very content is here, whole, and durable once its directory is.
@@ -305,7 +354,7 @@ static enum rfs_err already_here(struct chunks *chunks,
 	if (err != RFS_ERR_OK)
 		return RFS_ERR_NOENT;
 	uint8_t *data = malloc(file.bytes);
-	err = data ? disk_read(fd, data, file.bytes, CHUNKFILE_HEAD_BYTES)
+	err = data ? disk_read(fd, data, file.bytes, file.data_offset)
 		   : RFS_ERR_NOMEM;
 	if (err == RFS_ERR_OK)
 		err = chunkfile_check(&file, 0, data, file.bytes);
@@ -321,51 +370,48 @@ static enum rfs_err already_here(struct chunks *chunks,
 
 struct aside {
 	int fd; /* closed once it has its name; -1: nothing to rename */
+	int old_fd; /* of the bundle whose chunk it replaces, or -1 */
 	char name[40];
 };
 
-static enum rfs_err write_aside(struct chunks *chunks,
-				const struct chunk_put *put,
-				const struct chunkfile *file,
-				struct aside *aside)
+static enum rfs_err open_aside(struct chunks *chunks, uint64_t id,
+			       struct aside *aside)
 {
-	uint8_t head[CHUNKFILE_HEAD_BYTES];
-
 	snprintf(aside->name, sizeof(aside->name), "%016" PRIx64 ".%" PRIu64,
-		 put->id, atomic_fetch_add(&chunks->tmp_next, 1));
+		 id, atomic_fetch_add(&chunks->tmp_next, 1));
 	aside->fd = openat(chunks->tmp_fd, aside->name,
 			   O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (aside->fd < 0)
-		return rfs_err_from_errno(errno);
-	chunkfile_encode(file, head);
+	return aside->fd < 0 ? rfs_err_from_errno(errno) : RFS_ERR_OK;
+}
+
+static enum rfs_err write_image(struct chunks *chunks,
+				const struct chunk_put *put,
+				const struct chunkfile *file, int fd,
+				uint64_t offset)
+{
+	uint8_t head[CHUNKFILE_HEAD_BYTES];
 	enum rfs_err err = RFS_ERR_NOTSUP;
 
+	chunkfile_encode(file, head);
 	if (put->uncached)
-		err = direct_write(&chunks->direct, aside->fd,
+		err = direct_write(&chunks->direct, fd,
 				   (struct bytes){head, sizeof(head)},
-				   (struct bytes){put->data, put->bytes});
+				   (struct bytes){put->data, put->bytes}, offset);
 	if (err != RFS_ERR_NOTSUP)
 		return err;
-	err = disk_write(aside->fd, head, sizeof(head), 0);
+	err = disk_write(fd, head, sizeof(head), offset);
 	if (err == RFS_ERR_OK)
-		err = disk_write(aside->fd, put->data, put->bytes,
-				 CHUNKFILE_HEAD_BYTES);
-	/* Start the disk now, so that the syncs of a batch overlap. */
+		err = disk_write(fd, put->data, put->bytes,
+				 offset + CHUNKFILE_HEAD_BYTES);
+	/* Start the disk now, so that the sync has little to wait for. */
 	if (err == RFS_ERR_OK)
-		sync_file_range(aside->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+		sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 	return err;
 }
 
-static void put_write(struct chunks *chunks, struct chunk_put *put,
-		      struct aside *aside)
+/* True: the head that came with the put confirms its data. */
+static bool describe(struct chunk_put *put, struct chunkfile *file)
 {
-	struct chunkfile *file = malloc(sizeof(*file));
-
-	aside->fd = -1;
-	if (!file) {
-		put->err = RFS_ERR_NOMEM;
-		return;
-	}
 	const bool is_confirmed =
 		chunkfile_adopt(file, put->head, put->id, put->data,
 				put->bytes) == RFS_ERR_OK;
@@ -373,45 +419,59 @@ static void put_write(struct chunks *chunks, struct chunk_put *put,
 	if (!is_confirmed)
 		chunkfile_describe(file, put->id, put->data, put->bytes);
 	memcpy(put->sha256, file->sha256, HASH_BYTES);
+	return is_confirmed;
+}
+
+static void put_write(struct chunks *chunks, struct chunk_put *put,
+		      struct aside *aside)
+{
+	struct chunkfile file;
+	const bool is_confirmed = describe(put, &file);
+
+	aside->fd = aside->old_fd = -1;
 	put->err = put->replaces ? RFS_ERR_NOENT : already_here(chunks, put);
 	if (put->err == RFS_ERR_NOENT ||
 	    (put->err == RFS_ERR_EXIST && put->supersedes && is_confirmed))
-		put->err = write_aside(chunks, put, file, aside);
-	free(file);
+		put->err = open_aside(chunks, put->id, aside);
+	if (aside->fd >= 0)
+		put->err = write_image(chunks, put, &file, aside->fd, 0);
 }
 
-static enum rfs_err make_dirs(struct chunks *chunks, const char *path)
+/* sync_dir_of() makes them durable. */
+static enum rfs_err make_dirs(const struct chunks *chunks, const char *path)
 {
-	char outer[3] = { path[0], path[1], 0 };
-	int outer_fd;
-	int inner_fd;
-	enum rfs_err err = disk_open_dir(chunks->dir_fd, outer, &outer_fd);
+	const char outer[3] = {path[0], path[1], 0};
 
-	if (err != RFS_ERR_OK)
-		return err;
-	err = disk_open_dir(outer_fd, path + 3, &inner_fd);
-	if (err == RFS_ERR_OK)
-		close(inner_fd);
-	close(outer_fd);
-	return err;
+	if ((mkdirat(chunks->dir_fd, outer, 0700) != 0 && errno != EEXIST) ||
+	    (mkdirat(chunks->dir_fd, path, 0700) != 0 && errno != EEXIST))
+		return rfs_err_from_errno(errno);
+	return RFS_ERR_OK;
 }
 
-static enum rfs_err rename_in(struct chunks *chunks, const char *aside,
-			      uint64_t id)
+static int link_at(int from_fd, const char *from, int to_fd, const char *to)
+{
+	return linkat(from_fd, from, to_fd, to, 0);
+}
+
+/* call: renameat() or link_at(). */
+static enum rfs_err give_name(struct chunks *chunks, const char *aside,
+			      uint64_t id, int (*call)(int, const char *, int, const char *))
 {
 	char dir[PATH_BYTES];
 	char path[PATH_BYTES];
 
 	path_dir(id, dir);
 	path_file(id, path);
-	if (renameat(chunks->tmp_fd, aside, chunks->dir_fd, path) == 0)
+	if (call(chunks->tmp_fd, aside, chunks->dir_fd, path) == 0)
 		return RFS_ERR_OK;
 	if (errno != ENOENT)
 		return rfs_err_from_errno(errno);
+	atomic_fetch_and(&chunks->durable_dirs[dir_number(id) / 8],
+ (uint8_t)~(1u << dir_number(id) % 8));
 	enum rfs_err err = make_dirs(chunks, dir);
 	if (err != RFS_ERR_OK)
 		return err;
-	if (renameat(chunks->tmp_fd, aside, chunks->dir_fd, path) != 0)
+	if (call(chunks->tmp_fd, aside, chunks->dir_fd, path) != 0)
 		return rfs_err_from_errno(errno);
 	return RFS_ERR_OK;
 }
@@ -423,13 +483,14 @@ static void put_name(struct chunks *chunks, struct chunk_put *put,
 		return;
 	const int64_t old_bytes = (int64_t)chunks_file_bytes(chunks, put->id);
 
+	if (old_bytes > 0)
+		aside->old_fd = open_if_shared(chunks, put->id);
 	if (put->err == RFS_ERR_OK && fdatasync(aside->fd) != 0)
 		put->err = rfs_err_from_errno(errno);
 	if (put->err == RFS_ERR_OK)
-		put->err = rename_in(chunks, aside->name, put->id);
+		put->err = give_name(chunks, aside->name, put->id, renameat);
 	if (put->err == RFS_ERR_OK) {
-		chunks->recent_puts[put->id % RECENT_MAX] =
-			put_tag(put->id, put->sha256);
+		chunks->recent_puts[put->id % RECENT_MAX] = 0;
 		count_bytes(chunks, put->id,
 			    CHUNKFILE_HEAD_BYTES + put->bytes - old_bytes);
 	} else {
@@ -498,6 +559,18 @@ static void sync_dirs(struct chunks *chunks, struct chunk_put *const *puts,
 	}
 }
 
+static void put_end(struct chunks *chunks, const struct chunk_put *put,
+		    const struct aside *aside)
+{
+	if (put->err == RFS_ERR_OK) {
+		chunks->recent_puts[put->id % RECENT_MAX] =
+			put_tag(put->id, put->sha256);
+		free_slot(aside->old_fd, put->id);
+	}
+	if (aside->old_fd >= 0)
+		close(aside->old_fd);
+}
+
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count)
 {
@@ -512,8 +585,134 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		put_name(chunks, puts[i], &asides[i]);
 	if (asides)
 		sync_dirs(chunks, puts, asides, count);
+	for (uint32_t i = 0; asides && i < count; i++)
+		put_end(chunks, puts[i], &asides[i]);
 	free(asides);
 }
+
+/* --- bundles --- */
+
+struct chunk_bundle {
+	struct aside aside;
+	struct staged {
+		uint64_t id; /* 0: the slot is empty */
+		uint64_t tag;
+	} slots[BUNDLE_SLOTS];
+};
+
+static void close_bundle(const struct chunks *chunks, struct chunk_bundle *bundle)
+{
+	if (bundle->aside.fd >= 0) {
+		unlinkat(chunks->tmp_fd, bundle->aside.name, 0);
+		close(bundle->aside.fd);
+	}
+	free(bundle);
+}
+
+static bool can_link(struct chunks *chunks, const char *name)
+{
+	if (!chunks->has_links &&
+	    link_at(chunks->tmp_fd, name, chunks->tmp_fd, "link") == 0) {
+		chunks->has_links = true;
+		unlinkat(chunks->tmp_fd, "link", 0);
+	}
+	return chunks->has_links;
+}
+
+/* NULL also if the file system has no holes or no hard links. */
+static struct chunk_bundle *open_bundle(struct chunks *chunks,
+					const struct chunk_put *put)
+{
+	const uint64_t bytes = bundle_file_bytes(put->bytes);
+	struct chunk_bundle *bundle = calloc(1, sizeof(*bundle));
+
+	if (!bundle)
+		return NULL;
+	if (open_aside(chunks, put->id, &bundle->aside) == RFS_ERR_OK &&
+	    bundle_free_slot(bundle->aside.fd, bundle_slot_of(put->id, bytes)) &&
+	    can_link(chunks, bundle->aside.name) &&
+	    ftruncate(bundle->aside.fd, (off_t)bytes) == 0)
+		return bundle;
+	close_bundle(chunks, bundle);
+	return NULL;
+}
+
+void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
+		  struct chunk_put *put)
+{
+	struct chunkfile file;
+
+	if (!*bundle)
+		*bundle = open_bundle(chunks, put);
+	if (!*bundle || chunks_has(chunks, put->id)) {
+		chunks_put(chunks, &put, 1);
+		return;
+	}
+	struct staged *staged = &(*bundle)->slots[put->id % BUNDLE_SLOTS];
+	const int fd = (*bundle)->aside.fd;
+	const struct bundle_slot slot =
+		bundle_slot_of(put->id, bundle_file_bytes(put->bytes));
+
+	(void)describe(put, &file);
+	put->err = write_image(chunks, put, &file, fd, slot.offset);
+	*staged = (struct staged){put->id, put_tag(put->id, put->sha256)};
+	if (put->err == RFS_ERR_OK)
+		return;
+	log_warn("chunks: store %016" PRIx64 ": %s", put->id,
+		 rfs_err_text(put->err));
+	staged->id = 0;
+	free_slot(fd, put->id);
+}
+
+/* A chunk that was fetched meanwhile keeps its own file. Returns one of the ids
+ * that got a name, or 0. */
+static uint64_t name_slots(struct chunks *chunks, struct chunk_bundle *bundle)
+{
+	const struct aside *aside = &bundle->aside;
+	uint64_t named = 0;
+
+	for (uint32_t i = 0; i < BUNDLE_SLOTS; i++) {
+		const uint64_t id = bundle->slots[i].id;
+
+		if (id == 0)
+			continue;
+		if (give_name(chunks, aside->name, id, link_at) == RFS_ERR_OK) {
+			count_bytes(chunks, id, (int64_t)slot_in(aside->fd, id).bytes);
+			named = id;
+		} else {
+			free_slot(aside->fd, id);
+			bundle->slots[i].id = 0;
+		}
+	}
+	return named;
+}
+
+/* All slots have one directory. Its failure is treated as in sync_dirs(). */
+void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
+{
+	uint64_t named = 0;
+
+	if (!bundle)
+		return;
+	if (fdatasync(bundle->aside.fd) == 0)
+		named = name_slots(chunks, bundle);
+	else
+		log_errno("chunks: sync tmp/%s", bundle->aside.name);
+	const bool is_durable =
+		named != 0 && sync_dir_of(chunks, named) == RFS_ERR_OK;
+
+	for (uint32_t i = 0; named != 0 && i < BUNDLE_SLOTS; i++) {
+		const struct staged *staged = &bundle->slots[i];
+
+		if (staged->id != 0 && is_durable)
+			chunks->recent_puts[staged->id % RECENT_MAX] = staged->tag;
+		else if (staged->id != 0)
+			chunks_delete(chunks, staged->id);
+	}
+	close_bundle(chunks, bundle);
+}
+
+/* --- walks --- */
 
 struct walk {
 	bool (*call)(void *ctx, uint64_t id, uint64_t file_bytes);
@@ -530,7 +729,7 @@ static void walk_file(int dir_fd, const char *name, struct walk *walk)
 	if (sscanf(name, "%16" SCNx64 ".chun%c", &id, &end) != 2 ||
 	    fstatat(dir_fd, name, &st, 0) != 0)
 		return;
-	walk->stopped = !walk->call(walk->ctx, id, (uint64_t)st.st_size);
+	walk->stopped = !walk->call(walk->ctx, id, bundle_slot_of(id, (uint64_t)st.st_size).bytes);
 }
 
 static void walk_dir(int parent_fd, const char *name, int depth,

@@ -1,8 +1,9 @@
-/* The chunk store: large immutable chunks, one file each.
+/* The chunk store: large immutable chunks, one name each.
  *
  * Chunks are named by an id that is never used twice and whose content never
  * changes (SAFETY.md F2), so a file is either whole under its name or not
  * there: it is written aside, synced, renamed, and its directory synced.
+ * The chunks of a stream share their file and those syncs (bundle.h).
  *
  *	DIR/tmp/              being written; emptied at open
  *	DIR/HH/LLL/ID.chunk   256 consecutive ids share a directory
@@ -18,6 +19,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "storaged/store/bundle.h"
 #include "storaged/store/chunkfile.h"
 
 struct chunks;
@@ -50,6 +52,17 @@ struct chunk_put {
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
+/* As chunks_put(), but OK only says that the chunk is written. *bundle begins
+ * as NULL, and is for one thread at a time. Its chunks have one length, and ids
+ * that differ only in their slot. */
+struct chunk_bundle;
+void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
+		  struct chunk_put *put);
+
+/* Makes the staged chunks durable and names them; chunks_was_put() has the
+ * results. Frees the bundle, which may be NULL. */
+void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle);
+
 /* bytes from offset (both inside the chunk) into data, verified block by
  * block; sha256, when given, is what the chunk must be. NOENT: not here.
  * CORRUPT: here, but not what it must be (or offset, bytes outside it). IO.
@@ -59,13 +72,15 @@ RFS_MUST_USE enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
 				      uint32_t bytes, void *data);
 
 /* The file of a chunk, for a reader that checks the blocks itself by *file;
- * *fd is the caller's. NOENT, CORRUPT, IO. */
+ * *fd is the caller's. The data may turn to zeros when the chunk is deleted.
+ * NOENT, CORRUPT, IO. */
 RFS_MUST_USE enum rfs_err chunks_lend(struct chunks *chunks, uint64_t id,
 				      const uint8_t sha256[HASH_BYTES],
 				      struct chunkfile *file, int *fd);
 
 /* As chunks_read(), from such a file: for several reads of one chunk. */
-RFS_MUST_USE enum rfs_err chunks_read_lent(int fd, const struct chunkfile *file,
+RFS_MUST_USE enum rfs_err chunks_read_lent(struct chunks *chunks, int fd,
+					   const struct chunkfile *file,
 					   uint32_t offset, uint32_t bytes,
 					   void *data);
 
@@ -75,17 +90,18 @@ RFS_MUST_USE enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id,
 				      uint8_t sha256[HASH_BYTES]);
 
 /* For rawcopy.h: a descriptor as disk_open_uncached() returns it. */
-int chunks_open_raw(const struct chunks *chunks, uint64_t id);
+int chunks_open_raw(const struct chunks *chunks, uint64_t id,
+		    struct bundle_slot *slot);
 
-/* The last put of this id had this hash. Only recent puts of this process are
- * known, and the file may be gone since. Does not block. */
+/* The last put of this id became durable with this hash. Only recent puts of
+ * this process are known, and the file may be gone since. Does not block. */
 bool chunks_was_put(const struct chunks *chunks, uint64_t id,
 		    const uint8_t sha256[HASH_BYTES]);
 
 /* There is a file of that name; says nothing about its content. */
 bool chunks_has(struct chunks *chunks, uint64_t id);
 
-/* The length of that file, without reading it; 0: there is none. */
+/* The length of that file or slot, without reading it; 0: there is none. */
 uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id);
 
 /* Forget a chunk; nothing happens when it is not here. Not synced: an undone

@@ -38,13 +38,14 @@ void direct_fini(struct direct *direct)
 
 /* A file system refuses the flag, or a write that is not aligned to its blocks,
  * with EINVAL. The rest of a short write need not be aligned either. */
-static enum rfs_err write_staged(int fd, const uint8_t *stage, size_t bytes)
+static enum rfs_err write_staged(int fd, const uint8_t *stage, size_t bytes,
+				 uint64_t offset)
 {
 	const int flags = fcntl(fd, F_GETFL);
 
 	if (flags < 0 || fcntl(fd, F_SETFL, flags | O_DIRECT) != 0)
 		return RFS_ERR_NOTSUP;
-	const ssize_t written = pwrite(fd, stage, bytes, 0);
+	const ssize_t written = pwrite(fd, stage, bytes, (off_t)offset);
 	const int eno = errno;
 
 	if (fcntl(fd, F_SETFL, flags) != 0)
@@ -55,7 +56,7 @@ static enum rfs_err write_staged(int fd, const uint8_t *stage, size_t bytes)
 }
 
 enum rfs_err direct_write(struct direct *direct, int fd, struct bytes head,
-			  struct bytes body)
+			  struct bytes body, uint64_t offset)
 {
 	const size_t bytes = head.bytes + body.bytes;
 
@@ -68,7 +69,7 @@ enum rfs_err direct_write(struct direct *direct, int fd, struct bytes head,
 		return RFS_ERR_NOTSUP;
 	memcpy(stage, head.data, head.bytes);
 	memcpy(stage + head.bytes, body.data, body.bytes);
-	const enum rfs_err err = write_staged(fd, stage, bytes);
+	const enum rfs_err err = write_staged(fd, stage, bytes, offset);
 
 	give_stage(direct, stage);
 	return err;

@@ -28,10 +28,11 @@ struct direct {
 
 void direct_fini(struct direct *direct);
 
-/* Write head and then body from offset 0. The file still needs its sync.
- * NOTSUP: the length, the file system or the memory does not allow it; write
- * the same in the ordinary way. IO, NOSPC. Not logged. */
+/* Write head and then body from an aligned offset. The file still needs its
+ * sync. NOTSUP: the length, the file system or the memory does not allow it;
+ * write the same in the ordinary way. IO, NOSPC. Not logged. */
 RFS_MUST_USE enum rfs_err direct_write(struct direct *direct, int fd,
-				       struct bytes head, struct bytes body);
+				       struct bytes head, struct bytes body,
+				       uint64_t offset);
 
 #endif

@@ -114,11 +114,14 @@ enum rfs_err rawcopy_read(struct rawcopy_reader *reader, uint64_t chunk,
 	if (chunk & MACHINE_CHUNK_INLINE) {
 		err = read_record(reader, place, image);
 	} else {
-		const uint64_t bytes = chunks_file_bytes(reader->chunks, chunk);
+		struct bundle_slot slot;
+		const int fd = chunks_open_raw(reader->chunks, chunk, &slot);
 
-		err = fill(reader, chunks_open_raw(reader->chunks, chunk), 0,
-			   MIN(roundup(bytes, BLOCK_BYTES), BUFFER_BYTES));
-		*image = (struct bytes){reader->buffer, reader->bytes};
+		err = fill(reader, fd, slot.offset,
+			   MIN(roundup(slot.bytes, BLOCK_BYTES), BUFFER_BYTES));
+		if (slot.is_shared && !chunks_has(reader->chunks, chunk))
+			err = RFS_ERR_NOENT;
+		*image = (struct bytes){reader->buffer, MIN(reader->bytes, slot.bytes)};
 	}
 	return err == RFS_ERR_OK && reader->had_errors ? RFS_ERR_CORRUPT : err;
 }

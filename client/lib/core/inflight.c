@@ -258,6 +258,19 @@ void inflight_wrote(struct inflight *inflight, bool progressed, bool whole,
 	inflight->sending = NULL;
 }
 
+bool inflight_end_stream(struct inflight *inflight, uint64_t ino)
+{
+	bool is_held = false;
+	struct call *call;
+
+	DL_FOREACH (inflight->calls, call)
+		if (call->request.streams && call->request.ino == ino) {
+			call->request.streams = false;
+			is_held |= is_unanswered(call);
+		}
+	return is_held;
+}
+
 /* --- receiving --- */
 
 struct call *inflight_find(const struct inflight *inflight, uint64_t id)

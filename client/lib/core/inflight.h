@@ -31,7 +31,7 @@
 #include "client/lib/core/session_lease.h"
 
 #define INFLIGHT_CALLS_MAX 128u
-#define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
+#define INFLIGHT_BYTES_MAX (48u * 1024 * 1024)
 #define INFLIGHT_NODES_MAX 9
 
 struct inflight {
@@ -178,5 +178,9 @@ void inflight_leave(struct inflight *inflight, int64_t now_ns);
 /* Can the client change to this node without disturbing a call? */
 bool inflight_may_move(const struct inflight *inflight, size_t node,
 		       int64_t now_ns);
+
+/* A program now waits for the writes of this file. True: the node may hold one
+ * of them, and must be told. */
+bool inflight_end_stream(struct inflight *inflight, uint64_t ino);
 
 #endif

@@ -303,15 +303,17 @@ static void write_back(void *ctx, const uint64_t *inos, size_t count)
 	for (size_t i = 0; i < count; i++) {
 		due[i] = use_if_due(files, inos[i]);
 		if (due[i] != NULL && slow == NULL &&
-		    !write_cache_push(&due[i]->cache, due[i]->cache.fs))
+		    !write_cache_push(&due[i]->cache, due[i]->cache.fs,
+				      FILES_DELAY_NS))
 			slow = due[i];
 	}
 	if (slow != NULL)
 		(void)write_cache_settle(&slow->cache, slow->cache.fs,
-					 CHANNEL_ASK_NS);
+					 WRITE_QUEUE_SETTLED, CHANNEL_ASK_NS);
 	for (size_t i = 0; i < count; i++) {
 		if (due[i] != NULL && slow == NULL &&
 		    write_cache_settle(&due[i]->cache, due[i]->cache.fs,
+				       WRITE_QUEUE_SETTLED,
 				       CHANNEL_ASK_NS) != RFS_ERR_OK)
 			slow = due[i];
 		if (due[i] != slow)
@@ -332,8 +334,9 @@ static enum rfs_err commit_complete(struct files *files, struct raftfs *fs)
 
 		if (file == NULL)
 			continue;
-		if (i >= count || !write_cache_push(&file->cache, fs))
+		if (i >= count || !write_cache_push(&file->cache, fs, 0))
 			err = write_cache_settle(&file->cache, fs,
+						 WRITE_QUEUE_ENDED,
 						 session_limit_ns(fs));
 		unuse(files, file);
 	}

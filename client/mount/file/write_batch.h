@@ -70,6 +70,7 @@ struct write_batch {
 	struct write_batch *prev, *next;
 	enum write_batch_state state;
 	uint64_t number;
+	bool may_be_held; /* by the node, as part of a stream */
 	int64_t stamp_ns;
 	int64_t since_raw_ns;		   /* when its first byte was written */
 	int64_t retry_raw_ns;		   /* 0: no attempt has failed */

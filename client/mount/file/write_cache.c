@@ -564,10 +564,13 @@ int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns)
 	return due_ns;
 }
 
-bool write_cache_push(struct write_cache *cache, struct raftfs *fs)
+bool write_cache_push(struct write_cache *cache, struct raftfs *fs,
+		      int64_t age_ns)
 {
 	lock(cache);
-	seal_complete(cache);
+	if (clock_raw_ns() - cache->since_raw_ns >= age_ns ||
+	    cache->dirty.count == 0)
+		seal_complete(cache);
 	const bool has_reached = write_queue_send(&cache->queue, fs);
 
 	unlock(cache);
@@ -575,11 +578,11 @@ bool write_cache_push(struct write_cache *cache, struct raftfs *fs)
 }
 
 enum rfs_err write_cache_settle(struct write_cache *cache, struct raftfs *fs,
-				int64_t limit_ns)
+				enum write_queue_goal goal, int64_t limit_ns)
 {
 	lock(cache);
-	const enum rfs_err err = write_queue_await(&cache->queue, fs,
-						   WRITE_QUEUE_ENDED, limit_ns);
+	const enum rfs_err err =
+		write_queue_await(&cache->queue, fs, goal, limit_ns);
 
 	unlock(cache);
 	return err;

@@ -131,12 +131,14 @@ int64_t write_cache_since(struct write_cache *cache);
  * before the end of a record that waits alone. 0: nothing waits. */
 int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns);
 
-/* Seals the data that waits, except an open record; then write_queue_send(). */
-bool write_cache_push(struct write_cache *cache, struct raftfs *fs);
+/* Seals the data that waits, except an open record and ranges younger than
+ * age_ns, which a stream is still filling; then write_queue_send(). */
+bool write_cache_push(struct write_cache *cache, struct raftfs *fs,
+		      int64_t age_ns);
 
 /* Waits for all that is sealed, as write_queue_await(). */
 enum rfs_err write_cache_settle(struct write_cache *cache, struct raftfs *fs,
-				int64_t limit_ns);
+				enum write_queue_goal goal, int64_t limit_ns);
 
 /* Waits until everything written before the call is committed or lost. Returns
  * TIMEDOUT, or the cause of a loss during the call. */

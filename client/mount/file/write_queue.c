@@ -176,6 +176,15 @@ static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
 	return err == RFS_ERR_UNKNOWN ? RFS_ERR_TIMEDOUT : err;
 }
 
+/* The commands on both sides of a wait are no stream, so a program that syncs
+ * each window pays nothing for groups. */
+static bool streams(const struct write_queue *queue,
+		    const struct write_batch *batch)
+{
+	return batch->number != queue->awaited &&
+	       batch->number != queue->awaited + 1;
+}
+
 static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 		       struct write_batch *batch)
 {
@@ -184,11 +193,13 @@ static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 			       !write_queue_must_be_plain();
 
 	set_state(queue, batch, WRITE_BATCH_SENDING);
+	batch->write.streams = streams(queue, batch);
 	batch->write.stamp_ns = has_stamp ? batch->stamp_ns : 0;
 	pthread_mutex_unlock(&queue->lock);
 	const enum rfs_err err = hand_over(fs, batch);
 
 	pthread_mutex_lock(&queue->lock);
+	batch->may_be_held = batch->write.streams;
 	if (err == RFS_ERR_OK)
 		set_state(queue, batch, WRITE_BATCH_SENT);
 	else
@@ -214,13 +225,57 @@ static void fetch_answer(struct write_queue *queue, struct raftfs *fs,
 		set_state(queue, batch, WRITE_BATCH_SENT);
 }
 
-static void step(struct write_queue *queue, struct raftfs *fs, uint64_t last)
+/* With its full width in flight, a stream gets answers without asking. */
+static bool needs_answers(const struct write_queue *queue,
+			  enum write_queue_goal goal)
+{
+	const struct write_batch *batch;
+	unsigned int count = 0;
+
+	if (goal != WRITE_QUEUE_SENT)
+		return goal == WRITE_QUEUE_ENDED;
+	DL_FOREACH (queue->batches, batch) {
+		if (batch->state == WRITE_BATCH_SENDING)
+			return false;
+		count += batch->state != WRITE_BATCH_WAITING;
+	}
+	return count < WRITE_QUEUE_WIDTH;
+}
+
+static void ask_for_answers(struct write_queue *queue, struct raftfs *fs,
+			    uint64_t last)
+{
+	const uint64_t ino = queue->batches->write.ino;
+	struct write_batch *batch;
+
+	DL_FOREACH (queue->batches, batch)
+		if (batch->number <= last)
+			batch->may_be_held = false;
+	pthread_mutex_unlock(&queue->lock);
+	change_await_stream(fs, ino);
+	pthread_mutex_lock(&queue->lock);
+}
+
+static bool may_be_held(const struct write_queue *queue, uint64_t last)
+{
+	const struct write_batch *batch;
+
+	DL_FOREACH (queue->batches, batch)
+		if (batch->number <= last && batch->may_be_held)
+			return true;
+	return false;
+}
+
+static void step(struct write_queue *queue, struct raftfs *fs,
+		 enum write_queue_goal goal, uint64_t last)
 {
 	struct write_batch *next = next_to_send(queue);
 	struct write_batch *sent = first_in(queue, TO(SENT));
 
 	if (next != NULL && next->number <= last)
 		(void)send_batch(queue, fs, next);
+	else if (may_be_held(queue, last) && needs_answers(queue, goal))
+		ask_for_answers(queue, fs, last);
 	else if (sent != NULL && sent->number <= last)
 		fetch_answer(queue, fs, sent, true);
 	else
@@ -244,8 +299,8 @@ static bool has_reached(const struct write_queue *queue,
 			enum write_queue_goal goal, uint64_t last)
 {
 	const struct write_batch *first =
-		goal == WRITE_QUEUE_ENDED ? queue->batches
-					  : first_in(queue, TO(WAITING));
+		goal != WRITE_QUEUE_SENT ? queue->batches
+					 : first_in(queue, TO(WAITING));
 
 	return first == NULL || first->number > last;
 }
@@ -279,6 +334,8 @@ enum rfs_err write_queue_await(struct write_queue *queue, struct raftfs *fs,
 	uint64_t ended_count = UINT64_MAX;
 	int64_t since_ns = 0;
 
+	if (goal == WRITE_QUEUE_ENDED)
+		queue->awaited = last;
 	while (!has_reached(queue, goal, last)) {
 		if (ended_count != queue->ended_count) {
 			ended_count = queue->ended_count;
@@ -288,7 +345,7 @@ enum rfs_err write_queue_await(struct write_queue *queue, struct raftfs *fs,
 				"written data still waits for the cluster");
 			return RFS_ERR_TIMEDOUT;
 		}
-		step(queue, fs, last);
+		step(queue, fs, goal, last);
 	}
 	return RFS_ERR_OK;
 }

@@ -26,7 +26,7 @@
  * less than WRITE_QUEUE_WIDTH. Several writers keep the cluster busy anyway,
  * and more requests would only reach the node's limits
  * (storage.flight_per_user). */
-#define WRITE_QUEUE_WIDTH 16u
+#define WRITE_QUEUE_WIDTH CHANGE_STREAM_WIDTH
 #define WRITE_QUEUE_SHARE 8u
 
 /* A command is committed, or with an error lost. It has left the queue, and the
@@ -44,6 +44,7 @@ struct write_queue {
 	pthread_cond_t changed;
 	struct write_batch *batches; /* oldest first */
 	uint64_t number;	     /* of the latest; they count from 1 */
+	uint64_t awaited; /* the latest for whose end a program has waited */
 	uint64_t ended_count;
 };
 
@@ -60,6 +61,7 @@ bool write_queue_send(struct write_queue *queue, struct raftfs *fs);
 enum write_queue_goal {
 	WRITE_QUEUE_SENT,
 	WRITE_QUEUE_ENDED,
+	WRITE_QUEUE_SETTLED, /* ended, but no program waits for that */
 };
 
 /* Works until the present commands have reached the goal. TIMEDOUT: none has

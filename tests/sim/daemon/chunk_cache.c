@@ -14,9 +14,13 @@ struct cached {
 };
 
 REPLACE(chunks_put, put_chunks);
+REPLACE(chunks_stage, stage_chunk);
+REPLACE(chunks_seal, seal_chunks);
 REPLACE(chunks_delete, delete_chunk);
 REPLACE(chunks_has, has_chunk);
 ORIGINAL(chunks_put, real_chunks_put);
+ORIGINAL(chunks_stage, real_chunks_stage);
+ORIGINAL(chunks_seal, real_chunks_seal);
 ORIGINAL(chunks_delete, real_chunks_delete);
 ORIGINAL(chunks_has, real_chunks_has);
 
@@ -52,6 +56,19 @@ void put_chunks(struct chunks *chunks, struct chunk_put *const *puts,
 	real_chunks_put(chunks, puts, count);
 	for (uint32_t i = 0; i < count; i++)
 		note_change(own_ids(), puts[i]->id);
+}
+
+void stage_chunk(struct chunks *chunks, struct chunk_bundle **bundle,
+		 struct chunk_put *put)
+{
+	real_chunks_stage(chunks, bundle, put);
+	note_change(own_ids(), put->id);
+}
+
+void seal_chunks(struct chunks *chunks, struct chunk_bundle *bundle)
+{
+	real_chunks_seal(chunks, bundle);
+	chunk_cache_forget(&daemon_of(task_current()->node)->volume.chunks);
 }
 
 void delete_chunk(struct chunks *chunks, uint64_t id)

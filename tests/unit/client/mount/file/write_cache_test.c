@@ -136,7 +136,7 @@ static unsigned int scatter(struct write_cache *buffer)
 	for (; write.offset < 100; write.offset += 2) {
 		assert_int_equal(write_cache_write(buffer, buffer->fs, &write),
 				 RFS_ERR_OK);
-		write_cache_push(buffer, buffer->fs);
+		write_cache_push(buffer, buffer->fs, 0);
 	}
 	for (struct write_batch *b = buffer->queue.batches; b; b = b->next)
 		count += b->state != WRITE_BATCH_WAITING;
@@ -445,8 +445,9 @@ static void the_write_back_leaves_an_open_record(void **state)
 	assert_int_equal(put_bytes(scene, 0, true, data, 100), RFS_ERR_OK);
 	assert_int_equal(put_bytes(scene, 100, true, data, 3996), RFS_ERR_OK);
 	scene->cache.record.open_until_raw_ns = INT64_MAX;
-	write_cache_push(&scene->cache, scene->fs);
-	write_cache_settle(&scene->cache, scene->fs, INT64_MAX);
+	write_cache_push(&scene->cache, scene->fs, 0);
+	write_cache_settle(&scene->cache, scene->fs, WRITE_QUEUE_ENDED,
+			   INT64_MAX);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
 	assert_int_equal(write_cache_due_raw_ns(&scene->cache, 1), INT64_MAX);
 	write_cache_end_record(&scene->cache);
@@ -541,7 +542,7 @@ static void a_write_waits_for_one_in_flight_that_it_overlaps(void **state)
 	scene->tree.refuse_ranges = RFS_ERR_LIMIT;
 	must_put(scene, 0, "old");
 	must_put(scene, 4, "old");
-	write_cache_push(&scene->cache, scene->fs);
+	write_cache_push(&scene->cache, scene->fs, 0);
 	must_put(scene, 5, "new");
 	assert_committed(scene, "old\0onew", 8);
 }
@@ -671,7 +672,7 @@ static void a_view_has_data_in_flight_under_newer_data(void **state)
 	write_cache_send_stamps(&scene->cache, scene->fs);
 	must_put(scene, 0, "abcd");
 	must_put(scene, 20, "end");
-	write_cache_push(&scene->cache, scene->fs);
+	write_cache_push(&scene->cache, scene->fs, 0);
 	must_put(scene, 3, "XY");
 	assert_true(write_cache_view(&scene->cache, scene->fs, &view));
 	rangeset_lay_over(&view.data, 1, seen, 8);
@@ -704,7 +705,7 @@ static void a_view_has_only_the_size_of_appends_that_wait(void **state)
 	assert_false(write_cache_view(&scene->cache, scene->fs,
 				      &(struct write_cache_view){.bytes = 1}));
 	write_cache_end_record(&scene->cache);
-	write_cache_push(&scene->cache, scene->fs);
+	write_cache_push(&scene->cache, scene->fs, 0);
 	assert_int_not_equal(view.progress,
 			     write_cache_progress(&scene->cache));
 	assert_int_equal(put_bytes(scene, 3, true, "def", 3), RFS_ERR_OK);
@@ -721,7 +722,7 @@ static void a_commit_carries_the_stamp_that_a_view_showed(void **state)
 	WRITE_TO(&scene->cache, .data = "a", .bytes = 1, .stamp_ns = 500);
 	assert_false(write_cache_view(&scene->cache, scene->fs,
 				      &(struct write_cache_view){.bytes = 0}));
-	write_cache_push(&scene->cache, scene->fs);
+	write_cache_push(&scene->cache, scene->fs, 0);
 	write_cache_send_stamps(&scene->cache, scene->fs);
 	assert_int_equal(write_cache_since(&scene->cache), 0);
 	assert_int_equal(scene->tree.range_writes, 0);
@@ -756,7 +757,7 @@ static void an_older_node_gets_plain_writes(void **state)
 	WRITE_TO(&appender, .append = true, .data = "e", .bytes = 1);
 	scene->tree.refuse_ranges = RFS_ERR_PERM; /* for a remote client */
 	write_cache_end_record(&appender);
-	write_cache_push(&appender, scene->fs);
+	write_cache_push(&appender, scene->fs, 0);
 	assert_committed(scene, "a\0c", 3);
 	scene->tree.refuse_ranges = RFS_ERR_INVALID;
 	assert_int_equal(write_cache_drain(&other, scene->fs), RFS_ERR_OK);

@@ -338,7 +338,7 @@ static void crash_while_writing(enum link_fault link)
 	if (child == 0) {
 		start_mount();
 		WRITE("one", .append = true);
-		(void)write_cache_push(&handle->file->cache, fs);
+		(void)write_cache_push(&handle->file->cache, fs, 0);
 		WRITE("two", .offset = 3);
 		WRITE("W", .offset = 4);
 		(void)raise(SIGKILL);

@@ -1,0 +1,130 @@
+/* Cuts data at the windows, and ends the writes in their order. */
+#include "client/lib/pipeline.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/os/clock.h"
+
+static struct pipeline_slot *slot_at(struct pipeline *pipeline, uint64_t number)
+{
+	return &pipeline->ring[number % CHANGE_STREAM_WIDTH];
+}
+
+static enum rfs_err end_oldest(struct pipeline *pipeline)
+{
+	const struct pipeline_slot *slot =
+		slot_at(pipeline, pipeline->ended_count++);
+	const enum rfs_err err = raftfs_write_end(slot->pending);
+
+	free(slot->copy);
+	return err;
+}
+
+static bool must_end_oldest(struct pipeline *pipeline)
+{
+	const uint64_t count = pipeline->begun_count - pipeline->ended_count;
+
+	return count == CHANGE_STREAM_WIDTH ||
+	       (count > 0 &&
+		change_write_has_ended(
+			slot_at(pipeline, pipeline->ended_count)->pending));
+}
+
+static enum rfs_err begin(struct pipeline *pipeline, struct change_write write)
+{
+	void *copy = NULL;
+
+	while (must_end_oldest(pipeline)) {
+		const enum rfs_err err = end_oldest(pipeline);
+
+		if (err != RFS_ERR_OK)
+			return err;
+	}
+	if (pipeline->copies) {
+		copy = malloc(write.data.bytes);
+		if (copy == NULL)
+			return RFS_ERR_NOMEM;
+		write.data.data =
+			memcpy(copy, write.data.data, write.data.bytes);
+	}
+	struct raftfs_pending *pending =
+		change_write_begin(pipeline->fs, &write);
+
+	if (pending == NULL) {
+		free(copy);
+		return RFS_ERR_NOMEM;
+	}
+	*slot_at(pipeline, pipeline->begun_count++) =
+		(struct pipeline_slot){pending, copy};
+	return RFS_ERR_OK;
+}
+
+/* Nobody repeats a refused write while the caller waits for its input. */
+static void excuse_absence(struct pipeline *pipeline)
+{
+	const int64_t now_ns = clock_raw_ns();
+
+	for (uint64_t i = pipeline->ended_count; i < pipeline->begun_count; i++)
+		change_write_extend(slot_at(pipeline, i)->pending,
+				    now_ns - pipeline->left_raw_ns);
+}
+
+enum rfs_err pipeline_write(struct pipeline *pipeline, uint64_t offset,
+			    const void *data, size_t bytes)
+{
+	struct change_write write = {
+		.who = pipeline->who,
+		.ino = pipeline->ino,
+		.streams = bytes >= 2 * (size_t)RAFTFS_WINDOW_BYTES,
+	};
+	enum rfs_err err = RFS_ERR_OK;
+
+	excuse_absence(pipeline);
+	for (size_t done = 0; done < bytes && err == RFS_ERR_OK;
+	     done += write.data.bytes) {
+		write.offset = offset + done;
+		write.data.data = (const uint8_t *)data + done;
+		write.data.bytes =
+			MIN(bytes - done,
+			    RAFTFS_WINDOW_BYTES -
+				    write.offset % RAFTFS_WINDOW_BYTES);
+		err = begin(pipeline, write);
+	}
+	pipeline->left_raw_ns = clock_raw_ns();
+	return err;
+}
+
+enum rfs_err pipeline_drain(struct pipeline *pipeline)
+{
+	enum rfs_err err = RFS_ERR_OK;
+
+	excuse_absence(pipeline);
+	if (pipeline->ended_count < pipeline->begun_count)
+		change_await_stream(pipeline->fs, pipeline->ino);
+	while (pipeline->ended_count < pipeline->begun_count &&
+	       err == RFS_ERR_OK)
+		err = end_oldest(pipeline);
+	pipeline->left_raw_ns = clock_raw_ns();
+	return err;
+}
+
+void pipeline_fini(struct pipeline *pipeline)
+{
+	while (pipeline_drain(pipeline) != RFS_ERR_OK)
+		continue;
+}
+
+enum rfs_err raftfs_write(struct raftfs *fs, struct raftfs_who who,
+			  uint64_t ino, uint64_t offset, const void *data,
+			  size_t bytes)
+{
+	struct pipeline pipeline = {.fs = fs, .who = who, .ino = ino};
+	enum rfs_err err = pipeline_write(&pipeline, offset, data, bytes);
+
+	if (err == RFS_ERR_OK)
+		err = pipeline_drain(&pipeline);
+	pipeline_fini(&pipeline);
+	return err;
+}

@@ -1,0 +1,34 @@
+/* Keeps the writes of one file in flight together. They must not overlap. One
+ * thread at a time. */
+#ifndef RAFTFS_CLIENT_LIB_PIPELINE_H
+#define RAFTFS_CLIENT_LIB_PIPELINE_H
+
+#include "client/lib/change.h"
+
+/* The caller sets the first four fields, and zeroes the rest. */
+struct pipeline {
+	struct raftfs *fs;
+	struct raftfs_who who;
+	uint64_t ino;
+	bool copies; /* else the data must stay until pipeline_fini() */
+
+	struct pipeline_slot {
+		struct raftfs_pending *pending;
+		void *copy;
+	} ring[CHANGE_STREAM_WIDTH];
+	uint64_t begun_count, ended_count;
+	int64_t left_raw_ns; /* when pipeline_write() last returned */
+};
+
+/* The error may be that of an earlier write. */
+RFS_MUST_USE enum rfs_err pipeline_write(struct pipeline *pipeline,
+					 uint64_t offset, const void *data,
+					 size_t bytes);
+
+/* Waits until all writes are committed, or one has failed. */
+RFS_MUST_USE enum rfs_err pipeline_drain(struct pipeline *pipeline);
+
+/* Waits for the writes that are left after an error. */
+void pipeline_fini(struct pipeline *pipeline);
+
+#endif

@@ -1,0 +1,35 @@
+/* Decides when the staged writes of a node are synced and committed.
+ *
+ * A group costs each disk the same few syncs at any size. So writes wait for
+ * the end of their bundle, unless a program waits for them or their writer is
+ * slower than the cluster. The writes of one file keep their order.
+ */
+#ifndef RAFTFS_STORAGED_CORE_COPIES_GROUPING_H
+#define RAFTFS_STORAGED_CORE_COPIES_GROUPING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/units.h"
+
+/* A write waits so long for company, and up to the second limit while data
+ * keeps coming. That fills a bundle on a link of 100 Mbit/s. */
+#define GROUPING_WAIT_NS     (500 * NS_PER_MS)
+#define GROUPING_WAIT_MAX_NS (4 * NS_PER_SEC)
+
+struct grouped_write {
+	struct grouped_write *prev, *next;
+	const void *client;
+	uint64_t ino;
+	bool is_awaited;
+	bool is_followed;  /* its client's next request is arriving */
+	int64_t staged_ns; /* on a majority; 0: not yet */
+	uint64_t bundle;   /* of its last staged chunk; 0: it has none */
+	bool ends_bundle;
+	bool is_chosen; /* the result */
+};
+
+/* writes: a list in the order of arrival. False: none is chosen. */
+bool grouping_choose(struct grouped_write *writes, int64_t now_ns);
+
+#endif

@@ -1,0 +1,26 @@
+/* Makes staged chunks durable on a majority of disks (SAFETY.md D19). */
+#ifndef RAFTFS_STORAGED_DATA_GROUP_SYNC_H
+#define RAFTFS_STORAGED_DATA_GROUP_SYNC_H
+
+#include "storaged/data/staging.h"
+#include "storaged/runtime.h"
+
+struct group_sync_deps {
+	const struct runtime *rt;
+	const struct members *members;
+	struct cluster *cluster;
+	struct staging *staging;
+};
+
+/* Asks all members. done gets a bit for each piece that a command may name. It
+ * is never called from inside, and at the latest after STORAGED_PATIENCE_NS.
+ * deps is borrowed and the result is valid until then. */
+struct group_sync *group_sync_start(const struct group_sync_deps *deps,
+				    const struct command_piece *pieces,
+				    uint32_t count, staging_synced *done,
+				    void *ctx);
+
+/* Calls done now. */
+void group_sync_end(struct group_sync *sync);
+
+#endif

@@ -1,0 +1,268 @@
+/* Each open bundle has one job at a time: its next put, or its seal. */
+#include "storaged/data/staging.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/list.h"
+#include "common/os/clock.h"
+#include "common/os/work.h"
+#include "common/units.h"
+#include "storaged/data/cache.h"
+#include "storaged/data/chunk_gc.h"
+
+#define JOBS_MAX 2u
+#define TURN_SEC 0.1
+#define WAIT_NS	 NS_PER_SEC /* less than NAMED_WAIT_NS in backfill.c */
+
+struct stage {
+	struct work work; /* first: a work is its stage */
+	struct stage *prev, *next;
+	struct staging *staging;
+	uint64_t first; /* the id of slot 0 */
+	uint32_t chunk_bytes;
+	uint32_t added; /* a bit for each slot */
+	int64_t added_raw_ns;
+	struct put *waiting;
+	bool is_closed; /* it takes no further put */
+	bool is_busy;
+	/* The worker's, while it is busy: */
+	struct put *writing; /* NULL: the job is the seal */
+	struct chunk_bundle *bundle;
+};
+
+_Static_assert(BUNDLE_SLOTS == 32, "the bits of stage.added");
+
+struct sync {
+	struct sync *prev, *next;
+	staging_synced *done;
+	void *ctx;
+	int64_t until_raw_ns; /* of the wait for missing pieces */
+	uint32_t count;
+	struct command_piece pieces[STAGING_SYNC_MAX];
+};
+
+struct staging {
+	struct staging_deps deps;
+	struct ev_timer turn;
+	struct stage *stages;
+	struct sync *syncs;
+	uint32_t job_count;
+	bool has_stopped;
+};
+
+static void advance(struct staging *staging);
+
+static bool has_chunk(const struct stage *stage, uint64_t id)
+{
+	return id - stage->first < BUNDLE_SLOTS &&
+	       stage->added >> id % BUNDLE_SLOTS & 1;
+}
+
+/* --- jobs --- */
+
+static void run_job(struct work *work)
+{
+	struct stage *stage = (struct stage *)work;
+	struct chunks *chunks = stage->staging->deps.chunks;
+
+	if (stage->writing)
+		chunks_stage(chunks, &stage->bundle, &stage->writing->chunk);
+	else
+		chunks_seal(chunks, stage->bundle);
+}
+
+static void end_stage(struct staging *staging, struct stage *stage)
+{
+	const struct staging_deps *deps = &staging->deps;
+
+	for (uint64_t id = stage->first; id < stage->first + BUNDLE_SLOTS; id++)
+		if (has_chunk(stage, id) && chunks_has(deps->chunks, id)) {
+			chunk_gc_stored(deps->chunk_gc, id);
+			cache_kept(deps->cache, id);
+		}
+	free(stage);
+}
+
+/* The stage goes to the end of the list, so that streams take turns. */
+static void end_job(struct work *work)
+{
+	struct stage *stage = (struct stage *)work;
+	struct staging *staging = stage->staging;
+	struct put *put = stage->writing;
+
+	staging->job_count--;
+	stage->is_busy = false;
+	DL_DELETE(staging->stages, stage);
+	if (put) {
+		DL_APPEND(staging->stages, stage);
+		put->done(put);
+	} else {
+		end_stage(staging, stage);
+	}
+	advance(staging);
+}
+
+static bool start_job(struct staging *staging)
+{
+	struct stage *stage;
+
+	DL_FOREACH (staging->stages, stage) {
+		if (staging->has_stopped || stage->added == UINT32_MAX ||
+		    clock_raw_ns() - stage->added_raw_ns > WAIT_NS)
+			stage->is_closed = true;
+		if (!stage->is_busy && (stage->waiting || stage->is_closed))
+			break;
+	}
+	if (!stage || staging->job_count == JOBS_MAX)
+		return false;
+	staging->job_count++;
+	stage->is_busy = true;
+	stage->writing = DL_SHIFT(stage->waiting);
+	stage->work = (struct work){.run = run_job, .done = end_job};
+	work_submit(staging->deps.pool, &stage->work);
+	return true;
+}
+
+/* --- syncs --- */
+
+static struct stage *stage_of(const struct staging *staging, uint64_t id)
+{
+	struct stage *stage;
+
+	DL_FOREACH (staging->stages, stage)
+		if (has_chunk(stage, id))
+			break;
+	return stage;
+}
+
+static bool is_durable(const struct staging *staging,
+		       const struct command_piece *piece)
+{
+	return chunks_was_put(staging->deps.chunks, piece->chunk,
+			      piece->sha256);
+}
+
+static bool awaits_piece(const struct staging *staging, const struct sync *sync)
+{
+	if (staging->has_stopped || clock_raw_ns() >= sync->until_raw_ns)
+		return false;
+	for (uint32_t i = 0; i < sync->count; i++)
+		if (!is_durable(staging, &sync->pieces[i]) &&
+		    !stage_of(staging, sync->pieces[i].chunk))
+			return true;
+	return false;
+}
+
+/* True: it has ended. */
+static bool advance_sync(struct staging *staging, struct sync *sync)
+{
+	uint64_t durable = 0;
+	bool awaits_seal = false;
+
+	if (awaits_piece(staging, sync))
+		return false;
+	sync->until_raw_ns = 0;
+	for (uint32_t i = 0; i < sync->count; i++) {
+		struct stage *stage = stage_of(staging, sync->pieces[i].chunk);
+
+		if (is_durable(staging, &sync->pieces[i]))
+			durable |= UINT64_C(1) << i;
+		else if (stage)
+			awaits_seal = stage->is_closed = true;
+	}
+	if (awaits_seal)
+		return false;
+	DL_DELETE(staging->syncs, sync);
+	sync->done(sync->ctx, durable);
+	free(sync);
+	return true;
+}
+
+/* Callbacks may change both lists, so each search begins at the head. */
+static void advance(struct staging *staging)
+{
+	struct sync *sync = staging->syncs;
+
+	while (sync)
+		sync = advance_sync(staging, sync) ? staging->syncs
+						   : sync->next;
+	while (start_job(staging))
+		continue;
+	if (staging->stages || staging->syncs)
+		ev_timer_again(staging->deps.loop, &staging->turn);
+	else
+		ev_timer_stop(staging->deps.loop, &staging->turn);
+}
+
+static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	advance(timer->data);
+}
+
+void staging_sync(struct staging *staging, const struct command_piece *pieces,
+		  uint32_t count, staging_synced *done, void *ctx)
+{
+	struct sync *sync = malloc(sizeof(*sync));
+
+	CHECK(sync != NULL && count <= STAGING_SYNC_MAX);
+	*sync = (struct sync){.done = done,
+			      .ctx = ctx,
+			      .until_raw_ns = clock_raw_ns() + WAIT_NS,
+			      .count = count};
+	memcpy(sync->pieces, pieces, count * sizeof(*pieces));
+	DL_APPEND(staging->syncs, sync);
+	advance(staging);
+}
+
+void staging_add(struct staging *staging, struct put *put)
+{
+	const uint64_t slot = put->chunk.id % BUNDLE_SLOTS;
+	struct stage *stage;
+
+	DL_FOREACH (staging->stages, stage)
+		if (!stage->is_closed && stage->first + slot == put->chunk.id &&
+		    stage->chunk_bytes == put->chunk.bytes)
+			break;
+	if (!stage) {
+		stage = malloc(sizeof(*stage));
+		CHECK(stage != NULL);
+		*stage = (struct stage){.staging = staging,
+					.first = put->chunk.id - slot,
+					.chunk_bytes = put->chunk.bytes};
+		DL_APPEND(staging->stages, stage);
+	}
+	stage->added |= UINT32_C(1) << slot;
+	stage->added_raw_ns = clock_raw_ns();
+	DL_APPEND(stage->waiting, put);
+	(void)start_job(staging);
+}
+
+struct staging *staging_new(const struct staging_deps *deps)
+{
+	struct staging *staging = calloc(1, sizeof(*staging));
+
+	if (!staging)
+		return NULL;
+	staging->deps = *deps;
+	ev_timer_init(&staging->turn, on_turn, TURN_SEC, TURN_SEC);
+	staging->turn.data = staging;
+	return staging;
+}
+
+void staging_stop(struct staging *staging)
+{
+	if (!staging)
+		return;
+	staging->has_stopped = true;
+	advance(staging);
+}
+
+void staging_free(struct staging *staging)
+{
+	CHECK(!staging || (!staging->stages && !staging->syncs));
+	free(staging);
+}

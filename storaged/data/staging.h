@@ -1,0 +1,42 @@
+/* Keeps the chunks of streams on this disk without a sync, and makes them
+ * durable together (SAFETY.md D19).
+ *
+ * A staged chunk has no name: no reader finds it, and a restart loses it. Its
+ * bundle (store/bundle.h) is sealed when it is full, when the uploader asks, or
+ * when no chunk has come for a second.
+ */
+#ifndef RAFTFS_STORAGED_DATA_STAGING_H
+#define RAFTFS_STORAGED_DATA_STAGING_H
+
+#include "storaged/core/command.h"
+#include "storaged/data/putqueue.h"
+
+#define STAGING_SYNC_MAX 64u /* pieces */
+
+struct staging;
+
+struct staging_deps {
+	struct ev_loop *loop;
+	struct work_pool *pool;
+	struct chunks *chunks;
+	struct chunk_gc *chunk_gc;
+	struct cache *cache;
+};
+
+struct staging *staging_new(const struct staging_deps *deps);
+/* From now on nothing waits for further chunks. Both take NULL. */
+void staging_stop(struct staging *staging);
+void staging_free(struct staging *staging); /* once the workers are drained */
+
+/* For putqueue_add(). */
+void staging_add(struct staging *staging, struct put *put);
+
+/* Bit i of `durable`: piece i is durable here, with its hash. */
+typedef void staging_synced(void *ctx, uint64_t durable);
+
+/* Waits up to a second for pieces that are still on their way. pieces is
+ * copied. done may be called from inside. */
+void staging_sync(struct staging *staging, const struct command_piece *pieces,
+		  uint32_t count, staging_synced *done, void *ctx);
+
+#endif
