@@ -143,6 +143,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		break;
 	case RAFT_MSG_READ_INDEX:
 		to->id = m->read_index.id;
+		to->is_patient = m->read_index.is_patient;
 		to->session = m->read_index.session;
 		to->raw_ns = m->read_index.raw_ns;
 		to->received_index = m->read_index.received_index;
@@ -258,6 +259,7 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		return RFS_ERR_OK;
 	case RAFT_MSG_READ_INDEX:
 		m->read_index.id = in->id;
+		m->read_index.is_patient = in->is_patient;
 		m->read_index.session = in->session;
 		m->read_index.raw_ns = in->raw_ns;
 		m->read_index.received_index = in->received_index;

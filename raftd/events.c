@@ -265,12 +265,12 @@ static void on_propose(void *ctx, const struct raft_proposal *proposals,
 		step_post(loop, &event);
 }
 
-static void on_read(void *ctx, uint64_t id)
+static void on_read(void *ctx, uint64_t id, bool is_patient)
 {
 	struct loop *loop = ctx;
 	const struct raft_event event = {
 		.type = RAFT_EV_READ,
-		.read = {.id = id},
+		.read = {.id = id, .is_patient = is_patient},
 	};
 
 	if (loop->holding)

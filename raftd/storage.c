@@ -267,7 +267,7 @@ static void on_read(void *ctx, void *message)
 	}
 	slot->ours = storage->next_read;
 	slot->theirs = read->id;
-	storage->events->read(storage->ctx, slot->ours);
+	storage->events->read(storage->ctx, slot->ours, read->is_patient);
 }
 
 void storage_read_done(struct storage *storage,

@@ -37,7 +37,7 @@ struct storage_events {
 	void (*propose)(void *ctx, const struct raft_proposal *proposals,
 			uint32_t count);
 	/* Answer with storage_read_done(). */
-	void (*read)(void *ctx, uint64_t id);
+	void (*read)(void *ctx, uint64_t id, bool is_patient);
 	/* A checkpoint is durable. file_follows: as in LocalSnapshotTaken. */
 	void (*checkpoint_taken)(void *ctx,
 				 const DistributedFs__SnapshotMeta *meta,

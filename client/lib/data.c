@@ -134,8 +134,8 @@ static void describe_write(struct raftfs_pending *pending,
 	request->data.len = write->data.bytes;
 	request->ranges.data = (uint8_t *)write->ranges.data;
 	request->ranges.len = write->ranges.bytes;
-	request->streams = write->streams && !write->append &&
-			   write->data.bytes == RAFTFS_WINDOW_BYTES;
+	request->may_wait = write->streams && !write->append &&
+			    write->data.bytes == RAFTFS_WINDOW_BYTES;
 	if (write->append)
 		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
 	if (write->stamp_ns != 0) {

@@ -511,7 +511,7 @@ void transfer_at_once(struct raft *raft);
 void timeout_now_receive(struct raft *raft, const struct raft_message *message);
 
 /* reads.c */
-void reads_ask(struct raft *raft, uint32_t from, uint64_t id);
+void reads_ask(struct raft *raft, uint32_t from, uint64_t id, bool is_patient);
 void reads_index_receive(struct raft *raft, const struct raft_message *message);
 void reads_index_reply_receive(struct raft *raft,
 			       const struct raft_message *message);

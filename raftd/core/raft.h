@@ -379,6 +379,7 @@ struct raft_message {
 			uint64_t session; /* 0: it would not */
 			int64_t raw_ns;	  /* on its clock, now */
 			uint64_t received_index;
+			bool is_patient; /* as in the event */
 		} read_index;
 		struct {
 			uint64_t id;
@@ -515,6 +516,7 @@ struct raft_event {
 		} propose;
 		struct {
 			uint64_t id; /* READ: comes back in effects.reads */
+			bool is_patient; /* it renews no lease (G6) */
 		} read;
 		struct {
 			uint32_t peer;

@@ -9,7 +9,8 @@
  *	 and an entry of our own term must be committed (thesis 6.4)
  *   I10 once the lease is given up only entries after that give a new one
  *   G6  a read that finds the lease past its half, and nothing in flight,
- *	 renews it by an entry; an idle cluster appends nothing
+ *	 renews it by an entry, unless it is patient; an idle cluster appends
+ *	 nothing
  *
  * Reads wait in the order they came. Their rounds never fall along the queue,
  * and the parked ones (no own-term entry yet) become due together.
@@ -49,7 +50,7 @@ static void reads_extend(struct raft *raft)
 			   (unsigned long long)log_last_index(&raft->log));
 }
 
-static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id)
+static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id, bool is_patient)
 {
 	int64_t until_ns;
 
@@ -62,7 +63,8 @@ static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id)
 			   (unsigned long long)raft->commit_index);
 		reads_answer(raft, from, id, RFS_ERR_OK, raft->commit_index,
 			     true);
-		reads_extend(raft);
+		if (!is_patient)
+			reads_extend(raft);
 		return;
 	}
 
@@ -75,7 +77,8 @@ static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id)
 	if (reads_own_term_committed(raft)) {
 		raft_story(raft, "%s -> ask quorum", reads_why_no_lease(raft));
 		reads_assign(raft, read);
-		reads_extend(raft);
+		if (!is_patient)
+			reads_extend(raft);
 	} else {
 		raft_story(raft, "%s -> read parked until term %llu commits",
 			   reads_why_no_lease(raft),
@@ -83,7 +86,7 @@ static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id)
 	}
 }
 
-static void reads_forward(struct raft *raft, uint64_t id)
+static void reads_forward(struct raft *raft, uint64_t id, bool is_patient)
 {
 	struct read *read;
 
@@ -104,15 +107,16 @@ static void reads_forward(struct raft *raft, uint64_t id)
 		raft_send(raft, RAFT_MSG_READ_INDEX, raft->leader);
 
 	question->read_index.id = id;
+	question->read_index.is_patient = is_patient;
 	readers_ask(raft, question);
 }
 
-void reads_ask(struct raft *raft, uint32_t from, uint64_t id)
+void reads_ask(struct raft *raft, uint32_t from, uint64_t id, bool is_patient)
 {
 	if (raft->role == RAFT_LEADER)
-		reads_ask_leader(raft, from, id);
+		reads_ask_leader(raft, from, id, is_patient);
 	else if (from == raft->config.self)
-		reads_forward(raft, id);
+		reads_forward(raft, id, is_patient);
 	else
 		reads_answer(raft, from, id, RFS_ERR_NOT_LEADER, 0, false);
 }
@@ -120,7 +124,7 @@ void reads_ask(struct raft *raft, uint32_t from, uint64_t id)
 void reads_index_receive(struct raft *raft, const struct raft_message *m)
 {
 	readers_hear_question(raft, m);
-	reads_ask(raft, m->from, m->read_index.id);
+	reads_ask(raft, m->from, m->read_index.id, m->read_index.is_patient);
 }
 
 void reads_index_reply_receive(struct raft *raft, const struct raft_message *m)

@@ -582,7 +582,7 @@ enum rfs_err raftd_link_propose_for_peer(struct raftd_link *raftd,
 	return err == RFS_ERR_CLOSED ? RFS_ERR_NOT_LEADER : err;
 }
 
-enum rfs_err raftd_link_read(struct raftd_link *raftd,
+enum rfs_err raftd_link_read(struct raftd_link *raftd, bool is_patient,
 			     raftd_link_read_point *done, void *ctx)
 {
 	DistributedFs__LocalRead read = DISTRIBUTED_FS__LOCAL_READ__INIT;
@@ -590,5 +590,6 @@ enum rfs_err raftd_link_read(struct raftd_link *raftd,
 
 	if (!raftd_link_is_attached(raftd))
 		return RFS_ERR_CLOSED;
+	read.is_patient = is_patient;
 	return ask(raftd, FRAME_LOCAL_READ, &read.base, &read.id, &question);
 }

@@ -90,6 +90,7 @@ raftd_link_propose_for_peer(struct raftd_link *raftd, struct bytes command,
  * requests that came before this call. Answered as above. */
 typedef void raftd_link_read_point(void *ctx, enum rfs_err err, uint64_t index);
 RFS_MUST_USE enum rfs_err raftd_link_read(struct raftd_link *raftd,
+					  bool is_patient,
 					  raftd_link_read_point *done,
 					  void *ctx);
 

@@ -25,6 +25,7 @@ struct waiter {
 	int64_t since_boot_ns;
 	struct conflicts_query query;
 	bool has_query;
+	bool is_patient;
 	uint64_t index;		  /* once it has a read index */
 	struct lease_point lease; /* what that rests on; all 0: raftd's word */
 };
@@ -119,6 +120,13 @@ static void on_point(void *ctx, enum rfs_err err, uint64_t index)
 		ask(barrier);
 }
 
+static bool are_patient(const struct waiter *waiters)
+{
+	while (waiters && waiters->is_patient)
+		waiters = waiters->next;
+	return waiters == NULL;
+}
+
 /* One question for a read index covers all requests that wait now. */
 static void ask(struct read_barrier *barrier)
 {
@@ -129,8 +137,9 @@ static void ask(struct read_barrier *barrier)
 	asking->barrier = barrier;
 	asking->since_raw_ns = clock_raw_ns();
 	asking->waiters = take_all(&barrier->unasked);
-	if (raftd_link_read(barrier->deps.raftd_link, on_point, asking) !=
-	    RFS_ERR_OK) {
+	if (raftd_link_read(barrier->deps.raftd_link,
+			    are_patient(asking->waiters), on_point,
+			    asking) != RFS_ERR_OK) {
 		barrier->unasked = asking->waiters;
 		free(asking);
 		return;
@@ -173,7 +182,7 @@ static void renew(struct read_barrier *barrier, const struct lease_point *lease)
 {
 	if (barrier->renewing || lease->left_ns > lease->whole_ns / 2)
 		return;
-	barrier->renewing = raftd_link_read(barrier->deps.raftd_link,
+	barrier->renewing = raftd_link_read(barrier->deps.raftd_link, false,
 					    on_renewed, barrier) == RFS_ERR_OK;
 }
 
@@ -185,7 +194,8 @@ static bool pass_by_lease(struct read_barrier *barrier, struct waiter *waiter)
 	if (!lease_check(*barrier->deps.rt->cons, *barrier->deps.rt->clock,
 			 &lease))
 		return false;
-	renew(barrier, &lease);
+	if (!waiter->is_patient)
+		renew(barrier, &lease);
 	barrier->deps.counters->reads_by_lease++;
 	waiter->lease = lease;
 	reach_index(barrier, waiter, lease.read_index);
@@ -246,6 +256,23 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		ev_timer_stop(loop, timer);
 }
 
+static void enter(struct read_barrier *barrier, const struct waiter *asked,
+		  int64_t now_boot_ns)
+{
+	struct waiter *waiter = malloc(sizeof(*waiter));
+
+	CHECK(waiter != NULL);
+	*waiter = *asked;
+	waiter->since_raw_ns = clock_raw_ns();
+	waiter->since_boot_ns = now_boot_ns;
+	if (!ev_is_active(&barrier->turn))
+		ev_timer_again(barrier->deps.rt->loop, &barrier->turn);
+	if (pass_by_lease(barrier, waiter))
+		return;
+	DL_APPEND(barrier->unasked, waiter);
+	ask(barrier);
+}
+
 void read_barrier_pass(struct read_barrier *barrier,
 		       const struct conflicts_query *query, int64_t stale_ns,
 		       read_barrier_done *done, void *ctx)
@@ -257,22 +284,21 @@ void read_barrier_pass(struct read_barrier *barrier,
 		done(ctx, RFS_ERR_OK);
 		return;
 	}
-	struct waiter *waiter = calloc(1, sizeof(*waiter));
-	CHECK(waiter != NULL);
-	*waiter = (struct waiter){.done = done,
-				  .ctx = ctx,
-				  .since_raw_ns = clock_raw_ns(),
-				  .since_boot_ns = now_boot_ns};
-	if (query) {
-		waiter->query = *query;
-		waiter->has_query = true;
-	}
-	if (!ev_is_active(&barrier->turn))
-		ev_timer_again(barrier->deps.rt->loop, &barrier->turn);
-	if (pass_by_lease(barrier, waiter))
-		return;
-	DL_APPEND(barrier->unasked, waiter);
-	ask(barrier);
+	struct waiter waiter = {
+		.done = done, .ctx = ctx, .has_query = query != NULL};
+
+	if (query)
+		waiter.query = *query;
+	enter(barrier, &waiter, now_boot_ns);
+}
+
+void read_barrier_pass_patiently(struct read_barrier *barrier,
+				 read_barrier_done *done, void *ctx)
+{
+	const struct waiter waiter = {
+		.done = done, .ctx = ctx, .is_patient = true};
+
+	enter(barrier, &waiter, clock_boot_ns());
 }
 
 int64_t read_barrier_oldest_raw_ns(const struct read_barrier *barrier)

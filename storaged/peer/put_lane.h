@@ -23,7 +23,7 @@ struct put_chunk {
 	uint64_t id;
 	uint32_t bytes;
 	uint32_t uploader;
-	bool staged; /* as in struct put */
+	bool staged;	   /* as in struct put */
 	struct bytes head; /* as in struct chunk_put */
 };
 

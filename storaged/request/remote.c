@@ -87,7 +87,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.wanted = asked->wanted;
 	allowed.by_number = asked->by_number;
 	allowed.by_descriptor = asked->by_descriptor;
-	allowed.streams = asked->streams;
+	allowed.may_wait = asked->may_wait;
 	allowed.awaits_streams = asked->awaits_streams;
 	allowed.buffers = asked->buffers;
 	allowed.hears_sickness = asked->hears_sickness;

@@ -69,7 +69,7 @@ struct request {
 	uint64_t held_bytes;	 /* counted in the user's share: admission.h */
 	struct command *command; /* owned; changes only */
 	uint32_t tries;
-	struct streamed *streamed;  /* server/streams.h; or NULL */
+	struct streamed *streamed;  /* server/write_groups.h; or NULL */
 	int64_t waits_since_raw_ns; /* 0: its command never had to wait */
 	struct metered metered;
 	/* A read of the past: the bits that name its moment (common/pastino.h).

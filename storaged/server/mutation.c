@@ -33,7 +33,7 @@
 #include "storaged/request/remote.h"
 #include "storaged/request/request.h"
 #include "storaged/server/space.h"
-#include "storaged/server/streams.h"
+#include "storaged/server/write_groups.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/upload.h"
 #include "proto/request_fields.h"
@@ -54,7 +54,7 @@
 struct mutations {
 	struct mutation_deps deps;
 	struct keepalives *keepalives;
-	struct streams *streams;
+	struct write_groups *groups;
 	bool adopts_bounds; /* done, or under way */
 };
 
@@ -68,11 +68,11 @@ static const struct mutation_deps *deps_of(const struct request *request)
 	return &mutations->deps;
 }
 
-static struct streams *streams_of(const struct request *request)
+static struct write_groups *groups_of(const struct request *request)
 {
 	const struct mutations *mutations = request->owner;
 
-	return mutations->streams;
+	return mutations->groups;
 }
 
 static bool lacks_room(const struct mutation_deps *deps)
@@ -331,7 +331,7 @@ static void fail_upload(struct request *request, enum rfs_err err)
 	const char *reason = NULL;
 
 	if (request->streamed)
-		streams_leave(streams_of(request), request);
+		write_groups_leave(groups_of(request), request);
 	if (err == RFS_ERR_NO_QUORUM)
 		reason = "the data did not reach a majority of disks";
 	if (err == RFS_ERR_BUSY)
@@ -369,7 +369,7 @@ static void upload_data(struct request *request, uint64_t offset,
 static void submit_content(struct request *request)
 {
 	if (request->streamed)
-		streams_staged(streams_of(request), request);
+		write_groups_staged(groups_of(request), request);
 	else
 		submit(request);
 }
@@ -483,7 +483,7 @@ static void name_stored(struct request *request)
 
 static void write_content(struct request *request)
 {
-	streams_offer(streams_of(request), request);
+	write_groups_offer(groups_of(request), request);
 	place_content(request);
 }
 
@@ -783,6 +783,9 @@ static void start_command(struct request *request, bool is_fresh)
 	else if (request->who.uid == 0 && !request->client->remote &&
 		 request->command->op != COMMAND_FALLOCATE)
 		perform_as_root(request);
+	else if (request->message->may_wait)
+		read_barrier_pass_patiently(deps_of(request)->read_barrier,
+					    on_fresh, request);
 	else
 		read_barrier_pass(deps_of(request)->read_barrier, NULL, 0,
 				  on_fresh, request);
@@ -819,7 +822,7 @@ void mutations_await_streams(struct mutations *mutations,
 	struct client *client = request->client;
 
 	client->awaited_id = MAX(client->awaited_id, request->message->id);
-	streams_look(mutations->streams);
+	write_groups_look(mutations->groups);
 	request_reply(request, &reply);
 }
 
@@ -837,7 +840,7 @@ struct mutations *mutations_new(const struct mutation_deps *deps)
 		.submit = deps->submit,
 		.done = on_submitted,
 	});
-	mutations->streams = streams_new(
+	mutations->groups = write_groups_new(
 		&(struct group_sync_deps){
 			.rt = deps->rt,
 			.members = deps->members,
@@ -845,7 +848,7 @@ struct mutations *mutations_new(const struct mutation_deps *deps)
 			.staging = deps->staging,
 		},
 		on_streamed);
-	if (mutations->keepalives && mutations->streams)
+	if (mutations->keepalives && mutations->groups)
 		return mutations;
 	mutations_free(mutations);
 	return NULL;
@@ -855,7 +858,7 @@ void mutations_stop(struct mutations *mutations)
 {
 	if (!mutations)
 		return;
-	streams_stop(mutations->streams);
+	write_groups_stop(mutations->groups);
 	keepalives_flush(mutations->keepalives);
 }
 
@@ -863,7 +866,7 @@ void mutations_free(struct mutations *mutations)
 {
 	if (!mutations)
 		return;
-	streams_free(mutations->streams);
+	write_groups_free(mutations->groups);
 	if (mutations->keepalives)
 		keepalives_free(mutations->keepalives);
 	free(mutations);

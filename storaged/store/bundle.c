@@ -22,7 +22,8 @@ struct bundle_slot bundle_slot_of(uint64_t id, uint64_t file_bytes)
 		return (struct bundle_slot){.bytes = file_bytes};
 	const uint64_t bytes = (file_bytes - TAIL_BYTES) / BUNDLE_SLOTS;
 
-	return (struct bundle_slot){id % BUNDLE_SLOTS * padded(bytes), bytes, true};
+	return (struct bundle_slot){id % BUNDLE_SLOTS * padded(bytes), bytes,
+				    true};
 }
 
 uint64_t bundle_file_bytes(uint32_t chunk_bytes)

@@ -1,10 +1,10 @@
 /* A bundle is one file for several chunks of equal length, so that one sync
  * makes them all durable. The name of each chunk is a hard link to it.
  *
- * The file has BUNDLE_SLOTS slots at multiples of 4 KiB, and a chunk's id selects its
- * slot. A slot is the image of a chunk file (chunkfile.h), or a hole. A last
- * hole makes the file longer than any chunk file. So the file's size gives the
- * layout, and no sector matters to more than one chunk.
+ * The file has BUNDLE_SLOTS slots at multiples of 4 KiB, and a chunk's id
+ * selects its slot. A slot is the image of a chunk file (chunkfile.h), or a
+ * hole. A last hole makes the file longer than any chunk file. So the file's
+ * size gives the layout, and no sector matters to more than one chunk.
  */
 #ifndef RAFTFS_STORAGED_STORE_BUNDLE_H
 #define RAFTFS_STORAGED_STORE_BUNDLE_H

@@ -121,7 +121,8 @@ enum rfs_err rawcopy_read(struct rawcopy_reader *reader, uint64_t chunk,
 			   MIN(roundup(slot.bytes, BLOCK_BYTES), BUFFER_BYTES));
 		if (slot.is_shared && !chunks_has(reader->chunks, chunk))
 			err = RFS_ERR_NOENT;
-		*image = (struct bytes){reader->buffer, MIN(reader->bytes, slot.bytes)};
+		*image = (struct bytes){reader->buffer,
+					MIN(reader->bytes, slot.bytes)};
 	}
 	return err == RFS_ERR_OK && reader->had_errors ? RFS_ERR_CORRUPT : err;
 }

@@ -124,12 +124,13 @@ static void on_propose(void *ctx, const struct raft_proposal *proposals,
 	}
 }
 
-static void on_read(void *ctx, uint64_t id)
+static void on_read(void *ctx, uint64_t id, bool is_patient)
 {
 	const struct node *node = ((struct raftd_side *)ctx)->node;
 
 	node_post(node->world, node->index, PROC_RAFTD, 0,
-		  (struct event){.kind = EVENT_RAFT_READ, .a = id});
+		  (struct event){
+			  .kind = EVENT_RAFT_READ, .a = id, .b = is_patient});
 }
 
 static void on_filling(void *ctx, bool filling)

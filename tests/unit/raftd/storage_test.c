@@ -67,10 +67,11 @@ static void on_propose(void *ctx, const struct raft_proposal *proposals,
 	}
 }
 
-static void on_read(void *ctx, uint64_t id)
+static void on_read(void *ctx, uint64_t id, bool is_patient)
 {
 	struct fixture *f = ctx;
 
+	assert_false(is_patient);
 	f->read_id = id;
 }
 

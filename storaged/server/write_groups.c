@@ -1,5 +1,5 @@
 /* Keeps one list of the writes that wait, and one of those being synced. */
-#include "storaged/server/streams.h"
+#include "storaged/server/write_groups.h"
 
 #include <stdlib.h>
 
@@ -17,9 +17,9 @@ struct streamed {
 	uint64_t pieces; /* its bits in the sync */
 };
 
-struct streams {
+struct write_groups {
 	struct group_sync_deps deps;
-	streams_done *done;
+	write_groups_done *done;
 	struct ev_timer turn;
 	struct grouped_write *waiting;
 	struct grouped_write *syncing;
@@ -47,28 +47,28 @@ static struct request *take_out(struct grouped_write **list,
 
 static void on_synced(void *ctx, uint64_t stored)
 {
-	struct streams *streams = ctx;
+	struct write_groups *groups = ctx;
 	const enum rfs_err failure =
-		streams->has_stopped ? RFS_ERR_CLOSED : RFS_ERR_NOT_STORED;
+		groups->has_stopped ? RFS_ERR_CLOSED : RFS_ERR_NOT_STORED;
 
-	while (streams->syncing) {
+	while (groups->syncing) {
 		const uint64_t lost =
-			((struct streamed *)streams->syncing)->pieces & ~stored;
+			((struct streamed *)groups->syncing)->pieces & ~stored;
 
-		streams->done(take_out(&streams->syncing, streams->syncing),
-			      lost ? failure : RFS_ERR_OK);
+		groups->done(take_out(&groups->syncing, groups->syncing),
+			     lost ? failure : RFS_ERR_OK);
 	}
-	streams->sync = NULL;
-	streams_look(streams);
+	groups->sync = NULL;
+	write_groups_look(groups);
 }
 
-static void sync_chosen(struct streams *streams)
+static void sync_chosen(struct write_groups *groups)
 {
 	struct command_piece pieces[STAGING_SYNC_MAX];
 	struct grouped_write *write, *next;
 	uint32_t count = 0;
 
-	DL_FOREACH_SAFE (streams->waiting, write, next) {
+	DL_FOREACH_SAFE (groups->waiting, write, next) {
 		struct streamed *streamed = (struct streamed *)write;
 		const struct command *command = streamed->request->command;
 
@@ -80,11 +80,11 @@ static void sync_chosen(struct streams *streams)
 			streamed->pieces |= UINT64_C(1) << count;
 			pieces[count++] = command->pieces[i];
 		}
-		DL_DELETE(streams->waiting, write);
-		DL_APPEND(streams->syncing, write);
+		DL_DELETE(groups->waiting, write);
+		DL_APPEND(groups->syncing, write);
 	}
-	streams->sync = group_sync_start(&streams->deps, pieces, count,
-					 on_synced, streams);
+	groups->sync = group_sync_start(&groups->deps, pieces, count, on_synced,
+					groups);
 }
 
 /* A client that is gone or at its limit of memory cannot fill the group. */
@@ -92,36 +92,36 @@ static bool is_awaited(const struct request *request)
 {
 	const struct client *client = request->client;
 
-	return !request->message->streams ||
+	return !request->message->may_wait ||
 	       request->message->id < client->awaited_id || !client->conn ||
 	       !share_allows(client->share, SHARE_FLIGHT,
 			     2 * request->held_bytes);
 }
 
-void streams_look(struct streams *streams)
+void write_groups_look(struct write_groups *groups)
 {
 	const int64_t now_ns = clock_raw_ns();
 	struct grouped_write *write;
 
-	if (streams->sync || !streams->waiting || streams->has_stopped) {
-		ev_timer_stop(streams->deps.rt->loop, &streams->turn);
+	if (groups->sync || !groups->waiting || groups->has_stopped) {
+		ev_timer_stop(groups->deps.rt->loop, &groups->turn);
 		return;
 	}
-	ev_timer_again(streams->deps.rt->loop, &streams->turn);
-	DL_FOREACH (streams->waiting, write) {
+	ev_timer_again(groups->deps.rt->loop, &groups->turn);
+	DL_FOREACH (groups->waiting, write) {
 		write->is_awaited = is_awaited(request_of(write));
 		write->is_followed =
 			request_of(write)->client->upload_raw_ns != 0;
 	}
-	if (grouping_choose(streams->waiting, now_ns))
-		sync_chosen(streams);
+	if (grouping_choose(groups->waiting, now_ns))
+		sync_chosen(groups);
 }
 
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	(void)loop;
 	(void)events;
-	streams_look(timer->data);
+	write_groups_look(timer->data);
 }
 
 /* --- writes --- */
@@ -136,13 +136,13 @@ static bool has_file(const struct grouped_write *writes,
 	return false;
 }
 
-void streams_offer(struct streams *streams, struct request *request)
+void write_groups_offer(struct write_groups *groups, struct request *request)
 {
-	if (streams->has_stopped ||
-	    !(request->message->streams ||
-	      has_file(streams->waiting, request) ||
-	      has_file(streams->syncing, request)) ||
-	    !cluster_all_stage(streams->deps.cluster))
+	if (groups->has_stopped ||
+	    !(request->message->may_wait ||
+	      has_file(groups->waiting, request) ||
+	      has_file(groups->syncing, request)) ||
+	    !cluster_all_stage(groups->deps.cluster))
 		return;
 	request->streamed = malloc(sizeof(*request->streamed));
 	CHECK(request->streamed != NULL);
@@ -151,11 +151,11 @@ void streams_offer(struct streams *streams, struct request *request)
 			  .ino = request->command->ino},
 		.request = request,
 	};
-	DL_APPEND(streams->waiting, &request->streamed->write);
+	DL_APPEND(groups->waiting, &request->streamed->write);
 }
 
 /* The client gets no answer for a while, so it is told of the progress. */
-void streams_staged(struct streams *streams, struct request *request)
+void write_groups_staged(struct write_groups *groups, struct request *request)
 {
 	const struct command *command = request->command;
 	struct grouped_write *write = &request->streamed->write;
@@ -168,49 +168,49 @@ void streams_staged(struct streams *streams, struct request *request)
 		write->bundle = id / BUNDLE_SLOTS + 1;
 		write->ends_bundle = (id + 1) % BUNDLE_SLOTS == 0;
 	}
-	if (streams->waiting->staged_ns != 0 &&
-	    write->staged_ns - streams->waiting->staged_ns >
+	if (groups->waiting->staged_ns != 0 &&
+	    write->staged_ns - groups->waiting->staged_ns >
 		    GROUPING_WAIT_NS / 2)
 		request_tell_slowed(request);
-	streams_look(streams);
+	write_groups_look(groups);
 }
 
-void streams_leave(struct streams *streams, struct request *request)
+void write_groups_leave(struct write_groups *groups, struct request *request)
 {
-	(void)take_out(&streams->waiting, &request->streamed->write);
-	streams_look(streams);
+	(void)take_out(&groups->waiting, &request->streamed->write);
+	write_groups_look(groups);
 }
 
-struct streams *streams_new(const struct group_sync_deps *deps,
-			    streams_done *done)
+struct write_groups *write_groups_new(const struct group_sync_deps *deps,
+				      write_groups_done *done)
 {
-	struct streams *streams = calloc(1, sizeof(*streams));
+	struct write_groups *groups = calloc(1, sizeof(*groups));
 
-	if (!streams)
+	if (!groups)
 		return NULL;
-	streams->deps = *deps;
-	streams->done = done;
-	ev_timer_init(&streams->turn, on_turn, TURN_SEC, TURN_SEC);
-	streams->turn.data = streams;
-	return streams;
+	groups->deps = *deps;
+	groups->done = done;
+	ev_timer_init(&groups->turn, on_turn, TURN_SEC, TURN_SEC);
+	groups->turn.data = groups;
+	return groups;
 }
 
-void streams_stop(struct streams *streams)
+void write_groups_stop(struct write_groups *groups)
 {
 	struct grouped_write *write, *next;
 
-	streams->has_stopped = true;
-	ev_timer_stop(streams->deps.rt->loop, &streams->turn);
-	if (streams->sync)
-		group_sync_end(streams->sync);
-	DL_FOREACH_SAFE (streams->waiting, write, next)
+	groups->has_stopped = true;
+	ev_timer_stop(groups->deps.rt->loop, &groups->turn);
+	if (groups->sync)
+		group_sync_end(groups->sync);
+	DL_FOREACH_SAFE (groups->waiting, write, next)
 		if (write->staged_ns != 0)
-			streams->done(take_out(&streams->waiting, write),
-				      RFS_ERR_CLOSED);
+			groups->done(take_out(&groups->waiting, write),
+				     RFS_ERR_CLOSED);
 }
 
-void streams_free(struct streams *streams)
+void write_groups_free(struct write_groups *groups)
 {
-	CHECK(!streams || !streams->waiting);
-	free(streams);
+	CHECK(!groups || !groups->waiting);
+	free(groups);
 }
