@@ -7,12 +7,12 @@
 #	wire		100	0		streams, random writes, three readers
 #	five		100	0		streams, with five nodes and without peers
 #	fast		1000	4		programs that walk a tree, with -o fast
-#	default		1000	4		the same without options
 #	cpu		any	0		a large file
 #
-# Names are lan.ROW.PLACE.WORK.SYSTEM; above 1, a ratio means that raftfs is faster.
+# Names are lan.ROW.PLACE.WORK.SYSTEM; above 1, a ratio means that raftfs is faster. The
+# peer "default" is raftfs without options, in the row fast.
 #
-#	ROWS="wire fast" ROUNDS=3 PEERS="moosefs cephfs"
+#	ROWS="wire fast" ROUNDS=3 PEERS="default moosefs cephfs"
 #	MBIT=40 SYNC_MS=10	in place of the row's; choose links that the processors can fill
 #	PLACES="node client"	where the programs walk their trees
 #	FROM=DIRECTORY		the programs of another build
@@ -22,13 +22,12 @@ cd "$(dirname "$0")/../.."
 B=$(realpath "${B:-build}")
 D=$B/bench-lan
 FROM=${FROM:-$B}
-ROWS=${ROWS:-wire five fast default cpu}
-PEERS=${PEERS-moosefs cephfs}
+ROWS=${ROWS:-wire five fast cpu}
+PEERS=${PEERS-default moosefs cephfs}
 declare -A table=( # nodes, Mbit/s, ms for a sync, mount options
 	[wire]="3 100 0 defaults"
 	[five]="5 100 0 defaults"
 	[fast]="3 1000 4 fast"
-	[default]="3 1000 4 defaults"
 	[cpu]="3 0 0 defaults"
 )
 # Host 1 leads. The hosts from 6 on are only clients.
@@ -49,7 +48,7 @@ if [ -z "${LAN_ALONE:-}" ]; then
 		[ -n "${table[$row]:-}" ] || refuse "there is no row \"$row\"; the rows are: ${!table[*]}"
 	done
 	for peer in $PEERS; do
-		[[ $peer = moosefs || $peer = cephfs ]] || refuse "the peers are moosefs and cephfs"
+		[[ $peer =~ ^(default|moosefs|cephfs)$ ]] || refuse "the peers are default, moosefs and cephfs"
 	done
 	# shellcheck disable=SC2046 # a list of names
 	RUNLEVEL=1 sh tests/runner/deps.sh fuse3 git iproute2 python3 rsync $(packages_of "$PEERS")
@@ -124,10 +123,13 @@ start_raftfs() { # nodes
 }
 
 mount_raftfs() { on "$1" "$FROM/raftfs-mount" -o "$options" "$D/raftfs/$1.conf" "$2"; }
+mount_default() { options=defaults mount_raftfs "$@"; }
 
 stop_raftfs() {
-	local host pid
-	for host in "${MOUNTING[@]}"; do on "$host" "$FROM/raftfs-mount" -u "$D/mnt/raftfs.$host"; done
+	local place pid
+	findmnt -lno TARGET -t fuse.raftfs | while read -r place; do
+		on "${place##*.}" "$FROM/raftfs-mount" -u "$place"
+	done
 	kill "${supervisors[@]}"
 	for pid in "${supervisors[@]}"; do try_until 60 test ! -e "/proc/$pid"; done
 	rm -rf "$D/raftfs"
@@ -147,12 +149,14 @@ run_row() { # row
 	local nodes mbit sync_ms options peers=$PEERS
 	read -r nodes mbit sync_ms options <<<"${table[$1]}"
 	[ "$mbit" = 0 ] || mbit=${MBIT:-$mbit}
+	[ "$options" != defaults ] || peers=${peers/default/}
 	[ "$nodes" = 3 ] || peers=
 	echo "row $1: $nodes nodes, $mbit Mbit/s, ${SYNC_MS:-$sync_ms} ms more for a sync, -o $options"
 	echo "${SYNC_MS:-$sync_ms}" >"$D/disk/ms"
 	limit_links "$mbit"
 	start_raftfs "$nodes"
 	mount_everywhere raftfs
+	[[ $peers != *default* ]] || mount_everywhere default
 	# shellcheck disable=SC2086 # lists
 	python3 tests/bench/lan_works.py "$1" "$D" --mbit "$mbit" --rounds "${ROUNDS:-3}" \
 		--raftfs "$FROM/raftfs" --places ${PLACES:-node client} --systems raftfs $peers >"$D/values"
@@ -161,10 +165,12 @@ run_row() { # row
 	stop_raftfs
 }
 
+# The copies here would keep other mounts from ending.
+umount -acil -t fuse.raftfs
 mkdir -p "$D/disk"
 trap 'tail -n 5 "$D/setup.log" >&2' ERR
 make_hosts
-for peer in $PEERS; do
+for peer in ${PEERS/default/}; do
 	"start_$peer"
 	mount_everywhere "$peer"
 done

@@ -200,7 +200,7 @@ def trees(system: System) -> Figures:
             yield from change(f"{place}.{work}", script, here)
 
 
-ROWS = {"wire": wire, "five": streams, "fast": trees, "default": trees, "cpu": large_file}
+ROWS = {"wire": wire, "five": streams, "fast": trees, "cpu": large_file}
 
 
 def main() -> None:
