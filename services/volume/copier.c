@@ -2,8 +2,7 @@
  *
  *	queued -> running -> removed
  *	             |
- *	           failed -> a volume: removed when a caller has fetched the
- * error
+ *	           failed -> a volume: removed when its error is fetched
  *	                  -> a snapshot: running again, after a pause
  *
  * Each waiting copy has a snapshot of the cluster, whose limit bounds the
