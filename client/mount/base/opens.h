@@ -8,8 +8,8 @@
 
 #include "client/mount/base/mountstate.h"
 
-/* For the request that this thread serves. Of `open`, object, ino, flags,
- * opener and is_dir count. 0: there is no room. */
+/* Of `open`, object, ino, flags, opener, opened_by and is_dir count. 0: there
+ * is no room. */
 uint64_t opens_add(const struct mountstate_open *open);
 void opens_remove(uint64_t handle);
 

@@ -5,7 +5,7 @@
  * (storaged/core/auth/export.h). Under a delegation the mount makes that check
  * itself, by the same code, so that programs get the same answers (H2).
  *
- * The caller is the one that this thread serves (client/lib/asker.h). All
+ * The caller is the asker of the handle `fs` (client/lib/asker.h). All
  * functions need the lock of deleg_state.h.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_USER_H

@@ -38,7 +38,7 @@ void write_cache_init(struct write_cache *cache, struct raftfs *fs,
 		.fs = fs,
 		.ino = ino,
 		.saved = saved,
-		.queue = {.fs = fs, .ended = end_command, .ctx = cache},
+		.queue = {.ended = end_command, .ctx = cache},
 	};
 	pthread_mutex_init(&cache->queue.lock, NULL);
 	pthread_cond_init(&cache->queue.changed, NULL);
@@ -336,9 +336,9 @@ static void merge_append(struct write_cache *cache,
 	pthread_cond_broadcast(&cache->queue.changed);
 }
 
-static void merge(struct write_cache *cache, struct mountstate_change *change)
+static void merge(struct write_cache *cache, struct saved_write head,
+		  struct mountstate_change *change)
 {
-	const struct saved_write head = write_batch_head(change);
 
 	seal_for(cache, &head, change->bytes);
 	if (cache->unsealed == NULL)
@@ -399,7 +399,7 @@ static enum rfs_err save(struct write_cache *cache, struct saved_write head,
 	if (change == NULL)
 		return RFS_ERR_NOMEM;
 	cache->saved->is_dirty = true;
-	merge(cache, change);
+	merge(cache, head, change);
 	return RFS_ERR_OK;
 }
 
@@ -851,7 +851,7 @@ static bool take_saved(struct write_cache *cache,
  */
 bool write_cache_resume(struct write_cache *cache)
 {
-	struct mountstate_change *changes, *sent;
+	struct mountstate_change *changes, *change, *sent;
 
 	lock(cache);
 	const bool is_whole = take_saved(cache, &changes);
@@ -862,8 +862,8 @@ bool write_cache_resume(struct write_cache *cache)
 		resume_sent(cache, sent);
 	if (changes != NULL)
 		write_batch_reset(changes);
-	while (changes != NULL)
-		merge(cache, DL_SHIFT(changes));
+	while ((change = DL_SHIFT(changes)) != NULL)
+		merge(cache, write_batch_head(change), change);
 	cache->saved->is_dirty = is_dirty(cache);
 	cache->queue.sends_stamps = is_dirty(cache);
 	unlock(cache);

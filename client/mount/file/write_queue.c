@@ -306,15 +306,15 @@ static bool has_reached(const struct write_queue *queue,
 }
 
 /* This clock stands still while data waits for a slow object store. */
-static int64_t waiting_clock_ns(const struct write_queue *queue)
+static int64_t waiting_clock_ns(const struct raftfs *fs)
 {
-	return clock_raw_ns() - session_slowed_ns(queue->fs);
+	return clock_raw_ns() - session_slowed_ns(fs);
 }
 
 static bool gives_up(struct write_queue *queue, struct raftfs *fs,
 		     int64_t since_ns, int64_t limit_ns)
 {
-	const int64_t waited_ns = waiting_clock_ns(queue) - since_ns;
+	const int64_t waited_ns = waiting_clock_ns(fs) - since_ns;
 
 	if (waited_ns >= limit_ns)
 		return true;
@@ -339,7 +339,7 @@ enum rfs_err write_queue_await(struct write_queue *queue, struct raftfs *fs,
 	while (!has_reached(queue, goal, last)) {
 		if (ended_count != queue->ended_count) {
 			ended_count = queue->ended_count;
-			since_ns = waiting_clock_ns(queue);
+			since_ns = waiting_clock_ns(fs);
 		} else if (gives_up(queue, fs, since_ns, limit_ns)) {
 			session_set_reason(
 				"written data still waits for the cluster");

@@ -35,7 +35,6 @@ typedef void write_queue_ended(void *ctx, struct write_batch *batch,
 			       enum rfs_err err);
 
 struct write_queue {
-	struct raftfs *fs;
 	write_queue_ended *ended;
 	void *ctx;
 	_Atomic bool sends_stamps; /* programs may have seen them */

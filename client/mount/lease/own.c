@@ -170,9 +170,6 @@ enum rfs_err own_begin(struct own *own, struct raftfs *fs,
 	uint64_t named[2] = {0, 0};
 	enum rfs_err err = RFS_ERR_OK;
 
-	own->leases = NULL;
-	if (!leases->is_enabled)
-		return RFS_ERR_OK;
 	*own = (struct own){
 		.leases = leases,
 		.thread = request->thread,
@@ -210,9 +207,6 @@ void own_end(struct own *own, enum rfs_err err, const struct raftfs_attr *attr,
 	     struct fuse_entry_param *entry)
 {
 	struct leases *leases = own->leases;
-
-	if (leases == NULL)
-		return;
 	const bool has_made = own->makes && err == RFS_ERR_OK;
 	struct lend_made made = {.place = own->places[0], .tick = own->tick};
 
@@ -244,7 +238,7 @@ void own_replied(struct own *own)
 {
 	struct leases *leases = own->leases;
 
-	if (leases == NULL || place_count(own) == 0)
+	if (place_count(own) == 0)
 		return;
 	leases_lock(leases);
 	for (size_t i = 0; i < place_count(own); i++)

@@ -18,7 +18,7 @@ void own_after_command(struct leases *leases, const struct call *call);
  * changes under a delegation, buffered writes, and the inodes that names mean.
  * All fields are private. */
 struct own {
-	struct leases *leases;	     /* NULL: the mount has no lease */
+	struct leases *leases;
 	uint64_t ino;		     /* 0: none */
 	struct lent_place places[2]; /* dir 0: none. Two are a rename */
 	bool unnames;		     /* the names may exist */
@@ -33,9 +33,8 @@ struct own {
 	struct lend lend;
 };
 
-/* Call these three in this order, also after an error. They do nothing on a
- * mount without a lease. The command's names are C strings, and are borrowed
- * until the last call. */
+/* A mount with a lease calls these three in this order, also after an error.
+ * The command's names are C strings, and are borrowed until the last call. */
 
 /* Stops the lending of what the command changes. An error: the names could not
  * be looked up, and the request must fail. */

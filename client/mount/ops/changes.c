@@ -125,8 +125,6 @@ static struct deleg_origin origin_of(const struct change *change)
 {
 	struct locks *locks = &change->mount->locks;
 
-	if (!change->mount->deleg.is_enabled)
-		return (struct deleg_origin){.fence = 0};
 	return (struct deleg_origin){
 		.writer = change->kind->route == CHANGE_WRITE ? change->process
 							      : 0,
@@ -153,7 +151,7 @@ static struct mountstate_open *description_of(const struct change *change)
 static enum rfs_err unless_stopped(const struct change *change,
 				   enum rfs_err err)
 {
-	if (description_of(change) == NULL)
+	if (change->open == NULL)
 		return err;
 	enum rfs_err stop = mount_check(change->req, change->fi, LOSS_USE);
 
@@ -181,6 +179,8 @@ static enum rfs_err delegation_or_node(struct change *change)
 	const struct change_kind *kind = change->kind;
 	enum rfs_err err;
 
+	if (!deleg->is_enabled)
+		return after_delegation(change);
 	switch (kind->route) {
 	case CHANGE_WRITE:
 		return deleg_write(deleg, change->fs, command,
@@ -210,7 +210,7 @@ static enum rfs_err delegation_or_node(struct change *change)
 /* The write-back of a mapping has no caller. */
 static pid_t process_of(const struct change *change)
 {
-	const struct mountstate_open *open = description_of(change);
+	const struct mountstate_open *open = change->open;
 
 	if (open == NULL)
 		return 0;
@@ -272,19 +272,22 @@ static enum rfs_err recover(struct change *change, bool *was_done)
  * time limit here. Their fence is enough. */
 static enum rfs_err find_fence(struct change *change)
 {
-	const struct mountstate_open *open = description_of(change);
+	const struct mountstate_open *open = change->open;
 	struct mount *mount = change->mount;
 
 	if (open == NULL)
 		return RFS_ERR_OK;
 	const bool may_wait = !change->fi->writepage;
 
-	if (may_wait && locks_are_lost(&mount->locks, change->fs, open->ino))
+	if (mount->locks.count > 0 && may_wait &&
+	    locks_are_lost(&mount->locks, change->fs, open->ino))
 		return RFS_ERR_IO;
 	const enum rfs_err err =
 		stops_fence(&mount->files.stops, change->fs, open,
 			    change->process, may_wait, &change->fence);
 
+	if (mount->locks.count == 0)
+		return err;
 	/* The session can end at any step. The file's error has precedence. */
 	if (locks_have_ended(&mount->locks, open->ino)) {
 		session_set_reason(FENCES_REASON);
@@ -302,6 +305,7 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 	const enum rfs_err unknown = recover(change, &was_done);
 
 	change->loss_count = change->mount->files.stops.losses.count;
+	change->open = description_of(change);
 	change->process = process_of(change);
 	err = unless_stopped(change, unknown != RFS_ERR_OK ? unknown : err);
 	if (err == RFS_ERR_OK && !was_done)
@@ -331,6 +335,8 @@ enum rfs_err changes_run_within(const struct change *outer,
 	change->mount = outer->mount;
 	change->fs = outer->fs;
 	change->who = outer->who;
+	if (!change->mount->leases.is_enabled)
+		return run_steps(change, RFS_ERR_OK);
 	enum rfs_err err = own_begin(&own, change->fs, &change->mount->leases,
 				     &change->command, requests_current());
 
@@ -387,6 +393,8 @@ void changes_serve(fuse_req_t req, struct change *change)
 	struct mount *mount = mount_of(req);
 	const struct request_info *request = requests_current();
 	struct raftfs fs = mount_fs(req);
+	const bool has_lease = mount->leases.is_enabled;
+	enum rfs_err err = RFS_ERR_OK;
 	struct fuse_entry_param entry;
 	struct own own;
 
@@ -395,10 +403,9 @@ void changes_serve(fuse_req_t req, struct change *change)
 	change->fs = &fs;
 	change->who = mount_who(req);
 	change->saved = request->saved;
-
-	enum rfs_err err = own_begin(&own, change->fs, &mount->leases,
-				     &change->command, request);
-
+	if (has_lease)
+		err = own_begin(&own, &fs, &mount->leases, &change->command,
+				request);
 	err = run_steps(change, err);
 	const bool is_opened =
 		err == RFS_ERR_OK && (kind->reply == CHANGE_REPLY_CREATE ||
@@ -414,14 +421,16 @@ void changes_serve(fuse_req_t req, struct change *change)
 
 	/* K12: the change ends before its reply, because the program's next
 	 * request can overtake this thread. Its names end after the reply. */
-	own_end(&own, err, &change->attr, &entry);
+	if (has_lease)
+		own_end(&own, err, &change->attr, &entry);
 	if (change->has_found)
 		entry.attr_timeout = entry.entry_timeout = 0;
 	const bool arrived = err == RFS_ERR_OK && reply_success(change, &entry);
 
 	if (err != RFS_ERR_OK)
 		mount_reply(req, kind->name, change->command.ino, err);
-	own_replied(&own);
+	if (has_lease)
+		own_replied(&own);
 
 	if (!arrived && err == RFS_ERR_OK && has_entry(kind))
 		inodes_forget(&mount->inodes, change->attr.ino, 1);

@@ -60,6 +60,7 @@ struct change {
 	struct mount *mount;
 	struct raftfs *fs; /* asks for the caller */
 	struct raftfs_who who;
+	struct mountstate_open *open; /* the description that it goes through */
 	pid_t process; /* of a change through a description; 0: not known */
 	uint64_t loss_count; /* of the mount, before the step prepare */
 	uint64_t fence; /* the session of the locks that it relies on; or 0 */
