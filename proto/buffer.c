@@ -55,6 +55,13 @@ void *buffer_spent_block(const struct buffer *b, size_t bytes)
 		       : NULL;
 }
 
+void *buffer_final_block(const struct buffer *b, size_t more_bytes)
+{
+	if (b->capacity - b->end < more_bytes)
+		return NULL;
+	return buffer_spent_block(b, buffer_bytes(b));
+}
+
 void buffer_consume(struct buffer *b, size_t bytes)
 {
 	CHECK(buffer_bytes(b) >= bytes);

@@ -24,6 +24,8 @@ void buffer_fini(struct buffer *b);
 /* The buffer's block (proto/block.h), if consuming so many bytes will give it
  * back: a caller that holds it then keeps these bytes. Else NULL. */
 void *buffer_spent_block(const struct buffer *b, size_t bytes);
+/* The same once so many more bytes have come; NULL also if they need a move. */
+void *buffer_final_block(const struct buffer *b, size_t more_bytes);
 
 static inline size_t buffer_bytes(const struct buffer *b)
 {

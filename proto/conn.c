@@ -479,6 +479,21 @@ static void begin_frame(struct conn *conn, const struct frame_head *head)
 	tell_held(conn);
 }
 
+static void tell_grown(const struct conn *conn, const struct frame_head *head)
+{
+	const size_t rest = rest_of_large_frame(conn);
+	const struct frame frame = {
+		.type = head->type,
+		.body = buffer_front(&conn->in) + FRAME_HEAD_BYTES,
+		.body_bytes = head->body_bytes,
+		.block = buffer_final_block(&conn->in, rest),
+	};
+
+	if (rest > 0 && frame.block && !conn->closing && conn->events->grown)
+		conn->events->grown(conn->ctx, &frame,
+				    head->body_bytes - (uint32_t)rest);
+}
+
 static void skip_refused(struct conn *conn)
 {
 	size_t bytes = buffer_bytes(&conn->in);
@@ -508,6 +523,7 @@ static void deliver(struct conn *conn)
 		if (err == RFS_ERR_OK &&
 		    bytes < FRAME_HEAD_BYTES + head.body_bytes) {
 			begin_frame(conn, &head);
+			tell_grown(conn, &head);
 			if (conn->skip_bytes == 0)
 				return;
 			continue;

@@ -53,6 +53,11 @@ struct conn_events {
 	 * conn_refuse_fds() only. */
 	bool (*begun)(struct conn *conn, void *ctx, const struct frame *frame,
 		      uint32_t arrived_bytes);
+	/* More of a large frame is here, but not all. The body stays at this
+	 * place in frame->block, which may be held. It must call no conn_...()
+	 * of this connection. May be NULL. */
+	void (*grown)(void *ctx, const struct frame *frame,
+		      uint32_t arrived_bytes);
 	/* The connection keeps so many bytes more in memory, or less: frames
 	 * that have begun, counted whole, and what waits to be sent. Called
 	 * from any conn_...() too; it must call none itself. The changes add up

@@ -695,6 +695,7 @@ static bool make_server(struct storaged *s)
 	};
 	s->serve = serve_new(&(struct serve_deps){
 		.rt = &s->rt,
+		.uploads = s->uploads,
 		.roll = &s->roll,
 		.state = s->state,
 		.read_barrier = s->read_barrier,

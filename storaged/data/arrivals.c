@@ -29,7 +29,7 @@ struct arrival {
 	uint8_t *data;
 	uint32_t arrived_bytes;
 	struct pass *onward; /* NULL: no later node will answer */
-	uint8_t head[];
+	uint8_t head[CHUNKFILE_HEAD_BYTES];
 };
 
 struct arrivals {
@@ -115,6 +115,8 @@ static enum rfs_err may_store(struct arrival *arrival)
 	struct query_chunk known;
 	struct kv kv;
 
+	if (arrival->chunk.id & MACHINE_CHUNK_INLINE)
+		return RFS_ERR_INVALID;
 	if (room == ROOM_NO)
 		return RFS_ERR_NOSPC;
 	/* One connection may bring the chunks of all members. */
@@ -229,28 +231,19 @@ static struct arrival *begin(struct arrivals *arrivals, struct inbound *in,
 {
 	const size_t bytes = first->mark ? first->chunk_bytes : first->data.len;
 
-	if (first->chunk & MACHINE_CHUNK_INLINE || bytes < first->data.len ||
-	    bytes > COMMAND_CHUNK_MAX_BYTES ||
+	if (bytes < first->data.len || bytes > COMMAND_CHUNK_MAX_BYTES ||
 	    first->n_onward >= CHAIN_NODES_MAX) {
 		reply(in, first->id, 0,
 		      &(struct put_news){.err = RFS_ERR_INVALID});
 		return NULL;
 	}
-	struct arrival *arrival = calloc(1, sizeof(*arrival) + first->head.len);
+	struct arrival *arrival = calloc(1, sizeof(*arrival));
 
 	CHECK(arrival != NULL);
 	arrival->arrivals = arrivals;
 	arrival->in = in;
 	arrival->id = first->id;
-	arrival->chunk = (struct put_chunk){
-		.id = first->chunk,
-		.bytes = (uint32_t)bytes,
-		.uploader = first->mark ? first->uploader : in->link->node.id,
-		.staged = first->staged,
-		.head = {arrival->head, first->head.len},
-	};
-	if (first->head.len > 0)
-		memcpy(arrival->head, first->head.data, first->head.len);
+	arrival->chunk.bytes = (uint32_t)bytes;
 	inbound_hold(in, 0);
 	take_block(arrival, first);
 	DL_APPEND(arrivals->partial, arrival);
@@ -268,6 +261,21 @@ static void drop_partial(struct arrival *arrival)
 	answer(arrival, RFS_ERR_CLOSED);
 }
 
+static void identify(struct arrival *arrival,
+		     const DistributedFs__ChunkPut *last)
+{
+	struct put_chunk *chunk = &arrival->chunk;
+
+	chunk->id = last->chunk;
+	chunk->staged = last->staged;
+	chunk->uploader =
+		last->mark ? last->uploader : arrival->in->link->node.id;
+	if (last->head.len == 0 || last->head.len > sizeof(arrival->head))
+		return;
+	memcpy(arrival->head, last->head.data, last->head.len);
+	chunk->head = (struct bytes){arrival->head, last->head.len};
+}
+
 /* True: it was the last one. */
 static bool add_slice(struct arrival *arrival,
 		      const DistributedFs__ChunkPut *slice)
@@ -283,10 +291,14 @@ static bool add_slice(struct arrival *arrival,
 	if (at != slice->data.data)
 		memcpy(at, slice->data.data, bytes);
 	arrival->arrived_bytes += (uint32_t)bytes;
+	const bool is_last = arrival->arrived_bytes == arrival->chunk.bytes;
+
+	if (is_last)
+		identify(arrival, slice);
 	if (arrival->onward)
 		put_lane_send(arrival->onward,
 			      &(struct loan){arrival->block, {at, bytes}});
-	return arrival->arrived_bytes == arrival->chunk.bytes;
+	return is_last;
 }
 
 void arrivals_take(struct arrivals *arrivals, struct inbound *in,

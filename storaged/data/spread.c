@@ -1,4 +1,5 @@
-/* A parcel waits in a queue, and gets its route when the window has room. */
+/* A parcel waits in a queue, and gets its route when the window has room. A
+ * preview is a parcel that has begun to leave before its order. */
 #include "storaged/data/spread.h"
 
 #include <stdlib.h>
@@ -9,10 +10,13 @@
 #include "common/list.h"
 #include "common/os/log.h"
 #include "common/units.h"
+#include "proto/block.h"
 #include "storaged/store/hash.h"
 
 #define TURN_SEC	  0.1
 #define WAITING_MAX_BYTES (64 * MIB) /* for one peer */
+#define PREVIEWS_MAX	  8u
+#define PREVIEW_IDLE_NS	  (2 * NS_PER_SEC)
 
 static const struct flow_window_limits window_limits = {
 	.min_bytes = 2 * MIB,
@@ -39,13 +43,16 @@ struct receiver {
 struct parcel {
 	struct parcel *prev, *next;
 	struct spread *spread;
-	struct queue *queue;
+	struct queue *queue; /* NULL: a preview */
 	struct spread_order order;
 	struct chain_route route;
+	struct pass *pass; /* NULL: not open */
+	size_t sent_bytes;
+	int64_t opened_raw_ns;
 	/* Once it is sent: a bit for each place in the route. */
 	uint32_t under_way, unanswered;
-	bool is_lost; /* for some node */
-	int64_t sent_raw_ns;
+	bool is_lost;	     /* for some node */
+	int64_t sent_raw_ns; /* of the latest slice */
 };
 
 struct spread {
@@ -54,7 +61,9 @@ struct spread {
 	struct chain chain;
 	struct queue chained;
 	struct receiver *receivers;
-	struct ev_timer turn; /* runs while parcels wait */
+	struct parcel *previews;
+	uint32_t preview_count;
+	struct ev_timer turn; /* runs while parcels or previews wait */
 };
 
 static struct receiver *receiver_of(struct spread *spread, uint32_t node)
@@ -143,9 +152,21 @@ static void take_news(struct parcel *parcel, uint32_t place,
 		answer(parcel, place, news->err, news->sha256);
 	} else {
 		chain_measure(&parcel->spread->chain, news->carried_bytes,
-			      now_ns - parcel->sent_raw_ns, now_ns);
+			      now_ns - parcel->opened_raw_ns, now_ns);
 		leave_window(parcel, place, false);
 	}
+}
+
+/* Any news of an incomplete chunk is bad. */
+static void spoil_preview(struct parcel *parcel, const struct put_news *news)
+{
+	parcel->is_lost = true;
+	if (news->is_last)
+		parcel->pass = NULL;
+	if (news->kind == PUT_SLOW)
+		chain_set_aside(
+			&receiver_of(parcel->spread, news->node)->standing,
+			clock_raw_ns());
 }
 
 /* A slow first node keeps its copy, but not its room in the chain's window. */
@@ -153,6 +174,10 @@ static void on_news(void *ctx, const struct put_news *news)
 {
 	struct parcel *parcel = ctx;
 
+	if (!parcel->queue) {
+		spoil_preview(parcel, news);
+		return;
+	}
 	for (uint32_t i = 0; i < parcel->route.count; i++) {
 		if (parcel->route.nodes[i] != news->node ||
 		    !(parcel->unanswered >> i & 1))
@@ -166,49 +191,62 @@ static void on_news(void *ctx, const struct put_news *news)
 		free(parcel);
 }
 
-/* --- parcels that wait --- */
+/* --- sending --- */
 
-static void send_slices(struct pass *pass, struct loan rest,
-			uint64_t slice_bytes)
+static bool open_pass(struct parcel *parcel)
 {
-	while (rest.data.bytes > 0) {
-		const size_t bytes = MIN(rest.data.bytes, slice_bytes);
+	struct spread *spread = parcel->spread;
+	struct chain_route *route = &parcel->route;
 
-		put_lane_send(pass, &(struct loan){rest.block,
-						   {rest.data.data, bytes}});
-		rest.data.data += bytes;
-		rest.data.bytes -= bytes;
+	parcel->opened_raw_ns = parcel->sent_raw_ns = clock_raw_ns();
+	if (route->count > 1)
+		chain_order(&spread->chain, runtime_self(spread->rt), route,
+			    parcel->opened_raw_ns);
+	struct put_lane *lane = cluster_puts(spread->cluster, route->nodes[0]);
+
+	if (!lane)
+		return false;
+	parcel->order.may_chain &= put_lane_chains(lane);
+	parcel->pass = put_lane_open(lane, &parcel->order.chunk, route, on_news,
+				     parcel);
+	return parcel->pass != NULL;
+}
+
+/* Sends the slices that end within so many bytes of the chunk. */
+static void send_slices(struct parcel *parcel, size_t ready_bytes)
+{
+	const struct bytes all = parcel->order.data.data;
+	const size_t slice_bytes =
+		parcel->order.may_chain
+			? chain_slice_bytes(&parcel->spread->chain)
+			: all.bytes;
+	struct loan slice = {.block = parcel->order.data.block};
+
+	while (parcel->sent_bytes < all.bytes) {
+		slice.data.data = all.data + parcel->sent_bytes;
+		slice.data.bytes =
+			MIN(all.bytes - parcel->sent_bytes, slice_bytes);
+		if (parcel->sent_bytes + slice.data.bytes > ready_bytes)
+			return;
+		put_lane_send(parcel->pass, &slice);
+		parcel->sent_bytes += slice.data.bytes;
+		parcel->sent_raw_ns = clock_raw_ns();
 	}
 }
 
-static bool send_parcel(struct parcel *parcel)
+static void send_rest(struct parcel *parcel)
 {
-	struct spread *spread = parcel->spread;
-	const struct put_chunk *chunk = &parcel->order.chunk;
-	struct chain_route *route = &parcel->route;
+	const uint32_t bytes = parcel->order.chunk.bytes;
 
-	parcel->sent_raw_ns = clock_raw_ns();
-	if (route->count > 1)
-		chain_order(&spread->chain, chunk->uploader, route,
-			    parcel->sent_raw_ns);
-	struct put_lane *lane = cluster_puts(spread->cluster, route->nodes[0]);
-	struct pass *pass =
-		lane ? put_lane_open(lane, chunk, route, on_news, parcel)
-		     : NULL;
-
-	if (!pass)
-		return false;
-	parcel->under_way = parcel->unanswered = (1u << route->count) - 1;
-	for (uint32_t i = 0; i < route->count; i++)
-		receiver_at(parcel, i)->owed_bytes += chunk->bytes;
-	flow_window_begin(&parcel->queue->window, chunk->bytes,
-			  parcel->sent_raw_ns);
-	send_slices(pass, parcel->order.data,
-		    parcel->order.may_chain && put_lane_chains(lane)
-			    ? chain_slice_bytes(&spread->chain)
-			    : chunk->bytes);
-	return true;
+	send_slices(parcel, bytes);
+	parcel->under_way = parcel->unanswered =
+		(1u << parcel->route.count) - 1;
+	for (uint32_t i = 0; i < parcel->route.count; i++)
+		receiver_at(parcel, i)->owed_bytes += bytes;
+	flow_window_begin(&parcel->queue->window, bytes, parcel->sent_raw_ns);
 }
+
+/* --- parcels that wait --- */
 
 static void end_waiting(struct queue *queue, bool sends)
 {
@@ -217,8 +255,10 @@ static void end_waiting(struct queue *queue, bool sends)
 
 	for (uint32_t i = 0; i < parcel->route.count; i++)
 		receiver_at(parcel, i)->waiting_bytes -= order->chunk.bytes;
-	if (sends && send_parcel(parcel))
+	if (sends && open_pass(parcel)) {
+		send_rest(parcel);
 		return;
+	}
 	for (uint32_t i = 0; i < parcel->route.count; i++)
 		order->answered(order->ctx, parcel->route.nodes[i],
 				RFS_ERR_CLOSED, NULL);
@@ -307,6 +347,113 @@ static void send_chained(struct spread *spread)
 	}
 }
 
+/* --- previews --- */
+
+/* A preview holds its block, so no other data has that address. */
+static struct parcel *find_preview(const struct spread *spread,
+				   struct bytes data)
+{
+	struct parcel *parcel;
+
+	DL_FOREACH (spread->previews, parcel)
+		if (parcel->order.data.data.data == data.data &&
+		    parcel->order.chunk.bytes == data.bytes)
+			break;
+	return parcel;
+}
+
+/* NULL: the chain is busy, or there is none. */
+static struct parcel *begin_preview(struct spread *spread,
+				    const struct loan *data)
+{
+	const struct links *links = cluster_links(spread->cluster);
+	struct chain_route route = {.count = 0};
+	const struct link *link;
+
+	for (uint32_t i = 0; i < CHAIN_NODES_MAX && (link = links_at(links, i));
+	     i++)
+		if (fits_chain(spread, link->node.id))
+			route.nodes[route.count++] = link->node.id;
+	if (route.count < 2 || spread->preview_count == PREVIEWS_MAX ||
+	    spread->chained.waiting ||
+	    !flow_window_has_room(&spread->chained.window))
+		return NULL;
+	struct parcel *parcel = malloc(sizeof(*parcel));
+
+	CHECK(parcel != NULL);
+	*parcel = (struct parcel){
+		.spread = spread,
+		.order = {.chunk.bytes = (uint32_t)data->data.bytes,
+			  .data = *data,
+			  .may_chain = true},
+		.route = route,
+	};
+	parcel->is_lost = !open_pass(parcel);
+	block_hold(data->block);
+	DL_APPEND(spread->previews, parcel);
+	spread->preview_count++;
+	wake(spread);
+	return parcel;
+}
+
+static void unlist_preview(struct spread *spread, struct parcel *parcel)
+{
+	DL_DELETE(spread->previews, parcel);
+	spread->preview_count--;
+	block_give(parcel->order.data.block);
+}
+
+static void cancel_preview(struct spread *spread, struct parcel *parcel)
+{
+	if (parcel->pass)
+		put_lane_cancel(parcel->pass);
+	unlist_preview(spread, parcel);
+	free(parcel);
+}
+
+static void cancel_previews_before(struct spread *spread, int64_t sent_raw_ns)
+{
+	struct parcel *parcel, *next;
+
+	DL_FOREACH_SAFE (spread->previews, parcel, next)
+		if (parcel->sent_raw_ns < sent_raw_ns)
+			cancel_preview(spread, parcel);
+}
+
+/* Takes the nodes that the order's preview serves out of *peers. */
+static void complete_preview(struct spread *spread,
+			     const struct spread_order *order,
+			     struct chain_route *peers)
+{
+	struct parcel *parcel = find_preview(spread, order->data.data);
+
+	if (!parcel)
+		return;
+	if (parcel->is_lost || !chain_route_remove(peers, &parcel->route)) {
+		cancel_preview(spread, parcel);
+		return;
+	}
+	unlist_preview(spread, parcel);
+	parcel->order = *order;
+	parcel->queue = &spread->chained;
+	send_rest(parcel);
+}
+
+void spread_preview(struct spread *spread, const struct loan *data,
+		    size_t arrived_bytes)
+{
+	struct parcel *parcel = find_preview(spread, data->data);
+
+	CHECK(arrived_bytes < data->data.bytes);
+	if (!parcel && arrived_bytes >= chain_slice_bytes(&spread->chain) &&
+	    arrived_bytes <= data->data.bytes / 2)
+		parcel = begin_preview(spread, data);
+	if (parcel && !parcel->is_lost)
+		send_slices(parcel, arrived_bytes);
+}
+
+/* --- the module --- */
+
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct spread *spread = timer->data;
@@ -322,7 +469,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 					  spread->chain.pace_bytes_per_sec);
 	}
 	send_chained(spread);
-	bool waits = false;
+	cancel_previews_before(spread, clock_raw_ns() - PREVIEW_IDLE_NS);
+	bool waits = spread->previews != NULL;
 
 	LL_FOREACH (spread->receivers, receiver) {
 		while (receiver->direct.waiting &&
@@ -347,6 +495,7 @@ void spread_put(struct spread *spread, const struct spread_order *order,
 {
 	struct chain_route route = *peers;
 
+	complete_preview(spread, order, &route);
 	for (uint32_t i = 0; i < route.count; i++)
 		receiver_of(spread, route.nodes[i])->waiting_bytes +=
 			order->chunk.bytes;
@@ -383,6 +532,7 @@ void spread_free(struct spread *spread)
 {
 	struct receiver *receiver;
 
+	cancel_previews_before(spread, INT64_MAX);
 	while (spread->chained.waiting)
 		end_waiting(&spread->chained, false);
 	while ((receiver = spread->receivers)) {

@@ -40,6 +40,12 @@ bool spread_accepts(struct spread *spread, uint32_t node);
 void spread_put(struct spread *spread, const struct spread_order *order,
 		const struct chain_route *peers);
 
+/* If the chain has room, sends the bytes that are here of a chunk that is still
+ * arriving. spread_put() of the same memory sends the rest. Without that call,
+ * the peers drop the data. */
+void spread_preview(struct spread *spread, const struct loan *data,
+		    size_t arrived_bytes);
+
 /* When data for that peer has last made progress; 0: never, or it is not
  * connected. */
 int64_t spread_moved_ns(struct spread *spread, uint32_t node);

@@ -521,6 +521,20 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 	return upload;
 }
 
+void upload_preview(struct uploads *uploads, uint64_t offset,
+		    const struct loan *data, size_t arrived_bytes)
+{
+	const uint32_t window = upload_window_bytes(uploads->deps.rt->config);
+	const size_t piece_bytes = offset == UPLOAD_WHOLE
+					   ? COMMAND_CHUNK_MAX_BYTES
+					   : window - offset % window;
+
+	if (data->data.bytes <= piece_bytes &&
+	    chain_is_worthwhile(data->data.bytes, 0) &&
+	    !cache_slows_writers(uploads->deps.cache))
+		spread_preview(uploads->spread, data, arrived_bytes);
+}
+
 void upload_on_slowed(struct upload *upload, upload_slowed *slowed)
 {
 	upload->slowed = slowed;

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "proto/outqueue.h"
 #include "storaged/core/command.h"
 #include "storaged/runtime.h"
 
@@ -54,6 +55,11 @@ typedef void upload_done(void *ctx, enum rfs_err err,
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, void *block,
 			    upload_done *done, void *ctx);
+
+/* The first bytes of this data are here, and upload_start() will probably
+ * follow with the same address. Call it again as more arrives. */
+void upload_preview(struct uploads *uploads, uint64_t offset,
+		    const struct loan *data, size_t arrived_bytes);
 
 /* `slowed` is called, with the ctx of `done`, many times a second while disks
  * wait for an object that is on its way to the store, or while the data crosses

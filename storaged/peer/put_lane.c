@@ -21,7 +21,7 @@ struct pass {
 	struct pending_link link;
 	struct pass *prev, *next;
 	struct put_lane *lane;
-	struct put_chunk chunk;
+	const struct put_chunk *chunk;
 	struct chain_route route;
 	uint32_t unanswered; /* a bit for each place in the route */
 	uint32_t sent_bytes;
@@ -94,12 +94,12 @@ static void give_up_from(struct put_lane *lane, uint32_t place)
 	}
 }
 
-static void judge_peer(struct put_lane *lane, int64_t now_ns)
+static void judge_peer(struct put_lane *lane)
 {
 	struct pass *pass;
 
 	send_empty(lane, 0);
-	if (!chain_hop_is_slow(&lane->hop, now_ns))
+	if (!chain_hop_is_slow(&lane->hop))
 		return;
 	DL_FOREACH (lane->passes, pass)
 		tell(pass, 0, (struct put_news){.kind = PUT_SLOW});
@@ -120,7 +120,7 @@ static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
 	else if (!lane->passes)
 		ev_timer_stop(loop, timer);
 	else if (lane->chains)
-		judge_peer(lane, now_ns);
+		judge_peer(lane);
 }
 
 void put_lane_take(struct put_lane *lane,
@@ -160,7 +160,7 @@ struct pass *put_lane_open(struct put_lane *lane, const struct put_chunk *chunk,
 
 	CHECK(pass != NULL);
 	*pass = (struct pass){.lane = lane,
-			      .chunk = *chunk,
+			      .chunk = chunk,
 			      .route = *route,
 			      .unanswered = (1u << route->count) - 1,
 			      .received_before = lane->hop.received,
@@ -178,7 +178,7 @@ struct pass *put_lane_open(struct put_lane *lane, const struct put_chunk *chunk,
 void put_lane_send(struct pass *pass, const struct loan *slice)
 {
 	DistributedFs__ChunkPut message = DISTRIBUTED_FS__CHUNK_PUT__INIT;
-	const struct put_chunk *chunk = &pass->chunk;
+	const struct put_chunk *chunk = pass->chunk;
 
 	CHECK(slice->data.bytes <= chunk->bytes - pass->sent_bytes);
 	CHECK(pass->lane->chains || slice->data.bytes == chunk->bytes);
@@ -187,16 +187,18 @@ void put_lane_send(struct pass *pass, const struct loan *slice)
 	message.data.data = (uint8_t *)slice->data.data;
 	message.data.len = slice->data.bytes;
 	if (message.offset == 0) {
-		message.chunk = chunk->id;
 		message.chunk_bytes = chunk->bytes;
-		message.uploader = chunk->uploader;
-		message.staged = chunk->staged;
-		message.head.data = (uint8_t *)chunk->head.data;
-		message.head.len = chunk->head.bytes;
 		message.onward = pass->route.nodes + 1;
 		message.n_onward = pass->route.count - 1;
 	}
 	pass->sent_bytes += (uint32_t)slice->data.bytes;
+	if (pass->sent_bytes == chunk->bytes) {
+		message.chunk = chunk->id;
+		message.uploader = chunk->uploader;
+		message.staged = chunk->staged;
+		message.head.data = (uint8_t *)chunk->head.data;
+		message.head.len = chunk->head.bytes;
+	}
 	send_marked(pass->lane, &message, slice);
 }
 

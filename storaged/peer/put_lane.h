@@ -64,8 +64,8 @@ void put_lane_set_pace(struct put_lane *lane, uint64_t bytes_per_sec);
 /* When TCP has last delivered bulk data. */
 int64_t put_lane_moved_ns(const struct put_lane *lane);
 
-/* The route begins with the lane's peer. chunk->head is borrowed until the
- * first slice. NULL: the lane's queue is full. */
+/* The route begins with the lane's peer. *chunk is borrowed until the last
+ * slice, and only its length is read before. NULL: the lane's queue is full. */
 struct pass *put_lane_open(struct put_lane *lane, const struct put_chunk *chunk,
 			   const struct chain_route *route,
 			   put_news_taker *take, void *ctx);

@@ -23,6 +23,7 @@
 #include "storaged/request/request.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/crowding.h"
+#include "storaged/server/preview.h"
 #include "storaged/server/router.h"
 #include "storaged/server/sickness.h"
 #include "storaged/store/state.h"
@@ -227,6 +228,18 @@ static bool on_begun(struct conn *conn, void *ctx, const struct frame *frame,
 	return true;
 }
 
+/* The request of a local client arrives at once. */
+static void on_grown(void *ctx, const struct frame *frame,
+		     uint32_t arrived_bytes)
+{
+	const struct client *client = ctx;
+
+	if (client->remote ? client->remote->config.allow.writes
+			   : client->is_guest)
+		preview_request(client->serve->deps.uploads, frame,
+				arrived_bytes);
+}
+
 static void on_held(struct conn *conn, void *ctx, int64_t change_bytes)
 {
 	struct client *client = ctx;
@@ -257,6 +270,7 @@ static void on_closed(struct conn *conn, void *ctx, enum rfs_err why)
 static const struct conn_events client_events = {
 	.frame = on_frame,
 	.begun = on_begun,
+	.grown = on_grown,
 	.held = on_held,
 	.closed = on_closed,
 };

@@ -26,6 +26,7 @@ struct serve_deps {
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;
 	struct meters *meters;
+	struct uploads *uploads;
 	struct remote_holds *remote_holds;
 	const struct router_deps *router;
 	const struct membership_image *members;

@@ -16,11 +16,30 @@
 #define SLICE_MIN_BYTES (32 * KIB)
 #define ASIDE_MIN_NS	NS_PER_SEC
 #define ASIDE_MAX_NS	(32 * NS_PER_SEC)
-/* Longer than TCP's shortest retransmission timeout. */
-#define PERIOD_MS 280
+/* These looks outlast TCP's shortest retransmission timeout. */
+#define MISSES_MAX 4u
 /* A sound hop has half of the pace while it shares its link with another. */
 #define SLOW_PERCENT	    40
 #define FLOOR_BYTES_PER_SEC (384 * KIB)
+
+bool chain_route_remove(struct chain_route *route,
+			const struct chain_route *part)
+{
+	struct chain_route rest = {.count = 0};
+
+	for (uint32_t i = 0; i < route->count; i++) {
+		bool stays = true;
+
+		for (uint32_t j = 0; j < part->count; j++)
+			stays &= part->nodes[j] != route->nodes[i];
+		if (stays)
+			rest.nodes[rest.count++] = route->nodes[i];
+	}
+	if (rest.count + part->count != route->count)
+		return false;
+	*route = rest;
+	return true;
+}
 
 bool chain_is_worthwhile(uint64_t bytes, uint64_t direct_bytes)
 {
@@ -87,18 +106,15 @@ bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns)
 	return now_ns < peer->aside_until_ns;
 }
 
-/* A hop must deliver its backlog within a period, or its share of the pace.
- * After a late look, this node may not have read the receiver's replies yet. */
-bool chain_hop_is_slow(struct chain_hop *hop, int64_t now_ns)
+/* Between two looks, a hop must deliver its backlog or its share of the pace.
+ * The verdict counts looks, not time, because this node may have been paused.
+ */
+bool chain_hop_is_slow(struct chain_hop *hop)
 {
-	const int64_t passed_ms = (now_ns - hop->since_ns) / NS_PER_MS;
-	const bool is_behind = hop->received < hop->goal;
 	const uint64_t rate = MAX(hop->pace_bytes_per_sec / 100 * SLOW_PERCENT,
 				  FLOOR_BYTES_PER_SEC);
 
-	if (is_behind && passed_ms < PERIOD_MS)
-		return false;
-	hop->since_ns = now_ns;
-	hop->goal = MIN(hop->sent, hop->received + rate / 1000 * PERIOD_MS);
-	return is_behind && passed_ms < PERIOD_MS + 2 * CHAIN_LOOK_MS;
+	hop->miss_count = hop->received < hop->goal ? hop->miss_count + 1 : 0;
+	hop->goal = MIN(hop->sent, hop->received + rate / 1000 * CHAIN_LOOK_MS);
+	return hop->miss_count >= MISSES_MAX;
 }

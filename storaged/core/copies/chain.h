@@ -42,10 +42,13 @@ struct chain_peer {
 struct chain_hop {
 	uint64_t sent, received; /* the caller advances both */
 	uint64_t pace_bytes_per_sec;
-	/* The present period. */
-	int64_t since_ns;
-	uint64_t goal; /* for `received` */
+	uint64_t goal;	     /* for `received`, at the next look */
+	uint32_t miss_count; /* in a row */
 };
+
+/* False: a node of `part` is not in the route, which stays as it is. */
+bool chain_route_remove(struct chain_route *route,
+			const struct chain_route *part);
 
 /* Is a chain better for an upload, while others of direct_bytes go directly? */
 bool chain_is_worthwhile(uint64_t bytes, uint64_t direct_bytes);
@@ -67,6 +70,6 @@ bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns);
 
 /* Call it every CHAIN_LOOK_MS while the hop is in use. */
 #define CHAIN_LOOK_MS 100
-bool chain_hop_is_slow(struct chain_hop *hop, int64_t now_ns);
+bool chain_hop_is_slow(struct chain_hop *hop);
 
 #endif

@@ -1,0 +1,14 @@
+/* Finds the data of a large write in a request that is still arriving, so that
+ * it can go on to the peers meanwhile (upload_preview()). No node stores it
+ * before the whole request has passed the usual checks. */
+#ifndef RAFTFS_STORAGED_SERVER_PREVIEW_H
+#define RAFTFS_STORAGED_SERVER_PREVIEW_H
+
+#include "proto/conn.h"
+#include "storaged/data/upload.h"
+
+/* The arguments are those of conn_events.grown. */
+void preview_request(struct uploads *uploads, const struct frame *frame,
+		     uint32_t arrived_bytes);
+
+#endif
