@@ -15,7 +15,8 @@
 #include "common/os/log.h"
 
 /* As a fence, this number lets nothing pass: no session has it. */
-#define NO_SESSION CHECKED_WORD_MAX
+#define NO_SESSION	   CHECKED_WORD_MAX
+#define EARLY_COMMANDS_MAX 2u
 
 static _Atomic uint64_t taken_bytes, ended_bytes;
 
@@ -172,6 +173,7 @@ static void seal_all(struct write_cache *cache)
 {
 	seal_ranges(cache, 0, UINT64_MAX);
 	seal_before(cache, NULL);
+	cache->early_count = 0;
 	cache->late = (struct change_set){.set = 0};
 	cache->record_start = NULL;
 }
@@ -301,6 +303,21 @@ static void seal_for(struct write_cache *cache, const struct saved_write *head,
 		seal_all(cache);
 }
 
+/* The first full commands of scattered writes keep the link busy while the
+ * program goes on. Later ranges wait, because more writes may merge with them.
+ */
+static void seal_early(struct write_cache *cache)
+{
+	const struct rangeset *dirty = &cache->dirty;
+
+	if (dirty->count < COMMAND_RANGES_MAX ||
+	    dirty->bytes < COMMAND_CHUNK_MAX_BYTES ||
+	    cache->early_count == EARLY_COMMANDS_MAX)
+		return;
+	cache->early_count++;
+	seal_ranges(cache, 0, dirty->list[0].offset + 1);
+}
+
 static void merge_range(struct write_cache *cache, uint64_t offset,
 			struct bytes data)
 {
@@ -312,6 +329,7 @@ static void merge_range(struct write_cache *cache, uint64_t offset,
 	if (dirty->list[index].bytes == RANGESET_WINDOW_BYTES)
 		seal_ranges(cache, rangeset_run_start(dirty, index),
 			    offset + 1);
+	seal_early(cache);
 	while (dirty->bytes > WRITE_CACHE_FILE_BYTES ||
 	       dirty->count > WRITE_CACHE_FILE_RANGES)
 		seal_ranges(cache, 0, dirty->list[0].offset + 1);

@@ -4,9 +4,10 @@
  *	write ----> dirty ranges --+-- seal --> write_queue.h
  *	append ---> a list --------+
  *
- * Only one of the two holds data at a time. A full window is sent at once;
- * other data waits for a drain, for the write-back, or for a limit. Each write
- * is also a saved change until its command has ended, so it survives a crash.
+ * Only one of the two holds data at a time. A full window is sent at once, and
+ * so are the first two full commands of scattered writes. Other data waits for a
+ * drain, for the write-back, or for a limit. Each write is also a saved change
+ * until its command has ended, so it survives a crash.
  *
  * The data that one write(2) appends (a record) stays together, so that
  * nothing of another node comes between; record.h finds its end.
@@ -44,6 +45,7 @@ struct write_cache {
 	/* The changes that are in no command yet, oldest first. */
 	struct mountstate_change *unsealed;
 	struct rangeset dirty; /* their data, unless they are appends */
+	uint32_t early_count;  /* commands that left it before any limit */
 	uint64_t appended_bytes;
 	struct change_set late; /* follows the data (lateattr.h) */
 	int64_t since_raw_ns;	/* when the oldest was written */

@@ -617,6 +617,23 @@ static void a_file_keeps_a_limited_number_of_ranges(void **state)
 				 'x');
 }
 
+static void only_the_first_scattered_commands_leave_early(void **state)
+{
+	struct scene *scene = *state;
+	const size_t bytes = WINDOW / COMMAND_RANGES_MAX;
+
+	scene->tree.refuse_writes = RFS_ERR_NOSPC; /* its files are smaller */
+	for (uint64_t i = 1; i <= 4 * (uint64_t)COMMAND_RANGES_MAX; i++) {
+		const uint64_t full = i / COMMAND_RANGES_MAX;
+
+		WRITE_TO(&scene->cache, .offset = 2 * i * bytes, .data = zeros,
+			 .bytes = bytes);
+		assert_int_equal(scene->cache.queue.number,
+				 full < 2 ? full : 2);
+	}
+	assert_int_equal(drain(scene), RFS_ERR_NOSPC);
+}
+
 /* No window is full, so only a limit sends these. */
 static void nearly_fill(struct write_cache *cache, uint64_t windows)
 {
@@ -811,6 +828,7 @@ int main(void)
 		IN_SCENE(a_divided_command_reports_its_failure),
 		IN_SCENE(a_growing_file_is_sent_without_holes),
 		IN_SCENE(a_file_keeps_a_limited_number_of_ranges),
+		IN_SCENE(only_the_first_scattered_commands_leave_early),
 		IN_SCENE(a_file_keeps_a_limited_number_of_bytes),
 		IN_SCENE(all_files_together_keep_a_limited_number_of_bytes),
 		IN_SCENE(a_view_has_data_in_flight_under_newer_data),
