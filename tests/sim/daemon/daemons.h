@@ -34,6 +34,8 @@ struct daemon {
 	int64_t thin_bytes_per_sec; /* of each stream with a peer; 0: no limit
 				     */
 	uint64_t thin_bytes;	    /* bulk data sent to it at that rate */
+	uint64_t put_bytes; /* of chunks that it has sent or passed on */
+	bool garbles_all;   /* of those */
 };
 
 struct daemons {

@@ -203,9 +203,11 @@ ORIGINAL(conn_send, send_frame);
 
 static bool garbles(struct world *world, const ProtobufCBinaryData *data)
 {
-	return data->len > 0 &&
-	       world->daemons->garbling_until_ns > world->now_ns &&
-	       world_chance(world, GARBLE_CHANCE);
+	if (data->len == 0)
+		return false;
+	return daemon_of(task_current()->node)->garbles_all ||
+	       (world->daemons->garbling_until_ns > world->now_ns &&
+		world_chance(world, GARBLE_CHANCE));
 }
 
 /* As bad memory at one end would: TLS does not notice it. */
@@ -223,9 +225,8 @@ enum rfs_err send_garbled(struct conn *conn, enum frame_type type,
 	struct world *world = task_current()->world;
 	const uint8_t flip = garbles(world, data);
 
-	world_cover(world, type == FRAME_STORE_CHUNK_PUT
-				   ? COVER_CHUNKS_PUT
-				   : COVER_CHUNKS_FETCHED);
+	if (type == FRAME_STORE_CHUNK_GET_DONE)
+		world_cover(world, COVER_CHUNKS_FETCHED);
 	if (!flip)
 		return send_frame(conn, type, message, fd);
 	world_cover(world, COVER_CHUNKS_GARBLED);
@@ -239,17 +240,34 @@ enum rfs_err send_garbled(struct conn *conn, enum frame_type type,
 REPLACE(conn_send_lent, lend_garbled);
 ORIGINAL(conn_send_lent, lend_frame);
 
+/* Returns the sender. */
+static const struct daemon *count_slice(const DistributedFs__ChunkPut *slice)
+{
+	const struct task *task = task_current();
+	struct daemon *daemon = daemon_of(task->node);
+
+	daemon->put_bytes += slice->data.len;
+	if (slice->chunk != 0)
+		world_cover(task->world, COVER_CHUNKS_PUT);
+	if (slice->n_onward > 0)
+		world_cover(task->world, COVER_CHUNKS_CHAINED);
+	return daemon;
+}
+
 /* Lent data is shared with other copies, so only a copy of it is garbled. */
 enum rfs_err lend_garbled(struct conn *conn, enum frame_type type,
 			  const ProtobufCMessage *message,
 			  const struct loan *loan)
 {
 	struct world *world = task_current()->world;
+	const struct daemon *sender =
+		type == FRAME_STORE_CHUNK_PUT
+			? count_slice((const DistributedFs__ChunkPut *)message)
+			: NULL;
 
-	if (world->daemons->garbling_until_ns > world->now_ns)
+	if (world->daemons->garbling_until_ns > world->now_ns ||
+	    (sender && sender->garbles_all))
 		return send_garbled(conn, type, message, -1);
-	if (type == FRAME_STORE_CHUNK_PUT)
-		world_cover(world, COVER_CHUNKS_PUT);
 	return lend_frame(conn, type, message, loan);
 }
 

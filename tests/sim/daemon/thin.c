@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "storaged/core/record/inode.h"
@@ -167,6 +168,62 @@ static void work_beside(struct thin *thin)
 	expect_ok(world, &thin->large, AWAY_NS, "thin-peer");
 }
 
+/* Afterwards no peer is aside. */
+static void rest(struct world *world)
+{
+	world_run_until(world, world->now_ns + 4 * AWAY_NS);
+	for (uint32_t i = 0; i < world->node_count; i++)
+		daemon_of(&world->nodes[i])->put_bytes = 0;
+}
+
+static void put_before(struct thin *thin, const char *name)
+{
+	const uint32_t count = thin->world->node_count;
+
+	begin_put(thin, (thin->node->index + count - 1) % count, name, MIB,
+		  &thin->large);
+	expect_ok(thin->world, &thin->large, AWAY_NS, "chain-around");
+}
+
+static void expect_sent_once(struct world *world)
+{
+	uint64_t all_bytes = 0, most_bytes = 0;
+
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		const uint64_t bytes = daemon_of(&world->nodes[i])->put_bytes;
+
+		all_bytes += bytes;
+		most_bytes = MAX(most_bytes, bytes);
+	}
+	if (most_bytes != MIB || all_bytes != (world->node_count - 1) * MIB)
+		world_violate(world, 0, "chain-once",
+			      "the nodes have sent %ju bytes, one of them %ju",
+			      (uintmax_t)all_bytes, (uintmax_t)most_bytes);
+}
+
+static void use_chain(struct thin *thin)
+{
+	struct world *world = thin->world;
+	struct daemon *daemon = daemon_of(thin->node);
+
+	daemon->thin_bytes_per_sec = 0;
+	put_before(thin, "granted"); /* the peers learn of its chunk ids */
+	rest(world);
+	put_before(thin, "chained");
+	world_run_until(world, world->now_ns + NS_PER_SEC);
+	expect_sent_once(world);
+
+	node_pause(world, thin->node, PROC_STORAGED, 2 * AWAY_NS);
+	put_before(thin, "paused");
+	rest(world);
+
+	daemon->volume.full_until_ns = world->now_ns + 2 * AWAY_NS;
+	daemon->volume.low_until_ns = daemon->volume.full_until_ns;
+	daemon->garbles_all = true;
+	put_before(thin, "garbled");
+	daemon->garbles_all = false;
+}
+
 static void run_script(struct world *world, void *ctx)
 {
 	struct thin *thin = ctx;
@@ -177,6 +234,7 @@ static void run_script(struct world *world, void *ctx)
 	upload(thin);
 	repair(thin);
 	work_beside(thin);
+	use_chain(thin);
 }
 
 static void *start(struct world *world)

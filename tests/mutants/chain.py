@@ -1,0 +1,21 @@
+"""Each node of a chain answers for itself (F43), and a write goes around a bad one (F44)."""
+
+CORE = 'storaged/core/copies/chain.c'
+LANE = 'storaged/peer/put_lane.c'
+SPREAD = 'storaged/data/spread.c'
+
+SIMULATED = {
+    'f43-garbled-for-good': (SPREAD, '(is_garbled && place > 0)', '(is_garbled && false)'),
+    'f44-no-chain': (SPREAD, 'order->may_chain && fits_chain(spread, route->nodes[i])', 'false'),
+    'f44-waits-behind-slow': (LANE, 'give_up_from(lane, 1);', ''),
+}
+TESTED = {
+    'f44-no-probe': (CORE, 'sort_from(route->nodes[1], route);', ''),
+    'f44-any-pace': (CORE, 'hop->pace_bytes_per_sec / 100 * SLOW_PERCENT', '0'),
+}
+
+MUTANTS = SIMULATED | TESTED
+ASKED = dict.fromkeys(SIMULATED, ['--scenario', 'thin']) | dict.fromkeys(TESTED, 'storaged/core/copies/chain_test')
+
+MUTANTS['f43-answers-for-all'] = (LANE, 'if (pass->route.nodes[i] == node)', 'if (true)')
+ASKED['f43-answers-for-all'] = ['--scenario', 'files', '--nodes', '5']

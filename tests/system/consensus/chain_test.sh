@@ -1,0 +1,79 @@
+#!/usr/bin/env bash
+# Rules F43 and F44: each host sends each byte once, and a write goes around a node that fails.
+# On a busy host a node may count as slow for a while, so the counts get several attempts.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+. tests/system/lib/far.sh
+. tests/system/lib/thin.sh
+
+MIB=$((1 << 20))
+world 4 3
+far_admit
+start 1 2 3
+head -c 6M /dev/urandom >"$W/data"
+wait_until 60 serving && rfs 1 put "$W/data" /first
+ok "the cluster has a file" $?
+for n in 1 2 3 4; do thin $n 60mbit; done
+
+far() { in_node 4 "$B/raftfs" -c "$W/far.conf" "$@"; }
+sent() { ip -n "$NS-n$1" -s -j link show eth0 | jq '.[0].stats64.tx.bytes'; }
+before=()
+begin_count() { for n in 1 2 3 4; do before[n]=$(sent $n); done; }
+sent_since() { # N...
+	local n sum=0
+	for n; do sum=$((sum + $(sent "$n") - before[n])); done
+	echo $sum
+}
+have_sent() { [ "$(sent_since "${@:2}")" -ge "$1" ]; } # bytes N...
+
+# With direct copies, one node would send 12 MiB.
+sends_once() { # client...
+	begin_count
+	"$@" put "$W/data" /counted && wait_until 20 have_sent $((12 * MIB)) 1 2 3 || return
+	echo "# sent: $(sent_since 1) $(sent_since 2) $(sent_since 3)"
+	for n in 1 2 3; do ! have_sent $((8 * MIB)) $n || return; done
+}
+wait_until 60 sends_once rfs 1
+ok "no node sends a local write twice" $?
+wait_until 60 sends_once far
+ok "no node sends a remote write twice" $?
+
+# The client dies within its only request.
+passes_on_early() {
+	local pid
+	begin_count
+	nsenter --net="/run/netns/$NS-n4" "$B/raftfs" -c "$W/far.conf" put "$W/one" /cut &
+	pid=$!
+	wait_until 20 have_sent $((MIB * 3 / 4)) 1 2 3
+	kill -9 $pid
+	wait $pid
+	! have_sent $MIB 4
+} 2>/dev/null
+head -c 1M "$W/data" >"$W/one"
+thin 4 2mbit
+wait_until 60 passes_on_early
+ok "the nodes pass a request on while it arrives" $?
+
+# n2 is in the middle of n1's chain.
+survives() { # name fault...
+	local pid
+	begin_count
+	rfs 1 -t 120 put "$W/data" "/$1" &
+	pid=$!
+	wait_until 60 have_sent $((2 * MIB)) 1
+	"${@:2}"
+	wait $pid && rfs 3 -t 120 cat "/$1" | cmp - "$W/data"
+}
+make_leader 1
+survives paused pause 2 storaged
+ok "a write goes around a paused node" $?
+resume 2
+wait_until 60 sends_once rfs 1
+ok "that node returns into the chain" $?
+survives killed crash 2
+ok "a write goes around a dead node" $?
+start 2
+has_both() { { rfs 2 cat /paused && rfs 2 cat /killed; } | cmp - <(cat "$W/data" "$W/data"); }
+for_each widen 1 2 3
+wait_until 60 has_both
+ok "that node reads both files after its return" $?
