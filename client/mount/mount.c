@@ -169,9 +169,9 @@ double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 		       : mount->attr_timeout_s;
 }
 
-static bool is_delegated(void *deleg, uint64_t ino)
+static bool get_delegated(void *deleg, uint64_t ino, struct raftfs_attr *attr)
 {
-	return deleg_has(deleg, ino);
+	return deleg_getattr(deleg, ino, attr);
 }
 
 static void drop_lost_attributes(void *ctx, uint64_t ino)
@@ -226,7 +226,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	cache_start(&mount->cache);
 	page_cache_start(&mount->pages);
 	mount->invalidate.polls = mount->remote;
-	mount->invalidate.is_delegated = is_delegated;
+	mount->invalidate.get_delegated = get_delegated;
 	mount->invalidate.ctx = &mount->deleg;
 	mount->invalidate.pages = &mount->pages;
 	mount->invalidate.session = mount->session;

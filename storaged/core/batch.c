@@ -1,6 +1,8 @@
 /* One part at a time, as the command that it is. */
 #include "storaged/core/batch.h"
 
+#include "storaged/core/auth/acl.h"
+#include "storaged/core/auth/permissions.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/record/dirent.h"
@@ -82,18 +84,33 @@ static bool has_named(struct apply *a, uint64_t hold, uint64_t dir,
 	       delegations_have(a->kv, hold, place.ino);
 }
 
+/* For a command of its own, the node that proposes it sees to op and type. */
+static bool takes_xattr(struct apply *a, const struct command *command)
+{
+	struct inode inode;
+
+	if (!(a->command->flags & COMMAND_HOLD_XATTRS) ||
+	    (acl_trait(command->name) != 0) != (command->op == COMMAND_SET_ACL))
+		return false;
+	return command->op != COMMAND_SETXATTR ||
+	       inode_load(a->kv, command->ino, &inode) != RFS_ERR_OK ||
+	       permissions_type_takes_xattr(inode.mode, command->name);
+}
+
 /* Others would not notice what a client changes without holding it. */
 static enum rfs_err check(struct apply *a, uint64_t hold,
 			  const struct command *command,
 			  const struct batch_part *part)
 {
-	if (!batch_takes(command) ||
+	const bool is_xattr = op_class(command->op) == OP_CLASS_XATTR;
+
+	if (!batch_takes(command) || (is_xattr && !takes_xattr(a, command)) ||
 	    (command->user.uid != 0 && !is_remote(a->command)))
 		return RFS_ERR_INVALID;
 	if (!delegations_have(a->kv, hold, command->ino) ||
 	    (command->target &&
 	     !delegations_have(a->kv, hold, command->target)) ||
-	    !has_named(a, hold, command->ino, command->name) ||
+	    (!is_xattr && !has_named(a, hold, command->ino, command->name)) ||
 	    !has_named(a, hold, command->target, command->target_name))
 		return RFS_ERR_HOLD_LOST;
 	return op_has(command->op, OP_MAKES_NAMED)

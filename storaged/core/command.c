@@ -61,6 +61,9 @@ uint8_t command_version(const struct command *command)
 	    (command->op == COMMAND_FALLOCATE && (command->flags & moves)))
 		return COMMAND_VERSION_ACL;
 	if (command->op == COMMAND_BATCH &&
+	    (command->flags & COMMAND_HOLD_XATTRS))
+		return COMMAND_VERSION_TREES;
+	if (command->op == COMMAND_BATCH &&
 	    (command->flags & COMMAND_HOLD_LATE))
 		return COMMAND_VERSION_LAPSES;
 	if (command->op == COMMAND_BATCH &&

@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 23u
+#define COMMAND_VERSION 24u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -84,6 +84,7 @@
 #define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 #define COMMAND_VERSION_OWNERS	22u /* OWN */
+#define COMMAND_VERSION_TREES	24u /* HOLD_TREE, BATCH with HOLD_XATTRS */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -260,6 +261,9 @@ enum command_op {
 	COMMAND_HOLD_RESERVING = 78,
 	/* As HOLD_RESERVING, for a holder that sends late batches: lapsed.h. */
 	COMMAND_HOLD_LAPSING = 166,
+	/* [as HOLD_LAPSING, command_reach()] It waits for leases, and also takes
+	 * directories ahead: hold_dirs.h. It may have a user. ACCESS */
+	COMMAND_HOLD_TREE = 200,
 	/* [target: hold, offset: the number of a quota, or with QUOTA_USER a
 	 * uid; size_bytes and length: bytes and files that are needed, flags:
 	 * QUOTA_USER] -> value = what was added to the hold's reservation.
@@ -380,6 +384,7 @@ enum command_op {
 #define COMMAND_STEP_BACK	 (1u << 0)
 #define COMMAND_HOLD_REMOTE	 (1u << 4) /* BATCH: of a remote client */
 #define COMMAND_HOLD_LATE   (1u << 5) /* BATCH: of a lapsed hold */
+#define COMMAND_HOLD_XATTRS (1u << 6) /* BATCH: parts may be of OP_CLASS_XATTR */
 #define COMMAND_QUOTA_USER	 (1u << 0)
 #define COMMAND_QUOTA_CLEAR	 (1u << 1)
 #define COMMAND_QUOTA_KEEP_BYTES (1u << 2)

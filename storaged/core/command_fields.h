@@ -88,7 +88,30 @@ static inline int64_t command_after_ns(const struct command *command)
 /* Does it take a directory for a holder that knows quotas and ACLs? */
 static inline bool command_holds_with_terms(enum command_op op)
 {
-	return op == COMMAND_HOLD_RESERVING || op == COMMAND_HOLD_LAPSING;
+	return op == COMMAND_HOLD_RESERVING || op == COMMAND_HOLD_LAPSING ||
+	       op == COMMAND_HOLD_TREE;
+}
+
+/* HOLD_TREE: how much it may take. */
+struct command_reach {
+	/* 0: only the directory; 1: its subtree; 2: that of its parent; ... */
+	uint32_t levels;
+	uint32_t names_max; /* of the directory, if above DELEGATIONS_DIR_MAX */
+	uint64_t root;	    /* nothing outside this subtree is taken ahead */
+};
+
+static inline void command_set_reach(struct command *command,
+				     struct command_reach reach)
+{
+	command->length = (uint64_t)reach.names_max << 32 | reach.levels;
+	command->size_bytes = reach.root;
+}
+
+static inline struct command_reach command_reach(const struct command *command)
+{
+	return (struct command_reach){(uint32_t)command->length,
+				      (uint32_t)(command->length >> 32),
+				      command->size_bytes};
 }
 
 /* HOLD and its later forms: only names after this cookie are taken. */

@@ -3,9 +3,11 @@
 
 #include <string.h>
 
+#include "storaged/core/auth/privileges.h"
 #include "storaged/core/tree/content.h"
 #include "storaged/core/tree/namespace.h"
 #include "storaged/core/tree/rename.h"
+#include "storaged/core/tree/xattr.h"
 
 /* Numbers that the copy makes up must not meet those of the cluster. */
 #define OWN_NUMBERS (UINT64_C(1) << 62)
@@ -30,6 +32,12 @@ static enum rfs_err run(struct apply *a)
 		return content_setattr(a);
 	case COMMAND_WRITE:
 		return content_write(a);
+	case COMMAND_SETXATTR:
+		return xattr_change(a);
+	case COMMAND_REMOVEXATTR:
+		return xattr_erase(a);
+	case COMMAND_SET_ACL:
+		return privileges_set(a);
 	default:
 		return RFS_ERR_NOTSUP;
 	}

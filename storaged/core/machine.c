@@ -10,6 +10,7 @@
 #include "storaged/core/bounds.h"
 #include "storaged/core/compaction/compact.h"
 #include "storaged/core/compaction/relocate.h"
+#include "storaged/core/session/hold_dirs.h"
 #include "storaged/core/tree/clone.h"
 #include "storaged/core/tree/content.h"
 #include "storaged/core/time/entrytime.h"
@@ -116,17 +117,18 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_LOCK_BORROW] = locks_borrow,
 	[COMMAND_LOCK_RETURN] = locks_return,
 	[COMMAND_LOCK_RESET] = locks_reset,
-	[COMMAND_HOLD] = delegations_take,
+	[COMMAND_HOLD] = hold_dirs_take,
 	[COMMAND_HOLD_NUMBERS] = delegations_take_numbers,
 	[COMMAND_BATCH] = batch_run,
 	[COMMAND_HOLD_RECALL] = delegations_recall,
-	[COMMAND_HOLD_LEASED] = delegations_take,
+	[COMMAND_HOLD_LEASED] = hold_dirs_take,
 	[COMMAND_LEASE] = leases_take,
 	[COMMAND_LEASE_RETURN] = leases_return,
 	[COMMAND_HOLD_FILE] = leases_take_file,
 	[COMMAND_LEASE_BREAK] = leases_break,
-	[COMMAND_HOLD_RESERVING] = reservations_take_hold,
-	[COMMAND_HOLD_LAPSING] = reservations_take_hold,
+	[COMMAND_HOLD_RESERVING] = hold_dirs_take,
+	[COMMAND_HOLD_LAPSING] = hold_dirs_take,
+	[COMMAND_HOLD_TREE] = hold_dirs_take,
 	[COMMAND_RESERVE] = reservations_make,
 	[COMMAND_SET_ACL] = privileges_set,
 	[COMMAND_MAKE_UNNAMED] = namespace_make_unnamed,

@@ -151,14 +151,15 @@ static const struct op_row rows[] = {
 		.name = "setxattr",
 		.op_class = OP_CLASS_XATTR,
 		.since = COMMAND_VERSION_FIRST,
-		.traits = OP_ADDS_RECORDS,
-.fields = F_ENTRY | F_FLAGS | F_DATA,
+		.traits = OP_ADDS_RECORDS | OP_BATCHED | OP_REMOTE_BATCHED,
+		.fields = F_ENTRY | F_FLAGS | F_DATA,
 		.flags = COMMAND_XCREATE | COMMAND_XREPLACE,
 	},
 	[COMMAND_REMOVEXATTR] = {
 		.name = "removexattr",
 		.op_class = OP_CLASS_XATTR,
 		.since = COMMAND_VERSION_FIRST,
+		.traits = OP_BATCHED | OP_REMOTE_BATCHED,
 		.fields = F_ENTRY,
 	},
 	[COMMAND_OPEN] = {
@@ -323,11 +324,12 @@ static const struct op_row rows[] = {
 		.name = "batch",
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_HOLDS,
-		.later = {COMMAND_VERSION_REMOTE, COMMAND_VERSION_LAPSES},
+		.later = {COMMAND_VERSION_REMOTE, COMMAND_VERSION_LAPSES,
+			COMMAND_VERSION_TREES},
 		.traits = OP_NAMES_CHUNKS,
 		.fields = F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
 		.flags = COMMAND_HOLD_END | COMMAND_HOLD_REMOTE |
-			COMMAND_HOLD_LATE,
+			COMMAND_HOLD_LATE | COMMAND_HOLD_XATTRS,
 	},
 	[COMMAND_HOLD_RECALL] = {
 		.name = "recall-hold",
@@ -383,6 +385,14 @@ static const struct op_row rows[] = {
 		.traits = OP_REPLIES_VALUE,
 		.fields = F_ONCE | F_INO | F_TARGET | F_OFFSET,
 	},
+	[COMMAND_HOLD_TREE] = {
+		.name = "hold-tree",
+		.op_class = OP_CLASS_DELEGATION,
+		.since = COMMAND_VERSION_TREES,
+		.traits = OP_REPLIES_VALUE,
+		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
+			F_LENGTH,
+	},
 	[COMMAND_RESERVE] = {
 		.name = "reserve",
 		.op_class = OP_CLASS_DELEGATION,
@@ -396,6 +406,7 @@ static const struct op_row rows[] = {
 		.name = "set-acl",
 		.op_class = OP_CLASS_XATTR,
 		.since = COMMAND_VERSION_ACL,
+		.traits = OP_BATCHED | OP_REMOTE_BATCHED,
 		.fields = F_ENTRY | F_FLAGS | F_DATA,
 		.flags = COMMAND_XCREATE | COMMAND_XREPLACE |
 			COMMAND_ACL_REMOVE | COMMAND_ACL_DROP_SGID,
@@ -414,7 +425,7 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_ACL,
 		.traits = OP_ADDS_RECORDS,
-.fields = F_ONCE | F_INO | F_TARGET | F_FLAGS | F_SIZE |
+		.fields = F_ONCE | F_INO | F_TARGET | F_FLAGS | F_SIZE |
 			F_OFFSET | F_LENGTH,
 		.flags = COMMAND_KILLPRIV,
 	},

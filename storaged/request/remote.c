@@ -14,6 +14,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/record/quota_usage.h"
+#include "storaged/core/session/hold_dirs.h"
 #include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/snapshot/past.h"
@@ -84,6 +85,9 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.kernel_checked = asked->kernel_checked;
 	allowed.reserves = asked->reserves;
 	allowed.lapses = asked->lapses;
+	allowed.hold_levels = asked->hold_levels;
+	allowed.hold_names_max = asked->hold_names_max;
+	allowed.terms_of_hold = asked->terms_of_hold;
 	allowed.wanted = asked->wanted;
 	allowed.by_number = asked->by_number;
 	allowed.by_descriptor = asked->by_descriptor;
@@ -515,10 +519,7 @@ static enum rfs_err check_growth(const struct request *request, struct kv *kv)
 	    command_holds_with_terms(command->op)) {
 		err = query_getattr(kv, command->ino, &dir);
 		if (err == RFS_ERR_OK)
-			err = permissions_allow(kv, &request->who, &dir,
-						PERMISSIONS_READ |
-							PERMISSIONS_WRITE |
-							PERMISSIONS_SEARCH);
+			err = hold_dirs_permit(kv, &request->who, &dir);
 	}
 	return err ? err
 		   : remote_holds_may_grow(remote->deps.holds, kv,
@@ -553,7 +554,8 @@ static enum rfs_err check_batch(const struct request *request, struct kv *kv)
 					   &batch);
 }
 
-/* The commands of holds have no user: these checks take its place. */
+/* Of the commands of holds, only HOLD_TREE has a user. These checks take its
+ * place. */
 static enum rfs_err check_hold(struct request *request, struct kv *kv)
 {
 	enum rfs_err err = access_owns_session(kv, request->client->label,

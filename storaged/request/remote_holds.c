@@ -182,6 +182,12 @@ static enum rfs_err pay(struct remote_holds *holds, size_t section,
 	return RFS_ERR_OK;
 }
 
+static bool takes_ahead(const struct command *command)
+{
+	return command->op == COMMAND_HOLD_TREE &&
+	       command_reach(command).levels > 0;
+}
+
 enum rfs_err remote_holds_may_grow(struct remote_holds *holds, struct kv *kv,
 				   size_t section, const char *label,
 				   const struct command *command)
@@ -194,7 +200,9 @@ enum rfs_err remote_holds_may_grow(struct remote_holds *holds, struct kv *kv,
 	if (has_recalled(holds, label))
 		return RFS_ERR_HELD;
 	if (command->target != 0)
-		return pay(holds, section, DIR_COST_NS);
+		return pay(holds, section,
+			   takes_ahead(command) ? NUMBERS_COST_NS
+						: DIR_COST_NS);
 	/* The rate also bounds those that are on their way into the log. */
 	return has_too_many(kv, label) ? RFS_ERR_LIMIT
 				       : pay(holds, section, NUMBERS_COST_NS);

@@ -154,6 +154,7 @@ static void reply_result(struct request *request,
 	reply.dirs = dir_list;
 	reply.n_dirs = result->dir_count;
 	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
+	reply.holds_trees = result->op == COMMAND_HOLD_TREE;
 	if (result->op == COMMAND_BATCH)
 		reply.value = result->err ? result->value : lacks_room(deps);
 	if (command_opens_session(result->op))
@@ -607,6 +608,34 @@ static bool drops_privileges(const struct request *request)
 	       (request->who.uid != 0 || request->message->uid != 0);
 }
 
+/* The newest form of HOLD_LEASED that the client and all nodes know. */
+static void choose_hold(const struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	const struct mutation_deps *deps = deps_of(request);
+	struct command *command = request->command;
+	const struct command_reach reach = {
+		.levels = asked->hold_levels,
+		.names_max = asked->hold_names_max,
+		.root = request->client->remote ? request->root : INODE_ROOT,
+	};
+
+	if (!asked->reserves ||
+	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_RESERVE))
+		return;
+	command->op = COMMAND_HOLD_RESERVING;
+	if (!asked->lapses ||
+	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_LAPSES))
+		return;
+	command->op = COMMAND_HOLD_LAPSING;
+	if (reach.names_max == 0 ||
+	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_TREES))
+		return;
+	command->op = COMMAND_HOLD_TREE;
+	command->user = request->who;
+	command_set_reach(command, reach);
+}
+
 /* While there is room, what is sent under a hold fits into the reserve. */
 static enum rfs_err may_hold(const struct request *request)
 {
@@ -674,12 +703,8 @@ static enum rfs_err make_command(struct request *request)
 			command->linux_locks = command->op == COMMAND_LOCK;
 		else if (err == RFS_ERR_OK && command->op == COMMAND_LOCK_RESET)
 			return RFS_ERR_NOTSUP;
-		if (command->op == COMMAND_HOLD_LEASED && asked->reserves &&
-		    cluster_all_apply(deps->cluster, COMMAND_VERSION_RESERVE))
-			command->op = COMMAND_HOLD_RESERVING;
-		if (command->op == COMMAND_HOLD_RESERVING && asked->lapses &&
-		    cluster_all_apply(deps->cluster, COMMAND_VERSION_LAPSES))
-			command->op = COMMAND_HOLD_LAPSING;
+		if (command->op == COMMAND_HOLD_LEASED)
+			choose_hold(request);
 		if (err == RFS_ERR_OK && is_of_hold(command))
 			return may_hold(request);
 		if (err == RFS_ERR_OK &&

@@ -10,6 +10,8 @@
 #include "common/units.h"
 #include "proto/file_op.h"
 #include "proto/schedules.h"
+#include "storaged/core/session/hold_dirs.h"
+#include "storaged/core/session/hold_terms.h"
 #include "storaged/data/cache.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/request/convert.h"
@@ -45,6 +47,27 @@ static struct bytes view(ProtobufCBinaryData field)
 	return (struct bytes){.data = field.data, .bytes = field.len};
 }
 
+/* The terms show extended attributes, which need the permission to read. */
+static bool gets_terms(const struct request *request, struct kv *kv,
+		       const struct inode *inode)
+{
+	const uint64_t hold = request->message->terms_of_hold;
+	const struct command_user *who = &request->who;
+	uint64_t done;
+
+	if (hold == 0 || request->moment_bits ||
+	    (who->uid != 0 && request->client->remote == NULL) ||
+	    delegations_check(kv, hold, request->message->session, &done))
+		return false;
+	if (inode_is(inode, INODE_TYPE_DIR))
+		return hold_dirs_permit(kv, who, inode) == RFS_ERR_OK &&
+		       hold_dirs_has(kv, hold, inode);
+	return permissions_allow(kv, who, inode, PERMISSIONS_READ) ==
+		       RFS_ERR_OK &&
+	       delegations_have(kv, hold, inode->ino);
+}
+
+/* The caller frees reply->terms. */
 static enum rfs_err look_attr(struct request *request, struct kv *kv,
 			      DistributedFs__FileReply *reply,
 			      DistributedFs__FileAttr *attr)
@@ -65,7 +88,13 @@ static enum rfs_err look_attr(struct request *request, struct kv *kv,
 	convert_attr(&inode, attr);
 	attr->ino |= request->moment_bits;
 	reply->attr = attr;
-	return RFS_ERR_OK;
+	if (!gets_terms(request, kv, &inode))
+		return RFS_ERR_OK;
+	const struct remote *remote = request->client->remote;
+
+	return hold_terms_encode(kv, inode.ino,
+				 remote == NULL || !remote->users.squashes_root,
+				 &reply->terms.data, &reply->terms.len);
 }
 
 static enum rfs_err look_value(struct request *request, struct kv *kv,
@@ -592,6 +621,7 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 		reply.raft_index = index;
 		request_reply(request, &reply);
 	}
+	free(reply.terms.data);
 	return err;
 }
 

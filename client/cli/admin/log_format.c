@@ -231,7 +231,8 @@ static void say_inode(struct words *words, const struct command *command)
 
 static void say_hold(struct words *words, const struct command *command)
 {
-	say(words, "hold directory %" PRIu64, command->ino);
+	say(words, "hold directory %" PRIu64 "%s", command->ino,
+	    command_reach(command).levels > 0 ? " and others around it" : "");
 }
 
 static void say_hold_numbers(struct words *words, const struct command *command)
@@ -476,6 +477,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_HOLD_LEASED] = say_hold,
 	[COMMAND_HOLD_RESERVING] = say_hold,
 	[COMMAND_HOLD_LAPSING] = say_hold,
+	[COMMAND_HOLD_TREE] = say_hold,
 	[COMMAND_RESERVE] = say_reserve,
 	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,
 	[COMMAND_BATCH] = say_batch,

@@ -18,6 +18,7 @@ void deleg_core_init(struct deleg_core *core, int64_t commit_ns)
 		.slice_bytes = COMMAND_INLINE_MAX_BYTES,
 		.pause = {.min_ns = PAUSE_MIN_NS, .max_ns = PAUSE_MAX_NS},
 	};
+	deleg_walk_init(&core->walk);
 }
 
 unsigned int deleg_core_take_effects(struct deleg_core *core)
@@ -87,6 +88,13 @@ void deleg_core_stop(struct deleg_core *core)
 {
 	core->stopping = true;
 	deleg_core_begin_end(core);
+}
+
+bool deleg_core_is_bypassed(const struct deleg_core *core, uint64_t ino,
+			    int64_t since_raw_ns)
+{
+	return core->bypassed_raw_ns != NULL &&
+	       core->bypassed_raw_ns(core->bypassed_ctx, ino) >= since_raw_ns;
 }
 
 bool deleg_core_is_idle(const struct deleg_core *core)
@@ -190,6 +198,16 @@ static uint64_t builds_on(const DistributedFs__FileRequest *request)
 		       : request->ino;
 }
 
+static uint64_t needed_to_read(struct deleg_core *core,
+			       const DistributedFs__FileRequest *request)
+{
+	if ((request->op == OP(READ) || request->op == OP(READLINK)) &&
+	    core->state == DELEG_CORE_ACTIVE &&
+	    deleg_tree_is_adopted(core->tree, request->ino))
+		return deleg_tree_begin_read(core->tree, request->ino);
+	return deleg_core_change_of(core, request->ino);
+}
+
 struct deleg_core_barrier
 deleg_core_barrier_begin(struct deleg_core *core,
 			 const DistributedFs__FileRequest *request,
@@ -198,8 +216,7 @@ deleg_core_barrier_begin(struct deleg_core *core,
 	const bool needs_all =
 		mutation || request->ino == 0 || request->op == OP(STATFS);
 	const uint64_t needed =
-		needs_all ? core->change
-			  : deleg_core_change_of(core, request->ino);
+		needs_all ? core->change : needed_to_read(core, request);
 
 	return (struct deleg_core_barrier){
 		.change = want(core, needed),

@@ -1,8 +1,8 @@
 /* The mount's side of a directory delegation: its states, its lease, and the
- * changes that the cluster does not have yet. The rules are H1 to H14 of
+ * changes that the cluster does not have yet. The rules are H1 to H15 of
  * SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
  *
- *	       second change in a directory
+ *	       second change in a directory, or a walk
  *	NONE --------------------------------> ACTIVE
  *	  ^                                      | recalled, idle,
  *	  |                                      | lease over, or in
@@ -26,6 +26,7 @@
 #include <stdint.h>
 
 #include "client/mount/core/deleg_tree.h"
+#include "client/mount/core/deleg_walk.h"
 #include "client/mount/core/risks.h"
 #include "client/mount/core/outbox.h"
 #include "client/mount/core/recall.h"
@@ -82,6 +83,10 @@ struct deleg_core {
 	/* A change of such an inode is fenced, also the removal of its name. */
 	bool (*is_locked)(void *ctx, uint64_t ino);
 	void *is_locked_ctx;
+	/* Until when writes to the file may have been under way outside;
+	 * INT64_MAX: they still may be (H4). May be NULL. */
+	int64_t (*bypassed_raw_ns)(void *ctx, uint64_t ino);
+	void *bypassed_ctx;
 	unsigned int effects;
 
 	enum deleg_core_state state;
@@ -93,7 +98,11 @@ struct deleg_core {
 	int64_t ts_ns; /* of the last change */
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
-	uint64_t disowned_count; /* calls of deleg_core_disown() */
+	bool holds_trees; /* as in FileReply */
+	bool is_ahead; /* the cluster may keep directories that the tree lacks
+			*/
+	bool is_recalled;
+	bool is_missed; /* a program has made a change while it was ENDING */
 	bool stopping;
 
 	/* Changes are numbered through all delegations. */
@@ -127,6 +136,9 @@ struct deleg_core {
 	bool is_acquiring;
 	int64_t not_before_raw_ns;
 	struct recall_pause pause;
+	int64_t handed_raw_ns; /* when a recall that disturbed no work was over
+				*/
+	struct deleg_walk walk;
 
 	struct deleg_core_return to_return;
 	uint64_t returned; /* no delegation up to this number may begin here */
@@ -168,6 +180,10 @@ void deleg_core_begin_end(struct deleg_core *core);
 
 /* The same, for good. From now on a batch without an answer is lost. */
 void deleg_core_stop(struct deleg_core *core);
+
+/* May writes to the file have been under way outside since then? */
+bool deleg_core_is_bypassed(const struct deleg_core *core, uint64_t ino,
+			    int64_t since_raw_ns);
 
 /* Is nothing left to send, and nothing in flight? */
 bool deleg_core_is_idle(const struct deleg_core *core);

@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "common/check.h"
 #include "common/units.h"
+#include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/reservations.h"
 
@@ -16,6 +18,17 @@
 #define LEASED_NS      (10 * NS_PER_MS)
 #define CHANGES_ENOUGH 2u
 #define NUMBERS	       4096u /* inode numbers requested at a time */
+
+#define SHARED_NS    (100 * NS_PER_MS) /* doubles, up to REFUSED_NS */
+#define REFUSALS_MAX 9u
+
+/* A remote client gets no directory for about so long after a recall (X9). */
+#define HANDED_NS (400 * NS_PER_MS)
+
+/* To list so many names costs about as much as one commit. The limit of a
+ * directory doubles whenever its changes have paid for that. */
+#define NAMES_PER_CHANGE 256u
+#define NAMES_MAX	 (8 * DELEGATIONS_DIR_MAX)
 
 /* --- when it pays --- */
 
@@ -33,33 +46,95 @@ static bool is_delegated(struct deleg_core *core, uint64_t dir)
 	       deleg_tree_place(core->tree, dir, &change) == DELEG_TREE_HERE;
 }
 
-bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
-			     uint64_t dir, struct deleg_core_heat *heat)
+/* A program that makes or rewrites one file causes several such changes. */
+static bool counts_once(const struct deleg_core_visit *visit)
 {
-	if (is_delegated(core, dir))
-		return false;
-	if (now.raw_ns - heat->since_raw_ns > RECENT_NS) {
-		heat->since_raw_ns = now.raw_ns;
-		heat->changes = 0;
+	const struct command *command = visit->command;
+
+	return op_class(command->op) != OP_CLASS_NAME &&
+	       (command->op != COMMAND_SETATTR || visit->is_open ||
+		(command->set_mask & COMMAND_SET_SIZE) ||
+		command->ino == visit->path.dirs[0]);
+}
+
+/* True: the directory has had enough changes. */
+static bool warm(const struct deleg_core_visit *visit, int64_t now_ns)
+{
+	struct deleg_core_heat *heat = visit->heat;
+
+	if (now_ns - heat->since_raw_ns > RECENT_NS) {
+		heat->since_raw_ns = now_ns;
+		heat->last_ino = heat->changes = 0;
 	}
-	heat->changes++;
-	return heat->changes >= CHANGES_ENOUGH &&
-	       now.raw_ns >= heat->not_before_raw_ns &&
-	       now.raw_ns >= core->not_before_raw_ns && !core->stopping &&
-	       may_acquire(core);
+	if (!counts_once(visit))
+		return ++heat->changes >= CHANGES_ENOUGH;
+	const bool is_another =
+		heat->last_ino != 0 && heat->last_ino != visit->command->ino;
+
+	heat->last_ino = visit->command->ino;
+	heat->changes += is_another;
+	return is_another;
+}
+
+static uint32_t names_paid(const struct deleg_core_heat *heat)
+{
+	uint32_t names = DELEGATIONS_DIR_MAX;
+
+	while (names < NAMES_MAX && heat->changes >= names / NAMES_PER_CHANGE)
+		names *= 2;
+	return names;
+}
+
+bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
+			     const struct deleg_core_visit *visit,
+			     struct deleg_core_goal *goal)
+{
+	struct deleg_core_heat *heat = visit->heat;
+
+	*goal = (struct deleg_core_goal){.ino = visit->path.dirs[0]};
+	if (is_delegated(core, goal->ino))
+		return false;
+	const bool is_warm = warm(visit, now.raw_ns);
+
+	goal->names_max = names_paid(heat);
+	if (now.raw_ns < core->not_before_raw_ns || core->stopping ||
+	    !may_acquire(core))
+		return false;
+	goal->levels = deleg_walk_visit(&core->walk, &visit->path,
+					visit->command->op == COMMAND_MKDIR,
+					now.raw_ns);
+	return (is_warm || goal->levels > 0) &&
+	       (now.raw_ns >= heat->not_before_raw_ns ||
+		(heat->refused_names != 0 &&
+		 goal->names_max > heat->refused_names));
+}
+
+static int64_t cool_ns(struct deleg_core_heat *heat,
+		       enum deleg_core_obstacle obstacle)
+{
+	switch (obstacle) {
+	case DELEG_CORE_LEASED:
+		return LEASED_NS;
+	case DELEG_CORE_COUNTING:
+	case DELEG_CORE_QUOTA_FULL:
+		return QUOTA_NS;
+	case DELEG_CORE_SHARED: /* the other mount may only have taken it ahead
+				 */
+		if (heat->refusals == REFUSALS_MAX)
+			return REFUSED_NS;
+		return SHARED_NS << heat->refusals++;
+	default:
+		return REFUSED_NS;
+	}
 }
 
 void deleg_core_acquire_cool(struct deleg_core_heat *heat,
 			     struct deleg_core_now now,
 			     enum deleg_core_obstacle obstacle)
 {
-	const bool is_quota = obstacle == DELEG_CORE_COUNTING ||
-			      obstacle == DELEG_CORE_QUOTA_FULL;
-
-	heat->not_before_raw_ns =
-		now.raw_ns + (obstacle == DELEG_CORE_LEASED ? LEASED_NS
-			      : is_quota		    ? QUOTA_NS
-							    : REFUSED_NS);
+	heat->not_before_raw_ns = now.raw_ns + cool_ns(heat, obstacle);
+	heat->refused_names =
+		obstacle == DELEG_CORE_TOO_MANY_NAMES ? names_paid(heat) : 0;
 }
 
 /* --- requests --- */
@@ -70,7 +145,8 @@ static void set_stage(struct deleg_core_acquire *acquire,
 		      enum deleg_core_stage stage)
 {
 	static const unsigned int moves[] = {
-		[DELEG_CORE_QUEUED] = TO(GRANTING) | TO(NEEDLESS),
+		[DELEG_CORE_QUEUED] = TO(ASKING) | TO(GRANTING) | TO(NEEDLESS),
+		[DELEG_CORE_ASKING] = TO(GRANTING) | TO(LISTING) | TO(COMPLETE),
 		[DELEG_CORE_GRANTING] =
 			TO(NUMBERING) | TO(LISTING) | TO(COMPLETE),
 		[DELEG_CORE_NUMBERING] = TO(LISTING) | TO(COMPLETE),
@@ -84,10 +160,27 @@ static void set_stage(struct deleg_core_acquire *acquire,
 }
 
 void deleg_core_acquire_begin(struct deleg_core *core,
-			      struct deleg_core_acquire *acquire, uint64_t dir)
+			      struct deleg_core_acquire *acquire,
+			      struct deleg_core_goal goal)
 {
-	*acquire = (struct deleg_core_acquire){.dir = dir};
+	*acquire = (struct deleg_core_acquire){.goal = goal};
 	core->acquirer_count++;
+}
+
+/* Another thread may have adopted the file, and may be writing to it. */
+static enum deleg_core_stage first_stage(struct deleg_core *core,
+					 struct deleg_core_goal goal)
+{
+	const bool is_active = core->state == DELEG_CORE_ACTIVE;
+
+	if (is_delegated(core, goal.ino) || !may_acquire(core))
+		return DELEG_CORE_NEEDLESS;
+	if (goal.is_file)
+		return is_active && !deleg_tree_is_adopted(core->tree, goal.ino)
+			       ? DELEG_CORE_ASKING
+			       : DELEG_CORE_NEEDLESS;
+	return is_active && core->is_ahead ? DELEG_CORE_ASKING
+					   : DELEG_CORE_GRANTING;
 }
 
 /* The lease counts from before the first request. */
@@ -98,10 +191,7 @@ static void start(struct deleg_core *core, struct deleg_core_now now,
 	acquire->is_new = core->state != DELEG_CORE_ACTIVE;
 	acquire->number = acquire->is_new ? 0 : core->number;
 	acquire->lease.start = now;
-	set_stage(acquire,
-		  is_delegated(core, acquire->dir) || !may_acquire(core)
-			  ? DELEG_CORE_NEEDLESS
-			  : DELEG_CORE_GRANTING);
+	set_stage(acquire, first_stage(core, acquire->goal));
 }
 
 static void request_numbers(uint64_t number,
@@ -126,13 +216,21 @@ deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 	if (acquire->err != RFS_ERR_OK)
 		return DELEG_CORE_ACQUIRE_END;
 	switch (acquire->stage) {
+	case DELEG_CORE_ASKING:
+		request->op = DISTRIBUTED_FS__FILE_OP__OP_GETATTR;
+		request->ino = acquire->goal.ino;
+		request->terms_of_hold = acquire->number;
+		return DELEG_CORE_ACQUIRE_ASK;
 	case DELEG_CORE_GRANTING:
 		request->op = DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED;
-		request->ino = acquire->dir;
+		request->ino = acquire->goal.ino;
 		request->target_ino = acquire->number;
 		request->cookie = acquire->cookie;
 		request->reserves = true;
 		request->lapses = true;
+		request->hold_levels = acquire->goal.levels;
+		request->hold_names_max =
+			MAX(acquire->goal.names_max, DELEGATIONS_DIR_MAX);
 		return DELEG_CORE_ACQUIRE_SEND;
 	case DELEG_CORE_NUMBERING:
 		request_numbers(acquire->number, request);
@@ -166,6 +264,25 @@ static void keep_terms(struct deleg_core_acquire *acquire,
 	acquire->terms_bytes = terms.len;
 }
 
+/* A file without extended attributes needs no terms. */
+static void told(struct deleg_core_acquire *acquire,
+		 const struct deleg_core_answer *answer)
+{
+	const DistributedFs__FileReply *reply = answer->reply;
+	const bool has_terms = reply->terms.len > 0;
+
+	acquire->attr = answer->attr;
+	keep_terms(acquire, reply->terms);
+	if (!acquire->goal.is_file && has_terms)
+		list_names(acquire);
+	else if (!acquire->goal.is_file)
+		set_stage(acquire, DELEG_CORE_GRANTING);
+	else if (has_terms || (reply->attr && reply->attr->xattr_bytes == 0))
+		set_stage(acquire, DELEG_CORE_COMPLETE);
+	else
+		acquire->err = RFS_ERR_NOTSUP;
+}
+
 /* Each request gets some files of the directory; cookie 0: that was all. */
 static void granted(struct deleg_core_acquire *acquire,
 		    const struct deleg_core_answer *answer)
@@ -177,6 +294,7 @@ static void granted(struct deleg_core_acquire *acquire,
 			delegations_lease_ns(answer->session_ns);
 	}
 	acquire->attr = answer->attr;
+	acquire->holds_trees = answer->reply->holds_trees;
 	acquire->cookie = answer->reply->value;
 	if (acquire->cookie != 0)
 		return;
@@ -239,6 +357,10 @@ void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 	acquire->obstacle = obstacle_of(answer);
 	if (answer->err != RFS_ERR_OK)
 		return;
+	if (acquire->stage == DELEG_CORE_ASKING) {
+		told(acquire, answer);
+		return;
+	}
 	if (acquire->stage == DELEG_CORE_GRANTING) {
 		granted(acquire, answer);
 		return;
@@ -247,12 +369,25 @@ void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 	list_names(acquire);
 }
 
+/* A listing lacks extended attributes. Version 0 marks what it does not show
+ * completely. */
+static void mark_incomplete(const struct raftfs_page *page)
+{
+	const DistributedFs__FileReply *reply = page->reply;
+
+	for (size_t i = 0; i < page->count; i++)
+		if (reply->entries[i]->attr == NULL ||
+		    reply->entries[i]->attr->xattr_bytes > 0)
+			page->entries[i].attr.version = 0;
+}
+
 void deleg_core_acquire_read(struct deleg_core_acquire *acquire,
 			     enum rfs_err err, const struct raftfs_page *page)
 {
 	acquire->err = err;
 	if (err != RFS_ERR_OK)
 		return;
+	mark_incomplete(page);
 	acquire->pages[acquire->page_count++] = *page;
 	if (page->count > 0)
 		acquire->cookie = page->entries[page->count - 1].cookie;
@@ -283,6 +418,8 @@ static bool begin_delegation(struct deleg_core *core, struct deleg_core_now now,
 	core->lease = acquire->lease;
 	core->tree = tree;
 	deleg_core_move(core, DELEG_CORE_ACTIVE);
+	core->is_ahead = core->is_recalled = core->is_missed = false;
+	core->holds_trees = false;
 	core->done = 0;
 	core->next_ino = acquire->first_ino;
 	core->end_ino = acquire->first_ino + NUMBERS;
@@ -292,18 +429,47 @@ static bool begin_delegation(struct deleg_core *core, struct deleg_core_now now,
 	return true;
 }
 
+/* Only writes go on during an acquire (H4). */
+static void adopt(struct deleg_core *core,
+		  const struct deleg_core_acquire *acquire,
+		  const struct raftfs_attr *attr, struct bytes terms)
+{
+	if (!deleg_core_is_bypassed(core, attr->ino,
+				    acquire->lease.start.raw_ns))
+		deleg_tree_adopt(core->tree, attr, terms);
+}
+
+/* By another name, the tree may have a file with changes that the list lacks.
+ */
+static void add_name(struct deleg_core *core,
+		     const struct deleg_core_acquire *acquire,
+		     const struct raftfs_entry *entry)
+{
+	uint64_t change;
+	const bool is_new = deleg_tree_place(core->tree, entry->ino, &change) ==
+			    DELEG_TREE_OUTSIDE;
+
+	deleg_tree_add_name(core->tree, acquire->goal.ino, entry);
+	if (is_new && !S_ISDIR(entry->mode) && entry->attr.version != 0)
+		adopt(core, acquire, &entry->attr, (struct bytes){0});
+}
+
 static bool add_to_tree(struct deleg_core *core,
 			const struct deleg_core_acquire *acquire)
 {
+	const struct bytes terms = {acquire->terms, acquire->terms_bytes};
+
 	if (core->state != DELEG_CORE_ACTIVE || core->number != acquire->number)
 		return false;
-	deleg_tree_add_dir(
-		core->tree, &acquire->attr,
-		(struct bytes){acquire->terms, acquire->terms_bytes});
+	core->holds_trees |= acquire->holds_trees;
+	core->is_ahead |= acquire->holds_trees && acquire->goal.levels > 0;
+	if (acquire->goal.is_file)
+		adopt(core, acquire, &acquire->attr, terms);
+	else
+		deleg_tree_add_dir(core->tree, &acquire->attr, terms);
 	for (size_t p = 0; p < acquire->page_count; p++)
 		for (size_t i = 0; i < acquire->pages[p].count; i++)
-			deleg_tree_add_name(core->tree, acquire->dir,
-					    &acquire->pages[p].entries[i]);
+			add_name(core, acquire, &acquire->pages[p].entries[i]);
 	if (deleg_tree_is_broken(core->tree))
 		deleg_core_begin_end(core);
 	return core->state == DELEG_CORE_ACTIVE;
@@ -319,8 +485,9 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 	core->acquirer_count--;
 	core->effects |= DELEG_CORE_WAKE;
 	if (acquire->stage == DELEG_CORE_NEEDLESS)
-		return is_delegated(core, acquire->dir) ? DELEG_CORE_HELD
-							: DELEG_CORE_NOT_NOW;
+		return is_delegated(core, acquire->goal.ino)
+			       ? DELEG_CORE_HELD
+			       : DELEG_CORE_NOT_NOW;
 	if (acquire->is_new) {
 		is_good = is_good &&
 			  begin_delegation(core, now, acquire, session);
@@ -332,7 +499,16 @@ deleg_core_acquire_end(struct deleg_core *core, struct deleg_core_now now,
 	is_good = is_good && add_to_tree(core, acquire);
 	free(acquire->terms);
 	acquire->terms = NULL;
-	return is_good ? DELEG_CORE_HELD : DELEG_CORE_REFUSED;
+	if (acquire->err == RFS_ERR_HELD)
+		return now.raw_ns < core->handed_raw_ns + HANDED_NS
+			       ? DELEG_CORE_SOON
+			       : DELEG_CORE_NOT_NOW;
+	if (is_good)
+		return DELEG_CORE_HELD;
+	/* A recall says nothing against this directory. */
+	return !acquire->is_new && core->state != DELEG_CORE_ACTIVE
+		       ? DELEG_CORE_NOT_NOW
+		       : DELEG_CORE_REFUSED;
 }
 
 /* --- more inode numbers --- */

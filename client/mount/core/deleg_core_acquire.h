@@ -1,9 +1,11 @@
 /* Acquiring the delegation of a directory: when it pays, and its steps. The
  * cluster grants it, gives inode numbers to a new delegation, and lists the
- * names.
+ * names. A directory that was taken ahead needs no grant (H15). The adoption of
+ * a file takes the same steps, because it too must exclude changes (H4).
  *
  *	begin -> next -+- WAIT ------------------+-> next ...
  *	               +- SEND -> heard ---------+
+ *	               +- ASK  -> heard ---------+
  *	               +- READ -> read ----------+
  *	               +- END  -> end
  */
@@ -12,18 +14,38 @@
 
 #include "client/mount/core/deleg_core.h"
 
-#define DELEG_CORE_PAGES_MAX 64u
+#define DELEG_CORE_PAGES_MAX 256u
 
 /* Recent changes of one directory. The driver keeps it; zero at first. */
 struct deleg_core_heat {
 	int64_t since_raw_ns;
 	int64_t not_before_raw_ns;
+	uint64_t last_ino; /* of a change that counts once for each inode */
 	uint32_t changes;
+	uint32_t refused_names; /* it has more than these; 0: not known */
+	uint8_t refusals;
 };
 
-/* A change of dir is about to go outside. True: acquire dir first. */
+struct deleg_core_goal {
+	uint64_t ino;
+	bool is_file;
+	uint32_t levels; /* these two: struct command_reach */
+	uint32_t names_max;
+};
+
+/* A change in a directory that is not delegated. */
+struct deleg_core_visit {
+	const struct command *command;
+	struct deleg_path path;
+	bool is_open; /* the command's inode */
+	struct deleg_core_heat *heat;
+};
+
+/* For DELEG_CORE_CHOOSE and DELEG_CORE_ACQUIRE: fills in *goal. True: it is
+ * better to acquire that than to make the change outside. */
 bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
-			     uint64_t dir, struct deleg_core_heat *heat);
+			     const struct deleg_core_visit *visit,
+			     struct deleg_core_goal *goal);
 
 /* Why changes that could be delegated are synchronous. */
 enum deleg_core_obstacle {
@@ -37,7 +59,6 @@ enum deleg_core_obstacle {
 	DELEG_CORE_LEASED, /* for a moment: other mounts are returning leases */
 	DELEG_CORE_DISK_FULL,
 	DELEG_CORE_QUOTA_FULL,
-	DELEG_CORE_XATTR,
 	DELEG_CORE_READ_ONLY, /* these three: only of a remote client */
 	DELEG_CORE_NO_ACCESS,
 	DELEG_CORE_TOO_MANY_MOUNTS,
@@ -52,13 +73,15 @@ void deleg_core_acquire_cool(struct deleg_core_heat *heat,
 enum deleg_core_acquire_step {
 	DELEG_CORE_ACQUIRE_WAIT = 0, /* for DELEG_CORE_WAKE */
 	DELEG_CORE_ACQUIRE_SEND,     /* a mutation that passes no barrier */
-	DELEG_CORE_ACQUIRE_READ,     /* a page of dir after cookie */
+	DELEG_CORE_ACQUIRE_ASK,	     /* a read that passes the barrier */
+	DELEG_CORE_ACQUIRE_READ,     /* a page of goal.ino after cookie */
 	DELEG_CORE_ACQUIRE_END,
 };
 
 /* The stages come in this order. An error ends the acquire in its stage. */
 enum deleg_core_stage {
 	DELEG_CORE_QUEUED = 0,
+	DELEG_CORE_ASKING, /* does the delegation have it already? */
 	DELEG_CORE_GRANTING,
 	DELEG_CORE_NUMBERING, /* only for a new delegation */
 	DELEG_CORE_LISTING,   /* only if the directory has names */
@@ -67,12 +90,13 @@ enum deleg_core_stage {
 };
 
 struct deleg_core_acquire {
-	uint64_t dir;
+	struct deleg_core_goal goal;
 	uint64_t cookie;
 	enum deleg_core_stage stage;
 	enum rfs_err err;
 	enum deleg_core_obstacle obstacle; /* behind err */
-	bool is_new;	  /* else it joins the present delegation */
+	bool is_new; /* else it joins the present delegation */
+	bool holds_trees;
 	uint64_t number;  /* of the delegation */
 	uint64_t session; /* in which it was granted */
 	uint64_t first_ino;
@@ -87,9 +111,10 @@ struct deleg_core_acquire {
 
 /* New changes wait from now until deleg_core_acquire_end(). */
 void deleg_core_acquire_begin(struct deleg_core *core,
-			      struct deleg_core_acquire *acquire, uint64_t dir);
+			      struct deleg_core_acquire *acquire,
+			      struct deleg_core_goal goal);
 
-/* SEND fills *request, which was initialized. */
+/* SEND and ASK fill *request, which was initialized. */
 enum deleg_core_acquire_step
 deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 			struct deleg_core_acquire *acquire,
@@ -106,13 +131,15 @@ struct deleg_core_answer {
 void deleg_core_acquire_heard(struct deleg_core_acquire *acquire,
 			      const struct deleg_core_answer *answer);
 
-/* With RFS_ERR_OK, *page passes to acquire->pages. */
+/* With RFS_ERR_OK, *page passes to acquire->pages. Its reply is needed only
+ * during the call. */
 void deleg_core_acquire_read(struct deleg_core_acquire *acquire,
 			     enum rfs_err err, const struct raftfs_page *page);
 
 enum deleg_core_acquired {
 	DELEG_CORE_HELD = 0,
 	DELEG_CORE_NOT_NOW, /* a delegation ends */
+	DELEG_CORE_SOON,    /* try again in a moment */
 	DELEG_CORE_REFUSED,
 };
 

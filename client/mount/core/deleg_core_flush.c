@@ -11,6 +11,8 @@
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define AGAIN_NS       (10 * NS_PER_MS)
 
+#define PARTS_ENOUGH 64u /* they have saved far more than a recall costs */
+
 #define SLICE_NS	NS_PER_SEC
 #define SLICE_BYTES_MIN ((size_t)8 * 1024)
 
@@ -84,6 +86,8 @@ static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 					 : 0;
 	if (batch == NULL)
 		return true;
+	if (batch->has_xattrs)
+		request->flags |= COMMAND_HOLD_XATTRS;
 	flight->slice = outbox_slice(
 		batch, (struct outslice){COMMAND_PARTS_MAX, core->slice_bytes});
 	core->sent = MAX(core->sent, core->done + flight->slice.parts);
@@ -170,6 +174,18 @@ static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)
 {
 	core->not_before_raw_ns = now_ns + pause_ns;
 	deleg_core_begin_end(core);
+}
+
+/* Hosts that take turns with whole jobs need no pause between them. */
+static void judge_end(struct deleg_core *core, int64_t now_ns)
+{
+	const bool has_paid = core->done >= PARTS_ENOUGH && !core->is_missed;
+
+	deleg_walk_end(&core->walk, core->is_recalled && !has_paid, now_ns);
+	if (!core->is_recalled || !has_paid)
+		return;
+	core->not_before_raw_ns = core->pause.last_ns = 0;
+	core->handed_raw_ns = now_ns;
 }
 
 static void commit_parts(struct deleg_core *core, uint32_t parts)
@@ -282,6 +298,8 @@ bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 	}
 	if (err != RFS_ERR_OK)
 		return batch_refused(core, flight.slice.parts, err, reply);
+	if (flight.ends)
+		judge_end(core, now.raw_ns);
 	/* Without the delegation, the cluster can refuse what it has no room
 	 * for. */
 	if (reply->value != 0)
@@ -298,15 +316,28 @@ bool deleg_core_listens(const struct deleg_core *core)
 	       (core->state == DELEG_CORE_ACTIVE || core->has_stray);
 }
 
-void deleg_core_recalled(struct deleg_core *core, struct deleg_core_now now,
-			 uint64_t number)
+/* Was the inode only taken ahead? Then nobody contends for the rest. */
+static bool is_unused(struct deleg_core *core, uint64_t ino)
 {
+	uint64_t change;
+
+	return core->is_ahead && ino != 0 && core->state == DELEG_CORE_ACTIVE &&
+	       deleg_tree_place(core->tree, ino, &change) == DELEG_TREE_OUTSIDE;
+}
+
+void deleg_core_recalled(struct deleg_core *core, struct deleg_core_now now,
+			 const struct recall_notice *notice)
+{
+	const uint64_t number = notice->object;
 	const bool is_news = number > core->returned;
 
 	core->returned = MAX(core->returned, number);
+	core->is_recalled |= core->number == number;
 	/* An earlier delegation, or one that is still being acquired. */
 	if (core->number != number)
 		deleg_core_return_unused(core, number);
+	else if (is_unused(core, notice->wanted))
+		deleg_core_begin_end(core);
 	else if (is_news || core->state == DELEG_CORE_ACTIVE)
 		pause_for(core, now.raw_ns,
 			  recall_pause_ns(&core->pause,

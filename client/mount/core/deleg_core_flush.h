@@ -28,6 +28,6 @@ bool deleg_core_listens(const struct deleg_core *core);
 
 /* The poll has named a delegation. */
 void deleg_core_recalled(struct deleg_core *core, struct deleg_core_now now,
-			 uint64_t number);
+			 const struct recall_notice *notice);
 
 #endif

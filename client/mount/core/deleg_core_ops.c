@@ -25,6 +25,14 @@ bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 	       deleg_tree_place(core->tree, ino, &change) == DELEG_TREE_HERE;
 }
 
+bool deleg_core_knows(struct deleg_core *core, struct deleg_core_now now,
+		      uint64_t ino)
+{
+	return deleg_core_has(core, now, ino) ||
+	       (core->state == DELEG_CORE_ACTIVE &&
+		deleg_tree_is_adopted(core->tree, ino));
+}
+
 /* --- delegated changes --- */
 
 /* Never the same twice, so that the order of changes shows. */
@@ -182,17 +190,62 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 }
 
+static void note_attempt(struct deleg_core *core, struct deleg_core_now now)
+{
+	core->is_missed |= core->state == DELEG_CORE_ENDING;
+	deleg_walk_note_change(&core->walk, now.raw_ns);
+}
+
+static bool adopts(struct deleg_core *core, struct deleg_core_change *change)
+{
+	if (core->state != DELEG_CORE_ACTIVE || change->has_adopted)
+		return false;
+	change->wanted = deleg_tree_to_adopt(core->tree, change->command);
+	change->has_adopted =
+		change->wanted != 0 &&
+		!deleg_core_is_bypassed(core, change->wanted, INT64_MAX);
+	return change->has_adopted;
+}
+
+/* Once for each change. */
+static bool offers(struct deleg_core_change *change)
+{
+	const bool is_first = !change->was_offered && !change->was_refused;
+
+	change->was_offered = true;
+	return is_first;
+}
+
+static enum deleg_core_step go_outside(struct deleg_core *core,
+				       struct deleg_core_now now,
+				       const struct command *command)
+{
+	if (op_class(command->op) != OP_CLASS_NAME)
+		deleg_core_send_away(core, now, command->ino);
+	else if (core->state == DELEG_CORE_ACTIVE &&
+		 op_has(command->op, OP_REMOVES_NAME))
+		deleg_tree_disown_linked(core->tree);
+	core->outside_count++;
+	return DELEG_CORE_OUTSIDE;
+}
+
 enum deleg_core_step deleg_core_change(struct deleg_core *core,
 				       struct deleg_core_now now,
 				       struct deleg_core_change *change)
 {
+	const bool may_be_part =
+		core->holds_trees ||
+		op_class(change->command->op) != OP_CLASS_XATTR;
 	enum deleg_tree_verdict verdict = DELEG_TREE_LEAVE;
 
 	if (lacks_room(core, now) || core->acquirer_count > 0)
 		return DELEG_CORE_WAIT;
-	if (core->state == DELEG_CORE_ACTIVE)
+	note_attempt(core, now);
+	if (may_be_part && adopts(core, change))
+		return DELEG_CORE_ADOPT;
+	if (may_be_part && core->state == DELEG_CORE_ACTIVE)
 		verdict = deleg_tree_judge(core->tree, change->command,
-					   &change->dir);
+					   &change->wanted);
 	if (verdict == DELEG_TREE_DO && !may_wait(core, change))
 		verdict = DELEG_TREE_CANNOT;
 	if (verdict == DELEG_TREE_DO &&
@@ -210,32 +263,29 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 	/* Something of it is delegated, so the tree would miss the change. */
 	if (verdict != DELEG_TREE_LEAVE)
 		deleg_core_begin_end(core);
-	change->may_acquire =
-		verdict == DELEG_TREE_LEAVE && !change->was_refused;
-	core->outside_count++;
-	return DELEG_CORE_OUTSIDE;
+	if (verdict == DELEG_TREE_LEAVE && offers(change))
+		return DELEG_CORE_CHOOSE;
+	return go_outside(core, now, change->command);
 }
 
-enum deleg_core_step deleg_core_write(struct deleg_core *core,
-				      struct deleg_core_now now,
-				      struct deleg_core_change *change)
+/* The tree knows the file. */
+static enum deleg_core_step write_known(struct deleg_core *core,
+					struct deleg_core_now now,
+					struct deleg_core_change *change)
 {
 	struct command command = *change->command;
 	struct raftfs_attr attr;
 
-	if (lacks_room(core, now))
-		return DELEG_CORE_WAIT;
-	if (!deleg_core_has(core, now, command.ino))
-		return DELEG_CORE_OUTSIDE;
 	if (command.flags & COMMAND_APPEND) {
 		command.flags &= ~COMMAND_APPEND;
 		deleg_tree_getattr(core->tree, command.ino, &attr);
 		command.offset = attr.size;
 	}
 	if (may_wait(core, change) &&
-	    command.offset <= DELEG_TREE_FILE_BYTES_MAX &&
-	    command.data.bytes <= DELEG_TREE_FILE_BYTES_MAX - command.offset &&
-	    command.data.bytes <= OUTBOX_WRITE_BYTES_MAX) {
+	    command.data.bytes <= OUTBOX_WRITE_BYTES_MAX &&
+	    command.offset <= INODE_SIZE_MAX - command.data.bytes &&
+	    deleg_tree_judge(core->tree, &command, &change->wanted) ==
+		    DELEG_TREE_DO) {
 		if (!lacks_reservation(core, &command, change))
 			return perform(core, now, &command, change);
 		if (!change->is_unreserved)
@@ -245,15 +295,27 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 	return DELEG_CORE_OUTSIDE;
 }
 
-/* --- changes outside --- */
-
-bool deleg_core_enter(struct deleg_core *core)
+enum deleg_core_step deleg_core_write(struct deleg_core *core,
+				      struct deleg_core_now now,
+				      struct deleg_core_change *change)
 {
-	if (core->acquirer_count > 0)
-		return false;
-	core->outside_count++;
-	return true;
+	const struct command *command = change->command;
+
+	if (lacks_room(core, now))
+		return DELEG_CORE_WAIT;
+	note_attempt(core, now);
+	if (deleg_core_knows(core, now, command->ino))
+		return write_known(core, now, change);
+	if (change->origin.is_background ||
+	    command->data.bytes > OUTBOX_WRITE_BYTES_MAX ||
+	    deleg_core_is_bypassed(core, command->ino, INT64_MAX))
+		return DELEG_CORE_OUTSIDE;
+	if (adopts(core, change))
+		return DELEG_CORE_ADOPT;
+	return offers(change) ? DELEG_CORE_CHOOSE : DELEG_CORE_OUTSIDE;
 }
+
+/* --- changes outside --- */
 
 void deleg_core_leave(struct deleg_core *core)
 {
@@ -267,7 +329,7 @@ void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 {
 	struct raftfs_attr attr;
 
-	if (!deleg_core_has(core, now, ino))
+	if (!deleg_core_knows(core, now, ino))
 		return;
 	deleg_tree_getattr(core->tree, ino, &attr);
 	if (S_ISDIR(attr.mode))
@@ -276,21 +338,12 @@ void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 		deleg_tree_send_away(core->tree, ino);
 }
 
-void deleg_core_disown(struct deleg_core *core, uint64_t ino)
-{
-	core->disowned_count++;
-	if (core->tree != NULL)
-		deleg_tree_disown(core->tree, ino);
-}
-
 /* --- reads --- */
 
 bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 			uint64_t ino, struct raftfs_attr *attr)
 {
-	const bool is_here = deleg_core_has(core, now, ino) ||
-			     (core->state == DELEG_CORE_ACTIVE &&
-			      deleg_tree_is_adopted(core->tree, ino));
+	const bool is_here = deleg_core_knows(core, now, ino);
 
 	if (is_here)
 		deleg_tree_getattr(core->tree, ino, attr);
@@ -319,32 +372,19 @@ static enum deleg_core_lookup_step look_here(struct deleg_core *core,
 	if (lookup->err != RFS_ERR_OK ||
 	    deleg_core_getattr(core, now, lookup->ino, &lookup->attr))
 		return DELEG_CORE_LOOKUP_DONE;
-	const uint64_t needed = deleg_core_change_of(core, lookup->ino);
-
 	lookup->number = core->number;
-	lookup->committed = MAX(needed, core->committed);
-	lookup->disowned_count = core->disowned_count;
 	return DELEG_CORE_LOOKUP_ATTR;
 }
 
 /* The name is known here, the inode is in the cluster. Both answers count if
- * the delegation lasted meanwhile. The attributes are adopted if nothing can
- * have changed them since the cluster answered (H4). */
+ * the delegation lasted meanwhile. */
 static enum deleg_core_lookup_step attr_heard(struct deleg_core *core,
 					      struct deleg_core_now now,
 					      struct deleg_core_lookup *lookup)
 {
-	uint64_t change;
-
 	if (!deleg_core_is_active(core, now) ||
 	    core->number != lookup->number || lookup->err == RFS_ERR_NOENT)
 		return look_outside(core, lookup);
-	if (lookup->err == RFS_ERR_OK && !lookup->is_open &&
-	    core->disowned_count == lookup->disowned_count &&
-	    deleg_tree_place(core->tree, lookup->ino, &change) ==
-		    DELEG_TREE_AWAY &&
-	    change <= lookup->committed)
-		deleg_tree_adopt(core->tree, &lookup->attr);
 	return DELEG_CORE_LOOKUP_DONE;
 }
 

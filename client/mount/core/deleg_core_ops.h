@@ -15,7 +15,9 @@ enum deleg_core_step {
 	DELEG_CORE_DONE = 0, /* err and attr are the answer */
 	DELEG_CORE_OUTSIDE,
 	DELEG_CORE_WAIT,    /* see deleg_core_wait_until_raw_ns() */
-	DELEG_CORE_ACQUIRE, /* acquire dir, then try again */
+	DELEG_CORE_ACQUIRE, /* acquire the directory of `wanted`; try again */
+	DELEG_CORE_ADOPT,   /* the same for file `wanted` */
+	DELEG_CORE_CHOOSE,  /* the same if deleg_core_acquire_pays() */
 	DELEG_CORE_NUMBERS, /* deleg_core_acquire_numbers(), then try again */
 	DELEG_CORE_RESERVE, /* deleg_core_reserve(), then try again */
 };
@@ -25,8 +27,9 @@ struct deleg_origin {
 	int32_t writer; /* the process of a write (losses.h) */
 	uint64_t
 		fence; /* the session of the locks that it relies on; 0: none */
-	bool has_locks; /* on any file: core.is_locked is asked */
-	void *request;	/* for core.save */
+	bool has_locks;	    /* on any file: core.is_locked is asked */
+	bool is_background; /* it has a page locked, so it acquires nothing */
+	void *request;	    /* for core.save */
 };
 
 struct deleg_core_change {
@@ -39,20 +42,23 @@ struct deleg_core_change {
 	struct raftfs_attr *attr; /* gets the subject; may be NULL */
 
 	enum rfs_err err;
-	uint64_t dir;
-	bool may_acquire;	 /* OUTSIDE: see deleg_core_acquire_pays() */
+	uint64_t wanted;
+	bool has_adopted;	 /* or has tried to */
+	bool was_offered;	 /* CHOOSE */
 	struct reservation lack; /* RESERVE: for delegation `number` */
 	uint64_t number;
 	bool is_unreserved; /* that has failed: the cluster decides */
 };
 
-/* A change of names or attributes. OUTSIDE includes deleg_core_enter(). */
+/* A change of names or attributes. After OUTSIDE, nothing is acquired until
+ * deleg_core_leave(). */
 enum deleg_core_step deleg_core_change(struct deleg_core *core,
 				       struct deleg_core_now now,
 				       struct deleg_core_change *change);
 
-/* A write: DONE, WAIT, RESERVE, or OUTSIDE without deleg_core_enter(). With
- * COMMAND_APPEND, it goes to the end of the file in the tree. */
+/* A write. After OUTSIDE there is nothing to leave, but the file must count as
+ * bypassed before the next step. With COMMAND_APPEND, it goes to the end of the
+ * file in the tree. */
 enum deleg_core_step deleg_core_write(struct deleg_core *core,
 				      struct deleg_core_now now,
 				      struct deleg_core_change *change);
@@ -66,17 +72,13 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 			      enum rfs_err err,
 			      const DistributedFs__FileReply *reply);
 
-/* No directory is acquired between these two. False: wait for DELEG_CORE_WAKE.
- */
-RFS_MUST_USE bool deleg_core_enter(struct deleg_core *core);
+/* A change outside has ended. */
 void deleg_core_leave(struct deleg_core *core);
 
-/* The cluster is going to do something to the inode that the tree cannot. */
+/* The cluster is going to do something to the inode that the tree cannot. A
+ * file must then count as bypassed. */
 void deleg_core_send_away(struct deleg_core *core, struct deleg_core_now now,
 			  uint64_t ino);
-
-/* The file was opened, or changed outside: adopted attributes end (H4). */
-void deleg_core_disown(struct deleg_core *core, uint64_t ino);
 
 /* --- reads --- */
 
@@ -84,6 +86,10 @@ void deleg_core_disown(struct deleg_core *core, uint64_t ino);
  * for it in this step. */
 bool deleg_core_has(struct deleg_core *core, struct deleg_core_now now,
 		    uint64_t ino);
+
+/* The same for its attributes, also the extended ones. */
+bool deleg_core_knows(struct deleg_core *core, struct deleg_core_now now,
+		      uint64_t ino);
 
 /* False: the cluster has to answer. */
 bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
@@ -94,7 +100,7 @@ enum deleg_core_lookup_step {
 	DELEG_CORE_LOOKUP_PLAIN, /* the cluster's answer needs no correction */
 	DELEG_CORE_LOOKUP_NAME, /* get err and attr of the name from the cluster
 				 */
-	DELEG_CORE_LOOKUP_ATTR, /* the same of inode ino; set is_open before */
+	DELEG_CORE_LOOKUP_ATTR, /* the same of inode ino */
 	DELEG_CORE_LOOKUP_AGAIN, /* the cluster's attr of ino is the answer */
 };
 
@@ -103,14 +109,13 @@ struct deleg_core_lookup {
 	uint64_t dir;
 	const char *name;
 	uint64_t ino;
-	bool is_open;
 	enum rfs_err err;
 	struct raftfs_attr attr;
 
-	enum deleg_core_lookup_step step; /* the last; these four are private */
+	enum deleg_core_lookup_step
+		step; /* the last; these three are private */
 	uint64_t number;
 	uint64_t committed;
-	uint64_t disowned_count;
 };
 
 /* Call again after NAME and ATTR. */

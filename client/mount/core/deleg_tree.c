@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/mount/core/deleg_room.h"
 #include "client/mount/core/memtable.h"
@@ -13,6 +14,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/local_apply.h"
 #include "storaged/core/session/hold_terms.h"
+#include "storaged/core/tree/xattr.h"
 
 /* Of the host: KV_HOST_PREFIX. */
 #define KEY_AWAY    ((enum key_kind)0xf1) /* inode -> the last change of it */
@@ -30,13 +32,21 @@ struct deleg_tree {
 	struct deleg_room room;
 	uint64_t changes;
 	size_t data_bytes;
-	size_t gone; /* records of inodes that exist no more */
+	size_t gone;	   /* records of inodes that exist no more */
+	uint64_t link_era; /* from 1; deleg_tree_disown_linked() ends one */
 };
 
-/* Not in the inode's record, which must agree with the data that is here. */
 struct adopted {
-	uint64_t size_bytes;
-	uint64_t block_count;
+	uint64_t version;  /* at the adoption; older pages of the kernel are old
+			    */
+	uint64_t link_era; /* 0: it had one name */
+	/* Not in the inode's record, which must agree with the extents here. */
+	uint64_t allocated_bytes;
+	uint64_t peak_bytes; /* with dead extents, the cluster has no more */
+	uint64_t writable_bytes; /* more is left to the write cache */
+	uint64_t read_change;	 /* the last one that a read depends on */
+	bool is_public; /* all users could read it at every change so far */
+	bool is_written;
 };
 
 struct deleg_tree *deleg_tree_new(uint64_t changes)
@@ -53,6 +63,7 @@ struct deleg_tree *deleg_tree_new(uint64_t changes)
 	tree->kv = memtable_open(tree->store);
 	tree->room.kv = &tree->kv;
 	tree->changes = changes;
+	tree->link_era = 1;
 	return tree;
 }
 
@@ -82,6 +93,16 @@ bool deleg_tree_is_broken(const struct deleg_tree *tree)
 
 /* --- away --- */
 
+static void erase(struct deleg_tree *tree, enum key_kind kind, uint64_t ino)
+{
+	struct bytes value;
+	struct key key;
+
+	if (kv_get(&tree->kv, key_number(&key, kind, ino), &value) ==
+	    RFS_ERR_OK)
+		kv_del(&tree->kv, key_number(&key, kind, ino));
+}
+
 static bool away_since(struct deleg_tree *tree, uint64_t ino, uint64_t *change)
 {
 	struct bytes value;
@@ -110,7 +131,7 @@ static void put_away(struct deleg_tree *tree, uint64_t ino, uint64_t change)
 
 void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino)
 {
-	deleg_tree_disown(tree, ino);
+	erase(tree, KEY_ADOPTED, ino);
 	put_away(tree, ino, tree->changes);
 }
 
@@ -140,8 +161,8 @@ static void note_changed(struct deleg_tree *tree, uint64_t ino)
 	if (away || gone)
 		put_away(tree, ino, tree->changes);
 	if (away && gone)
-		deleg_tree_disown(tree, ino);
-	tree->gone += gone && !away;
+		erase(tree, KEY_ADOPTED, ino);
+	tree->gone += gone;
 }
 
 void deleg_tree_settled(struct deleg_tree *tree)
@@ -163,15 +184,40 @@ void deleg_tree_settled(struct deleg_tree *tree)
 
 /* --- adopting --- */
 
-void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr)
+static void save_adopted(struct deleg_tree *tree, uint64_t ino,
+			 const struct adopted *adopted)
 {
-	const struct adopted adopted = {attr->size, attr->blocks};
-	struct inode inode;
 	struct key key;
 
-	if (inode_load(&tree->kv, attr->ino, &inode) != RFS_ERR_OK ||
-	    inode.nlink != 1 || attr->nlink != 1)
+	kv_put(&tree->kv, key_number(&key, KEY_ADOPTED, ino),
+	       (struct bytes){(const uint8_t *)adopted, sizeof(*adopted)});
+}
+
+static bool is_public(const struct inode *inode)
+{
+	return (inode->mode & 0444) == 0444 && !(inode->traits & INODE_HAS_ACL);
+}
+
+void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
+		      struct bytes terms)
+{
+	struct adopted adopted = {
+		.version = attr->version,
+		.link_era = attr->nlink > 1 ? tree->link_era : 0,
+		.allocated_bytes = MIN(attr->blocks * 512, attr->size),
+		.peak_bytes = attr->blocks * 512,
+		.writable_bytes = (uint64_t)DELEG_TREE_FILE_BYTES_MAX,
+	};
+	struct inode inode;
+
+	if (attr->nlink == 0 ||
+	    inode_load(&tree->kv, attr->ino, &inode) != RFS_ERR_OK)
 		return;
+	xattr_erase_all(&(struct apply){.kv = &tree->kv}, &inode);
+	inode.traits = inode.xattr_bytes = 0;
+	(void)hold_terms_adopt(&tree->kv, terms, &inode);
+	inode.nlink = attr->nlink;
+	inode.size_bytes = attr->size;
 	inode.mode = attr->mode;
 	inode.uid = attr->uid;
 	inode.gid = attr->gid;
@@ -180,8 +226,8 @@ void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr)
 	inode.mtime_ns = attr->mtime_ns;
 	inode.ctime_ns = attr->ctime_ns;
 	inode_save(&tree->kv, &inode);
-	kv_put(&tree->kv, key_number(&key, KEY_ADOPTED, attr->ino),
-	       (struct bytes){(const uint8_t *)&adopted, sizeof(adopted)});
+	adopted.is_public = is_public(&inode);
+	save_adopted(tree, attr->ino, &adopted);
 }
 
 static bool find_adopted(struct deleg_tree *tree, uint64_t ino,
@@ -194,7 +240,7 @@ static bool find_adopted(struct deleg_tree *tree, uint64_t ino,
 	    RFS_ERR_OK)
 		return false;
 	memcpy(adopted, value.data, sizeof(*adopted));
-	return true;
+	return adopted->link_era == 0 || adopted->link_era == tree->link_era;
 }
 
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino)
@@ -204,12 +250,107 @@ bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino)
 	return find_adopted(tree, ino, &adopted);
 }
 
-void deleg_tree_disown(struct deleg_tree *tree, uint64_t ino)
+void deleg_tree_disown_linked(struct deleg_tree *tree)
 {
-	struct key key;
+	tree->link_era++;
+}
 
-	if (deleg_tree_is_adopted(tree, ino))
-		kv_del(&tree->kv, key_number(&key, KEY_ADOPTED, ino));
+/* Programs look at a file after they have given it a name, and at its other
+ * names after they have removed one. */
+uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
+			     const struct command *command)
+{
+	struct dirent_place place = {.ino = command->ino};
+	struct inode inode;
+	uint64_t change;
+
+	if (command->op == COMMAND_LINK)
+		place.ino = command->target;
+	if (op_has(command->op, OP_REMOVES_NAME) &&
+	    dirent_find(&tree->kv, command->ino, command->name, &place))
+		return 0;
+	if (!away_since(tree, place.ino, &change) ||
+	    deleg_tree_is_adopted(tree, place.ino) ||
+	    inode_load(&tree->kv, place.ino, &inode) != RFS_ERR_OK)
+		return 0;
+	return command->op != COMMAND_UNLINK || inode.nlink > 1 ? place.ino : 0;
+}
+
+/* The write cache serves a program better that reads what it has written. */
+uint64_t deleg_tree_begin_read(struct deleg_tree *tree, uint64_t ino)
+{
+	struct adopted adopted;
+
+	if (!find_adopted(tree, ino, &adopted))
+		return tree->changes;
+	if (adopted.is_written) {
+		adopted.writable_bytes = 0;
+		save_adopted(tree, ino, &adopted);
+	}
+	return adopted.read_change;
+}
+
+/* From where on the command replaces data; UINT64_MAX: it changes no content.
+ */
+static uint64_t cut_offset(const struct command *command)
+{
+	if (command->op == COMMAND_WRITE)
+		return command->offset;
+	return command->set_mask & COMMAND_SET_SIZE ? command->size_bytes
+						    : UINT64_MAX;
+}
+
+static bool empties(const struct command *command)
+{
+	return command->op == COMMAND_SETATTR && cut_offset(command) == 0;
+}
+
+/* st_blocks would be unknown after a change among holes. */
+static bool can_change_adopted(struct deleg_tree *tree,
+			       const struct command *command)
+{
+	struct adopted adopted;
+	struct inode inode;
+
+	if (!find_adopted(tree, command->ino, &adopted) ||
+	    inode_load(&tree->kv, command->ino, &inode) != RFS_ERR_OK)
+		return false;
+	if (command->op == COMMAND_WRITE &&
+	    command->data.bytes > adopted.writable_bytes)
+		return false;
+	return adopted.allocated_bytes == inode.size_bytes ||
+	       cut_offset(command) >= inode.size_bytes || empties(command);
+}
+
+/* After a change of the inode, if it is adopted. */
+static void follow_adopted(struct deleg_tree *tree,
+			   const struct command *command,
+			   const struct inode *inode, uint64_t old_size)
+{
+	const uint64_t from = cut_offset(command);
+	const uint64_t bytes = command->data.bytes;
+	struct adopted adopted;
+
+	if (!find_adopted(tree, inode->ino, &adopted))
+		return;
+	if (empties(command) && adopted.link_era == 0) {
+		erase(tree, KEY_ADOPTED, inode->ino);
+		erase(tree, KEY_AWAY, inode->ino);
+		return;
+	}
+	if (from != UINT64_MAX || !adopted.is_public)
+		adopted.read_change = tree->changes;
+	adopted.is_public &= is_public(inode);
+	if (command->op == COMMAND_WRITE && bytes > 0) {
+		adopted.allocated_bytes +=
+			inode->size_bytes - MAX(from, old_size);
+		adopted.peak_bytes += bytes;
+		adopted.writable_bytes -= bytes;
+		adopted.is_written = true;
+	}
+	adopted.allocated_bytes =
+		MIN(adopted.allocated_bytes, inode->size_bytes);
+	save_adopted(tree, inode->ino, &adopted);
 }
 
 /* --- loading --- */
@@ -366,35 +507,43 @@ static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
 						  : DELEG_TREE_DO;
 }
 
+static bool can_change_inode(struct deleg_tree *tree,
+			     const struct command *command)
+{
+	const uint32_t size_max = DELEG_TREE_FILE_BYTES_MAX;
+	uint64_t change;
+
+	if (deleg_tree_place(tree, command->ino, &change) != DELEG_TREE_HERE)
+		return can_change_adopted(tree, command);
+	return command->op != COMMAND_WRITE ||
+	       (command->offset <= size_max &&
+		command->data.bytes <= size_max - command->offset);
+}
+
 enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 					 const struct command *command,
 					 uint64_t *dir)
 {
-	uint64_t change;
-
 	*dir = 0;
-	if (command->op == COMMAND_SETATTR &&
-	    !(command->set_mask & COMMAND_SET_SIZE) &&
-	    deleg_tree_is_adopted(tree, command->ino))
-		return DELEG_TREE_DO;
-	if (command->op == COMMAND_SETATTR || command->op == COMMAND_WRITE)
-		return deleg_tree_place(tree, command->ino, &change) ==
-				       DELEG_TREE_HERE
-			       ? DELEG_TREE_DO
-			       : DELEG_TREE_LEAVE;
+	if (op_class(command->op) != OP_CLASS_NAME)
+		return can_change_inode(tree, command) ? DELEG_TREE_DO
+						       : DELEG_TREE_LEAVE;
 	if (command->flags & COMMAND_WHITEOUT &&
 	    command->op == COMMAND_RENAME &&
 	    (exists(tree, command->ino) || exists(tree, command->target)))
 		return DELEG_TREE_CANNOT;
 	if (command->op == COMMAND_LINK &&
-	    exists(tree, command->ino) != exists(tree, command->target))
-		return DELEG_TREE_CANNOT;
+	    exists(tree, command->ino) != exists(tree, command->target)) {
+		*dir = exists(tree, command->ino) ? command->target
+						  : command->ino;
+		return DELEG_TREE_WANTS;
+	}
 	return judge_names(tree, command, dir);
 }
 
 /* --- quotas --- */
 
-/* Of an adopted file only the blocks and the size are known. A file that has
+/* The extents of an adopted file are not known. A file that has
  * lost data here may keep dead extents in the cluster for a while (struct
  * inode_remap), which count for its new owner. */
 static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
@@ -404,28 +553,27 @@ static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
 	struct key key;
 
 	if (find_adopted(tree, ino, &adopted))
-		return adopted.block_count * 512 + INODE_SYMLINK_MAX +
-		       (uint64_t)INODE_XATTRS_MAX_BYTES;
+		return adopted.peak_bytes;
 	return kv_get(&tree->kv, key_number(&key, KEY_CUT, ino), &value) ==
 			       RFS_ERR_OK
 		       ? (uint64_t)DELEG_TREE_FILE_BYTES_MAX
 		       : 0;
 }
 
-/* Before the change: note a file that it overwrites or truncates. */
-static void note_cut(struct deleg_tree *tree, const struct command *command)
+/* Before the change: note a file that it overwrites or truncates. Returns its
+ * size; 0 if its content stays. */
+static uint64_t note_cut(struct deleg_tree *tree, const struct command *command)
 {
-	const uint64_t from = command->op == COMMAND_WRITE ? command->offset
-			      : command->set_mask & COMMAND_SET_SIZE
-				      ? command->size_bytes
-				      : UINT64_MAX;
+	const uint64_t from = cut_offset(command);
 	struct inode inode;
 	struct key key;
 
-	if (tree->room.has_user_quotas &&
-	    inode_load(&tree->kv, command->ino, &inode) == RFS_ERR_OK &&
-	    from < inode.size_bytes)
+	if (from == UINT64_MAX ||
+	    inode_load(&tree->kv, command->ino, &inode) != RFS_ERR_OK)
+		return 0;
+	if (tree->room.has_user_quotas && from < inode.size_bytes)
 		kv_put(&tree->kv, key_number(&key, KEY_CUT, inode.ino), ANY);
+	return inode.size_bytes;
 }
 
 static struct reservation_price price_of(struct deleg_tree *tree,
@@ -466,10 +614,12 @@ static void inherit_quota(struct deleg_tree *tree, uint64_t dir,
 static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 		    struct raftfs_attr *attr)
 {
-	struct adopted data = {inode->size_bytes,
-			       (inode->allocated_bytes + 511) / 512};
+	struct adopted data;
 
-	(void)find_adopted(tree, inode->ino, &data);
+	/* Numbers of changes are no log indexes, so the version is 0. */
+	if (!find_adopted(tree, inode->ino, &data))
+		data = (struct adopted){.allocated_bytes =
+						inode->allocated_bytes};
 	*attr = (struct raftfs_attr){
 		.ino = inode->ino,
 		.mode = inode->mode,
@@ -477,12 +627,12 @@ static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 		.uid = inode->uid,
 		.gid = inode->gid,
 		.rdev = inode->rdev,
-		.size = data.size_bytes,
-		.blocks = data.block_count,
+		.size = inode->size_bytes,
+		.blocks = (data.allocated_bytes + 511) / 512,
 		.atime_ns = inode->atime_ns,
 		.mtime_ns = inode->mtime_ns,
 		.ctime_ns = inode->ctime_ns,
-		.version = 0, /* numbers of changes are no log indexes */
+		.version = data.version,
 	};
 }
 
@@ -552,7 +702,7 @@ enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 	struct machine_result result;
 	struct machine_effects effects;
 
-	note_cut(tree, what->command);
+	const uint64_t old_size = note_cut(tree, what->command);
 	enum rfs_err err = local_apply(&tree->kv, &rehearsal, &tree->freed,
 				       &result, &effects);
 
@@ -569,7 +719,10 @@ enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 	}
 	for (size_t i = 0; i < effects.freed_count; i++)
 		drop_data(tree, effects.freed[i]);
-	if (effects.has_stored)
+	if (op_class(what->command->op) != OP_CLASS_NAME)
+		follow_adopted(tree, what->command, &result.attr, old_size);
+	if (effects.has_stored &&
+	    !deleg_tree_is_adopted(tree, what->command->ino))
 		keep_data(tree, what->command->ino, &effects.stored);
 	if (attr != NULL)
 		attr_of(tree, &result.attr, attr);

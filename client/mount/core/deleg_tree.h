@@ -6,9 +6,10 @@
  * names, and the files in them. A change is carried out by the rules that the
  * cluster will apply later (storaged/core/local_apply.h). One thread at a time.
  *
- * Files that were there before, and large ones, have their attributes and
- * content in the cluster alone: they are away. Here are their type and number
- * of names. The attributes of such a file can be adopted, and then change here.
+ * Files that were there before, and large ones, have their content in the
+ * cluster alone: they are away. Here are their type and number of names. Such a
+ * file can be adopted (H4): then all its attributes are here, and it changes
+ * here. Only a read of its content needs the cluster, until it is emptied.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_TREE_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_TREE_H
@@ -54,19 +55,30 @@ enum deleg_tree_place deleg_tree_place(struct deleg_tree *tree, uint64_t ino,
  */
 void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino);
 
-/* The inode is AWAY, and these are its attributes in the cluster after all its
- * changes. A file with several names is not adopted: one may be outside. */
-void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr);
+/* The inode is AWAY, and these are its attributes and terms in the cluster
+ * after all its changes. deleg_tree_send_away() ends the adoption. */
+void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
+		      struct bytes terms);
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
-/* End the adoption: the attributes may change outside the delegation. */
-void deleg_tree_disown(struct deleg_tree *tree, uint64_t ino);
+
+/* A name outside the tree is going to change. Any file that was adopted with
+ * several names may have it, so their adoptions end. */
+void deleg_tree_disown_linked(struct deleg_tree *tree);
+
+/* The file that should be adopted before this command; 0: none. */
+uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
+			     const struct command *command);
+
+/* The cluster is going to read the content of an adopted file. Returns the last
+ * change that it needs for that. */
+uint64_t deleg_tree_begin_read(struct deleg_tree *tree, uint64_t ino);
 
 /* The decision about a command. */
 enum deleg_tree_verdict {
 	DELEG_TREE_LEAVE =
 		0, /* nothing of it is delegated, or what it changes is away */
 	DELEG_TREE_DO,	   /* deleg_tree_do() can */
-	DELEG_TREE_WANTS,  /* can, if directory *dir is delegated as well */
+	DELEG_TREE_WANTS,  /* can, with directory *dir, or that of file *dir */
 	DELEG_TREE_CANNOT, /* the delegation must end first */
 };
 enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
@@ -121,7 +133,7 @@ RFS_MUST_USE enum rfs_err deleg_tree_readlink(struct deleg_tree *tree,
 RFS_MUST_USE enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 					  uint64_t offset, void *data,
 					  size_t bytes, size_t *got);
-/* As raftfs_getxattr() and raftfs_listxattr(). */
+/* As raftfs_getxattr() and raftfs_listxattr(); also of adopted files. */
 RFS_MUST_USE enum rfs_err deleg_tree_getxattr(struct deleg_tree *tree,
 					      uint64_t ino, const char *name,
 					      void *value, size_t bytes,

@@ -91,6 +91,8 @@ static void want(struct lessee *lessee, const struct lessee_look *look,
 	else
 		memset(block->wanted, 0xff, sizeof(block->wanted));
 	lessee->wants = true;
+	lessee->want_count++;
+	lessee->wants_block |= block->recalled_ino == 0 && !lessee->singly;
 }
 
 static const struct lessee_slot *slot_of(const struct lessee *lessee,
@@ -139,6 +141,8 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 		seen->foreign_ns = look->now_ns;
 	seen->version = look->version;
 	use(lessee, look->now_ns);
+	if (look->version == 0)
+		lessee->held_until_ns = look->now_ns + 2 * LEASES_TIMEOUT_NS;
 	if (!is_made || look->version == 0)
 		want(lessee, look, seen);
 	return is_settled(look, seen) || look->version == 0;

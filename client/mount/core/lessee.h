@@ -111,6 +111,9 @@ struct lessee {
 	bool wants, hurries;
 	int64_t confirmed_ns; /* start of the last read that showed no recall */
 	int64_t checked_ns, asked_ns, used_ns, resting_until_ns;
+	int64_t held_until_ns; /* programs work under a directory delegation */
+	uint32_t want_count;   /* looks that the next ASK would have saved */
+	bool wants_block;
 	bool is_idle; /* all that is not open has been returned */
 
 	/* The runs of the last ASK wait for their CHECK until the changes of

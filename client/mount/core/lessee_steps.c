@@ -13,6 +13,10 @@
 #define RETRY_NS   (100 * NS_PER_MS)
 #define REFUSED_NS (5 * NS_PER_SEC) /* the cluster grants no leases */
 
+/* Under a directory delegation, an ASK every ASK_NS would be most commits. */
+#define HELD_ASK_NS NS_PER_SEC
+#define HELD_WANTS  1024u
+
 #define MISSED_TURNS_MAX 3u /* the longest turn is 1.2 s */
 
 /* So that any block fits into what is left of a step. */
@@ -48,7 +52,13 @@ static int64_t ask_ns(const struct lessee *lessee)
 	if (!lessee->wants || lessee->granted_count > 0 ||
 	    lessee->naming[!lessee->phase] > 0)
 		return INT64_MAX;
-	return lessee->hurries ? INT64_MIN : lessee->asked_ns + ASK_NS;
+	if (lessee->hurries)
+		return INT64_MIN;
+	const bool can_wait = lessee->used_ns < lessee->held_until_ns &&
+			      !lessee->wants_block &&
+			      lessee->want_count < HELD_WANTS;
+
+	return lessee->asked_ns + (can_wait ? HELD_ASK_NS : ASK_NS);
 }
 
 static int64_t idle_ns(const struct lessee *lessee)
@@ -99,6 +109,8 @@ static void begin_ask(struct lessee *lessee, struct lessee_step *step)
 	size_t block_count = 0;
 
 	lessee->wants = lessee->hurries = false;
+	lessee->want_count = 0;
+	lessee->wants_block = false;
 	table_for_each (&lessee->blocks, block) {
 		if (!lessee_any(block->wanted))
 			continue;

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/list.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/op_table.h"
 
 #define BATCH_BYTES_MAX COMMAND_INLINE_MAX_BYTES
 
@@ -126,6 +127,7 @@ static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
 	batch->bytes += writer_bytes(&w);
 	outbox->bytes += writer_bytes(&w);
 	batch->changes[batch->parts++] = change->change;
+	batch->has_xattrs |= op_class(change->command->op) == OP_CLASS_XATTR;
 	outbox->next_part++;
 	return RFS_ERR_OK;
 }

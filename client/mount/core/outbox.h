@@ -21,6 +21,7 @@ struct outbatch {
 	size_t bytes;
 	uint32_t parts;
 	bool closed;	      /* it is being sent: no more comes in */
+	bool has_xattrs;      /* COMMAND_HOLD_XATTRS */
 	int64_t since_raw_ns; /* when its first one was made */
 	uint64_t changes[COMMAND_PARTS_MAX]; /* the last one in each part */
 };

@@ -178,8 +178,7 @@ static int64_t on_recall(void *ctx, const struct recall_notice *notice)
 	struct deleg_state *deleg = ctx;
 
 	deleg_state_lock(deleg);
-	deleg_core_recalled(&deleg->core, deleg_state_now(deleg),
-			    notice->object);
+	deleg_core_recalled(&deleg->core, deleg_state_now(deleg), notice);
 	deleg_state_unlock(deleg);
 	return 0;
 }
@@ -288,11 +287,9 @@ void deleg_stop(struct deleg_state *deleg)
 
 /* Under the lock. Repeats deleg_core_change() or deleg_core_write() while it
  * waits. */
-static enum deleg_core_step try_change(
-	struct deleg_state *deleg, struct raftfs *fs,
-	struct deleg_core_change *change,
-	enum deleg_core_step (*try)(struct deleg_core *, struct deleg_core_now,
-				    struct deleg_core_change *))
+static enum deleg_core_step try_change(struct deleg_state *deleg,
+				       struct raftfs *fs,
+				       struct deleg_core_change *change)
 {
 	const struct command *asked = change->command;
 	struct deleg_user user;
@@ -306,8 +303,11 @@ static enum deleg_core_step try_change(
 			change->wall_ns = clock_wall_ns();
 		change->cannot_save = !saved_changes_have_room();
 		change->command = deleg_user_command(deleg, fs, asked, &user);
+		const struct deleg_core_now now = deleg_state_now(deleg);
 		const enum deleg_core_step step =
-			try(&deleg->core, deleg_state_now(deleg), change);
+			asked->op == COMMAND_WRITE
+				? deleg_core_write(&deleg->core, now, change)
+				: deleg_core_change(&deleg->core, now, change);
 
 		change->command = asked;
 		free(user.groups);
@@ -320,19 +320,45 @@ static enum deleg_core_step try_change(
 
 static enum deleg_core_step next_step(struct deleg_state *deleg,
 				      struct raftfs *fs,
-				      struct deleg_core_change *change)
+				      struct deleg_core_change *change,
+				      struct deleg_core_goal *goal)
 {
-	deleg_state_lock(deleg);
-	enum deleg_core_step step =
-		try_change(deleg, fs, change, deleg_core_change);
+	enum deleg_core_step step;
 
-	if (step == DELEG_CORE_OUTSIDE && change->may_acquire &&
-	    (change->dir = deleg_acquire_choose(deleg, change->command)) != 0) {
-		deleg_core_leave(&deleg->core);
-		step = DELEG_CORE_ACQUIRE;
-	}
+	deleg_state_lock(deleg);
+	do
+		step = try_change(deleg, fs, change);
+	while ((step == DELEG_CORE_CHOOSE || step == DELEG_CORE_ACQUIRE) &&
+	       !deleg_acquire_choose(deleg, change, step, goal));
+	if (step == DELEG_CORE_OUTSIDE && change->command->op == COMMAND_WRITE)
+		files_bypass(deleg->files, change->command->ino);
 	deleg_state_unlock(deleg);
 	return step;
+}
+
+/* False: the change goes outside. */
+static bool run_change(struct deleg_state *deleg, struct raftfs *fs,
+		       struct deleg_core_change *change, enum rfs_err *err)
+{
+	struct deleg_core_goal goal = {.ino = 0};
+	enum deleg_core_step step;
+
+	while ((step = next_step(deleg, fs, change, &goal)) !=
+	       DELEG_CORE_DONE) {
+		if (step == DELEG_CORE_OUTSIDE)
+			return false;
+		if (step == DELEG_CORE_NUMBERS)
+			deleg_acquire_numbers(deleg, fs);
+		else if (step == DELEG_CORE_RESERVE)
+			deleg_acquire_room(deleg, fs, change);
+		else if (step == DELEG_CORE_ADOPT)
+			deleg_acquire_file(deleg, fs, change->wanted);
+		else
+			change->was_refused =
+				!deleg_acquire_take(deleg, fs, goal);
+	}
+	*err = change->err;
+	return true;
 }
 
 static enum rfs_err check(const struct command *command)
@@ -349,26 +375,11 @@ bool deleg_change(struct deleg_state *deleg, struct raftfs *fs,
 {
 	struct deleg_core_change change = {
 		.command = command, .origin = origin, .attr = attr};
-	enum deleg_core_step step;
 
 	if (!deleg->is_enabled)
 		return false;
 	*err = check(command);
-	if (*err != RFS_ERR_OK)
-		return true;
-	while ((step = next_step(deleg, fs, &change)) != DELEG_CORE_DONE) {
-		if (step == DELEG_CORE_OUTSIDE)
-			return false;
-		if (step == DELEG_CORE_NUMBERS)
-			deleg_acquire_numbers(deleg, fs);
-		else if (step == DELEG_CORE_RESERVE)
-			deleg_acquire_room(deleg, fs, &change);
-		else
-			change.was_refused =
-				!deleg_acquire_take(deleg, fs, change.dir);
-	}
-	*err = change.err;
-	return true;
+	return *err != RFS_ERR_OK || run_change(deleg, fs, &change, err);
 }
 
 void deleg_leave(struct deleg_state *deleg)
@@ -388,18 +399,7 @@ bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
 		return false;
 	struct deleg_core_change change = {.command = write, .origin = origin};
 
-	for (;;) {
-		deleg_state_lock(deleg);
-		const enum deleg_core_step step =
-			try_change(deleg, fs, &change, deleg_core_write);
-
-		deleg_state_unlock(deleg);
-		if (step == DELEG_CORE_DONE)
-			*err = change.err;
-		if (step != DELEG_CORE_RESERVE)
-			return step == DELEG_CORE_DONE;
-		deleg_acquire_room(deleg, fs, &change);
-	}
+	return run_change(deleg, fs, &change, err);
 }
 
 void deleg_send_away(struct deleg_state *deleg, uint64_t ino)
@@ -408,28 +408,7 @@ void deleg_send_away(struct deleg_state *deleg, uint64_t ino)
 		return;
 	deleg_state_lock(deleg);
 	deleg_core_send_away(&deleg->core, deleg_state_now(deleg), ino);
-	deleg_state_unlock(deleg);
-}
-
-void deleg_enter(struct deleg_state *deleg, uint64_t ino)
-{
-	if (!deleg->is_enabled)
-		return;
-	deleg_state_lock(deleg);
-	while (!deleg_core_enter(&deleg->core))
-		(void)deleg_state_wait(deleg, INT64_MAX);
-	if (deleg_core_has(&deleg->core, deleg_state_now(deleg), ino))
-		deleg_acquire_log_obstacle(deleg, DELEG_CORE_XATTR, ino);
-	deleg_core_send_away(&deleg->core, deleg_state_now(deleg), ino);
-	deleg_state_unlock(deleg);
-}
-
-void deleg_disown(struct deleg_state *deleg, uint64_t ino)
-{
-	if (!deleg->is_enabled)
-		return;
-	deleg_state_lock(deleg);
-	deleg_core_disown(&deleg->core, ino);
+	files_bypass(deleg->files, ino);
 	deleg_state_unlock(deleg);
 }
 
@@ -463,7 +442,6 @@ bool deleg_lookup(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
 	enum deleg_core_lookup_step step = look_up(deleg, fs, &lookup);
 
 	if (step == DELEG_CORE_LOOKUP_ATTR) {
-		lookup.is_open = files_is_open(deleg->files, lookup.ino);
 		lookup.err = cache_getattr(deleg->cache, fs, lookup.ino,
 					   &lookup.attr);
 		step = look_up(deleg, fs, &lookup);
@@ -497,13 +475,16 @@ bool deleg_getattr(struct deleg_state *deleg, uint64_t ino,
 	return here;
 }
 
-/* The tree, with the lock taken, if it has the inode's content. Else NULL. */
-static struct deleg_tree *lock_tree(struct deleg_state *deleg, uint64_t ino)
+/* The tree, with the lock taken, if it has that much of the inode. Else NULL.
+ */
+static struct deleg_tree *
+lock_tree(struct deleg_state *deleg, uint64_t ino,
+	  bool (*has)(struct deleg_core *, struct deleg_core_now, uint64_t))
 {
 	if (!deleg->is_enabled)
 		return NULL;
 	deleg_state_lock(deleg);
-	if (deleg_core_has(&deleg->core, deleg_state_now(deleg), ino))
+	if (has(&deleg->core, deleg_state_now(deleg), ino))
 		return deleg->core.tree;
 	deleg_state_unlock(deleg);
 	return NULL;
@@ -511,16 +492,23 @@ static struct deleg_tree *lock_tree(struct deleg_state *deleg, uint64_t ino)
 
 bool deleg_has(struct deleg_state *deleg, uint64_t ino)
 {
-	if (lock_tree(deleg, ino) == NULL)
+	if (lock_tree(deleg, ino, deleg_core_has) == NULL)
 		return false;
 	deleg_state_unlock(deleg);
 	return true;
 }
 
+bool deleg_knows(struct deleg_state *deleg, uint64_t ino)
+{
+	struct raftfs_attr attr;
+
+	return deleg_getattr(deleg, ino, &attr);
+}
+
 bool deleg_permits(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		   uint32_t wanted, enum rfs_err *err)
 {
-	if (lock_tree(deleg, ino) == NULL)
+	if (lock_tree(deleg, ino, deleg_core_knows) == NULL)
 		return false;
 	*err = deleg_user_may(deleg, fs, ino, wanted) ? RFS_ERR_OK
 						      : RFS_ERR_ACCESS;
@@ -532,7 +520,7 @@ bool deleg_getxattr(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		    const char *name, void *value, size_t bytes, size_t *got,
 		    enum rfs_err *err)
 {
-	struct deleg_tree *tree = lock_tree(deleg, ino);
+	struct deleg_tree *tree = lock_tree(deleg, ino, deleg_core_knows);
 
 	if (tree == NULL)
 		return false;
@@ -550,7 +538,7 @@ bool deleg_getxattr(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 bool deleg_listxattr(struct deleg_state *deleg, uint64_t ino, char *names,
 		     size_t bytes, size_t *got, enum rfs_err *err)
 {
-	struct deleg_tree *tree = lock_tree(deleg, ino);
+	struct deleg_tree *tree = lock_tree(deleg, ino, deleg_core_knows);
 
 	if (tree == NULL)
 		return false;
@@ -562,7 +550,7 @@ bool deleg_listxattr(struct deleg_state *deleg, uint64_t ino, char *names,
 bool deleg_readlink(struct deleg_state *deleg, uint64_t ino, char **target,
 		    enum rfs_err *err)
 {
-	struct deleg_tree *tree = lock_tree(deleg, ino);
+	struct deleg_tree *tree = lock_tree(deleg, ino, deleg_core_has);
 
 	if (tree == NULL)
 		return false;
@@ -574,7 +562,7 @@ bool deleg_readlink(struct deleg_state *deleg, uint64_t ino, char **target,
 bool deleg_read(struct deleg_state *deleg, uint64_t ino, uint64_t offset,
 		void *data, size_t bytes, size_t *got)
 {
-	struct deleg_tree *tree = lock_tree(deleg, ino);
+	struct deleg_tree *tree = lock_tree(deleg, ino, deleg_core_has);
 
 	if (tree == NULL)
 		return false;
@@ -589,7 +577,7 @@ bool deleg_list(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
 		void (*each)(void *ctx, const struct raftfs_entry *entry),
 		void *ctx)
 {
-	struct deleg_tree *tree = lock_tree(deleg, dir);
+	struct deleg_tree *tree = lock_tree(deleg, dir, deleg_core_has);
 
 	if (tree == NULL)
 		return false;
@@ -608,7 +596,9 @@ bool deleg_lend(struct deleg_state *deleg, bool renew_only,
 		struct raftfs_attr *attr)
 {
 	struct deleg_tree *tree =
-		S_ISDIR(attr->mode) ? lock_tree(deleg, attr->ino) : NULL;
+		S_ISDIR(attr->mode)
+			? lock_tree(deleg, attr->ino, deleg_core_has)
+			: NULL;
 
 	if (tree == NULL)
 		return false;

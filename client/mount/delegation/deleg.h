@@ -1,6 +1,6 @@
 /* Asynchronous commits, -o commit=SECONDS: while this mount holds directories,
  * programs get their answers from here, and the cluster gets the changes later,
- * in order (rules H1 to H14, SAFETY.md).
+ * in order (rules H1 to H15, SAFETY.md).
  *
  * The decisions are those of core/deleg_core.h. These functions drive it for
  * the FUSE workers; all are thread-safe.
@@ -59,14 +59,6 @@ bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
 /* Something that only the cluster can do is going to happen to the inode. */
 void deleg_send_away(struct deleg_state *deleg, uint64_t ino);
 
-/* The same for a change of its extended attributes. No directory is taken until
- * deleg_leave(). */
-void deleg_enter(struct deleg_state *deleg, uint64_t ino);
-
-/* The file was opened, or changed outside while it may not have been open. Call
- * before the program gets its answer: adopted attributes count no longer. */
-void deleg_disown(struct deleg_state *deleg, uint64_t ino);
-
 /* Answers from here. False: ask the cache or the cluster. */
 bool deleg_lookup(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
 		  const char *name, struct raftfs_attr *attr,
@@ -91,6 +83,8 @@ bool deleg_list(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
 
 /* Is the inode delegated, with its content here? */
 bool deleg_has(struct deleg_state *deleg, uint64_t ino);
+/* The same for its attributes. */
+bool deleg_knows(struct deleg_state *deleg, uint64_t ino);
 
 /* True: the kernel may keep *attr for DIR_ATTR_LEASES_SEC; it was brought up to
  * date. renew_only: for a LOOKUP (dir_attr_leases.h). */

@@ -3,10 +3,12 @@
 #include "client/mount/delegation/deleg_acquire.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 #include "client/lib/convert.h"
 #include "common/os/log.h"
-#include "storaged/core/op_table.h"
+
+#define SOON_US 10000u
 
 /* --- obstacles --- */
 
@@ -18,7 +20,9 @@ static const char *const reasons[DELEG_CORE_OBSTACLES] = {
 		"a node is down or runs an earlier release, which allows no "
 		"delegation with quotas, extended attributes or more than "
 		"16384 names; upgrade all nodes",
-	[DELEG_CORE_TOO_MANY_NAMES] = "the directory has more than 16384 names",
+	[DELEG_CORE_TOO_MANY_NAMES] =
+		"the directory has more than 16384 names; one with up to "
+		"131072 is held after more changes",
 	[DELEG_CORE_COUNTING] = "a new quota is still counting the files that "
 				"exist; this ends by itself",
 	[DELEG_CORE_FOREIGN_FILE] =
@@ -35,9 +39,6 @@ static const char *const reasons[DELEG_CORE_OBSTACLES] = {
 	[DELEG_CORE_TOO_MANY_MOUNTS] =
 		"too many mounts with this client's key hold "
 		"directories; give each host a key of its own",
-	[DELEG_CORE_XATTR] =
-		"extended attributes and ACLs are set and removed by "
-		"the cluster",
 };
 
 void deleg_acquire_log_obstacle(struct deleg_state *deleg,
@@ -55,45 +56,80 @@ void deleg_acquire_log_obstacle(struct deleg_state *deleg,
 
 /* --- choosing --- */
 
-/* The directory whose delegation would make such changes local; 0: none. */
-static uint64_t dir_of(struct deleg_state *deleg, const struct command *command)
+/* The inode itself if it is a directory, else the one in which the kernel got
+ * it last; 0: not known. */
+static uint64_t dir_of(struct deleg_state *deleg, uint64_t ino)
 {
-	if (op_class(command->op) == OP_CLASS_NAME)
-		return command->ino;
-	if ((command->set_mask & COMMAND_SET_SIZE) ||
-	    files_is_open(deleg->files, command->ino))
-		return 0;
-	/* The kernel names no directory when it sets attributes. */
-	struct inodes_entry *entry =
-		inodes_lock_file(deleg->inodes, command->ino);
+	struct inodes_entry *entry = inodes_lock_file(deleg->inodes, ino);
 
 	if (entry == NULL)
-		return 0;
+		return ino;
 	const uint64_t dir = entry->parent;
 
 	inodes_unlock(deleg->inodes, entry);
 	return dir;
 }
 
-uint64_t deleg_acquire_choose(struct deleg_state *deleg,
-			      const struct command *command)
+static void find_path(struct inodes *inodes, uint64_t dir,
+		      struct deleg_path *path)
 {
-	const uint64_t dir = dir_of(deleg, command);
+	struct inodes_entry *entry;
+
+	while (dir != 0 && path->count < DELEG_PATH_MAX &&
+	       (entry = inodes_lock_dir(inodes, dir)) != NULL) {
+		path->dirs[path->count++] = dir;
+		dir = entry != &inodes->root ? entry->parent : 0;
+		inodes_unlock(inodes, entry);
+	}
+}
+
+static bool pays(struct deleg_state *deleg, const struct command *command,
+		 struct deleg_core_goal *goal)
+{
+	struct deleg_core_visit visit = {
+		.command = command,
+		.is_open = files_is_open(deleg->files, command->ino)};
+
+	find_path(deleg->inodes, goal->ino, &visit.path);
 	struct inodes_entry *entry =
-		dir != 0 ? inodes_lock_dir(deleg->inodes, dir) : NULL;
+		visit.path.count > 0 ? inodes_lock_dir(deleg->inodes, goal->ino)
+				     : NULL;
 
 	if (entry == NULL)
-		return 0;
-	const bool pays = deleg_core_acquire_pays(
-		&deleg->core, deleg_state_now(deleg), dir, &entry->dir.heat);
+		return false;
+	visit.heat = &entry->dir.heat;
+	const bool does = deleg_core_acquire_pays(
+		&deleg->core, deleg_state_now(deleg), &visit, goal);
 
 	inodes_unlock(deleg->inodes, entry);
-	if (!pays || deleg->fs->shared->channel.node_stops)
-		return 0;
+	return does;
+}
+
+bool deleg_acquire_choose(struct deleg_state *deleg,
+			  struct deleg_core_change *change,
+			  enum deleg_core_step step,
+			  struct deleg_core_goal *goal)
+{
+	const bool is_needed = step == DELEG_CORE_ACQUIRE;
+	const uint64_t dir = dir_of(deleg, is_needed ? change->wanted
+						     : change->command->ino);
+
+	*goal = (struct deleg_core_goal){.ino = dir};
+	const bool does_pay = pays(deleg, change->command, goal);
+
+	/* The target of a link may have left that directory. */
+	if (is_needed) {
+		change->was_refused =
+			dir == 0 || deleg_core_has(&deleg->core,
+						   deleg_state_now(deleg), dir);
+		return !change->was_refused;
+	}
+	if (!does_pay || deleg->fs->shared->channel.node_stops)
+		return false;
 	if (raftfs_keeps_files(deleg->fs))
-		return dir;
+		return true;
 	deleg_acquire_log_obstacle(deleg, DELEG_CORE_NOT_OFFERED, dir);
-	return 0;
+	return false;
 }
 
 static void cool(struct deleg_state *deleg, uint64_t dir,
@@ -128,11 +164,11 @@ static void read_page(struct deleg_state *deleg, struct raftfs *fs,
 		      struct deleg_core_acquire *acquire)
 {
 	struct raftfs_page page;
-	const enum rfs_err err =
-		raftfs_readdir(fs, acquire->dir, acquire->cookie, true, &page);
+	const enum rfs_err err = raftfs_readdir(fs, acquire->goal.ino,
+						acquire->cookie, true, &page);
 
 	if (err == RFS_ERR_OK)
-		cache_keep_page(deleg->cache, acquire->dir, &page);
+		cache_keep_page(deleg->cache, acquire->goal.ino, &page);
 	deleg_core_acquire_read(acquire, err, &page);
 }
 
@@ -150,7 +186,8 @@ static bool take_step(struct deleg_state *deleg, struct raftfs *fs,
 			&call.request)) == DELEG_CORE_ACQUIRE_WAIT)
 		(void)deleg_state_wait(deleg, INT64_MAX);
 	deleg_state_unlock(deleg);
-	if (step == DELEG_CORE_ACQUIRE_SEND)
+	call.mutation = call.first = step == DELEG_CORE_ACQUIRE_SEND;
+	if (step == DELEG_CORE_ACQUIRE_SEND || step == DELEG_CORE_ACQUIRE_ASK)
 		send_request(fs, acquire, &call);
 	else if (step == DELEG_CORE_ACQUIRE_READ)
 		read_page(deleg, fs, acquire);
@@ -158,15 +195,13 @@ static bool take_step(struct deleg_state *deleg, struct raftfs *fs,
 	return step != DELEG_CORE_ACQUIRE_END;
 }
 
-bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
-			uint64_t dir)
+static enum deleg_core_acquired
+take(struct deleg_state *deleg, struct raftfs *fs, struct deleg_core_goal goal)
 {
 	struct deleg_core_acquire acquire;
 
-	if (!flush_queue_start(&deleg->files->flushes, FLUSH_HELD))
-		return false;
 	deleg_state_lock(deleg);
-	deleg_core_acquire_begin(&deleg->core, &acquire, dir);
+	deleg_core_acquire_begin(&deleg->core, &acquire, goal);
 	deleg_state_unlock(deleg);
 	while (take_step(deleg, fs, &acquire))
 		continue;
@@ -177,17 +212,35 @@ bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
 	const enum deleg_core_acquired acquired =
 		deleg_core_acquire_end(&deleg->core, now, &acquire, session);
 
-	/* HELD is for a moment, after a recall (remote_holds.h). */
-	if (acquired == DELEG_CORE_REFUSED && acquire.err != RFS_ERR_HELD)
-		cool(deleg, dir, acquire.obstacle);
-	deleg_acquire_log_obstacle(deleg, acquire.obstacle, dir);
+	if (acquired == DELEG_CORE_REFUSED)
+		cool(deleg, goal.ino, acquire.obstacle);
+	deleg_acquire_log_obstacle(deleg, acquire.obstacle, goal.ino);
 	deleg_state_unlock(deleg);
 	for (size_t p = 0; p < acquire.page_count; p++)
 		raftfs_page_free(&acquire.pages[p]);
 	if (acquire.err != RFS_ERR_OK)
-		log_debug("directory %llu cannot be held: %s",
-			  (unsigned long long)dir, rfs_err_text(acquire.err));
+		log_debug("inode %" PRIu64 " cannot be held: %s", goal.ino,
+			  rfs_err_text(acquire.err));
+	return acquired;
+}
+
+bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
+			struct deleg_core_goal goal)
+{
+	enum deleg_core_acquired acquired;
+
+	if (!flush_queue_start(&deleg->files->flushes, FLUSH_HELD))
+		return false;
+	while ((acquired = take(deleg, fs, goal)) == DELEG_CORE_SOON)
+		usleep(SOON_US);
 	return acquired == DELEG_CORE_HELD;
+}
+
+void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
+			uint64_t ino)
+{
+	(void)take(deleg, fs,
+		   (struct deleg_core_goal){.ino = ino, .is_file = true});
 }
 
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs)
@@ -226,7 +279,7 @@ void deleg_acquire_room(struct deleg_state *deleg, struct raftfs *fs,
 		deleg_acquire_log_obstacle(deleg, DELEG_CORE_QUOTA_FULL,
 					   command->ino);
 	if (err == RFS_ERR_DQUOT && command->op != COMMAND_WRITE)
-		cool(deleg, dir_of(deleg, command), DELEG_CORE_QUOTA_FULL);
+		cool(deleg, dir_of(deleg, command->ino), DELEG_CORE_QUOTA_FULL);
 	deleg_state_unlock(deleg);
 	call_fini(&call);
 }

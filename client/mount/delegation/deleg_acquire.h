@@ -8,15 +8,21 @@
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_state.h"
 
-/* Under the lock: this change is about to go outside. Returns the directory
- * that should be delegated first; 0: none. */
-uint64_t deleg_acquire_choose(struct deleg_state *deleg,
-			      const struct command *command);
+/* Under the lock: the step DELEG_CORE_CHOOSE or DELEG_CORE_ACQUIRE. True: take
+ * *goal. False: try the change again without it. */
+bool deleg_acquire_choose(struct deleg_state *deleg,
+			  struct deleg_core_change *change,
+			  enum deleg_core_step step,
+			  struct deleg_core_goal *goal);
 
 /* Without the lock. False: it is not delegated. Waits for changes under way
- * outside, and for the cluster; for no other client. */
+ * outside, for the cluster, and for leases of other clients. */
 bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
-			uint64_t dir);
+			struct deleg_core_goal goal);
+
+/* Without the lock: the step DELEG_CORE_ADOPT. */
+void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
+			uint64_t ino);
 
 /* Without the lock: more inode numbers, or the end of the delegation. */
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs);

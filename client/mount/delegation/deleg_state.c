@@ -27,6 +27,11 @@ static bool is_locked(void *fs, uint64_t ino)
 	return session_file_fence(fs, ino) != 0;
 }
 
+static int64_t bypassed_raw_ns(void *files, uint64_t ino)
+{
+	return files_bypassed_raw_ns(files, ino);
+}
+
 void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 		      struct files *files, int64_t commit_ns)
 {
@@ -47,6 +52,8 @@ void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 		deleg->core.is_remote ? 0 : BACKGROUND_BYTES;
 	deleg->core.is_locked = is_locked;
 	deleg->core.is_locked_ctx = deleg->fs;
+	deleg->core.bypassed_raw_ns = bypassed_raw_ns;
+	deleg->core.bypassed_ctx = files;
 	deleg->core.changed = on_changed;
 	deleg->core.changed_ctx = &deleg->lent;
 	deleg->core.risks.lost = on_lost;

@@ -60,11 +60,13 @@ static bool is_away(struct deleg_tree *tree, uint64_t ino)
 {
 	uint64_t change;
 
-	return deleg_tree_place(tree, ino, &change) == DELEG_TREE_AWAY;
+	return deleg_tree_place(tree, ino, &change) == DELEG_TREE_AWAY &&
+	       !deleg_tree_is_adopted(tree, ino);
 }
 
-/* Of a file that is away, the copy knows the owner for certain, but neither
- * mode nor ACL. Only root can change the owner, and then the delegation ends.
+/* Of a file that is away and not adopted, the copy knows the owner for certain,
+ * but neither mode nor ACL. Only root can change the owner, and then the
+ * delegation ends.
  */
 static void leave_to_cluster(struct deleg_core *core,
 			     const struct command *command)
@@ -74,12 +76,23 @@ static void leave_to_cluster(struct deleg_core *core,
 	if (command->op == COMMAND_LINK && is_away(tree, command->target) &&
 	    !owns(tree, &command->user, command->target))
 		deleg_core_begin_end(core);
-	if (command->op != COMMAND_SETATTR || !is_away(tree, command->ino))
-		return;
-	if (!owns(tree, &command->user, command->ino))
-		deleg_core_disown(core, command->ino);
-	else if (command->user.uid == 0 && command->set_mask & COMMAND_SET_UID)
+	if (command->op == COMMAND_SETATTR && is_away(tree, command->ino) &&
+	    command->user.uid == 0 && command->set_mask & COMMAND_SET_UID)
 		deleg_core_begin_end(core);
+}
+
+/* The node would refuse the whole batch (X8). An old file may have lost its
+ * permissions after it was opened. */
+static void check_open(struct deleg_tree *tree,
+		       const struct export_users *users, uint64_t ino)
+{
+	struct kv *kv = deleg_tree_records(tree);
+	struct inode file;
+
+	if (deleg_tree_is_adopted(tree, ino) &&
+	    inode_load(kv, ino, &file) == RFS_ERR_OK &&
+	    !export_could_open(kv, users, &file, PERMISSIONS_WRITE))
+		deleg_tree_send_away(tree, ino);
 }
 
 /* Permissions count when a file is opened; the owner may have it open. */
@@ -112,6 +125,8 @@ const struct command *deleg_user_command(struct deleg_state *deleg,
 		command->uid = export_uid(&users, asked->uid);
 		command->gid = export_gid(&users, asked->gid);
 	}
+	if (command->user.writes)
+		check_open(deleg->core.tree, &users, command->ino);
 	leave_to_cluster(&deleg->core, command);
 	return command;
 }

@@ -26,7 +26,8 @@ const struct command *deleg_user_command(struct deleg_state *deleg,
 					 const struct command *asked,
 					 struct deleg_user *room);
 
-/* May the caller do this (permissions.h) to an inode that deleg_core_has()? */
+/* May the caller do this (permissions.h) to an inode that deleg_core_knows()?
+ */
 bool deleg_user_may(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		    uint32_t wanted);
 

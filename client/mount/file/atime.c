@@ -109,12 +109,14 @@ void atime_stop(struct atime *atime)
 
 /* --- reads --- */
 
+/* Under a delegation, an old file keeps its version when it changes. */
 static int64_t shown_ns(const struct inodes_entry *entry,
 			const struct raftfs_attr *attr)
 {
 	return entry->read_version != 0 &&
 			       entry->read_version == attr->version &&
-			       entry->read_ns > attr->atime_ns
+			       entry->read_ns >
+				       MAX(attr->atime_ns, attr->ctime_ns)
 		       ? entry->read_ns
 		       : attr->atime_ns;
 }

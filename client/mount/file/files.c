@@ -161,6 +161,9 @@ static bool take_out_if_unused(struct files *files, struct file *file)
 	if (file->opens > 0 || file->users > 0 ||
 	    write_cache_since(&file->cache) != 0)
 		return false;
+	if (file->is_bypassed)
+		files->bypassed_raw_ns[file->ino % FILES_BYPASS_SLOTS] =
+			clock_raw_ns();
 	table_remove(&files->by_ino, file);
 	files->count--;
 	flush_queue_remove(&files->flushes, &file->flush);
@@ -218,6 +221,29 @@ bool files_is_open(struct files *files, uint64_t ino)
 
 	pthread_mutex_unlock(&files->lock);
 	return found;
+}
+
+void files_bypass(struct files *files, uint64_t ino)
+{
+	pthread_mutex_lock(&files->lock);
+	struct file *file = table_find(&files->by_ino, ino);
+
+	if (file != NULL)
+		file->is_bypassed = true;
+	pthread_mutex_unlock(&files->lock);
+}
+
+int64_t files_bypassed_raw_ns(struct files *files, uint64_t ino)
+{
+	pthread_mutex_lock(&files->lock);
+	const struct file *file = table_find(&files->by_ino, ino);
+	const int64_t raw_ns =
+		file != NULL && file->is_bypassed
+			? INT64_MAX
+			: files->bypassed_raw_ns[ino % FILES_BYPASS_SLOTS];
+
+	pthread_mutex_unlock(&files->lock);
+	return raw_ns;
 }
 
 bool files_has_reader(struct files *files, uint64_t ino)
@@ -781,6 +807,7 @@ unsigned int files_resume(struct files *files, struct raftfs *fs)
 
 		CHECK(file != NULL);
 		file->users = 1;
+		file->is_bypassed = true;
 		lost_count += !write_cache_resume(&file->cache);
 		files->left_count += record->is_dirty;
 		file->pinned = record->is_pinned;

@@ -20,6 +20,8 @@
 
 #define FILES_WRITERS_MAX 64u /* further ones count as LOSSES_ANYBODY */
 
+#define FILES_BYPASS_SLOTS 256u
+
 /* The processes that have written since the file was last clean. */
 struct file_writers {
 	pthread_mutex_t lock;	   /* for changes of the list */
@@ -33,6 +35,7 @@ struct file {
 	uint64_t ino;
 	unsigned int opens; /* under files.lock, as are the next two */
 	unsigned int users; /* looking at it without an open description */
+	bool is_bypassed;   /* files_bypass(); under files.lock too */
 	_Atomic unsigned int readers;	 /* descriptions that can read */
 	_Atomic unsigned int read_backs; /* of uncommitted data */
 	struct table_link in_table;
@@ -63,7 +66,9 @@ struct files {
 	pthread_mutex_t lock;
 	struct table by_ino;
 	_Atomic unsigned int count;
-	uint64_t handles_made; /* under lock */
+	uint64_t handles_made; /* under lock, as is the next */
+	/* When a bypassed file last left the table, by its number. */
+	int64_t bypassed_raw_ns[FILES_BYPASS_SLOTS];
 
 	struct stops stops;
 	/* How often a program has stopped waiting for its data, and how many of
@@ -141,6 +146,12 @@ enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs);
 
 /* False: all that was written to ino through this mount is in the cluster. */
 bool files_is_open(struct files *files, uint64_t ino);
+
+/* From now on, changes of the open file bypass a directory delegation. */
+void files_bypass(struct files *files, uint64_t ino);
+
+/* No such change was under way after this time. INT64_MAX: one still may be. */
+int64_t files_bypassed_raw_ns(struct files *files, uint64_t ino);
 
 /* Is ino open for reading? */
 bool files_has_reader(struct files *files, uint64_t ino);

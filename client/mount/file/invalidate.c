@@ -39,14 +39,18 @@ static void look_at(struct invalidate *invalidate,
 {
 	struct raftfs_attr attr;
 	uint64_t version;
+	const bool is_delegated =
+		invalidate->get_delegated != NULL &&
+		invalidate->get_delegated(invalidate->ctx, seen->ino, &attr);
 
-	if (invalidate->is_delegated != NULL &&
-	    invalidate->is_delegated(invalidate->ctx, seen->ino)) {
+	/* An adopted file may have changed elsewhere before the delegation. */
+	if (is_delegated && attr.version <= seen->index) {
 		(void)files_saw(invalidate->files, seen->ino,
 				nodepages_complete(&invalidate->cache->pages));
 		return;
 	}
-	if (cache_getattr(invalidate->cache, invalidate->cache->fs, seen->ino,
+	if (!is_delegated &&
+	    cache_getattr(invalidate->cache, invalidate->cache->fs, seen->ino,
 			  &attr) != RFS_ERR_OK)
 		return;
 	if (invalidate->overlay != NULL &&

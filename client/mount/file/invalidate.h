@@ -21,8 +21,9 @@
 struct invalidate {
 	struct cache *cache;
 	struct files *files;
-	/* True: this mount has the content under a delegation. May be NULL. */
-	bool (*is_delegated)(void *ctx, uint64_t ino);
+	/* As deleg_getattr(). May be NULL. */
+	bool (*get_delegated)(void *ctx, uint64_t ino,
+			      struct raftfs_attr *attr);
 	void *ctx;
 	bool polls; /* there is no page: ask about each file, once a second */
 	struct overlay *overlay; /* may be NULL */

@@ -132,6 +132,7 @@ static struct deleg_origin origin_of(const struct change *change)
 				 ? change->fence
 				 : locks_session(locks, change->command.ino),
 		.has_locks = locks->count > 0,
+		.is_background = change->fi != NULL && change->fi->writepage,
 		.request = change->saved,
 	};
 }
@@ -190,9 +191,6 @@ static enum rfs_err delegation_or_node(struct change *change)
 	case CHANGE_NODE_ONLY:
 		deleg_send_away(deleg, command->ino);
 		return after_delegation(change);
-	case CHANGE_XATTR:
-		deleg_enter(deleg, command->ino);
-		break;
 	case CHANGE_NAMES:
 	case CHANGE_ATTRIBUTES:
 		if (deleg_change(deleg, change->fs, command, origin_of(change),
@@ -201,8 +199,6 @@ static enum rfs_err delegation_or_node(struct change *change)
 		break;
 	}
 	err = after_delegation(change);
-	if (kind->route != CHANGE_NAMES)
-		deleg_disown(deleg, command->ino);
 	deleg_leave(deleg);
 	return err;
 }

@@ -15,9 +15,8 @@
 /* A directory delegation treats a change in one of these ways. */
 enum change_route {
 	CHANGE_NAMES,	   /* makes it if it can */
-	CHANGE_ATTRIBUTES, /* likewise; else forgets adopted attributes */
-	CHANGE_WRITE,	   /* makes it if it has the file's content */
-	CHANGE_XATTR,	   /* gives the inode up, and takes nothing meanwhile */
+	CHANGE_ATTRIBUTES, /* likewise; also extended ones */
+	CHANGE_WRITE,	   /* makes it if it is small */
 	CHANGE_NODE_ONLY,  /* gives the inode up */
 };
 

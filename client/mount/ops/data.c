@@ -114,7 +114,6 @@ static enum rfs_err open_made(struct change *change)
 	}
 	if (unnamed)
 		files_are_pinned(&mount->files, ino);
-	deleg_disown(&mount->deleg, ino);
 	return give_handle(mount, change->fs, change->fi, handle);
 }
 
@@ -251,7 +250,6 @@ static enum rfs_err end_open(struct mount *mount, struct raftfs *fs,
 
 	if (handle == NULL)
 		return RFS_ERR_NOMEM;
-	deleg_disown(&mount->deleg, ino);
 	if (fi->flags & O_TRUNC)
 		stops_emptied(&mount->files.stops, ino);
 	enum rfs_err err = mount_getattr(mount, fs, ino, &attr);
@@ -593,7 +591,7 @@ static void note_access(struct mount *mount, struct raftfs *fs,
 	    part->version == handle->read_version)
 		return;
 	handle->read_version = part->version;
-	if (cache_getattr(&mount->cache, fs, part->ino, &attr) == RFS_ERR_OK)
+	if (mount_getattr(mount, fs, part->ino, &attr) == RFS_ERR_OK)
 		atime_note(&mount->atime, &attr);
 }
 
@@ -668,7 +666,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 	if (!read_overlaid(mount, &fs, &part, flags, &err)) {
 		err = files_show(&mount->files, &fs, ino);
 		if (err == RFS_ERR_OK && !handle->is_read && !handle->direct &&
-		    !pastino_is(ino))
+		    !pastino_is(ino) && !deleg_knows(&mount->deleg, ino))
 			leases_await(&mount->leases, &fs, ino);
 		if (err == RFS_ERR_OK)
 			err = read_part(mount, &fs, &part, flags);

@@ -115,6 +115,22 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 		mount_reply(req, "lseek", ino, orphans_look_again(err));
 }
 
+/* To share a small file's data is not worth a commit. After NOTSUP, the kernel
+ * reads and writes, which the delegation can answer. */
+static enum rfs_err prepare_copy(struct change *change)
+{
+	const struct raftfs_copy *copy = change->ctx;
+	struct raftfs_attr source;
+
+	return deleg_knows(&change->mount->deleg, copy->ino) &&
+			       mount_getattr(change->mount, change->fs,
+					     copy->from_ino,
+					     &source) == RFS_ERR_OK &&
+			       source.size <= (uint64_t)OUTBOX_WRITE_BYTES_MAX
+		       ? RFS_ERR_NOTSUP
+		       : RFS_ERR_OK;
+}
+
 /* ctx is the struct raftfs_copy. */
 static enum rfs_err copy_at_node(struct change *change, struct raftfs *fs)
 {
@@ -151,6 +167,7 @@ static const struct change_kind copy_kind = {
 	.name = "copy_file_range",
 	.route = CHANGE_NODE_ONLY,
 	.reply = CHANGE_REPLY_BYTES,
+	.prepare = prepare_copy,
 	.at_node = copy_at_node,
 	.finish = finish_copy,
 };

@@ -63,9 +63,22 @@ static bool drops_set_gid(fuse_req_t req, uint64_t ino, const char *name)
 	struct raftfs_attr attr;
 
 	return fuse_req_ctx(req)->uid != 0 && strcmp(name, ACL) == 0 &&
-	       cache_getattr(&mount_of(req)->cache, &fs, ino, &attr) ==
-		       RFS_ERR_OK &&
+	       mount_getattr(mount_of(req), &fs, ino, &attr) == RFS_ERR_OK &&
 	       (attr.mode & S_ISGID) && !is_in_group(req, attr.gid);
+}
+
+_Static_assert(COMMAND_ACL_DROP_SGID ==
+		       (int)DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID,
+	       "one flag");
+
+static enum rfs_err prepare_set(struct change *change)
+{
+	struct command *command = &change->command;
+
+	if (drops_set_gid(change->req, command->ino,
+			  changes_string(command->name)))
+		command->flags |= COMMAND_ACL_DROP_SGID;
+	return RFS_ERR_OK;
 }
 
 static enum rfs_err set_at_node(struct change *change, struct raftfs *fs)
@@ -73,21 +86,17 @@ static enum rfs_err set_at_node(struct change *change, struct raftfs *fs)
 	struct mount *mount = change->mount;
 	const struct command *command = &change->command;
 	const char *name = changes_string(command->name);
-	uint32_t how = command->flags;
-	/* drops_set_gid() must see a chmod that a delegation has made. */
-	enum rfs_err err = deleg_sync(&mount->deleg, fs);
+	enum rfs_err err = RFS_ERR_OK;
 
-	if (err == RFS_ERR_OK && drops_set_gid(change->req, command->ino, name))
-		how |= DISTRIBUTED_FS__XATTR_FLAG__XATTR_DROP_SGID;
 	/* Data that arrived later would remove the capability, and a mode would
 	 * change the ACL. */
-	if (err == RFS_ERR_OK &&
-	    (strcmp(name, CAPABILITY) == 0 || mount->attr_writeback))
+	if (strcmp(name, CAPABILITY) == 0 || mount->attr_writeback)
 		err = files_show(&mount->files, fs, command->ino);
 	if (err != RFS_ERR_OK)
 		return err;
 	return raftfs_setxattr(fs, change->who, command->ino, name,
-			       command->data.data, command->data.bytes, how);
+			       command->data.data, command->data.bytes,
+			       command->flags);
 }
 
 static enum rfs_err finish_change(struct change *change, enum rfs_err err)
@@ -107,8 +116,9 @@ static enum rfs_err finish_set(struct change *change, enum rfs_err err)
 
 static const struct change_kind set_kind = {
 	.name = "setxattr",
-	.route = CHANGE_XATTR,
+	.route = CHANGE_ATTRIBUTES,
 	.reply = CHANGE_REPLY_EMPTY,
+	.prepare = prepare_set,
 	.at_node = set_at_node,
 	.finish = finish_set,
 };
@@ -118,7 +128,8 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 {
 	struct change change = {
 		.kind = &set_kind,
-		.command = {.op = COMMAND_SETXATTR,
+		.command = {.op = is_privilege(name) ? COMMAND_SET_ACL
+						     : COMMAND_SETXATTR,
 			    .ino = ino,
 			    .name = changes_text(name),
 			    .data = {(const uint8_t *)value, bytes},
@@ -266,7 +277,7 @@ static enum rfs_err remove_at_node(struct change *change, struct raftfs *fs)
 
 static const struct change_kind remove_kind = {
 	.name = "removexattr",
-	.route = CHANGE_XATTR,
+	.route = CHANGE_ATTRIBUTES,
 	.reply = CHANGE_REPLY_EMPTY,
 	.at_node = remove_at_node,
 	.finish = finish_change,
@@ -280,6 +291,11 @@ void xattr_remove(fuse_req_t req, fuse_ino_t ino, const char *name)
 			    .ino = ino,
 			    .name = changes_text(name)},
 	};
+
+	if (is_privilege(name)) {
+		change.command.op = COMMAND_SET_ACL;
+		change.command.flags = COMMAND_ACL_REMOVE;
+	}
 
 	if (is_unsupported(name))
 		fuse_reply_err(req, EOPNOTSUPP);

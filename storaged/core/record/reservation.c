@@ -182,6 +182,14 @@ struct reservation_price reservation_price_of(struct kv *kv,
 	case COMMAND_WRITE:
 		add_both(&price, inode.quota, inode.uid, 0, bytes);
 		break;
+	case COMMAND_SETXATTR:
+	case COMMAND_SET_ACL:
+		add_both(&price, inode.quota, inode.uid, 0,
+			 command->name.bytes + bytes);
+		break;
+	case COMMAND_REMOVEXATTR:
+		add_both(&price, inode.quota, inode.uid, 0, 0);
+		break;
 	case COMMAND_SETATTR:
 		add_setattr(&price, command, &inode);
 		break;

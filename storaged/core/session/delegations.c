@@ -1,6 +1,4 @@
-/* Grants, recalls and ends exclusive holds, and admits commands past both
- * kinds.
- */
+/* Recalls and ends exclusive holds, and admits commands past both kinds. */
 #include "storaged/core/session/delegations.h"
 
 #include <sys/param.h>
@@ -13,9 +11,6 @@
 #include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
-#include "storaged/core/tree/namespace.h"
-
-#define RUNS_MAX 128u
 
 /* A number from HOLD_UNUSED is in the rows a second time, with this added,
  * until an inode gets it. */
@@ -100,6 +95,14 @@ static bool next_in_way(struct kv *kv, uint64_t session,
 	return false;
 }
 
+bool delegations_in_way(struct kv *kv, uint64_t session,
+			const struct hold_run *run)
+{
+	struct hold other = {.number = 0};
+
+	return next_in_way(kv, session, run, &other);
+}
+
 /* Recall what other sessions hold of these numbers. True: there is something.
  */
 static bool claim(struct apply *a, const struct hold_run *run)
@@ -163,6 +166,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_HOLD_UNUSED:
 	case COMMAND_HOLD_RESERVING:
 	case COMMAND_HOLD_LAPSING:
+	case COMMAND_HOLD_TREE:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
 	case COMMAND_BATCH:
@@ -253,120 +257,7 @@ bool delegations_recall_own(struct apply *a, uint64_t ino)
 	return found;
 }
 
-/* --- taking --- */
-
-/* The files of a directory that the hold gets. */
-struct takings {
-	struct hold_run runs[RUNS_MAX];
-	size_t count;
-	uint64_t cookie; /* of the last name looked at; 0: that was all */
-};
-
-/* False: no room. */
-static bool take(struct takings *takings, uint64_t ino)
-{
-	struct hold_run *last = &takings->runs[takings->count - 1];
-
-	if (ino == last->last + 1) {
-		last->last = ino;
-		return true;
-	}
-	if (takings->count == RUNS_MAX)
-		return false;
-	takings->runs[takings->count++] = (struct hold_run){ino, ino};
-	return true;
-}
-
-/* Subdirectories are held for themselves. */
-static enum rfs_err look_at_names(struct apply *a, struct takings *takings)
-{
-	uint64_t cookie = command_cookie(a->command);
-	struct dirent_place place;
-	struct bytes found, value, name;
-	struct key key;
-
-	for (uint32_t i = 0; i < DELEGATIONS_NAMES_MAX; i++) {
-		if (kv_seek(a->kv,
-			    key_pair(&key, KEY_COOKIE, a->command->ino,
-				     cookie + 1),
-			    &found, &value) != RFS_ERR_OK ||
-		    !key_is_pair(found, KEY_COOKIE, a->command->ino, &cookie)) {
-			takings->cookie = 0;
-			return a->kv->failed;
-		}
-		if (dirent_decode(a->kv, value, &place, &name) != RFS_ERR_OK)
-			return a->kv->failed;
-		if (place.type != INODE_TYPE_DIR && !take(takings, place.ino))
-			return RFS_ERR_OK;
-		takings->cookie = cookie;
-	}
-	return RFS_ERR_OK;
-}
-
-static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
-{
-	uint64_t done;
-
-	/* Only a holder that reserves knows quotas and default ACLs. */
-	if ((!command_holds_with_terms(a->command->op) &&
-	     (a->meta.quota_count > 0 || dir->xattr_bytes > 0)) ||
-	    dir->size_bytes > DELEGATIONS_DIR_MAX || a->command->user.uid != 0)
-		return RFS_ERR_NOTSUP;
-	return a->command->target
-		       ? delegations_check(a->kv, a->command->target,
-					   a->command->session, &done)
-		       : RFS_ERR_OK;
-}
-
-/* A hold is for who is alone there, so it recalls no other exclusive one. */
-static bool is_taken(struct apply *a, const struct takings *takings)
-{
-	for (size_t i = 0; i < takings->count; i++) {
-		struct hold other = {.number = 0};
-
-		if (next_in_way(a->kv, a->command->session, &takings->runs[i],
-				&other))
-			return true;
-	}
-	return false;
-}
-
-enum rfs_err delegations_take(struct apply *a)
-{
-	const uint64_t ino = a->command->ino;
-	struct takings takings = {.runs = {{ino, ino}}, .count = 1};
-	struct hold hold = {.number = a->command->target,
-			    .session = a->command->session};
-	struct inode dir;
-	enum rfs_err err = namespace_load_dir(a->kv, ino, &dir);
-
-	if (!err)
-		err = check_taker(a, &dir);
-	if (!err)
-		err = look_at_names(a, &takings);
-	if (err)
-		return err;
-	if (a->meta.hold_count && is_taken(a, &takings))
-		return RFS_ERR_LOCKED;
-	if (a->meta.hold_count &&
-	    leases_claim(a, takings.runs, takings.count, NULL)) {
-		a->result->value = DELEGATIONS_LEASED;
-		return RFS_ERR_LOCKED;
-	}
-	if (hold.number == 0) {
-		hold.number = a->index;
-		hold.leased = a->command->op != COMMAND_HOLD;
-		hold.lapses = a->command->op == COMMAND_HOLD_LAPSING;
-		a->meta.hold_count++;
-		hold_records_save(a, &hold);
-	}
-	for (size_t i = 0; i < takings.count; i++)
-		(void)hold_records_add(a, hold.number, takings.runs[i]);
-	a->effects->changed_all = true;
-	a->result->value = takings.cookie;
-	apply_answer(a, &dir);
-	return RFS_ERR_OK;
-}
+/* --- numbers and parts --- */
 
 enum rfs_err delegations_take_numbers(struct apply *a)
 {

@@ -5,7 +5,7 @@
  * programs at once, and send the commands later, many in one entry (batch.h).
  * So another session may read or change them only after a recall:
  *
- *	none -> held      HOLD
+ *	none -> held      HOLD (hold_dirs.h)
  *	held -> recalled  another session's command, or a RECALL for its read
  *	any  -> none      BATCH with HOLD_END, the end of the session, or
  *	                  silence for DELEGATIONS_SILENCE_NS after a recall
@@ -35,7 +35,8 @@
 /* The value of a HOLD that is LOCKED only by leases, which are recalled now. */
 #define DELEGATIONS_LEASED 1u
 
-/* A client has to know all names: with more of them a directory is not held. */
+/* A client has to know all names: with more of them a directory is not held.
+ * HOLD_TREE can ask for more. */
 #define DELEGATIONS_DIR_MAX 16384u
 
 /* A holder that is asked for its hold and sends nothing for so long, by log
@@ -60,8 +61,7 @@ static inline int64_t delegations_lease_ns(int64_t session_ns)
  * leased holds the silence and the lease of the session begin anew. */
 void delegations_enter_epoch(struct apply *a);
 
-/* COMMAND_HOLD, _LEASED, _NUMBERS, _RECALL: see command.h. */
-enum rfs_err delegations_take(struct apply *a);
+/* COMMAND_HOLD_NUMBERS and _RECALL: see command.h. */
 enum rfs_err delegations_take_numbers(struct apply *a);
 enum rfs_err delegations_recall(struct apply *a);
 
@@ -81,6 +81,11 @@ struct delegations_ask delegations_ask_of(const struct command *command);
 RFS_MUST_USE uint64_t delegations_find(struct kv *kv,
 				       const struct delegations_ask *ask,
 				       bool *recalled);
+
+/* Does another session hold any of these numbers? */
+struct hold_run;
+RFS_MUST_USE bool delegations_in_way(struct kv *kv, uint64_t session,
+				     const struct hold_run *run);
 
 /* The next directory delegation after *hold; start with number 0. */
 struct hold;

@@ -1,7 +1,7 @@
-/* The terms of a held directory: what its holder must know, beside names and
- * attributes, to make inodes there as the cluster will. They travel in the
- * answer to the last HOLD_RESERVING of the directory, and only the holder can
- * change them:
+/* The terms of a held inode: what its holder must know, beside names and
+ * attributes, to change it as the cluster will. They travel in the answer to
+ * the last HOLD_RESERVING of a directory, or to a GETATTR that names the hold.
+ * Only the holder can change them:
  *
  *	u64 number of its quota, or 0; u8 1 if any user has a quota;
  *	u32 traits; u32 xattr bytes; then for each extended attribute

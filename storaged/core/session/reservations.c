@@ -38,17 +38,16 @@ static bool look_at_name(void *ctx, const struct query_name *name)
 	return !search->found && --search->left > 0;
 }
 
-/* A holder takes the quota of a file to be that of its directory. That is wrong
- * for a file that had names on both sides when a quota was set. */
-static bool has_foreign_file(const struct apply *a, const struct inode *dir)
+bool reservations_has_foreign_file(struct kv *kv, const struct inode *dir,
+				   uint64_t cookie)
 {
-	struct search search = {.kv = a->kv,
-				.quota = quota_usage_number(a->kv, dir),
+	struct search search = {.kv = kv,
+				.quota = quota_usage_number(kv, dir),
 				.left = DELEGATIONS_NAMES_MAX};
 	bool end;
 
-	return query_readdir(a->kv, dir->ino, command_cookie(a->command),
-			     look_at_name, &search, &end) == RFS_ERR_OK &&
+	return query_readdir(kv, dir->ino, cookie, look_at_name, &search,
+			     &end) == RFS_ERR_OK &&
 	       search.found;
 }
 
@@ -58,20 +57,24 @@ static enum rfs_err refuse(struct apply *a, enum reservations_obstacle obstacle)
 	return RFS_ERR_NOTSUP;
 }
 
-enum rfs_err reservations_take_hold(struct apply *a)
+enum rfs_err reservations_admit_hold(struct apply *a)
 {
+	const uint64_t names_max =
+		MAX(DELEGATIONS_DIR_MAX, command_reach(a->command).names_max);
 	struct inode dir;
 
 	if (inode_load(a->kv, a->command->ino, &dir) != RFS_ERR_OK ||
 	    !inode_is(&dir, INODE_TYPE_DIR))
-		return delegations_take(a);
-	if (dir.size_bytes > DELEGATIONS_DIR_MAX)
+		return RFS_ERR_OK;
+	if (dir.size_bytes > names_max)
 		return refuse(a, RESERVATIONS_TOO_MANY_NAMES);
 	if (a->meta.quota_count > 0 && is_counting(a))
 		return refuse(a, RESERVATIONS_COUNTING);
-	if (a->meta.quota_count > 0 && has_foreign_file(a, &dir))
+	if (a->meta.quota_count > 0 &&
+	    reservations_has_foreign_file(a->kv, &dir,
+					  command_cookie(a->command)))
 		return refuse(a, RESERVATIONS_FOREIGN_FILE);
-	return delegations_take(a);
+	return RFS_ERR_OK;
 }
 
 /* --- reserving --- */

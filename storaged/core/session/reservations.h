@@ -46,8 +46,17 @@ enum reservations_obstacle {
 	RESERVATIONS_FOREIGN_FILE = 3, /* it counts for another quota */
 };
 
-/* COMMAND_HOLD_RESERVING and COMMAND_RESERVE: see command.h. */
-enum rfs_err reservations_take_hold(struct apply *a);
+/* May HOLD_RESERVING, or a later form, take its directory? NOTSUP. */
+RFS_MUST_USE enum rfs_err reservations_admit_hold(struct apply *a);
+
+/* A holder takes the quota of a file to be that of its directory. That is wrong
+ * for a file that had names on both sides when a quota was set. Looks at
+ * DELEGATIONS_NAMES_MAX names after the cookie. */
+RFS_MUST_USE bool reservations_has_foreign_file(struct kv *kv,
+						const struct inode *dir,
+						uint64_t cookie);
+
+/* COMMAND_RESERVE: see command.h. */
 enum rfs_err reservations_make(struct apply *a);
 
 /* Run the part of a batch that a->command is. If the hold's reservations cover

@@ -5,6 +5,8 @@
 #define DELEG_COVERAGE_MAP(X)                                                  \
 	X(HOLDS, "holds begun", true)                                          \
 	X(HOLDS_JOINED, "directories added to a hold", true)                   \
+	X(HELD_AHEAD, "directories found in a hold", false)                    \
+	X(OLD_FILES_WRITTEN, "held writes to adopted files", false)            \
 	X(HELD_ANSWERS, "answers from a held tree", true)                      \
 	X(HOLDS_RECALLED, "recalls of a hold in use", true)                    \
 	X(STRAY_HOLDS_RECALLED, "recalls of a hold not in use", false)         \

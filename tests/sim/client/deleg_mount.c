@@ -121,8 +121,9 @@ static bool would_answer(struct deleg_mount *mount, uint64_t ino)
 
 	return mount->core.state == DELEG_CORE_ACTIVE &&
 	       deleg_core_has_lease(&mount->core, now_of(mount)) &&
-	       deleg_tree_place(mount->core.tree, ino, &change) ==
-		       DELEG_TREE_HERE;
+	       (deleg_tree_place(mount->core.tree, ino, &change) ==
+			DELEG_TREE_HERE ||
+		deleg_tree_is_adopted(mount->core.tree, ino));
 }
 
 static void answered_from_tree(struct deleg_op *op, uint64_t ino)
@@ -508,7 +509,7 @@ static void on_polled(void *ctx, struct call *call)
 			    notice.object == mount->core.number
 				    ? COVER_HOLDS_RECALLED
 				    : COVER_STRAY_HOLDS_RECALLED);
-		deleg_core_recalled(&mount->core, now_of(mount), notice.object);
+		deleg_core_recalled(&mount->core, now_of(mount), &notice);
 		carry_out(mount);
 	}
 	port_after(mount->library->port, pause_ns, poll_for_recalls, mount);
@@ -620,6 +621,9 @@ static void on_acquire_answer(void *ctx, struct call *call)
 
 	if (call->err == RFS_ERR_OK)
 		convert_stat(call->reply->attr, &answer.attr);
+	if (call->err == RFS_ERR_OK && !call->mutation &&
+	    !op->acquire.goal.is_file && call->reply->terms.len > 0)
+		world_cover(world_of(op->mount), COVER_HELD_AHEAD);
 	deleg_core_acquire_heard(&op->acquire, &answer);
 	step_acquire(op);
 }
@@ -627,7 +631,7 @@ static void on_acquire_answer(void *ctx, struct call *call)
 static void on_page(void *ctx, struct call *call)
 {
 	const DistributedFs__FileReply *reply = call->reply;
-	struct raftfs_page page = {.count = 0};
+	struct raftfs_page page = {.reply = call->reply};
 	struct deleg_op *op = ctx;
 
 	if (call->err == RFS_ERR_OK) {
@@ -661,19 +665,20 @@ static void end_acquire(struct deleg_op *op)
 	world_trace(world_of(mount), 0, "%s %s %" PRIu64 " under %" PRIu64,
 		    name_of(mount),
 		    acquired == DELEG_CORE_HELD ? "holds" : "lacks",
-		    acquire->dir, acquire->number);
+		    acquire->goal.ino, acquire->number);
 	if (acquired == DELEG_CORE_HELD)
 		world_cover(world_of(mount),
 			    acquire->is_new ? COVER_HOLDS : COVER_HOLDS_JOINED);
 	if (acquired == DELEG_CORE_REFUSED)
-		deleg_core_acquire_cool(heat_of(mount, acquire->dir),
+		deleg_core_acquire_cool(heat_of(mount, acquire->goal.ino),
 					now_of(mount), acquire->obstacle);
 	for (size_t p = 0; p < acquire->page_count; p++) {
 		for (size_t i = 0; i < acquire->pages[p].count; i++)
 			free((char *)acquire->pages[p].entries[i].name);
 		free(acquire->pages[p].entries);
 	}
-	op->change.was_refused = acquired != DELEG_CORE_HELD;
+	if (!acquire->goal.is_file)
+		op->change.was_refused = acquired != DELEG_CORE_HELD;
 	carry_out(mount);
 	soon(mount, try_change, op);
 }
@@ -696,9 +701,14 @@ static void step_acquire(void *ctx)
 		library_run(call, on_acquire_answer, op);
 		maybe_stall(mount, 0.02);
 		break;
+	case DELEG_CORE_ACQUIRE_ASK:
+		call = library_call(mount->library, OP(NONE));
+		call->request = request;
+		run(op, call, on_acquire_answer);
+		break;
 	case DELEG_CORE_ACQUIRE_READ:
 		call = library_call(mount->library, OP(READDIR));
-		call->request.ino = op->acquire.dir;
+		call->request.ino = op->acquire.goal.ino;
 		call->request.cookie = op->acquire.cookie;
 		call->request.count = PAGE_ENTRIES;
 		call->request.flags =
@@ -734,14 +744,13 @@ static void on_reserved(void *ctx, struct call *call)
 	if (call->err == RFS_ERR_DQUOT && op->command.op != COMMAND_WRITE)
 		deleg_core_acquire_cool(heat_of(mount, op->dir), now_of(mount),
 					DELEG_CORE_QUOTA_FULL);
-	op->resume(op);
+	try_change(op);
 }
 
-static void reserve(struct deleg_op *op, void (*resume)(void *op))
+static void reserve(struct deleg_op *op)
 {
 	struct call *call = deleg_core_call(op->mount);
 
-	op->resume = resume;
 	deleg_core_reserve(&op->change, &call->request);
 	library_run(call, on_reserved, op);
 	maybe_stall(op->mount, 0.01);
@@ -749,38 +758,74 @@ static void reserve(struct deleg_op *op, void (*resume)(void *op))
 
 /* --- changes, as deleg.c and client/mount/ops --- */
 
-static bool is_open(const struct deleg_mount *mount, uint64_t ino)
+static int64_t bypassed_raw_ns(void *ctx, uint64_t ino)
 {
+	const struct deleg_mount *mount = ctx;
 	const struct deleg_op *op;
 
 	DL_FOREACH2 (mount->writers, op, next_writer)
-		if (op->command.ino == ino)
-			return true;
-	return false;
+		if (op->command.ino == ino && op->bypasses)
+			return INT64_MAX;
+	return mount->bypassed_raw_ns;
 }
 
-static bool acquire_pays(struct deleg_op *op)
+/* Programs here seldom walk, so some acquires take ahead by chance. */
+static bool acquire_pays(struct deleg_op *op, struct deleg_core_goal *goal)
 {
 	struct deleg_mount *mount = op->mount;
+	const struct deleg_core_visit visit = {
+		.command = &op->command,
+		.path = {{op->dir, RAFTFS_ROOT_INO}, 2},
+		.heat = heat_of(mount, op->dir),
+	};
 
-	op->change.dir = op->dir;
 	/* The kernel may forget a directory, and its count goes with it. */
 	if (world_chance(world_of(mount), 0.3))
-		heat_of(mount, op->dir)->changes = 0;
-	return mount->core.commit_ns != 0 && op->change.may_acquire &&
-	       !is_open(mount, op->command.ino) &&
-	       deleg_core_acquire_pays(&mount->core, now_of(mount), op->dir,
-				       heat_of(mount, op->dir));
+		visit.heat->changes = 0;
+	if (mount->core.commit_ns == 0 ||
+	    !deleg_core_acquire_pays(&mount->core, now_of(mount), &visit, goal))
+		return false;
+	if (world_chance(world_of(mount), 0.15))
+		goal->levels = (uint32_t)world_between(world_of(mount), 1, 2);
+	return true;
+}
+
+static void close_file(struct deleg_op *op, enum rfs_err err)
+{
+	DL_DELETE2(op->mount->writers, op, prev_writer, next_writer);
+	finish(op, err);
+}
+
+static void on_written_outside(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+
+	op->mount->bypassed_raw_ns = now_of(op->mount).raw_ns;
+	if (call->err == RFS_ERR_OK && would_answer(op->mount, op->command.ino))
+		world_violate(world_of(op->mount), 0, "same-result",
+			      "%s has adopted %" PRIu64 " during a write",
+			      name_of(op->mount), op->command.ino);
+	close_file(op, call->err);
+}
+
+static void write_outside(void *ctx)
+{
+	struct deleg_op *op = ctx;
+	const struct bytes data = op->command.data;
+	struct call *call = op_call(op, OP(WRITE));
+
+	call->mutation = true;
+	call->request.flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
+	call->request.data =
+		(ProtobufCBinaryData){data.bytes, (uint8_t *)data.data};
+	run(op, call, on_written_outside);
 }
 
 static void on_changed_outside(void *ctx, struct call *call)
 {
 	struct deleg_op *op = ctx;
 
-	if (op->command.op == COMMAND_SETATTR)
-		deleg_core_disown(&op->mount->core, op->command.ino);
-	else if (call->err == RFS_ERR_OK &&
-		 would_answer(op->mount, op->command.ino))
+	if (call->err == RFS_ERR_OK && would_answer(op->mount, op->command.ino))
 		world_violate(world_of(op->mount), 0, "same-result",
 			      "%s has acquired %" PRIu64
 			      " during a change of it",
@@ -819,29 +864,41 @@ static void try_change(void *ctx)
 	struct deleg_op *op = ctx;
 	struct deleg_mount *mount = op->mount;
 	struct deleg_core *core = &mount->core;
-	enum deleg_core_step step =
-		deleg_core_change(core, now_of(mount), &op->change);
+	const bool writes = op->command.op == COMMAND_WRITE;
+	struct deleg_core_goal goal;
+	enum deleg_core_step step;
 	struct call *call;
 
-	if (step == DELEG_CORE_OUTSIDE && acquire_pays(op)) {
-		deleg_core_leave(core);
-		step = DELEG_CORE_ACQUIRE;
-	}
+	do {
+		step = writes ? deleg_core_write(core, now_of(mount),
+						 &op->change)
+			      : deleg_core_change(core, now_of(mount),
+						  &op->change);
+		goal = (struct deleg_core_goal){.ino = op->change.wanted,
+						.is_file = step ==
+							   DELEG_CORE_ADOPT};
+	} while (step == DELEG_CORE_CHOOSE && !acquire_pays(op, &goal));
 	carry_out(mount);
 	switch (step) {
 	case DELEG_CORE_DONE:
 		answered_from_tree(op, op->command.ino);
 		maybe_stall(mount, 0.02);
-		finish(op, op->change.err);
+		if (writes &&
+		    deleg_tree_is_adopted(core->tree, op->command.ino))
+			world_cover(world_of(mount), COVER_OLD_FILES_WRITTEN);
+		(writes ? close_file : finish)(op, op->change.err);
 		break;
 	case DELEG_CORE_OUTSIDE:
-		preempt(mount, change_outside, op);
+		op->bypasses = writes;
+		preempt(mount, writes ? write_outside : change_outside, op);
 		break;
 	case DELEG_CORE_WAIT:
 		wait_until(op, deleg_core_wait_until_raw_ns(core), try_change);
 		break;
+	case DELEG_CORE_CHOOSE:
+	case DELEG_CORE_ADOPT:
 	case DELEG_CORE_ACQUIRE:
-		deleg_core_acquire_begin(core, &op->acquire, op->change.dir);
+		deleg_core_acquire_begin(core, &op->acquire, goal);
 		step_acquire(op);
 		break;
 	case DELEG_CORE_NUMBERS:
@@ -850,7 +907,7 @@ static void try_change(void *ctx)
 		library_run(call, on_numbers, op);
 		break;
 	case DELEG_CORE_RESERVE:
-		reserve(op, try_change);
+		reserve(op);
 		break;
 	}
 }
@@ -908,43 +965,6 @@ void deleg_mount_change(struct deleg_op *op)
 	}
 }
 
-static void close_file(struct deleg_op *op, enum rfs_err err)
-{
-	DL_DELETE2(op->mount->writers, op, prev_writer, next_writer);
-	finish(op, err);
-}
-
-static void on_written_outside(void *op, struct call *call)
-{
-	close_file(op, call->err);
-}
-
-static void try_write(void *ctx)
-{
-	struct deleg_op *op = ctx;
-	struct deleg_core *core = &op->mount->core;
-	const struct bytes data = op->command.data;
-	const enum deleg_core_step step =
-		deleg_core_write(core, now_of(op->mount), &op->change);
-
-	if (step == DELEG_CORE_WAIT) {
-		wait_until(op, deleg_core_wait_until_raw_ns(core), try_write);
-	} else if (step == DELEG_CORE_RESERVE) {
-		reserve(op, try_write);
-	} else if (step == DELEG_CORE_DONE) {
-		answered_from_tree(op, op->command.ino);
-		close_file(op, op->change.err);
-	} else {
-		struct call *call = op_call(op, OP(WRITE));
-
-		call->mutation = true;
-		call->request.flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
-		call->request.data =
-			(ProtobufCBinaryData){data.bytes, (uint8_t *)data.data};
-		run(op, call, on_written_outside);
-	}
-}
-
 /* Some appends go to the cluster, as large ones do. */
 void deleg_mount_append(struct deleg_op *op)
 {
@@ -953,17 +973,17 @@ void deleg_mount_append(struct deleg_op *op)
 		losses_check(&mount->losses, op->cursor, LOSS_USE, op->process);
 
 	DL_APPEND2(mount->writers, op, prev_writer, next_writer);
-	deleg_core_disown(&mount->core, op->command.ino);
 	if (err != RFS_ERR_OK) {
 		close_file(op, err);
 		return;
 	}
-	if (world_chance(world_of(mount), 0.1))
+	op->bypasses = world_chance(world_of(mount), 0.1);
+	if (op->bypasses)
 		deleg_core_send_away(&mount->core, now_of(mount),
 				     op->command.ino);
 	begin_change(op);
 	op->command.flags |= COMMAND_APPEND;
-	try_write(op);
+	try_change(op);
 }
 
 /* --- reads --- */
@@ -1009,7 +1029,6 @@ static void step_lookup(struct deleg_op *op)
 		struct call *call = library_call(mount->library, OP(GETATTR));
 
 		call->request.ino = lookup->ino;
-		lookup->is_open = is_open(mount, lookup->ino);
 		run(op, call, on_looked_up);
 	}
 }
@@ -1113,6 +1132,8 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 	deleg_core_init(&mount->core, commit_ns);
 	mount->core.risks.lost = on_lost;
 	mount->core.risks.lost_ctx = &mount->losses;
+	mount->core.bypassed_raw_ns = bypassed_raw_ns;
+	mount->core.bypassed_ctx = mount;
 	mount->core.save = add_copy;
 	mount->core.save_ctx = mount;
 	DL_APPEND(group->mounts, mount);

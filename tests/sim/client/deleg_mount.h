@@ -50,6 +50,7 @@ struct deleg_mount {
 	struct table heats;
 	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */
 	struct deleg_op *writers; /* they have a file open */
+	int64_t bypassed_raw_ns;  /* when the last write outside ended */
 	int64_t slept_ns;
 	struct losses losses;
 	uint64_t suspend_count;
@@ -78,6 +79,7 @@ struct deleg_op {
 
 	struct deleg_op *prev, *next, *prev_writer, *next_writer;
 	void (*resume)(void *op);
+	bool bypasses; /* it writes outside */
 	uint64_t timer;
 	int64_t deadline_ns;
 	struct deleg_core_change change;

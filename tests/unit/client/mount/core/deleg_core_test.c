@@ -21,6 +21,9 @@
 #define HOLD	  7u
 #define FIRST_INO 100u
 
+static const struct recall_notice recall = {.object = HOLD, .wanted = DIR};
+static const struct deleg_core_goal goal = {.ino = DIR};
+
 struct scene {
 	struct deleg_core core;
 	struct deleg_core_acquire acquire;
@@ -90,7 +93,7 @@ static enum deleg_core_acquired acquire(struct scene *scene, enum rfs_err err,
 	};
 
 	reply.raft_index = HOLD;
-	deleg_core_acquire_begin(&scene->core, &scene->acquire, DIR);
+	deleg_core_acquire_begin(&scene->core, &scene->acquire, goal);
 	while (step(scene) == DELEG_CORE_ACQUIRE_SEND) {
 		reply.value =
 			scene->request.op == OP(HOLD_NUMBERS) ? FIRST_INO : 0;
@@ -106,7 +109,8 @@ static enum deleg_core_step make_dir(struct scene *scene)
 					.ino = DIR,
 					.name = {(const uint8_t *)"d", 1},
 					.mode = 0755};
-	struct deleg_core_change change = {.command = &command, .file_ns = 1};
+	struct deleg_core_change change = {
+		.command = &command, .file_ns = 1, .was_offered = true};
 
 	return deleg_core_change(&scene->core, scene->now, &change);
 }
@@ -173,7 +177,7 @@ static void a_grant_without_an_answer_is_returned_when_recalled(void **state)
 			 DELEG_CORE_REFUSED);
 	assert_true(deleg_core_take_effects(&scene->core) & DELEG_CORE_LISTEN);
 	assert_true(deleg_core_listens(&scene->core));
-	deleg_core_recalled(&scene->core, scene->now, HOLD);
+	deleg_core_recalled(&scene->core, scene->now, &recall);
 	assert_returns(scene, 0);
 	hear(scene, RFS_ERR_OK);
 }
@@ -193,7 +197,7 @@ static void a_return_is_repeated_with_the_parts_that_were_done(void **state)
 	hear(scene, RFS_ERR_IO);
 	assert_returns(scene, 1);
 	hear(scene, RFS_ERR_TIMEDOUT);
-	deleg_core_recalled(&scene->core, scene->now, HOLD);
+	deleg_core_recalled(&scene->core, scene->now, &recall);
 	assert_false(sends(scene));
 	scene->now.raw_ns = scene->due_raw_ns;
 	assert_returns(scene, 1);
@@ -217,10 +221,9 @@ static void an_acquire_and_changes_outside_exclude_one_another(void **state)
 	struct scene *scene = *state;
 
 	assert_int_equal(make_dir(scene), DELEG_CORE_OUTSIDE);
-	deleg_core_acquire_begin(&scene->core, &scene->acquire, DIR);
+	deleg_core_acquire_begin(&scene->core, &scene->acquire, goal);
 	assert_int_equal(step(scene), DELEG_CORE_ACQUIRE_WAIT);
 	assert_int_equal(make_dir(scene), DELEG_CORE_WAIT);
-	assert_false(deleg_core_enter(&scene->core));
 	deleg_core_leave(&scene->core);
 	assert_int_equal(deleg_core_take_effects(&scene->core),
 			 DELEG_CORE_WAKE);
@@ -236,7 +239,7 @@ static void a_hold_ends_after_its_last_changes(void **state)
 
 	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
 	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
-	deleg_core_recalled(&scene->core, scene->now, HOLD);
+	deleg_core_recalled(&scene->core, scene->now, &recall);
 	assert_true(sends(scene));
 	assert_int_equal(scene->request.flags, 0);
 	hear(scene, RFS_ERR_OK);

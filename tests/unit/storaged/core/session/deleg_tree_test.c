@@ -141,10 +141,12 @@ static void send(struct mounted *m, bool all)
 	const struct outbatch *batch;
 
 	while ((batch = outbox_next(&m->outbox, all)) != NULL) {
-		struct command command = {.op = COMMAND_BATCH,
-					  .target = m->hold,
-					  .offset = m->done,
-					  .data = {batch->data, batch->bytes}};
+		struct command command = {
+			.op = COMMAND_BATCH,
+			.target = m->hold,
+			.offset = m->done,
+			.flags = batch->has_xattrs ? COMMAND_HOLD_XATTRS : 0,
+			.data = {batch->data, batch->bytes}};
 
 		assert_int_equal(testfs_apply(m->fs, &command), RFS_ERR_OK);
 		assert_int_equal(m->fs->result.value, batch->parts);
@@ -192,12 +194,18 @@ static enum rfs_err carry_out(struct mounted *m, const struct command *command)
 static void leave(struct mounted *m, struct command command)
 {
 	send(m, true);
-	if (command.op == COMMAND_SETATTR || command.op == COMMAND_WRITE)
-		(void)testfs_apply(m->fs, &command);
-	deleg_tree_disown(m->tree, command.ino);
+	if (op_class(command.op) != OP_CLASS_NAME) {
+		if (deleg_tree_is_adopted(m->tree, command.ino))
+			deleg_tree_send_away(m->tree, command.ino);
+	} else if (command.op == COMMAND_UNLINK) {
+		deleg_tree_disown_linked(m->tree);
+	} else {
+		return;
+	}
+	(void)testfs_apply(m->fs, &command);
 }
 
-/* As a lookup of a file that is away. */
+/* As before a change of a file that is away. */
 static void adopt(struct mounted *m, uint64_t ino)
 {
 	struct inode inode;
@@ -210,9 +218,15 @@ static void adopt(struct mounted *m, uint64_t ino)
 	if (testfs_getattr(m->fs, ino, &inode) != RFS_ERR_OK)
 		return;
 	const struct raftfs_attr attr = attr_of(&inode);
+	struct kv kv = testfs_begin_read(m->fs);
+	uint8_t *terms;
+	size_t bytes;
 
-	deleg_tree_adopt(m->tree, &attr);
-	assert_true(attr.nlink == 1 || !deleg_tree_is_adopted(m->tree, ino));
+	assert_int_equal(hold_terms_encode(&kv, ino, true, &terms, &bytes),
+			 RFS_ERR_OK);
+	testfs_end_read(m->fs);
+	deleg_tree_adopt(m->tree, &attr, (struct bytes){terms, bytes});
+	free(terms);
 }
 
 /* False: the mount would leave the change to the cluster. */
@@ -262,13 +276,39 @@ static void change(struct mounted *m, const struct command *command)
 	}
 }
 
+static void draw_xattr(struct mounted *m, struct command *command,
+		       uint8_t data[DATA_BYTES])
+{
+	static struct acl acl = {5,
+				 {{ACL_OWNER, 6, UINT32_MAX},
+				  {ACL_USER, 4, 8},
+				  {ACL_OWNING_GROUP, 4, UINT32_MAX},
+				  {ACL_MASK, 6, UINT32_MAX},
+				  {ACL_OTHER, 0, UINT32_MAX}}};
+	uint8_t image[ACL_IMAGE_MAX_BYTES];
+
+	command->name = testfs_text("trusted.b");
+	if (below(m, 3) == 0) {
+		command->op = COMMAND_REMOVEXATTR;
+		return;
+	}
+	command->data = (struct bytes){data, acl_encode(&acl, image)};
+	memcpy(data, image, command->data.bytes);
+	if (below(m, 2) == 0) {
+		command->op = COMMAND_SET_ACL;
+		command->name = testfs_text(ACL_ACCESS_NAME);
+	}
+}
+
 static struct command draw(struct mounted *m, uint8_t data[DATA_BYTES])
 {
 	static const enum command_op ops[] = {
-		COMMAND_CREATE, COMMAND_CREATE, COMMAND_MKDIR,	COMMAND_SYMLINK,
-		COMMAND_LINK,	COMMAND_UNLINK, COMMAND_UNLINK, COMMAND_RMDIR,
-		COMMAND_RENAME, COMMAND_RENAME, COMMAND_WRITE,	COMMAND_WRITE,
-		COMMAND_WRITE,	COMMAND_SETATTR};
+		COMMAND_CREATE,	 COMMAND_CREATE,  COMMAND_MKDIR,
+		COMMAND_SYMLINK, COMMAND_LINK,	  COMMAND_UNLINK,
+		COMMAND_UNLINK,	 COMMAND_RMDIR,	  COMMAND_RENAME,
+		COMMAND_RENAME,	 COMMAND_WRITE,	  COMMAND_WRITE,
+		COMMAND_WRITE,	 COMMAND_SETATTR, COMMAND_SETATTR,
+		COMMAND_SETXATTR};
 	struct command command = {
 		.op = ops[below(m, sizeof(ops) / sizeof(ops[0]))],
 		.ino = m->inos[below(m, m->count)],
@@ -306,8 +346,10 @@ static struct command draw(struct mounted *m, uint8_t data[DATA_BYTES])
 		command.mode = 0600;
 	} else if (command.op == COMMAND_SETATTR) {
 		command.set_mask = COMMAND_SET_SIZE;
-		command.size_bytes = below(m, 3 * DATA_BYTES);
+		command.size_bytes = below(m, 3) ? below(m, 3 * DATA_BYTES) : 0;
 	}
+	if (command.op == COMMAND_SETXATTR)
+		draw_xattr(m, &command, data);
 	return command;
 }
 
@@ -343,7 +385,7 @@ static void same_names(struct mounted *m, uint64_t dir)
 static void same_xattrs(struct mounted *m, uint64_t ino)
 {
 	static const char *const xattrs[] = {ACL_ACCESS_NAME, ACL_DEFAULT_NAME,
-					     "user.a"};
+					     "user.a", "trusted.b"};
 	struct kv kv = testfs_begin_read(m->fs);
 	size_t bytes, list_bytes = 0;
 	struct bytes there;
@@ -391,6 +433,9 @@ static void same_attr(const struct raftfs_attr *here, const struct inode *there)
 	assert_int_equal(here->uid, there->uid);
 	assert_int_equal(here->nlink, there->nlink);
 	assert_int_equal(here->size, there->size_bytes);
+	/* Of an adopted file, the mount knows only whole blocks. */
+	assert_in_range(here->blocks, (there->allocated_bytes + 511) / 512,
+			(there->allocated_bytes + 511) / 512 + 1);
 	assert_int_equal(here->atime_ns, there->atime_ns);
 	assert_int_equal(here->mtime_ns, there->mtime_ns);
 	assert_int_equal(here->ctime_ns, there->ctime_ns);
@@ -417,8 +462,7 @@ static size_t compare(struct mounted *m)
 		assert_int_equal(testfs_getattr(m->fs, ino, &inode),
 				 RFS_ERR_OK);
 		same_attr(&attr, &inode);
-		if (!adopted)
-			same_xattrs(m, ino);
+		same_xattrs(m, ino);
 		if (inode_is(&inode, INODE_TYPE_DIR))
 			same_names(m, ino);
 		if (inode_is(&inode, INODE_TYPE_REGULAR) && !adopted)
@@ -455,8 +499,7 @@ static void limit(struct mounted *m, uint32_t flags, uint64_t target,
 				.length = 8 + below(m, 20)});
 }
 
-/* Two nested quotas, two of users, and a default ACL. User 2 has room for a
- * file whose extended attributes the mount does not know. */
+/* Two nested quotas, two of users, and a default ACL. User 2 has much room. */
 static void restrict_tree(struct mounted *m, uint64_t top, uint64_t inner)
 {
 	static struct acl acl = {5,

@@ -1,0 +1,296 @@
+/* Checks a directory, adds it to a hold, and walks on from there. */
+#include "storaged/core/session/hold_dirs.h"
+
+#include "storaged/core/auth/export.h"
+#include "storaged/core/auth/permissions.h"
+#include "storaged/core/command_fields.h"
+#include "storaged/core/record/dirent.h"
+#include "storaged/core/record/keys.h"
+#include "storaged/core/session/delegations.h"
+#include "storaged/core/session/leases.h"
+#include "storaged/core/session/reservations.h"
+#include "storaged/core/tree/namespace.h"
+
+#define RUNS_MAX     (DELEGATIONS_NAMES_MAX + 1)
+#define OLD_RUNS_MAX 128u   /* of the ops before HOLD_TREE */
+#define LOOKS_MAX    16384u /* names that one walk passes */
+
+/* --- one directory --- */
+
+/* A directory, and those of its files that one step takes. */
+struct takings {
+	struct hold_run runs[RUNS_MAX];
+	size_t count;
+	uint64_t cookie; /* of the last name looked at; 0: that was all */
+};
+
+/* The name after *cookie, which moves there. */
+static bool next_name(struct kv *kv, uint64_t dir, uint64_t *cookie,
+		      struct dirent_place *place)
+{
+	struct bytes found, value, name;
+	struct key key;
+
+	return kv_seek(kv, key_pair(&key, KEY_COOKIE, dir, *cookie + 1), &found,
+		       &value) == RFS_ERR_OK &&
+	       key_is_pair(found, KEY_COOKIE, dir, cookie) &&
+	       dirent_decode(kv, value, place, &name) == RFS_ERR_OK;
+}
+
+/* False: no room. */
+static bool add_file(struct takings *takings, uint64_t ino, size_t runs_max)
+{
+	struct hold_run *last = &takings->runs[takings->count - 1];
+
+	if (ino == last->last + 1) {
+		last->last = ino;
+		return true;
+	}
+	if (takings->count == runs_max)
+		return false;
+	takings->runs[takings->count++] = (struct hold_run){ino, ino};
+	return true;
+}
+
+/* Subdirectories are held for themselves. */
+static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
+		   struct takings *takings)
+{
+	const size_t runs_max =
+		a->command->op == COMMAND_HOLD_TREE ? RUNS_MAX : OLD_RUNS_MAX;
+	struct dirent_place place;
+
+	takings->runs[0] = (struct hold_run){dir, dir};
+	takings->count = 1;
+	takings->cookie = 0;
+	for (uint32_t i = 0; i < DELEGATIONS_NAMES_MAX; i++) {
+		if (!next_name(a->kv, dir, &cookie, &place)) {
+			takings->cookie = 0;
+			return;
+		}
+		if (place.type != INODE_TYPE_DIR &&
+		    !add_file(takings, place.ino, runs_max))
+			return;
+		takings->cookie = cookie;
+	}
+}
+
+/* A hold is for who is alone there, so it recalls no other exclusive one. */
+static bool is_taken(struct apply *a, const struct takings *takings)
+{
+	for (size_t i = 0; i < takings->count; i++)
+		if (delegations_in_way(a->kv, a->command->session,
+				       &takings->runs[i]))
+			return true;
+	return false;
+}
+
+static void add_to_hold(struct apply *a, uint64_t hold,
+			const struct takings *takings)
+{
+	for (size_t i = 0; i < takings->count; i++)
+		(void)hold_records_add(a, hold, takings->runs[i]);
+}
+
+/* The owner can give itself the permission to write. */
+enum rfs_err hold_dirs_permit(struct kv *kv, const struct command_user *user,
+			      const struct inode *dir)
+{
+	const uint32_t write = user->uid == dir->uid ? 0 : PERMISSIONS_WRITE;
+
+	return permissions_allow(kv, user, dir,
+				 PERMISSIONS_READ | PERMISSIONS_SEARCH | write);
+}
+
+bool hold_dirs_has(struct kv *kv, uint64_t hold, const struct inode *dir)
+{
+	struct dirent_place place;
+	uint64_t cookie = 0;
+
+	if (dir->nlink == 0 || dir->size_bytes > DELEGATIONS_NAMES_MAX ||
+	    !delegations_have(kv, hold, dir->ino))
+		return false;
+	while (next_name(kv, dir->ino, &cookie, &place))
+		if (place.type != INODE_TYPE_DIR &&
+		    !delegations_have(kv, hold, place.ino))
+			return false;
+	return !reservations_has_foreign_file(kv, dir, 0) && !kv->failed;
+}
+
+/* --- directories ahead (H15) --- */
+
+struct walk {
+	struct apply *a;
+	uint64_t hold;
+	uint64_t names_left;
+	uint32_t looks_left;
+	bool has_neighbour; /* another session holds a directory that it met */
+};
+
+/* A leased directory is only recalled, so a later entry can take it. */
+static void take_ahead(struct walk *walk, const struct inode *dir)
+{
+	struct apply *a = walk->a;
+	struct takings takings;
+
+	if (dir->size_bytes > DELEGATIONS_NAMES_MAX ||
+	    delegations_have(a->kv, walk->hold, dir->ino))
+		return;
+	if (dir->size_bytes >= walk->names_left) {
+		walk->looks_left = 0;
+		return;
+	}
+	walk->names_left -= dir->size_bytes + 1;
+	gather(a, dir->ino, 0, &takings);
+	if (!is_taken(a, &takings) &&
+	    !leases_claim(a, takings.runs, takings.count, NULL))
+		add_to_hold(a, walk->hold, &takings);
+}
+
+static bool may_enter(struct walk *walk, uint64_t ino, struct inode *dir)
+{
+	const struct apply *a = walk->a;
+
+	if (delegations_in_way(a->kv, a->command->session,
+			       &(struct hold_run){ino, ino})) {
+		walk->has_neighbour = true;
+		return false;
+	}
+	return inode_load(a->kv, ino, dir) == RFS_ERR_OK &&
+	       hold_dirs_permit(a->kv, &a->command->user, dir) == RFS_ERR_OK;
+}
+
+/* Depth first, so that the limit leaves few subtrees incomplete. The walk has
+ * been in `done`, and an earlier one in the directories that the hold has. */
+static void take_below(struct walk *walk, uint64_t top, uint64_t done)
+{
+	struct level {
+		uint64_t dir;
+		uint64_t cookie;
+	} levels[HOLD_DIRS_AHEAD_DEPTH] = {{top, 0}};
+	struct kv *kv = walk->a->kv;
+	struct dirent_place place;
+	struct inode dir;
+	size_t depth = 1;
+
+	while (depth > 0 && walk->looks_left > 0) {
+		struct level *level = &levels[depth - 1];
+
+		walk->looks_left--;
+		if (!next_name(kv, level->dir, &level->cookie, &place)) {
+			depth--;
+		} else if (place.type == INODE_TYPE_DIR && place.ino != done &&
+			   !delegations_have(kv, walk->hold, place.ino) &&
+			   may_enter(walk, place.ino, &dir)) {
+			take_ahead(walk, &dir);
+			if (dir.nlink > 2 && depth < HOLD_DIRS_AHEAD_DEPTH)
+				levels[depth++] = (struct level){dir.ino, 0};
+		}
+	}
+}
+
+/* The paths of a neighbour lead through the common ancestors. */
+static void take_around(struct apply *a, uint64_t hold, struct inode dir)
+{
+	const struct command_reach reach = command_reach(a->command);
+	struct walk walk = {a, hold, HOLD_DIRS_AHEAD_NAMES, LOOKS_MAX, false};
+	uint64_t done = 0;
+
+	if (reach.levels == 0 || !export_contains(a->kv, reach.root, &dir))
+		return;
+	for (uint32_t level = 1; walk.looks_left > 0; level++) {
+		take_below(&walk, dir.ino, done);
+		if (!walk.has_neighbour)
+			take_ahead(&walk, &dir);
+		done = dir.ino;
+		if (level == reach.levels || dir.ino == reach.root ||
+		    !may_enter(&walk, dir.parent, &dir))
+			return;
+	}
+}
+
+/* --- the command --- */
+
+static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
+{
+	const struct command *command = a->command;
+	uint64_t done;
+
+	/* Only a holder that reserves knows quotas and default ACLs. */
+	if (!command_holds_with_terms(command->op) &&
+	    (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
+	     dir->size_bytes > DELEGATIONS_DIR_MAX))
+		return RFS_ERR_NOTSUP;
+	if (command->user.uid != 0 && command->op != COMMAND_HOLD_TREE)
+		return RFS_ERR_NOTSUP;
+	if (hold_dirs_permit(a->kv, &command->user, dir) != RFS_ERR_OK)
+		return RFS_ERR_ACCESS;
+	return command->target ? delegations_check(a->kv, command->target,
+						   command->session, &done)
+			       : RFS_ERR_OK;
+}
+
+/* HOLD_TREE waits for leases as a change does (K16). */
+static enum rfs_err make_way(struct apply *a, const struct takings *takings)
+{
+	const bool is_locked = is_taken(a, takings);
+
+	if (a->command->op == COMMAND_HOLD_TREE) {
+		if (!is_locked &&
+		    leases_hold_up(a, takings->runs, takings->count))
+			return apply_wait(a, MACHINE_WAIT_LEASE);
+		leases_let_pass(a, takings->runs, takings->count);
+	} else if (!is_locked &&
+		   leases_claim(a, takings->runs, takings->count, NULL)) {
+		a->result->value = DELEGATIONS_LEASED;
+		return RFS_ERR_LOCKED;
+	}
+	return is_locked ? RFS_ERR_LOCKED : RFS_ERR_OK;
+}
+
+static uint64_t begin_hold(struct apply *a)
+{
+	const enum command_op op = a->command->op;
+	const struct hold hold = {
+		.number = a->index,
+		.session = a->command->session,
+		.leased = op != COMMAND_HOLD,
+		.lapses = op == COMMAND_HOLD_LAPSING || op == COMMAND_HOLD_TREE,
+	};
+
+	a->meta.hold_count++;
+	hold_records_save(a, &hold);
+	return hold.number;
+}
+
+enum rfs_err hold_dirs_take(struct apply *a)
+{
+	const struct command *command = a->command;
+	struct takings takings;
+	struct inode dir;
+	enum rfs_err err = command_holds_with_terms(command->op)
+				   ? reservations_admit_hold(a)
+				   : RFS_ERR_OK;
+
+	if (!err)
+		err = namespace_load_dir(a->kv, command->ino, &dir);
+	if (!err)
+		err = check_taker(a, &dir);
+	if (err)
+		return err;
+	gather(a, dir.ino, command_cookie(command), &takings);
+	err = a->kv->failed;
+	if (!err && a->meta.hold_count)
+		err = make_way(a, &takings);
+	if (err)
+		return err;
+	const uint64_t hold = command->target ? command->target : begin_hold(a);
+
+	add_to_hold(a, hold, &takings);
+	if (command->op == COMMAND_HOLD_TREE && takings.cookie == 0)
+		take_around(a, hold, dir);
+	a->effects->changed_all = true;
+	a->result->value = takings.cookie;
+	apply_answer(a, &dir);
+	return RFS_ERR_OK;
+}

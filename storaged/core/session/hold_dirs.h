@@ -1,0 +1,31 @@
+/* How directories become part of a hold (delegations.h).
+ *
+ * HOLD and its later forms take one directory with its files. HOLD_TREE also
+ * takes directories that a program which walks the tree will probably come to
+ * (H15): first those below, then those below the parent, and so on upwards. It
+ * passes over each one that it could not take at once, and its answer does not
+ * name them. The holder asks by a read when it comes to one: hold_dirs_has().
+ */
+#ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_DIRS_H
+#define RAFTFS_STORAGED_CORE_SESSION_HOLD_DIRS_H
+
+#include "storaged/core/apply.h"
+
+/* Limits of the directories that one HOLD_TREE takes ahead. */
+#define HOLD_DIRS_AHEAD_NAMES 2048u
+#define HOLD_DIRS_AHEAD_DEPTH 64u
+
+/* COMMAND_HOLD, _LEASED, _RESERVING, _LAPSING and _TREE: see command.h. */
+enum rfs_err hold_dirs_take(struct apply *a);
+
+/* Has the hold this directory and all its files, as after a HOLD_TREE of it?
+ * False also for one with more than DELEGATIONS_NAMES_MAX names. */
+RFS_MUST_USE bool hold_dirs_has(struct kv *kv, uint64_t hold,
+				const struct inode *dir);
+
+/* May the user of a remote client keep others out of it (X7)? ACCESS. */
+RFS_MUST_USE enum rfs_err hold_dirs_permit(struct kv *kv,
+					   const struct command_user *user,
+					   const struct inode *dir);
+
+#endif
