@@ -317,7 +317,7 @@ static bool has_trash(const struct housekeeping_deps *deps,
 static void take_trash_out(struct housekeeping *housekeeping)
 {
 	const struct housekeeping_deps *deps = &housekeeping->deps;
-	const struct command command = {.op = COMMAND_NOOP};
+	struct command command = {.op = COMMAND_NOOP};
 	struct query_state state;
 	struct kv kv;
 
@@ -327,6 +327,10 @@ static void take_trash_out(struct housekeeping *housekeeping)
 	const bool has_work =
 		query_state(&kv, &state) == RFS_ERR_OK &&
 		(has_trash(deps, &state) || locks_need_reaping(&kv));
+
+	if (orphans_can_reap(&kv) &&
+	    cluster_all_apply(deps->cluster, COMMAND_VERSION_TREES))
+		command.op = COMMAND_REAP;
 	state_end_read(deps->state, &kv);
 	if (!has_work)
 		return;

@@ -169,6 +169,11 @@ double mount_attr_timeout_s(struct mount *mount, bool renew_only,
 		       : mount->attr_timeout_s;
 }
 
+static bool has_changed(void *deleg, uint64_t ino)
+{
+	return deleg_has_changed(deleg, ino);
+}
+
 static bool get_delegated(void *deleg, uint64_t ino, struct raftfs_attr *attr)
 {
 	return deleg_getattr(deleg, ino, attr);
@@ -226,6 +231,8 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	cache_start(&mount->cache);
 	page_cache_start(&mount->pages);
 	mount->invalidate.polls = mount->remote;
+	mount->atime.has_changed = mount->deleg.is_enabled ? has_changed : NULL;
+	mount->atime.ctx = &mount->deleg;
 	mount->invalidate.get_delegated = get_delegated;
 	mount->invalidate.ctx = &mount->deleg;
 	mount->invalidate.pages = &mount->pages;

@@ -84,7 +84,7 @@
 #define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 #define COMMAND_VERSION_OWNERS	22u /* OWN */
-#define COMMAND_VERSION_TREES	24u /* HOLD_TREE, BATCH with HOLD_XATTRS */
+#define COMMAND_VERSION_TREES	24u /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -124,6 +124,8 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 /* Numbers are for ever. In brackets: the fields each op uses. */
 enum command_op {
 	COMMAND_NOOP = 0, /* no session, no seq */
+	/* As several NOOPs, while removed files wait: orphans.h. */
+	COMMAND_REAP = 201,
 
 	/* Sessions. [lease_ns, node, name: a label for people] -> value = the
 	 * session. No session, no seq. */

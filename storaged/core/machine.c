@@ -79,6 +79,7 @@ static enum rfs_err run_noop(struct apply *a)
 /* Who carries out what. */
 static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_NOOP] = run_noop,
+	[COMMAND_REAP] = orphans_reap_on,
 	[COMMAND_OPEN_SESSION] = sessions_open,
 	[COMMAND_RENEW_SESSION] = sessions_renew,
 	[COMMAND_CLOSE_SESSION] = sessions_close,
@@ -236,7 +237,8 @@ static enum rfs_err check_next(const struct meta *meta,
 static void apply_entry(struct apply *a, const struct machine_entry *entry,
 			enum rfs_err decoded, struct undo_writer *undo)
 {
-	bool idle = a->command->op == COMMAND_NOOP;
+	bool idle = a->command->op == COMMAND_NOOP ||
+		    a->command->op == COMMAND_REAP;
 	const bool has_history = history_is_needed(a);
 	const bool saves_undo = a->command->op != COMMAND_COMPACT &&
 				a->command->op != COMMAND_RELOCATE;

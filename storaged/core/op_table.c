@@ -16,6 +16,11 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_CLUSTER,
 		.since = COMMAND_VERSION_FIRST,
 	},
+	[COMMAND_REAP] = {
+		.name = "reap",
+		.op_class = OP_CLASS_CLUSTER,
+		.since = COMMAND_VERSION_TREES,
+	},
 	[COMMAND_OPEN_SESSION] = {
 		.name = "open-session",
 		.op_class = OP_CLASS_SESSION,

@@ -9,9 +9,10 @@ MUTANTS = {
                             ''),
     'deleg-read-passes': ('storaged/request/recalls.c',
                           'return ino != 0;', 'return false;'),
-    'deleg-granted-twice': ('storaged/core/session/delegations.c',
-                            'if (a->meta.hold_count && is_taken(a, &takings))',
-                            'if (false)'),
+    'deleg-granted-twice': ('storaged/core/session/hold_dirs.c',
+                            'is_locked = is_taken(a, takings);', 'is_locked = false;'),
+    # H15: a directory counts as taken ahead only if the cluster says so.
+    'deleg-ahead-unasked': ('storaged/server/read.c', '&& hold_dirs_has(kv, hold, inode)', ''),
     # H2: the tree has every change of the directory.
     'deleg-acquire-early': (CORE + 'deleg_core_acquire.c',
                             '|| core->outside_count > 0', ''),
@@ -30,14 +31,15 @@ MUTANTS = {
                             'if (flight.kind == DELEG_CORE_SENT_BATCH) '
                             'batch_arrived(core, &flight);'),
     # H4: adopted attributes are those of the cluster.
-    'deleg-adopted-open': (CORE + 'deleg_core_ops.c',
-                           'deleg_tree_disown(core->tree, ino);', '(void)ino;'),
+    'deleg-adopted-open': (CORE + 'deleg_core.c',
+                           'return core->bypassed_raw_ns != NULL &&', 'return false &&'),
+    'deleg-adopted-read': (CORE + 'deleg_tree.c', 'return adopted.read_change;', 'return 0;'),
     # H5: the kernel drops attributes before the hold ends.
     'deleg-no-revoke': (CORE + 'deleg_core.c',
                         'core->effects |= DELEG_CORE_REVOKE;', '(void)0;'),
     # H7: a read waits for the changes of its inode.
     'deleg-barrier-read': (CORE + 'deleg_core.c',
-                           ': deleg_core_change_of(core, request->ino);', ': 0;'),
+                           ': needed_to_read(core, request);', ': 0;'),
     # H8: the holder stops in time.
     'deleg-lease-over': (CORE + 'deleg_core.c',
                          'now.raw_ns < end_raw_ns(&core->lease) &&', ''),

@@ -1,13 +1,20 @@
 """Rules H1 to H9: what one client holds for itself."""
 
+DIRS = 'storaged/core/session/hold_dirs.c'
+
 MUTANTS = {
     # H1: nobody else gets at it.
     'hold-recall': ('storaged/core/session/delegations.c',
                     'if (held) return RFS_ERR_HELD;',
                     'if (held) return RFS_ERR_OK;'),
-    'hold-taken': ('storaged/core/session/delegations.c',
-                   'if (a->meta.hold_count && is_taken(a, &takings))',
-                   'if (!is_taken(a, &takings) && false)'),
+    'hold-taken': (DIRS, 'is_locked = is_taken(a, takings);', 'is_locked = false;'),
+    # H15: only what could be taken by name is taken ahead.
+    'hold-ahead-taken': (DIRS, '!is_taken(a, &takings) &&', ''),
+    'hold-ahead-leased': (DIRS, '!leases_claim(a, takings.runs, takings.count, NULL)', 'true'),
+    'hold-ahead-export': (DIRS, 'dir.ino == reach.root ||', ''),
+    'hold-ahead-user': (DIRS, '&& hold_dirs_permit(a->kv, &a->command->user, dir) == RFS_ERR_OK', ''),
+    'hold-ahead-files': (DIRS, '!delegations_have(kv, hold, place.ino)', 'false'),
+    'hold-tree-leased': (DIRS, 'leases_hold_up(a, takings->runs, takings->count)', 'false'),
     'hold-names': ('storaged/core/session/delegations.c',
                    'inos[2] = named(kv, ask->ino, ask->name);',
                    'inos[2] = named(kv, 0, ask->name);'),
@@ -44,9 +51,9 @@ MUTANTS = {
                     'delegations_fail(a, a->command->target);', '(void)a;'),
     # H4: adopted attributes are those of the cluster.
     'hold-adopt-names': ('client/mount/core/deleg_tree.c',
-                         'inode.nlink != 1 || attr->nlink != 1)', 'false)'),
+                         'tree->link_era++;', '(void)tree;'),
     'hold-adopt-size': ('client/mount/core/deleg_tree.c',
-                        '!(command->set_mask & COMMAND_SET_SIZE) &&', ''),
+                        'inode.size_bytes = attr->size;', ''),
     'hold-adopt-gone': ('client/mount/core/deleg_tree.c',
                         'if (away && gone)', 'if (false)'),
     # H5: the kernel keeps no attributes that the mount has lost track of.
@@ -75,9 +82,9 @@ MUTANTS = {
 HOLDER = {
     # H7: every operation sees held changes.
     'hold-see': ('client/mount/core/deleg_core.c',
-                 ': deleg_core_change_of(core, request->ino);', ': 0;'),
+                 ': needed_to_read(core, request);', ': 0;'),
     'hold-see-space': ('client/mount/core/deleg_core.c',
-                       '|| request->op == OP(STATFS);', ';'),
+                       '|| request->op == OP(STATFS));', ');'),
     'hold-see-named': ('client/mount/core/deleg_core_ops.c',
                        ': DELEG_CORE_LOOKUP_NAME;', ': DELEG_CORE_LOOKUP_PLAIN;'),
     # H8: the holder stops in time.

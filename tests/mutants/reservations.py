@@ -12,7 +12,7 @@ CLUSTER = {
     'reserve-unpaid': (RULES, 'price.grows && can_pay(a->kv, hold, &price);', 'price.grows;'),
     # H10: limits and borders stay as the holder knows them.
     'reserve-counting': (RULES, 'a->meta.quota_count > 0 && is_counting(a)', 'false'),
-    'reserve-foreign': (RULES, 'a->meta.quota_count > 0 && has_foreign_file(a, &dir)', 'false'),
+    'reserve-foreign': (RULES, 'a->meta.quota_count > 0 && reservations_has', 'false && reservations_has'),
     'reserve-moved': (RULES, 'command->op != COMMAND_RENAME ||', 'true ||'),
     # H11: a reservation takes room from nobody for long.
     'reserve-kept': ('storaged/core/session/delegations.c',

@@ -425,6 +425,7 @@ typedef void say_fn(struct words *words, const struct command *command);
 /* log_format_test fails for a command that has no row. */
 static say_fn *const phrases[] = {
 	[COMMAND_NOOP] = say_op,
+	[COMMAND_REAP] = say_op,
 	[COMMAND_RENEW_SESSION] = say_op,
 	[COMMAND_CLOSE_SESSION] = say_op,
 	[COMMAND_END_SESSION] = say_op,

@@ -306,7 +306,12 @@ static void retry_later(struct call *call, enum rfs_err err, int64_t now_ns)
 		call->maybe_done = true;
 	call->err = err;
 	call->state = CALL_WAITING;
-	call->backoff_ns = longer_backoff_ns(call->backoff_ns);
+	/* Such a read mostly waits for a recall, which takes a few commits. */
+	if (err == RFS_ERR_BUSY && !call->mutation && call->backoff_ns > 0)
+		call->backoff_ns =
+			MIN(call->backoff_ns / 4 * 5, BACKOFF_MAX_NS);
+	else
+		call->backoff_ns = longer_backoff_ns(call->backoff_ns);
 	call->retry_ns = now_ns + call->backoff_ns;
 }
 

@@ -213,8 +213,10 @@ deleg_core_barrier_begin(struct deleg_core *core,
 			 const DistributedFs__FileRequest *request,
 			 bool mutation)
 {
+	/* An access time counts only for the version that was read. */
 	const bool needs_all =
-		mutation || request->ino == 0 || request->op == OP(STATFS);
+		request->op != OP(ACCESSED) &&
+		(mutation || request->ino == 0 || request->op == OP(STATFS));
 	const uint64_t needed =
 		needs_all ? core->change : needed_to_read(core, request);
 

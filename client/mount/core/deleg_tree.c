@@ -250,6 +250,17 @@ bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino)
 	return find_adopted(tree, ino, &adopted);
 }
 
+bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino)
+{
+	struct inode inode;
+	uint64_t change;
+	const bool is_there = inode_load(&tree->kv, ino, &inode) == RFS_ERR_OK;
+
+	if (!away_since(tree, ino, &change))
+		return is_there && !inode_is(&inode, INODE_TYPE_DIR);
+	return change > 0 && (!is_there || deleg_tree_is_adopted(tree, ino));
+}
+
 void deleg_tree_disown_linked(struct deleg_tree *tree)
 {
 	tree->link_era++;

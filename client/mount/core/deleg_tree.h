@@ -61,6 +61,9 @@ void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 		      struct bytes terms);
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
 
+/* Was this file last changed or removed here? */
+bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino);
+
 /* A name outside the tree is going to change. Any file that was adopted with
  * several names may have it, so their adoptions end. */
 void deleg_tree_disown_linked(struct deleg_tree *tree);

@@ -505,6 +505,16 @@ bool deleg_knows(struct deleg_state *deleg, uint64_t ino)
 	return deleg_getattr(deleg, ino, &attr);
 }
 
+bool deleg_has_changed(struct deleg_state *deleg, uint64_t ino)
+{
+	deleg_state_lock(deleg);
+	const bool has = deleg->core.state == DELEG_CORE_ACTIVE &&
+			 deleg_tree_has_changed(deleg->core.tree, ino);
+
+	deleg_state_unlock(deleg);
+	return has;
+}
+
 bool deleg_permits(struct deleg_state *deleg, struct raftfs *fs, uint64_t ino,
 		   uint32_t wanted, enum rfs_err *err)
 {

@@ -86,6 +86,9 @@ bool deleg_has(struct deleg_state *deleg, uint64_t ino);
 /* The same for its attributes. */
 bool deleg_knows(struct deleg_state *deleg, uint64_t ino);
 
+/* Has the present delegation changed or removed this file? */
+bool deleg_has_changed(struct deleg_state *deleg, uint64_t ino);
+
 /* True: the kernel may keep *attr for DIR_ATTR_LEASES_SEC; it was brought up to
  * date. renew_only: for a LOOKUP (dir_attr_leases.h). */
 bool deleg_lend(struct deleg_state *deleg, bool renew_only,

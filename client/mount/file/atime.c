@@ -59,16 +59,30 @@ static enum rfs_err tell_some(struct atime *atime,
 	return err;
 }
 
+/* Returns how many are left. */
+static size_t drop_changed(struct atime *atime, struct atime_inode *reads,
+			   size_t count)
+{
+	size_t left = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (!atime->has_changed(atime->ctx, reads[i].ino))
+			reads[left++] = reads[i];
+	return left;
+}
+
 static void tell(struct atime *atime)
 {
 	pthread_mutex_lock(&atime->lock);
 	struct atime_inode *reads = atime->waiting;
-	const size_t count = atime->count;
+	size_t count = atime->count;
 	size_t told = 0;
 
 	atime->waiting = NULL;
 	atime->count = atime->room = 0;
 	pthread_mutex_unlock(&atime->lock);
+	if (atime->has_changed != NULL)
+		count = drop_changed(atime, reads, count);
 	while (told < count) {
 		const size_t some = MIN(count - told, AT_ONCE);
 

@@ -37,6 +37,9 @@ struct atime {
 	struct raftfs *fs;
 	struct nodepages *node; /* for the time */
 	struct inodes *inodes;
+	/* True: the cluster would ignore a time of this file. May be NULL. */
+	bool (*has_changed)(void *ctx, uint64_t ino);
+	void *ctx;
 	_Atomic enum atime_rule rule; /* a remount changes it */
 	pthread_mutex_t lock; /* the next three; taken after an entry's lock */
 	struct atime_inode *waiting; /* these outlive a FORGET */

@@ -355,6 +355,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 {
 	switch (limbo->command.op) {
 	case COMMAND_NOOP:
+	case COMMAND_REAP:
 	case COMMAND_OPEN_SESSION:
 	case COMMAND_OPEN_KEEPER:
 	case COMMAND_RENEW_SESSION:

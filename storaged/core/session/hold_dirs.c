@@ -124,6 +124,7 @@ struct walk {
 	uint64_t hold;
 	uint64_t names_left;
 	uint32_t looks_left;
+	bool is_thorough;   /* it also looks below directories of the hold */
 	bool has_neighbour; /* another session holds a directory that it met */
 };
 
@@ -161,7 +162,7 @@ static bool may_enter(struct walk *walk, uint64_t ino, struct inode *dir)
 }
 
 /* Depth first, so that the limit leaves few subtrees incomplete. The walk has
- * been in `done`, and an earlier one in the directories that the hold has. */
+ * been in `done`. */
 static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 {
 	struct level {
@@ -180,7 +181,8 @@ static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 		if (!next_name(kv, level->dir, &level->cookie, &place)) {
 			depth--;
 		} else if (place.type == INODE_TYPE_DIR && place.ino != done &&
-			   !delegations_have(kv, walk->hold, place.ino) &&
+			   (walk->is_thorough ||
+			    !delegations_have(kv, walk->hold, place.ino)) &&
 			   may_enter(walk, place.ino, &dir)) {
 			take_ahead(walk, &dir);
 			if (dir.nlink > 2 && depth < HOLD_DIRS_AHEAD_DEPTH)
@@ -190,23 +192,36 @@ static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 }
 
 /* The paths of a neighbour lead through the common ancestors. */
-static void take_around(struct apply *a, uint64_t hold, struct inode dir)
+static void climb(struct walk *walk, struct inode dir)
 {
-	const struct command_reach reach = command_reach(a->command);
-	struct walk walk = {a, hold, HOLD_DIRS_AHEAD_NAMES, LOOKS_MAX, false};
+	const struct command_reach reach = command_reach(walk->a->command);
 	uint64_t done = 0;
 
-	if (reach.levels == 0 || !export_contains(a->kv, reach.root, &dir))
-		return;
-	for (uint32_t level = 1; walk.looks_left > 0; level++) {
-		take_below(&walk, dir.ino, done);
-		if (!walk.has_neighbour)
-			take_ahead(&walk, &dir);
+	for (uint32_t level = 1; walk->looks_left > 0; level++) {
+		take_below(walk, dir.ino, done);
+		if (!walk->has_neighbour)
+			take_ahead(walk, &dir);
 		done = dir.ino;
 		if (level == reach.levels || dir.ino == reach.root ||
-		    !may_enter(&walk, dir.parent, &dir))
+		    !may_enter(walk, dir.parent, &dir))
 			return;
 	}
+}
+
+/* Most of what is below a held directory is held too, so that comes last. */
+static void take_around(struct apply *a, uint64_t hold, const struct inode *dir)
+{
+	const struct command_reach reach = command_reach(a->command);
+	struct walk walk = {.a = a,
+			    .hold = hold,
+			    .names_left = HOLD_DIRS_AHEAD_NAMES,
+			    .looks_left = LOOKS_MAX};
+
+	if (reach.levels == 0 || !export_contains(a->kv, reach.root, dir))
+		return;
+	climb(&walk, *dir);
+	walk.is_thorough = true;
+	climb(&walk, *dir);
 }
 
 /* --- the command --- */
@@ -288,7 +303,7 @@ enum rfs_err hold_dirs_take(struct apply *a)
 
 	add_to_hold(a, hold, &takings);
 	if (command->op == COMMAND_HOLD_TREE && takings.cookie == 0)
-		take_around(a, hold, dir);
+		take_around(a, hold, &dir);
 	a->effects->changed_all = true;
 	a->result->value = takings.cookie;
 	apply_answer(a, &dir);

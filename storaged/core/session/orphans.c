@@ -279,6 +279,13 @@ bool orphans_can_reap(struct kv *kv)
 	return find_settled(kv, &index, &part, &ino);
 }
 
+enum rfs_err orphans_reap_on(struct apply *a)
+{
+	if (a->part + 1 < ORPHANS_REAP_PARTS && orphans_can_reap(a->kv))
+		a->effects->next_part = a->part + 1;
+	return RFS_ERR_OK;
+}
+
 void orphans_reap(struct apply *a, uint32_t limit)
 {
 	uint64_t index, part, ino;

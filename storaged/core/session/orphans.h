@@ -17,6 +17,11 @@
 #define ORPHANS_REAP_BUSY 4u
 #define ORPHANS_REAP_IDLE 32u
 
+/* COMMAND_REAP: each part does the work of an entry without a command. So one
+ * entry takes apart as many files as a batch can remove. */
+#define ORPHANS_REAP_PARTS (COMMAND_PARTS_MAX / ORPHANS_REAP_IDLE)
+enum rfs_err orphans_reap_on(struct apply *a);
+
 /* The inode lost its last name (nlink is 0): keep it for whoever has it open,
  * or take it apart. Saves it, or erases it. */
 void orphans_drop(struct apply *a, struct inode *inode);

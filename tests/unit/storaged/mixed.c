@@ -12,6 +12,7 @@
 #include "common/locktable.h"
 #include "common/pastino.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/session/delegations.h"
@@ -367,6 +368,8 @@ static void draw_hold(struct mixed *m, struct command *c)
 {
 	c->ino = pick(m, INODE_TYPE_DIR);
 	c->length = 4;
+	if (c->op == COMMAND_HOLD_TREE)
+		command_set_reach(c, (struct command_reach){2, 0, INODE_ROOT});
 	if (c->op == COMMAND_HOLD_RECALL)
 		c->target = one_in(m, 2) ? c->ino : 0;
 	else if (c->op == COMMAND_HOLD_NUMBERS ||
@@ -548,6 +551,7 @@ static const struct choice {
 	void (*draw)(struct mixed *m, struct command *c); /* NULL: see step */
 } choices[] = {
 	{COMMAND_NOOP, 2, draw_other},
+	{COMMAND_REAP, 1, draw_other},
 	{COMMAND_OPEN_SESSION, 1, draw_other},
 	{COMMAND_OPEN_KEEPER, 1, draw_other},
 	{COMMAND_RENEW_SESSION, 2, draw_other},
@@ -605,6 +609,7 @@ static const struct choice {
 	{COMMAND_HOLD_LEASED, 3, draw_hold},
 	{COMMAND_HOLD_RESERVING, 3, draw_hold},
 	{COMMAND_HOLD_LAPSING, 3, draw_hold},
+	{COMMAND_HOLD_TREE, 3, draw_hold},
 	{COMMAND_RESERVE, 12, draw_reserve},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},
@@ -734,8 +739,7 @@ static void learn(struct mixed *m, const struct command *c)
 	if (command_opens_session(c->op))
 		*client = (struct mixed_client){.session = result->value};
 	if ((c->op == COMMAND_HOLD || c->op == COMMAND_HOLD_LEASED ||
-	     c->op == COMMAND_HOLD_RESERVING ||
-	     c->op == COMMAND_HOLD_LAPSING) &&
+	     command_holds_with_terms(c->op)) &&
 	    !c->target)
 		client->hold = result->raft_index;
 	if (c->op == COMMAND_HOLD_NUMBERS || c->op == COMMAND_HOLD_UNUSED)

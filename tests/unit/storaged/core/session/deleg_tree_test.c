@@ -623,6 +623,22 @@ static void a_new_owner_pays_for_data_that_was_cut_off(void **state)
 	unmount(m);
 }
 
+static void a_name_outside_ends_the_adoption_of_a_linked_file(void **state)
+{
+	struct mounted *m = mount(*state, 1);
+	const uint64_t sub = m->inos[1], file = m->inos[2];
+
+	adopt(m, file);
+	assert_true(deleg_tree_is_adopted(m->tree, file));
+	change(m, &(struct command){.op = COMMAND_UNLINK,
+				    .ino = sub,
+				    .name = testfs_text("e")});
+	assert_int_equal(compare(m), 1);
+	adopt(m, file);
+	assert_int_equal(compare(m), 2);
+	unmount(m);
+}
+
 /* --- the outbox --- */
 
 static struct command write_at(uint64_t ino, uint64_t offset, struct bytes data)
@@ -732,6 +748,7 @@ int main(void)
 		cmocka_unit_test(writes_that_follow_one_another_are_one),
 		cmocka_unit_test(a_full_batch_does_not_wait),
 		TEST(a_new_owner_pays_for_data_that_was_cut_off),
+		TEST(a_name_outside_ends_the_adoption_of_a_linked_file),
 		TEST(old_data_makes_room_for_new),
 	};
 

@@ -12,8 +12,10 @@
 
 #include "common/prng.h"
 #include "storaged/core/batch.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/hold_dirs.h"
 #include "storaged/core/session/lapsed.h"
 #include "tests/unit/storaged/testfs.h"
 
@@ -978,9 +980,127 @@ static void lapsed_holds_are_private_and_limited(void **state)
 	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
 }
 
+/* --- trees (H15) --- */
+
+static uint64_t make_in(struct testfs *fs, enum command_op op, uint64_t dir,
+			const char *name)
+{
+	uint64_t ino;
+
+	assert_int_equal(testfs_make(fs, op, dir, name, 0777, &ino),
+			 RFS_ERR_OK);
+	return ino;
+}
+
+static enum rfs_err hold_tree(struct client *client, uint64_t dir,
+			      uint32_t levels, uint64_t root)
+{
+	struct command command = {.op = COMMAND_HOLD_TREE,
+				  .user = {.uid = 1000},
+				  .ino = dir,
+				  .target = client->hold};
+
+	command_set_reach(&command, (struct command_reach){levels, 0, root});
+	const enum rfs_err err = ask(client, command);
+
+	if (err == RFS_ERR_OK && client->hold == 0)
+		client->hold = client->fs->result.raft_index;
+	return err;
+}
+
+static bool has_dir(struct client *client, uint64_t ino)
+{
+	struct kv kv = testfs_begin_read(client->fs);
+	struct inode dir;
+
+	assert_int_equal(inode_load(&kv, ino, &dir), RFS_ERR_OK);
+	const bool has = hold_dirs_has(&kv, client->hold, &dir);
+
+	testfs_end_read(client->fs);
+	return has;
+}
+
+static void a_tree_is_taken_as_far_as_it_may_be(void **state)
+{
+	struct testfs *fs = *state;
+	struct client one = join(fs);
+	const uint64_t above = make_in(fs, COMMAND_MKDIR, INODE_ROOT, "above");
+	const uint64_t top = make_in(fs, COMMAND_MKDIR, above, "top");
+	const uint64_t a = make_in(fs, COMMAND_MKDIR, top, "a");
+	const uint64_t b = make_in(fs, COMMAND_MKDIR, top, "b");
+	const uint64_t deep = make_in(fs, COMMAND_MKDIR, a, "deep");
+	uint64_t shut;
+
+	make_in(fs, COMMAND_CREATE, b, "file");
+	assert_int_equal(
+		testfs_make(fs, COMMAND_MKDIR, top, "shut", 0755, &shut),
+		RFS_ERR_OK);
+	assert_int_equal(hold_tree(&one, shut, 0, top), RFS_ERR_ACCESS);
+	assert_int_equal(hold_tree(&one, a, 0, top), RFS_ERR_OK);
+	assert_false(has_dir(&one, deep));
+	assert_int_equal(hold_tree(&one, a, 1, top), RFS_ERR_OK);
+	assert_true(has_dir(&one, deep) && !has_dir(&one, b));
+	assert_int_equal(hold_tree(&one, a, 9, top), RFS_ERR_OK);
+	assert_true(has_dir(&one, b) && has_dir(&one, top));
+	assert_false(has_dir(&one, shut) || has_dir(&one, above));
+	/* A change outside the batches makes a file that the hold lacks. */
+	assert_int_equal(ask(&one, named(COMMAND_CREATE, b, "new")),
+			 RFS_ERR_OK);
+	assert_false(has_dir(&one, b));
+}
+
+static void a_tree_leaves_out_what_others_hold_or_lease(void **state)
+{
+	struct testfs *fs = *state;
+	struct client one = join(fs), other = join(fs);
+	const uint64_t top = make_in(fs, COMMAND_MKDIR, INODE_ROOT, "top");
+	const uint64_t mine = make_in(fs, COMMAND_MKDIR, top, "mine");
+	const uint64_t held = make_in(fs, COMMAND_MKDIR, top, "held");
+	const uint64_t linked = make_in(fs, COMMAND_MKDIR, top, "linked");
+	const uint64_t leased = make_in(fs, COMMAND_MKDIR, top, "leased");
+	const uint64_t unused = make_in(fs, COMMAND_MKDIR, top, "unused");
+	const uint64_t file = make_in(fs, COMMAND_CREATE, leased, "file");
+	uint8_t run[COMMAND_RUN_BYTES];
+	struct command lease = {.op = COMMAND_LEASE,
+				.data = {run, sizeof(run)}};
+	struct writer w;
+
+	writer_init(&w, run, sizeof(run));
+	writer_u64le(&w, file);
+	writer_u64le(&w, file);
+	assert_int_equal(testfs_link(fs, linked, "file",
+				     make_in(fs, COMMAND_CREATE, held, "file")),
+			 RFS_ERR_OK);
+	assert_int_equal(hold(&other, held), RFS_ERR_OK);
+	assert_int_equal(ask(&other, lease), RFS_ERR_OK);
+	assert_int_equal(hold_tree(&one, mine, 2, top), RFS_ERR_OK);
+	assert_true(has_dir(&one, unused));
+	assert_false(has_dir(&one, held) || has_dir(&one, linked));
+	assert_false(has_dir(&one, leased) || has_dir(&one, top));
+	assert_int_equal(hold_tree(&one, leased, 0, top), RFS_ERR_HELD);
+	lease.op = COMMAND_LEASE_RETURN;
+	assert_int_equal(ask(&other, lease), RFS_ERR_OK);
+	assert_int_equal(hold_tree(&one, leased, 0, top), RFS_ERR_OK);
+}
+
+/* A node of format 23 refuses such a part, so all nodes must. */
+static void extended_attributes_need_the_flag_of_the_batch(void **state)
+{
+	struct client one = join(*state);
+
+	assert_int_equal(hold(&one, INODE_ROOT), RFS_ERR_OK);
+	begin(&one);
+	add(&one, named(COMMAND_SETXATTR, INODE_ROOT, "user.a"), 0);
+	assert_int_equal(send(&one, COMMAND_HOLD_XATTRS), RFS_ERR_OK);
+	assert_int_equal(send(&one, 0), RFS_ERR_INVALID);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(a_tree_is_taken_as_far_as_it_may_be),
+		TEST(a_tree_leaves_out_what_others_hold_or_lease),
+		TEST(extended_attributes_need_the_flag_of_the_batch),
 		TEST(what_is_held_is_in_the_way_of_others_alone),
 		TEST(another_session_has_it_recalled),
 		TEST(a_hold_takes_nothing_from_another),
