@@ -10,7 +10,7 @@
 
 #define BUCKET_NS    (500 * NS_PER_MS)
 #define BUCKET_BYTES ((int64_t)MIB)
-#define BEGIN_NS (BUCKET_NS / 4)
+#define BEGIN_NS     (BUCKET_NS / 4)
 #define COUNT_NS     (20 * NS_PER_MS)
 
 void streams_remove(struct streams *streams, struct stream *stream)
@@ -29,7 +29,7 @@ static void remove_if_ended(struct streams *streams, struct stream *stream,
 }
 
 static void add_stream(struct streams *streams, struct stream *stream,
-			int64_t now_ns)
+		       int64_t now_ns)
 {
 	if (stream->prev != NULL)
 		return;

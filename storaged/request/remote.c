@@ -536,6 +536,7 @@ static enum rfs_err check_batch(const struct request *request, struct kv *kv)
 		.root = request->root,
 		.session = command->session,
 		.hold = command->target,
+		.has_xattrs = command->flags & COMMAND_HOLD_XATTRS,
 	};
 	enum rfs_err err = RFS_ERR_OK;
 	struct lapsed late;

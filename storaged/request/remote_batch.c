@@ -78,7 +78,8 @@ static enum rfs_err take_part(struct taking *taking, struct batch_part *part,
 
 	if (command_decode(part->image.data, part->image.bytes, command) !=
 		    RFS_ERR_OK ||
-	    !is_allowed(command))
+	    !is_allowed(command) ||
+	    (op_class(command->op) == OP_CLASS_XATTR && !batch->has_xattrs))
 		return RFS_ERR_INVALID;
 	if (!take_inode(taking, &command->ino) ||
 	    (command->target != 0 && !take_inode(taking, &command->target)))

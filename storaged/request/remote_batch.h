@@ -25,6 +25,7 @@ struct remote_batch {
 	uint64_t root; /* of the export */
 	uint64_t session;
 	uint64_t hold;
+	bool has_xattrs; /* COMMAND_HOLD_XATTRS */
 
 	/* Results; zero before. */
 	uint64_t held_ino; /* an inode of the hold that a part names */

@@ -66,7 +66,7 @@ struct read_job {
 	void (*slowed)(void *ctx);
 	struct ev_timer watch; /* from the first fetch on, for `slowed` */
 
-	uint8_t *data; /* a block */
+	uint8_t *data;	     /* a block */
 	uint32_t bytes;	     /* of the answer so far */
 	struct loan fetched; /* all of the answer, instead of data */
 	struct inode inode;

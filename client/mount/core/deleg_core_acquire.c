@@ -172,6 +172,7 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 					 struct deleg_core_goal goal)
 {
 	const bool is_active = core->state == DELEG_CORE_ACTIVE;
+	uint64_t change;
 
 	if (is_delegated(core, goal.ino) || !may_acquire(core))
 		return DELEG_CORE_NEEDLESS;
@@ -179,6 +180,10 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 		return is_active && !deleg_tree_is_adopted(core->tree, goal.ino)
 			       ? DELEG_CORE_ASKING
 			       : DELEG_CORE_NEEDLESS;
+	/* It was removed here, which the cluster may not know yet. */
+	if (is_active &&
+	    deleg_tree_place(core->tree, goal.ino, &change) == DELEG_TREE_AWAY)
+		return DELEG_CORE_NEEDLESS;
 	return is_active && core->is_ahead ? DELEG_CORE_ASKING
 					   : DELEG_CORE_GRANTING;
 }

@@ -518,6 +518,15 @@ static enum deleg_tree_verdict judge_names(struct deleg_tree *tree,
 						  : DELEG_TREE_DO;
 }
 
+/* Its count of names here may include one that was removed outside. */
+static bool may_be_nameless(struct deleg_tree *tree, uint64_t ino)
+{
+	uint64_t change;
+
+	return tree->link_era > 1 && away_since(tree, ino, &change) &&
+	       !deleg_tree_is_adopted(tree, ino);
+}
+
 static bool can_change_inode(struct deleg_tree *tree,
 			     const struct command *command)
 {
@@ -549,6 +558,9 @@ enum deleg_tree_verdict deleg_tree_judge(struct deleg_tree *tree,
 						  : command->ino;
 		return DELEG_TREE_WANTS;
 	}
+	if (command->op == COMMAND_LINK &&
+	    may_be_nameless(tree, command->target))
+		return DELEG_TREE_CANNOT;
 	return judge_names(tree, command, dir);
 }
 

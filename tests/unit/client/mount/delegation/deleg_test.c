@@ -391,7 +391,8 @@ static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
 	deleg_core_return_unused(&scene->deleg.core,
 				 0); /* it keeps listening */
 	deleg_state_unlock(&scene->deleg);
-	assert_false(deleg_acquire_take(&scene->deleg, scene->fs, DIR));
+	assert_false(deleg_acquire_take(&scene->deleg, scene->fs,
+					(struct deleg_core_goal){.ino = DIR}));
 	assert_int_equal(scene->wanted, 0);
 	assert_false(deleg_has(&scene->deleg, DIR));
 }

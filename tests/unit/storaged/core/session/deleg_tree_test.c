@@ -258,7 +258,7 @@ static bool reserve(struct mounted *m, const struct command *command)
 
 static void change(struct mounted *m, const struct command *command)
 {
-	uint64_t dir;
+	uint64_t dir, since;
 
 	switch (deleg_tree_judge(m->tree, command, &dir)) {
 	case DELEG_TREE_DO:
@@ -266,7 +266,8 @@ static void change(struct mounted *m, const struct command *command)
 			(void)carry_out(m, command);
 		return;
 	case DELEG_TREE_WANTS:
-		take(m, dir);
+		if (deleg_tree_place(m->tree, dir, &since) != DELEG_TREE_AWAY)
+			take(m, dir);
 		return;
 	case DELEG_TREE_LEAVE:
 		leave(m, *command);

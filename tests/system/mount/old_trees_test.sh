@@ -1,0 +1,108 @@
+#!/usr/bin/env bash
+# -o fast: a program that changes or removes the files of an old tree needs at most one
+# commit for 20 files, also after another mount has read them, and has the result that
+# it has on a local disk.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+needs_fuse
+
+FILES=800
+# Entries that the passing of time causes are left out, such as renewals.
+COUNTED=' (hold directory|inode numbers|room in the quota|[1-9][0-9]* bytes of changes|reap|create'
+COUNTED+='|unlink|rmdir|rename|setattr|write|write-set|write-ranges|copy|setxattr|set-acl)\b'
+OPTIONS=lease,commit=300
+
+as_user() { setpriv --reuid 1001 --regid 1001 --clear-groups "$@"; }
+
+# Ten files in a directory; a symbolic link, and a hard link to another directory.
+make_tree() { # directory
+	python3 - "$1" $FILES <<-'END'
+		import os, sys
+		for n in range(int(sys.argv[2]) // 10):
+		    path = f'{sys.argv[1]}/a{n // 10}/b{n % 10}'
+		    os.makedirs(path)
+		    for i in range(8):
+		        with open(f'{path}/f{i}', 'w') as file:
+		            file.write(f'line {n}\n' * (i + 1))
+		    os.symlink('f0', f'{path}/symbolic')
+		    os.link(f'{path}/../b0/f1', f'{path}/hard')
+	END
+}
+
+describe() { # directory
+	(cd "$1" && find . ! -type d -printf '%p %M %U %n %s\n' | sort &&
+		grep -r '' a0 a7 | sort && getfacl -n a3/b3/f3) 2>&1
+}
+
+# Prints how many commits the program needs. A command that waits for a lease is
+# repeated until that is returned, and counts once.
+count() { # mount program
+	local before
+	before=$(entries "$COUNTED")
+	(cd "$1/top/tree" && as_user sh -c "$2" && sync .) || return 1
+	entries "$COUNTED" >/dev/null
+	grep -oE "$COUNTED.*" "$W/entries" | tail -n +$((before + 1)) |
+		awk '/bytes of changes|reap/ || !seen[$0]++' | tee "$W/counted" | wc -l
+}
+
+renew() {
+	rm -rf "$W"/{reader,local}/top/tree && cp -a "$W/source" "$W/local/top/tree" &&
+		cp -a "$W/source" "$W/reader/top/tree" && sync "$W/reader"
+}
+
+# An election or a long stall ends a delegation, so a count may be repeated. A wrong
+# result may not.
+is_cheap() { # mount program
+	local commits
+	for _ in 1 2 3 4; do
+		commits=$(count "$@") && (cd "$W/local/top/tree" && as_user sh -c "$2") &&
+			diff <(describe "$W/local/top/tree") <(describe "$W/reader/top/tree") ||
+			return 1
+		echo "# $commits commits: $2"
+		[ "$commits" -gt $((FILES / 20)) ] || return 0
+		head -60 "$W/counted"
+		renew && sleep 10 || return 1 # the longest pause after a recall
+	done
+	return 1
+}
+
+world 4 3
+for n in 1 2 3; do
+	extra_conf="client far { $(cat "$W/n4/key.line") allow = rw:/ }" node_conf $n >"$W/n$n/raftfs.conf"
+done
+sed 's/^self.*/self = far/; s|/n1/node.key|/n4/node.key|' "$W/n1/raftfs.conf" >"$W/n4/raftfs.conf"
+start 1 2 3
+wait_until 60 serving
+record_log 3
+chmod 755 "$W"
+mkdir -p "$W/remote" "$W/local/top"
+mounts+=("$W/remote")
+make_tree "$W/source" && chown -hR 1001:1001 "$W/source"
+rfs 1 mkdir /top && wait_until 60 rfs 1 quota set /top files=100000 bytes=1GiB &&
+	mount_tree "$(sockets_from 1)" "$W/node" $OPTIONS &&
+	mount_tree "$(sockets_from 2)" "$W/reader" $OPTIONS &&
+	in_node 4 "$MOUNT" -o $OPTIONS "$W/n4/raftfs.conf" "$W/remote" && renew
+ok "a mount has made a tree under a quota" $?
+
+is_cheap "$W/node" 'chmod -R g+w .'
+ok "chmod -R on a node" $?
+# shellcheck disable=SC2016 # for the inner shell
+is_cheap "$W/remote" 'for file in */*/f? */*/hard; do echo more >>$file; done'
+ok "appends on a remote client" $?
+is_cheap "$W/node" 'cp -r ../../../source/. .'
+ok "cp -r over the old files" $?
+is_cheap "$W/remote" 'setfacl -R -m u:1002:r .'
+ok "setfacl -R" $?
+is_cheap "$W/node" 'sed -i s/line/row/ */*/f?'
+ok "sed -i of files with ACLs" $?
+is_cheap "$W/remote" 'rm -r a?'
+ok "rm -r" $?
+
+# The kernel has pages from before a change on another node.
+mkdir "$W/node/pages" && echo old | tee "$W/node/pages/"{a,b,c} >/dev/null &&
+	cat "$W/reader/pages/c" >/dev/null && touch -r "$W/reader/pages/c" "$W/time" &&
+	echo new >"$W/node/pages/c" && touch -r "$W/time" "$W/node/pages/c" &&
+	chmod 600 "$W/reader/pages/"{a,b,c} && [ "$(cat "$W/reader/pages/c")" = new ] &&
+	echo end >>"$W/reader/pages/c" && [ "$(xargs <"$W/reader/pages/c")" = 'new end' ]
+ok "a file that is changed under a delegation shows no old pages" $?
