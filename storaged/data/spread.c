@@ -153,6 +153,8 @@ static void take_news(struct parcel *parcel, uint32_t place,
 	} else {
 		chain_measure(&parcel->spread->chain, news->carried_bytes,
 			      now_ns - parcel->opened_raw_ns, now_ns);
+		if (parcel->route.count > 1 && !parcel->is_lost)
+			chain_credit(&receiver_at(parcel, place)->standing);
 		leave_window(parcel, place, false);
 	}
 }

@@ -91,14 +91,22 @@ uint64_t chain_slice_bytes(const struct chain *chain)
 	return MAX(bytes - bytes % SLICE_MIN_BYTES, SLICE_MIN_BYTES);
 }
 
-/* The time doubles for a peer that fails again soon after its return. */
+/* The time doubles for a peer that fails again within a few chunks. */
 void chain_set_aside(struct chain_peer *peer, int64_t now_ns)
 {
-	if (peer->aside_ns == 0 || now_ns - peer->aside_until_ns > ASIDE_MAX_NS)
-		peer->aside_ns = ASIDE_MIN_NS;
-	else if (!chain_is_aside(peer, now_ns))
-		peer->aside_ns = MIN(2 * peer->aside_ns, ASIDE_MAX_NS);
+	if (chain_is_aside(peer, now_ns)) {
+		peer->aside_until_ns =
+			MAX(peer->aside_until_ns, now_ns + ASIDE_MIN_NS);
+		return;
+	}
+	peer->aside_ns =
+		MIN(MAX(2 * peer->aside_ns, ASIDE_MIN_NS), ASIDE_MAX_NS);
 	peer->aside_until_ns = now_ns + peer->aside_ns;
+}
+
+void chain_credit(struct chain_peer *peer)
+{
+	peer->aside_ns -= peer->aside_ns / 8;
 }
 
 bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns)

@@ -66,6 +66,8 @@ void chain_measure(struct chain *chain, uint64_t bytes, int64_t took_ns,
 uint64_t chain_slice_bytes(const struct chain *chain);
 
 void chain_set_aside(struct chain_peer *peer, int64_t now_ns);
+/* A chunk has reached the peer along a chain. */
+void chain_credit(struct chain_peer *peer);
 bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns);
 
 /* Call it every CHAIN_LOOK_MS while the hop is in use. */

@@ -11,7 +11,7 @@ world 4 3
 far_admit
 start 1 2 3
 head -c 6M /dev/urandom >"$W/data"
-wait_until 60 serving && rfs 1 put "$W/data" /first
+wait_until 60 serving && wait_until 60 rfs 1 put "$W/data" /first
 ok "the cluster has a file" $?
 for n in 1 2 3 4; do thin $n 60mbit; done
 
@@ -30,7 +30,6 @@ have_sent() { [ "$(sent_since "${@:2}")" -ge "$1" ]; } # bytes N...
 sends_once() { # client...
 	begin_count
 	"$@" put "$W/data" /counted && wait_until 20 have_sent $((12 * MIB)) 1 2 3 || return
-	echo "# sent: $(sent_since 1) $(sent_since 2) $(sent_since 3)"
 	for n in 1 2 3; do ! have_sent $((8 * MIB)) $n || return; done
 }
 wait_until 60 sends_once rfs 1

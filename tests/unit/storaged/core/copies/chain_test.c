@@ -128,7 +128,8 @@ static void a_peer_that_fails_again_stays_aside_longer(void **state)
 	for (int64_t seconds = 1; seconds <= 32; seconds *= 2)
 		assert_int_equal(seconds_aside(&peer, &now_ns), seconds);
 	assert_int_equal(seconds_aside(&peer, &now_ns), 32);
-	now_ns += 60 * NS_PER_SEC;
+	for (int i = 0; i < 32; i++)
+		chain_credit(&peer);
 	assert_int_equal(seconds_aside(&peer, &now_ns), 1);
 }
 
