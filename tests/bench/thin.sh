@@ -8,7 +8,7 @@
 #	tcp             one plain stream
 #	repair          a node starts, and fetches the chunks that it has missed
 #	join            a new node gets a checkpoint and chunks, until it votes
-#	upload          a node's client writes; the link carries two copies
+#	upload          a node's client writes, until both peers have the data
 #	remote-write, remote-read   a remote mount
 #	store-write, store-read     a single node with an object store
 #
@@ -27,7 +27,7 @@ fi
 . tests/system/lib/far.sh
 LINK=$1
 IFS=/ read -r MBIT LOSS <<<"$LINK"
-HALF=$((MBIT * ${LINK_SECONDS:-30} / 16)) MIB=$((2 * HALF))
+MIB=$((MBIT * ${LINK_SECONDS:-30} / 8))
 W+=-${LINK/\//-}
 
 must() { "$@" >/dev/null || { ok "$*" 1 && exit 1; }; }
@@ -96,8 +96,8 @@ time_commands() {
 
 upload_both() {
 	time_commands >"$W/commands" &
-	put_file 3 /upload "${HALF}M" && wait_until 30 keeps_mib 1 $((MIB + HALF)) &&
-		wait_until 30 keeps_mib 2 $((MIB + HALF))
+	put_file 3 /upload "${MIB}M" && wait_until 30 keeps_mib 1 $((2 * MIB)) &&
+		wait_until 30 keeps_mib 2 $((2 * MIB))
 }
 
 write_remote() { content remote "${MIB}M" | dd of="$W/m/remote" bs=1M iflag=fullblock conv=fsync status=none; }
