@@ -432,4 +432,5 @@ void changes_serve(fuse_req_t req, struct change *change)
 		inodes_forget(&mount->inodes, change->attr.ino, 1);
 	if (!arrived && is_opened)
 		files_close_handle(&mount->files, &fs, change->fi->fh);
+	change->fs = NULL;
 }
