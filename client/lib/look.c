@@ -1,4 +1,6 @@
 /* What only looks: attributes, directories, extended attributes, space. */
+#include "client/lib/look.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,7 +9,8 @@
 #include "client/lib/session.h"
 #include "common/pastino.h"
 
-#define PAGE_ENTRIES 1024u
+#define PAGE_ENTRIES  1024u
+#define AHEAD_ENTRIES 128u
 
 /* Run a call that answers with attributes, and be done with it. */
 static enum rfs_err run_for_attr(struct raftfs *fs, struct call *call,
@@ -125,6 +128,32 @@ enum rfs_err raftfs_readdir(struct raftfs *fs, uint64_t ino, uint64_t cookie,
 		call.reply = NULL; /* the page's now */
 	call_fini(&call);
 	return err;
+}
+
+bool look_ahead_begin(struct raftfs *fs, uint64_t dir, struct call *call)
+{
+	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_READDIR);
+	call->takes_busy = true;
+	call->request.ino = dir;
+	call->request.count = AHEAD_ENTRIES;
+	call->request.flags = DISTRIBUTED_FS__READDIR_FLAG__READDIR_PLUS |
+			      DISTRIBUTED_FS__READDIR_FLAG__READDIR_AHEAD;
+	if (session_begin(fs, call) == RFS_ERR_OK)
+		return true;
+	call_fini(call);
+	return false;
+}
+
+bool look_ahead_end(struct raftfs *fs, struct call *call,
+		    struct raftfs_page *page)
+{
+	const bool has_page = session_end(fs, call) == RFS_ERR_OK &&
+			      fill_page(call->reply, page) == RFS_ERR_OK;
+
+	if (has_page)
+		call->reply = NULL;
+	call_fini(call);
+	return has_page;
 }
 
 void raftfs_page_free(struct raftfs_page *page)

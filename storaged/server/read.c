@@ -125,7 +125,7 @@ struct listing {
 		DistributedFs__DirEntry entry;
 		DistributedFs__FileAttr attr;
 		char name[INODE_NAME_MAX + 1];
-	} *listed;
+	} * listed;
 };
 
 static bool list_name(void *ctx, const struct query_name *name)
@@ -194,6 +194,10 @@ static bool is_in_way(struct request *request, struct kv *kv, uint64_t ino,
 	const struct delegations_ask ask = {
 		.session = request->message->session, .ino = ino, .name = name};
 
+	if (request->message->op == DISTRIBUTED_FS__FILE_OP__OP_READDIR &&
+	    (request->message->flags &
+	     DISTRIBUTED_FS__READDIR_FLAG__READDIR_AHEAD))
+		return delegations_find(kv, &ask, &(bool){false}) != 0;
 	return recalls_in_way(deps_of(request)->recalls, kv, &ask);
 }
 

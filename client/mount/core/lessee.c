@@ -20,6 +20,7 @@ struct lessee *lessee_new(bool singly)
 	if (lessee == NULL)
 		return NULL;
 	lessee->singly = singly;
+	lessee->passed_ns = INT64_MIN / 2;
 	lessee->confirmed_ns = lessee->asked_ns = INT64_MIN / 2;
 	lessee->checked_ns = lessee->used_ns = INT64_MIN / 2;
 	return lessee;
@@ -146,6 +147,37 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
 	if (!is_made || look->version == 0)
 		want(lessee, look, seen);
 	return is_settled(look, seen) || look->version == 0;
+}
+
+bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
+			const struct lessee_seen *seen)
+{
+	const struct lessee_block *block = need_block(lessee, look->ino);
+
+	use(lessee, look->now_ns);
+	if (block == NULL || lessee_bit(block->leased, look->ino) ||
+	    look->now_ns < lessee->resting_until_ns)
+		return false;
+	want(lessee, look, seen);
+	return lessee_bit(block->wanted, look->ino);
+}
+
+void lessee_want_passed(struct lessee *lessee, const struct lessee_look *look)
+{
+	const struct lessee_block *block = lessee_block_of(lessee, look->ino);
+
+	if (block == NULL || block->recalled_ino == 0 ||
+	    lessee_bit(block->leased, look->ino) ||
+	    (look->now_ns != lessee->passed_ns &&
+	     look->now_ns < lessee->passed_ns + LESSEE_QUIET_NS))
+		return;
+	lessee->passed_ns = look->now_ns;
+	lessee_hurry(lessee, look);
+}
+
+void lessee_hurry_wanted(struct lessee *lessee)
+{
+	lessee->hurries = lessee->wants;
 }
 
 void lessee_expect(struct lessee *lessee, uint64_t ino, int64_t now_ns)

@@ -109,6 +109,7 @@ struct lessee {
 	bool must_check;
 	uint64_t recalled_ino;
 	bool wants, hurries;
+	int64_t passed_ns;    /* of lessee_want_passed() */
 	int64_t confirmed_ns; /* start of the last read that showed no recall */
 	int64_t checked_ns, asked_ns, used_ns, resting_until_ns;
 	int64_t held_until_ns; /* programs work under a directory delegation */
@@ -153,6 +154,17 @@ bool lessee_see(struct lessee *lessee, const struct lessee_look *look,
  * that recalled it has not had its turn. The turn doubles each time that it is
  * missed: otherwise a few mounts could keep a writer out in turns. */
 void lessee_hurry(struct lessee *lessee, const struct lessee_look *look);
+
+/* A listing has shown the inode. False: it is leased, or not worth asking for.
+ */
+bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
+			const struct lessee_seen *seen);
+/* The paths of many listed inodes lead through this directory. It is asked for
+ * even if it has just changed, but only for one path in a second. All
+ * directories of that path have the same look->now_ns. */
+void lessee_want_passed(struct lessee *lessee, const struct lessee_look *look);
+/* A program waits for all that is wanted. */
+void lessee_hurry_wanted(struct lessee *lessee);
 
 /* New inodes from this number on will be in use soon. */
 void lessee_expect(struct lessee *lessee, uint64_t ino, int64_t now_ns);

@@ -108,7 +108,7 @@ static void begin_ask(struct lessee *lessee, struct lessee_step *step)
 	struct lessee_block *block;
 	size_t block_count = 0;
 
-	lessee->wants = lessee->hurries = false;
+	lessee->wants = false;
 	lessee->want_count = 0;
 	lessee->wants_block = false;
 	table_for_each (&lessee->blocks, block) {
@@ -126,6 +126,7 @@ static void begin_ask(struct lessee *lessee, struct lessee_step *step)
 		add_runs(step, block, block->wanted, lessee->singly);
 		memset(block->wanted, 0, sizeof(block->wanted));
 	}
+	lessee->hurries &= lessee->wants;
 	if (step->run_count == 0)
 		return;
 	step->kind = LESSEE_ASK;

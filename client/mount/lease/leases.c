@@ -28,6 +28,8 @@
 #define AWAIT_DROP_NS (5 * NS_PER_MS)
 #define DROPS_MAX     8
 
+#define PATH_DEPTH_MAX 32
+
 void leases_unlock(struct leases *leases)
 {
 	const int64_t due_ns = lessee_due_ns(leases->lessee);
@@ -256,6 +258,54 @@ void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino)
 					     clock_raw_ns() + AWAIT_LOOK_NS);
 	}
 	leases_unlock(leases);
+}
+
+/* --- listed inodes --- */
+
+bool leases_want(struct leases *leases, uint64_t ino)
+{
+	const struct lessee_look look = {.ino = ino, .now_ns = clock_boot_ns()};
+	struct inodes_entry *entry = inodes_lock(leases->deps.inodes, ino);
+	struct lessee_seen seen = {.is_known = false};
+
+	if (entry != NULL) {
+		seen = entry->seen;
+		inodes_unlock(leases->deps.inodes, entry);
+	}
+	return lessee_want_listed(leases->lessee, &look, &seen);
+}
+
+/* The recorded parents may be old, and so form a cycle. */
+static void want_path(struct leases *leases, uint64_t dir)
+{
+	struct lessee_look look = {.now_ns = clock_boot_ns()};
+
+	for (int i = 0; i < PATH_DEPTH_MAX && dir != look.ino; i++) {
+		struct inodes_entry *entry =
+			inodes_lock_dir(leases->deps.inodes, dir);
+
+		if (entry == NULL)
+			return;
+		look.ino = dir;
+		look.version = entry->seen.version;
+		dir = entry->parent;
+		inodes_unlock(leases->deps.inodes, entry);
+		lessee_want_passed(leases->lessee, &look);
+	}
+}
+
+void leases_await_wanted(struct leases *leases, uint64_t dir, int64_t limit_ns)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + limit_ns;
+
+	want_path(leases, dir);
+	lessee_hurry_wanted(leases->lessee);
+	leases_unlock(leases);
+	leases_lock(leases);
+	while ((leases->is_stepping ||
+		lessee_due_ns(leases->lessee) <= clock_boot_ns()) &&
+	       condwait_until(&leases->stepped, &leases->lock, until_raw_ns))
+		continue;
 }
 
 /* --- steps --- */

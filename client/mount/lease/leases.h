@@ -19,6 +19,7 @@
 
 #include "client/mount/cache/cache.h"
 #include "client/mount/cache/inodes.h"
+#include "client/mount/core/frontier.h"
 #include "client/mount/core/lent_names.h"
 #include "client/mount/delegation/deleg_state.h"
 #include "client/mount/file/files.h"
@@ -48,6 +49,7 @@ struct leases {
 	pthread_mutex_t lock; /* the rest */
 	pthread_cond_t stepped;
 	struct lessee *lessee;
+	struct frontier frontier;
 	struct lent_names names;
 	int64_t due_ns; /* the thread comes back by then */
 	bool is_stepping;
@@ -87,6 +89,12 @@ void leases_reset(struct leases *leases);
 /* Before a READ for a mapping: wait a moment until the file is leased, so that
  * the pages are dropped before it changes. */
 void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino);
+
+/* Both under the lock. The first is lessee_want_listed(). The second asks at
+ * once for all that is wanted and for the path of `dir`, and gives the lock up
+ * while it waits. */
+bool leases_want(struct leases *leases, uint64_t ino);
+void leases_await_wanted(struct leases *leases, uint64_t dir, int64_t limit_ns);
 
 struct leases_counts {
 	size_t blocks; /* that have a leased inode */

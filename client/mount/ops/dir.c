@@ -23,9 +23,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/session.h"
 #include "client/mount/ops/dentries.h"
+#include "client/mount/ops/dir_ahead.h"
 #include "client/mount/ops/reply.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/base/opens.h"
@@ -48,6 +50,9 @@
 /* The kernel asks for the first page of every listing with attributes. They are
  * lent again only after this time. */
 #define RELEND_NS (LEASES_TIMEOUT_NS / 5 * 3)
+
+/* The lease is asked for so many names at a time. */
+#define AHEAD_NAMES 1024u
 
 struct dir_entry {
 	uint64_t offset; /* continues after this name; rises in a list */
@@ -78,10 +83,11 @@ struct dir {
 	char *names; /* each ended by NUL */
 	size_t name_bytes;
 	struct dir_attrs latest;
-	uint64_t after;	 /* the list begins after this cookie */
-	uint64_t cookie; /* the next page does */
-	bool is_hashed;	 /* the list is whole, and its offsets are HASHED */
-	uint64_t index;	 /* of the answer that began the list; 0: unknown */
+	size_t ahead_count; /* the entries that dir_ahead() has had */
+	uint64_t after;	    /* the list begins after this cookie */
+	uint64_t cookie;    /* the next page does */
+	bool is_hashed;	    /* the list is whole, and its offsets are HASHED */
+	uint64_t index;	    /* of the answer that began the list; 0: unknown */
 	bool end;
 	struct mountstate_note *note;
 	struct dir_start *inherited; /* from an earlier process; NULL: none */
@@ -102,6 +108,7 @@ static void forget(struct dir *dir)
 	dir->names = NULL;
 	dir->latest = (struct dir_attrs){.attrs = NULL};
 	dir->count = 0;
+	dir->ahead_count = 0;
 	dir->name_bytes = 0;
 	dir->after = 0;
 	dir->cookie = 0;
@@ -339,6 +346,17 @@ static void keep_listing(struct mount *mount, uint64_t ino,
 	       dir->name_bytes);
 	cache_keep_listing(&mount->cache, ino, dir->index, listing, bytes);
 	free(listing);
+}
+
+static void keep_whole_page(struct mount *mount, uint64_t ino,
+			    const struct raftfs_page *page)
+{
+	const DistributedFs__FileReply *reply = page->reply;
+	struct dir dir = {.index = reply->raft_index};
+
+	if (keep_page(&dir, page) == RFS_ERR_OK)
+		keep_listing(mount, ino, &dir);
+	forget(&dir);
 }
 
 static bool take_listing(struct mount *mount, struct raftfs *fs, uint64_t ino,
@@ -691,6 +709,47 @@ static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
 	return true;
 }
 
+static bool lends(const struct fill *fill)
+{
+	return fill->plus && fill->mount->leases.is_enabled;
+}
+
+static void begin_look(struct fill *fill)
+{
+	lend_begin(&fill->lend, &fill->mount->leases, requests_current(),
+		   DEADLINE_LISTING);
+	fill->is_private = remotemount_hides(fill->mount, fill->ino);
+}
+
+static bool needs_lease(const struct fill *fill, const struct dir *dir,
+			size_t at)
+{
+	return lends(fill) && at >= dir->ahead_count && !dir->is_hashed &&
+	       !fill->is_repeated && !pastino_is(fill->ino) &&
+	       is_worth_attributes(fill->mount, dir);
+}
+
+/* The reply has lent nothing yet, so its look can begin anew, after the grant.
+ */
+static void lease_names(struct fill *fill, struct dir *dir, size_t at)
+{
+	const size_t count = MIN(dir->count - at, AHEAD_NAMES);
+	struct raftfs_entry *entries = calloc(count, sizeof(*entries));
+
+	dir->ahead_count = at + count;
+	if (entries == NULL)
+		return;
+	for (size_t i = 0; i < count; i++) {
+		entries[i].ino = dir->entries[at + i].ino;
+		entries[i].mode = dir->entries[at + i].mode;
+	}
+	dir_ahead(fill->mount, fill->fs,
+		  &(struct dir_ahead_part){fill->ino, entries, count,
+					   keep_whole_page});
+	free(entries);
+	begin_look(fill);
+}
+
 static enum rfs_err fill_names(struct fill *fill, struct dir *dir,
 			       uint64_t offset)
 {
@@ -704,6 +763,11 @@ static enum rfs_err fill_names(struct fill *fill, struct dir *dir,
 				 fill->plus);
 		if (at >= dir->count)
 			break;
+		if (needs_lease(fill, dir, at)) {
+			if (fill->counted_count > 0)
+				break;
+			lease_names(fill, dir, at);
+		}
 		if (!is_after_start(dir, dir->entries[at].offset) &&
 		    !put_entry(fill, dir, at))
 			break;
@@ -770,9 +834,7 @@ static int64_t note_listed(const struct fill *fill, bool is_lent)
 
 static void begin_lending(struct fill *fill, off_t offset)
 {
-	lend_begin(&fill->lend, &fill->mount->leases, requests_current(),
-		   DEADLINE_LISTING);
-	fill->is_private = remotemount_hides(fill->mount, fill->ino);
+	begin_look(fill);
 	fill->is_repeated =
 		offset == 0 &&
 		clock_raw_ns() < note_listed(fill, false) + RELEND_NS;
@@ -780,7 +842,6 @@ static void begin_lending(struct fill *fill, off_t offset)
 
 static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 {
-	const bool lends = fill->plus && fill->mount->leases.is_enabled;
 	struct raftfs_attr gone;
 
 	/* A local file system shows not even "." there. */
@@ -792,7 +853,7 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 				       sizeof(*fill->counted));
 	if (fill->buffer == NULL || (fill->plus && fill->counted == NULL))
 		return RFS_ERR_NOMEM;
-	if (lends)
+	if (lends(fill))
 		begin_lending(fill, offset);
 	pthread_mutex_lock(&dir->lock);
 	if (offset == 0) {
@@ -803,7 +864,8 @@ static enum rfs_err list(struct fill *fill, struct dir *dir, off_t offset)
 	enum rfs_err err = fill_from(fill, dir, (uint64_t)offset);
 
 	pthread_mutex_unlock(&dir->lock);
-	if (lends && offset == 0 && fill->lent_count > fill->counted_count / 2)
+	if (lends(fill) && offset == 0 &&
+	    fill->lent_count > fill->counted_count / 2)
 		(void)note_listed(fill, true);
 	return err;
 }

@@ -1,0 +1,125 @@
+/* Wants the listed inodes, reads other directories in rounds, and waits. */
+#include "client/mount/ops/dir_ahead.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "client/lib/look.h"
+#include "common/os/clock.h"
+
+#define WIDTH	   32u /* directories that are asked for together */
+#define ROUNDS_MAX 8u
+#define WANTED_MIN 8u /* fewer inodes are not worth a log entry of their own   \
+		       */
+#define WANTED_MAX  1024u /* then no further round begins */
+#define ROUND_NS    (2 * NS_PER_SEC)
+#define WAIT_MAX_NS (100 * NS_PER_MS)
+
+/* About what a look at an inode costs more without the lease. A listing waits
+ * no longer than it can save. */
+#define SAVED_NS	(100 * NS_PER_US)
+#define SAVED_REMOTE_NS (500 * NS_PER_US)
+
+/* Returns how many of the entries are wanted. */
+static size_t note_entries(struct leases *leases,
+			   const struct raftfs_entry *entries, size_t count,
+			   bool wants)
+{
+	size_t wanted = 0;
+
+	leases_lock(leases);
+	for (size_t i = 0; i < count; i++) {
+		if (S_ISDIR(entries[i].mode))
+			frontier_add(&leases->frontier, entries[i].ino);
+		wanted += wants && leases_want(leases, entries[i].ino);
+	}
+	/* The lessee is not woken: more inodes may join its request. */
+	pthread_mutex_unlock(&leases->lock);
+	return wanted;
+}
+
+static bool needs_listing(struct mount *mount, struct raftfs *fs, uint64_t dir)
+{
+	size_t bytes;
+
+	if (deleg_has(&mount->deleg, dir))
+		return false;
+	if (!mount->remote)
+		return true;
+	void *listing = cache_listing(&mount->cache, fs, dir, &bytes);
+	const bool is_missing = listing == NULL;
+
+	free(listing);
+	return is_missing;
+}
+
+/* 0: there is none. */
+static uint64_t next_dir(struct mount *mount, struct raftfs *fs)
+{
+	uint64_t dir;
+
+	do {
+		leases_lock(&mount->leases);
+		dir = frontier_take(&mount->leases.frontier);
+		pthread_mutex_unlock(&mount->leases.lock);
+	} while (dir != 0 && !needs_listing(mount, fs, dir));
+	return dir;
+}
+
+/* Returns how many more inodes are wanted. */
+static size_t read_round(struct mount *mount, struct raftfs *fs,
+			 const struct dir_ahead_part *part)
+{
+	struct raftfs brief = session_within(fs, ROUND_NS);
+	struct call calls[WIDTH];
+	size_t count = 0, wanted = 0;
+	uint64_t dir;
+
+	while (count < WIDTH && (dir = next_dir(mount, fs)) != 0 &&
+	       look_ahead_begin(&brief, dir, &calls[count]))
+		count++;
+	for (size_t i = 0; i < count; i++) {
+		struct raftfs_page page;
+
+		dir = calls[i].request.ino;
+		if (!look_ahead_end(&brief, &calls[i], &page))
+			continue;
+		cache_keep_page(&mount->cache, dir, &page);
+		if (page.end)
+			part->keep(mount, dir, &page);
+		wanted += note_entries(&mount->leases, page.entries, page.count,
+				       true);
+		raftfs_page_free(&page);
+	}
+	return wanted;
+}
+
+void dir_ahead(struct mount *mount, struct raftfs *fs,
+	       const struct dir_ahead_part *part)
+{
+	struct leases *leases = &mount->leases;
+
+	leases_lock(leases);
+	const enum frontier_guess guess =
+		frontier_enter(&leases->frontier, part->dir,
+			       mount->cache.changes, clock_raw_ns());
+
+	pthread_mutex_unlock(&leases->lock);
+	size_t wanted = note_entries(leases, part->entries, part->count,
+				     guess != FRONTIER_CHANGES);
+	size_t more = guess == FRONTIER_WALKS ? wanted : 0;
+
+	for (size_t i = 0; i < ROUNDS_MAX && more > 0 && wanted < WANTED_MAX;
+	     i++) {
+		more = read_round(mount, fs, part);
+		wanted += more;
+	}
+	const int64_t saved_ns =
+		(int64_t)wanted * (mount->remote ? SAVED_REMOTE_NS : SAVED_NS);
+
+	leases_lock(leases);
+	if (wanted >= WANTED_MIN)
+		leases_await_wanted(leases, part->dir,
+				    MIN(saved_ns, WAIT_MAX_NS));
+	leases_unlock(leases);
+}

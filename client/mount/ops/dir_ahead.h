@@ -1,0 +1,30 @@
+/* With -o lease, gets the lease of listed inodes before a program looks at them
+ * (rule K2). Without it, each stat(2) after a listing is several requests of
+ * the kernel, and on a remote mount each of those goes to the node.
+ *
+ * A program that lists a subdirectory soon after its parent *walks* the tree.
+ * The mount then also reads the directories that the walk has passed but not
+ * entered, so that one log entry leases the inodes of many.
+ *
+ * All this is only a guess: K3 and K14 decide what may be used. Thread-safe.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_OPS_DIR_AHEAD_H
+#define RAFTFS_CLIENT_MOUNT_OPS_DIR_AHEAD_H
+
+#include "client/mount/mount.h"
+
+/* The next part of a directory that the kernel will get. */
+struct dir_ahead_part {
+	uint64_t dir;
+	const struct raftfs_entry *entries; /* only ino and mode count */
+	size_t count;
+	/* Puts the whole listing of another directory into the cache. */
+	void (*keep)(struct mount *mount, uint64_t dir,
+		     const struct raftfs_page *page);
+};
+
+/* Blocks, but not for long. */
+void dir_ahead(struct mount *mount, struct raftfs *fs,
+	       const struct dir_ahead_part *part);
+
+#endif
