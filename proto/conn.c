@@ -58,6 +58,7 @@ struct conn {
 	bool closing;
 	bool paused;
 	bool full;
+	bool defers_loans;
 	bool read_writes; /* reading goes on once TLS has sent its own answer */
 	enum rfs_err why;
 	int depth;
@@ -75,8 +76,8 @@ struct conn {
 	uint64_t sent_total; /* stream position of the front of `out` */
 	uint64_t received_total;
 	size_t begun_bytes; /* of the frame that is arriving; 0: not asked */
-	size_t skip_bytes; /* of a frame that may not be kept: still to come */
-	size_t held_bytes; /* as `held` was told */
+	size_t skip_bytes;  /* of a frame that may not be kept: still to come */
+	size_t held_bytes;  /* as `held` was told */
 	uint32_t key_records; /* written with the present key */
 	uint32_t key_records_max;
 
@@ -168,7 +169,8 @@ static bool settle(struct conn *conn)
 	if (conn->broken) {
 		conn->depth++;
 		end_held(conn);
-		conn->closing = true; /* conn_close() from closed() is a no-op */
+		conn->closing =
+			true; /* conn_close() from closed() is a no-op */
 		if (conn->events->closed)
 			conn->events->closed(conn, conn->ctx, conn->why);
 		conn_free(conn);
@@ -187,16 +189,16 @@ static enum rfs_err ssl_failure(struct conn *conn, int result,
 	if (error == SSL_ERROR_SSL)
 		tls_log_errors(doing);
 	ERR_clear_error();
-	return error == SSL_ERROR_SSL && conn->state != CONN_OPEN ?
-		       RFS_ERR_DENIED :
-		       RFS_ERR_CLOSED;
+	return error == SSL_ERROR_SSL && conn->state != CONN_OPEN
+		       ? RFS_ERR_DENIED
+		       : RFS_ERR_CLOSED;
 }
 
 /* Write on a unix socket up to the next descriptor, or with it. */
 static ssize_t unix_write(struct conn *conn, size_t bytes)
 {
-	struct iovec iov = { (void *)outqueue_front(&conn->out).data, bytes };
-	struct msghdr msg = { .msg_iov = &iov, .msg_iovlen = 1 };
+	struct iovec iov = {(void *)outqueue_front(&conn->out).data, bytes};
+	struct msghdr msg = {.msg_iov = &iov, .msg_iovlen = 1};
 	union {
 		struct cmsghdr align;
 		char space[CMSG_SPACE(sizeof(int))];
@@ -239,9 +241,9 @@ static ssize_t unix_write(struct conn *conn, size_t bytes)
 static enum rfs_err write_some(struct conn *conn, size_t bytes, size_t *sent)
 {
 	if (conn->ssl) {
-		int result = SSL_write_ex(conn->ssl,
-					  outqueue_front(&conn->out).data, bytes,
-					  sent);
+		int result =
+			SSL_write_ex(conn->ssl, outqueue_front(&conn->out).data,
+				     bytes, sent);
 
 		if (result != 1)
 			return ssl_failure(conn, result, "write");
@@ -252,13 +254,13 @@ static enum rfs_err write_some(struct conn *conn, size_t bytes, size_t *sent)
 	ssize_t result = unix_write(conn, bytes);
 
 	if (result < 0)
-		return errno == EAGAIN || errno == EINTR ? RFS_ERR_BUSY :
-							   RFS_ERR_CLOSED;
+		return errno == EAGAIN || errno == EINTR ? RFS_ERR_BUSY
+							 : RFS_ERR_CLOSED;
 	*sent = (size_t)result;
 	return RFS_ERR_OK;
 }
 
-/* TLS writes 16 KiB at a time. TCP_CORK joins these into larger segments. */
+/* TCP_CORK saves the short segment at the end of each write. */
 static void set_cork(const struct conn *conn, int on)
 {
 	(void)setsockopt(conn->fd, IPPROTO_TCP, TCP_CORK, &on, sizeof(on));
@@ -270,8 +272,10 @@ static void flush_out(struct conn *conn, size_t bytes_max)
 		conn->ssl && outqueue_bytes(&conn->out) >= READ_BYTES;
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (corked)
+	if (corked) {
+		tls_gather_output(conn->ssl);
 		set_cork(conn, 1);
+	}
 	while (err == RFS_ERR_OK && outqueue_bytes(&conn->out) > 0) {
 		size_t bytes = outqueue_front(&conn->out).bytes;
 		size_t sent = 0;
@@ -288,6 +292,8 @@ static void flush_out(struct conn *conn, size_t bytes_max)
 		outqueue_consume(&conn->out, sent);
 		conn->sent_total += sent;
 	}
+	if (err == RFS_ERR_OK && conn->ssl)
+		err = tls_flush(conn->ssl);
 	if (corked)
 		set_cork(conn, 0);
 	tell_held(conn);
@@ -301,8 +307,8 @@ static void flush_out(struct conn *conn, size_t bytes_max)
 	}
 	/* A paused connection reads nothing: it would find the socket writable
 	 * again and again. */
-	watch(conn, conn->read_writes && !conn->paused ? EV_READ | EV_WRITE :
-							 EV_READ);
+	watch(conn, conn->read_writes && !conn->paused ? EV_READ | EV_WRITE
+						       : EV_READ);
 }
 
 static void tell_drained(struct conn *conn)
@@ -350,8 +356,8 @@ static void on_flush(struct ev_loop *loop, struct ev_prepare *w, int revents)
 	settle(conn);
 }
 
-/* A prepare watcher that another one starts would wait for the next iteration, a
- * whole sleep later; so it is fed. */
+/* A prepare watcher that another one starts would wait for the next iteration,
+ * a whole sleep later; so it is fed. */
 static void flush_soon(struct conn *conn)
 {
 	if (conn->state != CONN_OPEN)
@@ -369,7 +375,8 @@ static void on_lazy(struct ev_loop *loop, struct ev_timer *w, int revents)
 
 static void accept_fds(struct conn *conn, struct msghdr *msg)
 {
-	for (struct cmsghdr *c = CMSG_FIRSTHDR(msg); c; c = CMSG_NXTHDR(msg, c)) {
+	for (struct cmsghdr *c = CMSG_FIRSTHDR(msg); c;
+	     c = CMSG_NXTHDR(msg, c)) {
 		if (c->cmsg_level != SOL_SOCKET || c->cmsg_type != SCM_RIGHTS)
 			continue;
 		size_t count = (c->cmsg_len - CMSG_LEN(0)) / sizeof(int);
@@ -424,16 +431,16 @@ static enum rfs_err read_some(struct conn *conn, size_t *got)
 		struct cmsghdr align;
 		char space[CMSG_SPACE(FDS_MAX * sizeof(int))];
 	} control;
-	struct iovec iov = { room, room_bytes };
-	struct msghdr msg = { .msg_iov = &iov,
-			      .msg_iovlen = 1,
-			      .msg_control = control.space,
-			      .msg_controllen = sizeof(control.space) };
+	struct iovec iov = {room, room_bytes};
+	struct msghdr msg = {.msg_iov = &iov,
+			     .msg_iovlen = 1,
+			     .msg_control = control.space,
+			     .msg_controllen = sizeof(control.space)};
 	ssize_t result = recvmsg(conn->fd, &msg, MSG_CMSG_CLOEXEC);
 
 	if (result < 0)
-		return errno == EAGAIN || errno == EINTR ? RFS_ERR_BUSY :
-							   RFS_ERR_CLOSED;
+		return errno == EAGAIN || errno == EINTR ? RFS_ERR_BUSY
+							 : RFS_ERR_CLOSED;
 	if (result == 0)
 		return RFS_ERR_CLOSED;
 	accept_fds(conn, &msg);
@@ -599,9 +606,9 @@ static enum rfs_err check_peer(struct conn *conn)
 	if (err != RFS_ERR_OK)
 		return err;
 	if (conn->peer_known)
-		return memcmp(key, conn->peer_key, sizeof(key)) == 0 ?
-			       RFS_ERR_OK :
-			       RFS_ERR_DENIED;
+		return memcmp(key, conn->peer_key, sizeof(key)) == 0
+			       ? RFS_ERR_OK
+			       : RFS_ERR_DENIED;
 	if (conn->allowed && !conn->allowed(conn->ctx, key))
 		return RFS_ERR_DENIED;
 	memcpy(conn->peer_key, key, sizeof(key));
@@ -618,8 +625,8 @@ static void shake_hands(struct conn *conn)
 
 		err = ssl_failure(conn, result, "handshake");
 		if (err == RFS_ERR_BUSY)
-			watch(conn, want == SSL_ERROR_WANT_WRITE ? EV_WRITE :
-								   EV_READ);
+			watch(conn, want == SSL_ERROR_WANT_WRITE ? EV_WRITE
+								 : EV_READ);
 		else
 			fail(conn, err);
 		return;
@@ -710,8 +717,8 @@ static struct conn *conn_new(struct ev_loop *loop, int fd,
 	ev_idle_init(&conn->more, on_more);
 	/* Others' events of lower priority would put it off for ever. */
 	ev_set_priority(&conn->more, EV_MAXPRI);
-	conn->io.data = conn->flush.data = conn->more.data =
-		conn->setup.data = conn->lazy.data = conn;
+	conn->io.data = conn->flush.data = conn->more.data = conn->setup.data =
+		conn->lazy.data = conn;
 	return conn;
 }
 
@@ -836,9 +843,9 @@ static enum rfs_err queue_frame(struct conn *conn, enum frame_type type,
 				const struct loan *loan)
 {
 	size_t body = message ? protobuf_c_message_get_packed_size(message) : 0;
-	struct frame_head head = { .body_bytes = (uint32_t)body,
-				   .type = (uint16_t)type,
-				   .version = FRAME_VERSION };
+	struct frame_head head = {.body_bytes = (uint32_t)body,
+				  .type = (uint16_t)type,
+				  .version = FRAME_VERSION};
 
 	CHECK(body <= FRAME_BODY_BYTES_MAX);
 	if (conn->broken || conn->closing)
@@ -855,7 +862,12 @@ static enum rfs_err queue_frame(struct conn *conn, enum frame_type type,
 			return err;
 		head.version |= FRAME_WITH_FD;
 	}
-	if (!outqueue_add(&conn->out, &head, message, loan)) {
+	const bool is_queued =
+		loan && conn->defers_loans
+			? outqueue_defer(&conn->out, &head, message, loan)
+			: outqueue_add(&conn->out, &head, message, loan);
+
+	if (!is_queued) {
 		if (fd >= 0)
 			close(conn->out_fds[--conn->out_fd_count].fd);
 		return RFS_ERR_FULL;
@@ -912,6 +924,16 @@ void conn_limit_frames(struct conn *conn, uint32_t body_bytes_max)
 {
 	CHECK(body_bytes_max <= FRAME_BODY_BYTES_MAX);
 	conn->body_bytes_max = body_bytes_max;
+}
+
+/* Nothing overtakes in the socket, so little may wait there. */
+void conn_defer_loans(struct conn *conn)
+{
+	const int bytes = BYTES_A_TURN;
+
+	conn->defers_loans = conn->ssl != NULL;
+	(void)setsockopt(conn->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes,
+			 sizeof(bytes));
 }
 
 void conn_refuse_fds(struct conn *conn)
@@ -972,7 +994,7 @@ static size_t unacked_bytes(const struct conn *conn)
 	int bytes = 0;
 
 	(void)ioctl(conn->fd, TIOCOUTQ, &bytes);
-	return (size_t)bytes;
+	return (size_t)bytes + (conn->ssl ? tls_unflushed_bytes(conn->ssl) : 0);
 }
 
 size_t conn_undelivered_bytes(const struct conn *conn)

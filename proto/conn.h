@@ -112,15 +112,19 @@ RFS_MUST_USE enum rfs_err conn_send_lent(struct conn *conn,
 					 const ProtobufCMessage *message,
 					 const struct loan *loan);
 
+/* From now on, other frames overtake those with a loan that have not begun to
+ * leave. Loans must not be empty. It has no effect on a unix socket. */
+void conn_defer_loans(struct conn *conn);
+
 /* The same for what nobody waits for: it leaves with the next message that is
  * sent, at the latest CONN_LAZY_MS later. The order of all of them is kept. */
 #define CONN_LAZY_MS 2
-RFS_MUST_USE enum rfs_err
-conn_send_lazily(struct conn *conn, enum frame_type type,
-		 const ProtobufCMessage *message);
+RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
+					   enum frame_type type,
+					   const ProtobufCMessage *message);
 
-/* Connections of higher priority send first at the end of a turn: EV_MINPRI (the
- * default) to EV_MAXPRI. Only for a new connection. */
+/* Connections of higher priority send first at the end of a turn: EV_MINPRI
+ * (the default) to EV_MAXPRI. Only for a new connection. */
 void conn_set_priority(struct conn *conn, int priority);
 
 /* Larger frames than this that come in are INVALID from here on. At most, and
@@ -130,7 +134,8 @@ void conn_limit_frames(struct conn *conn, uint32_t body_bytes_max);
 /* Close every descriptor that comes; a frame that claims one is INVALID. */
 void conn_refuse_fds(struct conn *conn);
 
-/* TLS only: a new sending key after so many records, TLS_RECORDS_PER_KEY at first.
+/* TLS only: a new sending key after so many records, TLS_RECORDS_PER_KEY at
+ * first.
  */
 void conn_limit_key(struct conn *conn, uint32_t records_max);
 

@@ -14,6 +14,11 @@ struct outqueue_loan {
 	struct loan rest;
 };
 
+struct outqueue_deferred {
+	struct outqueue_deferred *prev, *next;
+	struct outqueue frame; /* with one loan */
+};
+
 /* Receives a message from protobuf-c, piece by piece. */
 struct packer {
 	ProtobufCBuffer base; /* first: a ProtobufCBuffer is its packer */
@@ -71,9 +76,48 @@ bool outqueue_add(struct outqueue *queue, const struct frame_head *head,
 	return true;
 }
 
+bool outqueue_defer(struct outqueue *queue, const struct frame_head *head,
+		    const ProtobufCMessage *message, const struct loan *loan)
+{
+	CHECK(loan->data.bytes > 0);
+	if (!queue->loans)
+		return outqueue_add(queue, head, message, loan);
+	struct outqueue_deferred *deferred = calloc(1, sizeof(*deferred));
+
+	if (!deferred)
+		return false;
+	if (!outqueue_add(&deferred->frame, head, message, loan)) {
+		buffer_fini(&deferred->frame.copied);
+		free(deferred);
+		return false;
+	}
+	DL_APPEND(queue->deferred, deferred);
+	queue->deferred_bytes += outqueue_bytes(&deferred->frame);
+	return true;
+}
+
+static void append_deferred(struct outqueue *queue)
+{
+	struct outqueue_deferred *deferred = DL_SHIFT(queue->deferred);
+	struct outqueue *frame = &deferred->frame;
+	const size_t copied = buffer_bytes(&frame->copied);
+	uint8_t *at = buffer_reserve(&queue->copied, copied);
+
+	CHECK(at != NULL);
+	queue->loans = frame->loans;
+	queue->loans->at += queue->copied_sent + buffer_bytes(&queue->copied);
+	memcpy(at, buffer_front(&frame->copied), copied);
+	buffer_commit(&queue->copied, copied);
+	queue->lent_bytes += frame->lent_bytes;
+	queue->deferred_bytes -= outqueue_bytes(frame);
+	buffer_fini(&frame->copied);
+	free(deferred);
+}
+
 size_t outqueue_bytes(const struct outqueue *queue)
 {
-	return buffer_bytes(&queue->copied) + queue->lent_bytes;
+	return buffer_bytes(&queue->copied) + queue->lent_bytes +
+	       queue->deferred_bytes;
 }
 
 static bool is_loan_next(const struct outqueue *queue)
@@ -98,6 +142,8 @@ static void return_loan(struct outqueue *queue)
 
 	block_give(loan->rest.block);
 	free(loan);
+	if (!queue->loans && queue->deferred)
+		append_deferred(queue);
 }
 
 void outqueue_consume(struct outqueue *queue, size_t bytes)

@@ -19,6 +19,8 @@ struct outqueue {
 	uint64_t copied_sent; /* position of the front of `copied` */
 	struct outqueue_loan *loans;
 	size_t lent_bytes;
+	struct outqueue_deferred *deferred; /* only while there are loans */
+	size_t deferred_bytes;
 };
 
 /* The value of one `bytes` field of a message, and the block that it lies in.
@@ -32,6 +34,11 @@ struct loan {
  * False: memory is out, and nothing was appended. */
 bool outqueue_add(struct outqueue *queue, const struct frame_head *head,
 		  const ProtobufCMessage *message, const struct loan *loan);
+
+/* The same for a frame that others may overtake: it is appended when no loan is
+ * queued any more. Its own loan must not be empty. */
+bool outqueue_defer(struct outqueue *queue, const struct frame_head *head,
+		    const ProtobufCMessage *message, const struct loan *loan);
 
 size_t outqueue_bytes(const struct outqueue *queue);
 

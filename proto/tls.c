@@ -14,6 +14,8 @@
 #include "common/os/log.h"
 #include "proto/block.h"
 
+#define GATHER_BYTES (128 * 1024 - 64) /* with its head, one block */
+
 struct tls {
 	SSL_CTX *client;
 	SSL_CTX *server;
@@ -81,10 +83,9 @@ static X509 *self_signed(EVP_PKEY *pkey)
 	    !ASN1_TIME_set_string(X509_getm_notAfter(cert),
 				  "99991231235959Z") ||
 	    !X509_set_pubkey(cert, pkey) ||
-	    !X509_NAME_add_entry_by_txt(X509_get_subject_name(cert), "CN",
-					MBSTRING_ASC,
-					(const unsigned char *)"raftfs", -1,
-					-1, 0) ||
+	    !X509_NAME_add_entry_by_txt(
+		    X509_get_subject_name(cert), "CN", MBSTRING_ASC,
+		    (const unsigned char *)"raftfs", -1, -1, 0) ||
 	    !X509_set_issuer_name(cert, X509_get_subject_name(cert)) ||
 	    !X509_sign(cert, pkey, NULL)) {
 		X509_free(cert);
@@ -130,9 +131,8 @@ static SSL_CTX *context(const SSL_METHOD *method, EVP_PKEY *pkey, X509 *cert)
 	/* A record in one read, not its head and then its body. */
 	SSL_CTX_set_read_ahead(ctx, 1);
 	SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
-	SSL_CTX_set_verify(ctx,
-			   SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
-			   NULL);
+	SSL_CTX_set_verify(
+		ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
 	SSL_CTX_set_cert_verify_callback(ctx, accept_any_chain, NULL);
 	SSL_CTX_set_alpn_select_cb(ctx, select_alpn, NULL);
 	if (!SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) ||
@@ -152,8 +152,8 @@ struct tls *tls_new_in_library(const struct node_key *key)
 	EVP_PKEY *pkey;
 	X509 *cert;
 
-	pkey = EVP_PKEY_new_raw_private_key(
-		EVP_PKEY_ED25519, NULL, key->seed, sizeof(key->seed));
+	pkey = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, key->seed,
+					    sizeof(key->seed));
 	cert = pkey ? self_signed(pkey) : NULL;
 
 	if (tls && cert) {
@@ -256,6 +256,35 @@ SSL *tls_server_session(struct tls *tls, int fd)
 	return ssl;
 }
 
+void tls_gather_output(SSL *ssl)
+{
+	BIO *sender = SSL_get_wbio(ssl);
+
+	if (BIO_next(sender) != NULL)
+		return;
+	BIO *buffer = BIO_new(BIO_f_buffer());
+
+	if (buffer && BIO_set_write_buffer_size(buffer, GATHER_BYTES) == 1 &&
+	    BIO_up_ref(sender) == 1)
+		SSL_set0_wbio(ssl, BIO_push(buffer, sender));
+	else
+		BIO_free(buffer);
+}
+
+enum rfs_err tls_flush(SSL *ssl)
+{
+	BIO *output = SSL_get_wbio(ssl);
+
+	if (BIO_flush(output) == 1)
+		return RFS_ERR_OK;
+	return BIO_should_retry(output) ? RFS_ERR_BUSY : RFS_ERR_CLOSED;
+}
+
+size_t tls_unflushed_bytes(const SSL *ssl)
+{
+	return BIO_ctrl_wpending(SSL_get_wbio(ssl));
+}
+
 enum rfs_err tls_peer_key(SSL *ssl, uint8_t key[KEY_PUBLIC_BYTES])
 {
 	X509 *cert = SSL_get1_peer_certificate(ssl);
@@ -269,13 +298,14 @@ enum rfs_err tls_peer_key(SSL *ssl, uint8_t key[KEY_PUBLIC_BYTES])
 	return ok ? RFS_ERR_OK : RFS_ERR_DENIED;
 }
 
-/* A key update that the socket does not take would stop reading as well: two ends
- * that both wait so would wait for ever. */
+/* A key update that the socket does not take would stop reading as well: two
+ * ends that both wait so would wait for ever. */
 static bool is_writable(SSL *ssl)
 {
-	struct pollfd room = { .fd = SSL_get_fd(ssl), .events = POLLOUT };
+	struct pollfd room = {.fd = SSL_get_fd(ssl), .events = POLLOUT};
 
-	return poll(&room, 1, 0) == 1 && (room.revents & POLLOUT) != 0;
+	return tls_flush(ssl) == RFS_ERR_OK && poll(&room, 1, 0) == 1 &&
+	       (room.revents & POLLOUT) != 0;
 }
 
 void tls_record_written(SSL *ssl, uint32_t *count, uint32_t records_max)

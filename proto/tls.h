@@ -19,21 +19,29 @@ struct tls *tls_new(const struct node_key *key);
 struct tls *tls_new_in_library(const struct node_key *key);
 void tls_free(struct tls *tls);
 
-/* A session on socket fd (borrowed); NULL: out of memory. It raises no SIGPIPE. */
+/* A session on socket fd (borrowed); NULL: out of memory. It raises no SIGPIPE.
+ */
 SSL *tls_client_session(struct tls *tls, int fd);
 SSL *tls_server_session(struct tls *tls, int fd);
 
-/* After the handshake: the peer's key. DENIED: none, or not Ed25519. */
-RFS_MUST_USE enum rfs_err tls_peer_key(SSL *ssl,
-				       uint8_t key[KEY_PUBLIC_BYTES]);
+/* From now on, records leave several at a time, and the last ones only by
+ * tls_flush(). TCP then makes fewer, larger packets. It may be called again.
+ * Without memory it does nothing. */
+void tls_gather_output(SSL *ssl);
+/* BUSY: the socket is full. CLOSED: it is broken. */
+RFS_MUST_USE enum rfs_err tls_flush(SSL *ssl);
+size_t tls_unflushed_bytes(const SSL *ssl);
 
-/* Records protected by one key at most. RFC 8446, section 5.5 allows 2^24.5 full
- * records with AES-GCM. */
+/* After the handshake: the peer's key. DENIED: none, or not Ed25519. */
+RFS_MUST_USE enum rfs_err tls_peer_key(SSL *ssl, uint8_t key[KEY_PUBLIC_BYTES]);
+
+/* Records protected by one key at most. RFC 8446, section 5.5 allows 2^24.5
+ * full records with AES-GCM. */
 #define TLS_RECORDS_PER_KEY (1u << 23)
 
-/* Call it after each record written; *count is of those with the present key. From
- * records_max on, a new sending key follows as soon as the socket has room for it.
- * Each side renews its own. */
+/* Call it after each record written; *count is of those with the present key.
+ * From records_max on, a new sending key follows as soon as the socket has room
+ * for it. Each side renews its own. */
 void tls_record_written(SSL *ssl, uint32_t *count, uint32_t records_max);
 
 /* Log and clear OpenSSL's error queue at debug level. */

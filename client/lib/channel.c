@@ -16,8 +16,8 @@
 #include "common/units.h"
 
 #define UPLOAD_LOOK_NS (100 * NS_PER_MS)
-#define DIAL_MIN_NS NS_PER_SEC
-#define DIAL_MAX_NS (10 * NS_PER_SEC)
+#define DIAL_MIN_NS    NS_PER_SEC
+#define DIAL_MAX_NS    (10 * NS_PER_SEC)
 
 _Static_assert(CONFIG_NODES_MAX <= INFLIGHT_NODES_MAX, "nodes of a client");
 
@@ -193,7 +193,7 @@ static void link_lost(struct channel *channel, int64_t now_ns)
 	channel->node_stops = false;
 	channel->flushed = false;
 	inflight_link_lost(&channel->inflight, now_ns);
-	spread_link_lost(&channel->spread);
+	balance_link_lost(&channel->balance);
 	/* Closing does not wake a thread that polls the descriptor. */
 	if (channel->pumping)
 		wake(channel);
@@ -253,8 +253,8 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 	if (until_ns > now_ns + DIAL_MAX_NS)
 		dial.until_raw_ns = now_ns + DIAL_MAX_NS;
 	if (channel->inflight.session.id != 0)
-		dial.again_ns = MAX(channel->inflight.session.life_ns / 5,
-				    DIAL_MIN_NS);
+		dial.again_ns =
+			MAX(channel->inflight.session.life_ns / 5, DIAL_MIN_NS);
 	for (size_t i = 0; i < channel->endpoints.count; i++)
 		dial.avoid[i] = inflight_avoids(&channel->inflight, i, now_ns);
 	link_init(&dial.link);
@@ -425,29 +425,33 @@ static bool is_read(const struct call *call)
 }
 
 /* Only a reader searches, so renewals and recalls do not wait for that. */
-static bool should_spread(const struct channel *channel, const struct call *call)
+static bool should_balance(const struct channel *channel,
+			   const struct call *call)
 {
 	if (!is_read(call) || channel->is_searching)
 		return false;
 	const int64_t now_ns = clock_raw_ns();
 
-	return call->deadline_ns - now_ns > 2 * SPREAD_SEARCH_NS &&
-	       spread_is_search_due(&channel->spread, &channel->inflight, now_ns);
+	return call->deadline_ns - now_ns > 2 * BALANCE_SEARCH_NS &&
+	       balance_is_search_due(&channel->balance, &channel->inflight,
+				     now_ns);
 }
 
 static void wake_searcher(struct channel *channel, int64_t now_ns)
 {
 	const struct call *call;
 
-	if (!spread_is_search_due(&channel->spread, &channel->inflight, now_ns))
+	if (!balance_is_search_due(&channel->balance, &channel->inflight,
+				   now_ns))
 		return;
 	DL_FOREACH (channel->inflight.calls, call)
-		if (should_spread(channel, call))
+		if (should_balance(channel, call))
 			wake_waiter(call);
 }
 
 /* Each node has its own configuration of this client. */
-static bool is_same_export(const struct dial_export *a, const struct dial_export *b)
+static bool is_same_export(const struct dial_export *a,
+			   const struct dial_export *b)
 {
 	return strcmp(a->allow.path, b->allow.path) == 0 &&
 	       a->allow.writes == b->allow.writes &&
@@ -459,16 +463,19 @@ static bool is_same_export(const struct dial_export *a, const struct dial_export
 /* False: the reason for the search has ended, or the node is no choice. */
 static bool move_to(struct channel *channel, const struct dial *dial)
 {
-	const struct membership *members = known_members(&channel->endpoints.known);
+	const struct membership *members =
+		known_members(&channel->endpoints.known);
 	const struct config_node *chosen = membership_find(
 		members, known_members(&dial->known)->nodes[dial->index].key);
 
-	if (chosen == NULL || channel->spread.older_count == 0 ||
+	if (chosen == NULL || channel->balance.older_count == 0 ||
 	    !is_same_export(&channel->export, &dial->export))
 		return false;
 	log_debug("going on through %s, which has fewer readers", chosen->name);
-	change_link(channel, &dial->link, (size_t)(chosen - members->nodes), clock_raw_ns());
-	learn_members(channel, (struct bytes){dial->members.data, dial->members.bytes});
+	change_link(channel, &dial->link, (size_t)(chosen - members->nodes),
+		    clock_raw_ns());
+	learn_members(channel,
+		      (struct bytes){dial->members.data, dial->members.bytes});
 	return true;
 }
 
@@ -476,17 +483,19 @@ static bool move_to(struct channel *channel, const struct dial *dial)
 static void search_better_place(struct channel *channel)
 {
 	const int64_t now_ns = clock_raw_ns();
-	struct spread_place here = {.older_count = channel->spread.older_count};
+	struct balance_place here = {.older_count =
+					     channel->balance.older_count};
 	struct dial dial = {.tls = channel->endpoints.tls,
 			    .known = channel->endpoints.known,
 			    .here = &here,
-			    .until_raw_ns = now_ns + SPREAD_SEARCH_NS};
+			    .until_raw_ns = now_ns + BALANCE_SEARCH_NS};
 
 	link_rtt(&channel->link, &here.min_rtt_ns, &here.rtt_ns);
 	for (size_t i = 0; i < channel->endpoints.count; i++)
-		dial.avoid[i] = i == channel->inflight.node ||
-inflight_avoids(&channel->inflight, i, now_ns) ||
-				spread_shuns(&channel->spread, i, now_ns);
+		dial.avoid[i] =
+			i == channel->inflight.node ||
+			inflight_avoids(&channel->inflight, i, now_ns) ||
+			balance_shuns(&channel->balance, i, now_ns);
 	link_init(&dial.link);
 	channel->is_searching = true;
 	pass_on(channel);
@@ -498,13 +507,14 @@ inflight_avoids(&channel->inflight, i, now_ns) ||
 
 	if (!has_moved)
 		link_fini(&dial.link);
-	spread_searched(&channel->spread, has_moved, clock_raw_ns());
+	balance_searched(&channel->balance, has_moved, clock_raw_ns());
 	channel->is_searching = false;
 }
 
 static void leave_if_slower(struct channel *channel, int64_t now_ns)
 {
-	if (!spread_judge_move(&channel->spread, channel->inflight.node, now_ns))
+	if (!balance_judge_move(&channel->balance, channel->inflight.node,
+				now_ns))
 		return;
 	inflight_leave(&channel->inflight, now_ns);
 	link_lost(channel, now_ns);
@@ -574,7 +584,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 		channel->orphans_index = notice->orphans_index;
 	inflight_take_notice(&channel->inflight, notice);
 	if (notice->stream_place > 0 && channel->endpoints.tls != NULL)
-		spread_told(&channel->spread, notice->stream_place - 1, clock_raw_ns());
+		balance_told(&channel->balance, notice->stream_place - 1,
+			     clock_raw_ns());
 	if (notice->members.len > 0)
 		learn_members(channel, (struct bytes){notice->members.data,
 						      notice->members.len});
@@ -588,8 +599,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	return stays;
 }
 
-/* false: what came is not our protocol, or ends the connection. A late answer to a call that has
- * ended is nobody's. */
+/* false: what came is not our protocol, or ends the connection. A late answer
+ * to a call that has ended is nobody's. */
 static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 		       size_t bytes, int64_t now_ns)
 {
@@ -609,7 +620,8 @@ static bool take_frame(struct channel *channel, uint16_t type, uint8_t *body,
 	if (call->reply == NULL)
 		return false;
 	if (call->sink != NULL)
-		spread_read(&channel->spread, call->sink->got, call->begun_ns, now_ns);
+		balance_read(&channel->balance, call->sink->got, call->begun_ns,
+			     now_ns);
 	if (call->fd < 0)
 		call->fd = link_take_fd(&channel->link);
 	if (!inflight_answered(&channel->inflight, call, now_ns))
@@ -709,6 +721,8 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 		poll_ns = UPLOAD_LOOK_NS;
 	if (due_ns - now_ns < poll_ns)
 		poll_ns = due_ns - now_ns;
+	if (link_has_input(&channel->link))
+		poll_ns = 0;
 	pthread_mutex_unlock(&channel->lock);
 	link_wait(fd, writable, channel->wake_fd, poll_ns);
 	pthread_mutex_lock(&channel->lock);
@@ -723,7 +737,8 @@ static void pump(struct channel *channel, int64_t until_ns, bool is_brief)
 	channel->pumping = false;
 }
 
-/* A thread that stops pumping while others wait gives the role to one of them. */
+/* A thread that stops pumping while others wait gives the role to one of them.
+ */
 static void pass_on(struct channel *channel)
 {
 	const struct call *call;
@@ -844,7 +859,7 @@ void channel_await_end(struct channel *channel, struct call *call)
 		expire(channel, call->deadline_ns);
 	}
 	while (call->state != CALL_DONE) {
-		if (should_spread(channel, call))
+		if (should_balance(channel, call))
 			search_better_place(channel);
 		else
 			pump_or_sleep(channel, call);

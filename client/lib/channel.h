@@ -32,8 +32,9 @@ struct channel {
 	struct inflight inflight;
 	struct endpoints endpoints;
 	struct failover failover; /* with endpoints.guest */
-	struct spread spread; /* of a remote client */
-	bool is_searching; /* a thread dials for one of these, without the lock */
+	struct balance balance;	  /* of a remote client */
+	bool is_searching; /* a thread dials for one of these, without the lock
+			    */
 	struct link link;
 	int wake_fd; /* eventfd: look again */
 	bool pumping;
@@ -53,14 +54,16 @@ struct channel {
 	/* Set with each connection, for keep.c. */
 	_Atomic bool is_new;
 
-	/* As channel_buffers() has set them; NULL: the program sends at once. */
+	/* As channel_buffers() has set them; NULL: the program sends at once.
+	 */
 	void (*on_node_stops)(void *ctx);
 	void *node_stops_ctx;
 	_Atomic bool node_stops; /* it has said so on this link */
 	bool flushed;		 /* since then */
 
-	/* Asked by the thread that waits for a call without a limit, and not under
-	 * the lock. True ends the call as its deadline would. May be NULL. */
+	/* Asked by the thread that waits for a call without a limit, and not
+	 * under the lock. True ends the call as its deadline would. May be
+	 * NULL. */
 	bool (*_Atomic gives_up)(const struct call *call);
 };
 

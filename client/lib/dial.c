@@ -273,9 +273,7 @@ static enum rfs_err identify(struct attempt *attempt)
 
 static enum outcome accepted(const struct attempt *attempt)
 {
-	return attempt->welcome->leads && attempt->round->dial->here == NULL
-		       ? OUTCOME_LEADER
-		       : OUTCOME_FOLLOWER;
+	return attempt->welcome->leads ? OUTCOME_LEADER : OUTCOME_FOLLOWER;
 }
 
 /* The client is welcome, and has asked whether the node is well, or for a
@@ -360,6 +358,37 @@ static struct attempt *find_best(struct round *round)
 	return best;
 }
 
+/* NULL: no node that is well has a better place. */
+static struct attempt *find_better_place(struct round *round)
+{
+	struct balance_place offers[ATTEMPTS_MAX] = {{0}};
+	struct attempt *offering[ATTEMPTS_MAX + 1];
+	size_t count = 0;
+
+	for (size_t i = 0; i < round->count; i++) {
+		struct attempt *attempt = &round->attempts[i];
+		struct balance_place *offer = &offers[count];
+
+		if (attempt->outcome < OUTCOME_FOLLOWER)
+			continue;
+		offer->older_count = attempt->streams;
+		link_rtt(&attempt->link, &offer->min_rtt_ns, &offer->rtt_ns);
+		offering[count++] = attempt;
+	}
+	offering[count] = NULL;
+	return offering[balance_choose(round->dial->here, offers, count)];
+}
+
+/* Could no answer that is still to come be better? */
+static bool is_decided(struct round *round)
+{
+	if (round->dial->here == NULL)
+		return find_best(round)->outcome == OUTCOME_LEADER;
+	const struct attempt *better = find_better_place(round);
+
+	return better != NULL && better->streams == 0;
+}
+
 static struct attempt *wait_for_best(struct round *round)
 {
 	const int64_t again_ns = round->dial->again_ns;
@@ -371,8 +400,7 @@ static struct attempt *wait_for_best(struct round *round)
 		struct attempt *best = find_best(round);
 		const int64_t now_ns = clock_raw_ns();
 
-		if (pending == 0 || best->outcome == OUTCOME_LEADER ||
-		    now_ns >= until_ns)
+		if (pending == 0 || is_decided(round) || now_ns >= until_ns)
 			return best;
 		if (best->outcome >= OUTCOME_AVOIDED &&
 		    now_ns + OTHERS_NS < until_ns)
@@ -391,27 +419,6 @@ static struct attempt *wait_for_best(struct round *round)
 
 /* --- a better place --- */
 
-/* NULL: no node that is well has one. */
-static struct attempt *find_better_place(struct round *round)
-{
-	struct spread_place offers[ATTEMPTS_MAX] = {{0}};
-	struct attempt *offering[ATTEMPTS_MAX + 1];
-	size_t count = 0;
-
-	for (size_t i = 0; i < round->count; i++) {
-		struct attempt *attempt = &round->attempts[i];
-		struct spread_place *offer = &offers[count];
-
-		if (attempt->outcome != OUTCOME_FOLLOWER)
-			continue;
-		offer->older_count = attempt->streams;
-		link_rtt(&attempt->link, &offer->min_rtt_ns, &offer->rtt_ns);
-		offering[count++] = attempt;
-	}
-	offering[count] = NULL;
-	return offering[spread_choose(round->dial->here, offers, count)];
-}
-
 /* False: another client was faster, or the node has failed. */
 static bool claim_place(struct attempt *attempt)
 {
@@ -427,20 +434,33 @@ static bool claim_place(struct attempt *attempt)
 			  until_ns - clock_raw_ns());
 		attempt->outcome = await_well(attempt);
 	}
-	return attempt->outcome == OUTCOME_FOLLOWER && attempt->streams < below;
+	return attempt->outcome >= OUTCOME_FOLLOWER && attempt->streams < below;
+}
+
+/* A read barrier is slow while streams fill the leader's link. */
+static bool awaits_barrier(const struct round *round)
+{
+	for (size_t i = 0; i < round->count; i++)
+		if (round->attempts[i].outcome == OUTCOME_PENDING &&
+		    round->attempts[i].welcome != NULL)
+			return true;
+	return false;
 }
 
 /* NULL: the client stays where it is. */
 static struct attempt *choose(struct round *round)
 {
-	struct attempt *best = wait_for_best(round);
-
 	if (round->dial->here == NULL)
-		return best;
-	do
-		best = find_better_place(round);
-	while (best != NULL && !claim_place(best));
-	return best;
+		return wait_for_best(round);
+	while (clock_raw_ns() < round->dial->until_raw_ns) {
+		(void)wait_for_best(round);
+		struct attempt *better = find_better_place(round);
+
+		if (better != NULL ? claim_place(better)
+				   : !awaits_barrier(round))
+			return better;
+	}
+	return NULL;
 }
 
 /* --- the end --- */

@@ -8,7 +8,7 @@
 #ifndef RAFTFS_CLIENT_LIB_DIAL_H
 #define RAFTFS_CLIENT_LIB_DIAL_H
 
-#include "client/lib/core/spread.h"
+#include "client/lib/core/balance.h"
 #include "client/lib/known.h"
 #include "client/lib/link.h"
 
@@ -34,7 +34,7 @@ struct dial {
 	bool is_guest;
 	/* Not NULL: likewise, and only a node that gives the client a better
 	 * place than this one. */
-	const struct spread_place *here;
+	const struct balance_place *here;
 	int64_t until_raw_ns;
 	/* After a node has failed, wait only so long for the silent ones: it
 	 * may be back by then, and a session must be renewed. 0: no such limit.

@@ -213,6 +213,11 @@ enum rfs_err link_receive(struct link *link)
 	}
 }
 
+bool link_has_input(const struct link *link)
+{
+	return link->ssl != NULL && tlslink_has_input(link->ssl);
+}
+
 static enum rfs_err attach_fd(struct link *link, const struct frame_head *head)
 {
 	if (link->frame_fd >= 0)

@@ -44,6 +44,9 @@ RFS_MUST_USE enum rfs_err link_send(struct link *link,
 /* Receive what is there. BUSY: nothing; CLOSED: end or error; NOMEM. */
 RFS_MUST_USE enum rfs_err link_receive(struct link *link);
 
+/* Has link_receive() left input for which link_wait() would not wake? */
+bool link_has_input(const struct link *link);
+
 /* The next whole frame received: its type and body, valid until the next
  * link_receive(). BUSY: not there yet; VERSION, INVALID: not our protocol. */
 RFS_MUST_USE enum rfs_err link_frame(struct link *link, uint16_t *type,

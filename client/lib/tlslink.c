@@ -9,15 +9,34 @@
 
 #include "proto/address.h"
 
+#define RECEIVE_BYTES (128 * 1024)
+
+/* One system call then brings many records. OpenSSL's own read-ahead would move
+ * the rest of its buffer after each record. */
+static bool buffer_input(SSL *ssl)
+{
+	BIO *buffer = BIO_new(BIO_f_buffer());
+
+	if (buffer == NULL ||
+	    BIO_set_read_buffer_size(buffer, RECEIVE_BYTES) != 1 ||
+	    BIO_up_ref(SSL_get_rbio(ssl)) != 1) {
+		BIO_free(buffer);
+		return false;
+	}
+	SSL_set0_rbio(ssl, BIO_push(buffer, SSL_get_rbio(ssl)));
+	SSL_set_read_ahead(ssl, 0);
+	return true;
+}
+
 static SSL *new_session(struct tls *tls, int fd)
 {
 	SSL *ssl = tls_client_session(tls, fd);
 
-	if (ssl)
-		SSL_set_read_ahead(ssl, 0);
-	else
-		errno = ENOMEM;
-	return ssl;
+	if (ssl != NULL && buffer_input(ssl))
+		return ssl;
+	SSL_free(ssl);
+	errno = ENOMEM;
+	return NULL;
 }
 
 SSL *tlslink_open(struct tls *tls, const char *address, uint16_t port)
@@ -91,6 +110,11 @@ ssize_t tlslink_send(SSL *ssl, const void *data, size_t bytes,
 	return (ssize_t)sent;
 }
 
+bool tlslink_has_input(const SSL *ssl)
+{
+	return BIO_pending(SSL_get_rbio(ssl)) > 0;
+}
+
 ssize_t tlslink_receive(SSL *ssl, uint8_t *room, size_t bytes)
 {
 	size_t total = 0;
@@ -103,7 +127,7 @@ ssize_t tlslink_receive(SSL *ssl, uint8_t *room, size_t bytes)
 			return total > 0 ? (ssize_t)total : -1;
 		}
 		total += got;
-	} while (got == TLSLINK_RECORD_BYTES &&
+	} while ((got == TLSLINK_RECORD_BYTES || tlslink_has_input(ssl)) &&
 		 bytes - total >= TLSLINK_RECORD_BYTES);
 	return (ssize_t)total;
 }

@@ -3,6 +3,8 @@
 #ifndef RAFTFS_CLIENT_LIB_TLSLINK_H
 #define RAFTFS_CLIENT_LIB_TLSLINK_H
 
+#include <stdbool.h>
+
 #include "proto/tls.h"
 
 #define TLSLINK_RECORD_BYTES (16u * 1024)
@@ -17,9 +19,12 @@ RFS_MUST_USE enum rfs_err tlslink_shake_hands(SSL *ssl,
 					      uint8_t key[KEY_PUBLIC_BYTES]);
 
 /* As send(2) and recv(2). After EAGAIN the same bytes must be sent again.
- * Receiving needs room for a record, so poll(2) shows all that is left. */
+ * Receiving needs room for a record. */
 ssize_t tlslink_send(SSL *ssl, const void *data, size_t bytes,
 		     uint32_t *key_records);
 ssize_t tlslink_receive(SSL *ssl, uint8_t *room, size_t bytes);
+
+/* Is there input that poll(2) does not show? */
+bool tlslink_has_input(const SSL *ssl);
 
 #endif

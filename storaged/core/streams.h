@@ -3,7 +3,7 @@
  * A connection becomes a stream when it has read 256 KiB more than 2 MiB/s
  * explain. It ends at most half a second after its last such read, unless data
  * still waits for it. Each stream is told how many older ones there are, and
- * client/lib/core/spread.h acts on that. Times are of the raw clock.
+ * client/lib/core/balance.h acts on that. Times are of the raw clock.
  */
 #ifndef RAFTFS_STORAGED_CORE_STREAMS_H
 #define RAFTFS_STORAGED_CORE_STREAMS_H

@@ -355,6 +355,9 @@ static bool welcome(struct serve *serve, struct client *client,
 	client->meter = meter_open_remote(deps->meters, name);
 	conn_hand_over(conn, SIZE_MAX, &client_events, client);
 	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
+	/* A GETATTR precedes each read(2). If it waited for all read-ahead, the
+	 * link would be idle afterwards. */
+	conn_defer_loans(conn);
 	add_client(serve, client);
 	remote_welcome(deps->rt, conn, client->remote, RFS_ERR_OK, "");
 	return true;

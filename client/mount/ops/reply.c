@@ -11,6 +11,8 @@
  * allocates a buffer of that size for each. */
 #define LISTING_BYTES 32768
 
+#define LARGE_FILE_BYTES (4 * (uint64_t)RAFTFS_WINDOW_BYTES)
+
 /* Attributes as the kernel gets them. */
 struct told {
 	fuse_req_t req;
@@ -36,6 +38,10 @@ static enum page_cache_state tell(struct mount *mount, struct raftfs *fs,
 	raftfs_attr_stat(&shown, st);
 	if (mount->leases.is_enabled && S_ISDIR(attr->mode))
 		st->st_blksize = LISTING_BYTES;
+	/* Each read(2) costs a round trip. cp and cat take this size. */
+	if (mount->remote && !mount->leases.is_enabled && S_ISREG(attr->mode) &&
+	    attr->size >= LARGE_FILE_BYTES)
+		st->st_blksize = RAFTFS_WINDOW_BYTES;
 	/* The next read must ask. For a closed file, the next open decides. */
 	if (state != PAGE_CACHE_RIGHT && *timeout_s > 0 &&
 	    files_is_open(&mount->files, attr->ino))

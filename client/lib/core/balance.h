@@ -9,58 +9,59 @@
  *
  * The host (client/lib/channel.c) searches. Times are of the raw clock.
  */
-#ifndef RAFTFS_CLIENT_LIB_CORE_SPREAD_H
-#define RAFTFS_CLIENT_LIB_CORE_SPREAD_H
+#ifndef RAFTFS_CLIENT_LIB_CORE_BALANCE_H
+#define RAFTFS_CLIENT_LIB_CORE_BALANCE_H
 
 #include "client/lib/core/inflight.h"
 #include "common/units.h"
 
-#define SPREAD_SEARCH_NS NS_PER_SEC /* the time limit of a search */
+#define BALANCE_SEARCH_NS NS_PER_SEC /* the time limit of a search */
 
 /* The bytes of recent large reads, and the time in which any was awaited. */
-struct spread_rate {
+struct balance_rate {
 	int64_t bytes;
 	int64_t waited_ns;
 };
 
 /* Zero at first. */
-struct spread {
+struct balance {
 	uint32_t older_count;
 	int64_t told_ns;
 	int64_t search_ns; /* not before */
 	int64_t pause_ns;
 	int64_t read_ns; /* the end of the last large read */
-	struct spread_rate rate;
-	struct spread_rate rate_before; /* of a move that is not judged yet */
+	struct balance_rate rate;
+	struct balance_rate rate_before; /* of a move that is not judged yet */
 	int64_t shunned_until_ns[INFLIGHT_NODES_MAX];
 };
 
 /* The client's place at its node, or the one that another node offers. */
-struct spread_place {
+struct balance_place {
 	uint32_t older_count; /* of streams */
 	int64_t min_rtt_ns;
 	int64_t rtt_ns; /* with the present queues */
 };
 
-void spread_told(struct spread *spread, uint32_t older_count, int64_t now_ns);
-bool spread_is_search_due(const struct spread *spread,
-			  const struct inflight *inflight, int64_t now_ns);
-bool spread_shuns(const struct spread *spread, size_t node, int64_t now_ns);
+void balance_told(struct balance *balance, uint32_t older_count,
+		  int64_t now_ns);
+bool balance_is_search_due(const struct balance *balance,
+			   const struct inflight *inflight, int64_t now_ns);
+bool balance_shuns(const struct balance *balance, size_t node, int64_t now_ns);
 
 /* The index of the best offer; `count` if none is better than `here`. */
-size_t spread_choose(const struct spread_place *here,
-		     const struct spread_place *offers, size_t count);
+size_t balance_choose(const struct balance_place *here,
+		      const struct balance_place *offers, size_t count);
 
-/* A search has ended. For a move, call it after spread_link_lost(). */
-void spread_searched(struct spread *spread, bool has_moved, int64_t now_ns);
-void spread_link_lost(struct spread *spread);
+/* A search has ended. For a move, call it after balance_link_lost(). */
+void balance_searched(struct balance *balance, bool has_moved, int64_t now_ns);
+void balance_link_lost(struct balance *balance);
 
 /* A read that began at begun_ns has got so many bytes. */
-void spread_read(struct spread *spread, size_t bytes, int64_t begun_ns,
-		 int64_t now_ns);
+void balance_read(struct balance *balance, size_t bytes, int64_t begun_ns,
+		  int64_t now_ns);
 
 /* True once if the move to this node has made reads much slower. The host then
  * leaves it. */
-bool spread_judge_move(struct spread *spread, size_t node, int64_t now_ns);
+bool balance_judge_move(struct balance *balance, size_t node, int64_t now_ns);
 
 #endif
