@@ -61,3 +61,4 @@ touch "$W/enough"
 for n in 1 2 3; do widen $n; done
 wait "${readers[0]}" && wait "${readers[1]}" && wait "${readers[2]}"
 ok "all reads have returned the file's data" $?
+umount "$W"/m?

@@ -71,10 +71,66 @@ static void loans_leave_in_their_places(void **state)
 	outqueue_fini(&copying);
 }
 
+static void add_numbered(struct outqueue *queue, uint64_t id, bool is_deferred)
+{
+	DistributedFs__ChunkPut put = DISTRIBUTED_FS__CHUNK_PUT__INIT;
+	size_t capacity;
+	uint8_t *block = memset(block_take(100, &capacity), (int)id, 100);
+	const struct loan loan = {block, {block, 100}};
+
+	put.id = id;
+	put.data = (ProtobufCBinaryData){100, block};
+	put.head = (ProtobufCBinaryData){1, (uint8_t *)"h"};
+	const struct frame_head head = {
+		.body_bytes =
+			(uint32_t)protobuf_c_message_get_packed_size(&put.base),
+	};
+
+	assert_true(is_deferred ? outqueue_defer(queue, &head, &put.base, &loan)
+				: outqueue_add(queue, &head, &put.base, NULL));
+	block_give(block);
+}
+
+static void expect_next(struct outqueue *queue, uint64_t id)
+{
+	struct outqueue expected = {0};
+
+	add_numbered(&expected, id, false);
+	while (outqueue_bytes(&expected) > 0) {
+		assert_int_equal(*outqueue_front(queue).data,
+				 *outqueue_front(&expected).data);
+		outqueue_consume(queue, 1);
+		outqueue_consume(&expected, 1);
+	}
+	outqueue_fini(&expected);
+}
+
+static void deferred_frames_are_overtaken_but_get_their_turn(void **state)
+{
+	struct outqueue queue = {0};
+
+	(void)state;
+	add_numbered(&queue, 1, true);
+	const size_t frame_bytes = outqueue_bytes(&queue);
+
+	for (uint64_t id = 2; id <= 4; id++)
+		add_numbered(&queue, id, true);
+	add_numbered(&queue, 5, false);
+	expect_next(&queue, 1);
+	add_numbered(&queue, 6, false);
+	expect_next(&queue, 5);
+	expect_next(&queue, 2);
+	expect_next(&queue, 6);
+	assert_int_equal(outqueue_bytes(&queue), 2 * frame_bytes);
+	outqueue_fini(&queue);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(loans_leave_in_their_places),
+		cmocka_unit_test(
+			deferred_frames_are_overtaken_but_get_their_turn),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

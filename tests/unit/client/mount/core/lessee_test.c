@@ -99,6 +99,41 @@ static void asks_are_spaced_unless_a_program_waits(void **state)
 	assert_int_equal(next(), LESSEE_ASK);
 }
 
+static void a_listing_asks_at_once_for_what_is_not_leased(void **state)
+{
+	const struct lessee_seen seen = {.is_known = false};
+
+	(void)state;
+	lease(FILE_INO);
+	const struct lessee_look leased = look_at(FILE_INO),
+				 other = look_at(FAR_INO);
+
+	assert_false(lessee_want_listed(lessee, &leased, &seen));
+	assert_true(lessee_want_listed(lessee, &other, &seen));
+	assert_int_equal(next(), LESSEE_WAIT);
+	lessee_hurry_wanted(lessee);
+	assert_int_equal(next(), LESSEE_ASK);
+}
+
+static bool is_leased_for_a_walk_after_a_recall(uint64_t dir)
+{
+	hear_recall(dir);
+	settle();
+	const struct lessee_look look = look_at(dir);
+
+	lessee_want_passed(lessee, &look);
+	settle();
+	return lend(dir) > 0;
+}
+
+static void walks_take_a_changing_directory_once_a_second(void **state)
+{
+	(void)state;
+	lease(INODE_ROOT);
+	assert_true(is_leased_for_a_walk_after_a_recall(INODE_ROOT));
+	assert_false(is_leased_for_a_walk_after_a_recall(INODE_ROOT));
+}
+
 static void a_refusal_is_not_repeated_soon(void **state)
 {
 	(void)state;
@@ -517,6 +552,8 @@ int main(void)
 		TEST(a_remote_client_asks_for_single_inodes),
 		TEST(the_past_is_not_asked_for),
 		TEST(asks_are_spaced_unless_a_program_waits),
+		TEST(a_listing_asks_at_once_for_what_is_not_leased),
+		TEST(walks_take_a_changing_directory_once_a_second),
 		TEST(a_refusal_is_not_repeated_soon),
 		TEST(a_look_from_before_the_grant_lends_nothing),
 		TEST(timeouts_count_from_the_start_of_a_check),
