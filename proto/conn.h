@@ -112,16 +112,16 @@ RFS_MUST_USE enum rfs_err conn_send_lent(struct conn *conn,
 					 const ProtobufCMessage *message,
 					 const struct loan *loan);
 
-/* From now on, other frames overtake those with a loan that have not begun to
- * leave. Loans must not be empty. It has no effect on a unix socket. */
-void conn_defer_loans(struct conn *conn);
-
 /* The same for what nobody waits for: it leaves with the next message that is
  * sent, at the latest CONN_LAZY_MS later. The order of all of them is kept. */
 #define CONN_LAZY_MS 2
 RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
 					   enum frame_type type,
 					   const ProtobufCMessage *message);
+
+/* From now on, other frames overtake those with a loan that have not begun to
+ * leave. Loans must not be empty. It has no effect on a unix socket. */
+void conn_defer_loans(struct conn *conn);
 
 /* Connections of higher priority send first at the end of a turn: EV_MINPRI
  * (the default) to EV_MAXPRI. Only for a new connection. */
