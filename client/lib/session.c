@@ -564,6 +564,7 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 		bind_to_fence(fs, call);
 	const enum rfs_err passed = pass_guard(fs, call);
 
+	call->request.may_wait |= fs->may_wait && !call->mutation;
 	exchange_allow_old(call, fs->shared->stale_ms, fs->shared->view);
 	identify(fs, call);
 	call->need = CALL_NEEDS_START;

@@ -46,6 +46,7 @@ struct raftfs {
 	 * record. May be NULL. */
 	struct saved_call *saved;
 	struct answer *answer; /* gets that of each call; may be NULL */
+	bool may_wait;	       /* its reads get FileRequest.may_wait */
 };
 
 /* A mount keeps changes back, and lends attributes to its kernel. Its rules

@@ -14,7 +14,8 @@
 
 #define JOBS_MAX 2u
 #define TURN_SEC 0.1
-#define WAIT_NS	 NS_PER_SEC /* less than NAMED_WAIT_NS in backfill.c */
+#define WAIT_NS	 NS_PER_SEC	  /* less than NAMED_WAIT_NS in backfill.c */
+#define IDLE_NS	 (5 * NS_PER_SEC) /* more than GROUPING_WAIT_MAX_NS */
 
 struct stage {
 	struct work work; /* first: a work is its stage */
@@ -49,6 +50,8 @@ struct staging {
 	struct stage *stages;
 	struct sync *syncs;
 	uint32_t job_count;
+	int64_t missed_raw_ns; /* when a sync last ended without all its pieces
+				*/
 	bool has_stopped;
 };
 
@@ -104,13 +107,23 @@ static void end_job(struct work *work)
 	advance(staging);
 }
 
+/* No sync follows for chunks that come after theirs. */
+static bool is_forgotten(const struct staging *staging,
+			 const struct stage *stage)
+{
+	const int64_t now_ns = clock_raw_ns();
+	const bool lags = now_ns - staging->missed_raw_ns < IDLE_NS;
+
+	return now_ns - stage->added_raw_ns > (lags ? WAIT_NS : IDLE_NS);
+}
+
 static bool start_job(struct staging *staging)
 {
 	struct stage *stage;
 
 	DL_FOREACH (staging->stages, stage) {
 		if (staging->has_stopped || stage->added == UINT32_MAX ||
-		    clock_raw_ns() - stage->added_raw_ns > WAIT_NS)
+		    is_forgotten(staging, stage))
 			stage->is_closed = true;
 		if (!stage->is_busy && (stage->waiting || stage->is_closed))
 			break;
@@ -171,6 +184,8 @@ static bool advance_sync(struct staging *staging, struct sync *sync)
 			durable |= UINT64_C(1) << i;
 		else if (stage)
 			awaits_seal = stage->is_closed = true;
+		else
+			staging->missed_raw_ns = clock_raw_ns();
 	}
 	if (awaits_seal)
 		return false;

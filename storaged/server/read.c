@@ -818,6 +818,11 @@ void read_start(struct read_deps *deps, struct request *request)
 		look(request);
 		return;
 	}
+	if (request->message->may_wait && stale_ms == 0) {
+		read_barrier_pass_patiently(deps->read_barrier, on_fresh,
+					    request);
+		return;
+	}
 	if (stale_ms > STALE_MAX_MS)
 		stale_ms = STALE_MAX_MS;
 	read_barrier_pass(deps->read_barrier, known ? &query : NULL,

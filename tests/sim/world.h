@@ -109,7 +109,7 @@ enum event_kind {
 	EVENT_RAFT_DEATH,	/* a: peer id, b: term it led */
 	EVENT_RAFT_PROPOSE,	   /* payload: proposal from storaged */
 	EVENT_RAFT_FLUSH,	   /* hand the gathered proposals to the core */
-	EVENT_RAFT_READ,	   /* a: token */
+	EVENT_RAFT_READ,	   /* a: token, b: is patient */
 	EVENT_RAFT_TRANSFER,	   /* a: peer id */
 	EVENT_RAFT_CONFIGURE,	   /* a: change, b: node id, c: replaced id */
 	EVENT_RAFT_LEASE,	   /* its file was read again */

@@ -264,7 +264,8 @@ bool inflight_end_stream(struct inflight *inflight, uint64_t ino)
 	struct call *call;
 
 	DL_FOREACH (inflight->calls, call)
-		if (call->request.may_wait && call->request.ino == ino) {
+		if (call->mutation && call->request.may_wait &&
+		    call->request.ino == ino) {
 			call->request.may_wait = false;
 			is_held |= is_unanswered(call);
 		}

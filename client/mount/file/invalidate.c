@@ -37,6 +37,7 @@ static bool would_void_size(struct invalidate *invalidate,
 static void look_at(struct invalidate *invalidate,
 		    const struct files_seen *seen)
 {
+	struct raftfs fs = *invalidate->cache->fs;
 	struct raftfs_attr attr;
 	uint64_t version;
 	const bool is_delegated =
@@ -49,9 +50,10 @@ static void look_at(struct invalidate *invalidate,
 				nodepages_complete(&invalidate->cache->pages));
 		return;
 	}
-	if (!is_delegated &&
-	    cache_getattr(invalidate->cache, invalidate->cache->fs, seen->ino,
-			  &attr) != RFS_ERR_OK)
+	/* Each look during a stream would cost a commit for the lease. */
+	fs.may_wait = files_has_dirty(invalidate->files, seen->ino);
+	if (!is_delegated && cache_getattr(invalidate->cache, &fs, seen->ino, &attr) !=
+	    RFS_ERR_OK)
 		return;
 	if (invalidate->overlay != NULL &&
 	    overlay_is_alone(invalidate->overlay, seen->ino, &version) &&
