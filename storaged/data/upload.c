@@ -10,9 +10,9 @@
 #include "common/list.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
-#include "common/os/work.h"
 #include "proto/block.h"
 #include "storaged/data/chunk_ids.h"
+#include "storaged/data/heads.h"
 #include "storaged/data/putqueue.h"
 #include "storaged/data/spread.h"
 #include "storaged/data/cache.h"
@@ -57,10 +57,7 @@ struct piece {
 	uint64_t chunk; /* 0: no id yet */
 	const uint8_t *data;
 	uint32_t bytes;
-	struct work describing; /* writes the next three */
-	uint8_t sha256[HASH_BYTES];
-	uint8_t head[CHUNKFILE_HEAD_BYTES];
-	size_t head_bytes;
+	struct head head; /* has its results once it is described */
 	bool described;
 	bool tried_here; /* this node's disk has taken or refused it */
 	struct copy copies[CONFIG_NODES_MAX]; /* in no order */
@@ -89,6 +86,7 @@ struct uploads {
 	struct upload *under_way;
 	size_t direct_bytes; /* of those */
 	struct spread *spread;
+	struct heads heads;
 };
 
 static void look_at_copies(struct upload *upload);
@@ -112,7 +110,8 @@ static void end_upload(struct upload *upload, enum rfs_err err)
 		pieces[i].chunk = piece->chunk;
 		pieces[i].bytes = piece->bytes;
 		if (piece->described)
-			memcpy(pieces[i].sha256, piece->sha256, HASH_BYTES);
+			memcpy(pieces[i].sha256, piece->head.sha256,
+			       HASH_BYTES);
 	}
 	upload->done = NULL;
 	upload->until_raw_ns =
@@ -150,7 +149,7 @@ static struct copy *copy_of(struct piece *piece, uint32_t node)
 static bool is_durable(const struct piece *piece, const struct copy *copy)
 {
 	return piece->tried_here && copy->state == COPY_DURABLE &&
-	       memcmp(copy->sha256, piece->sha256, HASH_BYTES) == 0;
+	       memcmp(copy->sha256, piece->head.sha256, HASH_BYTES) == 0;
 }
 
 /* Is it durable on enough nodes; may it still become so? *why: if not. */
@@ -245,9 +244,9 @@ static void send_to_peers(struct piece *piece, const struct chain_route *peers)
 			  .bytes = piece->bytes,
 			  .staged = piece->put.staged,
 			  .uploader = runtime_self(upload->deps->rt),
-			  .head = {piece->head, piece->head_bytes}},
+			  .head = {piece->head.image, piece->head.image_bytes}},
 		.data = {upload->block, {piece->data, piece->bytes}},
-		.sha256 = piece->sha256,
+		.sha256 = piece->head.sha256,
 		.may_chain = upload->direct_bytes == 0,
 		.until_raw_ns = &upload->until_raw_ns,
 		.answered = on_peer,
@@ -280,7 +279,7 @@ static void store_here(struct piece *piece, struct copy *copy)
 		.id = piece->chunk,
 		.data = piece->data,
 		.bytes = piece->bytes,
-		.head = {piece->head, piece->head_bytes},
+		.head = {piece->head.image, piece->head.image_bytes},
 		.supersedes = true,
 	};
 	piece->put.done = on_local;
@@ -318,24 +317,10 @@ static void send_copies(struct piece *piece)
 		send_to_peers(piece, &peers);
 }
 
-static struct piece *piece_of(struct work *work)
+static void on_described(struct head *head)
 {
-	return (void *)((char *)work - offsetof(struct piece, describing));
-}
-
-static void describe(struct work *work)
-{
-	struct piece *piece = piece_of(work);
-	struct chunkfile file;
-
-	chunkfile_describe(&file, piece->chunk, piece->data, piece->bytes);
-	memcpy(piece->sha256, file.sha256, HASH_BYTES);
-	piece->head_bytes = chunkfile_encode(&file, piece->head);
-}
-
-static void on_described(struct work *work)
-{
-	struct piece *piece = piece_of(work);
+	struct piece *piece =
+		(void *)((char *)head - offsetof(struct piece, head));
 	struct upload *upload = piece->upload;
 
 	upload->outstanding--;
@@ -357,10 +342,12 @@ static void push_piece(struct piece *piece)
 	if (piece->chunk != 0 || chunk_ids_take(upload->deps->chunk_ids,
 						&piece->chunk) != RFS_ERR_OK)
 		return;
-	piece->describing =
-		(struct work){.run = describe, .done = on_described};
+	piece->head = (struct head){.chunk = piece->chunk,
+				    .data = {piece->data, piece->bytes},
+				    .may_wait = piece->put.staged,
+				    .done = on_described};
 	upload->outstanding++;
-	work_submit(upload->deps->pool, &piece->describing);
+	heads_make(&upload->uploads->heads, &piece->head);
 }
 
 static bool is_slowed(const struct upload *upload, int64_t now_ns)
@@ -494,7 +481,7 @@ static struct upload *upload_new(uint64_t offset, uint64_t window,
 
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, void *block,
-			    upload_done *done, void *ctx)
+			    bool stages, upload_done *done, void *ctx)
 {
 	const uint32_t window = upload_window_bytes(uploads->deps.rt->config);
 	struct upload *upload =
@@ -516,8 +503,10 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 	ev_timer_init(&upload->turn, on_turn, TURN_SEC, TURN_SEC);
 	upload->turn.data = upload;
 	ev_timer_start(upload->deps->rt->loop, &upload->turn);
-	for (uint32_t i = 0; i < upload->piece_count; i++)
+	for (uint32_t i = 0; i < upload->piece_count; i++) {
+		upload->pieces[i].put.staged = stages;
 		push_piece(&upload->pieces[i]);
+	}
 	return upload;
 }
 
@@ -540,12 +529,6 @@ void upload_on_slowed(struct upload *upload, upload_slowed *slowed)
 	upload->slowed = slowed;
 }
 
-void upload_stage(struct upload *upload)
-{
-	for (uint32_t i = 0; i < upload->piece_count; i++)
-		upload->pieces[i].put.staged = true;
-}
-
 void upload_abandon(struct upload *upload)
 {
 	end_upload(upload, RFS_ERR_CLOSED);
@@ -559,6 +542,7 @@ struct uploads *uploads_new(const struct upload_deps *deps)
 	if (!uploads)
 		return NULL;
 	uploads->deps = *deps;
+	uploads->heads.pool = deps->pool;
 	uploads->spread = spread_new(deps->rt, deps->cluster);
 	if (uploads->spread)
 		return uploads;

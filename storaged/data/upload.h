@@ -51,10 +51,11 @@ typedef void upload_done(void *ctx, enum rfs_err err,
  * COMMAND_CHUNK_MAX_BYTES. If the data lies in `block` (proto/block.h; may be
  * NULL), the block is held and the data must not change any more; otherwise it
  * is copied. done is never called from inside. The result is valid until done
- * is called. */
+ * is called. stages: the pieces are only written, and need a sync
+ * (group_sync.h) before a command may name them. */
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, void *block,
-			    upload_done *done, void *ctx);
+			    bool stages, upload_done *done, void *ctx);
 
 /* The first bytes of this data are here, and upload_start() will probably
  * follow with the same address. Call it again as more arrives. */
@@ -67,10 +68,6 @@ void upload_preview(struct uploads *uploads, uint64_t offset,
  * STORAGED_PATIENCE_NS. */
 typedef bool upload_slowed(void *ctx);
 void upload_on_slowed(struct upload *upload, upload_slowed *slowed);
-
-/* Right after upload_start(): the pieces are only staged. They need a sync
- * (group_sync.h) before a command may name them. */
-void upload_stage(struct upload *upload);
 
 /* Call done now, with CLOSED. */
 void upload_abandon(struct upload *upload);

@@ -358,13 +358,12 @@ static void upload_data(struct request *request, uint64_t offset,
 			upload_done *done)
 {
 	const ProtobufCBinaryData *data = &request->message->data;
-	struct upload *upload = upload_start(
-		deps_of(request)->uploads, offset, data->data, data->len,
-		arena_held_block(request->message), done, request);
+	struct upload *upload =
+		upload_start(deps_of(request)->uploads, offset, data->data,
+			     data->len, arena_held_block(request->message),
+			     request->streamed != NULL, done, request);
 
 	upload_on_slowed(upload, on_slowed);
-	if (request->streamed)
-		upload_stage(upload);
 }
 
 static void submit_content(struct request *request)

@@ -25,7 +25,7 @@ void write_groups_stop(struct write_groups *groups);
 void write_groups_free(struct write_groups *groups); /* may be NULL */
 
 /* Sets request->streamed if the write belongs to a stream. Its upload is then
- * staged (upload_stage()), and one of the next two calls follows. */
+ * staged (data/upload.h), and one of the next two calls follows. */
 void write_groups_offer(struct write_groups *groups, struct request *request);
 /* request->command has its content. done follows, never from inside. */
 void write_groups_staged(struct write_groups *groups, struct request *request);

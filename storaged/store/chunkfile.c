@@ -24,7 +24,7 @@ static size_t block_bytes(size_t left)
 	return left < CHUNKFILE_BLOCK_BYTES ? left : CHUNKFILE_BLOCK_BYTES;
 }
 
-void chunkfile_describe(struct chunkfile *file, uint64_t id, const void *data,
+void chunkfile_sum(struct chunkfile *file, uint64_t id, const void *data,
 			uint32_t bytes)
 {
 	const uint8_t *at = data;
@@ -33,13 +33,19 @@ void chunkfile_describe(struct chunkfile *file, uint64_t id, const void *data,
 	CHECK(bytes <= CHUNKFILE_DATA_MAX);
 	file->id = id;
 	file->bytes = bytes;
-	hash_bytes(data, bytes, file->sha256);
 	for (uint32_t i = 0; i < blocks_of(bytes); i++) {
 		size_t done = (size_t)i * CHUNKFILE_BLOCK_BYTES;
 
 		file->block_crc[i] =
 			blocksum(id, i, at + done, block_bytes(bytes - done));
 	}
+}
+
+void chunkfile_describe(struct chunkfile *file, uint64_t id, const void *data,
+			uint32_t bytes)
+{
+	chunkfile_sum(file, id, data, bytes);
+	hash_bytes(data, bytes, file->sha256);
 }
 
 /* The sum covers all but itself: it stands last among the fixed fields. */

@@ -36,6 +36,9 @@ struct chunkfile {
 /* Fill *file from data; bytes in 1..CHUNKFILE_DATA_MAX. */
 void chunkfile_describe(struct chunkfile *file, uint64_t id, const void *data,
 			uint32_t bytes);
+/* The same without the SHA-256. */
+void chunkfile_sum(struct chunkfile *file, uint64_t id, const void *data,
+		   uint32_t bytes);
 
 /* Returns the length of the head without the zeros that follow the table. */
 size_t chunkfile_encode(const struct chunkfile *file,

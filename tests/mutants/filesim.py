@@ -9,7 +9,7 @@ MUTANTS = {
     # Chunks are deleted before a checkpoint covers the entry that freed them.
     'gc-early': ('storaged/data/chunk_gc.c', 'freed->index > gc->durable_index)', 'false)'),
     'upload-any-hash': ('storaged/data/upload.c',
-                        '&& memcmp(copy->sha256, piece->sha256, HASH_BYTES) == 0', ''),
+                        '&& memcmp(copy->sha256, piece->head.sha256, HASH_BYTES) == 0', ''),
     'submit-denies': ('storaged/log/submit.c', '? RFS_ERR_UNKNOWN : RFS_ERR_NO_QUORUM',
                       '? RFS_ERR_NO_QUORUM : RFS_ERR_NO_QUORUM'),
     'submit-any-term': ('storaged/log/submit.c', 'sub->index == index && sub->term == term',

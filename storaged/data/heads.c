@@ -1,0 +1,94 @@
+/* Chunks collect while a job runs, and the next job takes them together. */
+#include "storaged/data/heads.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/check.h"
+#include "common/list.h"
+#include "storaged/core/command.h"
+#include "storaged/store/hash_lanes.h"
+
+struct job {
+	struct work work; /* first: a work is its job */
+	struct heads *heads;
+	uint32_t count;
+	struct head *list[HASH_LANES];
+};
+
+static void start_waiting(struct heads *heads);
+
+static void run_job(struct work *work)
+{
+	const struct job *job = (struct job *)work;
+	const size_t bytes = job->list[0]->data.bytes;
+	const uint8_t *messages[HASH_LANES] = {NULL};
+	uint8_t hashes[HASH_LANES][HASH_BYTES];
+	struct chunkfile file;
+
+	for (uint32_t i = 0; i < job->count; i++)
+		messages[i] = job->list[i]->data.data;
+	if (job->count > 1)
+		hash_lanes(messages, job->count, bytes, hashes);
+	else
+		hash_bytes(messages[0], bytes, hashes[0]);
+	for (uint32_t i = 0; i < job->count; i++) {
+		struct head *head = job->list[i];
+
+		chunkfile_sum(&file, head->chunk, messages[i], (uint32_t)bytes);
+		memcpy(file.sha256, hashes[i], HASH_BYTES);
+		memcpy(head->sha256, hashes[i], HASH_BYTES);
+		head->image_bytes = chunkfile_encode(&file, head->image);
+	}
+}
+
+static void end_job(struct work *work)
+{
+	struct job *job = (struct job *)work;
+
+	for (uint32_t i = 0; i < job->count; i++)
+		job->list[i]->done(job->list[i]);
+	job->heads->job_count--;
+	start_waiting(job->heads);
+	free(job);
+}
+
+static void start_job(struct heads *heads, struct head **list, uint32_t count)
+{
+	struct job *job = malloc(sizeof(*job));
+
+	CHECK(job != NULL && count <= HASH_LANES);
+	*job = (struct job){.work = {.run = run_job, .done = end_job},
+			    .heads = heads};
+	while (job->count < count)
+		job->list[job->count++] = DL_SHIFT(*list);
+	heads->job_count++;
+	work_submit(heads->pool, &job->work);
+}
+
+static void start_waiting(struct heads *heads)
+{
+	uint32_t count = heads->waiting_count;
+
+	if (count == 0 || (heads->job_count > 0 && count < HASH_LANES))
+		return;
+	if (count < hash_lanes_count_min())
+		count = 1;
+	heads->waiting_count -= count;
+	start_job(heads, &heads->waiting, count);
+}
+
+void heads_make(struct heads *heads, struct head *head)
+{
+	struct head *alone = NULL;
+
+	if (head->may_wait && head->data.bytes == COMMAND_CHUNK_MAX_BYTES &&
+	    hash_lanes_count_min() < HASH_LANES) {
+		DL_APPEND(heads->waiting, head);
+		heads->waiting_count++;
+		start_waiting(heads);
+	} else {
+		DL_APPEND(alone, head);
+		start_job(heads, &alone, 1);
+	}
+}

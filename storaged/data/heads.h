@@ -1,0 +1,33 @@
+/* Makes the heads of new chunks on workers: their hashes and block sums. Where
+ * that is quicker, the chunks of streams are hashed several at once
+ * (store/hash_lanes.h). No chunk waits for one that has not come yet. */
+#ifndef RAFTFS_STORAGED_DATA_HEADS_H
+#define RAFTFS_STORAGED_DATA_HEADS_H
+
+#include "common/os/work.h"
+#include "storaged/store/chunkfile.h"
+
+struct head {
+	uint64_t chunk;
+	struct bytes data;
+	bool may_wait; /* for the end of an earlier job */
+	void (*done)(struct head *head);
+	/* results */
+	uint8_t sha256[HASH_BYTES];
+	uint8_t image[CHUNKFILE_HEAD_BYTES];
+	size_t image_bytes;
+	struct head *prev, *next; /* the queue's */
+};
+
+/* The owner sets the pool, and zeroes the rest. */
+struct heads {
+	struct work_pool *pool;
+	struct head *waiting;
+	uint32_t waiting_count;
+	uint32_t job_count;
+};
+
+/* head and its data stay until done(), which comes from the loop. */
+void heads_make(struct heads *heads, struct head *head);
+
+#endif

@@ -1,0 +1,21 @@
+/* SHA-256 of several messages at once, each in one lane of a vector. On a
+ * processor without SHA instructions that is faster than one after another.
+ * Any thread. */
+#ifndef RAFTFS_STORAGED_STORE_HASH_LANES_H
+#define RAFTFS_STORAGED_STORE_HASH_LANES_H
+
+#include "storaged/store/hash.h"
+
+#define HASH_LANES	 8u
+#define HASH_BLOCK_BYTES 64u
+
+/* 1 to HASH_LANES messages of one length, a multiple of HASH_BLOCK_BYTES. The
+ * time does not depend on their count. */
+void hash_lanes(const uint8_t *const *messages, uint32_t count, size_t bytes,
+		uint8_t (*hashes)[HASH_BYTES]);
+
+/* From this count on it beats hash_bytes(); above HASH_LANES: never. The first
+ * call measures both for about a millisecond. */
+uint32_t hash_lanes_count_min(void);
+
+#endif
