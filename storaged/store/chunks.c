@@ -325,19 +325,27 @@ static void free_slot(int fd, uint64_t id)
 		log_errno("chunks: free the blocks of %016" PRIx64, id);
 }
 
-void chunks_delete(struct chunks *chunks, uint64_t id)
+static bool remove_name(struct chunks *chunks, uint64_t id)
 {
 	const uint64_t bytes = chunks_file_bytes(chunks, id);
-	const int fd = open_if_shared(chunks, id);
 	char path[PATH_BYTES];
 
 	path_file(id, path);
 	if (unlinkat(chunks->dir_fd, path, 0) == 0) {
 		count_bytes(chunks, id, -(int64_t)bytes);
-		free_slot(fd, id);
-	} else if (errno != ENOENT) {
-		log_errno("chunks: delete %s", path);
+		return true;
 	}
+	if (errno != ENOENT)
+		log_errno("chunks: delete %s", path);
+	return false;
+}
+
+void chunks_delete(struct chunks *chunks, uint64_t id)
+{
+	const int fd = open_if_shared(chunks, id);
+
+	if (remove_name(chunks, id))
+		free_slot(fd, id);
 	if (fd >= 0)
 		close(fd);
 }
@@ -707,7 +715,7 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
 		if (staged->id != 0 && is_durable)
 			chunks->recent_puts[staged->id % RECENT_MAX] = staged->tag;
 		else if (staged->id != 0)
-			chunks_delete(chunks, staged->id);
+			(void)remove_name(chunks, staged->id);
 	}
 	close_bundle(chunks, bundle);
 }

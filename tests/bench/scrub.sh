@@ -20,17 +20,21 @@ took_us() {
 	"$@" >/dev/null 2>&1
 	echo $((${EPOCHREALTIME/[.,]/} - began))
 }
-chunk_files() { find "$D/n1/data/storaged/chunks" -name '*.chunk' | sort; }
-hash_all() { chunk_files | xargs openssl dgst -sha256; }
-read_all() {
-	chunk_files | python3 -c '
-import mmap, os, sys
-buffer = mmap.mmap(-1, 4 << 20)
-for path in sys.stdin.read().split():
-    fd = os.open(path, os.O_RDONLY | os.O_DIRECT)
-    os.readv(fd, [buffer])
-    os.close(fd)'
+# shellcheck source=tests/system/lib/chunks.sh
+. "$(dirname "$0")/../system/lib/chunks.sh"
+each_chunk() { # read|hash; the first goes past the page cache
+	chunk_slots "$D/n1/data" | python3 -c '
+import hashlib, mmap, os, sys
+buffer = memoryview(mmap.mmap(-1, 4 << 20))
+for path, offset, size in map(str.split, sys.stdin):
+    fd = os.open(path, os.O_DIRECT if sys.argv[1] == "read" else os.O_RDONLY)
+    got = os.preadv(fd, [buffer[:int(size) + 4095 & ~4095]], int(offset))
+    if sys.argv[1] == "hash":
+        hashlib.sha256(buffer[:got])
+    os.close(fd)' "$1"
 }
+hash_all() { each_chunk hash; }
+read_all() { each_chunk read; }
 
 peak_kib() {
 	local pid scrub peak=0 now

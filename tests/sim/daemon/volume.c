@@ -190,24 +190,35 @@ static void change_byte(int fd, off_t at)
 	CHECK(pwrite(fd, &byte, 1, at) == 1);
 }
 
-static void damage_chunk_file(struct world *world, int fd, off_t last)
+struct bundle_slot volume_slot(int fd, uint64_t id)
 {
-	const int64_t kind = world_between(world, 0, 5);
+	return bundle_slot_of(id, (uint64_t)lseek(fd, 0, SEEK_END));
+}
+
+/* A bundle is not cut, because the callers count one damaged chunk. */
+static void damage_chunk_file(struct world *world, int fd, uint64_t id)
+{
+	const struct bundle_slot slot = volume_slot(fd, id);
+	const off_t start = (off_t)slot.offset, last = (off_t)slot.bytes - 1;
+	const int64_t kind = world_between(world, slot.is_shared ? 2 : 0, 5);
 
 	if (kind == 0)
 		CHECK(ftruncate(fd, 0) == 0);
 	else if (kind == 1)
 		CHECK(ftruncate(fd, world_between(world, 0, last)) == 0);
 	else if (kind == 2)
-		change_byte(fd, world_between(world, 0, HEAD_USED_BYTES - 1) %
-					(last + 1));
+		change_byte(fd, start + world_between(world, 0,
+						      HEAD_USED_BYTES - 1) %
+						(last + 1));
 	else
-		change_byte(fd,
-			    last - world_between(
-					   world, 0,
-					   last > CHUNKFILE_HEAD_BYTES
-						   ? last - CHUNKFILE_HEAD_BYTES
-						   : 0));
+		change_byte(
+			fd,
+			start + last -
+				world_between(
+					world, 0,
+					last > CHUNKFILE_HEAD_BYTES
+						? last - CHUNKFILE_HEAD_BYTES
+						: 0));
 }
 
 bool volume_damage_chunk(struct volume *volume, struct world *world)
@@ -230,7 +241,9 @@ bool volume_damage_chunk(struct volume *volume, struct world *world)
 		change_byte(fd, last - world_exponential(world, 2 * KIB) %
 						(last + 1));
 	else
-		damage_chunk_file(world, fd, last);
+		damage_chunk_file(
+			world, fd,
+			strtoull(strrchr(rot.chosen, '/') + 1, NULL, 16));
 	close(fd);
 	volume->damaged_ns = world->now_ns;
 	return true;
@@ -261,7 +274,7 @@ void volume_damage_copy(struct volume *volume, struct world *world, uint64_t id)
 	const off_t bytes = lseek(fd, 0, SEEK_END);
 
 	if (bytes > 0)
-		damage_chunk_file(world, fd, bytes - 1);
+		damage_chunk_file(world, fd, id);
 	close(fd);
 }
 

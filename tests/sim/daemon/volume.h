@@ -10,6 +10,7 @@
 #define RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
 
 #include "common/table.h"
+#include "storaged/store/bundle.h"
 #include "tests/sim/daemon/chunk_cache.h"
 #include "tests/sim/node.h"
 
@@ -51,6 +52,9 @@ bool volume_damage_chunk(struct volume *volume, struct world *world);
 
 /* Open the file of a chunk to read and write. -1: there is none. */
 int volume_open_copy(const struct volume *volume, uint64_t id);
+
+/* The place of the chunk in that file. */
+struct bundle_slot volume_slot(int fd, uint64_t id);
 
 /* Damage that file in one of those ways, or delete it. It must exist. */
 void volume_damage_copy(struct volume *volume, struct world *world,

@@ -310,7 +310,8 @@ static bool has_sound_head(int fd, const struct fschunk *chunk)
 	uint8_t head[CHUNKFILE_HEAD_BYTES];
 	struct chunkfile file;
 
-	if (pread(fd, head, sizeof(head), 0) != sizeof(head) ||
+	if (pread(fd, head, sizeof(head),
+		  (off_t)volume_slot(fd, chunk->id).offset) != sizeof(head) ||
 	    chunkfile_decode(head, chunk->id, &file) != RFS_ERR_OK)
 		return false;
 	hashes_correct(file.sha256);
@@ -329,10 +330,12 @@ static uint32_t sound_blocks_on(struct fschunks *chunks, uint32_t node,
 
 	if (fd < 0)
 		return 0;
-	const ssize_t bytes = chunk->data && has_sound_head(fd, chunk)
-				      ? pread(fd, chunks->data, chunk->bytes,
-					      CHUNKFILE_HEAD_BYTES)
-				      : 0;
+	const ssize_t bytes =
+		chunk->data && has_sound_head(fd, chunk)
+			? pread(fd, chunks->data, chunk->bytes,
+				(off_t)volume_slot(fd, chunk->id).offset +
+					CHUNKFILE_HEAD_BYTES)
+			: 0;
 
 	close(fd);
 	for (uint32_t at = 0; at < bytes; at += CHUNKFILE_BLOCK_BYTES) {

@@ -293,6 +293,8 @@ static void make_request(struct fsclient *client,
 	request->message.session = client->call->session;
 	request->message.seq = client->call->seq;
 	request->message.acked_below = client->call->seq;
+	request->message.may_wait =
+		client->op.data.bytes > 0 && client->op.data.bytes % 8 == 0;
 }
 
 static void attempt(struct fsclient *client, uint32_t node)

@@ -160,7 +160,7 @@ static void damage_block(struct fsdecay *decay, struct fschunk *chunk,
 	if (fd < 0)
 		return;
 	volume_damage_byte(
-		fd, CHUNKFILE_HEAD_BYTES +
+		fd, volume_slot(fd, chunk->id).offset + CHUNKFILE_HEAD_BYTES +
 			    (uint64_t)world_between(decay->world, at, end - 1));
 	close(fd);
 	note_damage(decay, chunk, node, "loses a block");

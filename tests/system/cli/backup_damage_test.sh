@@ -3,6 +3,8 @@
 # saved, and a later incremental backup saves the file when it is readable.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/chunks.sh
+. tests/system/lib/chunks.sh
 
 world 1
 start 1
@@ -11,9 +13,9 @@ r() { "$B/raftfs" -c "$W/n1/raftfs.conf" "$@"; }
 names_it() { ! "$@" 2>"$W/err" && grep -q 'large: .*not \(saved\|restored\)' "$W/err"; }
 head -c 3M /dev/urandom >"$W/large"
 r put "$W/large" /large && r ln /large /link && echo sound | r put - /z
-chunk=$(find "$W/n1" -name '*.chunk' | sort | tail -n 1)
+read -r chunk offset _ < <(chunk_slots "$W/n1" | tail -n 1)
 cp "$chunk" "$W/chunk"
-dd if=/dev/zero of="$chunk" bs=4k seek=16 count=1 conv=notrunc status=none
+dd if=/dev/zero of="$chunk" bs=4k seek=$((offset / 4096 + 16)) count=1 conv=notrunc status=none
 
 names_it r backup "$W/full.tar" && [ "$(tar -xOf "$W/full.tar" tree/z)" = sound ] &&
 	! tar -tf "$W/full.tar" | grep -E 'large|link'

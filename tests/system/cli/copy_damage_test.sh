@@ -2,6 +2,8 @@
 # The copy of a tree goes on after a file without a sound copy, and fails at the end.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/chunks.sh
+. tests/system/lib/chunks.sh
 needs_fuse
 
 world 1
@@ -12,8 +14,8 @@ names_it() { ! "$@" 2>"$W/err" && grep -q '/m\b' "$W/err"; }
 has_the_rest() { [ "$("${@:2}" "$1"/{a,z} | xargs)" = 'first last' ]; } # directory cat...
 r mkdir /tree && echo first | r put - /tree/a && head -c 3M /dev/urandom | r put - /tree/m &&
 	echo last | r put - /tree/z
-chunk=$(find "$W/n1" -name '*.chunk' | sort | tail -n 1)
-dd if=/dev/zero of="$chunk" bs=4k seek=16 count=1 conv=notrunc status=none
+read -r chunk offset _ < <(chunk_slots "$W/n1" | tail -n 1)
+dd if=/dev/zero of="$chunk" bs=4k seek=$((offset / 4096 + 16)) count=1 conv=notrunc status=none
 
 names_it r get -r /tree "$W/got" && has_the_rest "$W/got" cat && [ ! -e "$W/got/m" ]
 ok "get -r copies the rest, names the file, and fails" $?

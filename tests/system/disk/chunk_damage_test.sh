@@ -3,6 +3,8 @@
 # node's copies are whole again afterwards.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/chunks.sh
+. tests/system/lib/chunks.sh
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
 
@@ -18,17 +20,15 @@ ok "small and large files go in" $?
 victim=$(($(await_leader 1) % 3 + 1))
 store=$W/n$victim/data/storaged
 damage() {
-	python3 - "$store" <<-'EOF'
+	python3 - <(chunk_slots "$store" && find "$store" -name '*.pack' -printf '%p 0 %s\n') <<-'EOF'
 		import pathlib, random, sys
 		random.seed(1)
 		flips = 0
-		for f in sorted(pathlib.Path(sys.argv[1]).rglob('*')):
-		    if f.suffix not in ('.chunk', '.pack'):
-		        continue
-		    size = f.stat().st_size
+		for name, start, length in map(str.split, open(sys.argv[1])):
+		    f, size = pathlib.Path(name), int(length)
 		    with open(f, 'r+b') as h:
 		        for _ in range(1 if f.suffix == '.chunk' else 12):
-		            at = random.randrange(size // 8, size)
+		            at = int(start) + random.randrange(size // 8, size)
 		            h.seek(at)
 		            b = h.read(1)
 		            h.seek(at)

@@ -3,11 +3,13 @@
 # all disks and a quota are full, also of chunks that a snapshot keeps.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/chunks.sh
+. tests/system/lib/chunks.sh
 
 needs_fuse
 
 # Whole MiBs only: once there is room again, the rest of a cut chunk may go into a small file.
-chunk_files() { find "$W/n$1/data/storaged/chunks" -name '*.chunk' -size +1000k | wc -l; }
+chunk_files() { chunk_slots "$W/n$1/data" | awk '$3 > 1024000' | wc -l; }
 has_only_large() { [ "$(chunk_files "$1")" -eq 2 ]; } # N
 has_all_chunks() { [ "$(chunk_files "$1")" -eq 10 ]; } # N
 says() { status_of "$1" | grep -q "\"$2\": *true"; }  # N field

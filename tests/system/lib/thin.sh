@@ -19,7 +19,9 @@ carried_bytes() { # N
 		awk '$1 == "Sent" { print $2 }' | sort -n | tail -n 1
 }
 
+# shellcheck source=tests/system/lib/chunks.sh
+. tests/system/lib/chunks.sh
 keeps_mib() { # N mib
-	find "$W/n$1/data/storaged/chunks" -name '*.chunk' -printf '%s\n' |
-		awk -v mib="$2" '{ sum += int($1 / 65536) } END { exit sum < mib * 16 }'
+	chunk_slots "$W/n$1/data" |
+		awk -v mib="$2" '{ sum += int($3 / 65536) } END { exit sum < mib * 16 }'
 }

@@ -5,6 +5,8 @@
 # and the new nodes hold every byte without any of the founders.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/chunks.sh
+. tests/system/lib/chunks.sh
 
 history=$B/tests/system/programs/history
 extra_conf='raft {
@@ -109,8 +111,9 @@ cat "$W/digests"
 # for the file of the learner. A put that was tried again leaves more chunks on
 # those who were there, until they are reclaimed.
 chunks_of() { # N
-	(cd "$W/n$1/data/storaged/chunks" &&
-		find . -name '*.chunk' -print0 | sort -z | xargs -0 sha256sum)
+	chunk_slots "$W/n$1/data" | while read -r path offset bytes; do
+		echo "${path##*/} $(dd if="$path" bs=1M iflag=skip_bytes,count_bytes skip="$offset" count="$bytes" status=none | sha256sum)"
+	done
 }
 share_chunks() { # N
 	[ "$(comm -12 <(chunks_of "$1" | sort) <(chunks_of "$stays" | sort) |

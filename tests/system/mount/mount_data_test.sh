@@ -6,6 +6,8 @@
 # they were.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/chunks.sh
+. tests/system/lib/chunks.sh
 
 needs_fuse
 not_promised commit "held data may go into the reserve, and is not lost" "each descriptor"
@@ -102,9 +104,9 @@ ok "create, write, chmod, utimens and close take three entries ($entries)" $?
 
 # The mount reads the node's chunk files itself.
 damage() { # FOLDER: one byte of each chunk in it
-	find "$1" -name '*.chunk' -exec sh -c 'for chunk; do
-		printf x | dd of="$chunk" bs=1 seek=50000 conv=notrunc status=none
-	done' sh {} +
+	chunk_slots "$1" | while read -r chunk offset _; do
+		printf x | dd of="$chunk" bs=1 seek=$((offset + 50000)) conv=notrunc status=none
+	done
 }
 head -c 3000000 /dev/zero >"$W/zeros"
 cp "$W/zeros" "$W/m2/zeros" && damage "$W/n1/data" && cmp "$W/zeros" "$W/m1/zeros"

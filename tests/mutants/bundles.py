@@ -1,0 +1,17 @@
+"""D19: staged chunks count only after their sync."""
+
+CHUNKS = 'storaged/store/chunks.c'
+
+BY_TEST = {
+    'd19-data-is-not-synced': (CHUNKS, 'fdatasync(bundle->aside.fd) == 0', 'true'),
+    'd19-names-are-not-synced': (CHUNKS, '&& sync_dir_of(chunks, named) == RFS_ERR_OK', ''),
+    'd19-deletion-is-damage': (CHUNKS, '&& !chunks_has(chunks, id)', '&& false'),
+}
+BY_SIMULATOR = {
+    'd19-staged-is-durable': ('storaged/data/staging.c', 'awaits_seal = stage->is_closed = true;',
+                              'durable |= UINT64_C(1) << i;'),
+    'd19-one-copy-is-enough': ('storaged/data/group_sync.c', 'members_decide(members, holders)', 'holders != 0'),
+}
+
+MUTANTS = {**BY_TEST, **BY_SIMULATOR}
+ASKED = {name: 'storaged/store/bundle_test' if name in BY_TEST else ['--scenario', 'files'] for name in MUTANTS}

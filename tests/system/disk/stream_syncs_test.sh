@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# A stream costs a node few syncs (D19), through a mount and by `raftfs put`.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/far.sh
+. tests/system/lib/far.sh
+needs_fuse
+
+MIB=64
+world 3
+far_admit
+for n in 1 2 3; do
+	mkdir "$W/calls$n"
+	# Without SHA instructions, a node hashes several chunks at once.
+	prefix[$n]="env LD_PRELOAD=$B/calls.so CALLS_DIR=$W/calls$n OPENSSL_ia32cap=:~0x20000000"
+done
+start 1 2 3
+wait_until 60 serving && await_first_meeting && mount_tree "$W/n2/run/files.sock" "$W/mnt"
+ok "three nodes serve a mount" $?
+head -c $((MIB * 1048576 + 100000)) /dev/urandom >"$W/data"
+
+syncs() { # N: of all its daemons
+	local file
+	for file in "$W/calls$1"/*; do head -z -n 1 "$file"; done | grep -ac ' sync'
+}
+
+# The middle node counts, because one may lag and fetch its chunks singly. A slow
+# host closes groups by their age, so each second allows some more syncs.
+needs_few_syncs() { # command...
+	local n before=() count began=$SECONDS
+	for n in 1 2 3; do before[n]=$(syncs "$n"); done
+	"$@" || return
+	count=$(for n in 1 2 3; do echo $(($(syncs "$n") - before[n])); done | sort -n | sed -n 2p)
+	echo "# $count syncs for $MIB MiB"
+	((count > 0 && count <= MIB / 2 + 8 * (SECONDS - began)))
+}
+at_best() { "$@" || "$@" || "$@"; } # an election costs syncs too
+
+at_best needs_few_syncs dd if="$W/data" of="$W/mnt/near" bs=100k conv=fsync status=none
+ok "a mount's stream needs few syncs" $?
+at_best needs_few_syncs in_node 1 "$B/raftfs" -c "$W/far.conf" --timeout 60s put "$W/data" /far
+ok "so does a remote put" $?
+cmp "$W/data" "$W/mnt/far"
+ok "a mount reads from bundles" $?
+
+crash 2
+has_stream() { rfs 3 cat /near | cmp - "$W/data"; }
+wait_until 60 has_stream
+ok "the other nodes have the stream" $?

@@ -1,0 +1,14 @@
+# Finds chunks in a node's files, also in bundles (storaged/store/bundle.h).
+# shellcheck shell=bash
+
+chunk_slots() { # directory; prints "path offset bytes" for each, in the order of ids
+	local path bytes tail=$((4 << 20))
+	find "$1" -name '*.chunk' -printf '%p %s\n' | sort | while read -r path bytes; do
+		if ((bytes > tail)); then
+			bytes=$(((bytes - tail) / 32))
+			echo "$path $((16#${path: -8:2} % 32 * (bytes + 4095 & ~4095))) $bytes"
+		else
+			echo "$path 0 $bytes"
+		fi
+	done
+}

@@ -1,0 +1,97 @@
+/* When staged writes are synced, and which. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "common/list.h"
+#include "storaged/core/copies/grouping.h"
+
+#define COUNT	 4u
+#define START_NS NS_PER_SEC
+
+static struct grouped_write writes[COUNT];
+
+/* All are of one file and one bundle, and the last is still on its way. */
+static int stage(void **state)
+{
+	struct grouped_write *list = NULL;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT; i++) {
+		writes[i] = (struct grouped_write){.staged_ns = START_NS,
+						   .bundle = 1};
+		DL_APPEND(list, &writes[i]);
+	}
+	writes[COUNT - 1].staged_ns = 0;
+	return 0;
+}
+
+static const char *chosen_after(int64_t ns)
+{
+	static char text[COUNT + 1];
+	const bool is_due = grouping_choose(writes, START_NS + ns);
+
+	for (size_t i = 0; i < COUNT; i++)
+		text[i] = is_due && writes[i].is_chosen ? 'x' : '-';
+	return text;
+}
+
+static void a_group_ends_with_its_bundle(void **state)
+{
+	(void)state;
+	assert_string_equal(chosen_after(0), "----");
+	writes[2].bundle = 2;
+	assert_string_equal(chosen_after(0), "xx--");
+	writes[2].staged_ns = 0;
+	writes[1].ends_bundle = true;
+	assert_string_equal(chosen_after(0), "xx--");
+}
+
+static void a_program_waits_only_for_its_own_file(void **state)
+{
+	(void)state;
+	writes[2].is_awaited = writes[3].is_awaited = true;
+	assert_string_equal(chosen_after(0), "----");
+	writes[3].ino = 2;
+	assert_string_equal(chosen_after(0), "xxx-");
+	writes[1].staged_ns = 0;
+	assert_string_equal(chosen_after(0), "----");
+	writes[1].ino = 2;
+	assert_string_equal(chosen_after(0), "x-x-");
+}
+
+static void no_write_overtakes_a_stuck_one(void **state)
+{
+	(void)state;
+	writes[1].staged_ns = 0;
+	assert_string_equal(chosen_after(GROUPING_WAIT_NS - 1), "----");
+	assert_string_equal(chosen_after(GROUPING_WAIT_NS), "x---");
+}
+
+static void only_a_busy_link_lengthens_the_wait(void **state)
+{
+	(void)state;
+	writes[2].staged_ns += GROUPING_WAIT_MAX_NS - 1;
+	assert_string_equal(chosen_after(GROUPING_WAIT_MAX_NS - 1), "----");
+	assert_string_equal(chosen_after(GROUPING_WAIT_MAX_NS), "xxx-");
+	writes[3].staged_ns = writes[2].staged_ns;
+	assert_string_equal(chosen_after(GROUPING_WAIT_MAX_NS - 1), "xxxx");
+	writes[3].is_followed = true;
+	assert_string_equal(chosen_after(GROUPING_WAIT_MAX_NS - 1), "----");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(a_group_ends_with_its_bundle, stage),
+		cmocka_unit_test_setup(a_program_waits_only_for_its_own_file,
+				       stage),
+		cmocka_unit_test_setup(no_write_overtakes_a_stuck_one, stage),
+		cmocka_unit_test_setup(only_a_busy_link_lengthens_the_wait,
+				       stage),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
