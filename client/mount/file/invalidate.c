@@ -52,8 +52,8 @@ static void look_at(struct invalidate *invalidate,
 	}
 	/* Each look during a stream would cost a commit for the lease. */
 	fs.may_wait = files_has_dirty(invalidate->files, seen->ino);
-	if (!is_delegated && cache_getattr(invalidate->cache, &fs, seen->ino, &attr) !=
-	    RFS_ERR_OK)
+	if (!is_delegated && cache_getattr(invalidate->cache, &fs, seen->ino,
+					   &attr) != RFS_ERR_OK)
 		return;
 	if (invalidate->overlay != NULL &&
 	    overlay_is_alone(invalidate->overlay, seen->ino, &version) &&
