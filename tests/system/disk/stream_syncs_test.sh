@@ -38,7 +38,7 @@ at_best() { "$@" || "$@" || "$@"; } # an election costs syncs too
 
 at_best needs_few_syncs dd if="$W/data" of="$W/mnt/near" bs=100k conv=fsync status=none
 ok "a mount's stream needs few syncs" $?
-at_best needs_few_syncs in_node 1 "$B/raftfs" -c "$W/far.conf" --timeout 60s put "$W/data" /far
+at_best needs_few_syncs in_node 1 "$B/raftfs" -c "$W/far.conf" -t 60 put "$W/data" /far
 ok "so does a remote put" $?
 cmp "$W/data" "$W/mnt/far"
 ok "a mount reads from bundles" $?
