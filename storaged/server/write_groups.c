@@ -108,11 +108,8 @@ void write_groups_look(struct write_groups *groups)
 		return;
 	}
 	ev_timer_again(groups->deps.rt->loop, &groups->turn);
-	DL_FOREACH (groups->waiting, write) {
+	DL_FOREACH (groups->waiting, write)
 		write->is_awaited = is_awaited(request_of(write));
-		write->is_followed =
-			request_of(write)->client->upload_raw_ns != 0;
-	}
 	if (grouping_choose(groups->waiting, now_ns))
 		sync_chosen(groups);
 }

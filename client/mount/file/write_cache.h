@@ -6,8 +6,8 @@
  *
  * Only one of the two holds data at a time. A full window is sent at once, and
  * so are the first two full commands of scattered writes. Other data waits for
- * a drain, for the write-back, or for a limit. Each write is also a saved change
- * until its command has ended, so it survives a crash.
+ * a drain, for the write-back, or for a limit. Each write is also a saved
+ * change until its command has ended, so it survives a crash.
  *
  * The data that one write(2) appends (a record) stays together, so that
  * nothing of another node comes between; record.h finds its end.

@@ -55,21 +55,22 @@ end_of_bundle(const struct grouped_write *write)
 bool grouping_choose(struct grouped_write *writes, int64_t now_ns)
 {
 	int64_t oldest_ns = now_ns, newest_ns = 0;
-	bool is_awaited = false, flows = false;
+	bool is_awaited = false, has_ready = false;
 	struct grouped_write *write;
 
 	DL_FOREACH (writes, write) {
 		write->is_chosen = is_ready(writes, write);
-		flows |= write->staged_ns == 0 || write->is_followed;
 		newest_ns = MAX(newest_ns, write->staged_ns);
 		if (!write->is_chosen)
 			continue;
 		oldest_ns = MIN(oldest_ns, write->staged_ns);
+		has_ready = true;
 		is_awaited |= ends_wait(write);
 	}
-	flows &= now_ns - newest_ns < GROUPING_WAIT_NS;
-	if (is_awaited || now_ns - oldest_ns >= (flows ? GROUPING_WAIT_MAX_NS
-						       : GROUPING_WAIT_NS))
+	if (!has_ready)
+		return false;
+	if (is_awaited || now_ns - newest_ns >= GROUPING_WAIT_NS ||
+	    now_ns - oldest_ns >= GROUPING_WAIT_MAX_NS)
 		return true;
 	const struct grouped_write *last = end_of_bundle(writes);
 

@@ -1,8 +1,8 @@
 /* Decides when the staged writes of a node are synced and committed.
  *
  * A group costs each disk the same few syncs at any size. So writes wait for
- * the end of their bundle, unless a program waits for them or their writer is
- * slower than the cluster. The writes of one file keep their order.
+ * the end of their bundle, unless a program waits for them or the data
+ * pauses. The writes of one file keep their order.
  */
 #ifndef RAFTFS_STORAGED_CORE_COPIES_GROUPING_H
 #define RAFTFS_STORAGED_CORE_COPIES_GROUPING_H
@@ -12,8 +12,8 @@
 
 #include "common/units.h"
 
-/* A write waits so long for company, and up to the second limit while data
- * keeps coming. That fills a bundle on a link of 100 Mbit/s. */
+/* The longest pause, and the longest wait of a write. The second fills a bundle
+ * on a link of 100 Mbit/s. */
 #define GROUPING_WAIT_NS     (500 * NS_PER_MS)
 #define GROUPING_WAIT_MAX_NS (4 * NS_PER_SEC)
 
@@ -22,7 +22,6 @@ struct grouped_write {
 	const void *client;
 	uint64_t ino;
 	bool is_awaited;
-	bool is_followed;  /* its client's next request is arriving */
 	int64_t staged_ns; /* on a majority; 0: not yet */
 	uint64_t bundle;   /* of its last staged chunk; 0: it has none */
 	bool ends_bundle;

@@ -70,16 +70,12 @@ static void no_write_overtakes_a_stuck_one(void **state)
 	assert_string_equal(chosen_after(GROUPING_WAIT_NS), "x---");
 }
 
-static void only_a_busy_link_lengthens_the_wait(void **state)
+static void further_data_lengthens_the_wait_up_to_a_limit(void **state)
 {
 	(void)state;
 	writes[2].staged_ns += GROUPING_WAIT_MAX_NS - 1;
 	assert_string_equal(chosen_after(GROUPING_WAIT_MAX_NS - 1), "----");
 	assert_string_equal(chosen_after(GROUPING_WAIT_MAX_NS), "xxx-");
-	writes[3].staged_ns = writes[2].staged_ns;
-	assert_string_equal(chosen_after(GROUPING_WAIT_MAX_NS - 1), "xxxx");
-	writes[3].is_followed = true;
-	assert_string_equal(chosen_after(GROUPING_WAIT_MAX_NS - 1), "----");
 }
 
 int main(void)
@@ -89,8 +85,8 @@ int main(void)
 		cmocka_unit_test_setup(a_program_waits_only_for_its_own_file,
 				       stage),
 		cmocka_unit_test_setup(no_write_overtakes_a_stuck_one, stage),
-		cmocka_unit_test_setup(only_a_busy_link_lengthens_the_wait,
-				       stage),
+		cmocka_unit_test_setup(
+			further_data_lengthens_the_wait_up_to_a_limit, stage),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
