@@ -34,6 +34,7 @@ struct recalled {
 	uint64_t epoch;
 	int64_t since_raw_ns; /* the recall, or the start of that epoch */
 	int64_t seen_raw_ns;  /* when it was last known not to have ended */
+	bool has_paid;	      /* DELEGATIONS_PARTS_PAID */
 	bool has_ended;
 	bool is_logged;
 	uint64_t bytes;	       /* of its batches since the recall */
@@ -46,6 +47,7 @@ struct remote_holds {
 	struct recalled *first;
 	struct ev_timer look; /* runs while the list is not empty */
 	int64_t paid_raw_ns[CONFIG_CLIENTS_MAX];
+	int64_t waived_raw_ns[CONFIG_CLIENTS_MAX]; /* then it has all again */
 };
 
 /* --- the list --- */
@@ -97,6 +99,7 @@ static void note_recalled(struct remote_holds *holds, struct kv *kv,
 		recalled->epoch = meta.epoch;
 		recalled->seen_raw_ns = now_ns;
 		recalled->has_ended = false;
+		recalled->has_paid = hold.done >= DELEGATIONS_PARTS_PAID;
 	}
 }
 
@@ -148,13 +151,35 @@ void remote_holds_recalled(struct remote_holds *holds)
 
 /* --- requests --- */
 
-static bool has_recalled(const struct remote_holds *holds, const char *label)
+static bool waive_pause(struct remote_holds *holds, size_t section,
+			const struct recalled *recalled)
 {
-	const struct recalled *recalled;
+	const int64_t now_ns = holds->deps.now_raw_ns();
+	const int64_t full_ns = MAX(holds->waived_raw_ns[section], now_ns) +
+				REMOTE_HOLDS_WAIVER_NS;
 
-	DL_FOREACH (holds->first, recalled)
-		if (strcmp(recalled->label, label) == 0)
+	if (!recalled->has_ended || !recalled->has_paid ||
+	    recalled->seen_raw_ns - recalled->since_raw_ns >
+		    REMOTE_HOLDS_PAUSE_NS ||
+	    full_ns - now_ns > REMOTE_HOLDS_WAIVERS * REMOTE_HOLDS_WAIVER_NS)
+		return false;
+	holds->waived_raw_ns[section] = full_ns;
+	return true;
+}
+
+static bool has_recalled(struct remote_holds *holds, size_t section,
+			 const char *label)
+{
+	struct recalled *recalled, *next;
+
+	DL_FOREACH_SAFE (holds->first, recalled, next) {
+		if (strcmp(recalled->label, label) != 0)
+			continue;
+		if (!waive_pause(holds, section, recalled))
 			return true;
+		DL_DELETE(holds->first, recalled);
+		free(recalled);
+	}
 	return false;
 }
 
@@ -197,7 +222,7 @@ enum rfs_err remote_holds_may_grow(struct remote_holds *holds, struct kv *kv,
 			       ? RFS_ERR_LIMIT
 			       : pay(holds, section, NUMBERS_COST_NS);
 	update(holds, kv);
-	if (has_recalled(holds, label))
+	if (has_recalled(holds, section, label))
 		return RFS_ERR_HELD;
 	if (command->target != 0)
 		return pay(holds, section,
@@ -231,6 +256,7 @@ enum rfs_err remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 {
 	const struct remote_holds_deps *deps = &holds->deps;
 
+	update(holds, kv);
 	/* A hold can always be given back. */
 	if (batch->data.bytes == 0 && (batch->flags & COMMAND_HOLD_END))
 		return RFS_ERR_OK;
@@ -239,7 +265,6 @@ enum rfs_err remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 		return parts->has_left	  ? RFS_ERR_HOLD_LOST
 		       : *deps->disk_full ? RFS_ERR_NOSPC
 					  : RFS_ERR_OK;
-	update(holds, kv);
 	struct recalled *recalled = find(holds, batch->target);
 
 	if (recalled == NULL || recalled->session != batch->session) {

@@ -13,6 +13,10 @@
  *	ended      for PAUSE_NS the client still gets no directory: the requests
  *	           that waited are repeated in that time
  *
+ * Hosts may take turns with whole jobs. So a hold that has done much, and ends
+ * within PAUSE_NS of its recall, is forgotten at once. A client has WAIVERS of
+ * these, and gains one in WAIVER_NS; a waiting request soon uses them up.
+ *
  * Every node counts from its own apply of the recall, so a client gains no time
  * by changing nodes. A client is known by the label of its sessions.
  */
@@ -31,6 +35,8 @@
 #define REMOTE_HOLDS_RETURN_NS	  (30 * NS_PER_SEC)
 #define REMOTE_HOLDS_RETURN_BYTES (UINT64_C(8) << 20)
 #define REMOTE_HOLDS_PAUSE_NS	  (250 * NS_PER_MS)
+#define REMOTE_HOLDS_WAIVERS	  4
+#define REMOTE_HOLDS_WAIVER_NS	  (2 * NS_PER_SEC)
 
 struct remote_holds;
 

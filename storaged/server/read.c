@@ -641,6 +641,18 @@ static void answer_error(struct request *request, enum rfs_err err,
 	request_reply(request, &reply);
 }
 
+/* Each mount that has seen a directory asks for its last attributes. That must
+ * not interrupt the holder's rm -r. */
+static bool asks_of_removed_dir(const DistributedFs__FileRequest *asked,
+				struct kv *kv)
+{
+	struct inode dir;
+
+	return asked->op == DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
+	       query_getattr(kv, asked->ino, &dir) == RFS_ERR_OK &&
+	       inode_is(&dir, INODE_TYPE_DIR) && dir.nlink == 0;
+}
+
 static bool asks_of_held(struct request *request, struct kv *kv)
 {
 	const DistributedFs__FileRequest *asked = request->message;
@@ -649,6 +661,7 @@ static bool asks_of_held(struct request *request, struct kv *kv)
 	if (asked->op == DISTRIBUTED_FS__FILE_OP__OP_LOOKUP)
 		name = view(asked->name);
 	return file_op_has(asked->op, FILE_OP_READS_INODE) &&
+	       !asks_of_removed_dir(asked, kv) &&
 	       is_in_way(request, kv, asked->ino, name);
 }
 

@@ -122,3 +122,6 @@ ASKED.update({name: 'client/mount/delegation/dir_attr_leases_test' for name in
               ('hold-lent-place', 'hold-lent-forgotten')})
 ASKED.update(dict.fromkeys(HOLDER, 'client/mount/delegation/deleg_test'))
 ASKED['hold-see-cache'] = 'client/mount/cache/cache_test'
+# X9: a remote client cannot skip every pause.
+MUTANTS['hold-waivers'] = ('storaged/request/remote_holds.c', 'holds->waived_raw_ns[section] = full_ns;', '')
+ASKED['hold-waivers'] = 'storaged/request/remote_test'

@@ -6,12 +6,11 @@
 #include "common/check.h"
 #include "common/units.h"
 #include "proto/request_fields.h"
+#include "storaged/core/session/delegations.h"
 
 #define IDLE_NS	       (30 * NS_PER_SEC)
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
 #define AGAIN_NS       (10 * NS_PER_MS)
-
-#define PARTS_ENOUGH 64u /* they have saved far more than a recall costs */
 
 #define SLICE_NS	NS_PER_SEC
 #define SLICE_BYTES_MIN ((size_t)8 * 1024)
@@ -179,7 +178,8 @@ static void pause_for(struct deleg_core *core, int64_t now_ns, int64_t pause_ns)
 /* Hosts that take turns with whole jobs need no pause between them. */
 static void judge_end(struct deleg_core *core, int64_t now_ns)
 {
-	const bool has_paid = core->done >= PARTS_ENOUGH && !core->is_missed;
+	const bool has_paid =
+		core->done >= DELEGATIONS_PARTS_PAID && !core->is_missed;
 
 	deleg_walk_end(&core->walk, core->is_recalled && !has_paid, now_ns);
 	if (!core->is_recalled || !has_paid)

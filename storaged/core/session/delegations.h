@@ -39,6 +39,9 @@
  * HOLD_TREE can ask for more. */
 #define DELEGATIONS_DIR_MAX 16384u
 
+/* A hold with so many parts has saved far more than its recall costs. */
+#define DELEGATIONS_PARTS_PAID 64u
+
 /* A holder that is asked for its hold and sends nothing for so long, by log
  * time, has lost it. */
 #define DELEGATIONS_SILENCE_NS INT64_C(12000000000)

@@ -962,6 +962,32 @@ static void others_get_their_turn_after_a_recall(void **state)
 	remote_holds_free(limits);
 }
 
+static void only_a_few_prompt_returns_need_no_pause(void **state)
+{
+	const struct handle file = file_of("f", 0, 0, 0666);
+
+	(void)state;
+	begin_limits();
+	for (int turn = 0; turn <= REMOTE_HOLDS_WAIVERS; turn++) {
+		/* The node's own limits follow the real clock. */
+		while (ask_for_hold(top, 0) == RFS_ERR_HELD)
+			continue;
+		assert_int_equal(reply->err, RFS_ERR_OK);
+		hold = reply->raft_index;
+		parts_done = 0;
+		for (uint32_t i = 0; i < DELEGATIONS_PARTS_PAID; i++)
+			put_part(writing(file.ino, ann, 1), 0, 0);
+		assert_int_equal(send_batch(0), RFS_ERR_OK);
+		recall_export();
+		remote_holds_recalled(limits);
+		assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
+		assert_int_equal(allows_after(0, COMMAND_HOLD_LEASED),
+				 turn < REMOTE_HOLDS_WAIVERS ? RFS_ERR_OK
+							     : RFS_ERR_HELD);
+	}
+	remote_holds_free(limits);
+}
+
 static void numbers_are_given_at_a_limited_rate(void **state)
 {
 	uint32_t given = 0;
@@ -1557,6 +1583,7 @@ int main(void)
 		REMOTE(a_client_has_few_holds_and_numbers),
 		REMOTE(a_recalled_hold_is_renewed_for_a_limited_time),
 		REMOTE(others_get_their_turn_after_a_recall),
+		REMOTE(only_a_few_prompt_returns_need_no_pause),
 		REMOTE(numbers_are_given_at_a_limited_rate),
 		REMOTE(the_export_is_the_root_of_the_past),
 		REMOTE(a_ticket_of_the_present_opens_no_past),
