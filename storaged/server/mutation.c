@@ -508,13 +508,14 @@ static bool is_of_hold(const struct command *command)
 
 /* A hold recalls no other. Nor does a release, which is also the probe of a
  * restarted mount (P7), or the pin of a removed file: a restarted mount of
- * release 0.10 pins it while its dead process still has the hold. */
+ * release 0.10 pins it while its dead process still has the hold. Without a
+ * seq, `target` is no inode. */
 static bool needs_recall(struct kv *kv, const struct command *command)
 {
 	struct inode inode;
 
 	return !is_of_hold(command) && command->op != COMMAND_RELEASE &&
-	       command->op != COMMAND_OWN &&
+	       command_has_seq(command->op) &&
 	       (command->op != COMMAND_OPEN ||
 		inode_load(kv, command->ino, &inode) != RFS_ERR_OK ||
 		inode.nlink > 0);

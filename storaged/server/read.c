@@ -125,7 +125,7 @@ struct listing {
 		DistributedFs__DirEntry entry;
 		DistributedFs__FileAttr attr;
 		char name[INODE_NAME_MAX + 1];
-	} * listed;
+	} *listed;
 };
 
 static bool list_name(void *ctx, const struct query_name *name)

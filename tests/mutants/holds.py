@@ -125,3 +125,7 @@ ASKED['hold-see-cache'] = 'client/mount/cache/cache_test'
 # X9: a remote client cannot skip every pause.
 MUTANTS['hold-waivers'] = ('storaged/request/remote_holds.c', 'holds->waived_raw_ns[section] = full_ns;', '')
 ASKED['hold-waivers'] = 'storaged/request/remote_test'
+# H1: other mounts attend to removed files without a recall.
+MUTANTS['hold-settle'] = ('storaged/server/mutation.c', 'COMMAND_RELEASE && command_has_seq(command->op)',
+                          'COMMAND_RELEASE')
+ASKED['hold-settle'] = 'storaged/request/remote_test'

@@ -9,8 +9,9 @@
 
 #define WIDTH	   32u /* directories that are asked for together */
 #define ROUNDS_MAX 8u
-#define WANTED_MIN 8u /* fewer inodes are not worth a log entry of their own   \
-		       */
+#define WANTED_MIN                                                             \
+	8u /* fewer inodes are not worth a log entry of their own              \
+	    */
 #define WANTED_MAX  1024u /* then no further round begins */
 #define ROUND_NS    (2 * NS_PER_SEC)
 #define WAIT_MAX_NS (100 * NS_PER_MS)

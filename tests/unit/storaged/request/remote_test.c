@@ -12,6 +12,7 @@
 
 #include "common/pastino.h"
 #include "common/units.h"
+#include "proto/request_fields.h"
 #include "proto/tls.h"
 #include "storaged/core/op_table.h"
 #include "storaged/request/remote_holds.h"
@@ -976,8 +977,8 @@ static void only_a_few_prompt_returns_need_no_pause(void **state)
 		hold = reply->raft_index;
 		parts_done = 0;
 		for (uint32_t i = 0; i < DELEGATIONS_PARTS_PAID; i++)
-			put_part(writing(file.ino, ann, 1), 0, 0);
-		assert_int_equal(send_batch(0), RFS_ERR_OK);
+			assert_int_equal(send_part(writing(file.ino, ann, 1)),
+					 RFS_ERR_OK);
 		recall_export();
 		remote_holds_recalled(limits);
 		assert_int_equal(send_batch(COMMAND_HOLD_END), RFS_ERR_OK);
@@ -986,6 +987,31 @@ static void only_a_few_prompt_returns_need_no_pause(void **state)
 							     : RFS_ERR_HELD);
 	}
 	remote_holds_free(limits);
+}
+
+/* Other mounts send both while the holder removes a tree. */
+static void attending_to_orphans_recalls_nothing(void **state)
+{
+	(void)state;
+	prepare(OP(OPEN_SESSION), (struct handle){0}, "");
+	request.session = request.seq = request.acked_below = 0;
+	request.flags = DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES;
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	const uint64_t keeper = reply->session, holder = session;
+
+	take_hold(top);
+	assert_int_equal(send_part(named(COMMAND_MKDIR, ann, "d")), RFS_ERR_OK);
+	const struct handle dir = {reply->entries[0]->ino,
+				   reply->entries[0]->ticket};
+
+	assert_int_equal(send_part(named(COMMAND_RMDIR, ann, "d")), RFS_ERR_OK);
+	session = keeper;
+	assert_int_equal(ask(OP(GETATTR), dir, ""), RFS_ERR_OK);
+	prepare(OP(SETTLE), (struct handle){0}, "");
+	request_set_settled_index(&request, dir.ino);
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	session = holder;
+	assert_false(is_recalled(trio));
 }
 
 static void numbers_are_given_at_a_limited_rate(void **state)
@@ -1584,6 +1610,7 @@ int main(void)
 		REMOTE(a_recalled_hold_is_renewed_for_a_limited_time),
 		REMOTE(others_get_their_turn_after_a_recall),
 		REMOTE(only_a_few_prompt_returns_need_no_pause),
+		REMOTE(attending_to_orphans_recalls_nothing),
 		REMOTE(numbers_are_given_at_a_limited_rate),
 		REMOTE(the_export_is_the_root_of_the_past),
 		REMOTE(a_ticket_of_the_present_opens_no_past),
