@@ -15,7 +15,8 @@ head -c 3M /dev/urandom >"$W/large"
 r put "$W/large" /large && r ln /large /link && echo sound | r put - /z
 read -r chunk offset _ < <(chunk_slots "$W/n1" | tail -n 1)
 cp "$chunk" "$W/chunk"
-dd if=/dev/zero of="$chunk" bs=4k seek=$((offset / 4096 + 16)) count=1 conv=notrunc status=none
+damage() { dd if=/dev/zero of="$chunk" bs=4k seek=$((offset / 4096 + 16)) count=1 conv=notrunc status=none; }
+damage
 
 names_it r backup "$W/full.tar" && [ "$(tar -xOf "$W/full.tar" tree/z)" = sound ] &&
 	! tar -tf "$W/full.tar" | grep -E 'large|link'
@@ -37,7 +38,7 @@ names_it r restore --into /first "$W/full.tar" && [ "$(r cat /first/z)" = sound 
 ok "restore names it, and restores the rest" $?
 
 r rm -r /both /first 2>/dev/null && r backup --compact "$W/compact" 2>/dev/null
-dd if=/dev/zero of="$chunk" bs=4k seek=16 count=1 conv=notrunc status=none
+damage
 r chmod 600 /large && r backup --since "$W/compact" "$W/more" 2>/dev/null &&
 	r backup export "$W/more" - 2>/dev/null | tar -x -C "$W/out" &&
 	cmp "$W/out/tree/large" "$W/large"

@@ -40,6 +40,10 @@ struct tree {
 	_Atomic int pins; /* OPEN less RELEASE */
 	_Atomic int setattrs;
 	_Atomic int requests;
+	/* Writes that may wait get no answer. The end of their wait makes the
+	 * client send them again. */
+	_Atomic bool holds_streams;
+	_Atomic uint32_t held_count;
 	_Atomic uint32_t refuse_writes; /* err */
 	_Atomic uint32_t refuse_ranges; /* err; an older node: NOTSUP */
 	_Atomic int range_writes;	/* also those that were refused */
@@ -279,6 +283,16 @@ tree_answer(void *ctx, const DistributedFs__FileRequest *request,
 	uint64_t ino;
 
 	tree->requests++;
+	if (tree->holds_streams && request->may_wait) {
+		tree->held_count++;
+		return FAKE_SILENT;
+	}
+	if (request->awaits_streams) {
+		const bool has_held = tree->holds_streams;
+
+		tree->holds_streams = false;
+		return has_held ? FAKE_HANG_UP : FAKE_ANSWER;
+	}
 	switch (request->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION:
 		reply->session = 9;

@@ -70,6 +70,17 @@ static void a_large_write_is_cut_at_windows_and_reads_back(void **state)
 	free(back);
 }
 
+static void a_large_write_tells_the_node_when_it_waits(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.holds_streams = true;
+	assert_int_equal(
+		raftfs_write(scene->fs, root, scene->ino, 0, scene->bytes, BIG),
+		RFS_ERR_OK);
+	assert_int_equal(scene->tree.held_count, BIG / RAFTFS_WINDOW_BYTES);
+}
+
 static void reading_at_the_end_gives_nothing(void **state)
 {
 	struct scene *scene = *state;
@@ -136,6 +147,7 @@ int main(void)
 #define IN_SCENE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
 		IN_SCENE(a_large_write_is_cut_at_windows_and_reads_back),
+		IN_SCENE(a_large_write_tells_the_node_when_it_waits),
 		IN_SCENE(reading_at_the_end_gives_nothing),
 		IN_SCENE(one_refused_piece_fails_the_whole_write),
 		IN_SCENE(appends_land_one_after_the_other),

@@ -143,6 +143,40 @@ static unsigned int scatter(struct write_cache *buffer)
 	return count;
 }
 
+static void write_window(struct scene *scene, uint64_t number)
+{
+	static uint8_t window[RAFTFS_WINDOW_BYTES];
+	const struct write_cache_write write = {.offset =
+							number * sizeof(window),
+						.data = window,
+						.bytes = sizeof(window)};
+
+	assert_int_equal(write_cache_write(&scene->cache, scene->fs, &write),
+			 RFS_ERR_OK);
+}
+
+static void a_sync_or_an_overwrite_ends_the_wait_of_a_stream(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->tree.holds_streams = true;
+	write_window(scene, 0);
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+	assert_int_equal(scene->tree.held_count, 0);
+
+	for (int overwrites = 0; overwrites <= 1; overwrites++) {
+		scene->tree.holds_streams = true;
+		write_window(scene, 0);
+		write_window(scene, 1);
+		if (overwrites)
+			write_window(scene, 1);
+		else
+			assert_int_equal(drain(scene), RFS_ERR_OK);
+		assert_false(scene->tree.holds_streams);
+	}
+	assert_int_equal(drain(scene), RFS_ERR_OK);
+}
+
 static void only_a_lone_writer_exceeds_its_share(void **state)
 {
 	struct scene *scene = *state;
@@ -802,6 +836,7 @@ int main(void)
 		IN_SCENE(nothing_is_sent_before_it_must_be),
 		IN_SCENE(a_write_under_a_lock_ends_with_its_session),
 		IN_SCENE(scattered_writes_travel_as_one),
+		IN_SCENE(a_sync_or_an_overwrite_ends_the_wait_of_a_stream),
 		IN_SCENE(only_a_lone_writer_exceeds_its_share),
 		IN_SCENE(the_later_of_two_overlapping_writes_wins),
 		IN_SCENE(writes_are_cut_at_windows),
