@@ -8,6 +8,7 @@
 
 #define DIRECT_MAX_BYTES (256 * KIB)
 #define PROBE_NS	 (2 * NS_PER_SEC)
+#define PROBE_GAP_CHUNKS 16u /* on a thin link, they take longer */
 #define PACE_LIFE_NS	 (2 * PROBE_NS)
 /* The time of less data is mostly latency, or the burst of a shaper. */
 #define SAMPLE_MIN_BYTES (512 * KIB)
@@ -16,8 +17,10 @@
 #define SLICE_MIN_BYTES (32 * KIB)
 #define ASIDE_MIN_NS	NS_PER_SEC
 #define ASIDE_MAX_NS	(32 * NS_PER_SEC)
-/* These looks outlast TCP's shortest retransmission timeout. */
-#define MISSES_MAX 4u
+/* Narrow misses outlast a probe, which may take most of a shared link. Wide
+ * ones outlast TCP's shortest retransmission timeout. */
+#define MISSES_MAX  12u
+#define WIDE_FACTOR 3u
 /* A sound hop has half of the pace while it shares its link with another. */
 #define SLOW_PERCENT	    40
 #define FLOOR_BYTES_PER_SEC (384 * KIB)
@@ -65,8 +68,10 @@ void chain_order(struct chain *chain, uint32_t self, struct chain_route *route,
 {
 	CHECK(route->count >= 2);
 	sort_from(self, route);
-	if (now_ns < chain->probe_ns)
+	chain->probe_gap -= chain->probe_gap > 0;
+	if (chain->probe_gap > 0 || now_ns < chain->probe_ns)
 		return;
+	chain->probe_gap = PROBE_GAP_CHUNKS;
 	chain->probe_ns = now_ns + PROBE_NS;
 	sort_from(route->nodes[1], route);
 }
@@ -122,7 +127,14 @@ bool chain_hop_is_slow(struct chain_hop *hop)
 	const uint64_t rate = MAX(hop->pace_bytes_per_sec / 100 * SLOW_PERCENT,
 				  FLOOR_BYTES_PER_SEC);
 
-	hop->miss_count = hop->received < hop->goal ? hop->miss_count + 1 : 0;
+	if (hop->received >= hop->goal)
+		hop->miss_count = 0;
+	else if ((hop->received - hop->start) * WIDE_FACTOR <
+		 hop->goal - hop->start)
+		hop->miss_count += WIDE_FACTOR;
+	else
+		hop->miss_count++;
+	hop->start = hop->received;
 	hop->goal = MIN(hop->sent, hop->received + rate / 1000 * CHAIN_LOOK_MS);
 	return hop->miss_count >= MISSES_MAX;
 }

@@ -30,6 +30,7 @@ struct chain {
 	uint64_t pace_bytes_per_sec; /* 0: not known */
 	int64_t pace_until_ns;	     /* then a lower rate replaces it */
 	int64_t probe_ns;	     /* when the next one is due */
+	uint32_t probe_gap;	     /* chunks until then, at least */
 };
 
 /* The uploader's opinion of a peer. */
@@ -42,8 +43,8 @@ struct chain_peer {
 struct chain_hop {
 	uint64_t sent, received; /* the caller advances both */
 	uint64_t pace_bytes_per_sec;
-	uint64_t goal;	     /* for `received`, at the next look */
-	uint32_t miss_count; /* in a row */
+	uint64_t start, goal; /* `received` at the last look, and at the next */
+	uint32_t miss_count;  /* in a row; a wide miss counts several times */
 };
 
 /* False: a node of `part` is not in the route, which stays as it is. */

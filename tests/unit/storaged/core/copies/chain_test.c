@@ -34,9 +34,10 @@ static void chunks_follow_the_ring_but_for_a_rare_probe(void **state)
 
 	(void)state;
 	assert_int_equal(order_at(&chain, NOW_NS), 9125);
-	assert_int_equal(order_at(&chain, NOW_NS), 5912);
-	assert_int_equal(order_at(&chain, NOW_NS + NS_PER_SEC), 5912);
+	for (int i = 0; i < 100; i++)
+		assert_int_equal(order_at(&chain, NOW_NS + NS_PER_SEC), 5912);
 	assert_int_equal(order_at(&chain, NOW_NS + 3 * NS_PER_SEC), 9125);
+	assert_int_equal(order_at(&chain, NOW_NS + 6 * NS_PER_SEC), 5912);
 }
 
 static void a_route_loses_all_of_a_part_or_nothing(void **state)
@@ -96,7 +97,10 @@ static void a_hop_may_share_its_link_and_lose_a_packet(void **state)
 	assert_false(turns_slow(&hop, PACE / 2, 5000));
 	assert_false(turns_slow(&hop, 0, 300));
 	assert_false(turns_slow(&hop, PACE, 100));
-	assert_true(turns_slow(&hop, PACE / 4, 500));
+	assert_false(turns_slow(&hop, PACE / 4, 1000));
+	assert_true(turns_slow(&hop, PACE / 4, 300));
+	assert_false(turns_slow(&hop, PACE, 100));
+	assert_true(turns_slow(&hop, PACE / 10, 400));
 }
 
 static void a_hop_with_little_to_do_only_has_to_reply(void **state)
