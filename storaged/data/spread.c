@@ -184,7 +184,8 @@ static void on_news(void *ctx, const struct put_news *news)
 		if (parcel->route.nodes[i] != news->node ||
 		    !(parcel->unanswered >> i & 1))
 			continue;
-		if (news->kind == PUT_SLOW && parcel->route.count > 1)
+		if (news->kind == PUT_SLOW &&
+		    parcel->queue == &parcel->spread->chained)
 			leave_window(parcel, i, true);
 		take_news(parcel, i, news);
 	}
@@ -313,15 +314,13 @@ static bool divert(struct spread *spread, const struct spread_order *order,
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < route->count; i++) {
-		if (order->may_chain && fits_chain(spread, route->nodes[i]))
+		if (fits_chain(spread, route->nodes[i]))
 			route->nodes[count++] = route->nodes[i];
 		else
 			enqueue_direct(spread, order, route->nodes[i]);
 	}
-	if (count == 1)
-		enqueue_direct(spread, order, route->nodes[0]);
 	route->count = count;
-	return count > 1;
+	return count > 0;
 }
 
 /* False: the first parcel has to wait. */
@@ -336,16 +335,40 @@ static bool advance(struct queue *queue, bool may_send)
 	return true;
 }
 
+static void send_direct(struct spread *spread)
+{
+	struct receiver *receiver;
+
+	LL_FOREACH (spread->receivers, receiver)
+		while (receiver->direct.waiting &&
+		       advance(&receiver->direct, !has_slow_disk(receiver)))
+			continue;
+}
+
+/* Routes are chosen late, because a peer may soon be back in the chain. */
+static bool needs_route(struct spread *spread)
+{
+	const struct receiver *receiver;
+
+	LL_FOREACH (spread->receivers, receiver)
+		if (!receiver->direct.waiting ||
+		    fits_chain(spread, receiver->node))
+			return true;
+	return false;
+}
+
 static void send_chained(struct spread *spread)
 {
 	struct queue *queue = &spread->chained;
 	struct parcel *parcel;
+	bool has_room = true;
 
-	while ((parcel = queue->waiting)) {
+	while (has_room && (parcel = queue->waiting) && needs_route(spread)) {
 		if (!divert(spread, &parcel->order, &parcel->route))
 			free(DL_SHIFT(queue->waiting));
-		else if (!advance(queue, true))
-			return;
+		else
+			has_room = advance(queue, true);
+		send_direct(spread);
 	}
 }
 
@@ -376,7 +399,7 @@ static struct parcel *begin_preview(struct spread *spread,
 	     i++)
 		if (fits_chain(spread, link->node.id))
 			route.nodes[route.count++] = link->node.id;
-	if (route.count < 2 || spread->preview_count == PREVIEWS_MAX ||
+	if (route.count == 0 || spread->preview_count == PREVIEWS_MAX ||
 	    spread->chained.waiting ||
 	    !flow_window_has_room(&spread->chained.window))
 		return NULL;
@@ -470,16 +493,13 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 			put_lane_set_pace(lane,
 					  spread->chain.pace_bytes_per_sec);
 	}
+	send_direct(spread);
 	send_chained(spread);
 	cancel_previews_before(spread, clock_raw_ns() - PREVIEW_IDLE_NS);
 	bool waits = spread->previews != NULL;
 
-	LL_FOREACH (spread->receivers, receiver) {
-		while (receiver->direct.waiting &&
-		       advance(&receiver->direct, !has_slow_disk(receiver)))
-			continue;
+	LL_FOREACH (spread->receivers, receiver)
 		waits |= receiver->waiting_bytes > 0;
-	}
 	if (waits && !ev_is_active(timer)) {
 		ev_timer_set(timer, TURN_SEC, 0.);
 		ev_timer_start(loop, timer);
@@ -501,8 +521,11 @@ void spread_put(struct spread *spread, const struct spread_order *order,
 	for (uint32_t i = 0; i < route.count; i++)
 		receiver_of(spread, route.nodes[i])->waiting_bytes +=
 			order->chunk.bytes;
-	if (divert(spread, order, &route))
+	if (order->may_chain && route.count > 1)
 		enqueue(spread, &spread->chained, order, &route);
+	else
+		for (uint32_t i = 0; i < route.count; i++)
+			enqueue_direct(spread, order, route.nodes[i]);
 	wake(spread);
 }
 

@@ -117,6 +117,17 @@ static bool is_forgotten(const struct staging *staging,
 	return now_ns - stage->added_raw_ns > (lags ? WAIT_NS : IDLE_NS);
 }
 
+/* Two stages may have the same chunk: see may_start_next() in putqueue.c. */
+static bool has_job_for(const struct staging *staging, uint64_t first)
+{
+	const struct stage *stage;
+
+	DL_FOREACH (staging->stages, stage)
+		if (stage->is_busy && stage->first == first)
+			return true;
+	return false;
+}
+
 static bool start_job(struct staging *staging)
 {
 	struct stage *stage;
@@ -125,7 +136,8 @@ static bool start_job(struct staging *staging)
 		if (staging->has_stopped || stage->added == UINT32_MAX ||
 		    is_forgotten(staging, stage))
 			stage->is_closed = true;
-		if (!stage->is_busy && (stage->waiting || stage->is_closed))
+		if ((stage->waiting || stage->is_closed) &&
+		    !has_job_for(staging, stage->first))
 			break;
 	}
 	if (!stage || staging->job_count == JOBS_MAX)

@@ -215,7 +215,8 @@ static void on_local(struct put *put)
 	maybe_free(upload);
 }
 
-/* BUSY (the grant is not known there yet) and a broken connection may mend. */
+/* BUSY (the grant is not known there yet) and a broken connection may mend. So
+ * may EXIST: the peer keeps its earlier copy if this one was garbled. */
 static void on_peer(void *ctx, uint32_t node, enum rfs_err err,
 		    const uint8_t *sha256)
 {
@@ -225,8 +226,11 @@ static void on_peer(void *ctx, uint32_t node, enum rfs_err err,
 
 	upload->outstanding--;
 	take_answer(copy, err, sha256);
-	if (err == RFS_ERR_BUSY || err == RFS_ERR_CLOSED)
+	if (err == RFS_ERR_BUSY || err == RFS_ERR_CLOSED ||
+	    err == RFS_ERR_EXIST)
 		copy->state = COPY_NONE;
+	if (err == RFS_ERR_EXIST)
+		copy->not_before_raw_ns = clock_raw_ns() + RESEND_NS;
 	if (err == RFS_ERR_BUSY && ++copy->busy_count > 1 &&
 	    cache_is_in_use(upload->deps->cache)) {
 		copy->not_before_raw_ns = clock_raw_ns() + RESEND_NS;

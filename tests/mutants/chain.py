@@ -6,7 +6,7 @@ SPREAD = 'storaged/data/spread.c'
 
 SIMULATED = {
     'f43-garbled-for-good': (SPREAD, '(is_garbled && place > 0)', '(is_garbled && false)'),
-    'f44-no-chain': (SPREAD, 'order->may_chain && fits_chain(spread, route->nodes[i])', 'false'),
+    'f44-no-chain': (SPREAD, 'order->may_chain && route.count > 1', 'false'),
     'f44-waits-behind-slow': (LANE, 'give_up_from(lane, 1);', ''),
 }
 TESTED = {
@@ -19,3 +19,6 @@ ASKED = dict.fromkeys(SIMULATED, ['--scenario', 'thin']) | dict.fromkeys(TESTED,
 
 MUTANTS['f43-answers-for-all'] = (LANE, 'if (pass->route.nodes[i] == node)', 'if (true)')
 ASKED['f43-answers-for-all'] = ['--scenario', 'files', '--nodes', '5']
+MUTANTS['f43-two-puts-at-once'] = ('storaged/data/putqueue.c', 'queue->groups[i].ids[j] == queue->waiting->chunk.id',
+                                   'false')
+ASKED['f43-two-puts-at-once'] = 'storaged/peer/cluster_test'

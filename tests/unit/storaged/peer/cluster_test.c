@@ -12,6 +12,7 @@
 
 #include "common/units.h"
 #include "storaged/data/backfill.h"
+#include "storaged/data/putqueue.h"
 #include "tests/unit/storaged/trio.h"
 
 #define LARGE_BYTES 700000u
@@ -231,6 +232,40 @@ static void data_is_sent_once_after_a_change_of_members(void **state)
 	assert_int_equal(chunks_on(trio, 1), 2);
 }
 
+static uint32_t open_put_count;
+
+static void on_put(struct put *put)
+{
+	(void)put;
+	open_put_count--;
+}
+
+static bool has_no_open_put(struct trio *trio)
+{
+	(void)trio;
+	return open_put_count == 0;
+}
+
+/* The first two keep the workers busy, so that the others wait together. */
+static void a_garbled_duplicate_does_not_replace_a_copy(void **state)
+{
+	struct trio *trio = *state;
+	struct put puts[] = {
+		{.chunk = {.id = 1, .data = "some", .bytes = 4}},
+		{.chunk = {.id = 2, .data = "more", .bytes = 4}},
+		{.chunk = {.id = 3, .data = "good", .bytes = 4}},
+		{.chunk = {.id = 3, .data = "food", .bytes = 4}},
+	};
+
+	for (; open_put_count < 4; open_put_count++) {
+		puts[open_put_count].done = on_put;
+		putqueue_add(trio->nodes[0].s.putqueue, &puts[open_put_count]);
+	}
+	trio_until(trio, has_no_open_put);
+	assert_int_equal(puts[2].chunk.err, RFS_ERR_OK);
+	assert_int_equal(puts[3].chunk.err, RFS_ERR_EXIST);
+}
+
 int main(void)
 {
 #define FIVE(name) cmocka_unit_test_setup_teardown(name, five, end)
@@ -239,6 +274,7 @@ int main(void)
 		FIVE(who_comes_gets_what_was_written_before),
 		FIVE(who_comes_is_whole_though_clients_go_on_writing),
 		FIVE(who_comes_does_not_wait_for_what_nobody_has),
+		FIVE(a_garbled_duplicate_does_not_replace_a_copy),
 		FIVE(the_copies_of_learners_do_not_count),
 		FIVE(data_is_sent_once_after_a_change_of_members),
 		FIVE(while_two_sets_rule_copies_of_the_new_one_are_not_enough),
