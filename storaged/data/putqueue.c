@@ -19,8 +19,8 @@ struct group {
 	struct putqueue *queue;
 	struct chunk_put *chunks[GROUP_PUTS_MAX];
 	struct put *puts[GROUP_PUTS_MAX];
-	uint32_t count;
-	bool busy;
+	uint64_t ids[GROUP_PUTS_MAX]; /* they outlast the puts */
+	uint32_t count; /* 0: it is idle */
 };
 
 struct putqueue {
@@ -52,20 +52,30 @@ static void group_done(struct work *work)
 		}
 		put->done(put);
 	}
-	group->busy = false;
+	group->count = 0;
 	start_groups(queue);
+}
+
+/* Two puts of one chunk would both find no file. A garbled one could then
+ * replace the copy that the other has answered for (SAFETY.md F43). */
+static bool may_start_next(const struct putqueue *queue)
+{
+	for (int i = 0; queue->waiting && i < GROUPS_MAX; i++)
+		for (uint32_t j = 0; j < queue->groups[i].count; j++)
+			if (queue->groups[i].ids[j] == queue->waiting->chunk.id)
+				return false;
+	return queue->waiting != NULL;
 }
 
 static void start_group(struct putqueue *queue, struct group *group)
 {
-	group->count = 0;
-	while (queue->waiting && group->count < GROUP_PUTS_MAX) {
+	while (may_start_next(queue) && group->count < GROUP_PUTS_MAX) {
 		struct put *put = DL_SHIFT(queue->waiting);
 
 		group->puts[group->count] = put;
+		group->ids[group->count] = put->chunk.id;
 		group->chunks[group->count++] = &put->chunk;
 	}
-	group->busy = true;
 	group->work.run = group_run;
 	group->work.done = group_done;
 	work_submit(queue->deps.pool, &group->work);
@@ -73,8 +83,8 @@ static void start_group(struct putqueue *queue, struct group *group)
 
 static void start_groups(struct putqueue *queue)
 {
-	for (int i = 0; i < GROUPS_MAX && queue->waiting; i++)
-		if (!queue->groups[i].busy)
+	for (int i = 0; i < GROUPS_MAX && may_start_next(queue); i++)
+		if (queue->groups[i].count == 0)
 			start_group(queue, &queue->groups[i]);
 }
 
