@@ -156,7 +156,8 @@ bool lessee_want_listed(struct lessee *lessee, const struct lessee_look *look,
 
 	use(lessee, look->now_ns);
 	if (block == NULL || lessee_bit(block->leased, look->ino) ||
-	    look->now_ns < lessee->resting_until_ns)
+	    look->now_ns < lessee->resting_until_ns ||
+	    look->now_ns < lessee->held_until_ns)
 		return false;
 	want(lessee, look, seen);
 	return lessee_bit(block->wanted, look->ino);
@@ -171,8 +172,9 @@ void lessee_want_passed(struct lessee *lessee, const struct lessee_look *look)
 	    (look->now_ns != lessee->passed_ns &&
 	     look->now_ns < lessee->passed_ns + LESSEE_QUIET_NS))
 		return;
-	lessee->passed_ns = look->now_ns;
 	lessee_hurry(lessee, look);
+	if (lessee_bit(block->wanted, look->ino))
+		lessee->passed_ns = look->now_ns;
 }
 
 void lessee_hurry_wanted(struct lessee *lessee)

@@ -276,7 +276,7 @@ bool leases_want(struct leases *leases, uint64_t ino)
 }
 
 /* The recorded parents may be old, and so form a cycle. */
-static void want_path(struct leases *leases, uint64_t dir)
+void leases_want_path(struct leases *leases, uint64_t dir)
 {
 	struct lessee_look look = {.now_ns = clock_boot_ns()};
 
@@ -294,11 +294,10 @@ static void want_path(struct leases *leases, uint64_t dir)
 	}
 }
 
-void leases_await_wanted(struct leases *leases, uint64_t dir, int64_t limit_ns)
+void leases_await_wanted(struct leases *leases, int64_t limit_ns)
 {
 	const int64_t until_raw_ns = clock_raw_ns() + limit_ns;
 
-	want_path(leases, dir);
 	lessee_hurry_wanted(leases->lessee);
 	leases_unlock(leases);
 	leases_lock(leases);

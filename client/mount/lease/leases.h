@@ -90,11 +90,12 @@ void leases_reset(struct leases *leases);
  * the pages are dropped before it changes. */
 void leases_await(struct leases *leases, struct raftfs *fs, uint64_t ino);
 
-/* Both under the lock. The first is lessee_want_listed(). The second asks at
- * once for all that is wanted and for the path of `dir`, and gives the lock up
- * while it waits. */
+/* These three need the lock. lessee_want_listed(): */
 bool leases_want(struct leases *leases, uint64_t ino);
-void leases_await_wanted(struct leases *leases, uint64_t dir, int64_t limit_ns);
+/* lessee_want_passed(), for this directory and those above it. */
+void leases_want_path(struct leases *leases, uint64_t dir);
+/* Asks at once for all that is wanted, and gives the lock up while it waits. */
+void leases_await_wanted(struct leases *leases, int64_t limit_ns);
 
 struct leases_counts {
 	size_t blocks; /* that have a leased inode */

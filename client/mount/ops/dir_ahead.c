@@ -7,12 +7,11 @@
 #include "client/lib/look.h"
 #include "common/os/clock.h"
 
-#define WIDTH	   32u /* directories that are asked for together */
-#define ROUNDS_MAX 8u
-#define WANTED_MIN                                                             \
-	8u /* fewer inodes are not worth a log entry of their own              \
-	    */
+#define WIDTH	    32u /* directories that are asked for together */
+#define ROUNDS_MAX  8u
+#define WANTED_MIN  8u	  /* fewer are not worth a log entry */
 #define WANTED_MAX  1024u /* then no further round begins */
+#define LONG_NAMES  128u
 #define ROUND_NS    (2 * NS_PER_SEC)
 #define WAIT_MAX_NS (100 * NS_PER_MS)
 
@@ -108,10 +107,15 @@ void dir_ahead(struct mount *mount, struct raftfs *fs,
 	pthread_mutex_unlock(&leases->lock);
 	size_t wanted = note_entries(leases, part->entries, part->count,
 				     guess != FRONTIER_CHANGES);
-	size_t more = guess == FRONTIER_WALKS ? wanted : 0;
+	const bool is_long =
+		guess == FRONTIER_WALKS ||
+		(guess == FRONTIER_LISTS && part->count >= LONG_NAMES);
+	/* One round adds little to a long listing, and may save a commit. */
+	const size_t rounds =
+		guess == FRONTIER_WALKS ? ROUNDS_MAX : is_long && mount->remote;
+	size_t more = wanted;
 
-	for (size_t i = 0; i < ROUNDS_MAX && more > 0 && wanted < WANTED_MAX;
-	     i++) {
+	for (size_t i = 0; i < rounds && more > 0 && wanted < WANTED_MAX; i++) {
 		more = read_round(mount, fs, part);
 		wanted += more;
 	}
@@ -119,8 +123,9 @@ void dir_ahead(struct mount *mount, struct raftfs *fs,
 		(int64_t)wanted * (mount->remote ? SAVED_REMOTE_NS : SAVED_NS);
 
 	leases_lock(leases);
+	if (is_long)
+		leases_want_path(leases, part->dir);
 	if (wanted >= WANTED_MIN)
-		leases_await_wanted(leases, part->dir,
-				    MIN(saved_ns, WAIT_MAX_NS));
+		leases_await_wanted(leases, MIN(saved_ns, WAIT_MAX_NS));
 	leases_unlock(leases);
 }
