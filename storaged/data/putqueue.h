@@ -2,7 +2,7 @@
 #ifndef RAFTFS_STORAGED_DATA_PUTQUEUE_H
 #define RAFTFS_STORAGED_DATA_PUTQUEUE_H
 
-#include "storaged/store/chunks.h"
+#include "storaged/data/put.h"
 
 struct putqueue;
 
@@ -12,13 +12,6 @@ struct putqueue_deps {
 	struct chunk_gc *chunk_gc;
 	struct cache *cache;
 	struct staging *staging;
-};
-
-struct put {
-	struct chunk_put chunk; /* results in here when done() is called */
-	bool staged; /* OK then only says that it is written: staging.h */
-	void (*done)(struct put *put);
-	struct put *prev, *next; /* the queue's */
 };
 
 struct putqueue *putqueue_new(const struct putqueue_deps *deps);

@@ -9,7 +9,7 @@
 #define RAFTFS_STORAGED_DATA_STAGING_H
 
 #include "storaged/core/command.h"
-#include "storaged/data/putqueue.h"
+#include "storaged/data/put.h"
 
 #define STAGING_SYNC_MAX 64u /* pieces */
 
