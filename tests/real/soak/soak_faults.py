@@ -6,10 +6,12 @@ errors only from a fault that it enters in the timeline, by during() or mark().
 import contextlib
 import itertools
 import json
+import os
 import random
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 
 from lab import MIB, RESERVE_BYTES, SESSION_END_S, Host, Lab, Node
 from old_tree import METADATA_BYTES
@@ -234,6 +236,14 @@ def replace_node(strike: Strike) -> None:
     lab.timeline.say(f"  the new {node.name} has all data")
 
 
+def data_near(path: Path, offset: int) -> int:
+    """Most of a bundle may be holes."""
+    for start in (offset, 0):
+        with contextlib.suppress(OSError), path.open("rb", buffering=0) as file:
+            return file.seek(start, os.SEEK_DATA)
+    return offset
+
+
 def spoil_sectors(strike: Strike) -> None:
     """The sectors stay bad until they are written. Files may vanish meanwhile, or have holes.
 
@@ -249,7 +259,7 @@ def spoil_sectors(strike: Strike) -> None:
             with contextlib.suppress(FileNotFoundError):
                 if paths := sorted(disk.path.glob(f"storaged/{pattern}")):
                     path = strike.random.choice(paths)
-                    offset = int(strike.random.random() * path.stat().st_size)
+                    offset = data_near(path, int(strike.random.random() * path.stat().st_size))
                     count += disk.order("spoil", path, offset).wait() == 0
     if count:
         strike.announce(f"{lab.sick_node.name}: {count}")
