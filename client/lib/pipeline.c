@@ -5,7 +5,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/lib/session.h"
 #include "common/os/clock.h"
+
+/* A node admits all writes that arrive together, and cannot move them to the
+ * object store before their commit. So they take only a part of its room. */
+#define ROOM_SHARES  8u
+#define NARROW_WIDTH 4u
 
 static struct pipeline_slot *slot_at(struct pipeline *pipeline, uint64_t number)
 {
@@ -26,22 +32,47 @@ static bool must_end_oldest(struct pipeline *pipeline)
 {
 	const uint64_t count = pipeline->begun_count - pipeline->ended_count;
 
-	return count == CHANGE_STREAM_WIDTH ||
+	return count >= (pipeline->lacks_room ? NARROW_WIDTH
+					      : CHANGE_STREAM_WIDTH) ||
 	       (count > 0 &&
 		change_write_has_ended(
 			slot_at(pipeline, pipeline->ended_count)->pending));
 }
 
+/* Only an outage is an error. An earlier release refuses the question. */
+static enum rfs_err ask_room(struct pipeline *pipeline)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_ROOM);
+	call.request.ino = pipeline->ino;
+	const enum rfs_err err = session_run(pipeline->fs, &call);
+	const uint64_t windows = err == RFS_ERR_OK ? call.reply->free_bytes /
+							     ROOM_SHARES /
+							     RAFTFS_WINDOW_BYTES
+						   : 0;
+
+	call_fini(&call);
+	pipeline->ask_at_count =
+		pipeline->begun_count + MAX(windows, CHANGE_STREAM_WIDTH);
+	pipeline->lacks_room = windows < CHANGE_STREAM_WIDTH;
+	if (pipeline->lacks_room)
+		change_await_stream(pipeline->fs, pipeline->ino);
+	return call.expired ? err : RFS_ERR_OK;
+}
+
 static enum rfs_err begin(struct pipeline *pipeline, struct change_write write)
 {
 	void *copy = NULL;
+	enum rfs_err err = RFS_ERR_OK;
 
-	while (must_end_oldest(pipeline)) {
-		const enum rfs_err err = end_oldest(pipeline);
-
-		if (err != RFS_ERR_OK)
-			return err;
-	}
+	if (write.streams && pipeline->begun_count >= pipeline->ask_at_count)
+		err = ask_room(pipeline);
+	while (err == RFS_ERR_OK && must_end_oldest(pipeline))
+		err = end_oldest(pipeline);
+	if (err != RFS_ERR_OK)
+		return err;
+	write.streams &= !pipeline->lacks_room;
 	if (pipeline->copies) {
 		copy = malloc(write.data.bytes);
 		if (copy == NULL)

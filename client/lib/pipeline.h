@@ -17,7 +17,9 @@ struct pipeline {
 		void *copy;
 	} ring[CHANGE_STREAM_WIDTH];
 	uint64_t begun_count, ended_count;
-	int64_t left_raw_ns; /* when pipeline_write() last returned */
+	uint64_t ask_at_count; /* for the room, when so many have begun */
+	bool lacks_room;       /* for a stream's writes in flight */
+	int64_t left_raw_ns;   /* when pipeline_write() last returned */
 };
 
 /* The error may be that of an earlier write. */

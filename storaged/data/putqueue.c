@@ -20,7 +20,7 @@ struct group {
 	struct chunk_put *chunks[GROUP_PUTS_MAX];
 	struct put *puts[GROUP_PUTS_MAX];
 	uint64_t ids[GROUP_PUTS_MAX]; /* they outlast the puts */
-	uint32_t count; /* 0: it is idle */
+	uint32_t count;		      /* 0: it is idle */
 };
 
 struct putqueue {

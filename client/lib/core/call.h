@@ -72,6 +72,7 @@ struct call {
 	/* inflight.c */
 	enum call_state state;
 	bool is_probe;
+	bool is_of_stream;  /* it began as a write that may wait */
 	bool expired;	    /* its time limit has ended it */
 	int64_t begun_ns;   /* when it was put in flight */
 	uint64_t after_seq; /* it must acknowledge this one; 0: any */

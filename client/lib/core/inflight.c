@@ -49,6 +49,17 @@ static bool is_unanswered(const struct call *call)
 
 /* --- beginning and ending --- */
 
+static bool is_waiting_write(const struct call *call)
+{
+	return call->mutation && call->request.may_wait;
+}
+
+static size_t *bytes_of(struct inflight *inflight, const struct call *call)
+{
+	return call->is_of_stream ? &inflight->stream_bytes
+				  : &inflight->call_bytes;
+}
+
 bool inflight_has_room(const struct inflight *inflight, const struct call *call)
 {
 	const size_t calls_max =
@@ -58,6 +69,9 @@ bool inflight_has_room(const struct inflight *inflight, const struct call *call)
 
 	if (call->mutation && inflight->probe_count > 0)
 		return false;
+	if (is_waiting_write(call))
+		return inflight->call_count < calls_max &&
+		       inflight->stream_bytes < INFLIGHT_STREAM_BYTES_MAX;
 	return inflight->call_count < calls_max &&
 	       (inflight->call_bytes == 0 ||
 		inflight->call_bytes + call->request.data.len <= bytes_max);
@@ -82,7 +96,8 @@ void inflight_add(struct inflight *inflight, struct call *call, int64_t now_ns)
 				call->request.seq);
 	DL_APPEND(inflight->calls, call);
 	inflight->call_count++;
-	inflight->call_bytes += call->request.data.len;
+	call->is_of_stream = is_waiting_write(call);
+	*bytes_of(inflight, call) += call->request.data.len;
 }
 
 void inflight_add_probe(struct inflight *inflight, struct call *probe,
@@ -135,7 +150,7 @@ static void end_call(struct inflight *inflight, struct call *call,
 	DL_DELETE(inflight->calls, call);
 	DL_APPEND(inflight->ended, call);
 	inflight->call_count--;
-	inflight->call_bytes -= call->request.data.len;
+	*bytes_of(inflight, call) -= call->request.data.len;
 	call->state = CALL_DONE;
 	call->err = err;
 }
@@ -264,8 +279,7 @@ bool inflight_end_stream(struct inflight *inflight, uint64_t ino)
 	struct call *call;
 
 	DL_FOREACH (inflight->calls, call)
-		if (call->mutation && call->request.may_wait &&
-		    call->request.ino == ino) {
+		if (is_waiting_write(call) && call->request.ino == ino) {
 			call->request.may_wait = false;
 			is_held |= is_unanswered(call);
 		}

@@ -31,8 +31,10 @@
 #include "client/lib/core/session_lease.h"
 
 #define INFLIGHT_CALLS_MAX 128u
-#define INFLIGHT_BYTES_MAX (48u * 1024 * 1024)
-#define INFLIGHT_NODES_MAX 9
+#define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
+/* Writes that may wait count apart. Their senders have asked for the room. */
+#define INFLIGHT_STREAM_BYTES_MAX (48u * 1024 * 1024)
+#define INFLIGHT_NODES_MAX	  9
 
 struct inflight {
 	struct session_lease session;
@@ -42,6 +44,7 @@ struct inflight {
 	struct call *sending;
 	size_t call_count;
 	size_t call_bytes;
+	size_t stream_bytes;
 	size_t probe_count;
 	uint64_t next_id;
 	/* The highest log index of any answer, and of one to a mutation. They

@@ -102,3 +102,6 @@ ok "a new mount verifies every byte while two nodes and the store are killed" $?
 show_memory
 objects_is 1 damaged_objects 0
 ok "no object counts as damaged" $?
+content put $((16 * BYTES)) | "$B/raftfs" -s "$(sockets_from 1)" put - /put &&
+	is_file "$W/mnt/put" $((16 * BYTES))
+ok "raftfs put stores a file of twice a disk" $?

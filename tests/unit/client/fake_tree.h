@@ -287,6 +287,11 @@ tree_answer(void *ctx, const DistributedFs__FileRequest *request,
 		tree->held_count++;
 		return FAKE_SILENT;
 	}
+	if (tree->holds_streams &&
+	    request->op == DISTRIBUTED_FS__FILE_OP__OP_ROOM) {
+		reply->free_bytes = UINT32_MAX;
+		return FAKE_ANSWER;
+	}
 	if (request->awaits_streams) {
 		const bool has_held = tree->holds_streams;
 
