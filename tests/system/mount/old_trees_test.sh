@@ -9,7 +9,7 @@ needs_fuse
 
 FILES=800
 # Entries that the passing of time causes are left out, such as renewals.
-COUNTED=' (hold directory|inode numbers|room in the quota|[1-9][0-9]* bytes of changes|reap|create'
+COUNTED=' (hold directory|inode numbers|room in the quota|[1-9][0-9]* bytes of changes|create'
 COUNTED+='|unlink|rmdir|rename|setattr|write|write-set|write-ranges|copy|setxattr|set-acl)\b'
 OPTIONS=lease,commit=300
 
@@ -43,7 +43,7 @@ count() { # mount program
 	(cd "$1/top/tree" && as_user sh -c "$2" && sync .) || return 1
 	entries "$COUNTED" >/dev/null
 	grep -oE "$COUNTED.*" "$W/entries" | tail -n +$((before + 1)) |
-		awk '/bytes of changes|reap/ || !seen[$0]++' | tee "$W/counted" | wc -l
+		awk '/bytes of changes/ || !seen[$0]++' | tee "$W/counted" | wc -l
 }
 
 renew() {

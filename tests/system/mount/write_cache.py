@@ -17,6 +17,7 @@ import traceback
 here, there, mount_pid = sys.argv[1], sys.argv[2], int(sys.argv[3])
 BLOCK = 4096
 CALLS = 600
+KEEP_SIZE = 0x01
 ZERO_RANGE = 0x10
 draw = random.Random(1)
 
@@ -27,9 +28,11 @@ def entries(fd, pattern='write|fallocate'):
 
 
 def create(name, flags=0):
-    """A file from the other mount, so that no directory delegation has its data."""
+    """After fallocate(2), no directory delegation takes the writes to the open file."""
     os.close(os.open(f'{there}/{name}', os.O_CREAT, 0o644))
-    return os.open(f'{here}/{name}', os.O_RDWR | flags)
+    fd = os.open(f'{here}/{name}', os.O_RDWR | flags)
+    assert ctypes.CDLL(None).fallocate64(fd, KEEP_SIZE, ctypes.c_int64(0), ctypes.c_int64(1)) == 0
+    return fd
 
 
 def elsewhere(name):

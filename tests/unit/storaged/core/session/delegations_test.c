@@ -1095,9 +1095,31 @@ static void extended_attributes_need_the_flag_of_the_batch(void **state)
 	assert_int_equal(send(&one, 0), RFS_ERR_INVALID);
 }
 
+static void one_entry_takes_apart_what_a_batch_can_remove(void **state)
+{
+	struct testfs *fs = *state;
+	struct client one = join_as(fs, COMMAND_OPEN_KEEPER);
+
+	for (uint32_t i = 0; i < COMMAND_PARTS_MAX; i++) {
+		make_in(fs, COMMAND_CREATE, INODE_ROOT, "f");
+		assert_int_equal(
+			ask(&one, named(COMMAND_UNLINK, INODE_ROOT, "f")),
+			RFS_ERR_OK);
+	}
+	struct command settle = {.op = COMMAND_SETTLE, .session = one.session};
+	struct command reap = {.op = COMMAND_REAP};
+
+	command_set_log_index(&settle, fs->result.raft_index);
+	assert_int_equal(testfs_apply(fs, &settle), RFS_ERR_OK);
+	assert_true(testfs_state(fs).inode_count > COMMAND_PARTS_MAX / 2);
+	assert_int_equal(testfs_apply(fs, &reap), RFS_ERR_OK);
+	assert_int_equal(testfs_state(fs).inode_count, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(one_entry_takes_apart_what_a_batch_can_remove),
 		TEST(a_tree_is_taken_as_far_as_it_may_be),
 		TEST(a_tree_leaves_out_what_others_hold_or_lease),
 		TEST(extended_attributes_need_the_flag_of_the_batch),
