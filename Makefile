@@ -165,6 +165,7 @@ $B/tests/unit/storaged/data/eviction_test: LIBS += \
 	-Wl,--wrap=bucket_fault,--wrap=bucket_progress_raw_ns \
 	-Wl,--wrap=bucket_get,--wrap=clock_raw_ns,--wrap=submit_once
 # This one runs the work of threads by itself.
+$B/tests/unit/storaged/data/chunk_ids_test: LIBS += -Wl,--wrap=clock_raw_ns,--wrap=submit_command
 $B/tests/unit/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit
 
 # Load programs for benchmarks and system tests: one file, one program.

@@ -268,6 +268,7 @@ static void expire_grants(struct housekeeping *housekeeping, bool leads)
 	struct query_state state;
 	struct kv kv;
 
+	chunk_ids_tick(deps->chunk_ids);
 	if (!housekeeping->caught_up || housekeeping->expiring_grants > 0 ||
 	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;

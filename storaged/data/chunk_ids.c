@@ -14,16 +14,18 @@
 
 #define BLOCK_IDS COMMAND_GRANT_MAX
 #define LOW_IDS	  256u
-#define BLOCK_LIFE_NS                                                          \
-	(6 * 3600 * NS_PER_SEC)	       /* the leader ends them at 24 h         \
-					*/
-#define SETTLE_NS    (60 * NS_PER_SEC) /* longer than any write's patience */
-#define SETTLING_MAX 64u
+/* The leader ends a grant after 24 h. */
+#define BLOCK_LIFE_NS (6 * 3600 * NS_PER_SEC)
+/* So many failing writes cost few grants. */
+#define WASTED_LIFE_NS (30 * NS_PER_SEC)
+#define SETTLE_NS      (60 * NS_PER_SEC) /* longer than any write's patience */
+#define SETTLING_MAX   64u
 
 struct block {
 	uint64_t first;
 	uint64_t count; /* 0: none */
 	uint64_t used;
+	bool has_waste;
 	int64_t since_raw_ns; /* granted; of a settling one: used up */
 };
 
@@ -99,16 +101,22 @@ static void retire(struct chunk_ids *ids, struct block *block)
 static bool is_spent(const struct block *block)
 {
 	return block->used == block->count ||
-	       clock_raw_ns() - block->since_raw_ns > BLOCK_LIFE_NS;
+	       clock_raw_ns() - block->since_raw_ns >
+		       (block->has_waste ? WASTED_LIFE_NS : BLOCK_LIFE_NS);
 }
 
-enum rfs_err chunk_ids_take(struct chunk_ids *ids, uint64_t *chunk)
+void chunk_ids_tick(struct chunk_ids *ids)
 {
 	if (is_spent(&ids->current)) {
 		retire(ids, &ids->current);
 		ids->current = ids->reserve;
 		ids->reserve = (struct block){0};
 	}
+}
+
+enum rfs_err chunk_ids_take(struct chunk_ids *ids, uint64_t *chunk)
+{
+	chunk_ids_tick(ids);
 	chunk_ids_prepare(ids);
 	struct block *current = &ids->current;
 
@@ -124,6 +132,12 @@ void chunk_ids_renew(struct chunk_ids *ids, uint64_t chunk)
 	for (uint32_t i = 0; i < SETTLING_MAX; i++)
 		if (chunk - ids->settling[i].first < ids->settling[i].count)
 			ids->settling[i].since_raw_ns = clock_raw_ns();
+}
+
+void chunk_ids_waste(struct chunk_ids *ids, uint64_t chunk)
+{
+	if (chunk - ids->current.first < ids->current.count)
+		ids->current.has_waste = true;
 }
 
 void chunk_ids_outdate(struct chunk_ids *ids)

@@ -33,6 +33,13 @@ void chunk_ids_forget(struct chunk_ids *ids);
  * upload gets new ones, instead of sending its data twice. */
 void chunk_ids_outdate(struct chunk_ids *ids);
 
+/* The write of this chunk has failed. Nodes delete it only when its grant has
+ * ended, so that ends early. */
+void chunk_ids_waste(struct chunk_ids *ids, uint64_t chunk);
+
+/* Stops using a grant whose time is over, also if nobody writes. */
+void chunk_ids_tick(struct chunk_ids *ids);
+
 /* May ids of the grant that starts there still be used here? */
 bool chunk_ids_in_use(const struct chunk_ids *ids, uint64_t first);
 

@@ -86,6 +86,15 @@ static void end_change(struct request *request)
 	request->command = NULL;
 }
 
+static void waste_pieces(const struct request *request)
+{
+	const struct command *command = request->command;
+
+	for (uint32_t i = 0; i < command->piece_count; i++)
+		chunk_ids_waste(deps_of(request)->chunk_ids,
+				command->pieces[i].chunk);
+}
+
 static void fail(struct request *request, enum rfs_err err, const char *reason)
 {
 	end_change(request);
@@ -237,6 +246,8 @@ static void on_submitted(void *ctx, enum rfs_err err,
 {
 	struct request *request = ctx;
 
+	if (err != RFS_ERR_OK || result->err != RFS_ERR_OK)
+		waste_pieces(request);
 	if (err != RFS_ERR_OK) {
 		fail(request, err,
 		     err == RFS_ERR_NO_QUORUM
@@ -376,9 +387,12 @@ static void submit_content(struct request *request)
 
 static void on_streamed(struct request *request, enum rfs_err err)
 {
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK) {
 		submit(request);
-	else if (err == RFS_ERR_NOT_STORED)
+		return;
+	}
+	waste_pieces(request);
+	if (err == RFS_ERR_NOT_STORED)
 		place_content(request);
 	else
 		fail(request, err, NULL);
