@@ -54,7 +54,7 @@ struct raftfs {
 struct session_guard {
 	/* Before a call is first sent. An error ends the call. */
 	enum rfs_err (*before_call)(void *ctx, struct raftfs *fs,
-				    const struct call *call);
+				    struct call *call);
 	void (*after_call)(void *ctx, const struct call *call);
 	/* A session is open and not used yet. This may call only
 	 * session_version() and session_last_index(). After its error, that

@@ -16,8 +16,7 @@
 /* From here on, the kernel reads only what programs ask for. */
 #define CONGESTED_FROM 48u
 
-static enum rfs_err before_call(void *ctx, struct raftfs *fs,
-				const struct call *call)
+static enum rfs_err before_call(void *ctx, struct raftfs *fs, struct call *call)
 {
 	struct mount *mount = ctx;
 	const enum rfs_err err =

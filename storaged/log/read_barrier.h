@@ -43,8 +43,8 @@ void read_barrier_pass(struct read_barrier *barrier,
 		       const struct conflicts_query *query, int64_t stale_ns,
 		       read_barrier_done *done, void *ctx);
 
-/* For a request that no program waits for. It does not renew the lease, which
- * would cost each disk a sync (G6). */
+/* For a request that no program waits for, or that becomes an entry. It does
+ * not renew the lease, which would cost each disk a sync (G6). */
 void read_barrier_pass_patiently(struct read_barrier *barrier,
 				 read_barrier_done *done, void *ctx);
 

@@ -30,6 +30,7 @@
 #define ASKED_MAX_NS	(3 * NS_PER_SEC)
 #define APPENDED_MAX_NS (4 * NS_PER_SEC)
 #define AGAIN_NS	(15 * NS_PER_MS) /* after a refusal */
+#define EARLY_NS	(50 * NS_PER_MS) /* the most that a delay is cut short */
 #define RECENT		256u
 
 enum progress { IDLE, ASKED, APPENDED };
@@ -82,6 +83,7 @@ struct submit {
 	int64_t progress_raw_ns;
 	uint64_t leader_term;
 	uint32_t leader;
+	bool lease_returned;	      /* since the last submit_applied() */
 	struct recent recent[RECENT]; /* by index modulo RECENT */
 };
 
@@ -449,10 +451,23 @@ static void result_by_place(struct submit *submit,
 void submit_result(struct submit *submit, const struct machine_result *result,
 		   uint64_t index, uint64_t term)
 {
+	submit->lease_returned |= result->op == COMMAND_LEASE_RETURN;
 	if (result->seq > 0)
 		result_by_seq(submit, result);
 	else
 		result_by_place(submit, result, index, term);
+}
+
+/* Most delayed commands wait for a lease. Long delays stay, so that many
+ * returns do not cause as many tries. */
+static void end_short_delays(struct submit *submit)
+{
+	const int64_t until_ns = clock_raw_ns() + EARLY_NS;
+	struct submission *sub, *next;
+
+	DL_FOREACH_SAFE (submit->all, sub, next)
+		if (sub->progress == IDLE && sub->not_before_ns <= until_ns)
+			try_one(submit, sub);
 }
 
 /* Submissions that were appended at or before index and are still here were
@@ -467,6 +482,9 @@ void submit_applied(struct submit *submit, uint64_t index)
 			try_one(submit, sub);
 		}
 	}
+	if (submit->lease_returned)
+		end_short_delays(submit);
+	submit->lease_returned = false;
 }
 
 void submit_restart(struct submit *submit)

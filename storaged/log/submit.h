@@ -44,7 +44,8 @@ typedef void submit_done(void *ctx, enum rfs_err err,
 void submit_command(struct submit *submit, const struct command *command,
 		    submit_done *done, void *ctx);
 
-/* The same, but the command is not proposed for delay_ns. */
+/* The same, but the command is not proposed for delay_ns. The return of a lease
+ * ends a short delay. */
 void submit_command_after(struct submit *submit, const struct command *command,
 			  int64_t delay_ns, submit_done *done, void *ctx);
 

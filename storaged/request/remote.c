@@ -88,6 +88,8 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.hold_levels = asked->hold_levels;
 	allowed.hold_names_max = asked->hold_names_max;
 	allowed.terms_of_hold = asked->terms_of_hold;
+	allowed.under_hold = asked->under_hold;
+	allowed.known_index = asked->known_index;
 	allowed.wanted = asked->wanted;
 	allowed.by_number = asked->by_number;
 	allowed.by_descriptor = asked->by_descriptor;

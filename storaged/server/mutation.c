@@ -47,7 +47,7 @@
  * long. Then the client is told to send it again. */
 #define WAIT_MAX_NS    (2 * NS_PER_SEC)
 #define WAIT_PAUSE_NS  (100 * NS_PER_MS)
-#define LEASE_PAUSE_NS (2 * NS_PER_MS) /* the first one */
+#define LEASE_PAUSE_NS (15 * NS_PER_MS) /* the first one */
 
 #define OWNER_TEXT_BYTES (COMMAND_LABEL_MAX + 64u)
 
@@ -200,7 +200,7 @@ static bool has_flag(const struct request *request, uint32_t flag)
 }
 
 /* The tries of a remap do its work, so they follow each other without a pause.
- * A lease is mostly returned within two commits. */
+ * A lease is mostly returned within two commits, which ends the pause. */
 static int64_t pause_ns(enum machine_wait wait, int64_t waited_ns)
 {
 	if (wait == MACHINE_WAIT_LEASE)
@@ -822,12 +822,9 @@ static void start_command(struct request *request, bool is_fresh)
 	else if (request->who.uid == 0 && !request->client->remote &&
 		 request->command->op != COMMAND_FALLOCATE)
 		perform_as_root(request);
-	else if (request->message->may_wait)
+	else /* its own entry will renew the lease */
 		read_barrier_pass_patiently(deps_of(request)->read_barrier,
 					    on_fresh, request);
-	else
-		read_barrier_pass(deps_of(request)->read_barrier, NULL, 0,
-				  on_fresh, request);
 }
 
 static void on_caught_up(void *ctx, enum rfs_err err)

@@ -806,6 +806,24 @@ static bool limbo_query_of(const DistributedFs__FileRequest *asked,
 	}
 }
 
+static bool is_held_by_reader(const struct request *request,
+			      const struct conflicts_query *query)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	const struct hold_reader reader = {asked->session, asked->under_hold,
+					   asked->known_index};
+	struct state *state = deps_of(request)->state;
+	struct kv kv;
+
+	if (reader.hold == 0 ||
+	    backup_view_begin_read(state, NULL, &kv) != RFS_ERR_OK)
+		return false;
+	const bool is_held = hold_dirs_cover(&kv, &reader, query);
+
+	backup_view_end_read(state, NULL, &kv);
+	return is_held;
+}
+
 void read_start(struct read_deps *deps, struct request *request)
 {
 	uint32_t stale_ms = request->message->stale_ms;
@@ -829,6 +847,10 @@ void read_start(struct read_deps *deps, struct request *request)
 	if (request->message->view != 0 &&
 	    !is_for_snapshot_dirs(request->message)) {
 		look(request);
+		return;
+	}
+	if (known && is_held_by_reader(request, &query)) {
+		on_fresh(request, RFS_ERR_OK);
 		return;
 	}
 	if (request->message->may_wait && stale_ms == 0) {

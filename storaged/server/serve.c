@@ -105,11 +105,17 @@ static void answer_if_well(struct request *request)
 				  request);
 }
 
+static void require_barrier(DistributedFs__FileRequest *asked)
+{
+	asked->stale_ms = 0;
+	asked->under_hold = 0;
+}
+
 /* Before the barrier, this node may not know that the key was revoked. */
 static bool admit_guest(struct request *request)
 {
 	request->message->lend = false;
-	request->message->stale_ms = 0;
+	require_barrier(request->message);
 	if (request->client->has_passed_barrier)
 		return true;
 	request_fail(request, RFS_ERR_DENIED, NULL);
@@ -122,10 +128,12 @@ static void start(struct request *request)
 
 	/* A stale state may lack the removal of this client. Only a client of
 	 * raftfs.conf cannot be removed through the log. */
-	if (client->remote && request->message->stale_ms != 0 &&
+	if (client->remote &&
+	    (request->message->stale_ms != 0 ||
+	     request->message->under_hold != 0) &&
 	    !roll_section(client->serve->deps.roll,
 			  client->remote->config.name))
-		request->message->stale_ms = 0;
+		require_barrier(request->message);
 	if (request->message->if_well &&
 	    (client->who.uid == 0 || client->remote))
 		answer_if_well(request);

@@ -1,4 +1,4 @@
-"""Rules H1 to H14 in the simulator's scenario delegations."""
+"""Rules H1 to H16 in the simulator's scenario delegations."""
 
 CORE = 'client/mount/core/'
 
@@ -13,6 +13,13 @@ MUTANTS = {
                             'is_locked = is_taken(a, takings);', 'is_locked = false;'),
     # H15: a directory counts as taken ahead only if the cluster says so.
     'deleg-ahead-unasked': ('storaged/server/read.c', '&& hold_dirs_has(kv, hold, inode)', ''),
+    # H16: a read without the barrier.
+    'deleg-quick-behind': ('storaged/core/session/hold_dirs.c',
+                           'meta.applied_index < reader->known_index ||', ''),
+    'deleg-quick-named': ('storaged/core/session/hold_dirs.c',
+                          'delegations_have(kv, hold, named.ino)', 'true'),
+    'deleg-quick-listed': ('storaged/core/session/hold_dirs.c', '&& query->with_attr', '&& false'),
+    'deleg-quick-late': (CORE + 'deleg_core.c', '&& deleg_core_has_lease(core, now);', ';'),
     # H2: the tree has every change of the directory.
     'deleg-acquire-early': (CORE + 'deleg_core_acquire.c',
                             '|| core->outside_count > 0', ''),
@@ -86,3 +93,7 @@ ASKED['deleg-lease-session'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-log-full'] = 'client/mount/core/deleg_core_test'
 # Few seeds have a late change meet the hold of another mount.
 ASKED['deleg-late-passes'] = 'storaged/core/session/delegations_test'
+# Few seeds have a holder read from a node that lags.
+for rule in 'behind', 'named', 'listed':
+    ASKED[f'deleg-quick-{rule}'] = 'storaged/core/session/delegations_test'
+ASKED['deleg-quick-late'] = 'client/mount/core/deleg_core_test'

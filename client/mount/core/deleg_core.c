@@ -238,3 +238,15 @@ enum rfs_err deleg_core_barrier_end(const struct deleg_core *core,
 	return deleg_core_is_settled(core, barrier->change) ? RFS_ERR_OK
 							    : RFS_ERR_TIMEDOUT;
 }
+
+void deleg_core_mark_read(const struct deleg_core *core,
+			  struct deleg_core_now now, uint64_t known_index,
+			  DistributedFs__FileRequest *request)
+{
+	const bool is_sure = core->state == DELEG_CORE_ACTIVE &&
+			     core->holds_trees &&
+			     deleg_core_has_lease(core, now);
+
+	request->under_hold = is_sure ? core->number : 0;
+	request->known_index = is_sure ? known_index : 0;
+}

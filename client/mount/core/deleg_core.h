@@ -1,5 +1,5 @@
 /* The mount's side of a directory delegation: its states, its lease, and the
- * changes that the cluster does not have yet. The rules are H1 to H15 of
+ * changes that the cluster does not have yet. The rules are H1 to H16 of
  * SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
  *
  *	       second change in a directory, or a walk
@@ -236,5 +236,11 @@ deleg_core_barrier_begin(struct deleg_core *core,
 RFS_MUST_USE enum rfs_err
 deleg_core_barrier_end(const struct deleg_core *core,
 		       const struct deleg_core_barrier *barrier);
+
+/* After the barrier: lets the node answer a read of held inodes at once (H16).
+ * known_index: the highest log index in any answer so far. */
+void deleg_core_mark_read(const struct deleg_core *core,
+			  struct deleg_core_now now, uint64_t known_index,
+			  DistributedFs__FileRequest *request);
 
 #endif

@@ -10,7 +10,8 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/op_table.h"
 
-#define BATCH_BYTES_MAX COMMAND_INLINE_MAX_BYTES
+#define BATCH_BYTES_MAX	 COMMAND_INLINE_MAX_BYTES
+#define WRITE_HEAD_BYTES 256u /* more than a write's image adds to its data */
 
 bool outbox_init(struct outbox *outbox, uint64_t session)
 {
@@ -128,6 +129,8 @@ static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
 	outbox->bytes += writer_bytes(&w);
 	batch->changes[batch->parts++] = change->change;
 	batch->has_xattrs |= op_class(change->command->op) == OP_CLASS_XATTR;
+	batch->adds |=
+		change->new_ino != 0 || change->command->op == COMMAND_WRITE;
 	outbox->next_part++;
 	return RFS_ERR_OK;
 }
@@ -198,7 +201,7 @@ static enum rfs_err add_write(struct outbox *outbox,
 	return RFS_ERR_OK;
 }
 
-enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
+static enum rfs_err add(struct outbox *outbox, const struct outchange *change)
 {
 	const struct command *command = change->command;
 
@@ -209,6 +212,25 @@ enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
 	enum rfs_err err = put_write(outbox);
 
 	return err == RFS_ERR_OK ? put(outbox, change) : err;
+}
+
+/* If the latest write grew, it would leave the rest of its batch empty. */
+static bool fills_batch(const struct outbox *outbox, size_t more_bytes)
+{
+	const struct outbatch *batch = DL_LAST(outbox->batches);
+	const size_t bytes = WRITE_HEAD_BYTES + outbox->write.bytes;
+
+	return has_room(batch, bytes) && !has_room(batch, bytes + more_bytes);
+}
+
+enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
+{
+	const enum rfs_err err =
+		fills_batch(outbox, change->command->data.bytes)
+			? put_write(outbox)
+			: RFS_ERR_OK;
+
+	return err == RFS_ERR_OK ? add(outbox, change) : err;
 }
 
 bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
@@ -230,7 +252,7 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 	};
 
 	outbox->session = command.session;
-	return outbox_add(outbox, &change) == RFS_ERR_OK;
+	return add(outbox, &change) == RFS_ERR_OK;
 }
 
 /* --- sending --- */
@@ -252,7 +274,8 @@ uint64_t outbox_count(const struct outbox *outbox)
 bool outbox_has_full(const struct outbox *outbox)
 {
 	return outbox->batches != NULL && outbox->batches->next != NULL &&
-	       outbox->bytes > outbox->background_bytes;
+	       (!outbox->batches->adds ||
+		outbox->bytes > outbox->background_bytes);
 }
 
 bool outbox_has_begun(const struct outbox *outbox)

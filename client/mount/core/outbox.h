@@ -22,6 +22,7 @@ struct outbatch {
 	uint32_t parts;
 	bool closed;	      /* it is being sent: no more comes in */
 	bool has_xattrs;      /* COMMAND_HOLD_XATTRS */
+	bool adds;	      /* inodes or data */
 	int64_t since_raw_ns; /* when its first one was made */
 	uint64_t changes[COMMAND_PARTS_MAX]; /* the last one in each part */
 };
@@ -44,7 +45,7 @@ struct outcopy {
 };
 
 struct outbox {
-	size_t background_bytes;  /* full batches wait while there is no more */
+	size_t background_bytes;  /* batches that add wait for so much */
 	uint64_t session;	  /* whose commands they are */
 	struct outbatch *batches; /* oldest first; the last one takes more */
 	size_t bytes;

@@ -90,7 +90,7 @@ enum rfs_err deleg_sync(struct deleg_state *deleg, struct raftfs *fs)
 }
 
 enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
-			    const struct call *call)
+			    struct call *call)
 {
 	if (call->first)
 		return RFS_ERR_OK;
@@ -101,6 +101,9 @@ enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
 	(void)settle(deleg, fs, barrier.change, call);
 	const enum rfs_err err = deleg_core_barrier_end(&deleg->core, &barrier);
 
+	if (!call->mutation)
+		deleg_core_mark_read(&deleg->core, deleg_state_now(deleg),
+				     session_known_index(fs), &call->request);
 	deleg_state_unlock(deleg);
 	return err;
 }

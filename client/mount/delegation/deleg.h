@@ -102,7 +102,6 @@ RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg,
 /* Waits for the delegated changes that must come before this call. Its deadline
  * limits the wait. */
 RFS_MUST_USE enum rfs_err deleg_let_pass(struct deleg_state *deleg,
-					 struct raftfs *fs,
-					 const struct call *call);
+					 struct raftfs *fs, struct call *call);
 
 #endif

@@ -9,7 +9,7 @@
 #include "common/os/vmclock.h"
 
 /* On a node, the commit takes processor time from the program. So a burst of
- * this size is sent only when it is due. */
+ * new files of this size is sent only when it is due. */
 #define BACKGROUND_BYTES ((size_t)8 * 1024 * 1024)
 
 static void on_changed(void *lent, uint64_t ino)

@@ -341,6 +341,7 @@ static enum rfs_err send_step(struct leases *leases, struct raftfs *fs,
 				: DISTRIBUTED_FS__FILE_OP__OP_LEASE_RETURN);
 	call->first = true;
 	call->mutation = step->kind != LESSEE_CHECK;
+	call->request.may_wait = !call->mutation;
 	call->request.flags = step->kind == LESSEE_END ? COMMAND_HOLD_END : 0;
 	data->len = step->run_count * COMMAND_RUN_BYTES;
 	data->data = malloc(data->len + 1);

@@ -3,6 +3,7 @@
 
 #include "storaged/core/auth/export.h"
 #include "storaged/core/auth/permissions.h"
+#include "storaged/core/coherence/conflicts.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
@@ -115,6 +116,52 @@ bool hold_dirs_has(struct kv *kv, uint64_t hold, const struct inode *dir)
 		    !delegations_have(kv, hold, place.ino))
 			return false;
 	return !reservations_has_foreign_file(kv, dir, 0) && !kv->failed;
+}
+
+/* --- reads of the holder (H16) --- */
+
+static bool has_named(struct kv *kv, uint64_t hold,
+		      const struct conflicts_query *query)
+{
+	struct inode named;
+	const enum rfs_err err =
+		query_lookup(kv, query->ino, query->name, &named);
+
+	return err == RFS_ERR_OK ? delegations_have(kv, hold, named.ino)
+				 : err == RFS_ERR_NOENT;
+}
+
+static bool has_listed(struct kv *kv, uint64_t hold,
+		       const struct conflicts_query *query)
+{
+	struct dirent_place place;
+	uint64_t cookie = query->cookie;
+
+	for (uint32_t i = 0;
+	     i < query->count && next_name(kv, query->ino, &cookie, &place);
+	     i++)
+		if (!delegations_have(kv, hold, place.ino))
+			return false;
+	return !kv->failed;
+}
+
+bool hold_dirs_cover(struct kv *kv, const struct hold_reader *reader,
+		     const struct conflicts_query *query)
+{
+	const uint64_t hold = reader->hold;
+	struct meta meta;
+	uint64_t done;
+
+	if (meta_load(kv, &meta) != RFS_ERR_OK ||
+	    meta.applied_index < reader->known_index ||
+	    delegations_check(kv, hold, reader->session, &done) != RFS_ERR_OK ||
+	    !delegations_have(kv, hold, query->ino))
+		return false;
+	if (query->look == CONFLICTS_LOOKUP)
+		return has_named(kv, hold, query);
+	if (query->look == CONFLICTS_READDIR && query->with_attr)
+		return has_listed(kv, hold, query);
+	return true;
 }
 
 /* --- directories ahead (H15) --- */

@@ -23,6 +23,20 @@ enum rfs_err hold_dirs_take(struct apply *a);
 RFS_MUST_USE bool hold_dirs_has(struct kv *kv, uint64_t hold,
 				const struct inode *dir);
 
+/* What a holder says with its read. */
+struct hold_reader {
+	uint64_t session;
+	uint64_t hold;
+	uint64_t known_index;
+};
+
+/* May this state answer without a read barrier (H16)? It must have the reader's
+ * commands, and the hold must have every inode that the answer shows. */
+struct conflicts_query;
+RFS_MUST_USE bool hold_dirs_cover(struct kv *kv,
+				  const struct hold_reader *reader,
+				  const struct conflicts_query *query);
+
 /* May the user of a remote client keep others out of it (X7)? ACCESS. */
 RFS_MUST_USE enum rfs_err hold_dirs_permit(struct kv *kv,
 					   const struct command_user *user,

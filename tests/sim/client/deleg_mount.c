@@ -556,6 +556,10 @@ static void pass_barrier(void *ctx)
 		return;
 	carry_out(op->mount);
 	call->err = deleg_core_barrier_end(&op->mount->core, &op->barrier);
+	if (!call->mutation)
+		deleg_core_mark_read(&op->mount->core, now_of(op->mount),
+				     op->mount->library->inflight.known_index,
+				     &call->request);
 	if (call->err == RFS_ERR_OK) {
 		library_run(call, op->answered, op);
 		return;

@@ -307,6 +307,57 @@ static void writes_become_one_only_for_one_user(void **state)
 	outbox_fini(&outbox);
 }
 
+static void a_read_names_the_hold_only_during_its_lease(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	scene->core.holds_trees = true;
+	deleg_core_mark_read(&scene->core, scene->now, 9, &scene->request);
+	assert_int_equal(scene->request.under_hold, HOLD);
+	assert_int_equal(scene->request.known_index, 9);
+	scene->now.raw_ns += scene->core.lease.whole_ns;
+	deleg_core_mark_read(&scene->core, scene->now, 9, &scene->request);
+	assert_int_equal(scene->request.under_hold, 0);
+}
+
+static void small_writes_fill_their_batch(void **state)
+{
+	static const uint8_t page[4096];
+	struct command command = {.op = COMMAND_WRITE,
+				  .ino = FIRST_INO,
+				  .data = {page, sizeof(page)}};
+	const struct outchange change = {.command = &command};
+	struct outbox outbox;
+
+	(void)state;
+	assert_true(outbox_init(&outbox, SESSION));
+	for (; !outbox_has_full(&outbox); command.offset += sizeof(page))
+		assert_int_equal(outbox_add(&outbox, &change), RFS_ERR_OK);
+	assert_true(outbox.batches->bytes + 2 * sizeof(page) >
+		    (size_t)COMMAND_INLINE_MAX_BYTES);
+	outbox_fini(&outbox);
+}
+
+static void a_full_batch_that_adds_nothing_does_not_wait(void **state)
+{
+	const struct command command = {.op = COMMAND_UNLINK,
+					.ino = DIR,
+					.name = {(const uint8_t *)"f", 1}};
+	const struct outchange change = {.command = &command};
+	struct outbox outbox;
+
+	(void)state;
+	assert_true(outbox_init(&outbox, SESSION));
+	outbox.background_bytes = SIZE_MAX;
+	for (uint32_t i = 0; i <= COMMAND_PARTS_MAX; i++) {
+		assert_null(outbox_next(&outbox, false));
+		assert_int_equal(outbox_add(&outbox, &change), RFS_ERR_OK);
+	}
+	assert_non_null(outbox_next(&outbox, false));
+	outbox_fini(&outbox);
+}
+
 static void a_refusal_that_lasts_has_a_reason(void **state)
 {
 	static const struct {
@@ -341,6 +392,9 @@ int main(void)
 		TEST(a_hold_ends_after_its_last_changes),
 		TEST(a_slow_link_gets_shorter_batches),
 		TEST(writes_become_one_only_for_one_user),
+		TEST(a_read_names_the_hold_only_during_its_lease),
+		TEST(small_writes_fill_their_batch),
+		TEST(a_full_batch_that_adds_nothing_does_not_wait),
 		TEST(a_refusal_that_lasts_has_a_reason),
 	};
 

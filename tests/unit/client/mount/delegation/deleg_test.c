@@ -104,7 +104,7 @@ static enum fake_verdict answer(void *ctx,
 }
 
 static enum rfs_err before_call(void *deleg, struct raftfs *fs,
-				const struct call *call)
+				struct call *call)
 {
 	return deleg_let_pass(deleg, fs, call);
 }

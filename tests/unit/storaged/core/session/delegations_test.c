@@ -14,6 +14,7 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
+#include "storaged/core/coherence/conflicts.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_dirs.h"
 #include "storaged/core/session/lapsed.h"
@@ -1020,6 +1021,52 @@ static bool has_dir(struct client *client, uint64_t ino)
 	return has;
 }
 
+static bool covers(struct testfs *fs, const struct hold_reader *reader,
+		   const struct conflicts_query *query)
+{
+	struct kv kv = testfs_begin_read(fs);
+	const bool does = hold_dirs_cover(&kv, reader, query);
+
+	testfs_end_read(fs);
+	return does;
+}
+
+static void only_reads_of_held_inodes_skip_the_barrier(void **state)
+{
+	struct testfs *fs = *state;
+	struct client one = join(fs);
+	const uint64_t top = make_in(fs, COMMAND_MKDIR, INODE_ROOT, "top");
+	const uint64_t file = make_in(fs, COMMAND_CREATE, top, "f");
+	const uint64_t below = make_in(fs, COMMAND_MKDIR, top, "d");
+	const struct conflicts_query data = {.look = CONFLICTS_READ,
+					     .ino = file};
+	const struct conflicts_query of_below[] = {
+		{.look = CONFLICTS_GETATTR, .ino = below},
+		{.look = CONFLICTS_LOOKUP,
+		 .ino = top,
+		 .name = {(const uint8_t *)"d", 1}},
+		{.look = CONFLICTS_READDIR,
+		 .ino = top,
+		 .with_attr = true,
+		 .count = 2},
+	};
+	const size_t count = sizeof(of_below) / sizeof(of_below[0]);
+
+	assert_int_equal(hold_tree(&one, top, 0, top), RFS_ERR_OK);
+	struct hold_reader reader = {fs->result.session, one.hold, one.hold};
+
+	assert_true(covers(fs, &reader, &data));
+	for (size_t i = 0; i < count; i++)
+		assert_false(covers(fs, &reader, &of_below[i]));
+	reader.known_index++;
+	assert_false(covers(fs, &reader, &data));
+	assert_int_equal(hold_tree(&one, below, 0, top), RFS_ERR_OK);
+	for (size_t i = 0; i < count; i++)
+		assert_true(covers(fs, &reader, &of_below[i]));
+	reader.session++;
+	assert_false(covers(fs, &reader, &data));
+}
+
 static void a_tree_is_taken_as_far_as_it_may_be(void **state)
 {
 	struct testfs *fs = *state;
@@ -1120,6 +1167,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(one_entry_takes_apart_what_a_batch_can_remove),
+		TEST(only_reads_of_held_inodes_skip_the_barrier),
 		TEST(a_tree_is_taken_as_far_as_it_may_be),
 		TEST(a_tree_leaves_out_what_others_hold_or_lease),
 		TEST(extended_attributes_need_the_flag_of_the_batch),
