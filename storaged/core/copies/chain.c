@@ -8,6 +8,7 @@
 
 #define DIRECT_MAX_BYTES (256 * KIB)
 #define PROBE_NS	 (2 * NS_PER_SEC)
+#define PROBE_MAX_NS	 (128 * NS_PER_SEC)
 #define PROBE_GAP_CHUNKS 16u /* on a thin link, they take longer */
 #define PACE_LIFE_NS	 (2 * PROBE_NS)
 /* The time of less data is mostly latency, or the burst of a shaper. */
@@ -72,7 +73,8 @@ void chain_order(struct chain *chain, uint32_t self, struct chain_route *route,
 	if (chain->probe_gap > 0 || now_ns < chain->probe_ns)
 		return;
 	chain->probe_gap = PROBE_GAP_CHUNKS;
-	chain->probe_ns = now_ns + PROBE_NS;
+	chain->pause_ns = MIN(MAX(4 * chain->pause_ns, PROBE_NS), PROBE_MAX_NS);
+	chain->probe_ns = now_ns + chain->pause_ns;
 	sort_from(route->nodes[1], route);
 }
 
@@ -85,6 +87,8 @@ void chain_measure(struct chain *chain, uint64_t bytes, int64_t took_ns,
 
 	if (rate < chain->pace_bytes_per_sec && now_ns < chain->pace_until_ns)
 		return;
+	if (rate < chain->pace_bytes_per_sec / 2)
+		chain->probe_ns = chain->pause_ns = 0;
 	chain->pace_bytes_per_sec = rate;
 	chain->pace_until_ns = now_ns + PACE_LIFE_NS;
 }

@@ -10,7 +10,8 @@
  * and gets its copies directly.
  *
  * A slow first peer looks like a slow link of the uploader. So now and then one
- * chunk, the probe, begins at the second peer.
+ * chunk, the probe, begins at the second peer. It disturbs the chain, so probes
+ * become rare until the pace drops.
  */
 #ifndef RAFTFS_STORAGED_CORE_COPIES_CHAIN_H
 #define RAFTFS_STORAGED_CORE_COPIES_CHAIN_H
@@ -30,6 +31,7 @@ struct chain {
 	uint64_t pace_bytes_per_sec; /* 0: not known */
 	int64_t pace_until_ns;	     /* then a lower rate replaces it */
 	int64_t probe_ns;	     /* when the next one is due */
+	int64_t pause_ns;	     /* before that */
 	uint32_t probe_gap;	     /* chunks until then, at least */
 };
 

@@ -38,6 +38,13 @@ static void chunks_follow_the_ring_but_for_a_rare_probe(void **state)
 		assert_int_equal(order_at(&chain, NOW_NS + NS_PER_SEC), 5912);
 	assert_int_equal(order_at(&chain, NOW_NS + 3 * NS_PER_SEC), 9125);
 	assert_int_equal(order_at(&chain, NOW_NS + 6 * NS_PER_SEC), 5912);
+
+	chain_measure(&chain, PACE, NS_PER_SEC, NOW_NS + 3 * NS_PER_SEC);
+	for (int i = 0; i < 100; i++)
+		assert_int_equal(order_at(&chain, NOW_NS + 8 * NS_PER_SEC),
+				 5912);
+	chain_measure(&chain, PACE / 3, NS_PER_SEC, NOW_NS + 8 * NS_PER_SEC);
+	assert_int_equal(order_at(&chain, NOW_NS + 8 * NS_PER_SEC), 9125);
 }
 
 static void a_route_loses_all_of_a_part_or_nothing(void **state)
