@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/lib.sh"
 
 extra_conf='raft {
-	snapshot_after_entries = 100
+	snapshot_after_entries = 100000
 	segment = 8MiB
 }'
 world 3
@@ -20,6 +20,10 @@ mkdir -p "$W/src"
 for i in $(seq 1 250); do echo "$i" >"$W/src/f$i"; done
 rfs "$one" put -r "$W/src" /tree >/dev/null
 ok "a tree goes in while n$away is down" $?
+# Only the first checkpoint makes a snapshot, and one that is older than the log is not sent.
+stop "$one" "$two"
+sed -i 's/entries = 100000/entries = 100/' "$W"/n?/raftfs.conf
+start "$one" "$two"
 snapshots() { find "$W/n$1/data/storaged/snapshots" -name '*.snap'; }
 # So late ones that none is due at the next start: a new one would be good.
 has_snapshot() { # N
