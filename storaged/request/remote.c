@@ -671,6 +671,8 @@ static void remote_show(const struct request *request,
 	for (size_t i = 0; i < reply->n_quotas; i++)
 		show_inode(request, &reply->quotas[i]->ino);
 	show_inode(request, &reply->locks_ino);
+	for (size_t i = 0; i < reply->n_awaited; i++)
+		show_inode(request, &reply->awaited[i]);
 	if (request->message->op == OP(LEASES))
 		show_lease(request, reply);
 	if (request->message->op == OP(BATCH) &&

@@ -44,6 +44,7 @@ enum rfs_err lease_reads_answer(struct request *request, struct kv *kv,
 {
 	const DistributedFs__FileRequest *asked = request->message;
 	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	uint64_t awaited[LEASES_AWAITED_MAX];
 	struct hold lease;
 	struct reader r;
 
@@ -63,6 +64,9 @@ enum rfs_err lease_reads_answer(struct request *request, struct kv *kv,
 		reply.value = lease.number;
 		reply.lease_recalled = lease.recalled;
 		reply.locks_ino = lease.wanted;
+		reply.awaited = awaited;
+		if (lease.shared && lease.recalled)
+			reply.n_awaited = leases_awaited(kv, &lease, awaited);
 		reader_init(&r, asked->data.data, asked->data.len);
 		while (reader_left(&r) > 0)
 			add_parts(parts, kv, lease.number, leases_read_run(&r),

@@ -57,6 +57,16 @@ static bool counts_once(const struct deleg_core_visit *visit)
 		command->ino == visit->path.dirs[0]);
 }
 
+/* A program that copies into an old directory may begin with this. */
+static bool dates_directory(const struct deleg_core_visit *visit)
+{
+	const struct command *command = visit->command;
+
+	return command->op == COMMAND_SETATTR &&
+	       command->ino == visit->path.dirs[0] &&
+	       (command->set_mask & COMMAND_SET_MTIME);
+}
+
 /* True: the directory has had enough changes. */
 static bool warm(const struct deleg_core_visit *visit, int64_t now_ns)
 {
@@ -85,6 +95,14 @@ static uint32_t names_paid(const struct deleg_core_heat *heat)
 	return names;
 }
 
+bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit)
+{
+	const enum command_op op = visit->command->op;
+
+	return op == COMMAND_UNLINK || op == COMMAND_RMDIR ||
+	       (op == COMMAND_SETATTR && !visit->is_open);
+}
+
 bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 			     const struct deleg_core_visit *visit,
 			     struct deleg_core_goal *goal)
@@ -94,9 +112,10 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 	*goal = (struct deleg_core_goal){.ino = visit->path.dirs[0]};
 	if (is_delegated(core, goal->ino))
 		return false;
-	const bool is_warm = warm(visit, now.raw_ns);
+	const bool is_warm = warm(visit, now.raw_ns) || dates_directory(visit);
 
 	goal->names_max = names_paid(heat);
+	goal->skips_numbers = deleg_core_acquire_is_upkeep(visit);
 	if (now.raw_ns < core->not_before_raw_ns || core->stopping ||
 	    !may_acquire(core))
 		return false;
@@ -146,7 +165,8 @@ static void set_stage(struct deleg_core_acquire *acquire,
 {
 	static const unsigned int moves[] = {
 		[DELEG_CORE_QUEUED] = TO(ASKING) | TO(GRANTING) | TO(NEEDLESS),
-		[DELEG_CORE_ASKING] = TO(GRANTING) | TO(LISTING) | TO(COMPLETE),
+		[DELEG_CORE_ASKING] = TO(GRANTING) | TO(LISTING) |
+				      TO(COMPLETE) | TO(NEEDLESS),
 		[DELEG_CORE_GRANTING] =
 			TO(NUMBERING) | TO(LISTING) | TO(COMPLETE),
 		[DELEG_CORE_NUMBERING] = TO(LISTING) | TO(COMPLETE),
@@ -167,6 +187,11 @@ void deleg_core_acquire_begin(struct deleg_core *core,
 	core->acquirer_count++;
 }
 
+static enum deleg_core_stage stage_if_not_held(struct deleg_core_goal goal)
+{
+	return goal.only_asks ? DELEG_CORE_NEEDLESS : DELEG_CORE_GRANTING;
+}
+
 /* Another thread may have adopted the file, and may be writing to it. */
 static enum deleg_core_stage first_stage(struct deleg_core *core,
 					 struct deleg_core_goal goal)
@@ -185,7 +210,7 @@ static enum deleg_core_stage first_stage(struct deleg_core *core,
 	    deleg_tree_place(core->tree, goal.ino, &change) == DELEG_TREE_AWAY)
 		return DELEG_CORE_NEEDLESS;
 	return is_active && core->is_ahead ? DELEG_CORE_ASKING
-					   : DELEG_CORE_GRANTING;
+					   : stage_if_not_held(goal);
 }
 
 /* The lease counts from before the first request. */
@@ -281,7 +306,7 @@ static void told(struct deleg_core_acquire *acquire,
 	if (!acquire->goal.is_file && has_terms)
 		list_names(acquire);
 	else if (!acquire->goal.is_file)
-		set_stage(acquire, DELEG_CORE_GRANTING);
+		set_stage(acquire, stage_if_not_held(acquire->goal));
 	else if (has_terms || (reply->attr && reply->attr->xattr_bytes == 0))
 		set_stage(acquire, DELEG_CORE_COMPLETE);
 	else
@@ -304,7 +329,7 @@ static void granted(struct deleg_core_acquire *acquire,
 	if (acquire->cookie != 0)
 		return;
 	keep_terms(acquire, answer->reply->terms);
-	if (acquire->is_new)
+	if (acquire->is_new && !acquire->goal.skips_numbers)
 		set_stage(acquire, DELEG_CORE_NUMBERING);
 	else
 		list_names(acquire);
@@ -427,7 +452,8 @@ static bool begin_delegation(struct deleg_core *core, struct deleg_core_now now,
 	core->holds_trees = false;
 	core->done = 0;
 	core->next_ino = acquire->first_ino;
-	core->end_ino = acquire->first_ino + NUMBERS;
+	core->end_ino = acquire->first_ino +
+			(acquire->goal.skips_numbers ? 0 : NUMBERS);
 	core->ts_ns = MAX(core->ts_ns, acquire->attr.ctime_ns);
 	core->taken_raw_ns = core->used_raw_ns = now.raw_ns;
 	core->effects |= DELEG_CORE_FLUSH | DELEG_CORE_LISTEN;

@@ -29,7 +29,9 @@ struct deleg_core_heat {
 struct deleg_core_goal {
 	uint64_t ino;
 	bool is_file;
-	uint32_t levels; /* these two: struct command_reach */
+	bool only_asks;	    /* it is wanted only if it was taken ahead */
+	bool skips_numbers; /* until a change makes an inode */
+	uint32_t levels;    /* these two: struct command_reach */
 	uint32_t names_max;
 };
 
@@ -40,6 +42,9 @@ struct deleg_core_visit {
 	bool is_open; /* the command's inode */
 	struct deleg_core_heat *heat;
 };
+
+/* A change as those of rm and chmod, which make no files. */
+bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit);
 
 /* For DELEG_CORE_CHOOSE and DELEG_CORE_ACQUIRE: fills in *goal. True: it is
  * better to acquire that than to make the change outside. */
@@ -86,7 +91,7 @@ enum deleg_core_stage {
 	DELEG_CORE_NUMBERING, /* only for a new delegation */
 	DELEG_CORE_LISTING,   /* only if the directory has names */
 	DELEG_CORE_COMPLETE,
-	DELEG_CORE_NEEDLESS, /* in place of all stages after QUEUED */
+	DELEG_CORE_NEEDLESS, /* in place of the remaining stages */
 };
 
 struct deleg_core_acquire {

@@ -153,6 +153,13 @@ static bool may_wait(const struct deleg_core *core,
 		change->origin.fence == core->outbox.session);
 }
 
+static bool lacks_number(const struct deleg_core *core,
+			 const struct command *command)
+{
+	return op_has(command->op, OP_MAKES_NAMED) &&
+	       core->next_ino == core->end_ino;
+}
+
 static bool lacks_reservation(struct deleg_core *core,
 			      const struct command *command,
 			      struct deleg_core_change *change)
@@ -255,7 +262,7 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 		verdict = DELEG_TREE_CANNOT;
 	}
 	if (verdict == DELEG_TREE_DO)
-		return core->next_ino == core->end_ino
+		return lacks_number(core, change->command)
 			       ? DELEG_CORE_NUMBERS
 			       : perform(core, now, change->command, change);
 	if (verdict == DELEG_TREE_WANTS && !change->was_refused)

@@ -28,6 +28,20 @@ static uint32_t scope_level(const struct deleg_walk *walk,
 	return walk->scope.count > 0 ? level_of(path, walk->scope.dirs[0]) : 0;
 }
 
+static bool is_shared(const struct deleg_walk *walk, uint64_t dir,
+		      int64_t now_ns)
+{
+	return now_ns < walk->shared_until_raw_ns &&
+	       level_of(&walk->shared, dir) > 0;
+}
+
+static void go_up(struct deleg_path *path, uint32_t levels)
+{
+	path->count -= levels;
+	memmove(path->dirs, path->dirs + levels,
+		path->count * sizeof(*path->dirs));
+}
+
 /* False: no common ancestor could be a scope. */
 static bool meet(struct deleg_walk *walk, const struct deleg_path *path,
 		 int64_t now_ns)
@@ -37,11 +51,8 @@ static bool meet(struct deleg_walk *walk, const struct deleg_path *path,
 
 	while (below < common->count && !level_of(path, common->dirs[below]))
 		below++;
-	common->count -= below;
-	memmove(common->dirs, common->dirs + below,
-		common->count * sizeof(*common->dirs));
-	return common->count > 0 && (now_ns >= walk->shared_until_raw_ns ||
-				     !level_of(&walk->shared, common->dirs[0]));
+	go_up(common, below);
+	return common->count > 0 && !is_shared(walk, common->dirs[0], now_ns);
 }
 
 static void begin_at(struct deleg_walk *walk, const struct deleg_path *path)
@@ -70,6 +81,13 @@ uint32_t deleg_walk_visit(struct deleg_walk *walk,
 	if (makes_dir) {
 		walk->seen_count = 0;
 		return 0;
+	}
+	if (path->descended > 1 &&
+	    !is_shared(walk, path->dirs[path->descended - 1], now_ns)) {
+		walk->scope = *path;
+		go_up(&walk->scope, path->descended - 1);
+		begin_at(walk, &walk->scope);
+		return path->descended;
 	}
 	for (uint32_t i = 0; i < walk->seen_count; i++)
 		if (walk->seen[i] == dir)

@@ -4,6 +4,7 @@
  * Changes in three directories, one soon after the other, make a walk. Its
  * scope is the subtree of their nearest common ancestor. The scope then counts
  * as one of the three, so it grows as the walk goes upwards.
+ * One change is enough if its program has listed its way down to it.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_WALK_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_WALK_H
@@ -16,6 +17,7 @@
 struct deleg_path {
 	uint64_t dirs[DELEG_PATH_MAX];
 	uint32_t count;
+	uint32_t descended; /* the program has listed its way through so many */
 };
 
 struct deleg_walk {

@@ -5,7 +5,8 @@
  *	wanted -> asked -> leased -> lent      each is a bit for each inode
  *	       ASK      CHECK     a reply
  *
- * RETURN clears all four, for the block of the inode that is recalled.
+ * RETURN clears all four, for the block of the inode that is recalled, and for
+ * others that a writer waits for.
  *
  * The tick orders events. It advances with each grant, return and own change. A
  * *look* is the tick from before a read began: its answer is still right if the
@@ -25,7 +26,7 @@
 #include "common/units.h"
 #include "storaged/core/session/leases.h"
 
-#define LESSEE_BLOCK	  1024u /* inode numbers */
+#define LESSEE_BLOCK	  LEASES_BLOCK
 #define LESSEE_WORDS	  (LESSEE_BLOCK / 64)
 #define LESSEE_BLOCKS_MAX 16384u /* then the lease ends, and begins anew */
 #define LESSEE_SLOTS	  16384u
@@ -108,6 +109,8 @@ struct lessee {
 	bool must_end;
 	bool must_check;
 	uint64_t recalled_ino;
+	uint64_t awaited[LEASES_AWAITED_MAX]; /* as told with that recall */
+	size_t awaited_count;
 	bool wants, hurries;
 	int64_t passed_ns;    /* of lessee_want_passed() */
 	int64_t confirmed_ns; /* start of the last read that showed no recall */
@@ -257,6 +260,8 @@ struct lessee_answer {
 	uint64_t number;
 	bool recalled;
 	uint64_t wanted;
+	const uint64_t *awaited;
+	size_t awaited_count;
 	size_t count;
 	const uint64_t *stretches;
 	const uint64_t *versions;

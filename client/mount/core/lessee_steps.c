@@ -156,7 +156,8 @@ static void give_up(struct lessee *lessee, struct lessee_block *block,
 	for (size_t i = 0; i < open.count; i++)
 		if (open.inos[i] / LESSEE_BLOCK == block->number)
 			lessee_clear(going, open.inos[i]);
-	if (step->recalled_ino != 0)
+	if (step->recalled_ino != 0 &&
+	    step->recalled_ino / LESSEE_BLOCK == block->number)
 		lessee_set(going, step->recalled_ino);
 	for (size_t i = 0; i < LESSEE_WORDS; i++) {
 		block->wanted[i] &= ~going[i];
@@ -175,6 +176,37 @@ static void begin_end(struct lessee *lessee, struct lessee_step *step)
 	step->began_tick = lessee->tick;
 }
 
+static void note_recall(struct lessee_block *block, uint64_t ino,
+			int64_t now_ns)
+{
+	block->missed_turns =
+		block->turn_is_missed && block->recalled_ino == ino
+			? MIN(block->missed_turns + 1, MISSED_TURNS_MAX)
+			: 0;
+	block->turn_is_missed = false;
+	block->recalled_ino = ino;
+	block->recalled_ns = now_ns;
+	block->returned_index = UINT64_MAX;
+}
+
+/* Each of these blocks would cost the writer another recall. */
+static void give_up_awaited(struct lessee *lessee, struct lessee_open open,
+			    struct lessee_step *step)
+{
+	const size_t count = MIN(lessee->awaited_count, STEP_BLOCKS - 1);
+
+	for (size_t i = 0; i < count && step->run_count <= STEP_RUNS; i++) {
+		const uint64_t ino = lessee->awaited[i];
+		struct lessee_block *block = lessee_block_of(lessee, ino);
+
+		if (block == NULL ||
+		    block->number == step->recalled_ino / LESSEE_BLOCK)
+			continue;
+		note_recall(block, ino, step->began_ns);
+		give_up(lessee, block, open, step);
+	}
+}
+
 static void begin_return(struct lessee *lessee, struct lessee_open open,
 			 struct lessee_step *step)
 {
@@ -185,17 +217,11 @@ static void begin_return(struct lessee *lessee, struct lessee_open open,
 		begin_end(lessee, step);
 		return;
 	}
-	block->missed_turns =
-		block->turn_is_missed &&
-				block->recalled_ino == lessee->recalled_ino
-			? MIN(block->missed_turns + 1, MISSED_TURNS_MAX)
-			: 0;
-	block->turn_is_missed = false;
-	step->recalled_ino = block->recalled_ino = lessee->recalled_ino;
-	block->recalled_ns = step->began_ns;
-	block->returned_index = UINT64_MAX;
+	step->recalled_ino = lessee->recalled_ino;
+	note_recall(block, step->recalled_ino, step->began_ns);
 	lessee->recalled_ino = 0;
 	give_up(lessee, block, open, step);
+	give_up_awaited(lessee, open, step);
 }
 
 static void begin_idle(struct lessee *lessee, struct lessee_open open,
@@ -290,6 +316,9 @@ static void checked(struct lessee *lessee, const struct lessee_step *step,
 		lessee->recalled_ino = answer->wanted;
 	else
 		lessee->confirmed_ns = step->began_ns;
+	lessee->awaited_count = MIN(answer->awaited_count, LEASES_AWAITED_MAX);
+	for (size_t i = 0; i < lessee->awaited_count; i++)
+		lessee->awaited[i] = answer->awaited[i];
 	lessee->tick += answer->count > 0;
 	for (size_t i = 0; i < answer->count; i++)
 		adopt(lessee,
@@ -306,6 +335,11 @@ static void returned(struct lessee *lessee, const struct lessee_step *step,
 
 	if (step->recalled_ino != 0 && block != NULL)
 		block->returned_index = answer->index;
+	for (size_t i = 0; i < lessee->awaited_count; i++) {
+		block = lessee_block_of(lessee, lessee->awaited[i]);
+		if (block != NULL && block->returned_index == UINT64_MAX)
+			block->returned_index = answer->index;
+	}
 	lessee->must_check = true;
 }
 

@@ -332,7 +332,8 @@ static enum deleg_core_step next_step(struct deleg_state *deleg,
 	do
 		step = try_change(deleg, fs, change);
 	while ((step == DELEG_CORE_CHOOSE || step == DELEG_CORE_ACQUIRE) &&
-	       !deleg_acquire_choose(deleg, change, step, goal));
+	       !deleg_acquire_choose(deleg, fs->asker.thread, change, step,
+				     goal));
 	if (step == DELEG_CORE_OUTSIDE && change->command->op == COMMAND_WRITE)
 		files_bypass(deleg->files, change->command->ino);
 	deleg_state_unlock(deleg);

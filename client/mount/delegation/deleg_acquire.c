@@ -6,9 +6,12 @@
 #include <unistd.h>
 
 #include "client/lib/convert.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/pastino.h"
 
-#define SOON_US 10000u
+#define SOON_US	   10000u
+#define DESCENT_NS (500 * NS_PER_MS)
 
 /* --- obstacles --- */
 
@@ -83,14 +86,46 @@ static void find_path(struct inodes *inodes, uint64_t dir,
 	}
 }
 
-static bool pays(struct deleg_state *deleg, const struct command *command,
-		 struct deleg_core_goal *goal)
+static bool has_just_opened(struct inodes *inodes, pid_t thread, uint64_t dir)
+{
+	struct inodes_entry *entry = inodes_lock_dir(inodes, dir);
+
+	if (entry == NULL)
+		return false;
+	const bool has = thread != 0 && entry->dir.opener == thread &&
+			 clock_raw_ns() < entry->dir.opened_raw_ns + DESCENT_NS;
+
+	inodes_unlock(inodes, entry);
+	return has;
+}
+
+/* chmod -R changes a directory before it opens it. */
+static uint32_t count_descended(struct inodes *inodes, pid_t thread,
+				const struct deleg_core_visit *visit)
+{
+	const struct deleg_path *path = &visit->path;
+	uint32_t count = visit->command->op == COMMAND_SETATTR &&
+			 visit->command->ino == path->dirs[0];
+
+	if (path->count == 0 || !deleg_core_acquire_is_upkeep(visit))
+		return 0;
+	while (count < path->count &&
+	       has_just_opened(inodes, thread, path->dirs[count]))
+		count++;
+	return count;
+}
+
+static bool pays(struct deleg_state *deleg, pid_t thread,
+		 const struct command *command, struct deleg_core_goal *goal)
 {
 	struct deleg_core_visit visit = {
 		.command = command,
 		.is_open = files_is_open(deleg->files, command->ino)};
 
 	find_path(deleg->inodes, goal->ino, &visit.path);
+	visit.path.descended = count_descended(deleg->inodes, thread, &visit);
+	if (visit.path.descended > 1)
+		deleg->walker = thread;
 	struct inodes_entry *entry =
 		visit.path.count > 0 ? inodes_lock_dir(deleg->inodes, goal->ino)
 				     : NULL;
@@ -105,7 +140,7 @@ static bool pays(struct deleg_state *deleg, const struct command *command,
 	return does;
 }
 
-bool deleg_acquire_choose(struct deleg_state *deleg,
+bool deleg_acquire_choose(struct deleg_state *deleg, pid_t thread,
 			  struct deleg_core_change *change,
 			  enum deleg_core_step step,
 			  struct deleg_core_goal *goal)
@@ -115,7 +150,7 @@ bool deleg_acquire_choose(struct deleg_state *deleg,
 						     : change->command->ino);
 
 	*goal = (struct deleg_core_goal){.ino = dir};
-	const bool does_pay = pays(deleg, change->command, goal);
+	const bool does_pay = pays(deleg, thread, change->command, goal);
 
 	/* The target of a link may have left that directory. */
 	if (is_needed) {
@@ -212,7 +247,7 @@ take(struct deleg_state *deleg, struct raftfs *fs, struct deleg_core_goal goal)
 	const enum deleg_core_acquired acquired =
 		deleg_core_acquire_end(&deleg->core, now, &acquire, session);
 
-	if (acquired == DELEG_CORE_REFUSED)
+	if (acquired == DELEG_CORE_REFUSED && !goal.only_asks)
 		cool(deleg, goal.ino, acquire.obstacle);
 	deleg_acquire_log_obstacle(deleg, acquire.obstacle, goal.ino);
 	deleg_state_unlock(deleg);
@@ -241,6 +276,35 @@ void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
 {
 	(void)take(deleg, fs,
 		   (struct deleg_core_goal){.ino = ino, .is_file = true});
+}
+
+void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
+			  uint64_t dir)
+{
+	struct inodes_entry *entry =
+		deleg->is_enabled ? inodes_lock_dir(deleg->inodes, dir) : NULL;
+
+	if (entry == NULL)
+		return;
+	const uint64_t parent = entry->parent;
+
+	entry->dir.opener = fs->asker.thread;
+	entry->dir.opened_raw_ns = clock_raw_ns();
+	inodes_unlock(deleg->inodes, entry);
+	deleg_state_lock(deleg);
+	struct deleg_core *core = &deleg->core;
+	const struct deleg_core_now now = deleg_state_now(deleg);
+	const bool is_next =
+		deleg->walker != 0 && deleg->walker == fs->asker.thread &&
+		core->is_ahead && now.raw_ns < core->used_raw_ns + DESCENT_NS &&
+		deleg_core_has(core, now, parent) &&
+		!deleg_core_has(core, now, dir);
+
+	deleg_state_unlock(deleg);
+	if (is_next && !pastino_is(dir))
+		(void)take(deleg, fs,
+			   (struct deleg_core_goal){.ino = dir,
+						    .only_asks = true});
 }
 
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs)

@@ -10,7 +10,7 @@
 
 /* Under the lock: the step DELEG_CORE_CHOOSE or DELEG_CORE_ACQUIRE. True: take
  * *goal. False: try the change again without it. */
-bool deleg_acquire_choose(struct deleg_state *deleg,
+bool deleg_acquire_choose(struct deleg_state *deleg, pid_t thread,
 			  struct deleg_core_change *change,
 			  enum deleg_core_step step,
 			  struct deleg_core_goal *goal);
@@ -23,6 +23,11 @@ bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
 /* Without the lock: the step DELEG_CORE_ADOPT. */
 void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
 			uint64_t ino);
+
+/* Without the lock: a program opens the directory. If it is changing a tree,
+ * the names are read once, for its listing and for its changes. */
+void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
+			  uint64_t dir);
 
 /* Without the lock: more inode numbers, or the end of the delegation. */
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs);

@@ -40,6 +40,7 @@ struct deleg_state {
 	int64_t slept_ns;   /* clock_slept_ns() after the last suspend */
 	uint64_t vm_marker; /* vmclock_marker(), likewise */
 	uint64_t suspend_count;
+	pid_t walker; /* the thread that last changed a tree as it descended */
 	unsigned int told_obstacles; /* a bit each: deleg_acquire.h */
 };
 

@@ -366,6 +366,8 @@ static struct lessee_answer answer_of(const struct call *call, enum rfs_err err)
 		.number = reply->value,
 		.recalled = reply->lease_recalled,
 		.wanted = reply->locks_ino,
+		.awaited = reply->awaited,
+		.awaited_count = reply->n_awaited,
 		.count = MIN(reply->n_versions, reply->n_stretches / 2),
 		.stretches = reply->stretches,
 		.versions = reply->versions,

@@ -26,6 +26,7 @@
 #include <sys/param.h>
 
 #include "client/lib/session.h"
+#include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/dir_ahead.h"
 #include "client/mount/ops/reply.h"
@@ -150,6 +151,8 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	struct mount *mount = mount_of(req);
 	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
+
+	deleg_acquire_opened(&mount->deleg, &fs, ino);
 	const enum rfs_err err = mount_getattr(mount, &fs, ino, &attr);
 
 	if (err != RFS_ERR_OK) {
@@ -650,23 +653,33 @@ static double find_attr(const struct fill *fill, const struct dir *dir,
 	return find_in_page(mount, &dir->latest, index, attr);
 }
 
-/* Under a lease, only an answer that is right now will do. */
+/* Under a lease, only an answer that is right now will do. It is not worth a
+ * request for each name. */
+static bool find_current(struct fill *fill, const char *name, uint64_t ino,
+			 struct raftfs_attr *attr)
+{
+	struct deleg_state *deleg = &fill->mount->deleg;
+	struct cache *cache = &fill->mount->cache;
+	enum rfs_err err;
+
+	if (deleg_has(deleg, fill->ino) || deleg_knows(deleg, ino))
+		return deleg_lookup(deleg, fill->fs, fill->ino, name, attr,
+				    &err) &&
+		       err == RFS_ERR_OK;
+	return !cache_is_behind(cache, fill->ino) &&
+	       !cache_is_behind(cache, ino) &&
+	       cache_known(cache, fill->fs, fill->ino, name, attr);
+}
+
 static bool prepare_lent(struct fill *fill, const char *name, uint64_t ino,
 			 struct fuse_entry_param *entry)
 {
 	struct mount *mount = fill->mount;
 	struct raftfs_attr attr;
-	enum rfs_err err = RFS_ERR_OK;
 
 	if (fill->is_repeated || files_is_open(&mount->files, ino))
 		return false;
-	if (!deleg_lookup(&mount->deleg, fill->fs, fill->ino, name, &attr,
-			  &err) &&
-	    (deleg_getattr(&mount->deleg, ino, &attr) ||
-	     cache_is_behind(&mount->cache, fill->ino) ||
-	     !cache_known(&mount->cache, fill->fs, fill->ino, name, &attr)))
-		return false;
-	return err == RFS_ERR_OK && attr.ino == ino &&
+	return find_current(fill, name, ino, &attr) && attr.ino == ino &&
 	       reply_prepare_lent(mount, fill->fs, &fill->lend,
 				  &(struct lend_entry){fill->ino, name,
 						       fill->is_private, &attr},

@@ -68,16 +68,18 @@ static uint64_t next_dir(struct mount *mount, struct raftfs *fs)
 
 /* Returns how many more inodes are wanted. */
 static size_t read_round(struct mount *mount, struct raftfs *fs,
-			 const struct dir_ahead_part *part)
+			 const struct dir_ahead_part *part, size_t *dirs_left)
 {
 	struct raftfs brief = session_within(fs, ROUND_NS);
 	struct call calls[WIDTH];
 	size_t count = 0, wanted = 0;
 	uint64_t dir;
 
-	while (count < WIDTH && (dir = next_dir(mount, fs)) != 0 &&
+	while (count < MIN(WIDTH, *dirs_left) &&
+	       (dir = next_dir(mount, fs)) != 0 &&
 	       look_ahead_begin(&brief, dir, &calls[count]))
 		count++;
+	*dirs_left -= count;
 	for (size_t i = 0; i < count; i++) {
 		struct raftfs_page page;
 
@@ -110,13 +112,15 @@ void dir_ahead(struct mount *mount, struct raftfs *fs,
 	const bool is_long =
 		guess == FRONTIER_WALKS ||
 		(guess == FRONTIER_LISTS && part->count >= LONG_NAMES);
-	/* One round adds little to a long listing, and may save a commit. */
-	const size_t rounds =
-		guess == FRONTIER_WALKS ? ROUNDS_MAX : is_long && mount->remote;
+	/* So few add little to a long listing, and may save a commit. */
+	size_t dirs_left = is_long && mount->remote ? WIDTH : 0;
 	size_t more = wanted;
 
-	for (size_t i = 0; i < rounds && more > 0 && wanted < WANTED_MAX; i++) {
-		more = read_round(mount, fs, part);
+	if (guess == FRONTIER_WALKS)
+		dirs_left = SIZE_MAX;
+	for (size_t i = 0; i < ROUNDS_MAX && more > 0 && wanted < WANTED_MAX;
+	     i++) {
+		more = read_round(mount, fs, part, &dirs_left);
 		wanted += more;
 	}
 	const int64_t saved_ns =

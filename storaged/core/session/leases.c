@@ -9,6 +9,8 @@
 /* The writer of all commands that have no session. */
 #define NO_SESSION UINT64_MAX
 
+#define AWAITED_LOOKS_MAX 256u
+
 struct hold_run leases_read_run(struct reader *r)
 {
 	struct hold_run run;
@@ -155,17 +157,40 @@ void leases_let_pass(struct apply *a, const struct hold_run *runs, size_t count)
 
 /* The first inode from this one on that another session waits for; UINT64_MAX:
  * none. */
-static uint64_t first_awaited(struct apply *a, uint64_t ino)
+static uint64_t first_awaited(struct kv *kv, uint64_t session, uint64_t ino)
 {
 	struct hold writer = {.number = 0};
 	struct hold_run row;
 	uint64_t first = UINT64_MAX;
 
-	while (next_writer(a->kv, &writer))
-		if (writer.session != a->command->session &&
-		    hold_records_run(a->kv, writer.number, ino, &row))
+	while (next_writer(kv, &writer))
+		if (writer.session != session &&
+		    hold_records_run(kv, writer.number, ino, &row))
 			first = MIN(first, MAX(row.first, ino));
 	return first;
+}
+
+size_t leases_awaited(struct kv *kv, const struct hold *lease,
+		      uint64_t inos[LEASES_AWAITED_MAX])
+{
+	struct hold_run row;
+	uint64_t from = 0;
+	size_t count = 0;
+
+	for (uint32_t i = 0;
+	     i < AWAITED_LOOKS_MAX && count < LEASES_AWAITED_MAX; i++) {
+		const uint64_t ino = first_awaited(kv, lease->session, from);
+
+		if (ino == UINT64_MAX ||
+		    !hold_records_run(kv, lease->number, ino, &row))
+			break;
+		from = row.first;
+		if (from <= ino) {
+			inos[count++] = ino;
+			from = (ino / LEASES_BLOCK + 1) * LEASES_BLOCK;
+		}
+	}
+	return count;
 }
 
 /* --- taking and ending --- */
@@ -177,7 +202,9 @@ static void add_run(struct apply *a, struct hold *lease, struct hold_run run,
 {
 	while (run.first <= run.last) {
 		const uint64_t awaited =
-			has_writers ? first_awaited(a, run.first) : UINT64_MAX;
+			has_writers ? first_awaited(a->kv, lease->session,
+						    run.first)
+				    : UINT64_MAX;
 		const uint64_t end = MIN(awaited, run.last + 1);
 
 		if (run.first < end)
@@ -212,7 +239,7 @@ static void leave_held(struct apply *a, struct hold *lease, uint64_t hold)
 enum rfs_err leases_take(struct apply *a)
 {
 	const uint64_t session = a->command->session;
-	const bool has_writers = first_awaited(a, 0) != UINT64_MAX;
+	const bool has_writers = first_awaited(a->kv, session, 0) != UINT64_MAX;
 	struct hold lease, other = {.number = 0};
 	struct reader r;
 

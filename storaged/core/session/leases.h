@@ -69,6 +69,14 @@ bool leases_hold_up(struct apply *a, const struct hold_run *runs, size_t count);
 void leases_let_pass(struct apply *a, const struct hold_run *runs,
 		     size_t count);
 
+#define LEASES_BLOCK	   1024u /* inode numbers that a mount returns together */
+#define LEASES_AWAITED_MAX 16u
+
+/* Finds inodes of the lease that other sessions wait for, at most one in each
+ * block. Returns their count. The work is bounded, so it may miss some. */
+size_t leases_awaited(struct kv *kv, const struct hold *lease,
+		      uint64_t inos[LEASES_AWAITED_MAX]);
+
 /* The next run of command.data. */
 struct hold_run leases_read_run(struct reader *r);
 

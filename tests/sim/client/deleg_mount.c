@@ -779,7 +779,7 @@ static bool acquire_pays(struct deleg_op *op, struct deleg_core_goal *goal)
 	struct deleg_mount *mount = op->mount;
 	const struct deleg_core_visit visit = {
 		.command = &op->command,
-		.path = {{op->dir, RAFTFS_ROOT_INO}, 2},
+		.path = {.dirs = {op->dir, RAFTFS_ROOT_INO}, .count = 2},
 		.heat = heat_of(mount, op->dir),
 	};
 

@@ -306,6 +306,8 @@ static void on_answer(void *ctx, struct call *call)
 			.number = reply->value,
 			.recalled = reply->lease_recalled,
 			.wanted = reply->locks_ino,
+			.awaited = reply->awaited,
+			.awaited_count = reply->n_awaited,
 			.count = reply->n_versions,
 			.stretches = reply->stretches,
 			.versions = reply->versions,

@@ -27,6 +27,7 @@ static const struct deleg_core_goal goal = {.ino = DIR};
 struct scene {
 	struct deleg_core core;
 	struct deleg_core_acquire acquire;
+	struct deleg_core_goal goal;
 	struct deleg_core_now now;
 	DistributedFs__FileRequest request;
 	DistributedFs__FileReply reply;
@@ -42,6 +43,7 @@ static int set_up(void **state)
 	distributed_fs__file_reply__init(&scene->reply);
 	scene->now.raw_ns = 100 * NS_PER_SEC;
 	scene->session_ns = 60 * NS_PER_SEC;
+	scene->goal = goal;
 	*state = scene;
 	return 0;
 }
@@ -93,7 +95,7 @@ static enum deleg_core_acquired acquire(struct scene *scene, enum rfs_err err,
 	};
 
 	reply.raft_index = HOLD;
-	deleg_core_acquire_begin(&scene->core, &scene->acquire, goal);
+	deleg_core_acquire_begin(&scene->core, &scene->acquire, scene->goal);
 	while (step(scene) == DELEG_CORE_ACQUIRE_SEND) {
 		reply.value =
 			scene->request.op == OP(HOLD_NUMBERS) ? FIRST_INO : 0;
@@ -136,6 +138,31 @@ static void a_change_is_sent_after_half_of_the_commit_time(void **state)
 	assert_true(scene->request.data.len > 0);
 	hear(scene, RFS_ERR_OK);
 	assert_false(deleg_core_is_behind(&scene->core, DIR));
+}
+
+static void only_a_new_inode_needs_numbers(void **state)
+{
+	struct scene *scene = *state;
+	const struct command command = {.op = COMMAND_SETATTR,
+					.ino = DIR,
+					.set_mask = COMMAND_SET_MODE};
+	struct deleg_core_change change = {.command = &command, .file_ns = 1};
+
+	scene->goal.skips_numbers = true;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(deleg_core_change(&scene->core, scene->now, &change),
+			 DELEG_CORE_DONE);
+	assert_int_equal(make_dir(scene), DELEG_CORE_NUMBERS);
+}
+
+static void a_listing_begins_no_delegation(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->goal.only_asks = true;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION),
+			 DELEG_CORE_NOT_NOW);
+	assert_true(deleg_core_is_idle(&scene->core));
 }
 
 static void a_leader_with_a_full_disk_loses_no_change(void **state)
@@ -383,6 +410,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_change_is_sent_after_half_of_the_commit_time),
+		TEST(only_a_new_inode_needs_numbers),
+		TEST(a_listing_begins_no_delegation),
 		TEST(a_leader_with_a_full_disk_loses_no_change),
 		TEST(a_short_session_shortens_the_lease),
 		TEST(a_grant_without_an_answer_is_returned_when_recalled),

@@ -59,6 +59,20 @@ static void a_gap_or_a_new_tree_begins_other_work(void **state)
 	assert_int_equal(third_of(131, 132, 133), 2);
 }
 
+static void a_descent_is_a_walk_unless_it_is_contested(void **state)
+{
+	struct deleg_path path = {
+		.dirs = {111, 11, 1}, .count = 3, .descended = 1};
+
+	(void)state;
+	assert_int_equal(deleg_walk_visit(&walk, &path, false, now_ns), 0);
+	path.descended = 2;
+	assert_int_equal(deleg_walk_visit(&walk, &path, false, now_ns), 2);
+	assert_int_equal(visit(12, false), 0);
+	deleg_walk_end(&walk, true, now_ns);
+	assert_int_equal(deleg_walk_visit(&walk, &path, false, now_ns), 0);
+}
+
 static void a_contested_scope_is_avoided_for_a_while(void **state)
 {
 	(void)state;
@@ -76,6 +90,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(the_scope_grows_with_the_walk),
 		TEST(a_gap_or_a_new_tree_begins_other_work),
+		TEST(a_descent_is_a_walk_unless_it_is_contested),
 		TEST(a_contested_scope_is_avoided_for_a_while),
 	};
 

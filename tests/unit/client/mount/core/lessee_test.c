@@ -351,6 +351,29 @@ static void a_recall_returns_the_block_but_for_open_files(void **state)
 			 FILE_INO + 1);
 }
 
+static void one_return_has_all_blocks_that_writers_wait_for(void **state)
+{
+	const uint64_t awaited[] = {FILE_INO, FILE_INO + LESSEE_BLOCK};
+
+	(void)state;
+	open_files = (struct lessee_open){&awaited[1], 1};
+	see(awaited[1]);
+	see(awaited[1] + LESSEE_BLOCK);
+	lease(FILE_INO);
+	lessee_heard(lessee);
+	assert_int_equal(next(), LESSEE_CHECK);
+	end_step((struct lessee_answer){.number = TEST_LEASE,
+					.recalled = true,
+					.wanted = FILE_INO,
+					.awaited = awaited,
+					.awaited_count = 2});
+	assert_int_equal(next(), LESSEE_RETURN);
+	assert_true(step_has(FILE_INO) && step_has(awaited[1] + 1));
+	assert_false(step_has(awaited[1]) ||
+		     step_has(awaited[1] + LESSEE_BLOCK));
+	assert_int_equal(lend(awaited[1] + 1), 0);
+}
+
 static void a_recalled_inode_is_left_to_its_writer_for_a_while(void **state)
 {
 	(void)state;
@@ -568,6 +591,7 @@ int main(void)
 		TEST(a_reply_to_another_thread_may_be_under_way),
 		TEST(a_grant_waits_for_older_changes_of_names),
 		TEST(a_recall_returns_the_block_but_for_open_files),
+		TEST(one_return_has_all_blocks_that_writers_wait_for),
 		TEST(a_recalled_inode_is_left_to_its_writer_for_a_while),
 		TEST(a_writer_that_missed_its_turn_gets_a_longer_one),
 		TEST(another_lease_than_the_known_one_ends_it),

@@ -477,6 +477,23 @@ static void a_waiting_writer_takes_nothing_from_a_lease(void **state)
 	assert_true(can_lease(ann, file));
 }
 
+static void a_lessee_learns_what_writers_wait_for(void **state)
+{
+	uint64_t inos[LEASES_AWAITED_MAX];
+
+	(void)state;
+	take(ann, dir, other);
+	take(bob, other, other);
+	assert_int_equal(touch(writer, file), RFS_ERR_HELD);
+	const struct hold anns = lease_of(ann), bobs = lease_of(bob);
+	struct kv kv = testfs_begin_read(fs);
+
+	assert_int_equal(leases_awaited(&kv, &bobs, inos), 0);
+	assert_int_equal(leases_awaited(&kv, &anns, inos), 1);
+	assert_int_equal(inos[0], file);
+	testfs_end_read(fs);
+}
+
 static void each_writer_has_its_turn(void **state)
 {
 	(void)state;
@@ -551,6 +568,7 @@ int main(void)
 		TEST(no_command_changes_a_leased_inode),
 		TEST(a_waiting_writer_comes_before_new_leases),
 		TEST(a_waiting_writer_takes_nothing_from_a_lease),
+		TEST(a_lessee_learns_what_writers_wait_for),
 		TEST(each_writer_has_its_turn),
 		TEST(a_silent_writer_loses_its_turn),
 		TEST(a_turn_ends_with_the_session),
