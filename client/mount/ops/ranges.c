@@ -116,13 +116,16 @@ void ranges_seek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
 }
 
 /* To share a small file's data is not worth a commit. After NOTSUP, the kernel
- * reads and writes, which the delegation can answer. */
+ * reads and writes, which the delegation can answer. The size does not count
+ * cached data. */
 static enum rfs_err prepare_copy(struct change *change)
 {
 	const struct raftfs_copy *copy = change->ctx;
 	struct raftfs_attr source;
 
 	return deleg_knows(&change->mount->deleg, copy->ino) &&
+			       !files_has_dirty(&change->mount->files,
+						copy->from_ino) &&
 			       mount_getattr(change->mount, change->fs,
 					     copy->from_ino,
 					     &source) == RFS_ERR_OK &&
