@@ -130,6 +130,15 @@ bool caller_renames(pid_t thread)
 		       changed_names(read_call(thread, arguments))) == 2;
 }
 
+bool caller_sets_by_descriptor(pid_t thread)
+{
+	uint64_t arguments[ARGUMENTS] = {0};
+	const long call = read_call(thread, arguments);
+
+	return call == SYS_fchmod || call == SYS_fchown ||
+	       (call == SYS_utimensat && arguments[1] == 0);
+}
+
 static uint64_t signals_in(const char *status, const char *field)
 {
 	const char *line = strstr(status, field);

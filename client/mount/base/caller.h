@@ -14,6 +14,9 @@ bool caller_changes_name(pid_t thread, const char *name);
 /* Is it in rename(2)? It needs the same permission. */
 bool caller_renames(pid_t thread);
 
+/* Is it in fchmod(2), fchown(2) or futimens(3)? The same permission again. */
+bool caller_sets_by_descriptor(pid_t thread);
+
 /* Has it got a signal that ends its process? */
 bool caller_is_killed(pid_t thread);
 

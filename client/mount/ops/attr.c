@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <sys/statvfs.h>
 
+#include "client/mount/base/caller.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
@@ -24,13 +25,16 @@ _Static_assert(FUSE_SET_ATTR_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
 	 RAFTFS_SET_MTIME_NOW)
 
 /* As write_cache_set_late(). A new mode would also change an ACL, so the file
- * must have no extended attributes. */
+ * must have no extended attributes. A call by path finds no dirty data, because
+ * its lookup commits that; under a lease there may be no lookup. */
 static bool set_late(struct mount *mount, struct raftfs *fs, uint64_t ino,
 		     const struct change_set *change, struct raftfs_attr *attr)
 {
 	size_t xattr_bytes;
 
 	return mount->attr_writeback && files_has_dirty(&mount->files, ino) &&
+	       (!mount->leases.is_enabled ||
+		caller_sets_by_descriptor(fs->asker.thread)) &&
 	       cache_getattr(&mount->cache, fs, ino, attr) == RFS_ERR_OK &&
 	       cache_listxattr(&mount->cache, fs, ino, NULL, 0, &xattr_bytes) ==
 		       RFS_ERR_OK &&
