@@ -73,6 +73,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.ranges = asked->ranges;
 	allowed.stale_ms = asked->stale_ms;
 	allowed.lend = asked->lend;
+	allowed.no_wait = asked->no_wait;
 	allowed.ticket = asked->ticket;
 	allowed.target_ticket = asked->target_ticket;
 	allowed.writer_ticket = asked->writer_ticket;

@@ -99,6 +99,7 @@ long_waits() {
 	start_in_modes "commit attr_writeback attr_timeout remote" mount mount_data
 	start_in_modes subdir quota
 	start_in_modes remote model
+	start_in_modes remote-lease-commit-subdir mount_inodes
 }
 
 # From 50 seeds on, the simulator also demands that each rule was exercised.

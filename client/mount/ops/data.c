@@ -671,7 +671,9 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		if (err == RFS_ERR_OK)
 			err = read_part(mount, &fs, &part, flags);
 	}
-	if (err == RFS_ERR_BUSY && (flags & WINDOW_NO_WAIT))
+	/* Nodes before 0.13.0 refuse that flag of a remote client. */
+	if ((err == RFS_ERR_BUSY || err == RFS_ERR_PERM) &&
+	    (flags & WINDOW_NO_WAIT))
 		return false;
 	if (err == RFS_ERR_OK)
 		err = mount_check(req, &request->fi, LOSS_USE);
