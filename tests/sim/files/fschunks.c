@@ -141,6 +141,13 @@ static bool is_user(const struct fschunk *chunk, uint64_t ino)
 	return false;
 }
 
+static void add_user(struct fschunk *chunk, uint64_t ino)
+{
+	if (chunk && !is_user(chunk, ino) &&
+	    chunk->user_count++ < FSCHUNK_USERS_MAX)
+		chunk->users[chunk->user_count - 1] = ino;
+}
+
 struct use {
 	struct fschunks *chunks;
 	uint64_t ino;
@@ -149,12 +156,30 @@ struct use {
 static bool note_user(void *ctx, const struct query_extent *extent)
 {
 	const struct use *use = ctx;
-	struct fschunk *chunk = find(use->chunks, extent->chunk);
 
-	if (chunk && !is_user(chunk, use->ino) &&
-	    chunk->user_count++ < FSCHUNK_USERS_MAX)
-		chunk->users[chunk->user_count - 1] = use->ino;
+	add_user(find(use->chunks, extent->chunk), use->ino);
 	return true;
+}
+
+/* A compaction names no inode. Its copy has the users of its sources. */
+static void inherit_users(struct fschunks *chunks, struct bytes sources,
+			  struct fschunk *copy)
+{
+	struct reader r;
+
+	reader_init(&r, sources.data, sources.bytes);
+	for (size_t n = sources.bytes / COMMAND_SOURCE_BYTES; copy && n > 0;
+	     n--) {
+		const struct fschunk *source =
+			find(chunks, command_source_read(&r).chunk);
+
+		if (source && source->user_count > FSCHUNK_USERS_MAX)
+			copy->user_count = source->user_count;
+		else
+			for (uint32_t i = 0; source && i < source->user_count;
+			     i++)
+				add_user(copy, source->users[i]);
+	}
 }
 
 static void note_corrections(struct fschunks *chunks, struct kv *kv,
@@ -184,6 +209,11 @@ void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 		note_named(chunks, kv, index, command->pieces[i].chunk);
 	if (effects->has_stored)
 		note_named(chunks, kv, index, effects->stored.chunk);
+	if (command->op == COMMAND_COMPACT || command->op == COMMAND_RELOCATE)
+		inherit_users(chunks, command->sources,
+			      find(chunks, command->piece_count > 0
+						   ? command->pieces[0].chunk
+						   : effects->stored.chunk));
 	/* Other inodes than regular files have no map. */
 	if (chunks->world->options.scenario == SCENARIO_COPIES)
 		CHECK(query_map(kv, use.ino, 0, INODE_SIZE_MAX, note_user,
