@@ -333,7 +333,8 @@ static void raft_dispatch(struct raft *raft, const struct raft_event *event)
 		break;
 	case RAFT_EV_READ:
 		idle_end(raft);
-		reads_ask(raft, raft->config.self, event->read.id, event->read.is_patient);
+		reads_ask(raft, raft->config.self, event->read.id,
+			  event->read.is_patient);
 		break;
 	case RAFT_EV_NEEDED:
 		idle_end(raft);

@@ -50,7 +50,8 @@ static void reads_extend(struct raft *raft)
 			   (unsigned long long)log_last_index(&raft->log));
 }
 
-static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id, bool is_patient)
+static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id,
+			     bool is_patient)
 {
 	int64_t until_ns;
 

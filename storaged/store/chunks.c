@@ -116,7 +116,8 @@ static struct bundle_slot slot_in(int fd, uint64_t id)
 static enum rfs_err unless_deleted(struct chunks *chunks, uint64_t id,
 				   enum rfs_err err)
 {
-	return err == RFS_ERR_CORRUPT && !chunks_has(chunks, id) ? RFS_ERR_NOENT : err;
+	return err == RFS_ERR_CORRUPT && !chunks_has(chunks, id) ? RFS_ERR_NOENT
+								 : err;
 }
 
 /* Open for reading and decode the head. */
@@ -176,14 +177,16 @@ static enum rfs_err read_blocks(int fd, const struct chunkfile *file,
 	return err;
 }
 
-enum rfs_err chunks_read_lent(struct chunks *chunks, int fd, const struct chunkfile *file,
-			      uint32_t offset, uint32_t bytes, void *data)
+enum rfs_err chunks_read_lent(struct chunks *chunks, int fd,
+			      const struct chunkfile *file, uint32_t offset,
+			      uint32_t bytes, void *data)
 {
 	if (offset > file->bytes || bytes > file->bytes - offset)
 		return RFS_ERR_CORRUPT;
 	if (bytes == 0)
 		return RFS_ERR_OK;
-	return unless_deleted(chunks, file->id, read_blocks(fd, file, offset, bytes, data));
+	return unless_deleted(chunks, file->id,
+			      read_blocks(fd, file, offset, bytes, data));
 }
 
 enum rfs_err chunks_read(struct chunks *chunks, uint64_t id,
@@ -236,7 +239,8 @@ enum rfs_err chunks_stat(struct chunks *chunks, uint64_t id, uint32_t *bytes,
 	return RFS_ERR_OK;
 }
 
-int chunks_open_raw(const struct chunks *chunks, uint64_t id, struct bundle_slot *slot)
+int chunks_open_raw(const struct chunks *chunks, uint64_t id,
+		    struct bundle_slot *slot)
 {
 	char path[PATH_BYTES];
 
@@ -275,8 +279,9 @@ uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id)
 	struct stat st;
 
 	path_file(id, path);
-	return fstatat(chunks->dir_fd, path, &st, 0) == 0 ? bundle_slot_of(id, (uint64_t)st.st_size).bytes
-							  : 0;
+	return fstatat(chunks->dir_fd, path, &st, 0) == 0
+		       ? bundle_slot_of(id, (uint64_t)st.st_size).bytes
+		       : 0;
 }
 
 /* The number of the directory that holds id. */
@@ -463,7 +468,8 @@ static int link_at(int from_fd, const char *from, int to_fd, const char *to)
 
 /* call: renameat() or link_at(). */
 static enum rfs_err give_name(struct chunks *chunks, const char *aside,
-			      uint64_t id, int (*call)(int, const char *, int, const char *))
+			      uint64_t id,
+			      int (*call)(int, const char *, int, const char *))
 {
 	char dir[PATH_BYTES];
 	char path[PATH_BYTES];
@@ -475,7 +481,7 @@ static enum rfs_err give_name(struct chunks *chunks, const char *aside,
 	if (errno != ENOENT)
 		return rfs_err_from_errno(errno);
 	atomic_fetch_and(&chunks->durable_dirs[dir_number(id) / 8],
- (uint8_t)~(1u << dir_number(id) % 8));
+			 (uint8_t)~(1u << dir_number(id) % 8));
 	enum rfs_err err = make_dirs(chunks, dir);
 	if (err != RFS_ERR_OK)
 		return err;
@@ -685,7 +691,8 @@ static uint64_t name_slots(struct chunks *chunks, struct chunk_bundle *bundle)
 		if (id == 0)
 			continue;
 		if (give_name(chunks, aside->name, id, link_at) == RFS_ERR_OK) {
-			count_bytes(chunks, id, (int64_t)slot_in(aside->fd, id).bytes);
+			count_bytes(chunks, id,
+				    (int64_t)slot_in(aside->fd, id).bytes);
 			named = id;
 		} else {
 			free_slot(aside->fd, id);
@@ -737,7 +744,8 @@ static void walk_file(int dir_fd, const char *name, struct walk *walk)
 	if (sscanf(name, "%16" SCNx64 ".chun%c", &id, &end) != 2 ||
 	    fstatat(dir_fd, name, &st, 0) != 0)
 		return;
-	walk->stopped = !walk->call(walk->ctx, id, bundle_slot_of(id, (uint64_t)st.st_size).bytes);
+	walk->stopped = !walk->call(
+		walk->ctx, id, bundle_slot_of(id, (uint64_t)st.st_size).bytes);
 }
 
 static void walk_dir(int parent_fd, const char *name, int depth,

@@ -760,7 +760,8 @@ void raft_host_flush(struct world *world, struct event *event)
 void raft_host_read(struct world *world, struct event *event)
 {
 	struct node *node = &world->nodes[event->node];
-	struct raft_event read = {.type = RAFT_EV_READ, .read = {event->a, event->b != 0}};
+	struct raft_event read = {.type = RAFT_EV_READ,
+				  .read = {event->a, event->b != 0}};
 
 	checks_read_asked(world, node, event->a);
 	record(world, node->id, "asked %" PRIu64, event->a);
