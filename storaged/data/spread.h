@@ -13,7 +13,7 @@
 
 struct spread;
 
-/* What it points to is borrowed until the last answer. */
+/* An order borrows the memory that it points to until the last answer. */
 struct spread_order {
 	struct put_chunk chunk;
 	struct loan data;

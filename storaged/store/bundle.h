@@ -14,7 +14,7 @@
 
 #define BUNDLE_SLOTS 32u
 
-/* Where the image of a chunk lies in the file that has its name. */
+/* The place of a chunk's head and data in the file that has its name. */
 struct bundle_slot {
 	uint64_t offset;
 	uint64_t bytes;

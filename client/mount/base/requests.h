@@ -26,7 +26,7 @@
 /* As read(2). It waits during a pause, and gives repeated requests first. */
 ssize_t requests_read(int fd, void *buffer, size_t room);
 
-/* What libfuse does not tell an operation. It is valid until the reply. */
+/* Details of a request that libfuse does not pass on; valid until the reply. */
 struct request_info {
 	uint64_t id;
 	pid_t thread;		  /* of the caller */

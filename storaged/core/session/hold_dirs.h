@@ -23,7 +23,7 @@ enum rfs_err hold_dirs_take(struct apply *a);
 RFS_MUST_USE bool hold_dirs_has(struct kv *kv, uint64_t hold,
 				const struct inode *dir);
 
-/* What a holder says with its read. */
+/* The hold, session and log index that a holder sends with its read. */
 struct hold_reader {
 	uint64_t session;
 	uint64_t hold;
