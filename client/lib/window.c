@@ -33,6 +33,7 @@ enum rfs_err window_read(struct raftfs *fs, uint64_t ino, uint64_t offset,
 	call.request.length = bytes;
 	call.request.lend = lend;
 	call.request.lend_holes = lend && !session_is_remote(fs);
+	call.first = (flags & WINDOW_FIRST) != 0;
 	call.takes_busy = (flags & WINDOW_NO_WAIT) != 0;
 	call.request.no_wait = call.takes_busy;
 	*answer = (struct window_answer){.lent = NULL};

@@ -21,6 +21,7 @@ struct window_answer {
 enum window_flag {
 	WINDOW_LEND = 1 << 0,	 /* a chunk will do; one file descriptor each */
 	WINDOW_NO_WAIT = 1 << 1, /* BUSY instead of a wait for the store */
+	WINDOW_FIRST = 1 << 2,	 /* as `first` in struct call */
 };
 
 /* At most RAFTFS_WINDOW_BYTES. flags: bits of enum window_flag. */

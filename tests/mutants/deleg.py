@@ -40,7 +40,7 @@ MUTANTS = {
     # H4: adopted attributes are those of the cluster.
     'deleg-adopted-open': (CORE + 'deleg_core.c',
                            'return core->bypassed_raw_ns != NULL &&', 'return false &&'),
-    'deleg-adopted-read': (CORE + 'deleg_tree.c', 'return adopted.read_change;', 'return 0;'),
+    'deleg-adopted-read': (CORE + 'deleg_tree.c', 'reading.old_bytes = adopted.old_bytes - offset;', '(void)0;'),
     # H5: the kernel drops attributes before the hold ends.
     'deleg-no-revoke': (CORE + 'deleg_core.c',
                         'core->effects |= DELEG_CORE_REVOKE;', '(void)0;'),

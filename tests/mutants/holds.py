@@ -56,6 +56,10 @@ MUTANTS = {
                         'inode.size_bytes = attr->size;', ''),
     'hold-adopt-gone': ('client/mount/core/deleg_tree.c',
                         'if (away && gone)', 'if (false)'),
+    'hold-adopt-extents': ('client/mount/core/deleg_tree.c',
+                           'if (inode->allocated_bytes == 0 ||', 'if (true ||'),
+    'hold-adopt-cut': ('client/mount/core/deleg_tree.c',
+                       'adopted.old_bytes = MIN(adopted.old_bytes, inode->size_bytes);', ''),
     # H5: the kernel keeps no attributes that the mount has lost track of.
     'hold-lent-place': ('client/mount/delegation/dir_attr_leases.c',
                         'if (mark(lent, ino, false))',
@@ -115,7 +119,7 @@ MUTANTS['hold-see-cache'] = ('client/mount/cache/cache.c',
 ASKED = {name: 'storaged/core/session/delegations_test' for name in MUTANTS}
 ASKED.update({name: 'storaged/core/session/deleg_tree_test' for name in
               ('hold-subdirectory', 'hold-loop', 'hold-merge',
-               'hold-adopt-names', 'hold-adopt-size', 'hold-adopt-gone')})
+               'hold-adopt-names', 'hold-adopt-size', 'hold-adopt-gone', 'hold-adopt-extents', 'hold-adopt-cut')})
 ASKED.update({name: 'storaged/core/coherence/conflicts_test' for name in
               ('hold-limbo', 'hold-limbo-parts')})
 ASKED.update({name: 'client/mount/delegation/dir_attr_leases_test' for name in

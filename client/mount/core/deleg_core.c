@@ -201,10 +201,10 @@ static uint64_t builds_on(const DistributedFs__FileRequest *request)
 static uint64_t needed_to_read(struct deleg_core *core,
 			       const DistributedFs__FileRequest *request)
 {
-	if ((request->op == OP(READ) || request->op == OP(READLINK)) &&
-	    core->state == DELEG_CORE_ACTIVE &&
+	/* The target of a symbolic link never changes. */
+	if (request->op == OP(READLINK) && core->state == DELEG_CORE_ACTIVE &&
 	    deleg_tree_is_adopted(core->tree, request->ino))
-		return deleg_tree_begin_read(core->tree, request->ino);
+		return 0;
 	return deleg_core_change_of(core, request->ino);
 }
 

@@ -275,25 +275,65 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 	return go_outside(core, now, change->command);
 }
 
+/* An allocation reserves no disk space. For a large one, the node checks that
+ * there is some. */
+static bool is_small(const struct command *command)
+{
+	if (command->op == COMMAND_WRITE)
+		return command->data.bytes <= OUTBOX_WRITE_BYTES_MAX;
+	return (command->flags & ~(uint32_t)COMMAND_KEEP_SIZE) == 0 &&
+	       command->length <= DELEG_TREE_FILE_BYTES_MAX;
+}
+
+/* The same change, for a file whose size is known. */
+static struct command at_size(const struct command *asked, uint64_t size)
+{
+	struct command command = *asked;
+
+	if (asked->op == COMMAND_FALLOCATE)
+		return (struct command){
+			.op = COMMAND_SETATTR,
+			.ino = asked->ino,
+			.user = asked->user,
+			.flags = asked->user.uid != 0 ? COMMAND_KILLPRIV : 0,
+			.set_mask = COMMAND_SET_SIZE,
+			.size_bytes =
+				asked->flags & COMMAND_KEEP_SIZE
+					? size
+					: MAX(size,
+					      asked->offset + asked->length),
+		};
+	if (asked->flags & COMMAND_APPEND) {
+		command.flags &= ~COMMAND_APPEND;
+		command.offset = size;
+	}
+	return command;
+}
+
 /* The tree knows the file. */
 static enum deleg_core_step write_known(struct deleg_core *core,
 					struct deleg_core_now now,
 					struct deleg_core_change *change)
 {
-	struct command command = *change->command;
+	const struct command *asked = change->command;
 	struct raftfs_attr attr;
 
-	if (command.flags & COMMAND_APPEND) {
-		command.flags &= ~COMMAND_APPEND;
-		deleg_tree_getattr(core->tree, command.ino, &attr);
-		command.offset = attr.size;
-	}
-	if (may_wait(core, change) &&
-	    command.data.bytes <= OUTBOX_WRITE_BYTES_MAX &&
-	    command.offset <= INODE_SIZE_MAX - command.data.bytes &&
+	deleg_tree_getattr(core->tree, asked->ino, &attr);
+	const struct command command = at_size(asked, attr.size);
+	/* The data of an allocation must fit the quotas too. */
+	const struct command filling = {.op = COMMAND_WRITE,
+					.ino = asked->ino,
+					.data.bytes = asked->length};
+
+	if (may_wait(core, change) && is_small(asked) &&
+	    MAX(command.offset, command.size_bytes) <=
+		    INODE_SIZE_MAX - command.data.bytes &&
 	    deleg_tree_judge(core->tree, &command, &change->wanted) ==
 		    DELEG_TREE_DO) {
-		if (!lacks_reservation(core, &command, change))
+		if (!lacks_reservation(core,
+				       asked->op == COMMAND_WRITE ? &command
+								  : &filling,
+				       change))
 			return perform(core, now, &command, change);
 		if (!change->is_unreserved)
 			return DELEG_CORE_RESERVE;
@@ -313,8 +353,7 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 	note_attempt(core, now);
 	if (deleg_core_knows(core, now, command->ino))
 		return write_known(core, now, change);
-	if (change->origin.is_background ||
-	    command->data.bytes > OUTBOX_WRITE_BYTES_MAX ||
+	if (change->origin.is_background || !is_small(command) ||
 	    deleg_core_is_bypassed(core, command->ino, INT64_MAX))
 		return DELEG_CORE_OUTSIDE;
 	if (adopts(core, change))
@@ -355,6 +394,27 @@ bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 	if (is_here)
 		deleg_tree_getattr(core->tree, ino, attr);
 	return is_here;
+}
+
+bool deleg_core_read_begin(struct deleg_core *core, struct deleg_core_now now,
+			   struct deleg_core_read *read)
+{
+	if (!deleg_core_is_active(core, now) ||
+	    !deleg_core_is_behind(core, read->ino))
+		return false;
+	read->number = core->number;
+	read->adoption = deleg_tree_adoption(core->tree, read->ino);
+	return read->adoption != 0;
+}
+
+bool deleg_core_read_end(struct deleg_core *core, struct deleg_core_now now,
+			 struct deleg_core_read *read)
+{
+	return deleg_core_is_active(core, now) &&
+	       core->number == read->number &&
+	       deleg_tree_adoption(core->tree, read->ino) == read->adoption &&
+	       deleg_tree_read(core->tree, read->ino, read->offset, read->data,
+			       read->bytes, &read->bytes) == RFS_ERR_OK;
 }
 
 /* The name is not delegated, but its inode may be, with changes that the

@@ -56,9 +56,14 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 				       struct deleg_core_now now,
 				       struct deleg_core_change *change);
 
-/* A write. After OUTSIDE there is nothing to leave, but the file must count as
- * bypassed before the next step. With COMMAND_APPEND, it goes to the end of the
- * file in the tree. */
+static inline bool deleg_core_is_write(const struct command *command)
+{
+	return command->op == COMMAND_WRITE || command->op == COMMAND_FALLOCATE;
+}
+
+/* One of those. After OUTSIDE there is nothing to leave, but the file must
+ * count as bypassed before the next step. With COMMAND_APPEND, it goes to the
+ * end of the file in the tree. */
 enum deleg_core_step deleg_core_write(struct deleg_core *core,
 				      struct deleg_core_now now,
 				      struct deleg_core_change *change);
@@ -94,6 +99,23 @@ bool deleg_core_knows(struct deleg_core *core, struct deleg_core_now now,
 /* False: the cluster has to answer. */
 bool deleg_core_getattr(struct deleg_core *core, struct deleg_core_now now,
 			uint64_t ino, struct raftfs_attr *attr);
+
+/* A read of an adopted file need not wait for the file's changes (H4). After
+ * a beginning, read the range from the cluster without a barrier. The end lays
+ * the changes over that answer. False, from either: make an ordinary read. */
+struct deleg_core_read {
+	uint64_t ino;
+	uint64_t offset;
+	void *data;
+	size_t bytes; /* asked for, then found */
+
+	uint64_t number; /* these two are private */
+	uint64_t adoption;
+};
+bool deleg_core_read_begin(struct deleg_core *core, struct deleg_core_now now,
+			   struct deleg_core_read *read);
+bool deleg_core_read_end(struct deleg_core *core, struct deleg_core_now now,
+			 struct deleg_core_read *read);
 
 enum deleg_core_lookup_step {
 	DELEG_CORE_LOOKUP_DONE = 0, /* err and attr are the answer */

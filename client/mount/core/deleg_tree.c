@@ -34,19 +34,23 @@ struct deleg_tree {
 	size_t data_bytes;
 	size_t gone;	   /* records of inodes that exist no more */
 	uint64_t link_era; /* from 1; deleg_tree_disown_linked() ends one */
+	uint64_t adoption_count;
 };
 
 struct adopted {
-	uint64_t version;  /* at the adoption; older pages of the kernel are old
-			    */
+	uint64_t number;
+	/* At the adoption; older pages of the kernel are old. */
+	uint64_t version;
 	uint64_t link_era; /* 0: it had one name */
-	/* Not in the inode's record, which must agree with the extents here. */
-	uint64_t allocated_bytes;
+	/* The least size since then. Below it, a hole here means old content.
+	 */
+	uint64_t old_bytes;
+	/* Below and above that. The inode's record counts only the extents
+	 * here. */
+	uint64_t old_allocated_bytes;
+	uint64_t new_allocated_bytes;
 	uint64_t peak_bytes; /* with dead extents, the cluster has no more */
 	uint64_t writable_bytes; /* more is left to the write cache */
-	uint64_t read_change;	 /* the last one that a read depends on */
-	bool is_public; /* all users could read it at every change so far */
-	bool is_written;
 };
 
 struct deleg_tree *deleg_tree_new(uint64_t changes)
@@ -182,6 +186,92 @@ void deleg_tree_settled(struct deleg_tree *tree)
 	tree->gone = 0;
 }
 
+/* --- data --- */
+
+static void drop_data(struct deleg_tree *tree, uint64_t chunk)
+{
+	struct bytes value;
+	struct key key;
+
+	if (kv_get(&tree->kv, key_number(&key, KEY_DATA, chunk), &value) !=
+	    RFS_ERR_OK)
+		return;
+	tree->data_bytes -= value.bytes;
+	kv_del(&tree->kv, key_number(&key, KEY_DATA, chunk));
+}
+
+/* The oldest data goes first, and its file with it. */
+static void make_room(struct deleg_tree *tree)
+{
+	struct bytes found, value;
+	struct reader r;
+	struct key key;
+	uint64_t chunk;
+
+	while (tree->data_bytes > DELEG_TREE_DATA_BYTES_MAX &&
+	       kv_seek(&tree->kv, key_number(&key, KEY_DATA, 0), &found,
+		       &value) == RFS_ERR_OK &&
+	       key_is_number(found, KEY_DATA, &chunk)) {
+		reader_init(&r, value.data, value.bytes);
+		deleg_tree_send_away(tree, reader_u64le(&r));
+		drop_data(tree, chunk);
+	}
+}
+
+static void keep_data(struct deleg_tree *tree, uint64_t ino,
+		      const struct machine_chunk *stored)
+{
+	const size_t bytes = 8 + stored->data.bytes;
+	uint8_t *image = malloc(bytes);
+	struct writer w;
+	struct key key;
+
+	if (image == NULL) {
+		tree->kv.failed = RFS_ERR_NOMEM;
+		return;
+	}
+	writer_init(&w, image, bytes);
+	writer_u64le(&w, ino);
+	writer_put(&w, stored->data.data, stored->data.bytes);
+	kv_put(&tree->kv, key_number(&key, KEY_DATA, stored->chunk),
+	       (struct bytes){image, bytes});
+	free(image);
+	tree->data_bytes += bytes;
+	make_room(tree);
+}
+
+/* The cluster may have changed the file since these extents were written. */
+static void drop_extents(struct deleg_tree *tree, struct inode *inode)
+{
+	const struct command empty = {.op = COMMAND_SETATTR,
+				      .ino = inode->ino,
+				      .set_mask = COMMAND_SET_SIZE};
+	const struct rehearsal rehearsal = {.command = &empty,
+					    .index = tree->changes};
+	struct machine_result result;
+	struct machine_effects effects;
+
+	if (inode->allocated_bytes == 0 ||
+	    local_apply(&tree->kv, &rehearsal, &tree->freed, &result,
+			&effects) != RFS_ERR_OK)
+		return;
+	for (size_t i = 0; i < effects.freed_count; i++)
+		drop_data(tree, effects.freed[i]);
+	if (result.err == RFS_ERR_OK)
+		*inode = result.attr;
+	else
+		kv_corrupt(&tree->kv);
+}
+
+static bool count_extent(void *ctx, const struct query_extent *extent)
+{
+	uint64_t *bytes = ctx;
+
+	if (extent->chunk != 0)
+		*bytes += extent->length;
+	return true;
+}
+
 /* --- adopting --- */
 
 static void save_adopted(struct deleg_tree *tree, uint64_t ino,
@@ -193,18 +283,15 @@ static void save_adopted(struct deleg_tree *tree, uint64_t ino,
 	       (struct bytes){(const uint8_t *)adopted, sizeof(*adopted)});
 }
 
-static bool is_public(const struct inode *inode)
-{
-	return (inode->mode & 0444) == 0444 && !(inode->traits & INODE_HAS_ACL);
-}
-
 void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 		      struct bytes terms)
 {
-	struct adopted adopted = {
+	const struct adopted adopted = {
+		.number = ++tree->adoption_count,
 		.version = attr->version,
 		.link_era = attr->nlink > 1 ? tree->link_era : 0,
-		.allocated_bytes = MIN(attr->blocks * 512, attr->size),
+		.old_bytes = attr->size,
+		.old_allocated_bytes = MIN(attr->blocks * 512, attr->size),
 		.peak_bytes = attr->blocks * 512,
 		.writable_bytes = (uint64_t)DELEG_TREE_FILE_BYTES_MAX,
 	};
@@ -213,6 +300,7 @@ void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 	if (attr->nlink == 0 ||
 	    inode_load(&tree->kv, attr->ino, &inode) != RFS_ERR_OK)
 		return;
+	drop_extents(tree, &inode);
 	xattr_erase_all(&(struct apply){.kv = &tree->kv}, &inode);
 	inode.traits = inode.xattr_bytes = 0;
 	(void)hold_terms_adopt(&tree->kv, terms, &inode);
@@ -226,7 +314,6 @@ void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 	inode.mtime_ns = attr->mtime_ns;
 	inode.ctime_ns = attr->ctime_ns;
 	inode_save(&tree->kv, &inode);
-	adopted.is_public = is_public(&inode);
 	save_adopted(tree, attr->ino, &adopted);
 }
 
@@ -243,11 +330,16 @@ static bool find_adopted(struct deleg_tree *tree, uint64_t ino,
 	return adopted->link_era == 0 || adopted->link_era == tree->link_era;
 }
 
-bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino)
+uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino)
 {
 	struct adopted adopted;
 
-	return find_adopted(tree, ino, &adopted);
+	return find_adopted(tree, ino, &adopted) ? adopted.number : 0;
+}
+
+bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino)
+{
+	return deleg_tree_adoption(tree, ino) != 0;
 }
 
 bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino)
@@ -287,20 +379,6 @@ uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 	return command->op != COMMAND_UNLINK || inode.nlink > 1 ? place.ino : 0;
 }
 
-/* The write cache serves a program better that reads what it has written. */
-uint64_t deleg_tree_begin_read(struct deleg_tree *tree, uint64_t ino)
-{
-	struct adopted adopted;
-
-	if (!find_adopted(tree, ino, &adopted))
-		return tree->changes;
-	if (adopted.is_written) {
-		adopted.writable_bytes = 0;
-		save_adopted(tree, ino, &adopted);
-	}
-	return adopted.read_change;
-}
-
 /* From where on the command replaces data; UINT64_MAX: it changes no content.
  */
 static uint64_t cut_offset(const struct command *command)
@@ -316,51 +394,64 @@ static bool empties(const struct command *command)
 	return command->op == COMMAND_SETATTR && cut_offset(command) == 0;
 }
 
-/* st_blocks would be unknown after a change among holes. */
+/* st_blocks would be unknown after a change among old holes. */
 static bool can_change_adopted(struct deleg_tree *tree,
 			       const struct command *command)
 {
 	struct adopted adopted;
-	struct inode inode;
 
-	if (!find_adopted(tree, command->ino, &adopted) ||
-	    inode_load(&tree->kv, command->ino, &inode) != RFS_ERR_OK)
+	if (!find_adopted(tree, command->ino, &adopted))
 		return false;
 	if (command->op == COMMAND_WRITE &&
 	    command->data.bytes > adopted.writable_bytes)
 		return false;
-	return adopted.allocated_bytes == inode.size_bytes ||
-	       cut_offset(command) >= inode.size_bytes || empties(command);
+	return adopted.old_allocated_bytes == adopted.old_bytes ||
+	       cut_offset(command) >= adopted.old_bytes || empties(command);
+}
+
+/* The part of new_allocated_bytes in the range that the command replaces. */
+static uint64_t new_bytes_under(struct deleg_tree *tree,
+				const struct command *command)
+{
+	const uint64_t end = command->op == COMMAND_WRITE
+				     ? command->offset + command->data.bytes
+				     : INODE_SIZE_MAX;
+	struct adopted adopted;
+	uint64_t bytes = 0;
+
+	if (cut_offset(command) >= end ||
+	    !find_adopted(tree, command->ino, &adopted))
+		return 0;
+	const uint64_t from = MAX(cut_offset(command), adopted.old_bytes);
+
+	if (from < end)
+		(void)!query_map(&tree->kv, command->ino, from, end - from,
+				 count_extent, &bytes);
+	return bytes;
 }
 
 /* After a change of the inode, if it is adopted. */
 static void follow_adopted(struct deleg_tree *tree,
 			   const struct command *command,
-			   const struct inode *inode, uint64_t old_size)
+			   const struct inode *inode, uint64_t replaced_bytes)
 {
-	const uint64_t from = cut_offset(command);
-	const uint64_t bytes = command->data.bytes;
 	struct adopted adopted;
 
-	if (!find_adopted(tree, inode->ino, &adopted))
+	if (cut_offset(command) == UINT64_MAX ||
+	    !find_adopted(tree, inode->ino, &adopted))
 		return;
 	if (empties(command) && adopted.link_era == 0) {
 		erase(tree, KEY_ADOPTED, inode->ino);
 		erase(tree, KEY_AWAY, inode->ino);
 		return;
 	}
-	if (from != UINT64_MAX || !adopted.is_public)
-		adopted.read_change = tree->changes;
-	adopted.is_public &= is_public(inode);
-	if (command->op == COMMAND_WRITE && bytes > 0) {
-		adopted.allocated_bytes +=
-			inode->size_bytes - MAX(from, old_size);
-		adopted.peak_bytes += bytes;
-		adopted.writable_bytes -= bytes;
-		adopted.is_written = true;
-	}
-	adopted.allocated_bytes =
-		MIN(adopted.allocated_bytes, inode->size_bytes);
+	adopted.peak_bytes += command->data.bytes;
+	adopted.writable_bytes -= command->data.bytes;
+	adopted.new_allocated_bytes -= replaced_bytes;
+	adopted.new_allocated_bytes += new_bytes_under(tree, command);
+	adopted.old_bytes = MIN(adopted.old_bytes, inode->size_bytes);
+	adopted.old_allocated_bytes =
+		MIN(adopted.old_allocated_bytes, adopted.old_bytes);
 	save_adopted(tree, inode->ino, &adopted);
 }
 
@@ -583,20 +674,16 @@ static uint64_t unseen_bytes(struct deleg_tree *tree, uint64_t ino)
 		       : 0;
 }
 
-/* Before the change: note a file that it overwrites or truncates. Returns its
- * size; 0 if its content stays. */
-static uint64_t note_cut(struct deleg_tree *tree, const struct command *command)
+/* Before the change: note a file that it overwrites or truncates. */
+static void note_cut(struct deleg_tree *tree, const struct command *command)
 {
-	const uint64_t from = cut_offset(command);
 	struct inode inode;
 	struct key key;
 
-	if (from == UINT64_MAX ||
-	    inode_load(&tree->kv, command->ino, &inode) != RFS_ERR_OK)
-		return 0;
-	if (tree->room.has_user_quotas && from < inode.size_bytes)
+	if (tree->room.has_user_quotas &&
+	    inode_load(&tree->kv, command->ino, &inode) == RFS_ERR_OK &&
+	    cut_offset(command) < inode.size_bytes)
 		kv_put(&tree->kv, key_number(&key, KEY_CUT, inode.ino), ANY);
-	return inode.size_bytes;
 }
 
 static struct reservation_price price_of(struct deleg_tree *tree,
@@ -641,7 +728,7 @@ static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 
 	/* Numbers of changes are no log indexes, so the version is 0. */
 	if (!find_adopted(tree, inode->ino, &data))
-		data = (struct adopted){.allocated_bytes =
+		data = (struct adopted){.new_allocated_bytes =
 						inode->allocated_bytes};
 	*attr = (struct raftfs_attr){
 		.ino = inode->ino,
@@ -651,64 +738,14 @@ static void attr_of(struct deleg_tree *tree, const struct inode *inode,
 		.gid = inode->gid,
 		.rdev = inode->rdev,
 		.size = inode->size_bytes,
-		.blocks = (data.allocated_bytes + 511) / 512,
+		.blocks = (data.old_allocated_bytes + data.new_allocated_bytes +
+			   511) /
+			  512,
 		.atime_ns = inode->atime_ns,
 		.mtime_ns = inode->mtime_ns,
 		.ctime_ns = inode->ctime_ns,
 		.version = data.version,
 	};
-}
-
-static void drop_data(struct deleg_tree *tree, uint64_t chunk)
-{
-	struct bytes value;
-	struct key key;
-
-	if (kv_get(&tree->kv, key_number(&key, KEY_DATA, chunk), &value) !=
-	    RFS_ERR_OK)
-		return;
-	tree->data_bytes -= value.bytes;
-	kv_del(&tree->kv, key_number(&key, KEY_DATA, chunk));
-}
-
-/* The oldest data goes first, and its file with it. */
-static void make_room(struct deleg_tree *tree)
-{
-	struct bytes found, value;
-	struct reader r;
-	struct key key;
-	uint64_t chunk;
-
-	while (tree->data_bytes > DELEG_TREE_DATA_BYTES_MAX &&
-	       kv_seek(&tree->kv, key_number(&key, KEY_DATA, 0), &found,
-		       &value) == RFS_ERR_OK &&
-	       key_is_number(found, KEY_DATA, &chunk)) {
-		reader_init(&r, value.data, value.bytes);
-		deleg_tree_send_away(tree, reader_u64le(&r));
-		drop_data(tree, chunk);
-	}
-}
-
-static void keep_data(struct deleg_tree *tree, uint64_t ino,
-		      const struct machine_chunk *stored)
-{
-	const size_t bytes = 8 + stored->data.bytes;
-	uint8_t *image = malloc(bytes);
-	struct writer w;
-	struct key key;
-
-	if (image == NULL) {
-		tree->kv.failed = RFS_ERR_NOMEM;
-		return;
-	}
-	writer_init(&w, image, bytes);
-	writer_u64le(&w, ino);
-	writer_put(&w, stored->data.data, stored->data.bytes);
-	kv_put(&tree->kv, key_number(&key, KEY_DATA, stored->chunk),
-	       (struct bytes){image, bytes});
-	free(image);
-	tree->data_bytes += bytes;
-	make_room(tree);
 }
 
 enum rfs_err deleg_tree_do(struct deleg_tree *tree,
@@ -724,8 +761,9 @@ enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 	const struct reservation_price price = price_of(tree, what->command);
 	struct machine_result result;
 	struct machine_effects effects;
+	const uint64_t replaced_bytes = new_bytes_under(tree, what->command);
 
-	const uint64_t old_size = note_cut(tree, what->command);
+	note_cut(tree, what->command);
 	enum rfs_err err = local_apply(&tree->kv, &rehearsal, &tree->freed,
 				       &result, &effects);
 
@@ -742,10 +780,8 @@ enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 	}
 	for (size_t i = 0; i < effects.freed_count; i++)
 		drop_data(tree, effects.freed[i]);
-	if (op_class(what->command->op) != OP_CLASS_NAME)
-		follow_adopted(tree, what->command, &result.attr, old_size);
-	if (effects.has_stored &&
-	    !deleg_tree_is_adopted(tree, what->command->ino))
+	follow_adopted(tree, what->command, &result.attr, replaced_bytes);
+	if (effects.has_stored)
 		keep_data(tree, what->command->ino, &effects.stored);
 	if (attr != NULL)
 		attr_of(tree, &result.attr, attr);
@@ -795,17 +831,20 @@ enum rfs_err deleg_tree_readlink(struct deleg_tree *tree, uint64_t ino,
 struct reading {
 	struct deleg_tree *tree;
 	uint8_t *to;
+	uint64_t old_bytes; /* so many are there already */
 	size_t got;
 };
 
 static bool read_extent(void *ctx, const struct query_extent *extent)
 {
 	struct reading *reading = ctx;
+	const size_t end = reading->got + extent->length;
+	const size_t zeros_at = MIN(MAX(reading->got, reading->old_bytes), end);
 	struct bytes value;
 	struct key key;
 
 	if (extent->chunk == 0)
-		memset(reading->to + reading->got, 0, extent->length);
+		memset(reading->to + zeros_at, 0, end - zeros_at);
 	else if (kv_get(&reading->tree->kv,
 			key_number(&key, KEY_DATA, extent->chunk),
 			&value) == RFS_ERR_OK)
@@ -813,7 +852,7 @@ static bool read_extent(void *ctx, const struct query_extent *extent)
 		       value.data + 8 + extent->chunk_offset, extent->length);
 	else
 		kv_corrupt(&reading->tree->kv);
-	reading->got += extent->length;
+	reading->got = end;
 	return true;
 }
 
@@ -822,6 +861,10 @@ enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 			     size_t *got)
 {
 	struct reading reading = {.tree = tree, .to = data};
+	struct adopted adopted;
+
+	if (find_adopted(tree, ino, &adopted) && offset < adopted.old_bytes)
+		reading.old_bytes = adopted.old_bytes - offset;
 	enum rfs_err err =
 		query_map(&tree->kv, ino, offset, bytes, read_extent, &reading);
 

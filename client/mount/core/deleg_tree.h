@@ -9,7 +9,7 @@
  * Files that were there before, and large ones, have their content in the
  * cluster alone: they are away. Here are their type and number of names. Such a
  * file can be adopted (H4): then all its attributes are here, and it changes
- * here. Only a read of its content needs the cluster, until it is emptied.
+ * here. Only a read of its old content needs the cluster, until it is emptied.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_TREE_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_TREE_H
@@ -60,6 +60,8 @@ void deleg_tree_send_away(struct deleg_tree *tree, uint64_t ino);
 void deleg_tree_adopt(struct deleg_tree *tree, const struct raftfs_attr *attr,
 		      struct bytes terms);
 bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
+/* Each adoption has a number of its own; 0: the file is not adopted. */
+uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino);
 
 /* Was this file last changed or removed here? */
 bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino);
@@ -71,10 +73,6 @@ void deleg_tree_disown_linked(struct deleg_tree *tree);
 /* The file that should be adopted before this command; 0: none. */
 uint64_t deleg_tree_to_adopt(struct deleg_tree *tree,
 			     const struct command *command);
-
-/* The cluster is going to read the content of an adopted file. Returns the last
- * change that it needs for that. */
-uint64_t deleg_tree_begin_read(struct deleg_tree *tree, uint64_t ino);
 
 /* The decision about a command. */
 enum deleg_tree_verdict {
@@ -130,9 +128,11 @@ RFS_MUST_USE enum rfs_err deleg_tree_lookup(struct deleg_tree *tree,
 /* The inode is HERE or adopted. */
 void deleg_tree_getattr(struct deleg_tree *tree, uint64_t ino,
 			struct raftfs_attr *attr);
-/* The rest is for inodes that are HERE. As raftfs_readlink(), raftfs_read(). */
+/* The rest is for inodes that are HERE. As raftfs_readlink(). */
 RFS_MUST_USE enum rfs_err deleg_tree_readlink(struct deleg_tree *tree,
 					      uint64_t ino, char **target);
+/* As raftfs_read(). Also of an adopted file, if `data` has this range as the
+ * cluster had it at any time since the adoption. */
 RFS_MUST_USE enum rfs_err deleg_tree_read(struct deleg_tree *tree, uint64_t ino,
 					  uint64_t offset, void *data,
 					  size_t bytes, size_t *got);

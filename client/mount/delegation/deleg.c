@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/lib/session.h"
+#include "client/lib/window.h"
 #include "client/mount/core/deleg_core_flush.h"
 #include "client/mount/core/deleg_core_ops.h"
 #include "client/mount/delegation/deleg_acquire.h"
@@ -308,7 +309,7 @@ static enum deleg_core_step try_change(struct deleg_state *deleg,
 		change->command = deleg_user_command(deleg, fs, asked, &user);
 		const struct deleg_core_now now = deleg_state_now(deleg);
 		const enum deleg_core_step step =
-			asked->op == COMMAND_WRITE
+			deleg_core_is_write(asked)
 				? deleg_core_write(&deleg->core, now, change)
 				: deleg_core_change(&deleg->core, now, change);
 
@@ -334,7 +335,7 @@ static enum deleg_core_step next_step(struct deleg_state *deleg,
 	while ((step == DELEG_CORE_CHOOSE || step == DELEG_CORE_ACQUIRE) &&
 	       !deleg_acquire_choose(deleg, fs->asker.thread, change, step,
 				     goal));
-	if (step == DELEG_CORE_OUTSIDE && change->command->op == COMMAND_WRITE)
+	if (step == DELEG_CORE_OUTSIDE && deleg_core_is_write(change->command))
 		files_bypass(deleg->files, change->command->ino);
 	deleg_state_unlock(deleg);
 	return step;
@@ -585,6 +586,32 @@ bool deleg_read(struct deleg_state *deleg, uint64_t ino, uint64_t offset,
 
 	deleg_state_unlock(deleg);
 	return err == RFS_ERR_OK;
+}
+
+/* The node may refuse by permissions that have changed here. The ordinary read
+ * then waits for that change. */
+bool deleg_read_adopted(struct deleg_state *deleg, struct raftfs *fs,
+			struct deleg_core_read *read, unsigned int flags,
+			uint64_t *version)
+{
+	struct window_answer answer;
+
+	deleg_state_lock(deleg);
+	const bool begins = deleg_core_read_begin(&deleg->core,
+						  deleg_state_now(deleg), read);
+
+	deleg_state_unlock(deleg);
+	if (!begins ||
+	    window_read(fs, read->ino, read->offset, read->data, read->bytes,
+			flags | WINDOW_FIRST, &answer) != RFS_ERR_OK)
+		return false;
+	*version = answer.version;
+	deleg_state_lock(deleg);
+	const bool ends =
+		deleg_core_read_end(&deleg->core, deleg_state_now(deleg), read);
+
+	deleg_state_unlock(deleg);
+	return ends;
 }
 
 bool deleg_list(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,

@@ -51,7 +51,7 @@ bool deleg_change(struct deleg_state *deleg, struct raftfs *fs,
 		  struct raftfs_attr *attr, enum rfs_err *err);
 void deleg_leave(struct deleg_state *deleg);
 
-/* A COMMAND_WRITE. False: it goes outside; there is nothing to leave. */
+/* A write or a fallocate. False: it goes outside; there is nothing to leave. */
 bool deleg_write(struct deleg_state *deleg, struct raftfs *fs,
 		 const struct command *write, struct deleg_origin origin,
 		 enum rfs_err *err);
@@ -77,6 +77,10 @@ bool deleg_readlink(struct deleg_state *deleg, uint64_t ino, char **target,
 		    enum rfs_err *err);
 bool deleg_read(struct deleg_state *deleg, uint64_t ino, uint64_t offset,
 		void *data, size_t bytes, size_t *got);
+/* flags and *version: as in window_read(). */
+bool deleg_read_adopted(struct deleg_state *deleg, struct raftfs *fs,
+			struct deleg_core_read *read, unsigned int flags,
+			uint64_t *version);
 bool deleg_list(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
 		void (*each)(void *ctx, const struct raftfs_entry *entry),
 		void *ctx);

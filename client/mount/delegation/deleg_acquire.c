@@ -342,7 +342,7 @@ void deleg_acquire_room(struct deleg_state *deleg, struct raftfs *fs,
 	if (err == RFS_ERR_DQUOT)
 		deleg_acquire_log_obstacle(deleg, DELEG_CORE_QUOTA_FULL,
 					   command->ino);
-	if (err == RFS_ERR_DQUOT && command->op != COMMAND_WRITE)
+	if (err == RFS_ERR_DQUOT && !deleg_core_is_write(command))
 		cool(deleg, dir_of(deleg, command->ino), DELEG_CORE_QUOTA_FULL);
 	deleg_state_unlock(deleg);
 	call_fini(&call);

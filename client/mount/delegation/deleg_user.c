@@ -100,7 +100,7 @@ static bool writes_to_open_file(struct deleg_tree *tree,
 				const struct command *command)
 {
 	return command->user.uid != 0 &&
-	       (command->op == COMMAND_WRITE ||
+	       (deleg_core_is_write(command) ||
 		(command->op == COMMAND_SETATTR &&
 		 (command->set_mask & COMMAND_SET_SIZE) &&
 		 owns(tree, &command->user, command->ino)));

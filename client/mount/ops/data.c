@@ -581,6 +581,24 @@ static bool read_overlaid(struct mount *mount, struct raftfs *fs,
 	return true;
 }
 
+/* False: the file has no delegated changes, or they must be committed first. */
+static bool read_adopted(struct mount *mount, struct raftfs *fs,
+			 struct part *part, unsigned int flags)
+{
+	struct deleg_core_read read = {.ino = part->ino,
+				       .offset = part->offset,
+				       .data = part->room,
+				       .bytes = part->bytes};
+
+	if (!mount->deleg.is_enabled ||
+	    !deleg_read_adopted(&mount->deleg, fs, &read, flags,
+				&part->version))
+		return false;
+	part->data = part->room;
+	part->bytes = read.bytes;
+	return true;
+}
+
 /* Once for each version of the file. */
 static void note_access(struct mount *mount, struct raftfs *fs,
 			struct handle *handle, const struct part *part)
@@ -663,7 +681,8 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		reply_read(mount, request, &part);
 		return true;
 	}
-	if (!read_overlaid(mount, &fs, &part, flags, &err)) {
+	if (!read_adopted(mount, &fs, &part, flags) &&
+	    !read_overlaid(mount, &fs, &part, flags, &err)) {
 		err = files_show(&mount->files, &fs, ino);
 		if (err == RFS_ERR_OK && !handle->is_read && !handle->direct &&
 		    !pastino_is(ino) && !deleg_knows(&mount->deleg, ino))
@@ -1004,7 +1023,7 @@ static enum rfs_err fallocate_at_node(struct change *change, struct raftfs *fs)
 
 static const struct change_kind fallocate_kind = {
 	.name = "fallocate",
-	.route = CHANGE_NODE_ONLY,
+	.route = CHANGE_WRITE,
 	.reply = CHANGE_REPLY_EMPTY,
 	.at_node = fallocate_at_node,
 };

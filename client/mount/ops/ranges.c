@@ -69,6 +69,12 @@ static enum rfs_err seek(struct mount *mount, struct raftfs *fs, uint64_t ino,
 	struct raftfs_attr attr;
 	enum rfs_err err = RFS_ERR_OK;
 
+	/* A hole of less than a block is not worth a commit. */
+	if (deleg_getattr(&mount->deleg, ino, &attr) &&
+	    attr.blocks * 512 >= attr.size) {
+		*found = data ? offset : attr.size;
+		return offset < attr.size ? RFS_ERR_OK : RFS_ERR_NODATA;
+	}
 	if (!mount_overlay(mount, fs, ino, &attr)) {
 		err = files_show(&mount->files, fs, ino);
 		if (err == RFS_ERR_OK)

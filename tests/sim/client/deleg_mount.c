@@ -585,8 +585,10 @@ static void run(struct deleg_op *op, struct call *call,
 {
 	op->call = call;
 	op->answered = answered;
-	op->barrier = deleg_core_barrier_begin(&op->mount->core, &call->request,
-					       call->mutation);
+	op->barrier = call->first ? (struct deleg_core_barrier){.change = 0}
+				  : deleg_core_barrier_begin(&op->mount->core,
+							     &call->request,
+							     call->mutation);
 	set_deadline(op);
 	pass_barrier(op);
 }
@@ -1045,16 +1047,42 @@ void deleg_mount_lookup(struct deleg_op *op)
 	step_lookup(op);
 }
 
+static void take_data(struct deleg_op *op, const struct call *call)
+{
+	op->data_bytes = call->err == RFS_ERR_OK ? call->reply->data.len : 0;
+	CHECK(op->data_bytes <= sizeof(op->data));
+	if (op->data_bytes > 0)
+		memcpy(op->data, call->reply->data.data, op->data_bytes);
+}
+
+static struct call *read_call(struct deleg_op *op)
+{
+	struct call *call = op_call(op, OP(READ));
+
+	call->request.length = sizeof(op->data);
+	return call;
+}
+
 static void on_read(void *ctx, struct call *call)
+{
+	take_data(ctx, call);
+	finish(ctx, call->err);
+}
+
+static void on_adopted_read(void *ctx, struct call *call)
 {
 	struct deleg_op *op = ctx;
 
-	if (call->err == RFS_ERR_OK && call->reply->data.len > 0) {
-		op->data_bytes = call->reply->data.len;
-		CHECK(op->data_bytes <= sizeof(op->data));
-		memcpy(op->data, call->reply->data.data, op->data_bytes);
+	take_data(op, call);
+	if (call->err != RFS_ERR_OK ||
+	    !deleg_core_read_end(&op->mount->core, now_of(op->mount),
+				 &op->read)) {
+		run(op, read_call(op), on_read);
+		return;
 	}
-	finish(op, call->err);
+	op->data_bytes = op->read.bytes;
+	answered_from_tree(op, op->read.ino);
+	finish(op, RFS_ERR_OK);
 }
 
 void deleg_mount_read(struct deleg_op *op)
@@ -1068,10 +1096,12 @@ void deleg_mount_read(struct deleg_op *op)
 					   sizeof(op->data), &op->data_bytes));
 		return;
 	}
-	struct call *call = op_call(op, OP(READ));
+	struct call *call = read_call(op);
 
-	call->request.length = sizeof(op->data);
-	run(op, call, on_read);
+	op->read = (struct deleg_core_read){
+		.ino = ino, .data = op->data, .bytes = sizeof(op->data)};
+	call->first = deleg_core_read_begin(core, now_of(op->mount), &op->read);
+	run(op, call, call->first ? on_adopted_read : on_read);
 }
 
 /* --- fsync, beginning and end --- */

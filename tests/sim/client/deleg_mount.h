@@ -84,6 +84,7 @@ struct deleg_op {
 	int64_t deadline_ns;
 	struct deleg_core_change change;
 	struct deleg_core_lookup lookup;
+	struct deleg_core_read read;
 	struct deleg_core_acquire acquire;
 	struct deleg_core_barrier barrier;
 	struct call *call; /* behind the barrier */

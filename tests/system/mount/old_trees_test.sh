@@ -10,7 +10,7 @@ needs_fuse
 FILES=800
 # Entries that the passing of time causes are left out, such as renewals.
 COUNTED=' (hold directory|inode numbers|room in the quota|[1-9][0-9]* bytes of changes|create'
-COUNTED+='|unlink|rmdir|rename|setattr|write|write-set|write-ranges|copy|setxattr|set-acl)\b'
+COUNTED+='|unlink|rmdir|rename|setattr|write|write-set|write-ranges|copy|fallocate|setxattr|set-acl)\b'
 OPTIONS=lease,commit=300
 
 as_user() { setpriv --reuid 1001 --regid 1001 --clear-groups "$@"; }
@@ -78,6 +78,16 @@ record_log 3
 chmod 755 "$W"
 mkdir -p "$W/remote" "$W/local/top"
 mounts+=("$W/remote")
+cat >"$W/edit.py" <<-'END'
+	import os, sys
+	for path in sys.argv[1:]:
+	    file = os.open(path, os.O_RDWR)
+	    os.pwrite(file, b'L', 0)
+	    end = os.lseek(file, 0, os.SEEK_HOLE)
+	    os.posix_fallocate(file, 0, end + 3)
+	    os.pwrite(file, os.pread(file, 999, 0).replace(bytes(3), b'-\n'), end)
+	    os.close(file)
+END
 make_tree "$W/source" && chown -hR 1001:1001 "$W/source"
 rfs 1 mkdir /top && wait_until 60 rfs 1 quota set /top files=100000 bytes=1GiB &&
 	mount_tree "$(sockets_from 1)" "$W/node" $OPTIONS &&
@@ -90,6 +100,8 @@ ok "chmod -R on a node" $?
 # shellcheck disable=SC2016 # for the inner shell
 is_cheap "$W/remote" 'for file in */*/f? */*/hard; do echo more >>$file; done'
 ok "appends on a remote client" $?
+is_cheap "$W/remote" "python3 $W/edit.py */*/f?"
+ok "a program that allocates, overwrites, seeks and reads back" $?
 is_cheap "$W/node" 'cp -r ../../../source/. .'
 ok "cp -r over the old files" $?
 is_cheap "$W/remote" 'setfacl -R -m u:1002:r .'

@@ -42,6 +42,7 @@ struct mounted {
 	uint64_t done;
 	int64_t ts_ns;
 	uint64_t inos[INOS]; /* all there is, or was */
+	uint8_t old_content[INOS][BUFFER_BYTES];
 	size_t count;
 	size_t changes;
 	size_t taken;
@@ -205,6 +206,15 @@ static void leave(struct mounted *m, struct command command)
 	(void)testfs_apply(m->fs, &command);
 }
 
+static uint8_t *content_at_adoption(struct mounted *m, uint64_t ino)
+{
+	size_t i = 0;
+
+	while (m->inos[i] != ino)
+		i++;
+	return m->old_content[i];
+}
+
 /* As before a change of a file that is away. */
 static void adopt(struct mounted *m, uint64_t ino)
 {
@@ -227,6 +237,9 @@ static void adopt(struct mounted *m, uint64_t ino)
 	testfs_end_read(m->fs);
 	deleg_tree_adopt(m->tree, &attr, (struct bytes){terms, bytes});
 	free(terms);
+	if (inode_is(&inode, INODE_TYPE_REGULAR))
+		(void)testfs_read(m->fs, ino, 0, content_at_adoption(m, ino),
+				  BUFFER_BYTES);
 }
 
 /* False: the mount would leave the change to the cluster. */
@@ -361,6 +374,7 @@ static void same_content(struct mounted *m, uint64_t ino)
 	static uint8_t here[BUFFER_BYTES], there[BUFFER_BYTES];
 	size_t got;
 
+	memcpy(here, content_at_adoption(m, ino), BUFFER_BYTES);
 	assert_int_equal(
 		deleg_tree_read(m->tree, ino, 0, here, BUFFER_BYTES, &got),
 		RFS_ERR_OK);
@@ -466,7 +480,7 @@ static size_t compare(struct mounted *m)
 		same_xattrs(m, ino);
 		if (inode_is(&inode, INODE_TYPE_DIR))
 			same_names(m, ino);
-		if (inode_is(&inode, INODE_TYPE_REGULAR) && !adopted)
+		if (inode_is(&inode, INODE_TYPE_REGULAR))
 			same_content(m, ino);
 	}
 	return here;
