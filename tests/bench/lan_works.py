@@ -164,6 +164,8 @@ OLD_TREES = {
     "rsync_over": 'rsync -a "$SOURCE/" tree',
     "rm": "rm -r tree",
 }
+# CephFS can take minutes to list files that were just replaced.
+LOOK = "timeout 10 ls -lR tree || test $? = 124"
 MAKE_SOURCE = """
     cp -r /usr/include/linux "$SOURCE"; cd "$SOURCE"; tar -cf "$SOURCE.tar" .
     git init -q --bare "$SOURCE.git"; export GIT_DIR=$SOURCE.git GIT_WORK_TREE=$SOURCE
@@ -196,7 +198,7 @@ def trees(system: System) -> Figures:
             yield from change(f"{place}.{work}", script, here)
         yield f"{place}.first_ls", count / seconds_of(shell, "ls -lR tree", there)
         for work, script in OLD_TREES.items():
-            shell("ls -lR tree", there)
+            shell(LOOK, there)
             yield from change(f"{place}.{work}", script, here)
 
 
