@@ -21,50 +21,59 @@ uid_t asker_uid(const struct asker *asker)
 	return asker->is_other ? asker->uid : geteuid();
 }
 
-static void write_own_groups(struct writer *w)
+static int own_groups(gid_t **groups)
 {
-	int count = getgroups(0, NULL);
-	gid_t *groups =
-		count > 0 ? calloc((size_t)count, sizeof(*groups)) : NULL;
+	const int count = getgroups(0, NULL);
 
-	count = groups != NULL ? getgroups(count, groups) : 0;
-	for (int i = 0; i < count && i < (int)WIRE_GROUPS_MAX; i++)
-		writer_u32le(w, groups[i]);
-	free(groups);
+	if (count <= 0)
+		return count;
+	*groups = calloc((size_t)count, sizeof(**groups));
+	return *groups != NULL ? getgroups(count, *groups) : -1;
 }
 
-static void write_numbers(struct writer *w, const char *text)
+static int parse_groups(const char *text, gid_t **groups)
 {
-	for (unsigned int i = 0; i < WIRE_GROUPS_MAX; i++) {
+	*groups = calloc(strlen(text) / 2 + 1, sizeof(**groups));
+	if (*groups == NULL)
+		return -1;
+	for (int count = 0;; count++) {
 		char *end;
 		const unsigned long number = strtoul(text, &end, 10);
 
 		if (end == text)
-			return;
-		writer_u32le(w, (uint32_t)number);
+			return count;
+		(*groups)[count] = (gid_t)number;
 		text = end;
 	}
 }
 
-/* fuse_req_getgroups() needs the request, which its reply frees. */
-static void write_groups_of(struct writer *w, pid_t thread)
+static int read_groups(pid_t thread, gid_t **groups)
 {
 	char path[64], *line = NULL;
-	size_t room = 0;
+	size_t line_bytes = 0;
+	int count = -1;
 
 	snprintf(path, sizeof(path), "/proc/%d/task/%d/status", (int)thread,
 		 (int)thread);
 	FILE *status = fopen(path, "re");
 
 	if (status == NULL)
-		return;
-	while (getline(&line, &room, status) > 0)
-		if (strncmp(line, GROUPS_LINE, strlen(GROUPS_LINE)) == 0) {
-			write_numbers(w, line + strlen(GROUPS_LINE));
-			break;
-		}
+		return -1;
+	while (count < 0 && getline(&line, &line_bytes, status) > 0)
+		if (strncmp(line, GROUPS_LINE, strlen(GROUPS_LINE)) == 0)
+			count = parse_groups(line + strlen(GROUPS_LINE),
+					     groups);
 	free(line);
 	fclose(status);
+	return count;
+}
+
+int asker_groups(const struct asker *asker, gid_t **groups)
+{
+	*groups = NULL;
+	if (!asker->is_other)
+		return own_groups(groups);
+	return asker->has_groups ? read_groups(asker->thread, groups) : -1;
 }
 
 static bool needs_groups(const DistributedFs__FileRequest *request)
@@ -87,6 +96,7 @@ void asker_name(const struct asker *asker, DistributedFs__FileRequest *request)
 	ProtobufCBinaryData *groups = &request->caller_groups;
 	const size_t bytes = WIRE_GROUPS_MAX * sizeof(uint32_t);
 	struct writer w;
+	gid_t *ids;
 
 	request->caller_uid = asker_uid(asker);
 	request->caller_gid = asker->is_other ? asker->gid : getegid();
@@ -96,10 +106,11 @@ void asker_name(const struct asker *asker, DistributedFs__FileRequest *request)
 	if (groups->data == NULL)
 		return;
 	writer_init(&w, groups->data, bytes);
-	if (!asker->is_other)
-		write_own_groups(&w);
-	else if (asker->has_groups)
-		write_groups_of(&w, asker->thread);
+	const int count = asker_groups(asker, &ids);
+
+	for (int i = 0; i < count && i < (int)WIRE_GROUPS_MAX; i++)
+		writer_u32le(&w, ids[i]);
+	free(ids);
 	groups->len = writer_bytes(&w);
 }
 

@@ -21,6 +21,10 @@ struct asker {
 
 uid_t asker_uid(const struct asker *asker);
 
+/* Returns the number of its supplementary groups, or -1 if they are not known.
+ * The caller frees *groups in any case. */
+int asker_groups(const struct asker *asker, gid_t **groups);
+
 /* Fill in the caller. Its groups are allocated; call_fini() frees them. */
 void asker_name(const struct asker *asker, DistributedFs__FileRequest *request);
 

@@ -70,8 +70,7 @@ static int find_mountpoint(struct options *options)
 	else if (found && !S_ISDIR(st.stx_mode))
 		fprintf(stderr, "raftfs-mount: %s: not a directory\n", arg);
 	else if ((options->mountpoint = realpath(arg, NULL)) == NULL)
-		fprintf(stderr, "raftfs-mount: %s: %s\n", arg,
-			strerror(errno));
+		fprintf(stderr, "raftfs-mount: %s: %s\n", arg, strerror(errno));
 	free(arg);
 	return options->mountpoint == NULL ? EXIT_USAGE : EXIT_SUCCESS;
 }
@@ -203,13 +202,15 @@ static bool has_device(void)
 		/* fusermount3 may still succeed; it says so if not. */
 		if (access("/dev/fuse", R_OK | W_OK) != 0)
 			fprintf(stderr,
-				"raftfs-mount: this user may not open /dev/fuse; "
+				"raftfs-mount: this user may not open "
+				"/dev/fuse; "
 				"as root, run \"chmod 666 /dev/fuse\"\n");
 		return true;
 	}
-	fprintf(stderr,
-		"raftfs-mount: there is no /dev/fuse; run \"modprobe fuse\", or "
-		"start the container with --device /dev/fuse --cap-add SYS_ADMIN\n");
+	fprintf(stderr, "raftfs-mount: there is no /dev/fuse; run \"modprobe "
+			"fuse\", or "
+			"start the container with --device /dev/fuse --cap-add "
+			"SYS_ADMIN\n");
 	return false;
 }
 
@@ -254,7 +255,7 @@ static int open_mount(struct mount *mount, const struct options *options)
 	tickets_attach(&mount->fs->shared->tickets, &mountstate->tickets);
 	succession_follow(mount->fs, &mountstate->head.session,
 			  &mountstate->head.saved_session);
-	mount_guard_calls(mount);
+	mount_guard_calls(mount, options->commit_ns != 0 || options->lease > 0);
 	return EXIT_SUCCESS;
 }
 
@@ -491,7 +492,8 @@ static int mount_again(struct options *options)
 	remotemount_resume(mount, head->is_anonymous);
 	init_modules(mount, options);
 	if ((options->inotify &&
-	     open_notify(options, mount->fs, &serving.notify) != EXIT_SUCCESS) ||
+	     open_notify(options, mount->fs, &serving.notify) !=
+		     EXIT_SUCCESS) ||
 	    new_session(mount, options) != EXIT_SUCCESS ||
 	    !use_device(mount, options) || !resume_restore(&serving.resume))
 		return EXIT_FAILURE;

@@ -44,31 +44,16 @@ static enum rfs_err before_session(void *ctx, struct raftfs *fs)
 	return files_fence_overtaken(&mount->files, fs);
 }
 
-void mount_guard_calls(struct mount *mount)
+void mount_guard_calls(struct mount *mount, bool delegates_or_lends)
 {
-	mount->fs->shared->guard = (struct session_guard){
-		before_call, after_call, before_session, mount};
-}
+	struct session_guard *guard = &mount->fs->shared->guard;
 
-struct raftfs mount_fs(fuse_req_t req)
-{
-	const struct fuse_ctx *ctx = fuse_req_ctx(req);
-
-	return (struct raftfs){
-		.shared = mount_of(req)->fs->shared,
-		.asker = {.is_other = true,
-			  .uid = ctx->uid,
-			  .gid = ctx->gid,
-			  .thread = ctx->pid,
-			  .has_groups = true},
-	};
-}
-
-struct raftfs_who mount_who(fuse_req_t req)
-{
-	const struct fuse_ctx *ctx = fuse_req_ctx(req);
-
-	return (struct raftfs_who){ctx->uid, ctx->gid};
+	*guard = (struct session_guard){.before_session = before_session,
+					.ctx = mount};
+	if (!delegates_or_lends)
+		return;
+	guard->before_call = before_call;
+	guard->after_call = after_call;
 }
 
 static bool is_remarkable(enum rfs_err err)
@@ -108,7 +93,8 @@ enum rfs_err mount_check(fuse_req_t req, const struct fuse_file_info *fi,
 		return RFS_ERR_OK;
 	return stops_check(&mount->files.stops, open,
 			   fi->writepage ? LOSS_BACKGROUND : call,
-			   fuse_req_ctx(req)->pid, requests_current()->id);
+			   mount_request(req)->caller.thread,
+			   mount_request(req)->id);
 }
 
 enum rfs_err mount_getattr(struct mount *mount, struct raftfs *fs, uint64_t ino,

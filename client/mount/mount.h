@@ -19,7 +19,8 @@
 
 #include "client/lib/asker.h"
 #include "client/lib/change.h"
-#include "client/lib/raftfs.h"
+#include "client/lib/session.h"
+#include "client/mount/base/requests.h"
 #include "client/mount/file/atime.h"
 #include "client/mount/cache/cache.h"
 #include "client/mount/inotify/event_replay.h"
@@ -74,19 +75,35 @@ extern const struct fuse_lowlevel_ops mount_ops;
 void mount_init(void *userdata, struct fuse_conn_info *conn);
 void mount_destroy(void *userdata);
 
-/* Makes all calls to the node keep rules H7, K12 and Q9. */
-void mount_guard_calls(struct mount *mount);
+/* Makes all calls to the node keep rules H7, K12 and Q9. The first two concern
+ * only -o commit and -o lease. */
+void mount_guard_calls(struct mount *mount, bool delegates_or_lends);
 
 static inline struct mount *mount_of(fuse_req_t req)
 {
 	return fuse_req_userdata(req);
 }
 
+/* Use it in place of fuse_req_ctx(), whose pid is no thread's. */
+static inline const struct request_info *mount_request(fuse_req_t req)
+{
+	return requests_find(fuse_req_ctx(req)->pid);
+}
+
 /* A handle that asks for the request's caller. It outlasts the reply. */
-struct raftfs mount_fs(fuse_req_t req);
+static inline struct raftfs mount_fs(fuse_req_t req)
+{
+	return (struct raftfs){.shared = mount_of(req)->fs->shared,
+			       .asker = mount_request(req)->caller};
+}
 
 /* For whom the request is. */
-struct raftfs_who mount_who(fuse_req_t req);
+static inline struct raftfs_who mount_who(fuse_req_t req)
+{
+	const struct asker *caller = &mount_request(req)->caller;
+
+	return (struct raftfs_who){caller->uid, caller->gid};
+}
 
 /* Answer with err's errno (0 too); what is not an everyday error is logged. */
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,

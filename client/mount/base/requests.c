@@ -28,10 +28,13 @@
 #define INTERRUPT_BIT 1u  /* in the id of a request's INTERRUPT */
 #define OPCODE_STATX  52u /* Linux 6.6 */
 
+/* No thread has such an id, so a tag cannot be mistaken for one. */
+#define FIRST_TAG (1 << 30)
+
 /* The private part of the record with the same index. */
 struct request_entry {
 	struct table_link in_table;
-	uint64_t id;
+	struct request_info info;
 	bool may_stay; /* unanswered during a hand-over */
 	uint8_t *body; /* all of a long request; else NULL */
 	struct requests_writer writer;
@@ -58,12 +61,8 @@ static struct {
 	pid_t distrusted_thread;
 } requests = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* libfuse passes nothing from the function that reads a request to its
- * operation, but calls both in one thread. */
-static _Thread_local struct {
-	pid_t thread; /* 0: this is no worker */
-	struct request_info request;
-} worker;
+/* gettid() of a thread that reads requests; else 0. */
+static _Thread_local pid_t worker_id;
 
 static struct mountstate_request *record_of(const struct request_entry *entry)
 {
@@ -215,25 +214,32 @@ static struct mountstate_request *await_turn(void)
 
 /* Under the lock. A lock can be held for days, and a read can wait for the
  * object store. */
-static void enter(struct request_entry *entry)
+static void enter(struct request_entry *entry, void *buffer)
 {
 	const struct mountstate_request *record = record_of(entry);
 	const struct fuse_in_header head = head_of(record);
+	const uint32_t tag = FIRST_TAG + (uint32_t)(entry - entries);
 
-	worker.request =
-		(struct request_info){.id = head.unique,
-				      .thread = (pid_t)head.pid,
-				      .saved = &progress_of(entry)->call};
+	memcpy((char *)buffer + offsetof(struct fuse_in_header, pid), &tag,
+	       sizeof(tag));
+	entry->info = (struct request_info){
+		.id = head.unique,
+		.caller = {.is_other = true,
+			   .uid = head.uid,
+			   .gid = head.gid,
+			   .thread = (pid_t)head.pid,
+			   .has_groups = true},
+		.saved = &progress_of(entry)->call,
+	};
 	if (entry->body != NULL)
-		worker.request.long_data = (const char *)entry->body +
-					   sizeof(head) +
-					   sizeof(struct fuse_write_in);
-	entry->id = head.unique;
+		entry->info.long_data = (const char *)entry->body +
+					sizeof(head) +
+					sizeof(struct fuse_write_in);
 	entry->writer.write = NULL;
 	entry->may_stay =
 		head.opcode == FUSE_SETLKW || head.opcode == FUSE_READ;
 	CHECK(table_add(&requests.unanswered, entry, &entry->in_table,
-			&entry->id));
+			&entry->info.id));
 	requests.busy_count += !entry->may_stay;
 	if (head.opcode == FUSE_INIT &&
 	    head.len <= sizeof(mountstate->head.init)) {
@@ -263,7 +269,7 @@ static ssize_t repeat_next(void *buffer)
 	const uint32_t bytes = head_of(record_of(entry)).len;
 
 	copy_out(entry, buffer, bytes);
-	enter(entry);
+	enter(entry, buffer);
 	return bytes;
 }
 
@@ -309,7 +315,7 @@ static void end_reading(struct request_entry *entry)
 ssize_t requests_read(int fd, void *buffer, size_t room)
 {
 	if (!requests_is_worker()) {
-		worker.thread = gettid();
+		worker_id = gettid();
 		/* A program waits for each request, and most are short. */
 		process_wake_soon();
 	}
@@ -326,7 +332,7 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 
 	take_body(entry, (uint64_t)__builtin_ctzll(~requests.used_bodies));
 	saved_call_reset(&progress_of(entry)->call);
-	record->thread = worker.thread;
+	record->thread = worker_id;
 	record->is_used = true;
 	DL_APPEND(requests.reading, entry);
 	pthread_mutex_unlock(&requests.lock);
@@ -342,7 +348,7 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 		entry->body = NULL;
 	}
 	if (stays)
-		enter(entry);
+		enter(entry, buffer);
 	else
 		mountstate_give(MOUNTSTATE_REQUEST, record);
 	pthread_mutex_unlock(&requests.lock);
@@ -352,21 +358,23 @@ ssize_t requests_read(int fd, void *buffer, size_t room)
 	return -1;
 }
 
-const struct request_info *requests_current(void)
+const struct request_info *requests_find(pid_t tag)
 {
-	return &worker.request;
+	CHECK(tag >= FIRST_TAG &&
+	      tag < FIRST_TAG + (pid_t)MOUNTSTATE_REQUESTS_MAX);
+	return &entries[tag - FIRST_TAG].info;
 }
 
 bool requests_is_worker(void)
 {
-	return worker.thread != 0;
+	return worker_id != 0;
 }
 
 uint64_t requests_id_of(const struct saved_call *call)
 {
 	const struct mountstate_progress *progress = (const void *)call;
 
-	return entries[progress - mountstate->progress].id;
+	return entries[progress - mountstate->progress].info.id;
 }
 
 /* --- replying --- */
@@ -390,7 +398,7 @@ static struct request_entry *begin_reply(uint64_t id)
 	if (entry != NULL) {
 		table_remove(&requests.unanswered, entry);
 		record_of(entry)->thread =
-			requests_is_worker() ? worker.thread : gettid();
+			requests_is_worker() ? worker_id : gettid();
 	}
 	pthread_mutex_unlock(&requests.lock);
 	return entry;
@@ -544,7 +552,7 @@ static int compare_ids(const void *a, const void *b)
 static int compare_entries(const struct request_entry *a,
 			   const struct request_entry *b)
 {
-	return compare_ids(&a->id, &b->id);
+	return compare_ids(&a->info.id, &b->info.id);
 }
 
 /* Requests are repeated in the kernel's order, so that those which wait for a
@@ -566,16 +574,18 @@ struct requests_resumed requests_resume(int fd, bool has_crashed,
 		const bool is_left = is_unanswered(fd, record);
 
 		record->thread = 0;
-		entry->id = head_of(record).unique;
+		entry->info.id = head_of(record).unique;
 		if (is_left)
-			requests.left_ids[requests.left_count++] = entry->id;
+			requests.left_ids[requests.left_count++] =
+				entry->info.id;
 		if (is_left && prepare_repeat(record, has_crashed, fs)) {
 			DL_APPEND(requests.to_repeat, entry);
 			resumed.repeated++;
 			continue;
 		}
 		if (is_left)
-			resumed.failed += reply_with(fd, entry->id, EIO) == 0;
+			resumed.failed +=
+				reply_with(fd, entry->info.id, EIO) == 0;
 		mountstate_give(MOUNTSTATE_REQUEST, record);
 	}
 	DL_SORT(requests.to_repeat, compare_entries);
@@ -598,7 +608,7 @@ struct saved_call *requests_find_left(uint64_t id)
 	if (!requests_was_unanswered(id))
 		return NULL;
 	DL_FOREACH (requests.to_repeat, entry)
-		if (entry->id == id)
+		if (entry->info.id == id)
 			return &progress_of(entry)->call;
 	return NULL;
 }

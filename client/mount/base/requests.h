@@ -17,26 +17,28 @@
 #include <sys/types.h>
 #include <sys/uio.h>
 
+#include "client/lib/asker.h"
 #include "common/err.h"
 
 /* It interrupts a thread that waits for a request. The process must have a
  * handler for it, without SA_RESTART. */
 #define REQUESTS_WAKE_SIGNAL SIGURG
 
-/* As read(2). It waits during a pause, and gives repeated requests first. */
+/* As read(2). It waits during a pause, and gives repeated requests first.
+ * libfuse passes only the caller from a header to its operation. So the header
+ * gets a tag for requests_find() in place of the pid. */
 ssize_t requests_read(int fd, void *buffer, size_t room);
 
-/* Details of a request that libfuse does not pass on; valid until the reply. */
+/* The context of a request; valid until the reply. */
 struct request_info {
 	uint64_t id;
-	pid_t thread;		  /* of the caller */
+	struct asker caller;
 	struct saved_call *saved; /* the progress of its change */
 	const char *long_data;	  /* of a WRITE; NULL: libfuse has the data */
 };
 
-/* The request that this thread has read last; all zero if there is none. Only
- * operations call this, and they pass the result on. */
-const struct request_info *requests_current(void);
+/* Only requests that get a reply have a tag. */
+const struct request_info *requests_find(pid_t tag);
 
 /* Does this thread read requests? */
 bool requests_is_worker(void);

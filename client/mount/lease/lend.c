@@ -61,7 +61,7 @@ static int64_t lend_attributes(const struct lend *lend,
 		.ino = attr->ino,
 		.version = attr->version,
 		.is_getattr = lend->kind == DEADLINE_ATTR,
-		.caller = lend->request.thread,
+		.caller = lend->request.caller.thread,
 		.now_ns = now.lease_ns,
 	};
 	struct inodes_entry *entry =

@@ -172,7 +172,7 @@ enum rfs_err own_begin(struct own *own, struct raftfs *fs,
 
 	*own = (struct own){
 		.leases = leases,
-		.thread = request->thread,
+		.thread = request->caller.thread,
 		.lend = {.leases = leases,
 			 .request = *request,
 			 .kind = DEADLINE_ENTRY},

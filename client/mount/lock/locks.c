@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "client/mount/base/requests.h"
 #include "client/lib/asker.h"
 #include "client/lib/locks.h"
 #include "client/lib/session.h"
@@ -585,16 +586,13 @@ static bool submit(struct request *request)
 void locks_ask(struct locks *locks, fuse_req_t req, uint64_t ino,
 	       uint64_t handle, const struct lockfile_request *asked)
 {
-	const struct fuse_ctx *caller = fuse_req_ctx(req);
 	struct request *request = new_request(locks, asked);
 	bool ended = true;
 
 	request->req = req;
-	request->asker = (struct asker){.is_other = true,
-					.uid = caller->uid,
-					.gid = caller->gid,
-					.thread = caller->pid,
-					.owns_calls = true};
+	request->asker = requests_find(fuse_req_ctx(req)->pid)->caller;
+	request->asker.has_groups = false;
+	request->asker.owns_calls = true;
 	request->handle = handle;
 	if (asked->blocks)
 		fuse_req_interrupt_func(req, on_interrupt, request);

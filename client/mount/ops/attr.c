@@ -94,7 +94,7 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 	}
 	enum rfs_err err = files_show(&mount->files, &fs, ino);
 
-	lend_begin(&lend, &mount->leases, requests_current(), DEADLINE_ATTR);
+	lend_begin(&lend, &mount->leases, mount_request(req), DEADLINE_ATTR);
 	if (err == RFS_ERR_OK)
 		err = mount_getattr(mount, &fs, ino, &attr);
 	if (refuse_stopped(req, fi))
@@ -103,8 +103,7 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 		mount_reply(req, "getattr", ino, err);
 		return;
 	}
-	if (!gate_pass(&lend, &attr, fuse_req_ctx(req)->pid, answer_at_gate,
-		       req))
+	if (!gate_pass(&lend, &attr, fs.asker.thread, answer_at_gate, req))
 		return;
 	note_reader(&attr, fi);
 	const double timeout_s =

@@ -203,16 +203,19 @@ static enum rfs_err delegation_or_node(struct change *change)
 	return err;
 }
 
-/* The write-back of a mapping has no caller. */
+/* The write-back of a mapping has no caller. Most other callers are the
+ * opener's main thread, which saves a system call. */
 static pid_t process_of(const struct change *change)
 {
 	const struct mountstate_open *open = change->open;
 
 	if (open == NULL)
 		return 0;
-	return change->fi->writepage
+	const pid_t thread = change->fs->asker.thread;
+
+	return change->fi->writepage || thread == open->opener
 		       ? open->opener
-		       : caller_process(fuse_req_ctx(change->req)->pid);
+		       : caller_process(thread);
 }
 
 static bool has_entry(const struct change_kind *kind)
@@ -333,8 +336,9 @@ enum rfs_err changes_run_within(const struct change *outer,
 	change->who = outer->who;
 	if (!change->mount->leases.is_enabled)
 		return run_steps(change, RFS_ERR_OK);
-	enum rfs_err err = own_begin(&own, change->fs, &change->mount->leases,
-				     &change->command, requests_current());
+	enum rfs_err err =
+		own_begin(&own, change->fs, &change->mount->leases,
+			  &change->command, mount_request(change->req));
 
 	err = run_steps(change, err);
 	own_end(&own, err, &change->attr, NULL);
@@ -387,7 +391,7 @@ void changes_serve(fuse_req_t req, struct change *change)
 {
 	const struct change_kind *kind = change->kind;
 	struct mount *mount = mount_of(req);
-	const struct request_info *request = requests_current();
+	const struct request_info *request = mount_request(req);
 	struct raftfs fs = mount_fs(req);
 	const bool has_lease = mount->leases.is_enabled;
 	enum rfs_err err = RFS_ERR_OK;

@@ -64,16 +64,18 @@ static void set_mode(const struct mount *mount, struct handle *handle,
 }
 
 /* After an error the description is closed. */
-static enum rfs_err give_handle(struct mount *mount, struct raftfs *fs,
+static enum rfs_err give_handle(fuse_req_t req, struct raftfs *fs,
 				struct fuse_file_info *fi,
 				struct handle *handle)
 {
+	struct mount *mount = mount_of(req);
+
 	stops_follow_session(&mount->files.stops, fs);
 	fi->fh = opens_add(&(struct mountstate_open){
 		.object = handle,
 		.ino = handle->file->ino,
 		.flags = (uint32_t)fi->flags,
-		.opened_by = requests_current()->id,
+		.opened_by = mount_request(req)->id,
 		.opener = caller_process(fs->asker.thread),
 	});
 	if (fi->fh == 0) {
@@ -114,7 +116,7 @@ static enum rfs_err open_made(struct change *change)
 	}
 	if (unnamed)
 		files_are_pinned(&mount->files, ino);
-	return give_handle(mount, change->fs, change->fi, handle);
+	return give_handle(change->req, change->fs, change->fi, handle);
 }
 
 static enum rfs_err open_found(struct change *create);
@@ -237,10 +239,10 @@ static enum rfs_err begin_open(struct mount *mount, struct raftfs *fs,
 }
 
 /* The second half. On success, fi has the new handle. */
-static enum rfs_err end_open(struct mount *mount, struct raftfs *fs,
-			     uint64_t ino, uint64_t version,
-			     struct fuse_file_info *fi)
+static enum rfs_err end_open(fuse_req_t req, struct raftfs *fs, uint64_t ino,
+			     uint64_t version, struct fuse_file_info *fi)
 {
+	struct mount *mount = mount_of(req);
 	const uint64_t seen_index =
 		mount->remote ? version
 			      : nodepages_complete(&mount->cache.pages);
@@ -260,7 +262,7 @@ static enum rfs_err end_open(struct mount *mount, struct raftfs *fs,
 		files_close(&mount->files, fs, handle);
 		return err;
 	}
-	err = give_handle(mount, fs, fi, handle);
+	err = give_handle(req, fs, fi, handle);
 	if (err == RFS_ERR_OK)
 		decide_about_pages(mount, &attr, handle, fi);
 	return err;
@@ -287,7 +289,7 @@ static enum rfs_err finish_truncate(struct change *change, enum rfs_err err)
 	const uint64_t *version = change->ctx;
 
 	if (err == RFS_ERR_OK)
-		err = end_open(change->mount, change->fs, change->command.ino,
+		err = end_open(change->req, change->fs, change->command.ino,
 			       *version, change->fi);
 	return of_handle(err);
 }
@@ -349,7 +351,8 @@ static enum rfs_err open_found(struct change *create)
 	} else if (err == RFS_ERR_OK) {
 		err = begin_open(mount, create->fs, ino, fi->flags, &version);
 		if (err == RFS_ERR_OK)
-			err = end_open(mount, create->fs, ino, version, fi);
+			err = end_open(create->req, create->fs, ino, version,
+				       fi);
 	}
 	create->has_found = err == RFS_ERR_OK;
 	return err == RFS_ERR_STALE ? RFS_ERR_NOENT : err;
@@ -371,7 +374,7 @@ void data_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	enum rfs_err err = begin_open(mount, &fs, ino, fi->flags, &version);
 
 	if (err == RFS_ERR_OK)
-		err = end_open(mount, &fs, ino, version, fi);
+		err = end_open(req, &fs, ino, version, fi);
 	if (err != RFS_ERR_OK)
 		mount_reply(req, "open", ino, of_handle(err));
 	else if (fuse_reply_open(req, fi) == -ENOENT)
@@ -795,7 +798,7 @@ static enum rfs_err prepare_write(struct change *change)
 
 	*write = (struct write_cache_write){
 		.who = change->who,
-		.thread = fuse_req_ctx(change->req)->pid,
+		.thread = change->fs->asker.thread,
 		.session = change->fence,
 		.offset = command->offset,
 		.append = (command->flags & COMMAND_APPEND) != 0,
@@ -885,7 +888,7 @@ static const struct change_kind write_kind = {
 void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		off_t offset, struct fuse_file_info *fi)
 {
-	const char *long_data = requests_current()->long_data;
+	const char *long_data = mount_request(req)->long_data;
 	struct write_cache_write write;
 	struct change change = {
 		.kind = &write_kind,
@@ -903,7 +906,7 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 	if (fi->flags & O_APPEND)
 		change.command.flags |= COMMAND_APPEND;
 	/* The kernel removes the set-id bits itself, except with direct_io. */
-	if (handle_of(fi)->direct && fuse_req_ctx(req)->uid != 0)
+	if (handle_of(fi)->direct && mount_who(req).uid != 0)
 		change.command.flags |= COMMAND_KILLPRIV;
 	changes_serve(req, &change);
 }

@@ -163,7 +163,7 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 	if (!S_ISDIR(attr->mode) || attr->ino > PASTINO_OWN_MAX ||
 	    !may_have_moved(&mount->inodes, attr->ino, parent))
 		return false;
-	const pid_t thread = fuse_req_ctx(req)->pid;
+	const pid_t thread = fs.asker.thread;
 	const bool changes = caller_changes_name(thread, name);
 	const bool renames = changes && caller_renames(thread);
 	struct inodes_entry *entry = inodes_lock_dir(&mount->inodes, attr->ino);

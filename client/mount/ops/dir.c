@@ -164,7 +164,7 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 					     .ino = ino,
 					     .is_dir = true,
 					     .opened_by =
-						     requests_current()->id};
+						     mount_request(req)->id};
 
 	fi->fh = dir != NULL ? opens_add(&open) : 0;
 	if (fi->fh == 0) {
@@ -729,7 +729,7 @@ static bool lends(const struct fill *fill)
 
 static void begin_look(struct fill *fill)
 {
-	lend_begin(&fill->lend, &fill->mount->leases, requests_current(),
+	lend_begin(&fill->lend, &fill->mount->leases, mount_request(fill->req),
 		   DEADLINE_LISTING);
 	fill->is_private = remotemount_hides(fill->mount, fill->ino);
 }

@@ -16,7 +16,7 @@
 static struct event_replay *replay_of(fuse_req_t req)
 {
 	struct mount *mount = fuse_req_userdata(req);
-	const pid_t caller = fuse_req_ctx(req)->pid;
+	const pid_t caller = mount_request(req)->caller.thread;
 
 	if (caller == 0 || caller != mount->event_replay.thread_id)
 		return NULL;

@@ -164,7 +164,7 @@ void lockops_flock(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		.lock = {.owner = fi->lock_owner,
 			 .last = LOCKTABLE_END,
 			 .pid = (uint32_t)caller_process(
-				 fuse_req_ctx(req)->pid),
+				 mount_request(req)->caller.thread),
 			 .kind = LOCK_FILE,
 			 .exclusive = (operation & LOCK_EX) != 0},
 		.blocks = !releases && !(operation & LOCK_NB),

@@ -2,6 +2,7 @@
 #include "client/mount/ops/may_open.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 
 #include "client/mount/base/caller.h"
 #include "storaged/core/auth/acl.h"
@@ -33,39 +34,38 @@ static bool load_acl(struct mount *mount, struct raftfs *fs, uint64_t ino,
 }
 
 /* False also if the caller has more groups than a command can have. */
-static bool load_groups(fuse_req_t req, struct writer *w)
+static bool load_groups(const struct asker *caller, struct writer *w)
 {
-	gid_t groups[COMMAND_GROUPS_MAX];
-	const int count = fuse_req_getgroups(req, COMMAND_GROUPS_MAX, groups);
+	gid_t *groups;
+	const int count = asker_groups(caller, &groups);
 
-	if (count < 0 || count > (int)COMMAND_GROUPS_MAX)
-		return false;
 	for (int i = 0; i < count; i++)
 		writer_u32le(w, groups[i]);
-	return true;
+	free(groups);
+	return count >= 0 && !w->bad;
 }
 
 static bool is_permitted(fuse_req_t req, const struct raftfs_attr *file,
 			 uint32_t wanted)
 {
 	struct raftfs fs = mount_fs(req);
-	const struct fuse_ctx *ctx = fuse_req_ctx(req);
+	const struct asker *caller = &fs.asker;
 	const struct inode inode = {
 		.mode = file->mode, .uid = file->uid, .gid = file->gid};
 	uint8_t groups[COMMAND_GROUPS_MAX * sizeof(uint32_t)];
 	struct acl acl = {.count = 0};
 	struct writer w;
 
-	if (ctx->uid == 0 && caller_overrides_modes(ctx->pid))
+	if (caller->uid == 0 && caller_overrides_modes(caller->thread))
 		return true;
 	writer_init(&w, groups, sizeof(groups));
-	if (ctx->uid != file->uid &&
-	    !(load_groups(req, &w) &&
+	if (caller->uid != file->uid &&
+	    !(load_groups(caller, &w) &&
 	      load_acl(fuse_req_userdata(req), &fs, file->ino, &acl)))
 		return false;
 	const struct command_user user = {
-		.uid = ctx->uid,
-		.gid = ctx->gid,
+		.uid = caller->uid,
+		.gid = caller->gid,
 		.groups = {groups, writer_bytes(&w)},
 	};
 
@@ -93,7 +93,7 @@ bool may_open(fuse_req_t req, uint64_t parent, const struct raftfs_attr *file,
 	if ((flags & O_TRUNC) && (file->mode & 0111) &&
 	    files_is_open(&mount->files, file->ino))
 		return false;
-	if (file->uid != fuse_req_ctx(req)->uid &&
+	if (file->uid != fs.asker.uid &&
 	    ((flags & O_NOATIME) || may_be_sticky(mount, &fs, parent)))
 		return false;
 	return mount->anonymous || is_permitted(req, file, wanted_by(flags));

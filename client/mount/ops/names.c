@@ -20,7 +20,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (dentries_leave_proxy(req, parent) ||
 	    exports_lookup(req, parent, name))
 		return;
-	lend_begin(&lend, &mount->leases, requests_current(), DEADLINE_ENTRY);
+	lend_begin(&lend, &mount->leases, mount_request(req), DEADLINE_ENTRY);
 	const enum rfs_err err = dentries_find(mount, &fs, parent, name, &attr);
 
 	if (err == RFS_ERR_OK && dentries_prepare(req, parent, name, &attr))

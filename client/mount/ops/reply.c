@@ -171,7 +171,7 @@ static void send_after_drop(struct mount *mount, const struct raftfs_attr *attr,
 	*copy = *told;
 	/* Another thread may write it, and it lends nothing. */
 	copy->timeout_s = 0;
-	requests_reply_through(requests_current()->id, NULL);
+	requests_reply_through(mount_request(told->req)->id, NULL);
 	if (page_cache_refresh(&mount->pages, page_cache_goal_of(attr),
 			       send_told, copy))
 		return;

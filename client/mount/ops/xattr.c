@@ -42,14 +42,12 @@ static bool is_unsupported(const char *name)
 
 static bool is_in_group(fuse_req_t req, gid_t gid)
 {
-	const struct fuse_ctx *ctx = fuse_req_ctx(req);
-	int count = fuse_req_getgroups(req, 0, NULL);
-	gid_t *groups =
-		count > 0 ? calloc((size_t)count, sizeof(*groups)) : NULL;
-	bool found = ctx->gid == gid;
-	int got = groups != NULL ? fuse_req_getgroups(req, count, groups) : 0;
+	const struct asker *caller = &mount_request(req)->caller;
+	gid_t *groups;
+	const int count = asker_groups(caller, &groups);
+	bool found = caller->gid == gid;
 
-	for (int i = 0; i < got && i < count; i++)
+	for (int i = 0; i < count; i++)
 		found = found || groups[i] == gid;
 	free(groups);
 	return found;
@@ -62,7 +60,7 @@ static bool drops_set_gid(fuse_req_t req, uint64_t ino, const char *name)
 	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
 
-	return fuse_req_ctx(req)->uid != 0 && strcmp(name, ACL) == 0 &&
+	return mount_who(req).uid != 0 && strcmp(name, ACL) == 0 &&
 	       mount_getattr(mount_of(req), &fs, ino, &attr) == RFS_ERR_OK &&
 	       (attr.mode & S_ISGID) && !is_in_group(req, attr.gid);
 }
@@ -190,7 +188,7 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 		return;
 	}
 	if (strcmp(name, CAPABILITY) == 0 && bytes == 0) {
-		files_announce(&mount->files, ino, fuse_req_ctx(req)->pid);
+		files_announce(&mount->files, ino, fs.asker.thread);
 		page_cache_announce(&mount->pages, fs.asker.thread, ino,
 				    overlay_is_right(&mount->overlay, ino));
 	}
@@ -256,7 +254,7 @@ void xattr_list(fuse_req_t req, fuse_ino_t ino, size_t bytes)
 		err = RFS_ERR_OK;
 		got = 0;
 	}
-	if (err == RFS_ERR_OK && fuse_req_ctx(req)->uid != 0)
+	if (err == RFS_ERR_OK && mount_who(req).uid != 0)
 		got = without_trusted(names, got);
 	if (err == RFS_ERR_OK && bytes > 0 && got > bytes)
 		err = RFS_ERR_RANGE;

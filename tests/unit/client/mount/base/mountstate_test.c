@@ -164,13 +164,21 @@ static void send_request(uint64_t id, uint32_t opcode, uint32_t flags)
 			 sizeof(message));
 }
 
+static const struct request_info *last_read;
+
 static uint64_t read_request(void)
 {
 	static uint64_t buffer[ROOM_BYTES / sizeof(uint64_t)];
+	struct fuse_in_header head;
 
-	return requests_read(device, buffer, sizeof(buffer)) > 0
-		       ? ((struct message *)buffer)->head.unique
-		       : 0;
+	if (requests_read(device, buffer, sizeof(buffer)) <= 0)
+		return 0;
+	memcpy(&head, buffer, sizeof(head));
+	if (head.opcode != FUSE_FORGET) {
+		last_read = requests_find((pid_t)head.pid);
+		assert_int_equal(last_read->id, head.unique);
+	}
+	return head.unique;
 }
 
 /* The next reply with EIO; 0: there is none. */
@@ -195,8 +203,8 @@ static void end_request(uint64_t id)
 static void open_by_next_request(void)
 {
 	(void)read_request();
-	(void)opens_add(&(struct mountstate_open){
-		.ino = INO, .opened_by = requests_current()->id});
+	(void)opens_add(&(struct mountstate_open){.ino = INO,
+						  .opened_by = last_read->id});
 }
 
 static void answer_only_the_first(void)
@@ -443,11 +451,10 @@ static void answer_nothing(void)
 
 	checked_word_set(&count, 0);
 	(void)read_request();
-	(void)saved_changes_add((struct saved_changes_list){INO, &count},
-				&(struct saved_changes_new){
-					.request = requests_current()->saved});
-	saved_call_reset(
-		requests_current()->saved); /* as if it had died earlier */
+	(void)saved_changes_add(
+		(struct saved_changes_list){INO, &count},
+		&(struct saved_changes_new){.request = last_read->saved});
+	saved_call_reset(last_read->saved); /* as if it had died earlier */
 	(void)read_request();
 }
 
@@ -475,12 +482,10 @@ static void a_change_is_repeated_with_its_data_and_progress(void **state)
 	saved_changes_resume(true);
 	assert_int_equal(saved_changes_end_resume(), 0);
 	assert_int_equal(read_request(), 20);
-	assert_int_equal(saved_call_state(requests_current()->saved),
-			 SAVED_CALL_DONE);
+	assert_int_equal(saved_call_state(last_read->saved), SAVED_CALL_DONE);
 	assert_int_equal(read_request(), 22);
-	assert_int_equal(saved_call_state(requests_current()->saved),
-			 SAVED_CALL_UNDONE);
-	assert_memory_equal(requests_current()->long_data, message.data,
+	assert_int_equal(saved_call_state(last_read->saved), SAVED_CALL_UNDONE);
+	assert_memory_equal(last_read->long_data, message.data,
 			    sizeof(message.data));
 	end_request(20);
 	end_request(22);
