@@ -202,6 +202,16 @@ static enum rfs_err show_user(struct listing *listing, struct kv *kv,
 	return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
 }
 
+/* A removed directory keeps its quota until no mount can have it open (F14). */
+static bool is_removed(struct kv *kv, const struct quota_usage *ledger)
+{
+	struct inode dir;
+
+	return ledger->kind == QUOTA_USAGE_DIR &&
+	       inode_load(kv, ledger->ino, &dir) == RFS_ERR_OK &&
+	       dir.nlink == 0;
+}
+
 /* All that come after the cookie, as many as fit. */
 static enum rfs_err show_all(struct listing *listing, struct kv *kv,
 			     uint64_t cookie)
@@ -224,7 +234,8 @@ static enum rfs_err show_all(struct listing *listing, struct kv *kv,
 				break;
 			if (err)
 				return err;
-			show(listing, &ledger);
+			if (!is_removed(kv, &ledger))
+				show(listing, &ledger);
 			number = ledger.number + 1;
 		}
 	}
@@ -247,7 +258,8 @@ static enum rfs_err show_all_exported(struct listing *listing,
 			return show_user(listing, kv, request->who.uid);
 		if (err)
 			return err;
-		show_exported(listing, request, kv, ledger, false);
+		if (!is_removed(kv, &ledger))
+			show_exported(listing, request, kv, ledger, false);
 		cookie = cookie_of(&ledger);
 	}
 	listing->resume_cookie = cookie;

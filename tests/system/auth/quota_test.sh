@@ -83,3 +83,14 @@ rfs 1 quota clear /project && cp "$W/large" "$W/m/project/new"
 ok "and so does the directory" $?
 [ "$(rfs 1 --json quota list | tr -d ' \n')" = "[]" ]
 ok "no quota is left" $?
+
+# The directory's inode stays, because a stopped mount may have it open.
+mkdir "$W/stopped" && mounts+=("$W/stopped")
+"$B/raftfs-mount" -f "$(sockets_from 1)" "$W/stopped" &
+stopped=$!
+wait_until 60 mountpoint -q "$W/stopped" && mkdir "$W/stopped/gone" &&
+	wait_until 60 rfs 1 quota set /gone files=5 && kill -STOP $stopped &&
+	rfs 1 rm -r /gone && [ "$(rfs 1 --json quota list | tr -d ' \n')" = "[]" ]
+ok "the quota of a removed directory is not listed" $?
+kill -CONT $stopped
+umount "$W/stopped" && wait $stopped
