@@ -404,6 +404,9 @@ enum rfs_err files_make_room(struct files *files, struct raftfs *fs,
 		write->room_bytes = 0; /* no part of a durable write waits */
 	write->through |=
 		verdict == HEADROOM_THROUGH || verdict == HEADROOM_COMMIT;
+	/* Open records may have that memory, so they must be able to end. */
+	if (write->append && !saved_changes_have_room())
+		write_cache_serve_append(&handle->file->cache, false);
 	return await_memory(files, fs);
 }
 

@@ -28,6 +28,14 @@ bool record_goes_on(const struct record *record, const struct record_part *part)
 	       !(record->announced && part->direct);
 }
 
+static void begin_wait(struct record *record, int64_t now_raw_ns)
+{
+	record->is_in_first_half = true;
+	record->open_until_raw_ns =
+		now_raw_ns + (record->is_served ? RECORD_WAIT_SERVED_NS
+						: record->wait_ns / 2);
+}
+
 void record_add(struct record *record, const struct record_part *part,
 		bool goes_on, int64_t now_raw_ns)
 {
@@ -41,10 +49,16 @@ void record_add(struct record *record, const struct record_part *part,
 	record->next_announced = false;
 	record->end = part->offset + part->bytes;
 	record->open_until_raw_ns = 0;
+	record->wait_ns = is_full(part) ? RECORD_WAIT_FULL_NS : RECORD_WAIT_NS;
 	if (record_may_go_on(part))
-		record->open_until_raw_ns =
-			now_raw_ns +
-			(is_full(part) ? RECORD_WAIT_FULL_NS : RECORD_WAIT_NS);
+		begin_wait(record, now_raw_ns);
+}
+
+void record_serve(struct record *record, bool begins, int64_t now_raw_ns)
+{
+	record->is_served = begins;
+	if (record->open_until_raw_ns != 0)
+		begin_wait(record, now_raw_ns);
 }
 
 /* getxattr(2) of another thread looks the same, and comes at any time. */
@@ -68,7 +82,12 @@ void record_end(struct record *record)
 	record->announced = false;
 }
 
-bool record_is_open(const struct record *record, int64_t now_raw_ns)
+bool record_is_open(struct record *record, int64_t now_raw_ns)
 {
+	if (record->open_until_raw_ns != 0 && record->is_in_first_half &&
+	    record->open_until_raw_ns <= now_raw_ns) {
+		record->is_in_first_half = false;
+		record->open_until_raw_ns = now_raw_ns + record->wait_ns / 2;
+	}
 	return record->open_until_raw_ns > now_raw_ns;
 }

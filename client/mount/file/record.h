@@ -16,6 +16,10 @@
  * program does nothing more with the file, FUSE never shows the end, and the
  * record ends after a time.
  *
+ * That time is the kernel's, so the mount's own delays must not use it up. It
+ * begins at the reply. Its second half begins when the mount notices the end of
+ * the first, so a mount that was stopped reads the waiting request in time.
+ *
  * Threads outside the mount's pid namespace all have the id 0. A look by
  * thread 0 therefore ends no record.
  */
@@ -32,6 +36,9 @@
  */
 #define RECORD_WAIT_NS	    INT64_C(500000000)
 #define RECORD_WAIT_FULL_NS INT64_C(2000000000)
+/* While the mount serves an append. It outlasts an election or a dead host's
+ * delegation, and limits the wait of other programs in an outage. */
+#define RECORD_WAIT_SERVED_NS INT64_C(15000000000)
 
 /* One WRITE request of an append. */
 struct record_part {
@@ -48,7 +55,10 @@ struct record {
 	uint64_t start;
 	uint64_t end;
 	int64_t open_until_raw_ns; /* 0: it has ended */
-	bool announced;		   /* and no other write(2) was since */
+	int64_t wait_ns;	   /* for the next part */
+	bool is_in_first_half;
+	bool is_served;
+	bool announced; /* and no other write(2) was since */
 
 	bool next_announced;
 	pid_t next_thread;
@@ -64,6 +74,9 @@ bool record_goes_on(const struct record *record,
 void record_add(struct record *record, const struct record_part *part,
 		bool goes_on, int64_t now_raw_ns);
 
+/* The mount begins or ends its work on a WRITE of an append. */
+void record_serve(struct record *record, bool begins, int64_t now_raw_ns);
+
 void record_announce(struct record *record, pid_t thread);
 
 /* The thread has sent a request for this file that is no part of a write(2). */
@@ -71,7 +84,8 @@ void record_look(struct record *record, pid_t thread);
 
 void record_end(struct record *record);
 
-/* More may come, so the record must not be sent yet. */
-bool record_is_open(const struct record *record, int64_t now_raw_ns);
+/* More may come, so the record must not be sent yet. Ask again at
+ * open_until_raw_ns. */
+bool record_is_open(struct record *record, int64_t now_raw_ns);
 
 #endif

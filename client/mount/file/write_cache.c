@@ -178,7 +178,7 @@ static void seal_all(struct write_cache *cache)
 	cache->record_start = NULL;
 }
 
-static bool has_open_record(const struct write_cache *cache)
+static bool has_open_record(struct write_cache *cache)
 {
 	return cache->record_start != NULL &&
 	       record_is_open(&cache->record, clock_raw_ns());
@@ -216,6 +216,15 @@ void write_cache_announce(struct write_cache *cache, pid_t thread)
 	lock(cache);
 	record_announce(&cache->record, thread);
 	pthread_cond_broadcast(&cache->queue.changed);
+	unlock(cache);
+}
+
+void write_cache_serve_append(struct write_cache *cache, bool begins)
+{
+	lock(cache);
+	record_serve(&cache->record, begins, clock_raw_ns());
+	if (!begins)
+		pthread_cond_broadcast(&cache->queue.changed);
 	unlock(cache);
 }
 
@@ -577,7 +586,8 @@ int64_t write_cache_due_raw_ns(struct write_cache *cache, int64_t delay_ns)
 
 	if (cache->queue.batches == NULL && has_open_record(cache) &&
 	    cache->record_start == cache->unsealed)
-		due_ns = cache->record.open_until_raw_ns;
+		due_ns = MIN(cache->record.open_until_raw_ns,
+			     clock_raw_ns() + RECORD_WAIT_NS / 2);
 	unlock(cache);
 	return due_ns;
 }

@@ -110,6 +110,10 @@ bool write_cache_may_go_on(const struct write_cache_write *write);
 /* As record_announce(). */
 void write_cache_announce(struct write_cache *cache, pid_t thread);
 
+/* Call it before and after all work on a WRITE of an append. That work may wait
+ * for the node, and the record stays open meanwhile. */
+void write_cache_serve_append(struct write_cache *cache, bool begins);
+
 /* For a request during which the kernel holds the inode's lock. */
 void write_cache_end_record(struct write_cache *cache);
 

@@ -872,6 +872,9 @@ static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 		err = end_sync(change->req, change->fi, err);
 	if (change->command.flags & COMMAND_KILLPRIV)
 		attr_drop(change->mount, change->command.ino);
+	if (change->command.flags & COMMAND_APPEND)
+		write_cache_serve_append(&handle_of(change->fi)->file->cache,
+					 false);
 	change->bytes = change->command.data.bytes;
 	return of_handle(err);
 }
@@ -903,8 +906,10 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		.ctx = &write,
 	};
 
-	if (fi->flags & O_APPEND)
+	if (fi->flags & O_APPEND) {
 		change.command.flags |= COMMAND_APPEND;
+		write_cache_serve_append(&handle_of(fi)->file->cache, true);
+	}
 	/* The kernel removes the set-id bits itself, except with direct_io. */
 	if (handle_of(fi)->direct && mount_who(req).uid != 0)
 		change.command.flags |= COMMAND_KILLPRIV;

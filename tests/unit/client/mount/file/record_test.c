@@ -103,11 +103,58 @@ static void a_write_of_another_thread_is_another_record(void **state)
 
 static void without_a_sign_it_ends_after_a_time(void **state)
 {
-	const struct record record = opened_by(WRITER);
+	struct record record = opened_by(WRITER);
 
 	(void)state;
+	assert_true(record_is_open(&record, NOW_NS + RECORD_WAIT_NS / 2));
 	assert_true(record_is_open(&record, NOW_NS + RECORD_WAIT_NS - 1));
 	assert_false(record_is_open(&record, NOW_NS + RECORD_WAIT_NS));
+}
+
+static void a_stop_of_the_mount_does_not_end_it(void **state)
+{
+	const int64_t awake_ns = NOW_NS + 10 * RECORD_WAIT_NS;
+	struct record record = opened_by(WRITER);
+
+	(void)state;
+	assert_true(record_is_open(&record, awake_ns));
+	assert_false(record_is_open(&record, awake_ns + RECORD_WAIT_NS / 2));
+}
+
+/* How long it stays open for a mount that asks in time. */
+static int64_t open_ns(struct record record, int64_t from_ns)
+{
+	int64_t now_ns = from_ns;
+
+	while (record_is_open(&record, now_ns))
+		now_ns = record.open_until_raw_ns;
+	return now_ns - from_ns;
+}
+
+static void its_time_begins_at_the_reply(void **state)
+{
+	const int64_t reply_ns = NOW_NS + 10 * RECORD_WAIT_NS;
+	struct record record = {.number = 0};
+
+	(void)state;
+	record_serve(&record, true, NOW_NS);
+	assert_false(record_is_open(&record, NOW_NS));
+	(void)add(&record, WRITER, 1, page_bytes() - 1);
+	assert_true(open_ns(record, NOW_NS) >= RECORD_WAIT_SERVED_NS);
+	record_serve(&record, false, reply_ns);
+	assert_int_equal(open_ns(record, reply_ns), RECORD_WAIT_NS);
+}
+
+static void it_stays_open_while_its_next_part_waits(void **state)
+{
+	struct record record = opened_by(WRITER);
+
+	(void)state;
+	record_serve(&record, true, NOW_NS);
+	assert_true(open_ns(record, NOW_NS) >= RECORD_WAIT_SERVED_NS);
+	assert_true(add(&record, WRITER, page_bytes(), 10));
+	record_serve(&record, false, NOW_NS);
+	assert_false(record_is_open(&record, NOW_NS));
 }
 
 static void any_shape_goes_on_only_after_an_announcement(void **state)
@@ -127,6 +174,9 @@ static void any_shape_goes_on_only_after_an_announcement(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_stop_of_the_mount_does_not_end_it),
+		cmocka_unit_test(its_time_begins_at_the_reply),
+		cmocka_unit_test(it_stays_open_while_its_next_part_waits),
 		cmocka_unit_test(only_two_shapes_leave_a_record_open),
 		cmocka_unit_test(other_threads_do_not_end_a_record),
 		cmocka_unit_test(its_own_thread_ends_it_by_a_look),

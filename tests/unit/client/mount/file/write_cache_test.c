@@ -9,6 +9,7 @@
 #include "client/lib/session.h"
 #include "client/mount/file/write_cache.h"
 #include "storaged/core/record/inode.h"
+#include "common/os/clock.h"
 #include "tests/unit/client/fake_tree.h"
 
 static const struct raftfs_who root = {0, 0};
@@ -483,7 +484,11 @@ static void the_write_back_leaves_an_open_record(void **state)
 	write_cache_settle(&scene->cache, scene->fs, WRITE_QUEUE_ENDED,
 			   INT64_MAX);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 100);
-	assert_int_equal(write_cache_due_raw_ns(&scene->cache, 1), INT64_MAX);
+	/* The write-back looks again soon: the record may end at any time. */
+	const int64_t before_ns = clock_raw_ns();
+	const int64_t due_ns = write_cache_due_raw_ns(&scene->cache, 1);
+
+	assert_in_range(due_ns - RECORD_WAIT_NS / 2, before_ns, clock_raw_ns());
 	write_cache_end_record(&scene->cache);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 4096);
