@@ -19,7 +19,7 @@
 #include "tests/sim/world.h"
 #include "timesyncd/core/layers.h"
 
-#define NODE_RECALLED_MAX 300
+#define NODE_RECALLED_MAX  300
 #define NODE_PROPOSALS_MAX 64
 #define NODE_SNAPSHOTS	   2
 /* Client slots: six clients, and the probes of the last phase. */
@@ -54,7 +54,7 @@ struct raft_host {
 	struct raft *raft;
 	struct raft_view view;
 	struct raft_effects effects;
-	bool carrying; /* decided, not carried out yet */
+	bool carrying;			 /* decided, not carried out yet */
 	const struct fact *decided_last; /* where its log ended before */
 	/* All nodes' oscillators at that instant: rates change meanwhile. */
 	int64_t decided_oscillator_ns[SIM_NODES_MAX];
@@ -99,7 +99,7 @@ struct clock_host {
 	struct timesync *timesync; /* the timeline; NULL: not running */
 	uint64_t boot; /* changes when the raw clock may have restarted */
 	uint32_t disruptions_base; /* page counter outlives the process */
-	int64_t slept_ns; /* suspends that it noticed */
+	int64_t slept_ns;	   /* suspends that it noticed */
 	int64_t deadline_raw_ns;
 	uint64_t tick_number;
 	int64_t tick_at_ns;
@@ -131,6 +131,7 @@ struct time_host {
 	 * was above all timelines, and the longest time that an answer took. */
 	int64_t voter_lead_ns;
 	int64_t vote_ns;
+	bool has_fast_voter; /* even its lower bound was above them */
 };
 
 enum request_state {
@@ -163,7 +164,7 @@ struct storage_host {
 	struct stored_snapshot {
 		struct raft_snapshot_meta meta; /* index 0: none */
 		struct bytes image;		/* owned */
-	} snapshots[NODE_SNAPSHOTS]; /* durable; newest first */
+	} snapshots[NODE_SNAPSHOTS];		/* durable; newest first */
 };
 
 struct node {
@@ -174,10 +175,10 @@ struct node {
 	uint32_t id; /* index + 1 */
 	struct process procs[PROC_COUNT];
 	struct sim_clock clock;
-	bool lost; /* the machine, for good */
+	bool lost;		    /* the machine, for good */
 	int64_t suspended_until_ns; /* machine stopped; nothing can start */
-	int64_t lease_file_ns; /* raft.lease, as its file says now */
-	bool clockless; /* its timesyncd never starts */
+	int64_t lease_file_ns;	    /* raft.lease, as its file says now */
+	bool clockless;		    /* its timesyncd never starts */
 	struct disk disk;
 	struct raft_founding founding; /* on that disk */
 	bool disk_lost;		       /* and not founded since (founders.h) */

@@ -144,9 +144,13 @@ static void note_vote(struct world *world, const struct node *voter,
 	const int64_t lead_ns =
 		lead_of(world->timeline, voter, UINT64_MAX, vote->time.high_ns);
 
-	if (vote->time.trust != RAFT_TRUST_NONE && lead_ns != INT64_MAX)
-		candidate->voter_lead_ns =
-			MAX(candidate->voter_lead_ns, lead_ns);
+	if (vote->time.trust == RAFT_TRUST_NONE || lead_ns == INT64_MAX)
+		return;
+	candidate->voter_lead_ns = MAX(candidate->voter_lead_ns, lead_ns);
+	/* Within rho, such a bound would be a fault. */
+	if (world->profile.odd_clocks &&
+	    lead_ns > vote->time.high_ns - vote->time.low_ns)
+		candidate->has_fast_voter = true;
 }
 
 static bool is_vote(const struct raft_message *message)
@@ -191,6 +195,7 @@ void timeline_receive(struct node *node, const struct raft_message *message)
 	time->timed_epoch = message->term;
 	time->timed = time->asked;
 	time->voter_lead_ns = time->vote_ns = 0;
+	time->has_fast_voter = false;
 	time->timed_ns = node->host.decided_at_ns - time->asked.at_ns;
 	time->question = 0;
 }
@@ -268,7 +273,7 @@ static void check_lead(struct world *world, const struct node *node,
 	    time->timed.slept_ns != view->lease_slept_ns)
 		return;
 	world_cover(world, COVER_TIME_LEADS);
-	if (is_overtaken(t, node, before)) {
+	if (is_overtaken(t, node, before) || time->has_fast_voter) {
 		world_cover(world, COVER_TIME_OVERTAKEN);
 		most_ns = MAX(most_ns, time->voter_lead_ns + time->vote_ns);
 	}

@@ -5,9 +5,9 @@
  *  time-made-up   a timeline begins at or above each one that readers can see,
  *		   however long the log was quiet
  *  time-not-ahead it begins above them by no more than its leader's last
- *		   exchange allows; if an older timeline has run ahead, by
- *		   no more than a voter's own lead and the time that its
- *		   answer took
+ *		   exchange allows; if an older timeline or a voter's odd clock
+ *		   has run ahead, by no more than a voter's own lead and the
+ *		   time that its answer took
  *  cold-start     only a quorum that has met no leader since it started can
  *		   move time by its wall clocks
  *

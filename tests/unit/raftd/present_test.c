@@ -386,6 +386,22 @@ static void a_voter_corrects_a_machine_that_was_restored(void **state)
 	assert_ahead(w, 0, NS_PER_MS);
 }
 
+/* The candidate sees the same as above. No page has shown the voter's rate. */
+static void a_fast_voter_moves_time_by_its_gain_only(void **state)
+{
+	struct world *w = begin(state, NODES);
+	uint32_t candidate, fast;
+
+	pick(w, &candidate, &fast);
+	w->nodes[fast].frozen = true;
+	run(w, 10 * NS_PER_SEC);
+	w->nodes[fast].ahead.raw_ns += NS_PER_SEC;
+	w->nodes[fast].frozen = false;
+	elect(w, candidate, fast);
+	assert_int_equal(leader_of(w), candidate);
+	assert_ahead(w, NS_PER_SEC, NS_PER_SEC + 4 * NS_PER_MS);
+}
+
 static void a_voter_corrects_a_clock_that_leapt(void **state)
 {
 	struct world *w = begin(state, NODES);
@@ -598,6 +614,7 @@ int main(void)
 		TEST(a_warm_voter_counts_from_an_earlier_releases_entry),
 		TEST(a_warm_candidate_counts_from_an_earlier_releases_entry),
 		TEST(a_timeline_is_hidden_until_a_quorum_can_bound_it),
+		TEST(a_fast_voter_moves_time_by_its_gain_only),
 		TEST(slow_oscillators_lose_no_time),
 		TEST(nonsense_in_an_answer_is_ignored),
 	};
