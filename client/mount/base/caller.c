@@ -130,6 +130,22 @@ bool caller_renames(pid_t thread)
 		       changed_names(read_call(thread, arguments))) == 2;
 }
 
+enum caller_naming caller_naming(pid_t thread)
+{
+	char text[32];
+
+	if (read_proc(thread, "syscall", 0, text, sizeof(text)) <= 0)
+		return CALLER_NAMES_NOTHING;
+	if (strcmp(text, "running\n") == 0)
+		return CALLER_RUNS;
+	const int count =
+		__builtin_popcount(changed_names(strtol(text, NULL, 10)));
+
+	if (count == 0)
+		return CALLER_NAMES_NOTHING;
+	return count == 2 ? CALLER_RENAMES : CALLER_NAMES_ONE;
+}
+
 bool caller_sets_by_descriptor(pid_t thread)
 {
 	uint64_t arguments[ARGUMENTS] = {0};

@@ -14,6 +14,16 @@ bool caller_changes_name(pid_t thread, const char *name);
 /* Is it in rename(2)? It needs the same permission. */
 bool caller_renames(pid_t thread);
 
+enum caller_naming {
+	CALLER_RUNS, /* Linux does not show its call */
+	CALLER_NAMES_NOTHING,
+	CALLER_NAMES_ONE, /* makes or removes a name */
+	CALLER_RENAMES,
+};
+
+/* For a thread whose request may have ended. It does not wait. */
+enum caller_naming caller_naming(pid_t thread);
+
 /* Is it in fchmod(2), fchown(2) or futimens(3)? The same permission again. */
 bool caller_sets_by_descriptor(pid_t thread);
 

@@ -370,6 +370,19 @@ bool requests_is_worker(void)
 	return worker_id != 0;
 }
 
+size_t requests_list(struct fuse_in_header *heads, size_t room)
+{
+	const struct request_entry *entry;
+	size_t count = 0;
+
+	pthread_mutex_lock(&requests.lock);
+	table_for_each (&requests.unanswered, entry)
+		if (!entry->may_stay && count < room)
+			heads[count++] = head_of(record_of(entry));
+	pthread_mutex_unlock(&requests.lock);
+	return count;
+}
+
 uint64_t requests_id_of(const struct saved_call *call)
 {
 	const struct mountstate_progress *progress = (const void *)call;

@@ -43,6 +43,11 @@ const struct request_info *requests_find(pid_t tag);
 /* Does this thread read requests? */
 bool requests_is_worker(void);
 
+/* Copies the headers of unanswered requests, but not of reads and of waits for
+ * a lock. Returns their number, at most `room`. */
+struct fuse_in_header;
+size_t requests_list(struct fuse_in_header *heads, size_t room);
+
 /* The id of the request that has this record. */
 uint64_t requests_id_of(const struct saved_call *call);
 

@@ -8,6 +8,7 @@
 #include <sys/utsname.h>
 
 #include "client/mount/base/caller.h"
+#include "client/mount/base/dir_locks.h"
 #include "client/mount/base/fuse_compat.h"
 #include "common/pastino.h"
 
@@ -169,6 +170,7 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 	struct inodes_entry *entry = inodes_lock_dir(&mount->inodes, attr->ino);
 	struct fuse_entry_param proxy = {.ino = attr->ino | PROXY_BIT};
 	struct inodes_place *left = NULL;
+	uint64_t old_parent = 0;
 
 	if (entry == NULL)
 		return false;
@@ -180,6 +182,10 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 	inodes_save_dir(entry, DIR_NOTES_PROXY);
 	if (!changes) {
 		left = entry->dir.left;
+		if (is_elsewhere(entry, parent))
+			old_parent = entry->parent;
+		else if (left != NULL)
+			old_parent = left->parent;
 		entry->dir.left =
 			is_elsewhere(entry, parent) ? place_of(entry) : NULL;
 		inodes_save_dir(entry, DIR_NOTES_LEFT);
@@ -187,6 +193,8 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 	inodes_unlock(&mount->inodes, entry);
 	if (left != NULL)
 		drop_old_name(mount, &fs, left);
+	if (old_parent != 0)
+		dir_locks_outwait(old_parent, thread);
 	if (!needs_proxy)
 		return false;
 	raftfs_attr_stat(attr, &proxy.attr);

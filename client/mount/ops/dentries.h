@@ -9,8 +9,9 @@
  * each of their tries fail.
  *
  * Other calls make the kernel move the directory. That fails if a lock is busy,
- * and the kernel tries once more. The mount cannot see the failure. So at the
- * next lookup it drops the old name, which does nothing after a success.
+ * so the reply waits for its holder (base/dir_locks.h). After a failure the
+ * kernel tries once more. The mount cannot see the failure. So at the next
+ * lookup it drops the old name, which does nothing after a success.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_OPS_DENTRIES_H
 #define RAFTFS_CLIENT_MOUNT_OPS_DENTRIES_H
@@ -25,7 +26,7 @@ RFS_MUST_USE enum rfs_err dentries_find(struct mount *mount, struct raftfs *fs,
 					uint64_t parent, const char *name,
 					struct raftfs_attr *attr);
 
-/* Call it before the reply to a lookup that found *attr. It may wait for two
+/* Call it before the reply to a lookup that found *attr. It may wait for four
  * seconds. True: the lookup needs a proxy, and is answered. */
 bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 		      const struct raftfs_attr *attr);

@@ -6,7 +6,9 @@ import functools
 import multiprocessing
 import os
 import sys
+import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 RENAME_EXCHANGE = 2
 AT_FDCWD = -100
@@ -97,6 +99,21 @@ def moved_in_use(there: str) -> None:
             os.rmdir(path)
     finally:
         other.kill()
+
+
+def moved_during_rename(there: str) -> None:
+    """The rename keeps the kernel's lock while it waits for the end of an append."""
+    fd = job("a", there)
+    os.mkdir("logs")
+    log = os.open("logs/log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+    os.write(log, b"x")
+    with ThreadPoolExecutor(1) as pool:
+        os.write(log, bytes(os.sysconf("SC_PAGESIZE") - 1))
+        rename = pool.submit(os.rename, "logs/log", "done/log")
+        time.sleep(0.2)
+        assert os.path.samestat(os.stat("ready/a"), os.fstat(fd))
+        rename.result()
+    assert path_of(fd) == "ready/a"
 
 
 def moved_here(there: str) -> None:

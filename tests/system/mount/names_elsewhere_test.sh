@@ -31,6 +31,7 @@ check "a directory that another mount has moved can be moved on" moved_on
 check "also in an exchange, and in the middle of a path" moved_both
 check "a moved directory is found while its old parent is busy" moved_busy
 check "a moved directory that is open gives EEXIST, and can be removed" moved_in_use
+check "a moved directory that is open is found during a slow rename" moved_during_rename
 check "a directory that this mount moves keeps its path" moved_here
 check "O_CREAT never fails while another mount removes the name" created
 check "it does not open a file of another user that way" not_permitted
