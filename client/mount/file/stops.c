@@ -70,7 +70,7 @@ void stops_open(struct stops *stops, struct mountstate_open *open)
 enum rfs_err stops_check(struct stops *stops, struct mountstate_open *open,
 			 enum loss_call call, pid_t thread, uint64_t request)
 {
-	if (open->loss_count == stops->losses.count && open->stop == 0 &&
+	if (stops_is_clear(stops, open) &&
 	    !(call == LOSS_SYNC && open->inherits_loss))
 		return RFS_ERR_OK;
 	const pid_t process = caller_process(thread);

@@ -80,6 +80,13 @@ bool stops_has_loss(struct stops *stops, uint64_t ino);
 /* For a new description, whose record has its opener. */
 void stops_open(struct stops *stops, struct mountstate_open *open);
 
+/* True: no loss or stop has come since the description's last check. */
+static inline bool stops_is_clear(const struct stops *stops,
+				  const struct mountstate_open *open)
+{
+	return open->loss_count == stops->losses.count && open->stop == 0;
+}
+
 /* The error that the thread's request gets, or OK. */
 RFS_MUST_USE enum rfs_err stops_check(struct stops *stops,
 				      struct mountstate_open *open,

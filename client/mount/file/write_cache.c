@@ -409,7 +409,9 @@ static enum rfs_err keep_limits(struct write_cache *cache, struct raftfs *fs)
 	const struct write_cache_totals totals = write_cache_totals();
 
 	if (totals.taken_bytes - totals.ended_bytes <= WRITE_CACHE_MOUNT_BYTES)
-		return await(cache, fs, WRITE_QUEUE_SENT);
+		return cache->queue.batches != NULL
+			       ? await(cache, fs, WRITE_QUEUE_SENT)
+			       : RFS_ERR_OK;
 	seal_complete(cache);
 	return await(cache, fs, WRITE_QUEUE_ENDED);
 }

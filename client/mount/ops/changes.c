@@ -148,11 +148,12 @@ static struct mountstate_open *description_of(const struct change *change)
 		       : opens_find(change->fi->fh);
 }
 
-/* The error of a stopped description takes the place of any other result. */
-static enum rfs_err unless_stopped(const struct change *change,
-				   enum rfs_err err)
+enum rfs_err changes_unless_stopped(const struct change *change,
+				    enum rfs_err err)
 {
-	if (change->open == NULL)
+	if (change->open == NULL ||
+	    (change->from_fi == NULL &&
+	     stops_is_clear(&change->mount->files.stops, change->open)))
 		return err;
 	enum rfs_err stop = mount_check(change->req, change->fi, LOSS_USE);
 
@@ -165,7 +166,7 @@ static enum rfs_err unless_stopped(const struct change *change,
 static enum rfs_err after_delegation(struct change *change)
 {
 	const struct change_kind *kind = change->kind;
-	enum rfs_err err = unless_stopped(change, RFS_ERR_OK);
+	enum rfs_err err = changes_unless_stopped(change, RFS_ERR_OK);
 
 	if (kind->route == CHANGE_NAMES && kind->prepare != NULL &&
 	    change->loss_count != change->mount->files.stops.losses.count)
@@ -274,7 +275,8 @@ static enum rfs_err find_fence(struct change *change)
 	const struct mountstate_open *open = change->open;
 	struct mount *mount = change->mount;
 
-	if (open == NULL)
+	if (open == NULL ||
+	    (mount->locks.count == 0 && mountstate->holders.used == 0))
 		return RFS_ERR_OK;
 	const bool may_wait = !change->fi->writepage;
 
@@ -306,7 +308,8 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 	change->loss_count = change->mount->files.stops.losses.count;
 	change->open = description_of(change);
 	change->process = process_of(change);
-	err = unless_stopped(change, unknown != RFS_ERR_OK ? unknown : err);
+	err = changes_unless_stopped(change,
+				     unknown != RFS_ERR_OK ? unknown : err);
 	if (err == RFS_ERR_OK && !was_done)
 		err = find_fence(change);
 	/* The names of a change that is done are not those that it expects. */
@@ -314,7 +317,8 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 	    !(was_done && kind->route == CHANGE_NAMES))
 		err = kind->prepare(change);
 	if (err == RFS_ERR_OK && !change->is_done && !was_done)
-		err = unless_stopped(change, delegation_or_node(change));
+		err = changes_unless_stopped(change,
+					     delegation_or_node(change));
 	return kind->finish != NULL ? kind->finish(change, err) : err;
 }
 

@@ -84,6 +84,10 @@ RFS_MUST_USE enum rfs_err changes_repeat(struct change *change);
 RFS_MUST_USE enum rfs_err changes_run_within(const struct change *outer,
 					     struct change *change);
 
+/* Returns the error of a stopped description (F11), or else err. */
+RFS_MUST_USE enum rfs_err changes_unless_stopped(const struct change *change,
+						 enum rfs_err err);
+
 /* A string as a field of a command, and back. The string is borrowed. */
 static inline struct bytes changes_text(const char *text)
 {

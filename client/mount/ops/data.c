@@ -811,7 +811,7 @@ static enum rfs_err prepare_write(struct change *change)
 		.bytes = command->data.bytes,
 	};
 	/* The delegation could end between two parts of the record. */
-	if (write_cache_may_go_on(write))
+	if (mount->deleg.is_enabled && write_cache_may_go_on(write))
 		deleg_send_away(&mount->deleg, command->ino);
 	return RFS_ERR_OK;
 }
@@ -830,7 +830,7 @@ static enum rfs_err write_at_node(struct change *change, struct raftfs *fs)
 		write->session = session_file_fence(fs, change->command.ino);
 	/* A loss may have come to light meanwhile. */
 	if (err == RFS_ERR_OK)
-		err = mount_check(change->req, change->fi, LOSS_USE);
+		err = changes_unless_stopped(change, err);
 	if (err != RFS_ERR_OK)
 		return err;
 	return files_write(&mount->files, fs, handle, change->process, write);
