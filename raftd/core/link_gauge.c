@@ -32,12 +32,15 @@
 #define GAPS 7u
 /* 165 Mbit/s. Smaller gaps may come from the hosts. */
 #define NARROW_GAP_NS (60 * NS_PER_US)
+/* 20 Mbit/s. A leader behind a thinner link must be found quickly. */
+#define AMPLE_BYTES_PER_SEC 2500000u
 
 int64_t link_gauge_due_raw_ns(const struct link_gauge *gauge)
 {
 	if (gauge->probe_count > 0)
 		return INT64_MAX;
-	if (!gauge->reading.settled && gauge->silent_rounds == 0 &&
+	if (!gauge->reading.settled && !gauge->doubt_can_wait &&
+	    gauge->silent_rounds == 0 &&
 	    gauge->unsettled_rounds < HURRIED_ROUNDS)
 		return gauge->began_raw_ns;
 	return gauge->began_raw_ns + ROUND_EVERY_NS;
@@ -206,13 +209,10 @@ bool link_gauge_differ(const struct link_reading *a,
 			      b->bytes_per_sec / 2 > a->bytes_per_sec));
 }
 
-static bool judge_rate(struct link_gauge *gauge)
+static bool judge_rate(struct link_gauge *gauge, struct link_reading found)
 {
 	struct link_reading *reading = &gauge->reading;
-	struct link_reading found = *reading;
 
-	if (!measure_rate(gauge, &found))
-		return gauge->other_rate_rounds == 0;
 	/* A short train may fit into the burst of a shaper. */
 	if (!found.narrow && gauge->train_length < TRAIN_MAX)
 		return false;
@@ -246,7 +246,40 @@ static uint32_t next_train_length(const struct link_gauge *gauge)
 	return MIN(2 * gauge->train_length, TRAIN_MAX);
 }
 
+/* Neither shows a thin link. Without a reading, a fast train may be too short
+ * to tell. */
+static bool is_ample(const struct link_reading *reading,
+		     const struct link_reading *found)
+{
+	if (found->bytes_per_sec < AMPLE_BYTES_PER_SEC)
+		return false;
+	return reading->bytes_per_sec == 0
+		       ? found->narrow
+		       : reading->bytes_per_sec >= AMPLE_BYTES_PER_SEC;
+}
+
 /* ---- the end of a round ---- */
+
+static bool judge_train(struct link_gauge *gauge, int64_t unqueued_ns,
+			bool large_agrees)
+{
+	const bool rest_agrees =
+		judge_losses(gauge, unqueued_ns) && large_agrees;
+	struct link_reading found = gauge->reading;
+	const bool is_measured = measure_rate(gauge, &found);
+	const bool ample = is_measured && is_ample(&gauge->reading, &found);
+	const bool rate_agrees = is_measured ? judge_rate(gauge, found)
+					     : gauge->other_rate_rounds == 0;
+
+	gauge->doubt_can_wait = ample && rest_agrees && !rate_agrees;
+	/* Behind a queue, a shaper has no burst left, and losses do not count.
+	 */
+	if (ample && found.narrow && unqueued_ns == 0)
+		gauge->train_length = TRAIN_FIRST;
+	else
+		gauge->train_length = next_train_length(gauge);
+	return rest_agrees && rate_agrees;
+}
 
 static void end_round(struct link_gauge *gauge)
 {
@@ -254,9 +287,7 @@ static void end_round(struct link_gauge *gauge)
 	bool agrees = judge_large(gauge, unqueued_ns);
 
 	if (gauge->probe_count > TRAIN_INDEX) {
-		agrees &= judge_losses(gauge, unqueued_ns);
-		agrees &= judge_rate(gauge);
-		gauge->train_length = next_train_length(gauge);
+		agrees = judge_train(gauge, unqueued_ns, agrees);
 	} else {
 		agrees &= gauge->reading.settled &&
 			  gauge->echo_count + (gauge->large_lost_rounds > 0) ==

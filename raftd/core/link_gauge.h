@@ -11,6 +11,10 @@
  * hardly spreads it. A loss counts only if no queue explains it. The times of
  * arrival are the kernels', so they do not include a wait for the processor.
  *
+ * A round that contradicts the reading is repeated at once, unless it only
+ * found another ample rate. Behind a shaper that happens with each change of
+ * the load, and the trains would take several percent from a stream.
+ *
  * Probes carry wall times, of which only differences on one host are used. A
  * step of such a clock spoils one round, and no result rests on one round.
  */
@@ -58,6 +62,7 @@ struct link_gauge {
 	} probes[LINK_GAUGE_PROBES_MAX];
 
 	int64_t base_rtt_ns; /* without a queue; 0: not known */
+	bool doubt_can_wait; /* for the next regular round */
 	uint32_t train_length;
 	uint32_t train_count;
 	struct link_losses {
