@@ -3,8 +3,8 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +14,7 @@
 #include "common/os/log.h"
 
 #define SILENCE_MAX_MS 5000
+#define LAN_RTT_US     1000u
 #define IDLE_SEC       2 /* then TCP probes the peer */
 
 bool address_parse(const char *text, uint16_t port,
@@ -180,4 +181,19 @@ bool address_loses_packets(int fd)
 
 	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) == 0 &&
 	       info.tcpi_retransmits >= 2;
+}
+
+bool address_swap_congestion(int fd, const char *from, const char *to)
+{
+	char name[16] = "";
+	struct tcp_info info = {0};
+	socklen_t name_bytes = sizeof(name) - 1, bytes = sizeof(info);
+
+	return getsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, &name_bytes) ==
+		       0 &&
+	       strcmp(name, from) == 0 &&
+	       getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) == 0 &&
+	       info.tcpi_min_rtt <= LAN_RTT_US &&
+	       setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, to,
+			  (socklen_t)strlen(to)) == 0;
 }

@@ -50,4 +50,8 @@ void address_notice_silence(int fd);
  * of a peer whose process merely hangs does acknowledge. */
 bool address_loses_packets(int fd);
 
+/* Replaces TCP's congestion control if it is `from` and the peer is on a LAN.
+ * False: nothing has changed. */
+bool address_swap_congestion(int fd, const char *from, const char *to);
+
 #endif

@@ -58,6 +58,7 @@ struct conn {
 	bool closing;
 	bool paused;
 	bool full;
+	bool has_left_bbr;
 	bool defers_loans;
 	bool read_writes; /* reading goes on once TLS has sent its own answer */
 	enum rfs_err why;
@@ -934,6 +935,14 @@ void conn_defer_loans(struct conn *conn)
 	conn->defers_loans = conn->ssl != NULL;
 	(void)setsockopt(conn->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes,
 			 sizeof(bytes));
+}
+
+void conn_set_relaying(struct conn *conn, bool relays)
+{
+	if (relays != conn->has_left_bbr &&
+	    address_swap_congestion(conn->fd, relays ? "bbr" : "reno",
+				    relays ? "reno" : "bbr"))
+		conn->has_left_bbr = relays;
 }
 
 void conn_refuse_fds(struct conn *conn)

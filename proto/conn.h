@@ -123,6 +123,11 @@ RFS_MUST_USE enum rfs_err conn_send_lazily(struct conn *conn,
  * leave. Loans must not be empty. It has no effect on a unix socket. */
 void conn_defer_loans(struct conn *conn);
 
+/* Says whether data is now passed on as it arrives. BBR at times takes the
+ * pauses for a thin link, and then sends nothing for up to 200 ms. On a LAN,
+ * Reno replaces it meanwhile; that choice needs no privilege. */
+void conn_set_relaying(struct conn *conn, bool relays);
+
 /* Connections of higher priority send first at the end of a turn: EV_MINPRI
  * (the default) to EV_MAXPRI. Only for a new connection. */
 void conn_set_priority(struct conn *conn, int priority);

@@ -2,6 +2,8 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <setjmp.h>
 #include <cmocka.h>
 #include <stdlib.h>
@@ -86,9 +88,41 @@ static void a_socket_that_nobody_serves_is_an_error(void **state)
 	rmdir(dir);
 }
 
+static void only_the_named_congestion_control_is_replaced(void **state)
+{
+	struct sockaddr_storage where;
+	char name[16] = "";
+	socklen_t bytes = sizeof(where), name_bytes = sizeof(name) - 1;
+	const int listener = address_listen("127.0.0.1", 0);
+	bool is_swapped = false;
+
+	(void)state;
+	assert_int_equal(getsockname(listener, (void *)&where, &bytes), 0);
+	assert_int_equal(getsockopt(listener, IPPROTO_TCP, TCP_CONGESTION, name,
+				    &name_bytes),
+			 0);
+	if (name_bytes <= sizeof(int)) /* qemu-user knows only integers */
+		skip();
+	/* On a busy host, one handshake may look like a long path. */
+	for (int i = 0; i < 10 && !is_swapped; i++) {
+		const int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+		assert_false(address_swap_congestion(fd, name, "reno"));
+		assert_int_equal(connect(fd, (void *)&where, bytes), 0);
+		assert_false(address_swap_congestion(fd, "other", "reno"));
+		is_swapped = address_swap_congestion(fd, name, "reno");
+		assert_true(!is_swapped ||
+			    address_swap_congestion(fd, "reno", name));
+		close(fd);
+	}
+	assert_true(is_swapped);
+	close(listener);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_the_named_congestion_control_is_replaced),
 		cmocka_unit_test(both_families_are_parsed_and_names_are_not),
 		cmocka_unit_test(hosts_are_split_from_their_ports),
 		cmocka_unit_test(a_path_that_does_not_fit_is_refused),
