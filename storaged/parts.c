@@ -278,6 +278,8 @@ static bool make_storing(struct storaged *s)
 		.chunk_ids = s->chunk_ids,
 		.cache = s->cache,
 	});
+	if (!s->uploads)
+		return false;
 	s->arrivals = arrivals_new(&(struct arrivals_deps){
 		.rt = &s->rt,
 		.state = s->state,
@@ -285,8 +287,9 @@ static bool make_storing(struct storaged *s)
 		.cluster = s->cluster,
 		.putqueue = s->putqueue,
 		.cache = s->cache,
+		.spread = uploads_spread(s->uploads),
 	});
-	return s->uploads != NULL && s->arrivals != NULL;
+	return s->arrivals != NULL;
 }
 
 static bool make_fetching(struct storaged *s)
@@ -694,6 +697,7 @@ static bool make_server(struct storaged *s)
 		.submit = s->submit,
 	};
 	s->serve = serve_new(&(struct serve_deps){
+		.applier = s->applier,
 		.rt = &s->rt,
 		.uploads = s->uploads,
 		.roll = &s->roll,

@@ -424,14 +424,17 @@ static bool is_read(const struct call *call)
 	return call->request.op == DISTRIBUTED_FS__FILE_OP__OP_READ;
 }
 
-/* Only a reader searches, so renewals and recalls do not wait for that. */
+/* Only a reader or a held writer searches, so renewals and recalls do not wait
+ * for that. */
 static bool should_balance(const struct channel *channel,
 			   const struct call *call)
 {
-	if (!is_read(call) || channel->is_searching)
+	if (channel->is_searching || channel->endpoints.tls == NULL)
 		return false;
 	const int64_t now_ns = clock_raw_ns();
 
+	if (!is_read(call))
+		return balance_is_move_due(&channel->inflight, call, now_ns);
 	return call->deadline_ns - now_ns > 2 * BALANCE_SEARCH_NS &&
 	       balance_is_search_due(&channel->balance, &channel->inflight,
 				     now_ns);
@@ -441,7 +444,8 @@ static void wake_searcher(struct channel *channel, int64_t now_ns)
 {
 	const struct call *call;
 
-	if (!balance_is_search_due(&channel->balance, &channel->inflight,
+	if (now_ns >= channel->inflight.held_until_ns &&
+	    !balance_is_search_due(&channel->balance, &channel->inflight,
 				   now_ns))
 		return;
 	DL_FOREACH (channel->inflight.calls, call)
@@ -460,7 +464,7 @@ static bool is_same_export(const struct dial_export *a,
 	       a->anon_gid == b->anon_gid;
 }
 
-/* False: the reason for the search has ended, or the node is no choice. */
+/* False: the node is no choice. */
 static bool move_to(struct channel *channel, const struct dial *dial)
 {
 	const struct membership *members =
@@ -468,10 +472,10 @@ static bool move_to(struct channel *channel, const struct dial *dial)
 	const struct config_node *chosen = membership_find(
 		members, known_members(&dial->known)->nodes[dial->index].key);
 
-	if (chosen == NULL || channel->balance.older_count == 0 ||
-	    !is_same_export(&channel->export, &dial->export))
+	if (chosen == NULL || !is_same_export(&channel->export, &dial->export))
 		return false;
-	log_debug("going on through %s, which has fewer readers", chosen->name);
+	log_debug("going on through %s, whose link is less busy",
+		  chosen->name);
 	change_link(channel, &dial->link, (size_t)(chosen - members->nodes),
 		    clock_raw_ns());
 	learn_members(channel,
@@ -479,12 +483,13 @@ static bool move_to(struct channel *channel, const struct dial *dial)
 	return true;
 }
 
-/* The lock is given up meanwhile, and other threads go on with the old link. */
-static void search_better_place(struct channel *channel)
+/* The lock is given up meanwhile, and other threads go on with the old link.
+ * For a writer, the leader's log counts as one older stream. */
+static void search_better_place(struct channel *channel, bool reads)
 {
 	const int64_t now_ns = clock_raw_ns();
-	struct balance_place here = {.older_count =
-					     channel->balance.older_count};
+	struct balance_place here = {
+		.older_count = reads ? channel->balance.older_count : 1};
 	struct dial dial = {.tls = channel->endpoints.tls,
 			    .known = channel->endpoints.known,
 			    .here = &here,
@@ -494,6 +499,7 @@ static void search_better_place(struct channel *channel)
 	for (size_t i = 0; i < channel->endpoints.count; i++)
 		dial.avoid[i] =
 			i == channel->inflight.node ||
+			(!reads && i != channel->balance.invited_node) ||
 			inflight_avoids(&channel->inflight, i, now_ns) ||
 			balance_shuns(&channel->balance, i, now_ns);
 	link_init(&dial.link);
@@ -503,12 +509,44 @@ static void search_better_place(struct channel *channel)
 	const enum rfs_err err = dial_nodes(&dial);
 
 	pthread_mutex_lock(&channel->lock);
-	const bool has_moved = err == RFS_ERR_OK && move_to(channel, &dial);
+	const bool is_wanted = reads ? channel->balance.older_count > 0
+				     : channel->inflight.held_until_ns != 0;
+	const bool has_moved =
+		err == RFS_ERR_OK && is_wanted && move_to(channel, &dial);
 
 	if (!has_moved)
 		link_fini(&dial.link);
 	balance_searched(&channel->balance, has_moved, clock_raw_ns());
 	channel->is_searching = false;
+	channel->inflight.held_until_ns = 0;
+	wake(channel);
+}
+
+/* Without this notice the node only answers later. */
+static void await_streams(struct channel *channel)
+{
+	struct call *notice = malloc(sizeof(*notice));
+
+	if (notice == NULL)
+		return;
+	call_init(notice, DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT);
+	notice->request.awaits_streams = true;
+	notice->deadline_ns = CHANNEL_NO_LIMIT;
+	inflight_add(&channel->inflight, notice, clock_raw_ns());
+	if (channel->pumping)
+		wake(channel);
+}
+
+static void take_invitation(struct channel *channel, uint32_t node_id)
+{
+	const struct membership *members =
+		known_members(&channel->endpoints.known);
+
+	for (size_t i = 0; i < members->count; i++)
+		if (members->nodes[i].id == node_id &&
+		    balance_invited(&channel->balance, &channel->inflight, i,
+				    clock_raw_ns()))
+			await_streams(channel);
 }
 
 static void leave_if_slower(struct channel *channel, int64_t now_ns)
@@ -586,6 +624,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	if (notice->stream_place > 0 && channel->endpoints.tls != NULL)
 		balance_told(&channel->balance, notice->stream_place - 1,
 			     clock_raw_ns());
+	if (notice->write_through != 0 && channel->endpoints.tls != NULL)
+		take_invitation(channel, notice->write_through);
 	if (notice->members.len > 0)
 		learn_members(channel, (struct bytes){notice->members.data,
 						      notice->members.len});
@@ -813,6 +853,10 @@ static void pump_or_sleep(struct channel *channel, struct call *call)
 {
 	pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 
+	if (should_balance(channel, call)) {
+		search_better_place(channel, is_read(call));
+		return;
+	}
 	call->waiter = channel->pumping ? &changed : NULL;
 	await_event(channel, call, &changed);
 	call->waiter = NULL;
@@ -832,7 +876,10 @@ enum rfs_err channel_await_room(struct channel *channel, struct call *call)
 		if (now_ns >= call->deadline_ns)
 			return RFS_ERR_TIMEDOUT;
 		since_ns = since_ns != 0 ? since_ns : now_ns;
-		await_event(channel, call, &channel->room);
+		if (should_balance(channel, call))
+			search_better_place(channel, is_read(call));
+		else
+			await_event(channel, call, &channel->room);
 		limit_if_unwanted(channel, call, since_ns);
 		call->deadline_ns =
 			units_add_sat(call->deadline_ns,
@@ -858,12 +905,8 @@ void channel_await_end(struct channel *channel, struct call *call)
 		call->deadline_ns = clock_raw_ns();
 		expire(channel, call->deadline_ns);
 	}
-	while (call->state != CALL_DONE) {
-		if (should_balance(channel, call))
-			search_better_place(channel);
-		else
-			pump_or_sleep(channel, call);
-	}
+	while (call->state != CALL_DONE)
+		pump_or_sleep(channel, call);
 }
 
 enum rfs_err channel_run(struct channel *channel, struct call *call)
@@ -890,21 +933,11 @@ void channel_flush(struct channel *channel, struct call *call)
 	channel_unlock(channel);
 }
 
-/* Without this notice the node only answers later. */
 void channel_await_stream(struct channel *channel, uint64_t ino)
 {
 	pthread_mutex_lock(&channel->lock);
-	struct call *notice = inflight_end_stream(&channel->inflight, ino)
-				      ? malloc(sizeof(*notice)) : NULL;
-
-	if (notice != NULL) {
-		call_init(notice, DISTRIBUTED_FS__FILE_OP__OP_SYNC_POINT);
-		notice->request.awaits_streams = true;
-		notice->deadline_ns = CHANNEL_NO_LIMIT;
-		inflight_add(&channel->inflight, notice, clock_raw_ns());
-		if (channel->pumping)
-			wake(channel);
-	}
+	if (inflight_end_stream(&channel->inflight, ino))
+		await_streams(channel);
 	pthread_mutex_unlock(&channel->lock);
 }
 

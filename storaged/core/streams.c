@@ -13,6 +13,12 @@
 #define BEGIN_NS     (BUCKET_NS / 4)
 #define COUNT_NS     (20 * NS_PER_MS)
 
+#define SAMPLE_MIN_BYTES (4 * MIB)
+#define SAMPLE_MAX_BYTES (64 * MIB)
+#define SAMPLE_PAUSE_NS	 NS_PER_SEC
+/* A smaller share of the link is not worth a move. */
+#define LOG_PERMILLE 5
+
 void streams_remove(struct streams *streams, struct stream *stream)
 {
 	if (stream->prev != NULL)
@@ -80,6 +86,38 @@ bool streams_read(struct streams *streams, struct stream *stream,
 	stream->count_ns = now_ns + COUNT_NS;
 	stream->older_count = count_older(streams, stream, now_ns);
 	return stream->older_count > 0 || told_count > 0;
+}
+
+static bool is_better_at_follower(const struct stream *stream,
+				  struct streams_totals totals,
+				  uint32_t follower_count)
+{
+	const uint64_t log_bytes = totals.log_bytes - stream->before.log_bytes;
+	const uint64_t chained_bytes =
+		totals.chained_bytes - stream->before.chained_bytes;
+
+	return stream->written_bytes >= SAMPLE_MIN_BYTES &&
+	       log_bytes * follower_count >=
+		       stream->written_bytes / 1000 * LOG_PERMILLE &&
+	       chained_bytes >= stream->written_bytes / 4 * 3;
+}
+
+bool streams_write(struct stream *stream, uint32_t bytes,
+		   struct streams_totals totals, uint32_t follower_count,
+		   int64_t now_ns)
+{
+	const bool goes_on = stream->written_bytes > 0 &&
+			     now_ns - stream->written_ns < SAMPLE_PAUSE_NS;
+	const bool moves = goes_on && is_better_at_follower(stream, totals,
+							    follower_count);
+
+	if (!goes_on || moves || stream->written_bytes >= SAMPLE_MAX_BYTES) {
+		stream->before = totals;
+		stream->written_bytes = 0;
+	}
+	stream->written_bytes += bytes;
+	stream->written_ns = now_ns;
+	return moves;
 }
 
 bool streams_claim(struct streams *streams, struct stream *stream,

@@ -3,13 +3,24 @@
  * A connection becomes a stream when it has read 256 KiB more than 2 MiB/s
  * explain. It ends at most half a second after its last such read, unless data
  * still waits for it. Each stream is told how many older ones there are, and
- * client/lib/core/balance.h acts on that. Times are of the raw clock.
+ * client/lib/core/balance.h acts on that.
+ *
+ * At the leader, a writer competes with the log. It is sent to a follower once
+ * the chain has shown that the followers keep up with it (F46).
+ *
+ * Times are of the raw clock.
  */
 #ifndef RAFTFS_STORAGED_CORE_STREAMS_H
 #define RAFTFS_STORAGED_CORE_STREAMS_H
 
 #include <stdbool.h>
 #include <stdint.h>
+
+/* Counters of a node, which only grow. */
+struct streams_totals {
+	uint64_t log_bytes;
+	uint64_t chained_bytes; /* all nodes of a chain have stored them */
+};
 
 /* One for each connection. Zero at first. */
 struct stream {
@@ -19,6 +30,10 @@ struct stream {
 	int64_t read_ns;
 	int64_t count_ns; /* the older streams are not counted again before */
 	uint32_t older_count;
+	/* The sample of its large writes. */
+	struct streams_totals before;
+	uint64_t written_bytes;
+	int64_t written_ns;
 };
 
 struct streams {
@@ -29,6 +44,11 @@ struct streams {
 /* The node answers a read. True: tell the client stream->older_count first. */
 bool streams_read(struct streams *streams, struct stream *stream,
 		  uint32_t bytes, int64_t now_ns);
+
+/* A large write arrives at the leader. True: send the client to a follower. */
+bool streams_write(struct stream *stream, uint32_t bytes,
+		   struct streams_totals totals, uint32_t follower_count,
+		   int64_t now_ns);
 
 uint32_t streams_count(struct streams *streams, int64_t now_ns);
 

@@ -12,6 +12,7 @@
 #include "storaged/core/query.h"
 #include "storaged/data/cache.h"
 #include "storaged/data/putqueue.h"
+#include "storaged/data/spread.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/peer/put_lane.h"
 #include "storaged/store/state.h"
@@ -244,9 +245,11 @@ static struct arrival *begin(struct arrivals *arrivals, struct inbound *in,
 	arrival->in = in;
 	arrival->id = first->id;
 	arrival->chunk.bytes = (uint32_t)bytes;
+	arrival->chunk.is_arriving = true;
 	inbound_hold(in, 0);
 	take_block(arrival, first);
 	DL_APPEND(arrivals->partial, arrival);
+	spread_note_rival(arrivals->deps.spread, arrival->chunk.bytes);
 	if (first->n_onward > 0)
 		open_onward(arrival, first);
 	return arrival;

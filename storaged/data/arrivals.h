@@ -20,6 +20,7 @@ struct arrivals_deps {
 	struct cluster *cluster;
 	struct putqueue *putqueue;
 	struct cache *cache;
+	struct spread *spread;
 };
 
 /* NULL: out of memory. */

@@ -60,6 +60,7 @@ struct spread {
 	struct cluster *cluster;
 	struct chain chain;
 	struct queue chained;
+	uint64_t chained_bytes; /* that all nodes of their routes have stored */
 	struct receiver *receivers;
 	struct parcel *previews;
 	uint32_t preview_count;
@@ -117,6 +118,10 @@ static void answer(struct parcel *parcel, uint32_t place, enum rfs_err err,
 
 	leave_window(parcel, place, err != RFS_ERR_OK);
 	parcel->unanswered &= ~(1u << place);
+	parcel->is_lost |= err != RFS_ERR_OK;
+	if (parcel->unanswered == 0 && !parcel->is_lost &&
+	    parcel->route.count > 1)
+		parcel->spread->chained_bytes += parcel->order.chunk.bytes;
 	receiver->owed_bytes -= parcel->order.chunk.bytes;
 	parcel->order.answered(parcel->order.ctx, receiver->node, err, sha256);
 }
@@ -203,7 +208,8 @@ static bool open_pass(struct parcel *parcel)
 
 	parcel->opened_raw_ns = parcel->sent_raw_ns = clock_raw_ns();
 	if (route->count > 1)
-		chain_order(&spread->chain, runtime_self(spread->rt), route,
+		chain_order(&spread->chain, runtime_self(spread->rt),
+			    runtime_leader(spread->rt, NULL), route,
 			    parcel->opened_raw_ns);
 	struct put_lane *lane = cluster_puts(spread->cluster, route->nodes[0]);
 
@@ -307,6 +313,19 @@ static bool fits_chain(struct spread *spread, uint32_t node)
 	       !chain_is_aside(&receiver->standing, clock_raw_ns());
 }
 
+static struct chain_route fitting_peers(struct spread *spread)
+{
+	const struct links *links = cluster_links(spread->cluster);
+	struct chain_route route = {.count = 0};
+	const struct link *link;
+
+	for (uint32_t i = 0; i < CHAIN_NODES_MAX && (link = links_at(links, i));
+	     i++)
+		if (fits_chain(spread, link->node.id))
+			route.nodes[route.count++] = link->node.id;
+	return route;
+}
+
 /* Takes the nodes out of the route that need a direct copy. False: all do. */
 static bool divert(struct spread *spread, const struct spread_order *order,
 		   struct chain_route *route)
@@ -391,14 +410,8 @@ static struct parcel *find_preview(const struct spread *spread,
 static struct parcel *begin_preview(struct spread *spread,
 				    const struct loan *data)
 {
-	const struct links *links = cluster_links(spread->cluster);
-	struct chain_route route = {.count = 0};
-	const struct link *link;
+	const struct chain_route route = fitting_peers(spread);
 
-	for (uint32_t i = 0; i < CHAIN_NODES_MAX && (link = links_at(links, i));
-	     i++)
-		if (fits_chain(spread, link->node.id))
-			route.nodes[route.count++] = link->node.id;
 	if (route.count == 0 || spread->preview_count == PREVIEWS_MAX ||
 	    spread->chained.waiting ||
 	    !flow_window_has_room(&spread->chained.window))
@@ -409,6 +422,7 @@ static struct parcel *begin_preview(struct spread *spread,
 	*parcel = (struct parcel){
 		.spread = spread,
 		.order = {.chunk.bytes = (uint32_t)data->data.bytes,
+			  .chunk.is_arriving = true,
 			  .data = *data,
 			  .may_chain = true},
 		.route = route,
@@ -537,6 +551,29 @@ int64_t spread_moved_ns(struct spread *spread, uint32_t node)
 		return 0;
 	return MAX(put_lane_moved_ns(lane),
 		   receiver_of(spread, node)->moved_raw_ns);
+}
+
+void spread_note_rival(struct spread *spread, uint32_t bytes)
+{
+	if (spread->chained.window.flight_bytes > 0)
+		chain_note_rival(&spread->chain, bytes, clock_raw_ns());
+}
+
+uint64_t spread_chained_bytes(const struct spread *spread)
+{
+	return spread->chained_bytes;
+}
+
+uint32_t spread_proven_peer(struct spread *spread)
+{
+	struct chain_route route = fitting_peers(spread);
+
+	chain_sort(runtime_self(spread->rt), &route);
+	for (uint32_t i = 0; i + 1 < route.count; i++)
+		if (chain_is_proven(
+			    &receiver_of(spread, route.nodes[i])->standing))
+			return route.nodes[i];
+	return 0;
 }
 
 struct spread *spread_new(const struct runtime *rt, struct cluster *cluster)

@@ -50,4 +50,12 @@ void spread_preview(struct spread *spread, const struct loan *data,
  * connected. */
 int64_t spread_moved_ns(struct spread *spread, uint32_t node);
 
+/* A chunk of another uploader arrives at this node. */
+void spread_note_rival(struct spread *spread, uint32_t bytes);
+
+/* The sum of the chunks that all nodes of their chain have stored. */
+uint64_t spread_chained_bytes(const struct spread *spread);
+/* The first peer in the ring that passes chunks on at the pace; 0: none. */
+uint32_t spread_proven_peer(struct spread *spread);
+
 #endif

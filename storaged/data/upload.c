@@ -554,6 +554,11 @@ struct uploads *uploads_new(const struct upload_deps *deps)
 	return NULL;
 }
 
+struct spread *uploads_spread(const struct uploads *uploads)
+{
+	return uploads->spread;
+}
+
 void uploads_stop(struct uploads *uploads)
 {
 	struct upload *upload, *next;

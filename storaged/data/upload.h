@@ -39,6 +39,8 @@ void uploads_stop(struct uploads *uploads);
 /* Once no answer of a worker or a peer can come. */
 void uploads_free(struct uploads *uploads);
 
+struct spread *uploads_spread(const struct uploads *uploads);
+
 /* OK: pieces are what the command may name. NOSPC, NO_QUORUM, BUSY (the disks
  * wait for the object store; try again): nothing was or will be proposed. */
 typedef void upload_done(void *ctx, enum rfs_err err,

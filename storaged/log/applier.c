@@ -52,7 +52,8 @@ struct applier {
 	bool stalled;		/* since the last commit that worked */
 	struct ev_timer commit; /* active: applied entries are not committed */
 	uint64_t kept_bytes;	/* in frames */
-	int64_t work_ns;	/* in the open transaction */
+	uint64_t log_bytes;
+	int64_t work_ns; /* in the open transaction */
 	/* Fewer after a stall: a small transaction needs few new pages. */
 	uint32_t commit_entries;
 	int64_t second;	       /* of log time, of the last entry */
@@ -326,6 +327,7 @@ static void keep_arrived(struct applier *applier,
 			       committed->entries[i]);
 	}
 	applier->kept_bytes += arrived->bytes;
+	applier->log_bytes += arrived->bytes;
 }
 
 bool applier_take(struct applier *applier,
@@ -367,6 +369,11 @@ uint64_t applier_commit_index(const struct applier *applier)
 const struct latency *applier_latency(const struct applier *applier)
 {
 	return &applier->latency;
+}
+
+uint64_t applier_log_bytes(const struct applier *applier)
+{
+	return applier->log_bytes;
 }
 
 struct applier *applier_new(const struct applier_deps *deps)

@@ -50,4 +50,7 @@ uint64_t applier_commit_index(const struct applier *applier);
 /* How long it took to apply each entry. */
 const struct latency *applier_latency(const struct applier *applier);
 
+/* Of all committed commands that have arrived since the start. */
+uint64_t applier_log_bytes(const struct applier *applier);
+
 #endif

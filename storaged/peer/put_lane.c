@@ -168,6 +168,8 @@ struct pass *put_lane_open(struct put_lane *lane, const struct put_chunk *chunk,
 			      .ctx = ctx};
 	pending_add(&lane->ids, pass, &pass->link);
 	DL_APPEND(lane->passes, pass);
+	if (chunk->is_arriving || !ev_is_active(&lane->look))
+		conn_set_relaying(lane->conn, chunk->is_arriving);
 	if (!ev_is_active(&lane->look)) {
 		lane->heard_raw_ns = clock_raw_ns();
 		ev_timer_again(lane->loop, &lane->look);

@@ -23,6 +23,7 @@ struct put_chunk {
 	uint64_t id;
 	uint32_t bytes;
 	uint32_t uploader;
+	bool is_arriving;  /* its slices leave as they reach this node */
 	bool staged;	   /* as in struct put */
 	struct bytes head; /* as in struct chunk_put */
 };
@@ -65,7 +66,8 @@ void put_lane_set_pace(struct put_lane *lane, uint64_t bytes_per_sec);
 int64_t put_lane_moved_ns(const struct put_lane *lane);
 
 /* The route begins with the lane's peer. *chunk is borrowed until the last
- * slice, and only its length is read before. NULL: the lane's queue is full. */
+ * slice, and only bytes and is_arriving are read before. NULL: the lane's queue
+ * is full. */
 struct pass *put_lane_open(struct put_lane *lane, const struct put_chunk *chunk,
 			   const struct chain_route *route,
 			   put_news_taker *take, void *ctx);

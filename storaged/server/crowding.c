@@ -4,6 +4,9 @@
 #include <stddef.h>
 
 #include "common/os/clock.h"
+#include "storaged/data/spread.h"
+#include "storaged/data/upload.h"
+#include "storaged/log/applier.h"
 
 /* Less may be on its way to a client that reads no file. */
 #define BACKLOG_BYTES (32u * 1024)
@@ -32,6 +35,28 @@ void crowding_note_read(struct client *client, uint32_t bytes)
 		return;
 	notice.stream_place = client->stream.older_count + 1;
 	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
+}
+
+void crowding_note_write(const struct serve_deps *deps, struct client *client,
+			 uint32_t bytes)
+{
+	if (client->remote == NULL || client->conn == NULL ||
+	    !chain_is_worthwhile(bytes, 0) ||
+	    runtime_leader(deps->rt, NULL) != runtime_self(deps->rt))
+		return;
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct spread *spread = uploads_spread(deps->uploads);
+	const struct streams_totals totals = {
+		.log_bytes = applier_log_bytes(deps->applier),
+		.chained_bytes = spread_chained_bytes(spread),
+	};
+
+	if (streams_write(&client->stream, bytes, totals,
+			  deps->nodes->count - 1, clock_raw_ns()))
+		notice.write_through = spread_proven_peer(spread);
+	if (notice.write_through != 0)
+		(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base,
+				 -1);
 }
 
 void crowding_answer_claim(struct request *request)

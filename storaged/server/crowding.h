@@ -1,15 +1,20 @@
-/* The messages with which remote readers spread over the nodes (rule F45).
- * storaged/core/streams.h counts them. */
+/* The messages with which remote clients spread over the nodes (rules F45,
+ * F46). storaged/core/streams.h counts them. */
 #ifndef RAFTFS_STORAGED_SERVER_CROWDING_H
 #define RAFTFS_STORAGED_SERVER_CROWDING_H
 
 #include "storaged/request/request.h"
+#include "storaged/server/serve.h"
 
 void crowding_init(struct streams *streams);
 
 /* Call it before the reply to a read, so that a notice does not wait behind the
  * data. */
 void crowding_note_read(struct client *client, uint32_t bytes);
+
+/* A request with so much data has arrived. */
+void crowding_note_write(const struct serve_deps *deps, struct client *client,
+			 uint32_t bytes);
 
 /* Answers a request with FileRequest.streams_below. */
 void crowding_answer_claim(struct request *request);

@@ -134,6 +134,8 @@ static void start(struct request *request)
 	    !roll_section(client->serve->deps.roll,
 			  client->remote->config.name))
 		require_barrier(request->message);
+	crowding_note_write(&client->serve->deps, request->client,
+			    (uint32_t)request->message->data.len);
 	if (request->message->if_well &&
 	    (client->who.uid == 0 || client->remote))
 		answer_if_well(request);

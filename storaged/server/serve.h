@@ -20,6 +20,7 @@ struct serve_deps {
 	const struct roll *roll;
 	const struct runtime *rt;
 	struct state *state;
+	const struct applier *applier;
 	struct submit *submit;
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;

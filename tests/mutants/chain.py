@@ -1,4 +1,5 @@
-"""Each node of a chain answers for itself (F43), and a write goes around a bad one (F44)."""
+"""Each node of a chain answers for itself (F43), and a write goes around a bad one (F44).
+A remote writer leaves the leader only for a node that keeps up (F46)."""
 
 CORE = 'storaged/core/copies/chain.c'
 LANE = 'storaged/peer/put_lane.c'
@@ -10,7 +11,9 @@ SIMULATED = {
     'f44-waits-behind-slow': (LANE, 'give_up_from(lane, 1);', ''),
 }
 TESTED = {
-    'f44-no-probe': (CORE, 'sort_from(route->nodes[1], route);', ''),
+    'f44-no-probe': (CORE, 'put_last(route->nodes[0], route);', ''),
+    'f44-frequent-probes': (CORE, 'now_ns + chain->pause_ns;', 'now_ns + PROBE_NS;'),
+    'f46-unproven-peer': (CORE, 'peer->credit_count = 0;', ''),
     'f44-any-pace': (CORE, 'hop->pace_bytes_per_sec / 100 * SLOW_PERCENT', '0'),
 }
 
@@ -22,3 +25,8 @@ ASKED['f43-answers-for-all'] = ['--scenario', 'files', '--nodes', '5']
 MUTANTS['f43-two-puts-at-once'] = ('storaged/data/putqueue.c', 'queue->groups[i].ids[j] == queue->waiting->chunk.id',
                                    'false')
 ASKED['f43-two-puts-at-once'] = 'storaged/peer/cluster_test'
+
+MUTANTS['f46-chain-lags'] = ('storaged/core/streams.c', 'stream->written_bytes / 4 * 3', '1')
+ASKED['f46-chain-lags'] = 'storaged/core/streams_test'
+MUTANTS['f46-sends-twice'] = ('client/lib/core/balance.c', '!inflight_has_large_sent(inflight)', 'true')
+ASKED['f46-sends-twice'] = 'client/lib/core/balance_test'

@@ -9,9 +9,10 @@
 #define NEAR_NS	     (2 * NS_PER_MS)
 #define RATE_NS	     NS_PER_SEC
 #define SHUN_NS	     (30 * NS_PER_SEC)
+#define HOLD_NS	     (3 * NS_PER_SEC)
 #define MUCH_SLOWER  3
 
-/* Smaller reads measure the latency. Larger uploads are not sent twice. */
+/* Smaller reads measure the latency. */
 #define LARGE_BYTES (128u * 1024)
 
 /* Less data may be a burst. The first search waits briefly for a sample. */
@@ -36,12 +37,33 @@ bool balance_is_search_due(const struct balance *balance,
 	return balance->older_count > 0 &&
 	       now_ns - balance->told_ns <= TOLD_NS &&
 	       now_ns >= balance->search_ns && inflight->node_count > 1 &&
-	       inflight->call_bytes < LARGE_BYTES;
+	       inflight->call_bytes + inflight->stream_bytes <
+		       INFLIGHT_LARGE_BYTES;
 }
 
 bool balance_shuns(const struct balance *balance, size_t node, int64_t now_ns)
 {
 	return now_ns < balance->shunned_until_ns[node];
+}
+
+bool balance_invited(struct balance *balance, struct inflight *inflight,
+		     size_t node, int64_t now_ns)
+{
+	if (now_ns < balance->invitation_ns || node == inflight->node ||
+	    balance_shuns(balance, node, now_ns) ||
+	    inflight_avoids(inflight, node, now_ns))
+		return false;
+	balance->invited_node = node;
+	balance->invitation_ns = now_ns + SHUN_NS;
+	inflight->held_until_ns = now_ns + HOLD_NS;
+	return true;
+}
+
+bool balance_is_move_due(const struct inflight *inflight,
+			 const struct call *call, int64_t now_ns)
+{
+	return inflight_holds(inflight, call, now_ns) &&
+	       !inflight_has_large_sent(inflight);
 }
 
 /* A new connection to a node with streams has never seen an empty queue. It is

@@ -7,6 +7,10 @@
  * much slower after a move, the client leaves that node again and shuns it for
  * a while.
  *
+ * The leader may also invite a writer to a follower (F46). The client holds
+ * further large writes until those that it has sent are answered, and then
+ * moves if that node is well, is near, and has no readers.
+ *
  * The host (client/lib/channel.c) searches. Times are of the raw clock.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_BALANCE_H
@@ -32,6 +36,8 @@ struct balance {
 	int64_t read_ns; /* the end of the last large read */
 	struct balance_rate rate;
 	struct balance_rate rate_before; /* of a move that is not judged yet */
+	size_t invited_node;
+	int64_t invitation_ns; /* no other is followed before */
 	int64_t shunned_until_ns[INFLIGHT_NODES_MAX];
 };
 
@@ -47,6 +53,14 @@ void balance_told(struct balance *balance, uint32_t older_count,
 bool balance_is_search_due(const struct balance *balance,
 			   const struct inflight *inflight, int64_t now_ns);
 bool balance_shuns(const struct balance *balance, size_t node, int64_t now_ns);
+
+/* True: large writes are now held. The host asks the node for its answers to
+ * the others, and ends the hold after its search. */
+bool balance_invited(struct balance *balance, struct inflight *inflight,
+		     size_t node, int64_t now_ns);
+/* True: the thread of this call should now try the invited node. */
+bool balance_is_move_due(const struct inflight *inflight,
+			 const struct call *call, int64_t now_ns);
 
 /* The index of the best offer; `count` if none is better than `here`. */
 size_t balance_choose(const struct balance_place *here,

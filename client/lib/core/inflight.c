@@ -17,6 +17,7 @@
 #define PATIENCE_MAX_NS (15 * NS_PER_SEC)
 #define NODES_IN_TIME	3 /* so many are asked within a call's time limit */
 #define AVOID_NS	(10 * NS_PER_SEC)
+#define AFTER_HOLD_NS	(3 * NS_PER_SEC) /* is left of a time limit */
 
 /* Calls that persist leave this room, as for renewals and locks. */
 #define SPARE_CALLS 32u
@@ -224,7 +225,49 @@ static uint64_t lowest_unacknowledged(const struct inflight *inflight,
 	return lowest;
 }
 
-/* Only its retry_ns keeps the call from being sent. */
+static bool is_large(const struct call *call)
+{
+	return call->request.data.len >= INFLIGHT_LARGE_BYTES;
+}
+
+/* The small end of a stream must not overtake the rest. */
+static bool follows_large(const struct inflight *inflight,
+			  const struct call *call)
+{
+	for (const struct call *older = inflight->calls;
+	     older != NULL && older != call; older = older->next)
+		if (older->state == CALL_WAITING && is_large(older) &&
+		    older->request.ino == call->request.ino)
+			return call->request.data.len > 0;
+	return false;
+}
+
+bool inflight_holds(const struct inflight *inflight, const struct call *call,
+		    int64_t now_ns)
+{
+	return now_ns < inflight->held_until_ns &&
+	       (is_large(call) || follows_large(inflight, call)) &&
+	       call->deadline_ns >= inflight->held_until_ns + AFTER_HOLD_NS;
+}
+
+bool inflight_has_large_sent(const struct inflight *inflight)
+{
+	const struct call *call;
+
+	DL_FOREACH (inflight->calls, call)
+		if (is_large(call) && is_unanswered(call))
+			return true;
+	return false;
+}
+
+static int64_t send_ns(const struct inflight *inflight, const struct call *call)
+{
+	return inflight_holds(inflight, call, call->retry_ns)
+		       ? inflight->held_until_ns
+		       : call->retry_ns;
+}
+
+/* Only its send_ns() keeps the call from being sent. */
 static bool is_ready(const struct inflight *inflight, const struct call *call)
 {
 	const struct call *older;
@@ -248,7 +291,8 @@ struct call *inflight_next_send(struct inflight *inflight,
 	if (!inflight->connected || inflight->sending != NULL)
 		return NULL;
 	DL_FOREACH (after != NULL ? after->next : inflight->calls, call) {
-		if (!is_ready(inflight, call) || call->retry_ns > now_ns)
+		if (!is_ready(inflight, call) ||
+		    send_ns(inflight, call) > now_ns)
 			continue;
 		call->request.acked_below =
 			lowest_unacknowledged(inflight, call->request.session);
@@ -492,6 +536,7 @@ void inflight_link_lost(struct inflight *inflight, int64_t now_ns)
 	inflight->sending = NULL;
 	inflight->queued_bytes = 0;
 	inflight->partial_ns = 0;
+	inflight->held_until_ns = 0;
 	inflight->refused_ns = 0;
 	inflight->silent_ns = 0;
 	DL_FOREACH (inflight->calls, call) {
@@ -582,7 +627,7 @@ int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns)
 	DL_FOREACH (inflight->calls, call) {
 		due_ns = MIN(due_ns, call->deadline_ns);
 		if (can_send && is_ready(inflight, call))
-			due_ns = MIN(due_ns, call->retry_ns);
+			due_ns = MIN(due_ns, send_ns(inflight, call));
 	}
 	return inflight->connected ? due_ns : MIN(due_ns, inflight->connect_ns);
 }

@@ -34,7 +34,9 @@
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
 /* Writes that may wait count apart. Their senders have asked for the room. */
 #define INFLIGHT_STREAM_BYTES_MAX (48u * 1024 * 1024)
-#define INFLIGHT_NODES_MAX	  9
+/* A client that moves does not send so much data twice. */
+#define INFLIGHT_LARGE_BYTES (128u * 1024)
+#define INFLIGHT_NODES_MAX   9
 
 struct inflight {
 	struct session_lease session;
@@ -60,7 +62,8 @@ struct inflight {
 	bool is_node_sick;  /* by its last notice */
 	int64_t connect_ns; /* not before */
 	int64_t connect_backoff_ns;
-	int64_t refused_ns;  /* since when only refusals; 0: no */
+	int64_t held_until_ns; /* inflight_holds(); a lost link ends it */
+	int64_t refused_ns;    /* since when only refusals; 0: no */
 	int64_t silent_ns;   /* since when this node owes an answer; 0: none */
 	int64_t patience_ns; /* with a silent node, while there are others */
 	int64_t avoid_ns[INFLIGHT_NODES_MAX]; /* it was silent: not before */
@@ -185,5 +188,13 @@ bool inflight_may_move(const struct inflight *inflight, size_t node,
 /* A program now waits for the writes of this file. True: the node may hold one
  * of them, and must be told. */
 bool inflight_end_stream(struct inflight *inflight, uint64_t ino);
+
+/* Before a move, large writes and later ones of their files are not sent until
+ * held_until_ns, unless their time limits are near. */
+bool inflight_holds(const struct inflight *inflight, const struct call *call,
+		    int64_t now_ns);
+
+/* Would a lost link cause a large write to be sent again? */
+bool inflight_has_large_sent(const struct inflight *inflight);
 
 #endif

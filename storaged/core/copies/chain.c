@@ -11,6 +11,7 @@
 #define PROBE_MAX_NS	 (128 * NS_PER_SEC)
 #define PROBE_GAP_CHUNKS 16u /* on a thin link, they take longer */
 #define PACE_LIFE_NS	 (2 * PROBE_NS)
+#define RIVALS_NS	 (2 * NS_PER_SEC)
 /* The time of less data is mostly latency, or the burst of a shaper. */
 #define SAMPLE_MIN_BYTES (512 * KIB)
 /* Each hop delays a chunk by one slice, and each slice costs processor time. */
@@ -18,6 +19,7 @@
 #define SLICE_MIN_BYTES (32 * KIB)
 #define ASIDE_MIN_NS	NS_PER_SEC
 #define ASIDE_MAX_NS	(32 * NS_PER_SEC)
+#define PROVEN_CHUNKS	3u
 /* Narrow misses outlast a probe, which may take most of a shared link. Wide
  * ones outlast TCP's shortest retransmission timeout. */
 #define MISSES_MAX  12u
@@ -50,32 +52,46 @@ bool chain_is_worthwhile(uint64_t bytes, uint64_t direct_bytes)
 	return bytes + direct_bytes > DIRECT_MAX_BYTES;
 }
 
+void chain_note_rival(struct chain *chain, uint64_t bytes, int64_t now_ns)
+{
+	if (chain_is_worthwhile(bytes, 0))
+		chain->rivals_until_ns = now_ns + RIVALS_NS;
+}
+
 /* The unsigned difference is the distance along the ring. */
-static void sort_from(uint32_t first, struct chain_route *route)
+void chain_sort(uint32_t self, struct chain_route *route)
 {
 	for (uint32_t i = 1; i < route->count; i++) {
 		const uint32_t node = route->nodes[i];
 		uint32_t at = i;
 
-		for (; at > 0 && route->nodes[at - 1] - first > node - first;
+		for (; at > 0 && route->nodes[at - 1] - self > node - self;
 		     at--)
 			route->nodes[at] = route->nodes[at - 1];
 		route->nodes[at] = node;
 	}
 }
 
-void chain_order(struct chain *chain, uint32_t self, struct chain_route *route,
-		 int64_t now_ns)
+static void put_last(uint32_t node, struct chain_route *route)
+{
+	if (chain_route_remove(route, &(struct chain_route){{node}, 1}))
+		route->nodes[route->count++] = node;
+}
+
+void chain_order(struct chain *chain, uint32_t self, uint32_t leader,
+		 struct chain_route *route, int64_t now_ns)
 {
 	CHECK(route->count >= 2);
-	sort_from(self, route);
+	chain_sort(self, route);
+	if (now_ns >= chain->rivals_until_ns)
+		put_last(leader, route);
 	chain->probe_gap -= chain->probe_gap > 0;
 	if (chain->probe_gap > 0 || now_ns < chain->probe_ns)
 		return;
 	chain->probe_gap = PROBE_GAP_CHUNKS;
 	chain->pause_ns = MIN(MAX(4 * chain->pause_ns, PROBE_NS), PROBE_MAX_NS);
 	chain->probe_ns = now_ns + chain->pause_ns;
-	sort_from(route->nodes[1], route);
+	put_last(route->nodes[0], route);
 }
 
 void chain_measure(struct chain *chain, uint64_t bytes, int64_t took_ns,
@@ -103,6 +119,7 @@ uint64_t chain_slice_bytes(const struct chain *chain)
 /* The time doubles for a peer that fails again within a few chunks. */
 void chain_set_aside(struct chain_peer *peer, int64_t now_ns)
 {
+	peer->credit_count = 0;
 	if (chain_is_aside(peer, now_ns)) {
 		peer->aside_until_ns =
 			MAX(peer->aside_until_ns, now_ns + ASIDE_MIN_NS);
@@ -115,7 +132,13 @@ void chain_set_aside(struct chain_peer *peer, int64_t now_ns)
 
 void chain_credit(struct chain_peer *peer)
 {
+	peer->credit_count++;
 	peer->aside_ns -= peer->aside_ns / 8;
+}
+
+bool chain_is_proven(const struct chain_peer *peer)
+{
+	return peer->credit_count >= PROVEN_CHUNKS;
 }
 
 bool chain_is_aside(const struct chain_peer *peer, int64_t now_ns)

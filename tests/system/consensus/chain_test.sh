@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Rules F43 and F44: each host sends each byte once, and a write goes around a node that fails.
+# Rule F46: a remote writer leaves a leader whose log is busy.
 # On a busy host a node may count as slow for a while, so the counts get several attempts.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
@@ -36,6 +37,32 @@ wait_until 60 sends_once rfs 1
 ok "no node sends a local write twice" $?
 wait_until 60 sends_once far
 ok "no node sends a remote write twice" $?
+
+entry_node() { in_node 4 ss -HOtni state established | awk '/bytes_acked:[0-9][0-9][0-9][0-9][0-9][0-9]/ { print $4 }'; }
+feed_until_moved() {
+	for _ in {1..32}; do
+		head -c 1M /dev/urandom
+		entry_node >>"$W/entries"
+		! has_moved || break
+	done
+}
+has_moved() { [ "$(sort -u "$W/entries" | wc -l)" -ge 2 ]; }
+moves_to_follower() {
+	local pid status
+	rm -f "$W/entries" "$W/enough"
+	until [ -e "$W/enough" ]; do
+		head -c 8k "$W/data" | rfs 3 put - /small || break
+		sleep 0.1
+	done &
+	pid=$!
+	feed_until_moved | tee "$W/fed" | far -t 120 put - /moved
+	status=$?
+	touch "$W/enough"
+	wait $pid
+	[ $status = 0 ] && has_moved
+}
+wait_until 120 moves_to_follower && rfs 1 -t 120 cat /moved | cmp - "$W/fed"
+ok "a remote write goes on through another node while the log is busy" $?
 
 # The client dies within its only request.
 passes_on_early() {

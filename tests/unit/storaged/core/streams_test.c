@@ -1,4 +1,5 @@
-/* Which readers count as streams, and who gets a free place. */
+/* Which readers count as streams, who gets a free place, and which writers
+ * move. */
 #include "storaged/core/streams.h"
 
 #include <setjmp.h>
@@ -78,6 +79,32 @@ static void one_of_two_claims_gets_a_free_place(void **state)
 	assert_true(streams_claim(&streams, &b, 1, NS_PER_SEC));
 }
 
+/* The totals grow by so much with each MiB. */
+static bool is_sent_away(uint64_t log_bytes, uint64_t chained_bytes,
+			 int64_t pause_ms)
+{
+	struct stream stream = {.prev = NULL};
+
+	for (uint32_t i = 1000; i < 1200; i++) {
+		const struct streams_totals totals = {i * log_bytes,
+						      i * chained_bytes};
+
+		if (streams_write(&stream, MIB, totals, 4,
+				  i * pause_ms * NS_PER_MS))
+			return true;
+	}
+	return false;
+}
+
+static void a_writer_leaves_a_busy_log_if_the_chain_keeps_up(void **state)
+{
+	(void)state;
+	assert_true(is_sent_away(4 * KIB, MIB, 100));
+	assert_false(is_sent_away(200, MIB, 100));
+	assert_false(is_sent_away(4 * KIB, MIB / 2, 100));
+	assert_false(is_sent_away(4 * KIB, MIB, 2000));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -88,6 +115,8 @@ int main(void)
 				       reset),
 		cmocka_unit_test_setup(one_of_two_claims_gets_a_free_place,
 				       reset),
+		cmocka_unit_test(
+			a_writer_leaves_a_busy_log_if_the_chain_keeps_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,4 +1,4 @@
-/* When a remote reader searches, which node it takes, and when it leaves again.
+/* When a remote client searches, which node it takes, and when it leaves again.
  */
 #include "client/lib/core/balance.h"
 
@@ -91,6 +91,75 @@ static void a_much_slower_node_is_left_and_shunned(void **state)
 	assert_true(leaves_at(400));
 }
 
+static void add_write(struct inflight *inflight, struct call *call,
+		      size_t bytes, int64_t limit_sec)
+{
+	*call = (struct call){.mutation = true,
+			      .request.may_wait = true,
+			      .request.data.len = bytes,
+			      .deadline_ns = START_NS + limit_sec * NS_PER_SEC};
+	inflight_add(inflight, call, START_NS);
+}
+
+static const struct call *send_next(struct inflight *inflight, int64_t now_ns)
+{
+	const struct call *call = inflight_next_send(inflight, NULL, now_ns);
+
+	if (call != NULL)
+		inflight_wrote(inflight, true, true, now_ns);
+	return call;
+}
+
+static void a_writer_moves_when_its_large_writes_are_answered(void **state)
+{
+	DistributedFs__FileReply reply = {.err = RFS_ERR_OK};
+	struct balance balance = {.older_count = 0};
+	struct inflight inflight;
+	struct call sent, held, tail, small;
+
+	(void)state;
+	inflight_init(&inflight, 3, true);
+	inflight_connected(&inflight, 0);
+	add_write(&inflight, &sent, MIB, 60);
+	add_write(&inflight, &held, MIB, 60);
+	add_write(&inflight, &tail, KIB, 60);
+	add_write(&inflight, &small, KIB, 60);
+	small.request.ino = 7;
+	assert_ptr_equal(send_next(&inflight, START_NS), &sent);
+	balance_told(&balance, 1, START_NS);
+	assert_false(balance_is_search_due(&balance, &inflight,
+					   START_NS + NS_PER_SEC));
+	assert_true(balance_invited(&balance, &inflight, 1, START_NS));
+	assert_ptr_equal(send_next(&inflight, START_NS), &small);
+	assert_false(balance_is_move_due(&inflight, &held, START_NS));
+	sent.reply = &reply;
+	assert_true(inflight_answered(&inflight, &sent, START_NS));
+	assert_true(balance_is_move_due(&inflight, &held, START_NS));
+	inflight_link_lost(&inflight, START_NS);
+	inflight_connected(&inflight, 1);
+	assert_ptr_equal(send_next(&inflight, START_NS), &held);
+}
+
+static void a_hold_is_short_and_rare_and_spares_urgent_writes(void **state)
+{
+	struct balance balance = {.older_count = 0};
+	struct inflight inflight;
+	struct call held, urgent;
+
+	(void)state;
+	inflight_init(&inflight, 3, true);
+	inflight_connected(&inflight, 0);
+	assert_true(balance_invited(&balance, &inflight, 1, START_NS));
+	add_write(&inflight, &held, MIB, 60);
+	const int64_t due_ns = inflight_due_ns(&inflight, INT64_MAX);
+
+	assert_int_equal(due_ns, START_NS + 3 * NS_PER_SEC);
+	add_write(&inflight, &urgent, MIB, 4);
+	assert_ptr_equal(send_next(&inflight, START_NS), &urgent);
+	assert_false(balance_invited(&balance, &inflight, 1, due_ns));
+	assert_ptr_equal(send_next(&inflight, due_ns), &held);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -98,6 +167,10 @@ int main(void)
 		cmocka_unit_test(only_a_queue_excuses_a_long_round_trip),
 		cmocka_unit_test(searches_are_few_and_disturb_no_upload),
 		cmocka_unit_test(a_much_slower_node_is_left_and_shunned),
+		cmocka_unit_test(
+			a_writer_moves_when_its_large_writes_are_answered),
+		cmocka_unit_test(
+			a_hold_is_short_and_rare_and_spares_urgent_writes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,7 +24,7 @@ static uint32_t order_at(struct chain *chain, int64_t now_ns)
 {
 	struct chain_route route = {{2, 9, 1, 5}, 4};
 
-	chain_order(chain, 3, &route, now_ns);
+	chain_order(chain, 3, 0, &route, now_ns);
 	return digits_of(&route);
 }
 
@@ -45,6 +45,35 @@ static void chunks_follow_the_ring_but_for_a_rare_probe(void **state)
 				 5912);
 	chain_measure(&chain, PACE / 3, NS_PER_SEC, NOW_NS + 8 * NS_PER_SEC);
 	assert_int_equal(order_at(&chain, NOW_NS + 8 * NS_PER_SEC), 9125);
+}
+
+static void the_leader_is_last_unless_others_upload(void **state)
+{
+	struct chain chain = {.probe_ns = INT64_MAX};
+	struct chain_route route = {{2, 9, 1, 5}, 4};
+
+	(void)state;
+	chain_note_rival(&chain, 64 * KIB, NOW_NS);
+	chain_order(&chain, 3, 9, &route, NOW_NS);
+	assert_int_equal(digits_of(&route), 5129);
+	chain_note_rival(&chain, MIB, NOW_NS);
+	chain_order(&chain, 3, 9, &route, NOW_NS + NS_PER_SEC);
+	assert_int_equal(digits_of(&route), 5912);
+	chain_order(&chain, 3, 9, &route, NOW_NS + 3 * NS_PER_SEC);
+	assert_int_equal(digits_of(&route), 5129);
+}
+
+static void a_peer_that_was_aside_must_prove_itself(void **state)
+{
+	struct chain_peer peer = {0};
+
+	(void)state;
+	for (int i = 0; i < 3; i++)
+		chain_credit(&peer);
+	assert_true(chain_is_proven(&peer));
+	chain_set_aside(&peer, NOW_NS);
+	chain_credit(&peer);
+	assert_false(chain_is_proven(&peer));
 }
 
 static void a_route_loses_all_of_a_part_or_nothing(void **state)
@@ -148,6 +177,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(chunks_follow_the_ring_but_for_a_rare_probe),
+		cmocka_unit_test(the_leader_is_last_unless_others_upload),
+		cmocka_unit_test(a_peer_that_was_aside_must_prove_itself),
 		cmocka_unit_test(a_route_loses_all_of_a_part_or_nothing),
 		cmocka_unit_test(
 			small_uploads_go_directly_unless_they_are_many),
