@@ -248,6 +248,7 @@ static bool make_storing(struct storaged *s)
 	if (!s->cache || !s->downloads || !s->objects.suspects)
 		return false;
 	s->staging = staging_new(&(struct staging_deps){
+		.cluster = s->cluster,
 		.loop = s->loop,
 		.cache = s->cache,
 		.pool = s->pool,

@@ -73,6 +73,7 @@ static struct link *judge_hello(const struct serve_peers_deps *deps,
 	answer.command_version = COMMAND_VERSION;
 	answer.reports = true;
 	answer.stages = true;
+	answer.reads_wide = true;
 	answer.lanes = true;
 	answer.chains = true;
 	if (why) {

@@ -82,6 +82,7 @@ struct change_write {
 	/* No program waits for it yet. If it fills a window, the node may hold
 	 * it for a group, until change_await_stream(). */
 	bool streams;
+	uint32_t width; /* the sender's most writes in flight; 0: not told */
 };
 
 /* Nodes of earlier releases refuse all others: NOTSUP, INVALID or PERM. */
@@ -99,9 +100,9 @@ struct raftfs_pending *change_write_begin(struct raftfs *fs,
 enum rfs_err change_write_end(struct raftfs *fs,
 			      struct raftfs_pending *pending);
 
-/* A stream needs so many writes in flight: the node's group of 32, and those
+/* A stream needs so many writes in flight: the node's group of 64, and those
  * that keep the links busy while that group is committed. */
-#define CHANGE_STREAM_WIDTH 40u
+#define CHANGE_STREAM_WIDTH 72u
 
 /* Tells the node that a program waits for the writes of this file that are in
  * flight. Never waits. */

@@ -136,6 +136,7 @@ static void describe_write(struct raftfs_pending *pending,
 	request->ranges.len = write->ranges.bytes;
 	request->may_wait = write->streams && !write->append &&
 			    write->data.bytes == RAFTFS_WINDOW_BYTES;
+	request->stream_width = write->width;
 	if (write->append)
 		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
 	if (write->stamp_ns != 0) {

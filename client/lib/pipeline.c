@@ -10,8 +10,9 @@
 
 /* A node admits all writes that arrive together, and cannot move them to the
  * object store before their commit. So they take only a part of its room. */
-#define ROOM_SHARES  8u
-#define NARROW_WIDTH 4u
+#define ROOM_SHARES	 8u
+#define NARROW_WIDTH	 4u  /* without room for a stream */
+#define STREAM_WIDTH_MIN 40u /* nodes of release 0.13 expect it */
 
 static struct pipeline_slot *slot_at(struct pipeline *pipeline, uint64_t number)
 {
@@ -32,8 +33,8 @@ static bool must_end_oldest(struct pipeline *pipeline)
 {
 	const uint64_t count = pipeline->begun_count - pipeline->ended_count;
 
-	return count >= (pipeline->lacks_room ? NARROW_WIDTH
-					      : CHANGE_STREAM_WIDTH) ||
+	return count >= (pipeline->width > 0 ? pipeline->width
+					     : STREAM_WIDTH_MIN) ||
 	       (count > 0 &&
 		change_write_has_ended(
 			slot_at(pipeline, pipeline->ended_count)->pending));
@@ -53,11 +54,16 @@ static enum rfs_err ask_room(struct pipeline *pipeline)
 						   : 0;
 
 	call_fini(&call);
+	const uint32_t width =
+		windows < STREAM_WIDTH_MIN
+			? NARROW_WIDTH
+			: (uint32_t)MIN(windows, CHANGE_STREAM_WIDTH);
+
 	pipeline->ask_at_count =
-		pipeline->begun_count + MAX(windows, CHANGE_STREAM_WIDTH);
-	pipeline->lacks_room = windows < CHANGE_STREAM_WIDTH;
-	if (pipeline->lacks_room)
+		pipeline->begun_count + MAX(windows, STREAM_WIDTH_MIN);
+	if (width < pipeline->width)
 		change_await_stream(pipeline->fs, pipeline->ino);
+	pipeline->width = width;
 	return call.expired ? err : RFS_ERR_OK;
 }
 
@@ -72,7 +78,8 @@ static enum rfs_err begin(struct pipeline *pipeline, struct change_write write)
 		err = end_oldest(pipeline);
 	if (err != RFS_ERR_OK)
 		return err;
-	write.streams &= !pipeline->lacks_room;
+	write.streams &= pipeline->width > NARROW_WIDTH;
+	write.width = pipeline->width;
 	if (pipeline->copies) {
 		copy = malloc(write.data.bytes);
 		if (copy == NULL)

@@ -18,8 +18,8 @@ struct pipeline {
 	} ring[CHANGE_STREAM_WIDTH];
 	uint64_t begun_count, ended_count;
 	uint64_t ask_at_count; /* for the room, when so many have begun */
-	bool lacks_room;       /* for a stream's writes in flight */
-	int64_t left_raw_ns;   /* when pipeline_write() last returned */
+	uint32_t width;	     /* of a stream, for that room; 0: not asked yet */
+	int64_t left_raw_ns; /* when pipeline_write() last returned */
 };
 
 /* The error may be that of an earlier write. */

@@ -14,7 +14,7 @@
 #include "storaged/store/hash.h"
 
 #define TURN_SEC	  0.1
-#define WAITING_MAX_BYTES (64 * MIB) /* for one peer */
+#define WAITING_MAX_BYTES (96 * MIB) /* for one peer; more than a stream */
 #define PREVIEWS_MAX	  8u
 #define PREVIEW_IDLE_NS	  (2 * NS_PER_SEC)
 

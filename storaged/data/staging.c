@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -11,20 +12,21 @@
 #include "common/units.h"
 #include "storaged/data/cache.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/peer/cluster.h"
 
 #define JOBS_MAX 2u
 #define TURN_SEC 0.1
 #define WAIT_NS	 NS_PER_SEC	  /* less than NAMED_WAIT_NS in backfill.c */
-#define IDLE_NS	 (5 * NS_PER_SEC) /* more than GROUPING_WAIT_MAX_NS */
+#define IDLE_NS	 (6 * NS_PER_SEC) /* more than GROUPING_WAIT_MAX_NS */
 
 struct stage {
 	struct work work; /* first: a work is its stage */
 	struct stage *prev, *next;
 	struct staging *staging;
-	uint64_t first; /* the id of slot 0 */
-	uint32_t chunk_bytes;
-	uint32_t added; /* a bit for each slot */
-	int64_t added_raw_ns;
+	struct bundle_plan plan;
+	uint64_t first; /* the id of bit 0 */
+	uint8_t added[BUNDLE_WIDE_SLOTS / NBBY];
+	int64_t opened_raw_ns, added_raw_ns;
 	struct put *waiting;
 	bool is_closed; /* it takes no further put */
 	bool is_busy;
@@ -32,8 +34,6 @@ struct stage {
 	struct put *writing; /* NULL: the job is the seal */
 	struct chunk_bundle *bundle;
 };
-
-_Static_assert(BUNDLE_SLOTS == 32, "the bits of stage.added");
 
 struct sync {
 	struct sync *prev, *next;
@@ -59,8 +59,8 @@ static void advance(struct staging *staging);
 
 static bool has_chunk(const struct stage *stage, uint64_t id)
 {
-	return id - stage->first < BUNDLE_SLOTS &&
-	       stage->added >> id % BUNDLE_SLOTS & 1;
+	return id - stage->first < BUNDLE_WIDE_SLOTS &&
+	       isset(stage->added, id - stage->first);
 }
 
 /* --- jobs --- */
@@ -80,7 +80,8 @@ static void end_stage(struct staging *staging, struct stage *stage)
 {
 	const struct staging_deps *deps = &staging->deps;
 
-	for (uint64_t id = stage->first; id < stage->first + BUNDLE_SLOTS; id++)
+	for (uint64_t id = stage->first; id < stage->first + BUNDLE_WIDE_SLOTS;
+	     id++)
 		if (has_chunk(stage, id) && chunks_has(deps->chunks, id)) {
 			chunk_gc_stored(deps->chunk_gc, id);
 			cache_kept(deps->cache, id);
@@ -114,16 +115,26 @@ static bool is_forgotten(const struct staging *staging,
 	const int64_t now_ns = clock_raw_ns();
 	const bool lags = now_ns - staging->missed_raw_ns < IDLE_NS;
 
-	return now_ns - stage->added_raw_ns > (lags ? WAIT_NS : IDLE_NS);
+	return lags ? now_ns - stage->opened_raw_ns > WAIT_NS
+		    : now_ns - stage->added_raw_ns > IDLE_NS;
+}
+
+static bool share_chunk(const struct stage *a, const struct stage *b)
+{
+	for (size_t i = 0; a->first == b->first && i < sizeof(a->added); i++)
+		if (a->added[i] & b->added[i])
+			return true;
+	return false;
 }
 
 /* Two stages may have the same chunk: see may_start_next() in putqueue.c. */
-static bool has_job_for(const struct staging *staging, uint64_t first)
+static bool has_job_for(const struct staging *staging,
+			const struct stage *stage)
 {
-	const struct stage *stage;
+	const struct stage *other;
 
-	DL_FOREACH (staging->stages, stage)
-		if (stage->is_busy && stage->first == first)
+	DL_FOREACH (staging->stages, other)
+		if (other->is_busy && share_chunk(other, stage))
 			return true;
 	return false;
 }
@@ -133,11 +144,10 @@ static bool start_job(struct staging *staging)
 	struct stage *stage;
 
 	DL_FOREACH (staging->stages, stage) {
-		if (staging->has_stopped || stage->added == UINT32_MAX ||
-		    is_forgotten(staging, stage))
+		if (staging->has_stopped || is_forgotten(staging, stage))
 			stage->is_closed = true;
 		if ((stage->waiting || stage->is_closed) &&
-		    !has_job_for(staging, stage->first))
+		    !has_job_for(staging, stage))
 			break;
 	}
 	if (!stage || staging->job_count == JOBS_MAX)
@@ -245,24 +255,37 @@ void staging_sync(struct staging *staging, const struct command_piece *pieces,
 	advance(staging);
 }
 
+static struct stage *open_stage(struct staging *staging,
+				const struct chunk_put *chunk)
+{
+	struct stage *stage = malloc(sizeof(*stage));
+
+	CHECK(stage != NULL);
+	*stage = (struct stage){
+		.staging = staging,
+		.plan = bundle_plan_for(
+			chunk->id, chunk->bytes,
+			cluster_all_read_wide(staging->deps.cluster)),
+		.first = chunk->id - chunk->id % BUNDLE_WIDE_SLOTS,
+		.opened_raw_ns = clock_raw_ns(),
+	};
+	DL_APPEND(staging->stages, stage);
+	return stage;
+}
+
 void staging_add(struct staging *staging, struct put *put)
 {
-	const uint64_t slot = put->chunk.id % BUNDLE_SLOTS;
+	struct chunk_put *chunk = &put->chunk;
 	struct stage *stage;
 
 	DL_FOREACH (staging->stages, stage)
-		if (!stage->is_closed && stage->first + slot == put->chunk.id &&
-		    stage->chunk_bytes == put->chunk.bytes)
+		if (!stage->is_closed &&
+		    bundle_plan_add(&stage->plan, chunk->id, chunk->bytes))
 			break;
-	if (!stage) {
-		stage = malloc(sizeof(*stage));
-		CHECK(stage != NULL);
-		*stage = (struct stage){.staging = staging,
-					.first = put->chunk.id - slot,
-					.chunk_bytes = put->chunk.bytes};
-		DL_APPEND(staging->stages, stage);
-	}
-	stage->added |= UINT32_C(1) << slot;
+	if (!stage)
+		stage = open_stage(staging, chunk);
+	chunk->may_be_wide = stage->plan.is_wide;
+	setbit(stage->added, chunk->id - stage->first);
 	stage->added_raw_ns = clock_raw_ns();
 	DL_APPEND(stage->waiting, put);
 	(void)start_job(staging);

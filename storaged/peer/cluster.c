@@ -56,6 +56,7 @@ struct peer {
 	uint32_t command_version; /* when met; as in its hello */
 	bool reports;		  /* the same */
 	bool stages;		  /* the same */
+	bool reads_wide;	  /* the same */
 	struct pending questions;
 	struct put_lane *puts; /* while the link is ready */
 	struct lane gets;
@@ -237,6 +238,7 @@ static void on_hello_reply(void *ctx, void *message)
 	peer->command_version = reply->command_version;
 	peer->reports = reply->reports;
 	peer->stages = reply->stages;
+	peer->reads_wide = reply->reads_wide;
 	link_accepted(&peer->link);
 	if (reply->lanes)
 		link_open_lanes(&peer->link, LANE_COUNT);
@@ -470,6 +472,16 @@ bool cluster_all_stage(const struct cluster *cluster)
 
 	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
 		if (!peer->stages)
+			return false;
+	return true;
+}
+
+bool cluster_all_read_wide(const struct cluster *cluster)
+{
+	const struct peer *peer;
+
+	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
+		if (!peer->reads_wide)
 			return false;
 	return true;
 }

@@ -145,6 +145,8 @@ RFS_MUST_USE enum rfs_err cluster_ask_digests(struct cluster *cluster,
 /* All peers have said that they stage chunks. Until then a node may go back to
  * a release that cannot read bundles. */
 bool cluster_all_stage(const struct cluster *cluster);
+/* The same for wide bundles. */
+bool cluster_all_read_wide(const struct cluster *cluster);
 
 /* As staging_sync(), on a peer. A lost connection gives no bits. */
 #define CLUSTER_SYNC_MAX 64u

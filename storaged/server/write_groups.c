@@ -9,7 +9,10 @@
 #include "storaged/core/copies/grouping.h"
 #include "storaged/peer/cluster.h"
 
-#define TURN_SEC 0.05
+#define TURN_SEC      0.05
+#define DEFAULT_WIDTH 40u /* of clients of release 0.13 */
+
+_Static_assert(GROUPING_PIECES_MAX <= STAGING_SYNC_MAX, "a group is one sync");
 
 struct streamed {
 	struct grouped_write write; /* first: the lists hold these */
@@ -74,8 +77,6 @@ static void sync_chosen(struct write_groups *groups)
 
 		if (!write->is_chosen)
 			continue;
-		if (count + command->piece_count > STAGING_SYNC_MAX)
-			break;
 		for (uint32_t i = 0; i < command->piece_count; i++) {
 			streamed->pieces |= UINT64_C(1) << count;
 			pieces[count++] = command->pieces[i];
@@ -135,6 +136,8 @@ static bool has_file(const struct grouped_write *writes,
 
 void write_groups_offer(struct write_groups *groups, struct request *request)
 {
+	const uint32_t width = request->message->stream_width;
+
 	if (groups->has_stopped ||
 	    !(request->message->may_wait ||
 	      has_file(groups->waiting, request) ||
@@ -145,7 +148,8 @@ void write_groups_offer(struct write_groups *groups, struct request *request)
 	CHECK(request->streamed != NULL);
 	*request->streamed = (struct streamed){
 		.write = {.client = request->client,
-			  .ino = request->command->ino},
+			  .ino = request->command->ino,
+			  .width = width > 0 ? width : DEFAULT_WIDTH},
 		.request = request,
 	};
 	DL_APPEND(groups->waiting, &request->streamed->write);
@@ -154,22 +158,18 @@ void write_groups_offer(struct write_groups *groups, struct request *request)
 /* The client gets no answer for a while, so it is told of the progress. */
 void write_groups_staged(struct write_groups *groups, struct request *request)
 {
-	const struct command *command = request->command;
 	struct grouped_write *write = &request->streamed->write;
 
 	write->staged_ns = clock_raw_ns();
-	if (command->piece_count > 0) {
-		const uint64_t id =
-			command->pieces[command->piece_count - 1].chunk;
-
-		write->bundle = id / BUNDLE_SLOTS + 1;
-		write->ends_bundle = (id + 1) % BUNDLE_SLOTS == 0;
-	}
+	write->piece_count = request->command->piece_count;
 	if (groups->waiting->staged_ns != 0 &&
 	    write->staged_ns - groups->waiting->staged_ns >
 		    GROUPING_WAIT_NS / 2)
 		request_tell_slowed(request);
 	write_groups_look(groups);
+	/* A user has fewer turns than a group has writes. */
+	fair_queue_end(request->client->fair_queue, &request->turn,
+		       clock_raw_ns());
 }
 
 void write_groups_leave(struct write_groups *groups, struct request *request)

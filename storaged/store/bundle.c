@@ -6,30 +6,90 @@
 
 #include "storaged/store/chunkfile.h"
 
-#define TAIL_BYTES (UINT64_C(4) << 20)
+#define TAIL_BYTES     (UINT64_C(4) << 20)  /* of a narrow bundle */
+#define LEAD_BYTES     (UINT64_C(37) << 20) /* of a wide bundle */
+#define SLOT_MAX_BYTES ((uint64_t)CHUNKFILE_HEAD_BYTES + BUNDLE_CHUNK_MAX_BYTES)
 
 _Static_assert(TAIL_BYTES >= CHUNKFILE_HEAD_BYTES + CHUNKFILE_DATA_MAX,
 	       "no chunk file is taken for a bundle");
+_Static_assert(LEAD_BYTES >= BUNDLE_NARROW_SLOTS * SLOT_MAX_BYTES + TAIL_BYTES,
+	       "no narrow bundle is taken for a wide one");
 
 static uint64_t padded(uint64_t bytes)
 {
 	return roundup(bytes, CHUNKFILE_BLOCK_BYTES);
 }
 
+static uint64_t wide_offset(uint64_t id)
+{
+	return LEAD_BYTES + id % BUNDLE_WIDE_SLOTS * SLOT_MAX_BYTES;
+}
+
+static struct bundle_slot wide_slot(uint64_t id, uint64_t file_bytes)
+{
+	const uint64_t offset = wide_offset(id);
+	const uint64_t rest = file_bytes > offset ? file_bytes - offset : 0;
+
+	return (struct bundle_slot){offset, MIN(rest, SLOT_MAX_BYTES), true};
+}
+
 struct bundle_slot bundle_slot_of(uint64_t id, uint64_t file_bytes)
 {
 	if (file_bytes <= TAIL_BYTES)
 		return (struct bundle_slot){.bytes = file_bytes};
-	const uint64_t bytes = (file_bytes - TAIL_BYTES) / BUNDLE_SLOTS;
+	if (file_bytes > LEAD_BYTES)
+		return wide_slot(id, file_bytes);
+	const uint64_t bytes = (file_bytes - TAIL_BYTES) / BUNDLE_NARROW_SLOTS;
 
-	return (struct bundle_slot){id % BUNDLE_SLOTS * padded(bytes), bytes,
-				    true};
+	return (struct bundle_slot){id % BUNDLE_NARROW_SLOTS * padded(bytes),
+				    bytes, true};
 }
 
-uint64_t bundle_file_bytes(uint32_t chunk_bytes)
+struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
+				   bool may_be_wide)
 {
-	return BUNDLE_SLOTS * ((uint64_t)CHUNKFILE_HEAD_BYTES + chunk_bytes) +
-	       TAIL_BYTES;
+	return (struct bundle_plan){
+		may_be_wide && bytes == BUNDLE_CHUNK_MAX_BYTES, id, bytes};
+}
+
+static bool fits(const struct bundle_plan *plan, uint64_t id, uint32_t bytes)
+{
+	const uint32_t slots =
+		plan->is_wide ? BUNDLE_WIDE_SLOTS : BUNDLE_NARROW_SLOTS;
+
+	if (id / slots != plan->last_id / slots ||
+	    bytes > BUNDLE_CHUNK_MAX_BYTES)
+		return false;
+	if (!plan->is_wide || id == plan->last_id)
+		return bytes == plan->last_bytes;
+	return (id < plan->last_id ? bytes : plan->last_bytes) ==
+	       BUNDLE_CHUNK_MAX_BYTES;
+}
+
+bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes)
+{
+	if (!fits(plan, id, bytes))
+		return false;
+	if (id > plan->last_id) {
+		plan->last_id = id;
+		plan->last_bytes = bytes;
+	}
+	return true;
+}
+
+uint64_t bundle_file_bytes(const struct bundle_plan *plan)
+{
+	const uint64_t bytes =
+		(uint64_t)CHUNKFILE_HEAD_BYTES + plan->last_bytes;
+
+	return plan->is_wide ? wide_offset(plan->last_id) + bytes
+			     : BUNDLE_NARROW_SLOTS * bytes + TAIL_BYTES;
+}
+
+uint64_t bundle_file_bytes_max(const struct bundle_plan *plan)
+{
+	return plan->is_wide ? LEAD_BYTES + BUNDLE_WIDE_SLOTS * SLOT_MAX_BYTES
+			     : bundle_file_bytes(plan);
 }
 
 bool bundle_free_slot(int fd, struct bundle_slot slot)

@@ -1,10 +1,15 @@
-/* A bundle is one file for several chunks of equal length, so that one sync
- * makes them all durable. The name of each chunk is a hard link to it.
+/* A bundle is one file for several chunks, so that one sync makes them all
+ * durable. The name of each chunk is a hard link to it.
  *
- * The file has BUNDLE_SLOTS slots at multiples of 4 KiB, and a chunk's id
- * selects its slot. A slot is the image of a chunk file (chunkfile.h), or a
- * hole. A last hole makes the file longer than any chunk file. So the file's
- * size gives the layout, and no sector matters to more than one chunk.
+ * The file has slots at multiples of 4 KiB, and a chunk's id selects its slot.
+ * A slot is the image of a chunk file (chunkfile.h), or a hole. The file's size
+ * gives the layout, so no sector matters to more than one chunk.
+ *
+ *	narrow	The chunks have any one length. A hole after the slots makes the
+ *		file longer than any chunk file.
+ *	wide	The chunks have the greatest length. Only the last may be
+ *		shorter, and the file ends with it. A hole before the slots
+ *		makes the file longer than any narrow bundle.
  */
 #ifndef RAFTFS_STORAGED_STORE_BUNDLE_H
 #define RAFTFS_STORAGED_STORE_BUNDLE_H
@@ -12,7 +17,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define BUNDLE_SLOTS 32u
+#define BUNDLE_NARROW_SLOTS    32u
+#define BUNDLE_WIDE_SLOTS      256u
+#define BUNDLE_CHUNK_MAX_BYTES (1u << 20)
 
 /* The place of a chunk's head and data in the file that has its name. */
 struct bundle_slot {
@@ -24,8 +31,23 @@ struct bundle_slot {
 
 struct bundle_slot bundle_slot_of(uint64_t id, uint64_t file_bytes);
 
-/* The size of a bundle for chunks of this length. */
-uint64_t bundle_file_bytes(uint32_t chunk_bytes);
+/* Describes the chunks of a bundle that is being filled. */
+struct bundle_plan {
+	bool is_wide;
+	uint64_t last_id; /* the highest */
+	uint32_t last_bytes;
+};
+
+/* Begins with this chunk. Release 0.13 cannot read wide bundles. */
+struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
+				   bool may_be_wide);
+
+/* False: the chunk needs another bundle, and the plan is unchanged. */
+bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes);
+
+/* The file's size with these chunks, and with all that may still join them. */
+uint64_t bundle_file_bytes(const struct bundle_plan *plan);
+uint64_t bundle_file_bytes_max(const struct bundle_plan *plan);
 
 /* Gives the blocks of a shared slot back. Blocks. False: see errno. */
 bool bundle_free_slot(int fd, struct bundle_slot slot);

@@ -608,10 +608,11 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 
 struct chunk_bundle {
 	struct aside aside;
+	struct bundle_plan plan;
 	struct staged {
 		uint64_t id; /* 0: the slot is empty */
 		uint64_t tag;
-	} slots[BUNDLE_SLOTS];
+	} slots[BUNDLE_WIDE_SLOTS];
 };
 
 static void close_bundle(const struct chunks *chunks, struct chunk_bundle *bundle)
@@ -633,15 +634,18 @@ static bool can_link(struct chunks *chunks, const char *name)
 	return chunks->has_links;
 }
 
-/* NULL also if the file system has no holes or no hard links. */
+/* NULL also if the file system has no holes or no hard links. The file begins at
+ * its greatest size, because XFS allocates ahead of a file that grows. */
 static struct chunk_bundle *open_bundle(struct chunks *chunks,
 					const struct chunk_put *put)
 {
-	const uint64_t bytes = bundle_file_bytes(put->bytes);
 	struct chunk_bundle *bundle = calloc(1, sizeof(*bundle));
 
 	if (!bundle)
 		return NULL;
+	bundle->plan = bundle_plan_for(put->id, put->bytes, put->may_be_wide);
+	const uint64_t bytes = bundle_file_bytes_max(&bundle->plan);
+
 	if (open_aside(chunks, put->id, &bundle->aside) == RFS_ERR_OK &&
 	    bundle_free_slot(bundle->aside.fd, bundle_slot_of(put->id, bytes)) &&
 	    can_link(chunks, bundle->aside.name) &&
@@ -658,14 +662,15 @@ void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 
 	if (!*bundle)
 		*bundle = open_bundle(chunks, put);
-	if (!*bundle || chunks_has(chunks, put->id)) {
+	if (!*bundle || chunks_has(chunks, put->id) ||
+	    !bundle_plan_add(&(*bundle)->plan, put->id, put->bytes)) {
 		chunks_put(chunks, &put, 1);
 		return;
 	}
-	struct staged *staged = &(*bundle)->slots[put->id % BUNDLE_SLOTS];
+	struct staged *staged = &(*bundle)->slots[put->id % BUNDLE_WIDE_SLOTS];
 	const int fd = (*bundle)->aside.fd;
 	const struct bundle_slot slot =
-		bundle_slot_of(put->id, bundle_file_bytes(put->bytes));
+		bundle_slot_of(put->id, bundle_file_bytes(&(*bundle)->plan));
 
 	(void)describe(put, &file);
 	put->err = write_image(chunks, put, &file, fd, slot.offset);
@@ -685,7 +690,7 @@ static uint64_t name_slots(struct chunks *chunks, struct chunk_bundle *bundle)
 	const struct aside *aside = &bundle->aside;
 	uint64_t named = 0;
 
-	for (uint32_t i = 0; i < BUNDLE_SLOTS; i++) {
+	for (uint32_t i = 0; i < BUNDLE_WIDE_SLOTS; i++) {
 		const uint64_t id = bundle->slots[i].id;
 
 		if (id == 0)
@@ -709,14 +714,17 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
 
 	if (!bundle)
 		return;
-	if (fdatasync(bundle->aside.fd) == 0)
+	const off_t bytes = (off_t)bundle_file_bytes(&bundle->plan);
+
+	if (ftruncate(bundle->aside.fd, bytes) == 0 &&
+	    fdatasync(bundle->aside.fd) == 0)
 		named = name_slots(chunks, bundle);
 	else
 		log_errno("chunks: sync tmp/%s", bundle->aside.name);
 	const bool is_durable =
 		named != 0 && sync_dir_of(chunks, named) == RFS_ERR_OK;
 
-	for (uint32_t i = 0; named != 0 && i < BUNDLE_SLOTS; i++) {
+	for (uint32_t i = 0; named != 0 && i < BUNDLE_WIDE_SLOTS; i++) {
 		const struct staged *staged = &bundle->slots[i];
 
 		if (staged->id != 0 && is_durable)

@@ -41,6 +41,7 @@ struct chunk_put {
 	/* The writer owns the id, so another content here is from a lost
 	 * history. It gives way if `head` confirms the data. */
 	bool supersedes;
+	bool may_be_wide; /* the bundle that chunks_stage() opens for it */
 	/* results */
 	enum rfs_err err; /* OK: durable. EXIST: another content holds this
 			   * id. IO, NOSPC. */
@@ -53,8 +54,8 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
 /* As chunks_put(), but OK only says that the chunk is written. *bundle begins
- * as NULL, and is for one thread at a time. Its chunks have one length, and ids
- * that differ only in their slot. */
+ * as NULL, and is for one thread at a time. A chunk that does not fit
+ * (bundle_plan_add()) gets its own file and its own syncs. */
 struct chunk_bundle;
 void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 		  struct chunk_put *put);

@@ -33,7 +33,7 @@
 #define INFLIGHT_CALLS_MAX 128u
 #define INFLIGHT_BYTES_MAX (16u * 1024 * 1024)
 /* Writes that may wait count apart. Their senders have asked for the room. */
-#define INFLIGHT_STREAM_BYTES_MAX (48u * 1024 * 1024)
+#define INFLIGHT_STREAM_BYTES_MAX (80u * 1024 * 1024)
 /* A client that moves does not send so much data twice. */
 #define INFLIGHT_LARGE_BYTES (128u * 1024)
 #define INFLIGHT_NODES_MAX   9

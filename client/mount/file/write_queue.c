@@ -176,13 +176,12 @@ static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
 	return err == RFS_ERR_UNKNOWN ? RFS_ERR_TIMEDOUT : err;
 }
 
-/* The commands on both sides of a wait are no stream, so a program that syncs
- * each window pays nothing for groups. */
+/* A program that syncs each window pays nothing for groups. */
 static bool streams(const struct write_queue *queue,
 		    const struct write_batch *batch)
 {
 	return batch->number != queue->awaited &&
-	       batch->number != queue->awaited + 1;
+	       !(queue->awaits_each && batch->number == queue->awaited + 1);
 }
 
 static bool send_batch(struct write_queue *queue, struct raftfs *fs,
@@ -194,6 +193,7 @@ static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 
 	set_state(queue, batch, WRITE_BATCH_SENDING);
 	batch->write.streams = streams(queue, batch);
+	batch->write.width = WRITE_QUEUE_WIDTH;
 	batch->write.stamp_ns = has_stamp ? batch->stamp_ns : 0;
 	pthread_mutex_unlock(&queue->lock);
 	const enum rfs_err err = hand_over(fs, batch);
@@ -334,8 +334,10 @@ enum rfs_err write_queue_await(struct write_queue *queue, struct raftfs *fs,
 	uint64_t ended_count = UINT64_MAX;
 	int64_t since_ns = 0;
 
-	if (goal == WRITE_QUEUE_ENDED)
+	if (goal == WRITE_QUEUE_ENDED && last != queue->awaited) {
+		queue->awaits_each = last == queue->awaited + 1;
 		queue->awaited = last;
+	}
 	while (!has_reached(queue, goal, last)) {
 		if (ended_count != queue->ended_count) {
 			ended_count = queue->ended_count;

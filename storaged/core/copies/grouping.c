@@ -35,27 +35,11 @@ static bool ends_wait(const struct grouped_write *write)
 	return true;
 }
 
-/* Returns the last write of the first bundle, or NULL if more may join it. */
-static const struct grouped_write *
-end_of_bundle(const struct grouped_write *write)
-{
-	uint64_t bundle = 0;
-
-	for (; write && write->staged_ns != 0; write = write->next) {
-		if (write->ends_bundle)
-			return write;
-		if (bundle == 0)
-			bundle = write->bundle;
-		else if (write->bundle != 0 && write->bundle != bundle)
-			return write->prev;
-	}
-	return NULL;
-}
-
 bool grouping_choose(struct grouped_write *writes, int64_t now_ns)
 {
 	int64_t oldest_ns = now_ns, newest_ns = 0;
-	bool is_awaited = false, has_ready = false;
+	uint32_t count = 0, piece_count = 0, width = UINT32_MAX;
+	bool is_awaited = false;
 	struct grouped_write *write;
 
 	DL_FOREACH (writes, write) {
@@ -63,18 +47,17 @@ bool grouping_choose(struct grouped_write *writes, int64_t now_ns)
 		newest_ns = MAX(newest_ns, write->staged_ns);
 		if (!write->is_chosen)
 			continue;
+		count++;
+		piece_count += write->piece_count;
+		write->is_chosen = piece_count <= GROUPING_PIECES_MAX;
+		width = MIN(width, write->width);
 		oldest_ns = MIN(oldest_ns, write->staged_ns);
-		has_ready = true;
 		is_awaited |= ends_wait(write);
 	}
-	if (!has_ready)
-		return false;
-	if (is_awaited || now_ns - newest_ns >= GROUPING_WAIT_NS ||
-	    now_ns - oldest_ns >= GROUPING_WAIT_MAX_NS)
-		return true;
-	const struct grouped_write *last = end_of_bundle(writes);
+	const bool is_full = piece_count >= GROUPING_PIECES_MAX ||
+			     count + GROUPING_AHEAD >= width;
+	const bool is_late = now_ns - newest_ns >= GROUPING_WAIT_NS ||
+			     now_ns - oldest_ns >= GROUPING_WAIT_MAX_NS;
 
-	DL_FOREACH (last ? last->next : writes, write)
-		write->is_chosen = false;
-	return last != NULL;
+	return count > 0 && (is_full || is_awaited || is_late);
 }

@@ -2,9 +2,12 @@
 # shellcheck shell=bash
 
 chunk_slots() { # directory; prints "path offset bytes" for each, in the order of ids
-	local path bytes tail=$((4 << 20))
+	local path bytes offset tail=$((4 << 20)) lead=$((37 << 20)) slot=$((1028 << 10))
 	find "$1" -name '*.chunk' -printf '%p %s\n' | sort | while read -r path bytes; do
-		if ((bytes > tail)); then
+		if ((bytes > lead)); then
+			offset=$((lead + 16#${path: -8:2} * slot))
+			echo "$path $offset $((bytes - offset < slot ? bytes - offset : slot))"
+		elif ((bytes > tail)); then
 			bytes=$(((bytes - tail) / 32))
 			echo "$path $((16#${path: -8:2} % 32 * (bytes + 4095 & ~4095))) $bytes"
 		else

@@ -382,6 +382,7 @@ void shadowdisk_drop_cache(void)
 
 static void cut_file(struct inode *inode, const char *to)
 {
+	static const uint8_t hole[PAGE];
 	uint64_t bytes = length_of(inode);
 	int fd = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
@@ -395,6 +396,9 @@ static void cut_file(struct inode *inode, const char *to)
 
 		if (inode->dirty[page] && draw() % 2 == 0)
 			page_reaches_disk(inode, page);
+		if (left > PAGE &&
+		    memcmp(inode->durable + page * PAGE, hole, PAGE) == 0)
+			continue;
 		CHECK(syscall(SYS_pwrite64, fd, inode->durable + page * PAGE,
 			      left < PAGE ? left : PAGE, page * PAGE) > 0);
 	}

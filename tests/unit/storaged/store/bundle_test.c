@@ -15,11 +15,12 @@
 
 #define FIRST 64u
 #define BYTES 9001u
+#define FULL  BUNDLE_CHUNK_MAX_BYTES
 
 static char dir[64], after_cut[64];
 static struct chunks *chunks;
-static uint8_t data[BUNDLE_SLOTS][BYTES], got[BYTES];
-static struct chunk_put staged[BUNDLE_SLOTS];
+static uint8_t data[BUNDLE_NARROW_SLOTS][BYTES], got[BYTES];
+static struct chunk_put staged[BUNDLE_NARROW_SLOTS];
 
 static void open_store(uint64_t seed)
 {
@@ -70,12 +71,12 @@ static void a_full_bundle_needs_two_syncs(void **state)
 	open_store(0);
 	chunks_seal(chunks, stage(1, 1)); /* makes the directories */
 	shadowdisk_fail_sync(2, EIO);
-	struct chunk_bundle *bundle = stage(FIRST, BUNDLE_SLOTS);
+	struct chunk_bundle *bundle = stage(FIRST, BUNDLE_NARROW_SLOTS);
 
 	assert_false(counts(0) || chunks_has(chunks, FIRST));
 	chunks_seal(chunks, bundle);
 	assert_false(shadowdisk_has_failed());
-	for (uint32_t i = 0; i < BUNDLE_SLOTS; i++)
+	for (uint32_t i = 0; i < BUNDLE_NARROW_SLOTS; i++)
 		assert_true(counts(i) && read_from(chunks, i) == RFS_ERR_OK);
 	close_store();
 }
@@ -163,6 +164,72 @@ static void the_scrub_gets_the_image_of_one_slot(void **state)
 	close_store();
 }
 
+static void only_the_last_chunk_of_a_wide_bundle_is_short(void **state)
+{
+	struct bundle_plan plan = bundle_plan_for(10, FULL, false);
+
+	(void)state;
+	assert_false(bundle_plan_add(&plan, 11, BYTES));
+	assert_false(bundle_plan_add(&plan, BUNDLE_NARROW_SLOTS, FULL));
+	plan = bundle_plan_for(10, FULL, true);
+	assert_false(bundle_plan_add(&plan, 9, BYTES));
+	assert_false(bundle_plan_add(&plan, 10, BYTES));
+	assert_false(bundle_plan_add(&plan, 11, FULL + 1));
+	assert_false(bundle_plan_add(&plan, BUNDLE_WIDE_SLOTS, FULL));
+	assert_true(bundle_plan_add(&plan, 200, BYTES));
+	assert_true(bundle_plan_add(&plan, 199, FULL));
+	assert_false(bundle_plan_add(&plan, 201, FULL));
+	assert_int_equal(bundle_slot_of(200, bundle_file_bytes(&plan)).bytes,
+			 CHUNKFILE_HEAD_BYTES + BYTES);
+}
+
+static void assert_intact(struct chunks *store, const struct chunk_put *put)
+{
+	struct rawcopy_reader reader = {.chunks = store};
+	struct bytes image;
+
+	assert_int_equal(rawcopy_read(&reader, put->id, NULL, &image),
+			 RFS_ERR_OK);
+	assert_int_equal(image.bytes, CHUNKFILE_HEAD_BYTES + put->bytes);
+	assert_true(rawcopy_is_intact(put->id, put->bytes, put->sha256, image));
+	rawcopy_reader_fini(&reader);
+}
+
+static void a_stream_and_its_end_are_durable_after_two_syncs(void **state)
+{
+	static uint8_t full[FULL];
+	struct chunk_put puts[] = {
+		{.id = 1, .data = full, .bytes = FULL, .may_be_wide = true},
+		{.id = 2, .data = full, .bytes = BYTES},
+	};
+	struct chunk_bundle *bundle = NULL;
+	struct chunks *store;
+
+	(void)state;
+	memset(full, 7, FULL);
+	open_store(0);
+	chunks_seal(chunks, stage(FIRST, 1)); /* makes the directories */
+	shadowdisk_fail_sync(2, EIO);
+	chunks_stage(chunks, &bundle, &puts[0]);
+	chunks_stage(chunks, &bundle, &puts[1]);
+	chunks_seal(chunks, bundle);
+	assert_false(shadowdisk_has_failed());
+
+	scratch_make(after_cut);
+	shadowdisk_cut(after_cut);
+	assert_int_equal(chunks_open(after_cut, &store), RFS_ERR_OK);
+	assert_intact(store, &puts[0]);
+	assert_intact(store, &puts[1]);
+	chunks_close(store);
+	scratch_remove(after_cut);
+
+	chunks_delete(chunks, puts[0].id);
+	assert_intact(chunks, &puts[1]);
+	assert_int_equal(chunks_bytes(chunks),
+			 2 * (CHUNKFILE_HEAD_BYTES + BYTES));
+	close_store();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -170,6 +237,9 @@ int main(void)
 		cmocka_unit_test(any_sync_may_fail_or_lose_its_power),
 		cmocka_unit_test(a_chunk_leaves_its_bundle_alone),
 		cmocka_unit_test(the_scrub_gets_the_image_of_one_slot),
+		cmocka_unit_test(only_the_last_chunk_of_a_wide_bundle_is_short),
+		cmocka_unit_test(
+			a_stream_and_its_end_are_durable_after_two_syncs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

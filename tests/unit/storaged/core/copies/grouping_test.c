@@ -13,15 +13,15 @@
 
 static struct grouped_write writes[COUNT];
 
-/* All are of one file and one bundle, and the last is still on its way. */
+/* All are of one file, and the last is still on its way. */
 static int stage(void **state)
 {
 	struct grouped_write *list = NULL;
 
 	(void)state;
 	for (size_t i = 0; i < COUNT; i++) {
-		writes[i] = (struct grouped_write){.staged_ns = START_NS,
-						   .bundle = 1};
+		writes[i] = (struct grouped_write){
+			.staged_ns = START_NS, .piece_count = 1, .width = 72};
 		DL_APPEND(list, &writes[i]);
 	}
 	writes[COUNT - 1].staged_ns = 0;
@@ -38,15 +38,26 @@ static const char *chosen_after(int64_t ns)
 	return text;
 }
 
-static void a_group_ends_with_its_bundle(void **state)
+static void a_group_is_full_with_the_pieces_of_one_sync(void **state)
 {
 	(void)state;
+	writes[0].piece_count = GROUPING_PIECES_MAX - 3;
 	assert_string_equal(chosen_after(0), "----");
-	writes[2].bundle = 2;
+	writes[0].piece_count++;
+	assert_string_equal(chosen_after(0), "xxx-");
+	writes[0].piece_count++;
 	assert_string_equal(chosen_after(0), "xx--");
-	writes[2].staged_ns = 0;
-	writes[1].ends_bundle = true;
-	assert_string_equal(chosen_after(0), "xx--");
+	writes[1].piece_count++;
+	assert_string_equal(chosen_after(0), "x---");
+}
+
+static void a_group_is_full_before_a_client_must_wait(void **state)
+{
+	(void)state;
+	writes[1].width = GROUPING_AHEAD + 4;
+	assert_string_equal(chosen_after(0), "----");
+	writes[1].width--;
+	assert_string_equal(chosen_after(0), "xxx-");
 }
 
 static void a_program_waits_only_for_its_own_file(void **state)
@@ -81,7 +92,10 @@ static void further_data_lengthens_the_wait_up_to_a_limit(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(a_group_ends_with_its_bundle, stage),
+		cmocka_unit_test_setup(
+			a_group_is_full_with_the_pieces_of_one_sync, stage),
+		cmocka_unit_test_setup(
+			a_group_is_full_before_a_client_must_wait, stage),
 		cmocka_unit_test_setup(a_program_waits_only_for_its_own_file,
 				       stage),
 		cmocka_unit_test_setup(no_write_overtakes_a_stuck_one, stage),
