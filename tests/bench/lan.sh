@@ -4,7 +4,7 @@
 # options; lan_works.py has the works, and targets.txt the targets.
 #
 #	row		Mbit/s	ms for a sync	works
-#	wire		100	0		streams, random writes, three readers
+#	wire		100	0		streams, random writes, three readers, flushes
 #	five		100	0		streams, with five nodes and without peers
 #	fast		1000	4		programs that walk a tree, with -o fast
 #	cpu		any	0		a large file
@@ -145,7 +145,7 @@ mount_everywhere() { # system
 	done
 }
 
-run_row() { # row
+run_row() { # row, options of lan_works.py...
 	local nodes mbit sync_ms options peers=$PEERS
 	read -r nodes mbit sync_ms options <<<"${table[$1]}"
 	[ "$mbit" = 0 ] || mbit=${MBIT:-$mbit}
@@ -158,11 +158,17 @@ run_row() { # row
 	mount_everywhere raftfs
 	[[ $peers != *default* ]] || mount_everywhere default
 	# shellcheck disable=SC2086 # lists
-	python3 tests/bench/lan_works.py "$1" "$D" --mbit "$mbit" --rounds "${ROUNDS:-3}" \
+	python3 tests/bench/lan_works.py "$1" "$D" "${@:2}" --mbit "$mbit" --rounds "${ROUNDS:-3}" \
 		--raftfs "$FROM/raftfs" --places ${PLACES:-node client} --systems raftfs $peers >"$D/values"
 	sort -s -k 1,1 "$D/values" | awk -f tests/bench/figures.awk |
 		awk -f tests/bench/targets.awk tests/bench/targets.txt -
 	stop_raftfs
+}
+
+# The disk's counter includes all programs, so only the nodes and the two writers run.
+count_flushes() {
+	local PEERS='' MOUNTING=(2 6)
+	run_row wire --flushes
 }
 
 # The copies here would keep other mounts from ending.
@@ -170,6 +176,7 @@ umount -acil -t fuse.raftfs
 mkdir -p "$D/disk"
 trap 'tail -n 5 "$D/setup.log" >&2' ERR
 make_hosts
+[[ $ROWS != *wire* ]] || count_flushes
 for peer in ${PEERS/default/}; do
 	"start_$peer"
 	mount_everywhere "$peer"

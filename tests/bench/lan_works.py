@@ -22,6 +22,7 @@ CLIENTS = (6, 7, 8)
 # place: the host that works, and the one that looks at its work
 PLACES = {"node": (NODE, OTHER_NODE), "client": CLIENTS[:2]}
 STREAM_S = 4
+FLUSHED_FILES = 3
 LARGE_BYTES = 256 * MIB
 
 Figures = Iterator[tuple[str, float]]
@@ -124,12 +125,8 @@ def wire(system: System) -> Figures:
     # Each client gets a file of its own, which no cache of that host has seen.
     files = {client: os.urandom(system.link_bytes(STREAM_S)) for client in CLIENTS}
     name = f"read-{time.monotonic_ns()}-"
-    flushes = system.flushes()
     for client, data in files.items():
         write_stream(system.mount(NODE) / f"{name}{client}", data)
-    flushes = system.flushes() - flushes
-    if system.name == "raftfs" and flushes > 0:
-        yield "node.flushes_per_mib", flushes * MIB / sum(map(len, files.values()))
     time.sleep(1)
     paths = [system.mount(client) / f"{name}{client}" for client in files]
     with ThreadPoolExecutor() as pool:
@@ -137,6 +134,19 @@ def wire(system: System) -> Figures:
     yield "clients.read", len(files) * STREAM_S / together_s
     for path in paths:
         path.unlink()
+
+
+def flushes(system: System) -> Figures:
+    """Of the disk, for three streams and the second after them. The files stay, because a removal has flushes too."""
+    data = os.urandom(system.link_bytes(STREAM_S))
+    time.sleep(1)  # for the start of the nodes
+    for place, (host, _) in PLACES.items():
+        before = system.flushes()
+        for _ in range(FLUSHED_FILES):
+            write_stream(system.mount(host) / f"flushed-{time.monotonic_ns()}", data)
+        time.sleep(1)
+        if count := system.flushes() - before:
+            yield f"{place}.flushes_per_mib", count * MIB / (FLUSHED_FILES * len(data))
 
 
 def large_file(system: System) -> Figures:
@@ -214,10 +224,12 @@ def main() -> None:
     parser.add_argument("--raftfs", required=True)
     parser.add_argument("--places", nargs="+", choices=PLACES, required=True)
     parser.add_argument("--systems", nargs="+", required=True)
+    parser.add_argument("--flushes", action="store_true", help="count flushes in place of the row's works")
     settings = parser.parse_args()
+    works = flushes if settings.flushes else ROWS[settings.row]
     for turn in range(1, settings.rounds + 1):
         for name in settings.systems:
-            for work, value in ROWS[settings.row](System(name, settings)):
+            for work, value in works(System(name, settings)):
                 print(f"lan.{settings.row}.{work} {turn} {name} {value}", flush=True)
 
 
