@@ -26,6 +26,7 @@ struct stage {
 	struct bundle_plan plan;
 	uint64_t first; /* the id of bit 0 */
 	uint8_t added[BUNDLE_WIDE_SLOTS / NBBY];
+	uint32_t added_count;
 	int64_t opened_raw_ns, added_raw_ns;
 	struct put *waiting;
 	bool is_closed; /* it takes no further put */
@@ -144,7 +145,9 @@ static bool start_job(struct staging *staging)
 	struct stage *stage;
 
 	DL_FOREACH (staging->stages, stage) {
-		if (staging->has_stopped || is_forgotten(staging, stage))
+		if (staging->has_stopped ||
+		    bundle_plan_is_full(&stage->plan, stage->added_count) ||
+		    is_forgotten(staging, stage))
 			stage->is_closed = true;
 		if ((stage->waiting || stage->is_closed) &&
 		    !has_job_for(staging, stage))
@@ -285,6 +288,7 @@ void staging_add(struct staging *staging, struct put *put)
 	if (!stage)
 		stage = open_stage(staging, chunk);
 	chunk->may_be_wide = stage->plan.is_wide;
+	stage->added_count += !has_chunk(stage, chunk->id);
 	setbit(stage->added, chunk->id - stage->first);
 	stage->added_raw_ns = clock_raw_ns();
 	DL_APPEND(stage->waiting, put);

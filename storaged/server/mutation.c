@@ -783,6 +783,11 @@ static bool would_change_past(const DistributedFs__FileRequest *asked)
 		asked->op != DISTRIBUTED_FS__FILE_OP__OP_COPY);
 }
 
+static bool is_local_root(const struct request *request)
+{
+	return request->who.uid == 0 && !request->client->remote;
+}
+
 static read_barrier_done on_caught_up;
 
 /* A state that lags may not show a format that the cluster uses already. A
@@ -819,7 +824,7 @@ static void start_command(struct request *request, bool is_fresh)
 	/* Opening a session needs no state. */
 	if (command_opens_session(request->command->op))
 		perform(request);
-	else if (request->who.uid == 0 && !request->client->remote &&
+	else if (is_local_root(request) &&
 		 request->command->op != COMMAND_FALLOCATE)
 		perform_as_root(request);
 	else /* its own entry will renew the lease */
@@ -851,15 +856,29 @@ void mutation_start(struct mutations *mutations, struct request *request)
 	start_command(request, false);
 }
 
+static void await_streams(void *ctx, enum rfs_err err)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct request *request = ctx;
+	struct client *client = request->client;
+
+	(void)err;
+	client->awaited_id = MAX(client->awaited_id, request->message->id);
+	write_groups_look(groups_of(request));
+	request_reply(request, &reply);
+}
+
+/* The notice takes the path of the writes. If it overtook the last one, that
+ * would need a group of its own. */
 void mutations_await_streams(struct mutations *mutations,
 			     struct request *request)
 {
-	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct client *client = request->client;
-
-	client->awaited_id = MAX(client->awaited_id, request->message->id);
-	write_groups_look(mutations->groups);
-	request_reply(request, &reply);
+	request->owner = mutations;
+	if (is_local_root(request))
+		await_streams(request, RFS_ERR_OK);
+	else
+		read_barrier_pass_patiently(mutations->deps.read_barrier,
+					    await_streams, request);
 }
 
 struct mutations *mutations_new(const struct mutation_deps *deps)

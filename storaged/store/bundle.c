@@ -49,13 +49,17 @@ struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
 				   bool may_be_wide)
 {
 	return (struct bundle_plan){
-		may_be_wide && bytes == BUNDLE_CHUNK_MAX_BYTES, id, bytes};
+		may_be_wide && bytes == BUNDLE_CHUNK_MAX_BYTES, id, id, bytes};
+}
+
+static uint32_t slot_count(const struct bundle_plan *plan)
+{
+	return plan->is_wide ? BUNDLE_WIDE_SLOTS : BUNDLE_NARROW_SLOTS;
 }
 
 static bool fits(const struct bundle_plan *plan, uint64_t id, uint32_t bytes)
 {
-	const uint32_t slots =
-		plan->is_wide ? BUNDLE_WIDE_SLOTS : BUNDLE_NARROW_SLOTS;
+	const uint32_t slots = slot_count(plan);
 
 	if (id / slots != plan->last_id / slots ||
 	    bytes > BUNDLE_CHUNK_MAX_BYTES)
@@ -70,11 +74,17 @@ bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes)
 {
 	if (!fits(plan, id, bytes))
 		return false;
+	plan->first_id = MIN(plan->first_id, id);
 	if (id > plan->last_id) {
 		plan->last_id = id;
 		plan->last_bytes = bytes;
 	}
 	return true;
+}
+
+bool bundle_plan_is_full(const struct bundle_plan *plan, uint32_t count)
+{
+	return plan->first_id % slot_count(plan) + count == slot_count(plan);
 }
 
 uint64_t bundle_file_bytes(const struct bundle_plan *plan)

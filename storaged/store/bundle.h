@@ -34,7 +34,7 @@ struct bundle_slot bundle_slot_of(uint64_t id, uint64_t file_bytes);
 /* Describes the chunks of a bundle that is being filled. */
 struct bundle_plan {
 	bool is_wide;
-	uint64_t last_id; /* the highest */
+	uint64_t first_id, last_id; /* the lowest and the highest */
 	uint32_t last_bytes;
 };
 
@@ -44,6 +44,9 @@ struct bundle_plan bundle_plan_for(uint64_t id, uint32_t bytes,
 
 /* False: the chunk needs another bundle, and the plan is unchanged. */
 bool bundle_plan_add(struct bundle_plan *plan, uint64_t id, uint32_t bytes);
+
+/* So many different chunks fill all slots from that of first_id on. */
+bool bundle_plan_is_full(const struct bundle_plan *plan, uint32_t count);
 
 /* The file's size with these chunks, and with all that may still join them. */
 uint64_t bundle_file_bytes(const struct bundle_plan *plan);

@@ -609,6 +609,8 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 struct chunk_bundle {
 	struct aside aside;
 	struct bundle_plan plan;
+	uint32_t unsynced_count;
+	bool has_failed; /* a sync; no later one writes its pages (D2) */
 	struct staged {
 		uint64_t id; /* 0: the slot is empty */
 		uint64_t tag;
@@ -655,6 +657,15 @@ static struct chunk_bundle *open_bundle(struct chunks *chunks,
 	return NULL;
 }
 
+static void sync_bundle(struct chunk_bundle *bundle)
+{
+	bundle->unsynced_count = 0;
+	if (fdatasync(bundle->aside.fd) == 0)
+		return;
+	log_errno("chunks: sync tmp/%s", bundle->aside.name);
+	bundle->has_failed = true;
+}
+
 void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 		  struct chunk_put *put)
 {
@@ -672,6 +683,9 @@ void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 	const struct bundle_slot slot =
 		bundle_slot_of(put->id, bundle_file_bytes(&(*bundle)->plan));
 
+	if ((*bundle)->unsynced_count == CHUNKS_UNSYNCED_MAX)
+		sync_bundle(*bundle);
+	(*bundle)->unsynced_count++;
 	(void)describe(put, &file);
 	put->err = write_image(chunks, put, &file, fd, slot.offset);
 	*staged = (struct staged){put->id, put_tag(put->id, put->sha256)};
@@ -716,11 +730,12 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
 		return;
 	const off_t bytes = (off_t)bundle_file_bytes(&bundle->plan);
 
-	if (ftruncate(bundle->aside.fd, bytes) == 0 &&
-	    fdatasync(bundle->aside.fd) == 0)
-		named = name_slots(chunks, bundle);
-	else
-		log_errno("chunks: sync tmp/%s", bundle->aside.name);
+	if (ftruncate(bundle->aside.fd, bytes) == 0) {
+		sync_bundle(bundle);
+		named = bundle->has_failed ? 0 : name_slots(chunks, bundle);
+	} else {
+		log_errno("chunks: truncate tmp/%s", bundle->aside.name);
+	}
 	const bool is_durable =
 		named != 0 && sync_dir_of(chunks, named) == RFS_ERR_OK;
 

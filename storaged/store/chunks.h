@@ -53,6 +53,10 @@ struct chunk_put {
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count);
 
+/* A bundle is also synced after so many chunks, once in a full group. A program
+ * may wait for the seal, and a virtual disk caches all data until a flush. */
+#define CHUNKS_UNSYNCED_MAX 36u
+
 /* As chunks_put(), but OK only says that the chunk is written. *bundle begins
  * as NULL, and is for one thread at a time. A chunk that does not fit
  * (bundle_plan_add()) gets its own file and its own syncs. */

@@ -6,6 +6,8 @@ BY_TEST = {
     'd19-data-is-not-synced': (CHUNKS, 'fdatasync(bundle->aside.fd) == 0', 'true'),
     'd19-names-are-not-synced': (CHUNKS, '&& sync_dir_of(chunks, named) == RFS_ERR_OK', ''),
     'd19-last-length-is-lost': (CHUNKS, 'ftruncate(bundle->aside.fd, bytes) == 0', 'bytes > 0'),
+    'd19-failed-sync-is-forgotten': (CHUNKS, 'bundle->unsynced_count = 0;',
+                                     'bundle->unsynced_count = bundle->has_failed = 0;'),
     'd19-deletion-is-damage': (CHUNKS, '&& !chunks_has(chunks, id)', '&& false'),
 }
 BY_SIMULATOR = {

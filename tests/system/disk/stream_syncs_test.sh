@@ -32,7 +32,7 @@ needs_few_syncs() { # command...
 	"$@" || return
 	count=$(for n in 1 2 3; do echo $(($(syncs "$n") - before[n])); done | sort -n | sed -n 2p)
 	echo "# $count syncs for $MIB MiB"
-	((count > 0 && count <= MIB / 2 + 8 * (SECONDS - began)))
+	((count > 0 && count <= MIB / 4 + 8 * (SECONDS - began)))
 }
 at_best() { "$@" || "$@" || "$@"; } # an election costs syncs too
 
@@ -40,6 +40,20 @@ at_best needs_few_syncs dd if="$W/data" of="$W/mnt/near" bs=100k conv=fsync stat
 ok "a mount's stream needs few syncs" $?
 at_best needs_few_syncs in_node 1 "$B/raftfs" -c "$W/far.conf" -t 60 put "$W/data" /far
 ok "so does a remote put" $?
+
+# Each new file in chunks/ costs two syncs. The end of a directory of chunks divides
+# a bundle, and so does each pause of half a second on a slow host.
+chunk_files() { find "$W/n2/data/storaged/chunks" -name '*.chunk' -printf '%p %i\n' | sort; }
+fills_one_bundle() {
+	local count began_us=${EPOCHREALTIME/./}
+	chunk_files >"$W/before"
+	head -c $((33 * 1048576 + 100000)) "$W/data" >"$W/mnt/whole$began_us" || return
+	count=$(chunk_files | comm -13 "$W/before" - | awk '!seen[$NF]++' | wc -l)
+	echo "# $count new files of chunks"
+	((count > 0 && count <= 1 + (${EPOCHREALTIME/./} - began_us) / 500000))
+}
+at_best fills_one_bundle
+ok "a stream's first window and its short end are in its bundle" $?
 cmp "$W/data" "$W/mnt/far"
 ok "a mount reads from bundles" $?
 

@@ -230,6 +230,21 @@ static void a_stream_and_its_end_are_durable_after_two_syncs(void **state)
 	close_store();
 }
 
+static void no_chunk_counts_after_an_early_sync_has_failed(void **state)
+{
+	(void)state;
+	open_store(0);
+	shadowdisk_fail_sync(0, EIO);
+	struct chunk_bundle *bundle = stage(FIRST, 2);
+
+	for (uint32_t i = 0; i < CHUNKS_UNSYNCED_MAX; i++)
+		chunks_stage(chunks, &bundle, &staged[1]);
+	assert_true(shadowdisk_has_failed());
+	chunks_seal(chunks, bundle);
+	assert_false(counts(0) || chunks_has(chunks, FIRST));
+	close_store();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -237,6 +252,8 @@ int main(void)
 		cmocka_unit_test(any_sync_may_fail_or_lose_its_power),
 		cmocka_unit_test(a_chunk_leaves_its_bundle_alone),
 		cmocka_unit_test(the_scrub_gets_the_image_of_one_slot),
+		cmocka_unit_test(
+			no_chunk_counts_after_an_early_sync_has_failed),
 		cmocka_unit_test(only_the_last_chunk_of_a_wide_bundle_is_short),
 		cmocka_unit_test(
 			a_stream_and_its_end_are_durable_after_two_syncs),
