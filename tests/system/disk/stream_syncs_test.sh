@@ -47,7 +47,8 @@ chunk_files() { find "$W/n2/data/storaged/chunks" -name '*.chunk' -printf '%p %i
 fills_one_bundle() {
 	local count began_us=${EPOCHREALTIME/./}
 	chunk_files >"$W/before"
-	head -c $((33 * 1048576 + 100000)) "$W/data" >"$W/mnt/whole$began_us" || return
+	head -c $((33 * 1048576 + 100000)) "$W/data" |
+		dd of="$W/mnt/whole$began_us" bs=64k conv=fsync status=none || return
 	count=$(chunk_files | comm -13 "$W/before" - | awk '!seen[$NF]++' | wc -l)
 	echo "# $count new files of chunks"
 	((count > 0 && count <= 1 + (${EPOCHREALTIME/./} - began_us) / 500000))

@@ -134,7 +134,8 @@ static unsigned int scatter(struct write_cache *buffer)
 	struct write_cache_write write = {.data = "x", .bytes = 1};
 	unsigned int count = 0;
 
-	for (; write.offset < 100; write.offset += 2) {
+	for (; write.offset <= 2 * (uint64_t)WRITE_QUEUE_WIDTH;
+	     write.offset += 2) {
 		assert_int_equal(write_cache_write(buffer, buffer->fs, &write),
 				 RFS_ERR_OK);
 		write_cache_push(buffer, buffer->fs, 0);
@@ -160,10 +161,13 @@ static void a_sync_or_an_overwrite_ends_the_wait_of_a_stream(void **state)
 {
 	struct scene *scene = *state;
 
-	scene->tree.holds_streams = true;
-	write_window(scene, 0);
-	assert_int_equal(drain(scene), RFS_ERR_OK);
-	assert_int_equal(scene->tree.held_count, 0);
+	/* Only the first is held if the program syncs each window. */
+	for (int i = 0; i < 3; i++) {
+		scene->tree.holds_streams = true;
+		write_window(scene, 0);
+		assert_int_equal(drain(scene), RFS_ERR_OK);
+		assert_int_equal(scene->tree.held_count, 1);
+	}
 
 	for (int overwrites = 0; overwrites <= 1; overwrites++) {
 		scene->tree.holds_streams = true;
