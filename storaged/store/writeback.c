@@ -16,6 +16,7 @@
 #define BUCKETS	    16384u /* a power of 2 */
 #define GRAVES	    64u	   /* deletions that wait for a put of the same key */
 #define RECORD_COST 32u	   /* of two allocations */
+#define MISSES_KEPT 4u	   /* records in a row that only say "not there" */
 
 /* A key with its beginning as numbers, which are quick to compare. Most keys
  * are no longer than that. */
@@ -407,11 +408,24 @@ static enum rfs_err op_del(void *txn, struct bytes key)
 	return err;
 }
 
+/* Each search for a missing key leaves a record. If they all stayed, n seeks in
+ * one gap would take n * n steps. */
+static void forget_miss(struct writeback *w, const struct record *record)
+{
+	struct skiplist_path path;
+
+	if (record->is_stored || record->is_buried)
+		return;
+	search(w, &record->name, &path);
+	take_out(w, &path);
+}
+
 /* The first record that is there, after this one. */
 static enum rfs_err next_there(struct writeback *w, struct record *record,
 			       struct bytes *found, struct bytes *value)
 {
 	uint8_t after[KV_KEY_MAX_BYTES + 1];
+	size_t steps = 0;
 
 	do {
 		if (!record->gap_known) {
@@ -428,7 +442,11 @@ static enum rfs_err next_there(struct writeback *w, struct record *record,
 			if (err != RFS_ERR_OK)
 				return err;
 		}
+		const struct record *passed = record;
+
 		record = skiplist_next(record);
+		if (++steps > MISSES_KEPT)
+			forget_miss(w, passed);
 		if (!record)
 			return RFS_ERR_NOENT;
 	} while (!record->is_there);

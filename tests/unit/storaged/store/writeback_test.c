@@ -222,6 +222,26 @@ static void what_is_known_is_not_looked_up_again(void **state)
 	assert_int_equal(memkv_operations(p->below_store), operations);
 }
 
+/* If the misses stayed, they would fill the memory, and cause a flush. */
+static void seeks_in_one_gap_leave_few_records(void **state)
+{
+	struct pair *p = *state;
+	struct bytes found, value;
+	char name[32];
+
+	kv_put(&p->front, text("z"), text("1"));
+	for (int i = 9999; i >= 1000; i--) {
+		snprintf(name, sizeof(name), "k%d", i);
+		assert_int_equal(kv_seek(&p->front, text(name), &found, &value),
+				 RFS_ERR_OK);
+		assert_same(found, text("z"));
+	}
+	const size_t operations = memkv_operations(p->below_store);
+
+	kv_put(&p->front, text("z"), text("2"));
+	assert_int_equal(memkv_operations(p->below_store), operations);
+}
+
 static void a_store_that_fails_ends_the_transaction(void **state)
 {
 	struct pair *p = *state;
@@ -242,6 +262,7 @@ int main(void)
 		PAIR_TEST(it_is_the_store_that_it_stands_before),
 		PAIR_TEST(a_record_that_came_and_went_is_never_written),
 		PAIR_TEST(what_is_known_is_not_looked_up_again),
+		PAIR_TEST(seeks_in_one_gap_leave_few_records),
 		PAIR_TEST(a_store_that_fails_ends_the_transaction),
 	};
 
