@@ -218,6 +218,7 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->invalidate.polls = mount->remote;
 	mount->atime.has_changed = mount->deleg.is_enabled ? has_changed : NULL;
 	mount->atime.ctx = &mount->deleg;
+	mount->deleg.atime = &mount->atime;
 	mount->invalidate.get_delegated = get_delegated;
 	mount->invalidate.ctx = &mount->deleg;
 	mount->invalidate.pages = &mount->pages;

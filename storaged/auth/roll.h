@@ -8,8 +8,14 @@
 #define RAFTFS_STORAGED_AUTH_ROLL_H
 
 #include "common/config/config.h"
+#include "common/units.h"
 #include "proto/enroll.pb-c.h"
 #include "storaged/core/auth/client_record.h"
+
+/* For reads of held inodes, a node trusts a roll of this age (H16). A removal
+ * is answered only after that time, with a margin for clock rates (J6). */
+#define ROLL_TRUST_NS	(250 * NS_PER_MS)
+#define ROLL_REMOVAL_NS (ROLL_TRUST_NS * 5 / 4)
 
 struct state;
 

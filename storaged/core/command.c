@@ -61,6 +61,9 @@ uint8_t command_version(const struct command *command)
 	    (command->op == COMMAND_FALLOCATE && (command->flags & moves)))
 		return COMMAND_VERSION_ACL;
 	if (command->op == COMMAND_BATCH &&
+	    command->data.bytes > COMMAND_INLINE_MAX_BYTES)
+		return COMMAND_VERSION_WALKS;
+	if (command->op == COMMAND_BATCH &&
 	    (command->flags & COMMAND_HOLD_XATTRS))
 		return COMMAND_VERSION_TREES;
 	if (command->op == COMMAND_BATCH &&
@@ -592,9 +595,12 @@ static enum rfs_err check_op(const struct command *command)
 		return command->data.bytes == 2 * (size_t)COMMAND_HASH_BYTES
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
+	case COMMAND_BATCH:
+		return command->data.bytes <= COMMAND_BATCH_MAX_BYTES
+			       ? RFS_ERR_OK
+			       : RFS_ERR_INVALID;
 	case COMMAND_CATALOG:
 	case COMMAND_OBJECT:
-	case COMMAND_BATCH:
 		return command->data.bytes <= COMMAND_INLINE_MAX_BYTES
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;

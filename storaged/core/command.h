@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 24u
+#define COMMAND_VERSION 25u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -85,6 +85,7 @@
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 #define COMMAND_VERSION_OWNERS	22u /* OWN */
 #define COMMAND_VERSION_TREES	24u /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS */
+#define COMMAND_VERSION_WALKS	25u /* HOLD_WALK, a long BATCH */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
  * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
@@ -117,9 +118,13 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 /* Of the groups of a user so many count. */
 #define COMMAND_GROUPS_MAX 1024u
 
+/* A BATCH above COMMAND_INLINE_MAX_BYTES is long. Its entry stays below 1 MiB,
+ * the reserve of raftd's log. */
+#define COMMAND_BATCH_MAX_BYTES (1000u * 1024u)
+
 /* No image is larger than this. */
 #define COMMAND_IMAGE_MAX_BYTES                                                \
-	(COMMAND_INLINE_MAX_BYTES + 4096u + 4u * COMMAND_GROUPS_MAX)
+	(COMMAND_BATCH_MAX_BYTES + 4096u + 4u * COMMAND_GROUPS_MAX)
 
 /* Numbers are for ever. In brackets: the fields each op uses. */
 enum command_op {
@@ -266,6 +271,8 @@ enum command_op {
 	/* [as HOLD_LAPSING, command_reach()] It waits for leases, and also takes
 	 * directories ahead: hold_dirs.h. It may have a user. ACCESS */
 	COMMAND_HOLD_TREE = 200,
+	/* As HOLD_TREE. While it waits, it also recalls the leases ahead. */
+	COMMAND_HOLD_WALK = 202,
 	/* [target: hold, offset: the number of a quota, or with QUOTA_USER a
 	 * uid; size_bytes and length: bytes and files that are needed, flags:
 	 * QUOTA_USER] -> value = what was added to the hold's reservation.

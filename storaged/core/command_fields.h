@@ -85,11 +85,16 @@ static inline int64_t command_after_ns(const struct command *command)
 	return (int64_t)command->size_bytes;
 }
 
+static inline bool command_holds_tree(enum command_op op)
+{
+	return op == COMMAND_HOLD_TREE || op == COMMAND_HOLD_WALK;
+}
+
 /* Does it take a directory for a holder that knows quotas and ACLs? */
 static inline bool command_holds_with_terms(enum command_op op)
 {
 	return op == COMMAND_HOLD_RESERVING || op == COMMAND_HOLD_LAPSING ||
-	       op == COMMAND_HOLD_TREE;
+	       command_holds_tree(op);
 }
 
 /* HOLD_TREE: how much it may take. */

@@ -129,6 +129,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_LEASE_BREAK] = leases_break,
 	[COMMAND_HOLD_RESERVING] = hold_dirs_take,
 	[COMMAND_HOLD_LAPSING] = hold_dirs_take,
+	[COMMAND_HOLD_WALK] = hold_dirs_take,
 	[COMMAND_HOLD_TREE] = hold_dirs_take,
 	[COMMAND_RESERVE] = reservations_make,
 	[COMMAND_SET_ACL] = privileges_set,

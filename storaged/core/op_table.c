@@ -330,7 +330,7 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_HOLDS,
 		.later = {COMMAND_VERSION_REMOTE, COMMAND_VERSION_LAPSES,
-			COMMAND_VERSION_TREES},
+			COMMAND_VERSION_TREES, COMMAND_VERSION_WALKS},
 		.traits = OP_NAMES_CHUNKS,
 		.fields = F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
 		.flags = COMMAND_HOLD_END | COMMAND_HOLD_REMOTE |
@@ -394,6 +394,14 @@ static const struct op_row rows[] = {
 		.name = "hold-tree",
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_TREES,
+		.traits = OP_REPLIES_VALUE,
+		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
+			F_LENGTH,
+	},
+	[COMMAND_HOLD_WALK] = {
+		.name = "hold-walk",
+		.op_class = OP_CLASS_DELEGATION,
+		.since = COMMAND_VERSION_WALKS,
 		.traits = OP_REPLIES_VALUE,
 		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
 			F_LENGTH,

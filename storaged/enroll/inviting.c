@@ -70,6 +70,21 @@ static struct bytes name_of(const struct task *task)
 			      strlen(task->client)};
 }
 
+static void on_removed_everywhere(int events, void *task)
+{
+	(void)events;
+	finish(task, RFS_ERR_OK);
+}
+
+static void await_removal(struct task *task)
+{
+	struct ev_loop *loop = task->inviting->rt->loop;
+
+	ev_now_update(loop);
+	ev_once(loop, -1, 0, (double)ROLL_REMOVAL_NS / (double)NS_PER_SEC,
+		on_removed_everywhere, task);
+}
+
 static void on_applied(void *ctx, enum rfs_err err,
 		       const struct machine_result *result)
 {
@@ -91,6 +106,11 @@ static void on_applied(void *ctx, enum rfs_err err,
 		       COMMAND_KEY_BYTES);
 		submit_command(task->inviting->submit, &redeem, on_applied,
 			       task);
+		return;
+	}
+	if (err == RFS_ERR_OK && task->kind == CONTROL(REVOKE) &&
+	    task->client[0] != '\0' && !task->inviting->has_stopped) {
+		await_removal(task);
 		return;
 	}
 	if (err == RFS_ERR_EXIST)

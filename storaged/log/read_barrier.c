@@ -273,14 +273,19 @@ static void enter(struct read_barrier *barrier, const struct waiter *asked,
 	ask(barrier);
 }
 
+bool read_barrier_is_recent(const struct read_barrier *barrier, int64_t age_ns)
+{
+	return barrier->proved_boot_ns > 0 &&
+	       clock_boot_ns() - barrier->proved_boot_ns <= age_ns;
+}
+
 void read_barrier_pass(struct read_barrier *barrier,
 		       const struct conflicts_query *query, int64_t stale_ns,
 		       read_barrier_done *done, void *ctx)
 {
 	int64_t now_boot_ns = clock_boot_ns();
 
-	if (stale_ns > 0 && barrier->proved_boot_ns > 0 &&
-	    now_boot_ns - barrier->proved_boot_ns <= stale_ns) {
+	if (stale_ns > 0 && read_barrier_is_recent(barrier, stale_ns)) {
 		done(ctx, RFS_ERR_OK);
 		return;
 	}
@@ -293,11 +298,16 @@ void read_barrier_pass(struct read_barrier *barrier,
 }
 
 void read_barrier_pass_patiently(struct read_barrier *barrier,
+				 const struct conflicts_query *query,
 				 read_barrier_done *done, void *ctx)
 {
-	const struct waiter waiter = {
-		.done = done, .ctx = ctx, .is_patient = true};
+	struct waiter waiter = {.done = done,
+				.ctx = ctx,
+				.has_query = query != NULL,
+				.is_patient = true};
 
+	if (query)
+		waiter.query = *query;
 	enter(barrier, &waiter, clock_boot_ns());
 }
 

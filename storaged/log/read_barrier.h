@@ -43,10 +43,14 @@ void read_barrier_pass(struct read_barrier *barrier,
 		       const struct conflicts_query *query, int64_t stale_ns,
 		       read_barrier_done *done, void *ctx);
 
-/* For a request that no program waits for, or that becomes an entry. It does
+/* For a request that no program waits for, or that leads to an entry. It does
  * not renew the lease, which would cost each disk a sync (G6). */
 void read_barrier_pass_patiently(struct read_barrier *barrier,
+				 const struct conflicts_query *query,
 				 read_barrier_done *done, void *ctx);
+
+/* Has the state all that was acknowledged more than age_ns ago? */
+bool read_barrier_is_recent(const struct read_barrier *barrier, int64_t age_ns);
 
 /* When the read came that has waited longest. 0: none waits. */
 int64_t read_barrier_oldest_raw_ns(const struct read_barrier *barrier);

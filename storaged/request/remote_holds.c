@@ -209,7 +209,7 @@ static enum rfs_err pay(struct remote_holds *holds, size_t section,
 
 static bool takes_ahead(const struct command *command)
 {
-	return command->op == COMMAND_HOLD_TREE &&
+	return command_holds_tree(command->op) &&
 	       command_reach(command).levels > 0;
 }
 

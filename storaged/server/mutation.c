@@ -163,7 +163,8 @@ static void reply_result(struct request *request,
 	reply.dirs = dir_list;
 	reply.n_dirs = result->dir_count;
 	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
-	reply.holds_trees = result->op == COMMAND_HOLD_TREE;
+	reply.holds_trees = command_holds_tree(result->op);
+	reply.long_batches = result->op == COMMAND_HOLD_WALK;
 	if (result->op == COMMAND_BATCH)
 		reply.value = result->err ? result->value : lacks_room(deps);
 	if (command_opens_session(result->op))
@@ -645,7 +646,9 @@ static void choose_hold(const struct request *request)
 	if (reach.names_max == 0 ||
 	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_TREES))
 		return;
-	command->op = COMMAND_HOLD_TREE;
+	command->op = cluster_all_apply(deps->cluster, COMMAND_VERSION_WALKS)
+			      ? COMMAND_HOLD_WALK
+			      : COMMAND_HOLD_TREE;
 	command->user = request->who;
 	command_set_reach(command, reach);
 }
@@ -829,7 +832,7 @@ static void start_command(struct request *request, bool is_fresh)
 		perform_as_root(request);
 	else /* its own entry will renew the lease */
 		read_barrier_pass_patiently(deps_of(request)->read_barrier,
-					    on_fresh, request);
+					    NULL, on_fresh, request);
 }
 
 static void on_caught_up(void *ctx, enum rfs_err err)

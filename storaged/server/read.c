@@ -854,7 +854,8 @@ void read_start(struct read_deps *deps, struct request *request)
 		return;
 	}
 	if (request->message->may_wait && stale_ms == 0) {
-		read_barrier_pass_patiently(deps->read_barrier, on_fresh,
+		read_barrier_pass_patiently(deps->read_barrier,
+					    known ? &query : NULL, on_fresh,
 					    request);
 		return;
 	}

@@ -105,35 +105,40 @@ static void answer_if_well(struct request *request)
 				  request);
 }
 
-static void require_barrier(DistributedFs__FileRequest *asked)
-{
-	asked->stale_ms = 0;
-	asked->under_hold = 0;
-}
-
 /* Before the barrier, this node may not know that the key was revoked. */
 static bool admit_guest(struct request *request)
 {
 	request->message->lend = false;
-	require_barrier(request->message);
+	request->message->stale_ms = 0;
+	request->message->under_hold = 0;
 	if (request->client->has_passed_barrier)
 		return true;
 	request_fail(request, RFS_ERR_DENIED, NULL);
 	return false;
 }
 
+/* A stale state may lack the removal of this client (J6). Only a client of
+ * raftfs.conf cannot be removed through the log. */
+static void limit_staleness(struct request *request)
+{
+	const struct client *client = request->client;
+	const struct serve_deps *deps = &client->serve->deps;
+	DistributedFs__FileRequest *asked = request->message;
+
+	if ((asked->stale_ms == 0 && asked->under_hold == 0) ||
+	    roll_section(deps->roll, client->remote->config.name))
+		return;
+	asked->stale_ms = 0;
+	if (!read_barrier_is_recent(deps->read_barrier, ROLL_TRUST_NS))
+		asked->under_hold = 0;
+}
+
 static void start(struct request *request)
 {
 	const struct client *client = request->client;
 
-	/* A stale state may lack the removal of this client. Only a client of
-	 * raftfs.conf cannot be removed through the log. */
-	if (client->remote &&
-	    (request->message->stale_ms != 0 ||
-	     request->message->under_hold != 0) &&
-	    !roll_section(client->serve->deps.roll,
-			  client->remote->config.name))
-		require_barrier(request->message);
+	if (client->remote)
+		limit_staleness(request);
 	crowding_note_write(&client->serve->deps, request->client,
 			    (uint32_t)request->message->data.len);
 	if (request->message->if_well &&

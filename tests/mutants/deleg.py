@@ -20,6 +20,11 @@ MUTANTS = {
                           'delegations_have(kv, hold, named.ino)', 'true'),
     'deleg-quick-listed': ('storaged/core/session/hold_dirs.c', '&& query->with_attr', '&& false'),
     'deleg-quick-late': (CORE + 'deleg_core.c', '&& deleg_core_has_lease(core, now);', ';'),
+    # K16: a walk leaves no record of a writer.
+    'deleg-walk-awaits': ('storaged/core/session/hold_dirs.c',
+                          'leases_let_pass(a, takings.runs, takings.count);', '(void)0;'),
+    # H3: a part that is being sent does not change.
+    'deleg-merge-sent': (CORE + 'outbox.c', '|| batch->closed ||', '||'),
     # H2: the tree has every change of the directory.
     'deleg-acquire-early': (CORE + 'deleg_core_acquire.c',
                             '|| core->outside_count > 0', ''),
@@ -77,7 +82,8 @@ MUTANTS = {
     'deleg-late-passes': ('storaged/core/batch.c', ': delegations_admit(a);', ': RFS_ERR_OK;'),
     'deleg-late-fenced': ('storaged/core/batch.c', 'a->command->seq == BATCH_SEQ_FENCED', 'false'),
     # H14: the next process sends the same parts.
-    'deleg-copy-missing': (CORE + 'outbox.c', '!save(outbox, change, encode(outbox, change))', 'false'),
+    'deleg-copy-missing': (CORE + 'outbox.c',
+                           '!save(outbox->next_part, change, encode(outbox, change))', 'false'),
     'deleg-copy-count': (CORE + 'deleg_core.c', 'core->done = progress.done;', ''),
     # No hold is left behind.
     'deleg-deaf': (CORE + 'deleg_core_acquire.c',
@@ -96,4 +102,6 @@ ASKED['deleg-late-passes'] = 'storaged/core/session/delegations_test'
 # Few seeds have a holder read from a node that lags.
 for rule in 'behind', 'named', 'listed':
     ASKED[f'deleg-quick-{rule}'] = 'storaged/core/session/delegations_test'
+ASKED['deleg-walk-awaits'] = 'storaged/core/session/delegations_test'
+ASKED['deleg-merge-sent'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-quick-late'] = 'client/mount/core/deleg_core_test'

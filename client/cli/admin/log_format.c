@@ -478,6 +478,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_HOLD_LEASED] = say_hold,
 	[COMMAND_HOLD_RESERVING] = say_hold,
 	[COMMAND_HOLD_LAPSING] = say_hold,
+	[COMMAND_HOLD_WALK] = say_hold,
 	[COMMAND_HOLD_TREE] = say_hold,
 	[COMMAND_RESERVE] = say_reserve,
 	[COMMAND_HOLD_NUMBERS] = say_hold_numbers,

@@ -9,12 +9,16 @@
 #define PAUSE_MIN_NS (100 * NS_PER_MS)
 #define PAUSE_MAX_NS (10 * NS_PER_SEC)
 
+#define PATIENT_READS 8u
+#define READ_PAUSE_NS (100 * NS_PER_MS)
+
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 void deleg_core_init(struct deleg_core *core, int64_t commit_ns)
 {
 	*core = (struct deleg_core){
 		.commit_ns = commit_ns,
+		.batch_bytes = COMMAND_INLINE_MAX_BYTES,
 		.slice_bytes = COMMAND_INLINE_MAX_BYTES,
 		.pause = {.min_ns = PAUSE_MIN_NS, .max_ns = PAUSE_MAX_NS},
 	};
@@ -249,4 +253,18 @@ void deleg_core_mark_read(const struct deleg_core *core,
 
 	request->under_hold = is_sure ? core->number : 0;
 	request->known_index = is_sure ? known_index : 0;
+}
+
+void deleg_core_pace_renewals(struct deleg_core *core,
+			      struct deleg_core_now now,
+			      DistributedFs__FileRequest *request,
+			      bool mutation)
+{
+	if (mutation || now.raw_ns - core->read_raw_ns > READ_PAUSE_NS)
+		core->read_count = 0;
+	if (mutation || request->may_wait)
+		return;
+	core->read_raw_ns = now.raw_ns;
+	request->may_wait = core->read_count < PATIENT_READS;
+	core->read_count += request->may_wait;
 }

@@ -70,7 +70,6 @@ struct deleg_core_return {
 
 struct deleg_core {
 	int64_t commit_ns;
-	size_t background_bytes; /* as in struct outbox */
 	bool is_remote; /* its node applies storaged/request/remote_holds.h */
 	/* Gets each inode that a delegated change changes. May be NULL. */
 	void (*changed)(void *ctx, uint64_t ino);
@@ -98,7 +97,8 @@ struct deleg_core {
 	int64_t ts_ns; /* of the last change */
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
-	bool holds_trees; /* as in FileReply */
+	bool holds_trees; /* these two: as in FileReply */
+	bool long_batches;
 	bool is_ahead; /* the cluster may keep directories that the tree lacks
 			*/
 	bool is_recalled;
@@ -128,6 +128,7 @@ struct deleg_core {
 	int64_t retry_raw_ns;
 	uint64_t sent;	    /* the cluster may have so many parts */
 	size_t slice_bytes; /* the limit for a request on this link */
+	size_t batch_bytes; /* the room of a batch, with long_batches */
 	bool is_late;	    /* the cluster has broken the delegation */
 
 	/* Acquiring excludes changes, as a writer-preferring rwlock does. */
@@ -139,6 +140,9 @@ struct deleg_core {
 	int64_t handed_raw_ns; /* when a recall that disturbed no work was over
 				*/
 	struct deleg_walk walk;
+
+	uint32_t read_count; /* since the last command or pause */
+	int64_t read_raw_ns;
 
 	struct deleg_core_return to_return;
 	uint64_t returned; /* no delegation up to this number may begin here */
@@ -242,5 +246,13 @@ deleg_core_barrier_end(const struct deleg_core *core,
 void deleg_core_mark_read(const struct deleg_core *core,
 			  struct deleg_core_now now, uint64_t known_index,
 			  DistributedFs__FileRequest *request);
+
+/* For each request that passes the barrier. A read renews its node's lease by
+ * an entry (G6), behind which a change would wait. Here a few reads mostly lead
+ * up to a change, so only a longer run of them renews. */
+void deleg_core_pace_renewals(struct deleg_core *core,
+			      struct deleg_core_now now,
+			      DistributedFs__FileRequest *request,
+			      bool mutation);
 
 #endif

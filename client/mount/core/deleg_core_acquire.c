@@ -67,6 +67,15 @@ static bool dates_directory(const struct deleg_core_visit *visit)
 	       (command->set_mask & COMMAND_SET_MTIME);
 }
 
+/* chmod -R changes a directory, opens it, and changes its first name. */
+static bool follows_directory(const struct deleg_core_visit *visit)
+{
+	const uint64_t dir = visit->path.dirs[0];
+
+	return visit->path.descended > 0 && visit->heat->last_ino == dir &&
+	       visit->command->ino != dir;
+}
+
 /* True: the directory has had enough changes. */
 static bool warm(const struct deleg_core_visit *visit, int64_t now_ns)
 {
@@ -77,7 +86,8 @@ static bool warm(const struct deleg_core_visit *visit, int64_t now_ns)
 		heat->last_ino = heat->changes = 0;
 	}
 	if (!counts_once(visit))
-		return ++heat->changes >= CHANGES_ENOUGH;
+		return ++heat->changes >= CHANGES_ENOUGH ||
+		       follows_directory(visit);
 	const bool is_another =
 		heat->last_ino != 0 && heat->last_ino != visit->command->ino;
 
@@ -103,6 +113,15 @@ bool deleg_core_acquire_is_upkeep(const struct deleg_core_visit *visit)
 	       (op == COMMAND_SETATTR && !visit->is_open);
 }
 
+static enum deleg_walk_step step_of(const struct deleg_core_visit *visit,
+				    bool is_warm)
+{
+	if (visit->command->op == COMMAND_MKDIR)
+		return DELEG_WALK_MAKES_DIR;
+	return is_warm && !counts_once(visit) ? DELEG_WALK_REPEATS
+					      : DELEG_WALK_CHANGES;
+}
+
 bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 			     const struct deleg_core_visit *visit,
 			     struct deleg_core_goal *goal)
@@ -120,8 +139,7 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 	    !may_acquire(core))
 		return false;
 	goal->levels = deleg_walk_visit(&core->walk, &visit->path,
-					visit->command->op == COMMAND_MKDIR,
-					now.raw_ns);
+					step_of(visit, is_warm), now.raw_ns);
 	return (is_warm || goal->levels > 0) &&
 	       (now.raw_ns >= heat->not_before_raw_ns ||
 		(heat->refused_names != 0 &&
@@ -325,6 +343,7 @@ static void granted(struct deleg_core_acquire *acquire,
 	}
 	acquire->attr = answer->attr;
 	acquire->holds_trees = answer->reply->holds_trees;
+	acquire->long_batches = answer->reply->long_batches;
 	acquire->cookie = answer->reply->value;
 	if (acquire->cookie != 0)
 		return;
@@ -443,13 +462,12 @@ static bool begin_delegation(struct deleg_core *core, struct deleg_core_now now,
 		deleg_tree_free(tree);
 		return false;
 	}
-	core->outbox.background_bytes = core->background_bytes;
 	core->number = acquire->number;
 	core->lease = acquire->lease;
 	core->tree = tree;
 	deleg_core_move(core, DELEG_CORE_ACTIVE);
 	core->is_ahead = core->is_recalled = core->is_missed = false;
-	core->holds_trees = false;
+	core->holds_trees = core->long_batches = false;
 	core->done = 0;
 	core->next_ino = acquire->first_ino;
 	core->end_ino = acquire->first_ino +
@@ -493,6 +511,9 @@ static bool add_to_tree(struct deleg_core *core,
 	if (core->state != DELEG_CORE_ACTIVE || core->number != acquire->number)
 		return false;
 	core->holds_trees |= acquire->holds_trees;
+	core->long_batches |= acquire->long_batches;
+	if (core->long_batches)
+		core->outbox.batch_bytes = core->batch_bytes;
 	core->is_ahead |= acquire->holds_trees && acquire->goal.levels > 0;
 	if (acquire->goal.is_file)
 		adopt(core, acquire, &acquire->attr, terms);

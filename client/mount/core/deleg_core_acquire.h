@@ -102,6 +102,7 @@ struct deleg_core_acquire {
 	enum deleg_core_obstacle obstacle; /* behind err */
 	bool is_new; /* else it joins the present delegation */
 	bool holds_trees;
+	bool long_batches;
 	uint64_t number;  /* of the delegation */
 	uint64_t session; /* in which it was granted */
 	uint64_t first_ino;

@@ -14,6 +14,7 @@
 
 #define SLICE_NS	NS_PER_SEC
 #define SLICE_BYTES_MIN ((size_t)8 * 1024)
+#define LONG_BATCH_NS	(50 * NS_PER_MS)
 
 /* --- what is due --- */
 
@@ -220,11 +221,28 @@ static void fit_slice(struct deleg_core *core, size_t bytes, int64_t took_ns)
 {
 	if (took_ns < SLICE_NS / 2)
 		core->slice_bytes = MIN(MAX(core->slice_bytes, 2 * bytes),
-					COMMAND_INLINE_MAX_BYTES);
+					COMMAND_BATCH_MAX_BYTES);
 	else if (took_ns > SLICE_NS && bytes > SLICE_BYTES_MIN)
 		core->slice_bytes =
 			MAX(bytes / (size_t)(took_ns / SLICE_NS + 1),
 			    SLICE_BYTES_MIN);
+}
+
+/* The commits of all other clients wait behind a batch. So it is long only as
+ * far as the cluster is quick. A small batch mostly shows the latency. */
+static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
+{
+	const uint64_t fitting =
+		bytes * (uint64_t)LONG_BATCH_NS / (uint64_t)MAX(took_ns, 1);
+
+	if (!core->long_batches || (bytes < COMMAND_INLINE_MAX_BYTES / 2 &&
+				    fitting < core->batch_bytes))
+		return;
+	core->outbox.batch_bytes = core->batch_bytes =
+		MIN(MAX(fitting, COMMAND_INLINE_MAX_BYTES),
+		    COMMAND_BATCH_MAX_BYTES);
+	if (fitting > COMMAND_INLINE_MAX_BYTES)
+		core->slice_bytes = COMMAND_BATCH_MAX_BYTES;
 }
 
 /* The cluster keeps a delegation whose batch has failed until it is returned.
@@ -283,6 +301,7 @@ bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 
 	CHECK(flight.kind != DELEG_CORE_SENT_NOTHING);
 	core->flight.kind = DELEG_CORE_SENT_NOTHING;
+	core->read_count = 0;
 	if (core->is_remote)
 		fit_slice(core, flight.slice.bytes,
 			  now.raw_ns - flight.since_raw_ns);
@@ -304,6 +323,7 @@ bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 	 * for. */
 	if (reply->value != 0)
 		pause_for(core, now.raw_ns, core->pause.max_ns);
+	fit_batches(core, flight.slice.bytes, now.raw_ns - flight.since_raw_ns);
 	batch_arrived(core, &flight);
 	return false;
 }

@@ -153,6 +153,12 @@ static bool may_wait(const struct deleg_core *core,
 		change->origin.fence == core->outbox.session);
 }
 
+static size_t write_bytes_max(const struct deleg_core *core)
+{
+	return core->long_batches ? COMMAND_INLINE_MAX_BYTES
+				  : OUTBOX_WRITE_BYTES_MAX;
+}
+
 static bool lacks_number(const struct deleg_core *core,
 			 const struct command *command)
 {
@@ -277,10 +283,11 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 
 /* An allocation reserves no disk space. For a large one, the node checks that
  * there is some. */
-static bool is_small(const struct command *command)
+static bool is_small(const struct deleg_core *core,
+		     const struct command *command)
 {
 	if (command->op == COMMAND_WRITE)
-		return command->data.bytes <= OUTBOX_WRITE_BYTES_MAX;
+		return command->data.bytes <= write_bytes_max(core);
 	return (command->flags & ~(uint32_t)COMMAND_KEEP_SIZE) == 0 &&
 	       command->length <= DELEG_TREE_FILE_BYTES_MAX;
 }
@@ -325,7 +332,7 @@ static enum deleg_core_step write_known(struct deleg_core *core,
 					.ino = asked->ino,
 					.data.bytes = asked->length};
 
-	if (may_wait(core, change) && is_small(asked) &&
+	if (may_wait(core, change) && is_small(core, asked) &&
 	    MAX(command.offset, command.size_bytes) <=
 		    INODE_SIZE_MAX - command.data.bytes &&
 	    deleg_tree_judge(core->tree, &command, &change->wanted) ==
@@ -353,7 +360,7 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 	note_attempt(core, now);
 	if (deleg_core_knows(core, now, command->ino))
 		return write_known(core, now, change);
-	if (change->origin.is_background || !is_small(command) ||
+	if (change->origin.is_background || !is_small(core, command) ||
 	    deleg_core_is_bypassed(core, command->ino, INT64_MAX))
 		return DELEG_CORE_OUTSIDE;
 	if (adopts(core, change))

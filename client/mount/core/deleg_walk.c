@@ -70,19 +70,19 @@ void deleg_walk_note_change(struct deleg_walk *walk, int64_t now_ns)
 }
 
 uint32_t deleg_walk_visit(struct deleg_walk *walk,
-			  const struct deleg_path *path, bool makes_dir,
-			  int64_t now_ns)
+			  const struct deleg_path *path,
+			  enum deleg_walk_step step, int64_t now_ns)
 {
 	const uint64_t dir = path->dirs[0];
 
 	if (scope_level(walk, path) > 0)
 		return scope_level(walk, path);
 	/* A new tree begins, which says nothing about its neighbours. */
-	if (makes_dir) {
+	if (step == DELEG_WALK_MAKES_DIR) {
 		walk->seen_count = 0;
 		return 0;
 	}
-	if (path->descended > 1 &&
+	if (path->descended > (step == DELEG_WALK_REPEATS ? 0 : 1) &&
 	    !is_shared(walk, path->dirs[path->descended - 1], now_ns)) {
 		walk->scope = *path;
 		go_up(&walk->scope, path->descended - 1);

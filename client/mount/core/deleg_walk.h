@@ -4,7 +4,8 @@
  * Changes in three directories, one soon after the other, make a walk. Its
  * scope is the subtree of their nearest common ancestor. The scope then counts
  * as one of the three, so it grows as the walk goes upwards.
- * One change is enough if its program has listed its way down to it.
+ * One change is enough if its program has listed its way down to it, and two
+ * are if it has listed only their directory.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_WALK_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_WALK_H
@@ -38,11 +39,17 @@ void deleg_walk_init(struct deleg_walk *walk);
 /* Call it for each change, delegated or not. */
 void deleg_walk_note_change(struct deleg_walk *walk, int64_t now_ns);
 
+enum deleg_walk_step {
+	DELEG_WALK_CHANGES = 0,
+	DELEG_WALK_REPEATS, /* the directory has just had another change */
+	DELEG_WALK_MAKES_DIR,
+};
+
 /* A change needs path->dirs[0], which is not delegated. Returns the levels of
  * struct command_reach; 0: the change is no part of a walk. */
 uint32_t deleg_walk_visit(struct deleg_walk *walk,
-			  const struct deleg_path *path, bool makes_dir,
-			  int64_t now_ns);
+			  const struct deleg_path *path,
+			  enum deleg_walk_step step, int64_t now_ns);
 
 /* The delegation has ended. is_contested: another client has disturbed it. */
 void deleg_walk_end(struct deleg_walk *walk, bool is_contested, int64_t now_ns);

@@ -113,7 +113,9 @@ static enum rfs_err put(void *txn, struct bytes key, struct bytes value)
 {
 	struct memtable *store = txn;
 	struct skiplist_path path;
-	struct record *record = find(store, key, &path);
+	struct record *recent = *recent_of(store, key);
+	struct record *record =
+		is_found(recent, key) ? recent : find(store, key, &path);
 	uint8_t *copy = malloc(value.bytes + 1);
 
 	if (copy != NULL && !is_found(record, key))

@@ -4,21 +4,22 @@
 #include <openssl/sha.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
 #include "storaged/core/batch.h"
 #include "storaged/core/op_table.h"
 
-#define BATCH_BYTES_MAX	 COMMAND_INLINE_MAX_BYTES
 #define WRITE_HEAD_BYTES 256u /* more than a write's image adds to its data */
 
 bool outbox_init(struct outbox *outbox, uint64_t session)
 {
 	*outbox = (struct outbox){
+		.batch_bytes = COMMAND_INLINE_MAX_BYTES,
 		.session = session,
 		.image = malloc(COMMAND_IMAGE_MAX_BYTES),
-		.write.data = malloc(OUTBOX_WRITE_BYTES_MAX),
+		.write.data = malloc(COMMAND_INLINE_MAX_BYTES),
 	};
 	if (outbox->image != NULL && outbox->write.data != NULL)
 		return true;
@@ -45,13 +46,15 @@ void outbox_fini(struct outbox *outbox)
 
 /* --- batches --- */
 
-static struct outbatch *add_batch(struct outbox *outbox, int64_t raw_ns)
+static struct outbatch *add_batch(struct outbox *outbox, size_t bytes,
+				  int64_t raw_ns)
 {
 	struct outbatch *batch = calloc(1, sizeof(*batch));
 
 	if (batch == NULL)
 		return NULL;
-	batch->data = malloc(BATCH_BYTES_MAX);
+	batch->room_bytes = MAX(outbox->batch_bytes, BATCH_HEAD_BYTES + bytes);
+	batch->data = malloc(batch->room_bytes);
 	if (batch->data == NULL) {
 		free(batch);
 		return NULL;
@@ -73,7 +76,7 @@ static bool has_room(const struct outbatch *batch, size_t bytes)
 {
 	return batch != NULL && !batch->closed &&
 	       batch->parts < COMMAND_PARTS_MAX &&
-	       batch->bytes + BATCH_HEAD_BYTES + bytes <= BATCH_BYTES_MAX;
+	       batch->bytes + BATCH_HEAD_BYTES + bytes <= batch->room_bytes;
 }
 
 /* The image is valid until the next call. */
@@ -93,12 +96,11 @@ static struct bytes encode(struct outbox *outbox,
 	return (struct bytes){outbox->image, bytes};
 }
 
-/* An open write is not counted in next_part yet. */
-static bool save(const struct outbox *outbox, const struct outchange *change,
+static bool save(uint64_t part, const struct outchange *change,
 		 struct bytes image)
 {
-	const struct outcopy copy = {
-		{outbox->next_part, change->new_ino, change->ts_ns}, image};
+	const struct outcopy copy = {{part, change->new_ino, change->ts_ns},
+				     image};
 
 	return change->save == NULL || change->save(change->save_ctx, &copy);
 }
@@ -114,23 +116,22 @@ static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
 	struct writer w;
 
 	if (!has_room(batch, part.image.bytes))
-		batch = add_batch(outbox, change->raw_ns);
+		batch = add_batch(outbox, part.image.bytes, change->raw_ns);
 	if (batch == NULL)
 		return RFS_ERR_NOMEM;
-	if (!save(outbox, change, part.image)) {
+	if (!save(outbox->next_part, change, part.image)) {
 		remove_if_empty(outbox, batch);
 		return RFS_ERR_NOMEM;
 	}
 	writer_init(&w, batch->data + batch->bytes,
-		    BATCH_BYTES_MAX - batch->bytes);
+		    batch->room_bytes - batch->bytes);
 	batch_put(&w, &part);
 	CHECK(!w.bad);
+	batch->last_at = batch->bytes;
 	batch->bytes += writer_bytes(&w);
 	outbox->bytes += writer_bytes(&w);
 	batch->changes[batch->parts++] = change->change;
 	batch->has_xattrs |= op_class(change->command->op) == OP_CLASS_XATTR;
-	batch->adds |=
-		change->new_ino != 0 || change->command->op == COMMAND_WRITE;
 	outbox->next_part++;
 	return RFS_ERR_OK;
 }
@@ -191,7 +192,8 @@ static enum rfs_err add_write(struct outbox *outbox,
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
 	}
-	if (!save(outbox, change, encode(outbox, change)))
+	/* An open write is not counted in next_part yet. */
+	if (!save(outbox->next_part, change, encode(outbox, change)))
 		return RFS_ERR_NOMEM;
 	memcpy(write->data + write->bytes, command->data.data,
 	       command->data.bytes);
@@ -207,12 +209,80 @@ static enum rfs_err add(struct outbox *outbox, const struct outchange *change)
 
 	if (command->op == COMMAND_WRITE && command->flags == 0 &&
 	    command->user.groups.bytes == 0 &&
-	    command->data.bytes <= OUTBOX_WRITE_BYTES_MAX)
+	    command->data.bytes <= COMMAND_INLINE_MAX_BYTES)
 		return add_write(outbox, change);
 	enum rfs_err err = put_write(outbox);
 
 	return err == RFS_ERR_OK ? put(outbox, change) : err;
 }
+
+/* --- attributes --- */
+
+#define SET_TIMES                                                              \
+	(COMMAND_SET_ATIME | COMMAND_SET_ATIME_NOW | COMMAND_SET_MTIME)
+#define SET_ACCESS (COMMAND_SET_MODE | COMMAND_SET_UID | COMMAND_SET_GID)
+
+static bool sets_only(const struct command *command, uint32_t mask)
+{
+	return command->op == COMMAND_SETATTR && command->flags == 0 &&
+	       command->set_mask != 0 && (command->set_mask & ~mask) == 0;
+}
+
+/* Programs that copy a file give it times, and then an owner or a mode. Neither
+ * affects the other. True: *both can replace the last part. */
+static bool follows_times(struct outbox *outbox, const struct outchange *change,
+			  struct command *both)
+{
+	const struct outbatch *batch = DL_LAST(outbox->batches);
+	const struct command *command = change->command;
+	struct batch_part part;
+	struct command times;
+
+	if (!sets_only(command, SET_ACCESS) || batch == NULL || batch->closed ||
+	    outbox->write.bytes > 0)
+		return false;
+	size_t at = batch->last_at;
+
+	if (!batch_next((struct bytes){batch->data, batch->bytes}, &at,
+			&part) ||
+	    command_decode(part.image.data, part.image.bytes, &times) !=
+		    RFS_ERR_OK ||
+	    !sets_only(&times, SET_TIMES) ||
+	    !(times.set_mask & COMMAND_SET_MTIME) ||
+	    times.ino != command->ino || times.user.uid != command->user.uid ||
+	    (times.seq == BATCH_SEQ_FENCED) != change->is_fenced ||
+	    encode(outbox, change).bytes != part.image.bytes)
+		return false;
+	*both = *command;
+	both->set_mask |= times.set_mask & ~COMMAND_SET_ATIME_NOW;
+	both->mtime_ns = times.mtime_ns;
+	both->atime_ns = times.atime_ns;
+	if (times.set_mask & COMMAND_SET_ATIME_NOW) {
+		both->set_mask |= COMMAND_SET_ATIME;
+		both->atime_ns = part.ts_ns;
+	}
+	return true;
+}
+
+static enum rfs_err replace_last(struct outbox *outbox, struct outchange change,
+				 const struct command *both)
+{
+	struct outbatch *batch = DL_LAST(outbox->batches);
+	const size_t bytes = batch->bytes - batch->last_at;
+	struct writer w;
+
+	if (!save(outbox->next_part - 1, &change, encode(outbox, &change)))
+		return RFS_ERR_NOMEM;
+	change.command = both;
+	writer_init(&w, batch->data + batch->last_at, bytes);
+	batch_put(&w, &(struct batch_part){.ts_ns = change.ts_ns,
+					   .image = encode(outbox, &change)});
+	CHECK(!w.bad && writer_bytes(&w) == bytes);
+	batch->changes[batch->parts - 1] = change.change;
+	return RFS_ERR_OK;
+}
+
+/* --- adding --- */
 
 /* If the latest write grew, it would leave the rest of its batch empty. */
 static bool fills_batch(const struct outbox *outbox, size_t more_bytes)
@@ -225,6 +295,10 @@ static bool fills_batch(const struct outbox *outbox, size_t more_bytes)
 
 enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
 {
+	struct command both;
+
+	if (follows_times(outbox, change, &both))
+		return replace_last(outbox, *change, &both);
 	const enum rfs_err err =
 		fills_batch(outbox, change->command->data.bytes)
 			? put_write(outbox)
@@ -235,14 +309,13 @@ enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
 
 bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 {
-	struct command command;
+	struct command command, both;
 
-	if (copy->head.part != outbox->next_part &&
+	if (copy->head.part > outbox->next_part &&
 	    put_write(outbox) != RFS_ERR_OK)
 		return false;
-	if (copy->head.part != outbox->next_part ||
-	    command_decode(copy->image.data, copy->image.bytes, &command) !=
-		    RFS_ERR_OK)
+	if (command_decode(copy->image.data, copy->image.bytes, &command) !=
+	    RFS_ERR_OK)
 		return false;
 	const struct outchange change = {
 		.command = &command,
@@ -252,7 +325,11 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 	};
 
 	outbox->session = command.session;
-	return add(outbox, &change) == RFS_ERR_OK;
+	if (copy->head.part + 1 == outbox->next_part &&
+	    follows_times(outbox, &change, &both))
+		return replace_last(outbox, change, &both) == RFS_ERR_OK;
+	return copy->head.part == outbox->next_part &&
+	       add(outbox, &change) == RFS_ERR_OK;
 }
 
 /* --- sending --- */
@@ -273,9 +350,7 @@ uint64_t outbox_count(const struct outbox *outbox)
 
 bool outbox_has_full(const struct outbox *outbox)
 {
-	return outbox->batches != NULL && outbox->batches->next != NULL &&
-	       (!outbox->batches->adds ||
-		outbox->bytes > outbox->background_bytes);
+	return outbox->batches != NULL && outbox->batches->next != NULL;
 }
 
 bool outbox_has_begun(const struct outbox *outbox)

@@ -1,7 +1,8 @@
 /* Changes that programs have the answer to and the cluster does not know yet:
  * in order, several in one entry of the log (storaged/core/batch.h).
  *
- * Writes that follow one another in a file become one. One thread at a time.
+ * Writes that follow one another in a file become one. So do a file's new times
+ * and the chmod or chown after them. One thread at a time.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_OUTBOX_H
 #define RAFTFS_CLIENT_MOUNT_CORE_OUTBOX_H
@@ -12,6 +13,7 @@
 
 #include "storaged/core/command.h"
 
+/* Writes are merged up to this size. A larger one needs long batches. */
 #define OUTBOX_WRITE_BYTES_MAX (128u * 1024)
 
 /* One entry of the log. */
@@ -19,10 +21,11 @@ struct outbatch {
 	struct outbatch *prev, *next;
 	uint8_t *data;
 	size_t bytes;
+	size_t room_bytes;
+	size_t last_at; /* where its last part begins, until it is closed */
 	uint32_t parts;
 	bool closed;	      /* it is being sent: no more comes in */
 	bool has_xattrs;      /* COMMAND_HOLD_XATTRS */
-	bool adds;	      /* inodes or data */
 	int64_t since_raw_ns; /* when its first one was made */
 	uint64_t changes[COMMAND_PARTS_MAX]; /* the last one in each part */
 };
@@ -37,7 +40,7 @@ struct outslice {
 struct outcopy {
 	/* Its layout is part of the shared state. */
 	struct outcopy_head {
-		uint64_t part; /* counted from 0; merged writes share one */
+		uint64_t part; /* counted from 0; merged changes share one */
 		uint64_t new_ino;
 		int64_t ts_ns;
 	} head;
@@ -45,7 +48,7 @@ struct outcopy {
 };
 
 struct outbox {
-	size_t background_bytes;  /* batches that add wait for so much */
+	size_t batch_bytes;	  /* the room of new batches */
 	uint64_t session;	  /* whose commands they are */
 	struct outbatch *batches; /* oldest first; the last one takes more */
 	size_t bytes;
@@ -96,7 +99,7 @@ bool outbox_is_empty(const struct outbox *outbox);
 /* How many changes wait; writes that became one count once. */
 uint64_t outbox_count(const struct outbox *outbox);
 
-/* Is there a batch that takes no more, and should it be sent? */
+/* Is there a batch that takes no more? */
 bool outbox_has_full(const struct outbox *outbox);
 
 /* Was a batch given by outbox_next(), and not yet called sent? */

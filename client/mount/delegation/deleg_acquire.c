@@ -124,8 +124,6 @@ static bool pays(struct deleg_state *deleg, pid_t thread,
 
 	find_path(deleg->inodes, goal->ino, &visit.path);
 	visit.path.descended = count_descended(deleg->inodes, thread, &visit);
-	if (visit.path.descended > 1)
-		deleg->walker = thread;
 	struct inodes_entry *entry =
 		visit.path.count > 0 ? inodes_lock_dir(deleg->inodes, goal->ino)
 				     : NULL;
@@ -137,6 +135,8 @@ static bool pays(struct deleg_state *deleg, pid_t thread,
 		&deleg->core, deleg_state_now(deleg), &visit, goal);
 
 	inodes_unlock(deleg->inodes, entry);
+	if (visit.path.descended > 0 && goal->levels > 0)
+		deleg->walker = thread;
 	return does;
 }
 

@@ -8,13 +8,13 @@
 #include "common/os/log.h"
 #include "common/os/vmclock.h"
 
-/* On a node, the commit takes processor time from the program. So a burst of
- * new files of this size is sent only when it is due. */
-#define BACKGROUND_BYTES ((size_t)8 * 1024 * 1024)
-
-static void on_changed(void *lent, uint64_t ino)
+static void on_changed(void *ctx, uint64_t ino)
 {
-	dir_attr_leases_changed(lent, ino);
+	struct deleg_state *deleg = ctx;
+
+	dir_attr_leases_changed(&deleg->lent, ino);
+	if (deleg->atime != NULL)
+		atime_cancel(deleg->atime, ino);
 }
 
 static void on_lost(void *stops, const struct loss *loss)
@@ -48,14 +48,12 @@ void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 	pthread_cond_init(&deleg->changed, NULL);
 	deleg_core_init(&deleg->core, commit_ns);
 	deleg->core.is_remote = session_is_remote(deleg->fs);
-	deleg->core.background_bytes =
-		deleg->core.is_remote ? 0 : BACKGROUND_BYTES;
 	deleg->core.is_locked = is_locked;
 	deleg->core.is_locked_ctx = deleg->fs;
 	deleg->core.bypassed_raw_ns = bypassed_raw_ns;
 	deleg->core.bypassed_ctx = files;
 	deleg->core.changed = on_changed;
-	deleg->core.changed_ctx = &deleg->lent;
+	deleg->core.changed_ctx = deleg;
 	deleg->core.risks.lost = on_lost;
 	deleg->core.risks.lost_ctx = &files->stops;
 }

@@ -2,8 +2,8 @@
  * The other files of this folder drive the core through it.
  *
  * Under the lock, only these are taken: an entry of the inode table,
- * files.lock, the channel's lock, and the leaf locks of the flush queue and the
- * listener. No request to the cluster is made under it.
+ * files.lock, the channel's lock, and the leaf locks of the flush queue, the
+ * access times and the listener. No request to the cluster is made under it.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_STATE_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_STATE_H
@@ -17,6 +17,7 @@
 #include "client/mount/core/deleg_core.h"
 #include "client/mount/delegation/dir_attr_leases.h"
 #include "client/mount/delegation/saved_outbox.h"
+#include "client/mount/file/atime.h"
 #include "client/mount/file/files.h"
 #include "client/mount/base/recall_listener.h"
 
@@ -25,7 +26,8 @@ struct deleg_state {
 	struct cache *cache;
 	struct files *files;
 	struct inodes *inodes;
-	bool is_enabled; /* else commits are synchronous */
+	struct atime *atime; /* may be NULL */
+	bool is_enabled;     /* else commits are synchronous */
 	/* Changes that programs had the answer to are lost. May be NULL. */
 	void (*lost)(void *ctx);
 	void *lost_ctx;

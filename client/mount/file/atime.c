@@ -66,7 +66,8 @@ static size_t drop_changed(struct atime *atime, struct atime_inode *reads,
 	size_t left = 0;
 
 	for (size_t i = 0; i < count; i++)
-		if (!atime->has_changed(atime->ctx, reads[i].ino))
+		if (reads[i].ino != 0 &&
+		    !atime->has_changed(atime->ctx, reads[i].ino))
 			reads[left++] = reads[i];
 	return left;
 }
@@ -172,6 +173,27 @@ static bool make_room(struct atime *atime)
 	return true;
 }
 
+/* Under the lock. */
+static bool is_waiting(const struct atime *atime,
+		       const struct inodes_entry *entry, uint64_t ino)
+{
+	return entry->read_place < atime->count &&
+	       atime->waiting[entry->read_place].ino == ino;
+}
+
+void atime_cancel(struct atime *atime, uint64_t ino)
+{
+	struct inodes_entry *entry = inodes_lock_file(atime->inodes, ino);
+
+	if (entry == NULL)
+		return;
+	pthread_mutex_lock(&atime->lock);
+	if (is_waiting(atime, entry, ino))
+		atime->waiting[entry->read_place].ino = 0;
+	pthread_mutex_unlock(&atime->lock);
+	inodes_unlock(atime->inodes, entry);
+}
+
 /* An inode waits once, with its latest read. True: it is the first that waits.
  */
 static bool enter(struct atime *atime, struct inodes_entry *entry,
@@ -179,8 +201,7 @@ static bool enter(struct atime *atime, struct inodes_entry *entry,
 {
 	pthread_mutex_lock(&atime->lock);
 	const bool begins = atime->count == 0;
-	const bool waits = entry->read_place < atime->count &&
-			   atime->waiting[entry->read_place].ino == read->ino;
+	const bool waits = is_waiting(atime, entry, read->ino);
 
 	if (waits || make_room(atime)) {
 		if (!waits)

@@ -62,4 +62,8 @@ void atime_show(struct atime *atime, struct raftfs_attr *attr);
 /* Tell the rest, and stop. */
 void atime_stop(struct atime *atime);
 
+/* A delegated change has outdated the file's read. has_changed would forget
+ * that when the delegation ends. */
+void atime_cancel(struct atime *atime, uint64_t ino);
+
 #endif

@@ -400,6 +400,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_COMPACT:
 	case COMMAND_RELOCATE:
 		return; /* the same bytes, in another place */
+	case COMMAND_HOLD_WALK:
 	case COMMAND_HOLD_TREE:
 	case COMMAND_HOLD_LAPSING:
 	case COMMAND_HOLD_RESERVING:

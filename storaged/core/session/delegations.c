@@ -166,6 +166,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_HOLD_UNUSED:
 	case COMMAND_HOLD_RESERVING:
 	case COMMAND_HOLD_LAPSING:
+	case COMMAND_HOLD_WALK:
 	case COMMAND_HOLD_TREE:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:

@@ -58,7 +58,7 @@ static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 		   struct takings *takings)
 {
 	const size_t runs_max =
-		a->command->op == COMMAND_HOLD_TREE ? RUNS_MAX : OLD_RUNS_MAX;
+		command_holds_tree(a->command->op) ? RUNS_MAX : OLD_RUNS_MAX;
 	struct dirent_place place;
 
 	takings->runs[0] = (struct hold_run){dir, dir};
@@ -169,6 +169,7 @@ bool hold_dirs_cover(struct kv *kv, const struct hold_reader *reader,
 struct walk {
 	struct apply *a;
 	uint64_t hold;
+	bool only_recalls;
 	uint64_t names_left;
 	uint32_t looks_left;
 	bool is_thorough;   /* it also looks below directories of the hold */
@@ -190,6 +191,13 @@ static void take_ahead(struct walk *walk, const struct inode *dir)
 	}
 	walk->names_left -= dir->size_bytes + 1;
 	gather(a, dir->ino, 0, &takings);
+	if (walk->only_recalls) {
+		if (!is_taken(a, &takings))
+			(void)leases_hold_up(a, takings.runs, takings.count);
+		return;
+	}
+	if (a->command->op == COMMAND_HOLD_WALK)
+		leases_let_pass(a, takings.runs, takings.count);
 	if (!is_taken(a, &takings) &&
 	    !leases_claim(a, takings.runs, takings.count, NULL))
 		add_to_hold(a, walk->hold, &takings);
@@ -256,17 +264,21 @@ static void climb(struct walk *walk, struct inode dir)
 }
 
 /* Most of what is below a held directory is held too, so that comes last. */
-static void take_around(struct apply *a, uint64_t hold, const struct inode *dir)
+static void take_around(struct apply *a, uint64_t hold, const struct inode *dir,
+			bool only_recalls)
 {
 	const struct command_reach reach = command_reach(a->command);
 	struct walk walk = {.a = a,
 			    .hold = hold,
+			    .only_recalls = only_recalls,
 			    .names_left = HOLD_DIRS_AHEAD_NAMES,
 			    .looks_left = LOOKS_MAX};
 
 	if (reach.levels == 0 || !export_contains(a->kv, reach.root, dir))
 		return;
 	climb(&walk, *dir);
+	if (only_recalls)
+		return;
 	walk.is_thorough = true;
 	climb(&walk, *dir);
 }
@@ -283,7 +295,7 @@ static enum rfs_err check_taker(struct apply *a, const struct inode *dir)
 	    (a->meta.quota_count > 0 || dir->xattr_bytes > 0 ||
 	     dir->size_bytes > DELEGATIONS_DIR_MAX))
 		return RFS_ERR_NOTSUP;
-	if (command->user.uid != 0 && command->op != COMMAND_HOLD_TREE)
+	if (command->user.uid != 0 && !command_holds_tree(command->op))
 		return RFS_ERR_NOTSUP;
 	if (hold_dirs_permit(a->kv, &command->user, dir) != RFS_ERR_OK)
 		return RFS_ERR_ACCESS;
@@ -297,7 +309,7 @@ static enum rfs_err make_way(struct apply *a, const struct takings *takings)
 {
 	const bool is_locked = is_taken(a, takings);
 
-	if (a->command->op == COMMAND_HOLD_TREE) {
+	if (command_holds_tree(a->command->op)) {
 		if (!is_locked &&
 		    leases_hold_up(a, takings->runs, takings->count))
 			return apply_wait(a, MACHINE_WAIT_LEASE);
@@ -317,7 +329,7 @@ static uint64_t begin_hold(struct apply *a)
 		.number = a->index,
 		.session = a->command->session,
 		.leased = op != COMMAND_HOLD,
-		.lapses = op == COMMAND_HOLD_LAPSING || op == COMMAND_HOLD_TREE,
+		.lapses = op == COMMAND_HOLD_LAPSING || command_holds_tree(op),
 	};
 
 	a->meta.hold_count++;
@@ -344,13 +356,16 @@ enum rfs_err hold_dirs_take(struct apply *a)
 	err = a->kv->failed;
 	if (!err && a->meta.hold_count)
 		err = make_way(a, &takings);
+	if (a->result->wait && command->op == COMMAND_HOLD_WALK &&
+	    takings.cookie == 0)
+		take_around(a, command->target, &dir, true);
 	if (err)
 		return err;
 	const uint64_t hold = command->target ? command->target : begin_hold(a);
 
 	add_to_hold(a, hold, &takings);
-	if (command->op == COMMAND_HOLD_TREE && takings.cookie == 0)
-		take_around(a, hold, &dir);
+	if (command_holds_tree(command->op) && takings.cookie == 0)
+		take_around(a, hold, &dir, false);
 	a->effects->changed_all = true;
 	a->result->value = takings.cookie;
 	apply_answer(a, &dir);

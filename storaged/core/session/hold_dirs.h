@@ -5,6 +5,9 @@
  * (H15): first those below, then those below the parent, and so on upwards. It
  * passes over each one that it could not take at once, and its answer does not
  * name them. The holder asks by a read when it comes to one: hold_dirs_has().
+ *
+ * A HOLD_WALK that must wait for a lease also recalls those of the directories
+ * ahead. One return then frees them all for its next attempt.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_HOLD_DIRS_H
 #define RAFTFS_STORAGED_CORE_SESSION_HOLD_DIRS_H
@@ -15,7 +18,8 @@
 #define HOLD_DIRS_AHEAD_NAMES 2048u
 #define HOLD_DIRS_AHEAD_DEPTH 64u
 
-/* COMMAND_HOLD, _LEASED, _RESERVING, _LAPSING and _TREE: see command.h. */
+/* COMMAND_HOLD, _LEASED, _RESERVING, _LAPSING, _TREE and _WALK: see command.h.
+ */
 enum rfs_err hold_dirs_take(struct apply *a);
 
 /* Has the hold this directory and all its files, as after a HOLD_TREE of it?

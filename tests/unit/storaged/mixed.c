@@ -368,7 +368,7 @@ static void draw_hold(struct mixed *m, struct command *c)
 {
 	c->ino = pick(m, INODE_TYPE_DIR);
 	c->length = 4;
-	if (c->op == COMMAND_HOLD_TREE)
+	if (command_holds_tree(c->op))
 		command_set_reach(c, (struct command_reach){2, 0, INODE_ROOT});
 	if (c->op == COMMAND_HOLD_RECALL)
 		c->target = one_in(m, 2) ? c->ino : 0;
@@ -610,6 +610,7 @@ static const struct choice {
 	{COMMAND_HOLD_RESERVING, 3, draw_hold},
 	{COMMAND_HOLD_LAPSING, 3, draw_hold},
 	{COMMAND_HOLD_TREE, 3, draw_hold},
+	{COMMAND_HOLD_WALK, 3, draw_hold},
 	{COMMAND_RESERVE, 12, draw_reserve},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},

@@ -366,7 +366,7 @@ static void small_writes_fill_their_batch(void **state)
 	outbox_fini(&outbox);
 }
 
-static void a_full_batch_that_adds_nothing_does_not_wait(void **state)
+static void a_full_batch_does_not_wait(void **state)
 {
 	const struct command command = {.op = COMMAND_UNLINK,
 					.ino = DIR,
@@ -376,13 +376,130 @@ static void a_full_batch_that_adds_nothing_does_not_wait(void **state)
 
 	(void)state;
 	assert_true(outbox_init(&outbox, SESSION));
-	outbox.background_bytes = SIZE_MAX;
 	for (uint32_t i = 0; i <= COMMAND_PARTS_MAX; i++) {
 		assert_null(outbox_next(&outbox, false));
 		assert_int_equal(outbox_add(&outbox, &change), RFS_ERR_OK);
 	}
 	assert_non_null(outbox_next(&outbox, false));
 	outbox_fini(&outbox);
+}
+
+/* Writes until a batch is full, and commits it. Returns its bytes. */
+static size_t commit_batch(struct scene *scene, int64_t took_ns)
+{
+	static const uint8_t data[16384];
+	const struct command command = {.op = COMMAND_WRITE,
+					.ino = FIRST_INO,
+					.data = {data, sizeof(data)}};
+	const struct outchange change = {.command = &command,
+					 .raw_ns = scene->now.raw_ns};
+
+	while (!sends(scene))
+		assert_int_equal(outbox_add(&scene->core.outbox, &change),
+				 RFS_ERR_OK);
+	scene->now.raw_ns += took_ns;
+	hear(scene, RFS_ERR_OK);
+	return scene->request.data.len;
+}
+
+static bool batches_become_long(struct scene *scene, int64_t took_ns)
+{
+	(void)commit_batch(scene, took_ns);
+	(void)commit_batch(scene, took_ns);
+	return commit_batch(scene, took_ns) > (size_t)COMMAND_INLINE_MAX_BYTES;
+}
+
+static void batches_are_long_if_the_cluster_is_new_and_quick(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_false(batches_become_long(scene, 10 * NS_PER_MS));
+	scene->core.long_batches = true;
+	assert_true(batches_become_long(scene, 10 * NS_PER_MS));
+	assert_false(batches_become_long(scene, 300 * NS_PER_MS));
+}
+
+static bool restore_into(void *outbox, const struct outcopy *copy)
+{
+	return outbox_restore(outbox, copy);
+}
+
+static void times_and_the_next_chmod_are_one_part(void **state)
+{
+	const struct command times = {.op = COMMAND_SETATTR,
+				      .ino = DIR,
+				      .set_mask = COMMAND_SET_MTIME |
+						  COMMAND_SET_ATIME_NOW,
+				      .mtime_ns = 77};
+	const struct command chmod = {.op = COMMAND_SETATTR,
+				      .ino = DIR,
+				      .set_mask = COMMAND_SET_MODE,
+				      .mode = 0700};
+	struct command elsewhere = chmod, both;
+	const struct command *commands[] = {&times, &chmod,	&chmod,
+					    &times, &elsewhere, &times};
+	struct outbox outbox, restored;
+	struct outchange change = {.save = restore_into, .save_ctx = &restored};
+	struct batch_part part;
+	size_t at = 0;
+
+	(void)state;
+	elsewhere.ino++;
+	assert_true(outbox_init(&outbox, SESSION));
+	assert_true(outbox_init(&restored, 0));
+	for (size_t i = 0; i < 6; i++) {
+		change.command = commands[i];
+		change.ts_ns++;
+		assert_int_equal(outbox_add(&outbox, &change), RFS_ERR_OK);
+	}
+	const struct outbatch *batch = outbox_next(&outbox, true);
+
+	assert_int_equal(batch->parts, 5);
+	assert_memory_equal(batch->data, restored.batches->data, batch->bytes);
+	assert_true(batch_next((struct bytes){batch->data, batch->bytes}, &at,
+			       &part));
+	assert_int_equal(
+		command_decode(part.image.data, part.image.bytes, &both),
+		RFS_ERR_OK);
+	assert_int_equal(both.set_mask, COMMAND_SET_MTIME | COMMAND_SET_ATIME |
+						COMMAND_SET_MODE);
+	assert_true(part.ts_ns == 2 && both.atime_ns == 1 &&
+		    both.mtime_ns == 77 && both.mode == 0700);
+
+	/* A part that is being sent stays as it is. */
+	change.command = &chmod;
+	assert_int_equal(outbox_add(&outbox, &change), RFS_ERR_OK);
+	assert_int_equal(outbox_count(&outbox), 6);
+	assert_int_equal(outbox_count(&restored), 6);
+	outbox_fini(&outbox);
+	outbox_fini(&restored);
+}
+
+static unsigned int count_patient(struct scene *scene, unsigned int reads)
+{
+	unsigned int count = 0;
+
+	while (reads-- > 0) {
+		scene->request.may_wait = false;
+		deleg_core_pace_renewals(&scene->core, scene->now,
+					 &scene->request, false);
+		count += scene->request.may_wait;
+	}
+	return count;
+}
+
+static void only_a_run_of_reads_renews_the_lease_of_the_node(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(count_patient(scene, 100), 8);
+	deleg_core_pace_renewals(&scene->core, scene->now, &scene->request,
+				 true);
+	assert_false(scene->request.may_wait);
+	assert_int_equal(count_patient(scene, 100), 8);
+	scene->now.raw_ns += NS_PER_SEC;
+	assert_int_equal(count_patient(scene, 100), 8);
 }
 
 static void a_refusal_that_lasts_has_a_reason(void **state)
@@ -423,7 +540,10 @@ int main(void)
 		TEST(writes_become_one_only_for_one_user),
 		TEST(a_read_names_the_hold_only_during_its_lease),
 		TEST(small_writes_fill_their_batch),
-		TEST(a_full_batch_that_adds_nothing_does_not_wait),
+		TEST(a_full_batch_does_not_wait),
+		TEST(batches_are_long_if_the_cluster_is_new_and_quick),
+		TEST(times_and_the_next_chmod_are_one_part),
+		TEST(only_a_run_of_reads_renews_the_lease_of_the_node),
 		TEST(a_refusal_that_lasts_has_a_reason),
 	};
 

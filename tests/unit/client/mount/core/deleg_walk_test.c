@@ -29,7 +29,9 @@ static uint32_t visit(uint64_t dir, bool makes_dir)
 	for (; dir > 0; dir /= 10)
 		path.dirs[path.count++] = dir;
 	deleg_walk_note_change(&walk, now_ns);
-	return deleg_walk_visit(&walk, &path, makes_dir, now_ns);
+	return deleg_walk_visit(
+		&walk, &path,
+		makes_dir ? DELEG_WALK_MAKES_DIR : DELEG_WALK_CHANGES, now_ns);
 }
 
 static uint32_t third_of(uint64_t first, uint64_t second, uint64_t third)
@@ -65,12 +67,27 @@ static void a_descent_is_a_walk_unless_it_is_contested(void **state)
 		.dirs = {111, 11, 1}, .count = 3, .descended = 1};
 
 	(void)state;
-	assert_int_equal(deleg_walk_visit(&walk, &path, false, now_ns), 0);
+	assert_int_equal(
+		deleg_walk_visit(&walk, &path, DELEG_WALK_CHANGES, now_ns), 0);
 	path.descended = 2;
-	assert_int_equal(deleg_walk_visit(&walk, &path, false, now_ns), 2);
+	assert_int_equal(
+		deleg_walk_visit(&walk, &path, DELEG_WALK_CHANGES, now_ns), 2);
 	assert_int_equal(visit(12, false), 0);
 	deleg_walk_end(&walk, true, now_ns);
-	assert_int_equal(deleg_walk_visit(&walk, &path, false, now_ns), 0);
+	assert_int_equal(
+		deleg_walk_visit(&walk, &path, DELEG_WALK_CHANGES, now_ns), 0);
+}
+
+static void two_changes_after_a_listing_take_the_subtree(void **state)
+{
+	struct deleg_path path = {.dirs = {11, 1}, .count = 2};
+
+	(void)state;
+	assert_int_equal(
+		deleg_walk_visit(&walk, &path, DELEG_WALK_REPEATS, now_ns), 0);
+	path.descended = 1;
+	assert_int_equal(
+		deleg_walk_visit(&walk, &path, DELEG_WALK_REPEATS, now_ns), 1);
 }
 
 static void a_contested_scope_is_avoided_for_a_while(void **state)
@@ -91,6 +108,7 @@ int main(void)
 		TEST(the_scope_grows_with_the_walk),
 		TEST(a_gap_or_a_new_tree_begins_other_work),
 		TEST(a_descent_is_a_walk_unless_it_is_contested),
+		TEST(two_changes_after_a_listing_take_the_subtree),
 		TEST(a_contested_scope_is_avoided_for_a_while),
 	};
 

@@ -17,6 +17,7 @@
 #include "storaged/core/coherence/conflicts.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_dirs.h"
+#include "storaged/core/session/leases.h"
 #include "storaged/core/session/lapsed.h"
 #include "tests/unit/storaged/testfs.h"
 
@@ -1130,6 +1131,73 @@ static void a_tree_leaves_out_what_others_hold_or_lease(void **state)
 	assert_int_equal(hold_tree(&one, leased, 0, top), RFS_ERR_OK);
 }
 
+/* How many blocks of the lease a writer waits for. */
+static size_t count_awaited(struct testfs *fs, uint64_t session)
+{
+	struct kv kv = testfs_begin_read(fs);
+	uint64_t inos[LEASES_AWAITED_MAX];
+	struct hold lease;
+
+	assert_true(leases_find(&kv, session, &lease));
+	const size_t count = leases_awaited(&kv, &lease, inos);
+
+	testfs_end_read(fs);
+	return count;
+}
+
+static void a_walk_that_waits_recalls_the_leases_ahead(void **state)
+{
+	struct testfs *fs = *state;
+	struct client one = join(fs), other = join(fs);
+	const uint64_t top = make_in(fs, COMMAND_MKDIR, INODE_ROOT, "top");
+	struct command walk = {.op = COMMAND_HOLD_WALK, .ino = top};
+	uint8_t run[COMMAND_RUN_BYTES];
+	struct command lease = {.op = COMMAND_LEASE,
+				.yields = true,
+				.data = {run, sizeof(run)}};
+	struct hold record = {.number = 0};
+	struct writer w;
+
+	for (uint32_t i = 0; i < LEASES_BLOCK; i++) {
+		make_in(fs, COMMAND_CREATE, top, "f");
+		assert_int_equal(ask(&one, named(COMMAND_UNLINK, top, "f")),
+				 RFS_ERR_OK);
+	}
+	const uint64_t below = make_in(fs, COMMAND_MKDIR, top, "below");
+
+	writer_init(&w, run, sizeof(run));
+	writer_u64le(&w, top);
+	writer_u64le(&w, below);
+	assert_int_equal(ask(&other, lease), RFS_ERR_OK);
+	assert_int_equal(hold_tree(&one, top, 1, top), RFS_ERR_HELD);
+	assert_int_equal(count_awaited(fs, other.session), 1);
+	command_set_reach(&walk, (struct command_reach){1, 0, top});
+	assert_int_equal(ask(&one, walk), RFS_ERR_HELD);
+	assert_int_equal(count_awaited(fs, other.session), 2);
+	lease.op = COMMAND_LEASE_RETURN;
+	lease.yields = false;
+	assert_int_equal(ask(&other, lease), RFS_ERR_OK);
+	assert_int_equal(ask(&one, walk), RFS_ERR_OK);
+	one.hold = fs->result.raft_index;
+	assert_true(has_dir(&one, below));
+	struct kv kv = testfs_begin_read(fs);
+
+	while (hold_records_next(&kv, &record))
+		assert_false(record.waits);
+	testfs_end_read(fs);
+}
+
+static void only_a_long_batch_needs_the_newer_format(void **state)
+{
+	struct command batch = {.op = COMMAND_BATCH,
+				.data.bytes = COMMAND_INLINE_MAX_BYTES};
+
+	(void)state;
+	assert_int_equal(command_version(&batch), COMMAND_VERSION_HOLDS);
+	batch.data.bytes++;
+	assert_int_equal(command_version(&batch), COMMAND_VERSION_WALKS);
+}
+
 /* A node of format 23 refuses such a part, so all nodes must. */
 static void extended_attributes_need_the_flag_of_the_batch(void **state)
 {
@@ -1170,6 +1238,8 @@ int main(void)
 		TEST(only_reads_of_held_inodes_skip_the_barrier),
 		TEST(a_tree_is_taken_as_far_as_it_may_be),
 		TEST(a_tree_leaves_out_what_others_hold_or_lease),
+		TEST(a_walk_that_waits_recalls_the_leases_ahead),
+		TEST(only_a_long_batch_needs_the_newer_format),
 		TEST(extended_attributes_need_the_flag_of_the_batch),
 		TEST(what_is_held_is_in_the_way_of_others_alone),
 		TEST(another_session_has_it_recalled),
