@@ -880,7 +880,7 @@ void mutations_await_streams(struct mutations *mutations,
 	if (is_local_root(request))
 		await_streams(request, RFS_ERR_OK);
 	else
-		read_barrier_pass_patiently(mutations->deps.read_barrier,
+		read_barrier_pass_patiently(mutations->deps.read_barrier, NULL,
 					    await_streams, request);
 }
 
