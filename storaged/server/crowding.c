@@ -37,8 +37,8 @@ void crowding_note_read(struct client *client, uint32_t bytes)
 	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
 }
 
-void crowding_note_write(const struct serve_deps *deps, struct client *client,
-			 uint32_t bytes)
+void crowding_note_write(const struct crowding_deps *deps,
+			 struct client *client, uint32_t bytes)
 {
 	if (client->remote == NULL || client->conn == NULL ||
 	    !chain_is_worthwhile(bytes, 0) ||

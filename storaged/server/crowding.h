@@ -4,7 +4,14 @@
 #define RAFTFS_STORAGED_SERVER_CROWDING_H
 
 #include "storaged/request/request.h"
-#include "storaged/server/serve.h"
+#include "storaged/runtime.h"
+
+struct crowding_deps {
+	const struct runtime *rt;
+	const struct members *nodes;
+	const struct applier *applier;
+	const struct uploads *uploads;
+};
 
 void crowding_init(struct streams *streams);
 
@@ -13,8 +20,8 @@ void crowding_init(struct streams *streams);
 void crowding_note_read(struct client *client, uint32_t bytes);
 
 /* A request with so much data has arrived. */
-void crowding_note_write(const struct serve_deps *deps, struct client *client,
-			 uint32_t bytes);
+void crowding_note_write(const struct crowding_deps *deps,
+			 struct client *client, uint32_t bytes);
 
 /* Answers a request with FileRequest.streams_below. */
 void crowding_answer_claim(struct request *request);

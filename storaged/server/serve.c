@@ -40,6 +40,7 @@ struct serve {
 	struct listener *listener;
 	struct ev_timer tell;
 	struct streams streams;
+	struct crowding_deps crowding;
 	struct client *first;
 	uint32_t count;
 };
@@ -139,7 +140,7 @@ static void start(struct request *request)
 
 	if (client->remote)
 		limit_staleness(request);
-	crowding_note_write(&client->serve->deps, request->client,
+	crowding_note_write(&client->serve->crowding, request->client,
 			    (uint32_t)request->message->data.len);
 	if (request->message->if_well &&
 	    (client->who.uid == 0 || client->remote))
@@ -621,6 +622,12 @@ struct serve *serve_new(const struct serve_deps *deps)
 		return NULL;
 	serve->deps = *deps;
 	crowding_init(&serve->streams);
+	serve->crowding = (struct crowding_deps){
+		.rt = deps->rt,
+		.nodes = deps->nodes,
+		.applier = deps->applier,
+		.uploads = deps->uploads,
+	};
 	serve->admission = (struct admission_deps){
 		.rt = deps->rt,
 		.state = deps->state,
