@@ -257,12 +257,11 @@ void deleg_core_mark_read(const struct deleg_core *core,
 
 void deleg_core_pace_renewals(struct deleg_core *core,
 			      struct deleg_core_now now,
-			      DistributedFs__FileRequest *request,
-			      bool mutation)
+			      DistributedFs__FileRequest *request)
 {
-	if (mutation || now.raw_ns - core->read_raw_ns > READ_PAUSE_NS)
+	if (now.raw_ns - core->read_raw_ns > READ_PAUSE_NS)
 		core->read_count = 0;
-	if (mutation || request->may_wait)
+	if (request->may_wait)
 		return;
 	core->read_raw_ns = now.raw_ns;
 	request->may_wait = core->read_count < PATIENT_READS;

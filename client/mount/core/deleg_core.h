@@ -141,7 +141,7 @@ struct deleg_core {
 				*/
 	struct deleg_walk walk;
 
-	uint32_t read_count; /* since the last command or pause */
+	uint32_t read_count; /* since the last pause */
 	int64_t read_raw_ns;
 
 	struct deleg_core_return to_return;
@@ -247,12 +247,11 @@ void deleg_core_mark_read(const struct deleg_core *core,
 			  struct deleg_core_now now, uint64_t known_index,
 			  DistributedFs__FileRequest *request);
 
-/* For each request that passes the barrier. A read renews its node's lease by
- * an entry (G6), behind which a change would wait. Here a few reads mostly lead
- * up to a change, so only a longer run of them renews. */
+/* A read renews its node's lease by an entry (G6), behind which a change would
+ * wait. The first reads after a pause often lead up to a change, so they are
+ * patient. */
 void deleg_core_pace_renewals(struct deleg_core *core,
 			      struct deleg_core_now now,
-			      DistributedFs__FileRequest *request,
-			      bool mutation);
+			      DistributedFs__FileRequest *request);
 
 #endif

@@ -278,6 +278,59 @@ void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
 		   (struct deleg_core_goal){.ino = ino, .is_file = true});
 }
 
+/* Under the lock. Is the caller changing a tree, of which `dir` is in use? */
+static bool walks_in(struct deleg_state *deleg, const struct raftfs *fs,
+		     uint64_t dir)
+{
+	struct deleg_core *core = &deleg->core;
+
+	if (deleg->walker == 0 || deleg->walker != fs->asker.thread)
+		return false;
+	const struct deleg_core_now now = deleg_state_now(deleg);
+
+	return core->is_ahead && now.raw_ns < core->used_raw_ns + DESCENT_NS &&
+	       deleg_core_has(core, now, dir);
+}
+
+void deleg_acquire_met(struct deleg_state *deleg, struct raftfs *fs,
+		       uint64_t ino)
+{
+	struct inodes_entry *entry =
+		deleg->is_enabled ? inodes_lock_dir(deleg->inodes, ino) : NULL;
+
+	if (entry == NULL)
+		return;
+	const uint64_t parent = entry->parent;
+
+	inodes_unlock(deleg->inodes, entry);
+	deleg_state_lock(deleg);
+	const bool is_next =
+		walks_in(deleg, fs, parent) && !walks_in(deleg, fs, ino);
+
+	deleg_state_unlock(deleg);
+	if (is_next && !pastino_is(ino))
+		(void)take(deleg, fs,
+			   (struct deleg_core_goal){.ino = ino,
+						    .only_asks = true});
+}
+
+void deleg_acquire_named(struct deleg_state *deleg, struct raftfs *fs,
+			 uint64_t dir, const char *name)
+{
+	uint64_t ino = 0;
+
+	if (!deleg->is_enabled)
+		return;
+	deleg_state_lock(deleg);
+	const bool is_found = walks_in(deleg, fs, dir) &&
+			      deleg_tree_lookup(deleg->core.tree, dir, name,
+						&ino) == RFS_ERR_OK;
+
+	deleg_state_unlock(deleg);
+	if (is_found)
+		deleg_acquire_met(deleg, fs, ino);
+}
+
 void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
 			  uint64_t dir)
 {
@@ -286,25 +339,10 @@ void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
 
 	if (entry == NULL)
 		return;
-	const uint64_t parent = entry->parent;
-
 	entry->dir.opener = fs->asker.thread;
 	entry->dir.opened_raw_ns = clock_raw_ns();
 	inodes_unlock(deleg->inodes, entry);
-	deleg_state_lock(deleg);
-	struct deleg_core *core = &deleg->core;
-	const struct deleg_core_now now = deleg_state_now(deleg);
-	const bool is_next =
-		deleg->walker != 0 && deleg->walker == fs->asker.thread &&
-		core->is_ahead && now.raw_ns < core->used_raw_ns + DESCENT_NS &&
-		deleg_core_has(core, now, parent) &&
-		!deleg_core_has(core, now, dir);
-
-	deleg_state_unlock(deleg);
-	if (is_next && !pastino_is(dir))
-		(void)take(deleg, fs,
-			   (struct deleg_core_goal){.ino = dir,
-						    .only_asks = true});
+	deleg_acquire_met(deleg, fs, dir);
 }
 
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs)

@@ -29,6 +29,13 @@ void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
 void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
 			  uint64_t dir);
 
+/* Such a program looks at a directory before it opens it. To take it then saves
+ * one request. Both do nothing for other inodes. Not during a change. */
+void deleg_acquire_met(struct deleg_state *deleg, struct raftfs *fs,
+		       uint64_t ino);
+void deleg_acquire_named(struct deleg_state *deleg, struct raftfs *fs,
+			 uint64_t dir, const char *name);
+
 /* Without the lock: more inode numbers, or the end of the delegation. */
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs);
 

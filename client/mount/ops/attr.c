@@ -5,6 +5,7 @@
 #include "client/mount/base/caller.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/fuse_compat.h"
+#include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/lease/gate.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
@@ -83,6 +84,8 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 		return;
 	if (fi != NULL)
 		page_cache_expect_reply(&mount->pages, ino);
+	else
+		deleg_acquire_met(&mount->deleg, &fs, ino);
 	if (set_late(mount, &fs, ino, NULL, &attr)) {
 		reply_getattr(req, &attr, 0, fi);
 		return;

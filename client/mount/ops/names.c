@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/mount/delegation/deleg_acquire.h"
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/exports.h"
@@ -20,6 +21,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (dentries_leave_proxy(req, parent) ||
 	    exports_lookup(req, parent, name))
 		return;
+	deleg_acquire_named(&mount->deleg, &fs, parent, name);
 	lend_begin(&lend, &mount->leases, mount_request(req), DEADLINE_ENTRY);
 	const enum rfs_err err = dentries_find(mount, &fs, parent, name, &attr);
 

@@ -1,6 +1,9 @@
 /* Checks a directory, adds it to a hold, and walks on from there. */
 #include "storaged/core/session/hold_dirs.h"
 
+#include <stdlib.h>
+#include <sys/param.h>
+
 #include "storaged/core/auth/export.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/coherence/conflicts.h"
@@ -54,8 +57,8 @@ static bool add_file(struct takings *takings, uint64_t ino, size_t runs_max)
 }
 
 /* Subdirectories are held for themselves. */
-static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
-		   struct takings *takings)
+static void gather_names(struct apply *a, uint64_t dir, uint64_t cookie,
+			 struct takings *takings)
 {
 	const size_t runs_max =
 		command_holds_tree(a->command->op) ? RUNS_MAX : OLD_RUNS_MAX;
@@ -74,6 +77,33 @@ static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 			return;
 		takings->cookie = cookie;
 	}
+}
+
+static int compare_runs(const void *a, const void *b)
+{
+	const struct hold_run *left = a, *right = b;
+
+	return (left->first > right->first) - (left->first < right->first);
+}
+
+/* The order of names scatters neighbouring numbers, and each run costs a search
+ * in every hold. The older ops keep that order, which decides their recalls. */
+static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
+		   struct takings *takings)
+{
+	struct hold_run *runs = takings->runs;
+	size_t last = 0;
+
+	gather_names(a, dir, cookie, takings);
+	if (a->command->op != COMMAND_HOLD_WALK)
+		return;
+	qsort(runs, takings->count, sizeof(*runs), compare_runs);
+	for (size_t i = 1; i < takings->count; i++)
+		if (runs[i].first > runs[last].last + 1)
+			runs[++last] = runs[i];
+		else
+			runs[last].last = MAX(runs[last].last, runs[i].last);
+	takings->count = last + 1;
 }
 
 /* A hold is for who is alone there, so it recalls no other exclusive one. */
@@ -246,6 +276,18 @@ static void take_below(struct walk *walk, uint64_t top, uint64_t done)
 	}
 }
 
+/* The removal of a tree ends with a change of its parent. That is not taken,
+ * but its lease goes back with the others. */
+static void free_parent(struct walk *walk, const struct inode *top)
+{
+	const struct hold_run parent = {top->parent, top->parent};
+
+	if (walk->only_recalls)
+		(void)leases_hold_up(walk->a, &parent, 1);
+	else if (walk->a->command->op == COMMAND_HOLD_WALK)
+		leases_let_pass(walk->a, &parent, 1);
+}
+
 /* The paths of a neighbour lead through the common ancestors. */
 static void climb(struct walk *walk, struct inode dir)
 {
@@ -257,6 +299,8 @@ static void climb(struct walk *walk, struct inode dir)
 		if (!walk->has_neighbour)
 			take_ahead(walk, &dir);
 		done = dir.ino;
+		if (level == reach.levels && dir.ino != reach.root)
+			free_parent(walk, &dir);
 		if (level == reach.levels || dir.ino == reach.root ||
 		    !may_enter(walk, dir.parent, &dir))
 			return;

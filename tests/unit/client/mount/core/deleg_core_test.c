@@ -483,7 +483,7 @@ static unsigned int count_patient(struct scene *scene, unsigned int reads)
 	while (reads-- > 0) {
 		scene->request.may_wait = false;
 		deleg_core_pace_renewals(&scene->core, scene->now,
-					 &scene->request, false);
+					 &scene->request);
 		count += scene->request.may_wait;
 	}
 	return count;
@@ -493,10 +493,6 @@ static void only_a_run_of_reads_renews_the_lease_of_the_node(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(count_patient(scene, 100), 8);
-	deleg_core_pace_renewals(&scene->core, scene->now, &scene->request,
-				 true);
-	assert_false(scene->request.may_wait);
 	assert_int_equal(count_patient(scene, 100), 8);
 	scene->now.raw_ns += NS_PER_SEC;
 	assert_int_equal(count_patient(scene, 100), 8);

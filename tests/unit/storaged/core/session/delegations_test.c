@@ -1131,8 +1131,8 @@ static void a_tree_leaves_out_what_others_hold_or_lease(void **state)
 	assert_int_equal(hold_tree(&one, leased, 0, top), RFS_ERR_OK);
 }
 
-/* How many blocks of the lease a writer waits for. */
-static size_t count_awaited(struct testfs *fs, uint64_t session)
+/* How many blocks of the lease a writer waits for, from `first` on. */
+static size_t count_awaited(struct testfs *fs, uint64_t session, uint64_t first)
 {
 	struct kv kv = testfs_begin_read(fs);
 	uint64_t inos[LEASES_AWAITED_MAX];
@@ -1141,6 +1141,7 @@ static size_t count_awaited(struct testfs *fs, uint64_t session)
 	assert_true(leases_find(&kv, session, &lease));
 	const size_t count = leases_awaited(&kv, &lease, inos);
 
+	assert_true(count > 0 && inos[0] == first);
 	testfs_end_read(fs);
 	return count;
 }
@@ -1166,14 +1167,14 @@ static void a_walk_that_waits_recalls_the_leases_ahead(void **state)
 	const uint64_t below = make_in(fs, COMMAND_MKDIR, top, "below");
 
 	writer_init(&w, run, sizeof(run));
-	writer_u64le(&w, top);
+	writer_u64le(&w, INODE_ROOT);
 	writer_u64le(&w, below);
 	assert_int_equal(ask(&other, lease), RFS_ERR_OK);
 	assert_int_equal(hold_tree(&one, top, 1, top), RFS_ERR_HELD);
-	assert_int_equal(count_awaited(fs, other.session), 1);
-	command_set_reach(&walk, (struct command_reach){1, 0, top});
+	assert_int_equal(count_awaited(fs, other.session, top), 1);
+	command_set_reach(&walk, (struct command_reach){1, 0, INODE_ROOT});
 	assert_int_equal(ask(&one, walk), RFS_ERR_HELD);
-	assert_int_equal(count_awaited(fs, other.session), 2);
+	assert_int_equal(count_awaited(fs, other.session, INODE_ROOT), 2);
 	lease.op = COMMAND_LEASE_RETURN;
 	lease.yields = false;
 	assert_int_equal(ask(&other, lease), RFS_ERR_OK);
