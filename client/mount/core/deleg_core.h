@@ -97,7 +97,8 @@ struct deleg_core {
 	int64_t ts_ns; /* of the last change */
 	int64_t taken_raw_ns;
 	int64_t used_raw_ns;
-	bool holds_trees; /* these two: as in FileReply */
+	int64_t streamed_raw_ns; /* the latest write to a large file */
+	bool holds_trees;	 /* these two: as in FileReply */
 	bool long_batches;
 	bool is_ahead; /* the cluster may keep directories that the tree lacks
 			*/

@@ -13,6 +13,7 @@
 #include "storaged/core/session/reservations.h"
 
 #define RECENT_NS      (10 * NS_PER_SEC)
+#define RENEWAL_NS     (2 * NS_PER_SEC) /* about so often, a delegation commits */
 #define REFUSED_NS     (30 * NS_PER_SEC)
 #define QUOTA_NS       (2 * NS_PER_SEC) /* its state changes sooner */
 #define LEASED_NS      (10 * NS_PER_MS)
@@ -76,12 +77,24 @@ static bool follows_directory(const struct deleg_core_visit *visit)
 	       visit->command->ino != dir;
 }
 
+/* Large files that follow each other slowly gain nothing from a delegation, and
+ * its renewals would cost more commits than their names. */
+static int64_t recent_ns(const struct deleg_core *core,
+			 const struct deleg_core_heat *heat)
+{
+	return core->streamed_raw_ns > heat->since_raw_ns &&
+			       heat->changes < CHANGES_ENOUGH
+		       ? RENEWAL_NS
+		       : RECENT_NS;
+}
+
 /* True: the directory has had enough changes. */
-static bool warm(const struct deleg_core_visit *visit, int64_t now_ns)
+static bool warm(const struct deleg_core *core,
+		 const struct deleg_core_visit *visit, int64_t now_ns)
 {
 	struct deleg_core_heat *heat = visit->heat;
 
-	if (now_ns - heat->since_raw_ns > RECENT_NS) {
+	if (now_ns - heat->since_raw_ns > recent_ns(core, heat)) {
 		heat->since_raw_ns = now_ns;
 		heat->last_ino = heat->changes = 0;
 	}
@@ -131,7 +144,8 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 	*goal = (struct deleg_core_goal){.ino = visit->path.dirs[0]};
 	if (is_delegated(core, goal->ino))
 		return false;
-	const bool is_warm = warm(visit, now.raw_ns) || dates_directory(visit);
+	const bool is_warm =
+		warm(core, visit, now.raw_ns) || dates_directory(visit);
 
 	goal->names_max = names_paid(heat);
 	goal->skips_numbers = deleg_core_acquire_is_upkeep(visit);

@@ -13,6 +13,7 @@
 #define WAITING_BYTES_MAX (16u * 1024 * 1024)
 /* A remote mount has a limited time to send this much after a recall. */
 #define REMOTE_WAITING_BYTES_MAX (4u * 1024 * 1024)
+#define LARGE_FILE_BYTES	 (UINT64_C(8) << 20)
 /* Each has a copy, however small it is. Half as many are sent at once. */
 #define WAITING_CHANGES_MAX 65536u
 
@@ -358,6 +359,8 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 	if (lacks_room(core, now))
 		return DELEG_CORE_WAIT;
 	note_attempt(core, now);
+	if (command->offset >= LARGE_FILE_BYTES)
+		core->streamed_raw_ns = now.raw_ns;
 	if (deleg_core_knows(core, now, command->ino))
 		return write_known(core, now, change);
 	if (change->origin.is_background || !is_small(core, command) ||

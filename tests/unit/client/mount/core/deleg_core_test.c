@@ -519,6 +519,35 @@ static void a_refusal_that_lasts_has_a_reason(void **state)
 	}
 }
 
+static bool second_file_pays(struct scene *scene, uint64_t bytes,
+			     int64_t after_ns)
+{
+	const struct command create = {.op = COMMAND_CREATE, .ino = DIR};
+	const struct command write = {
+		.op = COMMAND_WRITE, .ino = FIRST_INO, .offset = bytes};
+	struct deleg_core_change change = {.command = &write,
+					   .origin.is_background = true};
+	struct deleg_core_heat heat = {.changes = 0};
+	const struct deleg_core_visit visit = {
+		.command = &create,
+		.heat = &heat,
+		.path = {.dirs = {DIR}, .count = 1}};
+
+	assert_false(deleg_core_acquire_pays(&scene->core, scene->now, &visit,
+					     &scene->goal));
+	scene->now.raw_ns += after_ns;
+	(void)deleg_core_write(&scene->core, scene->now, &change);
+	return deleg_core_acquire_pays(&scene->core, scene->now, &visit,
+				       &scene->goal);
+}
+
+static void slow_streams_take_no_delegation(void **state)
+{
+	assert_false(second_file_pays(*state, 20 * MIB, 3 * NS_PER_SEC));
+	assert_true(second_file_pays(*state, 20 * MIB, NS_PER_SEC));
+	assert_true(second_file_pays(*state, MIB, 3 * NS_PER_SEC));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -541,6 +570,7 @@ int main(void)
 		TEST(times_and_the_next_chmod_are_one_part),
 		TEST(only_a_run_of_reads_renews_the_lease_of_the_node),
 		TEST(a_refusal_that_lasts_has_a_reason),
+		TEST(slow_streams_take_no_delegation),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
