@@ -165,10 +165,10 @@ run_row() { # row, options of lan_works.py...
 	stop_raftfs
 }
 
-# The disk's counter includes all programs, so only the nodes and the two writers run.
-count_flushes() {
-	local PEERS='' MOUNTING=(2 6)
-	run_row wire --flushes
+# The disk's counter includes all programs, so only the nodes and one writer run.
+count_flushes() { # place, its host
+	local PEERS='' MOUNTING=("$2")
+	run_row wire --flushes "$1"
 }
 
 # The copies here would keep other mounts from ending.
@@ -176,7 +176,10 @@ umount -acil -t fuse.raftfs
 mkdir -p "$D/disk"
 trap 'tail -n 5 "$D/setup.log" >&2' ERR
 make_hosts
-[[ $ROWS != *wire* ]] || count_flushes
+if [[ $ROWS = *wire* ]]; then
+	count_flushes node 2
+	count_flushes client 6
+fi
 for peer in ${PEERS/default/}; do
 	"start_$peer"
 	mount_everywhere "$peer"

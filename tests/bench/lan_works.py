@@ -140,13 +140,13 @@ def flushes(system: System) -> Figures:
     """Of the disk, for three streams and the second after them. The files stay, because a removal has flushes too."""
     data = os.urandom(system.link_bytes(STREAM_S))
     time.sleep(1)  # for the start of the nodes
-    for place, (host, _) in PLACES.items():
-        before = system.flushes()
-        for _ in range(FLUSHED_FILES):
-            write_stream(system.mount(host) / f"flushed-{time.monotonic_ns()}", data)
-        time.sleep(1)
-        if count := system.flushes() - before:
-            yield f"{place}.flushes_per_mib", count * MIB / (FLUSHED_FILES * len(data))
+    place = system.settings.flushes
+    before = system.flushes()
+    for _ in range(FLUSHED_FILES):
+        write_stream(system.mount(PLACES[place][0]) / f"flushed-{time.monotonic_ns()}", data)
+    time.sleep(1)
+    if count := system.flushes() - before:
+        yield f"{place}.flushes_per_mib", count * MIB / (FLUSHED_FILES * len(data))
 
 
 def large_file(system: System) -> Figures:
@@ -224,7 +224,7 @@ def main() -> None:
     parser.add_argument("--raftfs", required=True)
     parser.add_argument("--places", nargs="+", choices=PLACES, required=True)
     parser.add_argument("--systems", nargs="+", required=True)
-    parser.add_argument("--flushes", action="store_true", help="count flushes in place of the row's works")
+    parser.add_argument("--flushes", choices=PLACES, help="only count the flushes of streams from there")
     settings = parser.parse_args()
     works = flushes if settings.flushes else ROWS[settings.row]
     for turn in range(1, settings.rounds + 1):
