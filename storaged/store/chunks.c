@@ -530,6 +530,21 @@ static enum rfs_err sync_dir(struct chunks *chunks, const char *path)
 	return RFS_ERR_OK;
 }
 
+/* Makes the directories that share a byte of durable_dirs with this one, so that
+ * they share the syncs of their names. Returns the bits of those that exist. */
+static uint8_t make_neighbours(const struct chunks *chunks, uint32_t number)
+{
+	char path[PATH_BYTES];
+	uint8_t bits = 0;
+
+	for (uint32_t i = 0; i < 8; i++) {
+		path_dir((uint64_t)(number / 8 * 8 + i) << 8, path);
+		if (make_dirs(chunks, path) == RFS_ERR_OK)
+			bits |= (uint8_t)(1u << i);
+	}
+	return bits;
+}
+
 /* The directory that holds id, and once also those that hold its name. */
 static enum rfs_err sync_dir_of(struct chunks *chunks, uint64_t id)
 {
@@ -542,12 +557,14 @@ static enum rfs_err sync_dir_of(struct chunks *chunks, uint64_t id)
 	if (err != RFS_ERR_OK ||
 	    atomic_load(&chunks->durable_dirs[number / 8]) & bit)
 		return err;
+	const uint8_t bits = make_neighbours(chunks, number);
+
 	path[2] = '\0';
 	err = sync_dir(chunks, path);
 	if (err == RFS_ERR_OK)
 		err = sync_dir(chunks, ".");
 	if (err == RFS_ERR_OK)
-		atomic_fetch_or(&chunks->durable_dirs[number / 8], bit);
+		atomic_fetch_or(&chunks->durable_dirs[number / 8], bits);
 	return err;
 }
 

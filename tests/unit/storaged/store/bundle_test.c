@@ -69,7 +69,8 @@ static void a_full_bundle_needs_two_syncs(void **state)
 {
 	(void)state;
 	open_store(0);
-	chunks_seal(chunks, stage(1, 1)); /* makes the directories */
+	chunks_seal(chunks,
+		    stage(BUNDLE_WIDE_SLOTS, 1)); /* makes the directories */
 	shadowdisk_fail_sync(2, EIO);
 	struct chunk_bundle *bundle = stage(FIRST, BUNDLE_NARROW_SLOTS);
 
