@@ -79,9 +79,10 @@ static void on_removed_everywhere(int events, void *task)
 static void await_removal(struct task *task)
 {
 	struct ev_loop *loop = task->inviting->rt->loop;
+	const int64_t wait_ns = ROLL_REMOVAL_NS;
 
 	ev_now_update(loop);
-	ev_once(loop, -1, 0, (double)ROLL_REMOVAL_NS / (double)NS_PER_SEC,
+	ev_once(loop, -1, 0, (double)wait_ns / (double)NS_PER_SEC,
 		on_removed_everywhere, task);
 }
 

@@ -142,7 +142,7 @@ struct deleg_core {
 				*/
 	struct deleg_walk walk;
 
-	uint32_t read_count; /* since the last pause */
+	uint32_t read_count; /* since the last pause or batch */
 	int64_t read_raw_ns;
 
 	struct deleg_core_return to_return;
@@ -249,8 +249,8 @@ void deleg_core_mark_read(const struct deleg_core *core,
 			  DistributedFs__FileRequest *request);
 
 /* A read renews its node's lease by an entry (G6), behind which a change would
- * wait. The first reads after a pause often lead up to a change, so they are
- * patient. */
+ * wait. The first reads after a pause or a batch often lead up to a change, so
+ * they are patient. */
 void deleg_core_pace_renewals(struct deleg_core *core,
 			      struct deleg_core_now now,
 			      DistributedFs__FileRequest *request);

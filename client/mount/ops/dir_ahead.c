@@ -75,6 +75,8 @@ static size_t read_round(struct mount *mount, struct raftfs *fs,
 	size_t count = 0, wanted = 0;
 	uint64_t dir;
 
+	/* The request for the lease would wait behind a renewal (G6). */
+	brief.may_wait = true;
 	while (count < MIN(WIDTH, *dirs_left) &&
 	       (dir = next_dir(mount, fs)) != 0 &&
 	       look_ahead_begin(&brief, dir, &calls[count]))
