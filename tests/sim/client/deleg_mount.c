@@ -585,10 +585,10 @@ static void run(struct deleg_op *op, struct call *call,
 {
 	op->call = call;
 	op->answered = answered;
-	op->barrier = call->first ? (struct deleg_core_barrier){.change = 0}
-				  : deleg_core_barrier_begin(&op->mount->core,
-							     &call->request,
-							     call->mutation);
+	op->barrier = (struct deleg_core_barrier){.change = 0};
+	if (!call->first)
+		op->barrier = deleg_core_barrier_begin(
+			&op->mount->core, &call->request, call->mutation);
 	set_deadline(op);
 	pass_barrier(op);
 }

@@ -88,7 +88,7 @@ ok "no quota is left" $?
 mkdir "$W/stopped" && mounts+=("$W/stopped")
 "$B/raftfs-mount" -f "$(sockets_from 1)" "$W/stopped" &
 stopped=$!
-wait_until 60 mountpoint -q "$W/stopped" && mkdir "$W/stopped/gone" &&
+wait_until 60 mountpoint -q "$W/stopped" && mkdir "$W/stopped$TOP/gone" &&
 	wait_until 60 rfs 1 quota set /gone files=5 && kill -STOP $stopped &&
 	rfs 1 rm -r /gone && [ "$(rfs 1 --json quota list | tr -d ' \n')" = "[]" ]
 ok "the quota of a removed directory is not listed" $?

@@ -18,6 +18,7 @@ here, there, mount_pid = sys.argv[1], sys.argv[2], int(sys.argv[3])
 BLOCK = 4096
 CALLS = 600
 KEEP_SIZE = 0x01
+PUNCH_HOLE = 0x02
 ZERO_RANGE = 0x10
 draw = random.Random(1)
 
@@ -28,10 +29,10 @@ def entries(fd, pattern='write|fallocate'):
 
 
 def create(name, flags=0):
-    """After fallocate(2), no directory delegation takes the writes to the open file."""
+    """After a hole is punched, no directory delegation takes the writes to the open file."""
     os.close(os.open(f'{there}/{name}', os.O_CREAT, 0o644))
     fd = os.open(f'{here}/{name}', os.O_RDWR | flags)
-    assert ctypes.CDLL(None).fallocate64(fd, KEEP_SIZE, ctypes.c_int64(0), ctypes.c_int64(1)) == 0
+    assert ctypes.CDLL(None).fallocate64(fd, KEEP_SIZE | PUNCH_HOLE, ctypes.c_int64(0), ctypes.c_int64(1)) == 0
     return fd
 
 

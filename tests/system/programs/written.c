@@ -318,7 +318,7 @@ static bool each_is_told(const char *there)
  * Until it knows, close(2) tells. No delegation takes so large a write. */
 static bool next_write_fails_itself(const char *there)
 {
-	static char block[200000];
+	static char block[600000];
 	char name[16];
 
 	(void)there;

@@ -19,8 +19,8 @@
 
 /* Added to CLOCK_MONOTONIC_RAW at each reading: to storaged, whatever it does
  * between two readings takes at least this long. */
-static int64_t step_ns;
-static int64_t added_ns;
+static _Atomic int64_t step_ns;
+static _Atomic int64_t added_ns; /* storaged's threads read the clock too */
 
 int clock_gettime(clockid_t clock, struct timespec *now)
 {
