@@ -33,6 +33,9 @@
 #define TELL_SEC     0.5
 #define UPLOAD_NS    NS_PER_SEC
 
+/* Other notices of the same turn are still queued, and are no backlog. */
+#define NOTICES_BYTES 4096u
+
 struct serve {
 	struct serve_deps deps;
 	struct admission_deps admission;
@@ -588,7 +591,7 @@ static void tell_keepers(struct serve *serve, struct kv *kv)
 	notice.orphans_index = state.applied_index;
 	DL_FOREACH (serve->first, client)
 		if (client->session != 0 &&
-		    conn_queued_bytes(client->conn) == 0 &&
+		    conn_queued_bytes(client->conn) < NOTICES_BYTES &&
 		    query_settled(kv, client->session, &settled) ==
 			    RFS_ERR_OK &&
 		    has_orphans_after(kv, settled))

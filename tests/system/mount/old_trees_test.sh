@@ -118,3 +118,13 @@ mkdir "$W/node/pages" && echo old | tee "$W/node/pages/"{a,b,c} >/dev/null &&
 	chmod 600 "$W/reader/pages/"{a,b,c} && [ "$(cat "$W/reader/pages/c")" = new ] &&
 	echo end >>"$W/reader/pages/c" && [ "$(xargs <"$W/reader/pages/c")" = 'new end' ]
 ok "a file that is changed under a delegation shows no old pages" $?
+
+# The mount always has a poll in flight while it holds a directory. With the
+# configuration, it can fail over, so its node sends it signs of life meanwhile.
+is_freed() {
+	touch "$W/busy/pages/"{a,b} && (($(df --output=iused "$W/reader/top" | tail -n 1) < 5))
+}
+mkdir "$W/busy" && mounts+=("$W/busy")
+in_node 1 "$MOUNT" -o $OPTIONS "$W/n1/raftfs.conf" "$W/busy" && touch "$W/busy/pages/"{a,b,c} &&
+	touch "$W/busy/top/"{1..9} && rm "$W/busy/top/"? && sync "$W/busy" && wait_until 60 is_freed
+ok "removed files are freed while a mount holds a directory" $?
