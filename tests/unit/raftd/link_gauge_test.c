@@ -1,4 +1,4 @@
-/* What the probes of a link cost, and how soon they find a new rate. */
+/* The cost of the probes of a link, and how soon they find a new rate. */
 #include "raftd/core/link_gauge.h"
 
 #include <setjmp.h>
