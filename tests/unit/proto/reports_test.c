@@ -168,11 +168,14 @@ static int teardown(void **state)
 	return 0;
 }
 
+/* The loop's time stands still in the pauses, which a busy host makes long. */
 static void turn(void)
 {
 	for (int i = 0; i < 50; i++) {
 		ev_run(f.ev, EVRUN_NOWAIT);
+		ev_suspend(f.ev);
 		usleep(200);
+		ev_resume(f.ev);
 	}
 }
 
@@ -246,8 +249,8 @@ static void silence_ends_after_the_limit(void **state)
 {
 	(void)state;
 	ask(1);
-	for (int i = 0; i < 1000 && f.answers == 0; i++)
-		turn();
+	usleep(REPORTS_LIMIT_NS / NS_PER_US);
+	turn();
 	assert_int_equal(f.answers, 1);
 	assert_int_equal(f.err[2], RFS_ERR_TIMEDOUT);
 	assert_int_equal(f.err[3], RFS_ERR_CLOSED);
