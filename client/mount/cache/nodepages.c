@@ -24,6 +24,7 @@ void nodepages_init(struct nodepages *pages, struct raftfs *fs)
 	memset(pages, 0, sizeof(*pages));
 	pages->fs = fs;
 	pages->wake_fd = -1;
+	pthread_mutex_init(&pages->replacing, NULL);
 	for (size_t i = 0; i <= NODEPAGES_STRIPES; i++)
 		pthread_mutex_init(&pages->stripes[i].lock, NULL);
 }
@@ -115,7 +116,7 @@ struct nodepages_counts nodepages_count(struct nodepages *pages)
 {
 	struct nodepages_counts counts = {.given = 0};
 
-	for (size_t i = 0; i <= NODEPAGES_STRIPES; i++) {
+	for (size_t i = 0; i < NODEPAGES_STRIPES; i++) {
 		struct nodepages_stripe *stripe = &pages->stripes[i];
 
 		pthread_mutex_lock(&stripe->lock);
@@ -146,7 +147,9 @@ bool nodepages_wait(struct nodepages *pages, uint32_t *turns,
 	struct nodepages_stripe *last = &pages->stripes[NODEPAGES_STRIPES];
 	uint32_t before = *turns;
 
+	pthread_mutex_lock(&pages->replacing);
 	pthread_mutex_lock(&last->lock);
+	pthread_mutex_unlock(&pages->replacing);
 	const struct coherence_page *page = last->set.coherence;
 
 	if (page != NULL) {
@@ -203,11 +206,13 @@ void nodepages_use(struct nodepages *pages, const struct nodepages_set *set)
 {
 	struct nodepages_set old = pages->stripes[0].set;
 
+	pthread_mutex_lock(&pages->replacing);
 	for (size_t i = 0; i <= NODEPAGES_STRIPES; i++) {
 		pthread_mutex_lock(&pages->stripes[i].lock);
 		pages->stripes[i].set = *set;
 		pthread_mutex_unlock(&pages->stripes[i].lock);
 	}
+	pthread_mutex_unlock(&pages->replacing);
 	unmap(&old);
 }
 
@@ -356,4 +361,5 @@ void nodepages_fini(struct nodepages *pages)
 	nodepages_use(pages, &none);
 	for (size_t i = 0; i <= NODEPAGES_STRIPES; i++)
 		pthread_mutex_destroy(&pages->stripes[i].lock);
+	pthread_mutex_destroy(&pages->replacing);
 }

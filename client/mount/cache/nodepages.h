@@ -37,6 +37,9 @@ struct nodepages_stripe {
 
 struct nodepages {
 	struct nodepages_stripe stripes[NODEPAGES_STRIPES + 1];
+	/* Mutexes are not fair: without this one, nodepages_wait() would take
+	 * its stripe again before nodepages_use() wakes up. */
+	pthread_mutex_t replacing;
 	struct raftfs *fs;
 	_Atomic int64_t
 		renew_raw_ns; /* the next question that renews a lease */
@@ -71,7 +74,6 @@ static inline bool nodepages_same(const struct nodepages_stripe *stripe,
 	return coherence_same(stripe->set.coherence, hash, since);
 }
 
-/* given: the answer was given again. */
 /* For the thread that tells the kernel of changes: no lease is needed.
  * Is there a mark after this index, or may one be missing? */
 bool nodepages_is_marked(struct nodepages *pages, uint64_t hash,
@@ -86,6 +88,7 @@ uint64_t nodepages_complete(struct nodepages *pages);
 /* File time, surely not earlier; 0: not known. */
 int64_t nodepages_file_ns(struct nodepages *pages);
 
+/* given: the answer was given again. */
 void nodepages_end(struct nodepages_stripe *stripe, bool given);
 
 /* Count an answer or a question that the pages did not decide. */

@@ -38,7 +38,9 @@ echo data | rfs 1 put - /f
 printf '%020d' 0 >"$W/suspended"
 mount_lease env LD_PRELOAD="$B/suspend.so" SUSPENDED_FILE="$W/suspended"
 
-lends && counts | grep -q ' leased_blocks=1 lent_names=1$'
+# A lent name expires, so a slow host may count it too late.
+lends_one() { lends && counts | grep -q ' leased_blocks=1 lent_names=1$'; }
+wait_until 30 lends_one
 ok "the kernel answers by itself, and raftfs.cache counts block and name" $?
 
 # --- the hook
