@@ -12,7 +12,16 @@
 #include "common/output/quote.h"
 #include "common/output/show.h"
 #include "client/cli/usage.h"
+#include "common/check.h"
 #include "common/value.h"
+
+#define LONG_OPTIONS_MAX 32
+
+void cli_use_json(struct cli *cli)
+{
+	cli->json = true;
+	result_use_json();
+}
 
 int cli_open(struct cli *cli)
 {
@@ -140,10 +149,16 @@ static bool is_help(int letter, const struct option *longs)
 
 int cli_long_options(struct cli *cli, const char *command, int *argc,
 		     char ***argv, const char *letters,
-		     const struct option *longs, cli_take *take, void *ctx)
+		     const struct option *own, cli_take *take, void *ctx)
 {
+	struct option longs[LONG_OPTIONS_MAX + 1] = {
+		{"json", no_argument, NULL, 'j'}};
 	int letter, index;
 
+	for (size_t count = 1; own->name != NULL; count++) {
+		CHECK(count < LONG_OPTIONS_MAX);
+		longs[count] = *own++;
+	}
 	optind = 0;
 	opterr = 0;
 	while (index = -1, (letter = getopt_long(*argc, *argv, letters, longs,
@@ -154,7 +169,7 @@ int cli_long_options(struct cli *cli, const char *command, int *argc,
 		}
 		value_refuse("%s", ""); /* forgets an earlier refusal */
 		if (letter == 'j')
-			cli->json = true;
+			cli_use_json(cli);
 		else if (letter == '@')
 			cli->at = optarg;
 		else if (letter == '?' || take == NULL ||
@@ -172,7 +187,6 @@ int cli_options(struct cli *cli, int *argc, char ***argv, const char *letters,
 		cli_take *take, void *ctx)
 {
 	static const struct option known[] = {
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{"force", no_argument, NULL, 'f'},
 		{"parents", no_argument, NULL, 'p'},
@@ -187,7 +201,7 @@ int cli_options(struct cli *cli, int *argc, char ***argv, const char *letters,
 
 	snprintf(all, sizeof(all), "h%s", letters);
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-		if (known[i].val == 'j' || strchr(all, known[i].val) != NULL)
+		if (strchr(all, known[i].val) != NULL)
 			longs[count++] = known[i];
 	return cli_long_options(cli, (*argv)[0], argc, argv, all, longs, take,
 				ctx);

@@ -9,6 +9,7 @@
 
 #include "common/output/exit_code.h"
 #include "common/output/json.h"
+#include "common/output/result.h"
 #include "client/lib/raftfs.h"
 #include "common/err.h"
 
@@ -36,6 +37,9 @@ cli_command command_put, command_get, command_cat, command_ls, command_stat,
 	command_members, command_leader, command_log, command_metrics,
 	command_top, command_keygen, command_cluster, command_config,
 	command_backup, command_restore, command_quota, command_snapshot;
+
+/* For --json. */
+void cli_use_json(struct cli *cli);
 
 /* Connect. CLI_OK, or the exit code after the reason was printed. */
 RFS_MUST_USE int cli_open(struct cli *cli);
@@ -74,12 +78,12 @@ RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,
  */
 #define CLI_HELP 256
 
-/* The same with a table of long options for getopt_long(3), in which 'j' is
- * JSON, '@' is --at, and the option named "help" prints the help. The result is
- * -1 then, which main() turns into CLI_OK. */
+/* The same with a table of long options for getopt_long(3), to which --json is
+ * added as 'j'. '@' is --at, and the option named "help" prints the help. The
+ * result is -1 then, which main() turns into CLI_OK. */
 RFS_MUST_USE int cli_long_options(struct cli *cli, const char *command,
 				  int *argc, char ***argv, const char *letters,
-				  const struct option *longs, cli_take *take,
+				  const struct option *own, cli_take *take,
 				  void *ctx);
 
 /* For cli_options() of a command with one letter that takes no value: ctx is a

@@ -43,13 +43,14 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 						 optarg, value_expected());
 			break;
 		case 'j':
-			cli->json = true;
+			cli_use_json(cli);
 			break;
 		case 'h':
 			usage_print(NULL, stdout);
 			return CLI_OK;
 		case 'V':
-			printf("raftfs " RAFTFS_VERSION "\n");
+			result_print("version", "raftfs {version}",
+				     result_text("version", RAFTFS_VERSION));
 			return CLI_OK;
 		default:
 			usage_print(NULL, stderr);

@@ -40,8 +40,10 @@ static size_t utf8_bytes(const unsigned char *text)
 	return bytes;
 }
 
-static void put_text(FILE *out, const char *text)
+/* False: some bytes were replaced. */
+static bool put_text(FILE *out, const char *text)
 {
+	bool is_exact = true;
 	const unsigned char *at = (const unsigned char *)text;
 
 	fputc('"', out);
@@ -50,6 +52,7 @@ static void put_text(FILE *out, const char *text)
 
 		if (bytes == 0) {
 			fputs("\\ufffd", out);
+			is_exact = false;
 			bytes = 1;
 		} else if (*at < 0x20 || *at == 0x7f) {
 			fprintf(out, "\\u%04x", *at);
@@ -60,6 +63,15 @@ static void put_text(FILE *out, const char *text)
 		}
 		at += bytes;
 	}
+	fputc('"', out);
+	return is_exact;
+}
+
+static void put_hex(FILE *out, const char *key, const char *text)
+{
+	fprintf(out, ",\"%s_hex\":\"", key);
+	for (; *text != '\0'; text++)
+		fprintf(out, "%02x", (unsigned char)*text);
 	fputc('"', out);
 }
 
@@ -96,8 +108,8 @@ void json_text(struct json *json, const char *key, const char *text)
 	begin(json, key);
 	if (text == NULL)
 		fputs("null", json->out);
-	else
-		put_text(json->out, text);
+	else if (!put_text(json->out, text) && key != NULL)
+		put_hex(json->out, key, text);
 }
 
 void json_int(struct json *json, const char *key, int64_t value)

@@ -20,7 +20,8 @@ void json_init(struct json *json, FILE *out);
 void json_open(struct json *json, const char *key, char bracket);
 void json_close(struct json *json, char bracket); /* '}' or ']' */
 
-/* text may be NULL: null. Bytes that are not UTF-8 become U+FFFD. */
+/* text may be NULL: null. Bytes that are not UTF-8 become U+FFFD, and then a
+ * second member, KEY_hex, has all bytes. So give each file name a key. */
 void json_text(struct json *json, const char *key, const char *text);
 void json_int(struct json *json, const char *key, int64_t value);
 void json_uint(struct json *json, const char *key, uint64_t value);

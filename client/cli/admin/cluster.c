@@ -247,12 +247,26 @@ static void show_pages(const struct cluster *cluster)
 
 		if (monitor == NULL)
 			continue;
-		printf("%s  %s  %s\n", heading, collect_name(&nodes.node[i]),
-		       monitor->status[0] != '\0' ? monitor->status
-						  : monitor->state);
+		result_advise("%s", heading);
+		result_print("page", "  {node}  {page}",
+			     result_text("node", collect_name(&nodes.node[i])),
+			     result_text("page", monitor->status[0] != '\0'
+							 ? monitor->status
+							 : monitor->state));
 		heading = "";
 	}
 	collect_nodes_free(&nodes);
+}
+
+static void show_node(const struct config *config)
+{
+	char socket[sizeof(config->run_dir) + sizeof(SOCKETS_FILES)];
+
+	snprintf(socket, sizeof(socket), "%s/" SOCKETS_FILES, config->run_dir);
+	result_print("up", "  {node}  {socket}, log {log}",
+		     result_text("node", config->self),
+		     result_path("socket", socket),
+		     result_path("log", cluster_process_log(config)));
 }
 
 static void show_use(const struct cluster *cluster)
@@ -260,11 +274,9 @@ static void show_use(const struct cluster *cluster)
 	const char *dir = cluster->as_given;
 	char try[8 * PATH_MAX];
 
-	printf("the cluster is up; its nodes:\n");
+	result_advise("the cluster is up; its nodes:\n");
 	for (size_t i = 0; i < cluster->count; i++)
-		printf("  %s  %s/%s, log %s\n", cluster->configs[i].self,
-		       cluster->configs[i].run_dir, SOCKETS_FILES,
-		       cluster_process_log(&cluster->configs[i]));
+		show_node(&cluster->configs[i]);
 	show_pages(cluster);
 	snprintf(try, sizeof(try),
 		 "try:\n"
@@ -274,7 +286,8 @@ static void show_use(const struct cluster *cluster)
 		 "  raftfs cluster kill %s --dir %s\n"
 		 "  raftfs cluster down --dir %s\n",
 		 dir, dir, dir, cluster->configs[0].self, dir, dir);
-	hint_print(try);
+	if (!cluster->cli->json)
+		hint_print(try);
 }
 
 static int load(struct cluster *cluster)
@@ -417,8 +430,10 @@ static int cluster_kill(struct cluster *cluster, const char *name,
 	}
 	if (kill(pid, SIGKILL) != 0)
 		return cli_fail_errno(daemon);
-	printf("killed %s of %s (pid %d)\n", daemon, cluster->configs[i].self,
-	       pid);
+	result_print("killed", "killed {daemon} of {node} (pid {pid})",
+		     result_text("daemon", daemon),
+		     result_text("node", cluster->configs[i].self),
+		     result_int("pid", pid));
 	return CLI_OK;
 }
 
@@ -436,8 +451,11 @@ static int cluster_signal(struct cluster *cluster, const char *name, int signal,
 		fprintf(stderr, "raftfs: %s does not run\n", name);
 		return CLI_FAILED;
 	}
-	printf("%s %s: %d processes\n", done, cluster->configs[i].self,
-	       cluster_process_signal_all(pid, signal));
+	result_advise("%s ", done);
+	result_print(done, "{node}: {processes} processes",
+		     result_text("node", cluster->configs[i].self),
+		     result_int("processes",
+				cluster_process_signal_all(pid, signal)));
 	return CLI_OK;
 }
 
@@ -455,7 +473,8 @@ static int cluster_restart(struct cluster *cluster, const char *name)
 	if (status == CLI_OK)
 		status = wait_until_ready(cluster, (int)i);
 	if (status == CLI_OK)
-		printf("restarted %s\n", cluster->configs[i].self);
+		result_print("restarted", "restarted {node}",
+			     result_text("node", cluster->configs[i].self));
 	return status;
 }
 
@@ -579,7 +598,7 @@ static int parse(struct cluster *cluster, int *argc, char ***argv)
 			cluster->base_port = (uint16_t)number;
 			break;
 		case 'j':
-			cluster->cli->json = true;
+			cli_use_json(cluster->cli);
 			break;
 		case 'h':
 			usage_help("cluster");

@@ -275,7 +275,8 @@ int cluster_files_remove(const char *dir, const struct config_node *node)
 	snprintf(to, sizeof(to), "%s/%s.removed-%u", dir, node->name, node->id);
 	if (rename(from, to) != 0)
 		return cli_fail_errno(from);
-	printf("its directory is %s now\n", to);
+	result_print("set_aside", "its directory is {to} now",
+		     result_path("path", from), result_path("to", to));
 	return CLI_OK;
 }
 
@@ -366,9 +367,12 @@ int cluster_files_follow(const struct config *config)
 		if (status == CLI_OK)
 			status = rewrite(config->path, &relocation);
 		if (status == CLI_OK)
-			printf("%s: was made for %s; its paths are in %s now\n",
-			       config->self, relocation.old_dir,
-			       relocation.new_dir);
+			result_print("relocated",
+				     "{node}: was made for {path}; its paths "
+				     "are in {to} now",
+				     result_text("node", config->self),
+				     result_path("path", relocation.old_dir),
+				     result_path("to", relocation.new_dir));
 	}
 	free(written);
 	return status;

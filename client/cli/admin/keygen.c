@@ -26,7 +26,8 @@ int command_keygen(struct cli *cli, int argc, char **argv)
 		err = keys_save(argv[0], &key);
 	if (err == RFS_ERR_OK) {
 		keys_public_text(key.public_key, text);
-		printf("key = \"%s\"\n", text);
+		result_print("key", "key = \"{key}\"",
+			     result_text("key", text));
 	}
 	keys_wipe(&key);
 	return err == RFS_ERR_OK ? CLI_OK : cli_fail(argv[0], err);
@@ -47,8 +48,11 @@ static void print_difference(void *ctx, const char *name, const char *a,
 {
 	struct differences *found = ctx;
 
-	printf("%-32s %-24s %-24s%s\n", name, a, b,
-	       shared ? " must be the same on all nodes" : "");
+	result_print("differs", NULL, result_text("option", name),
+		     result_text("first", a), result_text("second", b),
+		     result_bool("must_agree", shared));
+	result_advise("%-32s %-24s %-24s%s\n", name, a, b,
+		      shared ? " must be the same on all nodes" : "");
 	found->in_shared |= shared;
 }
 
@@ -96,11 +100,20 @@ int command_config(struct cli *cli, int argc, char **argv)
 	else if (good && argv[0][0] == 's')
 		config_print_plain(config, stdout);
 	else if (good && config->is_client)
-		printf("%s: good: client \"%s\" of cluster \"%s\"\n", path,
-		       config->self, config->cluster_id);
+		result_print("good",
+			     "{path}: good: client \"{client}\" of cluster "
+			     "\"{cluster}\"",
+			     result_path("path", path),
+			     result_text("client", config->self),
+			     result_text("cluster", config->cluster_id));
 	else if (good)
-		printf("%s: good: node \"%s\" of %u in cluster \"%s\"\n", path,
-		       config->self, config->node_count, config->cluster_id);
+		result_print("good",
+			     "{path}: good: node \"{node}\" of {nodes} in "
+			     "cluster \"{cluster}\"",
+			     result_path("path", path),
+			     result_text("node", config->self),
+			     result_uint("nodes", config->node_count),
+			     result_text("cluster", config->cluster_id));
 	free(config);
 	return good ? CLI_OK : CLI_FAILED;
 }

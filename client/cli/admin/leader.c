@@ -66,7 +66,9 @@ static int outcome(const struct cli *cli, const struct collect_nodes *nodes,
 	for (int ms = LOOK_MS; ms <= PATIENCE_MS; ms += LOOK_MS) {
 		usleep(LOOK_MS * 1000);
 		if (has_taken_over(cli, nodes, to)) {
-			printf("%s leads\n", to);
+			result_print("leads", "{leader} leads",
+				     result_text("leader", to),
+				     result_bool("changed", true));
 			return CLI_OK;
 		}
 		if (ms % AGAIN_MS == 0) {
@@ -92,7 +94,9 @@ static int transfer_to(const struct cli *cli, const struct collect_nodes *nodes,
 	int status = CLI_OK;
 
 	if (member->leader) {
-		printf("%s leads already\n", members_name(member));
+		result_print("leads", "{leader} leads already",
+			     result_text("leader", members_name(member)),
+			     result_bool("changed", false));
 		return CLI_OK;
 	}
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_TRANSFER;

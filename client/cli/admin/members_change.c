@@ -450,10 +450,11 @@ static int see_own_key(struct change *change)
 	/* The leader may close the link even before its answer. */
 	if (change->entry == 0) {
 		if (!change->is_quiet)
-			printf("The leader has closed the link, as it does for "
-			       "a "
-			       "new key. Restart this node with that key, then "
-			       "check: raftfs status\n");
+			result_print("key_sent",
+				     "The leader has closed the link, as it "
+				     "does for a new key. Restart this node "
+				     "with that key, then check: raftfs status",
+				     result_text("node", change->name));
 		return CLI_OK;
 	}
 	impatient.timeout_ns = 0;
@@ -469,10 +470,12 @@ static int see_own_key(struct change *change)
 		return give_up(change, "the leader changed before it was "
 				       "logged: nothing was changed");
 	if (!change->is_quiet)
-		printf("The new key of %s is in log entry %" PRIu64
-		       ". Restart this node with it, then check: raftfs "
-		       "status\n",
-		       change->name, change->entry);
+		result_print(
+			"key_sent",
+			"The new key of {node} is in log entry {index}. "
+			"Restart this node with it, then check: raftfs status",
+			result_text("node", change->name),
+			result_uint("index", change->entry));
 	return CLI_OK;
 }
 
@@ -603,20 +606,44 @@ static int request(struct change *change)
 	return status;
 }
 
-static void tell_done(const struct change *change)
+static void tell(const struct change *change, bool is_done)
 {
-	static const char *const done[] = {
-		[KIND(ADD)] = "is a member and votes",
-		[KIND(ADD_LEARNER)] = "is a member and a learner",
-		[KIND(PROMOTE)] = "votes",
-		[KIND(REMOVE)] = "is no longer a member",
-		[KIND(REPLACE)] = "is a voter and replaces",
-		[KIND(ABOUT)] = "has its new address, ports and key",
+	static const struct {
+		const char *kind, *begun, *done;
+	} words[] = {
+		[KIND(ADD)] = {"add",
+			       "log entry {index}; {node} will have id {id}",
+			       "{node} (id {id}) is a member and votes"},
+		[KIND(ADD_LEARNER)] =
+			{"add_learner",
+			 "log entry {index}; {node} will have id {id}",
+			 "{node} (id {id}) is a member and a learner"},
+		[KIND(PROMOTE)] =
+			{"promote",
+			 "log entry {index}; {node} (id {id}) will vote",
+			 "{node} (id {id}) votes"},
+		[KIND(REMOVE)] =
+			{"remove",
+			 "log entry {index}; {node} (id {id}) will be removed",
+			 "{node} (id {id}) is no longer a member"},
+		[KIND(REPLACE)] =
+			{"replace",
+			 "log entry {index}; {node} will have id {id}",
+			 "{node} (id {id}) is a voter and replaces {replaces}"},
+		[KIND(ABOUT)] =
+			{"update",
+			 "log entry {index}; {node} (id {id}) will be updated",
+			 "{node} (id {id}) has its new address, ports and key"},
 	};
 
-	printf("%s (id %u) %s%s%s\n", change->name, change->id,
-	       done[change->kind], change->replaces != NULL ? " " : "",
-	       change->replaces != NULL ? change->replaces : "");
+	result_print(is_done ? "changed" : "begun",
+		     is_done ? words[change->kind].done
+			     : words[change->kind].begun,
+		     result_text("change", words[change->kind].kind),
+		     result_text("node", change->name),
+		     result_uint("id", change->id),
+		     result_text("replaces", change->replaces),
+		     result_uint("index", change->entry));
 }
 
 /* A learner is not promoted while a member may have data that it lacks. So a
@@ -722,15 +749,14 @@ static int run(struct change *change)
 			"DIR\n",
 			backup_node);
 	if (change->no_wait) {
-		printf("log entry %" PRIu64 "; %s will have id %u\n",
-		       change->entry, change->name, change->id);
+		tell(change, false);
 		return CLI_OK;
 	}
 	if (change->is_own_key)
 		return see_own_key(change);
 	status = see_through(change);
 	if (status == CLI_OK && !change->is_quiet)
-		tell_done(change);
+		tell(change, true);
 	return status;
 }
 

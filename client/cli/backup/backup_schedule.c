@@ -453,10 +453,9 @@ static int store_plan(struct cli *cli, const DistributedFs__Schedules *plan,
 	if (status != CLI_OK)
 		return status;
 	show_plan(cli, plan);
-	if (!cli->json)
-		printf("the newest %" PRIu32 " are kept; \"raftfs backup "
-		       "schedule run\" makes one now\n",
-		       plan->backup_keep);
+	result_advise("the newest %" PRIu32 " are kept; \"raftfs backup "
+		      "schedule run\" makes one now\n",
+		      plan->backup_keep);
 	return CLI_OK;
 }
 

@@ -77,7 +77,8 @@ static bool remove_file(const struct series *series, const char *name)
 	char path[PATH_MAX];
 
 	if (unlink(path_of(series, name, path)) == 0)
-		printf("removed %s\n", path);
+		result_print("removed", "removed {path}",
+			     result_path("path", path));
 	else if (errno != ENOENT)
 		return cli_fail_errno(path) == CLI_OK;
 	return true;
@@ -243,7 +244,10 @@ static const char *publish(const struct series *series, char *next)
 		 head.since == 0 ? "full" : "incr");
 	if (!rename_next(series, name))
 		return "the new file cannot be renamed";
-	printf("made %s/%s\n", series->order->dir, name);
+	char made[PATH_MAX];
+
+	result_print("made", "made {path}",
+		     result_path("path", path_of(series, name, made)));
 	return NULL;
 }
 

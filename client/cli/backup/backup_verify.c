@@ -108,14 +108,22 @@ static void say_whole(const struct check *check)
 	const char *path = backup_in_path(check->in);
 	char when[BACKUP_WHEN_BYTES];
 
-	printf("%s: whole: %s, %" PRIu64 " names, %" PRIu64 " %s\n", path,
-	       backup_when(check->head, when), check->name_count,
-	       check->content_count,
-	       check->head->is_compact ? "ranges of data" : "contents");
+	result_print("whole", NULL, result_path("path", path),
+		     result_uint("index", check->head->index),
+		     result_int("time_ns", check->head->ts_ns),
+		     result_uint("since_index", check->head->since),
+		     result_bool("compact", check->head->is_compact),
+		     result_uint("names", check->name_count),
+		     result_uint("contents", check->content_count));
+	result_advise("%s: whole: %s, %" PRIu64 " names, %" PRIu64 " %s\n",
+		      path, backup_when(check->head, when), check->name_count,
+		      check->content_count,
+		      check->head->is_compact ? "ranges of data" : "contents");
 	if (check->head->since != 0)
-		printf("%s: incremental: a restore needs the backup at index "
-		       "%" PRIu64 " too\n",
-		       path, check->head->since);
+		result_advise(
+			"%s: incremental: a restore needs the backup at index "
+			"%" PRIu64 " too\n",
+			path, check->head->since);
 }
 
 int backup_verify(char **paths, size_t count)

@@ -512,8 +512,11 @@ int rollback_run(struct cli *cli, const struct rollback_order *order)
 	tdestroy(r.notes, free);
 	tdestroy(r.reported, free);
 	if (!r.transfer.quiet)
-		printf("%" PRIu64 " restored, %" PRIu64 " removed, %" PRIu64
-		       " unchanged\n",
-		       r.restored, r.removed, r.unchanged);
+		result_print("restored",
+			     "{restored} restored, {removed} removed, "
+			     "{unchanged} unchanged",
+			     result_uint("restored", r.restored),
+			     result_uint("removed", r.removed),
+			     result_uint("unchanged", r.unchanged));
 	return r.transfer.status;
 }

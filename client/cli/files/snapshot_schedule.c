@@ -99,7 +99,8 @@ static int rotate(struct cli *cli, enum snapshot_kind kind, uint32_t keep,
 	enum rfs_err err = raftfs_snapshot_create(cli->fs, name);
 
 	if (err == RFS_ERR_OK)
-		printf("created %s\n", name);
+		result_print("created", "created {name}",
+			     result_text("name", name));
 	if (err == RFS_ERR_OK || err == RFS_ERR_EXIST)
 		err = raftfs_snapshots(cli->fs, &list, &count);
 	if (err != RFS_ERR_OK)
@@ -112,7 +113,8 @@ static int rotate(struct cli *cli, enum snapshot_kind kind, uint32_t keep,
 			continue;
 		err = raftfs_snapshot_remove(cli->fs, list[i].name);
 		if (err == RFS_ERR_OK)
-			printf("removed %s\n", list[i].name);
+			result_print("removed", "removed {name}",
+				     result_text("name", list[i].name));
 		else if (err != RFS_ERR_NOENT)
 			status = cli_fail(list[i].name, err);
 	}

@@ -96,12 +96,12 @@ static int await(struct job *job, bool (*is_done)(struct job *job),
 }
 
 static int finish(struct job *job, bool (*is_done)(struct job *job),
-		  const char *success)
+		  const char *kind, const char *success)
 {
 	int status = await(job, is_done, job->wish->limit_ns);
 
 	if (status == CLI_OK)
-		puts(success);
+		result_print(kind, success);
 	else if (status == CLI_FAILED)
 		COMPLAIN(job, "not finished in time, but it continues: %s",
 			 job->progress);
@@ -224,14 +224,14 @@ static int turn_on(struct job *job)
 
 	if (status != CLI_OK)
 		return status;
-	puts("the object store is on");
+	result_print("on", "the object store is on");
 	fflush(stdout);
 	status = await(job, all_reach, REACH_NS);
 	if (status == CLI_FAILED)
 		name_unreaching(job);
 	if (status != CLI_OK || !job->wish->waits)
 		return status;
-	return finish(job, is_uploaded, "all data is uploaded");
+	return finish(job, is_uploaded, "uploaded", "all data is uploaded");
 }
 
 /* --- off --- */
@@ -309,8 +309,9 @@ static int turn_off(struct job *job)
 			return status;
 	}
 	if (job->wish->waits || store_mode_is(job->store, "off"))
-		return finish(job, is_off, "the object store is off");
-	puts("the nodes bring the data back; see: raftfs objects");
+		return finish(job, is_off, "off", "the object store is off");
+	result_print("turning_off",
+		     "the nodes bring the data back; see: raftfs objects");
 	return CLI_OK;
 }
 
@@ -319,7 +320,8 @@ static int turn_off(struct job *job)
 static int adopt(struct job *job)
 {
 	if (job->store == NULL || !job->store->forked) {
-		puts("nothing to adopt: no object belongs to another cluster");
+		result_print("nothing_to_adopt", "nothing to adopt: no object "
+						 "belongs to another cluster");
 		return CLI_OK;
 	}
 	if (!job->wish->is_forced) {
@@ -334,7 +336,8 @@ static int adopt(struct job *job)
 	int status = give_order(job, ORDER(ADOPT));
 
 	if (status == CLI_OK)
-		puts("the older objects belong to this cluster now");
+		result_print("adopted",
+			     "the older objects belong to this cluster now");
 	return status;
 }
 
@@ -395,7 +398,8 @@ static int checkpoint(struct job *job)
 	}
 	job->began_raw_ns = clock_raw_ns();
 	order_checkpoint(job);
-	return finish(job, has_checkpoint, "the checkpoint is stored");
+	return finish(job, has_checkpoint, "checkpoint_stored",
+		      "the checkpoint is stored");
 }
 
 /* --- the verbs --- */

@@ -223,7 +223,9 @@ static int remove_client(struct cli *cli, char *name)
 	if (status != CLI_OK)
 		return status;
 	collect_free(reply);
-	printf("%s is no longer a client; its files are kept\n", name);
+	result_print("removed",
+		     "{client} is no longer a client; its files are kept",
+		     result_text("client", name));
 	return CLI_OK;
 }
 

@@ -120,8 +120,12 @@ int init_start(struct cli *cli, const struct newhost *host)
 
 	if (status != CLI_OK)
 		return status;
-	printf("%s runs at %s as a node of the cluster %s.\n", config->self,
-	       config_self(config)->address, config->cluster_id);
+	result_print(
+		"running",
+		"{node} runs at {address} as a node of the cluster {cluster}.",
+		result_text("node", config->self),
+		result_text("address", config_self(config)->address),
+		result_text("cluster", config->cluster_id));
 	fflush(stdout);
 	return invite_print_next(cli, host->command);
 }

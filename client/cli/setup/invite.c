@@ -141,19 +141,21 @@ int invite_print_next(struct cli *cli, const char *what)
 	if (status != CLI_OK)
 		return status;
 	if (present.voter_count >= 3) {
-		printf("The cluster has %u voters and tolerates the failure of "
-		       "%u. Next:\n"
-		       "  mount -t raftfs %s:/ /mnt\n"
-		       "  raftfs client add NAME /DIR    (for a host that only "
-		       "mounts)\n" INVITE_OFFER_FAST,
-		       present.voter_count, (present.voter_count - 1) / 2,
-		       present.names);
+		result_advise("The cluster has %u voters and tolerates the "
+			      "failure of "
+			      "%u. Next:\n"
+			      "  mount -t raftfs %s:/ /mnt\n"
+			      "  raftfs client add NAME /DIR    (for a host "
+			      "that only "
+			      "mounts)\n" INVITE_OFFER_FAST,
+			      present.voter_count,
+			      (present.voter_count - 1) / 2, present.names);
 		return CLI_OK;
 	}
-	printf(INVITE_OFFER_FAST
-	       "No failure is tolerated until the cluster has 3 voters; it has "
-	       "%u.\n",
-	       present.voter_count);
+	result_advise(INVITE_OFFER_FAST "No failure is tolerated until the "
+					"cluster has 3 voters; it has "
+					"%u.\n",
+		      present.voter_count);
 	status = invite_make(cli, what, &asked, &invite);
 	if (status == CLI_OK)
 		invite_print(cli, &invite, false, "Run this on the next host");
@@ -184,8 +186,8 @@ static int revoke_all(struct cli *cli, DistributedFs__EnrollRequest *asked)
 
 	if (status != CLI_OK)
 		return status;
-	printf("unused tokens for nodes revoked: %" PRIu64 "\n",
-	       reply->enroll->revoked);
+	result_print("revoked", "unused tokens for nodes revoked: {tokens}",
+		     result_uint("tokens", reply->enroll->revoked));
 	collect_free(reply);
 	return CLI_OK;
 }

@@ -295,8 +295,8 @@ static int settle(struct joiner *joiner)
 	if (status == CLI_OK)
 		status = newhost_install_key(host);
 	if (status == CLI_OK && !is_node && joiner->is_renewed)
-		printf("This host has a new key; mount again what was "
-		       "mounted.\n");
+		result_print("rekeyed", "This host has a new key; mount again "
+					"what was mounted.");
 	return status;
 }
 
@@ -330,8 +330,8 @@ static void print_for_shell(const char *path)
 {
 	for (; *path != '\0'; path++) {
 		if (strchr(" '&;|<>()*?[]{}#`!", *path) != NULL)
-			putchar('\\');
-		putchar(*path);
+			result_advise("\\");
+		result_advise("%c", *path);
 	}
 }
 
@@ -340,20 +340,24 @@ static void welcome_client(const struct config *config)
 	const struct config_allow *allow =
 		&config_client_named(config, config->self)->allow;
 
-	printf("%s is a client of the cluster %s. Next:\n", config->self,
-	       config->cluster_id);
+	result_print("joined",
+		     "{client} is a client of the cluster {cluster}. Next:",
+		     result_text("client", config->self),
+		     result_text("cluster", config->cluster_id),
+		     result_path("directory",
+				 allow->path[0] != '\0' ? allow->path : NULL));
 	if (allow->path[0] == '\0') {
-		printf("  systemctl enable --now raftfs-follower\n");
+		result_advise("  systemctl enable --now raftfs-follower\n");
 		return;
 	}
-	printf("  mount -t raftfs ");
+	result_advise("  mount -t raftfs ");
 	if (strcmp(config->path, RAFTFS_CONF) != 0)
-		printf("-o config=%s ", config->path);
+		result_advise("-o config=%s ", config->path);
 	for (uint32_t i = 0; i < config->node_count; i++)
-		printf("%s%s", i > 0 ? "," : "", config->nodes[i].name);
-	putchar(':');
+		result_advise("%s%s", i > 0 ? "," : "", config->nodes[i].name);
+	result_advise(":");
 	print_for_shell(allow->path);
-	printf(" /mnt\n" INVITE_OFFER_FAST);
+	result_advise(" /mnt\n" INVITE_OFFER_FAST);
 }
 
 /* The node runs, and has found that its disk lacks what it has promised. */
@@ -396,8 +400,10 @@ static int become_voter(struct joiner *joiner)
 			"It joins by itself once that works",
 			self->name, self->address, self->raft_port,
 			self->storage_port);
-	printf("%s (id %u) runs at %s and votes.\n", self->name, self->id,
-	       self->address);
+	result_print("joined", "{node} (id {id}) runs at {address} and votes.",
+		     result_text("node", self->name),
+		     result_uint("id", self->id),
+		     result_text("address", self->address));
 	fflush(stdout);
 	return invite_print_next(joiner->cli, "join");
 }

@@ -108,9 +108,11 @@ int leave_set_data_aside(const struct newhost *host, const char *data_dir)
 		 (count > 0 && !move_entries(fd, old, entries, count)))
 		status = cli_fail_errno(data_dir);
 	else if (count > 0)
-		printf("The old data is in %s; delete it when you do not need "
-		       "it.\n",
-		       old);
+		result_print("set_aside",
+			     "The old data is in {to}; delete it when you do "
+			     "not need it.",
+			     result_path("path", data_dir),
+			     result_path("to", old));
 	for (int i = 0; i < count; i++)
 		free(entries[i]);
 	free(entries);
@@ -125,7 +127,8 @@ static int set_file_aside(const char *path)
 	find_old_path(path, '.', old);
 	if (rename(path, old) != 0)
 		return errno == ENOENT ? CLI_OK : cli_fail_errno(path);
-	printf("%s is now %s\n", path, old);
+	result_print("set_aside", "{path} is now {to}",
+		     result_path("path", path), result_path("to", old));
 	return directory_sync_of(old) == 0 ? CLI_OK : cli_fail_errno(old);
 }
 
@@ -246,12 +249,15 @@ int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
 		status = set_file_aside(config->path);
 	if (status != CLI_OK)
 		return status;
-	printf("%s has left the cluster %s.\n", config->self,
-	       config->cluster_id);
+	result_print("left", "{name} has left the cluster {cluster}.",
+		     result_text("name", config->self),
+		     result_text("cluster", config->cluster_id),
+		     result_bool("may_be_listed", is_listed));
 	if (is_listed)
-		printf("If the cluster still lists it, run this on a node:\n"
-		       "  raftfs %s remove %s\n",
-		       config->is_client ? "client" : "members", config->self);
+		result_advise(
+			"If the cluster still lists it, run this on a node:\n"
+			"  raftfs %s remove %s\n",
+			config->is_client ? "client" : "members", config->self);
 	return CLI_OK;
 }
 
@@ -264,7 +270,7 @@ static int run(struct cli *cli, struct newhost *host, bool is_forced)
 		return status;
 	if (host->is_configured)
 		return leave_cluster(cli, host, is_forced);
-	printf("This host belongs to no cluster.\n");
+	result_print("no_cluster", "This host belongs to no cluster.");
 	return is_forced ? leave_set_data_aside(host, host->config.data_dir)
 			 : CLI_OK;
 }

@@ -426,19 +426,41 @@ static int move_up(const struct recovery *recovery, const char *staged)
 		       : cli_fail_errno(to);
 }
 
+/* The ids are texts, as --generation and --checkpoint take them. */
+static void print_json(const char *kind, const struct archive *archive,
+		       const char *fault)
+{
+	char generation[17], id[17];
+
+	snprintf(generation, sizeof(generation), "%016" PRIx64,
+		 archive->generation);
+	snprintf(id, sizeof(id), "%" PRIx64, archive->id);
+	result_print(kind, NULL, result_text("generation", generation),
+		     result_text("checkpoint", id),
+		     result_text("cluster", archive->cluster_id),
+		     result_uint("bytes", archive->bytes),
+		     result_int("time_ns", archive->wall_ns),
+		     result_uint("lost_chunks", archive->lost_count),
+		     result_text("fault", fault));
+}
+
 static void tell(const struct archive *archive)
 {
 	char text[WHEN_BYTES];
 
-	printf("Recovered checkpoint %" PRIx64 " of generation %016" PRIx64
-	       ".\nIts state is of %s; later changes are lost.\n",
-	       archive->id, archive->generation, when(archive, text));
+	print_json("recovered", archive, NULL);
+	result_advise("Recovered checkpoint %" PRIx64
+		      " of generation %016" PRIx64
+		      ".\nIts state is of %s; later changes are lost.\n",
+		      archive->id, archive->generation, when(archive, text));
 	if (archive->lost_count > 0)
-		printf("It lacks %" PRIu64 " chunks that were lost before; "
-		       "\"raftfs status\" names their files.\n",
-		       archive->lost_count);
-	printf("The old objects are only read. If the old cluster is gone for "
-	       "good, run:\n  raftfs objects adopt --force\n");
+		result_advise("It lacks %" PRIu64
+			      " chunks that were lost before; "
+			      "\"raftfs status\" names their files.\n",
+			      archive->lost_count);
+	result_advise(
+		"The old objects are only read. If the old cluster is gone for "
+		"good, run:\n  raftfs objects adopt --force\n");
 	fflush(stdout);
 }
 
@@ -463,12 +485,18 @@ static int run(struct cli *cli, struct recovery *recovery)
 	return status == CLI_OK ? remove_stage(recovery) : status;
 }
 
-static int list(struct recovery *recovery)
+static int list(const struct cli *cli, struct recovery *recovery)
 {
 	const int status = open_shelf(recovery);
 
-	if (status == CLI_OK)
+	if (status == CLI_OK && !cli->json)
 		print_list(&recovery->shelf, stdout);
+	for (size_t i = 0; status == CLI_OK && i < recovery->shelf.count; i++) {
+		const struct shelf_item *item = &recovery->shelf.items[i];
+
+		print_json("checkpoint", &item->archive,
+			   item->err != RFS_ERR_OK ? why_unread(item) : NULL);
+	}
 	shelf_close(&recovery->shelf);
 	return status;
 }
@@ -506,7 +534,8 @@ int objects_recover(struct cli *cli, int argc, char **argv)
 	if (status == CLI_OK)
 		status = make_section(&recovery);
 	if (status == CLI_OK)
-		status = recovery.lists ? list(&recovery) : run(cli, &recovery);
+		status = recovery.lists ? list(cli, &recovery)
+					: run(cli, &recovery);
 	newhost_free(recovery.host);
 	return status;
 }

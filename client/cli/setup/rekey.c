@@ -141,15 +141,19 @@ static int rekey_node(struct cli *cli, struct newhost *host)
 	if (status != CLI_OK)
 		return status;
 	if (is_accepted(cli, host)) {
-		printf("%s runs with a new key, and the old one is refused.\n",
-		       config->self);
+		result_print("rekeyed",
+			     "{node} runs with a new key, and the old one is "
+			     "refused.",
+			     result_text("node", config->self));
 		return CLI_OK;
 	}
 	keys_public_text(host->key.public_key, key);
-	printf("%s has a new key, but the cluster has not confirmed it. Run "
-	       "this on another node:\n"
-	       "  raftfs members update %s --key %s\n",
-	       config->self, config->self, key);
+	result_print("key_unconfirmed",
+		     "{node} has a new key, but the cluster has not confirmed "
+		     "it. Run this on another node:\n"
+		     "  raftfs members update {node} --key {key}",
+		     result_text("node", config->self),
+		     result_text("key", key));
 	return CLI_FAILED;
 }
 

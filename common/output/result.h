@@ -1,0 +1,56 @@
+/* What a command has done, on stdout: as a sentence, or as one JSON object on
+ * one line. Both come from the same fields.
+ *
+ *	result_print("killed", "killed {daemon}", result_text("daemon", name),
+ *		     result_int("pid", pid));
+ *
+ *	killed raftd
+ *	{"result":"killed","daemon":"raftd","pid":17}
+ *
+ * Scripts rely on the kinds and keys. Any thread may print. */
+#ifndef RAFTFS_COMMON_OUTPUT_RESULT_H
+#define RAFTFS_COMMON_OUTPUT_RESULT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct result_field {
+	const char *key;
+	enum {
+		RESULT_TEXT,
+		RESULT_PATH,
+		RESULT_INT,
+		RESULT_UINT,
+		RESULT_BOOL
+	} type;
+	const char *text;
+	uint64_t number;
+};
+
+/* A text of NULL is null in JSON, and empty in a sentence. */
+struct result_field result_text(const char *key, const char *text);
+/* The same, but a terminal gets it quoted for the shell. */
+struct result_field result_path(const char *key, const char *path);
+struct result_field result_int(const char *key, int64_t value);
+struct result_field result_uint(const char *key, uint64_t value);
+struct result_field result_bool(const char *key, bool value);
+
+/* Switches this process's stdout to JSON. Call it before any thread starts. */
+void result_use_json(void);
+
+/* Each {key} in the sentence must name a field, so pass no user's text as the
+ * sentence. A newline is added. A sentence of NULL prints only JSON. */
+#define result_print(kind, sentence, ...)                                      \
+	result_print_fields(                                                   \
+		kind, sentence,                                                \
+		(const struct result_field[]){__VA_ARGS__ __VA_OPT__(, ){0}})
+
+/* The last field has no key. */
+void result_print_fields(const char *kind, const char *sentence,
+			 const struct result_field *fields);
+
+/* printf() for headings and next steps, which JSON leaves out. */
+void result_advise(const char *format, ...)
+	__attribute__((format(printf, 1, 2)));
+
+#endif
