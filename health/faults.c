@@ -36,6 +36,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "other connections carry what they can; the cluster survives one "
 	     "failure less"),
 	KIND(LINK_REFUSED, WARNING, "the cluster survives one failure less"),
+	KIND(NODE_CLONED, WARNING,
+	     "the copy is refused and serves nothing; at the node's address it "
+	     "could lose acknowledged writes"),
 	KIND(LINK_LOSSY, WARNING,
 	     "clients of this node may wait; all writes wait if a majority "
 	     "needs this link"),

@@ -85,6 +85,8 @@ enum frame_type {
 	FRAME_RELAY = 600,
 	/* links.h: in place of a hello, on a lane; no body */
 	FRAME_LANE = 800,
+	FRAME_LINK_CHECK, /* links.h: does the process still run? No body */
+	FRAME_LINK_ALIVE,
 };
 
 struct frame_head {

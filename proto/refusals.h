@@ -7,6 +7,9 @@
 #define REFUSALS_CODE_OTHER    "other"
 #define REFUSALS_CODE_VERSION  "version"
 #define REFUSALS_CODE_LOST_LOG "lost_log"
+#define REFUSALS_CODE_CLONE    "clone"	  /* this node is a copy of a member */
+#define REFUSALS_CODE_OWN_KEY  "own_key"  /* the peer expects another key */
+#define REFUSALS_CODE_PEER_KEY "peer_key" /* the peer has an unknown key */
 
 /* raftfs(1) of earlier releases knows no codes and looks for these words in the
  * reason, so they must not change. */
