@@ -217,6 +217,7 @@ def check_faults():
 PAGES = fnmatch.filter(FILES, "docs/*.md")
 MANUAL = [path for path in PAGES if path.count("/") == 1]
 MANUAL_WORDS = 15000
+MOUNT_WORDS = 4100
 BLOCK = re.compile(r"^```(.*)\n(?:.*\n)*?```$", re.M)
 # These pages alone may say what another release does.
 RELEASE_PAGES = ("docs/internals/COMPATIBILITY.md", "man/raftfs.7")
@@ -241,6 +242,16 @@ def check_present():
         if path not in RELEASE_PAGES:
             for number in re.findall(RELEASE, read(path)):
                 yield f"{path}: release {number} belongs in {' or '.join(RELEASE_PAGES)}"
+
+
+def check_users_pages() -> Iterator[str]:
+    """Users get each fact in place, not as a numbered rule; the mount's page stays short."""
+    for path in ["README.md"] + MANUAL + fnmatch.filter(FILES, "man/*"):
+        text = pathlib.Path(path).read_text("utf-8")
+        for cited in re.findall(r"SAFETY\.md|LEASES\.md|\b[Rr]ules?\s+[A-Z]-?\d+", text):
+            yield f"{path}: {cited} is for developers; state the fact"
+    if len(read("man/raftfs-mount.8").split()) > MOUNT_WORDS:
+        yield f"man/raftfs-mount.8: more than {MOUNT_WORDS} words; move some to CORNERS.md"
 
 
 def manual_blocks():
@@ -279,7 +290,7 @@ def check_chrony() -> Iterator[str]:
 def main():
     checks = (check_library, check_metrics, check_formats, check_options, check_rules,
               check_evidence, check_cited_files, check_faults, check_size, check_present,
-              check_blocks, check_chrony)
+              check_users_pages, check_blocks, check_chrony)
     findings = [finding for check in checks for finding in check()]
     for finding in findings:
         print(finding)
