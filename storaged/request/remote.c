@@ -99,6 +99,8 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.awaits_streams = asked->awaits_streams;
 	allowed.buffers = asked->buffers;
 	allowed.hears_sickness = asked->hears_sickness;
+	allowed.reports_load = asked->reports_load;
+	allowed.count_from_index = asked->count_from_index;
 	allowed.cluster = asked->cluster;
 	allowed.at_ns = asked->at_ns;
 	allowed.at_relative = asked->at_relative;
