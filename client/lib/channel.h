@@ -51,6 +51,7 @@ struct channel {
 
 	/* The node's last notice of orphans; 0: none since somebody took it. */
 	_Atomic uint64_t orphans_index;
+	_Atomic uint64_t roll_call; /* likewise */
 	/* Set with each connection, for keep.c. */
 	_Atomic bool is_new;
 

@@ -47,6 +47,7 @@ struct raftfs {
 	struct saved_call *saved;
 	struct answer *answer; /* gets that of each call; may be NULL */
 	bool may_wait;	       /* its reads get FileRequest.may_wait */
+	struct bytes note;     /* for its commands on locks and pins */
 };
 
 /* A mount keeps changes back, and lends attributes to its kernel. Its rules
@@ -60,6 +61,8 @@ struct session_guard {
 	 * session_version() and session_last_index(). After its error, that
 	 * session is not used. */
 	enum rfs_err (*before_session)(void *ctx, struct raftfs *fs);
+	/* The cluster wants the notes of its files. This must not block. */
+	void (*roll_call)(void *ctx, uint64_t index);
 	void *ctx;
 };
 
@@ -95,6 +98,10 @@ struct conversation {
 	/* As in FileRequest; set before any call. */
 	bool mounted;
 	bool kernel_checked;
+	bool is_auxiliary;
+	/* Of a mount, for raftfs sessions; borrowed. NULL: it is none. */
+	const char *mount_point;
+	const char *_Atomic mount_options;
 };
 
 /* A handle whose calls have this time limit. */

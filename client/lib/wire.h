@@ -11,9 +11,10 @@
 #include "proto/files.pb-c.h"
 #include "proto/frame.h"
 
-/* Everything of a request but its data: two names, numbers and groups. */
+/* Everything of a request but its data: names, numbers, note and groups. */
+#define WIRE_NOTE_MAX_BYTES 2048u
 #define WIRE_GROUPS_MAX	    1024u
-#define WIRE_HEAD_BYTES_MAX (1344u + 4u * WIRE_GROUPS_MAX)
+#define WIRE_HEAD_BYTES_MAX (1360u + WIRE_NOTE_MAX_BYTES + 4u * WIRE_GROUPS_MAX)
 
 /* Encode into head; parts[0] is then the head, parts[1] the request's own data
  * (borrowed; maybe 0 bytes). Names must not be longer than 255 bytes. */

@@ -44,6 +44,7 @@ enum op_trait {
 	OP_REPLIES_VALUE = 1 << 8, /* its result goes into FileReply.value */
 	OP_WRITES = 1 << 9,	   /* it puts content into the file `ino` */
 	OP_ADDS_RECORDS = 1 << 10, /* a full disk may refuse it without data */
+	OP_NOTED = 1 << 11,	   /* it may end with command.note */
 };
 
 /* Fields, in the order they are written. */

@@ -2,6 +2,7 @@
 #ifndef RAFTFS_STORAGED_REQUEST_REQUEST_H
 #define RAFTFS_STORAGED_REQUEST_REQUEST_H
 
+#include "common/config/config.h"
 #include "proto/conn.h"
 #include "proto/files.pb-c.h"
 #include "storaged/auth/access.h"
@@ -23,6 +24,12 @@ struct client {
 	struct remote *remote; /* NULL: on the unix socket, or a guest */
 	/* A guest is root on another node, and has proved that node's key. */
 	bool is_guest;
+	/* For people: its node or client section, and a local one's process. */
+	char via[CONFIG_NAME_MAX];
+	char program[CONFIG_NAME_MAX];
+	uint32_t pid;
+	uint32_t peer_uid;
+	bool is_auxiliary;	 /* as in FileRequest */
 	bool has_passed_barrier; /* by FileRequest.if_well */
 	/* Rewrites each reply to a remote client; else NULL. */
 	void (*translate)(const struct request *request,

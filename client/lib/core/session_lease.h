@@ -38,6 +38,7 @@ struct session_lease {
 	int64_t beat_boot_ns;	     /* of the next renewal; 0: not aligned */
 	_Atomic bool keeps_files;    /* may be read without the lock too */
 	bool is_eager;		     /* renews at an eighth of its life */
+	bool is_fenced;		     /* F47: no other session follows */
 	struct saved_session *saved; /* NULL: there is no copy */
 };
 

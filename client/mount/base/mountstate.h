@@ -143,6 +143,13 @@ struct mountstate_lock {
 	uint8_t spare[2];
 };
 
+/* More about the lock with the same index, for people. */
+struct mountstate_locker {
+	uint32_t generation; /* low bits of the lock's; else it is not known */
+	uint32_t uid;
+	uint32_t since_sec; /* caller_now_sec(); 0: not known */
+};
+
 /* An inode that the kernel has: cache/inodes.h. */
 struct mountstate_inode {
 	_Atomic uint64_t ino;
@@ -256,6 +263,7 @@ struct mountstate {
 	uint64_t sizes[MOUNTSTATE_SIZES_MAX];
 	struct loss_writers loss_writers;
 	struct holders holders;
+	struct mountstate_locker lockers[MOUNTSTATE_LOCKS_MAX];
 };
 
 /* NULL until one of the next two functions has succeeded. */

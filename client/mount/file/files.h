@@ -38,6 +38,7 @@ struct file {
 	bool is_bypassed;   /* files_bypass(); under files.lock too */
 	_Atomic unsigned int readers;	 /* descriptions that can read */
 	_Atomic unsigned int read_backs; /* of uncommitted data */
+	_Atomic uint64_t opener; /* the latest: its uid << 32, and process */
 	struct table_link in_table;
 	struct flush_item flush;
 	struct write_cache cache;

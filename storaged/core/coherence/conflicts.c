@@ -366,6 +366,8 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_STEER_TIME:
 	case COMMAND_ADOPT_BOUNDS:
 	case COMMAND_OPEN:
+	case COMMAND_NOTES:
+	case COMMAND_CALL_SESSIONS:
 	case COMMAND_OWN:
 	case COMMAND_LOCK:
 	case COMMAND_LOCK_BORROW:
@@ -422,6 +424,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_EXPIRE_SESSIONS:
 	case COMMAND_END_SESSION:
 	case COMMAND_END_OVERDUE:
+	case COMMAND_FENCE:
 	case COMMAND_KEEP_ALIVE:
 	case COMMAND_EXPIRE_KEEPING:
 	case COMMAND_SETTLE:

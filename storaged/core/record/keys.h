@@ -31,6 +31,7 @@ enum key_kind {
 	KEY_UNDO_OF = 'V',     /* time, key */
 	KEY_WINDOW = 'W',      /* time */
 	KEY_EXPIRED = 'X',     /* session: expired.h */
+	KEY_PROFILE = 'Y',     /* session: profiles.h */
 	KEY_LAPSED = 'Z',      /* hold: lapsed.h */
 	KEY_XATTR = 'a',       /* inode, name */
 	KEY_HELD = 'b',	       /* hold, last inode of a range: delegations.h */
