@@ -497,18 +497,34 @@ static int ask_members(struct cluster *cluster, struct config_node *members,
 	err = members_ask(&nodes, &request, cluster->cli->timeout_ns, &reply);
 	collect_nodes_free(&nodes);
 	if (err != RFS_ERR_OK || reply->members == NULL) {
-		status = members_fail("cluster add", err, reply);
+		status = members_fail("cluster", err, reply);
 		collect_free(reply);
 		return status;
 	}
 	for (size_t i = 0;
-	     i < reply->members->n_members && *count < CONFIG_NODES_MAX - 1;
-	     i++)
+	     i < reply->members->n_members && *count < CONFIG_NODES_MAX; i++)
 		*count += members_describe(reply->members->members[i],
 					   &members[*count]);
 	*next_id = reply->members->last_id + 1;
 	collect_free(reply);
 	return status;
+}
+
+/* The node of an interrupted `add`: the cluster has not yet used its id. */
+static bool find_unadded(const struct cluster *cluster, const char *name,
+			 struct config_node *node)
+{
+	for (size_t i = 0; i < cluster->count; i++) {
+		const struct config_node *self =
+			config_self(&cluster->configs[i]);
+
+		if (self->id >= node->id &&
+		    (name == NULL || strcmp(self->name, name) == 0)) {
+			*node = *self;
+			return true;
+		}
+	}
+	return false;
 }
 
 static int cluster_add(struct cluster *cluster, const char *name)
@@ -521,7 +537,7 @@ static int cluster_add(struct cluster *cluster, const char *name)
 
 	if (status == CLI_OK)
 		status = ask_members(cluster, members, &count, &node.id);
-	if (status == CLI_OK)
+	if (status == CLI_OK && !find_unadded(cluster, name, &node))
 		status = cluster_files_add(cluster->dir, name,
 					   &cluster->configs[0], members, count,
 					   &node);
@@ -534,13 +550,26 @@ static int cluster_add(struct cluster *cluster, const char *name)
 	return status == CLI_OK ? wait_until_ready(cluster, (int)i) : status;
 }
 
+/* After an interrupted `add` or `remove`, the node is no member. */
+static int end_membership(struct cluster *cluster, const char *name)
+{
+	struct config_node members[CONFIG_NODES_MAX];
+	uint32_t count = 0, next_id;
+	const int status = ask_members(cluster, members, &count, &next_id);
+
+	for (uint32_t i = 0; i < count; i++)
+		if (strcmp(members[i].name, name) == 0)
+			return members_remove_node(cluster->cli, name);
+	return status;
+}
+
 static int cluster_remove(struct cluster *cluster, const char *name)
 {
 	size_t i = 0;
 	int status = find_node(cluster, name, &i);
 
 	if (status == CLI_OK)
-		status = members_remove_node(cluster->cli, name);
+		status = end_membership(cluster, cluster->configs[i].self);
 	if (status != CLI_OK)
 		return status;
 	if (!cluster_process_stop(&cluster->configs[i], STOP_LIMIT_NS))

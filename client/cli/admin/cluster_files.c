@@ -1,7 +1,9 @@
 /* Writes and reads the keys and configurations of a local cluster. */
 #include "client/cli/admin/cluster_files.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +26,30 @@ static int make_dir(const char *path, mode_t mode)
 	return cli_fail_errno(path);
 }
 
+static int is_foreign(const struct dirent *entry)
+{
+	return fnmatch("@(.|..|lost+found|data|run|log|node.key*|raftfs.conf*)",
+		       entry->d_name, FNM_EXTMATCH) != 0;
+}
+
+/* `cluster remove` moves all that is in a node's directory. */
+static int check_unshared(const char *path)
+{
+	struct dirent **entries = NULL;
+	const int count = scandir(path, &entries, is_foreign, NULL);
+
+	for (int i = 0; i < count; i++)
+		free(entries[i]);
+	free(entries);
+	if (count <= 0)
+		return CLI_OK;
+	fprintf(stderr,
+		"raftfs: %s: has other files; a node needs a directory of its "
+		"own\n",
+		path);
+	return CLI_FAILED;
+}
+
 /* The node's key: the one that is there, or a new one. */
 static int node_key(const char *dir, uint32_t n, char text[KEY_TEXT_BYTES])
 {
@@ -34,6 +60,8 @@ static int node_key(const char *dir, uint32_t n, char text[KEY_TEXT_BYTES])
 	snprintf(path, sizeof(path), "%s/n%u", dir, n);
 	int status = make_dir(path, 0755);
 
+	if (status == CLI_OK)
+		status = check_unshared(path);
 	if (status != CLI_OK)
 		return status;
 	snprintf(path, sizeof(path), "%s/n%u/node.key", dir, n);
@@ -84,26 +112,40 @@ static void write_config(const struct plan *plan, uint32_t n, FILE *out)
 	}
 }
 
-/* Whole under its name, or not there. */
-static int save_config(const struct plan *plan, uint32_t n)
+static FILE *open_draft(const char *dir, uint32_t n, char draft[PATH_BYTES])
 {
-	char path[PATH_BYTES], temporary[PATH_BYTES];
+	snprintf(draft, PATH_BYTES, "%s/n%u/raftfs.conf.tmp", dir, n);
+	return fopen(draft, "we");
+}
 
-	snprintf(path, sizeof(path), "%s/n%u/raftfs.conf", plan->dir, n);
-	snprintf(temporary, sizeof(temporary), "%s/n%u/raftfs.conf.tmp",
-		 plan->dir, n);
-	FILE *out = fopen(temporary, "we");
+static int close_draft(FILE *out, const char *draft)
+{
+	if (fclose(out) == 0)
+		return CLI_OK;
+	const int status = cli_fail_errno(draft);
+
+	unlink(draft);
+	return status;
+}
+
+static int draft_config(const struct plan *plan, uint32_t n)
+{
+	char draft[PATH_BYTES];
+	FILE *out = open_draft(plan->dir, n, draft);
 
 	if (out == NULL)
-		return cli_fail_errno(temporary);
+		return cli_fail_errno(draft);
 	write_config(plan, n, out);
-	if (fclose(out) != 0 || rename(temporary, path) != 0) {
-		int status = cli_fail_errno(path);
+	return close_draft(out, draft);
+}
 
-		unlink(temporary);
-		return status;
-	}
-	return CLI_OK;
+static int install_draft(const char *dir, uint32_t n)
+{
+	char path[PATH_BYTES], draft[PATH_BYTES + 4];
+
+	snprintf(path, sizeof(path), "%s/n%u/raftfs.conf", dir, n);
+	snprintf(draft, sizeof(draft), "%s.tmp", path);
+	return rename(draft, path) == 0 ? CLI_OK : cli_fail_errno(path);
 }
 
 static int check_dir(const char *dir)
@@ -150,8 +192,11 @@ static int make_all(struct plan *plan)
 	for (char *c = plan->cluster_id; *c != '\0'; c++)
 		if (*c == '+' || *c == '/')
 			*c = 'x';
+	/* A repeat takes the configurations that it finds for all there are. */
 	for (uint32_t n = 1; n <= plan->nodes && status == CLI_OK; n++)
-		status = save_config(plan, n);
+		status = draft_config(plan, n);
+	for (uint32_t n = 1; n <= plan->nodes && status == CLI_OK; n++)
+		status = install_draft(plan->dir, n);
 	return status;
 }
 
@@ -180,10 +225,17 @@ int cluster_files_make(const char *dir, uint32_t nodes, uint16_t base_port)
 
 /* --- one more, one less --- */
 
+static bool has_entry(const char *dir, uint32_t n, const char *name)
+{
+	char path[PATH_BYTES];
+
+	snprintf(path, sizeof(path), "%s/n%u/%s", dir, n, name);
+	return access(path, F_OK) == 0;
+}
+
 /* The K of the next node; 0: said why not. */
 static uint32_t choose(const char *dir, const char *name)
 {
-	char path[PATH_BYTES];
 	uint32_t wanted = 0;
 
 	if (name != NULL && (name[0] != 'n' || name[1] < '1' || name[1] > '9' ||
@@ -199,8 +251,8 @@ static uint32_t choose(const char *dir, const char *name)
 	for (uint32_t n = 1; n <= CONFIG_NODES_MAX; n++) {
 		if (wanted != 0 && n != wanted)
 			continue;
-		snprintf(path, sizeof(path), "%s/n%u", dir, n);
-		if (access(path, F_OK) != 0)
+		if (!has_entry(dir, n, "raftfs.conf") &&
+		    !has_entry(dir, n, "data"))
 			return n;
 	}
 	fprintf(stderr, "raftfs: %s: %s\n", dir,
@@ -259,12 +311,12 @@ int cluster_files_add(const char *dir, const char *name,
 	node->raft_port = (uint16_t)(port + 1);
 	node->storage_port = (uint16_t)(port + 2);
 	node->time_port = (uint16_t)(port + 3);
-	snprintf(path, sizeof(path), "%s/n%u/raftfs.conf", dir, n);
-	out = fopen(path, "we");
+	out = open_draft(dir, n, path);
 	if (out == NULL)
 		return cli_fail_errno(path);
 	print_joiner(dir, any, members, member_count, node, out);
-	return fclose(out) == 0 ? CLI_OK : cli_fail_errno(path);
+	status = close_draft(out, path);
+	return status == CLI_OK ? install_draft(dir, n) : status;
 }
 
 int cluster_files_remove(const char *dir, const struct config_node *node)
