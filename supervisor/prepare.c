@@ -3,15 +3,17 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "bpf/pins.h"
+#include "common/config/node_dir.h"
 #include "common/os/log.h"
-#include "common/os/process.h"
 #include "proto/sockets.h"
 #include "supervisor/precheck.h"
 
@@ -45,11 +47,48 @@ static enum rfs_err give_to_user(const struct config *config, const char *path)
 	return RFS_ERR_IO;
 }
 
+/* A child asks the kernel, so that groups and ACLs count. */
+static bool user_may_write(const char *name, const char *dir)
+{
+	const struct passwd *user = geteuid() == 0 ? getpwnam(name) : NULL;
+	int status;
+
+	if (user == NULL)
+		return access(dir, W_OK | X_OK) == 0;
+	const pid_t pid = fork();
+
+	if (pid == 0)
+		_exit(initgroups(name, user->pw_gid) != 0 ||
+		      setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0 ||
+		      access(dir, W_OK | X_OK) != 0);
+	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+static enum rfs_err use_shared_dir(const struct config *config,
+				   const char *path, const char *example)
+{
+	if (user_may_write(config->supervisor.user, path)) {
+		log_notice("%s has other files, such as %s; its owner and mode "
+			   "stay as they are",
+			   path, example);
+		return RFS_ERR_OK;
+	}
+	log_error("%s has other files, such as %s, and the daemons' user may "
+		  "not write there; give the node a directory of its own: see "
+		  "data_dir in raftfs.conf(5)",
+		  path, example);
+	return RFS_ERR_IO;
+}
+
 static enum rfs_err prepare_dir(const struct config *config, const char *path,
 				mode_t mode)
 {
-	if (process_make_dir(path) != RFS_ERR_OK)
+	char example[NAME_MAX + 1];
+
+	if (node_dir_make(path) != RFS_ERR_OK)
 		return RFS_ERR_IO;
+	if (node_dir_is_shared(config, path, example))
+		return use_shared_dir(config, path, example);
 	if (chmod(path, mode) != 0)
 		log_warn("%s: cannot set its mode: %s", path, strerror(errno));
 	return give_to_user(config, path);
@@ -85,14 +124,22 @@ bool prepare_files(const struct config *config)
 
 static bool owns_data(const struct config *config, const char *user, uid_t uid)
 {
-	char path[CONFIG_PATH_MAX + 32];
+	char path[CONFIG_PATH_MAX + 32], example[NAME_MAX + 1];
 	struct stat st;
 
 	snprintf(path, sizeof(path), "%s/raftd", config->data_dir);
 	if (stat(path, &st) != 0 || st.st_uid == uid)
 		return true;
-	log_error("the data belongs to another user; run: chown -R %s: %s %s",
-		  user, config->data_dir, config->run_dir);
+	if (node_dir_is_shared(config, config->data_dir, example) ||
+	    node_dir_is_shared(config, config->run_dir, example))
+		log_error("the data belongs to another user, and lies among "
+			  "other files, such as %s; give %s only the files "
+			  "that data_dir in raftfs.conf(5) lists",
+			  example, user);
+	else
+		log_error("the data belongs to another user; run: chown -R %s: "
+			  "%s %s",
+			  user, config->data_dir, config->run_dir);
 	return false;
 }
 

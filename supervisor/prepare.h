@@ -7,7 +7,7 @@
 #include "common/config/config.h"
 
 /* Make run_dir and data_dir. As root, give them and the key to supervisor.user.
- * False: logged. */
+ * A directory that others use keeps its owner and mode. False: logged. */
 bool prepare_files(const struct config *config);
 
 /* As root, check the node and do all that a supervisor cannot do which runs as

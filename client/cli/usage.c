@@ -305,13 +305,14 @@ static const struct usage_command commands[] = {
 	 "raftfs init --address 192.0.2.1 --data-dir /srv/raftfs\n"},
 	{"join",
 	 "[--name NAME] [--address A] [--port P]\n"
-	 "	       [--data-dir DIR] [--replace [--force]]\n"
+	 "	       [--data-dir DIR] [--no-space-check] [--replace [--force]]\n"
 	 "	       HOST[:PORT] TOKEN|-|--token-file FILE",
 	 "make this host a node or a client, by a token",
 	 "HOST[:PORT]\tany node, and its storage port if that is not 7102\n"
 	 "TOKEN\tfrom init, invite or client add; - reads it from stdin\n"
 	 "--replace\ttake the place of the node that this host was\n"
 	 "--force\twith --replace: even if that loses data\n"
+	 "--no-space-check\tjoin although the disk seems too small\n"
 	 "--token-file FILE\tread the token from this file\n" OPTIONS_OF_HOST,
 	 "raftfs join n1 --token-file token\n"},
 	{"leave", "[--force]",

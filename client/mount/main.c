@@ -9,6 +9,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "client/lib/mount_mark.h"
 #include "client/lib/session.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
@@ -303,6 +304,8 @@ static int new_session(struct mount *mount, struct options *options)
 static bool use_device(struct mount *mount, const struct options *options)
 {
 	readahead_init(&mount->readahead, mountstate->head.device);
+	mount_mark_set(&mount->fs->shared->channel.endpoints, options->where,
+		       mountstate->head.device);
 	if (fuse_compat_install(mount->session, mountstate->head.fuse_fd) &&
 	    (options->lease <= 0 || start_leases(mount)))
 		return true;

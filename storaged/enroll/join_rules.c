@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/config/config_share.h"
+#include "common/units.h"
 #include "proto/member.h"
 
 static enum rfs_err refuse(struct join_case *join, enum rfs_err err,
@@ -45,6 +46,25 @@ enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err)
 			      "this host is a client under another name; first "
 			      "run \"raftfs client remove\" on a node");
 	return err;
+}
+
+enum rfs_err join_rules_room(struct join_case *join,
+			     const struct join_sizes *sizes)
+{
+	const uint64_t needed_bytes =
+		(sizes->has_store ? 0 : sizes->chunk_bytes) +
+		sizes->metadata_bytes + sizes->reserve_bytes;
+	char has[24], needs[24];
+
+	/* After its admission, the host must get its configuration. */
+	if (sizes->room_bytes == 0 || sizes->room_bytes >= needed_bytes ||
+	    join->invitation.is_used)
+		return RFS_ERR_OK;
+	return refuse(
+		join, RFS_ERR_RANGE,
+		"%s are free, and a node of this cluster needs more than %s",
+		units_format_size(sizes->room_bytes, has, sizeof(has)),
+		units_format_size(needed_bytes, needs, sizeof(needs)));
 }
 
 /* --- the place among the members --- */

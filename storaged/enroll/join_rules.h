@@ -31,6 +31,18 @@ struct join_case {
 /* Put a refusal of invitations_judge() or of REDEEM into words. Returns err. */
 enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err);
 
+struct join_sizes {
+	uint64_t room_bytes; /* free on the host's disk; 0: not to be checked */
+	uint64_t chunk_bytes;
+	uint64_t metadata_bytes;
+	uint64_t reserve_bytes;
+	bool has_store; /* chunks go to an object store */
+};
+
+/* RANGE: the disk cannot hold what a node needs at least. */
+RFS_MUST_USE enum rfs_err join_rules_room(struct join_case *join,
+					  const struct join_sizes *sizes);
+
 /* Is there a place for the host among these members, by the leader's list?
  * BUSY: it is being added. Other errors are final. All have a reason. */
 RFS_MUST_USE enum rfs_err

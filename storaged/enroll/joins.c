@@ -15,6 +15,7 @@
 #include "storaged/auth/roll.h"
 #include "storaged/auth/ticketing.h"
 #include "storaged/copies/removal.h"
+#include "storaged/core/objects/catalog.h"
 #include "storaged/core/query.h"
 #include "storaged/enroll/join_rules.h"
 #include "storaged/log/submit.h"
@@ -368,6 +369,35 @@ static enum rfs_err check_invitation(struct join *join)
 	return join_rules_explain(facts, err);
 }
 
+static enum rfs_err check_room(struct join *join)
+{
+	const struct joins_deps *deps = &join->joins->deps;
+	struct catalog catalog;
+	struct query_state now;
+	struct kv kv;
+	enum rfs_err err = state_begin_read(deps->state, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = query_state(&kv, &now);
+	if (err == RFS_ERR_OK)
+		err = catalog_load(&kv, &catalog);
+	state_end_read(deps->state, &kv);
+	if (err != RFS_ERR_OK)
+		return err;
+	const struct join_sizes sizes = {
+		.room_bytes = join->request->room_bytes,
+		.chunk_bytes = now.chunk_bytes,
+		/* The least reserve is the size of one copy of it. */
+		.metadata_bytes = state_reserve_bytes(deps->state, 0),
+		.reserve_bytes = state_reserve_bytes(
+			deps->state, deps->rt->config->storage.reserve_bytes),
+		.has_store = catalog.mode == CATALOG_ON,
+	};
+
+	return join_rules_room(&join->facts, &sizes);
+}
+
 static void refuse_foreign(struct join *join)
 {
 	join->is_foreign = true;
@@ -390,7 +420,8 @@ static void on_fresh(void *ctx, enum rfs_err err)
 		refuse(join, RFS_ERR_NO_QUORUM, NULL);
 	else if (!exchange_proofs(join))
 		refuse(join, RFS_ERR_DENIED, "the token is of another cluster");
-	else if ((err = check_invitation(join)) != RFS_ERR_OK)
+	else if ((err = check_invitation(join)) != RFS_ERR_OK ||
+		 (err = check_room(join)) != RFS_ERR_OK)
 		refuse(join, err, NULL);
 	else if (facts->is_node != (facts->invitation.client_bytes == 0))
 		refuse(join, RFS_ERR_DENIED, "the token is of the other kind");

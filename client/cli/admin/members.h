@@ -49,7 +49,9 @@ int members_update_key(struct cli *cli, const char *name,
 		       const uint8_t key[CONFIG_KEY_BYTES]);
 
 /* On a node that was added: show its progress until it votes. Fails silently if
- * no leader has reached it within the time limit of a request. */
-int members_await_voter(struct cli *cli, const struct config_node *node);
+ * no leader has reached it within the time limit of a request, or when
+ * goes_on() returns false. */
+int members_await_voter(struct cli *cli, const struct config_node *node,
+			bool (*goes_on)(void *ctx), void *ctx);
 
 #endif

@@ -45,7 +45,9 @@ struct change {
 	bool is_asked_itself; /* the node that is being added */
 	bool is_own_key;      /* it changes the key of the node that is asked */
 	bool is_quiet;
-	int64_t timeout_ns; /* 0: for as long as it takes */
+	int64_t timeout_ns;	    /* 0: for as long as it takes */
+	bool (*goes_on)(void *ctx); /* asked while it waits; or NULL */
+	void *ctx;
 	struct collect_nodes nodes;
 
 	/* Once it was asked for. */
@@ -420,7 +422,8 @@ static int see_through(struct change *change)
 		outcome = look_once(change);
 		if (outcome != UNSEEN)
 			seen_ns = clock_raw_ns();
-		late = (change->timeout_ns > 0 && clock_raw_ns() > until_ns) ||
+		late = (change->goes_on && !change->goes_on(change->ctx)) ||
+		       (change->timeout_ns > 0 && clock_raw_ns() > until_ns) ||
 		       clock_raw_ns() - seen_ns > change->cli->timeout_ns;
 	}
 	end_progress(change);
@@ -804,7 +807,8 @@ int members_add_node(struct cli *cli, const struct config_node *node)
 	return run_with_nodes(&change);
 }
 
-int members_await_voter(struct cli *cli, const struct config_node *node)
+int members_await_voter(struct cli *cli, const struct config_node *node,
+			bool (*goes_on)(void *ctx), void *ctx)
 {
 	struct change change = {
 		.cli = cli,
@@ -813,6 +817,8 @@ int members_await_voter(struct cli *cli, const struct config_node *node)
 		.name = node->name,
 		.id = node->id,
 		.is_asked_itself = true,
+		.goes_on = goes_on,
+		.ctx = ctx,
 	};
 	int status = target_find(cli, &change.nodes);
 

@@ -11,11 +11,14 @@
 #include <unistd.h>
 
 #include "client/cli/setup/invite.h"
+#include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
 #include "common/config/config_share.h"
 #include "common/os/directory.h"
-#include "common/os/process.h"
+#include "common/units.h"
 #include "proto/address.h"
+
+#define LEAST_FREE_BYTES (64 * MIB) /* the default of storage.reserve */
 
 struct wish {
 	struct newhost *host;
@@ -87,12 +90,33 @@ static void find_address(char address[HOST_BYTES])
 
 /* --- the first node --- */
 
+static int check_room(const struct newhost *host)
+{
+	const uint64_t free_bytes = newdisk_free_bytes(host);
+	char has[24], needs[24];
+
+	if (free_bytes >= LEAST_FREE_BYTES)
+		return CLI_OK;
+	return newhost_fail(
+		host,
+		"the disk of %s is too small: %s are free, and a "
+		"node needs more than %s; free space, or choose "
+		"another --data-dir",
+		host->config.data_dir,
+		units_format_size(free_bytes, has, sizeof(has)),
+		units_format_size(LEAST_FREE_BYTES, needs, sizeof(needs)));
+}
+
 int init_describe(struct newhost *host)
 {
 	char address[HOST_BYTES] = "";
 
 	find_address(address);
-	return newhost_describe(host, address);
+	int status = newhost_describe(host, address);
+
+	if (status == CLI_OK)
+		status = newdisk_check(host);
+	return status == CLI_OK ? check_room(host) : status;
 }
 
 void init_config_text(const struct config_node *node, const char *cluster,
@@ -141,8 +165,6 @@ static const char *first_start_of(const struct config *config)
 
 static int allow_first_start(const struct config *config)
 {
-	if (process_make_dir(config->data_dir) != RFS_ERR_OK)
-		return CLI_FAILED;
 	return directory_replace_file(first_start_of(config), "", 0) == 0
 		       ? CLI_OK
 		       : cli_fail_errno(first_start_of(config));
@@ -157,6 +179,8 @@ static int found_cluster(struct wish *wish)
 		snprintf(wish->cluster, sizeof(wish->cluster), "raftfs-%08x",
 			 randombytes_random());
 	status = init_describe(wish->host);
+	if (status == CLI_OK)
+		status = newdisk_make(wish->host);
 	if (status == CLI_OK)
 		status = allow_first_start(&wish->host->config);
 	if (status == CLI_OK)

@@ -6,7 +6,8 @@
 
 #define INIT_TEXT_BYTES 1024
 
-/* newhost_describe(), with this host's best address as the default. */
+/* newhost_describe(), with this host's best address as the default. Also
+ * refuses directories and disks that cannot take a node. */
 RFS_MUST_USE int init_describe(struct newhost *host);
 
 /* The configuration of a cluster that has only this node. Cannot fail. */

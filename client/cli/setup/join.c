@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -9,14 +10,17 @@
 #include "client/cli/setup/invite.h"
 #include "client/cli/setup/join_call.h"
 #include "client/cli/setup/leave.h"
+#include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
 #include "common/os/clock.h"
+#include "health/store.h"
 #include "proto/address.h"
 #include "proto/member.h"
 #include "proto/sockets.h"
 #include "storaged/core/command.h"
 
 #define RETRY_NS (100 * NS_PER_MS)
+#define FULL_NS	 (5 * NS_PER_SEC) /* a node frees space by itself */
 
 struct joiner {
 	struct cli *cli;
@@ -25,11 +29,14 @@ struct joiner {
 	struct join_call call;
 	bool replaces;
 	bool is_forced;
+	bool skips_space_check;
 	bool is_renewed;  /* the host asks with a next key */
 	bool was_removed; /* the cluster has said so of the present key */
-	struct config_node wanted; /* by the options */
+	struct config_node wanted;	/* by the options */
+	char data_dir[CONFIG_PATH_MAX]; /* after leave_first() */
 	bool may_be_known; /* the cluster may have taken this host's key */
 	char said[256];	   /* progress as last told */
+	int64_t full_since_raw_ns; /* 0: the disk is not full */
 };
 
 static bool take_option(void *ctx, int letter, const char *value)
@@ -40,6 +47,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 		joiner->replaces = true;
 	else if (letter == 'F')
 		joiner->is_forced = true;
+	else if (letter == 'S')
+		joiner->skips_space_check = true;
 	else if (letter == 'f')
 		joiner->token_file = value;
 	else
@@ -124,6 +133,12 @@ static int check_kind(const struct joiner *joiner)
 	return for_client ? CLI_OK : service_check(host);
 }
 
+static bool is_new_node(const struct joiner *joiner)
+{
+	return !joiner->call.token.for_client &&
+	       (!joiner->host->is_configured || joiner->is_renewed);
+}
+
 /* The default address is known only now. The key is saved before the cluster
  * hears of it, so a repeat has the same one. */
 static int prepare(struct joiner *joiner)
@@ -132,11 +147,12 @@ static int prepare(struct joiner *joiner)
 	int status = CLI_OK;
 
 	host->node = joiner->wanted;
-	if (!joiner->call.token.for_client && host->is_configured &&
-	    !joiner->is_renewed)
-		host->node = *config_self(&host->config);
-	else if (!joiner->call.token.for_client)
+	if (is_new_node(joiner))
 		status = newhost_describe(host, joiner->call.own_address);
+	else if (!joiner->call.token.for_client)
+		host->node = *config_self(&host->config);
+	if (status == CLI_OK && is_new_node(joiner))
+		status = newdisk_check(host);
 	return status == CLI_OK ? newhost_save_key(host) : status;
 }
 
@@ -156,6 +172,8 @@ static enum rfs_err ask(struct joiner *joiner)
 			KEY_PUBLIC_BYTES, host->previous_key};
 	request.replace = joiner->is_renewed && joiner->replaces;
 	request.force = joiner->is_forced;
+	if (is_new_node(joiner) && !joiner->skips_space_check)
+		request.room_bytes = MAX(newdisk_free_bytes(host), 1);
 	return join_call_ask(&joiner->call, request);
 }
 
@@ -193,11 +211,18 @@ static int give_up(struct joiner *joiner, enum rfs_err err)
 {
 	const struct join_call *call = &joiner->call;
 
-	newhost_fail(joiner->host, "%s port %u: %s%s", call->host, call->port,
-		     call->why,
-		     joiner->may_be_known && may_pass(err)
-			     ? "; repeat this command to go on"
-			     : "");
+	if (err == RFS_ERR_RANGE)
+		newhost_fail(joiner->host,
+			     "the disk of %s is too small: %s; free space, or "
+			     "choose another --data-dir; if the disk "
+			     "compresses, add --no-space-check",
+			     newdisk_data_dir(joiner->host), call->why);
+	else
+		newhost_fail(joiner->host, "%s port %u: %s%s", call->host,
+			     call->port, call->why,
+			     joiner->may_be_known && may_pass(err)
+				     ? "; repeat this command to go on"
+				     : "");
 	/* raftd refuses with these after the token was bound to the key. */
 	if (!may_pass(err) && !joiner->may_be_known && err != RFS_ERR_INVALID &&
 	    err != RFS_ERR_NOTSUP)
@@ -224,7 +249,7 @@ static int take_next_key(struct joiner *joiner)
 	return newhost_next_key(joiner->host, KEY_ENDING_JOIN);
 }
 
-/* Go on as a host that has never had a configuration. */
+/* Go on as a host without a configuration, but on the same disk. */
 static int leave_first(struct joiner *joiner)
 {
 	struct newhost *old = joiner->host;
@@ -235,7 +260,9 @@ static int leave_first(struct joiner *joiner)
 	newhost_drop_key(old);
 	int status = leave_cluster(joiner->cli, old, joiner->is_forced);
 
-	host->data_dir = old->data_dir;
+	strcpy(joiner->data_dir, newdisk_data_dir(old));
+	host->data_dir = joiner->data_dir;
+	host->has_left = true;
 	host->gives_up_key = true;
 	joiner->host = host;
 	newhost_free(old);
@@ -272,6 +299,17 @@ static bool adapt(struct joiner *joiner, enum rfs_err err, int *status)
 	return true;
 }
 
+/* The earlier disk may be dead, so it is not touched. */
+static void change_data_dir(struct newhost *host)
+{
+	char *dir = host->config.data_dir;
+
+	if (host->data_dir == NULL || strcmp(dir, host->data_dir) == 0)
+		return;
+	result_advise("The node's old data stays in %s.\n", dir);
+	strcpy(dir, host->data_dir);
+}
+
 /* The cluster has taken the host. Only now its earlier files are touched. */
 static int settle(struct joiner *joiner)
 {
@@ -283,12 +321,13 @@ static int settle(struct joiner *joiner)
 		return CLI_OK;
 	if (is_node && joiner->is_renewed) {
 		status = service_stop_node(host);
-		if (host->data_dir != NULL)
-			strcpy(host->config.data_dir, host->data_dir);
+		change_data_dir(host);
 		if (status == CLI_OK && newhost_has_data(host->config.data_dir))
 			status = leave_set_data_aside(host,
 						      host->config.data_dir);
 	}
+	if (status == CLI_OK && is_node)
+		status = newdisk_make(host);
 	if (status == CLI_OK)
 		status = newhost_write(host, joiner->call.reply->config,
 				       is_node);
@@ -379,6 +418,54 @@ static int check_log(const struct newhost *host)
 		       : CLI_OK;
 }
 
+/* With an object store, each upload makes room. */
+static bool is_full_for_good(const struct collect_node *node)
+{
+	const DistributedFs__ObjectsStatus *store = store_of(node);
+
+	return collect_disk_is_full(node) &&
+	       !(store_mode_is(store, "on") && store->waiting_bytes > 0 &&
+		 store->fault[0] == '\0');
+}
+
+/* False once the disk has stayed full. */
+static bool watch_disk(void *ctx)
+{
+	struct joiner *joiner = ctx;
+	struct collect_nodes nodes = {.count = 0};
+	const int64_t now_ns = clock_raw_ns();
+
+	collect_add_config(&nodes, &joiner->host->config);
+	const bool has_answered =
+		collect_all(&nodes) && collect_storage(&nodes.node[0]) != NULL;
+	/* The daemons do not start without any room. */
+	const bool is_full = has_answered
+				     ? is_full_for_good(&nodes.node[0])
+				     : newdisk_free_bytes(joiner->host) < MIB;
+
+	collect_nodes_free(&nodes);
+	if (!is_full)
+		joiner->full_since_raw_ns = 0;
+	else if (joiner->full_since_raw_ns == 0)
+		joiner->full_since_raw_ns = now_ns;
+	return !is_full || now_ns - joiner->full_since_raw_ns < FULL_NS;
+}
+
+static int fail_full(const struct newhost *host)
+{
+	char size[24];
+
+	return newhost_fail(
+		host,
+		"the disk of %s is full, with %s left, so %s does "
+		"not vote yet; it goes on by itself when it has "
+		"room. For another disk, run \"raftfs leave\", and "
+		"join with --data-dir",
+		host->config.data_dir,
+		units_format_size(newdisk_free_bytes(host), size, sizeof(size)),
+		host->config.self);
+}
+
 static int become_voter(struct joiner *joiner)
 {
 	const struct config_node *self = config_self(&joiner->host->config);
@@ -388,10 +475,14 @@ static int become_voter(struct joiner *joiner)
 		status = check_log(joiner->host);
 	if (status != CLI_OK)
 		return status;
-	fprintf(stderr, "%s: started; waits for the other nodes\n", self->name);
-	status = members_await_voter(joiner->cli, self);
+	fprintf(stderr,
+		"%s: started, with its data in %s; waits for the other nodes\n",
+		self->name, joiner->host->config.data_dir);
+	status = members_await_voter(joiner->cli, self, watch_disk, joiner);
 	if (check_log(joiner->host) != CLI_OK)
 		return CLI_FAILED;
+	if (status != CLI_OK && joiner->full_since_raw_ns != 0)
+		return fail_full(joiner->host);
 	if (status != CLI_OK)
 		return newhost_fail(
 			joiner->host,
@@ -435,6 +526,7 @@ int command_join(struct cli *cli, int argc, char **argv)
 		NEWHOST_OPTIONS,
 		{"replace", no_argument, NULL, 'R'},
 		{"force", no_argument, NULL, 'F'},
+		{"no-space-check", no_argument, NULL, 'S'},
 		{"token-file", required_argument, NULL, 'f'},
 		{NULL, 0, NULL, 0},
 	};

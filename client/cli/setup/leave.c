@@ -16,14 +16,15 @@
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/admin/members.h"
 #include "client/cli/setup/service.h"
+#include "client/lib/mount_mark.h"
+#include "common/config/node_dir.h"
 #include "common/os/directory.h"
 #include "common/os/mounts.h"
 
-#define OLD_PREFIX "old-"
 #define LOCK_TRIES 500
 #define LOCK_US	   10000
 #define NAME_BYTES 48
-#define PATH_BYTES (CONFIG_PATH_MAX + NAME_BYTES + 16)
+#define PATH_BYTES (CONFIG_PATH_MAX + NAME_BYTES + 32)
 
 /* --- setting aside --- */
 
@@ -35,19 +36,26 @@ static void find_old_path(const char *stem, char between, char path[PATH_BYTES])
 	struct tm parts;
 
 	do {
-		strftime(name, sizeof(name), OLD_PREFIX "%Y%m%dT%H%M%SZ",
+		strftime(name, sizeof(name), NODE_DIR_OLD_FORMAT,
 			 gmtime_r(&now, &parts));
 		snprintf(path, PATH_BYTES, "%s%c%s", stem, between, name);
 		now++;
 	} while (access(path, F_OK) == 0);
 }
 
-static int is_data(const struct dirent *entry)
+/* As scandirat(3), for the node's own entries. */
+static int list_data(int dir_fd, struct dirent ***entries)
 {
-	const char *name = entry->d_name;
+	const int count = scandirat(dir_fd, ".", entries, NULL, alphasort);
+	int kept = 0;
 
-	return name[0] != '.' && strcmp(name, "lost+found") != 0 &&
-	       strncmp(name, OLD_PREFIX, strlen(OLD_PREFIX)) != 0;
+	for (int i = 0; i < count; i++) {
+		if (node_dir_is_data(dir_fd, (*entries)[i]->d_name))
+			(*entries)[kept++] = (*entries)[i];
+		else
+			free((*entries)[i]);
+	}
+	return count < 0 ? count : kept;
 }
 
 /* A supervisor that ends holds this lock a little longer than its pid file. */
@@ -66,13 +74,25 @@ static bool is_in_use(int dir_fd)
 	return is_held;
 }
 
+/* On a full disk, the lock files of the stopped daemons make room. */
+static bool make_folder(int dir_fd, const char *name)
+{
+	if (mkdirat(dir_fd, name, 0700) == 0)
+		return true;
+	if (errno != ENOSPC && errno != EDQUOT)
+		return false;
+	(void)unlinkat(dir_fd, "raftd.lock", 0);
+	(void)unlinkat(dir_fd, "storaged.lock", 0);
+	return mkdirat(dir_fd, name, 0700) == 0;
+}
+
 /* The daemons' user owns data_dir, so no link in it is followed. */
 static bool move_entries(int dir_fd, const char *old, struct dirent **entries,
 			 int count)
 {
 	const char *name = strrchr(old, '/') + 1;
 
-	if (mkdirat(dir_fd, name, 0700) != 0)
+	if (!make_folder(dir_fd, name))
 		return false;
 	const int old_fd = openat(
 		dir_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -80,7 +100,8 @@ static bool move_entries(int dir_fd, const char *old, struct dirent **entries,
 
 	for (int i = 0; good && i < count; i++)
 		good = renameat(dir_fd, entries[i]->d_name, old_fd,
-				entries[i]->d_name) == 0;
+				entries[i]->d_name) == 0 ||
+		       errno == ENOENT;
 	good = good && fsync(old_fd) == 0 && fsync(dir_fd) == 0;
 	if (old_fd >= 0)
 		close(old_fd);
@@ -96,7 +117,7 @@ int leave_set_data_aside(const struct newhost *host, const char *data_dir)
 
 	if (fd < 0)
 		return errno == ENOENT ? CLI_OK : cli_fail_errno(data_dir);
-	const int count = scandirat(fd, ".", &entries, is_data, alphasort);
+	const int count = list_data(fd, &entries);
 
 	find_old_path(data_dir, '/', old);
 	if (is_in_use(fd))
@@ -132,25 +153,76 @@ static int set_file_aside(const char *path)
 	return directory_sync_of(old) == 0 ? CLI_OK : cli_fail_errno(old);
 }
 
+/* A later join or rekey would take up the key of an interrupted one. */
+static int set_keys_aside(const char *key_file)
+{
+	static const char *const endings[] = {"." KEY_ENDING_JOIN,
+					      "." KEY_ENDING_REKEY, ""};
+	char path[CONFIG_PATH_MAX + 16];
+	int status = CLI_OK;
+
+	for (size_t i = 0; i < 3 && status == CLI_OK; i++) {
+		snprintf(path, sizeof(path), "%s%s", key_file, endings[i]);
+		status = set_file_aside(path);
+	}
+	return status;
+}
+
+/* Releases before 0.14 took such a directory over. */
+static void tell_if_shared(const struct config *config)
+{
+	char example[NAME_MAX + 1];
+
+	if (node_dir_is_shared(config, config->data_dir, example))
+		result_advise("The other files in %s are untouched. Check that "
+			      "its owner and mode let their users in.\n",
+			      config->data_dir);
+}
+
 /* --- the cluster --- */
+
+/* Mounts of releases before 0.14 have no mark. */
+static bool uses_host(const struct mounts_entry *mount,
+		      const struct config *config)
+{
+	return strcmp(mount->type, MOUNTS_RAFTFS) == 0 &&
+	       (mount_mark_exists(config, mount->device) ||
+		strcmp(config->path, RAFTFS_CONF) == 0 ||
+		strcmp(mount->source, config->path) == 0 ||
+		strstr(mount->source, config->run_dir) != NULL);
+}
+
+/* The process of a mount ends a little after the unmount. */
+static bool has_unlisted_mount(const struct config *config)
+{
+	for (int i = 0; i < LOCK_TRIES; i++) {
+		if (!mount_mark_exists(config, MOUNT_MARK_ANY))
+			return false;
+		usleep(LOCK_US);
+	}
+	return true;
+}
 
 /* A mount would hang, and lose the changes that it has not sent. */
 static int check_mounts(const struct newhost *host)
 {
-	const struct config *config = &host->config;
-	const bool is_usual = strcmp(config->path, RAFTFS_CONF) == 0;
 	struct mounts_entry each;
 	struct mounts mounts;
 	int status = CLI_OK;
 
 	mounts_open(&mounts, MOUNTS_OWN);
 	while (mounts_next(&mounts, &each))
-		if (strcmp(each.type, MOUNTS_RAFTFS) == 0 &&
-		    (is_usual || strstr(each.source, config->run_dir)))
+		if (uses_host(&each, &host->config))
 			status = newhost_fail(host,
 					      "%s is mounted; unmount it first",
 					      each.path);
 	mounts_close(&mounts);
+	if (status == CLI_OK && has_unlisted_mount(&host->config))
+		return newhost_fail(host,
+				    "%s is mounted in a container, or is still "
+				    "in use after \"umount -l\"; end that "
+				    "mount first, see: pgrep -a raftfs-mount",
+				    host->config.self);
 	return status;
 }
 
@@ -244,11 +316,13 @@ int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
 	if (status == CLI_OK && !config->is_client)
 		status = leave_set_data_aside(host, config->data_dir);
 	if (status == CLI_OK)
-		status = set_file_aside(config->key_file);
+		status = set_keys_aside(config->key_file);
 	if (status == CLI_OK)
 		status = set_file_aside(config->path);
 	if (status != CLI_OK)
 		return status;
+	if (!config->is_client)
+		tell_if_shared(config);
 	result_print("left", "{name} has left the cluster {cluster}.",
 		     result_text("name", config->self),
 		     result_text("cluster", config->cluster_id),

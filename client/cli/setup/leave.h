@@ -10,9 +10,9 @@
 RFS_MUST_USE int leave_cluster(struct cli *cli, struct newhost *host,
 			       bool is_forced);
 
-/* Move everything in data_dir into a new directory "old-TIME" there. It stays
- * on its disk, so this is quick and needs no space. Refused while a node uses
- * the directory. */
+/* Move the node's files in data_dir into a new directory "old-TIME" there. It
+ * stays on its disk, so this is quick and needs no space. Refused while a node
+ * uses the directory. */
 RFS_MUST_USE int leave_set_data_aside(const struct newhost *host,
 				      const char *data_dir);
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "client/cli/admin/cluster_process.h"
+#include "common/config/node_dir.h"
 #include "common/output/quote.h"
 #include "common/config/config_solo.h"
 #include "common/os/clock.h"
@@ -23,9 +24,8 @@
 #include "common/config/ports.h"
 #include "common/value.h"
 
-#define DATA_DIR   "/var/lib/raftfs"
-#define RUN_DIR	   "/run/raftfs"
 #define KEY_FILE   "/etc/raftfs/node.key"
+#define DRAFT	   ".raftfs-new" /* the administrator may have a ".new" */
 #define USER	   "raftfs"
 #define PATH_BYTES (CONFIG_PATH_MAX + 32)
 
@@ -42,7 +42,14 @@ struct newhost *newhost_new(const char *command)
 
 void newhost_free(struct newhost *host)
 {
+	char draft[PATH_BYTES];
+
 	keys_wipe(&host->key);
+	snprintf(draft, sizeof(draft), "%s" DRAFT, host->config.path);
+	if (host->config.path[0] != '\0')
+		(void)unlink(draft);
+	if (host->is_dir_new) /* it stays if the command has used it */
+		(void)rmdir(dirname(host->config.path));
 	if (host->lock_fd >= 0)
 		close(host->lock_fd);
 	free(host);
@@ -111,7 +118,7 @@ static int find_path(struct newhost *host, const char *given)
 	snprintf(copy, sizeof(copy), "%s", given);
 	const char *parent = dirname(copy);
 
-	(void)mkdir(parent, 0755);
+	host->is_dir_new = mkdir(parent, 0755) == 0;
 	if (realpath(parent, dir) == NULL || access(dir, W_OK) != 0 ||
 	    (host->lock_fd = open(dir, O_RDONLY | O_CLOEXEC)) < 0)
 		return fail_errno(host, parent);
@@ -132,8 +139,8 @@ static void choose_places(struct config *config, bool is_usual)
 	const int dir = (int)(strrchr(path, '/') - path);
 
 	if (is_usual) {
-		strcpy(config->data_dir, DATA_DIR);
-		strcpy(config->run_dir, RUN_DIR);
+		strcpy(config->data_dir, NODE_DIR_DATA);
+		strcpy(config->run_dir, NODE_DIR_RUN);
 		strcpy(config->key_file, KEY_FILE);
 		if (geteuid() == 0 && getpwnam(USER) != NULL)
 			strcpy(config->supervisor.user, USER);
@@ -315,7 +322,7 @@ int newhost_save_key(struct newhost *host)
 
 	if (host->is_key_saved)
 		return CLI_OK;
-	snprintf(draft, sizeof(draft), "%s.new", path);
+	snprintf(draft, sizeof(draft), "%s" DRAFT, path);
 	(void)unlink(draft);
 	if (keys_save(draft, &host->key) != RFS_ERR_OK)
 		return CLI_FAILED;
@@ -420,10 +427,18 @@ static char *text_with_next_key(const struct newhost *host)
 	return text;
 }
 
-int newhost_check_key_line(const struct newhost *host)
+int newhost_draft_key_line(const struct newhost *host)
 {
 	char *text = text_with_next_key(host);
-	const int status = text != NULL ? CLI_OK : CLI_FAILED;
+	char draft[PATH_BYTES];
+
+	if (text == NULL)
+		return CLI_FAILED;
+	snprintf(draft, sizeof(draft), "%s" DRAFT, host->config.path);
+	const int status =
+		directory_replace_file(draft, text, strlen(text)) == 0
+			? CLI_OK
+			: fail_errno(host, draft);
 
 	free(text);
 	return status;
@@ -431,19 +446,10 @@ int newhost_check_key_line(const struct newhost *host)
 
 int newhost_write_key_line(const struct newhost *host)
 {
-	char *text = text_with_next_key(host);
 	char draft[PATH_BYTES];
 
-	if (text == NULL)
-		return CLI_FAILED;
-	snprintf(draft, sizeof(draft), "%s.new", host->config.path);
-	const int status =
-		directory_replace_file(draft, text, strlen(text)) == 0
-			? succeed(host, draft, host->config.path)
-			: fail_errno(host, draft);
-
-	free(text);
-	return status;
+	snprintf(draft, sizeof(draft), "%s" DRAFT, host->config.path);
+	return succeed(host, draft, host->config.path);
 }
 
 static void print_place(FILE *out, const char *option, const char *value,
@@ -463,8 +469,8 @@ static bool write_draft(const struct newhost *host, const char *draft,
 		return false;
 	fprintf(out, "# Made by \"raftfs %s\"; see raftfs.conf(5).\n",
 		host->command);
-	print_place(out, "data_dir", config->data_dir, DATA_DIR);
-	print_place(out, "run_dir", config->run_dir, RUN_DIR);
+	print_place(out, "data_dir", config->data_dir, NODE_DIR_DATA);
+	print_place(out, "run_dir", config->run_dir, NODE_DIR_RUN);
 	print_place(out, "key_file", config->key_file, KEY_FILE);
 	fputs(text, out);
 	if (is_node && config->supervisor.user[0] != '\0')
@@ -526,12 +532,11 @@ int newhost_write(struct newhost *host, const char *text, bool is_node)
 	struct config *new = malloc(sizeof(*new));
 	char draft[PATH_BYTES];
 
-	snprintf(draft, sizeof(draft), "%s.new", host->config.path);
+	snprintf(draft, sizeof(draft), "%s" DRAFT, host->config.path);
 	const int status = new != NULL &&write_draft(host, draft, text, is_node)
 				   ? install(host, draft, new)
 				   : fail_errno(host, draft);
 
-	(void)unlink(draft);
 	free(new);
 	return status;
 }

@@ -27,6 +27,7 @@ struct newhost {
 	/* The key may be lost, and the options may differ from the
 	 * configuration. */
 	bool gives_up_key;
+	bool has_left; /* its earlier node has left during this command */
 
 	/* After newhost_open(). Unless is_configured, `config` has only the
 	 * path, the places and the user. */
@@ -40,6 +41,7 @@ struct newhost {
 	char next_key_file[CONFIG_PATH_MAX + 16];
 	uint8_t previous_key[KEY_PUBLIC_BYTES];
 	int lock_fd;
+	bool is_dir_new; /* that of the configuration */
 };
 
 /* NULL: no memory. */
@@ -75,8 +77,9 @@ RFS_MUST_USE int newhost_present_key(struct newhost *host);
  */
 RFS_MUST_USE int newhost_install_key(struct newhost *host);
 
-/* Put the next key into the node's own section, and change nothing else. */
-RFS_MUST_USE int newhost_check_key_line(const struct newhost *host);
+/* Put the next key into the node's own section, and change nothing else.
+ * The first call makes a draft, so the second one needs no free space. */
+RFS_MUST_USE int newhost_draft_key_line(const struct newhost *host);
 RFS_MUST_USE int newhost_write_key_line(const struct newhost *host);
 
 /* Write this host's places and `text` as its configuration, and load it. A file

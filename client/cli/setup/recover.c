@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "client/cli/setup/init.h"
+#include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
 #include "client/cli/setup/shelf.h"
 #include "common/os/clock.h"
@@ -270,7 +271,8 @@ static int make_stage(const struct recovery *recovery)
 	const struct passwd *user = name[0] != '\0' ? getpwnam(name) : NULL;
 	char stage[PATH_BYTES];
 
-	if (remove_stage(recovery) != CLI_OK ||
+	if (newdisk_make(recovery->host) != CLI_OK ||
+	    remove_stage(recovery) != CLI_OK ||
 	    process_make_dir(path_of(recovery, STAGE, stage)) != RFS_ERR_OK)
 		return CLI_FAILED;
 	return user == NULL || lchown(stage, user->pw_uid, user->pw_gid) == 0
@@ -378,8 +380,9 @@ static int begin(struct recovery *recovery)
 {
 	int status = init_describe(recovery->host);
 
-	if (status == CLI_OK)
-		status = open_shelf(recovery);
+	if (status != CLI_OK)
+		return status;
+	status = open_shelf(recovery);
 	if (status == CLI_OK)
 		status = check_choice(recovery);
 	if (status == CLI_OK)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cli/admin/ask.h"
 #include "client/cli/admin/cluster_process.h"
@@ -95,6 +96,20 @@ static int announce_key(struct cli *cli, struct newhost *host)
 	return status;
 }
 
+/* A stopped node can start, and tell the cluster itself, if its key is sound
+ * and no earlier rekey has begun to replace it. */
+static bool can_announce(const struct newhost *host)
+{
+	const char *path = host->config.key_file;
+	struct node_key key;
+	const bool can =
+		!host->is_key_saved && access(path, F_OK) == 0 &&
+		keys_load_own(path, host->previous_key, &key) == RFS_ERR_OK;
+
+	keys_wipe(&key);
+	return can;
+}
+
 static bool is_accepted(struct cli *cli, const struct newhost *host)
 {
 	DistributedFs__ControlReply *reply;
@@ -125,7 +140,9 @@ static int rekey_node(struct cli *cli, struct newhost *host)
 	int status = newhost_next_key(host, KEY_ENDING_REKEY);
 
 	if (status == CLI_OK)
-		status = newhost_check_key_line(host);
+		status = newhost_draft_key_line(host);
+	if (status == CLI_OK && can_announce(host))
+		status = service_start(host);
 	if (status == CLI_OK && cluster_process_find(config) != 0)
 		status = announce_key(cli, host);
 	if (status == CLI_OK)

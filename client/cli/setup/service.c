@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "client/cli/admin/cluster_process.h"
+#include "common/os/mounts.h"
 #include "common/units.h"
 
 #define SUPERVISOR  "raftfs-supervisor"
@@ -62,13 +63,44 @@ static bool has_unit(const struct config *config, const char *unit)
 	       RUN("/dev/null", "systemctl", "cat", unit);
 }
 
+/* A reload of systemd examines each mount point of fstab. A mount whose node is
+ * down may let it wait for its whole timeout. `enable` and `disable` reload
+ * too.
+ */
+static bool reload_may_hang(void)
+{
+	struct mounts_entry each;
+	struct mounts mounts;
+	bool found = false;
+
+	mounts_open(&mounts, MOUNTS_OWN);
+	while (!found && mounts_next(&mounts, &each))
+		found = strcmp(each.type, MOUNTS_RAFTFS) == 0;
+	mounts_close(&mounts);
+	return found;
+}
+
+/* A host with mounts has had a node, so its unit usually fits. */
+static bool start_unit_as_it_is(void)
+{
+	return RUN("/dev/null", "systemctl", "start", "raftfs") &&
+	       (RUN(NULL, "systemctl", "--quiet", "is-enabled", "raftfs") ||
+		RUN(NULL, "systemctl", "--quiet", "enable", "raftfs"));
+}
+
 /* The generator of the unit reads the new configuration at the reload. */
+static bool generate_and_start_unit(void)
+{
+	return RUN(NULL, "systemctl", "daemon-reload") &&
+	       RUN(NULL, "systemctl", "--quiet", "enable", "--now", "raftfs");
+}
+
 static int start_unit(const struct newhost *host)
 {
 	/* A node with a dead disk has used up its limit of starts. */
 	(void)RUN("/dev/null", "systemctl", "reset-failed", "raftfs");
-	if (RUN(NULL, "systemctl", "daemon-reload") &&
-	    RUN(NULL, "systemctl", "--quiet", "enable", "--now", "raftfs"))
+	if ((reload_may_hang() && start_unit_as_it_is()) ||
+	    generate_and_start_unit())
 		return CLI_OK;
 	return newhost_fail(host,
 			    "the node does not start; see \"journalctl -u "
@@ -136,7 +168,8 @@ int service_disable(const struct newhost *host)
 						  : "raftfs.service";
 
 	if (has_unit(&host->config, unit) &&
-	    !RUN(NULL, "systemctl", "--quiet", "disable", "--now", unit))
+	    !RUN(NULL, "systemctl", "--quiet", "disable", "--now", unit,
+		 reload_may_hang() ? "--no-reload" : NULL))
 		return newhost_fail(host, "cannot disable %s", unit);
 	return host->config.is_client ? CLI_OK : service_stop_node(host);
 }

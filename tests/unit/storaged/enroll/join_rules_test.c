@@ -190,6 +190,26 @@ static void the_last_copy_leaves_only_by_force(void **state)
 
 #define TEST(name) cmocka_unit_test_setup(name, setup)
 
+static void a_disk_needs_room_for_what_no_store_takes(void **state)
+{
+	struct join_sizes sizes = {.room_bytes = 111,
+				   .chunk_bytes = 100,
+				   .metadata_bytes = 10,
+				   .reserve_bytes = 1};
+
+	(void)state;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_OK);
+	sizes.room_bytes = 110;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_RANGE);
+	sizes.has_store = true;
+	sizes.room_bytes = 11;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_OK);
+	sizes.room_bytes = 10;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_RANGE);
+	join.invitation.is_used = true;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -204,6 +224,7 @@ int main(void)
 		TEST(a_host_replaces_the_member_that_it_was),
 		TEST(only_a_dead_member_is_replaced_by_its_name),
 		TEST(the_last_copy_leaves_only_by_force),
+		TEST(a_disk_needs_room_for_what_no_store_takes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

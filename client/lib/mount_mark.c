@@ -1,0 +1,65 @@
+/* Locks of open file descriptions, which another close(2) does not end. */
+#include "client/lib/mount_mark.h"
+
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static struct flock range_of(dev_t device, short type)
+{
+	return (struct flock){.l_type = type,
+			      .l_start = (off_t)device,
+			      .l_len = device == MOUNT_MARK_ANY ? 0 : 1};
+}
+
+static void mark(const char *path, dev_t device)
+{
+	struct flock range = range_of(device, F_RDLCK);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	if (fd >= 0 && fcntl(fd, F_OFD_SETLK, &range) != 0)
+		close(fd);
+}
+
+static void mark_client(const char *config_path, dev_t device)
+{
+	struct config *config = malloc(sizeof(*config));
+
+	if (config != NULL &&
+	    config_load_any(config_path, NULL, config) == RFS_ERR_OK)
+		mark(config->key_file, device);
+	free(config);
+}
+
+void mount_mark_set(const struct endpoints *endpoints, const char *where,
+		    dev_t device)
+{
+	char socket[ENDPOINTS_PATH_MAX];
+
+	if (endpoints->tls != NULL) {
+		mark_client(where, device);
+		return;
+	}
+	for (size_t i = 0; i < endpoints->count; i++) {
+		memcpy(socket, endpoints->path[i], sizeof(socket));
+		mark(dirname(socket), device);
+	}
+}
+
+bool mount_mark_exists(const struct config *config, dev_t device)
+{
+	struct flock range = range_of(device, F_WRLCK);
+	const int fd =
+		open(config->is_client ? config->key_file : config->run_dir,
+		     O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return false;
+	const bool exists =
+		fcntl(fd, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK;
+
+	close(fd);
+	return exists;
+}

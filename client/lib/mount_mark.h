@@ -1,0 +1,24 @@
+/* Which mounts use a node or a client of this host. The mount table cannot
+ * tell: its source is free text, and it lacks other namespaces.
+ *
+ * A mount holds a read lock on one byte of each of its nodes' run_dir, or of
+ * its client's key_file. The offset is the mount's device number. The lock
+ * needs no space and no running node, and it ends with the mount's processes.
+ */
+#ifndef RAFTFS_CLIENT_LIB_MOUNT_MARK_H
+#define RAFTFS_CLIENT_LIB_MOUNT_MARK_H
+
+#include <sys/types.h>
+
+#include "client/lib/endpoints.h"
+
+#define MOUNT_MARK_ANY ((dev_t)0)
+
+/* `endpoints` are those of `where`. The marks last until exit or execve(2). A
+ * place that cannot be opened or locked gets none. */
+void mount_mark_set(const struct endpoints *endpoints, const char *where,
+		    dev_t device);
+
+bool mount_mark_exists(const struct config *config, dev_t device);
+
+#endif

@@ -1,0 +1,144 @@
+/* The names that raftfs makes, as extended patterns of fnmatch(3). */
+#include "common/config/node_dir.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/os/process.h"
+
+#define DRAFT  "?(.tmp|.new)"
+#define DAEMON "@(supervisor|timesyncd|raftd|storaged)"
+#define HEX_4  "[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
+
+#define DATA_NAMES                                                             \
+	"@(timesyncd|raftd|storaged|" DAEMON ".lock|faults.history|"           \
+	"members-" HEX_4 HEX_4 HEX_4 HEX_4 "|" CONFIG_MEMBERS_FILE             \
+	"|" CONFIG_FIRST_START ")" DRAFT
+#define RUN_NAMES                                                              \
+	"@(" DAEMON ".ctl|@(files|objects|notify).sock|supervisor.pid|"        \
+	"clock.page|vmclock|probes|grpc.pem)" DRAFT
+#define OLD_NAMES	  "old-+([0-9])T+([0-9])Z"
+#define FILE_SYSTEM_NAMES "@(.|..|lost+found|.zfs|.snapshot)"
+
+static bool matches(const char *pattern, const char *name)
+{
+	return fnmatch(pattern, name, FNM_EXTMATCH) == 0;
+}
+
+static bool holds_only(int dir_fd, const char *name, const char *pattern)
+{
+	struct dirent **entries = NULL;
+	const int count = scandirat(dir_fd, name, &entries, NULL, NULL);
+	bool all = count >= 0;
+
+	for (int i = 0; i < count; i++) {
+		all &= matches(FILE_SYSTEM_NAMES, entries[i]->d_name) ||
+		       matches(pattern, entries[i]->d_name);
+		free(entries[i]);
+	}
+	free(entries);
+	return all;
+}
+
+bool node_dir_is_data(int dir_fd, const char *name)
+{
+	/* Others may well have folders with these two names. */
+	if (strcmp(name, "grpc") == 0)
+		return holds_only(dir_fd, name, "@(own|copy).pem" DRAFT);
+	if (strcmp(name, "recovering") == 0)
+		return holds_only(dir_fd, name,
+				  "@(raftd|storaged|manifest)" DRAFT);
+	return matches(DATA_NAMES, name);
+}
+
+/* Is dir/name the file `path`, or that name with an ending such as ".old"? */
+static bool is_version_of(const char *path, const char *dir, const char *name)
+{
+	char entry[PATH_MAX];
+	size_t bytes = strlen(dir);
+
+	while (bytes > 0 && dir[bytes - 1] == '/')
+		bytes--;
+	snprintf(entry, sizeof(entry), "%.*s/%s", (int)bytes, dir, name);
+	bytes = strlen(path);
+	return strncmp(entry, path, bytes) == 0 &&
+	       (entry[bytes] == '\0' || entry[bytes] == '.');
+}
+
+static bool is_configured(const struct config *config, const char *dir,
+			  const char *name)
+{
+	const char *const paths[] = {
+		config->path,
+		config->key_file,
+		config->data_dir,
+		config->run_dir,
+		config->objects.credentials,
+		config->objects.encryption_key,
+	};
+	const char *slash = strrchr(config->path, '/');
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+		if (is_version_of(paths[i], dir, name))
+			return true;
+	/* Without an init system, the log is beside the configuration. */
+	return strcmp(name, "log") == 0 && slash != NULL &&
+	       is_version_of(config->path, dir, slash + 1);
+}
+
+static bool is_default(const char *dir)
+{
+	char real[PATH_MAX];
+
+	return realpath(dir, real) != NULL &&
+	       (!strcmp(real, NODE_DIR_DATA) || !strcmp(real, NODE_DIR_RUN));
+}
+
+bool node_dir_is_shared(const struct config *config, const char *dir,
+			char example[NAME_MAX + 1])
+{
+	DIR *list = is_default(dir) ? NULL : opendir(dir);
+	const struct dirent *entry;
+	bool is_shared = false;
+
+	if (list == NULL)
+		return false;
+	while (!is_shared && (entry = readdir(list)) != NULL) {
+		const char *name = entry->d_name;
+
+		is_shared = !matches(FILE_SYSTEM_NAMES, name) &&
+			    !matches(RUN_NAMES, name) &&
+			    !matches(OLD_NAMES, name) &&
+			    !node_dir_is_data(dirfd(list), name) &&
+			    !is_configured(config, dir, name);
+		if (is_shared)
+			snprintf(example, NAME_MAX + 1, "%s", name);
+	}
+	closedir(list);
+	return is_shared;
+}
+
+enum rfs_err node_dir_make(const char *dir)
+{
+	char parent[PATH_MAX];
+
+	for (int i = 1; dir[i] != '\0'; i++) {
+		if (dir[i] != '/' || dir[i + 1] == '\0')
+			continue;
+		snprintf(parent, sizeof(parent), "%.*s", i, dir);
+		if (access(parent, F_OK) == 0)
+			continue;
+		const enum rfs_err err = process_make_dir(parent);
+
+		if (err != RFS_ERR_OK)
+			return err;
+		(void)chmod(parent, 0755);
+	}
+	return process_make_dir(dir);
+}
