@@ -15,6 +15,11 @@ checks_of_node checks_supervisor, checks_daemons, checks_services,
 /* checks_links.c: the connections from this node to the others. */
 checks_of_node checks_peers, checks_links, checks_link_flaws, checks_time_links;
 
+/* checks_clones.c: copies of a node's machine. checks_own_clone() gives the
+ * whole verdict, and returns true, if the one node that was asked is a copy. */
+checks_of_node checks_clones;
+bool checks_own_clone(struct findings *found);
+
 /* checks_disks.c: the disk and the data on it. */
 checks_of_node checks_lost_log, checks_disk, checks_storage, checks_disk_errors;
 void checks_advise_lost_log(struct verdict_fault *fault, const char *name);

@@ -52,6 +52,31 @@ static enum fault_code fault_of(const DistributedFs__RaftPeer *refused)
 	return FAULT_LINK_REFUSED;
 }
 
+/* The side without a leader has the keys that are out of date. */
+static void advise_keys(const struct collect_node *node,
+			struct verdict_fault *fault,
+			const DistributedFs__RaftPeer *refused)
+{
+	const char *name = collect_name(node);
+	const bool is_own =
+		strcmp(refused->refused_code, REFUSALS_CODE_OWN_KEY) == 0;
+	const char *renewed = is_own ? name : refused->name;
+	const char *unaware = is_own ? refused->name : name;
+
+	if (is_own == (collect_raft(node)->leader != 0))
+		SAY(fault->next,
+		    "if %s was off while all other nodes got new keys, on %s: "
+		    "raftfs invite; then on %s: raftfs join --replace HOST "
+		    "TOKEN",
+		    unaware, renewed, unaware);
+	else
+		SAY(fault->next,
+		    "if %s has a new key and is no clone, on %s: raftfs "
+		    "members update %s --key KEY, with the key in its "
+		    "raftfs.conf",
+		    renewed, unaware, renewed);
+}
+
 static void add_refused(struct findings *found, const struct collect_node *node,
 			const DistributedFs__RaftPeer *refused)
 {
@@ -69,6 +94,9 @@ static void add_refused(struct findings *found, const struct collect_node *node,
 		    collect_name(node), peer);
 	else if (code == FAULT_LOG_MISSING)
 		checks_advise_lost_log(fault, peer);
+	else if (strcmp(refused->refused_code, REFUSALS_CODE_OWN_KEY) == 0 ||
+		 strcmp(refused->refused_code, REFUSALS_CODE_PEER_KEY) == 0)
+		advise_keys(node, fault, refused);
 	else
 		SAY(fault->next, "on %s: raftfs status", peer);
 }

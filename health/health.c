@@ -442,7 +442,7 @@ static checks_of_node *const checks[] = {
 	checks_time_links,    checks_drift,	checks_clock_quality,
 	checks_clock_devices, checks_file_time, checks_services,
 	checks_disk_errors,   checks_restarts,	checks_host_clock,
-	checks_mounts,
+	checks_mounts,	      checks_clones,
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,
@@ -456,8 +456,8 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	memset(verdict, 0, sizeof(*verdict));
 	found.leader = health_leader(nodes, &found.leader_name);
 	SAY(found.raftfs, "raftfs%s%s", target[0] != '\0' ? " " : "", target);
-	if (judge_unanswered(&found) || judge_lost_log(&found) ||
-	    judge_outsider(&found))
+	if (judge_unanswered(&found) || checks_own_clone(&found) ||
+	    judge_lost_log(&found) || judge_outsider(&found))
 		return;
 	find_newest(&found);
 	count_alive(&found);

@@ -64,6 +64,21 @@ void address_text(const struct sockaddr *where, char *text)
 		inet_ntop(AF_INET6, &v6->sin6_addr, text, INET6_ADDRSTRLEN);
 }
 
+void address_of_peer(int fd, char *text)
+{
+	struct sockaddr_in6 peer = {0};
+	socklen_t bytes = sizeof(peer);
+
+	if (getpeername(fd, (struct sockaddr *)&peer, &bytes) != 0)
+		text[0] = '\0';
+	else if (peer.sin6_family == AF_INET6 &&
+		 IN6_IS_ADDR_V4MAPPED(&peer.sin6_addr))
+		inet_ntop(AF_INET, peer.sin6_addr.s6_addr + 12, text,
+			  INET6_ADDRSTRLEN);
+	else
+		address_text((struct sockaddr *)&peer, text);
+}
+
 bool address_unix(const char *path, struct sockaddr_un *where)
 {
 	*where = (struct sockaddr_un){.sun_family = AF_UNIX};

@@ -22,6 +22,10 @@ bool address_split(const char *text, uint16_t default_port, char *host,
 /* An IPv4 or IPv6 address as text, without its port; room for 46 bytes. */
 void address_text(const struct sockaddr *where, char *text);
 
+/* The same of a socket's other end, with IPv4 never in the form of IPv6. "":
+ * it is not known. */
+void address_of_peer(int fd, char *text);
+
 /* False with errno: the path is too long. */
 bool address_unix(const char *path, struct sockaddr_un *where);
 

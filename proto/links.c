@@ -27,6 +27,7 @@ struct links {
 	const struct links_kind *kind;
 	void *ctx;
 	struct config_node self;
+	uint64_t incarnation;
 	struct tls *tls;
 	struct listener *listener;
 	struct config_members fallbacks;
@@ -86,6 +87,78 @@ void link_note_refusal(struct link *link, const char *code, const char *why)
 		log_warn("%s %s: %s", kind, link->node.name, why);
 	else
 		log_notice("%s %s: accepted now", kind, link->node.name);
+}
+
+/* ---- one process for each peer ---- */
+
+uint64_t links_incarnation(const struct links *links)
+{
+	return links->incarnation;
+}
+
+static struct seat_links standing_links(const struct link *link)
+{
+	return (struct seat_links){
+		.out = link->ready,
+		.in = link->in != NULL ? &link->in->claim : NULL,
+		.dialled_address = link->picked[link->on_fallback],
+	};
+}
+
+/* A process that says no incarnation knows no checks. A full queue needs none:
+ * its data has the same effect. */
+static void send_checks(const struct link *link)
+{
+	if (link->in != NULL && link->in->claim.incarnation != 0)
+		(void)!conn_send(link->in->conn, FRAME_LINK_CHECK, NULL, -1);
+	if (link->ready && link->seat.holder.incarnation != 0)
+		(void)!conn_send(link->out, FRAME_LINK_CHECK, NULL, -1);
+}
+
+/* False: the frame is the owner's. Of the two answers to a check, one counts.
+ */
+static bool take_check(struct link *link, struct conn *conn,
+		       const struct frame *frame)
+{
+	if (frame->type == FRAME_LINK_CHECK)
+		(void)!conn_send(conn, FRAME_LINK_ALIVE, NULL, -1);
+	else if (frame->type != FRAME_LINK_ALIVE)
+		return false;
+	else if (link->in == NULL || link->in->conn == conn)
+		seat_check_answered(&link->seat);
+	return true;
+}
+
+enum seat_verdict link_judge_hello(struct link *link, struct inbound *in,
+				   uint64_t incarnation,
+				   char why[LINK_REFUSED_MAX])
+{
+	const struct seat_links standing = standing_links(link);
+	const int64_t now_ns = clock_raw_ns();
+	const char *clones[SEAT_RIVALS_MAX];
+	const size_t known = seat_clones(&link->seat, now_ns, clones);
+
+	in->claim.incarnation = incarnation;
+	address_of_peer(conn_fd(in->conn), in->claim.address);
+	const enum seat_verdict verdict =
+		seat_judge_hello(&link->seat, &standing, &in->claim, now_ns);
+
+	if (verdict == SEAT_GRANTED)
+		return verdict;
+	send_checks(link);
+	if (verdict == SEAT_CLONE)
+		snprintf(why, LINK_REFUSED_MAX,
+			 "the host at %s is a clone of %s, which runs at %s",
+			 in->claim.address, link->node.name,
+			 link->seat.holder.address);
+	else
+		snprintf(why, LINK_REFUSED_MAX,
+			 "another process of %s is still connected",
+			 link->node.name);
+	if (seat_clones(&link->seat, now_ns, clones) > known)
+		log_warn("%s %s: %s; see NODE_CLONED in raftfs(7)",
+			 link->links->kind->name, link->node.name, why);
+	return verdict;
 }
 
 /* ---- the connection that this node dialled ---- */
@@ -198,8 +271,8 @@ static void on_answer(struct conn *conn, void *ctx, const struct frame *frame)
 {
 	struct link *link = ctx;
 
-	(void)conn;
-	link->links->kind->answer(link, frame);
+	if (!take_check(link, conn, frame))
+		link->links->kind->answer(link, frame);
 }
 
 static void on_dialled_closed(struct conn *conn, void *ctx, enum rfs_err why)
@@ -213,13 +286,17 @@ static void on_dialled_closed(struct conn *conn, void *ctx, enum rfs_err why)
 		return;
 	}
 	if (why == RFS_ERR_DENIED)
-		link_note_refusal(link, REFUSALS_CODE_OTHER,
+		link_note_refusal(link, REFUSALS_CODE_PEER_KEY,
 				  "TLS failed: the process at its address does "
 				  "not have the key configured for it, or does "
 				  "not accept ours");
 	if (why == RFS_ERR_VERSION)
 		link_note_refusal(link, REFUSALS_CODE_VERSION,
 				  REFUSALS_OTHER_VERSION);
+	/* A clone may be all that is left, once the others are gone. */
+	if (link->refused[0] != '\0' &&
+	    strcmp(link->refused_code, REFUSALS_CODE_CLONE) == 0)
+		link->refused[0] = '\0';
 	link->failed = why;
 	close_dialled(link); /* conn may be a lane */
 	if (!was_ready)
@@ -305,8 +382,29 @@ static void dial_at_once(struct link *link)
 		dial(link);
 }
 
-void link_accepted(struct link *link)
+static void close_accepted(const struct link *link);
+
+static bool take_seat(struct link *link, uint64_t incarnation)
 {
+	const struct seat_links standing = standing_links(link);
+	struct seat_claim claim = {.incarnation = incarnation};
+
+	address_of_peer(conn_fd(link->out), claim.address);
+	if (seat_judge_answer(&link->seat, &standing, &claim, clock_raw_ns()) !=
+	    SEAT_GRANTED)
+		return false;
+	if (link->in != NULL && link->in->claim.incarnation != incarnation)
+		close_accepted(link);
+	return true;
+}
+
+bool link_accepted(struct link *link, uint64_t incarnation)
+{
+	if (!take_seat(link, incarnation)) {
+		send_checks(link);
+		close_dialled(link);
+		return false;
+	}
 	link_note_refusal(link, REFUSALS_CODE_NONE, "");
 	log_info("%s %s: connected", link->links->kind->name, link->node.name);
 	if (link->on_fallback)
@@ -323,6 +421,7 @@ void link_accepted(struct link *link)
 	set_ready(link, true);
 	link->why_down[0] = '\0';
 	link->redial_sec = REDIAL_MIN_SEC;
+	return true;
 }
 
 void link_refused(struct link *link, const char *code, const char *why,
@@ -443,7 +542,8 @@ static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)
 	struct link *link;
 
 	if (in->link != NULL) {
-		kind->frame(in, frame);
+		if (!take_check(in->link, conn, frame))
+			kind->frame(in, frame);
 		return;
 	}
 	if (frame->type == FRAME_LANE) {
@@ -489,6 +589,8 @@ static void on_inbound_closed(struct conn *conn, void *ctx, enum rfs_err why)
 		return;
 	close_accepted(link);
 	kind->lost(link, false);
+	if (seat_is_contested(&link->seat, clock_raw_ns()))
+		dial_at_once(link);
 }
 
 static const struct conn_events inbound_events = {
@@ -634,8 +736,9 @@ static void report_traffic(const struct link *link,
 					 &status->received_bytes);
 }
 
-void link_status(const struct link *link, DistributedFs__LinkStatus *status)
+void link_status(const struct link *link, struct link_report *report)
 {
+	DistributedFs__LinkStatus *status = &report->status;
 	const struct config_node *at =
 		link->ready ? place_of(link) : &link->node;
 
@@ -648,6 +751,9 @@ void link_status(const struct link *link, DistributedFs__LinkStatus *status)
 	status->in = link->in != NULL;
 	status->out_ns = clock_raw_ns() - link->ready_raw_ns;
 	status->why = (char *)why_not_ready(link);
+	status->n_clones =
+		seat_clones(&link->seat, clock_raw_ns(), report->clones);
+	status->clones = (char **)report->clones;
 	report_traffic(link, status);
 }
 
@@ -792,7 +898,8 @@ void links_greet_again(struct links *links)
 
 struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 			const struct config_node *self,
-			const struct node_key *key, void *ctx)
+			const struct node_key *key, uint64_t incarnation,
+			void *ctx)
 {
 	struct links *links = calloc(1, sizeof(*links));
 
@@ -802,6 +909,7 @@ struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 	links->kind = kind;
 	links->ctx = ctx;
 	links->self = *self;
+	links->incarnation = incarnation;
 	ev_prepare_init(&links->update, on_update);
 	links->update.data = links;
 	links->tls = tls_new(key);

@@ -11,7 +11,7 @@
  * only answers. A hello is the first frame on each connection; it decides who
  * the peer is and whether it may stay. Until then an accepted connection may
  * send 4 KiB, lasts 3 s, and TLS has proved some key: so a node that is refused
- * is told the reason.
+ * is told the reason. Both connections lead to one process: proto/seat.h.
  *
  * A ready link may dial lanes: more connections, for bulk data. Other frames
  * then wait behind that data in no queue and no socket (SAFETY.md E16). A lane
@@ -35,6 +35,7 @@
 #include "proto/conn.h"
 #include "proto/control.pb-c.h"
 #include "proto/refusals.h"
+#include "proto/seat.h"
 
 #define LINKS_MAX 32u
 #define LINKS_INBOUND_MAX                                                      \
@@ -53,7 +54,7 @@ struct link {
 	struct config_node node;
 	struct conn *out;		/* dialled; NULL: waits to dial again */
 	bool ready;			/* the peer accepted our hello */
-	struct inbound *in;		/* its newest connection; NULL: none */
+	struct inbound *in;		/* accepted; NULL: none */
 	char refused[LINK_REFUSED_MAX]; /* why the hello failed, or "" */
 	const char *refused_code;	/* with it: REFUSALS_CODE_*, static */
 	enum rfs_err failed;		/* how the last attempt to dial ended */
@@ -64,6 +65,7 @@ struct link {
 	char picked[2][NAMES_ADDRESS_BYTES];
 	char why_down[128]; /* for the status of a name, or "" */
 	struct conn *lanes[LINK_LANES_MAX]; /* dialled; NULL: not in use */
+	struct seat seat;
 	double redial_sec;
 	ev_timer redial;
 	uint64_t sent_bytes; /* on connections that have ended */
@@ -76,7 +78,8 @@ struct inbound {
 	void *ctx;
 	struct link *link; /* NULL: no hello yet, or the connection is closed */
 	struct conn *conn; /* NULL: closed */
-	size_t held_bytes; /* of inbound_hold() */
+	struct seat_claim claim; /* after link_judge_hello() */
+	size_t held_bytes;	 /* of inbound_hold() */
 	unsigned int holds;
 	ev_timer patience;
 	struct inbound *prev, *next;
@@ -103,7 +106,7 @@ struct links_kind {
 	void (*lost)(struct link *link, bool dialled);
 
 	/* The first frame on an accepted connection. Answer it, and return its
-	 * peer; NULL: close the connection. */
+	 * peer, if link_judge_hello() agrees; NULL: close the connection. */
 	struct link *(*hello)(struct inbound *in, const struct frame *frame);
 	/* Asked before `hello`. True: it is no node, and the owner has taken
 	 * the connection (conn_hand_over()). May be NULL. */
@@ -113,11 +116,13 @@ struct links_kind {
 	void (*frame)(struct inbound *in, const struct frame *frame);
 };
 
-/* Listen at the address of node `self`. kind is borrowed for its life. NULL:
- * cannot listen, out of memory (logged). */
+/* Listen at the address of node `self`. kind is borrowed for its life. The
+ * incarnation is random, and not 0. NULL: cannot listen, out of memory
+ * (logged). */
 struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 			const struct config_node *self,
-			const struct node_key *key, void *ctx);
+			const struct node_key *key, uint64_t incarnation,
+			void *ctx);
 void links_free(struct links *links); /* may be NULL */
 
 /* These nodes (copied; `self` among them is ignored) are the peers from the
@@ -141,6 +146,9 @@ void links_greet_again(struct links *links);
 /* While paused, the frames of greeted peers' connections stay unread. */
 void links_pause(struct links *links, bool is_paused);
 
+/* For the hellos of this process, and for its answers to them. */
+uint64_t links_incarnation(const struct links *links);
+
 /* The i-th link, NULL after the last; by the id of its node, NULL: no peer. */
 struct link *links_at(const struct links *links, uint32_t i);
 struct link *links_find(const struct links *links, uint32_t node);
@@ -152,12 +160,25 @@ bool link_loses_packets(const struct link *link);
  * frame has begun, or bytes are held. */
 bool link_is_pushing(const struct link *link);
 
-/* For the status; what *status points to is valid until the next event. */
-void link_status(const struct link *link, DistributedFs__LinkStatus *status);
+struct link_report {
+	DistributedFs__LinkStatus status;
+	const char *clones[SEAT_RIVALS_MAX];
+};
 
-/* The peer answered the hello. again_sec: dial again after that time at first;
- * 0: as after any failure. */
-void link_accepted(struct link *link);
+/* For the status; what *report points to is valid until the next event. */
+void link_status(const struct link *link, struct link_report *report);
+
+/* A hello on `in` has the peer's key. Unless it is GRANTED, refuse it with
+ * `why`, and note no refusal: the peer's own link is sound. */
+enum seat_verdict link_judge_hello(struct link *link, struct inbound *in,
+				   uint64_t incarnation,
+				   char why[LINK_REFUSED_MAX]);
+
+/* The peer accepted the hello. False: another process of that node is
+ * connected, so link->out is closed. */
+RFS_MUST_USE bool link_accepted(struct link *link, uint64_t incarnation);
+/* The peer refused it. again_sec: dial again after that time at first; 0: as
+ * after any failure. */
 void link_refused(struct link *link, const char *code, const char *why,
 		  double again_sec);
 

@@ -1,16 +1,22 @@
 /* Single calls, and families of common/os/syscalls.c. */
 #include "raftd/calls.h"
 
-#include <stddef.h>
+#include <stdio.h>
 
 #include "common/os/confine.h"
+#include "proto/key_history.h"
 
 void calls_confine_raftd_files(const struct config *config)
 {
+	char history[CONFIG_PATH_MAX + 16];
+
+	snprintf(history, sizeof(history), "%s." KEY_HISTORY_ENDING,
+		 config->key_file);
 	/* All of data_dir: it replaces members.conf there. */
 	const struct confine_path paths[] = {
 		{config->data_dir, CONFINE_ALL},
 		{config->run_dir, CONFINE_SOCKETS},
+		{history, CONFINE_READ},
 		{.path = NULL},
 	};
 

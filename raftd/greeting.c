@@ -1,5 +1,6 @@
-/* Accepts or refuses a peer, by the key that TLS has proved and by what both nodes
- * must agree on. The texts tell the operator of a refused node what to do. */
+/* Accepts or refuses a peer, by the key that TLS has proved and by what both
+ * nodes must agree on. The texts tell the operator of a refused node what to
+ * do. */
 #include "raftd/greeting.h"
 
 #include <inttypes.h>
@@ -8,6 +9,7 @@
 #include <string.h>
 
 #include "common/version.h"
+#include "proto/key_history.h"
 
 #define DIGEST_BYTES 32
 
@@ -97,7 +99,8 @@ static void judge_stranger(const struct config *config,
 	}
 }
 
-/* Compare what all nodes must agree on, and what founders must agree on besides. */
+/* Compare what all nodes must agree on, and what founders must agree on
+ * besides. */
 static void compare(const struct config *config, const struct roster *roster,
 		    const DistributedFs__PeerHello *hello,
 		    struct greeting *greeting)
@@ -109,8 +112,8 @@ static void compare(const struct config *config, const struct roster *roster,
 	if (roster->has_names && !hello->reads_names) {
 		refuse(greeting, RFS_ERR_INVALID, GREETING_NO_NAMES, name);
 	} else if (!same_digest(&hello->config_digest, config->digest)) {
-		digest_text(hello->config_digest.data,
-			    hello->config_digest.len, theirs);
+		digest_text(hello->config_digest.data, hello->config_digest.len,
+			    theirs);
 		digest_text(config->digest, sizeof(config->digest), ours);
 		refuse(greeting, RFS_ERR_INVALID,
 		       "the configurations differ: %s has digest %s, %s has %s",
@@ -129,8 +132,8 @@ static void compare(const struct config *config, const struct roster *roster,
 		       name, self, name);
 	} else if (is_of_another_cluster(roster, hello)) {
 		refuse(greeting, RFS_ERR_DENIED,
-		       "%s holds the log of another cluster (lineage %016" PRIx64
-		       ", on %s %016" PRIx64
+		       "%s holds the log of another cluster (lineage "
+		       "%016" PRIx64 ", on %s %016" PRIx64
 		       "): see ANOTHER CLUSTER in raftfs-raftd(8)",
 		       name, hello->lineage, self, roster->lineage);
 	}
@@ -152,12 +155,15 @@ void greeting_judge(const struct config *config, const struct roster *roster,
 		    struct greeting *greeting)
 {
 	const struct config_node *node = roster_find(roster, hello->node);
+	const struct bytes history = {hello->key_history.data,
+				      hello->key_history.len};
 
-	memset(greeting, 0, sizeof(*greeting));
+	*greeting = (struct greeting){.code = REFUSALS_CODE_OTHER};
 	if (node == NULL) {
 		judge_stranger(config, roster, hello, greeting);
-	} else if (memcmp(node->key, key, CONFIG_KEY_BYTES) != 0 ||
+	} else if (!key_history_leads(history, node->key, key) ||
 		   node->id == config_self(config)->id) {
+		greeting->code = REFUSALS_CODE_OWN_KEY;
 		refuse(greeting, RFS_ERR_DENIED,
 		       "the members have another key for node id %u",
 		       hello->node);
@@ -166,7 +172,9 @@ void greeting_judge(const struct config *config, const struct roster *roster,
 		compare(config, roster, hello, greeting);
 		greeting->forgotten = greeting_has_forgotten(
 			roster, hello->node, hello->fresh, greeting->why);
-		if (greeting->forgotten)
+		if (greeting->forgotten) {
 			greeting->err = RFS_ERR_DENIED;
+			greeting->code = REFUSALS_CODE_LOST_LOG;
+		}
 	}
 }

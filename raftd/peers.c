@@ -12,6 +12,7 @@
 #include "common/units.h"
 #include "common/version.h"
 #include "proto/dispatch.h"
+#include "proto/key_history.h"
 #include "proto/links.h"
 #include "raftd/convert.h"
 #include "raftd/datagrams.h"
@@ -51,7 +52,7 @@ struct peers {
 	struct ev_loop *ev;
 	const struct config *config;
 	const struct roster *roster;
-	uint64_t incarnation;
+	struct key_history key_history;
 	const struct peers_events *events;
 	void *ctx;
 	struct links *links;
@@ -71,11 +72,14 @@ struct peers {
 static void send_hello(struct link *link)
 {
 	struct peers *peers = link->ctx;
+	const struct bytes history = key_history_image(&peers->key_history);
 	DistributedFs__PeerHello hello;
 
 	conn_set_priority(link->out, LINK_PRIORITY);
-	greeting_hello(peers->config, peers->roster, peers->incarnation,
-		       &hello);
+	greeting_hello(peers->config, peers->roster,
+		       links_incarnation(link->links), &hello);
+	hello.key_history =
+		(ProtobufCBinaryData){history.bytes, (uint8_t *)history.data};
 	if (conn_send(link->out, FRAME_PEER_HELLO, &hello.base, -1) !=
 	    RFS_ERR_OK)
 		log_warn("peer %s: hello not sent", link->node.name);
@@ -114,9 +118,13 @@ static void keep_release(struct link *link, const char *release,
 	peer->names = reads_names ? PEERS_NAMES_READ : PEERS_NAMES_REFUSED;
 }
 
-static const char *refusal_code(bool forgotten)
+static const char *refusal_code(const DistributedFs__PeerHelloReply *reply)
 {
-	return forgotten ? REFUSALS_CODE_LOST_LOG : REFUSALS_CODE_OTHER;
+	if (strcmp(reply->code, REFUSALS_CODE_CLONE) == 0)
+		return REFUSALS_CODE_CLONE;
+	if (strcmp(reply->code, REFUSALS_CODE_OWN_KEY) == 0)
+		return REFUSALS_CODE_OWN_KEY;
+	return reply->forgotten ? REFUSALS_CODE_LOST_LOG : REFUSALS_CODE_OTHER;
 }
 
 static void send_ping(struct link *link)
@@ -136,7 +144,7 @@ static void on_refusal(struct link *link,
 {
 	struct peers *peers = link->ctx;
 
-	link_refused(link, refusal_code(reply->forgotten),
+	link_refused(link, refusal_code(reply),
 		     reply->reason[0] != '\0' ? reply->reason
 					      : "refused without a reason",
 		     reply->removed_index != 0 ? REMOVED_SEC : 0.);
@@ -165,8 +173,7 @@ static void on_hello_reply(void *ctx, void *message)
 	} else if (peers->roster->has_names && !reply->reads_names) {
 		snprintf(why, sizeof(why), GREETING_NO_NAMES, link->node.name);
 		link_refused(link, REFUSALS_CODE_OTHER, why, 0.);
-	} else {
-		link_accepted(link);
+	} else if (link_accepted(link, reply->incarnation)) {
 		if (reply->lanes)
 			link_open_lanes(link, 1);
 		peer->delivered_mark = 0;
@@ -184,6 +191,28 @@ static void on_hello_reply(void *ctx, void *message)
 	}
 }
 
+/* This verdict comes before others: a clone with an empty disk must not be told
+ * to replace its node. */
+static void judge_seat(struct inbound *in,
+		       const DistributedFs__PeerHello *hello,
+		       struct greeting *greeting)
+{
+	struct link *link = links_find(in->links, hello->node);
+
+	if (greeting->node == NULL || link == NULL)
+		return;
+	const enum seat_verdict verdict =
+		link_judge_hello(link, in, hello->incarnation, greeting->why);
+
+	if (verdict == SEAT_GRANTED)
+		return;
+	greeting->node = NULL;
+	greeting->forgotten = false;
+	greeting->err = RFS_ERR_BUSY;
+	greeting->code = verdict == SEAT_CLONE ? REFUSALS_CODE_CLONE
+					       : REFUSALS_CODE_OTHER;
+}
+
 static void answer_hello(struct inbound *in,
 			 const DistributedFs__PeerHello *hello,
 			 struct greeting *greeting)
@@ -194,6 +223,7 @@ static void answer_hello(struct inbound *in,
 
 	greeting_judge(peers->config, peers->roster, hello,
 		       conn_peer_key(in->conn), greeting);
+	judge_seat(in, hello, greeting);
 	/* The roster may be ahead of the links by one turn of the loop. */
 	if (greeting->err == RFS_ERR_OK &&
 	    links_find(peers->links, hello->node) == NULL) {
@@ -201,7 +231,9 @@ static void answer_hello(struct inbound *in,
 		snprintf(greeting->why, sizeof(greeting->why),
 			 "this node is still connecting: try again");
 	}
-	reply.incarnation = peers->incarnation;
+	reply.incarnation = links_incarnation(in->links);
+	if (greeting->err != RFS_ERR_OK)
+		reply.code = (char *)greeting->code;
 	reply.reason = greeting->why;
 	reply.err = greeting->err;
 	reply.removed_index = greeting->removed_index;
@@ -230,8 +262,7 @@ static struct link *judge_hello(struct inbound *in,
 		return link;
 	}
 	if (link != NULL)
-		link_note_refusal(link, refusal_code(greeting.forgotten),
-				  greeting.why);
+		link_note_refusal(link, greeting.code, greeting.why);
 	else
 		log_info("peers: refused a connection: %s", greeting.why);
 	return NULL;
@@ -718,10 +749,11 @@ struct peers *peers_new(struct ev_loop *ev, const struct config *config,
 	peers->ev = ev;
 	peers->config = config;
 	peers->roster = roster;
-	peers->incarnation = incarnation;
+	key_history_load(config->key_file, &peers->key_history);
 	peers->events = events;
 	peers->ctx = ctx;
-	peers->links = links_new(ev, &kind, config_self(config), key, peers);
+	peers->links = links_new(ev, &kind, config_self(config), key,
+				 incarnation, peers);
 	if (peers->links != NULL)
 		peers->datagrams = datagrams_new(ev, config_self(config),
 						 on_datagram, peers);

@@ -66,10 +66,15 @@ static struct link *judge_hello(const struct serve_peers_deps *deps,
 		DISTRIBUTED_FS__STORE_HELLO_REPLY__INIT;
 	const char *why = refusal(deps, in->conn, hello);
 	struct link *link = links_find(in->links, hello->node);
+	char taken[LINK_REFUSED_MAX];
 
 	/* Between a change of members and the links that follow from it. */
 	if (!why && !link)
 		why = "not ready for this node yet: it will try again";
+	if (!why && link_judge_hello(link, in, hello->incarnation, taken) !=
+			    SEAT_GRANTED)
+		why = taken;
+	answer.incarnation = links_incarnation(in->links);
 	answer.command_version = COMMAND_VERSION;
 	answer.reports = true;
 	answer.stages = true;
@@ -83,7 +88,8 @@ static struct link *judge_hello(const struct serve_peers_deps *deps,
 	reply(in, FRAME_STORE_HELLO_REPLY, &answer.base);
 	if (!why)
 		return link;
-	if (link)
+	/* A refusal says nothing about a peer that is connected. */
+	if (link && !link->ready && !link->in)
 		link_note_refusal(link, REFUSALS_CODE_OTHER, why);
 	else
 		log_info("storaged of node %u refused: %s", hello->node, why);

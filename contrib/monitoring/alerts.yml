@@ -62,6 +62,13 @@ groups:
           summary: "The sandbox of a daemon of {{ $labels.node }} refused a system call."
           description: *next
 
+      - alert: RaftfsNodeCloned
+        expr: job_code_node_severity:raftfs_fault:max{code="NODE_CLONED"}
+        for: 2m
+        annotations:
+          summary: "A copy of the machine of {{ $labels.node }} runs."
+          description: *next
+
       - alert: RaftfsLinkDown
         expr: job_code_node_severity:raftfs_fault:max{code=~"ADDRESS_MISSING|LINK_DOWN|LINK_LOSSY|LINK_REFUSED|LINK_SLOW|PROTOCOL_MISMATCH|TIME_LINK_DOWN"}
         for: 2m

@@ -127,6 +127,50 @@ static enum rfs_err check_clashes(struct join_case *join,
 	return RFS_ERR_OK;
 }
 
+static bool is_running(const DistributedFs__MemberStatus *member)
+{
+	return member->connected || member->leader;
+}
+
+static bool had_key_of(const struct join_case *join,
+		       const struct config_node *node)
+{
+	return join->previous_key != NULL &&
+	       memcmp(node->key, join->previous_key, CONFIG_KEY_BYTES) == 0;
+}
+
+/* SAFETY.md R-15. A host with the key of a member that runs elsewhere is a copy
+ * of its machine. It may join as a further node, but never in that place. */
+static bool is_clone_of(const struct join_case *join,
+			const struct config_node *node,
+			const DistributedFs__MemberStatus *member)
+{
+	return had_key_of(join, node) && join->is_detached &&
+	       is_running(member);
+}
+
+static enum rfs_err check_clone(struct join_case *join,
+				const struct config_node *node,
+				const DistributedFs__MemberStatus *member)
+{
+	const bool keeps_name = strcmp(node->name, join->node.name) == 0;
+
+	if (is_clone_of(join, node, member) && keeps_name)
+		return refuse(
+			join, RFS_ERR_EXIST,
+			"this host is a clone of %s, which runs at %s; to add "
+			"it as a further node, give another --name",
+			node->name, node->address);
+	if (had_key_of(join, node) && !is_running(member) && !keeps_name &&
+	    strcmp(node->address, join->node.address) != 0 && !join->is_forced)
+		return refuse(join, RFS_ERR_EXIST,
+			      "this host may be a clone of %s, which does not "
+			      "answer at %s; start that node first, or add "
+			      "--force to remove it",
+			      node->name, node->address);
+	return RFS_ERR_OK;
+}
+
 /* The member that this host was: by its previous key, or else by its name. */
 static enum rfs_err find_leaving(struct join_case *join,
 				 const DistributedFs__MembersStatus *status)
@@ -135,17 +179,20 @@ static enum rfs_err find_leaving(struct join_case *join,
 	bool is_other_host = false;
 
 	for (uint32_t i = 0; i < join->members.count; i++) {
-		if (join->previous_key != NULL &&
-		    memcmp(nodes[i].key, join->previous_key,
-			   CONFIG_KEY_BYTES) == 0) {
+		const DistributedFs__MemberStatus *member = status->members[i];
+		const enum rfs_err err = check_clone(join, &nodes[i], member);
+
+		if (err != RFS_ERR_OK)
+			return err;
+		if (had_key_of(join, &nodes[i]) &&
+		    !is_clone_of(join, &nodes[i], member)) {
 			join->leaving = &nodes[i];
 			is_other_host = false;
 			break;
 		}
 		if (join->replaces && !strcmp(nodes[i].name, join->node.name)) {
 			join->leaving = &nodes[i];
-			is_other_host = status->members[i]->connected ||
-					status->members[i]->leader;
+			is_other_host = is_running(member);
 		}
 	}
 	if (join->leaving != NULL && !join->replaces)

@@ -18,6 +18,7 @@ struct join_case {
 	const uint8_t *previous_key;
 	bool replaces;
 	bool is_forced;
+	bool is_detached; /* no node on the host is linked to a member */
 	/* From the cluster. */
 	struct invitation invitation;
 	struct config_members members;

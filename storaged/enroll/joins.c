@@ -477,6 +477,7 @@ static bool take_request(struct join *join)
 		facts->previous_key = request->previous_key.data;
 	facts->replaces = request->replace;
 	facts->is_forced = request->force;
+	facts->is_detached = request->is_detached;
 	facts->is_node = request->node != NULL;
 	if (!facts->is_node)
 		return true;

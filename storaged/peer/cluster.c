@@ -1,6 +1,7 @@
 /* Sends requests to the other nodes' storaged, and matches their replies. */
 #include "storaged/peer/cluster.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -214,6 +215,7 @@ static void send_hello(struct link *link)
 	DistributedFs__StoreHello hello = DISTRIBUTED_FS__STORE_HELLO__INIT;
 
 	hello.node = runtime_self(deps->rt);
+	hello.incarnation = links_incarnation(link->links);
 	hello.config_digest.data = (uint8_t *)deps->rt->config->digest;
 	hello.config_digest.len = sizeof(deps->rt->config->digest);
 	if (conn_send(link->out, FRAME_STORE_HELLO, &hello.base, -1) !=
@@ -234,12 +236,13 @@ static void on_hello_reply(void *ctx, void *message)
 			     0.);
 		return;
 	}
+	if (!link_accepted(&peer->link, reply->incarnation))
+		return;
 	peer->met = true;
 	peer->command_version = reply->command_version;
 	peer->reports = reply->reports;
 	peer->stages = reply->stages;
 	peer->reads_wide = reply->reads_wide;
-	link_accepted(&peer->link);
 	if (reply->lanes)
 		link_open_lanes(&peer->link, LANE_COUNT);
 	CHECK(peer->puts == NULL && peer->gets.sent == NULL);
@@ -391,6 +394,7 @@ struct cluster *cluster_new(const struct cluster_deps *deps,
 {
 	struct cluster *cluster = calloc(1, sizeof(*cluster));
 	struct members members;
+	uint64_t incarnation;
 
 	if (!cluster)
 		return NULL;
@@ -412,9 +416,10 @@ struct cluster *cluster_new(const struct cluster_deps *deps,
 		.hello = on_hello,
 		.frame = on_request,
 	};
-	cluster->links =
-		links_new(deps->rt->loop, &cluster->kind,
-			  config_self(deps->rt->config), deps->key, cluster);
+	randombytes_buf(&incarnation, sizeof(incarnation));
+	cluster->links = links_new(deps->rt->loop, &cluster->kind,
+				   config_self(deps->rt->config), deps->key,
+				   incarnation | 1, cluster);
 	if (!cluster->links) {
 		free(cluster);
 		return NULL;

@@ -42,7 +42,7 @@
 /* The reply points to these until the next one. */
 static DistributedFs__StorageStatus status;
 static uint32_t connected[CONFIG_NODES_MAX];
-static DistributedFs__LinkStatus link_statuses[LINKS_MAX];
+static struct link_report link_reports[LINKS_MAX];
 static DistributedFs__LinkStatus *links[LINKS_MAX];
 static DistributedFs__StoppedFiles *stopped_files[STOPPED_FILES_MOUNTS_MAX];
 static uint8_t digest[HASH_BYTES];
@@ -65,8 +65,8 @@ static void fill_links(const struct control_peers *peers)
 	status.links = links;
 	for (uint32_t i = 0;
 	     (link = links_at(cluster_links(peers->cluster), i)); i++) {
-		link_status(link, &link_statuses[i]);
-		links[status.n_links++] = &link_statuses[i];
+		link_status(link, &link_reports[i]);
+		links[status.n_links++] = &link_reports[i].status;
 	}
 }
 

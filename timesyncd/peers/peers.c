@@ -26,6 +26,10 @@
 #define HINT_GAP_NS (50 * NS_PER_MS)
 /* A peer that does not know our boot id yet is asking for it right now. */
 #define RETRY_S 0.005
+/* A boot keeps its place against one at another address until it has missed so
+ * many HELLOs, over so long a time. */
+#define CONTEST_HELLOS 3u
+#define CONTEST_NS     (1 * NS_PER_SEC)
 /* Read at most so many at a time, so that timers run in between. */
 #define DATAGRAMS_PER_WAKEUP 64
 
@@ -44,16 +48,27 @@ struct link_asked {
 	uint32_t disruptions; /* of our clock then */
 };
 
+/* Where the known boot has answered. The peer's name may lead elsewhere: to the
+ * node after a move, or to a clone of it. */
+struct link_home {
+	struct sockaddr_storage address;
+	socklen_t address_bytes;
+	uint32_t hellos; /* sent there since its last answer */
+	int64_t first_hello_ns;
+	bool is_preferred; /* questions go there, and not to the name */
+};
+
 struct peer_link {
 	struct peers *peers;
 	uint32_t id;
 	struct udp_peer to; /* for our questions */
-	struct sockaddr_storage
-		asker; /* for answers: its last question's source */
+	/* For answers: the source of the known boot's last question. */
+	struct sockaddr_storage asker;
 	socklen_t asker_bytes;
 	struct auth auth;
 	uint8_t boot[TIMEPACKET_BOOT_BYTES];
 	bool boot_known;
+	struct link_home home;
 	struct replay replay;
 	struct bucket bucket;
 	struct bucket stray_bucket; /* for questions from a new source */
@@ -171,18 +186,29 @@ static bool is_answer(uint8_t kind)
 	       kind == TIMEPACKET_SHIFT || kind == TIMEPACKET_WELCOME;
 }
 
+static void transmit_to(struct peers *peers, const uint8_t *packet,
+			const struct sockaddr_storage *to, socklen_t to_bytes,
+			bool stamped)
+{
+	if (!udp_send(peers->fd, packet, TIMEPACKET_BYTES, to, to_bytes,
+		      stamped))
+		return;
+	peers->counters.packets_out++;
+	peers->departures_due += stamped;
+}
+
 static void transmit(struct peer_link *link, const struct timepacket_head *head,
 		     const uint8_t *packet, bool stamped)
 {
-	const bool answers = is_answer(head->kind);
-
-	if (!udp_send(link->peers->fd, packet, TIMEPACKET_BYTES,
-		      answers ? &link->asker : &link->to.address,
-		      answers ? link->asker_bytes : link->to.address_bytes,
-		      stamped))
-		return;
-	link->peers->counters.packets_out++;
-	link->peers->departures_due += stamped;
+	if (is_answer(head->kind))
+		transmit_to(link->peers, packet, &link->asker,
+			    link->asker_bytes, stamped);
+	else if (link->home.is_preferred)
+		transmit_to(link->peers, packet, &link->home.address,
+			    link->home.address_bytes, stamped);
+	else
+		transmit_to(link->peers, packet, &link->to.address,
+			    link->to.address_bytes, stamped);
 }
 
 static void send_hello(struct peer_link *link)
@@ -203,7 +229,8 @@ static void send_hello(struct peer_link *link)
 }
 
 static void send_welcome(struct peer_link *link,
-			 const struct timepacket_head *to)
+			 const struct timepacket_head *to,
+			 const struct udp_datagram *question)
 {
 	uint8_t packet[TIMEPACKET_BYTES];
 	struct timepacket_head head =
@@ -211,7 +238,8 @@ static void send_welcome(struct peer_link *link,
 
 	packet_bare(packet, &head);
 	auth_seal(&link->auth, &head, packet);
-	transmit(link, &head, packet, false);
+	transmit_to(link->peers, packet, &question->from, question->from_bytes,
+		    false);
 }
 
 static int64_t cluster_now_ns(const struct timesync_clock *clock,
@@ -359,30 +387,31 @@ static bool is_for_this_boot(const struct peers *peers,
 	return memcmp(peers->boot, head->to_boot, sizeof(peers->boot)) == 0;
 }
 
-static void on_hello(struct peer_link *link, const struct timepacket_head *head)
+static void on_hello(struct peer_link *link, const struct timepacket_head *head,
+		     const struct udp_datagram *datagram)
 {
 	/* Before the WELCOME: then we know it when its REQUEST arrives. */
 	if (!knows(link, head))
 		follow_hint(link);
-	send_welcome(link, head);
+	send_welcome(link, head, datagram);
 }
 
 static void on_request(struct peer_link *link,
 		       const struct timepacket_head *head,
-		       const uint8_t *packet, int64_t t2_ns)
+		       const struct udp_datagram *datagram, int64_t t2_ns)
 {
 	struct peers *peers = link->peers;
 	struct packet_flags flags;
 
 	if (!knows(link, head) || !is_for_this_boot(peers, head)) {
-		on_hello(link, head);
+		on_hello(link, head, datagram);
 		return;
 	}
 	if (!replay_accept(&link->replay, head->counter)) {
 		peers->counters.refused_replay++;
 		return;
 	}
-	if (packet_parse_request(packet, head, &flags) != RFS_ERR_OK) {
+	if (packet_parse_request(datagram->data, head, &flags) != RFS_ERR_OK) {
 		peers->counters.refused_other++;
 		return;
 	}
@@ -395,18 +424,62 @@ static void on_request(struct peer_link *link,
 }
 
 static void learn_boot(struct peer_link *link,
-		       const struct timepacket_head *head)
+		       const struct timepacket_head *head,
+		       const struct udp_datagram *datagram)
 {
 	if (knows(link, head))
 		return;
 	memcpy(link->boot, head->from_boot, sizeof(link->boot));
 	link->boot_known = true;
+	link->home = (struct link_home){.address = datagram->from,
+					.address_bytes = datagram->from_bytes};
 	forget_exchanges(link);
 	replay_reset(&link->replay);
 }
 
+/* Another boot has answered at the peer's name. True: the known one may still
+ * run, and is asked at its own address (SAFETY.md R-15). */
+static bool defend_home(struct peer_link *link,
+			const struct sockaddr_storage *from)
+{
+	struct link_home *home = &link->home;
+	const int64_t now_ns = clock_raw_ns();
+
+	home->is_preferred = false;
+	if (!link->boot_known || !link->to.has_name ||
+	    udp_same_address(from, &home->address))
+		return false;
+	if (home->hellos == 0)
+		home->first_hello_ns = now_ns;
+	if (home->hellos >= CONTEST_HELLOS &&
+	    now_ns - home->first_hello_ns >= CONTEST_NS)
+		return false;
+	home->hellos++;
+	/* For this HELLO only, unless it is answered. */
+	home->is_preferred = true;
+	send_hello(link);
+	home->is_preferred = false;
+	return true;
+}
+
+/* A packet of the known boot. Those of a clone must not redirect ours. */
+static void note_source(struct peer_link *link, uint8_t kind,
+			const struct udp_datagram *datagram)
+{
+	if (is_answer(kind)) {
+		link->home.address = datagram->from;
+		link->home.address_bytes = datagram->from_bytes;
+		link->home.is_preferred |= link->home.hellos > 0;
+		link->home.hellos = 0;
+	} else {
+		link->asker = datagram->from;
+		link->asker_bytes = datagram->from_bytes;
+	}
+}
+
 static void on_welcome(struct peer_link *link,
-		       const struct timepacket_head *head)
+		       const struct timepacket_head *head,
+		       const struct udp_datagram *datagram)
 {
 	bool to_request = head->nonce == link->request_nonce;
 	bool known = knows(link, head);
@@ -415,7 +488,9 @@ static void on_welcome(struct peer_link *link,
 		link->request_nonce = 0;
 	else
 		link->hello_nonce = 0;
-	learn_boot(link, head);
+	if (!known && defend_home(link, &datagram->from))
+		return;
+	learn_boot(link, head, datagram);
 	if (!link->asked)
 		return;
 	/* A WELCOME from a boot we knew: it is us who are not known there. */
@@ -618,8 +693,11 @@ static bool is_worth_checking(struct peer_link *link,
 			      const struct sockaddr_storage *from)
 {
 	struct peers_counters *counters = &link->peers->counters;
-	const bool is_stray = !udp_same_address(from, &link->to.address) &&
-			      !udp_same_address(from, &link->asker);
+	const bool is_stray =
+		!udp_same_address(from, link->home.is_preferred
+						? &link->home.address
+						: &link->to.address) &&
+		!udp_same_address(from, &link->asker);
 
 	if (is_answer(head->kind)) {
 		bool awaited = is_awaited(link, head);
@@ -659,19 +737,17 @@ static void dispatch(struct peers *peers, const struct udp_datagram *datagram,
 		peers->counters.refused_mac++;
 		return;
 	}
-	if (!is_answer(head.kind)) {
-		link->asker = datagram->from;
-		link->asker_bytes = datagram->from_bytes;
-	}
+	if (knows(link, &head))
+		note_source(link, head.kind, datagram);
 	switch ((enum timepacket_kind)head.kind) {
 	case TIMEPACKET_HELLO:
-		on_hello(link, &head);
+		on_hello(link, &head, datagram);
 		break;
 	case TIMEPACKET_WELCOME:
-		on_welcome(link, &head);
+		on_welcome(link, &head, datagram);
 		break;
 	case TIMEPACKET_REQUEST:
-		on_request(link, &head, datagram->data, arrival_ns);
+		on_request(link, &head, datagram, arrival_ns);
 		break;
 	case TIMEPACKET_REPLY:
 		on_reply(link, &head, datagram->data, arrival_ns, now);
@@ -815,6 +891,7 @@ static void on_timeout(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	end_exchange(link);
+	link->home.is_preferred = false;
 	udp_peer_follow(&link->to, true);
 	peers->host.timed_out(peers->host.ctx, link->id);
 }
@@ -907,6 +984,7 @@ static enum rfs_err new_link(struct peers *peers, const struct config *config,
  * ends by its timeout. */
 static void readdress(struct peer_link *link, const struct peer_link *as)
 {
+	link->home.is_preferred = false;
 	udp_peer_set(&link->to, as->to.host, as->to.port);
 	if (auth_same(&link->auth, &as->auth))
 		return;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "client/cli/admin/members.h"
+#include "client/cli/setup/clone.h"
 #include "client/cli/setup/invite.h"
 #include "client/cli/setup/join_call.h"
 #include "client/cli/setup/leave.h"
@@ -171,6 +172,7 @@ static enum rfs_err ask(struct joiner *joiner)
 		request.previous_key = (ProtobufCBinaryData){
 			KEY_PUBLIC_BYTES, host->previous_key};
 	request.replace = joiner->is_renewed && joiner->replaces;
+	request.is_detached = request.replace && clone_is_possible(host);
 	request.force = joiner->is_forced;
 	if (is_new_node(joiner) && !joiner->skips_space_check)
 		request.room_bytes = MAX(newdisk_free_bytes(host), 1);

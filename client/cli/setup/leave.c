@@ -15,6 +15,7 @@
 #include "client/cli/admin/ask.h"
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/admin/members.h"
+#include "client/cli/setup/clone.h"
 #include "client/cli/setup/service.h"
 #include "client/lib/mount_mark.h"
 #include "common/config/node_dir.h"
@@ -277,6 +278,13 @@ static int end_membership(struct cli *cli, const struct newhost *host,
 
 	if (knows_its_removal(config))
 		return CLI_OK;
+	if (clone_is_proved(host)) {
+		fprintf(stderr,
+			"This host is a clone of %s. Only the clone leaves; "
+			"the node stays a member.\n",
+			config->self);
+		return CLI_OK;
+	}
 	if (cluster_process_find(config) == 0 ||
 	    ask_members(cli, host->command, &reply) != CLI_OK) {
 		*is_listed = true;
@@ -329,7 +337,8 @@ int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
 		     result_bool("may_be_listed", is_listed));
 	if (is_listed)
 		result_advise(
-			"If the cluster still lists it, run this on a node:\n"
+			"If the cluster still lists it, and this host was no "
+			"clone of it, run this on a node:\n"
 			"  raftfs %s remove %s\n",
 			config->is_client ? "client" : "members", config->self);
 	return CLI_OK;

@@ -1,4 +1,5 @@
 /* rekey: gives this node, or a client, a new key. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,9 +8,11 @@
 #include "client/cli/admin/ask.h"
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/admin/members.h"
+#include "client/cli/setup/clone.h"
 #include "client/cli/setup/invite.h"
 #include "client/cli/setup/service.h"
 #include "common/config/config_share.h"
+#include "proto/key_history.h"
 
 #define CONTROL(name) DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
 
@@ -73,6 +76,27 @@ static int rekey_client(struct cli *cli, const char *name, bool is_quiet)
 
 /* --- this node --- */
 
+/* The old key signs the new one, for nodes that are off at present. A lost key
+ * cannot; those nodes then learn of the new one from a third node. */
+static int save_next_key(struct newhost *host)
+{
+	const char *key_file = host->config.key_file;
+	const int status = newhost_save_key(host);
+	struct key_history history;
+	struct node_key old;
+
+	if (status != CLI_OK || access(key_file, F_OK) != 0 ||
+	    keys_load(key_file, &old) != RFS_ERR_OK)
+		return status;
+	key_history_load(key_file, &history);
+	key_history_add(&history, &old, host->key.public_key);
+	keys_wipe(&old);
+	if (key_history_save(key_file, &history) == 0)
+		return CLI_OK;
+	return newhost_fail(host, "%s." KEY_HISTORY_ENDING ": %s", key_file,
+			    strerror(errno));
+}
+
 /* The cluster hears of the key while the node still runs with the old one. */
 static int announce_key(struct cli *cli, struct newhost *host)
 {
@@ -84,7 +108,7 @@ static int announce_key(struct cli *cli, struct newhost *host)
 	    (status = ask_members(cli, "rekey", &reply)) == CLI_OK)
 		collect_free(reply);
 	if (status == CLI_OK)
-		status = newhost_save_key(host);
+		status = save_next_key(host);
 	if (status != CLI_OK)
 		return status;
 	status = members_update_key(cli, host->config.self,
@@ -146,7 +170,7 @@ static int rekey_node(struct cli *cli, struct newhost *host)
 	if (status == CLI_OK && cluster_process_find(config) != 0)
 		status = announce_key(cli, host);
 	if (status == CLI_OK)
-		status = newhost_save_key(host);
+		status = save_next_key(host);
 	if (status == CLI_OK)
 		status = service_stop_node(host);
 	if (status == CLI_OK)
@@ -167,7 +191,8 @@ static int rekey_node(struct cli *cli, struct newhost *host)
 	keys_public_text(host->key.public_key, key);
 	result_print("key_unconfirmed",
 		     "{node} has a new key, but the cluster has not confirmed "
-		     "it. Run this on another node:\n"
+		     "it. Unless this host is a clone of {node}, run "
+		     "this on another node:\n"
 		     "  raftfs members update {node} --key {key}",
 		     result_text("node", config->self),
 		     result_text("key", key));
@@ -192,6 +217,12 @@ static int rekey_host(struct cli *cli)
 				      "this host is a client; run \"raftfs "
 				      "rekey %s\" on a node",
 				      host->config.self);
+	else if (status == CLI_OK && clone_is_proved(host))
+		status = newhost_fail(
+			host,
+			"this host is a clone of %s, and a new key would lock "
+			"that node out; see NODE_CLONED in raftfs(7)",
+			host->config.self);
 	else if (status == CLI_OK)
 		status = rekey_node(cli, host);
 	newhost_free(host);

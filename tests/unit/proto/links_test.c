@@ -22,7 +22,8 @@ struct side {
 	const struct node_key *key;
 	struct config_node self;
 	const char *refusal; /* NULL: any hello is accepted */
-	bool slow;	     /* hold questions in `asking` */
+	unsigned int called_clone;
+	bool slow; /* hold questions in `asking` */
 	struct inbound *asking;
 	unsigned int added, removed, lost_dialled, lost_accepted, answers;
 };
@@ -30,7 +31,8 @@ struct side {
 static struct {
 	struct ev_loop *ev;
 	struct node_key keys[3];
-	struct side sides[2];
+	struct side
+		sides[3]; /* the third is another process of the second node */
 } f;
 
 static void on_added(struct link *link)
@@ -45,21 +47,31 @@ static void on_removed(struct link *link)
 
 static void send_hello(struct link *link)
 {
-	assert_int_equal(conn_send(link->out, FRAME_STORE_HELLO, NULL, -1),
-			 RFS_ERR_OK);
+	DistributedFs__StoreHello hello = DISTRIBUTED_FS__STORE_HELLO__INIT;
+
+	hello.incarnation = links_incarnation(link->links);
+	assert_int_equal(
+		conn_send(link->out, FRAME_STORE_HELLO, &hello.base, -1),
+		RFS_ERR_OK);
 }
 
-/* The answer to a hello has a body when it refuses. */
 static void on_answer(struct link *link, const struct frame *frame)
 {
 	struct side *side = link->ctx;
 
-	if (link->ready)
+	if (link->ready) {
 		side->answers++;
-	else if (frame->body_bytes == 0)
-		link_accepted(link);
+		return;
+	}
+	DistributedFs__StoreHelloReply *reply = (void *)frame_unpack(
+		frame, &distributed_fs__store_hello_reply__descriptor);
+
+	side->called_clone += strstr(reply->reason, "is a clone") != NULL;
+	if (reply->reason[0] == '\0')
+		(void)!link_accepted(link, reply->incarnation);
 	else
-		link_refused(link, REFUSALS_CODE_OTHER, "refused", 0.);
+		link_refused(link, REFUSALS_CODE_OTHER, reply->reason, 0.);
+	frame_free(reply);
 }
 
 static void on_lost(struct link *link, bool dialled)
@@ -77,13 +89,23 @@ static struct link *on_hello(struct inbound *in, const struct frame *frame)
 	struct side *side = in->ctx;
 	DistributedFs__StoreHelloReply reply =
 		DISTRIBUTED_FS__STORE_HELLO_REPLY__INIT;
+	DistributedFs__StoreHello *hello = (void *)frame_unpack(
+		frame, &distributed_fs__store_hello__descriptor);
+	struct link *link = links_at(side->links, 0);
+	char why[LINK_REFUSED_MAX];
 
 	assert_int_equal(frame->type, FRAME_STORE_HELLO);
 	reply.reason = (char *)side->refusal;
-	assert_int_equal(inbound_send(in, FRAME_STORE_HELLO_REPLY,
-				      side->refusal ? &reply.base : NULL),
+	if (link == NULL)
+		reply.reason = (char *)"no peer";
+	else if (link_judge_hello(link, in, hello->incarnation, why) !=
+		 SEAT_GRANTED)
+		reply.reason = why;
+	frame_free(hello);
+	reply.incarnation = links_incarnation(in->links);
+	assert_int_equal(inbound_send(in, FRAME_STORE_HELLO_REPLY, &reply.base),
 			 RFS_ERR_OK);
-	return side->refusal ? NULL : links_at(side->links, 0);
+	return reply.reason ? NULL : link;
 }
 
 static void on_frame(struct inbound *in, const struct frame *frame)
@@ -116,11 +138,13 @@ static const struct links_kind kind = {
 /* Side i begins, and has the other one for its peer. */
 static void start(unsigned int i)
 {
+	static uint64_t incarnation;
 	struct side *side = &f.sides[i];
 
-	side->links = links_new(f.ev, &kind, &side->self, side->key, side);
+	side->links = links_new(f.ev, &kind, &side->self, side->key,
+				++incarnation, side);
 	assert_non_null(side->links);
-	links_set(side->links, &f.sides[1 - i].self, 1);
+	links_set(side->links, &f.sides[i == 0].self, 1);
 }
 
 static void stop(unsigned int i)
@@ -155,6 +179,7 @@ static int teardown(void **state)
 	(void)state;
 	stop(0);
 	stop(1);
+	stop(2);
 	ev_loop_destroy(f.ev);
 	return 0;
 }
@@ -362,6 +387,50 @@ static void an_answer_may_come_after_its_connection_is_gone(void **state)
 	inbound_release(in, 7);
 }
 
+static void start_clone(void)
+{
+	f.sides[2].key = f.sides[1].key;
+	f.sides[2].self = f.sides[1].self;
+	f.sides[2].self.storage_port = ports_take();
+	start(2);
+}
+
+static bool clone_is_told(void)
+{
+	return f.sides[2].called_clone > 0;
+}
+
+static void a_connected_node_keeps_its_place_against_a_clone(void **state)
+{
+	(void)state;
+	start(0);
+	start(1);
+	turn_until(both_ready);
+	start_clone();
+	turn_until(clone_is_told);
+	assert_true(both_ready());
+	assert_int_equal(f.sides[1].lost_dialled + f.sides[1].lost_accepted, 0);
+	assert_int_equal(f.sides[0].answers + f.sides[1].answers, 0);
+}
+
+static bool first_has_a_caller(void)
+{
+	return links_at(f.sides[0].links, 0) &&
+	       links_at(f.sides[0].links, 0)->in;
+}
+
+static void a_clone_that_came_first_gives_way_to_the_answer(void **state)
+{
+	(void)state;
+	start(0);
+	start_clone();
+	turn_until(first_has_a_caller);
+	f.sides[0].self.storage_port = ports_take(); /* the node cannot dial */
+	start(1);
+	turn_until(clone_is_told);
+	assert_false(first_has_a_caller());
+}
+
 static int strangers[LINKS_INBOUND_MAX + 1];
 
 /* How many of them the other side has closed. */
@@ -449,6 +518,8 @@ int main(void)
 		TEST(a_lost_peer_is_reported_and_dialled_again),
 		TEST(a_refused_node_gets_the_reason_and_tries_again),
 		TEST(a_node_with_another_key_is_not_dialled_to),
+		TEST(a_connected_node_keeps_its_place_against_a_clone),
+		TEST(a_clone_that_came_first_gives_way_to_the_answer),
 		TEST(a_removed_node_is_hung_up_on),
 		TEST(a_lane_is_answered_apart_and_ends_with_its_link),
 		TEST(a_lane_needs_a_hello_that_stands),

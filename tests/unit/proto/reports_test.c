@@ -142,7 +142,7 @@ static int setup(void **state)
 		snprintf(nodes[i].name, sizeof(nodes[i].name), "n%u", i + 1);
 		strcpy(nodes[i].address, "127.0.0.1");
 	}
-	f.links = links_new(f.ev, &kind, &nodes[0], &f.key, NULL);
+	f.links = links_new(f.ev, &kind, &nodes[0], &f.key, 1, NULL);
 	assert_non_null(f.links);
 	links_set(f.links, &nodes[1], PEERS);
 	f.reports = reports_new(f.ev, ask_peer);

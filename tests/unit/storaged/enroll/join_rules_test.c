@@ -161,6 +161,21 @@ static void a_host_replaces_the_member_that_it_was(void **state)
 	assert_int_equal(place(), RFS_ERR_EXIST);
 }
 
+static void a_clone_never_removes_its_node(void **state)
+{
+	(void)state;
+	add_member(2, true);
+	join.previous_key = nodes[1].key;
+	join.is_configured = join.is_detached = join.replaces = true;
+	assert_int_equal(place(), RFS_ERR_EXIST);
+	assert_non_null(strstr(join.reason, "may be a clone"));
+	members[1].connected = join.is_forced = true;
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_null(join.leaving);
+	strcpy(join.node.name, "n2");
+	assert_int_equal(place(), RFS_ERR_EXIST);
+}
+
 static void only_a_dead_member_is_replaced_by_its_name(void **state)
 {
 	(void)state;
@@ -213,6 +228,7 @@ static void a_disk_needs_room_for_what_no_store_takes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(a_clone_never_removes_its_node, setup),
 		TEST(a_node_waits_until_its_addition_is_committed),
 		TEST(the_loser_of_a_race_gets_the_next_id),
 		TEST(an_id_of_a_lost_entry_is_kept),
