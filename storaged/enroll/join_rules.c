@@ -63,7 +63,8 @@ enum rfs_err join_rules_room(struct join_case *join,
 	return refuse(
 		join, RFS_ERR_RANGE,
 		"%s are free, and a node of this cluster needs more than %s",
-		units_format_size(sizes->room_bytes, has, sizeof(has)),
+		units_format_size(sizes->room_bytes / KIB * KIB, has,
+				  sizeof(has)),
 		units_format_size(needed_bytes, needs, sizeof(needs)));
 }
 

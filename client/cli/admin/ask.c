@@ -109,6 +109,9 @@ int ask_storaged(struct cli *cli, const char *what,
 			err == RFS_ERR_DENIED
 				? "permission denied; this needs root or the "
 				  "group of the daemons"
+			: err == RFS_ERR_TIMEDOUT
+				? "the node does not answer, or has no "
+				  "majority; see: raftfs status"
 				: "the node does not answer; see: raftfs "
 				  "status");
 		return CLI_UNREACHABLE;

@@ -28,6 +28,9 @@ int command_keygen(struct cli *cli, int argc, char **argv)
 		keys_public_text(key.public_key, text);
 		result_print("key", "key = \"{key}\"",
 			     result_text("key", text));
+		/* A repeat can print the line only for a new key. */
+		if (fflush(stdout) != 0 || ferror(stdout))
+			(void)unlink(argv[0]);
 	}
 	keys_wipe(&key);
 	return err == RFS_ERR_OK ? CLI_OK : cli_fail(argv[0], err);

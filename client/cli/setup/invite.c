@@ -15,7 +15,7 @@
 #define CONTROL(name)	DISTRIBUTED_FS__CONTROL_KIND__CONTROL_##name
 #define LIFETIME_MAX_NS (365 * 24 * INVITE_LIFETIME_NS)
 
-int invite_ask(struct cli *cli, const char *what,
+static int ask(struct cli *cli, const char *what,
 	       DistributedFs__ControlKind kind,
 	       DistributedFs__EnrollRequest *asked,
 	       DistributedFs__ControlReply **reply)
@@ -26,6 +26,38 @@ int invite_ask(struct cli *cli, const char *what,
 	request.kind = kind;
 	request.enroll = asked;
 	return ask_storaged(cli, what, &request, reply);
+}
+
+int invite_await_cluster(struct cli *cli, const char *what)
+{
+	DistributedFs__EnrollRequest asked =
+		DISTRIBUTED_FS__ENROLL_REQUEST__INIT;
+	DistributedFs__ControlReply *reply;
+	const int status = ask(cli, what, CONTROL(CLIENTS), &asked, &reply);
+
+	if (status == CLI_OK)
+		collect_free(reply);
+	return status;
+}
+
+/* The node keeps a change until it has a majority, even if the command has
+ * given up. So a question goes first. */
+int invite_ask(struct cli *cli, const char *what,
+	       DistributedFs__ControlKind kind,
+	       DistributedFs__EnrollRequest *asked,
+	       DistributedFs__ControlReply **reply)
+{
+	if (kind == CONTROL(CLIENTS))
+		return ask(cli, what, kind, asked, reply);
+	int status = invite_await_cluster(cli, what);
+
+	if (status != CLI_OK)
+		return status;
+	status = ask(cli, what, kind, asked, reply);
+	if (status == CLI_UNREACHABLE)
+		fprintf(stderr, "raftfs: %s: this may still take effect\n",
+			what);
+	return status;
 }
 
 /* --- the members --- */
@@ -130,14 +162,10 @@ int invite_print_next(struct cli *cli, const char *what)
 		DISTRIBUTED_FS__ENROLL_REQUEST__INIT;
 	struct invite invite = {.lifetime_ns = INVITE_LIFETIME_NS};
 	struct invite present = {.voter_count = 0};
-	DistributedFs__ControlReply *reply;
-	/* Only a node that serves can answer this. */
-	int status = invite_ask(cli, what, CONTROL(CLIENTS), &asked, &reply);
+	int status = invite_await_cluster(cli, what);
 
-	if (status != CLI_OK)
-		return status;
-	collect_free(reply);
-	status = find_members(cli, what, &present);
+	if (status == CLI_OK)
+		status = find_members(cli, what, &present);
 	if (status != CLI_OK)
 		return status;
 	if (present.voter_count >= 3) {

@@ -48,4 +48,7 @@ void invite_print(const struct cli *cli, const struct invite *invite,
  * next command. An exit code. */
 RFS_MUST_USE int invite_print_next(struct cli *cli, const char *what);
 
+/* Wait until this host's node serves, with a majority; an exit code. */
+RFS_MUST_USE int invite_await_cluster(struct cli *cli, const char *what);
+
 #endif

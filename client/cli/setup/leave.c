@@ -21,6 +21,7 @@
 #include "common/config/node_dir.h"
 #include "common/os/directory.h"
 #include "common/os/mounts.h"
+#include "proto/key_history.h"
 
 #define LOCK_TRIES 500
 #define LOCK_US	   10000
@@ -158,11 +159,13 @@ static int set_file_aside(const char *path)
 static int set_keys_aside(const char *key_file)
 {
 	static const char *const endings[] = {"." KEY_ENDING_JOIN,
-					      "." KEY_ENDING_REKEY, ""};
+					      "." KEY_ENDING_REKEY,
+					      "." KEY_HISTORY_ENDING, ""};
 	char path[CONFIG_PATH_MAX + 16];
 	int status = CLI_OK;
 
-	for (size_t i = 0; i < 3 && status == CLI_OK; i++) {
+	for (size_t i = 0;
+	     i < sizeof(endings) / sizeof(*endings) && status == CLI_OK; i++) {
 		snprintf(path, sizeof(path), "%s%s", key_file, endings[i]);
 		status = set_file_aside(path);
 	}

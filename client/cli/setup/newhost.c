@@ -40,14 +40,21 @@ struct newhost *newhost_new(const char *command)
 	return host;
 }
 
-void newhost_free(struct newhost *host)
+static void remove_drafts(const char *path)
 {
 	char draft[PATH_BYTES];
 
+	snprintf(draft, sizeof(draft), "%s" DRAFT, path);
+	(void)unlink(draft);
+	snprintf(draft, sizeof(draft), "%s" DRAFT ".tmp", path);
+	(void)unlink(draft);
+}
+
+void newhost_free(struct newhost *host)
+{
 	keys_wipe(&host->key);
-	snprintf(draft, sizeof(draft), "%s" DRAFT, host->config.path);
 	if (host->config.path[0] != '\0')
-		(void)unlink(draft);
+		remove_drafts(host->config.path);
 	if (host->is_dir_new) /* it stays if the command has used it */
 		(void)rmdir(dirname(host->config.path));
 	if (host->lock_fd >= 0)

@@ -39,8 +39,11 @@ static int invite_again(struct cli *cli,
 	if (status != CLI_OK) {
 		fprintf(stderr,
 			"raftfs: rekey: %s is removed; add it again with "
-			"\"raftfs client add\"\n",
-			client->name);
+			"\"raftfs client add\"; it had %s, squash %s as "
+			"%u:%u\n",
+			client->name, client->rights->allow,
+			client->rights->squash, client->rights->anon_uid,
+			client->rights->anon_gid);
 		return status;
 	}
 	snprintf(lead, sizeof(lead),
@@ -101,12 +104,8 @@ static int save_next_key(struct newhost *host)
 static int announce_key(struct cli *cli, struct newhost *host)
 {
 	const bool is_repeat = host->is_key_saved;
-	DistributedFs__ControlReply *reply;
-	int status = CLI_OK;
+	int status = is_repeat ? CLI_OK : invite_await_cluster(cli, "rekey");
 
-	if (!is_repeat &&
-	    (status = ask_members(cli, "rekey", &reply)) == CLI_OK)
-		collect_free(reply);
 	if (status == CLI_OK)
 		status = save_next_key(host);
 	if (status != CLI_OK)
@@ -139,13 +138,8 @@ static bool is_accepted(struct cli *cli, const struct newhost *host)
 	DistributedFs__ControlReply *reply;
 	struct config_node node;
 
-	if (invite_ask(cli, "rekey", CONTROL(CLIENTS),
-		       &(DistributedFs__EnrollRequest)
-			       DISTRIBUTED_FS__ENROLL_REQUEST__INIT,
-		       &reply) != CLI_OK)
-		return false;
-	collect_free(reply);
-	if (ask_members(cli, "rekey", &reply) != CLI_OK)
+	if (invite_await_cluster(cli, "rekey") != CLI_OK ||
+	    ask_members(cli, "rekey", &reply) != CLI_OK)
 		return false;
 	const DistributedFs__MemberStatus *self =
 		members_named(reply->members, host->config.self);

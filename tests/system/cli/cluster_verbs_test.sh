@@ -21,3 +21,12 @@ ok "add makes a second node, which has the data" $?
 cluster status
 grep -q ' of 2 nodes' "$W/err"
 ok "status counts both" $?
+"$B/raftfs" -d "$W/c" -t 100s members remove n2 >"$W/err" 2>&1 && cluster remove n2 && [ ! -e "$W/c/n2" ]
+ok "remove goes on with a node that is no member any more" $?
+mkdir -p "$W/c/n2/log" && ! cluster add n2 && rmdir "$W/c/n2/log" && cluster add n2 && reads n2 100s
+ok "add goes on with a node that could not start" $?
+mkdir -p "$W/c/n3/notes" && ! cluster add && grep -q 'has other files' "$W/err" && [ "$(ls "$W/c/n3")" = notes ]
+ok "a directory with other files does not become a node's" $?
+mkdir -p "$W/full/n2" && ln -s /dev/full "$W/full/n2/raftfs.conf.tmp" &&
+	! "$B/raftfs" cluster up --dir "$W/full" 2>"$W/err" && [ ! -e "$W/full/n1/raftfs.conf" ]
+ok "on a full disk, up leaves no part of a cluster" $?
