@@ -63,6 +63,7 @@ struct question {
 	const char *socket;
 	DistributedFs__ControlKind kind;
 	bool detailed;
+	DistributedFs__LoadQuestion *load;
 	DistributedFs__ControlReply *reply;
 	enum rfs_err err;
 	int64_t wall_ns;
@@ -77,6 +78,7 @@ static void *run_request(void *arg)
 
 	request.kind = question->kind;
 	request.detailed = question->detailed;
+	request.load = question->load;
 	question->err =
 		control_ask(question->run_dir, question->socket, &request,
 			    STATUS_LIMIT_NS, &question->reply);
@@ -97,6 +99,7 @@ static void begin_request(struct question *question,
 		.socket = socket,
 		.kind = kind,
 		.detailed = nodes->detailed,
+		.load = nodes->detailed ? nodes->load : NULL,
 	};
 	question->asked = pthread_create(&question->thread, NULL, run_request,
 					 question) == 0;

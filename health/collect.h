@@ -47,6 +47,7 @@ struct collect_nodes {
 	struct config_node members[CONFIG_NODES_MAX];
 	int64_t wall_ns; /* this host's clock when they were asked */
 	bool detailed;	 /* ask for clients and processes too */
+	DistributedFs__LoadQuestion *load; /* with `detailed`; may be NULL */
 };
 
 /* Add a node by its run directory, or the one that a configuration is for.

@@ -2,6 +2,7 @@
 #include "proto/control_server.h"
 
 #include <stdlib.h>
+#include <sys/socket.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -24,6 +25,7 @@ struct control_client {
 	struct control_client *prev, *next;
 	struct control_server *server;
 	struct conn *conn;
+	int fd; /* of conn */
 };
 
 /* A request whose answer is still to come. */
@@ -87,6 +89,18 @@ void control_reply_settle(DistributedFs__ControlReply *reply, enum rfs_err err)
 		reply->reason = (char *)rfs_err_text((enum rfs_err)reply->err);
 }
 
+uid_t control_server_asker(const struct control_server *server)
+{
+	struct ucred peer;
+	socklen_t bytes = sizeof(peer);
+
+	CHECK(server->answering != NULL);
+	return getsockopt(server->answering->fd, SOL_SOCKET, SO_PEERCRED, &peer,
+			  &bytes) == 0
+		       ? peer.uid
+		       : (uid_t)-1;
+}
+
 struct control_question *control_server_hold(struct control_server *server)
 {
 	struct control_question *question = calloc(1, sizeof(*question));
@@ -135,6 +149,7 @@ static void on_client(void *ctx, int fd)
 	}
 	client->server = server;
 	client->conn = conn;
+	client->fd = fd;
 	DL_APPEND(server->clients, client);
 }
 

@@ -8,6 +8,7 @@
 #define RAFTFS_PROTO_CONTROL_SERVER_H
 
 #include <ev.h>
+#include <sys/types.h>
 
 #include "common/err.h"
 #include "proto/control.pb-c.h"
@@ -26,6 +27,9 @@ struct control_server *control_server_new(struct ev_loop *loop,
 					  const char *path,
 					  control_answer *answer, void *ctx);
 void control_server_free(struct control_server *server);
+
+/* While answering: the user who asks; -1: not known. */
+uid_t control_server_asker(const struct control_server *server);
 
 /* While answering: the reply comes later, and what the function returns does
  * not count. NULL: out of memory, answer now. Freed by control_question_answer()

@@ -108,7 +108,7 @@ void reports_free(struct reports *reports)
 }
 
 static void ask_peer(struct gathering *gathering, struct link *link,
-		     bool detailed)
+		     const DistributedFs__ControlRequest *asked)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
@@ -118,7 +118,8 @@ static void ask_peer(struct gathering *gathering, struct link *link,
 	DistributedFs__NodeReport *report = &gathering->peers[at].report;
 	enum rfs_err err = RFS_ERR_CLOSED;
 
-	request.detailed = detailed;
+	request.detailed = asked->detailed;
+	request.load = asked->load;
 	question.id = gathering->id;
 	question.request = &request;
 	if (link->ready)
@@ -134,7 +135,7 @@ static void ask_peer(struct gathering *gathering, struct link *link,
 }
 
 enum rfs_err reports_gather(struct reports *reports, const struct links *links,
-			    struct control_server *server, bool detailed)
+			    struct control_server *server, const DistributedFs__ControlRequest *asked)
 {
 	struct gathering *gathering = reports->gatherings;
 	struct link *link;
@@ -151,7 +152,7 @@ enum rfs_err reports_gather(struct reports *reports, const struct links *links,
 	gathering->awaited = 0;
 	gathering->links = links;
 	for (uint32_t i = 0; (link = links_at(links, i)) != NULL; i++)
-		ask_peer(gathering, link, detailed);
+		ask_peer(gathering, link, asked);
 	/* The question is still being received: answer it from the loop. */
 	ev_timer_set(&gathering->limit,
 		     gathering->awaited > 0 ? (double)REPORTS_LIMIT_NS / 1e9

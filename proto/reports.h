@@ -40,11 +40,11 @@ struct reports *reports_new(struct ev_loop *ev, reports_ask *ask);
 void reports_free(struct reports *reports);
 
 /* While answering CONTROL_CLUSTER. OK: the answer comes later. FULL: too many
- * ask at once. detailed: as in ControlRequest. */
+ * ask at once. The peers get `detailed` and `load` of the request. */
 RFS_MUST_USE enum rfs_err reports_gather(struct reports *reports,
 					 const struct links *links,
 					 struct control_server *server,
-					 bool detailed);
+					 const DistributedFs__ControlRequest *asked);
 
 /* A peer's answer; false: to a question of somebody else. */
 bool reports_take(struct reports *reports, uint32_t node,

@@ -434,7 +434,7 @@ enum rfs_err control_request(void *ctx,
 		return RFS_ERR_OK;
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER:
 		return reports_gather(loop->reports, peers_links(loop->peers),
-				      loop->control, request->detailed);
+				      loop->control, request);
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_TRANSFER:
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_MEMBERS:
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CONFIGURE:

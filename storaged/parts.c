@@ -51,6 +51,8 @@
 #include "storaged/log/read_barrier.h"
 #include "storaged/server/readfile.h"
 #include "storaged/server/serve.h"
+#include "storaged/server/snapshot_sizes.h"
+#include "storaged/request/load.h"
 #include "storaged/request/meters.h"
 #include "storaged/time/dating.h"
 #include "storaged/time/leadertime.h"
@@ -523,7 +525,9 @@ static bool make_auth(struct storaged *s)
 	s->user_limits = user_limits_new(&s->config, admission_clients_max());
 	s->fair_queue = fair_queue_new(serve_turn);
 	s->meters = meters_new();
-	return s->user_limits && s->fair_queue && s->meters;
+	s->paths = paths_new(s->rt.loop, s->state);
+	s->load = load_new(s->rt.loop, s->state, s->paths);
+	return s->user_limits && s->fair_queue && s->meters && s->paths && s->load;
 }
 
 static bool make_enrolling(struct storaged *s)
@@ -622,7 +626,11 @@ static bool make_operations(struct storaged *s)
 		.cluster = s->cluster,
 		.submit = s->submit,
 	};
+	s->snapshot_sizes = snapshot_sizes_new(s->rt.loop, s->state);
+	if (!s->snapshot_sizes)
+		return false;
 	s->snapshot_dirs = (struct snapshot_dirs_deps){
+		.sizes = s->snapshot_sizes,
 		.rt = &s->rt,
 		.state = s->state,
 		.submit = s->submit,
@@ -708,6 +716,7 @@ static bool make_server(struct storaged *s)
 		.user_limits = s->user_limits,
 		.fair_queue = s->fair_queue,
 		.meters = s->meters,
+		.load = s->load,
 		.remote_holds = s->remote_holds,
 		.submit = s->submit,
 		.router = &s->router,
@@ -751,6 +760,7 @@ static void make_control(struct storaged *s)
 			{
 				.serve = s->serve,
 				.meters = s->meters,
+				.load = s->load,
 				.user_limits = s->user_limits,
 				.inviting = &s->inviting,
 			},
@@ -881,6 +891,9 @@ void parts_free(struct storaged *s)
 	lease_timer_free(s->lease_timer);
 	remote_holds_free(s->remote_holds);
 	recalls_free(s->recalls);
+	snapshot_sizes_free(s->snapshot_sizes);
+	load_free(s->load);
+	paths_free(s->paths);
 	meters_free(s->meters);
 	fair_queue_free(s->fair_queue);
 	user_limits_free(s->user_limits);

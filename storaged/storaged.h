@@ -142,6 +142,9 @@ struct storaged {
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;
 	struct meters *meters;
+	struct paths *paths;
+	struct load *load;
+	struct snapshot_sizes *snapshot_sizes;
 
 	struct recalls *recalls;
 	struct lease_timer *lease_timer;

@@ -14,13 +14,13 @@
 	"--at WHEN\tread a snapshot by its name, or the tree of a time such "  \
 	"as -10min\n"
 
-#define OPTIONS_OF_HOST \
-	"--name NAME\tof this node; the short host name by default\n" \
-	"--address A\tat which the other nodes reach this one\n" \
-	"--port P\tuse the ports P to P+2; 7101 by default\n" \
+#define OPTIONS_OF_HOST                                                        \
+	"--name NAME\tof this node; the short host name by default\n"          \
+	"--address A\tat which the other nodes reach this one\n"               \
+	"--port P\tuse the ports P to P+2; 7101 by default\n"                  \
 	"--data-dir DIR\tfor this node's data; /var/lib/raftfs by default\n"
-#define OPTIONS_OF_TOKEN \
-	"--expires TIME\tthe lifetime of the token; 1h by default\n" \
+#define OPTIONS_OF_TOKEN                                                       \
+	"--expires TIME\tthe lifetime of the token; 1h by default\n"           \
 	"-q, --quiet\tprint only the token\n" OPTION_JSON
 
 static const struct usage_command commands[] = {
@@ -139,13 +139,16 @@ static const struct usage_command commands[] = {
 	 "[list] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
 	 "	       window [LENGTH [--step LENGTH] | off]\n"
-	 "	       schedule [hourly=N] [daily=N] [weekly=N] | schedule off | run\n"
+	 "	       schedule [hourly=N] [daily=N] [weekly=N] | schedule off "
+	 "| run\n"
 	 "	       WHEN: a NAME, or a time in the window",
 	 "keep earlier states of the tree, and bring files back",
 	 "list\tshow the snapshots, oldest first\n"
 	 "create, remove\tkeep the whole tree under a name, or give it up\n"
 	 "restore\tmake PATH, or the whole tree, what it was; later changes "
 	 "are lost\n"
+	 "-l, --long\tlist: show what each one's removal frees, as on a "
+	 "terminal\n"
 	 "--keep\trestore: do not remove newer names\n"
 	 "--to NEW\trestore: leave PATH alone, and make NEW\n"
 	 "window\tshow or set for how long every earlier tree is kept\n"
@@ -161,13 +164,16 @@ static const struct usage_command commands[] = {
 	 "	       export BACKUP... FILE\n"
 	 "	       list [DIR] | status\n"
 	 "	       verify DIR | FILE...\n"
-	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] [DIR]\n"
+	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] "
+	 "[DIR]\n"
 	 "	       schedule off | show | run [--if-due]",
 	 "write all files of one instant to a tar archive; - is stdout",
 	 "--since EARLIER\tstore only the content that changed since this "
 	 "backup\n"
-	 "--compact\tstore shared data once, and later only changed ranges; not for tar\n"
-	 "export\tturn a backup and its chain into a plain tar; needs no cluster\n"
+	 "--compact\tstore shared data once, and later only changed ranges; "
+	 "not for tar\n"
+	 "export\tturn a backup and its chain into a plain tar; needs no "
+	 "cluster\n"
 	 "list\tshow the backups in DIR, or those of the schedule\n"
 	 "status\tshow the schedule, the last backup and any fault\n"
 	 "verify\tcheck every byte of backups; needs no cluster\n"
@@ -181,7 +187,8 @@ static const struct usage_command commands[] = {
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
 	 "raftfs backup verify full.tar more.tar\n"},
-	{"restore", "[--at TIME] [--only PATH] [--into DIR] BACKUP-DIR | FILE...",
+	{"restore",
+	 "[--at TIME] [--only PATH] [--into DIR] BACKUP-DIR | FILE...",
 	 "restore a backup into a new cluster, or one path of it",
 	 "--at TIME\tthe last backup up to this time, or the one of this name\n"
 	 "--only PATH\trestore only this file or directory; it must not exist\n"
@@ -238,7 +245,8 @@ static const struct usage_command commands[] = {
 	 "	       [--no-wait] [--timeout TIME] [--force]\n"
 	 "	       rescue [--give-up NAME,...]\n"
 	 "	       DESCRIPTION: --config FILE, or [--id N] --address A\n"
-	 "	       [--raft-port P] [--storage-port P] [--time-port P] --key KEY\n"
+	 "	       [--raft-port P] [--storage-port P] [--time-port P] "
+	 "--key KEY\n"
 	 "	       (update: only those that change)",
 	 "show the members and their progress; add, remove, replace",
 	 "add\tadd a node; it votes when it has caught up\n"
@@ -283,14 +291,16 @@ static const struct usage_command commands[] = {
 	 "--json\tprint one object a line\n",
 	 "raftfs log --since -5min\n"},
 	{"top",
-	 "[--batch] [--count N] [--interval TIME] [--sort COLUMN] [--json]",
-	 "show live rates and latencies of nodes, daemons and clients",
+	 "[--batch] [--count N] [--interval TIME] [--sort COLUMN]\n"
+	 "	       [--by LIST] [--json]",
+	 "show the live load by node, daemon, user, program and path",
 	 "-b, --batch\tprint one report after the other; the default in a "
 	 "pipe\n"
 	 "-n, --count N\tend after so many reports\n"
 	 "-i, --interval TIME\ttime between reports; 2s by default\n"
 	 "-o, --sort COLUMN\tsort by the column with this title, such as "
 	 "cpu\n"
+	 "--by LIST\tsum the load by some of user,program,path,host\n"
 	 "--json\tprint one object a line\n",
 	 "raftfs top\n"
 	 "raftfs top --count 1 --interval 200ms --sort mem\n"},
@@ -300,12 +310,14 @@ static const struct usage_command commands[] = {
 	 "[--cluster ID] [--name NAME] [--address A]\n"
 	 "	       [--port P] [--data-dir DIR]",
 	 "make this host the first node of a new cluster, and start it",
-	 "--cluster ID\tthe cluster's name; a random one by default\n" OPTIONS_OF_HOST,
+	 "--cluster ID\tthe cluster's name; a random one by "
+	 "default\n" OPTIONS_OF_HOST,
 	 "raftfs init\n"
 	 "raftfs init --address 192.0.2.1 --data-dir /srv/raftfs\n"},
 	{"join",
 	 "[--name NAME] [--address A] [--port P]\n"
-	 "	       [--data-dir DIR] [--no-space-check] [--replace [--force]]\n"
+	 "	       [--data-dir DIR] [--no-space-check] [--replace "
+	 "[--force]]\n"
 	 "	       HOST[:PORT] TOKEN|-|--token-file FILE",
 	 "make this host a node or a client, by a token",
 	 "HOST[:PORT]\tany node, and its storage port if that is not 7102\n"
@@ -339,7 +351,8 @@ static const struct usage_command commands[] = {
 	 "remove\tend the client's access on all nodes\n"
 	 "--read-only\tthe client cannot change anything\n"
 	 "--time-only\tit gets cluster time, but no files\n"
-	 "--squash WHO\troot, all or none count as the anonymous user; root by default\n"
+	 "--squash WHO\troot, all or none count as the anonymous user; root by "
+	 "default\n"
 	 "--anon-uid N\tthe anonymous user; 65534 by default\n"
 	 "--anon-gid N\tits group; 65534 by default\n" OPTIONS_OF_TOKEN,
 	 "raftfs client add build7 /ci\n"
@@ -359,31 +372,35 @@ static const struct usage_command commands[] = {
 	 "raftfs scrub damaged\n"},
 	{"objects",
 	 "[status] [--json] | check | damaged\n"
-	 "	       on [--wait] | off [--no-wait] | checkpoint [--timeout TIME]\n"
+	 "	       on [--wait] | off [--no-wait] | checkpoint [--timeout "
+	 "TIME]\n"
 	 "	       adopt --force\n"
-	 "	       recover --endpoint URL --bucket NAME [--list] [OPTION...]",
+	 "	       recover --endpoint URL --bucket NAME [--list] "
+	 "[OPTION...]",
 	 "keep file data in an S3 object store",
-	 "status\tshow stored, cached and waiting bytes, and each node's access\n"
+	 "status\tshow stored, cached and waiting bytes, and each node's "
+	 "access\n"
 	 "check\ttry every needed permission with this node's configuration\n"
 	 "damaged\tlist the files with data in missing or damaged objects\n"
 	 "on\tbegin to upload; every node needs the section objects\n"
 	 "off\tbring all data back to every node, then delete the objects\n"
-	 "checkpoint\tstore the metadata in the bucket now; run it on the leader\n"
+	 "checkpoint\tstore the metadata in the bucket now; run it on the "
+	 "leader\n"
 	 "adopt\ttake over the objects of the cluster that this one came from\n"
 	 "recover\trebuild the cluster from the bucket, on an empty host\n"
 	 "--wait\ton: end when all data is uploaded\n"
 	 "--no-wait\toff: end when the change has begun\n"
 	 "--timeout TIME\twait at most so long; the work continues\n"
 	 "-f, --force\tadopt: confirm that the other cluster is gone for good\n"
-	 "--endpoint URL, --bucket NAME\trecover: the store, as in raftfs.conf\n"
+	 "--endpoint URL, --bucket NAME\trecover: the store, as in "
+	 "raftfs.conf\n"
 	 "--prefix TEXT, --region NAME\trecover: the same\n"
 	 "--ca FILE, --credentials FILE\trecover: the same\n"
 	 "--encryption-key FILE\trecover: the same\n"
 	 "--list\trecover: only show the checkpoints and their age\n"
 	 "--generation ID, --checkpoint ID\trecover: choose from that list\n"
 	 "--name NAME, --address HOST\trecover: as for init\n"
-	 "--port PORT, --data-dir DIR\trecover: as for init\n"
-	 OPTION_JSON,
+	 "--port PORT, --data-dir DIR\trecover: as for init\n" OPTION_JSON,
 	 "raftfs objects check\n"
 	 "raftfs objects on --wait\n"
 	 "raftfs objects recover --endpoint https://s3.example --bucket files\n"

@@ -594,6 +594,7 @@ static void send_due(struct channel *channel, int64_t now_ns)
 	while (err == RFS_ERR_OK &&
 	       (call = inflight_next_send(inflight, call, now_ns)) != NULL) {
 		call->request.buffers = announces_buffers(channel);
+		call->request.reports_load = channel->reports_load;
 		wire_encode(&call->request, channel->head, channel->parts);
 		channel->sent_bytes = 0;
 		err = go_on_sending(channel, now_ns);
@@ -620,6 +621,9 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 
 	if (notice->orphans_index > 0)
 		channel->orphans_index = notice->orphans_index;
+	if (notice->wants_load_ms > 0)
+		channel->load_until_raw_ns =
+			clock_raw_ns() + notice->wants_load_ms * NS_PER_MS;
 	inflight_take_notice(&channel->inflight, notice);
 	if (notice->stream_place > 0 && channel->endpoints.tls != NULL)
 		balance_told(&channel->balance, notice->stream_place - 1,

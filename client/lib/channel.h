@@ -55,6 +55,10 @@ struct channel {
 	/* Set with each connection, for keep.c. */
 	_Atomic bool is_new;
 
+	/* As in FileRequest; and until when the node wants reports, or 0. */
+	_Atomic bool reports_load;
+	_Atomic int64_t load_until_raw_ns;
+
 	/* As channel_buffers() has set them; NULL: the program sends at once.
 	 */
 	void (*on_node_stops)(void *ctx);

@@ -1,12 +1,18 @@
 /* Snapshots, the window, and the roots of earlier trees. */
+#include "client/lib/snapshot.h"
+
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "client/lib/answer.h"
 #include "client/lib/confined.h"
 #include "client/lib/convert.h"
 #include "client/lib/when.h"
+#include "common/os/clock.h"
 #include "proto/request_fields.h"
+
+#define COUNT_POLL_US 10000u
 
 /* These requests are checked before they leave, so INVALID is from a node that
  * does not know them. */
@@ -60,37 +66,84 @@ enum rfs_err raftfs_history(struct raftfs *fs, struct raftfs_history *history)
 }
 
 static enum rfs_err add_page(const DistributedFs__FileReply *reply,
-			     struct raftfs_snapshot **list, size_t *count)
+			     struct snapshot_list *list)
 {
-	struct raftfs_snapshot *grown = realloc(
-		*list, (*count + reply->n_snapshots + 1) * sizeof(*grown));
+	const DistributedFs__History *history = reply->history;
+	const size_t room = list->count + reply->n_snapshots + 1;
+	void *grown;
 
-	if (grown == NULL)
+	if (history == NULL)
+		return RFS_ERR_CORRUPT;
+	if (!(grown = realloc(list->snapshots,
+			      room * sizeof(*list->snapshots))))
 		return RFS_ERR_NOMEM;
-	*list = grown;
-	for (size_t i = 0; i < reply->n_snapshots; i++)
-		take(reply->snapshots[i], &grown[(*count)++]);
+	list->snapshots = grown;
+	if (!(grown = realloc(list->sizes, room * sizeof(*list->sizes))))
+		return RFS_ERR_NOMEM;
+	list->sizes = grown;
+	if (!list->is_counting)
+		list->counted_ns = history->counted_ns;
+	list->is_counting |= history->is_counting;
+	for (size_t i = 0; i < reply->n_snapshots; i++) {
+		const DistributedFs__Snapshot *from = reply->snapshots[i];
+		const bool is_known = from->index < history->counted_index;
+
+		take(from, &list->snapshots[list->count]);
+		list->sizes[list->count++] = (struct snapshot_size){
+			.is_known = is_known,
+			.is_exact = is_known && !history->is_counting &&
+				    !history->is_estimate,
+			.frees_bytes = from->frees_bytes,
+		};
+	}
 	return RFS_ERR_OK;
 }
 
-enum rfs_err raftfs_snapshots(struct raftfs *fs, struct raftfs_snapshot **list,
-			      size_t *count)
+/* Lets the node count from its present log index, and gives that. */
+static enum rfs_err await_count(struct raftfs *fs, int64_t wait_ns,
+				uint64_t *index)
 {
-	struct raftfs_snapshot *all = NULL;
-	enum rfs_err err = RFS_ERR_OK;
-	int64_t stamp_ns = 0;
-	size_t known = 0;
+	const int64_t until_raw_ns = clock_raw_ns() + wait_ns;
+	struct call call;
 
-	for (bool end = false; !end;) {
+	for (*index = UINT64_MAX;; usleep(COUNT_POLL_US)) {
+		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS);
+		call.request.cookie = INT64_MAX;
+		call.request.count_from_index = *index;
+		const enum rfs_err err = run(fs, &call);
+		const bool is_counting = err == RFS_ERR_OK &&
+					 call.reply->history != NULL &&
+					 call.reply->history->is_counting;
+
+		if (err == RFS_ERR_OK && *index == UINT64_MAX)
+			*index = call.reply->raft_index;
+		call_fini(&call);
+		if (!is_counting || clock_raw_ns() >= until_raw_ns)
+			return err;
+	}
+}
+
+enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
+			       struct snapshot_list *list)
+{
+	struct snapshot_list all = {.count = 0};
+	uint64_t index = 0;
+	int64_t stamp_ns = 0;
+	enum rfs_err err =
+		wait_ns > 0 ? await_count(fs, wait_ns, &index) : RFS_ERR_OK;
+
+	for (bool end = err != RFS_ERR_OK; !end;) {
 		struct call call;
 
 		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS);
-		if (known > 0)
-			call.request.cookie = (uint64_t)all[known - 1].ts_ns;
+		if (all.count > 0)
+			call.request.cookie =
+				(uint64_t)all.snapshots[all.count - 1].ts_ns;
 		call.request.after_stamp_ns = stamp_ns;
+		call.request.count_from_index = index;
 		err = run(fs, &call);
 		if (err == RFS_ERR_OK)
-			err = add_page(call.reply, &all, &known);
+			err = add_page(call.reply, &all);
 		const DistributedFs__FileReply *reply = call.reply;
 
 		end = err != RFS_ERR_OK || reply->end ||
@@ -102,12 +155,30 @@ enum rfs_err raftfs_snapshots(struct raftfs *fs, struct raftfs_snapshot **list,
 					   ->stamp_ns;
 		call_fini(&call);
 	}
-	if (err != RFS_ERR_OK) {
-		free(all);
+	if (err == RFS_ERR_OK)
+		*list = all;
+	else
+		snapshot_list_free(&all);
+	return err;
+}
+
+void snapshot_list_free(struct snapshot_list *list)
+{
+	free(list->snapshots);
+	free(list->sizes);
+}
+
+enum rfs_err raftfs_snapshots(struct raftfs *fs, struct raftfs_snapshot **list,
+			      size_t *count)
+{
+	struct snapshot_list all;
+	const enum rfs_err err = snapshot_list_get(fs, 0, &all);
+
+	if (err != RFS_ERR_OK)
 		return err;
-	}
-	*list = all;
-	*count = known;
+	free(all.sizes);
+	*list = all.snapshots;
+	*count = all.count;
 	return RFS_ERR_OK;
 }
 

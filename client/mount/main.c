@@ -253,6 +253,7 @@ static int open_mount(struct mount *mount, const struct options *options)
 
 	if (status != EXIT_SUCCESS)
 		return status;
+	mount->fs->shared->channel.reports_load = true;
 	tickets_attach(&mount->fs->shared->tickets, &mountstate->tickets);
 	succession_follow(mount->fs, &mountstate->head.session,
 			  &mountstate->head.saved_session);

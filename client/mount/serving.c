@@ -15,6 +15,7 @@
 #include "client/mount/base/hard.h"
 #include "client/mount/base/saved_changes.h"
 #include "client/mount/lease/gate.h"
+#include "client/mount/file/load_reports.h"
 #include "client/mount/ops/commit.h"
 #include "client/mount/setup/mountflags.h"
 #include "client/mount/setup/sleep_hook.h"
@@ -271,6 +272,7 @@ int serving_run(struct serving *serving)
 	if (mount->leases.is_enabled)
 		suspend_start(&mount->suspend, &mount->leases);
 	commit_when_node_stops(mount);
+	load_reports_start(mount->fs, &mount->inodes);
 	if (serving->resume.mount != NULL)
 		resume_finish(&serving->resume);
 	inotify_thread_start(&serving->notify, mount, options->mountpoint);
@@ -284,6 +286,7 @@ int serving_run(struct serving *serving)
 	fuse_compat_end_notifications();
 	unmount(mount->session);
 	finish(mount, &serving->ctl, status);
+	load_reports_stop();
 	recall_listener_stop(&mount->recalls);
 	saved_changes_stop();
 	suspend_stop(&mount->suspend);

@@ -131,7 +131,7 @@ _raftfs() {
 		;;
 	snapshot)
 		local words='create list remove restore window schedule run'
-		[[ -z $verb ]] || words='--keep --to --step --json off'
+		[[ -z $verb ]] || words='--long --keep --to --step --json off'
 		mapfile -t COMPREPLY < <(compgen -W "$words" -- "$cur")
 		[[ $verb != re* ]] || _raftfs_snapshots
 		[[ $cur != /* ]] || _raftfs_paths
@@ -185,7 +185,7 @@ _raftfs() {
 		;;
 	top)
 		mapfile -t COMPREPLY < <(compgen -W '--batch --count --interval
-			--sort --json' -- "$cur")
+			--sort --by --json' -- "$cur")
 		;;
 	log)
 		mapfile -t COMPREPLY < <(compgen -W '--since --until --follow

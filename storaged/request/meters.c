@@ -147,6 +147,21 @@ void meter_close(struct meter *meter)
 	meter->closed_serial = ++meter->meters->serial;
 }
 
+uint64_t meter_id(const struct meter *meter)
+{
+	return meter->client.id;
+}
+
+const char *meter_program(const struct meter *meter)
+{
+	return meter->client.remote ? "" : meter->name;
+}
+
+const char *meter_remote_name(const struct meter *meter)
+{
+	return meter->client.remote ? meter->name : "";
+}
+
 /* --- requests --- */
 
 static enum meter_kind kind_of(DistributedFs__FileOp op)

@@ -9,6 +9,7 @@
 #include "proto/outqueue.h"
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "storaged/request/load.h"
 
 #define SLOWED_NOTICE_NS (250 * NS_PER_MS)
 
@@ -49,6 +50,8 @@ static enum rfs_err send_reply(struct request *request,
 
 	reply->id = request->message->id;
 	meter_reply(&request->metered, reply);
+	if (request->metered.kind != METER_NONE)
+		load_count(client->load, request, reply);
 	if (client->translate)
 		client->translate(request, reply);
 	else if (reply->attr && client->who.uid != 0)

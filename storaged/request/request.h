@@ -46,14 +46,17 @@ struct client {
 	bool knows_of_stop;
 	bool hears_sickness; /* as in FileRequest, like the next */
 	bool fails_over;
+	bool reports_load;
 	bool knows_of_sickness;
 	uint32_t refs; /* the connection, and its requests */
 	uint32_t requests;
 	struct meter *meter;
+	struct load *load;
 	struct share *share;  /* its user's */
 	uint64_t held_bytes;  /* as conn_events.held counts them */
 	uint64_t moved_bytes; /* when it was last seen to send or to read */
 	int64_t moved_raw_ns;
+	uint64_t asked_at_bytes; /* moved by the last serve_ask_for_load() */
 	/* The request that is arriving: its start or its last renewal of the
 	 * session (0: there is none), and the bytes received by then. */
 	int64_t upload_raw_ns;

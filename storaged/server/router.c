@@ -4,6 +4,7 @@
 #include "proto/file_op.h"
 #include "storaged/notify/mountpages.h"
 #include "storaged/notify/watches.h"
+#include "storaged/request/load.h"
 #include "storaged/request/stopped_files.h"
 #include "storaged/server/backup_view.h"
 #include "storaged/server/mutation.h"
@@ -26,6 +27,14 @@ static void start_by_class(const struct router_deps *deps,
 		request_fail(request, RFS_ERR_INVALID, "no such operation");
 		return;
 	}
+}
+
+static void take_load(struct request *request)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	reply.err = load_take_report(request->client->load, request);
+	request_reply(request, &reply);
 }
 
 void router_start(const struct router_deps *deps, struct request *request)
@@ -52,6 +61,9 @@ void router_start(const struct router_deps *deps, struct request *request)
 		return;
 	case DISTRIBUTED_FS__FILE_OP__OP_REPORT_STOPS:
 		stopped_files_take(request);
+		return;
+	case DISTRIBUTED_FS__FILE_OP__OP_REPORT_LOAD:
+		take_load(request);
 		return;
 	default:
 		start_by_class(deps, request);

@@ -19,6 +19,7 @@
 #include "storaged/server/admission.h"
 #include "storaged/core/query.h"
 #include "storaged/log/submit.h"
+#include "storaged/request/load.h"
 #include "storaged/request/remote.h"
 #include "storaged/request/request.h"
 #include "storaged/server/backup_view.h"
@@ -176,6 +177,16 @@ static void tell_members(const struct client *client)
 	(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base, -1);
 }
 
+static void ask_for_load(const struct client *client)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+
+	notice.wants_load_ms = load_wanted_ms(client->load);
+	if (notice.wants_load_ms > 0)
+		(void)!conn_send(client->conn, FRAME_FILES_REPLY, &notice.base,
+				 -1);
+}
+
 static void note_wishes(struct client *client,
 			const DistributedFs__FileRequest *message)
 {
@@ -183,6 +194,10 @@ static void note_wishes(struct client *client,
 		client->session = message->session;
 	client->buffers = message->buffers;
 	client->hears_sickness = message->hears_sickness;
+	if (message->reports_load && !client->reports_load) {
+		client->reports_load = true;
+		ask_for_load(client);
+	}
 	if (message->fails_over && !client->fails_over &&
 	    client->who.uid == 0) {
 		client->fails_over = true;
@@ -304,6 +319,7 @@ static struct client *new_client(struct serve *serve)
 	client->fair_queue = serve->deps.fair_queue;
 	client->ticketing = serve->deps.ticketing;
 	client->daemon_failed = serve->deps.rt->failed;
+	client->load = serve->deps.load;
 	client->refs = 1;
 	return client;
 }
@@ -716,6 +732,22 @@ uint32_t serve_announce_stop(struct serve *serve)
 		awaited += client->buffers;
 	}
 	return awaited;
+}
+
+void serve_ask_for_load(const struct serve *serve)
+{
+	struct client *client;
+
+	DL_FOREACH (serve->first, client) {
+		const uint64_t moved_bytes = conn_moved_bytes(client->conn);
+
+		/* Notices must not pile up for a mount that is stopped. */
+		if (client->reports_load &&
+		    (conn_queued_bytes(client->conn) < NOTICES_BYTES ||
+		     moved_bytes != client->asked_at_bytes))
+			ask_for_load(client);
+		client->asked_at_bytes = moved_bytes;
+	}
 }
 
 void serve_tell_members(struct serve *serve)

@@ -27,6 +27,7 @@ struct serve_deps {
 	struct user_limits *user_limits;
 	struct fair_queue *fair_queue;
 	struct meters *meters;
+	struct load *load;
 	struct uploads *uploads;
 	struct remote_holds *remote_holds;
 	const struct router_deps *router;
@@ -73,5 +74,8 @@ uint32_t serve_clients(const struct serve *serve);
 size_t serve_stopped_files(
 	const struct serve *serve,
 	DistributedFs__StoppedFiles *list[STOPPED_FILES_MOUNTS_MAX]);
+
+/* Tell each mount for how long it should report its load. */
+void serve_ask_for_load(const struct serve *serve);
 
 #endif

@@ -17,6 +17,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/snapshot/past.h"
 #include "storaged/core/snapshot/timetravel.h"
+#include "storaged/server/snapshot_sizes.h"
 #include "storaged/store/state.h"
 #include "storaged/time/leadertime.h"
 #include "storaged/log/submit.h"
@@ -410,7 +411,12 @@ static enum rfs_err give_history(struct answer *a)
 	a->history.kept_bytes = history->kept_bytes;
 	a->reply.history = &a->history;
 	a->reply.raft_index = a->meta.applied_index;
-	return give_snapshots(a, listed_up_to(a));
+	const enum rfs_err err = give_snapshots(a, listed_up_to(a));
+
+	if (a->asked->count_from_index != 0)
+		snapshot_sizes_fill(a->deps->sizes, a->asked->count_from_index,
+				    &a->reply);
+	return err;
 }
 
 /* The caller gets the root, and with it a ticket. */

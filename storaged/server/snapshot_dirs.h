@@ -30,6 +30,7 @@ struct snapshot_dirs_deps {
 	struct submit *submit;
 	struct leadertime *leadertime;
 	struct ticketing *ticketing;
+	struct snapshot_sizes *sizes;
 };
 
 /* Is it a look-up of /.raftfs? */

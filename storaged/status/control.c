@@ -24,6 +24,7 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
 #include "storaged/data/missing.h"
+#include "storaged/request/load.h"
 #include "storaged/request/meters.h"
 #include "storaged/status/copies_control.h"
 #include "storaged/status/mutestatus.h"
@@ -208,7 +209,7 @@ static enum rfs_err answer(const struct control_deps *deps,
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER)
 		return reports_gather(deps->peers.reports,
 				      cluster_links(deps->peers.cluster),
-				      deps->server, request->detailed);
+				      deps->server, request);
 	if (request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_OBJECTS) {
 		objects_control_answer(deps->objects_control, deps->server,
 				       request->objects);
@@ -219,6 +220,10 @@ static enum rfs_err answer(const struct control_deps *deps,
 	if (inviting_takes(request->kind)) {
 		inviting_answer(deps->clients.inviting, deps->server, request);
 		return RFS_ERR_OK;
+	}
+	if (request->load != NULL) {
+		reply->load = load_answer(deps->clients.load, request->load);
+		serve_ask_for_load(deps->clients.serve);
 	}
 	err = state_begin_read(deps->state, &kv);
 	if (err != RFS_ERR_OK)
@@ -260,6 +265,8 @@ enum rfs_err control_reply(void *ctx,
 {
 	const struct control_deps *deps = ctx;
 
+	if (request->load != NULL)
+		request->load->uid = control_server_asker(deps->server);
 	if (request->copies != NULL)
 		return copies_control_answer(deps->copies_control, request,
 					     reply);
@@ -285,6 +292,7 @@ void control_report(struct control_deps *deps,
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 
 	request.detailed = asked != NULL && asked->detailed;
+	request.load = asked == NULL ? NULL : asked->load;
 	request.copies = asked == NULL ? NULL : asked->copies;
 	control_reply_settle(reply, answer(deps, &request, reply));
 	if (asked != NULL && asked->n_chunks <= FREED_POLL_CHUNKS_MAX)

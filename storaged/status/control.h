@@ -30,6 +30,7 @@ struct control_data {
 struct control_clients {
 	const struct serve *serve;
 	struct meters *meters;
+	struct load *load;
 	struct user_limits *user_limits;
 	struct inviting *inviting;
 };

@@ -1,11 +1,14 @@
 /* raftfs snapshot: make, list, remove and restore snapshots; set the window. */
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cli/files/at.h"
 #include "common/output/json.h"
+#include "client/lib/snapshot.h"
 #include "client/tree/place.h"
 #include "common/output/quote.h"
 #include "client/cli/files/rollback.h"
@@ -14,14 +17,34 @@
 #include "common/units.h"
 #include "common/value.h"
 
+#define COUNT_WAIT_NS NS_PER_SEC
+
 struct options {
+	bool is_long;
 	const char *to;
 	bool keep;
 	int64_t step_ns;
 };
 
+static void print_size(struct cli *cli, struct json *json,
+		       const struct snapshot_size *size)
+{
+	char text[1 + SHOW_SIZE_BYTES] = "~";
+
+	if (!cli->json) {
+		show_size(size->frees_bytes, true, text + !size->is_exact);
+		printf("frees %-6s ", size->is_known ? text : "?");
+		return;
+	}
+	json_real(json, "frees_bytes",
+		  size->is_known ? (double)size->frees_bytes : (double)NAN, 0);
+	json_bool(json, "frees_exact", size->is_exact);
+}
+
+/* size may be NULL. */
 static void print_snapshot(struct cli *cli, struct json *json,
-			   const struct raftfs_snapshot *snapshot)
+			   const struct raftfs_snapshot *snapshot,
+			   const struct snapshot_size *size)
 {
 	char time[SHOW_TIME_BYTES];
 
@@ -30,11 +53,15 @@ static void print_snapshot(struct cli *cli, struct json *json,
 		json_text(json, "name", snapshot->name);
 		json_int(json, "time_ns", snapshot->ts_ns);
 		json_uint(json, "index", snapshot->index);
+		if (size != NULL)
+			print_size(cli, json, size);
 		json_close(json, '}');
 		return;
 	}
 	printf("%s  index %-10" PRIu64 " ", show_time(snapshot->ts_ns, time),
 	       snapshot->index);
+	if (size != NULL)
+		print_size(cli, json, size);
 	quote_print(stdout, snapshot->name);
 	printf("\n");
 }
@@ -58,29 +85,48 @@ static int create(struct cli *cli, char **operands,
 	if (err != RFS_ERR_OK)
 		return cli_fail(operands[0], err);
 	json_init(&json, stdout);
-	print_snapshot(cli, &json, &snapshot);
+	print_snapshot(cli, &json, &snapshot, NULL);
 	return CLI_OK;
 }
 
+static void explain_old_sizes(int64_t counted_ns)
+{
+	char time[SHOW_TIME_BYTES];
+
+	fflush(stdout);
+	fputs("raftfs: snapshot: the node still counts what each would free; "
+	      "ask again later\n",
+	      stderr);
+	if (counted_ns != 0)
+		fprintf(stderr, "raftfs: snapshot: sizes with ~ are of %.*s\n",
+			SHOW_SECONDS_LENGTH, show_time(counted_ns, time));
+}
+
+/* Scripts take the name as the sixth word or as the last one, so a pipe gets no
+ * further column by default. */
 static int list(struct cli *cli, char **operands, const struct options *options)
 {
-	struct raftfs_snapshot *snapshots;
+	const bool is_long =
+		options->is_long || cli->json || isatty(STDOUT_FILENO);
+	struct snapshot_list all;
 	struct json json;
-	size_t count;
-	enum rfs_err err = raftfs_snapshots(cli->fs, &snapshots, &count);
+	enum rfs_err err =
+		snapshot_list_get(cli->fs, is_long ? COUNT_WAIT_NS : 0, &all);
 
 	(void)operands;
-	(void)options;
 	if (err != RFS_ERR_OK)
 		return cli_fail("snapshot", err);
 	json_init(&json, stdout);
 	if (cli->json)
 		json_open(&json, NULL, '[');
-	for (size_t i = 0; i < count; i++)
-		print_snapshot(cli, &json, &snapshots[i]);
+	for (size_t i = 0; i < all.count; i++)
+		print_snapshot(cli, &json, &all.snapshots[i],
+			       is_long ? &all.sizes[i] : NULL);
 	if (cli->json)
 		json_close(&json, ']');
-	free(snapshots);
+	else if (all.is_counting)
+		explain_old_sizes(all.counted_ns);
+	snapshot_list_free(&all);
 	return CLI_OK;
 }
 
@@ -249,6 +295,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 				      &options->step_ns);
 	if (letter == 't')
 		options->to = value;
+	else if (letter == 'l')
+		options->is_long = true;
 	else
 		options->keep = true;
 	return true;
@@ -259,14 +307,15 @@ int command_snapshot(struct cli *cli, int argc, char **argv)
 	static const struct option longs[] = {
 		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
+		{"long", no_argument, NULL, 'l'},
 		{"keep", no_argument, NULL, 'k'},
 		{"to", required_argument, NULL, 't'},
 		{"step", required_argument, NULL, 's'},
 		{NULL, 0, NULL, 0},
 	};
 	struct options options = {.to = NULL};
-	int status = cli_long_options(cli, "snapshot", &argc, &argv, "h", longs,
-				      take_option, &options);
+	int status = cli_long_options(cli, "snapshot", &argc, &argv, "hl",
+				      longs, take_option, &options);
 
 	if (status != CLI_OK)
 		return status;

@@ -2,6 +2,8 @@
  * worker thread asks, so that keys work while a node is slow to answer. */
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sys/random.h>
 #include <time.h>
 
 #include "client/cli/status/top_rates.h"
@@ -22,6 +24,7 @@ struct top {
 	long reports_left; /* 0: no limit */
 	bool batch;
 
+	DistributedFs__LoadQuestion load;
 	struct collect_nodes whom;
 	struct collect_nodes before, now;
 	int64_t before_raw_ns, now_raw_ns;
@@ -173,6 +176,8 @@ static bool take_option(void *ctx, int letter, const char *value)
 			return false;
 		top->reports_left = (long)count;
 		return true;
+	case 'g':
+		return top_table_group_by(&top->tables[TOP_LOAD], value);
 	case 'i':
 		return value_duration(value, 0, VALUE_DURATION_MAX_NS,
 				      &top->interval_ns);
@@ -193,6 +198,11 @@ static int find_nodes(struct top *top)
 	collect_nodes_free(&top->whom);
 	status = target_find(top->cli, &top->whom);
 	top->whom.detailed = true;
+	top->whom.load = &top->load;
+	top->load.interval_ms =
+		(uint32_t)MIN(top->interval_ns / NS_PER_MS, UINT32_MAX);
+	if (getentropy(&top->load.watcher, sizeof(top->load.watcher)) != 0)
+		return cli_fail_errno("getentropy");
 	return status;
 }
 
@@ -200,6 +210,7 @@ int command_top(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"batch", no_argument, NULL, 'b'},
+		{"by", required_argument, NULL, 'g'},
 		{"count", required_argument, NULL, 'n'},
 		{"interval", required_argument, NULL, 'i'},
 		{"sort", required_argument, NULL, 'o'},
@@ -211,6 +222,7 @@ int command_top(struct cli *cli, int argc, char **argv)
 		.question = {.run = ask_now, .done = on_answers},
 		.cli = cli,
 		.interval_ns = INTERVAL_NS,
+		.load = DISTRIBUTED_FS__LOAD_QUESTION__INIT,
 	};
 	int status;
 

@@ -7,6 +7,7 @@
 
 #include "common/units.h"
 #include "proto/activity.h"
+#include "proto/load_table.h"
 
 /* Two answers of one daemon. No pointer is NULL. */
 struct span {
@@ -318,11 +319,19 @@ static struct flow flow_of(const DistributedFs__RequestTotals *before,
 	return flow;
 }
 
+static void fill_user(struct top_row *row, uid_t uid)
+{
+	const struct passwd *user = getpwuid(uid);
+
+	if (user != NULL)
+		top_row_set(row, TOP_USER, user->pw_name);
+	else if (uid != LOAD_NO_USER)
+		snprintf(row->text[TOP_USER], TOP_TEXT_BYTES, "%u", uid);
+}
+
 static void fill_identity(struct top_row *row,
 			  const DistributedFs__ClientActivity *client)
 {
-	const struct passwd *user;
-
 	top_row_set(row, TOP_NAME, client->name);
 	if (client->remote) {
 		top_row_set(row, TOP_USER, "(remote)");
@@ -330,12 +339,7 @@ static void fill_identity(struct top_row *row,
 	}
 	if (client->pid != 0)
 		row->number[TOP_PID] = client->pid;
-	user = getpwuid(client->uid);
-	if (user != NULL)
-		top_row_set(row, TOP_USER, user->pw_name);
-	else
-		snprintf(row->text[TOP_USER], TOP_TEXT_BYTES, "%u",
-			 client->uid);
+	fill_user(row, client->uid);
 }
 
 static void add_client(struct top_table *table, const struct spans *spans,
@@ -365,6 +369,34 @@ static void add_client(struct top_table *table, const struct spans *spans,
 	row->number[TOP_CONNECTIONS] = now->connections;
 }
 
+/* --- users, programs and paths --- */
+
+/* The rows name no node, because a remote client may use several. */
+static void add_load(struct top_table *table, const struct spans *spans)
+{
+	const DistributedFs__Load *load = spans->storaged.reply_now->load;
+
+	if (load == NULL || load->span_ns <= 0)
+		return;
+	const double sec = (double)load->span_ns / NS_PER_SEC;
+
+	for (size_t i = 0; i < load->n_rows; i++) {
+		const DistributedFs__LoadRow *sums = load->rows[i];
+		struct top_row *row = top_table_add(table, "");
+
+		fill_user(row, sums->uid);
+		top_row_set(row, TOP_PROGRAM, sums->program);
+		top_row_set(row, TOP_HOST,
+			    sums->client[0] ? sums->client : spans->name);
+		top_row_set(row, TOP_PATH, sums->path);
+		row->number[TOP_OPS] = rate(0, sums->reads + sums->writes, sec);
+		row->number[TOP_READS] = rate(0, sums->reads, sec);
+		row->number[TOP_READ_BYTES] = rate(0, sums->read_bytes, sec);
+		row->number[TOP_WRITES] = rate(0, sums->writes, sec);
+		row->number[TOP_WRITE_BYTES] = rate(0, sums->write_bytes, sec);
+	}
+}
+
 /* --- all of them --- */
 
 static void add_rows(struct top_table *tables,
@@ -385,6 +417,7 @@ static void add_rows(struct top_table *tables,
 
 	add_node(&tables[TOP_NODES], &spans);
 	add_daemons(&tables[TOP_DAEMONS], &spans);
+	add_load(&tables[TOP_LOAD], &spans);
 	for (size_t i = 0; i < spans.storaged.now->n_clients; i++)
 		add_client(&tables[TOP_CLIENTS], &spans,
 			   spans.storaged.now->clients[i]);
@@ -405,5 +438,5 @@ void top_rates(const struct collect_nodes *before,
 	}
 	add_unreported(&tables[TOP_NODES], now);
 	for (int kind = 0; kind < TOP_KINDS; kind++)
-		top_table_sort(&tables[kind]);
+		top_table_finish(&tables[kind]);
 }

@@ -97,7 +97,7 @@ static void print_page(struct top_screen *screen, const struct winsize *size,
 		       FILE *out)
 {
 	static const char keys[] = "q quit  Tab next table  z zoom  < > sort  "
-				   "r reverse  j k scroll";
+				   "r reverse  j k scroll  g group";
 	size_t rows[TOP_KINDS] = {0};
 	int width = size->ws_col;
 
@@ -156,6 +156,10 @@ static void take_key(struct top_screen *screen, char key)
 	case '>':
 	case 'C':
 		top_table_choose_next(table, 1);
+		break;
+	case 'g':
+		table = &screen->tables[TOP_LOAD];
+		top_table_group_next(table);
 		break;
 	case 'r':
 		table->reverse = !table->reverse;
@@ -219,7 +223,7 @@ struct top_screen *top_screen_open(struct ev_loop *loop,
 		.loop = loop,
 		.tables = tables,
 		.title = title,
-		.focus = &tables[TOP_CLIENTS],
+		.focus = &tables[TOP_LOAD],
 	};
 	if (type == NULL || strcmp(type, "dumb") == 0 ||
 	    !isatty(STDOUT_FILENO) ||

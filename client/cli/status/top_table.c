@@ -7,8 +7,10 @@
 #include <strings.h>
 
 #include "common/check.h"
+#include "common/output/quote.h"
 
 #define NUMBER_WIDTH 5 /* at least, so that columns stay in place */
+#define PATH_WIDTH 8 /* at least; a longer path loses its beginning */
 
 enum unit { TEXT, COUNT, RATE, BYTES, DURATION };
 
@@ -22,6 +24,9 @@ static const struct {
 	[TOP_STATE] = {"STATE", "state", TEXT},
 	[TOP_USER] = {"USER", "user", TEXT},
 	[TOP_WORK] = {"WORK", "work", TEXT},
+	[TOP_PROGRAM] = {"PROGRAM", "program", TEXT},
+	[TOP_HOST] = {"HOST", "host", TEXT},
+	[TOP_PATH] = {"PATH", "path", TEXT},
 	[TOP_PID] = {"PID", "pid", COUNT},
 	[TOP_OPS] = {"OPS/s", "ops_per_sec", RATE},
 	[TOP_P50] = {"P50", "p50_ns", DURATION},
@@ -65,6 +70,12 @@ static const enum top_field client_columns[] = {
 	TOP_WRITES,	 TOP_WRITE_BYTES, TOP_WRITE_MEAN, TOP_WAITING,
 	TOP_CONNECTIONS,
 };
+static const enum top_field load_columns[] = {
+	TOP_USER, TOP_PROGRAM, TOP_HOST, TOP_OPS, TOP_READS, TOP_READ_BYTES, TOP_WRITES, TOP_WRITE_BYTES, TOP_PATH,
+};
+static const enum top_field groups[] = {TOP_USER, TOP_PROGRAM, TOP_PATH, TOP_HOST};
+#define GROUPS (sizeof(groups) / sizeof(groups[0]))
+#define ALL_TEXTS ((1u << TOP_TEXTS) - 1)
 
 #define COLUMNS(list) list, sizeof(list) / sizeof((list)[0])
 
@@ -77,7 +88,13 @@ static const struct layout {
 	[TOP_NODES] = {"nodes", TOP_NODE, COLUMNS(node_columns)},
 	[TOP_DAEMONS] = {"daemons", TOP_CPU, COLUMNS(daemon_columns)},
 	[TOP_CLIENTS] = {"clients", TOP_OPS, COLUMNS(client_columns)},
+	[TOP_LOAD] = {"load", TOP_OPS, COLUMNS(load_columns)},
 };
+
+static bool is_hidden(const struct top_table *table, enum top_field field)
+{
+	return field < TOP_TEXTS && (table->hidden >> field & 1);
+}
 
 void top_table_init(struct top_table *table, enum top_kind kind)
 {
@@ -87,6 +104,7 @@ void top_table_init(struct top_table *table, enum top_kind kind)
 void top_table_fini(struct top_table *table)
 {
 	free(table->rows);
+	free(table->details);
 }
 
 const char *top_table_name(const struct top_table *table)
@@ -115,7 +133,7 @@ struct top_row *top_table_add(struct top_table *table, const char *node)
 void top_row_set(struct top_row *row, enum top_field field, const char *text)
 {
 	snprintf(row->text[field], TOP_TEXT_BYTES, "%s", text);
-	for (char *at = row->text[field]; *at != '\0'; at++)
+	for (char *at = row->text[field]; field != TOP_PATH && *at != '\0'; at++)
 		if (*at < ' ' || *at > '~')
 			*at = '?';
 }
@@ -153,8 +171,10 @@ void top_table_choose_next(struct top_table *table, int step)
 
 	while (layout->columns[at] != table->sort)
 		at++;
-	table->sort =
-		layout->columns[(at + step + layout->count) % layout->count];
+	do
+		at = (at + step + layout->count) % layout->count;
+	while (is_hidden(table, layout->columns[at]));
+	table->sort = layout->columns[at];
 }
 
 const char *top_table_chosen(const struct top_table *table)
@@ -189,6 +209,90 @@ void top_table_sort(struct top_table *table)
 	if (table->count > 0)
 		qsort_r(table->rows, table->count, sizeof(*table->rows),
 			compare_rows, table);
+}
+
+/* --- sums --- */
+
+static int compare_texts(const void *a, const void *b)
+{
+	int order = 0;
+
+	for (enum top_field field = 0; order == 0 && field < TOP_TEXTS; field++)
+		order = compare_by(a, b, field);
+	return order;
+}
+
+static void sum_details(struct top_table *table)
+{
+	struct top_row *rows = table->rows, *last = rows;
+
+	if (is_hidden(table, table->sort))
+		table->sort = layouts[table->kind].sort;
+	if (table->detail_count == 0)
+		return;
+	for (size_t i = 0; i < table->detail_count; i++) {
+		rows[i] = table->details[i];
+		for (enum top_field field = 0; field < TOP_TEXTS; field++)
+			if (is_hidden(table, field))
+				rows[i].text[field][0] = '\0';
+	}
+	qsort(rows, table->detail_count, sizeof(*rows), compare_texts);
+	for (size_t i = 1; i < table->detail_count; i++) {
+		if (compare_texts(last, &rows[i]) != 0) {
+			memmove(++last, &rows[i], sizeof(*last));
+			continue;
+		}
+		for (int field = TOP_TEXTS; field < TOP_FIELDS; field++)
+			last->number[field] += rows[i].number[field];
+	}
+	table->count = (size_t)(last - rows) + 1;
+}
+
+void top_table_finish(struct top_table *table)
+{
+	if (table->kind == TOP_LOAD) {
+		free(table->details);
+		table->details = table->rows;
+		table->detail_count = table->count;
+		table->capacity = table->count + 1;
+		table->rows = calloc(table->capacity, sizeof(*table->rows));
+		CHECK(table->rows != NULL);
+		sum_details(table);
+	}
+	top_table_sort(table);
+}
+
+bool top_table_group_by(struct top_table *table, const char *names)
+{
+	unsigned int hidden = ALL_TEXTS;
+
+	do {
+		const size_t bytes = strcspn(names, ",");
+		size_t at = 0;
+
+		while (at < GROUPS &&
+		       (strlen(fields[groups[at]].key) != bytes ||
+			strncasecmp(fields[groups[at]].key, names, bytes) != 0))
+			at++;
+		if (at == GROUPS)
+			return false;
+		hidden &= ~(1u << groups[at]);
+		names += bytes;
+	} while (*names++ == ',');
+	table->hidden = hidden;
+	sum_details(table);
+	return true;
+}
+
+void top_table_group_next(struct top_table *table)
+{
+	size_t next = 0;
+
+	for (size_t at = 0; at < GROUPS; at++)
+		if (table->hidden == (ALL_TEXTS & ~(1u << groups[at])))
+			next = at + 1;
+	table->hidden = next < GROUPS ? ALL_TEXTS & ~(1u << groups[next]) : 0;
+	sum_details(table);
 }
 
 /* --- text --- */
@@ -239,56 +343,95 @@ static size_t column_width(const struct top_table *table, enum top_field field)
 	return width;
 }
 
-/* Field widths for printf(3), which is negative for texts; 0 after the last
- * column that fits. */
-static void fit_columns(const struct top_table *table, size_t room, int *widths)
+/* The columns that fit. */
+struct fit {
+	int count;
+	enum top_field columns[TOP_FIELDS];
+	int widths[TOP_FIELDS]; /* for printf(3): negative for texts */
+	size_t path_room;	/* a path is last, and is not padded */
+};
+
+static struct fit fit_columns(const struct top_table *table, size_t room)
 {
 	const struct layout *layout = &layouts[table->kind];
+	struct fit fit = {.count = 0};
 	size_t used = 0;
 
 	for (int i = 0; i < layout->count; i++) {
-		size_t width = column_width(table, layout->columns[i]);
+		const enum top_field field = layout->columns[i];
 
-		used += width + (i > 0);
-		if (used > room)
+		if (is_hidden(table, field))
+			continue;
+		const size_t width =
+			field == TOP_PATH ? 0 : column_width(table, field);
+
+		used += width + (fit.count > 0);
+		if (used + (field == TOP_PATH ? PATH_WIDTH : 0) > room)
 			break;
-		widths[i] = layout->columns[i] < TOP_TEXTS ? -(int)width
-							   : (int)width;
+		fit.path_room = room - used;
+		fit.columns[fit.count] = field;
+		fit.widths[fit.count++] =
+			field < TOP_TEXTS ? -(int)width : (int)width;
 	}
+	return fit;
 }
 
-static void print_titles(const struct top_table *table, const int *widths,
+static void print_titles(const struct top_table *table, const struct fit *fit,
 			 bool styled, FILE *out)
 {
-	for (int i = 0; widths[i] != 0; i++) {
-		enum top_field field = layouts[table->kind].columns[i];
+	for (int i = 0; i < fit->count; i++) {
+		enum top_field field = fit->columns[i];
 
 		if (styled) /* inverse; the sort column bold and underlined */
 			fputs(field == table->sort ? "\033[1;4;7m"
 						   : "\033[0;7m",
 			      out);
-		fprintf(out, i > 0 ? " %*s" : "%*s", widths[i],
+		fprintf(out, i > 0 ? " %*s" : "%*s", fit->widths[i],
 			fields[field].title);
 	}
 	fputs(styled ? "\033[0m\n" : "\n", out);
 }
 
+static void print_path(const char *path, size_t room, FILE *out)
+{
+	char *quoted = quote_name(path);
+	const char *shown = quoted;
+
+	CHECK(quoted != NULL);
+	if (strlen(quoted) > room)
+		shown += strlen(quoted) - (room - strlen("..."));
+	while ((*shown & 0xc0) == 0x80) /* inside a character of UTF-8 */
+		shown++;
+	fprintf(out, " %s%s", shown > quoted ? "..." : "", shown);
+	free(quoted);
+}
+
+static void print_row(const struct top_row *row, const struct fit *fit,
+		      FILE *out)
+{
+	char room[TOP_TEXT_BYTES];
+
+	for (int i = 0; i < fit->count; i++) {
+		const char *text = cell_text(row, fit->columns[i], room);
+
+		if (fit->columns[i] == TOP_PATH)
+			print_path(text, fit->path_room, out);
+		else
+			fprintf(out, i > 0 ? " %*s" : "%*s", fit->widths[i],
+				text);
+	}
+	fputc('\n', out);
+}
+
 void top_table_print(const struct top_table *table,
 		     const struct top_window *window, FILE *out)
 {
-	const enum top_field *columns = layouts[table->kind].columns;
-	int widths[TOP_FIELDS] = {0};
-	char text[TOP_TEXT_BYTES];
+	const struct fit fit = fit_columns(table, window->width);
 
-	fit_columns(table, window->width, widths);
-	print_titles(table, widths, window->styled, out);
+	print_titles(table, &fit, window->styled, out);
 	for (size_t r = window->first_row;
-	     r < table->count && r - window->first_row < window->rows; r++) {
-		for (int i = 0; widths[i] != 0; i++)
-			fprintf(out, i > 0 ? " %*s" : "%*s", widths[i],
-				cell_text(&table->rows[r], columns[i], text));
-		fputc('\n', out);
-	}
+	     r < table->count && r - window->first_row < window->rows; r++)
+		print_row(&table->rows[r], &fit, out);
 }
 
 /* --- JSON --- */
@@ -313,6 +456,7 @@ void top_table_json(const struct top_table *table, struct json *json)
 	for (size_t r = 0; r < table->count; r++) {
 		json_open(json, NULL, '{');
 		for (int i = 0; i < layout->count; i++)
+			if (!is_hidden(table, layout->columns[i]))
 			cell_json(&table->rows[r], layout->columns[i], json);
 		json_close(json, '}');
 	}

@@ -8,9 +8,9 @@
 
 #include "common/output/json.h"
 
-#define TOP_TEXT_BYTES 40
+#define TOP_TEXT_BYTES 256
 
-enum top_kind { TOP_NODES, TOP_DAEMONS, TOP_CLIENTS, TOP_KINDS };
+enum top_kind { TOP_NODES, TOP_DAEMONS, TOP_CLIENTS, TOP_LOAD, TOP_KINDS };
 
 /* Each table shows some of these. */
 enum top_field {
@@ -19,6 +19,9 @@ enum top_field {
 	TOP_STATE,
 	TOP_USER,
 	TOP_WORK,
+	TOP_PROGRAM,
+	TOP_HOST,
+	TOP_PATH,
 	TOP_TEXTS, /* the rest are numbers */
 	TOP_PID = TOP_TEXTS,
 	TOP_OPS,
@@ -59,6 +62,12 @@ struct top_table {
 	struct top_row *rows;
 	size_t count;
 	size_t capacity;
+
+	/* TOP_LOAD: `rows` has the sums of those details that differ only in
+	 * hidden texts. */
+	unsigned int hidden; /* a bit for each field */
+	struct top_row *details;
+	size_t detail_count;
 };
 
 /* The part of a table to print. */
@@ -75,8 +84,17 @@ const char *top_table_name(const struct top_table *table);
 
 /* A row that knows only its node; valid until the next one is added. */
 struct top_row *top_table_add(struct top_table *table, const char *node);
-/* Bytes other than printable ASCII become '?': clients choose their names. */
+/* Bytes other than printable ASCII become '?': clients choose their names.
+ * A path stays as it is, and is quoted for printing. */
 void top_row_set(struct top_row *row, enum top_field field, const char *text);
+
+/* Call it after the last row is added. It sums and sorts them. */
+void top_table_finish(struct top_table *table);
+
+/* Show only these texts, such as "user,path" (false: there is no such column),
+ * or the next one alone, and all after the last. Then sort again. */
+bool top_table_group_by(struct top_table *table, const char *names);
+void top_table_group_next(struct top_table *table);
 
 /* Choose the column to sort by: by its title or JSON key (false: the table has
  * no such column), or the next to the left (-1) or right (1). */

@@ -244,6 +244,15 @@ bool caller_is_alive(pid_t process)
 	       strstr(status, "\nThreads:\t1\n") == NULL;
 }
 
+uid_t caller_user(pid_t process)
+{
+	char path[32];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "/proc/%d", (int)process);
+	return stat(path, &st) == 0 ? st.st_uid : (uid_t)-1;
+}
+
 pid_t caller_parent(pid_t process)
 {
 	return read_id(process, "\nPPid:");

@@ -42,6 +42,9 @@ pid_t caller_process(pid_t thread);
 /* False: the process has ended, though its parent may not have noticed. */
 bool caller_is_alive(pid_t process);
 
+/* Its effective user; -1: not known. */
+uid_t caller_user(pid_t process);
+
 /* 0: it has none that can be seen. */
 pid_t caller_parent(pid_t process);
 

@@ -53,6 +53,7 @@ static struct {
 	uint64_t mapped_bodies;
 	bool admits_one;		 /* in spite of the pause */
 	_Atomic unsigned int busy_count; /* of requests that may not stay */
+	requests_observer *_Atomic observer;
 
 	/* These are set before any thread reads. */
 	uint64_t *left_ids;
@@ -429,6 +430,11 @@ static void end_reply(struct request_entry *entry)
 	mountstate_give(MOUNTSTATE_REQUEST, record_of(entry));
 }
 
+void requests_observe(requests_observer *observer)
+{
+	requests.observer = observer;
+}
+
 ssize_t requests_reply(int fd, struct iovec *parts, int count)
 {
 	const struct fuse_out_header *head = parts[0].iov_base;
@@ -436,6 +442,11 @@ ssize_t requests_reply(int fd, struct iovec *parts, int count)
 
 	if (entry == NULL)
 		return writev(fd, parts, count);
+	requests_observer *const observer = requests.observer;
+
+	if (observer != NULL)
+		observer(record_of(entry)->bytes,
+			 !changes_nothing(record_of(entry)), parts, count);
 	const struct requests_writer *writer = &entry->writer;
 	const ssize_t bytes =
 		writer->write != NULL

@@ -60,6 +60,13 @@ struct requests_writer {
 /* The reply to this request is written by that writer; NULL: by writev(2). */
 void requests_reply_through(uint64_t id, const struct requests_writer *writer);
 
+/* It sees each request just before the reply is written, in the thread that
+ * replies. `request` is unaligned, and has the header and the fixed arguments.
+ * NULL ends that. */
+typedef void requests_observer(const void *request, bool is_change,
+			       const struct iovec *reply, int count);
+void requests_observe(requests_observer *observer);
+
 /* As writev(2) of a reply. It ends the record of its request. */
 ssize_t requests_reply(int fd, struct iovec *parts, int count);
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/path_build.h"
 #include "common/treehash.h"
 
 void inodes_init(struct inodes *inodes)
@@ -26,6 +27,7 @@ static void free_entry(struct inodes_entry *entry)
 {
 	if (entry->is_dir)
 		free_dir(&entry->dir);
+	free(entry->file_name);
 	free(entry);
 }
 
@@ -273,6 +275,32 @@ struct inodes_entry *inodes_lock_dir(struct inodes *inodes, uint64_t ino)
 struct inodes_entry *inodes_lock_file(struct inodes *inodes, uint64_t ino)
 {
 	return lock_kind(inodes, ino, false);
+}
+
+bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size)
+{
+	struct inodes_entry *entry;
+	bool is_whole = true;
+
+	memcpy(path, "/", 2);
+	for (uint32_t depth = 0; ino != inodes->root.ino; depth++) {
+		if (depth == PATH_BUILD_DEPTH_MAX ||
+		    (entry = inodes_lock(inodes, ino)) == NULL) {
+			path[1] = '\0';
+			return false;
+		}
+		const char *name =
+			entry->is_dir ? entry->dir.name : entry->file_name;
+
+		if (name != NULL)
+			path_build_prepend(path, size, name);
+		else
+			path[1] = '\0';
+		is_whole &= name != NULL;
+		ino = entry->parent;
+		inodes_unlock(inodes, entry);
+	}
+	return is_whole;
 }
 
 bool inodes_has(struct inodes *inodes, uint64_t ino)

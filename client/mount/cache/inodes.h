@@ -100,6 +100,7 @@ struct inodes_entry {
 	uint32_t read_place; /* these three: atime.h */
 	uint64_t read_version;
 	int64_t read_ns;
+	char *file_name; /* unless is_dir: in parent, owned; NULL: not known */
 	struct lessee_seen seen;
 	union {
 		struct inodes_pages pages; /* unless is_dir */
@@ -140,6 +141,11 @@ void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
 /* Call it after a change of that member of a locked directory. The unlock saves
  * an entry's parent and size. */
 void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
+
+/* The path below the mount's root by which the kernel got the inode last, as
+ * common/path_build.h writes it. False: a name is not known, so it is that of an
+ * ancestor. A restart of the mount forgets the names of files. */
+bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size);
 
 bool inodes_has(struct inodes *inodes, uint64_t ino);
 /* Does the kernel have an inode in this directory? It searches the whole table.

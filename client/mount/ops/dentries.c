@@ -223,18 +223,19 @@ bool dentries_leave_proxy(fuse_req_t req, fuse_ino_t parent)
 
 static void set_name(struct inodes_entry *entry, const char *name)
 {
-	struct inodes_dir *dir = &entry->dir;
+	char **known = entry->is_dir ? &entry->dir.name : &entry->file_name;
 
-	if (dir->name != NULL && strcmp(dir->name, name) == 0)
+	if (*known != NULL && strcmp(*known, name) == 0)
 		return;
-	free(dir->name);
-	dir->name = strdup(name);
-	inodes_save_dir(entry, DIR_NOTES_NAME);
+	free(*known);
+	*known = strdup(name);
+	if (entry->is_dir)
+		inodes_save_dir(entry, DIR_NOTES_NAME);
 }
 
 void dentries_note_name(struct mount *mount, uint64_t ino, const char *name)
 {
-	struct inodes_entry *entry = inodes_lock_dir(&mount->inodes, ino);
+	struct inodes_entry *entry = inodes_lock(&mount->inodes, ino);
 
 	if (entry == NULL)
 		return;
@@ -249,12 +250,12 @@ void dentries_note_move(struct mount *mount, uint64_t ino, uint64_t parent,
 
 	if (entry == NULL)
 		return;
-	if (!entry->is_dir || !entry->dir.has_proxy)
+	if (!entry->is_dir || !entry->dir.has_proxy) {
 		entry->parent = parent;
-	if (entry->is_dir && !entry->dir.has_proxy) {
-		entry->dir.is_unplaced = false;
 		set_name(entry, name);
 	}
+	if (entry->is_dir && !entry->dir.has_proxy)
+		entry->dir.is_unplaced = false;
 	inodes_unlock(&mount->inodes, entry);
 }
 

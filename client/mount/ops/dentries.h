@@ -34,7 +34,7 @@ bool dentries_prepare(fuse_req_t req, uint64_t parent, const char *name,
 /* True: the lookup is in a proxy, and is answered. */
 bool dentries_leave_proxy(fuse_req_t req, fuse_ino_t parent);
 
-/* Records the name that a reply gives to a directory. It must be counted. */
+/* Records the name that a reply gives to an inode. It must be counted. */
 void dentries_note_name(struct mount *mount, uint64_t ino, const char *name);
 
 /* Records where the kernel moves an inode. Call it before the reply to the

@@ -715,7 +715,7 @@ static bool put_entry(struct fill *fill, const struct dir *dir, size_t index)
 		return false;
 	if (fill->plus && prepare_plus(fill, dir, index, &entry))
 		fill->counted[fill->counted_count++] = listed->ino;
-	if (entry.ino != 0 && S_ISDIR(listed->mode))
+	if (entry.ino != 0)
 		dentries_note_name(fill->mount, listed->ino, name);
 	fill->lent_count += entry.entry_timeout > 0 && entry.attr_timeout > 0;
 	put(fill, name, &entry, listed->offset);

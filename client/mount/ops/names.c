@@ -43,7 +43,7 @@ void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 		dentries_refuse(req, parent);
 	else
 		mount_reply(req, "lookup", parent, err);
-	if (err == RFS_ERR_OK && S_ISDIR(attr.mode))
+	if (err == RFS_ERR_OK)
 		dentries_note_name(mount, attr.ino, name);
 }
 

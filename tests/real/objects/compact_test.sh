@@ -23,3 +23,8 @@ ok "its object is deleted" $?
 wait_until 20 for_each is_cold 1 2 3 && holds 3 /cut 1000 &&
 	is_file "$W/mnt/.raftfs/snapshots/kept/cut" 300000
 ok "the file and its past are read from the copy" $?
+
+frees() { [ "$(rfs 3 snapshot list --json | jq '.[0] | select(.frees_exact).frees_bytes')" = "$1" ]; }
+wait_until 20 objects_is 1 stored_bytes 300000 && wait_until 20 frees 299000 &&
+	rfs 1 snapshot remove kept && wait_until 90 objects_is 1 stored_bytes 1000
+ok "the snapshot's removal frees in the store what its list has said" $?

@@ -29,6 +29,10 @@ def main() -> None:
         return top
 
     top = start()
+    os.write(master, b"g")
+    expect(rb"USER *\x1b[^ ]* +OPS/s")
+    os.write(master, b"gg")
+    expect(rb"\[K\x1b[^ ]*mOPS/s[^K]* PATH")
     os.write(master, b"\t\t>rz")
     expect(rb"\[3H.{7}> daemons [^,]*, by MEM, reversed")
     fcntl.ioctl(master, termios.TIOCSWINSZ, struct.pack("4H", 6, 14, 0, 0))

@@ -60,13 +60,13 @@ shows_remote() {
 wait_until 20 shows_remote
 ok "a remote client is shown by name, also after it has left" $?
 
-[ "$(rfs 1 top -n 2 -i 100ms | grep -c '^NODE ')" = 6 ]
-ok "two reports as text have six tables" $?
+[ "$(rfs 1 top -n 2 -i 100ms | grep -cE '^(NODE|USER) ')" = 8 ]
+ok "two reports as text have eight tables" $?
 rfs 1 top -i 100ms | head -n 1 >/dev/null
 ok "top ends with its reader" $((PIPESTATUS[0] == 124))
 timeout 200 python3 tests/system/cli/top_terminal.py "$B/raftfs" -c "$W/n1/raftfs.conf" \
 	top -i 200ms
-ok "a terminal: sort, resize, scroll; restored at a stop, q and SIGTERM" $?
+ok "a terminal: group, sort, resize, scroll; restored at a stop, q and SIGTERM" $?
 
 counted() { exceeds 1 "$1" 0 || exceeds 2 "$1" 0 || exceeds 3 "$1" 0; } # series
 for series in {fsync,commit,apply,read,exchange_rtt}_duration_seconds_count build_info; do

@@ -80,7 +80,7 @@ static enum rfs_err answer(void *ctx,
 	(void)reply;
 	assert_int_equal(request->kind,
 			 DISTRIBUTED_FS__CONTROL_KIND__CONTROL_CLUSTER);
-	return reports_gather(f.reports, f.links, f.server, false);
+	return reports_gather(f.reports, f.links, f.server, request);
 }
 
 static void on_frame(struct conn *conn, void *ctx, const struct frame *frame)

@@ -1,0 +1,52 @@
+/* Sums of requests by client, user, program and path, in bounded memory.
+ *
+ * A source is one program of one user on one client. If a source has too many
+ * paths, the light ones are added to their directories, the deepest first. So a
+ * busy file keeps its row, and a walk over a million files becomes the row of
+ * their tree. With too many sources, the lightest joins one without a name. No
+ * request is lost in either case.
+ *
+ * Not thread-safe. A zeroed table is empty.
+ */
+#ifndef RAFTFS_PROTO_LOAD_TABLE_H
+#define RAFTFS_PROTO_LOAD_TABLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "proto/load.pb-c.h"
+
+#define LOAD_SOURCES_MAX 64u
+#define LOAD_ROWS_MAX	 192u /* of a message */
+#define LOAD_NAME_BYTES	 64u
+#define LOAD_PATH_BYTES	 256u
+
+#define LOAD_NO_USER UINT32_MAX
+#define LOAD_OTHERS  "(others)" /* the program of that source */
+
+struct load_table {
+	struct load_source *sources[LOAD_SOURCES_MAX];
+	uint32_t count;
+	DistributedFs__Load message;
+	DistributedFs__LoadRow *listed[LOAD_ROWS_MAX];
+};
+
+static inline void load_row_count(DistributedFs__LoadRow *row, bool is_change,
+				  uint64_t bytes)
+{
+	*(is_change ? &row->writes : &row->reads) += 1;
+	*(is_change ? &row->write_bytes : &row->read_bytes) += bytes;
+}
+
+/* Copies what it needs. A path is absolute, or "" if it is not known. Without
+ * memory, the row is dropped. */
+void load_table_add(struct load_table *table,
+		    const DistributedFs__LoadRow *row);
+
+/* Valid until the table changes or moves. */
+DistributedFs__Load *load_table_message(struct load_table *table);
+
+/* Frees all rows. */
+void load_table_clear(struct load_table *table);
+
+#endif

@@ -1,0 +1,374 @@
+/* Gives each extent an owner, and sums the bytes of chunks that have only one.
+ *
+ *	undo records --> present extents --> chunks that have changed --> done
+ */
+#include "storaged/core/snapshot/unshared.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "common/table.h"
+#include "common/treehash.h"
+#include "storaged/core/snapshot/undo.h"
+
+/* An owner is the stamp of a snapshot, or one of these. */
+#define SHARED INT64_C(-1) /* the present, the window, or several moments */
+#define NOBODY INT64_C(0)  /* only moments that have ended */
+
+struct use {
+	uint32_t from, to; /* in the chunk */
+	int64_t owner;
+};
+
+struct chunk {
+	struct table_link link;
+	uint64_t id;
+	uint32_t bytes;
+	uint32_t count, capacity;
+	uint64_t expected; /* uses, by its record */
+	struct use *uses;
+};
+
+struct sum {
+	struct table_link link;
+	uint64_t owner;
+	uint64_t bytes;
+};
+
+/* The two newest moments up to a stamp. Most records have that of the last. */
+struct viewers {
+	int64_t until_ns;
+	struct moment newer, older; /* all zero: there is none */
+	bool ends_at_removal;	    /* the newer one */
+};
+
+struct unshared {
+	enum { IN_PAST, IN_PRESENT, IN_REST } stage;
+	struct undo_extent last; /* that was passed */
+	struct viewers viewers;
+	struct table chunks; /* with uses still to come */
+	struct table sums;
+	uint32_t use_count, uses_max;
+	uint64_t stride; /* one of so many chunks is in the sample */
+	bool saw_change;
+	bool lacks_memory;
+};
+
+/* --- sums --- */
+
+static void credit(struct unshared *u, int64_t owner, uint64_t bytes)
+{
+	if (owner == SHARED || owner == NOBODY)
+		return;
+	struct sum *sum = table_find(&u->sums, (uint64_t)owner);
+
+	if (sum != NULL) {
+		sum->bytes += bytes;
+		return;
+	}
+	if ((sum = malloc(sizeof(*sum))) != NULL) {
+		*sum = (struct sum){.owner = (uint64_t)owner, .bytes = bytes};
+		if (table_add(&u->sums, sum, &sum->link, &sum->owner))
+			return;
+	}
+	free(sum);
+	u->lacks_memory = true;
+}
+
+static int use_order(const void *left, const void *right)
+{
+	const struct use *a = left, *b = right;
+
+	return (a->from > b->from) - (a->from < b->from);
+}
+
+/* `far` reaches furthest of the uses so far. Others than its owner reach to
+ * rival_to, so the bytes between these two ends have one owner. */
+static void credit_parts(struct unshared *u, struct chunk *chunk)
+{
+	struct use far = {.owner = NOBODY};
+	uint32_t rival_to = 0;
+
+	qsort(chunk->uses, chunk->count, sizeof(far), use_order);
+	for (uint32_t i = 0; i < chunk->count; i++) {
+		const struct use *use = &chunk->uses[i];
+
+		if (use->owner != far.owner)
+			rival_to = MAX(rival_to, MIN(use->to, far.to));
+		if (use->to > far.to)
+			far = *use;
+		const uint32_t from = MAX(use->from, rival_to);
+		const uint32_t to = i + 1 < chunk->count
+					    ? MIN(far.to, use[1].from)
+					    : far.to;
+
+		if (from < to)
+			credit(u, far.owner, (to - from) * u->stride);
+	}
+}
+
+static int64_t owner_of_chunk(const struct chunk *chunk)
+{
+	int64_t owner = NOBODY;
+
+	for (uint32_t i = 0; i < chunk->count; i++) {
+		const int64_t other = chunk->uses[i].owner;
+
+		if (other != NOBODY && other != owner)
+			owner = owner == NOBODY ? other : SHARED;
+	}
+	return owner;
+}
+
+/* --- chunks --- */
+
+static void drop(struct unshared *u, struct chunk *chunk)
+{
+	u->use_count -= chunk->count;
+	table_remove(&u->chunks, chunk);
+	free(chunk->uses);
+	free(chunk);
+}
+
+/* A chunk with one owner goes whole, with its dead bytes. */
+static void settle(struct unshared *u, struct chunk *chunk)
+{
+	const int64_t owner = owner_of_chunk(chunk);
+
+	if (owner == SHARED)
+		credit_parts(u, chunk);
+	else
+		credit(u, owner, chunk->bytes * u->stride);
+	drop(u, chunk);
+}
+
+/* The low bits of this hash choose the bucket. */
+static bool is_sampled(const struct unshared *u, uint64_t id)
+{
+	return (treehash_inode(id) >> 32) % u->stride == 0;
+}
+
+static void halve_sample(struct unshared *u)
+{
+	struct chunk *chunk;
+
+	u->stride *= 2;
+	table_for_each (&u->chunks, chunk)
+		if (!is_sampled(u, chunk->id))
+			drop(u, chunk);
+}
+
+static bool make_room(struct chunk *chunk)
+{
+	if (chunk->count < chunk->capacity)
+		return true;
+	const uint32_t capacity = 2 * chunk->count + 1;
+	struct use *uses = realloc(chunk->uses, capacity * sizeof(*uses));
+
+	if (uses == NULL)
+		return false;
+	chunk->uses = uses;
+	chunk->capacity = capacity;
+	return true;
+}
+
+static void add_use(struct unshared *u, struct chunk *chunk,
+		    const struct chunkmap_extent *extent, int64_t owner)
+{
+	const uint32_t from = extent->chunk_offset;
+	const uint32_t bytes =
+		owner == NOBODY ? 0 : (uint32_t)(extent->end - extent->start);
+
+	if (chunk == NULL || !make_room(chunk)) {
+		u->lacks_memory = true;
+		return;
+	}
+	chunk->uses[chunk->count++] = (struct use){from, from + bytes, owner};
+	u->use_count++;
+	if (chunk->count == chunk->expected)
+		settle(u, chunk);
+	else if (u->use_count > u->uses_max && u->stride < UINT32_MAX)
+		halve_sample(u);
+}
+
+/* NULL: out of memory. */
+static struct chunk *add_chunk(struct unshared *u, uint64_t id,
+			       const struct query_chunk *record)
+{
+	struct chunk *chunk = malloc(sizeof(*chunk));
+
+	if (chunk == NULL)
+		return NULL;
+	*chunk = (struct chunk){.id = id,
+				.bytes = record->bytes,
+				.expected =
+					(uint64_t)record->refs + record->kept};
+	if (table_add(&u->chunks, chunk, &chunk->link, &chunk->id))
+		return chunk;
+	free(chunk);
+	return NULL;
+}
+
+/* --- the past --- */
+
+static void find_viewers(struct viewers *v, struct kv *kv, int64_t until_ns)
+{
+	*v = (struct viewers){.until_ns = until_ns};
+	if (moment_up_to(kv, until_ns, &v->newer) != RFS_ERR_OK)
+		return;
+	v->ends_at_removal = moment_is_in(kv, KEY_NAMED, v->newer.ts_ns) &&
+			     !moment_is_in(kv, KEY_WINDOW, v->newer.ts_ns);
+	(void)!moment_up_to(kv, v->newer.ts_ns - 1, &v->older);
+}
+
+static bool shows(const struct moment *moment, uint64_t map, int64_t after_ns)
+{
+	return moment->ts_ns > after_ns && map < moment->next_ino;
+}
+
+/* A record serves the moments since the record of its key before it (V1). */
+static int64_t owner_of(struct unshared *u, struct kv *kv,
+			const struct undo_extent *saved)
+{
+	const bool has_earlier = u->last.map == saved->map &&
+				 u->last.extent.end == saved->extent.end;
+	const int64_t after_ns = has_earlier ? u->last.ts_ns : 0;
+	struct viewers *v = &u->viewers;
+
+	if (v->until_ns != saved->ts_ns)
+		find_viewers(v, kv, saved->ts_ns);
+	if (!shows(&v->newer, saved->map, after_ns))
+		return NOBODY;
+	return v->ends_at_removal && !shows(&v->older, saved->map, after_ns)
+		       ? v->newer.ts_ns
+		       : SHARED;
+}
+
+static void take_saved(struct unshared *u, struct kv *kv,
+		       const struct undo_extent *saved)
+{
+	const uint64_t id = saved->extent.chunk;
+	struct chunk *chunk = table_find(&u->chunks, id);
+	struct query_chunk record;
+
+	if (chunk != NULL)
+		add_use(u, chunk, &saved->extent, owner_of(u, kv, saved));
+	else if (chunkmap_chunk(kv, id, &record) != RFS_ERR_OK)
+		kv_corrupt(kv);
+	else if (record.refs == 0 && record.kept == 1)
+		credit(u, owner_of(u, kv, saved), record.bytes);
+	else if (is_sampled(u, id))
+		add_use(u, add_chunk(u, id, &record), &saved->extent,
+			owner_of(u, kv, saved));
+}
+
+/* --- stages --- */
+
+static void step_in_past(struct unshared *u, struct kv *kv)
+{
+	for (uint32_t i = 0; i < UNSHARED_STEP_RECORDS; i++) {
+		struct undo_extent saved = u->last;
+
+		saved.ts_ns++;
+		if (undo_seek_extent(kv, &saved) != RFS_ERR_OK) {
+			u->last = (struct undo_extent){.map = 0};
+			u->stage = IN_PRESENT;
+			return;
+		}
+		if (saved.extent.chunk != 0)
+			take_saved(u, kv, &saved);
+		u->last = saved;
+	}
+}
+
+static void step_in_present(struct unshared *u, struct kv *kv)
+{
+	struct chunkmap_extent *extent = &u->last.extent;
+	struct bytes found, value;
+	struct key key;
+	enum rfs_err err = kv_seek(
+		kv, key_pair(&key, KEY_EXTENT, u->last.map, extent->end),
+		&found, &value);
+
+	for (uint32_t i = 0;
+	     err == RFS_ERR_OK &&
+	     key_is_any_pair(found, KEY_EXTENT, &u->last.map, &extent->end);
+	     i++) {
+		if (i == UNSHARED_STEP_RECORDS ||
+		    chunkmap_extent_decode(kv, extent->end, value, extent))
+			return;
+		struct chunk *chunk = table_find(&u->chunks, extent->chunk);
+
+		if (chunk != NULL)
+			add_use(u, chunk, extent, SHARED);
+		err = kv_next(kv, &found, &value);
+	}
+	u->stage = IN_REST;
+}
+
+/* This chunk has lost uses during the walk. If it is gone, compaction may have
+ * moved bytes that the present still shows. */
+static void step_in_rest(struct unshared *u, struct kv *kv)
+{
+	struct chunk *chunk = table_first(&u->chunks);
+	struct query_chunk record;
+
+	u->saw_change = true;
+	if (chunkmap_chunk(kv, chunk->id, &record) == RFS_ERR_OK)
+		settle(u, chunk);
+	else
+		drop(u, chunk);
+}
+
+enum rfs_err unshared_step(struct unshared *u, struct kv *kv)
+{
+	if (u->stage == IN_PAST) {
+		step_in_past(u, kv);
+	} else if (table_count(&u->chunks) == 0) {
+		table_fini(&u->chunks);
+		return RFS_ERR_OK;
+	} else if (u->stage == IN_PRESENT) {
+		step_in_present(u, kv);
+	} else {
+		step_in_rest(u, kv);
+	}
+	if (kv->failed)
+		return kv->failed;
+	return u->lacks_memory ? RFS_ERR_NOMEM : RFS_ERR_BUSY;
+}
+
+uint64_t unshared_bytes(const struct unshared *u, int64_t ts_ns)
+{
+	const struct sum *sum = table_find(&u->sums, (uint64_t)ts_ns);
+
+	return sum != NULL ? sum->bytes : 0;
+}
+
+bool unshared_is_estimate(const struct unshared *u)
+{
+	return u->stride > 1 || u->saw_change;
+}
+
+struct unshared *unshared_new(uint32_t uses_max)
+{
+	struct unshared *u = malloc(sizeof(*u));
+
+	if (u != NULL)
+		*u = (struct unshared){.uses_max = uses_max, .stride = 1};
+	return u;
+}
+
+void unshared_free(struct unshared *u)
+{
+	struct chunk *chunk;
+
+	if (u == NULL)
+		return;
+	table_for_each (&u->chunks, chunk)
+		drop(u, chunk);
+	table_fini(&u->chunks);
+	while (table_count(&u->sums) > 0)
+		free(table_shift(&u->sums));
+	table_fini(&u->sums);
+	free(u);
+}

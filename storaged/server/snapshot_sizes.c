@@ -1,0 +1,126 @@
+/* Runs one count at a time, from a timer. */
+#include "storaged/server/snapshot_sizes.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/units.h"
+#include "storaged/core/record/meta.h"
+#include "storaged/core/snapshot/unshared.h"
+#include "storaged/store/state.h"
+
+#define SLICE_NS  NS_PER_MS
+#define PAUSE_SEC 0.002
+#define USES_MAX  (1u << 17)
+
+struct count {
+	struct unshared *sums; /* NULL: there is no such count */
+	uint64_t index;	       /* at its beginning */
+	int64_t time_ns;
+};
+
+struct snapshot_sizes {
+	struct ev_loop *loop;
+	struct state *state;
+	struct ev_timer next_slice;
+	struct count running, last;
+};
+
+static enum rfs_err begin(struct count *count, struct kv *kv)
+{
+	struct meta meta;
+	const enum rfs_err err = meta_load(kv, &meta);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	*count = (struct count){unshared_new(USES_MAX), meta.applied_index,
+				meta_time_ns(&meta)};
+	return count->sums != NULL ? RFS_ERR_BUSY : RFS_ERR_NOMEM;
+}
+
+/* As unshared_step(). */
+static enum rfs_err run_slice(struct count *count, struct state *state)
+{
+	const int64_t until_raw_ns = clock_raw_ns() + SLICE_NS;
+	struct kv kv;
+	enum rfs_err err = state_begin_read(state, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	do
+		err = count->sums != NULL ? unshared_step(count->sums, &kv)
+					  : begin(count, &kv);
+	while (err == RFS_ERR_BUSY && clock_raw_ns() < until_raw_ns);
+	state_end_read(state, &kv);
+	return err;
+}
+
+static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	struct snapshot_sizes *sizes = timer->data;
+	const enum rfs_err err = run_slice(&sizes->running, sizes->state);
+
+	(void)events;
+	if (err == RFS_ERR_BUSY) {
+		/* The pause must also follow a slice that waited for a disk. */
+		ev_now_update(loop);
+		ev_timer_again(loop, timer);
+		return;
+	}
+	if (err == RFS_ERR_OK) {
+		unshared_free(sizes->last.sums);
+		sizes->last = sizes->running;
+	} else {
+		log_warn("cannot count the data of snapshots: %s",
+			 rfs_err_text(err));
+		unshared_free(sizes->running.sums);
+	}
+	sizes->running.sums = NULL;
+	ev_timer_stop(loop, timer);
+}
+
+void snapshot_sizes_fill(struct snapshot_sizes *sizes, uint64_t from_index,
+			 DistributedFs__FileReply *reply)
+{
+	const struct count *last = &sizes->last;
+	DistributedFs__History *history = reply->history;
+
+	history->is_counting = history->snapshots > 0 &&
+			       last->index < MIN(from_index, reply->raft_index);
+	if (history->is_counting && !ev_is_active(&sizes->next_slice))
+		ev_timer_again(sizes->loop, &sizes->next_slice);
+	if (last->sums == NULL)
+		return;
+	history->counted_index = last->index;
+	history->counted_ns = last->time_ns;
+	history->is_estimate = unshared_is_estimate(last->sums);
+	for (size_t i = 0; i < reply->n_snapshots; i++)
+		reply->snapshots[i]->frees_bytes = unshared_bytes(
+			last->sums, reply->snapshots[i]->stamp_ns);
+}
+
+struct snapshot_sizes *snapshot_sizes_new(struct ev_loop *loop,
+					  struct state *state)
+{
+	struct snapshot_sizes *sizes = calloc(1, sizeof(*sizes));
+
+	if (sizes == NULL)
+		return NULL;
+	sizes->loop = loop;
+	sizes->state = state;
+	ev_timer_init(&sizes->next_slice, on_slice, 0., PAUSE_SEC);
+	sizes->next_slice.data = sizes;
+	return sizes;
+}
+
+void snapshot_sizes_free(struct snapshot_sizes *sizes)
+{
+	if (sizes == NULL)
+		return;
+	ev_timer_stop(sizes->loop, &sizes->next_slice);
+	unshared_free(sizes->running.sums);
+	unshared_free(sizes->last.sums);
+	free(sizes);
+}
