@@ -1,6 +1,8 @@
 /* Handouts, received the same way in every daemon. */
 #include "proto/supervised.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -104,18 +106,29 @@ enum rfs_err supervised_start(struct supervised *supervised, const char *role,
 	return dirlock_take(config->data_dir, role, LOCK_WAIT_NS, &lock_fd);
 }
 
-static void reload(struct supervised *supervised, int fd)
+static void reload(struct supervised *supervised, uint64_t generation, int fd)
 {
 	static struct config fresh;
 	const char *blocker;
 
 	if (load(fd, &fresh) != RFS_ERR_OK)
 		return;
+	supervised->config_generation = generation;
 	blocker = config_reload_blocker(supervised->config, &fresh);
 	if (blocker != NULL)
 		log_warn("%s changed: takes effect at the next start", blocker);
 	else
 		supervised->events->reloaded(supervised->ctx, &fresh);
+}
+
+void supervised_tell_applied(const struct supervised *supervised,
+			     const char *fault)
+{
+	char text[256];
+
+	snprintf(text, sizeof(text), "X_CONFIG=%" PRIu64 "\nX_FAULT=%s",
+		 supervised->config_generation, fault != NULL ? fault : "");
+	process_notify(text);
 }
 
 static void give(struct supervised *supervised, const struct handout *handout,
@@ -124,7 +137,7 @@ static void give(struct supervised *supervised, const struct handout *handout,
 	const struct supervised_events *events = supervised->events;
 
 	if (handout->kind == HANDOUT_CONFIG)
-		reload(supervised, fd);
+		reload(supervised, handout->generation, fd);
 	else if (handout->kind == HANDOUT_LOG)
 		logfile_adopt(fd);
 	else if (handout->kind == HANDOUT_NAMES)

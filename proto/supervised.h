@@ -41,6 +41,7 @@ struct supervised {
 		int fd;
 	} early[SUPERVISED_EARLY_MAX]; /* before START */
 	unsigned int early_count;
+	uint64_t config_generation; /* of the last reload */
 	ev_io channel;
 };
 
@@ -65,5 +66,10 @@ void supervised_attend(struct supervised *supervised,
 		       const struct supervised_events *events, void *ctx);
 void supervised_watch(struct supervised *supervised, struct ev_loop *loop);
 void supervised_unwatch(struct supervised *supervised, struct ev_loop *loop);
+
+/* A service calls this from `reloaded`. fault: why the configuration is not in
+ * force; NULL: it is. Without the call, a waiting --reload asks again. */
+void supervised_tell_applied(const struct supervised *supervised,
+			     const char *fault);
 
 #endif

@@ -17,8 +17,7 @@
 static bool hand(struct child *child, enum handout_kind kind,
 		 uint64_t generation, int fd)
 {
-	const struct handout handout = { .kind = kind,
-					 .generation = generation };
+	const struct handout handout = {.kind = kind, .generation = generation};
 	enum rfs_err err;
 
 	if (child->channel_fd < 0)
@@ -51,8 +50,8 @@ static struct page_slot *page_of(struct supervisor *supervisor,
 {
 	if (thing == ORDER_SHIFT_PAGE)
 		return &supervisor->shift;
-	return thing == ORDER_CLOCK_PAGE ? &supervisor->clock :
-					   &supervisor->cons;
+	return thing == ORDER_CLOCK_PAGE ? &supervisor->clock
+					 : &supervisor->cons;
 }
 
 static enum rfs_err renew_pages(struct supervisor *supervisor,
@@ -69,9 +68,9 @@ static enum rfs_err renew_pages(struct supervisor *supervisor,
 static void hand_page(struct child *child, enum order_thing thing)
 {
 	static const enum handout_kind kinds[][2] = {
-		{ HANDOUT_CLOCK_READER, HANDOUT_CLOCK_WRITER },
-		{ HANDOUT_CONS_READER, HANDOUT_CONS_WRITER },
-		{ HANDOUT_SHIFT_READER, HANDOUT_SHIFT_WRITER },
+		{HANDOUT_CLOCK_READER, HANDOUT_CLOCK_WRITER},
+		{HANDOUT_CONS_READER, HANDOUT_CONS_WRITER},
+		{HANDOUT_SHIFT_READER, HANDOUT_SHIFT_WRITER},
 	};
 	const struct page_slot *slot = page_of(child->supervisor, thing);
 	enum order_role role = order_role(child->which, thing);
@@ -210,11 +209,16 @@ void handouts_status(struct supervisor *supervisor)
 	close(fd);
 }
 
+void handouts_config_to(struct child *child)
+{
+	hand(child, HANDOUT_CONFIG, child->supervisor->config_generation,
+	     child->supervisor->config_fd);
+}
+
 void handouts_config(struct supervisor *supervisor)
 {
 	for (int i = 0; i < ORDER_CHILDREN; i++)
-		hand(&supervisor->children[i], HANDOUT_CONFIG,
-		     supervisor->config_generation, supervisor->config_fd);
+		handouts_config_to(&supervisor->children[i]);
 }
 
 void handouts_log(struct supervisor *supervisor)

@@ -17,8 +17,9 @@ void handouts_paths(struct supervisor *supervisor);
  * logged. */
 void handouts_status(struct supervisor *supervisor);
 
-/* The configuration again, to all who run. */
+/* The configuration again, to all who run or to one. */
 void handouts_config(struct supervisor *supervisor);
+void handouts_config_to(struct child *child);
 
 /* Our standard error, to all who run. */
 void handouts_log(struct supervisor *supervisor);

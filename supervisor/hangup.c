@@ -51,9 +51,9 @@ bool hangup_receive(int fd, pid_t *asker)
 	return true;
 }
 
-void hangup_answer(pid_t asker, bool accepted)
+void hangup_answer(pid_t asker, enum hangup_outcome outcome)
 {
-	const union sigval answer = {.sival_int = accepted};
+	const union sigval answer = {.sival_int = (int)outcome};
 
 	if (asker > 0 && sigqueue(asker, ANSWER_SIGNAL, answer) != 0)
 		log_warn("reload: cannot answer process %d: %s", (int)asker,
@@ -81,7 +81,29 @@ static bool allow_answer(pid_t supervisor)
 	       setresuid((uid_t)-1, (uid_t)-1, process.st_uid) == 0;
 }
 
-/* NULL: the configuration was accepted. */
+#define NOT_APPLIED(section)                                                   \
+	"the section " section                                                 \
+	" is not in force, and the log says why; correct it, and reload again"
+
+static const char *failure_text(enum hangup_outcome outcome)
+{
+	switch (outcome) {
+	case HANGUP_APPLIED:
+	case HANGUP_RAFT_DEFERRED:
+		return NULL;
+	case HANGUP_OBJECTS_FAILED:
+		return NOT_APPLIED("objects");
+	case HANGUP_GRPC_FAILED:
+		return NOT_APPLIED("grpc");
+	case HANGUP_METRICS_FAILED:
+		return NOT_APPLIED("metrics");
+	default:
+		return "refused; the old configuration stays in force, and the "
+		       "log says why";
+	}
+}
+
+/* NULL: the configuration is in force. */
 static const char *ask(pid_t supervisor)
 {
 	const sigset_t set = block_signal(ANSWER_SIGNAL);
@@ -98,10 +120,12 @@ static const char *ask(pid_t supervisor)
 		if (sigtimedwait(&set, &info, &patience) < 0 ||
 		    info.si_pid != supervisor)
 			continue;
-		if (info.si_value.sival_int != 0)
-			return NULL;
-		return "refused; the old configuration stays in force, and the "
-		       "log says why";
+		if (info.si_value.sival_int == HANGUP_RAFT_DEFERRED)
+			fputs("raftfs-supervisor: changes of the section raft, "
+			      "except lease, apply when the node restarts\n",
+			      stderr);
+		return failure_text(
+			(enum hangup_outcome)info.si_value.sival_int);
 	}
 	return "no answer; the log says whether it took place";
 }

@@ -33,6 +33,7 @@
 #include "supervisor/pidfile.h"
 #include "supervisor/prepare.h"
 #include "supervisor/probes.h"
+#include "supervisor/reload.h"
 #include "supervisor/supervisor.h"
 
 #define ENDPOINT_CHECK_SEC 2.0
@@ -117,8 +118,8 @@ static void on_notified(struct ev_loop *loop, ev_io *watcher, int events)
 	(void)events;
 	while ((err = notify_receive(supervisor->notify_fd, &notify)) !=
 	       RFS_ERR_BUSY) {
-		child = err == RFS_ERR_OK ? child_of(supervisor, notify.pid) :
-					    NULL;
+		child = err == RFS_ERR_OK ? child_of(supervisor, notify.pid)
+					  : NULL;
 		if (child == NULL) {
 			log_debug("notify: dropped a message from pid %d",
 				  (int)notify.pid);
@@ -130,6 +131,7 @@ static void on_notified(struct ev_loop *loop, ev_io *watcher, int events)
 		take_refused(child, notify.refused);
 		if (notify.ready)
 			take_ready(child);
+		reload_hear(child, &notify);
 		if (notify.watchdog)
 			children_step(child, SUPERVISE_EV_HEARTBEAT);
 		if (notify.lookup[0] != '\0')
@@ -162,133 +164,12 @@ static void on_stop(struct ev_loop *loop, ev_signal *watcher, int events)
 	children_stop_next(supervisor);
 }
 
-/* All reasons are logged; the first is also kept for the status. */
-static void note_refusal(void *ctx, const char *reason)
-{
-	struct supervisor *supervisor = ctx;
-	char *warning = supervisor->reload_warning;
-
-	log_error("%s", reason);
-	if (warning[0] != '\0')
-		return;
-	snprintf(warning, sizeof(supervisor->reload_warning),
-		 "reload refused: %.480s", reason);
-	warning[strcspn(warning, "\n")] = '\0';
-}
-
-static bool refuse(struct supervisor *supervisor, const char *what,
-		   const char *why)
-{
-	char reason[CONFIG_PATH_MAX + 192];
-
-	snprintf(reason, sizeof(reason), "%s: %s: %s", supervisor->config.path,
-		 what, why);
-	note_refusal(supervisor, reason);
-	return false;
-}
-
-/* Read, check, compare; all or nothing. */
-static bool reload(struct supervisor *supervisor)
-{
-	static struct config fresh;
-	const struct config_errors errors = {
-		.line = note_refusal,
-		.ctx = supervisor,
-		.warning = config_errors_log.warning,
-	};
-	const char *blocker;
-
-	supervisor->reload_warning[0] = '\0';
-	if (config_load(supervisor->config.path, &errors, &fresh) != RFS_ERR_OK)
-		return false;
-	blocker = config_reload_blocker(&supervisor->config, &fresh);
-	if (blocker != NULL)
-		return refuse(supervisor, blocker,
-			      "cannot change without a restart");
-	if (!members_may_reload(supervisor, &fresh))
-		return refuse(supervisor, "node",
-			      "the cluster has been started; change its members "
-			      "with \"raftfs members\"");
-	prepare_secrets(&fresh);
-	supervisor->written = fresh;
-	members_overlay(supervisor, &fresh, config_self(&supervisor->config));
-	if (children_configure(supervisor, &fresh) != RFS_ERR_OK)
-		return refuse(supervisor, "not passed to the daemons",
-			      "out of memory or descriptors");
-	return true;
-}
-
-/* Wanted children that do not run are started, held ones too; a child that is
- * not wanted any more stops. */
-static void follow_config(struct supervisor *supervisor)
-{
-	for (int i = 0; i < ORDER_CHILDREN; i++) {
-		struct child *child = &supervisor->children[i];
-
-		if (!supervisor_wants(supervisor, child->which)) {
-			children_step(child, SUPERVISE_EV_STOP);
-			continue;
-		}
-		children_step(child, SUPERVISE_EV_RESUME);
-		if (order_is_optional(child->which))
-			children_step(child, SUPERVISE_EV_START);
-	}
-}
-
-/* systemd compares the time with that of its signal. */
-static void tell_reloading(void)
-{
-	char text[64];
-
-	snprintf(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%" PRId64,
-		 clock_monotonic_ns() / NS_PER_US);
-	process_notify(text);
-}
-
-static bool reload_and_tell(struct supervisor *supervisor)
-{
-	/* The READY=1 that ends a reload must not end the start. */
-	const bool started = supervisor->said_ready;
-	bool accepted;
-
-	if (started)
-		tell_reloading();
-	accepted = reload(supervisor);
-	if (accepted) {
-		log_notice("configuration reloaded");
-		follow_config(supervisor);
-	} else {
-		log_error(
-			"reload refused: the old configuration stays in force");
-	}
-	children_tell_health(supervisor);
-	handouts_status(supervisor);
-	if (started)
-		process_notify("READY=1");
-	return accepted;
-}
-
-static void on_reload(struct ev_loop *loop, ev_io *watcher, int events)
-{
-	struct supervisor *supervisor = watcher->data;
-	pid_t asker;
-
-	(void)loop;
-	(void)events;
-	if (!hangup_receive(supervisor->hangup_fd, &asker))
-		return;
-	if (logfile_reopen())
-		handouts_log(supervisor);
-	hangup_answer(asker,
-		      !supervisor->stopping && reload_and_tell(supervisor));
-}
-
 /* As process 1 orphans of our children become ours: reap them, and leave the
  * children to their pidfds. */
 static void on_child_died(struct ev_loop *loop, ev_signal *watcher, int events)
 {
 	struct supervisor *supervisor = watcher->data;
-	siginfo_t info = { 0 };
+	siginfo_t info = {0};
 
 	(void)loop;
 	(void)events;
@@ -335,10 +216,7 @@ static void watch(struct supervisor *supervisor)
 {
 	watch_signal(supervisor, &supervisor->terminated, on_stop, SIGTERM);
 	watch_signal(supervisor, &supervisor->interrupted, on_stop, SIGINT);
-	ev_io_init(&supervisor->reload, on_reload, supervisor->hangup_fd,
-		   EV_READ);
-	supervisor->reload.data = supervisor;
-	ev_io_start(supervisor->loop, &supervisor->reload);
+	reload_watch(supervisor);
 	if (getpid() == 1)
 		watch_signal(supervisor, &supervisor->child_died, on_child_died,
 			     SIGCHLD);

@@ -146,3 +146,19 @@ bool members_may_reload(const struct supervisor *supervisor,
 	       memcmp(config->nodes_digest, fresh->nodes_digest,
 		      sizeof(fresh->nodes_digest)) == 0;
 }
+
+bool members_would_listen(const struct supervisor *supervisor,
+			  const struct config *fresh)
+{
+	const struct config_node *wanted = config_self(fresh);
+	struct endpoint_choices choices =
+		choices_of(supervisor, config_self(&supervisor->config));
+
+	if (config_same_endpoint(wanted, choices.written))
+		return true;
+	if (supervisor->standing == CONFIG_STANDING_NONE)
+		choices.logged = wanted;
+	else
+		choices.written = wanted;
+	return config_same_endpoint(endpoint_choose(&choices), wanted);
+}

@@ -27,4 +27,9 @@ void members_changed(struct supervisor *supervisor, uint64_t index);
 bool members_may_reload(const struct supervisor *supervisor,
 			const struct config *fresh);
 
+/* False: `fresh` has a new address or port in this node's section, and the node
+ * would not listen there: the log says otherwise, or it cannot be bound. */
+bool members_would_listen(const struct supervisor *supervisor,
+			  const struct config *fresh);
+
 #endif

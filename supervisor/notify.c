@@ -16,7 +16,7 @@
 
 int notify_listen(const char *path, const char *user)
 {
-	struct sockaddr_un where = { .sun_family = AF_UNIX };
+	struct sockaddr_un where = {.sun_family = AF_UNIX};
 	const struct passwd *entry = user[0] != '\0' ? getpwnam(user) : NULL;
 	const int yes = 1;
 	mode_t mask;
@@ -93,6 +93,10 @@ void notify_parse(char *text, struct notify *notify)
 			notify->watchdog = true;
 		else if (strncmp(line, "X_MEMBERS=", 10) == 0)
 			notify->members_index = number(line + 10);
+		else if (strncmp(line, "X_CONFIG=", 9) == 0)
+			notify->config_generation = number(line + 9);
+		else if (strncmp(line, "X_FAULT=", 8) == 0)
+			copy_printable(notify->config_fault, line + 8);
 		else if (strncmp(line, "X_LOOKUP=", 9) == 0)
 			copy_host(notify->lookup, line + 9);
 		else if (strncmp(line, "X_REFUSED=", 10) == 0)
@@ -129,7 +133,7 @@ enum rfs_err notify_receive(int fd, struct notify *notify)
 		struct cmsghdr align;
 		char space[CMSG_SPACE(sizeof(struct ucred))];
 	} control;
-	struct iovec iov = { text, DATAGRAM_MAX };
+	struct iovec iov = {text, DATAGRAM_MAX};
 	struct msghdr message = {
 		.msg_iov = &iov,
 		.msg_iovlen = 1,

@@ -24,6 +24,9 @@ struct notify {
 	uint64_t members_index;	 /* "X_MEMBERS=7": raftd wrote members.conf as
 				  * of this log entry; 0: nothing said */
 	char lookup[HOST_BYTES]; /* "X_LOOKUP=": a host name; "": none */
+	/* "X_CONFIG=3": it has dealt with that generation; 0: nothing said. */
+	uint64_t config_generation;
+	char config_fault[NOTIFY_STATUS_MAX]; /* "X_FAULT="; "": it applies */
 	bool has_status;
 	char status[NOTIFY_STATUS_MAX];	 /* printable, one line */
 	char refused[NOTIFY_STATUS_MAX]; /* "X_REFUSED=": system calls that its

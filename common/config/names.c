@@ -259,6 +259,14 @@ const char *names_address(const char *host, uint32_t i)
 	return i < name->count ? name->addresses[i] : NULL;
 }
 
+bool names_is_pending(const char *host)
+{
+	const struct name *name = find(host);
+
+	return names_address(host, 0) == NULL &&
+	       (name == NULL || name->fault[0] == '\0');
+}
+
 const char *names_fault(const char *host)
 {
 	const struct name *name = find(host);

@@ -42,6 +42,9 @@ const char *names_address(const char *host, uint32_t i);
 /* Why the last lookup failed: "no such name". NULL: it did not fail. */
 const char *names_fault(const char *host);
 
+/* No lookup of the name has ended yet. */
+bool names_is_pending(const char *host);
+
 /* Have the name looked up, at most once a second. */
 void names_ask(const char *host);
 

@@ -121,17 +121,20 @@ static enum rfs_err apply(struct server *server, const struct config *fresh)
 	return RFS_ERR_OK;
 }
 
-static void reload(struct server *server, const struct config *fresh)
+static bool reload(struct server *server, const struct config *fresh)
 {
 	const char *blocker = config_reload_blocker(&server->config, fresh);
+	const bool applies =
+		blocker == NULL && apply(server, fresh) == RFS_ERR_OK;
 
 	if (blocker != NULL)
 		log_error("%s: cannot change without a restart", blocker);
-	else if (apply(server, fresh) == RFS_ERR_OK)
+	else if (applies)
 		log_notice("reloaded: configuration and certificates");
 	else
 		log_error("reload refused: continuing with the old "
 			  "configuration");
+	return applies;
 }
 
 static void on_hung_up(struct ev_loop *loop, ev_signal *watcher, int events)
@@ -190,7 +193,17 @@ static void on_stop(struct ev_loop *loop, ev_signal *watcher, int events)
 
 static void on_reloaded(void *ctx, const struct config *fresh)
 {
-	reload(ctx, fresh);
+	struct server *server = ctx;
+
+	if (!reload(server, fresh))
+		supervised_tell_applied(
+			server->supervised,
+			"cannot use its port or its certificates");
+	else if (!server->awaits_address)
+		supervised_tell_applied(server->supervised, NULL);
+	else if (!names_is_pending(fresh->grpc.address))
+		supervised_tell_applied(server->supervised,
+					"this host does not have grpc.address");
 }
 
 static void on_supervisor_left(void *ctx)

@@ -238,6 +238,11 @@ static void on_reloaded(void *ctx, const struct config *fresh)
 	monitor.config = *fresh;
 	open_site();
 	restart_interval();
+	if (monitor.http != NULL)
+		supervised_tell_applied(&monitor.supervised, NULL);
+	else if (!names_is_pending(fresh->metrics.address))
+		supervised_tell_applied(&monitor.supervised,
+					monitor.status + strlen("STATUS="));
 }
 
 static void on_supervisor_left(void *ctx)

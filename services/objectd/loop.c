@@ -50,6 +50,10 @@ static void on_reloaded(void *ctx, const struct config *fresh)
 		return;
 	life.config = *fresh;
 	configure();
+	supervised_tell_applied(
+		&life.supervised,
+		life.is_in_force ? NULL
+				 : "cannot use the files of its section");
 }
 
 static void on_left(void *ctx)

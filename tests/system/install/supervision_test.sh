@@ -21,6 +21,21 @@ cp "$conf" "$W/good.conf"
 start 1
 wait_until 60 serving && reload
 ok "a good configuration is accepted" $?
+reload_with() { { grep -v '^grpc' "$W/good.conf" && echo "$1"; } >"$conf" && reload; } # line
+fails_to_apply() { ! reload_with "$1" && grep -q "section ${1%% *} is not in force" "$W/said"; }
+busy="address = 10.77.7.1 port = $(in_node 1 ss -Hltn src 10.77.7.1 | awk -F '[: ]+' '{ print $5; exit }')"
+if [ -x "$B/raftfs-grpc" ]; then
+	fails_to_apply "grpc { $busy }" && reload_with '' && fails_to_apply "grpc { $busy }"
+	ok "a reload fails if gRPC cannot move to its port, or start there" $?
+fi
+fails_to_apply "metrics { $busy }" && status_of 1 | grep -q 'reload incomplete: monitor: cannot listen' &&
+	fails_to_apply 'metrics { address = 10.77.7.99 }' && reload_with 'metrics { port = 7190 }'
+ok "a reload fails until the monitor can listen" $?
+fails_to_apply "objects { endpoint = \"http://127.0.0.1:9\" bucket = none credentials = \"$W/none\" }"
+ok "a reload fails without the store's credentials" $?
+reload_with 'raft { heartbeat_min = 21ms }' && grep -q 'when the node restarts' "$W/said"
+ok "a reload says which changes wait for a restart" $?
+cp "$W/good.conf" "$conf" && reload || exit 1
 echo 'raft { segment = 9MiB }' >>"$conf"
 ! reload && grep -q refused "$W/said" && status_of 1 | grep -q 'reload refused: .*raft.segment'
 ok "a change that needs a restart is refused, and the status says why" $?
