@@ -149,19 +149,31 @@ bool greeting_has_forgotten(const struct roster *roster, uint32_t node,
 	return true;
 }
 
+/* Renewals count only if this node may have missed them (SAFETY.md R-16). */
+static bool is_key_of(const struct config_node *node,
+		      const uint8_t key[CONFIG_KEY_BYTES],
+		      const struct roster *roster,
+		      const DistributedFs__PeerHello *hello)
+{
+	const struct bytes history = {hello->key_history.data,
+				      hello->key_history.len};
+
+	if (hello->members_index > roster->index)
+		return key_history_leads(history, node->key, key);
+	return memcmp(node->key, key, CONFIG_KEY_BYTES) == 0;
+}
+
 void greeting_judge(const struct config *config, const struct roster *roster,
 		    const DistributedFs__PeerHello *hello,
 		    const uint8_t key[CONFIG_KEY_BYTES],
 		    struct greeting *greeting)
 {
 	const struct config_node *node = roster_find(roster, hello->node);
-	const struct bytes history = {hello->key_history.data,
-				      hello->key_history.len};
 
 	*greeting = (struct greeting){.code = REFUSALS_CODE_OTHER};
 	if (node == NULL) {
 		judge_stranger(config, roster, hello, greeting);
-	} else if (!key_history_leads(history, node->key, key) ||
+	} else if (!is_key_of(node, key, roster, hello) ||
 		   node->id == config_self(config)->id) {
 		greeting->code = REFUSALS_CODE_OWN_KEY;
 		refuse(greeting, RFS_ERR_DENIED,

@@ -91,8 +91,11 @@ static int transfer_to(const struct cli *cli, const struct collect_nodes *nodes,
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 	DistributedFs__ControlReply *reply;
 	enum rfs_err err;
+	char what[CONFIG_NAME_MAX + 32];
 	int status = CLI_OK;
 
+	snprintf(what, sizeof(what), "leader transfer %.31s",
+		 members_name(member));
 	if (member->leader) {
 		result_print("leads", "{leader} leads already",
 			     result_text("leader", members_name(member)),
@@ -106,7 +109,7 @@ static int transfer_to(const struct cli *cli, const struct collect_nodes *nodes,
 	if (err == RFS_ERR_OK)
 		status = outcome(cli, nodes, &request, members_name(member));
 	else
-		status = members_fail("leader transfer", err, reply);
+		status = members_fail(what, err, reply);
 	collect_free(reply);
 	return status;
 }

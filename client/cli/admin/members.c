@@ -64,18 +64,34 @@ const char *members_name(const DistributedFs__MemberStatus *member)
 }
 
 const DistributedFs__MemberStatus *
+members_by_id(const DistributedFs__MembersStatus *members, uint32_t id)
+{
+	for (size_t i = 0; i < members->n_members; i++)
+		if (members->members[i]->node == id)
+			return members->members[i];
+	return NULL;
+}
+
+/* Where names are numbers, an id could be meant as the name of another node. */
+const DistributedFs__MemberStatus *
 members_named(const DistributedFs__MembersStatus *members, const char *name)
 {
+	const DistributedFs__MemberStatus *numbered = NULL;
+	bool takes_ids = true;
+
 	for (size_t i = 0; i < members->n_members; i++) {
 		const DistributedFs__MemberStatus *member = members->members[i];
+		const char *its = members_name(member);
 		char id[16];
 
-		snprintf(id, sizeof(id), "%u", member->node);
-		if (strcmp(members_name(member), name) == 0 ||
-		    strcmp(id, name) == 0)
+		if (strcmp(its, name) == 0)
 			return member;
+		takes_ids &= its[strspn(its, "0123456789")] != '\0';
+		snprintf(id, sizeof(id), "%u", member->node);
+		if (strcmp(id, name) == 0)
+			numbered = member;
 	}
-	return NULL;
+	return takes_ids ? numbered : NULL;
 }
 
 const char *members_kind(const DistributedFs__MembersStatus *members,
@@ -113,7 +129,9 @@ int members_fail(const char *what, enum rfs_err err,
 {
 	const char *reason = reply != NULL ? reply->reason : "";
 
-	if (reason[0] == '\0')
+	if (reply == NULL && err == RFS_ERR_CLOSED)
+		reason = "the node does not answer; see: raftfs status";
+	else if (reason[0] == '\0')
 		reason = rfs_err_text(err);
 	fprintf(stderr, "raftfs: %s: %s\n", what, reason);
 	if (err == RFS_ERR_NO_QUORUM)

@@ -16,6 +16,8 @@ members_ask(const struct collect_nodes *nodes,
 /* By name or number; NULL: not a member. */
 const DistributedFs__MemberStatus *
 members_named(const DistributedFs__MembersStatus *members, const char *name);
+const DistributedFs__MemberStatus *
+members_by_id(const DistributedFs__MembersStatus *members, uint32_t id);
 
 /* Its name, or "?". */
 const char *members_name(const DistributedFs__MemberStatus *member);

@@ -7,6 +7,7 @@
  */
 #include <getopt.h>
 #include <inttypes.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,10 +20,12 @@
 #include "client/cli/target.h"
 #include "common/os/clock.h"
 #include "common/config/config.h"
+#include "common/config/ports.h"
 #include "common/os/keys.h"
 #include "common/units.h"
 #include "common/value.h"
 #include "health/usage_summary.h"
+#include "proto/address.h"
 #include "proto/sockets.h"
 
 #define LOOK_NS	       (200 * NS_PER_MS)
@@ -45,6 +48,7 @@ struct change {
 	bool is_asked_itself; /* the node that is being added */
 	bool is_own_key;      /* it changes the key of the node that is asked */
 	bool is_quiet;
+	bool is_resumed; /* an interrupted command has asked for it already */
 	int64_t timeout_ns;	    /* 0: for as long as it takes */
 	bool (*goes_on)(void *ctx); /* asked while it waits; or NULL */
 	void *ctx;
@@ -181,6 +185,7 @@ static bool take_option(void *ctx, int letter, const char *value)
 	case 'f':
 		change->is_forced = true;
 		return change->kind == KIND(REMOVE) ||
+		       change->kind == KIND(ABOUT) ||
 		       change->kind == KIND(REPLACE);
 	case 'n':
 		return change->no_wait = true;
@@ -283,19 +288,11 @@ static enum rfs_err look(struct change *change,
 	return err;
 }
 
-static const DistributedFs__MemberStatus *
-by_id(const DistributedFs__MembersStatus *members, uint32_t id)
-{
-	for (size_t i = 0; i < members->n_members; i++)
-		if (members->members[i]->node == id)
-			return members->members[i];
-	return NULL;
-}
-
 static bool is_over(const struct change *change,
 		    const DistributedFs__MembersStatus *members)
 {
-	const DistributedFs__MemberStatus *member = by_id(members, change->id);
+	const DistributedFs__MemberStatus *member =
+		members_by_id(members, change->id);
 
 	/* A committed change stays committed, whichever node reports it. */
 	if (members->index < change->entry || members->joint ||
@@ -304,7 +301,7 @@ static bool is_over(const struct change *change,
 	if (change->kind == KIND(REMOVE))
 		return member == NULL;
 	if (change->kind == KIND(REPLACE) &&
-	    by_id(members, change->replaces_id) != NULL)
+	    members_by_id(members, change->replaces_id) != NULL)
 		return false;
 	return member != NULL &&
 	       (member->voter || change->kind == KIND(ADD_LEARNER) ||
@@ -352,7 +349,8 @@ static void progress_text(const DistributedFs__MembersStatus *members,
 static void tell_progress(struct change *change,
 			  const DistributedFs__MembersStatus *members)
 {
-	const DistributedFs__MemberStatus *member = by_id(members, change->id);
+	const DistributedFs__MemberStatus *member =
+		members_by_id(members, change->id);
 	char text[sizeof(change->said)];
 
 	if (members->joint)
@@ -391,7 +389,8 @@ static enum outcome look_once(struct change *change)
 
 	/* A new node knows no members before the leader has reached it. */
 	if (look(change, &reply) == RFS_ERR_OK &&
-	    (!change->is_asked_itself || by_id(reply->members, change->id))) {
+	    (!change->is_asked_itself ||
+	     members_by_id(reply->members, change->id))) {
 		outcome = is_over(change, reply->members)   ? OVER
 			  : is_lost(change, reply->members) ? LOST
 							    : UNDER_WAY;
@@ -544,6 +543,83 @@ static bool changes_own_key(struct change *change,
 	return is_own;
 }
 
+/* The new address is one of this host, or raftd reaches the member there. */
+static bool is_at_new_place(struct change *change, const char *name)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	const DistributedFs__LinkStatus *link = NULL;
+	const struct config_node *node = &change->node;
+	char address[NAMES_ADDRESS_BYTES];
+	struct addrinfo *all;
+	bool found = false;
+
+	if (collect_all(&change->nodes))
+		link = collect_link(&change->nodes.node[0], "raftd", name);
+	if (getaddrinfo(node->address, NULL, &hints, &all) != 0)
+		return false;
+	for (const struct addrinfo *at = all; at && !found; at = at->ai_next) {
+		address_text(at->ai_addr, address);
+		found = ports_address_is_local(address) ||
+			(link != NULL && link->out &&
+			 link->port == node->raft_port &&
+			 (strcmp(link->address, address) == 0 ||
+			  strcmp(link->address, node->address) == 0));
+	}
+	freeaddrinfo(all);
+	return found;
+}
+
+/* A wrong key or address cuts the member off at once. Without a majority of the
+ * others, no further update could correct it. */
+static int check_update(struct change *change,
+			const DistributedFs__MembersStatus *members,
+			const DistributedFs__MemberStatus *member)
+{
+	const struct config_node *node = &change->node;
+	uint32_t voters = 0, connected = 0;
+	struct config_node present;
+
+	for (size_t i = 0; i < members->n_members; i++) {
+		voters += members->members[i]->voter;
+		connected += members->members[i]->voter &&
+			     members->members[i]->connected;
+	}
+	if (change->is_forced || change->is_own_key || !member->voter ||
+	    !member->connected || connected - 1 > voters / 2 ||
+	    !members_describe(member, &present))
+		return CLI_OK;
+	if (memcmp(present.key, node->key, sizeof(node->key)) != 0)
+		return give_up(
+			change,
+			"the majority needs this node, which runs with another "
+			"key; run \"raftfs rekey\" there, or add --force");
+	if (connected < voters && !config_same_endpoint(&present, node) &&
+	    !is_at_new_place(change, present.name))
+		return give_up(change,
+			       "the majority needs this node, and a wrong "
+			       "address would stop the cluster; start the "
+			       "other voters first, or add --force");
+	return CLI_OK;
+}
+
+/* The member is a learner on its way to what the command asks for. */
+static bool is_under_way(const struct change *change,
+			 const DistributedFs__MemberStatus *member)
+{
+	const struct config_node *node = &change->node;
+	struct config_node present;
+
+	if (member == NULL || member->voter || !member->promote)
+		return false;
+	if (change->kind != KIND(ADD) && change->kind != KIND(REPLACE))
+		return change->kind == KIND(PROMOTE);
+	return member->replaces == change->replaces_id &&
+	       members_describe(member, &present) &&
+	       (node->id == 0 || node->id == present.id) &&
+	       config_same_endpoint(&present, node) &&
+	       memcmp(present.key, node->key, sizeof(node->key)) == 0;
+}
+
 /* Names to ids, by the members there are. */
 static int resolve(struct change *change,
 		   const DistributedFs__MembersStatus *members)
@@ -556,6 +632,14 @@ static int resolve(struct change *change,
 			return no_such(change, change->replaces);
 		change->replaces_id = member->node;
 	}
+	member = members_named(members, change->name);
+	change->is_resumed = is_under_way(change, member);
+	if (change->is_resumed) {
+		change->id = member->node;
+		change->entry = members->index;
+		change->entry_term = members->term;
+		return CLI_OK;
+	}
 	change->id = change->node.id;
 	if (change->kind == KIND(ADD) || change->kind == KIND(ADD_LEARNER) ||
 	    change->kind == KIND(REPLACE)) {
@@ -563,7 +647,6 @@ static int resolve(struct change *change,
 			change->id = members->last_id + 1;
 		return CLI_OK;
 	}
-	member = members_named(members, change->name);
 	if (member == NULL)
 		return no_such(change, change->name);
 	change->id = member->node;
@@ -572,7 +655,9 @@ static int resolve(struct change *change,
 				   : CLI_OK;
 
 	change->is_own_key = changes_own_key(change, member);
-	return status;
+	return status == CLI_OK && change->kind == KIND(ABOUT)
+		       ? check_update(change, members, member)
+		       : status;
 }
 
 static int request(struct change *change)
@@ -709,8 +794,8 @@ static const char *find_backup_node(struct change *change,
 				    const DistributedFs__MembersStatus *members)
 {
 	const bool is_replaced = change->kind == KIND(REPLACE);
-	const DistributedFs__MemberStatus *member =
-		by_id(members, is_replaced ? change->replaces_id : change->id);
+	const DistributedFs__MemberStatus *member = members_by_id(
+		members, is_replaced ? change->replaces_id : change->id);
 
 	if ((change->kind != KIND(REMOVE) && !is_replaced) || member == NULL ||
 	    !collect_all(&change->nodes))
@@ -735,12 +820,12 @@ static int run(struct change *change)
 		status = members_fail("members", err, reply);
 	else
 		status = resolve(change, reply->members);
-	if (status == CLI_OK) {
+	if (status == CLI_OK && !change->is_resumed) {
 		backup_node = find_backup_node(change, reply->members);
 		status = check_copies(change, reply->members);
 	}
 	collect_free(reply);
-	if (status == CLI_OK)
+	if (status == CLI_OK && !change->is_resumed)
 		status = request(change);
 	if (status != CLI_OK)
 		return status;

@@ -269,7 +269,7 @@ static void describe_fetcher(struct job *job, uint32_t id)
 
 	snprintf(number, sizeof(number), "%u", id);
 	const DistributedFs__MemberStatus *member =
-		members_named(job->members->members, number);
+		members_by_id(job->members->members, id);
 	const char *name = member == NULL ? number : members_name(member);
 	const struct collect_node *node = collect_named(&job->nodes, name);
 

@@ -277,7 +277,6 @@ static int end_membership(struct cli *cli, const struct newhost *host,
 {
 	const struct config *config = &host->config;
 	DistributedFs__ControlReply *reply;
-	char id[16];
 
 	if (knows_its_removal(config))
 		return CLI_OK;
@@ -300,8 +299,8 @@ static int end_membership(struct cli *cli, const struct newhost *host,
 					      "data; start it, or add --force",
 					      config->self);
 	}
-	snprintf(id, sizeof(id), "%u", config_self(config)->id);
-	const bool is_member = members_named(reply->members, id) != NULL;
+	const bool is_member =
+		members_by_id(reply->members, config_self(config)->id) != NULL;
 	const bool is_alone = reply->members->n_members == 1;
 
 	collect_free(reply);

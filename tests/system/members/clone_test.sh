@@ -27,14 +27,31 @@ halt() { # N, whose supervisor may be no child of this shell
 head -c 200K /dev/urandom >"$W/large"
 as_node 1 init && as_node 2 join $n1 "$(invite)" && as_node 3 join $n1 "$(invite)" || exit 1
 
-# --- keys
+# --- slips while a node is off
 halt 3
+key=$("$B/raftfs" keygen "$W/other.key" | awk -F '"' '{ print $2 }')
+wait_until 20 writes 1 && wait_until 20 all_say '2 of 3' &&
+	refuses 'the majority needs' on 1 members update n2 --address 10.77.7.22 &&
+	refuses 'the majority needs' on 1 members update n2 --key "$key"
+ok "an update does not cut off a node that the majority needs" $?
+goes_on() { refuses 'it continues' on 1 members "$@" --timeout 1ms; }
+adds() { goes_on add n9 --address 10.77.7.9 --key "$key"; }
+is_added() { adds && grep -q 'not connected' "$W/out"; }
+wait_until 10 is_added && adds && goes_on promote n9 && on 1 members remove n9 >/dev/null 2>&1
+ok "an interrupted addition can be repeated" $?
+cp "$W/n1/raftfs.conf" "$W/good.conf"
+sed -i 's/address = "10.77.7.1"/address = "10.77.7.11"/' "$W/n1/raftfs.conf"
+refuses refused "$B/raftfs-supervisor" --reload "${supervisor_pid[1]}" && grep -q 'cannot move' "$W/n1/log"
+ok "a reload does not pretend to move the node" $?
+cp "$W/good.conf" "$W/n1/raftfs.conf"
+
+# --- keys
 rekey 2 && rekey 1 || exit 1
 for n in 1 2; do
 	halt $n && mv "$W/n$n/node.key.history" "$W/history$n" && start $n
 done
 start 3
-advice='on n3: raftfs join --replace'
+advice='on n3: [^ ]*raftfs join --replace'
 wait_until 20 status_says 1 "$advice" && wait_until 20 status_says 3 "$advice"
 ok "if the new keys are not signed, both sides tell the absent node how to return" $?
 stop 1 && mv "$W/history1" "$W/n1/node.key.history" && start 1 && wait_until 20 writes 3

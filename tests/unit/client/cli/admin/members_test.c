@@ -53,6 +53,12 @@ static void a_member_is_found_by_name_or_number(void **state)
 	assert_ptr_equal(members_named(&s.status, "7"), &s.member[2]);
 	assert_null(members_named(&s.status, "n3"));
 	assert_null(members_named(&s.status, "07"));
+	/* A name comes first, and no id counts beside names that are numbers.
+	 */
+	s.member[0].about->name = (char *)"8";
+	assert_null(members_named(&s.status, "7"));
+	s.member[2].about->name = (char *)"1";
+	assert_ptr_equal(members_named(&s.status, "1"), &s.member[2]);
 }
 
 static void what_a_member_is_has_one_word(void **state)
