@@ -5,8 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "client/lib/mount_mark.h"
@@ -18,6 +16,7 @@
 #include "client/mount/setup/background.h"
 #include "client/mount/setup/guard.h"
 #include "client/mount/setup/mountflags.h"
+#include "client/mount/setup/mountpoint.h"
 #include "client/mount/setup/remount.h"
 #include "client/mount/setup/sleep_hook.h"
 #include "client/mount/setup/unmount.h"
@@ -33,48 +32,6 @@
 #define TRIAL_WAIT_NS (5 * NS_PER_SEC) /* for a node that restarts */
 
 static struct serving serving = {.notify.echoing = PTHREAD_MUTEX_INITIALIZER};
-
-/* Whoever has started such a mount takes it for dead, and would hide it under
- * a new one. */
-static bool is_detached(const char *mountpoint)
-{
-	struct mountctl_link link;
-	struct mountinfo info;
-
-	if (!mountinfo_find(mountpoint, &info) ||
-	    mountctl_connect(&info, &link) != MOUNTCTL_ANSWERS)
-		return false;
-	close(link.fd);
-	return mountinfo_lists(link.settings, MOUNTCTL_DETACHED);
-}
-
-static int find_mountpoint(struct options *options)
-{
-	char *arg = options->mountpoint;
-	struct statx st;
-	/* With attr_timeout, the kernel would answer for a dead mount. */
-	const bool found = statx(AT_FDCWD, arg, AT_STATX_FORCE_SYNC,
-				 STATX_BASIC_STATS, &st) == 0;
-
-	options->mountpoint = NULL;
-	if (!found && errno == ENOTCONN)
-		fprintf(stderr,
-			"raftfs-mount: %s: the process of an earlier mount has "
-			"died; remove that mount with: fusermount3 -u %s\n",
-			arg, arg);
-	else if (found && is_detached(arg))
-		fprintf(stderr,
-			"raftfs-mount: %s: the process of an earlier mount has "
-			"died, and that mount goes on in the background; use "
-			"it, or remove it with: fusermount3 -u %s\n",
-			arg, arg);
-	else if (found && !S_ISDIR(st.stx_mode))
-		fprintf(stderr, "raftfs-mount: %s: not a directory\n", arg);
-	else if ((options->mountpoint = realpath(arg, NULL)) == NULL)
-		fprintf(stderr, "raftfs-mount: %s: %s\n", arg, strerror(errno));
-	free(arg);
-	return options->mountpoint == NULL ? EXIT_USAGE : EXIT_SUCCESS;
-}
 
 /* Paths must hold after the change to "/" that comes with the background. */
 static void make_absolute(struct options *options)
@@ -352,22 +309,12 @@ static int inherited(int fd)
 	return fd;
 }
 
-/* With these arguments the kernel answers by itself. */
-static dev_t device_of(const char *mountpoint)
-{
-	struct statx st;
-
-	return statx(AT_FDCWD, mountpoint, AT_STATX_DONT_SYNC, 0, &st) == 0
-		       ? makedev(st.stx_dev_major, st.stx_dev_minor)
-		       : 0;
-}
-
 static void share_with_successors(struct mount *mount,
 				  const struct options *options)
 {
 	struct mountstate_head *head = &mountstate->head;
 
-	head->device = device_of(options->mountpoint);
+	head->device = mountpoint_device(options->mountpoint);
 	head->fuse_fd = inherited(fuse_session_fd(mount->session));
 	head->control_fd = inherited(mountctl_listen(head->device));
 	head->abort_fd = inherited(watcher_open_abort_file(head->device));
@@ -394,11 +341,26 @@ static bool enter_background(const struct options *options)
 	return background_enter(options->mountpoint);
 }
 
+/* Another command may have mounted while this one waited for a node. */
+static bool mount_if_free(struct mount *mount, const struct options *options,
+			  int *status)
+{
+	const int lock_fd = mountpoint_lock(options->mountpoint);
+	const bool is_mounted =
+		mountpoint_is_free(options, status) &&
+		fuse_session_mount(mount->session, options->mountpoint) == 0;
+
+	if (lock_fd >= 0)
+		close(lock_fd);
+	return is_mounted;
+}
+
 static int mount_and_serve(struct mount *mount, const struct options *options)
 {
-	if (!has_device() ||
-	    fuse_session_mount(mount->session, options->mountpoint) != 0)
-		return EXIT_FAILURE;
+	int status = EXIT_FAILURE;
+
+	if (!has_device() || !mount_if_free(mount, options, &status))
+		return status;
 	share_with_successors(mount, options);
 	if (!mountflags_complete(options->flags, options->mountpoint)) {
 		fprintf(stderr,
@@ -416,11 +378,15 @@ static int mount_and_serve(struct mount *mount, const struct options *options)
 static int mount_anew(int argc, char **argv, struct options *options)
 {
 	struct mount *mount = &serving.mount;
-	int status = find_mountpoint(options);
+	int status = options_suit_new_mount(options) ? mountpoint_find(options)
+						     : EXIT_USAGE;
 
 	if (status == EXIT_SUCCESS)
 		status = read_source(options);
 	if (status != EXIT_SUCCESS)
+		return status;
+	make_absolute(options);
+	if (!mountpoint_is_free(options, &status))
 		return status;
 	log_init("raftfs-mount", NULL);
 	if (mountstate_create() != RFS_ERR_OK) {
@@ -429,7 +395,6 @@ static int mount_anew(int argc, char **argv, struct options *options)
 		return EXIT_FAILURE;
 	}
 	mountstate_set_arguments(argc, argv);
-	make_absolute(options);
 	status = open_mount(mount, options);
 	if (status == EXIT_SUCCESS)
 		status = reach_tree(mount, options);

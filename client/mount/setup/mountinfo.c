@@ -19,6 +19,8 @@ static bool take(const struct mounts_entry *entry, struct mountinfo *info)
 		return false;
 	info->device = entry->device;
 	info->owner = (uid_t)strtoul(owner + strlen(OWNER), NULL, 10);
+	info->is_whole = strcmp(entry->root, "/") == 0;
+	snprintf(info->source, sizeof(info->source), "%s", entry->source);
 	snprintf(info->path, sizeof(info->path), "%s", entry->path);
 	snprintf(info->options, sizeof(info->options), "%s,%s", entry->flags,
 		 entry->options);

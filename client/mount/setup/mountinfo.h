@@ -9,9 +9,11 @@
 
 struct mountinfo {
 	char path[PATH_MAX]; /* canonical */
-	dev_t device;	     /* the same for bind mounts, in all namespaces */
-	uid_t owner;	     /* the user who mounted */
-	char options[1024];  /* of this mount, then of its file system */
+	char source[PATH_MAX];
+	bool is_whole;	    /* it is not a bind of a directory inside */
+	dev_t device;	    /* the same for bind mounts, in all namespaces */
+	uid_t owner;	    /* the user who mounted */
+	char options[1024]; /* of this mount, then of its file system */
 };
 
 /* False: the topmost mount at this path is not of raftfs, or there is none. */

@@ -20,6 +20,8 @@
 
 #define COMMIT_SECONDS_MAX 300
 #define FAST_COMMIT_NS	   (5 * NS_PER_SEC)
+#define TIMEOUT_MIN_NS	   (100 * NS_PER_MS)
+#define CACHE_USEFUL_BYTES (16 * KIB)
 #define SESSION_MAX_NS	   (86400 * NS_PER_SEC)
 
 static const struct fuse_opt option_table[] = {
@@ -48,6 +50,12 @@ static const struct fuse_opt option_table[] = {
 	{"nosuspend", offsetof(struct options, nosuspend), 1},
 	{"inotify", offsetof(struct options, inotify), 1},
 	{"_netdev", offsetof(struct options, wait), 1},
+	{"fsname=%s", offsetof(struct options, fsname), 0},
+	FUSE_OPT_KEY("fsname=", FUSE_OPT_KEY_OPT),
+	{"subtype=%s", offsetof(struct options, subtype), 0},
+	FUSE_OPT_KEY("subtype=", FUSE_OPT_KEY_OPT),
+	{"max_read=%s", offsetof(struct options, max_read), 0},
+	FUSE_OPT_KEY("max_read=", FUSE_OPT_KEY_OPT),
 	FUSE_OPT_END,
 };
 
@@ -149,17 +157,23 @@ static void usage(FILE *out)
 		"  -o ...              any other mount option\n");
 }
 
-/* The source for /proc/mounts. `mount -a` compares it with that of fstab. */
+void options_name_source(const struct options *options, char text[PATH_MAX])
+{
+	const char *name =
+		options->fsname != NULL ? options->fsname : options->typed;
+
+	snprintf(text, PATH_MAX, "%s", name != NULL ? name : options->where);
+	/* A list of sockets shows semicolons. */
+	for (char *c = text; name == NULL && (c = strchr(c, ','));)
+		*c = ';';
+}
+
 static int add_source(struct fuse_args *args, const struct options *options)
 {
-	char text[PATH_MAX];
+	char text[PATH_MAX + 16] = "-ofsname=";
 	char *escaped = NULL;
 
-	snprintf(text, sizeof(text), "-ofsname=%s",
-		 options->typed != NULL ? options->typed : options->where);
-	/* A list of sockets shows semicolons. */
-	for (char *c = text; options->typed == NULL && (c = strchr(c, ','));)
-		*c = ';';
+	options_name_source(options, text + strlen(text));
 	const int result = fuse_opt_add_opt_escaped(&escaped, text) == 0
 				   ? fuse_opt_insert_arg(args, 1, escaped)
 				   : -1;
@@ -214,14 +228,17 @@ static int read_commit(const struct options *options, int64_t *commit_ns)
 	return refuse_value("commit", options->commit);
 }
 
-static int read_timeout(const struct options *options, int64_t *timeout_ns)
+static int read_timeout(struct options *options)
 {
-	*timeout_ns = RAFTFS_TIMEOUT_NS;
-	if (options->timeout == NULL ||
-	    value_duration(options->timeout, 0, VALUE_DURATION_MAX_NS,
-			   timeout_ns))
-		return EXIT_SUCCESS;
-	return refuse_value("timeout", options->timeout);
+	int64_t ns = RAFTFS_TIMEOUT_NS;
+
+	if (options->timeout != NULL &&
+	    !value_duration(options->timeout, 0, VALUE_DURATION_MAX_NS, &ns))
+		return refuse_value("timeout", options->timeout);
+	options->is_timeout_short = ns < TIMEOUT_MIN_NS;
+	options->timeout_ns =
+		options->is_timeout_short ? RAFTFS_TIMEOUT_NS : ns;
+	return EXIT_SUCCESS;
 }
 
 static int read_session(struct options *options)
@@ -278,10 +295,39 @@ static int read_values(struct options *options)
 	if (status == EXIT_SUCCESS)
 		status = read_commit(options, &options->commit_ns);
 	if (status == EXIT_SUCCESS)
-		status = read_timeout(options, &options->timeout_ns);
+		status = read_timeout(options);
 	if (status == EXIT_SUCCESS)
 		status = read_session(options);
 	return status;
+}
+
+bool options_suit_new_mount(const struct options *options)
+{
+	if (options->is_timeout_short && options->hard <= 0) {
+		value_refuse("at least 100ms; the option hard waits without a "
+			     "limit");
+		refuse_value("timeout", options->timeout);
+		return false;
+	}
+	/* libfuse ends a mount whose answer to INIT has another value. */
+	if (options->max_read != NULL &&
+	    strtoull(options->max_read, NULL, 10) != RAFTFS_WINDOW_BYTES) {
+		value_refuse("%u; leave this option out", RAFTFS_WINDOW_BYTES);
+		refuse_value("max_read", options->max_read);
+		return false;
+	}
+	if (options->subtype != NULL && strcmp(options->subtype, "raftfs") != 0)
+		fprintf(stderr,
+			"raftfs-mount: subtype=%s: umount will not wait for "
+			"this mount's changes; leave this option out\n",
+			options->subtype);
+	if (options->cache_bytes > 0 &&
+	    options->cache_bytes < CACHE_USEFUL_BYTES)
+		fprintf(stderr,
+			"raftfs-mount: cache=%s means only %" PRIu64
+			" bytes; write a size such as 64MiB\n",
+			options->cache, options->cache_bytes);
+	return true;
 }
 
 void options_list_settings(const struct options *options, bool all,
@@ -368,6 +414,9 @@ void options_free(struct options *options)
 	free(options->where);
 	free(options->typed);
 	free(options->config);
+	free(options->fsname);
+	free(options->subtype);
+	free(options->max_read);
 	free(options->cache);
 	free(options->commit);
 	free(options->attr_timeout);

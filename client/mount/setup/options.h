@@ -16,13 +16,14 @@ struct options {
 	char *where;	  /* for raftfs_open(), after read_source() */
 	char *typed;	  /* a source that names hosts; else NULL */
 	char *config;	  /* for such a source */
-	char *mountpoint; /* canonical after find_mountpoint() */
+	char *mountpoint; /* canonical after mountpoint_find() */
 	char *timeout;
 	char *session;
 	char *cache;
 	char *commit;
 	char *subdir; /* NULL: the root that the connection sees */
 	char *attr_timeout;
+	char *fsname, *subtype, *max_read; /* libfuse gets them too */
 	int foreground;
 	int help;
 	int version;
@@ -43,7 +44,8 @@ struct options {
 
 	/* Of the texts above. */
 	int64_t timeout_ns;
-	int64_t session_ns; /* 0: the cluster's session_timeout */
+	bool is_timeout_short; /* so timeout_ns is the default */
+	int64_t session_ns;    /* 0: the cluster's session_timeout */
 	uint64_t cache_bytes;
 	int64_t commit_ns;
 	double attr_timeout_s;
@@ -55,6 +57,13 @@ struct options {
 RFS_MUST_USE bool options_parse(int argc, char **argv, struct options *options,
 				int *status);
 void options_free(struct options *options);
+
+/* False: a mount with these values would fail later; the reason is said. A
+ * mount that runs is not asked, so that it can be upgraded. */
+RFS_MUST_USE bool options_suit_new_mount(const struct options *options);
+
+/* The source for /proc/mounts. `mount -a` compares it with that of fstab. */
+void options_name_source(const struct options *options, char text[PATH_MAX]);
 
 /* Completes options->args, once the source is known. False: out of memory. */
 RFS_MUST_USE bool options_add_defaults(struct options *options, bool anonymous);
