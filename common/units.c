@@ -6,32 +6,43 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The last row of a table has no names: it is for a number without a unit. */
 struct unit {
-	const char *name;
+	const char *names; /* with spaces between */
 	uint64_t factor;
 };
 
+#define DAY_NS		(86400 * NS_PER_SEC)
+#define DURATION_MAX_NS (36500 * DAY_NS)
+
+/* A month has no fixed length, and so no unit. */
 static const struct unit durations[] = {
-	{ "ns", 1 },	 { "us", 1e3 },	   { "ms", 1e6 },  { "s", 1e9 },
-	{ "", 1e9 },	 { "min", 60e9 },  { "h", 3600e9 }, { "d", 86400e9 },
-	{ "sec", 1e9 },	 { "secs", 1e9 },  { "second", 1e9 }, { "seconds", 1e9 },
+	{"ns nsec nanosecond nanoseconds", 1},
+	{"us \u00b5s \u03bcs usec microsecond microseconds", NS_PER_US},
+	{"ms msec millisecond milliseconds", NS_PER_MS},
+	{"s S sec secs second seconds", NS_PER_SEC},
+	{"m min mins minute minutes", 60 * NS_PER_SEC},
+	{"h H hr hrs hour hours", 3600 * NS_PER_SEC},
+	{"d D day days", DAY_NS},
+	{"w W week weeks", 7 * DAY_NS},
+	{"y Y year years", 365 * DAY_NS},
+	{NULL, NS_PER_SEC},
 };
 
+/* Also as ls -h prints them, and as Docker and Kubernetes take them. */
 static const struct unit sizes[] = {
-	{ "", 1 },	  { "B", 1 },	    { "KiB", 1024.0 },
-	{ "MiB", 0x1p20 }, { "GiB", 0x1p30 }, { "TiB", 0x1p40 },
-	{ "KB", 1e3 },	  { "MB", 1e6 },    { "GB", 1e9 },
-	{ "TB", 1e12 },
-	/* As ls -h and du -h print them. */
-	{ "K", 0x1p10 },  { "M", 0x1p20 },  { "G", 0x1p30 },
-	{ "T", 0x1p40 },  { "P", 0x1p50 },  { "E", 0x1p60 },
-	/* As users of Docker and Kubernetes write them. */
-	{ "k", 0x1p10 },  { "m", 0x1p20 },  { "g", 0x1p30 },
-	{ "t", 0x1p40 },  { "p", 0x1p50 },  { "Ki", 0x1p10 },
-	{ "Mi", 0x1p20 }, { "Gi", 0x1p30 }, { "Ti", 0x1p40 },
-	{ "Pi", 0x1p50 }, { "Ei", 0x1p60 }, { "b", 1 },
-	{ "kB", 1e3 },	  { "kb", 1e3 },    { "mb", 1e6 },
-	{ "gb", 1e9 },	  { "tb", 1e12 },
+	{"B b", 1},
+	{"KiB Ki K k", KIB},
+	{"MiB Mi M m", MIB},
+	{"GiB Gi G g", GIB},
+	{"TiB Ti T t", GIB << 10},
+	{"PiB Pi P p", GIB << 20},
+	{"EiB Ei E", GIB << 30},
+	{"KB", 1e3},
+	{"MB", 1e6},
+	{"GB", 1e9},
+	{"TB", 1e12},
+	{NULL, 1},
 };
 
 /* Plain, no-break and narrow no-break ones: editors put them before units. */
@@ -49,49 +60,79 @@ static const char *skip_spaces(const char *at)
 	}
 }
 
-static enum rfs_err parse(const char *text, const struct unit *units,
-			  size_t unit_count, uint64_t max, uint64_t *value)
+/* Case counts only in a single letter: "1M" may mean a month. */
+static bool has_name(const char *names, const char *word, size_t length)
+{
+	while (*names != '\0') {
+		const size_t bytes = strcspn(names, " ");
+
+		if (bytes == length &&
+		    (length == 1 ? *names == *word
+				 : strncasecmp(names, word, length) == 0))
+			return true;
+		names += bytes + (names[bytes] == ' ');
+	}
+	return false;
+}
+
+/* Reads a number and its unit, and moves *text behind them. */
+static enum rfs_err take_term(const char **text, const struct unit *unit,
+			      bool needs_unit, uint64_t max, uint64_t *value)
 {
 	char *end, *whole_end;
-	const double number = strtod(text, &end);
-	const uint64_t whole = strtoull(text, &whole_end, 10);
-	const char *unit = skip_spaces(end);
+	const double number = strtod(*text, &end);
+	const uint64_t whole = strtoull(*text, &whole_end, 10);
+	const char *word = skip_spaces(end);
+	const size_t length = strcspn(word, " 0123456789");
 
-	if (end == text || !(number >= 0))
+	while (unit->names != NULL && !has_name(unit->names, word, length))
+		unit++;
+	if (end == *text || !(number >= 0) ||
+	    (unit->names == NULL && (needs_unit || *word != '\0')))
 		return RFS_ERR_INVALID;
-	for (size_t i = 0; i < unit_count; i++) {
-		const uint64_t factor = units[i].factor;
-		const double product = number * (double)factor;
+	const double product = number * (double)unit->factor;
 
-		if (strcmp(unit, units[i].name) != 0)
-			continue;
-		if (product > (double)max ||
-		    (whole_end == end && whole > max / factor))
-			return RFS_ERR_RANGE;
-		/* A double would round whole numbers above 2^53. */
-		*value = whole_end == end ? whole * factor
-					  : (uint64_t)llround(product);
-		return RFS_ERR_OK;
-	}
-	return RFS_ERR_INVALID;
+	if (product > (double)max ||
+	    (whole_end == end && whole > max / unit->factor))
+		return RFS_ERR_RANGE;
+	/* A double would round whole numbers above 2^53. */
+	*value = whole_end == end ? whole * unit->factor
+				  : (uint64_t)llround(product);
+	*text = word + length;
+	return RFS_ERR_OK;
 }
 
 enum rfs_err units_parse_duration(const char *text, int64_t *ns)
 {
-	uint64_t value;
-	enum rfs_err err = parse(text, durations,
-				 sizeof(durations) / sizeof(*durations),
-				 NS_PER_SEC * 86400 * 365 * 100, &value);
+	const char *at = text;
+	uint64_t sum_ns = 0, term_ns;
 
-	if (err == RFS_ERR_OK)
-		*ns = (int64_t)value;
-	return err;
+	do {
+		const enum rfs_err err = take_term(&at, durations, at != text,
+						   DURATION_MAX_NS, &term_ns);
+
+		if (err != RFS_ERR_OK)
+			return err;
+		sum_ns += term_ns;
+		if (sum_ns > DURATION_MAX_NS)
+			return RFS_ERR_RANGE;
+	} while (*at != '\0');
+	*ns = (int64_t)sum_ns;
+	return RFS_ERR_OK;
 }
 
 enum rfs_err units_parse_size(const char *text, uint64_t *bytes)
 {
-	return parse(text, sizes, sizeof(sizes) / sizeof(*sizes),
-		     UINT64_C(1) << 62, bytes);
+	uint64_t read;
+	const enum rfs_err err =
+		take_term(&text, sizes, false, UINT64_C(1) << 62, &read);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (*text != '\0')
+		return RFS_ERR_INVALID;
+	*bytes = read;
+	return RFS_ERR_OK;
 }
 
 const char *units_format_duration(int64_t ns, char *buf, size_t size)
@@ -111,7 +152,7 @@ const char *units_format_duration(int64_t ns, char *buf, size_t size)
 
 const char *units_format_size(uint64_t bytes, char *buf, size_t size)
 {
-	static const char *const names[] = { "B", "KiB", "MiB", "GiB", "TiB" };
+	static const char *const names[] = {"B", "KiB", "MiB", "GiB", "TiB"};
 	double value = (double)bytes;
 	size_t i = 0;
 

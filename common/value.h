@@ -14,7 +14,7 @@
 #include "common/err.h"
 
 #define VALUE_DURATION_FORMS                                                   \
-	"a duration: a number and ns, us, ms, s, min, h or d"
+	"a duration: a number and ns, us, ms, s, min, h, d or w"
 #define VALUE_SIZE_FORMS                                                       \
 	"a size: a number and B, KiB, MiB, GiB, TiB, KB, MB, GB or TB"
 

@@ -46,5 +46,9 @@ int64_t usage_summary_snapshot_period_ns(const DistributedFs__Schedules *plan)
 		return HOUR_NS;
 	if (plan->keep_daily > 0)
 		return 24 * HOUR_NS;
-	return plan->keep_weekly > 0 ? 7 * (24 * HOUR_NS) : 0;
+	if (plan->keep_weekly > 0)
+		return 7 * (24 * HOUR_NS);
+	if (plan->keep_monthly > 0)
+		return 31 * (24 * HOUR_NS);
+	return plan->keep_yearly > 0 ? 366 * (24 * HOUR_NS) : 0;
 }

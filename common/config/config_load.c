@@ -150,7 +150,7 @@ static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
 		refuse_value(source, option, instance, text, reason);
 	else if (option->kind == OPTION_DURATION &&
 		 !(option->flags & OPTION_SECONDS) && strtod(text, NULL) > 0 &&
-		 strpbrk(text, "smhd") == NULL)
+		 strpbrk(text, "smhdwySMHDWY") == NULL)
 		config_option_warning(source, option, instance,
 				      "%s means %ss; write the unit", text,
 				      text);

@@ -38,10 +38,7 @@ static bool take_option(void *ctx, int letter, const char *value)
 		return schedule_parse_count(value, &schedule->keep) &&
 		       schedule->keep > 0;
 	if (letter == 'e')
-		return units_parse_duration(value, &schedule->every_ns) ==
-			       RFS_ERR_OK &&
-		       schedule->every_ns > 0 &&
-		       schedule->every_ns % (3600 * NS_PER_SEC) == 0;
+		return schedule_parse_period(value, &schedule->every_ns);
 	return true;
 }
 

@@ -232,6 +232,8 @@ static void set_snapshot_plan(struct setting *setting,
 	plan.keep_hourly = saved->keep_hourly;
 	plan.keep_daily = saved->keep_daily;
 	plan.keep_weekly = saved->keep_weekly;
+	plan.keep_monthly = saved->keep_monthly;
+	plan.keep_yearly = saved->keep_yearly;
 	run.snapshot_run_ns = clock_wall_ns();
 	store_part(setting, SCHEDULES_SNAPSHOT_RUN, &run);
 	store_part(setting, SCHEDULES_SNAPSHOT_PLAN, &plan);

@@ -8,6 +8,7 @@
 #include "client/cli/target.h"
 #include "client/lib/endpoints.h"
 #include "common/check.h"
+#include "common/units.h"
 
 int schedule_survey(struct cli *cli, const char *what,
 		    struct schedule_survey *survey)
@@ -82,4 +83,16 @@ bool schedule_parse_count(const char *text, uint32_t *count)
 		return false;
 	*count = (uint32_t)strtoull(text, NULL, 10);
 	return true;
+}
+
+bool schedule_parse_period(const char *text, int64_t *ns)
+{
+	static const char *const words[][2] = {
+		{"hourly", "1h"}, {"daily", "1d"}, {"weekly", "1w"}};
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		if (strcasecmp(text, words[i][0]) == 0)
+			text = words[i][1];
+	return units_parse_duration(text, ns) == RFS_ERR_OK && *ns > 0 &&
+	       *ns % (3600 * NS_PER_SEC) == 0;
 }

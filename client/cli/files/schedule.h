@@ -33,4 +33,7 @@ int schedule_write(struct cli *cli, const char *name,
 #define SCHEDULE_KEEP_MAX 10000
 bool schedule_parse_count(const char *text, uint32_t *count);
 
+/* Whole hours, as a duration or as a word such as "daily". */
+bool schedule_parse_period(const char *text, int64_t *ns);
+
 #endif

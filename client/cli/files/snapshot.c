@@ -228,7 +228,14 @@ static int window(struct cli *cli, char **operands,
 		return cli_usage("snapshot",
 				 "snapshot window: LENGTH is missing");
 	if (operands[0] != NULL) {
-		if (strcmp(operands[0], "off") != 0 &&
+		/* A window that is too short drops the earlier trees. */
+		if (strcmp(operands[0] + strspn(operands[0], "0123456789. "),
+			   "m") == 0)
+			return cli_usage("snapshot",
+					 "snapshot window: %s: write min for "
+					 "minutes, or give months in days",
+					 operands[0]);
+		if (strcasecmp(operands[0], "off") != 0 &&
 		    !value_duration(operands[0], 0, VALUE_DURATION_MAX_NS,
 				    &window_ns))
 			return cli_usage(

@@ -11,25 +11,19 @@
 #include "common/check.h"
 #include "common/units.h"
 
-#define DAY_SEC	     (24 * INT64_C(3600))
-#define MONDAY_SEC   (4 * DAY_SEC) /* the first one after the epoch */
-#define SUFFIX_BYTES 9		   /* "-1a2b3c4d" */
+#define SUFFIX_BYTES 9 /* "-1a2b3c4d" */
 
-static const struct {
-	const char *name;
-	int64_t period_sec;
-} kinds[SNAPSHOT_KINDS] = {
-	{"hourly", 3600},
-	{"daily", DAY_SEC},
-	{"weekly", 7 * DAY_SEC},
-};
+static const char *const kinds[SNAPSHOT_KINDS] = {"hourly", "daily", "weekly",
+						  "monthly", "yearly"};
 
 static uint32_t *keep_of(DistributedFs__Schedules *plan,
 			 enum snapshot_kind kind)
 {
-	if (kind == SNAPSHOT_HOURLY)
-		return &plan->keep_hourly;
-	return kind == SNAPSHOT_DAILY ? &plan->keep_daily : &plan->keep_weekly;
+	uint32_t *const counts[SNAPSHOT_KINDS] = {
+		&plan->keep_hourly, &plan->keep_daily, &plan->keep_weekly,
+		&plan->keep_monthly, &plan->keep_yearly};
+
+	return counts[kind];
 }
 
 /* --- names --- */
@@ -40,30 +34,43 @@ static void write_suffix(const char *name, size_t bytes, char *suffix)
 		 crc32_gzip_refl(0, (const uint8_t *)name, bytes));
 }
 
+static struct tm start_of_period(enum snapshot_kind kind, time_t now_sec)
+{
+	struct tm tm;
+
+	CHECK(gmtime_r(&now_sec, &tm) != NULL);
+	if (kind != SNAPSHOT_HOURLY)
+		tm.tm_hour = 0;
+	if (kind == SNAPSHOT_WEEKLY)
+		tm.tm_mday -= (tm.tm_wday + 6) % 7;
+	if (kind == SNAPSHOT_MONTHLY)
+		tm.tm_mday = 1;
+	if (kind == SNAPSHOT_YEARLY)
+		tm.tm_mday -= tm.tm_yday;
+	timegm(&tm); /* moves a day before the first into its month */
+	return tm;
+}
+
 void snapshot_schedule_name(enum snapshot_kind kind, int64_t time_ns,
 			    char name[SNAPSHOT_SCHEDULE_NAME_BYTES])
 {
-	const int64_t now_sec = time_ns / NS_PER_SEC;
-	const time_t start =
-		now_sec - (now_sec - MONDAY_SEC) % kinds[kind].period_sec;
+	const struct tm tm = start_of_period(kind, time_ns / NS_PER_SEC);
 	char date[32];
-	struct tm tm;
 
-	CHECK(gmtime_r(&start, &tm) != NULL);
 	strftime(date, sizeof(date), "%Y-%m-%dT%HZ", &tm);
-	snprintf(name, SNAPSHOT_SCHEDULE_NAME_BYTES, "%s-%s", kinds[kind].name,
+	snprintf(name, SNAPSHOT_SCHEDULE_NAME_BYTES, "%s-%s", kinds[kind],
 		 date);
 	write_suffix(name, strlen(name), name + strlen(name));
 }
 
 static bool is_of_kind(const char *name, enum snapshot_kind kind)
 {
-	const size_t prefix = strlen(kinds[kind].name);
+	const size_t prefix = strlen(kinds[kind]);
 	const size_t bytes = prefix + strlen("-2026-12-27T00Z");
 	char suffix[SUFFIX_BYTES + 1];
 
 	if (strlen(name) != bytes + SUFFIX_BYTES ||
-	    strncmp(name, kinds[kind].name, prefix) != 0)
+	    strncmp(name, kinds[kind], prefix) != 0)
 		return false;
 	write_suffix(name, bytes, suffix);
 	return strcmp(name + bytes, suffix) == 0;
@@ -169,9 +176,9 @@ int snapshot_schedule_run(struct cli *cli)
 static bool take_operand(DistributedFs__Schedules *plan, const char *operand)
 {
 	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++) {
-		const size_t bytes = strlen(kinds[kind].name);
+		const size_t bytes = strlen(kinds[kind]);
 
-		if (strncmp(operand, kinds[kind].name, bytes) == 0 &&
+		if (strncasecmp(operand, kinds[kind], bytes) == 0 &&
 		    operand[bytes] == '=')
 			return schedule_parse_count(operand + bytes + 1,
 						    keep_of(plan, kind));
@@ -182,8 +189,9 @@ static bool take_operand(DistributedFs__Schedules *plan, const char *operand)
 static int change_plan(struct cli *cli, DistributedFs__Schedules *plan,
 		       char **operands, int64_t now_ns)
 {
-	if (strcmp(operands[0], "off") == 0 && operands[1] == NULL) {
-		plan->keep_hourly = plan->keep_daily = plan->keep_weekly = 0;
+	if (strcasecmp(operands[0], "off") == 0 && operands[1] == NULL) {
+		for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+			*keep_of(plan, kind) = 0;
 		operands++;
 	}
 	for (; *operands != NULL; operands++)
@@ -191,8 +199,8 @@ static int change_plan(struct cli *cli, DistributedFs__Schedules *plan,
 			return cli_usage(
 				"snapshot",
 				"snapshot schedule: %s: expected hourly=N, "
-				"daily=N or "
-				"weekly=N with N up to %d, or only \"off\"",
+				"daily=N, weekly=N, monthly=N or "
+				"yearly=N with N up to %d, or only \"off\"",
 				*operands, SCHEDULE_KEEP_MAX);
 	/* A new schedule is not overdue. */
 	const int status = note_run(cli, now_ns);
@@ -210,14 +218,17 @@ static void print_plan(const struct cli *cli, DistributedFs__Schedules *plan)
 		json_init(&json, stdout);
 		json_open(&json, NULL, '{');
 		for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
-			json_uint(&json, kinds[kind].name,
-				  *keep_of(plan, kind));
+			json_uint(&json, kinds[kind], *keep_of(plan, kind));
 		json_close(&json, '}');
 	} else if (usage_summary_snapshot_period_ns(plan) == 0) {
 		puts("off");
 	} else {
-		printf("hourly=%u daily=%u weekly=%u\n", plan->keep_hourly,
-		       plan->keep_daily, plan->keep_weekly);
+		/* Scripts expect just the first three, unless they set more. */
+		for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+			if (kind <= SNAPSHOT_WEEKLY || *keep_of(plan, kind) > 0)
+				printf("%s%s=%u", kind > 0 ? " " : "",
+				       kinds[kind], *keep_of(plan, kind));
+		putchar('\n');
 	}
 }
 

@@ -1,4 +1,4 @@
-/* Scheduled snapshots: one for each hour, day and week of UTC.
+/* Scheduled snapshots: one for each hour, day, week, month and year of UTC.
  *
  * The name follows from the period, so of several nodes only one can create
  * it. It ends with a checksum, so no other name is taken for a scheduled one.
@@ -12,6 +12,8 @@ enum snapshot_kind {
 	SNAPSHOT_HOURLY,
 	SNAPSHOT_DAILY,
 	SNAPSHOT_WEEKLY, /* begins on Monday */
+	SNAPSHOT_MONTHLY,
+	SNAPSHOT_YEARLY,
 	SNAPSHOT_KINDS
 };
 

@@ -4,7 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define VALUE_CHARS "0123456789.bdghikmnstuBGKMT"
+#define VALUE_CHARS                                                            \
+	"0123456789.abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 /* Each name has a blank before and after it. */
 #define ALLOWED                                                                \

@@ -90,7 +90,7 @@ rm -rf "$on_root"
 # --- snapshots
 name_of() { python3 -c 'import sys, zlib; print("%s-%08x" % (sys.argv[1], zlib.crc32(sys.argv[1].encode())))' "$1"; }
 create() { # name: as a program can
-	python3 - "$B/libraftfs.so" "$W/n1/raftfs.conf" "$1" <<-EOF
+	python3 - "$B/libraftfs.so" "$W/n2/raftfs.conf" "$1" <<-EOF
 		import ctypes, sys
 		lib, fs = ctypes.CDLL(sys.argv[1]), ctypes.c_void_p()
 		sys.exit(lib.raftfs_open(sys.argv[2].encode(), ctypes.byref(fs)) or
@@ -113,6 +113,11 @@ on 2 snapshot run >"$W/run2" &
 on 3 snapshot run >"$W/run3" && wait $! && [ $status = 0 ] && [ "$(cat "$W"/run[23] | grep -c ^created)" = 1 ] &&
 	[ "$(names | grep -oE '^.{17}' | xargs)" = "daily-2020-01-01T weekly-2020-01-13 weekly-2200-01-06 weekly-$(date -u -d "$(($(date -u +%u) - 1)) days ago" +%F)" ]
 ok "with a node down, two others make one snapshot, and remove only the expired one" $?
+old_month() { create "$(name_of "monthly-$1-01T00Z")"; }
+for_each old_month 2020-01 2020-02 && shows 2 'weekly=0 monthly=2 yearly=1$' snapshot schedule weekly=0 monthly=2 yearly=1 &&
+	quiet 2 snapshot run && [ "$(names | grep -oE '^(month|year)ly[^T]*' | xargs)" = \
+	"monthly-2020-02-01 $(date -u '+monthly-%Y-%m-01 yearly-%Y-01-01')" ] && shows 2 '^off$' snapshot schedule off
+ok "monthly and yearly snapshots are made and expire" $?
 
 # --- a new cluster with the key and the address of the first node
 stop 2 3

@@ -13,15 +13,23 @@ static void durations_take_every_unit(void **state)
 		const char *text;
 		int64_t ns;
 	} cases[] = {
-		{ "250ms", 250 * NS_PER_MS },
-		{ "1.5s", 1500 * NS_PER_MS },
-		{ "60", 60 * NS_PER_SEC },
-		{ "2min", 120 * NS_PER_SEC },
-		{ "1h", 3600 * NS_PER_SEC },
-		{ "1d", 86400 * NS_PER_SEC },
-		{ "0", 0 },
-		{ "3 us", 3000 },
-		{ "123456789ns", 123456789 },
+		{"250ms", 250 * NS_PER_MS},
+		{"1.5s", 1500 * NS_PER_MS},
+		{"60", 60 * NS_PER_SEC},
+		{"2min", 120 * NS_PER_SEC},
+		{"1h", 3600 * NS_PER_SEC},
+		{"1d", 86400 * NS_PER_SEC},
+		{"1w", 604800 * NS_PER_SEC},
+		{"2 Weeks", 1209600 * NS_PER_SEC},
+		{"1y", 31536000 * NS_PER_SEC},
+		{"24H", 86400 * NS_PER_SEC},
+		{"10m", 600 * NS_PER_SEC},
+		{"1h30m", 5400 * NS_PER_SEC},
+		{"1 h 2 min 3 s", 3723 * NS_PER_SEC},
+		{"5\u00b5s", 5000},
+		{"0", 0},
+		{"3 us", 3000},
+		{"123456789ns", 123456789},
 	};
 
 	(void)state;
@@ -51,8 +59,9 @@ static void sizes_take_binary_and_decimal_units(void **state)
 
 static void nonsense_is_refused_and_nothing_written(void **state)
 {
-	const char *const bad[] = { "",	   "ms",  "-1s", "nan", "1 parsec",
-				    "1s ", "1ss", "s1",	 "1,5s" };
+	const char *const bad[] = {
+		"",   "ms",   "-1s",  "nan",  "1 parsec", "1s ",    "1ss",
+		"s1", "1,5s", "1h30", "1 2s", "1h -5s",	  "1month", "1G5"};
 	int64_t ns = 77;
 	uint64_t bytes = 77;
 
@@ -65,6 +74,8 @@ static void nonsense_is_refused_and_nothing_written(void **state)
 	}
 	assert_int_equal(units_parse_duration("101d", &ns), RFS_ERR_OK);
 	ns = 77;
+	assert_int_equal(units_parse_duration("1M", &ns), RFS_ERR_INVALID);
+	assert_int_equal(units_parse_duration("99y2y", &ns), RFS_ERR_RANGE);
 	assert_int_equal(units_parse_duration("40000d", &ns), RFS_ERR_RANGE);
 	assert_int_equal(units_parse_duration("inf", &ns), RFS_ERR_RANGE);
 	assert_int_equal(units_parse_size("1e30", &bytes), RFS_ERR_RANGE);

@@ -542,7 +542,7 @@ static void every_fault_of_a_pass_is_told(void **state)
 	(void)state;
 	refuses(HEAD NODES "raft { lease = x\n segment = y }\n",
 		"a.conf:27: raft.lease: must be a duration: a number and ns, "
-		"us, ms, s, min, h or d, not \"x\"");
+		"us, ms, s, min, h, d or w, not \"x\"");
 	assert_non_null(strstr(told, "a.conf:28: raft.segment: "));
 }
 

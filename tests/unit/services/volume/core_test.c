@@ -117,7 +117,7 @@ static void options_cannot_choose_another_directory(void **state)
 	char why[VOLUME_OPTIONS_BYTES];
 
 	(void)state;
-	EACH(text, "", "ro", "fast",
+	EACH(text, "", "ro", "fast", "timeout=1w,session=30sec",
 	     "lease,commit=5,cache=64MiB,timeout=1.5min")
 	assert_true(volume_options_check(*text, why));
 	EACH(text, "ro,subdir=/", "config=1", "fsname=1", "ro,", "ro rw",
