@@ -199,7 +199,8 @@ int cli_options(struct cli *cli, int *argc, char ***argv, const char *letters,
 	char all[64];
 	int count = 0;
 
-	snprintf(all, sizeof(all), "h%s", letters);
+	snprintf(all, sizeof(all), "h%s%s", letters,
+		 strchr(letters, 'r') != NULL ? "R" : "");
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 		if (strchr(all, known[i].val) != NULL)
 			longs[count++] = known[i];

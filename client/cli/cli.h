@@ -69,7 +69,8 @@ static inline int cli_worst(int a, int b)
 /* Takes one option of a command; false: its value is wrong. */
 typedef bool cli_take(void *ctx, int letter, const char *value);
 
-/* A command's own options: letters as for getopt(3), plus --json and -h.
+/* A command's own options: letters as for getopt(3), plus --json and -h, and
+ * -R beside -r.
  * Calls `take` for each letter; false from it, or a wrong option, is a usage
  * error (said). Leaves the operands in *argc, *argv. */
 RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,

@@ -1,6 +1,7 @@
 /* stat, mkdir, mv, ln and df: the commands on single names. */
 #include <errno.h>
 #include <inttypes.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,11 +9,13 @@
 
 #include "client/cli/files/at.h"
 #include "client/cli/cli.h"
+#include "client/cli/files/mode_change.h"
 #include "health/store.h"
 #include "common/output/json.h"
 #include "client/tree/place.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
+#include "common/check.h"
 #include "common/units.h"
 #include "common/value.h"
 
@@ -70,8 +73,11 @@ int command_stat(struct cli *cli, int argc, char **argv)
 
 struct mkdir_options {
 	bool parents;
-	struct raftfs_new as;
+	bool has_mode;
+	uint32_t mode;
 };
+
+static const struct mkdir_options mkdir_defaults = {.mode = 0755};
 
 static bool mkdir_option(void *ctx, int letter, const char *value)
 {
@@ -81,24 +87,41 @@ static bool mkdir_option(void *ctx, int letter, const char *value)
 		options->parents = true;
 		return true;
 	}
-	return value_mode(value, &options->as.mode);
+	const mode_t mask = umask(0);
+
+	umask(mask);
+	options->has_mode = true;
+	options->mode = S_IFDIR | 0777;
+	return value_mode(value, &options->mode) ||
+	       mode_change(value, mask, &options->mode) ||
+	       value_refuse("an octal mode from 0 to 7777, or one such as "
+			    "u=rwx,go=");
 }
 
 static enum rfs_err mkdir_one(struct cli *cli, const char *path,
-			      const struct raftfs_new *as)
+			      const struct mkdir_options *options)
 {
+	const struct raftfs_new as = {.who = cli->who,
+				      .mode = S_IFDIR | options->mode};
 	struct handle made;
 	struct place place;
 	enum rfs_err err = place_open(cli->fs, path, PLACE_KEEP, &place);
 
 	if (handle_is_open(&place.file) || err != RFS_ERR_OK)
 		return err == RFS_ERR_OK ? RFS_ERR_EXIST : err;
-	return place.dir.ops->make(&place.dir, place.name, as, NULL, &made);
+	err = place.dir.ops->make(&place.dir, place.name, &as, NULL, &made);
+	if (err != RFS_ERR_OK || !options->has_mode ||
+	    (made.attr.mode & as.mode) == as.mode)
+		return err;
+	/* A default ACL has taken bits away. */
+	const struct raftfs_attr wanted = {.mode = made.attr.mode | as.mode};
+
+	return made.ops->set(&made, &wanted, RAFTFS_SET_MODE);
 }
 
 /* Each prefix in turn; those that are there already do not matter. */
 static enum rfs_err mkdir_parents(struct cli *cli, const char *path,
-				  const struct raftfs_new *as)
+				  const struct mkdir_options *options)
 {
 	struct place place;
 	enum rfs_err err = RFS_ERR_OK;
@@ -111,12 +134,14 @@ static enum rfs_err mkdir_parents(struct cli *cli, const char *path,
 		if (*at == '\0')
 			break;
 		at += strcspn(at, "/");
+		const bool is_last = at[strspn(at, "/")] == '\0';
 		char kept = *at;
 
 		*at = '\0';
 		err = place_open(cli->fs, prefix, PLACE_FOLLOW, &place);
 		if (err == RFS_ERR_OK && !handle_is_open(&place.file))
-			err = mkdir_one(cli, prefix, as);
+			err = mkdir_one(cli, prefix,
+					is_last ? options : &mkdir_defaults);
 		else if (err == RFS_ERR_OK && !S_ISDIR(place.file.attr.mode))
 			err = RFS_ERR_NOTDIR;
 		/* Another client may have been quicker. */
@@ -130,7 +155,7 @@ static enum rfs_err mkdir_parents(struct cli *cli, const char *path,
 
 int command_mkdir(struct cli *cli, int argc, char **argv)
 {
-	struct mkdir_options options = {.as = {.who = cli->who, .mode = 0755}};
+	struct mkdir_options options = mkdir_defaults;
 	int status =
 		cli_options(cli, &argc, &argv, "pm:", mkdir_option, &options);
 
@@ -141,12 +166,10 @@ int command_mkdir(struct cli *cli, int argc, char **argv)
 	status = cli_open(cli);
 	if (status != CLI_OK)
 		return status;
-	options.as.mode |= S_IFDIR;
 	for (int i = 0; i < argc; i++) {
 		enum rfs_err err =
-			options.parents
-				? mkdir_parents(cli, argv[i], &options.as)
-				: mkdir_one(cli, argv[i], &options.as);
+			options.parents ? mkdir_parents(cli, argv[i], &options)
+					: mkdir_one(cli, argv[i], &options);
 
 		if (err != RFS_ERR_OK)
 			status = cli_worst(status,
@@ -157,8 +180,41 @@ int command_mkdir(struct cli *cli, int argc, char **argv)
 
 /* --- mv --- */
 
+struct move {
+	uint32_t flags;
+	void *names; /* tsearch(3): those that this command has made */
+};
+
+static bool move_option(void *ctx, int letter, const char *value)
+{
+	(void)value;
+	((struct move *)ctx)->flags = letter == 'n' ? RENAME_NOREPLACE : 0;
+	return true;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* For a source that is no directory, "new/" does not name the file "new". */
+static enum rfs_err check_slash(struct cli *cli, const char *to)
+{
+	const char *slash = strrchr(to, '/');
+
+	if (slash == NULL || slash[1] != '\0')
+		return RFS_ERR_OK;
+	const enum rfs_err err = place_must_be_dir(cli->fs, to);
+
+	return err == RFS_ERR_NOENT
+		       ? handle_refuse(RFS_ERR_NOTDIR,
+				       "the target ends with a slash, but is "
+				       "not a directory")
+		       : err;
+}
+
 static enum rfs_err move_one(struct cli *cli, const char *from, const char *to,
-			     uint32_t flags)
+			     struct move *move)
 {
 	char new_name[RAFTFS_NAME_MAX + 1];
 	struct place place;
@@ -167,13 +223,28 @@ static enum rfs_err move_one(struct cli *cli, const char *from, const char *to,
 
 	if (err == RFS_ERR_OK && !handle_is_open(&place.dir))
 		err = RFS_ERR_INVALID;
+	if (err == RFS_ERR_OK && handle_is_open(&place.file) &&
+	    !S_ISDIR(place.file.attr.mode))
+		err = check_slash(cli, to);
 	if (err == RFS_ERR_OK)
 		err = place_find(cli->fs, from, to, &new_parent, new_name);
 	if (err != RFS_ERR_OK)
 		return err;
-	return handle_error_of_cluster(
-		raftfs_rename(cli->fs, cli->who, place.dir.attr.ino, place.name,
-			      new_parent, new_name, flags));
+	if (tfind(new_name, &move->names, compare_names) != NULL)
+		return handle_refuse(
+			RFS_ERR_EXIST,
+			"an earlier source was just moved to this name");
+	err = raftfs_rename(cli->fs, cli->who, place.dir.attr.ino, place.name,
+			    new_parent, new_name, move->flags);
+	if (err == RFS_ERR_OK || err == RFS_ERR_UNKNOWN) {
+		char *name = strdup(new_name);
+		const bool is_noted =
+			name != NULL &&
+			tsearch(name, &move->names, compare_names) != NULL;
+
+		CHECK(is_noted);
+	}
+	return handle_error_of_cluster(err);
 }
 
 static int must_be_dir(struct cli *cli, const char *path)
@@ -185,8 +256,8 @@ static int must_be_dir(struct cli *cli, const char *path)
 
 int command_mv(struct cli *cli, int argc, char **argv)
 {
-	bool keep = false;
-	int status = cli_options(cli, &argc, &argv, "n", cli_flag, &keep);
+	struct move move = {0};
+	int status = cli_options(cli, &argc, &argv, "fn", move_option, &move);
 
 	if (status != CLI_OK)
 		return status;
@@ -198,13 +269,14 @@ int command_mv(struct cli *cli, int argc, char **argv)
 	if (status != CLI_OK)
 		return status;
 	for (int i = 0; i < argc - 1; i++) {
-		enum rfs_err err = move_one(cli, argv[i], argv[argc - 1],
-					    keep ? RENAME_NOREPLACE : 0);
+		enum rfs_err err =
+			move_one(cli, argv[i], argv[argc - 1], &move);
 
 		if (err != RFS_ERR_OK)
 			status = cli_worst(status,
 					   cli_fail_handle(argv[i], err));
 	}
+	tdestroy(move.names, free);
 	return status;
 }
 
@@ -220,6 +292,8 @@ static enum rfs_err link_one(struct cli *cli, const char *target,
 	uint64_t parent;
 	enum rfs_err err = place_find(cli->fs, target, path, &parent, name);
 
+	if (err == RFS_ERR_OK)
+		err = check_slash(cli, path);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (symbolic)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# ls, du, df, chmod and chown do what GNU coreutils do on a mount: for root, for
-# another user and for a remote client. The examples of --help work.
+# ls, du, df, chmod, chown, mkdir and mv do what GNU coreutils do on a mount: for root,
+# for another user and for a remote client. The examples of --help work.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -138,6 +138,17 @@ ok "chown does what GNU chown does, and both follow no link in a tree" $?
 exits 1 r chmod 777 ours/d/away && grep -q 'another user' "$W/err" && exits 1 r chown 9 '' &&
 	exits 2 r chmod 8 ours/f && exits 2 r chmod 644 && diff <(state theirs) <(state ours)
 ok "another user's link, an empty path and a wrong mode change nothing" $?
+
+# --- mkdir, mv, ln, cp and rm ---
+
+setfacl -dm o::- "$M"/{ours,theirs}/out
+for_each same_change 'mkdir -p -m 700 @/p/q/r/' 'mkdir -p -m 711 @/p/q' 'mkdir -p -m 700 @/s/t/.' \
+	'mkdir -m u=rwx,go= @/u' 'mkdir -m g-w @/v' 'mkdir -m 777 @/out/open' 'mkdir -p @/f' &&
+	chown 65534 "$M"/{ours,theirs}/p && who=user same_change 'mkdir -p -m 500 @/p/mine/last'
+ok "mkdir gives the mode to the last directory alone" $?
+for_each same_change 'mv @/f @/new/' 'ln @/f @/new/' 'ln -s f @/new/' 'mv @/u @/new/' \
+	'mv @/f @/out/f @/new/' 'mv -n -f @/out/f @/new' 'cp -R @/s @/copy' 'rm -R @/copy'
+ok "mv and ln take no missing directory for a name, and no source replaces another" $?
 
 # 300 levels of 20 letters are beyond PATH_MAX, and beyond the depth of raftfs_walk().
 deep=deep$(printf '/%020d' {1..300})
