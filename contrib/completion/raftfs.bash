@@ -1,22 +1,68 @@
 # Completion of raftfs(1) for bash: commands, options, nodes, paths of the tree.
 # Also of raftfs-mount(8).
 
+# Splits a line into `typed` and removes the quotes, but expands and runs nothing. `quote` is the one
+# that is open at the end. COMP_WORDS would keep the quotes, and split names at : and =.
+_raftfs_split() { # line
+	local rest=$1 char escape='^([0-7]{3}|[^0-7])'
+	typed=('') quote=
+	while [[ -n $rest ]]; do
+		char=${rest::1} rest=${rest:1}
+		case $quote$char in
+		[[:blank:]])
+			[[ -z ${typed[-1]} ]] || typed+=('')
+			char=
+			;;
+		\' | \") quote=$char char= ;;
+		\'\' | \"\" | \$\'\') quote='' char= ;;
+		\$) [[ $rest != \'* ]] || quote=\$\' char='' rest=${rest:1} ;;
+		\\) char=${rest::1} rest=${rest:1} ;;
+		\"\\) [[ $rest == [^\"\\\$\`]* ]] || char=${rest::1} rest=${rest:1} ;;
+		\$\'\\)
+			[[ $rest =~ $escape ]] || return 0
+			char=\\${BASH_REMATCH[0]} rest=${rest:${#BASH_REMATCH[0]}}
+			char=${char@E}
+			;;
+		esac
+		typed[-1]+=$char
+	done
+}
+
+# Sets `quoted` to the text as it must be typed inside `quote`. Bash's own quoting (-o filenames)
+# leaves $ and ` active in names that this host does not have.
+_raftfs_quote() { # text
+	local i char close=${quote: -1}
+	quoted=$1
+	[[ $1 == *[^-[:alnum:]_./=]* ]] || return 0
+	quoted=
+	for ((i = 0; i < ${#1}; i++)); do
+		char=${1:i:1}
+		if [[ -z $quote || $char == [\'\"\\\$\`!] || $char != [[:print:]] ]]; then
+			printf -v char '%s%q%s' "$close" "$char" "$quote"
+		fi
+		quoted+=$char
+	done
+	# Readline takes a quote at either end for the one that encloses the word.
+	[[ $quoted != *"$close" ]] || quoted+=$close
+	[[ $quoted != "$close"* ]] || quoted=$close$quoted
+}
+
 _raftfs_target() {
 	# The options before the command that name a cluster.
 	local i
 	target=()
-	for ((i = 1; i < COMP_CWORD; i++)); do
-		case ${COMP_WORDS[i]} in
+	for ((i = 1; i < ${#typed[@]} - 1; i++)); do
+		case ${typed[i]} in
 		-s | -d | -c)
-			target=("${COMP_WORDS[i]}" "${COMP_WORDS[i + 1]}")
+			target=("${typed[i]}" "${typed[i + 1]/#\~\//$HOME/}")
 			i=$((i + 1))
 			;;
 		-t) i=$((i + 1)) ;;
 		-*) ;;
 		*)
-			command=${COMP_WORDS[i]}
-			verb=${COMP_WORDS[i + 1]:-}
-			((i + 1 < COMP_CWORD)) || verb=
+			command=${typed[i]}
+			verb=${typed[i + 1]:-}
+			((i + 1 < ${#typed[@]} - 1)) || verb=
 			return
 			;;
 		esac
@@ -27,22 +73,37 @@ _raftfs_target() {
 _raftfs_paths() {
 	local dir=${cur%/*} name
 	[[ $cur == */* ]] || dir=
-	while IFS= read -r name; do
+	while IFS= read -rd '' name; do
 		[[ $dir/$name == "${cur}"* || $name == "${cur}"* ]] || continue
 		if [[ $cur == */* ]]; then
 			COMPREPLY+=("$dir/$name")
+		elif [[ -n $kept ]]; then
+			COMPREPLY+=("$name")
 		else
 			COMPREPLY+=("/$name")
 		fi
-	done < <(raftfs -t 1 "${target[@]}" ls -a "${dir:-/}" 2>/dev/null)
+	done < <(raftfs -t 1 "${target[@]}" ls -a0 -- "${dir:-/}" 2>/dev/null)
 	compopt -o nospace 2>/dev/null
+}
+
+# Files of this host. Bash itself completes those behind ~ or a variable.
+_raftfs_files() {
+	local name
+	while IFS= read -rd '' name; do
+		if [[ -d $name ]]; then
+			name+=/
+			compopt -o nospace 2>/dev/null
+		fi
+		[[ -z $name ]] || COMPREPLY+=("$name")
+	done < <(shopt -s nullglob && shopt -u failglob && printf '%s\0' "$cur"*)
+	compopt -o default 2>/dev/null
 }
 
 _raftfs_snapshots() {
 	local name
-	while IFS= read -r name; do
+	while IFS= read -rd '' name; do
 		[[ $name != "$cur"* ]] || COMPREPLY+=("$name")
-	done < <(raftfs -t 1 "${target[@]}" ls /.raftfs/snapshots 2>/dev/null)
+	done < <(raftfs -t 1 "${target[@]}" ls -a0 /.raftfs/snapshots 2>/dev/null)
 }
 
 # The long options that the command's help explains.
@@ -50,8 +111,9 @@ _raftfs_options() {
 	raftfs help "$command" 2>/dev/null | sed -En 's/^  (-., )*(--[a-z-]+).*/\2/p'
 }
 
-_raftfs() {
-	local cur=${COMP_WORDS[COMP_CWORD]} prev=${COMP_WORDS[COMP_CWORD - 1]}
+# Fills COMPREPLY with whole words, without quotes.
+_raftfs_offer() {
+	local cur=${typed[-1]} prev=${typed[-2]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
 		mute unmute quota help init join leave rekey invite client objects scrub
@@ -65,10 +127,17 @@ _raftfs() {
 		_raftfs_snapshots
 		return
 		;;
-	-s | -c | -d | --dir | --svg | --config | --since | --token-file | --data-dir)
+	-s | -c | -d)
+		# After the command, they are its own options.
+		if [[ -z $command ]]; then
+			_raftfs_files
+			return
+		fi
+		;;
+	--dir | --svg | --config | --since | --token-file | --data-dir)
 		# Of log, --since is a time.
 		[[ $prev != --since || $command == backup ]] || return
-		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
+		_raftfs_files
 		return
 		;;
 	esac
@@ -89,10 +158,10 @@ _raftfs() {
 			"-s -d -c -t --json --help $commands" -- "$cur")
 		;;
 	put | get)
-		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
+		_raftfs_files
 		_raftfs_paths
 		;;
-	cat | ls | stat | mkdir | rm | mv | cp | ln | df | du | chmod)
+	cat | ls | lock | stat | mkdir | rm | mv | cp | ln | df | du | chmod)
 		_raftfs_paths
 		;;
 	watch)
@@ -100,7 +169,7 @@ _raftfs() {
 		_raftfs_paths
 		;;
 	backup)
-		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
+		_raftfs_files
 		[[ -n $verb ]] || mapfile -t -O ${#COMPREPLY[@]} \
 			COMPREPLY < <(compgen -W 'list status verify export schedule --compact --since' -- "$cur")
 		[[ $verb != schedule ]] || mapfile -t -O ${#COMPREPLY[@]} \
@@ -111,7 +180,7 @@ _raftfs() {
 			_raftfs_paths
 			return
 		fi
-		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
+		_raftfs_files
 		mapfile -t -O ${#COMPREPLY[@]} COMPREPLY \
 			< <(compgen -W '--into' -- "$cur")
 		;;
@@ -123,15 +192,16 @@ _raftfs() {
 		[[ $cur != /* ]] || _raftfs_paths
 		;;
 	keygen)
-		mapfile -t COMPREPLY < <(compgen -f -- "$cur")
+		_raftfs_files
 		;;
 	config)
-		mapfile -t COMPREPLY < <(compgen -W 'check show' -- "$cur")
-		[[ -z $verb ]] || mapfile -t COMPREPLY < <(compgen -f -- "$cur")
+		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -W 'check show diff' -- "$cur")
+		[[ -z $verb ]] || _raftfs_files
 		;;
 	snapshot)
 		local words='create list remove restore window schedule run'
 		[[ -z $verb ]] || words='--long --keep --to --step --json off'
+		[[ $verb != schedule ]] || words='hourly= daily= weekly= monthly= yearly= off'
 		mapfile -t COMPREPLY < <(compgen -W "$words" -- "$cur")
 		[[ $verb != re* ]] || _raftfs_snapshots
 		[[ $cur != /* ]] || _raftfs_paths
@@ -139,6 +209,7 @@ _raftfs() {
 	quota)
 		mapfile -t COMPREPLY < <(compgen -W 'list set clear bytes=
 			files= user= --json' -- "$cur")
+		[[ $cur != /* ]] || _raftfs_paths
 		;;
 	status)
 		mapfile -t COMPREPLY < <(compgen -W 'nodes history raft --json --watch' -- "$cur")
@@ -200,6 +271,22 @@ _raftfs() {
 		mapfile -t COMPREPLY < <(compgen -W '--json' -- "$cur")
 		;;
 	esac
+}
+
+# Readline replaces only the end of a word: the part after an open quote, a : or a =.
+_raftfs() { # program end-of-word
+	local line=${COMP_WORDS[*]::COMP_CWORD+1} typed quote kept quoted i
+	[[ -z ${COMP_POINT:-} ]] || line=${COMP_LINE::COMP_POINT}
+	_raftfs_split "${line%"${2-${COMP_WORDS[COMP_CWORD]}}"}"
+	kept=${typed[-1]}
+	_raftfs_split "$line"
+	((${#typed[@]} > 1)) || return 0
+	_raftfs_offer
+	[[ ${COMPREPLY[*]} != *= ]] || compopt -o nospace 2>/dev/null
+	for i in "${!COMPREPLY[@]}"; do
+		_raftfs_quote "${COMPREPLY[i]#"$kept"}"
+		COMPREPLY[i]=$quoted
+	done
 }
 
 # Bash completes paths where this function offers nothing.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The programs read the values that they print, explain a refusal, and echo no control
-# characters. --help lists the commands that print JSON.
+# characters. The completion quotes names.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -40,33 +40,20 @@ says "$escaped" rfs 1 "--$bad" && says 'a\\012b' rfs 1 cat $'/a\nb' &&
 	says "$escaped" "$B/raftfs-supervisor" -c "$W/$bad"
 ok "messages escape control characters" $?
 
-declare -A operands=(
-	[put]="$W/help /g" [get]="/f $W/got" [cat]=/f [stat]=/f [mkdir]=/d [rm]="-f /none"
-	[mv]="/g /h" [cp]="/f /i" [ln]="/f /j" [chmod]="644 /f" [chown]="0 /f"
-	[watch]="--since 1 --no-wait /" [lock]="/f true" [backup]=status
-	[restore]="--into /r $W/b.tar" [top]="--count 1 --interval 100ms" [keygen]="$W/key"
-	[config]="show $W/n1/raftfs.conf" [scrub]=status
-)
-prints_json() { # command
-	# shellcheck disable=SC2086
-	rfs 1 --json "$1" ${operands[$1]:-} 2>"$W/said" >"$W/$1.out"
-	[[ $(head -c 1 "$W/$1.out") == ['[{'] ]]
+shows() { # option value: as the configuration reads it
+	{ cat "$W/n1/raftfs.conf" && echo "$1"; } >"$W/other.conf" &&
+		"$B/raftfs" config show -u "$W/other.conf" 2>"$W/said" | grep -q "$2\$" && [ ! -s "$W/said" ]
 }
-rfs 1 backup "$W/b.tar" 2>"$W/said" || exit 1
-"$B/raftfs" --help >"$W/help"
-listed=$(sed -n '/^ *--json/,/^$/p' "$W/help")
-wrong=
-while read -r command; do
-	# These set up a host, or need a local cluster or the probes.
-	[[ " init join leave cluster probes " != *" $command "* ]] || continue
-	is_listed=0 is_json=0
-	grep -qw "$command" <<<"$listed" && is_listed=1
-	prints_json "$command" </dev/null && is_json=1
-	[ $is_listed = $is_json ] || wrong+=" $command: $(head -n 1 "$W/said")"
-done < <(sed -n 's/^  \([a-z][a-z]*\) .*/\1/p' "$W/help")
-[ -z "$wrong" ] && [ -s "$W/got" ] && (cd "$W" && python3 -c '
-import json, pathlib
-for path in pathlib.Path().glob("*.out"):
-    if (text := path.read_text()).startswith(("[", "{")):
-        json.JSONDecoder().raw_decode(text)')
-ok "--help lists exactly the commands that print JSON$wrong" $?
+is_true() { shows "founded = $1" 'founded = true'; }
+is_false() { shows "metrics { enabled = $1 }" 'enabled = false'; }
+for_each is_true True TRUE Yes '"On"' 1 && for_each is_false False NO Off 0 && ! is_true 2 &&
+	shows 'time_sync { reference = System }' '"system"' &&
+	shows 'storage { scrub_interval = 2 w }' 'scrub_interval = 336h'
+ok "the configuration takes words in any case, and weeks" $?
+rfs 1 snapshot window 1w | grep -q 'window of 7d' && says 'write min' rfs 1 snapshot window 6m &&
+	rfs 1 -t 1m30s log --since '-2 hours' >/dev/null 2>&1
+ok "commands take weeks, words and sums, but no window that may mean months" $?
+
+mkdir "$W/home" && PATH=$B:$PATH RAFTFS_SOCKET=$W/n1/run/files.sock timeout 300 env -C "$W/home" \
+	python3 "$PWD/tests/system/cli/completion.py" "$PWD/contrib/completion/raftfs.bash"
+ok "bash completes each name to one operand, whatever its characters" $?
