@@ -103,7 +103,7 @@ int main(int argc, char **argv)
 		return CLI_USAGE;
 	}
 	if (strcmp(argv[0], "help") == 0) {
-		usage_help(argc > 1 ? argv[1] : NULL);
+		(cli.json ? usage_print_json : usage_help)(argv[1]);
 		return CLI_OK;
 	}
 	cli_command *command = commands_find(argv[0]);
@@ -115,6 +115,13 @@ int main(int argc, char **argv)
 		return mount_for_fstab(argc, argv);
 	if (command == NULL)
 		return cli_usage(NULL, "there is no command \"%s\"", argv[0]);
+	/* Some commands look for their verb before they read any option. */
+	if (argc > 1 && strcmp(argv[1], "--json") == 0) {
+		cli_use_json(&cli);
+		argv[1] = argv[0];
+		argc--;
+		argv++;
+	}
 	status = command(&cli, argc, argv);
 	raftfs_close(cli.fs);
 	if (cli_has_timed_out())

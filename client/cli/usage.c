@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/lib/raftfs.h"
+#include "common/output/result.h"
 
 #define TERM_COLUMNS 24
 #define LINE_COLUMNS 79
@@ -18,21 +19,24 @@
 	"--name NAME\tof this node; the short host name by default\n"          \
 	"--address A\tat which the other nodes reach this one\n"               \
 	"--port P\tuse the ports P to P+2; 7101 by default\n"                  \
-	"--data-dir DIR\tfor this node's data; /var/lib/raftfs by default\n"
+	"--data-dir DIR\tfor this node's data; /var/lib/raftfs by "            \
+	"default\n" OPTION_JSON
 #define OPTIONS_OF_TOKEN                                                       \
 	"--expires TIME\tthe lifetime of the token; 1h by default\n"           \
 	"-q, --quiet\tprint only the token\n" OPTION_JSON
 
 static const struct usage_command commands[] = {
 	{"put", "[-r] LOCAL... PATH", "copy files into the cluster; - is stdin",
-	 "-r, --recursive\tcopy directories, with modes, times and symbolic "
+	 "-r, -R, --recursive\tcopy directories, with modes, times and "
+	 "symbolic "
 	 "links\n",
 	 "raftfs put report.pdf /\n"
 	 "raftfs put -r photos /photos\n"
 	 "echo hello | raftfs put - /hello\n"},
 	{"get", "[-r] [--at WHEN] PATH... LOCAL",
 	 "copy files out of the cluster; - is stdout",
-	 "-r, --recursive\tcopy directories, with modes, times and symbolic "
+	 "-r, -R, --recursive\tcopy directories, with modes, times and "
+	 "symbolic "
 	 "links\n" OPTION_AT,
 	 "raftfs get /report.pdf .\n"
 	 "raftfs get -r /photos copy\n"},
@@ -60,16 +64,19 @@ static const struct usage_command commands[] = {
 	{"mkdir", "[-p] [-m MODE] PATH...", "make directories",
 	 "-p, --parents\talso make missing parents; accept a directory that "
 	 "exists\n"
-	 "-m MODE\tpermissions in octal; 755 by default\n",
+	 "-m MODE\tpermissions as for chmod, not for parents; 755 by default\n",
 	 "raftfs mkdir -p -m 750 /projects/web\n"},
 	{"rm", "[-fr] PATH...", "remove names",
-	 "-r, --recursive\tremove directories with their content\n"
+	 "-r, -R, --recursive\tremove directories with their content\n"
 	 "-f, --force\tignore names that do not exist\n",
 	 "raftfs rm -r /projects/web\n"},
-	{"mv", "[-n] PATH... PATH", "rename, atomically",
-	 "-n\tnever replace a file\n", "raftfs mv /report.pdf /projects/\n"},
+	{"mv", "[-fn] PATH... PATH", "rename, atomically",
+	 "-n\tnever replace a file\n"
+	 "-f, --force\treplace files, the default\n",
+	 "raftfs mv /report.pdf /projects/\n"},
 	{"cp", "[-r] PATH... PATH", "copy inside the cluster",
-	 "-r, --recursive\tcopy directories, with modes, times and symbolic "
+	 "-r, -R, --recursive\tcopy directories, with modes, times and "
+	 "symbolic "
 	 "links\n",
 	 "raftfs cp -r /photos /photos.old\n"},
 	{"ln", "[-s] TARGET PATH", "make a link",
@@ -139,8 +146,9 @@ static const struct usage_command commands[] = {
 	 "[list] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
 	 "	       window [LENGTH [--step LENGTH] | off]\n"
-	 "	       schedule [hourly=N] [daily=N] [weekly=N] | schedule off "
-	 "| run\n"
+	 "	       schedule [hourly=N] [daily=N] [weekly=N] [monthly=N] "
+	 "[yearly=N]\n"
+	 "	       schedule off | run\n"
 	 "	       WHEN: a NAME, or a time in the window",
 	 "keep earlier states of the tree, and bring files back",
 	 "list\tshow the snapshots, oldest first\n"
@@ -178,12 +186,13 @@ static const struct usage_command commands[] = {
 	 "status\tshow the schedule, the last backup and any fault\n"
 	 "verify\tcheck every byte of backups; needs no cluster\n"
 	 "schedule\tlet this node make backups in DIR by itself\n"
-	 "--every LENGTH\tschedule: in whole hours; 1d by default\n"
+	 "--every LENGTH\tschedule: whole hours, or hourly, daily, weekly; "
+	 "1d by default\n"
 	 "--keep N\tschedule: keep the newest N; 7 by default\n"
 	 "--root-disk\tschedule: allow a DIR on the root file system\n"
 	 "schedule run\tmake a scheduled backup now\n"
-	 "--if-due\trun: only if one is due here, as the timer does\n"
-	 "--json\tlist, status and schedule: print JSON\n",
+	 "--if-due\trun: only if one is due here, as the timer "
+	 "does\n" OPTION_JSON,
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
 	 "raftfs backup verify full.tar more.tar\n"},
@@ -269,8 +278,7 @@ static const struct usage_command commands[] = {
 	 "--no-wait\tend when the change has begun\n"
 	 "--timeout TIME\twait at most so long; the change continues\n"
 	 "--give-up NAME,...\trescue: go on alone as a new cluster; name all"
-	 " other members\n"
-	 "--json\tprint the list of members as JSON\n",
+	 " other members\n" OPTION_JSON,
 	 "raftfs members\n"
 	 "raftfs members add n4 --config n4.conf\n"
 	 "raftfs members remove n2 --timeout 1min\n"
@@ -306,7 +314,7 @@ static const struct usage_command commands[] = {
 	 "raftfs top\n"
 	 "raftfs top --count 1 --interval 200ms --sort mem\n"},
 	{"metrics", "", "print metrics of this node's daemons for Prometheus",
-	 "", "raftfs metrics\n"},
+	 OPTION_JSON, "raftfs metrics\n"},
 	{"init",
 	 "[--cluster ID] [--name NAME] [--address A]\n"
 	 "	       [--port P] [--data-dir DIR]",
@@ -330,11 +338,12 @@ static const struct usage_command commands[] = {
 	 "raftfs join n1 --token-file token\n"},
 	{"leave", "[--force]",
 	 "take this host out of its cluster, and set its data aside",
-	 "--force\teven if the cluster loses data, or cannot be reached\n",
+	 "--force\teven if the cluster loses data, or cannot be "
+	 "reached\n" OPTION_JSON,
 	 "raftfs leave\n"},
 	{"rekey", "[-q] [CLIENT]", "give this node, or a client, a new key",
 	 "CLIENT\tend its key, and print the command that makes a new one\n"
-	 "-q, --quiet\twith CLIENT: print only the token\n",
+	 "-q, --quiet\twith CLIENT: print only the token\n" OPTION_JSON,
 	 "raftfs rekey\n"
 	 "raftfs rekey build7\n"},
 	{"invite", "[--expires TIME] [-q] | --revoke",
@@ -407,7 +416,7 @@ static const struct usage_command commands[] = {
 	 "raftfs objects recover --endpoint https://s3.example --bucket files\n"
 	 "raftfs objects\n"},
 	{"keygen", "FILE", "make a node key; prints the line for raftfs.conf",
-	 "FILE\tgets the secret key; it must not exist\n",
+	 "FILE\tgets the secret key; it must not exist\n" OPTION_JSON,
 	 "raftfs keygen node.key\n"},
 	{"cluster",
 	 "up [--nodes N] [--dir D] [--base-port P]\n"
@@ -425,8 +434,7 @@ static const struct usage_command commands[] = {
 	 "add, remove\tchange the members of the local cluster\n"
 	 "--dir D\tthe cluster's directory; ./raftfs-cluster by default\n"
 	 "--nodes N\tup: how many nodes; 3 by default\n"
-	 "--base-port P\tup: the first port; 7100 by default\n"
-	 "--json\tstatus: print JSON\n",
+	 "--base-port P\tup: the first port; 7100 by default\n" OPTION_JSON,
 	 "raftfs cluster up --nodes 3 --dir /tmp/c\n"
 	 "raftfs cluster kill n1 --dir /tmp/c\n"
 	 "raftfs cluster down --dir /tmp/c\n"},
@@ -443,7 +451,8 @@ static const struct usage_command commands[] = {
 	 "check\treport every error with its line\n"
 	 "show\tprint the configuration with all defaults\n"
 	 "diff\tshow the options in which two nodes differ\n"
-	 "-u\tshow: print units such as 60s and 1MiB, also in a pipe\n",
+	 "-u\tshow: print units such as 60s and 1MiB, also in a "
+	 "pipe\n" OPTION_JSON,
 	 "raftfs config check\n"
 	 "raftfs config show -u /etc/raftfs/raftfs.conf\n"},
 };
@@ -578,4 +587,19 @@ void usage_help(const char *name)
 		printf("  %.*s\n", (int)strcspn(line, "\n"), line);
 	printf("\n\"raftfs --help\" has the options that select a cluster. "
 	       "More: man raftfs\n");
+}
+
+void usage_print_json(const char *name)
+{
+	const struct usage_command *command;
+
+	for (size_t i = 0; (command = usage_at(i)) != NULL; i++)
+		if (name == NULL || strcmp(name, command->name) == 0)
+			result_print(
+				"help", NULL,
+				result_text("command", command->name),
+				result_text("operands", command->operands),
+				result_text("purpose", command->purpose),
+				result_text("options", command->options),
+				result_text("examples", command->examples));
 }

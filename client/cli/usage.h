@@ -30,4 +30,7 @@ void usage_print(const char *name, FILE *out);
 /* The same on stdout, and then the command's options and examples. */
 void usage_help(const char *name);
 
+/* With --json: the row of one command, or with NULL all rows. */
+void usage_print_json(const char *name);
+
 #endif

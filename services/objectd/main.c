@@ -8,6 +8,7 @@
 #include "common/os/escape.h"
 #include "common/os/keys.h"
 #include "common/os/log.h"
+#include "common/output/result.h"
 #include "common/os/process.h"
 #include "common/value.h"
 #include "services/objectd/loop.h"
@@ -19,10 +20,11 @@
 
 static const char usage[] =
 	"usage: raftfs-objectd\n"
-	"       raftfs-objectd [-c FILE] --check | -t | --serve-fd N\n"
+	"       raftfs-objectd [-c FILE] --check [--json] | -t | --serve-fd N\n"
 	"Talks to the S3 store for raftfs-storaged; raftfs-supervisor(8) "
 	"starts it.\n"
 	"  --check       try each permission on the store, and exit\n"
+	"  --json        with --check: print one object for each step\n"
 	"  -t            check the files of the section objects, and exit\n"
 	"  --serve-fd N  serve this connected socket until it closes\n"
 	"See raftfs-objectd(8).\n";
@@ -48,6 +50,7 @@ static bool parse(int argc, char **argv, struct options *options)
 	static const struct option longs[] = {
 		{"config", required_argument, NULL, 'c'},
 		{"check", no_argument, NULL, 'k'},
+		{"json", no_argument, NULL, 'j'},
 		{"serve-fd", required_argument, NULL, 's'},
 		{0},
 	};
@@ -56,6 +59,8 @@ static bool parse(int argc, char **argv, struct options *options)
 	while ((letter = getopt_long(argc, argv, "c:t", longs, NULL)) >= 0) {
 		if (letter == 'c')
 			options->config = optarg;
+		else if (letter == 'j')
+			result_use_json();
 		else if (letter == '?' || options->mode != 0 ||
 			 (letter == 's' && !parse_fd(optarg, &options->fd)))
 			return false;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/output/result.h"
 #include "common/units.h"
 #include "services/objectd/s3.h"
 
@@ -101,8 +102,10 @@ static const struct {
 
 static bool tell(const char *step, const char *fault)
 {
-	printf("%-6s  %s%s%s\n", fault ? "FAILED" : "ok", step,
-	       fault ? ": " : "", fault ? fault : "");
+	result_print("step",
+		     fault != NULL ? "FAILED  {step}: {fault}"
+				   : "ok      {step}",
+		     result_text("step", step), result_text("fault", fault));
 	fflush(stdout);
 	return fault == NULL;
 }
@@ -111,12 +114,17 @@ static void print_step(const struct trial *trial, const char *fault)
 {
 	tell(steps[trial->step].name, fault);
 	if (trial->step == STEP_PUT && trial->request.is_versioned)
-		puts("warning the bucket is versioned, so it keeps deleted "
-		     "objects and charges for them; suspend versioning, or let "
-		     "noncurrent versions expire");
+		result_print(
+			"versioned",
+			"warning the bucket is versioned, so it keeps deleted "
+			"objects and charges for them; suspend versioning, or "
+			"let "
+			"noncurrent versions expire");
 	if (trial->step == STEP_DELETE && fault != NULL && trial->has_probe)
-		printf("note    remove %s%s by hand\n",
-		       trial->s3->config.prefix, trial->name);
+		result_print("left_over",
+			     "note    remove {prefix}{name} by hand",
+			     result_text("prefix", trial->s3->config.prefix),
+			     result_text("name", trial->name));
 }
 
 static enum step next_step(const struct trial *trial, bool has_failed)
@@ -212,8 +220,10 @@ bool trial_run(const struct config_objects *config)
 	static struct check check;
 	char fault[SECRETS_FAULT_BYTES];
 
-	printf("store   %s/%s/%s\n", config->endpoint, config->bucket,
-	       config->prefix);
+	result_print("store", "store   {endpoint}/{bucket}/{prefix}",
+		     result_text("endpoint", config->endpoint),
+		     result_text("bucket", config->bucket),
+		     result_text("prefix", config->prefix));
 	if (!tell(config->encryption_key[0] != '\0'
 			  ? "read the credentials and the encryption key"
 			  : "read the credentials",
@@ -226,9 +236,13 @@ bool trial_run(const struct config_objects *config)
 	check.s3.http = http_client_new(check.s3.loop);
 	begin(&check.s3, true, on_checked, &check);
 	ev_run(check.s3.loop, 0);
-	if (check.s3.skew_ns != 0)
-		printf("note    the store's clock differs from this host's by "
-		       "%+" PRId64 " s; set the one that is wrong\n",
-		       (int64_t)(check.s3.skew_ns / NS_PER_SEC));
+	if (check.s3.skew_ns != 0) {
+		result_print("clock_differs", NULL,
+			     result_int("skew_ns", check.s3.skew_ns));
+		result_advise(
+			"note    the store's clock differs from this host's by "
+			"%+" PRId64 " s; set the one that is wrong\n",
+			(int64_t)(check.s3.skew_ns / NS_PER_SEC));
+	}
 	return check.has_passed;
 }

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "client/cli/cli.h"
-#include "common/config/config.h"
+#include "common/config/config_json.h"
 #include "common/os/keys.h"
 
 int command_keygen(struct cli *cli, int argc, char **argv)
@@ -98,7 +98,9 @@ int command_config(struct cli *cli, int argc, char **argv)
 		return cli_fail(path, RFS_ERR_NOMEM);
 	bool good = load(path, config);
 
-	if (good && argv[0][0] == 's' && (units || isatty(STDOUT_FILENO)))
+	if (good && argv[0][0] == 's' && cli->json)
+		config_json_print(config, stdout);
+	else if (good && argv[0][0] == 's' && (units || isatty(STDOUT_FILENO)))
 		config_print(config, stdout);
 	else if (good && argv[0][0] == 's')
 		config_print_plain(config, stdout);

@@ -47,7 +47,8 @@ static int check(struct cli *cli, const struct objects_wish *wish)
 				 "%s: needs a configuration; name it with -c",
 				 wish->what);
 	cluster_process_program(OBJECTD, program, sizeof(program));
-	execlp(program, OBJECTD, "--check", "-c", config, (char *)NULL);
+	execlp(program, OBJECTD, "--check", "-c", config,
+	       cli->json ? "--json" : NULL, (char *)NULL);
 	return cli_fail_errno(OBJECTD);
 }
 

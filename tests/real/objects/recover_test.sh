@@ -60,6 +60,8 @@ destroy 1 2
 # --- refusals
 recover --list >"$W/out" && [ "$(grep -c "^$old .* s old$" "$W/out")" -ge 2 ] && is_empty 3
 ok "--list shows the checkpoints with their age, and writes nothing" $?
+recover --list --json | jq -se "length >= 2 and all(.generation == \"$old\")" >/dev/null
+ok "also as JSON" $?
 refuses 'needs another --encryption-key' recover --encryption-key "$W/wrong" &&
 	refuses 'has no checkpoint' recover --prefix other &&
 	refuses 'no checkpoint matches' recover --generation 1234 && is_empty 3

@@ -9,6 +9,7 @@ EIO='storage I/O failed'
 
 ask() { in_node 1 "$B/raftfs" -c "$W/n1/raftfs.conf" "$@"; }
 says() { ask "${@:2}" 2>&1 | tee -a "$W/said" >"$W/last"; grep -q "$1" "$W/last"; } # pattern args...
+ends_with() { ask "${@:2}" >"$W/last" && cat "$W/last" && jq -se "last.result == \"$1\"" "$W/last"; } # result args...
 is_evicted() { says 'objects: 2.0 MiB stored, 0 B cached, 0 B waiting' df; }
 shows() { says "\"$1\":$2" objects --json; } # key value
 page_shows() { in_node 1 curl -sf --noproxy '*' http://127.0.0.1:7103/page.json | grep -qF "$1"; }
@@ -26,8 +27,9 @@ ok "df, status and metrics say nothing of a store that is off" $?
 
 {
 	ask mkdir -p /a/b && ask put "$W/file" '/a/b/lost one' && ask put "$W/file" /old &&
-		ask snapshot create "then" && ask rm /old && ask objects check &&
-		ask objects on --wait --timeout 30s && ask objects checkpoint --timeout 30s
+		ask snapshot create "then" && ask rm /old && ask objects check && ends_with step objects check --json &&
+		ends_with uploaded objects on --wait --timeout 30s --json &&
+		ends_with checkpoint_stored objects checkpoint --timeout 30s --json
 } >>"$W/said" 2>&1 && wait_until 20 is_evicted && says 'objects on: 2.0 MiB stored' status &&
 	says '^raftfs_objects_stored_bytes{node="n1"} 2097152$' metrics
 ok "they show the stored, cached and waiting bytes when it is on" $?

@@ -152,7 +152,8 @@ unused() { # map ids
 	"$bpftool" prog show >"$W/programs" && ! grep -qE "map_ids.*[ ,]($1)(,|$)" "$W/programs"
 }
 
-rfs 1 probes on && ids=$(map_ids 1) && rfs 1 probes on && [ "$(map_ids 1)" = "$ids" ] &&
+rfs 1 probes on && ids=$(map_ids 1) && rfs 1 probes on --json | jq -se '.[0].nodes[0].on' &&
+	[ "$(map_ids 1)" = "$ids" ] &&
 	! unused "$ids"
 ok "probes on attaches them, once" $?
 wait_until 30 writes_until 'list(phases) == ["append", "sync", "replicate", "commit", "apply"]'

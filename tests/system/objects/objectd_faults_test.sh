@@ -35,6 +35,9 @@ ok "and accepts them otherwise" $?
 
 ! alone raftfs-objectd --check --config conf && grep -q '^FAILED  put: .*objects.endpoint' err
 ok "--check names a store that is away" $?
+! alone raftfs-objectd --check --json --config conf &&
+	jq -se 'any(.step == "put" and (.fault | test("objects.endpoint")))' err >/dev/null
+ok "also as JSON" $?
 
 http_proxy=http://127.0.0.1:1 alone python3 -B "$TOP/tests/system/objects/objectd_faults.py" conf
 ok "faults of the store are retried or reported" $?

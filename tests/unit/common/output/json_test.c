@@ -68,6 +68,20 @@ static void text_is_escaped_and_bad_utf8_replaced(void **state)
 		       "\\ufffd\\ufffd\"]\n");
 }
 
+static void a_name_that_is_not_utf8_is_also_given_in_hex(void **state)
+{
+	(void)state;
+	struct sheet sheet;
+
+	start(&sheet);
+	json_open(&sheet.json, NULL, '{');
+	json_text(&sheet.json, "path", "/\n\xe9");
+	json_text(&sheet.json, "to", "\xef\xbf\xbd");
+	json_close(&sheet.json, '}');
+	expect(&sheet, "{\"path\":\"/\\u000a\\ufffd\",\"path_hex\":\"2f0ae9\","
+		       "\"to\":\"\xef\xbf\xbd\"}\n");
+}
+
 static void a_message_shows_every_field_by_its_name(void **state)
 {
 	(void)state;
@@ -100,6 +114,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(commas_stand_between_values_only),
 		cmocka_unit_test(text_is_escaped_and_bad_utf8_replaced),
+		cmocka_unit_test(a_name_that_is_not_utf8_is_also_given_in_hex),
 		cmocka_unit_test(a_message_shows_every_field_by_its_name),
 	};
 
