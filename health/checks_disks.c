@@ -2,8 +2,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "health/capacity.h"
 #include "health/checks.h"
 #include "health/store.h"
+#include "common/fullness.h"
 #include "common/units.h"
 
 #define SLOW_NS (1 * NS_PER_SEC)
@@ -104,6 +106,46 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 		    raft->leader != 0 ? "the leader is sending them"
 				      : "bring a node back that has them");
 	}
+}
+
+void checks_disk_room(struct findings *found, const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+	const char *name = collect_name(node);
+	char size[24], outlook[CAPACITY_OUTLOOK_BYTES];
+
+	if (storage == NULL || collect_disk_is_full(node) ||
+	    !findings_is_member(found, name))
+		return;
+	const int space = (int)capacity_percent(storage->disk_space);
+	const int inodes = (int)capacity_percent(storage->disk_inodes);
+
+	if (space < FULLNESS_NOTICE_PERCENT && inodes < FULLNESS_NOTICE_PERCENT)
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_DISK_FILLING, name);
+
+	SAY(fault->fault, "%s: %d %% of its %s used, room for %s; %s", name,
+	    inodes > space ? inodes : space,
+	    inodes > space ? "inodes are" : "disk is",
+	    units_format_size(capacity_available_bytes(storage), size,
+			      sizeof(size)),
+	    capacity_outlook(storage, outlook));
+	if (inodes > space)
+		SAY(fault->next,
+		    "remove files, or enlarge the file system of %s; see "
+		    "there: df -i",
+		    name);
+	else if (store_mode_is(store_of(node), "on"))
+		SAY(fault->next,
+		    "the cache does not count; free other space on %s, or see "
+		    "what waits for upload: %s objects",
+		    name, found->raftfs);
+	else
+		SAY(fault->next,
+		    "remove files or snapshots, or enlarge the disk of %s; "
+		    "see: %s df",
+		    name, found->raftfs);
 }
 
 void checks_storage(struct findings *found, const struct collect_node *node)

@@ -15,6 +15,12 @@ static int64_t age_of(const struct usage_summary *sum, int64_t then_ns)
 	return then_ns > 0 ? sum->now_ns - then_ns : sum->now_ns;
 }
 
+/* The monitor erases the path. */
+static const char *dir_of(const DistributedFs__Schedules *plan)
+{
+	return plan->backup_dir[0] != '\0' ? plan->backup_dir : "its directory";
+}
+
 static bool is_down(const struct findings *found, const char *node)
 {
 	for (size_t i = 0; i < found->verdict->fault_count; i++) {
@@ -50,7 +56,7 @@ static bool check_backup_place(struct findings *found,
 		findings_add(found, FAULT_BACKUP_FAILING, node);
 
 	SAY(fault->fault, "%s: the scheduled backups to %s have stopped: %s",
-	    node, plan->backup_dir, cause);
+	    node, dir_of(plan), cause);
 	SAY(fault->next, "%s: %s backup schedule DIR", step, found->raftfs);
 	return true;
 }
@@ -74,11 +80,10 @@ static void check_backups(struct findings *found,
 
 	if (has_failed)
 		SAY(fault->fault, "%s: the backup to %s failed: %s",
-		    plan->backup_node, plan->backup_dir, plan->backup_failure);
+		    plan->backup_node, dir_of(plan), plan->backup_failure);
 	else
 		SAY(fault->fault, "%s: no scheduled backup to %s for %s",
-		    plan->backup_node, plan->backup_dir,
-		    show_span(age_ns, age));
+		    plan->backup_node, dir_of(plan), show_span(age_ns, age));
 	SAY(fault->next, "%son %s: %s backup schedule run",
 	    has_failed ? "" : "check raftfs-backup.timer; ", plan->backup_node,
 	    found->raftfs);

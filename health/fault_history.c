@@ -243,14 +243,18 @@ fault_history_at(const struct fault_history *history, size_t i)
 }
 
 void fault_history_json(const struct fault_history *history, struct json *json,
-			const char *key)
+			const char *key, bool hides_paths)
 {
 	json_open(json, key, '[');
 	for (size_t i = 0; i < history->count; i++) {
 		const struct fault_episode *episode =
 			&history->order[i]->episode;
+		char text[sizeof(episode->fault)];
 		enum fault_code code;
 
+		memcpy(text, episode->fault, sizeof(text));
+		if (hides_paths)
+			verdict_hide_paths(text);
 		json_open(json, NULL, '{');
 		json_text(json, "code", episode->code);
 		json_text(json, "severity",
@@ -258,7 +262,7 @@ void fault_history_json(const struct fault_history *history, struct json *json,
 				  ? faults_severity_name(code)
 				  : NULL);
 		json_text(json, "node", episode->node);
-		json_text(json, "fault", episode->fault);
+		json_text(json, "fault", text);
 		json_int(json, "began_ns", episode->began_wall_ns);
 		if (episode->ended_wall_ns != 0)
 			json_int(json, "ended_ns", episode->ended_wall_ns);

@@ -52,6 +52,6 @@ fault_history_at(const struct fault_history *history, size_t i);
 /* An array under `key`, oldest first, of objects with code, severity, node,
  * fault, began_ns and ended_ns (null while it lasts). */
 void fault_history_json(const struct fault_history *history, struct json *json,
-			const char *key);
+			const char *key, bool hides_paths);
 
 #endif

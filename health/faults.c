@@ -125,6 +125,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "gRPC clients get no answer here; files are not affected"),
 	KIND(TIME_LINK_DOWN, NOTICE,
 	     "the clock of this node has one source less"),
+	KIND(DISK_FILLING, NOTICE,
+	     "none yet; a full node takes no more copies, and with a majority "
+	     "full, writes are refused (no space)"),
 	KIND(DISK_ERRORS, NOTICE,
 	     "damaged data is replaced from other nodes; the disk may be "
 	     "failing"),

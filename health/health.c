@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "health/capacity.h"
 #include "health/checks.h"
 #include "health/store.h"
 #include "health/usage_summary.h"
@@ -274,12 +275,36 @@ static void summarize(struct findings *found)
 	    differ ? "" : versions);
 }
 
+/* Each member keeps all data, so the one with the least room counts. */
+static void find_least_room(const struct findings *found)
+{
+	struct verdict *verdict = found->verdict;
+
+	for (size_t i = 0; i < found->nodes->count; i++) {
+		const struct collect_node *node = &found->nodes->node[i];
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(node);
+
+		if (storage == NULL ||
+		    !findings_is_member(found, collect_name(node)))
+			continue;
+		const uint64_t bytes = capacity_available_bytes(storage);
+
+		if (verdict->fullest[0] != '\0' &&
+		    verdict->available_bytes <= bytes)
+			continue;
+		verdict->available_bytes = bytes;
+		SAY(verdict->fullest, "%s", collect_name(node));
+	}
+}
+
+/* Scripts count the fields of the line, so new ones go last. */
 static void summarize_usage(const struct findings *found)
 {
 	struct verdict *verdict = found->verdict;
 	const struct usage_summary sum = usage_summary_of(found->nodes);
 	const size_t used = strlen(verdict->line);
-	char size[24], age[SHOW_SPAN_BYTES], backup[64] = "no backup";
+	char size[24], room[24], age[SHOW_SPAN_BYTES], backup[64] = "no backup";
 
 	verdict->knows_usage = sum.is_known;
 	verdict->used_bytes = sum.used_bytes;
@@ -290,11 +315,14 @@ static void summarize_usage(const struct findings *found)
 	if (sum.backup_age_ns >= 0)
 		SAY(backup, "last backup %s ago",
 		    show_span(sum.backup_age_ns, age));
-	findings_say(verdict->line + used, sizeof(verdict->line) - used,
-		     "; %s used, %" PRIu64 " client%s, %s",
-		     units_format_size(sum.used_bytes, size, sizeof(size)),
-		     sum.client_count, sum.client_count == 1 ? "" : "s",
-		     backup);
+	findings_say(
+		verdict->line + used, sizeof(verdict->line) - used,
+		"; %s used, %" PRIu64 " client%s, %s, %s free%s",
+		units_format_size(sum.used_bytes, size, sizeof(size)),
+		sum.client_count, sum.client_count == 1 ? "" : "s", backup,
+		units_format_size(verdict->available_bytes, room, sizeof(room)),
+		store_mode_is(store_newest(found->nodes), "on") ? " on disk"
+								: "");
 }
 
 static void summarize_store(const struct findings *found)
@@ -442,7 +470,7 @@ static checks_of_node *const checks[] = {
 	checks_time_links,    checks_drift,	checks_clock_quality,
 	checks_clock_devices, checks_file_time, checks_services,
 	checks_disk_errors,   checks_restarts,	checks_host_clock,
-	checks_mounts,	      checks_clones,
+	checks_mounts,	      checks_clones,	checks_disk_room,
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,
@@ -477,6 +505,7 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	else if (found.degraded)
 		verdict->exit = CLI_FAILED;
 	summarize(&found);
+	find_least_room(&found);
 	summarize_usage(&found);
 	summarize_store(&found);
 	summarize_tolerance(&found);

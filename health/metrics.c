@@ -2,8 +2,10 @@
 #include "health/metrics.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <string.h>
 
+#include "health/capacity.h"
 #include "health/metrics_list.h"
 #include "health/metrics_text.h"
 #include "health/store.h"
@@ -58,6 +60,7 @@ struct sheet {
 	FILE *out;
 	const struct metrics_row *row;
 	const struct collect_node *node;
+	const char *kind; /* one more label; or NULL */
 };
 
 static void show_histogram(const struct sheet *sheet,
@@ -84,6 +87,8 @@ static void show(const struct sheet *sheet, const ProtobufCMessage *message,
 		return;
 	}
 	metrics_text_begin(sheet->out, row->name, collect_name(sheet->node));
+	if (sheet->kind != NULL)
+		metrics_text_label(sheet->out, "kind", sheet->kind);
 	if (key != NULL)
 		metrics_text_label(sheet->out, key, value);
 	if (row->label != NULL)
@@ -175,6 +180,52 @@ static void show_copies(const struct sheet *sheet,
 	     NULL, NULL);
 }
 
+static void show_disk(const struct sheet *sheet,
+		      const DistributedFs__StorageStatus *storage)
+{
+	if (storage == NULL)
+		return;
+	const DistributedFs__DiskSupply *supply =
+		sheet->row->source == METRICS_DISK_SPACE ? storage->disk_space
+							 : storage->disk_inodes;
+
+	if (supply != NULL)
+		show(sheet, &supply->base, NULL, NULL);
+}
+
+static void show_quotas(struct sheet sheet,
+			const DistributedFs__QuotaGroup *group)
+{
+	char id[24];
+
+	sheet.kind = group->quota_kind;
+	if (sheet.row->source == METRICS_QUOTA_GROUP) {
+		show(&sheet, &group->base, NULL, NULL);
+		return;
+	}
+	for (size_t i = 0; i < group->n_fullest; i++) {
+		snprintf(id, sizeof(id), "%" PRIu64,
+			 group->fullest[i]->quota_id);
+		show(&sheet, &group->fullest[i]->base, "id", id);
+	}
+}
+
+static void show_tree(const struct sheet *sheet,
+		      const DistributedFs__StorageStatus *storage)
+{
+	const DistributedFs__TreeUsage *tree =
+		storage == NULL ? NULL : storage->tree_usage;
+
+	if (tree == NULL || tree->n_quota_groups == 0)
+		return;
+	if (sheet->row->source == METRICS_TREE) {
+		show(sheet, &tree->base, NULL, NULL);
+		return;
+	}
+	for (size_t i = 0; i < tree->n_quota_groups; i++)
+		show_quotas(*sheet, tree->quota_groups[i]);
+}
+
 static void show_node(const struct sheet *sheet)
 {
 	const struct collect_node *node = sheet->node;
@@ -202,6 +253,15 @@ static void show_node(const struct sheet *sheet)
 	case METRICS_COPIES:
 	case METRICS_SCRUB:
 		show_copies(sheet, collect_storage(node));
+		break;
+	case METRICS_DISK_SPACE:
+	case METRICS_DISK_INODES:
+		show_disk(sheet, collect_storage(node));
+		break;
+	case METRICS_TREE:
+	case METRICS_QUOTA_GROUP:
+	case METRICS_QUOTA:
+		show_tree(sheet, collect_storage(node));
 		break;
 	case METRICS_OBJECTS:
 		if (!store_mode_is(store_of(node), "off"))
@@ -461,6 +521,26 @@ static void print_backup_age(const struct collect_nodes *nodes, size_t asked,
 	}
 }
 
+static void print_time_left(const struct collect_nodes *nodes, size_t asked,
+			    FILE *out)
+{
+	metrics_text_head(
+		out, "disk_left_seconds",
+		"Time until the node is full; absent without a known growth.");
+	for (size_t i = 0; i < asked; i++) {
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&nodes->node[i]);
+		const double days =
+			storage == NULL ? NAN : capacity_days_left(storage);
+
+		if (!isfinite(days))
+			continue;
+		metrics_text_begin(out, "disk_left_seconds",
+				   collect_name(&nodes->node[i]));
+		fprintf(out, "} %.0f\n", days * 86400);
+	}
+}
+
 void metrics_print(const struct collect_nodes *nodes, FILE *out)
 {
 	/* The others have series of their own, where they are asked. */
@@ -469,6 +549,7 @@ void metrics_print(const struct collect_nodes *nodes, FILE *out)
 
 	print_states_of_all(nodes, asked, out);
 	print_backup_age(nodes, asked, out);
+	print_time_left(nodes, asked, out);
 	if (asked < nodes->count)
 		print_peers_up(nodes, out);
 	for (size_t r = 0; r < metrics_row_count; r++) {
@@ -481,7 +562,8 @@ void metrics_print(const struct collect_nodes *nodes, FILE *out)
 			metrics_text_head(out, row->name, row->help);
 		last = row->name;
 		for (size_t i = 0; i < asked; i++) {
-			const struct sheet sheet = {out, row, &nodes->node[i]};
+			const struct sheet sheet = {out, row, &nodes->node[i],
+						    NULL};
 
 			show_node(&sheet);
 		}
@@ -497,7 +579,7 @@ void metrics_print_clock(const struct collect_node *node, FILE *out)
 	print_quality(out, node);
 	print_utc_quality(out, node, 1);
 	for (size_t r = 0; r < metrics_row_count; r++) {
-		const struct sheet sheet = {out, &metrics_rows[r], node};
+		const struct sheet sheet = {out, &metrics_rows[r], node, NULL};
 
 		if (strncmp(sheet.row->name, "clock_", 6) != 0)
 			continue;

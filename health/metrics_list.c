@@ -19,6 +19,11 @@
 	{METRICS_STORAGE, field, name, label, help}
 #define COPIES(field, name, help)  {METRICS_COPIES, field, name, NULL, help}
 #define SCRUB(field, name, help)   {METRICS_SCRUB, field, name, NULL, help}
+#define SPACE(field, name, help)   {METRICS_DISK_SPACE, field, name, NULL, help}
+#define INODES(field, name, help)  {METRICS_DISK_INODES, field, name, NULL, help}
+#define TREE(field, name, help)	   {METRICS_TREE, field, name, NULL, help}
+#define QUOTAS(field, name, help)  {METRICS_QUOTA_GROUP, field, name, NULL, help}
+#define QUOTA(field, name, help)   {METRICS_QUOTA, field, name, NULL, help}
 #define OBJECTS(field, name, help) {METRICS_OBJECTS, field, name, NULL, help}
 
 const struct metrics_row metrics_rows[] = {
@@ -179,6 +184,30 @@ const struct metrics_row metrics_rows[] = {
 		  "Leader: last entry known to be in its log."),
 	RAFT_PEER("disk_ns", "raft_peer_disk_seconds",
 		  "Leader: time until an entry is durable there."),
+
+	/* --- capacity --- */
+	SPACE("capacity", "disk_size_bytes",
+	      "Used and available space of this disk."),
+	SPACE("remaining", "disk_available_bytes",
+	      "Space until the node is full; cached objects count as free."),
+	INODES("capacity", "disk_inodes", "Inodes of this disk; 0: no limit."),
+	INODES("remaining", "disk_available_inodes",
+	       "Inodes until the node is full."),
+	TREE("snapshot_count", "snapshots", "Snapshots of the tree."),
+	TREE("history_bytes", "snapshots_kept_bytes",
+	     "Data that only snapshots and the history keep."),
+	TREE("volume_count", "volumes", "Volumes of containers."),
+	QUOTAS("quota_count", "quotas",
+	       "Quotas of volumes, other directories, or users."),
+	QUOTAS("nearly_full_count", "quotas_nearly_full",
+	       "Those that use 85 % of a limit or more."),
+	QUOTA("bytes_used", "quota_used_bytes",
+	      "Bytes in one of the 100 fullest quotas of its kind."),
+	QUOTA("bytes_limit", "quota_limit_bytes",
+	      "Its limit of bytes; 0: none."),
+	QUOTA("files_used", "quota_used_files", "Files in that quota."),
+	QUOTA("files_limit", "quota_limit_files",
+	      "Its limit of files; 0: none."),
 
 	/* --- files --- */
 	STORAGE("applied_index", "storage_applied_index",

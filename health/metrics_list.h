@@ -17,7 +17,12 @@ enum metrics_source {
 	METRICS_STORAGE,
 	METRICS_COPIES,
 	METRICS_SCRUB,
-	METRICS_OBJECTS, /* only while the object store is not off */
+	METRICS_DISK_SPACE,
+	METRICS_DISK_INODES,
+	METRICS_TREE,
+	METRICS_QUOTA_GROUP, /* kind= */
+	METRICS_QUOTA,	     /* kind= id= */
+	METRICS_OBJECTS,     /* only while the object store is not off */
 	METRICS_CLOCK_ACTIVITY,
 	METRICS_RAFT_ACTIVITY,
 	METRICS_STORAGE_ACTIVITY,

@@ -2,10 +2,37 @@
 #include "health/verdict.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/output/hint.h"
 #include "common/output/json_message.h"
+
+void verdict_hide_paths(char *text)
+{
+	for (char *at = text; (at = strchr(at, '/')) != NULL; at++) {
+		if (at > text && strchr(" \"'(=", at[-1]) == NULL)
+			continue;
+		size_t bytes = strcspn(at, " ");
+
+		while (strchr("\"'),:;", at[bytes - 1]) != NULL)
+			bytes--;
+		const size_t dots = bytes < 3 ? bytes : 3;
+
+		memset(at, '.', dots);
+		memmove(at + dots, at + bytes, strlen(at + bytes) + 1);
+	}
+}
+
+void verdict_hide_files(struct verdict *verdict)
+{
+	verdict_hide_paths(verdict->line);
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		verdict->faults[i].files[0] = '\0';
+		verdict_hide_paths(verdict->faults[i].fault);
+		verdict_hide_paths(verdict->faults[i].next);
+	}
+}
 
 static bool is_coloured(void)
 {
@@ -124,6 +151,7 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 	if (!verdict->knows_usage)
 		return;
 	json_uint(json, "used_bytes", verdict->used_bytes);
+	json_uint(json, "available_bytes", verdict->available_bytes);
 	json_uint(json, "connected_clients", verdict->client_count);
 	if (verdict->backup_age_ns >= 0)
 		json_int(json, "backup_age_ns", verdict->backup_age_ns);

@@ -35,16 +35,23 @@ struct verdict {
 	char line[VERDICT_TEXT_MAX + 128]; /* the one line */
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* so many more voters may fail */
-	bool knows_usage;	     /* the next three: see usage_summary.h */
+	bool knows_usage; /* the next five: see also usage_summary.h */
 	uint64_t used_bytes;
 	uint64_t client_count;
 	int64_t backup_age_ns;
+	char fullest[CONFIG_NAME_MAX]; /* the member with the least room */
+	uint64_t available_bytes;      /* there */
 	/* An upgrade is under way: which node runs which version. Else "". */
 	char versions[RELEASES_TEXT_MAX];
 	struct verdict_fault faults[VERDICT_FAULTS_MAX]; /* causes first */
 	size_t fault_count;
 	size_t faults_dropped;
 };
+
+/* For readers without a login: drop the lists of files, and replace each word
+ * that is an absolute path by "...". */
+void verdict_hide_files(struct verdict *verdict);
+void verdict_hide_paths(char *text);
 
 /* Print the line and the faults that are not muted to stdout. */
 void verdict_print(const struct verdict *verdict);

@@ -39,6 +39,8 @@
 #include "storaged/copies/damaged.h"
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/status/copies_control.h"
+#include "storaged/status/disk_usage.h"
+#include "storaged/status/tree_usage.h"
 #include "storaged/objects/uploader.h"
 #include "storaged/data/cache.h"
 #include "storaged/bucket/download.h"
@@ -727,6 +729,20 @@ static bool make_server(struct storaged *s)
 	return s->serve != NULL;
 }
 
+static bool make_usage(struct storaged *s)
+{
+	s->disk_usage = disk_usage_new(&(struct disk_usage_deps){
+		.rt = &s->rt,
+		.pool = s->pool,
+		.state = s->state,
+		.cache = s->cache,
+		.backfill = s->backfill,
+		.dir_fd = state_dir_fd(s->state),
+	});
+	s->tree_usage = tree_usage_new(s->state);
+	return s->disk_usage && s->tree_usage;
+}
+
 static void make_control(struct storaged *s)
 {
 	s->control = (struct control_deps){
@@ -754,6 +770,8 @@ static void make_control(struct storaged *s)
 				.backfill = s->backfill,
 				.compactor = s->compactor,
 				.missing = s->missing,
+				.disk_usage = s->disk_usage,
+				.tree_usage = s->tree_usage,
 				.disk_full = &s->disk_full,
 			},
 		.clients =
@@ -824,7 +842,7 @@ bool parts_make(struct storaged *s)
 	    !make_copies(s) || !make_compactor(s) || !make_archiver(s) ||
 	    !make_objects(s) || !make_time(s) || !make_auth(s) ||
 	    !make_enrolling(s) || !make_notify(s) || !make_operations(s) ||
-	    !make_server(s))
+	    !make_server(s) || !make_usage(s))
 		return false;
 	wiring_follow_clients(s);
 	make_control(s);
@@ -882,6 +900,8 @@ void parts_free(struct storaged *s)
 {
 	end_requests(s);
 	housekeeping_free(s->housekeeping);
+	tree_usage_free(s->tree_usage);
+	disk_usage_free(s->disk_usage);
 	member_feed_fini(&s->member_feed);
 	serve_relay_free(s->serve_relay);
 	views_free(s->views);

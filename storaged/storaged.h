@@ -166,6 +166,8 @@ struct storaged {
 	struct serve *serve;
 
 	struct copies_control *copies_control;
+	struct disk_usage *disk_usage;
+	struct tree_usage *tree_usage;
 	struct control_deps control;
 	struct serve_peers_deps serve_peers;
 	struct serve_relay *serve_relay;

@@ -12,6 +12,8 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/sweep.h"
+#include "storaged/status/disk_usage.h"
+#include "storaged/status/tree_usage.h"
 #include "storaged/server/compactor.h"
 #include "storaged/enroll/joins.h"
 #include "storaged/housekeeping.h"
@@ -406,6 +408,8 @@ static void on_tick(void *ctx, bool leads)
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
 	cache_tick(s->cache);
+	disk_usage_tick(s->disk_usage);
+	tree_usage_tick(s->tree_usage);
 	peer_space_tick(&s->peer_space);
 	sweep_tick(s->sweep);
 	chunk_scrub_tick(s->scrub);

@@ -82,6 +82,13 @@ groups:
           summary: "The disk of {{ $labels.node }} is full."
           description: *next
 
+      - alert: RaftfsDiskNearlyFull
+        expr: job_code_node_severity:raftfs_fault:max{code="DISK_FILLING"}
+        for: 10m
+        annotations:
+          summary: "{{ $labels.node }} uses 85 % of its disk's bytes or inodes."
+          description: *next
+
       - alert: RaftfsDiskSlow
         expr: job_code_node_severity:raftfs_fault:max{code="DISK_SLOW"}
         for: 5m
@@ -255,13 +262,40 @@ groups:
         annotations:
           summary: "No node of {{ $labels.job }} gives metrics."
 
+      # The second series is for nodes before 0.14. It takes cached objects for used space.
       - alert: RaftfsDiskFillsUp
-        expr: predict_linear(raftfs_storage_free_bytes[3h], 12 * 3600) < 0
+        expr: >
+          (predict_linear(raftfs_disk_available_bytes[3h], 12 * 3600)
+          or predict_linear(raftfs_storage_free_bytes[3h], 12 * 3600)) < 0
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: "At this rate the disk of {{ $labels.node }} is full within 12 hours."
+
+      - record: job_kind_id:raftfs_quota_used:ratio
+        expr: >
+          max by (job, kind, id) (
+          label_replace(raftfs_quota_used_bytes / (raftfs_quota_limit_bytes > 0), "of", "bytes", "", "")
+          or raftfs_quota_used_files / (raftfs_quota_limit_files > 0))
+
+      - alert: RaftfsVolumeNearlyFull
+        expr: job_kind_id:raftfs_quota_used:ratio{kind="volume"} >= 0.85
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Volume {{ $labels.id }} uses {{ $value | humanizePercentage }} of a limit."
+          description: &which Run "raftfs quota list" for its name.
+
+      - alert: RaftfsQuotaNearlyFull
+        expr: job_kind_id:raftfs_quota_used:ratio{kind!="volume"} >= 0.85
+        for: 10m
+        labels:
+          severity: notice
+        annotations:
+          summary: "The {{ $labels.kind }} {{ $labels.id }} uses {{ $value | humanizePercentage }} of a limit."
+          description: *which
 
       # A store that answers reads but refuses writes is no fault at first.
       - alert: RaftfsUploadsStalled

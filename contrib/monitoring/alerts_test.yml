@@ -43,6 +43,7 @@ tests:
       - {series: 'raftfs_fault{code="LINK_DOWN"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="DISK_FULL"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="DISK_SLOW"}', values: 1+0x15}
+      - {series: 'raftfs_fault{code="DISK_FILLING"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="DISK_ERRORS"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="NODE_BEHIND"}', values: 1+0x15}
       - {series: 'raftfs_fault{code="WRITES_LOST"}', values: 1+0x15}
@@ -70,6 +71,7 @@ tests:
           - {labels: '{alertname="RaftfsLinkDown",code="LINK_DOWN"}', value: 1}
           - {labels: '{alertname="RaftfsDiskFull",code="DISK_FULL"}', value: 1}
           - {labels: '{alertname="RaftfsDiskSlow",code="DISK_SLOW"}', value: 1}
+          - {labels: '{alertname="RaftfsDiskNearlyFull",code="DISK_FILLING"}', value: 1}
           - {labels: '{alertname="RaftfsDiskDamaged",code="DISK_ERRORS"}', value: 1}
           - {labels: '{alertname="RaftfsNodeBehind",code="NODE_BEHIND"}', value: 1}
           - {labels: '{alertname="RaftfsWritesLost",code="WRITES_LOST"}', value: 1}
@@ -107,12 +109,36 @@ tests:
     input_series:
       - {series: 'raftfs_storage_free_bytes{node="n1"}', values: 5000-10x70}
       - {series: 'raftfs_storage_free_bytes{node="n2"}', values: 5000-1x70}
+      - {series: 'raftfs_storage_free_bytes{node="cache"}', values: 5000-10x70}
+      - {series: 'raftfs_disk_available_bytes{node="cache"}', values: 5000+0x70}
     alert_rule_test:
       - alertname: RaftfsDiskFillsUp
         eval_time: 70m
         exp_alerts:
           - exp_labels: {node: n1, severity: warning}
             exp_annotations: {summary: At this rate the disk of n1 is full within 12 hours.}
+
+  - name: a quota raises one alert for its fuller limit, and none without a limit
+    interval: 1m
+    input_series:
+      - {series: 'raftfs_quota_used_bytes{node="n1",kind="volume",id="7"}', values: 90+0x15}
+      - {series: 'raftfs_quota_limit_bytes{node="n1",kind="volume",id="7"}', values: 100+0x15}
+      - {series: 'raftfs_quota_used_bytes{node="n2",kind="volume",id="7"}', values: 90+0x15}
+      - {series: 'raftfs_quota_limit_bytes{node="n2",kind="volume",id="7"}', values: 100+0x15}
+      - {series: 'raftfs_quota_used_bytes{node="n1",kind="user",id="8"}', values: 1+0x15}
+      - {series: 'raftfs_quota_limit_bytes{node="n1",kind="user",id="8"}', values: 100+0x15}
+      - {series: 'raftfs_quota_used_files{node="n1",kind="user",id="8"}', values: 9+0x15}
+      - {series: 'raftfs_quota_limit_files{node="n1",kind="user",id="8"}', values: 10+0x15}
+      - {series: 'raftfs_quota_used_bytes{node="n1",kind="directory",id="9"}', values: 84+0x15}
+      - {series: 'raftfs_quota_limit_bytes{node="n1",kind="directory",id="9"}', values: 100+0x15}
+      - {series: 'raftfs_quota_used_files{node="n1",kind="directory",id="9"}', values: 5+0x15}
+      - {series: 'raftfs_quota_limit_files{node="n1",kind="directory",id="9"}', values: 0+0x15}
+    promql_expr_test:
+      - expr: count by (alertname, id) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="RaftfsVolumeNearlyFull",id="7"}', value: 1}
+          - {labels: '{alertname="RaftfsQuotaNearlyFull",id="8"}', value: 1}
 
   - name: waiting data raises an alert only if nothing is uploaded
     interval: 1m

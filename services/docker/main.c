@@ -22,7 +22,7 @@
 #define SOCKET_PATH SOCKET_DIR "/raftfs.sock"
 #define PASSED_FD   3 /* sd_listen_fds(3) */
 /* CSI volumes have no claims, so `docker volume rm` must not see them. */
-#define ROOT "/docker-volumes"
+#define ROOT VOLUME_DOCKER_ROOT
 /* dockerd gives a call two minutes. */
 #define WAIT_MAX_NS (100 * NS_PER_SEC)
 #define DRAIN_NS    (60 * NS_PER_SEC)

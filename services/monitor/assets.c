@@ -11,3 +11,5 @@
 ASSET("assets_html", "index.html");
 ASSET("assets_style", "page.css");
 ASSET("assets_script", "page.js");
+ASSET("assets_charts", "charts.js");
+ASSET("assets_elements", "elements.js");

@@ -5,5 +5,7 @@
 extern const char assets_html[];
 extern const char assets_style[];
 extern const char assets_script[];
+extern const char assets_charts[];
+extern const char assets_elements[];
 
 #endif

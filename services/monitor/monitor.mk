@@ -11,8 +11,8 @@ $B/raftfs-monitor: $B/services/monitor/main.o $B/monitor-shell.a \
 $(filter $B/tests/unit/services/monitor/%,$(TEST_BIN)): $B/monitor-shell.a
 
 .PHONY: picture
-picture: installable
-	@sh tests/runner/deps.sh chromium iproute2 nftables pngquant
+picture: installable $B/tests/system/programs/volumes
+	@sh tests/runner/deps.sh chromium e2fsprogs fonts-inter iproute2 nftables pngquant
 	@B=$B bash tests/system/monitoring/picture.sh
 # Link-time optimisation does not see the symbols that assembly defines.
 $B/services/monitor/assets.o: ALL_CFLAGS += -fno-lto

@@ -2,8 +2,16 @@
 #include "services/monitor/overview.h"
 
 #include <string.h>
+#include <sys/param.h>
 
+#include "common/fullness.h"
+#include "health/capacity.h"
 #include "health/store.h"
+#include "health/usage_summary.h"
+
+#define QUOTA_ROWS 5 /* of each kind */
+
+/* --- one node --- */
 
 static void print_raft(struct json *json, const DistributedFs__RaftStatus *raft)
 {
@@ -33,6 +41,42 @@ static void print_clock(struct json *json,
 	json_close(json, '}');
 }
 
+static void print_disk(struct json *json,
+		       const DistributedFs__StorageStatus *storage)
+{
+	const DistributedFs__DiskSupply *space = storage->disk_space;
+	char outlook[CAPACITY_OUTLOOK_BYTES];
+
+	json_uint(json, "available_bytes", capacity_available_bytes(storage));
+	if (space == NULL)
+		return;
+	json_open(json, "disk", '{');
+	json_uint(json, "size_bytes", space->capacity);
+	json_uint(json, "taken_bytes", space->capacity - space->remaining);
+	json_uint(json, "data_bytes",
+		  storage->chunk_bytes -
+			  MIN(storage->chunk_bytes, space->evictable));
+	json_uint(json, "cache_bytes", space->evictable);
+	json_int(json, "percent", (int)capacity_percent(space));
+	json_int(json, "inodes_percent",
+		 (int)capacity_percent(storage->disk_inodes));
+	json_text(json, "outlook", capacity_outlook(storage, outlook));
+	json_close(json, '}');
+}
+
+static void print_copies(struct json *json,
+			 const DistributedFs__CopiesStatus *copies)
+{
+	if (copies == NULL || copies->scrub == NULL)
+		return;
+	json_uint(json, "chunks_unsound", copies->bad);
+	json_bool(json, "scrub_running", copies->scrub->running);
+	if (!copies->scrub->has_ended)
+		return;
+	json_int(json, "scrub_age_ns", copies->scrub->age_ns);
+	json_uint(json, "scrub_bad", copies->scrub->last_bad);
+}
+
 static void print_storage(struct json *json, const struct collect_node *node)
 {
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
@@ -44,12 +88,8 @@ static void print_storage(struct json *json, const struct collect_node *node)
 	json_uint(json, "free_bytes", storage->free_bytes);
 	json_bool(json, "disk_full", collect_disk_is_full(node));
 	json_uint(json, "chunks_missing", storage->chunks_missing);
-	if (storage->copies != NULL && storage->copies->scrub != NULL) {
-		json_uint(json, "chunks_unsound", storage->copies->bad);
-		if (storage->copies->scrub->has_ended)
-			json_int(json, "scrub_age_ns",
-				 storage->copies->scrub->age_ns);
-	}
+	print_disk(json, storage);
+	print_copies(json, storage->copies);
 	json_close(json, '}');
 }
 
@@ -145,17 +185,87 @@ static void print_member(struct json *json, const struct survey *survey,
 	json_close(json, '}');
 }
 
+/* --- the cluster --- */
+
+static void print_quotas(struct json *json,
+			 const DistributedFs__QuotaGroup *group)
+{
+	json_open(json, group->quota_kind, '{');
+	json_uint(json, "count", group->quota_count);
+	json_uint(json, "nearly_full", group->nearly_full_count);
+	json_open(json, "fullest", '[');
+	for (size_t i = 0; i < group->n_fullest && i < QUOTA_ROWS; i++) {
+		const DistributedFs__QuotaUse *use = group->fullest[i];
+
+		json_open(json, NULL, '{');
+		json_uint(json, "id", use->quota_id);
+		json_uint(json, "bytes", use->bytes_used);
+		json_uint(json, "bytes_max", use->bytes_limit);
+		json_uint(json, "files", use->files_used);
+		json_uint(json, "files_max", use->files_limit);
+		json_close(json, '}');
+	}
+	json_close(json, ']');
+	json_close(json, '}');
+}
+
+static void print_tree(struct json *json,
+		       const DistributedFs__StorageStatus *storage,
+		       int64_t now_ns)
+{
+	const DistributedFs__TreeUsage *tree =
+		storage == NULL ? NULL : storage->tree_usage;
+
+	if (tree == NULL || tree->n_quota_groups == 0)
+		return;
+	json_open(json, "tree", '{');
+	json_uint(json, "files", storage->files);
+	json_uint(json, "volumes", tree->volume_count);
+	json_uint(json, "snapshots", tree->snapshot_count);
+	json_uint(json, "history_bytes", tree->history_bytes);
+	json_int(json, "window_ns", tree->history_window_ns);
+	if (tree->oldest_snapshot_ns != 0)
+		json_int(json, "oldest_snapshot_age_ns",
+			 MAX(0, now_ns - tree->oldest_snapshot_ns));
+	json_open(json, "quotas", '{');
+	for (size_t i = 0; i < tree->n_quota_groups; i++)
+		print_quotas(json, tree->quota_groups[i]);
+	json_close(json, '}');
+	json_close(json, '}');
+}
+
+static void print_schedules(struct json *json,
+			    const DistributedFs__Schedules *plan)
+{
+	if (plan == NULL)
+		return;
+	json_open(json, "schedules", '{');
+	json_text(json, "backup_node", plan->backup_node);
+	json_int(json, "backup_every_ns", plan->backup_every_ns);
+	json_uint(json, "hourly", plan->keep_hourly);
+	json_uint(json, "daily", plan->keep_daily);
+	json_uint(json, "weekly", plan->keep_weekly);
+	json_close(json, '}');
+}
+
 void overview_print(const struct config *config, const struct survey *survey,
 		    const struct trend *trend,
 		    const struct fault_history *history, FILE *out)
 {
+	const struct usage_summary sum = usage_summary_of(&survey->nodes);
+	struct verdict verdict = survey->verdict;
 	struct json json;
 
+	verdict_hide_files(&verdict);
 	json_init(&json, out);
-	verdict_json_open(&json, &survey->verdict);
+	verdict_json_open(&json, &verdict);
 	json_text(&json, "cluster", config->cluster_id);
 	json_text(&json, "self", config->self);
 	json_int(&json, "wall_ms", survey->nodes.wall_ns / NS_PER_MS);
+	json_text(&json, "fullest", verdict.fullest);
+	json_int(&json, "notice_percent", FULLNESS_NOTICE_PERCENT);
+	print_tree(&json, collect_storage(&survey->nodes.node[0]), sum.now_ns);
+	print_schedules(&json, sum.schedules);
 	json_open(&json, "nodes", '[');
 	for (uint32_t i = 0; i < survey->nodes.cluster_size; i++)
 		print_member(&json, survey, &survey->nodes.members[i]);
@@ -164,6 +274,6 @@ void overview_print(const struct config *config, const struct survey *survey,
 	trend_print(trend, survey->raw_ns, &json);
 	json_close(&json, '}');
 	if (history != NULL)
-		fault_history_json(history, &json, "history");
+		fault_history_json(history, &json, "history", true);
 	json_close(&json, '}');
 }

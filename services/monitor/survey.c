@@ -14,14 +14,23 @@ void survey_aim(struct survey *survey, const struct config *config)
 	collect_add_config(&survey->nodes, config);
 }
 
+static void erase_backup_dir(const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+
+	/* An empty string is not part of the reply, and is read-only. */
+	if (storage != NULL && storage->schedules != NULL &&
+	    storage->schedules->backup_dir[0] != '\0')
+		storage->schedules->backup_dir[0] = '\0';
+}
+
 void survey_refresh(struct survey *survey)
 {
 	survey->raw_ns = clock_raw_ns();
 	(void)collect_cluster(&survey->nodes);
+	for (size_t i = 0; i < survey->nodes.count; i++)
+		erase_backup_dir(&survey->nodes.node[i]);
 	health_check(&survey->nodes, "", &survey->verdict);
-	/* The page has no login, so it must not show names of files. */
-	for (size_t i = 0; i < survey->verdict.fault_count; i++)
-		survey->verdict.faults[i].files[0] = '\0';
 }
 
 /* Several parts of a node may have one fault; a series must occur only once. */

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "proto/activity.h"
+
 #define UNKNOWN INT64_MIN
 
 static const char *const kind_names[TREND_KINDS] = {
@@ -13,6 +15,13 @@ static const char *const kind_names[TREND_KINDS] = {
 	[TREND_WRITES] = "writes",
 	[TREND_READ_BYTES] = "read_bytes",
 	[TREND_WRITTEN_BYTES] = "written_bytes",
+};
+
+static const char *const latency_names[TREND_LATENCIES] = {
+	[TREND_READ_P50] = "read_p50_ns",
+	[TREND_READ_P99] = "read_p99_ns",
+	[TREND_WRITE_P50] = "write_p50_ns",
+	[TREND_WRITE_P99] = "write_p99_ns",
 };
 
 static void clear_point(int64_t point[TREND_KINDS])
@@ -41,10 +50,8 @@ static struct trend_node *ring_of(struct trend *trend, const char *name)
 static void take_clock(int64_t point[TREND_KINDS], const char *name,
 		       const DistributedFs__TimesyncStatus *clock)
 {
-	if (strcmp(clock->node, name) == 0 && clock->cluster_ns != 0) {
+	if (strcmp(clock->node, name) == 0 && clock->cluster_ns != 0)
 		point[TREND_OFFSET] = 0;
-		point[TREND_BOUND] = clock->bound_ns;
-	}
 	for (size_t i = 0; i < clock->n_peers; i++) {
 		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
 
@@ -56,9 +63,15 @@ static void take_clock(int64_t point[TREND_KINDS], const char *name,
 			continue;
 		point[TREND_OFFSET] =
 			peer->claim_high_ns / 2 + peer->claim_low_ns / 2;
-		point[TREND_BOUND] =
-			peer->claim_high_ns / 2 - peer->claim_low_ns / 2;
 	}
+}
+
+static int64_t bound_of(const DistributedFs__TimesyncStatus *clock)
+{
+	if (clock == NULL || (strcmp(clock->quality, "SYNCED") != 0 &&
+			      strcmp(clock->quality, "HOLDOVER") != 0))
+		return UNKNOWN;
+	return clock->bound_ns;
 }
 
 static void take_counters(int64_t point[TREND_KINDS],
@@ -75,12 +88,52 @@ static void take_counters(int64_t point[TREND_KINDS],
 	point[TREND_WRITTEN_BYTES] = (int64_t)reply->activity->written_bytes;
 }
 
+static void add_since(struct latency *sum, const struct latency *before,
+		      const DistributedFs__Durations *durations)
+{
+	struct latency recent;
+
+	activity_read_durations(durations, &recent);
+	latency_subtract(&recent, before);
+	sum->count += recent.count;
+	for (size_t i = 0; i < LATENCY_BUCKETS; i++)
+		sum->in_bucket[i] += recent.in_bucket[i];
+}
+
+static void take_latency(struct trend_node *ring,
+			 const DistributedFs__ControlReply *reply,
+			 struct latency *reads, struct latency *writes)
+{
+	const DistributedFs__Activity *activity =
+		reply == NULL ? NULL : reply->activity;
+
+	if (activity == NULL) {
+		ring->instance = 0;
+		return;
+	}
+	if (ring->instance == activity->instance) {
+		add_since(reads, &ring->reads, activity->read);
+		add_since(writes, &ring->writes, activity->write);
+	}
+	ring->instance = activity->instance;
+	activity_read_durations(activity->read, &ring->reads);
+	activity_read_durations(activity->write, &ring->writes);
+}
+
+static int64_t percentile_ns(const struct latency *latency,
+			     unsigned int permille)
+{
+	return latency->count == 0 ? UNKNOWN
+				   : latency_percentile_ns(latency, permille);
+}
+
 void trend_add(struct trend *trend, const struct collect_nodes *nodes,
 	       int64_t raw_ns)
 {
 	const DistributedFs__ControlReply *own = nodes->node[0].timesync;
 	size_t at = trend->count % TREND_POINTS;
 	size_t last = (at + TREND_POINTS - 1) % TREND_POINTS;
+	struct latency reads = {.count = 0}, writes = {.count = 0};
 
 	if (trend->count > 0 && raw_ns - trend->raw_ns[last] < TREND_STEP_NS)
 		return;
@@ -93,11 +146,25 @@ void trend_add(struct trend *trend, const struct collect_nodes *nodes,
 		struct trend_node *ring = ring_of(trend, node->name);
 
 		ring->seen = trend->count;
+		ring->values[at][TREND_BOUND] = bound_of(collect_clock(node));
+		take_latency(ring, node->storage, &reads, &writes);
 		if (own != NULL && own->timesync != NULL)
 			take_clock(ring->values[at], node->name, own->timesync);
 		if (node->storage != NULL && node->storage->storage != NULL)
 			take_counters(ring->values[at], node->storage);
 	}
+	trend->latency_ns[at][TREND_READ_P50] = percentile_ns(&reads, 500);
+	trend->latency_ns[at][TREND_READ_P99] = percentile_ns(&reads, 990);
+	trend->latency_ns[at][TREND_WRITE_P50] = percentile_ns(&writes, 500);
+	trend->latency_ns[at][TREND_WRITE_P99] = percentile_ns(&writes, 990);
+}
+
+static void print_value(struct json *json, int64_t value)
+{
+	if (value == UNKNOWN)
+		json_text(json, NULL, NULL);
+	else
+		json_int(json, NULL, value);
 }
 
 static void print_ring(const struct trend_node *ring, uint64_t first,
@@ -106,14 +173,8 @@ static void print_ring(const struct trend_node *ring, uint64_t first,
 	json_open(json, ring->name, '{');
 	for (int kind = 0; kind < TREND_KINDS; kind++) {
 		json_open(json, kind_names[kind], '[');
-		for (uint64_t i = first; i < end; i++) {
-			int64_t value = ring->values[i % TREND_POINTS][kind];
-
-			if (value == UNKNOWN)
-				json_text(json, NULL, NULL);
-			else
-				json_int(json, NULL, value);
-		}
+		for (uint64_t i = first; i < end; i++)
+			print_value(json, ring->values[i % TREND_POINTS][kind]);
 		json_close(json, ']');
 	}
 	json_close(json, '}');
@@ -130,6 +191,15 @@ void trend_print(const struct trend *trend, int64_t raw_ns, struct json *json)
 			 (raw_ns - trend->raw_ns[i % TREND_POINTS]) /
 				 NS_PER_MS);
 	json_close(json, ']');
+	json_open(json, "latency", '{');
+	for (int kind = 0; kind < TREND_LATENCIES; kind++) {
+		json_open(json, latency_names[kind], '[');
+		for (uint64_t i = first; i < end; i++)
+			print_value(json,
+				    trend->latency_ns[i % TREND_POINTS][kind]);
+		json_close(json, ']');
+	}
+	json_close(json, '}');
 	json_open(json, "nodes", '{');
 	for (size_t i = 0; i < CONFIG_NODES_MAX; i++)
 		if (trend->nodes[i].seen > first)

@@ -11,16 +11,10 @@
 #include <pthread.h>
 
 #include "client/lib/session.h"
+#include "common/volume_layout.h"
 #include "services/volume/core/volume.h"
 #include "services/volume/reason.h"
 #include "services/volume/tree.h"
-
-#define STORE_SNAPSHOTS ".snapshots"
-#define STORE_WORK	".work"
-#define STORE_TRASH	".trash"
-#define STORE_RECORD	"record"
-#define STORE_CLAIMS	"claims"
-#define STORE_DATA	"data"
 
 /* MOMENT and ATTEMPT are random tokens. */
 #define STORE_TOKEN_CHARS (VOLUME_TOKEN_BYTES - 1)

@@ -18,10 +18,9 @@
 #define RAFTFS_SERVICES_VOLUME_STORE_H
 
 #include "common/units.h"
+#include "common/volume_layout.h"
 #include "services/volume/core/volume.h"
 #include "services/volume/reason.h"
-
-#define VOLUME_ROOT "/volumes"
 
 struct volume_store;
 

@@ -522,8 +522,7 @@ static void save(struct chunk_scrub *scrub)
 {
 	struct saving *saving = &scrub->saving;
 
-	if (saving->is_under_way || saving->dir_fd < 0 ||
-	    !is_worth_saving(scrub))
+	if (saving->is_under_way || !is_worth_saving(scrub))
 		return;
 	saving->bytes = scrub_file_encode(&scrub->pass, scrub->deps.bad_chunks,
 					  saving->image);
@@ -539,15 +538,11 @@ static void load(struct chunk_scrub *scrub)
 {
 	struct saving *saving = &scrub->saving;
 
-	saving->dir_fd = openat(chunks_dir_fd(scrub->deps.chunks), "..",
-				O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (saving->dir_fd < 0)
-		log_errno("scrub: open the data directory");
-	else if (disk_load(saving->dir_fd, SCRUB_FILE_NAME, saving->image,
-			   sizeof(saving->image),
-			   &saving->bytes) == RFS_ERR_OK &&
-		 !scrub_file_decode(saving->image, saving->bytes, &scrub->pass,
-				    scrub->deps.bad_chunks))
+	saving->dir_fd = state_dir_fd(scrub->deps.state);
+	if (disk_load(saving->dir_fd, SCRUB_FILE_NAME, saving->image,
+		      sizeof(saving->image), &saving->bytes) == RFS_ERR_OK &&
+	    !scrub_file_decode(saving->image, saving->bytes, &scrub->pass,
+			       scrub->deps.bad_chunks))
 		log_warn("scrub: its file is damaged; a new pass begins");
 	saving->pass = scrub->pass;
 	saving->bad_chunks_changes = scrub->deps.bad_chunks->changes;
@@ -708,7 +703,5 @@ void chunk_scrub_free(struct chunk_scrub *scrub)
 	for (uint32_t i = 0; i < BATCHES; i++)
 		rawcopy_reader_fini(&scrub->batches[i].reader);
 	rawcopy_reader_fini(&scrub->rereading.reader);
-	if (scrub->saving.dir_fd >= 0)
-		close(scrub->saving.dir_fd);
 	free(scrub);
 }

@@ -59,11 +59,13 @@ struct cache {
 	struct room room;
 	int64_t measured_raw_ns;
 	struct table copies; /* by chunk; the least recently used is first */
+	uint64_t file_count; /* the copies that are not in packs */
 	struct verifier verifier;
 	struct ev_timer turn;
 	bool was_asked; /* for room, since the last turn */
 
 	bool is_caught_up;
+	bool is_listed;	     /* `copies` is complete */
 	int64_t list_raw_ns; /* the next listing; 0: objects are not followed */
 	struct listing listing;
 	uint64_t last_object;	 /* the objects up to this one are known, */
@@ -81,12 +83,14 @@ static void add_copy(struct cache *cache, uint64_t chunk, uint32_t bytes)
 	*copy = (struct copy){.chunk = chunk, .bytes = bytes};
 	CHECK(table_add(&cache->copies, copy, &copy->link, &copy->chunk));
 	cache->room.cached_bytes += bytes;
+	cache->file_count += !(chunk & MACHINE_CHUNK_INLINE);
 }
 
 static void drop_copy(struct cache *cache, struct copy *copy)
 {
 	table_remove(&cache->copies, copy);
 	cache->room.cached_bytes -= copy->bytes;
+	cache->file_count -= !(copy->chunk & MACHINE_CHUNK_INLINE);
 	free(copy);
 }
 
@@ -97,6 +101,7 @@ static void drop_all(struct cache *cache)
 	while ((copy = table_first(&cache->copies)))
 		drop_copy(cache, copy);
 	cache->list_raw_ns = 0;
+	cache->is_listed = false;
 }
 
 bool cache_is_here(const struct cache *cache, uint64_t chunk)
@@ -241,6 +246,7 @@ static void judge_slice(struct cache *cache, struct kv *kv)
 	}
 	free(listing->files);
 	*listing = (struct listing){.step = LISTING_NONE};
+	cache->is_listed = cache->list_raw_ns != 0;
 }
 
 /* True: more is left. */
@@ -433,6 +439,7 @@ static bool look(struct cache *cache, struct kv *kv)
 	cache->mode = catalog.mode;
 	if (catalog.mode == CATALOG_OFF || meta_load(kv, &meta) != RFS_ERR_OK) {
 		drop_all(cache);
+		cache->is_listed = true;
 		return false;
 	}
 	measure(cache, meta.chunk_bytes - catalog.stored_bytes);
@@ -586,6 +593,15 @@ bool cache_is_in_use(const struct cache *cache)
 uint64_t cache_bytes(const struct cache *cache)
 {
 	return cache->room.cached_bytes;
+}
+
+bool cache_evictable(const struct cache *cache, struct cache_size *size)
+{
+	const bool evicts = cache->mode == CATALOG_ON;
+
+	size->bytes = evicts ? cache->room.cached_bytes : 0;
+	size->files = evicts ? cache->file_count : 0;
+	return cache->is_listed;
 }
 
 bool cache_is_evicting(const struct cache *cache)

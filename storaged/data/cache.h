@@ -44,6 +44,13 @@ void cache_freed(struct cache *cache, uint64_t chunk);
 /* False: the store is off. It may be a second late. */
 bool cache_is_in_use(const struct cache *cache);
 uint64_t cache_bytes(const struct cache *cache);
+
+struct cache_size {
+	uint64_t bytes, files;
+};
+/* What would give way to new data. False: the disk is not listed yet. */
+bool cache_evictable(const struct cache *cache, struct cache_size *size);
+
 /* The chunk is on this disk, in a file or a pack. */
 bool cache_is_here(const struct cache *cache, uint64_t chunk);
 /* Files are being deleted. */

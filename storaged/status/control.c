@@ -27,6 +27,8 @@
 #include "storaged/request/load.h"
 #include "storaged/request/meters.h"
 #include "storaged/status/copies_control.h"
+#include "storaged/status/disk_usage.h"
+#include "storaged/status/tree_usage.h"
 #include "storaged/status/mutestatus.h"
 #include "storaged/status/pagestatus.h"
 #include "storaged/status/schedulestatus.h"
@@ -82,6 +84,7 @@ static void fill_data(const struct control_data *data)
 	status.free_bytes = disk_free_bytes(chunks_dir_fd(data->chunks));
 	status.disk_full = *data->disk_full;
 	status.lacks_inodes = disk_lacks_inodes(chunks_dir_fd(data->chunks));
+	disk_usage_report(data->disk_usage, &status);
 	status.chunks_missing = backfill_missing(data->backfill);
 	status.compacting = compactor_has_work(data->compactor);
 	status.keeps_freed = chunk_gc_is_held(data->chunk_gc);
@@ -271,7 +274,11 @@ enum rfs_err control_reply(void *ctx,
 		return copies_control_answer(deps->copies_control, request,
 					     reply);
 	copies_control_refresh(deps->copies_control);
-	return answer(deps, request, reply);
+	const enum rfs_err err = answer(deps, request, reply);
+
+	if (reply->storage != NULL)
+		status.tree_usage = tree_usage_report(deps->data.tree_usage);
+	return err;
 }
 
 static void fill_freed(const struct control_deps *deps,
@@ -297,8 +304,6 @@ void control_report(struct control_deps *deps,
 	control_reply_settle(reply, answer(deps, &request, reply));
 	if (asked != NULL && asked->n_chunks <= FREED_POLL_CHUNKS_MAX)
 		fill_freed(deps, asked);
-	if (!request.detailed)
-		reply->activity = NULL;
 	reply->supervisor = reports_supervisor(deps->peers.reports);
 	reply->raft = pagestatus_raft(deps->rt, deps->peers.members);
 	reply->timesync = pagestatus_clock(deps->rt);

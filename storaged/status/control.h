@@ -24,6 +24,8 @@ struct control_data {
 	const struct backfill *backfill;
 	const struct compactor *compactor;
 	struct missing *missing;
+	struct disk_usage *disk_usage;
+	struct tree_usage *tree_usage;
 	const bool *disk_full;
 };
 

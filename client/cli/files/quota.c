@@ -274,6 +274,8 @@ static void print_json(struct json *json, const char *subject,
 	json_uint(json, "files", quota->files);
 	json_uint(json, "files_max", quota->files_max);
 	json_bool(json, "counting", quota->counting);
+	if (quota->ino != 0)
+		json_uint(json, "ino", quota->ino);
 	json_close(json, '}');
 }
 

@@ -52,7 +52,7 @@ static int show_node(const struct collect_node *node, struct json *json)
 	if (json != NULL) {
 		json_open(json, NULL, '{');
 		json_text(json, "name", collect_name(node));
-		fault_history_json(history, json, "history");
+		fault_history_json(history, json, "history", false);
 		json_close(json, '}');
 	} else {
 		print_history(history, collect_name(node));

@@ -1,55 +1,15 @@
 // Draws page.json (services/monitor/overview.c), and fetches it again while the
-// page is visible. Texts enter the document only as text nodes, never as markup.
+// page is visible.
+
+import { boundOf, showCharts } from "./charts.js";
+import {
+  age, badge, bar, bytes, commas, count, duration, facts, fill, gauge, html, note, part, plural, tile, toned,
+} from "./elements.js";
 
 const REFRESH_MS = 2000;
 const TIMEOUT_MS = 8000;
 const SERIES_COLOURS = 9;
-
-// --- elements ---
-
-// Children may be lists; those that are null, false or "" are left out.
-function html(tagAndClasses, ...children) {
-  const [tag, ...classes] = tagAndClasses.split(".");
-  const element = document.createElement(tag);
-  element.className = classes.join(" ");
-  element.append(...children.flat(Infinity).filter(Boolean));
-  return element;
-}
-
-function svg(tag, attributes, ...children) {
-  const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
-  element.append(...children.flat());
-  return element;
-}
-
-// Unchanged elements stay, so that a selected command can be copied.
-function fill(parent, children) {
-  children.forEach((child, i) => {
-    const old = parent.children[i];
-    if (!old) parent.append(child);
-    else if (!old.isEqualNode(child)) old.replaceWith(child);
-  });
-  while (parent.children.length > children.length) parent.lastElementChild.remove();
-}
-
-const part = (id) => document.getElementById(id);
-const toned = (tone, text) => html(`span.${tone}`, text);
-const badge = (tone, text) => html(`span.badge.${tone}`, text);
-const commas = (items) => items.filter(Boolean).map((item, i) => [i > 0 && ", ", item]);
-const facts = (rows) => html("dl", Object.entries(rows).map(([name, value]) =>
-  [html("dt", name), html("dd", value || toned("quiet", "unknown"))]));
-
-// --- quantities ---
-
-const inUnits = (units) => (value) => {
-  const [size, unit] = units.findLast(([size]) => Math.abs(value) >= size) ?? units[0];
-  return value === 0 ? "0" : `${Number((value / size).toPrecision(3))}${unit}`;
-};
-const duration = inUnits([[1, " ns"], [1e3, " µs"], [1e6, " ms"], [1e9, " s"],
-  [60e9, " min"], [3600e9, " h"], [86400e9, " d"]]);
-const bytes = inUnits(["B", "kB", "MB", "GB", "TB"].map((unit, i) => [1000 ** i, ` ${unit}`]));
-const count = inUnits([[1, ""], [1e3, "k"], [1e6, "M"]]);
+const QUOTA_ROWS = 5;
 
 // --- verdict and faults ---
 
@@ -58,6 +18,18 @@ function showVerdict(tone, state, text) {
   fill(part("verdict"), [html(`div.card.row.${tone}`, html("strong", state), html("span", text))]);
 }
 
+function describeHealth(data) {
+  const spare = data.failures_tolerated;
+  if (spare === null) return data.line.replace(`${data.state}: `, "");
+  const running = data.nodes.filter(({ raft, storage }) => raft && storage).length;
+  return [`${running} of ${plural(data.nodes.length, "node")} up. `,
+    spare > 0 ? `The cluster tolerates ${plural(spare, "failure")}.` : "The next failure can stop the cluster.",
+    data.upgrade && ` Upgrade: version ${data.upgrade}.`,
+    data.more_faults > 0 && ` ${plural(data.more_faults, "fault is", "faults are")} not shown.`];
+}
+
+const hasFault = ({ faults }, code, node) =>
+  faults.some((fault) => fault.code === code && (!node || fault.node === node.name));
 const toneOf = (fault) => !fault.muted && ["critical", "warning"].includes(fault.severity) ? fault.severity : "quiet";
 
 function faultCard(fault) {
@@ -68,38 +40,161 @@ function faultCard(fault) {
 }
 
 function historyRow(fault) {
-  const lasted = fault.ended_ns && duration(fault.ended_ns - fault.began_ns);
+  const lasted = fault.ended_ns && age(fault.ended_ns - fault.began_ns);
   return html("li.row", html("time", new Date(fault.began_ns / 1e6).toLocaleString()),
     badge(toneOf(fault), fault.code), html("span", fault.fault),
     html("small", lasted ? `ended after ${lasted}` : "continues"));
 }
 
+// --- capacity ---
+
+const toneAt = (data, percent) => percent >= 100 ? "critical" : percent >= data.notice_percent ? "warning" : "accent";
+const percentOf = ({ disk, disk_full }) => disk_full ? 100 : Math.max(disk.percent, disk.inodes_percent);
+
+function diskGauge(data, { name, storage }) {
+  if (!storage?.disk) return gauge(name, storage ? `${bytes(storage.available_bytes)} free` : "no answer", "quiet", 0);
+  const percent = percentOf(storage);
+  const what = storage.disk.inodes_percent > storage.disk.percent ? "of inodes used" : "used";
+  return gauge(name, storage.disk_full ? toned("critical", "full") :
+    `${percent} % ${what}, ${bytes(storage.available_bytes)} free`, toneAt(data, percent), percent);
+}
+
+function diskBar(disk, tone) {
+  const files = Math.min(disk.data_bytes, disk.taken_bytes);
+  const pieces = [[tone, files, "file data"], [`${tone}.pale`, disk.taken_bytes - files, "other data and reserve"]];
+  if (disk.cache_bytes > 0) pieces.push(["good.pale", disk.cache_bytes, "cache (counts as free)"]);
+  return [bar(...pieces.map(([tone, size]) => [tone, 100 * size / disk.size_bytes])),
+    html("div.row.legend", pieces.map(([tone, size, name]) =>
+      html(`span.key.${tone}`, `${name} `, html("strong", bytes(size)))))];
+}
+
+function describeStore(objects) {
+  return note("Object store: ", commas([!objects.reachable && toned("warning", "not reached"),
+    objects.mode !== "on" && objects.mode, `${bytes(objects.stored_bytes)} stored`,
+    `${bytes(objects.waiting_bytes)} waiting`]));
+}
+
+// Each node keeps all data, so the one with the least room stands for the cluster.
+function capacityCard(data) {
+  const { name, storage, objects } = data.nodes.find((node) => node.name === data.fullest) ?? {};
+  if (!storage) return tile("Capacity");
+  const { disk } = storage;
+  return html("article.card",
+    html("div", html("h3", "Capacity"),
+      html("p.value", `${bytes(storage.available_bytes)} free `,
+        html("small", disk && `of ${bytes(disk.size_bytes)} `, `on ${name}`,
+          data.nodes.length > 1 && ", which has the least room")),
+      disk && [diskBar(disk, toneAt(data, percentOf(storage))), !storage.disk_full && note(disk.outlook)],
+      objects && describeStore(objects)),
+    html("div", data.nodes.map((node) => diskGauge(data, node))));
+}
+
+// --- copies, scrub and backup ---
+
+function copiesTile(data) {
+  if (!data.nodes.some((node) => node.storage)) return tile("Copies");
+  if (hasFault(data, "DATA_LOST")) return tile("Copies", toned("critical", "data lost"), note("Some data has no copy"));
+  const lacks = data.nodes.map((node) => !node.storage ? `${node.name} does not answer` :
+    ["COPIES_MISSING", "NODE_BEHIND", "LOG_MISSING", "STATE_REBUILDING"].some((code) => hasFault(data, code, node)) &&
+      `${node.name} lacks data`).filter(Boolean);
+  const value = `${data.nodes.length - lacks.length} of ${data.nodes.length}`;
+  if (lacks.length > 0) return tile("Copies", toned("warning", value), note("Node ", commas(lacks)));
+  return tile("Copies", value, note(data.nodes.some((node) => node.objects) ?
+    "Of metadata and new data; the rest is in the store" :
+    ["Each node has ", bytes(data.used_bytes), data.tree && ` in ${plural(data.tree.files, "file")}`]));
+}
+
+function scrubTile(data) {
+  const disks = data.nodes.map((node) => node.storage).filter(Boolean);
+  if (disks.length === 0) return tile("Last scrub");
+  const tone = hasFault(data, "SCRUB_OVERDUE") ? "warning" : "plain";
+  const running = disks.some((disk) => disk.scrub_running) && "; a scrub is running";
+  const ended = disks.filter((disk) => disk.scrub_age_ns >= 0);
+  if (ended.length < disks.length) {
+    return tile("Last scrub", toned(tone, "not yet"),
+      note(`Ended on ${ended.length} of ${plural(data.nodes.length, "node")}`, running));
+  }
+  const bad = ended.reduce((sum, disk) => sum + disk.scrub_bad, 0);
+  return tile("Last scrub", toned(tone, `${age(Math.max(...ended.map((disk) => disk.scrub_age_ns)))} ago`),
+    note(`Found ${bad > 0 ? plural(bad, "bad copy", "bad copies") : "no damage"} on ${plural(ended.length, "node")}`,
+      running));
+}
+
+function backupTile(data) {
+  if (!data.schedules) return tile("Last backup");
+  const { backup_node: node, backup_every_ns: every } = data.schedules;
+  const fails = hasFault(data, "BACKUP_FAILING");
+  return tile("Last backup",
+    data.backup_age_ns === null ? toned("warning", "never") :
+      toned(fails ? "warning" : "plain", `${age(data.backup_age_ns)} ago`),
+    note(node ? [`Scheduled every ${age(every)} on ${node}`, fails && ", and failing"] :
+      ["No schedule: ", html("code", "raftfs backup schedule")]));
+}
+
+// --- clients, volumes, quotas and snapshots ---
+
+function clientsTile({ nodes, connected_clients: all }) {
+  return tile("Clients", all?.toLocaleString(), nodes.filter((node) => node.storage).map(({ name, storage }) =>
+    gauge(name, `${storage.clients} connected`, "accent", 100 * storage.clients / all)));
+}
+
+// A quota is shown by its fuller limit.
+function quotaRow(quota, kind) {
+  const [ofBytes, ofFiles] = ["bytes", "files"].map((unit) =>
+    quota[`${unit}_max`] > 0 ? 100 * quota[unit] / quota[`${unit}_max`] : -1);
+  return {
+    name: `${kind === "user" ? "uid" : "inode"} ${quota.id}`,
+    percent: Math.max(ofBytes, ofFiles),
+    text: ofFiles > ofBytes ? `${count(quota.files)} of ${count(quota.files_max)} files` :
+      `${bytes(quota.bytes)} of ${bytes(quota.bytes_max)}`,
+  };
+}
+
+function quotasTile(data, title, kinds, total, whenNone) {
+  if (!data.tree) return tile(title);
+  const { quotas } = data.tree;
+  const sum = (field) => kinds.reduce((all, kind) => all + quotas[kind][field], 0);
+  const rows = kinds.flatMap((kind) => quotas[kind].fullest.map((quota) => quotaRow(quota, kind)))
+    .sort((a, b) => b.percent - a.percent).slice(0, QUOTA_ROWS);
+  const all = total ?? sum("count");
+  const rest = commas([sum("count") > rows.length && `${sum("count") - rows.length} more`,
+    all > sum("count") && `${all - sum("count")} without a limit`, all === 0 && whenNone]);
+  return tile(title,
+    [`${all.toLocaleString()} `, sum("nearly_full") > 0 && badge("warning", `${sum("nearly_full")} nearly full`)],
+    rows.map(({ name, text, percent }) => gauge(name, text, toneAt(data, percent), percent)),
+    rest.length > 0 && note(rest));
+}
+
+function snapshotsTile({ tree, schedules }) {
+  if (!tree) return tile("Snapshots");
+  const kept = ["hourly", "daily", "weekly"].filter((period) => schedules?.[period] > 0);
+  return tile("Snapshots", tree.snapshots.toLocaleString(), facts({
+    ...tree.oldest_snapshot_age_ns >= 0 && { Oldest: `${age(tree.oldest_snapshot_age_ns)} ago` },
+    "Old data": bytes(tree.history_bytes),
+    Schedule: kept.map((period) => `${schedules[period]} ${period}`).join(", ") || "none",
+    History: tree.window_ns > 0 ? `the last ${age(tree.window_ns)}` : "off",
+  }));
+}
+
 // --- nodes ---
 
 function describeClock(clock) {
-  const bounded = ["SYNCED", "HOLDOVER"].includes(clock.quality);
+  const bounded = boundOf(clock) !== null;
   return [toned(clock.quality === "SYNCED" ? "good" : "warning", clock.quality.toLowerCase()),
     bounded && ` ± ${duration(clock.bound_ns)}`,
     bounded && clock.utc_quality && (clock.utc_quality === "UNSYNCED" ? "; no bound to UTC" : " to UTC")];
 }
 
 function describeLease(raft) {
-  if (!raft.lease_valid) return "none now; the next read asks";
+  if (!raft.lease_valid) return "idle; the next read renews it";
   return [toned("good", "valid"), "; reads need no message"];
 }
 
 function describeDisk({ storage, raft }) {
-  return commas([storage.disk_full ? toned("critical", "full") : `${bytes(storage.free_bytes)} free`,
+  return commas([storage.disk_full ? toned("critical", "full") : `${bytes(storage.available_bytes)} free`,
     raft?.disk_ns > 0 && `sync in ${duration(raft.disk_ns)}`,
     storage.chunks_missing > 0 && toned("warning", `lacks ${storage.chunks_missing} chunks`),
-    storage.chunks_unsound > 0 && toned("warning", `${storage.chunks_unsound} bad copies`),
-    storage.scrub_age_ns >= 0 && `scrubbed ${duration(storage.scrub_age_ns)} ago`]);
-}
-
-function describeObjects(objects) {
-  return commas([!objects.reachable && toned("warning", "not reached"),
-    objects.mode !== "on" && objects.mode, `${bytes(objects.stored_bytes)} stored`,
-    `${bytes(objects.cached_bytes)} cached`, `${bytes(objects.waiting_bytes)} waiting`]);
+    storage.chunks_unsound > 0 && toned("warning", `${storage.chunks_unsound} bad copies`)]);
 }
 
 function describeLinks(links) {
@@ -128,96 +223,17 @@ function nodeCard(node, faults) {
   return html(`article.card.${worst ? toneOf(worst) : "quiet"}`,
     html("div.row", html(`h3.key.${node.series}`, node.name), roleBadge(node),
       html("small", commas([node.address, raft?.release]))),
-    facts({
+    (raft || storage || node.daemons.length > 0) && facts({
       Log: raft && `term ${raft.term}, committed ${raft.commit_index.toLocaleString()}`,
       Lease: raft && describeLease(raft),
       Clock: clock && describeClock(clock),
       Disk: storage && describeDisk(node),
-      Clients: storage?.clients >= 0 && `${storage.clients} connected`,
-      Objects: node.objects && describeObjects(node.objects),
+      ...node.objects && {
+        Objects: node.objects.reachable ? `${bytes(node.objects.cached_bytes)} cached` : toned("warning", "not reached"),
+      },
       Links: (raft || storage) && describeLinks(node.links),
       Daemons: describeDaemons(node.daemons),
     }));
-}
-
-// --- charts ---
-
-// Per second. A counter that falls belongs to a restarted daemon: no value.
-function rates(counters, ages) {
-  return counters.map((value, i) => {
-    const before = counters[i - 1] ?? null;
-    if (value === null || before === null || value < before) return null;
-    return (value - before) * 1000 / (ages[i - 1] - ages[i]);
-  });
-}
-
-// The indexes of known values, split at the gaps.
-function runs(values) {
-  const all = [[]];
-  values.forEach((value, i) => value === null ? all.push([]) : all.at(-1).push(i));
-  return all.filter((run) => run.length > 0);
-}
-
-function roundUp(value) {
-  const power = 10 ** Math.floor(Math.log10(value));
-  return power * [1, 2, 4, 6, 10].find((step) => step * power >= value);
-}
-
-// A curve has `values`; with `bounds` it lies in a band.
-function plot({ title, format, signed, curves }, ages, width) {
-  const [left, top, bottom, height] = [58, 8, 100, 118];
-  const high = roundUp(Math.max(1, ...curves.flatMap(({ values, bounds }) =>
-    values.map((value, i) => Math.abs(value) + (bounds?.[i] ?? 0)))));
-  const low = signed ? -high : 0;
-  const span = Math.max(ages[0], 10000);
-  const y = (value) => bottom - (value - low) / (high - low) * (bottom - top);
-  const at = (i, value) => `${width - 2 - ages[i] / span * (width - 2 - left)},${y(value)}`;
-  const label = (x, y, anchor, text) => svg("text", { x, y, "text-anchor": anchor }, text);
-  const grid = (value) => [svg("line", { x1: left, x2: width, y1: y(value), y2: y(value) }),
-    label(left - 6, y(value) + 4, "end", format(value))];
-  const draw = ({ series, values, bounds }) => runs(values).flatMap((run) => {
-    const edge = (side) => run.map((i) => at(i, values[i] + side * (bounds?.[i] ?? 0)));
-    const line = svg("path", { class: `curve ${series}`, d: `M${edge(0).join("L")}h0` });
-    if (!bounds) return [line];
-    return [svg("polygon", { class: `band ${series}`, points: [...edge(1), ...edge(-1).reverse()] }), line];
-  });
-  return svg("svg", { height, role: "img", "aria-label": title },
-    [low, (low + high) / 2, high].flatMap(grid), curves.flatMap(draw),
-    label(left, height - 3, "start", `${duration(span * 1e6)} ago`), label(width, height - 3, "end", "now"));
-}
-
-function legend({ format, curves }) {
-  return html("div.row", curves.map(({ name, series, values, bounds }) =>
-    html(`span.key.${series}`, `${name}: `,
-      values.at(-1) === null ? "unknown" : [format(values.at(-1)), bounds && ` ± ${format(bounds.at(-1))}`])));
-}
-
-function chartsOf({ self, nodes, trend }) {
-  const perNode = (curveOf) => nodes.filter(({ name }) => Object.hasOwn(trend.nodes, name))
-    .map(({ name, series }) => ({ name, series, ...curveOf(trend.nodes[name]) }));
-  const rateOf = (kind) => (ring) => ({ values: rates(ring[kind], trend.age_ms) });
-  return [
-    { title: `Clock offset from ${self}`, format: duration, signed: true,
-      curves: perNode((ring) => ({ values: ring.offset_ns })) },
-    { title: "Offset with its error bound", format: duration, signed: true,
-      curves: perNode((ring) => ({ values: ring.offset_ns, bounds: ring.bound_ns })) },
-    { title: `Round trip from ${self}`, format: duration,
-      curves: perNode((ring) => ({ values: ring.rtt_ns })).filter(({ name }) => name !== self) },
-    { title: "Reads per second", format: count, curves: perNode(rateOf("reads")) },
-    { title: "Writes per second", format: count, curves: perNode(rateOf("writes")) },
-    { title: `Data per second through ${self}`, format: bytes, curves: [
-      { name: "read", series: "series3", ...rateOf("read_bytes")(trend.nodes[self]) },
-      { name: "written", series: "series5", ...rateOf("written_bytes")(trend.nodes[self]) }] },
-  ];
-}
-
-// The figures are laid out first, because a plot is drawn for its width.
-function showCharts(data) {
-  const charts = chartsOf(data);
-  const figures = part("charts").children;
-  if (figures.length === 0) fill(part("charts"), charts.map(() => html("figure.card", html("h3"))));
-  charts.forEach((chart, i) => fill(figures[i], [html("h3", chart.title),
-    plot(chart, data.trend.age_ms, figures[i].firstChild.clientWidth), legend(chart)]));
 }
 
 // --- the page ---
@@ -227,10 +243,14 @@ export function show(data) {
   data.nodes.forEach((node, i) => { node.series = `series${i % SERIES_COLOURS}`; });
   part("cluster").textContent = data.cluster;
   part("source").textContent = `as ${data.self} saw it at ${new Date(data.wall_ms).toLocaleTimeString()} ·`;
-  showVerdict({ healthy: "good", degraded: "warning" }[data.state] ?? "critical", data.state,
-    commas([data.line.replace(`${data.state}: `, ""), data.upgrade && `upgrade: version ${data.upgrade}`,
-      data.more_faults > 0 && `${data.more_faults} faults are not shown`]));
+  showVerdict({ healthy: "good", degraded: "warning" }[data.state] ?? "critical", data.state, describeHealth(data));
   fill(part("faults"), data.faults.map(faultCard));
+  fill(part("capacity"), [capacityCard(data)]);
+  fill(part("safety"), [copiesTile(data), scrubTile(data), backupTile(data)]);
+  fill(part("use"), [clientsTile(data),
+    quotasTile(data, "Volumes", ["volume"], data.tree?.volumes, "No container has a volume here"),
+    quotasTile(data, "Quotas", ["directory", "user"], null, "No directory or user has a limit"),
+    snapshotsTile(data)]);
   fill(part("nodes"), data.nodes.map((node) => nodeCard(node, data.faults)));
   if (data.history?.length > 0) fill(part("history"), data.history.map(historyRow).reverse());
   showCharts(data);

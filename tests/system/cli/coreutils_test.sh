@@ -184,7 +184,7 @@ exits 0 r cp self self2 && [ ! -s "$W/err" ] && exits 0 r put - piped <"$SELF" &
 	on_terminal 'cp self self3' | grep -q "$RATE" && on_terminal "put - piped <$SELF" | grep -q "$RATE"
 ok "plain cp and put - do so only on a terminal" $?
 
-wait_until 30 exits 0 r status && [ "$(wc -l <"$W/out")" = 1 ] &&
+wait_until 30 exits 0 r status && is_one_line "$W/out" &&
 	grep -q '^healthy: .*no failure is tolerated.* invite' "$W/out" &&
 	r status --json | grep -q '"failures_tolerated":0' &&
 	remote status | grep -q 'no failure is tolerated' &&

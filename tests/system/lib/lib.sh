@@ -319,6 +319,13 @@ has_room() { # N: it answers, and no daemon says that its disk is full
 	[[ $said == *'"disk_full":false'* && $said != *'"disk_full":true'* ]]
 }
 
+# The nodes of a test share this host's disk, and each has a notice if that is nearly full.
+is_one_line() { # FILE with the output of status
+	local notices=0
+	df --output=pcent,ipcent "$W" | grep -qE '([89][0-9]|100)%' && notices=$(grep -c 'code: *DISK_FILLING' "$1")
+	[ "$(wc -l <"$1")" = $((1 + 4 * notices)) ]
+}
+
 number() { # N field: the first of that name
 	local end=$((SECONDS + 40))
 	until status_of "$1" | grep -o "\"$2\": *[0-9]*" | head -n 1 |

@@ -10,6 +10,11 @@ import sys
 import browser
 
 URL = "http://127.0.0.1:7103/"
+ORDER = ["healthy", "Capacity[0-9.]+..iB free", "Copies3 of 3", "Last scrub", "Last backupnever", "Throughput",
+         "Latency", "Clients[0-9]", "Volumes0", "Quotas1.*1 of 10 files", "Snapshots1", "Clocks", "Raft"]
+# The page has three bounds in a legend, and the same three on the cards.
+ONE_BOUND = r"""((all) => all.length === 6 && `${all.slice(0, 3)}` === `${all.slice(3)}`)(
+    document.body.innerText.match(/(?<=(n[1-3]|synced) )± [0-9.]+\s.?s/g))"""
 # Draws the page again, with markup and a very long word in every text.
 WITH_MARKUP = """(async () => {
     const text = await (await fetch("page.json")).text();
@@ -39,14 +44,17 @@ def count(selector, pattern="^"):
 def check_healthy(tab, write):
     ok("the cluster is healthy", tab.becomes(count("#verdict .good", "healthy")))
     ok("one of three nodes leads, and shows the state of its lease", tab.becomes(
-        f"{count('#nodes .badge', 'follower')} == 2 && {count('#nodes .card', 'leader.*Lease(valid|none)')} == 1"))
-    ok("each clock has an offset and a band for its bound", tab.becomes(
-        f"{count('figure .key', ' ± [0-9]')} == 3 && {count('.band')} >= 3"))
-    ok("both peers have a round trip", tab.becomes(count("figure", "Round trip.*n2: [0-9].*n3: [0-9]")))
+        f"{count('#nodes .badge', 'follower')} == 2 && {count('#nodes .card', 'leader.*Lease(valid|idle)')} == 1"))
+    ok("files come before clocks and Raft", tab.becomes(count("body", ".*".join(ORDER))))
+    ok("a bar shows the capacity", tab.becomes("document.querySelector('#capacity .bar i').clientWidth > 0"))
+    ok("nothing is unknown, all sizes are binary, and no store is mentioned",
+       tab.becomes(f"!{count('main dd, .value', 'unknown')} && !{count('main', r'Object|[0-9].[kMGT]B')}"))
+    ok("each node has one bound", tab.becomes(ONE_BOUND))
+    ok("both peers have a round trip", tab.becomes(count("figure", "Round trip.*n2 [0-9].*n3 [0-9]")))
     with subprocess.Popen(["sh", "-c", 'while sleep 0.1; do "$@"; done >&2', "-", *write]) as writer:
         try:
-            ok("writes appear as throughput", tab.becomes(
-                f"{count('figure', 'Writes.*n1: [0.]*[1-9]')} && {count('figure', 'written: [1-9]')}"))
+            ok("writes to another node appear as throughput, requests and latency",
+               tab.becomes(f"{count('#load figure', 'write [0.]*[1-9]')} == 3"))
         finally:
             writer.terminate()
 
@@ -55,6 +63,7 @@ def check_fault(tab):
     ok("a stopped node is a fault with code, effect and next step",
        tab.becomes(count("#faults article", "NODE_(DOWN|SILENT).*n3.*Effect.+Next.")))
     ok("its card says so", tab.becomes(count("#nodes .card", "^n3no answer")))
+    ok("its copy does not count", tab.becomes(count("#safety .card", "Copies2 of 3.*n3")))
     ok("a notice does not hide a warning on a card", tab.becomes(NOTICE_FIRST))
     ok("the history has it", tab.becomes(count("#history li", "NODE_(DOWN|SILENT).*n3.*continues")))
 

@@ -1,23 +1,44 @@
 #!/usr/bin/env bash
-# Makes the picture of the status page in README.md: a cluster under load, with a
-# port that is blocked between two nodes. Run it by `make picture`, as root.
+# Makes the picture of the status page in README.md: a small cluster under load, with
+# an invented week of growth. Run it by `make picture`, as root.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+
+fill() { head -c "$2M" /dev/urandom | rfs 1 put - "$1/file"; } # directory MiB
+volume() { # name limit used, in MiB
+	RAFTFS_SOCKET=$W/n1/run/files.sock "$B/tests/system/programs/volumes" create "$1" bytes=$(($2 << 20)) &&
+		fill "/volumes/$1/data" "$3"
+}
+directory() { rfs 1 mkdir "$1" && rfs 1 quota set "$1" "bytes=$2MiB" && fill "$1" "$3"; } # path limit used
 
 extra_conf='metrics { interval = 2s }'
 world 3
 sed -i 's/system-test/demo/' "$W"/n?/raftfs.conf
+for n in 1 2 3; do
+	mounts+=("$W/n$n/data")
+	truncate -s $((n == 2 ? 1600 : 2100))M "$W/disk$n" && mkfs.ext4 -q -m 0 "$W/disk$n" &&
+		mount -o loop "$W/disk$n" "$W/n$n/data" && rm "$W/disk$n" && mkdir "$W/n$n/data/storaged" &&
+		python3 tests/system/monitoring/growth.py "$W/n$n/data" 7 $((500 << 20)) || exit
+done
 start 1 2 3
-wait_until 30 rfs 1 status
+{
+	wait_until 30 serving && mkdir "$W/backups" && rfs 1 backup schedule --root-disk "$W/backups" &&
+		rfs 1 backup schedule run && volume db 128 114 && volume web 256 120 && volume queue 128 22 &&
+		directory /home 200 124 && directory /ci 100 31 && directory /logs 100 12 &&
+		rfs 1 snapshot schedule hourly=24 daily=7 && rfs 1 snapshot run && fill /logs 9 && rfs 1 scrub
+} >/dev/null || exit
+for n in 1 2 3 4 5; do
+	mounts+=("$W/mnt$n")
+	mkdir "$W/mnt$n" && "$B/raftfs-mount" "$W/n$((n % 3 + 1))/run/files.sock" "$W/mnt$n" || exit
+done
 while [ ! -e "$W/page.png" ] && kill -0 $$; do
-	n=$((RANDOM % 3 + 1))
-	rfs $n put -r man / && rfs $((RANDOM % 2 + 1)) get -r /man "$W"
+	rfs $((RANDOM % 3 + 1)) put -r man /
+	for n in 1 2 3; do rfs $n get -r /man "$W"; done
+	sleep 0.2
 done >/dev/null 2>&1 &
+# The charts begin anew, without the peak of the preparation.
+kill_daemon 1 monitor
 sleep 60
-in_node 3 nft add rule inet cut loss ip saddr 10.77.7.2 tcp dport 7102 reject with tcp reset
-has_fault() { rfs 1 status | grep 7102; }
-wait_until 30 has_fault &&
-	in_node 1 python3 tests/system/monitoring/browser.py http://127.0.0.1:7103/ "$W/page.png" 1100 light \
-		2>"$W/errors" &&
-	pngquant --force --nofs --output docs/status-page.png 128 "$W/page.png"
+in_node 1 python3 tests/system/monitoring/browser.py http://127.0.0.1:7103/ "$W/page.png" 1100 light 2>"$W/errors" &&
+	pngquant --force --nofs --output docs/status-page.png 256 "$W/page.png"
 ok "docs/status-page.png" $?

@@ -27,7 +27,7 @@ extra_conf='metrics { interval = 1s }'
 world 3
 install -m 755 "$B/raftfs" "$W/raftfs"
 start 1 2 3
-one_line() { status_says "$1" ^healthy && [ "$(wc -l <"$W/status.$1")" = 1 ]; }
+one_line() { status_says "$1" ^healthy && is_one_line "$W/status.$1"; }
 wait_until 60 one_line 1
 ok "a healthy cluster takes one line" $?
 version=$("$B/raftfs" --version)

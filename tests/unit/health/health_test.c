@@ -971,6 +971,64 @@ static void objectd_counts_only_while_the_store_is_used(void **state)
 	expect_one(&s, FAULT_SERVICE_DOWN, "n3", &verdict);
 }
 
+static void a_filling_disk_is_a_notice_with_an_honest_forecast(void **state)
+{
+	static const struct {
+		int64_t mib_per_day, hours;
+		const char *words;
+	} cases[] = {
+		{0, 0,
+		 "n3: 85 % of its disk is used, room for 150.0 MiB; days left "
+		 "unknown"},
+		{10, 168, "about 15 days left at the growth of the last 7 d"},
+		{10, 2, "more than 4 days left at the growth of the last 2 h"},
+		{600, 2, "about 6 hours left"},
+		{9000, 2, "less than 2 hours left"},
+		{-5, 168, "no growth over the last 7 d"},
+	};
+	DistributedFs__DiskSupply space = {.capacity = 1000 * MIB,
+					   .remaining = 150 * MIB};
+	DistributedFs__DiskSupply no_limit = {.capacity = 0};
+	struct verdict verdict;
+	struct scene s;
+
+	(void)state;
+	draw(&s);
+	s.stores[0].free_bytes = s.stores[1].free_bytes = GIB;
+	s.stores[2].disk_space = &space;
+	s.stores[2].disk_inodes = &no_limit;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		space.growth_per_day = cases[i].mib_per_day * (int64_t)MIB;
+		space.growth_span_ns = cases[i].hours * 3600 * NS_PER_SEC;
+		health_check(&s.nodes, "", &verdict);
+		assert_int_equal(verdict.exit, CLI_OK);
+		assert_int_equal(verdict.available_bytes, 150 * MIB);
+		assert_non_null(
+			strstr(verdict.faults[0].fault, cases[i].words));
+	}
+	space.remaining++;
+	health_check(&s.nodes, "", &verdict);
+	assert_int_equal(verdict.fault_count, 0);
+}
+
+static void a_public_verdict_names_no_files(void **state)
+{
+	struct verdict verdict = {
+		.fault_count = 1,
+		.faults =
+			{{.fault = "/dev/pps0: I/O error in \"/a/b\", /c and /",
+			  .files = "/secret",
+			  .next = "ls /srv/x; 3 MB/s"}},
+	};
+
+	(void)state;
+	verdict_hide_files(&verdict);
+	assert_string_equal(verdict.faults[0].fault,
+			    "...: I/O error in \"...\", .. and .");
+	assert_string_equal(verdict.faults[0].files, "");
+	assert_string_equal(verdict.faults[0].next, "ls ...; 3 MB/s");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1013,6 +1071,9 @@ int main(void)
 		cmocka_unit_test(an_upgrade_under_way_is_told_and_is_no_fault),
 		cmocka_unit_test(one_node_knows_the_versions_of_those_it_hears),
 		cmocka_unit_test(a_restart_is_a_notice_for_ten_minutes),
+		cmocka_unit_test(
+			a_filling_disk_is_a_notice_with_an_honest_forecast),
+		cmocka_unit_test(a_public_verdict_names_no_files),
 		cmocka_unit_test(a_refused_call_is_a_notice),
 		cmocka_unit_test(a_mute_covers_its_node_until_it_ends),
 		cmocka_unit_test(the_newest_state_decides_on_mutes),

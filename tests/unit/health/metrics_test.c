@@ -33,6 +33,15 @@ static const ProtobufCMessageDescriptor *message_of(enum metrics_source source)
 		return &distributed_fs__copies_status__descriptor;
 	case METRICS_SCRUB:
 		return &distributed_fs__scrub_pass__descriptor;
+	case METRICS_DISK_SPACE:
+	case METRICS_DISK_INODES:
+		return &distributed_fs__disk_supply__descriptor;
+	case METRICS_TREE:
+		return &distributed_fs__tree_usage__descriptor;
+	case METRICS_QUOTA_GROUP:
+		return &distributed_fs__quota_group__descriptor;
+	case METRICS_QUOTA:
+		return &distributed_fs__quota_use__descriptor;
 	case METRICS_OBJECTS:
 		return &distributed_fs__objects_status__descriptor;
 	case METRICS_CLOCK_ACTIVITY:

@@ -19,8 +19,11 @@ static int64_t raw_ns;
 static int set_up(void **state)
 {
 	static DistributedFs__TimesyncPeer *peers[] = {&peer};
-	static DistributedFs__TimesyncStatus clock = {
-		.node = "n1", .n_peers = 1, .peers = peers};
+	static DistributedFs__TimesyncStatus clock = {.node = "n1",
+						      .quality = "SYNCED",
+						      .bound_ns = 55,
+						      .n_peers = 1,
+						      .peers = peers};
 	static DistributedFs__ControlReply reply = {.timesync = &clock,
 						    .storage = &storage};
 
@@ -63,11 +66,13 @@ static void a_claim_is_an_offset_and_silence_a_gap(void **state)
 	peer.claim_low_ns = -30;
 	peer.claim_high_ns = 10;
 	peer.delay_ns = 7;
+	nodes.node[1].timesync = nodes.node[0].timesync;
 	add(0, TREND_STEP_NS);
 	peer.reach = 4;
+	nodes.node[1].timesync = NULL;
 	add(0, TREND_STEP_NS);
 	assert_true(prints("\"n2\":{\"offset_ns\":[-10,null],"
-			   "\"bound_ns\":[20,null],\"rtt_ns\":[7,null]"));
+			   "\"bound_ns\":[55,null],\"rtt_ns\":[7,null]"));
 }
 
 static void frequent_surveys_add_no_points(void **state)
@@ -101,11 +106,35 @@ static void a_new_node_inherits_no_points(void **state)
 	assert_false(prints("\"na\"") || prints("77"));
 }
 
+static void latency_is_of_the_requests_since_the_last_point(void **state)
+{
+	struct latency all = {.count = 0};
+	DistributedFs__Durations durations = {.n_counts = LATENCY_BUCKETS,
+					      .counts = all.in_bucket};
+	DistributedFs__Activity activity = {.instance = 1, .write = &durations};
+
+	(void)state;
+	nodes.node[1].storage->activity = &activity;
+	latency_add(&all, NS_PER_SEC);
+	add(0, TREND_STEP_NS);
+	latency_add(&all, 1000);
+	add(0, TREND_STEP_NS);
+	add(0, TREND_STEP_NS);
+	activity.instance++;
+	latency_add(&all, 1000);
+	add(0, TREND_STEP_NS);
+	nodes.node[1].storage->activity = NULL;
+	assert_true(prints("\"write_p99_ns\":[null,1023,null,null]"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(a_claim_is_an_offset_and_silence_a_gap,
 				       set_up),
+		cmocka_unit_test_setup(
+			latency_is_of_the_requests_since_the_last_point,
+			set_up),
 		cmocka_unit_test_setup(frequent_surveys_add_no_points, set_up),
 		cmocka_unit_test_setup(a_full_ring_drops_the_oldest_points,
 				       set_up),

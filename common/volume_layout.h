@@ -1,0 +1,20 @@
+/* The names of a store of volumes (VOLUMES.md). The drivers make them, and
+ * storaged recognises volumes by them. */
+#ifndef RAFTFS_COMMON_VOLUME_LAYOUT_H
+#define RAFTFS_COMMON_VOLUME_LAYOUT_H
+
+/* The default roots. */
+#define VOLUME_ROOT	   "/volumes"
+#define VOLUME_DOCKER_ROOT "/docker-volumes"
+
+/* In a root. */
+#define STORE_SNAPSHOTS ".snapshots"
+#define STORE_WORK	".work"
+#define STORE_TRASH	".trash"
+
+/* In a volume. */
+#define STORE_RECORD "record"
+#define STORE_CLAIMS "claims"
+#define STORE_DATA   "data"
+
+#endif

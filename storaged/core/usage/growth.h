@@ -1,0 +1,48 @@
+/* How fast the use of a disk grows, from hourly samples of the last week.
+ *
+ * The estimate is the faster of two means: over the last day and over the last
+ * week. Whole days cancel a daily cycle. The day shows a new writer, and the
+ * week outlasts a quiet weekend. With a shorter history, the mean covers all of
+ * it.
+ *
+ * Samples are dated by the wall clock, so that they outlast a reboot.
+ */
+#ifndef RAFTFS_STORAGED_CORE_USAGE_GROWTH_H
+#define RAFTFS_STORAGED_CORE_USAGE_GROWTH_H
+
+#include "common/bytes.h"
+
+#define GROWTH_SAMPLES_MAX (7 * 24 + 1)
+#define GROWTH_IMAGE_BYTES (4 + GROWTH_SAMPLES_MAX * 24)
+
+enum growth_kind { GROWTH_BYTES, GROWTH_INODES, GROWTH_KINDS };
+
+struct growth_sample {
+	int64_t wall_ns;
+	uint64_t used[GROWTH_KINDS];
+};
+
+/* Empty when zeroed. */
+struct growth {
+	uint32_t count;
+	struct growth_sample samples[GROWTH_SAMPLES_MAX]; /* oldest first */
+};
+
+struct growth_rate {
+	int64_t per_day;
+	int64_t span_ns; /* 0: unknown; no sample is an hour old */
+};
+
+/* False: the last sample is less than an hour old, and this one is not kept. */
+bool growth_add(struct growth *growth, const struct growth_sample *now);
+
+struct growth_rate growth_rate(const struct growth *growth,
+			       const struct growth_sample *now,
+			       enum growth_kind kind);
+
+/* The image is a version (u32) and the samples (three u64 each), little-endian.
+ * Another version reads as an empty history. */
+void growth_write(const struct growth *growth, struct writer *writer);
+void growth_read(struct growth *growth, struct reader *reader);
+
+#endif

@@ -1,0 +1,45 @@
+/* Counts quotas and volumes, and finds the fullest of each kind.
+ *
+ * A scan goes in steps of bounded cost, each in a transaction of its own. It
+ * recognises volumes by the layout in VOLUMES.md. Volumes without a quota are
+ * counted below the drivers' default roots, and beside a volume that has one.
+ */
+#ifndef RAFTFS_STORAGED_CORE_USAGE_QUOTA_SCAN_H
+#define RAFTFS_STORAGED_CORE_USAGE_QUOTA_SCAN_H
+
+#include "storaged/core/record/quota_usage.h"
+
+#define QUOTA_SCAN_STEP	   1024u /* quotas */
+#define QUOTA_SCAN_FULLEST 100u
+#define QUOTA_SCAN_ROOTS   64u
+
+enum quota_scan_kind {
+	QUOTA_SCAN_VOLUME,
+	QUOTA_SCAN_DIRECTORY,
+	QUOTA_SCAN_USER,
+	QUOTA_SCAN_KINDS
+};
+
+struct quota_scan_group {
+	uint64_t count;
+	uint64_t nearly_full_count;
+	uint32_t fullest_count;
+	struct quota_usage fullest[QUOTA_SCAN_FULLEST]; /* descending */
+};
+
+struct quota_scan {
+	struct quota_scan_group groups[QUOTA_SCAN_KINDS];
+	uint64_t volume_count;
+
+	enum quota_usage_kind next_kind;
+	uint64_t next_number;
+	uint32_t root_count;
+	uint64_t roots[QUOTA_SCAN_ROOTS]; /* their volumes are counted */
+};
+
+void quota_scan_begin(struct quota_scan *scan, struct kv *kv);
+
+/* True: the scan is complete. */
+bool quota_scan_step(struct quota_scan *scan, struct kv *kv);
+
+#endif

@@ -1,0 +1,37 @@
+/* How full this node's disk is, and how fast it fills.
+ *
+ * All that is on the disk counts, also the files of other programs. Cached data
+ * of the object store counts as free, because it gives way to new data. The
+ * samples of core/usage/growth.h are kept in the file "growth".
+ */
+#ifndef RAFTFS_STORAGED_STATUS_DISK_USAGE_H
+#define RAFTFS_STORAGED_STATUS_DISK_USAGE_H
+
+#include "proto/control.pb-c.h"
+#include "storaged/runtime.h"
+
+struct disk_usage;
+
+struct disk_usage_deps {
+	const struct runtime *rt;
+	struct work_pool *pool;
+	const struct state *state;
+	const struct cache *cache;
+	const struct backfill *backfill;
+	int dir_fd;
+};
+
+/* NULL: no memory. */
+struct disk_usage *disk_usage_new(const struct disk_usage_deps *deps);
+void disk_usage_free(
+	struct disk_usage *usage); /* after the workers; may be NULL */
+
+/* Once a second. */
+void disk_usage_tick(struct disk_usage *usage);
+
+/* Sets disk_space and disk_inodes, if they are known. They are valid until the
+ * next call. */
+void disk_usage_report(struct disk_usage *usage,
+		       DistributedFs__StorageStatus *status);
+
+#endif
