@@ -286,7 +286,7 @@ groups:
           severity: warning
         annotations:
           summary: "Volume {{ $labels.id }} uses {{ $value | humanizePercentage }} of a limit."
-          description: &which Run "raftfs quota list" for its name.
+          description: &which Run "raftfs quota list --json" for its name.
 
       - alert: RaftfsQuotaNearlyFull
         expr: job_kind_id:raftfs_quota_used:ratio{kind!="volume"} >= 0.85

@@ -219,7 +219,6 @@ static void print_tree(struct json *json,
 	if (tree == NULL || tree->n_quota_groups == 0)
 		return;
 	json_open(json, "tree", '{');
-	json_uint(json, "files", storage->files);
 	json_uint(json, "volumes", tree->volume_count);
 	json_uint(json, "snapshots", tree->snapshot_count);
 	json_uint(json, "history_bytes", tree->history_bytes);

@@ -15,7 +15,8 @@
 
 #define FILE_NAME    "growth"
 #define CRC_BYTES    4u /* after the image */
-#define SAMPLE_TICKS 600u
+#define SAMPLE_TICKS 5u
+#define SETTLE_TICKS 600u
 
 struct disk_usage {
 	struct work saving; /* first: a work is its disk_usage */
@@ -134,9 +135,10 @@ void disk_usage_tick(struct disk_usage *usage)
 {
 	if (++usage->ticks % SAMPLE_TICKS != 0 || usage->is_saving)
 		return;
-	/* The first copy of a new node is no growth. */
+	/* The log and the first copies of a new node are no growth. */
 	if (usage->growth.count == 0 &&
-	    !backfill_is_whole(usage->deps.backfill))
+	    (usage->ticks < SETTLE_TICKS ||
+	     !backfill_is_whole(usage->deps.backfill)))
 		return;
 	if (measure(usage) && growth_add(&usage->growth, &usage->now))
 		save(usage);

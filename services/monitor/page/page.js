@@ -24,6 +24,7 @@ function describeHealth(data) {
   const running = data.nodes.filter(({ raft, storage }) => raft && storage).length;
   return [`${running} of ${plural(data.nodes.length, "node")} up. `,
     spare > 0 ? `The cluster tolerates ${plural(spare, "failure")}.` : "The next failure can stop the cluster.",
+    hasFault(data, "DISK_FILLING") && toned("warning", " A disk is nearly full."),
     data.upgrade && ` Upgrade: version ${data.upgrade}.`,
     data.more_faults > 0 && ` ${plural(data.more_faults, "fault is", "faults are")} not shown.`];
 }
@@ -32,11 +33,19 @@ const hasFault = ({ faults }, code, node) =>
   faults.some((fault) => fault.code === code && (!node || fault.node === node.name));
 const toneOf = (fault) => !fault.muted && ["critical", "warning"].includes(fault.severity) ? fault.severity : "quiet";
 
-function faultCard(fault) {
-  return html(`article.card.${toneOf(fault)}`,
-    html("div.row", badge(toneOf(fault), fault.code), html("h3", fault.fault),
+// By code and node: whether the visitor has opened or closed that fault.
+const isOpen = new Map();
+
+// Causes come first, so only the first fault begins open.
+function faultCard(fault, i) {
+  const key = `${fault.code} ${fault.node}`;
+  const card = html(`details.card.${toneOf(fault)}`,
+    html("summary", badge(toneOf(fault), fault.code), " ", html("strong", fault.fault), " ",
       html("small", fault.severity, fault.muted && ", muted")),
     facts({ Effect: fault.effect, Next: html("code", fault.next) }));
+  card.open = isOpen.get(key) ?? i === 0;
+  card.firstChild.onclick = () => { isOpen.set(key, !card.open); };
+  return card;
 }
 
 function historyRow(fault) {
@@ -83,8 +92,8 @@ function capacityCard(data) {
     html("div", html("h3", "Capacity"),
       html("p.value", `${bytes(storage.available_bytes)} free `,
         html("small", disk && `of ${bytes(disk.size_bytes)} `, `on ${name}`,
-          data.nodes.length > 1 && ", which has the least room")),
-      disk && [diskBar(disk, toneAt(data, percentOf(storage))), !storage.disk_full && note(disk.outlook)],
+          data.nodes.filter((node) => node.storage).length > 1 && ", which has the least room")),
+      disk && [diskBar(disk, toneAt(data, percentOf(storage))), !storage.disk_full && html("p.note.sentence", disk.outlook)],
       objects && describeStore(objects)),
     html("div", data.nodes.map((node) => diskGauge(data, node))));
 }
@@ -98,10 +107,10 @@ function copiesTile(data) {
     ["COPIES_MISSING", "NODE_BEHIND", "LOG_MISSING", "STATE_REBUILDING"].some((code) => hasFault(data, code, node)) &&
       `${node.name} lacks data`).filter(Boolean);
   const value = `${data.nodes.length - lacks.length} of ${data.nodes.length}`;
-  if (lacks.length > 0) return tile("Copies", toned("warning", value), note("Node ", commas(lacks)));
+  if (lacks.length > 0) return tile("Copies", toned("warning", value), note(commas(lacks)));
   return tile("Copies", value, note(data.nodes.some((node) => node.objects) ?
     "Of metadata and new data; the rest is in the store" :
-    ["Each node has ", bytes(data.used_bytes), data.tree && ` in ${plural(data.tree.files, "file")}`]));
+    "Every node has every file"));
 }
 
 function scrubTile(data) {
@@ -186,7 +195,7 @@ function describeClock(clock) {
 }
 
 function describeLease(raft) {
-  if (!raft.lease_valid) return "idle; the next read renews it";
+  if (!raft.lease_valid) return "idle; the next read asks for one";
   return [toned("good", "valid"), "; reads need no message"];
 }
 

@@ -90,6 +90,12 @@ wait "$worker"
 ok "$((DISK_MIB * 10)) MiB are written while three nodes and the store are killed" $?
 wait_until 60 all_uploaded 1 && objects_is 1 stored_bytes $((FILES * BYTES))
 ok "all of it is in the store" $?
+cache_is_free() {
+	status_of 1 | jq -e '(.nodes[0].storage | .disk_space.remaining > .free_bytes) and
+		(.line | test("free on disk")) and all(.faults[]; .code != "DISK_FILLING")'
+}
+wait_until 30 cache_is_free
+ok "a disk that its cache fills is not nearly full" $?
 show_memory
 
 umount "$W/mnt" && mount_tree "$(sockets_from 2)" "$W/mnt"

@@ -42,6 +42,9 @@ start 2
 wait_until 30 status_says 1 'n2: .*about [2-4] days left at the growth of the last 6 d' &&
 	wait_until 30 has_series 2 'disk_left_seconds{node="n2"} [1-3][0-9]\{5\}'
 ok "samples from before a restart give the days left" $?
+has_two_samples() { [ "$(stat -c %s "$DISK/storaged/growth")" = 56 ]; }
+wait_until 30 has_two_samples && stop 2 && start 2 && wait_until 30 status_says 2 'n2: .*of the last 6 d'
+ok "the node adds a sample, and reads its own file" $?
 stop 2
 printf x | dd of="$DISK/storaged/growth" bs=1 seek=17 conv=notrunc status=none
 start 2

@@ -61,7 +61,7 @@ def check_healthy(tab, write):
 
 def check_fault(tab):
     ok("a stopped node is a fault with code, effect and next step",
-       tab.becomes(count("#faults article", "NODE_(DOWN|SILENT).*n3.*Effect.+Next.")))
+       tab.becomes(count("#faults details", "NODE_(DOWN|SILENT).*n3.*Effect.+Next.")))
     ok("its card says so", tab.becomes(count("#nodes .card", "^n3no answer")))
     ok("its copy does not count", tab.becomes(count("#safety .card", "Copies2 of 3.*n3")))
     ok("a notice does not hide a warning on a card", tab.becomes(NOTICE_FIRST))

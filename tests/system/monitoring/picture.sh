@@ -11,14 +11,14 @@ volume() { # name limit used, in MiB
 }
 directory() { rfs 1 mkdir "$1" && rfs 1 quota set "$1" "bytes=$2MiB" && fill "$1" "$3"; } # path limit used
 
-extra_conf='metrics { interval = 2s }'
+extra_conf='metrics { enabled = false interval = 2s }'
 world 3
 sed -i 's/system-test/demo/' "$W"/n?/raftfs.conf
 for n in 1 2 3; do
 	mounts+=("$W/n$n/data")
 	truncate -s $((n == 2 ? 1600 : 2100))M "$W/disk$n" && mkfs.ext4 -q -m 0 "$W/disk$n" &&
 		mount -o loop "$W/disk$n" "$W/n$n/data" && rm "$W/disk$n" && mkdir "$W/n$n/data/storaged" &&
-		python3 tests/system/monitoring/growth.py "$W/n$n/data" 7 $((500 << 20)) || exit
+		python3 tests/system/monitoring/growth.py "$W/n$n/data" 7 $((400 << 20)) || exit
 done
 start 1 2 3
 {
@@ -36,8 +36,8 @@ while [ ! -e "$W/page.png" ] && kill -0 $$; do
 	for n in 1 2 3; do rfs $n get -r /man "$W"; done
 	sleep 0.2
 done >/dev/null 2>&1 &
-# The charts begin anew, without the peak of the preparation.
-kill_daemon 1 monitor
+# The charts begin now, without the peak of the preparation.
+sed -i 's/enabled = false//' "$W/n1/raftfs.conf" && kill -HUP "${supervisor_pid[1]}"
 sleep 60
 in_node 1 python3 tests/system/monitoring/browser.py http://127.0.0.1:7103/ "$W/page.png" 1100 light 2>"$W/errors" &&
 	pngquant --force --nofs --output docs/status-page.png 256 "$W/page.png"
