@@ -124,7 +124,7 @@ static void latency_is_of_the_requests_since_the_last_point(void **state)
 	latency_add(&all, 1000);
 	add(0, TREND_STEP_NS);
 	nodes.node[1].storage->activity = NULL;
-	assert_true(prints("\"write_p99_ns\":[null,1023,null,null]"));
+	assert_true(prints("\"write_p99_ns\":[null,1024,null,null]"));
 }
 
 int main(void)
