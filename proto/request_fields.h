@@ -44,7 +44,7 @@ request_settled_index(const DistributedFs__FileRequest *request)
 	return request->cookie;
 }
 
-/* OP_SNAPSHOT: the log index that an OP_SYNC_POINT has answered. */
+/* OP_SNAPSHOT, OP_UNDO_POINT: the log index from an OP_SYNC_POINT. */
 static inline void request_set_sync_index(DistributedFs__FileRequest *request,
 					  uint64_t sync_index)
 {

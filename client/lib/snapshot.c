@@ -10,6 +10,7 @@
 #include "client/lib/convert.h"
 #include "client/lib/when.h"
 #include "common/os/clock.h"
+#include "common/undo_point.h"
 #include "proto/request_fields.h"
 
 #define COUNT_POLL_US 10000u
@@ -239,6 +240,9 @@ enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
 		err = find(fs, name_or_time, false, snapshot, accuracy);
 	if (err == RFS_ERR_NOENT && is_time)
 		return find(fs, name_or_time, true, snapshot, accuracy);
+	if (err == RFS_ERR_NOENT && undo_point_is_name(name_or_time))
+		session_set_reason("there is no such undo point, or it has "
+				   "ended; see: raftfs snapshot list --undo");
 	if (err == RFS_ERR_NOENT && strchr("-0123456789", name_or_time[0]))
 		session_set_reason("there is no such snapshot; expected its "
 				   "name, or " WHEN_FORMS);
@@ -250,12 +254,13 @@ enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
 static enum rfs_err change(struct raftfs *fs, DistributedFs__FileOp op,
 			   const char *name, uint64_t index)
 {
+	const bool removes = op == DISTRIBUTED_FS__FILE_OP__OP_REMOVE_SNAPSHOT;
 	struct when when;
 	struct call call;
 
-	if (name[0] == '.' || name[0] == '-' ||
-	    (op != DISTRIBUTED_FS__FILE_OP__OP_REMOVE_SNAPSHOT &&
-	     when_parse(name, &when) == RFS_ERR_OK)) {
+	if ((name[0] == '.' && !(removes && undo_point_is_name(name))) ||
+	    name[0] == '-' ||
+	    (!removes && when_parse(name, &when) == RFS_ERR_OK)) {
 		session_set_reason("the name of a snapshot cannot be a time, "
 				   "or begin with . or -");
 		return RFS_ERR_INVALID;

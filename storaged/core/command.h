@@ -89,6 +89,7 @@
 #define COMMAND_VERSION_WALKS 25u   /* HOLD_WALK, a long BATCH */
 #define COMMAND_VERSION_NOTES                                                  \
 	25u /* command.note, NOTES, CALL_SESSIONS, FENCE */
+#define COMMAND_VERSION_UNDO 25u /* UNDO_POINT */
 
 #define COMMAND_NOTE_MAX_BYTES 2048u
 #define COMMAND_NOTES_MAX      256u /* files of a NOTES, sessions of a call */
@@ -326,6 +327,9 @@ enum command_op {
 	COMMAND_REMOVE_SNAPSHOT = 101, /* [name] NOENT */
 	/* [length: the window in ns, 0: none; offset: its step] RANGE */
 	COMMAND_SET_WINDOW = 102,
+	/* For all users. [target: its owner, 0: root; lease_ns: its life;
+	 * offset: as for SNAPSHOT] FULL RANGE NOENT -> value = target */
+	COMMAND_UNDO_POINT = 105,
 
 	/* [target: a map, offset, sources, content: one chunk, a copy of the
 	 * sources end to end] compact.h -> value = bytes of the map that use

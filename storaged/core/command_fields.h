@@ -13,14 +13,15 @@
 
 static inline bool command_has_index_in_offset(enum command_op op)
 {
-	if (op == COMMAND_LEASE_BREAK || op == COMMAND_SNAPSHOT)
+	if (op == COMMAND_LEASE_BREAK || op == COMMAND_SNAPSHOT ||
+	    op == COMMAND_UNDO_POINT)
 		return true;
 	CHECK(op == COMMAND_SETTLE || op == COMMAND_REVOKE ||
 	      op == COMMAND_INVITE_EVICTING);
 	return false;
 }
 
-/* The log index up to which one of the five ops above acts. Set `op` first. */
+/* The log index up to which one of the ops above acts. Set `op` first. */
 static inline void command_set_log_index(struct command *command,
 					 uint64_t index)
 {

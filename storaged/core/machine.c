@@ -139,6 +139,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_ACCESSED] = content_accessed,
 	[COMMAND_HOLD_UNUSED] = delegations_take_numbers,
 	[COMMAND_SNAPSHOT] = history_snapshot,
+	[COMMAND_UNDO_POINT] = history_undo_point,
 	[COMMAND_REMOVE_SNAPSHOT] = history_remove_snapshot,
 	[COMMAND_SET_WINDOW] = history_set_window,
 	[COMMAND_COMPACT] = compact_apply,

@@ -483,6 +483,13 @@ static const struct op_row rows[] = {
 		.since = COMMAND_VERSION_HISTORY,
 		.fields = F_ONCE | F_OFFSET | F_LENGTH,
 	},
+	[COMMAND_UNDO_POINT] = {
+		.name = "undo-point",
+		.op_class = OP_CLASS_HISTORY,
+		.since = COMMAND_VERSION_UNDO,
+		.traits = OP_REPLIES_VALUE,
+		.fields = F_ONCE | F_TARGET | F_OFFSET | F_LEASE,
+	},
 	[COMMAND_COMPACT] = {
 		.name = "compact",
 		.op_class = OP_CLASS_STORAGE,

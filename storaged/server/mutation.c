@@ -720,6 +720,9 @@ static enum rfs_err make_command(struct request *request)
 			command->linux_locks = command->op == COMMAND_LOCK;
 		else if (err == RFS_ERR_OK && command->op == COMMAND_LOCK_RESET)
 			return RFS_ERR_NOTSUP;
+		/* A remote client is one owner, whichever user it names. */
+		if (command->op == COMMAND_UNDO_POINT)
+			command->target = request->client->who.uid;
 		if (command->op == COMMAND_HOLD_LEASED)
 			choose_hold(request);
 		if (err == RFS_ERR_OK && is_of_hold(command))

@@ -715,6 +715,7 @@ static bool is_for_snapshot_dirs(const DistributedFs__FileRequest *asked)
 {
 	return asked->op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS ||
 	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT ||
+	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_UNDO_POINTS ||
 	       (snapshot_dirs_have(asked->ino) &&
 		file_op_has(asked->op, FILE_OP_READS_INODE));
 }

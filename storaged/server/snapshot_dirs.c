@@ -328,6 +328,7 @@ static void give_moment(struct answer *a, int64_t at_ns)
 	to->index = moment->index;
 	to->ts_ns = moment->time_ns;
 	to->stamp_ns = moment->ts_ns;
+	to->end_stamp_ns = moment->end_ns;
 	to->at_ns = at_ns;
 	to->clock_error_ns = -1;
 	if (at_ns)
@@ -363,15 +364,15 @@ static enum rfs_err find_moment(struct answer *a, bool by_time)
 
 /* Those after this stamp. If the page ends early, reply.value is the stamp to
  * go on after. */
-static enum rfs_err give_snapshots(struct answer *a, int64_t ts_ns)
+static enum rfs_err give_snapshots(struct answer *a, enum key_kind set,
+				   int64_t ts_ns)
 {
-	for (uint32_t passed = 1;
-	     (ts_ns = moment_after(&a->kv, KEY_NAMED, ts_ns)) &&
-	     a->reply.n_snapshots < PAGE_MAX;
+	for (uint32_t passed = 1; (ts_ns = moment_after(&a->kv, set, ts_ns)) &&
+				  a->reply.n_snapshots < PAGE_MAX;
 	     passed++) {
 		struct moment *moment = &a->moments[a->reply.n_snapshots];
 
-		if (moment_load(&a->kv, ts_ns, moment) != RFS_ERR_OK)
+		if (moment_of_member(&a->kv, set, ts_ns, moment) != RFS_ERR_OK)
 			break;
 		if (remote_sees_moment(a->request, &a->kv, moment->tag))
 			give_moment(a, 0);
@@ -411,7 +412,7 @@ static enum rfs_err give_history(struct answer *a)
 	a->history.kept_bytes = history->kept_bytes;
 	a->reply.history = &a->history;
 	a->reply.raft_index = a->meta.applied_index;
-	const enum rfs_err err = give_snapshots(a, listed_up_to(a));
+	const enum rfs_err err = give_snapshots(a, KEY_NAMED, listed_up_to(a));
 
 	if (a->asked->count_from_index != 0)
 		snapshot_sizes_fill(a->deps->sizes, a->asked->count_from_index,
@@ -484,7 +485,8 @@ static enum rfs_err list(struct answer *a)
 				  i + 1);
 	if (a->asked->ino != PASTINO_SNAPSHOTS)
 		return RFS_ERR_OK;
-	enum rfs_err err = give_snapshots(a, (int64_t)a->asked->cookie);
+	enum rfs_err err =
+		give_snapshots(a, KEY_NAMED, (int64_t)a->asked->cookie);
 
 	for (size_t i = 0; i < a->reply.n_snapshots; i++)
 		give_name(a, a->snapshots[i].name, a->snapshots[i].root,
@@ -502,6 +504,9 @@ static enum rfs_err fill(struct answer *a)
 	switch (a->asked->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS:
 		return give_history(a);
+	case DISTRIBUTED_FS__FILE_OP__OP_UNDO_POINTS:
+		return give_snapshots(a, KEY_EXPIRING,
+				      a->asked->after_stamp_ns);
 	case DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT:
 		return give_found(a);
 	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:

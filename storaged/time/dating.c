@@ -44,9 +44,11 @@ static const struct command *due_command(struct dating *dating,
 bool dating_before(struct dating *dating, const struct command *command,
 		   submit_done *done, void *ctx)
 {
-	if ((command->op != COMMAND_SNAPSHOT &&
-	     command->op != COMMAND_SET_WINDOW) ||
-	    command->user.uid != 0)
+	const bool is_for_root = command->op == COMMAND_SNAPSHOT ||
+				 command->op == COMMAND_SET_WINDOW;
+
+	if (is_for_root ? command->user.uid != 0
+			: command->op != COMMAND_UNDO_POINT)
 		return false;
 	const struct command *due = due_command(dating, true);
 

@@ -18,7 +18,7 @@ MUTANTS = {
                        'units_add_sat(next_ns > next.ts_ns ? next_ns : next.ts_ns,',
                        'units_add_sat(first_ns + 0 * next_ns,'),
     'history-holds': ('storaged/core/snapshot/history.c',
-                      'delegations_older(a->kv, command_log_index(command))',
+                      'delegations_older(a->kv, command_log_index(a->command))',
                       'delegations_older(a->kv, 0)'),
 }
 

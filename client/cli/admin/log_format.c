@@ -311,6 +311,12 @@ static void say_snapshot(struct words *words, const struct command *command)
 	say_name(words, command->name);
 }
 
+static void say_undo_point(struct words *words, const struct command *command)
+{
+	say(words, "%s for %.10g s", command_name(command->op),
+	    (double)command->lease_ns / 1e9);
+}
+
 static void say_window(struct words *words, const struct command *command)
 {
 	say(words, "%s %.10g s, step %.10g s", command_name(command->op),
@@ -493,6 +499,7 @@ static say_fn *const phrases[] = {
 	[COMMAND_COPY] = say_copy,
 	[COMMAND_HOLD_UNUSED] = say_hold_numbers,
 	[COMMAND_SNAPSHOT] = say_snapshot,
+	[COMMAND_UNDO_POINT] = say_undo_point,
 	[COMMAND_REMOVE_SNAPSHOT] = say_snapshot,
 	[COMMAND_SET_WINDOW] = say_window,
 	[COMMAND_COMPACT] = say_compact,

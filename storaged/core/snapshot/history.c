@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/pastino.h"
+#include "common/undo_point.h"
 #include "common/units.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/time/entrytime.h"
@@ -179,6 +180,26 @@ static void end_if_unused(struct apply *a, const struct moment *moment)
 	moment_join(a->kv, KEY_ENDED, moment->ts_ns);
 }
 
+static void drop_name(struct apply *a, struct moment *moment)
+{
+	if (!moment->end_ns)
+		a->meta.history.snapshot_count--;
+	moment_drop_name(a->kv, moment);
+	end_if_unused(a, moment);
+}
+
+/* One for each entry: history_work_ns() asks for further entries. */
+static void expire_undo_point(struct apply *a)
+{
+	const int64_t due_ns = moment_after(a->kv, KEY_EXPIRING, 0);
+	struct moment moment;
+
+	if (due_ns && a->ts_ns > due_ns &&
+	    moment_of_member(a->kv, KEY_EXPIRING, due_ns, &moment) ==
+		    RFS_ERR_OK)
+		drop_name(a, &moment);
+}
+
 /* After which stamp the first moment of the window leaves it; 0: not known yet.
  * The next one must be old enough by the stamps, so that a step of cluster time
  * ends nothing early, and by cluster time, which may run more slowly. */
@@ -245,10 +266,18 @@ void history_end(struct apply *a, struct undo_writer *writer, bool idle)
 	if (writer->tree_changed && history->window_ns && !history->due_ns)
 		plan_moment(a, &writer->newest);
 	move_window(a, budget);
+	expire_undo_point(a);
 	reap(a, budget);
 }
 
 /* --- commands --- */
+
+/* V4. Newer holds do not count, or busy clients could delay it for ever. */
+static bool awaits_delegations(struct apply *a)
+{
+	return delegations_older(a->kv, command_log_index(a->command)) &&
+	       delegations_need_none(a) != RFS_ERR_OK;
+}
 
 enum rfs_err history_snapshot(struct apply *a)
 {
@@ -262,15 +291,55 @@ enum rfs_err history_snapshot(struct apply *a)
 	if (a->meta.history.snapshot_count == HISTORY_SNAPSHOTS_MAX ||
 	    !has_numbers(&a->meta))
 		return RFS_ERR_FULL;
-	/* V4. Newer holds do not count, or busy clients could delay it for
-	 * ever. */
-	if (delegations_older(a->kv, command_log_index(command)) &&
-	    delegations_need_none(a) != RFS_ERR_OK)
+	if (awaits_delegations(a))
 		return RFS_ERR_HELD;
 	moment = present(a);
 	memcpy(moment.name, command->name.data, command->name.bytes);
 	begin_moment(a, &moment);
 	a->meta.history.snapshot_count++;
+	return RFS_ERR_OK;
+}
+
+/* Users keep earlier trees only in a cluster where root does. */
+static enum rfs_err check_user(struct apply *a, struct bytes own_names)
+{
+	if (a->command->lease_ns > UNDO_POINT_LIFE_NS)
+		return RFS_ERR_RANGE;
+	if (!a->meta.history.snapshot_count && !a->meta.history.window_ns)
+		return RFS_ERR_NOENT;
+	const uint32_t count =
+		moment_count_names(a->kv, own_names, UNDO_POINT_USER_MAX);
+
+	return count < UNDO_POINT_USER_MAX ? RFS_ERR_OK : RFS_ERR_FULL;
+}
+
+enum rfs_err history_undo_point(struct apply *a)
+{
+	const uint64_t owner = a->command->target;
+	const int64_t life_ns = a->command->lease_ns;
+	struct moment other, moment = present(a);
+	const size_t shared = undo_point_name(owner, a->index, moment.name);
+	const struct bytes name = {(const uint8_t *)moment.name,
+				   strlen(moment.name)};
+	const enum rfs_err err =
+		owner ? check_user(a, (struct bytes){name.data, shared})
+		      : RFS_ERR_OK;
+
+	if (err)
+		return err;
+	if (life_ns <= 0 || life_ns > INT64_MAX - a->ts_ns)
+		return RFS_ERR_RANGE;
+	if (!has_numbers(&a->meta))
+		return RFS_ERR_FULL;
+	moment.end_ns = a->ts_ns + life_ns;
+	/* The next try has another index and stamp. */
+	if (moment_by_name(a->kv, name, &other) == RFS_ERR_OK ||
+	    moment_is_in(a->kv, KEY_EXPIRING, moment.end_ns))
+		return RFS_ERR_BUSY;
+	if (awaits_delegations(a))
+		return RFS_ERR_HELD;
+	begin_moment(a, &moment);
+	a->result->value = owner;
 	return RFS_ERR_OK;
 }
 
@@ -284,9 +353,7 @@ enum rfs_err history_remove_snapshot(struct apply *a)
 
 	if (err)
 		return err;
-	moment_drop_name(a->kv, &moment);
-	a->meta.history.snapshot_count--;
-	end_if_unused(a, &moment);
+	drop_name(a, &moment);
 	return RFS_ERR_OK;
 }
 
@@ -325,6 +392,12 @@ int64_t history_work_ns(struct kv *kv, const struct meta *meta)
 		return 0;
 	const int64_t ended_ns = moment_after(kv, KEY_ENDED, 0);
 
-	return ended_ns ? ended_ns
-			: leaves_ns(kv, meta, moment_after(kv, KEY_WINDOW, 0));
+	if (ended_ns)
+		return ended_ns;
+	const int64_t undo_ns = moment_after(kv, KEY_EXPIRING, 0);
+	const int64_t window_ns =
+		leaves_ns(kv, meta, moment_after(kv, KEY_WINDOW, 0));
+
+	return undo_ns && (!window_ns || undo_ns < window_ns) ? undo_ns
+							      : window_ns;
 }

@@ -2,7 +2,8 @@
  * and end (SNAPSHOTS.md).
  *
  * A snapshot is a moment with a name. While there is a window, each step of
- * time in which the tree changed ends with a moment as well.
+ * time in which the tree changed ends with a moment as well. An undo point is a
+ * moment that loses its name at a set stamp (V10).
  *
  *	named, in the window, or both --> ended --> gone
  *
@@ -30,6 +31,7 @@ static inline bool history_is_needed(const struct apply *a)
 {
 	return a->meta.history.moment_count ||
 	       a->command->op == COMMAND_SNAPSHOT ||
+	       a->command->op == COMMAND_UNDO_POINT ||
 	       a->command->op == COMMAND_SET_WINDOW;
 }
 
@@ -37,10 +39,12 @@ static inline bool history_is_needed(const struct apply *a)
 void history_begin(struct apply *a, struct undo_writer *writer);
 void history_end(struct apply *a, struct undo_writer *writer, bool idle);
 
-/* COMMAND_SNAPSHOT, _REMOVE_SNAPSHOT, _SET_WINDOW: see command.h. */
+/* COMMAND_SNAPSHOT, _REMOVE_SNAPSHOT, _SET_WINDOW, _UNDO_POINT: see command.h.
+ */
 enum rfs_err history_snapshot(struct apply *a);
 enum rfs_err history_remove_snapshot(struct apply *a);
 enum rfs_err history_set_window(struct apply *a);
+enum rfs_err history_undo_point(struct apply *a);
 
 /* COMMAND_DATE_MOMENTS. Only the first one changes anything. */
 enum rfs_err history_date_moments(struct apply *a);

@@ -6,6 +6,9 @@
 #define HEAD_BYTES 32u
 /* After the name, except in era 0: a 0 and four times. */
 #define DATE_BYTES 33u
+/* Last, for an undo point: a 0 and its end. */
+#define END_BYTES   9u
+#define IMAGE_BYTES (HEAD_BYTES + INODE_NAME_MAX + DATE_BYTES + END_BYTES)
 
 /* Newest first, because a store seeks only forwards. */
 static struct bytes key_of(struct key *key, int64_t ts_ns)
@@ -21,13 +24,24 @@ static struct bytes name_key(struct key *key, const struct moment *moment)
 	return key_named(key, KEY_SNAPSHOT, 0, name);
 }
 
+static bool decode_date(struct reader *r, struct moment *moment)
+{
+	const bool is_marked = reader_u8(r) == 0;
+
+	moment->time_ns = (int64_t)reader_u64le(r);
+	moment->era_ns = (int64_t)reader_u64le(r);
+	moment->stepped_from_ns = (int64_t)reader_u64le(r);
+	moment->unslewed_ns = (int64_t)reader_u64le(r);
+	return is_marked && moment->era_ns > 0 &&
+	       moment->era_ns <= moment->ts_ns;
+}
+
 static enum rfs_err decode(struct kv *kv, int64_t ts_ns, struct bytes value,
 			   struct moment *moment)
 {
 	struct reader r;
 
-	if (value.bytes < HEAD_BYTES ||
-	    value.bytes > HEAD_BYTES + INODE_NAME_MAX + DATE_BYTES)
+	if (value.bytes < HEAD_BYTES || value.bytes > IMAGE_BYTES)
 		return kv_corrupt(kv);
 	reader_init(&r, value.data, value.bytes);
 	*moment = (struct moment){.ts_ns = ts_ns, .time_ns = ts_ns};
@@ -40,16 +54,11 @@ static enum rfs_err decode(struct kv *kv, int64_t ts_ns, struct bytes value,
 			return kv_corrupt(kv);
 		moment->name[i] = (char)reader_u8(&r);
 	}
-	if (reader_left(&r) == 0)
-		return RFS_ERR_OK;
-	if (reader_left(&r) != DATE_BYTES || reader_u8(&r) != 0)
+	if (reader_left(&r) >= DATE_BYTES && !decode_date(&r, moment))
 		return kv_corrupt(kv);
-	moment->time_ns = (int64_t)reader_u64le(&r);
-	moment->era_ns = (int64_t)reader_u64le(&r);
-	moment->stepped_from_ns = (int64_t)reader_u64le(&r);
-	moment->unslewed_ns = (int64_t)reader_u64le(&r);
-	return moment->era_ns > 0 && moment->era_ns <= ts_ns ? RFS_ERR_OK
-							     : kv_corrupt(kv);
+	if (reader_left(&r) == END_BYTES && reader_u8(&r) == 0)
+		moment->end_ns = (int64_t)reader_u64le(&r);
+	return reader_left(&r) == 0 ? RFS_ERR_OK : kv_corrupt(kv);
 }
 
 enum rfs_err moment_up_to(struct kv *kv, int64_t ts_ns, struct moment *moment)
@@ -109,9 +118,37 @@ enum rfs_err moment_by_name(struct kv *kv, struct bytes name,
 	return load_through(kv, key_named(&key, KEY_SNAPSHOT, 0, name), moment);
 }
 
+enum rfs_err moment_of_member(struct kv *kv, enum key_kind set,
+			      int64_t member_ns, struct moment *moment)
+{
+	struct key key;
+
+	if (set != KEY_EXPIRING)
+		return moment_load(kv, member_ns, moment);
+	return load_through(kv, key_number(&key, set, (uint64_t)member_ns),
+			    moment);
+}
+
+uint32_t moment_count_names(struct kv *kv, struct bytes start,
+			    uint32_t count_max)
+{
+	struct bytes found, value;
+	struct key key;
+	const struct bytes first = key_named(&key, KEY_SNAPSHOT, 0, start);
+	enum rfs_err err = kv_seek(kv, first, &found, &value);
+	uint32_t count = 0;
+
+	while (!err && count < count_max && found.bytes >= first.bytes &&
+	       memcmp(found.data, first.data, first.bytes) == 0) {
+		count++;
+		err = kv_next(kv, &found, &value);
+	}
+	return count;
+}
+
 void moment_save(struct kv *kv, const struct moment *moment)
 {
-	uint8_t image[HEAD_BYTES + INODE_NAME_MAX + DATE_BYTES];
+	uint8_t image[IMAGE_BYTES];
 	struct writer w;
 	struct key key;
 
@@ -127,6 +164,10 @@ void moment_save(struct kv *kv, const struct moment *moment)
 		writer_u64le(&w, (uint64_t)moment->era_ns);
 		writer_u64le(&w, (uint64_t)moment->stepped_from_ns);
 		writer_u64le(&w, (uint64_t)moment->unslewed_ns);
+	}
+	if (moment->end_ns) {
+		writer_u8(&w, 0);
+		writer_u64le(&w, (uint64_t)moment->end_ns);
 	}
 	kv_put(kv, key_of(&key, moment->ts_ns),
 	       (struct bytes){image, writer_bytes(&w)});
@@ -146,7 +187,12 @@ void moment_add(struct kv *kv, const struct moment *moment)
 	if (!moment->name[0])
 		return;
 	kv_put(kv, name_key(&key, moment), time);
-	moment_join(kv, KEY_NAMED, moment->ts_ns);
+	if (moment->end_ns)
+		kv_put(kv,
+		       key_number(&key, KEY_EXPIRING, (uint64_t)moment->end_ns),
+		       time);
+	else
+		moment_join(kv, KEY_NAMED, moment->ts_ns);
 }
 
 void moment_drop_name(struct kv *kv, struct moment *moment)
@@ -154,7 +200,11 @@ void moment_drop_name(struct kv *kv, struct moment *moment)
 	struct key key;
 
 	kv_del(kv, name_key(&key, moment));
-	moment_leave(kv, KEY_NAMED, moment->ts_ns);
+	if (moment->end_ns)
+		moment_leave(kv, KEY_EXPIRING, moment->end_ns);
+	else
+		moment_leave(kv, KEY_NAMED, moment->ts_ns);
+	moment->end_ns = 0;
 	moment->name[0] = '\0';
 	moment_save(kv, moment);
 }

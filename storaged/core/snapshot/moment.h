@@ -26,10 +26,11 @@ struct moment {
 	/* Time of the first change after it, if there was a window then; else
 	 * 0. */
 	int64_t changed_ns;
+	int64_t end_ns;	   /* the stamp at which an undo point ends; else 0 */
 	uint64_t index;	   /* of the last entry that it shows */
 	uint64_t next_ino; /* inodes and maps from here on are newer */
 	uint64_t tag;	   /* common/pastino.h */
-	char name[INODE_NAME_MAX + 1]; /* of the snapshot; "": it is none */
+	char name[INODE_NAME_MAX + 1]; /* "": it is only in the window */
 };
 
 /* The latest moment at or before ts_ns. Moves the cursor. */
@@ -43,6 +44,14 @@ RFS_MUST_USE enum rfs_err moment_by_tag(struct kv *kv, uint64_t tag,
 RFS_MUST_USE enum rfs_err moment_by_name(struct kv *kv, struct bytes name,
 					 struct moment *moment);
 
+/* The member of KEY_NAMED or KEY_EXPIRING that moment_after() has given. */
+RFS_MUST_USE enum rfs_err moment_of_member(struct kv *kv, enum key_kind set,
+					   int64_t member_ns,
+					   struct moment *moment);
+/* Counts the names with this start, up to count_max. Moves the cursor. */
+uint32_t moment_count_names(struct kv *kv, struct bytes start,
+			    uint32_t count_max);
+
 /* A new one, with its tag and name. */
 void moment_add(struct kv *kv, const struct moment *moment);
 void moment_save(struct kv *kv, const struct moment *moment);
@@ -50,7 +59,8 @@ void moment_drop_name(struct kv *kv, struct moment *moment);
 /* One without a name. */
 void moment_erase(struct kv *kv, const struct moment *moment);
 
-/* Sets of moments in order of stamps: KEY_NAMED, KEY_WINDOW, KEY_ENDED. */
+/* Sets of moments in order of stamps: KEY_NAMED, KEY_WINDOW, KEY_ENDED.
+ * KEY_EXPIRING has the undo points, by their end_ns. */
 void moment_join(struct kv *kv, enum key_kind set, int64_t ts_ns);
 void moment_leave(struct kv *kv, enum key_kind set, int64_t ts_ns);
 bool moment_is_in(struct kv *kv, enum key_kind set, int64_t ts_ns);

@@ -452,6 +452,10 @@ static void draw_other(struct mixed *m, struct command *c)
 		c->data = (struct bytes){m->data, FILETIME_ORDER_BYTES};
 		c->target = meta.epoch;
 	}
+	if (c->op == COMMAND_UNDO_POINT) {
+		c->target = below(m, 2);
+		c->lease_ns = (int64_t)below(m, 10 * SECOND_NS);
+	}
 	if (c->op == COMMAND_SET_WINDOW) {
 		c->offset = HISTORY_STEP_MIN_NS;
 		c->length = below(m, 3) * 10 * SECOND_NS;
@@ -574,6 +578,7 @@ static const struct choice {
 	{COMMAND_SNAPSHOT, 3, draw_other},
 	{COMMAND_REMOVE_SNAPSHOT, 3, draw_other},
 	{COMMAND_SET_WINDOW, 1, draw_other},
+	{COMMAND_UNDO_POINT, 1, draw_other},
 	{COMMAND_DATE_MOMENTS, 1, draw_other},
 	{COMMAND_KEEP_QUOTAS, 1, draw_other},
 	{COMMAND_ADOPT_BOUNDS, 4, draw_other},

@@ -12,6 +12,7 @@
 
 #include "common/crc32c.h"
 #include "common/pastino.h"
+#include "common/undo_point.h"
 #include "common/units.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/record/quota_usage.h"
@@ -39,6 +40,17 @@ static enum rfs_err set_window(struct testfs *fs, int64_t window_ns,
 	struct command command = {.op = COMMAND_SET_WINDOW,
 				  .length = (uint64_t)window_ns,
 				  .offset = (uint64_t)step_ns};
+
+	return testfs_apply(fs, &command);
+}
+
+static enum rfs_err undo_point(struct testfs *fs, uint32_t uid, int64_t life_ns)
+{
+	struct command command = {.op = COMMAND_UNDO_POINT,
+				  .target = uid,
+				  .user.uid = uid,
+				  .lease_ns = life_ns,
+				  .offset = fs->index};
 
 	return testfs_apply(fs, &command);
 }
@@ -587,6 +599,7 @@ static void a_snapshot_waits_only_for_holds_that_began_before_it(void **state)
 	fs->session = 0;
 	reopen(fs);
 	assert_int_equal(by_name(fs, COMMAND_SNAPSHOT, "late"), RFS_ERR_HELD);
+	assert_int_equal(undo_point(fs, 0, NS_PER_SEC), RFS_ERR_HELD);
 	assert_int_equal(testfs_apply(fs, &early), RFS_ERR_OK);
 }
 
@@ -615,6 +628,71 @@ static void wrong_requests_change_nothing(void **state)
 	assert_int_equal(meta_of(fs).history.moment_count, 1);
 }
 
+static void an_undo_point_keeps_data_for_its_life_and_no_longer(void **state)
+{
+	struct testfs *fs = *state;
+	struct moment moment;
+
+	make_file(fs, "f", "data");
+	assert_int_equal(undo_point(fs, 0, UNDO_POINT_LIFE_NS), RFS_ERR_OK);
+	const int64_t at_ns = fs->ts_ns, end_ns = at_ns + UNDO_POINT_LIFE_NS;
+
+	assert_int_equal(testfs_remove(fs, COMMAND_UNLINK, INODE_ROOT, "f"),
+			 RFS_ERR_OK);
+	assert_int_equal(undo_point(fs, 0, NS_PER_SEC), RFS_ERR_OK);
+	fs->ts_ns = end_ns - NS_PER_SEC;
+	clear_away(fs);
+	assert_int_equal(meta_of(fs).history.moment_count, 1);
+	assert_int_equal(meta_of(fs).history.snapshot_count, 0);
+	assert_int_equal(find(fs, at_ns, &moment), RFS_ERR_OK);
+	assert_int_equal(testfs_state(fs).chunk_count, 1);
+	assert_int_equal(testfs_state(fs).history_work_ns, end_ns);
+	fs->ts_ns = end_ns;
+	idle(fs);
+	assert_int_equal(find(fs, at_ns, &moment), RFS_ERR_NOENT);
+	assert_int_equal(testfs_state(fs).chunk_count, 0);
+	assert_int_equal(testfs_state(fs).history_work_ns, 0);
+}
+
+static void each_user_has_a_limit_of_undo_points(void **state)
+{
+	const int64_t life_ns = UNDO_POINT_LIFE_NS;
+	struct testfs *fs = *state;
+	char name[UNDO_POINT_NAME_BYTES];
+
+	assert_int_equal(undo_point(fs, 70, life_ns), RFS_ERR_NOENT);
+	snapshot(fs, "s");
+	assert_int_equal(undo_point(fs, 70, life_ns + 1), RFS_ERR_RANGE);
+	for (uint32_t i = 0; i < UNDO_POINT_USER_MAX; i++) {
+		assert_int_equal(undo_point(fs, 0, life_ns), RFS_ERR_OK);
+		assert_int_equal(undo_point(fs, 70, life_ns), RFS_ERR_OK);
+	}
+	undo_point_name(70, fs->index, name);
+	assert_int_equal(undo_point(fs, 70, life_ns), RFS_ERR_FULL);
+	assert_int_equal(undo_point(fs, 7, life_ns), RFS_ERR_OK);
+	assert_int_equal(undo_point(fs, 0, 2 * life_ns), RFS_ERR_OK);
+	assert_int_equal(by_name(fs, COMMAND_REMOVE_SNAPSHOT, name),
+			 RFS_ERR_OK);
+	assert_int_equal(undo_point(fs, 70, life_ns), RFS_ERR_OK);
+	assert_int_equal(meta_of(fs).history.snapshot_count, 1);
+}
+
+static void the_limit_of_snapshots_leaves_room_for_undo_points(void **state)
+{
+	struct testfs *fs = *state;
+	struct meta meta = meta_of(fs);
+	struct kv kv;
+
+	meta.history.snapshot_count = HISTORY_SNAPSHOTS_MAX;
+	for (size_t i = 0; i < 2; i++) {
+		memkv_begin(fs->memkv[i], &kv);
+		meta_save(&kv, &meta);
+		memkv_commit(fs->memkv[i]);
+	}
+	assert_int_equal(by_name(fs, COMMAND_SNAPSHOT, "s"), RFS_ERR_FULL);
+	assert_int_equal(undo_point(fs, 7, NS_PER_SEC), RFS_ERR_OK);
+}
+
 #define TEST(name)                                                             \
 	cmocka_unit_test_setup_teardown(name, testfs_setup, testfs_teardown)
 
@@ -631,6 +709,9 @@ int main(void)
 		TEST(a_time_is_known_from_the_next_entry_until_the_window_ends),
 		TEST(a_snapshot_waits_only_for_holds_that_began_before_it),
 		TEST(wrong_requests_change_nothing),
+		TEST(an_undo_point_keeps_data_for_its_life_and_no_longer),
+		TEST(each_user_has_a_limit_of_undo_points),
+		TEST(the_limit_of_snapshots_leaves_room_for_undo_points),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,25 @@
+/* Makes and lists undo points. They are read and removed by their names, like
+ * snapshots. Not part of the interface of libraftfs. */
+#ifndef RAFTFS_CLIENT_LIB_UNDO_POINTS_H
+#define RAFTFS_CLIENT_LIB_UNDO_POINTS_H
+
+#include "client/lib/raftfs.h"
+#include "common/undo_point.h"
+
+struct undo_point {
+	const char *name;
+	int64_t time_ns, end_ns; /* cluster time */
+};
+
+/* Keep the present tree for so long. NOTSUP: a node runs an earlier release.
+ * FULL, RANGE, PERM: the limits of users, which raftfs_reason() names. */
+RFS_MUST_USE enum rfs_err undo_points_add(struct raftfs *fs, int64_t life_ns,
+					  char name[UNDO_POINT_NAME_BYTES]);
+
+/* Calls `take` in the order of their ends, until it returns false. */
+RFS_MUST_USE enum rfs_err
+undo_points_list(struct raftfs *fs,
+		 bool (*take)(void *ctx, const struct undo_point *point),
+		 void *ctx);
+
+#endif

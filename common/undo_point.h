@@ -1,0 +1,30 @@
+/* Names and limits of undo points: the trees that restores keep for a while
+ * (SNAPSHOTS.md). A name is ".undo-OWNER-INDEX", with the log index of its
+ * command. libraftfs gives no snapshot a name that begins with a dot. */
+#ifndef RAFTFS_COMMON_UNDO_POINT_H
+#define RAFTFS_COMMON_UNDO_POINT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "common/units.h"
+
+#define UNDO_POINT_PREFIX     ".undo-"
+#define UNDO_POINT_NAME_BYTES 48
+
+/* Kept data counts for no quota, so all owners but root have these limits. */
+#define UNDO_POINT_LIFE_NS  (3600 * NS_PER_SEC)
+#define UNDO_POINT_USER_MAX 64u
+
+static inline bool undo_point_is_name(const char *name)
+{
+	return strlen(name) > strlen(UNDO_POINT_PREFIX) &&
+	       memcmp(name, UNDO_POINT_PREFIX, strlen(UNDO_POINT_PREFIX)) == 0;
+}
+
+/* Returns the length of the start that all names of this owner share. */
+size_t undo_point_name(uint64_t owner, uint64_t index,
+		       char name[UNDO_POINT_NAME_BYTES]);
+
+#endif
