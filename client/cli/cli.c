@@ -25,6 +25,8 @@ void cli_use_json(struct cli *cli)
 
 int cli_open(struct cli *cli)
 {
+	if (cli->fs != NULL)
+		return CLI_OK;
 	enum rfs_err err = raftfs_open(cli->where, &cli->fs);
 
 	if (err != RFS_ERR_OK) {
@@ -38,6 +40,15 @@ int cli_open(struct cli *cli)
 		return CLI_OK;
 	fprintf(stderr, "raftfs: %s\n", raftfs_reason());
 	return CLI_UNREACHABLE;
+}
+
+bool cli_skips(const struct cli *cli, const char *action, const char *name)
+{
+	if (cli->is_dry)
+		result_print("would", "would {action} {name}",
+			     result_text("action", action),
+			     result_path("name", name));
+	return cli->is_dry;
 }
 
 static _Atomic bool has_timed_out;
@@ -170,6 +181,8 @@ int cli_long_options(struct cli *cli, const char *command, int *argc,
 		value_refuse("%s", ""); /* forgets an earlier refusal */
 		if (letter == 'j')
 			cli_use_json(cli);
+		else if (letter == '%')
+			cli->is_dry = true;
 		else if (letter == '@')
 			cli->at = optarg;
 		else if (letter == '?' || take == NULL ||
@@ -193,6 +206,7 @@ int cli_options(struct cli *cli, int *argc, char ***argv, const char *letters,
 		{"recursive", no_argument, NULL, 'r'},
 		{"since", required_argument, NULL, 'S'},
 		{"into", required_argument, NULL, 'I'},
+		{"dry-run", no_argument, NULL, '%'},
 		{"at", required_argument, NULL, '@'},
 	};
 	struct option longs[sizeof(known) / sizeof(known[0]) + 1] = {0};

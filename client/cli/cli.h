@@ -17,7 +17,8 @@ struct cli {
 	const char *where; /* -s, -d or -c; NULL: the default */
 	const char *at;	   /* --at, for commands with the letter '@'; or NULL */
 	bool json;
-	bool watch; /* the output is repeated */
+	bool is_dry; /* --dry-run, for commands with the letter '%' */
+	bool watch;  /* the output is repeated */
 	int64_t timeout_ns;
 	struct raftfs *fs; /* after cli_open() */
 	struct raftfs_who who;
@@ -42,8 +43,12 @@ cli_command command_put, command_get, command_cat, command_ls, command_stat,
 /* For --json. */
 void cli_use_json(struct cli *cli);
 
-/* Connect. CLI_OK, or the exit code after the reason was printed. */
+/* Connect, once. CLI_OK, or the exit code after the reason was printed. */
 RFS_MUST_USE int cli_open(struct cli *cli);
+
+/* Call it before each change. True: this is a dry run, so the change is printed
+ * instead. The actions are "create", "replace", "change" and "remove". */
+bool cli_skips(const struct cli *cli, const char *action, const char *name);
 
 /* Whether a request has run into its time limit; then status_if_no_quorum()
  * knows more. */

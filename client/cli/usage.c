@@ -11,6 +11,7 @@
 #define LINE_COLUMNS 79
 
 #define OPTION_JSON "--json\tprint JSON\n"
+#define OPTION_DRY  "--dry-run\tprint what would change, and change nothing\n"
 #define OPTION_AT                                                              \
 	"--at WHEN\tread a snapshot by its name, or the tree of a time such "  \
 	"as -10min\n"
@@ -29,7 +30,7 @@ static const struct usage_command commands[] = {
 	{"put", "[-r] LOCAL... PATH", "copy files into the cluster; - is stdin",
 	 "-r, -R, --recursive\tcopy directories, with modes, times and "
 	 "symbolic "
-	 "links\n",
+	 "links\n" OPTION_DRY,
 	 "raftfs put report.pdf /\n"
 	 "raftfs put -r photos /photos\n"
 	 "echo hello | raftfs put - /hello\n"},
@@ -37,7 +38,7 @@ static const struct usage_command commands[] = {
 	 "copy files out of the cluster; - is stdout",
 	 "-r, -R, --recursive\tcopy directories, with modes, times and "
 	 "symbolic "
-	 "links\n" OPTION_AT,
+	 "links\n" OPTION_AT OPTION_DRY,
 	 "raftfs get /report.pdf .\n"
 	 "raftfs get -r /photos copy\n"},
 	{"cat", "[--at WHEN] PATH...", "write files to stdout", OPTION_AT,
@@ -68,7 +69,7 @@ static const struct usage_command commands[] = {
 	 "raftfs mkdir -p -m 750 /projects/web\n"},
 	{"rm", "[-fr] PATH...", "remove names",
 	 "-r, -R, --recursive\tremove directories with their content\n"
-	 "-f, --force\tignore names that do not exist\n",
+	 "-f, --force\tignore names that do not exist\n" OPTION_DRY,
 	 "raftfs rm -r /projects/web\n"},
 	{"mv", "[-fn] PATH... PATH", "rename, atomically",
 	 "-n\tnever replace a file\n"
@@ -77,7 +78,7 @@ static const struct usage_command commands[] = {
 	{"cp", "[-r] PATH... PATH", "copy inside the cluster",
 	 "-r, -R, --recursive\tcopy directories, with modes, times and "
 	 "symbolic "
-	 "links\n",
+	 "links\n" OPTION_DRY,
 	 "raftfs cp -r /photos /photos.old\n"},
 	{"ln", "[-s] TARGET PATH", "make a link",
 	 "-s\tmake a symbolic link instead of a hard link\n",
@@ -102,7 +103,7 @@ static const struct usage_command commands[] = {
 	{"chmod", "[-R] MODE PATH...", "change the permissions of files",
 	 "MODE\toctal, such as 640, or changes such as u+x,go-w or a=rX\n"
 	 "-R, --recursive\talso change all below PATH; links there are not "
-	 "followed\n",
+	 "followed\n" OPTION_DRY,
 	 "raftfs chmod 640 /hello\n"
 	 "raftfs chmod -R g+rwX /projects\n"},
 	{"chown", "[-hR] [USER][:GROUP] PATH...",
@@ -110,7 +111,8 @@ static const struct usage_command commands[] = {
 	 "USER, GROUP\tnames of this host, or numbers; \"USER:\" also sets "
 	 "that user's login group\n"
 	 "-R, --recursive\talso change all below PATH; no link is followed\n"
-	 "-h, --no-dereference\tchange a symbolic link, not its target\n",
+	 "-h, --no-dereference\tchange a symbolic link, not its "
+	 "target\n" OPTION_DRY,
 	 "raftfs chown -R 1000:1000 /projects\n"
 	 "raftfs chown :users /hello\n"},
 	{"quota",
@@ -159,6 +161,10 @@ static const struct usage_command commands[] = {
 	 "terminal\n"
 	 "--keep\trestore: do not remove newer names\n"
 	 "--to NEW\trestore: leave PATH alone, and make NEW\n"
+	 "--undo-for LENGTH\trestore: how long it can be undone; 1h by "
+	 "default\n"
+	 "--undo\tlist: show the undo points of restores instead\n"
+	 "--dry-run\trestore, remove, schedule, run: only print the changes\n"
 	 "window\tshow or set for how long every earlier tree is kept\n"
 	 "schedule\tshow or set how many snapshots of each kind are kept\n"
 	 "run\tmake the snapshots that are due, as the timer does\n"
@@ -191,6 +197,7 @@ static const struct usage_command commands[] = {
 	 "--keep N\tschedule: keep the newest N; 7 by default\n"
 	 "--root-disk\tschedule: allow a DIR on the root file system\n"
 	 "schedule run\tmake a scheduled backup now\n"
+	 "--dry-run\trun: only print which backups it would remove\n"
 	 "--if-due\trun: only if one is due here, as the timer "
 	 "does\n" OPTION_JSON,
 	 "raftfs backup full.tar\n"
@@ -202,7 +209,7 @@ static const struct usage_command commands[] = {
 	 "--at TIME\tthe last backup up to this time, or the one of this name\n"
 	 "--only PATH\trestore only this file or directory; it must not exist\n"
 	 "--into DIR\trestore into this new or empty directory; without it "
-	 "or --only, the whole tree must be empty\n",
+	 "or --only, the whole tree must be empty\n" OPTION_DRY,
 	 "raftfs restore --into /restored full.tar more.tar\n"},
 	{"status",
 	 "[raft] [--json] [--watch]\n"

@@ -146,6 +146,13 @@ static inline bool session_is_remote(const struct raftfs *fs)
 	return fs->shared->channel.endpoints.tls != NULL;
 }
 
+/* The cluster's path of a remote client's directory; "" on a node. */
+static inline const char *session_export_path(struct raftfs *fs)
+{
+	return session_is_remote(fs) ? fs->shared->channel.export.allow.path
+				     : "";
+}
+
 /* How long the cluster keeps a session that is not renewed. */
 static inline int64_t session_life_ns(const struct raftfs *fs)
 {

@@ -204,6 +204,10 @@ static int open_mount(struct mount *mount, const struct options *options)
 	chunk_fds_init(&mount->chunk_fds);
 	mount->attr_timeout_s = options->attr_timeout_s;
 	mount->sync_dio = options->sync_dio;
+	if (options->source.hosts.count > 0)
+		subdir_set_path(options->source.dir, true);
+	else if (options->subdir != NULL)
+		subdir_set_path(options->subdir, false);
 	/* A delegation combines these changes itself. */
 	mount->attr_writeback = options->attr_writeback && !options->commit_ns;
 	const int status = open_cluster(options, &mount->fs);

@@ -340,7 +340,7 @@ static enum rfs_err store_regular(struct put_file_order *order)
 	return err;
 }
 
-enum rfs_err put_file_run(struct put_file_order *order)
+enum rfs_err put_file_check(const struct put_file_order *order)
 {
 	const uint32_t old =
 		handle_is_open(order->old) ? order->old->attr.mode : 0;
@@ -350,6 +350,15 @@ enum rfs_err put_file_run(struct put_file_order *order)
 	if ((S_ISCHR(old) || S_ISBLK(old)) &&
 	    ((old ^ order->from->attr.mode) & S_IFMT) != 0)
 		return handle_refuse(RFS_ERR_EXIST, "a device has this name");
+	return RFS_ERR_OK;
+}
+
+enum rfs_err put_file_run(struct put_file_order *order)
+{
+	const enum rfs_err err = put_file_check(order);
+
+	if (err != RFS_ERR_OK)
+		return err;
 	if (order->from->is_stream || S_ISREG(order->from->attr.mode))
 		return store_regular(order);
 	return store_special(order);

@@ -29,6 +29,8 @@ struct put_file_order {
 	bool source_failed;	      /* a result: which side the error is of */
 };
 
+/* The refusals of put_file_run() that need no attempt. */
+RFS_MUST_USE enum rfs_err put_file_check(const struct put_file_order *order);
 RFS_MUST_USE enum rfs_err put_file_run(struct put_file_order *order);
 
 /* The permissions of `from` for a copy with the owner in `copy`. As with cp -p,

@@ -111,7 +111,7 @@ static void release(struct walk *walk, struct walk_item *item)
 		struct walk_item *parent = item->parent;
 
 		if (item->has_descended && !walk->is_stopped &&
-		    walk->verb->leave != NULL)
+		    !walk->report->gives_up && walk->verb->leave != NULL)
 			call(walk, item, RFS_ERR_OK, walk->verb->leave);
 		handle_close(&item->from);
 		handle_close(&item->to);
@@ -252,7 +252,7 @@ static void run(void *ctx, struct pool_task *task)
 	struct walk_item *item = (struct walk_item *)task;
 	struct walk *walk = ctx;
 
-	if (interrupt_is_pending())
+	if (interrupt_is_pending() || walk->report->gives_up)
 		walk->is_stopped = true;
 	if (walk->is_stopped)
 		release(walk, item);
@@ -354,7 +354,7 @@ bool walk_begin(struct walk *walk, const struct walk_verb *verb,
 		struct walk_report *report, void *ctx)
 {
 	*walk = (struct walk){.verb = verb, .report = report, .ctx = ctx};
-	if (verb->threads == 1)
+	if (verb->threads == 1 || report->is_in_order)
 		return true;
 	walk->pool = pool_new(verb->threads, run, walk);
 	if (walk->pool == NULL)
@@ -385,7 +385,8 @@ void walk_add(struct walk *walk, struct handle *from, const char *from_path,
 	count_found(walk, handle_is_open(from) ? &from->attr : &to->file.attr);
 	from->ops = to->file.ops = to->dir.ops = NULL;
 	add_task(walk, item);
-	if (++walk->operands % OPERANDS_AT_ONCE == 0)
+	if (walk->report->is_in_order ||
+	    ++walk->operands % OPERANDS_AT_ONCE == 0)
 		walk_wait(walk);
 }
 

@@ -67,6 +67,8 @@ struct walk_verb {
 struct walk_report {
 	void (*fail)(void *report, const char *path, enum rfs_err err);
 	void (*tick)(void *report); /* during walk_wait(); may be NULL */
+	bool is_in_order;      /* use one thread, whatever the verb allows */
+	_Atomic bool gives_up; /* fail() may set it to stop the walk */
 	_Atomic uint64_t found_files, found_bytes;
 };
 

@@ -9,6 +9,9 @@
 
 #define MOUNTS_OWN    "/proc/self/mountinfo"
 #define MOUNTS_RAFTFS "fuse.raftfs"
+/* Each file of such a mount has this attribute, which is not listed: the
+ * cluster's path of the directory that was mounted. */
+#define MOUNTS_ROOT_XATTR "raftfs.root"
 
 struct mounts {
 	struct libmnt_table *table;

@@ -33,6 +33,11 @@ void hint_set_program(const char *argv0)
 		program = argv0;
 }
 
+const char *hint_program(void)
+{
+	return program;
+}
+
 void hint_print(const char *text)
 {
 	static const char name[] = "raftfs ";

@@ -6,5 +6,6 @@
  * it: by its path if it is not found in PATH. argv0 is borrowed for ever. */
 void hint_set_program(const char *argv0);
 void hint_print(const char *text);
+const char *hint_program(void);
 
 #endif

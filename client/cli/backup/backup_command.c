@@ -191,7 +191,8 @@ static int schedule(struct cli *cli, const struct options *options,
 		count > 0 ? strcmp(word, "show") == 0 : !options->has_schedule;
 	const bool changes = !runs && !shows && strcmp(word, "off") != 0;
 
-	if ((options->has_schedule && !changes) || (options->if_due && !runs) ||
+	if ((options->has_schedule && !changes) ||
+	    ((options->if_due || cli->is_dry) && !runs) ||
 	    options->since != NULL)
 		return refuse_option("schedule");
 	if (count > 1)
@@ -212,6 +213,7 @@ int command_backup(struct cli *cli, int argc, char **argv)
 		{"every", required_argument, NULL, 'e'},
 		{"keep", required_argument, NULL, 'k'},
 		{"root-disk", no_argument, NULL, 'r'},
+		{"dry-run", no_argument, NULL, '%'},
 		{"if-due", no_argument, NULL, 'i'},
 		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
@@ -235,7 +237,7 @@ int command_backup(struct cli *cli, int argc, char **argv)
 
 	if (strcmp(verb, "schedule") == 0)
 		return schedule(cli, &options, argv + 1, count);
-	if (options.has_schedule || options.if_due ||
+	if (options.has_schedule || options.if_due || cli->is_dry ||
 	    ((options.since != NULL || options.form == BACKUP_COMPACT) &&
 	     (verifies || lists || asks || exports)))
 		return refuse_option(verb);

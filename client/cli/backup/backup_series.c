@@ -76,7 +76,9 @@ static bool remove_file(const struct series *series, const char *name)
 {
 	char path[PATH_MAX];
 
-	if (unlink(path_of(series, name, path)) == 0)
+	if (cli_skips(series->cli, "remove", path_of(series, name, path)))
+		return true;
+	if (unlink(path) == 0)
 		result_print("removed", "removed {path}",
 			     result_path("path", path));
 	else if (errno != ENOENT)
@@ -115,10 +117,10 @@ static size_t first_needed(struct series *series, uint32_t keep, bool verifies)
 }
 
 /* Earlier backups are read only if that may allow a removal. */
-static bool prune(struct series *series)
+static bool prune(struct series *series, uint32_t keep)
 {
-	const uint32_t keep = series->order->keep;
-
+	if (keep == 0)
+		return remove_range(series, 0, series->list.count);
 	return first_needed(series, keep, false) == 0 ||
 	       remove_range(series, 0, first_needed(series, keep, true));
 }
@@ -344,7 +346,8 @@ static const char *add_and_prune(struct series *series)
 		return no_access;
 	if (newest_of(series)->state == BACKUP_LIST_UNREAD)
 		newest_of(series)->state = BACKUP_LIST_WHOLE;
-	return prune(series) && remove_file(series, BACKUP_LIST_INCOMPLETE)
+	return prune(series, series->order->keep) &&
+			       remove_file(series, BACKUP_LIST_INCOMPLETE)
 		       ? NULL
 		       : "old backups cannot be removed";
 }
@@ -366,11 +369,23 @@ static const char *add(struct series *series)
 	return failure;
 }
 
+/* The new backup would be one of those that are kept. */
+static const char *add_dry(struct series *series)
+{
+	char next[PATH_MAX];
+
+	if (!read_list(series))
+		return no_access;
+	cli_skips(series->cli, "create",
+		  path_of(series, BACKUP_LIST_NEXT, next));
+	return prune(series, series->order->keep - 1) ? NULL : no_access;
+}
+
 const char *backup_series_add(struct cli *cli,
 			      const struct backup_series_order *order)
 {
 	struct series series = {.cli = cli, .order = order};
-	const char *failure = add(&series);
+	const char *failure = cli->is_dry ? add_dry(&series) : add(&series);
 
 	backup_list_free(&series.list);
 	return failure;

@@ -96,10 +96,35 @@ static void finish_dirs(struct restore *restore)
 
 /* --- contents --- */
 
+/* An interrupted run may have made some of them. */
+static void print_names(const struct restore *restore,
+			const struct restore_tree *tree)
+{
+	const struct restore_target *target = &restore->target;
+	const bool has_slash = target->path[strlen(target->path) - 1] == '/';
+	const struct cli *cli = restore->transfer.cli;
+	struct raftfs_attr attr;
+	char *path;
+
+	for (size_t i = tree == &restore->tree ? 1 : 0; i < tree->count; i++) {
+		CHECK(asprintf(&path, "%s%s%s", target->path,
+			       has_slash ? "" : "/",
+			       tree->nodes[i].entry->path) > 0);
+		if (target->found == RESTORE_EMPTY ||
+		    raftfs_walk(cli->fs, path, false, &attr) != RFS_ERR_OK)
+			cli_skips(cli, "create", path);
+		free(path);
+	}
+}
+
 static bool take_batch(struct restore *restore, const struct restore_tree *tree)
 {
 	if (restore->maker == NULL) {
-		restore_content_measure(restore->content, tree, &restore->size);
+		if (restore->target.path != NULL)
+			print_names(restore, tree);
+		else
+			restore_content_measure(restore->content, tree,
+						&restore->size);
 		return true;
 	}
 	if (restore->target.found == RESTORE_FILLING)
@@ -109,7 +134,8 @@ static bool take_batch(struct restore *restore, const struct restore_tree *tree)
 	return !maker_has_stopped(restore->maker);
 }
 
-/* Make all files, or measure them while there is no maker. */
+/* Make all files. Without a maker, measure them; or list them, once there is a
+ * target. */
 static enum rfs_err take_files(struct restore *restore,
 			       const struct backup_set *set)
 {
@@ -261,6 +287,15 @@ static int run_restore(struct cli *cli, struct restore *restore,
 	return status;
 }
 
+static int run_dry(struct cli *cli, struct restore *restore,
+		   const struct backup_set *set)
+{
+	transfer_begin(&restore->transfer, cli, "restore");
+	const enum rfs_err err = take_files(restore, set);
+
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail("the list of files", err);
+}
+
 int restore_into(struct cli *cli, const struct backup_set *set,
 		 struct restore_part part, const char *path)
 {
@@ -278,7 +313,8 @@ int restore_into(struct cli *cli, const struct backup_set *set,
 		status = restore_target_open(cli, path, last, part,
 					     &restore.target);
 	if (status == CLI_OK)
-		status = run_restore(cli, &restore, set);
+		status = cli->is_dry ? run_dry(cli, &restore, set)
+				     : run_restore(cli, &restore, set);
 	restore_tree_free(&restore.tree);
 	return status;
 }

@@ -6,6 +6,7 @@
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/restore_target.h"
+#include "client/cli/files/host_paths.h"
 #include "client/lib/when.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -48,7 +49,7 @@ static int restore_set(struct cli *cli, struct backup_set *set,
 	if (err != RFS_ERR_OK)
 		return CLI_FAILED;
 	char *place = strdup(only);
-	int status = cli->fs != NULL ? CLI_OK : cli_open(cli);
+	int status = cli_open(cli);
 
 	CHECK(place != NULL);
 	if (into == NULL)
@@ -256,6 +257,7 @@ int command_restore(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"into", required_argument, NULL, 'I'},
+		{"dry-run", no_argument, NULL, '%'},
 		{"only", required_argument, NULL, 'o'},
 		{"at", required_argument, NULL, '@'},
 		{"json", no_argument, NULL, 'j'},
@@ -271,6 +273,12 @@ int command_restore(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc == 0)
 		return cli_usage("restore", "restore: FILE is missing");
+	char *const given[] = {(char *)options.into, (char *)options.only};
+
+	if (options.into != NULL || options.only != NULL)
+		status = host_paths_open(cli, given, 2);
+	if (status != CLI_OK)
+		return status;
 	if (cli->at == NULL && !needs_choice(argv, (size_t)argc))
 		return restore_files(cli, argv, (size_t)argc, &options);
 	status = backup_list_read(&list, argv, (size_t)argc, BACKUP_LIST_ALL)

@@ -123,7 +123,10 @@ static enum rfs_err find_or_make(struct cli *cli, const char *path,
 	if (err != RFS_ERR_OK)
 		return err;
 	if (!handle_is_open(&place.file))
-		err = place_make_dir(&place.dir, place.name, &as, dir, NULL);
+		err = cli_skips(cli, "create", path)
+			      ? RFS_ERR_OK
+			      : place_make_dir(&place.dir, place.name, &as, dir,
+					       NULL);
 	else if (S_ISDIR(place.file.attr.mode))
 		err = handle_copy(&place.file, dir);
 	else
@@ -203,6 +206,8 @@ int restore_target_open(struct cli *cli, const char *path,
 		.path = path, .head = &last->head, .part = part};
 	enum rfs_err err = find_or_make(cli, path, &target->dir);
 
+	if (err == RFS_ERR_OK && cli->is_dry && is_empty(&target->dir))
+		return CLI_OK;
 	if (err == RFS_ERR_OK && !part.is_file)
 		return restore_target_enter(target);
 	if (err == RFS_ERR_OK)

@@ -9,6 +9,7 @@
 #include "client/tree/content.h"
 #include "client/tree/put_file.h"
 #include "client/cli/copy/transfer.h"
+#include "client/cli/files/host_paths.h"
 #include "client/tree/walk.h"
 
 #define THREADS 16u
@@ -36,11 +37,10 @@ static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (!handle_is_open(&item->to))
-		err = place_make_dir(item->dir, item->name, &as, &item->to,
-				     &item->is_new);
+		err = transfer_make_dir(transfer_of(walk), item, &as);
 	else if (!S_ISDIR(item->to.attr.mode))
 		err = RFS_ERR_NOTDIR;
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK && !transfer_of(walk)->cli->is_dry)
 		err = walk_make_writable(&item->to);
 	return err == RFS_ERR_OK ? walk_descend(walk, item) : err;
 }
@@ -48,10 +48,12 @@ static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 /* Another user's directory keeps its mode and times, as with cp(1). */
 static enum rfs_err leave_dir(struct walk *walk, struct walk_item *item)
 {
+	if (!handle_is_open(&item->to) ||
+	    cli_skips(transfer_of(walk)->cli, "change", item->to_path))
+		return RFS_ERR_OK;
 	enum rfs_err err =
 		put_file_attributes(&item->to, &item->from.attr, true);
 
-	(void)walk;
 	return err == RFS_ERR_PERM && item->to.attr.uid != item->to.who.uid
 		       ? RFS_ERR_OK
 		       : err;
@@ -72,8 +74,13 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 
 	if (S_ISDIR(item->from.attr.mode))
 		return enter_dir(walk, item);
-	enum rfs_err err = put_file_run(&order);
+	enum rfs_err err = put_file_check(&order);
 
+	if (err == RFS_ERR_OK &&
+	    !cli_skips(copy->transfer.cli,
+		       handle_is_open(&item->to) ? "replace" : "create",
+		       item->to_path))
+		err = put_file_run(&order);
 	item->source_failed = order.source_failed;
 	copy->transfer.done_files += err == RFS_ERR_OK;
 	return err;
@@ -141,6 +148,9 @@ static void copy_to_stream(struct copy *copy, const struct handle *from,
 	const char *to_path =
 		handle_is_open(&copy->to.file) ? copy->to_path : "stdout";
 	struct handle stream;
+
+	if (cli_skips(copy->transfer.cli, "change", to_path))
+		return;
 	enum rfs_err err = open_stream(&copy->to, from, &stream);
 
 	if (err != RFS_ERR_OK) {
@@ -339,7 +349,7 @@ static int copy_all(struct copy *copy, int argc, char **argv)
 	if (err != RFS_ERR_OK) {
 		transfer_fail_handle(transfer, copy->to_path, err);
 	} else if (walk_begin(&copy->walk, &verb, &transfer->report, copy)) {
-		for (int i = 0; i < argc - 1; i++)
+		for (int i = 0; i < argc - 1 && !transfer->report.gives_up; i++)
 			copy_operand(copy, argv[i]);
 		walk_end(&copy->walk);
 		transfer_summary(transfer);
@@ -370,7 +380,12 @@ static int run_copy(struct cli *cli, const struct direction *way, int argc,
 	if (argc < 2)
 		return cli_usage(way->name, "%s: %s are needed", way->name,
 				 way->operands);
-	status = at_open(cli);
+	const int first = way->from_cluster ? 0 : argc - 1;
+	const int end = way->to_cluster ? argc : argc - 1;
+
+	status = host_paths_open(cli, argv + first, end - first);
+	if (status == CLI_OK)
+		status = at_open(cli);
 	if (status != CLI_OK)
 		return status;
 	copy.from_fs = way->from_cluster ? cli->fs : NULL;
@@ -384,7 +399,7 @@ static int run_copy(struct cli *cli, const struct direction *way, int argc,
 
 int command_put(struct cli *cli, int argc, char **argv)
 {
-	static const struct direction put = {"put", "r", "LOCAL and PATH",
+	static const struct direction put = {"put", "r%", "LOCAL and PATH",
 					     false, true};
 
 	return run_copy(cli, &put, argc, argv);
@@ -392,7 +407,7 @@ int command_put(struct cli *cli, int argc, char **argv)
 
 int command_get(struct cli *cli, int argc, char **argv)
 {
-	static const struct direction get = {"get", "r@:", "PATH and LOCAL",
+	static const struct direction get = {"get", "r%@:", "PATH and LOCAL",
 					     true, false};
 
 	return run_copy(cli, &get, argc, argv);
@@ -400,7 +415,8 @@ int command_get(struct cli *cli, int argc, char **argv)
 
 int command_cp(struct cli *cli, int argc, char **argv)
 {
-	static const struct direction cp = {"cp", "r", "two paths", true, true};
+	static const struct direction cp = {"cp", "r%", "two paths", true,
+					    true};
 
 	return run_copy(cli, &cp, argc, argv);
 }

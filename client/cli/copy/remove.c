@@ -1,5 +1,6 @@
 /* rm: names, and with -r whole trees. It is a walk without a source. */
 #include "client/cli/copy/transfer.h"
+#include "client/cli/files/host_paths.h"
 #include "client/tree/walk.h"
 
 #define THREADS 16u
@@ -9,6 +10,13 @@ struct rm_options {
 	bool force;
 };
 
+static enum rfs_err remove_name(struct walk *walk, struct walk_item *item)
+{
+	return cli_skips(transfer_of(walk)->cli, "remove", item->to_path)
+		       ? RFS_ERR_OK
+		       : walk_remove(walk, item);
+}
+
 static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 {
 	const struct rm_options *options = walk->ctx;
@@ -16,7 +24,7 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 	if (S_ISDIR(item->to.attr.mode))
 		return options->recursive ? walk_descend(walk, item)
 					  : RFS_ERR_ISDIR;
-	enum rfs_err err = walk_remove(walk, item);
+	enum rfs_err err = remove_name(walk, item);
 
 	transfer_of(walk)->done_files += err == RFS_ERR_OK;
 	return err;
@@ -67,13 +75,13 @@ int command_rm(struct cli *cli, int argc, char **argv)
 		.threads = THREADS,
 		.visits_extra = true,
 		.visit = visit,
-		.leave = walk_remove,
+		.leave = remove_name,
 		.is_failure = is_failure,
 	};
 	struct rm_options options = {.force = false};
 	struct transfer transfer;
 	struct walk walk;
-	int status = cli_options(cli, &argc, &argv, "fr", rm_option, &options);
+	int status = cli_options(cli, &argc, &argv, "fr%", rm_option, &options);
 
 	if (status != CLI_OK)
 		return status;
@@ -81,14 +89,14 @@ int command_rm(struct cli *cli, int argc, char **argv)
 		return CLI_OK;
 	if (argc == 0)
 		return cli_usage("rm", "rm: PATH is missing");
-	status = cli_open(cli);
+	status = host_paths_open(cli, argv, argc);
 	if (status != CLI_OK)
 		return status;
 	transfer_begin(&transfer, cli, "rm");
 	transfer.quiet = !options.recursive;
 	if (!walk_begin(&walk, &verb, &transfer.report, &options))
 		return transfer.status;
-	for (int i = 0; i < argc; i++)
+	for (int i = 0; i < argc && !transfer.report.gives_up; i++)
 		remove_operand(&walk, argv[i]);
 	walk_end(&walk);
 	transfer_summary(&transfer);

@@ -20,6 +20,11 @@ static void on_failure(void *report, const char *path, enum rfs_err err)
 	transfer_fail_handle(report, path, err);
 }
 
+static bool is_dry(const struct transfer *transfer)
+{
+	return transfer->cli != NULL && transfer->cli->is_dry;
+}
+
 void transfer_begin(struct transfer *transfer, struct cli *cli,
 		    const char *verb)
 {
@@ -29,7 +34,18 @@ void transfer_begin(struct transfer *transfer, struct cli *cli,
 	transfer->cli = cli;
 	transfer->verb = verb;
 	transfer->started_ns = clock_raw_ns();
-	transfer->progress = isatty(STDERR_FILENO);
+	transfer->report.is_in_order = is_dry(transfer);
+	transfer->progress = isatty(STDERR_FILENO) && !is_dry(transfer);
+}
+
+enum rfs_err transfer_make_dir(const struct transfer *transfer,
+			       struct walk_item *item,
+			       const struct raftfs_new *as)
+{
+	item->is_new = cli_skips(transfer->cli, "create", item->to_path);
+	return item->is_new ? RFS_ERR_OK
+			    : place_make_dir(item->dir, item->name, as,
+					     &item->to, &item->is_new);
 }
 
 int transfer_print_tree(struct cli *cli, const struct walk_verb *verb,
@@ -67,6 +83,12 @@ void transfer_fail_errno(struct transfer *transfer, const char *path)
 	count_failure(transfer, cli_fail_errno(path));
 }
 
+/* Each further file would wait for the whole time limit again. */
+static bool is_outage(enum rfs_err err)
+{
+	return err == RFS_ERR_NO_QUORUM || err == RFS_ERR_CLOSED;
+}
+
 /* After a signal all work fails, and the program is about to end. */
 void transfer_fail_handle(struct transfer *transfer, const char *path,
 			  enum rfs_err err)
@@ -74,6 +96,11 @@ void transfer_fail_handle(struct transfer *transfer, const char *path,
 	count_failure(transfer, interrupt_is_pending()
 					? CLI_FAILED
 					: cli_fail_handle(path, err));
+	if (is_outage(err) &&
+	    !atomic_exchange(&transfer->report.gives_up, true))
+		fputs("raftfs: the cluster does not answer, so any further "
+		      "files are left out\n",
+		      stderr);
 }
 
 /* --- what a person sees --- */
@@ -160,7 +187,7 @@ void transfer_summary(struct transfer *transfer)
 	char rate[24];
 
 	transfer_fini(transfer);
-	if (transfer->quiet)
+	if (transfer->quiet || is_dry(transfer))
 		return;
 	fprintf(stderr, "%s: %" PRIu64 " files", transfer->verb,
 		transfer->done_files);

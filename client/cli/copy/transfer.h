@@ -43,6 +43,12 @@ RFS_MUST_USE int transfer_print_tree(struct cli *cli,
 				     const struct walk_verb *verb, void *ctx,
 				     const struct listing_entry *top);
 
+/* Makes the directory item->to. A dry run leaves that closed, and the walk can
+ * still descend. */
+RFS_MUST_USE enum rfs_err transfer_make_dir(const struct transfer *transfer,
+					    struct walk_item *item,
+					    const struct raftfs_new *as);
+
 /* Call it now and then; ctx is the transfer. */
 void transfer_show(void *ctx);
 

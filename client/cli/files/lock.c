@@ -11,6 +11,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/files/job.h"
+#include "client/cli/files/host_paths.h"
 #include "client/lib/session.h"
 #include "common/os/clock.h"
 #include "common/units.h"
@@ -159,7 +160,7 @@ int command_lock(struct cli *cli, int argc, char **argv)
 	if (argc < 2)
 		return cli_usage("lock",
 				 "lock: a path and a command are needed");
-	status = cli_open(cli);
+	status = host_paths_open(cli, argv, 1);
 	if (status != CLI_OK)
 		return status;
 	enum rfs_err err = find_file(cli, argv[0], &ino);

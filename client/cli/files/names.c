@@ -10,6 +10,7 @@
 #include "client/cli/files/at.h"
 #include "client/cli/cli.h"
 #include "client/cli/files/mode_change.h"
+#include "client/cli/files/host_paths.h"
 #include "health/store.h"
 #include "common/output/json.h"
 #include "client/tree/place.h"
@@ -163,7 +164,7 @@ int command_mkdir(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc == 0)
 		return cli_usage("mkdir", "mkdir: PATH is missing");
-	status = cli_open(cli);
+	status = host_paths_open(cli, argv, argc);
 	if (status != CLI_OK)
 		return status;
 	for (int i = 0; i < argc; i++) {
@@ -263,7 +264,7 @@ int command_mv(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc < 2)
 		return cli_usage("mv", "mv: two paths are needed");
-	status = cli_open(cli);
+	status = host_paths_open(cli, argv, argc);
 	if (status == CLI_OK && argc > 2)
 		status = must_be_dir(cli, argv[argc - 1]);
 	if (status != CLI_OK)
@@ -317,7 +318,9 @@ int command_ln(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc != 2)
 		return cli_usage("ln", "ln: TARGET and PATH are needed");
-	status = cli_open(cli);
+	/* The target of a symbolic link is only text. */
+	status = symbolic ? host_paths_open(cli, argv + 1, 1)
+			  : host_paths_open(cli, argv, 2);
 	if (status != CLI_OK)
 		return status;
 	enum rfs_err err = link_one(cli, argv[0], argv[1], symbolic);

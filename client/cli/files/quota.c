@@ -10,6 +10,7 @@
 #include "common/output/json.h"
 #include "common/output/quote.h"
 #include "client/cli/usage.h"
+#include "client/cli/files/host_paths.h"
 #include "client/lib/session.h"
 #include "common/table.h"
 #include "common/units.h"
@@ -18,6 +19,11 @@
 #define PATH_BYTES 4096
 
 /* --- whose --- */
+
+static bool is_user(const char *text)
+{
+	return strncmp(text, "user=", 5) == 0;
+}
 
 /* "user=NAME" or "user=UID". */
 static bool parse_user(const char *text, uint32_t *uid)
@@ -42,7 +48,7 @@ static int find_subject(struct cli *cli, const char *text,
 {
 	struct raftfs_attr attr;
 
-	if (strncmp(text, "user=", 5) == 0)
+	if (is_user(text))
 		return parse_user(text + 5, &quota->uid)
 			       ? CLI_OK
 			       : cli_usage("quota",
@@ -153,7 +159,7 @@ static int change(struct cli *cli, int argc, char **argv, bool clears)
 	int status = take_limits(argc - 1, argv + 1, &quota, &limits);
 
 	if (status == CLI_OK)
-		status = cli_open(cli);
+		status = host_paths_open(cli, argv, is_user(argv[0]) ? 0 : 1);
 	if (status == CLI_OK)
 		status = find_subject(cli, argv[0], &quota);
 	if (status != CLI_OK)

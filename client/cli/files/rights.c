@@ -8,6 +8,7 @@
 #include "client/cli/copy/transfer.h"
 #include "client/tree/walk.h"
 #include "client/cli/files/mode_change.h"
+#include "client/cli/files/host_paths.h"
 #include "common/output/quote.h"
 #include "common/value.h"
 
@@ -36,6 +37,17 @@ static enum rfs_err refresh(struct walk_item *item)
 	return err == RFS_ERR_OK ? file->ops->refresh(file) : err;
 }
 
+/* Even the same owner costs a program its set-id bits. */
+static bool differs(const struct raftfs_attr *is,
+		    const struct raftfs_attr *want, uint32_t set)
+{
+	if (set & RAFTFS_SET_MODE)
+		return ((is->mode ^ want->mode) & 07777) != 0;
+	return ((set & RAFTFS_SET_UID) && is->uid != want->uid) ||
+	       ((set & RAFTFS_SET_GID) && is->gid != want->gid) ||
+	       (S_ISREG(is->mode) && (is->mode & (S_ISUID | S_ISGID)));
+}
+
 static enum rfs_err change(struct walk *walk, struct walk_item *item)
 {
 	const struct rights *rights = walk->ctx;
@@ -51,6 +63,11 @@ static enum rfs_err change(struct walk *walk, struct walk_item *item)
 		return RFS_ERR_OK; /* a link has no mode of its own */
 	if (rights->mode != NULL)
 		mode_change(rights->mode, rights->umask, &want.mode);
+	if (transfer_of(walk)->cli->is_dry &&
+	    !differs(&item->to.attr, &want, rights->set))
+		return RFS_ERR_OK;
+	if (cli_skips(transfer_of(walk)->cli, "change", item->to_path))
+		return RFS_ERR_OK;
 	return item->to.ops->set(&item->to, &want, rights->set);
 }
 
@@ -114,14 +131,14 @@ static int change_all(struct cli *cli, const char *command,
 	};
 	struct transfer transfer;
 	struct walk walk;
-	int status = cli_open(cli);
+	int status = host_paths_open(cli, argv, argc);
 
 	if (status != CLI_OK)
 		return status;
 	transfer_begin(&transfer, cli, command);
 	if (!walk_begin(&walk, &verb, &transfer.report, rights))
 		return transfer.status;
-	for (int i = 0; i < argc; i++)
+	for (int i = 0; i < argc && !transfer.report.gives_up; i++)
 		add_operand(&walk, argv[i]);
 	walk_end(&walk);
 	transfer_fini(&transfer);
@@ -168,6 +185,7 @@ int command_chmod(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"recursive", no_argument, NULL, 'R'},
+		{"dry-run", no_argument, NULL, '%'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};
@@ -251,6 +269,7 @@ int command_chown(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"recursive", no_argument, NULL, 'R'},
+		{"dry-run", no_argument, NULL, '%'},
 		{"no-dereference", no_argument, NULL, 'h'},
 		{"help", no_argument, NULL, CLI_HELP},
 		{NULL, 0, NULL, 0},

@@ -29,6 +29,8 @@
 struct rollback {
 	const struct rollback_order *order;
 	struct transfer transfer;
+	struct rollback_undo undo;
+	_Atomic bool lacks_room;
 	unsigned int pass;	/* from 1 */
 	pthread_mutex_t links;	/* one file with several names at a time */
 	pthread_mutex_t lock;	/* the three below */
@@ -137,6 +139,8 @@ static bool is_failure(struct walk *walk, const struct walk_item *item,
 	    err == RFS_ERR_TIMEDOUT || err == RFS_ERR_UNKNOWN ||
 	    err == RFS_ERR_STALE)
 		walk->is_stopped = true;
+	if (err == RFS_ERR_NOSPC)
+		r->lacks_room = true;
 	pthread_mutex_lock(&r->lock);
 	if (err == RFS_ERR_DQUOT)
 		note_blocked(r, item);
@@ -191,8 +195,11 @@ static enum rfs_err restore_attributes(const struct handle *then,
 
 static enum rfs_err remove_present(struct rollback *r, struct walk_item *item)
 {
-	enum rfs_err err = item->dir->ops->remove(item->dir, item->name,
-						  S_ISDIR(item->to.attr.mode));
+	enum rfs_err err =
+		cli_skips(r->transfer.cli, "remove", item->to_path)
+			? RFS_ERR_OK
+			: item->dir->ops->remove(item->dir, item->name,
+						 S_ISDIR(item->to.attr.mode));
 
 	if (err == RFS_ERR_OK) {
 		handle_close(&item->to);
@@ -308,7 +315,11 @@ static enum rfs_err restore_name(struct rollback *r, struct walk_item *item)
 			note_twin(r, item->from.attr.ino, item->to.attr.ino);
 		return RFS_ERR_OK;
 	}
-	enum rfs_err err = replace(r, item, twin);
+	enum rfs_err err =
+		cli_skips(r->transfer.cli, exists ? "replace" : "create",
+			  item->to_path)
+			? RFS_ERR_OK
+			: replace(r, item, twin);
 
 	if (err == RFS_ERR_DQUOT && r->pass > 1 && exists && twin == 0)
 		err = replace_without_room(r, item);
@@ -368,6 +379,33 @@ static bool is_dir(const struct handle *file)
 	return handle_is_open(file) && S_ISDIR(file->attr.mode);
 }
 
+static enum rfs_err prepare_dir(struct rollback *r, struct walk_item *item)
+{
+	const bool is_first =
+		is_dir(&item->from) && (r->pass == 1 || item->is_new);
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (is_first && r->order->undoes)
+		err = rollback_quota_undo(&item->from, &item->to);
+	if (err == RFS_ERR_OK && is_first && !is_unchanged(item))
+		err = begin_quota(r, item);
+	return err == RFS_ERR_OK ? walk_make_writable(&item->to) : err;
+}
+
+static enum rfs_err finish_dir(struct rollback *r, struct walk_item *item)
+{
+	if (!handle_is_open(&item->to)) /* a dry run has not made it */
+		return RFS_ERR_OK;
+	enum rfs_err err = end_quota(r, item);
+
+	if (err == RFS_ERR_OK)
+		err = item->to.ops->refresh(&item->to);
+	if (err != RFS_ERR_OK || is_unchanged(item) ||
+	    cli_skips(r->transfer.cli, "change", item->to_path))
+		return err;
+	return restore_attributes(&item->from, &item->to);
+}
+
 static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 {
 	const struct raftfs_new as = {.who = item->from.who, .mode = S_IRWXU};
@@ -377,14 +415,10 @@ static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 	if (handle_is_open(&item->to) && !is_dir(&item->to))
 		err = remove_present(r, item);
 	if (err == RFS_ERR_OK && !handle_is_open(&item->to))
-		err = place_make_dir(item->dir, item->name, &as, &item->to,
-				     &item->is_new);
+		err = transfer_make_dir(&r->transfer, item, &as);
 	r->dirs_made += item->is_new;
-	if (err == RFS_ERR_OK && is_dir(&item->from) && !is_unchanged(item) &&
-	    (r->pass == 1 || item->is_new))
-		err = begin_quota(r, item);
-	if (err == RFS_ERR_OK)
-		err = walk_make_writable(&item->to);
+	if (err == RFS_ERR_OK && !r->transfer.cli->is_dry)
+		err = prepare_dir(r, item);
 	return err == RFS_ERR_OK ? walk_descend(walk, item) : err;
 }
 
@@ -406,17 +440,11 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 static enum rfs_err leave(struct walk *walk, struct walk_item *item)
 {
 	struct rollback *r = walk->ctx;
-	enum rfs_err err;
 
-	if (is_dir(&item->from)) {
-		err = end_quota(r, item);
-		if (err == RFS_ERR_OK)
-			err = item->to.ops->refresh(&item->to);
-		if (err != RFS_ERR_OK || is_unchanged(item))
-			return err;
-		return restore_attributes(&item->from, &item->to);
-	}
-	err = remove_present(r, item);
+	if (is_dir(&item->from))
+		return finish_dir(r, item);
+	const enum rfs_err err = remove_present(r, item);
+
 	if (err != RFS_ERR_OK || !handle_is_open(&item->from))
 		return err;
 	return restore_file(r, item);
@@ -436,6 +464,17 @@ static enum rfs_err locate(const struct rollback *r, struct place *place)
 	return handle_is_open(&place->dir) || is_dir(&order->source)
 		       ? RFS_ERR_OK
 		       : RFS_ERR_INVALID;
+}
+
+static bool prepare_undo(struct rollback *r, const struct place *place)
+{
+	if (r->pass > 1 || r->transfer.cli->is_dry)
+		return true;
+	r->transfer.status =
+		rollback_undo_begin(r->transfer.cli, r->order->path,
+				    handle_is_open(&place->file), &r->undo);
+	r->transfer.quiet = r->transfer.status != CLI_OK;
+	return !r->transfer.quiet;
 }
 
 /* False: the pass did not get through. Later passes have one thread, so that
@@ -463,7 +502,8 @@ static bool run_pass(struct rollback *r)
 		r->transfer.quiet = true;
 		return false;
 	}
-	if (!walk_begin(&walk, &verb, &r->transfer.report, r))
+	if (!prepare_undo(r, &place) ||
+	    !walk_begin(&walk, &verb, &r->transfer.report, r))
 		return false;
 	walk_add(&walk, &source, path, &place, path);
 	walk_end(&walk);
@@ -500,9 +540,33 @@ static void run_passes(struct rollback *r)
 	listing_free(&r->blocked);
 }
 
+static void print_summary(const struct rollback *r)
+{
+	const bool is_dry = r->transfer.cli->is_dry;
+	const char *point = r->undo.point[0] != '\0' ? r->undo.point : NULL;
+
+	result_print(is_dry ? "dry-run" : "restored",
+		     is_dry ? "{restored} to restore, {removed} to remove, "
+			      "{unchanged} unchanged"
+			    : "{restored} restored, {removed} removed, "
+			      "{unchanged} unchanged",
+		     result_uint("restored", r->restored),
+		     result_uint("removed", r->removed),
+		     result_uint("unchanged", r->unchanged),
+		     result_text("undo_point", point),
+		     result_text("undo", r->undo.command));
+	if (r->lacks_room && point != NULL)
+		fprintf(stderr,
+			"raftfs: removed files keep their space while they can "
+			"be brought back; to free it, run as root on a node: "
+			"raftfs snapshot remove %s\n",
+			point);
+}
+
 int rollback_run(struct cli *cli, const struct rollback_order *order)
 {
 	struct rollback r = {.order = order,
+			     .undo = order->undo,
 			     .links = PTHREAD_MUTEX_INITIALIZER,
 			     .lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -512,11 +576,7 @@ int rollback_run(struct cli *cli, const struct rollback_order *order)
 	tdestroy(r.notes, free);
 	tdestroy(r.reported, free);
 	if (!r.transfer.quiet)
-		result_print("restored",
-			     "{restored} restored, {removed} removed, "
-			     "{unchanged} unchanged",
-			     result_uint("restored", r.restored),
-			     result_uint("removed", r.removed),
-			     result_uint("unchanged", r.unchanged));
+		print_summary(&r);
+	free(r.undo.command);
 	return r.transfer.status;
 }

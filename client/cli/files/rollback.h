@@ -12,6 +12,7 @@
 #define RAFTFS_CLIENT_CLI_FILES_ROLLBACK_H
 
 #include "client/cli/cli.h"
+#include "client/cli/files/rollback_undo.h"
 #include "client/tree/handle.h"
 
 struct rollback_order {
@@ -19,6 +20,8 @@ struct rollback_order {
 	const char *path;     /* in the present */
 	bool keeps_new;	      /* names that the moment lacks stay */
 	bool must_be_new;     /* path must not exist */
+	bool undoes;	      /* the source is of an undo point */
+	struct rollback_undo undo;
 };
 
 /* Prints each failure, and a summary. Returns the exit code. */

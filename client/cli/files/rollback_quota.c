@@ -54,6 +54,22 @@ enum rfs_err rollback_quota_begin(const struct handle *then,
 	return is_forbidden(err) ? RFS_ERR_OK : handle_error_of_cluster(err);
 }
 
+enum rfs_err rollback_quota_undo(const struct handle *then,
+				 const struct handle *now)
+{
+	const struct raftfs_quota none = {.ino = now->attr.ino};
+	struct raftfs_quota quota;
+	enum rfs_err err = read_quota(now, &quota);
+
+	if (err != RFS_ERR_OK || quota.ino != none.ino)
+		return err;
+	err = read_quota(then, &quota);
+	if (err != RFS_ERR_OK || quota.ino != 0)
+		return err;
+	err = raftfs_set_quota(now->fs, &none);
+	return is_forbidden(err) ? RFS_ERR_OK : handle_error_of_cluster(err);
+}
+
 enum rfs_err rollback_quota_end(struct raftfs *fs, const char *path,
 				const struct raftfs_quota *due)
 {

@@ -13,6 +13,11 @@ RFS_MUST_USE enum rfs_err rollback_quota_begin(const struct handle *then,
 					       const struct handle *now,
 					       struct raftfs_quota *due);
 
+/* For an undo: remove a quota that the directory did not have then. The restore
+ * may have set it, and the earlier files need not fit into it. */
+RFS_MUST_USE enum rfs_err rollback_quota_undo(const struct handle *then,
+					      const struct handle *now);
+
 /* Call after them. A user who may not set quotas gets a message instead. */
 RFS_MUST_USE enum rfs_err rollback_quota_end(struct raftfs *fs,
 					     const char *path,

@@ -60,6 +60,8 @@ enum rfs_err schedule_store(struct cli *cli, const char *name,
 {
 	uint8_t value[SCHEDULES_PART_BYTES];
 
+	if (cli->is_dry)
+		return RFS_ERR_OK;
 	CHECK(distributed_fs__schedules__get_packed_size(part) <=
 	      sizeof(value));
 	const size_t bytes = distributed_fs__schedules__pack(part, value);

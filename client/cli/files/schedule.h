@@ -22,7 +22,7 @@ RFS_MUST_USE int schedule_survey(struct cli *cli, const char *what,
 DistributedFs__Schedules *schedule_read(struct cli *cli, const char *name);
 void schedule_free(DistributedFs__Schedules *part);
 
-/* Replace one part. */
+/* Replace one part, except in a dry run. */
 RFS_MUST_USE enum rfs_err schedule_store(struct cli *cli, const char *name,
 					 const DistributedFs__Schedules *part);
 /* The same; it reports the error, and returns an exit code. */

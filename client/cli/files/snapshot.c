@@ -13,6 +13,7 @@
 #include "common/output/quote.h"
 #include "client/cli/files/rollback.h"
 #include "client/cli/files/snapshot_schedule.h"
+#include "client/cli/files/host_paths.h"
 #include "common/output/show.h"
 #include "common/units.h"
 #include "common/value.h"
@@ -24,6 +25,8 @@ struct options {
 	const char *to;
 	bool keep;
 	int64_t step_ns;
+	bool lists_undo;
+	struct rollback_undo undo;
 };
 
 static void print_size(struct cli *cli, struct json *json,
@@ -130,6 +133,21 @@ static int list(struct cli *cli, char **operands, const struct options *options)
 	return CLI_OK;
 }
 
+static enum rfs_err remove_one(struct cli *cli, const char *name)
+{
+	struct raftfs_snapshot found;
+
+	if (!cli->is_dry)
+		return raftfs_snapshot_remove(cli->fs, name);
+	enum rfs_err err = raftfs_snapshot_find(cli->fs, name, &found);
+
+	if (err == RFS_ERR_OK && strcmp(found.name, name) != 0)
+		err = RFS_ERR_NOENT; /* it is a time */
+	if (err == RFS_ERR_OK)
+		cli_skips(cli, "remove", name);
+	return err;
+}
+
 static int remove_each(struct cli *cli, char **operands,
 		       const struct options *options)
 {
@@ -137,7 +155,7 @@ static int remove_each(struct cli *cli, char **operands,
 
 	(void)options;
 	for (; *operands != NULL; operands++) {
-		enum rfs_err err = raftfs_snapshot_remove(cli->fs, *operands);
+		enum rfs_err err = remove_one(cli, *operands);
 
 		if (err != RFS_ERR_OK)
 			status = cli_worst(status, cli_fail(*operands, err));
@@ -154,6 +172,8 @@ static int restore(struct cli *cli, char **operands,
 		.path = options->to != NULL ? options->to : path,
 		.keeps_new = options->keep,
 		.must_be_new = options->to != NULL,
+		.undoes = undo_point_is_name(operands[0]),
+		.undo = options->undo,
 	};
 	struct place source;
 
@@ -163,8 +183,13 @@ static int restore(struct cli *cli, char **operands,
 	/* A slash at its end would ask for a directory, then and now. */
 	for (size_t end = strlen(path) - 1; end > 0 && path[end] == '/'; end--)
 		path[end] = '\0';
-	int status = at_enter(cli, operands[0]);
+	/* A person can decide; a script must go on working. */
+	order.undo.is_required |= isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
+	char *const given[] = {operands[1], (char *)options->to};
+	int status = host_paths_open(cli, given, 2);
 
+	if (status == CLI_OK)
+		status = at_enter(cli, operands[0]);
 	if (status != CLI_OK)
 		return status;
 	enum rfs_err err = place_open(cli->fs, path, PLACE_KEEP, &source);
@@ -300,13 +325,33 @@ static bool take_option(void *ctx, int letter, const char *value)
 	if (letter == 's')
 		return value_duration(value, 1, VALUE_DURATION_MAX_NS,
 				      &options->step_ns);
+	if (letter == 'U') {
+		options->undo.is_required = true;
+		return value_duration(value, 0, VALUE_DURATION_MAX_NS,
+				      &options->undo.life_ns);
+	}
 	if (letter == 't')
 		options->to = value;
 	else if (letter == 'l')
 		options->is_long = true;
+	else if (letter == 'u')
+		options->lists_undo = true;
 	else
 		options->keep = true;
 	return true;
+}
+
+static bool takes_options(const struct verb *verb, const struct cli *cli,
+			  const struct options *options)
+{
+	if (verb->run != restore &&
+	    (options->to != NULL || options->keep || options->undo.is_required))
+		return false;
+	if (cli->is_dry &&
+	    (verb->run == list || verb->run == create || verb->run == window))
+		return false;
+	return (options->step_ns == 0 || verb->run == window) &&
+	       (!options->lists_undo || verb->run == list);
 }
 
 int command_snapshot(struct cli *cli, int argc, char **argv)
@@ -317,10 +362,13 @@ int command_snapshot(struct cli *cli, int argc, char **argv)
 		{"long", no_argument, NULL, 'l'},
 		{"keep", no_argument, NULL, 'k'},
 		{"to", required_argument, NULL, 't'},
+		{"dry-run", no_argument, NULL, '%'},
+		{"undo", no_argument, NULL, 'u'},
+		{"undo-for", required_argument, NULL, 'U'},
 		{"step", required_argument, NULL, 's'},
 		{NULL, 0, NULL, 0},
 	};
-	struct options options = {.to = NULL};
+	struct options options = {.undo.life_ns = UNDO_POINT_LIFE_NS};
 	int status = cli_long_options(cli, "snapshot", &argc, &argv, "hl",
 				      longs, take_option, &options);
 
@@ -336,12 +384,13 @@ int command_snapshot(struct cli *cli, int argc, char **argv)
 		return cli_usage("snapshot", "snapshot %s: %s", verb->name,
 				 count == 0 ? "NAME is missing"
 					    : "too many operands");
-	if (((options.to != NULL || options.keep) && verb->run != restore) ||
-	    (options.step_ns != 0 && verb->run != window))
+	if (!takes_options(verb, cli, &options))
 		return cli_usage("snapshot",
 				 "snapshot %s does not take that option",
 				 verb->name);
 	/* Without a schedule, the timer needs no connection. */
 	status = verb->run == run ? CLI_OK : cli_open(cli);
+	if (status == CLI_OK && options.lists_undo)
+		return rollback_undo_list(cli);
 	return status == CLI_OK ? verb->run(cli, argv, &options) : status;
 }

@@ -7,6 +7,7 @@
 #include "common/output/json_message.h"
 #include "common/output/quote.h"
 #include "client/cli/setup/invite.h"
+#include "client/cli/files/host_paths.h"
 #include "client/lib/change.h"
 #include "common/config/config_share.h"
 
@@ -132,6 +133,8 @@ static int add(struct cli *cli, struct wish *wish, int argc, char **argv)
 		return cli_usage("client",
 				 "client add: NAME and DIR are needed, "
 				 "or NAME and --time-only");
+	if (argc == 2 && (status = host_paths_open(cli, argv + 1, 1)) != CLI_OK)
+		return status;
 	if (argc == 2 && (status = take_directory(wish, argv[1])) != CLI_OK)
 		return status;
 	config_share_get(&wish->client, "allow", allow);

@@ -1,11 +1,18 @@
 /* Finds the mount's root, and translates its node id. */
 #include "client/mount/base/subdir.h"
 
+#include <limits.h>
+#include <stdio.h>
 #include <linux/fuse.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "client/lib/session.h"
+
+static struct {
+	char path[PATH_MAX];
+	bool is_whole;
+} given;
 
 static uint64_t root = RAFTFS_ROOT_INO;
 
@@ -34,6 +41,21 @@ void subdir_resume(struct raftfs *fs, uint64_t ino)
 {
 	root = ino;
 	set_root(fs, tickets_get(&fs->shared->tickets, root));
+}
+
+void subdir_set_path(const char *path, bool is_whole)
+{
+	snprintf(given.path, sizeof(given.path), "%s",
+		 path + strspn(path, "/"));
+	given.is_whole = is_whole;
+}
+
+void subdir_path(struct raftfs *fs, char *path, size_t bytes)
+{
+	const char *above = given.is_whole ? "" : session_export_path(fs);
+
+	snprintf(path, bytes, "%s/%s", strcmp(above, "/") == 0 ? "" : above,
+		 given.path);
 }
 
 void subdir_share(struct raftfs *from, struct raftfs *to)

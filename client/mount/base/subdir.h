@@ -24,6 +24,12 @@ RFS_MUST_USE enum rfs_err subdir_enter(struct raftfs *fs, const char *path);
 /* The same for the root that an earlier process has found. */
 void subdir_resume(struct raftfs *fs, uint64_t ino);
 
+/* Note the root's path as the user gave it: from the cluster's root, or else
+ * from that of the connection. */
+void subdir_set_path(const char *path, bool is_whole);
+/* Writes it, from the cluster's root. */
+void subdir_path(struct raftfs *fs, char *path, size_t bytes);
+
 /* Let a further connection address the root. */
 void subdir_share(struct raftfs *from, struct raftfs *to);
 

@@ -15,6 +15,7 @@
 
 #include "client/mount/ops/changes.h"
 #include "client/mount/ops/dentries.h"
+#include "common/os/mounts.h"
 
 #define CAPABILITY "security.capability"
 #define COUNTS	   "raftfs.cache"
@@ -140,6 +141,17 @@ void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,
 		changes_serve(req, &change);
 }
 
+static void answer_text(fuse_req_t req, const char *text, size_t length,
+			size_t bytes)
+{
+	if (bytes == 0)
+		fuse_reply_xattr(req, length);
+	else if (bytes < length)
+		fuse_reply_err(req, ERANGE);
+	else
+		fuse_reply_buf(req, text, length);
+}
+
 /* What the cache has done, as a value of the mount's top directory. */
 static void answer_counts(fuse_req_t req, size_t bytes)
 {
@@ -154,12 +166,15 @@ static void answer_counts(fuse_req_t req, size_t bytes)
 		inodes_total(&mount_of(req)->inodes), leased.blocks,
 		leased.names);
 
-	if (bytes == 0)
-		fuse_reply_xattr(req, (size_t)length);
-	else if (bytes < (size_t)length)
-		fuse_reply_err(req, ERANGE);
-	else
-		fuse_reply_buf(req, text, (size_t)length);
+	answer_text(req, text, (size_t)length, bytes);
+}
+
+static void answer_root(fuse_req_t req, size_t bytes)
+{
+	char path[PATH_MAX];
+
+	subdir_path(mount_of(req)->fs, path, sizeof(path));
+	answer_text(req, path, strlen(path), bytes);
 }
 
 static bool is_removed_dir(struct mount *mount, uint64_t ino)
@@ -181,6 +196,10 @@ void xattr_get(fuse_req_t req, fuse_ino_t node_id, const char *name,
 
 	if (ino == subdir_root() && strcmp(name, COUNTS) == 0) {
 		answer_counts(req, bytes);
+		return;
+	}
+	if (strcmp(name, MOUNTS_ROOT_XATTR) == 0) {
+		answer_root(req, bytes);
 		return;
 	}
 	if (is_unsupported(name)) {

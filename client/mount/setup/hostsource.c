@@ -107,7 +107,7 @@ const char *hostsource_subdir(const struct hostsource *source,
 {
 	if (!session_is_remote(fs))
 		return source->dir;
-	const char *root = fs->shared->channel.export.allow.path;
+	const char *root = session_export_path(fs);
 	const char *rest = below(root, source->dir);
 
 	if (rest != NULL)

@@ -1,0 +1,310 @@
+/* Reads a path as this host would, and compares that with the cluster's
+ * reading. Plain paths in here have no dots, and "" is the root. */
+#include "client/cli/files/host_paths.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "client/lib/session.h"
+#include "common/check.h"
+#include "common/list.h"
+#include "common/os/mounts.h"
+#include "common/output/quote.h"
+#include "common/units.h"
+
+#define ANSWER_NS (10 * NS_PER_SEC)
+#define DELETED	  " (deleted)"
+
+struct host_mount {
+	struct host_mount *next;
+	struct mounts_entry entry;
+	bool is_asked;
+	char *dir; /* in the cluster, plain; NULL: not known */
+};
+
+struct check {
+	struct cli *cli;
+	struct host_mount *mounts; /* the latest first */
+	char *working_dir;
+	bool has_warned;
+};
+
+/* --- text --- */
+
+/* The plain form of dir/path. The caller frees it. */
+static char *join(const char *dir, const char *path)
+{
+	char *text;
+
+	CHECK(asprintf(&text, "/%s/%s", dir, path) > 0);
+	char *end = text;
+
+	for (const char *at = text; *(at += strspn(at, "/")) != '\0';) {
+		const size_t bytes = strcspn(at, "/");
+
+		if (bytes > 2 || strspn(at, ".") < bytes) {
+			*end++ = '/';
+			end = (char *)memmove(end, at, bytes) + bytes;
+		} else if (bytes == 2 && end > text) {
+			end = memrchr(text, '/', (size_t)(end - text));
+		}
+		at += bytes;
+	}
+	*end = '\0';
+	return text;
+}
+
+/* The rest of a plain path after dir. NULL: it is not in there. */
+static const char *below(const char *dir, const char *path)
+{
+	const size_t bytes = strcmp(dir, "/") == 0 ? 0 : strlen(dir);
+
+	if (strncmp(dir, path, bytes) != 0)
+		return NULL;
+	return path[bytes] == '/' || path[bytes] == '\0' ? path + bytes : NULL;
+}
+
+static bool begins_with_dots(const char *path)
+{
+	const size_t dots = strspn(path, ".");
+
+	return (dots == 1 || dots == 2) && dots == strcspn(path, "/");
+}
+
+/* A directory that was just removed is the likeliest one to be restored. */
+static char *find_working_dir(void)
+{
+	char *dir = getcwd(NULL, 0);
+	char link[PATH_MAX];
+
+	if (dir != NULL)
+		return dir;
+	const ssize_t bytes = readlink("/proc/self/cwd", link, sizeof(link)) -
+			      (ssize_t)strlen(DELETED);
+
+	return bytes > 0 ? strndup(link, (size_t)bytes) : strdup("/");
+}
+
+/* --- the directory that a mount shows --- */
+
+struct reply {
+	int64_t ctime_ns;    /* of the mount point */
+	char root[PATH_MAX]; /* "": a mount of an earlier release */
+};
+
+static _Noreturn void send_reply(int fd, const char *point)
+{
+	struct reply reply = {.ctime_ns = 0};
+	struct statx st;
+
+	dup2(fd, STDIN_FILENO);
+	closefrom(STDOUT_FILENO);
+	(void)getxattr(point, MOUNTS_ROOT_XATTR, reply.root,
+		       sizeof(reply.root) - 1);
+	if (statx(AT_FDCWD, point, AT_STATX_FORCE_SYNC, STATX_CTIME, &st) != 0)
+		_exit(EXIT_FAILURE);
+	reply.ctime_ns =
+		st.stx_ctime.tv_sec * NS_PER_SEC + st.stx_ctime.tv_nsec;
+	(void)send(STDIN_FILENO, &reply, sizeof(reply), 0);
+	_exit(EXIT_SUCCESS);
+}
+
+/* A child asks, because a mount that hangs must not stop the command. */
+static bool ask_mount(const struct cli *cli, const char *point,
+		      struct reply *reply)
+{
+	const int64_t limit_ns = cli->timeout_ns > 0
+					 ? MIN(cli->timeout_ns, ANSWER_NS)
+					 : ANSWER_NS;
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) != 0)
+		return false;
+	const pid_t child = fork();
+
+	if (child == 0)
+		send_reply(ends[1], point);
+	close(ends[1]);
+	struct pollfd ready = {.fd = ends[0], .events = POLLIN};
+	const bool has_ended = poll(&ready, 1, (int)(limit_ns / NS_PER_MS)) > 0;
+	const bool has_reply = has_ended && recv(ends[0], reply, sizeof(*reply),
+						 0) == sizeof(*reply);
+
+	close(ends[0]);
+	if (child > 0 && has_ended)
+		waitpid(child, NULL, 0);
+	else if (child > 0)
+		kill(child, SIGKILL);
+	return has_reply;
+}
+
+/* The paths of a remote client begin at its own directory. */
+static char *dir_of_reply(struct raftfs *fs, const struct reply *reply,
+			  const char *bound_dir)
+{
+	char *own = join(session_export_path(fs), "");
+	char *whole = join(reply->root[0] ? reply->root : own, bound_dir);
+	const char *rest = below(own, whole);
+	char *dir = rest != NULL ? strdup(rest) : NULL;
+
+	free(whole);
+	free(own);
+	return dir;
+}
+
+/* The mount may be of another cluster, or its directory may have moved. The
+ * ctime tells; that of a busy directory lies between two of our looks. */
+static bool shows_dir(const struct cli *cli, const char *point,
+		      struct reply *reply, const char *dir)
+{
+	const char *path = dir[0] != '\0' ? dir : "/";
+	struct raftfs_attr before, after;
+
+	if (raftfs_walk(cli->fs, path, true, &before) != RFS_ERR_OK)
+		return false;
+	return before.ctime_ns == reply->ctime_ns ||
+	       (ask_mount(cli, point, reply) &&
+		raftfs_walk(cli->fs, path, true, &after) == RFS_ERR_OK &&
+		before.ctime_ns <= reply->ctime_ns &&
+		reply->ctime_ns <= after.ctime_ns);
+}
+
+static char *find_dir(const struct cli *cli, const struct mounts_entry *entry)
+{
+	struct reply reply;
+
+	if (!ask_mount(cli, entry->path, &reply))
+		return NULL;
+	char *dir = dir_of_reply(cli->fs, &reply, entry->root);
+
+	if (dir != NULL && shows_dir(cli, entry->path, &reply, dir))
+		return dir;
+	free(dir);
+	return NULL;
+}
+
+/* --- paths --- */
+
+/* NULL: the plain path is on another kind of file system. */
+static struct host_mount *mount_of_path(const struct check *check,
+					const char *path)
+{
+	struct host_mount *best = NULL;
+
+	for (struct host_mount *at = check->mounts; at != NULL; at = at->next)
+		if (below(at->entry.path, path) != NULL &&
+		    (best == NULL ||
+		     strlen(at->entry.path) > strlen(best->entry.path)))
+			best = at;
+	return best != NULL && strcmp(best->entry.type, MOUNTS_RAFTFS) == 0
+		       ? best
+		       : NULL;
+}
+
+/* The cluster's path for one in this mount; NULL: not known. */
+static char *translate(const struct check *check, struct host_mount *mount,
+		       const char *path)
+{
+	if (!mount->is_asked)
+		mount->dir = find_dir(check->cli, &mount->entry);
+	mount->is_asked = true;
+	return mount->dir != NULL
+		       ? join(mount->dir, below(mount->entry.path, path))
+		       : NULL;
+}
+
+static void print_path(const char *before, const char *path)
+{
+	char *word = quote_name(path[0] != '\0' ? path : "/");
+
+	CHECK(word != NULL);
+	fprintf(stderr, "%s%s", before, word);
+	free(word);
+}
+
+static void print_meant(const struct host_mount *mount, const char *meant)
+{
+	if (mount == NULL) {
+		fputs("; on this host it leads out of the mount", stderr);
+	} else if (meant == NULL) {
+		print_path("; the mount ", mount->entry.path);
+		fputs(" does not answer, or shows a directory that this "
+		      "command does not find in its cluster",
+		      stderr);
+	} else {
+		print_path("; for the file in the mount ", mount->entry.path);
+		print_path(", write ", meant);
+	}
+	fputc('\n', stderr);
+}
+
+static int check_path(struct check *check, const char *path)
+{
+	const bool is_strict = begins_with_dots(path) &&
+			       mount_of_path(check, check->working_dir) != NULL;
+
+	if (!is_strict && (check->has_warned || strncmp(path, "/./", 3) == 0))
+		return CLI_OK;
+	char *on_host = join(path[0] == '/' ? "" : check->working_dir, path);
+	char *taken = join("", path);
+	struct host_mount *mount = mount_of_path(check, on_host);
+	char *meant = mount != NULL ? translate(check, mount, on_host) : NULL;
+	const bool differs = meant != NULL ? strcmp(meant, taken) != 0
+					   : mount != NULL || is_strict;
+
+	if (differs) {
+		print_path(is_strict ? "raftfs: " : "raftfs: warning: ", path);
+		print_path(is_strict ? ": refused, because it would mean the "
+				       "cluster's "
+				     : ": this means the cluster's ",
+			   taken);
+		print_meant(mount, meant);
+		check->has_warned = true;
+	}
+	free(meant);
+	free(taken);
+	free(on_host);
+	return differs && is_strict ? CLI_USAGE : CLI_OK;
+}
+
+int host_paths_open(struct cli *cli, char *const *paths, int count)
+{
+	int status = cli_open(cli);
+	struct mounts_entry entry;
+	struct host_mount *mount;
+	struct mounts table;
+
+	if (status != CLI_OK || !mounts_open(&table, MOUNTS_OWN))
+		return status;
+	struct check check = {.cli = cli, .working_dir = find_working_dir()};
+
+	CHECK(check.working_dir != NULL);
+	while (mounts_next(&table, &entry)) {
+		mount = calloc(1, sizeof(*mount));
+		CHECK(mount != NULL);
+		mount->entry = entry;
+		LL_PREPEND(check.mounts, mount);
+	}
+	for (int i = 0; i < count; i++)
+		if (paths[i] != NULL && paths[i][0] != '\0')
+			status =
+				cli_worst(status, check_path(&check, paths[i]));
+	while ((mount = check.mounts) != NULL) {
+		check.mounts = mount->next;
+		free(mount->dir);
+		free(mount);
+	}
+	free(check.working_dir);
+	mounts_close(&table);
+	return status;
+}

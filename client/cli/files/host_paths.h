@@ -1,0 +1,18 @@
+/* Guards against paths of this host that are given as paths of the cluster.
+ *
+ * A path of the cluster begins at its root, whatever the working directory is.
+ * If the same text names another file through a mount, the user may mean that
+ * one. Inside a mount, such a path is refused if it begins with "." or "..".
+ * Any other gets a warning, unless it begins with "/./".
+ */
+#ifndef RAFTFS_CLIENT_CLI_FILES_HOST_PATHS_H
+#define RAFTFS_CLIENT_CLI_FILES_HOST_PATHS_H
+
+#include "client/cli/cli.h"
+
+/* cli_open() for a command that changes something: it also checks the command's
+ * paths of the cluster. One of NULL is skipped. Call it before at_enter(). */
+RFS_MUST_USE int host_paths_open(struct cli *cli, char *const *paths,
+				 int count);
+
+#endif

@@ -1,0 +1,127 @@
+/* Makes the undo point of a restore, and tells the user about such points. */
+#include "client/cli/files/rollback_undo.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "client/lib/undo_points.h"
+#include "common/check.h"
+#include "common/output/hint.h"
+#include "common/output/quote.h"
+#include "common/output/show.h"
+
+static void put_word(FILE *out, const char *before, const char *text)
+{
+	char *word = quote_name(text);
+
+	CHECK(word != NULL);
+	fprintf(out, "%s%s", before, word);
+	free(word);
+}
+
+/* It names the same cluster and file from any working directory. */
+static char *make_command(const struct cli *cli, const char *point,
+			  const char *path)
+{
+	char *where = cli->where != NULL ? realpath(cli->where, NULL) : NULL;
+	char *command;
+	size_t bytes;
+	FILE *out = open_memstream(&command, &bytes);
+
+	CHECK(out != NULL);
+	put_word(out, "", hint_program());
+	if (cli->where != NULL)
+		put_word(out, " -c ", where != NULL ? where : cli->where);
+	if (point[0] != '\0')
+		fprintf(out, " snapshot restore %s", point);
+	else
+		fputs(" rm -r", out);
+	put_word(out, path[0] == '/' ? " " : " /", path);
+	CHECK(fclose(out) == 0);
+	free(where);
+	return command;
+}
+
+/* Scripts of earlier releases go on. Other errors would end the restore too. */
+static int do_without(const struct rollback_undo *undo, enum rfs_err err)
+{
+	if (err != RFS_ERR_NOTSUP && err != RFS_ERR_FULL && err != RFS_ERR_PERM)
+		return cli_fail("snapshot restore", err);
+	if (undo->is_required) {
+		fprintf(stderr,
+			"raftfs: nothing is restored, because it could not be "
+			"undone: %s; to restore anyway, add --undo-for 0\n",
+			raftfs_reason());
+		return CLI_FAILED;
+	}
+	fprintf(stderr, "raftfs: warning: this restore cannot be undone: %s\n",
+		raftfs_reason());
+	return CLI_OK;
+}
+
+/* The second run of an interrupted restore keeps a half-restored tree. */
+static bool mention_other(void *own, const struct undo_point *point)
+{
+	if (strcmp(point->name, own) == 0)
+		return true;
+	fputs("earlier restores have their own undo points; \"snapshot list "
+	      "--undo\" shows them\n",
+	      stderr);
+	return false;
+}
+
+int rollback_undo_begin(struct cli *cli, const char *path, bool exists,
+			struct rollback_undo *undo)
+{
+	char life[SHOW_SPAN_BYTES];
+
+	if (undo->life_ns == 0)
+		return CLI_OK;
+	const enum rfs_err err =
+		exists ? undo_points_add(cli->fs, undo->life_ns, undo->point)
+		       : RFS_ERR_OK;
+
+	if (err != RFS_ERR_OK)
+		return do_without(undo, err);
+	undo->command = make_command(cli, undo->point, path);
+	if (!exists) {
+		fprintf(stderr, "to undo this: %s\n", undo->command);
+		return CLI_OK;
+	}
+	fprintf(stderr, "to undo this within %s: %s\n",
+		show_span(undo->life_ns, life), undo->command);
+	(void)!undo_points_list(cli->fs, mention_other, undo->point);
+	return CLI_OK;
+}
+
+static bool print_point(void *json, const struct undo_point *point)
+{
+	char time[SHOW_TIME_BYTES], end[SHOW_TIME_BYTES];
+
+	if (json == NULL) {
+		printf("%s  until %s  %s\n", show_time(point->time_ns, time),
+		       show_time(point->end_ns, end), point->name);
+		return true;
+	}
+	json_open(json, NULL, '{');
+	json_text(json, "name", point->name);
+	json_int(json, "time_ns", point->time_ns);
+	json_int(json, "end_ns", point->end_ns);
+	json_close(json, '}');
+	return true;
+}
+
+int rollback_undo_list(struct cli *cli)
+{
+	struct json json;
+
+	json_init(&json, stdout);
+	if (cli->json)
+		json_open(&json, NULL, '[');
+	const enum rfs_err err = undo_points_list(cli->fs, print_point,
+						  cli->json ? &json : NULL);
+
+	if (cli->json)
+		json_close(&json, ']');
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail("snapshot list", err);
+}
