@@ -39,6 +39,8 @@ int cli_open(struct cli *cli)
 	if (raftfs_connect(cli->fs) == RFS_ERR_OK)
 		return CLI_OK;
 	fprintf(stderr, "raftfs: %s\n", raftfs_reason());
+	raftfs_close(cli->fs);
+	cli->fs = NULL;
 	return CLI_UNREACHABLE;
 }
 

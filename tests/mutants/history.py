@@ -1,4 +1,4 @@
-"""Rules V1 to V6: snapshots and earlier times."""
+"""Rules V1 to V10: snapshots and earlier times."""
 
 MUTANTS = {
     'undo-first': ('storaged/core/snapshot/undo.c',
@@ -17,6 +17,10 @@ MUTANTS = {
     'history-window': ('storaged/core/snapshot/history.c',
                        'units_add_sat(next_ns > next.ts_ns ? next_ns : next.ts_ns,',
                        'units_add_sat(first_ns + 0 * next_ns,'),
+    'undo-point-early': ('storaged/core/snapshot/history.c', 'a->ts_ns > due_ns', 'a->ts_ns > due_ns / 2'),
+    'undo-point-idle': ('storaged/core/snapshot/history.c', 'return undo_ns &&', 'return false &&'),
+    'undo-point-limit': ('storaged/core/snapshot/history.c', 'count < UNDO_POINT_USER_MAX',
+                         'count <= UNDO_POINT_USER_MAX'),
     'history-holds': ('storaged/core/snapshot/history.c',
                       'delegations_older(a->kv, command_log_index(a->command))',
                       'delegations_older(a->kv, 0)'),

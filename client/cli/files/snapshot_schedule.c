@@ -92,6 +92,22 @@ static int by_name_falling(const void *a, const void *b)
 		      ((const struct raftfs_snapshot *)a)->name);
 }
 
+static enum rfs_err create_if_missing(struct cli *cli, const char *name)
+{
+	struct raftfs_snapshot found;
+	enum rfs_err err = raftfs_snapshot_find(cli->fs, name, &found);
+
+	if (err != RFS_ERR_NOENT)
+		return err;
+	if (cli_skips(cli, "create", name))
+		return RFS_ERR_OK;
+	err = raftfs_snapshot_create(cli->fs, name);
+	if (err == RFS_ERR_OK)
+		result_print("created", "created {name}",
+			     result_text("name", name));
+	return err == RFS_ERR_EXIST ? RFS_ERR_OK : err;
+}
+
 /* Later periods than the current one do not count: after a wrong clock they
  * would displace each new snapshot. Another node may be doing the same work. */
 static int rotate(struct cli *cli, enum snapshot_kind kind, uint32_t keep,
@@ -103,12 +119,9 @@ static int rotate(struct cli *cli, enum snapshot_kind kind, uint32_t keep,
 	int status = CLI_OK;
 
 	snapshot_schedule_name(kind, now_ns, name);
-	enum rfs_err err = raftfs_snapshot_create(cli->fs, name);
+	enum rfs_err err = create_if_missing(cli, name);
 
 	if (err == RFS_ERR_OK)
-		result_print("created", "created {name}",
-			     result_text("name", name));
-	if (err == RFS_ERR_OK || err == RFS_ERR_EXIST)
 		err = raftfs_snapshots(cli->fs, &list, &count);
 	if (err != RFS_ERR_OK)
 		return cli_fail(name, err);
@@ -116,7 +129,8 @@ static int rotate(struct cli *cli, enum snapshot_kind kind, uint32_t keep,
 		qsort(list, count, sizeof(*list), by_name_falling);
 	for (size_t i = 0; i < count && status == CLI_OK; i++) {
 		if (!is_of_kind(list[i].name, kind) ||
-		    strcmp(list[i].name, name) > 0 || ++seen <= keep)
+		    strcmp(list[i].name, name) >= 0 || ++seen < keep ||
+		    cli_skips(cli, "remove", list[i].name))
 			continue;
 		err = raftfs_snapshot_remove(cli->fs, list[i].name);
 		if (err == RFS_ERR_OK)
@@ -126,6 +140,19 @@ static int rotate(struct cli *cli, enum snapshot_kind kind, uint32_t keep,
 			status = cli_fail(list[i].name, err);
 	}
 	free(list);
+	return status;
+}
+
+static int rotate_all(struct cli *cli, DistributedFs__Schedules *plan,
+		      int64_t now_ns)
+{
+	int status = CLI_OK;
+
+	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
+		if (*keep_of(plan, kind) > 0)
+			status = cli_worst(status, rotate(cli, kind,
+							  *keep_of(plan, kind),
+							  now_ns));
 	return status;
 }
 
@@ -149,11 +176,7 @@ static int run_plan(struct cli *cli, int64_t now_ns)
 
 	if (plan == NULL)
 		return CLI_FAILED;
-	for (enum snapshot_kind kind = 0; kind < SNAPSHOT_KINDS; kind++)
-		if (*keep_of(plan, kind) > 0)
-			status = cli_worst(status, rotate(cli, kind,
-							  *keep_of(plan, kind),
-							  now_ns));
+	status = rotate_all(cli, plan, now_ns);
 	schedule_free(plan);
 	return status == CLI_OK ? note_run(cli, now_ns) : status;
 }
@@ -249,6 +272,8 @@ int snapshot_schedule_set(struct cli *cli, char **operands)
 		status = change_plan(cli, plan, operands, survey.sum.now_ns);
 	if (status == CLI_OK)
 		print_plan(cli, plan);
+	if (status == CLI_OK && cli->is_dry)
+		status = rotate_all(cli, plan, survey.sum.now_ns);
 	schedule_free(plan);
 	return status;
 }

@@ -13,12 +13,13 @@
 #define WINDOW_BYTES (64 * KIB)
 
 static const uint32_t weights[FS_KINDS] = {
-	[FS_CREATE] = 5,   [FS_PUT] = 24,     [FS_MKDIR] = 3,
-	[FS_LINK] = 3,	   [FS_UNLINK] = 7,   [FS_RMDIR] = 2,
-	[FS_RENAME] = 14,  [FS_WRITE] = 30,   [FS_TRUNCATE] = 8,
-	[FS_PUNCH] = 3,	   [FS_COPY] = 6,     [FS_SNAPSHOT] = 3,
-	[FS_LOOKUP] = 20,  [FS_GETATTR] = 10, [FS_REMOVE_SNAPSHOT] = 1,
-	[FS_READDIR] = 15, [FS_READ] = 50,    [FS_FIND_SNAPSHOT] = 3,
+	[FS_CREATE] = 5,     [FS_PUT] = 24,	[FS_MKDIR] = 3,
+	[FS_LINK] = 3,	     [FS_UNLINK] = 7,	[FS_RMDIR] = 2,
+	[FS_RENAME] = 14,    [FS_WRITE] = 30,	[FS_TRUNCATE] = 8,
+	[FS_PUNCH] = 3,	     [FS_COPY] = 6,	[FS_SNAPSHOT] = 3,
+	[FS_LOOKUP] = 20,    [FS_GETATTR] = 10, [FS_REMOVE_SNAPSHOT] = 1,
+	[FS_READDIR] = 15,   [FS_READ] = 50,	[FS_FIND_SNAPSHOT] = 3,
+	[FS_UNDO_POINT] = 1,
 };
 
 static uint32_t below(struct world *world, uint64_t limit)
@@ -155,6 +156,8 @@ struct fs_op fsdraw_change(struct world *world, const struct fs_tree *tree)
 		op.kind = FS_RMDIR;
 	if (op.kind == FS_SNAPSHOT || op.kind == FS_REMOVE_SNAPSHOT)
 		op.name = below(world, FS_SNAPSHOTS);
+	else if (op.kind == FS_UNDO_POINT)
+		op.length = 1 + below(world, NS_PER_SEC);
 	else if (fsmodel_changes_content(op.kind))
 		draw_content(world, tree, &op);
 	else
@@ -228,6 +231,7 @@ struct fs_op fsdraw_read_after(struct world *world, const struct fs_op *change)
 		break;
 	case FS_SNAPSHOT:
 	case FS_REMOVE_SNAPSHOT:
+	case FS_UNDO_POINT:
 		op.kind = FS_FIND_SNAPSHOT;
 		break;
 	case FS_RENAME:

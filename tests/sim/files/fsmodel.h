@@ -37,6 +37,7 @@ enum fs_kind {
 	FS_CLONE,	    /* [ino name other: a file of the past] */
 	FS_SNAPSHOT,	    /* [name] */
 	FS_REMOVE_SNAPSHOT, /* [name] */
+	FS_UNDO_POINT,	    /* [length: its life in ns] */
 	/* Reads. Their ino may be a number of the past: common/pastino.h. */
 	FS_LOOKUP,	  /* [ino name] */
 	FS_GETATTR,	  /* [ino] */

@@ -31,6 +31,7 @@ static const struct {
 	[FS_SNAPSHOT] = {"snapshot", OP(SNAPSHOT), true, false},
 	[FS_REMOVE_SNAPSHOT] = {"remove-snapshot", OP(REMOVE_SNAPSHOT), true,
 				false},
+	[FS_UNDO_POINT] = {"undo-point", OP(UNDO_POINT), false, false},
 	[FS_LOOKUP] = {"lookup", OP(LOOKUP), true, true},
 	[FS_GETATTR] = {"getattr", OP(GETATTR), false, true},
 	[FS_READDIR] = {"readdir", OP(READDIR), false, false},
@@ -80,7 +81,8 @@ void fswire_encode(const struct fs_op *op, struct fswire_request *request)
 		message->name = field(fswire_name(op->name));
 	if (op->kind == FS_RENAME)
 		message->target_name = field(fswire_name(op->other_name));
-	if (op->kind == FS_READ || op->kind == FS_PUNCH || op->kind == FS_COPY)
+	if (op->kind == FS_READ || op->kind == FS_PUNCH ||
+	    op->kind == FS_COPY || op->kind == FS_UNDO_POINT)
 		message->length = op->length;
 	if (op->kind == FS_PUNCH)
 		message->flags = FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE;

@@ -1,0 +1,141 @@
+#!/usr/bin/env bash
+# Slips with the file commands: paths of a mount, dry runs, and the undo of a restore.
+# The remote client has the directory /web.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+
+needs_fuse
+TOP= # the test chooses the directories of its mounts
+world 2 1
+extra_conf+="client far { $("$B/raftfs" keygen "$W/far.key" | grep 'key *=') allow = rw:/web squash = none }"
+node_conf 1 >"$W/n1/raftfs.conf"
+sed "s/^self.*/self = far/; s|/n1/node.key|/far.key|" "$W/n1/raftfs.conf" >"$W/far.conf"
+start 1
+wait_until 60 serving
+
+M="$W/m" SOCKET=$W/n1/run/files.sock
+r() { timeout 120 "$B/raftfs" -s "$SOCKET" "$@"; }
+far() { in_node 2 timeout 120 "$B/raftfs" -c "$W/far.conf" "$@"; }
+user() { (cd "$W" && setpriv --reuid 65534 --regid 65534 --clear-groups ./raftfs -s n1/run/files.sock "$@"); }
+inside() { (cd "$1" && "${@:2}"); } # directory command...
+put() { echo "$2" | r put - "$1"; } # path text
+ends() { # status text command...: without a text, it prints nothing
+	"${@:3}" >"$W/said" 2>&1
+	[ $? = "$1" ] && [[ $(<"$W/said") == ${2:+*"$2"*} ]] && return
+	echo "${*:3}: $(<"$W/said")"
+	return 1
+}
+prints() { diff <(tr , '\n' <<<"$1") <("${@:2}"); } # lines command...
+versions() { r --json ls -aR / && r --json stat / && r snapshot list --undo && r snapshot schedule; }
+describe() {
+	outwait_kernel
+	find "$M" -printf '%p %M %U %n %T@\n' -type f -exec cksum {} + | sort
+	r quota list | awk '{ print $NF }'
+}
+undo_command() { sed -n 's/^to undo this[^:]*: //p' "$W/said"; }
+undo() { in_node 2 env PATH="$B:$PATH" bash -c "$(undo_command)" &>"$W/undone"; }
+
+cp "$B/raftfs" "$W" && chmod 755 "$W" "$W/n1" "$W/n1/run" && mkdir "$W/sub dir" "$W/bound" "$W/far" "$W/backups" &&
+	r mkdir -p "/web/old site/css" /mail /home && put /web/page old && put /mail/1 letter &&
+	r chown 65534 /home && echo mine | user put - /home/note &&
+	wait_until 20 r snapshot create monday >/dev/null && r backup "$W/full.tar" 2>/dev/null &&
+	wait_until 20 far ls / >/dev/null && mount_tree "$SOCKET" "$M" && mounts+=("$W/bound" "$W/far" "$W/sub dir") &&
+	"$MOUNT" -o subdir=/web "$SOCKET" "$W/sub dir" && mount --bind "$W/sub dir/old site" "$W/bound" &&
+	in_node 2 "$MOUNT" -o "subdir=/old site" "$W/far.conf" "$W/far"
+ok "a tree has mounts of each kind" $?
+
+# --- paths of mounts
+
+put /web/page new && put /mail/2 letter && versions >"$W/versions"
+for form in "snapshot restore monday ." "snapshot restore --to ./x monday /mail" "rm -r /mail/1 ./mail" "mkdir ./x" \
+	"mv ./mail /x" "mv /mail/1 ." "cp -r . /x" "cp /mail/1 ./" "ln ./page /x" "ln -s x ./x" "put $W/far.conf ." \
+	"get -r . $W/x" "chmod -R 0 ." "chown -R 1 ." "quota set . files=1" "quota clear ." "lock ./x true" \
+	"restore --into ./x $W/full.tar" "restore --only ./page $W/full.tar" "client add x ."; do
+	# shellcheck disable=SC2086
+	ends 2 ", write /web" inside "$M/web" r $form
+	ok "in a mount, ${form//$W/} is refused" $?
+done
+ends 2 "write /web/page" inside "$W/sub dir" r rm ./page &&
+	ends 2 "write '/web/old site'" inside "$W/bound/css" r chmod 0 .. &&
+	ends 2 "write '/web/old site/css'" inside "$W/far" r rm -r ./css &&
+	ends 2 "write '/old site/css'" inside "$W/far" far rm -r ./css &&
+	ends 2 "out of the mount" inside "$M" r rm -r ../mail
+ok "the path to write is right for subdir, binds and remote clients" $?
+versions | diff "$W/versions" -
+ok "the refused commands have changed nothing" $?
+restore_removed() { rmdir "$PWD" && r snapshot restore monday .; }
+mkdir "$M/gone" && ends 2 "write /gone" inside "$M/gone" restore_removed
+ok "a working directory that was removed is still in its mount" $?
+r mv /web /moved && r mkdir /web && ends 2 "does not find" inside "$W/sub dir" r chmod 0 . &&
+	r rm -r /web 2>/dev/null && r mv /moved /web
+ok "another directory of the same path is not suggested" $?
+ends 0 "" inside "$M" r chmod 755 . ./web mail && ends 0 "" inside "$M/web" r chmod 755 ../mail /mail &&
+	ends 0 "" inside "$W" r chmod 755 . web && ends 0 "" inside "$W/sub dir" far chmod 644 ./page &&
+	ends 0 "" inside "$M/web" r ln -s ../x /link && r rm /link
+ok "paths with only one meaning work in silence" $?
+ends 0 "warning: mail" inside "$M/web" r chmod 755 mail && ends 1 "write /web/page" r rm "$W/sub dir/page" &&
+	ends 1 "write /mail" inside "$W" r rm ./m/mail && ends 0 "" r rm -f "/.$M/mail"
+ok "other paths of a mount get a warning" $?
+
+# --- dry runs
+
+mkdir -p "$W/local/dir" && touch "$W/local/"{1,dir/3} && r rm -r "/web/old site/css" 2>/dev/null &&
+	r backup schedule --keep 1 --root-disk "$W/backups" >/dev/null && r backup schedule run &>/dev/null &&
+	versions >"$W/versions"
+prints "would remove /mail/1,would remove /mail/2,would remove /mail,would remove /web/page" \
+	r rm -r --dry-run /mail /web/page && ends 1 "is a directory" r rm --dry-run /mail
+ok "rm --dry-run names each file" $?
+prints "would replace /mail/1,would create /mail/dir,would create /mail/dir/3,would change /mail" \
+	r put -r --dry-run "$W/local/." /mail &&
+	prints "would create /x,would create /x/1,would create /x/2" r cp -r --dry-run /mail /x &&
+	prints "would create $W/x,would create $W/x/note" r get -r --dry-run /home "$W/x" && [ ! -e "$W/x" ]
+ok "so do put, cp and get" $?
+prints "would change /mail/1,would change /mail/2" r chmod -R --dry-run 755 /mail &&
+	prints "would change /home/note,would change /home" r chown -R --dry-run 0 /
+ok "chmod and chown name the files that differ" $?
+prints "would create /web/old site/css,would change /web/old site,would replace /web/page,would change /web" \
+	grep ^would <(r snapshot restore --dry-run monday /web) &&
+	ends 0 "1 to restore, 1 to remove, 2 unchanged" r snapshot restore --dry-run monday &&
+	prints "would remove monday" r snapshot remove --dry-run monday &&
+	ends 0 "would create daily-" r snapshot schedule --dry-run daily=1 &&
+	ends 2 "does not take" r snapshot window --dry-run 1h
+ok "snapshot --dry-run" $?
+prints "would create /x,would create /x/1" r restore --dry-run --only /mail --into /x "$W/full.tar" &&
+	ends 1 "not empty" r restore --dry-run "$W/full.tar" &&
+	ends 0 "would remove $W/backups/000001-" r backup schedule run --dry-run && [[ $(ls "$W/backups") == 000001-* ]]
+ok "restore and backup --dry-run" $?
+versions | diff "$W/versions" - && prints monday ls "$M/.raftfs/snapshots"
+ok "the dry runs have changed nothing" $?
+
+# --- undo
+
+r ln /mail/2 /web/twin && describe >"$W/before" &&
+	ends 0 "to undo this within " r snapshot restore monday && prints old r cat /web/page &&
+	r snapshot restore monday 2>&1 | grep "earlier restores" >/dev/null && undo && describe | diff "$W/before" -
+ok "the printed command undoes a restore, also after a second one" $?
+prints monday awk '{ print $NF }' <(r snapshot list) && prints monday ls -A "$M/.raftfs/snapshots" &&
+	prints 3 grep -c ' \.undo-0-' <(r snapshot list --undo)
+ok "undo points are listed apart from snapshots" $?
+r rm /web/twin && describe >"$W/before" && ends 0 "1 restored" far snapshot restore monday && undo &&
+	describe | diff "$W/before" -
+ok "a remote client undoes its restore" $?
+ends 0 "rm -r '/web/old site/css'" r snapshot restore monday "/web/old site/css" && undo &&
+	ends 0 "" r ls "/web/old site"
+ok "a path that was missing is removed again" $?
+echo newer | user put - /home/note && ends 0 "1 restored" user snapshot restore monday /home &&
+	ends 0 "1 restored" user snapshot restore "$(grep -o '\.undo-[0-9-]*' "$W/said")" /home &&
+	ends 1 "only root" user snapshot restore --undo-for 2h monday /home && prints newer r cat /home/note
+ok "so does a user, for an hour at most" $?
+r quota set /mail files=4 && r snapshot create limited >/dev/null && r quota clear /mail && r mkdir /mail/{3..9} &&
+	describe >"$W/before" && ends 0 "7 removed" r snapshot restore limited /mail &&
+	ends 0 /mail r quota list && undo && describe | diff "$W/before" -
+ok "an undo removes the quota that the restore has brought back" $?
+
+mapfile -t points < <(r snapshot list --undo | awk '{ print $NF }')
+r snapshot remove "${points[@]}" && ends 1 "has ended" r snapshot restore "${points[0]}" &&
+	ends 0 restored r snapshot restore --undo-for 0 monday /web && ends 0 "" r snapshot list --undo
+ok "root ends undo points early, or restores without one" $?
+keeps_nothing() { r --json df | grep -q '"snapshot_bytes": *0'; }
+head -c 300000 /dev/urandom | r put - /mail/large && ends 0 removed r snapshot restore --undo-for 1s monday /mail &&
+	r snapshot remove monday limited && wait_until 60 keeps_nothing && ends 0 "" r snapshot list --undo
+ok "an undo point ends by itself, and frees its data" $?
