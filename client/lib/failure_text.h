@@ -14,6 +14,8 @@ static inline const char *failure_text(enum rfs_err err, const char *reason)
 	const bool is_about_data = strstr(reason, "the data ") == reason ||
 				   strstr(reason, "object store: ") == reason;
 
+	if (err == RFS_ERR_UNKNOWN)
+		return "outcome unknown: check whether it was done";
 	return err == RFS_ERR_NO_QUORUM && is_about_data
 		       ? "file data cannot be transferred now"
 		       : rfs_err_text(err);

@@ -495,7 +495,16 @@ static int change_plan(struct cli *cli, const struct schedule_survey *survey,
 		plan.backup_every_ns = options->every_ns;
 	if (plan.backup_every_ns <= 0)
 		plan.backup_every_ns = DEFAULT_EVERY_NS;
-	return store_plan(cli, &plan, operand != NULL, survey->sum.now_ns);
+	const int status =
+		store_plan(cli, &plan, operand != NULL, survey->sum.now_ns);
+
+	if (status == CLI_OK && old->backup_node[0] != '\0' &&
+	    plan.backup_node != old->backup_node)
+		fprintf(stderr,
+			"raftfs: warning: a cluster has one schedule, so %s "
+			"makes no more backups in %s\n",
+			old->backup_node, old->backup_dir);
+	return status;
 }
 
 int backup_schedule_set(struct cli *cli, const char *dir,

@@ -83,10 +83,18 @@ void transfer_fail_errno(struct transfer *transfer, const char *path)
 	count_failure(transfer, cli_fail_errno(path));
 }
 
-/* Each further file would wait for the whole time limit again. */
-static bool is_outage(enum rfs_err err)
+/* Each further file would wait for the whole time limit again. A file whose
+ * data is out of reach has the same errors, so another request decides. */
+static bool is_outage(const struct transfer *transfer, enum rfs_err err)
 {
-	return err == RFS_ERR_NO_QUORUM || err == RFS_ERR_CLOSED;
+	struct raftfs_space space;
+
+	if (err != RFS_ERR_NO_QUORUM && err != RFS_ERR_CLOSED &&
+	    err != RFS_ERR_TIMEDOUT && err != RFS_ERR_UNKNOWN)
+		return false;
+	return !transfer->report.gives_up && !interrupt_is_pending() &&
+	       transfer->cli != NULL && transfer->cli->fs != NULL &&
+	       raftfs_statfs(transfer->cli->fs, &space) != RFS_ERR_OK;
 }
 
 /* After a signal all work fails, and the program is about to end. */
@@ -96,7 +104,7 @@ void transfer_fail_handle(struct transfer *transfer, const char *path,
 	count_failure(transfer, interrupt_is_pending()
 					? CLI_FAILED
 					: cli_fail_handle(path, err));
-	if (is_outage(err) &&
+	if (is_outage(transfer, err) &&
 	    !atomic_exchange(&transfer->report.gives_up, true))
 		fputs("raftfs: the cluster does not answer, so any further "
 		      "files are left out\n",

@@ -13,6 +13,7 @@
 #include "client/cli/files/host_paths.h"
 #include "health/store.h"
 #include "common/output/json.h"
+#include "client/lib/undo_points.h"
 #include "client/tree/place.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
@@ -330,16 +331,30 @@ int command_ln(struct cli *cli, int argc, char **argv)
 
 /* --- df --- */
 
-static void print_kept(const struct raftfs_history *history)
+static bool note_undo_point(void *has_undo, const struct undo_point *point)
 {
+	(void)point;
+	*(bool *)has_undo = true;
+	return false;
+}
+
+static void print_kept(struct raftfs *fs, const struct raftfs_history *history)
+{
+	bool has_undo = false;
 	char kept[24];
 
+	if (history->kept_bytes > 0)
+		(void)!undo_points_list(fs, note_undo_point, &has_undo);
 	if (history->snapshots || history->window_ns || history->kept_bytes)
-		printf("%s of data is kept only for %" PRIu64 " snapshot%s%s\n",
+		printf("%s of data is kept only for %" PRIu64
+		       " snapshot%s%s%s\n",
 		       units_format_size(history->kept_bytes, kept,
 					 sizeof(kept)),
 		       history->snapshots, history->snapshots == 1 ? "" : "s",
-		       history->window_ns ? " and the window" : "");
+		       history->window_ns ? " and the window" : "",
+		       has_undo
+			       ? ", and to undo restores (snapshot list --undo)"
+			       : "");
 }
 
 /* `objects` is NULL without an object store. */
@@ -419,7 +434,7 @@ int command_df(struct cli *cli, int argc, char **argv)
 	       units_format_size(space.free_bytes, free_text,
 				 sizeof(free_text)),
 	       space.files);
-	print_kept(&history);
+	print_kept(cli->fs, &history);
 	if (err == RFS_ERR_OK)
 		printf("objects: %s\n",
 		       store_text(objects.stored_bytes, objects.cached_bytes,

@@ -12,6 +12,7 @@
 #include "client/cli/usage.h"
 #include "client/cli/files/host_paths.h"
 #include "client/lib/session.h"
+#include "client/tree/handle.h"
 #include "common/table.h"
 #include "common/units.h"
 #include "common/value.h"
@@ -54,6 +55,9 @@ static int find_subject(struct cli *cli, const char *text,
 			       : cli_usage("quota",
 					   "quota: there is no user %s",
 					   text + 5);
+	/* An unset variable of a script must not mean the whole tree. */
+	if (text[0] == '\0')
+		return cli_usage("quota", "quota: DIR is empty");
 	enum rfs_err err = raftfs_walk(cli->fs, text, true, &attr);
 
 	if (err == RFS_ERR_OK && !S_ISDIR(attr.mode))
@@ -171,6 +175,9 @@ static int change(struct cli *cli, int argc, char **argv, bool clears)
 		err = find_limits(cli->fs, &quota, &old);
 	if (err == RFS_ERR_OK)
 		err = raftfs_change_quota(cli->fs, &quota, limits.kept);
+	if (err == RFS_ERR_NODATA)
+		return cli_fail_handle(argv[0],
+				       handle_refuse(err, "there is no quota"));
 	if (err != RFS_ERR_OK)
 		return cli_fail(argv[0], err);
 	report_erased(&old, limits.named);

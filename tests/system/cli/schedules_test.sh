@@ -109,6 +109,8 @@ status=0
 for day in 2020-01-06 2020-01-13 2200-01-06; do create "$(name_of "weekly-${day}T00Z")" || status=1; done
 umount "$W/m"
 crash 1
+[ "$(on 2 snapshot run --dry-run | grep -oE '^would [a-z]+' | xargs)" = "would create would remove" ]
+ok "a dry run names the snapshot that is due, and the expired one" $?
 on 2 snapshot run >"$W/run2" &
 on 3 snapshot run >"$W/run3" && wait $! && [ $status = 0 ] && [ "$(cat "$W"/run[23] | grep -c ^created)" = 1 ] &&
 	[ "$(names | grep -oE '^.{17}' | xargs)" = "daily-2020-01-01T weekly-2020-01-13 weekly-2200-01-06 weekly-$(date -u -d "$(($(date -u +%u) - 1)) days ago" +%F)" ]

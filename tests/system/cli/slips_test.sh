@@ -128,14 +128,24 @@ echo newer | user put - /home/note && ends 0 "1 restored" user snapshot restore 
 ok "so does a user, for an hour at most" $?
 r quota set /mail files=4 && r snapshot create limited >/dev/null && r quota clear /mail && r mkdir /mail/{3..9} &&
 	describe >"$W/before" && ends 0 "7 removed" r snapshot restore limited /mail &&
-	ends 0 /mail r quota list && undo && describe | diff "$W/before" -
+	[[ $(r quota list) == */mail ]] && undo && describe | diff "$W/before" -
 ok "an undo removes the quota that the restore has brought back" $?
 
 mapfile -t points < <(r snapshot list --undo | awk '{ print $NF }')
 r snapshot remove "${points[@]}" && ends 1 "has ended" r snapshot restore "${points[0]}" &&
 	ends 0 restored r snapshot restore --undo-for 0 monday /web && ends 0 "" r snapshot list --undo
 ok "root ends undo points early, or restores without one" $?
-keeps_nothing() { r --json df | grep -q '"snapshot_bytes": *0'; }
+keeps_nothing() { [ -z "$(r snapshot list --undo)" ] && r --json df | grep -q '"snapshot_bytes": *0'; }
 head -c 300000 /dev/urandom | r put - /mail/large && ends 0 removed r snapshot restore --undo-for 1s monday /mail &&
-	r snapshot remove monday limited && wait_until 60 keeps_nothing && ends 0 "" r snapshot list --undo
+	r snapshot remove monday limited && wait_until 60 keeps_nothing
 ok "an undo point ends by itself, and frees its data" $?
+
+# --- other slips
+
+ends 2 "is empty" r quota set "" files=1 && ends 1 "/web: there is no quota" r quota clear /web
+ok "an empty path gives the root no quota" $?
+pause 1 raftd
+is_silent() { ! r -t 200ms df &>/dev/null; }
+wait_until 60 is_silent && ! r -t 200ms rm /a /b /c 2>"$W/said" && grep -q "left out" "$W/said" && ! grep ': /[bc]:' "$W/said"
+ok "without a cluster, a command does not wait for each of its files" $?
+resume 1
