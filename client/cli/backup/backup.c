@@ -79,12 +79,17 @@ struct stamped_view {
 static enum rfs_err open_at(const struct cli *cli, const char *socket,
 			    struct raftfs **fs, struct stamped_view *view)
 {
+	struct raftfs_space space;
 	enum rfs_err err = raftfs_open(socket, fs);
 
 	if (err != RFS_ERR_OK)
 		return err;
-	raftfs_set_timeout(*fs, OPEN_TIMEOUT_NS);
+	raftfs_set_timeout(*fs, cli->timeout_ns);
 	err = raftfs_connect(*fs);
+	/* The long limit is not for a node that lacks a quorum. */
+	if (err == RFS_ERR_OK)
+		err = raftfs_statfs(*fs, &space);
+	raftfs_set_timeout(*fs, OPEN_TIMEOUT_NS);
 	if (err == RFS_ERR_OK)
 		err = view_open_stamped(*fs, &view->shown, &view->stamp_ns);
 	if (err == RFS_ERR_OK) {

@@ -60,6 +60,8 @@ quiet 1 backup schedule "$disk" && make_old backup-run 33
 expect_fault BACKUP_FAILING n1 1 2 3
 shows 2 "$disk" backup schedule show
 ok "the schedule can be shown" $?
+on 2 backup schedule "$disk" 2>&1 | grep 'n1 makes no more backups' >/dev/null
+ok "a schedule on another node says which one it replaces" $?
 quiet 2 backup schedule off
 
 # --- restore

@@ -148,4 +148,6 @@ pause 1 raftd
 is_silent() { ! r -t 200ms df &>/dev/null; }
 wait_until 60 is_silent && ! r -t 200ms rm /a /b /c 2>"$W/said" && grep -q "left out" "$W/said" && ! grep ': /[bc]:' "$W/said"
 ok "without a cluster, a command does not wait for each of its files" $?
+! r -t 200ms backup "$W/late.tar" 2>"$W/said" && grep -q "$SOCKET: " "$W/said"
+ok "a backup keeps the time limit too" $?
 resume 1
