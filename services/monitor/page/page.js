@@ -23,7 +23,7 @@ function describeHealth(data) {
   if (spare === null) return data.line.replace(`${data.state}: `, "");
   const running = data.nodes.filter(({ raft, storage }) => raft && storage).length;
   return [`${running} of ${plural(data.nodes.length, "node")} up. `,
-    spare > 0 ? `The cluster tolerates ${plural(spare, "failure")}.` : "The next failure can stop the cluster.",
+    spare > 0 ? `The quorum survives ${plural(spare, "failure")}.` : "The next failure can stop the cluster.",
     hasFault(data, "DISK_FILLING") && toned("warning", " A disk is nearly full."),
     data.upgrade && ` Upgrade: version ${data.upgrade}.`,
     data.more_faults > 0 && ` ${plural(data.more_faults, "fault is", "faults are")} not shown.`];
@@ -108,8 +108,9 @@ function copiesTile(data) {
       `${node.name} lacks data`).filter(Boolean);
   const value = `${data.nodes.length - lacks.length} of ${data.nodes.length}`;
   if (lacks.length > 0) return tile("Copies", toned("warning", value), note(commas(lacks)));
+  if (hasFault(data, "OBJECTS_DAMAGED")) return tile("Copies", toned("warning", value), note("Objects are damaged"));
   return tile("Copies", value, note(data.nodes.some((node) => node.objects) ?
-    "Of metadata and new data; the rest is in the store" :
+    "Uploaded data is kept by the object store" :
     "Every node has every file"));
 }
 

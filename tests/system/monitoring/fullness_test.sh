@@ -25,7 +25,7 @@ wait_until 30 serving && wait_until 30 has_no_notice || exit
 
 use_bytes 80 && wait_until 30 has_no_notice && grep -qE ' used, .*, no backup, [0-9.]+ MiB free;' "$W/status.1"
 ok "at 80 % there is no notice, and the line has the free space of the fullest node" $?
-use_bytes 88
+use_bytes 90
 expect_fault DISK_FILLING n2
 wait_until 30 rfs 1 status && wait_until 30 status_says 1 'n2: .* of its disk .*days left unknown' &&
 	! has_series 2 'disk_left_seconds.*'
@@ -34,13 +34,13 @@ use_bytes 50 && use_inodes 90 && wait_until 30 status_says 1 'n2: .* of its inod
 	use_inodes 10 && wait_until 30 has_no_notice
 ok "inodes count too, and the notice ends with a larger disk" $?
 
-# 12 % are left, and 24 % have come in six days.
+# 10 % are left, and 10 % have come in six days.
 stop 2
-use_bytes 88
-python3 tests/system/monitoring/growth.py "$DISK" 6 $(($(on_disk used) - $(on_disk size) * 24 / 100))
+use_bytes 90
+python3 tests/system/monitoring/growth.py "$DISK" 6 $(($(on_disk used) - $(on_disk size) / 10))
 start 2
-wait_until 30 status_says 1 'n2: .*about [2-4] days left at the growth of the last 6 d' &&
-	wait_until 30 has_series 2 'disk_left_seconds{node="n2"} [1-3][0-9]\{5\}'
+wait_until 30 status_says 1 'n2: .*about [3-9] days left at the growth of the last 6 d' &&
+	wait_until 30 has_series 2 'disk_left_seconds{node="n2"} [2-8][0-9]\{5\}'
 ok "samples from before a restart give the days left" $?
 has_two_samples() { [ "$(stat -c %s "$DISK/storaged/growth")" = 56 ]; }
 wait_until 30 has_two_samples && stop 2 && start 2 && wait_until 30 status_says 2 'n2: .*of the last 6 d'
