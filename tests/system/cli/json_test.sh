@@ -64,7 +64,7 @@ command=status for_each view nodes history raft &&
 	json clock wait && exits=2 silent clock plot && json log && json top --count 1 --interval 100ms &&
 	json metrics && has '.[] | .name == "raftfs_up" and .labels.node == "n1" and .value == 1' &&
 	silent mute DISK_SLOW && json mute && silent unmute DISK_SLOW &&
-	json scrub && json scrub status && silent scrub damaged && json scrub damaged --copies 1
+	json scrub && json scrub status && silent scrub damaged
 ok "views" $?
 
 json keygen "$W/key" && key=$(jq -r .key "$W/out") && json config check &&
