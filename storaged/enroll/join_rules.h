@@ -35,7 +35,7 @@ enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err);
 struct join_sizes {
 	uint64_t room_bytes; /* free on the host's disk; 0: not to be checked */
 	uint64_t chunk_bytes;
-	uint64_t metadata_bytes;
+	uint64_t metadata_bytes; /* with the log */
 	uint64_t reserve_bytes;
 	bool has_store; /* chunks go to an object store */
 };

@@ -372,6 +372,7 @@ static enum rfs_err check_invitation(struct join *join)
 static enum rfs_err check_room(struct join *join)
 {
 	const struct joins_deps *deps = &join->joins->deps;
+	const struct config *config = deps->rt->config;
 	struct catalog catalog;
 	struct query_state now;
 	struct kv kv;
@@ -388,10 +389,13 @@ static enum rfs_err check_room(struct join *join)
 	const struct join_sizes sizes = {
 		.room_bytes = join->request->room_bytes,
 		.chunk_bytes = now.chunk_bytes,
-		/* The least reserve is the size of one copy of it. */
-		.metadata_bytes = state_reserve_bytes(deps->state, 0),
+		/* One copy of the state, and what is allocated in advance. */
+		.metadata_bytes =
+			state_reserve_bytes(deps->state, 0) +
+			2 * state_spare_bytes(config->storage.reserve_bytes) +
+			2 * config->raft.segment_bytes,
 		.reserve_bytes = state_reserve_bytes(
-			deps->state, deps->rt->config->storage.reserve_bytes),
+			deps->state, config->storage.reserve_bytes),
 		.has_store = catalog.mode == CATALOG_ON,
 	};
 

@@ -29,11 +29,13 @@ int command_keygen(struct cli *cli, int argc, char **argv)
 		result_print("key", "key = \"{key}\"",
 			     result_text("key", text));
 		/* A repeat can print the line only for a new key. */
-		if (fflush(stdout) != 0 || ferror(stdout))
+		if (fflush(stdout) != 0) {
+			status = cli_fail_errno("stdout");
 			(void)unlink(argv[0]);
+		}
 	}
 	keys_wipe(&key);
-	return err == RFS_ERR_OK ? CLI_OK : cli_fail(argv[0], err);
+	return err == RFS_ERR_OK ? status : cli_fail(argv[0], err);
 }
 
 static bool load(const char *path, struct config *config)

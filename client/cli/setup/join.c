@@ -462,10 +462,14 @@ static int fail_full(const struct newhost *host)
 		"the disk of %s is full, with %s left, so %s does "
 		"not vote yet; it goes on by itself when it has "
 		"room. For another disk, run \"raftfs leave\", and "
-		"join with --data-dir",
+		"join with --data-dir%s",
 		host->config.data_dir,
 		units_format_size(newdisk_free_bytes(host), size, sizeof(size)),
-		host->config.self);
+		host->config.self,
+		host->config.objects.endpoint[0] != '\0'
+			? ". A node frees space only if it reaches the object "
+			  "store; see: raftfs objects check"
+			: "");
 }
 
 static int become_voter(struct joiner *joiner)

@@ -44,11 +44,11 @@ quietly on 3 leave && [ "$(find "$old" -mindepth 1 -name 'old-*' -prune -o -prin
 	'grpc grpc/server.go members-list' ]
 ok "leave moves all files of the node, and no others" $?
 
-# --- small disks; the reserve is 64 MiB
+# --- small disks; an empty node needs 112 MiB
 disk "$W/n2" 8m || exit 1
 refuses 'too small' on 2 init && is_empty 2
 ok "init names a disk that is too small" $?
-head -c 12M /dev/urandom | quietly on 1 put - /large && resize "$W/n2" 70m &&
+head -c 12M /dev/urandom | quietly on 1 put - /large && resize "$W/n2" 118m &&
 	refuses "$W/n2/data is too small" on 2 join $n1 "$token" && is_empty 2 &&
 	! on 1 members | grep learner
 ok "join does too, and counts the cluster's data" $?
