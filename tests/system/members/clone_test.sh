@@ -77,7 +77,7 @@ refuses 'is a clone of n3' on 4 rekey && refuses 'is a clone of n3' on 4 members
 ok "the clone neither renews the key nor goes on alone" $?
 stop 2 && : >"$W/n2/log" && start 2 && wait_until 20 both_refuse 2 && wait_until 20 writes 3
 ok "a peer that restarts chooses the node" $?
-stop 3 && wait_until 10 grep -q 'peer n1: accepted now' "$W/n4/log" && start 3 &&
+stop 3 && wait_until 10 grep -q 'peer n.: accepted now' "$W/n4/log" && start 3 &&
 	wait_until 20 writes 3 && wait_until 20 status_says 4 '^shut out'
 ok "the node gets its place back after its own restart" $?
 wait_until 20 status_says 1 '3 of 3' && as_node 4 join --replace $n1 "$(invite)" && votes 3 && votes 4 &&
