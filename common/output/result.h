@@ -40,10 +40,10 @@ void result_use_json(void);
 
 /* Each {key} in the sentence must name a field, so pass no user's text as the
  * sentence. A newline is added. A sentence of NULL prints only JSON. */
-#define result_print(kind, sentence, ...)                                      \
-	result_print_fields(                                                   \
-		kind, sentence,                                                \
-		(const struct result_field[]){__VA_ARGS__ __VA_OPT__(, ){0}})
+#define result_print(kind, ...) RESULT_PRINT(kind, __VA_ARGS__, {0})
+#define RESULT_PRINT(kind, sentence, ...)                                      \
+	result_print_fields(kind, sentence,                                    \
+			    (const struct result_field[]){__VA_ARGS__})
 
 /* The last field has no key. */
 void result_print_fields(const char *kind, const char *sentence,

@@ -428,7 +428,6 @@ static bool take_option(void *ctx, int letter, const char *value)
 int command_log(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{"since", required_argument, NULL, 's'},
 		{"until", required_argument, NULL, 'u'},

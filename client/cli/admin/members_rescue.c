@@ -41,7 +41,6 @@ static int parse(struct rescue *rescue, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"give-up", required_argument, NULL, 'g'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

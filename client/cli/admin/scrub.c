@@ -221,7 +221,6 @@ int command_scrub(struct cli *cli, int argc, char **argv)
 		{"copies", required_argument, NULL, 'c'},
 		{"no-wait", no_argument, NULL, 'n'},
 		{"timeout", required_argument, NULL, 'T'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

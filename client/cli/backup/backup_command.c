@@ -215,7 +215,6 @@ int command_backup(struct cli *cli, int argc, char **argv)
 		{"root-disk", no_argument, NULL, 'r'},
 		{"dry-run", no_argument, NULL, '%'},
 		{"if-due", no_argument, NULL, 'i'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

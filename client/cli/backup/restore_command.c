@@ -260,7 +260,6 @@ int command_restore(struct cli *cli, int argc, char **argv)
 		{"dry-run", no_argument, NULL, '%'},
 		{"only", required_argument, NULL, 'o'},
 		{"at", required_argument, NULL, '@'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

@@ -148,7 +148,6 @@ static const char *misplaced(const struct cli *cli, const char *what,
 int command_clock(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{"watch", no_argument, NULL, 'w'},
 		{"bound", required_argument, NULL, 'b'},

@@ -182,7 +182,6 @@ int command_du(struct cli *cli, int argc, char **argv)
 		{"summarize", no_argument, NULL, 's'},
 		{"total", no_argument, NULL, 'c'},
 		{"at", required_argument, NULL, '@'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, CLI_HELP},
 		{NULL, 0, NULL, 0},
 	};

@@ -257,7 +257,6 @@ int command_ls(struct cli *cli, int argc, char **argv)
 		{"recursive", no_argument, NULL, 'R'},
 		{"reverse", no_argument, NULL, 'r'},
 		{"at", required_argument, NULL, '@'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, CLI_HELP},
 		{NULL, 0, NULL, 0},
 	};

@@ -383,7 +383,6 @@ int command_df(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"human-readable", no_argument, NULL, 'h'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, CLI_HELP},
 		{NULL, 0, NULL, 0},
 	};

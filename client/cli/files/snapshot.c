@@ -357,7 +357,6 @@ static bool takes_options(const struct verb *verb, const struct cli *cli,
 int command_snapshot(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{"long", no_argument, NULL, 'l'},
 		{"keep", no_argument, NULL, 'k'},

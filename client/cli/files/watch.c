@@ -241,7 +241,6 @@ int command_watch(struct cli *cli, int argc, char **argv)
 	static const struct option longs[] = {
 		{"since", required_argument, NULL, 'S'},
 		{"no-wait", no_argument, NULL, 'n'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

@@ -71,7 +71,6 @@ static const struct option longs[] = {
 	{"no-wait", no_argument, NULL, 'n'},
 	{"timeout", required_argument, NULL, 'T'},
 	{"force", no_argument, NULL, 'f'},
-	{"json", no_argument, NULL, 'j'},
 	{"help", no_argument, NULL, 'h'},
 	{NULL, 0, NULL, 0},
 };

@@ -269,7 +269,6 @@ int command_client(struct cli *cli, int argc, char **argv)
 		{"anon-gid", required_argument, NULL, 'g'},
 		{"expires", required_argument, NULL, 'e'},
 		{"quiet", no_argument, NULL, 'q'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

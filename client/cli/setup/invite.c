@@ -226,7 +226,6 @@ int command_invite(struct cli *cli, int argc, char **argv)
 		{"expires", required_argument, NULL, 'e'},
 		{"quiet", no_argument, NULL, 'q'},
 		{"revoke", no_argument, NULL, 'r'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

@@ -223,7 +223,6 @@ int command_mute(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"for", required_argument, NULL, 'f'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

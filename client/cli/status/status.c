@@ -294,7 +294,6 @@ int command_status(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"watch", no_argument, NULL, 'w'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};

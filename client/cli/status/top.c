@@ -214,7 +214,6 @@ int command_top(struct cli *cli, int argc, char **argv)
 		{"count", required_argument, NULL, 'n'},
 		{"interval", required_argument, NULL, 'i'},
 		{"sort", required_argument, NULL, 'o'},
-		{"json", no_argument, NULL, 'j'},
 		{"help", no_argument, NULL, 'h'},
 		{0},
 	};

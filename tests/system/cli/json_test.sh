@@ -58,9 +58,8 @@ silent backup "$W/b.tar" && json backup verify "$W/b.tar" && has '.result == "wh
 	json backup status && silent backup schedule off
 ok "backups" $?
 
-view() { exits=013 json "$command" "$1"; } # verb
-command=status for_each view nodes history raft &&
-	command=clock for_each view tracking sources sourcestats selectdata tree history &&
+view() { exits=013 json "${1%:*}" "${1#*:}"; } # command:verb
+for_each view status:{nodes,history,raft} clock:{tracking,sources,sourcestats,selectdata,tree,history} &&
 	json clock wait && exits=2 silent clock plot && json log && json top --count 1 --interval 100ms &&
 	json metrics && has '.[] | .name == "raftfs_up" and .labels.node == "n1" and .value == 1' &&
 	silent mute DISK_SLOW && json mute && silent unmute DISK_SLOW &&

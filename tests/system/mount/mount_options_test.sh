@@ -53,23 +53,22 @@ refuses "timeout=0: .*hard" by raftfs timeout=0 && refuses timeout=1ms by raftfs
 ok "values with which a mount would fail are refused" $?
 
 # --- a second mount
-again() { "$B/raftfs-mount" "$@" "$conf" "$M"; }
-differs() { refuses 'already mounted, .*unmount it first' again "$1"; }
+again() { "$B/raftfs-mount" "$conf" "$M"; }
+differs() { refuses 'already mounted, .*unmount it first' "$B/raftfs-mount" "$1" "$conf" "$M"; }
 again 2>/dev/null &
 again 2>/dev/null && wait $! && shows rw
 ok "two commands at once make one mount" $?
 again 2>"$W/errors" && grep -q 'already mounted$' "$W/errors" && shows rw
 ok "the same mount again succeeds, and does nothing" $?
-mkdir "$M/sub" && for_each differs -oro -ofast -oexclusive -osubdir=/sub -ofsname=other -f &&
+mkdir "$M/inner" && for_each differs -oro -ofast -oexclusive -osubdir=/inner -ofsname=other -f &&
 	shows rw && umount "$M" && ! is_mounted "$M"
 ok "another one is refused, and one umount frees the directory" $?
 echo "$W/n1/run/files.sock,$W/none.sock $M raftfs noatime,fast,_netdev 0 0" >"$W/fstab"
-not_promised remote "each mount gets a new configuration" "mount -a"
 mount -aT "$W/fstab" && mount -aT "$W/fstab" 2>/dev/null && shows noatime
 ok "mount -a can be repeated with a source that the kernel shows differently" $?
 umount "$M"
-"$B/raftfs-mount" -o "config=$conf" n1:/sub "$M" && "$B/raftfs-mount" -o "config=$conf" n1:/sub "$M" 2>/dev/null &&
-	shows rw && umount "$M" && mount -t tmpfs below "$M" && again && rmdir "$M/sub" && umount "$M" && umount "$M"
+"$B/raftfs-mount" -o "config=$conf" n1:/inner "$M" && "$B/raftfs-mount" -o "config=$conf" n1:/inner "$M" 2>/dev/null &&
+	shows rw && umount "$M" && mount -t tmpfs below "$M" && again && rmdir "$M/inner" && umount "$M" && umount "$M"
 ok "so can a mount of HOST:/DIR, and other file systems can still be covered" $?
 
 # A remount accepts only the settings that the mount has.
