@@ -11,7 +11,9 @@
 #define LINE_COLUMNS 79
 
 #define OPTION_JSON "--json\tprint JSON\n"
-#define OPTION_DRY  "--dry-run\tprint what would change, and change nothing\n"
+#define OPTION_DRY \
+	"--dry-run\tprint what would change, and change nothing\n" \
+	"--json\twith --dry-run: print one object a line\n"
 #define OPTION_AT                                                              \
 	"--at WHEN\tread a snapshot by its name, or the tree of a time such "  \
 	"as -10min\n"

@@ -228,8 +228,11 @@ static enum rfs_err move_one(struct cli *cli, const char *from, const char *to,
 	if (err == RFS_ERR_OK && handle_is_open(&place.file) &&
 	    !S_ISDIR(place.file.attr.mode))
 		err = check_slash(cli, to);
-	if (err == RFS_ERR_OK)
-		err = place_find(cli->fs, from, to, &new_parent, new_name);
+	if (err != RFS_ERR_OK)
+		return err;
+	err = place_find(cli->fs, from, to, &new_parent, new_name);
+	if (err == RFS_ERR_NOENT)
+		return handle_refuse(err, "%s: no such file or directory", to);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (tfind(new_name, &move->names, compare_names) != NULL)
@@ -305,7 +308,8 @@ static enum rfs_err link_one(struct cli *cli, const char *target,
 	if (err != RFS_ERR_OK)
 		return err;
 	if (!handle_is_open(&place.file))
-		return RFS_ERR_NOENT;
+		return handle_refuse(RFS_ERR_NOENT,
+				     "%s: no such file or directory", target);
 	return handle_error_of_cluster(raftfs_link(
 		cli->fs, cli->who, place.file.attr.ino, parent, name, &made));
 }

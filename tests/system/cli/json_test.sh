@@ -45,7 +45,7 @@ silent mkdir "$odd" && json ls / && has '.[].name_hex == "ff"' && json stat "$od
 	silent mv "$odd" $'/\xfe' && json watch --since 1 --no-wait / && has ".path_hex == $hex and .to_hex == \"2ffe\""
 ok "names that are not UTF-8" $?
 
-json snapshot create s && json snapshot list && silent rm /d/f && json snapshot restore s /d && has '.restored > 0' &&
+json snapshot create s && json snapshot list && silent rm /d/f && json snapshot restore s /d && has '.restored > 0 and .undo' &&
 	json snapshot window 1h && json snapshot window off && json snapshot schedule monthly=1 && has '.monthly == 1' &&
 	json snapshot run && has '.result == "created"' && json snapshot schedule off && silent snapshot remove s
 ok "snapshots" $?
@@ -57,6 +57,12 @@ silent backup "$W/b.tar" && json backup verify "$W/b.tar" && has '.result == "wh
 	json backup schedule run && has '.result == "made"' && json backup schedule show && json backup list &&
 	json backup status && silent backup schedule off
 ok "backups" $?
+
+dry() { json "$@" --dry-run && has '.result == "would" and .action and .name'; }
+dry put "$SELF" /x && dry get /i "$W/x" && dry cp /i /x && dry rm /i && dry chmod 0 /i && dry chown 9 /i &&
+	dry restore --into /x "$W/b.tar" && dry snapshot schedule daily=1 && json snapshot list --undo && has '.[].end_ns' &&
+	json backup schedule "$W/backups" && dry backup schedule run && silent backup schedule off
+ok "dry runs" $?
 
 view() { exits=013 json "${1%:*}" "${1#*:}"; } # command:verb
 for_each view status:{nodes,history,raft} clock:{tracking,sources,sourcestats,selectdata,tree,history} &&

@@ -144,6 +144,8 @@ ok "an undo point ends by itself, and frees its data" $?
 
 ends 2 "is empty" r quota set "" files=1 && ends 1 "/web: there is no quota" r quota clear /web
 ok "an empty path gives the root no quota" $?
+ends 1 "/no/x: no such" r mv /mail /no/x && ends 1 "/no: no such" r ln /no /x
+ok "mv and ln name the path that is missing" $?
 pause 1 raftd
 is_silent() { ! r -t 200ms df &>/dev/null; }
 wait_until 60 is_silent && ! r -t 200ms rm /a /b /c 2>"$W/said" && grep -q "left out" "$W/said" && ! grep ': /[bc]:' "$W/said"

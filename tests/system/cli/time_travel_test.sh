@@ -184,6 +184,9 @@ ok "a node that replaced another has it" $?
 rfs 4 snapshot restore "$earlier" /note && [ "$(rfs 2 cat /note)" = first ]
 ok "and recovers a file from the window" $?
 
-rfs 4 snapshot remove one && rfs 4 snapshot window 1s && rfs 4 rm -r /tree &&
+mapfile -t points < <(rfs 4 snapshot list --undo | awk '{ print $NF }')
+[ ${#points[@]} = 2 ]
+ok "it has the undo points of the earlier restores" $?
+rfs 4 snapshot remove one "${points[@]}" && rfs 4 snapshot window 1s && rfs 4 rm -r /tree &&
 	wait_until 90 keeps 2 0
 ok "without the snapshot, an idle cluster frees data as the window moves on" $?
