@@ -420,13 +420,14 @@ static int check_log(const struct newhost *host)
 		       : CLI_OK;
 }
 
-/* With an object store, each upload makes room. */
+/* With an object store, uploads and evictions make room. */
 static bool is_full_for_good(const struct collect_node *node)
 {
 	const DistributedFs__ObjectsStatus *store = store_of(node);
 
 	return collect_disk_is_full(node) &&
-	       !(store_mode_is(store, "on") && store->waiting_bytes > 0 &&
+	       !(store_mode_is(store, "on") &&
+		 store->waiting_bytes + store->cached_bytes > 0 &&
 		 store->fault[0] == '\0');
 }
 
