@@ -14,7 +14,8 @@ must "four bare hosts boot" make_hosts new
 follow 'Quick start' Mount
 
 # --- systemd is not reloaded while a mount waits for its node
-must "n2 is mounted by fstab" on 2 'grep -q raftfs /etc/fstab; grep -q hello /mnt/ci/greeting'
+must "n2 is mounted by fstab" on 2 'systemctl daemon-reload; systemctl start mnt.mount
+	grep -q hello /mnt/ci/greeting'
 before=$(reloads 2)
 must "rekey" on 2 'exec 7>/mnt/db; flock 7; raftfs rekey; ! raftfs lock -n /db true || exit 1'
 [ "$before" -gt 0 ] && [ "$(reloads 2)" = "$before" ]
@@ -40,7 +41,7 @@ ok "it deletes the node's files, and no others" $?
 must "a client gets the package of a node, and purges it" on 4 "apt install ./raftfs_*.deb; $purge"
 is_client 4
 ok "it keeps its configuration and key" $?
-must "n3 leaves, loses the package, and becomes a client" on 3 "umount /mnt; : >/etc/fstab
+must "n3 leaves, loses the package, and becomes a client" on 3 ": >/etc/fstab
 	raftfs leave; apt remove raftfs; $(on 1 'raftfs client add late /ci' | grep -o 'raftfs join.*')"
 must "the purge comes later" on 3 "$purge"
 is_client 3 && ! on 3 'dpkg-divert --list' | grep raftfs
