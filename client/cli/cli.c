@@ -220,6 +220,10 @@ int cli_options(struct cli *cli, int *argc, char ***argv, const char *letters,
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 		if (strchr(all, known[i].val) != NULL)
 			longs[count++] = known[i];
+	char *dry = strchr(all, '%'); /* it has no short form */
+
+	if (dry != NULL)
+		memmove(dry, dry + 1, strlen(dry));
 	return cli_long_options(cli, (*argv)[0], argc, argv, all, longs, take,
 				ctx);
 }

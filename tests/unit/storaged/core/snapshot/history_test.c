@@ -680,8 +680,10 @@ static void each_user_has_a_limit_of_undo_points(void **state)
 static void the_limit_of_snapshots_leaves_room_for_undo_points(void **state)
 {
 	struct testfs *fs = *state;
-	struct meta meta = meta_of(fs);
 	struct kv kv;
+
+	snapshot(fs, "first");
+	struct meta meta = meta_of(fs);
 
 	meta.history.snapshot_count = HISTORY_SNAPSHOTS_MAX;
 	for (size_t i = 0; i < 2; i++) {
