@@ -21,7 +21,7 @@ inside() { (cd "$1" && "${@:2}"); } # directory command...
 put() { echo "$2" | r put - "$1"; } # path text
 ends() { # status text command...: without a text, it prints nothing
 	"${@:3}" >"$W/said" 2>&1
-	[ $? = "$1" ] && [[ $(<"$W/said") == ${2:+*"$2"*} ]] && return
+	[ $? = "$1" ] && [[ $(<"$W/said") == *"$2"* && (-n $2 || ! -s $W/said) ]] && return
 	echo "${*:3}: $(<"$W/said")"
 	return 1
 }
@@ -113,7 +113,7 @@ r ln /mail/2 /web/twin && describe >"$W/before" &&
 	ends 0 "to undo this within " r snapshot restore monday && prints old r cat /web/page &&
 	r snapshot restore monday 2>&1 | grep "earlier restores" >/dev/null && undo && describe | diff "$W/before" -
 ok "the printed command undoes a restore, also after a second one" $?
-prints monday awk '{ print $NF }' <(r snapshot list) && prints monday ls -A "$M/.raftfs/snapshots" &&
+prints monday grep -o '[^ ]*$' <(r snapshot list) && prints monday ls -A "$M/.raftfs/snapshots" &&
 	prints 3 grep -c ' \.undo-0-' <(r snapshot list --undo)
 ok "undo points are listed apart from snapshots" $?
 r rm /web/twin && describe >"$W/before" && ends 0 "1 restored" far snapshot restore monday && undo &&
@@ -146,9 +146,8 @@ ends 2 "is empty" r quota set "" files=1 && ends 1 "/web: there is no quota" r q
 ok "an empty path gives the root no quota" $?
 ends 1 "/no/x: no such" r mv /mail /no/x && ends 1 "/no: no such" r ln /no /x
 ok "mv and ln name the path that is missing" $?
-pause 1 raftd
-is_silent() { ! r -t 200ms df &>/dev/null; }
-wait_until 60 is_silent && ! r -t 200ms rm /a /b /c 2>"$W/said" && grep -q "left out" "$W/said" && ! grep ': /[bc]:' "$W/said"
+pause 1
+! r -t 200ms rm /a /b /c 2>"$W/said" && grep -q "left out" "$W/said" && ! grep ': /[bc]:' "$W/said"
 ok "without a cluster, a command does not wait for each of its files" $?
 ! r -t 200ms backup "$W/late.tar" 2>"$W/said" && grep -q "$SOCKET: " "$W/said"
 ok "a backup keeps the time limit too" $?
