@@ -27,6 +27,7 @@ start 1 2 3
 		directory /home 200 124 && directory /ci 100 31 && directory /logs 100 12 &&
 		rfs 1 snapshot schedule hourly=24 daily=7 && rfs 1 snapshot run && fill /logs 9 && rfs 1 scrub
 } >/dev/null || exit
+before_end() { umount "$W"/mnt?; } # while the cluster can still end their sessions
 for n in 1 2 3 4 5; do
 	mounts+=("$W/mnt$n")
 	mkdir "$W/mnt$n" && "$B/raftfs-mount" "$W/n$((n % 3 + 1))/run/files.sock" "$W/mnt$n" || exit
