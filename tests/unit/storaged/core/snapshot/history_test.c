@@ -642,6 +642,7 @@ static void an_undo_point_keeps_data_for_its_life_and_no_longer(void **state)
 	assert_int_equal(undo_point(fs, 0, NS_PER_SEC), RFS_ERR_OK);
 	fs->ts_ns = end_ns - NS_PER_SEC;
 	clear_away(fs);
+	idle(fs);
 	assert_int_equal(meta_of(fs).history.moment_count, 1);
 	assert_int_equal(meta_of(fs).history.snapshot_count, 0);
 	assert_int_equal(find(fs, at_ns, &moment), RFS_ERR_OK);
