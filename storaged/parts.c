@@ -640,6 +640,7 @@ static bool make_operations(struct storaged *s)
 		.ticketing = s->ticketing,
 	};
 	s->reads = (struct read_deps){
+		.members = &s->members,
 		.state = s->state,
 		.downloads = s->downloads,
 		.cluster = s->cluster,
@@ -687,6 +688,7 @@ static bool make_operations(struct storaged *s)
 static bool make_server(struct storaged *s)
 {
 	s->router = (struct router_deps){
+		.session_orders = {s->cluster, s->submit},
 		.reads = &s->reads,
 		.mutations = s->mutations,
 		.views = s->views,

@@ -16,6 +16,9 @@ static inline const char *failure_text(enum rfs_err err, const char *reason)
 
 	if (err == RFS_ERR_UNKNOWN)
 		return "outcome unknown: check whether it was done";
+	if (err == RFS_ERR_NOT_OWNER &&
+	    strstr(reason, "an administrator ") == reason)
+		return "this client is fenced";
 	return err == RFS_ERR_NO_QUORUM && is_about_data
 		       ? "file data cannot be transferred now"
 		       : rfs_err_text(err);

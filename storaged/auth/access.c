@@ -13,6 +13,7 @@
 #include "storaged/core/query.h"
 #include "storaged/core/auth/permissions.h"
 #include "storaged/core/session/expired.h"
+#include "storaged/core/session/profiles.h"
 
 #define GROUPS_SYSTEM_MAX 65536u /* NGROUPS_MAX */
 
@@ -147,6 +148,8 @@ enum rfs_err access_owns_session(struct kv *kv, const char *label,
 	struct query_session found;
 	enum rfs_err err = query_session(kv, session, &found);
 
+	if (err == RFS_ERR_NO_SESSION && profiles_is_fenced(kv, session))
+		return RFS_ERR_NOT_OWNER;
 	if (err != RFS_ERR_OK)
 		return err;
 	return is_label(found.label, label) ? RFS_ERR_OK : RFS_ERR_DENIED;

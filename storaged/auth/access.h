@@ -40,7 +40,7 @@ RFS_MUST_USE enum rfs_err access_change(struct kv *kv,
 					const char *label,
 					const struct command *command);
 
-/* OK; NO_SESSION; DENIED: the session has another label. */
+/* OK; NO_SESSION; NOT_OWNER: it is fenced; DENIED: it has another label. */
 RFS_MUST_USE enum rfs_err access_owns_session(struct kv *kv, const char *label,
 					      uint64_t session);
 

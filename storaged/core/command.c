@@ -84,6 +84,8 @@ uint8_t command_version(const struct command *command)
 	if (command->op == COMMAND_LEASE_RETURN &&
 	    (command->flags & COMMAND_HOLD_FILES))
 		return COMMAND_VERSION_RANGES;
+	if (command->note.bytes > 0)
+		return COMMAND_VERSION_NOTES;
 	if (turns_time(command))
 		return COMMAND_VERSION_TURN;
 	if (command->yields)
@@ -599,6 +601,7 @@ static enum rfs_err check_op(const struct command *command)
 		return command->data.bytes <= COMMAND_BATCH_MAX_BYTES
 			       ? RFS_ERR_OK
 			       : RFS_ERR_INVALID;
+	case COMMAND_NOTES:
 	case COMMAND_CATALOG:
 	case COMMAND_OBJECT:
 		return command->data.bytes <= COMMAND_INLINE_MAX_BYTES
@@ -631,6 +634,9 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_KEEP_ALIVE:
 		return check_list(command->data, COMMAND_KEEPALIVE_BYTES,
 				  COMMAND_KEEPALIVES_MAX);
+	case COMMAND_CALL_SESSIONS:
+		return check_list(command->data, sizeof(uint64_t),
+				  COMMAND_NOTES_MAX);
 	case COMMAND_RELOCATE:
 		return check_relocate(command);
 	case COMMAND_COMPACT:
@@ -672,6 +678,9 @@ enum rfs_err command_check(const struct command *command)
 	if ((row->fields & F_TIMES) && (command->set_mask & ~row->set_mask))
 		return RFS_ERR_INVALID;
 	if ((row->fields & F_INO) && command->ino == 0)
+		return RFS_ERR_INVALID;
+	if (command->note.bytes >
+	    (row->traits & OP_NOTED ? COMMAND_NOTE_MAX_BYTES : 0))
 		return RFS_ERR_INVALID;
 	if (row->traits & OP_FILE_NAME) {
 		err = command_check_name(command->name);
@@ -803,6 +812,8 @@ enum rfs_err command_encode(const struct command *command, void *image,
 	writer_u64le(&w, command->seq);
 	writer_u64le(&w, command->acked_below);
 	write_fields(&w, command, row->fields);
+	if (command->note.bytes > 0)
+		write_short(&w, command->note);
 	if (w.bad)
 		return RFS_ERR_FULL;
 	*bytes = writer_bytes(&w);
@@ -971,6 +982,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	command->seq = reader_u64le(&r);
 	command->acked_below = reader_u64le(&r);
 	read_fields(&r, command, row->fields);
+	if (version >= COMMAND_VERSION_NOTES && (row->traits & OP_NOTED))
+		command->note = read_view(&r, reader_u16le(&r));
 	if (version >= COMMAND_VERSION_ACL && op_has(command->op, OP_MASKED))
 		split_mode(command);
 	/* One command has one image. */

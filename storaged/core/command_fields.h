@@ -211,4 +211,20 @@ command_window(const struct command *command)
 	};
 }
 
+/* FENCE: the last renewal that its proposer has seen; 0: any will do. */
+static inline int64_t command_contact_ts_ns(const struct command *command)
+{
+	return (int64_t)command->offset;
+}
+
+static inline void command_set_contact(struct command *command, int64_t ts_ns)
+{
+	command->offset = (uint64_t)ts_ns;
+}
+
+static inline bool command_closes_session(enum command_op op)
+{
+	return op == COMMAND_CLOSE_SESSION || op == COMMAND_END_SESSION;
+}
+
 #endif

@@ -11,6 +11,8 @@
 #include "storaged/core/compaction/compact.h"
 #include "storaged/core/compaction/relocate.h"
 #include "storaged/core/session/hold_dirs.h"
+#include "storaged/core/session/notes.h"
+#include "storaged/core/session/profiles.h"
 #include "storaged/core/tree/clone.h"
 #include "storaged/core/tree/content.h"
 #include "storaged/core/time/entrytime.h"
@@ -154,6 +156,9 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_CATALOG] = commands_catalog,
 	[COMMAND_OBJECT] = commands_object,
 	[COMMAND_OWN] = owners_apply,
+	[COMMAND_NOTES] = notes_take,
+	[COMMAND_CALL_SESSIONS] = profiles_call,
+	[COMMAND_FENCE] = sessions_fence,
 	[COMMAND_REHASH] = chunkmap_rehash,
 };
 
@@ -223,6 +228,8 @@ static void run_command(struct apply *a)
 		run_once(a);
 	else
 		a->result->err = run(a);
+	if (a->result->err == RFS_ERR_NO_SESSION)
+		a->result->err = sessions_refuse(a);
 }
 
 /* Entries follow one another, and so does their time (F6). */

@@ -404,7 +404,8 @@ bool submit_once(struct submit *submit, struct submit_once *pending,
 static bool is_open_after(const struct submission *sub,
 			  const struct machine_result *result)
 {
-	if (result->err == RFS_ERR_NO_SESSION)
+	if (result->err == RFS_ERR_NO_SESSION ||
+	    result->err == RFS_ERR_NOT_OWNER)
 		return sub->skipped;
 	return sub->copied &&
 	       (result->err == RFS_ERR_BUSY || result->err == RFS_ERR_HELD);

@@ -8,6 +8,7 @@
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/locks.h"
+#include "storaged/core/session/profiles.h"
 #include "storaged/store/state.h"
 
 #define EVENTS	   256u
@@ -225,6 +226,9 @@ enum rfs_err lockwatch_look(const struct request *request, struct kv *kv,
 	struct reader r;
 	enum rfs_err err = locks_load(kv, asked->ino, &record);
 
+	/* It would take the end of its wait for a grant. */
+	if (profiles_is_fenced(kv, asked->session))
+		err = RFS_ERR_NOT_OWNER;
 	reader_init(&r, asked->data.data, asked->data.len);
 	if (err == RFS_ERR_OK)
 		err = locktable_read(&r, &wanted);

@@ -48,6 +48,7 @@ SAME(HOLD_FILE);
 SAME(WRITE_RANGES);
 SAME(RESERVE);
 SAME(OWN);
+SAME(NOTES);
 SAME(MAKE_UNNAMED);
 SAME(COPY);
 SAME(CLONE);
@@ -256,6 +257,10 @@ take_session_fields(const DistributedFs__FileRequest *request,
 		return RFS_ERR_OK;
 	case COMMAND_OWN:
 		command->name = view(request->name);
+		command->target = request->cookie;
+		return RFS_ERR_OK;
+	case COMMAND_NOTES:
+		command->data = view(request->data);
 		command->target = request->cookie;
 		return RFS_ERR_OK;
 	case COMMAND_SETTLE:

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/claims.h"
 #include "common/pastino.h"
 #include "proto/file_op.h"
 #include "storaged/core/command_fields.h"
@@ -71,6 +72,8 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.attr_mask = asked->attr_mask;
 	allowed.data = asked->data;
 	allowed.ranges = asked->ranges;
+	allowed.note = asked->note;
+	allowed.is_auxiliary = asked->is_auxiliary;
 	allowed.stale_ms = asked->stale_ms;
 	allowed.lend = asked->lend;
 	allowed.no_wait = asked->no_wait;
@@ -282,6 +285,22 @@ static bool take_runs(const struct request *request)
 	return true;
 }
 
+static void take_notes(const struct request *request)
+{
+	const DistributedFs__FileRequest *asked = request->message;
+	struct bytes note;
+	struct reader r;
+	uint64_t ino;
+
+	if (asked->ino != 0 && asked->note.len > 0)
+		claims_renumber(asked->note.data, asked->note.len, INODE_ROOT,
+				request->root);
+	reader_init(&r, asked->data.data, asked->data.len);
+	while (asked->op == OP(NOTES) && claims_read_item(&r, &ino, &note))
+		claims_renumber((uint8_t *)note.data, note.bytes, INODE_ROOT,
+				request->root);
+}
+
 /* --- requests --- */
 
 static bool refuse(struct request *request, enum rfs_err err,
@@ -384,6 +403,7 @@ static bool translate(struct request *request)
 	    !pastino_is_fixed(asked->ino) && looks_at_parent(asked))
 		asked->name.len = 1; /* "." */
 	asked->lend = false;
+	take_notes(request);
 	take_user(request);
 	return true;
 }

@@ -49,6 +49,10 @@ static enum rfs_err send_reply(struct request *request,
 	struct client *client = request->client;
 
 	reply->id = request->message->id;
+	if (reply->err == RFS_ERR_NOT_OWNER &&
+	    request->message->op != DISTRIBUTED_FS__FILE_OP__OP_OWN)
+		reply->reason = "an administrator has ended this client with "
+				"`raftfs sessions end`; mount or connect again";
 	meter_reply(&request->metered, reply);
 	if (request->metered.kind != METER_NONE)
 		load_count(client->load, request, reply);

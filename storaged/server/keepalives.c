@@ -115,7 +115,7 @@ static bool may_wait(struct request *request, int64_t now_ns)
 	const int64_t last_ns = client->settled_raw_ns;
 
 	if (request->command->op == COMMAND_RENEW_SESSION)
-		return true;
+		return request->command->note.bytes == 0;
 	client->settled_raw_ns = now_ns;
 	return command_log_index(request->command) != 0 &&
 	       now_ns - last_ns >= NEXT_PAGE_NS;

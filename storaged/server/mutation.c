@@ -3,6 +3,7 @@
 #include "proto/client_dir.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
+#include "storaged/request/identity.h"
 #include "storaged/server/mutation.h"
 
 #include <stdio.h>
@@ -579,6 +580,9 @@ static void on_fresh(void *ctx, enum rfs_err err)
 			err = RFS_ERR_ACCESS;
 		state_end_read(deps->state, &kv);
 	}
+	if (err == RFS_ERR_NOT_OWNER &&
+	    command_closes_session(request->command->op))
+		err = RFS_ERR_NO_SESSION;
 	/* A node of an earlier version would stop at a command with a user.
 	 * Until all can apply one, the look above decides alone. */
 	if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_USER))
@@ -782,6 +786,28 @@ static enum rfs_err make_command(struct request *request)
 	return command_check(command);
 }
 
+static enum rfs_err attach_note(struct request *request)
+{
+	const struct mutation_deps *deps = deps_of(request);
+	const ProtobufCBinaryData *note = &request->message->note;
+	const enum command_op op = request->command->op;
+	struct kv kv;
+
+	if (!op_has(op, OP_NOTED) || note->len > COMMAND_NOTE_MAX_BYTES ||
+	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_NOTES))
+		return RFS_ERR_OK;
+	if (op_class(op) != OP_CLASS_SESSION) {
+		request->command->note = (struct bytes){note->data, note->len};
+		return RFS_ERR_OK;
+	}
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
+		return RFS_ERR_OK;
+	const enum rfs_err err = identity_attach(request, &kv);
+
+	state_end_read(deps->state, &kv);
+	return err;
+}
+
 static bool would_change_past(const DistributedFs__FileRequest *asked)
 {
 	return pastino_is(asked->ino) ||
@@ -807,6 +833,8 @@ static void start_command(struct request *request, bool is_fresh)
 				  on_caught_up, request);
 		return;
 	}
+	if (err == RFS_ERR_OK)
+		err = attach_note(request);
 	if (err == RFS_ERR_OK && convert_has_content(request->message) &&
 	    request->message->data.len > COMMAND_CHUNK_MAX_BYTES)
 		err = RFS_ERR_FBIG;

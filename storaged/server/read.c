@@ -31,6 +31,7 @@
 #include "storaged/request/request.h"
 #include "storaged/server/space.h"
 #include "storaged/server/backup_view.h"
+#include "storaged/server/who.h"
 #include "storaged/store/state.h"
 
 #define STALE_MAX_MS	60000u
@@ -611,6 +612,12 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 	case DISTRIBUTED_FS__FILE_OP__OP_FIND_SESSION:
 		err = look_session(kv, request->message->cookie, &reply);
 		break;
+	case DISTRIBUTED_FS__FILE_OP__OP_SESSIONS:
+		return who_list_sessions(request, kv, deps_of(request)->members);
+	case DISTRIBUTED_FS__FILE_OP__OP_HOLDINGS:
+		return who_list_holdings(request, kv, deps_of(request)->members);
+	case DISTRIBUTED_FS__FILE_OP__OP_FIND_NAMES:
+		return who_find_names(request, kv);
 	case DISTRIBUTED_FS__FILE_OP__OP_LEASES:
 		return lease_reads_answer(request, kv, index);
 	case DISTRIBUTED_FS__FILE_OP__OP_QUOTAS:

@@ -11,6 +11,7 @@
 struct read_deps {
 	struct state *state;
 	struct cluster *cluster;
+	const struct members *members;
 	struct downloads *downloads;
 	struct read_barrier *read_barrier;
 	struct readfile *readfile;

@@ -56,6 +56,10 @@ void router_start(const struct router_deps *deps, struct request *request)
 	case DISTRIBUTED_FS__FILE_OP__OP_SET_QUOTA:
 		quotas_set(deps->quotas, request);
 		return;
+	case DISTRIBUTED_FS__FILE_OP__OP_CALL_SESSIONS:
+	case DISTRIBUTED_FS__FILE_OP__OP_FENCE:
+		session_orders_start(&deps->session_orders, request);
+		return;
 	case DISTRIBUTED_FS__FILE_OP__OP_ROOM:
 		space_answer(deps->space, request);
 		return;

@@ -3,11 +3,13 @@
 #define RAFTFS_STORAGED_SERVER_ROUTER_H
 
 #include "storaged/request/request.h"
+#include "storaged/server/session_orders.h"
 
 struct router_deps {
 	struct read_deps *reads;
 	struct mutations *mutations;
 	struct views *views;
+	struct session_orders_deps session_orders;
 	struct watches *watches;
 	struct mountpages *mountpages;
 	const struct quotas_deps *quotas;

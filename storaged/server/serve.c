@@ -1,8 +1,10 @@
 /* Accepts clients, admits their requests, and passes these to router.c. */
 #include "proto/file_op.h"
 #include "storaged/auth/roll.h"
+#include "storaged/core/session/profiles.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/peer/members.h"
+#include "storaged/request/identity.h"
 #include "storaged/server/serve.h"
 
 #include <stdio.h>
@@ -46,7 +48,6 @@ struct serve {
 	struct streams streams;
 	struct crowding_deps crowding;
 	struct client *first;
-	uint32_t count;
 };
 
 /* False: it is refused, and answered. */
@@ -192,6 +193,8 @@ static void note_wishes(struct client *client,
 {
 	if (message->session != 0)
 		client->session = message->session;
+	client->is_auxiliary |= message->is_auxiliary ||
+				message->op == DISTRIBUTED_FS__FILE_OP__OP_PAGE;
 	client->buffers = message->buffers;
 	client->hears_sickness = message->hears_sickness;
 	if (message->reports_load && !client->reports_load) {
@@ -286,7 +289,6 @@ static void on_held(struct conn *conn, void *ctx, int64_t change_bytes)
 static void forget(struct client *client)
 {
 	DL_DELETE(client->serve->first, client);
-	client->serve->count--;
 	streams_remove(client->streams, &client->stream);
 	share_add(client->share, SHARE_CLIENTS, -1);
 	client->conn = NULL;
@@ -329,7 +331,6 @@ static void add_client(struct serve *serve, struct client *client)
 	conn_refuse_fds(client->conn);
 	client->moved_raw_ns = clock_raw_ns();
 	DL_PREPEND(serve->first, client);
-	serve->count++;
 }
 
 static void on_accepted(void *ctx, int fd)
@@ -356,6 +357,9 @@ static void on_accepted(void *ctx, int fd)
 		return;
 	}
 	access_label(&client->who, client->label);
+	identity_of_socket(client, fd);
+	snprintf(client->via, sizeof(client->via), "%s",
+		 config_self(serve->deps.rt->config)->name);
 	client->meter = meter_open_local(serve->deps.meters, fd);
 	add_client(serve, client);
 }
@@ -387,6 +391,7 @@ static bool welcome(struct serve *serve, struct client *client,
 		return false;
 	}
 	client->conn = conn;
+	snprintf(client->via, sizeof(client->via), "%s", name);
 	client->meter = meter_open_remote(deps->meters, name);
 	conn_hand_over(conn, SIZE_MAX, &client_events, client);
 	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
@@ -615,6 +620,26 @@ static void tell_keepers(struct serve *serve, struct kv *kv)
 					 &notice.base, -1);
 }
 
+/* --- roll calls --- */
+
+static void tell_called(struct serve *serve, struct kv *kv)
+{
+	DistributedFs__FileReply notice = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	struct profile profile;
+	struct client *client;
+
+	DL_FOREACH (serve->first, client) {
+		if (!profiles_find(kv, client->session, &profile))
+			continue;
+		notice.roll_call =
+			profile.is_fenced ? UINT64_MAX : profile.called_index;
+		if (notice.roll_call > profile.answered_index &&
+		    conn_queued_bytes(client->conn) < NOTICES_BYTES)
+			(void)!conn_send(client->conn, FRAME_FILES_REPLY,
+					 &notice.base, -1);
+	}
+}
+
 static void on_tell(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct serve *serve = timer->data;
@@ -628,6 +653,7 @@ static void on_tell(struct ev_loop *loop, struct ev_timer *timer, int events)
 	    state_begin_read(serve->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	tell_keepers(serve, &kv);
+	tell_called(serve, &kv);
 	renew_uploaders(serve, &kv);
 	state_end_read(serve->deps.state, &kv);
 }
@@ -694,7 +720,6 @@ void serve_stop(struct serve *serve)
 	listener_free(serve->listener);
 	serve->listener = NULL;
 	serve->first = NULL;
-	serve->count = 0;
 }
 
 void serve_free(struct serve *serve)
@@ -761,7 +786,12 @@ void serve_tell_members(struct serve *serve)
 
 uint32_t serve_clients(const struct serve *serve)
 {
-	return serve->count;
+	const struct client *client;
+	uint32_t count = 0;
+
+	DL_FOREACH (serve->first, client)
+		count += !client->is_auxiliary;
+	return count;
 }
 
 size_t

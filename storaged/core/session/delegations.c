@@ -12,6 +12,9 @@
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/sessions_store.h"
 
+/* The holder of a fenced session's delegations. No session has this number. */
+#define FENCED (UINT64_MAX - 1)
+
 /* A number from HOLD_UNUSED is in the rows a second time, with this added,
  * until an inode gets it. */
 #define UNUSED_BASE (UINT64_C(1) << 62)
@@ -359,12 +362,33 @@ void delegations_give_back(struct apply *a, uint64_t hold, uint64_t session)
 		delegations_end(a, hold);
 }
 
+bool delegations_fence(struct apply *a, uint64_t session)
+{
+	struct hold hold = {.number = 0};
+	bool has_dirs = false;
+
+	while (next_hold(a->kv, &hold)) {
+		if (hold.session != session)
+			continue;
+		hold.session = FENCED;
+		hold.failed = !hold.of_files;
+		hold.lapses = false;
+		hold_records_save(a, &hold);
+		reservation_release_all(a->kv, hold.number);
+		has_dirs |= recall(a, &hold, 0) && !hold.of_files;
+	}
+	return has_dirs;
+}
+
 /* A kernel keeps what was lent beyond the death of its mount (K6). */
 void delegations_end_session(struct apply *a, uint64_t session)
 {
 	struct hold hold = {.number = 0};
 
 	while (a->meta.hold_count && hold_records_next(a->kv, &hold)) {
+		/* Perhaps no command ever wants these directories. */
+		if (hold.session == FENCED)
+			(void)recall(a, &hold, 0);
 		if (hold.session != session)
 			continue;
 		if (hold.shared)

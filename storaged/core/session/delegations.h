@@ -146,4 +146,9 @@ void delegations_end_session(struct apply *a, uint64_t session);
 RFS_MUST_USE uint64_t delegations_recalled(struct kv *kv, uint64_t session,
 					   uint64_t *wanted);
 
+/* Before a session is ended early. Its mount may still answer from what it has
+ * (H8, Q6), so its delegations are recalled, and end as those of a silent
+ * holder do. True: one of them has directories. */
+bool delegations_fence(struct apply *a, uint64_t session);
+
 #endif

@@ -154,6 +154,15 @@ void lapsed_reap(struct apply *a)
 		expire(a, first.number);
 }
 
+void lapsed_drop_session(struct apply *a, uint64_t session)
+{
+	struct lapsed lapsed = {.number = 0};
+
+	while (load_next(a->kv, &lapsed))
+		if (lapsed.session == session)
+			expire(a, lapsed.number);
+}
+
 /* --- changes by others --- */
 
 static uint64_t named(struct kv *kv, uint64_t dir, struct bytes name)

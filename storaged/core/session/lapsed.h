@@ -57,4 +57,7 @@ void lapsed_note_change(struct apply *a,
 /* Has another session changed a subject of a->command since the lapse? */
 RFS_MUST_USE bool lapsed_conflicts(const struct apply *a, uint64_t number);
 
+/* The delegations of this session take no late batch any more. */
+void lapsed_drop_session(struct apply *a, uint64_t session);
+
 #endif

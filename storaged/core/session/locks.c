@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/auth/permissions.h"
+#include "storaged/core/session/notes.h"
 
 #define HEAD_BYTES   10u
 #define RECORD_BYTES (HEAD_BYTES + LOCKTABLE_LOCKS_MAX * LOCKTABLE_LOCK_BYTES)
@@ -91,13 +92,21 @@ static void note_session(struct apply *a, uint64_t session, uint64_t ino,
 			    locktable_has_session(&record->table, session);
 	struct key key;
 
-	if (wanted == locks_concern(a->kv, session, ino))
-		return;
-	if (wanted)
-		kv_put(a->kv, key_pair(&key, KEY_LOCKER, session, ino),
-		       (struct bytes){0});
-	else
+	if (wanted && (a->command->note.bytes > 0 ||
+		       !locks_concern(a->kv, session, ino)))
+		notes_put_locker(a);
+	else if (!wanted && locks_concern(a->kv, session, ino))
 		kv_del(a->kv, key_pair(&key, KEY_LOCKER, session, ino));
+}
+
+/* Grants what nothing blocks any more. */
+static void grant(struct apply *a, uint64_t ino, struct locktable *table)
+{
+	if (locktable_settle(table) == 0)
+		return;
+	for (size_t i = 0; i < table->count; i++)
+		if (table->locks[i].ticket == 0)
+			notes_grant(a, table->locks[i].session, ino);
 }
 
 /* --- deadlocks --- */
@@ -241,6 +250,7 @@ static enum rfs_err recall(struct apply *a, struct locks_record *record)
 				a->command->ino),
 		       (struct bytes){0});
 	}
+	notes_add_waiter(a, record->borrower);
 	return RFS_ERR_BUSY;
 }
 
@@ -268,7 +278,7 @@ static enum rfs_err change(struct apply *a, struct locks_record *record,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	locktable_settle(&record->table);
+	grant(a, a->command->ino, &record->table);
 	note_session(a, a->command->session, a->command->ino, record);
 	save(a, a->command->ino, record);
 	return RFS_ERR_OK;
@@ -362,7 +372,7 @@ enum rfs_err locks_return(struct apply *a)
 	if (err == RFS_ERR_OK) {
 		end_loan(a, ino, &record);
 		adopt(a, &record.table);
-		locktable_settle(&record.table);
+		grant(a, ino, &record.table);
 		note_session(a, session, ino, &record);
 		save(a, ino, &record);
 	}
@@ -393,7 +403,7 @@ static enum rfs_err restate(struct apply *a, struct locks_record *record,
 	end_loan(a, a->command->ino, record);
 	record->borrower = borrows ? session : 0;
 	a->result->value = borrows;
-	locktable_settle(&record->table);
+	grant(a, a->command->ino, &record->table);
 	note_session(a, session, a->command->ino, record);
 	save(a, a->command->ino, record);
 	return RFS_ERR_OK;
@@ -453,7 +463,7 @@ static void give_up(struct apply *a, uint64_t session, uint64_t ino)
 	kv_del(a->kv, key_pair(&key, KEY_LOCKER, session, ino));
 	if (locks_load(a->kv, ino, &record) == RFS_ERR_OK) {
 		locktable_drop_session(&record.table, session);
-		locktable_settle(&record.table);
+		grant(a, ino, &record.table);
 		if (record.borrower == session)
 			end_loan(a, ino, &record);
 		save(a, ino, &record);

@@ -2,6 +2,7 @@
 #include "storaged/core/session/orphans.h"
 
 #include "storaged/core/record/chunkmap.h"
+#include "storaged/core/session/notes.h"
 #include "storaged/core/session/orphan_acks.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/locks.h"
@@ -109,25 +110,12 @@ static uint32_t pin_load(struct kv *kv, uint64_t session, uint64_t ino)
 	return opens;
 }
 
-static void pin_save(struct kv *kv, uint64_t session, uint64_t ino,
-		     uint32_t opens)
-{
-	uint8_t image[4];
-	struct key key;
-	struct writer w;
-
-	writer_init(&w, image, sizeof(image));
-	writer_u32le(&w, opens);
-	kv_put(kv, key_pair(&key, KEY_PIN, session, ino),
-	       (struct bytes){image, sizeof(image)});
-}
-
 void orphans_pin(struct apply *a, struct inode *inode)
 {
 	uint64_t session = a->command->session;
 	uint32_t opens = pin_load(a->kv, session, inode->ino);
 
-	pin_save(a->kv, session, inode->ino, opens + 1);
+	notes_put_pin(a, inode->ino, opens + 1);
 	if (opens == 0)
 		inode->pins++;
 }
@@ -191,7 +179,7 @@ enum rfs_err orphans_release(struct apply *a)
 	if (opens == 0)
 		return RFS_ERR_NOENT;
 	if (opens > 1)
-		pin_save(a->kv, session, ino, opens - 1);
+		notes_put_pin(a, ino, opens - 1);
 	else
 		pin_erase(a, session, ino);
 	return RFS_ERR_OK;

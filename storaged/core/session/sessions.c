@@ -5,14 +5,17 @@
 
 #include "common/check.h"
 #include "common/units.h"
+#include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/expired.h"
+#include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/orphan_acks.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/locks.h"
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/record/deferred.h"
+#include "storaged/core/session/profiles.h"
 
 #define ANSWER_MAX_BYTES (4 + 8 + 8 + 1 + 8 + 8 + INODE_IMAGE_BYTES)
 
@@ -192,6 +195,7 @@ enum rfs_err sessions_open(struct apply *a)
 	if (session.label_bytes)
 		memcpy(session.label, command->name.data, session.label_bytes);
 	sessions_save(a->kv, &session);
+	profiles_describe(a, session.session);
 	if (command->op == COMMAND_OPEN_KEEPER)
 		orphan_acks_add(a, session.session);
 	a->meta.session_count++;
@@ -204,6 +208,8 @@ enum rfs_err sessions_renew(struct apply *a)
 	const enum rfs_err err = sessions_extend(a, a->command->session);
 	struct expired expired;
 
+	if (!err)
+		profiles_describe(a, a->command->session);
 	if (err && expired_find(a->kv, a->command->session, &expired))
 		a->result->expired_index = expired.last_index;
 	return err;
@@ -235,6 +241,7 @@ static void session_end(struct apply *a, uint64_t session)
 	delegations_end_session(a, session);
 	orphans_end_session(a, session);
 	answers_forget(a, session, UINT64_MAX);
+	profiles_forget(a->kv, session);
 	kv_del(a->kv, key_number(&key, KEY_SESSION, session));
 	a->meta.session_count--;
 }
@@ -328,6 +335,10 @@ static bool let_go(struct apply *a, uint64_t session, uint32_t budget)
 
 static void let_go_in_steps(struct apply *a, uint64_t session)
 {
+	struct expired expired;
+
+	if (!expired_find(a->kv, session, &expired))
+		profiles_forget(a->kv, session);
 	if (!let_go(a, session, SESSIONS_REAP_BUSY))
 		deferred_put(a->kv, &a->meta, DEFERRED_SESSION, session,
 			     (struct bytes){0});
@@ -391,9 +402,12 @@ static uint64_t last_index_of(struct kv *kv, uint64_t session)
 static void keep_answers(struct apply *a, const struct session *session)
 {
 	uint64_t settled_index;
+	struct profile profile;
 
 	if (orphan_acks_settled(a->kv, session->session, &settled_index))
 		return;
+	if (profiles_find(a->kv, session->session, &profile))
+		profiles_keep(a->kv, &profile, session);
 	expired_add(a, session, last_index_of(a->kv, session->session));
 	forget_expired(a, expired_surplus(a->kv));
 }
@@ -422,4 +436,44 @@ enum rfs_err sessions_end_overdue(struct apply *a)
 	}
 	a->result->value = ended;
 	return RFS_ERR_OK;
+}
+
+/* ---- fences ---------------------------------------------------------- */
+
+enum rfs_err sessions_fence(struct apply *a)
+{
+	const uint64_t number = a->command->target;
+	const int64_t seen_ts_ns = command_contact_ts_ns(a->command);
+	struct session session;
+	struct profile profile;
+	const bool is_open = !sessions_load(a->kv, number, &session);
+
+	if (!profiles_find(a->kv, number, &profile) && !is_open)
+		return RFS_ERR_NOENT;
+	if (profile.is_fenced)
+		return RFS_ERR_EXIST;
+	if (is_open && seen_ts_ns != 0 && seen_ts_ns != session.renewed_ts_ns)
+		return RFS_ERR_STALE;
+	profile.is_fenced = true;
+	if (is_open) {
+		profiles_keep(a->kv, &profile, &session);
+		a->result->value = delegations_fence(a, number);
+		end_in_steps(a, number);
+	} else {
+		profiles_save(a->kv, &profile);
+		forget_expired(a, number);
+	}
+	lapsed_drop_session(a, number);
+	return RFS_ERR_OK;
+}
+
+enum rfs_err sessions_refuse(struct apply *a)
+{
+	const struct command *command = a->command;
+
+	if (!command_closes_session(command->op) &&
+	    profiles_is_fenced(a->kv, command->session))
+		return RFS_ERR_NOT_OWNER;
+	profiles_forget(a->kv, command->session);
+	return RFS_ERR_NO_SESSION;
 }

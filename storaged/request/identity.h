@@ -1,0 +1,17 @@
+/* Who a client is, for people: the ClientInfo in the profile of its session
+ * (core/session/profiles.h). */
+#ifndef RAFTFS_STORAGED_REQUEST_IDENTITY_H
+#define RAFTFS_STORAGED_REQUEST_IDENTITY_H
+
+#include "storaged/request/request.h"
+
+/* Sets what the unix socket shows of the client's process. */
+void identity_of_socket(struct client *client, int fd);
+
+/* For a request that opens or renews a session: gives its command a note, if
+ * the profile lacks it. The command may move. NOT_OWNER: the session is fenced.
+ */
+RFS_MUST_USE enum rfs_err identity_attach(struct request *request,
+					  struct kv *kv);
+
+#endif
