@@ -146,6 +146,18 @@ static const struct usage_command commands[] = {
 	 "COMMAND\truns with the lock, and gives the exit status; a lost lock "
 	 "gives 3, and a bad option or an invalid time 2\n",
 	 "raftfs lock -w 10s /nightly.lock sleep 1\n"},
+	{"locks", "[--json] [PATH]",
+	 "show who holds or waits for locks, and who keeps deleted files",
+	 "PATH\tonly this file, or all below this directory\n" OPTION_JSON,
+	 "raftfs locks\n"
+	 "raftfs locks /projects\n"},
+	{"sessions", "[list] [--all] [--json] | end [--force] SESSION",
+	 "show the mounts and programs that use the cluster, or fence one",
+	 "list\tshow host, mount point, options, version and last contact\n"
+	 "--all\talso show sessions that have expired or are fenced\n"
+	 "end\tfree what a dead client holds, and refuse its writes for ever\n"
+	 "--force\tend it also if it is alive\n" OPTION_JSON,
+	 "raftfs sessions\n"},
 	{"snapshot",
 	 "[list] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"

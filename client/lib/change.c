@@ -294,6 +294,8 @@ enum rfs_err raftfs_pin(struct raftfs *fs, uint64_t ino)
 	struct call call;
 
 	change_init(&call, DISTRIBUTED_FS__FILE_OP__OP_OPEN, nobody());
+	call.request.note =
+		(ProtobufCBinaryData){fs->note.bytes, (uint8_t *)fs->note.data};
 	call.request.ino = ino;
 	return change_run(fs, &call, NULL);
 }

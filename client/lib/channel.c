@@ -474,8 +474,7 @@ static bool move_to(struct channel *channel, const struct dial *dial)
 
 	if (chosen == NULL || !is_same_export(&channel->export, &dial->export))
 		return false;
-	log_debug("going on through %s, whose link is less busy",
-		  chosen->name);
+	log_debug("going on through %s, whose link is less busy", chosen->name);
 	change_link(channel, &dial->link, (size_t)(chosen - members->nodes),
 		    clock_raw_ns());
 	learn_members(channel,
@@ -624,6 +623,8 @@ static bool take_notice(struct channel *channel, uint8_t *body, size_t bytes)
 	if (notice->wants_load_ms > 0)
 		channel->load_until_raw_ns =
 			clock_raw_ns() + notice->wants_load_ms * NS_PER_MS;
+	if (notice->roll_call > 0)
+		channel->roll_call = notice->roll_call;
 	inflight_take_notice(&channel->inflight, notice);
 	if (notice->stream_place > 0 && channel->endpoints.tls != NULL)
 		balance_told(&channel->balance, notice->stream_place - 1,

@@ -5,6 +5,7 @@
 #include "client/lib/core/applock.h"
 #include "client/lib/locks.h"
 #include "client/lib/session.h"
+#include "common/claims.h"
 #include "common/os/clock.h"
 
 /* Under fs->shared->doubting. */
@@ -45,6 +46,32 @@ static enum applock_need step(struct raftfs *fs, struct applock *applock)
 	return need;
 }
 
+/* The session's profile names the process. fs->note may have the file's place.
+ */
+static void run_noted(const struct raftfs *fs, struct applock *applock)
+{
+	const struct claim claim = {.lock = applock->call.lock,
+				    .uid = CLAIMS_NO_UID,
+				    .since_sec = 1,
+				    .waits = true};
+	uint8_t note[CLAIMS_BRIEF_BYTES];
+	struct raftfs noting = *fs;
+	struct claims_head head;
+	struct reader r;
+	struct writer w;
+
+	reader_init(&r, fs->note.data, fs->note.bytes);
+	(void)!claims_read_head(&r, &head);
+	head.now_sec = 1 + (uint32_t)((clock_raw_ns() - applock->begun_ns) /
+				      NS_PER_SEC);
+	writer_init(&w, note, sizeof(note));
+	claims_write_head(&w, &head);
+	(void)claims_write(&w, &claim);
+	noting.note =
+		(struct bytes){note, applock->unlocks ? 0 : writer_bytes(&w)};
+	locks_run(&noting, &applock->call);
+}
+
 static enum rfs_err drive(struct raftfs *fs, struct applock *applock)
 {
 	applock->pid = (uint32_t)getpid();
@@ -59,7 +86,7 @@ static enum rfs_err drive(struct raftfs *fs, struct applock *applock)
 			pthread_mutex_unlock(&fs->shared->doubting);
 			break;
 		case APPLOCK_NEEDS_CALL:
-			locks_run(fs, &applock->call);
+			run_noted(fs, applock);
 			break;
 		case APPLOCK_NEEDS_PAUSE:
 			usleep((useconds_t)(applock->pause_ns / NS_PER_US));

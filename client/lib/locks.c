@@ -19,6 +19,9 @@ static bool run_next(struct raftfs *fs, struct lockcall *lockcall)
 	}
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
 	err = lockcall_fill(lockcall, &call);
+	if (call.mutation)
+		call.request.note = (ProtobufCBinaryData){
+			fs->note.bytes, (uint8_t *)fs->note.data};
 	if (err == RFS_ERR_OK)
 		err = session_run(fs, &call);
 	const bool ended =

@@ -2,6 +2,7 @@
 #include "client/lib/session.h"
 
 #include <poll.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 #include "client/lib/control.h"
 #include "client/lib/core/applock.h"
 #include "client/lib/core/exchange.h"
+#include "client/lib/introduce.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/units.h"
@@ -106,8 +108,20 @@ bool session_export(struct raftfs *fs, struct dial_export *export)
 
 enum rfs_err session_run_plain(struct raftfs *fs, struct call *call)
 {
+	const DistributedFs__FileOp op = call->request.op;
+	uint8_t self[WIRE_NOTE_MAX_BYTES];
+
+	if (op == DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION ||
+	    op == DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION)
+		call->request.note = (ProtobufCBinaryData){
+			introduce_self(fs->shared->mount_point,
+				       fs->shared->mount_options, self),
+			self};
 	call->asker = &fs->asker;
-	return channel_run(&fs->shared->channel, call);
+	const enum rfs_err err = channel_run(&fs->shared->channel, call);
+
+	call->request.note = (ProtobufCBinaryData){0, NULL};
+	return err;
 }
 
 /* A call that renews this session, or opens one. */
@@ -143,6 +157,8 @@ static enum rfs_err renew(struct raftfs *fs, uint64_t session,
 
 	if (err == RFS_ERR_OK)
 		lease_granted(fs, &call);
+	if (err == RFS_ERR_NOT_OWNER && fs->shared->owner.state != NULL)
+		owner_stop(&fs->shared->owner, call.reason);
 	call_fini(&call);
 	return err;
 }
@@ -150,6 +166,22 @@ static enum rfs_err renew(struct raftfs *fs, uint64_t session,
 enum rfs_err session_renew(struct raftfs *fs, uint64_t session)
 {
 	return renew(fs, session, fs->shared->timeout_ns);
+}
+
+enum rfs_err session_send_notes(struct raftfs *fs, struct bytes notes,
+				uint64_t roll_call)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NOTES);
+	call.request.data =
+		(ProtobufCBinaryData){notes.bytes, (uint8_t *)notes.data};
+	call.request.cookie = roll_call;
+	call.deadline_ns = clock_raw_ns() + SESSION_LEASE_RENEW_LIMIT_NS;
+	const enum rfs_err err = session_run_plain(fs, &call);
+
+	call_fini(&call);
+	return err;
 }
 
 void session_flushed(struct raftfs *fs)
@@ -223,6 +255,22 @@ static void keep_session(struct raftfs *fs)
 		end_doubts(&brief);
 }
 
+/* The renewal updates the profile, or tells a fenced client of its fence. */
+static void answer_roll_call(struct raftfs *fs)
+{
+	const struct session_guard *guard = &fs->shared->guard;
+	const uint64_t index =
+		atomic_exchange(&fs->shared->channel.roll_call, 0);
+
+	if (index == 0 || renew(fs, session_in_use(fs),
+				SESSION_LEASE_RENEW_LIMIT_NS) != RFS_ERR_OK)
+		return;
+	if (guard->roll_call != NULL)
+		guard->roll_call(guard->ctx, index);
+	else
+		(void)!session_send_notes(fs, (struct bytes){0}, index);
+}
+
 static void *keeper(void *arg)
 {
 	struct raftfs *fs = arg;
@@ -244,6 +292,7 @@ static void *keeper(void *arg)
 			looked_ns = now_ns;
 		}
 		keep_session(fs);
+		answer_roll_call(fs);
 		void (*turn)(struct raftfs *fs) = fs->shared->turn;
 
 		if (turn != NULL)
@@ -390,6 +439,7 @@ enum rfs_err session_open(struct raftfs *fs, uint64_t *session)
 static void identify(struct raftfs *fs, struct call *call)
 {
 	tickets_show(&fs->shared->tickets, &call->request);
+	call->request.is_auxiliary = fs->shared->is_auxiliary;
 	if (session_is_remote(fs)) {
 		call->request.mounted = fs->shared->mounted;
 		call->request.kernel_checked = fs->shared->kernel_checked;

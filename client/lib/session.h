@@ -233,6 +233,10 @@ void session_upgrade(struct raftfs *fs, int64_t deadline_ns);
 RFS_MUST_USE enum rfs_err session_run_plain(struct raftfs *fs,
 					    struct call *call);
 
+/* OP_NOTES. roll_call: the one whose answer is complete with this, or 0. */
+RFS_MUST_USE enum rfs_err
+session_send_notes(struct raftfs *fs, struct bytes notes, uint64_t roll_call);
+
 /* channel_flushed(), and a request that tells the node at once. */
 void session_flushed(struct raftfs *fs);
 

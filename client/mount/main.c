@@ -215,6 +215,8 @@ static int open_mount(struct mount *mount, const struct options *options)
 	if (status != EXIT_SUCCESS)
 		return status;
 	mount->fs->shared->channel.reports_load = true;
+	mount->fs->shared->mount_point = options->mountpoint;
+	serving_show_options(mount, options);
 	tickets_attach(&mount->fs->shared->tickets, &mountstate->tickets);
 	succession_follow(mount->fs, &mountstate->head.session,
 			  &mountstate->head.saved_session);
@@ -235,6 +237,7 @@ static void init_modules(struct mount *mount, const struct options *options)
 	overlay_init(&mount->overlay, mount->fs, &mount->files,
 		     &mount->recalls);
 	lockops_init(mount);
+	roll_call_init(&mount->roll_call, &mount->locks, &mount->files);
 	atime_init(&mount->atime, &mount->cache, &mount->files);
 	mount->orphans.locks = &mount->locks;
 	mount->files.forget_pages = data_forget_pages;

@@ -44,11 +44,19 @@ static enum rfs_err before_session(void *ctx, struct raftfs *fs)
 	return files_fence_overtaken(&mount->files, fs);
 }
 
+static void on_roll_call(void *ctx, uint64_t index)
+{
+	struct mount *mount = ctx;
+
+	roll_call_answer(&mount->roll_call, index);
+}
+
 void mount_guard_calls(struct mount *mount, bool delegates_or_lends)
 {
 	struct session_guard *guard = &mount->fs->shared->guard;
 
 	*guard = (struct session_guard){.before_session = before_session,
+					.roll_call = on_roll_call,
 					.ctx = mount};
 	if (!delegates_or_lends)
 		return;
@@ -245,6 +253,7 @@ void mount_destroy(void *userdata)
 
 	stops_stop(&mount->files.stops);
 	worker_thread_stop(&mount->stop_reports.thread);
+	worker_thread_stop(&mount->roll_call.thread);
 	slow_reads_stop(&mount->slow_reads);
 	worker_thread_stop(&mount->committer);
 	invalidate_stop(&mount->invalidate);

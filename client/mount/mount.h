@@ -23,6 +23,7 @@
 #include "client/mount/base/requests.h"
 #include "client/mount/file/atime.h"
 #include "client/mount/cache/cache.h"
+#include "client/mount/file/roll_call.h"
 #include "client/mount/inotify/event_replay.h"
 #include "client/mount/file/files.h"
 #include "client/mount/delegation/deleg.h"
@@ -59,6 +60,7 @@ struct mount {
 	struct readahead readahead;
 	struct slow_reads slow_reads;
 	struct stop_reports stop_reports;
+	struct roll_call roll_call;
 	struct atime atime;
 	struct worker_thread committer; /* for a node that stops: commit.h */
 	double attr_timeout_s;		/* 0: ask every time */

@@ -28,9 +28,35 @@
 
 /* --- the control socket --- */
 
+/* A remount chooses the other text, because other threads read them. */
+static char shown_options[2][MOUNTCTL_TEXT_BYTES + 4];
+
+static void show_flags(struct mount *mount, unsigned long flags)
+{
+	mount->fs->shared->mount_options =
+		shown_options[(flags & MS_RDONLY) != 0];
+}
+
+void serving_show_options(struct mount *mount, const struct options *options)
+{
+	char settings[MOUNTCTL_TEXT_BYTES];
+
+	options_list_settings(options, false, settings);
+	for (size_t is_ro = 0; is_ro < 2; is_ro++) {
+		char *text = shown_options[is_ro];
+		char *end =
+			stpcpy(stpcpy(text, is_ro ? "ro," : "rw,"), settings);
+
+		if (end[-1] == ',')
+			end[-1] = '\0';
+	}
+	show_flags(mount, options->flags);
+}
+
 static void follow_flags(struct mount *mount, unsigned long flags)
 {
 	mountstate->head.mount_flags = flags;
+	show_flags(mount, flags);
 	mount->atime.rule =
 		mount->remote ? ATIME_NEVER : mountflags_access_rule(flags);
 }

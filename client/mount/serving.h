@@ -33,4 +33,7 @@ void serving_block_signals(void);
  * mounted, and the process is in the background. Returns the exit status. */
 int serving_run(struct serving *serving);
 
+/* Lists the options for raftfs sessions. Call it before the first session. */
+void serving_show_options(struct mount *mount, const struct options *options);
+
 #endif

@@ -19,6 +19,7 @@ struct meter {
 	DistributedFs__RequestTotals totals[METER_NONE];
 	char name[CONFIG_NAME_MAX];
 	uint64_t closed_serial;
+	bool is_hidden;
 };
 
 struct meters {
@@ -107,6 +108,7 @@ static struct meter *open_meter(struct meters *meters,
 	if (meter == NULL)
 		meter = add_meter(meters, who);
 	meter->client.connections++;
+	meter->is_hidden = false;
 	return meter;
 }
 
@@ -160,6 +162,16 @@ const char *meter_program(const struct meter *meter)
 const char *meter_remote_name(const struct meter *meter)
 {
 	return meter->client.remote ? meter->name : "";
+}
+
+struct meter *meter_withdraw(struct meter *meter)
+{
+	meter_close(meter);
+	meter->is_hidden = meter->client.connections == 0 &&
+			   meter->totals[METER_READ].count == 0 &&
+			   meter->totals[METER_WRITE].count == 0;
+	meter->meters->unlisted.client.connections++;
+	return &meter->meters->unlisted;
 }
 
 /* --- requests --- */
@@ -235,8 +247,10 @@ void meters_report(struct meters *meters, bool detailed,
 	activity->waiting = meters->waiting;
 	if (!detailed)
 		return;
-	for (uint32_t i = 0; i < meters->count; i++)
-		meters->reported[i] = &meters->table[i].client;
 	activity->clients = meters->reported;
-	activity->n_clients = meters->count;
+	activity->n_clients = 0;
+	for (uint32_t i = 0; i < meters->count; i++)
+		if (!meters->table[i].is_hidden)
+			meters->reported[activity->n_clients++] =
+				&meters->table[i].client;
 }

@@ -39,6 +39,8 @@ void meters_free(struct meters *meters); /* may be NULL */
 struct meter *meter_open_local(struct meters *meters, int fd);
 struct meter *meter_open_remote(struct meters *meters, const char *name);
 void meter_close(struct meter *meter); /* may be NULL */
+/* The connection is no client of its own. Returns its meter from now on. */
+struct meter *meter_withdraw(struct meter *meter);
 
 uint64_t meter_id(const struct meter *meter);
 /* Each is "" for the other kind of client, or if it is not known. */

@@ -193,6 +193,9 @@ static void note_wishes(struct client *client,
 {
 	if (message->session != 0)
 		client->session = message->session;
+	if (message->op == DISTRIBUTED_FS__FILE_OP__OP_PAGE &&
+	    client->requests == 0)
+		client->meter = meter_withdraw(client->meter);
 	client->is_auxiliary |= message->is_auxiliary ||
 				message->op == DISTRIBUTED_FS__FILE_OP__OP_PAGE;
 	client->buffers = message->buffers;

@@ -31,6 +31,7 @@ struct page {
 	int64_t now_ts_ns;
 	ProtobufCBufferSimple packed;
 	uint8_t start[256];
+	uint64_t last_session;
 	uint64_t judged_dir; /* the last one of may_list() */
 	bool may_list;
 };
@@ -60,6 +61,7 @@ static enum rfs_err end_page(struct page *page, bool is_last)
 
 	reply.data = (ProtobufCBinaryData){page->packed.len, page->packed.data};
 	reply.end = is_last;
+	reply.value = page->last_session;
 	if (!page->kv->failed)
 		request_reply(page->request, &reply);
 	PROTOBUF_C_BUFFER_SIMPLE_CLEAR(&page->packed);
@@ -183,6 +185,7 @@ static void add_session(struct page *page, struct party *party)
 				     &info->unsettled_index);
 	list.sessions = &info;
 	list.n_sessions = 1;
+	page->last_session = info->session;
 	add_to_page(page, &list.base);
 }
 
@@ -345,9 +348,12 @@ enum rfs_err who_list_holdings(struct request *request, struct kv *kv,
 	cursor.stage = reader_u8(&r);
 	cursor.first = reader_u64le(&r);
 	cursor.second = reader_u64le(&r);
-	if (asked->ino != 0)
+	if (asked->ino != 0 && asked->data.len == 0) {
 		holdings_of(&list, asked->ino);
-	else
+		cursor.stage = HOLDINGS_STAGE_DELETED;
+	}
+	if (asked->ino == 0 ||
+	    (asked->flags & DISTRIBUTED_FS__HOLDINGS_FLAG__HOLDINGS_AND_DELETED))
 		is_last = holdings_go_on(&list, &cursor, PAGE_HOLDINGS);
 	drop_party(&holders.party);
 	writer_init(&w, image, sizeof(image));
@@ -355,6 +361,7 @@ enum rfs_err who_list_holdings(struct request *request, struct kv *kv,
 	writer_u64le(&w, cursor.first);
 	writer_u64le(&w, cursor.second);
 	end.cursor = (ProtobufCBinaryData){writer_bytes(&w), image};
+	end.borrower = asked->ino != 0 ? list.borrower : 0;
 	add_to_page(&holders.page, &end.base);
 	return end_page(&holders.page, is_last);
 }
@@ -448,8 +455,8 @@ static bool scan_names(struct page *page,
 enum rfs_err who_find_names(struct request *request, struct kv *kv)
 {
 	const ProtobufCBinaryData *data = &request->message->data;
-	DistributedFs__NameSearch *search =
-		distributed_fs__name_search__unpack(NULL, data->len, data->data);
+	DistributedFs__NameSearch *search = distributed_fs__name_search__unpack(
+		NULL, data->len, data->data);
 	bool is_last = true;
 	struct page page;
 

@@ -12,7 +12,9 @@
 #include "client/cli/cli.h"
 #include "client/cli/files/job.h"
 #include "client/cli/files/host_paths.h"
+#include "client/cli/who/inquiry.h"
 #include "client/lib/session.h"
+#include "common/claims.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "common/value.h"
@@ -57,6 +59,33 @@ static enum rfs_err find_file(struct cli *cli, const char *path, uint64_t *ino)
 	}
 	if (err == RFS_ERR_OK)
 		*ino = attr.ino;
+	return err;
+}
+
+/* The note tells raftfs locks where the file is, which saves it a search. */
+static enum rfs_err take_lock(struct cli *cli, const char *path, uint64_t ino,
+			      const struct lock_options *options)
+{
+	char name[RAFTFS_NAME_MAX + 1];
+	uint8_t note[CLAIMS_BRIEF_BYTES];
+	struct raftfs fs = *cli->fs;
+	struct raftfs_attr dir;
+	struct writer w;
+
+	writer_init(&w, note, sizeof(note));
+	if (raftfs_walk_parent(&fs, path, &dir, name) == RFS_ERR_OK) {
+		const struct claims_head head = {
+			.dir = dir.ino,
+			.name = {(uint8_t *)name, strlen(name)}};
+
+		claims_write_head(&w, &head);
+	}
+	fs.note = (struct bytes){note, writer_bytes(&w)};
+	const enum rfs_err err =
+		raftfs_lock(&fs, ino, !options->shared, options->wait_ns);
+
+	if (err == RFS_ERR_LOCKED)
+		inquiry_name_holder(cli->fs, ino);
 	return err;
 }
 
@@ -134,7 +163,8 @@ static int run(struct cli *cli, const char *path, uint64_t ino, char **command)
 	}
 	fprintf(stderr,
 		"raftfs: %s: the lock is lost, because the cluster did not "
-		"hear of this program in time; the command was ended\n",
+		"hear of this program in time, or an administrator has ended "
+		"its session; the command was ended\n",
 		path);
 	return CLI_NO_QUORUM;
 }
@@ -166,8 +196,7 @@ int command_lock(struct cli *cli, int argc, char **argv)
 	enum rfs_err err = find_file(cli, argv[0], &ino);
 
 	if (err == RFS_ERR_OK)
-		err = raftfs_lock(cli->fs, ino, !options.shared,
-				  options.wait_ns);
+		err = take_lock(cli, argv[0], ino, &options);
 	if (err != RFS_ERR_OK)
 		return cli_fail(argv[0], err);
 	return run(cli, argv[0], ino, argv + 1);

@@ -166,6 +166,7 @@ static bool hides_first_answer(const struct inflight *inflight,
 			       const struct call *call)
 {
 	switch (call->err) {
+	case RFS_ERR_NOT_OWNER:
 	case RFS_ERR_NO_SESSION:
 		return true;
 	case RFS_ERR_ROFS:

@@ -399,6 +399,10 @@ bool inflight_answered(struct inflight *inflight, struct call *call,
 	if (err == RFS_ERR_NO_SESSION &&
 	    call->request.session == inflight->session.id)
 		inflight->session.id = 0;
+	if (err == RFS_ERR_NOT_OWNER &&
+	    call->request.op != DISTRIBUTED_FS__FILE_OP__OP_OWN &&
+	    call->request.session == inflight->session.id)
+		inflight->session.is_fenced = true;
 	end_call(inflight, call, err);
 	return true;
 }

@@ -110,7 +110,7 @@ void session_lease_align(struct session_lease *lease, const struct call *call,
 int64_t session_lease_end_ns(const struct session_lease *lease,
 			     uint64_t session)
 {
-	if (session == 0 || session != lease->id)
+	if (session == 0 || session != lease->id || lease->is_fenced)
 		return 0;
 	return units_add_sat(lease->renewed_boot_ns,
 			     oscillator_least_ns(lease->life_ns));

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
+#include <time.h>
 #include <unistd.h>
 
 #define ARGUMENTS	4u
@@ -285,4 +286,12 @@ bool caller_has_open(pid_t process, dev_t device, ino_t ino)
 		      makedev(st.stx_dev_major, st.stx_dev_minor) == device;
 	closedir(dir);
 	return has;
+}
+
+uint32_t caller_now_sec(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+	return (uint32_t)now.tv_sec + 1;
 }

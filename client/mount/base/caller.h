@@ -5,6 +5,7 @@
 #define RAFTFS_CLIENT_MOUNT_BASE_CALLER_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 /* Is it in a call that makes, removes or renames a path with this last name?
@@ -53,5 +54,8 @@ bool caller_is_flock(pid_t process);
 
 /* Has it a descriptor of this file? No file system is asked. */
 bool caller_has_open(pid_t process, dev_t device, ino_t ino);
+
+/* A coarse clock that all processes of this host share. Never 0. */
+uint32_t caller_now_sec(void);
 
 #endif

@@ -6,9 +6,11 @@
 #include <unistd.h>
 
 #include "client/lib/session.h"
+#include "client/mount/base/caller.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/core/resend.h"
 #include "client/lib/failure_text.h"
+#include "client/mount/lock/file_note.h"
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
@@ -690,7 +692,39 @@ enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs)
 static void note_pinned(struct file *file, bool pinned)
 {
 	file->pinned = pinned;
+	file->pinned_sec = pinned ? caller_now_sec() : 0;
 	file->cache.saved->is_pinned = pinned;
+}
+
+/* The note names the latest opener. A roll call finds all of them. */
+static enum rfs_err pin_noted(struct files *files, const struct raftfs *fs,
+			      const struct file *file)
+{
+	const uint64_t opener = file->opener;
+	struct file_claim own = {.claim = {.lock.pid = (uint32_t)opener,
+					   .uid = (uint32_t)(opener >> 32),
+					   .since_sec = caller_now_sec()}};
+	struct file_note note = {.ino = file->ino,
+				 .is_of_pin = true,
+				 .claims = &own,
+				 .count = 1};
+	uint8_t image[CLAIMS_BRIEF_BYTES];
+	struct raftfs noting = *fs;
+
+	if (opener != 0)
+		noting.note = file_note_write(&note, files->inodes, image,
+					      sizeof(image));
+	return raftfs_pin(&noting, file->ino);
+}
+
+uint32_t files_pinned_sec(struct files *files, uint64_t ino)
+{
+	pthread_mutex_lock(&files->lock);
+	const struct file *file = table_find(&files->by_ino, ino);
+	const uint32_t pinned_sec = file != NULL ? file->pinned_sec : 0;
+
+	pthread_mutex_unlock(&files->lock);
+	return pinned_sec;
 }
 
 enum rfs_err files_pin(struct files *files, struct raftfs *fs, uint64_t ino)
@@ -702,7 +736,7 @@ enum rfs_err files_pin(struct files *files, struct raftfs *fs, uint64_t ino)
 		return RFS_ERR_OK;
 	pthread_mutex_lock(&file->lock);
 	if (!file->pinned) {
-		err = raftfs_pin(fs, ino);
+		err = pin_noted(files, fs, file);
 		note_pinned(file, err == RFS_ERR_OK);
 	}
 	pthread_mutex_unlock(&file->lock);

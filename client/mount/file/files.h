@@ -39,6 +39,7 @@ struct file {
 	_Atomic unsigned int readers;	 /* descriptions that can read */
 	_Atomic unsigned int read_backs; /* of uncommitted data */
 	_Atomic uint64_t opener; /* the latest: its uid << 32, and process */
+	_Atomic uint32_t pinned_sec; /* caller_now_sec(); 0: it has no pin */
 	struct table_link in_table;
 	struct flush_item flush;
 	struct write_cache cache;
@@ -196,6 +197,9 @@ void files_are_pinned(struct files *files, uint64_t ino);
 
 /* The pins of a session that has ended are gone. */
 void files_forget_pin(struct files *files, uint64_t ino);
+
+/* When it was pinned, by caller_now_sec(); 0: it is not. */
+uint32_t files_pinned_sec(struct files *files, uint64_t ino);
 
 /* The numbers of all open inodes, to be freed by the caller. Returns how many;
  * none when out of memory. */

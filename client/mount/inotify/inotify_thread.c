@@ -141,6 +141,7 @@ enum rfs_err inotify_thread_open(struct inotify_thread *notify,
 	/* A remote mount watches for all its users, also if root is squashed.
 	 */
 	notify->fs->shared->mounted = true;
+	notify->fs->shared->is_auxiliary = true;
 	/* A restart must not depend on the cluster, so the thread does it. */
 	if (mountstate->head.server_pid == 0)
 		err = open_watch(notify);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "client/mount/base/caller.h"
 #include "client/mount/base/requests.h"
 #include "client/lib/asker.h"
 #include "client/lib/locks.h"
@@ -23,6 +24,8 @@
 /* A close waits for its release, but occupies a worker: not for ever. */
 #define CLOSE_NS (5 * NS_PER_SEC)
 
+#define BRIEF_CLAIMS 16u /* in the note of a command */
+
 /* An owner that has asked for locks of a file, and through which open file. The
  * kernel does not say whether an owner is a process or an open file
  * description. A process flushes before the file is released; other owners end
@@ -30,7 +33,7 @@
 struct locker {
 	struct locker *prev, *next;
 	uint64_t owner;
-	uint64_t handle;
+	struct saved_owner saved;
 	enum lock_kind kind;
 	bool was_granted;
 	struct holder *holder; /* while it has an exclusive lock */
@@ -43,6 +46,7 @@ struct request {
 	fuse_req_t req; /* NULL: of a close */
 	struct asker asker;
 	uint64_t handle;
+	uint32_t begun_sec;
 	bool *served; /* of a close that still waits; under locks->lock */
 };
 
@@ -62,6 +66,7 @@ struct locks_entry {
 	pthread_cond_t woken;
 	struct lockfile file;
 	struct saved_locks saved;
+	uint32_t note_sum; /* of locks_note_is_new(); 0: none since a command */
 };
 
 static void start(struct locks *locks);
@@ -218,7 +223,7 @@ static struct locker *add_locker(struct locks_entry *entry,
 		locker->kind = lock->kind;
 		DL_APPEND(entry->lockers, locker);
 	}
-	locker->handle = handle;
+	locker->saved.handle = handle;
 	return locker;
 }
 
@@ -227,11 +232,11 @@ static struct locker *note_locker(const struct request *request)
 	return add_locker(request->entry, &request->base.lock, request->handle);
 }
 
-static uint64_t handle_of(void *entry, const struct lock *lock)
+static const struct saved_owner *owner_of(void *entry, const struct lock *lock)
 {
 	const struct locker *locker = find_locker(entry, lock);
 
-	return locker != NULL ? locker->handle : 0;
+	return locker != NULL ? &locker->saved : NULL;
 }
 
 static const struct lock *find_exclusive(const struct locktable *table,
@@ -261,8 +266,9 @@ static void update_holders(struct locks_entry *entry)
 		if (lock == NULL)
 			release_holder(entry->locks, locker);
 		else if (locker->holder == NULL && session != 0)
-			locker->holder = holders->add(holders->ctx, lock,
-						      locker->handle, session);
+			locker->holder =
+				holders->add(holders->ctx, lock,
+					     locker->saved.handle, session);
 	}
 }
 
@@ -274,7 +280,7 @@ static void save(struct locks_entry *entry)
 
 	update_holders(entry);
 	saved_locks_write(&entry->saved,
-			  lockfile_successor(&entry->file, &copy), handle_of,
+			  lockfile_successor(&entry->file, &copy), owner_of,
 			  entry);
 	lockfile_fini(&copy);
 }
@@ -340,11 +346,36 @@ static bool is_granted(const struct request *request)
 	       request->base.err == RFS_ERR_OK;
 }
 
+/* An owner's locks of one file have one age, that of the first. */
+static void record_grant(const struct request *request)
+{
+	struct locker *locker = note_locker(request);
+
+	locker->was_granted = true;
+	locker->saved.uid = request->asker.uid;
+	if (locker->saved.since_sec == 0)
+		locker->saved.since_sec = caller_now_sec();
+}
+
+static void end_age_if_free(const struct request *request)
+{
+	const struct lock all = {.owner = request->base.lock.owner,
+				 .last = LOCKTABLE_END,
+				 .kind = request->base.lock.kind};
+	struct locker *locker = find_locker(request->entry, &all);
+
+	if (locker != NULL && locktable_find_own(&request->entry->file.table,
+						 &all, false) == NULL)
+		locker->saved.since_sec = 0;
+}
+
 /* Under locks->lock, when the request has ended. */
 static void record(const struct request *request)
 {
 	if (is_granted(request))
-		note_locker(request)->was_granted = true;
+		record_grant(request);
+	else
+		end_age_if_free(request);
 	if (request->base.op != LOCKFILE_TEST)
 		save(request->entry);
 	if (request->served != NULL) {
@@ -382,6 +413,113 @@ static void finish(struct request *request, uint64_t ino)
 	answer(request, ino);
 }
 
+/* --- notes --- */
+
+static void claim_request(struct file_note *note,
+			  const struct lockfile_request *base, bool is_next)
+{
+	const struct request *request = (const struct request *)base;
+
+	if (base->op != LOCKFILE_TAKE || note->count == note->count_max)
+		return;
+	note->claims[note->count++] = (struct file_claim){
+		.claim = {.lock = base->lock,
+			  .uid = request->asker.uid,
+			  .since_sec = request->begun_sec,
+			  .waits = true,
+			  .is_next = is_next},
+		.handle = request->handle,
+	};
+}
+
+/* Under locks->lock, outside of a round or by its thread. `served` comes first,
+ * and may be NULL. */
+static void collect_claims(struct locks_entry *entry, struct file_note *note,
+			   const struct lockfile_request *served)
+{
+	const struct locktable *table = &entry->file.table;
+	const struct lockfile_request *request;
+
+	if (served != NULL)
+		claim_request(note, served,
+			      locktable_conflict(table, &served->lock) == NULL);
+	for (size_t i = 0; i < table->count && note->count < note->count_max;
+	     i++) {
+		const struct saved_owner *owner =
+			owner_of(entry, &table->locks[i]);
+
+		if (owner != NULL)
+			note->claims[note->count++] = (struct file_claim){
+				.claim = {.lock = table->locks[i],
+					  .uid = owner->uid,
+					  .since_sec = owner->since_sec},
+				.handle = owner->handle,
+			};
+	}
+	DL_FOREACH (entry->file.requests, request)
+		if (request != served)
+			claim_request(note, request, false);
+}
+
+/* Saves the state before a command, and returns the command's note. */
+static struct bytes prepare_command(struct locks_entry *entry,
+				    uint8_t image[CLAIMS_BRIEF_BYTES])
+{
+	struct locks *locks = entry->locks;
+	struct file_claim claims[BRIEF_CLAIMS];
+	struct file_note note = {.ino = entry->file.ino,
+				 .claims = claims,
+				 .count_max = BRIEF_CLAIMS};
+
+	pthread_mutex_lock(&locks->lock);
+	save(entry);
+	collect_claims(entry, &note, entry->file.request);
+	entry->note_sum = 0;
+	pthread_mutex_unlock(&locks->lock);
+	if (note.count == 0)
+		return (struct bytes){0};
+	return file_note_write(&note, locks->inodes, image, CLAIMS_BRIEF_BYTES);
+}
+
+size_t locks_list(struct locks *locks, uint64_t **inos)
+{
+	const struct locks_entry *entry;
+	size_t count = 0;
+
+	pthread_mutex_lock(&locks->lock);
+	*inos = calloc(locks->count + 1, sizeof(**inos));
+	CHECK(*inos != NULL);
+	table_for_each (&locks->entries, entry)
+		(*inos)[count++] = entry->file.ino;
+	pthread_mutex_unlock(&locks->lock);
+	return count;
+}
+
+bool locks_claims(struct locks *locks, struct file_note *note)
+{
+	pthread_mutex_lock(&locks->lock);
+	struct locks_entry *entry = find(locks, note->ino);
+	const bool is_calm = entry == NULL || !entry->is_in_round;
+
+	note->count = 0;
+	if (entry != NULL && is_calm)
+		collect_claims(entry, note, NULL);
+	pthread_mutex_unlock(&locks->lock);
+	return is_calm;
+}
+
+bool locks_note_is_new(struct locks *locks, uint64_t ino, uint32_t sum)
+{
+	pthread_mutex_lock(&locks->lock);
+	struct locks_entry *entry = find(locks, ino);
+	const bool is_new = entry != NULL && entry->note_sum != sum;
+
+	if (is_new)
+		entry->note_sum = sum;
+	pthread_mutex_unlock(&locks->lock);
+	return is_new;
+}
+
 /* --- rounds --- */
 
 static void log_notes(struct lockfile *file)
@@ -403,12 +541,15 @@ static void log_notes(struct lockfile *file)
 }
 
 /* A killed program stops waiting for the cluster, as at its time limit. */
-static void run_call(struct locks *locks, struct lockfile *file,
-		     struct request *request)
+static void run_call(struct locks_entry *entry, struct request *request)
 {
 	const bool has_caller = request != NULL && request->req != NULL;
-	struct raftfs fs = *locks->fs;
+	struct lockfile *file = &entry->file;
+	struct raftfs fs = *entry->locks->fs;
+	uint8_t note[CLAIMS_BRIEF_BYTES];
 
+	if (lockfile_call_changes(file))
+		fs.note = prepare_command(entry, note);
 	if (has_caller)
 		fs.asker = request->asker;
 	locks_run(&fs, &file->call);
@@ -423,13 +564,8 @@ static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 	struct lockfile *file = &entry->file;
 	struct request *request = (struct request *)file->request;
 
-	if (lockfile_call_changes(file)) {
-		pthread_mutex_lock(&locks->lock);
-		save(entry);
-		pthread_mutex_unlock(&locks->lock);
-	}
 	if (need == LOCKFILE_NEEDS_CALL) {
-		run_call(locks, file, request);
+		run_call(entry, request);
 	} else if (need == LOCKFILE_NEEDS_WRITE) {
 		locks->writer.write(locks->writer.ctx, file->ino);
 	} else if (need == LOCKFILE_NEEDS_FENCE) {
@@ -575,6 +711,7 @@ static bool submit(struct request *request)
 		request->base.has_ranges =
 			request->base.blocks &&
 			may_have_ranges(locks, &request->base.lock);
+		request->begun_sec = caller_now_sec();
 		DL_APPEND(entry->incoming, &request->base);
 		kick(entry);
 	}
@@ -619,7 +756,7 @@ static struct locker *take_closing(struct locks_entry *entry,
 	struct locker *locker;
 
 	DL_FOREACH (entry->lockers, locker)
-		if (is_last ? locker->handle == fi->fh
+		if (is_last ? locker->saved.handle == fi->fh
 			    : locker->owner == fi->lock_owner &&
 				      locker->kind == LOCK_RANGE) {
 			DL_DELETE(entry->lockers, locker);
@@ -792,7 +929,11 @@ static void resume_lock(struct locks *locks, struct mountstate_lock *record)
 		mountstate_give(MOUNTSTATE_LOCK, record);
 	} else if (saved_locks_adopt(&entry->saved, record, &lock)) {
 		CHECK(locktable_take(&entry->file.table, &lock) == RFS_ERR_OK);
-		add_locker(entry, &lock, record->handle)->was_granted = true;
+		struct locker *locker =
+			add_locker(entry, &lock, record->handle);
+
+		locker->was_granted = true;
+		locker->saved = saved_locks_owner_of(record);
 	}
 }
 

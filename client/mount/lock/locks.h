@@ -20,6 +20,7 @@
 #include "client/lib/raftfs.h"
 #include "client/mount/core/lockfile.h"
 #include "client/mount/base/recall_listener.h"
+#include "client/mount/lock/file_note.h"
 #include "common/table.h"
 
 /* Brings all that was written to the file, also through mappings, into the
@@ -40,7 +41,8 @@ struct locks_holders {
 
 struct locks {
 	struct raftfs *fs;
-	/* These three are set before the first request. */
+	/* These four are set before the first request. */
+	struct inodes *inodes;
 	struct locks_holders holders;
 	struct locks_writer writer;
 	/* Answers a request that has got its lock. It must not wait for other
@@ -92,6 +94,15 @@ bool locks_have_ended(struct locks *locks, uint64_t ino);
  * is_last: the open file ends, and its locks by flock(2) and F_OFD_SETLK. */
 void locks_close(struct locks *locks, uint64_t ino,
 		 const struct fuse_file_info *fi, bool is_last);
+
+/* The files with locks or requests. The caller frees *inos. */
+size_t locks_list(struct locks *locks, uint64_t **inos);
+
+/* Fills in the claims of note->ino. False: they are changing just now. */
+RFS_MUST_USE bool locks_claims(struct locks *locks, struct file_note *note);
+
+/* A note with this checksum is about to be sent. False: it was the last one. */
+bool locks_note_is_new(struct locks *locks, uint64_t ino, uint32_t sum);
 
 /* A FUSE request, which is answered now or later. Of `asked`, op, lock and
  * blocks count. handle: of the open file. */

@@ -2,6 +2,7 @@
 #include "client/mount/lock/saved_locks.h"
 
 #include "client/mount/base/opens.h"
+#include "common/claims.h"
 
 static void give_all(struct mountstate_lock *record)
 {
@@ -14,16 +15,19 @@ static void give_all(struct mountstate_lock *record)
 }
 
 static void add(struct saved_locks *saved, uint64_t generation,
-		const struct lock *lock, uint64_t handle)
+		const struct lock *lock, const struct saved_owner *owner)
 {
 	struct mountstate_lock *record =
-		handle != 0 ? mountstate_take(MOUNTSTATE_LOCK) : NULL;
+		owner != NULL ? mountstate_take(MOUNTSTATE_LOCK) : NULL;
 
 	if (record == NULL)
 		return;
+	mountstate->lockers[record - mountstate->locks] =
+		(struct mountstate_locker){(uint32_t)generation, owner->uid,
+					   owner->since_sec};
 	record->next = saved->locks;
 	record->generation = generation;
-	record->handle = handle;
+	record->handle = owner->handle;
 	record->owner = lock->owner;
 	record->first = lock->first;
 	record->last = lock->last;
@@ -35,7 +39,7 @@ static void add(struct saved_locks *saved, uint64_t generation,
 }
 
 void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
-		       saved_locks_handle *handle_of, void *ctx)
+		       saved_locks_owner *owner_of, void *ctx)
 {
 	struct mountstate_lock *old = saved->locks;
 
@@ -52,7 +56,7 @@ void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
 	saved->locks = NULL;
 	for (size_t i = 0; i < file->table.count; i++)
 		add(saved, generation, &file->table.locks[i],
-		    handle_of(ctx, &file->table.locks[i]));
+		    owner_of(ctx, &file->table.locks[i]));
 	saved->file->generation = generation;
 	give_all(old);
 }
@@ -83,4 +87,14 @@ bool saved_locks_adopt(struct saved_locks *saved,
 		.exclusive = record->is_exclusive,
 	};
 	return true;
+}
+
+struct saved_owner saved_locks_owner_of(const struct mountstate_lock *record)
+{
+	const struct mountstate_locker *more =
+		&mountstate->lockers[record - mountstate->locks];
+
+	if (more->generation != (uint32_t)record->generation)
+		return (struct saved_owner){record->handle, CLAIMS_NO_UID, 0};
+	return (struct saved_owner){record->handle, more->uid, more->since_sec};
 }

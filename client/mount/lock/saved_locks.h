@@ -15,16 +15,26 @@ struct saved_locks {
 	struct mountstate_lock *locks;
 };
 
-/* The open file with which this lock ends. 0: it is being released. */
-typedef uint64_t saved_locks_handle(void *ctx, const struct lock *lock);
+struct saved_owner {
+	uint64_t handle; /* the open file with which its locks end */
+	uint32_t uid;	 /* these two: as in struct claim */
+	uint32_t since_sec;
+};
+
+/* NULL: the lock is being released. */
+typedef const struct saved_owner *saved_locks_owner(void *ctx,
+						    const struct lock *lock);
 
 void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
-		       saved_locks_handle *handle_of, void *ctx);
+		       saved_locks_owner *owner_of, void *ctx);
 void saved_locks_drop(struct saved_locks *saved);
 
 /* In the next process, with saved->file set. True: the record counts, belongs
  * to `saved` now, and *lock is its lock. Otherwise the record is given back. */
 bool saved_locks_adopt(struct saved_locks *saved,
 		       struct mountstate_lock *record, struct lock *lock);
+
+/* Of an adopted record. */
+struct saved_owner saved_locks_owner_of(const struct mountstate_lock *record);
 
 #endif

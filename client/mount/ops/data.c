@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/falloc.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -84,6 +85,10 @@ static enum rfs_err give_handle(fuse_req_t req, struct raftfs *fs,
 	}
 	set_mode(mount, handle, fi->flags);
 	fi->direct_io = handle->direct;
+	atomic_store_explicit(&handle->file->opener,
+			      (uint64_t)fs->asker.uid << 32 |
+				      (uint32_t)opens_find(fi->fh)->opener,
+			      memory_order_relaxed);
 	stops_open(&mount->files.stops, opens_find(fi->fh));
 	return RFS_ERR_OK;
 }

@@ -83,6 +83,7 @@ static void release_holder(void *ctx, struct holder *holder)
 void lockops_init(struct mount *mount)
 {
 	locks_init(&mount->locks, mount->fs, &mount->recalls);
+	mount->locks.inodes = &mount->inodes;
 	mount->locks.writer = (struct locks_writer){write_mapped, mount};
 	mount->locks.holders =
 		(struct locks_holders){add_holder, release_holder, mount};

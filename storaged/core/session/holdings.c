@@ -71,7 +71,8 @@ static void give_noted(struct holdings *list, const struct holding *model,
 {
 	struct note note;
 
-	if (notes_find(list->kv, kind, model->session, model->inode->ino, &note))
+	if (notes_find(list->kv, kind, model->session, model->inode->ino,
+		       &note))
 		give_claims(list, model, &note);
 	else
 		give(list, model);
@@ -86,6 +87,7 @@ static void give_delegated(struct holdings *list, const struct inode *inode,
 	struct reader r;
 	struct key key;
 
+	list->borrower = borrower;
 	give_noted(list, &model, KEY_LOCKER);
 	if (kv_get(list->kv, key_pair(&key, KEY_RECALL, borrower, inode->ino),
 		   &value))
@@ -125,7 +127,8 @@ static void give_lock(struct holdings *list, const struct inode *inode,
 	uint32_t pid = lock->pid;
 	struct note note;
 
-	if (notes_find(list->kv, KEY_LOCKER, lock->session, inode->ino, &note) &&
+	if (notes_find(list->kv, KEY_LOCKER, lock->session, inode->ino,
+		       &note) &&
 	    find_claim(&note, lock, &holding.claim)) {
 		holding.age_ns = age_ns_of(list, &note, &holding.claim, waits);
 		pid = holding.claim.lock.pid;
@@ -216,7 +219,7 @@ static bool step_pins(struct holdings *list, struct holdings_cursor *cursor)
 bool holdings_go_on(struct holdings *list, struct holdings_cursor *cursor,
 		    uint32_t work_max)
 {
-	static const enum key_kind stages[] = {KEY_LOCKS, KEY_OWNER, KEY_PIN};
+	static const enum key_kind stages[] = {KEY_LOCKS, KEY_OWNER, [HOLDINGS_STAGE_DELETED] = KEY_PIN};
 
 	while (cursor->stage < sizeof(stages) / sizeof(stages[0])) {
 		const enum key_kind kind = stages[cursor->stage];

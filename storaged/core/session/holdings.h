@@ -33,8 +33,11 @@ struct holdings {
 	/* It may read the state. The holding is borrowed. */
 	void (*each)(void *ctx, const struct holding *holding);
 	void *ctx;
-	uint32_t work; /* records and holdings so far */
+	uint32_t work;	   /* records and holdings so far */
+	uint64_t borrower; /* of the last file with a lock delegation */
 };
+
+#define HOLDINGS_STAGE_DELETED 2u /* the last one */
 
 /* All zero at the start. */
 struct holdings_cursor {

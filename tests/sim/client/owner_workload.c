@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "proto/request_fields.h"
 #include "storaged/core/machine.h"
+#include "storaged/core/session/profiles.h"
 #include "tests/sim/client/library.h"
 #include "tests/unit/storaged/memkv.h"
 
@@ -22,6 +23,7 @@
 #define RIVAL_CHANCE   0.03
 #define OUTAGE_CHANCE  0.06
 #define RELEASE_CHANCE 0.03
+#define FENCE_CHANCE 0.02
 
 struct owner_mount {
 	struct owner_run *run;
@@ -32,6 +34,7 @@ struct owner_mount {
 	enum rfs_err open_err;
 	uint64_t noted; /* client/lib/session_note.h */
 	bool is_released;
+	uint64_t doomed; /* the session that an administrator fences */
 };
 
 struct owner_run {
@@ -60,6 +63,9 @@ static void judge_change(struct owner_run *run, const struct owner_mount *mount)
 		world_violate(run->world, 0, "late-write",
 			      "%s makes a change after its release",
 			      mount->name);
+	if (profiles_is_fenced(&run->kv, mount->doomed))
+		world_violate(run->world, 0, "fenced-write",
+			      "%s makes a change after its fence", mount->name);
 	run->has_calm_change = run->is_calm;
 }
 
@@ -125,6 +131,23 @@ static void release(void *ctx)
 	port_after(mount->run->driver->port, NS_PER_SEC, on_stopped, mount);
 }
 
+/* --- an administrator, as raftfs sessions end --force --- */
+
+static void on_fenced(void *ctx, struct call *call)
+{
+	(void)ctx;
+	(void)call;
+}
+
+static void fence(void *ctx)
+{
+	const struct owner_mount *mount = ctx;
+	struct call *call = library_call(mount->run->driver, OP(FENCE));
+
+	call->request.cookie = mount->doomed;
+	library_run(call, on_fenced, NULL);
+}
+
 /* --- mounts --- */
 
 static void change(void *ctx);
@@ -155,6 +178,10 @@ static void add_faults(struct owner_mount *mount, struct call *call)
 
 	if (world_chance(world, OUTAGE_CHANCE))
 		port_cut_off(port, OUTAGE_NS);
+	if (mount->doomed == 0 && world_chance(world, FENCE_CHANCE)) {
+		mount->doomed = mount->library->inflight.session.id;
+		port_after(mount->run->driver->port, 0, fence, mount);
+	}
 	if (!world_chance(world, RELEASE_CHANCE))
 		return;
 	if (world_chance(world, 0.5))

@@ -66,6 +66,9 @@ static const enum command_op all_ops[] = {
 	COMMAND_CATALOG,
 	COMMAND_OBJECT,
 	COMMAND_OWN,
+	COMMAND_NOTES,
+	COMMAND_CALL_SESSIONS,
+	COMMAND_FENCE,
 	COMMAND_REHASH,
 	COMMAND_WRITE_RANGES,
 	COMMAND_HOLD_FILE,
@@ -156,6 +159,7 @@ static void make_sound(enum command_op op, struct command *command)
 		command->node = 2;
 		break;
 	case COMMAND_EXPIRE_GRANT:
+	case COMMAND_FENCE:
 	case COMMAND_SETTLE:
 		command->target = 65;
 		break;
@@ -246,6 +250,8 @@ static void make_sound(enum command_op op, struct command *command)
 	case COMMAND_CLONE:
 		command->data = testfs_text("a sourcea parent\4name");
 		break;
+	case COMMAND_NOTES:
+	case COMMAND_CALL_SESSIONS:
 	case COMMAND_KEEP_ALIVE:
 	case COMMAND_ACCESSED:
 		command->data = testfs_text("sixteen bytes is");
@@ -465,6 +471,10 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_CLONE:
 	case COMMAND_KEEP_ALIVE:
 		return 23;
+	case COMMAND_NOTES:
+	case COMMAND_CALL_SESSIONS:
+	case COMMAND_FENCE:
+		return 25;
 	case COMMAND_EXPIRE_KEEPING:
 		return 22;
 	case COMMAND_SECRET:

@@ -1,0 +1,36 @@
+/* A table whose columns are as wide as their texts, and the cells that raftfs
+ * locks and raftfs sessions share. */
+#ifndef RAFTFS_CLIENT_CLI_WHO_GRID_H
+#define RAFTFS_CLIENT_CLI_WHO_GRID_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define GRID_COLUMNS_MAX 10u
+
+struct grid {
+	char **cells;
+	size_t count;
+	size_t capacity;
+	size_t column_count;
+	size_t widths[GRID_COLUMNS_MAX];
+};
+
+/* heads: the names of the columns, each ended by a tab. */
+void grid_init(struct grid *grid, const char *heads);
+
+/* The next cell. An empty text shows as "-", and a control character as "?". */
+void grid_add(struct grid *grid, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+void grid_add_host(struct grid *grid, const char *via, const char *host,
+		   bool is_remote);
+void grid_add_process(struct grid *grid, const char *program, uint32_t pid);
+
+/* Prints it, and frees it. */
+void grid_finish(struct grid *grid);
+
+/* Its name on this host, or its number. Valid until the next call. */
+const char *grid_user(uint32_t uid);
+
+#endif

@@ -1,0 +1,230 @@
+/* Reads the pages of OP_HOLDINGS, after a roll call of the mounts. */
+#include "client/cli/who/inquiry.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/who/grid.h"
+#include "client/lib/locks.h"
+#include "common/check.h"
+#include "common/output/show.h"
+#include "storaged/core/session/holdings.h"
+
+/* A mount pins a file that another one has deleted within about 2.5 s. */
+#define SILENT_LOOKS 35u
+#define LOOKS_MAX    300u
+#define PAUSE_US     100000u
+
+/* --- the list --- */
+
+/* Replaces *page by the one after it, or by NULL after the last. */
+static enum rfs_err read_page(const struct inquiry *inquiry,
+			      ProtobufCBuffer *pages,
+			      DistributedFs__HoldingList **page)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLDINGS);
+	call.request.ino = inquiry->ino;
+	call.request.flags = inquiry->flags;
+	if (*page != NULL)
+		call.request.data = (*page)->cursor;
+	const enum rfs_err err = roster_run(inquiry->roster.fs, &call);
+
+	distributed_fs__holding_list__free_unpacked(*page, NULL);
+	*page = NULL;
+	if (!err)
+		pages->append(pages, call.reply->data.len,
+			      call.reply->data.data);
+	if (!err && !call.reply->end)
+		*page = distributed_fs__holding_list__unpack(
+			NULL, call.reply->data.len, call.reply->data.data);
+	call_fini(&call);
+	return err;
+}
+
+static enum rfs_err read_list(struct inquiry *inquiry)
+{
+	uint8_t start[1024];
+	ProtobufCBufferSimple pages = PROTOBUF_C_BUFFER_SIMPLE_INIT(start);
+	DistributedFs__HoldingList *page = NULL;
+	enum rfs_err err;
+
+	do
+		err = read_page(inquiry, &pages.base, &page);
+	while (page != NULL);
+	distributed_fs__holding_list__free_unpacked(inquiry->list, NULL);
+	inquiry->list = distributed_fs__holding_list__unpack(NULL, pages.len,
+							     pages.data);
+	PROTOBUF_C_BUFFER_SIMPLE_CLEAR(&pages);
+	return inquiry->list != NULL ? err : RFS_ERR_CORRUPT;
+}
+
+/* --- the roll call --- */
+
+static bool is_concerned(const struct inquiry *inquiry, uint64_t session)
+{
+	if (inquiry->ino == 0)
+		return true;
+	for (size_t i = 0; i < inquiry->list->n_holdings; i++)
+		if (inquiry->list->holdings[i]->session == session &&
+ inquiry->list->holdings[i]->ino == inquiry->ino)
+			return true;
+	return inquiry->list->borrower == session;
+}
+
+static enum rfs_err call_mounts(struct inquiry *inquiry)
+{
+	const DistributedFs__SessionList *list = inquiry->roster.list;
+
+	inquiry->called = calloc(list->n_sessions + 1, sizeof(uint64_t));
+	CHECK(inquiry->called != NULL);
+	for (size_t i = 0; i < list->n_sessions; i++) {
+		const DistributedFs__SessionInfo *info = list->sessions[i];
+
+		if (info->is_mount && info->answers_calls &&
+		    info->has_holdings && is_concerned(inquiry, info->session))
+			inquiry->called[inquiry->called_count++] =
+				info->session;
+	}
+	return roster_call(&inquiry->roster, inquiry->called,
+			   inquiry->called_count);
+}
+
+bool inquiry_misses(const struct inquiry *inquiry,
+		    const DistributedFs__SessionInfo *info)
+{
+	const uint64_t call_index = inquiry->roster.call_index;
+
+	if (inquiry->ino == 0 && info->unsettled_index != 0 &&
+	    info->unsettled_index < call_index)
+		return true;
+	for (size_t i = 0; i < inquiry->called_count; i++)
+		if (inquiry->called[i] == info->session)
+			return info->answered_call < call_index;
+	return false;
+}
+
+/* The latest contact of the sessions that are worth waiting for; 0: none is. */
+static int64_t awaited_stamp_ns(const struct inquiry *inquiry)
+{
+	const DistributedFs__SessionList *list = inquiry->roster.list;
+	int64_t stamp_ns = 0;
+
+	for (size_t i = 0; i < list->n_sessions; i++)
+		if (list->sessions[i]->contact_stamp_ns > stamp_ns &&
+		    !roster_is_silent(list->sessions[i]) &&
+		    inquiry_misses(inquiry, list->sessions[i]))
+			stamp_ns = list->sessions[i]->contact_stamp_ns;
+	return stamp_ns;
+}
+
+/* Each part of a long answer is a contact. */
+static enum rfs_err await_answers(struct inquiry *inquiry)
+{
+	uint32_t silent_looks = 0;
+	int64_t heard_ns = 0;
+
+	for (uint32_t i = 0; i < LOOKS_MAX && silent_looks < SILENT_LOOKS;
+	     i++) {
+		const enum rfs_err err = roster_read(&inquiry->roster);
+		const int64_t stamp_ns = err ? 0 : awaited_stamp_ns(inquiry);
+
+		if (stamp_ns == 0)
+			return err;
+		silent_looks = stamp_ns > heard_ns ? 0 : silent_looks + 1;
+		heard_ns = stamp_ns;
+		usleep(PAUSE_US);
+	}
+	return RFS_ERR_OK;
+}
+
+/* A mount of an earlier release sends no notes. It shows its locks when its
+ * delegation is recalled, as for F_GETLK. */
+static void recall_if_unnoted(const struct inquiry *inquiry)
+{
+	struct lockcall test = {.op = LOCKCALL_TEST,
+				.ino = inquiry->ino,
+				.lock.last = LOCKTABLE_END,
+				.err = RFS_ERR_BUSY};
+
+	if (inquiry->list->n_holdings == 0 ||
+	    inquiry->list->holdings[0]->kind != HOLDING_DELEGATION ||
+	    session_open(inquiry->roster.fs, &test.session) != RFS_ERR_OK)
+		return;
+	for (uint32_t i = 0; i < SILENT_LOOKS && test.err == RFS_ERR_BUSY;
+	     i++) {
+		test.next = test.op;
+		locks_run(inquiry->roster.fs, &test);
+		usleep(PAUSE_US);
+	}
+}
+
+enum rfs_err inquiry_run(struct inquiry *inquiry)
+{
+	enum rfs_err err = inquiry->ino != 0 ? read_list(inquiry) : RFS_ERR_OK;
+
+	if (!err && inquiry->ino != 0)
+		recall_if_unnoted(inquiry);
+	if (!err)
+		err = roster_read(&inquiry->roster);
+	if (!err)
+		err = call_mounts(inquiry);
+	if (!err)
+		err = await_answers(inquiry);
+	return err ? err : read_list(inquiry);
+}
+
+void inquiry_fini(struct inquiry *inquiry)
+{
+	roster_fini(&inquiry->roster);
+	distributed_fs__holding_list__free_unpacked(inquiry->list, NULL);
+	free(inquiry->called);
+}
+
+/* --- a refusal --- */
+
+static void describe(FILE *out, const DistributedFs__Holding *holder)
+{
+	char span[SHOW_SPAN_BYTES];
+
+	fprintf(out, "held on %s", holder->via);
+	if (holder->pid != 0)
+		fprintf(out, " by %s%spid %u", holder->program,
+			holder->program[0] != '\0' ? ", " : "", holder->pid);
+	if (holder->has_user)
+		fprintf(out, ", user %s", grid_user(holder->uid));
+	if (holder->age_ns >= 0)
+		fprintf(out, ", for %s", show_span(holder->age_ns, span));
+	fprintf(out, ", session %" PRIu64, holder->session);
+}
+
+/* The refusal has recalled a delegation, so no roll call is needed. */
+void inquiry_name_holder(struct raftfs *fs, uint64_t ino)
+{
+	struct inquiry inquiry = {.roster.fs = fs, .ino = ino};
+	char text[CHANNEL_REASON_MAX] = "";
+	FILE *out = fmemopen(text, sizeof(text) - 1, "w");
+	size_t count = 0;
+
+	CHECK(out != NULL);
+	const bool is_read = read_list(&inquiry) == RFS_ERR_OK;
+
+	for (size_t i = 0; is_read && i < inquiry.list->n_holdings; i++) {
+		const DistributedFs__Holding *row = inquiry.list->holdings[i];
+
+		if (!row->waits &&
+		    (row->kind == HOLDING_FLOCK ||
+		     inquiry.list->borrower != 0) &&
+		    count++ == 0)
+			describe(out, row);
+	}
+	if (count > 1)
+		fprintf(out, ", and by %zu more", count - 1);
+	fclose(out);
+	session_set_reason(text);
+	inquiry_fini(&inquiry);
+}
