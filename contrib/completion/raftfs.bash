@@ -116,7 +116,7 @@ _raftfs_offer() {
 	local cur=${typed[-1]} prev=${typed[-2]}
 	local command='' verb='' target=()
 	local commands='put get cat ls stat mkdir rm mv cp ln df du chmod chown watch lock backup restore probes top
-		mute unmute quota help init join leave rekey invite client objects scrub
+		mute unmute quota help init join leave rekey invite client objects scrub locks sessions
 		status clock members leader log metrics keygen cluster config snapshot'
 
 	COMPREPLY=()
@@ -161,7 +161,7 @@ _raftfs_offer() {
 		_raftfs_files
 		_raftfs_paths
 		;;
-	cat | ls | lock | stat | mkdir | rm | mv | cp | ln | df | du | chmod)
+	cat | ls | lock | locks | stat | mkdir | rm | mv | cp | ln | df | du | chmod)
 		_raftfs_paths
 		;;
 	watch)
@@ -205,6 +205,9 @@ _raftfs_offer() {
 		mapfile -t COMPREPLY < <(compgen -W "$words" -- "$cur")
 		[[ $verb != re* ]] || _raftfs_snapshots
 		[[ $cur != /* ]] || _raftfs_paths
+		;;
+	sessions)
+		[[ -n $verb ]] || mapfile -t COMPREPLY < <(compgen -W 'list end' -- "$cur")
 		;;
 	quota)
 		mapfile -t COMPREPLY < <(compgen -W 'list set clear bytes=

@@ -38,6 +38,9 @@ silent mkdir /d && silent put "$SELF" /d/f && silent cp /d/f /g && silent mv /g 
 	silent quota set /d files=99 && json quota list && silent quota clear /d
 ok "files" $?
 
+json locks && json sessions list && elsewhere system/sessions/who_test.sh sessions end
+ok "holders" $?
+
 odd=$'/\xff' hex='"2fff"'
 silent mkdir "$odd" && json ls / && has '.[].name_hex == "ff"' && json stat "$odd" &&
 	has ".[0] | .path == \"/\\ufffd\" and .path_hex == $hex" && json du "$odd" && has ".[0].path_hex == $hex" &&

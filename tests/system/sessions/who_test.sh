@@ -108,7 +108,7 @@ hold flock a/pub/late && heir=$!
 shows "root locks /pub/late" "python3.$late. root holds\? " "n2 python3.$heir. root waits" 'does not answer'
 ok "a frozen holder is named, and so is the process that waits for it" $?
 root sessions end "$(session_of b)" && holds $heir && root sessions end --force "$(session_of c)" &&
-	root sessions end "$(session_of b)" && shows "root sessions --all" "fenced .* $W/b"
+	says "root sessions end --json $(session_of b)" '^\{"result": ?"fenced"' && shows "root sessions --all" "fenced .* $W/b"
 ok "the end of its session frees its lock" $?
 tree() { root ls -l /pub /own; }
 wait_until 60 tree && before=$(tree)

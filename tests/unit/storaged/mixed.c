@@ -323,6 +323,11 @@ static void draw_keep_alive(struct mixed *m, struct command *c)
 	c->data = (struct bytes){m->data, writer_bytes(&w)};
 }
 
+static void draw_fence(struct mixed *m, struct command *c)
+{
+	c->target = m->client->session;
+}
+
 static struct lock draw_one_lock(struct mixed *m)
 {
 	struct lock lock = {.last = LOCKTABLE_END, .kind = LOCK_FILE};
@@ -564,6 +569,9 @@ static const struct choice {
 	{COMMAND_EXPIRE_SESSIONS, 2, draw_other},
 	{COMMAND_END_OVERDUE, 2, draw_other},
 	{COMMAND_KEEP_ALIVE, 1, draw_keep_alive},
+	{COMMAND_CALL_SESSIONS, 1, draw_keep_alive},
+	{COMMAND_NOTES, 1, draw_keep_alive},
+	{COMMAND_FENCE, 1, draw_fence},
 	{COMMAND_EXPIRE_KEEPING, 2, draw_other},
 	{COMMAND_GRANT, 1, draw_other},
 	{COMMAND_EXPIRE_GRANT, 1, draw_other},
@@ -663,6 +671,8 @@ static void draw(struct mixed *m, const struct choice *choice,
 	c.mode = ONE_OF(m, 0777, 0777, 06777, 0640);
 	c.uid = (uint32_t)below(m, 3);
 	choice->draw(m, &c);
+	if (op_has(c.op, OP_NOTED) && one_in(m, 2))
+		c.note = testfs_text("time, a dir, \4name and no whole claim");
 	if (command_has_session(c.op))
 		c.session = m->client->session;
 	if (command_has_seq(c.op)) {

@@ -954,6 +954,61 @@ static void a_fenced_part_is_late_only_in_its_own_session(void **state)
 	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
 }
 
+static enum rfs_err fence(const struct client *client, int64_t contact_ts_ns)
+{
+	struct command command = {.op = COMMAND_FENCE,
+				  .target = client->session};
+
+	command_set_contact(&command, contact_ts_ns);
+	return testfs_apply(client->fs, &command);
+}
+
+static void a_fenced_holder_is_waited_out_and_sends_nothing(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+
+	hold_lapsing(&a);
+	add(&a, chown_of(INODE_ROOT), 0);
+	assert_int_equal(fence(&a, 1), RFS_ERR_STALE);
+	assert_int_equal(fence(&a, 0), RFS_ERR_OK);
+	assert_int_equal(send(&a, 0), RFS_ERR_NOT_OWNER);
+	assert_int_equal(ask(&b, chown_of(INODE_ROOT)), RFS_ERR_HELD);
+	a.fs->ts_ns += DELEGATIONS_SILENCE_NS;
+	next_session(&b);
+	assert_false(is_held(a.fs, UINT64_MAX));
+	a.session = join(a.fs).session;
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
+static struct client expired_holder(struct testfs *fs)
+{
+	struct command open = {.op = COMMAND_OPEN_KEEPER,
+			       .lease_ns = 1,
+			       .note = testfs_text("a mount")};
+	struct command expire = {.op = COMMAND_EXPIRE_KEEPING};
+	struct client client = {.fs = fs};
+
+	assert_int_equal(testfs_apply(fs, &open), RFS_ERR_OK);
+	client.session = expire.target = fs->result.value;
+	hold_lapsing(&client);
+	fs->ts_ns += 1000;
+	assert_int_equal(testfs_apply(fs, &expire), RFS_ERR_OK);
+	return client;
+}
+
+static void an_expired_mount_can_be_fenced_until_it_is_back(void **state)
+{
+	struct client a = expired_holder(*state), b = expired_holder(*state);
+
+	assert_int_equal(ask(&b, chown_of(INODE_ROOT)), RFS_ERR_NO_SESSION);
+	assert_int_equal(fence(&b, 0), RFS_ERR_NOENT);
+	assert_int_equal(fence(&a, 0), RFS_ERR_OK);
+	assert_int_equal(ask(&a, chown_of(INODE_ROOT)), RFS_ERR_NOT_OWNER);
+	a.session = join(a.fs).session;
+	begin(&a);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
 static void lapsed_holds_are_private_and_limited(void **state)
 {
 	struct command open = {.op = COMMAND_OPEN_SESSION,
@@ -1261,6 +1316,8 @@ int main(void)
 		TEST(late_parts_happen_once_beside_other_changes),
 		TEST(late_parts_stop_at_a_file_that_another_has_changed),
 		TEST(a_fenced_part_is_late_only_in_its_own_session),
+		TEST(a_fenced_holder_is_waited_out_and_sends_nothing),
+		TEST(an_expired_mount_can_be_fenced_until_it_is_back),
 		TEST(lapsed_holds_are_private_and_limited),
 		TEST(only_root_may_hold),
 		TEST(a_batch_happens_once_and_in_order),
