@@ -71,7 +71,7 @@ static bool is_concerned(const struct inquiry *inquiry, uint64_t session)
 		return true;
 	for (size_t i = 0; i < inquiry->list->n_holdings; i++)
 		if (inquiry->list->holdings[i]->session == session &&
- inquiry->list->holdings[i]->ino == inquiry->ino)
+		    inquiry->list->holdings[i]->ino == inquiry->ino)
 			return true;
 	return inquiry->list->borrower == session;
 }
@@ -202,7 +202,21 @@ static void describe(FILE *out, const DistributedFs__Holding *holder)
 	fprintf(out, ", session %" PRIu64, holder->session);
 }
 
-/* The refusal has recalled a delegation, so no roll call is needed. */
+/* The refusal has recalled a delegation, so the notes are new. Only the heir of
+ * a process that has ended needs a roll call. */
+static enum rfs_err read_holders(struct inquiry *inquiry)
+{
+	const enum rfs_err err = read_list(inquiry);
+
+	if (err || inquiry->list->n_holdings == 0)
+		return err;
+	const DistributedFs__Holding *first = inquiry->list->holdings[0];
+
+	return first->pid != 0 && first->has_user && first->program[0] == '\0'
+		       ? inquiry_run(inquiry)
+		       : RFS_ERR_OK;
+}
+
 void inquiry_name_holder(struct raftfs *fs, uint64_t ino)
 {
 	struct inquiry inquiry = {.roster.fs = fs, .ino = ino};
@@ -211,7 +225,7 @@ void inquiry_name_holder(struct raftfs *fs, uint64_t ino)
 	size_t count = 0;
 
 	CHECK(out != NULL);
-	const bool is_read = read_list(&inquiry) == RFS_ERR_OK;
+	const bool is_read = read_holders(&inquiry) == RFS_ERR_OK;
 
 	for (size_t i = 0; is_read && i < inquiry.list->n_holdings; i++) {
 		const DistributedFs__Holding *row = inquiry.list->holdings[i];

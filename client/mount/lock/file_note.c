@@ -39,13 +39,30 @@ static bool assign(struct claim *claim, uint32_t pid, uint32_t now_sec)
 	return exists;
 }
 
-static bool waits_for_file(const struct file_note *note, uint32_t pid)
+struct suspect {
+	uint64_t ino;
+	pid_t process;
+	bool is_opener;
+};
+
+static void match_opener(void *ctx, struct mountstate_open *open)
 {
-	for (size_t i = 0; i < note->count; i++)
-		if (note->claims[i].claim.waits &&
-		    note->claims[i].claim.lock.pid == pid)
-			return true;
-	return false;
+	struct suspect *suspect = ctx;
+
+	if (open->ino == suspect->ino && open->opener == suspect->process)
+		suspect->is_opener = true;
+}
+
+/* Has the process opened the file itself, or has a living ancestor? Then its
+ * descriptor is probably that one. */
+static bool has_other_description(uint64_t ino, pid_t process)
+{
+	struct suspect suspect = {.ino = ino, .process = process};
+
+	for (; suspect.process > 1 && !suspect.is_opener;
+	     suspect.process = caller_parent(suspect.process))
+		opens_visit(match_opener, &suspect);
+	return suspect.is_opener;
 }
 
 /* 0: none can be seen. */
@@ -60,9 +77,10 @@ static uint32_t find_heir(const struct file_note *note)
 	while (heir == 0 && (entry = readdir(processes)) != NULL) {
 		const uint32_t pid = (uint32_t)strtoul(entry->d_name, NULL, 10);
 
-		if (pid != 0 && !waits_for_file(note, pid) &&
+		if (pid != 0 &&
 		    caller_has_open((pid_t)pid, mountstate->head.device,
-				    note->ino))
+				    note->ino) &&
+		    !has_other_description(note->ino, (pid_t)pid))
 			heir = pid;
 	}
 	closedir(processes);

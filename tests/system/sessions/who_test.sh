@@ -51,11 +51,12 @@ signal.pause()' "$1" "$W/$2" >>"$W/holding" &
 holds() { wait_until 60 grep -qx "$1" "$W/holding"; } # pid
 age='[0-9]+ (s|min)'
 
+has_three() { [ "$(root sessions | grep -c " $W/")" = 3 ]; }
 version=$("$B/raftfs" --version)
 shows "root sessions list" "n2 raftfs-mount.$(pid_of a). root ${version#* } live $age ago $W/a rw,hard,inotify" \
 	"far@$(uname -n) .* $W/b rw" "n3 .* $W/c rw,commit=60,subdir=/own,exclusive" &&
-	[ "$(grep -c " $W/" "$W/said")" = 3 ] && shows "root status" '\b3 clients' &&
-	[ "$(rfs 2 top -n 1 -i 200ms | grep -c 'raftfs-mount.* n2 \| n2 .*raftfs-mount')" -le 1 ]
+	wait_until 60 has_three && shows "root status" '\b3 clients' &&
+	[ "$(rfs 2 top -n 1 -i 200ms | grep -c '^n2 *raftfs-mount')" -le 1 ]
 ok "each mount is one session, with host, mount point, options and version, and one client" $?
 
 hold flock a/pub/job "${as_nobody[@]}" && job=$! && holds $job && hold flock a/pub/job && waiter=$!
@@ -92,6 +93,14 @@ ok "a remote client sees only its directory and its own processes" $?
 
 shows "root lock -n /pub/job true" "held on n2 by python3, pid $job, user nobody, for $age"
 ok "raftfs lock -n names the holder" $?
+
+hold open a/daemon && holds $! && daemon=$(
+	exec 7>"$W/a/daemon"
+	flock 7
+	sleep 600 >/dev/null 2>&1 &
+	echo $!
+) && holders+=("$daemon") && shows "root lock -n /daemon true" "by sleep, pid $daemon,"
+ok "an inherited lock is shown with its heir, and not with a reader of the file" $?
 
 in_node 2 "$B/raftfs-mount" --upgrade "$W/a" && make_leader 2 && crash 2 && wait_until 60 serving 1 3 &&
 	shows "rfs 3 locks" "${everything[@]}"

@@ -899,7 +899,9 @@ void mixed_step(struct mixed *m)
 		propose(m, &image);
 	if (is_late || m->fs->result.err == RFS_ERR_HELD || one_in(m, 4))
 		*kept = image;
-	if (m->fs->result.err == RFS_ERR_NO_SESSION)
+	if (m->fs->result.err == RFS_ERR_NO_SESSION ||
+	    (m->fs->result.err == RFS_ERR_NOT_OWNER &&
+	     m->fs->result.op != COMMAND_OWN))
 		open_session(m);
 }
 

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/pastino.h"
+#include "storaged/core/session/delegations.h"
 #include "storaged/core/session/lapsed.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/record/reservation.h"
@@ -211,6 +212,7 @@ static void remove_all(struct mixed *m)
 	       (n = next_number(m, KEY_EXPIRED, 0)))
 		RUN(m, .op = COMMAND_END_SESSION, .session = n);
 	RUN(m, .op = COMMAND_LEASE_BREAK, .offset = m->fs->index);
+	m->fs->ts_ns += DELEGATIONS_SILENCE_NS; /* for fenced sessions */
 	RUN(m, .op = COMMAND_OPEN_SESSION, .lease_ns = INT64_MAX);
 	m->fs->session = m->fs->result.value;
 	remove_names(m, INODE_ROOT);
@@ -242,6 +244,9 @@ static void check_nothing_is_left(struct mixed *m)
 	for (; !err; err = kv_next(&kv, &key, &value)) {
 		const uint8_t kind = key.data[0];
 
+		/* A fence stays for ever. */
+		if (kind == KEY_PROFILE && value.data[0] != 0)
+			continue;
 		if (kind == KEY_INODE || kind == KEY_XATTR || kind == KEY_OWNER)
 			assert_int_equal(key_first_number(key.data),
 					 INODE_ROOT);

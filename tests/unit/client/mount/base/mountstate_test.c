@@ -376,10 +376,10 @@ static void delegated_changes_are_reported_if_lost(void **state)
 
 /* --- locks --- */
 
-static uint64_t the_handle(void *handle, const struct lock *lock)
+static const struct saved_owner *the_owner(void *ctx, const struct lock *lock)
 {
 	(void)lock;
-	return *(uint64_t *)handle;
+	return ctx;
 }
 
 /* Each table has two locks of one owner. */
@@ -393,7 +393,8 @@ static void pass_locks_around(void)
 
 	for (;;) {
 		locks[1].owner = ++locks[0].owner;
-		saved_locks_write(&saved, &file, the_handle, &handle);
+		saved_locks_write(&saved, &file, the_owner,
+				  &(struct saved_owner){.handle = handle});
 	}
 }
 
