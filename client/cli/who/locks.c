@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "client/cli/cli.h"
+#include "client/cli/files/host_paths.h"
 #include "client/cli/who/atlas.h"
 #include "client/cli/who/grid.h"
 #include "client/cli/who/inquiry.h"
@@ -284,7 +285,7 @@ int command_locks(struct cli *cli, int argc, char **argv)
 	if (status == CLI_OK && argc > 1)
 		status = cli_usage("locks", "locks: expected one path at most");
 	if (status == CLI_OK)
-		status = cli_open(cli);
+		status = host_paths_open(cli, argv, argc);
 	if (status != CLI_OK)
 		return status;
 	const char *path = argc > 0 ? argv[0] : "/";
