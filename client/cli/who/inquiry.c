@@ -191,7 +191,7 @@ static void describe(FILE *out, const DistributedFs__Holding *holder)
 {
 	char span[SHOW_SPAN_BYTES];
 
-	fprintf(out, "held on %s", holder->via);
+	fprintf(out, "taken on %s", holder->via);
 	if (holder->pid != 0)
 		fprintf(out, " by %s%spid %u", holder->program,
 			holder->program[0] != '\0' ? ", " : "", holder->pid);
@@ -202,21 +202,8 @@ static void describe(FILE *out, const DistributedFs__Holding *holder)
 	fprintf(out, ", session %" PRIu64, holder->session);
 }
 
-/* The refusal has recalled a delegation, so the notes are new. Only the heir of
- * a process that has ended needs a roll call. */
-static enum rfs_err read_holders(struct inquiry *inquiry)
-{
-	const enum rfs_err err = read_list(inquiry);
-
-	if (err || inquiry->list->n_holdings == 0)
-		return err;
-	const DistributedFs__Holding *first = inquiry->list->holdings[0];
-
-	return first->pid != 0 && first->has_user && first->program[0] == '\0'
-		       ? inquiry_run(inquiry)
-		       : RFS_ERR_OK;
-}
-
+/* The refusal has recalled a delegation. A roll call would only add the heirs
+ * of processes that have ended, and delay each refusal. */
 void inquiry_name_holder(struct raftfs *fs, uint64_t ino)
 {
 	struct inquiry inquiry = {.roster.fs = fs, .ino = ino};
@@ -225,7 +212,7 @@ void inquiry_name_holder(struct raftfs *fs, uint64_t ino)
 	size_t count = 0;
 
 	CHECK(out != NULL);
-	const bool is_read = read_holders(&inquiry) == RFS_ERR_OK;
+	const bool is_read = read_list(&inquiry) == RFS_ERR_OK;
 
 	for (size_t i = 0; is_read && i < inquiry.list->n_holdings; i++) {
 		const DistributedFs__Holding *row = inquiry.list->holdings[i];

@@ -91,7 +91,7 @@ shows "far locks" "python3.$remote. .* /remote$" "n2 - - holds .* /job$" && ! ha
 	shows "far sessions" "$W/b" && ! has "$W/[ac]" && shows "far sessions end --force $(session_of a)" 'on a node'
 ok "a remote client sees only its directory and its own processes" $?
 
-shows "root lock -n /pub/job true" "held on n2 by python3, pid $job, user nobody, for $age"
+shows "root lock -n /pub/job true" "taken on n2 by python3, pid $job, user nobody, for $age"
 ok "raftfs lock -n names the holder" $?
 
 hold open a/daemon && holds $! && daemon=$(
@@ -99,7 +99,7 @@ hold open a/daemon && holds $! && daemon=$(
 	flock 7
 	sleep 600 >/dev/null 2>&1 &
 	echo $!
-) && holders+=("$daemon") && shows "root lock -n /daemon true" "by sleep, pid $daemon,"
+) && holders+=("$daemon") && shows "root locks /daemon" "sleep.$daemon. root holds"
 ok "an inherited lock is shown with its heir, and not with a reader of the file" $?
 
 in_node 2 "$B/raftfs-mount" --upgrade "$W/a" && make_leader 2 && crash 2 && wait_until 60 serving 1 3 &&
