@@ -13,8 +13,8 @@ start 1 2 3
 wait_until 60 serving
 mounts=("$W/a" "$W/b" "$W/c")
 mkdir "${mounts[@]}" && rfs 1 mkdir /pub /own && rfs 1 mkdir -m 700 /secret && rfs 1 chmod 777 /pub || exit
-in_node 2 "$B/raftfs-mount" -o allow_other,inotify,hard "$W/n2/raftfs.conf" "$W/a" &&
-	in_node 1 "$B/raftfs-mount" -o hard "$W/far.conf" "$W/b" &&
+in_node 2 "$B/raftfs-mount" -o allow_other,inotify,timeout=90 "$W/n2/raftfs.conf" "$W/a" &&
+	in_node 1 "$B/raftfs-mount" "$W/far.conf" "$W/b" &&
 	in_node 3 "$B/raftfs-mount" -o exclusive,subdir=/own,commit=60 "$W/n3/run/files.sock" "$W/c" || exit
 
 as_nobody=(setpriv --reuid 65534 --regid 65534 --clear-groups)
@@ -53,7 +53,7 @@ age='[0-9]+ (s|min)'
 
 has_three() { [ "$(root sessions | grep -c " $W/")" = 3 ]; }
 version=$("$B/raftfs" --version)
-shows "root sessions list" "n2 raftfs-mount.$(pid_of a). root ${version#* } live $age ago $W/a rw,hard,inotify" \
+shows "root sessions list" "n2 raftfs-mount.$(pid_of a). root ${version#* } live $age ago $W/a rw,timeout=90000ms,inotify" \
 	"far@$(uname -n) .* $W/b rw" "n3 .* $W/c rw,commit=60,subdir=/own,exclusive" &&
 	wait_until 60 has_three && shows "root status" '\b3 clients' &&
 	[ "$(rfs 2 top -n 1 -i 200ms | grep -c '^n2 *raftfs-mount')" -le 1 ]
