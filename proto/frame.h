@@ -67,9 +67,9 @@ enum frame_type {
 	/* files.proto: clients to storaged */
 	FRAME_FILES_REQUEST = 400,
 	FRAME_FILES_REPLY,
-	FRAME_FILES_HELLO = 420, /* of a remote client; no body */
+	FRAME_FILES_HELLO = 420, /* of a remote client: its program */
 	FRAME_FILES_WELCOME,
-	FRAME_FILES_GUEST_HELLO, /* of a client on another node; no body */
+	FRAME_FILES_GUEST_HELLO, /* of a client on another node; the same */
 	/* membership.proto: storaged to timesyncd */
 	FRAME_ROLL = 422,
 	/* enroll.proto: a host that joins to storaged */

@@ -159,7 +159,7 @@ static const struct usage_command commands[] = {
 	 "--force\tend it also if it is alive\n" OPTION_JSON,
 	 "raftfs sessions\n"},
 	{"snapshot",
-	 "[list] | create NAME | remove NAME...\n"
+	 "[list [--long]] | create NAME | remove NAME...\n"
 	 "	       restore [--keep] [--to NEW] [--] WHEN [PATH]\n"
 	 "	       window [LENGTH [--step LENGTH] | off]\n"
 	 "	       schedule [hourly=N] [daily=N] [weekly=N] [monthly=N] "

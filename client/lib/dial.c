@@ -15,6 +15,8 @@
 #include "proto/files.pb-c.h"
 #include "proto/frame.h"
 
+#define PROGRAM_BYTES_MAX 15u /* as Linux names a process */
+
 #define OTHERS_NS     (100 * NS_PER_MS) /* after the first welcome */
 #define ADDRESSES_MAX 4			/* of one name */
 #define ATTEMPTS_MAX  (KNOWN_TARGETS_MAX * ADDRESSES_MAX)
@@ -227,17 +229,20 @@ enum rfs_err dial_take_well(struct link *link, uint64_t *index)
 
 static enum rfs_err greet(struct attempt *attempt)
 {
+	const char *program = program_invocation_short_name;
 	const struct frame_head head = {
+		.body_bytes = (uint32_t)strnlen(program, PROGRAM_BYTES_MAX),
 		.type = attempt->round->dial->is_guest ? FRAME_FILES_GUEST_HELLO
 						       : FRAME_FILES_HELLO,
 		.version = FRAME_VERSION};
-	uint8_t hello[FRAME_HEAD_BYTES];
-	const struct iovec part = {hello, sizeof(hello)};
+	uint8_t hello[FRAME_HEAD_BYTES + PROGRAM_BYTES_MAX];
+	const struct iovec part = {hello, FRAME_HEAD_BYTES + head.body_bytes};
 	uint16_t type;
 	uint8_t *body;
 	size_t bytes;
 
 	frame_head_encode(&head, hello);
+	memcpy(hello + FRAME_HEAD_BYTES, program, head.body_bytes);
 	enum rfs_err err =
 		link_send(&attempt->link, &part, 1, &attempt->hello_bytes);
 

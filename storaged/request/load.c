@@ -34,10 +34,10 @@ struct watcher {
 struct tally {
 	struct table_link link;
 	struct tally_key {
-		uint64_t meter, uid, ino;
+		uint64_t uid, ino;
+		char client[CONFIG_NAME_MAX], program[CONFIG_NAME_MAX];
 	} key;
 	DistributedFs__LoadRow row;
-	char client[LOAD_NAME_BYTES], program[LOAD_NAME_BYTES];
 };
 
 struct load {
@@ -96,21 +96,22 @@ static void learn_names(struct paths *paths,
 			    reply->attr->ino);
 }
 
-static DistributedFs__LoadRow empty_row(const struct request *request)
+static const char *remote_name(const struct client *client)
 {
-	const struct client *client = request->client;
-	DistributedFs__LoadRow row = DISTRIBUTED_FS__LOAD_ROW__INIT;
+	return client->remote != NULL || client->is_guest ? client->via : "";
+}
 
-	row.client = (char *)meter_remote_name(client->meter);
-	row.program = (char *)meter_program(client->meter);
-	row.uid = client->remote ? request->message->caller_uid
-				 : client->who.uid;
-	return row;
+static void begin_tally(struct tally *tally, const struct tally_key *key)
+{
+	*tally = (struct tally){.key = *key,
+				.row = DISTRIBUTED_FS__LOAD_ROW__INIT};
+	tally->row.client = tally->key.client;
+	tally->row.program = tally->key.program;
+	tally->row.uid = (uint32_t)key->uid;
 }
 
 /* NULL: there is no room. */
-static struct tally *find_tally(struct load *load, const struct tally_key *key,
-				const DistributedFs__LoadRow *empty)
+static struct tally *find_tally(struct load *load, const struct tally_key *key)
 {
 	const uint64_t hash = keyhash(key, sizeof(*key));
 	struct tally *tally =
@@ -119,11 +120,7 @@ static struct tally *find_tally(struct load *load, const struct tally_key *key,
 	if (tally != NULL || table_count(&load->tallies) == TALLIES_MAX ||
 	    (tally = malloc(sizeof(*tally))) == NULL)
 		return tally;
-	*tally = (struct tally){.key = *key, .row = *empty};
-	tally->row.client =
-		strncpy(tally->client, empty->client, LOAD_NAME_BYTES - 1);
-	tally->row.program =
-		strncpy(tally->program, empty->program, LOAD_NAME_BYTES - 1);
+	begin_tally(tally, key);
 	if (table_add_key(&load->tallies, tally, &tally->link, &tally->key,
 			  sizeof(*key), hash))
 		return tally;
@@ -131,29 +128,40 @@ static struct tally *find_tally(struct load *load, const struct tally_key *key,
 	return NULL;
 }
 
-void load_count(struct load *load, const struct request *request,
-		const DistributedFs__FileReply *reply)
+static struct tally_key key_of(const struct request *request,
+			       const DistributedFs__FileReply *reply)
 {
 	const DistributedFs__FileRequest *asked = request->message;
-
-	if (!ev_is_active(&load->tick) || asked->reports_load)
-		return;
-	DistributedFs__LoadRow spare = empty_row(request);
-	const struct tally_key key = {
-		.meter = meter_id(request->client->meter),
-		.uid = spare.uid,
+	const struct client *client = request->client;
+	struct tally_key key = {
+		.uid = client->remote ? asked->caller_uid : client->peer_uid,
 		.ino = asked->op == OP(PUT) && reply->attr != NULL
 			       ? reply->attr->ino
 			       : asked->ino | request->moment_bits,
 	};
-	struct tally *tally = find_tally(load, &key, &spare);
 
-	learn_names(load->paths, asked, reply);
-	load_row_count(tally != NULL ? &tally->row : &spare,
+	memccpy(key.client, remote_name(client), '\0', sizeof(key.client));
+	memccpy(key.program, client->program, '\0', sizeof(key.program));
+	return key;
+}
+
+void load_count(struct load *load, const struct request *request,
+		const DistributedFs__FileReply *reply)
+{
+	if (!ev_is_active(&load->tick) || request->message->reports_load ||
+	    request->client->is_auxiliary)
+		return;
+	const struct tally_key key = key_of(request, reply);
+	struct tally spare, *tally = find_tally(load, &key);
+
+	learn_names(load->paths, request->message, reply);
+	if (tally == NULL)
+		begin_tally(&spare, &key);
+	load_row_count(tally != NULL ? &tally->row : &spare.row,
 		       request->metered.kind == METER_WRITE,
 		       request->metered.bytes);
 	if (tally == NULL)
-		publish(load, &spare);
+		publish(load, &spare.row);
 }
 
 /* At most waiting_max of them stay, until a search has found their paths. */
@@ -197,7 +205,7 @@ static void take_row(struct load *load, const struct client *client,
 		path_build_prepend(path, sizeof(path), root + 1);
 	}
 	row.path = path;
-	row.client = (char *)meter_remote_name(client->meter);
+	row.client = (char *)remote_name(client);
 	if (client->remote == NULL && client->who.uid != 0)
 		row.uid = client->who.uid;
 	publish(load, &row);

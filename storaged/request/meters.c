@@ -149,21 +149,6 @@ void meter_close(struct meter *meter)
 	meter->closed_serial = ++meter->meters->serial;
 }
 
-uint64_t meter_id(const struct meter *meter)
-{
-	return meter->client.id;
-}
-
-const char *meter_program(const struct meter *meter)
-{
-	return meter->client.remote ? "" : meter->name;
-}
-
-const char *meter_remote_name(const struct meter *meter)
-{
-	return meter->client.remote ? meter->name : "";
-}
-
 struct meter *meter_withdraw(struct meter *meter)
 {
 	meter_close(meter);

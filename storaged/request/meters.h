@@ -42,11 +42,6 @@ void meter_close(struct meter *meter); /* may be NULL */
 /* The connection is no client of its own. Returns its meter from now on. */
 struct meter *meter_withdraw(struct meter *meter);
 
-uint64_t meter_id(const struct meter *meter);
-/* Each is "" for the other kind of client, or if it is not known. */
-const char *meter_program(const struct meter *meter);
-const char *meter_remote_name(const struct meter *meter);
-
 void meter_begin(struct metered *metered, struct meter *meter,
 		 const DistributedFs__FileRequest *request, int64_t raw_ns);
 /* Of several replies to a request, the last one counts. */

@@ -11,7 +11,6 @@
 #include "common/table.h"
 #include "common/units.h"
 #include "storaged/core/record/dirent.h"
-#include "storaged/core/record/keys.h"
 #include "storaged/store/state.h"
 
 #define SLICE_NS   NS_PER_MS
@@ -36,8 +35,7 @@ struct scan {
 	struct table searches;
 	uint64_t pass;
 	bool is_begun;
-	uint64_t only_dir;    /* 0: all directories */
-	uint64_t dir, cookie; /* the next key */
+	struct dirent_scan at;
 };
 
 struct paths {
@@ -106,60 +104,50 @@ static void end_pass(struct scan *scan)
 	struct search *search;
 
 	table_for_each (&scan->searches, search)
-		if (search->dir == scan->only_dir && search->pass <= scan->pass)
+		if (search->dir == scan->at.only_dir &&
+		    search->pass <= scan->pass)
 			forget(&scan->searches, search);
 	scan->is_begun = false;
 }
 
-static void examine(struct paths *paths, struct scan *scan, struct kv *kv,
-		    struct bytes value)
+struct step {
+	struct paths *paths;
+	struct scan *scan;
+	struct kv *kv;
+	uint32_t names_left;
+};
+
+static bool take_name(void *ctx, uint64_t dir, struct bytes name, uint64_t ino)
 {
-	struct dirent_place place;
-	struct bytes name;
+	struct step *step = ctx;
+	struct search *search = table_find(&step->scan->searches, ino);
 	char path[2];
 
-	if (dirent_decode(kv, value, &place, &name) != RFS_ERR_OK)
-		return;
-	struct search *search = table_find(&scan->searches, place.ino);
-
-	if (search == NULL)
-		return;
-	forget(&scan->searches, search);
-	paths_learn(paths, scan->dir, name, place.ino);
-	/* This begins the search for the next missing ancestor. */
-	(void)!paths_find(paths, kv, scan->dir, path, sizeof(path));
+	if (search != NULL) {
+		forget(&step->scan->searches, search);
+		paths_learn(step->paths, dir, name, ino);
+		/* This begins the search for the next missing ancestor. */
+		(void)!paths_find(step->paths, step->kv, dir, path,
+				  sizeof(path));
+	}
+	return --step->names_left > 0;
 }
 
 /* False: there is nothing to search. */
-static bool step(struct paths *paths, struct scan *scan, struct kv *kv)
+static bool go_on(struct paths *paths, struct scan *scan, struct kv *kv)
 {
 	const struct search *oldest = table_first(&scan->searches);
-	struct bytes found, value;
-	struct key key;
+	struct step step = {paths, scan, kv, STEP_NAMES};
 
 	if (oldest == NULL)
 		return false;
-	if (!scan->is_begun || scan->only_dir != oldest->dir) {
+	if (!scan->is_begun || scan->at.only_dir != oldest->dir) {
 		scan->is_begun = true;
 		scan->pass++;
-		scan->only_dir = scan->dir = oldest->dir;
-		scan->cookie = 0;
+		scan->at = (struct dirent_scan){oldest->dir, oldest->dir, 0};
 	}
-	enum rfs_err err =
-		kv_seek(kv, key_pair(&key, KEY_COOKIE, scan->dir, scan->cookie),
-			&found, &value);
-
-	for (uint32_t i = 0;
-	     err == RFS_ERR_OK &&
-	     key_is_any_pair(found, KEY_COOKIE, &scan->dir, &scan->cookie) &&
-	     (scan->only_dir == 0 || scan->dir == scan->only_dir);
-	     i++) {
-		if (i == STEP_NAMES)
-			return true;
-		examine(paths, scan, kv, value);
-		err = kv_next(kv, &found, &value);
-	}
-	end_pass(scan);
+	if (dirent_scan(kv, &scan->at, take_name, &step))
+		end_pass(scan);
 	return true;
 }
 
@@ -174,8 +162,8 @@ static void on_slice(struct ev_loop *loop, struct ev_timer *timer, int events)
 	if (state_begin_read(paths->state, &kv) != RFS_ERR_OK)
 		return;
 	do
-		goes_on = step(paths, &paths->for_dirs, &kv) ||
-			  step(paths, &paths->for_files, &kv);
+		goes_on = go_on(paths, &paths->for_dirs, &kv) ||
+			  go_on(paths, &paths->for_files, &kv);
 	while (goes_on && clock_raw_ns() < until_raw_ns);
 	state_end_read(paths->state, &kv);
 	if (!goes_on)

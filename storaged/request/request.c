@@ -9,7 +9,6 @@
 #include "proto/outqueue.h"
 #include "common/os/clock.h"
 #include "common/units.h"
-#include "storaged/request/load.h"
 
 #define SLOWED_NOTICE_NS (250 * NS_PER_MS)
 
@@ -54,8 +53,8 @@ static enum rfs_err send_reply(struct request *request,
 		reply->reason = "an administrator has ended this client with "
 				"`raftfs sessions end`; mount or connect again";
 	meter_reply(&request->metered, reply);
-	if (request->metered.kind != METER_NONE)
-		load_count(client->load, request, reply);
+	if (client->count_load && request->metered.kind != METER_NONE)
+		client->count_load(client->load, request, reply);
 	if (client->translate)
 		client->translate(request, reply);
 	else if (reply->attr && client->who.uid != 0)

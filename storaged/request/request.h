@@ -24,7 +24,7 @@ struct client {
 	struct remote *remote; /* NULL: on the unix socket, or a guest */
 	/* A guest is root on another node, and has proved that node's key. */
 	bool is_guest;
-	/* For people: its node or client section, and a local one's process. */
+	/* For people: its node or client section, program, and local pid. */
 	char via[CONFIG_NAME_MAX];
 	char program[CONFIG_NAME_MAX];
 	uint32_t pid;
@@ -52,6 +52,8 @@ struct client {
 	uint32_t requests;
 	struct meter *meter;
 	struct load *load;
+	void (*count_load)(struct load *load, const struct request *request,
+			   const DistributedFs__FileReply *reply);
 	struct share *share;  /* its user's */
 	uint64_t held_bytes;  /* as conn_events.held counts them */
 	uint64_t moved_bytes; /* when it was last seen to send or to read */

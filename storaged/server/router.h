@@ -5,6 +5,7 @@
 #include "storaged/request/request.h"
 #include "storaged/server/session_orders.h"
 
+/* The modules are borrowed, and outlast all requests. */
 struct router_deps {
 	struct read_deps *reads;
 	struct mutations *mutations;

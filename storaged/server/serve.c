@@ -325,6 +325,7 @@ static struct client *new_client(struct serve *serve)
 	client->ticketing = serve->deps.ticketing;
 	client->daemon_failed = serve->deps.rt->failed;
 	client->load = serve->deps.load;
+	client->count_load = load_count;
 	client->refs = 1;
 	return client;
 }
@@ -383,7 +384,8 @@ static void refuse_stranger(const struct runtime *rt, struct conn *conn)
 
 /* Takes over the connection and the client. False: both are refused. */
 static bool welcome(struct serve *serve, struct client *client,
-		    struct conn *conn, const char *name)
+		    struct conn *conn, const char *name,
+		    const struct frame *hello)
 {
 	const struct serve_deps *deps = &serve->deps;
 	char reason[SHARE_REASON_BYTES];
@@ -396,6 +398,9 @@ static bool welcome(struct serve *serve, struct client *client,
 	client->conn = conn;
 	snprintf(client->via, sizeof(client->via), "%s", name);
 	client->meter = meter_open_remote(deps->meters, name);
+	if (hello->body_bytes > 0 &&
+	    hello->body_bytes < sizeof(client->program))
+		memcpy(client->program, hello->body, hello->body_bytes);
 	conn_hand_over(conn, SIZE_MAX, &client_events, client);
 	conn_limit_frames(conn, FRAME_BODY_BYTES_MAX);
 	/* A GETATTR precedes each read(2). If it waited for all read-ahead, the
@@ -419,7 +424,8 @@ static const struct config_node *node_of(const struct serve *serve,
 	return NULL;
 }
 
-static bool take_guest(struct serve *serve, struct conn *conn)
+static bool take_guest(struct serve *serve, struct conn *conn,
+		       const struct frame *hello)
 {
 	const struct config_node *node = node_of(serve, conn);
 
@@ -433,7 +439,7 @@ static bool take_guest(struct serve *serve, struct conn *conn)
 	client->is_guest = true;
 	client->share = share_of(serve->deps.user_limits, 0);
 	access_label(&client->who, client->label);
-	return welcome(serve, client, conn, node->name);
+	return welcome(serve, client, conn, node->name, hello);
 }
 
 bool serve_remote(struct serve *serve, struct conn *conn,
@@ -444,7 +450,7 @@ bool serve_remote(struct serve *serve, struct conn *conn,
 		config_client_by_key(deps->rt->config, conn_peer_key(conn));
 
 	if (frame->type == FRAME_FILES_GUEST_HELLO)
-		return take_guest(serve, conn);
+		return take_guest(serve, conn, frame);
 	if (frame->type != FRAME_FILES_HELLO)
 		return false;
 	if (!config) {
@@ -460,7 +466,7 @@ bool serve_remote(struct serve *serve, struct conn *conn,
 	struct client *client = new_client(serve);
 
 	remote_identify(&serve->remote, client, config);
-	if (!welcome(serve, client, conn, config->name))
+	if (!welcome(serve, client, conn, config->name, frame))
 		return false;
 	log_info("client %s: connected", config->name);
 	return true;

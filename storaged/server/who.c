@@ -353,7 +353,8 @@ enum rfs_err who_list_holdings(struct request *request, struct kv *kv,
 		cursor.stage = HOLDINGS_STAGE_DELETED;
 	}
 	if (asked->ino == 0 ||
-	    (asked->flags & DISTRIBUTED_FS__HOLDINGS_FLAG__HOLDINGS_AND_DELETED))
+	    (asked->flags &
+	     DISTRIBUTED_FS__HOLDINGS_FLAG__HOLDINGS_AND_DELETED))
 		is_last = holdings_go_on(&list, &cursor, PAGE_HOLDINGS);
 	drop_party(&holders.party);
 	writer_init(&w, image, sizeof(image));
@@ -416,40 +417,44 @@ static void add_name_cursor(struct page *page, uint64_t dir, uint64_t cookie)
 	add_to_page(page, &end.base);
 }
 
+struct names_page {
+	struct page *page;
+	const DistributedFs__NameSearch *search;
+	uint32_t seen_count, found_count;
+};
+
+static bool take_name(void *ctx, uint64_t dir, struct bytes name, uint64_t ino)
+{
+	struct names_page *names = ctx;
+
+	if (names->seen_count++ == PAGE_NAMES ||
+	    names->found_count == PAGE_FOUND)
+		return false;
+	if (bsearch(&ino, names->search->inos, names->search->n_inos,
+		    sizeof(ino), compare_inos) != NULL) {
+		add_name(names->page, ino, dir, name);
+		names->found_count++;
+	}
+	return true;
+}
+
 /* True: the search has ended. */
 static bool scan_names(struct page *page,
 		       const DistributedFs__NameSearch *search)
 {
-	const uint64_t only = search->only_dir == INODE_ROOT ? root_of(page)
-							     : search->only_dir;
-	uint32_t seen_count = 0, found_count = 0;
-	struct bytes found, value, name;
-	struct dirent_place place;
+	struct names_page names = {.page = page, .search = search};
+	struct dirent_scan scan = {.only_dir = search->only_dir};
 	struct reader r;
-	struct key key;
 
+	if (scan.only_dir == INODE_ROOT)
+		scan.only_dir = root_of(page);
 	reader_init(&r, search->cursor.data, search->cursor.len);
-	uint64_t dir = search->cursor.len > 0 ? reader_u64le(&r) : only;
-	uint64_t cookie = reader_u64le(&r);
-
-	for (enum rfs_err err =
-		     kv_seek(page->kv, key_pair(&key, KEY_COOKIE, dir, cookie),
-			     &found, &value);
-	     !err && key_is_any_pair(found, KEY_COOKIE, &dir, &cookie) &&
-	     (only == 0 || dir == only) &&
-	     !dirent_decode(page->kv, value, &place, &name);
-	     err = kv_next(page->kv, &found, &value)) {
-		if (seen_count++ == PAGE_NAMES || found_count == PAGE_FOUND) {
-			add_name_cursor(page, dir, cookie);
-			return false;
-		}
-		if (bsearch(&place.ino, search->inos, search->n_inos,
-			    sizeof(uint64_t), compare_inos) == NULL)
-			continue;
-		add_name(page, place.ino, dir, name);
-		found_count++;
-	}
-	return true;
+	scan.dir = search->cursor.len > 0 ? reader_u64le(&r) : scan.only_dir;
+	scan.cookie = reader_u64le(&r);
+	if (dirent_scan(page->kv, &scan, take_name, &names))
+		return true;
+	add_name_cursor(page, scan.dir, scan.cookie);
+	return false;
 }
 
 enum rfs_err who_find_names(struct request *request, struct kv *kv)

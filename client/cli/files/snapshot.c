@@ -351,7 +351,8 @@ static bool takes_options(const struct verb *verb, const struct cli *cli,
 	    (verb->run == list || verb->run == create || verb->run == window))
 		return false;
 	return (options->step_ns == 0 || verb->run == window) &&
-	       (!options->lists_undo || verb->run == list);
+	       (!(options->lists_undo || options->is_long) ||
+		verb->run == list);
 }
 
 int command_snapshot(struct cli *cli, int argc, char **argv)

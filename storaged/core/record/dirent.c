@@ -41,6 +41,28 @@ enum rfs_err dirent_decode(struct kv *kv, struct bytes value,
 	return RFS_ERR_OK;
 }
 
+bool dirent_scan(struct kv *kv, struct dirent_scan *scan,
+		 bool (*take)(void *ctx, uint64_t dir, struct bytes name,
+			      uint64_t ino),
+		 void *ctx)
+{
+	struct bytes found, value, name;
+	struct dirent_place place;
+	struct key key;
+
+	for (enum rfs_err err = kv_seek(
+		     kv, key_pair(&key, KEY_COOKIE, scan->dir, scan->cookie),
+		     &found, &value);
+	     !err &&
+	     key_is_any_pair(found, KEY_COOKIE, &scan->dir, &scan->cookie) &&
+	     (scan->only_dir == 0 || scan->dir == scan->only_dir) &&
+	     !dirent_decode(kv, value, &place, &name);
+	     err = kv_next(kv, &found, &value))
+		if (!take(ctx, scan->dir, name, place.ino))
+			return false;
+	return true;
+}
+
 void dirent_point(struct apply *a, uint64_t parent, struct bytes name,
 		  const struct dirent_place *place, const struct inode *inode)
 {

@@ -37,4 +37,18 @@ RFS_MUST_USE enum rfs_err dirent_decode(struct kv *kv, struct bytes value,
 					struct dirent_place *place,
 					struct bytes *name);
 
+/* A scan of the names of one directory, or of all: no record leads from an
+ * inode to its names. It begins with dir = only_dir and cookie 0. */
+struct dirent_scan {
+	uint64_t only_dir;    /* 0: all */
+	uint64_t dir, cookie; /* of the next name */
+};
+
+/* Goes on until take() refuses a name, which then is the next one. take() must
+ * not move the cursor. True: the scan has ended, or the engine has failed. */
+bool dirent_scan(struct kv *kv, struct dirent_scan *scan,
+		 bool (*take)(void *ctx, uint64_t dir, struct bytes name,
+			      uint64_t ino),
+		 void *ctx);
+
 #endif

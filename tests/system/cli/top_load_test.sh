@@ -49,8 +49,11 @@ finish $writer
 
 shows "a command" "$(row 4711 raftfs n2 large) and .read_bytes_per_sec > 0" \
 	"${as_user[@]}" "$B/raftfs" -s "$W/n2/run/files.sock" cat "$TOP/secret/large"
+shows "a command on a remote client" "$(row root raftfs far large)" \
+	in_node 1 timeout 60 "$B/raftfs" -c "$W/far.conf" cat /large
 shows "a write to a file that stays open" "$(row root head $host early)" sh -c 'head -c 9 /dev/zero >&3'
 exec 3>&-
+# shellcheck disable=SC2016 # for that shell
 write() { "${as_user[@]}" sh -c 'exec head -c 5000 /dev/zero >"$0"' "$1"; } # path
 shows "a short process, and not the shell that opened its file" \
 	"$(row 4711 head $host short) and .write_bytes_per_sec > 0" write "$here/short"
