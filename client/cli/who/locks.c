@@ -201,17 +201,17 @@ static size_t select_rows(const struct inquiry *inquiry,
 		const DistributedFs__SessionInfo *info =
 			roster_find(&inquiry->roster, h->session);
 
-		rows[count] = (struct row){
+		const struct row row = {
 			.holding = h,
 			.path = atlas_path(atlas, h->ino),
 			.is_stale =
 				info != NULL && (roster_is_silent(info) ||
 						 inquiry_misses(inquiry, info)),
 		};
-		if (is_selected(scope, atlas, &rows[count]))
-			count++;
+		if (is_selected(scope, atlas, &row))
+			rows[count++] = row;
 		else
-			free(rows[count].path);
+			free(row.path);
 	}
 	qsort(rows, count, sizeof(*rows), compare_rows);
 	return count;
@@ -257,7 +257,9 @@ static enum rfs_err run(const struct cli *cli, const char *path)
 {
 	struct raftfs brief = session_within(cli->fs, LOOKUP_NS);
 	struct raftfs_attr attr = {.ino = RAFTFS_ROOT_INO, .mode = S_IFDIR};
-	struct inquiry inquiry = {.roster.fs = cli->fs, .flags = DISTRIBUTED_FS__HOLDINGS_FLAG__HOLDINGS_AND_DELETED};
+	struct inquiry inquiry = {
+		.roster.fs = cli->fs,
+		.flags = DISTRIBUTED_FS__HOLDINGS_FLAG__HOLDINGS_AND_DELETED};
 	struct scope scope = {.err = RFS_ERR_OK};
 	const bool is_plain = value_path(path, scope.text, sizeof(scope.text));
 

@@ -59,21 +59,21 @@ shows "root sessions list" "n2 raftfs-mount.$(pid_of a). root ${version#* } live
 	[ "$(rfs 2 top -n 1 -i 200ms | grep -c '^n2 *raftfs-mount')" -le 1 ]
 ok "each mount is one session, with host, mount point, options and version, and one client" $?
 
-hold flock a/pub/job "${as_nobody[@]}" && job=$! && holds $job && hold flock a/pub/job && waiter=$!
-hold posix a/secret/db && posix=$! && holds $posix && hold ofd a/secret/db && ofd=$! && holds $ofd
-hold flock b/remote && remote=$! && holds $remote
-hold open a/pub/log && reader=$! && holds $reader && root rm /pub/log
+hold flock a/pub/job "${as_nobody[@]}" && job=$! && holds "$job" && hold flock a/pub/job && waiter=$!
+hold posix a/secret/db && posix=$! && holds "$posix" && hold ofd a/secret/db && ofd=$! && holds "$ofd"
+hold flock b/remote && remote=$! && holds "$remote"
+hold open a/pub/log && reader=$! && holds "$reader" && root rm /pub/log
 "$B/raftfs" -s "$W/n3/run/files.sock" lock /pub/cli sleep 600 2>"$W/cli.errors" &
 cli=$!
 holders+=("$cli")
-everything=("n2 python3.$job. nobody holds $age exclusive flock /pub/job$"
+everything=("n2 python3.$job. nobody holds "$age" exclusive flock /pub/job$"
 	"n2 python3.$waiter. root waits $age exclusive flock /pub/job$"
-	"n2 python3.$posix. root holds $age shared fcntl 5-14 /secret/db$"
-	"n2 python3.$ofd. root holds $age exclusive fcntl 100-end /secret/db$"
-	"far@.* python3.$remote. root holds $age exclusive flock /pub/remote$"
-	"n2 python3.$reader. root holds $age open, 0 ?B /pub/log .deleted.$"
-	"n3 raftfs.$cli. root holds $age exclusive flock /pub/cli$"
-	"n3 raftfs-mount.$(pid_of c). root holds $age exclusive mount /own$")
+	"n2 python3.$posix. root holds "$age" shared fcntl 5-14 /secret/db$"
+	"n2 python3.$ofd. root holds "$age" exclusive fcntl 100-end /secret/db$"
+	"far@.* python3.$remote. root holds "$age" exclusive flock /pub/remote$"
+	"n2 python3.$reader. root holds "$age" open, 0 ?B /pub/log .deleted.$"
+	"n3 raftfs.$cli. root holds "$age" exclusive flock /pub/cli$"
+	"n3 raftfs-mount.$(pid_of c). root holds "$age" exclusive mount /own$")
 record_log 1
 shows "root locks" "${everything[@]}" && [ "$(entries return-locks)" = 0 ]
 ok "each kind of holder and a waiter are named, and the mounts keep their delegations" $?
@@ -111,12 +111,12 @@ shows "root sessions" "raftfs.$cli" && session=$(awk "/raftfs.$cli/ { print \$1 
 	wait_until 60 grep -q 'lock is lost' "$W/cli.errors" && root lock -w 60s /pub/cli true
 ok "a live session is ended only by --force, which also ends its job" $?
 
-hold flock b/late && late=$! && holds $late && hold write b/data && holds $! && kill -STOP "$(pid_of b)"
+hold flock b/late && late=$! && holds "$late" && hold write b/data && holds $! && kill -STOP "$(pid_of b)"
 mkdir "$W/c/"{1..20} && hold write c/data && holds $! && kill -STOP "$(pid_of c)"
 hold flock a/pub/late && heir=$!
 shows "root locks /pub/late" "python3.$late. root holds\? " "n2 python3.$heir. root waits" 'does not answer'
 ok "a frozen holder is named, and so is the process that waits for it" $?
-root sessions end "$(session_of b)" && holds $heir && root sessions end --force "$(session_of c)" &&
+root sessions end "$(session_of b)" && holds "$heir" && root sessions end --force "$(session_of c)" &&
 	says "root sessions end --json $(session_of b)" '^\{"result": ?"fenced"' && shows "root sessions --all" "fenced .* $W/b"
 ok "the end of its session frees its lock" $?
 tree() { root ls -l /pub /own; }
