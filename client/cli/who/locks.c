@@ -11,7 +11,7 @@
 #include "client/cli/who/atlas.h"
 #include "client/cli/who/grid.h"
 #include "client/cli/who/inquiry.h"
-#include "client/lib/core/lockcall.h"
+#include "client/lib/locks.h"
 #include "common/check.h"
 #include "common/output/show.h"
 #include "common/value.h"
@@ -199,7 +199,7 @@ static size_t select_rows(const struct inquiry *inquiry,
 	for (size_t i = 0; i < inquiry->list->n_holdings; i++) {
 		const DistributedFs__Holding *h = inquiry->list->holdings[i];
 		const DistributedFs__SessionInfo *info =
-			roster_find(&inquiry->roster, h->session);
+			roster_session(&inquiry->roster, h->session);
 
 		const struct row row = {
 			.holding = h,

@@ -66,8 +66,8 @@ static int compare_session(const void *key, const void *item)
 	return (wanted > (*info)->session) - (wanted < (*info)->session);
 }
 
-const DistributedFs__SessionInfo *roster_find(const struct roster *roster,
-					      uint64_t session)
+const DistributedFs__SessionInfo *roster_session(const struct roster *roster,
+						 uint64_t session)
 {
 	const DistributedFs__SessionList *list = roster->list;
 

@@ -21,8 +21,8 @@ RFS_MUST_USE enum rfs_err roster_read(struct roster *roster);
 void roster_fini(struct roster *roster);
 
 /* NULL: there is none. Valid until the next read. */
-const DistributedFs__SessionInfo *roster_find(const struct roster *roster,
-					      uint64_t session);
+const DistributedFs__SessionInfo *roster_session(const struct roster *roster,
+						 uint64_t session);
 
 /* Asks these sessions for a sign of life and for their notes. It makes an entry
  * also if there are none. */

@@ -126,7 +126,8 @@ static int refuse_live(uint64_t session)
 /* Only a mount keeps a connection open, on which a roll call can reach it. */
 static int check_dead(struct roster *roster, uint64_t session)
 {
-	const DistributedFs__SessionInfo *info = roster_find(roster, session);
+	const DistributedFs__SessionInfo *info =
+		roster_session(roster, session);
 	const int64_t stamp_ns = info->contact_stamp_ns;
 	const bool is_conclusive = roster_is_silent(info) ||
 				   (info->is_mount && info->answers_calls);
@@ -135,7 +136,7 @@ static int check_dead(struct roster *roster, uint64_t session)
 	for (uint32_t i = 0; !err && i < PROBE_LOOKS; i++) {
 		usleep(PROBE_PAUSE_US);
 		err = roster_read(roster);
-		if (err || (info = roster_find(roster, session)) == NULL)
+		if (err || (info = roster_session(roster, session)) == NULL)
 			break;
 		if (info->contact_stamp_ns != stamp_ns)
 			return refuse_live(session);
@@ -180,7 +181,8 @@ static int fence(struct raftfs *fs, uint64_t session, int64_t stamp_ns)
 
 static int end_session(struct roster *roster, uint64_t session, bool force)
 {
-	const DistributedFs__SessionInfo *info = roster_find(roster, session);
+	const DistributedFs__SessionInfo *info =
+		roster_session(roster, session);
 
 	if (force)
 		return fence(roster->fs, session, 0);

@@ -66,14 +66,14 @@ hold open a/pub/log && reader=$! && holds "$reader" && root rm /pub/log
 "$B/raftfs" -s "$W/n3/run/files.sock" lock /pub/cli sleep 600 2>"$W/cli.errors" &
 cli=$!
 holders+=("$cli")
-everything=("n2 python3.$job. nobody holds "$age" exclusive flock /pub/job$"
+everything=("n2 python3.$job. nobody holds $age exclusive flock /pub/job$"
 	"n2 python3.$waiter. root waits $age exclusive flock /pub/job$"
-	"n2 python3.$posix. root holds "$age" shared fcntl 5-14 /secret/db$"
-	"n2 python3.$ofd. root holds "$age" exclusive fcntl 100-end /secret/db$"
-	"far@.* python3.$remote. root holds "$age" exclusive flock /pub/remote$"
-	"n2 python3.$reader. root holds "$age" open, 0 ?B /pub/log .deleted.$"
-	"n3 raftfs.$cli. root holds "$age" exclusive flock /pub/cli$"
-	"n3 raftfs-mount.$(pid_of c). root holds "$age" exclusive mount /own$")
+	"n2 python3.$posix. root holds $age shared fcntl 5-14 /secret/db$"
+	"n2 python3.$ofd. root holds $age exclusive fcntl 100-end /secret/db$"
+	"far@.* python3.$remote. root holds $age exclusive flock /pub/remote$"
+	"n2 python3.$reader. root holds $age open, 0 ?B /pub/log .deleted.$"
+	"n3 raftfs.$cli. root holds $age exclusive flock /pub/cli$"
+	"n3 raftfs-mount.$(pid_of c). root holds $age exclusive mount /own$")
 record_log 1
 shows "root locks" "${everything[@]}" && [ "$(entries return-locks)" = 0 ]
 ok "each kind of holder and a waiter are named, and the mounts keep their delegations" $?

@@ -182,9 +182,6 @@ static void an_acl_waits_until_all_nodes_are_known_to_apply_it(void **state)
 {
 	struct trio *trio = *state;
 
-	trio_stop(trio, 3);
-	trio_stop(trio, 2);
-	trio_start(trio, 2);
 	assert_int_equal(set_acl(trio, 2), RFS_ERR_NOTSUP);
 	assert_false(log_has(trio, COMMAND_SET_ACL));
 	trio_start(trio, 3);
@@ -199,9 +196,6 @@ static void a_format_is_refused_only_after_a_read_barrier(void **state)
 {
 	struct trio *trio = *state;
 
-	trio_stop(trio, 3);
-	trio_stop(trio, 2);
-	trio_start(trio, 2);
 	/* The first attempt may share the read index of the node's start. */
 	for (int i = 0; i < 3; i++) {
 		const uint32_t before = trio->reads;
@@ -219,8 +213,12 @@ int main(void)
 		OF_THREE(receipts_are_void_once_the_members_have_changed),
 		OF_THREE(what_is_no_receipt_is_refused),
 		OF_THREE(an_empty_piece_asks_whether_the_node_can_store),
-		OF_THREE(an_acl_waits_until_all_nodes_are_known_to_apply_it),
-		OF_THREE(a_format_is_refused_only_after_a_read_barrier),
+		cmocka_unit_test_setup_teardown(
+			an_acl_waits_until_all_nodes_are_known_to_apply_it,
+			trio_setup_unmet, end),
+		cmocka_unit_test_setup_teardown(
+			a_format_is_refused_only_after_a_read_barrier,
+			trio_setup_unmet, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
