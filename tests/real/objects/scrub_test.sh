@@ -53,10 +53,10 @@ upload 1 /scrubbed $BYTES >"$W/list" && note_objects && head -n 1 "$W/list" >"$W
 	wait_until 30 is_replaced
 ok "a pass finds wrong bytes, and they are repaired" $?
 
-# The store has more than 2 MB, so a pass at this rate takes more than half a minute.
+# The store has more than 2 MB. A late pass reads at 16 times this rate, and still takes 15 s.
 is_slow() { local n && n=$(pass_of 1 number) && keeps_for 5 is_in_pass "$n"; }
 is_in_pass() { objects_is 1 scrub.running true && objects_is 1 scrub.number "$1"; } # number
-set_option scrub_rate 64KiB && wait_until 10 is_slow && set_option scrub_rate 4MiB
+set_option scrub_rate 8KiB && wait_until 10 is_slow && set_option scrub_rate 4MiB
 ok "scrub_rate slows a pass down" $?
 
 set_option scrub_interval 60d && sleep 2 && wait_until 30 all_idle &&
