@@ -53,7 +53,7 @@ suite_stress() {
 
 copy_source() { # to
 	mkdir "$1"
-	tar -C "$SOURCE" -c Makefile bpf client common proto shm storaged tests |
+	tar -C "$SOURCE" -c Makefile bpf client common health proto services shm storaged tests |
 		tar -C "$1" -x --no-same-owner
 }
 
