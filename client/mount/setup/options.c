@@ -20,7 +20,7 @@
 
 #define COMMIT_SECONDS_MAX 300
 #define FAST_COMMIT_NS	   (5 * NS_PER_SEC)
-#define TIMEOUT_MIN_NS	   (100 * NS_PER_MS)
+#define TIMEOUT_USEFUL_NS  (100 * NS_PER_MS)
 #define CACHE_USEFUL_BYTES (16 * KIB)
 #define SESSION_MAX_NS	   (86400 * NS_PER_SEC)
 
@@ -235,9 +235,8 @@ static int read_timeout(struct options *options)
 	if (options->timeout != NULL &&
 	    !value_duration(options->timeout, 0, VALUE_DURATION_MAX_NS, &ns))
 		return refuse_value("timeout", options->timeout);
-	options->is_timeout_short = ns < TIMEOUT_MIN_NS;
-	options->timeout_ns =
-		options->is_timeout_short ? RAFTFS_TIMEOUT_NS : ns;
+	options->is_timeout_zero = ns == 0;
+	options->timeout_ns = ns == 0 ? RAFTFS_TIMEOUT_NS : ns;
 	return EXIT_SUCCESS;
 }
 
@@ -303,8 +302,8 @@ static int read_values(struct options *options)
 
 bool options_suit_new_mount(const struct options *options)
 {
-	if (options->is_timeout_short && options->hard <= 0) {
-		value_refuse("at least 100ms; the option hard waits without a "
+	if (options->is_timeout_zero && options->hard <= 0) {
+		value_refuse("more than 0; the option hard waits without a "
 			     "limit");
 		refuse_value("timeout", options->timeout);
 		return false;
@@ -316,6 +315,11 @@ bool options_suit_new_mount(const struct options *options)
 		refuse_value("max_read", options->max_read);
 		return false;
 	}
+	if (options->timeout_ns < TIMEOUT_USEFUL_NS && options->hard <= 0)
+		fprintf(stderr,
+			"raftfs-mount: timeout=%s: calls will fail whenever a "
+			"commit takes longer; the default is 30s\n",
+			options->timeout);
 	if (options->subtype != NULL && strcmp(options->subtype, "raftfs") != 0)
 		fprintf(stderr,
 			"raftfs-mount: subtype=%s: umount will not wait for "

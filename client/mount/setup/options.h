@@ -44,8 +44,8 @@ struct options {
 
 	/* Of the texts above. */
 	int64_t timeout_ns;
-	bool is_timeout_short; /* so timeout_ns is the default */
-	int64_t session_ns;    /* 0: the cluster's session_timeout */
+	bool is_timeout_zero; /* so timeout_ns is the default */
+	int64_t session_ns;   /* 0: the cluster's session_timeout */
 	uint64_t cache_bytes;
 	int64_t commit_ns;
 	double attr_timeout_s;

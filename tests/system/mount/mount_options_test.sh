@@ -46,11 +46,15 @@ refuses "cannot be turned off" by raftfs noacl && refuses nonsense by raftfs non
 	! is_mounted "$M"
 ok "options that cannot be followed are refused" $?
 
-refuses "timeout=0: .*hard" by raftfs timeout=0 && refuses timeout=1ms by raftfs-mount timeout=1ms &&
+refuses "timeout=0: .*hard" by raftfs timeout=0 &&
 	refuses max_read=4096 by raftfs max_read=4096 && ! is_mounted "$M" &&
 	by raftfs hard,timeout=0,cache=64 2>"$W/errors" && grep -q 'only 64 bytes' "$W/errors" &&
 	dd if="$SELF" of="$M/patient" conv=fsync status=none && umount "$M"
 ok "values with which a mount would fail are refused" $?
+
+"$B/raftfs-mount" -o timeout=50ms "$W/absent.sock" "$M" 2>"$W/errors"
+[ $? = 4 ] && grep -q 'timeout=50ms: calls will fail' "$W/errors"
+ok "a short timeout is taken, with a warning" $?
 
 # --- a second mount
 again() { "$B/raftfs-mount" "$conf" "$M"; }
