@@ -13,7 +13,7 @@ static enum rfs_err explain(enum rfs_err err)
 	case RFS_ERR_PERM:
 	case RFS_ERR_NOTSUP:
 		session_set_reason("not all nodes are known to run release "
-				   "0.14.0 or later");
+				   "0.15.0 or later");
 		return RFS_ERR_NOTSUP;
 	case RFS_ERR_FULL:
 		session_set_reason("this user or client has too many undo "

@@ -262,7 +262,7 @@ groups:
         annotations:
           summary: "No node of {{ $labels.job }} gives metrics."
 
-      # The second series is for nodes before 0.14. It takes cached objects for used space.
+      # The second series is for nodes before 0.15. It takes cached objects for used space.
       - alert: RaftfsDiskFillsUp
         expr: >
           (predict_linear(raftfs_disk_available_bytes[3h], 12 * 3600)

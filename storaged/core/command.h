@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 25u
+#define COMMAND_VERSION 26u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -88,8 +88,8 @@
 				     */
 #define COMMAND_VERSION_WALKS 25u   /* HOLD_WALK, a long BATCH */
 #define COMMAND_VERSION_NOTES                                                  \
-	25u /* command.note, NOTES, CALL_SESSIONS, FENCE */
-#define COMMAND_VERSION_UNDO 25u /* UNDO_POINT */
+	26u /* command.note, NOTES, CALL_SESSIONS, FENCE */
+#define COMMAND_VERSION_UNDO 26u /* UNDO_POINT */
 
 #define COMMAND_NOTE_MAX_BYTES 2048u
 #define COMMAND_NOTES_MAX      256u /* files of a NOTES, sessions of a call */

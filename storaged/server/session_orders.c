@@ -48,7 +48,7 @@ void session_orders_start(const struct session_orders_deps *deps,
 	else if (command.op != COMMAND_NOOP &&
 		 !cluster_all_apply(deps->cluster, COMMAND_VERSION_NOTES))
 		request_fail(request, RFS_ERR_NOTSUP,
-			     "a node runs a release before 0.14, or has been "
+			     "a node runs a release before 0.15, or has been "
 			     "down since the upgrade; see `raftfs status`");
 	else
 		submit_command(deps->submit, &command, on_applied, request);

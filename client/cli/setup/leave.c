@@ -172,7 +172,7 @@ static int set_keys_aside(const char *key_file)
 	return status;
 }
 
-/* Releases before 0.14 took such a directory over. */
+/* Releases before 0.15 took such a directory over. */
 static void tell_if_shared(const struct config *config)
 {
 	char example[NAME_MAX + 1];
@@ -185,7 +185,7 @@ static void tell_if_shared(const struct config *config)
 
 /* --- the cluster --- */
 
-/* Mounts of releases before 0.14 have no mark. */
+/* Mounts of releases before 0.15 have no mark. */
 static bool uses_host(const struct mounts_entry *mount,
 		      const struct config *config)
 {

@@ -13,7 +13,7 @@ enum rfs_err roster_run(struct raftfs *fs, struct call *call)
 	    (err != RFS_ERR_PERM ||
 	     call->request.op == DISTRIBUTED_FS__FILE_OP__OP_FENCE))
 		return err;
-	session_set_reason("the node runs a release before 0.14");
+	session_set_reason("the node runs a release before 0.15");
 	return RFS_ERR_NOTSUP;
 }
 

@@ -474,7 +474,7 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_NOTES:
 	case COMMAND_CALL_SESSIONS:
 	case COMMAND_FENCE:
-		return 25;
+		return 26;
 	case COMMAND_EXPIRE_KEEPING:
 		return 22;
 	case COMMAND_SECRET:
