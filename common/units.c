@@ -152,7 +152,7 @@ const char *units_format_duration(int64_t ns, char *buf, size_t size)
 
 const char *units_format_size(uint64_t bytes, char *buf, size_t size)
 {
-	static const char *const names[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+	static const char *const names[] = { "B", "KiB", "MiB", "GiB", "TiB" };
 	double value = (double)bytes;
 	size_t i = 0;
 

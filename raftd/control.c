@@ -73,9 +73,9 @@ static void fill_peer(const struct loop *loop,
 	peer->rtt_ns = view->rtt_ns;
 	peer->tcp_rtt_ns = view->tcp_rtt_ns;
 	peer->rtt_from = (char *)rtt_from[view->rtt_from];
-	peer->heard_ns = view->last_heard_raw_ns > 0
-				 ? clock_raw_ns() - view->last_heard_raw_ns
-				 : -1;
+	peer->heard_ns = view->last_heard_raw_ns > 0 ?
+				 clock_raw_ns() - view->last_heard_raw_ns :
+				 -1;
 	peer->snapshotting = view->snapshotting;
 	peer->disk_ns = view->disk_ns;
 	peer->unfit = (char *)raft_unfit_text(view->condition);
@@ -113,8 +113,8 @@ static void fill_disk(const struct loop *loop, DistributedFs__RaftStatus *raft)
 	raft->wal_bytes =
 		disk.wal_bytes + backlog_bytes(disk_backlog(loop->disk));
 	raft->sync_now_ns = disk.sync_now_ns;
-	raft->disk_full =
-		disk.full || hardstate_writer_is_full(loop->hardstate_writer);
+	raft->disk_full = disk.full ||
+			  hardstate_writer_is_full(loop->hardstate_writer);
 	raft->fsync_p50_ns = disk.sync_p50_ns;
 	raft->fsync_p99_ns = disk.sync_p99_ns;
 }
@@ -229,9 +229,9 @@ static void fill(const struct loop *loop, struct status *status)
 	raft->read_errors = sectors_read_errors();
 	raft->scrub_mended = scrub_counters(loop->scrub)->mended;
 	if (view.floor.index > 0) {
-		raft->lost_from = view.durable_index < view.floor.index
-					  ? view.durable_index + 1
-					  : view.floor.index;
+		raft->lost_from = view.durable_index < view.floor.index ?
+					  view.durable_index + 1 :
+					  view.floor.index;
 		raft->lost_to = view.floor.index;
 	}
 	fill_disk(loop, raft);
@@ -339,10 +339,9 @@ static enum rfs_err transfer_to(struct loop *loop, uint32_t node, bool force,
 }
 
 /* Answer a question for the leader, asked here or by way of another node. */
-static enum rfs_err
-answer_as_leader(struct loop *loop,
-		 const DistributedFs__ControlRequest *request,
-		 DistributedFs__ControlReply *reply)
+static enum rfs_err answer_as_leader(struct loop *loop,
+				     const DistributedFs__ControlRequest *request,
+				     DistributedFs__ControlReply *reply)
 {
 	if (loop->view.role != RAFT_LEADER)
 		return RFS_ERR_NOT_LEADER;
@@ -443,8 +442,8 @@ enum rfs_err control_request(void *ctx,
 		return rescue_request(loop, request, reply);
 	case DISTRIBUTED_FS__CONTROL_KIND__CONTROL_LOG:
 		step_now(loop, &now);
-		reply->log =
-			logpage_fill(loop->logpage, loop->raft, &now, request);
+		reply->log = logpage_fill(loop->logpage, loop->raft, &now,
+					  request);
 		return RFS_ERR_OK;
 	default:
 		return RFS_ERR_NOTSUP;

@@ -1,6 +1,5 @@
-/* Accepts or refuses a peer, by the key that TLS has proved and by what both
- * nodes must agree on. The texts tell the operator of a refused node what to
- * do. */
+/* Accepts or refuses a peer, by the key that TLS has proved and by what both nodes
+ * must agree on. The texts tell the operator of a refused node what to do. */
 #include "raftd/greeting.h"
 
 #include <inttypes.h>
@@ -99,8 +98,7 @@ static void judge_stranger(const struct config *config,
 	}
 }
 
-/* Compare what all nodes must agree on, and what founders must agree on
- * besides. */
+/* Compare what all nodes must agree on, and what founders must agree on besides. */
 static void compare(const struct config *config, const struct roster *roster,
 		    const DistributedFs__PeerHello *hello,
 		    struct greeting *greeting)
@@ -112,8 +110,8 @@ static void compare(const struct config *config, const struct roster *roster,
 	if (roster->has_names && !hello->reads_names) {
 		refuse(greeting, RFS_ERR_INVALID, GREETING_NO_NAMES, name);
 	} else if (!same_digest(&hello->config_digest, config->digest)) {
-		digest_text(hello->config_digest.data, hello->config_digest.len,
-			    theirs);
+		digest_text(hello->config_digest.data,
+			    hello->config_digest.len, theirs);
 		digest_text(config->digest, sizeof(config->digest), ours);
 		refuse(greeting, RFS_ERR_INVALID,
 		       "the configurations differ: %s has digest %s, %s has %s",
@@ -132,8 +130,8 @@ static void compare(const struct config *config, const struct roster *roster,
 		       name, self, name);
 	} else if (is_of_another_cluster(roster, hello)) {
 		refuse(greeting, RFS_ERR_DENIED,
-		       "%s holds the log of another cluster (lineage "
-		       "%016" PRIx64 ", on %s %016" PRIx64
+		       "%s holds the log of another cluster (lineage %016" PRIx64
+		       ", on %s %016" PRIx64
 		       "): see ANOTHER CLUSTER in raftfs-raftd(8)",
 		       name, hello->lineage, self, roster->lineage);
 	}

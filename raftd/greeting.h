@@ -1,5 +1,5 @@
-/* The hello between two raftds: which peer may stay, and what a refused one is
- * told. Pure: no I/O, no clock. */
+/* The hello between two raftds: which peer may stay, and what a refused one is told.
+ * Pure: no I/O, no clock. */
 #ifndef RAFTFS_RAFTD_GREETING_H
 #define RAFTFS_RAFTD_GREETING_H
 
@@ -19,7 +19,7 @@
 	"list of members: upgrade it"
 
 struct greeting {
-	enum rfs_err err;		/* OK: welcome */
+	enum rfs_err err; /* OK: welcome */
 	const struct config_node *node; /* who it is; NULL: none of ours */
 	/* It was a member once and is none as of this log entry; 0: not so. */
 	uint64_t removed_index;
@@ -33,8 +33,7 @@ void greeting_hello(const struct config *config, const struct roster *roster,
 		    uint64_t incarnation, DistributedFs__PeerHello *hello);
 
 /* True when a voter of a founded cluster has an empty log: it has lost what it
- * promised. Its votes must never count again, so no node links to it under this
- * id. */
+ * promised. Its votes must never count again, so no node links to it under this id. */
 bool greeting_has_forgotten(const struct roster *roster, uint32_t node,
 			    bool fresh, char why[GREETING_WHY_MAX]);
 

@@ -34,8 +34,8 @@ static bool is_linked(const struct loop *loop, uint32_t id)
 	return connected;
 }
 
-/* Of the present voters, or of those before a joint membership. An empty set
- * has no say, and counts as connected. */
+/* Of the present voters, or of those before a joint membership. An empty set has
+ * no say, and counts as connected. */
 static bool is_majority_linked(const struct loop *loop, bool before)
 {
 	const struct raft_membership *membership = raft_membership(loop->raft);
@@ -77,12 +77,12 @@ static int64_t stamp_at(const struct loop *loop, uint64_t index)
 
 	if (entry != NULL)
 		return entry->stamp.ts_ns;
-	return index + 1 == loop->view.first_index ? loop->view.base_stamp.ts_ns
-						   : 0;
+	return index + 1 == loop->view.first_index ?
+		       loop->view.base_stamp.ts_ns :
+		       0;
 }
 
-/* storaged has a checkpoint of all that it applied, and the log ends before it.
- */
+/* storaged has a checkpoint of all that it applied, and the log ends before it. */
 static bool has_later_checkpoint(const struct loop *loop)
 {
 	const struct raft_snapshot_meta *at = transfer_beyond(loop->transfer);
@@ -103,10 +103,10 @@ static void describe(const struct loop *loop)
 	distributed_fs__rescue_status__init(status);
 	status->node = (char *)config_self(loop->config)->name;
 	/* After a restart storaged has applied entries beyond commit_index. */
-	status->commit_index =
-		applied > view->commit_index && applied <= view->last_index
-			? applied
-			: view->commit_index;
+	status->commit_index = applied > view->commit_index &&
+					       applied <= view->last_index ?
+				       applied :
+				       view->commit_index;
 	status->commit_ts_ns = stamp_at(loop, status->commit_index);
 	status->last_index = view->last_index;
 	status->last_ts_ns = stamp_at(loop, view->last_index);
@@ -139,9 +139,9 @@ static void describe(const struct loop *loop)
 }
 
 /* A new cluster numbers its entries from the end of this log on. storaged skips
- * numbers that it has applied, so it must not be ahead: new writes would time
- * out and have no effect. It is ahead when the log lost entries. The log then
- * goes on after its checkpoint. */
+ * numbers that it has applied, so it must not be ahead: new writes would time out
+ * and have no effect. It is ahead when the log lost entries. The log then goes on
+ * after its checkpoint. */
 static enum rfs_err check_storaged(const struct loop *loop)
 {
 	uint64_t applied = storage_applied(loop->storage);
@@ -193,12 +193,11 @@ static enum rfs_err check(const struct loop *loop)
 		return refuse(RFS_ERR_NOENT, "%s says: %s", accuser->node.name,
 			      accuser->refused);
 	if (silent_ns < RESCUE_SILENCE_NS)
-		return refuse(
-			RFS_ERR_BUSY,
-			"a majority of the nodes was connected %" PRId64
-			" s ago: this is only for a majority that is lost "
-			"for good",
-			silent_ns / NS_PER_SEC);
+		return refuse(RFS_ERR_BUSY,
+			      "a majority of the nodes was connected %" PRId64
+			      " s ago: this is only for a majority that is lost "
+			      "for good",
+			      silent_ns / NS_PER_SEC);
 	if (!raft_may_rescue(loop->raft) && loop->view.leader == RAFT_NOBODY)
 		return refuse(RFS_ERR_BUSY,
 			      "a rescue is under way already, or the log is "
@@ -229,7 +228,7 @@ enum rfs_err rescue_request(struct loop *loop,
 			    const DistributedFs__ControlRequest *request,
 			    DistributedFs__ControlReply *reply)
 {
-	const struct raft_event event = {.type = RAFT_EV_RESCUE};
+	const struct raft_event event = { .type = RAFT_EV_RESCUE };
 	enum rfs_err err;
 
 	answer.reason[0] = '\0';

@@ -17,7 +17,8 @@
 static bool hand(struct child *child, enum handout_kind kind,
 		 uint64_t generation, int fd)
 {
-	const struct handout handout = {.kind = kind, .generation = generation};
+	const struct handout handout = { .kind = kind,
+					 .generation = generation };
 	enum rfs_err err;
 
 	if (child->channel_fd < 0)
@@ -50,8 +51,8 @@ static struct page_slot *page_of(struct supervisor *supervisor,
 {
 	if (thing == ORDER_SHIFT_PAGE)
 		return &supervisor->shift;
-	return thing == ORDER_CLOCK_PAGE ? &supervisor->clock
-					 : &supervisor->cons;
+	return thing == ORDER_CLOCK_PAGE ? &supervisor->clock :
+					   &supervisor->cons;
 }
 
 static enum rfs_err renew_pages(struct supervisor *supervisor,
@@ -68,9 +69,9 @@ static enum rfs_err renew_pages(struct supervisor *supervisor,
 static void hand_page(struct child *child, enum order_thing thing)
 {
 	static const enum handout_kind kinds[][2] = {
-		{HANDOUT_CLOCK_READER, HANDOUT_CLOCK_WRITER},
-		{HANDOUT_CONS_READER, HANDOUT_CONS_WRITER},
-		{HANDOUT_SHIFT_READER, HANDOUT_SHIFT_WRITER},
+		{ HANDOUT_CLOCK_READER, HANDOUT_CLOCK_WRITER },
+		{ HANDOUT_CONS_READER, HANDOUT_CONS_WRITER },
+		{ HANDOUT_SHIFT_READER, HANDOUT_SHIFT_WRITER },
 	};
 	const struct page_slot *slot = page_of(child->supervisor, thing);
 	enum order_role role = order_role(child->which, thing);

@@ -118,8 +118,8 @@ static void on_notified(struct ev_loop *loop, ev_io *watcher, int events)
 	(void)events;
 	while ((err = notify_receive(supervisor->notify_fd, &notify)) !=
 	       RFS_ERR_BUSY) {
-		child = err == RFS_ERR_OK ? child_of(supervisor, notify.pid)
-					  : NULL;
+		child = err == RFS_ERR_OK ? child_of(supervisor, notify.pid) :
+					    NULL;
 		if (child == NULL) {
 			log_debug("notify: dropped a message from pid %d",
 				  (int)notify.pid);
@@ -169,7 +169,7 @@ static void on_stop(struct ev_loop *loop, ev_signal *watcher, int events)
 static void on_child_died(struct ev_loop *loop, ev_signal *watcher, int events)
 {
 	struct supervisor *supervisor = watcher->data;
-	siginfo_t info = {0};
+	siginfo_t info = { 0 };
 
 	(void)loop;
 	(void)events;

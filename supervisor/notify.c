@@ -16,7 +16,7 @@
 
 int notify_listen(const char *path, const char *user)
 {
-	struct sockaddr_un where = {.sun_family = AF_UNIX};
+	struct sockaddr_un where = { .sun_family = AF_UNIX };
 	const struct passwd *entry = user[0] != '\0' ? getpwnam(user) : NULL;
 	const int yes = 1;
 	mode_t mask;
@@ -133,7 +133,7 @@ enum rfs_err notify_receive(int fd, struct notify *notify)
 		struct cmsghdr align;
 		char space[CMSG_SPACE(sizeof(struct ucred))];
 	} control;
-	struct iovec iov = {text, DATAGRAM_MAX};
+	struct iovec iov = { text, DATAGRAM_MAX };
 	struct msghdr message = {
 		.msg_iov = &iov,
 		.msg_iovlen = 1,

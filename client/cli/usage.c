@@ -192,16 +192,13 @@ static const struct usage_command commands[] = {
 	 "	       export BACKUP... FILE\n"
 	 "	       list [DIR] | status\n"
 	 "	       verify DIR | FILE...\n"
-	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] "
-	 "[DIR]\n"
+	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] [DIR]\n"
 	 "	       schedule off | show | run [--if-due]",
 	 "write all files of one instant to a tar archive; - is stdout",
 	 "--since EARLIER\tstore only the content that changed since this "
 	 "backup\n"
-	 "--compact\tstore shared data once, and later only changed ranges; "
-	 "not for tar\n"
-	 "export\tturn a backup and its chain into a plain tar; needs no "
-	 "cluster\n"
+	 "--compact\tstore shared data once, and later only changed ranges; not for tar\n"
+	 "export\tturn a backup and its chain into a plain tar; needs no cluster\n"
 	 "list\tshow the backups in DIR, or those of the schedule\n"
 	 "status\tshow the schedule, the last backup and any fault\n"
 	 "verify\tcheck every byte of backups; needs no cluster\n"
@@ -217,8 +214,7 @@ static const struct usage_command commands[] = {
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
 	 "raftfs backup verify full.tar more.tar\n"},
-	{"restore",
-	 "[--at TIME] [--only PATH] [--into DIR] BACKUP-DIR | FILE...",
+	{"restore", "[--at TIME] [--only PATH] [--into DIR] BACKUP-DIR | FILE...",
 	 "restore a backup into a new cluster, or one path of it",
 	 "--at TIME\tthe last backup up to this time, or the one of this name\n"
 	 "--only PATH\trestore only this file or directory; it must not exist\n"
@@ -275,8 +271,7 @@ static const struct usage_command commands[] = {
 	 "	       [--no-wait] [--timeout TIME] [--force]\n"
 	 "	       rescue [--give-up NAME,...]\n"
 	 "	       DESCRIPTION: --config FILE, or [--id N] --address A\n"
-	 "	       [--raft-port P] [--storage-port P] [--time-port P] "
-	 "--key KEY\n"
+	 "	       [--raft-port P] [--storage-port P] [--time-port P] --key KEY\n"
 	 "	       (update: only those that change)",
 	 "show the members and their progress; add, remove, replace",
 	 "add\tadd a node; it votes when it has caught up\n"
@@ -340,8 +335,7 @@ static const struct usage_command commands[] = {
 	 "[--cluster ID] [--name NAME] [--address A]\n"
 	 "	       [--port P] [--data-dir DIR]",
 	 "make this host the first node of a new cluster, and start it",
-	 "--cluster ID\tthe cluster's name; a random one by "
-	 "default\n" OPTIONS_OF_HOST,
+	 "--cluster ID\tthe cluster's name; a random one by default\n" OPTIONS_OF_HOST,
 	 "raftfs init\n"
 	 "raftfs init --address 192.0.2.1 --data-dir /srv/raftfs\n"},
 	{"join",
@@ -382,8 +376,7 @@ static const struct usage_command commands[] = {
 	 "remove\tend the client's access on all nodes\n"
 	 "--read-only\tthe client cannot change anything\n"
 	 "--time-only\tit gets cluster time, but no files\n"
-	 "--squash WHO\troot, all or none count as the anonymous user; root by "
-	 "default\n"
+	 "--squash WHO\troot, all or none count as the anonymous user; root by default\n"
 	 "--anon-uid N\tthe anonymous user; 65534 by default\n"
 	 "--anon-gid N\tits group; 65534 by default\n" OPTIONS_OF_TOKEN,
 	 "raftfs client add build7 /ci\n"
@@ -403,35 +396,31 @@ static const struct usage_command commands[] = {
 	 "raftfs scrub damaged\n"},
 	{"objects",
 	 "[status] [--json] | check | damaged\n"
-	 "	       on [--wait] | off [--no-wait] | checkpoint [--timeout "
-	 "TIME]\n"
+	 "	       on [--wait] | off [--no-wait] | checkpoint [--timeout TIME]\n"
 	 "	       adopt --force\n"
-	 "	       recover --endpoint URL --bucket NAME [--list] "
-	 "[OPTION...]",
+	 "	       recover --endpoint URL --bucket NAME [--list] [OPTION...]",
 	 "keep file data in an S3 object store",
-	 "status\tshow stored, cached and waiting bytes, and each node's "
-	 "access\n"
+	 "status\tshow stored, cached and waiting bytes, and each node's access\n"
 	 "check\ttry every needed permission with this node's configuration\n"
 	 "damaged\tlist the files with data in missing or damaged objects\n"
 	 "on\tbegin to upload; every node needs the section objects\n"
 	 "off\tbring all data back to every node, then delete the objects\n"
-	 "checkpoint\tstore the metadata in the bucket now; run it on the "
-	 "leader\n"
+	 "checkpoint\tstore the metadata in the bucket now; run it on the leader\n"
 	 "adopt\ttake over the objects of the cluster that this one came from\n"
 	 "recover\trebuild the cluster from the bucket, on an empty host\n"
 	 "--wait\ton: end when all data is uploaded\n"
 	 "--no-wait\toff: end when the change has begun\n"
 	 "--timeout TIME\twait at most so long; the work continues\n"
 	 "-f, --force\tadopt: confirm that the other cluster is gone for good\n"
-	 "--endpoint URL, --bucket NAME\trecover: the store, as in "
-	 "raftfs.conf\n"
+	 "--endpoint URL, --bucket NAME\trecover: the store, as in raftfs.conf\n"
 	 "--prefix TEXT, --region NAME\trecover: the same\n"
 	 "--ca FILE, --credentials FILE\trecover: the same\n"
 	 "--encryption-key FILE\trecover: the same\n"
 	 "--list\trecover: only show the checkpoints and their age\n"
 	 "--generation ID, --checkpoint ID\trecover: choose from that list\n"
 	 "--name NAME, --address HOST\trecover: as for init\n"
-	 "--port PORT, --data-dir DIR\trecover: as for init\n" OPTION_JSON,
+	 "--port PORT, --data-dir DIR\trecover: as for init\n"
+	 OPTION_JSON,
 	 "raftfs objects check\n"
 	 "raftfs objects on --wait\n"
 	 "raftfs objects recover --endpoint https://s3.example --bucket files\n"

@@ -23,16 +23,24 @@
 #define MEMBER(type, field)                                                    \
 	offsetof(struct type, field), sizeof(((struct type *)0)->field)
 #define TOP(name, kind, flags, min, max, def)                                  \
-	{"", #name, kind, flags, MEMBER(config, name), min, max, def}
+	{                                                                      \
+		"", #name, kind, flags, MEMBER(config, name), min, max, def    \
+	}
 #define NODE(name, kind, flags, min, max, def)                                 \
-	{CONFIG_NODE_SECTION,	    #name, kind, flags,                        \
-	 MEMBER(config_node, name), min,   max,	 def}
+	{                                                                      \
+		CONFIG_NODE_SECTION, #name, kind, flags,                       \
+			MEMBER(config_node, name), min, max, def               \
+	}
 #define CLIENT(name, kind, flags, min, max, def)                               \
-	{CONFIG_CLIENT_SECTION,	      #name, kind, flags,                      \
-	 MEMBER(config_client, name), min,   max,  def}
+	{                                                                      \
+		CONFIG_CLIENT_SECTION, #name, kind, flags,                     \
+			MEMBER(config_client, name), min, max, def             \
+	}
 #define OPT(section, name, field, kind, flags, min, max, def)                  \
-	{#section, name, kind, flags, MEMBER(config, section.field),           \
-	 min,	   max,	 def}
+	{                                                                      \
+#section, name, kind, flags, MEMBER(config, section.field),    \
+			min, max, def                                          \
+	}
 
 #define D OPTION_DURATION
 #define S OPTION_SIZE
@@ -115,8 +123,8 @@ const struct option config_options[] = {
 	OPT(time_sync, "step_threshold", step_threshold_ns, D, OPTION_SECONDS,
 	    1 * MS, DAY, "1s"),
 	OPT(time_sync, "step_limit", step_limit, OPTION_I32, 0, -1, 1e6, "3"),
-	OPT(time_sync, "follow_wall_clock", follow_wall_clock, OPTION_BOOL, 0,
-	    0, 0, "true"),
+	OPT(time_sync, "follow_wall_clock", follow_wall_clock, OPTION_BOOL, 0, 0,
+	    0, "true"),
 	OPT(time_sync, "vmclock", vmclock, OPTION_PATH, OPTION_FIXED, 0, 255,
 	    "/dev/vmclock0"),
 	OPT(time_sync, "clockbound", clockbound, OPTION_PATH, OPTION_FIXED, 0,
@@ -297,8 +305,8 @@ static bool fail(char *reason, const char *text)
 static bool printable(const char *text)
 {
 	for (const char *at = text; *at != '\0'; at++) {
-		if ((unsigned char)*at < ' ' || *at == 0x7f || *at == '"' ||
-		    *at == '\\' || *at == '$')
+		if ((unsigned char)*at < ' ' || *at == 0x7f || *at == '"' || *at == '\\' ||
+		    *at == '$')
 			return false;
 	}
 	return true;
@@ -339,7 +347,8 @@ static bool parse_string(const struct option *option, const char *text,
 			"must contain only letters, digits, '.', '_' and '-'");
 	if (length == 0 && (option->flags & OPTION_REQUIRED))
 		return fail(reason, "may not be empty");
-	if (option->kind == OPTION_PATH && (length > 0 || option->min > 0)) {
+	if (option->kind == OPTION_PATH &&
+	    (length > 0 || option->min > 0)) {
 		if (text[0] != '/')
 			return fail(reason, "must be an absolute path");
 		if ((double)length > option->max) {
@@ -398,12 +407,12 @@ static bool parse_quantity(const struct option *option, const char *text,
 	int64_t ns = INT64_MAX;
 	uint64_t bytes = UINT64_MAX;
 	bool duration = option->kind == OPTION_DURATION;
-	enum rfs_err err = duration ? units_parse_duration(text, &ns)
-				    : units_parse_size(text, &bytes);
+	enum rfs_err err = duration ? units_parse_duration(text, &ns) :
+				      units_parse_size(text, &bytes);
 
 	if (err == RFS_ERR_INVALID)
-		return fail(reason, duration ? "must be " VALUE_DURATION_FORMS
-					     : "must be " VALUE_SIZE_FORMS);
+		return fail(reason, duration ? "must be " VALUE_DURATION_FORMS :
+					       "must be " VALUE_SIZE_FORMS);
 	if (!in_range(option, duration ? (double)ns : (double)bytes, reason))
 		return false;
 	if (duration)
@@ -562,8 +571,8 @@ bool option_parse(const struct option *option, const char *text, void *base,
 void option_format(const struct option *option, const void *base,
 		   char text[OPTION_VALUE_MAX])
 {
-	static const char *const levels[] = {"error", "warn", "notice", "info",
-					     "debug"};
+	static const char *const levels[] = { "error", "warn", "notice", "info",
+					      "debug" };
 	const void *place = (const uint8_t *)base + option->offset;
 	char key[KEY_TEXT_BYTES];
 
@@ -613,9 +622,9 @@ void option_format(const struct option *option, const void *base,
 			 levels[*(const enum log_level *)place]);
 		break;
 	case OPTION_REFERENCE:
-		snprintf(
-			text, OPTION_VALUE_MAX, "\"%s\"",
-			reference_names[*(const enum config_reference *)place]);
+		snprintf(text, OPTION_VALUE_MAX, "\"%s\"",
+			 reference_names[*(const enum config_reference *)
+						 place]);
 		break;
 	case OPTION_SERVERS:
 		config_servers_format(place, text);

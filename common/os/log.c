@@ -21,8 +21,8 @@ static const char *log_node;
 static enum log_level log_level = LOG_LEVEL_NOTICE;
 static bool log_to_syslog;
 
-static const char *const level_names[] = {"error", "warn", "notice", "info",
-					  "debug"};
+static const char *const level_names[] = { "error", "warn", "notice", "info",
+					   "debug" };
 
 static void report_check(const char *file, int line, const char *fact)
 {
@@ -69,9 +69,9 @@ static pthread_mutex_t limit_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static void report_left_out(const char *format, uint64_t lines);
 
-/* False: there were too many lines of this format. *left_out: how many of them
- * were suppressed since the last one that passed. Also reports the count of one
- * other format that has been silent for a while. */
+/* False: there were too many lines of this format. *left_out: how many of them were
+ * suppressed since the last one that passed. Also reports the count of one other
+ * format that has been silent for a while. */
 static bool passes(enum log_level level, const char *format, uint64_t *left_out)
 {
 	const char *ended;
@@ -93,8 +93,8 @@ static bool passes(enum log_level level, const char *format, uint64_t *left_out)
 static void emit_to_syslog(enum log_level level, const char *suffix,
 			   const char *format, va_list args)
 {
-	static const int priorities[] = {LOG_ERR, LOG_WARNING, LOG_NOTICE,
-					 LOG_INFO, LOG_DEBUG};
+	static const int priorities[] = { LOG_ERR, LOG_WARNING, LOG_NOTICE,
+					  LOG_INFO, LOG_DEBUG };
 	char raw[1024], text[1024];
 
 	vsnprintf(raw, sizeof(raw), format, args);

@@ -25,7 +25,7 @@
 #include "storaged/store/lmdbscan.h"
 #include "storaged/store/replay.h"
 
-#define OLD_NAME	 "state.mdb.old"
+#define OLD_NAME "state.mdb.old"
 #define MARK_BYTES	 96
 #define BATCH_ROOM_BYTES (128 * MIB) /* more than any batch can dirty */
 #define QUICK_SCAN_BYTES (16 * MIB)  /* such a scan delays no start */
@@ -76,7 +76,7 @@ struct state {
 	struct journalfile *journalfile;
 	uint64_t applied;
 	uint64_t applied_before; /* the highest from which it went back */
-	uint32_t format;	 /* of commands: format.h */
+	uint32_t format; /* of commands: format.h */
 	unsigned int rebuilds;
 	bool replayed; /* this process began from a snapshot or from nothing */
 	unsigned int deaths; /* in a row, without a clean stop or settling */
@@ -137,7 +137,8 @@ static enum rfs_err write_mark(struct state *state, const char *word,
 		return rfs_err_from_errno(errno);
 	}
 	err = disk_write(fd, mark, MARK_BYTES, 0);
-	if (err == RFS_ERR_OK && (fsync(fd) != 0 || fsync(state->dir_fd) != 0))
+	if (err == RFS_ERR_OK &&
+	    (fsync(fd) != 0 || fsync(state->dir_fd) != 0))
 		err = rfs_err_from_errno(errno);
 	if (err != RFS_ERR_OK)
 		log_errno("state: write mark");
@@ -249,8 +250,7 @@ static bool checkpoint_is_sound(const struct state *state, uint64_t index)
 	struct snapshot_meta base;
 
 	return snapshots_newest(state->snapshots, &base) != RFS_ERR_IO &&
-	       replay_verify(state->snapshots, &base, index, NULL) ==
-		       RFS_ERR_OK;
+	       replay_verify(state->snapshots, &base, index, NULL) == RFS_ERR_OK;
 }
 
 /* The totals show whether a power cut has left all pages of one commit. */
@@ -272,9 +272,8 @@ static bool env_can_stand_in(const struct state *state, uint64_t least_index)
  * from the damaged checkpoint. */
 static void set_env_aside(const struct state *state)
 {
-	log_error("state: neither %s nor its checkpoint is sound; keeping it "
-		  "as " OLD_NAME " until the log or a peer has replaced it",
-		  state->path);
+	log_error("state: neither %s nor its checkpoint is sound; keeping it as "
+		  OLD_NAME " until the log or a peer has replaced it", state->path);
 	if (!has_file(state, OLD_NAME) &&
 	    renameat(state->dir_fd, "state.mdb", state->dir_fd, OLD_NAME) != 0)
 		log_errno("state: rename %s", state->path);
@@ -296,8 +295,7 @@ static enum rfs_err start_over(struct state *state)
 		state_discard_old(state);
 	} else if (env_can_stand_in(state, index)) {
 		log_warn("state: the checkpoint is damaged, but %s is sound; "
-			 "writing a new base from it",
-			 state->path);
+			 "writing a new base from it", state->path);
 		state->start = STATE_START_BAD_CHECKPOINT;
 		return open_env(state);
 	} else if (has_file(state, "state.mdb")) {
@@ -392,12 +390,12 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 
 	if (!state)
 		return RFS_ERR_NOMEM;
-	*state = (struct state){.map_bytes = map_bytes,
-				.packs = packs,
-				.snapshots = snapshots,
-				.events = events,
-				.ctx = ctx,
-				.dir_fd = -1};
+	*state = (struct state){ .map_bytes = map_bytes,
+				 .packs = packs,
+				 .snapshots = snapshots,
+				 .events = events,
+				 .ctx = ctx,
+				 .dir_fd = -1 };
 	snprintf(state->path, sizeof(state->path), "%s/state.mdb", dir);
 	snprintf(state->staged_path, sizeof(state->staged_path), "%s.staged",
 		 state->path);
@@ -600,8 +598,7 @@ static void write_data(struct state *state)
 	count_unkept(state, unwritten);
 }
 
-static void report_pieces(struct state *state,
-			  const struct machine_entry *entry,
+static void report_pieces(struct state *state, const struct machine_entry *entry,
 			  const struct machine_effects *effects)
 {
 	struct command command;
@@ -645,15 +642,14 @@ static void report_entry(struct state *state, const struct machine_entry *entry,
 	report->result.term = entry->term;
 }
 
-/* The entry, or the part of a batch that it says. *effects tells of the next.
- */
+/* The entry, or the part of a batch that it says. *effects tells of the next. */
 static enum rfs_err apply_part(struct state *state,
 			       const struct machine_entry *entry,
 			       struct machine_effects *effects)
 {
 	struct machine_result result;
-	enum rfs_err err = machine_apply(state->store, &state->txn, entry,
-					 &result, effects);
+	enum rfs_err err =
+		machine_apply(state->store, &state->txn, entry, &result, effects);
 
 	if (err != RFS_ERR_OK || effects->replayed)
 		return err;
@@ -750,16 +746,15 @@ void state_publish(struct state *state)
 	state->events->applied(state->ctx, state->applied);
 }
 
-/* The frame comes first, so that a killed process leaves one for each commit.
- */
+/* The frame comes first, so that a killed process leaves one for each commit. */
 static enum rfs_err commit_txn(struct state *state)
 {
 	enum rfs_err err = lmdbkv_flush(state->env, &state->txn);
 
 	if (err == RFS_ERR_OK)
 		err = deltas_append(state->deltas, &state->changed,
-				    state->batch_applied,
-				    lmdbkv_totals(state->env));
+				     state->batch_applied,
+				     lmdbkv_totals(state->env));
 	if (err != RFS_ERR_OK)
 		return err;
 	state->txn_open = false;
@@ -811,8 +806,8 @@ enum rfs_err state_begin_read(struct state *state, struct kv *kv)
 
 void state_end_read(struct state *state, struct kv *kv)
 {
-	bool damaged =
-		kv->failed == RFS_ERR_CORRUPT || lmdbkv_is_damaged(state->env);
+	bool damaged = kv->failed == RFS_ERR_CORRUPT ||
+		       lmdbkv_is_damaged(state->env);
 
 	lmdbkv_end_read(state->env, kv);
 	if (damaged && state->events->damaged)

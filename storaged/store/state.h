@@ -5,8 +5,8 @@
  *	DIR/mark       kernel boot id, and how we stopped
  *
  * Every read is verified (lmdbkv.h). A start scans the whole environment before
- * it is used (lmdbscan.h), unless it is large and was stopped cleanly. A
- *damaged one is rebuilt like one that a power cut left behind.
+ * it is used (lmdbscan.h), unless it is large and was stopped cleanly. A damaged
+ * one is rebuilt like one that a power cut left behind.
  *
  * The environment is not synced while running. After a power cut (another boot
  * id, no clean mark) it is discarded and the newest checkpoint takes its place
@@ -106,8 +106,8 @@ void state_abort(struct state *state);
  * process that dies applies its entries again. */
 void state_publish(struct state *state);
 
-/* The same, and end the transaction. Not OK: nothing of it happened; after
- * NOSPC its entries may be applied again. */
+/* The same, and end the transaction. Not OK: nothing of it happened; after NOSPC
+ * its entries may be applied again. */
 RFS_MUST_USE enum rfs_err state_commit(struct state *state);
 
 /* Entries in the open transaction. */
@@ -123,7 +123,8 @@ bool state_went_back(const struct state *state);
 
 /* Begin to read the applied state. One reader at a time, on this thread; apply
  * nothing meanwhile. */
-RFS_MUST_USE enum rfs_err state_begin_read(struct state *state, struct kv *kv);
+RFS_MUST_USE enum rfs_err state_begin_read(struct state *state,
+					   struct kv *kv);
 void state_end_read(struct state *state, struct kv *kv);
 
 /* The digest of the applied state: the sum of totals.h without the
@@ -196,9 +197,9 @@ uint32_t state_rebuilds(const struct state *state);
 uint64_t state_unkept_count(const struct state *state);
 void state_unkept_reset(struct state *state);
 
-/* No peer has that data. True: the log since the newest snapshot may, so
- * condemn the state and start over. False: nothing is missing, or this process
- * began with such a replay. Then records that were found damaged are given up
+/* No peer has that data. True: the log since the newest snapshot may, so condemn
+ * the state and start over. False: nothing is missing, or this process began
+ * with such a replay. Then records that were found damaged are given up
  * (logged), or no snapshot would ever be made again; data that the disk refuses
  * to take stays in the log. */
 RFS_MUST_USE bool state_must_replay(struct state *state);

@@ -75,8 +75,8 @@ static void a_large_file_comes_back_from_every_node(void **state)
 	free(data);
 }
 
-static void
-large_data_goes_in_while_one_node_is_away_and_finds_its_way(void **state)
+static void large_data_goes_in_while_one_node_is_away_and_finds_its_way(
+	void **state)
 {
 	struct trio *trio = *state;
 	uint8_t *data = made_of(700000, 2);
@@ -93,7 +93,8 @@ large_data_goes_in_while_one_node_is_away_and_finds_its_way(void **state)
 static void the_same_request_twice_is_one_change(void **state)
 {
 	struct trio *trio = *state;
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	assert_int_equal(trio_put(trio, 1, "f", "", 0), RFS_ERR_OK);
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
@@ -112,7 +113,8 @@ static void the_same_request_twice_is_one_change(void **state)
 static bool rename_is_limited(struct trio *trio, const char *from,
 			      const char *to)
 {
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	struct command command;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_RENAME;
@@ -131,8 +133,8 @@ static bool rename_is_limited(struct trio *trio, const char *from,
 }
 
 /* A node that does not know the format would stop at the entry. */
-static void
-renames_have_a_depth_limit_once_all_nodes_are_known_to_apply_it(void **state)
+static void renames_have_a_depth_limit_once_all_nodes_are_known_to_apply_it(
+	void **state)
 {
 	struct trio *trio = *state;
 
@@ -187,7 +189,8 @@ static void busy_is_no_outcome_of_what_was_proposed_twice(void **state)
 static void a_session_is_opened_though_the_log_loses_it_first(void **state)
 {
 	struct trio *trio = *state;
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	trio->lose_entries = 1;
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION;
@@ -318,8 +321,8 @@ static bool is_checkpointed(struct trio *trio)
 	return false;
 }
 
-static void
-freed_chunks_go_with_the_next_checkpoint_and_not_before(void **state)
+static void freed_chunks_go_with_the_next_checkpoint_and_not_before(
+	void **state)
 {
 	struct trio *trio = *state;
 	struct storaged *s = &trio->nodes[0].s;
@@ -342,7 +345,8 @@ freed_chunks_go_with_the_next_checkpoint_and_not_before(void **state)
 static void what_makes_no_sense_is_refused_at_the_door(void **state)
 {
 	struct trio *trio = *state;
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	uint32_t before = trio->proposals;
 
 	assert_int_equal(trio_put(trio, 1, "a/b", "x", 1), RFS_ERR_INVALID);
@@ -359,7 +363,8 @@ static void what_makes_no_sense_is_refused_at_the_door(void **state)
 static void an_unknown_session_is_told_so(void **state)
 {
 	struct trio *trio = *state;
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_UNLINK;
 	request.session = 12345;

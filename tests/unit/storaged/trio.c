@@ -49,7 +49,7 @@ static void send_rest(struct trio_node *node)
 		DistributedFs__LocalCommitted committed =
 			DISTRIBUTED_FS__LOCAL_COMMITTED__INIT;
 		DistributedFs__LogEntry entry = DISTRIBUTED_FS__LOG_ENTRY__INIT;
-		DistributedFs__LogEntry *entries[] = {&entry};
+		DistributedFs__LogEntry *entries[] = { &entry };
 
 		entry.index = index;
 		entry.term = 1;
@@ -88,8 +88,8 @@ static void write_pages(struct trio *trio, bool lease)
 							  ? trio->lease_left_ns
 							  : 3600 * NS_PER_SEC),
 			.commit_index = trio->last_index,
-			.limbo_index =
-				trio->limbo.data ? trio->last_index + 1 : 0,
+			.limbo_index = trio->limbo.data ? trio->last_index + 1
+							: 0,
 		};
 
 		conspage_write(node->cons_page, &cons);
@@ -138,15 +138,15 @@ static void take_propose(struct trio_node *node, const struct frame *frame)
 		trio->proposals++;
 		done.index = trio->last_index + 1;
 		done.term = 0;
-		append(trio, (ProtobufCBinaryData){0, (uint8_t *)""});
+		append(trio, (ProtobufCBinaryData){ 0, (uint8_t *)"" });
 	} else {
 		trio->proposals++;
 		append(trio, propose->data);
 		done.index = trio->last_index;
 	}
-	assert_int_equal(
-		conn_send(node->link, FRAME_LOCAL_PROPOSE_DONE, &done.base, -1),
-		RFS_ERR_OK);
+	assert_int_equal(conn_send(node->link, FRAME_LOCAL_PROPOSE_DONE,
+				   &done.base, -1),
+			 RFS_ERR_OK);
 	frame_free(propose);
 	for (uint32_t i = 0; i < trio->count; i++)
 		send_rest(&trio->nodes[i]);
@@ -155,8 +155,8 @@ static void take_propose(struct trio_node *node, const struct frame *frame)
 /* Whoever asks for a read point waits for the term's first commit. */
 static void settle_limbo(struct trio *trio)
 {
-	ProtobufCBinaryData command = {.data = trio->limbo.data,
-				       .len = trio->limbo.bytes};
+	ProtobufCBinaryData command = { .data = trio->limbo.data,
+					.len = trio->limbo.bytes };
 
 	if (!command.data || --trio->limbo_reads > 0)
 		return;
@@ -186,9 +186,9 @@ static void take_read(struct trio_node *node, const struct frame *frame)
 	done.index = node->trio->last_index;
 	if (node->trio->refuse_reads || node->trio->limbo.data)
 		done.err = RFS_ERR_NOT_LEADER;
-	assert_int_equal(
-		conn_send(node->link, FRAME_LOCAL_READ_DONE, &done.base, -1),
-		RFS_ERR_OK);
+	assert_int_equal(conn_send(node->link, FRAME_LOCAL_READ_DONE,
+				   &done.base, -1),
+			 RFS_ERR_OK);
 	frame_free(read);
 }
 
@@ -197,7 +197,8 @@ static void make_member(struct trio *trio, uint32_t number,
 			DistributedFs__Member *about)
 {
 	char role = trio->roles[number - 1];
-	struct config_node *at = &trio->nodes[0].s.config.nodes[number - 1];
+	struct config_node *at =
+		&trio->nodes[0].s.config.nodes[number - 1];
 
 	distributed_fs__member__init(about);
 	about->name = at->name;
@@ -230,9 +231,9 @@ static void send_members(struct trio_node *node)
 		make_member(trio, i + 1, &members[i], &abouts[i]);
 		list[message.n_members++] = &members[i];
 	}
-	assert_int_equal(
-		conn_send(node->link, FRAME_LOCAL_MEMBERS, &message.base, -1),
-		RFS_ERR_OK);
+	assert_int_equal(conn_send(node->link, FRAME_LOCAL_MEMBERS,
+				   &message.base, -1),
+			 RFS_ERR_OK);
 }
 
 void trio_set_members(struct trio *trio, const char *roles)
@@ -246,7 +247,7 @@ void trio_set_members(struct trio *trio, const char *roles)
 
 void trio_log_members(struct trio *trio)
 {
-	append(trio, (ProtobufCBinaryData){0, (uint8_t *)""});
+	append(trio, (ProtobufCBinaryData){ 0, (uint8_t *)"" });
 	trio->log[trio->last_index].kind = KIND_CONFIG;
 	for (uint32_t i = 0; i < trio->count; i++)
 		send_rest(&trio->nodes[i]);
@@ -286,9 +287,9 @@ static void take_relay(struct trio_node *node, const struct frame *frame)
 	relay->node = storaged_self(&node->s);
 	trio->relays++;
 	if (to->attached && !trio->relays_lost)
-		assert_int_equal(
-			conn_send(to->link, FRAME_RELAY, &relay->base, -1),
-			RFS_ERR_OK);
+		assert_int_equal(conn_send(to->link, FRAME_RELAY, &relay->base,
+					   -1),
+				 RFS_ERR_OK);
 	frame_free(relay);
 }
 
@@ -342,9 +343,8 @@ static void client_frame(struct conn *conn, void *ctx,
 
 	(void)conn;
 	assert_int_equal(frame->type, FRAME_FILES_REPLY);
-	DistributedFs__FileReply *reply =
-		(DistributedFs__FileReply *)frame_unpack(
-			frame, &distributed_fs__file_reply__descriptor);
+	DistributedFs__FileReply *reply = (DistributedFs__FileReply *)frame_unpack(
+		frame, &distributed_fs__file_reply__descriptor);
 
 	if (reply->slowed_ms > 0) { /* a busy host looks like a slow link */
 		frame_free(reply);
@@ -383,7 +383,7 @@ static bool is_change(DistributedFs__FileOp op)
 }
 
 void trio_send(struct trio *trio, uint32_t number,
-	       DistributedFs__FileRequest *request)
+		      DistributedFs__FileRequest *request)
 {
 	struct trio_node *node = &trio->nodes[number - 1];
 	char path[128];
@@ -423,7 +423,8 @@ enum rfs_err trio_ask(struct trio *trio, uint32_t number,
 enum rfs_err trio_put(struct trio *trio, uint32_t node, const char *name,
 		      const void *data, size_t bytes)
 {
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_PUT;
 	request.ino = INODE_ROOT;
@@ -437,7 +438,8 @@ enum rfs_err trio_put(struct trio *trio, uint32_t node, const char *name,
 
 uint64_t trio_find(struct trio *trio, uint32_t node, const char *name)
 {
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_LOOKUP;
 	request.ino = INODE_ROOT;
@@ -451,7 +453,8 @@ uint64_t trio_find(struct trio *trio, uint32_t node, const char *name)
 enum rfs_err trio_read(struct trio *trio, uint32_t node, uint64_t ino,
 		       uint64_t offset, uint64_t length)
 {
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_READ;
 	request.ino = ino;
@@ -590,7 +593,7 @@ void trio_send_limbo(struct trio *trio, uint64_t term)
 	DistributedFs__LocalCommitted early =
 		DISTRIBUTED_FS__LOCAL_COMMITTED__INIT;
 	DistributedFs__LogEntry entry = DISTRIBUTED_FS__LOG_ENTRY__INIT;
-	DistributedFs__LogEntry *entries[] = {&entry};
+	DistributedFs__LogEntry *entries[] = { &entry };
 
 	entry.index = trio->last_index + 1;
 	entry.term = 1;
@@ -614,7 +617,7 @@ static void make_node(struct trio *trio, uint32_t number,
 {
 	struct trio_node *node = &trio->nodes[number - 1];
 	struct config *own = &node->s.config;
-	const struct clock_sample clock = {.quality = CLOCK_SYNCED};
+	const struct clock_sample clock = { .quality = CLOCK_SYNCED };
 	int fd;
 
 	node->trio = trio;
@@ -638,7 +641,8 @@ static void make_node(struct trio *trio, uint32_t number,
 
 static void open_session(struct trio *trio, uint32_t node)
 {
-	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest request =
+		DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_OPEN_SESSION;
 	assert_int_equal(trio_ask(trio, node, &request), RFS_ERR_OK);
@@ -646,8 +650,8 @@ static void open_session(struct trio *trio, uint32_t node)
 	assert_int_equal(trio->reply->session_timeout_ms, 60000);
 }
 
-/* Each node proposes a grant when it has caught up after its start, and then
- * nothing of its own accord. */
+/* Each node proposes a grant when it has caught up after its start, and then nothing
+ * of its own accord. */
 static bool all_have_started(struct trio *trio)
 {
 	return trio->proposals >= trio->count && trio_all_applied(trio);
@@ -656,7 +660,7 @@ static bool all_have_started(struct trio *trio)
 static struct trio *start_all(uint32_t count)
 {
 	struct trio *trio = calloc(1, sizeof(*trio));
-	struct config config = {0};
+	struct config config = { 0 };
 
 	keys_init();
 	trio->loop = ev_loop_new(EVFLAG_AUTO);

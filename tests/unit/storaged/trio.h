@@ -27,7 +27,7 @@ struct trio_node {
 	void *clock_page;
 	struct conn *link; /* the raftd end */
 	bool attached;
-	bool filling;	     /* as it last said */
+	bool filling; /* as it last said */
 	uint64_t next_index; /* to be sent to it */
 	uint64_t told_commit;
 	struct conn *client;
@@ -38,7 +38,7 @@ struct trio {
 	struct ev_timer limit;
 	struct trio_node nodes[TRIO_NODES_MAX];
 	uint32_t count;
-	uint32_t leader;   /* node id */
+	uint32_t leader; /* node id */
 	const char *roles; /* told to who attaches; NULL: nothing is */
 	uint64_t members_index;
 	struct {
@@ -62,10 +62,10 @@ struct trio {
 	} limbo;
 	uint32_t reads_before; /* for a test that waits for another one */
 	uint32_t limbo_reads;
-	bool limbo_on_read;    /* then storaged gets it, and no answer */
+	bool limbo_on_read; /* then storaged gets it, and no answer */
 	int64_t lease_left_ns; /* of leases given; 0: an hour */
-	uint32_t proposals;    /* seen by the leader */
-	uint32_t reads;	       /* asked of any raftd */
+	uint32_t proposals; /* seen by the leader */
+	uint32_t reads;	    /* asked of any raftd */
 	/* The last answer a client got. */
 	DistributedFs__FileReply *reply;
 	bool is_pipelined; /* an answer may replace the one before */
@@ -91,8 +91,7 @@ void trio_lead(struct trio *trio, uint32_t node, bool lease);
  * roles is kept. */
 void trio_set_members(struct trio *trio, const char *roles);
 
-/* An entry of the log that changes the members; storaged reads no more of it.
- */
+/* An entry of the log that changes the members; storaged reads no more of it. */
 void trio_log_members(struct trio *trio);
 
 /* Node 1 leads by an inherited lease, with this command in limbo (limbo_reads

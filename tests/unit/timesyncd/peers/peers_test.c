@@ -109,16 +109,15 @@ static void take_timeout(void *ctx, uint32_t peer)
 
 static void open_side(struct world *w, int i)
 {
-	const struct peers_host host = {.ctx = &w->side[i],
-					.clock = give_clock,
-					.utc = w->side[i].utc.epoch ? give_utc
-								    : NULL,
-					.replied = take_reply,
-					.refined = take_refined,
-					.wants_follow_up = wants_follow_up,
-					.followed_up = take_follow_up,
-					.served = take_served,
-					.timed_out = take_timeout};
+	const struct peers_host host = { .ctx = &w->side[i],
+					 .clock = give_clock,
+					 .utc = w->side[i].utc.epoch ? give_utc : NULL,
+					 .replied = take_reply,
+					 .refined = take_refined,
+					 .wants_follow_up = wants_follow_up,
+					 .followed_up = take_follow_up,
+					 .served = take_served,
+					 .timed_out = take_timeout };
 
 	w->side[i].peers =
 		peers_open(w->loop, &w->config[i], &w->key[i], &host);
@@ -276,16 +275,9 @@ static void an_answer_carries_both_clocks(void **state)
 	struct side *server = &w->side[1];
 
 	server->clock = (struct timesync_clock){
-		.quality = TIMESYNC_SYNCED,
-		.epoch = 5,
-		.asof_ns = 1,
-		.offset_ns = 77,
-		.bound_ns = 1,
-		.drift_ppb = -1,
-		.growth_ppb = 1,
-		.void_after_ns = INT64_MAX,
-		.disruptions = 1,
-		.stratum = 1,
+		.quality = TIMESYNC_SYNCED, .epoch = 5, .asof_ns = 1, .offset_ns = 77,
+		.bound_ns = 1, .drift_ppb = -1, .growth_ppb = 1,
+		.void_after_ns = INT64_MAX, .disruptions = 1, .stratum = 1,
 	};
 	server->utc = server->clock;
 	server->utc.epoch = REFERENCE_EPOCH;
@@ -384,8 +376,8 @@ static void ask_back(struct world *w)
 	fail_msg("neither answered nor timed out");
 }
 
-static void
-who_answered_learns_the_askers_exchange_with_the_next_answer(void **state)
+static void who_answered_learns_the_askers_exchange_with_the_next_answer(
+	void **state)
 {
 	(void)state;
 	struct world *w = new_world();
@@ -457,9 +449,9 @@ static void a_lost_answers_departure_refines_nothing(void **state)
 static void relist(struct world *w, uint32_t node_count)
 {
 	w->config[0].node_count = node_count;
-	assert_int_equal(
-		peers_configure(w->side[0].peers, &w->config[0], &w->key[0]),
-		RFS_ERR_OK);
+	assert_int_equal(peers_configure(w->side[0].peers, &w->config[0],
+					 &w->key[0]),
+			 RFS_ERR_OK);
 }
 
 static void a_changed_list_keeps_who_stays_and_drops_who_leaves(void **state)
@@ -573,9 +565,10 @@ static void a_node_with_another_key_is_met_with_silence(void **state)
 
 static int attacker_socket(uint16_t port)
 {
-	struct sockaddr_in where = {.sin_family = AF_INET,
-				    .sin_port = htons(port),
-				    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	struct sockaddr_in where = { .sin_family = AF_INET,
+				     .sin_port = htons(port),
+				     .sin_addr.s_addr =
+					     htonl(INADDR_LOOPBACK) };
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	assert_true(fd >= 0);
@@ -585,9 +578,9 @@ static int attacker_socket(uint16_t port)
 
 static void attack(int fd, uint16_t port, const void *data, size_t bytes)
 {
-	struct sockaddr_in to = {.sin_family = AF_INET,
-				 .sin_port = htons(port),
-				 .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	struct sockaddr_in to = { .sin_family = AF_INET,
+				  .sin_port = htons(port),
+				  .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 
 	(void)sendto(fd, data, bytes, 0, (struct sockaddr *)&to, sizeof(to));
 }
@@ -611,12 +604,12 @@ static void strangers_get_not_one_byte(void **state)
 	struct world *w = new_world();
 	int fd = attacker_socket(ports_take());
 	uint16_t port = w->config[0].nodes[0].time_port;
-	uint8_t packet[TIMEPACKET_BYTES] = {0};
-	struct timepacket_head head = {.kind = TIMEPACKET_HELLO,
-				       .from = 2,
-				       .to = 1,
-				       .counter = 1,
-				       .nonce = 1};
+	uint8_t packet[TIMEPACKET_BYTES] = { 0 };
+	struct timepacket_head head = { .kind = TIMEPACKET_HELLO,
+					.from = 2,
+					.to = 1,
+					.counter = 1,
+					.nonce = 1 };
 
 	open_side(w, 0);
 	attack(fd, port, "x", 1);
@@ -640,9 +633,11 @@ static void a_flood_from_a_peers_address_costs_no_macs(void **state)
 	struct world *w = new_world();
 	int fd = attacker_socket(w->config[0].nodes[1].time_port);
 	uint16_t port = w->config[0].nodes[0].time_port;
-	uint8_t packet[TIMEPACKET_BYTES] = {0};
-	struct timepacket_head head = {
-		.kind = TIMEPACKET_HELLO, .from = 2, .to = 1, .nonce = 1};
+	uint8_t packet[TIMEPACKET_BYTES] = { 0 };
+	struct timepacket_head head = { .kind = TIMEPACKET_HELLO,
+					.from = 2,
+					.to = 1,
+					.nonce = 1 };
 	const struct peers_counters *counters;
 
 	open_side(w, 0);
@@ -669,7 +664,7 @@ static void a_request_to_an_earlier_boot_is_told_no_time(void **state)
 	uint16_t real = w->config[0].nodes[1].time_port;
 	uint16_t own = w->config[0].nodes[0].time_port;
 	uint8_t request[TIMEPACKET_BYTES];
-	struct timepacket_head head = {0};
+	struct timepacket_head head = { 0 };
 
 	open_side(w, 0);
 	open_side(w, 1);
@@ -682,9 +677,9 @@ static void a_request_to_an_earlier_boot_is_told_no_time(void **state)
 	peers_ask(w->side[0].peers, 2, 50 * NS_PER_MS);
 	run_for(w, 0.005);
 	assert_true(drain(fd, request) > 0);
-	assert_int_equal(
-		timepacket_head_decode(request, sizeof(request), &head),
-		RFS_ERR_OK);
+	assert_int_equal(timepacket_head_decode(request, sizeof(request),
+						&head),
+			 RFS_ERR_OK);
 	assert_int_equal(head.kind, TIMEPACKET_REQUEST);
 	close(fd);
 
@@ -717,8 +712,8 @@ static void a_request_to_an_earlier_boot_is_told_no_time(void **state)
 /* A relay between the two: node 1 thinks the relay is node 2, and the relay
  * speaks to node 2 from node 1's configured address. */
 struct relay {
-	int to_two; /* bound where node 2 expects node 1 */
-	int to_one; /* bound where node 1 expects node 2 */
+	int to_two;	/* bound where node 2 expects node 1 */
+	int to_one;	/* bound where node 1 expects node 2 */
 	uint16_t one, two;
 	uint8_t request[TIMEPACKET_BYTES], reply[TIMEPACKET_BYTES];
 	bool has_request, has_reply;
@@ -728,7 +723,8 @@ static void carry(struct relay *relay, bool twice)
 {
 	uint8_t data[512];
 
-	while (recv(relay->to_one, data, sizeof(data), 0) == TIMEPACKET_BYTES) {
+	while (recv(relay->to_one, data, sizeof(data), 0) ==
+	       TIMEPACKET_BYTES) {
 		if (data[5] == TIMEPACKET_REQUEST) {
 			memcpy(relay->request, data, TIMEPACKET_BYTES);
 			relay->has_request = true;
@@ -737,7 +733,8 @@ static void carry(struct relay *relay, bool twice)
 			attack(relay->to_two, relay->two, data,
 			       TIMEPACKET_BYTES);
 	}
-	while (recv(relay->to_two, data, sizeof(data), 0) == TIMEPACKET_BYTES) {
+	while (recv(relay->to_two, data, sizeof(data), 0) ==
+	       TIMEPACKET_BYTES) {
 		if (data[5] == TIMEPACKET_REPLY) {
 			memcpy(relay->reply, data, TIMEPACKET_BYTES);
 			relay->has_reply = true;
@@ -771,8 +768,8 @@ static void place_relay(struct world *w, struct relay *relay)
 	uint16_t fake_one = ports_take();
 	uint16_t fake_two = ports_take();
 
-	*relay = (struct relay){.one = w->config[0].nodes[0].time_port,
-				.two = w->config[0].nodes[1].time_port};
+	*relay = (struct relay){ .one = w->config[0].nodes[0].time_port,
+				 .two = w->config[0].nodes[1].time_port };
 	w->config[0].nodes[1].time_port = fake_two;
 	w->config[1].nodes[0].time_port = fake_one;
 	relay->to_one = attacker_socket(fake_two);
@@ -808,14 +805,16 @@ static void duplicates_and_replays_on_the_path_change_nothing(void **state)
 	 * another is awaited: its nonce is not the one. */
 	attack(relay.to_two, relay.two, relay.request, TIMEPACKET_BYTES);
 	run_for(w, 0.002);
-	assert_true(peers_counters(w->side[1].peers)->refused_replay > refused);
+	assert_true(peers_counters(w->side[1].peers)->refused_replay >
+		    refused);
 	refused = peers_counters(w->side[0].peers)->refused_replay;
 	peers_ask(w->side[0].peers, 2, 50 * NS_PER_MS);
 	attack(relay.to_one, relay.one, relay.reply, TIMEPACKET_BYTES);
 	run_for(w, 0.1);
 	assert_int_equal(w->side[0].replies, 2);
 	assert_int_equal(w->side[0].timeouts, 1);
-	assert_true(peers_counters(w->side[0].peers)->refused_replay > refused);
+	assert_true(peers_counters(w->side[0].peers)->refused_replay >
+		    refused);
 	close_relay(w, &relay);
 }
 
@@ -1058,7 +1057,7 @@ static void a_true_packet_of_another_size_is_met_with_silence(void **state)
 {
 	(void)state;
 	struct world *w = new_world();
-	uint8_t request[1472] = {0}, reply[TIMEPACKET_BYTES];
+	uint8_t request[1472] = { 0 }, reply[TIMEPACKET_BYTES];
 	struct relay relay;
 
 	open_relay(w, &relay);
@@ -1215,12 +1214,12 @@ static void strangers_by_the_thousand_are_in_nobodys_way(void **state)
 	(void)state;
 	struct world *w = new_world();
 	int fd = attacker_socket(ports_take());
-	uint8_t packet[TIMEPACKET_BYTES] = {0};
-	struct timepacket_head head = {.kind = TIMEPACKET_REQUEST,
-				       .from = 2,
-				       .to = 1,
-				       .counter = 1,
-				       .nonce = 1};
+	uint8_t packet[TIMEPACKET_BYTES] = { 0 };
+	struct timepacket_head head = { .kind = TIMEPACKET_REQUEST,
+					.from = 2,
+					.to = 1,
+					.counter = 1,
+					.nonce = 1 };
 
 	open_side(w, 0);
 	open_side(w, 1);
