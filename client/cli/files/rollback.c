@@ -537,6 +537,9 @@ static void run_passes(struct rollback *r)
 	for (size_t i = 0; i < r->blocked.count; i++)
 		transfer_fail_handle(&r->transfer, r->blocked.entries[i].name,
 				     RFS_ERR_DQUOT);
+	if (r->blocked.count > 0 && r->order->undoes)
+		fprintf(stderr, "raftfs: raise the quota, and repeat this "
+				"command before the undo point ends\n");
 	listing_free(&r->blocked);
 }
 
