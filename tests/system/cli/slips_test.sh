@@ -130,6 +130,10 @@ r quota set /mail files=4 && r snapshot create limited >/dev/null && r quota cle
 	describe >"$W/before" && ends 0 "7 removed" r snapshot restore limited /mail &&
 	[[ $(r quota list) == */mail ]] && undo && describe | diff "$W/before" -
 ok "an undo removes the quota that the restore has brought back" $?
+r quota set /mail files=4 && ends 0 "7 removed" r snapshot restore limited /mail && ! undo &&
+	grep -q "raise the quota" "$W/undone" && r quota clear /mail && undo && r quota clear /mail &&
+	describe | diff "$W/before" -
+ok "an undo that a quota has stopped can be finished" $?
 
 mapfile -t points < <(r snapshot list --undo | awk '{ print $NF }')
 r snapshot remove "${points[@]}" && ends 1 "has ended" r snapshot restore "${points[0]}" &&
@@ -146,6 +150,8 @@ ends 2 "is empty" r quota set "" files=1 && ends 1 "/web: there is no quota" r q
 ok "an empty path gives the root no quota" $?
 ends 1 "/no/x: no such" r mv /mail /no/x && ends 1 "/no: no such" r ln /no /x
 ok "mv and ln name the path that is missing" $?
+ends 0 "gives requests no time" r -t 0 --version
+ok "-t 0 is not taken silently" $?
 pause 1
 ! r -t 200ms rm /a /b /c 2>"$W/said" && grep -q "left out" "$W/said" && ! grep ': /[bc]:' "$W/said"
 ok "without a cluster, a command does not wait for each of its files" $?
