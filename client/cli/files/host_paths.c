@@ -35,7 +35,7 @@ struct host_mount {
 struct check {
 	struct cli *cli;
 	struct host_mount *mounts; /* the latest first */
-	char *working_dir;
+	char *working_dir;	   /* NULL: it has no path */
 	bool has_warned;
 };
 
@@ -81,7 +81,8 @@ static bool begins_with_dots(const char *path)
 	return (dots == 1 || dots == 2) && dots == strcspn(path, "/");
 }
 
-/* A directory that was just removed is the likeliest one to be restored. */
+/* A directory that was just removed is the likeliest one to be restored.
+ * NULL: its mount was detached, as by umount -l. */
 static char *find_working_dir(void)
 {
 	char *dir = getcwd(NULL, 0);
@@ -92,7 +93,9 @@ static char *find_working_dir(void)
 	const ssize_t bytes = readlink("/proc/self/cwd", link, sizeof(link)) -
 			      (ssize_t)strlen(DELETED);
 
-	return bytes > 0 ? strndup(link, (size_t)bytes) : strdup("/");
+	return bytes > 0 && memcmp(link + bytes, DELETED, strlen(DELETED)) == 0
+		       ? strndup(link, (size_t)bytes)
+		       : NULL;
 }
 
 /* --- the directory that a mount shows --- */
@@ -248,8 +251,19 @@ static void print_meant(const struct host_mount *mount, const char *meant)
 	fputc('\n', stderr);
 }
 
+static int refuse_detached(const char *path)
+{
+	print_path("raftfs: ", path);
+	fputs(": refused, because the working directory is no longer mounted; "
+	      "write the cluster's path, from /\n",
+	      stderr);
+	return CLI_USAGE;
+}
+
 static int check_path(struct check *check, const char *path)
 {
+	if (check->working_dir == NULL && path[0] != '/')
+		return begins_with_dots(path) ? refuse_detached(path) : CLI_OK;
 	const bool is_strict = begins_with_dots(path) &&
 			       mount_of_path(check, check->working_dir) != NULL;
 
@@ -288,7 +302,6 @@ int host_paths_open(struct cli *cli, char *const *paths, int count)
 		return status;
 	struct check check = {.cli = cli, .working_dir = find_working_dir()};
 
-	CHECK(check.working_dir != NULL);
 	while (mounts_next(&table, &entry)) {
 		mount = calloc(1, sizeof(*mount));
 		CHECK(mount != NULL);

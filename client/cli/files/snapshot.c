@@ -198,6 +198,10 @@ static int restore(struct cli *cli, char **operands,
 		err = RFS_ERR_NOENT;
 	if (err != RFS_ERR_OK)
 		return cli_fail_handle(path, err);
+	/* The user may be in an overlay on a mount, or in an export of one. */
+	if (path[0] == '.' && path[strspn(path, "./")] == '\0')
+		fprintf(stderr, "raftfs: warning: %s means the whole tree\n",
+			path);
 	order.source = source.file;
 	raftfs_set_root(cli->fs, RAFTFS_ROOT_INO);
 	return rollback_run(cli, &order);

@@ -66,6 +66,10 @@ ok "the refused commands have changed nothing" $?
 restore_removed() { rmdir "$PWD" && r snapshot restore monday .; }
 mkdir "$M/gone" && ends 2 "write /gone" inside "$M/gone" restore_removed
 ok "a working directory that was removed is still in its mount" $?
+restore_detached() { umount -l "$PWD" && r snapshot restore monday .; }
+mkdir "$W/lazy" && mount --bind "$M/web" "$W/lazy" && ends 2 "no longer mounted" inside "$W/lazy" restore_detached &&
+	ends 0 "means the whole tree" inside "$W" r snapshot restore --dry-run monday .
+ok "a dot is refused after umount -l, and a restore warns of it outside of mounts" $?
 r mv /web /moved && r mkdir /web && ends 2 "does not find" inside "$W/sub dir" r chmod 0 . &&
 	r rm -r /web 2>/dev/null && r mv /moved /web
 ok "another directory of the same path is not suggested" $?
