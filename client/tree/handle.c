@@ -12,6 +12,8 @@
 #include <sys/vfs.h>
 
 #include "client/lib/session.h"
+#include "proto/mute.h"
+#include "proto/schedules.h"
 
 enum rfs_err handle_copy(const struct handle *file, struct handle *copy)
 {
@@ -99,6 +101,13 @@ static bool vouches_for_content(const char *name)
 	       strcmp(name, "security.evm") == 0;
 }
 
+/* The root carries these, but they are no part of the tree. */
+static bool is_setting_of_cluster(const char *name)
+{
+	return strncmp(name, MUTE_PREFIX, strlen(MUTE_PREFIX)) == 0 ||
+	       strncmp(name, SCHEDULES_PREFIX, strlen(SCHEDULES_PREFIX)) == 0;
+}
+
 /* An equal value is not set again: a user may not set a security label. */
 static enum rfs_err match_xattr(const struct handle *from,
 				const struct handle *to, const char *name,
@@ -135,7 +144,8 @@ enum rfs_err handle_match_xattrs(const struct handle *from,
 		for (const char *name = room->names;
 		     err == RFS_ERR_OK && name < room->names + bytes;
 		     name += strlen(name) + 1)
-			if (keeps_privileges || !vouches_for_content(name))
+			if (!is_setting_of_cluster(name) &&
+			    (keeps_privileges || !vouches_for_content(name)))
 				err = match_xattr(from, to, name, room);
 	}
 	free(room);

@@ -138,6 +138,9 @@ r quota set /mail files=4 && ends 0 "7 removed" r snapshot restore limited /mail
 	grep -q "raise the quota" "$W/undone" && r quota clear /mail && undo && r quota clear /mail &&
 	describe | diff "$W/before" -
 ok "an undo that a quota has stopped can be finished" $?
+r mute NODE_DOWN >/dev/null && r snapshot schedule yearly=7 >/dev/null && ends 0 restored r snapshot restore monday &&
+	ends 0 NODE_DOWN r mute && ends 0 7 r snapshot schedule && r snapshot schedule off >/dev/null
+ok "a restore of the whole tree leaves mutes and schedules alone" $?
 
 mapfile -t points < <(r snapshot list --undo | awk '{ print $NF }')
 r snapshot remove "${points[@]}" && ends 1 "has ended" r snapshot restore "${points[0]}" &&
