@@ -14,8 +14,9 @@
 #define UNDO_POINT_NAME_BYTES 48
 
 /* Kept data counts for no quota, so all owners but root have these limits. */
-#define UNDO_POINT_LIFE_NS  (3600 * NS_PER_SEC)
-#define UNDO_POINT_USER_MAX 64u
+#define UNDO_POINT_LIFE_NS    (3600 * NS_PER_SEC)
+#define UNDO_POINT_AGE_MAX_NS (24 * UNDO_POINT_LIFE_NS) /* to be prolonged */
+#define UNDO_POINT_USER_MAX   64u
 
 static inline bool undo_point_is_name(const char *name)
 {

@@ -54,6 +54,22 @@ enum rfs_err undo_points_add(struct raftfs *fs, int64_t life_ns,
 	return err;
 }
 
+enum rfs_err undo_points_prolong(struct raftfs *fs, const char *name,
+				 int64_t life_ns)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_UNDO_POINT);
+	call.mutation = true;
+	call.request.name =
+		(ProtobufCBinaryData){strlen(name), (uint8_t *)name};
+	call.request.length = (uint64_t)life_ns;
+	const enum rfs_err err = session_run(fs, &call);
+
+	call_fini(&call);
+	return err;
+}
+
 enum rfs_err undo_points_list(struct raftfs *fs,
 			      bool (*take)(void *ctx,
 					   const struct undo_point *point),

@@ -16,6 +16,10 @@ struct undo_point {
 RFS_MUST_USE enum rfs_err undo_points_add(struct raftfs *fs, int64_t life_ns,
 					  char name[UNDO_POINT_NAME_BYTES]);
 
+/* Let it live at least so long from now. */
+RFS_MUST_USE enum rfs_err
+undo_points_prolong(struct raftfs *fs, const char *name, int64_t life_ns);
+
 /* Calls `take` in the order of their ends, until it returns false. */
 RFS_MUST_USE enum rfs_err
 undo_points_list(struct raftfs *fs,

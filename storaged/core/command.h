@@ -323,7 +323,8 @@ enum command_op {
 	/* [length: the window in ns, 0: none; offset: its step] RANGE */
 	COMMAND_SET_WINDOW = 102,
 	/* For all users. [target: its owner, 0: root; lease_ns: its life;
-	 * offset: as for SNAPSHOT] FULL RANGE NOENT -> value = target */
+	 * offset: as for SNAPSHOT] FULL RANGE NOENT -> value = target. With a
+	 * name, that undo point lives at least so long from now: PERM */
 	COMMAND_UNDO_POINT = 105,
 
 	/* [target: a map, offset, sources, content: one chunk, a copy of the

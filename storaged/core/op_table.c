@@ -501,7 +501,7 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_HISTORY,
 		.since = COMMAND_VERSION_UNDO,
 		.traits = OP_REPLIES_VALUE,
-		.fields = F_ONCE | F_TARGET | F_OFFSET | F_LEASE,
+		.fields = F_ONCE | F_TARGET | F_NAME | F_OFFSET | F_LEASE,
 	},
 	[COMMAND_COMPACT] = {
 		.name = "compact",

@@ -363,6 +363,7 @@ static enum rfs_err take_fields(const DistributedFs__FileRequest *request,
 		command_set_log_index(command, request_sync_index(request));
 		return RFS_ERR_OK;
 	case COMMAND_UNDO_POINT:
+		command->name = view(request->name);
 		command->lease_ns = (int64_t)request->length;
 		command_set_log_index(command, request_sync_index(request));
 		return RFS_ERR_OK;

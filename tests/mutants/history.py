@@ -19,6 +19,7 @@ MUTANTS = {
                        'units_add_sat(first_ns + 0 * next_ns,'),
     'undo-point-early': ('storaged/core/snapshot/history.c', 'a->ts_ns > due_ns', 'a->ts_ns > due_ns / 2'),
     'undo-point-idle': ('storaged/core/snapshot/history.c', 'return undo_ns &&', 'return false &&'),
+    'undo-point-shortened': ('storaged/core/snapshot/history.c', 'end_ns > moment.end_ns', 'true'),
     'undo-point-limit': ('storaged/core/snapshot/history.c', 'count < UNDO_POINT_USER_MAX',
                          'count <= UNDO_POINT_USER_MAX'),
     'history-holds': ('storaged/core/snapshot/history.c',

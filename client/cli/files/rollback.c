@@ -385,7 +385,7 @@ static enum rfs_err prepare_dir(struct rollback *r, struct walk_item *item)
 		is_dir(&item->from) && (r->pass == 1 || item->is_new);
 	enum rfs_err err = RFS_ERR_OK;
 
-	if (is_first && r->order->undoes)
+	if (is_first && r->undo.source != NULL)
 		err = rollback_quota_undo(&item->from, &item->to);
 	if (err == RFS_ERR_OK && is_first && !is_unchanged(item))
 		err = begin_quota(r, item);
@@ -427,6 +427,7 @@ static enum rfs_err visit(struct walk *walk, struct walk_item *item)
 	struct rollback *r = walk->ctx;
 	const bool existed = handle_is_open(&item->from);
 
+	rollback_undo_keep(r->transfer.cli, &r->undo);
 	if (r->order->keeps_new && !existed)
 		return RFS_ERR_OK;
 	if (r->order->keeps_new && handle_is_open(&item->to) &&
@@ -537,7 +538,7 @@ static void run_passes(struct rollback *r)
 	for (size_t i = 0; i < r->blocked.count; i++)
 		transfer_fail_handle(&r->transfer, r->blocked.entries[i].name,
 				     RFS_ERR_DQUOT);
-	if (r->blocked.count > 0 && r->order->undoes)
+	if (r->blocked.count > 0 && r->undo.source != NULL)
 		fprintf(stderr, "raftfs: raise the quota, and repeat this "
 				"command before the undo point ends\n");
 	listing_free(&r->blocked);

@@ -20,7 +20,6 @@ struct rollback_order {
 	const char *path;     /* in the present */
 	bool keeps_new;	      /* names that the moment lacks stay */
 	bool must_be_new;     /* path must not exist */
-	bool undoes;	      /* the source is of an undo point */
 	struct rollback_undo undo;
 };
 

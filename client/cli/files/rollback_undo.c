@@ -1,14 +1,19 @@
 /* Makes the undo point of a restore, and tells the user about such points. */
 #include "client/cli/files/rollback_undo.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "client/lib/undo_points.h"
 #include "common/check.h"
+#include "common/os/clock.h"
 #include "common/output/hint.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
+
+#define PROLONG_NS     (5 * NS_PER_SEC)
+#define SOURCE_LIFE_NS (600 * NS_PER_SEC) /* enough for one large file */
 
 static void put_word(FILE *out, const char *before, const char *text)
 {
@@ -62,7 +67,10 @@ static int do_without(const struct rollback_undo *undo, enum rfs_err err)
 /* The second run of an interrupted restore keeps a half-restored tree. */
 static bool mention_other(void *own, const struct undo_point *point)
 {
-	if (strcmp(point->name, own) == 0)
+	const size_t shared = (size_t)(strrchr(own, '-') + 1 - (char *)own);
+
+	if (strncmp(point->name, own, shared) != 0 ||
+	    strcmp(point->name, own) == 0)
 		return true;
 	fputs("earlier restores have their own undo points; \"snapshot list "
 	      "--undo\" shows them\n",
@@ -70,11 +78,29 @@ static bool mention_other(void *own, const struct undo_point *point)
 	return false;
 }
 
+/* After a failure the restore goes on, for as long as its source lasts. */
+void rollback_undo_keep(struct cli *cli, struct rollback_undo *undo)
+{
+	const int64_t now_raw_ns = clock_raw_ns();
+	int64_t last_raw_ns = undo->prolonged_raw_ns;
+
+	if (cli->is_dry || now_raw_ns - last_raw_ns < PROLONG_NS ||
+	    !atomic_compare_exchange_strong(&undo->prolonged_raw_ns,
+					    &last_raw_ns, now_raw_ns))
+		return;
+	if (undo->source != NULL)
+		(void)!undo_points_prolong(cli->fs, undo->source,
+					   SOURCE_LIFE_NS);
+	if (undo->point[0] != '\0')
+		(void)!undo_points_prolong(cli->fs, undo->point, undo->life_ns);
+}
+
 int rollback_undo_begin(struct cli *cli, const char *path, bool exists,
 			struct rollback_undo *undo)
 {
 	char life[SHOW_SPAN_BYTES];
 
+	rollback_undo_keep(cli, undo);
 	if (undo->life_ns == 0)
 		return CLI_OK;
 	const enum rfs_err err =

@@ -6,6 +6,8 @@
 #include "common/undo_point.h"
 
 struct rollback_undo {
+	const char *source; /* the undo point that is restored, or NULL */
+	_Atomic int64_t prolonged_raw_ns;
 	int64_t life_ns;  /* 0: keep nothing */
 	bool is_required; /* else a restore that cannot be undone only warns */
 	char point[UNDO_POINT_NAME_BYTES]; /* a result; "": there is none */
@@ -17,6 +19,10 @@ struct rollback_undo {
  * code. */
 RFS_MUST_USE int rollback_undo_begin(struct cli *cli, const char *path,
 				     bool exists, struct rollback_undo *undo);
+
+/* Call for each file, from any thread: neither undo point ends under the
+ * restore. */
+void rollback_undo_keep(struct cli *cli, struct rollback_undo *undo);
 
 /* snapshot list --undo */
 int rollback_undo_list(struct cli *cli);

@@ -172,7 +172,6 @@ static int restore(struct cli *cli, char **operands,
 		.path = options->to != NULL ? options->to : path,
 		.keeps_new = options->keep,
 		.must_be_new = options->to != NULL,
-		.undoes = undo_point_is_name(operands[0]),
 		.undo = options->undo,
 	};
 	struct place source;
@@ -183,6 +182,8 @@ static int restore(struct cli *cli, char **operands,
 	/* A slash at its end would ask for a directory, then and now. */
 	for (size_t end = strlen(path) - 1; end > 0 && path[end] == '/'; end--)
 		path[end] = '\0';
+	if (undo_point_is_name(operands[0]))
+		order.undo.source = operands[0];
 	/* A person can decide; a script must go on working. */
 	order.undo.is_required |= isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
 	char *const given[] = {operands[1], (char *)options->to};

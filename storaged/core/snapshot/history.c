@@ -303,8 +303,6 @@ enum rfs_err history_snapshot(struct apply *a)
 /* Users keep earlier trees only in a cluster where root does. */
 static enum rfs_err check_user(struct apply *a, struct bytes own_names)
 {
-	if (a->command->lease_ns > UNDO_POINT_LIFE_NS)
-		return RFS_ERR_RANGE;
 	if (!a->meta.history.snapshot_count && !a->meta.history.window_ns)
 		return RFS_ERR_NOENT;
 	const uint32_t count =
@@ -313,10 +311,9 @@ static enum rfs_err check_user(struct apply *a, struct bytes own_names)
 	return count < UNDO_POINT_USER_MAX ? RFS_ERR_OK : RFS_ERR_FULL;
 }
 
-enum rfs_err history_undo_point(struct apply *a)
+static enum rfs_err add_undo_point(struct apply *a, int64_t end_ns)
 {
 	const uint64_t owner = a->command->target;
-	const int64_t life_ns = a->command->lease_ns;
 	struct moment other, moment = present(a);
 	const size_t shared = undo_point_name(owner, a->index, moment.name);
 	const struct bytes name = {(const uint8_t *)moment.name,
@@ -327,20 +324,55 @@ enum rfs_err history_undo_point(struct apply *a)
 
 	if (err)
 		return err;
-	if (life_ns <= 0 || life_ns > INT64_MAX - a->ts_ns)
-		return RFS_ERR_RANGE;
 	if (!has_numbers(&a->meta))
 		return RFS_ERR_FULL;
-	moment.end_ns = a->ts_ns + life_ns;
-	/* The next try has another index and stamp. */
-	if (moment_by_name(a->kv, name, &other) == RFS_ERR_OK ||
-	    moment_is_in(a->kv, KEY_EXPIRING, moment.end_ns))
+	moment.end_ns = end_ns;
+	/* The next try has another index. */
+	if (moment_by_name(a->kv, name, &other) == RFS_ERR_OK)
 		return RFS_ERR_BUSY;
 	if (awaits_delegations(a))
 		return RFS_ERR_HELD;
 	begin_moment(a, &moment);
 	a->result->value = owner;
 	return RFS_ERR_OK;
+}
+
+static enum rfs_err prolong_undo_point(struct apply *a, int64_t end_ns)
+{
+	const struct command *command = a->command;
+	char own[UNDO_POINT_NAME_BYTES];
+	const size_t shared = undo_point_name(command->target, 0, own);
+	struct moment moment;
+
+	if (command->name.bytes >= sizeof(own) ||
+	    moment_by_name(a->kv, command->name, &moment) || !moment.end_ns)
+		return RFS_ERR_NOENT;
+	if (command->target &&
+	    (memcmp(moment.name, own, shared) != 0 ||
+	     a->ts_ns - moment.ts_ns > UNDO_POINT_AGE_MAX_NS))
+		return RFS_ERR_PERM;
+	if (end_ns > moment.end_ns) {
+		moment_leave(a->kv, KEY_EXPIRING, moment.end_ns);
+		moment.end_ns = end_ns;
+		moment_add(a->kv, &moment);
+	}
+	return RFS_ERR_OK;
+}
+
+enum rfs_err history_undo_point(struct apply *a)
+{
+	const int64_t life_ns = a->command->lease_ns;
+
+	if (life_ns <= 0 || life_ns > INT64_MAX - a->ts_ns ||
+	    (a->command->target && life_ns > UNDO_POINT_LIFE_NS))
+		return RFS_ERR_RANGE;
+	const int64_t end_ns = a->ts_ns + life_ns;
+
+	/* The next try has another stamp. */
+	if (moment_is_in(a->kv, KEY_EXPIRING, end_ns))
+		return RFS_ERR_BUSY;
+	return a->command->name.bytes ? prolong_undo_point(a, end_ns)
+				      : add_undo_point(a, end_ns);
 }
 
 enum rfs_err history_remove_snapshot(struct apply *a)

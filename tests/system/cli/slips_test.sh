@@ -138,6 +138,10 @@ r quota set /mail files=4 && ends 0 "7 removed" r snapshot restore limited /mail
 	grep -q "raise the quota" "$W/undone" && r quota clear /mail && undo && r quota clear /mail &&
 	describe | diff "$W/before" -
 ok "an undo that a quota has stopped can be finished" $?
+lives_s() { r --json snapshot list --undo | jq ".[] | select(.name == \"$1\") | (.end_ns - .time_ns) / 1e9 | floor"; }
+ends 0 removed r snapshot restore --undo-for 1min monday /mail && point=$(grep -o '\.undo-[0-9-]*' "$W/said") &&
+	(($(lives_s "$point") < 600)) && undo && (($(lives_s "$point") >= 600))
+ok "an undo prolongs the point that it reads" $?
 r mute NODE_DOWN >/dev/null && r snapshot schedule yearly=7 >/dev/null && ends 0 restored r snapshot restore monday &&
 	ends 0 NODE_DOWN r mute && ends 0 7 r snapshot schedule && r snapshot schedule off >/dev/null
 ok "a restore of the whole tree leaves mutes and schedules alone" $?

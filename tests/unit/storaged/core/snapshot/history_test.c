@@ -655,6 +655,44 @@ static void an_undo_point_keeps_data_for_its_life_and_no_longer(void **state)
 	assert_int_equal(testfs_state(fs).history_work_ns, 0);
 }
 
+static enum rfs_err prolong(struct testfs *fs, uint32_t uid, const char *name,
+			    int64_t life_ns)
+{
+	struct command command = {.op = COMMAND_UNDO_POINT,
+				  .name = testfs_text(name),
+				  .target = uid,
+				  .user.uid = uid,
+				  .lease_ns = life_ns};
+
+	return testfs_apply(fs, &command);
+}
+
+static void a_user_prolongs_an_own_undo_point_for_a_day(void **state)
+{
+	const int64_t life_ns = UNDO_POINT_LIFE_NS;
+	struct testfs *fs = *state;
+	char name[UNDO_POINT_NAME_BYTES];
+
+	assert_int_equal(by_name(fs, COMMAND_SNAPSHOT, "s"), RFS_ERR_OK);
+	assert_int_equal(undo_point(fs, 70, life_ns), RFS_ERR_OK);
+	undo_point_name(70, fs->index, name);
+	assert_int_equal(prolong(fs, 7, name, life_ns), RFS_ERR_PERM);
+	assert_int_equal(prolong(fs, 0, "s", life_ns), RFS_ERR_NOENT);
+	for (int half_hours = 1; half_hours <= 48; half_hours++) {
+		fs->ts_ns += life_ns / 2;
+		assert_int_equal(prolong(fs, 70, name, life_ns),
+				 half_hours < 48 ? RFS_ERR_OK : RFS_ERR_PERM);
+	}
+	assert_int_equal(prolong(fs, 0, name, life_ns), RFS_ERR_OK);
+	const int64_t end_ns = fs->ts_ns + life_ns;
+
+	assert_int_equal(prolong(fs, 0, name, 1), RFS_ERR_OK);
+	assert_int_equal(testfs_state(fs).history_work_ns, end_ns);
+	fs->ts_ns = end_ns;
+	idle(fs);
+	assert_int_equal(prolong(fs, 0, name, life_ns), RFS_ERR_NOENT);
+}
+
 static void each_user_has_a_limit_of_undo_points(void **state)
 {
 	const int64_t life_ns = UNDO_POINT_LIFE_NS;
@@ -713,6 +751,7 @@ int main(void)
 		TEST(a_snapshot_waits_only_for_holds_that_began_before_it),
 		TEST(wrong_requests_change_nothing),
 		TEST(an_undo_point_keeps_data_for_its_life_and_no_longer),
+		TEST(a_user_prolongs_an_own_undo_point_for_a_day),
 		TEST(each_user_has_a_limit_of_undo_points),
 		TEST(the_limit_of_snapshots_leaves_room_for_undo_points),
 	};
