@@ -30,7 +30,7 @@ struct rollback {
 	const struct rollback_order *order;
 	struct transfer transfer;
 	struct rollback_undo undo;
-	_Atomic bool lacks_room;
+	_Atomic bool lacks_room, lacks_rights;
 	unsigned int pass;	/* from 1 */
 	pthread_mutex_t links;	/* one file with several names at a time */
 	pthread_mutex_t lock;	/* the three below */
@@ -141,6 +141,8 @@ static bool is_failure(struct walk *walk, const struct walk_item *item,
 		walk->is_stopped = true;
 	if (err == RFS_ERR_NOSPC)
 		r->lacks_room = true;
+	if (err == RFS_ERR_ACCESS || err == RFS_ERR_PERM)
+		r->lacks_rights = true;
 	pthread_mutex_lock(&r->lock);
 	if (err == RFS_ERR_DQUOT)
 		note_blocked(r, item);
@@ -175,12 +177,16 @@ static enum rfs_err restore_owner(const struct raftfs_attr *then,
 }
 
 /* The owner comes first, because a change of it removes privileges. */
-static enum rfs_err restore_attributes(const struct handle *then,
+static enum rfs_err restore_attributes(struct rollback *r,
+				       const struct handle *then,
 				       struct handle *now)
 {
 	struct raftfs_attr want = then->attr;
 	enum rfs_err err = restore_owner(&then->attr, now);
 
+	if (err == RFS_ERR_OK &&
+	    (want.uid != now->attr.uid || want.gid != now->attr.gid))
+		r->lacks_rights = true;
 	want.uid = now->attr.uid;
 	want.gid = now->attr.gid;
 	want.mode = put_file_mode(&then->attr, &now->attr);
@@ -208,7 +214,8 @@ static enum rfs_err remove_present(struct rollback *r, struct walk_item *item)
 	return err;
 }
 
-static enum rfs_err make_copy(const struct walk_item *item, struct draft *draft)
+static enum rfs_err make_copy(struct rollback *r, const struct walk_item *item,
+			      struct draft *draft)
 {
 	const struct handle *then = &item->from;
 	const struct raftfs_new as = {
@@ -226,7 +233,8 @@ static enum rfs_err make_copy(const struct walk_item *item, struct draft *draft)
 	free(target);
 	if (err == RFS_ERR_OK && S_ISREG(as.mode))
 		err = content_copy_file(then, &draft->file, true);
-	return err == RFS_ERR_OK ? restore_attributes(then, &draft->file) : err;
+	return err == RFS_ERR_OK ? restore_attributes(r, then, &draft->file)
+				 : err;
 }
 
 static enum rfs_err replace(struct rollback *r, struct walk_item *item,
@@ -237,7 +245,7 @@ static enum rfs_err replace(struct rollback *r, struct walk_item *item,
 		dir->fs, dir->who, &(struct raftfs_attr){.ino = twin});
 	struct draft draft = {.dir = dir};
 	enum rfs_err err = twin != 0 ? draft_begin_link(&draft, dir, &linked)
-				     : make_copy(item, &draft);
+				     : make_copy(r, item, &draft);
 
 	if (err == RFS_ERR_OK)
 		err = draft_publish(&draft, item->name, true);
@@ -273,7 +281,7 @@ static enum rfs_err overwrite(struct rollback *r, struct walk_item *item)
 	    now->ops->set(now, &empty, RAFTFS_SET_SIZE) == RFS_ERR_OK)
 		err = put_file_overwrite(&item->from, now);
 	if (err == RFS_ERR_OK)
-		err = restore_attributes(&item->from, now);
+		err = restore_attributes(r, &item->from, now);
 	if (err == RFS_ERR_OK)
 		note_twin(r, item->from.attr.ino, now->attr.ino);
 	return err;
@@ -403,7 +411,7 @@ static enum rfs_err finish_dir(struct rollback *r, struct walk_item *item)
 	if (err != RFS_ERR_OK || is_unchanged(item) ||
 	    cli_skips(r->transfer.cli, "change", item->to_path))
 		return err;
-	return restore_attributes(&item->from, &item->to);
+	return restore_attributes(r, &item->from, &item->to);
 }
 
 static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
@@ -559,6 +567,10 @@ static void print_summary(const struct rollback *r)
 		     result_uint("unchanged", r->unchanged),
 		     result_text("undo_point", point),
 		     result_text("undo", r->undo.command));
+	if (r->lacks_rights)
+		fprintf(stderr,
+			"raftfs: some files or owners are not restored; "
+			"root on a node can repeat this restore\n");
 	if (r->lacks_room && point != NULL)
 		fprintf(stderr,
 			"raftfs: removed files keep their space while they can "

@@ -130,6 +130,10 @@ echo newer | user put - /home/note && ends 0 "1 restored" user snapshot restore 
 	ends 0 "1 restored" user snapshot restore "$(grep -o '\.undo-[0-9-]*' "$W/said")" /home &&
 	ends 1 "only root" user snapshot restore --undo-for 2h monday /home && prints newer r cat /home/note
 ok "so does a user, for an hour at most" $?
+put /home/gift text && r chmod 644 /home/gift && ends 0 "1 removed" user snapshot restore monday /home &&
+	point=$(grep -o '\.undo-[0-9-]*' "$W/said") && ends 0 "owners are not restored" user snapshot restore "$point" /home &&
+	ends 0 restored r snapshot restore "$point" /home && outwait_kernel && prints 0 stat -c %u "$M/home/gift"
+ok "a user is told of owners that only root can bring back" $?
 r quota set /mail files=4 && r snapshot create limited >/dev/null && r quota clear /mail && r mkdir /mail/{3..9} &&
 	describe >"$W/before" && ends 0 "7 removed" r snapshot restore limited /mail &&
 	[[ $(r quota list) == */mail ]] && undo && describe | diff "$W/before" -
