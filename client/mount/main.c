@@ -393,8 +393,6 @@ static int mount_anew(int argc, char **argv, struct options *options)
 	if (status != EXIT_SUCCESS)
 		return status;
 	make_absolute(options);
-	if (!mountpoint_is_free(options, &status))
-		return status;
 	log_init("raftfs-mount", NULL);
 	if (mountstate_create() != RFS_ERR_OK) {
 		fprintf(stderr, "raftfs-mount: cannot reserve 2 GiB of address "
@@ -405,9 +403,12 @@ static int mount_anew(int argc, char **argv, struct options *options)
 	status = open_mount(mount, options);
 	if (status == EXIT_SUCCESS)
 		status = reach_tree(mount, options);
-	if (status == EXIT_SUCCESS)
-		init_modules(mount, options);
-	if (status == EXIT_SUCCESS && options->inotify)
+	if (status != EXIT_SUCCESS || !mountpoint_is_free(options, &status)) {
+		close_mount(mount);
+		return status;
+	}
+	init_modules(mount, options);
+	if (options->inotify)
 		status = open_notify(options, mount->fs, &serving.notify);
 	if (status == EXIT_SUCCESS && options->exclusive)
 		status = exclusive_take(&serving.exclusive, options->subdir);

@@ -11,6 +11,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "client/mount/base/subdir.h"
 #include "client/mount/setup/mountflags.h"
 
 #define LOCK_STEP_US 10000
@@ -111,6 +112,8 @@ static const char *find_difference(const struct mountinfo *info,
 	if (statx(AT_FDCWD, info->path, AT_STATX_FORCE_SYNC, STATX_BASIC_STATS,
 		  &st) != 0)
 		return "but that mount does not work";
+	if (subdir_root() != RAFTFS_ROOT_INO && st.stx_ino != subdir_root())
+		return "from another directory";
 	if (mountctl_connect(info, &link) != MOUNTCTL_ANSWERS)
 		return "with unknown options";
 	close(link.fd);

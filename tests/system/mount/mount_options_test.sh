@@ -67,6 +67,10 @@ ok "the same mount again succeeds, and does nothing" $?
 mkdir "$M/inner" && for_each differs -oro -ofast -oexclusive -osubdir=/inner -ofsname=other -f &&
 	shows rw && umount "$M" && ! is_mounted "$M"
 ok "another one is refused, and one umount frees the directory" $?
+inner() { "$B/raftfs-mount" -osubdir=/inner "$conf" "$M"; }
+inner && inner 2>/dev/null && TOP='' rfs 1 mv /inner /former && TOP='' rfs 1 mkdir /inner && differs -osubdir=/inner &&
+	umount "$M"
+ok "a new directory at the same path is another mount" $?
 echo "$W/n1/run/files.sock,$W/none.sock $M raftfs noatime,fast,_netdev 0 0" >"$W/fstab"
 mount -aT "$W/fstab" && mount -aT "$W/fstab" 2>/dev/null && shows noatime
 ok "mount -a can be repeated with a source that the kernel shows differently" $?
