@@ -23,6 +23,7 @@
 
 /* What PATH selects. */
 struct scope {
+	bool is_file;
 	enum rfs_err err; /* of its lookup */
 	uint64_t ino;	  /* 0: only the text counts */
 	char text[PATH_MAX];
@@ -161,7 +162,8 @@ static void warn_of_silence(const struct inquiry *inquiry)
 
 /* --- selecting --- */
 
-/* The text also finds a file that was deleted or replaced. */
+/* The text also finds a file that was deleted or replaced. One whose directory
+ * is gone too has only its name, and may have been in any directory. */
 static bool is_selected(const struct scope *scope, const struct atlas *atlas,
 			const struct row *row)
 {
@@ -170,6 +172,9 @@ static bool is_selected(const struct scope *scope, const struct atlas *atlas,
 	if (scope->ino != 0 &&
 	    atlas_is_within(atlas, row->holding->ino, scope->ino))
 		return true;
+	if (row->holding->is_deleted && row->path[0] != '/')
+		return !scope->is_file ||
+		       strcmp(row->path, basename(scope->text)) == 0;
 	return length > 0 && strncmp(row->path, scope->text, length) == 0 &&
 	       (row->path[length] == '\0' || row->path[length] == '/');
 }
@@ -271,7 +276,8 @@ static enum rfs_err run(const struct cli *cli, const char *path)
 	    scope.err != RFS_ERR_BUSY && !lockcall_is_outage(scope.err))
 		return scope.err;
 	scope.ino = scope.err ? 0 : attr.ino;
-	inquiry.ino = S_ISDIR(attr.mode) ? 0 : scope.ino;
+	scope.is_file = !S_ISDIR(attr.mode);
+	inquiry.ino = scope.is_file ? scope.ino : 0;
 	enum rfs_err err = inquiry_run(&inquiry);
 
 	if (!err)

@@ -101,6 +101,9 @@ hold open a/daemon && holds $! && daemon=$(
 	echo $!
 ) && holders+=("$daemon") && shows "root locks /daemon" "sleep.$daemon. root holds"
 ok "an inherited lock is shown with its heir, and not with a reader of the file" $?
+mkdir "$W/a/pub/gone" && hold open a/pub/gone/stray && holds $! && root rm -r /pub/gone &&
+	shows "root locks /pub" "stray .deleted." && shows "root locks /pub/gone/stray" "stray .deleted."
+ok "a deleted file is found without its directory" $?
 
 in_node 2 "$B/raftfs-mount" --upgrade "$W/a" && make_leader 2 && crash 2 && wait_until 60 serving 1 3 &&
 	shows "rfs 3 locks" "${everything[@]}"
