@@ -226,7 +226,10 @@ void checks_address(struct findings *found, const struct collect_node *node)
 		SAY(fault->fault, "%s: %s", collect_name(node),
 		    status->warnings[i]);
 		SAY(fault->next,
-		    "bring the address up, and the node continues by itself; "
-		    "if it has changed, see MOVING NODES in raftfs(7)");
+		    "if this host is a clone of %s, see NODE_CLONED in "
+		    "raftfs(7); if the address has changed, see MOVING NODES "
+		    "there; otherwise bring it up, and the node continues by "
+		    "itself",
+		    collect_name(node));
 	}
 }

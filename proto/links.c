@@ -148,7 +148,7 @@ enum seat_verdict link_judge_hello(struct link *link, struct inbound *in,
 	send_checks(link);
 	if (verdict == SEAT_CLONE)
 		snprintf(why, LINK_REFUSED_MAX,
-			 "the host at %s is a clone of %s, which runs at %s",
+			 "the host at %s is a clone of %s, whose address is %s",
 			 in->claim.address, link->node.name,
 			 link->seat.holder.address);
 	else

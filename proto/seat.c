@@ -19,6 +19,23 @@ static bool is_held(const struct seat *seat, const struct seat_links *links)
 	return links->out || (links->in != NULL && is_holder(seat, links->in));
 }
 
+static bool is_rival(const struct seat_rival *rival,
+		     const struct seat_claim *claim)
+{
+	return rival->claim.incarnation == claim->incarnation &&
+	       is_at(claim, rival->claim.address);
+}
+
+static struct seat_rival *find_clone(struct seat *seat,
+				     const struct seat_claim *claim)
+{
+	for (size_t i = 0; i < SEAT_RIVALS_MAX; i++)
+		if (seat->rivals[i].is_clone &&
+		    is_rival(&seat->rivals[i], claim))
+			return &seat->rivals[i];
+	return NULL;
+}
+
 /* NULL: it is new, and the table is full. */
 static struct seat_rival *find_or_add_rival(struct seat *seat,
 					    const struct seat_claim *claim,
@@ -31,8 +48,7 @@ static struct seat_rival *find_or_add_rival(struct seat *seat,
 
 		if (rival->until_raw_ns <= now_raw_ns)
 			unused = rival;
-		else if (rival->claim.incarnation == claim->incarnation &&
-			 is_at(claim, rival->claim.address))
+		else if (is_rival(rival, claim))
 			return rival;
 	}
 	if (unused != NULL)
@@ -62,6 +78,13 @@ enum seat_verdict seat_judge_hello(struct seat *seat,
 				   const struct seat_claim *claim,
 				   int64_t now_raw_ns)
 {
+	struct seat_rival *clone = find_clone(seat, claim);
+
+	if (clone != NULL && !is_holder(seat, claim)) {
+		seat->checks_sent += is_held(seat, links);
+		clone->until_raw_ns = now_raw_ns + SEAT_MEMORY_NS;
+		return SEAT_CLONE;
+	}
 	if (is_held(seat, links) && !is_holder(seat, claim))
 		return refuse(seat, links, claim, now_raw_ns);
 	/* Incarnations decide nothing before the peer has answered, with an

@@ -8,6 +8,7 @@
  * A rival may be the node itself after a reboot. So each refusal sends a check
  * to the holder, and a rebooted host resets that connection. A rival is a clone
  * once it comes again after the holder's answer: then both run at one time.
+ * It stays a clone while the holder is away, until the seat has a new one.
  *
  * Pure: no I/O, no clock. A new seat is all zeros. */
 #ifndef RAFTFS_PROTO_SEAT_H

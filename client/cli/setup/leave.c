@@ -280,13 +280,6 @@ static int end_membership(struct cli *cli, const struct newhost *host,
 
 	if (knows_its_removal(config))
 		return CLI_OK;
-	if (clone_is_proved(host)) {
-		fprintf(stderr,
-			"This host is a clone of %s. Only the clone leaves; "
-			"the node stays a member.\n",
-			config->self);
-		return CLI_OK;
-	}
 	if (cluster_process_find(config) == 0 ||
 	    ask_members(cli, host->command, &reply) != CLI_OK) {
 		*is_listed = true;
@@ -317,8 +310,9 @@ int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
 	const struct config *config = &host->config;
 	bool is_listed = config->is_client;
 	int status = is_forced ? CLI_OK : check_mounts(host);
+	const bool is_clone = !config->is_client && clone_is_proved(host);
 
-	if (status == CLI_OK && !config->is_client)
+	if (status == CLI_OK && !config->is_client && !is_clone)
 		status = end_membership(cli, host, is_forced, &is_listed);
 	if (status == CLI_OK)
 		status = service_disable(host);
@@ -333,9 +327,13 @@ int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
 		return status;
 	if (!config->is_client)
 		tell_if_shared(config);
-	result_print("left", "{name} has left the cluster {cluster}.",
+	result_print("left",
+		     is_clone ? "This clone has left the cluster {cluster}. "
+				"The node {name} is not affected."
+			      : "{name} has left the cluster {cluster}.",
 		     result_text("name", config->self),
 		     result_text("cluster", config->cluster_id),
+		     result_bool("was_clone", is_clone),
 		     result_bool("may_be_listed", is_listed));
 	if (is_listed)
 		result_advise(

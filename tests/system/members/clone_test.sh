@@ -64,7 +64,7 @@ ok "rekey on a clone is refused" $?
 wait_until 20 status_says 1 '3 of 3' &&
 	refuses 'another --name' on 4 join --replace --force $n1 "$(invite)" && votes 3
 ok "a clone does not take its node's place, even by force" $?
-on 4 leave >"$W/said4" 2>&1 && ! grep 'members remove' "$W/said4" && votes 3
+on 4 leave >"$W/said4" 2>&1 && ! grep -E 'members remove|n3 has left' "$W/said4" && votes 3
 ok "a clone leaves alone" $?
 
 # --- a clone that runs
@@ -77,8 +77,10 @@ refuses 'is a clone of n3' on 4 rekey && refuses 'is a clone of n3' on 4 members
 ok "the clone neither renews the key nor goes on alone" $?
 stop 2 && : >"$W/n2/log" && start 2 && wait_until 20 both_refuse 2 && wait_until 20 writes 3
 ok "a peer that restarts chooses the node" $?
-stop 3 && wait_until 10 grep -q 'peer n.: accepted now' "$W/n4/log" && start 3 &&
-	wait_until 20 writes 3 && wait_until 20 status_says 4 '^shut out'
+stop 3 && wait_until 20 status_says 1 '2 of 3' && wait_until 20 writes 1 && sleep 2 &&
+	wait_until 10 status_says 4 '^shut out' && wait_until 10 has_fault 1 NODE_CLONED n3
+ok "the clone stays named while its node is down" $?
+start 3 && wait_until 20 writes 3 && wait_until 20 status_says 4 '^shut out'
 ok "the node gets its place back after its own restart" $?
 wait_until 20 status_says 1 '3 of 3' && as_node 4 join --replace $n1 "$(invite)" && votes 3 && votes 4 &&
 	wait_until 20 eval '! has_fault 1 NODE_CLONED n3'

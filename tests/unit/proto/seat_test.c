@@ -48,6 +48,20 @@ static void a_clone_is_named_from_the_proof_until_it_stops(void **state)
 	assert_int_equal(seat_clones(&seat, 1 + SEAT_MEMORY_NS, addresses), 0);
 }
 
+static void a_clone_stays_one_until_the_node_moves_to_it(void **state)
+{
+	(void)state;
+	assert_int_equal(hello(&copy), SEAT_TAKEN);
+	seat_check_answered(&seat);
+	assert_int_equal(hello(&copy), SEAT_CLONE);
+	links.out = false;
+	links.in = NULL;
+	assert_int_equal(hello(&copy), SEAT_CLONE);
+	assert_int_equal(hello(&rebooted), SEAT_GRANTED);
+	assert_int_equal(answer(&copy), SEAT_GRANTED);
+	assert_int_equal(hello(&copy), SEAT_GRANTED);
+}
+
 static void a_rebooted_node_waits_only_for_its_old_connections(void **state)
 {
 	(void)state;
@@ -107,6 +121,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup(name, connect_node)
 	const struct CMUnitTest tests[] = {
 		TEST(a_clone_is_named_from_the_proof_until_it_stops),
+		TEST(a_clone_stays_one_until_the_node_moves_to_it),
 		TEST(a_rebooted_node_waits_only_for_its_old_connections),
 		TEST(a_dialled_clone_displaces_no_connected_node),
 		TEST(a_node_behind_nat_wins_over_an_earlier_clone),
