@@ -196,6 +196,7 @@ static enum rfs_err find_leaving(struct join_case *join,
 			is_other_host = is_running(member);
 		}
 	}
+	/* The command knows this refusal by its first words. */
 	if (join->leaving != NULL && !join->replaces)
 		return refuse(join, RFS_ERR_EXIST,
 			      "this host is the member %s; add --replace",

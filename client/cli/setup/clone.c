@@ -5,6 +5,7 @@
 
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/setup/join_call.h"
+#include "common/config/ports.h"
 #include "health/collect.h"
 #include "proto/refusals.h"
 #include "proto/sockets.h"
@@ -53,12 +54,17 @@ static bool answers_at(const struct config_node *node)
 bool clone_is_proved(const struct newhost *host)
 {
 	const struct config *config = &host->config;
+	const struct config_node *self = config_self(config);
 
 	if (cluster_process_find(config) == 0)
-		return answers_at(config_self(config));
+		return answers_at(self);
 	const struct standing standing = ask_raftd(config);
 
-	return standing.is_called_clone && !standing.is_linked;
+	if (standing.is_linked)
+		return false;
+	/* Members before release 0.15 call nobody a clone. */
+	return standing.is_called_clone ||
+	       (!ports_address_is_local(self->address) && answers_at(self));
 }
 
 bool clone_is_possible(const struct newhost *host)

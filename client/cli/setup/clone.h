@@ -5,9 +5,9 @@
 
 #include "client/cli/setup/newhost.h"
 
-/* True: the node runs on another host. Either the members say so to this
- * host's raftd, or none runs here and the node answers at its address. A copy
- * of a node that is down is not found. Blocks for some seconds at most. */
+/* True: the node is on another host. Either the members say so to this host's
+ * raftd, or the node answers at its address, and not from here. A copy of a
+ * node that is down may be missed. Blocks for some seconds at most. */
 bool clone_is_proved(const struct newhost *host);
 
 /* True: no raftd runs here that is linked to a member in both directions. */

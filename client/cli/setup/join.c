@@ -23,6 +23,14 @@
 #define RETRY_NS (100 * NS_PER_MS)
 #define FULL_NS	 (5 * NS_PER_SEC) /* a node frees space by itself */
 
+/* A host with a sign of a clone first asks without `replace`. The refusal tells
+ * whether its node would be removed, as releases before 0.15 always do. */
+enum clone_sign {
+	SIGN_NONE,
+	SIGN_RENAMED, /* it has neither its node's name nor its address */
+	SIGN_PROVED,
+};
+
 struct joiner {
 	struct cli *cli;
 	struct newhost *host;
@@ -31,6 +39,8 @@ struct joiner {
 	bool replaces;
 	bool is_forced;
 	bool skips_space_check;
+	enum clone_sign sign;
+	bool spares_node; /* the cluster has answered so, despite a sign */
 	bool is_renewed;  /* the host asks with a next key */
 	bool was_removed; /* the cluster has said so of the present key */
 	struct config_node wanted;	/* by the options */
@@ -140,6 +150,32 @@ static bool is_new_node(const struct joiner *joiner)
 	       (!joiner->host->is_configured || joiner->is_renewed);
 }
 
+static enum clone_sign find_sign(const struct joiner *joiner)
+{
+	const struct newhost *host = joiner->host;
+
+	if (!joiner->replaces || joiner->spares_node || !is_new_node(joiner) ||
+	    !host->is_configured || !clone_is_possible(host))
+		return SIGN_NONE;
+	if (clone_is_proved(host))
+		return SIGN_PROVED;
+	const struct config_node *old = config_self(&host->config);
+
+	if (joiner->is_forced || strcmp(old->name, host->node.name) == 0 ||
+	    strcmp(old->address, host->node.address) == 0)
+		return SIGN_NONE;
+	return SIGN_RENAMED;
+}
+
+static bool would_remove_node(const struct joiner *joiner)
+{
+	/* All releases begin that refusal with these words. */
+	static const char words[] = "this host is the member ";
+
+	return joiner->sign != SIGN_NONE &&
+	       strncmp(joiner->call.why, words, strlen(words)) == 0;
+}
+
 /* The default address is known only now. The key is saved before the cluster
  * hears of it, so a repeat has the same one. */
 static int prepare(struct joiner *joiner)
@@ -154,6 +190,8 @@ static int prepare(struct joiner *joiner)
 		host->node = *config_self(&host->config);
 	if (status == CLI_OK && is_new_node(joiner))
 		status = newdisk_check(host);
+	if (status == CLI_OK)
+		joiner->sign = find_sign(joiner);
 	return status == CLI_OK ? newhost_save_key(host) : status;
 }
 
@@ -173,6 +211,7 @@ static enum rfs_err ask(struct joiner *joiner)
 			KEY_PUBLIC_BYTES, host->previous_key};
 	request.replace = joiner->is_renewed && joiner->replaces;
 	request.is_detached = request.replace && clone_is_possible(host);
+	request.replace &= joiner->sign == SIGN_NONE;
 	request.force = joiner->is_forced;
 	if (is_new_node(joiner) && !joiner->skips_space_check)
 		request.room_bytes = MAX(newdisk_free_bytes(host), 1);
@@ -219,6 +258,15 @@ static int give_up(struct joiner *joiner, enum rfs_err err)
 			     "choose another --data-dir; if the disk "
 			     "compresses, add --no-space-check",
 			     newdisk_data_dir(joiner->host), call->why);
+	else if (would_remove_node(joiner))
+		newhost_fail(joiner->host,
+			     "this host seems to be a clone of %s, and %s "
+			     "would remove that node; on a clone, first run "
+			     "\"raftfs leave\"%s",
+			     joiner->host->config.self, call->host,
+			     joiner->sign == SIGN_PROVED
+				     ? ""
+				     : "; on the node itself, add --force");
 	else
 		newhost_fail(joiner->host, "%s port %u: %s%s", call->host,
 			     call->port, call->why,
@@ -289,6 +337,9 @@ static bool adapt(struct joiner *joiner, enum rfs_err err, int *status)
 		   !joiner->was_removed) {
 		joiner->was_removed = true;
 		*status = take_next_key(joiner);
+	} else if (err == RFS_ERR_EXIST && joiner->sign != SIGN_NONE &&
+		   !would_remove_node(joiner)) {
+		joiner->spares_node = true;
 	} else if (err == RFS_ERR_DENIED && joiner->is_renewed &&
 		   !joiner->was_removed &&
 		   access(host->config.key_file, F_OK) == 0) {

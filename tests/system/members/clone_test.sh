@@ -80,6 +80,8 @@ ok "a peer that restarts chooses the node" $?
 stop 3 && wait_until 20 status_says 1 '2 of 3' && wait_until 20 writes 1 && sleep 2 &&
 	wait_until 10 status_says 4 '^shut out' && wait_until 10 has_fault 1 NODE_CLONED n3
 ok "the clone stays named while its node is down" $?
+wait_until 20 refuses 'would remove that node' on 4 join --replace $n1 "$(invite)" && votes 3
+ok "join itself spares the node, if the asked member would remove it" $?
 start 3 && wait_until 20 writes 3 && wait_until 20 status_says 4 '^shut out'
 ok "the node gets its place back after its own restart" $?
 wait_until 20 status_says 1 '3 of 3' && as_node 4 join --replace $n1 "$(invite)" && votes 3 && votes 4 &&
