@@ -22,6 +22,8 @@
 #define ATTEMPTS_MAX  (KNOWN_TARGETS_MAX * ADDRESSES_MAX)
 
 /* From worst to best. */
+#define IF_REKEYED "; if all nodes have new keys, on a node: raftfs rekey CLIENT"
+
 enum outcome {
 	OUTCOME_UNUSED, /* left out, or another attempt has its address */
 	OUTCOME_PENDING,
@@ -304,9 +306,9 @@ static enum outcome advance(struct attempt *attempt)
 	if (err == RFS_ERR_DENIED) {
 		attempt->why = attempt->target->member != NULL
 				       ? "it does not have the key of its node "
-					 "section"
+					 "section" IF_REKEYED
 				       : "it does not have the key of a member "
-					 "that this client knows";
+					 "known here" IF_REKEYED;
 		return OUTCOME_WRONG_KEY;
 	}
 	if (err == RFS_ERR_OK)

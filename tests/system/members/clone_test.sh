@@ -46,12 +46,14 @@ ok "a reload does not pretend to move the node" $?
 cp "$W/good.conf" "$W/n1/raftfs.conf"
 
 # --- keys
-rekey 2 && rekey 1 || exit 1
+on 4 join $n1 "$(on 1 client add -q away /)" >/dev/null && rekey 2 && rekey 1 || exit 1
+wait_until 20 refuses 'raftfs rekey CLIENT' on 4 -t 1 ls /
+ok "a client that has missed the new keys is told how to return" $?
 for n in 1 2; do
 	halt $n && mv "$W/n$n/node.key.history" "$W/history$n" && start $n
 done
 start 3
-advice='on n3: [^ ]*raftfs join --replace'
+advice='upgrade it .* on n3: [^ ]*raftfs join --replace'
 wait_until 20 status_says 1 "$advice" && wait_until 20 status_says 3 "$advice"
 ok "if the new keys are not signed, both sides tell the absent node how to return" $?
 stop 1 && mv "$W/history1" "$W/n1/node.key.history" && start 1 && wait_until 20 writes 3
