@@ -30,6 +30,20 @@ static const char *nearest(const struct newhost *host, char path[PATH_BYTES])
 	return dir;
 }
 
+/* False, with errno: ".." follows a missing directory. Such a path looks new,
+ * but may lead to existing files once that directory is made. */
+static bool can_follow_dots(const char *dir)
+{
+	char part[PATH_BYTES];
+
+	for (const char *at = dir; (at = strstr(at, "/..")) != NULL; at++) {
+		snprintf(part, sizeof(part), "%.*s/", (int)(at - dir), dir);
+		if ((at[3] == '/' || at[3] == '\0') && access(part, F_OK) != 0)
+			return false;
+	}
+	return true;
+}
+
 int newdisk_check(const struct newhost *host)
 {
 	const struct config *config = &host->config;
@@ -37,7 +51,7 @@ int newdisk_check(const struct newhost *host)
 	const bool was_node = host->is_configured || host->has_left;
 	char path[PATH_BYTES], example[NAME_MAX + 1];
 
-	if (access(nearest(host, path), W_OK) != 0)
+	if (!can_follow_dots(dir) || access(nearest(host, path), W_OK) != 0)
 		return newhost_fail(host,
 				    "cannot keep data in %s: %s; choose "
 				    "another --data-dir",

@@ -17,7 +17,9 @@ halt() { kill "${supervisor_pid[$1]}" && wait_until 20 process_ended "${supervis
 # --- other people's files
 srv=$W/srv
 mkdir -p "$srv/grpc" && touch "$srv/grpc/server.go" && chmod 755 "$srv"
-refuses "--data-dir $srv/raftfs" on 1 init --data-dir "$srv" && is_empty 1 &&
+refuses "--data-dir $srv/raftfs" on 1 init --data-dir "$srv" &&
+	refuses 'No such file' on 1 init --data-dir "$srv/new/.." &&
+	refuses 'No such file' on 1 init --data-dir "$W/missing/../srv" && is_empty 1 &&
 	[ "$(ls "$srv")" = grpc ] && [ "$(mode "$srv")" = 755 ]
 ok "init refuses a directory with other files, and changes nothing" $?
 mkdir -p "$W/n1/data/lost+found" && as_node 1 init || exit 1
