@@ -31,7 +31,7 @@ static struct {
 	struct ev_loop *loop;
 	struct config config;
 	struct supervised supervised;
-	struct site site;
+	struct site site;  /* of `http` */
 	struct http *http; /* NULL: the port is not available */
 	char status[160];  /* as last told to the supervisor */
 
@@ -155,10 +155,9 @@ static const struct http_content content = {
 };
 
 /* To the log and the supervisor, once for each change. obstacle: NULL, or why
- * the monitor does not listen. */
-static void report_site(const char *obstacle)
+ * the monitor does not listen there. */
+static void report_site(const struct site *site, const char *obstacle)
 {
-	const struct site *site = &monitor.site;
 	char status[sizeof(monitor.status)];
 
 	if (obstacle == NULL)
@@ -172,31 +171,59 @@ static void report_site(const char *obstacle)
 	memcpy(monitor.status, status, sizeof(status));
 	if (obstacle == NULL)
 		log_notice("status page at %s", site->url);
+	else if (monitor.http != NULL)
+		log_warn("%s; the status page stays at %s",
+			 status + strlen("STATUS="), monitor.site.url);
 	else
 		log_warn("%s; no status page and no /metrics until it is free, "
 			 "or metrics.port or metrics.address is changed",
 			 status + strlen("STATUS="));
 }
 
-/* Listen where the configuration says, if that is possible. */
-static void open_site(void)
+static void close_site(void)
 {
-	struct site site = site_of(&monitor.config);
+	http_free(monitor.http);
+	monitor.http = NULL;
+}
+
+/* Returns NULL, or why the monitor stays where it was. */
+static const char *move_to(const struct site *site)
+{
+	/* With one port, the two addresses may exclude each other. */
+	const bool makes_way =
+		monitor.http != NULL && site->port == monitor.site.port;
+
+	if (makes_way)
+		close_site();
+	struct http *http = http_new(monitor.loop, site, &content);
+	const int error = errno;
+
+	if (http == NULL && makes_way)
+		monitor.http = http_new(monitor.loop, &monitor.site, &content);
+	if (http == NULL)
+		return strerror(error);
+	close_site();
+	monitor.http = http;
+	monitor.site = *site;
+	return NULL;
+}
+
+/* False: it cannot listen where the configuration says. */
+static bool open_site(void)
+{
+	const struct site site = site_of(&monitor.config);
 	const char *obstacle = site_conflict(&site, &monitor.config);
 
+	if (monitor.http != NULL &&
+	    site_conflict(&monitor.site, &monitor.config) != NULL)
+		close_site();
 	if (obstacle == NULL && !ports_address_is_local(site.address))
 		obstacle = "this host does not have the address";
-	if (obstacle != NULL || strcmp(site.url, monitor.site.url) != 0) {
-		http_free(monitor.http);
-		monitor.http = NULL;
-	}
-	monitor.site = site;
-	if (obstacle == NULL && monitor.http == NULL) {
-		monitor.http = http_new(monitor.loop, &site, &content);
-		if (monitor.http == NULL)
-			obstacle = strerror(errno);
-	}
-	report_site(obstacle);
+	if (obstacle == NULL &&
+	    (monitor.http == NULL || strcmp(site.url, monitor.site.url) != 0))
+		obstacle = move_to(&site);
+	report_site(&site, obstacle);
+	return obstacle == NULL;
 }
 
 /* --- timers, signals, the supervisor --- */
@@ -239,9 +266,8 @@ static void on_reloaded(void *ctx, const struct config *fresh)
 {
 	(void)ctx;
 	monitor.config = *fresh;
-	open_site();
 	restart_interval();
-	if (monitor.http != NULL)
+	if (open_site())
 		supervised_tell_applied(&monitor.supervised, NULL);
 	else if (!names_is_pending(fresh->metrics.address))
 		supervised_tell_applied(&monitor.supervised,

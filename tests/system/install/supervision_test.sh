@@ -24,13 +24,15 @@ ok "a good configuration is accepted" $?
 reload_with() { { grep -v '^grpc' "$W/good.conf" && echo "$1"; } >"$conf" && reload; } # line
 fails_to_apply() { ! reload_with "$1" && grep -q "section ${1%% *} is not in force" "$W/said"; }
 busy="address = 10.77.7.1 port = $(in_node 1 ss -Hltn src 10.77.7.1 | awk -F '[: ]+' '{ print $5; exit }')"
+listens() { in_node 1 ss -Hltn "sport = $1" | grep -q .; } # port
 if [ -x "$B/raftfs-grpc" ]; then
-	fails_to_apply "grpc { $busy }" && reload_with '' && fails_to_apply "grpc { $busy }"
+	fails_to_apply "grpc { $busy }" && listens 7104 && reload_with '' && fails_to_apply "grpc { $busy }"
 	ok "a reload fails if gRPC cannot move to its port, or start there" $?
 fi
 fails_to_apply "metrics { $busy }" && status_of 1 | grep -q 'reload incomplete: monitor: cannot listen' &&
-	fails_to_apply 'metrics { address = 10.77.7.99 }' && reload_with 'metrics { port = 7190 }'
-ok "a reload fails until the monitor can listen" $?
+	fails_to_apply 'metrics { address = 10.77.7.99 }' && listens 7103 && reload_with 'metrics { port = 7190 }' &&
+	! listens 7103 && reload_with 'metrics { address = 0.0.0.0 port = 7190 }'
+ok "a reload fails until the monitor can move, and the old page stays" $?
 fails_to_apply "objects { endpoint = \"http://127.0.0.1:9\" bucket = none credentials = \"$W/none\" }"
 ok "a reload fails without the store's credentials" $?
 reload_with 'raft { heartbeat_min = 21ms }' && grep -q 'when the node restarts' "$W/said"
