@@ -244,6 +244,8 @@ static void print_schedules(struct json *json,
 	json_uint(json, "hourly", plan->keep_hourly);
 	json_uint(json, "daily", plan->keep_daily);
 	json_uint(json, "weekly", plan->keep_weekly);
+	json_uint(json, "monthly", plan->keep_monthly);
+	json_uint(json, "yearly", plan->keep_yearly);
 	json_close(json, '}');
 }
 

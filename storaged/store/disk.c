@@ -133,18 +133,13 @@ enum rfs_err disk_replace(int dir_fd, const char *name, const void *data,
 	return err;
 }
 
-static uint64_t blocks_of(int fd, bool total)
+uint64_t disk_unused_bytes(int fd)
 {
 	struct statvfs st;
 
 	if (fstatvfs(fd, &st) != 0)
 		return 0;
-	return (uint64_t)(total ? st.f_blocks : st.f_bavail) * st.f_frsize;
-}
-
-uint64_t disk_unused_bytes(int fd)
-{
-	return blocks_of(fd, false);
+	return (uint64_t)st.f_bavail * st.f_frsize;
 }
 
 /* Btrfs counts no inodes. */
@@ -194,9 +189,17 @@ DIR *disk_list(int dir_fd)
 	return dir;
 }
 
+/* Blocks that are reserved for root are neither used nor free. */
 uint64_t disk_total_bytes(int fd)
 {
-	return blocks_of(fd, true);
+	struct statvfs st;
+
+	if (fstatvfs(fd, &st) != 0)
+		return 0;
+	const uint64_t reserved =
+		st.f_bfree > st.f_bavail ? st.f_bfree - st.f_bavail : 0;
+
+	return (st.f_blocks - reserved) * st.f_frsize;
 }
 
 bool disk_prefetch(int fd, bool (*go_on)(void *ctx), void *ctx)

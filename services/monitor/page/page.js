@@ -177,7 +177,7 @@ function quotasTile(data, title, kinds, total, whenNone) {
 
 function snapshotsTile({ tree, schedules }) {
   if (!tree) return tile("Snapshots");
-  const kept = ["hourly", "daily", "weekly"].filter((period) => schedules?.[period] > 0);
+  const kept = ["hourly", "daily", "weekly", "monthly", "yearly"].filter((period) => schedules?.[period] > 0);
   return tile("Snapshots", tree.snapshots.toLocaleString(), facts({
     ...tree.oldest_snapshot_age_ns >= 0 && { Oldest: `${age(tree.oldest_snapshot_age_ns)} ago` },
     "Old data": bytes(tree.history_bytes),

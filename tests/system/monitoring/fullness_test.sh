@@ -70,3 +70,10 @@ mkdir "$W/my private backups" && rfs 1 backup schedule --root-disk "$W/my privat
 	wait_until 30 page_has '.tree.volumes == 2 and any(.history[]; .code == "BACKUP_FAILING")' &&
 	{ get 1 page.json && get 1 metrics; } >"$W/public" && ! grep -E "private|nobody|$W" "$W/public"
 ok "without a login, no file, volume, snapshot, user or backup directory is named" $?
+
+rfs 1 snapshot schedule monthly=2 yearly=1 >/dev/null 2>&1 &&
+	wait_until 30 page_has '.schedules | .monthly == 2 and .yearly == 1'
+ok "the page has all periods of the schedule" $?
+sizes_agree() { page_has ".nodes[0].storage.disk.size_bytes / $(rfs 1 df --json | jq .total_bytes) - 1 | fabs < 0.01"; }
+wait_until 30 sizes_agree
+ok "the page and df give a disk one size" $?
