@@ -106,7 +106,10 @@ static int run(const struct cli *cli, const char *what,
 		return clock_history(cli, &nodes);
 	if (strcmp(what, "tree") == 0)
 		return clock_tree(cli, &nodes);
-	return clock_plot(&nodes, options);
+	if (!cli->json || options->svg != NULL)
+		status = clock_plot(&nodes, options);
+	return cli->json ? cli_worst(status, clock_history(cli, &nodes))
+			 : status;
 }
 
 /* Until interrupted; on a terminal each look replaces the one before. */
@@ -126,7 +129,7 @@ static int watch(const struct cli *cli, const char *what,
 }
 
 /* NULL: the options are for what was asked; else the one that is not. */
-static const char *misplaced(const struct cli *cli, const char *what,
+static const char *misplaced(const char *what,
 			     const struct clock_options *options, bool repeat)
 {
 	bool waits = strcmp(what, "wait") == 0;
@@ -142,7 +145,7 @@ static const char *misplaced(const struct cli *cli, const char *what,
 		return "--timeout";
 	if (options->svg != NULL && !plots)
 		return "--svg";
-	return cli->json && plots ? "--json" : NULL;
+	return NULL;
 }
 
 int command_clock(struct cli *cli, int argc, char **argv)
@@ -170,7 +173,7 @@ int command_clock(struct cli *cli, int argc, char **argv)
 	    strcmp(what, "tree") != 0 && strcmp(what, "history") != 0 &&
 	    strcmp(what, "plot") != 0)
 		return cli_usage("clock", "clock: there is no \"%s\"", what);
-	wrong = misplaced(cli, what, &given.options, given.repeat);
+	wrong = misplaced(what, &given.options, given.repeat);
 	if (wrong != NULL)
 		return cli_usage("clock", "clock %s: %s cannot be used here",
 				 what, wrong);

@@ -69,7 +69,8 @@ ok "dry runs" $?
 
 view() { exits=013 json "${1%:*}" "${1#*:}"; } # command:verb
 for_each view status:{nodes,history,raft} clock:{tracking,sources,sourcestats,selectdata,tree,history} &&
-	json clock wait && exits=2 silent clock plot && json log && json top --count 1 --interval 100ms &&
+	json clock wait && json clock plot && json clock plot --svg "$W/svg" && [ -s "$W/svg" ] &&
+	json log && json top --count 1 --interval 100ms &&
 	json metrics && has '.[] | .name == "raftfs_up" and .labels.node == "n1" and .value == 1' &&
 	silent mute DISK_SLOW && json mute && silent unmute DISK_SLOW &&
 	json scrub && json scrub status && silent scrub damaged

@@ -62,7 +62,7 @@ shows_intervals() {
 in_the_end shows_intervals
 ok "selectdata shows intervals with this node's time inside" $?
 for wrong in "tracking --bound 1ms" "wait --watch" "sources --svg x" \
-	"plot --json" "history --timeout 1s"; do
+	"history --timeout 1s"; do
 	# shellcheck disable=SC2086 # words
 	answers 2 "$B/raftfs" -d "$D" clock $wrong
 	ok "an option where it means nothing is wrong usage: $wrong" $?
