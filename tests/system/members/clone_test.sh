@@ -26,6 +26,8 @@ halt() { # N, whose supervisor may be no child of this shell
 
 head -c 200K /dev/urandom >"$W/large"
 as_node 1 init && as_node 2 join $n1 "$(invite)" && as_node 3 join $n1 "$(invite)" || exit 1
+on 1 config diff "$W"/n[12]/raftfs.conf >/dev/null && on 1 config diff "$W"/n[23]/raftfs.conf >/dev/null
+ok "the files of init and join differ in nothing that must agree" $?
 
 # --- slips while a node is off
 halt 3
