@@ -22,7 +22,7 @@
 #define ATTEMPTS_MAX  (KNOWN_TARGETS_MAX * ADDRESSES_MAX)
 
 /* From worst to best. */
-#define IF_REKEYED "; if all nodes have new keys, on a node: raftfs rekey CLIENT"
+#define IF_REKEYED "; if all keys are new: raftfs rekey CLIENT"
 
 enum outcome {
 	OUTCOME_UNUSED, /* left out, or another attempt has its address */
@@ -308,7 +308,7 @@ static enum outcome advance(struct attempt *attempt)
 				       ? "it does not have the key of its node "
 					 "section" IF_REKEYED
 				       : "it does not have the key of a member "
-					 "known here" IF_REKEYED;
+					 "that this client knows" IF_REKEYED;
 		return OUTCOME_WRONG_KEY;
 	}
 	if (err == RFS_ERR_OK)

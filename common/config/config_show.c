@@ -106,7 +106,8 @@ const char *config_reload_blocker(const struct config *a,
 /* title: of a node or client, or NULL. One of the bases is NULL where a file
  * has no such section. is_shared: the section with that title must agree. */
 static void diff_section(const char *section, const char *title, const void *a,
-			 const void *b, bool is_shared, const struct config_diff *diff)
+			 const void *b, bool is_shared,
+			 const struct config_diff *diff)
 {
 	char name[96], x[OPTION_VALUE_MAX] = "-", y[OPTION_VALUE_MAX] = "-";
 
@@ -127,7 +128,8 @@ static void diff_section(const char *section, const char *title, const void *a,
 			snprintf(name, sizeof(name), "%s%s%s", section,
 				 section[0] != '\0' ? "." : "", option->name);
 		diff->option(diff->ctx, name, x, y,
-			     title != NULL ? is_shared : option->flags & OPTION_AGREED);
+			     title != NULL ? is_shared
+					   : option->flags & OPTION_AGREED);
 	}
 }
 
@@ -146,7 +148,8 @@ static void diff_clients(const struct config *a, const struct config *b,
 	for (uint32_t i = 0; i < a->client_count; i++)
 		diff_section(CONFIG_CLIENT_SECTION, a->clients[i].name,
 			     &a->clients[i],
-			     config_client_named(b, a->clients[i].name), true, diff);
+			     config_client_named(b, a->clients[i].name), true,
+			     diff);
 	for (uint32_t i = 0; i < b->client_count; i++)
 		if (config_client_named(a, b->clients[i].name) == NULL)
 			diff_section(CONFIG_CLIENT_SECTION, b->clients[i].name,
@@ -169,8 +172,8 @@ void config_compare(const struct config *a, const struct config *b,
 	}
 	for (uint32_t i = 0; i < a->node_count; i++)
 		diff_section(CONFIG_NODE_SECTION, a->nodes[i].name,
-			     &a->nodes[i], node_named(b, a->nodes[i].name), are_founders,
-			     diff);
+			     &a->nodes[i], node_named(b, a->nodes[i].name),
+			     are_founders, diff);
 	for (uint32_t i = 0; i < b->node_count; i++)
 		if (node_named(a, b->nodes[i].name) == NULL)
 			diff_section(CONFIG_NODE_SECTION, b->nodes[i].name,
