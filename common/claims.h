@@ -17,14 +17,15 @@
 #define CLAIMS_FULL_BYTES  131072u
 
 struct claims_head {
-	uint32_t now_sec; /* on the client's clock */
-	bool is_of_pin;	  /* else of locks */
-	uint64_t dir;	  /* 0: not known */
+	uint32_t now_sec;  /* on the client's clock */
+	bool is_of_pin;	   /* else of locks */
+	uint64_t dir;	   /* 0: not known */
 	struct bytes name; /* up to 255 bytes; empty: not known */
 };
 
 struct claim {
-	struct lock lock; /* without session and ticket; of a pin only the pid */
+	struct lock
+		lock; /* without session and ticket; of a pin only the pid */
 	uint32_t uid;
 	uint32_t since_sec; /* on the client's clock; 0: not known */
 	bool waits;

@@ -25,7 +25,8 @@ struct load_source {
 	double weight;
 	uint32_t count;
 	struct item {
-		DistributedFs__LoadRow sums; /* its texts are set for a message */
+		DistributedFs__LoadRow
+			sums; /* its texts are set for a message */
 		uint32_t depth;
 		char path[LOAD_PATH_BYTES];
 	} items[PATHS_MAX];

@@ -135,7 +135,8 @@ static void ask_peer(struct gathering *gathering, struct link *link,
 }
 
 enum rfs_err reports_gather(struct reports *reports, const struct links *links,
-			    struct control_server *server, const DistributedFs__ControlRequest *asked)
+			    struct control_server *server,
+			    const DistributedFs__ControlRequest *asked)
 {
 	struct gathering *gathering = reports->gatherings;
 	struct link *link;

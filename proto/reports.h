@@ -41,10 +41,10 @@ void reports_free(struct reports *reports);
 
 /* While answering CONTROL_CLUSTER. OK: the answer comes later. FULL: too many
  * ask at once. The peers get `detailed` and `load` of the request. */
-RFS_MUST_USE enum rfs_err reports_gather(struct reports *reports,
-					 const struct links *links,
-					 struct control_server *server,
-					 const DistributedFs__ControlRequest *asked);
+RFS_MUST_USE enum rfs_err
+reports_gather(struct reports *reports, const struct links *links,
+	       struct control_server *server,
+	       const DistributedFs__ControlRequest *asked);
 
 /* A peer's answer; false: to a question of somebody else. */
 bool reports_take(struct reports *reports, uint32_t node,

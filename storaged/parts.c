@@ -529,7 +529,8 @@ static bool make_auth(struct storaged *s)
 	s->meters = meters_new();
 	s->paths = paths_new(s->rt.loop, s->state);
 	s->load = load_new(s->rt.loop, s->state, s->paths);
-	return s->user_limits && s->fair_queue && s->meters && s->paths && s->load;
+	return s->user_limits && s->fair_queue && s->meters && s->paths &&
+	       s->load;
 }
 
 static bool make_enrolling(struct storaged *s)

@@ -71,7 +71,8 @@ enum rfs_err identity_attach(struct request *request, struct kv *kv)
 		realloc(request->command, sizeof(*command) + bytes);
 
 	CHECK(command != NULL);
-	command->note = (struct bytes){memcpy(command + 1, image, bytes), bytes};
+	command->note =
+		(struct bytes){memcpy(command + 1, image, bytes), bytes};
 	request->command = command;
 	return RFS_ERR_OK;
 }

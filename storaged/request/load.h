@@ -24,7 +24,8 @@ struct load *load_new(struct ev_loop *loop, struct state *state,
 		      struct paths *paths);
 void load_free(struct load *load); /* may be NULL */
 
-/* Call it for the reply to each read or change, before its inodes are translated. */
+/* Call it for the reply to each read or change, before its inodes are
+ * translated. */
 void load_count(struct load *load, const struct request *request,
 		const DistributedFs__FileReply *reply);
 

@@ -613,9 +613,11 @@ static enum rfs_err answer(struct request *request, struct kv *kv,
 		err = look_session(kv, request->message->cookie, &reply);
 		break;
 	case DISTRIBUTED_FS__FILE_OP__OP_SESSIONS:
-		return who_list_sessions(request, kv, deps_of(request)->members);
+		return who_list_sessions(request, kv,
+					 deps_of(request)->members);
 	case DISTRIBUTED_FS__FILE_OP__OP_HOLDINGS:
-		return who_list_holdings(request, kv, deps_of(request)->members);
+		return who_list_holdings(request, kv,
+					 deps_of(request)->members);
 	case DISTRIBUTED_FS__FILE_OP__OP_FIND_NAMES:
 		return who_find_names(request, kv);
 	case DISTRIBUTED_FS__FILE_OP__OP_LEASES:

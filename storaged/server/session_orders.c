@@ -39,7 +39,8 @@ void session_orders_start(const struct session_orders_deps *deps,
 		command_set_contact(&command, (int64_t)asked->offset);
 	} else if (asked->data.len > 0) {
 		command.op = COMMAND_CALL_SESSIONS;
-		command.data = (struct bytes){asked->data.data, asked->data.len};
+		command.data =
+			(struct bytes){asked->data.data, asked->data.len};
 	}
 	if (command.op == COMMAND_FENCE && request->who.uid != 0)
 		request_fail(request, RFS_ERR_PERM, "only root ends sessions");

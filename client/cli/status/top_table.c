@@ -10,7 +10,7 @@
 #include "common/output/quote.h"
 
 #define NUMBER_WIDTH 5 /* at least, so that columns stay in place */
-#define PATH_WIDTH 8 /* at least; a longer path loses its beginning */
+#define PATH_WIDTH   8 /* at least; a longer path loses its beginning */
 
 enum unit { TEXT, COUNT, RATE, BYTES, DURATION };
 
@@ -71,10 +71,12 @@ static const enum top_field client_columns[] = {
 	TOP_CONNECTIONS,
 };
 static const enum top_field load_columns[] = {
-	TOP_USER, TOP_PROGRAM, TOP_HOST, TOP_OPS, TOP_READS, TOP_READ_BYTES, TOP_WRITES, TOP_WRITE_BYTES, TOP_PATH,
+	TOP_USER,	TOP_PROGRAM, TOP_HOST,	      TOP_OPS,	TOP_READS,
+	TOP_READ_BYTES, TOP_WRITES,  TOP_WRITE_BYTES, TOP_PATH,
 };
-static const enum top_field groups[] = {TOP_USER, TOP_PROGRAM, TOP_PATH, TOP_HOST};
-#define GROUPS (sizeof(groups) / sizeof(groups[0]))
+static const enum top_field groups[] = {TOP_USER, TOP_PROGRAM, TOP_PATH,
+					TOP_HOST};
+#define GROUPS	  (sizeof(groups) / sizeof(groups[0]))
 #define ALL_TEXTS ((1u << TOP_TEXTS) - 1)
 
 #define COLUMNS(list) list, sizeof(list) / sizeof((list)[0])
@@ -133,7 +135,8 @@ struct top_row *top_table_add(struct top_table *table, const char *node)
 void top_row_set(struct top_row *row, enum top_field field, const char *text)
 {
 	snprintf(row->text[field], TOP_TEXT_BYTES, "%s", text);
-	for (char *at = row->text[field]; field != TOP_PATH && *at != '\0'; at++)
+	for (char *at = row->text[field]; field != TOP_PATH && *at != '\0';
+	     at++)
 		if (*at < ' ' || *at > '~')
 			*at = '?';
 }
@@ -457,7 +460,8 @@ void top_table_json(const struct top_table *table, struct json *json)
 		json_open(json, NULL, '{');
 		for (int i = 0; i < layout->count; i++)
 			if (!is_hidden(table, layout->columns[i]))
-			cell_json(&table->rows[r], layout->columns[i], json);
+				cell_json(&table->rows[r], layout->columns[i],
+					  json);
 		json_close(json, '}');
 	}
 	json_close(json, ']');

@@ -143,8 +143,8 @@ void inodes_unlock(struct inodes *inodes, struct inodes_entry *entry);
 void inodes_save_dir(struct inodes_entry *entry, enum dir_notes_kind kind);
 
 /* The path below the mount's root by which the kernel got the inode last, as
- * common/path_build.h writes it. False: a name is not known, so it is that of an
- * ancestor. A restart of the mount forgets the names of files. */
+ * common/path_build.h writes it. False: a name is not known, so it is that of
+ * an ancestor. A restart of the mount forgets the names of files. */
 bool inodes_path(struct inodes *inodes, uint64_t ino, char *path, size_t size);
 
 bool inodes_has(struct inodes *inodes, uint64_t ino);

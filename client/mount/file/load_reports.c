@@ -78,7 +78,6 @@ static void blame_opener(const void *arguments, struct event *event)
 	event->uid = caller_user(event->thread);
 }
 
-
 /* False: it is no work of a program. */
 static bool describe(const void *request, const struct iovec *reply, int count,
 		     struct event *event)

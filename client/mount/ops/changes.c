@@ -419,7 +419,8 @@ void changes_serve(fuse_req_t req, struct change *change)
 	    !prepare_entry(change, &entry))
 		err = RFS_ERR_NOMEM;
 
-	if (err == RFS_ERR_OK && has_entry(kind) && change->command.name.bytes > 0)
+	if (err == RFS_ERR_OK && has_entry(kind) &&
+	    change->command.name.bytes > 0)
 		dentries_note_name(mount, change->attr.ino,
 				   changes_string(change->command.name));
 

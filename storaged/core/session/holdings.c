@@ -219,7 +219,8 @@ static bool step_pins(struct holdings *list, struct holdings_cursor *cursor)
 bool holdings_go_on(struct holdings *list, struct holdings_cursor *cursor,
 		    uint32_t work_max)
 {
-	static const enum key_kind stages[] = {KEY_LOCKS, KEY_OWNER, [HOLDINGS_STAGE_DELETED] = KEY_PIN};
+	static const enum key_kind stages[] = {
+		KEY_LOCKS, KEY_OWNER, [HOLDINGS_STAGE_DELETED] = KEY_PIN};
 
 	while (cursor->stage < sizeof(stages) / sizeof(stages[0])) {
 		const enum key_kind kind = stages[cursor->stage];

@@ -92,8 +92,8 @@ static void note_session(struct apply *a, uint64_t session, uint64_t ino,
 			    locktable_has_session(&record->table, session);
 	struct key key;
 
-	if (wanted && (a->command->note.bytes > 0 ||
-		       !locks_concern(a->kv, session, ino)))
+	if (wanted &&
+	    (a->command->note.bytes > 0 || !locks_concern(a->kv, session, ino)))
 		notes_put_locker(a);
 	else if (!wanted && locks_concern(a->kv, session, ino))
 		kv_del(a->kv, key_pair(&key, KEY_LOCKER, session, ino));

@@ -59,7 +59,8 @@ static bool load(struct kv *kv, struct record *record)
 	struct reader r;
 	struct key key;
 
-	if (kv_get(kv, key_pair(&key, record->kind, record->session, record->ino),
+	if (kv_get(kv,
+		   key_pair(&key, record->kind, record->session, record->ino),
 		   &value))
 		return false;
 	reader_init(&r, value.data, value.bytes);

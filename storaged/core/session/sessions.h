@@ -49,7 +49,8 @@ void sessions_reap(struct apply *a, uint64_t session, uint32_t budget);
 enum rfs_err sessions_fence(struct apply *a);
 
 /* The answer to a command whose session has ended. After NO_SESSION a client
- * repeats its changes in a new session, so a fenced one gets NOT_OWNER (F47). */
+ * repeats its changes in a new session, so a fenced one gets NOT_OWNER (F47).
+ */
 enum rfs_err sessions_refuse(struct apply *a);
 
 #endif

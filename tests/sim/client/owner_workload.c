@@ -23,7 +23,7 @@
 #define RIVAL_CHANCE   0.03
 #define OUTAGE_CHANCE  0.06
 #define RELEASE_CHANCE 0.03
-#define FENCE_CHANCE 0.02
+#define FENCE_CHANCE   0.02
 
 struct owner_mount {
 	struct owner_run *run;
