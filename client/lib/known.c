@@ -71,8 +71,8 @@ void known_save(const struct known *known)
 	/* Every user who has the client's key needs the file. */
 	if (take_turn(fd) &&
 	    membership_save(known->path, known->cluster_id, &known->learned))
-		(void)fchmodat(AT_FDCWD, known->path, 0644,
-			       AT_SYMLINK_NOFOLLOW);
+		(void)!fchmodat(AT_FDCWD, known->path, 0644,
+				AT_SYMLINK_NOFOLLOW);
 	close(fd);
 }
 
