@@ -112,8 +112,8 @@ local_cluster json up --nodes 1 && has .socket && exits=013 local_cluster json s
 	local_cluster json remove n2 && local_cluster json pause n1 && local_cluster json resume n1 &&
 	local_cluster json restart n1 && local_cluster json kill n1 && has '.pid > 0'
 status=$?
-local_cluster silent down
-ok "a local cluster" $((status || $?))
+local_cluster silent down && [ $status = 0 ]
+ok "a local cluster" $?
 trap clean_up EXIT
 
 offers_rescue() { exits=1 json members rescue || ! sleep 1; }

@@ -99,7 +99,7 @@ static void a_node_behind_nat_wins_over_an_earlier_clone(void **state)
 
 static void addresses_decide_between_copies_of_one_process(void **state)
 {
-	const struct seat_claim forked = {1, "192.0.2.4"};
+	static const struct seat_claim forked = {1, "192.0.2.4"};
 
 	(void)state;
 	assert_int_equal(hello(&forked), SEAT_TAKEN);
