@@ -333,7 +333,7 @@ MUTANTS = {
                          'rtt_election_timeout_ns(raft)) return true;',
                          'return true;'),
     'transfer-to-learner': ('raftd/core/timeout_now.c',
-                            '|| !election_may_stand(raft)', ''),
+                            'm->from || !election_may_stand(raft)', 'm->from'),
 }
 
 # A word is a test program; a list is for the simulator.

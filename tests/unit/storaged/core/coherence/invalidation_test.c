@@ -295,6 +295,24 @@ static void a_removed_name_is_marked_when_it_is_applied(void **state)
 	invalidation_applied(&w.marks, &fs->effects, fs->index);
 	assert_int_equal(*slot_of(&w, treehash_name(INODE_ROOT, "a", 1)),
 			 fs->index);
+	assert_int_equal(*slot_of(&w, treehash_inode(INODE_ROOT)), fs->index);
+}
+
+/* A later entry may change the new inode, and could not name it on receipt. */
+static void a_new_inode_is_marked_with_the_last_entry_received(void **state)
+{
+	static struct world w;
+	struct testfs *fs = *state;
+	const uint64_t received = fs->index + AHEAD_MAX;
+	uint64_t ino;
+
+	w.marks = (struct invalidation){
+		.mark = mark, .ctx = &w, .index = received};
+	assert_int_equal(
+		testfs_make(fs, COMMAND_CREATE, INODE_ROOT, "a", 0644, &ino),
+		RFS_ERR_OK);
+	invalidation_applied(&w.marks, &fs->effects, fs->index);
+	assert_int_equal(*slot_of(&w, treehash_inode(ino)), received);
 }
 
 int main(void)
@@ -303,6 +321,9 @@ int main(void)
 		cmocka_unit_test(an_answer_without_a_later_mark_is_still_right),
 		cmocka_unit_test_setup_teardown(
 			a_removed_name_is_marked_when_it_is_applied,
+			testfs_setup, testfs_teardown),
+		cmocka_unit_test_setup_teardown(
+			a_new_inode_is_marked_with_the_last_entry_received,
 			testfs_setup, testfs_teardown),
 	};
 
