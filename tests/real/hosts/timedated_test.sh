@@ -64,6 +64,8 @@ on 1 'systemctl kill -s KILL raftfs-follower' && wait_until 5 is_on
 ok "the steering outlasts a crash" $?
 
 leases dhclient 'dhclient eth0' 'dhclient -r eth0'
+# dhcpcd 10 needs this of the host's link, and cannot set it from a container.
+in_node 1 sh -c 'echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries'
 leases dhcpcd 'systemctl start dhcpcd' 'systemctl stop dhcpcd'
 leases NetworkManager 'systemctl start NetworkManager
 	nmcli connection add type ethernet ifname eth0 con-name test; nmcli connection up test' \
