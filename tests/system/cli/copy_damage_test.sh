@@ -9,7 +9,7 @@ needs_fuse
 world 1
 start 1
 wait_until 60 serving
-r() { "$B/raftfs" -c "$W/n1/raftfs.conf" "$@"; }
+r() { rfs 1 "$@"; }
 names_it() { ! "$@" 2>"$W/err" && grep -q '/m\b' "$W/err"; }
 has_the_rest() { [ "$("${@:2}" "$1"/{a,z} | xargs)" = 'first last' ]; } # directory cat...
 r mkdir /tree && echo first | r put - /tree/a && head -c 3M /dev/urandom | r put - /tree/m &&

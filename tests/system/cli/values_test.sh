@@ -29,14 +29,14 @@ says '--since 2026-02-30: *a time that exists' rfs 1 log --since 2026-02-30 &&
 	says '--count 0: *from 1 to' rfs 1 top --count 0 &&
 	says '--sort x: *COLUMN: sort by' rfs 1 top --count 1 --sort x &&
 	says '--size 1x: *KiB' "$B/raftfs-bench" put --size 1x &&
-	says 'attr_timeout=1x: *ms, s, min' "$MOUNT" -o attr_timeout=1x "$W/none" "$W" &&
-	says 'commit=1500ms: *whole seconds' "$MOUNT" -o commit=1500ms "$W/none" "$W"
+	says 'attr_timeout=1x: *ms, s, min' "$MOUNT" -o attr_timeout=1x "$W/n1/raftfs.conf" "$W" &&
+	says 'commit=1500ms: *whole seconds' "$MOUNT" -o commit=1500ms "$W/n1/raftfs.conf" "$W"
 ok "a refusal names the option, the value and the forms" $?
 
 bad=$'a\033b' escaped='a\\033b'
 says "$escaped" rfs 1 "--$bad" && says 'a\\012b' rfs 1 cat $'/a\nb' &&
 	says "$escaped" "$B/raftfs-bench" "--$bad" &&
-	says "$escaped" "$MOUNT" -o "cache=$bad" "$W/none" "$W" &&
+	says "$escaped" "$MOUNT" -o "cache=$bad" "$W/n1/raftfs.conf" "$W" &&
 	says "$escaped" "$B/raftfs-supervisor" -c "$W/$bad"
 ok "messages escape control characters" $?
 

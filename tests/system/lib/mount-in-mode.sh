@@ -13,7 +13,7 @@ enter=()
 
 has_option() { [[ " ${given[*]}" =~ [\ ,]($1) ]]; } # pattern
 
-is_remote() { [ -f "$where" ] && ! grep -q '^self = "n[0-9]"' "$where"; }
+is_remote() { has_option config= || { [ -f "$where" ] && ! grep -q '^self = "n[0-9]"' "$where"; }; }
 
 # A client that knows the nodes of $where, and shares the network of the first one.
 # Tests choose the node of a mount. With another cluster id it learns no other members.

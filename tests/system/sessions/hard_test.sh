@@ -57,8 +57,10 @@ done
 works() { wait_until 30 test -e "$W/$1.works"; }
 for_each works "${kinds[@]}" "${!victim[@]}"
 ok "the programs work" $?
-make_late_change() { mkdir "$W/$1/$1/"{a,b,c,late}; }
-for_each make_late_change term force lazy umount
+# The delegation arrives in the background, after the first changes.
+make_changes() { mkdir "$W/$1/$1/"{a..z}; }
+make_late_change() { mkdir "$W/$1/$1/late"; }
+for_each make_changes term force lazy umount && for_each make_late_change term force lazy umount
 ok "four mounts hold changes back" $?
 
 # These writes usually still wait in the cache when the quorum ends.
