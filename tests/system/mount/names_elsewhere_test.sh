@@ -44,6 +44,7 @@ alice mkdir -m 700 "$W/old/empty" && alice mkdir -p "$home/data" &&
 	mount -t tmpfs none "$home/data" && alice chmod 700 "$home"
 ok "a private home has a mount in it" $?
 outwait_kernel
+! in_mode lease || sleep 1.1 # the name was lent before the chmod (K14)
 # Of all errors, Linux 6.1 keeps the name only at ENOMEM and EINTR.
 fails_with "allocate memory" stat "$home/data" && fails_with "allocate memory" stat "$home/absent"
 ok "squashed root is refused there, with an error that keeps the name" $?
