@@ -12,6 +12,7 @@
 
 #include "client/lib/session.h"
 #include "common/os/clock.h"
+#include "common/os/vmclock.h"
 #include "common/units.h"
 #include "proto/request_fields.h"
 
@@ -137,6 +138,7 @@ static void turn(struct raftfs *fs)
 	struct keep *keep = fs->shared->keep;
 	uint64_t session = session_ensure(fs, upkeep_deadline_ns());
 
+	vmclock_retry(); /* no page tells a remote mount of a late device */
 	if (session == 0)
 		return;
 	if (session != keep->session) {

@@ -25,6 +25,7 @@ become_remote() {
 		printf '%s\n' 'self = mode' 'cluster { id = pinned }' "key_file = \"$W/mode.key\""
 		sed -n "/^node \"n[$nodes]\"/,/^}/p; /^client mode /p" \
 			"$W/n${nodes::1}/raftfs.conf"
+		sed -n 's/.*\(vmclock = "[^"]*"\).*/time_sync { \1 }/p' "$W/n${nodes::1}/raftfs.conf"
 	} >"$conf"
 	where=$conf
 	enter=(nsenter --net="/run/netns/$MODE_NS-n${nodes::1}")
