@@ -8,6 +8,7 @@
 #	floor			the least that a durable change costs: commitfloor.c
 #	dd			three dd conv=fsync at the same time
 #	default, nolease	raftfs without options, or with nolease in place of lease
+#	earlier			a second cluster, of the programs in the directory FROM; not remote
 #
 # Names: fs.WORK.SYSTEM is the median of what that system did a second (MiB for write,
 # first and read, which read it for the first time and again; of "list", whole listings
@@ -110,6 +111,7 @@ finish() {
 	rm -rf /tmp/raftfs-bench-$$-*
 	umount -icl "$D"/{mnt,second,whole}/* "$D/remote.net" 2>/dev/null || true
 	"$B/raftfs" cluster down --dir "$D/cluster" >/dev/null 2>&1
+	[ ! -d "$D/earlier" ] || "$FROM/raftfs" cluster down --dir "$D/earlier" >/dev/null 2>&1
 	rm -rf "$D"
 	exit $status
 }
@@ -127,13 +129,24 @@ start_cluster() {
 	second_socket=$D/cluster/${nodes[1]}/run/files.sock
 }
 
+# Sets the socket of its mounts, on a node of the same role.
+start_earlier() {
+	local node
+	"${FROM:?the peer "earlier" needs it}/raftfs" cluster up --nodes 3 --dir "$D/earlier" \
+		--base-port 9100 >>"$D/setup.log"
+	node=$("$FROM/raftfs" -d "$D/earlier" leader | grep -o 'n[1-3]' | head -n 1)
+	[ "${NODE:-follower}" = leader ] || node=n$((${node#n} % 3 + 1))
+	earlier_socket=$D/earlier/$node/run/files.sock
+}
+
 # Each variant of raftfs has a directory of its own in the tree, bound to $D/PLACE/SYSTEM.
 mount_raftfs() { # mnt|second system options
-	local whole=$D/whole/$1-$2 where=$first_socket enter=()
+	local whole=$D/whole/$1-$2 where=$first_socket enter=() programs=$B
 	[ "$1" = mnt ] || where=$second_socket
 	[ "$row" != remote ] || where=$D/remote.conf enter=(in_remote)
+	[ "$2" != earlier ] || where=$earlier_socket programs=$FROM
 	mkdir -p "$whole" "$D/$1/$2"
-	"${enter[@]}" "$B/raftfs-mount" ${3:+-o "$3"} "$where" "$whole"
+	"${enter[@]}" "$programs/raftfs-mount" ${3:+-o "$3"} "$where" "$whole"
 	mkdir -p "$whole/$2"
 	mount --bind "$whole/$2" "$D/$1/$2"
 	mounted+=("$1/$2")
@@ -152,7 +165,7 @@ unmount_raftfs() {
 prepare() { # system
 	case $1 in
 	floor | dd) ;;
-	raftfs | default | nolease)
+	raftfs | default | nolease | earlier)
 		row=plain mount_raftfs mnt "$1" commit=5 # to save time
 		"$load" "$D/mnt/$1/bench" prepare $works
 		unmount_raftfs
@@ -171,7 +184,7 @@ prepare() { # system
 mount_variant() { # system
 	local own
 	case $1 in
-	raftfs) own=$options ;;
+	raftfs | earlier) own=$options ;;
 	default) own= ;;
 	nolease) own=$(sed -E 's/(^|,)(no)?lease//; s/^,?/nolease,/; s/,$//' <<<"$options") ;;
 	*) return 0 ;;
@@ -210,6 +223,7 @@ ip link set lo up
 ip address add "$ADDRESS/32" dev lo
 tar -C /usr/include -cf "$D/tree.tar" linux asm-generic
 start_cluster
+[[ ${PEERS:-} != *earlier* ]] || start_earlier
 mounted=()
 for row in $ROWS; do
 	read_row "$row"

@@ -107,5 +107,5 @@ once() { # work system
 	*) "$load" "$directory" "$1" "$EACH" ;;
 	esac
 	# Changes that raftfs has yet to commit would slow the next system down.
-	[ "$2" != raftfs ] || sync "$directory"
+	[[ $2 != @(raftfs|earlier) ]] || sync "$directory"
 }
