@@ -30,7 +30,7 @@
 
 static const struct usage_command commands[] = {
 	{"put", "[-r] LOCAL... PATH", "copy files into the cluster; - is stdin",
-	 "-r, -R, --recursive\tcopy directories, with modes, times and "
+	 "-r, --recursive, -R\tcopy directories, with modes, times and "
 	 "symbolic "
 	 "links\n" OPTION_DRY,
 	 "raftfs put report.pdf /\n"
@@ -38,7 +38,7 @@ static const struct usage_command commands[] = {
 	 "echo hello | raftfs put - /hello\n"},
 	{"get", "[-r] [--at WHEN] PATH... LOCAL",
 	 "copy files out of the cluster; - is stdout",
-	 "-r, -R, --recursive\tcopy directories, with modes, times and "
+	 "-r, --recursive, -R\tcopy directories, with modes, times and "
 	 "symbolic "
 	 "links\n" OPTION_AT OPTION_DRY,
 	 "raftfs get /report.pdf .\n"
@@ -70,7 +70,7 @@ static const struct usage_command commands[] = {
 	 "-m MODE\tpermissions as for chmod, not for parents; 755 by default\n",
 	 "raftfs mkdir -p -m 750 /projects/web\n"},
 	{"rm", "[-fr] PATH...", "remove names",
-	 "-r, -R, --recursive\tremove directories with their content\n"
+	 "-r, --recursive, -R\tremove directories with their content\n"
 	 "-f, --force\tignore names that do not exist\n" OPTION_DRY,
 	 "raftfs rm -r /projects/web\n"},
 	{"mv", "[-fn] PATH... PATH", "rename, atomically",
@@ -78,7 +78,7 @@ static const struct usage_command commands[] = {
 	 "-f, --force\treplace files, the default\n",
 	 "raftfs mv /report.pdf /projects/\n"},
 	{"cp", "[-r] PATH... PATH", "copy inside the cluster",
-	 "-r, -R, --recursive\tcopy directories, with modes, times and "
+	 "-r, --recursive, -R\tcopy directories, with modes, times and "
 	 "symbolic "
 	 "links\n" OPTION_DRY,
 	 "raftfs cp -r /photos /photos.old\n"},
