@@ -4,7 +4,7 @@
 set -eux
 /bin/busybox --install -s /bin
 export PATH=/bin
-mkdir -p /proc /sys /dev /tmp /mnt /etc
+mkdir -p /proc /sys /dev /tmp /var/tmp /mnt /etc
 mount -t proc proc /proc
 mount -t sysfs sys /sys
 mount -t devtmpfs dev /dev
