@@ -12,8 +12,7 @@
 #include <sys/vfs.h>
 
 #include "client/lib/session.h"
-#include "proto/mute.h"
-#include "proto/schedules.h"
+#include "common/root_settings.h"
 
 enum rfs_err handle_copy(const struct handle *file, struct handle *copy)
 {
