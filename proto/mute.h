@@ -10,7 +10,8 @@
 #ifndef RAFTFS_PROTO_MUTE_H
 #define RAFTFS_PROTO_MUTE_H
 
-#define MUTE_PREFIX	 "trusted.raftfs.mute."
+#include "common/root_settings.h"
+
 #define MUTE_NAME_MAX	 96 /* with the prefix and a NUL */
 #define MUTE_VALUE_BYTES 8
 #define MUTE_COUNT_MAX	 64

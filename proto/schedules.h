@@ -9,7 +9,8 @@
 #ifndef RAFTFS_PROTO_SCHEDULES_H
 #define RAFTFS_PROTO_SCHEDULES_H
 
-#define SCHEDULES_PREFIX	"trusted.raftfs.schedule."
+#include "common/root_settings.h"
+
 #define SCHEDULES_BACKUP_PLAN	SCHEDULES_PREFIX "backup-plan"
 #define SCHEDULES_BACKUP_RUN	SCHEDULES_PREFIX "backup-run"
 #define SCHEDULES_LAST_BACKUP	SCHEDULES_PREFIX "last-backup"
