@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/lib/session.h"
 #include "client/tree/content.h"
 #include "client/tree/draft.h"
 #include "client/tree/put_file.h"
@@ -15,6 +16,7 @@
 #include "client/cli/files/rollback_quota.h"
 #include "client/tree/walk.h"
 #include "common/check.h"
+#include "common/output/quote.h"
 #include "common/pastino.h"
 
 #define THREADS 32u /* their changes share commits */
@@ -552,6 +554,19 @@ static void run_passes(struct rollback *r)
 	listing_free(&r->blocked);
 }
 
+/* On a node, a remote client's path would mean another directory. */
+static void refer_to_root(struct raftfs *fs)
+{
+	fputs("raftfs: some files or owners are not restored; root on a node "
+	      "can restore them",
+	      stderr);
+	if (session_is_remote(fs)) {
+		fputs(", but there this client's / is ", stderr);
+		quote_print(stderr, session_export_path(fs));
+	}
+	fputc('\n', stderr);
+}
+
 static void print_summary(const struct rollback *r)
 {
 	const bool is_dry = r->transfer.cli->is_dry;
@@ -568,9 +583,7 @@ static void print_summary(const struct rollback *r)
 		     result_text("undo_point", point),
 		     result_text("undo", r->undo.command));
 	if (r->lacks_rights)
-		fprintf(stderr,
-			"raftfs: some files or owners are not restored; "
-			"root on a node can repeat this restore\n");
+		refer_to_root(r->transfer.cli->fs);
 	if (r->lacks_room && point != NULL)
 		fprintf(stderr,
 			"raftfs: removed files keep their space while they can "

@@ -134,6 +134,10 @@ put /home/gift text && r chmod 644 /home/gift && ends 0 "1 removed" user snapsho
 	point=$(grep -o '\.undo-[0-9-]*' "$W/said") && ends 0 "owners are not restored" user snapshot restore "$point" /home &&
 	ends 0 restored r snapshot restore "$point" /home && outwait_kernel && prints 0 stat -c %u "$M/home/gift"
 ok "a user is told of owners that only root can bring back" $?
+far_user() { in_node 2 setpriv --reuid 65534 --inh-caps +dac_read_search --ambient-caps +dac_read_search \
+	"$B/raftfs" -c "$W/far.conf" "$@"; }
+put /web/page newer && ends 1 "this client's / is /web" far_user snapshot restore --undo-for 0 monday /page
+ok "on a remote client, that advice names its directory" $?
 r quota set /mail files=4 && r snapshot create limited >/dev/null && r quota clear /mail && r mkdir /mail/{3..9} &&
 	describe >"$W/before" && ends 0 "7 removed" r snapshot restore limited /mail &&
 	[[ $(r quota list) == */mail ]] && undo && describe | diff "$W/before" -
