@@ -24,8 +24,8 @@ struct claims_head {
 };
 
 struct claim {
-	struct lock
-		lock; /* without session and ticket; of a pin only the pid */
+	/* Without session and ticket. A pin has only the pid. */
+	struct lock lock;
 	uint32_t uid;
 	uint32_t since_sec; /* on the client's clock; 0: not known */
 	bool waits;

@@ -25,8 +25,8 @@ struct load_source {
 	double weight;
 	uint32_t count;
 	struct item {
-		DistributedFs__LoadRow
-			sums; /* its texts are set for a message */
+		/* Its texts are set only for a message. */
+		DistributedFs__LoadRow sums;
 		uint32_t depth;
 		char path[LOAD_PATH_BYTES];
 	} items[PATHS_MAX];

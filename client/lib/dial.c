@@ -21,9 +21,9 @@
 #define ADDRESSES_MAX 4			/* of one name */
 #define ATTEMPTS_MAX  (KNOWN_TARGETS_MAX * ADDRESSES_MAX)
 
-/* From worst to best. */
 #define IF_REKEYED "; if all keys are new: raftfs rekey CLIENT"
 
+/* From worst to best. */
 enum outcome {
 	OUTCOME_UNUSED, /* left out, or another attempt has its address */
 	OUTCOME_PENDING,

@@ -78,7 +78,7 @@ static bool mention_other(void *own, const struct undo_point *point)
 	return false;
 }
 
-/* After a failure the restore goes on, for as long as its source lasts. */
+/* If a point cannot be prolonged, the restore goes on. */
 void rollback_undo_keep(struct cli *cli, struct rollback_undo *undo)
 {
 	const int64_t now_raw_ns = clock_raw_ns();
