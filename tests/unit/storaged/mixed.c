@@ -425,6 +425,20 @@ static void draw_quota(struct mixed *m, struct command *c)
 	c->length = one_in(m, 2) ? 0 : below(m, 20);
 }
 
+/* The name of an undo point to prolong, or an empty one to make a new point. */
+static struct bytes pick_undo_point(struct mixed *m)
+{
+	static struct moment moment;
+	struct kv kv = testfs_begin_read(m->fs);
+	const int64_t end_ns = moment_after(&kv, KEY_EXPIRING, 0);
+	const bool is_found =
+		end_ns != 0 &&
+		!moment_of_member(&kv, KEY_EXPIRING, end_ns, &moment);
+
+	testfs_end_read(m->fs);
+	return testfs_text(is_found && m->fs->index % 2 ? moment.name : "");
+}
+
 static void draw_other(struct mixed *m, struct command *c)
 {
 	const struct meta meta = rewriter_meta(m->r);
@@ -458,6 +472,7 @@ static void draw_other(struct mixed *m, struct command *c)
 		c->target = meta.epoch;
 	}
 	if (c->op == COMMAND_UNDO_POINT) {
+		c->name = pick_undo_point(m);
 		c->target = below(m, 2);
 		c->lease_ns = (int64_t)below(m, 10 * SECOND_NS);
 	}
