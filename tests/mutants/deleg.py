@@ -20,6 +20,8 @@ MUTANTS = {
                           'delegations_have(kv, hold, named.ino)', 'true'),
     'deleg-quick-listed': ('storaged/core/session/hold_dirs.c', '&& query->with_attr', '&& false'),
     'deleg-quick-late': (CORE + 'deleg_core.c', '&& deleg_core_has_lease(core, now);', ';'),
+    # X8: a holder uses its numbers in rising order.
+    'deleg-numbers-fall': (CORE + 'deleg_core_acquire.c', 'reply->value < core->end_ino', 'false'),
     # K16: a walk leaves no record of a writer.
     'deleg-walk-awaits': ('storaged/core/session/hold_dirs.c',
                           'leases_let_pass(a, takings.runs, takings.count);', '(void)0;'),
@@ -104,4 +106,5 @@ for rule in 'behind', 'named', 'listed':
     ASKED[f'deleg-quick-{rule}'] = 'storaged/core/session/delegations_test'
 ASKED['deleg-walk-awaits'] = 'storaged/core/session/delegations_test'
 ASKED['deleg-merge-sent'] = 'client/mount/core/deleg_core_test'
+ASKED['deleg-numbers-fall'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-quick-late'] = 'client/mount/core/deleg_core_test'

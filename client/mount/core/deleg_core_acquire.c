@@ -596,6 +596,10 @@ void deleg_core_acquire_numbers_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 		return;
 	}
+	/* The answers of two threads come in any order. Once a remote client
+	 * has used a number, the cluster refuses lower ones (X8). */
+	if (reply->value < core->end_ino)
+		return;
 	core->next_ino = reply->value;
 	core->end_ino = reply->value + NUMBERS;
 }

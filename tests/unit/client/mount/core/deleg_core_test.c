@@ -155,6 +155,29 @@ static void only_a_new_inode_needs_numbers(void **state)
 	assert_int_equal(make_dir(scene), DELEG_CORE_NUMBERS);
 }
 
+static void hear_numbers(struct scene *scene, uint64_t first)
+{
+	deleg_core_acquire_numbers(&scene->core, &scene->request);
+	scene->reply.value = first;
+	deleg_core_acquire_numbers_heard(&scene->core, &scene->request,
+					 RFS_ERR_OK, &scene->reply);
+}
+
+static void numbers_rise_although_answers_overtake(void **state)
+{
+	struct scene *scene = *state;
+	const uint64_t later = FIRST_INO + 4096;
+
+	scene->goal.skips_numbers = true;
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	hear_numbers(scene, later);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	hear_numbers(scene, FIRST_INO);
+	assert_int_equal(scene->core.next_ino, later + 1);
+	hear_numbers(scene, later + 4096);
+	assert_int_equal(scene->core.next_ino, later + 4096);
+}
+
 static void a_listing_begins_no_delegation(void **state)
 {
 	struct scene *scene = *state;
@@ -553,6 +576,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_change_is_sent_after_half_of_the_commit_time),
 		TEST(only_a_new_inode_needs_numbers),
+		TEST(numbers_rise_although_answers_overtake),
 		TEST(a_listing_begins_no_delegation),
 		TEST(a_leader_with_a_full_disk_loses_no_change),
 		TEST(a_short_session_shortens_the_lease),
