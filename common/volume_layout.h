@@ -1,5 +1,5 @@
 /* The names of a store of volumes (VOLUMES.md). The drivers make them, and
- * storaged recognises volumes by them. */
+ * storaged and a restore recognise volumes by them. */
 #ifndef RAFTFS_COMMON_VOLUME_LAYOUT_H
 #define RAFTFS_COMMON_VOLUME_LAYOUT_H
 
@@ -16,5 +16,8 @@
 #define STORE_RECORD "record"
 #define STORE_CLAIMS "claims"
 #define STORE_DATA   "data"
+
+/* Extended attributes of a volume, one for each mount. */
+#define STORE_MOUNT_PREFIX "trusted.volume.mount."
 
 #endif

@@ -13,6 +13,7 @@
 
 #include "client/lib/session.h"
 #include "common/root_settings.h"
+#include "common/volume_layout.h"
 
 enum rfs_err handle_copy(const struct handle *file, struct handle *copy)
 {
@@ -100,11 +101,17 @@ static bool vouches_for_content(const char *name)
 	       strcmp(name, "security.evm") == 0;
 }
 
-/* The root carries these, but they are no part of the tree. */
-static bool is_setting_of_cluster(const char *name)
+static bool has_prefix(const char *name, const char *prefix)
 {
-	return strncmp(name, MUTE_PREFIX, strlen(MUTE_PREFIX)) == 0 ||
-	       strncmp(name, SCHEDULES_PREFIX, strlen(SCHEDULES_PREFIX)) == 0;
+	return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+/* Directories carry these, but they are no part of the tree. */
+static bool is_state_of_cluster(const char *name)
+{
+	return has_prefix(name, MUTE_PREFIX) ||
+	       has_prefix(name, SCHEDULES_PREFIX) ||
+	       has_prefix(name, STORE_MOUNT_PREFIX);
 }
 
 /* An equal value is not set again: a user may not set a security label. */
@@ -143,7 +150,7 @@ enum rfs_err handle_match_xattrs(const struct handle *from,
 		for (const char *name = room->names;
 		     err == RFS_ERR_OK && name < room->names + bytes;
 		     name += strlen(name) + 1)
-			if (!is_setting_of_cluster(name) &&
+			if (!is_state_of_cluster(name) &&
 			    (keeps_privileges || !vouches_for_content(name)))
 				err = match_xattr(from, to, name, room);
 	}

@@ -15,7 +15,6 @@
 #include "common/os/host.h"
 #include "common/os/mounts.h"
 
-#define PREFIX	       "trusted.volume.mount."
 #define FOLLOW_SECONDS 2
 #define RECORDED_MAX   1024 /* further mounts cost some reads in each round */
 
@@ -34,8 +33,9 @@ static enum rfs_err name_session(struct raftfs *fs, uint64_t session,
 	if (err == RFS_ERR_OK && call.reply->value == 0)
 		err = RFS_ERR_NO_SESSION;
 	if (err == RFS_ERR_OK)
-		snprintf(name, STORE_NAME_BYTES, PREFIX "%" PRIu64 ".%" PRIu64,
-			 session, call.reply->value);
+		snprintf(name, STORE_NAME_BYTES,
+			 STORE_MOUNT_PREFIX "%" PRIu64 ".%" PRIu64, session,
+			 call.reply->value);
 	call_fini(&call);
 	return err == RFS_ERR_INVALID || err == RFS_ERR_PERM ? RFS_ERR_NOTSUP
 							     : err;
@@ -47,7 +47,8 @@ static enum rfs_err check_user(struct raftfs *fs, uint64_t home,
 {
 	char living[STORE_NAME_BYTES];
 	enum rfs_err err = name_session(
-		fs, strtoull(name + strlen(PREFIX), NULL, 10), living);
+		fs, strtoull(name + strlen(STORE_MOUNT_PREFIX), NULL, 10),
+		living);
 	size_t got;
 
 	if (err ? err == RFS_ERR_NO_SESSION : strcmp(name, living) != 0)
@@ -67,7 +68,8 @@ enum rfs_err users_need_none(struct volume_store *store, uint64_t home)
 		raftfs_listxattr(store->fs, home, names, sizeof(names), &got);
 
 	for (size_t at = 0; !err && at < got; at += strlen(names + at) + 1)
-		if (strncmp(names + at, PREFIX, strlen(PREFIX)) == 0)
+		if (strncmp(names + at, STORE_MOUNT_PREFIX,
+			    strlen(STORE_MOUNT_PREFIX)) == 0)
 			err = check_user(store->fs, home, names + at, host);
 	if (host[0] != '\0')
 		return volume_fail(

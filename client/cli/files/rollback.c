@@ -18,6 +18,7 @@
 #include "common/check.h"
 #include "common/output/quote.h"
 #include "common/pastino.h"
+#include "common/volume_layout.h"
 
 #define THREADS 32u /* their changes share commits */
 /* The second pass shrinks files, and the third grows others. The limit is for
@@ -382,6 +383,33 @@ static enum rfs_err end_quota(struct rollback *r, const struct walk_item *item)
 		       : RFS_ERR_OK;
 }
 
+/* --- volumes --- */
+
+static bool is_owned_by_root(struct raftfs *fs, uint64_t dir, const char *name)
+{
+	struct raftfs_attr attr;
+
+	return raftfs_lookup(fs, dir, name, &attr) == RFS_ERR_OK &&
+	       attr.uid == 0;
+}
+
+/* Claims say which hosts mount a volume now, so they are not rolled back. */
+static bool holds_claims(const struct walk_item *item)
+{
+	struct raftfs *fs = item->from.fs;
+	struct raftfs_attr root;
+
+	if (item->depth == 0 || !handle_is_open(&item->from) ||
+	    strcmp(item->name, STORE_CLAIMS) != 0 ||
+	    !S_ISDIR(item->from.attr.mode))
+		return false;
+	const uint64_t volume = item->parent->from.attr.ino;
+
+	return is_owned_by_root(fs, volume, STORE_RECORD) &&
+	       raftfs_lookup(fs, volume, "..", &root) == RFS_ERR_OK &&
+	       is_owned_by_root(fs, root.ino, STORE_WORK);
+}
+
 /* --- the walk --- */
 
 static bool is_dir(const struct handle *file)
@@ -429,7 +457,10 @@ static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 	r->dirs_made += item->is_new;
 	if (err == RFS_ERR_OK && !r->transfer.cli->is_dry)
 		err = prepare_dir(r, item);
-	return err == RFS_ERR_OK ? walk_descend(walk, item) : err;
+	if (err != RFS_ERR_OK)
+		return err;
+	return holds_claims(item) ? finish_dir(r, item)
+				  : walk_descend(walk, item);
 }
 
 static enum rfs_err visit(struct walk *walk, struct walk_item *item)

@@ -69,6 +69,19 @@ vol claim b host=h1 && vol claim b host=h1 && vol claim b host=h2 && gives '^NOT
 	vol release b host=h2 && vol delete b && vol delete b && gives ^NOENT claim b host=h1
 ok "a volume is deleted only after its last claim" $?
 
+restore() { rfs 1 snapshot restore --undo-for 0 "$@" >/dev/null; }
+keeps_users() { # path
+	touch "$V/b/data/new" && restore used "$1" && [ ! -e "$V/b/data/new" ] &&
+		[ "$(ls "$V/b/claims")" = now ] && getfattr -n trusted.volume.mount.1.1 "$V/b" >/dev/null 2>&1
+}
+vol create b && vol claim b host=before && mkdir "$V/b/data/claims" && touch "$V"/b/data/{record,claims/kept} &&
+	rfs 1 snapshot create used >/dev/null && vol release b host=before && vol claim b host=now &&
+	setfattr -n trusted.volume.mount.1.1 -v now "$V/b" && for_each keeps_users /volumes/b /volumes /
+ok "a restore does not change which hosts use a volume" $?
+restore --to /volumes/b2 used /volumes/b && is_empty "$V/b2/claims" && [ -e "$V/b2/data/claims/kept" ] &&
+	rm -r "$V"/{b,b2} && rfs 1 snapshot remove used
+ok "a restored copy has no claims, but its data may have that name" $?
+
 # --- ids and paths
 
 mkdir -p "$T/outside/data" "$V/foreign/data" && cp "$V/a/record" "$T/outside" &&
