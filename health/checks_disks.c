@@ -79,8 +79,8 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 			    "disk",
 			    name);
 		else if (store_mode_is(store_of(node), "off"))
-			SAY(fault->next, "free space on %s; see: %s df", name,
-			    found->raftfs);
+			SAY(fault->next,
+			    "free space on %s; see there: raftfs df", name);
 		else
 			SAY(fault->next,
 			    "%s needs room for the data that is not in the "
@@ -124,6 +124,7 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 		return;
 	struct verdict_fault *fault =
 		findings_add(found, FAULT_DISK_FILLING, name);
+	const bool uses_store = store_mode_is(store_of(node), "on");
 
 	SAY(fault->fault, "%s: %d %% of its %s used, room for %s; %s", name,
 	    inodes > space ? inodes : space,
@@ -136,7 +137,12 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 		    "remove files, or enlarge the file system of %s; see "
 		    "there: df -i",
 		    name);
-	else if (store_mode_is(store_of(node), "on"))
+	else if (uses_store && !store_of(node)->reachable)
+		SAY(fault->next,
+		    "%s can evict its cache only when it reaches the object "
+		    "store; see there: raftfs objects check",
+		    name);
+	else if (uses_store)
 		SAY(fault->next,
 		    "the cache does not count; free other space on %s, or see "
 		    "what waits for upload: %s objects",
@@ -144,8 +150,8 @@ void checks_disk_room(struct findings *found, const struct collect_node *node)
 	else
 		SAY(fault->next,
 		    "remove files or snapshots, or enlarge the disk of %s; "
-		    "see: %s df",
-		    name, found->raftfs);
+		    "see there: raftfs df",
+		    name);
 }
 
 void checks_storage(struct findings *found, const struct collect_node *node)

@@ -36,7 +36,14 @@ void checks_store_access(struct findings *found,
 		    store->fault);
 		SAY(fault->next, "on %s: raftfs objects check", name);
 	}
-	if (store->slows_writers) {
+	if (store->slows_writers && store->waiting_bytes == 0) {
+		fault = findings_add(found, FAULT_UPLOADS_BEHIND, name);
+		SAY(fault->fault,
+		    "%s: slows writers until its cache has made room", name);
+		SAY(fault->next,
+		    "free other space on %s, or check the store: %s objects",
+		    name, found->raftfs);
+	} else if (store->slows_writers) {
 		fault = findings_add(found, FAULT_UPLOADS_BEHIND, name);
 		SAY(fault->fault,
 		    "%s: slows writers, because %s wait for their upload", name,

@@ -739,6 +739,7 @@ static bool make_usage(struct storaged *s)
 		.pool = s->pool,
 		.state = s->state,
 		.cache = s->cache,
+		.store_probe = s->objects.store_probe,
 		.backfill = s->backfill,
 		.dir_fd = state_dir_fd(s->state),
 	});

@@ -260,13 +260,22 @@ static void leave_window(const struct job *job, enum rfs_err err)
 		flow_window_dropped(keeping, job->bytes);
 }
 
+/* A node lacks nothing if it only fails to cache what the store has. */
+static void note_failure(const struct job *job, bool is_lost)
+{
+	struct bad_chunks *bad_chunks = job->fetch->deps.bad_chunks;
+
+	if (is_lost || !job->is_cold || job->store == STORE_BAD ||
+	    bad_chunks_has(bad_chunks, job->chunk))
+		bad_chunks_failed(bad_chunks, job->chunk, is_lost);
+}
+
 static void end_job(struct job *job, enum rfs_err err)
 {
 	struct fetch *fetch = job->fetch;
 
 	if (err != RFS_ERR_OK)
-		bad_chunks_failed(fetch->deps.bad_chunks, job->chunk,
-				  err == RFS_ERR_NOENT);
+		note_failure(job, err == RFS_ERR_NOENT);
 	table_remove(&fetch->jobs, job);
 	leave_window(job, err);
 	leave_step(job);
@@ -294,7 +303,7 @@ static void on_stored(struct put *put)
 	} else {
 		log_warn("fetch: chunk %016" PRIx64 " not kept: %s", job->chunk,
 			 rfs_err_text(put->chunk.err));
-		bad_chunks_failed(bad_chunks, job->chunk, false);
+		note_failure(job, false);
 	}
 	if (put->chunk.err == RFS_ERR_OK && job->data_from == FROM_STORE)
 		cache_downloaded(job->fetch->deps.cache, job->chunk,

@@ -79,17 +79,25 @@ static void save(struct disk_usage *usage)
 /* --- the disk --- */
 
 struct amounts {
-	uint64_t used, available, evictable, reserve;
+	uint64_t used, available, cached, reserve;
 };
+
+static bool store_is_away(const struct store_probe *probe)
+{
+	return !store_probe_is_trusted(probe) &&
+	       store_probe_fault(probe)[0] != '\0';
+}
 
 static void take(struct disk_usage *usage, enum growth_kind kind,
 		 struct amounts disk)
 {
 	DistributedFs__DiskSupply *supply = &usage->supplies[kind];
-	const uint64_t evictable = MIN(disk.evictable, disk.used);
+	const uint64_t cached = MIN(disk.cached, disk.used);
+	const uint64_t evictable =
+		store_is_away(usage->deps.store_probe) ? 0 : cached;
 	const uint64_t room = disk.available + evictable;
 
-	usage->now.used[kind] = disk.used - evictable;
+	usage->now.used[kind] = disk.used - cached;
 	const struct growth_rate rate =
 		growth_rate(&usage->growth, &usage->now, kind);
 
@@ -115,13 +123,13 @@ static bool measure(struct disk_usage *usage)
 	const struct amounts bytes = {
 		.used = (st.f_blocks - st.f_bfree) * st.f_frsize,
 		.available = st.f_bavail * st.f_frsize,
-		.evictable = cached.bytes,
+		.cached = cached.bytes,
 		.reserve = reserve_bytes,
 	};
 	const struct amounts inodes = {
 		.used = st.f_files - st.f_ffree,
 		.available = st.f_favail,
-		.evictable = cached.files,
+		.cached = cached.files,
 		.reserve = reserve_bytes / MIB, /* as in disk_free_bytes() */
 	};
 

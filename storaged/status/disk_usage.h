@@ -1,8 +1,9 @@
 /* How full this node's disk is, and how fast it fills.
  *
  * All that is on the disk counts, also the files of other programs. Cached data
- * of the object store counts as free, because it gives way to new data. The
- * samples of core/usage/growth.h are kept in the file "growth".
+ * of the object store gives way to new data, so it counts as free unless the
+ * store is away. The samples of core/usage/growth.h never count it. They are
+ * kept in the file "growth".
  */
 #ifndef RAFTFS_STORAGED_STATUS_DISK_USAGE_H
 #define RAFTFS_STORAGED_STATUS_DISK_USAGE_H
@@ -17,6 +18,7 @@ struct disk_usage_deps {
 	struct work_pool *pool;
 	const struct state *state;
 	const struct cache *cache;
+	const struct store_probe *store_probe;
 	const struct backfill *backfill;
 	int dir_fd;
 };

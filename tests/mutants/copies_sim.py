@@ -14,9 +14,9 @@ MUTANTS = {
     'copies-read-no-repair': ('storaged/server/readfile.c', 'job->deps->counters->chunks_bad++;',
                               'end_read(job, stretch->err); return;'),
     'copies-no-assembly': (SALVAGE, 'if (assemble_images(s))', 'if (assemble_images(s) && false)'),
-    'copies-deletes-first': ('storaged/data/fetch.c', 'if (err != RFS_ERR_OK) bad_chunks_failed(fetch->deps.bad_chunks,',
+    'copies-deletes-first': ('storaged/data/fetch.c', 'if (err != RFS_ERR_OK) note_failure(job,',
                              'if (err != RFS_ERR_OK) chunks_delete(fetch->deps.chunks, job->chunk); '
-                             'if (err != RFS_ERR_OK) bad_chunks_failed(fetch->deps.bad_chunks,'),
+                             'if (err != RFS_ERR_OK) note_failure(job,'),
     # E3: a chunk counts once for each bad-chunk list that lists it.
     'copies-counted-twice': (COPY_COUNT, '!any_lists(copy_count, i, bad.ids[at]) &&', '!any_lists(copy_count, 0, bad.ids[at]) &&'),
     # E4: a removal reads no copy back, or ignores the bad-chunk lists; a learner votes before it has the data.

@@ -96,6 +96,17 @@ cache_is_free() {
 }
 wait_until 30 cache_is_free
 ok "a disk that its cache fills is not nearly full" $?
+cache_is_used() { status_of 1 | jq -e '.nodes[0].storage | .disk_space and .disk_space.remaining <= .free_bytes'; }
+lacks_nothing() { status_of 1 | jq -e 'all(.faults[]; .code != "COPIES_MISSING")'; }
+wait_until 30 lacks_nothing
+kill_store
+wait_until 30 cache_is_used
+ok "without the store, the cache does not count as free" $?
+! rfs 1 -t 4 cat /f1 >/dev/null 2>&1 && keeps_for 8 lacks_nothing
+ok "a failed read of evicted data is no missing copy" $?
+start_store
+wait_until 30 cache_is_free
+ok "with the store, the room returns" $?
 show_memory
 
 umount "$W/mnt" && mount_tree "$(sockets_from 2)" "$W/mnt"

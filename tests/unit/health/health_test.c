@@ -937,6 +937,9 @@ static void the_store_and_its_faults_are_shown(void **state)
 	draw_store(&s, store);
 	store[2].slows_writers = true;
 	expect_one(&s, FAULT_UPLOADS_BEHIND, "n3", &verdict);
+	store[2].waiting_bytes = 0;
+	expect_one(&s, FAULT_UPLOADS_BEHIND, "n3", &verdict);
+	assert_non_null(strstr(verdict.faults[0].fault, "its cache"));
 	draw_store(&s, store);
 	store[0].checkpoint_age_ns = -1;
 	store[0].on_for_ns = 200 * NS_PER_SEC;
