@@ -979,6 +979,18 @@ bool channel_flushed(struct channel *channel)
 	return awaited;
 }
 
+void channel_after_fork(struct channel *channel)
+{
+	pthread_mutex_lock(&channel->lock);
+	const size_t node = channel->inflight.node;
+
+	if (channel->link.fd >= 0 && channel->endpoints.tls == NULL) {
+		link_lost(channel, clock_raw_ns());
+		channel->inflight.node = node;
+	}
+	pthread_mutex_unlock(&channel->lock);
+}
+
 void channel_prefer(struct channel *channel, size_t endpoint_index)
 {
 	pthread_mutex_lock(&channel->lock);

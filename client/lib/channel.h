@@ -147,6 +147,10 @@ bool channel_flushed(struct channel *channel);
 void channel_set_hosts(struct channel *channel,
 		       const struct known_hosts *hosts);
 
+/* A node knows a local client by the process that connected. So the next call
+ * connects anew. */
+void channel_after_fork(struct channel *channel);
+
 /* Use another endpoint from now on, unless something is in flight. */
 void channel_prefer(struct channel *channel, size_t endpoint_index);
 

@@ -338,14 +338,19 @@ static void share_with_successors(struct mount *mount,
 	(void)deleg_attach(&mount->deleg, false);
 }
 
-static bool enter_background(const struct options *options)
+static bool enter_background(struct mount *mount, const struct options *options)
 {
 	if (mountstate->head.is_foreground)
 		return fuse_daemonize(true) == 0;
 	/* The warning goes to the user now, and later to the log. */
 	if (options->lease > 0)
 		(void)serving_may_lend(options);
-	return background_enter(options->mountpoint);
+	if (!background_enter(options->mountpoint))
+		return false;
+	channel_after_fork(&mount->fs->shared->channel);
+	if (options->inotify)
+		channel_after_fork(&serving.notify.fs->shared->channel);
+	return true;
 }
 
 /* Another command may have mounted while this one waited for a node. */
@@ -373,7 +378,7 @@ static int mount_and_serve(struct mount *mount, const struct options *options)
 		fprintf(stderr,
 			"raftfs-mount: nosymfollow: %s; it needs root\n",
 			strerror(errno));
-	} else if (use_device(mount, options) && enter_background(options)) {
+	} else if (use_device(mount, options) && enter_background(mount, options)) {
 		serving_block_signals();
 		watcher_start();
 		return serving_run(&serving);

@@ -67,6 +67,12 @@ shows "a remote mount with -o fast, in a directory that is gone" \
 	"$(row root touch far sub/gone) and .writes_per_sec > 0" make_and_remove "$W/far/gone"
 ! grep '"program":"raftfs-mount"' "$W/top"
 ok "no load is that of a mount" $?
+if ! in_mode remote; then
+	pid=$(rfs 2 --json sessions | jq --arg at "$W/mnt" '.[] | select(.mount_point == $at).pid')
+	"$B/raftfs" -c "$W/n2/raftfs.conf" top -i 300ms -n 1 --json |
+		jq -e "[.clients[] | select(.name == \"raftfs-mount\").pid] == [$pid]" >/dev/null
+	ok "a mount in the background is listed with its present pid" $?
+fi
 
 chmod g+rx "$W/n1/run"
 "${as_user[@]}" "${top[@]}" --json >"$W/own" &
