@@ -41,6 +41,7 @@ OF_TIMES = {
     'times-slow': (HISTORY, 'next_ns > next.ts_ns ? next_ns : next.ts_ns',
                    'next_ns < next.ts_ns ? next_ns : next.ts_ns'),
     'times-skipped': (TRAVEL, '!next.stepped_from_ns ||', 'true ||'),
+    'times-before-step': (TRAVEL, 'answer->moment = next;', '(void)next;'),
     'times-twice': (TRAVEL, '&& competes(s, moment))', '&& !competes(s, moment))'),
     'times-slewed': (TRAVEL, 'TIMETRAVEL_SLEWING, moment->unslewed_ns',
                      'TIMETRAVEL_SLEWING, 0'),

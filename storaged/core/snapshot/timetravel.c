@@ -68,7 +68,8 @@ void timetravel_doubt(struct timetravel_answer *answer,
 		answer->doubt = doubt;
 }
 
-/* Does the window have this moment for the time? Notes a step over the time. */
+/* Does the window have this moment for the time? A step over the time changes
+ * the answer. */
 static bool stands_for(struct search *s, struct timetravel_answer *answer)
 {
 	const int64_t at_ns = s->question->at_ns, ts_ns = answer->moment.ts_ns;
@@ -88,6 +89,9 @@ static bool stands_for(struct search *s, struct timetravel_answer *answer)
 		return true;
 	timetravel_doubt(answer, TIMETRAVEL_SKIPPED,
 			 distance_ns(next.time_ns, next.stepped_from_ns));
+	/* Only the step's own moment has the last changes before it. */
+	if (next.era_ns == answer->moment.era_ns)
+		answer->moment = next;
 	return at_ns < next.time_ns;
 }
 

@@ -233,9 +233,7 @@ static void check_time(struct model *m, int64_t at_ns)
 				 ? 0
 				 : at_ns - m->times_ns[shown + 1] + 1),
 		"the error is wrong");
-	require(m,
-		answer->behind_ns <= at_ns % STEP_NS ||
-			answer->offset_ns >= answer->behind_ns - STEP_NS,
+	require(m, answer->behind_ns <= at_ns % STEP_NS,
 		"a change of an earlier step is missing");
 }
 
@@ -329,6 +327,23 @@ static void a_step_forward_keeps_the_window_and_is_named(void **state)
 	assert_int_equal(w.answer.moment.time_ns % STEP_NS, 0);
 	pass(&w, 61 * S);
 	assert_int_equal(ask(&w, first_ns + S, false), -RFS_ERR_NOENT);
+	testfs_free(w.fs);
+}
+
+static void a_skipped_time_has_the_change_just_before_the_step(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w, true);
+	set_window(&w, 60 * S);
+	const int64_t changed_ns = change(&w);
+
+	steer(&w, FILETIME_STEP, DAY, 0);
+	change(&w);
+	pass(&w, S);
+	expect(&w, changed_ns + DAY / 2, 1, TIMETRAVEL_SKIPPED);
+	assert_int_equal(w.answer.behind_ns, 0);
 	testfs_free(w.fs);
 }
 
@@ -481,6 +496,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_time_shows_the_changes_dated_up_to_it),
 		cmocka_unit_test(a_step_forward_keeps_the_window_and_is_named),
+		cmocka_unit_test(
+			a_skipped_time_has_the_change_just_before_the_step),
 		cmocka_unit_test(
 			the_window_goes_on_after_a_day_ahead_is_corrected),
 		cmocka_unit_test(the_window_begins_at_its_earliest_time),
