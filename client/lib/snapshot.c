@@ -235,6 +235,11 @@ enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
 	const bool is_time = when_parse(name_or_time, &when) == RFS_ERR_OK;
 	enum rfs_err err = RFS_ERR_NOENT;
 
+	if (!is_time && strchr(name_or_time, '/') != NULL) {
+		session_set_reason("expected the name of a snapshot or a time, "
+				   "not a path");
+		return RFS_ERR_INVALID;
+	}
 	/* The name wins: release 0.8 allows one like "2026-11-22 14:03 UTC". */
 	if (!is_time || !when.relative)
 		err = find(fs, name_or_time, false, snapshot, accuracy);

@@ -143,6 +143,7 @@ void invite_print(const struct cli *cli, const struct invite *invite,
 	if (cli->json) {
 		json_init(&json, stdout);
 		json_open(&json, NULL, '{');
+		json_text(&json, "result", "invited");
 		json_text(&json, "host", invite->host);
 		json_text(&json, "token", invite->token);
 		json_int(&json, "lifetime_ns", invite->lifetime_ns);

@@ -30,7 +30,8 @@ elsewhere() { grep -qE "$3.* --json" "tests/$1" && printf '%s\n' "$2 $2" "$2 $3"
 
 empty_world 4
 conf=$W/n1/raftfs.conf
-json init --name n1 && has '.result == "running" and .node == "n1"' && has .token && adopt 1 || exit 1
+json init --name n1 && has '.result == "running" and .node == "n1"' &&
+	has '.result == "invited" and .token' && adopt 1 || exit 1
 
 silent mkdir /d && silent put "$SELF" /d/f && silent cp /d/f /g && silent mv /g /h && silent ln /h /i &&
 	silent chmod 600 /h && silent chown 1 /h && silent rm /h && silent get /i "$W/got" &&
