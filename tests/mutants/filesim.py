@@ -17,6 +17,7 @@ MUTANTS = {
     # Chunks that arrive after their deletion.
     'gc-late-file': ('storaged/data/putqueue.c',
                      'chunk_gc_stored(queue->deps.chunk_gc, put->chunk.id);', ''),
+    'gc-late-staged': ('storaged/data/staging.c', 'chunk_gc_stored(deps->chunk_gc, id);', ''),
     'gc-late-behind': ('storaged/data/chunk_gc.c', '&& was_issued(kv, chunk)', ''),
     'fetch-any-hash': ('storaged/data/fetch.c', 'if (job->checked == RFS_ERR_OK) {', 'if (true) {'),
     'backfill-none': ('storaged/data/backfill.c', 'found == FOUND_WRONG || found == FOUND_NONE', 'false'),
@@ -26,5 +27,10 @@ MUTANTS = {
     'read-id-reused': ('raftd/storage.c', 'storage->next_read >>= 1;', 'storage->next_read = 0;'),
 }
 
-UNIT_TESTS = {'gc-late-behind': 'storaged/data/chunk_gc_test', 'read-id-reused': 'raftd/storage_test'}
+UNIT_TESTS = {
+    'gc-late-file': 'storaged/data/putqueue_test',
+    'gc-late-staged': 'storaged/data/putqueue_test',
+    'gc-late-behind': 'storaged/data/chunk_gc_test',
+    'read-id-reused': 'raftd/storage_test',
+}
 ASKED = {name: UNIT_TESTS.get(name, ['--scenario', 'files']) for name in MUTANTS}

@@ -46,6 +46,7 @@ ASKED = {
     'l1-any-session': 'raftd/readers_test',
     'l2-any-session': 'raftd/readers_test',
     'l2-two-sessions': 'raftd/readers_test',
+    'l4-lacks-entries': 'raftd/readers_test',
     'l4-disturbed-clock': ['--scenario', 'clocks'],
     'l5-vote-before-election': 'raft_test',
 }

@@ -4,8 +4,8 @@
     B=build CC=gcc python3 tests/sim/mutants.py [--find | --sample COUNT SEED | NAME...]
 
 A mutant is a copy of one file with one rule taken out. It is linked with the
-simulator and run on more and more seeds until one is violated; two mutants at
-a time, each for LIMIT_S at most. Some are asked otherwise (ASKED): in a
+simulator and run on up to SEEDS seeds, until one is violated, so a busy host gets
+the same verdict. Two mutants run at a time. Some are asked otherwise (ASKED): in a
 schedule made for them, with the checks left out that look at the rule itself,
 so that only its consequences count; or, where a rule keeps the peace rather
 than the data (pre-vote, check-quorum) or has a second margin behind it, by the
@@ -39,8 +39,8 @@ import time
 B = os.environ.get('B', 'build')
 CC = os.environ.get('CC', 'gcc').split()
 MAKE = ['make', '--no-print-directory', f'B={B}']
-BATCHES = ((1, 10), (11, 30), (41, 60), (101, 100))
-LIMIT_S = 300
+SEEDS = 200
+LIMIT_S = 300  # a seed or a test that takes so long will not end
 KILLED = pathlib.Path(B, 'mutants', 'killed')
 
 MUTANTS = {
@@ -453,15 +453,14 @@ def failed_test(mutant):
 
 def violated(mutant, arguments):
     """What the simulator says of it, or None."""
-    end = time.monotonic() + LIMIT_S
-    for first, count in BATCHES:
+    for seed in range(1, SEEDS + 1):
         try:
             out = subprocess.run(
-                [mutant, '--seed', str(first), '--seeds', str(count),
+                [mutant, '--seed', str(seed), '--seeds', '1',
                  '--minutes', '2', '--tail', '0', '--jobs', '1', '--stop',
                  *arguments],
                 check=False, capture_output=True, text=True,
-                timeout=max(end - time.monotonic(), 1)).stdout
+                timeout=LIMIT_S).stdout
         except subprocess.TimeoutExpired:
             return None
         found = re.search(r'^seed (\d+): violated (\S+)', out, re.M)

@@ -348,7 +348,7 @@ static struct raft *follower(struct fixture *f, uint64_t *session)
 	return raft;
 }
 
-static bool takes_lease(struct fixture *f, uint64_t session_off)
+static bool takes_lease(struct fixture *f, uint64_t session_off, uint64_t index)
 {
 	uint64_t session;
 	struct raft *raft = follower(f, &session);
@@ -358,6 +358,7 @@ static bool takes_lease(struct fixture *f, uint64_t session_off)
 		.to = 2,
 		.term = 1,
 		.read_index_reply = {.id = 4,
+				     .index = index,
 				     .session = session + session_off,
 				     .raw_ns = f->now_ns,
 				     .remaining_ns = LEASE_NS}};
@@ -375,8 +376,13 @@ static bool takes_lease(struct fixture *f, uint64_t session_off)
 
 static void a_lease_for_an_earlier_life_is_not_taken(void **state)
 {
-	assert_true(takes_lease(*state, 0));
-	assert_false(takes_lease(*state, 2));
+	assert_true(takes_lease(*state, 0, 0));
+	assert_false(takes_lease(*state, 2, 0));
+}
+
+static void a_lease_is_not_used_without_the_entries_before_it(void **state)
+{
+	assert_false(takes_lease(*state, 0, 1));
 }
 
 int main(void)
@@ -393,6 +399,7 @@ int main(void)
 		TEST(a_reader_that_stops_is_not_waited_for),
 		TEST(a_voter_of_an_older_version_forbids_leases),
 		TEST(a_lease_for_an_earlier_life_is_not_taken),
+		TEST(a_lease_is_not_used_without_the_entries_before_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

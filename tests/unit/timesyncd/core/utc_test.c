@@ -821,6 +821,22 @@ static void a_server_that_keeps_stepping_gets_one_start_an_hour(void **state)
 	assert_in_range(count, 10, 10 + POLLING_START_REQUESTS);
 }
 
+/* These steps are too far apart to count as a habit. */
+static void so_does_a_server_that_steps_now_and_then(void **state)
+{
+	uint32_t count = 0;
+
+	(void)state;
+	plan_public(1, 1);
+	begin();
+	run(200 * S);
+	for (int i = 0; i < 5; i++) {
+		w.sources[0].ahead_ns += S;
+		count += requests_in(10 * POLLING_LEAST_NS);
+	}
+	assert_in_range(count, 10, 50 + POLLING_START_REQUESTS);
+}
+
 static void a_falseticker_stays_one_while_intervals_widen(void **state)
 {
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
@@ -1037,6 +1053,7 @@ int main(void)
 		cmocka_unit_test(a_kiss_slows_requests_down_and_ends_the_start),
 		cmocka_unit_test(
 			a_server_that_keeps_stepping_gets_one_start_an_hour),
+		cmocka_unit_test(so_does_a_server_that_steps_now_and_then),
 		cmocka_unit_test(a_falseticker_stays_one_while_intervals_widen),
 		cmocka_unit_test(a_node_checks_a_relay_that_contradicts_it),
 		cmocka_unit_test(

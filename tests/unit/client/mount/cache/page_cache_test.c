@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 #include <semaphore.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "client/mount/cache/page_cache.h"
@@ -23,6 +24,13 @@ static _Atomic uint64_t raised_size;
 static _Atomic unsigned int drops_before_raise;
 static struct page_cache_range last_range;
 static sem_t dropped;
+
+static void expect_post(sem_t *sem)
+{
+	const struct timespec end = {.tv_sec = time(NULL) + 30};
+
+	assert_int_equal(sem_timedwait(sem, &end), 0);
+}
 
 static void drop(void *ctx, uint64_t ino, struct page_cache_range range)
 {
@@ -82,7 +90,7 @@ static unsigned int refresh(uint64_t version)
 
 	sem_post(&may_drop);
 	page_cache_refresh(&pages, goal(version, 8), done, &finished);
-	sem_wait(&finished);
+	expect_post(&finished);
 	(void)sem_trywait(&may_drop);
 	return drops - before;
 }
@@ -197,8 +205,8 @@ static void callers_go_on_and_share_one_drop(void **state)
 	assert_int_equal(sem_trywait(&finished), -1);
 	sem_post(&may_drop);
 	sem_post(&may_drop);
-	sem_wait(&finished);
-	sem_wait(&finished);
+	expect_post(&finished);
+	expect_post(&finished);
 	assert_int_equal(drops, 1);
 }
 
@@ -344,7 +352,7 @@ static void a_truncation_above_the_kernels_size_cancels_a_growth(void **state)
 	page_cache_refresh(&pages, goal(11, 30), done, &finished);
 	assert_int_equal(tell(12, 1002, 20, true), PAGE_CACHE_GROWN);
 	allow_drops();
-	sem_wait(&finished);
+	expect_post(&finished);
 	assert_int_equal(raised_size, 0);
 }
 
@@ -355,7 +363,7 @@ static void an_open_that_truncates_cancels_a_growth(void **state)
 	page_cache_resize(&pages,
 			  &(struct raftfs_attr){.ino = INO, .version = 12});
 	allow_drops();
-	sem_wait(&finished);
+	expect_post(&finished);
 	assert_int_equal(raised_size, 0);
 }
 
@@ -365,7 +373,7 @@ static void a_truncation_cancels_an_earlier_growth(void **state)
 	page_cache_refresh(&pages, goal(11, 20), done, &finished);
 	(void)tell(12, 1002, 0, false);
 	allow_drops();
-	sem_wait(&finished);
+	expect_post(&finished);
 	assert_int_equal(raised_size, 0);
 }
 
@@ -426,7 +434,7 @@ static void the_size_does_not_rise_during_an_append(void **state)
 	pass_dropper();
 	assert_int_equal(raised_size, 0);
 	append(8, 8, true);
-	sem_wait(&finished);
+	expect_post(&finished);
 	assert_int_equal(raised_size, 100);
 }
 
@@ -442,7 +450,7 @@ static void readers_wait_for_an_append_that_began_before(void **state)
 	assert_int_equal(sem_trywait(&finished), -1);
 	page_cache_announce(&pages, 0, INO, false);
 	append(8, 8, true);
-	sem_wait(&finished);
+	expect_post(&finished);
 	assert_int_equal(drops, 2);
 }
 
@@ -473,7 +481,7 @@ static void a_reader_waits_for_an_append_of_another_thread(void **state)
 	pass_dropper();
 	assert_int_equal(sem_trywait(&finished), -1);
 	append(8, 8, true);
-	sem_wait(&finished);
+	expect_post(&finished);
 }
 
 static void no_reader_waits_if_the_offset_is_certain(void **state)
@@ -537,7 +545,7 @@ static void a_write_outlasts_a_drop_that_hangs(void **state)
 	append(8, 8, true);
 	assert_int_equal(drops, 0);
 	allow_drops();
-	sem_wait(&dropped);
+	expect_post(&dropped);
 }
 
 /* --- files that shrink --- */
