@@ -45,20 +45,15 @@ ok "each node has a mount" $?
 mkdir "$W/m1/seen"
 
 # A name that is known is found without a question, on the leader at least.
-echo x >"$W/m1/known"
+# No mount makes the file: with commit it would hold it, and need no cache.
+echo x | rfs 1 put - /known
 leader=1
 known_by_heart() {
-	local before
-	leader=$(any_leader) || return 1
-	before=$(counts "$leader" hits)
-	outwait_kernel
-	! in_mode lease || sleep 1.1 # the kernel keeps a leased name for a second
-	# In one process: on a busy host a lease ends before the next one has started.
-	yes "$W/m$leader/known" | head -n 11 | xargs -d '\n' stat
-	[ "$(counts "$leader" hits)" -ge $((before + hits_min)) ]
+	leader=$(any_leader) &&
+		python3 tests/system/mount/cached_stat.py "$W/m$leader" known "$hits_min"
 }
-hits_min=20
-! in_mode attr_timeout lease || hits_min=1 # the kernel answers the others
+hits_min=3 # the directory, the name and the file
+! in_mode attr_timeout lease || hits_min=1 # the kernel keeps the first two
 ! in_mode remote && wait_until 20 known_by_heart
 ok "the leader's mount answers from its cache" $?
 
