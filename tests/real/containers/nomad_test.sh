@@ -107,6 +107,11 @@ both_see() { # KiB
 	[ "$(rfs 1 cat /csi/shared/data/log | grep " $1 .* /data" | command cut -c -2 | sort -u | xargs)" = 'h1 h4' ]
 }
 
+both_run_version() { # of the job
+	ask job allocs -json writers | jq -en --argjson version "$1" \
+		'input | map(select(.JobVersion == $version and .ClientStatus == "running")) | length == 2'
+}
+
 create_from() { sed "$1" contrib/nomad/volume.hcl | ask volume "${2:-create}" -; } # edit [verb]
 is_upgraded() { # N
 	[ "/proc/$(host_pids "$1" 'raftfs-mount -o')/ns/mnt" -ef \
@@ -163,6 +168,7 @@ delete_volume away
 
 # From here on the job has Nomad's default policies. Those end a task after about 2 min.
 run_writers '/restart {/d; /reschedule {/,/}/c update { max_parallel = 0 }' >/dev/null
+succeeds "the tasks get the default policies" wait_until 20 both_run_version 1 || exit 1
 power_cut
 start 1
 succeeds "after a power cut, Nomad starts without a majority" start_nomad 1 true

@@ -150,5 +150,9 @@ class Postgres(Judge):
         """An errno that PostgreSQL does not expect, such as ETIMEDOUT, is an internal error too."""
         if not isinstance(error, psycopg2.Error) or error.diag.severity != "ERROR":
             return False
-        has_errno = any(os.strerror(number) in str(error) for number in errno.errorcode)
+        cause = str(error)
+        if cause.startswith("checkpoint request failed"):  # only the log has the checkpointer's error
+            earlier = text_of(self.run_dir / "log").rpartition("ERROR:  checkpoint request failed")[0]
+            cause = earlier.rpartition("checkpoint starting")[2]
+        has_errno = any(os.strerror(number) in cause for number in errno.errorcode)
         return (error.pgcode or "").startswith(DAMAGE) and not has_errno

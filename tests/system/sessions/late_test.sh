@@ -36,6 +36,7 @@ wait_until 30 cat "$there/1" && touch "$there/beside" && echo theirs >"$there/2"
 ok "another mount stops waiting for a silent holder" $?
 kill -CONT "$pid"
 wait_until 30 grep -q 'they are lost' "$W/mount.log"
+outwait_kernel
 [ "$(xargs <"$there/1")" = "one two" ] && cmp "$here/1" "$there/1" && sync "$here/1"
 ok "its changes arrive late, although the other has read the file and added a name" $?
 [ "$(cat "$there/2")" = theirs ] && [ ! -e "$there/after" ] && ! sync "$here" 2>/dev/null

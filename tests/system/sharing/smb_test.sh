@@ -124,7 +124,9 @@ has_written() { [ "$(acknowledged)" -ge "$1" ]; } # count
 # shellcheck disable=SC2317 # the trap calls it
 before_end() { for_each stop_host "${!host_pid[@]}"; }
 
-not_promised remote "the mount has no .raftfs" "a snapshot is" "it lists a deleted"
+for mode in remote subdir; do
+	not_promised $mode "the mount has no .raftfs" "a snapshot is" "it lists a deleted"
+done
 world 3
 start 1 2 3
 wait_until 60 serving
