@@ -167,7 +167,8 @@ deep_waits() { :; }
 
 deep_computes() {
 	compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
-	export TSAN_OPTIONS="suppressions=$PWD/tests/runner/tsan.txt"
+	# Tests of crashes start threads in a forked child.
+	export TSAN_OPTIONS="suppressions=$PWD/tests/runner/tsan.txt die_after_fork=0"
 	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g1' unit && unit unit-tsan "$B/tsan"
 	compute tally fuzz "${MAKE[@]}" SECONDS=20 fuzz
 	compute tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000

@@ -74,7 +74,10 @@ static void publishing_fills_page_and_file_and_seals(void **state)
 					 CLOCKPAGE_VERSION, &map),
 			 RFS_ERR_OK);
 	assert_int_equal(clockpage_read(map, &view), RFS_ERR_OK);
-	assert_memory_equal(&page, &view, sizeof(page));
+	/* Padding follows the last field. */
+	assert_memory_equal(&page, &view,
+			    offsetof(struct clock_sample, learnt_ppb));
+	assert_int_equal(page.learnt_ppb, view.learnt_ppb);
 
 	page_unmap(map);
 	close(file);
