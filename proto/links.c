@@ -926,13 +926,15 @@ struct links *links_new(struct ev_loop *ev, const struct links_kind *kind,
 
 void links_free(struct links *links)
 {
+	struct inbound *in, *next;
+
 	if (links == NULL)
 		return;
 	ev_prepare_stop(links->ev, &links->update);
 	while (links->count > 0)
 		remove_link(links, links->count - 1);
-	while (links->inbound != NULL)
-		close_inbound(links->inbound);
+	DL_FOREACH_SAFE (links->inbound, in, next)
+		close_inbound(in);
 	listener_free(links->listener);
 	listener_free(links->fallback_listener);
 	tls_free(links->tls);

@@ -135,6 +135,7 @@ static struct load_source *find_lightest(const struct load_table *table,
 {
 	struct load_source *found = table->sources[table->sources[0] == except];
 
+	CHECK(found != NULL);
 	for (uint32_t i = 0; i < table->count; i++)
 		if (table->sources[i] != except &&
 		    table->sources[i]->weight < found->weight)

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/check.h"
+
 #define LINKS_MAX 40u
 
 /* --- whom to trust --- */
@@ -105,6 +107,7 @@ static enum rfs_err follow(struct way *way)
 	char *target = NULL, *text;
 	enum rfs_err err;
 
+	CHECK(link.ops != NULL);
 	if (!may_follow(&place->dir, &link))
 		return handle_refuse(
 			RFS_ERR_ACCESS,

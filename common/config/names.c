@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/os/process.h"
@@ -285,6 +286,7 @@ bool names_pick(const char *host, bool failed,
 	const char *next;
 	uint32_t at = 0;
 
+	CHECK(host != NULL);
 	if (name != NULL && (at = place_of(name, address)) < name->count)
 		at += failed;
 	next = names_address(host, at);

@@ -478,7 +478,7 @@ enum rfs_err volume_expand(struct volume_store *store, const char *id,
 			   uint64_t bytes, struct volume *volume)
 {
 	struct home home = {.parent = 0};
-	struct volume found;
+	struct volume found = {.ino = 0};
 	enum rfs_err err =
 		describe(store, VOLUME_KIND_VOLUME, id, &home, &found);
 

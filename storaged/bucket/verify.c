@@ -118,6 +118,8 @@ uint32_t verify_start(struct verifier *verifier, struct kv *kv, uint64_t chunk)
 
 void verify_fini(struct verifier *verifier)
 {
-	while (verifier->jobs != NULL)
-		free_job(verifier->jobs);
+	struct verify_job *job, *next;
+
+	DL_FOREACH_SAFE (verifier->jobs, job, next)
+		free_job(job);
 }

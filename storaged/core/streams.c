@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <sys/param.h>
 
+#include "common/check.h"
 #include "common/list.h"
 #include "common/units.h"
 
@@ -40,6 +41,7 @@ static void add_stream(struct streams *streams, struct stream *stream,
 	if (stream->prev != NULL)
 		return;
 	stream->since_ns = stream->count_ns = now_ns;
+	CHECK(streams->oldest == NULL || streams->oldest->prev != NULL);
 	DL_APPEND(streams->oldest, stream);
 }
 

@@ -360,8 +360,8 @@ void chunks_delete(struct chunks *chunks, uint64_t id)
 static enum rfs_err already_here(struct chunks *chunks,
 				 const struct chunk_put *put)
 {
-	struct chunkfile file;
-	int fd;
+	struct chunkfile file = {.bytes = 0};
+	int fd = -1;
 	enum rfs_err err = open_chunk(chunks, put->id, &fd, &file);
 
 	if (err != RFS_ERR_OK)

@@ -226,8 +226,8 @@ static enum rfs_err scratch_grow(struct lmdbkv *env, size_t bytes)
 /* A record that LMDB has goes out of the totals. */
 static enum rfs_err remove_sum(struct lmdb_txn *t, struct bytes key, MDB_val v)
 {
-	struct bytes value;
-	uint32_t crc;
+	struct bytes value = {0};
+	uint32_t crc = 0;
 	enum rfs_err err = verify(t, key, v, &value, &crc);
 
 	if (err != RFS_ERR_OK)

@@ -121,9 +121,10 @@ static void take(void *to, size_t bytes)
 	size_t have = bytes < input.left ? bytes : input.left;
 
 	memset(to, 0, bytes);
-	if (have > 0)
+	if (have > 0) {
 		memcpy(to, input.at, have);
-	input.at += have;
+		input.at += have;
+	}
 	input.left -= have;
 	pthread_mutex_unlock(&input.lock);
 }
@@ -389,7 +390,6 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	inodes_init(&mount.inodes);
 	files_init(&mount.files, &mount.inodes);
 	page_cache_init(&mount.pages, &mount.inodes, &(struct page_cache_kernel){drop_nothing, raise_nothing, NULL});
-	page_cache_stop(&mount.pages); /* no answer comes from another thread */
 	atime_init(&mount.atime, &mount.cache, &mount.files);
 	mount.atime.rule = ATIME_NEVER;
 	session =
@@ -402,6 +402,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 				   open("/dev/null", O_RDWR | O_CLOEXEC)) != 0)
 		abort();
 	process((uint8_t *)&hello, sizeof(hello));
+	page_cache_stop(&mount.pages); /* no answer comes from another thread */
 	return 0;
 }
 

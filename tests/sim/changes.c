@@ -266,9 +266,10 @@ uint32_t changes_machine(struct world *world)
 	struct raft_membership now = changes_committed(world);
 	struct node *node;
 
-	for (uint32_t id = now.last_id + 1; id <= world->node_count; id++)
-		if (!((changes_ailing(world) >> (id - 1)) & 1))
-			return id;
+	CHECK(world->node_count <= SIM_NODES_MAX);
+	for (uint32_t i = now.last_id; i < world->node_count; i++)
+		if (!((changes_ailing(world) >> i) & 1))
+			return i + 1;
 	if (world->node_count == SIM_NODES_MAX)
 		return 0;
 	node = node_add(world);

@@ -73,6 +73,7 @@ static const struct fact *facts_add(struct world *world, uint32_t node,
 	struct fact *fact = calloc(1, sizeof(*fact) + entry->bytes);
 
 	CHECK(fact);
+	CHECK(entry->index <= 1 || previous);
 	if (entry->index > 1 && (entry->stamp.ts_ns <= previous->stamp.ts_ns ||
 				 entry->stamp.epoch < previous->stamp.epoch))
 		world_violate(world, node, "stamps-rise",

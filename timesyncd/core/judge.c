@@ -208,7 +208,7 @@ static void take_agreed(struct timesync *t, int64_t raw_ns,
 
 static void follow(struct timesync *t, int64_t raw_ns)
 {
-	struct select_voice self, voices[TIMESYNC_PEERS_MAX];
+	struct select_voice self, voices[TIMESYNC_PEERS_MAX] = {0};
 	int leader = leader_index(t, raw_ns);
 	int denied = -1;
 	struct select_result got;

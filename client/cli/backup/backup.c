@@ -141,8 +141,8 @@ static struct raftfs *open_view(const struct cli *cli,
 			nanosleep(&pause, NULL);
 	} while (err == RFS_ERR_NOT_WHOLE && clock_raw_ns() < until_ns);
 	if (err != RFS_ERR_OK)
-		(void)!open_at_any(cli, true, &fs, view);
-	return fs;
+		err = open_at_any(cli, true, &fs, view);
+	return err == RFS_ERR_OK ? fs : NULL;
 }
 
 /* --- a whole backup --- */

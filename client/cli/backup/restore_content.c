@@ -212,6 +212,7 @@ static size_t padding_max(const struct content *content)
 
 static void end_at_hole(struct content *content)
 {
+	CHECK(content->bytes == 0 || content->data != NULL);
 	while (content->bytes > 0 && content->data[content->bytes - 1] == 0 &&
 	       content->offset + content->bytes + padding_max(content) >
 		       content->next)

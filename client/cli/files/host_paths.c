@@ -264,7 +264,8 @@ static int check_path(struct check *check, const char *path)
 {
 	if (check->working_dir == NULL && path[0] != '/')
 		return begins_with_dots(path) ? refuse_detached(path) : CLI_OK;
-	const bool is_strict = begins_with_dots(path) &&
+	const bool is_strict = check->working_dir != NULL &&
+			       begins_with_dots(path) &&
 			       mount_of_path(check, check->working_dir) != NULL;
 
 	if (!is_strict && (check->has_warned || strncmp(path, "/./", 3) == 0))

@@ -76,7 +76,7 @@ static void print_text(const struct collect_nodes *nodes,
 		       const DistributedFs__ObjectsStatus *newest)
 {
 	printf("%-12s%s\n", "mode", newest == NULL ? "off" : newest->mode);
-	if (!store_mode_is(newest, "off"))
+	if (newest != NULL && !store_mode_is(newest, "off"))
 		print_store(newest);
 	printf("\n%-11s %10s  %s\n", "NODE", "CACHED", "STORE");
 	for (size_t i = 0; i < nodes->count; i++) {

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "client/lib/control.h"
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "proto/objects.pb-c.h"
@@ -83,7 +84,7 @@ static enum rfs_err walk(struct shelf *shelf, const char *prefix,
 {
 	DistributedFs__ObjectRequest request =
 		DISTRIBUTED_FS__OBJECT_REQUEST__INIT;
-	DistributedFs__ObjectReply *reply;
+	DistributedFs__ObjectReply *reply = NULL;
 	char after[AFTER_BYTES] = "";
 	enum rfs_err err = RFS_ERR_OK;
 	bool has_more = true;
@@ -94,6 +95,7 @@ static enum rfs_err walk(struct shelf *shelf, const char *prefix,
 	while (!err && has_more && !(err = ask(shelf, &request, &reply))) {
 		bool has_moved = false;
 
+		CHECK(reply != NULL);
 		for (size_t i = 0; !err && i < reply->n_names; i++) {
 			if (strcmp(reply->names[i], after) <= 0)
 				continue;

@@ -307,6 +307,7 @@ static ssize_t read_into(int fd, struct mountstate_request *record,
 /* Under the lock. */
 static void end_reading(struct request_entry *entry)
 {
+	/* NOLINTNEXTLINE(*.NullDereference): the list is well formed */
 	DL_DELETE(requests.reading, entry);
 	record_of(entry)->thread = 0;
 }

@@ -85,7 +85,7 @@ static bool make_room(const struct rangeset *set, struct range *range,
 			     range->offset % RANGESET_WINDOW_BYTES == 0 &&
 			     range->offset > 0;
 
-	if (bytes <= range->room_bytes)
+	if (range->data != NULL && bytes <= range->room_bytes)
 		return true;
 	const size_t room_bytes = rangeset_in_window(
 		range->offset, streams ? RANGESET_WINDOW_BYTES

@@ -108,6 +108,7 @@ const char *hostsource_subdir(const struct hostsource *source,
 	if (!session_is_remote(fs))
 		return source->dir;
 	const char *root = session_export_path(fs);
+	const char *shown = source->dir[0] != '\0' ? source->dir : "/";
 	const char *rest = below(root, source->dir);
 
 	if (rest != NULL)
@@ -116,6 +117,6 @@ const char *hostsource_subdir(const struct hostsource *source,
 		"raftfs-mount: %s: this client may mount only %s, or a "
 		"directory "
 		"below it\n",
-		source->dir[0] != '\0' ? source->dir : "/", root);
+		shown, root);
 	return NULL;
 }

@@ -196,7 +196,7 @@ void quota_usage_add(const struct apply *a, struct quota_usage *ledger,
 static void book(struct apply *a, enum quota_usage_kind kind, uint64_t number,
 		 uint64_t ino, struct weight old, struct weight now)
 {
-	struct quota_usage ledger;
+	struct quota_usage ledger = {.files = 0};
 
 	if (number == 0 || memcmp(&old, &now, sizeof(old)) == 0 ||
 	    quota_usage_load(a->kv, kind, number, &ledger) != RFS_ERR_OK)

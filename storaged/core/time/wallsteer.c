@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "common/check.h"
+
 /* An ordinary oscillator needs no more: half of band 0, so that a slew always
  * has room. Any other is odd, and may need a turn. */
 #define CRUISE_ORDINARY_PPB (SHIFTLINE_RATE_MAX_PPB / 2)
@@ -28,6 +30,7 @@ static int64_t clip(int64_t value, int64_t low, int64_t high)
 /* a * b / c, saturated at the largest shift. */
 static int64_t ratio(int64_t a, int64_t b, int64_t c)
 {
+	CHECK(c != 0);
 	const __int128 whole = (__int128)a * b / c;
 
 	if (whole > FILETIME_SHIFT_MAX_NS)

@@ -798,6 +798,7 @@ static bool acquire_pays(struct deleg_op *op, struct deleg_core_goal *goal)
 
 static void close_file(struct deleg_op *op, enum rfs_err err)
 {
+	/* NOLINTNEXTLINE(*.NullDereference): the list is well formed */
 	DL_DELETE2(op->mount->writers, op, prev_writer, next_writer);
 	finish(op, err);
 }

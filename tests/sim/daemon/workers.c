@@ -41,14 +41,14 @@ static void wait_for_disk(struct job *job)
 	ev_timer_start(task->loop, &job->timer);
 }
 
-static void end_job(struct job *job)
+static void end_job(struct work_pool *pool, struct job *job)
 {
 	struct work *work = job->work;
 
 	if (!job->has_run)
 		work->run(work);
-	ev_timer_stop(job->pool->task->loop, &job->timer);
-	DL_DELETE(job->pool->jobs, job);
+	ev_timer_stop(pool->task->loop, &job->timer);
+	DL_DELETE(pool->jobs, job);
 	free(job);
 	work->done(work);
 }
@@ -60,7 +60,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	if (job->has_run) {
-		end_job(job);
+		end_job(job->pool, job);
 		return;
 	}
 	job->has_run = true;
@@ -85,7 +85,7 @@ void drain_pool(struct work_pool *pool)
 		return;
 	pool->drained = true;
 	while (pool->jobs)
-		end_job(pool->jobs);
+		end_job(pool, pool->jobs);
 }
 
 void free_pool(struct work_pool *pool)
@@ -105,7 +105,7 @@ void submit_job(struct work_pool *pool, struct work *work)
 	job->timer.data = job;
 	DL_APPEND(pool->jobs, job);
 	if (pool->drained)
-		end_job(job);
+		end_job(pool, job);
 	else
 		wait_for_disk(job);
 }

@@ -43,6 +43,7 @@ struct fsmembers {
 
 static uint32_t bit_of(const struct node *node)
 {
+	CHECK(node);
 	return 1u << node->index;
 }
 

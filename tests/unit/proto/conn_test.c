@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/check.h"
 #include "common/os/log.h"
 #include "proto/arena.h"
 #include "proto/block.h"
@@ -242,7 +243,7 @@ static void frames_arrive_whole_and_in_order(void **state)
 static void lent_data_arrives_and_stays_without_a_copy(void **state)
 {
 	struct world *w = *state;
-	DistributedFs__SnapshotChunk *kept[3];
+	DistributedFs__SnapshotChunk *kept[3] = { NULL };
 
 	w->b.kept = kept;
 	w->b.want_frames = 3;
@@ -268,6 +269,7 @@ static void lent_data_arrives_and_stays_without_a_copy(void **state)
 	assert_int_equal(w->b.frames, 3);
 	assert_int_equal(w->a.held, 0);
 	for (int i = 0; i < 3; i++) {
+		CHECK(kept[i] != NULL);
 		assert_non_null(arena_held_block(kept[i]));
 		assert_int_equal(kept[i]->data.len, LENT_BYTES);
 		for (size_t at = 0; at < LENT_BYTES; at++)

@@ -17,6 +17,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/check.h"
 #include "common/prng.h"
 #include "raftd/store/wal.h"
 
@@ -172,15 +173,19 @@ static void cut_power(struct fixture *f)
 	DIR *dir = opendir(f->dir);
 	struct dirent *found;
 
+	CHECK(dir != NULL);
 	while ((found = readdir(dir)) != NULL) {
 		int fd = openat(dirfd(dir), found->d_name, O_RDWR);
 
 		if (fd < 0)
 			continue; /* "." */
-		assert_int_equal(syscall(SYS_pwrite64, fd, platter_of(fd)->data,
+		struct platter *platter = platter_of(fd);
+
+		CHECK(platter != NULL);
+		assert_int_equal(syscall(SYS_pwrite64, fd, platter->data,
 					 SEGMENT, 0),
 				 SEGMENT);
-		memset(platter_of(fd)->dirty, 0, SECTOR_COUNT);
+		memset(platter->dirty, 0, SECTOR_COUNT);
 		close(fd);
 	}
 	closedir(dir);

@@ -325,6 +325,7 @@ struct memkv *memkv_new_plain(void)
 static void record_free(struct record *record)
 {
 	free(record->key);
+	/* NOLINTNEXTLINE(*.Malloc): remove_at() returns each record once */
 	free(record->value);
 }
 
