@@ -614,8 +614,8 @@ void raft_host_message(struct world *world, struct event *event)
 	}
 	narrate_message(world, "recv", node->id, &flight->message);
 	receive.message = &flight->message;
+	timeline_receive(world, node, &flight->message);
 	step(world, node, &receive);
-	timeline_receive(node, &flight->message);
 	world_drop(event);
 }
 

@@ -180,23 +180,24 @@ void timeline_send(struct world *world, struct node *node,
 	};
 }
 
-void timeline_receive(struct node *node, const struct raft_message *message)
+void timeline_receive(const struct world *world, struct node *node,
+		      const struct raft_message *message)
 {
 	struct time_host *time = &node->time;
+	const int64_t waited_ns = world->now_ns - time->asked.at_ns;
 
 	if (time->question == 0 || message->time.answers != time->question)
 		return;
 	if (is_vote(message))
-		time->vote_ns = MAX(time->vote_ns, node->host.decided_at_ns -
-							   time->asked.at_ns);
+		time->vote_ns = MAX(time->vote_ns, waited_ns);
 	if (message->type != RAFT_MSG_APPEND ||
-	    message->term != node->host.view.term)
+	    message->term < node->host.view.term)
 		return;
 	time->timed_epoch = message->term;
 	time->timed = time->asked;
 	time->voter_lead_ns = time->vote_ns = 0;
 	time->has_fast_voter = false;
-	time->timed_ns = node->host.decided_at_ns - time->asked.at_ns;
+	time->timed_ns = waited_ns;
 	time->question = 0;
 }
 

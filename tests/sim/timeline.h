@@ -30,8 +30,9 @@ void timeline_step(struct world *world, struct node *node);
 
 void timeline_send(struct world *world, struct node *node,
 		   const struct raft_message *message);
-/* After the step that this message caused. */
-void timeline_receive(struct node *node, const struct raft_message *message);
+/* Before the step that this message causes: a vote may open a timeline. */
+void timeline_receive(const struct world *world, struct node *node,
+		      const struct raft_message *message);
 
 /* The node's view shows a new timeline. cold: its voters may all be cold. */
 void timeline_open(struct world *world, struct node *node, bool cold);
