@@ -11,6 +11,7 @@
 #include "client/lib/session.h"
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/lease/gate.h"
+#include "client/mount/modules.h"
 #include "client/mount/remotemount.h"
 #include "client/mount/serving.h"
 #include "client/mount/setup/background.h"
@@ -198,10 +199,7 @@ static bool start_leases(struct mount *mount)
 static int open_mount(struct mount *mount, const struct options *options)
 {
 	signal(SIGPIPE, SIG_IGN);
-	inodes_init(&mount->inodes);
-	files_init(&mount->files, &mount->inodes);
-	data_init(mount);
-	chunk_fds_init(&mount->chunk_fds);
+	modules_init_tables(mount);
 	mount->attr_timeout_s = options->attr_timeout_s;
 	mount->sync_dio = options->sync_dio;
 	if (options->source.hosts.count > 0)
@@ -229,25 +227,8 @@ static void init_modules(struct mount *mount, const struct options *options)
 	const bool has_cache = !mount->remote || options->lease > 0;
 
 	exclusive_init(&serving.exclusive, mount);
-	cache_init(&mount->cache, mount->fs,
-		   has_cache ? options->cache_bytes : 0);
-	recall_listener_init(&mount->recalls, mount->fs);
-	deleg_init(&mount->deleg, &mount->cache, &mount->files, &mount->recalls,
-		   options->commit_ns);
-	overlay_init(&mount->overlay, mount->fs, &mount->files,
-		     &mount->recalls);
-	lockops_init(mount);
-	roll_call_init(&mount->roll_call, &mount->locks, &mount->files);
-	atime_init(&mount->atime, &mount->cache, &mount->files);
-	mount->orphans.locks = &mount->locks;
-	mount->files.forget_pages = data_forget_pages;
-	mount->files.forget_ctx = mount;
-	mount->deleg.lost = data_forget_open;
-	mount->deleg.lost_ctx = mount;
-	mount->deleg.inodes = &mount->inodes;
-	mount->deleg.lent.inodes = &mount->inodes;
-	mount->deleg.lent.drop = attr_drop;
-	mount->deleg.lent.ctx = mount;
+	modules_init(mount, has_cache ? options->cache_bytes : 0,
+		     options->commit_ns);
 }
 
 static int new_session(struct mount *mount, struct options *options)

@@ -3,36 +3,26 @@
  * when all handles are closed no file is left. libFuzzer's entry point.
  *
  * The kernel's framing is kept, for libfuse takes it as given: sizes, ends of
- * names, and handles that were given out.
+ * names, and handles that were given out. A socket takes the place of
+ * /dev/fuse, so requests and answers go their usual way.
  */
-#include <fcntl.h>
 #include <linux/fuse.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
-#include "client/mount/mount.h"
+#include "client/mount/base/fuse_compat.h"
+#include "client/mount/modules.h"
+#include "common/check.h"
 #include "common/os/log.h"
 #include "tests/unit/client/fake_server.h"
 
 #define REQUEST_BYTES (sizeof(struct fuse_in_header) + 128 + 2 * 256 + 65536)
 #define HANDLES	      8
 #define ENTRIES	      4
-
-static void drop_nothing(void *ctx, uint64_t ino, struct page_cache_range range)
-{
-	(void)ctx;
-	(void)ino;
-	(void)range;
-}
-
-static void raise_nothing(void *ctx, uint64_t ino, uint64_t size)
-{
-	(void)ctx;
-	(void)ino;
-	(void)size;
-}
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
@@ -218,8 +208,7 @@ static enum fake_verdict answer(void *ctx,
 /* --- the kernel --- */
 
 static struct mount mount;
-static struct fuse_session *session;
-static unsigned int answers;
+static int kernel_fd;
 static uint64_t handles[3][HANDLES]; /* by enum handle_use; 0: free */
 static const struct shape *asked;
 
@@ -233,50 +222,40 @@ static void keep_handle(uint64_t handle)
 	abort(); /* none was free when it was asked for */
 }
 
-static ssize_t on_answer(int fd, struct iovec *parts, int count, void *data)
+/* Notifications have no id. A second answer would have that of an earlier
+ * request, and libFuzzer's time limit finds a missing one. */
+static void await_answer(uint64_t id)
 {
-	static uint8_t image[2u << 20];
+	static uint8_t image[2u << 20] __attribute__((aligned(8)));
 	const struct fuse_out_header *head = (const void *)image;
-	size_t bytes = 0;
+	struct fuse_open_out opened;
 
-	(void)fd;
-	(void)data;
-	for (int i = 0; i < count; i++) {
-		if (parts[i].iov_len > sizeof(image) - bytes)
-			abort();
-		memcpy(image + bytes, parts[i].iov_base, parts[i].iov_len);
-		bytes += parts[i].iov_len;
-	}
-	if (bytes < sizeof(*head) || head->len != bytes)
-		abort();
-	answers++;
-	if (asked != NULL && asked->gives && head->error == 0)
-		keep_handle(((const struct fuse_open_out
-				      *)(const void *)(image + sizeof(*head) +
-						       asked->given_at))
-				    ->fh);
-	return (ssize_t)bytes;
-}
+	do {
+		const ssize_t bytes = TEMP_FAILURE_RETRY(
+			read(kernel_fd, image, sizeof(image)));
 
-static ssize_t no_read(int fd, void *buffer, size_t bytes, void *data)
-{
-	(void)fd;
-	(void)buffer;
-	(void)bytes;
-	(void)data;
-	return 0;
+		CHECK(bytes >= (ssize_t)sizeof(*head) && head->len == bytes);
+	} while (head->unique == 0);
+	CHECK(head->unique == id);
+	if (asked == NULL || !asked->gives || head->error != 0)
+		return;
+	memcpy(&opened, image + sizeof(*head) + asked->given_at,
+	       sizeof(opened));
+	keep_handle(opened.fh);
 }
 
 static void process(uint8_t *image, size_t bytes)
 {
+	static struct fuse_buf buffer;
+	static uint64_t last_id;
 	struct fuse_in_header *head = (void *)image;
-	const struct fuse_buf buffer = {.size = bytes, .mem = image};
 
 	head->len = (uint32_t)bytes;
-	answers = 0;
-	fuse_session_process_buf(session, &buffer);
-	if (answers != 1)
-		abort();
+	head->unique = last_id += 2; /* odd ids are those of interrupts */
+	CHECK(write(kernel_fd, image, bytes) == (ssize_t)bytes);
+	CHECK(fuse_session_receive_buf(mount.session, &buffer) == (int)bytes);
+	fuse_session_process_buf(mount.session, &buffer);
+	await_answer(last_id);
 }
 
 static size_t add_name(uint8_t *to)
@@ -309,7 +288,7 @@ static bool pick_handle(const struct shape *shape, uint64_t *handle)
 static void ask(const struct shape *shape)
 {
 	static uint8_t image[REQUEST_BYTES] __attribute__((aligned(8)));
-	struct fuse_in_header head = {.opcode = shape->opcode, .unique = 7};
+	struct fuse_in_header head = {.opcode = shape->opcode};
 	uint8_t *fixed = image + sizeof(head);
 	size_t bytes = sizeof(head) + shape->fixed_bytes;
 	uint64_t handle;
@@ -344,7 +323,6 @@ static void close_handle(enum handle_use kind, uint64_t handle)
 		struct fuse_release_in in;
 	} request = {.head = {.opcode = kind == HANDLE_FILE ? FUSE_RELEASE
 							    : FUSE_RELEASEDIR,
-			      .unique = 7,
 			      .nodeid = 1},
 		     .in = {.fh = handle}};
 
@@ -370,15 +348,15 @@ static void close_all(void)
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
-	static const struct fuse_custom_io io = {.writev = on_answer,
-						 .read = no_read};
 	static struct fake_server fake;
-	static char name[] = "fuzz", *words[] = {name, NULL};
-	struct fuse_args args = FUSE_ARGS_INIT(1, words);
+	static char name[] = "fuzz", option[32];
+	static char *words[] = {name, option, NULL};
+	struct fuse_args args = FUSE_ARGS_INIT(2, words);
+	int device[2];
 	struct {
 		struct fuse_in_header head;
 		struct fuse_init_in in;
-	} hello = {.head = {.opcode = FUSE_INIT, .unique = 1},
+	} hello = {.head = {.opcode = FUSE_INIT},
 		   .in = {.major = FUSE_KERNEL_VERSION,
 			  .minor = FUSE_KERNEL_MINOR_VERSION,
 			  .max_readahead = 1u << 20}};
@@ -387,22 +365,21 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	(void)argv;
 	log_set_level((enum log_level) - 1);
 	fake_start(&fake, answer, NULL);
-	inodes_init(&mount.inodes);
-	files_init(&mount.files, &mount.inodes);
-	page_cache_init(&mount.pages, &mount.inodes, &(struct page_cache_kernel){drop_nothing, raise_nothing, NULL});
-	atime_init(&mount.atime, &mount.cache, &mount.files);
+	CHECK(mountstate_create() == RFS_ERR_OK);
+	modules_init_tables(&mount);
+	CHECK(raftfs_open(fake.path, &mount.fs) == RFS_ERR_OK);
+	mount_guard_calls(&mount, false);
+	modules_init(&mount, 0, 0);
 	mount.atime.rule = ATIME_NEVER;
-	session =
+	snprintf(option, sizeof(option), "-omax_read=%u", RAFTFS_WINDOW_BYTES);
+	mount.session =
 		fuse_session_new(&args, &mount_ops, sizeof(mount_ops), &mount);
 	fuse_opt_free_args(&args);
-	if (mountstate_create() != RFS_ERR_OK ||
-	    raftfs_open(fake.path, &mount.fs) != RFS_ERR_OK ||
-	    session == NULL ||
-	    fuse_session_custom_io(session, &io,
-				   open("/dev/null", O_RDWR | O_CLOEXEC)) != 0)
-		abort();
+	CHECK(mount.session != NULL);
+	CHECK(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, device) == 0);
+	CHECK(fuse_compat_install(mount.session, device[0]));
+	kernel_fd = device[1];
 	process((uint8_t *)&hello, sizeof(hello));
-	page_cache_stop(&mount.pages); /* no answer comes from another thread */
 	return 0;
 }
 
