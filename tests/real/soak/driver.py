@@ -184,6 +184,8 @@ class Driver:
                 for v in self.volumes]
         made = f"{self.snapshot_count} snapshots, {self.backups.count} backups"
         rows.append((f"cluster: {made}; faults: {listed(faults)}", "; ".join(self.failures)))
+        for report in self.timeline.hang_reports[:1]:
+            print("the first hang was", report)
         for text, failure in rows:
             print(f"FAIL seed {self.seed} {text}\n     {failure}" if failure else f"ok   seed {self.seed} {text}")
         return [not failure for _, failure in rows]

@@ -10,6 +10,7 @@ import os
 import re
 import shutil
 import signal
+import subprocess
 import tempfile
 import threading
 import time
@@ -32,6 +33,7 @@ KINDS = {
 HARD, SOFT = "hard,session=10s", "timeout=8s,session=12s"
 SESSION_END_S = 18  # both sessions have ended after this silence
 KILL_INTERVAL_S = 8  # the watcher gives up at the tenth crash in a minute
+STATUS_S = 10
 MIB = 1 << 20
 DISK_SIZE = "8G"  # sparse
 DISK_OPTIONS = "nobarrier,noinit_itable"
@@ -231,11 +233,19 @@ class Lab:
             Command("nft", f"insert rule ip soak out ct state new meta skgid {node.gid}",
                     f"ct mark set {node.gid}").must_succeed()
             node.start()
+        timeline.describe = self.describe
         for node in self.nodes:
             timeline.wait(f"{node.name} to serve", node.is_whole_voter)
 
     def raftfs(self, *words: object) -> Command:
         return Command(self.programs / "raftfs", "-d", self.dir / "cluster", *words)
+
+    def describe(self) -> str:
+        status = self.raftfs("status")
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            status.wait(STATUS_S)
+        status.kill()
+        return status.output()
 
     def insist(self, *words: object) -> str:
         """Repeats a command of raftfs(1) until it succeeds."""

@@ -16,7 +16,7 @@ from pathlib import Path
 from lab import MIB, RESERVE_BYTES, SESSION_END_S, Host, Lab, Node
 from old_tree import METADATA_BYTES
 from processes import Command
-from timeline import Failure
+from timeline import Failure, Hang
 from volume import QUOTA, Volume
 
 SPOILED_FILES = ("chunks/**/*.chunk", "packs/*.pack", "packs/*.index")
@@ -218,19 +218,26 @@ def replace_node(strike: Strike) -> None:
         words = ("join", "--replace", f"127.0.0.1:{helper.storage_port}", token)
         strike.announce(node.name)
         lab.timeline.mark(strike.name, None)
-        with node.dead.held():
+        with contextlib.ExitStack() as without_init:
+            without_init.enter_context(node.dead.held())
             node.disk.replace()
             join = node.raftfs(*words)
 
             def has_joined() -> bool:
                 nonlocal join
+                if node.processes():  # the join has started it; from now on it restarts after a kill
+                    without_init.close()
                 if join.poll():
                     lab.timeline.say(f"  {node.name} repeats its join after: {join.output().splitlines()[-1:]}")
                     time.sleep(1)
                     join = node.raftfs(*words)
                 return join.poll() == 0
 
-            strike.await_cure(f"{node.name} to join", has_joined)
+            try:
+                strike.await_cure(f"{node.name} to join", has_joined)
+            except Hang as error:
+                error.args = (f"{error}, which last said: {join.output().splitlines()[-1:]}",)
+                raise
         lab.newest_node = node
         strike.await_cure(f"{node.name} to vote and to have all data", node.is_whole_voter)
     lab.timeline.say(f"  the new {node.name} has all data")

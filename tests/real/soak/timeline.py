@@ -5,8 +5,9 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from pathlib import Path
 
-from processes import Command, all_processes, stacks
+from processes import Command, all_processes, stacks, text_of
 
 HANG_S = 90  # the longest wait; time under a fault does not count
 AFTERMATH_S = 30  # a fault explains errors for this long: sessions end, and TCP retransmits
@@ -39,6 +40,8 @@ class Timeline:
         self.origin_s = time.monotonic()
         self.periods: list[Period] = []
         self.printing = threading.Lock()
+        self.describe: Callable[[], str] = str  # the state of the cluster
+        self.hang_reports: list[str] = []
 
     def now_s(self) -> float:
         return time.monotonic() - self.origin_s
@@ -75,11 +78,18 @@ class Timeline:
             since_s = max(since_s, period.end_s)
         return total_s + max(0, self.now_s() - since_s)
 
+    def hang(self, text: str) -> Hang:
+        """A host that is too busy looks like a hang, so the report has its load."""
+        error = Hang(text)
+        load = text_of(Path("/proc/loadavg")).partition(" ")[0]
+        self.hang_reports.append(f"at {self.now_s():.1f} s, with a load of {load}: {text}\n{self.describe()}")
+        return error
+
     def wait(self, what: str, done: Callable[[], object], volume: str | None = None) -> None:
         start_s = self.now_s()
         while not done():
             if self.calm_s(start_s, volume) > HANG_S:
-                raise Hang(f"hang: waited {HANG_S} s without a fault for {what}")
+                raise self.hang(f"hang: waited {HANG_S} s without a fault for {what}")
             time.sleep(0.2)
 
     def finish(self, command: Command, volume: str | None = None) -> bool:

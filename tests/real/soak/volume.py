@@ -130,7 +130,8 @@ class Volume(threading.Thread):
         if (count := self.acknowledged_count()) > self.progress:
             self.progress, self.progress_s, self.last_error = count, self.timeline.now_s(), ""
         if self.timeline.calm_s(self.progress_s, self.name) > HANG_S:
-            raise Hang(f"no commit in {HANG_S} s without a fault: {self.last_error or 'the program hangs'}")
+            raise self.timeline.hang(f"no commit of {self.name} in {HANG_S} s without a fault: "
+                                     f"{self.last_error or 'the program hangs'}")
         if not run.command.ended():
             return
         repeated = bool(self.last_error)
