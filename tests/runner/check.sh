@@ -59,12 +59,13 @@ unit_folders() {
 
 # One job for each folder. The sources name the programs: the build directory may
 # still hold some that were removed.
-unit() { # name, build directory
-	local dir name source programs
+unit() { # name, build directory [, a test that a program must pass to be run]
+	local dir name source program programs
 	for dir in $(unit_folders); do
 		programs=()
 		for source in "$dir"/*_test.c; do
-			[ ! -x "$2/${source%.c}" ] || programs+=("$2/${source%.c}")
+			program=$2/${source%.c}
+			[ -x "$program" ] && "${3:-true}" "$program" && programs+=("$program")
 		done
 		name=${dir#tests/} name=${name#unit/}
 		[ ${#programs[@]} -eq 0 ] ||
@@ -165,11 +166,15 @@ real_computes() {
 
 deep_waits() { :; }
 
+# ThreadSanitizer has nothing to find in the other programs, and slows their models down.
+starts_threads() { nm "$1" | grep -qw pthread_create; } # program
+
 deep_computes() {
 	compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
 	# Tests of crashes start threads in a forked child.
 	export TSAN_OPTIONS="suppressions=$PWD/tests/runner/tsan.txt die_after_fork=0"
-	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g1' unit && unit unit-tsan "$B/tsan"
+	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g1' unit &&
+		unit unit-tsan "$B/tsan" starts_threads
 	compute tally fuzz "${MAKE[@]}" SECONDS=20 fuzz
 	compute tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000
 }
