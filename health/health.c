@@ -306,7 +306,7 @@ static void summarize_usage(const struct findings *found)
 	const size_t used = strlen(verdict->line);
 	char size[24], room[24], age[SHOW_SPAN_BYTES], backup[64] = "no backup";
 
-	verdict->knows_usage = sum.is_known;
+	verdict->knows_usage = verdict->knows_room = sum.is_known;
 	verdict->used_bytes = sum.used_bytes;
 	verdict->client_count = sum.client_count;
 	verdict->backup_age_ns = sum.backup_age_ns;

@@ -148,10 +148,11 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 			  verdict->failures_tolerated);
 	else
 		json_text(json, "failures_tolerated", NULL);
+	if (verdict->knows_room)
+		json_uint(json, "available_bytes", verdict->available_bytes);
 	if (!verdict->knows_usage)
 		return;
 	json_uint(json, "used_bytes", verdict->used_bytes);
-	json_uint(json, "available_bytes", verdict->available_bytes);
 	json_uint(json, "connected_clients", verdict->client_count);
 	if (verdict->backup_age_ns >= 0)
 		json_int(json, "backup_age_ns", verdict->backup_age_ns);

@@ -35,12 +35,13 @@ struct verdict {
 	char line[VERDICT_TEXT_MAX + 128]; /* the one line */
 	bool knows_tolerance;
 	uint32_t failures_tolerated; /* so many more voters may fail */
-	bool knows_usage; /* the next five: see also usage_summary.h */
+	bool knows_usage; /* the next three: see also usage_summary.h */
 	uint64_t used_bytes;
 	uint64_t client_count;
 	int64_t backup_age_ns;
+	bool knows_room;
 	char fullest[CONFIG_NAME_MAX]; /* the member with the least room */
-	uint64_t available_bytes;      /* there */
+	uint64_t available_bytes;      /* there, or for a remote client */
 	/* An upgrade is under way: which node runs which version. Else "". */
 	char versions[RELEASES_TEXT_MAX];
 	struct verdict_fault faults[VERDICT_FAULTS_MAX]; /* causes first */

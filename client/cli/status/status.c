@@ -214,6 +214,24 @@ static int status_raft(struct cli *cli)
 	return CLI_OK;
 }
 
+/* The room below a quota, or else that of the node which answers. */
+static void add_room(struct raftfs *fs, struct verdict *verdict)
+{
+	const size_t used = strlen(verdict->line);
+	struct raftfs_space space;
+	uint64_t free_files;
+	char room[24];
+
+	verdict->knows_room = raftfs_statfs_at(fs, RAFTFS_ROOT_INO, &space,
+					       &free_files) == RFS_ERR_OK;
+	if (!verdict->knows_room)
+		return;
+	verdict->available_bytes = space.free_bytes;
+	snprintf(verdict->line + used, sizeof(verdict->line) - used,
+		 "; %s free",
+		 units_format_size(space.free_bytes, room, sizeof(room)));
+}
+
 /* A remote client learns whether it is served, and the members. It is not told
  * who votes, so it knows the tolerance only for one or two members. */
 static int ask_as_remote(struct cli *cli, struct verdict *verdict)
@@ -242,6 +260,7 @@ static int ask_as_remote(struct cli *cli, struct verdict *verdict)
 			 ? "; no failure is tolerated: run \"raftfs invite\" "
 			   "on a node"
 			 : "");
+	add_room(cli->fs, verdict);
 	return CLI_OK;
 }
 

@@ -119,6 +119,9 @@ rfs 1 mkdir -p /a/sub/deep && rfs 1 quota set /a bytes=8MiB && rfs 1 quota set /
 	client a df --json /sub/deep | grep -q '"total_bytes": *2097152' &&
 	prints 4194304 expr $(($(stat -f -c '%b * %S' "$W/b")))
 ok "a client sees its quotas and that of its user, and no others" $?
+client a status | grep -qE '; [78]\.[0-9]+ MiB free$' &&
+	client a status --json | jq -en 'input.available_bytes | . > 0 and . <= 8388608' >/dev/null
+ok "its status has the room below its quota" $?
 fails_with "on a node" client a quota clear / && fails_with "on a node" client a quota set /sub bytes=1GiB
 ok "it changes none" $?
 
