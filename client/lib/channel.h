@@ -148,7 +148,7 @@ void channel_set_hosts(struct channel *channel,
 		       const struct known_hosts *hosts);
 
 /* A node knows a local client by the process that connected. So the next call
- * connects anew. */
+ * connects anew, to the same node. */
 void channel_after_fork(struct channel *channel);
 
 /* Use another endpoint from now on, unless something is in flight. */

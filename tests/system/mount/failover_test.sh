@@ -36,6 +36,17 @@ start 1 2 3
 wait_until 30 serving || exit 2
 conf=$W/n1/raftfs.conf
 head -c 3M /dev/urandom >"$W/data"
+
+# A mount that has left its node returns after 2 s.
+begins_at_home() {
+	local clients
+	mkdir -p "$W/daemon" && in_node 1 "$B/raftfs-mount" "$conf" "$W/daemon" || return
+	ls "$W/daemon" && clients=$("$B/raftfs" -c "$conf" top -n 1 -i 100ms --json)
+	umount "$W/daemon" && jq -en 'input | [.clients[].name] | index("raftfs-mount") and (index("n1") | not)' <<<"$clients"
+}
+wait_until 20 begins_at_home
+ok "a mount that goes into the background stays with its node" $?
+
 attach m n1,n2,n3:/ "config=$conf" && attach fast "$conf" fast &&
 	attach pinned "$W/n1/run/files.sock" timeout=2s && mkdir "$W/fast/dir" || exit 2
 echo kept >"$W/m/removed" && (umask 077 && echo secret >"$W/m/secret") && printf old >"$W/m/mapped"
