@@ -30,6 +30,7 @@ struct meters {
 	uint32_t count;
 	struct meter unlisted; /* of all clients that found no place */
 	struct meter table[METERS_MAX];
+	DistributedFs__ClientActivity shown[METERS_MAX];
 	DistributedFs__ClientActivity *reported[METERS_MAX];
 };
 
@@ -222,20 +223,31 @@ bool meter_is_waiting(const struct meter *meter)
 	return meter->client.waiting > 0;
 }
 
-void meters_report(struct meters *meters, bool detailed,
-		   DistributedFs__Activity *activity)
+void meters_report(struct meters *meters, DistributedFs__Activity *activity)
 {
 	activity->read = activity_durations(&meters->latency[METER_READ]);
 	activity->write = activity_durations(&meters->latency[METER_WRITE]);
 	activity->read_bytes = meters->bytes[METER_READ];
 	activity->written_bytes = meters->bytes[METER_WRITE];
 	activity->waiting = meters->waiting;
-	if (!detailed)
-		return;
+}
+
+void meters_list(struct meters *meters, uint32_t asker_uid,
+		 DistributedFs__Activity *activity)
+{
 	activity->clients = meters->reported;
 	activity->n_clients = 0;
-	for (uint32_t i = 0; i < meters->count; i++)
-		if (!meters->table[i].is_hidden)
-			meters->reported[activity->n_clients++] =
-				&meters->table[i].client;
+	for (uint32_t i = 0; i < meters->count; i++) {
+		DistributedFs__ClientActivity *client = &meters->shown[i];
+
+		if (meters->table[i].is_hidden)
+			continue;
+		*client = meters->table[i].client;
+		if (asker_uid != 0 && asker_uid != client->uid &&
+		    !client->remote) {
+			client->name = (char *)"";
+			client->pid = 0;
+		}
+		meters->reported[activity->n_clients++] = client;
+	}
 }

@@ -49,10 +49,12 @@ void meter_reply(struct metered *metered,
 		 const DistributedFs__FileReply *reply);
 void meter_end(const struct metered *metered, int64_t raw_ns);
 
-/* Add the node's totals to the message of activity_begin(); if detailed, the
- * clients too. The message borrows from `meters`. */
-void meters_report(struct meters *meters, bool detailed,
-		   DistributedFs__Activity *activity);
+/* Add the node's totals, or its clients, to the message of activity_begin().
+ * The message borrows from `meters`. Only root is told the programs and
+ * processes of other users. */
+void meters_report(struct meters *meters, DistributedFs__Activity *activity);
+void meters_list(struct meters *meters, uint32_t asker_uid,
+		 DistributedFs__Activity *activity);
 
 /* Does a read or a change of this client wait for its answer? */
 bool meter_is_waiting(const struct meter *meter);

@@ -154,16 +154,20 @@ static void fill(const struct control_deps *deps,
 	fill_links(&deps->peers);
 }
 
-static DistributedFs__Activity *own_activity(const struct control_deps *deps,
-					     bool detailed)
+static DistributedFs__Activity *
+own_activity(const struct control_deps *deps,
+	     const DistributedFs__ControlRequest *request)
 {
 	DistributedFs__Activity *activity = activity_begin();
 
 	activity->apply =
 		activity_durations(applier_latency(deps->log.applier));
-	meters_report(deps->clients.meters, detailed, activity);
-	if (detailed)
-		activity_add_processes(reports_supervisor(deps->peers.reports));
+	meters_report(deps->clients.meters, activity);
+	if (!request->detailed)
+		return activity;
+	meters_list(deps->clients.meters,
+		    request->load != NULL ? request->load->uid : 0, activity);
+	activity_add_processes(reports_supervisor(deps->peers.reports));
 	return activity;
 }
 
@@ -238,7 +242,7 @@ static enum rfs_err answer(const struct control_deps *deps,
 		mutestatus_fill(&kv, &status);
 		schedulestatus_fill(&kv, &status);
 		reply->storage = &status;
-		reply->activity = own_activity(deps, request->detailed);
+		reply->activity = own_activity(deps, request);
 	}
 	if (err == RFS_ERR_OK &&
 	    request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_DIGEST)
@@ -267,14 +271,19 @@ enum rfs_err control_reply(void *ctx,
 			   DistributedFs__ControlReply *reply)
 {
 	const struct control_deps *deps = ctx;
+	const uint32_t asker_uid = control_server_asker(deps->server);
+	DistributedFs__ControlRequest allowed = *request;
 
+	/* Only a question about the load tells the peers who asks. */
 	if (request->load != NULL)
-		request->load->uid = control_server_asker(deps->server);
+		request->load->uid = asker_uid;
+	else if (asker_uid != 0)
+		allowed.detailed = false;
 	if (request->copies != NULL)
 		return copies_control_answer(deps->copies_control, request,
 					     reply);
 	copies_control_refresh(deps->copies_control);
-	const enum rfs_err err = answer(deps, request, reply);
+	const enum rfs_err err = answer(deps, &allowed, reply);
 
 	if (reply->storage != NULL)
 		status.tree_usage = tree_usage_report(deps->data.tree_usage);

@@ -83,6 +83,9 @@ wait_until 20 try own '.program == "raftfs"' all_write && try own true all_write
 has_row own '.user != "4711" or .host != "n2" or .path != null' >/dev/null
 [ $? = 1 ] && grep -q '"program":"raftfs"' "$W/own"
 ok "another user sees only own programs, and no paths" $?
+jq -enR '[inputs | fromjson? | .clients[] | select(.user != "4711" and .user != "(remote)")] |
+	all(.name == null and .pid == null)' "$W/own" >/dev/null
+ok "nor the processes of other clients" $?
 { rfs 2 metrics; status_of 1; status_of 2; } >"$W/public"
 grep -q raftfs_ "$W/public" && ! grep -E '/secret/|scribe|"head"' "$W/public"
 ok "status and metrics have none of it" $?

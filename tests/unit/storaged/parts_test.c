@@ -59,7 +59,7 @@ static bool a_request_waits(struct trio *trio)
 {
 	DistributedFs__Activity *activity = activity_begin();
 
-	meters_report(trio->nodes[0].s.meters, false, activity);
+	meters_report(trio->nodes[0].s.meters, activity);
 	return activity->waiting > 0;
 }
 

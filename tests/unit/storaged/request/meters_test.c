@@ -31,7 +31,8 @@ static const DistributedFs__Activity *report(struct meters *meters)
 {
 	DistributedFs__Activity *activity = activity_begin();
 
-	meters_report(meters, true, activity);
+	meters_report(meters, activity);
+	meters_list(meters, 0, activity);
 	return activity;
 }
 
