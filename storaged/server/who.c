@@ -234,19 +234,6 @@ struct holders_page {
 	struct party party; /* of the last holding */
 };
 
-static bool may_see_file(struct page *page, const struct inode *inode,
-			 uint64_t dir)
-{
-	const struct request *request = page->request;
-
-	if (request->who.uid == 0 && root_of(page) == INODE_ROOT)
-		return true;
-	return (inode->ino == request->message->ino ||
-		inode->ino == root_of(page) || may_list(page, dir)) &&
-	       permissions_allow(page->kv, &request->who, inode,
-				 PERMISSIONS_READ) == RFS_ERR_OK;
-}
-
 static bool has_noted_name(const struct page *page, uint64_t dir,
 			   const struct holding *holding)
 {
@@ -254,6 +241,32 @@ static bool has_noted_name(const struct page *page, uint64_t dir,
 
 	return !dirent_find(page->kv, dir, holding->place.name, &place) &&
 	       place.ino == holding->inode->ino;
+}
+
+/* Another host may have moved the file out of the directory of its note. */
+static bool may_find(struct page *page, const struct holding *holding,
+		     uint64_t dir)
+{
+	const struct inode *inode = holding->inode;
+
+	if (inode->ino == page->request->message->ino ||
+	    inode->ino == root_of(page))
+		return true;
+	return may_list(page, dir) &&
+	       (inode->nlink == 0 || inode_is(inode, INODE_TYPE_DIR) ||
+		has_noted_name(page, dir, holding));
+}
+
+static bool may_see_file(struct page *page, const struct holding *holding,
+			 uint64_t dir)
+{
+	const struct request *request = page->request;
+
+	if (request->who.uid == 0 && root_of(page) == INODE_ROOT)
+		return true;
+	return may_find(page, holding, dir) &&
+	       permissions_allow(page->kv, &request->who, holding->inode,
+				 PERMISSIONS_READ) == RFS_ERR_OK;
 }
 
 /* False: the asker may not see it. A program with libraftfs is its own holder,
@@ -315,7 +328,7 @@ static void add_holding(void *ctx, const struct holding *holding)
 	const bool is_own =
 		show_process(page->request, &holders->party, holding, &row);
 
-	if (!is_own && !may_see_file(page, inode, dir))
+	if (!is_own && !may_see_file(page, holding, dir))
 		return;
 	show_holding(&holders->party, holding, &row);
 	row.ino = shown(page, inode->ino);

@@ -162,8 +162,14 @@ static void warn_of_silence(const struct inquiry *inquiry)
 
 /* --- selecting --- */
 
-/* The text also finds a file that was deleted or replaced. One whose directory
- * is gone too has only its name, and may have been in any directory. */
+/* Its directory is gone too, so it has only its name. */
+static bool has_no_place(const struct row *row)
+{
+	return row->holding->is_deleted && row->path[0] != '/';
+}
+
+/* The text also finds a file that was deleted or replaced. One without a place
+ * may have been in any directory. */
 static bool is_selected(const struct scope *scope, const struct atlas *atlas,
 			const struct row *row)
 {
@@ -172,7 +178,7 @@ static bool is_selected(const struct scope *scope, const struct atlas *atlas,
 	if (scope->ino != 0 &&
 	    atlas_is_within(atlas, row->holding->ino, scope->ino))
 		return true;
-	if (row->holding->is_deleted && row->path[0] != '/')
+	if (has_no_place(row))
 		return !scope->is_file ||
 		       strcmp(row->path, basename(scope->text)) == 0;
 	return length > 0 && strncmp(row->path, scope->text, length) == 0 &&
@@ -235,6 +241,28 @@ static enum rfs_err find_paths(const struct inquiry *inquiry,
 	return atlas_complete(atlas);
 }
 
+/* A deleted file has the name by which its holder knew it, so a path may select
+ * too much or too little. */
+static void warn_of_doubts(const struct inquiry *inquiry,
+			   const struct scope *scope, const struct row *rows,
+			   size_t count)
+{
+	bool has_guess = false, has_deleted = false;
+
+	for (size_t i = 0; i < count; i++)
+		has_guess |= has_no_place(&rows[i]);
+	for (size_t i = 0; i < inquiry->list->n_holdings; i++)
+		has_deleted |= inquiry->list->holdings[i]->is_deleted;
+	if (has_guess && scope->ino != RAFTFS_ROOT_INO)
+		fputs("raftfs: the deleted files without a path may have been "
+		      "elsewhere: their directories are gone\n",
+		      stderr);
+	else if (count == 0 && scope->err == RFS_ERR_NOENT && has_deleted)
+		fputs("raftfs: a deleted file may be open under an earlier "
+		      "name; \"raftfs locks\" lists them all\n",
+		      stderr);
+}
+
 static enum rfs_err show(const struct cli *cli, const struct inquiry *inquiry,
 			 const struct scope *scope)
 {
@@ -251,6 +279,7 @@ static enum rfs_err show(const struct cli *cli, const struct inquiry *inquiry,
 	if (!err)
 		print_rows(cli, rows, count);
 	warn_of_silence(inquiry);
+	warn_of_doubts(inquiry, scope, rows, count);
 	for (size_t i = 0; i < count; i++)
 		free(rows[i].path);
 	free(rows);

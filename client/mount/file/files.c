@@ -696,21 +696,25 @@ static void note_pinned(struct file *file, bool pinned)
 	file->cache.saved->is_pinned = pinned;
 }
 
-/* The note names the latest opener. A roll call finds all of them. */
+/* The note names the first few openers. A roll call finds all of them. */
 static enum rfs_err pin_noted(struct files *files, const struct raftfs *fs,
-			      const struct file *file)
+			      const struct file *file, bool is_shared)
 {
 	const uint64_t opener = file->opener;
-	struct file_claim own = {.claim = {.lock.pid = (uint32_t)opener,
-					   .uid = (uint32_t)(opener >> 32),
-					   .since_sec = caller_now_sec()}};
+	struct file_claim claims[FILE_NOTE_BRIEF_CLAIMS] = {
+		{.claim = {.lock.pid = (uint32_t)opener,
+			   .uid = (uint32_t)(opener >> 32),
+			   .since_sec = caller_now_sec()}}};
 	struct file_note note = {.ino = file->ino,
 				 .is_of_pin = true,
-				 .claims = &own,
-				 .count = 1};
+				 .claims = claims,
+				 .count = 1,
+				 .count_max = FILE_NOTE_BRIEF_CLAIMS};
 	uint8_t image[CLAIMS_BRIEF_BYTES];
 	struct raftfs noting = *fs;
 
+	if (is_shared)
+		file_note_find_openers(&note);
 	if (opener != 0)
 		noting.note = file_note_write(&note, files->inodes, image,
 					      sizeof(image));
@@ -734,9 +738,13 @@ enum rfs_err files_pin(struct files *files, struct raftfs *fs, uint64_t ino)
 
 	if (file == NULL)
 		return RFS_ERR_OK;
+	pthread_mutex_lock(&files->lock);
+	const bool is_shared = file->opens > 1;
+
+	pthread_mutex_unlock(&files->lock);
 	pthread_mutex_lock(&file->lock);
 	if (!file->pinned) {
-		err = pin_noted(files, fs, file);
+		err = pin_noted(files, fs, file, is_shared);
 		note_pinned(file, err == RFS_ERR_OK);
 	}
 	pthread_mutex_unlock(&file->lock);

@@ -109,6 +109,29 @@ static struct claim name_claim(struct file_note *note,
 	return claim;
 }
 
+static void add_opener(void *ctx, struct mountstate_open *open)
+{
+	struct file_note *note = ctx;
+
+	if (open->ino != note->ino || note->count == note->count_max)
+		return;
+	const uint32_t pid = (uint32_t)open->opener;
+
+	for (size_t i = 0; i < note->count; i++)
+		if (note->claims[i].claim.lock.pid == pid)
+			return;
+	note->claims[note->count++] =
+		(struct file_claim){.claim = {.lock.pid = pid,
+					      .uid = CLAIMS_NO_UID,
+					      .since_sec = caller_now_sec()}};
+}
+
+void file_note_find_openers(struct file_note *note)
+{
+	note->count = 0;
+	opens_visit(add_opener, note);
+}
+
 struct bytes file_note_write(struct file_note *note, struct inodes *inodes,
 			     uint8_t *image, size_t size)
 {

@@ -6,6 +6,8 @@
 #include "client/mount/cache/inodes.h"
 #include "common/claims.h"
 
+#define FILE_NOTE_BRIEF_CLAIMS 16u /* in the note of a command */
+
 struct file_claim {
 	struct claim claim; /* without the program */
 	uint64_t handle;    /* of its description; 0: not known */
@@ -21,6 +23,10 @@ struct file_note {
 	 * searches through all processes may look for an heir. */
 	unsigned int searches_left;
 };
+
+/* Replaces the claims by one for each process that has the file open, up to
+ * count_max. It looks at all descriptions of the mount. */
+void file_note_find_openers(struct file_note *note);
 
 /* Claims that do not fit into `image` are left out. */
 struct bytes file_note_write(struct file_note *note, struct inodes *inodes,

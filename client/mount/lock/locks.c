@@ -24,8 +24,6 @@
 /* A close waits for its release, but occupies a worker: not for ever. */
 #define CLOSE_NS (5 * NS_PER_SEC)
 
-#define BRIEF_CLAIMS 16u /* in the note of a command */
-
 /* An owner that has asked for locks of a file, and through which open file. The
  * kernel does not say whether an owner is a process or an open file
  * description. A process flushes before the file is released; other owners end
@@ -466,10 +464,10 @@ static struct bytes prepare_command(struct locks_entry *entry,
 				    uint8_t image[CLAIMS_BRIEF_BYTES])
 {
 	struct locks *locks = entry->locks;
-	struct file_claim claims[BRIEF_CLAIMS];
+	struct file_claim claims[FILE_NOTE_BRIEF_CLAIMS];
 	struct file_note note = {.ino = entry->file.ino,
 				 .claims = claims,
-				 .count_max = BRIEF_CLAIMS};
+				 .count_max = FILE_NOTE_BRIEF_CLAIMS};
 
 	pthread_mutex_lock(&locks->lock);
 	save(entry);

@@ -87,6 +87,9 @@ shows "user locks" "${everything[0]}" "n2 - - waits .* /pub/job" && ! has "secre
 	shows "user sessions" SESSION && ! has "$W" && shows "user locks /secret/db" denied &&
 	shows "user sessions end --force $(session_of a)" 'only root'
 ok "a user sees no other process, no mount and no hidden path, and ends no session" $?
+shows "user locks" far@ && root mv /pub/remote /secret && shows "user locks" "${everything[0]}" && ! has far@ &&
+	root mv /secret/remote /pub
+ok "nor other holders of a file that was moved out of its sight" $?
 shows "far locks" "python3.$remote. .* /remote$" "n2 - - holds .* /job$" && ! has "pub|fcntl|/own|nobody" &&
 	shows "far sessions" "$W/b" && ! has "$W/[ac]" && shows "far sessions end --force $(session_of a)" 'on a node'
 ok "a remote client sees only its directory and its own processes" $?
@@ -104,6 +107,11 @@ ok "an inherited lock is shown with its heir, and not with a reader of the file"
 mkdir "$W/a/pub/gone" && hold open a/pub/gone/stray && holds $! && root rm -r /pub/gone &&
 	shows "root locks /pub" "stray .deleted." && shows "root locks /pub/gone/stray" "stray .deleted."
 ok "a deleted file is found without its directory" $?
+shows "root locks /no/such" "stray .deleted." "may have been elsewhere" && shows "root locks" stray && ! has elsewhere
+ok "a warning says that it may not belong to the path" $?
+hold open a/pub/shared && first=$! && holds "$first" && hold open a/pub/shared && second=$! && holds "$second" &&
+	rm "$W/a/pub/shared" && shows "root locks /pub/shared" "shared .deleted." && has "python3.$first." "python3.$second."
+ok "the first answer about a deleted file has all its holders" $?
 
 in_node 2 "$B/raftfs-mount" --upgrade "$W/a" && make_leader 2 && crash 2 && wait_until 60 serving 1 3 &&
 	shows "rfs 3 locks" "${everything[@]}"
