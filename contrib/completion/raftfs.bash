@@ -69,11 +69,14 @@ _raftfs_target() {
 	done
 }
 
+# In a UTF-8 locale, read takes the NUL after a broken character for a part of it.
+_raftfs_read_name() { LC_ALL=C IFS= read -rd '' name; }
+
 # Names below the directory that has been typed so far.
 _raftfs_paths() {
 	local dir=${cur%/*} name
 	[[ $cur == */* ]] || dir=
-	while IFS= read -rd '' name; do
+	while _raftfs_read_name; do
 		[[ $dir/$name == "${cur}"* || $name == "${cur}"* ]] || continue
 		if [[ $cur == */* ]]; then
 			COMPREPLY+=("$dir/$name")
@@ -89,7 +92,7 @@ _raftfs_paths() {
 # Files of this host. Bash itself completes those behind ~ or a variable.
 _raftfs_files() {
 	local name
-	while IFS= read -rd '' name; do
+	while _raftfs_read_name; do
 		if [[ -d $name ]]; then
 			name+=/
 			compopt -o nospace 2>/dev/null
@@ -101,7 +104,7 @@ _raftfs_files() {
 
 _raftfs_snapshots() {
 	local name
-	while IFS= read -rd '' name; do
+	while _raftfs_read_name; do
 		[[ $name != "$cur"* ]] || COMPREPLY+=("$name")
 	done < <(raftfs -t 1 "${target[@]}" ls -a0 /.raftfs/snapshots 2>/dev/null)
 }

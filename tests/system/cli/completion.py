@@ -10,7 +10,8 @@ from pathlib import Path
 ENDINGS = [" files", "'s", "'", '"', '"q" x', "$HOME", "$(touch ran)", "`touch ran`", "\\", "\\n",
            "*", "[a]", "{a,b}", ";&|<>", "!!", "#~", ":=@", "\nline", "\t\033[1m", "é ü", "\udcff", " "]
 NAMES = [f"{number:02}x{ending}" for number, ending in enumerate(ENDINGS)]
-DIRS = ["/a b/c d", "/k:l=m@n o", "/two/x y", "/two/x&z", "/n\nl/in it", "/bytes/\udce4a", "/bytes/\udce5b"]
+DIRS = ["/a b/c d", "/k:l=m@n o", "/two/x y", "/two/x&z", "/n\nl/in it", "/bytes/\udce4a", "/bytes/\udce5b",
+        "/latin/caf\udce9", "/latin/data"]
 
 # What is typed after "raftfs", and the operands that follow the command.
 CASES = [(f"rm {quote}/odd/{name[:2]}\t", [f"/odd/{name}"])
@@ -24,6 +25,7 @@ CASES = [(f"rm {quote}/odd/{name[:2]}\t", [f"/odd/{name}"])
     ("rm /two/\t&\t", ["/two/x&z"]),
     ("rm /n\t/\t", ["/n\nl/in it"]),
     ("rm /bytes/\t5\t", ["/bytes/\udce5b"]),
+    ("rm /latin/d\t", ["/latin/data"]),
     ("rm /a last" + "\002" * len(" last") + "\t", ["/a b", "last"]),
     ("du -s /a\t", ["-s", "/a b"]),
     ("cat --at la\t", ["--at", "last week"]),
