@@ -24,8 +24,10 @@ static void add_mount(struct findings *found, const char *node,
 	free(host);
 	findings_name_files(fault, files->paths, files->n_paths,
 			    files->file_count);
-	SAY(fault->next, "on that host, restart the programs that have these "
-			 "files open; check each file, then run: sync FILE");
+	SAY(fault->next,
+	    "on that host, restart the programs that have these files open, "
+	    "and the mount if it was fenced; check each file, then run: sync "
+	    "FILE");
 }
 
 void checks_mounts(struct findings *found, const struct collect_node *node)

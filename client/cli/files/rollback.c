@@ -579,9 +579,13 @@ static void run_passes(struct rollback *r)
 	for (size_t i = 0; i < r->blocked.count; i++)
 		transfer_fail_handle(&r->transfer, r->blocked.entries[i].name,
 				     RFS_ERR_DQUOT);
-	if (r->blocked.count > 0 && r->undo.source != NULL)
-		fprintf(stderr, "raftfs: raise the quota, and repeat this "
-				"command before the undo point ends\n");
+	if (r->blocked.count > 0)
+		fprintf(stderr,
+			"raftfs: raise the quota, or end the programs that "
+			"keep deleted files open there (see: raftfs locks); "
+			"then repeat this command%s\n",
+			r->undo.source != NULL ? " before the undo point ends"
+					       : "");
 	listing_free(&r->blocked);
 }
 
