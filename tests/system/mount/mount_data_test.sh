@@ -60,7 +60,7 @@ unshare --pid --fork --kill-child "$MOUNT" -f "$W/n1/run/files.sock" "$W/apart" 
 apart=$!
 wait_until 60 mountpoint -q "$W/apart"
 here=$W/apart check written "records without thread ids" records
-umount "$W/apart"
+wait_until 60 umount "$W/apart" || kill -KILL "$apart"
 wait "$apart"
 
 # Lines cross page boundaries, where the kernel divides them.
