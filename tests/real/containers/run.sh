@@ -6,6 +6,9 @@
 # The part X is tests/real/containers/X_test.sh.
 set -u
 cd "$(dirname "$0")/../../.." || exit 2
+# shellcheck source=tests/runner/reachable.sh
+. tests/runner/reachable.sh
+run_where_reachable tests/real/containers/run.sh "$@"
 JOBS=${JOBS:-1} # the counterparts are heavy
 # shellcheck source=tests/runner/jobs.sh
 . tests/runner/jobs.sh
