@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 26u
+#define COMMAND_VERSION 27u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
