@@ -183,7 +183,9 @@ static void propose_end(struct housekeeping *housekeeping, uint64_t session)
 	struct command command = {.op = COMMAND_EXPIRE_SESSIONS,
 				  .target = session};
 
-	if (cluster_all_apply(deps->cluster, COMMAND_VERSION_EXPIRED))
+	if (cluster_all_apply(deps->cluster, COMMAND_VERSION_CLAIMS))
+		command.op = COMMAND_EXPIRE_CLAIMING;
+	else if (cluster_all_apply(deps->cluster, COMMAND_VERSION_EXPIRED))
 		command.op = COMMAND_EXPIRE_KEEPING;
 	else if (session == 0 &&
 		 cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))

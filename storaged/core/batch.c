@@ -123,11 +123,24 @@ static enum rfs_err check(struct apply *a, uint64_t hold,
 /* a->command is the part. HELD: it has to wait. */
 static enum rfs_err admit_late(struct apply *a, const struct lapsed *late)
 {
+	if (late->is_whole)
+		return delegations_admit(a);
 	if (a->command->seq == BATCH_SEQ_FENCED &&
 	    a->command->session != late->session)
 		return RFS_ERR_HOLD_LOST;
 	return lapsed_conflicts(a, late->number) ? RFS_ERR_HOLD_LOST
 						 : delegations_admit(a);
+}
+
+/* The end of the holder's session has freed a file that it had removed and kept
+ * open. Nobody could see a change of that file. */
+static bool is_for_freed_file(const struct apply *a, const struct lapsed *late)
+{
+	struct inode inode;
+
+	return late != NULL && late->is_whole &&
+	       op_class(a->command->op) != OP_CLASS_NAME &&
+	       inode_load(a->kv, a->command->ino, &inode) == RFS_ERR_NOENT;
 }
 
 /* Here and below, `late` is the hold of a late batch, and otherwise NULL. */
@@ -153,7 +166,7 @@ static enum rfs_err run_part(struct apply *a, const struct lapsed *late,
 		a->part_command->session = batch->session;
 		err = admit_late(a, late);
 	}
-	if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK && !is_for_freed_file(a, late))
 		err = reservations_run_part(a, batch->target);
 	a->hold = 0;
 	a->command = batch;
@@ -287,6 +300,13 @@ static enum rfs_err run_late(struct apply *a)
 		delegations_break(a, late.number);
 	if (!find_lapsed(a, &late))
 		return RFS_ERR_HOLD_LOST;
+	if (late.is_whole && a->part == 0 && late.failure == RFS_ERR_OK) {
+		/* Other holders may have changes that they have not sent. */
+		if (lapsed_is_spoiled(a, late.number))
+			late.failure = RFS_ERR_HOLD_LOST;
+		else if (delegations_recall_within(a, late.number))
+			return RFS_ERR_HELD;
+	}
 	if (late.failure == RFS_ERR_OK)
 		return run_next(a, &late, late.done);
 	a->result->value = late.done > before ? late.done - before : 0;

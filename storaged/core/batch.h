@@ -16,8 +16,8 @@
  *
  * With COMMAND_HOLD_LATE the hold has lapsed, or lapses now (lapsed.h). Each
  * part then waits for others' holds and leases, as a command of its own would.
- * It fails with HOLD_LOST if another session has changed its subject, or if it
- * is fenced and the batch is not of the hold's session.
+ * The batch fails with HOLD_LOST if another session has changed any inode of
+ *the hold.
  *
  * A batch without parts renews the holder's lease (delegations.h).
  */
@@ -29,7 +29,8 @@
 
 #define BATCH_HEAD_BYTES 20u
 
-/* The seq of a part says whether it relies on locks of the hold's session. */
+/* Mounts before 0.16 mark a part that relies on locks of the hold's session. It
+ * fails in a late batch of another session. */
 #define BATCH_SEQ_PLAIN	 1u
 #define BATCH_SEQ_FENCED 2u
 

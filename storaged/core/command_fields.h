@@ -86,9 +86,14 @@ static inline int64_t command_after_ns(const struct command *command)
 	return (int64_t)command->size_bytes;
 }
 
+static inline bool command_holds_walk(enum command_op op)
+{
+	return op == COMMAND_HOLD_WALK || op == COMMAND_HOLD_WHOLE;
+}
+
 static inline bool command_holds_tree(enum command_op op)
 {
-	return op == COMMAND_HOLD_TREE || op == COMMAND_HOLD_WALK;
+	return op == COMMAND_HOLD_TREE || command_holds_walk(op);
 }
 
 /* Does it take a directory for a holder that knows quotas and ACLs? */

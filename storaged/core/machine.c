@@ -111,6 +111,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_END_OVERDUE] = sessions_end_overdue,
 	[COMMAND_KEEP_ALIVE] = sessions_keep_alive,
 	[COMMAND_EXPIRE_KEEPING] = sessions_end_overdue,
+	[COMMAND_EXPIRE_CLAIMING] = sessions_end_overdue,
 	[COMMAND_SECRET] = secret_set,
 	[COMMAND_SHIFT_TIME] = entrytime_shift,
 	[COMMAND_STEER_TIME] = entrytime_steer,
@@ -120,6 +121,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_LOCK_BORROW] = locks_borrow,
 	[COMMAND_LOCK_RETURN] = locks_return,
 	[COMMAND_LOCK_RESET] = locks_reset,
+	[COMMAND_LOCK_RECLAIM] = locks_reclaim,
 	[COMMAND_HOLD] = hold_dirs_take,
 	[COMMAND_HOLD_NUMBERS] = delegations_take_numbers,
 	[COMMAND_BATCH] = batch_run,
@@ -132,6 +134,7 @@ static enum rfs_err (*const runners[])(struct apply *a) = {
 	[COMMAND_HOLD_RESERVING] = hold_dirs_take,
 	[COMMAND_HOLD_LAPSING] = hold_dirs_take,
 	[COMMAND_HOLD_WALK] = hold_dirs_take,
+	[COMMAND_HOLD_WHOLE] = hold_dirs_take,
 	[COMMAND_HOLD_TREE] = hold_dirs_take,
 	[COMMAND_RESERVE] = reservations_make,
 	[COMMAND_SET_ACL] = privileges_set,
@@ -185,6 +188,8 @@ static enum rfs_err run(struct apply *a)
 		err = delegations_admit(a);
 	if (!err && a->command->op == COMMAND_SET_QUOTA)
 		err = delegations_admit_quota(a);
+	if (!err)
+		err = lapsed_admit_write(a);
 	if (!err)
 		err = reservations_admit_move(a);
 	if (!err)

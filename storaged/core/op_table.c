@@ -248,6 +248,12 @@ static const struct op_row rows[] = {
 		.since = COMMAND_VERSION_EXPIRED,
 		.fields = F_TARGET,
 	},
+	[COMMAND_EXPIRE_CLAIMING] = {
+		.name = "expire-claiming",
+		.op_class = OP_CLASS_SESSION,
+		.since = COMMAND_VERSION_CLAIMS,
+		.fields = F_TARGET,
+	},
 	[COMMAND_SECRET] = {
 		.name = "secret",
 		.op_class = OP_CLASS_CLUSTER,
@@ -323,6 +329,13 @@ static const struct op_row rows[] = {
 		.traits = OP_NOTED,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_DATA,
 		.flags = COMMAND_LOCK_BORROWS,
+	},
+	[COMMAND_LOCK_RECLAIM] = {
+		.name = "reclaim-locks",
+		.op_class = OP_CLASS_LOCK,
+		.since = COMMAND_VERSION_CLAIMS,
+		.fields = F_SESSION | F_INO | F_TARGET | F_FLAGS | F_DATA,
+		.flags = COMMAND_LOCK_UNTOUCHED,
 	},
 	[COMMAND_HOLD] = {
 		.name = "hold",
@@ -415,6 +428,14 @@ static const struct op_row rows[] = {
 		.name = "hold-walk",
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_WALKS,
+		.traits = OP_REPLIES_VALUE,
+		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
+			F_LENGTH,
+	},
+	[COMMAND_HOLD_WHOLE] = {
+		.name = "hold-whole",
+		.op_class = OP_CLASS_DELEGATION,
+		.since = COMMAND_VERSION_CLAIMS,
 		.traits = OP_REPLIES_VALUE,
 		.fields = F_ONCE | F_INO | F_TARGET | F_SIZE | F_OFFSET |
 			F_LENGTH,

@@ -38,6 +38,7 @@ SAME(LOCK);
 SAME(LOCK_BORROW);
 SAME(LOCK_RETURN);
 SAME(LOCK_RESET);
+SAME(LOCK_RECLAIM);
 SAME(HOLD);
 SAME(HOLD_NUMBERS);
 SAME(BATCH);
@@ -252,6 +253,11 @@ take_session_fields(const DistributedFs__FileRequest *request,
 		command->target = request->target_ino;
 		command_set_parts_before(command,
 					 request_parts_before(request));
+		command->flags = request->flags;
+		command->data = view(request->data);
+		return RFS_ERR_OK;
+	case COMMAND_LOCK_RECLAIM:
+		command->target = request->cookie;
 		command->flags = request->flags;
 		command->data = view(request->data);
 		return RFS_ERR_OK;

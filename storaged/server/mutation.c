@@ -165,7 +165,7 @@ static void reply_result(struct request *request,
 	reply.n_dirs = result->dir_count;
 	reply.keeps_files = result->op == COMMAND_OPEN_KEEPER;
 	reply.holds_trees = command_holds_tree(result->op);
-	reply.long_batches = result->op == COMMAND_HOLD_WALK;
+	reply.long_batches = command_holds_walk(result->op);
 	if (result->op == COMMAND_BATCH)
 		reply.value = result->err ? result->value : lacks_room(deps);
 	if (command_opens_session(result->op))
@@ -653,6 +653,9 @@ static void choose_hold(const struct request *request)
 	command->op = cluster_all_apply(deps->cluster, COMMAND_VERSION_WALKS)
 			      ? COMMAND_HOLD_WALK
 			      : COMMAND_HOLD_TREE;
+	if (asked->stops &&
+	    cluster_all_apply(deps->cluster, COMMAND_VERSION_CLAIMS))
+		command->op = COMMAND_HOLD_WHOLE;
 	command->user = request->who;
 	command_set_reach(command, reach);
 }

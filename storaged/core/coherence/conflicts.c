@@ -373,6 +373,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_LOCK_BORROW:
 	case COMMAND_LOCK_RETURN:
 	case COMMAND_LOCK_RESET:
+	case COMMAND_LOCK_RECLAIM:
 	case COMMAND_HOLD_UNUSED:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
@@ -403,6 +404,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_COMPACT:
 	case COMMAND_RELOCATE:
 		return; /* the same bytes, in another place */
+	case COMMAND_HOLD_WHOLE:
 	case COMMAND_HOLD_WALK:
 	case COMMAND_HOLD_TREE:
 	case COMMAND_HOLD_LAPSING:
@@ -428,6 +430,7 @@ static void touch_all_of(struct conflicts *limbo, struct kv *kv)
 	case COMMAND_FENCE:
 	case COMMAND_KEEP_ALIVE:
 	case COMMAND_EXPIRE_KEEPING:
+	case COMMAND_EXPIRE_CLAIMING:
 	case COMMAND_SETTLE:
 		limbo->ends = true;
 		return;

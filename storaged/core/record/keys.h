@@ -18,6 +18,7 @@ enum key_kind {
 	KEY_ENDED = 'E',       /* time of a moment: moment.h */
 	KEY_OWNER = 'F',       /* directory: owners.h */
 	KEY_EXPIRING = 'G',    /* end of an undo point: moment.h */
+	KEY_CLAIM = 'H',       /* inode, session: lock_claims.h */
 	KEY_INVITATION = 'I',  /* 0, its public key: invitations.h */
 	KEY_PLACE = 'L',       /* chunk id */
 	KEY_MOMENT = 'M',      /* time, inverted */

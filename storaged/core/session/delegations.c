@@ -170,6 +170,7 @@ static bool is_indifferent(enum command_op op)
 	case COMMAND_HOLD_RESERVING:
 	case COMMAND_HOLD_LAPSING:
 	case COMMAND_HOLD_WALK:
+	case COMMAND_HOLD_WHOLE:
 	case COMMAND_HOLD_TREE:
 	case COMMAND_RESERVE:
 	case COMMAND_HOLD_NUMBERS:
@@ -247,6 +248,18 @@ void delegations_recall_one(struct apply *a, uint64_t hold)
 
 	if (find_hold(a->kv, hold, &found))
 		(void)recall(a, &found, 0);
+}
+
+bool delegations_recall_within(struct apply *a, uint64_t lapsed)
+{
+	struct hold hold = {.number = 0};
+	bool found = false;
+
+	while (next_hold(a->kv, &hold))
+		if (hold.session != a->command->session &&
+		    hold_records_meet(a->kv, lapsed, hold.number))
+			found |= recall(a, &hold, 0);
+	return found;
 }
 
 bool delegations_recall_own(struct apply *a, uint64_t ino)
@@ -372,7 +385,7 @@ bool delegations_fence(struct apply *a, uint64_t session)
 			continue;
 		hold.session = FENCED;
 		hold.failed = !hold.of_files;
-		hold.lapses = false;
+		hold.lapses = hold.is_whole = false;
 		hold_records_save(a, &hold);
 		reservation_release_all(a->kv, hold.number);
 		has_dirs |= recall(a, &hold, 0) && !hold.of_files;

@@ -95,7 +95,7 @@ static void gather(struct apply *a, uint64_t dir, uint64_t cookie,
 	size_t last = 0;
 
 	gather_names(a, dir, cookie, takings);
-	if (a->command->op != COMMAND_HOLD_WALK)
+	if (!command_holds_walk(a->command->op))
 		return;
 	qsort(runs, takings->count, sizeof(*runs), compare_runs);
 	for (size_t i = 1; i < takings->count; i++)
@@ -226,7 +226,7 @@ static void take_ahead(struct walk *walk, const struct inode *dir)
 			(void)leases_hold_up(a, takings.runs, takings.count);
 		return;
 	}
-	if (a->command->op == COMMAND_HOLD_WALK)
+	if (command_holds_walk(a->command->op))
 		leases_let_pass(a, takings.runs, takings.count);
 	if (!is_taken(a, &takings) &&
 	    !leases_claim(a, takings.runs, takings.count, NULL))
@@ -284,7 +284,7 @@ static void free_parent(struct walk *walk, const struct inode *top)
 
 	if (walk->only_recalls)
 		(void)leases_hold_up(walk->a, &parent, 1);
-	else if (walk->a->command->op == COMMAND_HOLD_WALK)
+	else if (command_holds_walk(walk->a->command->op))
 		leases_let_pass(walk->a, &parent, 1);
 }
 
@@ -374,6 +374,7 @@ static uint64_t begin_hold(struct apply *a)
 		.session = a->command->session,
 		.leased = op != COMMAND_HOLD,
 		.lapses = op == COMMAND_HOLD_LAPSING || command_holds_tree(op),
+		.is_whole = op == COMMAND_HOLD_WHOLE,
 	};
 
 	a->meta.hold_count++;
@@ -400,7 +401,7 @@ enum rfs_err hold_dirs_take(struct apply *a)
 	err = a->kv->failed;
 	if (!err && a->meta.hold_count)
 		err = make_way(a, &takings);
-	if (a->result->wait && command->op == COMMAND_HOLD_WALK &&
+	if (a->result->wait && command_holds_walk(command->op) &&
 	    takings.cookie == 0)
 		take_around(a, command->target, &dir, true);
 	if (err)

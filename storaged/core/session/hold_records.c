@@ -15,6 +15,7 @@
 #define WAITS	 32u
 #define OF_FILES 64u
 #define LAPSES	 128u
+#define WHOLE	 YIELDS /* with LAPSES */
 
 static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 			   struct hold *hold)
@@ -32,10 +33,11 @@ static enum rfs_err decode(struct kv *kv, uint64_t number, struct bytes value,
 	hold->leased = bits & LEASED;
 	hold->failed = bits & FAILED;
 	hold->shared = bits & SHARED;
-	hold->yields = bits & YIELDS;
+	hold->yields = (bits & YIELDS) && !(bits & LAPSES);
 	hold->waits = bits & WAITS;
 	hold->of_files = bits & OF_FILES;
 	hold->lapses = bits & LAPSES;
+	hold->is_whole = (bits & WHOLE) && (bits & LAPSES);
 	hold->wanted = reader_u64le(&r);
 	hold->heard_ts_ns = (int64_t)reader_u64le(&r);
 	hold->done = reader_u64le(&r);
@@ -57,6 +59,7 @@ void hold_records_save(struct apply *a, const struct hold *hold)
 				(hold->yields ? YIELDS : 0) |
 				(hold->waits ? WAITS : 0) |
 				(hold->lapses ? LAPSES : 0) |
+				(hold->is_whole ? WHOLE : 0) |
 				(hold->of_files ? OF_FILES : 0)));
 	writer_u64le(&w, hold->wanted);
 	writer_u64le(&w, (uint64_t)hold->heard_ts_ns);
@@ -108,6 +111,17 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
 
 	return hold_records_run(kv, hold, wanted->first, &run) &&
 	       run.first <= wanted->last;
+}
+
+bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other)
+{
+	struct hold_run run = {0, 0}, others = {0, 0};
+
+	while (hold_records_run(kv, hold, others.first, &run) &&
+	       hold_records_run(kv, other, run.first, &others))
+		if (others.first <= run.last)
+			return true;
+	return false;
 }
 
 static void put_row(struct apply *a, uint64_t hold, struct hold_run run)

@@ -16,8 +16,9 @@ struct hold {
 	bool of_files; /* exclusive, but recalled and broken like a lease */
 	bool waits;    /* no hold, but a waiting writer */
 	bool recalled;
-	bool leased; /* exclusive, and it lasts delegations_lease_ns() */
-	bool lapses; /* leased, and a break does not end it: lapsed.h */
+	bool leased;   /* exclusive, and it lasts delegations_lease_ns() */
+	bool lapses;   /* leased, and a break does not end it: lapsed.h */
+	bool is_whole; /* it lapses, and is from HOLD_WHOLE */
 	bool failed;
 	uint64_t wanted; /* the inode that it was recalled for; 0: all */
 	union {
@@ -56,6 +57,9 @@ bool hold_records_run(struct kv *kv, uint64_t hold, uint64_t ino,
 		      struct hold_run *run);
 bool hold_records_overlap(struct kv *kv, uint64_t hold,
 			  const struct hold_run *wanted);
+
+/* Have the two holds an inode in common? */
+bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other);
 
 /* Both return by how much the number of rows has grown. */
 int64_t hold_records_add(struct apply *a, uint64_t hold, struct hold_run run);

@@ -8,14 +8,15 @@
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/sessions_store.h"
 
-#define LAPSED_BYTES	 (28u + COMMAND_LABEL_MAX)
+#define LAPSED_BYTES	 (28u + COMMAND_LABEL_MAX) /* one more if it is whole */
+#define ANY_INODE	 0u
 #define SEVERAL_SESSIONS UINT64_MAX
 
 /* --- records --- */
 
 void lapsed_save(struct apply *a, const struct lapsed *lapsed)
 {
-	uint8_t image[LAPSED_BYTES];
+	uint8_t image[LAPSED_BYTES + 1];
 	struct key key;
 	struct writer w;
 
@@ -25,8 +26,10 @@ void lapsed_save(struct apply *a, const struct lapsed *lapsed)
 	writer_u64le(&w, (uint64_t)lapsed->since_ts_ns);
 	writer_u32le(&w, (uint32_t)lapsed->failure);
 	writer_put(&w, lapsed->label, sizeof(lapsed->label));
+	if (lapsed->is_whole)
+		writer_u8(&w, 1);
 	kv_put(a->kv, key_number(&key, KEY_LAPSED, lapsed->number),
-	       (struct bytes){image, sizeof(image)});
+	       (struct bytes){image, writer_bytes(&w)});
 }
 
 /* The one after *lapsed, by number; start with number 0. */
@@ -40,7 +43,8 @@ static bool load_next(struct kv *kv, struct lapsed *lapsed)
 		    &found, &value) != RFS_ERR_OK ||
 	    !key_is_number(found, KEY_LAPSED, &lapsed->number))
 		return false;
-	if (value.bytes != LAPSED_BYTES) {
+	lapsed->is_whole = value.bytes == LAPSED_BYTES + 1;
+	if (value.bytes != LAPSED_BYTES && !lapsed->is_whole) {
 		kv_corrupt(kv);
 		return false;
 	}
@@ -72,6 +76,7 @@ static bool convert_hold(struct kv *kv, const struct hold *hold,
 	*lapsed = (struct lapsed){.number = hold->number,
 				  .session = hold->session,
 				  .done = hold->done,
+				  .is_whole = hold->is_whole,
 				  .failure = hold->failed ? RFS_ERR_HOLD_LOST
 							  : RFS_ERR_OK};
 	return load_label(kv, hold->session, lapsed->label);
@@ -184,14 +189,18 @@ struct lapsed_subjects lapsed_subjects_of(const struct apply *a)
 	     class != OP_CLASS_XATTR) ||
 	    !load_next(a->kv, &first))
 		return subjects;
-	subjects.inos[0] = op_has(command->op, OP_FILE_NAME)
-				   ? named(a->kv, command->ino, command->name)
-				   : command->ino;
+	subjects.inos[0] = command->ino;
+	if (op_has(command->op, OP_FILE_NAME)) {
+		subjects.inos[0] = named(a->kv, command->ino, command->name);
+		subjects.inos[2] = command->ino;
+	}
 	if (command->op == COMMAND_LINK)
 		subjects.inos[1] = command->target;
-	if (command->op == COMMAND_RENAME)
+	if (command->op == COMMAND_RENAME) {
 		subjects.inos[1] =
 			named(a->kv, command->target, command->target_name);
+		subjects.inos[3] = command->target;
+	}
 	return subjects;
 }
 
@@ -228,39 +237,68 @@ static void add_changer(struct apply *a, uint64_t number, uint64_t ino)
 }
 
 /* Pins and access times leave the version alone, so they do not count. */
-static void note_inode(struct apply *a, uint64_t ino)
+static void note_inode(struct apply *a, uint64_t ino, bool is_file_subject)
 {
 	const struct hold_run run = {ino, ino};
 	struct lapsed lapsed = {.number = 0};
 	struct inode inode;
+	const bool exists = inode_load(a->kv, ino, &inode) == RFS_ERR_OK;
 
-	if (inode_load(a->kv, ino, &inode) != RFS_ERR_OK ||
-	    inode.version != a->index)
+	if (exists ? inode.version != a->index
+		   : op_class(a->command->op) != OP_CLASS_NAME)
 		return;
 	while (load_next(a->kv, &lapsed))
-		if (lapsed.number != a->hold &&
+		if ((lapsed.is_whole || (exists && is_file_subject)) &&
+		    lapsed.number != a->hold &&
 		    lapsed.session != a->command->session &&
 		    hold_records_overlap(a->kv, lapsed.number, &run))
-			add_changer(a, lapsed.number, ino);
+			add_changer(a, lapsed.number,
+				    lapsed.is_whole ? ANY_INODE : ino);
 }
 
 void lapsed_note_change(struct apply *a, const struct lapsed_subjects *subjects)
 {
 	for (size_t i = 0; i < LAPSED_SUBJECTS; i++)
 		if (subjects->inos[i] != 0)
-			note_inode(a, subjects->inos[i]);
+			note_inode(a, subjects->inos[i],
+				   i < LAPSED_FILE_SUBJECTS);
+}
+
+static bool is_changed(const struct apply *a, uint64_t number, uint64_t ino)
+{
+	const uint64_t changer = load_changer(a->kv, number, ino);
+
+	return changer != 0 && changer != a->command->session;
+}
+
+bool lapsed_is_spoiled(const struct apply *a, uint64_t number)
+{
+	return is_changed(a, number, ANY_INODE);
+}
+
+/* A holder that has sent no part may not know the delegation, and would never
+ * return it. */
+enum rfs_err lapsed_admit_write(const struct apply *a)
+{
+	const struct hold_run run = {a->command->ino, a->command->ino};
+	struct lapsed lapsed = {.number = 0};
+
+	if (a->meta.hold_count == 0 || !op_has(a->command->op, OP_WRITES))
+		return RFS_ERR_OK;
+	while (load_next(a->kv, &lapsed))
+		if (lapsed.is_whole && lapsed.done > 0 &&
+		    lapsed.session == a->command->session &&
+		    hold_records_overlap(a->kv, lapsed.number, &run))
+			return RFS_ERR_HELD;
+	return RFS_ERR_OK;
 }
 
 bool lapsed_conflicts(const struct apply *a, uint64_t number)
 {
 	const struct lapsed_subjects subjects = lapsed_subjects_of(a);
 
-	for (size_t i = 0; i < LAPSED_SUBJECTS; i++) {
-		const uint64_t changer =
-			load_changer(a->kv, number, subjects.inos[i]);
-
-		if (changer != 0 && changer != a->command->session)
+	for (size_t i = 0; i < LAPSED_FILE_SUBJECTS; i++)
+		if (is_changed(a, number, subjects.inos[i]))
 			return true;
-	}
 	return false;
 }

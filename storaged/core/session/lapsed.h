@@ -1,10 +1,14 @@
 /* Delegations that were broken, or whose session has ended, while their holder
  * may still have changes to send (rules H12 and H13, SAFETY.md).
  *
- * A lapsed delegation keeps nobody away, and has no reservations. It keeps its
- * inode numbers and its count of parts, and it records which of its inodes
- * other sessions change. Any session with the holder's label may send the
+ * A lapsed delegation keeps nobody away. It keeps its inode numbers and its
+ * count of parts, and it records whether another session changes any of these
+ * inodes. Until then, any session with the holder's label may send the
  * remaining parts in late batches (batch.h).
+ *
+ * A delegation from an op before HOLD_WHOLE records changes for each inode, and
+ * refuses only the parts that meet one. Logs of earlier releases need that
+ * rule.
  *
  * It ends when it is returned, after LAPSED_KEPT_NS, or to make room.
  */
@@ -25,6 +29,7 @@ struct lapsed {
 	int64_t since_ts_ns;
 	enum rfs_err failure; /* of part `done`: no more parts are taken */
 	uint8_t label[COMMAND_LABEL_MAX]; /* of that session; the rest is 0 */
+	bool is_whole;			  /* as in struct hold */
 };
 
 /* Replaces the record of a delegation. Its session must still exist. */
@@ -42,9 +47,10 @@ void lapsed_reap(struct apply *a);
 RFS_MUST_USE bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 			      struct lapsed *lapsed);
 
-/* The existing inodes that a command may change; 0: none. A directory is not
- * the subject when only its names change. */
-#define LAPSED_SUBJECTS 2u
+/* The existing inodes that a command may change; 0: none. The last two are the
+ * directories in which it changes names. */
+#define LAPSED_SUBJECTS	     4u
+#define LAPSED_FILE_SUBJECTS 2u
 struct lapsed_subjects {
 	uint64_t inos[LAPSED_SUBJECTS];
 };
@@ -54,7 +60,15 @@ struct lapsed_subjects lapsed_subjects_of(const struct apply *a);
 void lapsed_note_change(struct apply *a,
 			const struct lapsed_subjects *subjects);
 
-/* Has another session changed a subject of a->command since the lapse? */
+/* With is_whole: has another session changed any inode since the lapse? */
+RFS_MUST_USE bool lapsed_is_spoiled(const struct apply *a, uint64_t number);
+
+/* HELD: a->command writes to a file of a lapsed delegation of its own session.
+ * The holder must first learn of the lapse, and then stop or return it. */
+RFS_MUST_USE enum rfs_err lapsed_admit_write(const struct apply *a);
+
+/* Without is_whole: has another session changed a file that a->command changes?
+ */
 RFS_MUST_USE bool lapsed_conflicts(const struct apply *a, uint64_t number);
 
 /* The delegations of this session take no late batch any more. */

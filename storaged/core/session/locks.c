@@ -3,10 +3,13 @@
 #include "storaged/core/session/locks.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/check.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/auth/permissions.h"
+#include "storaged/core/session/expired.h"
+#include "storaged/core/session/lock_claims.h"
 #include "storaged/core/session/notes.h"
 
 #define HEAD_BYTES   10u
@@ -50,6 +53,7 @@ static void save(struct apply *a, uint64_t ino,
 	struct writer w;
 
 	a->effects->locks_ino = ino;
+	lock_claims_note(a, ino, &record->table);
 	if (record->borrower == 0 && record->table.count == 0) {
 		/* A release or a cancel may find no record. */
 		if (kv_get(a->kv, key_number(&key, KEY_LOCKS, ino), &old) ==
@@ -329,7 +333,8 @@ enum rfs_err locks_borrow(struct apply *a)
 		/* It has it already. */
 	} else if (err == RFS_ERR_OK && record.borrower != 0) {
 		err = recall(a, &record);
-	} else if (err == RFS_ERR_OK && record.table.count > 0) {
+	} else if (err == RFS_ERR_OK &&
+		   (record.table.count > 0 || lock_claims_exist(a->kv, ino))) {
 		err = RFS_ERR_LOCKED;
 	} else if (err == RFS_ERR_OK) {
 		record.borrower = session;
@@ -389,8 +394,10 @@ static enum rfs_err restate(struct apply *a, struct locks_record *record,
 
 	locktable_drop_session(&record->table, session);
 	record->table.old_rules = false;
-	const bool borrows = (a->command->flags & COMMAND_LOCK_BORROWS) &&
-			     record->table.count == 0 && !record->recalled;
+	const bool borrows = a->command->op == COMMAND_LOCK_RESET &&
+			     (a->command->flags & COMMAND_LOCK_BORROWS) &&
+			     record->table.count == 0 && !record->recalled &&
+			     !lock_claims_exist(a->kv, a->command->ino);
 
 	for (size_t i = 0; i < listed->count && !borrows && !err; i++) {
 		struct lock lock = listed->locks[i];
@@ -445,14 +452,29 @@ static bool first_file(struct kv *kv, uint64_t session, uint64_t *ino)
 	       key_is_pair(found, KEY_LOCKER, session, ino);
 }
 
+/* The record of an ended session has one byte if it leaves claims. */
 void locks_end_session(struct apply *a, uint64_t session)
 {
+	static const uint8_t claims = 1;
+	struct expired expired;
 	struct key key;
 	uint64_t ino;
+	const bool has_claims = a->command->op == COMMAND_EXPIRE_CLAIMING &&
+				expired_find(a->kv, session, &expired);
 
 	if (first_file(a->kv, session, &ino))
 		kv_put(a->kv, key_pair(&key, KEY_LOCKER, ENDED, session),
-		       (struct bytes){0});
+		       (struct bytes){&claims, has_claims});
+}
+
+static bool leaves_claims(struct kv *kv, uint64_t session)
+{
+	struct bytes value;
+	struct key key;
+
+	return kv_get(kv, key_pair(&key, KEY_LOCKER, ENDED, session), &value) ==
+		       RFS_ERR_OK &&
+	       value.bytes > 0;
 }
 
 static void give_up(struct apply *a, uint64_t session, uint64_t ino)
@@ -461,6 +483,8 @@ static void give_up(struct apply *a, uint64_t session, uint64_t ino)
 	struct key key;
 
 	kv_del(a->kv, key_pair(&key, KEY_LOCKER, session, ino));
+	if (leaves_claims(a->kv, session))
+		lock_claims_add(a, ino, session);
 	if (locks_load(a->kv, ino, &record) == RFS_ERR_OK) {
 		locktable_drop_session(&record.table, session);
 		grant(a, ino, &record.table);
@@ -497,6 +521,7 @@ void locks_erase(struct apply *a, uint64_t ino)
 	struct locks_record record;
 	struct key key;
 
+	lock_claims_erase(a, ino);
 	if (locks_load(a->kv, ino, &record) == RFS_ERR_OK &&
 	    (record.borrower != 0 || record.table.count > 0)) {
 		kv_del(a->kv, key_number(&key, KEY_LOCKS, ino));
@@ -527,4 +552,82 @@ uint64_t locks_recalled(struct kv *kv, uint64_t session)
 	    !key_is_pair(found, KEY_RECALL, session, &ino))
 		return 0;
 	return ino;
+}
+
+/* --- the next session of a mount --- */
+
+static void give_up_ended(struct apply *a, uint64_t ino)
+{
+	struct bytes found, value;
+	struct key key;
+
+	for (uint64_t session = 0;
+	     kv_seek(a->kv, key_pair(&key, KEY_LOCKER, ENDED, session), &found,
+		     &value) == RFS_ERR_OK &&
+	     key_is_pair(found, KEY_LOCKER, ENDED, &session);
+	     session++)
+		if (locks_concern(a->kv, session, ino))
+			give_up(a, session, ino);
+}
+
+/* Rights are not asked, so both sessions must have the same label. */
+static enum rfs_err check_heir(struct apply *a)
+{
+	struct session heir;
+	struct expired expired;
+	const enum rfs_err err =
+		sessions_load(a->kv, a->command->session, &heir);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	return expired_find(a->kv, a->command->target, &expired) &&
+			       expired.label.bytes == heir.label_bytes &&
+			       memcmp(expired.label.data, heir.label,
+				      heir.label_bytes) == 0
+		       ? RFS_ERR_OK
+		       : RFS_ERR_LOCKED;
+}
+
+/* An earlier heir that still lives has locks which the claim does not list. */
+static enum rfs_err reclaim(struct apply *a, struct locktable *listed)
+{
+	struct locks_record record;
+	enum rfs_err err = locks_load(a->kv, a->command->ino, &record);
+
+	for (size_t i = 0; i < listed->count && err == RFS_ERR_OK; i++) {
+		listed->locks[i].session = a->command->session;
+		listed->locks[i].ticket = 0;
+		if (locktable_conflict(&record.table, &listed->locks[i]))
+			err = RFS_ERR_LOCKED;
+	}
+	if (err == RFS_ERR_OK &&
+	    record.table.count + listed->count > LOCKTABLE_LOCKS_MAX &&
+	    !locks_concern(a->kv, a->command->session, a->command->ino))
+		err = RFS_ERR_LOCKED;
+	if (err == RFS_ERR_OK)
+		err = lock_claims_redeem(a, listed);
+	if (err == RFS_ERR_OK)
+		err = restate(a, &record, listed);
+	locktable_fini(&record.table);
+	return err == RFS_ERR_EXIST ? RFS_ERR_OK : err;
+}
+
+enum rfs_err locks_reclaim(struct apply *a)
+{
+	struct locktable listed;
+	struct reader r;
+
+	reader_init(&r, a->command->data.data, a->command->data.bytes);
+	enum rfs_err err = locktable_read(&r, &listed);
+
+	if (err == RFS_ERR_OK)
+		err = check_heir(a);
+	else if (err == RFS_ERR_CORRUPT)
+		err = RFS_ERR_INVALID;
+	if (err == RFS_ERR_OK) {
+		give_up_ended(a, a->command->ino);
+		err = reclaim(a, &listed);
+	}
+	locktable_fini(&listed);
+	return settled(a, err);
 }

@@ -9,7 +9,8 @@
  * A client that got no answer to a command does not know what it has. It then
  * states its locks anew (COMMAND_LOCK_RESET), and the rest of its own go.
  *
- * A session that ends gives up its locks, a few files with each entry.
+ * A session that ends gives up its locks, a few files with each entry. A mount
+ * whose session has expired can get back those that nobody took: lock_claims.h.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LOCKS_H
 #define RAFTFS_STORAGED_CORE_SESSION_LOCKS_H
@@ -21,11 +22,12 @@
  * n-th lock, from 1, of a table that was returned there. */
 #define LOCKS_TICKET_BITS 12u
 
-/* COMMAND_LOCK, _BORROW, _RETURN, _RESET: see command.h. */
+/* COMMAND_LOCK, _BORROW, _RETURN, _RESET, _RECLAIM: see command.h. */
 enum rfs_err locks_change(struct apply *a);
 enum rfs_err locks_borrow(struct apply *a);
 enum rfs_err locks_return(struct apply *a);
 enum rfs_err locks_reset(struct apply *a);
+enum rfs_err locks_reclaim(struct apply *a);
 
 /* The session is over; its locks follow by locks_reap(). */
 void locks_end_session(struct apply *a, uint64_t session);

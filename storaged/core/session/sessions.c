@@ -427,7 +427,7 @@ enum rfs_err sessions_end_overdue(struct apply *a)
 	       (target == 0 || number == target) &&
 	       sessions_decode(a->kv, number, value, &session) == RFS_ERR_OK) {
 		if (session_is_over(a, &session)) {
-			if (a->command->op == COMMAND_EXPIRE_KEEPING)
+			if (a->command->op != COMMAND_END_OVERDUE)
 				keep_answers(a, &session);
 			end_in_steps(a, number);
 			ended++;

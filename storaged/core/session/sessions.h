@@ -34,7 +34,7 @@ enum rfs_err sessions_expire(struct apply *a);
 /* COMMAND_KEEP_ALIVE. */
 enum rfs_err sessions_keep_alive(struct apply *a);
 
-/* COMMAND_END_SESSION, _END_OVERDUE, _EXPIRE_KEEPING. A session is over at
+/* COMMAND_END_SESSION, _END_OVERDUE and its later forms. A session is over at
  * once. What it held open and its answers go with this entry or with later
  * ones, a part at a time: a file that stays, or an answer, counts 1, others
  * more (orphans.h). */
