@@ -46,11 +46,12 @@ static enum rfs_err run_on_session(struct channel *channel,
 	return err;
 }
 
-enum rfs_err owner_end_session(struct channel *channel, uint64_t session,
+enum rfs_err owner_end_session(struct channel *channel,
+			       const struct asker *asker, uint64_t session,
 			       int64_t deadline_ns)
 {
 	const enum rfs_err err = run_on_session(
-		channel, NULL, DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION,
+		channel, asker, DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION,
 		session, deadline_ns);
 
 	return err == RFS_ERR_NO_SESSION ? RFS_ERR_OK : err;

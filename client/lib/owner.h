@@ -75,6 +75,7 @@ void owner_stop(struct owner *owner, const char *reason);
 /* Ends any session of this client in the log. OK also if it has ended, or is 0.
  */
 RFS_MUST_USE enum rfs_err owner_end_session(struct channel *channel,
+					    const struct asker *asker,
 					    uint64_t session,
 					    int64_t deadline_ns);
 

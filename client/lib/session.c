@@ -49,6 +49,13 @@ enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
 	return err;
 }
 
+void session_move_fence(struct raftfs *fs, uint64_t ino, uint64_t session)
+{
+	pthread_mutex_lock(&fs->shared->channel.lock);
+	fences_move(&fs->shared->fences, ino, session);
+	pthread_mutex_unlock(&fs->shared->channel.lock);
+}
+
 void session_set_reason(const char *reason)
 {
 	snprintf(last_reason, sizeof(last_reason), "%s", reason);
@@ -133,11 +140,16 @@ static void lease_call_init(struct call *call, uint64_t session,
 	call->deadline_ns = deadline_ns;
 }
 
-static void lease_granted(struct raftfs *fs, const struct call *call)
+static void lease_granted(struct raftfs *fs, const struct call *call,
+			  bool inherits)
 {
 	pthread_mutex_lock(&fs->shared->channel.lock);
+	const struct session_lease previous = *lease_of(fs);
+
 	if (!owner_is_stopped(&fs->shared->owner))
 		session_lease_granted(lease_of(fs), call);
+	if (inherits)
+		session_lease_inherit(lease_of(fs), &previous);
 	session_lease_align(lease_of(fs), call, clock_boot_ns());
 	if (fs->shared->succession != NULL)
 		fs->shared->succession->session = lease_of(fs)->id;
@@ -156,7 +168,7 @@ static enum rfs_err renew(struct raftfs *fs, uint64_t session,
 	enum rfs_err err = session_run_plain(fs, &call);
 
 	if (err == RFS_ERR_OK)
-		lease_granted(fs, &call);
+		lease_granted(fs, &call, false);
 	if (err == RFS_ERR_NOT_OWNER && fs->shared->owner.state != NULL)
 		owner_stop(&fs->shared->owner, call.reason);
 	call_fini(&call);
@@ -236,6 +248,30 @@ enum rfs_err session_confirm(struct raftfs *fs, uint64_t session)
 	return session != 0 && raftfs_session(fs) == session
 		       ? RFS_ERR_OK
 		       : session_renew(fs, session);
+}
+
+bool session_is_superseded(struct raftfs *fs, uint64_t session)
+{
+	pthread_mutex_lock(&fs->shared->channel.lock);
+	const bool is = session < lease_of(fs)->latest_id &&
+			!session_lease_continues(lease_of(fs), session);
+
+	pthread_mutex_unlock(&fs->shared->channel.lock);
+	return is;
+}
+
+enum rfs_err session_confirm_locks(struct raftfs *fs, uint64_t session)
+{
+	enum rfs_err err = RFS_ERR_NO_SESSION;
+	uint64_t in_use;
+
+	while (err == RFS_ERR_NO_SESSION &&
+	       !session_is_superseded(fs, session)) {
+		err = session_open(fs, &in_use);
+		if (err == RFS_ERR_OK)
+			err = session_confirm(fs, in_use);
+	}
+	return session_is_superseded(fs, session) ? RFS_ERR_NO_SESSION : err;
 }
 
 static void keep_session(struct raftfs *fs)
@@ -333,17 +369,9 @@ static void warn_of_other_life(const struct raftfs *fs)
 			 (double)life_ms / 1000);
 }
 
-static void adopt_session(struct raftfs *fs, const struct call *call)
-{
-	fs->shared->owner.admitted = call->reply->session;
-	lease_granted(fs, call);
-	warn_of_other_life(fs);
-	start_keeper(fs);
-}
-
 static void close_session(struct raftfs *fs, uint64_t session)
 {
-	(void)!owner_end_session(&fs->shared->channel, session,
+	(void)!owner_end_session(&fs->shared->channel, NULL, session,
 				 units_add_sat(clock_raw_ns(), CLOSE_LIMIT_NS));
 }
 
@@ -359,10 +387,38 @@ static enum rfs_err admit_session(struct raftfs *fs, struct call *call)
 	return err;
 }
 
-/* Opening twice is harmless: the first session expires unused. */
-static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
+/* Under fs->shared->opening: `call` has opened a session, which comes into use
+ * unless the guard refuses. */
+static enum rfs_err adopt_session(struct raftfs *fs, struct call *call)
 {
 	const struct session_guard *guard = &fs->shared->guard;
+	struct session_change change = {.session = call->reply->session,
+					.previous = lease_of(fs)->latest_id};
+
+	fs->shared->opened = call;
+	const enum rfs_err err =
+		guard->before_session != NULL
+			? guard->before_session(guard->ctx, fs, &change)
+			: RFS_ERR_OK;
+
+	fs->shared->opened = NULL;
+	if (err == RFS_ERR_NOT_OWNER)
+		close_session(fs, change.session);
+	if (err != RFS_ERR_OK) {
+		fs->shared->abandoned = change.session;
+		return err;
+	}
+	fs->shared->owner.admitted = change.session;
+	lease_granted(fs, call, change.keeps_all);
+	warn_of_other_life(fs);
+	start_keeper(fs);
+	return RFS_ERR_OK;
+}
+
+/* An abandoned session may have locks that the next one needs. Otherwise
+ * opening twice is harmless: the first session expires unused. */
+static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
+{
 	struct call call;
 
 	pthread_mutex_lock(&fs->shared->opening);
@@ -370,19 +426,20 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 
 	if (err != RFS_ERR_OK || session_in_use(fs) != 0)
 		goto out;
+	err = owner_end_session(&fs->shared->channel, &fs->asker,
+				fs->shared->abandoned, wanting->deadline_ns);
+	if (lockcall_is_outage(err))
+		goto out;
+	fs->shared->abandoned = 0;
 	open_call_init(fs, &call, wanting->deadline_ns);
 	call.request.uid = wanting->request.uid;
 	call.request.gid = wanting->request.gid;
 	err = session_run_plain(fs, &call);
 	if (err == RFS_ERR_OK)
 		err = admit_session(fs, &call);
-	fs->shared->opened = &call;
-	if (err == RFS_ERR_OK && guard->before_session != NULL)
-		err = guard->before_session(guard->ctx, fs);
-	fs->shared->opened = NULL;
 	if (err == RFS_ERR_OK)
-		adopt_session(fs, &call);
-	else
+		err = adopt_session(fs, &call);
+	if (err != RFS_ERR_OK)
 		memcpy(wanting->reason, call.reason, sizeof(call.reason));
 	call_fini(&call);
 out:
@@ -398,10 +455,9 @@ void session_upgrade(struct raftfs *fs, int64_t deadline_ns)
 	open_call_init(fs, &call, deadline_ns);
 	enum rfs_err err = session_run_plain(fs, &call);
 
-	if (err == RFS_ERR_OK && call.reply->keeps_files &&
-	    !owner_is_guarded(&fs->shared->owner))
-		adopt_session(fs, &call);
-	else if (err == RFS_ERR_OK)
+	if (err == RFS_ERR_OK &&
+	    (!call.reply->keeps_files || owner_is_guarded(&fs->shared->owner) ||
+	     adopt_session(fs, &call) != RFS_ERR_OK))
 		close_session(fs, call.reply->session);
 	pthread_mutex_unlock(&fs->shared->opening);
 	call_fini(&call);
@@ -484,6 +540,25 @@ enum rfs_err session_version(struct raftfs *fs, uint64_t ino, uint64_t *version)
 	const enum rfs_err renewed = renew_opened(fs);
 
 	return renewed != RFS_ERR_OK ? renewed : err;
+}
+
+enum rfs_err session_reclaim(struct raftfs *fs, struct lockcall *lockcall)
+{
+	struct call call;
+
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_NONE);
+	enum rfs_err err = lockcall_fill(lockcall, &call);
+
+	call.deadline_ns = session_deadline_ns(fs);
+	identify(fs, &call);
+	if (err == RFS_ERR_OK)
+		err = session_run_plain(fs, &call);
+	(void)lockcall_step(lockcall, err, &call, lockcall->session);
+	call_fini(&call);
+	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION ||
+	    err == RFS_ERR_NOMEM || err == RFS_ERR_NOSPC)
+		return RFS_ERR_TIMEDOUT;
+	return renew_opened(fs);
 }
 
 /* latest_id changes only under fs->shared->opening, which the caller has. */

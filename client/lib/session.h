@@ -18,6 +18,7 @@
 #include "client/lib/asker.h"
 #include "client/lib/channel.h"
 #include "client/lib/core/fences.h"
+#include "client/lib/core/lockcall.h"
 #include "client/lib/owner.h"
 #include "client/lib/raftfs.h"
 #include "client/lib/tickets.h"
@@ -50,6 +51,13 @@ struct raftfs {
 	struct bytes note;     /* for its commands on locks and pins */
 };
 
+/* A session is open and not used yet. */
+struct session_change {
+	uint64_t session;
+	uint64_t previous; /* 0: there is none, or it is not known */
+	bool keeps_all;	   /* the guard's result: no lock is lost */
+};
+
 /* A mount keeps changes back, and lends attributes to its kernel. Its rules
  * hold for all calls, also for those that the library makes by itself. */
 struct session_guard {
@@ -57,10 +65,10 @@ struct session_guard {
 	enum rfs_err (*before_call)(void *ctx, struct raftfs *fs,
 				    struct call *call);
 	void (*after_call)(void *ctx, const struct call *call);
-	/* A session is open and not used yet. This may call only
-	 * session_version() and session_last_index(). After its error, that
-	 * session is not used. */
-	enum rfs_err (*before_session)(void *ctx, struct raftfs *fs);
+	/* This may call only session_version(), session_last_index() and
+	 * session_reclaim(). After its error, the new session is not used. */
+	enum rfs_err (*before_session)(void *ctx, struct raftfs *fs,
+				       struct session_change *change);
 	/* The cluster wants the notes of its files. This must not block. */
 	void (*roll_call)(void *ctx, uint64_t index);
 	void *ctx;
@@ -95,6 +103,7 @@ struct conversation {
 	_Atomic int64_t file_offset_ns;
 	struct succession *succession; /* NULL, except in a mount */
 	struct call *opened; /* the opening, during guard.before_session */
+	uint64_t abandoned;  /* a session that the guard has refused; or 0 */
 	/* As in FileRequest; set before any call. */
 	bool mounted;
 	bool kernel_checked;
@@ -204,8 +213,12 @@ RFS_MUST_USE enum rfs_err session_version(struct raftfs *fs, uint64_t ino,
 RFS_MUST_USE enum rfs_err session_last_index(struct raftfs *fs,
 					     uint64_t *index);
 
-/* fences_get() and fences_set() from any thread; session 0 removes the fence.
- */
+/* Runs LOCKCALL_RECLAIM or its like. An error: the outcome is not known. */
+RFS_MUST_USE enum rfs_err session_reclaim(struct raftfs *fs,
+					  struct lockcall *lockcall);
+
+/* The calls of core/fences.h from any thread; session 0 removes the fence. */
+void session_move_fence(struct raftfs *fs, uint64_t ino, uint64_t session);
 uint64_t session_file_fence(struct raftfs *fs, uint64_t ino);
 RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
 					     uint64_t session);
@@ -213,6 +226,14 @@ RFS_MUST_USE enum rfs_err session_fence_file(struct raftfs *fs, uint64_t ino,
 /* Is this still the session in use? It asks the cluster only if the session was
  * not renewed in time. NO_SESSION: it has ended. Other errors: nobody knows. */
 RFS_MUST_USE enum rfs_err session_confirm(struct raftfs *fs, uint64_t session);
+
+/* The same for the locks that a mount had in this session. A new session may
+ * get them back, so one is opened if necessary. */
+RFS_MUST_USE enum rfs_err session_confirm_locks(struct raftfs *fs,
+						uint64_t session);
+
+/* Is a later session in use, which lacks locks of this one? Never blocks. */
+bool session_is_superseded(struct raftfs *fs, uint64_t session);
 
 /* Renew it now. Errors as above. */
 RFS_MUST_USE enum rfs_err session_renew(struct raftfs *fs, uint64_t session);

@@ -52,7 +52,7 @@ static enum rfs_err open_first_session(struct exclusive *exclusive,
 
 static void end_first_session(struct exclusive *exclusive)
 {
-	(void)!owner_end_session(&exclusive->mount->fs->shared->channel,
+	(void)!owner_end_session(&exclusive->mount->fs->shared->channel, NULL,
 				 exclusive->first_session,
 				 clock_raw_ns() + NS_PER_SEC);
 	exclusive->first_session = 0;

@@ -20,11 +20,9 @@ void modules_init(struct mount *mount, size_t cache_bytes, int64_t commit_ns)
 	lockops_init(mount);
 	roll_call_init(&mount->roll_call, &mount->locks, &mount->files);
 	atime_init(&mount->atime, &mount->cache, &mount->files);
-	mount->orphans.locks = &mount->locks;
+	mount->files.stops_mount = commit_ns != 0;
 	mount->files.forget_pages = data_forget_pages;
 	mount->files.forget_ctx = mount;
-	mount->deleg.lost = data_forget_open;
-	mount->deleg.lost_ctx = mount;
 	mount->deleg.inodes = &mount->inodes;
 	mount->deleg.lent.inodes = &mount->inodes;
 	mount->deleg.lent.drop = attr_drop;

@@ -8,6 +8,7 @@
 #include "client/mount/lease/gate.h"
 #include "client/lib/failure_text.h"
 #include "client/mount/lease/own.h"
+#include "client/mount/ops/next_session.h"
 #include "common/os/log.h"
 
 /* Buffered reads are background requests. At this limit the kernel sends no
@@ -37,11 +38,12 @@ static void after_call(void *ctx, const struct call *call)
 		own_after_command(&mount->leases, call);
 }
 
-static enum rfs_err before_session(void *ctx, struct raftfs *fs)
+static enum rfs_err before_session(void *ctx, struct raftfs *fs,
+				   struct session_change *change)
 {
 	struct mount *mount = ctx;
 
-	return files_fence_overtaken(&mount->files, fs);
+	return next_session_prepare(&mount->locks, &mount->deleg, fs, change);
 }
 
 static void on_roll_call(void *ctx, uint64_t index)

@@ -79,9 +79,11 @@ static void answer_caller(void *ctx, const char *request,
 		char *rest;
 		const int64_t stamp_ns =
 			strtoll(request + strlen(MOUNTCTL_PAUSE), &rest, 10);
+		const int64_t pause_ns = strtoll(rest, NULL, 10);
 
-		suspend_order(&mount->suspend, stamp_ns,
-			      strtoll(rest, NULL, 10));
+		suspend_order(&mount->suspend, stamp_ns, pause_ns);
+		if (pause_ns > 0)
+			commit_before_sleep(mount);
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
 	} else if (strncmp(request, MOUNTCTL_UPGRADE,
 			   strlen(MOUNTCTL_UPGRADE)) == 0) {

@@ -344,7 +344,7 @@ static enum rfs_err end_session(const struct volume_host *host,
 		return volume_fail_errno("cannot read the session of %s", path);
 	err = open_with_failover(host->source, &fs);
 	if (err == RFS_ERR_OK)
-		err = owner_end_session(&fs->shared->channel, session,
+		err = owner_end_session(&fs->shared->channel, NULL, session,
 					clock_raw_ns() + limit_ns);
 	raftfs_close(fs);
 	if (err != RFS_ERR_OK && !is_quiet)

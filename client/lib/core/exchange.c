@@ -104,6 +104,16 @@ void exchange_name(const struct call *call, struct call *lookup)
 
 /* --- on the way out --- */
 
+/* The fence of a lock command or of a write-back names one session. Other
+ * changes only need its locks. */
+static bool may_pass_fence(const struct inflight *inflight,
+			   const struct call *call)
+{
+	return call->fence == 0 || call->fence == inflight->session.id ||
+	       (exchange_changes_tree(call) && !call->persists &&
+		session_lease_continues(&inflight->session, call->fence));
+}
+
 /* The call goes out in the session for which it was checked, or not at all.
  * START: that one has ended meanwhile. */
 static enum call_need admit(struct inflight *inflight, struct call *call,
@@ -111,7 +121,7 @@ static enum call_need admit(struct inflight *inflight, struct call *call,
 {
 	if (!inflight_has_room(inflight, call))
 		return CALL_NEEDS_ROOM;
-	if (call->fence != 0 && call->fence != inflight->session.id)
+	if (!may_pass_fence(inflight, call))
 		return end_fenced(call);
 	if (call->mutation && call->checked_in != inflight->session.id)
 		return CALL_NEEDS_START;

@@ -65,6 +65,14 @@ void fences_remove(struct fences *fences, uint64_t ino)
 	free(fence);
 }
 
+void fences_move(struct fences *fences, uint64_t ino, uint64_t session)
+{
+	struct fence *fence = table_find(&fences->files, ino);
+
+	if (fence != NULL && fence->session != FENCES_SHUT)
+		assign(fences, fence, session);
+}
+
 uint64_t fences_get(const struct fences *fences, uint64_t ino)
 {
 	const struct fence *fence = table_find(&fences->files, ino);

@@ -31,6 +31,9 @@ RFS_MUST_USE enum rfs_err fences_set(struct fences *fences, uint64_t ino,
 				     uint64_t session);
 void fences_remove(struct fences *fences, uint64_t ino);
 
+/* A later session has got back the locks of the file, if it has a fence. */
+void fences_move(struct fences *fences, uint64_t ino, uint64_t session);
+
 /* The session; 0: the file has no fence. */
 uint64_t fences_get(const struct fences *fences, uint64_t ino);
 

@@ -12,6 +12,7 @@
 /* Flags of storaged/core/command.h. */
 enum { RELEASE = 1, CANCEL = 2, WAIT = 4 };
 enum { BORROWS = 1 };
+enum { UNTOUCHED = 1 };
 
 enum payload { NO_LOCK, ONE_LOCK, ONE_TICKET, ALL_LOCKS };
 
@@ -19,7 +20,7 @@ static const struct form {
 	DistributedFs__FileOp op;
 	uint32_t flags;
 	enum payload payload;
-	bool reads;
+	bool has_no_seq;
 } forms[] = {
 	[LOCKCALL_TAKE] = {OP(LOCK), 0, ONE_LOCK, false},
 	[LOCKCALL_WAIT] = {OP(LOCK), WAIT, ONE_LOCK, false},
@@ -32,6 +33,9 @@ static const struct form {
 	[LOCKCALL_RESET] = {OP(LOCK_RESET), 0, ALL_LOCKS, false},
 	[LOCKCALL_RESET_BORROW] = {OP(LOCK_RESET), BORROWS, ALL_LOCKS, false},
 	[LOCKCALL_CLEAR] = {OP(LOCK_RESET), 0, NO_LOCK, false},
+	[LOCKCALL_RECLAIM] = {OP(LOCK_RECLAIM), 0, ALL_LOCKS, true},
+	[LOCKCALL_RECLAIM_UNTOUCHED] = {OP(LOCK_RECLAIM), UNTOUCHED, ALL_LOCKS,
+					true},
 	[LOCKCALL_READ_MAGIC] = {OP(READ), 0, NO_LOCK, true},
 };
 
@@ -79,13 +83,15 @@ enum rfs_err lockcall_fill(struct lockcall *lockcall, struct call *call)
 	call->request.op = form->op;
 	call->request.ino = lockcall->ino;
 	call->request.flags = form->flags;
-	if (form->reads) {
+	if (form->has_no_seq) {
 		call->request.session = lockcall->session;
 	} else {
 		call->mutation = true;
 		call->takes_busy = true;
 		call->fence = lockcall->session;
 	}
+	if (form->op == OP(LOCK_RECLAIM))
+		call->request.cookie = lockcall->expired;
 	if (lockcall->next == LOCKCALL_POLL)
 		request_set_lock_ticket(&call->request, lockcall->lock.ticket);
 	if (lockcall->next == LOCKCALL_READ_MAGIC)

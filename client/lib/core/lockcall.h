@@ -50,6 +50,11 @@ enum lockcall_op {
 	LOCKCALL_RESET_BORROW,
 	/* RESET to nothing. A cluster of an earlier version releases `lock`. */
 	LOCKCALL_CLEAR,
+	/* Before `session` is in use: it gets the locks in `table`, which the
+	 * session `expired` had. LOCKED: another client has taken one (F49). */
+	LOCKCALL_RECLAIM,
+	/* The same, but any lock of another client counts. */
+	LOCKCALL_RECLAIM_UNTOUCHED,
 	/* value: the first four bytes of the file, in the host's order. */
 	LOCKCALL_READ_MAGIC,
 };
@@ -60,6 +65,7 @@ struct lockcall {
 	enum lockcall_op next;
 	uint64_t ino;
 	uint64_t session;
+	uint64_t expired;
 	struct lock lock;
 	const struct locktable *table;
 

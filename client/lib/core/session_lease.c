@@ -72,6 +72,7 @@ static void adopt(struct session_lease *lease, const struct call *call)
 		(int64_t)call->reply->session_timeout_ms * NS_PER_MS;
 
 	lease->id = lease->latest_id = call->reply->session;
+	lease->inherits_from = 0;
 	lease->keeps_files = call->reply->keeps_files;
 	lease->next_seq = 1;
 	lease->given_up_seq = 0;
@@ -119,6 +120,22 @@ int64_t session_lease_end_ns(const struct session_lease *lease,
 uint64_t session_lease_valid(const struct session_lease *lease, int64_t boot_ns)
 {
 	return boot_ns < session_lease_end_ns(lease, lease->id) ? lease->id : 0;
+}
+
+bool session_lease_continues(const struct session_lease *lease,
+			     uint64_t session)
+{
+	return session == lease->latest_id ||
+	       (lease->inherits_from != 0 && lease->inherits_from <= session &&
+		session < lease->latest_id);
+}
+
+void session_lease_inherit(struct session_lease *lease,
+			   const struct session_lease *previous)
+{
+	lease->inherits_from = previous->inherits_from != 0
+				       ? previous->inherits_from
+				       : previous->latest_id;
 }
 
 /* A slow answer makes the beat seem later than it is. */

@@ -31,6 +31,8 @@ struct saved_session {
 struct session_lease {
 	uint64_t id;	    /* 0: none */
 	uint64_t latest_id; /* it stays when the session has ended */
+	/* latest_id has all locks of the sessions from this one on (F49). */
+	uint64_t inherits_from;
 	uint64_t next_seq;
 	uint64_t given_up_seq;	 /* the highest that may still take effect */
 	_Atomic int64_t life_ns; /* may be read without the host's lock */
@@ -78,6 +80,15 @@ int64_t session_lease_end_ns(const struct session_lease *lease,
 /* The session in use, if it cannot have ended; else 0. */
 uint64_t session_lease_valid(const struct session_lease *lease,
 			     int64_t boot_ns);
+
+/* Do the locks of this session hold in the latest one? */
+bool session_lease_continues(const struct session_lease *lease,
+			     uint64_t session);
+
+/* After a new session was granted: it has got back all locks of `previous`,
+ * which is a copy of the lease from before that. */
+void session_lease_inherit(struct session_lease *lease,
+			   const struct session_lease *previous);
 
 /* The session to renew now; 0: none. Ask after each session_lease_tick_ns(). */
 uint64_t session_lease_due(const struct session_lease *lease, int64_t boot_ns);

@@ -52,7 +52,15 @@ void fuse_compat_drop_name(struct fuse_session *session, uint64_t dir,
 					       name, strlen(name));
 }
 
-/* A stopped mount serves only the requests that free something (F39). */
+static ssize_t reply_eio(int fd, uint64_t unique)
+{
+	struct fuse_out_header reply = {
+		.len = sizeof(reply), .error = -EIO, .unique = unique};
+
+	return requests_reply(fd, &(struct iovec){&reply, sizeof(reply)}, 1);
+}
+
+/* A stopped mount serves only the requests that free something (F50). */
 static bool refuse_if_stopped(int fd, const void *request)
 {
 	struct fuse_in_header head;
@@ -60,9 +68,6 @@ static bool refuse_if_stopped(int fd, const void *request)
 	if (!mountstate->head.ownership.is_stopped)
 		return false;
 	memcpy(&head, request, sizeof(head));
-	struct fuse_out_header reply = {
-		.len = sizeof(reply), .error = -EIO, .unique = head.unique};
-
 	switch (head.opcode) {
 	case FUSE_BATCH_FORGET:
 	case FUSE_DESTROY:
@@ -75,8 +80,7 @@ static bool refuse_if_stopped(int fd, const void *request)
 	case FUSE_RELEASEDIR:
 		return false;
 	default:
-		(void)requests_reply(fd, &(struct iovec){&reply, sizeof(reply)},
-				     1);
+		(void)reply_eio(fd, head.unique);
 		return true;
 	}
 }
@@ -137,8 +141,12 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	const struct fuse_out_header *head = parts[0].iov_base;
 
 	(void)userdata;
-	return head->unique != 0 ? requests_reply(fd, parts, count)
-				 : notify(fd, parts, count, NULL);
+	if (head->unique == 0)
+		return notify(fd, parts, count, NULL);
+	/* A request that was under way at a stop may have seen older data. */
+	if (mountstate->head.ownership.is_stopped)
+		return reply_eio(fd, head->unique);
+	return requests_reply(fd, parts, count);
 }
 
 int fuse_compat_drop_attributes(struct fuse_session *session, uint64_t ino,

@@ -94,6 +94,16 @@ void deleg_core_stop(struct deleg_core *core)
 	deleg_core_begin_end(core);
 }
 
+void deleg_core_lose(struct deleg_core *core, enum rfs_err err,
+		     uint64_t change_count)
+{
+	CHECK(err != RFS_ERR_OK);
+	core->loss_err = err;
+	core->lost_changes += change_count;
+	core->effects |= DELEG_CORE_LOST;
+	deleg_core_stop(core);
+}
+
 bool deleg_core_is_bypassed(const struct deleg_core *core, uint64_t ino,
 			    int64_t since_raw_ns)
 {
@@ -134,6 +144,7 @@ void deleg_core_resume(struct deleg_core *core,
 	core->number = progress.number;
 	core->done = progress.done;
 	core->outbox = *outbox;
+	core->may_end = true; /* the dead process may have sent the end */
 	core->change++;
 	core->effects |= DELEG_CORE_FLUSH | DELEG_CORE_SAVE;
 }
@@ -177,31 +188,6 @@ uint64_t deleg_core_sync(struct deleg_core *core)
 	return want(core, core->change);
 }
 
-/* Reading needs pins, locks and access times, so they work after a loss. */
-static bool changes_tree(DistributedFs__FileOp op)
-{
-	switch (op) {
-	case OP(OPEN):
-	case OP(RELEASE):
-	case OP(LOCK):
-	case OP(LOCK_BORROW):
-	case OP(LOCK_RETURN):
-	case OP(LOCK_RESET):
-	case OP(ACCESSED):
-		return false;
-	default:
-		return true;
-	}
-}
-
-/* A rename or a link gives a name to a file that request->ino does not show. */
-static uint64_t builds_on(const DistributedFs__FileRequest *request)
-{
-	return request->op == OP(RENAME) || request->op == OP(LINK)
-		       ? LOSSES_ANY
-		       : request->ino;
-}
-
 static uint64_t needed_to_read(struct deleg_core *core,
 			       const DistributedFs__FileRequest *request)
 {
@@ -212,35 +198,26 @@ static uint64_t needed_to_read(struct deleg_core *core,
 	return deleg_core_change_of(core, request->ino);
 }
 
-struct deleg_core_barrier
-deleg_core_barrier_begin(struct deleg_core *core,
-			 const DistributedFs__FileRequest *request,
-			 bool mutation)
+uint64_t deleg_core_barrier_begin(struct deleg_core *core,
+				  const DistributedFs__FileRequest *request,
+				  bool mutation)
 {
 	/* An access time counts only for the version that was read. */
 	const bool needs_all =
 		request->op != OP(ACCESSED) &&
 		(mutation || request->ino == 0 || request->op == OP(STATFS));
-	const uint64_t needed =
-		needs_all ? core->change : needed_to_read(core, request);
 
-	return (struct deleg_core_barrier){
-		.change = want(core, needed),
-		.loss_count = core->risks.loss_count,
-		.changes_tree = mutation && changes_tree(request->op),
-		.ino = builds_on(request),
-	};
+	return want(core,
+		    needs_all ? core->change : needed_to_read(core, request));
 }
 
 enum rfs_err deleg_core_barrier_end(const struct deleg_core *core,
-				    const struct deleg_core_barrier *barrier)
+				    uint64_t change)
 {
-	/* A loss during the wait counts also if an fsync has reported it. */
-	if (barrier->changes_tree &&
-	    risks_lost_since(&core->risks, barrier->ino, barrier->loss_count))
+	if (core->loss_err != RFS_ERR_OK)
 		return RFS_ERR_HOLD_LOST;
-	return deleg_core_is_settled(core, barrier->change) ? RFS_ERR_OK
-							    : RFS_ERR_TIMEDOUT;
+	return deleg_core_is_settled(core, change) ? RFS_ERR_OK
+						   : RFS_ERR_TIMEDOUT;
 }
 
 void deleg_core_mark_read(const struct deleg_core *core,

@@ -11,7 +11,8 @@
  *
  * Programs are answered from the tree only while the delegation is ACTIVE.
  * It stays ENDING while the cluster is away, and also after the cluster has
- * broken it: the changes then go in late batches (H12).
+ * broken it: the changes then go in late batches (H12). If the cluster refuses
+ * a change, the core is lost for good, and the mount stops (F50).
  *
  * Pure; one thread at a time. client/mount/delegation and the simulator drive
  * it. After each step the driver carries out deleg_core_take_effects(), before
@@ -27,7 +28,6 @@
 
 #include "client/mount/core/deleg_tree.h"
 #include "client/mount/core/deleg_walk.h"
-#include "client/mount/core/risks.h"
 #include "client/mount/core/outbox.h"
 #include "client/mount/core/recall.h"
 #include "proto/files.pb-c.h"
@@ -59,7 +59,7 @@ enum deleg_core_effect {
 	DELEG_CORE_REVOKE = 1 << 3, /* make the kernel drop attributes (H5) */
 	DELEG_CORE_SAVE = 1 << 4,   /* deleg_core_progress() has changed */
 	DELEG_CORE_LEASE_OVER = 1 << 5, /* the rest is for the log */
-	DELEG_CORE_LOST = 1 << 6,	/* lost_changes, because of loss_err */
+	DELEG_CORE_LOST = 1 << 6, /* stop the mount, because of loss_err */
 };
 
 /* A delegation that the cluster may keep, and that is not in use here. */
@@ -79,9 +79,9 @@ struct deleg_core {
 	bool (*save)(void *ctx, const struct outcopy *copy, void *request,
 		     uint64_t ino);
 	void *save_ctx;
-	/* A change of such an inode is fenced, also the removal of its name. */
-	bool (*is_locked)(void *ctx, uint64_t ino);
-	void *is_locked_ctx;
+	/* Do open files have data from before this time? May be NULL. */
+	bool (*has_cached)(void *ctx, int64_t raw_ns);
+	void *has_cached_ctx;
 	/* Until when writes to the file may have been under way outside;
 	 * INT64_MAX: they still may be (H4). May be NULL. */
 	int64_t (*bypassed_raw_ns)(void *ctx, uint64_t ino);
@@ -122,6 +122,7 @@ struct deleg_core {
 		struct outslice slice;
 		int64_t since_raw_ns;
 		bool ends;
+		bool is_late;
 		uint64_t number;
 	} flight;
 	bool is_repeating;		 /* the last batch had no answer */
@@ -131,6 +132,7 @@ struct deleg_core {
 	size_t slice_bytes; /* the limit for a request on this link */
 	size_t batch_bytes; /* the room of a batch, with long_batches */
 	bool is_late;	    /* the cluster has broken the delegation */
+	bool may_end;	    /* cached data needs no late batch (H13) */
 
 	/* Acquiring excludes changes, as a writer-preferring rwlock does. */
 	unsigned int outside_count;  /* changes that the cluster is making */
@@ -149,9 +151,8 @@ struct deleg_core {
 	uint64_t returned; /* no delegation up to this number may begin here */
 	bool has_stray;	   /* the cluster may keep an unknown delegation */
 
-	struct risks risks; /* its owner calls risks_fini() */
-	enum rfs_err loss_err;
-	uint64_t lost_changes; /* at the latest loss */
+	enum rfs_err loss_err; /* not OK: changes are lost */
+	uint64_t lost_changes;
 };
 
 /* A change waits for at most commit_ns, if the cluster answers. */
@@ -190,6 +191,10 @@ void deleg_core_stop(struct deleg_core *core);
 bool deleg_core_is_bypassed(const struct deleg_core *core, uint64_t ino,
 			    int64_t since_raw_ns);
 
+/* The unsent changes are lost, or at least so many. */
+void deleg_core_lose(struct deleg_core *core, enum rfs_err err,
+		     uint64_t change_count);
+
 /* Is nothing left to send, and nothing in flight? */
 bool deleg_core_is_idle(const struct deleg_core *core);
 
@@ -224,23 +229,16 @@ bool deleg_core_is_behind(struct deleg_core *core, uint64_t ino);
 /* Have all changes so far sent. Returns the last; wait until it is settled. */
 uint64_t deleg_core_sync(struct deleg_core *core);
 
-/* Every request that is not the core's own passes a barrier. */
-struct deleg_core_barrier {
-	uint64_t change; /* wait until it is settled, or the time is over */
-	uint64_t loss_count;
-	bool changes_tree;
-	uint64_t ino; /* whose loss stops the change; may be LOSSES_ANY */
-};
-struct deleg_core_barrier
-deleg_core_barrier_begin(struct deleg_core *core,
-			 const DistributedFs__FileRequest *request,
-			 bool mutation);
+/* Every request that is not the core's own passes a barrier. Returns a change;
+ * wait until it is settled, or the time is over. */
+uint64_t deleg_core_barrier_begin(struct deleg_core *core,
+				  const DistributedFs__FileRequest *request,
+				  bool mutation);
 
-/* The request must not be sent after an error. TIMEDOUT; HOLD_LOST: it is a
- * change, and changes that it builds on were lost during the wait (H9). */
-RFS_MUST_USE enum rfs_err
-deleg_core_barrier_end(const struct deleg_core *core,
-		       const struct deleg_core_barrier *barrier);
+/* The request must not be sent after an error. TIMEDOUT; HOLD_LOST: changes are
+ * lost, and the cluster's state is older than programs know it. */
+RFS_MUST_USE enum rfs_err deleg_core_barrier_end(const struct deleg_core *core,
+						 uint64_t change);
 
 /* After the barrier: lets the node answer a read of held inodes at once (H16).
  * known_index: the highest log index in any answer so far. */

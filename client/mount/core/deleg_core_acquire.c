@@ -290,6 +290,7 @@ deleg_core_acquire_next(struct deleg_core *core, struct deleg_core_now now,
 		request->cookie = acquire->cookie;
 		request->reserves = true;
 		request->lapses = true;
+		request->stops = true;
 		request->hold_levels = acquire->goal.levels;
 		request->hold_names_max =
 			MAX(acquire->goal.names_max, DELEGATIONS_DIR_MAX);

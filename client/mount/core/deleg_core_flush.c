@@ -10,6 +10,7 @@
 
 #define IDLE_NS	       (30 * NS_PER_SEC)
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
+#define GATHER_NS      (200 * NS_PER_MS) /* a batch leaves within 250 ms */
 #define AGAIN_NS       (10 * NS_PER_MS)
 
 #define SLICE_NS	NS_PER_SEC
@@ -24,13 +25,14 @@ static int64_t renewal_raw_ns(const struct deleg_core *core)
 	return core->lease.start.raw_ns + core->lease.whole_ns / 3;
 }
 
-/* Half of the time that is promised; the rest is for the cluster. An empty
- * outbox is checked as often, so that a change need not wake anybody. */
+/* At most half of the time that is promised; the rest is for the cluster. An
+ * empty outbox is checked as often, so that a change need not wake anybody. */
 static int64_t changes_due_raw_ns(const struct deleg_core *core, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&core->outbox);
 
-	return (since_ns != 0 ? since_ns : now_ns) + core->commit_ns / 2;
+	return (since_ns != 0 ? since_ns : now_ns) +
+	       MIN(core->commit_ns / 2, GATHER_NS);
 }
 
 static bool must_send_all(const struct deleg_core *core, int64_t now_ns)
@@ -61,6 +63,18 @@ static bool send_return(struct deleg_core *core,
 	return true;
 }
 
+/* Cached data of open files is unsent too. An empty late batch asks whether it
+ * may still be sent (H13). */
+static bool must_ask(const struct deleg_core *core, struct deleg_core_now now)
+{
+	const struct deleg_core_lease *lease = &core->lease;
+
+	return !core->may_end && core->has_cached != NULL &&
+	       (core->is_late || !deleg_core_has_lease(core, now)) &&
+	       core->has_cached(core->has_cached_ctx,
+				lease->start.raw_ns + lease->whole_ns);
+}
+
 /* Parts are sent again until there is an answer: the cluster knows what it has
  * had. Any attempt may be the one that counted, so the lease begins with the
  * first. NULL: the delegation only ends, or its lease is renewed. The end goes
@@ -70,11 +84,16 @@ static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 		       DistributedFs__FileRequest *request)
 {
 	struct deleg_core_flight *flight = &core->flight;
+	const bool is_last = core->state == DELEG_CORE_ENDING && batch == NULL;
+	const bool asks = is_last && must_ask(core, now);
 
+	core->is_late |= asks;
+	core->may_end |= is_last && !asks;
 	*flight = (struct deleg_core_flight){
 		.kind = DELEG_CORE_SENT_BATCH,
 		.since_raw_ns = now.raw_ns,
-		.ends = core->state == DELEG_CORE_ENDING && batch == NULL,
+		.ends = is_last && !asks,
+		.is_late = core->is_late,
 	};
 	if (!core->is_repeating)
 		core->first_try = now;
@@ -162,10 +181,9 @@ static void end(struct deleg_core *core)
 	core->tree = NULL;
 	outbox_fini(&core->outbox);
 	core->committed = core->change;
-	risks_commit(&core->risks, core->committed);
 	core->number = 0;
 	core->sent = 0;
-	core->is_late = false;
+	core->is_late = core->may_end = false;
 	core->is_repeating = false;
 	deleg_core_move(core, DELEG_CORE_NONE);
 }
@@ -202,7 +220,6 @@ static void commit_parts(struct deleg_core *core, uint32_t parts)
 		if (core->tree != NULL)
 			deleg_tree_settled(core->tree);
 	}
-	risks_commit(&core->risks, core->committed);
 }
 
 /* Parts that the cluster has had before renew nothing there. */
@@ -212,6 +229,7 @@ static void batch_arrived(struct deleg_core *core,
 	commit_parts(core, flight->slice.parts);
 	core->lease.start = core->first_try;
 	core->is_repeating = core->done < core->sent;
+	core->may_end |= flight->is_late;
 	if (flight->ends)
 		end(core);
 }
@@ -247,41 +265,39 @@ static void fit_batches(struct deleg_core *core, size_t bytes, int64_t took_ns)
 
 /* The cluster keeps a delegation whose batch has failed until it is returned.
  */
-static void lose(struct deleg_core *core, enum rfs_err err)
+static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data)
 {
-	if (!outbox_is_empty(&core->outbox)) {
-		core->lost_changes = outbox_count(&core->outbox);
-		risks_lose(&core->risks, core->lost_changes);
-		core->loss_err = err;
-		core->effects |= DELEG_CORE_LOST;
-	}
+	if (!outbox_is_empty(&core->outbox) || loses_data)
+		deleg_core_lose(core, err, outbox_count(&core->outbox));
 	deleg_core_return_unused(core, core->number);
 	core->to_return = (struct deleg_core_return){core->number, core->done};
 	deleg_core_begin_end(core);
 	end(core);
 }
 
-/* True: the rest is lost. A node of release 0.10 refuses any late batch. */
-static bool batch_refused(struct deleg_core *core, uint32_t parts,
+/* A node of release 0.10 refuses any late batch. */
+static void batch_refused(struct deleg_core *core, struct deleg_core_now now,
 			  enum rfs_err err,
 			  const DistributedFs__FileReply *reply)
 {
-	if (err == RFS_ERR_HOLD_LOST && !core->is_late &&
-	    !outbox_is_empty(&core->outbox)) {
+	const struct deleg_core_flight *flight = &core->flight;
+	const uint32_t parts = flight->slice.parts;
+
+	if (err == RFS_ERR_HOLD_LOST && !flight->is_late && !flight->ends) {
 		core->is_late = true;
 		deleg_core_begin_end(core);
-		return false;
+		return;
 	}
-	if (core->is_late && reply != NULL && parts > 0) {
+	if (flight->is_late && reply != NULL && parts > 0) {
 		commit_parts(core, (uint32_t)MIN(reply->value, parts));
-		/* The part that has failed was in a longer attempt. */
+		/* The refusal is for a later part than these. */
 		if (reply->value >= parts)
-			return false;
+			return;
 	}
 	const bool is_unknown = err == RFS_ERR_INVALID || err == RFS_ERR_NOTSUP;
 
-	lose(core, core->is_late && is_unknown ? RFS_ERR_HOLD_LOST : err);
-	return true;
+	give_up(core, flight->is_late && is_unknown ? RFS_ERR_HOLD_LOST : err,
+		flight->is_late && must_ask(core, now));
 }
 
 static void return_ended(struct deleg_core *core, uint64_t number,
@@ -293,7 +309,7 @@ static void return_ended(struct deleg_core *core, uint64_t number,
 		deleg_core_return_unused(core, 0);
 }
 
-bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
+void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 			    enum rfs_err err,
 			    const DistributedFs__FileReply *reply)
 {
@@ -308,15 +324,17 @@ bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 	if (is_worth_repeating(err) && !core->stopping) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;
 		core->retry_raw_ns = now.raw_ns + AGAIN_NS;
-		return false;
+		return;
 	}
 	core->effects |= DELEG_CORE_WAKE | DELEG_CORE_SAVE;
 	if (flight.kind == DELEG_CORE_SENT_RETURN) {
 		return_ended(core, flight.number, err);
-		return false;
+		return;
 	}
-	if (err != RFS_ERR_OK)
-		return batch_refused(core, flight.slice.parts, err, reply);
+	if (err != RFS_ERR_OK) {
+		batch_refused(core, now, err, reply);
+		return;
+	}
 	if (flight.ends)
 		judge_end(core, now.raw_ns);
 	/* Without the delegation, the cluster can refuse what it has no room
@@ -325,7 +343,6 @@ bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 		pause_for(core, now.raw_ns, core->pause.max_ns);
 	fit_batches(core, flight.slice.bytes, now.raw_ns - flight.since_raw_ns);
 	batch_arrived(core, &flight);
-	return false;
 }
 
 /* --- recalls --- */

@@ -16,10 +16,8 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 			   DistributedFs__FileRequest *request,
 			   int64_t *due_raw_ns);
 
-/* The result of that request; reply may be NULL after an error. True: the
- * delegation is lost, and the kernel's pages may show data that the cluster
- * lacks. */
-bool deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
+/* The result of that request; reply may be NULL after an error. */
+void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 			    enum rfs_err err,
 			    const DistributedFs__FileReply *reply);
 

@@ -59,19 +59,8 @@ struct performance {
 static void on_changed(void *ctx, uint64_t ino)
 {
 	const struct performance *performance = ctx;
-	struct deleg_core *core = performance->core;
-	const struct loss_risk risk = {
-		.ino = ino,
-		.change = performance->out->change,
-		.is_data = performance->out->command->op == COMMAND_WRITE,
-		.is_new_file = performance->out->command->op == COMMAND_CREATE,
-		.writer = performance->asked->origin.writer,
-	};
+	const struct deleg_core *core = performance->core;
 
-	risks_add(&core->risks, risk);
-	if (performance->asked->origin.has_locks &&
-	    core->is_locked(core->is_locked_ctx, ino))
-		performance->out->is_fenced = true;
 	if (core->changed != NULL)
 		core->changed(core->changed_ctx, ino);
 }
@@ -101,7 +90,6 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		.new_ino = makes ? core->next_ino : 0,
 		.ts_ns = next_ts_ns(core, change),
 		.raw_ns = now.raw_ns,
-		.is_fenced = change->origin.fence != 0,
 		.save = save_copy,
 	};
 	struct performance performance = {core, &out, change};
@@ -145,7 +133,7 @@ static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
 		core->change - core->committed > WAITING_CHANGES_MAX);
 }
 
-/* A part can be fenced only to the session of its delegation. */
+/* Only a lock of the delegation's session stops the mount if it is lost. */
 static bool may_wait(const struct deleg_core *core,
 		     const struct deleg_core_change *change)
 {

@@ -24,10 +24,7 @@ enum deleg_core_step {
 
 /* The sender of a change. */
 struct deleg_origin {
-	int32_t writer; /* the process of a write (losses.h) */
-	uint64_t
-		fence; /* the session of the locks that it relies on; 0: none */
-	bool has_locks;	    /* on any file: core.is_locked is asked */
+	uint64_t fence;	    /* the session of its locks; 0: it relies on none */
 	bool is_background; /* it has a page locked, so it acquires nothing */
 	void *request;	    /* for core.save */
 };

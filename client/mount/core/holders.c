@@ -64,21 +64,18 @@ void holders_release(struct holders *holders, struct holder *holder)
 		holders_forget(holders, holder);
 }
 
-bool holders_lose(struct holders *holders, uint64_t session,
-		  uint64_t last_handle)
+void holders_lose(struct holder *holder, uint64_t last_handle)
 {
-	bool has_lost = false;
-
-	for (size_t i = 0; i < holders->used; i++) {
-		struct holder *holder = &holders->list[i];
-
-		if (holder->session == 0 || holder->session > session ||
-		    holder->last_handle != 0)
-			continue;
+	if (holder->last_handle == 0)
 		holder->last_handle = last_handle;
-		has_lost = true;
-	}
-	return has_lost;
+}
+
+void holders_move(struct holders *holders, uint64_t session)
+{
+	for (size_t i = 0; i < holders->used; i++)
+		if (holders->list[i].session != 0 &&
+		    holders->list[i].last_handle == 0)
+			holders->list[i].session = session;
 }
 
 /* The opener answers for its children, its mappings and its loop devices. */

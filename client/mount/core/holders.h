@@ -1,7 +1,7 @@
 /* The processes that have exclusive locks, or have lost them (rule F37).
  *
  * A lock often guards other files than its own. So all writes of a holder are
- * bound to the session of its locks. When that session has ended, the holder
+ * bound to the session of its locks. When it has lost one of them, the holder
  * cannot write through the descriptions that were open until then, also after
  * an unlock. Later descriptions work, so that a server recovers by itself.
  *
@@ -25,7 +25,7 @@
 
 struct holder {
 	_Atomic uint64_t session; /* 0: free */
-	uint64_t last_handle;	  /* at the end of the session; 0: it goes on */
+	uint64_t last_handle;	  /* when it lost a lock; 0: it goes on */
 	uint64_t shared_handle;	  /* of a lock by flock(2); else 0 */
 	int32_t process;
 	uint32_t lock_count;
@@ -50,9 +50,11 @@ struct holder *holders_add(struct holders *holders, uint64_t session,
 			   int32_t process, uint64_t shared_handle);
 void holders_release(struct holders *holders, struct holder *holder);
 
-/* This session and all earlier ones have ended. True: a holder had one. */
-bool holders_lose(struct holders *holders, uint64_t session,
-		  uint64_t last_handle);
+/* One of its locks is lost. last_handle: the latest description so far. */
+void holders_lose(struct holder *holder, uint64_t last_handle);
+
+/* All other holders go on in this session. */
+void holders_move(struct holders *holders, uint64_t session);
 
 /* The session in which the write must take effect, 0 for any, or
  * HOLDERS_STOPPED. */

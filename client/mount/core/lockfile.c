@@ -132,12 +132,18 @@ static void publish(struct lockfile *file)
 
 /* --- calls --- */
 
-/* Mapped changes meet the fence now, and are dropped. Waiting requests have
- * nothing to lose, and ask again in the next session. */
-static void lose_session(struct lockfile *file)
+/* Waiting requests have nothing to lose, and ask again in the next session. */
+static void lapse(struct lockfile *file)
 {
 	forget_tickets(file);
 	file->mode = LOCKFILE_CLUSTER;
+	file->has_lapsed = true;
+	file->in_doubt = true;
+}
+
+/* Mapped changes meet the fence now, and are dropped. */
+static void lose_locks(struct lockfile *file)
+{
 	file->in_doubt = false;
 	file->lost = file->table.count > 0;
 	if (!file->lost)
@@ -149,8 +155,8 @@ static void lose_session(struct lockfile *file)
 /* Every result of a call passes here. */
 static enum rfs_err heard(struct lockfile *file, enum rfs_err err)
 {
-	if (err == RFS_ERR_NO_SESSION)
-		lose_session(file);
+	if (err == RFS_ERR_NO_SESSION && file->session != 0)
+		lapse(file);
 	else if (lockcall_is_outage(err))
 		file->outage = err;
 	return err;
@@ -260,6 +266,30 @@ static enum rfs_err opened(struct lockfile *file, enum rfs_err err)
 	return err;
 }
 
+/* A new session is in use. With the locks, it stays in doubt: programs may have
+ * released some meanwhile. */
+static enum rfs_err reopened(struct lockfile *file, enum rfs_err err)
+{
+	if (lockcall_is_outage(err))
+		return err;
+	file->has_lapsed = false;
+	if (file->heir <= file->session) {
+		lose_locks(file);
+		return file->lost ? RFS_ERR_IO : RFS_ERR_NO_SESSION;
+	}
+	file->session = file->heir;
+	then(file, end_doubt);
+	if (file->unwritten)
+		write_out(file);
+	return RFS_ERR_OK;
+}
+
+static enum rfs_err confirmed(struct lockfile *file, enum rfs_err err)
+{
+	return file->has_lapsed ? ask(file, LOCKCALL_OPEN, NULL, reopened)
+				: end_doubt(file, err);
+}
+
 /* `ready` gets OK if the cluster can be asked and the table can be trusted. */
 static enum rfs_err get_ready(struct lockfile *file, stage *ready)
 {
@@ -272,7 +302,7 @@ static enum rfs_err get_ready(struct lockfile *file, stage *ready)
 		return file->outage;
 	if (file->session == 0)
 		return ask(file, LOCKCALL_OPEN, NULL, opened);
-	return ask(file, LOCKCALL_CONFIRM, NULL, end_doubt);
+	return ask(file, LOCKCALL_CONFIRM, NULL, confirmed);
 }
 
 /* --- the delegation --- */
@@ -416,7 +446,7 @@ static enum rfs_err release_here(struct lockfile *file, enum rfs_err err)
 		return released;
 	file->freed = true;
 	if (file->lost)
-		lose_session(file);
+		lose_locks(file);
 	else if (!decides_here(file))
 		return release_there(file);
 	return RFS_ERR_OK;
@@ -429,7 +459,7 @@ static enum rfs_err release(struct lockfile *file)
 	if (!has_any(file, lock))
 		return RFS_ERR_OK;
 	then(file, release_here);
-	if (file->lost)
+	if (file->lost || file->request->sends_first)
 		write_out(file);
 	else
 		before_yielding(file, lock);
@@ -848,6 +878,11 @@ enum lockfile_need lockfile_step(struct lockfile *file, int64_t now_ns)
 
 /* --- between rounds --- */
 
+uint64_t lockfile_session(const struct lockfile *file)
+{
+	return file->session != 0 ? MAX(file->session, file->heir) : 0;
+}
+
 bool lockfile_call_changes(const struct lockfile *file)
 {
 	const enum lockcall_op op = file->call.op;
@@ -865,7 +900,7 @@ const struct lockfile *lockfile_successor(const struct lockfile *file,
 	if (!is_changing && first_queued(file) == NULL)
 		return file;
 	copy->ino = file->ino;
-	copy->session = file->session;
+	copy->session = lockfile_session(file);
 	copy->mode = LOCKFILE_CLUSTER;
 	copy->unwritten = file->unwritten;
 	copy->requests = file->requests;

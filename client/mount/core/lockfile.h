@@ -18,9 +18,10 @@
  * an answer may leave more in the cluster. The file is then in doubt, and takes
  * no lock until the cluster has got the table (rule F20).
  *
- * When the session ends, the locks are lost. They stay in the table, and keep
- * the file fenced (client/lib/core/fences.h), until their programs give them
- * up.
+ * When the session ends, the next one may get the locks back (rule F49). The
+ * host asks for that before it uses the new session, and then sets `heir`.
+ * Otherwise the locks are lost. They stay in the table, and keep the file
+ *fenced (client/lib/core/fences.h), until their programs give them up.
  *
  * The host (client/mount/lock/locks.c, or the simulator) begins a round, and
  * then calls lockfile_step() and carries out its task until there is none. A
@@ -38,6 +39,7 @@ struct lockfile_request {
 	enum lockfile_op op;
 	struct lock lock; /* TEST: afterwards the lock in the way, if found */
 	bool blocks;	  /* TAKE: it waits for the lock */
+	bool sends_first; /* RELEASE: the mount has unsent changes (F51) */
 	bool has_ranges;  /* its owner may have ranges, in any file */
 	int64_t begun_raw_ns;
 	int64_t timeout_ns; /* for an outage before it has begun to wait */
@@ -91,6 +93,7 @@ struct lockfile {
 	struct lockfile_request *requests; /* oldest first; the host appends */
 	_Atomic bool recalled;		   /* any thread may set it */
 	_Atomic uint64_t held_in; /* the session of the locks; 0: none */
+	_Atomic uint64_t heir;	  /* the last session that got them back */
 
 	/* Effects. */
 	struct lockfile_request *request; /* being served; may be NULL */
@@ -103,6 +106,7 @@ struct lockfile {
 	uint64_t session;
 	struct locktable table; /* granted locks only */
 	bool in_doubt;
+	bool has_lapsed; /* its session has ended, and no other is in use yet */
 	bool lost;
 	bool unwritten;	     /* a mapping may have changes from a former lock */
 	bool warned;	     /* of a foreign WAL index */
@@ -129,6 +133,9 @@ void lockfile_init(struct lockfile *file, uint64_t ino);
 
 /* The host removes the fence. */
 void lockfile_fini(struct lockfile *file);
+
+/* The session that has the locks, also if the file has not noticed its heir. */
+uint64_t lockfile_session(const struct lockfile *file);
 
 /* Is a call due that may change locks in the cluster? Save the state first. */
 bool lockfile_call_changes(const struct lockfile *file);

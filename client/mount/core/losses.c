@@ -26,7 +26,6 @@ static void copy_records(const struct losses *losses)
 	struct losses_image *image = &copy->images[index];
 
 	image->count = losses->count;
-	image->unreported_changes = losses->unreported_changes;
 	image->range_first_ino = losses->range.first_ino;
 	image->range_last_ino = losses->range.last_ino;
 	image->range_number = losses->range.number;
@@ -93,8 +92,7 @@ struct loss_record losses_get(const struct losses *losses, uint64_t ino)
 
 	if (ino == LOSSES_ANY) {
 		record.number = losses->count;
-		record.is_unreported = losses->unreported_changes > 0 ||
-				       count_unheard(losses) > 0;
+		record.is_unreported = count_unheard(losses) > 0;
 	} else if (is_at(losses, index, ino)) {
 		record = losses->records[index];
 	} else if (is_in_range(losses, ino)) {
@@ -233,29 +231,17 @@ static enum rfs_err err_of(enum rfs_err cause)
 
 void losses_add(struct losses *losses, const struct loss *loss)
 {
-	losses->count++;
-	losses->unreported_changes += loss->change_count;
-	for (size_t i = 0; i < loss->risk_count; i++) {
-		const struct loss_risk *risk = &loss->risks[i];
-		struct loss_record record = losses_get(losses, risk->ino);
+	struct loss_record record = losses_get(losses, loss->ino);
 
-		record.number = losses->count;
-		record.age_sec = 0;
-		record.err = err_of(loss->cause);
-		record.is_unreported = true;
-		record.is_unheard |= loss->change_count == 0;
-		record.lacks_data |= risk->is_data || risk->is_new_file;
-		if (risk->is_data &&
-		    (risk->writer == LOSSES_ANYBODY ||
-		     !add_writer(losses, risk->ino, risk->writer)))
+	record.number = ++losses->count;
+	record.age_sec = 0;
+	record.err = err_of(loss->cause);
+	record.is_unreported = record.is_unheard = record.lacks_data = true;
+	for (size_t i = 0; i < loss->writer_count; i++)
+		if (loss->writers[i] == LOSSES_ANYBODY ||
+		    !add_writer(losses, loss->ino, loss->writers[i]))
 			record.has_unknown_writer = true;
-		put(losses, record);
-	}
-	if (loss->has_unlisted) {
-		fold_records(losses);
-		widen_range(losses, 1, UINT64_MAX);
-	}
-	copy_records(losses);
+	update(losses, record);
 }
 
 /* --- descriptions --- */
@@ -315,7 +301,6 @@ static void note_error(struct losses *losses, struct loss_record record,
 		       enum loss_call call, int32_t process)
 {
 	if (record.ino == LOSSES_ANY) {
-		(void)losses_take_changes(losses);
 		(void)losses_take_files(losses);
 		return;
 	}
@@ -353,17 +338,11 @@ enum rfs_err losses_check(struct losses *losses, struct loss_cursor *cursor,
 	return err;
 }
 
-enum rfs_err losses_rely_on(struct losses *losses, uint64_t ino, bool is_dir)
+enum rfs_err losses_rely_on(const struct losses *losses, uint64_t ino)
 {
-	struct loss_record record = losses_get(losses, ino);
+	const struct loss_record record = losses_get(losses, ino);
 
-	if (!record.lacks_data)
-		return RFS_ERR_OK;
-	if (is_dir) {
-		record.lacks_data = false;
-		update(losses, record);
-	}
-	return record.err;
+	return record.lacks_data ? record.err : RFS_ERR_OK;
 }
 
 /* --- the end of a loss --- */
@@ -377,15 +356,6 @@ void losses_emptied(struct losses *losses, uint64_t ino)
 		writer->ino = 0;
 	if (record.is_unreported)
 		update(losses, as_reported(record));
-}
-
-uint64_t losses_take_changes(struct losses *losses)
-{
-	const uint64_t change_count = losses->unreported_changes;
-
-	losses->unreported_changes = 0;
-	copy_records(losses);
-	return change_count;
 }
 
 unsigned int losses_take_files(struct losses *losses)
@@ -424,7 +394,6 @@ static void load_records(struct losses *losses,
 			 const struct losses_image *image)
 {
 	losses->count = image->count;
-	losses->unreported_changes = image->unreported_changes;
 	losses->range.first_ino = image->range_first_ino;
 	losses->range.last_ino = image->range_last_ino;
 	losses->range.number = image->range_number;

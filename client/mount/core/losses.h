@@ -1,4 +1,4 @@
-/* Which inodes have lost changes that programs had an answer for, and which
+/* Which files have lost writes that programs had an answer for, and which
  * open file descriptions that stops (rule F11 of SAFETY.md).
  *
  * A description is stopped until it is closed if
@@ -36,20 +36,10 @@
  * every 300 s by default. */
 #define LOSSES_HOLD_BACK_SEC 900u
 
-/* A change of one inode that the cluster does not have. */
-struct loss_risk {
-	uint64_t ino;
-	uint64_t change;
-	bool is_data;
-	bool is_new_file; /* the inode is that file, or its directory */
-	int32_t writer;	  /* of data */
-};
-
 struct loss {
-	struct loss_risk *risks;
-	size_t risk_count;
-	bool has_unlisted;     /* any other inode may have suffered too */
-	uint64_t change_count; /* of delegated changes; 0: cached writes */
+	uint64_t ino;
+	const int32_t *writers; /* processes */
+	size_t writer_count;
 	enum rfs_err cause;
 };
 
@@ -59,8 +49,8 @@ struct loss_record {
 	uint32_t age_sec;
 	enum rfs_err err;   /* DQUOT, NOSPC or HOLD_LOST */
 	bool is_unreported; /* by fsync; the other flags imply this one */
-	bool is_unheard;    /* of cached writes: not even close has failed */
-	bool lacks_data;    /* of a directory: it lacks a new file */
+	bool is_unheard;    /* not even close has failed */
+	bool lacks_data;    /* a writer may not know that */
 	bool has_unknown_writer;
 };
 
@@ -76,8 +66,7 @@ struct loss_writers {
 };
 
 struct losses {
-	_Atomic uint64_t count;	     /* any thread may read it */
-	uint64_t unreported_changes; /* to LOSSES_ANY */
+	_Atomic uint64_t count; /* any thread may read it */
 
 	struct loss_record *records; /* sorted by inode; NULL before a loss */
 	size_t record_count;
@@ -126,20 +115,17 @@ enum rfs_err losses_check(struct losses *losses, struct loss_cursor *cursor,
 
 /* --- names --- */
 
-/* The error for a change of names that relies on the inode's content. A
- * directory fails only once, because few programs would ever sync it. */
-RFS_MUST_USE enum rfs_err losses_rely_on(struct losses *losses, uint64_t ino,
-					 bool is_dir);
+/* The error for a change of names that relies on the file's content. */
+RFS_MUST_USE enum rfs_err losses_rely_on(const struct losses *losses,
+					 uint64_t ino);
 
 /* --- the end of a loss --- */
 
 /* The file was emptied or is gone, so it no longer lacks the lost writes. */
 void losses_emptied(struct losses *losses, uint64_t ino);
 
-/* For unmount: these two report to LOSSES_ANY. They return how many delegated
- * changes were lost, and how many files have lost cached writes unheard.
- */
-uint64_t losses_take_changes(struct losses *losses);
+/* For unmount: reports to LOSSES_ANY. Returns how many files have lost writes
+ * unheard. */
 unsigned int losses_take_files(struct losses *losses);
 
 /* Forgets the writers of the inode, or of LOSSES_ANY, that have ended. */

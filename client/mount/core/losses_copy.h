@@ -1,4 +1,4 @@
-/* A copy of struct losses and struct risks in memory that outlives the process
+/* A copy of struct losses in memory that outlives the process
  * (rule P3, RESTART.md). It is valid after each single store. Its layout is
  * part of base/mountstate.h. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_LOSSES_COPY_H
@@ -6,11 +6,9 @@
 
 #include "client/mount/core/losses.h"
 
-#define LOSSES_COPY_RISKS_MAX (1u << 17)
-
 struct losses_image {
 	uint64_t count;
-	uint64_t unreported_changes;
+	uint64_t unused; /* releases before 0.16 read it */
 	uint64_t range_first_ino;
 	uint64_t range_last_ino;
 	uint64_t range_number;
@@ -32,17 +30,9 @@ struct losses_copy {
 	_Atomic uint64_t image_index; /* the other one is being written */
 	struct losses_image images[2];
 
-	/* The risks are a ring: its first index, and from bit 32 on its count.
-	 */
-	_Atomic uint64_t ring;
-	_Atomic uint64_t has_unlisted; /* any inode may be at risk */
-	struct {
-		uint64_t ino;
-		/* Release 0.10.0 reads these three as one flag. */
-		uint16_t is_data;
-		uint16_t is_new_file;
-		int32_t writer;
-	} risks[LOSSES_COPY_RISKS_MAX];
+	/* Releases before 0.16 list the inodes with delegated changes here. */
+	uint64_t has_risks[2];
+	uint64_t risks[1u << 18];
 };
 
 #endif

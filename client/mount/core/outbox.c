@@ -87,7 +87,7 @@ static struct bytes encode(struct outbox *outbox,
 	size_t bytes;
 
 	command.session = outbox->session;
-	command.seq = change->is_fenced ? BATCH_SEQ_FENCED : BATCH_SEQ_PLAIN;
+	command.seq = BATCH_SEQ_PLAIN;
 	command.acked_below = 1;
 	enum rfs_err err = command_encode(&command, outbox->image,
 					  COMMAND_IMAGE_MAX_BYTES, &bytes);
@@ -153,7 +153,6 @@ static enum rfs_err put_write(struct outbox *outbox)
 		.ts_ns = write->ts_ns,
 		.change = write->change,
 		.raw_ns = write->since_raw_ns,
-		.is_fenced = write->is_fenced,
 	};
 
 	if (write->bytes == 0)
@@ -181,14 +180,13 @@ static enum rfs_err add_write(struct outbox *outbox,
 	const struct command *command = change->command;
 	struct outwrite *write = &outbox->write;
 
-	if (!goes_on(write, command) || write->is_fenced != change->is_fenced) {
+	if (!goes_on(write, command)) {
 		enum rfs_err err = put_write(outbox);
 
 		if (err != RFS_ERR_OK)
 			return err;
 		write->ino = command->ino;
 		write->user = command->user;
-		write->is_fenced = change->is_fenced;
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
 	}
@@ -250,7 +248,6 @@ static bool follows_times(struct outbox *outbox, const struct outchange *change,
 	    !sets_only(&times, SET_TIMES) ||
 	    !(times.set_mask & COMMAND_SET_MTIME) ||
 	    times.ino != command->ino || times.user.uid != command->user.uid ||
-	    (times.seq == BATCH_SEQ_FENCED) != change->is_fenced ||
 	    encode(outbox, change).bytes != part.image.bytes)
 		return false;
 	*both = *command;
@@ -321,7 +318,6 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 		.command = &command,
 		.new_ino = copy->head.new_ino,
 		.ts_ns = copy->head.ts_ns,
-		.is_fenced = command.seq == BATCH_SEQ_FENCED,
 	};
 
 	outbox->session = command.session;

@@ -60,7 +60,6 @@ struct outbox {
 		size_t bytes; /* 0: there is none */
 		uint64_t ino;
 		struct command_user user; /* without groups */
-		bool is_fenced;
 		uint64_t offset;
 		uint64_t change;
 		int64_t ts_ns;
@@ -74,7 +73,6 @@ struct outchange {
 	int64_t ts_ns;
 	uint64_t change;
 	int64_t raw_ns;
-	bool is_fenced; /* it relies on locks of outbox.session */
 	/* Gets the copy first. False: there is no room. May be NULL. */
 	bool (*save)(void *ctx, const struct outcopy *copy);
 	void *save_ctx;

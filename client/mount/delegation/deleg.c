@@ -21,7 +21,7 @@
 #define USER_XATTRS "user."	      /* they need the permission to read */
 #define GIVE_UP_NS  (500 * NS_PER_MS) /* for the end of an empty delegation */
 
-/* --- waiting for the cluster: rules H3, H7 and H9 --- */
+/* --- waiting for the cluster: rules H3 and H7 --- */
 
 /* Under the lock, which is given up meanwhile. TIMEDOUT. */
 static enum rfs_err settle_without_limit(struct deleg_state *deleg,
@@ -76,7 +76,10 @@ static enum rfs_err settle(struct deleg_state *deleg, struct raftfs *fs,
 
 static enum rfs_err settle_all(struct deleg_state *deleg, struct raftfs *fs)
 {
-	return settle(deleg, fs, deleg_core_sync(&deleg->core), NULL);
+	const uint64_t change = deleg_core_sync(&deleg->core);
+
+	(void)settle(deleg, fs, change, NULL);
+	return deleg_core_barrier_end(&deleg->core, change);
 }
 
 enum rfs_err deleg_sync(struct deleg_state *deleg, struct raftfs *fs)
@@ -96,11 +99,11 @@ enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
 	if (call->first)
 		return RFS_ERR_OK;
 	deleg_state_lock(deleg);
-	const struct deleg_core_barrier barrier = deleg_core_barrier_begin(
+	const uint64_t change = deleg_core_barrier_begin(
 		&deleg->core, &call->request, call->mutation);
 
-	(void)settle(deleg, fs, barrier.change, call);
-	const enum rfs_err err = deleg_core_barrier_end(&deleg->core, &barrier);
+	(void)settle(deleg, fs, change, call);
+	const enum rfs_err err = deleg_core_barrier_end(&deleg->core, change);
 
 	if (!call->mutation) {
 		const struct deleg_core_now now = deleg_state_now(deleg);
@@ -144,12 +147,9 @@ static bool send_next(struct deleg_state *deleg, struct call *call,
 	if (err != RFS_ERR_OK && call->reply != NULL)
 		tickets_learn(&deleg->fs->shared->tickets, call->reply);
 	deleg_state_lock(deleg);
-	const bool lost = deleg_core_flush_heard(
-		&deleg->core, deleg_state_now(deleg), err, call->reply);
-
+	deleg_core_flush_heard(&deleg->core, deleg_state_now(deleg), err,
+			       call->reply);
 	deleg_state_unlock(deleg);
-	if (lost && deleg->lost != NULL)
-		deleg->lost(deleg->lost_ctx);
 	return true;
 }
 
@@ -222,7 +222,7 @@ bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs)
 {
 	deleg_state_lock(deleg);
 	deleg_core_begin_end(&deleg->core);
-	const bool sent = settle_all(deleg, fs) == RFS_ERR_OK;
+	const bool sent = settle_all(deleg, fs) != RFS_ERR_TIMEDOUT;
 	const int64_t end_raw_ns = clock_raw_ns() + GIVE_UP_NS;
 
 	while (deleg->core.state == DELEG_CORE_ENDING &&
@@ -230,6 +230,27 @@ bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs)
 		continue;
 	deleg_state_unlock(deleg);
 	return sent;
+}
+
+bool deleg_has_unsent(struct deleg_state *deleg)
+{
+	if (!deleg->is_enabled)
+		return false;
+	deleg_state_lock(deleg);
+	const bool has = !outbox_is_empty(&deleg->core.outbox);
+
+	deleg_state_unlock(deleg);
+	return has || files_have_older(deleg->files, INT64_MAX);
+}
+
+uint64_t deleg_take_lost(struct deleg_state *deleg)
+{
+	deleg_state_lock(deleg);
+	const uint64_t count = deleg->core.lost_changes;
+
+	deleg->core.lost_changes = 0;
+	deleg_state_unlock(deleg);
+	return count;
 }
 
 bool deleg_is_idle(struct deleg_state *deleg)
@@ -247,11 +268,14 @@ uint64_t deleg_attach(struct deleg_state *deleg, bool has_crashed)
 	struct deleg_core *core = &deleg->core;
 
 	deleg_state_lock(deleg);
-	const bool are_saved =
-		saved_outbox_attach(&deleg->saved, core, has_crashed);
-	const uint64_t lost_count =
-		risks_attach(&core->risks, &mountstate->losses, are_saved);
+	saved_outbox_attach(&deleg->saved, core, has_crashed);
+	const uint64_t lost_count = core->lost_changes;
 
+	if (lost_count > 0)
+		owner_stop(
+			&deleg->fs->shared->owner,
+			"its process has died, and has left no sound copy of "
+			"its unsent changes");
 	pthread_mutex_unlock(&deleg->lock);
 	return lost_count;
 }
@@ -270,15 +294,13 @@ bool deleg_finish(struct deleg_state *deleg)
 	struct deleg_core *core = &deleg->core;
 
 	deleg_state_lock(deleg);
-	const uint64_t loss_count = core->risks.loss_count;
-
 	deleg_core_stop(core);
 	const uint64_t last = deleg_core_sync(core);
 
 	/* The batch under way ends by its own time limit. */
 	while (!deleg_core_is_settled(core, last))
 		(void)deleg_state_wait(deleg, INT64_MAX);
-	const bool sent = core->risks.loss_count == loss_count;
+	const bool sent = core->loss_err == RFS_ERR_OK;
 
 	deleg_state_unlock(deleg);
 	return sent;
@@ -288,7 +310,6 @@ void deleg_stop(struct deleg_state *deleg)
 {
 	if (deleg->is_enabled)
 		stop_sending(deleg);
-	risks_fini(&deleg->core.risks);
 }
 
 /* --- changes --- */

@@ -12,7 +12,7 @@
  *
  * If the cluster does not hear of the mount for too long, the delegation
  * lapses, and the changes are sent late (H12). If the cluster refuses one, the
- * inodes that it and the later ones changed report a loss (H9).
+ * mount stops (F50).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
 #define RAFTFS_CLIENT_MOUNT_DELEGATION_DELEG_H
@@ -28,6 +28,12 @@ void deleg_init(struct deleg_state *deleg, struct cache *cache,
 /* End the present delegation, and wait for that. False: changes still wait. */
 bool deleg_give_up(struct deleg_state *deleg, struct raftfs *fs);
 
+/* With -o commit: do delegated changes wait, or data of open files? */
+bool deleg_has_unsent(struct deleg_state *deleg);
+
+/* How many changes were lost since the last call. */
+uint64_t deleg_take_lost(struct deleg_state *deleg);
+
 /* Has the cluster no delegation of this mount, and is none being taken? */
 bool deleg_is_idle(struct deleg_state *deleg);
 
@@ -38,7 +44,7 @@ uint64_t deleg_attach(struct deleg_state *deleg, bool has_crashed);
 /* In the next process, once it may use the session: send that outbox. */
 void deleg_resume(struct deleg_state *deleg);
 
-/* No more changes come: wait until all are sent. False: they were lost now. */
+/* No more changes come: wait until all are sent. False: some are lost. */
 bool deleg_finish(struct deleg_state *deleg);
 
 /* Send everything, and end the delegation. */
@@ -98,8 +104,7 @@ bool deleg_has_changed(struct deleg_state *deleg, uint64_t ino);
 bool deleg_lend(struct deleg_state *deleg, bool renew_only,
 		struct raftfs_attr *attr);
 
-/* Wait until everything done so far is in the cluster, or lost: to confirm it
- * to a program, call stops_check() afterwards. TIMEDOUT. */
+/* Wait until all delegated changes are in the cluster. TIMEDOUT; HOLD_LOST. */
 RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg,
 				     struct raftfs *fs);
 

@@ -1,7 +1,7 @@
 /* The clock readings that the core gets, and the effects that it asks for. */
 #include "client/mount/delegation/deleg_state.h"
 
-#include <inttypes.h>
+#include <stdio.h>
 
 #include "client/mount/base/condwait.h"
 #include "common/os/clock.h"
@@ -17,14 +17,9 @@ static void on_changed(void *ctx, uint64_t ino)
 		atime_cancel(deleg->atime, ino);
 }
 
-static void on_lost(void *stops, const struct loss *loss)
+static bool has_cached(void *files, int64_t raw_ns)
 {
-	stops_add(stops, loss);
-}
-
-static bool is_locked(void *fs, uint64_t ino)
-{
-	return session_file_fence(fs, ino) != 0;
+	return files_have_older(files, raw_ns);
 }
 
 static int64_t bypassed_raw_ns(void *files, uint64_t ino)
@@ -48,14 +43,12 @@ void deleg_state_init(struct deleg_state *deleg, struct cache *cache,
 	pthread_cond_init(&deleg->changed, NULL);
 	deleg_core_init(&deleg->core, commit_ns);
 	deleg->core.is_remote = session_is_remote(deleg->fs);
-	deleg->core.is_locked = is_locked;
-	deleg->core.is_locked_ctx = deleg->fs;
+	deleg->core.has_cached = has_cached;
+	deleg->core.has_cached_ctx = files;
 	deleg->core.bypassed_raw_ns = bypassed_raw_ns;
 	deleg->core.bypassed_ctx = files;
 	deleg->core.changed = on_changed;
 	deleg->core.changed_ctx = deleg;
-	deleg->core.risks.lost = on_lost;
-	deleg->core.risks.lost_ctx = &files->stops;
 }
 
 struct deleg_core_now deleg_state_now(struct deleg_state *deleg)
@@ -71,19 +64,19 @@ struct deleg_core_now deleg_state_now(struct deleg_state *deleg)
 	return (struct deleg_core_now){raw_ns, deleg->suspend_count};
 }
 
-static void log_effects(const struct deleg_core *core, unsigned int effects)
+/* Under the lock, so no program that waits for the lost changes goes on first.
+ */
+static void stop_mount(struct deleg_state *deleg)
 {
-	if (effects & DELEG_CORE_LEASE_OVER)
-		log_warn("the cluster has not confirmed this mount's hold in "
-			 "time: programs now wait for the cluster");
-	if (effects & DELEG_CORE_LOST)
-		log_error("the cluster does not take changes that programs "
-			  "made here within the last seconds: they are lost: "
-			  "%s (%" PRIu64 " changes); the next fsync of each "
-			  "file and directory that they changed fails with "
-			  "EIO: check the files, then run sync(1) with the "
-			  "mount point as argument",
-			  rfs_err_text(core->loss_err), core->lost_changes);
+	const enum rfs_err err = deleg->core.loss_err;
+	char reason[CALL_REASON_MAX];
+
+	snprintf(reason, sizeof(reason), "its unsent changes are lost: %s",
+		 err == RFS_ERR_HOLD_LOST
+			 ? "another client has changed their directories "
+			   "during an outage, or 7 days have passed"
+			 : rfs_err_text(err));
+	owner_stop(&deleg->fs->shared->owner, reason);
 }
 
 static void carry_out(struct deleg_state *deleg)
@@ -92,7 +85,11 @@ static void carry_out(struct deleg_state *deleg)
 
 	if (effects == 0)
 		return;
-	log_effects(&deleg->core, effects);
+	if (effects & DELEG_CORE_LEASE_OVER)
+		log_warn("the cluster has not confirmed this mount's hold in "
+			 "time: programs now wait for the cluster");
+	if (effects & DELEG_CORE_LOST)
+		stop_mount(deleg);
 	if ((effects & DELEG_CORE_SAVE) && deleg->core.save != NULL)
 		saved_outbox_update(&deleg->saved, &deleg->core);
 	if (effects & DELEG_CORE_REVOKE)

@@ -28,9 +28,6 @@ struct deleg_state {
 	struct inodes *inodes;
 	struct atime *atime; /* may be NULL */
 	bool is_enabled;     /* else commits are synchronous */
-	/* Changes that programs had the answer to are lost. May be NULL. */
-	void (*lost)(void *ctx);
-	void *lost_ctx;
 	struct flush_item flush;
 	struct recall_listener *listener;
 

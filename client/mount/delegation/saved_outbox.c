@@ -77,35 +77,41 @@ static bool refill(struct saved_outbox *saved, uint64_t done,
 	return true;
 }
 
-static bool restore(struct saved_outbox *saved, struct deleg_core *core)
+/* Release 0.10 saves no changes, and only lists their inodes. */
+static void restore(struct saved_outbox *saved, struct deleg_core *core)
 {
 	const struct deleg_core_return progress = {
 		checked_word_get(&mountstate->head.delegation),
 		checked_word_get(&mountstate->head.parts_done),
 	};
+	const uint64_t *has_risks = mountstate->losses.has_risks;
 	const bool is_whole = saved_changes_take(list(), &saved->copies);
+	const bool is_named =
+		progress.number != 0 && progress.number != CHECKED_WORD_DAMAGED;
 	struct outbox outbox;
 
-	if (progress.number == 0 || progress.number == CHECKED_WORD_DAMAGED)
-		return false;
-	if (is_whole && progress.done != CHECKED_WORD_DAMAGED &&
+	if (is_named && is_whole && progress.done != CHECKED_WORD_DAMAGED &&
 	    refill(saved, progress.done, &outbox)) {
 		deleg_core_resume(core, progress, &outbox);
-		return true;
+		return;
 	}
-	deleg_core_return_unused(core, progress.number);
-	return false;
+	if (is_named)
+		deleg_core_return_unused(core, progress.number);
+	if (progress.number != 0 ? !is_whole || saved->copies != NULL
+				 : (has_risks[0] | has_risks[1]) != 0)
+		deleg_core_lose(core, RFS_ERR_CORRUPT, 1);
 }
 
-bool saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
+void saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
 			 bool has_crashed)
 {
-	const bool is_restored = has_crashed && restore(saved, core);
-
-	if (!has_crashed)
+	if (has_crashed)
+		restore(saved, core);
+	else
 		checked_word_set(list().count, 0);
+	memset(mountstate->losses.has_risks, 0,
+	       sizeof(mountstate->losses.has_risks));
 	core->save = add_copy;
 	core->save_ctx = saved;
 	saved_outbox_update(saved, core);
-	return is_restored;
 }

@@ -13,9 +13,8 @@ struct saved_outbox {
 };
 
 /* Saves the changes of a new core from now on. After a crash, the core first
- * gets the dead process's delegation. True: it has all changes of that. False:
- * there was none, or a copy is damaged. */
-bool saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
+ * gets the dead process's delegation. It is lost if a copy is damaged. */
+void saved_outbox_attach(struct saved_outbox *saved, struct deleg_core *core,
 			 bool has_crashed);
 
 /* The effect DELEG_CORE_SAVE. */

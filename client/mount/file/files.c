@@ -2,6 +2,7 @@
 #include "client/mount/file/files.h"
 
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -58,24 +59,27 @@ static void begin_write(struct file *file, pid_t process)
 	pthread_mutex_unlock(&writers->lock);
 }
 
+/* Nobody else can see a file that has no name, so its loss parts no history. */
 static void on_lost(void *ctx, uint64_t ino, enum rfs_err err)
 {
 	struct file *file = ctx;
-	struct loss_risk risks[FILES_WRITERS_MAX];
+	struct stops *stops = &file->files->stops;
 	const unsigned int count = file->writers.count;
-	const struct loss loss = {.risks = risks,
-				  .risk_count = count > 0 ? count : 1,
-				  .cause = err};
+	int32_t writers[FILES_WRITERS_MAX];
+	const struct loss loss = {ino, writers, count > 0 ? count : 1, err};
+	char reason[CALL_REASON_MAX];
 
-	for (size_t i = 0; i < loss.risk_count; i++)
-		risks[i] = (struct loss_risk){.ino = ino,
-					      .is_data = true,
-					      .writer = file->writers.list[i]};
-	if (!stops_has_loss(file->stops, ino))
+	for (size_t i = 0; i < loss.writer_count; i++)
+		writers[i] = file->writers.list[i];
+	if (!stops_has_loss(stops, ino))
 		log_warn("inode %llu: data could not be written back: %s: %s",
 			 (unsigned long long)ino,
 			 failure_text(err, raftfs_reason()), raftfs_reason());
-	stops_add(file->stops, &loss);
+	snprintf(reason, sizeof(reason), "written data is lost: %.130s",
+		 raftfs_reason());
+	if (file->files->stops_mount && !file->cache.saved->is_pinned)
+		owner_stop(&file->cache.fs->shared->owner, reason);
+	stops_add(stops, &loss);
 }
 
 void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err)
@@ -109,7 +113,7 @@ static struct file *add(struct files *files, struct raftfs *fs, uint64_t ino,
 	write_cache_init(&file->cache, fs, ino, saved);
 	file->cache.lost = on_lost;
 	file->cache.lost_ctx = file;
-	file->stops = &files->stops;
+	file->files = files;
 	pthread_mutex_init(&file->writers.lock, NULL);
 	file->writers.count = 1; /* LOSSES_ANYBODY, for data from a crash */
 	files->count++;
@@ -372,6 +376,12 @@ static enum rfs_err commit_complete(struct files *files, struct raftfs *fs)
 	return note_left(files, err);
 }
 
+enum rfs_err files_sync(struct files *files, struct raftfs *fs)
+{
+	return files_have_older(files, INT64_MAX) ? commit_complete(files, fs)
+						  : RFS_ERR_OK;
+}
+
 /* The memory may be that of the outbox, or of records that end by their time.
  */
 static enum rfs_err await_memory(struct files *files, struct raftfs *fs)
@@ -474,18 +484,28 @@ bool files_has_dirty(struct files *files, uint64_t ino)
 	return waits;
 }
 
-bool files_may_have_dirty(struct files *files)
+bool files_have_older(struct files *files, int64_t raw_ns)
 {
+	const struct write_cache_totals totals = write_cache_totals();
 	struct file *file;
 	bool found = false;
 
-	if (files->count > SEARCH_MAX)
-		return true;
+	if (totals.taken_bytes == totals.ended_bytes)
+		return false;
 	pthread_mutex_lock(&files->lock);
-	table_for_each (&files->by_ino, file)
-		found = found || write_cache_since(&file->cache) != 0;
+	table_for_each (&files->by_ino, file) {
+		const int64_t since_ns =
+			found ? 0 : write_cache_since(&file->cache);
+
+		found |= since_ns != 0 && since_ns < raw_ns;
+	}
 	pthread_mutex_unlock(&files->lock);
 	return found;
+}
+
+bool files_may_have_dirty(struct files *files)
+{
+	return files->count > SEARCH_MAX || files_have_older(files, INT64_MAX);
 }
 
 bool files_is_read_back(struct files *files, uint64_t ino)
@@ -685,6 +705,31 @@ enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs)
 	}
 	free(inos);
 	return err;
+}
+
+/* A writer may have shared the lock of a process that has ended since. So with
+ * a lost holder, only the file's own lock shows that its data is safe. */
+static bool is_spared(struct files *files, const struct file *file,
+		      bool is_locked)
+{
+	if (!stops_is_lost_holder(&files->stops, LOSSES_ANYBODY))
+		return true;
+	for (unsigned int i = 0; i < file->writers.count; i++)
+		if (stops_is_lost_holder(&files->stops, file->writers.list[i]))
+			return false;
+	return is_locked;
+}
+
+void files_move_fence(struct files *files, const struct session_change *change,
+		      uint64_t ino, bool is_locked)
+{
+	pthread_mutex_lock(&files->lock);
+	struct file *file = table_find(&files->by_ino, ino);
+
+	if (file != NULL &&
+	    (change->keeps_all || is_spared(files, file, is_locked)))
+		write_cache_move_fence(&file->cache, change->session);
+	pthread_mutex_unlock(&files->lock);
 }
 
 /* --- keeping what has no name any more --- */

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/session.h"
 #include "client/mount/file/stops.h"
 #include "client/mount/file/write_cache.h"
 #include "client/mount/file/headroom.h"
@@ -44,7 +45,7 @@ struct file {
 	struct flush_item flush;
 	struct write_cache cache;
 	struct headroom headroom;
-	struct stops *stops;
+	struct files *files;
 	struct file_writers writers;
 	pthread_mutex_t lock; /* the rest */
 	bool pinned;	      /* it has no name any more */
@@ -72,6 +73,7 @@ struct files {
 	/* When a bypassed file last left the table, by its number. */
 	int64_t bypassed_raw_ns[FILES_BYPASS_SLOTS];
 
+	bool stops_mount; /* a loss does that, as with -o commit (F50) */
 	struct stops stops;
 	/* How often a program has stopped waiting for its data, and how many of
 	 * those a later commit has covered (F33). */
@@ -145,6 +147,18 @@ RFS_MUST_USE bool files_commit_left(struct files *files, struct raftfs *fs);
 
 /* Before a new session is used (Q9). */
 enum rfs_err files_fence_overtaken(struct files *files, struct raftfs *fs);
+
+/* The new session has some locks of the previous one. The data of the file goes
+ * on in it, unless a lost lock may have guarded that data. is_locked: the file
+ * has locks that were kept. */
+void files_move_fence(struct files *files, const struct session_change *change,
+		      uint64_t ino, bool is_locked);
+
+/* Does data wait that was written before this time? */
+bool files_have_older(struct files *files, int64_t raw_ns);
+
+/* Commits the data of all files but open records. TIMEDOUT. */
+RFS_MUST_USE enum rfs_err files_sync(struct files *files, struct raftfs *fs);
 
 /* False: all that was written to ino through this mount is in the cluster. */
 bool files_is_open(struct files *files, uint64_t ino);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "client/lib/session.h"
-#include "client/mount/lock/locks.h"
 #include "common/os/log.h"
 
 #define LOST_LINES_MAX 20u
@@ -86,9 +85,6 @@ static void reopened(void *ctx)
 	unsigned int lost = 0;
 	uint64_t *inos;
 
-	stops_follow_session(&orphans->files->stops, orphans->fs);
-	if (orphans->locks != NULL)
-		locks_lose(orphans->locks);
 	size_t count = files_list(orphans->files, &inos);
 
 	for (size_t i = 0; i < count; i++)

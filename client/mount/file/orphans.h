@@ -24,7 +24,6 @@
 #include "client/mount/cache/inodes.h"
 
 struct orphans {
-	struct locks *locks; /* lost with the session, as pins are; or NULL */
 	struct files *files;
 	struct inodes *inodes;
 	struct raftfs *fs;

@@ -91,9 +91,7 @@ void stops_add(struct stops *stops, const struct loss *loss)
 	pthread_mutex_unlock(&stops->lock);
 	if (!stops->is_started)
 		return;
-	for (size_t i = 0; i < loss->risk_count; i++)
-		stops->effects.drop_attributes(stops->effects.ctx,
-					       loss->risks[i].ino);
+	stops->effects.drop_attributes(stops->effects.ctx, loss->ino);
 	(void)worker_thread_wake(&stops->sweeper);
 }
 
@@ -108,12 +106,12 @@ bool stops_has_loss(struct stops *stops, uint64_t ino)
 	return has;
 }
 
-enum rfs_err stops_rely_on(struct stops *stops, uint64_t ino, bool is_dir)
+enum rfs_err stops_rely_on(struct stops *stops, uint64_t ino)
 {
 	if (!stops_any(stops))
 		return RFS_ERR_OK;
 	pthread_mutex_lock(&stops->lock);
-	const enum rfs_err err = losses_rely_on(&stops->losses, ino, is_dir);
+	const enum rfs_err err = losses_rely_on(&stops->losses, ino);
 
 	pthread_mutex_unlock(&stops->lock);
 	return err;
@@ -128,15 +126,6 @@ void stops_emptied(struct stops *stops, uint64_t ino)
 	pthread_mutex_unlock(&stops->lock);
 }
 
-uint64_t stops_take_changes(struct stops *stops)
-{
-	pthread_mutex_lock(&stops->lock);
-	const uint64_t count = losses_take_changes(&stops->losses);
-
-	pthread_mutex_unlock(&stops->lock);
-	return count;
-}
-
 unsigned int stops_take_files(struct stops *stops)
 {
 	pthread_mutex_lock(&stops->lock);
@@ -148,27 +137,6 @@ unsigned int stops_take_files(struct stops *stops)
 
 /* --- exclusive locks --- */
 
-/* Under the mutex. */
-static void end_session(struct stops *stops, uint64_t session)
-{
-	if (holders_lose(&mountstate->holders, session, opens_last_handle()) &&
-	    stops->is_started)
-		(void)worker_thread_wake(&stops->sweeper);
-	if (stops->lock_session <= session)
-		stops->lock_session = 0;
-}
-
-void stops_follow_session(struct stops *stops, struct raftfs *fs)
-{
-	const uint64_t session = stops->lock_session;
-
-	if (session == 0 || session_in_use(fs) == session)
-		return;
-	pthread_mutex_lock(&stops->lock);
-	end_session(stops, session);
-	pthread_mutex_unlock(&stops->lock);
-}
-
 struct holder *stops_add_holder(struct stops *stops, uint64_t session,
 				pid_t process, uint64_t shared_handle)
 {
@@ -176,21 +144,46 @@ struct holder *stops_add_holder(struct stops *stops, uint64_t session,
 	struct holder *holder = holders_add(&mountstate->holders, session,
 					    process, shared_handle);
 
-	if (session != stops->lock_session) {
-		stops->lock_session = MAX(stops->lock_session, session);
-		end_session(stops, stops->lock_session - 1);
-	}
 	pthread_mutex_unlock(&stops->lock);
 	return holder;
 }
 
-void stops_release_holder(struct stops *stops, struct raftfs *fs,
-			  struct holder *holder)
+void stops_release_holder(struct stops *stops, struct holder *holder)
 {
-	stops_follow_session(stops, fs);
 	pthread_mutex_lock(&stops->lock);
 	holders_release(&mountstate->holders, holder);
 	pthread_mutex_unlock(&stops->lock);
+}
+
+void stops_lose_holder(struct stops *stops, struct holder *holder)
+{
+	pthread_mutex_lock(&stops->lock);
+	holders_lose(holder, opens_last_handle());
+	pthread_mutex_unlock(&stops->lock);
+	if (stops->is_started)
+		(void)worker_thread_wake(&stops->sweeper);
+}
+
+void stops_move_holders(struct stops *stops, uint64_t session)
+{
+	pthread_mutex_lock(&stops->lock);
+	holders_move(&mountstate->holders, session);
+	pthread_mutex_unlock(&stops->lock);
+}
+
+bool stops_is_lost_holder(struct stops *stops, pid_t process)
+{
+	const struct holders *holders = &mountstate->holders;
+	bool is = false;
+
+	pthread_mutex_lock(&stops->lock);
+	for (size_t i = 0; i < holders->used; i++)
+		is |= holders->list[i].session != 0 &&
+		      holders->list[i].last_handle != 0 &&
+		      (process == LOSSES_ANYBODY ||
+		       process == holders->list[i].process);
+	pthread_mutex_unlock(&stops->lock);
+	return is;
 }
 
 static struct stops_lineage *lineage_of(struct stops *stops, pid_t process)
@@ -244,31 +237,40 @@ static bool shares_lock(void *stops, int32_t process,
 	return lineage->locks[index].is_shared;
 }
 
+static uint64_t fence_of(struct stops *stops, const struct holders_write *write)
+{
+	if (mountstate->holders.used == 0)
+		return 0;
+	pthread_mutex_lock(&stops->lock);
+	const uint64_t session = holders_fence(&mountstate->holders, write);
+
+	pthread_mutex_unlock(&stops->lock);
+	return session;
+}
+
+/* A new session moves the holder or stops it, so look again after one. */
 enum rfs_err stops_fence(struct stops *stops, struct raftfs *fs,
 			 const struct mountstate_open *open, pid_t process,
 			 bool may_wait, uint64_t *fence)
 {
 	const struct holders_write write = {process, open->opener, open->handle,
 					    shares_lock, stops};
-	uint64_t session = 0;
+	uint64_t session, ended = HOLDERS_STOPPED;
 
-	if (mountstate->holders.used > 0) {
-		pthread_mutex_lock(&stops->lock);
-		session = holders_fence(&mountstate->holders, &write);
-		pthread_mutex_unlock(&stops->lock);
+	while ((session = fence_of(stops, &write)) != HOLDERS_STOPPED &&
+	       session != ended) {
+		const enum rfs_err err =
+			session != 0 && may_wait
+				? session_confirm_locks(fs, session)
+				: RFS_ERR_OK;
+
+		if (err == RFS_ERR_OK)
+			*fence = session;
+		if (err != RFS_ERR_NO_SESSION)
+			return err;
+		ended = session;
 	}
-	if (session == HOLDERS_STOPPED)
-		return RFS_ERR_STALE;
-	const enum rfs_err err =
-		session != 0 && (may_wait || session != session_in_use(fs))
-			? session_confirm(fs, session)
-			: RFS_ERR_OK;
-
-	if (err == RFS_ERR_OK)
-		*fence = session;
-	else
-		stops_follow_session(stops, fs);
-	return err == RFS_ERR_NO_SESSION ? RFS_ERR_STALE : err;
+	return RFS_ERR_STALE;
 }
 
 /* --- the sweeper --- */
@@ -450,12 +452,10 @@ static int64_t sweep_once(void *ctx)
 
 static void import_unreported(struct stops *stops, uint64_t ino, uint32_t cause)
 {
-	struct loss_risk risk = {.ino = ino, .is_data = true};
+	const int32_t writer = LOSSES_ANYBODY;
 
 	losses_add(&stops->losses,
-		   &(struct loss){.risks = &risk,
-				  .risk_count = 1,
-				  .cause = (enum rfs_err)cause});
+		   &(struct loss){ino, &writer, 1, (enum rfs_err)cause});
 }
 
 static void import_file(struct stops *stops, struct mountstate_file *file)

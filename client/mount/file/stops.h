@@ -52,7 +52,6 @@ struct stops {
 
 	pthread_mutex_t lock; /* the rest, and the cursors in the records */
 	struct losses losses;
-	_Atomic uint64_t lock_session; /* of the holders; 0: it has ended */
 	struct stops_lineage lineages[STOPS_LINEAGES];
 	struct stops_inos listed; /* by the last sweep */
 };
@@ -94,27 +93,25 @@ RFS_MUST_USE enum rfs_err stops_check(struct stops *stops,
 				      uint64_t request);
 
 /* As in core/losses.h. */
-RFS_MUST_USE enum rfs_err stops_rely_on(struct stops *stops, uint64_t ino,
-					bool is_dir);
+RFS_MUST_USE enum rfs_err stops_rely_on(struct stops *stops, uint64_t ino);
 void stops_emptied(struct stops *stops, uint64_t ino);
-uint64_t stops_take_changes(struct stops *stops);
 unsigned int stops_take_files(struct stops *stops);
 
 /* The inodes with a stopped description or a recent unreported loss, to be
  * freed by the caller. Returns how many. */
 size_t stops_list(struct stops *stops, uint64_t **inos);
 
-/* --- exclusive locks; calls with `fs` take the mutex of its channel --- */
+/* --- exclusive locks --- */
 
-/* As holders_add() and holders_release(). */
+/* As in core/holders.h. */
 struct holder *stops_add_holder(struct stops *stops, uint64_t session,
 				pid_t process, uint64_t shared_handle);
-void stops_release_holder(struct stops *stops, struct raftfs *fs,
-			  struct holder *holder);
+void stops_release_holder(struct stops *stops, struct holder *holder);
+void stops_lose_holder(struct stops *stops, struct holder *holder);
+void stops_move_holders(struct stops *stops, uint64_t session);
 
-/* Stops the holders if their session has ended. Call it before each open, so
- * that the new description works. */
-void stops_follow_session(struct stops *stops, struct raftfs *fs);
+/* Has this process lost an exclusive lock? LOSSES_ANYBODY stands for all. */
+bool stops_is_lost_holder(struct stops *stops, pid_t process);
 
 /* For a change through this description: the session in which it must take
  * effect, or 0. STALE: the process has lost a lock. That error makes

@@ -154,13 +154,20 @@ struct mountstate_change *write_batch_select(struct mountstate_change **changes,
 
 /* --- order and fences --- */
 
-bool write_batch_is_fenced(const struct write_batch *batch, uint64_t session)
+bool write_batch_is_fenced(const struct write_batch *batch, struct raftfs *fs,
+			   uint64_t session)
 {
 	const struct mountstate_change *change;
 
-	DL_FOREACH (batch->changes, change)
-		if (!resend_allows(checked_word_get(&change->fence), session))
+	DL_FOREACH (batch->changes, change) {
+		const uint64_t fence = checked_word_get(&change->fence);
+
+		/* A write can be saved after the fences of its file have moved.
+		 */
+		if (!resend_allows(fence, session) &&
+		    (fence > session || session_is_superseded(fs, fence)))
 			return true;
+	}
 	return false;
 }
 

@@ -95,7 +95,8 @@ struct mountstate_change *write_batch_select(struct mountstate_change **changes,
 					     uint64_t from, uint64_t to);
 
 /* Does a fence keep it from being sent in this session? */
-bool write_batch_is_fenced(const struct write_batch *batch, uint64_t session);
+bool write_batch_is_fenced(const struct write_batch *batch, struct raftfs *fs,
+			   uint64_t session);
 
 /* Must one of the two be committed before the other is sent? */
 bool write_batch_conflict(const struct write_batch *a,

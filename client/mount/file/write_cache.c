@@ -643,6 +643,31 @@ static void fence(struct mountstate_change *changes)
 		checked_word_set(&change->fence, NO_SESSION);
 }
 
+static void move_fence(const struct write_cache *cache,
+		       struct mountstate_change *changes, uint64_t session)
+{
+	struct mountstate_change *change;
+
+	DL_FOREACH (changes, change) {
+		const uint64_t fence = checked_word_get(&change->fence);
+
+		if (fence != 0 && fence < session &&
+		    !session_is_superseded(cache->fs, fence))
+			checked_word_set(&change->fence, session);
+	}
+}
+
+void write_cache_move_fence(struct write_cache *cache, uint64_t session)
+{
+	struct write_batch *batch;
+
+	lock(cache);
+	move_fence(cache, cache->unsealed, session);
+	DL_FOREACH (cache->queue.batches, batch)
+		move_fence(cache, batch->changes, session);
+	unlock(cache);
+}
+
 /* The first change of a list is its oldest. */
 static bool is_overtaken(const struct mountstate_change *changes,
 			 struct resend_file file)

@@ -154,6 +154,9 @@ RFS_MUST_USE enum rfs_err write_cache_drain(struct write_cache *cache,
 /* The mount ends: all data that waits is lost. */
 void write_cache_abandon(struct write_cache *cache);
 
+/* Data that relies on locks of the previous session may go in this new one. */
+void write_cache_move_fence(struct write_cache *cache, uint64_t session);
+
 /* For a new session (Q9): if another client has changed the file, its data gets
  * a fence. The arguments are those of struct resend_file. */
 void write_cache_fence_overtaken(struct write_cache *cache, uint64_t version,

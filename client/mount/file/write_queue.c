@@ -165,10 +165,10 @@ static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
 	uint64_t session;
 	enum rfs_err err = session_open(fs, &session);
 
-	if (err == RFS_ERR_OK && write_batch_is_fenced(batch, session)) {
+	if (err == RFS_ERR_OK && write_batch_is_fenced(batch, fs, session)) {
 		session_set_reason(
-			"the mount's session has ended, and the writer had a "
-			"lock or another client has changed the file");
+			"during an outage, another client has changed the file "
+			"or taken a lock of its writer");
 		return RFS_ERR_IO;
 	}
 	if (err == RFS_ERR_OK)

@@ -57,6 +57,8 @@ struct locks_entry {
 	bool taken;			   /* a thread works on `file` */
 	bool has_left_attempt; /* of a request in incoming: see drive() */
 	bool is_in_round;
+	bool may_grant;	     /* before it next waits; `saved` lacks that lock */
+	uint64_t superseded; /* this session and earlier ones grant no more */
 	bool has_heard; /* a recall, and has not woken the listener since */
 	bool may_have_released; /* the last process did, and died */
 	bool kicked;		/* another round is needed */
@@ -255,7 +257,7 @@ static void update_holders(struct locks_entry *entry)
 	const struct locks_holders *holders = &entry->locks->holders;
 	const struct lockfile *file = &entry->file;
 	const uint64_t session =
-		file->mode == LOCKFILE_ALONE ? 0 : file->session;
+		file->mode == LOCKFILE_ALONE ? 0 : lockfile_session(file);
 	struct locker *locker;
 
 	DL_FOREACH (entry->lockers, locker) {
@@ -367,6 +369,14 @@ static void end_age_if_free(const struct request *request)
 		locker->saved.since_sec = 0;
 }
 
+/* Under locks->lock. */
+static void end_granting(struct locks_entry *entry)
+{
+	entry->may_grant = false;
+	if (entry->superseded != 0)
+		pthread_cond_broadcast(&entry->locks->served);
+}
+
 /* Under locks->lock, when the request has ended. */
 static void record(const struct request *request)
 {
@@ -376,6 +386,7 @@ static void record(const struct request *request)
 		end_age_if_free(request);
 	if (request->base.op != LOCKFILE_TEST)
 		save(request->entry);
+	end_granting(request->entry);
 	if (request->served != NULL) {
 		*request->served = true;
 		pthread_cond_broadcast(&request->locks->served);
@@ -556,16 +567,38 @@ static void run_call(struct locks_entry *entry, struct request *request)
 		request->base.timeout_ns = 0;
 }
 
+/* The file may be waiting while locks_reclaim_file() reads its locks. It must
+ * not add one in the ended session afterwards. */
+static void meet_slow_need(struct locks_entry *entry, enum lockfile_need need,
+			   struct request *request)
+{
+	struct locks *locks = entry->locks;
+	struct lockfile *file = &entry->file;
+
+	pthread_mutex_lock(&locks->lock);
+	end_granting(entry);
+	pthread_mutex_unlock(&locks->lock);
+	if (need == LOCKFILE_NEEDS_WRITE) {
+		locks->writer.write(locks->writer.ctx, file->ino);
+		return;
+	}
+	run_call(entry, request);
+	pthread_mutex_lock(&locks->lock);
+	if (file->call.err == RFS_ERR_OK &&
+	    file->call.session <= entry->superseded)
+		file->call.err = RFS_ERR_NO_SESSION;
+	entry->may_grant = true;
+	pthread_mutex_unlock(&locks->lock);
+}
+
 static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 {
 	struct locks *locks = entry->locks;
 	struct lockfile *file = &entry->file;
 	struct request *request = (struct request *)file->request;
 
-	if (need == LOCKFILE_NEEDS_CALL) {
-		run_call(entry, request);
-	} else if (need == LOCKFILE_NEEDS_WRITE) {
-		locks->writer.write(locks->writer.ctx, file->ino);
+	if (need == LOCKFILE_NEEDS_CALL || need == LOCKFILE_NEEDS_WRITE) {
+		meet_slow_need(entry, need, request);
 	} else if (need == LOCKFILE_NEEDS_FENCE) {
 		CHECK(session_fence_file(locks->fs, file->ino, file->fence) ==
 		      RFS_ERR_OK);
@@ -638,6 +671,7 @@ static void make_round(struct locks_entry *entry)
 	pthread_mutex_lock(&locks->lock);
 	entry->is_in_round = false;
 	save(entry);
+	end_granting(entry);
 	if (entry->has_heard && !entry->file.recalled) {
 		entry->has_heard = false;
 		recall_listener_wake(locks->listener, RECALL_LOCKS);
@@ -678,6 +712,7 @@ static struct request *new_request(struct locks *locks,
 	request->base.op = asked->op;
 	request->base.lock = asked->lock;
 	request->base.blocks = asked->blocks;
+	request->base.sends_first = asked->sends_first;
 	request->base.begun_raw_ns = clock_raw_ns();
 	request->base.timeout_ns = locks->fs->shared->timeout_ns;
 	return request;
@@ -695,7 +730,7 @@ static bool submit(struct request *request)
 						raftfs_session(locks->fs));
 
 	if (is_quick) {
-		entry->taken = entry->is_in_round = true;
+		entry->taken = entry->is_in_round = entry->may_grant = true;
 		pthread_mutex_unlock(&locks->lock);
 		lockfile_begin_quick(&entry->file, &request->base);
 		entry->has_left_attempt = !drive(entry, true);
@@ -706,6 +741,8 @@ static bool submit(struct request *request)
 	if (ended) {
 		record(request);
 	} else {
+		if (is_quick)
+			end_granting(entry);
 		request->base.has_ranges =
 			request->base.blocks &&
 			may_have_ranges(locks, &request->base.lock);
@@ -765,7 +802,7 @@ static struct locker *take_closing(struct locks_entry *entry,
 
 /* Under locks->lock, which may be given up meanwhile. */
 static void end_owner(struct locks_entry *entry, const struct locker *locker,
-		      bool wait)
+		      bool wait, bool sends_first)
 {
 	struct locks *locks = entry->locks;
 	const struct lockfile_request all = {
@@ -773,6 +810,7 @@ static void end_owner(struct locks_entry *entry, const struct locker *locker,
 		.lock = {.owner = locker->owner,
 			 .last = LOCKTABLE_END,
 			 .kind = locker->kind},
+		.sends_first = sends_first,
 	};
 	struct request *request = new_request(locks, &all);
 	const int64_t until_ns = clock_raw_ns() + (wait ? CLOSE_NS : 0);
@@ -800,11 +838,13 @@ void locks_close(struct locks *locks, uint64_t ino,
 
 	if (locks->count == 0)
 		return;
+	const bool sends_first = locks->writer.has_unsent(locks->writer.ctx);
+
 	pthread_mutex_lock(&locks->lock);
 	while ((entry = find(locks, ino)) != NULL &&
 	       (locker = take_closing(entry, fi, is_last)) != NULL) {
 		if (locker->was_granted)
-			end_owner(entry, locker, !is_last);
+			end_owner(entry, locker, !is_last, sends_first);
 		free_locker(locks, locker);
 		if (!is_last)
 			break;
@@ -814,29 +854,81 @@ void locks_close(struct locks *locks, uint64_t ino,
 
 /* --- the end of a session --- */
 
-void locks_lose(struct locks *locks)
+/* Under locks->lock, which may be given up meanwhile. Fills in the call, and
+ * its table. False: the previous session had nothing of this file. */
+static bool prepare_reclaim(struct locks *locks,
+			    const struct session_change *change,
+			    struct lockcall *call, struct locktable *table)
 {
-	const uint64_t session = session_in_use(locks->fs);
 	struct locks_entry *entry;
-	unsigned int lost = 0;
+
+	while ((entry = find(locks, call->ino)) != NULL) {
+		entry->superseded = change->session - 1;
+		if (!entry->may_grant)
+			break;
+		pthread_cond_wait(&locks->served, &locks->lock);
+	}
+	const struct mountstate_lockfile *saved =
+		entry != NULL ? entry->saved.file : NULL;
+
+	if (saved == NULL || saved->mode == LOCKFILE_ALONE ||
+	    saved->session == 0 || saved->session < change->previous ||
+	    (entry->saved.locks == NULL && !saved->is_unwritten))
+		return false;
+	call->op = call->next = saved->is_unwritten ? LOCKCALL_RECLAIM_UNTOUCHED
+						    : LOCKCALL_RECLAIM;
+	call->expired = saved->session;
+	saved_locks_read(&entry->saved, table);
+	return true;
+}
+
+enum rfs_err locks_reclaim_file(struct locks *locks, struct raftfs *fs,
+				const struct session_change *change,
+				uint64_t ino, enum locks_outcome *outcome)
+{
+	struct locktable table;
+	struct lockcall call = {
+		.ino = ino, .session = change->session, .table = &table};
 
 	pthread_mutex_lock(&locks->lock);
-	table_for_each (&locks->entries, entry) {
-		const uint64_t held_in = entry->file.held_in;
+	const bool had_locks = prepare_reclaim(locks, change, &call, &table);
 
-		lost += held_in != 0 && held_in != session;
-		entry->due_raw_ns = 0;
-		if (entry->taken)
-			kick(entry);
-	}
-	pthread_cond_broadcast(&locks->changed);
 	pthread_mutex_unlock(&locks->lock);
-	if (lost > 0)
-		log_error(
-			"locks of %u files are lost: the cluster had not heard "
-			"of this mount for longer than session_timeout; "
-			"programs that had them get EIO",
-			lost);
+	*outcome = LOCKS_NONE;
+	if (!had_locks)
+		return RFS_ERR_OK;
+	const enum rfs_err err = session_reclaim(fs, &call);
+
+	*outcome = call.err == RFS_ERR_OK ? LOCKS_KEPT
+		   : table.count > 0	  ? LOCKS_LOST
+					  : LOCKS_PAGES_LOST;
+	locktable_fini(&table);
+	return err;
+}
+
+void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
+		  enum locks_outcome outcome)
+{
+	const struct locker *locker;
+
+	pthread_mutex_lock(&locks->lock);
+	struct locks_entry *entry = find(locks, ino);
+
+	if (entry != NULL && outcome == LOCKS_KEPT) {
+		entry->file.heir = session;
+		saved_locks_move(&entry->saved, session);
+		session_move_fence(locks->fs, ino, session);
+	} else if (entry != NULL && outcome == LOCKS_LOST) {
+		DL_FOREACH (entry->lockers, locker)
+			if (locker->holder != NULL)
+				locks->holders.lose(locks->holders.ctx,
+						    locker->holder);
+	}
+	if (entry != NULL && entry->taken)
+		kick(entry);
+	else if (entry != NULL)
+		leave_to_sweeper(entry, 0);
+	pthread_mutex_unlock(&locks->lock);
 }
 
 uint64_t locks_session(struct locks *locks, uint64_t ino)
@@ -845,30 +937,41 @@ uint64_t locks_session(struct locks *locks, uint64_t ino)
 		return 0;
 	pthread_mutex_lock(&locks->lock);
 	const struct locks_entry *entry = find(locks, ino);
-	const uint64_t session = entry != NULL ? entry->file.held_in : 0;
+	const uint64_t held_in = entry != NULL ? entry->file.held_in : 0;
+	const uint64_t session =
+		held_in != 0 ? MAX(held_in, entry->file.heir) : 0;
 
 	pthread_mutex_unlock(&locks->lock);
 	return session;
 }
 
+/* The file gets its heir before the new session is in use, so look again. */
 bool locks_have_ended(struct locks *locks, uint64_t ino)
 {
 	const uint64_t session = locks_session(locks, ino);
 
-	return session != 0 && session != session_in_use(locks->fs);
+	return session != 0 && session_is_superseded(locks->fs, session) &&
+	       locks_session(locks, ino) == session;
 }
 
-/* After a pause, requests of programs come before locks_lose(). */
 bool locks_are_lost(struct locks *locks, struct raftfs *fs, uint64_t ino)
 {
-	const uint64_t session = locks_session(locks, ino);
+	uint64_t session;
 
-	if (session == 0 || session_confirm(fs, session) == RFS_ERR_OK)
-		return false;
-	session_set_reason(session_in_use(fs) != session
-				   ? FENCES_REASON
-				   : "the cluster does not confirm the locks");
-	return true;
+	while ((session = locks_session(locks, ino)) != 0) {
+		const enum rfs_err err = session_confirm_locks(fs, session);
+
+		if (err == RFS_ERR_OK)
+			break;
+		if (locks_session(locks, ino) != session)
+			continue;
+		session_set_reason(
+			err == RFS_ERR_NO_SESSION
+				? FENCES_REASON
+				: "the cluster does not confirm the locks");
+		return true;
+	}
+	return false;
 }
 
 /* --- the next process --- */

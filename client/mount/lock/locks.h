@@ -17,7 +17,7 @@
 #include <pthread.h>
 #include <stdbool.h>
 
-#include "client/lib/raftfs.h"
+#include "client/lib/session.h"
 #include "client/mount/core/lockfile.h"
 #include "client/mount/base/recall_listener.h"
 #include "client/mount/lock/file_note.h"
@@ -27,15 +27,18 @@
  * cluster. It waits for WRITE requests, so no FUSE worker may call it. */
 struct locks_writer {
 	void (*write)(void *ctx, uint64_t ino);
+	/* Must it be called before any release (F51)? Without the mutex. */
+	bool (*has_unsent)(void *ctx);
 	void *ctx;
 };
 
-/* Follows the owners of exclusive locks, as in core/holders.h. Both are called
+/* Follows the owners of exclusive locks, as in core/holders.h. They are called
  * under the mutex. */
 struct locks_holders {
 	struct holder *(*add)(void *ctx, const struct lock *lock,
 			      uint64_t handle, uint64_t session);
 	void (*release)(void *ctx, struct holder *holder);
+	void (*lose)(void *ctx, struct holder *holder);
 	void *ctx;
 };
 
@@ -78,8 +81,22 @@ void locks_thaw(struct locks *locks);
  * programs have locks. */
 unsigned int locks_resume(struct locks *locks, bool has_crashed);
 
-/* The session has ended, and with it all locks. */
-void locks_lose(struct locks *locks);
+/* Before a new session is used: asks the cluster for the locks of a file. With
+ * OK, *outcome says whether it has got them. It changes nothing here. */
+enum locks_outcome {
+	LOCKS_NONE, /* the previous session had none */
+	LOCKS_KEPT,
+	LOCKS_LOST,
+	LOCKS_PAGES_LOST, /* only mapped changes relied on a former lock */
+};
+RFS_MUST_USE enum rfs_err
+locks_reclaim_file(struct locks *locks, struct raftfs *fs,
+		   const struct session_change *change, uint64_t ino,
+		   enum locks_outcome *outcome);
+
+/* The new session will be used: the file follows that outcome. */
+void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
+		  enum locks_outcome outcome);
 
 /* The session of the locks that programs here have on this file; 0: none. */
 uint64_t locks_session(struct locks *locks, uint64_t ino);

@@ -2,6 +2,7 @@
 #include "client/mount/lock/saved_locks.h"
 
 #include "client/mount/base/opens.h"
+#include "common/check.h"
 #include "common/claims.h"
 
 static void give_all(struct mountstate_lock *record)
@@ -49,8 +50,10 @@ void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
 		return;
 	const uint64_t generation = ++mountstate->head.serial;
 
-	saved->file->session = file->session;
-	saved->file->mode = (uint8_t)file->mode;
+	saved->file->session = lockfile_session(file);
+	saved->file->mode = saved->file->session == file->session
+				    ? (uint8_t)file->mode
+				    : LOCKFILE_CLUSTER;
 	saved->file->is_unwritten = file->unwritten;
 	saved->file->ino = file->ino;
 	saved->locks = NULL;
@@ -68,6 +71,35 @@ void saved_locks_drop(struct saved_locks *saved)
 	*saved = (struct saved_locks){.file = NULL};
 }
 
+static struct lock lock_of(const struct mountstate_lock *record)
+{
+	return (struct lock){
+		.owner = record->owner,
+		.first = record->first,
+		.last = record->last,
+		.pid = record->pid,
+		.kind = (enum lock_kind)record->kind,
+		.exclusive = record->is_exclusive,
+	};
+}
+
+void saved_locks_read(const struct saved_locks *saved, struct locktable *table)
+{
+	locktable_init(table);
+	for (const struct mountstate_lock *record = saved->locks;
+	     record != NULL; record = record->next) {
+		const struct lock lock = lock_of(record);
+
+		CHECK(locktable_take(table, &lock) == RFS_ERR_OK);
+	}
+}
+
+void saved_locks_move(struct saved_locks *saved, uint64_t session)
+{
+	saved->file->mode = LOCKFILE_CLUSTER;
+	saved->file->session = session;
+}
+
 bool saved_locks_adopt(struct saved_locks *saved,
 		       struct mountstate_lock *record, struct lock *lock)
 {
@@ -78,14 +110,7 @@ bool saved_locks_adopt(struct saved_locks *saved,
 	}
 	record->next = saved->locks;
 	saved->locks = record;
-	*lock = (struct lock){
-		.owner = record->owner,
-		.first = record->first,
-		.last = record->last,
-		.pid = record->pid,
-		.kind = (enum lock_kind)record->kind,
-		.exclusive = record->is_exclusive,
-	};
+	*lock = lock_of(record);
 	return true;
 }
 

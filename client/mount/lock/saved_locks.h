@@ -29,6 +29,12 @@ void saved_locks_write(struct saved_locks *saved, const struct lockfile *file,
 		       saved_locks_owner *owner_of, void *ctx);
 void saved_locks_drop(struct saved_locks *saved);
 
+/* The locks that were written last. The caller frees the table. */
+void saved_locks_read(const struct saved_locks *saved, struct locktable *table);
+
+/* This session has got them back. */
+void saved_locks_move(struct saved_locks *saved, uint64_t session);
+
 /* In the next process, with saved->file set. True: the record counts, belongs
  * to `saved` now, and *lock is its lock. Otherwise the record is given back. */
 bool saved_locks_adopt(struct saved_locks *saved,

@@ -126,12 +126,9 @@ static struct deleg_origin origin_of(const struct change *change)
 	struct locks *locks = &change->mount->locks;
 
 	return (struct deleg_origin){
-		.writer = change->kind->route == CHANGE_WRITE ? change->process
-							      : 0,
 		.fence = change->fence != 0
 				 ? change->fence
 				 : locks_session(locks, change->command.ino),
-		.has_locks = locks->count > 0,
 		.is_background = change->fi != NULL && change->fi->writepage,
 		.request = change->saved,
 	};
@@ -162,18 +159,6 @@ enum rfs_err changes_unless_stopped(const struct change *change,
 	return stop != RFS_ERR_OK ? stop : err;
 }
 
-/* The wait for a delegation can end in a loss that forbids the change (F11). */
-static enum rfs_err after_delegation(struct change *change)
-{
-	const struct change_kind *kind = change->kind;
-	enum rfs_err err = changes_unless_stopped(change, RFS_ERR_OK);
-
-	if (kind->route == CHANGE_NAMES && kind->prepare != NULL &&
-	    change->loss_count != change->mount->files.stops.losses.count)
-		err = kind->prepare(change);
-	return err != RFS_ERR_OK ? err : at_node(change);
-}
-
 static enum rfs_err delegation_or_node(struct change *change)
 {
 	struct deleg_state *deleg = &change->mount->deleg;
@@ -182,16 +167,16 @@ static enum rfs_err delegation_or_node(struct change *change)
 	enum rfs_err err;
 
 	if (!deleg->is_enabled)
-		return after_delegation(change);
+		return at_node(change);
 	switch (kind->route) {
 	case CHANGE_WRITE:
 		return deleg_write(deleg, change->fs, command,
 				   origin_of(change), &err)
 			       ? err
-			       : after_delegation(change);
+			       : at_node(change);
 	case CHANGE_NODE_ONLY:
 		deleg_send_away(deleg, command->ino);
-		return after_delegation(change);
+		return at_node(change);
 	case CHANGE_NAMES:
 	case CHANGE_ATTRIBUTES:
 		if (deleg_change(deleg, change->fs, command, origin_of(change),
@@ -199,7 +184,7 @@ static enum rfs_err delegation_or_node(struct change *change)
 			return err;
 		break;
 	}
-	err = after_delegation(change);
+	err = at_node(change);
 	deleg_leave(deleg);
 	return err;
 }
@@ -270,7 +255,7 @@ static enum rfs_err recover(struct change *change, bool *was_done)
 /* A change relies on the locks of its file (F19) and of its process (F37).
  * The kernel gives the pages of a mapping only once, so they must not meet a
  * time limit here. Their fence is enough. */
-static enum rfs_err find_fence(struct change *change)
+enum rfs_err changes_find_fence(struct change *change)
 {
 	const struct mountstate_open *open = change->open;
 	struct mount *mount = change->mount;
@@ -305,13 +290,12 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 	bool was_done = false;
 	const enum rfs_err unknown = recover(change, &was_done);
 
-	change->loss_count = change->mount->files.stops.losses.count;
 	change->open = description_of(change);
 	change->process = process_of(change);
 	err = changes_unless_stopped(change,
 				     unknown != RFS_ERR_OK ? unknown : err);
 	if (err == RFS_ERR_OK && !was_done)
-		err = find_fence(change);
+		err = changes_find_fence(change);
 	/* The names of a change that is done are not those that it expects. */
 	if (err == RFS_ERR_OK && kind->prepare != NULL &&
 	    !(was_done && kind->route == CHANGE_NAMES))

@@ -60,8 +60,7 @@ struct change {
 	struct raftfs *fs; /* asks for the caller */
 	struct raftfs_who who;
 	struct mountstate_open *open; /* the description that it goes through */
-	pid_t process; /* of a change through a description; 0: not known */
-	uint64_t loss_count; /* of the mount, before the step prepare */
+	pid_t process;	/* of a change through a description; 0: not known */
 	uint64_t fence; /* the session of the locks that it relies on; or 0 */
 	struct saved_call *saved; /* its progress, for a crash; may be NULL */
 
@@ -83,6 +82,9 @@ void changes_serve(fuse_req_t req, struct change *change);
 RFS_MUST_USE enum rfs_err changes_repeat(struct change *change);
 RFS_MUST_USE enum rfs_err changes_run_within(const struct change *outer,
 					     struct change *change);
+
+/* Sets change->fence. IO, STALE: a lock that the change relies on is lost. */
+RFS_MUST_USE enum rfs_err changes_find_fence(struct change *change);
 
 /* Returns the error of a stopped description (F11), or else err. */
 RFS_MUST_USE enum rfs_err changes_unless_stopped(const struct change *change,

@@ -10,6 +10,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
+#define SLEEP_NS    (5 * NS_PER_SEC)
 #define LAST_TRY_NS (10 * NS_PER_MS) /* when the delegation had no answer */
 
 struct missing {
@@ -75,6 +76,24 @@ void commit_when_node_stops(struct mount *mount)
 				mount);
 }
 
+enum rfs_err commit_unsent(struct mount *mount, struct raftfs *fs)
+{
+	const enum rfs_err err = deleg_sync(&mount->deleg, fs);
+
+	return err != RFS_ERR_OK ? err : files_sync(&mount->files, fs);
+}
+
+/* A host that sleeps answers no recall, so its delegation ends too. */
+void commit_before_sleep(struct mount *mount)
+{
+	struct raftfs brief = session_within(mount->fs, SLEEP_NS);
+
+	if (!deleg_give_up(&mount->deleg, &brief) ||
+	    files_sync(&mount->files, &brief) != RFS_ERR_OK)
+		log_warn("the host suspends with unsent changes, because no "
+			 "node answers; they are sent when it resumes");
+}
+
 void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 {
 	struct missing missing = {.lost_files = 0};
@@ -82,7 +101,7 @@ void commit_now(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 	missing.waiting =
 		!deleg_give_up(&mount->deleg, mount->fs) ||
 		!files_commit(&mount->files, mount->fs, &missing.lost_files);
-	missing.lost_changes = stops_take_changes(&mount->files.stops);
+	missing.lost_changes = deleg_take_lost(&mount->deleg);
 	(void)describe(&missing, MOUNTCTL_COMMITTED, reply);
 }
 
@@ -92,7 +111,7 @@ void commit_last(struct mount *mount, char reply[MOUNTCTL_TEXT_BYTES])
 
 	if (!deleg_finish(&mount->deleg))
 		raftfs_set_timeout(mount->fs, LAST_TRY_NS);
-	missing.lost_changes = stops_take_changes(&mount->files.stops);
+	missing.lost_changes = deleg_take_lost(&mount->deleg);
 	missing.lost_files = files_drain_all(&mount->files, mount->fs);
 	if (!describe(&missing, MOUNTCTL_ENDED, reply))
 		log_error("the mount ends, and %s",

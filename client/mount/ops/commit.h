@@ -10,6 +10,13 @@
  * fork(2). */
 void commit_when_node_stops(struct mount *mount);
 
+/* Commit what programs have done so far, open files included (F51). TIMEDOUT;
+ * HOLD_LOST. */
+RFS_MUST_USE enum rfs_err commit_unsent(struct mount *mount, struct raftfs *fs);
+
+/* The same for the sleep hook. It gives up after a silence of the cluster. */
+void commit_before_sleep(struct mount *mount);
+
 /* Commit what programs have done so far, and end the delegation; the mount
  * continues. The reply is that of the control socket. It also names earlier
  * losses that no program has heard of, once. */

@@ -71,7 +71,6 @@ static enum rfs_err give_handle(fuse_req_t req, struct raftfs *fs,
 {
 	struct mount *mount = mount_of(req);
 
-	stops_follow_session(&mount->files.stops, fs);
 	fi->fh = opens_add(&(struct mountstate_open){
 		.object = handle,
 		.ino = handle->file->ino,
@@ -830,6 +829,12 @@ static enum rfs_err write_at_node(struct change *change, struct raftfs *fs)
 	enum rfs_err err =
 		files_make_room(&mount->files, fs, handle, write->bytes, write);
 
+	/* A new session may have got back only some locks meanwhile. */
+	if (err == RFS_ERR_OK && change->fence != 0 &&
+	    session_is_superseded(fs, change->fence)) {
+		err = changes_find_fence(change);
+		write->session = change->fence;
+	}
 	/* Pages that were changed under a lock can come after its release. */
 	if (write->is_mapped && write->session == 0)
 		write->session = session_file_fence(fs, change->command.ino);
@@ -947,6 +952,8 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		err = commit_written(mount, &fs, handle);
 	else /* The next owner of a lock must see what was written under it. */
 		(void)!files_show(&mount->files, &fs, ino);
+	if (err == RFS_ERR_OK && locks_session(&mount->locks, ino) != 0)
+		err = lockops_commit(mount, &fs);
 	/* The locks of a killed program then end in data_release(). */
 	if (files_have_left_writes(&mount->files) &&
 	    hard_gives_up(&fs.asker, NULL)) {

@@ -27,6 +27,7 @@
 
 #include "client/lib/session.h"
 #include "client/mount/delegation/deleg_acquire.h"
+#include "client/mount/ops/commit.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/dir_ahead.h"
 #include "client/mount/ops/reply.h"
@@ -214,7 +215,9 @@ void dir_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 {
 	struct mount *mount = mount_of(req);
 	struct raftfs fs = mount_fs(req);
-	enum rfs_err err = deleg_sync(&mount->deleg, &fs);
+	enum rfs_err err = ino == subdir_root()
+				   ? commit_unsent(mount, &fs)
+				   : deleg_sync(&mount->deleg, &fs);
 
 	/* Other names are committed when the call that made them returns. */
 	(void)datasync;

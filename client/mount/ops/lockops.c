@@ -4,6 +4,7 @@
 
 #include "client/mount/base/caller.h"
 #include "client/mount/mount.h"
+#include "client/mount/ops/commit.h"
 #include "common/check.h"
 #include "common/pastino.h"
 
@@ -11,7 +12,8 @@
 
 /* FUSE has one way to have dirty pages written: to drop them. A file that is
  * not open is not mapped. The lock stays until the data is committed or lost,
- * also data that a program has left in another file (F33). */
+ * also data that a program has left in another file (F33), and with -o commit
+ * everything else (F51). */
 static void write_mapped(void *ctx, uint64_t ino)
 {
 	struct mount *mount = ctx;
@@ -19,8 +21,21 @@ static void write_mapped(void *ctx, uint64_t ino)
 	if (files_is_open(&mount->files, ino))
 		data_forget_pages(mount, ino);
 	while (files_show(&mount->files, mount->fs, ino) != RFS_ERR_OK ||
-	       !files_commit_left(&mount->files, mount->fs))
+	       !files_commit_left(&mount->files, mount->fs) ||
+	       lockops_commit(mount, mount->fs) == RFS_ERR_TIMEDOUT)
 		continue;
+}
+
+static bool has_unsent(void *ctx)
+{
+	struct mount *mount = ctx;
+
+	return deleg_has_unsent(&mount->deleg);
+}
+
+enum rfs_err lockops_commit(struct mount *mount, struct raftfs *fs)
+{
+	return mount->deleg.is_enabled ? commit_unsent(mount, fs) : RFS_ERR_OK;
 }
 
 struct grant {
@@ -77,16 +92,24 @@ static void release_holder(void *ctx, struct holder *holder)
 {
 	struct mount *mount = ctx;
 
-	stops_release_holder(&mount->files.stops, mount->fs, holder);
+	stops_release_holder(&mount->files.stops, holder);
+}
+
+static void lose_holder(void *ctx, struct holder *holder)
+{
+	struct mount *mount = ctx;
+
+	stops_lose_holder(&mount->files.stops, holder);
 }
 
 void lockops_init(struct mount *mount)
 {
 	locks_init(&mount->locks, mount->fs, &mount->recalls);
 	mount->locks.inodes = &mount->inodes;
-	mount->locks.writer = (struct locks_writer){write_mapped, mount};
-	mount->locks.holders =
-		(struct locks_holders){add_holder, release_holder, mount};
+	mount->locks.writer =
+		(struct locks_writer){write_mapped, has_unsent, mount};
+	mount->locks.holders = (struct locks_holders){
+		add_holder, release_holder, lose_holder, mount};
 	mount->locks.reply_granted = reply_granted;
 }
 
@@ -136,9 +159,15 @@ static void change(fuse_req_t req, uint64_t ino, uint64_t handle,
 		return;
 	}
 	/* The next owner of the lock, on any node, sees what write(2) wrote. */
-	if (!asked->lock.exclusive &&
-	    files_show(&mount->files, &fs, ino) != RFS_ERR_OK)
-		mount_reply(req, "lock", ino, RFS_ERR_TIMEDOUT);
+	enum rfs_err err = asked->lock.exclusive
+				   ? RFS_ERR_OK
+				   : files_show(&mount->files, &fs, ino);
+
+	if (err == RFS_ERR_OK && !asked->lock.exclusive &&
+	    locks_session(&mount->locks, ino) != 0)
+		err = lockops_commit(mount, &fs);
+	if (err != RFS_ERR_OK)
+		mount_reply(req, "lock", ino, err);
 	else
 		locks_ask(&mount->locks, req, ino, handle, asked);
 }

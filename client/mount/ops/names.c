@@ -124,19 +124,17 @@ void names_symlink(fuse_req_t req, const char *target, fuse_ino_t parent,
 
 /* A file gets a new name only with all that was written to it (F11). */
 static enum rfs_err check_content(struct mount *mount, struct raftfs *fs,
-				  uint64_t ino, bool is_dir)
+				  uint64_t ino)
 {
 	const enum rfs_err err = files_drain(&mount->files, fs, ino);
-	const enum rfs_err loss =
-		stops_rely_on(&mount->files.stops, ino, is_dir);
+	const enum rfs_err loss = stops_rely_on(&mount->files.stops, ino);
 
 	return loss != RFS_ERR_OK ? loss : err;
 }
 
 static enum rfs_err prepare_link(struct change *change)
 {
-	return check_content(change->mount, change->fs, change->command.target,
-			     false);
+	return check_content(change->mount, change->fs, change->command.target);
 }
 
 static enum rfs_err link_at_node(struct change *change, struct raftfs *fs)
@@ -212,13 +210,11 @@ static void pin_if_not_asked(struct mount *mount, struct raftfs *fs,
 	(void)!files_pin(&mount->files, fs, attr.ino);
 }
 
-/* In "gzip <a >a.gz && rm a", the loss of a.gz can fall between the two. */
 static enum rfs_err prepare_unlink(struct change *change)
 {
 	pin_if_not_asked(change->mount, change->fs, change->command.ino,
 			 changes_string(change->command.name));
-	return stops_rely_on(&change->mount->files.stops, change->command.ino,
-			     true);
+	return RFS_ERR_OK;
 }
 
 static enum rfs_err remove_at_node(struct change *change, struct raftfs *fs)
@@ -296,9 +292,7 @@ static enum rfs_err check_moved(struct mount *mount, struct raftfs *fs,
 		return RFS_ERR_OK;
 	if (!deleg_lookup(&mount->deleg, fs, dir, text, &attr, &err))
 		err = cache_lookup(&mount->cache, fs, dir, text, &attr);
-	return err != RFS_ERR_OK
-		       ? err
-		       : check_content(mount, fs, attr.ino, S_ISDIR(attr.mode));
+	return err != RFS_ERR_OK ? err : check_content(mount, fs, attr.ino);
 }
 
 static enum rfs_err prepare_rename(struct change *change)

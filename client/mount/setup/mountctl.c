@@ -315,6 +315,7 @@ bool mountctl_ask(const struct mountctl_link *link, const char *request,
 }
 
 /* The first packet is the greeting, and the second the answer. */
+/* The settings come first, and show that the process runs. */
 static void ask_until(const char *name, const char *request, int64_t end_raw_ns)
 {
 	char text[MOUNTCTL_TEXT_BYTES];
@@ -323,10 +324,9 @@ static void ask_until(const char *name, const char *request, int64_t end_raw_ns)
 	if (fd < 0)
 		return;
 	send_text(fd, request);
-	for (int i = 0; i < 2; i++)
-		if (!await_input(fd, end_raw_ns - clock_raw_ns()) ||
-		    !receive_text(fd, text))
-			break;
+	if (await_input(fd, end_raw_ns - clock_raw_ns()) &&
+	    receive_text(fd, text) && end_raw_ns != 0)
+		(void)await_input(fd, MOUNTCTL_ANSWER_NS);
 	close(fd);
 }
 

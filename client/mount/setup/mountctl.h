@@ -14,7 +14,7 @@
  *	caller:  "flags " and those of mount(2) after a remount, in decimal
  *	process: "done"
  *	caller:  "pause STAMP NS", the arguments of suspend_order()
- *	process: "done"
+ *	process: "done", after it has sent its changes if NS is not 0
  *	caller:  "upgrade ALL PID NAMESPACE PROGRAM"
  *	process: "failed " and why, or "done" if it is for other mounts
  *	caller:  "outcome"
@@ -130,8 +130,10 @@ bool mountctl_ask(const struct mountctl_link *link, const char *request,
 		  char reply[MOUNTCTL_TEXT_BYTES]);
 
 /* Send the request to the mounts of all users in this network namespace. It may
- * arrive twice. Returns when all have answered, or after limit_ns; a stopped
- * process gets the request when it continues. False: they cannot be listed. */
+ * arrive twice. It waits limit_ns for processes that stand still, which get the
+ * request when they continue, and MOUNTCTL_ANSWER_NS for the answer of each
+ * other one. False: they cannot be listed. */
+#define MOUNTCTL_ANSWER_NS INT64_C(30000000000)
 bool mountctl_ask_all(const char *request, int64_t limit_ns);
 
 /* Wait until the process has exited, at most so long. */
