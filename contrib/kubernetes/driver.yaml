@@ -9,7 +9,7 @@ parameters:
   mode: "0777" # pods of any user can write
 mountOptions: [] # such as [noatime]; see raftfs-csi(8)
 ---
-# A power cut of a pod's host can lose the last 5 s of changes that were not synced.
+# A power cut of a pod's host can lose the latest changes that were not synced.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: raftfs-fast}
