@@ -206,8 +206,6 @@ static int open_mount(struct mount *mount, const struct options *options)
 		subdir_set_path(options->source.dir, true);
 	else if (options->subdir != NULL)
 		subdir_set_path(options->subdir, false);
-	/* A delegation combines these changes itself. */
-	mount->attr_writeback = options->attr_writeback && !options->commit_ns;
 	const int status = open_cluster(options, &mount->fs);
 
 	if (status != EXIT_SUCCESS)

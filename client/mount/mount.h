@@ -64,7 +64,6 @@ struct mount {
 	struct atime atime;
 	struct worker_thread committer; /* for a node that stops: commit.h */
 	double attr_timeout_s;		/* 0: ask every time */
-	bool attr_writeback;		/* lateattr.h */
 	bool sync_dio;			/* no FUSE_CAP_ASYNC_DIO */
 	bool remote;			/* remotemount.h */
 	bool anonymous; /* all users are squashed: the kernel checks nothing */

@@ -54,6 +54,7 @@ BY_TEST = {
         'cache-room-displaced': (HEADROOM, '|| may_displace', '|| (may_displace && false)'),
         'saved-data-unchecked': (SAVED, 'change->checksum == checksum(change, change->serial) &&', ''),
         'saved-change-missing': (SAVED, 'count >= checked_word_get(list.count)', 'true'),
+        'saved-attributes-dropped': (BATCH, '.set = saved.set,', ''),
         'saved-append-twice': (BATCH, '.saved = &changes->call,', ''),
     },
     'client/mount/cache/page_cache_test': {

@@ -97,7 +97,7 @@ quick_computes() {
 long_waits() {
 	system long
 	start_in_modes lease-commit outlive outage write_cache
-	start_in_modes "commit attr_writeback attr_timeout remote" mount mount_data
+	start_in_modes "commit attr_timeout remote" mount mount_data
 	start_in_modes subdir quota
 	start_in_modes remote model
 	start_in_modes remote-lease-commit-subdir mount_inodes

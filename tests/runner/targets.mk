@@ -181,7 +181,7 @@ system: deps-system all
 	@B=$B bash tests/system/run.sh
 
 # The mount's tests in the modes of tests/system/lib/modes.sh.
-MOUNT_MODES := default commit attr_writeback attr_timeout remote remote-commit \
+MOUNT_MODES := default commit attr_timeout remote remote-commit \
 	lease lease-commit remote-lease subdir remote-lease-commit-subdir \
 	asan tsan asan-commit tsan-commit asan-lease tsan-lease asan-lease-commit
 modes = $(or $(MODES),$(MOUNT_MODES))

@@ -147,15 +147,6 @@ enum caller_naming caller_naming(pid_t thread)
 	return count == 2 ? CALLER_RENAMES : CALLER_NAMES_ONE;
 }
 
-bool caller_sets_by_descriptor(pid_t thread)
-{
-	uint64_t arguments[ARGUMENTS] = {0};
-	const long call = read_call(thread, arguments);
-
-	return call == SYS_fchmod || call == SYS_fchown ||
-	       (call == SYS_utimensat && arguments[1] == 0);
-}
-
 static uint64_t signals_in(const char *status, const char *field)
 {
 	const char *line = strstr(status, field);

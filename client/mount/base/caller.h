@@ -25,9 +25,6 @@ enum caller_naming {
 /* For a thread whose request may have ended. It does not wait. */
 enum caller_naming caller_naming(pid_t thread);
 
-/* Is it in fchmod(2), fchown(2) or futimens(3)? The same permission again. */
-bool caller_sets_by_descriptor(pid_t thread);
-
 /* Has it got a signal that ends its process? */
 bool caller_is_killed(pid_t thread);
 

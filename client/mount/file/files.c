@@ -575,19 +575,6 @@ enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 	return err;
 }
 
-bool files_set_late(struct files *files, uint64_t ino,
-		    const struct change_set *set, struct raftfs_attr *attr)
-{
-	struct file *file = use(files, ino);
-
-	if (file == NULL)
-		return false;
-	const bool waits = write_cache_set_late(&file->cache, set, attr);
-
-	unuse(files, file);
-	return waits;
-}
-
 /* ending: after one file had no answer, the data of all is given up. */
 static bool drain_each(struct files *files, struct raftfs *fs, bool ending,
 		       unsigned int *lost)

@@ -198,10 +198,6 @@ enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 		       const struct change_set *set, struct raftfs_attr *attr,
 		       bool *done);
 
-/* write_cache_set_late(), if ino is open. */
-bool files_set_late(struct files *files, uint64_t ino,
-		    const struct change_set *set, struct raftfs_attr *attr);
-
 /* If ino is open here, keep it alive without a name. */
 RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,
 				    uint64_t ino);

@@ -23,7 +23,7 @@
 #define FLUSH_QUEUE_ROUND_MAX 256u
 
 enum flush_kind {
-	FLUSH_DATA = 0, /* an open file: its write cache and late attributes */
+	FLUSH_DATA = 0, /* an open file's write cache */
 	FLUSH_HELD,	/* the outbox and the lease of the delegation */
 	FLUSH_ATIME,
 	FLUSH_KINDS,

@@ -20,7 +20,7 @@ struct saved_write write_batch_head(const struct mountstate_change *change)
 	return head;
 }
 
-struct change_set write_batch_attributes(const struct mountstate_change *change)
+static struct change_set attributes_of(const struct mountstate_change *change)
 {
 	const struct saved_write head = write_batch_head(change);
 	struct saved_attributes saved;
@@ -93,7 +93,7 @@ struct write_batch *write_batch_new(struct mountstate_change *changes,
 		.persists = true,
 	};
 	if (write_batch_head(changes->prev).kind == SAVED_WRITE_ATTRIBUTES)
-		write->set = write_batch_attributes(changes->prev);
+		write->set = attributes_of(changes->prev);
 	if (write->append)
 		write->data = join_appends(batch);
 	if (first.kind != SAVED_WRITE_AT)

@@ -30,7 +30,8 @@ struct saved_write {
 	uint8_t goes_on;
 };
 
-/* All that lateattr.h has merged so far. */
+/* Only releases up to 0.15 save these, with -o attr_writeback. This program
+ * meets them if it replaces such a process after a crash, and sends them. */
 struct saved_attributes {
 	int64_t atime_ns;
 	int64_t mtime_ns;
@@ -41,8 +42,6 @@ struct saved_attributes {
 };
 
 struct saved_write write_batch_head(const struct mountstate_change *change);
-struct change_set
-write_batch_attributes(const struct mountstate_change *change);
 
 enum write_batch_state {
 	WRITE_BATCH_WAITING = 0,

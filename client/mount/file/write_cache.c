@@ -9,7 +9,6 @@
 #include "client/lib/succession.h"
 #include "client/mount/base/condwait.h"
 #include "client/mount/core/resend.h"
-#include "client/mount/file/lateattr.h"
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/log.h"
@@ -128,7 +127,7 @@ static void enqueue(struct write_cache *cache, struct write_batch *batch,
 }
 
 /* The ranges between these offsets go in ascending order, so a file that grows
- * gets no hole. Late attributes go with the last range. */
+ * gets no hole. */
 static void seal_ranges(struct write_cache *cache, uint64_t from, uint64_t to)
 {
 	struct rangeset *dirty = &cache->dirty;
@@ -174,7 +173,6 @@ static void seal_all(struct write_cache *cache)
 	seal_ranges(cache, 0, UINT64_MAX);
 	seal_before(cache, NULL);
 	cache->early_count = 0;
-	cache->late = (struct change_set){.set = 0};
 	cache->record_start = NULL;
 }
 
@@ -288,10 +286,8 @@ static bool joins(const struct write_cache *cache,
 {
 	const struct saved_write first = write_batch_head(cache->unsealed);
 
-	if (head->kind == SAVED_WRITE_ATTRIBUTES)
-		return cache->dirty.count == 1;
-	if (cache->late.set != 0 || first.kind != head->kind ||
-	    first.uid != head->uid || first.gid != head->gid)
+	if (first.kind != head->kind || first.uid != head->uid ||
+	    first.gid != head->gid)
 		return false;
 	if (head->kind == SAVED_WRITE_APPEND)
 		return cache->appended_bytes + bytes <=
@@ -377,8 +373,8 @@ static void merge(struct write_cache *cache, struct saved_write head,
 		merge_range(cache, head.offset, saved_changes_data(change));
 	else if (head.kind == SAVED_WRITE_APPEND)
 		merge_append(cache, &head, change);
-	else
-		cache->late = write_batch_attributes(change);
+	else /* attributes that an older process has left */
+		seal_all(cache);
 }
 
 /* --- writing --- */
@@ -729,57 +725,13 @@ enum rfs_err write_cache_set(struct write_cache *cache, struct raftfs *fs,
 	enum rfs_err err = await(cache, fs, WRITE_QUEUE_ENDED);
 
 	if (err == RFS_ERR_OK && cache->dirty.count == 1 &&
-	    !cache->queue.sends_stamps && cache->late.set == 0 &&
-	    cache->queue.batches == NULL)
+	    !cache->queue.sends_stamps && cache->queue.batches == NULL)
 		err = commit_with(cache, fs, set, &result);
 	unlock(cache);
 	*done = result.is_set;
 	if (result.is_set)
 		*attr = result.attr;
 	return err;
-}
-
-static bool save_late(struct write_cache *cache, const struct change_set *set,
-		      const struct raftfs_attr *stored)
-{
-	struct change_set late = cache->late;
-
-	if (!saved_changes_have_room() || !lateattr_add(&late, set, stored))
-		return false;
-	const struct saved_write head = {.kind = SAVED_WRITE_ATTRIBUTES,
-					 .uid = late.who.uid,
-					 .gid = late.who.gid};
-	const struct saved_attributes saved = {
-		.atime_ns = late.want.atime_ns,
-		.mtime_ns = late.want.mtime_ns,
-		.set = late.set,
-		.mode = late.want.mode,
-		.uid = late.want.uid,
-		.gid = late.want.gid,
-	};
-	const struct saved_changes_new what = {
-		.data = {(const uint8_t *)&saved, sizeof(saved)}};
-
-	return save(cache, head, what) == RFS_ERR_OK;
-}
-
-bool write_cache_set_late(struct write_cache *cache,
-			  const struct change_set *set,
-			  struct raftfs_attr *attr)
-{
-	lock(cache);
-	const struct rangeset *dirty = &cache->dirty;
-	const bool waits = cache->queue.number == 0 && dirty->count == 1 &&
-			   (set != NULL ? save_late(cache, set, attr)
-					: cache->late.set != 0);
-
-	if (waits) {
-		lateattr_apply(&cache->late, attr);
-		attr->size = MAX(attr->size, rangeset_end(dirty));
-		attr->blocks = MAX(attr->blocks, howmany(dirty->bytes, 512));
-	}
-	unlock(cache);
-	return waits;
 }
 
 /* --- showing (overlay.h) --- */
@@ -818,7 +770,7 @@ bool write_cache_view(struct write_cache *cache, struct raftfs *fs,
 	const struct write_batch *batch;
 
 	lock(cache);
-	bool shows = cache->queue.sends_stamps && cache->late.set == 0 &&
+	bool shows = cache->queue.sends_stamps &&
 		     cache->appended_bytes <=
 			     (view->bytes == 0 ? RAFTFS_WINDOW_BYTES : 0);
 

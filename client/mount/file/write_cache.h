@@ -47,9 +47,8 @@ struct write_cache {
 	struct rangeset dirty; /* their data, unless they are appends */
 	uint32_t early_count;  /* commands that left it before any limit */
 	uint64_t appended_bytes;
-	struct change_set late; /* follows the data (lateattr.h) */
-	int64_t since_raw_ns;	/* when the oldest was written */
-	int64_t stamp_ns;	/* of the latest write */
+	int64_t since_raw_ns; /* when the oldest was written */
+	int64_t stamp_ns;     /* of the latest write */
 
 	struct record record;
 	struct mountstate_change *record_start; /* NULL: it is sealed */
@@ -171,13 +170,6 @@ RFS_MUST_USE enum rfs_err write_cache_set(struct write_cache *cache,
 					  struct raftfs *fs,
 					  const struct change_set *set,
 					  struct raftfs_attr *attr, bool *done);
-
-/* Let a change of attributes wait with the data; NULL: only look. *attr comes
- * from the cluster, and gets all that waits. False: no attributes wait, or this
- * change cannot. It can while all written data is one dirty range. */
-bool write_cache_set_late(struct write_cache *cache,
-			  const struct change_set *set,
-			  struct raftfs_attr *attr);
 
 /* --- showing (overlay.h) --- */
 

@@ -25,24 +25,6 @@ _Static_assert(FUSE_SET_ATTR_MTIME_NOW == (int)RAFTFS_SET_MTIME_NOW, "mask");
 	 RAFTFS_SET_ATIME | RAFTFS_SET_MTIME | RAFTFS_SET_ATIME_NOW |          \
 	 RAFTFS_SET_MTIME_NOW)
 
-/* As write_cache_set_late(). A new mode would also change an ACL, so the file
- * must have no extended attributes. A call by path finds no dirty data, because
- * its lookup commits that; under a lease there may be no lookup. */
-static bool set_late(struct mount *mount, struct raftfs *fs, uint64_t ino,
-		     const struct change_set *change, struct raftfs_attr *attr)
-{
-	size_t xattr_bytes;
-
-	return mount->attr_writeback && files_has_dirty(&mount->files, ino) &&
-	       (!mount->leases.is_enabled ||
-		caller_sets_by_descriptor(fs->asker.thread)) &&
-	       cache_getattr(&mount->cache, fs, ino, attr) == RFS_ERR_OK &&
-	       cache_listxattr(&mount->cache, fs, ino, NULL, 0, &xattr_bytes) ==
-		       RFS_ERR_OK &&
-	       xattr_bytes == 0 &&
-	       files_set_late(&mount->files, ino, change, attr);
-}
-
 static void answer_at_gate(void *req, const struct raftfs_attr *attr)
 {
 	if (attr != NULL)
@@ -86,10 +68,6 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 		page_cache_expect_reply(&mount->pages, ino);
 	else
 		deleg_acquire_met(&mount->deleg, &fs, ino);
-	if (set_late(mount, &fs, ino, NULL, &attr)) {
-		reply_getattr(req, &attr, 0, fi);
-		return;
-	}
 	if (mount_overlay(mount, &fs, ino, &attr)) {
 		note_reader(&attr, fi);
 		reply_getattr(req, &attr, 0, fi);
@@ -156,15 +134,6 @@ static uint32_t set_mask(int set)
 	return mask;
 }
 
-static enum rfs_err prepare_setattr(struct change *change)
-{
-	const struct change_set set = changes_set_of(change);
-
-	change->is_done = set_late(change->mount, change->fs,
-				   change->command.ino, &set, &change->attr);
-	return RFS_ERR_OK;
-}
-
 /* Data written before this call must not arrive after it. */
 static enum rfs_err setattr_at_node(struct change *change, struct raftfs *fs)
 {
@@ -194,7 +163,7 @@ static enum rfs_err finish_setattr(struct change *change, enum rfs_err err)
 		deleg_send_away(&change->mount->deleg, change->command.ino);
 		err = setattr_at_node(change, change->fs);
 	}
-	if (err == RFS_ERR_OK && !change->is_done) {
+	if (err == RFS_ERR_OK) {
 		cache_changed(&change->mount->cache, &change->answer);
 		change->attr_timeout_s = change->mount->attr_timeout_s;
 	}
@@ -208,7 +177,6 @@ static const struct change_kind setattr_kind = {
 	.name = "setattr",
 	.route = CHANGE_ATTRIBUTES,
 	.reply = CHANGE_REPLY_ATTR,
-	.prepare = prepare_setattr,
 	.at_node = setattr_at_node,
 	.finish = finish_setattr,
 };

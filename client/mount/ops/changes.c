@@ -300,7 +300,7 @@ static enum rfs_err run_steps(struct change *change, enum rfs_err err)
 	if (err == RFS_ERR_OK && kind->prepare != NULL &&
 	    !(was_done && kind->route == CHANGE_NAMES))
 		err = kind->prepare(change);
-	if (err == RFS_ERR_OK && !change->is_done && !was_done)
+	if (err == RFS_ERR_OK && !was_done)
 		err = changes_unless_stopped(change,
 					     delegation_or_node(change));
 	return kind->finish != NULL ? kind->finish(change, err) : err;

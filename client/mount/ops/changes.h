@@ -37,7 +37,7 @@ struct change_kind {
 	const char *name; /* for the log */
 	enum change_route route;
 	enum change_reply reply;
-	/* Optional. Runs first; an error or is_done ends the change. */
+	/* Optional. Runs first; an error ends the change. */
 	enum rfs_err (*prepare)(struct change *change);
 	/* Makes the change if no delegation has made it. fs records its
 	 * progress and its answer. */
@@ -66,7 +66,6 @@ struct change {
 
 	/* Results of the steps. */
 	struct answer answer;	 /* to the last call of at_node; else empty */
-	bool is_done;		 /* prepare has made the change */
 	bool is_at_node;	 /* at_node has run */
 	bool has_found;		 /* the entry was looked up, and not made now */
 	struct raftfs_attr attr; /* of the inode that was changed or named */

@@ -87,9 +87,8 @@ static enum rfs_err set_at_node(struct change *change, struct raftfs *fs)
 	const char *name = changes_string(command->name);
 	enum rfs_err err = RFS_ERR_OK;
 
-	/* Data that arrived later would remove the capability, and a mode would
-	 * change the ACL. */
-	if (strcmp(name, CAPABILITY) == 0 || mount->attr_writeback)
+	/* Data that arrived later would remove the capability. */
+	if (strcmp(name, CAPABILITY) == 0)
 		err = files_show(&mount->files, fs, command->ino);
 	if (err != RFS_ERR_OK)
 		return err;

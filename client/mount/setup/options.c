@@ -42,7 +42,7 @@ static const struct fuse_opt option_table[] = {
 	{"config=%s", offsetof(struct options, config), 0},
 	{"subdir=%s", offsetof(struct options, subdir), 0},
 	{"exclusive", offsetof(struct options, exclusive), 1},
-	{"attr_writeback", offsetof(struct options, attr_writeback), 1},
+	FUSE_OPT_KEY("attr_writeback", FUSE_OPT_KEY_DISCARD), /* no effect */
 	{"sync_dio", offsetof(struct options, sync_dio), 1},
 	{"fast", offsetof(struct options, fast), 1},
 	{"lease", offsetof(struct options, lease), 1},
@@ -146,8 +146,6 @@ static void usage(FILE *out)
 		"majority of disks,\n"
 		"                      which they are after so long or fsync "
 		"(0: at once)\n"
-		"  -o attr_writeback   commit fchmod, fchown and futimens with "
-		"the file's data\n"
 		"  -o sync_dio         do O_DIRECT requests one after the "
 		"other\n"
 		"  -o inotify          raise inotify events for changes made "
@@ -362,7 +360,7 @@ void options_list_settings(const struct options *options, bool all,
 	if (all || options->subdir != NULL)
 		snprintf(subdir, sizeof(subdir), "subdir=%.1000s,",
 			 options->subdir != NULL ? options->subdir : "/");
-	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s%s%s%s",
+	snprintf(text, MOUNTCTL_TEXT_BYTES, "%s%s%s%s%s%s%s%s%s%s%s%s%s",
 		 commit, timeout, session, cache, attr_timeout, subdir,
 		 options->hard > 0	    ? "hard,"
 		 : all || options->hard < 0 ? "soft,"
@@ -372,7 +370,6 @@ void options_list_settings(const struct options *options, bool all,
 					     : "",
 		 options->exclusive ? "exclusive," : "",
 		 options->nosuspend ? "nosuspend," : "",
-		 options->attr_writeback ? "attr_writeback," : "",
 		 options->sync_dio ? "sync_dio," : "",
 		 options->inotify ? "inotify," : "",
 		 options->others != NULL ? options->others : "");

@@ -29,7 +29,6 @@ struct options {
 	int version;
 	int debug;
 	int inotify;
-	int attr_writeback;
 	int sync_dio;
 	int lease; /* 1: lease; -1: nolease; 0: neither was given */
 	int hard;  /* 1: hard; -1: soft; 0: neither was given */

@@ -5,7 +5,6 @@
 #	default
 #	commit          -o commit=5
 #	lease           -o lease
-#	attr_writeback  -o attr_writeback
 #	attr_timeout    -o attr_timeout=1 for the test's first mount point; the others
 #	                stay exact, so that the test can check the first one's work
 #	remote          a remote client of the same nodes, on the first one's host
@@ -117,7 +116,7 @@ check_sanitizers() {
 }
 
 for mode in ${MOUNT_MODE//-/ }; do
-	[[ $mode =~ ^(default|commit|lease|attr_writeback|attr_timeout|remote|subdir|asan|tsan)$ ]] && continue
+	[[ $mode =~ ^(default|commit|lease|attr_timeout|remote|subdir|asan|tsan)$ ]] && continue
 	echo "MOUNT_MODE: there is no mode \"$mode\"; see tests/system/lib/modes.sh" >&2
 	exit 2
 done

@@ -36,9 +36,8 @@ become_remote() {
 
 for mode in ${MOUNT_MODE//-/ }; do
 	case $mode in
-	commit) has_option 'fast|commit=|attr_writeback' || options+=(-o commit=5) ;;
+	commit) has_option 'fast|commit=' || options+=(-o commit=5) ;;
 	lease) has_option 'nolease|attr_timeout=|inotify' || options+=(-o lease) ;;
-	attr_writeback) options+=(-o attr_writeback) ;;
 	attr_timeout)
 		[ -e "$W/mode.first" ] || echo "$directory" >"$W/mode.first"
 		[ "$(<"$W/mode.first")" != "$directory" ] || has_option 'attr_timeout=|inotify' ||

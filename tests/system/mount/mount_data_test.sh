@@ -14,7 +14,6 @@ not_promised commit "held data may go into the reserve, and is not lost" "each d
 not_promised commit "a hold joins them" "create, write, chmod, utimens and close"
 not_promised attr_timeout "an open file shows changes late" "also while it stays open" \
 	"no read finds less"
-not_promised attr_writeback "they take two" "create, write, chmod, utimens and close"
 
 check() { # written|reread FOLDER [records|sync_dio|full]; $here, $there: other mounts
 	local status

@@ -106,11 +106,12 @@ mount -o remount,rw,noexec "$M" && touch "$M/yes" && shows noexec && shows nosui
 	mount -o remount,exec "$M" && ! shows noexec
 ok "remount changes the flags that are named, and keeps the others" $?
 not_promised attr_timeout "the option is on already" "remount refuses attr_timeout"
-not_promised attr_writeback "the option is on already" "remount refuses attr_writeback"
-for option in commit=5 timeout=1s cache=1MiB attr_timeout=1 attr_writeback inotify dirsync max_read=4096; do
+for option in commit=5 timeout=1s cache=1MiB attr_timeout=1 inotify dirsync max_read=4096; do
 	refuses "${option%=*}.* cannot be set while mounted" mount -o "remount,$option" "$M"
 	ok "remount refuses $option" $?
 done
+mount -o remount,attr_writeback "$M"
+ok "remount accepts attr_writeback, which has no effect" $?
 mount -o remount,bind,ro "$M" && shows ro && mount -o remount,bind,rw "$M"
 ok "remount,bind works" $?
 umount "$M"
