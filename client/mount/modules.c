@@ -24,7 +24,4 @@ void modules_init(struct mount *mount, size_t cache_bytes, int64_t commit_ns)
 	mount->files.forget_pages = data_forget_pages;
 	mount->files.forget_ctx = mount;
 	mount->deleg.inodes = &mount->inodes;
-	mount->deleg.lent.inodes = &mount->inodes;
-	mount->deleg.lent.drop = attr_drop;
-	mount->deleg.lent.ctx = mount;
 }

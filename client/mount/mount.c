@@ -154,16 +154,6 @@ enum rfs_err mount_fresh(struct mount *mount, struct raftfs *fs,
 		cache_getattr(&mount->cache, fs, attr->ino, attr));
 }
 
-double mount_attr_timeout_s(struct mount *mount, bool renew_only,
-			    struct raftfs_attr *attr)
-{
-	return mount->attr_timeout_s < DIR_ATTR_LEASES_SEC &&
-			       !mount->leases.is_enabled &&
-			       deleg_lend(&mount->deleg, renew_only, attr)
-		       ? DIR_ATTR_LEASES_SEC
-		       : mount->attr_timeout_s;
-}
-
 static bool has_changed(void *deleg, uint64_t ino)
 {
 	return deleg_has_changed(deleg, ino);

@@ -132,10 +132,6 @@ RFS_MUST_USE bool mount_overlay(struct mount *mount, struct raftfs *fs,
 RFS_MUST_USE enum rfs_err mount_fresh(struct mount *mount, struct raftfs *fs,
 				      struct raftfs_attr *attr);
 
-/* How long the kernel may keep *attr. Arguments as for deleg_lend(). */
-double mount_attr_timeout_s(struct mount *mount, bool renew_only,
-			    struct raftfs_attr *attr);
-
 /* Operations by file: names.c, attr.c, lockops.c, data.c, ranges.c, dir.c,
  * xattr.c. */
 void names_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);

@@ -48,9 +48,6 @@ MUTANTS = {
     'deleg-adopted-open': (CORE + 'deleg_core.c',
                            'return core->bypassed_raw_ns != NULL &&', 'return false &&'),
     'deleg-adopted-read': (CORE + 'deleg_tree.c', 'reading.old_bytes = adopted.old_bytes - offset;', '(void)0;'),
-    # H5: the kernel drops attributes before the hold ends.
-    'deleg-no-revoke': (CORE + 'deleg_core.c',
-                        'core->effects |= DELEG_CORE_REVOKE;', '(void)0;'),
     # H7: a read waits for the changes of its inode.
     'deleg-barrier-read': (CORE + 'deleg_core.c',
                            ': needed_to_read(core, request);', ': 0;'),

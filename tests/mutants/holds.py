@@ -60,12 +60,6 @@ MUTANTS = {
                            'if (inode->allocated_bytes == 0 ||', 'if (true ||'),
     'hold-adopt-cut': ('client/mount/core/deleg_tree.c',
                        'adopted.old_bytes = MIN(adopted.old_bytes, inode->size_bytes);', ''),
-    # H5: the kernel keeps no attributes that the mount has lost track of.
-    'hold-lent-place': ('client/mount/delegation/dir_attr_leases.c',
-                        'if (mark(lent, ino, false))',
-                        'if (mark(lent, ino, false) && false)'),
-    'hold-lent-forgotten': ('client/mount/cache/inodes.c',
-                            'entry->dir.may_renew = false;', '(void)0;'),
     # H8: the cluster keeps a hold for as long as its lease lasts.
     'hold-lease-long': ('storaged/core/session/delegations.c',
                         'hold->heard_ts_ns <= DELEGATIONS_SILENCE_NS)',
@@ -122,8 +116,6 @@ ASKED.update({name: 'storaged/core/session/deleg_tree_test' for name in
                'hold-adopt-names', 'hold-adopt-size', 'hold-adopt-gone', 'hold-adopt-extents', 'hold-adopt-cut')})
 ASKED.update({name: 'storaged/core/coherence/conflicts_test' for name in
               ('hold-limbo', 'hold-limbo-parts')})
-ASKED.update({name: 'client/mount/delegation/dir_attr_leases_test' for name in
-              ('hold-lent-place', 'hold-lent-forgotten')})
 ASKED.update(dict.fromkeys(HOLDER, 'client/mount/delegation/deleg_test'))
 ASKED['hold-see-cache'] = 'client/mount/cache/cache_test'
 # X9: a remote client cannot skip every pause.

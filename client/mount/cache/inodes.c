@@ -225,8 +225,6 @@ void inodes_forget(struct inodes *inodes, uint64_t ino, uint64_t lookups)
 	pthread_mutex_lock(&part->lock);
 	struct inodes_entry *entry = find(part, ino);
 
-	if (entry != NULL && entry->is_dir)
-		entry->dir.may_renew = false;
 	if (entry != NULL && entry->lookups > lookups) {
 		entry->lookups -= lookups;
 		save(entry);

@@ -78,8 +78,6 @@ struct inodes_dir {
 	uint64_t absent_tick;  /* these two: lease/lend.c */
 	uint8_t absent_left;
 	int64_t name_until_raw_ns; /* its name is lent: lease/lend.c */
-	bool lent;		   /* these two: dir_attr_leases.h */
-	bool may_renew;		   /* ends with any FORGET */
 	bool has_proxy;		   /* these three: ops/dentries.h */
 	char *name;		   /* in parent, owned; NULL: not known */
 	struct inodes_place

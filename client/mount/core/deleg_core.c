@@ -83,9 +83,6 @@ void deleg_core_begin_end(struct deleg_core *core)
 		return;
 	deleg_core_move(core, DELEG_CORE_ENDING);
 	core->effects |= DELEG_CORE_WAKE | DELEG_CORE_FLUSH;
-	/* A mount that stops has no kernel to tell. */
-	if (!core->stopping)
-		core->effects |= DELEG_CORE_REVOKE;
 }
 
 void deleg_core_stop(struct deleg_core *core)

@@ -56,7 +56,6 @@ enum deleg_core_effect {
 	DELEG_CORE_WAKE = 1 << 0,   /* programs that wait must try again */
 	DELEG_CORE_FLUSH = 1 << 1,  /* call deleg_core_flush_next() soon */
 	DELEG_CORE_LISTEN = 1 << 2, /* deleg_core_listens() has become true */
-	DELEG_CORE_REVOKE = 1 << 3, /* make the kernel drop attributes (H5) */
 	DELEG_CORE_SAVE = 1 << 4,   /* deleg_core_progress() has changed */
 	DELEG_CORE_LEASE_OVER = 1 << 5, /* the rest is for the log */
 	DELEG_CORE_LOST = 1 << 6, /* stop the mount, because of loss_err */

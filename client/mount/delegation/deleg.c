@@ -655,26 +655,3 @@ bool deleg_list(struct deleg_state *deleg, struct raftfs *fs, uint64_t dir,
 	deleg_state_unlock(deleg);
 	return err == RFS_ERR_OK;
 }
-
-/* --- attributes in the kernel --- */
-
-bool deleg_lend(struct deleg_state *deleg, bool renew_only,
-		struct raftfs_attr *attr)
-{
-	struct deleg_tree *tree =
-		S_ISDIR(attr->mode)
-			? lock_tree(deleg, attr->ino, deleg_core_has)
-			: NULL;
-
-	if (tree == NULL)
-		return false;
-	const bool lends = !renew_only ||
-			   dir_attr_leases_may_renew(&deleg->lent, attr->ino);
-
-	if (lends) {
-		dir_attr_leases_lend(&deleg->lent, attr->ino);
-		deleg_tree_getattr(tree, attr->ino, attr);
-	}
-	deleg_state_unlock(deleg);
-	return lends;
-}

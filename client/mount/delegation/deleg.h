@@ -99,11 +99,6 @@ bool deleg_knows(struct deleg_state *deleg, uint64_t ino);
 /* Has the present delegation changed or removed this file? */
 bool deleg_has_changed(struct deleg_state *deleg, uint64_t ino);
 
-/* True: the kernel may keep *attr for DIR_ATTR_LEASES_SEC; it was brought up to
- * date. renew_only: for a LOOKUP (dir_attr_leases.h). */
-bool deleg_lend(struct deleg_state *deleg, bool renew_only,
-		struct raftfs_attr *attr);
-
 /* Wait until all delegated changes are in the cluster. TIMEDOUT; HOLD_LOST. */
 RFS_MUST_USE enum rfs_err deleg_sync(struct deleg_state *deleg,
 				     struct raftfs *fs);

@@ -12,7 +12,6 @@ static void on_changed(void *ctx, uint64_t ino)
 {
 	struct deleg_state *deleg = ctx;
 
-	dir_attr_leases_changed(&deleg->lent, ino);
 	if (deleg->atime != NULL)
 		atime_cancel(deleg->atime, ino);
 }
@@ -92,8 +91,6 @@ static void carry_out(struct deleg_state *deleg)
 		stop_mount(deleg);
 	if ((effects & DELEG_CORE_SAVE) && deleg->core.save != NULL)
 		saved_outbox_update(&deleg->saved, &deleg->core);
-	if (effects & DELEG_CORE_REVOKE)
-		dir_attr_leases_take_back(&deleg->lent);
 	if (effects & DELEG_CORE_FLUSH)
 		flush_queue_add(&deleg->files->flushes, &deleg->flush, 0);
 	if (effects & DELEG_CORE_LISTEN)

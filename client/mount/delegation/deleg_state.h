@@ -15,7 +15,6 @@
 #include "client/lib/session.h"
 #include "client/mount/cache/cache.h"
 #include "client/mount/core/deleg_core.h"
-#include "client/mount/delegation/dir_attr_leases.h"
 #include "client/mount/delegation/saved_outbox.h"
 #include "client/mount/file/atime.h"
 #include "client/mount/file/files.h"
@@ -35,7 +34,6 @@ struct deleg_state {
 	pthread_cond_t changed;
 	struct deleg_core core;
 	struct saved_outbox saved;
-	struct dir_attr_leases lent;
 	int64_t slept_ns;   /* clock_slept_ns() after the last suspend */
 	uint64_t vm_marker; /* vmclock_marker(), likewise */
 	uint64_t suspend_count;

@@ -87,10 +87,9 @@ void attr_getattr(fuse_req_t req, fuse_ino_t node_id, struct fuse_file_info *fi)
 	if (!gate_pass(&lend, &attr, fs.asker.thread, answer_at_gate, req))
 		return;
 	note_reader(&attr, fi);
-	const double timeout_s =
-		mount->leases.is_enabled
-			? lend_attr(&lend, &attr)
-			: mount_attr_timeout_s(mount, false, &attr);
+	const double timeout_s = mount->leases.is_enabled
+					 ? lend_attr(&lend, &attr)
+					 : mount->attr_timeout_s;
 
 	reply_getattr(req, &attr, timeout_s, fi);
 }

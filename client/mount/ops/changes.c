@@ -339,14 +339,9 @@ static bool prepare_entry(const struct change *change,
 			  struct fuse_entry_param *entry)
 {
 	struct mount *mount = change->mount;
-	const uint64_t parent = change->command.ino;
 
-	return change->kind->reply == CHANGE_REPLY_CREATE
-		       ? reply_prepare_entry(mount, change->fs, parent,
-					     &change->attr,
-					     mount->attr_timeout_s, entry)
-		       : reply_prepare_named(mount, change->fs, parent,
-					     &change->attr, entry);
+	return reply_prepare_entry(mount, change->fs, change->command.ino,
+				   &change->attr, mount->attr_timeout_s, entry);
 }
 
 /* False: the kernel did not get the entry or the description. */

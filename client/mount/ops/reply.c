@@ -89,21 +89,6 @@ bool reply_prepare_entry(struct mount *mount, struct raftfs *fs,
 	return true;
 }
 
-bool reply_prepare_named(struct mount *mount, struct raftfs *fs,
-			 uint64_t parent, const struct raftfs_attr *attr,
-			 struct fuse_entry_param *entry)
-{
-	struct raftfs_attr latest = *attr;
-
-	/* Before the attributes are lent: the entry records that. */
-	if (!count(mount, parent, attr))
-		return false;
-	const double timeout_s = mount_attr_timeout_s(mount, true, &latest);
-
-	fill(mount, fs, &latest, timeout_s, mount->attr_timeout_s, entry);
-	return true;
-}
-
 void reply_entry(fuse_req_t req, uint64_t parent,
 		 const struct raftfs_attr *attr)
 {
@@ -111,7 +96,8 @@ void reply_entry(fuse_req_t req, uint64_t parent,
 	struct raftfs fs = mount_fs(req);
 	struct fuse_entry_param entry;
 
-	if (!reply_prepare_named(mount, &fs, parent, attr, &entry))
+	if (!reply_prepare_entry(mount, &fs, parent, attr,
+				 mount->attr_timeout_s, &entry))
 		fuse_reply_err(req, ENOMEM);
 	else if (fuse_reply_entry(req, &entry) != 0)
 		inodes_forget(&mount->inodes, attr->ino, 1);

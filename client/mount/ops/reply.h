@@ -22,13 +22,6 @@ RFS_MUST_USE bool reply_prepare_lent(struct mount *mount, struct raftfs *fs,
 				     const struct lend_entry *name,
 				     struct fuse_entry_param *entry);
 
-/* The entry that reply_entry() would send; the result is as for
- * reply_prepare_entry(). */
-RFS_MUST_USE bool reply_prepare_named(struct mount *mount, struct raftfs *fs,
-				      uint64_t parent,
-				      const struct raftfs_attr *attr,
-				      struct fuse_entry_param *entry);
-
 /* For READDIRPLUS and CREATE; the kernel may keep *entry for timeout_s. True:
  * it is counted; call inodes_forget() if the kernel does not get it. False: out
  * of memory. */

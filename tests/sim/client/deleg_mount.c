@@ -132,7 +132,6 @@ static void answered_from_tree(struct deleg_op *op, uint64_t ino)
 	struct world *world = world_of(mount);
 
 	op->was_held = true;
-	mount->has_lent |= mount->core.state == DELEG_CORE_ACTIVE;
 	world_cover(world, COVER_HELD_ANSWERS);
 	DL_FOREACH (mount->group->mounts, other)
 		if (other != mount && would_answer(other, ino))
@@ -306,8 +305,6 @@ static void carry_out(struct deleg_mount *mount)
 	}
 	if (effects & DELEG_CORE_SAVE)
 		drop_copies(mount);
-	if (effects & DELEG_CORE_REVOKE)
-		mount->has_lent = false;
 	if ((effects & DELEG_CORE_FLUSH) && !mount->is_flushing) {
 		port_cancel(mount->library->port, mount->flush_timer);
 		mount->flush_timer = soon(mount, flush, mount);
@@ -476,11 +473,6 @@ static void flush(void *ctx)
 		mount->flush_timer = at_time(mount, due_ns, flush, mount);
 		return;
 	}
-	if (request.flags != 0 && request.target_ino == core->number &&
-	    mount->has_lent && !core->stopping)
-		world_violate(world_of(mount), 0, "kernel-attrs",
-			      "%s returns a hold that its kernel relies on",
-			      name_of(mount));
 	if (core->is_late)
 		deleg_history_late(
 			mount->group->history,

@@ -9,7 +9,6 @@
  *	same-result	the cluster refuses no held change, and the tree
  *			misses none that the cluster makes (H2)
  *	early-loss	no hold is lost during its lease (H8)
- *	kernel-attrs	the kernel has dropped lent attributes before (H5)
  * and each restart:
  *	saved-outbox	the copies give the same parts again (H14)
  * and each recall that is pending:
@@ -57,7 +56,6 @@ struct deleg_mount {
 	uint64_t flush_timer;
 	bool is_flushing;
 	bool is_polling;
-	bool has_lent; /* attributes to the kernel */
 };
 
 /* One system call. The caller sets the first group and zeroes the rest. */

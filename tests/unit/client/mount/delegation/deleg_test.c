@@ -145,7 +145,7 @@ static int set_up(void **state)
 	scene->fs->shared->guard = (struct session_guard){
 		.before_call = before_call, .ctx = &scene->deleg};
 	inodes_init(&scene->inodes);
-	scene->deleg.inodes = scene->deleg.lent.inodes = &scene->inodes;
+	scene->deleg.inodes = &scene->inodes;
 	assert_true(inodes_count(&scene->inodes, DIR, true, RAFTFS_ROOT_INO));
 	assert_int_equal(make_dir(scene, "outside"), RFS_ERR_OK);
 	assert_int_equal(make_dir(scene, "held"), RFS_ERR_OK);
@@ -277,7 +277,6 @@ static void assert_nothing_is_answered(struct scene *scene)
 	struct raftfs_attr attr = {.ino = DIR, .mode = S_IFDIR};
 
 	assert_false(deleg_getattr(&scene->deleg, DIR, &attr));
-	assert_false(deleg_lend(&scene->deleg, false, &attr));
 	assert_int_equal(make_dir(scene, "late"), RFS_ERR_TIMEDOUT);
 	assert_int_equal(cache_getattr(&scene->cache, scene->fs, DIR, &attr),
 			 RFS_ERR_TIMEDOUT);
