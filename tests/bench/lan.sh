@@ -16,6 +16,8 @@
 #	MBIT=40 SYNC_MS=10	in place of the row's; choose links that the processors can fill
 #	PLACES="node client"	where the programs walk their trees
 #	FROM=DIRECTORY		the programs of another build
+#	AGAINST=DIRECTORY	another build as the only peer, "other"; each turn has a new cluster
+#	TREE=/usr/include/linux	the files of the row fast
 set -eu
 shopt -s inherit_errexit
 cd "$(dirname "$0")/../.."
@@ -24,6 +26,8 @@ D=$B/bench-lan
 FROM=${FROM:-$B}
 ROWS=${ROWS:-wire five fast cpu}
 PEERS=${PEERS-default moosefs cephfs}
+AGAINST=${AGAINST:-}
+[ -z "$AGAINST" ] || PEERS=
 declare -A table=( # nodes, Mbit/s, ms for a sync, mount options
 	[wire]="3 100 0 defaults"
 	[five]="5 100 0 defaults"
@@ -50,6 +54,7 @@ if [ -z "${LAN_ALONE:-}" ]; then
 	for peer in $PEERS; do
 		[[ $peer =~ ^(default|moosefs|cephfs)$ ]] || refuse "the peers are default, moosefs and cephfs"
 	done
+	[[ -z $AGAINST || -x $AGAINST/raftfs-mount ]] || refuse "AGAINST=$AGAINST has no built raftfs-mount"
 	# shellcheck disable=SC2046 # a list of names
 	RUNLEVEL=1 sh tests/runner/deps.sh fuse3 git iproute2 python3 rsync $(packages_of "$PEERS")
 	rm -rf "$D"
@@ -145,6 +150,30 @@ mount_everywhere() { # system
 	done
 }
 
+# Prints the lines of lan_works.py. It uses the variables of run_row.
+measure() { # rounds, row, options of lan_works.py...
+	start_raftfs "$nodes"
+	mount_everywhere raftfs
+	[[ $peers != *default* ]] || mount_everywhere default
+	# shellcheck disable=SC2086 # lists
+	python3 tests/bench/lan_works.py "$2" "$D" "${@:3}" --mbit "$mbit" --rounds "$1" --raftfs "$FROM/raftfs" \
+		--tree "${TREE:-/usr/include/linux}" --places ${PLACES:-node client} --systems raftfs $peers
+	stop_raftfs
+}
+
+# The builds also take turns in going first.
+measure_both() { # as measure
+	local round system order=(raftfs other)
+	local -A builds=([raftfs]=$FROM [other]=$AGAINST)
+	for ((round = 1; round <= $1; round++)); do
+		for system in "${order[@]}"; do
+			FROM=${builds[$system]} measure 1 "${@:2}" >"$D/turn"
+			sed "s/ 1 raftfs / $round $system /" "$D/turn"
+		done
+		order=("${order[1]}" "${order[0]}")
+	done
+}
+
 run_row() { # row, options of lan_works.py...
 	local nodes mbit sync_ms options peers=$PEERS
 	read -r nodes mbit sync_ms options <<<"${table[$1]}"
@@ -154,15 +183,9 @@ run_row() { # row, options of lan_works.py...
 	echo "row $1: $nodes nodes, $mbit Mbit/s, ${SYNC_MS:-$sync_ms} ms more for a sync, -o $options"
 	echo "${SYNC_MS:-$sync_ms}" >"$D/disk/ms"
 	limit_links "$mbit"
-	start_raftfs "$nodes"
-	mount_everywhere raftfs
-	[[ $peers != *default* ]] || mount_everywhere default
-	# shellcheck disable=SC2086 # lists
-	python3 tests/bench/lan_works.py "$1" "$D" "${@:2}" --mbit "$mbit" --rounds "${ROUNDS:-3}" \
-		--raftfs "$FROM/raftfs" --places ${PLACES:-node client} --systems raftfs $peers >"$D/values"
+	"measure${AGAINST:+_both}" "${ROUNDS:-3}" "$@" >"$D/values"
 	sort -s -k 1,1 "$D/values" | awk -f tests/bench/figures.awk |
 		awk -f tests/bench/targets.awk tests/bench/targets.txt -
-	stop_raftfs
 }
 
 # The disk's counter includes all programs, so only the nodes and one writer run.

@@ -177,7 +177,7 @@ OLD_TREES = {
 # CephFS can take minutes to list files that were just replaced.
 LOOK = "timeout 10 ls -lR tree || test $? = 124"
 MAKE_SOURCE = """
-    cp -r /usr/include/linux "$SOURCE"; cd "$SOURCE"; tar -cf "$SOURCE.tar" .
+    cp -r "$TREE" "$SOURCE"; cd "$SOURCE"; tar -cf "$SOURCE.tar" .
     git init -q --bare "$SOURCE.git"; export GIT_DIR=$SOURCE.git GIT_WORK_TREE=$SOURCE
     git add .; git -c user.name=bench -c user.email=bench@localhost commit -qm bench; git gc -q
 """
@@ -188,7 +188,8 @@ def trees(system: System) -> Figures:
     source = system.settings.top / "source"
 
     def shell(script: str, directory: Path) -> None:
-        subprocess.run(["sh", "-ec", script], cwd=directory, env=os.environ | {"SOURCE": str(source)},
+        names = {"SOURCE": str(source), "TREE": str(system.settings.tree.resolve())}
+        subprocess.run(["sh", "-ec", script], cwd=directory, env=os.environ | names,
                        stdout=subprocess.DEVNULL, check=True)
 
     def change(name: str, script: str, directory: Path) -> Figures:
@@ -222,6 +223,7 @@ def main() -> None:
     parser.add_argument("--mbit", type=int, required=True)
     parser.add_argument("--rounds", type=int, required=True)
     parser.add_argument("--raftfs", required=True)
+    parser.add_argument("--tree", type=Path, required=True)
     parser.add_argument("--places", nargs="+", choices=PLACES, required=True)
     parser.add_argument("--systems", nargs="+", required=True)
     parser.add_argument("--flushes", choices=PLACES, help="only count the flushes of streams from there")
