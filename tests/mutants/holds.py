@@ -125,3 +125,14 @@ ASKED['hold-waivers'] = 'storaged/request/remote_test'
 MUTANTS['hold-settle'] = ('storaged/server/mutation.c', 'COMMAND_RELEASE && command_has_seq(command->op)',
                           'COMMAND_RELEASE')
 ASKED['hold-settle'] = 'storaged/request/remote_test'
+# H15: only a walk takes directories ahead.
+WALK = 'client/mount/core/deleg_walk.c'
+WALKS = {
+    'hold-walk-few-files': (WALK, 'walk->file_count >= DELEG_WALK_FILES', 'true'),
+    'hold-walk-same-file': (WALK, 'walk->files[i] == file', 'false'),
+    'hold-walk-other-process': (WALK, 'path->process != walk->process', 'false'),
+    'hold-walk-above-copy': (WALK, 'walk->dated_dir == walk->common.dirs[0]', 'walk->dated_dir != 0'),
+    'hold-walk-paid-below': (WALK, 'if (below > 0) walk->file_count = 0;', ''),
+}
+MUTANTS |= WALKS
+ASKED.update(dict.fromkeys(WALKS, 'client/mount/core/deleg_walk_test'))

@@ -72,7 +72,8 @@ struct inodes_place {
 struct inodes_dir {
 	struct raftfs_attr *removed; /* its last attributes, owned: orphans.h */
 	struct deleg_core_heat heat;
-	pid_t opener; /* these two: delegation/deleg_acquire.c */
+	pid_t opener; /* these three: delegation/deleg_acquire.c */
+	uint64_t opener_handle;
 	int64_t opened_raw_ns;
 	int64_t listed_raw_ns; /* its entries were lent: ops/dir.c */
 	uint64_t absent_tick;  /* these two: lease/lend.c */

@@ -131,6 +131,8 @@ static enum deleg_walk_step step_of(const struct deleg_core_visit *visit,
 {
 	if (visit->command->op == COMMAND_MKDIR)
 		return DELEG_WALK_MAKES_DIR;
+	if (dates_directory(visit))
+		return DELEG_WALK_DATES_DIR;
 	return is_warm && !counts_once(visit) ? DELEG_WALK_REPEATS
 					      : DELEG_WALK_CHANGES;
 }
@@ -154,7 +156,8 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 		return false;
 	goal->levels = deleg_walk_visit(&core->walk, &visit->path,
 					step_of(visit, is_warm), now.raw_ns);
-	return (is_warm || goal->levels > 0) &&
+	return (is_warm || goal->levels > 0 ||
+		deleg_walk_may_begin(&core->walk)) &&
 	       (now.raw_ns >= heat->not_before_raw_ns ||
 		(heat->refused_names != 0 &&
 		 goal->names_max > heat->refused_names));

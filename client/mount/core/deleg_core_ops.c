@@ -192,10 +192,11 @@ void deleg_core_reserve_heard(struct deleg_core *core,
 		deleg_core_begin_end(core);
 }
 
-static void note_attempt(struct deleg_core *core, struct deleg_core_now now)
+static void note_attempt(struct deleg_core *core, struct deleg_core_now now,
+			 const struct command *command)
 {
 	core->is_missed |= core->state == DELEG_CORE_ENDING;
-	deleg_walk_note_change(&core->walk, now.raw_ns);
+	deleg_walk_note_change(&core->walk, command, now.raw_ns);
 }
 
 static bool adopts(struct deleg_core *core, struct deleg_core_change *change)
@@ -242,7 +243,7 @@ enum deleg_core_step deleg_core_change(struct deleg_core *core,
 
 	if (lacks_room(core, now) || core->acquirer_count > 0)
 		return DELEG_CORE_WAIT;
-	note_attempt(core, now);
+	note_attempt(core, now, change->command);
 	if (may_be_part && adopts(core, change))
 		return DELEG_CORE_ADOPT;
 	if (may_be_part && core->state == DELEG_CORE_ACTIVE)
@@ -346,7 +347,7 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 
 	if (lacks_room(core, now))
 		return DELEG_CORE_WAIT;
-	note_attempt(core, now);
+	note_attempt(core, now, change->command);
 	if (command->offset >= LARGE_FILE_BYTES)
 		core->streamed_raw_ns = now.raw_ns;
 	if (deleg_core_knows(core, now, command->ino))

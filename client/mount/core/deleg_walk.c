@@ -2,8 +2,12 @@
 #include "client/mount/core/deleg_walk.h"
 
 #include <string.h>
+#include <sys/param.h>
 
-#define GAP_NS	      (2 * NS_PER_SEC) /* without a change: other work begins */
+#include "common/crc32c.h"
+#include "storaged/core/op_table.h"
+
+#define GAP_NS	      (2 * NS_PER_SEC) /* without a new file: other work begins */
 #define SHARED_MIN_NS (2 * NS_PER_SEC)
 #define SHARED_MAX_NS (60 * NS_PER_SEC)
 
@@ -42,7 +46,7 @@ static void go_up(struct deleg_path *path, uint32_t levels)
 		path->count * sizeof(*path->dirs));
 }
 
-/* False: no common ancestor could be a scope. */
+/* False: the change does not go on with this walk. */
 static bool meet(struct deleg_walk *walk, const struct deleg_path *path,
 		 int64_t now_ns)
 {
@@ -51,6 +55,10 @@ static bool meet(struct deleg_walk *walk, const struct deleg_path *path,
 
 	while (below < common->count && !level_of(path, common->dirs[below]))
 		below++;
+	if (below > 0 && path->process != walk->process)
+		return false;
+	if (below > 0)
+		walk->file_count = 0;
 	go_up(common, below);
 	return common->count > 0 && !is_shared(walk, common->dirs[0], now_ns);
 }
@@ -60,18 +68,49 @@ static void begin_at(struct deleg_walk *walk, const struct deleg_path *path)
 	walk->common = *path;
 	walk->seen[0] = path->dirs[0];
 	walk->seen_count = 1;
+	walk->file_count = walk->dated_dir = 0;
 }
 
-void deleg_walk_note_change(struct deleg_walk *walk, int64_t now_ns)
+static bool is_walk(const struct deleg_walk *walk)
 {
-	if (now_ns - walk->changed_raw_ns > GAP_NS)
-		walk->seen_count = 0;
+	return walk->file_count >= DELEG_WALK_FILES ||
+	       walk->dated_dir == walk->common.dirs[0];
+}
+
+/* A removal has only a name. Other changes of names count as no file: a program
+ * that saves one makes several, and also writes to it. Returns 0 for those. */
+static uint64_t file_of(const struct command *command)
+{
+	if (command->op == COMMAND_UNLINK || command->op == COMMAND_RMDIR)
+		return command->ino << 32 |
+		       crc32c(0, command->name.data, command->name.bytes);
+	return op_class(command->op) == OP_CLASS_NAME ? 0 : command->ino;
+}
+
+static void count_file(struct deleg_walk *walk, uint64_t file, int64_t now_ns)
+{
+	for (size_t i = 0; i < MIN(walk->file_count, DELEG_WALK_FILES); i++)
+		if (walk->files[i] == file)
+			return;
+	walk->files[walk->file_count++ % DELEG_WALK_FILES] = file;
 	walk->changed_raw_ns = now_ns;
 }
 
-uint32_t deleg_walk_visit(struct deleg_walk *walk,
-			  const struct deleg_path *path,
-			  enum deleg_walk_step step, int64_t now_ns)
+void deleg_walk_note_change(struct deleg_walk *walk,
+			    const struct command *command, int64_t now_ns)
+{
+	const uint64_t file = file_of(command);
+
+	if (now_ns - walk->changed_raw_ns > GAP_NS) {
+		walk->file_count = walk->seen_count = 0;
+		walk->changed_raw_ns = now_ns;
+	}
+	if (file != 0)
+		count_file(walk, file, now_ns);
+}
+
+static uint32_t visit(struct deleg_walk *walk, const struct deleg_path *path,
+		      enum deleg_walk_step step, int64_t now_ns)
 {
 	const uint64_t dir = path->dirs[0];
 
@@ -94,13 +133,33 @@ uint32_t deleg_walk_visit(struct deleg_walk *walk,
 			return 0;
 	if (walk->seen_count == 0 || !meet(walk, path, now_ns)) {
 		begin_at(walk, path);
+		if (step == DELEG_WALK_DATES_DIR)
+			walk->dated_dir = dir;
 	} else if (walk->seen_count == 1) {
 		walk->seen[walk->seen_count++] = dir;
-	} else {
+	} else if (is_walk(walk)) {
 		walk->scope = walk->common;
 		begin_at(walk, &walk->scope);
+	} else {
+		walk->seen[2] = dir;
+		walk->seen_count = 3;
 	}
 	return scope_level(walk, path);
+}
+
+uint32_t deleg_walk_visit(struct deleg_walk *walk,
+			  const struct deleg_path *path,
+			  enum deleg_walk_step step, int64_t now_ns)
+{
+	const uint32_t levels = visit(walk, path, step, now_ns);
+
+	walk->process = path->process;
+	return levels;
+}
+
+bool deleg_walk_may_begin(const struct deleg_walk *walk)
+{
+	return walk->seen_count == 3;
 }
 
 void deleg_walk_end(struct deleg_walk *walk, bool is_contested, int64_t now_ns)

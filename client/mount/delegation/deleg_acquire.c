@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "client/lib/convert.h"
+#include "client/mount/base/caller.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
 #include "common/pastino.h"
@@ -86,7 +87,8 @@ static void find_path(struct inodes *inodes, uint64_t dir,
 	}
 }
 
-static bool has_just_opened(struct inodes *inodes, pid_t thread, uint64_t dir)
+/* A program that only lists a directory has closed it before its changes. */
+static bool is_inside(struct inodes *inodes, pid_t thread, uint64_t dir)
 {
 	struct inodes_entry *entry = inodes_lock_dir(inodes, dir);
 
@@ -110,7 +112,7 @@ static uint32_t count_descended(struct inodes *inodes, pid_t thread,
 	if (path->count == 0 || !deleg_core_acquire_is_upkeep(visit))
 		return 0;
 	while (count < path->count &&
-	       has_just_opened(inodes, thread, path->dirs[count]))
+	       is_inside(inodes, thread, path->dirs[count]))
 		count++;
 	return count;
 }
@@ -120,6 +122,7 @@ static bool pays(struct deleg_state *deleg, pid_t thread,
 {
 	struct deleg_core_visit visit = {
 		.command = command,
+		.path.process = caller_process(thread),
 		.is_open = files_is_open(deleg->files, command->ino)};
 
 	find_path(deleg->inodes, goal->ino, &visit.path);
@@ -332,7 +335,7 @@ void deleg_acquire_named(struct deleg_state *deleg, struct raftfs *fs,
 }
 
 void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
-			  uint64_t dir)
+			  uint64_t dir, uint64_t handle)
 {
 	struct inodes_entry *entry =
 		deleg->is_enabled ? inodes_lock_dir(deleg->inodes, dir) : NULL;
@@ -340,9 +343,22 @@ void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
 	if (entry == NULL)
 		return;
 	entry->dir.opener = fs->asker.thread;
+	entry->dir.opener_handle = handle;
 	entry->dir.opened_raw_ns = clock_raw_ns();
 	inodes_unlock(deleg->inodes, entry);
-	deleg_acquire_met(deleg, fs, dir);
+}
+
+void deleg_acquire_closed(struct deleg_state *deleg, uint64_t dir,
+			  uint64_t handle)
+{
+	struct inodes_entry *entry =
+		deleg->is_enabled ? inodes_lock_dir(deleg->inodes, dir) : NULL;
+
+	if (entry == NULL)
+		return;
+	if (entry->dir.opener_handle == handle)
+		entry->dir.opener = 0;
+	inodes_unlock(deleg->inodes, entry);
 }
 
 void deleg_acquire_numbers(struct deleg_state *deleg, struct raftfs *fs)

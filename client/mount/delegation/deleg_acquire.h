@@ -24,13 +24,15 @@ bool deleg_acquire_take(struct deleg_state *deleg, struct raftfs *fs,
 void deleg_acquire_file(struct deleg_state *deleg, struct raftfs *fs,
 			uint64_t ino);
 
-/* Without the lock: a program opens the directory. If it is changing a tree,
- * the names are read once, for its listing and for its changes. */
+/* Without the lock: a program opens or closes the directory (deleg_walk.h). */
 void deleg_acquire_opened(struct deleg_state *deleg, struct raftfs *fs,
-			  uint64_t dir);
+			  uint64_t dir, uint64_t handle);
+void deleg_acquire_closed(struct deleg_state *deleg, uint64_t dir,
+			  uint64_t handle);
 
-/* Such a program looks at a directory before it opens it. To take it then saves
- * one request. Both do nothing for other inodes. Not during a change. */
+/* Without the lock: a program looks at a directory, or is about to open it. If
+ * it is changing a tree, the names are read once, for its listing and for its
+ * changes. Both do nothing for other inodes. Not during a change. */
 void deleg_acquire_met(struct deleg_state *deleg, struct raftfs *fs,
 		       uint64_t ino);
 void deleg_acquire_named(struct deleg_state *deleg, struct raftfs *fs,

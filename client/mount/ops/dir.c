@@ -153,7 +153,7 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	struct raftfs fs = mount_fs(req);
 	struct raftfs_attr attr;
 
-	deleg_acquire_opened(&mount->deleg, &fs, ino);
+	deleg_acquire_met(&mount->deleg, &fs, ino);
 	const enum rfs_err err = mount_getattr(mount, &fs, ino, &attr);
 
 	if (err != RFS_ERR_OK) {
@@ -174,6 +174,7 @@ void dir_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		return;
 	}
 	stops_open(&mount->files.stops, opens_find(fi->fh));
+	deleg_acquire_opened(&mount->deleg, &fs, ino, fi->fh);
 	if (fuse_reply_open(req, fi) == -ENOENT)
 		close_dir(dir, fi->fh);
 }
@@ -205,7 +206,9 @@ bool dir_adopt(struct mountstate_note *note)
 
 void dir_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
-	(void)ino;
+	struct mount *mount = fuse_req_userdata(req);
+
+	deleg_acquire_closed(&mount->deleg, ino, fi->fh);
 	close_dir(dir_of(fi), fi->fh);
 	fuse_reply_err(req, 0);
 }

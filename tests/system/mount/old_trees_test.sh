@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# -o fast: a program that changes or removes the files of an old tree needs at most one
-# commit for 20 files, also after another mount has read them, and has the result that
-# it has on a local disk.
+# -o fast: a program that changes or removes the files of an old tree waits for at most one
+# commit in 20 files, also after another mount has read them, and has the result that it has
+# on a local disk. Other work takes no directory that it does not change.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -9,8 +9,11 @@ needs_fuse
 
 FILES=800
 # Entries that the passing of time causes are left out, such as renewals.
-COUNTED=' (hold directory|inode numbers|room in the quota|[1-9][0-9]* bytes of changes|create'
+COUNTED=' (hold directory|inode numbers|room in the quota|create'
 COUNTED+='|unlink|rmdir|rename|setattr|write|write-set|write-ranges|copy|fallocate|setxattr|set-acl)\b'
+# Batches count beyond those that the timer may send.
+BATCH=' [1-9][0-9]* bytes of changes'
+TIMED_BATCHES_PER_S=10
 OPTIONS=lease,commit=300
 
 as_user() { setpriv --reuid 1001 --regid 1001 --clear-groups "$@"; }
@@ -43,7 +46,7 @@ count() { # mount program
 	(cd "$1/top/tree" && as_user sh -c "$2" && sync .) || return 1
 	entries "$COUNTED" >/dev/null
 	grep -oE "$COUNTED.*" "$W/entries" | tail -n +$((before + 1)) |
-		awk '/bytes of changes/ || !seen[$0]++' | tee "$W/counted" | wc -l
+		awk '!seen[$0]++' | tee "$W/counted" | wc -l
 }
 
 renew() {
@@ -54,9 +57,13 @@ renew() {
 # An election or a long stall ends a delegation, so a count may be repeated. A wrong
 # result may not.
 is_cheap() { # mount program
-	local commits
+	local commits batches start_s
 	for _ in 1 2 3 4; do
-		commits=$(count "$@") && (cd "$W/local/top/tree" && as_user sh -c "$2") &&
+		batches=$(entries "$BATCH") start_s=$SECONDS
+		commits=$(count "$@") || return 1
+		batches=$(($(entries "$BATCH") - batches - (SECONDS - start_s) * TIMED_BATCHES_PER_S))
+		((batches < 0)) || commits=$((commits + batches))
+		(cd "$W/local/top/tree" && as_user sh -c "$2") &&
 			diff <(describe "$W/local/top/tree") <(describe "$W/reader/top/tree") ||
 			return 1
 		echo "# $commits commits: $2"
@@ -110,6 +117,36 @@ is_cheap "$W/node" 'sed -i s/line/row/ */*/f?'
 ok "sed -i of files with ACLs" $?
 is_cheap "$W/remote" 'rm -r a?'
 ok "rm -r" $?
+
+# Each work has projects of its own, and a process of its own.
+cat >"$W/few.py" <<-'END'
+	import os, sys
+	def save(path):
+	    with open(f'{path}.new', 'w') as file:
+	        file.write('new')
+	    os.chmod(f'{path}.new', 0o640)
+	    os.rename(f'{path}.new', path)
+	os.chdir(sys.argv[1])
+	exec(sys.argv[2])
+END
+mkdir -p "$W"/reader/few/{1..5}/p{0..9}/sub && touch "$W"/reader/few/{1..5}/{,p{0..9}/}{a,b,c} && sync "$W/reader"
+takes_nothing_ahead() { # number, Python
+	local before
+	before=$(entries 'and others around it')
+	python3 "$W/few.py" "$W/node/few/$1" "$2" && sync "$W/node" &&
+		[ "$(entries 'and others around it')" = "$before" ]
+}
+takes_nothing_ahead 1 'for n in range(30): save(f"p{n // 3}/" + "abc"[n % 3])'
+ok "saves in ten projects take no other directory" $?
+takes_nothing_ahead 2 'for n in range(5): os.listdir(); os.listdir(f"p{n}"); os.stat("a"); save(f"p{n}/a")'
+ok "nor do saves after listings" $?
+takes_nothing_ahead 3 'os.listdir(); os.stat("c"); os.remove("a"); os.remove("b"); save("c")'
+ok "nor do removals at the top after a listing" $?
+takes_nothing_ahead 4 'os.system("ls . p1 >/dev/null; rm p1/a")'
+ok "nor does rm after ls" $?
+# shellcheck disable=SC2016 # for the inner shell
+takes_nothing_ahead 5 'os.system("for p in p1 p2 p3 p4; do touch $p/a $(seq -f $p/%g 60); done")'
+ok "nor do programs that each change many files of one project" $?
 
 # The kernel has pages from before a change on another node.
 mkdir "$W/node/pages" && echo old | tee "$W/node/pages/"{a,b,c} >/dev/null &&
