@@ -16,6 +16,15 @@ fi
 sources=$(git ls-files -zco --exclude-standard -- . ":!$B" | xargs -0 sha256sum 2>&1 | sha256sum)
 RESUME=$B/release/${sources:0:16}
 
+# The seeds stay until all checks have passed, so that another run cannot evade a failure.
+# Consecutive ones start each judge on each kind of mount.
+if [ ! -s "$RESUME/soak-seeds" ]; then
+	first=$(shuf -i 1000-999999999 -n 1)
+	mkdir -p "$RESUME" && seq -s ' ' "$first" $((first + 4)) >"$RESUME/soak-seeds" || exit 2
+fi
+seeds=$(<"$RESUME/soak-seeds")
+echo "== seeds of the soak: $seeds"
+
 target() { # name, make's arguments...
 	wait
 	echo "== make ${*:2}: see $logs/release-$1.log"
@@ -25,8 +34,8 @@ target() { # name, make's arguments...
 for name in check check-{long,builds,real,deep,mount,objects,containers,hosts,kernels,arm64} conform mutants; do
 	target "$name" "$name"
 done
-for seed in 1 2 3 4; do
-	target "soak-$seed" soak SEED=$seed MINUTES=10
+for seed in $seeds; do
+	target "soak-$seed" soak SEED="$seed" MINUTES=10
 done
 for commit in $(releases); do
 	tally "upgrade-$commit" env EARLIER="$commit" bash tests/system/install/upgrade_test.sh
@@ -35,4 +44,4 @@ done
 for commit in $(releases | sed '1d; $d'); do
 	target "hosts-$commit" check-hosts EARLIER="$commit" PARTS='build upgrade'
 done
-verdict
+verdict && rm "$RESUME/soak-seeds"

@@ -71,7 +71,7 @@ soak:
 	@/usr/bin/python3 -B tests/real/soak/soak.py --programs '$(or $(FROM),$B)' \
 		--sickdisk $B/tests/system/programs/sickdisk \
 		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
-		--judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)'
+		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)'
 
 # A real S3 server: docs/OBJECTS.md.
 .PHONY: check-objects objects-server

@@ -1,6 +1,6 @@
 """Scheduled backups under the faults, and the restore of the last one into a second cluster.
 
-A backup shows one instant, as a power cut does. So each program must recover from it, with all that it had acknowledged
+A backup shows one instant, as a power cut does. So each program must recover from it, with all that was durable
 before the backup began.
 """
 import threading
@@ -10,13 +10,9 @@ import old_tree
 from judge import Record
 from lab import HARD, Disk, Host, Lab
 from timeline import Failure
-from volume import QUOTA, Volume
+from volume import QUOTA, Run, Volume
 
 GAP_S = 20
-
-
-def numbers_of(volume: Volume, state: str) -> set[int]:
-    return Record(volume.dir / "0").of_all_runs(state)
 
 
 class Backups:
@@ -25,18 +21,18 @@ class Backups:
         self.volumes = volumes
         self.disk = Disk(lab.dir / "backups.ext4", lab.dir / "backups")
         self.count = 0
-        self.acknowledged: dict[str, set[int]] = {}  # by judge, before the last good backup
+        self.durable: dict[Run, set[int]] = {}  # before the last good backup
         lab.insist("backup", "schedule", self.disk.path)
 
     def attempt(self) -> bool:
-        acknowledged = {volume.name: numbers_of(volume, "acknowledged") for volume in self.volumes}
+        durable = {run: run.record.numbers("durable") for volume in self.volumes for run in volume.runs}
         with self.lab.base_use:
             command = self.lab.raftfs("backup", "schedule", "run")
             is_good = self.lab.timeline.finish(command)
         if not is_good:
             self.lab.timeline.say(f"  a backup fails: {command.output().splitlines()[:1]}")
             return False
-        self.acknowledged = acknowledged
+        self.durable = durable
         self.count += 1
         return True
 
@@ -53,19 +49,21 @@ class Backups:
         host = Host(lab, f"{old.name}-restored", node, HARD, old.name)
         volume = Volume(lab, old.name, [host, host], old.seed)
         volume.runs = [*old.runs]  # only the first run creates the files
-        record = Record(volume.dir / "0")
-        record.dir.mkdir(parents=True)
-        states = {"acknowledged": self.acknowledged[old.name], "attempted": numbers_of(old, "attempted")}
-        for state, numbers in states.items():
-            for number in numbers:
-                record.add(state, number)
+        volume.is_interrupted = True
+        for run in old.runs:
+            record = Record(volume.dir / run.dir.name)
+            record.dir.mkdir(parents=True)
+            for state in "attempted", "acknowledged", "seen":
+                record.add(state, *run.record.numbers(state))
+            record.add("durable", *self.durable.get(run, ()))
+            record.flag("cut")
         if f"/{old.name}" not in lab.insist("quota", "list").split():
             raise Failure(f"the restored /{old.name} has no quota")
         lab.insist("quota", "set", f"/{old.name}", QUOTA)  # a fault may have lowered the saved one
         volume.boot()
         if not volume.stop_program():
             raise Failure(f"{old.name} fails on its restored files: {volume.last_error}")
-        host.unmount()
+        volume.unmount()
 
     def restore_into(self, lab: Lab) -> None:
         command = lab.raftfs("-t", "60s", "restore", self.disk.path)

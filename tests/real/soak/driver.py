@@ -23,6 +23,7 @@ FAULT_GAP_S = (1, 9)
 SICKNESS_GAP_S = (5, 20)
 SNAPSHOT_GAP_S = 7
 SNAPSHOTS_KEPT = 3
+RISKIEST_KIND = "remote-lease-commit"  # it accepts changes while its link is down
 
 
 class Driver:
@@ -44,13 +45,16 @@ class Driver:
         self.backups = Backups(self.lab, self.volumes)
 
     def make_host(self, judge: str, side: int) -> Host:
-        """Consecutive seeds start a judge on each kind of mount in turn, and on hard and soft ones."""
-        turn = self.seed + list(JUDGES).index(judge) + side
-        is_remote, options = KINDS[self.settings.kinds[turn % len(self.settings.kinds)]]
+        """Four consecutive seeds start a judge on each kind of mount, and eight on each as a hard and a soft one."""
+        turn, kinds = self.seed + list(JUDGES).index(judge), self.settings.kinds
+        kind, is_hard = kinds[(turn + side) % len(kinds)], (turn + turn // len(KINDS) + side) % 2 == 0
+        if judge == "saver" and RISKIEST_KIND in kinds:
+            kind, is_hard = (kind, False) if side else (RISKIEST_KIND, True)
+        is_remote, options = KINDS[kind]
         nodes = self.lab.nodes
         node = None if is_remote else nodes[(random.Random(f"{self.seed} {judge}").randrange(6) + side) % len(nodes)]
         owner = "exclusive" if self.lab.has_exclusive else ""
-        options = ",".join(filter(None, [owner, SOFT if turn % 2 else HARD, options]))
+        options = ",".join(filter(None, [owner, HARD if is_hard else SOFT, options]))
         host = Host(self.lab, f"{judge}-{'ab'[side]}", node, options, judge)
         self.timeline.say(f"host {host.name}: {node.name if node else 'remote'}, {options}")
         return host
@@ -96,7 +100,9 @@ class Driver:
                 if name in met and at_s + fault.cure_s > self.settings.minutes * 60:
                     continue
                 met.add(name)
-                for volume in chance.sample(self.volumes, max(1, round(fault.share * len(self.volumes)))):
+                struck = chance.sample(self.volumes, max(1, round(fault.share * len(self.volumes))))
+                struck += [v for v in self.volumes if v.name == fault.favourite and v not in struck]
+                for volume in struck:
                     yield at_s, Strike(name, self.lab, self.reader, volume, chance.uniform(*fault.duration_s),
                                        random.Random(chance.random()))
 

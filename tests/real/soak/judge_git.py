@@ -1,11 +1,13 @@
-"""git as a judge. The subjects of the commits are the list, and each slot is a file."""
+"""git as a judge. The subjects of the commits are the list, and each slot is a file.
+
+git syncs as it does by default: packs, but neither loose objects nor references.
+"""
 import os
 
-from judge import SLOTS, Judge, ProgramError, execute, value_of
+from judge import SLOTS, Judge, ProgramError, Wrong, execute, value_of
 
 CONFIG = """
 [core]
-fsync = all
 logAllRefUpdates = false
 compression = 1
 [user]
@@ -17,15 +19,23 @@ auto = false
 threads = 1
 window = 0
 """
+# The files that each command has for a time, and that keep other commands out.
+LOCKS = {
+    "add and commit": {"index.lock", "HEAD.lock", "refs/heads/main.lock"},
+    "pack-refs": {"packed-refs.lock", "packed-refs.new", "refs/heads/main.lock"},
+}
 
 
 class Git(Judge):
     transactional = False
+    syncs = False
+    maintenance_syncs = True  # it follows a commit, so it always writes a pack
     pause_s = 0.5
 
     def git(self, *words: object) -> bytes:
-        return execute("git", *words, cwd=self.mount, env={"PATH": os.environ["PATH"], "GIT_CONFIG_NOSYSTEM": "1",
-                                                           "GIT_DIR": str(self.mount / ".git")})
+        """git only warns if it cannot remove a lock file."""
+        env = {"PATH": os.environ["PATH"], "GIT_CONFIG_NOSYSTEM": "1", "GIT_DIR": str(self.mount / ".git")}
+        return execute("git", *words, complaint=b"unable to unlink", cwd=self.mount, env=env)
 
     def create(self) -> None:
         self.git("init", "--template=", "--initial-branch=main")
@@ -34,22 +44,23 @@ class Git(Judge):
         self.git("commit", "--allow-empty", "-m", "start")
 
     def start(self) -> None:
-        for pattern in "*.lock", "refs/heads/*.lock", "packed-refs.new", "objects/pack/*tmp*":
-            for path in (self.mount / ".git").glob(pattern):
-                path.unlink()
-        self.git("reset", "--hard")
+        """On a local disk too, a command that ends halfway leaves its lock files, and git asks to remove them."""
+        top = self.mount / ".git"
+        names = [directory + name for directory in ("", "refs/heads/") for name in os.listdir(top / directory)]
+        left = {name for name in names if name.endswith((".lock", ".new"))}
+        if left and not self.record.has("interrupted"):
+            raise Wrong(f"no command was interrupted, but these files are left: {sorted(left)}")
+        if not any(left <= locks for locks in LOCKS.values()):
+            raise Wrong(f"these files of more than one command are left: {sorted(left)}")
+        for name in left:
+            print("removing", name, flush=True)
+            (top / name).unlink()
 
     def commit(self, number: int) -> None:
         (self.mount / str(number % SLOTS)).write_bytes(value_of(number))
         self.pause()
         self.git("add", number % SLOTS)
-        # git does not sync the rename of a reference. Closing a copy of a directory commits nothing.
-        heads = os.open(self.mount / ".git/refs/heads", os.O_RDONLY)
-        try:
-            self.git("commit", "-q", "-m", number)
-            os.fsync(heads)
-        finally:
-            os.close(heads)
+        self.git("commit", "-q", "-m", number)
 
     def numbers(self) -> list[int]:
         return [int(word) for word in self.git("log", "--format=%s").split() if word != b"start"]

@@ -1,4 +1,7 @@
-"""SQLite as a judge, with a rollback journal or in WAL mode."""
+"""SQLite as a judge, with a rollback journal or in WAL mode. It syncs as it does by default.
+
+So nothing syncs the removal of the journal, which is the commit. The unlock that follows must make it durable.
+"""
 import ctypes
 import sqlite3
 
@@ -49,9 +52,9 @@ class Sqlite(Judge):
     def start(self) -> None:
         self.reads = ReadMonitor()
         self.db = sqlite3.connect(self.mount / "db", timeout=20, isolation_level=None)
-        # "extra" also syncs the removal of the journal. The small cache makes SQLite write
-        # before the commit, and read back what it wrote.
-        self.db.executescript("pragma synchronous = extra; pragma cache_size = 5; pragma wal_autocheckpoint = 100")
+        if self.chance.random() < 0.5:
+            # These change no promise. SQLite then writes before the commit, and reads back what it wrote.
+            self.db.executescript("pragma cache_size = 5; pragma wal_autocheckpoint = 100")
 
     def commit(self, number: int) -> None:
         self.db.rollback()

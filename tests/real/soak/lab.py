@@ -4,6 +4,7 @@ All share one loopback interface. A host is one mount, whose processes have a gr
 own. That id finds them after a restart, and selects their packets. Nodes have one too.
 """
 import contextlib
+import errno
 import itertools
 import json
 import os
@@ -18,7 +19,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from processes import Command, Process, all_processes, descendants, detach, mount_types, send, text_of
-from timeline import Timeline
+from timeline import Failure, Timeline
 
 NODES = (1, 2, 3)
 BASE_PORT = 7100
@@ -33,6 +34,8 @@ KINDS = {
 HARD, SOFT = "hard,session=10s", "timeout=8s,session=12s"
 SESSION_END_S = 18  # both sessions have ended after this silence
 KILL_INTERVAL_S = 8  # the watcher gives up at the tenth crash in a minute
+# A mount logs each loss, also one that no program notices.
+LOSS_LINE = r".*(?:could not be written back|are lost|Lost: the last|this mount has stopped).*"
 STATUS_S = 10
 MIB = 1 << 20
 DISK_SIZE = "8G"  # sparse
@@ -290,6 +293,10 @@ class Host:
             self.options += f",config={node.conf}"
         elif volume:
             self.options += f",subdir=/{volume}"
+        self.is_fast = "fast" in options.split(",")
+        self.is_hard = "hard" in options.split(",")
+        self.mount_count = 0
+        self.log_read = 0  # characters
         self.in_service = False
         self.next_kill_s = 0.0
         self.cut = Condition(self.switch_cut)
@@ -325,17 +332,41 @@ class Host:
             return self.path in mount_types() and self.lab.timeline.finish(Command("ls", self.path), self.volume)
 
         self.lab.timeline.wait(f"{self.name} to mount", mounted, self.volume)
+        self.mount_count += 1
         self.in_service = True
 
-    def unmount(self) -> None:
-        """The helper may report lost data. Only the judge knows whether that was acknowledged."""
+    def gives_eio(self, *words: object) -> bool:
+        command = Command(*words, env=os.environ | {"LC_ALL": "C"})
+        return not self.lab.timeline.finish(command, self.volume) and os.strerror(errno.EIO) in command.output()
+
+    def has_stopped(self) -> bool:
+        """A stopped mount fails the calls of each process, also of a new one."""
+        if not self.gives_eio("ls", self.path):
+            return False
+        for words in ("cat", self.path / "absent"), ("mkdir", self.path / "absent"):
+            if not self.gives_eio(*words):
+                raise Failure(f"ls gives EIO on {self.name}, but {words[0]} does not")
+        return True
+
+    def new_losses(self) -> list[str]:
+        lines = text_of(self.dir / "log")[self.log_read:].rpartition("\n")[0]
+        self.log_read += len(lines)
+        return [line for line in lines.splitlines() if re.match(LOSS_LINE, line)]
+
+    def unmount(self) -> bool:
+        """Returns whether the helper says that everything is committed."""
+        is_committed = False
+
         def unmounted() -> bool:
-            self.lab.timeline.finish(Command(self.program, "-u", self.path, log=self.dir / "log"), self.volume)
+            nonlocal is_committed
+            command = Command(self.program, "-u", self.path, log=self.dir / "log")
+            is_committed = self.lab.timeline.finish(command, self.volume)
             return self.path not in mount_types()
 
         self.in_service = False
         self.lab.timeline.wait(f"{self.name} to unmount", unmounted, self.volume)
         self.lab.timeline.wait(f"the mount of {self.name} to exit", lambda: not self.is_running(), self.volume)
+        return is_committed
 
     def kill_server(self) -> bool:
         """Kills the serving process, provided that its watcher can replace it."""

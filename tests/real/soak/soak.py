@@ -12,6 +12,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Collection
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from driver import Driver
@@ -39,6 +40,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--sickdisk", type=lambda text: Path(text).resolve(),
                         default="build/tests/system/programs/sickdisk")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1])
+    parser.add_argument("--jobs", type=int, default=1, help="how many seeds run side by side")
     parser.add_argument("--minutes", type=float, default=10)
     for option, known in ("--judges", [*JUDGES]), ("--kinds", [*KINDS]), ("--faults", [*FAULTS, "none"]):
         parser.add_argument(option, type=names_of(known), default="", help=", ".join(known))
@@ -46,6 +48,8 @@ def parse_arguments() -> argparse.Namespace:
     settings = parser.parse_args()
     if not (settings.programs / "raftfs-mount").exists():
         parser.error(f"{settings.programs} has no raftfs-mount; name a build directory")
+    if settings.jobs < 1:
+        parser.error("--jobs must be 1 or more")
     if settings.inside and os.getpid() != 1:
         parser.error("--inside is only for the first process of a namespace")
     return settings
@@ -95,7 +99,7 @@ def run_inside(settings: argparse.Namespace, directory: Path) -> None:
                 detach(path, abort=True)
 
 
-def run_seed(seed: int) -> list[bool]:
+def run_seed(seed: int, prefix: str) -> list[bool]:
     directory = Path(tempfile.mkdtemp(prefix="raftfs-soak.")).resolve()
     directory.chmod(0o755)
     print(f"seed {seed} in {directory}", flush=True)
@@ -105,7 +109,7 @@ def run_seed(seed: int) -> list[bool]:
         with open(directory / "timeline", "w", buffering=1) as copy:
             for line in child.stdout or ():
                 copy.write(line)
-                print(line, end="", flush=True)
+                print(prefix + line, end="", flush=True)
     results = json.loads(text_of(directory / "results") or "[false]")
     if all(results):
         shutil.rmtree(directory)
@@ -124,7 +128,9 @@ def main() -> int:
         print("off: the soak needs root and /dev/fuse\n0 passed, 0 failed, 1 skipped")
         return 0
     signal.signal(signal.SIGINT, signal.SIG_DFL)
-    results = [result for seed in settings.seeds for result in run_seed(seed)]
+    with ThreadPoolExecutor(settings.jobs) as pool:
+        seeds = [pool.submit(run_seed, seed, f"[{seed}] " if settings.jobs > 1 else "") for seed in settings.seeds]
+        results = [result for seed in seeds for result in seed.result()]
     print(f"{results.count(True)} passed, {results.count(False)} failed")
     return 0 if all(results) else 1
 

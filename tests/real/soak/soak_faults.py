@@ -1,7 +1,7 @@
 """The faults of the soak. To add one, write its function and give it a row in FAULTS.
 
 Each function runs in its own thread, and undoes its fault before it returns. Programs may get
-errors only from a fault that it enters in the timeline, by during() or mark().
+errors only from a fault that it enters in the timeline, by during() or mark(), and only those of its effect.
 """
 import contextlib
 import itertools
@@ -13,11 +13,12 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+from judge_main import JUDGES
 from lab import MIB, RESERVE_BYTES, SESSION_END_S, Host, Lab, Node
 from old_tree import METADATA_BYTES
 from processes import Command
-from timeline import Failure, Hang
-from volume import QUOTA, Volume
+from timeline import Effect, Failure, Hang
+from volume import QUOTA, Run, Volume
 
 SPOILED_FILES = ("chunks/**/*.chunk", "packs/*.pack", "packs/*.index")
 SECTORS_PER_KIND = 3
@@ -46,19 +47,30 @@ class Strike:
 
     def last(self, target: str, volume: str | None = None) -> None:
         self.announce(target)
-        with self.lab.timeline.during(self.name, volume):
+        with self.during(volume):
             time.sleep(self.duration_s)
 
-    def mark(self) -> None:
-        self.lab.timeline.mark(self.name, self.volume.name)
+    def during(self, volume: str | None = None) -> contextlib.AbstractContextManager[None]:
+        return self.lab.timeline.during(self.name, FAULTS[self.name].effect, volume)
+
+    def mark(self, volume: str | None) -> None:
+        self.lab.timeline.mark(self.name, FAULTS[self.name].effect, volume)
 
     def await_cure(self, what: str, done: Callable[[], object]) -> None:
         """The fault explains errors of all programs until then, but it does not excuse a hang."""
         def marked() -> object:
-            self.lab.timeline.mark(self.name, None)
+            self.mark(None)
             return done()
 
         self.lab.timeline.wait(what, marked)
+
+
+def await_lock(strike: Strike) -> None:
+    """After an outage, the cluster must know the program's lock. Nobody has asked for it."""
+    lab, volume = strike.lab, strike.volume
+    if name := JUDGES[volume.name].lock_file:
+        lab.timeline.wait(f"`raftfs locks` to list /{volume.name}/{name}",
+                          lambda: volume.failure or name in lab.insist("locks", f"/{volume.name}"), volume.name)
 
 
 def cut_link(strike: Strike) -> None:
@@ -66,18 +78,20 @@ def cut_link(strike: Strike) -> None:
     if host.node is None:
         with host.cut.held():
             strike.last(host.name, host.volume)
+        await_lock(strike)
 
 
 def freeze_mount(strike: Strike) -> None:
     host = strike.volume.host
     with host.frozen.held():
         strike.last(host.name, host.volume)
+    await_lock(strike)
 
 
 def kill_mount(strike: Strike) -> None:
     host = strike.volume.host
     if not strike.volume.may_hang() and host.kill_server():
-        strike.mark()
+        strike.mark(host.volume)
         strike.announce(host.name)
 
 
@@ -91,20 +105,21 @@ def upgrade_mount(strike: Strike) -> None:
     if not timeline.finish(command, host.volume):
         timeline.say(f"  {host.name} is not upgraded: {command.output()}")
         undisturbed = host.in_service and len(strike.volume.runs) == run_count
-        if undisturbed and not timeline.likely_cause(strike.volume.name):
+        if undisturbed and not timeline.likely_cause(strike.volume.name, ~Effect(0), timeline.now_s()):
             raise Failure(f"the upgrade of {host.name} failed without a fault")
 
 
 def crash_host(strike: Strike) -> None:
     volume = strike.volume
     strike.announce(volume.host.name)
-    strike.mark()
+    strike.mark(volume.name)
     with volume.host.frozen.held():
         volume.runs[-1].kill()
         volume.host.power_off()
     volume.end_program()
+    volume.note_power_cut()
     volume.boot()
-    strike.mark()
+    strike.mark(volume.name)
 
 
 def move(strike: Strike) -> None:
@@ -115,30 +130,64 @@ def move(strike: Strike) -> None:
 def take_over(strike: Strike) -> None:
     """The old host returns with its program, after the program has started on the new one.
 
-    What the old program acknowledges still counts. What it reads does not: `exclusive` refuses only changes.
+    The old mount must stop. What its program syncs or reads until then still counts.
     """
     volume = strike.volume
     old_host, old_run = volume.host, volume.runs[-1]
     strike.announce(f"{old_host.name} to {volume.spare.name}")
     with (old_host.frozen if old_host.node else old_host.cut).held():
-        volume.check_answers()
+        volume.note_power_cut()
         if not strike.lab.has_exclusive:
             time.sleep(SESSION_END_S)
         volume.boot_spare()
-        strike.mark()
+        strike.mark(volume.name)
         volume.await_commit()
     strike.lab.timeline.say(f"  {old_host.name} returns")
     until_s = time.monotonic() + strike.random.uniform(4, 10)
     while time.monotonic() < until_s:
         volume.supervise()
+    if strike.lab.has_exclusive:
+        volume.wait(f"the mount of {old_host.name} to stop", old_host.has_stopped)
+        old_run.check_answers()
     old_run.end()
     old_host.unmount()
+
+
+def listed_in_cluster(strike: Strike) -> set[int]:
+    path = f"/{strike.volume.name}/{JUDGES[strike.volume.name].list_file}"
+    return {int(word) for word in strike.lab.insist("cat", path).split() if word.isdigit()}
+
+
+def await_stop(strike: Strike, run: Run, unsent: set[int]) -> None:
+    def has_ended() -> bool:
+        is_over = not run.has_its_mount()
+        if merged := sorted(unsent & listed_in_cluster(strike)):
+            raise Failure(f"{len(merged)} late transactions of {run.host.name}, such as {merged[0]}, were merged "
+                          "after another client had changed their directory")
+        return is_over
+
+    strike.lab.timeline.wait(f"the mount of {run.host.name} to stop", has_ended, run.host.volume)
+
+
+def intrude(strike: Strike) -> None:
+    """Another client adds a file to the top directory of a silent host. Unsent changes must then never arrive."""
+    lab, volume, run = strike.lab, strike.volume, strike.volume.runs[-1]
+    host, unsent = run.host, set[int]()
+    strike.announce(host.name)
+    with (host.frozen if host.node else host.cut).held(), strike.during(volume.name):
+        lab.insist("put", "/dev/null", f"/{volume.name}/intruder{strike.random.getrandbits(32)}")
+        if JUDGES[volume.name].list_file:
+            unsent = run.record.numbers("acknowledged")
+            unsent -= listed_in_cluster(strike)
+    if unsent:
+        lab.timeline.say(f"  {host.name} returns with {len(unsent)} unsent transactions")
+        await_stop(strike, run, unsent)
 
 
 def fill_quota(strike: Strike) -> None:
     lab, path = strike.lab, f"/{strike.volume.name}"
     used_bytes = json.loads(lab.insist("--json", "quota", "list", path))[0]["bytes"]
-    with lab.timeline.during(strike.name, strike.volume.name):
+    with strike.during(strike.volume.name):
         lab.insist("quota", "set", path, f"bytes={used_bytes + strike.random.randrange(1, 200_000)}")
         strike.last(path, strike.volume.name)
         lab.insist("quota", "set", path, QUOTA)
@@ -156,7 +205,7 @@ def read_elsewhere(strike: Strike) -> None:
 
 def kill_node(strike: Strike, node: Node | None = None) -> None:
     node = node or strike.random.choice(strike.lab.nodes)
-    with strike.lab.timeline.during(strike.name), node.dead.held():
+    with strike.during(), node.dead.held():
         strike.last(node.name)
 
 
@@ -217,7 +266,7 @@ def replace_node(strike: Strike) -> None:
         token = lab.insist("invite", "-q").split()[-1]
         words = ("join", "--replace", f"127.0.0.1:{helper.storage_port}", token)
         strike.announce(node.name)
-        lab.timeline.mark(strike.name, None)
+        strike.mark(None)
         with contextlib.ExitStack() as without_init:
             without_init.enter_context(node.dead.held())
             node.disk.replace()
@@ -307,6 +356,8 @@ class Fault:
     function: Callable[[Strike], None]
     duration_s: tuple[float, float] = (0, 0)
     share: float = 0  # of the volumes that it strikes at once; it always strikes at least once
+    favourite: str = ""  # a judge that it always strikes, besides that share
+    effect: Effect = Effect.OUTAGE
     per_round: int = 1
     by_operator: bool = False  # runs in the volume's thread, because it starts programs or mounts
     cure_s: float = 0  # after the first round, it strikes only while so much time is left
@@ -322,13 +373,14 @@ FAULTS = {
     "host-crash": Fault(crash_host, share=0.3, by_operator=True),
     "move": Fault(move, share=0.3, by_operator=True),
     "takeover": Fault(take_over, share=0.3, by_operator=True),
-    "quota-full": Fault(fill_quota, (3, 8), share=0.3),
+    "intruder": Fault(intrude, share=0.15, favourite="saver", effect=Effect.OUTAGE | Effect.CONFLICT, cure_s=45),
+    "quota-full": Fault(fill_quota, (3, 8), share=0.3, effect=Effect.QUOTA),
     "reader": Fault(read_elsewhere, (5, 15), share=0.5),
     "node-kill": Fault(kill_node, (1, 5)),
     "leader-kill": Fault(kill_leader, (1, 5)),
     "node-pause": Fault(pause_node, (2, 20)),
     "majority-pause": Fault(pause_majority, (2, 12)),
-    "disks-full": Fault(fill_disks, (3, 8), cure_s=90),
+    "disks-full": Fault(fill_disks, (3, 8), effect=Effect.FULL_DISKS, cure_s=90),
     "node-replace": Fault(replace_node, cure_s=90),
     "bad-sectors": Fault(spoil_sectors, is_sickness=True),
     "disk-freeze": Fault(freeze_disk, (13, 19), is_sickness=True),

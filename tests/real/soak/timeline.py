@@ -1,5 +1,6 @@
 """When each fault was active, and for which volume. That decides what an error or a wait means."""
 import contextlib
+import enum
 import math
 import threading
 import time
@@ -25,9 +26,18 @@ class Hang(Failure):
         self.stacks = {p.pid: "\n" + stacks([p]) for p in all_processes()}
 
 
+class Effect(enum.Flag):
+    """What a fault may do to programs."""
+    OUTAGE = enum.auto()  # calls on a soft mount time out; those on a hard mount only wait
+    QUOTA = enum.auto()  # calls that need room fail with EDQUOT
+    FULL_DISKS = enum.auto()  # calls fail, accepted data is lost, and a fast mount stops
+    CONFLICT = enum.auto()  # a fast mount stops, because another client has changed its directory
+
+
 @dataclass
 class Period:
     fault: str
+    effect: Effect
     volume: str | None  # None: the whole cluster
     start_s: float
     end_s: float = math.inf
@@ -46,28 +56,33 @@ class Timeline:
     def now_s(self) -> float:
         return time.monotonic() - self.origin_s
 
+    def time_of(self, path: Path) -> float:
+        """When a local file was last changed, or now if it does not exist."""
+        return self.now_s() - (time.time() - path.stat().st_mtime if path.exists() else 0)
+
     def say(self, text: str) -> None:
         with self.printing:
             print(f"{time.strftime('%T', time.gmtime())} {self.now_s():6.1f}  {text}", flush=True)
 
     @contextlib.contextmanager
-    def during(self, fault: str, volume: str | None = None) -> Iterator[None]:
-        period = Period(fault, volume, self.now_s())
+    def during(self, fault: str, effect: Effect, volume: str | None = None) -> Iterator[None]:
+        period = Period(fault, effect, volume, self.now_s())
         self.periods.append(period)
         try:
             yield
         finally:
             period.end_s = self.now_s()
 
-    def mark(self, fault: str, volume: str | None) -> None:
-        self.periods.append(Period(fault, volume, self.now_s(), self.now_s()))
+    def mark(self, fault: str, effect: Effect, volume: str | None) -> None:
+        self.periods.append(Period(fault, effect, volume, self.now_s(), self.now_s()))
 
     def periods_since(self, since_s: float, volume: str | None) -> list[Period]:
         return [p for p in self.periods if p.volume in (None, volume) and p.end_s >= since_s]
 
-    def likely_cause(self, volume: str) -> str | None:
-        """The fault that explains an error now. Those of the volume come before those of nodes."""
-        recent = self.periods_since(self.now_s() - AFTERMATH_S, volume)
+    def likely_cause(self, volume: str, effects: Effect, since_s: float, until_s: float = math.inf) -> str | None:
+        """A fault with one of these effects in that time. Those of the volume come before those of nodes."""
+        recent = [p for p in self.periods_since(since_s - AFTERMATH_S, volume)
+                  if p.effect & effects and p.start_s <= until_s]
         return max(recent, key=lambda p: (p.volume is not None, p.end_s)).fault if recent else None
 
     def calm_s(self, since_s: float, volume: str | None) -> float:

@@ -1,5 +1,6 @@
 """A directory with a quota, its judge, and the operator who keeps that judge running on one of two hosts."""
 import collections
+import errno
 import signal
 import sys
 import threading
@@ -12,10 +13,13 @@ from judge import Record
 from judge_main import EXIT_ERROR, JUDGES
 from lab import Host, Lab
 from processes import Command, Process, all_processes, descendants, send, text_of
-from timeline import HANG_S, Failure, Hang
+from timeline import HANG_S, Effect, Failure, Hang
 
 QUOTA = "bytes=1GiB"
 SUSPECT_S = 15
+# Full disks explain each errno.
+EFFECT_OF_ERRNO = {errno.EDQUOT: Effect.QUOTA, errno.ETIMEDOUT: Effect.OUTAGE, errno.EHOSTUNREACH: Effect.OUTAGE,
+                   errno.ECONNRESET: Effect.OUTAGE}
 
 
 class Run:
@@ -26,7 +30,13 @@ class Run:
         self.host = volume.host
         self.dir = volume.dir / str(len(volume.runs))
         self.killed = False
+        self.mount_count = self.host.mount_count
         self.dir.mkdir(parents=True)
+        self.record = Record(self.dir)
+        flags = {"fresh": not volume.runs_on(self.host), "synchronous": not self.host.is_fast,
+                 "interrupted": volume.is_interrupted}
+        for name in filter(flags.get, flags):
+            self.record.flag(name)
         self.command = Command("unshare", "--pid", "--ipc", "--fork", sys.executable, "-B",
                                Path(__file__).with_name("judge_main.py"), volume.name, self.host.path,
                                self.dir, volume.seed, log=self.dir / "log")
@@ -35,7 +45,27 @@ class Run:
         return [] if self.command.ended() else descendants(self.command.pid)
 
     def acknowledged_count(self) -> int:
-        return Record(self.dir).own_count("acknowledged")
+        return self.record.count("acknowledged")
+
+    def has_its_mount(self) -> bool:
+        return self.host.in_service and self.host.mount_count == self.mount_count
+
+    def cause_of_error(self, effects: Effect) -> str | None:
+        """A fault with one of these effects during the step that failed, if it fits the mount and the errno."""
+        timeline = self.volume.timeline
+        if self.host.is_hard:
+            effects &= ~Effect.OUTAGE
+        if number := text_of(self.dir / "errno"):
+            effects &= EFFECT_OF_ERRNO.get(int(number), Effect.FULL_DISKS) | Effect.FULL_DISKS
+        return timeline.likely_cause(self.volume.name, effects, timeline.time_of(self.dir / "step"),
+                                     timeline.time_of(self.dir / "error"))
+
+    def check_answers(self) -> None:
+        if wrong := text_of(self.dir / "wrong"):
+            raise Failure(f"{wrong} ({self})")
+
+    def __str__(self) -> str:
+        return f"run {self.dir.name} on {self.host.name}"
 
     def kill(self) -> bool:
         """Returns whether all processes have ended."""
@@ -66,6 +96,9 @@ class Volume(threading.Thread):
         self.progress = 0
         self.progress_s = self.timeline.now_s()
         self.last_error = ""
+        self.is_interrupted = False  # for the next run; see Record
+        self.is_stopped = False  # the mount of self.host
+        self.unexplained_loss = ""  # it fails the judge at the end, so that the program can show the harm
         self.failure = ""
         self.finishing = False
 
@@ -79,29 +112,70 @@ class Volume(threading.Thread):
         """If so, nobody kills its mount or its program, because that could hide the hang."""
         return self.timeline.calm_s(self.progress_s, self.name) > SUSPECT_S
 
-    def start_program(self) -> None:
-        self.runs.append(Run(self))
+    def runs_on(self, host: Host) -> list[Run]:
+        """Those since the host last mounted."""
+        return [run for run in self.runs if run.host is host and run.mount_count == host.mount_count]
 
-    def check_answers(self) -> None:
-        run = self.runs[-1]
-        if wrong := text_of(run.dir / "wrong"):
-            raise Failure(f"{wrong} (run {run.dir.name} on {run.host.name})")
+    def note_power_cut(self) -> None:
+        """From now on, the cluster may have only a prefix of what the programs did on this mount."""
+        for run in self.runs_on(self.host):
+            run.record.flag("cut")
+        self.is_interrupted = True
+
+    def cause_of_loss(self, more: Effect = Effect(0)) -> str | None:
+        """A fault since the last commit that allows the mount to lose accepted changes."""
+        effects = Effect.FULL_DISKS | (Effect.CONFLICT if self.host.is_fast else Effect(0))
+        return self.timeline.likely_cause(self.name, effects | more, self.progress_s)
+
+    def check_log(self) -> None:
+        for line in self.host.new_losses():
+            if not self.unexplained_loss and not self.cause_of_loss():
+                self.unexplained_loss = f"{self.host.name} logs a loss that no fault allows: {line}"
+                self.timeline.say(f"  {self.unexplained_loss}")
+
+    def start_program(self) -> None:
+        if self.is_stopped:
+            self.unmount()
+            self.host.mount()
+        self.runs.append(Run(self))
+        self.is_interrupted = False
+
+    def explain_error(self, run: Run) -> str:
+        """Returns the fault that allows the run's error."""
+        if self.host.has_stopped():
+            self.is_stopped = True
+            self.note_power_cut()
+            if self.host.is_fast and (cause := self.cause_of_loss()):
+                return f"{cause} (mount stopped)"
+            raise Failure(f"the mount has stopped without a cause: {self.last_error} ({run})")
+        # A call that fails in these ways may have happened or not, and the program cannot clean up.
+        self.is_interrupted = bool(run.cause_of_error(Effect.OUTAGE | Effect.FULL_DISKS))
+        if cause := run.cause_of_error(Effect.OUTAGE | Effect.QUOTA | Effect.FULL_DISKS):
+            return cause
+        raise Failure(f"an error that no fault allows: {self.last_error} ({run})")
 
     def end_program(self) -> str | None:
         """Kills what is left of the program. If it had an error, returns the fault that explains it."""
         run = self.runs[-1]
         status = None if run.killed else run.command.poll()
-        self.check_answers()
+        run.check_answers()
         if status not in (None, 0, EXIT_ERROR, -signal.SIGBUS):
             raise Failure(f"the judge ended with status {status}: {run.command.output()[-500:]}")
         cause = None
         if status:
             self.last_error = text_of(run.dir / "error") or "SIGBUS"
-            cause = self.timeline.likely_cause(self.name)
-            if cause is None:
-                raise Failure(f"error without a fault: {self.last_error} (run {run.dir.name} on {run.host.name})")
+            cause = self.explain_error(run)
         run.end()
         return cause
+
+    def unmount(self) -> None:
+        """A soft mount may give up its last changes in an outage, and a fast one may stop now. Both say so."""
+        self.check_log()
+        if not self.host.unmount() and not self.is_stopped:
+            if not self.cause_of_loss(Effect(0) if self.host.is_hard else Effect.OUTAGE):
+                raise Failure(f"the unmount of {self.host.name} reports a loss that no fault allows")
+            self.note_power_cut()
+        self.is_stopped = False
 
     def stop_program(self) -> bool:
         """Returns whether the program has shut down without an error."""
@@ -110,6 +184,7 @@ class Volume(threading.Thread):
         return self.end_program() is None
 
     def boot(self) -> None:
+        self.host.new_losses()  # of its earlier mount
         self.host.mount()
         self.progress_s = self.timeline.now_s()
         self.start_program()
@@ -120,13 +195,14 @@ class Volume(threading.Thread):
 
     def move(self) -> None:
         self.stop_program()
-        self.host.unmount()
+        self.unmount()
         self.boot_spare()
 
     def supervise(self) -> None:
         """One step: restarts the program after an error, and notices a hang."""
         time.sleep(0.3)
         run = self.runs[-1]
+        self.check_log()
         if (count := self.acknowledged_count()) > self.progress:
             self.progress, self.progress_s, self.last_error = count, self.timeline.now_s(), ""
         if self.timeline.calm_s(self.progress_s, self.name) > HANG_S:
@@ -138,7 +214,7 @@ class Volume(threading.Thread):
         cause = self.end_program()
         if not self.host.is_running():
             raise Failure(f"the mount of {self.host.name} has ended")
-        if repeated:
+        if repeated and not self.is_stopped:
             time.sleep(2)
         elif cause:
             self.restarts[cause] += 1
@@ -166,7 +242,9 @@ class Volume(threading.Thread):
         while not self.stop_program():
             self.start_program()
             self.await_commit()
-        self.host.unmount()
+        self.unmount()
+        if self.unexplained_loss:
+            raise Failure(self.unexplained_loss)
 
     def run(self) -> None:
         try:
