@@ -1,27 +1,37 @@
-/* Finds the mounts on which a loss has stopped files. */
+/* Finds the mounts that have stopped, or on which a loss has stopped files. */
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "health/checks.h"
+#include "health/health.h"
 #include "common/output/quote.h"
+#include "proto/request_fields.h"
 
-static void add_mount(struct findings *found, const char *node,
-		      const DistributedFs__StoppedFiles *files)
+static struct verdict_fault *add_fault(struct findings *found,
+				       enum fault_code code, const char *node,
+				       const DistributedFs__StoppedFiles *files)
 {
-	struct verdict_fault *fault =
-		findings_add(found, FAULT_FILES_STOPPED, node);
-	char *host = quote_name(files->host);
+	struct verdict_fault *fault = findings_add(found, code, node);
 
 	if (files->client[0] != '\0')
 		SAY(fault->part, "client %s", files->client);
 	else
 		SAY(fault->part, "user %" PRIu32, files->uid);
+	return fault;
+}
+
+static void add_files(struct findings *found, const char *node,
+		      const DistributedFs__StoppedFiles *files,
+		      const char *host)
+{
+	struct verdict_fault *fault =
+		add_fault(found, FAULT_FILES_STOPPED, node, files);
+
 	SAY(fault->fault,
 	    "%s: a mount of %s on host %s has lost writes or locks of %" PRIu32
 	    " file%s",
-	    node, fault->part, host != NULL ? host : "?", files->file_count,
+	    node, fault->part, host, files->file_count,
 	    files->file_count == 1 ? "" : "s");
-	free(host);
 	findings_name_files(fault, files->paths, files->n_paths,
 			    files->file_count);
 	SAY(fault->next,
@@ -30,10 +40,68 @@ static void add_mount(struct findings *found, const char *node,
 	    "FILE");
 }
 
+static void say_repair(struct verdict_fault *fault, uint32_t repair,
+		       const char *host, const char *path)
+{
+	if (repair == REQUEST_REPAIR_VOLUME)
+		SAY(fault->next,
+		    "on %s, restart the containers that use this volume", host);
+	else if (repair == REQUEST_REPAIR_UNIT)
+		SAY(fault->next,
+		    "on %s, run: systemctl restart %s (then restart the "
+		    "programs that use it)",
+		    host, path);
+	else
+		SAY(fault->next,
+		    "on %s, run: umount %s (then mount it again, and restart "
+		    "the programs that use it)",
+		    host, path);
+}
+
+static void add_mount(struct findings *found, const char *node,
+		      const DistributedFs__StoppedFiles *files,
+		      const char *host)
+{
+	struct verdict_fault *fault =
+		add_fault(found, FAULT_MOUNT_STOPPED, node, files);
+	char *path = quote_name(files->paths[0]);
+
+	SAY(fault->fault, "%s: the mount %s of %s on host %s has stopped: %s",
+	    node, path != NULL ? path : "?", fault->part, host, files->reason);
+	findings_name_files(fault, files->paths + 1, files->n_paths - 1,
+			    files->file_count - 1);
+	say_repair(fault, files->repair, host, path != NULL ? path : "?");
+	free(path);
+}
+
+static void add_report(struct findings *found, const char *node,
+		       const DistributedFs__StoppedFiles *files)
+{
+	char *host = quote_name(files->host);
+
+	if (files->repair != REQUEST_REPAIR_NONE && files->n_paths > 0)
+		add_mount(found, node, files, host != NULL ? host : "?");
+	else
+		add_files(found, node, files, host != NULL ? host : "?");
+	free(host);
+}
+
 void checks_mounts(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
 
 	for (size_t i = 0; storage != NULL && i < storage->n_stopped_files; i++)
-		add_mount(found, collect_name(node), storage->stopped_files[i]);
+		add_report(found, collect_name(node),
+			   storage->stopped_files[i]);
+}
+
+void health_add_own_mount(struct verdict *verdict,
+			  const DistributedFs__StoppedFiles *mount)
+{
+	static const struct collect_nodes none;
+	struct findings found = {.nodes = &none, .verdict = verdict};
+
+	add_report(&found, mount->client, mount);
+	if (verdict->exit == CLI_OK)
+		verdict->exit = CLI_FAILED;
 }

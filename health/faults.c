@@ -138,6 +138,9 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(FILES_STOPPED, NOTICE,
 	     "programs that use these files there get errors; synced data is "
 	     "safe"),
+	KIND(MOUNT_STOPPED, WARNING,
+	     "each call on that mount fails with EIO; its unsent changes are "
+	     "lost, and synced data is safe"),
 };
 
 const struct fault_kind *faults_kind(enum fault_code code)

@@ -15,6 +15,10 @@
 void health_check(const struct collect_nodes *nodes, const char *target,
 		  struct verdict *verdict);
 
+/* On a remote client: adds the fault of a stopped mount of this host. */
+void health_add_own_mount(struct verdict *verdict,
+			  const DistributedFs__StoppedFiles *mount);
+
 /* The freshest view of who leads: the raftd that says so itself, else what
  * the others say at the highest term. NULL: nobody. */
 const DistributedFs__RaftStatus *

@@ -172,4 +172,12 @@ request_watch(const DistributedFs__FileRequest *request)
 #define REQUEST_STOPS_PATHS_MAX	 8u
 #define REQUEST_STOPS_TEXT_BYTES 384u /* of each, at most */
 
+/* Its flags: what replaces a mount that has stopped as a whole. */
+enum request_repair {
+	REQUEST_REPAIR_NONE = 0, /* the mount serves */
+	REQUEST_REPAIR_BY_HAND = 1,
+	REQUEST_REPAIR_UNIT = 2,   /* systemd has mounted it */
+	REQUEST_REPAIR_VOLUME = 3, /* the driver of a volume has */
+};
+
 #endif

@@ -208,6 +208,17 @@ static void expire(struct channel *channel, int64_t now_ns)
 		link_lost(channel, now_ns);
 }
 
+void channel_stop(struct channel *channel, const char *reason)
+{
+	const bool half_sent = inflight_stop(&channel->inflight, reason);
+
+	hand_out_ended(channel);
+	if (half_sent)
+		link_lost(channel, clock_raw_ns());
+	pthread_cond_broadcast(&channel->room);
+	wake(channel);
+}
+
 static void note_home(struct channel *channel, int64_t now_ns)
 {
 	if (channel->failover.is_away) {
@@ -474,8 +485,7 @@ static bool move_to(struct channel *channel, const struct dial *dial)
 
 	if (chosen == NULL || !is_same_export(&channel->export, &dial->export))
 		return false;
-	log_debug("going on through %s, whose link is less busy",
-		  chosen->name);
+	log_debug("going on through %s, whose link is less busy", chosen->name);
 	change_link(channel, &dial->link, (size_t)(chosen - members->nodes),
 		    clock_raw_ns());
 	learn_members(channel,
@@ -879,6 +889,11 @@ enum rfs_err channel_await_room(struct channel *channel, struct call *call)
 	while (!inflight_has_room(&channel->inflight, call)) {
 		const int64_t now_ns = clock_raw_ns();
 
+		if (inflight_bars(&channel->inflight, call)) {
+			snprintf(call->reason, sizeof(call->reason), "%s",
+				 channel->inflight.stop_reason);
+			return RFS_ERR_NOT_OWNER;
+		}
 		if (now_ns >= call->deadline_ns)
 			return RFS_ERR_TIMEDOUT;
 		since_ns = since_ns != 0 ? since_ns : now_ns;

@@ -99,6 +99,9 @@ RFS_MUST_USE enum rfs_err channel_await_room(struct channel *channel,
 void channel_send(struct channel *channel, const struct call *call);
 void channel_await_end(struct channel *channel, struct call *call);
 
+/* Under channel->lock: inflight_stop(). Barred calls fail with NOT_OWNER. */
+void channel_stop(struct channel *channel, const char *reason);
+
 /* Give up the lock after these: another thread may have to pump now. */
 void channel_unlock(struct channel *channel);
 

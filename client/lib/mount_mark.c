@@ -63,3 +63,26 @@ bool mount_mark_exists(const struct config *config, dev_t device)
 	close(fd);
 	return exists;
 }
+
+/* No device number of a FUSE mount has these bits. */
+static dev_t stopped_place(dev_t device, enum request_repair repair)
+{
+	return device | (dev_t)repair << 56;
+}
+
+void mount_mark_set_stopped(const char *where, dev_t device,
+			    enum request_repair repair)
+{
+	mark_client(where, stopped_place(device, repair));
+}
+
+enum request_repair mount_mark_find_stopped(const struct config *config,
+					    dev_t device)
+{
+	enum request_repair repair = REQUEST_REPAIR_VOLUME;
+
+	while (repair != REQUEST_REPAIR_NONE &&
+	       !mount_mark_exists(config, stopped_place(device, repair)))
+		repair--;
+	return repair;
+}

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "client/lib/endpoints.h"
+#include "proto/request_fields.h"
 
 #define MOUNT_MARK_ANY ((dev_t)0)
 
@@ -20,5 +21,14 @@ void mount_mark_set(const struct endpoints *endpoints, const char *where,
 		    dev_t device);
 
 bool mount_mark_exists(const struct config *config, dev_t device);
+
+/* A mount of a remote client adds a mark when it stops, because that host's
+ * `raftfs status` gets no faults from a node. `where` is the configuration. */
+void mount_mark_set_stopped(const char *where, dev_t device,
+			    enum request_repair repair);
+
+/* REQUEST_REPAIR_NONE: the mount has no such mark. */
+enum request_repair mount_mark_find_stopped(const struct config *config,
+					    dev_t device);
 
 #endif

@@ -17,6 +17,33 @@ enum rfs_err owner_check(const struct owner *owner,
 	return RFS_ERR_NOT_OWNER;
 }
 
+const char *owner_fault(const struct owner *owner)
+{
+	return owner_is_stopped(owner) &&
+			       strcmp(owner->state->reason, OWNER_RELEASED) != 0
+		       ? owner->state->reason
+		       : NULL;
+}
+
+/* Under the channel's lock. */
+static void act_if_stopped(struct owner *owner)
+{
+	if (!owner_is_stopped(owner))
+		return;
+	channel_stop(owner->channel, owner->state->reason);
+	if (owner->on_stop != NULL)
+		owner->on_stop(owner->stop_ctx);
+}
+
+void owner_watch(struct owner *owner, void (*on_stop)(void *ctx), void *ctx)
+{
+	pthread_mutex_lock(&owner->channel->lock);
+	owner->on_stop = on_stop;
+	owner->stop_ctx = ctx;
+	act_if_stopped(owner);
+	pthread_mutex_unlock(&owner->channel->lock);
+}
+
 void owner_stop(struct owner *owner, const char *reason)
 {
 	struct inflight *inflight = &owner->channel->inflight;
@@ -24,6 +51,7 @@ void owner_stop(struct owner *owner, const char *reason)
 	pthread_mutex_lock(&owner->channel->lock);
 	ownership_stop(owner->state, inflight,
 		       inflight->session.id == owner->admitted, reason);
+	act_if_stopped(owner);
 	pthread_mutex_unlock(&owner->channel->lock);
 }
 
@@ -54,7 +82,27 @@ enum rfs_err owner_end_session(struct channel *channel,
 		channel, asker, DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION,
 		session, deadline_ns);
 
-	return err == RFS_ERR_NO_SESSION ? RFS_ERR_OK : err;
+	/* NOT_OWNER: `raftfs sessions end` has ended it. */
+	return err == RFS_ERR_NO_SESSION || err == RFS_ERR_NOT_OWNER
+		       ? RFS_ERR_OK
+		       : err;
+}
+
+/* The two differ if the mount has stopped before it used a new session. */
+enum rfs_err owner_end_last_sessions(struct owner *owner, int64_t deadline_ns)
+{
+	pthread_mutex_lock(&owner->channel->lock);
+	const uint64_t used = owner->channel->inflight.session.latest_id;
+
+	pthread_mutex_unlock(&owner->channel->lock);
+	const uint64_t opened = owner->state->session;
+	const enum rfs_err err =
+		owner_end_session(owner->channel, NULL, opened, deadline_ns);
+
+	return err != RFS_ERR_OK || used == opened
+		       ? err
+		       : owner_end_session(owner->channel, NULL, used,
+					   deadline_ns);
 }
 
 /* Closing an expired session would drop the answers that the cluster keeps. */
@@ -87,6 +135,7 @@ enum rfs_err owner_ask(struct owner *owner, uint64_t session, struct call *call)
 	const bool is_granted = ownership_answered(
 		owner->state, &owner->channel->inflight, call);
 
+	act_if_stopped(owner);
 	pthread_mutex_unlock(&owner->channel->lock);
 	return is_granted ? RFS_ERR_OK : call->err;
 }
@@ -122,9 +171,9 @@ enum rfs_err owner_admit(struct owner *owner, const struct asker *asker,
 	enum rfs_err err = RFS_ERR_OK;
 	struct call call;
 
-	if (!owner_is_guarded(owner))
+	if (state == NULL)
 		return RFS_ERR_OK;
-	if (state->session != session)
+	if (owner_is_guarded(owner) && state->session != session)
 		err = end_if_alive(owner->channel, asker, state->session,
 				   deadline_ns);
 	if (err != RFS_ERR_OK)

@@ -33,6 +33,8 @@ struct owner {
 	const char *mountpoint; /* for that note */
 	/* The last session that this process has opened. */
 	_Atomic uint64_t admitted;
+	void (*on_stop)(void *ctx); /* these two: under channel->lock */
+	void *stop_ctx;
 };
 
 static inline bool owner_is_stopped(const struct owner *owner)
@@ -68,9 +70,20 @@ RFS_MUST_USE enum rfs_err owner_admit(struct owner *owner,
 				      uint64_t session, int64_t deadline_ns,
 				      char reason[CALL_REASON_MAX]);
 
-/* From now on, each change fails with NOT_OWNER. It needs the state, and does
- * not wait for a node. */
+/* Ends the calls in flight. From now on, each call fails with NOT_OWNER, except
+ * those for the status. It needs the state, and does not wait for a node. */
 void owner_stop(struct owner *owner, const char *reason);
+
+/* Calls on_stop() at each stop, and now if the mount has stopped already. That
+ * function runs under the channel's lock, and must not block. */
+void owner_watch(struct owner *owner, void (*on_stop)(void *ctx), void *ctx);
+
+/* Why the mount has stopped. NULL: it serves, or its driver has released it. */
+const char *owner_fault(const struct owner *owner);
+
+/* After a stop: ends the sessions that may still have locks or delegations. */
+RFS_MUST_USE enum rfs_err owner_end_last_sessions(struct owner *owner,
+						  int64_t deadline_ns);
 
 /* Ends any session of this client in the log. OK also if it has ended, or is 0.
  */

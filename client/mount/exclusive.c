@@ -1,4 +1,4 @@
-/* Takes the mount's root, waits out a dead owner, and reports a stop. */
+/* Takes the mount's root, waits out a dead owner, and answers drivers. */
 #include "client/mount/exclusive.h"
 
 #include <stdio.h>
@@ -173,30 +173,13 @@ static void take_if_possible(struct exclusive *exclusive, struct raftfs *fs)
 			  raftfs_reason());
 }
 
-/* Mappings ask the mount only for pages that the kernel lacks. */
-static void report_stop(struct exclusive *exclusive)
-{
-	const char *reason = mountstate->head.ownership.reason;
-
-	exclusive->has_reported_stop = true;
-	if (strcmp(reason, OWNER_RELEASED) != 0)
-		log_error(
-			"this mount has stopped, and all calls fail with EIO: "
-			"%s; end its programs and unmount it",
-			reason);
-	data_forget_open(exclusive->mount);
-}
-
 static int64_t keep_up(void *ctx)
 {
 	const struct ownership *state = &mountstate->head.ownership;
 	struct exclusive *exclusive = ctx;
 
-	if (state->is_stopped) {
-		if (!exclusive->has_reported_stop)
-			report_stop(exclusive);
+	if (state->is_stopped)
 		return -1;
-	}
 	struct raftfs brief = session_within(exclusive->mount->fs, UPKEEP_NS);
 
 	if (!exclusive->is_confirmed)
@@ -205,7 +188,9 @@ static int64_t keep_up(void *ctx)
 		end_first_session(exclusive);
 	if (state->is_wanted)
 		take_if_possible(exclusive, &brief);
-	return state->is_wanted ? WANTED_NS : LOOK_NS;
+	if (state->is_wanted)
+		return WANTED_NS;
+	return exclusive->is_confirmed ? -1 : LOOK_NS;
 }
 
 void exclusive_init(struct exclusive *exclusive, struct mount *mount)

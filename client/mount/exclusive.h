@@ -1,6 +1,6 @@
 /* -o exclusive, and the requests of volume drivers (rules F39 and F40,
- * VOLUMES.md). client/lib/owner.h guards the sessions, and base/fuse_compat.c
- * fails the kernel's requests once the mount has stopped. */
+ * VOLUMES.md). client/lib/owner.h guards the sessions, and stopped.h acts
+ * once the mount has stopped. */
 #ifndef RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H
 #define RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H
 
@@ -13,7 +13,6 @@ struct exclusive {
 	/* The session of a take before the mount. It carries no change. */
 	uint64_t first_session;
 	bool is_confirmed; /* the session that this process began with */
-	bool has_reported_stop;
 };
 
 /* Every process calls this once it knows the root, before it has a session. */

@@ -19,6 +19,7 @@ void modules_init(struct mount *mount, size_t cache_bytes, int64_t commit_ns)
 		     &mount->recalls);
 	lockops_init(mount);
 	roll_call_init(&mount->roll_call, &mount->locks, &mount->files);
+	stop_reports_init(&mount->stop_reports, mount->fs, &mount->files);
 	atime_init(&mount->atime, &mount->cache, &mount->files);
 	mount->files.stops_mount = commit_ns != 0;
 	mount->files.forget_pages = data_forget_pages;

@@ -224,7 +224,6 @@ void mount_init(void *userdata, struct fuse_conn_info *conn)
 	mount->invalidate.pages = &mount->pages;
 	mount->invalidate.session = mount->session;
 	mount->invalidate.overlay = &mount->overlay;
-	stop_reports_init(&mount->stop_reports, mount->fs, &mount->files);
 	stops_start(&mount->files.stops,
 		    &(struct stops_effects){drop_lost_attributes,
 					    drop_lost_pages, report_stops,

@@ -71,6 +71,9 @@ static void answer_caller(void *ctx, const char *request,
 
 	if (strcmp(request, MOUNTCTL_COMMIT) == 0) {
 		commit_now(mount, reply);
+		stopped_amend(&serving->stopped, reply);
+	} else if (strcmp(request, MOUNTCTL_STATE) == 0) {
+		stopped_answer(&serving->stopped, reply);
 	} else if (strncmp(request, MOUNTCTL_FLAGS, word) == 0) {
 		follow_flags(mount, strtoul(request + word, NULL, 10));
 		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
@@ -273,13 +276,14 @@ static void exit_now(int number)
 
 /* Commit first. What follows only gives hold, locks and session back, and must
  * not wait long for a node: the cluster ends them by itself. */
-static void finish(struct mount *mount, struct mountctl *ctl, int status)
+static void finish(struct serving *serving, int status)
 {
 	char last_words[MOUNTCTL_TEXT_BYTES];
 
-	mountctl_stop(ctl);
-	commit_last(mount, last_words);
-	mountctl_tell_all(ctl, last_words);
+	mountctl_stop(&serving->ctl);
+	commit_last(&serving->mount, last_words);
+	stopped_amend(&serving->stopped, last_words);
+	mountctl_tell_all(&serving->ctl, last_words);
 	final_status = status;
 	signal(SIGALRM, exit_now);
 	alarm(CLEAN_UP_SEC);
@@ -305,6 +309,7 @@ int serving_run(struct serving *serving)
 		resume_finish(&serving->resume);
 	inotify_thread_start(&serving->notify, mount, options->mountpoint);
 	saved_changes_start();
+	stopped_watch(&serving->stopped, mount);
 	exclusive_start(&serving->exclusive);
 	start_control(serving);
 	const int status = serve(serving);
@@ -313,7 +318,8 @@ int serving_run(struct serving *serving)
 	gate_stop(&mount->leases);
 	fuse_compat_end_notifications();
 	unmount(mount->session);
-	finish(mount, &serving->ctl, status);
+	finish(serving, status);
+	stopped_fini(&serving->stopped);
 	load_reports_stop();
 	recall_listener_stop(&mount->recalls);
 	saved_changes_stop();

@@ -6,6 +6,7 @@
 #include "client/mount/handover.h"
 #include "client/mount/resume.h"
 #include "client/mount/setup/options.h"
+#include "client/mount/stopped.h"
 
 struct serving {
 	struct options *options;
@@ -13,6 +14,7 @@ struct serving {
 	struct inotify_thread notify;
 	struct resume resume; /* zero in the first process */
 	struct exclusive exclusive;
+	struct stopped stopped;
 	struct handover handover;
 	struct mountctl ctl;
 

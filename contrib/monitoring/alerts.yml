@@ -183,6 +183,12 @@ groups:
           summary: "No node makes the scheduled snapshots."
           description: *next
 
+      - alert: RaftfsMountStopped
+        expr: job_code_node_severity:raftfs_fault:max{code="MOUNT_STOPPED"}
+        annotations:
+          summary: "A mount that uses {{ $labels.node }} has stopped, and fails all calls."
+          description: *next
+
       - alert: RaftfsFilesStopped
         expr: job_code_node_severity:raftfs_fault:max{code="FILES_STOPPED"}
         annotations:

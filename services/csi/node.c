@@ -179,7 +179,8 @@ static void reply_stats(struct rpc *rpc, enum rfs_err err,
 }
 
 /* A kubelet restarts a container without a new request to publish. The reply
- * still tells of the dead mount, because running containers keep it. */
+ * still tells of the dead or stopped mount, because running containers keep it.
+ */
 static void repair(struct rpc *rpc)
 {
 	const Csi__VolumeAt *request = rpc->request;
@@ -195,7 +196,7 @@ static void repair(struct rpc *rpc)
 	    strcmp(saved->volume_id, request->volume_id) == 0) {
 		publish(&again);
 		if (again.reply == NULL)
-			log_warn("cannot replace the dead mount at %s: %s",
+			log_warn("cannot replace the mount at %s: %s",
 				 request->path, again.reason);
 	}
 	arena_free(again.reply);

@@ -180,9 +180,8 @@ static enum rfs_err probe_mount(const char *path, struct probe *result)
 				   path);
 	if (status == EIO)
 		return volume_fail(RFS_ERR_IO,
-				   "the mount at %s fails with EIO, as it does "
-				   "after another host has taken the volume: "
-				   "see the mount's log",
+				   "the mount at %s fails with EIO: see the "
+				   "mount's log",
 				   path);
 	errno = status;
 	return status ? volume_fail_errno("cannot check %s", path) : RFS_ERR_OK;
@@ -197,29 +196,6 @@ static enum rfs_err look_up_ours(const struct volume_host *host,
 		return volume_fail(RFS_ERR_NOENT, "no volume is mounted at %s",
 				   path);
 	return err;
-}
-
-enum rfs_err volume_host_check(const struct volume_host *host, const char *path,
-			       struct volume_usage *usage)
-{
-	struct mounted entry;
-	struct probe probe;
-	enum rfs_err err = look_up_ours(host, path, &entry);
-
-	if (err || (err = probe_mount(entry.path, &probe)))
-		return err == RFS_ERR_INVALID ? RFS_ERR_NOENT : err;
-	const struct statfs *space = &probe.space;
-	const uint64_t unit = (uint64_t)space->f_frsize;
-
-	*usage = (struct volume_usage){
-		.total_bytes = space->f_blocks * unit,
-		.used_bytes = (space->f_blocks - space->f_bfree) * unit,
-		.free_bytes = space->f_bavail * unit,
-		.total_files = space->f_files,
-		.used_files = space->f_files - space->f_ffree,
-		.free_files = space->f_ffree,
-	};
-	return RFS_ERR_OK;
 }
 
 /* --- requests to a mount --- */
@@ -273,6 +249,38 @@ static int tell_mount(const struct volume_host *host, const char *verb,
 static bool has_stopped(int status)
 {
 	return status == OWNER_QUIET || status == OWNER_STOPPED;
+}
+
+enum rfs_err volume_host_check(const struct volume_host *host, const char *path,
+			       struct volume_usage *usage)
+{
+	struct mounted entry;
+	struct probe probe;
+	enum rfs_err err = look_up_ours(host, path, &entry);
+
+	if (err == RFS_ERR_OK)
+		err = probe_mount(entry.path, &probe);
+	if (err == RFS_ERR_IO &&
+	    has_stopped(tell_mount(host, "use", entry.path, PROBE_NS)))
+		return volume_fail(RFS_ERR_CLOSED,
+				   "the mount at %s has stopped: restart the "
+				   "containers that use it; `raftfs status` "
+				   "says why",
+				   entry.path);
+	if (err != RFS_ERR_OK)
+		return err == RFS_ERR_INVALID ? RFS_ERR_NOENT : err;
+	const struct statfs *space = &probe.space;
+	const uint64_t unit = (uint64_t)space->f_frsize;
+
+	*usage = (struct volume_usage){
+		.total_bytes = space->f_blocks * unit,
+		.used_bytes = (space->f_blocks - space->f_bfree) * unit,
+		.free_bytes = space->f_bavail * unit,
+		.total_files = space->f_files,
+		.used_files = space->f_files - space->f_ffree,
+		.free_files = space->f_ffree,
+	};
+	return RFS_ERR_OK;
 }
 
 /* --- unmounting --- */

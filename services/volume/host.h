@@ -67,8 +67,8 @@ RFS_MUST_USE enum rfs_err volume_host_unmount(const struct volume_host *host,
 /* Checks a mount or bind within a few seconds, and gives its figures.
  *
  * NOENT: no volume is mounted there. The volume is unhealthy with CLOSED: the
- * mount is dead; TIMEDOUT: it does not answer; STALE: its directory was
- * deleted; IO. */
+ * mount is dead or stopped; TIMEDOUT: it does not answer; STALE: its directory
+ * was deleted; IO. */
 RFS_MUST_USE enum rfs_err volume_host_check(const struct volume_host *host,
 					    const char *path,
 					    struct volume_usage *usage);

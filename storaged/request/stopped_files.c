@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "storaged/request/remote.h"
@@ -24,6 +25,20 @@ static bool is_valid(const ProtobufCBinaryData *texts)
 	return count > 0;
 }
 
+/* The reason is shown on terminals as it is. */
+static void take_reason(const ProtobufCBinaryData *text,
+			char reason[REQUEST_STOPS_TEXT_BYTES])
+{
+	const size_t bytes = MIN(text->len, REQUEST_STOPS_TEXT_BYTES - 1);
+
+	for (size_t i = 0; i < bytes; i++) {
+		const uint8_t byte = text->data[i];
+
+		reason[i] = (char)(byte >= ' ' && byte <= '~' ? byte : '?');
+	}
+	reason[bytes] = '\0';
+}
+
 static struct stopped_files *parse(const struct request *request)
 {
 	const ProtobufCBinaryData *texts = &request->message->data;
@@ -41,6 +56,9 @@ static struct stopped_files *parse(const struct request *request)
 		status->uid = client->who.uid;
 	status->host = files->texts;
 	status->file_count = request->message->count;
+	status->repair = request->message->flags;
+	take_reason(&request->message->name, files->reason);
+	status->reason = files->reason;
 	status->paths = files->paths;
 	for (size_t at = strlen(files->texts) + 1; at < texts->len;
 	     at += strlen(files->texts + at) + 1)

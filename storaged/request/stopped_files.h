@@ -1,6 +1,7 @@
-/* The files that a loss has stopped on a mount (rule F38). The mount reports
- * them, and the node shows them in its status while the connection lasts. The
- * node looks no path up, so a report tells its sender nothing. */
+/* A stopped mount, or the files that a loss has stopped on one (rule F38). The
+ * mount reports them, and the node shows them in its status while the
+ * connection lasts. The node looks no path up, so a report tells its sender
+ * nothing. */
 #ifndef RAFTFS_STORAGED_REQUEST_STOPPED_FILES_H
 #define RAFTFS_STORAGED_REQUEST_STOPPED_FILES_H
 
@@ -13,6 +14,7 @@
 struct stopped_files {
 	DistributedFs__StoppedFiles status; /* points into the rest */
 	char *paths[REQUEST_STOPS_PATHS_MAX];
+	char reason[REQUEST_STOPS_TEXT_BYTES];
 	char texts[];
 };
 

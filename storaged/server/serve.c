@@ -810,9 +810,15 @@ serve_stopped_files(const struct serve *serve,
 	struct client *client;
 	size_t count = 0;
 
-	DL_FOREACH (serve->first, client)
-		if (client->stopped_files != NULL &&
-		    count < STOPPED_FILES_MOUNTS_MAX)
-			list[count++] = &client->stopped_files->status;
+	/* Mounts that have stopped as a whole come first. */
+	for (int serves = 0; serves <= 1; serves++)
+		DL_FOREACH (serve->first, client) {
+			struct stopped_files *files = client->stopped_files;
+
+			if (files != NULL && count < STOPPED_FILES_MOUNTS_MAX &&
+			    (files->status.repair == REQUEST_REPAIR_NONE) ==
+				    serves)
+				list[count++] = &files->status;
+		}
 	return count;
 }

@@ -2,6 +2,7 @@
 
 OWNERS = 'storaged/core/session/owners.c'
 CLIENT = 'client/lib/core/ownership.c'
+INFLIGHT = 'client/lib/core/inflight.c'
 
 SIMULATED = {
     'owner-takes-from-living': (OWNERS, 'if (err == RFS_ERR_NO_SESSION) return grant', 'if (true) return grant'),
@@ -16,6 +17,11 @@ TESTED = {
     'owner-older-session': (OWNERS, 'owner->session > a->command->session', 'false'),
     'owner-record-stays': ('storaged/core/session/orphans.c', 'owners_erase(a, inode->ino);', '(void)a;'),
 }
+CALLS = {
+    'owner-stop-admits-calls': (INFLIGHT, 'if (inflight_bars(inflight, call)) return false;', ''),
+    'owner-stop-keeps-calls': (INFLIGHT, 'if (!inflight_bars(inflight, call)) continue;', 'if (true) continue;'),
+}
 
-MUTANTS = SIMULATED | TESTED
+MUTANTS = SIMULATED | TESTED | CALLS
 ASKED = dict.fromkeys(SIMULATED, ['--scenario', 'owners']) | dict.fromkeys(TESTED, 'storaged/core/session/owners_test')
+ASKED |= dict.fromkeys(CALLS, 'client/lib/core/inflight_test')

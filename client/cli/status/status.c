@@ -1,6 +1,7 @@
 /* status: collects the daemons' status, and prints the health of the cluster.
  */
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +14,9 @@
 #include "client/cli/status/status_history.h"
 #include "client/cli/status/status_nodes.h"
 #include "client/cli/target.h"
+#include "client/lib/mount_mark.h"
 #include "client/lib/session.h"
+#include "common/os/mounts.h"
 #include "common/units.h"
 
 /* --- common --- */
@@ -264,20 +267,63 @@ static int ask_as_remote(struct cli *cli, struct verdict *verdict)
 	return CLI_OK;
 }
 
+static void add_if_stopped(const struct config *config,
+			   const struct mounts_entry *entry,
+			   struct verdict *verdict)
+{
+	DistributedFs__StoppedFiles mount = DISTRIBUTED_FS__STOPPED_FILES__INIT;
+	char host[HOST_NAME_MAX + 1] = "";
+	char *path = (char *)entry->path;
+
+	mount.repair = mount_mark_find_stopped(config, entry->device);
+	if (mount.repair == REQUEST_REPAIR_NONE)
+		return;
+	(void)gethostname(host, sizeof(host) - 1);
+	mount.client = (char *)config->self;
+	mount.host = host;
+	mount.paths = &path;
+	mount.n_paths = mount.file_count = 1;
+	mount.reason = (char *)"its log says why, and so does a node's status";
+	health_add_own_mount(verdict, &mount);
+}
+
+static void add_stopped_mounts(const struct cli *cli, struct verdict *verdict)
+{
+	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
+	struct config *config = malloc(sizeof(*config));
+	struct mounts_entry entry;
+	struct mounts mounts;
+
+	if (config != NULL &&
+	    config_load_any(where ? where : RAFTFS_CONF, NULL, config) ==
+		    RFS_ERR_OK &&
+	    mounts_open(&mounts, MOUNTS_OWN)) {
+		while (mounts_next(&mounts, &entry))
+			if (strcmp(entry.type, MOUNTS_RAFTFS) == 0 &&
+			    mounts_is_new_device(&mounts, &entry))
+				add_if_stopped(config, &entry, verdict);
+		mounts_close(&mounts);
+	}
+	free(config);
+}
+
 static int status_remote(struct cli *cli)
 {
 	const struct collect_nodes none = {.count = 0};
 	struct verdict verdict = {.line = "remote client: no node serves it"};
-	int status = ask_as_remote(cli, &verdict);
+	const int status = ask_as_remote(cli, &verdict);
 
 	verdict.exit = (enum cli_exit)status;
+	add_stopped_mounts(cli, &verdict);
 	if (cli->json)
 		verdict_json(stdout, &verdict, &none);
+	else if (verdict.fault_count > 0)
+		verdict_print(&verdict);
 	else if (status == CLI_OK)
 		puts(verdict.line);
 	raftfs_close(cli->fs);
 	cli->fs = NULL;
-	return status;
+	return (int)verdict.exit;
 }
 
 /* --- the command --- */

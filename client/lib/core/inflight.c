@@ -61,6 +61,12 @@ static size_t *bytes_of(struct inflight *inflight, const struct call *call)
 				  : &inflight->call_bytes;
 }
 
+bool inflight_bars(const struct inflight *inflight, const struct call *call)
+{
+	return inflight->stop_reason != NULL && !call->is_for_status &&
+	       call->request.op != DISTRIBUTED_FS__FILE_OP__OP_CLOSE_SESSION;
+}
+
 bool inflight_has_room(const struct inflight *inflight, const struct call *call)
 {
 	const size_t calls_max =
@@ -68,6 +74,8 @@ bool inflight_has_room(const struct inflight *inflight, const struct call *call)
 	const size_t bytes_max =
 		INFLIGHT_BYTES_MAX - (call->persists ? SPARE_BYTES : 0);
 
+	if (inflight_bars(inflight, call))
+		return false;
 	if (call->mutation && inflight->probe_count > 0)
 		return false;
 	if (is_waiting_write(call))
@@ -193,6 +201,26 @@ bool inflight_expire(struct inflight *inflight, int64_t now_ns)
 		call->maybe_done |= is_unanswered(call);
 		call->expired = true;
 		end_call(inflight, call, outcome_at_limit(inflight, call));
+	}
+	return half_sent;
+}
+
+bool inflight_stop(struct inflight *inflight, const char *reason)
+{
+	bool half_sent = false;
+	struct call *call, *next;
+
+	inflight->stop_reason = reason;
+	DL_FOREACH_SAFE (inflight->calls, call, next) {
+		if (!inflight_bars(inflight, call))
+			continue;
+		half_sent |= call->state == CALL_SENDING;
+		call->maybe_done |= is_unanswered(call);
+		snprintf(call->reason, sizeof(call->reason), "%s", reason);
+		end_call(inflight, call,
+			 call->mutation && call->maybe_done
+				 ? RFS_ERR_UNKNOWN
+				 : RFS_ERR_NOT_OWNER);
 	}
 	return half_sent;
 }

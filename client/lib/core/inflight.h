@@ -72,11 +72,15 @@ struct inflight {
 	size_t queued_bytes;
 	int64_t progress_ns; /* when the queue began, or last shrank */
 	int64_t partial_ns;  /* when an unfinished frame last grew; 0: none */
+	const char *stop_reason; /* of inflight_stop(); NULL: none */
 };
 
 void inflight_init(struct inflight *inflight, size_t node_count, bool remote);
 
 /* --- calls --- */
+
+/* Is this a call that a stopped client does not make? It never finds room. */
+bool inflight_bars(const struct inflight *inflight, const struct call *call);
 
 bool inflight_has_room(const struct inflight *inflight,
 		       const struct call *call);
@@ -98,6 +102,11 @@ struct call *inflight_take_ended(struct inflight *inflight);
 /* End the calls whose time limit has come. True: one was half sent, and its
  * bytes may go away with it, so the host must drop the link. */
 bool inflight_expire(struct inflight *inflight, int64_t now_ns);
+
+/* The client makes no more calls, except those for the status and those that
+ * end a session. The others end now, as NOT_OWNER or UNKNOWN. `reason` must
+ * stay. The result is that of inflight_expire(). */
+bool inflight_stop(struct inflight *inflight, const char *reason);
 
 /* When there is something to do though nothing arrives; until_ns at most. */
 int64_t inflight_due_ns(const struct inflight *inflight, int64_t until_ns);

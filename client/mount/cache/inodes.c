@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/check.h"
 #include "common/path_build.h"
 #include "common/treehash.h"
 
@@ -324,6 +325,28 @@ bool inodes_has_child(struct inodes *inodes, uint64_t dir)
 		pthread_mutex_unlock(&part->lock);
 	}
 	return found;
+}
+
+size_t inodes_list(struct inodes *inodes, uint64_t **inos)
+{
+	size_t count = 0;
+
+	*inos = malloc(sizeof(**inos));
+	CHECK(*inos != NULL);
+	(*inos)[count++] = inodes->root.ino;
+	for (size_t i = 0; i < INODES_PARTS; i++) {
+		struct inodes_part *part = &inodes->parts[i];
+		const struct inodes_entry *entry;
+
+		pthread_mutex_lock(&part->lock);
+		*inos = reallocarray(*inos, count + table_count(&part->entries),
+				     sizeof(**inos));
+		CHECK(*inos != NULL);
+		table_for_each (&part->entries, entry)
+			(*inos)[count++] = entry->ino;
+		pthread_mutex_unlock(&part->lock);
+	}
+	return count;
 }
 
 size_t inodes_total(struct inodes *inodes)

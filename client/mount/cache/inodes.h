@@ -150,6 +150,8 @@ bool inodes_has(struct inodes *inodes, uint64_t ino);
 /* Does the kernel have an inode in this directory? It searches the whole table.
  */
 bool inodes_has_child(struct inodes *inodes, uint64_t dir);
+/* All inodes, the root first. The caller frees *inos. */
+size_t inodes_list(struct inodes *inodes, uint64_t **inos);
 /* The number of entries, without the root. */
 size_t inodes_total(struct inodes *inodes);
 

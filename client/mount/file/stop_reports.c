@@ -9,8 +9,10 @@
 
 #include "client/lib/asker.h"
 #include "client/lib/core/lockcall.h"
+#include "client/lib/mount_mark.h"
 #include "client/lib/session.h"
 #include "client/mount/base/subdir.h"
+#include "common/os/mounts.h"
 #include "common/units.h"
 
 #define PERIOD_NS    NS_PER_SEC
@@ -103,7 +105,7 @@ static enum rfs_err name_file(const struct stop_reports *reports,
 			      struct raftfs *fs, uint64_t ino,
 			      struct stop_reports_file *file)
 {
-	struct raftfs_attr attr;
+	struct call call;
 
 	*file = (struct stop_reports_file){.ino = ino};
 	for (size_t i = 0; i < REQUEST_STOPS_PATHS_MAX; i++)
@@ -111,28 +113,78 @@ static enum rfs_err name_file(const struct stop_reports *reports,
 			*file = reports->named[i];
 	if (file->path[0] != '\0' && inodes_has(reports->files->inodes, ino))
 		return RFS_ERR_OK;
-	const enum rfs_err err = raftfs_getattr(fs, ino, &attr);
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_GETATTR);
+	call.is_for_status = true;
+	call.request.ino = ino;
+	const enum rfs_err err = session_run(fs, &call);
+	struct raftfs owner = *fs;
 
+	/* A node may squash root, which then cannot list the directory. */
+	if (err == RFS_ERR_OK && call.reply->attr != NULL)
+		owner.asker = (struct asker){.is_other = true,
+					     .uid = call.reply->attr->uid,
+					     .gid = call.reply->attr->gid};
+	call_fini(&call);
 	if (err == RFS_ERR_NOENT && !files_is_open(reports->files, ino))
 		return err;
 	if (lockcall_is_outage(err))
 		return RFS_ERR_TIMEDOUT;
-	if (file->path[0] != '\0')
-		return RFS_ERR_OK;
-	struct raftfs owner = *fs;
-
-	/* A node may squash root, which then cannot list the directory. */
-	if (err == RFS_ERR_OK)
-		owner.asker = (struct asker){
-			.is_other = true, .uid = attr.uid, .gid = attr.gid};
-	find_path(reports, &owner, file);
+	if (file->path[0] == '\0')
+		find_path(reports, &owner, file);
 	return RFS_ERR_OK;
+}
+
+/* --- a mount that has stopped --- */
+
+/* False: it is unmounted, and lives on only for open files or in other mount
+ * namespaces. A bind mount counts as well as the first mount point. */
+static bool find_mount_point(char path[REQUEST_STOPS_TEXT_BYTES])
+{
+	struct mounts_entry entry;
+	struct mounts mounts;
+	bool is_found = false;
+
+	snprintf(path, REQUEST_STOPS_TEXT_BYTES, "%.*s",
+		 (int)REQUEST_STOPS_TEXT_BYTES - 1,
+		 mountstate->head.mountpoint);
+	if (!mounts_open(&mounts, MOUNTS_OWN))
+		return true;
+	while (!is_found && mounts_next(&mounts, &entry))
+		is_found = entry.device == mountstate->head.device;
+	if (is_found)
+		snprintf(path, REQUEST_STOPS_TEXT_BYTES, "%s", entry.path);
+	mounts_close(&mounts);
+	return is_found;
+}
+
+static bool is_in_mount_unit(void)
+{
+	FILE *groups = fopen("/proc/self/cgroup", "re");
+	char line[PATH_MAX];
+	bool is_in = false;
+
+	if (groups == NULL)
+		return false;
+	while (!is_in && fgets(line, sizeof(line), groups) != NULL)
+		is_in = strstr(line, ".mount\n") != NULL;
+	fclose(groups);
+	return is_in;
+}
+
+static enum request_repair choose_repair(void)
+{
+	if (mountstate->head.ownership.note_id != 0)
+		return REQUEST_REPAIR_VOLUME;
+	return is_in_mount_unit() ? REQUEST_REPAIR_UNIT
+				  : REQUEST_REPAIR_BY_HAND;
 }
 
 /* --- reports --- */
 
-static enum rfs_err send_report(const struct stop_reports *reports,
-				struct raftfs *fs, size_t file_count)
+/* `fault` is NULL unless the mount has stopped. */
+static enum rfs_err send_report(struct raftfs *fs,
+				const struct stop_reports_file *files,
+				size_t file_count, const char *fault)
 {
 	char texts[(1 + REQUEST_STOPS_PATHS_MAX) * REQUEST_STOPS_TEXT_BYTES] =
 		"";
@@ -142,23 +194,42 @@ static enum rfs_err send_report(const struct stop_reports *reports,
 	char *end = texts + strlen(texts) + 1;
 
 	for (size_t i = 0; i < REQUEST_STOPS_PATHS_MAX && i < file_count; i++)
-		end = stpcpy(end, reports->named[i].path) + 1;
+		end = stpcpy(end, files[i].path) + 1;
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_REPORT_STOPS);
-	call.first = true;
+	call.first = call.is_for_status = true;
 	call.request.count = (uint32_t)file_count;
 	call.request.data =
 		(ProtobufCBinaryData){(size_t)(end - texts), (uint8_t *)texts};
+	if (fault != NULL) {
+		call.request.flags = choose_repair();
+		call.request.name =
+			(ProtobufCBinaryData){strlen(fault), (uint8_t *)fault};
+	}
 	const enum rfs_err err = session_run(fs, &call);
 
 	call_fini(&call);
 	return err;
 }
 
+/* files[0] is free for the mount point. A released volume is no fault. */
+static int64_t report_stopped_mount(struct raftfs *fs,
+				    struct stop_reports_file *files,
+				    size_t file_count)
+{
+	const char *fault = owner_fault(&fs->shared->owner);
+	const bool is_shown = fault != NULL && find_mount_point(files[0].path);
+	const enum rfs_err err =
+		send_report(fs, files, is_shown ? 1 + file_count : 0, fault);
+
+	return is_shown || lockcall_is_outage(err) ? PERIOD_NS : -1;
+}
+
 static int64_t report(void *ctx)
 {
 	struct stop_reports *reports = ctx;
 	struct raftfs brief = session_within(reports->fs, REQUEST_NS);
-	struct stop_reports_file named[REQUEST_STOPS_PATHS_MAX] = {{.ino = 0}};
+	struct stop_reports_file all[1 + REQUEST_STOPS_PATHS_MAX] = {{0}};
+	struct stop_reports_file *named = all + 1;
 	uint64_t *inos;
 	const size_t count = stops_list(&reports->files->stops, &inos);
 	size_t named_count = 0, gone_count = 0;
@@ -179,8 +250,10 @@ static int64_t report(void *ctx)
 	free(inos);
 	if (err == RFS_ERR_TIMEDOUT)
 		return PERIOD_NS;
-	memcpy(reports->named, named, sizeof(named));
-	err = send_report(reports, &brief, count - gone_count);
+	memcpy(reports->named, named, sizeof(reports->named));
+	if (owner_is_stopped(&brief.shared->owner))
+		return report_stopped_mount(&brief, all, count - gone_count);
+	err = send_report(&brief, named, count - gone_count, NULL);
 	return count > 0 || lockcall_is_outage(err) ? PERIOD_NS : -1;
 }
 
@@ -189,4 +262,13 @@ void stop_reports_init(struct stop_reports *reports, struct raftfs *fs,
 {
 	*reports = (struct stop_reports){.fs = fs, .files = files};
 	worker_thread_init(&reports->thread, report, reports);
+}
+
+void stop_reports_tell_stop(struct stop_reports *reports)
+{
+	if (session_is_remote(reports->fs))
+		mount_mark_set_stopped(mountstate->head.source,
+				       mountstate->head.device,
+				       choose_repair());
+	(void)worker_thread_wake(&reports->thread);
 }

@@ -1,6 +1,7 @@
-/* Tells the node which files a loss has stopped, for `raftfs status`. A thread
- * repeats the report while there are any, because the node keeps it only with
- * the connection. A node of an earlier release refuses it. */
+/* Tells the node that the mount has stopped, or which files a loss has stopped,
+ * for `raftfs status`. A thread repeats the report while it holds, because the
+ * node keeps it only with the connection. A node before 0.16.0 shows a stopped
+ * mount as a stopped file, and a still earlier one refuses the report. */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_STOP_REPORTS_H
 #define RAFTFS_CLIENT_MOUNT_FILE_STOP_REPORTS_H
 
@@ -11,7 +12,7 @@ struct stop_reports {
 	struct raftfs *fs;
 	struct files *files;
 	struct worker_thread
-		thread; /* wake it at a loss; the rest is its own */
+		thread; /* wake it at a stop; the rest is its own */
 	struct stop_reports_file {
 		uint64_t ino; /* 0: none */
 		char path[REQUEST_STOPS_TEXT_BYTES];
@@ -20,5 +21,8 @@ struct stop_reports {
 
 void stop_reports_init(struct stop_reports *reports, struct raftfs *fs,
 		       struct files *files);
+
+/* Call it once, when the whole mount has stopped by a fault. */
+void stop_reports_tell_stop(struct stop_reports *reports);
 
 #endif

@@ -591,6 +591,27 @@ static void meet_slow_need(struct locks_entry *entry, enum lockfile_need need,
 	pthread_mutex_unlock(&locks->lock);
 }
 
+/* By the file's thread. The core ends the request later. */
+static void interrupt(const struct request *request)
+{
+	const struct owner *owner = &request->locks->fs->shared->owner;
+
+	fuse_req_interrupt_func(request->req, NULL, NULL);
+	fuse_reply_err(request->req, owner_is_stopped(owner) ? EIO : EINTR);
+}
+
+/* A request may wait for a program of this mount, and so for no call. */
+static void interrupt_if_stopped(struct locks_entry *entry)
+{
+	struct lockfile_request *request;
+
+	if (!owner_is_stopped(&entry->locks->fs->shared->owner))
+		return;
+	DL_FOREACH (entry->file.requests, request)
+		if (request->blocks && lockfile_signal(request))
+			interrupt((struct request *)request);
+}
+
 static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 {
 	struct locks *locks = entry->locks;
@@ -607,8 +628,7 @@ static void meet_need(struct locks_entry *entry, enum lockfile_need need)
 		finish(request, file->ino);
 	} else {
 		CHECK(request != NULL);
-		fuse_req_interrupt_func(request->req, NULL, NULL);
-		fuse_reply_err(request->req, EINTR);
+		interrupt(request);
 	}
 }
 
@@ -666,6 +686,7 @@ static void make_round(struct locks_entry *entry)
 	if (entry->may_have_released)
 		locks->writer.write(locks->writer.ctx, entry->file.ino);
 	entry->may_have_released = false;
+	interrupt_if_stopped(entry);
 	lockfile_begin_round(&entry->file);
 	(void)drive(entry, false);
 	pthread_mutex_lock(&locks->lock);
@@ -972,6 +993,17 @@ bool locks_are_lost(struct locks *locks, struct raftfs *fs, uint64_t ino)
 		return true;
 	}
 	return false;
+}
+
+void locks_fail_waits(struct locks *locks)
+{
+	struct locks_entry *entry;
+
+	pthread_mutex_lock(&locks->lock);
+	table_for_each (&locks->entries, entry)
+		if (entry->taken)
+			kick(entry);
+	pthread_mutex_unlock(&locks->lock);
 }
 
 /* --- the next process --- */

@@ -98,6 +98,9 @@ locks_reclaim_file(struct locks *locks, struct raftfs *fs,
 void locks_settle(struct locks *locks, uint64_t session, uint64_t ino,
 		  enum locks_outcome outcome);
 
+/* The mount has stopped. Programs that wait for a lock get EIO soon. */
+void locks_fail_waits(struct locks *locks);
+
 /* The session of the locks that programs here have on this file; 0: none. */
 uint64_t locks_session(struct locks *locks, uint64_t ino);
 

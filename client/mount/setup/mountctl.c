@@ -19,6 +19,7 @@
 #include "common/os/log.h"
 #include "common/units.h"
 
+#define STATE_NS	(2 * NS_PER_SEC)
 #define NAME_START	"raftfs-mount/"
 #define NAME_FORMAT	NAME_START "%u:%u/"
 #define SOCKETS		"/proc/net/unix"
@@ -350,6 +351,26 @@ bool mountctl_ask_all(const char *request, int64_t limit_ns)
 {
 	return ask_each(request, 0) &&
 	       (limit_ns == 0 || ask_each(request, clock_raw_ns() + limit_ns));
+}
+
+/* A connection of its own keeps a late answer from passing for a commit's. */
+bool mountctl_has_stopped(const struct mountinfo *info,
+			  char reason[MOUNTCTL_TEXT_BYTES])
+{
+	const size_t word = strlen(MOUNTCTL_STOPPED " ");
+	struct mountctl_link link;
+
+	if (mountctl_connect(info, &link) != MOUNTCTL_ANSWERS)
+		return false;
+	link.limit_ns = STATE_NS;
+	const bool has_stopped =
+		mountctl_ask(&link, MOUNTCTL_STATE, reason) &&
+		strncmp(reason, MOUNTCTL_STOPPED " ", word) == 0;
+
+	close(link.fd);
+	if (has_stopped)
+		memmove(reason, reason + word, strlen(reason + word) + 1);
+	return has_stopped;
 }
 
 void mountctl_await_exit(const struct mountctl_link *link, int64_t limit_ns)

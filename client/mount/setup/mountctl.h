@@ -11,6 +11,8 @@
  *	process: the settings of the mount, "commit=5,timeout=30000ms,..."
  *	caller:  "commit"
  *	process: "committed", or "failed " and what is not committed
+ *	caller:  "state"
+ *	process: "done", or "stopped " and why
  *	caller:  "flags " and those of mount(2) after a remount, in decimal
  *	process: "done"
  *	caller:  "pause STAMP NS", the arguments of suspend_order()
@@ -45,6 +47,7 @@
 
 #define MOUNTCTL_COMMIT	   "commit"
 #define MOUNTCTL_COMMITTED "committed"
+#define MOUNTCTL_STATE	   "state"
 #define MOUNTCTL_FLAGS	   "flags "
 #define MOUNTCTL_PAUSE	   "pause "
 #define MOUNTCTL_UPGRADE   "upgrade "
@@ -128,6 +131,11 @@ enum mountctl_found mountctl_connect(const struct mountinfo *info,
 /* False: the process has died, or gave no answer within link->limit_ns. */
 bool mountctl_ask(const struct mountctl_link *link, const char *request,
 		  char reply[MOUNTCTL_TEXT_BYTES]);
+
+/* True: the mount has stopped, and `reason` says why. A process of an earlier
+ * release does not tell. */
+bool mountctl_has_stopped(const struct mountinfo *info,
+			  char reason[MOUNTCTL_TEXT_BYTES]);
 
 /* Send the request to the mounts of all users in this network namespace. It may
  * arrive twice. It waits limit_ns for processes that stand still, which get the

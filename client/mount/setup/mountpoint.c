@@ -40,6 +40,22 @@ static bool is_detached(const char *mountpoint)
 	return mountinfo_lists(link.settings, MOUNTCTL_DETACHED);
 }
 
+/* Says so, if the mount there has stopped. */
+static bool refuse_if_stopped(const char *mountpoint)
+{
+	char reason[MOUNTCTL_TEXT_BYTES];
+	struct mountinfo info;
+
+	if (!mountinfo_find(mountpoint, &info) ||
+	    !mountctl_has_stopped(&info, reason))
+		return false;
+	fprintf(stderr,
+		"raftfs-mount: %s: the mount there has stopped: %s; remove it "
+		"first with: umount %s\n",
+		mountpoint, reason, mountpoint);
+	return true;
+}
+
 int mountpoint_find(struct options *options)
 {
 	char *arg = options->mountpoint;
@@ -47,9 +63,12 @@ int mountpoint_find(struct options *options)
 	/* With attr_timeout, the kernel would answer for a dead mount. */
 	const bool found = statx(AT_FDCWD, arg, AT_STATX_FORCE_SYNC,
 				 STATX_BASIC_STATS, &st) == 0;
+	const int eno = found ? 0 : errno;
 
+	if (eno == EIO && refuse_if_stopped(arg))
+		return EXIT_FAILURE;
 	options->mountpoint = NULL;
-	if (!found && errno == ENOTCONN)
+	if (eno == ENOTCONN)
 		fprintf(stderr,
 			"raftfs-mount: %s: the process of an earlier mount has "
 			"died; remove that mount with: fusermount3 -u %s\n",

@@ -161,12 +161,38 @@ static bool commit_through_mount(const struct order *order)
 	return false;
 }
 
+static void add_flag(struct order *order, char letter)
+{
+	if (strchr(order->flags, letter) == NULL)
+		order->flags[strlen(order->flags)] = letter;
+}
+
+/* As for a dead mount, this is the repair. Open files must not hinder it: they
+ * can change nothing, and go on failing with EIO. */
+static bool remove_stopped(struct order order, const char *reason)
+{
+	char text[MOUNTCTL_TEXT_BYTES];
+
+	snprintf(text, sizeof(text),
+		 "the mount had stopped: %.1024s; changes that it had not "
+		 "committed are lost",
+		 reason);
+	report(LOG_LEVEL_WARN, order.path, text);
+	add_flag(&order, 'l');
+	return run_umount(&order);
+}
+
 static bool unmount(const struct order *order, const struct mountinfo *info)
 {
+	char reason[MOUNTCTL_TEXT_BYTES];
 	struct mountctl_link link;
 	const enum mountctl_found found = mountctl_connect(info, &link);
 	bool committed = false;
 
+	if (found == MOUNTCTL_ANSWERS && mountctl_has_stopped(info, reason)) {
+		close(link.fd);
+		return remove_stopped(*order, reason);
+	}
 	if (found == MOUNTCTL_ABSENT)
 		committed = commit_through_mount(order);
 	else if (found == MOUNTCTL_SILENT)
@@ -194,8 +220,7 @@ static bool parse(int argc, char **argv, struct order *order)
 	while ((letter = getopt(argc, argv, ":flnrv")) != -1) {
 		if (letter == '?')
 			return false;
-		if (strchr(order->flags, letter) == NULL)
-			order->flags[strlen(order->flags)] = (char)letter;
+		add_flag(order, (char)letter);
 	}
 	order->force = strchr(order->flags, 'f') != NULL;
 	order->lazy = strchr(order->flags, 'l') != NULL;

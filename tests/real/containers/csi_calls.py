@@ -1,5 +1,6 @@
 """Starts raftfs-csi on this test host and calls it: csi_calls.py node|client CONFIG."""
 import concurrent.futures
+import contextlib
 import errno
 import os
 import pathlib
@@ -348,6 +349,37 @@ def deaths():
     check("the dead one can be removed", not mounts() and not os.listxattr("/mnt"))
 
 
+def stop_mount(volume: str) -> None:
+    session = next(line.split()[0] for line in raftfs("sessions").stdout.splitlines()
+                   if f"/mnt/{volume}.staged" in line)
+    raftfs("sessions", "end", "--force", session).check_returncode()
+    assert eventually(lambda: write(f"/mnt/{volume}/f") == errno.EIO)
+
+
+def stops() -> None:
+    create("halted")
+    how = use("commit=5", mode=1)
+    top = attach("halted", how)
+    other = publish("halted", "other", how)
+    write(top / "f")
+    with open(top / "f", "wb", 0) as running:
+        stop_mount("halted")
+        check("the status says what helps",
+              eventually(lambda: "restart the containers" in raftfs("status").stdout))
+        check("a stopped mount is abnormal", "has stopped" in stats("halted").condition.text)
+        check("that question has replaced it", write(top / "f") == 0 and write(other / "f") == errno.EIO)
+        call("NodeGetVolumeStats", volume_id="halted", path=str(other))
+        check("a second workload gets the same new mount",
+              write(other / "f") == 0 and other.stat().st_dev == top.stat().st_dev)
+        check("a running one keeps the stopped mount", write(f"/proc/self/fd/{running.fileno()}") == errno.EIO)
+        check("the fault ends", eventually(lambda: "MOUNT_STOPPED" not in raftfs("status").stdout))
+        with contextlib.suppress(OSError):
+            running.close()
+    stop_mount("halted")
+    detach("halted", "other")
+    check("a stopped mount can be removed", not mounts())
+
+
 def single_writers():
     create("single")
     stage("single", use(mode=7), at="/mnt/rival")
@@ -401,6 +433,7 @@ if sys.argv[1] == "node":
     many_snapshots()
     large_deletion()
     deaths()
+    stops()
     single_writers()
     outage()
 else:

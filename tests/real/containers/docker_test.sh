@@ -12,6 +12,7 @@ check_manual 'Volumes for Docker and podman' 1
 check_options
 check_sharing
 check_restarts
+check_stopped_mount
 check_dead_host
 check_outage
 

@@ -28,6 +28,7 @@ check_manual 'Volumes for Docker and podman' 2
 check_options
 check_sharing
 check_restarts
+check_stopped_mount
 check_dead_host
 check_outage
 

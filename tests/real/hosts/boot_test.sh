@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # After a power cut, a client boots before its node, and the node before its address.
+# Then systemd replaces a mount that has stopped.
 # shellcheck source=tests/real/hosts/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/real/hosts/book.sh
@@ -76,3 +77,17 @@ ok "the node is healthy" $?
 wait_until 3 on 4 "! systemctl --quiet is-active 'raftfs-retry@*'" && is_bare &&
 	on 4 "umount $M; rmdir $M"
 ok "the mount point is empty, and an ordinary directory again" $?
+
+# --- a mount that has stopped, with a file that is open
+halt_mount() {
+	on 4 "touch $M/used; systemd-run --quiet --collect -p StandardInput=file:$M/used sleep 600" &&
+		on 1 "raftfs sessions end --force \$(raftfs sessions | grep -F ' $M' | awk '{ print \$1 }')" &&
+		wait_until 3 on 1 "raftfs status | grep 'run: systemctl restart $M '"
+}
+works_after() { on 4 "$1; touch $M/used" && wait_until 3 is_healthy 1; } # commands
+on 4 "systemctl start $M"
+must "the status names the unit of a stopped mount" halt_mount
+must "its restart succeeds, and the journal tells of the loss" works_after "systemctl restart $M
+	journalctl --sync; journalctl | grep 'had stopped.*are lost'"
+must "the mount stops again" halt_mount
+must "umount and mount succeed too" works_after "umount $M; mount $M"

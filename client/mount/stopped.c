@@ -1,0 +1,112 @@
+/* Tells of a stop, empties the kernel's caches, and ends the session. */
+#include "client/mount/stopped.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "client/mount/base/fuse_compat.h"
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/units.h"
+
+#define REQUEST_NS (2 * NS_PER_SEC)
+#define RETRY_NS   NS_PER_SEC
+
+static const char *fault_of(const struct stopped *stopped)
+{
+	return owner_fault(&stopped->mount->fs->shared->owner);
+}
+
+static void tell(struct stopped *stopped)
+{
+	if (fault_of(stopped) == NULL)
+		return;
+	log_error(
+		"this mount has stopped, and all calls fail with EIO until it "
+		"is unmounted and mounted again: %s",
+		fault_of(stopped));
+	stop_reports_tell_stop(&stopped->mount->stop_reports);
+}
+
+/* Cached names need no drop. The kernel checks the permissions of a directory
+ * before it uses a name, and must now ask for them. To drop a name would also
+ * detach the mounts on it. */
+static void drop_caches(struct stopped *stopped)
+{
+	struct mount *mount = stopped->mount;
+	uint64_t *inos;
+	const size_t count = inodes_list(&mount->inodes, &inos);
+
+	/* Attributes come first, because a drop of pages can wait. */
+	for (size_t i = 0; i < count && !stopped->thread.stopping; i++)
+		(void)fuse_compat_drop_attributes(mount->session, inos[i],
+						  NULL);
+	for (size_t i = 0; i < count && !stopped->thread.stopping; i++)
+		fuse_compat_drop_pages(mount->session, inos[i], 0, 0);
+	free(inos);
+}
+
+static bool end_sessions(const struct stopped *stopped)
+{
+	return owner_end_last_sessions(&stopped->mount->fs->shared->owner,
+				       clock_raw_ns() + REQUEST_NS) ==
+	       RFS_ERR_OK;
+}
+
+/* The lease ends with the session, so the kernel must have nothing by then. */
+static int64_t follow_stop(void *ctx)
+{
+	struct stopped *stopped = ctx;
+
+	if (!stopped->has_dropped_caches) {
+		tell(stopped);
+		locks_fail_waits(&stopped->mount->locks);
+		drop_caches(stopped);
+		stopped->has_dropped_caches = true;
+	}
+	if (!stopped->has_ended_sessions && !stopped->thread.stopping)
+		stopped->has_ended_sessions = end_sessions(stopped);
+	return stopped->has_ended_sessions ? -1 : RETRY_NS;
+}
+
+static void wake(void *ctx)
+{
+	struct stopped *stopped = ctx;
+
+	(void)worker_thread_wake(&stopped->thread);
+}
+
+void stopped_watch(struct stopped *stopped, struct mount *mount)
+{
+	*stopped = (struct stopped){.mount = mount};
+	worker_thread_init(&stopped->thread, follow_stop, stopped);
+	owner_watch(&mount->fs->shared->owner, wake, stopped);
+}
+
+void stopped_fini(struct stopped *stopped)
+{
+	worker_thread_stop(&stopped->thread);
+	if (owner_is_stopped(&stopped->mount->fs->shared->owner) &&
+	    !stopped->has_ended_sessions)
+		(void)end_sessions(stopped);
+}
+
+void stopped_answer(const struct stopped *stopped,
+		    char reply[MOUNTCTL_TEXT_BYTES])
+{
+	if (fault_of(stopped) == NULL)
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_DONE);
+	else
+		snprintf(reply, MOUNTCTL_TEXT_BYTES, MOUNTCTL_STOPPED " %s",
+			 fault_of(stopped));
+}
+
+void stopped_amend(const struct stopped *stopped,
+		   char reply[MOUNTCTL_TEXT_BYTES])
+{
+	if (fault_of(stopped) != NULL)
+		snprintf(reply, MOUNTCTL_TEXT_BYTES,
+			 MOUNTCTL_FAILED "the mount has stopped: %s; changes "
+					 "that it had not committed are lost",
+			 fault_of(stopped));
+}

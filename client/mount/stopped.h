@@ -1,0 +1,38 @@
+/* What follows the stop of a mount, in this order:
+ *
+ *	the log and `raftfs status` say why (F38)
+ *	programs that wait for a lock get EIO
+ *	the kernel drops all attributes and pages
+ *	the session ends, so that others get its locks and delegations
+ *
+ * owner_stop() has ended all calls before, and base/fuse_compat.c fails the
+ * kernel's requests. A later process of the mount repeats the steps.
+ */
+#ifndef RAFTFS_CLIENT_MOUNT_STOPPED_H
+#define RAFTFS_CLIENT_MOUNT_STOPPED_H
+
+#include "client/mount/mount.h"
+#include "client/mount/setup/mountctl.h"
+
+struct stopped {
+	struct mount *mount;
+	struct worker_thread thread; /* the rest is its own */
+	bool has_dropped_caches;
+	bool has_ended_sessions;
+};
+
+/* Not before fork(2). It acts at once if the mount has stopped already. */
+void stopped_watch(struct stopped *stopped, struct mount *mount);
+
+/* After the unmount. */
+void stopped_fini(struct stopped *stopped);
+
+/* Answers MOUNTCTL_STATE. */
+void stopped_answer(const struct stopped *stopped,
+		    char reply[MOUNTCTL_TEXT_BYTES]);
+
+/* Makes the answer to a commit a failure, if the mount has stopped. */
+void stopped_amend(const struct stopped *stopped,
+		   char reply[MOUNTCTL_TEXT_BYTES]);
+
+#endif
