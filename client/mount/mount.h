@@ -162,9 +162,6 @@ void attr_drop(void *ctx, uint64_t ino);
 void attr_statfs(fuse_req_t req, fuse_ino_t ino);
 
 void lockops_init(struct mount *mount);
-/* Before a call that may release a lock: with -o commit, as commit_unsent(). */
-RFS_MUST_USE enum rfs_err lockops_commit(struct mount *mount,
-					 struct raftfs *fs);
 void lockops_getlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,
 		   struct flock *lock);
 void lockops_setlk(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi,

@@ -84,9 +84,10 @@
 #define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 #define COMMAND_VERSION_OWNERS	22u /* OWN */
-#define COMMAND_VERSION_TREES	24u /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS \
-				     */
-#define COMMAND_VERSION_WALKS 25u   /* HOLD_WALK, a long BATCH */
+#define COMMAND_VERSION_TREES                                                  \
+	24u			  /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS   \
+				   */
+#define COMMAND_VERSION_WALKS 25u /* HOLD_WALK, a long BATCH */
 #define COMMAND_VERSION_NOTES                                                  \
 	26u			 /* command.note, NOTES, CALL_SESSIONS, FENCE */
 #define COMMAND_VERSION_UNDO 26u /* UNDO_POINT */
@@ -406,29 +407,30 @@ enum command_op {
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */
-#define COMMAND_EXCL	       (1u << 0) /* CREATE, PUT: EXIST if it is there */
-#define COMMAND_PIN	       (1u << 1) /* CREATE: and OPEN it */
-#define COMMAND_NOREPLACE      (1u << 0) /* as RENAME_NOREPLACE */
-#define COMMAND_EXCHANGE       (1u << 1) /* as RENAME_EXCHANGE */
-#define COMMAND_APPEND	       (1u << 0) /* WRITE: offset is the size at apply */
-#define COMMAND_WHITEOUT       (1u << 2) /* as RENAME_WHITEOUT */
-#define COMMAND_KILLPRIV       (1u << 1) /* WRITE, SETATTR of size: drop suid */
-#define COMMAND_XCREATE	       (1u << 0) /* as XATTR_CREATE */
-#define COMMAND_XREPLACE       (1u << 1) /* as XATTR_REPLACE */
-#define COMMAND_ACL_REMOVE     (1u << 2)
-#define COMMAND_ACL_DROP_SGID  (1u << 3) /* its setter is not of the group */
-#define COMMAND_KEEP_SIZE      (1u << 0) /* as FALLOC_FL_KEEP_SIZE */
-#define COMMAND_PUNCH	       (1u << 1) /* as FALLOC_FL_PUNCH_HOLE; + KEEP_SIZE */
-#define COMMAND_COLLAPSE       (1u << 3) /* as FALLOC_FL_COLLAPSE_RANGE */
-#define COMMAND_ZERO	       (1u << 4) /* as FALLOC_FL_ZERO_RANGE */
-#define COMMAND_INSERT	       (1u << 5) /* as FALLOC_FL_INSERT_RANGE */
-#define COMMAND_LOCK_RELEASE   (1u << 0)
-#define COMMAND_LOCK_CANCEL    (1u << 1)
-#define COMMAND_LOCK_WAIT      (1u << 2)
-#define COMMAND_LOCK_BORROWS   (1u << 0) /* LOCK_RESET */
-#define COMMAND_LOCK_UNTOUCHED (1u << 0) /* LOCK_RECLAIM: any lock conflicts   \
-					  */
-#define COMMAND_HOLD_END (1u << 0)	 /* BATCH: then the hold ends */
+#define COMMAND_EXCL	      (1u << 0) /* CREATE, PUT: EXIST if it is there */
+#define COMMAND_PIN	      (1u << 1) /* CREATE: and OPEN it */
+#define COMMAND_NOREPLACE     (1u << 0) /* as RENAME_NOREPLACE */
+#define COMMAND_EXCHANGE      (1u << 1) /* as RENAME_EXCHANGE */
+#define COMMAND_APPEND	      (1u << 0) /* WRITE: offset is the size at apply */
+#define COMMAND_WHITEOUT      (1u << 2) /* as RENAME_WHITEOUT */
+#define COMMAND_KILLPRIV      (1u << 1) /* WRITE, SETATTR of size: drop suid */
+#define COMMAND_XCREATE	      (1u << 0) /* as XATTR_CREATE */
+#define COMMAND_XREPLACE      (1u << 1) /* as XATTR_REPLACE */
+#define COMMAND_ACL_REMOVE    (1u << 2)
+#define COMMAND_ACL_DROP_SGID (1u << 3) /* its setter is not of the group */
+#define COMMAND_KEEP_SIZE     (1u << 0) /* as FALLOC_FL_KEEP_SIZE */
+#define COMMAND_PUNCH	      (1u << 1) /* as FALLOC_FL_PUNCH_HOLE; + KEEP_SIZE */
+#define COMMAND_COLLAPSE      (1u << 3) /* as FALLOC_FL_COLLAPSE_RANGE */
+#define COMMAND_ZERO	      (1u << 4) /* as FALLOC_FL_ZERO_RANGE */
+#define COMMAND_INSERT	      (1u << 5) /* as FALLOC_FL_INSERT_RANGE */
+#define COMMAND_LOCK_RELEASE  (1u << 0)
+#define COMMAND_LOCK_CANCEL   (1u << 1)
+#define COMMAND_LOCK_WAIT     (1u << 2)
+#define COMMAND_LOCK_BORROWS  (1u << 0) /* LOCK_RESET */
+#define COMMAND_LOCK_UNTOUCHED                                                 \
+	(1u << 0)		   /* LOCK_RECLAIM: any lock conflicts         \
+				    */
+#define COMMAND_HOLD_END (1u << 0) /* BATCH: then the hold ends */
 #define COMMAND_HOLD_FILES                                                     \
 	(1u << 1) /* LEASE_RETURN: of the file delegation                      \
 		   */

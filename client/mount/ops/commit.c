@@ -83,6 +83,11 @@ enum rfs_err commit_unsent(struct mount *mount, struct raftfs *fs)
 	return err != RFS_ERR_OK ? err : files_sync(&mount->files, fs);
 }
 
+enum rfs_err commit_before_unlock(struct mount *mount, struct raftfs *fs)
+{
+	return mount->deleg.is_enabled ? commit_unsent(mount, fs) : RFS_ERR_OK;
+}
+
 /* A host that sleeps answers no recall, so its delegation ends too. */
 void commit_before_sleep(struct mount *mount)
 {

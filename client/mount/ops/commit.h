@@ -14,6 +14,10 @@ void commit_when_node_stops(struct mount *mount);
  * HOLD_LOST. */
 RFS_MUST_USE enum rfs_err commit_unsent(struct mount *mount, struct raftfs *fs);
 
+/* The same with -o commit; otherwise nothing. */
+RFS_MUST_USE enum rfs_err commit_before_unlock(struct mount *mount,
+					       struct raftfs *fs);
+
 /* The same for the sleep hook. It gives up after a silence of the cluster. */
 void commit_before_sleep(struct mount *mount);
 

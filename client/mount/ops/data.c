@@ -13,6 +13,7 @@
 #include "client/mount/base/hard.h"
 #include "client/mount/base/requests.h"
 #include "client/mount/ops/changes.h"
+#include "client/mount/ops/commit.h"
 #include "client/mount/ops/dentries.h"
 #include "client/mount/ops/may_open.h"
 #include "client/mount/mount.h"
@@ -941,6 +942,15 @@ static enum rfs_err commit_written(struct mount *mount, struct raftfs *fs,
 	return err;
 }
 
+/* The kernel does not say which close is the last. Children that have only
+ * inherited the descriptor need not wait: the release itself commits too. */
+static bool may_unlock(struct mount *mount, const struct raftfs *fs,
+		       uint64_t ino, const struct fuse_file_info *fi)
+{
+	return locks_session(&mount->locks, ino) != 0 &&
+	       opens_find(fi->fh)->opener == caller_process(fs->asker.thread);
+}
+
 void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
 	struct mount *mount = mount_of(req);
@@ -952,8 +962,8 @@ void data_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 		err = commit_written(mount, &fs, handle);
 	else /* The next owner of a lock must see what was written under it. */
 		(void)!files_show(&mount->files, &fs, ino);
-	if (err == RFS_ERR_OK && locks_session(&mount->locks, ino) != 0)
-		err = lockops_commit(mount, &fs);
+	if (err == RFS_ERR_OK && may_unlock(mount, &fs, ino, fi))
+		err = commit_before_unlock(mount, &fs);
 	/* The locks of a killed program then end in data_release(). */
 	if (files_have_left_writes(&mount->files) &&
 	    hard_gives_up(&fs.asker, NULL)) {

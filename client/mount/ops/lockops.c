@@ -22,7 +22,7 @@ static void write_mapped(void *ctx, uint64_t ino)
 		data_forget_pages(mount, ino);
 	while (files_show(&mount->files, mount->fs, ino) != RFS_ERR_OK ||
 	       !files_commit_left(&mount->files, mount->fs) ||
-	       lockops_commit(mount, mount->fs) == RFS_ERR_TIMEDOUT)
+	       commit_before_unlock(mount, mount->fs) == RFS_ERR_TIMEDOUT)
 		continue;
 }
 
@@ -31,11 +31,6 @@ static bool has_unsent(void *ctx)
 	struct mount *mount = ctx;
 
 	return deleg_has_unsent(&mount->deleg);
-}
-
-enum rfs_err lockops_commit(struct mount *mount, struct raftfs *fs)
-{
-	return mount->deleg.is_enabled ? commit_unsent(mount, fs) : RFS_ERR_OK;
 }
 
 struct grant {
@@ -165,7 +160,7 @@ static void change(fuse_req_t req, uint64_t ino, uint64_t handle,
 
 	if (err == RFS_ERR_OK && !asked->lock.exclusive &&
 	    locks_session(&mount->locks, ino) != 0)
-		err = lockops_commit(mount, &fs);
+		err = commit_before_unlock(mount, &fs);
 	if (err != RFS_ERR_OK)
 		mount_reply(req, "lock", ino, err);
 	else
