@@ -79,6 +79,7 @@ struct change_write {
 	struct saved_call *saved;
 	bool persists;
 	bool is_retry;
+	bool is_accepted; /* within the room that a node has named (Q10) */
 	/* No program waits for it yet. If it fills a window, the node may hold
 	 * it for a group, until change_await_stream(). */
 	bool streams;

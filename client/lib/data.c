@@ -137,6 +137,7 @@ static void describe_write(struct raftfs_pending *pending,
 	request->may_wait = write->streams && !write->append &&
 			    write->data.bytes == RAFTFS_WINDOW_BYTES;
 	request->stream_width = write->width;
+	request->accepted = write->is_accepted;
 	if (write->append)
 		request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
 	if (write->stamp_ns != 0) {

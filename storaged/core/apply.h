@@ -18,6 +18,21 @@ struct freed {
 	size_t capacity;
 };
 
+/* What a command adds to quotas beyond their limits: overdraft.h. It asks at
+ * most twice, each time for files and bytes in two quotas. */
+#define APPLY_DRAWS_MAX 8u
+struct apply_overdraft {
+	bool is_allowed;
+	bool is_metered;
+	struct bytes label; /* of the command's session */
+	struct apply_draw {
+		uint64_t account;
+		uint64_t amount;
+		bool is_first; /* the quota was within its limit */
+	} draws[APPLY_DRAWS_MAX];
+	size_t draw_count;
+};
+
 struct apply {
 	struct kv *kv;
 	struct meta meta; /* loaded before, saved after the command */
@@ -35,6 +50,7 @@ struct apply {
 	/* MACHINE_WAIT_ROOM: the quotas whose holds must end; 0: none. */
 	uint64_t awaited_quota;
 	uint64_t awaited_uid;
+	struct apply_overdraft overdraft;
 
 	/* Of a part of a BATCH (batch.h); otherwise 0. */
 	uint32_t part;	  /* its number, from 0 */

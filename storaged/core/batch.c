@@ -40,6 +40,7 @@ void batch_put(struct writer *w, const struct batch_part *part)
 bool batch_takes(const struct command *command)
 {
 	return op_has(command->op, OP_BATCHED) &&
+	       !(command->flags & COMMAND_OVERDRAFT) &&
 	       !(command->flags & COMMAND_PIN &&
 		 command->op == COMMAND_CREATE) &&
 	       !(command->flags & COMMAND_WHITEOUT &&

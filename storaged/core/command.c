@@ -56,6 +56,8 @@ uint8_t command_version(const struct command *command)
 {
 	const uint32_t moves = COMMAND_COLLAPSE | COMMAND_INSERT;
 
+	if (command->flags & COMMAND_OVERDRAFT)
+		return COMMAND_VERSION_OVERDRAFT;
 	if ((command->op == COMMAND_RENAME &&
 	     (command->flags & COMMAND_WHITEOUT)) ||
 	    (command->op == COMMAND_FALLOCATE && (command->flags & moves)))

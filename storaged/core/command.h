@@ -82,6 +82,7 @@
 	20u			    /* SET_QUOTA with a flag of QUOTA_KEEP     \
 				     */
 #define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
+#define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
 #define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
 #define COMMAND_VERSION_OWNERS	22u /* OWN */
 #define COMMAND_VERSION_TREES                                                  \
@@ -439,6 +440,10 @@ enum command_op {
 #define COMMAND_HOLD_LATE   (1u << 5) /* BATCH: of a lapsed hold */
 #define COMMAND_HOLD_XATTRS                                                    \
 	(1u << 6) /* BATCH: parts may be of OP_CLASS_XATTR */
+/* WRITE, WRITE_SET, WRITE_RANGES, BATCH: overdraft.h. Only a node sets them. */
+#define COMMAND_ACCEPTED	 (1u << 12)
+#define COMMAND_METERED		 (1u << 13)
+#define COMMAND_OVERDRAFT	 (COMMAND_ACCEPTED | COMMAND_METERED)
 #define COMMAND_QUOTA_USER	 (1u << 0)
 #define COMMAND_QUOTA_CLEAR	 (1u << 1)
 #define COMMAND_QUOTA_KEEP_BYTES (1u << 2)

@@ -29,6 +29,7 @@
 #include "storaged/core/objects/commands.h"
 #include "storaged/core/session/orphans.h"
 #include "storaged/core/session/owners.h"
+#include "storaged/core/record/overdraft.h"
 #include "storaged/core/session/reservations.h"
 #include "storaged/core/auth/invitations.h"
 #include "storaged/core/auth/privileges.h"
@@ -218,7 +219,10 @@ static void run_once(struct apply *a)
 			a->result->err = err;
 		return;
 	}
+	overdraft_begin(a, (struct bytes){session.label, session.label_bytes});
 	a->result->err = run(a);
+	if (a->result->err == RFS_ERR_OK)
+		overdraft_book(a);
 	if (a->effects->next_part)
 		return;
 	/* These ask for another try under the same seq: no answer yet. */

@@ -149,11 +149,12 @@ static const struct op_row rows[] = {
 		.name = "write",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_FIRST,
+		.later = {COMMAND_VERSION_OVERDRAFT},
 		.traits = OP_WRITES | OP_NAMES_CHUNKS | OP_BATCHED |
 			OP_REMOTE_BATCHED,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_BASE |
 			F_CONTENT,
-		.flags = COMMAND_APPEND | COMMAND_KILLPRIV,
+		.flags = COMMAND_APPEND | COMMAND_KILLPRIV | COMMAND_OVERDRAFT,
 	},
 	[COMMAND_SETXATTR] = {
 		.name = "setxattr",
@@ -278,21 +279,23 @@ static const struct op_row rows[] = {
 		.name = "write-set",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_WRITE_SET,
+		.later = {COMMAND_VERSION_OVERDRAFT},
 		.traits = OP_WRITES | OP_NAMES_CHUNKS | OP_BATCHED |
 			OP_REMOTE_BATCHED,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_MODE | F_OWNER |
 			F_TIMES | F_OFFSET | F_CONTENT,
-		.flags = COMMAND_KILLPRIV,
+		.flags = COMMAND_KILLPRIV | COMMAND_OVERDRAFT,
 		.set_mask = COMMAND_SET_ALL & ~COMMAND_SET_SIZE,
 	},
 	[COMMAND_WRITE_RANGES] = {
 		.name = "write-ranges",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_RANGES,
+		.later = {COMMAND_VERSION_OVERDRAFT},
 		.traits = OP_WRITES | OP_NAMES_CHUNKS,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_TIMES | F_OFFSET |
 			F_CONTENT | F_RANGES,
-		.flags = COMMAND_APPEND | COMMAND_KILLPRIV,
+		.flags = COMMAND_APPEND | COMMAND_KILLPRIV | COMMAND_OVERDRAFT,
 		.set_mask = COMMAND_SET_MTIME,
 	},
 	[COMMAND_LOCK] = {
@@ -356,11 +359,13 @@ static const struct op_row rows[] = {
 		.op_class = OP_CLASS_DELEGATION,
 		.since = COMMAND_VERSION_HOLDS,
 		.later = {COMMAND_VERSION_REMOTE, COMMAND_VERSION_LAPSES,
-			COMMAND_VERSION_TREES, COMMAND_VERSION_WALKS},
+			COMMAND_VERSION_TREES, COMMAND_VERSION_WALKS,
+			COMMAND_VERSION_OVERDRAFT},
 		.traits = OP_NAMES_CHUNKS,
 		.fields = F_ONCE | F_TARGET | F_FLAGS | F_OFFSET | F_DATA,
 		.flags = COMMAND_HOLD_END | COMMAND_HOLD_REMOTE |
-			COMMAND_HOLD_LATE | COMMAND_HOLD_XATTRS,
+			COMMAND_HOLD_LATE | COMMAND_HOLD_XATTRS |
+			COMMAND_OVERDRAFT,
 	},
 	[COMMAND_HOLD_RECALL] = {
 		.name = "recall-hold",

@@ -89,6 +89,19 @@ bool convert_has_content(const DistributedFs__FileRequest *request)
 	       request->op == DISTRIBUTED_FS__FILE_OP__OP_PUT;
 }
 
+uint32_t convert_overdraft_flags(const DistributedFs__FileRequest *request,
+				 const struct command *command, bool is_trusted)
+{
+	const bool is_accepted =
+		command->op == COMMAND_BATCH
+			? command->flags & COMMAND_HOLD_LATE
+			: request->accepted && op_has(command->op, OP_WRITES);
+
+	if (!is_accepted)
+		return 0;
+	return is_trusted ? COMMAND_ACCEPTED : COMMAND_OVERDRAFT;
+}
+
 static bool changes_xattr(const DistributedFs__FileRequest *request)
 {
 	return request->op == DISTRIBUTED_FS__FILE_OP__OP_SETXATTR ||
@@ -404,6 +417,8 @@ enum rfs_err convert_command(const DistributedFs__FileRequest *request,
 	enum rfs_err err = take_fields(request, command);
 	if (err != RFS_ERR_OK)
 		return err;
+	if (command->flags & COMMAND_OVERDRAFT)
+		return RFS_ERR_INVALID;
 	if (!command_has_seq(command->op)) {
 		if (!(op_row(command->op)->fields & F_INO))
 			command->ino = 0;

@@ -25,6 +25,12 @@ bool convert_is_write_set(const DistributedFs__FileRequest *request);
 /* Does the request bring content, to go inline or into chunks? */
 bool convert_has_content(const DistributedFs__FileRequest *request);
 
+/* The flags that let cached writes and late batches overdraw a quota
+ * (core/record/overdraft.h). Only root on a node is trusted. */
+uint32_t convert_overdraft_flags(const DistributedFs__FileRequest *request,
+				 const struct command *command,
+				 bool is_trusted);
+
 /* attr is already initialised. */
 void convert_attr(const struct inode *inode, DistributedFs__FileAttr *attr);
 

@@ -72,6 +72,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.attr_mask = asked->attr_mask;
 	allowed.data = asked->data;
 	allowed.ranges = asked->ranges;
+	allowed.accepted = asked->accepted;
 	allowed.note = asked->note;
 	allowed.is_auxiliary = asked->is_auxiliary;
 	allowed.stale_ms = asked->stale_ms;

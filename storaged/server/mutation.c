@@ -320,6 +320,11 @@ static void on_dated(void *ctx, enum rfs_err err,
 			       on_submitted, request);
 }
 
+static bool is_local_root(const struct request *request)
+{
+	return request->who.uid == 0 && !request->client->remote;
+}
+
 static void submit(struct request *request)
 {
 	struct command *command = request->command;
@@ -333,6 +338,9 @@ static void submit(struct request *request)
 	command->prunes =
 		command->seq > 0 &&
 		cluster_all_apply(deps->cluster, COMMAND_VERSION_PRUNES);
+	if (cluster_all_apply(deps->cluster, COMMAND_VERSION_OVERDRAFT))
+		command->flags |= convert_overdraft_flags(
+			request->message, command, is_local_root(request));
 	command->yields =
 		command->op == COMMAND_LEASE &&
 		cluster_all_apply(deps->cluster, COMMAND_VERSION_YIELDS);
@@ -816,11 +824,6 @@ static bool would_change_past(const DistributedFs__FileRequest *asked)
 	return pastino_is(asked->ino) ||
 	       (pastino_is(asked->target_ino) &&
 		asked->op != DISTRIBUTED_FS__FILE_OP__OP_COPY);
-}
-
-static bool is_local_root(const struct request *request)
-{
-	return request->who.uid == 0 && !request->client->remote;
 }
 
 static read_barrier_done on_caught_up;

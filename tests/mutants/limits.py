@@ -31,8 +31,8 @@ MUTANTS = {
                         'return a->meta.quota_count ? '
                         'quota_usage_number(a->kv, parent) : 0;', 'return 0;'),
     'quota-border': ('storaged/core/tree/quota.c',
-                     'inode->nlink > 1)) return RFS_ERR_XDEV;',
-                     'inode->nlink > 1)) return RFS_ERR_OK;'),
+                     '!may_cross(a, inode, parent)) return RFS_ERR_XDEV;',
+                     '!may_cross(a, inode, parent)) return RFS_ERR_OK;'),
     'quota-overwrite': ('storaged/core/tree/quota.c',
                         'old = covered(', 'old = 0 * covered('),
     'quota-in-steps': ('storaged/core/tree/quota.c',

@@ -412,6 +412,7 @@ enum rfs_err files_make_room(struct files *files, struct raftfs *fs,
 				  : HEADROOM_NO_ANSWER;
 	if (verdict == HEADROOM_NO_ANSWER && !write->is_mapped)
 		return RFS_ERR_TIMEDOUT;
+	write->lacks_room = write->is_mapped && verdict != HEADROOM_CACHE;
 	if (write->through)
 		write->room_bytes = 0; /* no part of a durable write waits */
 	write->through |=

@@ -1,7 +1,8 @@
 /* May a write of this open file wait, or must write(2) itself hear the answer
- * of the cluster? Data that a quota or a full disk refuses later is lost. So a
- * write waits only while all cached data of the mount fits into a small part of
- * the file's room, and the file has had no loss since a write succeeded (F10).
+ * of the cluster? Data that waits can overdraw a quota (Q10), and is lost if a
+ * disk is full. So a write waits only while all cached data of the mount fits
+ * into a small part of the file's room, and the file has had no loss since a
+ * write succeeded (F10).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_FILE_HEADROOM_H
 #define RAFTFS_CLIENT_MOUNT_FILE_HEADROOM_H

@@ -91,6 +91,7 @@ struct write_batch *write_batch_new(struct mountstate_change *changes,
 		.append = first.kind == SAVED_WRITE_APPEND,
 		.saved = &changes->call,
 		.persists = true,
+		.is_accepted = !(first.flags & SAVED_WRITE_NO_ROOM),
 	};
 	if (write_batch_head(changes->prev).kind == SAVED_WRITE_ATTRIBUTES)
 		write->set = attributes_of(changes->prev);

@@ -16,6 +16,12 @@ enum saved_write_kind {
 	SAVED_WRITE_ATTRIBUTES = 2, /* the data is a struct saved_attributes */
 };
 
+/* Bits; stored as well. */
+enum saved_write_flag {
+	SAVED_WRITE_DIRECT = 1,	 /* record.h */
+	SAVED_WRITE_NO_ROOM = 2, /* as lacks_room of struct write_cache_write */
+};
+
 /* The head of a file's saved change. Its layout is part of the shared state. */
 struct saved_write {
 	uint64_t offset;
@@ -25,8 +31,8 @@ struct saved_write {
 	uint32_t gid;
 	int32_t thread;
 	uint8_t kind;
-	uint8_t is_direct; /* these three: record.h */
-	uint8_t is_announced;
+	uint8_t flags;
+	uint8_t is_announced; /* these two: record.h */
 	uint8_t goes_on;
 };
 

@@ -289,6 +289,8 @@ static bool joins(const struct write_cache *cache,
 	if (first.kind != head->kind || first.uid != head->uid ||
 	    first.gid != head->gid)
 		return false;
+	if ((first.flags ^ head->flags) & SAVED_WRITE_NO_ROOM)
+		return false;
 	if (head->kind == SAVED_WRITE_APPEND)
 		return cache->appended_bytes + bytes <=
 		       (head->goes_on ? RAFTFS_APPEND_BYTES_MAX
@@ -347,7 +349,8 @@ static void merge_append(struct write_cache *cache,
 	const struct record_part part = {.thread = head->thread,
 					 .offset = head->offset,
 					 .bytes = change->bytes,
-					 .direct = head->is_direct};
+					 .direct = head->flags &
+						   SAVED_WRITE_DIRECT};
 
 	if (!head->goes_on || cache->record_start == NULL)
 		cache->record_start = change;
@@ -465,7 +468,8 @@ static enum rfs_err take(struct write_cache *cache, struct raftfs *fs,
 		.gid = write->who.gid,
 		.thread = write->thread,
 		.kind = write->append ? SAVED_WRITE_APPEND : SAVED_WRITE_AT,
-		.is_direct = write->direct,
+		.flags = (write->direct ? SAVED_WRITE_DIRECT : 0) |
+			 (write->lacks_room ? SAVED_WRITE_NO_ROOM : 0),
 		.is_announced = record->next_announced &&
 				record->next_thread == write->thread,
 		.goes_on = is_more,

@@ -69,6 +69,7 @@ struct write_cache_write {
 	bool append;
 	bool direct;	/* as in struct record_part */
 	bool is_mapped; /* pages of a mapping: no program would hear an error */
+	bool lacks_room; /* for these pages, so a quota may refuse them */
 
 	/* Answer with the cluster's result. Only the beginning of a record
 	 * waits for its rest, and only while it fits into room_bytes. */

@@ -20,6 +20,7 @@ enum key_kind {
 	KEY_EXPIRING = 'G',    /* end of an undo point: moment.h */
 	KEY_CLAIM = 'H',       /* inode, session: lock_claims.h */
 	KEY_INVITATION = 'I',  /* 0, its public key: invitations.h */
+	KEY_DEBT = 'K',	       /* quota and unit, sender: overdraft.h */
 	KEY_PLACE = 'L',       /* chunk id */
 	KEY_MOMENT = 'M',      /* time, inverted */
 	KEY_NAMED = 'N',       /* time */

@@ -4,7 +4,8 @@
  * meet a full quota later. The holder therefore reserves room first (RESERVE),
  * and pays for each change from it (record/reservation.h). Other commands can
  * use only the room that is neither used nor reserved. A reservation ends with
- * its hold.
+ * its hold. The parts of a lapsed hold overdraw the quota if they must
+ * (record/overdraft.h).
  *
  * A reservation never causes DQUOT. A command that lacks room waits
  * (MACHINE_WAIT_ROOM) and recalls every hold with a reservation in that quota.

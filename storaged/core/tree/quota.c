@@ -5,7 +5,7 @@
 #include "storaged/core/command_fields.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
-#include "storaged/core/record/quota_usage.h"
+#include "storaged/core/record/overdraft.h"
 #include "storaged/core/record/shown.h"
 
 #define COVERED_MAX 8192u /* extents that one entry looks at */
@@ -194,7 +194,15 @@ static void set_limits(struct apply *a, struct quota_usage *ledger)
 		ledger->bytes_max = command_limits(a->command).bytes_max;
 	if (!(a->command->flags & COMMAND_QUOTA_KEEP_FILES))
 		ledger->files_max = command_limits(a->command).files_max;
+	overdraft_forget(a->kv, ledger);
 	quota_usage_save(a->kv, ledger);
+}
+
+static void end_quota(struct apply *a, const struct quota_usage *ledger)
+{
+	overdraft_forget(a->kv, ledger);
+	quota_usage_erase(a->kv, ledger);
+	a->meta.quota_count--;
 }
 
 /* True: the command leaves no limit. `old` is NULL if there is no quota yet. */
@@ -226,8 +234,7 @@ static enum rfs_err set_user(struct apply *a)
 	if (clears(a->command, err ? NULL : &ledger)) {
 		if (err)
 			return RFS_ERR_NODATA;
-		quota_usage_erase(a->kv, &ledger);
-		a->meta.quota_count--;
+		end_quota(a, &ledger);
 		if (deferred_get(a->kv, DEFERRED_USER, ledger.number, &value) ==
 		    RFS_ERR_OK)
 			deferred_del(a->kv, &a->meta, DEFERRED_USER,
@@ -262,8 +269,7 @@ static enum rfs_err clear_dir(struct apply *a, struct inode *dir,
 
 	if (err)
 		return err;
-	quota_usage_erase(a->kv, ledger);
-	a->meta.quota_count--;
+	end_quota(a, ledger);
 	assign(a, dir, quota_usage_number(a->kv, &parent));
 	return RFS_ERR_OK;
 }
@@ -339,8 +345,8 @@ static enum rfs_err may_get_room(struct apply *a, enum quota_usage_kind kind,
 
 /* Every refusal for lack of room is decided here. Only the log's time ends the
  * wait, so a command that failed cannot succeed by a later copy of it. */
-static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
-			uint64_t files, uint64_t bytes)
+static enum rfs_err ask_strictly(struct apply *a, uint64_t quota, uint64_t uid,
+				 uint64_t files, uint64_t bytes)
 {
 	enum rfs_err err = room_for(a, quota, uid, files, bytes);
 
@@ -352,6 +358,16 @@ static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
 		err = may_get_room(a, QUOTA_USAGE_USER, uid, files, bytes,
 				   &a->awaited_uid);
 	return err ? err : apply_wait(a, MACHINE_WAIT_ROOM);
+}
+
+/* A change that a mount has accepted may overdraw the quotas. */
+static enum rfs_err ask(struct apply *a, uint64_t quota, uint64_t uid,
+			uint64_t files, uint64_t bytes)
+{
+	if (overdraft_take(a, QUOTA_USAGE_DIR, quota, files, bytes) &&
+	    overdraft_take(a, QUOTA_USAGE_USER, uid, files, bytes))
+		return RFS_ERR_OK;
+	return ask_strictly(a, quota, uid, files, bytes);
 }
 
 /* The ACLs that a new inode gets. */
@@ -456,7 +472,26 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 	    !(command->set_mask & COMMAND_SET_UID) ||
 	    command->uid == inode->uid)
 		return RFS_ERR_OK;
-	return ask(a, 0, command->uid, 1, quota_usage_bytes(&a->meta, inode));
+	const uint64_t bytes = quota_usage_bytes(&a->meta, inode);
+
+	/* Of a WRITE_SET, the mount has accepted only the data. */
+	return a->hold != 0 ? ask(a, 0, command->uid, 1, bytes)
+			    : ask_strictly(a, 0, command->uid, 1, bytes);
+}
+
+/* A holder crosses no border, so a late part meets only one that is newer than
+ * its delegation. The size of a subtree is not known. So a metered sender is
+ * believed only if the numbers prove that, and if the other side has no limit.
+ */
+static bool may_cross(struct apply *a, const struct inode *inode,
+		      const struct inode *parent)
+{
+	const uint64_t from = quota_usage_number(a->kv, inode);
+	const uint64_t to = quota_usage_number(a->kv, parent);
+
+	return a->overdraft.is_allowed &&
+	       (!a->overdraft.is_metered ||
+		((from == 0 || to == 0) && from + to > a->hold));
 }
 
 /* Is it the same quota on both sides? If not, an inode that the quota of parent
@@ -476,7 +511,9 @@ static bool same_side(struct apply *a, const struct inode *inode,
 enum rfs_err quota_may_link(struct apply *a, const struct inode *inode,
 			    const struct inode *parent)
 {
-	return same_side(a, inode, parent) ? RFS_ERR_OK : RFS_ERR_XDEV;
+	return same_side(a, inode, parent) || may_cross(a, inode, parent)
+		       ? RFS_ERR_OK
+		       : RFS_ERR_XDEV;
 }
 
 enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
@@ -488,9 +525,15 @@ enum rfs_err quota_may_move(struct apply *a, const struct inode *inode,
 	    (inode_is(inode, INODE_TYPE_DIR) &&
 	     own_quota(a->kv, inode, &own) == RFS_ERR_OK))
 		return RFS_ERR_OK;
-	if (has_names(inode) ||
-	    (!inode_is(inode, INODE_TYPE_DIR) && inode->nlink > 1))
+	if ((has_names(inode) ||
+	     (!inode_is(inode, INODE_TYPE_DIR) && inode->nlink > 1)) &&
+	    !may_cross(a, inode, parent))
 		return RFS_ERR_XDEV;
+	/* An empty file may have accepted data in a mount. A user could bring
+	 * such files in without end. */
+	if (inode_is(inode, INODE_TYPE_REGULAR) && !a->overdraft.is_allowed &&
+	    overdraft_is_open(a->kv, parent->quota))
+		return RFS_ERR_DQUOT;
 	return ask(a, parent->quota, 0, 1, quota_usage_bytes(&a->meta, inode));
 }
 
@@ -528,8 +571,6 @@ void quota_end(struct apply *a, uint64_t ino)
 	    inode_load(a->kv, ino, &inode) != RFS_ERR_OK)
 		return;
 	quota_usage_book_end(a, ino);
-	if (own_quota(a->kv, &inode, &own) != RFS_ERR_OK)
-		return;
-	quota_usage_erase(a->kv, &own);
-	a->meta.quota_count--;
+	if (own_quota(a->kv, &inode, &own) == RFS_ERR_OK)
+		end_quota(a, &own);
 }

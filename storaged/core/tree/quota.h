@@ -11,6 +11,8 @@
  * A quota that is set on what exists already is in force at once; what was
  * there is counted by the entries that follow (deferred.h).
  *
+ * A change that a mount has accepted is counted, but not refused (overdraft.h).
+ *
  * Everything here costs nothing while there is no quota.
  */
 #ifndef RAFTFS_STORAGED_CORE_TREE_QUOTA_H

@@ -404,8 +404,7 @@ static void hear_batch(struct deleg_mount *mount, const struct call *call)
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s gives up a hold that the cluster keeps: %s",
 			      name_of(mount), rfs_err_name(call->err));
-	if (is_late && part.hold == mount->lapsing_hold &&
-	    call->err != RFS_ERR_DQUOT && call->err != RFS_ERR_XDEV)
+	if (is_late && part.hold == mount->lapsing_hold)
 		deleg_history_refused(mount->group->history, part, has_moved);
 }
 

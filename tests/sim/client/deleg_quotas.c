@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "common/list.h"
+#include "storaged/core/record/overdraft.h"
 
 #define SET_EVERY_NS (12 * NS_PER_SEC)
 
@@ -89,11 +90,36 @@ void deleg_quotas_start(struct deleg_quotas *quotas)
 
 /* --- checks --- */
 
-static bool is_beyond(uint64_t used, uint64_t before, uint64_t reserved,
-		      uint64_t max)
+/* The files or the bytes of a quota, now and at the last look. */
+struct measure {
+	uint64_t max, used, reserved, debt;
+	uint64_t used_before, debt_before;
+};
+
+static bool is_beyond(struct measure m)
 {
-	return max > 0 && used + reserved > max &&
-	       (reserved > 0 || used > before);
+	const uint64_t new_debt = m.debt - MIN(m.debt, m.debt_before);
+
+	return m.max > 0 && m.used + m.reserved > m.max + m.debt &&
+	       (m.reserved > 0 || m.used > m.used_before + new_debt);
+}
+
+static bool is_exceeded(struct deleg_quotas *quotas, struct kv *kv, uint32_t at,
+			const struct quota_usage *now)
+{
+	const struct quota_usage *seen = &quotas->seen[at];
+	const struct measure files = {
+		now->files_max,	     now->files,
+		now->reserved.files, overdraft_sum(kv, now, OVERDRAFT_FILES),
+		seen->files,	     quotas->file_debts[at]};
+	const struct measure bytes = {
+		now->bytes_max,	     now->bytes,
+		now->reserved.bytes, overdraft_sum(kv, now, OVERDRAFT_BYTES),
+		seen->bytes,	     quotas->byte_debts[at]};
+
+	quotas->file_debts[at] = files.debt;
+	quotas->byte_debts[at] = bytes.debt;
+	return is_beyond(files) || is_beyond(bytes);
 }
 
 /* Usage may be above a limit that was lowered, and rise while it is counted. */
@@ -110,10 +136,7 @@ void deleg_quotas_inspect(struct deleg_quotas *quotas, struct kv *kv)
 		    seen->files_max != now.files_max ||
 		    seen->bytes_max != now.bytes_max)
 			*seen = now;
-		if (is_beyond(now.files, seen->files, now.reserved.files,
-			      now.files_max) ||
-		    is_beyond(now.bytes, seen->bytes, now.reserved.bytes,
-			      now.bytes_max))
+		if (is_exceeded(quotas, kv, at, &now))
 			world_violate(world_of(quotas), 0, "quota-exceeded",
 				      "directory %" PRIu64 " uses or reserves "
 				      "more than its limit",

@@ -3,7 +3,7 @@
  * share, or some of the directories have their own.
  *
  * quota-exceeded: usage never grows beyond a limit, and no more is reserved
- * than is free (H10).
+ * than is free (H10), except by the debts of late parts (Q10).
  *
  * false-quota: a new file is refused only if its directory's quota is full,
  * with all removals that were acknowledged before (H11).
@@ -27,6 +27,7 @@ struct deleg_quotas {
 	uint32_t top_count;
 	uint64_t least_files[DELEG_QUOTA_DIRS]; /* of all limits asked for */
 	struct quota_usage seen[DELEG_QUOTA_DIRS];
+	uint64_t file_debts[DELEG_QUOTA_DIRS], byte_debts[DELEG_QUOTA_DIRS];
 };
 
 void deleg_quotas_start(struct deleg_quotas *quotas);

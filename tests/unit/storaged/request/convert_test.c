@@ -182,9 +182,46 @@ static void an_answer_carries_attributes_only_when_there_are_any(void **state)
 	assert_int_equal(reply.err, RFS_ERR_EXIST);
 }
 
+static void a_client_sets_no_flag_of_an_overdraft(void **state)
+{
+	DistributedFs__FileRequest request = full(OP(WRITE));
+	static struct command command;
+
+	(void)state;
+	assert_int_equal(convert_command(&request, &command), RFS_ERR_OK);
+	request.flags = COMMAND_ACCEPTED;
+	assert_int_equal(convert_command(&request, &command), RFS_ERR_INVALID);
+}
+
+static uint32_t overdraft_of(enum command_op op, uint32_t flags, bool accepted,
+			     bool is_trusted)
+{
+	const DistributedFs__FileRequest request = {.accepted = accepted};
+	const struct command command = {.op = op, .flags = flags};
+
+	return convert_overdraft_flags(&request, &command, is_trusted);
+}
+
+static void only_cached_writes_and_late_batches_overdraw(void **state)
+{
+	(void)state;
+	assert_int_equal(overdraft_of(COMMAND_WRITE, 0, true, true),
+			 COMMAND_ACCEPTED);
+	assert_int_equal(overdraft_of(COMMAND_WRITE, 0, true, false),
+			 COMMAND_ACCEPTED | COMMAND_METERED);
+	assert_int_equal(
+		overdraft_of(COMMAND_BATCH, COMMAND_HOLD_LATE, false, false),
+		COMMAND_ACCEPTED | COMMAND_METERED);
+	assert_int_equal(overdraft_of(COMMAND_WRITE, 0, false, true), 0);
+	assert_int_equal(overdraft_of(COMMAND_COPY, 0, true, true), 0);
+	assert_int_equal(overdraft_of(COMMAND_BATCH, 0, true, true), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_cached_writes_and_late_batches_overdraw),
+		cmocka_unit_test(a_client_sets_no_flag_of_an_overdraft),
 		cmocka_unit_test(
 			every_operation_with_every_field_set_makes_a_sound_command),
 		cmocka_unit_test(

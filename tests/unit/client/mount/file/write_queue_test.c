@@ -33,6 +33,7 @@ static struct {
 	_Atomic bool needs_renewal;
 	_Atomic int unrenewed_count; /* of changes meanwhile */
 	_Atomic uint64_t room_bytes, refused_offset;
+	_Atomic bool is_quota_full;
 	struct {
 		uint64_t session, seq, index;
 		uint32_t err;
@@ -69,9 +70,10 @@ static void apply(const DistributedFs__FileRequest *request,
 	node.unrenewed_count += node.needs_renewal;
 	if (request->op == OP(RELEASE))
 		reply->err = RFS_ERR_NOENT;
-	else if (node.refused_offset != 0 &&
-		 (request->ranges.len > 0 ||
-		  request->offset == node.refused_offset))
+	else if ((node.is_quota_full && !request->accepted) ||
+		 (node.refused_offset != 0 &&
+		  (request->ranges.len > 0 ||
+		   request->offset == node.refused_offset)))
 		reply->err = RFS_ERR_DQUOT;
 	else
 		(void)tree_answer(&node.tree, request, reply);
@@ -325,6 +327,28 @@ static void the_data_of_other_files_counts_against_the_room(void **state)
 	files_close(&files, fs, other);
 }
 
+static void a_full_quota_refuses_only_what_had_no_room(void **state)
+{
+	struct write_cache_write page = {
+		.data = "page", .bytes = 4, .offset = 3, .is_mapped = true};
+	const struct write_cache_write near = {
+		.data = "x", .bytes = 1, .through = true};
+
+	(void)state;
+	start_mount();
+	WRITE("one");
+	node.is_quota_full = true;
+	assert_int_equal(files_write(&files, fs, handle, getpid(), &near),
+			 RFS_ERR_DQUOT);
+	assert_file("one", false);
+	assert_int_equal(files_make_room(&files, fs, handle, 4, &page),
+			 RFS_ERR_OK);
+	WRITE("two");
+	assert_int_equal(files_write(&files, fs, handle, getpid(), &page),
+			 RFS_ERR_DQUOT);
+	assert_file("two", true);
+}
+
 /* --- crashes --- */
 
 /* One append is in flight, and two writes wait. */
@@ -460,6 +484,7 @@ int main(void)
 		TEST(a_change_before_the_write_does_not_count),
 		TEST(a_refused_range_takes_no_other_with_it),
 		TEST(the_data_of_other_files_counts_against_the_room),
+		TEST(a_full_quota_refuses_only_what_had_no_room),
 		TEST(the_next_process_sends_what_did_not_arrive),
 		TEST(the_next_process_sends_nothing_twice),
 		TEST(attributes_of_an_older_process_arrive),

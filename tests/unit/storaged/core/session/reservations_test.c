@@ -26,6 +26,7 @@ struct scene {
 	uint64_t top, mine, theirs;
 	uint64_t quota;
 	uint64_t session, seq, hold, done, next_ino;
+	uint32_t batch_flags;
 	uint32_t names;
 	char name[16];
 };
@@ -70,8 +71,11 @@ static void count(struct scene *s)
 
 static enum rfs_err take(struct scene *s, uint64_t dir)
 {
-	const enum rfs_err err = holder(
-		s, (struct command){.op = COMMAND_HOLD_RESERVING, .ino = dir});
+	const enum command_op op = s->batch_flags & COMMAND_HOLD_LATE
+					   ? COMMAND_HOLD_LAPSING
+					   : COMMAND_HOLD_RESERVING;
+	const enum rfs_err err =
+		holder(s, (struct command){.op = op, .ino = dir});
 
 	if (err != RFS_ERR_OK)
 		return err;
@@ -168,6 +172,7 @@ static enum rfs_err held(struct scene *s, struct command command)
 	const enum rfs_err err =
 		holder(s, (struct command){.op = COMMAND_BATCH,
 					   .target = s->hold,
+					   .flags = s->batch_flags,
 					   .offset = s->done,
 					   .data = {data, writer_bytes(&w)}});
 
@@ -386,6 +391,103 @@ static void a_held_directory_moves_to_another_quota_after_its_hold(void **state)
 	assert_int_equal(holder(s, rename), RFS_ERR_OK);
 }
 
+/* --- late parts --- */
+
+#define LATE (COMMAND_HOLD_LATE | COMMAND_ACCEPTED)
+
+/* The holder has these two, and then an empty late batch breaks its hold. */
+static void lapse(struct scene *s, uint32_t flags, uint64_t dir, uint64_t also)
+{
+	give_back(s);
+	s->batch_flags = flags;
+	assert_int_equal(take(s, dir), RFS_ERR_OK);
+	assert_int_equal(holder(s, (struct command){.op = COMMAND_HOLD_LAPSING,
+						    .ino = also,
+						    .target = s->hold}),
+			 RFS_ERR_OK);
+	assert_int_equal(holder(s, (struct command){.op = COMMAND_BATCH,
+						    .target = s->hold,
+						    .flags = flags}),
+			 RFS_ERR_OK);
+}
+
+static void late_parts_overdraw_full_and_lowered_quotas(void **state)
+{
+	struct scene *s = *state;
+	struct command chown = {.op = COMMAND_SETATTR,
+				.set_mask = COMMAND_SET_UID,
+				.uid = USER};
+
+	lapse(s, LATE | COMMAND_METERED, s->mine, s->mine);
+	assert_int_equal(fill(s, 0, RFS_ERR_DQUOT), 10);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(held(s, new_file(s, s->mine, USER)),
+				 RFS_ERR_OK);
+	assert_int_equal(limit(s, 0, s->top, 1), RFS_ERR_OK);
+	chown.ino = s->next_ino;
+	assert_int_equal(held(s, new_file(s, s->mine, 0)), RFS_ERR_OK);
+	assert_int_equal(held(s, chown), RFS_ERR_OK);
+	assert_int_equal(fill(s, 0, RFS_ERR_DQUOT), 0);
+}
+
+static void a_late_batch_of_an_earlier_format_is_refused(void **state)
+{
+	struct scene *s = *state;
+
+	lapse(s, COMMAND_HOLD_LATE, s->mine, s->mine);
+	assert_int_equal(fill(s, 0, RFS_ERR_DQUOT), 10);
+	assert_int_equal(held(s, new_file(s, s->mine, 0)), RFS_ERR_DQUOT);
+}
+
+/* An earlier release could not decode the part. */
+static void a_part_has_no_flag_of_an_overdraft(void **state)
+{
+	struct scene *s = *state;
+	const struct command write = {.op = COMMAND_WRITE,
+				      .ino = s->next_ino,
+				      .flags = COMMAND_ACCEPTED};
+
+	assert_int_equal(held(s, new_file(s, s->mine, 0)), RFS_ERR_OK);
+	assert_int_equal(held(s, write), RFS_ERR_INVALID);
+}
+
+enum border { BORDER_OLD, BORDER_NEW, BORDER_NEW_INNER };
+
+/* A late part links a file into a directory with a quota. */
+static enum rfs_err cross(struct scene *s, uint32_t flags, enum border border)
+{
+	const uint64_t base =
+		make(s, COMMAND_MKDIR,
+		     border == BORDER_NEW_INNER ? s->top : INODE_ROOT,
+		     (const char *)new_file(s, 0, 0).name.data);
+	const uint64_t from = make(s, COMMAND_MKDIR, base, "from");
+	const uint64_t to = make(s, COMMAND_MKDIR, base, "to");
+	const struct command link = {
+		.op = COMMAND_LINK,
+		.ino = to,
+		.name = testfs_text("link"),
+		.target = make(s, COMMAND_CREATE, from, "file")};
+
+	give_back(s);
+	if (border == BORDER_OLD)
+		assert_int_equal(limit(s, 0, to, 5), RFS_ERR_OK);
+	lapse(s, flags, from, to);
+	assert_int_equal(limit(s, 0, to, 5), RFS_ERR_OK);
+	return held(s, link);
+}
+
+static void a_late_part_crosses_a_border_that_is_newer(void **state)
+{
+	struct scene *s = *state;
+	const uint32_t metered = LATE | COMMAND_METERED;
+
+	assert_int_equal(cross(s, LATE, BORDER_NEW_INNER), RFS_ERR_OK);
+	assert_int_equal(cross(s, metered, BORDER_NEW), RFS_ERR_OK);
+	assert_int_equal(cross(s, metered, BORDER_OLD), RFS_ERR_XDEV);
+	assert_int_equal(cross(s, metered, BORDER_NEW_INNER), RFS_ERR_XDEV);
+	assert_int_equal(cross(s, COMMAND_HOLD_LATE, BORDER_NEW), RFS_ERR_XDEV);
+}
+
 /* --- terms --- */
 
 static bool terms_show(struct scene *s, bool for_root, const char *text)
@@ -434,6 +536,10 @@ int main(void)
 		TEST(no_hold_begins_while_a_quota_is_counted),
 		TEST(a_file_of_another_quota_is_not_held),
 		TEST(a_held_directory_moves_to_another_quota_after_its_hold),
+		TEST(late_parts_overdraw_full_and_lowered_quotas),
+		TEST(a_late_batch_of_an_earlier_format_is_refused),
+		TEST(a_part_has_no_flag_of_an_overdraft),
+		TEST(a_late_part_crosses_a_border_that_is_newer),
 		TEST(trusted_attributes_go_to_root_alone),
 	};
 

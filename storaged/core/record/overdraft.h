@@ -1,0 +1,52 @@
+/* Overdrafts: what a quota takes beyond its limit (rule Q10, SAFETY.md).
+ *
+ * A mount answers a program within the room that a node has named, and sends
+ * the change later. The room may be gone by then. Such a command has the flag
+ * COMMAND_ACCEPTED; a quota counts it, and neither refuses nor delays it.
+ *
+ * The cluster cannot check that claim. So what does not fit becomes a *debt* of
+ * its sender, and with COMMAND_METERED that debt has a limit. A sender is known
+ * by the label of its sessions, so a new session gains nothing. A quota forgets
+ * its debts when it is set, and when it is overdrawn anew after it had room.
+ */
+#ifndef RAFTFS_STORAGED_CORE_RECORD_OVERDRAFT_H
+#define RAFTFS_STORAGED_CORE_RECORD_OVERDRAFT_H
+
+#include "storaged/core/record/quota_usage.h"
+
+/* Of one metered sender in one quota. A mount has at most 256 MiB in its write
+ * caches, and 16 MiB of delegated changes. */
+#define OVERDRAFT_BYTES_MAX (UINT64_C(1) << 30)
+#define OVERDRAFT_FILES_MAX (UINT64_C(1) << 18)
+
+/* Of one quota. Senders that are not metered count as one. */
+#define OVERDRAFT_SENDERS_MAX 1024u
+
+/* These numbers are stored. */
+enum overdraft_unit {
+	OVERDRAFT_BYTES = 0,
+	OVERDRAFT_FILES = 1,
+};
+
+/* Call the first before a command of a session runs, and the second after its
+ * success. The label is borrowed until then. */
+void overdraft_begin(struct apply *a, struct bytes label);
+void overdraft_book(struct apply *a);
+
+/* May the command add so much to this quota? What does not fit is noted for
+ * overdraft_book(). False: it is not accepted, or its sender owes too much. */
+RFS_MUST_USE bool overdraft_take(struct apply *a, enum quota_usage_kind kind,
+				 uint64_t number, uint64_t files,
+				 uint64_t bytes);
+
+/* The sum of the quota's debts. */
+uint64_t overdraft_sum(struct kv *kv, const struct quota_usage *ledger,
+		       enum overdraft_unit unit);
+
+/* Have accepted bytes put this directory quota beyond its limit? */
+bool overdraft_is_open(struct kv *kv, uint64_t quota);
+
+/* The quota is set or ends. */
+void overdraft_forget(struct kv *kv, const struct quota_usage *ledger);
+
+#endif
