@@ -34,7 +34,8 @@ def write(top: str, name: str, pid: str) -> None:
             flags = os.O_WRONLY | os.O_CREAT | (os.O_APPEND if file == 'log' else 0)
             opened.append((os.open(f'{top}/{quota}/{name}/{file}', flags), data))
     os.seteuid(0)
-    for fd, data in opened:
+    # A large write would send the delegated changes before it.
+    for fd, data in sorted(opened, key=lambda item: item[1] is SMALL):
         assert os.write(fd, data) == len(data)
     os.kill(int(pid), signal.SIGSTOP)
     print('written', flush=True)
