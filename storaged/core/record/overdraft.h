@@ -7,7 +7,7 @@
  * The cluster cannot check that claim. So what does not fit becomes a *debt* of
  * its sender, and with COMMAND_METERED that debt has a limit. A sender is known
  * by the label of its sessions, so a new session gains nothing. A quota forgets
- * its debts when it is set, and when it is overdrawn anew after it had room.
+ * its debts when a limit changes, and when it is overdrawn anew.
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_OVERDRAFT_H
 #define RAFTFS_STORAGED_CORE_RECORD_OVERDRAFT_H
@@ -46,7 +46,7 @@ uint64_t overdraft_sum(struct kv *kv, const struct quota_usage *ledger,
 /* Have accepted bytes put this directory quota beyond its limit? */
 bool overdraft_is_open(struct kv *kv, uint64_t quota);
 
-/* The quota is set or ends. */
+/* A limit changes, or the quota ends. */
 void overdraft_forget(struct kv *kv, const struct quota_usage *ledger);
 
 #endif

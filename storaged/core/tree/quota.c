@@ -190,11 +190,15 @@ void quota_recount(struct apply *a, uint32_t limit)
 
 static void set_limits(struct apply *a, struct quota_usage *ledger)
 {
+	const struct quota_usage old = *ledger;
+
 	if (!(a->command->flags & COMMAND_QUOTA_KEEP_BYTES))
 		ledger->bytes_max = command_limits(a->command).bytes_max;
 	if (!(a->command->flags & COMMAND_QUOTA_KEEP_FILES))
 		ledger->files_max = command_limits(a->command).files_max;
-	overdraft_forget(a->kv, ledger);
+	if (ledger->bytes_max != old.bytes_max ||
+	    ledger->files_max != old.files_max)
+		overdraft_forget(a->kv, ledger);
 	quota_usage_save(a->kv, ledger);
 }
 

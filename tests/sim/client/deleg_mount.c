@@ -382,7 +382,6 @@ static struct call *deleg_core_call(struct deleg_mount *mount)
 
 /* --- flushes and recalls, as deleg.c --- */
 
-/* A lapsed hold has no reservations, and quotas may change meanwhile. */
 static void hear_batch(struct deleg_mount *mount, const struct call *call)
 {
 	struct deleg_core *core = &mount->core;

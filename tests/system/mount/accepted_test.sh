@@ -56,3 +56,4 @@ for name in "${NAMES[@]}"; do
 done
 program map "$W/local/lowered/mapped"
 ok "a mapping does not get around the quota" $?
+for name in "${NAMES[@]}"; do umount "$W/$name"; done

@@ -126,13 +126,17 @@ static void no_file_moves_into_an_overdrawn_quota(void **state)
 			 RFS_ERR_OK);
 }
 
-static void debts_end_when_the_quota_is_set_or_ends(void **state)
+static void debts_end_when_the_quota_changes_or_ends(void **state)
 {
 	(void)state;
 	assert_int_equal(append(COMMAND_OVERDRAFT), RFS_ERR_OK);
 	const uint64_t quota = fs->result.attr.quota;
+	struct command lower = {
+		.op = COMMAND_SET_QUOTA, .target = dir, .size_bytes = 1};
 
 	set_quota(dir, 0);
+	assert_int_equal(debt_bytes(quota), 12);
+	assert_int_equal(testfs_apply(fs, &lower), RFS_ERR_OK);
 	assert_int_equal(debt_bytes(quota), 0);
 	assert_int_equal(append(COMMAND_OVERDRAFT), RFS_ERR_OK);
 	assert_int_equal(debt_bytes(quota), 12);
@@ -232,7 +236,7 @@ int main(void)
 		TEST(accepted_data_is_counted_and_not_refused),
 		TEST(a_chown_with_accepted_data_needs_room),
 		TEST(no_file_moves_into_an_overdrawn_quota),
-		TEST(debts_end_when_the_quota_is_set_or_ends),
+		TEST(debts_end_when_the_quota_changes_or_ends),
 		LEDGER(each_metered_sender_has_its_own_limit),
 		LEDGER(a_debt_stays_until_the_quota_is_within_its_limit),
 		LEDGER(a_quota_has_a_limited_number_of_senders),
