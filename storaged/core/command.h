@@ -79,12 +79,12 @@
 #define COMMAND_VERSION_EVICTING 20u /* INVITE_EVICTING */
 #define COMMAND_VERSION_YIELDS	 20u /* command.yields */
 #define COMMAND_VERSION_QUOTA_KEEP                                             \
-	20u			    /* SET_QUOTA with a flag of QUOTA_KEEP     \
-				     */
-#define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
+	20u			      /* SET_QUOTA with a flag of QUOTA_KEEP   \
+				       */
+#define COMMAND_VERSION_EXPIRED	  22u /* EXPIRE_KEEPING */
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
-#define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
-#define COMMAND_VERSION_OWNERS	22u /* OWN */
+#define COMMAND_VERSION_RANGES	  21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
+#define COMMAND_VERSION_OWNERS	  22u /* OWN */
 #define COMMAND_VERSION_TREES                                                  \
 	24u			  /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS   \
 				   */

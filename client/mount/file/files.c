@@ -59,25 +59,30 @@ static void begin_write(struct file *file, pid_t process)
 	pthread_mutex_unlock(&writers->lock);
 }
 
-/* Nobody else can see a file that has no name, so its loss parts no history. */
-static void on_lost(void *ctx, uint64_t ino, enum rfs_err err)
+/* Two losses part no history, and stop only their file: nobody else can see a
+ * file without a name, and mapped pages beyond a quota were never accepted. */
+static void on_lost(void *ctx, uint64_t ino, enum rfs_err err,
+		    bool was_accepted)
 {
 	struct file *file = ctx;
 	struct stops *stops = &file->files->stops;
 	const unsigned int count = file->writers.count;
 	int32_t writers[FILES_WRITERS_MAX];
 	const struct loss loss = {ino, writers, count > 0 ? count : 1, err};
+	const bool is_refused = !was_accepted && err == RFS_ERR_DQUOT;
 	char reason[CALL_REASON_MAX];
 
 	for (size_t i = 0; i < loss.writer_count; i++)
 		writers[i] = file->writers.list[i];
 	if (!stops_has_loss(stops, ino))
-		log_warn("inode %llu: data could not be written back: %s: %s",
-			 (unsigned long long)ino,
+		log_warn("inode %llu: %s: %s: %s", (unsigned long long)ino,
+			 is_refused ? "pages of a mapping are refused"
+				    : "data could not be written back",
 			 failure_text(err, raftfs_reason()), raftfs_reason());
 	snprintf(reason, sizeof(reason), "written data is lost: %.130s",
 		 raftfs_reason());
-	if (file->files->stops_mount && !file->cache.saved->is_pinned)
+	if (file->files->stops_mount && !is_refused &&
+	    !file->cache.saved->is_pinned)
 		owner_stop(&file->cache.fs->shared->owner, reason);
 	stops_add(stops, &loss);
 }
@@ -89,7 +94,7 @@ void files_lose_mapped(struct handle *handle, pid_t process, enum rfs_err err)
 	begin_write(file, process);
 	if (raftfs_reason()[0] == '\0')
 		session_set_reason("it was written through a mapping");
-	on_lost(file, file->ino, err);
+	on_lost(file, file->ino, err, false);
 	file->writers.busy--;
 }
 

@@ -37,7 +37,8 @@ struct write_cache {
 
 	/* Called under the lock, while the data still counts as dirty. It must
 	 * not block. May be NULL. */
-	void (*lost)(void *ctx, uint64_t ino, enum rfs_err err);
+	void (*lost)(void *ctx, uint64_t ino, enum rfs_err err,
+		     bool was_accepted);
 	void *lost_ctx;
 
 	struct write_queue queue; /* its lock protects the rest too */

@@ -56,4 +56,6 @@ for name in "${NAMES[@]}"; do
 done
 program map "$W/local/lowered/mapped"
 ok "a mapping does not get around the quota" $?
+program map "$W/local-fast/lowered/mapped-fast" && ls "$W/local-fast/new" >/dev/null
+ok "refused pages stop their file, and not a fast mount" $?
 for name in "${NAMES[@]}"; do umount "$W/$name"; done

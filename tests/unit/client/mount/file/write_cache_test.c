@@ -24,11 +24,13 @@ struct scene {
 	_Atomic bool stop;
 };
 
-static void on_lost(void *ctx, uint64_t ino, enum rfs_err err)
+static void on_lost(void *ctx, uint64_t ino, enum rfs_err err,
+		    bool was_accepted)
 {
 	struct scene *scene = ctx;
 
 	(void)ino;
+	(void)was_accepted;
 	scene->lost = err;
 }
 
