@@ -68,6 +68,10 @@ MUTANTS = {
                            'is_doubtful ? known->append_until_raw_ns : 0;', '0;'),
     'pages-meet-reader': ('client/mount/cache/page_cache.c', 'if (meets_reader)',
                           'if (meets_reader && is_alone)'),
+    'pages-direct-tail': ('client/mount/cache/page_cache.c',
+                          'write->is_append && !has_tail(&known)', 'write->is_append'),
+    'pages-direct-offset': ('client/mount/cache/page_cache.c',
+                            'write->is_append && !has_tail(&known)', '!has_tail(&known)'),
     'pages-tail': ('client/mount/cache/page_cache.c', 'write->is_append && has_tail(known)',
                    'false'),
 }

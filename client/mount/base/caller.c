@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/capability.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -14,17 +15,19 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
 #define ARGUMENTS	4u
 #define KNOWN_THREADS	4096u
+#define YIELD_TRIES	50u
 #define SLEEP_TRIES	2000u
 #define SLEEP_PERIOD_US 1000u
 
 /* The list of groups comes before the signals. */
 #define STATUS_BYTES	   16384u
-#define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
+#define SIGNAL_BIT(number) (UINT64_C(1) << ((number)-1))
 
 static ssize_t read_proc(pid_t thread, const char *file, uint64_t offset,
 			 char *text, size_t room)
@@ -55,8 +58,14 @@ static long read_call(pid_t thread, uint64_t arguments[ARGUMENTS])
 			return -1;
 		if (strcmp(text, "running\n") != 0)
 			break;
-		usleep(SLEEP_PERIOD_US);
+		if (tries < YIELD_TRIES)
+			sched_yield();
+		else
+			usleep(SLEEP_PERIOD_US);
 	}
+	/* A worker of io_uring shows its parent's call, at the address 0. */
+	if (strstr(text, " 0x0\n") != NULL)
+		return -1;
 	const long number = strtol(text, &next, 10);
 
 	for (size_t i = 0; i < ARGUMENTS; i++)
@@ -145,6 +154,55 @@ enum caller_naming caller_naming(pid_t thread)
 	if (count == 0)
 		return CALLER_NAMES_NOTHING;
 	return count == 2 ? CALLER_RENAMES : CALLER_NAMES_ONE;
+}
+
+bool caller_opens(pid_t thread)
+{
+	uint64_t arguments[ARGUMENTS];
+
+	switch (read_call(thread, arguments)) {
+#ifdef SYS_open
+	case SYS_open:
+#endif
+	case SYS_openat:
+	case SYS_openat2:
+	case SYS_open_by_handle_at:
+		return true;
+	default:
+		return false;
+	}
+}
+
+static uint64_t sum_segments(pid_t thread, uint64_t address, uint64_t count)
+{
+	struct iovec segments[IOV_MAX + 1]; /* read_proc() adds a NUL */
+	const size_t list_bytes = count * sizeof(*segments);
+	uint64_t bytes = 0;
+
+	if (count > IOV_MAX ||
+	    read_proc(thread, "mem", address, (char *)segments,
+		      list_bytes + 1) != (ssize_t)list_bytes)
+		return 0;
+	for (size_t i = 0; i < count; i++)
+		bytes += segments[i].iov_len;
+	return bytes;
+}
+
+uint64_t caller_write_bytes(pid_t thread)
+{
+	uint64_t arguments[ARGUMENTS] = {0};
+
+	switch (read_call(thread, arguments)) {
+	case SYS_write:
+	case SYS_pwrite64:
+		return arguments[2];
+	case SYS_writev:
+	case SYS_pwritev:
+	case SYS_pwritev2:
+		return sum_segments(thread, arguments[1], arguments[2]);
+	default:
+		return 0;
+	}
 }
 
 static uint64_t signals_in(const char *status, const char *field)

@@ -1,6 +1,6 @@
 /* What Linux knows about the thread behind a request, and FUSE does not say.
- * These calls are slow, so they are for rare cases. The thread must be waiting
- * for the reply. The result is false if it cannot be seen from here. */
+ * Each call reads /proc. The thread must be waiting for the reply. The result
+ * is false if it cannot be seen from here. */
 #ifndef RAFTFS_CLIENT_MOUNT_BASE_CALLER_H
 #define RAFTFS_CLIENT_MOUNT_BASE_CALLER_H
 
@@ -24,6 +24,14 @@ enum caller_naming {
 
 /* For a thread whose request may have ended. It does not wait. */
 enum caller_naming caller_naming(pid_t thread);
+
+/* Is it in open(2) or the like? The same permission again. False also for a
+ * program of another architecture, whose calls have other numbers. */
+bool caller_opens(pid_t thread);
+
+/* The length of the write(2), writev(2) or the like that it is in; 0: not
+ * known. The same permission again. */
+uint64_t caller_write_bytes(pid_t thread);
 
 /* Has it got a signal that ends its process? */
 bool caller_is_killed(pid_t thread);

@@ -20,6 +20,9 @@
 #include "client/mount/base/subdir.h"
 #include "common/check.h"
 
+/* FUSE_DIRECT_IO_ALLOW_MMAP of Linux 6.6, as a bit of flags2. */
+#define INIT_MAPS_DIRECT (1u << 4)
+
 #if FUSE_VERSION < FUSE_MAKE_VERSION(3, 17)
 /* Both carry a struct fuse_create_in and a name, and have the same answer. */
 static void translate(void *request, size_t bytes)
@@ -135,6 +138,35 @@ static ssize_t notify(int fd, struct iovec *parts, int count,
 	return bytes;
 }
 
+static bool init_offers_maps_direct(uint64_t unique)
+{
+	struct {
+		struct fuse_in_header head;
+		struct fuse_init_in in;
+	} init;
+
+	if (mountstate->head.init_bytes < sizeof(init))
+		return false;
+	memcpy(&init, mountstate->head.init, sizeof(init));
+	return init.head.unique == unique && (init.in.flags & FUSE_INIT_EXT) &&
+	       (init.in.flags2 & INIT_MAPS_DIRECT);
+}
+
+/* libfuse 3.14 cannot ask for this. A later process answers the saved INIT
+ * again, but the kernel takes only the first reply. */
+static ssize_t reply_to_init(int fd, struct iovec *parts, int count)
+{
+	struct fuse_init_out *out = parts[1].iov_base;
+
+	out->flags |= FUSE_INIT_EXT;
+	out->flags2 |= INIT_MAPS_DIRECT;
+	const ssize_t bytes = requests_reply(fd, parts, count);
+
+	if (bytes > 0)
+		mountstate->head.maps_direct = true;
+	return bytes;
+}
+
 static ssize_t write_answer(int fd, struct iovec *parts, int count,
 			    void *userdata)
 {
@@ -146,6 +178,9 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	/* A request that was under way at a stop may have seen older data. */
 	if (mountstate->head.ownership.is_stopped)
 		return reply_eio(fd, head->unique);
+	if (count == 2 && parts[1].iov_len == sizeof(struct fuse_init_out) &&
+	    init_offers_maps_direct(head->unique))
+		return reply_to_init(fd, parts, count);
 	return requests_reply(fd, parts, count);
 }
 

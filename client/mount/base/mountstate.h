@@ -97,7 +97,7 @@ struct mountstate_open {
 	uint8_t is_dir;
 	_Atomic uint8_t inherits_loss; /* these two: struct loss_cursor */
 	_Atomic uint8_t stop;
-	uint8_t spare;
+	uint8_t is_direct; /* it has direct_io, also without O_DIRECT */
 	union {
 		/* The object for which the note of a listing was written.
 		 * Release 0.10.0 changes only the object, which voids the note.
@@ -236,6 +236,9 @@ struct mountstate_head {
 	struct checked_word delegation; /* its number; 0: there is none */
 	struct checked_word parts_done;
 	struct checked_word outbox_count;
+
+	/* The kernel allows MAP_SHARED on a description with direct_io. */
+	_Atomic uint32_t maps_direct;
 };
 
 struct mountstate {

@@ -172,8 +172,9 @@ bool inodes_resume(struct inodes *inodes)
 			return false;
 		entry->saved = record;
 		entry->lookups = record->lookups;
-		if (!entry->is_dir)
-			entry->pages.is_inherited = true;
+		if (!entry->is_dir) /* the kernel may have the last page */
+			entry->pages = (struct inodes_pages){
+				.is_inherited = true, .tail_reads = 1};
 		if (!entry->is_dir && saved_size(entry) != NULL)
 			entry->pages.earlier_size = *saved_size(entry);
 		entry->parent = (uint64_t)record->parent_high << 32 |

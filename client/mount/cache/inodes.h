@@ -60,7 +60,7 @@ struct inodes_pages {
 	bool has_new_access; /* the kernel may lack told_access */
 	bool is_inherited;   /* the kernel has pages and a size from an earlier
 				process */
-	bool is_appended;    /* the next write is probably an append */
+	bool is_appended;    /* a buffered append is likely to come */
 };
 
 struct inodes_place {

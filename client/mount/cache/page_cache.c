@@ -32,6 +32,7 @@ struct page_cache_job {
 	struct page_cache_goal goal;
 	struct page_cache_range range; /* of a drop without a goal */
 	bool has_goal;
+	uint64_t written_end; /* the kernel's size rises to it after the job */
 	enum step step;
 	int64_t step_raw_ns;   /* when the step began */
 	uint32_t appends;      /* that had ended by then */
@@ -47,7 +48,7 @@ static void raise_version(struct inodes_pages *known, uint64_t version)
 		known->version = version;
 }
 
-/* --- readers and appends take turns --- */
+/* --- readers and buffered appends take turns --- */
 
 static bool is_same_thread(pid_t thread, pid_t other)
 {
@@ -518,6 +519,16 @@ static bool release_caller(struct page_cache *pages,
 	return may_pass;
 }
 
+static void note_end(struct page_cache *pages, uint64_t ino, uint64_t end)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
+
+	if (entry == NULL)
+		return;
+	entry->pages.size = MAX(entry->pages.size, end);
+	inodes_unlock(pages->inodes, entry);
+}
+
 static bool perform(struct page_cache *pages, struct page_cache_job *job)
 {
 	if (job->has_goal)
@@ -527,6 +538,7 @@ static bool perform(struct page_cache *pages, struct page_cache_job *job)
 	else
 		pages->kernel.drop(pages->kernel.ctx, job->goal.ino,
 				   job->range);
+	note_end(pages, job->goal.ino, job->written_end);
 	return true;
 }
 
@@ -798,6 +810,33 @@ void page_cache_wrote(struct page_cache *pages,
 		return;
 	note_write(pages, &entry->pages, write);
 	inodes_unlock(pages->inodes, entry);
+}
+
+/* A READ that comes after this check finds the data. The write has locked no
+ * page, and no worker waits, so the drop needs no time limit. */
+bool page_cache_wrote_direct(struct page_cache *pages,
+			     const struct page_cache_write *write,
+			     page_cache_done *done, void *ctx)
+{
+	const uint64_t end = write->offset + write->bytes;
+	struct inodes_pages known;
+
+	(void)get_known(pages, write->ino, &known);
+	if (write->is_append && !has_tail(&known)) {
+		note_end(pages, write->ino, end);
+		done(ctx);
+		return true;
+	}
+	struct page_cache_job *job = malloc(sizeof(*job));
+
+	if (job == NULL)
+		return false;
+	*job = (struct page_cache_job){.goal.ino = write->ino,
+				       .written_end = end,
+				       .done = done,
+				       .ctx = ctx};
+	submit(pages, job);
+	return true;
 }
 
 void page_cache_init(struct page_cache *pages, struct inodes *inodes,

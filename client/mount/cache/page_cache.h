@@ -7,10 +7,11 @@
  * back. So the mount follows what each reply tells the kernel, and drops the
  * pages itself when the kernel cannot notice a new version.
  *
- * The kernel's last page of a file has zeros behind the end, and an append
- * puts its data at the end that the kernel knows. Neither is the file's content
- * once another node has appended. So these pages must be gone before the
- * kernel's size covers them (M6; MOUNT.md, "Files that grow").
+ * The kernel's last page of a file has zeros behind the end, and a buffered
+ * append puts its data at the end that the kernel knows. Neither is the file's
+ * content once another node has appended. So these pages must be gone before
+ * the kernel's size covers them (M6; MOUNT.md, "Files that grow"). Most appends
+ * have direct_io, and put nothing there.
  *
  * Only a reply lowers the kernel's size, and the kernel may ignore any reply.
  * It must not get zeros between the file's end and its own (M7; MOUNT.md,
@@ -120,7 +121,7 @@ bool page_cache_keep(struct page_cache *pages, uint64_t version,
 void page_cache_resize(struct page_cache *pages,
 		       const struct raftfs_attr *attr);
 
-/* For an OPEN with O_APPEND. */
+/* For an OPEN with O_APPEND and without direct_io. */
 void page_cache_expect_append(struct page_cache *pages, uint64_t ino);
 
 /* For an OPEN of a file that has this version now. True: the kernel may keep
@@ -206,11 +207,18 @@ struct page_cache_write {
 	uint64_t bytes;
 	bool is_append;
 	bool may_go_on;	 /* as record_may_go_on() */
-	bool has_reader; /* another description can read the file */
+	bool has_reader; /* a description can read the file */
 };
 
-/* For a WRITE: after a READ would find its data, and before its reply. */
+/* For a buffered WRITE: after a READ would find its data, and before its reply.
+ */
 void page_cache_wrote(struct page_cache *pages,
 		      const struct page_cache_write *write);
+
+/* The same for the last part of a write with direct_io, which touches no page.
+ * Calls done(ctx) when the reply may be sent, as page_cache_refresh() does. */
+bool page_cache_wrote_direct(struct page_cache *pages,
+			     const struct page_cache_write *write,
+			     page_cache_done *done, void *ctx);
 
 #endif

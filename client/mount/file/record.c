@@ -16,16 +16,50 @@ bool record_may_go_on(const struct record_part *part)
 {
 	const size_t page_bytes = (size_t)getpagesize();
 
+	if (part->kind == RECORD_DIRECT_MORE ||
+	    part->kind == RECORD_DIRECT_LAST)
+		return part->kind == RECORD_DIRECT_MORE;
 	return is_full(part) ||
-	       (!part->direct && part->offset % page_bytes != 0 &&
+	       (part->kind == RECORD_BUFFERED &&
+		part->offset % page_bytes != 0 &&
 		(part->offset + part->bytes) % page_bytes == 0);
+}
+
+/* After a crash, only the saved parts show where a call began. They can include
+ * the request that is repeated. */
+static bool is_in_saved_call(const struct record *record,
+			     const struct record_part *part)
+{
+	return record->call.thread == 0 && record->thread == part->thread &&
+	       part->offset > record->start &&
+	       (part->offset < record->end || (part->offset == record->end &&
+					       record->open_until_raw_ns != 0));
+}
+
+enum record_kind record_classify(struct record *record,
+				 const struct record_part *part,
+				 uint64_t call_bytes)
+{
+	struct record_call *call = &record->call;
+
+	if (is_in_saved_call(record, part))
+		call->start = record->start;
+	else if (call->thread != part->thread || call->bytes != call_bytes ||
+		 call->next_offset != part->offset)
+		call->start = part->offset;
+	call->thread = part->thread;
+	call->next_offset = part->offset + part->bytes;
+	const bool has_more = call->next_offset - call->start < call_bytes;
+
+	call->bytes = has_more ? call_bytes : 0;
+	return has_more ? RECORD_DIRECT_MORE : RECORD_DIRECT_LAST;
 }
 
 bool record_goes_on(const struct record *record, const struct record_part *part)
 {
 	return (record->announced || record->open_until_raw_ns != 0) &&
 	       record->thread == part->thread && record->end == part->offset &&
-	       !(record->announced && part->direct);
+	       !(record->announced && part->kind != RECORD_BUFFERED);
 }
 
 static void begin_wait(struct record *record, int64_t now_raw_ns)
@@ -43,13 +77,16 @@ void record_add(struct record *record, const struct record_part *part,
 		record->number++;
 		record->thread = part->thread;
 		record->start = part->offset;
-		record->announced = !part->direct && record->next_announced &&
+		record->announced = part->kind == RECORD_BUFFERED &&
+				    record->next_announced &&
 				    record->next_thread == part->thread;
 	}
 	record->next_announced = false;
 	record->end = part->offset + part->bytes;
 	record->open_until_raw_ns = 0;
-	record->wait_ns = is_full(part) ? RECORD_WAIT_FULL_NS : RECORD_WAIT_NS;
+	record->wait_ns = is_full(part) || part->kind == RECORD_DIRECT_MORE
+				  ? RECORD_WAIT_FULL_NS
+				  : RECORD_WAIT_NS;
 	if (record_may_go_on(part))
 		begin_wait(record, now_raw_ns);
 }

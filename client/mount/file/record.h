@@ -11,6 +11,11 @@
  *     attribute security.capability. Until the next announcement, requests
  *     belong to the same record, whatever their shape.
  *
+ * With direct_io the kernel announces nothing, and a request is also full at
+ * 256 segments of any length. So the mount reads the length of the call in
+ * /proc (caller.h), and counts. If it cannot, only a request of a whole window
+ * leaves its record open.
+ *
  * A record whose last request has a shape of 2 stays open until the kernel
  * shows its end by 1 or 3, or until its own thread looks at the file. If the
  * program does nothing more with the file, FUSE never shows the end, and the
@@ -40,12 +45,31 @@
  * delegation, and limits the wait of other programs in an outage. */
 #define RECORD_WAIT_SERVED_NS INT64_C(15000000000)
 
+/* The values are bits in the shared state: write_batch.h. */
+enum record_kind {
+	RECORD_BUFFERED = 0,
+	RECORD_DIRECT = 1,	/* of a call whose length is not known */
+	RECORD_DIRECT_MORE = 4, /* its call has more data */
+	RECORD_DIRECT_LAST = 8,
+};
+
+/* A shorter request with direct_io is the last of its call. */
+#define RECORD_FULL_BYTES_MIN 256u
+
 /* One WRITE request of an append. */
 struct record_part {
 	pid_t thread;
 	uint64_t offset; /* where the kernel expects it */
 	size_t bytes;
-	bool direct; /* direct_io: the kernel does not announce these */
+	enum record_kind kind;
+};
+
+/* The latest call with direct_io. It outlasts a record that is divided. */
+struct record_call {
+	pid_t thread;	/* 0: this process has seen none */
+	uint64_t bytes; /* 0: it has ended */
+	uint64_t start;
+	uint64_t next_offset;
 };
 
 /* The latest record of a file. All zero: none yet. Not thread-safe. */
@@ -62,7 +86,14 @@ struct record {
 
 	bool next_announced;
 	pid_t next_thread;
+	struct record_call call;
 };
+
+/* The kind of a part with direct_io, whose call has call_bytes. Call it once
+ * for each such part, whether or not the part is taken. */
+enum record_kind record_classify(struct record *record,
+				 const struct record_part *part,
+				 uint64_t call_bytes);
 
 /* Does the kernel divide a write(2) behind a request of this shape? */
 bool record_may_go_on(const struct record_part *part);

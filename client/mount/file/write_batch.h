@@ -18,7 +18,7 @@ enum saved_write_kind {
 
 /* Bits; stored as well. */
 enum saved_write_flag {
-	SAVED_WRITE_DIRECT = 1,	 /* record.h */
+	SAVED_WRITE_RECORD_KIND = 1 | 4 | 8, /* an enum record_kind */
 	SAVED_WRITE_NO_ROOM = 2, /* as lacks_room of struct write_cache_write */
 };
 

@@ -248,8 +248,22 @@ static struct record_part part_of(const struct write_cache_write *write)
 		.thread = write->thread,
 		.offset = write->offset,
 		.bytes = write->bytes,
-		.direct = write->direct,
+		.kind = write->kind,
 	};
+}
+
+enum record_kind write_cache_classify(struct write_cache *cache,
+				      const struct write_cache_write *write,
+				      uint64_t call_bytes)
+{
+	const struct record_part part = part_of(write);
+
+	lock(cache);
+	const enum record_kind kind =
+		record_classify(&cache->record, &part, call_bytes);
+
+	unlock(cache);
+	return kind;
 }
 
 bool write_cache_may_go_on(const struct write_cache_write *write)
@@ -349,8 +363,8 @@ static void merge_append(struct write_cache *cache,
 	const struct record_part part = {.thread = head->thread,
 					 .offset = head->offset,
 					 .bytes = change->bytes,
-					 .direct = head->flags &
-						   SAVED_WRITE_DIRECT};
+					 .kind = head->flags &
+						 SAVED_WRITE_RECORD_KIND};
 
 	if (!head->goes_on || cache->record_start == NULL)
 		cache->record_start = change;
@@ -468,7 +482,7 @@ static enum rfs_err take(struct write_cache *cache, struct raftfs *fs,
 		.gid = write->who.gid,
 		.thread = write->thread,
 		.kind = write->append ? SAVED_WRITE_APPEND : SAVED_WRITE_AT,
-		.flags = (write->direct ? SAVED_WRITE_DIRECT : 0) |
+		.flags = (uint8_t)write->kind |
 			 (write->lacks_room ? SAVED_WRITE_NO_ROOM : 0),
 		.is_announced = record->next_announced &&
 				record->next_thread == write->thread,

@@ -68,7 +68,7 @@ struct write_cache_write {
 	pid_t thread;	 /* that calls write(2) */
 	uint64_t offset; /* append: where the kernel expects it */
 	bool append;
-	bool direct;	/* as in struct record_part */
+	enum record_kind kind;
 	bool is_mapped; /* pages of a mapping: no program would hear an error */
 	bool lacks_room; /* for these pages, so a quota may refuse them */
 
@@ -104,6 +104,11 @@ bool write_cache_resume(struct write_cache *cache);
 RFS_MUST_USE enum rfs_err
 write_cache_write(struct write_cache *cache, struct raftfs *fs,
 		  const struct write_cache_write *write);
+
+/* As record_classify(). */
+enum record_kind write_cache_classify(struct write_cache *cache,
+				      const struct write_cache_write *write,
+				      uint64_t call_bytes);
 
 /* It is an append, and the kernel may have more of the same write(2). */
 bool write_cache_may_go_on(const struct write_cache_write *write);

@@ -361,7 +361,10 @@ static bool reply_success(const struct change *change,
 		reply_setattr(req, &change->attr, change->attr_timeout_s);
 		break;
 	case CHANGE_REPLY_BYTES:
-		fuse_reply_write(req, (size_t)change->bytes);
+		if (change->ends_direct_write)
+			reply_direct_write(req, &change->command);
+		else
+			fuse_reply_write(req, (size_t)change->bytes);
 		break;
 	case CHANGE_REPLY_EMPTY:
 		fuse_reply_err(req, 0);

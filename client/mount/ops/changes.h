@@ -71,6 +71,7 @@ struct change {
 	struct raftfs_attr attr; /* of the inode that was changed or named */
 	double attr_timeout_s;
 	uint64_t bytes;
+	bool ends_direct_write; /* see reply_direct_write() */
 };
 
 /* Make the change and reply to the request. Blocks while the node works. */

@@ -52,17 +52,32 @@ static struct raftfs background_fs(fuse_req_t req)
 
 /* --- opening --- */
 
-/* The kernel sends the parts of a large O_DIRECT write all at once: appends
+/* A buffered append puts its data into the kernel's pages, at an offset that
+ * another host may have used (M6). direct_io prevents that, but must neither
+ * divide appends (record.h) nor forbid MAP_SHARED.
+ *
+ * The kernel sends the parts of a large O_DIRECT write all at once: appends
  * would land in any order. With direct_io or sync_dio it sends one after the
  * other. */
-static void set_mode(const struct mount *mount, struct handle *handle,
-		     int flags)
+static bool wants_direct_io(const struct mount *mount, pid_t thread, int flags)
+{
+	const int access = flags & O_ACCMODE;
+
+	if (!(flags & O_APPEND))
+		return false;
+	if (flags & O_DIRECT)
+		return !mount->sync_dio;
+	return (access == O_WRONLY ||
+		(access == O_RDWR && mountstate->head.maps_direct)) &&
+	       caller_opens(thread);
+}
+
+static void set_mode(struct handle *handle, int flags, bool direct)
 {
 	handle->writable = (flags & O_ACCMODE) != O_RDONLY;
 	handle->readable = (flags & O_ACCMODE) != O_WRONLY;
 	handle->file->readers += handle->readable;
-	handle->direct =
-		!mount->sync_dio && (flags & O_APPEND) && (flags & O_DIRECT);
+	handle->direct = direct;
 }
 
 /* After an error the description is closed. */
@@ -71,11 +86,13 @@ static enum rfs_err give_handle(fuse_req_t req, struct raftfs *fs,
 				struct handle *handle)
 {
 	struct mount *mount = mount_of(req);
+	const bool direct = wants_direct_io(mount, fs->asker.thread, fi->flags);
 
 	fi->fh = opens_add(&(struct mountstate_open){
 		.object = handle,
 		.ino = handle->file->ino,
 		.flags = (uint32_t)fi->flags,
+		.is_direct = direct,
 		.opened_by = mount_request(req)->id,
 		.opener = caller_process(fs->asker.thread),
 	});
@@ -83,7 +100,7 @@ static enum rfs_err give_handle(fuse_req_t req, struct raftfs *fs,
 		files_close(&mount->files, fs, handle);
 		return RFS_ERR_NOMEM;
 	}
-	set_mode(mount, handle, fi->flags);
+	set_mode(handle, fi->flags, direct);
 	fi->direct_io = handle->direct;
 	atomic_store_explicit(&handle->file->opener,
 			      (uint64_t)fs->asker.uid << 32 |
@@ -99,8 +116,11 @@ void data_resume(struct mount *mount, struct mountstate_open *record)
 		files_open(&mount->files, mount->fs, record->ino, 0);
 
 	CHECK(handle != NULL);
-	set_mode(mount, handle, (int)record->flags);
-	if (record->flags & O_APPEND)
+	/* Release 0.15.1 saves no is_direct: only O_DIRECT had it. */
+	set_mode(handle, (int)record->flags,
+		 record->is_direct ||
+			 wants_direct_io(mount, 0, (int)record->flags));
+	if ((record->flags & O_APPEND) && !handle->direct)
 		page_cache_expect_append(&mount->pages, record->ino);
 	record->object = handle;
 }
@@ -219,7 +239,7 @@ static void decide_about_pages(struct mount *mount,
 	fi->keep_cache = page_cache_open(&mount->pages, attr->ino,
 					 attr->version, handle->number) &&
 			 !stops_has_loss(&mount->files.stops, attr->ino);
-	if (fi->flags & O_APPEND)
+	if ((fi->flags & O_APPEND) && !handle->direct)
 		page_cache_expect_append(&mount->pages, attr->ino);
 	/* The file may have grown since its lookup, and this counts as seen. */
 	if (fi->flags & O_TRUNC)
@@ -759,14 +779,35 @@ void data_read(fuse_req_t req, fuse_ino_t ino, size_t bytes, off_t offset,
 	}
 }
 
+/* A mapping uses the kernel's pages, also on a description with direct_io. */
+static bool is_direct(const struct fuse_file_info *fi)
+{
+	return handle_of(fi)->direct && !fi->writepage;
+}
+
 /* The kernel follows a buffered write with FSYNC if its flags ask for that. It
  * does not after direct_io or an asynchronous O_DIRECT write. O_SYNC includes
  * the bit of O_DSYNC. */
 static bool must_be_durable(const struct mount *mount,
 			    const struct fuse_file_info *fi)
 {
-	return !mount->sync_dio && (fi->flags & O_DSYNC) &&
-	       ((fi->flags & O_DIRECT) || handle_of(fi)->direct);
+	return (fi->flags & O_DSYNC) &&
+	       (is_direct(fi) || ((fi->flags & O_DIRECT) && !mount->sync_dio));
+}
+
+/* The answer to the last write has the attributes that the
+ * kernel asks for next. */
+static enum rfs_err commit_written(struct mount *mount, struct raftfs *fs,
+				   struct handle *handle)
+{
+	struct answer answer;
+	struct raftfs noting = session_noting(fs, &answer);
+	const enum rfs_err err =
+		files_drain(&mount->files, &noting, handle->file->ino);
+
+	if (err == RFS_ERR_OK)
+		cache_changed(&mount->cache, &answer);
+	return err;
 }
 
 /* The end of a sync, after the file's cached data has had this result. */
@@ -793,12 +834,30 @@ static int64_t file_now_ns(struct mount *mount)
 	return now_ns != 0 ? now_ns : clock_wall_ns();
 }
 
+/* With O_DIRECT the caller may not be waiting, so /proc would show another
+ * call. */
+static enum record_kind kind_of(const struct change *change,
+				const struct write_cache_write *write)
+{
+	if (!is_direct(change->fi))
+		return RECORD_BUFFERED;
+	if (!write->append || (change->fi->flags & O_DIRECT))
+		return RECORD_DIRECT;
+	const uint64_t call_bytes = write->bytes < RECORD_FULL_BYTES_MIN
+					    ? write->bytes
+					    : caller_write_bytes(write->thread);
+
+	return call_bytes == 0 ? RECORD_DIRECT
+			       : write_cache_classify(
+					 &handle_of(change->fi)->file->cache,
+					 write, call_bytes);
+}
+
 /* Fills in ctx, a struct write_cache_write. */
 static enum rfs_err prepare_write(struct change *change)
 {
 	struct mount *mount = change->mount;
 	const struct command *command = &change->command;
-	struct handle *handle = handle_of(change->fi);
 	struct write_cache_write *write = change->ctx;
 
 	*write = (struct write_cache_write){
@@ -807,14 +866,17 @@ static enum rfs_err prepare_write(struct change *change)
 		.session = change->fence,
 		.offset = command->offset,
 		.append = (command->flags & COMMAND_APPEND) != 0,
-		.direct = handle->direct,
 		.is_mapped = change->fi->writepage,
 		.request = change->saved,
-		.through = must_be_durable(mount, change->fi),
 		.stamp_ns = file_now_ns(mount),
 		.data = command->data.data,
 		.bytes = command->data.bytes,
 	};
+	write->kind = kind_of(change, write);
+	/* A call with a known end is committed there, as a whole. */
+	write->through = must_be_durable(mount, change->fi) &&
+			 write->kind != RECORD_DIRECT_MORE &&
+			 write->kind != RECORD_DIRECT_LAST;
 	/* The delegation could end between two parts of the record. */
 	if (mount->deleg.is_enabled && write_cache_may_go_on(write))
 		deleg_send_away(&mount->deleg, command->ino);
@@ -847,11 +909,16 @@ static enum rfs_err write_at_node(struct change *change, struct raftfs *fs)
 	return files_write(&mount->files, fs, handle, change->process, write);
 }
 
-static void note_written(const struct change *change)
+static void note_written(struct change *change)
 {
 	const struct handle *handle = handle_of(change->fi);
 	const struct write_cache_write *write = change->ctx;
 
+	/* The kernel raises its size after the last part. */
+	if (is_direct(change->fi)) {
+		change->ends_direct_write = !write_cache_may_go_on(write);
+		return;
+	}
 	page_cache_wrote(&change->mount->pages,
 			 &(struct page_cache_write){
 				 .ino = change->command.ino,
@@ -859,8 +926,7 @@ static void note_written(const struct change *change)
 				 .bytes = write->bytes,
 				 .is_append = write->append,
 				 .may_go_on = write_cache_may_go_on(write),
-				 .has_reader = handle->file->readers >
-					       (unsigned int)handle->readable,
+				 .has_reader = handle->file->readers > 0,
 			 });
 }
 
@@ -873,6 +939,19 @@ static bool loses_mapped(const struct change *change)
 	       !locks_have_ended(&change->mount->locks, change->command.ino);
 }
 
+static enum rfs_err sync_written(const struct change *change)
+{
+	const struct write_cache_write *write = change->ctx;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (write->kind == RECORD_DIRECT_MORE)
+		return RFS_ERR_OK;
+	if (write->kind == RECORD_DIRECT_LAST)
+		err = commit_written(change->mount, change->fs,
+				     handle_of(change->fi));
+	return end_sync(change->req, change->fi, err);
+}
+
 static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 {
 	if (err != RFS_ERR_OK && loses_mapped(change))
@@ -880,7 +959,7 @@ static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 	if (err == RFS_ERR_OK)
 		note_written(change);
 	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi))
-		err = end_sync(change->req, change->fi, err);
+		err = sync_written(change);
 	if (change->command.flags & COMMAND_KILLPRIV)
 		attr_drop(change->mount, change->command.ino);
 	if (change->command.flags & COMMAND_APPEND)
@@ -922,24 +1001,9 @@ void data_write(fuse_req_t req, fuse_ino_t ino, const char *data, size_t bytes,
 		write_cache_serve_append(&handle_of(fi)->file->cache, true);
 	}
 	/* The kernel removes the set-id bits itself, except with direct_io. */
-	if (handle_of(fi)->direct && mount_who(req).uid != 0)
+	if (is_direct(fi) && mount_who(req).uid != 0)
 		change.command.flags |= COMMAND_KILLPRIV;
 	changes_serve(req, &change);
-}
-
-/* The answer to the last write has the attributes that the
- * kernel asks for next. */
-static enum rfs_err commit_written(struct mount *mount, struct raftfs *fs,
-				   struct handle *handle)
-{
-	struct answer answer;
-	struct raftfs noting = session_noting(fs, &answer);
-	const enum rfs_err err =
-		files_drain(&mount->files, &noting, handle->file->ino);
-
-	if (err == RFS_ERR_OK)
-		cache_changed(&mount->cache, &answer);
-	return err;
 }
 
 /* The kernel does not say which close is the last. Children that have only

@@ -206,3 +206,40 @@ void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,
 		   &timeout_s);
 	fuse_reply_attr(req, &st, timeout_s);
 }
+
+/* --- writes --- */
+
+struct written {
+	fuse_req_t req;
+	size_t bytes;
+};
+
+static void send_written(void *ctx)
+{
+	struct written *written = ctx;
+
+	fuse_reply_write(written->req, written->bytes);
+	free(written);
+}
+
+/* The data is taken, so a lack of memory must not fail the write. */
+void reply_direct_write(fuse_req_t req, const struct command *write)
+{
+	struct mount *mount = fuse_req_userdata(req);
+	struct written *written = malloc(sizeof(*written));
+	const struct page_cache_write passed = {
+		.ino = write->ino,
+		.offset = write->offset,
+		.bytes = write->data.bytes,
+		.is_append = (write->flags & COMMAND_APPEND) != 0,
+	};
+
+	if (written != NULL) {
+		*written = (struct written){req, write->data.bytes};
+		if (page_cache_wrote_direct(&mount->pages, &passed,
+					    send_written, written))
+			return;
+	}
+	free(written);
+	fuse_reply_write(req, write->data.bytes);
+}

@@ -39,4 +39,8 @@ void reply_getattr(fuse_req_t req, const struct raftfs_attr *attr,
 void reply_setattr(fuse_req_t req, const struct raftfs_attr *attr,
 		   double timeout_s);
 
+/* For the last part of a write with direct_io. The reply waits until the kernel
+ * has no page that lacks the data. */
+void reply_direct_write(fuse_req_t req, const struct command *write);
+
 #endif

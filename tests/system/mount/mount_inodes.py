@@ -1,5 +1,7 @@
 """The cases of mount_inodes_test.sh: CASE HERE THERE, two mounts of one tree."""
 import ctypes
+import fcntl
+import mmap
 import os
 import re
 import struct
@@ -122,6 +124,53 @@ def followers() -> None:
 
 def two_appenders() -> None:
     follow(1, [(there, os.O_WRONLY, b'a'), (here, os.O_RDWR, b'b')])
+
+
+def guessed_offset() -> None:
+    """HERE has not heard of the first append, and sendfile sends no GETATTR."""
+    source, sink = os.pipe()
+    fd = os.open(f'{here}/{own}', os.O_RDWR | os.O_CREAT | os.O_APPEND)
+    os.fsync(fd)
+    with open(f'{there}/{own}', 'ab', 0) as file:
+        file.write(b'a' * mmap.PAGESIZE)
+        os.fsync(file.fileno())
+    os.write(fd, b'b' * mmap.PAGESIZE)
+    assert os.sendfile(sink, fd, 0, 4) == 4 and os.read(source, 4) == b'aaaa'
+
+
+def appended_beside_pages() -> None:
+    """Neither sendfile nor a mapping asks whether its pages are current."""
+    source, sink = os.pipe()
+    fd = os.open(f'{here}/{own}', os.O_RDWR | os.O_CREAT | os.O_APPEND)
+    reader = os.open(f'{here}/{own}', os.O_RDONLY)
+
+    def sent() -> bytes:
+        return os.read(source, os.sendfile(sink, reader, 0, 99))
+
+    os.write(fd, b'one ')
+    assert sent() == b'one '
+    os.write(fd, b'two')
+    assert sent() == b'one two'
+    fcntl.fcntl(fd, fcntl.F_SETFL, 0)
+    os.pwrite(fd, b'T', 4)
+    assert sent() == b'one Two'
+    with mmap.mmap(fd, 7) as mapping:
+        mapping[:1] = b'O'
+        mapping.flush()
+    assert os.pread(fd, 99, 0) == b'One Two'
+
+
+def appended_past_pages() -> None:
+    """A reader could keep any page that an append has touched."""
+    if tuple(map(int, re.findall(r'\d+', os.uname().release)[:2])) < (6, 6):
+        return
+    cachestat, whole_file, counts = 451, bytes(16), (ctypes.c_uint64 * 5)()
+    for access in os.O_WRONLY, os.O_RDWR:
+        fd = os.open(f'{here}/{own}', access | os.O_CREAT | os.O_APPEND)
+        os.write(fd, b'x' * 6000)
+        assert ctypes.CDLL(None).syscall(cachestat, fd, whole_file, counts, 0) == 0
+        assert counts[0] == 0, counts[0]
+        os.close(fd)
 
 
 def grown_unasked() -> None:

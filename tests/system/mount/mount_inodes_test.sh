@@ -31,6 +31,10 @@ check "more readers than workers get through a drop" many_readers here
 check "a read sees what another mount has just appended" growing caching
 check "programs that follow a log read no zeros" followers caching
 check "a follower gets each line once while two mounts append" two_appenders caching
+check "an append puts nothing into the kernel's pages" appended_past_pages here
+check "an append is not shown at the offset that the kernel has guessed" guessed_offset here
+check "cached pages follow a descriptor with O_APPEND, which can be mapped" \
+	appended_beside_pages here
 check "sendfile, splice and copy_file_range follow the size" grown_unasked caching
 check "no zeros follow the end of a file that another mount has shortened" shortened here
 

@@ -75,8 +75,8 @@ static bool seen_while_writing(const char *there)
 
 #define SEGMENTS 1000
 
-/* Records are written by writev(2), to a file that got O_APPEND by fcntl(2). */
-static bool scattered;
+static bool scattered; /* records are written by writev(2) */
+static bool buffered;  /* only fcntl(2) sets O_APPEND, so no direct_io */
 static int more_flags; /* of the writers' open(2) */
 
 static ssize_t write_record(int fd, char *record, size_t bytes)
@@ -96,7 +96,7 @@ static void append_records(const char *folder, char letter, size_t bytes,
 			   int count)
 {
 	int fd = at(folder, "log",
-		    scattered ? O_RDWR : O_WRONLY | O_APPEND | more_flags);
+		    buffered ? O_RDWR : O_WRONLY | O_APPEND | more_flags);
 	char *record = aligned_alloc(4096, (bytes + 4095) / 4096 * 4096);
 	bool well = fcntl(fd, F_SETFL, O_APPEND | more_flags) == 0;
 
@@ -162,6 +162,26 @@ static bool scattered_records(const char *there)
 	const bool whole = appends_stay_whole(there, 30 * SEGMENTS, 100);
 
 	scattered = false;
+	return whole;
+}
+
+static bool scattered_synced_records(const char *there)
+{
+	more_flags = O_DSYNC;
+	scattered = true;
+	const bool whole = appends_stay_whole(there, SEGMENTS, RECORDS);
+
+	scattered = false;
+	more_flags = 0;
+	return whole;
+}
+
+static bool buffered_records(const char *there)
+{
+	buffered = true;
+	const bool whole = scattered_records(there);
+
+	buffered = false;
 	return whole;
 }
 
@@ -244,9 +264,18 @@ static bool synchronous_writes(const char *there)
 	       close(appending) == 0;
 }
 
-static bool direct_append_drops_set_id(const char *there)
+static bool synchronous_append(const char *there)
 {
-	int fd = at(".", "f", O_WRONLY | O_CREAT | O_DIRECT | O_APPEND);
+	int fd = at(".", "f", O_WRONLY | O_CREAT | O_APPEND | O_DSYNC);
+
+	page[0] = 'c';
+	return write(fd, page, sizeof(page)) == sizeof(page) &&
+	       page_is_seen(there, 0) && close(fd) == 0;
+}
+
+static bool append_drops_set_id(const char *there)
+{
+	int fd = at(".", "f", O_WRONLY | O_CREAT | O_APPEND | more_flags);
 	struct stat here, other;
 
 	if (fchmod(fd, 06777) != 0)
@@ -259,6 +288,15 @@ static bool direct_append_drops_set_id(const char *there)
 	fd = at(there, "f", O_RDONLY);
 	return fstat(fd, &other) == 0 && (here.st_mode & 07777) == 0777 &&
 	       other.st_mode == here.st_mode && close(fd) == 0;
+}
+
+static bool direct_append_drops_set_id(const char *there)
+{
+	more_flags = O_DIRECT;
+	const bool drops = append_drops_set_id(there);
+
+	more_flags = 0;
+	return drops;
 }
 
 /* --- failures --- */
@@ -342,6 +380,8 @@ static const struct promise promises_of_records[] = {
 	{"small records that two nodes append stay whole", small_records},
 	{"so do records of several MiB", large_records},
 	{"and records of many segments", scattered_records},
+	{"also with O_DSYNC", scattered_synced_records},
+	{"also if fcntl has set O_APPEND", buffered_records},
 };
 
 static const struct promise promises[] = {
@@ -350,6 +390,8 @@ static const struct promise promises[] = {
 	{"also while its program goes on writing", seen_while_writing},
 	{"an O_DIRECT write with O_DSYNC is committed when it completes",
 	 synchronous_writes},
+	{"so is an append with O_DSYNC", synchronous_append},
+	{"another user's append removes set-id bits", append_drops_set_id},
 	{"another user's O_DIRECT append removes set-id bits",
 	 direct_append_drops_set_id},
 	{"a large append with O_DIRECT keeps its order", unbuffered_append},

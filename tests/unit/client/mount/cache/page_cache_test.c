@@ -548,6 +548,42 @@ static void a_write_outlasts_a_drop_that_hangs(void **state)
 	expect_post(&dropped);
 }
 
+static void write_direct(uint64_t offset, bool is_append)
+{
+	assert_true(page_cache_wrote_direct(
+		&pages,
+		&(struct page_cache_write){.ino = INO,
+					   .offset = offset,
+					   .bytes = 8,
+					   .is_append = is_append},
+		done, &finished));
+}
+
+static void a_direct_append_ends_when_the_last_page_is_gone(void **state)
+{
+	(void)state;
+	pages.wait_ns = 0;
+	write_direct(8, true);
+	assert_int_equal(sem_trywait(&finished), 0);
+	page_cache_read(&pages, INO, 1, PAGE);
+	write_direct(16, true);
+	assert_int_equal(sem_trywait(&finished), -1);
+	assert_int_equal(tell(11, 1001, 24, true), PAGE_CACHE_GROWN);
+	allow_drops();
+	expect_post(&finished);
+	assert_int_equal(drops, 1);
+	assert_int_not_equal(tell(11, 1001, 24, true), PAGE_CACHE_GROWN);
+}
+
+static void a_direct_write_at_an_offset_drops_the_pages(void **state)
+{
+	(void)state;
+	allow_drops();
+	write_direct(0, false);
+	expect_post(&finished);
+	assert_int_equal(drops, 1);
+}
+
 /* --- files that shrink --- */
 
 static bool may_end(uint64_t offset, uint64_t asked_bytes, uint64_t bytes)
@@ -683,6 +719,8 @@ int main(void)
 		TEST(a_page_that_is_read_between_two_parts_goes),
 		TEST(an_append_waits_for_a_reader_under_way),
 		TEST(a_write_outlasts_a_drop_that_hangs),
+		TEST(a_direct_append_ends_when_the_last_page_is_gone),
+		TEST(a_direct_write_at_an_offset_drops_the_pages),
 		TEST(only_the_read_of_one_page_lowers_the_size),
 		TEST(no_drop_overtakes_a_smaller_size),
 		TEST(the_next_process_takes_no_truncation_for_growth),

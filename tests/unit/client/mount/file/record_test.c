@@ -171,6 +171,63 @@ static void any_shape_goes_on_only_after_an_announcement(void **state)
 	assert_false(add(&record, WRITER, 40, 10));
 }
 
+/* Returns whether the record stays open. */
+static bool add_direct(struct record *record, uint64_t offset, size_t bytes,
+		       uint64_t call_bytes)
+{
+	struct record_part part = {
+		.thread = WRITER, .offset = offset, .bytes = bytes};
+
+	part.kind = record_classify(record, &part, call_bytes);
+	record_add(record, &part, record_goes_on(record, &part), NOW_NS);
+	return record_is_open(record, NOW_NS);
+}
+
+static void a_direct_record_ends_at_the_length_of_its_call(void **state)
+{
+	struct record record = {.number = 0};
+
+	(void)state;
+	for (uint64_t start = 0; start < 1200; start += 600) {
+		assert_true(add_direct(&record, start, 300, 600));
+		assert_false(add_direct(&record, start + 300, 300, 600));
+	}
+	assert_int_equal(record.number, 2);
+	assert_false(add_direct(&record, 1200, RAFTFS_WINDOW_BYTES,
+				RAFTFS_WINDOW_BYTES));
+}
+
+static void a_divided_call_is_still_counted(void **state)
+{
+	struct record record = {.number = 0};
+
+	(void)state;
+	assert_true(add_direct(&record, 0, 300, 900));
+	record_end(&record);
+	assert_true(add_direct(&record, 300, 300, 900));
+	assert_false(add_direct(&record, 600, 300, 900));
+}
+
+static void a_call_that_was_cut_short_is_not_counted_on(void **state)
+{
+	struct record record = {.number = 0};
+
+	(void)state;
+	assert_true(add_direct(&record, 0, 300, 900));
+	assert_true(add_direct(&record, 300, 300, 600));
+	assert_false(add_direct(&record, 600, 300, 600));
+}
+
+static void the_next_process_counts_from_the_saved_parts(void **state)
+{
+	struct record record = {.number = 0};
+
+	(void)state;
+	assert_true(add_direct(&record, 0, 300, 600));
+	record.call = (struct record_call){.thread = 0};
+	assert_false(add_direct(&record, 300, 300, 600));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -185,6 +242,11 @@ int main(void)
 		cmocka_unit_test(a_write_of_another_thread_is_another_record),
 		cmocka_unit_test(without_a_sign_it_ends_after_a_time),
 		cmocka_unit_test(any_shape_goes_on_only_after_an_announcement),
+		cmocka_unit_test(
+			a_direct_record_ends_at_the_length_of_its_call),
+		cmocka_unit_test(a_divided_call_is_still_counted),
+		cmocka_unit_test(a_call_that_was_cut_short_is_not_counted_on),
+		cmocka_unit_test(the_next_process_counts_from_the_saved_parts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
