@@ -79,7 +79,7 @@ ok "the mount of fstab can be remounted" $?
 # shellcheck disable=SC2016 # for the host's shell
 on 3 'mount -t raftfs -o commit=300,timeout=2s /run/raftfs/files.sock /srv
 	mkdir /srv/lost; for i in $(seq 50); do echo $i >/srv/lost/$i; done
-	storaged=$(pgrep -x raftfs-storaged); kill -STOP $storaged
+	storaged=$(pgrep -x raftfs-storaged); cd /srv/lost; kill -STOP $storaged; echo unsent >51; cd /
 	umount /srv || failed=1; kill -CONT $storaged; [ "$failed" ]' 2>"$W/said" &&
 	grep -q 'not everything is committed' "$W/said" &&
 	wait_until 5 on 3 'journalctl -t raftfs-mount | grep "/srv: the mount ends, and not everything"'

@@ -122,6 +122,8 @@ revoke() {
 	kill -HUP "${supervisor_pid[@]}"
 }
 record_log $n
-wait_until 30 take && touch "$m/$D/unsent" && revoke &&
-	wait_until 10 grep -qE 'they are lost|not confirmed' "$W/mount.log" && ! sync "$m" 2>/dev/null
+cut_client() { cut 4 "$1"; }
+wait_until 30 take && (cd "$m/$D" && for_each cut_client 1 2 3 && touch unsent) && revoke && heal &&
+	! sync "$m" 2>/dev/null && wait_until 10 grep -qE 'changes are lost|not confirmed' "$W/mount.log" &&
+	! rfs $n stat "/ci/$D/unsent" 2>/dev/null
 ok "a client that is revoked says that it has lost its hold" $?

@@ -95,23 +95,12 @@ ok "what was not sent is sent when the mount ends" $?
 mount_node 2 commit=5
 
 # --- a crash of one mount; another one stands still for too long
+make_leader 3 && touch "$W/m2/stopped/"w{1..3} && sync "$W/m2/stopped" && exec {dir}<"$W/m2/stopped" &&
+	cut 2 1 && cut 2 3 && touch "/dev/fd/$dir/"f{0..4}
+ok "a mount is cut off with unsent changes" $?
+kill -STOP "${mount_pid[2]}"
 ordered run "$W/m1/killed" 1000000 >"$W/killed" &
 running=$!
-python3 - "$W/m2/stopped" >"$W/stopped" 2>&1 <<-'EOF' &
-	import os, sys, time
-	for i in range(5):
-	    fd = os.open(f'{sys.argv[1]}/f{i}', os.O_CREAT | os.O_RDWR)
-	print('made', flush=True)
-	while not os.path.exists(f'{sys.argv[1]}/../over'):
-	    time.sleep(0.2)
-	try:
-	    os.fsync(fd)
-	except OSError as error:
-	    print(error.strerror, flush=True)
-EOF
-telling=$!
-wait_until 20 grep -q made "$W/stopped"
-kill -STOP "${mount_pid[2]}"
 wait_until 20 grep -q synced "$W/killed"
 sleep 0.3
 kill_with_watcher "${mount_pid[1]}"
@@ -125,10 +114,13 @@ status=$?
 ok "a crash leaves a prefix: $(cat "$W/prefix") (synced $synced)" $status
 wait "$listing"
 ok "a mount that stands still keeps nobody waiting for ever" $?
-touch "$W/m3/stopped/f4" "$W/m3/over"
+touch "$W/m3/stopped/f4"
+heal
 kill -CONT "${mount_pid[2]}"
-wait "$telling"
-grep -q 'Input/output error' "$W/stopped"
-ok "fsync tells a program that its file has lost its name to another" $?
-touch "$W/m2/stopped/again" && test -e "$W/m3/stopped/again"
-ok "and that mount goes on" $?
+is_eio() { ! "$@" 2>"$W/error" && grep -q 'Input/output error' "$W/error"; }
+wait_until 30 is_eio sync "/dev/fd/$dir" && is_eio touch "$W/m2/again" && [ ! -e "$W/m3/stopped/f0" ]
+ok "it stops when another has changed its directory, and its changes do not arrive" $?
+exec {dir}<&-
+umount "$W/m2"
+mount_node 2 commit=5 && touch "$W/m2/stopped/again" && test -e "$W/m3/stopped/again"
+ok "a new mount goes on" $?

@@ -169,9 +169,9 @@ timeout 120 strace -f -o /dev/null -P /dev/fuse -e inject=readv:error=EIO \
 logged "^<27>.* raftfs-mount\[[0-9]+\]: $M: fuse: reading device"
 ok "libfuse's errors go to syslog" $?
 mount -t raftfs -o commit=300,timeout=1s "$conf" "$M" && mkdir "$M/lost" &&
-	touch "$M"/lost/{1,2,3} && crash 1 && ! stat -f "$M" 2>/dev/null
+	touch "$M"/lost/{1,2,3} && { crash 1 && touch /dev/fd/6/4; } 6<"$M/lost" && ! stat -f "$M" 2>/dev/null
 logged "^<28>.* raftfs-mount\[[0-9]+\]: $M: statfs"
 ok "a mount in the background warns by syslog" $?
 fusermount3 -u "$M"
-logged "^<27>.* raftfs-mount\[[0-9]+\]: $M: .* they are lost"
+logged "^<27>.* raftfs-mount\[[0-9]+\]: $M: .* the last [0-9]+ changes .* may be lost"
 ok "and reports lost data there as an error" $?

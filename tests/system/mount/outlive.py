@@ -518,8 +518,10 @@ def a_damaged_state_stops_the_file():
     if content(f'{there}/damaged') != b'new and soon damaged':
         assert content(f'{there}/damaged') == b'old'
         assert error_of(os.pread, fd, 3, 0) == error_of(os.fsync, fd) == errno.EIO
+        # With -o commit, a loss stops the whole mount.
+        assert error_of(content, f'{here}/constant') == (errno.EIO if 'commit' in modes else 0)
     error_of(os.close, fd)
-    error_of(os.fsync, os.open(here, os.O_RDONLY))
+    error_of(lambda: os.fsync(os.open(here, os.O_RDONLY)))
 
 
 def under_load_nothing_fails_or_happens_twice():

@@ -52,7 +52,7 @@ def other_can_read(name: str) -> bool:
 
 
 DIRTY = 'data', 'reopened', 'emptied', 'unheard'
-for name in *DIRTY, 'lock', 'clean', 'mapped', 'job', 'script', 'bystander', 'sound':
+for name in *DIRTY, 'lock', 'clean', 'mapped', 'job', 'script', 'bystander', 'spared', 'sound':
     with open(f'{there}/{name}', 'wb') as new:
         new.write(b'old')
 os.listdir(here)
@@ -64,6 +64,7 @@ os.read(reader, 3)
 fcntl.flock(fds['lock'], fcntl.LOCK_EX)
 job = start('flock', 'job.lock', 'sh', '-c', WRITER, 'job')
 script = start('sh', '-c', 'exec 9>script.lock; flock 9; ' + WRITER, 'script')
+spared = start('flock', 'spared.lock', 'sh', '-c', WRITER, 'spared')
 bystander = start('sh', '-c', WRITER, 'bystander')
 
 # The writer is another thread than the one that is told later.
@@ -72,7 +73,8 @@ thread.start()
 thread.join()
 os.kill(mounter, signal.SIGSTOP)
 try:
-    fcntl.flock(os.open(f'{there}/lock', os.O_RDWR), fcntl.LOCK_EX)
+    for name in 'lock', 'job.lock', 'script.lock':
+        fcntl.flock(os.open(f'{there}/{name}', os.O_RDWR), fcntl.LOCK_EX)
 finally:
     os.kill(mounter, signal.SIGCONT)
 
@@ -109,6 +111,7 @@ check('it can read, and write to files that it opens later',
       os.read(clean, 9) == b'old' and os.write(fresh, b'new') == 3 and not error_of(os.fsync, fresh))
 check('the program of flock(1) is stopped', not succeeds(job) and content(f'{there}/job') == b'old')
 check('so is a script that has locked a descriptor', not succeeds(script) and content(f'{there}/script') == b'old')
+check('a program whose lock nobody took goes on', succeeds(spared) and content(f'{there}/spared') == b'new')
 check('a process without a lock goes on', succeeds(bystander) and content(f'{there}/bystander') == b'new')
 check('the refused page of the mapping is a loss, which a sync reports',
       subprocess.run(['sync', 'mapped'], capture_output=True).returncode != 0)

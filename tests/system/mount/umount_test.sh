@@ -16,17 +16,19 @@ M="$P/the mount"
 mkdir "$M" "$P/bound"
 mounts+=("$M" "$P/bound")
 
-# In the foreground, for its pid. With commit=300 only the unmount commits.
+# In the foreground, for its pid.
 attach() { # options [command to run it with...]
 	"${@:2}" "$MOUNT" -f -o "$1" "$conf" "$M" 2>>"$W/mount.log" &
 	pid=$!
 	wait_until 30 is_mounted "$M" && ls "$M" >/dev/null
 }
 
-fill() { # name
+# The last file is made after the fault, so it is still unsent.
+fill() { # name [fault...]
 	local i
 	mkdir "$M/$1" || return 1
-	for i in $(seq 50); do echo "$i" >"$M/$1/$i" || return 1; done
+	for i in $(seq 49); do echo "$i" >"$M/$1/$i" || return 1; done
+	{ "${@:2}" 6<&- && echo 50 >/dev/fd/6/50; } 6<"$M/$1"
 }
 
 kill_mount() {
@@ -48,26 +50,26 @@ has_all() { # name
 }
 
 # The node is paused, so the commit cannot be done by chance.
-waits() { # command...
+waits() { # name command...
 	local waiting early=0
-	pause 1 raftd
-	"$@" 2>"$W/errors" &
+	fill "$1" pause 1 raftd || early=1
+	"${@:2}" 2>"$W/errors" &
 	waiting=$!
 	keeps_for 2 kill -0 "$waiting" || early=1
 	resume 1
 	wait "$waiting" && [ $early = 0 ]
 }
 
-attach commit=300 && fill plain && waits umount "$M" && has_all plain
+attach commit=300 && waits plain umount "$M" && has_all plain
 ok "umount waits for the commit" $?
 for flag in -c -l -f; do
-	attach commit=300 && fill "flag$flag" && umount "$flag" "$M" &&
+	attach commit=300 && waits "flag$flag" umount "$flag" "$M" &&
 		! is_mounted "$M" && has_all "flag$flag"
 	ok "umount $flag commits" $?
 done
 
 ln -s "$M" "$P/link"
-attach commit=300 && fill linked && umount "$P/link/" && ! is_mounted "$M" && has_all linked
+attach commit=300 && waits linked umount "$P/link/" && ! is_mounted "$M" && has_all linked
 ok "so does umount by a symbolic link" $?
 
 cp "$(command -v stat)" "$P/bin/umount"
@@ -83,22 +85,23 @@ unmount_other fuse -l && unmount_other fuse.other -l &&
 	unmount_other fuse -c && unmount_other fuse.other -c
 ok "other FUSE file systems are unmounted as without the helpers" $?
 
-attach commit=300 && fill busy && exec 5<"$M/busy"
-! umount "$M" 2>"$W/errors" && grep -q busy "$W/errors" && is_mounted "$M" &&
+is_refused() { ! umount "$M"; }
+attach commit=300 && exec 5<"$M"
+waits busy is_refused && grep -q busy "$W/errors" && is_mounted "$M" &&
 	exec 5<&- && has_all busy
 ok "a busy mount stays, and commits" $?
 umount "$M" 2>"$W/errors" && ! is_mounted "$M" && grep -q "had died" "$W/errors"
 ok "a dead mount is removed, with a warning" $?
 
-attach commit=300 && fill bound && mount --bind "$M" "$P/bound" &&
-	umount "$M" && ls "$P/bound" >/dev/null && has_all bound
+attach commit=300 && mount --bind "$M" "$P/bound" &&
+	waits bound umount "$M" && ls "$P/bound" >/dev/null && has_all bound
 ok "a mount that is bound elsewhere commits, and continues there" $?
 umount "$P/bound" 2>/dev/null
 
-attach commit=300 && fill copied
+attach commit=300
 unshare --mount --propagation private sleep 600 &
 copy=$!
-wait_until 10 grep -qx sleep "/proc/$copy/comm" && umount "$M" && has_all copied &&
+wait_until 10 grep -qx sleep "/proc/$copy/comm" && waits copied umount "$M" && has_all copied &&
 	umount -N "$copy" "$M" 2>"$W/errors" && grep -q "had died" "$W/errors"
 ok "so does one with a copy in another namespace, which -N removes" $?
 kill "$copy"
@@ -131,7 +134,7 @@ conf=$W/far.conf attach defaults nsenter --net="/run/netns/$NS-n2" &&
 ok "also on a remote client" $?
 
 # From here its socket is as invisible as that of a version without one.
-attach commit=300 unshare --net && fill hidden && waits umount "$M" && has_all hidden
+attach commit=300 unshare --net && waits hidden umount "$M" && has_all hidden
 ok "without the control socket, the commit goes through the mount" $?
 
 terminate_twice() {
@@ -140,10 +143,10 @@ terminate_twice() {
 	kill -TERM "$pid"
 	until process_ended "$pid"; do sleep 0.05; done
 }
-attach commit=300 && fill signal && waits terminate_twice && has_all signal
+attach commit=300 && waits signal terminate_twice && has_all signal
 ok "SIGTERM commits, and a second one does not cut that short" $?
 
-attach commit=300,timeout=2s && fill lost && crash 1
+attach commit=300,timeout=2s && fill lost crash 1
 ! umount "$M" 2>"$W/errors" && ! is_mounted "$M" &&
 	grep -qE "$M: not everything is committed: the last [0-9]+ changes" "$W/errors"
 ok "without a node, umount fails and says what is lost" $?

@@ -12,8 +12,6 @@ import time
 
 
 def hold(db, holds, back):
-    # With -o commit, the removal of the journal is durable only after fsync of the directory.
-    db.execute('PRAGMA synchronous = EXTRA')
     db.execute('CREATE TABLE t (name TEXT)')
     db.execute("INSERT INTO t VALUES ('first')")
     db.execute('BEGIN EXCLUSIVE')

@@ -59,15 +59,17 @@ for_each works "${kinds[@]}" "${!victim[@]}"
 ok "the programs work" $?
 # The delegation arrives in the background, after the first changes.
 make_changes() { mkdir "$W/$1/$1/"{a..z}; }
-make_late_change() { mkdir "$W/$1/$1/late"; }
-for_each make_changes term force lazy umount && for_each make_late_change term force lazy umount
-ok "four mounts hold changes back" $?
+for_each make_changes term force lazy umount
+ok "four mounts hold directories" $?
+# The path to them needs a quorum.
+exec 5<"$W/term/term" 6<"$W/force/force" 7<"$W/lazy/lazy" 8<"$W/umount/umount"
 
 # These writes usually still wait in the cache when the quorum ends.
 touch "$W/down.soon"
 has_written() { [[ $1 != *-fsync ]] || wait_until 10 test -e "$W/$1.works.wrote"; }
-for_each has_written "${!victim[@]}" && pause 2 && pause 3
-ok "the quorum ends" $?
+for_each has_written "${!victim[@]}" && pause 2 && pause 3 && timeout 20 mkdir /dev/fd/{5..8}/late
+ok "the quorum ends, and those mounts hold a change back" $?
+exec 5<&- 6<&- 7<&- 8<&-
 crash 2
 crash 3
 began=$SECONDS

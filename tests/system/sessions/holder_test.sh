@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A mount with -o commit: every operation sees what it holds; cut off, it answers
-# nothing old; and a loss is reported on the files that suffer it, and on no other.
+# nothing old; and it stops only if it has lost changes.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -9,21 +9,21 @@ world 3
 start 1 2 3
 wait_until 60 serving
 record_log 3
-mkdir "$W"/m{1,2}
-mounts+=("$W"/m{1,2})
+mkdir "$W"/m{1,2,3}
+mounts+=("$W"/m{1,2,3})
 "$MOUNT" -f -o commit=300,timeout=5min "$W/n1/run/files.sock" "$W/m1" \
 	2>"$W/mount.log" &
+"$MOUNT" -f -o commit=300,timeout=5min "$W/n1/run/files.sock" "$W/m3" 2>"$W/loser.log" &
 "$MOUNT" "$W/n2/run/files.sock" "$W/m2"
-wait_until 20 mountpoint -q "$W/m1"
+wait_until 20 mountpoint -q "$W/m1" && wait_until 20 mountpoint -q "$W/m3"
 
 holds() { entries 'hold directory'; }
-batches() { entries ' [1-9][0-9]* bytes of changes under hold'; }
 # A new directory $D that node 1 holds. Its node must have met the others first.
-take() {
+take() { # [mount]
 	local before
 	before=$(holds)
 	D=d$((++taken))
-	mkdir "$W/m2/$D" && touch "$W/m1/$D/"w{1..3} && [ "$(holds)" -gt "$before" ]
+	mkdir "$W/m2/$D" && touch "$W/${1:-m1}/$D/"w{1..3} && [ "$(holds)" -gt "$before" ]
 }
 is_eio() { ! "$@" 2>"$W/error" && grep -q 'Input/output error' "$W/error"; }
 write_line() { echo line >>"$1"; }
@@ -65,91 +65,62 @@ ok "a lookup outside the hold shows that another name is gone" $?
 # On a busy host a hold can lapse. Only such an attempt is repeated.
 lapses() { grep -c 'not confirmed' "$W/mount.log"; }
 work_under_hold() {
-	local lapsed before
+	local lapsed
 	lapsed=$(lapses)
-	take && sync "$W/m1" || return
-	before=$(batches)
-	mkdir "$W/m1/$D/quiet" && echo data >"$W/m1/$D/quiet/f" &&
-		ls -lR "$W/m1/$D" >/dev/null && cat "$W/m1/$D/quiet/f" >/dev/null &&
-		chmod 600 "$W/m1/$D/quiet/f" && truncate -s 2 "$W/m1/$D/quiet/f" &&
-		[ "$(batches)" = "$before" ]
+	take m1 && sync "$W/m1" || return
+	# shellcheck disable=SC2016 # for the inner shell
+	{ pause 1 storaged && timeout 5 sh -c 'mkdir $0 && echo data >$0/f && ls -lR $0 && cat $0/f &&
+		chmod 600 $0/f && truncate -s 2 $0/f' /dev/fd/6/quiet; } 6<"$W/m1/$D"
 	status=$?
+	resume 1
 	[ "$(lapses)" = "$lapsed" ]
 }
 wait_until 30 work_under_hold && [ "$status" = 0 ]
-ok "ordinary work under a hold commits nothing" $?
+ok "ordinary work under a hold waits for no node" $?
 
-# --- cut off
-# Data of an open file is sent after a second, so on a busy host the cut can be late.
-cut_before_commit() {
-	local before
-	make_leader 2
-	take || return
-	here=$W/m1/$D there=$W/m2/$D
-	echo old >"$here/file"
-	exec {log}>>"$here/log" {dir}<"$here"
-	touch "$here/"{new,contested}
-	sync "$here"
-	before=$(batches)
-	chmod 600 "$here/contested" # the other node changes it too, so the loss begins here
-	echo lost >>"$here/log"
-	echo lost >>"$here/new"
-	touch "$here/"part{1..20}
-	cut 1 2
-	cut 1 3
-	mkdir "$W/m2/after-$D" && [ "$(batches)" = "$before" ] && return
-	heal
-	exec {log}>&- {dir}<&-
-	return 1
+# --- cut off: m1 has sent everything, and m3 has not
+# The path to a directory is not held, and needs the cluster in any case.
+declare -A here=() there=() probes=()
+prepare() { # mount
+	local dir
+	wait_until 30 take "$1" && echo old >"$W/$1/$D/file" && sync "$W/$1/$D" && exec {dir}<"$W/$1/$D" &&
+		here[$1]=/dev/fd/$dir there[$1]=$W/m2/$D
 }
-wait_until 30 cut_before_commit
-ok "a holder is cut off with changes that it has not sent" $?
-wait_until 30 write_line "$there/file" && mkdir "$there/mutex" && chmod 700 "$there"{,/contested}
-ok "another node takes the directory of a holder that is cut off" $?
-# The path to it is not held, and needs the cluster in any case.
-here=/dev/fd/$dir
-cat "$here/file" >"$W/read" 2>/dev/null &
-probes=($!)
-stat -L -c %a "$here" >"$W/mode" 2>/dev/null &
-probes+=($!)
-(mkdir "$here/mutex" && echo yes) >"$W/made" 2>/dev/null &
-probes+=($!)
-keeps_for 2 test ! -s "$W/read" -a ! -s "$W/mode" -a ! -s "$W/made"
-ok "the holder answers nothing from its copy" $?
+make_leader 2 && for_each prepare m1 m3 && cut 1 2 && cut 1 3 &&
+	echo lost >>"${here[m3]}/file" && touch "${here[m3]}/"part{1..20}
+ok "two holders are cut off, one with changes that it has not sent" $?
+take_over() { wait_until 30 write_line "${there[$1]}/file" && mkdir "${there[$1]}/mutex" && chmod 700 "${there[$1]}"; }
+for_each take_over m1 m3
+ok "another node takes their directories" $?
+for m in m1 m3; do
+	cat "${here[$m]}/file" >"$W/$m.read" 2>/dev/null &
+	probes[$m.read]=$!
+	stat -L -c %a "${here[$m]}" >"$W/$m.mode" 2>/dev/null &
+	probes[$m.mode]=$!
+	(mkdir "${here[$m]}/mutex" && echo yes) >"$W/$m.made" 2>/dev/null &
+	probes[$m.made]=$!
+done
+answers() { cat "$W/$1."{read,mode,made} | xargs; }
+are_silent() { [ -z "$(answers m1)$(answers m3)" ]; }
+keeps_for 2 are_silent
+ok "the holders answer nothing from their copies" $?
 heal
 wait "${probes[@]}"
-[ "$(cat "$W/"{read,mode,made} | xargs)" = "old line 700" ]
-ok "when it is back, it shows the other node's changes, and its mkdir fails" $?
+[ "$(answers m1)" = "old line 700" ]
+ok "the one without unsent changes then shows those of the other node, and its mkdir fails" $?
+touch "${here[m1]}/again" && flock "${here[m1]}/file" sync "$W/m1" && test -e "${there[m1]}/again"
+ok "it goes on" $?
 
 # --- the loss
-here=$W/m1/$D
-[ -e "$there/new" ] && [ ! -e "$there/part20" ]
-ok "the changes that it had not sent are lost" $?
-mkdir "$W/m1/elsewhere" && sync "$W/m1/elsewhere" "$here/file"
-ok "after the loss, other files can be changed and synced" $?
-[ "$(xargs <"$here/file")" = "old line" ] && flock "$here/file" ls "$here" >/dev/null
-ok "reading and locking work" $?
-grep -q 'they are lost.*the next fsync' "$W/mount.log"
-ok "the log says how to go on" $?
-is_eio sync "$W/m1"
-ok "an fsync of the root reports any loss" $?
-is_eio mv "$here/new" "$here/file"
-ok "a file that has lost writes does not replace another" $?
-is_eio sync "$here/new" && sync "$here/new" && mv "$here/new" "$here/renamed"
-ok "its fsync fails once, although another program has been told" $?
-is_eio rm "$here/w1" && rm "$here/w1"
-ok "the first removal beside a lost file fails" $?
-is_eio sync "$here"
-ok "so does the fsync of a directory that has lost names" $?
-touch "$here/again" && sync "$here" && test -e "$there/again"
-ok "then the mount goes on" $?
-is_eio write_line "$here/log" && write_line "$here/log"
-ok "a writer that opens its file anew is told, and can then write" $?
-write_open() { echo line >&"$log"; }
-is_eio write_open
-ok "one that was open at the loss cannot" $?
-is_eio python3 -c "import os; os.fsync($log)" && is_eio write_open
-ok "also after its own fsync has failed" $?
-exec {log}>&- {dir}<&-
-umount "$W/m1"
-ok "umount does not report the loss again" $?
+[ -z "$(answers m3)" ]
+ok "the other one gives no answer to the calls that have waited" $?
+[ "$(xargs <"${there[m3]}/file")" = "old line" ] && [ ! -e "${there[m3]}/part1" ]
+ok "none of its unsent changes arrives" $?
+is_eio sync "$W/m3" && is_eio sync "$W/m3" && is_eio mkdir "$W/m3/elsewhere" && is_eio cat "${here[m3]}/file" &&
+	is_eio write_line "${here[m3]}/w1" && is_eio rm "${here[m3]}/w1"
+ok "each later call fails, also elsewhere" $?
+wait_until 10 grep -q 'has stopped.*another client has changed' "$W/loser.log"
+ok "the log says why" $?
+umount -l "$W/m3" && "$MOUNT" -o commit=300 "$W/n1/run/files.sock" "$W/m3" && write_line "$W/m3/$D/file" &&
+	[ "$(xargs <"${there[m3]}/file")" = "old line line" ]
+ok "a new mount works" $?

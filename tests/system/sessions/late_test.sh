@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The delegated changes of a remote mount survive a slow link, the end of its session
-# and a crash, up to the first whose file another client has changed.
+# and a crash. If another client has changed their directory, none arrives and the mount stops.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
@@ -28,25 +28,28 @@ take() {
 	here=$m/d$((++taken)) there=$W/node/d$taken
 	mkdir "$there" && touch "$here/"{1..3} && sync "$here" && [ "$(batches)" -gt "$before" ]
 }
+# The path to that directory needs the cluster.
+change_cut_off() {
+	(cd "$here" && cut 2 1 && echo one >new && echo two >>new && mv new 1 && rm 2 && mkdir after)
+}
+is_eio() { ! "$@" 2>"$W/error" && grep -q 'Input/output error' "$W/error"; }
+has_expired() { (($(number 1 sessions) <= 1)); }
 
-wait_until 30 take
-echo one >"$here/new" && echo two >>"$here/new" && mv "$here/new" "$here/1" && rm "$here/2" && mkdir "$here/after"
-kill -STOP "$pid"
-wait_until 30 cat "$there/1" && touch "$there/beside" && echo theirs >"$there/2"
+wait_until 30 take && change_cut_off && wait_until 30 cat "$there/1" && [ -e "$there/2" ] && wait_until 30 has_expired
 ok "another mount stops waiting for a silent holder" $?
-kill -CONT "$pid"
-wait_until 30 grep -q 'they are lost' "$W/mount.log"
-outwait_kernel
-[ "$(xargs <"$there/1")" = "one two" ] && cmp "$here/1" "$there/1" && sync "$here/1"
-ok "its changes arrive late, although the other has read the file and added a name" $?
-[ "$(cat "$there/2")" = theirs ] && [ ! -e "$there/after" ] && ! sync "$here" 2>/dev/null
-ok "they end at a file that the other has changed, and fsync reports that" $?
+heal
+wait_until 30 sync "$here" && outwait_kernel && [ "$(xargs <"$there/1")" = "one two" ] && cmp "$here/1" "$there/1" &&
+	[ ! -e "$there/2" ] && [ -d "$there/after" ]
+ok "all its changes arrive late, although the other has read their files" $?
 
 wait_until 30 take
-mkdir "$here/sub"
-exec {log}>>"$here/sub/log"
+storaged=$(child_pid 1 storaged)
+cd "$here" && kill -STOP "$storaged" && mkdir sub
+exec {log}>>sub/log
 echo one >&"$log"
 kill -KILL "$pid"
+kill -CONT "$storaged"
+cd "$OLDPWD" || exit
 wait_until 30 test -e "$here/sub/log" && echo two >&"$log" && sync "$here/sub"{,/log} &&
 	[ "$(xargs <"$there/sub/log")" = "one two" ]
 ok "an open file that exists only in the outbox survives a crash" $?
@@ -58,3 +61,11 @@ in_node 2 tc qdisc add dev eth0 root tbf rate 80kbit burst 4kb latency 200ms
 dd if="$W/data" of="$here/slow" bs=128k status=none && sync "$here" && cmp "$W/data" "$there/slow"
 ok "changes arrive over a link that needs longer than a session for one write" $?
 in_node 2 tc qdisc del dev eth0 root
+
+wait_until 30 take && change_cut_off && wait_until 30 cat "$there/1" && echo theirs >"$there/2"
+ok "another mount changes a file of a silent holder" $?
+heal
+wait_until 30 grep -q 'has stopped.*unsent changes are lost' "$W/mount.log" && is_eio sync "$here" && is_eio ls "$m"
+ok "the holder stops, and says why" $?
+[ "$(cat "$there/2")" = theirs ] && [ ! -s "$there/1" ] && [ ! -e "$there/new" ] && [ ! -e "$there/after" ]
+ok "none of its changes has arrived" $?

@@ -118,6 +118,7 @@ def silent(here, there, pids):
     for name in ("mapped", "unlocked"):
         assert old[name](add_one) == 0
     assert old["unlocked"](flock, UN) == 0
+    untaken = holder(f"{there}/untaken")
 
     stop(pids)
     old["under way"].begin(os.ftruncate, 0)
@@ -136,6 +137,8 @@ def silent(here, there, pids):
 
     verdict("a truncation that was under way fails", old["under way"].result() == errno.EIO)
     check_fence(old["changed"], there)
+    verdict("a lock that nobody took goes on",
+            [untaken(write_and_sync, b"late"), Program(f"{here}/untaken")(flock, EX | NB)] == [0, errno.EAGAIN])
     for name in ("mapped", "unlocked"):
         assert old[name](flock, UN) == 0
         verdict(f"msync reports lost changes: {name}",

@@ -15,6 +15,8 @@ for n in 1 2 3; do
 	mounts+=("$W/m$n")
 	limit=30s
 	[ $n != 3 ] || limit=3s
+	# With -o commit, the loss of mapped changes would stop the whole mount.
+	[ $n != 2 ] || limit+=,commit=0
 	"$MOUNT" -f -o timeout=$limit "$W/n$n/run/files.sock" "$W/m$n" 2>"$W/mount$n.log" &
 	mounters[n]=$!
 	wait_until 30 mountpoint -q "$W/m$n"

@@ -226,9 +226,10 @@ vol mount a at="$W/at" && vol own "$W/at" && vol own "$W/at" && vol mount a at="
 ok "a volume has one owner, and an unmount stops also a mount that is held open" $?
 exec {held}>&-
 vol mount c at="$W/at" && raftfs-mount --volume use "$W/at" && kill_mount "$W/dead" &&
-	vol mount c at="$W/dirty" options=commit=300 && touch "$W"/dirty/{1..20}
+	vol mount c at="$W/dirty" options=commit=300 && touch "$W"/dirty/{1..19}
 umount "$T"
 crash 1
+touch "$W/dirty/20"
 "$VOLUMES" unmount "$W/dirty" >"$W/dirty.said" 2>>"$W/driver.log" &
 refused=$!
 vol unmount "$W/at" && gives '^TIMEDOUT.*can still arrive' unmount "$W/dead" && ! wait $refused &&

@@ -67,6 +67,7 @@ static const enum command_op ops[] = {
 	COMMAND_END_OVERDUE,
 	COMMAND_KEEP_ALIVE,
 	COMMAND_EXPIRE_KEEPING,
+	COMMAND_EXPIRE_CLAIMING,
 };
 #define OPS (sizeof(ops) / sizeof(ops[0]))
 

@@ -14,6 +14,7 @@
 #include "storaged/core/batch.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/core/op_table.h"
+#include "storaged/core/record/keys.h"
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/snapshot/past.h"
@@ -369,6 +370,28 @@ static void draw_locks(struct mixed *m, struct command *c)
 			  COMMAND_LOCK_CANCEL);
 }
 
+/* For a claim that exists, if there is one. */
+static void draw_reclaim(struct mixed *m, struct command *c)
+{
+	struct bytes found, value;
+	struct key key;
+
+	draw_locks(m, c);
+	c->flags = ONE_OF(m, 0, 0, COMMAND_LOCK_UNTOUCHED);
+	c->target = m->client->session;
+	struct kv kv = testfs_begin_read(m->fs);
+
+	if (kv_seek(&kv, key_pair(&key, KEY_CLAIM, 0, 0), &found, &value) ==
+		    RFS_ERR_OK &&
+	    found.data[0] == KEY_CLAIM) {
+		c->ino = 0;
+		for (size_t i = 1; i <= sizeof(c->ino); i++)
+			c->ino = c->ino << 8 | found.data[i];
+		assert_true(key_is_pair(found, KEY_CLAIM, c->ino, &c->target));
+	}
+	testfs_end_read(m->fs);
+}
+
 static void draw_hold(struct mixed *m, struct command *c)
 {
 	c->ino = pick(m, INODE_TYPE_DIR);
@@ -587,7 +610,8 @@ static const struct choice {
 	{COMMAND_CALL_SESSIONS, 1, draw_keep_alive},
 	{COMMAND_NOTES, 1, draw_keep_alive},
 	{COMMAND_FENCE, 1, draw_fence},
-	{COMMAND_EXPIRE_KEEPING, 2, draw_other},
+	{COMMAND_EXPIRE_KEEPING, 1, draw_other},
+	{COMMAND_EXPIRE_CLAIMING, 3, draw_other},
 	{COMMAND_GRANT, 1, draw_other},
 	{COMMAND_EXPIRE_GRANT, 1, draw_other},
 	{COMMAND_SETTLE, 6, draw_other},
@@ -633,12 +657,14 @@ static const struct choice {
 	{COMMAND_LOCK_BORROW, 4, draw_locks},
 	{COMMAND_LOCK_RETURN, 4, draw_locks},
 	{COMMAND_LOCK_RESET, 4, draw_locks},
+	{COMMAND_LOCK_RECLAIM, 6, draw_reclaim},
 	{COMMAND_HOLD, 3, draw_hold},
 	{COMMAND_HOLD_LEASED, 3, draw_hold},
 	{COMMAND_HOLD_RESERVING, 3, draw_hold},
 	{COMMAND_HOLD_LAPSING, 3, draw_hold},
 	{COMMAND_HOLD_TREE, 3, draw_hold},
 	{COMMAND_HOLD_WALK, 3, draw_hold},
+	{COMMAND_HOLD_WHOLE, 3, draw_hold},
 	{COMMAND_RESERVE, 12, draw_reserve},
 	{COMMAND_HOLD_NUMBERS, 6, draw_hold},
 	{COMMAND_HOLD_UNUSED, 6, draw_hold},

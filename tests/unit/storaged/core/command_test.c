@@ -72,6 +72,9 @@ static const enum command_op all_ops[] = {
 	COMMAND_REHASH,
 	COMMAND_WRITE_RANGES,
 	COMMAND_HOLD_FILE,
+	COMMAND_EXPIRE_CLAIMING,
+	COMMAND_LOCK_RECLAIM,
+	COMMAND_HOLD_WHOLE,
 };
 #define OPS (sizeof(all_ops) / sizeof(all_ops[0]))
 
@@ -198,7 +201,14 @@ static void make_sound(enum command_op op, struct command *command)
 	case COMMAND_SECRET:
 		command->data = testfs_text("sixteen bytes is");
 		break;
+	case COMMAND_LOCK_RECLAIM:
+		command->ino = 5;
+		command->target = 65;
+		command->flags = COMMAND_LOCK_UNTOUCHED;
+		command->data = testfs_text("locks");
+		break;
 	case COMMAND_HOLD:
+	case COMMAND_HOLD_WHOLE:
 		command->ino = 5;
 		command->target = 65;
 		command->offset = 4096;
@@ -475,6 +485,10 @@ static uint8_t released_version(enum command_op op)
 	case COMMAND_CALL_SESSIONS:
 	case COMMAND_FENCE:
 		return 26;
+	case COMMAND_EXPIRE_CLAIMING:
+	case COMMAND_LOCK_RECLAIM:
+	case COMMAND_HOLD_WHOLE:
+		return 27;
 	case COMMAND_EXPIRE_KEEPING:
 		return 22;
 	case COMMAND_SECRET:

@@ -247,7 +247,8 @@ static void check_nothing_is_left(struct mixed *m)
 		/* A fence stays for ever. */
 		if (kind == KEY_PROFILE && value.data[0] != 0)
 			continue;
-		if (kind == KEY_INODE || kind == KEY_XATTR || kind == KEY_OWNER)
+		if (kind == KEY_INODE || kind == KEY_XATTR ||
+		    kind == KEY_OWNER || kind == KEY_CLAIM)
 			assert_int_equal(key_first_number(key.data),
 					 INODE_ROOT);
 		else if (kind != KEY_META && kind != KEY_SECRET &&

@@ -14,7 +14,6 @@
 #include "client/lib/session.h"
 #include "client/mount/base/opens.h"
 #include "client/mount/base/requests.h"
-#include "client/mount/core/risks.h"
 #include "client/mount/file/files.h"
 #include "client/mount/lock/saved_locks.h"
 #include "common/os/clock.h"
@@ -322,55 +321,42 @@ static void a_file_reports_the_data_that_a_crash_has_lost(void **state)
 	inodes_fini(&inodes);
 }
 
-static void add_loss(void *losses, const struct loss *loss)
-{
-	losses_add(losses, loss);
-}
-
-static uint64_t attach(struct losses *losses, struct risks *risks)
+static void attach(struct losses *losses)
 {
 	*losses = (struct losses){.count = 0};
-	*risks = (struct risks){.lost = add_loss, .lost_ctx = losses};
 	losses_attach(losses, &mountstate->losses, &mountstate->loss_writers);
-	return risks_attach(risks, &mountstate->losses, false);
 }
 
-static void change_under_a_delegation(void)
+static void lose_two_files_and_report_one(void)
 {
+	const int32_t writer = 77;
 	struct losses losses;
-	struct risks risks;
 
-	(void)attach(&losses, &risks);
-	for (uint64_t ino = 1; ino <= 4; ino++) {
-		risks_add(&risks,
-			  (struct loss_risk){ino, ino, true, false, 77});
-		if (ino == 2)
-			risks_lose(&risks, 2);
-	}
+	attach(&losses);
+	for (uint64_t ino = 1; ino <= 2; ino++)
+		losses_add(&losses,
+			   &(struct loss){ino, &writer, 1, RFS_ERR_IO});
 	(void)losses_check(&losses, &(struct loss_cursor){.ino = 2}, LOSS_SYNC,
-			   77);
-	risks_commit(&risks, 3);
+			   writer);
 }
 
-static void delegated_changes_are_reported_if_lost(void **state)
+static void an_unreported_loss_outlasts_crashes(void **state)
 {
 	struct losses losses;
-	struct risks risks;
 
 	(void)state;
-	crash_in(change_under_a_delegation, 0);
+	crash_in(lose_two_files_and_report_one, 0);
 	for (int round = 0; round < 2; round++) {
-		assert_int_equal(attach(&losses, &risks), round == 0);
-		for (uint64_t ino = 1; ino <= 5; ino++) {
+		attach(&losses);
+		for (uint64_t ino = 1; ino <= 3; ino++) {
 			const struct loss_cursor cursor =
 				losses_open(&losses, ino, 77);
 
-			assert_int_equal(cursor.inherits, ino == 1 || ino == 4);
+			assert_int_equal(cursor.inherits, ino == 1);
 			assert_int_equal(cursor.stop != RFS_ERR_OK,
 					 cursor.inherits);
 		}
 		losses_fini(&losses);
-		risks_fini(&risks);
 	}
 }
 
@@ -504,7 +490,7 @@ int main(void)
 		TEST(a_note_without_room_leaves_the_state_complete),
 		TEST(without_the_session_no_change_is_repeated),
 		TEST(a_handle_is_not_used_twice),
-		TEST(delegated_changes_are_reported_if_lost),
+		TEST(an_unreported_loss_outlasts_crashes),
 		TEST(a_crash_leaves_one_whole_table_of_locks),
 		TEST(tickets_outlive_the_process),
 		TEST(a_file_reports_the_data_that_a_crash_has_lost),

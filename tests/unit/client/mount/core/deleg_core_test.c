@@ -33,13 +33,23 @@ struct scene {
 	DistributedFs__FileReply reply;
 	int64_t due_raw_ns;
 	int64_t session_ns;
+	int64_t cached_raw_ns; /* of the oldest data of open files; 0: none */
 };
+
+static bool has_cached(void *ctx, int64_t raw_ns)
+{
+	const struct scene *scene = ctx;
+
+	return scene->cached_raw_ns != 0 && scene->cached_raw_ns < raw_ns;
+}
 
 static int set_up(void **state)
 {
 	struct scene *scene = calloc(1, sizeof(*scene));
 
 	deleg_core_init(&scene->core, 4 * NS_PER_SEC);
+	scene->core.has_cached = has_cached;
+	scene->core.has_cached_ctx = scene;
 	distributed_fs__file_reply__init(&scene->reply);
 	scene->now.raw_ns = 100 * NS_PER_SEC;
 	scene->session_ns = 60 * NS_PER_SEC;
@@ -57,8 +67,7 @@ static bool sends(struct scene *scene)
 
 static void hear(struct scene *scene, enum rfs_err err)
 {
-	(void)deleg_core_flush_heard(&scene->core, scene->now, err,
-				     &scene->reply);
+	deleg_core_flush_heard(&scene->core, scene->now, err, &scene->reply);
 }
 
 static int tear_down(void **state)
@@ -69,7 +78,6 @@ static int tear_down(void **state)
 	while (sends(scene))
 		hear(scene, RFS_ERR_OK);
 	assert_true(deleg_core_is_idle(&scene->core));
-	risks_fini(&scene->core.risks);
 	free(scene);
 	return 0;
 }
@@ -125,15 +133,26 @@ static void assert_returns(struct scene *scene, uint64_t done)
 	assert_int_equal(scene->request.flags, COMMAND_HOLD_END);
 }
 
-static void a_change_is_sent_after_half_of_the_commit_time(void **state)
+static void a_batch_is_sent_within_250_ms_of_its_first_change(void **state)
 {
+	const struct command chmod = {.op = COMMAND_SETATTR,
+				      .ino = DIR,
+				      .set_mask = COMMAND_SET_MODE};
+	struct deleg_core_change later = {.command = &chmod, .file_ns = 1};
 	struct scene *scene = *state;
 
 	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
 	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
 	assert_false(sends(scene));
-	assert_int_equal(scene->due_raw_ns - scene->now.raw_ns, 2 * NS_PER_SEC);
-	scene->now.raw_ns = scene->due_raw_ns;
+	const int64_t due_raw_ns = scene->due_raw_ns;
+
+	assert_in_range(due_raw_ns - scene->now.raw_ns, 100 * NS_PER_MS,
+			250 * NS_PER_MS);
+	scene->now.raw_ns = due_raw_ns - 1;
+	assert_int_equal(deleg_core_change(&scene->core, scene->now, &later),
+			 DELEG_CORE_DONE);
+	assert_false(sends(scene));
+	scene->now.raw_ns = due_raw_ns;
 	assert_true(sends(scene));
 	assert_true(scene->request.data.len > 0);
 	hear(scene, RFS_ERR_OK);
@@ -197,7 +216,7 @@ static void a_leader_with_a_full_disk_loses_no_change(void **state)
 	(void)deleg_core_sync(&scene->core);
 	assert_true(sends(scene));
 	hear(scene, RFS_ERR_NOSPC);
-	assert_int_equal(scene->core.risks.loss_count, 0);
+	assert_int_equal(scene->core.loss_err, RFS_ERR_OK);
 	scene->now.raw_ns += NS_PER_SEC;
 	assert_true(sends(scene));
 	assert_true(scene->request.data.len > 0);
@@ -571,10 +590,120 @@ static void slow_streams_take_no_delegation(void **state)
 	assert_true(second_file_pays(*state, MIB, 3 * NS_PER_SEC));
 }
 
+/* --- a lapse (H13, F50) --- */
+
+static void send_late(struct scene *scene, bool has_parts, enum rfs_err err)
+{
+	assert_true(sends(scene));
+	assert_int_equal(scene->request.flags, COMMAND_HOLD_LATE);
+	assert_int_equal(scene->request.data.len > 0, has_parts);
+	hear(scene, err);
+}
+
+static void assert_ends(struct scene *scene, uint64_t done, bool is_lost)
+{
+	assert_int_equal(
+		(deleg_core_take_effects(&scene->core) & DELEG_CORE_LOST) != 0,
+		is_lost);
+	assert_returns(scene, done);
+	hear(scene, RFS_ERR_OK);
+	assert_int_equal(
+		deleg_core_barrier_end(&scene->core, scene->core.change),
+		is_lost ? RFS_ERR_HOLD_LOST : RFS_ERR_OK);
+}
+
+static void learn_of_lapse(struct scene *scene)
+{
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	(void)deleg_core_sync(&scene->core);
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_HOLD_LOST);
+}
+
+static void a_refused_late_batch_loses_the_core_for_good(void **state)
+{
+	struct scene *scene = *state;
+
+	learn_of_lapse(scene);
+	send_late(scene, true, RFS_ERR_HOLD_LOST);
+	assert_ends(scene, 0, true);
+	assert_int_equal(scene->core.lost_changes, 1);
+}
+
+static void a_refusal_after_the_last_part_loses_nothing(void **state)
+{
+	struct scene *scene = *state;
+
+	learn_of_lapse(scene);
+	scene->reply.value = 1;
+	send_late(scene, true, RFS_ERR_HOLD_LOST);
+	assert_ends(scene, 1, false);
+}
+
+static void a_late_batch_also_admits_the_cached_data(void **state)
+{
+	struct scene *scene = *state;
+
+	scene->cached_raw_ns = scene->now.raw_ns;
+	learn_of_lapse(scene);
+	send_late(scene, true, RFS_ERR_OK);
+	assert_ends(scene, 1, false);
+}
+
+/* The data was written so long after the end of the lease. */
+static void outlast_lease(struct scene *scene, int64_t written_ns)
+{
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	scene->now.raw_ns += scene->core.lease.whole_ns;
+	scene->cached_raw_ns = scene->now.raw_ns + written_ns;
+	scene->now.raw_ns += NS_PER_SEC;
+}
+
+static void cached_data_asks_by_an_empty_late_batch(void **state)
+{
+	struct scene *scene = *state;
+
+	outlast_lease(scene, -1);
+	send_late(scene, false, RFS_ERR_TIMEDOUT);
+	scene->now.raw_ns += NS_PER_SEC;
+	send_late(scene, false, RFS_ERR_OK);
+	assert_ends(scene, 0, false);
+}
+
+static void a_refusal_of_cached_data_is_a_loss(void **state)
+{
+	struct scene *scene = *state;
+
+	outlast_lease(scene, -1);
+	send_late(scene, false, RFS_ERR_HOLD_LOST);
+	assert_ends(scene, 0, true);
+}
+
+static void data_from_after_the_lease_needs_no_question(void **state)
+{
+	outlast_lease(*state, 1);
+	assert_ends(*state, 0, false);
+}
+
+/* The cluster would refuse the question if the first end has arrived. */
+static void an_end_that_was_sent_is_repeated_without_a_question(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	scene->cached_raw_ns = scene->now.raw_ns;
+	deleg_core_recalled(&scene->core, scene->now, &recall);
+	assert_returns(scene, 0);
+	hear(scene, RFS_ERR_UNKNOWN);
+	scene->now.raw_ns += 2 * scene->core.lease.whole_ns;
+	assert_ends(scene, 0, false);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_change_is_sent_after_half_of_the_commit_time),
+		TEST(a_batch_is_sent_within_250_ms_of_its_first_change),
 		TEST(only_a_new_inode_needs_numbers),
 		TEST(numbers_rise_although_answers_overtake),
 		TEST(a_listing_begins_no_delegation),
@@ -595,6 +724,13 @@ int main(void)
 		TEST(only_a_run_of_reads_renews_the_lease_of_the_node),
 		TEST(a_refusal_that_lasts_has_a_reason),
 		TEST(slow_streams_take_no_delegation),
+		TEST(a_refused_late_batch_loses_the_core_for_good),
+		TEST(a_refusal_after_the_last_part_loses_nothing),
+		TEST(a_late_batch_also_admits_the_cached_data),
+		TEST(cached_data_asks_by_an_empty_late_batch),
+		TEST(a_refusal_of_cached_data_is_a_loss),
+		TEST(data_from_after_the_lease_needs_no_question),
+		TEST(an_end_that_was_sent_is_repeated_without_a_question),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

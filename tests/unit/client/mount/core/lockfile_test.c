@@ -178,6 +178,7 @@ static void lost_locks_keep_their_fence_until_they_are_released(void **state)
 	take_under_delegation(file);
 	ask(file, &request, LOCKFILE_TAKE, 1);
 	CALLS(file, CONFIRM, NO_SESSION, 0);
+	CALLS(file, OPEN, OK, 0);
 	ends_with(file, RFS_ERR_IO);
 	ask(file, &request, LOCKFILE_RELEASE, 0);
 	NEEDS(file, WRITE);
@@ -185,6 +186,67 @@ static void lost_locks_keep_their_fence_until_they_are_released(void **state)
 	NEEDS(file, FENCE);
 	assert_int_equal(file->fence, 0);
 	ends_with(file, RFS_ERR_OK);
+}
+
+static void locks_go_on_in_the_session_that_got_them_back(void **state)
+{
+	struct lockfile *file = *state;
+
+	take_under_delegation(file);
+	file->heir = SESSION + 1;
+	assert_int_equal(lockfile_session(file), SESSION + 1);
+	file->recalled = true;
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, NO_SESSION, 0);
+	CALLS(file, OPEN, OK, 0);
+	NEEDS(file, CALL);
+	assert_int_equal(file->call.op, LOCKCALL_RESET);
+	assert_int_equal(file->call.session, SESSION + 1);
+	assert_int_equal(file->call.table->count, 1);
+	NEEDS(file, FENCE);
+	assert_int_equal(file->fence, SESSION + 1);
+	assert_int_equal(file->held_in, SESSION + 1);
+	assert_false(file->lost);
+}
+
+static void an_outage_after_the_session_loses_no_lock(void **state)
+{
+	struct lockfile *file = *state;
+
+	take_under_delegation(file);
+	file->recalled = true;
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, NO_SESSION, 0);
+	CALLS(file, OPEN, TIMEDOUT, 0);
+	NEEDS(file, NOTHING);
+	assert_false(file->lost);
+	assert_int_equal(file->fence, SESSION);
+	assert_int_equal(file->table.count, 1);
+}
+
+static void an_heir_of_an_earlier_outage_keeps_no_lock(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	take_under_delegation(file);
+	file->heir = SESSION;
+	ask(file, &request, LOCKFILE_TAKE, 1);
+	CALLS(file, CONFIRM, NO_SESSION, 0);
+	CALLS(file, OPEN, OK, 0);
+	ends_with(file, RFS_ERR_IO);
+}
+
+static void unsent_changes_are_written_before_a_release(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request = {
+		.op = LOCKFILE_RELEASE, .lock.owner = 1, .sends_first = true};
+
+	take_under_delegation(file);
+	lockfile_begin_quick(file, &request);
+	NEEDS(file, WRITE);
+	assert_int_equal(file->table.count, 1);
 }
 
 static void the_next_process_fences_and_restates_its_locks(void **state)
@@ -305,6 +367,10 @@ int main(void)
 		TEST(a_release_beside_other_locks_reaches_the_cluster),
 		TEST(a_return_that_fails_is_repeated_after_a_pause),
 		TEST(lost_locks_keep_their_fence_until_they_are_released),
+		TEST(locks_go_on_in_the_session_that_got_them_back),
+		TEST(an_outage_after_the_session_loses_no_lock),
+		TEST(an_heir_of_an_earlier_outage_keeps_no_lock),
+		TEST(unsent_changes_are_written_before_a_release),
 		TEST(the_next_process_fences_and_restates_its_locks),
 		TEST(without_locks_in_the_cluster_the_mount_decides),
 		TEST(an_old_cluster_ends_a_doubt_ticket_by_ticket),

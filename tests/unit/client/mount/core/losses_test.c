@@ -13,11 +13,7 @@ static struct losses losses;
 
 static void lose(uint64_t ino, int32_t writer)
 {
-	struct loss_risk risk = {.ino = ino, .is_data = true, .writer = writer};
-
-	losses_add(&losses, &(struct loss){.risks = &risk,
-					   .risk_count = 1,
-					   .cause = RFS_ERR_DQUOT});
+	losses_add(&losses, &(struct loss){ino, &writer, 1, RFS_ERR_DQUOT});
 }
 
 static int set_up(void **state)
@@ -98,11 +94,11 @@ static void after_the_writers_end_only_one_sync_fails(void **state)
 	(void)state;
 	losses_reap(&losses, INO, none_lives);
 	assert_false(fails(INO, LOSS_USE, OTHER));
-	assert_int_equal(losses_rely_on(&losses, INO, false), RFS_ERR_DQUOT);
-	assert_int_equal(losses_rely_on(&losses, INO, false), RFS_ERR_DQUOT);
+	assert_int_equal(losses_rely_on(&losses, INO), RFS_ERR_DQUOT);
+	assert_int_equal(losses_rely_on(&losses, INO), RFS_ERR_DQUOT);
 	assert_true(fails(INO, LOSS_SYNC, OTHER));
 	assert_false(fails(INO, LOSS_SYNC, OTHER));
-	assert_int_equal(losses_rely_on(&losses, INO, false), RFS_ERR_OK);
+	assert_int_equal(losses_rely_on(&losses, INO), RFS_ERR_OK);
 }
 
 static void an_unknown_writer_may_be_anybody(void **state)
@@ -117,7 +113,7 @@ static void an_emptied_file_lacks_nothing(void **state)
 {
 	(void)state;
 	losses_emptied(&losses, INO);
-	assert_int_equal(losses_rely_on(&losses, INO, false), RFS_ERR_OK);
+	assert_int_equal(losses_rely_on(&losses, INO), RFS_ERR_OK);
 	assert_false(fails(INO, LOSS_SYNC, WRITER));
 }
 

@@ -1,5 +1,5 @@
 /* A mount's delegation beside a node that answers, falls silent, or has taken
- * the delegation back: rules H7 to H9. */
+ * the delegation back: rules H7, H8 and F50. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,6 +30,7 @@ struct scene {
 	struct files files;
 	struct inodes inodes;
 	struct deleg_state deleg;
+	struct ownership ownership;
 	/* The node. */
 	DistributedFs__FileAttr attr;
 	_Atomic uint32_t batch_err; /* BUSY: it never gets through */
@@ -129,7 +130,8 @@ static enum rfs_err make_dir(struct scene *scene, const char *name)
 	return err;
 }
 
-/* DIR is held, and one change waits. The lease is long, for a busy host. */
+/* DIR is held, and one change waits. For a busy host, the lease is long,
+ * and the change is not due for an hour. */
 static int set_up(void **state)
 {
 	struct scene *scene = aligned_alloc(64, sizeof(*scene));
@@ -137,6 +139,8 @@ static int set_up(void **state)
 	memset(scene, 0, sizeof(*scene));
 	fake_start(&scene->fake, answer, scene);
 	assert_int_equal(raftfs_open(scene->fake.path, &scene->fs), RFS_ERR_OK);
+	scene->fs->shared->owner.state = &scene->ownership;
+	scene->fs->shared->owner.channel = &scene->fs->shared->channel;
 	cache_init(&scene->cache, scene->fs, 0);
 	files_init(&scene->files, &scene->inodes);
 	recall_listener_init(&scene->recalls, scene->fs);
@@ -147,12 +151,15 @@ static int set_up(void **state)
 	inodes_init(&scene->inodes);
 	scene->deleg.inodes = &scene->inodes;
 	assert_true(inodes_count(&scene->inodes, DIR, true, RAFTFS_ROOT_INO));
+	scene->deleg.core.retry_raw_ns = INT64_MAX;
 	assert_int_equal(make_dir(scene, "outside"), RFS_ERR_OK);
 	assert_int_equal(make_dir(scene, "held"), RFS_ERR_OK);
 	assert_int_equal(scene->changes, 1);
 	pthread_mutex_lock(&scene->deleg.lock);
 	assert_int_equal(scene->deleg.core.lease.whole_ns, 8300 * NS_PER_MS);
 	scene->deleg.core.lease.whole_ns = HOUR_NS;
+	scene->deleg.core.outbox.batches->since_raw_ns += HOUR_NS;
+	scene->deleg.core.retry_raw_ns = 0;
 	pthread_mutex_unlock(&scene->deleg.lock);
 	*state = scene;
 	return 0;
@@ -193,21 +200,6 @@ static void age_lease(struct scene *scene, int64_t raw_ns, int64_t slept_ns)
 	scene->deleg.core.lease.start.raw_ns -= raw_ns;
 	scene->deleg.slept_ns -= slept_ns;
 	pthread_mutex_unlock(&scene->deleg.lock);
-}
-
-static void lose_hold(struct scene *scene)
-{
-	scene->batch_err = RFS_ERR_HOLD_LOST;
-	assert_int_equal(deleg_sync(&scene->deleg, scene->fs), RFS_ERR_OK);
-}
-
-static enum rfs_err sync_new_descriptor(struct scene *scene, uint64_t ino)
-{
-	struct mountstate_open open = {.ino = ino};
-
-	stops_open(&scene->files.stops, &open);
-	assert_int_equal(deleg_sync(&scene->deleg, scene->fs), RFS_ERR_OK);
-	return stops_check(&scene->files.stops, &open, LOSS_SYNC, 0, 0);
 }
 
 /* --- H7 --- */
@@ -291,7 +283,7 @@ static void after_the_lease_the_mount_answers_nothing(void **state)
 	assert_nothing_is_answered(scene);
 	/* An outage alone loses nothing. */
 	resume_batches(scene);
-	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->deleg, scene->fs), RFS_ERR_OK);
 	assert_int_equal(scene->batches, 1);
 	assert_int_equal(scene->ends_with_changes, 0);
 }
@@ -407,72 +399,49 @@ static void an_earlier_release_gives_no_hold(void **state)
 	assert_int_equal(scene->changes, 3);
 }
 
-/* --- H9 --- */
+/* --- F50 --- */
 
-static void only_the_inode_that_suffered_reports_a_loss(void **state)
+static void a_loss_stops_the_mount_and_is_counted_once(void **state)
 {
 	struct scene *scene = *state;
-
-	lose_hold(scene);
-	scene->batch_err = RFS_ERR_OK;
-	assert_int_equal(make_dir(scene, "after"), RFS_ERR_OK);
-	assert_int_equal(sync_new_descriptor(scene, ELSEWHERE), RFS_ERR_OK);
-	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY),
-			 RFS_ERR_HOLD_LOST);
-	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
-	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
-	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_OK);
-}
-
-static enum rfs_err mkdir_during_loss(struct scene *scene, uint64_t dir)
-{
-	const struct raftfs_new as = {.mode = 0755};
 	struct raftfs_attr attr;
 
 	scene->batch_err = RFS_ERR_HOLD_LOST;
-	return raftfs_mkdir(scene->fs, dir, "x", &as, &attr);
+	assert_int_equal(deleg_sync(&scene->deleg, scene->fs),
+			 RFS_ERR_HOLD_LOST);
+	assert_true(scene->ownership.is_stopped);
+	scene->batch_err = RFS_ERR_OK;
+	assert_int_not_equal(raftfs_getattr(scene->fs, ELSEWHERE, &attr),
+			     RFS_ERR_OK);
+	assert_int_not_equal(make_dir(scene, "after"), RFS_ERR_OK);
+	assert_int_equal(deleg_take_lost(&scene->deleg), 1);
+	assert_int_equal(deleg_take_lost(&scene->deleg), 0);
 }
 
 static void a_change_that_waited_for_lost_ones_fails(void **state)
 {
 	struct scene *scene = *state;
-
-	assert_int_equal(mkdir_during_loss(scene, DIR), RFS_ERR_HOLD_LOST);
-	assert_int_equal(scene->changes, 1);
-}
-
-static void a_change_elsewhere_goes_on_after_the_wait(void **state)
-{
-	struct scene *scene = *state;
-
-	assert_int_equal(mkdir_during_loss(scene, ELSEWHERE), RFS_ERR_OK);
-	assert_int_equal(scene->changes, 2);
-}
-
-static void reading_works_and_an_unmount_names_any_loss(void **state)
-{
-	struct scene *scene = *state;
+	const struct raftfs_new as = {.mode = 0755};
 	struct raftfs_attr attr;
 
-	lose_hold(scene);
-	assert_int_equal(raftfs_getattr(scene->fs, DIR, &attr), RFS_ERR_OK);
-	assert_int_equal(raftfs_pin(scene->fs, ELSEWHERE), RFS_ERR_OK);
-	assert_int_equal(raftfs_unpin(scene->fs, ELSEWHERE), RFS_ERR_OK);
-	assert_int_equal(sync_new_descriptor(scene, DIR), RFS_ERR_HOLD_LOST);
-	assert_int_equal(stops_take_changes(&scene->files.stops), 1);
-	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+	scene->batch_err = RFS_ERR_HOLD_LOST;
+	assert_int_not_equal(
+		raftfs_mkdir(scene->fs, ELSEWHERE, "x", &as, &attr),
+		RFS_ERR_OK);
+	assert_int_equal(scene->changes, 1);
 }
 
 static void a_hold_that_is_lost_without_changes_is_no_loss(void **state)
 {
 	struct scene *scene = *state;
 
-	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->deleg, scene->fs), RFS_ERR_OK);
 	scene->batch_err = RFS_ERR_HOLD_LOST;
 	scene->hold_err = RFS_ERR_LOCKED;
 	await_end(scene);
 	assert_int_equal(make_dir(scene, "after"), RFS_ERR_OK);
-	assert_int_equal(sync_new_descriptor(scene, LOSSES_ANY), RFS_ERR_OK);
+	assert_int_equal(deleg_sync(&scene->deleg, scene->fs), RFS_ERR_OK);
+	assert_false(scene->ownership.is_stopped);
 }
 
 int main(void)
@@ -491,10 +460,8 @@ int main(void)
 		TEST(the_lease_counts_from_the_first_attempt),
 		TEST(a_hold_given_back_while_it_is_taken_does_not_begin),
 		TEST(an_earlier_release_gives_no_hold),
-		TEST(only_the_inode_that_suffered_reports_a_loss),
-		TEST(a_change_elsewhere_goes_on_after_the_wait),
+		TEST(a_loss_stops_the_mount_and_is_counted_once),
 		TEST(a_change_that_waited_for_lost_ones_fails),
-		TEST(reading_works_and_an_unmount_names_any_loss),
 		TEST(a_hold_that_is_lost_without_changes_is_no_loss),
 	};
 

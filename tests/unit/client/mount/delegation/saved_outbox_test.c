@@ -19,17 +19,16 @@ static struct process {
 	struct saved_outbox saved;
 } dead, next;
 
+/* False: changes are lost. */
 static bool start(struct process *process, bool has_crashed)
 {
 	process->saved.copies = NULL;
 	deleg_core_init(&process->core, 1);
 	mountstate_resume();
 	saved_changes_resume(has_crashed);
-	const bool is_restored = saved_outbox_attach(
-		&process->saved, &process->core, has_crashed);
-
+	saved_outbox_attach(&process->saved, &process->core, has_crashed);
 	(void)saved_changes_end_resume();
-	return is_restored;
+	return process->core.loss_err == RFS_ERR_OK;
 }
 
 static bool save(void *ctx, const struct outcopy *copy)
@@ -37,34 +36,32 @@ static bool save(void *ctx, const struct outcopy *copy)
 	return dead.core.save(ctx, copy, NULL, 0);
 }
 
-static void write_at(uint64_t offset, bool is_fenced)
+static void write_at(uint64_t offset)
 {
 	const struct command write = {.op = COMMAND_WRITE,
 				      .ino = 100,
 				      .offset = offset,
 				      .data = {(const uint8_t *)"x", 1}};
-	const struct outchange change = {.command = &write,
-					 .is_fenced = is_fenced,
-					 .save = save,
-					 .save_ctx = &dead.saved};
+	const struct outchange change = {
+		.command = &write, .save = save, .save_ctx = &dead.saved};
 
 	assert_int_equal(outbox_add(&dead.core.outbox, &change), RFS_ERR_OK);
 }
 
-/* Four consecutive writes make three parts: the first two are being sent. */
+/* Four writes make three parts: the first two are being sent. */
 static int set_up(void **state)
 {
 	(void)state;
 	assert_int_equal(mountstate_create(), RFS_ERR_OK);
-	assert_false(start(&dead, false));
+	assert_true(start(&dead, false));
 	assert_true(outbox_init(&dead.core.outbox, 5));
 	dead.core.number = HOLD;
 	saved_outbox_update(&dead.saved, &dead.core);
-	write_at(0, false);
-	write_at(1, false);
+	write_at(0);
+	write_at(1);
 	assert_non_null(outbox_next(&dead.core.outbox, true));
-	write_at(2, false);
-	write_at(3, true);
+	write_at(2);
+	write_at(4);
 	return 0;
 }
 
@@ -113,7 +110,7 @@ static void copies_of_committed_parts_are_left_out(void **state)
 	assert_int_equal(first_request().offset, 1);
 }
 
-static void after_damage_the_delegation_is_only_returned(void **state)
+static void after_damage_all_is_lost_and_returned(void **state)
 {
 	(void)state;
 	dead.saved.copies->prev->head[9] ^= 1;
@@ -122,12 +119,31 @@ static void after_damage_the_delegation_is_only_returned(void **state)
 	assert_int_equal(first_request().flags, COMMAND_HOLD_END);
 }
 
+static void a_crash_without_changes_loses_nothing(void **state)
+{
+	(void)state;
+	dead.core.number = 0;
+	saved_outbox_update(&dead.saved, &dead.core);
+	assert_true(start(&next, true));
+}
+
+static void changes_that_release_0_10_did_not_save_are_lost(void **state)
+{
+	(void)state;
+	dead.core.number = 0;
+	saved_outbox_update(&dead.saved, &dead.core);
+	mountstate->losses.has_risks[0] = 1;
+	assert_false(start(&next, true));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(the_next_process_sends_the_same_parts),
 		TEST(copies_of_committed_parts_are_left_out),
-		TEST(after_damage_the_delegation_is_only_returned),
+		TEST(after_damage_all_is_lost_and_returned),
+		TEST(a_crash_without_changes_loses_nothing),
+		TEST(changes_that_release_0_10_did_not_save_are_lost),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

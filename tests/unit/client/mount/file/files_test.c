@@ -187,8 +187,7 @@ static void data_that_fails_with_attributes_is_reported(void **state)
 	put(s, file, "abc");
 	assert_false(set_mode(s, RFS_ERR_NOSPC));
 	assert_int_equal(s->tree.setattrs, 0);
-	assert_int_equal(stops_rely_on(&s->files.stops, s->ino, false),
-			 RFS_ERR_NOSPC);
+	assert_int_equal(stops_rely_on(&s->files.stops, s->ino), RFS_ERR_NOSPC);
 	files_close(&s->files, s->fs, file);
 }
 

@@ -76,8 +76,13 @@ static void a_former_holder_stays_stopped(void **state)
 	uint64_t fence;
 
 	(void)state;
-	assert_non_null(stops_add_holder(&stops, SESSION, HOLDER, 0));
-	assert_non_null(stops_add_holder(&stops, SESSION + 1, OTHER, 0));
+	stops_lose_holder(&stops, stops_add_holder(&stops, SESSION, HOLDER, 0));
+	assert_non_null(stops_add_holder(&stops, SESSION, OTHER, 0));
+	stops_move_holders(&stops, SESSION + 1);
+	assert_int_equal(
+		stops_fence(&stops, NULL, before, OTHER, false, &fence),
+		RFS_ERR_OK);
+	assert_int_equal(fence, SESSION + 1);
 	restart();
 	assert_int_equal(
 		stops_fence(&stops, NULL, before, HOLDER, true, &fence),

@@ -531,6 +531,7 @@ static void a_write_under_a_lock_ends_with_its_session(void **state)
 	/* As after a long pause: the library has opened another session. */
 	pthread_mutex_lock(&scene->fs->shared->channel.lock);
 	scene->fs->shared->channel.inflight.session.id++;
+	scene->fs->shared->channel.inflight.session.latest_id++;
 	pthread_mutex_unlock(&scene->fs->shared->channel.lock);
 	(void)drain(scene);
 	assert_int_equal(scene->lost, RFS_ERR_IO);

@@ -127,8 +127,10 @@ static struct raftfs *fs;
 static struct files files;
 static struct handle *handle;
 
-static enum rfs_err before_session(void *ctx, struct raftfs *opening)
+static enum rfs_err before_session(void *ctx, struct raftfs *opening,
+				   struct session_change *change)
 {
+	(void)change;
 	return files_fence_overtaken(ctx, opening);
 }
 

@@ -872,15 +872,19 @@ static void next_session(struct client *client)
 	client->seq = 0;
 }
 
-static void hold_lapsing(struct client *client)
+static void hold_with(struct client *client, enum command_op op, uint64_t dir)
 {
-	const struct command take = {.op = COMMAND_HOLD_LAPSING,
-				     .ino = INODE_ROOT};
+	const struct command take = {.op = op, .ino = dir};
 
 	assert_int_equal(ask(client, take), RFS_ERR_OK);
 	client->hold = client->fs->result.raft_index;
 	take_numbers(client);
 	begin(client);
+}
+
+static void hold_lapsing(struct client *client)
+{
+	hold_with(client, COMMAND_HOLD_LAPSING, INODE_ROOT);
 }
 
 static struct command chown_of(uint64_t ino)
@@ -921,7 +925,7 @@ static void late_parts_happen_once_beside_other_changes(void **state)
 			 RFS_ERR_NOENT);
 }
 
-static void late_parts_stop_at_a_file_that_another_has_changed(void **state)
+static void old_late_parts_stop_at_a_file_that_another_changed(void **state)
 {
 	struct client a = join(*state), b = join(*state);
 	const uint64_t file = make(a.fs, COMMAND_CREATE, INODE_ROOT, "f");
@@ -1035,6 +1039,268 @@ static void lapsed_holds_are_private_and_limited(void **state)
 	a.fs->ts_ns += LAPSED_KEPT_NS;
 	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_OK);
 	assert_int_equal(send(&b, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
+/* --- delegations that lapse as a whole (H13) --- */
+
+/* /d is held and has the file f. The directory /e has the file g. */
+struct lapse {
+	struct client holder, other;
+	uint64_t dir, file, outside, outside_file;
+};
+
+/* The holder has not sent its mkdir of /d/late. */
+static void hold_whole(struct testfs *fs, struct lapse *l)
+{
+	l->holder = join(fs);
+	l->other = join(fs);
+	l->dir = make(fs, COMMAND_MKDIR, INODE_ROOT, "d");
+	l->file = make(fs, COMMAND_CREATE, l->dir, "f");
+	l->outside = make(fs, COMMAND_MKDIR, INODE_ROOT, "e");
+	l->outside_file = make(fs, COMMAND_CREATE, l->outside, "g");
+	hold_with(&l->holder, COMMAND_HOLD_WHOLE, l->dir);
+	add(&l->holder, named(COMMAND_MKDIR, l->dir, "late"),
+	    l->holder.next_ino++);
+}
+
+static bool has_name(struct testfs *fs, uint64_t dir, const char *name)
+{
+	struct inode inode;
+
+	return testfs_lookup(fs, dir, name, &inode) == RFS_ERR_OK;
+}
+
+static struct command write_of(uint64_t ino)
+{
+	struct command write = {
+		.op = COMMAND_WRITE, .ino = ino, .data = testfs_text("data")};
+
+	testfs_sha256(write.data.data, write.data.bytes, write.sha256);
+	return write;
+}
+
+static struct command rename_of(uint64_t dir, const char *name, uint64_t to_dir,
+				const char *to_name)
+{
+	struct command command = named(COMMAND_RENAME, dir, name);
+
+	command.target = to_dir;
+	command.target_name = testfs_text(to_name);
+	return command;
+}
+
+/* False: there are no more. */
+static bool change_within(const struct lapse *l, size_t index,
+			  struct command *change)
+{
+	const struct bytes name = testfs_text("user.x");
+	const struct command changes[] = {
+		write_of(l->file),
+		chown_of(l->file),
+		chown_of(l->dir),
+		{.op = COMMAND_SETATTR,
+		 .ino = l->file,
+		 .set_mask = COMMAND_SET_SIZE,
+		 .size_bytes = 9},
+		{.op = COMMAND_FALLOCATE, .ino = l->file, .length = 9},
+		{.op = COMMAND_SETXATTR, .ino = l->file, .name = name},
+		{.op = COMMAND_PUT, .ino = l->dir, .name = name},
+		{.op = COMMAND_PUT, .ino = l->dir, .name = testfs_text("f")},
+		{.op = COMMAND_LINK,
+		 .ino = l->outside,
+		 .name = name,
+		 .target = l->file},
+		{.op = COMMAND_LINK,
+		 .ino = l->dir,
+		 .name = name,
+		 .target = l->outside_file},
+		named(COMMAND_CREATE, l->dir, "new"),
+		named(COMMAND_MKDIR, l->dir, "new"),
+		named(COMMAND_UNLINK, l->dir, "f"),
+		rename_of(l->dir, "f", l->outside, "f"),
+		rename_of(l->outside, "g", l->dir, "g"),
+		rename_of(l->outside, "g", l->dir, "f"),
+		rename_of(INODE_ROOT, "d", l->outside, "d"),
+		rename_of(INODE_ROOT, "d", INODE_ROOT, "moved"),
+	};
+
+	if (index >= sizeof(changes) / sizeof(changes[0]))
+		return false;
+	*change = changes[index];
+	return true;
+}
+
+static void any_change_by_another_refuses_all_late_parts(void **state)
+{
+	struct command change;
+	struct lapse l;
+
+	(void)state;
+	for (size_t i = 0;; i++) {
+		struct testfs *fs = testfs_new();
+
+		hold_whole(fs, &l);
+		next_session(&l.holder);
+		if (!change_within(&l, i, &change)) {
+			testfs_free(fs);
+			return;
+		}
+		if (ask(&l.other, change) != RFS_ERR_OK)
+			fail_msg("change %zu fails", i);
+		for (int attempt = 0; attempt < 2; attempt++)
+			if (send(&l.holder, COMMAND_HOLD_LATE) !=
+				    RFS_ERR_HOLD_LOST ||
+			    fs->result.value != 0)
+				fail_msg("change %zu is not noticed", i);
+		assert_false(has_name(fs, l.dir, "late"));
+		testfs_free(fs);
+	}
+}
+
+static void a_removed_directory_refuses_an_empty_late_batch(void **state)
+{
+	struct client a = join(*state), b = join(*state);
+
+	hold_with(&a, COMMAND_HOLD_WHOLE,
+		  make(a.fs, COMMAND_MKDIR, INODE_ROOT, "d"));
+	next_session(&a);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_int_equal(ask(&b, named(COMMAND_RMDIR, INODE_ROOT, "d")),
+			 RFS_ERR_OK);
+	assert_int_equal(send(&a, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+}
+
+static void reads_and_changes_elsewhere_refuse_no_late_part(void **state)
+{
+	struct lapse l;
+
+	hold_whole(*state, &l);
+	next_session(&l.holder);
+	const struct command harmless[] = {
+		{.op = COMMAND_OPEN, .ino = l.file},
+		{.op = COMMAND_RELEASE, .ino = l.file},
+		{.op = COMMAND_LOCK_BORROW, .ino = l.file},
+		{.op = COMMAND_COPY,
+		 .ino = l.outside_file,
+		 .target = l.file,
+		 .length = 1},
+		write_of(l.outside_file),
+		named(COMMAND_MKDIR, INODE_ROOT, "beside"),
+	};
+
+	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
+		assert_int_equal(ask(&l.other, harmless[i]), RFS_ERR_OK);
+	assert_int_equal(ask(&l.other, named(COMMAND_MKDIR, l.dir, "f")),
+			 RFS_ERR_EXIST);
+	assert_int_equal(ask(&l.holder, chown_of(l.file)), RFS_ERR_OK);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_true(has_name(*state, l.dir, "late"));
+}
+
+/* The next holder has only the file, by its second name. */
+static enum rfs_err send_beside_next_holder(struct testfs *fs, bool has_changed)
+{
+	struct lapse l;
+
+	hold_whole(fs, &l);
+	assert_int_equal(
+		ask(&l.holder, (struct command){.op = COMMAND_LINK,
+						.ino = l.outside,
+						.name = testfs_text("f"),
+						.target = l.file}),
+		RFS_ERR_OK);
+	next_session(&l.holder);
+	hold_with(&l.other, COMMAND_HOLD_WHOLE, l.outside);
+	add(&l.other, chown_of(has_changed ? l.file : l.outside_file), 0);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_HELD);
+	assert_true(fs->effects.holds_recalled);
+	assert_false(has_name(fs, l.dir, "late"));
+	assert_int_equal(send(&l.other, COMMAND_HOLD_END), RFS_ERR_OK);
+	return send(&l.holder, COMMAND_HOLD_LATE);
+}
+
+static void unsent_changes_of_the_next_holder_come_first(void **state)
+{
+	assert_int_equal(send_beside_next_holder(*state, true),
+			 RFS_ERR_HOLD_LOST);
+}
+
+static void a_next_holder_that_changed_nothing_only_delays(void **state)
+{
+	assert_int_equal(send_beside_next_holder(*state, false), RFS_ERR_OK);
+}
+
+static void a_holder_of_other_inodes_delays_no_late_part(void **state)
+{
+	struct lapse l;
+
+	hold_whole(*state, &l);
+	next_session(&l.holder);
+	hold_with(&l.other, COMMAND_HOLD_WHOLE, l.outside);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+}
+
+static void a_refusal_counts_the_parts_that_were_done(void **state)
+{
+	struct lapse l;
+
+	hold_whole(*state, &l);
+	assert_int_equal(send(&l.holder, 0), RFS_ERR_OK);
+	l.holder.done = 0; /* the answer is lost */
+	add(&l.holder, named(COMMAND_UNLINK, l.dir, "f"), 0);
+	next_session(&l.holder);
+	assert_int_equal(ask(&l.other, chown_of(l.dir)), RFS_ERR_OK);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_HOLD_LOST);
+	assert_int_equal(l.holder.fs->result.value, 1);
+	assert_true(has_name(*state, l.dir, "f"));
+}
+
+static void late_parts_for_a_freed_file_are_passed_over(void **state)
+{
+	struct lapse l;
+
+	hold_whole(*state, &l);
+	assert_int_equal(ask(&l.holder, (struct command){.op = COMMAND_OPEN,
+							 .ino = l.file}),
+			 RFS_ERR_OK);
+	add(&l.holder, named(COMMAND_UNLINK, l.dir, "f"), 0);
+	assert_int_equal(send(&l.holder, 0), RFS_ERR_OK);
+	begin(&l.holder);
+	add(&l.holder, write_of(l.file), 0);
+	add(&l.holder, named(COMMAND_RMDIR, l.dir, "late"), 0);
+	next_session(&l.holder);
+	assert_int_equal(testfs_getattr(*state, l.file, &(struct inode){0}),
+			 RFS_ERR_NOENT);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_false(has_name(*state, l.dir, "late"));
+}
+
+static void a_holder_writes_only_after_it_returns_its_lapse(void **state)
+{
+	struct lapse l;
+
+	hold_whole(*state, &l);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_int_equal(ask(&l.holder, write_of(l.file)), RFS_ERR_HELD);
+	assert_int_equal(ask(&l.holder, write_of(l.outside_file)), RFS_ERR_OK);
+	assert_int_equal(ask(&l.other, write_of(l.file)), RFS_ERR_OK);
+	begin(&l.holder);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_END), RFS_ERR_OK);
+	assert_int_equal(ask(&l.holder, write_of(l.file)), RFS_ERR_OK);
+}
+
+static void a_lapse_without_parts_or_of_an_old_op_stops_no_write(void **state)
+{
+	struct lapse l;
+
+	hold_whole(*state, &l);
+	begin(&l.holder);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_int_equal(ask(&l.holder, write_of(l.file)), RFS_ERR_OK);
+	hold_with(&l.other, COMMAND_HOLD_WALK, l.outside);
+	add(&l.other, chown_of(l.outside), 0);
+	assert_int_equal(send(&l.other, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_int_equal(ask(&l.other, write_of(l.outside_file)), RFS_ERR_OK);
 }
 
 /* --- trees (H15) --- */
@@ -1314,11 +1580,21 @@ int main(void)
 		TEST(quotas_and_holds_exclude_one_another),
 		TEST(a_large_directory_is_held_in_steps),
 		TEST(late_parts_happen_once_beside_other_changes),
-		TEST(late_parts_stop_at_a_file_that_another_has_changed),
+		TEST(old_late_parts_stop_at_a_file_that_another_changed),
 		TEST(a_fenced_part_is_late_only_in_its_own_session),
 		TEST(a_fenced_holder_is_waited_out_and_sends_nothing),
 		TEST(an_expired_mount_can_be_fenced_until_it_is_back),
 		TEST(lapsed_holds_are_private_and_limited),
+		TEST(any_change_by_another_refuses_all_late_parts),
+		TEST(a_removed_directory_refuses_an_empty_late_batch),
+		TEST(reads_and_changes_elsewhere_refuse_no_late_part),
+		TEST(unsent_changes_of_the_next_holder_come_first),
+		TEST(a_next_holder_that_changed_nothing_only_delays),
+		TEST(a_holder_of_other_inodes_delays_no_late_part),
+		TEST(a_refusal_counts_the_parts_that_were_done),
+		TEST(late_parts_for_a_freed_file_are_passed_over),
+		TEST(a_holder_writes_only_after_it_returns_its_lapse),
+		TEST(a_lapse_without_parts_or_of_an_old_op_stops_no_write),
 		TEST(only_root_may_hold),
 		TEST(a_batch_happens_once_and_in_order),
 		TEST(nothing_happens_after_a_part_that_fails),
