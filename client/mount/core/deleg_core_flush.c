@@ -75,6 +75,12 @@ static bool must_ask(const struct deleg_core *core, struct deleg_core_now now)
 				lease->start.raw_ns + lease->whole_ns);
 }
 
+bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now)
+{
+	return !deleg_core_is_active(core, now) &&
+	       core->state == DELEG_CORE_ENDING && must_ask(core, now);
+}
+
 /* Parts are sent again until there is an answer: the cluster knows what it has
  * had. Any attempt may be the one that counted, so the lease begins with the
  * first. NULL: the delegation only ends, or its lease is renewed. The end goes

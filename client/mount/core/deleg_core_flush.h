@@ -16,6 +16,10 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 			   DistributedFs__FileRequest *request,
 			   int64_t *due_raw_ns);
 
+/* Must changes at the node wait, although no delegated change does? They must
+ * until the cluster has said that cached data may still be sent (H13). */
+bool deleg_core_flush_bars(struct deleg_core *core, struct deleg_core_now now);
+
 /* The result of that request; reply may be NULL after an error. */
 void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 			    enum rfs_err err,

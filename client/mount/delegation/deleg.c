@@ -23,6 +23,15 @@
 
 /* --- waiting for the cluster: rules H3 and H7 --- */
 
+/* Under the lock. `call` may be NULL. */
+static bool must_wait(struct deleg_state *deleg, uint64_t change,
+		      const struct call *call)
+{
+	return !deleg_core_is_settled(&deleg->core, change) ||
+	       (call != NULL && call->mutation &&
+		deleg_core_flush_bars(&deleg->core, deleg_state_now(deleg)));
+}
+
 /* Under the lock, which is given up meanwhile. TIMEDOUT. */
 static enum rfs_err settle_without_limit(struct deleg_state *deleg,
 					 struct raftfs *fs, uint64_t change,
@@ -30,7 +39,7 @@ static enum rfs_err settle_without_limit(struct deleg_state *deleg,
 {
 	int64_t ask_raw_ns = clock_raw_ns() + CHANNEL_ASK_NS;
 
-	while (!deleg_core_is_settled(&deleg->core, change)) {
+	while (must_wait(deleg, change, call)) {
 		if (deleg_state_wait(deleg, ask_raw_ns))
 			continue;
 		deleg_state_unlock(deleg);
@@ -56,7 +65,7 @@ static enum rfs_err settle(struct deleg_state *deleg, struct raftfs *fs,
 		return settle_without_limit(deleg, fs, change, call);
 	const int64_t limit_ns = deadline_raw_ns - clock_raw_ns();
 
-	while (!deleg_core_is_settled(&deleg->core, change)) {
+	while (must_wait(deleg, change, call)) {
 		const uint64_t done = deleg->core.done;
 		const int64_t before_ns = session_slowed_ns(fs);
 		const bool is_early = deleg_state_wait(deleg, deadline_raw_ns);
@@ -101,8 +110,7 @@ enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
 	deleg_state_lock(deleg);
 	const uint64_t change = deleg_core_barrier_begin(
 		&deleg->core, &call->request, call->mutation);
-
-	(void)settle(deleg, fs, change, call);
+	const enum rfs_err waited = settle(deleg, fs, change, call);
 	const enum rfs_err err = deleg_core_barrier_end(&deleg->core, change);
 
 	if (!call->mutation) {
@@ -113,7 +121,7 @@ enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
 				     &call->request);
 	}
 	deleg_state_unlock(deleg);
-	return err;
+	return err != RFS_ERR_OK ? err : waited;
 }
 
 static bool is_behind(void *ctx, uint64_t ino)

@@ -665,10 +665,14 @@ static void cached_data_asks_by_an_empty_late_batch(void **state)
 	struct scene *scene = *state;
 
 	outlast_lease(scene, -1);
+	assert_true(deleg_core_flush_bars(&scene->core, scene->now));
 	send_late(scene, false, RFS_ERR_TIMEDOUT);
+	assert_true(deleg_core_flush_bars(&scene->core, scene->now));
 	scene->now.raw_ns += NS_PER_SEC;
 	send_late(scene, false, RFS_ERR_OK);
+	assert_false(deleg_core_flush_bars(&scene->core, scene->now));
 	assert_ends(scene, 0, false);
+	assert_false(deleg_core_flush_bars(&scene->core, scene->now));
 }
 
 static void a_refusal_of_cached_data_is_a_loss(void **state)
