@@ -115,7 +115,7 @@ struct mountstate_file {
 	uint8_t is_failure_seen;
 	_Atomic uint8_t is_dirty; /* it has data that the cluster may lack */
 	uint8_t is_pinned;
-	uint8_t spare;
+	_Atomic uint8_t is_nameless;
 	struct checked_word change_count; /* saved_changes.h */
 };
 

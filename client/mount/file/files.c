@@ -82,7 +82,7 @@ static void on_lost(void *ctx, uint64_t ino, enum rfs_err err,
 	snprintf(reason, sizeof(reason), "written data is lost: %.130s",
 		 raftfs_reason());
 	if (file->files->stops_mount && !is_refused &&
-	    !file->cache.saved->is_pinned)
+	    !file->cache.saved->is_nameless)
 		owner_stop(&file->cache.fs->shared->owner, reason);
 	stops_add(stops, &loss);
 }
@@ -732,6 +732,28 @@ static void note_pinned(struct file *file, bool pinned)
 	file->pinned = pinned;
 	file->pinned_sec = pinned ? caller_now_sec() : 0;
 	file->cache.saved->is_pinned = pinned;
+	if (pinned)
+		file->cache.saved->is_nameless = true;
+}
+
+void files_set_nameless(struct files *files, uint64_t ino, bool is_nameless)
+{
+	pthread_mutex_lock(&files->lock);
+	const struct file *file = table_find(&files->by_ino, ino);
+
+	if (file != NULL)
+		file->cache.saved->is_nameless = is_nameless;
+	pthread_mutex_unlock(&files->lock);
+}
+
+bool files_is_nameless(struct files *files, uint64_t ino)
+{
+	pthread_mutex_lock(&files->lock);
+	const struct file *file = table_find(&files->by_ino, ino);
+	const bool is = file != NULL && file->cache.saved->is_nameless;
+
+	pthread_mutex_unlock(&files->lock);
+	return is;
 }
 
 /* The note names the first few openers. A roll call finds all of them. */

@@ -202,6 +202,11 @@ enum rfs_err files_set(struct files *files, struct raftfs *fs, uint64_t ino,
 RFS_MUST_USE enum rfs_err files_pin(struct files *files, struct raftfs *fs,
 				    uint64_t ino);
 
+/* Whether the open file is known to have no name. The pin comes later than the
+ * removal, and stays after a link. */
+void files_set_nameless(struct files *files, uint64_t ino, bool is_nameless);
+bool files_is_nameless(struct files *files, uint64_t ino);
+
 /* ino is open here, and pinned already. */
 void files_are_pinned(struct files *files, uint64_t ino);
 

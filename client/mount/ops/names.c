@@ -165,6 +165,9 @@ static bool is_gone(struct raftfs *fs, uint64_t ino)
 
 static enum rfs_err finish_link(struct change *change, enum rfs_err err)
 {
+	if (err == RFS_ERR_OK)
+		files_set_nameless(&change->mount->files,
+				   change->command.target, false);
 	if (err == RFS_ERR_OK && !change->is_at_node)
 		err = complete_attr(change->mount, change->fs, &change->attr);
 	if (err == RFS_ERR_NOENT && is_gone(change->fs, change->command.target))
@@ -210,10 +213,38 @@ static void pin_if_not_asked(struct mount *mount, struct raftfs *fs,
 	(void)!files_pin(&mount->files, fs, attr.ino);
 }
 
+/* The change takes this name from a file. The end of the session frees an open
+ * file that has no name, and that must not stop the mount (F50). */
+static void before_unnaming(struct change *change, uint64_t dir,
+			    struct bytes name)
+{
+	struct mount *mount = change->mount;
+	const char *text = changes_string(name);
+	struct raftfs_attr attr;
+	enum rfs_err err;
+
+	pin_if_not_asked(mount, change->fs, dir, text);
+	if (!mount->files.stops_mount || mount->files.count == 0)
+		return;
+	if (!deleg_lookup(&mount->deleg, change->fs, dir, text, &attr, &err))
+		err = cache_lookup(&mount->cache, change->fs, dir, text, &attr);
+	if (err == RFS_ERR_OK && attr.nlink == 1 &&
+	    files_is_open(&mount->files, attr.ino))
+		change->unnamed_ino = attr.ino;
+}
+
+/* Outside a delegation, another client may have made a link meanwhile. */
+static void after_unnaming(struct change *change)
+{
+	const uint64_t ino = change->unnamed_ino;
+
+	if (ino != 0 && (!change->is_at_node || is_gone(change->fs, ino)))
+		files_set_nameless(&change->mount->files, ino, true);
+}
+
 static enum rfs_err prepare_unlink(struct change *change)
 {
-	pin_if_not_asked(change->mount, change->fs, change->command.ino,
-			 changes_string(change->command.name));
+	before_unnaming(change, change->command.ino, change->command.name);
 	return RFS_ERR_OK;
 }
 
@@ -229,11 +260,13 @@ static enum rfs_err remove_at_node(struct change *change, struct raftfs *fs)
 
 static enum rfs_err finish_remove(struct change *change, enum rfs_err err)
 {
-	if (err == RFS_ERR_OK)
-		cache_unnamed(&change->mount->cache, &change->answer,
-			      change->command.ino,
-			      changes_string(change->command.name));
-	return err;
+	if (err != RFS_ERR_OK)
+		return err;
+	cache_unnamed(&change->mount->cache, &change->answer,
+		      change->command.ino,
+		      changes_string(change->command.name));
+	after_unnaming(change);
+	return RFS_ERR_OK;
 }
 
 static const struct change_kind unlink_kind = {
@@ -300,8 +333,7 @@ static enum rfs_err prepare_rename(struct change *change)
 	const struct command *command = &change->command;
 
 	if (!(command->flags & (RENAME_NOREPLACE | RENAME_EXCHANGE)))
-		pin_if_not_asked(change->mount, change->fs, command->target,
-				 changes_string(command->target_name));
+		before_unnaming(change, command->target, command->target_name);
 	const enum rfs_err err = check_moved(change->mount, change->fs,
 					     command->ino, command->name);
 
@@ -352,6 +384,7 @@ static enum rfs_err finish_rename(struct change *change, enum rfs_err err)
 	    (command->ino != command->target || strcmp(name, new_name) != 0))
 		cache_moved_from(cache, &change->answer, command->ino, name);
 	cache_named(cache, &change->answer, command->target, new_name);
+	after_unnaming(change);
 	note_move(change->mount, change->fs, renamed_ino(change),
 		  command->target, new_name);
 	if (command->flags & RENAME_EXCHANGE)

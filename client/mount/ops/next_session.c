@@ -13,7 +13,22 @@ struct reclaimed {
 	unsigned int taken_count; /* files whose locks others may have taken */
 };
 
-/* Nobody else can lock a file that has no name. It ends with its session. */
+/* A file that has no name ends with its session, so nobody took its locks. But
+ * others still find a file whose removal is unsent. */
+static enum rfs_err count_if_taken(struct files *files, struct raftfs *fs,
+				   uint64_t ino, struct reclaimed *all)
+{
+	uint64_t version;
+	const enum rfs_err err = files_is_nameless(files, ino)
+					 ? session_version(fs, ino, &version)
+					 : RFS_ERR_OK;
+
+	all->taken_count += err != RFS_ERR_NOENT;
+	return lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION
+		       ? err
+		       : RFS_ERR_OK;
+}
+
 static enum rfs_err reclaim_all(struct locks *locks, struct files *files,
 				struct raftfs *fs,
 				struct session_change *change,
@@ -29,8 +44,8 @@ static enum rfs_err reclaim_all(struct locks *locks, struct files *files,
 					 outcome);
 		if (*outcome == LOCKS_LOST || *outcome == LOCKS_PAGES_LOST)
 			change->keeps_all = false;
-		all->taken_count += *outcome == LOCKS_LOST &&
-				    files_pinned_sec(files, all->inos[i]) == 0;
+		if (*outcome == LOCKS_LOST && err == RFS_ERR_OK)
+			err = count_if_taken(files, fs, all->inos[i], all);
 	}
 	return err;
 }
