@@ -2,6 +2,7 @@
 #include "client/mount/stopped.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <stdlib.h>
 
 #include "client/mount/base/fuse_compat.h"
@@ -104,7 +105,8 @@ void stopped_answer(const struct stopped *stopped,
 void stopped_amend(const struct stopped *stopped,
 		   char reply[MOUNTCTL_TEXT_BYTES])
 {
-	if (fault_of(stopped) != NULL)
+	if (fault_of(stopped) != NULL &&
+	    strncmp(reply, MOUNTCTL_FAILED, strlen(MOUNTCTL_FAILED)) != 0)
 		snprintf(reply, MOUNTCTL_TEXT_BYTES,
 			 MOUNTCTL_FAILED "the mount has stopped: %s; changes "
 					 "that it had not committed are lost",
