@@ -16,8 +16,8 @@
  *
  * With COMMAND_HOLD_LATE the hold has lapsed, or lapses now (lapsed.h). Each
  * part then waits for others' holds and leases, as a command of its own would.
- * The batch fails with HOLD_LOST if another session has changed any inode of
- *the hold.
+ * The batch fails with HOLD_LOST once another session has changed an inode of
+ * the hold.
  *
  * A batch without parts renews the holder's lease (delegations.h).
  */
