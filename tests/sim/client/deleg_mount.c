@@ -389,15 +389,14 @@ static void hear_batch(struct deleg_mount *mount, const struct call *call)
 	const bool has_moved = call->request.session != core->outbox.session;
 	const bool had_changes = !outbox_is_empty(&core->outbox);
 	struct deleg_part part = {core->number, core->done};
-	const bool is_lost = deleg_core_flush_heard(core, now_of(mount),
-						    call->err, call->reply);
 
+	deleg_core_flush_heard(core, now_of(mount), call->err, call->reply);
 	if (is_late && call->err == RFS_ERR_OK)
 		world_cover(world_of(mount), COVER_LATE_BATCHES);
 	for (; part.index < core->done; part.index++)
 		if (has_moved && part.index >= mount->sent_in_session)
 			deleg_history_moved(mount->group->history, part);
-	if (!is_lost || core->stopping)
+	if (core->loss_err == RFS_ERR_OK || core->stopping)
 		return;
 	if (!is_late && (had_changes || call->err != RFS_ERR_HOLD_LOST))
 		world_violate(world_of(mount), 0, "early-loss",
@@ -530,7 +529,7 @@ static void set_deadline(struct deleg_op *op)
 /* True: resume() is called later. */
 static bool waits_for_barrier(struct deleg_op *op, void (*resume)(void *op))
 {
-	if (deleg_core_is_settled(&op->mount->core, op->barrier.change) ||
+	if (deleg_core_is_settled(&op->mount->core, op->barrier) ||
 	    now_of(op->mount).raw_ns >= op->deadline_ns)
 		return false;
 	wait_until(op, op->deadline_ns, resume);
@@ -545,7 +544,7 @@ static void pass_barrier(void *ctx)
 	if (waits_for_barrier(op, pass_barrier))
 		return;
 	carry_out(op->mount);
-	call->err = deleg_core_barrier_end(&op->mount->core, &op->barrier);
+	call->err = deleg_core_barrier_end(&op->mount->core, op->barrier);
 	if (!call->mutation)
 		deleg_core_mark_read(&op->mount->core, now_of(op->mount),
 				     op->mount->library->inflight.known_index,
@@ -575,7 +574,7 @@ static void run(struct deleg_op *op, struct call *call,
 {
 	op->call = call;
 	op->answered = answered;
-	op->barrier = (struct deleg_core_barrier){.change = 0};
+	op->barrier = 0;
 	if (!call->first)
 		op->barrier = deleg_core_barrier_begin(
 			&op->mount->core, &call->request, call->mutation);
@@ -918,7 +917,6 @@ static void begin_change(struct deleg_op *op)
 			world_chance(world_of(op->mount), 0.15)
 				? op->mount->library->inflight.session.id
 				: 0,
-		.origin.writer = op->process,
 		.wall_ns = WALL_NS + world_of(op->mount)->now_ns,
 	};
 }
@@ -1104,7 +1102,7 @@ static void end_fsync(void *ctx)
 
 	if (waits_for_barrier(op, end_fsync))
 		return;
-	finish(op, deleg_core_is_settled(core, op->barrier.change)
+	finish(op, deleg_core_is_settled(core, op->barrier)
 			   ? losses_check(&op->mount->losses, op->cursor,
 					  LOSS_SYNC, op->process)
 			   : RFS_ERR_TIMEDOUT);
@@ -1112,7 +1110,7 @@ static void end_fsync(void *ctx)
 
 void deleg_mount_fsync(struct deleg_op *op)
 {
-	op->barrier.change = deleg_core_sync(&op->mount->core);
+	op->barrier = deleg_core_sync(&op->mount->core);
 	set_deadline(op);
 	end_fsync(op);
 }
@@ -1128,19 +1126,13 @@ static void end_unmount(void *ctx)
 	}
 	DL_DELETE(mount->group->mounts, mount);
 	library_close(mount->library);
-	finish(op, losses_take_changes(&mount->losses) > 0 ? RFS_ERR_HOLD_LOST
-							   : RFS_ERR_OK);
+	finish(op, mount->core.loss_err);
 }
 
 void deleg_mount_unmount(struct deleg_op *op)
 {
 	deleg_core_stop(&op->mount->core);
 	end_unmount(op);
-}
-
-static void on_lost(void *losses, const struct loss *loss)
-{
-	losses_add(losses, loss);
 }
 
 struct deleg_mount *deleg_mount_new(struct deleg_group *group,
@@ -1155,8 +1147,6 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 	mount->slept_ns =
 		port_boot_ns(library->port) - port_raw_ns(library->port);
 	deleg_core_init(&mount->core, commit_ns);
-	mount->core.risks.lost = on_lost;
-	mount->core.risks.lost_ctx = &mount->losses;
 	mount->core.bypassed_raw_ns = bypassed_raw_ns;
 	mount->core.bypassed_ctx = mount;
 	mount->core.save = add_copy;

@@ -84,7 +84,7 @@ struct deleg_op {
 	struct deleg_core_lookup lookup;
 	struct deleg_core_read read;
 	struct deleg_core_acquire acquire;
-	struct deleg_core_barrier barrier;
+	uint64_t barrier; /* a change */
 	struct call *call; /* behind the barrier */
 	void (*answered)(void *op, struct call *call);
 	DistributedFs__FileAttr wanted;

@@ -345,7 +345,7 @@ static void change_guarded(struct lock_program *program)
 	const uint64_t session = program->claim.session;
 
 	if (program->library->inflight.session.id != session)
-		(void)holders_lose(program->holders, session, program->handle);
+		holders_lose(program->holder, program->handle);
 	const uint64_t fence = holders_fence(program->holders, &write);
 
 	if (fence == HOLDERS_STOPPED) {
