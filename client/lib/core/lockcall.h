@@ -53,7 +53,8 @@ enum lockcall_op {
 	/* Before `session` is in use: it gets the locks in `table`, which the
 	 * session `expired` had. LOCKED: another client has taken one (F49). */
 	LOCKCALL_RECLAIM,
-	/* The same, but any lock of another client counts. */
+	/* The same, but any lock of another client counts. The session gets
+	 * the delegation until its RESET. */
 	LOCKCALL_RECLAIM_UNTOUCHED,
 	/* value: the first four bytes of the file, in the host's order. */
 	LOCKCALL_READ_MAGIC,

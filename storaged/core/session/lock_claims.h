@@ -5,7 +5,8 @@
  * heir, gets its locks back unless one of them conflicts with that list.
  *
  * Locks under a lock delegation would be missing from the list, so a file with
- * a claim has no such delegation. A claim therefore ends after
+ * a claim has no such delegation, except for an heir that has mapped changes to
+ * write. A claim therefore ends after
  * LOCK_CLAIMS_CHANGES_MAX changes of the file's locks. It also ends with the
  * first lock command of its heir, and with its file.
  */

@@ -385,19 +385,18 @@ enum rfs_err locks_return(struct apply *a)
 	return settled(a, err);
 }
 
-/* Put the listed locks in place of all that the session has or waits for. */
+/* Put the listed locks in place of all that the session has or waits for. With
+ * may_borrow it gets the delegation instead, if it is alone on the file. */
 static enum rfs_err restate(struct apply *a, struct locks_record *record,
-			    const struct locktable *listed)
+			    const struct locktable *listed, bool may_borrow)
 {
 	const uint64_t session = a->command->session;
 	enum rfs_err err = RFS_ERR_OK;
 
 	locktable_drop_session(&record->table, session);
 	record->table.old_rules = false;
-	const bool borrows = a->command->op == COMMAND_LOCK_RESET &&
-			     (a->command->flags & COMMAND_LOCK_BORROWS) &&
-			     record->table.count == 0 && !record->recalled &&
-			     !lock_claims_exist(a->kv, a->command->ino);
+	const bool borrows =
+		may_borrow && record->table.count == 0 && !record->recalled;
 
 	for (size_t i = 0; i < listed->count && !borrows && !err; i++) {
 		struct lock lock = listed->locks[i];
@@ -427,11 +426,13 @@ enum rfs_err locks_reset(struct apply *a)
 		return a->command->data.bytes == 0 ? RFS_ERR_OK : RFS_ERR_NOENT;
 	reader_init(&r, a->command->data.data, a->command->data.bytes);
 	enum rfs_err err = locktable_read(&r, &listed);
+	const bool may_borrow = (a->command->flags & COMMAND_LOCK_BORROWS) &&
+				!lock_claims_exist(a->kv, a->command->ino);
 
 	if (err == RFS_ERR_OK) {
 		err = locks_load(a->kv, a->command->ino, &record);
 		if (err == RFS_ERR_OK)
-			err = restate(a, &record, &listed);
+			err = restate(a, &record, &listed, may_borrow);
 		locktable_fini(&record.table);
 	} else if (err == RFS_ERR_CORRUPT) {
 		err = RFS_ERR_INVALID;
@@ -588,12 +589,18 @@ static enum rfs_err check_heir(struct apply *a)
 		       : RFS_ERR_LOCKED;
 }
 
-/* An earlier heir that still lives has locks which the claim does not list. */
+/* An earlier heir that still lives has locks which the claim does not list.
+ * Mapped changes may be under no lock, so their mount gets its delegation back
+ * until it has written them (F21). */
 static enum rfs_err reclaim(struct apply *a, struct locktable *listed)
 {
+	const bool is_untouched = a->command->flags & COMMAND_LOCK_UNTOUCHED;
 	struct locks_record record;
 	enum rfs_err err = locks_load(a->kv, a->command->ino, &record);
 
+	if (err == RFS_ERR_OK && record.borrower != 0 &&
+	    record.borrower != a->command->session)
+		err = RFS_ERR_LOCKED;
 	for (size_t i = 0; i < listed->count && err == RFS_ERR_OK; i++) {
 		listed->locks[i].session = a->command->session;
 		listed->locks[i].ticket = 0;
@@ -607,7 +614,7 @@ static enum rfs_err reclaim(struct apply *a, struct locktable *listed)
 	if (err == RFS_ERR_OK)
 		err = lock_claims_redeem(a, listed);
 	if (err == RFS_ERR_OK)
-		err = restate(a, &record, listed);
+		err = restate(a, &record, listed, is_untouched);
 	locktable_fini(&record.table);
 	return err == RFS_ERR_EXIST ? RFS_ERR_OK : err;
 }
