@@ -267,10 +267,11 @@ static enum rfs_err opened(struct lockfile *file, enum rfs_err err)
 }
 
 /* A new session is in use. With the locks, it stays in doubt: programs may have
- * released some meanwhile. */
+ * released some meanwhile. After an error, a later session may still get them,
+ * unless the mount has stopped. */
 static enum rfs_err reopened(struct lockfile *file, enum rfs_err err)
 {
-	if (lockcall_is_outage(err))
+	if (err != RFS_ERR_OK && err != RFS_ERR_NOT_OWNER)
 		return err;
 	file->has_lapsed = false;
 	if (file->heir <= file->session) {

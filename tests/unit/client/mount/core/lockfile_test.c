@@ -282,6 +282,19 @@ static void without_locks_in_the_cluster_the_mount_decides(void **state)
 	assert_true(lockfile_is_unused(file, NS_PER_SEC));
 }
 
+static void a_refused_session_loses_no_lock(void **state)
+{
+	struct lockfile *file = *state;
+
+	take_under_delegation(file);
+	file->recalled = true;
+	lockfile_begin_round(file);
+	CALLS(file, CONFIRM, NO_SESSION, 0);
+	CALLS(file, OPEN, NOSPC, 0);
+	NEEDS(file, NOTHING);
+	assert_false(file->lost);
+}
+
 static void an_old_cluster_ends_a_doubt_ticket_by_ticket(void **state)
 {
 	struct lockfile *file = *state;
@@ -373,6 +386,7 @@ int main(void)
 		TEST(unsent_changes_are_written_before_a_release),
 		TEST(the_next_process_fences_and_restates_its_locks),
 		TEST(without_locks_in_the_cluster_the_mount_decides),
+		TEST(a_refused_session_loses_no_lock),
 		TEST(an_old_cluster_ends_a_doubt_ticket_by_ticket),
 		TEST(the_wal_index_of_another_mount_is_refused),
 		TEST(the_same_bytes_of_another_file_are_granted),
