@@ -1,6 +1,9 @@
-"""Rules H1 to H16 in the simulator's scenario delegations."""
+"""Rules H1 to H16 and F50 in the simulator's scenario delegations."""
 
 CORE = 'client/mount/core/'
+FLUSH = CORE + 'deleg_core_flush.c'
+BATCH = 'storaged/core/batch.c'
+LAPSED = 'storaged/core/session/lapsed.c'
 
 MUTANTS = {
     # H1: another client's access recalls the hold, and no second one is granted.
@@ -50,7 +53,7 @@ MUTANTS = {
     'deleg-adopted-read': (CORE + 'deleg_tree.c', 'reading.old_bytes = adopted.old_bytes - offset;', '(void)0;'),
     # H7: a read waits for the changes of its inode.
     'deleg-barrier-read': (CORE + 'deleg_core.c',
-                           ': needed_to_read(core, request);', ': 0;'),
+                           ': needed_to_read(core, request));', ': 0);'),
     # H8: the holder stops in time.
     'deleg-lease-over': (CORE + 'deleg_core.c',
                          'now.raw_ns < end_raw_ns(&core->lease) &&', ''),
@@ -62,24 +65,39 @@ MUTANTS = {
                                 'batch_arrived(core, &flight); core->lease.start = now;'),
     'deleg-lease-session': (CORE + 'deleg_core_acquire.c',
                             'lease_ns(answer->session_ns)', 'lease_ns(INT64_MAX)'),
-    # H9: each inode reports its own loss, and nothing else fails.
-    'deleg-loss-silent': (CORE + 'deleg_core_flush.c',
-                          'risks_lose(&core->risks, core->lost_changes);', ''),
-    'deleg-loss-inode': (CORE + 'losses.c', 'record.is_unreported = true;', ''),
-    'deleg-loss-open': (CORE + 'losses.c', 'cursor->stop = record.err;', ';'),
-    'deleg-loss-consumed': (CORE + 'losses.c', '.inherits = record.is_unreported,',
-                            '.inherits = record.is_unreported && losses->unreported_changes > 0,'),
-    'deleg-loss-change': (CORE + 'deleg_core.c', 'barrier->ino, barrier->loss_count)',
-                          'barrier->ino, 0)'),
+    # F50: a mount that loses a change stops.
+    'deleg-loss-silent': (FLUSH, '!outbox_is_empty(&core->outbox) || loses_data', 'loses_data'),
+    'deleg-loss-cached': (FLUSH, '|| loses_data)', ')'),
+    'deleg-loss-goes-on': (CORE + 'deleg_core.c', 'core->loss_err = err; core->lost_changes += change_count; '
+                           'core->effects |= DELEG_CORE_LOST; deleg_core_stop(core);', ''),
+    'deleg-loss-barrier': (CORE + 'deleg_core.c', 'if (core->loss_err != RFS_ERR_OK)', 'if (false)'),
     # H12: a broken hold loses nothing without a cause.
-    'deleg-late-never': (CORE + 'deleg_core_flush.c',
-                         'err == RFS_ERR_HOLD_LOST && !core->is_late', 'false'),
+    'deleg-late-never': (FLUSH, 'err == RFS_ERR_HOLD_LOST && !flight->is_late && !flight->ends', 'false'),
     'deleg-late-ended': ('storaged/core/session/delegations.c', 'if (!hold->lapses)', 'if (true)'),
-    'deleg-late-count': ('storaged/core/session/lapsed.c', '.done = hold->done,', ''),
-    # H13: a late change respects others' changes, holds and locks.
-    'deleg-late-overwrites': ('storaged/core/batch.c', 'lapsed_conflicts(a, late->number)', 'false'),
-    'deleg-late-passes': ('storaged/core/batch.c', ': delegations_admit(a);', ': RFS_ERR_OK;'),
-    'deleg-late-fenced': ('storaged/core/batch.c', 'a->command->seq == BATCH_SEQ_FENCED', 'false'),
+    'deleg-late-count': (LAPSED, '.done = hold->done,', ''),
+    'deleg-late-always-spoiled': (BATCH, 'if (lapsed_is_spoiled(a, late.number))', 'if (true)'),
+    'deleg-late-elsewhere': (LAPSED, 'a->command->session && hold_records_overlap(a->kv, lapsed.number, &run)) '
+                             'add_changer', 'a->command->session) add_changer'),
+    'deleg-late-pins': (LAPSED, 'exists ? inode.version != a->index', 'exists ? false'),
+    'deleg-late-arrived': (FLUSH, 'flight->is_late && reply != NULL && parts > 0', 'false'),
+    'deleg-late-freed': (BATCH, '&& !is_for_freed_file(a, late)', ''),
+    'deleg-asks-after-end': (FLUSH, 'core->may_end |= is_last && !asks;', ''),
+    # H13: nothing arrives late after another client's change.
+    'deleg-late-overwrites': (BATCH, 'if (lapsed_is_spoiled(a, late.number))', 'if (false)'),
+    'deleg-late-by-inode': (CORE + 'deleg_core_acquire.c', 'request->stops = true;', ''),
+    'deleg-late-names': (LAPSED, 'subjects.inos[2] = command->ino;', ''),
+    'deleg-late-moved-in': (LAPSED, 'subjects.inos[3] = command->target;', ''),
+    'deleg-late-files': (LAPSED, 'subjects.inos[0] = command->ino;', ''),
+    'deleg-late-removed': (LAPSED, ': op_class(a->command->op) != OP_CLASS_NAME)', ': true)'),
+    'deleg-late-unsent': (BATCH, 'delegations_recall_within(a, late.number)', 'false'),
+    # H13 for the cached data of open files.
+    'deleg-cached-unasked': (FLUSH, 'return !core->may_end &&', 'return false &&'),
+    'deleg-cached-passes': (FLUSH, 'core->state == DELEG_CORE_ENDING && must_ask(core, now);', 'false;'),
+    'deleg-cached-admitted': (LAPSED, 'lapsed.is_whole && lapsed.done > 0', 'false'),
+    # H13 for the delegations of earlier releases.
+    'deleg-old-overwrites': (BATCH, 'lapsed_conflicts(a, late->number)', 'false'),
+    'deleg-old-passes': (BATCH, ': delegations_admit(a);', ': RFS_ERR_OK;'),
+    'deleg-old-fenced': (BATCH, 'a->command->seq == BATCH_SEQ_FENCED', 'false'),
     # H14: the next process sends the same parts.
     'deleg-copy-missing': (CORE + 'outbox.c',
                            '!save(outbox->next_part, change, encode(outbox, change))', 'false'),
@@ -96,8 +114,16 @@ ASKED: dict[str, object] = {name: ['--scenario', 'delegations'] for name in MUTA
 ASKED['deleg-lease-session'] = 'client/mount/core/deleg_core_test'
 # Few seeds have a batch meet a leader whose log is full.
 ASKED['deleg-log-full'] = 'client/mount/core/deleg_core_test'
-# Few seeds have a late change meet the hold of another mount.
-ASKED['deleg-late-passes'] = 'storaged/core/session/delegations_test'
+# Simulated mounts have no old delegations, pins or open files that are removed, and change no names in subdirectories.
+for rule in 'old-overwrites', 'old-passes', 'old-fenced', 'late-pins', 'late-freed', 'late-removed':
+    ASKED[f'deleg-{rule}'] = 'storaged/core/session/delegations_test'
+# Few seeds have these moments.
+for rule in 'late-unsent', 'late-files', 'late-moved-in', 'cached-admitted':
+    ASKED[f'deleg-{rule}'] = 'storaged/core/session/delegations_test'
+for rule in 'late-arrived', 'asks-after-end', 'loss-cached':
+    ASKED[f'deleg-{rule}'] = 'client/mount/core/deleg_core_test'
+# The reply of a stopped mount is EIO anyway.
+ASKED['deleg-loss-barrier'] = 'client/mount/core/deleg_core_test'
 # Few seeds have a holder read from a node that lags.
 for rule in 'behind', 'named', 'listed':
     ASKED[f'deleg-quick-{rule}'] = 'storaged/core/session/delegations_test'

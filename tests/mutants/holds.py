@@ -1,4 +1,4 @@
-"""Rules H1 to H9: what one client holds for itself."""
+"""Rules H1 to H8: what one client holds for itself."""
 
 DIRS = 'storaged/core/session/hold_dirs.c'
 
@@ -80,7 +80,7 @@ MUTANTS = {
 HOLDER = {
     # H7: every operation sees held changes.
     'hold-see': ('client/mount/core/deleg_core.c',
-                 ': needed_to_read(core, request);', ': 0;'),
+                 ': needed_to_read(core, request));', ': 0);'),
     'hold-see-space': ('client/mount/core/deleg_core.c',
                        '|| request->op == OP(STATFS));', ');'),
     'hold-see-named': ('client/mount/core/deleg_core_ops.c',
@@ -102,9 +102,6 @@ HOLDER = {
                          'core->first_try'),
     'hold-lease-returned': ('client/mount/core/deleg_core_acquire.c',
                             '|| acquire->number <= core->returned', ''),
-    # H9: a loss is reported on the inode that suffers it.
-    'hold-loss-change': ('client/mount/core/deleg_core.c',
-                         'if (barrier->changes_tree &&', 'if (false &&'),
 }
 MUTANTS |= HOLDER
 MUTANTS['hold-see-cache'] = ('client/mount/cache/cache.c',

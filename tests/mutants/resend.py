@@ -8,7 +8,7 @@ LOCKFILE = 'client/mount/core/lockfile.c'
 
 CACHE = {
     # F34
-    'expired-not-kept': (SESSIONS, 'if (a->command->op == COMMAND_EXPIRE_KEEPING)', 'if (false)'),
+    'expired-not-kept': (SESSIONS, 'if (a->command->op != COMMAND_END_OVERDUE)', 'if (false)'),
     'expired-answers-removed': (SESSIONS, '(expired_find(a->kv, session, &expired) || answers_let_go',
                                 '(answers_let_go'),
     'expired-proof-ignored': (INFLIGHT, 'if (call->reply->expired_index != 0)', 'if (false)'),

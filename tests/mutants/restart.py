@@ -15,8 +15,7 @@ MUTANTS = {
     'restart-note-stays': ('client/mount/base/dir_notes.c', 'if (record->is_adopted)', 'if (true)'),
     'restart-handle-again': (OPENS, '++mountstate->head.serial *', '1 *'),
     'restart-data-untold': ('client/mount/file/write_cache.c', '(is_whole && *changes != NULL)', 'is_whole'),
-    'restart-risk-untold': ('client/mount/core/risks.c', 'copy_add_risk(risks, &risk);', ''),
-    'restart-loss-untold': (LOSSES, 'UINT64_MAX); } copy_records(losses);', 'UINT64_MAX); }'),
+    'restart-loss-untold': (LOSSES, 'put(losses, record); copy_records(losses);', 'put(losses, record);'),
     'restart-locks-mixed': ('client/mount/lock/saved_locks.c',
                             'record->generation != saved->file->generation ||', ''),
     'restart-lockfile-ticket': (LOCKFILE, 'file->in_doubt = file->mode == LOCKFILE_CLUSTER && '

@@ -53,8 +53,8 @@ MUTANTS = {
     'session-life-least': (GRACE, 'MAX(wanted_ms, REQUEST_SESSION_MIN_MS)', 'wanted_ms'),
     'session-life-grace': (GRACE, 'life_ns / 4 * 3', 'life_ns / 100'),
     # F16, F20, F21 and F31 in the mount.
-    'lockfile-confirm': (LOCKFILE, 'return ask(file, LOCKCALL_CONFIRM, NULL, end_doubt);',
-                         'return end_doubt(file, RFS_ERR_OK);'),
+    'lockfile-confirm': (LOCKFILE, 'return ask(file, LOCKCALL_CONFIRM, NULL, confirmed);',
+                         'return confirmed(file, RFS_ERR_OK);'),
     'lockfile-recall': (LOCKFILE, '(file->was_recalled || is_idle))', 'false)'),
     'lockfile-returned': (LOCKFILE, 'file->mode = LOCKFILE_CLUSTER; if (file->was_recalled',
                           'if (file->was_recalled'),

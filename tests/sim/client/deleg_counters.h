@@ -17,7 +17,10 @@
 	X(RESERVATIONS, "reservations in quotas", false)                       \
 	X(RESERVATIONS_REFUSED, "reservations refused", false)                 \
 	X(QUOTA_REFUSALS, "changes refused by a quota", false)                 \
-	X(HOLD_LOSSES, "holds lost with changes", false)                       \
+	X(CACHED_WRITES, "writes cached under a hold", false)                  \
+	X(LAPSES_ASKED, "lapsed holds asked for cached data", false)           \
+	X(CHANGES_OVERTAKEN, "unsent changes overtaken by others", false)      \
+	X(HOLD_LOSSES, "mounts stopped by a loss", false)                      \
 	X(HELD_CHANGES_LOST, "held changes that never took effect", false)     \
 	X(HOLDERS_KILLED, "mounts with -o commit killed", false)               \
 	X(HOLDERS_UNMOUNTED, "mounts with -o commit unmounted", false)

@@ -2,6 +2,7 @@
 #include "tests/sim/client/deleg_history.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -41,7 +42,19 @@ static struct deleg_change *find(const struct deleg_object *object,
 	return NULL;
 }
 
+static bool is_in(const struct deleg_change *change, uint64_t dir)
+{
+	return dir == change->object->dir ||
+	       (change->kind == DELEG_MOVE && dir == change->object->new_dir);
+}
+
 /* --- reads --- */
+
+static bool was_shown(const struct deleg_change *change,
+		      const struct deleg_read *read)
+{
+	return read->client == change->client && change->known < read->begun;
+}
 
 static void note(struct deleg_history *history, const struct deleg_read *read,
 		 struct deleg_change *change, bool seen)
@@ -50,6 +63,8 @@ static void note(struct deleg_history *history, const struct deleg_read *read,
 
 	if (read->is_final)
 		change->fate = seen ? DELEG_PRESENT : DELEG_ABSENT;
+	if (!seen && was_shown(change, read))
+		violate(history, "went-back", change, "is missed by", "itself");
 	if (!seen && read->begun > change->committed)
 		violate(history, read->is_final ? "durable" : "stale-read",
 			change, "is committed, and missed by", read->client);
@@ -57,8 +72,6 @@ static void note(struct deleg_history *history, const struct deleg_read *read,
 		change->missed = read->begun;
 		change->missed_by = read->client;
 	}
-	if (!seen && read->client == change->client)
-		change->missed_here = MAX(change->missed_here, read->begun);
 	if (!seen)
 		return;
 	if (was_refused(change))
@@ -116,7 +129,8 @@ void deleg_history_saw_name(struct deleg_history *history,
 			     attr->gid == change->number);
 		else if (change->kind != DELEG_APPEND)
 			note(history, read, change, false);
-		else if (change->committed < read->begun &&
+		else if ((change->committed < read->begun ||
+			  was_shown(change, read)) &&
 			 (appended_bytes += sizeof(uint32_t)) > attr->size)
 			violate(history, "stale-read", change,
 				"is not in the size that is shown to",
@@ -148,8 +162,11 @@ void deleg_history_saw_data(struct deleg_history *history,
 
 		if (change->kind != DELEG_APPEND)
 			continue;
-		for (size_t at = 0; at + step <= bytes; at += step)
-			seen |= memcmp(data + at, &change->number, step) == 0;
+		for (size_t at = 0; at + step <= bytes && !seen; at += step) {
+			seen = memcmp(data + at, &change->number, step) == 0;
+			if (seen && read->is_final)
+				change->offset = at;
+		}
 		explained_bytes += seen ? step : 0;
 		note(history, read, change, seen);
 	}
@@ -208,20 +225,19 @@ void deleg_history_end(struct deleg_history *history,
 		violate(history, "phantom", change, "was seen", "before");
 	if (err == RFS_ERR_EXIST && find(object, DELEG_MAKE) == NULL)
 		violate(history, "phantom", change, "finds", "the name taken");
-	if (err == RFS_ERR_HOLD_LOST && change->kind != DELEG_APPEND &&
-	    change->losses_before == change->losses_after)
-		violate(history, "spared", change, "fails for", "an old loss");
 	if (err == RFS_ERR_NOENT)
 		saw_no_name(history, &read);
 }
 
-void deleg_history_synced(struct deleg_history *history, struct deleg_sync sync)
+void deleg_history_synced(struct deleg_history *history, const char *client,
+			  uint64_t begun)
 {
-	CHECK(history->sync_count < DELEG_SYNCS_MAX);
-	sync.ended = deleg_history_now(history);
-	history->syncs[history->sync_count++] = sync;
-	world_trace(history->world, 0, "%s: sync %s", sync.client,
-		    sync.reported ? "reports a loss" : "succeeds");
+	struct deleg_sync *sync = malloc(sizeof(*sync));
+
+	CHECK(sync != NULL);
+	*sync = (struct deleg_sync){.client = client, .begun = begun};
+	DL_APPEND(history->syncs, sync);
+	world_trace(history->world, 0, "%s: sync succeeds", client);
 }
 
 /* --- late batches --- */
@@ -236,156 +252,152 @@ void deleg_history_late(struct deleg_history *history, struct deleg_part first)
 	}
 }
 
-/* NULL: the part has no mark. */
-static const struct deleg_change *change_at(const struct deleg_history *history,
-					    struct deleg_part part)
+static bool is_part_of(const struct deleg_change *change, uint64_t hold)
 {
-	for (uint32_t i = 0; i < history->change_count; i++)
-		if (history->changes[i].part.hold == part.hold &&
-		    history->changes[i].part.index == part.index)
-			return &history->changes[i];
-	return NULL;
+	return change->part.hold == hold && !change->is_cached &&
+	       change->err == RFS_ERR_OK;
 }
 
-void deleg_history_moved(const struct deleg_history *history,
-			 struct deleg_part part)
+void deleg_history_arrived(struct deleg_history *history,
+			   struct deleg_part next)
 {
-	const struct deleg_change *change = change_at(history, part);
+	const uint64_t now = deleg_history_now(history);
 
-	if (change != NULL && change->is_fenced)
-		violate(history, "fenced", change, "is applied in",
-			"another session");
+	for (uint32_t i = 0; i < history->change_count; i++) {
+		struct deleg_change *change = &history->changes[i];
+
+		if (is_part_of(change, next.hold) &&
+		    change->part.index < next.index)
+			change->committed = MIN(change->committed, now);
+	}
 }
 
-void deleg_history_refused(const struct deleg_history *history,
-			   struct deleg_part part, bool has_other_session)
+void deleg_history_took(struct deleg_history *history, uint64_t hold,
+			uint64_t dir)
 {
-	const struct deleg_change *lost = change_at(history, part), *other;
+	struct deleg_taking *taking = malloc(sizeof(*taking));
 
-	if (lost == NULL || (lost->is_fenced && has_other_session))
-		return;
-	DL_FOREACH (lost->object->changes, other)
-		if (other->client != lost->client && !was_refused(other) &&
-		    other->committed > lost->begun)
-			return;
-	violate(history, "needless-loss", lost, "is lost, although",
-		"nobody else has changed its object");
+	CHECK(taking != NULL);
+	*taking = (struct deleg_taking){
+		.hold = hold, .dir = dir, .when = deleg_history_now(history)};
+	DL_APPEND(history->takings, taking);
+}
+
+bool deleg_history_meets(const struct deleg_history *history, uint64_t hold,
+			 const struct deleg_change *change)
+{
+	const struct deleg_taking *taking;
+
+	/* The attributes of a subdirectory are held for themselves. */
+	if (change->kind == DELEG_CHOWN && change->object->is_dir)
+		return false;
+	DL_FOREACH (history->takings, taking)
+		if (taking->hold == hold && taking->when < change->begun &&
+		    is_in(change, taking->dir))
+			return true;
+	return false;
+}
+
+void deleg_history_overtaken(struct deleg_history *history,
+			     struct deleg_part first,
+			     const struct deleg_change *rival)
+{
+	for (uint32_t i = 0; i < history->change_count; i++) {
+		struct deleg_change *change = &history->changes[i];
+
+		if (!is_part_of(change, first.hold) ||
+		    change->part.index < first.index || change->rival != NULL)
+			continue;
+		change->rival = rival;
+		world_cover(history->world, COVER_CHANGES_OVERTAKEN);
+	}
+}
+
+void deleg_history_stopped(struct deleg_history *history,
+			   struct deleg_stop stop)
+{
+	struct deleg_stop *kept = malloc(sizeof(*kept));
+
+	CHECK(kept != NULL);
+	*kept = stop;
+	kept->when = deleg_history_now(history);
+	DL_APPEND(history->stops, kept);
 }
 
 /* --- the final checks --- */
 
-static bool affects(const struct deleg_change *change, uint64_t ino)
-{
-	return ino == LOSSES_ANY || ino == change->inos[0] ||
-	       ino == change->inos[1];
-}
-
-/* The first report on this inode after the lost change. opened 0: to any
- * description. */
-static uint64_t report_of(const struct deleg_history *history,
-			  const struct deleg_change *lost, uint64_t ino,
-			  uint64_t opened)
-{
-	for (uint32_t i = 0; i < history->sync_count; i++) {
-		const struct deleg_sync *sync = &history->syncs[i];
-
-		if (sync->client == lost->client && sync->reported &&
-		    sync->ino == ino && sync->ended > lost->ended &&
-		    (opened == 0 || sync->opened == opened))
-			return sync->ended;
-	}
-	return NEVER;
-}
-
-/* The history does not know the process of an fsync, so any counts. */
-static bool was_told(const struct deleg_history *history,
-		     const struct deleg_change *lost,
-		     const struct deleg_change *later)
-{
-	for (const struct deleg_change *change = lost; change < later; change++)
-		if (change->process == lost->process &&
-		    change->inos[0] == lost->inos[0] &&
-		    change->err == RFS_ERR_HOLD_LOST)
-			return true;
-	return report_of(history, lost, lost->inos[0], 0) < later->ended;
-}
-
-static bool may_follow(const struct deleg_history *history,
-		       const struct deleg_change *lost,
-		       const struct deleg_change *later)
-{
-	if (later->losses_after <= lost->losses_after)
-		return false;
-	if (later->kind != DELEG_APPEND || !affects(lost, later->inos[0]) ||
-	    later->losses_before <= lost->losses_after)
-		return true;
-	return later->opened > lost->ended &&
-	       (lost->kind != DELEG_APPEND || later->process != lost->process ||
-		was_told(history, lost, later));
-}
-
+/* Data in the cache of an open file has no order, as on a local disk. */
 static void check_loss(const struct deleg_history *history,
 		       const struct deleg_change *lost)
 {
+	const struct deleg_sync *sync;
+
 	world_cover(history->world, COVER_HELD_CHANGES_LOST);
 	for (uint32_t i = lost->number; i < history->change_count; i++) {
 		const struct deleg_change *later = &history->changes[i];
 
-		if (later->client == lost->client &&
-		    later->begun > lost->ended &&
-		    later->fate == DELEG_PRESENT &&
-		    !may_follow(history, lost, later))
+		if (!lost->is_cached && later->client == lost->client &&
+		    later->begun > lost->ended && later->fate == DELEG_PRESENT)
 			violate(history, "prefix", lost,
 				"is lost, but not a later",
 				kind_names[later->kind]);
 	}
-	for (uint32_t i = 0; i < history->sync_count; i++) {
-		const struct deleg_sync *sync = &history->syncs[i];
-		const bool was_open = sync->opened < lost->ended;
-
-		if (sync->client == lost->client && !sync->reported &&
-		    affects(lost, sync->ino) && sync->begun > lost->ended &&
-		    ((was_open && sync->ino != LOSSES_ANY) ||
-		     sync->ended < report_of(history, lost, sync->ino,
-					     was_open ? sync->opened : 0)))
+	DL_FOREACH (history->syncs, sync)
+		if (sync->client == lost->client && sync->begun > lost->ended)
 			violate(history, "synced", lost, "is lost, but",
 				"a sync succeeded");
-	}
 }
 
-/* A make changes an inode whose number the history does not know, so any held
- * change of the same object counts. */
-static void check_blame(const struct deleg_history *history,
-			const struct deleg_sync *sync)
+static void check_present(const struct deleg_history *history,
+			  const struct deleg_change *change)
 {
-	const struct deleg_change *change;
+	const struct deleg_change *rival = change->rival;
 
-	if (sync->object == NULL)
-		return;
-	DL_FOREACH (sync->object->changes, change)
-		if (change->client == sync->client &&
-		    (change->was_held || change->ended == NEVER))
+	if (!change->is_late && !change->is_cached &&
+	    change->missed > change->known)
+		violate(history, "stale-read", change,
+			"took effect, but was missed by", change->missed_by);
+	if (rival != NULL && rival->fate == DELEG_PRESENT &&
+	    change->offset >= change->known_bytes)
+		violate(history, "overtaken", change,
+			"took effect after a change by", rival->client);
+}
+
+static bool explains(const struct deleg_change *change,
+		     const struct deleg_stop *stop)
+{
+	bool is_inside = false;
+
+	for (uint32_t i = 0; i < DELEG_DIRS; i++)
+		is_inside |= is_in(change, stop->dirs[i]);
+	return is_inside && change->client != stop->client &&
+	       !was_refused(change) && change->fate != DELEG_ABSENT &&
+	       change->begun < stop->when && change->committed > stop->since;
+}
+
+static void check_stop(const struct deleg_history *history,
+		       const struct deleg_stop *stop)
+{
+	for (uint32_t i = 0; i < history->change_count; i++)
+		if (explains(&history->changes[i], stop))
 			return;
-	world_violate(history->world, 0, "spared",
-		      "%s reports a loss of %s, but held no change of it",
-		      sync->client, sync->object->name);
+	world_violate(history->world, 0, "needless-stop",
+		      "%s has stopped, although others have only read",
+		      stop->client);
 }
 
 void deleg_history_check(struct deleg_history *history)
 {
+	const struct deleg_stop *stop;
+
 	for (uint32_t i = 0; i < history->change_count; i++) {
 		const struct deleg_change *change = &history->changes[i];
 
-		if (change->fate == DELEG_PRESENT &&
-		    (change->is_late ? change->missed_here : change->missed) >
-			    change->known)
-			violate(history, "stale-read", change,
-				"took effect, but was missed by",
-				change->missed_by);
+		if (change->fate == DELEG_PRESENT)
+			check_present(history, change);
 		if (change->fate == DELEG_ABSENT && change->err == RFS_ERR_OK)
 			check_loss(history, change);
 	}
-	for (uint32_t i = 0; i < history->sync_count; i++)
-		if (history->syncs[i].reported)
-			check_blame(history, &history->syncs[i]);
+	DL_FOREACH (history->stops, stop)
+		check_stop(history, stop);
 }

@@ -4,43 +4,38 @@
  * of content. A last reading of all objects then tells which changes took
  * effect. Events are ordered by a counter, so the order is that of true time.
  *
+ * went-back: no read misses a change that its own mount had acknowledged or
+ * shown before, whatever becomes of that change (F50).
+ *
  * stale-read: a read misses no change that took effect, and that was
  * acknowledged or seen before the read began (H1, H7, H8). Others may miss a
- * change until it arrives in a late batch.
- *
- * needless-loss: the first change that a late batch loses is fenced, or another
- * client has changed its object (H12).
- *
- * fenced: no fenced change is applied in another session (H13).
+ * change until it arrives in a late batch, or leaves the cache of its file.
  *
  * phantom: no read shows a change that was refused, or shows one twice.
  *
  * durable: a change that the cluster acknowledged, or that another client saw,
  * took effect.
  *
- * prefix: after a held change is lost, no later change takes effect that ended
- * before the mount knew of the loss (H3). Nor does a write through a
- * description that was open on the same file, or one of the writer before it
- * has had an error on that file (F11).
+ * prefix: after a held change is lost, no later change of its mount takes
+ * effect (H3, F50).
  *
- * synced: no fsync of an inode that a lost change had changed succeeds, until
- * an fsync of that inode has failed. On a description that was open, none
- * succeeds at all. The whole mount, whose fsync and unmount answer for every
- * change, fails once on each description (H9).
+ * synced: after any change is lost, no fsync or unmount of its mount succeeds.
  *
- * spared: a loss makes no change fail that begins later, except such a write,
- * and no fsync of an inode that the mount has not changed under a hold (H9).
+ * overtaken: another client's change in a directory of a hold, once it is
+ * acknowledged, and the unsent rest of that hold never both take effect (H13).
+ *
+ * needless-stop: a late batch is refused only if another client has changed a
+ * directory of its hold, or something in it (H12).
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
 #define RAFTFS_TESTS_SIM_CLIENT_DELEG_HISTORY_H
 
 #include "client/lib/raftfs.h"
-#include "client/mount/core/losses.h"
 #include "tests/sim/world.h"
 
+#define DELEG_DIRS	  4u
 #define DELEG_OBJECTS_MAX 600u
 #define DELEG_CHANGES_MAX 1500u
-#define DELEG_SYNCS_MAX	  1000u
 #define DELEG_APPENDS_MAX 24u /* to one object */
 
 enum deleg_kind {
@@ -86,24 +81,38 @@ struct deleg_change {
 	bool was_held;
 	const struct deleg_object *object;
 	struct deleg_part part; /* if it was held */
-	int32_t process;
-	bool is_fenced;
 	bool is_late;
-	uint64_t missed_here; /* as missed, by its own client */
-	uint64_t inos[2];     /* whose fsync must report its loss */
-	uint64_t opened; /* the description of an append, as in deleg_sync */
-	uint64_t losses_before, losses_after; /* that its mount knew of */
+	bool is_cached;	 /* in an open file; `part` has only the hold */
+	uint64_t offset; /* of an append, in the final read */
+	/* Another client's change that was acknowledged while this one was
+	 * unsent. Cached data was unsent if it lies behind known_bytes. */
+	const struct deleg_change *rival;
+	uint64_t known_bytes;
 	enum { DELEG_UNSURE = 0, DELEG_PRESENT, DELEG_ABSENT } fate;
 };
 
-/* An fsync or an unmount that has succeeded, or has reported a loss. */
+/* A directory that a mount has acquired. */
+struct deleg_taking {
+	struct deleg_taking *prev, *next;
+	uint64_t hold;
+	uint64_t dir;
+	uint64_t when;
+};
+
+/* An fsync or an unmount that has succeeded. */
 struct deleg_sync {
+	struct deleg_sync *prev, *next;
 	const char *client;
-	const struct deleg_object *object; /* NULL: ino is no object */
-	uint64_t ino;			   /* LOSSES_ANY: the whole mount */
-	uint64_t opened; /* the description; it tells them apart */
-	uint64_t begun, ended;
-	bool reported;
+	uint64_t begun;
+};
+
+/* A late batch that has stopped its mount. */
+struct deleg_stop {
+	struct deleg_stop *prev, *next;
+	const char *client;
+	uint64_t since; /* the hold had not lapsed then */
+	uint64_t when;
+	uint64_t dirs[DELEG_DIRS]; /* of the hold; the rest is 0 */
 };
 
 struct deleg_history {
@@ -113,8 +122,9 @@ struct deleg_history {
 	uint32_t object_count;
 	struct deleg_change changes[DELEG_CHANGES_MAX];
 	uint32_t change_count;
-	struct deleg_sync syncs[DELEG_SYNCS_MAX];
-	uint32_t sync_count;
+	struct deleg_taking *takings;
+	struct deleg_sync *syncs;
+	struct deleg_stop *stops;
 };
 
 static inline uint64_t deleg_history_now(struct deleg_history *history)
@@ -134,13 +144,26 @@ void deleg_history_end(struct deleg_history *history,
 /* This part and the following ones go in late batches. */
 void deleg_history_late(struct deleg_history *history, struct deleg_part first);
 
-/* The part was applied in another session than that of its hold. */
-void deleg_history_moved(const struct deleg_history *history,
-			 struct deleg_part part);
+/* The cluster has confirmed all parts before this one. */
+void deleg_history_arrived(struct deleg_history *history,
+			   struct deleg_part next);
 
-/* A late batch has failed at this part, and not for a quota. */
-void deleg_history_refused(const struct deleg_history *history,
-			   struct deleg_part part, bool has_other_session);
+void deleg_history_took(struct deleg_history *history, uint64_t hold,
+			uint64_t dir);
+
+/* Had this hold a directory of the change before the change began? */
+bool deleg_history_meets(const struct deleg_history *history, uint64_t hold,
+			 const struct deleg_change *change);
+
+/* `rival` is acknowledged, and the cluster lacks this part and all later ones.
+ */
+void deleg_history_overtaken(struct deleg_history *history,
+			     struct deleg_part first,
+			     const struct deleg_change *rival);
+
+/* `when` is set here. */
+void deleg_history_stopped(struct deleg_history *history,
+			   struct deleg_stop stop);
 
 /* A read that has ended now. */
 struct deleg_read {
@@ -160,9 +183,8 @@ void deleg_history_saw_data(struct deleg_history *history,
 			    const struct deleg_read *read, const uint8_t *data,
 			    size_t bytes);
 
-/* `ended` is set here. There must be room. */
-void deleg_history_synced(struct deleg_history *history,
-			  struct deleg_sync sync);
+void deleg_history_synced(struct deleg_history *history, const char *client,
+			  uint64_t begun);
 
 /* After the final read of each object. */
 void deleg_history_check(struct deleg_history *history);

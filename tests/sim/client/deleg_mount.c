@@ -14,12 +14,15 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_records.h"
+#include "storaged/core/session/lapsed.h"
+#include "storaged/store/format.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 #define WAKE_UP_NS   (50 * NS_PER_US)
 #define PREEMPTED_NS (20 * NS_PER_MS)
 #define LAPSED_NS    (2 * NS_PER_SEC)
+#define CACHED_NS    NS_PER_SEC
 #define PAGE_ENTRIES 32u /* few, so that a directory has several pages */
 #define WALL_NS	     (INT64_C(1700000000) * NS_PER_SEC)
 
@@ -132,6 +135,7 @@ static void answered_from_tree(struct deleg_op *op, uint64_t ino)
 	struct world *world = world_of(mount);
 
 	op->was_held = true;
+	mount->answered = deleg_history_now(mount->group->history);
 	world_cover(world, COVER_HELD_ANSWERS);
 	DL_FOREACH (mount->group->mounts, other)
 		if (other != mount && would_answer(other, ino))
@@ -207,6 +211,76 @@ void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv)
 		      name_of(mount), number);
 }
 
+/* A write that has left is held back only after a part of its hold. */
+static void overtake_cached(struct deleg_mount *mount, struct kv *kv,
+			    uint64_t done, const struct deleg_change *rival)
+{
+	const struct deleg_op *op = &mount->cached.op;
+	const struct deleg_core_flight *flight = &mount->core.flight;
+	struct inode file;
+
+	if (op->record == NULL || op->record->rival != NULL ||
+	    op->record->part.hold != mount->core.number ||
+	    mount->released_hold == mount->core.number ||
+	    (flight->kind == DELEG_CORE_SENT_BATCH && flight->is_late) ||
+	    (mount->cached.is_sent && done == 0) ||
+	    inode_load(kv, op->command.ino, &file) != RFS_ERR_OK)
+		return;
+	world_cover(world_of(mount), COVER_CHANGES_OVERTAKEN);
+	op->record->rival = rival;
+	op->record->known_bytes = file.size_bytes;
+}
+
+void deleg_mount_overtake(const struct deleg_mount *mount,
+			  const struct deleg_change *change)
+{
+	struct deleg_history *history = mount->group->history;
+	const uint64_t session = mount->library->inflight.session.id;
+	struct deleg_mount *other;
+	struct lapsed lapsed;
+	uint32_t node;
+	struct kv kv;
+
+	if (!deleg_begin_read(history->world, &node, &kv))
+		return;
+	DL_FOREACH (mount->group->mounts, other) {
+		const uint64_t hold = other->core.number;
+
+		if (other == mount ||
+		    !deleg_history_meets(history, hold, change) ||
+		    !lapsed_find(&kv, hold, session, &lapsed))
+			continue;
+		deleg_history_overtaken(history,
+					(struct deleg_part){hold, lapsed.done},
+					change);
+		overtake_cached(other, &kv, lapsed.done, change);
+	}
+	port_node_end_read(history->world, node, &kv);
+}
+
+/* A late batch has stopped the mount. The history looks for the cause. */
+static void record_stop(const struct deleg_mount *mount, uint64_t hold)
+{
+	const struct deleg_group *group = mount->group;
+	struct deleg_stop stop = {.client = name_of(mount),
+				  .since = mount->answered};
+	uint32_t node;
+	struct kv kv;
+
+	if (group->filled_count > mount->has_filled ||
+	    group->filled_until > stop.since ||
+	    !deleg_begin_read(world_of(mount), &node, &kv))
+		return;
+	for (uint32_t i = 0; i < DELEG_DIRS; i++) {
+		const struct hold_run run = {group->dirs[i], group->dirs[i]};
+
+		if (hold_records_overlap(&kv, hold, &run))
+			stop.dirs[i] = group->dirs[i];
+	}
+	port_node_end_read(world_of(mount), node, &kv);
+	deleg_history_stopped(group->history, stop);
+}
+
 /* --- crashes, as saved_outbox.c --- */
 
 static bool add_copy(void *ctx, const struct outcopy *copy, void *request,
@@ -237,8 +311,12 @@ static void drop_copies(struct deleg_mount *mount)
 	       (progress.number == 0 ||
 		mount->copies->copy.head.part < progress.done))
 		free(DL_SHIFT(mount->copies));
-	if (progress.number == 0)
-		mount->sent_in_session = 0;
+	if (progress.number == 0 && mount->has_filled) {
+		mount->has_filled = false;
+		mount->group->filled_count--;
+		mount->group->filled_until =
+			deleg_history_now(mount->group->history);
+	}
 }
 
 /* The outbox and all knowledge of batches go. The session and the programs'
@@ -251,7 +329,8 @@ static bool maybe_restart(struct deleg_mount *mount)
 	struct outbox outbox;
 	bool is_whole = true;
 
-	if (!mount->group->stalls || core->state == DELEG_CORE_NONE ||
+	if (!mount->group->stalls || mount->is_stopped ||
+	    core->state == DELEG_CORE_NONE ||
 	    !world_chance(world_of(mount), 0.03))
 		return false;
 	world_cover(world_of(mount), COVER_OUTBOXES_RESTORED);
@@ -271,6 +350,10 @@ static bool maybe_restart(struct deleg_mount *mount)
 	core->done = core->sent = 0;
 	core->is_late = core->is_repeating = false;
 	deleg_core_resume(core, progress, &outbox);
+	/* H13 does not cover cached data across a crash (SAFETY.md). */
+	mount->released_hold = core->number;
+	if (mount->cached.op.record != NULL)
+		mount->cached.op.record->rival = NULL;
 	return true;
 }
 
@@ -300,8 +383,9 @@ static void carry_out(struct deleg_mount *mount)
 	}
 	if (effects & DELEG_CORE_LOST) {
 		world_cover(world, COVER_HOLD_LOSSES);
-		world_trace(world, 0, "%s loses %" PRIu64 " changes",
+		world_trace(world, 0, "%s stops, and loses %" PRIu64 " changes",
 			    name_of(mount), mount->core.lost_changes);
+		mount->is_stopped = true;
 	}
 	if (effects & DELEG_CORE_SAVE)
 		drop_copies(mount);
@@ -313,7 +397,7 @@ static void carry_out(struct deleg_mount *mount)
 		mount->is_polling = true;
 		soon(mount, poll_for_recalls, mount);
 	}
-	if (effects & DELEG_CORE_WAKE)
+	if (effects & (DELEG_CORE_WAKE | DELEG_CORE_LOST))
 		wake_waiters(mount);
 }
 
@@ -337,7 +421,7 @@ static void wait_until(struct deleg_op *op, int64_t raw_ns,
 static void finish(struct deleg_op *op, enum rfs_err err)
 {
 	carry_out(op->mount);
-	op->err = err;
+	op->err = op->mount->is_stopped ? RFS_ERR_IO : err;
 	op->done(op);
 }
 
@@ -386,24 +470,25 @@ static void hear_batch(struct deleg_mount *mount, const struct call *call)
 {
 	struct deleg_core *core = &mount->core;
 	const bool is_late = call->request.flags & COMMAND_HOLD_LATE;
-	const bool has_moved = call->request.session != core->outbox.session;
-	const bool had_changes = !outbox_is_empty(&core->outbox);
-	struct deleg_part part = {core->number, core->done};
+	const bool was_stopping = core->stopping;
+	const uint64_t hold = core->number;
 
 	deleg_core_flush_heard(core, now_of(mount), call->err, call->reply);
-	if (is_late && call->err == RFS_ERR_OK)
+	if (hold != 0)
+		deleg_history_arrived(mount->group->history,
+				      (struct deleg_part){hold, core->done});
+	if (is_late && call->err == RFS_ERR_OK) {
 		world_cover(world_of(mount), COVER_LATE_BATCHES);
-	for (; part.index < core->done; part.index++)
-		if (has_moved && part.index >= mount->sent_in_session)
-			deleg_history_moved(mount->group->history, part);
-	if (core->loss_err == RFS_ERR_OK || core->stopping)
+		mount->released_hold = hold;
+	}
+	if (core->loss_err == RFS_ERR_OK || was_stopping)
 		return;
-	if (!is_late && (had_changes || call->err != RFS_ERR_HOLD_LOST))
+	if (!is_late)
 		world_violate(world_of(mount), 0, "early-loss",
 			      "%s gives up a hold that the cluster keeps: %s",
 			      name_of(mount), rfs_err_name(call->err));
-	if (is_late && part.hold == mount->lapsing_hold)
-		deleg_history_refused(mount->group->history, part, has_moved);
+	if (is_late && hold == mount->lapsing_hold)
+		record_stop(mount, hold);
 }
 
 static void on_flushed(void *ctx, struct call *call)
@@ -413,6 +498,7 @@ static void on_flushed(void *ctx, struct call *call)
 	check_loss(mount, call->err);
 	if (!maybe_restart(mount))
 		hear_batch(mount, call);
+	carry_out(mount);
 	flush(mount);
 }
 
@@ -455,7 +541,7 @@ static void flush(void *ctx)
 	int64_t due_ns;
 
 	mount->is_flushing = true;
-	if (maybe_lapse(mount))
+	if (mount->is_stopped || maybe_lapse(mount))
 		return;
 	/* As on a link whose speed changes. */
 	core->slice_bytes = world_chance(world_of(mount), 0.2)
@@ -474,9 +560,10 @@ static void flush(void *ctx)
 		deleg_history_late(
 			mount->group->history,
 			(struct deleg_part){core->number, core->done});
-	if (mount->library->inflight.session.id == core->outbox.session)
-		mount->sent_in_session =
-			MAX(mount->sent_in_session, core->sent);
+	if (core->flight.is_late && request.data.len == 0)
+		world_cover(world_of(mount), COVER_LAPSES_ASKED);
+	if (core->flight.ends && deleg_core_has_lease(core, now_of(mount)))
+		mount->released_hold = core->number;
 	if (core->is_repeating)
 		world_cover(world_of(mount), COVER_BATCHES_REPEATED);
 	struct call *call = deleg_core_call(mount);
@@ -526,10 +613,20 @@ static void set_deadline(struct deleg_op *op)
 			  op->mount->library->options.timeout_ns;
 }
 
+/* op->call is NULL for fsync. */
+static bool must_wait(struct deleg_op *op)
+{
+	struct deleg_core *core = &op->mount->core;
+
+	return !deleg_core_is_settled(core, op->barrier) ||
+	       (op->call != NULL && op->call->mutation &&
+		deleg_core_flush_bars(core, now_of(op->mount)));
+}
+
 /* True: resume() is called later. */
 static bool waits_for_barrier(struct deleg_op *op, void (*resume)(void *op))
 {
-	if (deleg_core_is_settled(&op->mount->core, op->barrier) ||
+	if (op->mount->is_stopped || !must_wait(op) ||
 	    now_of(op->mount).raw_ns >= op->deadline_ns)
 		return false;
 	wait_until(op, op->deadline_ns, resume);
@@ -544,12 +641,15 @@ static void pass_barrier(void *ctx)
 	if (waits_for_barrier(op, pass_barrier))
 		return;
 	carry_out(op->mount);
-	call->err = deleg_core_barrier_end(&op->mount->core, op->barrier);
+	call->err = must_wait(op) ? RFS_ERR_TIMEDOUT
+				  : deleg_core_barrier_end(&op->mount->core,
+							   op->barrier);
 	if (!call->mutation)
 		deleg_core_mark_read(&op->mount->core, now_of(op->mount),
 				     op->mount->library->inflight.known_index,
 				     &call->request);
 	if (call->err == RFS_ERR_OK) {
+		op->mount->cached.is_sent |= op == &op->mount->cached.op;
 		library_run(call, op->answered, op);
 		return;
 	}
@@ -649,6 +749,21 @@ static void on_page(void *ctx, struct call *call)
 	step_acquire(op);
 }
 
+/* Until the log has the format of HOLD_WHOLE, a node that has not met all
+ * others grants holds with the rule of earlier releases. */
+static bool may_get_old_rule(const struct deleg_mount *mount)
+{
+	uint32_t node;
+	struct kv kv;
+
+	if (!deleg_begin_read(world_of(mount), &node, &kv))
+		return true;
+	const bool is_old = format_load(&kv) < COMMAND_VERSION_CLAIMS;
+
+	port_node_end_read(world_of(mount), node, &kv);
+	return is_old;
+}
+
 static void end_acquire(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
@@ -664,6 +779,12 @@ static void end_acquire(struct deleg_op *op)
 	if (acquired == DELEG_CORE_HELD)
 		world_cover(world_of(mount),
 			    acquire->is_new ? COVER_HOLDS : COVER_HOLDS_JOINED);
+	if (acquired == DELEG_CORE_HELD && acquire->is_new)
+		mount->has_old_rule = may_get_old_rule(mount);
+	if (acquired == DELEG_CORE_HELD && !acquire->goal.is_file &&
+	    !mount->has_old_rule)
+		deleg_history_took(mount->group->history, mount->core.number,
+				   acquire->goal.ino);
 	if (acquired == DELEG_CORE_REFUSED)
 		deleg_core_acquire_cool(heat_of(mount, acquire->goal.ino),
 					now_of(mount), acquire->obstacle);
@@ -685,6 +806,10 @@ static void step_acquire(void *ctx)
 	struct deleg_mount *mount = op->mount;
 	struct call *call;
 
+	if (mount->is_stopped) {
+		try_change(op);
+		return;
+	}
 	switch (deleg_core_acquire_next(&mount->core, now_of(mount),
 					&op->acquire, &request)) {
 	case DELEG_CORE_ACQUIRE_WAIT:
@@ -804,9 +929,8 @@ static void on_written_outside(void *ctx, struct call *call)
 	close_file(op, call->err);
 }
 
-static void write_outside(void *ctx)
+static struct call *append_call(struct deleg_op *op)
 {
-	struct deleg_op *op = ctx;
 	const struct bytes data = op->command.data;
 	struct call *call = op_call(op, OP(WRITE));
 
@@ -814,7 +938,101 @@ static void write_outside(void *ctx)
 	call->request.flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_APPEND;
 	call->request.data =
 		(ProtobufCBinaryData){data.bytes, (uint8_t *)data.data};
-	run(op, call, on_written_outside);
+	return call;
+}
+
+static void write_outside(void *op)
+{
+	run(op, append_call(op), on_written_outside);
+}
+
+static void write_back(void *ctx);
+
+/* An append with an unknown outcome cannot be repeated, so it is lost. */
+static void on_written_back(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+	struct deleg_mount *mount = op->mount;
+
+	mount->cached.is_sent = false;
+	if (mount->is_stopped)
+		return;
+	if (call->err == RFS_ERR_UNKNOWN) {
+		deleg_core_lose(&mount->core, call->err, 1);
+		carry_out(mount);
+	} else if (call->err != RFS_ERR_OK) {
+		preempt(mount, write_back, op);
+	} else {
+		on_written_outside(op, call);
+	}
+}
+
+static void write_back(void *ctx)
+{
+	struct deleg_op *op = ctx;
+	struct call *call = append_call(op);
+
+	call->persists = true;
+	call->deadline_ns = INT64_MAX;
+	call->fence = op->mount->library->inflight.session.latest_id;
+	run(op, call, on_written_back);
+	maybe_stall(op->mount, 0.1);
+}
+
+static void empty_cache(struct deleg_op *op)
+{
+	op->record->committed =
+		MIN(op->record->committed,
+		    deleg_history_now(op->mount->group->history));
+	op->record = NULL;
+	wake_waiters(op->mount);
+}
+
+static bool has_cached(void *ctx, int64_t raw_ns)
+{
+	const struct deleg_mount *mount = ctx;
+
+	return mount->cached.op.record != NULL &&
+	       mount->cached.since_raw_ns < raw_ns;
+}
+
+bool deleg_mount_caches(const struct deleg_mount *mount,
+			const struct deleg_object *object)
+{
+	const struct deleg_change *change = mount->cached.op.record;
+
+	return change != NULL && change->object == object;
+}
+
+/* The file stays open until its data is written back. */
+static bool maybe_cache(struct deleg_op *op)
+{
+	struct deleg_mount *mount = op->mount;
+	struct deleg_op *cached = &mount->cached.op;
+	struct world *world = world_of(mount);
+
+	if (!mount->group->caches || cached->record != NULL ||
+	    !deleg_core_knows(&mount->core, now_of(mount), op->command.ino) ||
+	    !world_chance(world, 0.5))
+		return false;
+	world_cover(world, COVER_CACHED_WRITES);
+	answered_from_tree(op, op->command.ino);
+	deleg_core_send_away(&mount->core, now_of(mount), op->command.ino);
+	op->record->is_cached = true;
+	op->part.hold = mount->core.number;
+	*cached = *op;
+	cached->bypasses = true;
+	cached->done = empty_cache;
+	mount->cached.since_raw_ns = now_of(mount).raw_ns;
+	DL_APPEND2(mount->writers, cached, prev_writer, next_writer);
+	port_after(mount->library->port, world_exponential(world, CACHED_NS),
+		   write_back, cached);
+	if (world_chance(world, 0.2))
+		port_after(mount->library->port,
+			   world_exponential(world, CACHED_NS / 2), stall,
+			   mount);
+	finish(op, RFS_ERR_OK);
+	return true;
 }
 
 static void on_changed_outside(void *ctx, struct call *call)
@@ -865,6 +1083,10 @@ static void try_change(void *ctx)
 	enum deleg_core_step step;
 	struct call *call;
 
+	if (mount->is_stopped) {
+		(writes ? close_file : finish)(op, RFS_ERR_IO);
+		return;
+	}
 	do {
 		step = writes ? deleg_core_write(core, now_of(mount),
 						 &op->change)
@@ -938,6 +1160,8 @@ static void fill_batch(struct deleg_mount *mount, uint64_t dir)
 		    deleg_core_change(core, now_of(mount), &change) !=
 			    DELEG_CORE_DONE)
 			return;
+		mount->group->filled_count += !mount->has_filled;
+		mount->has_filled = true;
 	}
 }
 
@@ -964,14 +1188,10 @@ void deleg_mount_change(struct deleg_op *op)
 void deleg_mount_append(struct deleg_op *op)
 {
 	struct deleg_mount *mount = op->mount;
-	const enum rfs_err err =
-		losses_check(&mount->losses, op->cursor, LOSS_USE, op->process);
 
-	DL_APPEND2(mount->writers, op, prev_writer, next_writer);
-	if (err != RFS_ERR_OK) {
-		close_file(op, err);
+	if (maybe_cache(op))
 		return;
-	}
+	DL_APPEND2(mount->writers, op, prev_writer, next_writer);
 	op->bypasses = world_chance(world_of(mount), 0.1);
 	if (op->bypasses)
 		deleg_core_send_away(&mount->core, now_of(mount),
@@ -1095,17 +1315,23 @@ void deleg_mount_read(struct deleg_op *op)
 
 /* --- fsync, beginning and end --- */
 
+/* True: resume() is called later. */
+static bool waits_for_cache(struct deleg_op *op, void (*resume)(void *op))
+{
+	if (op->mount->is_stopped || !has_cached(op->mount, INT64_MAX))
+		return false;
+	wait_until(op, INT64_MAX, resume);
+	return true;
+}
+
 static void end_fsync(void *ctx)
 {
 	struct deleg_op *op = ctx;
-	struct deleg_core *core = &op->mount->core;
 
-	if (waits_for_barrier(op, end_fsync))
-		return;
-	finish(op, deleg_core_is_settled(core, op->barrier)
-			   ? losses_check(&op->mount->losses, op->cursor,
-					  LOSS_SYNC, op->process)
-			   : RFS_ERR_TIMEDOUT);
+	if (!waits_for_cache(op, end_fsync) &&
+	    !waits_for_barrier(op, end_fsync))
+		finish(op,
+		       deleg_core_barrier_end(&op->mount->core, op->barrier));
 }
 
 void deleg_mount_fsync(struct deleg_op *op)
@@ -1120,18 +1346,20 @@ static void end_unmount(void *ctx)
 	struct deleg_op *op = ctx;
 	struct deleg_mount *mount = op->mount;
 
-	if (!deleg_core_is_idle(&mount->core)) {
+	if (waits_for_cache(op, end_unmount))
+		return;
+	deleg_core_stop(&mount->core);
+	if (!mount->is_stopped && !deleg_core_is_idle(&mount->core)) {
 		wait_until(op, INT64_MAX, end_unmount);
 		return;
 	}
 	DL_DELETE(mount->group->mounts, mount);
 	library_close(mount->library);
-	finish(op, mount->core.loss_err);
+	finish(op, RFS_ERR_OK);
 }
 
 void deleg_mount_unmount(struct deleg_op *op)
 {
-	deleg_core_stop(&op->mount->core);
 	end_unmount(op);
 }
 
@@ -1147,6 +1375,8 @@ struct deleg_mount *deleg_mount_new(struct deleg_group *group,
 	mount->slept_ns =
 		port_boot_ns(library->port) - port_raw_ns(library->port);
 	deleg_core_init(&mount->core, commit_ns);
+	mount->core.has_cached = has_cached;
+	mount->core.has_cached_ctx = mount;
 	mount->core.bypassed_raw_ns = bypassed_raw_ns;
 	mount->core.bypassed_ctx = mount;
 	mount->core.save = add_copy;

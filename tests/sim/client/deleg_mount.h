@@ -2,6 +2,10 @@
  * and recall.h as client/mount/delegation does, on a simulated libraftfs. Where
  * the mount blocks a thread, these functions take a callback.
  *
+ * When its core has lost a change, it stops: it sends no more batches, and
+ *every call and every reply is EIO (F50). One append at a time may wait in the
+ *cache of an open file, as in client/mount/file.
+ *
  * It checks each answer that comes from the held tree:
  *	stale-holder	no node has applied the end of that hold (H8)
  *	one-holder	no other mount would answer for that inode now (H1)
@@ -25,38 +29,7 @@
 
 #define DELEG_OP_DATA_MAX 128u
 
-struct deleg_op;
-
-struct deleg_group {
-	struct deleg_history *history;
-	struct deleg_mount *mounts; /* all that live */
-	bool stalls; /* they freeze, suspend or are cut off at critical moments
-		      */
-};
-
-struct deleg_mount {
-	struct deleg_mount *prev, *next;
-	struct deleg_group *group;
-	int64_t stalled_until_ns; /* true time */
-	struct library *library;
-	struct deleg_core core;
-	struct deleg_copy *copies; /* of the outbox, oldest first */
-	uint64_t sent_in_session; /* parts that its hold's session may have sent
-				   */
-	/* A node that has not met all others grants holds that cannot lapse. */
-	uint64_t lapsing_hold; /* the last one that can */
-	struct recall recall;
-	struct table heats;
-	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */
-	struct deleg_op *writers; /* they have a file open */
-	int64_t bypassed_raw_ns;  /* when the last write outside ended */
-	int64_t slept_ns;
-	struct losses losses;
-	uint64_t suspend_count;
-	uint64_t flush_timer;
-	bool is_flushing;
-	bool is_polling;
-};
+struct deleg_mount;
 
 /* One system call. The caller sets the first group and zeroes the rest. */
 struct deleg_op {
@@ -64,8 +37,7 @@ struct deleg_op {
 	/* A read uses ino and name only. dir: where ino was looked up. */
 	struct command command;
 	uint64_t dir;
-	struct loss_cursor *cursor; /* for a write and for fsync */
-	int32_t process;
+	struct deleg_change *record; /* of a change */
 	void (*done)(struct deleg_op *op);
 
 	enum rfs_err err;
@@ -84,10 +56,53 @@ struct deleg_op {
 	struct deleg_core_lookup lookup;
 	struct deleg_core_read read;
 	struct deleg_core_acquire acquire;
-	uint64_t barrier; /* a change */
+	uint64_t barrier;  /* a change */
 	struct call *call; /* behind the barrier */
 	void (*answered)(void *op, struct call *call);
 	DistributedFs__FileAttr wanted;
+};
+
+struct deleg_group {
+	struct deleg_history *history;
+	const uint64_t *dirs; /* DELEG_DIRS inodes */
+	bool caches;	      /* mounts may keep appends in open files */
+	/* The history lacks the changes that only fill batches. */
+	uint32_t filled_count;	    /* of holds that have some */
+	uint64_t filled_until;	    /* when the last such hold ended */
+	struct deleg_mount *mounts; /* all that live */
+	bool stalls; /* they freeze, suspend or are cut off at critical moments
+		      */
+};
+
+struct deleg_mount {
+	struct deleg_mount *prev, *next;
+	struct deleg_group *group;
+	int64_t stalled_until_ns; /* true time */
+	struct library *library;
+	struct deleg_core core;
+	struct deleg_copy *copies; /* of the outbox, oldest first */
+	/* A node that has not met all others grants holds that cannot lapse. */
+	uint64_t lapsing_hold; /* the last one that can */
+	struct recall recall;
+	struct table heats;
+	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */
+	struct deleg_op *writers; /* they have a file open */
+	int64_t bypassed_raw_ns;  /* when the last write outside ended */
+	int64_t slept_ns;
+	struct {
+		struct deleg_op op; /* op.record NULL: the cache is empty */
+		int64_t since_raw_ns;
+		bool is_sent;
+	} cached;
+	uint64_t released_hold; /* its end, or a late batch, came in time */
+	uint64_t answered;	/* from the tree, in the history's time */
+	bool has_old_rule;	/* its hold may lapse by inode */
+	bool has_filled;
+	bool is_stopped;
+	uint64_t suspend_count;
+	uint64_t flush_timer;
+	bool is_flushing;
+	bool is_polling;
 };
 
 /* commit_ns 0: it holds nothing. */
@@ -105,6 +120,14 @@ bool deleg_mount_withholds(const struct deleg_group *group, struct kv *kv,
 /* kv: such a state. */
 void deleg_mount_check_recalls(const struct deleg_mount *mount, struct kv *kv);
 
+/* The change is acknowledged. Tells the history what others have not sent. */
+void deleg_mount_overtake(const struct deleg_mount *mount,
+			  const struct deleg_change *change);
+
+/* The cache answers no reads, so programs leave such a file alone. */
+bool deleg_mount_caches(const struct deleg_mount *mount,
+			const struct deleg_object *object);
+
 /* op->done() may be called before these return. */
 void deleg_mount_change(struct deleg_op *op);
 void deleg_mount_append(struct deleg_op *op); /* open, write, close */
@@ -112,7 +135,7 @@ void deleg_mount_lookup(struct deleg_op *op);
 void deleg_mount_read(struct deleg_op *op);
 void deleg_mount_fsync(struct deleg_op *op);
 
-/* No other operation is under way. HOLD_LOST: it names a loss. The process ends
+/* No other operation is under way. IO: the mount has stopped. The process ends
  * after op->done(). */
 void deleg_mount_unmount(struct deleg_op *op);
 

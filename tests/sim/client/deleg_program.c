@@ -4,10 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RECENT	       12u /* programs prefer so many of the latest objects */
-#define BEAT_NS	       (500 * NS_PER_MS)
-#define RETRY_NS       (100 * NS_PER_MS)
-#define RESERVED_SYNCS 200u /* for the last ones */
+#define RECENT	 12u /* programs prefer so many of the latest objects */
+#define BEAT_NS	 (500 * NS_PER_MS)
+#define RETRY_NS (100 * NS_PER_MS)
 
 static void begin_next(void *ctx);
 static void audit_next(void *ctx);
@@ -31,11 +30,8 @@ static struct deleg_op *new_op(struct deleg_program *program,
 			       struct command command,
 			       void (*done)(struct deleg_op *op))
 {
-	program->op = (struct deleg_op){.mount = program->mount,
-					.command = command,
-					.cursor = &program->cursor,
-					.process = program->process,
-					.done = done};
+	program->op = (struct deleg_op){
+		.mount = program->mount, .command = command, .done = done};
 	return &program->op;
 }
 
@@ -65,27 +61,20 @@ static void confirmed(struct deleg_program *program)
 		program->crash_soon(program->crash_ctx);
 }
 
-/* A program has one file or directory open. object: NULL if ino is none. */
-static void open_description(struct deleg_program *program, uint64_t ino,
-			     const struct deleg_object *object)
-{
-	program->cursor =
-		losses_open(&program->mount->losses, ino, program->process);
-	program->open_object = object;
-	program->opened = deleg_history_now(program->history);
-}
-
 /* --- changes --- */
 
 static void on_changed(struct deleg_op *op)
 {
 	struct deleg_program *program = (struct deleg_program *)op;
 
-	program->change->losses_after = program->mount->losses.count;
 	program->change->part = op->part;
-	program->change->is_fenced = op->change.origin.fence != 0;
+	/* A request may be under way when its mount stops. */
 	deleg_history_end(program->history, program->read.object,
-			  program->change, op->err, op->was_held);
+			  program->change,
+			  op->err == RFS_ERR_IO ? RFS_ERR_UNKNOWN : op->err,
+			  op->was_held);
+	if (op->err == RFS_ERR_OK && !program->change->is_cached)
+		deleg_mount_overtake(program->mount, program->change);
 	if (op->err == RFS_ERR_DQUOT)
 		deleg_quotas_refused(program->quotas, program->read.object,
 				     program->change);
@@ -131,23 +120,6 @@ static struct command command_of(const struct deleg_object *object,
 	}
 }
 
-static void note_targets(struct deleg_program *program,
-			 const struct deleg_object *object, uint64_t ino)
-{
-	struct deleg_change *change = program->change;
-	const bool is_of_inode =
-		change->kind == DELEG_APPEND || change->kind == DELEG_CHOWN;
-
-	if (is_of_inode && program->cursor.ino != ino)
-		open_description(program, ino, object);
-	change->inos[0] = is_of_inode ? ino : object->dir;
-	change->inos[1] = change->kind == DELEG_MOVE ? object->new_dir : 0;
-	change->process = program->process;
-	change->opened = program->opened;
-	change->losses_before = program->mount->losses.count;
-	change->losses_after = UINT64_MAX;
-}
-
 static void change(struct deleg_program *program, enum deleg_kind kind,
 		   uint64_t ino)
 {
@@ -155,11 +127,11 @@ static void change(struct deleg_program *program, enum deleg_kind kind,
 
 	program->change = deleg_history_begin(program->history, object, kind,
 					      name_of(program));
-	note_targets(program, object, ino);
 	struct deleg_op *op = new_op(
 		program, command_of(object, program->change, ino), on_changed);
 
 	op->dir = object->dir;
+	op->record = program->change;
 	if (kind == DELEG_APPEND)
 		deleg_mount_append(op);
 	else
@@ -277,7 +249,8 @@ static void on_name(struct deleg_op *op)
 	} else if (object->destiny == DELEG_MOVE) {
 		look_up(program, object->new_dir, object->new_name,
 			on_new_name);
-	} else if (object->destiny == DELEG_APPEND && found) {
+	} else if (object->destiny == DELEG_APPEND && found &&
+		   !deleg_mount_caches(program->mount, object)) {
 		program->read.begun = deleg_history_now(program->history);
 		deleg_mount_read(
 			new_op(program, (struct command){.ino = ino}, on_data));
@@ -312,26 +285,15 @@ static struct deleg_object *some_object(struct deleg_program *program)
 
 /* --- syncs --- */
 
-static void record_sync(struct deleg_program *program, enum rfs_err err)
-{
-	if (err == RFS_ERR_OK || err == RFS_ERR_HOLD_LOST)
-		deleg_history_synced(
-			program->history,
-			(struct deleg_sync){.client = name_of(program),
-					    .object = program->open_object,
-					    .ino = program->cursor.ino,
-					    .opened = program->opened,
-					    .begun = program->sync_begun,
-					    .reported = err != RFS_ERR_OK});
-}
-
 static void on_synced(struct deleg_op *op)
 {
 	struct deleg_program *program = (struct deleg_program *)op;
 
-	record_sync(program, op->err);
-	if (op->err == RFS_ERR_OK)
+	if (op->err == RFS_ERR_OK) {
+		deleg_history_synced(program->history, name_of(program),
+				     program->sync_begun);
 		confirmed(program);
+	}
 	if (program->must_stop && op->err == RFS_ERR_OK)
 		program->stopped = true;
 	else
@@ -340,15 +302,6 @@ static void on_synced(struct deleg_op *op)
 
 static void sync_changes(struct deleg_program *program)
 {
-	struct world *world = world_of(program);
-
-	if (program->must_stop || world_chance(world, 0.2))
-		open_description(program, LOSSES_ANY, NULL);
-	else if (world_chance(world, 0.3))
-		open_description(program, some_dir(program, 0.2), NULL);
-	else if (world_chance(world, 0.3))
-		open_description(program, program->cursor.ino,
-				 program->open_object);
 	program->sync_begun = deleg_history_now(program->history);
 	deleg_mount_fsync(
 		new_op(program, (struct command){.ino = 0}, on_synced));
@@ -358,31 +311,21 @@ static void on_unmounted(struct deleg_op *op)
 {
 	struct deleg_program *program = (struct deleg_program *)op;
 
-	record_sync(program, op->err);
+	if (op->err == RFS_ERR_OK)
+		deleg_history_synced(program->history, name_of(program),
+				     program->sync_begun);
 	program->stopped = true;
 }
 
 void deleg_program_unmount(struct deleg_program *program)
 {
 	program->stopped = false;
-	open_description(program, LOSSES_ANY, NULL);
 	program->sync_begun = deleg_history_now(program->history);
 	deleg_mount_unmount(
 		new_op(program, (struct command){.ino = 0}, on_unmounted));
 }
 
 /* --- the course of a program --- */
-
-/* Scripts often ignore EIO, so a loss is not always followed by a sync. */
-static bool wants_sync(const struct deleg_program *program)
-{
-	return program->history->sync_count <
-		       DELEG_SYNCS_MAX - RESERVED_SYNCS &&
-	       world_chance(world_of(program),
-			    program->op.err == RFS_ERR_HOLD_LOST
-				    ? 0.3
-				    : program->sync_chance);
-}
 
 static void begin_next(void *ctx)
 {
@@ -392,13 +335,15 @@ static void begin_next(void *ctx)
 
 	if (program->must_stop && program->skips_last_sync)
 		program->stopped = true;
-	else if (program->must_stop || wants_sync(program))
+	else if (program->must_stop ||
+		 world_chance(history->world, program->sync_chance))
 		sync_changes(program);
 	else if (history->object_count < DELEG_OBJECTS_MAX &&
 		 history->change_count < DELEG_CHANGES_MAX &&
 		 world_chance(history->world, 0.3))
 		make_object(program);
-	else if ((object = some_object(program)) != NULL)
+	else if ((object = some_object(program)) != NULL &&
+		 !deleg_mount_caches(program->mount, object))
 		visit(program, object);
 	else
 		think(program);
@@ -406,8 +351,6 @@ static void begin_next(void *ctx)
 
 void deleg_program_start(struct deleg_program *program)
 {
-	program->process = (int32_t)deleg_history_now(program->history);
-	open_description(program, LOSSES_ANY, NULL);
 	think(program);
 }
 

@@ -7,8 +7,6 @@
 #include "tests/sim/client/deleg_mount.h"
 #include "tests/sim/client/deleg_quotas.h"
 
-#define DELEG_DIRS 4u
-
 /* The caller sets the first group and zeroes the rest. */
 struct deleg_program {
 	struct deleg_op op; /* first: its callback finds the program by it */
@@ -28,10 +26,6 @@ struct deleg_program {
 	bool stopped;
 	struct deleg_read read;
 	struct deleg_change *change;
-	const struct deleg_object *open_object;
-	int32_t process;
-	struct loss_cursor cursor; /* of its description */
-	uint64_t opened;	   /* when that was opened */
 	uint64_t sync_begun;
 	uint32_t audited_count;
 };

@@ -11,7 +11,7 @@
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 #define HOLDERS	      3u /* at a time, beside one plain client */
-#define PROCESSES_MAX 16u
+#define PROCESSES_MAX 24u
 #define PROGRAMS      2u
 #define END_EVERY_NS  (20 * NS_PER_SEC)
 #define OVERTIME_NS   (40 * NS_PER_SEC)
@@ -135,26 +135,50 @@ static void unmount(void *ctx)
 	deleg_program_unmount(&process->programs[0]);
 }
 
+static void begin_unmount(struct mount_process *process)
+{
+	process->state = STOPS_PROGRAMS;
+	stop_programs(process, true);
+	port_after(process->mount->library->port, 0, unmount, process);
+}
+
+static bool may_start_process(const struct deleg_run *run)
+{
+	return run->group.stalls && run->process_count < PROCESSES_MAX;
+}
+
 static void replace(struct mount_process *process, bool kills)
 {
 	struct deleg_run *run = process->run;
 	struct world *world = run->world;
 
-	if (process->state != RUNS || !run->group.stalls ||
-	    run->process_count == PROCESSES_MAX)
+	if (process->state != RUNS || !may_start_process(run))
 		return;
 	world_trace(world, 0, "%s is %s", process->name,
 		    kills ? "killed" : "unmounted");
 	world_cover(world,
 		    kills ? COVER_HOLDERS_KILLED : COVER_HOLDERS_UNMOUNTED);
-	process->state = kills ? ENDED : STOPS_PROGRAMS;
 	if (kills) {
+		process->state = ENDED;
 		deleg_mount_kill(process->mount);
 	} else {
-		stop_programs(process, true);
-		port_after(process->mount->library->port, 0, unmount, process);
+		begin_unmount(process);
 	}
 	start_process(run, true);
+}
+
+/* Until then, the programs of a stopped mount go on with their calls. */
+static void remount_stopped(struct deleg_run *run)
+{
+	for (uint32_t i = 0; i < run->process_count; i++) {
+		struct mount_process *process = &run->processes[i];
+
+		if (process->state != RUNS || !process->mount->is_stopped)
+			continue;
+		begin_unmount(process);
+		if (may_start_process(run))
+			start_process(run, true);
+	}
 }
 
 static void crash(void *process)
@@ -202,6 +226,7 @@ static void on_dir(void *ctx, struct call *call)
 	for (uint32_t i = 0; i <= HOLDERS; i++)
 		start_process(run, i > 0);
 	deleg_quotas_start(&run->quotas);
+	run->group.caches = run->quotas.top_count == 0;
 	port_after(auditor_of(run)->port,
 		   world_exponential(run->world, END_EVERY_NS), replace_one,
 		   run);
@@ -235,6 +260,7 @@ static void *start(struct world *world)
 	CHECK(run != NULL);
 	run->world = run->history.world = world;
 	run->group.history = &run->history;
+	run->group.dirs = run->dirs;
 	run->group.stalls = true;
 	run->stray_chance = stray_chances[world_between(world, 0, 2)];
 	run->auditor.history = &run->history;
@@ -254,6 +280,7 @@ static void inspect(struct world *world, void *ctx)
 	uint32_t node;
 	struct kv kv;
 
+	remount_stopped(run);
 	if (!deleg_begin_read(world, &node, &kv))
 		return;
 	deleg_quotas_inspect(&run->quotas, &kv);

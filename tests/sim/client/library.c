@@ -416,6 +416,7 @@ static void adopt_session(struct library_task *task, struct call *call)
 	struct library *library = task->library;
 
 	library->opening = *call;
+	library->keeps_all = false;
 	call->reply = NULL;
 	if (call->err == RFS_ERR_OK && library->options.before_session != NULL)
 		library->options.before_session(library->options.ctx);
@@ -429,12 +430,44 @@ static void take_grant(struct library *library, const struct call *call)
 	library->granted_ns = library->world->now_ns;
 }
 
+static void on_abandoned_closed(void *ctx, struct call *call)
+{
+	struct library_task *task = ctx;
+
+	if (lockcall_is_outage(call->err)) {
+		library_adopt(task->library, call->err);
+		return;
+	}
+	task->library->abandoned = 0;
+	ask_for_lease(task, 0, on_opened);
+}
+
+/* An abandoned session may have locks that the next one needs. */
+static void open_session(struct library_task *task)
+{
+	if (task->library->abandoned == 0) {
+		ask_for_lease(task, 0, on_opened);
+		return;
+	}
+	struct call *call = library_call(task->library, OP(CLOSE_SESSION));
+
+	call->request.session = task->library->abandoned;
+	call->deadline_ns = task->deadline_ns;
+	run_plain(call, on_abandoned_closed, task);
+}
+
 void library_adopt(struct library *library, enum rfs_err err)
 {
 	struct session_lease *lease = &library->inflight.session;
+	const struct session_lease previous = *lease;
+	const struct call *opening = &library->opening;
 
 	if (err == RFS_ERR_OK)
-		take_grant(library, &library->opening);
+		take_grant(library, opening);
+	else if (opening->err == RFS_ERR_OK && opening->reply != NULL)
+		library->abandoned = opening->reply->session;
+	if (err == RFS_ERR_OK && library->keeps_all)
+		session_lease_inherit(lease, &previous);
 	drop_reply(&library->opening);
 	if (err == RFS_ERR_OK && library->options.opened != NULL)
 		library->options.opened(library->options.ctx, lease->id);
@@ -443,7 +476,7 @@ void library_adopt(struct library *library, enum rfs_err err)
 		task_end(DL_SHIFT(library->openers));
 	} while (library->openers != NULL && lease->id != 0);
 	if (library->openers != NULL)
-		ask_for_lease(library->openers, 0, on_opened);
+		open_session(library->openers);
 }
 
 static void on_confirmed(void *ctx, struct call *call)
@@ -496,7 +529,7 @@ static void ensure_session(struct library_task task)
 	}
 	DL_APPEND(library->openers, made);
 	if (library->openers == made)
-		ask_for_lease(made, 0, on_opened);
+		open_session(made);
 }
 
 void library_open(struct library *library, int64_t deadline_ns,
@@ -676,6 +709,29 @@ void library_lockcall(struct library *library, struct lockcall *lockcall,
 				      .limit_ns = library->options.timeout_ns,
 				      .done = done,
 				      .ctx = ctx}));
+}
+
+static void on_reclaimed(void *ctx, struct call *call)
+{
+	struct library_task *task = ctx;
+
+	CHECK(lockcall_step(task->lockcall, call->err, call,
+			    task->lockcall->session));
+	task_end(task);
+}
+
+void library_reclaim(struct library *library, struct lockcall *lockcall,
+		     void (*done)(void *ctx), void *ctx)
+{
+	struct call *call = library_call(library, OP(NONE));
+
+	CHECK(lockcall_fill(lockcall, call) == RFS_ERR_OK);
+	call->deadline_ns = raw_ns(library) + library->options.timeout_ns;
+	run_plain(call, on_reclaimed,
+		  task_new((struct library_task){.library = library,
+						 .lockcall = lockcall,
+						 .done = done,
+						 .ctx = ctx}));
 }
 
 /* --- locks of programs, as filelock.c --- */
@@ -915,6 +971,8 @@ void library_crash(struct library *library)
 		drop_link(library);
 	port_cancel(library->port, library->timer);
 	library->openers = library->settlers = NULL;
+	library->abandoned = 0;
+	drop_reply(&library->opening);
 	fences_fini(&library->fences);
 	library->fences = (struct fences){.latest = 0};
 	inflight_init(inflight, inflight->node_count, inflight->remote);

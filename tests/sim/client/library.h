@@ -73,6 +73,8 @@ struct library {
 	enum rfs_err keeper_err;
 	bool closed;
 	struct call opening; /* answered, during before_session() */
+	bool keeps_all;	     /* before_session() has got all locks back */
+	uint64_t abandoned;  /* before_session() has refused this session */
 
 	struct saved_session saved;
 	uint32_t crash_count;
@@ -106,6 +108,10 @@ void library_repeat(struct call *call,
 
 /* The result of before_session(). With OK the new session is used. */
 void library_adopt(struct library *library, enum rfs_err err);
+
+/* session_reclaim(), during before_session(). */
+void library_reclaim(struct library *library, struct lockcall *lockcall,
+		     void (*done)(void *ctx), void *ctx);
 
 /* raftfs_session(). */
 uint64_t library_session(const struct library *library);

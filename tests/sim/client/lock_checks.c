@@ -6,7 +6,17 @@
 
 #include "common/check.h"
 #include "storaged/core/query.h"
+#include "storaged/core/session/expired.h"
 #include "storaged/core/session/locks.h"
+
+/* Read the committed state. False: no node has it now. */
+static bool begin_read(struct world *world, uint32_t *node, struct kv *kv)
+{
+	for (*node = 0; *node < world->node_count; ++*node)
+		if (port_node_is_caught_up(world, *node))
+			return port_node_begin_read(world, *node, kv);
+	return false;
+}
 
 /* --- locks --- */
 
@@ -19,10 +29,13 @@ static bool believes(const struct lock_checks *checks,
 		     const struct lock_claim *claim, uint32_t byte)
 {
 	const struct library *library = claim->library;
+	const uint64_t fence =
+		fences_get(&library->fences, checks->inos[claim->file]);
+	const bool reclaims = library->options.before_session != NULL;
 
-	return claim->has[byte] && library_session(library) == claim->session &&
-	       fences_get(&library->fences, checks->inos[claim->file]) ==
-		       claim->session;
+	return claim->has[byte] && fence != 0 &&
+	       library_session(library) == fence &&
+	       (reclaims || fence == claim->session);
 }
 
 static const struct lock_claim *find_rival(const struct lock_checks *checks,
@@ -55,6 +68,26 @@ static void check_holder(const struct lock_checks *checks,
 			      claim->library->options.name, claim->session,
 			      rival->library->options.name, rival->session,
 			      byte, checks->inos[claim->file]);
+	if (claim->is_taken[byte] && believes(checks, claim, byte))
+		world_violate(checks->world, 0, "taken-lock",
+			      "%s goes on with byte %u of inode %" PRIu64
+			      ", which another program has had",
+			      claim->library->options.name, byte,
+			      checks->inos[claim->file]);
+}
+
+/* A grant that is heard after the end of its session may be the older one. */
+static void take_from_others(struct lock_checks *checks,
+			     const struct lock_claim *claim, uint32_t byte)
+{
+	struct lock_claim *other;
+
+	if (!believes(checks, claim, byte))
+		return;
+	DL_FOREACH (checks->claims, other)
+		other->is_taken[byte] |=
+			other != claim && other->file == claim->file &&
+			(claim->grant[byte] != 0 || other->grant[byte] != 0);
 }
 
 /* Another program could get the lock, even if none asks for it now. */
@@ -90,6 +123,8 @@ void lock_checks_granted(struct lock_checks *checks, struct lock_claim *claim,
 			continue;
 		claim->has[byte] = true;
 		claim->grant[byte] = lock->exclusive ? checks->serial : 0;
+		claim->is_taken[byte] = false;
+		take_from_others(checks, claim, byte);
 	}
 	world_digest(checks->world, session ^ checks->serial << 32);
 	lock_checks_holders(checks);
@@ -98,6 +133,10 @@ void lock_checks_granted(struct lock_checks *checks, struct lock_claim *claim,
 void lock_checks_asks(struct lock_checks *checks, struct lock_claim *claim,
 		      const struct lock *lock, bool may_yield)
 {
+	if (checks->first_asker[claim->file] == NULL)
+		checks->first_asker[claim->file] = claim->library;
+	checks->is_contended[claim->file] |=
+		checks->first_asker[claim->file] != claim->library;
 	claim->version = ++checks->serial;
 	for (uint32_t byte = 0; byte < LOCK_BYTES; byte++)
 		if (covers(lock, byte) && !lock->exclusive)
@@ -125,12 +164,49 @@ void lock_checks_survived(const struct lock_checks *checks,
 	if (!has_any)
 		return;
 	world_cover(checks->world, COVER_LOCKS_SURVIVED);
-	if (fences_get(&library->fences, ino) != claim->session ||
+	if (fences_get(&library->fences, ino) < claim->session ||
 	    library->inflight.session.id < claim->session)
 		world_violate(checks->world, 0, "lock kept",
 			      "%s has lost a lock of inode %" PRIu64
 			      " in a crash",
 			      library->options.name, ino);
+}
+
+/* A node that has not met all others opens and ends sessions in an old way. */
+static bool has_left_claims(struct world *world, uint64_t session)
+{
+	struct expired expired;
+	uint32_t node;
+	struct kv kv;
+
+	if (!begin_read(world, &node, &kv))
+		return false;
+	const bool has = expired_find(&kv, session, &expired);
+
+	port_node_end_read(world, node, &kv);
+	return has;
+}
+
+void lock_checks_reclaimed(struct lock_checks *checks,
+			   const struct library *library, uint32_t file,
+			   const struct lockcall *call, bool has_stray_heir)
+{
+	struct world *world = checks->world;
+	struct lock_claim *claim;
+
+	world_cover(world, call->err == RFS_ERR_OK ? COVER_LOCKS_RECLAIMED
+						   : COVER_LOCKS_TAKEN);
+	/* A test may have found no lock between the sessions. */
+	DL_FOREACH (checks->claims, claim)
+		if (claim->library == library)
+			claim->version = ++checks->serial;
+	if (call->err != RFS_ERR_OK && !checks->is_contended[file] &&
+	    !has_stray_heir && has_left_claims(world, call->expired))
+		world_violate(world, 0, "needless-loss",
+			      "%s loses locks of inode %" PRIu64
+			      " that nobody wanted: %s",
+			      library->options.name, call->ino,
+			      rfs_err_name(call->err));
 }
 
 uint64_t lock_checks_in_way(const struct lock_checks *checks,
@@ -258,15 +334,6 @@ void lock_checks_opened(struct lock_checks *checks, uint64_t session)
 {
 	CHECK(checks->session_count < LOCK_SESSIONS_MAX);
 	checks->sessions[checks->session_count++] = session;
-}
-
-/* Read the committed state. False: no node has it now. */
-static bool begin_read(struct world *world, uint32_t *node, struct kv *kv)
-{
-	for (*node = 0; *node < world->node_count; ++*node)
-		if (port_node_is_caught_up(world, *node))
-			return port_node_begin_read(world, *node, kv);
-	return false;
 }
 
 uint64_t lock_checks_ended_session(const struct lock_checks *checks,

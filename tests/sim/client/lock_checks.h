@@ -5,6 +5,11 @@
  *                while its library's lease runs and the file's fence has that
  *                session. No lock is granted in a session that had ended
  *                before the request.
+ *  taken-lock    no program believes again in a lock after another has had a
+ *                conflicting one (F49)
+ *  needless-loss a mount gets back the locks of a file that nobody else has
+ *                asked for. Until it loses one, no fence fails a call (F49).
+ *  unlock-early  an unlock returns after the program's unsent changes (F51)
  *  lock kept     after a crash, a mount has its locks and their session (P4)
  *  lock test     F_GETLK finds a lock that was held for all of its duration
  *  fenced        changes under exclusive locks take effect in the order of the
@@ -45,9 +50,10 @@ struct lock_claim {
 	struct lock_claim *prev, *next;
 	const struct library *library;
 	uint32_t file;
-	uint64_t session;
+	uint64_t session; /* of the grant; a mount may have a later one */
 	uint64_t version; /* changes with the rest */
 	bool has[LOCK_BYTES];
+	bool is_taken[LOCK_BYTES];  /* by another program, since the grant */
 	uint64_t grant[LOCK_BYTES]; /* exclusive: its number; else 0 */
 };
 
@@ -66,6 +72,9 @@ struct lock_checks {
 	struct world *world;
 	uint64_t inos[LOCK_FILES];
 	struct lock_claim *claims;
+	const struct library *first_asker[LOCK_FILES];
+	bool is_contended[LOCK_FILES]; /* it is not the only one */
+	bool stalls; /* programs freeze, suspend or cut off their process */
 	uint64_t serial;
 	struct lock_change changes[LOCK_CHANGES_MAX];
 	uint32_t change_count;
@@ -95,7 +104,13 @@ uint64_t lock_checks_in_way(const struct lock_checks *checks,
 void lock_checks_survived(const struct lock_checks *checks,
 			  const struct lock_claim *claim);
 
-/* Check `two holders`. */
+/* The mount has asked for the locks of this file in its next session.
+ * has_stray_heir: a dead process of the mount has asked before. */
+void lock_checks_reclaimed(struct lock_checks *checks,
+			   const struct library *library, uint32_t file,
+			   const struct lockcall *call, bool has_stray_heir);
+
+/* Check `two holders` and `taken-lock`. */
 void lock_checks_holders(const struct lock_checks *checks);
 
 /* A new change, by its number. */

@@ -10,9 +10,12 @@
 
 #define SWEEP_NS  (20 * NS_PER_MS)  /* the sweeper is up to so late */
 #define RECALL_NS (100 * NS_PER_MS) /* the listener waits for the return */
+#define GATHER_NS (200 * NS_PER_MS) /* of unsent changes */
+#define AGAIN_NS  (10 * NS_PER_MS)
 #define DIRTY_MAX 1024u
 
-#define CRASH_CHANCE 0.04 /* at each task of a round */
+#define CRASH_CHANCE   0.04 /* at each task of a round */
+#define ABANDON_CHANCE 0.25 /* after each reclaimed file */
 
 /* The pauses of rule F31, without and with other locks. */
 #define IDLE_NS	     (100 * NS_PER_MS)
@@ -24,6 +27,10 @@ struct entry {
 	bool taken;
 	bool kicked;
 	bool owes_return; /* of the delegation, for a release */
+	bool may_grant;	  /* before it next waits */
+	bool awaits_unsent;
+	uint64_t superseded; /* this session and earlier ones grant no more */
+	enum { NO_LOCKS = 0, KEPT, LOST, PAGES_LOST } outcome;
 	uint64_t timer;
 	struct lockfile_request *incoming;
 	struct lockfile_request *quick;
@@ -46,7 +53,17 @@ struct lock_mount {
 	struct recall recall;
 	bool listens;
 	bool crashes;
-	void (*crashed)(void *ctx);
+	bool commits; /* -o commit */
+	bool is_sending;
+	struct {
+		uint32_t file;
+		struct lockcall call;
+		struct locktable table;
+		bool is_open; /* a reclaiming session is not in use yet */
+		bool has_stray_heir; /* a crash has met such a session */
+	} reclaim;
+	bool may_fence; /* it has lost locks, or forgotten its old sessions */
+	const struct lock_mount_events *events;
 	void *ctx;
 };
 
@@ -61,8 +78,8 @@ static void copy_saved(struct lockfile *to, const struct lockfile *from)
 {
 	lockfile_fini(to);
 	lockfile_init(to, from->ino);
-	to->session = from->session;
-	to->mode = from->mode;
+	to->session = lockfile_session(from);
+	to->mode = to->session == from->session ? from->mode : LOCKFILE_CLUSTER;
 	to->unwritten = from->unwritten;
 	for (size_t i = 0; i < from->table.count; i++)
 		CHECK(locktable_take(&to->table, &from->table.locks[i]) ==
@@ -77,9 +94,86 @@ static void save(struct entry *entry)
 	lockfile_fini(&copy);
 }
 
-/* --- rounds --- */
+/* --- unsent changes, in place of a delegation --- */
 
 static void drive(void *ctx);
+static void send_unsent(void *ctx);
+
+bool lock_mount_has_unsent(const struct lock_mount *mount)
+{
+	return mount->entries[LOCK_GUARDED_FILE].dirty_count > 0;
+}
+
+static void report_written(struct entry *entry, const struct call *call)
+{
+	for (size_t i = 0; i < entry->writing_count; i++)
+		lock_checks_reported(entry->mount->checks, entry->dirty[i],
+				     call);
+	entry->dirty_count -= entry->writing_count;
+	memmove(entry->dirty, entry->dirty + entry->writing_count,
+		entry->dirty_count * sizeof(entry->dirty[0]));
+	entry->writing_count = 0;
+}
+
+static void on_sent(void *ctx, struct call *call)
+{
+	struct lock_mount *mount = ctx;
+
+	mount->is_sending = false;
+	if (call->err == RFS_ERR_OK || call->err == RFS_ERR_UNKNOWN)
+		report_written(&mount->entries[LOCK_GUARDED_FILE], call);
+	if (lock_mount_has_unsent(mount)) {
+		library_after(mount->library, AGAIN_NS, send_unsent, mount);
+		return;
+	}
+	for (uint32_t file = 0; file < LOCK_FILES; file++) {
+		struct entry *entry = &mount->entries[file];
+
+		if (entry->awaits_unsent)
+			library_after(mount->library, 0, drive, entry);
+		entry->awaits_unsent = false;
+	}
+}
+
+/* A late batch has no fence: only the stop keeps it from the next holder. */
+static void send_unsent(void *ctx)
+{
+	struct lock_mount *mount = ctx;
+	struct entry *unsent = &mount->entries[LOCK_GUARDED_FILE];
+
+	if (mount->is_sending || unsent->dirty_count == 0)
+		return;
+	mount->is_sending = true;
+	unsent->writing_count = unsent->dirty_count;
+	struct call *call =
+		lock_checks_append(mount->checks, mount->library, unsent->dirty,
+				   unsent->writing_count);
+
+	call->deadline_ns = INT64_MAX;
+	library_run(call, on_sent, mount);
+}
+
+/* True: drive() follows when they have arrived. */
+static bool await_unsent(struct entry *entry)
+{
+	entry->awaits_unsent = lock_mount_has_unsent(entry->mount);
+	if (entry->awaits_unsent)
+		world_cover(entry->mount->checks->world, COVER_UNLOCKS_WAITED);
+	send_unsent(entry->mount);
+	return entry->awaits_unsent;
+}
+
+bool lock_mount_defer(struct lock_mount *mount, uint32_t change, uint64_t fence)
+{
+	if (!mount->commits || fence != mount->library->inflight.session.id)
+		return false;
+	lock_mount_write(mount, change);
+	library_after(mount->library, GATHER_NS, send_unsent, mount);
+	return true;
+}
+
+/* --- rounds --- */
+
 static void crash(void *ctx);
 
 static void make_round(void *ctx)
@@ -189,13 +283,21 @@ static void on_written(void *ctx, struct call *call)
 {
 	struct entry *entry = ctx;
 
-	for (size_t i = 0; i < entry->writing_count; i++)
-		lock_checks_reported(entry->mount->checks, entry->dirty[i],
-				     call);
-	entry->dirty_count -= entry->writing_count;
-	memmove(entry->dirty, entry->dirty + entry->writing_count,
-		entry->dirty_count * sizeof(entry->dirty[0]));
-	entry->writing_count = 0;
+	if (strcmp(call->reason, FENCES_REASON) == 0)
+		lock_mount_fenced(entry->mount);
+	report_written(entry, call);
+	if (!await_unsent(entry))
+		drive(entry);
+}
+
+/* The next session has got the table without this answer. */
+static void on_called(void *ctx)
+{
+	struct entry *entry = ctx;
+	struct lockcall *call = &entry->file.call;
+
+	if (call->err == RFS_ERR_OK && call->session <= entry->superseded)
+		call->err = RFS_ERR_NO_SESSION;
 	drive(entry);
 }
 
@@ -244,11 +346,11 @@ static bool meet_need(struct entry *entry, enum lockfile_need need)
 		save(entry);
 	switch (need) {
 	case LOCKFILE_NEEDS_CALL:
-		library_lockcall(library, &file->call, drive, entry);
+		library_lockcall(library, &file->call, on_called, entry);
 		return true;
 	case LOCKFILE_NEEDS_WRITE:
 		if (entry->dirty_count == 0)
-			return false;
+			return await_unsent(entry);
 		write_dirty(entry);
 		return true;
 	case LOCKFILE_NEEDS_FENCE:
@@ -276,6 +378,7 @@ static void drive(void *ctx)
 	struct lockfile *file = &entry->file;
 	enum lockfile_need need;
 
+	entry->may_grant = false;
 	if (entry->may_have_released) {
 		entry->may_have_released = false;
 		if (meet_need(entry, LOCKFILE_NEEDS_WRITE))
@@ -340,6 +443,167 @@ static void poll_node(void *ctx)
 	library_run(call, on_notice, mount);
 }
 
+/* --- the next session, as next_session.c and locks.c --- */
+
+static uint64_t next_session(const struct lock_mount *mount)
+{
+	return mount->library->opening.reply->session;
+}
+
+static void settle(struct entry *entry, uint64_t session)
+{
+	if (entry->outcome == KEPT) {
+		entry->file.heir = session;
+		entry->saved.session = session;
+		entry->saved.mode = LOCKFILE_CLUSTER;
+		fences_move(&entry->mount->library->fences, entry->file.ino,
+			    session);
+	}
+	kick(entry);
+}
+
+/* Others may ask for a lock before the mount has written its mapped changes. */
+static void maybe_freeze(struct lock_mount *mount)
+{
+	struct library *library = mount->library;
+
+	for (uint32_t file = 0; file < LOCK_FILES; file++)
+		if (mount->entries[file].outcome == KEPT &&
+		    mount->entries[file].dirty_count > 0 &&
+		    mount->checks->stalls) {
+			port_freeze(library->port,
+				    world_between(
+					    library->world, 0,
+					    library->inflight.session.life_ns));
+			return;
+		}
+}
+
+static void end_reclaim(struct lock_mount *mount)
+{
+	struct library *library = mount->library;
+	uint32_t lost_files = 0;
+
+	library->keeps_all = true;
+	for (uint32_t file = 0; file < LOCK_FILES; file++) {
+		lost_files |= (uint32_t)(mount->entries[file].outcome == LOST)
+			      << file;
+		library->keeps_all &= mount->entries[file].outcome < LOST;
+	}
+	if (lost_files != 0 && lock_mount_has_unsent(mount)) {
+		world_cover(library->world, COVER_LOCK_STOPS);
+		mount->events->stopped(mount->ctx);
+		return;
+	}
+	for (uint32_t file = 0; file < LOCK_FILES; file++)
+		if (mount->entries[file].exists)
+			settle(&mount->entries[file], next_session(mount));
+	maybe_freeze(mount);
+	mount->may_fence |= !library->keeps_all;
+	mount->reclaim.is_open = mount->reclaim.has_stray_heir = false;
+	mount->events->moved(mount->ctx, next_session(mount), lost_files);
+	library_adopt(library, RFS_ERR_OK);
+}
+
+static void reclaim_next(void *ctx);
+
+/* The real mount may also fail later, when it compares versions of files. */
+static void on_reclaimed(void *ctx)
+{
+	struct lock_mount *mount = ctx;
+	const struct lockcall *call = &mount->reclaim.call;
+	const uint32_t file = mount->reclaim.file++;
+	struct world *world = mount->checks->world;
+
+	if (lockcall_is_outage(call->err) || call->err == RFS_ERR_NO_SESSION ||
+	    call->err == RFS_ERR_NOMEM || call->err == RFS_ERR_NOSPC) {
+		library_adopt(mount->library, RFS_ERR_TIMEDOUT);
+		return;
+	}
+	lock_checks_reclaimed(mount->checks, mount->library, file, call,
+			      mount->reclaim.has_stray_heir);
+	mount->entries[file].outcome = call->err == RFS_ERR_OK	? KEPT
+				       : call->table->count > 0 ? LOST
+								: PAGES_LOST;
+	if (call->err != RFS_ERR_OK || !world_chance(world, ABANDON_CHANCE)) {
+		reclaim_next(mount);
+		return;
+	}
+	world_cover(world, COVER_HEIRS_ABANDONED);
+	library_adopt(mount->library, RFS_ERR_TIMEDOUT);
+}
+
+static bool has_claim(const struct entry *entry)
+{
+	const struct lockfile *saved = &entry->saved;
+
+	return entry->exists && saved->mode != LOCKFILE_ALONE &&
+	       saved->session != 0 &&
+	       saved->session >=
+		       entry->mount->library->inflight.session.latest_id &&
+	       (saved->table.count > 0 || saved->unwritten);
+}
+
+static void reclaim_file(struct lock_mount *mount, const struct lockfile *saved)
+{
+	struct locktable *table = &mount->reclaim.table;
+	const enum lockcall_op op = saved->unwritten
+					    ? LOCKCALL_RECLAIM_UNTOUCHED
+					    : LOCKCALL_RECLAIM;
+
+	locktable_fini(table);
+	locktable_init(table);
+	for (size_t i = 0; i < saved->table.count; i++)
+		CHECK(locktable_take(table, &saved->table.locks[i]) ==
+		      RFS_ERR_OK);
+	mount->reclaim.call = (struct lockcall){.op = op,
+						.next = op,
+						.ino = saved->ino,
+						.session = next_session(mount),
+						.expired = saved->session,
+						.table = table};
+	mount->reclaim.is_open = true;
+	maybe_crash(mount);
+	library_reclaim(mount->library, &mount->reclaim.call, on_reclaimed,
+			mount);
+}
+
+static void reclaim_next(void *ctx)
+{
+	struct lock_mount *mount = ctx;
+
+	for (; mount->reclaim.file < LOCK_FILES; mount->reclaim.file++) {
+		struct entry *entry = &mount->entries[mount->reclaim.file];
+
+		entry->superseded = next_session(mount) - 1;
+		entry->outcome = NO_LOCKS;
+		if (entry->may_grant) {
+			library_after(mount->library, AGAIN_NS, reclaim_next,
+				      mount);
+			return;
+		}
+		if (has_claim(entry)) {
+			reclaim_file(mount, &entry->saved);
+			return;
+		}
+	}
+	end_reclaim(mount);
+}
+
+void lock_mount_reclaim(struct lock_mount *mount)
+{
+	mount->reclaim.file = 0;
+	reclaim_next(mount);
+}
+
+void lock_mount_fenced(const struct lock_mount *mount)
+{
+	if (!mount->may_fence)
+		world_violate(mount->checks->world, 0, "needless-loss",
+			      "%s fails a call, although it has all its locks",
+			      mount->library->options.name);
+}
+
 /* --- the next process --- */
 
 /* The kernel repeats the requests that have no answer, and their signals. */
@@ -380,7 +644,8 @@ static void resume_entry(struct entry *entry)
 	copy_saved(&entry->file, &entry->saved);
 	lockfile_resume(&entry->file);
 	(void)meet_need(entry, LOCKFILE_NEEDS_FENCE);
-	entry->owes_return = false;
+	entry->owes_return = entry->may_grant = false;
+	entry->superseded = 0;
 	entry->may_have_released = entry->taken = entry->kicked = true;
 	lockfile_begin_round(&entry->file);
 	if (entry->writing_count > 0)
@@ -394,27 +659,31 @@ static void crash(void *ctx)
 	struct lock_mount *mount = ctx;
 
 	library_crash(mount->library);
+	mount->may_fence = true;
+	mount->reclaim.has_stray_heir |= mount->reclaim.is_open;
 	for (uint32_t file = 0; file < LOCK_FILES; file++)
 		if (mount->entries[file].exists)
 			resume_entry(&mount->entries[file]);
 	mount->recall = (struct recall){.kind = RECALL_LOCKS};
 	poll_node(mount);
-	mount->crashed(mount->ctx);
+	mount->events->crashed(mount->ctx);
 }
 
 /* --- requests --- */
 
 struct lock_mount *lock_mount_new(struct lock_checks *checks,
 				  struct library *library,
-				  void (*crashed)(void *ctx), void *ctx)
+				  const struct lock_mount_events *events,
+				  void *ctx)
 {
 	struct lock_mount *mount = calloc(1, sizeof(*mount));
 
 	CHECK(mount != NULL);
 	mount->checks = checks;
 	mount->library = library;
-	mount->crashes = world_chance(checks->world, 0.5);
-	mount->crashed = crashed;
+	mount->crashes = world_chance(checks->world, 0.4);
+	mount->commits = !mount->crashes && world_chance(checks->world, 0.6);
+	mount->events = events;
 	mount->ctx = ctx;
 	mount->recall.kind = RECALL_LOCKS;
 	for (uint32_t file = 0; file < LOCK_FILES; file++)
@@ -433,6 +702,8 @@ lock_mount_ask(struct lock_mount *mount, const struct lock_mount_request *asked)
 	*request = *asked;
 	request->base.begun_raw_ns = raw_ns(mount);
 	request->base.timeout_ns = library->options.timeout_ns;
+	request->base.sends_first = asked->base.op == LOCKFILE_RELEASE &&
+				    lock_mount_has_unsent(mount);
 	if (!entry->exists) {
 		lockfile_init(&entry->file, mount->checks->inos[asked->file]);
 		save(entry);
@@ -447,7 +718,7 @@ lock_mount_ask(struct lock_mount *mount, const struct lock_mount_request *asked)
 		kick(entry);
 		return request;
 	}
-	entry->taken = true;
+	entry->taken = entry->may_grant = true;
 	entry->quick = &request->base;
 	lockfile_begin_quick(&entry->file, &request->base);
 	port_cancel(library->port, entry->timer);
@@ -473,11 +744,9 @@ void lock_mount_write(struct lock_mount *mount, uint32_t change)
 	entry->dirty[entry->dirty_count++] = change;
 }
 
-void lock_mount_reopened(struct lock_mount *mount)
+bool lock_mount_has_dirty(const struct lock_mount *mount, uint32_t file)
 {
-	for (uint32_t file = 0; file < LOCK_FILES; file++)
-		if (mount->entries[file].exists)
-			kick(&mount->entries[file]);
+	return mount->entries[file].dirty_count > 0;
 }
 
 bool lock_mount_knows(const struct lock_mount *mount, uint32_t file)

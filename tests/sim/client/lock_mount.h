@@ -3,6 +3,10 @@
  *
  * Programs write through mappings: their changes wait here, as dirty pages do
  * in the kernel, until the core asks for them to be written.
+ *
+ * It gets its locks back in each new session, as
+ * client/mount/ops/next_session.c does. A mount with -o commit also has unsent
+ * changes of LOCK_GUARDED_FILE.
  */
 #ifndef RAFTFS_TESTS_SIM_CLIENT_LOCK_MOUNT_H
 #define RAFTFS_TESTS_SIM_CLIENT_LOCK_MOUNT_H
@@ -22,11 +26,21 @@ struct lock_mount_request {
 	void *ctx;
 };
 
-/* Never NULL. The library must keep its session. Half of the mounts crash now
- * and then; crashed() is called when the next process has their locks. */
+struct lock_mount_events {
+	/* The next process has the locks. */
+	void (*crashed)(void *ctx);
+	/* Before `session` is used. lost_files has a bit for each file. */
+	void (*moved)(void *ctx, uint64_t session, uint32_t lost_files);
+	/* It has lost a lock with unsent changes. Kill the process. */
+	void (*stopped)(void *ctx);
+};
+
+/* Never NULL. The library must keep its session and its files. Some mounts
+ * crash now and then, and some of the others have -o commit. */
 struct lock_mount *lock_mount_new(struct lock_checks *checks,
 				  struct library *library,
-				  void (*crashed)(void *ctx), void *ctx);
+				  const struct lock_mount_events *events,
+				  void *ctx);
 
 /* Makes a copy, which it returns for lock_mount_signal(). */
 struct lock_mount_request *
@@ -39,9 +53,19 @@ void lock_mount_signal(struct lock_mount *mount,
 
 /* Make this change in a mapping. */
 void lock_mount_write(struct lock_mount *mount, uint32_t change);
+bool lock_mount_has_dirty(const struct lock_mount *mount, uint32_t file);
 
-/* locks_lose(): the library has a new session. */
-void lock_mount_reopened(struct lock_mount *mount);
+/* Accept this change of LOCK_GUARDED_FILE, and send it later. False: the caller
+ * must send it. */
+bool lock_mount_defer(struct lock_mount *mount, uint32_t change,
+		      uint64_t fence);
+bool lock_mount_has_unsent(const struct lock_mount *mount);
+
+/* For the library's before_session(). */
+void lock_mount_reclaim(struct lock_mount *mount);
+
+/* A call has failed because a lock is lost. Check `needless-loss`. */
+void lock_mount_fenced(const struct lock_mount *mount);
 
 /* Does it keep anything about the file? */
 bool lock_mount_knows(const struct lock_mount *mount, uint32_t file);

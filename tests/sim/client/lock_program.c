@@ -49,13 +49,13 @@ static void maybe_stall(struct lock_program *program, double chance)
 	struct world *world = world_of(program);
 	const int64_t life_ns = port_config(world)->storage.session_timeout_ns;
 
-	if (!world->faults_on || !world_chance(world, chance))
+	if (!program->checks->stalls || !world_chance(world, chance))
 		return;
 	const int64_t kind = world_between(world, 0, 2);
 
 	program->steps_left += 8; /* after the loss of its lock */
 	stalls[kind](program->library->port,
-		     world_between(world, life_ns / 4, 2 * life_ns));
+		     world_between(world, life_ns / 2, 2 * life_ns));
 }
 
 /* --- taking and releasing --- */
@@ -110,6 +110,8 @@ static void taken(struct lock_program *program, enum rfs_err err,
 	    (err == RFS_ERR_IO && program->mount == NULL))
 		world_violate(world_of(program), 0, "outcome",
 			      "a lock is refused with %s", rfs_err_name(err));
+	if (err == RFS_ERR_IO && program->mount != NULL)
+		lock_mount_fenced(program->mount);
 	if (err == RFS_ERR_OK && session == program->ended_session)
 		world_violate(world_of(program), 0, "two holders",
 			      "%s grants a lock in session %" PRIu64
@@ -219,9 +221,21 @@ static void on_unlocked(void *ctx)
 static void on_mount_unlocked(void *ctx, const struct lockfile_request *request,
 			      uint64_t session)
 {
+	struct lock_program *program = ctx;
+
 	(void)session;
 	CHECK(request != NULL && request->err == RFS_ERR_OK);
-	end_work(ctx);
+	if (program->has_deferred &&
+	    !program->checks->changes[program->deferred].reported)
+		world_violate(world_of(program), 0, "unlock-early",
+			      "%s releases a lock before it has sent change %u",
+			      program->library->options.name,
+			      program->deferred);
+	maybe_stall(program,
+		    lock_mount_has_dirty(program->mount, program->claim.file)
+			    ? 0.15
+			    : 0.01);
+	end_work(program);
 }
 
 static void release(struct lock_program *program)
@@ -273,6 +287,8 @@ static void on_changed(void *ctx, struct call *call)
 	struct lock_program *program = ctx;
 
 	program->is_writing = false;
+	if (program->mount != NULL && strcmp(call->reason, FENCES_REASON) == 0)
+		lock_mount_fenced(program->mount);
 	lock_checks_reported(program->checks, program->change, call);
 	later(program, STEP_NS, next_step);
 }
@@ -342,10 +358,6 @@ static void change_guarded(struct lock_program *program)
 	const struct lock_change change = {.file = LOCK_GUARDED_FILE,
 					   .grant = program->claim.grant[0],
 					   .appends = true};
-	const uint64_t session = program->claim.session;
-
-	if (program->library->inflight.session.id != session)
-		holders_lose(program->holder, program->handle);
 	const uint64_t fence = holders_fence(program->holders, &write);
 
 	if (fence == HOLDERS_STOPPED) {
@@ -353,7 +365,14 @@ static void change_guarded(struct lock_program *program)
 		return;
 	}
 	program->change = lock_checks_change(program->checks, &change);
-	append(program, fence);
+	if (!lock_mount_defer(program->mount, program->change, fence)) {
+		append(program, fence);
+		return;
+	}
+	program->has_deferred = true;
+	program->deferred = program->change;
+	maybe_stall(program, 0.06);
+	later(program, STEP_NS, next_step);
 }
 
 /* --- the course of a program --- */
@@ -374,7 +393,9 @@ static void next_step(void *ctx)
 	const uint32_t byte = program->claim.file == LOCK_RANGE_FILE &&
 			      world_chance(world, 0.5);
 
-	if (world_chance(world, 0.2))
+	/* A real mount sends everything before a lock becomes shared. */
+	if (world_chance(world, 0.2) &&
+	    (program->mount == NULL || !lock_mount_has_unsent(program->mount)))
 		take(program);
 	else if (program->claim.grant[byte] != 0 && guards(program) &&
 		 world_chance(world, 0.5))
@@ -389,7 +410,7 @@ static uint32_t draw_file(const struct lock_program *program)
 {
 	if (program->only_writes)
 		return LOCK_FREE_FILE;
-	if (world_chance(world_of(program), 0.8))
+	if (program->stays_home || world_chance(world_of(program), 0.8))
 		return program->home_file;
 	return (uint32_t)world_between(world_of(program), 0,
 				       program->mount != NULL
@@ -423,6 +444,16 @@ void lock_program_start(struct lock_program *program)
 	program->claim.library = program->library;
 	DL_APPEND(program->checks->claims, &program->claim);
 	later(program, program->think_ns, begin_work);
+}
+
+void lock_program_move(struct lock_program *program, uint64_t session,
+		       uint32_t lost_files)
+{
+	if (program->holder == NULL)
+		return;
+	if (lost_files & 1)
+		holders_lose(program->holder, program->handle);
+	holders_move(program->holders, session);
 }
 
 void lock_program_resume(struct lock_program *program)

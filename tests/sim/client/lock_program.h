@@ -20,6 +20,7 @@ struct lock_program {
 	bool only_writes;
 	uint64_t owner;
 	uint32_t home_file; /* it prefers this one */
+	bool stays_home;
 	int64_t think_ns;
 
 	bool stopping; /* set: end after the present work */
@@ -36,8 +37,10 @@ struct lock_program {
 	struct lock_mount_request *request;
 	uint64_t alarm;
 	uint32_t change;
-	bool is_writing; /* it waits for that change */
-	uint64_t fence;	 /* of that change */
+	bool is_writing;   /* it waits for that change */
+	uint64_t fence;	   /* of that change */
+	bool has_deferred; /* its mount has accepted the change `deferred` */
+	uint32_t deferred;
 	struct saved_call receipt;
 
 	struct holders *holders; /* NULL before its first lock on a mount */
@@ -46,6 +49,10 @@ struct lock_program {
 };
 
 void lock_program_start(struct lock_program *program);
+
+/* Its mount goes on in this session, without the locks of lost_files. */
+void lock_program_move(struct lock_program *program, uint64_t session,
+		       uint32_t lost_files);
 
 /* Its mount has crashed. The kernel repeats a write that has no answer. */
 void lock_program_resume(struct lock_program *program);

@@ -13,6 +13,7 @@
 #define PROCESSES_MAX 16u
 #define PROGRAMS      4u
 #define KILL_EVERY_NS (20 * NS_PER_SEC)
+#define OVERTIME_NS   (40 * NS_PER_SEC)
 #define RETRY_NS      (100 * NS_PER_MS)
 
 struct client_process {
@@ -33,7 +34,9 @@ struct lock_run {
 	uint32_t read_count;
 	struct client_process processes[PROCESSES_MAX];
 	uint32_t process_count;
-	bool ready; /* for locks */
+	bool is_apart; /* each mount has a file of its own, and none is killed
+			*/
+	bool ready;    /* for locks */
 	bool calm;
 	bool reads;
 };
@@ -45,9 +48,24 @@ static void on_opened(void *ctx, uint64_t session)
 	struct client_process *process = ctx;
 
 	lock_checks_opened(&process->run->checks, session);
-	if (process->mount != NULL)
-		lock_mount_reopened(process->mount);
 }
+
+static void before_session(void *ctx)
+{
+	const struct client_process *process = ctx;
+
+	lock_mount_reclaim(process->mount);
+}
+
+static void on_moved(void *ctx, uint64_t session, uint32_t lost_files)
+{
+	struct client_process *process = ctx;
+
+	for (uint32_t i = 0; i < PROGRAMS; i++)
+		lock_program_move(&process->programs[i], session, lost_files);
+}
+
+static void replace(void *ctx);
 
 static void on_crashed(void *ctx)
 {
@@ -65,9 +83,11 @@ static struct library *new_library(struct client_process *process,
 	const int64_t life_ns = port_config(world)->storage.session_timeout_ns;
 	struct library_options options = {.name = process->name,
 					  .keeps_session = is_mount,
+					  .keeps_files = is_mount,
 					  .opened = on_opened,
 					  .ctx = process};
 
+	options.before_session = is_mount ? before_session : NULL;
 	options.timeout_ns =
 		world_chance(world, 0.6)
 			? world_between(world, 100 * NS_PER_MS, NS_PER_SEC)
@@ -86,14 +106,26 @@ static struct library *new_library(struct client_process *process,
 	return library_new(world, &options);
 }
 
+static uint32_t draw_home(const struct lock_run *run, bool is_mount)
+{
+	if (!run->is_apart)
+		return (uint32_t)world_between(run->world, 0,
+					       is_mount ? LOCK_RANGE_FILE
+							: LOCK_WHOLE_FILES - 1);
+	if (!is_mount)
+		return 1;
+	return run->process_count == 1 ? 0 : LOCK_RANGE_FILE;
+}
+
 /* All threads of a program with libraftfs are one owner, so only one locks. */
 static void start_process(struct lock_run *run, bool is_mount)
 {
+	static const struct lock_mount_events events = {on_crashed, on_moved,
+							replace};
 	struct client_process *process = &run->processes[run->process_count++];
 	struct world *world = run->world;
 	const uint32_t lockers = is_mount ? PROGRAMS - 1 : 1;
-	const uint32_t home_file = (uint32_t)world_between(
-		world, 0, is_mount ? LOCK_RANGE_FILE : LOCK_WHOLE_FILES - 1);
+	const uint32_t home_file = draw_home(run, is_mount);
 
 	process->run = run;
 	snprintf(process->name, sizeof(process->name), "%s%u",
@@ -101,7 +133,7 @@ static void start_process(struct lock_run *run, bool is_mount)
 	process->library = new_library(process, is_mount);
 	if (is_mount)
 		process->mount = lock_mount_new(&run->checks, process->library,
-						on_crashed, process);
+						&events, process);
 	for (uint32_t i = 0; i < PROGRAMS; i++) {
 		process->programs[i] = (struct lock_program){
 			.checks = &run->checks,
@@ -110,12 +142,27 @@ static void start_process(struct lock_run *run, bool is_mount)
 			.only_writes = i >= lockers,
 			.owner = i + 1,
 			.home_file = home_file,
+			.stays_home = run->is_apart,
 			.think_ns = world_between(world, 100, 1500) * NS_PER_MS,
 		};
 		if (i >= lockers)
 			process->programs[i].think_ns *= 3;
 		lock_program_start(&process->programs[i]);
 	}
+}
+
+static void replace(void *ctx)
+{
+	struct client_process *process = ctx;
+	struct lock_run *run = process->run;
+
+	world_trace(run->world, 0, "%s is killed", process->name);
+	port_kill(process->library->port);
+	process->ended = true;
+	for (uint32_t i = 0; i < PROGRAMS; i++)
+		lock_checks_dropped(&run->checks, &process->programs[i].claim);
+	if (!run->calm && run->process_count < PROCESSES_MAX)
+		start_process(run, process->mount != NULL);
 }
 
 static void kill_one(void *ctx)
@@ -127,15 +174,8 @@ static void kill_one(void *ctx)
 
 	if (run->calm || run->process_count == PROCESSES_MAX)
 		return;
-	if (!process->ended && world->faults_on) {
-		world_trace(world, 0, "%s is killed", process->name);
-		port_kill(process->library->port);
-		process->ended = true;
-		for (uint32_t i = 0; i < PROGRAMS; i++)
-			lock_checks_dropped(&run->checks,
-					    &process->programs[i].claim);
-		start_process(run, process->mount != NULL);
-	}
+	if (!process->ended && world->faults_on && !run->is_apart)
+		replace(process);
 	port_after(run->auditor->port, world_exponential(world, KILL_EVERY_NS),
 		   kill_one, run);
 }
@@ -170,7 +210,7 @@ static void on_locks_used(void *ctx)
 {
 	struct lock_run *run = ctx;
 
-	if (run->first_lock.err != RFS_ERR_OK) {
+	if (run->first_lock.err != RFS_ERR_LOCKED) {
 		port_after(run->auditor->port, RETRY_NS, make_file, run);
 		return;
 	}
@@ -194,14 +234,15 @@ static void on_made(void *ctx, struct call *call)
 		port_after(run->auditor->port, RETRY_NS, make_file, run);
 		return;
 	}
-	/* Until the cluster has applied a command about locks, a node that has
-	 * not met all others refuses them, and mounts decide alone. */
-	run->first_lock = (struct lockcall){.op = LOCKCALL_RESET,
-					    .next = LOCKCALL_RESET,
+	/* Until the cluster has applied the latest command about locks, a node
+	 * that has not met all others acts as one of an earlier release. */
+	run->first_lock = (struct lockcall){.op = LOCKCALL_RECLAIM,
+					    .next = LOCKCALL_RECLAIM,
 					    .ino = run->checks.inos[0],
 					    .session = call->request.session,
+					    .expired = call->request.session,
 					    .table = &none};
-	library_lockcall(run->auditor, &run->first_lock, on_locks_used, run);
+	library_reclaim(run->auditor, &run->first_lock, on_locks_used, run);
 }
 
 static void make_file(void *ctx)
@@ -260,6 +301,8 @@ static void *start(struct world *world)
 	CHECK(run != NULL);
 	run->world = world;
 	run->checks.world = world;
+	run->checks.stalls = true;
+	run->is_apart = world_chance(world, 0.3);
 	run->auditor = library_new(world, &auditor);
 	port_after(run->auditor->port, RETRY_NS, make_file, run);
 	return run;
@@ -281,15 +324,27 @@ static void inspect(struct world *world, void *ctx)
 	}
 }
 
+static void stop_all(void *ctx)
+{
+	struct lock_run *run = ctx;
+
+	run->calm = true;
+	run->checks.stalls = false;
+	for (uint32_t i = 0; i < run->process_count; i++)
+		for (uint32_t j = 0; j < PROGRAMS; j++)
+			run->processes[i].programs[j].stopping = true;
+}
+
+/* Each new leader restarts the timeouts of sessions. So programs go on, with
+ * their own faults, for a while in a cluster that has none. */
 static void calm(struct world *world, void *ctx)
 {
 	struct lock_run *run = ctx;
 
-	(void)world;
-	run->calm = true;
-	for (uint32_t i = 0; i < run->process_count; i++)
-		for (uint32_t j = 0; j < PROGRAMS; j++)
-			run->processes[i].programs[j].stopping = true;
+	if (world->options.scenario == SCENARIO_LOCKS)
+		port_after(run->auditor->port, OVERTIME_NS, stop_all, run);
+	else
+		stop_all(run);
 }
 
 /* Sessions stay open until all are at rest: their end would hide leftovers. */
@@ -297,7 +352,7 @@ static bool done(struct world *world, void *ctx)
 {
 	struct lock_run *run = ctx;
 
-	if (run->reads || !run->ready)
+	if (run->reads || !run->ready || !run->calm)
 		return run->read_count == LOCK_FILES;
 	for (uint32_t i = 0; i < run->process_count; i++)
 		if (!run->processes[i].ended && !is_at_rest(&run->processes[i]))

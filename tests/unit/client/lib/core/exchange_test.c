@@ -169,6 +169,46 @@ static void a_late_renewal_does_not_extend_the_next_session(void **state)
 			 0);
 }
 
+static void open_heir(uint64_t session)
+{
+	const struct session_lease previous = inflight.session;
+
+	open_session(session, 0);
+	session_lease_inherit(&inflight.session, &previous);
+}
+
+static bool passes(uint64_t fence, DistributedFs__FileOp op, bool persists)
+{
+	struct call call = {.request.op = op,
+			    .mutation = true,
+			    .persists = persists,
+			    .fence = fence,
+			    .deadline_ns = 3 * NOW_NS};
+
+	if (step(&call) != CALL_NEEDS_ANSWER)
+		return false;
+	send_call(&call);
+	answer(&call, RFS_ERR_OK, 9);
+	return true;
+}
+
+static void a_fence_holds_while_all_its_locks_go_on(void **state)
+{
+	const DistributedFs__FileOp write = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
+
+	(void)state;
+	open_heir(SESSION + 1);
+	open_heir(SESSION + 2);
+	assert_true(passes(SESSION, write, false));
+	assert_false(passes(SESSION, write, true));
+	assert_false(passes(SESSION, DISTRIBUTED_FS__FILE_OP__OP_LOCK, false));
+	open_session(SESSION + 3, 0);
+	assert_false(passes(SESSION + 2, write, false));
+	open_heir(SESSION + 4);
+	assert_false(passes(SESSION + 2, write, false));
+	assert_true(passes(SESSION + 3, write, false));
+}
+
 static void locks_are_never_read_from_an_old_state(void **state)
 {
 	struct call read = {.request.op = DISTRIBUTED_FS__FILE_OP__OP_READ};
@@ -269,6 +309,7 @@ int main(void)
 		TEST(a_call_waits_while_too_much_is_in_flight),
 		TEST(renewals_meet_at_a_beat_of_cluster_time),
 		TEST(a_late_renewal_does_not_extend_the_next_session),
+		TEST(a_fence_holds_while_all_its_locks_go_on),
 		TEST(locks_are_never_read_from_an_old_state),
 		TEST(a_full_node_does_not_speak_for_an_earlier_attempt),
 		TEST(a_lock_command_acknowledges_what_was_given_up),
