@@ -21,7 +21,7 @@
  * When the session ends, the next one may get the locks back (rule F49). The
  * host asks for that before it uses the new session, and then sets `heir`.
  * Otherwise the locks are lost. They stay in the table, and keep the file
- *fenced (client/lib/core/fences.h), until their programs give them up.
+ * fenced (client/lib/core/fences.h), until their programs give them up.
  *
  * The host (client/mount/lock/locks.c, or the simulator) begins a round, and
  * then calls lockfile_step() and carries out its task until there is none. A
