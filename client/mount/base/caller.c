@@ -27,7 +27,7 @@
 
 /* The list of groups comes before the signals. */
 #define STATUS_BYTES	   16384u
-#define SIGNAL_BIT(number) (UINT64_C(1) << ((number)-1))
+#define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
 
 static ssize_t read_proc(pid_t thread, const char *file, uint64_t offset,
 			 char *text, size_t room)

@@ -6,9 +6,9 @@
  *
  * Locks under a lock delegation would be missing from the list, so a file with
  * a claim has no such delegation, except for an heir that has mapped changes to
- * write. A claim therefore ends after
- * LOCK_CLAIMS_CHANGES_MAX changes of the file's locks. It also ends with the
- * first lock command of its heir, and with its file.
+ * write. A claim therefore ends after LOCK_CLAIMS_CHANGES_MAX changes of the
+ * file's locks. It also ends with the first lock command of its heir, and with
+ * its file.
  */
 #ifndef RAFTFS_STORAGED_CORE_SESSION_LOCK_CLAIMS_H
 #define RAFTFS_STORAGED_CORE_SESSION_LOCK_CLAIMS_H

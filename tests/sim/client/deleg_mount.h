@@ -3,8 +3,8 @@
  * the mount blocks a thread, these functions take a callback.
  *
  * When its core has lost a change, it stops: it sends no more batches, and
- *every call and every reply is EIO (F50). One append at a time may wait in the
- *cache of an open file, as in client/mount/file.
+ * every call and every reply is EIO (F50). One append at a time may wait in the
+ * cache of an open file, as in client/mount/file.
  *
  * It checks each answer that comes from the held tree:
  *	stale-holder	no node has applied the end of that hold (H8)
