@@ -485,7 +485,8 @@ static bool move_to(struct channel *channel, const struct dial *dial)
 
 	if (chosen == NULL || !is_same_export(&channel->export, &dial->export))
 		return false;
-	log_debug("going on through %s, whose link is less busy", chosen->name);
+	log_debug("going on through %s, whose link is less busy",
+		  chosen->name);
 	change_link(channel, &dial->link, (size_t)(chosen - members->nodes),
 		    clock_raw_ns());
 	learn_members(channel,

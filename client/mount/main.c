@@ -357,8 +357,7 @@ static int mount_and_serve(struct mount *mount, const struct options *options)
 		fprintf(stderr,
 			"raftfs-mount: nosymfollow: %s; it needs root\n",
 			strerror(errno));
-	} else if (use_device(mount, options) &&
-		   enter_background(mount, options)) {
+	} else if (use_device(mount, options) && enter_background(mount, options)) {
 		serving_block_signals();
 		watcher_start();
 		return serving_run(&serving);

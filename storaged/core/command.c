@@ -16,8 +16,8 @@
  * so only the newer one has a depth limit. */
 #define RENAME_VERSION_LIMITED COMMAND_VERSION_DEPTH
 
-/* In the format COMMAND_VERSION_ACL, the upper half of the mode of a new inode
- * is what the umask took from it. */
+/* In the format COMMAND_VERSION_ACL, the upper half of the mode of a new inode is
+ * what the umask took from it. */
 #define MASKED_SHIFT 16u
 #define MASKED_MAX   0777u
 
@@ -293,19 +293,19 @@ static enum rfs_err check_mode(const struct command *command)
 	case COMMAND_CREATE:
 	case COMMAND_PUT:
 	case COMMAND_MAKE_UNNAMED:
-		return type == 0 || type == INODE_TYPE_REGULAR
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+		return type == 0 || type == INODE_TYPE_REGULAR ?
+			       RFS_ERR_OK :
+			       RFS_ERR_INVALID;
 	case COMMAND_MKDIR:
-		return type == 0 || type == INODE_TYPE_DIR ? RFS_ERR_OK
-							   : RFS_ERR_INVALID;
+		return type == 0 || type == INODE_TYPE_DIR ? RFS_ERR_OK :
+							     RFS_ERR_INVALID;
 	case COMMAND_MKNOD:
 		return type == INODE_TYPE_REGULAR || type == INODE_TYPE_CHAR ||
 				       type == INODE_TYPE_BLOCK ||
 				       type == INODE_TYPE_FIFO ||
-				       type == INODE_TYPE_SOCKET
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+				       type == INODE_TYPE_SOCKET ?
+			       RFS_ERR_OK :
+			       RFS_ERR_INVALID;
 	default:
 		return RFS_ERR_OK;
 	}
@@ -434,8 +434,7 @@ static enum rfs_err check_relocate(const struct command *command)
 
 		if (r.bad || source.bytes == 0 || source.chunk < last.chunk ||
 		    (source.chunk == last.chunk &&
-		     source.chunk_offset <
-			     (uint64_t)last.chunk_offset + last.bytes))
+		     source.chunk_offset < (uint64_t)last.chunk_offset + last.bytes))
 			return RFS_ERR_INVALID;
 		if (end < (uint64_t)source.at + source.bytes)
 			end = (uint64_t)source.at + source.bytes;
@@ -567,14 +566,14 @@ static enum rfs_err check_op(const struct command *command)
 	case COMMAND_OPEN_SESSION:
 	case COMMAND_OPEN_KEEPER:
 		return command->name.bytes <= COMMAND_LABEL_MAX &&
-				       command->lease_ns > 0
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+				       command->lease_ns > 0 ?
+			       RFS_ERR_OK :
+			       RFS_ERR_INVALID;
 	case COMMAND_GRANT:
 		return command->length >= 1 &&
-				       command->length <= COMMAND_GRANT_MAX
-			       ? RFS_ERR_OK
-			       : RFS_ERR_INVALID;
+				       command->length <= COMMAND_GRANT_MAX ?
+			       RFS_ERR_OK :
+			       RFS_ERR_INVALID;
 	case COMMAND_SYMLINK:
 		return check_symlink(command->data);
 	case COMMAND_SHIFT_TIME:
@@ -749,8 +748,8 @@ static void write_fields(struct writer *w, const struct command *command,
 	if (fields & F_FLAGS)
 		writer_u32le(w, command->flags);
 	if (fields & F_MODE)
-		writer_u32le(w,
-			     command->mode | command->masked << MASKED_SHIFT);
+		writer_u32le(w, command->mode |
+					command->masked << MASKED_SHIFT);
 	if (fields & F_OWNER) {
 		writer_u32le(w, command->uid);
 		writer_u32le(w, command->gid);
@@ -829,7 +828,7 @@ static struct bytes read_view(struct reader *r, size_t bytes)
 {
 	const uint8_t *at = reader_take(r, bytes);
 
-	return (struct bytes){at, at ? bytes : 0};
+	return (struct bytes){ at, at ? bytes : 0 };
 }
 
 static void read_hash(struct reader *r, uint8_t hash[COMMAND_HASH_BYTES])
@@ -990,8 +989,7 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 	if (version >= COMMAND_VERSION_ACL && op_has(command->op, OP_MASKED))
 		split_mode(command);
 	/* One command has one image. */
-	if (r.bad || reader_left(&r) != 0 ||
-	    command_version(command) != version)
+	if (r.bad || reader_left(&r) != 0 || command_version(command) != version)
 		return RFS_ERR_INVALID;
 	return command_check(command);
 }

@@ -43,12 +43,12 @@
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
- * SET_QUOTA on, holds, and all from SET_ACL on, with command.masked and new
- * flags of RENAME and FALLOCATE. */
-#define COMMAND_VERSION_KEEPERS	  2u
-#define COMMAND_VERSION_DEPTH	  3u
-#define COMMAND_VERSION_USER	  4u
-#define COMMAND_VERSION_SECRET	  5u
+ * SET_QUOTA on, holds, and all from SET_ACL on, with command.masked and new flags
+ * of RENAME and FALLOCATE. */
+#define COMMAND_VERSION_KEEPERS 2u
+#define COMMAND_VERSION_DEPTH	3u
+#define COMMAND_VERSION_USER	4u
+#define COMMAND_VERSION_SECRET	5u
 #define COMMAND_VERSION_WRITE_SET 6u
 #define COMMAND_VERSION_LOCKS	  7u
 #define COMMAND_VERSION_QUOTA	  8u
@@ -61,7 +61,7 @@
 	13u /* command.prunes: this byte, then an image */
 #define COMMAND_VERSION_LEASED	    14u /* HOLD_LEASED */
 #define COMMAND_VERSION_REMOTE	    16u /* HOLD_UNUSED, BATCH with HOLD_REMOTE */
-#define COMMAND_VERSION_LAPSES	    22u /* HOLD_LAPSING, BATCH with HOLD_LATE */
+#define COMMAND_VERSION_LAPSES 22u /* HOLD_LAPSING, BATCH with HOLD_LATE */
 #define COMMAND_VERSION_COMPACT	    14u
 #define COMMAND_VERSION_RELOCATE    23u
 #define COMMAND_VERSION_CLONE	    23u
@@ -79,30 +79,26 @@
 #define COMMAND_VERSION_EVICTING 20u /* INVITE_EVICTING */
 #define COMMAND_VERSION_YIELDS	 20u /* command.yields */
 #define COMMAND_VERSION_QUOTA_KEEP                                             \
-	20u			      /* SET_QUOTA with a flag of QUOTA_KEEP   \
-				       */
-#define COMMAND_VERSION_EXPIRED	  22u /* EXPIRE_KEEPING */
+	20u			    /* SET_QUOTA with a flag of QUOTA_KEEP     \
+				     */
+#define COMMAND_VERSION_EXPIRED 22u /* EXPIRE_KEEPING */
+#define COMMAND_VERSION_RANGES	21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
+#define COMMAND_VERSION_OWNERS	22u /* OWN */
+#define COMMAND_VERSION_TREES	24u /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS */
+#define COMMAND_VERSION_WALKS	25u /* HOLD_WALK, a long BATCH */
+#define COMMAND_VERSION_NOTES	26u /* command.note, NOTES, CALL_SESSIONS, FENCE */
+#define COMMAND_VERSION_UNDO	26u /* UNDO_POINT */
+#define COMMAND_VERSION_CLAIMS	27u /* EXPIRE_CLAIMING, LOCK_RECLAIM, HOLD_WHOLE */
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
-#define COMMAND_VERSION_RANGES	  21u /* WRITE_RANGES, HOLD_FILE, HOLD_FILES */
-#define COMMAND_VERSION_OWNERS	  22u /* OWN */
-#define COMMAND_VERSION_TREES                                                  \
-	24u			  /* HOLD_TREE, REAP, BATCH with HOLD_XATTRS   \
-				   */
-#define COMMAND_VERSION_WALKS 25u /* HOLD_WALK, a long BATCH */
-#define COMMAND_VERSION_NOTES                                                  \
-	26u			 /* command.note, NOTES, CALL_SESSIONS, FENCE */
-#define COMMAND_VERSION_UNDO 26u /* UNDO_POINT */
-#define COMMAND_VERSION_CLAIMS                                                 \
-	27u /* EXPIRE_CLAIMING, LOCK_RECLAIM, HOLD_WHOLE */
 
 #define COMMAND_NOTE_MAX_BYTES 2048u
 #define COMMAND_NOTES_MAX      256u /* files of a NOTES, sessions of a call */
 
 /* Inodes in one ACCESSED; bytes for each: number and version. From format
- * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the
- * number of inodes is odd, so that the length tells the two forms apart. */
-#define COMMAND_ACCESSED_MAX	     60u
-#define COMMAND_ACCESSED_BYTES	     16u
+ * COMMAND_VERSION_READ_TIMES on, the time of the read may follow; then the number
+ * of inodes is odd, so that the length tells the two forms apart. */
+#define COMMAND_ACCESSED_MAX   60u
+#define COMMAND_ACCESSED_BYTES 16u
 #define COMMAND_ACCESSED_TIMED_BYTES 24u
 #define COMMAND_VERSION_READ_TIMES   14u
 
@@ -175,11 +171,11 @@ enum command_op {
 			       * NOREPLACE WHITEOUT, or EXCHANGE] */
 
 	/* Inodes. ino is the subject. */
-	COMMAND_SETATTR = 38,  /* [ino set_mask mode uid gid size atime_ns
-				* mtime_ns flags: KILLPRIV] */
-	COMMAND_WRITE = 39,    /* [ino offset content base_version flags: APPEND
-				* KILLPRIV] -> value = offset it went to */
-	COMMAND_SETXATTR = 40, /* [ino name data flags: XCREATE XREPLACE] */
+	COMMAND_SETATTR = 38, /* [ino set_mask mode uid gid size atime_ns
+			       * mtime_ns flags: KILLPRIV] */
+	COMMAND_WRITE = 39,   /* [ino offset content base_version flags: APPEND
+			       * KILLPRIV] -> value = offset it went to */
+	COMMAND_SETXATTR = 40,	  /* [ino name data flags: XCREATE XREPLACE] */
 	COMMAND_REMOVEXATTR = 41, /* [ino name] */
 	COMMAND_OPEN = 42,	  /* [ino] pin: counted per session */
 	COMMAND_RELEASE = 43,	  /* [ino] */
@@ -198,10 +194,10 @@ enum command_op {
 	/* As OPEN_SESSION, for a session that keeps files open. */
 	COMMAND_OPEN_KEEPER = 47,
 
-	/* [target: a directory, or with QUOTA_USER a uid; size_bytes and
-	 * length: most bytes and files, 0: no limit; flags: QUOTA_USER
-	 * QUOTA_CLEAR, and QUOTA_KEEP_BYTES QUOTA_KEEP_FILES: that limit stays
-	 * as it is] quota.h. No session, no seq. */
+	/* [target: a directory, or with QUOTA_USER a uid; size_bytes and length:
+	 * most bytes and files, 0: no limit; flags: QUOTA_USER QUOTA_CLEAR, and
+	 * QUOTA_KEEP_BYTES QUOTA_KEEP_FILES: that limit stays as it is]
+	 * quota.h. No session, no seq. */
 	COMMAND_SET_QUOTA = 48,
 	/* As CLOSE_SESSION, and as EXPIRE_SESSIONS of all, with the work spread
 	 * over later entries. [] -> value = how many ended; if it is
@@ -212,18 +208,17 @@ enum command_op {
 	/* [target: a session; 0: all] As END_OVERDUE, but sessions of
 	 * OPEN_KEEPER keep their answers: expired.h. No session, no seq. */
 	COMMAND_EXPIRE_KEEPING = 160,
-	/* As EXPIRE_KEEPING; those sessions also keep a claim to their locks.
-	 */
+	/* As EXPIRE_KEEPING; those sessions also keep a claim to their locks. */
 	COMMAND_EXPIRE_CLAIMING = 216,
 	/* [data: sessions, each with a log index] RENEW_SESSION for each whose
-	 * index is 0, and SETTLE for the others -> value = how many were
-	 * refused. No session, no seq. */
+	 * index is 0, and SETTLE for the others -> value = how many were refused.
+	 * No session, no seq. */
 	COMMAND_KEEP_ALIVE = 185,
 	/* [data: random bytes] secret.h. No session, no seq. */
 	COMMAND_SECRET = 52,
-	/* [target: the epoch it was measured in, offset: the wanted shift,
-	 * signed, flags: STEP_BACK] common/filetime.h. STALE in another epoch.
-	 * No session, no seq. */
+	/* [target: the epoch it was measured in, offset: the wanted shift, signed,
+	 * flags: STEP_BACK] common/filetime.h. STALE in another epoch. No session,
+	 * no seq. */
 	COMMAND_SHIFT_TIME = 53,
 	/* [target: as above, data: filetime_order_encode()] STALE, BUSY: see
 	 * filetime_steer(). No session, no seq. */
@@ -234,10 +229,10 @@ enum command_op {
 	 * what a program wrote and the attributes that it then set. */
 	COMMAND_WRITE_SET = 56,
 	/* [ino offset content ranges mtime_ns flags: APPEND KILLPRIV] WRITE to
-	 * several places. The content is one chunk: the ranges end to end.
-	 * Without ranges it goes to offset. mtime_ns is the time of the
-	 * program's write, and counts if the session has the file's delegation.
-	 * LIMIT: the ranges replace too many extents; write them one by one. */
+	 * several places. The content is one chunk: the ranges end to end. Without
+	 * ranges it goes to offset. mtime_ns is the time of the program's write, and
+	 * counts if the session has the file's delegation. LIMIT: the ranges replace
+	 * too many extents; write them one by one. */
 	COMMAND_WRITE_RANGES = 86,
 
 	/* Locks between nodes: locks.h. data is an image of common/locktable.h,
@@ -252,10 +247,10 @@ enum command_op {
 	COMMAND_LOCK_BORROW = 61,
 	/* [ino data: all locks] -> tickets: LOCKS_TICKET_BITS */
 	COMMAND_LOCK_RETURN = 62,
-	/* [ino data: locks, flags: LOCK_BORROWS] The session has these locks
-	 * and no others, waits for none, and has not borrowed the table. With
-	 * the flag it borrows the table if no other session wants it -> value =
-	 * 1 then. NOENT: it had no part in the file's locks. LOCKED */
+	/* [ino data: locks, flags: LOCK_BORROWS] The session has these locks and
+	 * no others, waits for none, and has not borrowed the table. With the flag
+	 * it borrows the table if no other session wants it -> value = 1 then.
+	 * NOENT: it had no part in the file's locks. LOCKED */
 	COMMAND_LOCK_RESET = 63,
 	/* [ino target: an expired session of this client, data: its locks,
 	 * flags: LOCK_UNTOUCHED] The session has these locks now:
@@ -263,32 +258,31 @@ enum command_op {
 	COMMAND_LOCK_RECLAIM = 217,
 
 	/* Holds: delegations.h. */
-	/* [ino: a directory, target: the hold that it joins, or 0 for a new
-	 * one, offset: only names after this cookie] -> value = the cookie to
-	 * go on after, 0: that was all. A new hold is numbered by the entry's
-	 * index. LOCKED: another session holds some of it. NOTSUP: it has
-	 * attributes or too many names, or there are quotas. HOLD_LOST */
+	/* [ino: a directory, target: the hold that it joins, or 0 for a new one,
+	 * offset: only names after this cookie] -> value = the cookie to go on
+	 * after, 0: that was all. A new hold is numbered by the entry's index.
+	 * LOCKED: another session holds some of it. NOTSUP: it has attributes or
+	 * too many names, or there are quotas. HOLD_LOST */
 	COMMAND_HOLD = 70,
 	/* [target: hold, length] -> value = the first of so many inode numbers,
 	 * which the hold has from now on. HOLD_LOST */
 	COMMAND_HOLD_NUMBERS = 71,
 	/* [target: hold, offset: how many commands it has had, data: parts
-	 * (batch.h), flags: HOLD_END] Commands under a hold, in order, each
-	 * once. The first that fails ends the hold -> value = how many were
-	 * done. HOLD_LOST */
+	 * (batch.h), flags: HOLD_END] Commands under a hold, in order, each once.
+	 * The first that fails ends the hold -> value = how many were done.
+	 * HOLD_LOST */
 	COMMAND_BATCH = 72,
 	/* [target: inode; 0: any] Ask for what is held. No session, no seq. */
 	COMMAND_HOLD_RECALL = 73,
 	/* As HOLD, for a holder that counts on a lease. */
 	COMMAND_HOLD_LEASED = 74,
-	/* As HOLD_LEASED, for a holder that knows quotas and extended
-	 * attributes: reservations.h. NOTSUP -> value = enum
-	 * reservations_obstacle */
+	/* As HOLD_LEASED, for a holder that knows quotas and extended attributes:
+	 * reservations.h. NOTSUP -> value = enum reservations_obstacle */
 	COMMAND_HOLD_RESERVING = 78,
 	/* As HOLD_RESERVING, for a holder that sends late batches: lapsed.h. */
 	COMMAND_HOLD_LAPSING = 166,
-	/* [as HOLD_LAPSING, command_reach()] It waits for leases, and also
-	 * takes directories ahead: hold_dirs.h. It may have a user. ACCESS */
+	/* [as HOLD_LAPSING, command_reach()] It waits for leases, and also takes
+	 * directories ahead: hold_dirs.h. It may have a user. ACCESS */
 	COMMAND_HOLD_TREE = 200,
 	/* As HOLD_TREE. While it waits, it also recalls the leases ahead. */
 	COMMAND_HOLD_WALK = 202,
@@ -301,31 +295,29 @@ enum command_op {
 	 * DQUOT; NOSPC: the hold has too many; HOLD_LOST */
 	COMMAND_RESERVE = 79,
 
-	/* Leases: leases.h. data is runs of inode numbers:
-	   command_check_runs(). */
-	/* [data] Add those that exist, and that no other session holds. LIMIT
-	 */
+	/* Leases: leases.h. data is runs of inode numbers: command_check_runs(). */
+	/* [data] Add those that exist, and that no other session holds. LIMIT */
 	COMMAND_LEASE = 75,
 	COMMAND_LEASE_RETURN = 76, /* [data, flags: HOLD_END HOLD_FILES] */
-	/* [ino] Add a regular file to the session's file delegation. LOCKED:
-	 * that is recalled. LIMIT */
+	/* [ino] Add a regular file to the session's file delegation. LOCKED: that is
+	 * recalled. LIMIT */
 	COMMAND_HOLD_FILE = 85,
 	/* [offset: a log index] End the leases that are recalled since then or
 	 * earlier. No session, no seq. Value: how many have ended. */
 	COMMAND_LEASE_BREAK = 77,
 
-	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR]
-	 * SETXATTR and REMOVEXATTR of an ACL, or of the capabilities of a
-	 * program: from here on it counts (privileges.h). */
+	/* [ino name data flags: ACL_REMOVE ACL_DROP_SGID, or as SETXATTR] SETXATTR
+	 * and REMOVEXATTR of an ACL, or of the capabilities of a program: from
+	 * here on it counts (privileges.h). */
 	COMMAND_SET_ACL = 80,
 
 	/* [ino mode uid gid, set_mask: ATIME MTIME, flags: EXCL] a regular file
-	 * without a name, for the directory ino, opened. LINK gives it a name,
-	 * but not with EXCL */
+	 * without a name, for the directory ino, opened. LINK gives it a name, but
+	 * not with EXCL */
 	COMMAND_MAKE_UNNAMED = 81,
 	/* [ino offset target size length, flags: KILLPRIV] share content: ino
-	 * shows at offset what target has from `size` on -> bytes, perhaps
-	 * fewer than length */
+	 * shows at offset what target has from `size` on -> bytes, perhaps fewer
+	 * than length */
 	COMMAND_COPY = 82,
 	/* [data: common/clone_list.h] clone.h -> value = clone_list_pack() */
 	COMMAND_CLONE = 190,
@@ -347,33 +339,32 @@ enum command_op {
 	COMMAND_UNDO_POINT = 105,
 
 	/* [target: a map, offset, sources, content: one chunk, a copy of the
-	 * sources end to end] compact.h -> value = bytes of the map that use
-	 * the copy now. No session, no seq. */
+	 * sources end to end] compact.h -> value = bytes of the map that use the
+	 * copy now. No session, no seq. */
 	COMMAND_COMPACT = 110,
-	/* [target: a map, offset, length, command_after_ns(), sources in the
-	 * order of chunk and chunk_offset, content: one chunk with all of them]
-	 * relocate.h -> value = bytes of the copy if it is used. No session, no
-	 * seq. */
+	/* [target: a map, offset, length, command_after_ns(), sources in the order
+	 * of chunk and chunk_offset, content: one chunk with all of them]
+	 * relocate.h -> value = bytes of the copy if it is used. No session, no seq. */
 	COMMAND_RELOCATE = 180,
 	/* [] Later entries follow the rules of bounds.h. No session, no seq. */
 	COMMAND_ADOPT_BOUNDS = 115,
 
-	/* [] Later moments are dated by cluster time instead of their stamps.
-	 * No session, no seq. */
+	/* [] Later moments are dated by cluster time instead of their stamps. No
+	 * session, no seq. */
 	COMMAND_DATE_MOMENTS = 125,
 	/* [] The same, and from now on all moments keep the limits of directory
 	 * quotas. No session, no seq. */
 	COMMAND_KEEP_QUOTAS = 195,
 
 	/* Invitations and clients: invitations.h. No session, no seq. */
-	/* [name: of a client, empty: for a node; data: the invitation's key,
-	 * then the rights of a client; lease_ns: its lifetime] EXIST FULL */
+	/* [name: of a client, empty: for a node; data: the invitation's key, then
+	 * the rights of a client; lease_ns: its lifetime] EXIST FULL */
 	COMMAND_INVITE = 130,
-	/* [data: the invitation's key, then the host's; node: its id, 0: a
-	 * client] NOENT STALE DENIED EXIST */
+	/* [data: the invitation's key, then the host's; node: its id, 0: a client]
+	 * NOENT STALE DENIED EXIST */
 	COMMAND_REDEEM = 131,
-	/* [name: of a client, empty: all unused invitations of nodes; target:
-	 * only if made up to this log index] -> value = how many */
+	/* [name: of a client, empty: all unused invitations of nodes; target: only
+	 * if made up to this log index] -> value = how many */
 	COMMAND_REVOKE = 132,
 	/* [as INVITE; target: the log index that its proposer had applied] Only
 	 * open invitations count for the limit. EXIST FULL BUSY */
@@ -383,14 +374,14 @@ enum command_op {
 	COMMAND_CATALOG = 140,
 	COMMAND_OBJECT = 141,
 
-	/* [target: a chunk, data: its wrong hash, then the right one] No
-	 * session, no seq. NOENT; STALE: it has neither hash. */
+	/* [target: a chunk, data: its wrong hash, then the right one] No session,
+	 * no seq. NOENT; STALE: it has neither hash. */
 	COMMAND_REHASH = 150,
 
-	/* [ino: a directory, name: the host, target: the token to confirm, or 0
-	 * to take the directory] owners.h -> value = the token. No seq.
-	 * NOT_OWNER; LOCKED -> value = the stamp of the owner's last renewal;
-	 * STALE: the owner has a newer session. */
+	/* [ino: a directory, name: the host, target: the token to confirm, or 0 to
+	 * take the directory] owners.h -> value = the token. No seq. NOT_OWNER;
+	 * LOCKED -> value = the stamp of the owner's last renewal; STALE: the owner
+	 * has a newer session. */
 	COMMAND_OWN = 170,
 
 	/* What clients say for people to read: notes.h, profiles.h. No seq. */
@@ -408,15 +399,15 @@ enum command_op {
 };
 
 /* Flags; which op takes which: see above. Values are for ever. */
-#define COMMAND_EXCL	      (1u << 0) /* CREATE, PUT: EXIST if it is there */
-#define COMMAND_PIN	      (1u << 1) /* CREATE: and OPEN it */
-#define COMMAND_NOREPLACE     (1u << 0) /* as RENAME_NOREPLACE */
-#define COMMAND_EXCHANGE      (1u << 1) /* as RENAME_EXCHANGE */
-#define COMMAND_APPEND	      (1u << 0) /* WRITE: offset is the size at apply */
-#define COMMAND_WHITEOUT      (1u << 2) /* as RENAME_WHITEOUT */
-#define COMMAND_KILLPRIV      (1u << 1) /* WRITE, SETATTR of size: drop suid */
-#define COMMAND_XCREATE	      (1u << 0) /* as XATTR_CREATE */
-#define COMMAND_XREPLACE      (1u << 1) /* as XATTR_REPLACE */
+#define COMMAND_EXCL	  (1u << 0) /* CREATE, PUT: EXIST if it is there */
+#define COMMAND_PIN	  (1u << 1) /* CREATE: and OPEN it */
+#define COMMAND_NOREPLACE (1u << 0) /* as RENAME_NOREPLACE */
+#define COMMAND_EXCHANGE  (1u << 1) /* as RENAME_EXCHANGE */
+#define COMMAND_APPEND	  (1u << 0) /* WRITE: offset is the size at apply */
+#define COMMAND_WHITEOUT  (1u << 2) /* as RENAME_WHITEOUT */
+#define COMMAND_KILLPRIV  (1u << 1) /* WRITE, SETATTR of size: drop suid */
+#define COMMAND_XCREATE	  (1u << 0) /* as XATTR_CREATE */
+#define COMMAND_XREPLACE  (1u << 1) /* as XATTR_REPLACE */
 #define COMMAND_ACL_REMOVE    (1u << 2)
 #define COMMAND_ACL_DROP_SGID (1u << 3) /* its setter is not of the group */
 #define COMMAND_KEEP_SIZE     (1u << 0) /* as FALLOC_FL_KEEP_SIZE */
@@ -428,18 +419,15 @@ enum command_op {
 #define COMMAND_LOCK_CANCEL   (1u << 1)
 #define COMMAND_LOCK_WAIT     (1u << 2)
 #define COMMAND_LOCK_BORROWS  (1u << 0) /* LOCK_RESET */
-#define COMMAND_LOCK_UNTOUCHED                                                 \
-	(1u << 0)		   /* LOCK_RECLAIM: any lock conflicts         \
-				    */
-#define COMMAND_HOLD_END (1u << 0) /* BATCH: then the hold ends */
+#define COMMAND_LOCK_UNTOUCHED (1u << 0) /* LOCK_RECLAIM: any lock conflicts */
+#define COMMAND_HOLD_END      (1u << 0) /* BATCH: then the hold ends */
 #define COMMAND_HOLD_FILES                                                     \
 	(1u << 1) /* LEASE_RETURN: of the file delegation                      \
 		   */
-#define COMMAND_STEP_BACK   (1u << 0)
-#define COMMAND_HOLD_REMOTE (1u << 4) /* BATCH: of a remote client */
+#define COMMAND_STEP_BACK	 (1u << 0)
+#define COMMAND_HOLD_REMOTE	 (1u << 4) /* BATCH: of a remote client */
 #define COMMAND_HOLD_LATE   (1u << 5) /* BATCH: of a lapsed hold */
-#define COMMAND_HOLD_XATTRS                                                    \
-	(1u << 6) /* BATCH: parts may be of OP_CLASS_XATTR */
+#define COMMAND_HOLD_XATTRS (1u << 6) /* BATCH: parts may be of OP_CLASS_XATTR */
 /* WRITE, WRITE_SET, WRITE_RANGES, BATCH: overdraft.h. Only a node sets them. */
 #define COMMAND_ACCEPTED	 (1u << 12)
 #define COMMAND_METERED		 (1u << 13)
@@ -448,7 +436,7 @@ enum command_op {
 #define COMMAND_QUOTA_CLEAR	 (1u << 1)
 #define COMMAND_QUOTA_KEEP_BYTES (1u << 2)
 #define COMMAND_QUOTA_KEEP_FILES (1u << 3)
-#define COMMAND_QUOTA_KEEP	 (COMMAND_QUOTA_KEEP_BYTES | COMMAND_QUOTA_KEEP_FILES)
+#define COMMAND_QUOTA_KEEP (COMMAND_QUOTA_KEEP_BYTES | COMMAND_QUOTA_KEEP_FILES)
 
 /* set_mask; values as libfuse's FUSE_SET_ATTR_*. "now" is the entry's ts. */
 #define COMMAND_SET_MODE      (1u << 0)
@@ -482,8 +470,8 @@ struct command_range {
 	uint32_t bytes;
 };
 
-/* The user whose rights decide whether a command may be done: permissions.h.
- * All zero for root, who may do everything; root's commands do not carry it. */
+/* The user whose rights decide whether a command may be done: permissions.h. All
+ * zero for root, who may do everything; root's commands do not carry it. */
 struct command_user {
 	uint32_t uid;
 	uint32_t gid;
@@ -502,7 +490,7 @@ struct command_user {
 struct command {
 	enum command_op op;
 	uint64_t session;
-	uint64_t seq;	      /* 1, 2, ... */
+	uint64_t seq; /* 1, 2, ... */
 	uint64_t acked_below; /* <= seq */
 	bool prunes; /* answers below acked_below go at once: sessions.h */
 	struct command_user user; /* only if the op has a seq */
@@ -518,9 +506,8 @@ struct command {
 	bool linux_locks; /* LOCK: not by the old rules of common/locktable.h */
 	bool yields; /* LEASE: writers that wait for it come first (leases.h) */
 	uint32_t mode;
-	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: permissions that the program's
-	 * umask took from the mode. In a directory with a default ACL they
-	 * count all the same. */
+	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: permissions that the program's umask took from
+	 * the mode. In a directory with a default ACL they count all the same. */
 	uint32_t masked;
 	uint32_t uid;
 	uint32_t gid;
@@ -538,8 +525,8 @@ struct command {
 	uint64_t base_version;
 	struct bytes data;
 	uint8_t sha256[COMMAND_HASH_BYTES];
-	/* Ascending, within COMMAND_CHUNK_MAX_BYTES. Together with inline data
-	 * at most COMMAND_INLINE_MAX_BYTES. */
+	/* Ascending, within COMMAND_CHUNK_MAX_BYTES. Together with inline data at
+	 * most COMMAND_INLINE_MAX_BYTES. */
 	struct bytes sources;
 	struct bytes ranges; /* ascending, and they do not overlap */
 	struct bytes note;   /* with OP_NOTED; it changes no result */
@@ -575,8 +562,7 @@ RFS_MUST_USE enum rfs_err command_encode(const struct command *command,
 RFS_MUST_USE enum rfs_err command_decode(const void *image, size_t bytes,
 					 struct command *command);
 
-/* The newest format that a node must know to decode this image; 0: it is empty.
- */
+/* The newest format that a node must know to decode this image; 0: it is empty. */
 uint8_t command_format(struct bytes image);
 
 /* The rule for names in a directory: OK, INVALID, NAMETOOLONG as above. */
@@ -603,8 +589,7 @@ bool command_user_is_in(const struct command_user *user, uint32_t gid);
 uint64_t command_content_bytes(const struct command *command);
 
 /* The image of one source, COMMAND_SOURCE_BYTES of it. */
-void command_source_write(struct writer *w,
-			  const struct command_source *source);
+void command_source_write(struct writer *w, const struct command_source *source);
 struct command_source command_source_read(struct reader *r);
 
 /* The image of one range, COMMAND_RANGE_BYTES of it. */

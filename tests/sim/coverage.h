@@ -30,11 +30,11 @@ struct node;
 	FILES_COVERAGE_MAP(X)                                                  \
 	X(READS_LEASE, "reads by local lease", true)                           \
 	X(READS_INHERITED, "reads by inherited lease", true)                   \
-	X(READS_READER, "reads by a reader lease (L4)", true)                  \
-	X(READS_PAST_RECEIVED, "such past entries that cannot change them",    \
+	X(READS_READER, "reads by a reader lease (L4)", true)                   \
+	X(READS_PAST_RECEIVED, "such past entries that cannot change them",     \
 	  true)                                                                \
-	X(READER_WAITS, "commits that waited for a reader (L2)", true)         \
-	X(READER_LEASES, "reader leases granted (L1)", true)                   \
+	X(READER_WAITS, "commits that waited for a reader (L2)", true)          \
+	X(READER_LEASES, "reader leases granted (L1)", true)                    \
 	X(READS_EVENT_LEASE, "reads by lease inside raft", false)              \
 	X(READS_QUORUM, "reads by quorum", true)                               \
 	X(READS_FOLLOWER, "reads on followers", true)                          \
@@ -51,14 +51,13 @@ struct node;
 	X(SETTINGS_UNDONE, "lease settings that a truncation took back", true) \
 	X(SETTINGS_INSTALLED, "snapshots that brought one (I9)", true)         \
 	X(LIMBO_PARKS, "reads parked in limbo (G4)", true)                     \
-	X(LIMBO_READS, "reads past a limbo that cannot change them (G4)",      \
-	  true)                                                                \
+	X(LIMBO_READS, "reads past a limbo that cannot change them (G4)", true) \
 	X(TERM_PARKS, "reads parked until the term commits (G5)", true)        \
 	X(EXTENSIONS, "leases renewed by an entry (G6)", true)                 \
 	X(RELINQUISHED, "leases given up by an entry (I10)", true)             \
 	X(I7_STEP_DOWNS, "leaders whose own clock broke (I7)", true)           \
-	X(TIMEOUTS_TCP, "steps that went by round trips of TCP", true)         \
-	X(TIMEOUTS_EXCHANGE, "steps that went by that of the exchange", true)  \
+	X(TIMEOUTS_TCP, "steps that went by round trips of TCP", true)          \
+	X(TIMEOUTS_EXCHANGE, "steps that went by that of the exchange", true)   \
 	X(QUORUM_LOST, "leaders that lost their quorum", true)                 \
 	X(RESTS, "heartbeats that announced a rest", true)                     \
 	X(HEARTBEATS_HALVED, "heartbeats halved for a clock", true)            \
@@ -97,8 +96,7 @@ struct node;
 	X(CLOCKLESS, "nodes without a clock", true)                            \
 	X(FROZEN_PAGES, "clock pages that nobody writes", true)                \
 	X(WALL_STEPS, "wall clocks that stepped", true)                        \
-	X(WILD_SPELLS, "spells of doubled, lost and overtaking messages",      \
-	  true)                                                                \
+	X(WILD_SPELLS, "spells of doubled, lost and overtaking messages", true) \
 	X(DOUBLED, "messages delivered twice", true)                           \
 	X(DELAY_STORMS, "delay storms", true)                                  \
 	X(PAIRS_CUT, "pairs that do not hear each other", true)                \
@@ -133,11 +131,9 @@ struct node;
 	X(OWNER_RELEASES, "owners released by a driver", false)                \
 	CACHE_COVERAGE_MAP(X)                                                  \
 	X(OUTAGES, "outages of all machines", true)                            \
-	X(COLD_STARTS, "timelines opened after a reboot of their quorum",      \
-	  true)                                                                \
+	X(COLD_STARTS, "timelines opened after a reboot of their quorum", true) \
 	X(TIME_LOST, "timelines that began behind after a reboot", false)      \
-	X(TIME_OVERTAKEN, "leads checked after an older epoch ran ahead",      \
-	  false)                                                               \
+	X(TIME_OVERTAKEN, "leads checked after an older epoch ran ahead", false) \
 	X(TIME_LEADS, "timelines whose lead was checked", true)                \
 	X(TIME_EXTERNAL, "timelines opened under an external reference", true) \
 	X(TIME_RESTARTS, "restarts of daemons on all nodes at once", true)     \
