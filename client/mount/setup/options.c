@@ -146,6 +146,7 @@ static void usage(FILE *out)
 		"majority of disks,\n"
 		"                      which they are after so long or fsync "
 		"(0: at once)\n"
+		"  -o attr_writeback   has no effect; use -o fast\n"
 		"  -o sync_dio         do O_DIRECT requests one after the "
 		"other\n"
 		"  -o inotify          raise inotify events for changes made "
