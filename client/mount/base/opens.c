@@ -20,6 +20,7 @@ uint64_t opens_add(const struct mountstate_open *open)
 	record->flags = open->flags;
 	record->opener = open->opener;
 	record->is_dir = open->is_dir;
+	record->is_direct = open->is_direct;
 	record->opened_by = open->opened_by;
 	record->handle =
 		++mountstate->head.serial * MOUNTSTATE_OPENS_MAX + index;

@@ -361,6 +361,24 @@ def programs_under_load_see_no_error():
     verify(load)
 
 
+def a_vector_is_still_one_append():
+    """The kernel divides it, and the descriptor's mode says how."""
+    fd = create('vector', flags=os.O_WRONLY | os.O_APPEND)
+    other = os.open(f'{there}/vector', os.O_WRONLY | os.O_APPEND | os.O_SYNC)
+    upgrade(program(), here)
+    load = Load('between', lambda _, __: os.write(other, b'\n'))
+    try:
+        load.goes_on()
+        for _ in range(3):
+            os.writev(fd, [b'x' * 5120] * 1024)
+            os.fsync(fd)
+    finally:
+        load.stop()
+        os.close(fd)
+        os.close(other)
+    assert all(len(run) % (5120 * 1024) == 0 for run in content(f'{there}/vector').split())
+
+
 def steady_large_appends_do_not_prevent_it():
     """After each of them, the mount waits for a further part (F12)."""
     fd = create('appended', flags=os.O_WRONLY | os.O_APPEND)
@@ -630,7 +648,8 @@ PARTS = {
     'upgrade': (
         the_new_program_serves_under_the_same_pid, files_mappings_and_directories_go_on,
         a_change_elsewhere_shows_afterwards, locks_go_on, a_waiter_gets_its_lock_or_its_signal,
-        programs_under_load_see_no_error, steady_large_appends_do_not_prevent_it,
+        programs_under_load_see_no_error, a_vector_is_still_one_append,
+        steady_large_appends_do_not_prevent_it,
         the_old_program_goes_on_if_the_new_one_fails,
         without_operands_only_mounts_of_that_path_are_upgraded,
         the_mount_follows_its_caller_into_a_mount_namespace,
