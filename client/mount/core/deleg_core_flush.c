@@ -327,7 +327,10 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 	if (core->is_remote)
 		fit_slice(core, flight.slice.bytes,
 			  now.raw_ns - flight.since_raw_ns);
-	if (is_worth_repeating(err) && !core->stopping) {
+	/* A mount that ends gives up only if the cluster does not answer. */
+	if (is_worth_repeating(err) &&
+	    (!core->stopping ||
+	     (reply != NULL && reply->err == RFS_ERR_NO_SESSION))) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;
 		core->retry_raw_ns = now.raw_ns + AGAIN_NS;
 		return;

@@ -71,7 +71,8 @@ static void stop_mount(struct deleg_state *deleg)
 	char reason[CALL_REASON_MAX];
 
 	snprintf(reason, sizeof(reason), "its unsent changes are lost: %s",
-		 err == RFS_ERR_HOLD_LOST
+		 lockcall_is_outage(err) ? "it has ended while no node answered"
+		 : err == RFS_ERR_HOLD_LOST
 			 ? "another client has changed their directories "
 			   "during an outage, or 7 days have passed"
 			 : rfs_err_text(err));

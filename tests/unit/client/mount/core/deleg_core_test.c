@@ -704,6 +704,24 @@ static void an_end_that_was_sent_is_repeated_without_a_question(void **state)
 	assert_ends(scene, 0, false);
 }
 
+static void an_unmount_outlasts_the_end_of_the_session(void **state)
+{
+	struct scene *scene = *state;
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	deleg_core_stop(&scene->core);
+	assert_true(sends(scene));
+	scene->reply.err = RFS_ERR_NO_SESSION;
+	hear(scene, RFS_ERR_UNKNOWN);
+	scene->reply.err = RFS_ERR_OK;
+	scene->now.raw_ns += NS_PER_SEC;
+	assert_int_equal(scene->core.loss_err, RFS_ERR_OK);
+	assert_true(sends(scene));
+	assert_int_not_equal(scene->request.data.len, 0);
+	hear(scene, RFS_ERR_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -733,6 +751,7 @@ int main(void)
 		TEST(a_late_batch_also_admits_the_cached_data),
 		TEST(cached_data_asks_by_an_empty_late_batch),
 		TEST(a_refusal_of_cached_data_is_a_loss),
+		TEST(an_unmount_outlasts_the_end_of_the_session),
 		TEST(data_from_after_the_lease_needs_no_question),
 		TEST(an_end_that_was_sent_is_repeated_without_a_question),
 	};
