@@ -73,9 +73,9 @@ static enum rfs_err keep_again(struct orphans *orphans, uint64_t ino)
 static void report_lost(uint64_t ino, unsigned int lost)
 {
 	if (lost <= LOST_LINES_MAX)
-		log_error("inode %llu is open here, but was removed or "
-			  "replaced through another node meanwhile: its data "
-			  "is gone, programs that use it get ESTALE",
+		log_error("inode %llu is open here, but had no name while the "
+			  "mount had no session: its data is gone, and "
+			  "programs that use it get ESTALE or EIO",
 			  (unsigned long long)ino);
 }
 

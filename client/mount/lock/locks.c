@@ -975,7 +975,7 @@ bool locks_have_ended(struct locks *locks, uint64_t ino)
 	       locks_session(locks, ino) == session;
 }
 
-bool locks_are_lost(struct locks *locks, struct raftfs *fs, uint64_t ino)
+enum rfs_err locks_confirm(struct locks *locks, struct raftfs *fs, uint64_t ino)
 {
 	uint64_t session;
 
@@ -984,15 +984,17 @@ bool locks_are_lost(struct locks *locks, struct raftfs *fs, uint64_t ino)
 
 		if (err == RFS_ERR_OK)
 			break;
-		if (locks_session(locks, ino) != session)
-			continue;
-		session_set_reason(
-			err == RFS_ERR_NO_SESSION
-				? FENCES_REASON
-				: "the cluster does not confirm the locks");
-		return true;
+		if (lockcall_is_outage(err)) {
+			session_set_reason(
+				"the cluster does not confirm the locks");
+			return err == RFS_ERR_UNKNOWN ? RFS_ERR_TIMEDOUT : err;
+		}
+		if (locks_session(locks, ino) == session) {
+			session_set_reason(FENCES_REASON);
+			return RFS_ERR_IO;
+		}
 	}
-	return false;
+	return RFS_ERR_OK;
 }
 
 void locks_fail_waits(struct locks *locks)

@@ -104,10 +104,12 @@ void locks_fail_waits(struct locks *locks);
 /* The session of the locks that programs here have on this file; 0: none. */
 uint64_t locks_session(struct locks *locks, uint64_t ino);
 
-/* Has a lock of this file been lost? Then its data must not be used. */
-bool locks_are_lost(struct locks *locks, struct raftfs *fs, uint64_t ino);
+/* After an error, the file's data must not be used. IO: a lock of it is lost.
+ * Others: the cluster does not answer. */
+RFS_MUST_USE enum rfs_err locks_confirm(struct locks *locks, struct raftfs *fs,
+					uint64_t ino);
 
-/* The same, as far as the mount knows. It never waits for the cluster. */
+/* Is a lock of this file lost, as far as the mount knows? It never waits. */
 bool locks_have_ended(struct locks *locks, uint64_t ino);
 
 /* A program closes its descriptor: its ranges are free, as POSIX says. With

@@ -264,14 +264,14 @@ enum rfs_err changes_find_fence(struct change *change)
 	    (mount->locks.count == 0 && mountstate->holders.used == 0))
 		return RFS_ERR_OK;
 	const bool may_wait = !change->fi->writepage;
+	enum rfs_err err =
+		may_wait ? locks_confirm(&mount->locks, change->fs, open->ino)
+			 : RFS_ERR_OK;
 
-	if (mount->locks.count > 0 && may_wait &&
-	    locks_are_lost(&mount->locks, change->fs, open->ino))
-		return RFS_ERR_IO;
-	const enum rfs_err err =
-		stops_fence(&mount->files.stops, change->fs, open,
-			    change->process, may_wait, &change->fence);
-
+	if (err != RFS_ERR_OK)
+		return err;
+	err = stops_fence(&mount->files.stops, change->fs, open,
+			  change->process, may_wait, &change->fence);
 	if (mount->locks.count == 0)
 		return err;
 	/* The session can end at any step. The file's error has precedence. */

@@ -692,11 +692,9 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		fuse_reply_err(req, part.room == NULL ? ENOMEM : EINVAL);
 		return true;
 	}
-	if (locks_are_lost(&mount->locks, &fs, ino)) {
-		fuse_reply_err(req, EIO);
-		return true;
-	}
-	err = mount_check(req, &request->fi, LOSS_USE);
+	err = locks_confirm(&mount->locks, &fs, ino);
+	if (err == RFS_ERR_OK)
+		err = mount_check(req, &request->fi, LOSS_USE);
 	if (err != RFS_ERR_OK) {
 		mount_reply(req, "read", ino, err);
 		return true;
