@@ -1,4 +1,4 @@
-/* What follows the stop of a mount, in this order:
+/* The steps after the stop of a mount, in this order:
  *
  *	the log and `raftfs status` say why (F38)
  *	programs that wait for a lock get EIO

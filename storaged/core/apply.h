@@ -18,7 +18,7 @@ struct freed {
 	size_t capacity;
 };
 
-/* What a command adds to quotas beyond their limits: overdraft.h. It asks at
+/* The amounts by which a command overdraws quotas: overdraft.h. It asks at
  * most twice, each time for files and bytes in two quotas. */
 #define APPLY_DRAWS_MAX 8u
 struct apply_overdraft {

@@ -1,4 +1,4 @@
-/* What an heir of locks keeps from other sessions (rules F21 and F49). */
+/* An heir of locks keeps other sessions away (rules F21 and F49). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
