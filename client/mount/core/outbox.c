@@ -145,6 +145,7 @@ static enum rfs_err put_write(struct outbox *outbox)
 		.op = COMMAND_WRITE,
 		.user = write->user,
 		.ino = write->ino,
+		.flags = write->flags,
 		.offset = write->offset,
 		.data = {write->data, write->bytes},
 	};
@@ -168,6 +169,7 @@ static enum rfs_err put_write(struct outbox *outbox)
 static bool goes_on(const struct outwrite *write, const struct command *command)
 {
 	return write->bytes > 0 && write->ino == command->ino &&
+	       write->flags == command->flags &&
 	       write->user.uid == command->user.uid &&
 	       write->user.gid == command->user.gid &&
 	       write->offset + write->bytes == command->offset &&
@@ -180,12 +182,15 @@ static enum rfs_err add_write(struct outbox *outbox,
 	const struct command *command = change->command;
 	struct outwrite *write = &outbox->write;
 
+	CHECK(command->user.groups.bytes == 0 &&
+	      command->data.bytes <= COMMAND_INLINE_MAX_BYTES);
 	if (!goes_on(write, command)) {
 		enum rfs_err err = put_write(outbox);
 
 		if (err != RFS_ERR_OK)
 			return err;
 		write->ino = command->ino;
+		write->flags = command->flags;
 		write->user = command->user;
 		write->offset = command->offset;
 		write->since_raw_ns = change->raw_ns;
@@ -203,11 +208,7 @@ static enum rfs_err add_write(struct outbox *outbox,
 
 static enum rfs_err add(struct outbox *outbox, const struct outchange *change)
 {
-	const struct command *command = change->command;
-
-	if (command->op == COMMAND_WRITE && command->flags == 0 &&
-	    command->user.groups.bytes == 0 &&
-	    command->data.bytes <= COMMAND_INLINE_MAX_BYTES)
+	if (change->command->op == COMMAND_WRITE)
 		return add_write(outbox, change);
 	enum rfs_err err = put_write(outbox);
 

@@ -59,6 +59,7 @@ struct outbox {
 		uint8_t *data;
 		size_t bytes; /* 0: there is none */
 		uint64_t ino;
+		uint32_t flags;
 		struct command_user user; /* without groups */
 		uint64_t offset;
 		uint64_t change;

@@ -107,6 +107,9 @@ ok "chmod -R on a node" $?
 # shellcheck disable=SC2016 # for the inner shell
 is_cheap "$W/remote" 'for file in */*/f? */*/hard; do echo more >>$file; done'
 ok "appends on a remote client" $?
+# shellcheck disable=SC2016 # for the inner shell
+is_cheap "$W/node" 'for file in */*/f?; do echo again >>$file; done'
+ok "appends on a node" $?
 is_cheap "$W/remote" "python3 $W/edit.py */*/f?"
 ok "a program that allocates, overwrites, seeks and reads back" $?
 is_cheap "$W/node" 'cp -r ../../../source/. .'

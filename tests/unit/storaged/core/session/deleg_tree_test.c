@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 #include "client/mount/core/outbox.h"
 #include "common/prng.h"
 #include "storaged/core/auth/acl.h"
+#include "storaged/core/batch.h"
 #include "storaged/core/op_table.h"
 #include "storaged/core/session/hold_terms.h"
 #include "tests/unit/storaged/testfs.h"
@@ -674,6 +676,37 @@ static void add(struct outbox *outbox, struct command command, uint64_t change)
 	assert_int_equal(outbox_add(outbox, &what), RFS_ERR_OK);
 }
 
+/* With a wrong hash, no node would keep the data. */
+static void writes_with_flags_keep_them_and_get_a_hash(void **state)
+{
+	const struct bytes data = testfs_text("12345");
+	uint8_t hash[COMMAND_HASH_BYTES];
+	struct command write = write_at(7, 0, data);
+	struct batch_part part;
+	struct outbox outbox;
+	size_t at = 0;
+
+	(void)state;
+	assert_true(outbox_init(&outbox, 1));
+	write.flags = COMMAND_KILLPRIV;
+	add(&outbox, write, 1);
+	write.offset = 5;
+	add(&outbox, write, 2);
+	add(&outbox, write_at(7, 10, data), 3);
+	const struct outbatch *batch = outbox_next(&outbox, true);
+
+	assert_int_equal(batch->parts, 2);
+	assert_true(batch_next((struct bytes){batch->data, batch->bytes}, &at,
+			       &part));
+	assert_int_equal(
+		command_decode(part.image.data, part.image.bytes, &write),
+		RFS_ERR_OK);
+	assert_int_equal(write.flags, COMMAND_KILLPRIV);
+	SHA256((const uint8_t *)"1234512345", 10, hash);
+	assert_memory_equal(write.sha256, hash, sizeof(hash));
+	outbox_fini(&outbox);
+}
+
 static void writes_that_follow_one_another_are_one(void **state)
 {
 	const struct bytes data = testfs_text("12345");
@@ -761,6 +794,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_was_answered_happens),
 		cmocka_unit_test(writes_that_follow_one_another_are_one),
+		cmocka_unit_test(writes_with_flags_keep_them_and_get_a_hash),
 		cmocka_unit_test(a_full_batch_does_not_wait),
 		TEST(a_new_owner_pays_for_data_that_was_cut_off),
 		TEST(a_name_outside_ends_the_adoption_of_a_linked_file),
