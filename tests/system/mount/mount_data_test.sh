@@ -10,12 +10,11 @@
 . tests/system/lib/chunks.sh
 
 needs_fuse
-not_promised commit "held data may go into the reserve, and is not lost" "each descriptor"
 not_promised commit "a hold joins them" "create, write, chmod, utimens and close"
 not_promised attr_timeout "an open file shows changes late" "also while it stays open" \
 	"no read finds less"
 
-check() { # written|reread FOLDER [records|sync_dio|full]; $here, $there: other mounts
+check() { # written|reread FOLDER [PROMISES]; $here, $there: other mounts
 	local status
 	mkdir "${here:-$W/m1}/$2"
 	timeout 200 "$B/tests/system/programs/$1" "${here:-$W/m1}/$2" "${there:-$W/m2}/$2" \
@@ -113,7 +112,9 @@ ok "damage on the node of the mount reaches no reader" $?
 
 # A disk no larger than the reserve stays full, whatever its node deletes.
 resize() { mount -o "remount,size=$1" "$W/n2/data" && mount -o "remount,size=$1" "$W/n3/data"; }
-DISK_A=$W/n2/data DISK_B=$W/n3/data SMALL=size=800m check written without-room full
+promises=full
+! in_mode commit || promises=full-fast
+DISK_A=$W/n2/data DISK_B=$W/n3/data SMALL=size=800m check written without-room $promises
 says_full() { status_of "$1" | grep -qE '"disk_full": *true'; }
 wait_until 60 says_full 2 && wait_until 60 says_full 3
 ok "two of three disks are full" $?

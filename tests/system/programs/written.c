@@ -6,6 +6,7 @@
  *	written HERE THERE records	only those about appends
  *	written HERE THERE sync_dio	both mounts have that option
  *	written HERE THERE full		while most disks are full
+ *	written HERE THERE full-fast	the same for a mount with commit=
  *
  * Prints one line a promise; exit 0 if all held.
  */
@@ -376,6 +377,22 @@ static bool next_write_fails_itself(const char *there)
 	return false;
 }
 
+/* Data that write(2) has accepted is lost only together with the mount. */
+static bool loss_stops_mount(const char *there)
+{
+	static char block[600000];
+	const int fd = at(".", "f", O_WRONLY | O_CREAT);
+
+	(void)there;
+	memset(block, 'n', sizeof(block));
+	if (!shrink_disks())
+		return false;
+	if (write(fd, block, sizeof(block)) == -1)
+		return errno == ENOSPC && close(fd) == 0;
+	return close(fd) == -1 && mkdir("new", 0700) == -1 && errno == EIO &&
+	       at(".", "f", O_RDONLY) == -1 && errno == EIO;
+}
+
 static const struct promise promises_of_records[] = {
 	{"small records that two nodes append stay whole", small_records},
 	{"so do records of several MiB", large_records},
@@ -412,6 +429,10 @@ static const struct promise promises_when_full[] = {
 	{"after that, write itself fails", next_write_fails_itself},
 };
 
+static const struct promise promises_when_full_and_fast[] = {
+	{"write itself fails, or the mount stops", loss_stops_mount},
+};
+
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
 int main(int argc, char **argv)
@@ -431,5 +452,9 @@ int main(int argc, char **argv)
 		return promises_keep(promises_when_full,
 				     COUNT(promises_when_full), argv[1],
 				     argv[2]);
+	if (argc == 4 && strcmp(argv[3], "full-fast") == 0)
+		return promises_keep(promises_when_full_and_fast,
+				     COUNT(promises_when_full_and_fast),
+				     argv[1], argv[2]);
 	return 2;
 }
