@@ -315,6 +315,11 @@ static void return_ended(struct deleg_core *core, uint64_t number,
 		deleg_core_return_unused(core, 0);
 }
 
+static bool says_no_session(const DistributedFs__FileReply *reply)
+{
+	return reply != NULL && reply->err == RFS_ERR_NO_SESSION;
+}
+
 void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 			    enum rfs_err err,
 			    const DistributedFs__FileReply *reply)
@@ -329,8 +334,7 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 			  now.raw_ns - flight.since_raw_ns);
 	/* A mount that ends gives up only if the cluster does not answer. */
 	if (is_worth_repeating(err) &&
-	    (!core->stopping ||
-	     (reply != NULL && reply->err == RFS_ERR_NO_SESSION))) {
+	    (!core->stopping || says_no_session(reply))) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;
 		core->retry_raw_ns = now.raw_ns + AGAIN_NS;
 		return;
