@@ -225,12 +225,23 @@ static bool take_id(void *ctx, uint64_t id, uint64_t file_bytes)
 	return false;
 }
 
+/* The file has its name before the thread that stores it is done. */
+static bool has_stored_first_file(struct trio *trio)
+{
+	uint8_t sha256[HASH_BYTES];
+	uint64_t id = 0;
+
+	hash_bytes(large, sizeof(large), sha256);
+	chunks_each(third(trio)->chunks, take_id, &id);
+	return chunks_was_put(third(trio)->chunks, id, sha256);
+}
+
 static uint64_t put_first_file(struct trio *trio)
 {
 	uint64_t id = 0;
 
 	put_large(trio);
-	trio_until(trio, has_one_file);
+	trio_until(trio, has_stored_first_file);
 	trio_until(trio, trio_all_applied);
 	chunks_each(third(trio)->chunks, take_id, &id);
 	return id;
