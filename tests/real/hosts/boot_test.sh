@@ -55,9 +55,11 @@ on 4 "mount $M" 2>/dev/null
 [ $? = 32 ]
 ok "a mount by hand fails as ever" $?
 must "the client tries again" wait_until 3 has_failed 2
-on 4 "systemctl stop '$UNIT'; ! systemctl --quiet is-active 'raftfs-retry@*' || exit 1
-	mkdir $M/free; rmdir $M/free; systemctl --no-block start '$UNIT'"
+# systemctl waits for the mount unit alone. The guard starts before that, so it stops after it.
+guard_has_ended() { on 4 "! systemctl list-units --no-legend 'raftfs-retry@*' | grep -wE 'active|(de)?activating'"; }
+on 4 "systemctl stop '$UNIT'" && wait_until 3 guard_has_ended && on 4 "mkdir $M/free; rmdir $M/free"
 ok "to stop the mount unit ends the attempts and the guard" $?
+on 4 "systemctl --no-block start '$UNIT'"
 
 # --- the node without its address
 says_absent() { on 1 'systemctl status raftfs' | grep -q 'Status:.*not have the address 192.0.2.1'; }
@@ -74,8 +76,7 @@ wait_until 5 on 4 'raftfs clock wait --timeout 2s' >/dev/null 2>&1
 ok "the client follows the clock" $?
 wait_until 3 is_healthy 1 >/dev/null && wait_until 3 eval '! says_absent'
 ok "the node is healthy" $?
-wait_until 3 on 4 "! systemctl --quiet is-active 'raftfs-retry@*'" && is_bare &&
-	on 4 "umount $M; rmdir $M"
+wait_until 3 guard_has_ended && is_bare && on 4 "umount $M; rmdir $M"
 ok "the mount point is empty, and an ordinary directory again" $?
 
 # --- a mount that has stopped, with a file that is open
