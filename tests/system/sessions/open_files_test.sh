@@ -118,7 +118,7 @@ kill -CONT "${mount_pid[1]}"
 answer=$(asked lost)
 [ "$answer" = "Stale file handle" ]
 ok "a program is told clearly that its file is lost ($answer)" $?
-wait_until 30 grep -q "is open here, but was removed" "$W/mount1.log"
+wait_until 30 grep -q "is open here, but had no name" "$W/mount1.log"
 ok "and so is the mount's log" $?
 let_go
 hold again && rm "$W/m2/again/read" && settled
