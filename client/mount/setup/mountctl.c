@@ -315,8 +315,7 @@ bool mountctl_ask(const struct mountctl_link *link, const char *request,
 	       receive_text(link->fd, reply);
 }
 
-/* The first packet is the greeting, and the second the answer. */
-/* The settings come first, and show that the process runs. */
+/* The settings come before the answer, and show that the process runs. */
 static void ask_until(const char *name, const char *request, int64_t end_raw_ns)
 {
 	char text[MOUNTCTL_TEXT_BYTES];
