@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
 # The tests of a commit, each counted; the last line is the verdict.
 #
-#   B=build SEEDS=200 bash tests/runner/check.sh [quick] [long] [builds] [real] [deep]
+#   B=build SEEDS=200 bash tests/runner/check.sh [lint] [quick] [long] [builds] [real] [soak] [deep]
 #
-# The build comes first. Then two lanes run side by side: tests that mostly wait, and
-# jobs that only compute. The latter have a low priority, so they use idle time and
-# hardly delay the former. In each lane the longest jobs come first.
+# The parts run together, in four stages:
+#	1. linters
+#	2. the build, then deterministic tests beside all other builds
+#	3. tests in real time. Nothing compiles beside them, or they would measure the host
+#	4. the soak, alone, because it takes a slow program for a hung one
+# A job that has passed is recorded in $B/passed, and runs again only if its inputs change.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/runner/reachable.sh
@@ -13,21 +16,28 @@ cd "$(dirname "$0")/../.." || exit 2
 run_where_reachable tests/runner/check.sh "$@"
 # shellcheck source=tests/runner/jobs.sh
 . tests/runner/jobs.sh
+RESUME=$B/passed
+unset OUTER_INPUTS
 SEEDS=${SEEDS:-200}
 PARTS=("${@:-quick}")
 for part in "${PARTS[@]}"; do
-	[[ $part =~ ^(quick|long|builds|real|deep)$ ]] && continue
-	echo "check.sh: unknown part $part; use quick, long, builds, real or deep" >&2
+	[[ $part =~ ^(lint|quick|long|builds|real|soak|deep)$ ]] && continue
+	echo "check.sh: unknown part $part; use lint, quick, long, builds, real, soak or deep" >&2
 	exit 2
 done
 MAKE=(make --no-print-directory WERROR=-Werror B="$B")
 ASAN=("$B/asan" 'SAN=address,undefined' CFLAGS='-O1 -g1')
+TSAN=("$B/tsan" SAN=thread CFLAGS='-O1 -g1')
 IDLE=(nice -n 10)
 IDLE_LIMIT_S=3600 # a busy host has little idle time
 # The mount's tests that run under sanitizers: as they are, and with lease,commit=5.
 SANITIZED=(commit lock_owners mount_data)
 GENERAL=(mount_cache mount mount_data mount_inodes whole model)
-SANITIZED_JOBS=3 # they mostly wait, so together they take one place of a job that computes
+SANITIZED_JOBS=4
+UNIT_JOBS=4 # many wait for the disk
+RELEASE=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
+
+has() { [[ " ${PARTS[*]} " = *" $1 "* ]]; } # part
 
 # A plain `make` lets warnings pass. Remove what was compiled since the last build
 # that did not, so that the compiler sees it again.
@@ -59,52 +69,39 @@ unit_folders() {
 
 # One job for each folder. The sources name the programs: the build directory may
 # still hold some that were removed.
-unit() { # name, build directory [, a test that a program must pass to be run]
+unit() { # name, build directory, a test that a program must pass to be run [, NAME=VALUE]
 	local dir name source program programs
 	for dir in $(unit_folders); do
 		programs=()
 		for source in "$dir"/*_test.c; do
 			program=$2/${source%.c}
-			[ -x "$program" ] && "${3:-true}" "$program" && programs+=("$program")
+			[ -x "$program" ] && "$3" "$program" && programs+=("$program")
 		done
 		name=${dir#tests/} name=${name#unit/}
 		[ ${#programs[@]} -eq 0 ] ||
-			tally "$1-${name//\//-}" bash tests/runner/unit.sh "${programs[@]}"
+			tally "$1-${name//\//-}" env "${@:4}" bash tests/runner/unit.sh "${programs[@]}"
 	done
-}
-
-system() { # quick|long
-	local names
-	mapfile -t names < <(system_tests "$1")
-	start_system_tests "${names[@]}"
 }
 
 compute() { # step|tally, name, command...
 	LIMIT_S=$IDLE_LIMIT_S "$1" "$2" "${IDLE[@]}" "${@:3}"
 }
 
-quick_waits() {
-	lane 3 system quick
-	lane 4 unit unit "$B"
+# --- 1. linters
+
+lint() {
+	local linter
+	for linter in $("${MAKE[@]}" linters); do
+		LIMIT_S=$IDLE_LIMIT_S step "$linter" "${MAKE[@]}" "$linter"
+	done
+	wait
+	LIMIT_S=$IDLE_LIMIT_S step lint-objects "${MAKE[@]}" -j"$CORES" lint-objects
 }
 
-quick_computes() {
-	compute tally sim "$B/raftfs-sim" --seeds 12
-	compute step pure "${MAKE[@]}" pure
-}
-
-# `make check-mount` runs all of the mount's tests in all modes.
-long_waits() {
-	system long
-	start_in_modes lease-commit outlive outage write_cache
-	start_in_modes "commit attr_timeout remote" mount mount_data
-	start_in_modes subdir quota
-	start_in_modes remote model
-	start_in_modes remote-lease-commit-subdir mount_inodes
-}
+# --- 2. deterministic tests, and builds
 
 # From 50 seeds on, the simulator also demands that each rule was exercised.
-long_computes() {
+long_simulations() {
 	compute tally sim-seeds "$B/raftfs-sim" --seeds "$SEEDS"
 	compute tally sim-objects "$B/raftfs-sim" --scenario objects --decay-objects --seeds 12
 	compute tally sim-copies "$B/raftfs-sim" --scenario copies --seeds 8
@@ -117,75 +114,97 @@ long_computes() {
 	compute tally sim-failover "$B/raftfs-sim" --scenario failover --seeds 4
 	compute tally clocksim "$B/raftfs-clocksim" --check --seeds 1
 	compute tally replay "${MAKE[@]}" replay
-	compute step tidy "${MAKE[@]}" tidy
-	compute step docs python3 tests/lint/docs.py
-	compute step options python3 tests/lint/options.py
-	compute step options-test python3 tests/lint/options_test.py
-	compute step tidy-test python3 tests/lint/tidy_test.py
-	compute step linkcheck-test python3 tests/lint/linkcheck_test.py
-	compute step verdicts-test python3 tests/lint/verdicts_test.py
-	compute step runner-test python3 tests/runner/runner_test.py
-	compute step mutants-apply python3 tests/sim/mutants.py --find
-	build build-asan "${ASAN[@]}" unit "$B"/asan/raftfs-{sim,mount} # for the part "builds"
-	build build-clang "$B/clang" CC=clang CFLAGS=-O0 all && rm -r "$B/clang"
 }
 
-sanitized_mounts() {
-	start_in_modes "asan tsan" "${SANITIZED[@]}"
-	start_in_modes asan-lease-commit "${GENERAL[@]}"
+simulations() {
+	if has quick; then
+		compute tally sim "$B/raftfs-sim" --seeds 12
+		compute step pure "${MAKE[@]}" pure
+	fi
+	! has long || long_simulations
+	if has deep; then
+		compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
+		compute tally fuzz "${MAKE[@]}" SECONDS=20 fuzz
+		compute tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000
+	fi
 }
 
-builds_waits() { :; }
-
-builds_computes() {
-	build build-asan "${ASAN[@]}" unit "$B"/asan/raftfs-{sim,mount} &&
-		build build-tsan-mount "$B/tsan" SAN=thread CFLAGS='-O1 -g1' "$B/tsan/raftfs-mount" ||
-		return
-	lane "$SANITIZED_JOBS" sanitized_mounts
-	unit unit-asan "$B/asan"
-	compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
+# These builds wait for downloads.
+packages() {
+	compute tally package env RELEASE="$RELEASE" bash tests/real/hosts/package_test.sh
+	compute step build-image "${MAKE[@]}" image
 }
-
-# One test with each counterpart that we ship something for.
-real_waits() {
-	LIMIT_S=$IDLE_LIMIT_S tally packages env PARTS='package boot' \
-		RELEASES="$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" bash tests/real/hosts/run.sh
-	tally containers-docker bash tests/real/containers/docker_test.sh
-	tally image "${MAKE[@]}" check-image
-	tally objects-on_off bash tests/real/objects/on_off_test.sh
-	tally postgres bash tests/real/postgres_test.sh
-	tally containers-csi bash tests/real/containers/csi_test.sh
-}
-
-real_computes() {
-	local linter
-	for linter in $("${MAKE[@]}" linters); do
-		compute step "$linter" "${MAKE[@]}" "$linter"
-	done
-}
-
-deep_waits() { :; }
 
 # ThreadSanitizer has nothing to find in the other programs, and slows their models down.
 starts_threads() { nm "$1" | grep -qw pthread_create; } # program
 
-deep_computes() {
-	compute step lint-deep "${MAKE[@]}" LINT_DEPTH=deep lint-c
+other_builds() {
+	if has builds; then
+		build build-asan "${ASAN[@]}" unit "$B"/asan/raftfs-{sim,mount} &&
+			unit unit-asan "$B/asan" true && compute tally sim-asan "$B/asan/raftfs-sim" --seeds 12
+		build build-tsan-mount "${TSAN[@]}" "$B/tsan/raftfs-mount"
+	fi
+	if has long; then
+		build build-clang "$B/clang" CC=clang CFLAGS=-O0 all
+		compute step build-earlier bash tests/runner/earlier.sh
+	fi
 	# Tests of crashes start threads in a forked child.
-	export TSAN_OPTIONS="suppressions=$PWD/tests/runner/tsan.txt die_after_fork=0"
-	build build-tsan "$B/tsan" SAN=thread CFLAGS='-O1 -g1' unit &&
-		unit unit-tsan "$B/tsan" starts_threads
-	compute tally fuzz "${MAKE[@]}" SECONDS=20 fuzz
-	compute tally sim-long "$B/raftfs-sim" --seed 100000 --seeds 2000
+	! has deep || ! build build-tsan "${TSAN[@]}" unit || unit unit-tsan "$B/tsan" starts_threads \
+		TSAN_OPTIONS="suppressions=$PWD/tests/runner/tsan.txt die_after_fork=0"
+}
+
+# --- 3. tests in real time; the longest come first
+
+# One test with each counterpart that we ship something for.
+counterparts() {
+	tally containers-image bash tests/real/containers/image_test.sh
+	tally containers-docker bash tests/real/containers/docker_test.sh
+	tally objects-on_off bash tests/real/objects/on_off_test.sh
+	tally postgres bash tests/real/postgres_test.sh
+	tally containers-csi bash tests/real/containers/csi_test.sh
+	tally boot env RELEASE="$RELEASE" bash tests/real/hosts/boot_test.sh
+}
+
+# `make check-mount` runs all of the mount's tests in all modes.
+other_modes() {
+	start_in_modes lease-commit outlive outage write_cache
+	start_in_modes "commit attr_timeout remote" mount mount_data
+	start_in_modes subdir quota
+	start_in_modes remote model
+	start_in_modes remote-lease-commit-subdir mount_inodes
+}
+
+sanitized_mounts() {
+	width=$SANITIZED_JOBS
+	start_in_modes "asan tsan" "${SANITIZED[@]}"
+	start_in_modes asan-lease-commit "${GENERAL[@]}"
+}
+
+real_time() {
+	local names
+	# Packages and image are made from the whole tree.
+	! has real || OUTER_INPUTS=$(python3 tests/runner/inputs.py make) counterparts
+	mapfile -t names < <(system_tests "${PARTS[@]}")
+	start_system_tests "${names[@]}"
+	! has long || other_modes
+	! has builds || has_failed 'build-*san*' || sanitized_mounts
+}
+
+stage() { # name
+	wait
+	echo "== $1, from $SECONDS s"
 }
 
 priority=()
-if build build "$B" all unit; then
+! has lint || { stage linters && lane "$CORES" lint; }
+if [ "${PARTS[*]}" != lint ] && stage "builds and deterministic tests" && build build "$B" all unit; then
 	priority=("${IDLE[@]}")
-	for part in "${PARTS[@]}"; do
-		lane "$JOBS" "${part}_waits"
-		lane "$CORES" "${part}_computes"
-		wait
-	done
+	! has quick || lane "$UNIT_JOBS" unit unit "$B" true
+	! has real || lane 2 packages
+	lane "$CORES" other_builds
+	lane 1 simulations
+	stage "tests in real time"
+	lane "$JOBS" real_time
+	! has soak || { stage soak && tally soak bash tests/real/soak/run.sh --seeds 1 --minutes 3; }
 fi
 verdict

@@ -4,20 +4,26 @@
 #	step NAME COMMAND...    start a job that counts as one test, by its exit status
 #	tally NAME COMMAND...   start a job that prints "N passed, N failed[, N skipped]"
 #	lane WIDTH COMMAND...   run COMMAND in the background; it gets WIDTH jobs at a time
-#	system_tests PART       list the system tests of "quick", "long" (the others) or "all"
-#	mount_tests             list those of them that follow $MOUNT_MODE (system/lib/modes.sh)
+#	system_tests PART...    list the system tests of "quick", "long", "release" or "all"
+#	mount_tests             list those that follow $MOUNT_MODE (system/lib/modes.sh)
 #	verdict                 wait for all jobs and print the sum; fails if one failed
 #
 # Each line "off: ..." or "off here: ..." of a job counts as a skipped test. The
 # output of a job is in $B/check/NAME.log. It is shown if the job fails or $verbose is set.
-# With RESUME=DIR, a job that passes is recorded there, and is not run again.
+#
+# With RESUME=DIR, a job that passes is recorded there, and runs again only when its inputs
+# change (inputs.py). The inputs of a job inside a job include those of the outer one,
+# unless the inner script unsets OUTER_INPUTS.
+#
+# verdict repeats each job that only ran out of time, once and alone, and names it.
 
 export B=${B:-build}
 CORES=$(nproc)
 # System tests wait more than they compute, but their limits need a free core soon.
-JOBS=${JOBS:-$((CORES < 4 ? 2 * CORES + 1 : 8))}
+JOBS=${JOBS:-$((CORES < 3 ? 3 * CORES : 8))}
 LIMIT_S=1200 # a job that takes so long will not end
 VERDICT='^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?'
+TIMED_OUT=124 # the status of timeout(1), and of wait_until
 logs=$B/check
 width=1
 verbose=
@@ -53,23 +59,30 @@ count_log() { # step|tally, log, exit status
 	echo "$passed $failed $skipped"
 }
 
-run_job() { # step|tally, name, command...
-	local name=$2 log=$logs/$2.log TIMEFORMAT='%0R %0U %0S'
-	local status passed failed skipped wall_s user_s system_s report
-	pass_signals_on
-	{ time {
-		RESUME=${RESUME:+$RESUME/$name} timeout -k 60 "$LIMIT_S" "${@:3}" </dev/null >"$log" 2>&1 &
-		wait $!
-	}; } 2>"$results/$name.time"
-	status=$?
-	read -r wall_s user_s system_s < <(tail -n 1 "$results/$name.time")
-	read -r passed failed skipped < <(count_log "$1" "$log" $status)
-	echo "$passed $failed $skipped" >"$results/$name.count"
-	[ -z "${RESUME:-}" ] || ((failed > 0)) || install -D -m 644 -t "$RESUME" "$results/$name.count"
+# The job hit its limit, or each result that failed says "(out of time)". Any other sign of
+# trouble counts against it. So does a repetition inside it.
+only_ran_out_of_time() { # log, exit status, results that failed
+	local late trouble='^(not ok|crash:|FAIL|REPEATED )|^(---- )?seed [0-9]+:? (failed|the process died)'
+	trouble+='|CHECK.* failed|Sanitizer|Traceback|Segmentation fault|Aborted|Bus error'
+	late=$(grep -ac '^not ok: .* (out of time)$' "$1")
+	(($3 <= late + ($2 == TIMED_OUT))) &&
+		! grep -av '^not ok: .* (out of time)$' "$1" | grep -aqE "$trouble"
+}
+
+# A test that was skipped may run after a package was installed.
+is_recorded() { # name, inputs
+	local inputs skipped
+	[ -s "$RESUME/$1" ] && read -r inputs _ _ skipped <"$RESUME/$1" && [ "$inputs" = "$2" ] &&
+		[[ $skipped = 0 || $RESUME/$1 -nt /var/lib/dpkg/status ]]
+}
+
+report_job() { # name, exit status
+	local log=$logs/$1.log passed failed skipped wall_s user_s system_s report
+	read -r passed failed skipped <"$results/$1.count"
+	read -r wall_s user_s system_s < <(tail -n 1 "$results/$1.time")
 	report=$(
 		printf '%-24s %5d passed %3d failed %3d skipped %4d s %4d s CPU, ends at %4d s\n' \
-			"$name" "$passed" "$failed" "$skipped" "$wall_s" \
-			$((user_s + system_s)) $SECONDS
+			"$1" "$passed" "$failed" "$skipped" "$wall_s" $((user_s + system_s)) $SECONDS
 		if [ -n "$verbose" ]; then
 			cat "$log"
 		elif ((failed > 0)); then
@@ -78,22 +91,60 @@ run_job() { # step|tally, name, command...
 			grep -aE '^off( here)?: ' "$log"
 		fi | tr -d '\0'
 	)
-	((failed == 0)) || {
-		echo "exit status $status, see $log"
-		grep -a '^not ok' "$log"
-	} | sed "s|^|FAILED $name: |" >"$results/$name.blame"
 	flock "$results" cat <<<"$report"
+	grep -a '^REPEATED ' "$log" >>"$results/repeated"
+	((failed == 0)) || {
+		echo "exit status $2, see $log"
+		grep -aE '^(not ok|crash:)' "$log"
+	} | sed "s|^|FAILED $1: |" >"$results/$1.blame"
+}
+
+run_job() { # step|tally, name, command...
+	local name=$2 log=$logs/$2.log TIMEFORMAT='%0R %0U %0S' inputs='' status passed failed skipped
+	pass_signals_on
+	if [ -n "${RESUME:-}" ]; then
+		inputs=$(python3 tests/runner/inputs.py "${@:3}" "${OUTER_INPUTS:-}") || return
+		if is_recorded "$name" "$inputs"; then
+			cut -d ' ' -f 2- "$RESUME/$name" >"$results/$name.count"
+			printf '%-24s has passed with the same inputs\n' "$name"
+			return
+		fi
+		mkdir -p "$RESUME" && rm -f "$RESUME/$name"
+	fi
+	{ time {
+		OUTER_INPUTS=$inputs RESUME=${RESUME:+$RESUME/$name.jobs} \
+			timeout -k 60 "$LIMIT_S" "${@:3}" </dev/null >"$log" 2>&1 &
+		wait $!
+	}; } 2>"$results/$name.time"
+	status=$?
+	read -r passed failed skipped < <(count_log "$1" "$log" $status)
+	echo "$passed $failed $skipped" >"$results/$name.count"
+	report_job "$name" $status
+	if ((failed == 0)); then
+		[ -z "$inputs" ] || echo "$inputs $passed $failed $skipped" >"$RESUME/$name"
+	elif only_ran_out_of_time "$log" $status "$failed"; then
+		printf 'LIMIT_S=%q RESUME=%q OUTER_INPUTS=%q start_job %s\n' "$LIMIT_S" "${RESUME:-}" \
+			"${OUTER_INPUTS:-}" "${*@Q}" >"$results/$name.late"
+	fi
 }
 
 start_job() { # step|tally, name, command...
-	if [ -n "${RESUME:-}" ] && [ -s "$RESUME/$2.count" ]; then
-		cp "$RESUME/$2.count" "$results"
-		printf '%-24s has passed in an earlier run\n' "$2"
-		return
-	fi
 	while [ "$(jobs -rp | wc -l)" -ge "$width" ]; do wait -n; done
 	echo "0 1 0" >"$results/$2.count" # stays if the job's shell is killed
 	run_job "$@" &
+}
+
+repeat_late_jobs() {
+	local late name
+	for late in "$results"/*.late; do
+		[ -e "$late" ] || continue
+		name=$(basename "$late" .late)
+		mv "$logs/$name.log" "$logs/$name.late.log"
+		rm "$results/$name.blame"
+		echo "REPEATED $name: it ran out of time, see $logs/$name.late.log" | tee -a "$results/repeated"
+		eval "$(<"$late")"
+		wait
+	done
 }
 
 step() { start_job step "$@"; }
@@ -111,13 +162,12 @@ lane() { # width, command...
 }
 
 # The longest come first, so that no long test runs alone at the end.
-system_tests() { # quick|long|all
-	printf '%s\n' tests/system/*/*_test.sh | awk -v part="$1" '
+system_tests() { # quick|long|release|all...
+	printf '%s\n' tests/system/*/*_test.sh | awk -v wanted=" $* " '
 		NR == FNR { seconds[$1] = $2; parts[$1] = $3; next }
 		{ gsub(/.*\/|_test\.sh$/, "") }
-		part == "all" || (part == "quick") == (parts[$0] == "quick") {
-			print seconds[$0] + 0, $0
-		}' tests/system/times.txt - | sort -s -k 1,1nr | awk '{ print $2 }'
+		wanted ~ " (all|" (parts[$0] ? parts[$0] : "long") ") " { print seconds[$0] + 0, $0 }
+		' tests/system/times.txt - | sort -s -k 1,1nr | awk '{ print $2 }'
 }
 
 # A new mount namespace copies the mounts that it sees, and keeps them from ending.
@@ -134,7 +184,7 @@ start_system_tests() { # names
 
 mount_tests() {
 	local name
-	for name in $(system_tests all); do
+	for name in $(system_tests quick long); do
 		! grep -qE 'mount_tree|[$]MOUNT\b' tests/system/*/"${name}_test.sh" || echo "$name"
 	done
 }
@@ -152,6 +202,8 @@ has_failed() { compgen -G "$results/$1.blame" >/dev/null; } # name or pattern
 
 verdict() {
 	wait
+	repeat_late_jobs
+	[ ! -e "$results/repeated" ] || cat "$results/repeated"
 	! has_failed '*' || cat "$results"/*.blame
 	awk '{ passed += $1; failed += $2; skipped += $3 }
 		END {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # make check-release: all checks, one after the other; the last line is their sum.
-# Another run on the same sources leaves out each job that has passed.
+# Another run leaves out each job that has passed with the same inputs.
 set -u
 cd "$(dirname "$0")/../.." || exit 2
 # shellcheck source=tests/runner/jobs.sh
@@ -13,8 +13,7 @@ if ! git rev-parse --git-dir >/dev/null 2>&1; then
 	echo "make check-release needs the history of this tree: run it in a clone" >&2
 	exit 2
 fi
-sources=$(git ls-files -zco --exclude-standard -- . ":!$B" | xargs -0 sha256sum 2>&1 | sha256sum)
-RESUME=$B/release/${sources:0:16}
+RESUME=$B/release
 
 # The seeds stay until all checks have passed, so that another run cannot evade a failure.
 # Consecutive ones start each judge on each kind of mount.
@@ -31,12 +30,15 @@ target() { # name, make's arguments...
 	tally "release-$1" make --no-print-directory B="$B" "${@:2}"
 }
 
-for name in check check-{long,builds,real,deep,mount,objects,containers,hosts,kernels,arm64} conform mutants; do
+for name in lint check check-{long,builds,real,deep,mount,objects,containers,hosts,kernels,arm64} conform mutants; do
 	target "$name" "$name"
 done
 for seed in $seeds; do
 	target "soak-$seed" soak SEED="$seed" MINUTES=10
 done
+wait
+mapfile -t names < <(system_tests release)
+start_system_tests "${names[@]}"
 for commit in $(releases); do
 	tally "upgrade-$commit" env EARLIER="$commit" bash tests/system/install/upgrade_test.sh
 done

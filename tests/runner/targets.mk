@@ -4,7 +4,7 @@ help:
 	@echo 'make                build everything under $B/; `make deps` installs what that needs'
 	@echo 'make run            three nodes on loopback, with a tour (ONCE=1: then stop them)'
 	@echo 'make check          unit tests, a short simulation, and real clusters and mounts'
-	@echo 'make lint           all linters; .ci/run runs them with the longer tests'
+	@echo 'make lint           all linters, on what has changed since they last passed'
 	@echo 'make format         format new C files'
 	@echo 'make check-release  every check; it takes hours, and resumes'
 	@echo 'make bench-NAME     figures beside the peers: fs, lan, raft, clock and others'
@@ -30,8 +30,9 @@ run: deps-run
 	@$(MAKE) --no-print-directory -j2 installable $B/tests/system/programs/writer
 	@B=$B ONCE='$(ONCE)' bash contrib/tour.sh
 
-check: deps
-	@B=$B bash tests/runner/check.sh quick
+# ALSO names more parts of tests/runner/check.sh, to run in one order with the quick tests.
+check: deps $(if $(ALSO),deps-system) $(if $(filter real soak,$(ALSO)),deps-real)
+	@B=$B SEEDS='$(SEEDS)' bash tests/runner/check.sh quick $(ALSO)
 
 CHECK_PARTS := check-long check-builds check-real check-deep
 .PHONY: $(CHECK_PARTS) check-release deps-real
@@ -62,14 +63,13 @@ check-kernels: deps-system
 	@$(MAKE) --no-print-directory -j2 all
 	@B=$B bash tests/real/kernels/run.sh
 
-# Real programs under faults: docs/internals/HACKING.md. Only Debian's Python has the modules.
+# Real programs under faults: docs/internals/HACKING.md.
 .PHONY: soak
 soak:
 	@RUNLEVEL=1 sh tests/runner/deps.sh $(RUN_DEPS) $(SOAK_DEPS)
 	@$(if $(FROM),,$(MAKE) --no-print-directory -j2 installable)
 	@$(MAKE) --no-print-directory -j2 $B/tests/system/programs/sickdisk
-	@/usr/bin/python3 -B tests/real/soak/soak.py --programs '$(or $(FROM),$B)' \
-		--sickdisk $B/tests/system/programs/sickdisk \
+	@B=$B bash tests/real/soak/run.sh $(if $(FROM),--programs '$(FROM)') \
 		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
 		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)'
 
@@ -95,7 +95,6 @@ bench-containers: container-tools
 	@$(MAKE) --no-print-directory image
 	@B=$B bash tests/bench/containers.sh
 
-# The part that CI runs.
 .PHONY: check-image
 check-image:
 	@ONLY_COMPOSE=1 sh tests/real/containers/install.sh $(RUN_DEPS) $(IMAGE_DEPS) $(DOCKER_DEPS)
@@ -109,73 +108,6 @@ container-tools:
 check-arm64:
 	@sh tests/runner/deps.sh $(BUILD_DEPS) $(ARM64_DEPS)
 	@B=$B bash tests/real/arm64/run.sh $(filter %-dev,$(BUILD_DEPS))
-
-# linkcheck.py builds objects with a make of its own, so it waits for other goals that do.
-tidy: | $(filter all unit pure,$(MAKECMDGOALS))
-	@python3 tests/lint/tidy.py; status=$$?; B=$B python3 tests/lint/linkcheck.py && exit $$status
-
-# check.sh asks for this list, and runs each as a job.
-LINTERS := lint-c lint-sh lint-py lint-format lint-man lint-symbols
-.PHONY: lint linters $(LINTERS)
-lint: deps-lint
-	@$(MAKE) --no-print-directory $(LINTERS) tidy
-	@python3 tests/lint/docs.py && python3 tests/lint/options.py
-linters:
-	@echo $(LINTERS)
-
-# Tests that are older than their linting.
-LINT_OLD := $(wildcard tests/bench/wal/*.c) $(addprefix tests/, \
-	bench/raft/faults.c bench/raft/figures.c bench/raft/lone.c \
-	unit/health/metrics_test.c fuzz/config_fuzz.c \
-	fuzz/hardstate_fuzz.c fuzz/mount_fuzz.c fuzz/snapfile_fuzz.c \
-	unit/raftd/repair_test.c \
-	sim/replay/model_test.c unit/storaged/core/tree/rename_test.c unit/storaged/core/machine_test.c \
-	system/programs/history.c system/programs/reread.c system/programs/writer.c system/programs/written.c \
-	unit/timesyncd/peers/peers_test.c)
-LINT_C := $(filter-out $(GRPC_OFF) $(LINT_OLD),$(sort \
-	$(call tree,common shm proto health $(DAEMONS) $(wildcard client/* services/* tests/* tests/unit/*))))
-
-# Messages come from clang-tidy and cppcheck as file:line; silence is good.
-# check-deep looks deep.
-LINT_DEPTH ?= shallow
-lint-c: $(PROTO_HDR)
-	@printf '%s\n' $(LINT_C) | xargs -P 2 -n 12 sh tests/lint/lint-c.sh $B $(LINT_DEPTH)
-	@sh tests/lint/cppcheck.sh $B $(LINT_C)
-
-lint-format:
-	@sh tests/lint/lint-format.sh $B
-
-# Format what lint-format complains of.
-.PHONY: format
-format:
-	@sh tests/runner/deps.sh clang-format-19
-	@sh tests/lint/lint-format.sh $B -i
-
-# Types are checked where they are annotated.
-lint-py:
-	@pyflakes3 $(filter-out run/%,$(wildcard *.py */*.py */*/*.py tests/*/*/*.py))
-	@mypy --no-error-summary --ignore-missing-imports --scripts-are-modules \
-		$(wildcard contrib/*/*.py tests/*.py tests/*/*.py tests/*/*/*.py)
-
-# Shell scripts are known by their name or their first line. OpenRC reads the variables
-# of its script, so they look unused.
-first_line = $(shell find contrib -type f -exec \
-	awk 'FNR == 1 && /^.!.*[\/ ]($(1))( |$$)/ { print FILENAME }' {} +)
-LINT_SH = $(sort .ci/run contrib/dhcp/client-hook \
-	$(call first_line,(ba|da)?sh) $(wildcard tests/*.sh tests/*/*.sh \
-	tests/*/*/*.sh contrib/*.sh contrib/*/*.sh contrib/*/*.bash \
-	$(addprefix debian/*.,preinst postinst prerm postrm config)))
-lint-sh:
-	@shellcheck -x $(filter-out %.bash,$(LINT_SH))
-	@shellcheck -s bash $(filter %.bash,$(LINT_SH))
-	@shellcheck -s sh -e SC2034 $(call first_line,openrc-run)
-	@python3 tests/lint/verdicts.py $(filter tests/%,$(LINT_SH))
-
-lint-man:
-	@sh tests/lint/lint-man.sh $(wildcard man/*.[0-9])
-
-lint-symbols: $B/libraftfs.so $B/libraftfs-clock.so
-	@sh tests/lint/symbols.sh $^
 
 system: deps-system all
 	@B=$B bash tests/system/run.sh

@@ -15,6 +15,7 @@ run_where_reachable tests/system/run.sh "$@"
 # shellcheck source=tests/runner/jobs.sh
 . tests/runner/jobs.sh
 
+unset OUTER_INPUTS # these tests use nothing that the caller has made but the programs
 verbose=1
 names=("${@##*/}")
 if [ -n "${MODES:-}" ]; then

@@ -55,7 +55,7 @@ needs() { # program...
 
 succeeds() { # what command...
 	"${@:2}" >"$W/said" 2>&1 && ok "$1" 0 && return
-	ok "$1" 1
+	ok "$1" $?
 	tail -n 20 "$W/said"
 	return 1
 }

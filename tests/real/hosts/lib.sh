@@ -20,7 +20,7 @@ mkdir -p "$HOSTS"
 
 must() { # what, command...
 	"${@:2}" >"$STEP_LOG" 2>&1 && ok "$1" 0 && return
-	ok "$1" 1
+	ok "$1" $?
 	tail -n 30 "$STEP_LOG"
 	exit 1
 }

@@ -58,6 +58,7 @@ declare -A prefix=() # of a node's supervisor: "env LD_PRELOAD=..."
 declare -A programs=() # directory of a node's programs; $B by default
 extra_conf=
 mounts=()
+TIMED_OUT=124 # as of timeout(1); the runner may repeat a test that fails only so
 SLACK=8 # limits are stretched by this, for a busy host
 # shellcheck source=tests/system/lib/modes.sh
 . tests/system/lib/modes.sh
@@ -74,7 +75,7 @@ ok() { # what, status
 		echo "ok: $1"
 	elif ! is_unpromised "$1"; then
 		failed=$((failed + 1))
-		echo "not ok: $1"
+		echo "not ok: $1$([ "$2" != "$TIMED_OUT" ] || echo ' (out of time)')"
 	fi
 }
 
@@ -121,6 +122,12 @@ remove_data() {
 	mounts_in_data || rm -rf "$W"
 }
 
+# A daemon that crashed is restarted, so the test itself may only have seen a delay.
+show_crashes() {
+	grep -ashE 'CHECK\(.*\) failed|signal (4|6|7|8|11|31) \(|Sanitizer' \
+		"$W"/*.{log,err} "$W"/[nh][0-9]*/{log,*.log} | head -n 20 | sed 's/^/crash: /'
+}
+
 clean_up() {
 	local n status=$?
 	trap - EXIT
@@ -147,6 +154,7 @@ clean_up() {
 			echo "--- last lines of node $n"
 			tail -n 15 "$W/n$n/log" 2>/dev/null
 		done
+		show_crashes
 		[ "$failed" -gt 0 ] || failed=1
 	elif [[ $0 = *_test.sh && -z ${KEEP:-} ]]; then
 		remove_data
@@ -379,7 +387,7 @@ wait_until() { # seconds command...
 	local end=$((SECONDS + $1 * SLACK))
 	shift
 	until "$@" >/dev/null 2>&1; do
-		[ $SECONDS -lt $end ] || return 1
+		[ $SECONDS -lt $end ] || return $TIMED_OUT
 		sleep 0.1
 	done
 }
@@ -397,7 +405,7 @@ keeps_for() { # seconds command...
 for_each() { # command word...
 	local word
 	for word in "${@:2}"; do
-		"$1" "$word" || return 1
+		"$1" "$word" || return
 	done
 }
 
@@ -418,7 +426,7 @@ leader_by() { # N
 await_leader() { # N
 	local end=$((SECONDS + 120))
 	until leader_by "$1"; do
-		[ $SECONDS -lt $end ] || return 1
+		[ $SECONDS -lt $end ] || return $TIMED_OUT
 		sleep 0.1
 	done
 }
@@ -429,7 +437,7 @@ leads() { [ "$(leader_by "$1")" = "$1" ]; } # N
 make_leader() { # N
 	local end=$((SECONDS + 120))
 	until leads "$1"; do
-		[ $SECONDS -lt $end ] || return 1
+		[ $SECONDS -lt $end ] || return $TIMED_OUT
 		timeout 30 "$B/raftfs" -c "$W/n$1/raftfs.conf" leader \
 			transfer --force "n$1" >/dev/null 2>&1 || sleep 0.1
 	done
