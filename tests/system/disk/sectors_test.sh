@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Every file of a node gets unreadable sectors and wrong bits, on a real ext4. All
-# daemons start and repair what they need. docs/internals/DISK.md lists each file.
+# daemons start and repair what they need. docs/internals/FORMATS.md lists each file.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/faults.sh
@@ -120,14 +120,15 @@ ok "a peer gets a new base in place of one with a bad sector" $?
 
 note_files
 # shellcheck disable=SC2016 # backquotes of Markdown
-mapfile -t kinds < <(awk -F'|' '/^\| `/ { print $2 }' docs/internals/DISK.md | grep -o '`[^`]*`' | tr -d '`')
+mapfile -t kinds < <(awk -F'|' '/^#/ { wanted = $0 == "## Files of a node" } wanted && /^\| `/ { print $2 }' \
+	docs/internals/FORMATS.md | grep -o '`[^`]*`' | tr -d '`')
 is_listed() { # file
 	local kind
 	for kind in "${kinds[@]}"; do
 		# shellcheck disable=SC2053 # a pattern
 		[[ $1 != $kind ]] || return 0
 	done
-	echo "# docs/internals/DISK.md lacks $1"
+	echo "# docs/internals/FORMATS.md lacks $1"
 	return 1
 }
 mapfile -t files < <(sort -u "$W/files")
