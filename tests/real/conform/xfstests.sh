@@ -6,21 +6,16 @@
 # xfstests needs two file systems, and empties one of them before most tests. Each is a
 # directory of the tree, bound out of a mount of its own node.
 set -eu
-KNOWN=$SOURCE/docs/internals/CONFORMANCE.md
+KNOWN=$SOURCE/tests/real/conform/xfstests-known.txt
 T=$SCRATCH/xfstests
 RESULTS=$WORK/xfstests
 
-# The first column of the table of known failures, for the rows that apply.
+# The numbers of the known failures whose condition holds.
 known_failures() {
 	local conditions=,any,${OPTIONS:-}
 	(ulimit -f 1000000 && ulimit -f unlimited) 2>/dev/null || conditions+=",no CAP_SYS_RESOURCE"
 	awk -F ' *[|] *' -v conditions="$conditions" '
-		/^## / { inside = $0 == "## xfstests" }
-		inside && $2 ~ /^[0-9]/ {
-			gsub(/[`,]/, " ", $2)
-			gsub(/`/, "", $3)
-			if (index(conditions, "," $3)) print $2
-		}' "$KNOWN" | xargs -n 1
+		/^[0-9]/ && index(conditions, "," $2) { print $1 }' "$KNOWN" | xargs -n 1
 }
 
 # These may crash the host, change its settings, or need a block device.
