@@ -2,7 +2,7 @@
  * the file's place, and a claim for each lock, waiting request or opener.
  *
  * Notes are for people (raftfs locks). No decision depends on one, and a note
- * may be wrong or cut short. The layout is in FILES.md.
+ * may be wrong or cut short. The layout is in FORMATS.md.
  */
 #ifndef RAFTFS_COMMON_CLAIMS_H
 #define RAFTFS_COMMON_CLAIMS_H

@@ -1,5 +1,5 @@
 /* Paces the transfers over one path, and tells a slow path from a dead one
- * (SAFETY.md E15). Pure: the caller passes the time of one monotonic clock.
+ * (STORAGE.md E15). Pure: the caller passes the time of one monotonic clock.
  *
  * The window limits the bytes in flight, so that a transfer takes about
  * delay_ns. It begins at min_bytes and doubles with each round of transfers

@@ -1,4 +1,4 @@
-/* The margin of every lease for the rates of clocks (SAFETY.md, I19).
+/* The margin of every lease for the rates of clocks (CONSENSUS.md, I19).
  *
  * Each raw clock runs within 10 % of true time, so one counts at least 9/11 of
  * what another counts. Either the holder of a lease shortens it, or the grantor

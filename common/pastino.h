@@ -2,7 +2,7 @@
  *
  *	bit 63 set | tag of a moment, 23 bits | the inode's own number, 40 bits
  *
- * Such a number names an inode as it was at that moment (SNAPSHOTS.md). So
+ * Such a number names an inode as it was at that moment (STORAGE.md). So
  * requests, tickets and the kernel's caches need no other way to tell moments
  * apart. Tag 0 is for the directories that lead to the moments.
  */

@@ -1,5 +1,5 @@
 /* Names and limits of undo points: the trees that restores keep for a while
- * (SNAPSHOTS.md). A name is ".undo-OWNER-INDEX", with the log index of its
+ * (STORAGE.md). A name is ".undo-OWNER-INDEX", with the log index of its
  * command. libraftfs gives no snapshot a name that begins with a dot. */
 #ifndef RAFTFS_COMMON_UNDO_POINT_H
 #define RAFTFS_COMMON_UNDO_POINT_H

@@ -1,8 +1,8 @@
 /* The renewals of a node's key, each signed by the key that it replaced.
  *
  * A node that was off during the renewals knows only an earlier key. The
- * history in a hello leads it from there to the present one (SAFETY.md R-16).
- * The history holds no secret, and lies beside key_file. */
+ * history in a hello leads it from there to the present one (CONSENSUS.md
+ * R-16). The history holds no secret, and lies beside key_file. */
 #ifndef RAFTFS_PROTO_KEY_HISTORY_H
 #define RAFTFS_PROTO_KEY_HISTORY_H
 

@@ -14,9 +14,9 @@
  * is told the reason. Both connections lead to one process: proto/seat.h.
  *
  * A ready link may dial lanes: more connections, for bulk data. Other frames
- * then wait behind that data in no queue and no socket (SAFETY.md E16). A lane
- * is accepted by its key while that peer's hello stands. Its frames reach the
- * same callbacks. A link and its lanes end together.
+ * then wait behind that data in no queue and no socket (CONSENSUS.md E16). A
+ * lane is accepted by its key while that peer's hello stands. Its frames reach
+ * the same callbacks. A link and its lanes end together.
  *
  * The owner says which nodes are peers (links_set()), writes and judges the
  * hellos, and takes all later frames. All calls and callbacks are on the loop.

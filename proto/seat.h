@@ -1,4 +1,4 @@
-/* Which process speaks for a peer, if several have its key (SAFETY.md R-15).
+/* Which process speaks for a peer, if several have its key (CONSENSUS.md R-15).
  *
  * A copy of a virtual machine has the id and the key of its node. But each
  * process draws an incarnation, and says it in its hellos and their answers.

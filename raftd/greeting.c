@@ -147,7 +147,7 @@ bool greeting_has_forgotten(const struct roster *roster, uint32_t node,
 	return true;
 }
 
-/* Renewals count only if this node may have missed them (SAFETY.md R-16). */
+/* Renewals count only if this node may have missed them (CONSENSUS.md R-16). */
 static bool is_key_of(const struct config_node *node,
 		      const uint8_t key[CONFIG_KEY_BYTES],
 		      const struct roster *roster,

@@ -1,7 +1,7 @@
 /* The committed log in pages, for `raftfs log`: what is in memory, with stamps
  * and how well they compare with the present.
  *
- * A stamp is on the timeline of its epoch. A hand-over (SAFETY.md I3) starts the
+ * A stamp is on the timeline of its epoch. A hand-over (rule I3) starts the
  * next timeline at the upper bound of the old one, or later. So on the new
  * timeline an entry may be later than its stamp, by at most the width new - low of
  * that record, and never earlier. The widths of several hand-overs add up. If a

@@ -12,7 +12,7 @@
  * changes, the table cannot overtake a reader, and a check costs the same
  * however much was written.
  *
- * Rule M1 (SAFETY.md): an answer that a state at log index `a` gave is
+ * Rule M1 (MOUNT.md): an answer that a state at log index `a` gave is
  * still right if, looked at in this order,
  *	this node may answer by a lease, for which a reader must cover all
  *	entries up to `r` in the log of term `t` (shm/lease.h)

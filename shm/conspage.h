@@ -4,7 +4,7 @@
  * raftd is the only writer of the body (seqlock as in shm/clockpage.h). The
  * supervisor writes one field of the head, `revoked`, once it has reaped raftd.
  *
- * Lease check (rules G3 and L4, SAFETY.md): read this page, then the clock page,
+ * Lease check (CONSENSUS.md G3, L4): read this page, then the clock page,
  * both BEFORE reading any state:
  *	lease_valid && !revoked && !superseded
  *	&& raw now < lease_until_raw_ns

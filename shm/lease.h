@@ -1,7 +1,7 @@
 /* May this node answer a read by itself, right now (rules G3, G4, L4)?
  *
  * Looks at the consensus page, then at the clock page, before any state is
- * read; the read linearizes at this look. SAFETY.md, shm/conspage.h.
+ * read; the read linearizes at this look. CONSENSUS.md, shm/conspage.h.
  */
 #ifndef RAFTFS_SHM_LEASE_H
 #define RAFTFS_SHM_LEASE_H

@@ -1,5 +1,5 @@
 /* Lets another process continue a client's session: raftfs-mount uses it for
- * its upgrade and after a crash (rule P7, RESTART.md).
+ * its upgrade and after a crash (rule P7, MOUNT.md).
  *
  * After a crash, the successor first asks what became of the changes that were
  * in flight. Its own first command then acknowledges all those of the dead

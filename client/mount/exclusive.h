@@ -1,5 +1,5 @@
 /* -o exclusive, and the requests of volume drivers (rules F39 and F40,
- * VOLUMES.md). client/lib/owner.h guards the sessions, and stopped.h acts
+ * SERVICES.md). client/lib/owner.h guards the sessions, and stopped.h acts
  * once the mount has stopped. */
 #ifndef RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H
 #define RAFTFS_CLIENT_MOUNT_EXCLUSIVE_H

@@ -1,5 +1,5 @@
 /* Hands the mount over to another program, which keeps the pid (rule P6,
- * RESTART.md).
+ * MOUNT.md).
  *
  *	try the program -> commit -> pause -> commit again -> freeze -> execve
  *	                     ^         |            |           |

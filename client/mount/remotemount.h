@@ -1,7 +1,7 @@
 /* The special rules of a mount on a remote client.
  *
  * It has no pages of a node. So it keeps answers only with -o lease, which then
- * proves them (rule K14, LEASES.md).
+ * proves them (rule K14, MOUNT.md).
  *
  * The node checks permissions too, because it may count the caller as another
  * user than this kernel does.

@@ -1,5 +1,5 @@
 /* Continues a mount from the shared state: after a hand-over, or after a crash
- * (RESTART.md). None of these steps needs the cluster.
+ * (MOUNT.md). None of these steps needs the cluster.
  *
  *	resume_begin() -> the mount's modules start -> resume_restore()
  *	               -> the FUSE session is made  -> resume_finish()

@@ -1,4 +1,4 @@
-/* From a path to handles, on this host or in the cluster (SAFETY.md, C1).
+/* From a path to handles, on this host or in the cluster (STORAGE.md, C1).
  *
  * A path is resolved one name at a time. A symbolic link is followed only if no
  * other user could have put it there: link and directory belong to the caller

@@ -1,4 +1,4 @@
-/* Copies one file to one name, in any direction (SAFETY.md, C3 and C4).
+/* Copies one file to one name, in any direction (STORAGE.md, C3 and C4).
  *
  * The name keeps its old file until the copy is complete. As with cp(1), the
  * caller must be allowed to write an old regular file, and that file's owner,

@@ -5,7 +5,7 @@
  *
  * Each name is opened in its open directory, and no symbolic link is followed.
  * So the walk stays inside both trees, whatever others do to them meanwhile. A
- * target that is the source, or lies in it, is refused (SAFETY.md, C1 and C2).
+ * target that is the source, or lies in it, is refused (STORAGE.md, C1 and C2).
  *
  *	visit(item) -> walk_descend() -> all items below it -> leave(item)
  */

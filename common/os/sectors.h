@@ -1,4 +1,4 @@
-/* File I/O in which an unreadable sector costs only its own bytes (SAFETY.md
+/* File I/O in which an unreadable sector costs only its own bytes (STORAGE.md
  * E12). Linux widens that damage in three ways:
  *
  *  - The page cache reads folios of up to 2 MiB, and fails each as a whole.

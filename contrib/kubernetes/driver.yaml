@@ -120,7 +120,7 @@ spec:
         - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
         - {name: sockets, hostPath: {path: /run/raftfs, type: DirectoryOrCreate}}
 ---
-# docs/internals/CONFORMANCE.md compares these rules with those that the helpers document.
+# docs/internals/HACKING.md compares these rules with those that the helpers document.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: raftfs-controller}

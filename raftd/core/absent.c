@@ -1,5 +1,5 @@
 /* Records in the log which voters are away and hold no reader lease, so that
- * the next leader need not wait for them (SAFETY.md L5).
+ * the next leader need not wait for them (CONSENSUS.md L5).
  *
  * A record is a RAFT_ENTRY_EXTEND with the ids of the absent voters. The leader
  * appends one when a voter was silent for a while and its lease is over. It

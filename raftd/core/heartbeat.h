@@ -1,4 +1,4 @@
-/* The interval of heartbeats (SAFETY.md U-10).
+/* The interval of heartbeats (CONSENSUS.md U-10).
  *
  * Network: each follower reports its patience, the election timeout that its
  * round trips give. The interval is a fifth of the least patience, the leader's

@@ -1,4 +1,4 @@
-/* Less work where no client waits (SAFETY.md U-8, U-9).
+/* Less work where no client waits (CONSENSUS.md U-8, U-9).
  *
  * A node is idle when none of its clients has needed the log for a while. A
  * follower says so in each answer, and then gets commit indexes lazily.

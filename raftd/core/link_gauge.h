@@ -1,5 +1,5 @@
 /* Measures the link to one peer, by rounds of datagrams that the peer echoes
- * (SAFETY.md E17). Unlike a probe over TCP, a lost one holds up no message.
+ * (CONSENSUS.md E17). Unlike a probe over TCP, a lost one holds up no message.
  *
  *	small, large, small, small, and in some rounds a train of medium ones
  *

@@ -1,5 +1,5 @@
 /* The links between all members, and whether this node's allow it to lead
- * (SAFETY.md E17).
+ * (CONSENSUS.md E17).
  *
  * A node cannot tell from its own links which end is at fault, or whether all
  * links are like that. So each node measures its links (link_gauge.h), and

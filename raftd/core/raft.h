@@ -34,7 +34,7 @@
 
 struct raft;
 
-/* A point on the cluster timeline: epochs are terms (SAFETY.md I1). */
+/* A point on the cluster timeline: epochs are terms (CONSENSUS.md I1). */
 struct raft_stamp {
 	uint64_t epoch; /* term of the leader whose raw clock it is on */
 	int64_t ts_ns;	/* strictly rises along the log (I4) */

@@ -1,4 +1,4 @@
-/* Reader leases: followers answer reads without a message (SAFETY.md L1 to L5).
+/* Reader leases: followers answer reads without a message (rules L1 to L5).
  *
  *   follower				  leader
  *	READ_INDEX {session, raw, received} ->

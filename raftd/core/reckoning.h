@@ -2,8 +2,8 @@
  *
  * A reckoning is an interval for one timeline at one instant of the node's
  * steady clock: the raw clock plus the time that the machine slept. Only the
- * start of a new timeline uses it (SAFETY.md, I13). Leases never do, so it may
- * outlive what ends a lease: a suspend, a disruption, a restart of raftd.
+ * start of a new timeline uses it (CONSENSUS.md, I13). Leases never do, so it
+ * may outlive what ends a lease: a suspend, a disruption, a restart of raftd.
  */
 #ifndef RAFTFS_RAFTD_CORE_RECKONING_H
 #define RAFTFS_RAFTD_CORE_RECKONING_H

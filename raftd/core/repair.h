@@ -13,7 +13,7 @@
  *	match index there goes back and the entries are sent again.
  *
  * Once the durable log reaches the floor, Raft's own rule is as strict as the
- * floor was, and the floor is cleared. SAFETY.md R-7 has the argument.
+ * floor was, and the floor is cleared. CONSENSUS.md R-7 has the argument.
  */
 #ifndef RAFTFS_RAFTD_CORE_REPAIR_H
 #define RAFTFS_RAFTD_CORE_REPAIR_H

@@ -1,4 +1,4 @@
-/* The lease setting: how long leases last is part of the log (SAFETY.md I8).
+/* The lease setting: how long leases last is part of the log (CONSENSUS.md I8).
  *
  * D of an entry is what the newest RAFT_ENTRY_LEASE up to that entry, itself
  * included, says: so it is the same wherever the entry is, whoever asks, and

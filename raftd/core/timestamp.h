@@ -2,7 +2,7 @@
  *
  * A leader of term t opens timeline (epoch) t with its first entry: from that
  * instant on, time of epoch t = ts + (its raw clock - raw). Followers measure
- * it; the leader's own error is 0 (SAFETY.md I1, I3, I4).
+ * it; the leader's own error is 0 (CONSENSUS.md I1, I3, I4).
  */
 #ifndef RAFTFS_RAFTD_CORE_TIMESTAMP_H
 #define RAFTFS_RAFTD_CORE_TIMESTAMP_H

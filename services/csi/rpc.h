@@ -1,7 +1,7 @@
 /* One call to the CSI driver, as its method sees it.
  *
  * A method runs on any thread, and may block. It ends the call once, with
- * rpc_reply() or a refusal. docs/internals/VOLUMES.md has the design. */
+ * rpc_reply() or a refusal. docs/internals/SERVICES.md has the design. */
 #ifndef RAFTFS_SERVICES_CSI_RPC_H
 #define RAFTFS_SERVICES_CSI_RPC_H
 

@@ -1,5 +1,5 @@
 /* The calls of Docker's volume plugin protocol, which podman speaks too.
- * docs/internals/VOLUMES.md has the design. */
+ * docs/internals/SERVICES.md has the design. */
 #ifndef RAFTFS_SERVICES_DOCKER_PLUGIN_H
 #define RAFTFS_SERVICES_DOCKER_PLUGIN_H
 

@@ -5,7 +5,7 @@
  * peer never passes a request on.
  *
  * An error says something about the object only if it comes from a node that
- * has found the cluster's identity in the store (SAFETY.md O8, O9).
+ * has found the cluster's identity in the store (STORAGE.md O8, O9).
  */
 #ifndef RAFTFS_STORAGED_BUCKET_STORE_ROUTE_H
 #define RAFTFS_STORAGED_BUCKET_STORE_ROUTE_H

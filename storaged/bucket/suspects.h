@@ -5,7 +5,7 @@
  *	                    '------- a read works ---------'-> forgotten
  *
  * The failed read is repeated with growing pauses. A failure counts only if
- * another object can be read right after it (SAFETY.md E4c). A missing, short
+ * another object can be read right after it (STORAGE.md E4c). A missing, short
  * or wrong object is damaged after 3 s, and an archived or forbidden one after
  * 10 s. Any other error must last for 30 s. The log is then told. A read that
  * works through any node clears the object (store_route.h).

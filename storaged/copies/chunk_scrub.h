@@ -1,5 +1,5 @@
 /* Reads every chunk on this disk back, and compares it with the hash in the
- * state (SAFETY.md E1). core/copies/pass.h says when and how fast.
+ * state (STORAGE.md E1). core/copies/pass.h says when and how fast.
  *
  * A copy that is damaged or absent goes into the bad-chunk list, and backfill.h
  * replaces it. The pass and the bad-chunk list are kept in the file `scrub`, so

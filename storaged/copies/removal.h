@@ -1,4 +1,4 @@
-/* The evidence that `raftfs members remove` needs (SAFETY.md E4).
+/* The evidence that `raftfs members remove` needs (STORAGE.md E4).
  *
  * If the node answers, all others read their copies back and repair them while
  * it is still there. If it does not, their bad-chunk lists decide. The caller

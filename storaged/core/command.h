@@ -2,7 +2,7 @@
  *
  * A proposer fills a struct command, checks it, encodes it and proposes the
  * image; machine_apply() decodes it on every node.  The image is little-endian,
- * versioned, and has exactly one meaning: FILES.md.
+ * versioned, and has exactly one meaning: FORMATS.md.
  *
  * A command of a session carries (session, seq): applied once however often it
  * is proposed, with the first answer given again.  acked_below says which

@@ -1,5 +1,5 @@
 /* The state machine: apply one committed entry; same state, same entry, same
- * outcome, on every node and every replay (SAFETY.md F4).
+ * outcome, on every node and every replay (STORAGE.md F4).
  *
  * Everything is in the key-value transaction: the tree, the extents, sessions
  * with their recorded answers, grants, and how far the log was applied (F5).
@@ -12,7 +12,7 @@
  *	bit 63 set	data that rode in the entry: index << 8 | n
  *	bit 63 clear	data stored beforehand, id from a grant
  *
- * Key layout and command encoding: FILES.md.
+ * Key layout and command encoding: FORMATS.md.
  */
 #ifndef RAFTFS_STORAGED_CORE_MACHINE_H
 #define RAFTFS_STORAGED_CORE_MACHINE_H

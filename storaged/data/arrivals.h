@@ -2,7 +2,7 @@
  *
  * Each slice goes on to the next node of its chain at once, even if this disk
  * is slow or full. The answers of the later nodes return the same way, each
- * with its own hash (SAFETY.md F43).
+ * with its own hash (STORAGE.md F43).
  */
 #ifndef RAFTFS_STORAGED_DATA_ARRIVALS_H
 #define RAFTFS_STORAGED_DATA_ARRIVALS_H

@@ -6,7 +6,7 @@
  *
  * An id is unproven until its chunk was seen here with the state's hash
  * (copy_check.h), or no entry can name it any more. The note of the packs
- * stores those ids (SAFETY.md D15). So the walk after a start or a restored
+ * stores those ids (STORAGE.md D15). So the walk after a start or a restored
  * base covers only what the node has missed.
  */
 #ifndef RAFTFS_STORAGED_DATA_BACKFILL_H

@@ -1,5 +1,5 @@
 /* The chunks of which this node should have a sound copy, and has none
- * (SAFETY.md E3).
+ * (STORAGE.md E3).
  *
  *	          bad_chunks_note()           bad_chunks_failed()
  *	unlisted --------------> untried -----------------> waiting, or lost

@@ -3,7 +3,7 @@
  *
  * Copies are evicted in the order of their last use, and only if the catalog
  * allows it and this node has just read the chunk back from its object
- * (SAFETY.md E4b). The list of copies is in memory. With the
+ * (STORAGE.md E4b). The list of copies is in memory. With the
  * store off, nothing is listed or evicted.
  */
 #ifndef RAFTFS_STORAGED_DATA_CACHE_H

@@ -1,5 +1,5 @@
 /* Finds out whether copies on this disk have the hashes that the state names
- * (SAFETY.md E10a). The id alone does not say so: a cluster that goes back to
+ * (STORAGE.md E10a). The id alone does not say so: a cluster that goes back to
  * an earlier image uses ids again.
  *
  * A chunk file that this process has just stored needs no read. Other copies

@@ -13,7 +13,7 @@
  * copy, and salvage.h finds none in their remains, is the chunk lost.
  *
  * The peer with the shortest expected wait is asked first. While its lane makes
- * progress, a second one is asked only if that is far quicker (SAFETY.md E15).
+ * progress, a second one is asked only if that is far quicker (STORAGE.md E15).
  *
  * For a chunk in the object store, the connected peers get a short time, and
  * then the store is asked. If the store fails or is slow, the search among the

@@ -1,4 +1,4 @@
-/* Makes staged chunks durable on a majority of disks (SAFETY.md D19). */
+/* Makes staged chunks durable on a majority of disks (STORAGE.md D19). */
 #ifndef RAFTFS_STORAGED_DATA_GROUP_SYNC_H
 #define RAFTFS_STORAGED_DATA_GROUP_SYNC_H
 

@@ -57,7 +57,7 @@ static void group_done(struct work *work)
 }
 
 /* Two puts of one chunk would both find no file. A garbled one could then
- * replace the copy that the other has answered for (SAFETY.md F43). */
+ * replace the copy that the other has answered for (STORAGE.md F43). */
 static bool may_start_next(const struct putqueue *queue)
 {
 	for (int i = 0; queue->waiting && i < GROUPS_MAX; i++)

@@ -5,7 +5,7 @@
  *
  * Copies that are intact by their checksums and equal on a majority of the
  * voters show that the writing node computed a wrong hash. The log then
- * corrects the hash (SAFETY.md E5).
+ * corrects the hash (STORAGE.md E5).
  */
 #ifndef RAFTFS_STORAGED_DATA_SALVAGE_H
 #define RAFTFS_STORAGED_DATA_SALVAGE_H

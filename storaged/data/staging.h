@@ -1,5 +1,5 @@
 /* Keeps the chunks of streams on this disk without a sync, and makes them
- * durable together (SAFETY.md D19).
+ * durable together (STORAGE.md D19).
  *
  * A staged chunk has no name: no reader finds it, and a restart loses it. Its
  * bundle (store/bundle.h) is sealed when it is full, when the uploader asks, or

@@ -3,7 +3,8 @@
  * Cut at the windows of the file, under ids of this node's grant. A worker
  * makes the head of each piece, with its hash and block sums. This node and
  * every peer (spread.h) then check the data against that head and store it.
- * Done when every piece is durable with that hash on a majority (SAFETY.md F1).
+ * Done when every piece is durable with that hash on a majority (STORAGE.md
+ * F1).
  */
 #ifndef RAFTFS_STORAGED_DATA_UPLOAD_H
 #define RAFTFS_STORAGED_DATA_UPLOAD_H

@@ -140,8 +140,9 @@ static bool had_key_of(const struct join_case *join,
 	       memcmp(node->key, join->previous_key, CONFIG_KEY_BYTES) == 0;
 }
 
-/* SAFETY.md R-15. A host with the key of a member that runs elsewhere is a copy
- * of its machine. It may join as a further node, but never in that place. */
+/* CONSENSUS.md R-15. A host with the key of a member that runs elsewhere is a
+ * copy of its machine. It may join as a further node, but never in that place.
+ */
 static bool is_clone_of(const struct join_case *join,
 			const struct config_node *node,
 			const DistributedFs__MemberStatus *member)
@@ -289,7 +290,7 @@ enum rfs_err join_rules_place(struct join_case *join,
 	return RFS_ERR_OK;
 }
 
-/* SAFETY.md E4. */
+/* STORAGE.md E4. */
 enum rfs_err join_rules_removal(struct join_case *join,
 				const struct copy_count_removal *copy_count)
 {

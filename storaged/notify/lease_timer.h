@@ -1,5 +1,5 @@
 /* Breaks the leases of mounts that do not answer a recall (rule K6,
- * LEASES.md).
+ * MOUNT.md).
  *
  * Every node counts LEASES_BREAK_NS on its raw clock from the moment when it
  * has applied a recall, so a new leader need not begin again. The leader

@@ -1,5 +1,5 @@
 /* The leader checks the objects, so that a loss is noticed while nodes still
- * have copies (SAFETY.md E1b).
+ * have copies (STORAGE.md E1b).
  *
  * A pass reads all chunks in use back, object by object, and compares their
  * hashes. Its progress goes to the log, so the next leader continues it. Beside

@@ -4,7 +4,7 @@
  * It begins as the configuration's nodes, all of them voters; from the first
  * LocalMembers on it is what raftd says. A chunk counts as stored when a
  * majority of the voters has it, while two sets rule jointly a majority of each
- * (SAFETY.md F1). A learner is sent everything and never counts.
+ * (STORAGE.md F1). A learner is sent everything and never counts.
  */
 #ifndef RAFTFS_STORAGED_PEER_MEMBERS_H
 #define RAFTFS_STORAGED_PEER_MEMBERS_H

@@ -3,7 +3,7 @@
  *
  * A pass is one chunk on this lane. It leaves in slices, between those of other
  * passes. The lane watches its peer (core/copies/chain.h). If that is slow or
- * gone, the nodes behind it get the answer CLOSED (SAFETY.md F44).
+ * gone, the nodes behind it get the answer CLOSED (STORAGE.md F44).
  */
 #ifndef RAFTFS_STORAGED_PEER_PUT_LANE_H
 #define RAFTFS_STORAGED_PEER_PUT_LANE_H

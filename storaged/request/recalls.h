@@ -3,7 +3,7 @@
  *
  * A command of another session marks the delegation as recalled when it is
  * applied. A read has no entry, so this module proposes one for it (rule H1,
- * SAFETY.md). Either gets BUSY, and the client's library sends it again.
+ * MOUNT.md). Either gets BUSY, and the client's library sends it again.
  * The holder's poll (notify/lockwatch.h) names the delegation until it is
  * returned.
  */

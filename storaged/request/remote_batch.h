@@ -1,5 +1,5 @@
 /* Checks the parts of a remote client's batch (core/batch.h), and makes them
- * local (rule X8, SAFETY.md).
+ * local (rule X8, STORAGE.md).
  *
  * The state machine confines each part to the hold, and checks the permissions
  * of its user. This module checks what the state machine would believe: who

@@ -1,5 +1,5 @@
 /* Limits how much the holds of a remote client can delay others (rule X9,
- * SAFETY.md).
+ * STORAGE.md).
  *
  * The state machine lets a recalled hold live as long as its holder sends
  * batches, and grants the next one at once. That suits a mount on a node, which

@@ -23,7 +23,7 @@ void quotas_set(const struct quotas_deps *deps, struct request *request);
  *
  * A remote client is shown the quota of the user who asks, the one that its
  * root counts for, as if the root had it, and those in its export. A list of
- * all leaves out the directories that the user cannot list (SAFETY.md X12). */
+ * all leaves out the directories that the user cannot list (STORAGE.md X12). */
 RFS_MUST_USE enum rfs_err quotas_list(struct request *request, struct kv *kv);
 
 /* Reduce what STATFS shows of an inode to what its quota leaves. */

@@ -2,7 +2,7 @@
  *
  * A node's evidence about its copies refers to the hashes in its state. A base
  * from a peer may stem from another history, which has used the same ids for
- * other data. Neither index nor term shows that (SAFETY.md E10a).
+ * other data. Neither index nor term shows that (STORAGE.md E10a).
  */
 #ifndef RAFTFS_STORAGED_STORE_CHUNK_DIFF_H
 #define RAFTFS_STORAGED_STORE_CHUNK_DIFF_H

@@ -1,7 +1,7 @@
 /* The chunk store: large immutable chunks, one name each.
  *
  * Chunks are named by an id that is never used twice and whose content never
- * changes (SAFETY.md F2), so a file is either whole under its name or not
+ * changes (STORAGE.md F2), so a file is either whole under its name or not
  * there: it is written aside, synced, renamed, and its directory synced.
  * The chunks of a stream share their file and those syncs (bundle.h).
  *

@@ -1,6 +1,6 @@
 /* A node's evidence about its chunks, so that a start need not look at all of
  * them. Each sync of the packs stores the note as it was when the sync began,
- * after the records are durable (SAFETY.md D15). */
+ * after the records are durable (STORAGE.md D15). */
 #ifndef RAFTFS_STORAGED_STORE_PACKNOTE_H
 #define RAFTFS_STORAGED_STORE_PACKNOTE_H
 

@@ -1,5 +1,5 @@
 /* Frees the dead space of a sealed pack in place. That needs no free byte and
- * no free inode (SAFETY.md D16).
+ * no free inode (STORAGE.md D16).
  *
  *	before		A . . B . C D E
  *	first trim	A E D B C C D E		copies the last ones to gaps

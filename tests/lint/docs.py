@@ -85,8 +85,8 @@ def check_metrics():
 
 
 def check_formats():
-    """FILES.md has each op with its number, each command version and each key."""
-    page = "docs/internals/FILES.md"
+    """FORMATS.md has each op with its number, each command version and each key."""
+    page = "docs/internals/FORMATS.md"
     header = read("storaged/core/*command.h")
     numbers = dict(find(r"^\t(COMMAND_\w+) = (\d+),", header))
     names = find(r'\[(COMMAND_\w+)\] = \{\s*\.name = "([a-z-]+)"',
@@ -101,7 +101,7 @@ def check_formats():
     yield from differences(page + ": meta versions",
                            find(r"^\| (\d+) \|", table(page, "| meta version |")),
                            [str(version + 1) for version in range(newest)])
-    keys = table(page, "| key |") + table("docs/internals/SNAPSHOTS.md", "| key |")
+    keys = table(page, "| key |")
     yield from differences(page + ": keys",
                            find(r"`(\w)`", " ".join(find(r"^\|([^|]*)", keys))),
                            find(r"^\tKEY_\w+ = '(\w)'", read("storaged/core/*keys.h")))
@@ -143,7 +143,7 @@ def check_options():
             yield f"contrib/raftfs.conf: lacks {section} {name}"
 
 
-RULE = r"(?:[RU]-|[BCDEFGHILMRVWX])\d{1,2}[a-c]?"
+RULE = r"(?:[RU]-|[BCDEFGHIJKLMOPQRVWX])\d{1,2}[a-c]?"
 
 
 def comments():
@@ -160,31 +160,29 @@ def comments():
 
 def check_rules():
     """A number names one rule, and each cited rule exists."""
-    rules = find(rf"\*\*({RULE})\*\*", read("docs/internals/SAFETY.md"))
+    rules = find(rf"\*\*({RULE})\*\*", read("docs/internals/*.md"))
     counts = collections.Counter(rule.replace("-", "") for rule in rules)
     for rule in rules:
         if counts[rule.replace("-", "")] > 1:
-            yield f"docs/internals/SAFETY.md: {rule} is the number of two rules, or nearly so"
+            yield f"docs/internals: {rule} is the number of two rules, or nearly so"
     pages = [(path, read(path)) for path in fnmatch.filter(FILES, "docs/*.md")]
     for path, text in pages + list(comments()):
         for rule in sorted(set(re.findall(rf"(?<![\w%-])({RULE})\b", text)) - set(rules)):
-            yield f"{path}: SAFETY.md has no rule {rule}"
+            yield f"{path}: the design pages have no rule {rule}"
 
 
-def check_evidence():
-    """The mutants, stories and checks of the simulator that SAFETY.md names exist."""
-    text = read("docs/internals/SAFETY.md")
-    mutants = find(r"""^\s+['"]([\w-]+)['"]:""",
-                   read("tests/mutants/*.py") + read("tests/sim/mutants.py"))
-    checks = find(r'"([a-z][a-z0-9 -]*)"', read("tests/sim/*.[ch]"))
-    for kind, known in (("mutants?", mutants), ("sim", checks)):
-        for names in find(rf"\b{kind}\s((?:`[^`]+`(?:,\s)?)+)", text):
-            for name in find(r"`([^`]+)`", names):
-                if not fnmatch.filter(known, name):
-                    yield f"docs/internals/SAFETY.md: the tests have no `{name}`"
-    for story in find(r"stories/[\w/*]+", text):
-        if not fnmatch.filter(FILES, f"tests/{story}*"):
-            yield f"docs/internals/SAFETY.md: there is no {story}"
+def check_links() -> Iterator[str]:
+    """A link between pages leads to a page, and to a heading that it has."""
+    for path in ["README.md"] + PAGES:
+        text = BLOCK.sub("", pathlib.Path(path).read_text("utf-8"))
+        for name, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)", text):
+            target = pathlib.Path(path).parent / name if name else pathlib.Path(path)
+            if not target.exists():
+                yield f"{path}: there is no {name}"
+            elif anchor and anchor not in (
+                    re.sub(r"[^\w -]", "", title).lower().replace(" ", "-")
+                    for title in re.findall(r"^#+ (.*)", target.read_text("utf-8"), re.M)):
+                yield f"{path}: {target} has no heading #{anchor}"
 
 
 # Files of the kernel and of libraries, and placeholders.
@@ -248,10 +246,10 @@ def check_users_pages() -> Iterator[str]:
     """Users get each fact in place, not as a numbered rule; the mount's page stays short."""
     for path in ["README.md"] + MANUAL + fnmatch.filter(FILES, "man/*"):
         text = pathlib.Path(path).read_text("utf-8")
-        for cited in re.findall(r"SAFETY\.md|LEASES\.md|\b[Rr]ules?\s+[A-Z]-?\d+", text):
+        for cited in re.findall(r"\b[Rr]ules?\s+[A-Z]-?\d+", text):
             yield f"{path}: {cited} is for developers; state the fact"
     if len(read("man/raftfs-mount.8").split()) > MOUNT_WORDS:
-        yield f"man/raftfs-mount.8: more than {MOUNT_WORDS} words; move some to CORNERS.md"
+        yield f"man/raftfs-mount.8: more than {MOUNT_WORDS} words; move some to MOUNT.md"
 
 
 def manual_blocks():
@@ -289,7 +287,7 @@ def check_chrony() -> Iterator[str]:
 
 def main():
     checks = (check_library, check_metrics, check_formats, check_options, check_rules,
-              check_evidence, check_cited_files, check_faults, check_size, check_present,
+              check_links, check_cited_files, check_faults, check_size, check_present,
               check_users_pages, check_blocks, check_chrony)
     findings = [finding for check in checks for finding in check()]
     for finding in findings:

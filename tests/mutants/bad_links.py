@@ -1,4 +1,4 @@
-"""Bad links and frozen disks in Raft (docs/internals/SAFETY.md, E17)."""
+"""Bad links and frozen disks in Raft (docs/internals/CONSENSUS.md, E17)."""
 
 FITNESS = 'raftd/core/fitness.c'
 GAUGE = 'raftd/core/link_gauge.c'

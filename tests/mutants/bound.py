@@ -1,4 +1,4 @@
-"""The measured rate and disputes about the bound: rules I22 and I23 of SAFETY.md."""
+"""The measured rate and disputes about the bound: rules I22 and I23 of CONSENSUS.md."""
 
 CORE = 'timesyncd/core/'
 DISPUTE = CORE + 'dispute.c'

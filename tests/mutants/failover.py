@@ -1,4 +1,4 @@
-"""Rule F42 of docs/internals/SAFETY.md."""
+"""Rule F42 of docs/internals/STORAGE.md."""
 
 CORE = 'client/lib/core/failover.c'
 SICKNESS = 'storaged/server/sickness.c'

@@ -1,4 +1,4 @@
-"""Rule F47 of docs/internals/SAFETY.md."""
+"""Rule F47 of docs/internals/STORAGE.md."""
 
 SESSIONS = 'storaged/core/session/sessions.c'
 

@@ -1,4 +1,4 @@
-"""Idle nodes and rests (docs/internals/SAFETY.md, U-8 and U-9)."""
+"""Idle nodes and rests (docs/internals/CONSENSUS.md, U-8 and U-9)."""
 
 IDLE = 'raftd/core/idle.c'
 WAKE = 'raftd/core/idle_wake.c'

@@ -1,4 +1,4 @@
-"""Rules K1 to K16 of docs/internals/LEASES.md, in the simulator's scenario leases and in unit tests."""
+"""Rules K1 to K16 of docs/internals/MOUNT.md, in the simulator's scenario leases and in unit tests."""
 
 LEASES = 'storaged/core/session/leases.c'
 HOLDS = 'storaged/core/session/delegations.c'

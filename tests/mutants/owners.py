@@ -1,4 +1,4 @@
-"""Rules F39 and F40 of docs/internals/SAFETY.md."""
+"""Rules F39 and F40 of docs/internals/STORAGE.md."""
 
 OWNERS = 'storaged/core/session/owners.c'
 CLIENT = 'client/lib/core/ownership.c'

@@ -1,4 +1,4 @@
-"""The interval of heartbeats (docs/internals/SAFETY.md, U-10)."""
+"""The interval of heartbeats (docs/internals/CONSENSUS.md, U-10)."""
 
 BEAT = 'raftd/core/heartbeat.c'
 

@@ -1,4 +1,4 @@
-"""Reader leases (docs/internals/SAFETY.md, L1 to L5): each rule taken out of
+"""Reader leases (docs/internals/CONSENSUS.md, L1 to L5): each rule taken out of
 raftd/core, and the simulator must notice."""
 
 MUTANTS = {

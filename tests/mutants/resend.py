@@ -1,4 +1,4 @@
-"""Rules F34, Q8, Q9, P4 and P7 of docs/internals/SAFETY.md, in the scenarios cache and locks."""
+"""Rules F34, Q8, Q9, P4 and P7 of STORAGE.md and MOUNT.md, in the scenarios cache and locks."""
 
 SESSIONS = 'storaged/core/session/sessions.c'
 RESEND = 'client/mount/core/resend.c'

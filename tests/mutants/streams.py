@@ -1,4 +1,4 @@
-"""Rule F45 of docs/internals/SAFETY.md."""
+"""Rule F45 of docs/internals/STORAGE.md."""
 
 CLIENT = 'client/lib/core/balance.c'
 NODE = 'storaged/core/streams.c'

@@ -1,4 +1,4 @@
-"""Rules Q4 to Q6 of docs/internals/SAFETY.md, in the simulator's scenario cache."""
+"""Rules Q4 to Q6 of docs/internals/MOUNT.md, in the simulator's scenario cache."""
 
 DELEG = 'client/mount/core/file_deleg.c'
 LEASES = 'storaged/core/session/leases.c'

@@ -126,7 +126,7 @@ mount-tsan: SANITIZERS := thread
 mount-asan mount-tsan: mount-%:
 	@$(MAKE) --no-print-directory B=$B/$* SAN=$(SANITIZERS) CFLAGS='-O1 -g1' $B/$*/raftfs-mount
 
-# Public suites and real programs on two mounts: docs/internals/CONFORMANCE.md.
+# Public suites and real programs on two mounts: docs/internals/HACKING.md.
 .PHONY: conform
 conform:
 	@sh tests/runner/deps.sh $(RUN_DEPS) $(CONFORM_DEPS) $(if $(XFSTESTS),$(XFSTESTS_DEPS))

@@ -1,4 +1,4 @@
-/* The scenario `links` (SAFETY.md E17): the port of the leader, or of all
+/* The scenario `links` (CONSENSUS.md E17): the port of the leader, or of all
  * nodes, becomes thin, lossy, saturated or an MTU black hole, and then well
  * again.
  *

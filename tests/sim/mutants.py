@@ -44,7 +44,7 @@ LIMIT_S = 300  # a seed or a test that takes so long will not end
 KILLED = pathlib.Path(B, 'mutants', 'killed')
 
 MUTANTS = {
-    # Leases (LeaseGuard): the rules of docs/internals/SAFETY.md by their numbers.
+    # Leases (LeaseGuard): the rules of docs/internals/CONSENSUS.md by their numbers.
     'g2': ('raftd/core/replicate.c',
            'if (commit_lease_settled(raft)) raft_set_commit',
            'raft_set_commit'),

@@ -7,7 +7,7 @@
  * minority of nodes is damaged at a time: with more, what was committed may be
  * nowhere, and the cluster rightly waits for ever.
  *
- * Not here, because assumed away (SAFETY.md): a write that was synced and
+ * Not here, because assumed away (ARCHITECTURE.md): a write that was synced and
  * is not there, with a disk that says it never was.
  */
 #ifndef RAFTFS_TESTS_SIM_ROT_H

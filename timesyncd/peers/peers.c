@@ -438,7 +438,7 @@ static void learn_boot(struct peer_link *link,
 }
 
 /* Another boot has answered at the peer's name. True: the known one may still
- * run, and is asked at its own address (SAFETY.md R-15). */
+ * run, and is asked at its own address (CONSENSUS.md R-15). */
 static bool defend_home(struct peer_link *link,
 			const struct sockaddr_storage *from)
 {

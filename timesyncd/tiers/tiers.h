@@ -1,4 +1,4 @@
-/* This daemon's place in the tiers of TIERS.md. A node or relay answers
+/* This daemon's place in the tiers of CLOCK.md. A node or relay answers
  * followers (followers.h); a follower chooses and asks its sources
  * (core/follower.h, sources.h); each can survey the tree (survey.h).
  *

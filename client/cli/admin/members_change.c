@@ -758,7 +758,7 @@ static int remove_first(struct change *change)
 	return status;
 }
 
-/* SAFETY.md E4. raftd itself refuses to remove the only voter. */
+/* STORAGE.md E4. raftd itself refuses to remove the only voter. */
 static int check_copies(struct change *change,
 			const DistributedFs__MembersStatus *members)
 {

@@ -1,4 +1,4 @@
-/* Adds a backup to a directory, and removes old ones (SAFETY.md, B7). */
+/* Adds a backup to a directory, and removes old ones (STORAGE.md, B7). */
 #include "client/cli/backup/backup_series.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* The inventory of a backup: its tree as sorted records, and the places of its
- * data. docs/internals/BACKUPS.md has the format.
+ * data. docs/internals/FORMATS.md has the format.
  *
  * A scratch map holds two trees: the *saved* one, which was loaded from
  * backups, and the *new* one, which a backup is building. All look-ups are in

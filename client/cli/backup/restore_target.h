@@ -5,7 +5,7 @@
  * An extended attribute of the directory names the backup and the stage. While
  * it is FILLING, only the user who restores can enter it. So a later run may
  * trust the names that it finds there, and give them owners and set-id bits
- * (SAFETY.md, B3). The directory gets its own attributes after that stage.
+ * (STORAGE.md, B3). The directory gets its own attributes after that stage.
  *
  * A single file goes into any directory in which its name is free. That
  * directory keeps its attributes, and gets no mark.

@@ -1,5 +1,5 @@
 /* The progress of one change, in memory that outlives the process. With it, the
- * next process makes that change exactly once (rule P7, RESTART.md).
+ * next process makes that change exactly once (rule P7, MOUNT.md).
  *
  *	        sent              carried out
  *	UNDONE ------> IN_FLIGHT -------------> DONE

@@ -1,5 +1,5 @@
 /* Values of any length that the next process needs about directories and their
- * listings (RESTART.md).
+ * listings (MOUNT.md).
  *
  * A note is a chain of records in the shared state. It is whole or absent,
  * wherever the process dies. A note that finds no room is absent too, so its

@@ -1,4 +1,4 @@
-/* The part of a mount's state that outlives its process (RESTART.md).
+/* The part of a mount's state that outlives its process (MOUNT.md).
  *
  * It is a sparse file in memory, which the mount shares with its watcher. The
  * process may die at any instruction, so every change leaves a valid state: a

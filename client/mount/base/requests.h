@@ -1,5 +1,5 @@
 /* The requests that were read from /dev/fuse and have no reply yet (rules P1
- * and P2, RESTART.md).
+ * and P2, MOUNT.md).
  *
  * The kernel hands each request out once, and its program waits until some
  * process replies. So the kernel copies each request straight into the shared

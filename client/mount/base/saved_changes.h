@@ -1,5 +1,5 @@
 /* Copies of the changes that programs have an answer for and the cluster may
- * lack: cached writes, and the outbox (rule P3, RESTART.md).
+ * lack: cached writes, and the outbox (rule P3, MOUNT.md).
  *
  * They lie in the shared state, each with a checksum, so the next process can
  * send them. Each belongs to a list. Its owner keeps the list's count in the

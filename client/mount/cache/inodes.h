@@ -1,5 +1,5 @@
 /* The inodes that the kernel has, and what the mount remembers about each (M3,
- * SAFETY.md).
+ * MOUNT.md).
  *
  * The kernel counts every reply that gives it an inode (LOOKUP, CREATE, MKNOD,
  * MKDIR, SYMLINK, LINK, an entry of READDIRPLUS), and returns the count with

@@ -1,5 +1,5 @@
 /* The kernel's pages of a file are dropped before a program can read them, if
- * the file has a later version (M4, SAFETY.md).
+ * the file has a later version (M4, MOUNT.md).
  *
  * The kernel sends GETATTR before each read(2), and drops its pages if a reply
  * has a new modification time or size. That misses two cases: it takes the time

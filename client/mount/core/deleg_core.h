@@ -1,6 +1,6 @@
 /* The mount's side of a directory delegation: its states, its lease, and the
  * changes that the cluster does not have yet. The rules are H1 to H16 of
- * SAFETY.md; storaged/core/session/delegations.h is the cluster's side.
+ * MOUNT.md; storaged/core/session/delegations.h is the cluster's side.
  *
  *	       second change in a directory, or a walk
  *	NONE --------------------------------> ACTIVE

@@ -1,4 +1,4 @@
-/* The mount's side of file delegations (rules Q5 and Q6, SAFETY.md). Programs
+/* The mount's side of file delegations (rules Q5 and Q6, MOUNT.md). Programs
  * see a file's uncommitted data only while no other session can read that file.
  * storaged/core/session/leases.h is the cluster's side.
  *

@@ -1,5 +1,5 @@
 /* The names that the kernel may keep, and the gate of their directories (rules
- * K9 to K12, LEASES.md).
+ * K9 to K12, MOUNT.md).
  *
  * A recall drops no names, because that needs the directory's lock. It drops
  * the directory's attributes, for which the kernel then asks at each step of a

@@ -1,6 +1,6 @@
 /* The mount's side of a lease (storaged/core/session/leases.h): which inodes it
  * has, what it may lend to the kernel, and what it asks of the cluster next.
- * The rules K2 to K5, K8 and K12 are in LEASES.md.
+ * The rules K2 to K5, K8 and K12 are in MOUNT.md.
  *
  *	wanted -> asked -> leased -> lent      each is a bit for each inode
  *	       ASK      CHECK     a reply

@@ -1,5 +1,5 @@
 /* Which files have lost writes that programs had an answer for, and which
- * open file descriptions that stops (rule F11 of SAFETY.md).
+ * open file descriptions that stops (rule F11 of STORAGE.md).
  *
  * A description is stopped until it is closed if
  *  - it was open at a loss of its inode, or

@@ -1,5 +1,5 @@
 /* A copy of struct losses in memory that outlives the process
- * (rule P3, RESTART.md). It is valid after each single store. Its layout is
+ * (rule P3, MOUNT.md). It is valid after each single store. Its layout is
  * part of base/mountstate.h. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_LOSSES_COPY_H
 #define RAFTFS_CLIENT_MOUNT_CORE_LOSSES_COPY_H

@@ -1,4 +1,4 @@
-/* The dirty data of a file, as a set of ranges (rule Q1, SAFETY.md).
+/* The dirty data of a file, as a set of ranges (rule Q1, MOUNT.md).
  *
  * Overlapping and adjacent writes merge. No range crosses a multiple of
  * RANGESET_WINDOW_BYTES, so a merge copies at most that much, and a range fits

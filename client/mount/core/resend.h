@@ -1,5 +1,5 @@
 /* Decides whether cached data is sent again or is lost (rules Q8 and Q9,
- * SAFETY.md). Pure. */
+ * MOUNT.md). Pure. */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_RESEND_H
 #define RAFTFS_CLIENT_MOUNT_CORE_RESEND_H
 

@@ -1,6 +1,6 @@
 /* Asynchronous commits, -o commit=SECONDS: while this mount holds directories,
  * programs get their answers from here, and the cluster gets the changes later,
- * in order (rules H1 to H15, SAFETY.md).
+ * in order (rules H1 to H15, MOUNT.md).
  *
  * The decisions are those of core/deleg_core.h. These functions drive it for
  * the FUSE workers; all are thread-safe.

@@ -1,5 +1,5 @@
 /* The outbox and its delegation in the shared state, so that the next process
- * sends the changes after a crash (rule H14, SAFETY.md).
+ * sends the changes after a crash (rule H14, MOUNT.md).
  *
  * All functions need the lock of deleg_state.h.
  */

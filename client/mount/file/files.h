@@ -15,8 +15,8 @@
 #include "client/mount/file/flush_queue.h"
 #include "common/table.h"
 
-/* Written data waits this long at most before it is sent: half of the second
- * that is promised, the rest is for the cluster. */
+/* Written data waits this long at most before it is sent, as raftfs-mount(8)
+ * promises. */
 #define FILES_DELAY_NS INT64_C(500000000)
 
 #define FILES_WRITERS_MAX 64u /* further ones count as LOSSES_ANYBODY */

@@ -1,5 +1,5 @@
 /* Answers reads of a file with uncommitted data, and commits nothing for them
- * (rules Q2 and Q5, SAFETY.md):
+ * (rules Q2 and Q5, MOUNT.md):
  *
  *	1. overlay_begin() copies what the write cache has
  *	2. the caller reads the cluster's state

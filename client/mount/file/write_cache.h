@@ -1,5 +1,5 @@
 /* The write cache of one inode: small writes become few large commands (rules
- * Q1 to Q9, SAFETY.md).
+ * Q1 to Q9, MOUNT.md).
  *
  *	write ----> dirty ranges --+-- seal --> write_queue.h
  *	append ---> a list --------+

@@ -1,5 +1,5 @@
 /* The commands of one write cache, until each is committed or lost (rules Q3,
- * Q8 and Q9, SAFETY.md).
+ * Q8 and Q9, MOUNT.md).
  *
  *	WAITING ---> SENDING ---> SENT <---> FETCHING ---> committed
  *	   ^            |                       |

@@ -4,7 +4,7 @@
  * So a thread repeats the change as a system call on the mount: an echo. The
  * mount knows the requests of that thread by its id. It shows the thread the
  * names as they were before the change, and answers its change with success,
- * without doing anything (SAFETY.md W3). Programs do not see those names,
+ * without doing anything (STORAGE.md W3). Programs do not see those names,
  * because the kernel asks again at each look: attr_timeout must be 0.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_INOTIFY_EVENT_REPLAY_H

@@ -1,5 +1,5 @@
 /* Writes to the kernel that must not begin after a deadline (rule K7,
- * LEASES.md).
+ * MOUNT.md).
  *
  * A process can be stopped between its look at the clock and its system call.
  * So a timer of CLOCK_BOOTTIME signals the thread, and the handler, which runs

@@ -1,4 +1,4 @@
-/* The gate of directories (rules K10 and K11, LEASES.md): a GETATTR waits
+/* The gate of directories (rules K10 and K11, MOUNT.md): a GETATTR waits
  * until the kernel has dropped the names that have changed.
  *
  * A waiting request occupies no worker. A *round* compares and drops the names

@@ -1,5 +1,5 @@
 /* -o lease: the kernel keeps names and attributes, and the cluster takes them
- * back before they change (LEASES.md).
+ * back before they change (MOUNT.md).
  *
  * The decisions are those of core/lessee.h and core/lent_names.h. This folder
  * drives them:

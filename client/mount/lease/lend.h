@@ -1,4 +1,4 @@
-/* The timeouts of replies under a lease (rules K3, K7 to K9, LEASES.md).
+/* The timeouts of replies under a lease (rules K3, K7 to K9, MOUNT.md).
  *
  * A request calls lend_begin() before its first read. If a later call lends
  * anything, its reply has a deadline (deadline.h).

@@ -1,5 +1,5 @@
 /* Changes made through this mount, which keep its lease (rule K12,
- * LEASES.md). The kernel must drop the attributes concerned before another
+ * MOUNT.md). The kernel must drop the attributes concerned before another
  * host can see the change, and gets none lent until the change has ended.
  */
 #ifndef RAFTFS_CLIENT_MOUNT_LEASE_OWN_H

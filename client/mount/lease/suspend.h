@@ -1,5 +1,5 @@
 /* Keeps a suspend from prolonging what the kernel was lent (rule K13,
- * LEASES.md). The kernel's timeouts stand still meanwhile, but the cluster
+ * MOUNT.md). The kernel's timeouts stand still meanwhile, but the cluster
  * breaks the lease.
  *
  * The sleep hook pauses lending before a suspend. A thread ends a pause that

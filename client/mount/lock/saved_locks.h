@@ -1,4 +1,4 @@
-/* The copy of one file's locks in the shared state (rule P4, RESTART.md).
+/* The copy of one file's locks in the shared state (rule P4, MOUNT.md).
  *
  * A change writes all locks anew under a new generation, and then names that
  * generation in the file's record. So a crash leaves the old table or the new.

@@ -1,5 +1,5 @@
 /* Carries locks and unsent data into the mount's next session (rules F49 and
- * F50, SAFETY.md).
+ * F50, STORAGE.md).
  *
  * The mount gets back each lock that no other client has taken, and the writes
  * that rely on those locks stay valid. With -o commit, a lost lock stops a

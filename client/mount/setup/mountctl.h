@@ -21,7 +21,7 @@
  *	process: "failed " and why, or "done" if it is for other mounts
  *	caller:  "outcome"
  *	process: "done", or "failed " and why, for the last upgrade
- *	caller:  "volume use", "volume own" or "volume stop" (VOLUMES.md)
+ *	caller:  "volume use", "volume own" or "volume stop" (SERVICES.md)
  *	process: "done", "stopped", "quiet", or "refused " and why
  *
  * PID is the caller, and NAMESPACE the inode number of its mount namespace. If

@@ -1,5 +1,5 @@
 /* raftfs-mount --sleep pre|post, which systemd runs around a suspend (rule K13,
- * LEASES.md). It tells all mounts of its network namespace. */
+ * MOUNT.md). It tells all mounts of its network namespace. */
 #ifndef RAFTFS_CLIENT_MOUNT_SETUP_SLEEP_HOOK_H
 #define RAFTFS_CLIENT_MOUNT_SETUP_SLEEP_HOOK_H
 

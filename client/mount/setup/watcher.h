@@ -1,5 +1,5 @@
 /* A child process that restarts the mount when its process dies (rule P5,
- * RESTART.md).
+ * MOUNT.md).
  *
  * The watcher keeps /dev/fuse, the control socket and the shared state open, so
  * programs only wait. After the death it executes the mount's program, and that

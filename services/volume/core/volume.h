@@ -1,5 +1,5 @@
 /* Volumes and their snapshots as values: ids, records, and the rules for a
- * request. docs/internals/VOLUMES.md has the design. Pure; any thread. */
+ * request. docs/internals/SERVICES.md has the design. Pure; any thread. */
 #ifndef RAFTFS_SERVICES_VOLUME_CORE_VOLUME_H
 #define RAFTFS_SERVICES_VOLUME_CORE_VOLUME_H
 

@@ -23,7 +23,7 @@ RFS_MUST_USE enum rfs_err export_find_root(struct kv *kv, const char *path,
 					   uint64_t *root);
 
 /* Does the path lead to this directory? An earlier tree belongs to the export
- * only if it did so then (SAFETY.md X10). */
+ * only if it did so then (STORAGE.md X10). */
 bool export_is_at(struct kv *kv, const char *path, uint64_t root);
 
 /* Is this directory the root, or below it? */

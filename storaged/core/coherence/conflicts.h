@@ -1,5 +1,5 @@
 /* The conflict set: everything that unapplied commands may change. A reply that
- * depends on none of it need not wait for them (rule G4, SAFETY.md).
+ * depends on none of it need not wait for them (rule G4, CONSENSUS.md).
  *
  * A new leader that reads by an inherited lease knows that the log is committed
  * up to some index c, and that nothing after the end of its log at election, L,

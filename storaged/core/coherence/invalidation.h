@@ -1,6 +1,6 @@
 /* Cache invalidation: each inode and each name has a change index ("mark"),
  * that of the latest entry that may change it. A cache compares it with the
- * index of the state that gave a reply (rule M1, SAFETY.md).
+ * index of the state that gave a reply (rule M1, MOUNT.md).
  *
  * An entry that is received before it is applied is marked twice, because what
  * it changes is not certain yet:

@@ -1,4 +1,4 @@
-/* The limits of waste (FILES.md), and the command of a plan. */
+/* The limits of waste (STORAGE.md), and the command of a plan. */
 #include "storaged/core/compaction/plan.h"
 
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* Waste: dead bytes of chunks, and extents that could be one (FILES.md).
+/* Waste: dead bytes of chunks, and extents that could be one (STORAGE.md).
  *
  * A map is judged in windows, as large writes are cut. The extents of a window
  * that may move would get one new chunk (compact.h). An extent stays if its

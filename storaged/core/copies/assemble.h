@@ -1,4 +1,4 @@
-/* Puts a chunk together from copies of which none is whole (SAFETY.md E2).
+/* Puts a chunk together from copies of which none is whole (STORAGE.md E2).
  *
  * Each block is taken from a copy in which it has the right checksum. Without
  * checksums the versions of a block are tried in turn, the most frequent one

@@ -1,5 +1,5 @@
 /* Decides the route of a chunk from the node that uploads it to its peers
- * (SAFETY.md F43, F44). Pure: the caller passes the time of one monotonic
+ * (STORAGE.md F43, F44). Pure: the caller passes the time of one monotonic
  * clock.
  *
  * A chain follows the ring of node ids. Each node then sends to one peer and

@@ -1,5 +1,5 @@
 /* Counts the sound copies of chunks from the bad-chunk lists of all nodes, and
- * decides whether a node may leave (SAFETY.md E3, E4, E11).
+ * decides whether a node may leave (STORAGE.md E3, E4, E11).
  *
  * A bad-chunk list names only the chunks of which its node has no sound copy. A
  * chunk that no bad-chunk list names has a copy on each node whose bad-chunk

@@ -1,5 +1,5 @@
 /* The schedule of a scrub: when a pass begins, and how fast it reads. The disks
- * and the object store share these rules (SAFETY.md E1).
+ * and the object store share these rules (STORAGE.md E1).
  *
  *	idle --half an interval after the last end--> background --> idle
  *	  '---------------pass_hurry()--------------> hurried -----> idle

@@ -2,7 +2,7 @@
  * that they had at the time.
  *
  * A user sees a name only if find(1) would have shown it just before the change
- * (SAFETY.md W2): the directories above the watched one were searchable, and
+ * (STORAGE.md W2): the directories above the watched one were searchable, and
  * those from there on readable too. So the answer does not depend on when it is
  * asked for, or on which node.
  *

@@ -8,7 +8,7 @@
  *		   '------------ABANDON----------------------^
  *
  * Only a dead object is deleted, and only behind the horizon. Nothing is ever
- * deleted because a listing shows it. STORE.md has the reasons.
+ * deleted because a listing shows it. STORAGE.md has the reasons.
  */
 #ifndef RAFTFS_STORAGED_CORE_OBJECTS_CATALOG_H
 #define RAFTFS_STORAGED_CORE_OBJECTS_CATALOG_H

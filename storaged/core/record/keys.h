@@ -1,5 +1,5 @@
 /* Keys: one letter for the kind, then numbers big-endian or a name, so that
- * what belongs together lies together.  The list with values: FILES.md.
+ * what belongs together lies together.  The list with values: FORMATS.md.
  */
 #ifndef RAFTFS_STORAGED_CORE_RECORD_KEYS_H
 #define RAFTFS_STORAGED_CORE_RECORD_KEYS_H

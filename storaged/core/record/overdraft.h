@@ -1,4 +1,4 @@
-/* Overdrafts: what a quota takes beyond its limit (rule Q10, SAFETY.md).
+/* Overdrafts: what a quota takes beyond its limit (rule Q10, MOUNT.md).
  *
  * A mount answers a program within the room that a node has named, and sends
  * the change later. The room may be gone by then. Such a command has the flag

@@ -1,4 +1,4 @@
-/* The times that a file gets from the stamp of a write (rule Q4, SAFETY.md).
+/* The times that a file gets from the stamp of a write (rule Q4, MOUNT.md).
  *
  * A mount shows them before the write is committed, and the state machine sets
  * them at the commit. Both use this function, so they agree.

@@ -1,4 +1,4 @@
-/* The expired sessions of mounts, whose answers stay (rule F34, SAFETY.md).
+/* The expired sessions of mounts, whose answers stay (rule F34, STORAGE.md).
  *
  * A mount that returns after an outage repeats its commands in flight. It then
  * gets the first answer, or learns that the command never happened. So it can

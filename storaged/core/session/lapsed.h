@@ -1,5 +1,5 @@
 /* Delegations that were broken, or whose session has ended, while their holder
- * may still have changes to send (rules H12 and H13, SAFETY.md).
+ * may still have changes to send (rules H12 and H13, MOUNT.md).
  *
  * A lapsed delegation keeps nobody away. It keeps its inode numbers and its
  * count of parts, and it records whether another session changes any of these

@@ -1,4 +1,4 @@
-/* Leases: the shared kind of hold (rules K1 to K6, LEASES.md).
+/* Leases: the shared kind of hold (rules K1 to K6, MOUNT.md).
  *
  * A session has at most one lease, a set of inode numbers. No other session
  * changes these inodes, but all may read them. So the holder's kernel may keep

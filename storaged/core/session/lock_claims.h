@@ -1,4 +1,5 @@
-/* The claim of an expired mount to its locks of one file (rule F49, SAFETY.md).
+/* The claim of an expired mount to its locks of one file (rule F49,
+ * STORAGE.md).
  *
  * The locks themselves end with the session, so they delay nobody. The claim
  * lists all locks that the file has had since. The mount's next session, the

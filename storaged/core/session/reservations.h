@@ -1,4 +1,4 @@
-/* Quotas under holds (delegations.h); rules H10 and H11 of SAFETY.md.
+/* Quotas under holds (delegations.h); rules H10 and H11 of MOUNT.md.
  *
  * A holder answers a change before the cluster has it, so the change must not
  * meet a full quota later. The holder therefore reserves room first (RESERVE),

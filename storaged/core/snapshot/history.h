@@ -1,5 +1,5 @@
 /* Snapshots and the retention period: when recovery points ("moments") begin
- * and end (SNAPSHOTS.md).
+ * and end (STORAGE.md).
  *
  * A snapshot is a moment with a name. While there is a window, each step of
  * time in which the tree changed ends with a moment as well. An undo point is a

@@ -1,7 +1,7 @@
 /* Counts quotas and volumes, and finds the fullest of each kind.
  *
  * A scan goes in steps of bounded cost, each in a transaction of its own. It
- * recognises volumes by the layout in VOLUMES.md. Volumes without a quota are
+ * recognises volumes by the layout in SERVICES.md. Volumes without a quota are
  * counted below the drivers' default roots, and beside a volume that has one.
  */
 #ifndef RAFTFS_STORAGED_CORE_USAGE_QUOTA_SCAN_H

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # make conform: the suites of suites.sh on two mounts of three nodes, while the
-# leader is killed again and again. docs/internals/CONFORMANCE.md lists the variables.
+# leader is killed again and again. docs/internals/HACKING.md lists the variables.
 #
 #	run.sh [SUITE...]
 # shellcheck source=tests/system/lib/lib.sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # contrib/kubernetes under real kubelets: three raftfs nodes, and n4 as a remote client.
 # No package has the helpers that make volumes from claims. CSI_HELPERS names their
-# directory (CONFORMANCE.md); without it, the claims get static volumes.
+# directory (HACKING.md); without it, the claims get static volumes.
 # shellcheck source=tests/real/containers/kubernetes.sh
 . "$(dirname "$0")/kubernetes.sh"
 HELPERS=${CSI_HELPERS:-}

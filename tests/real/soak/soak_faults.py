@@ -303,7 +303,7 @@ def data_near(path: Path, offset: int) -> int:
 def spoil_sectors(strike: Strike) -> None:
     """The sectors stay bad until they are written. Files may vanish meanwhile, or have holes.
 
-    The base is spared during a backup, because a bad sector in a mapping ends storaged (DISK.md).
+    The base is spared during a backup, because a bad sector in a mapping ends storaged (FORMATS.md).
     """
     lab, disk, count = strike.lab, strike.lab.sick_disk, 0
     with disk.busy, contextlib.ExitStack() as locks:

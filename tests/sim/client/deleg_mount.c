@@ -350,7 +350,7 @@ static bool maybe_restart(struct deleg_mount *mount)
 	core->done = core->sent = 0;
 	core->is_late = core->is_repeating = false;
 	deleg_core_resume(core, progress, &outbox);
-	/* H13 does not cover cached data across a crash (SAFETY.md). */
+	/* H13 does not cover cached data across a crash (MOUNT.md). */
 	mount->released_hold = core->number;
 	if (mount->cached.op.record != NULL)
 		mount->cached.op.record->rival = NULL;

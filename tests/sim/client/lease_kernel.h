@@ -1,4 +1,4 @@
-/* A model of the kernel's cache of one mount, by the facts in LEASES.md.
+/* A model of the kernel's cache of one mount, by the facts in MOUNT.md.
  *
  * Timeouts run by the raw clock of the mount's host from the moment when a
  * reply is taken. So they stand still in a suspend, and go on when the mount is

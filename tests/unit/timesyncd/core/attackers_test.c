@@ -1,6 +1,6 @@
 /* Attackers who pass the MAC, or own the path: what they can do to the clock.
  *
- * The sorts of the threat model in SAFETY.md. Strangers, forgers, replayers
+ * The adversaries of ARCHITECTURE.md. Strangers, forgers, replayers
  * and flooders never reach the core: peers_test.c, with real packets.
  */
 #include <setjmp.h>
