@@ -5,6 +5,8 @@
 # test: /mnt, /srv/old and the configuration. tests/lint/manual.txt lists the other blocks.
 # shellcheck source=tests/system/lib/small.sh
 . "$(dirname "$0")/../lib/small.sh"
+# shellcheck source=tests/system/lib/manual.sh
+. tests/system/lib/manual.sh
 PORT=$((26600 + $$ % 300 * 3))
 
 before_end() { fusermount3 -u -z "$W/mount" 2>/dev/null; }
@@ -72,6 +74,22 @@ raftfs cluster up --nodes 3 --dir "$W/c" --base-port "$PORT" >"$W/err" 2>&1
 ok "a cluster to try the commands on" $?
 timeout 60 sh -c "until raftfs -c '$CONF' status; do sleep 0.2; done" >"$W/err" 2>&1
 ok "it is healthy" $?
+
+# Prints the lines of `raftfs clock` that do not vary: headings, and the node's quality.
+clock_outline() { awk '$1 == "node" { print } $2 == "SYNCED" { print $2 }'; }
+clock_is_as_shown() {
+	local commands
+	commands=$(manual_block TIME.md 'Cluster time' 1) &&
+		timeout 60 bash -ec "${commands//raftfs /raftfs -c $CONF }" >"$W/clock" &&
+		diff <(manual_block TIME.md 'Cluster time' 2 | clock_outline) <(clock_outline <"$W/clock")
+}
+clock_is_as_shown >"$W/err" 2>&1
+ok "TIME.md: raftfs clock prints what the page shows" $?
+
+raftfs -c "$CONF" metrics | grep -oP '^raftfs_clock_\K\w+' >"$W/series"
+sed -n '/^## Metrics/,/^## /p' docs/TIME.md | grep -o '^| `[^|]*' | grep -oE '\w+' >"$W/listed" &&
+	! grep -vxFf "$W/series" "$W/listed" >"$W/err"
+ok "TIME.md: a node has each listed metric" $?
 
 before=$passed
 for page in docs/*.md; do run_page "$page"; done

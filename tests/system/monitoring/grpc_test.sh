@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
+# shellcheck source=tests/system/lib/manual.sh
+. tests/system/lib/manual.sh
 
 if [ ! -x "$B/raftfs-grpc" ]; then
 	echo "off: $TEST: raftfs-grpc was not built"
@@ -32,6 +34,22 @@ client() { # arguments of grpc_client.py, with -a where it trusts the node
 call() {
 	client -a "$W/n1/run/grpc.pem" "10.77.7.1:$PORT" "$@"
 }
+# The manual's commands, in a directory that has only the certificate. The nodes share this
+# host's wall clock, so the client's clock is less than a second off.
+ask_as_in_manual() {
+	local commands
+	commands=$(manual_block TIME.md 'GetTime from Python' 1) || return
+	commands=${commands//\/usr\/share\/raftfs/$PWD/proto}
+	commands=${commands//\/usr\/share\/doc\/raftfs/$PWD/contrib}
+	commands=${commands//192.0.2.1/10.77.7.1}
+	mkdir "$W/client" && cp "$W/n1/run/grpc.pem" "$W/client" &&
+		in_node 4 env -C "$W/client" -u PYTHONPATH PATH="/usr/bin:$PATH" \
+			timeout 60 bash -ec "$commands" >"$W/answer" || return
+	manual_block TIME.md 'GetTime from Python' 2 >"$W/shown"
+	diff <(without_numbers "$W/shown") <(without_numbers "$W/answer") &&
+		grep -E '^node 1 epoch [1-9][0-9]*: this clock is [-+][0-9]{1,3}\.' "$W/answer"
+}
+without_numbers() { sed -E 's/[-+]?[0-9][0-9.]*/N/g' "$1"; } # file
 # Another one may lead by now, and that may change once more.
 status_names_leader() {
 	leader=$(leader_by 1) && said=$(call status "n$leader" 2>&1)
@@ -85,8 +103,7 @@ ok "with the others it is, and has the timeline" $?
 expect "time is what the clock page says" call time "$W/n1/run/clock.page"
 expect "four instants give an offset that the page agrees with" \
 	call offset "$W/n1/run/clock.page"
-expect "the example of the manual" in_node 4 timeout 60 /usr/bin/python3 \
-	contrib/examples/grpc_time.py "$W/n1/run/grpc.pem" "10.77.7.1:$PORT"
+expect "the example of the manual" ask_as_in_manual
 wait_until 10 status_names_leader
 ok "consensus is told: $said" $?
 wait_until 10 call health distributed_fs.RaftStatusService SERVING

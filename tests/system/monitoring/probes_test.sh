@@ -2,6 +2,8 @@
 # The eBPF probes count what the daemons do, and nothing breaks without them.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/lib/manual.sh
+. tests/system/lib/manual.sh
 
 pins=/sys/fs/bpf/raftfs-v1
 bpftool=$(command -v bpftool || echo /usr/sbin/bpftool)
@@ -91,6 +93,24 @@ dump() { "$bpftool" map dump pinned "$(pins_of "$1")/$2"; } # node map
 [ "$(dump 1 path_rtt | grep -c least_us)" = 4 ]
 ok "path_rtt has only the rows in use" $?
 
+# Runs a block of the manual on n3, and prints the rows of the maps that it dumps.
+rows_by_manual() { # number of the block
+	local commands
+	commands=$(manual_block TIME.md Probes "$1") || return
+	commands=${commands//\/run\/raftfs/$W/n3/run}
+	commands=${commands//raftfs probes/raftfs -c $W/n3/raftfs.conf probes}
+	PATH=$B:$PATH:/usr/sbin timeout 60 bash -ec "$commands" >"$W/manual$1" &&
+		sed -n '/^\[/,$p' "$W/manual$1" | jq '.[]'
+}
+manual_shows_round_trips() {
+	rows_by_manual 1 | jq -se '
+		[.[] | select(.value.rtt_min_ns > 0).key.peer] as $sync |
+		[.[] | select(.key.daemon and .value.count > 0).key.peer] as $tcp |
+		[$sync, $tcp] | all(unique == ["n1", "n2"])'
+}
+wait_until 20 manual_shows_round_trips
+ok "the manual's commands show both round trips to each peer" $?
+
 # A stopped timesyncd answers late; that is no time on the wire.
 exceeds() { [ "$(counts "${@:2}")" -gt "$1" ]; } # number node map field
 wire_excludes_peer() {
@@ -174,6 +194,13 @@ ok "probes show draws them" $?
 dump 1 raft_phases >"$W/dump" && grep -q '"name": "commit"' "$W/dump" &&
 	grep -q under_500us "$W/dump" && [ "$(wc -l <"$W/dump")" -lt 200 ]
 ok "bpftool shows names and units" $?
+
+manual_shows_cost() {
+	rows_by_manual 2 | jq -se 'any(.[]; .key.name == "timesyncd" and
+		.value.cpu_ns > 0 and .value.sent_packets > 0)' && holds 3 'not on'
+}
+wait_until 5 manual_shows_cost
+ok "the manual's commands show the cost of the clock, and end the tracing" $?
 
 counted='phases, sync_cost["raftd"]["cpu_ns"], sync_cost["storaged"]["cpu_ns"]'
 others_do_not_count() {
