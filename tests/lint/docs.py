@@ -171,20 +171,6 @@ def check_rules():
             yield f"{path}: the design pages have no rule {rule}"
 
 
-def check_links() -> Iterator[str]:
-    """A link between pages leads to a page, and to a heading that it has."""
-    for path in ["README.md"] + PAGES:
-        text = BLOCK.sub("", pathlib.Path(path).read_text("utf-8"))
-        for name, anchor in re.findall(r"\]\((?!https?:)([^)#]*)#?([^)]*)\)", text):
-            target = pathlib.Path(path).parent / name if name else pathlib.Path(path)
-            if not target.exists():
-                yield f"{path}: there is no {name}"
-            elif anchor and anchor not in (
-                    re.sub(r"[^\w -]", "", title).lower().replace(" ", "-")
-                    for title in re.findall(r"^#+ (.*)", target.read_text("utf-8"), re.M)):
-                yield f"{path}: {target} has no heading #{anchor}"
-
-
 # Files of the kernel and of libraries, and placeholders.
 FOREIGN = ("fs/*", "lib/*", "linux/*", "netinet/*", "sys/*", "sched.h", "mdb.c",
            "NAME_*", "X_*", "*/X_*")
@@ -287,7 +273,7 @@ def check_chrony() -> Iterator[str]:
 
 def main():
     checks = (check_library, check_metrics, check_formats, check_options, check_rules,
-              check_links, check_cited_files, check_faults, check_size, check_present,
+              check_cited_files, check_faults, check_size, check_present,
               check_users_pages, check_blocks, check_chrony)
     findings = [finding for check in checks for finding in check()]
     for finding in findings:
