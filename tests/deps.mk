@@ -11,7 +11,7 @@ RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) fuse3 p
 CHECK_DEPS := acl attr e2fsprogs git iproute2 jq libc6-dev libcap2-bin nftables openssl python3 \
 	rsync strace tar util-linux xz-utils
 # besides, for `make lint`
-LINT_DEPS  := clang-format-19 clang-tidy cppcheck mandoc mypy pyflakes3 python3 shellcheck
+LINT_DEPS  := clang-format-19 clang-tidy cppcheck eslint mandoc mypy pyflakes3 python3 shellcheck
 # besides, for the other system tests
 SYSTEM_DEPS := chromium curl dnsmasq-base libarchive-tools logrotate python3-grpcio \
 	python3-protobuf systemd samba samba-vfs-modules smbclient python3-smbc \
