@@ -2,6 +2,7 @@
 # The command and the mount on a fourth host, which is no node.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+. tests/system/lib/attempts.sh
 
 needs_fuse
 TOP= # the test chooses the directories of its client
@@ -90,16 +91,16 @@ requests() {
 	in_node 4 nstat -asz TcpExtTCPOrigDataSent | awk 'NR > 1 { print $2 }'
 }
 sent=0
-looks_cost_one_request() {
+look() {
 	local before
 	before=$(requests)
-	python3 -c 'import os; [os.fstat(0) for _ in range(500)]' <"$m/turn"
+	python3 -c 'import os; [os.fstat(0) for _ in range(500)]' <"$m/turn" || return
 	sent=$(($(requests) - before))
-	[ $sent -ge 500 ] && [ $sent -le 550 ]
 }
+cost_one_request() { [ $sent -ge 500 ] && [ $sent -le 550 ]; }
 not_promised attr_timeout "the kernel answers most" "a look is one round trip"
 not_promised lease "the kernel answers" "a look is one round trip"
-! in_mode attr_timeout lease && wait_until 10 looks_cost_one_request
+! in_mode attr_timeout lease && each_attempt 3 look cost_one_request
 ok "a look is one round trip: $sent requests to open a file and look 500 times" $?
 flock "$m/turn" sh -c "! '$B/raftfs' -s '$W/n2/run/files.sock' lock -n /ci/turn true" 2>/dev/null &&
 	wait_until 10 rfs 2 lock -n /ci/turn true

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
+. tests/system/lib/attempts.sh
 
 ways=()
 before_end() { kill "${ways[@]}" 2>/dev/null; }
@@ -26,13 +27,16 @@ delay() { # N: all that it receives is 150 ms late
 shows() { # N interval reason: both are patterns
 	status_says "$1" "^heartbeat of n.: $2 (.*$3" nodes
 }
-# The leader of two followers has sent less than 6 messages a second.
-sends_seldom() {
-	local leader before after began_us=${EPOCHREALTIME/[.,]/}
-	leader=$(leader_by 1) && before=$(number "$leader" messages_sent) && sleep 2 &&
-		after=$(number "$leader" messages_sent) && leads "$leader" &&
-		[ $(((after - before) * 1000000)) -lt $((6 * (${EPOCHREALTIME/[.,]/} - began_us))) ]
+count_messages() {
+	local before after began_us=${EPOCHREALTIME/[.,]/}
+	leader=$(await_leader 1) && before=$(number "$leader" messages_sent) && sleep 2 &&
+		after=$(number "$leader" messages_sent) || return
+	sent=$((after - before)) took_us=$((${EPOCHREALTIME/[.,]/} - began_us))
+	echo "# $sent messages in $took_us us"
 }
+# The leader of two followers has sent less than 6 messages a second.
+were_few() { leads "$leader" && ((sent * 1000000 < 6 * took_us)); }
+is_settled() { count_messages && were_few; }
 has_metric() { "$B/raftfs" -c "$W/n$1/raftfs.conf" metrics | grep -c "$2"; }
 leader_has_metric() { has_metric "$(leader_by 1)" "$1"; }
 
@@ -65,7 +69,8 @@ ok "round trips take 300 ms" $?
 start 1 2 3
 wait_until 60 shows 1 '600.00 ms' 'round trips'
 ok "a slow network: 600 ms" $?
-wait_until 30 sends_seldom
+# The first entries of a term cause more messages.
+wait_until 30 is_settled && each_attempt 3 count_messages were_few
 ok "the leader sends that seldom" $?
 wait_until 30 rfs 1 put "$SELF" /file
 ok "and the cluster takes a write" $?

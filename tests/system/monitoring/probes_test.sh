@@ -113,8 +113,8 @@ ok "the manual's commands show both round trips to each peer" $?
 
 # A stopped timesyncd answers late; that is no time on the wire.
 exceeds() { [ "$(counts "${@:2}")" -gt "$1" ]; } # number node map field
-wire_excludes_peer() {
-	local wire kept
+# Repeated until a request has met the pause.
+delay_in_peer() {
 	wire=$(counts 1 rtt_sync rtt_sum_ns)
 	kept=$(counts 2 rtt_sync residence_sum_ns)
 	pause 2 timesyncd
@@ -124,9 +124,9 @@ wire_excludes_peer() {
 	wire=$(($(counts 1 rtt_sync rtt_sum_ns) - wire))
 	kept=$(($(counts 2 rtt_sync residence_sum_ns) - kept))
 	echo "# on the wire $wire ns, in the peer $kept ns" >"$W/wire"
-	[ "$kept" -gt 1000000000 ] && [ $((wire * 100)) -lt "$kept" ]
+	[ "$kept" -gt 1000000000 ]
 }
-wait_until 20 wire_excludes_peer
+wait_until 20 delay_in_peer && [ $((wire * 100)) -lt "$kept" ]
 ok "rtt_sync leaves out the time in the peer's daemon" $?
 cat "$W/wire"
 

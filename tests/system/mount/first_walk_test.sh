@@ -3,6 +3,7 @@
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 . tests/system/lib/far.sh
+. tests/system/lib/attempts.sh
 
 needs_fuse
 world 1
@@ -22,15 +23,15 @@ mount_anew() { { ! mountpoint -q "$far" || umount "$far"; } && (far_mount 1 -o l
 list() { (cd "$1" && ls -lnR --full-time tree); }
 misses() { python3 tests/system/mount/lease_guards.py counts "$far" | sed -E 's/.*misses=([0-9]+).*/\1/'; }
 
-# On a busy host a lease may come too late, so this is repeated.
-walks_cheaply() {
-	local asks
-	mount_anew && asks=$(entries ' lease, ') && list "$far" >"$W/listed" || return
+walk() {
+	mount_anew || return
+	asks=$(entries ' lease, ')
+	list "$far" >"$W/listed" || return
 	asks=$(($(entries ' lease, ') - asks))
 	echo "# $(misses) misses, $asks entries"
-	[ "$(misses)" -lt 480 ] && [ "$asks" -lt 20 ]
 }
-wait_until 120 walks_cheaply
+was_cheap() { [ "$(misses)" -lt 480 ] && [ "$asks" -lt 20 ]; }
+each_attempt 3 walk was_cheap
 ok "480 files in 41 directories cost less than a miss for a file, and an entry for two directories" $?
 list "$near" | cmp - "$W/listed"
 ok "the listing is right" $?

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/enroll.sh
 . tests/system/lib/enroll.sh
+. tests/system/lib/attempts.sh
 
 needs_fuse
 empty_world 4
@@ -19,9 +20,13 @@ cut 4 1 && cut 4 2
 record_log 1
 recorder=$!
 
+unmount() { ! mountpoint -q "$m" || { sync "$m" && umount "$m" && wait "$mounter"; }; }
 mount_anew() { # more options
-	{ ! mountpoint -q "$m" || { sync "$m" && umount "$m"; }; } &&
-		in_node 4 "$MOUNT" -o "lease,commit=300,nosuspend${1:-}" "$W/n4/raftfs.conf" "$m"
+	unmount || return
+	nsenter --net="/run/netns/$NS-n4" "$MOUNT" -f -o "lease,commit=300,nosuspend${1:-}" \
+		"$W/n4/raftfs.conf" "$m" 2>>"$W/mount.log" &
+	mounter=$!
+	wait_until 20 mountpoint -q "$m"
 }
 barriers() {
 	on 3 status --json | jq '[.. | objects | select(has("reads_by_raftd")) |
@@ -29,29 +34,32 @@ barriers() {
 }
 mount_anew && cp -r "$W/source" "$m/tree" || exit 1
 
-# An election or a long stall ends a delegation, so each count may be repeated.
-descends_cheaply() {
+descend() {
 	local waits=' (hold directory|inode numbers|setattr)\b' before
-	mount_anew && before=$(entries "$waits") && chmod -R g+w "$m/tree" &&
-		[ $(($(entries "$waits") - before)) -le 2 ]
+	mount_anew || return
+	before=$(entries "$waits")
+	chmod -R g+w "$m/tree" || return
+	waited=$(($(entries "$waits") - before))
+	echo "# $waited entries"
 }
-wait_until 120 descends_cheaply
+has_waited_little() { ((waited <= 2)); }
+each_attempt 3 descend has_waited_little
 ok "chmod -R of 41 directories waits for two entries" $?
 
-reads_cheaply() {
-	local before passed
-	mount_anew && chmod -R g+w "$m/tree" && before=$(barriers) &&
+read_held() {
+	local before
+	mount_anew && chmod -R g+w "$m/tree" && before=$(barriers) && ((before > 0)) &&
 		[ "$(grep -r text "$m/tree" | wc -l)" = 256 ] || return
-	passed=$(($(barriers) - before))
-	echo "# $passed barriers" >"$W/passed"
-	[ "$before" -gt 0 ] && [ $passed -ge 0 ] && [ $passed -lt 128 ]
+	barriers_passed=$(($(barriers) - before))
+	echo "# $barriers_passed barriers"
 }
-wait_until 120 reads_cheaply
+has_passed_few() { ((barriers_passed >= 0 && barriers_passed < 128)); }
+each_attempt 3 read_held has_passed_few
 ok "most reads of 256 held files pass no barrier" $?
-cat "$W/passed"
 kill "$recorder"
 
-holds() { make_leader 1 && mount_anew ,timeout=2 && chmod -R g+w "$m/tree/1" && sync "$m" && cd "$m/tree/1/1" || return; }
-(wait_until 120 holds && cut 3 1 && cut 3 2 && on 1 client remove far >/dev/null && ! cat 1 2>/dev/null)
+holds() { make_leader 1 && mount_anew ,timeout=2 && chmod -R g+w "$m/tree/1" && sync "$m"; }
+wait_until 120 holds &&
+	(cd "$m/tree/1/1" && cut 3 1 && cut 3 2 && on 1 client remove far >/dev/null && ! cat 1 2>/dev/null)
 ok "a removed client reads no held file from a node that is cut off" $?
 heal

@@ -4,6 +4,7 @@
 # on a local disk. Other work takes no directory that it does not change.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
+. tests/system/lib/attempts.sh
 
 needs_fuse
 
@@ -54,24 +55,29 @@ renew() {
 		cp -a "$W/source" "$W/reader/top/tree" && sync "$W/reader"
 }
 
-# An election or a long stall ends a delegation, so a count may be repeated. A wrong
-# result may not.
+run_program() { # mount program
+	local batches start_s
+	if [ -n "$commits" ]; then
+		renew && sleep 10 || return # the longest pause after a recall
+	fi
+	batches=$(entries "$BATCH") start_s=$SECONDS
+	commits=$(count "$@") || return
+	batches=$(($(entries "$BATCH") - batches - (SECONDS - start_s) * TIMED_BATCHES_PER_S))
+	((batches < 0)) || commits=$((commits + batches))
+	echo "# $commits commits: $2"
+	(cd "$W/local/top/tree" && as_user sh -c "$2") &&
+		diff <(describe "$W/local/top/tree") <(describe "$W/reader/top/tree")
+}
+has_waited_little() { [ "$commits" -le $((FILES / 20)) ] || ! head -60 "$W/counted"; }
 is_cheap() { # mount program
-	local commits batches start_s
-	for _ in 1 2 3 4; do
-		batches=$(entries "$BATCH") start_s=$SECONDS
-		commits=$(count "$@") || return 1
-		batches=$(($(entries "$BATCH") - batches - (SECONDS - start_s) * TIMED_BATCHES_PER_S))
-		((batches < 0)) || commits=$((commits + batches))
-		(cd "$W/local/top/tree" && as_user sh -c "$2") &&
-			diff <(describe "$W/local/top/tree") <(describe "$W/reader/top/tree") ||
-			return 1
-		echo "# $commits commits: $2"
-		[ "$commits" -gt $((FILES / 20)) ] || return 0
-		head -60 "$W/counted"
-		renew && sleep 10 || return 1 # the longest pause after a recall
-	done
-	return 1
+	commits=
+	each_attempt 1 run_program has_waited_little "$@"
+}
+
+mount_logged() { # N where directory
+	mkdir -p "$3" && mounts+=("$3")
+	nsenter --net="/run/netns/$NS-n$1" "$MOUNT" -f -o $OPTIONS "$2" "$3" 2>>"$W/mount.log" &
+	wait_until 20 mountpoint -q "$3"
 }
 
 world 4 3
@@ -83,8 +89,7 @@ start 1 2 3
 wait_until 60 serving
 record_log 3
 chmod 755 "$W"
-mkdir -p "$W/remote" "$W/local/top"
-mounts+=("$W/remote")
+mkdir -p "$W/local/top"
 cat >"$W/edit.py" <<-'END'
 	import os, sys
 	for path in sys.argv[1:]:
@@ -97,9 +102,9 @@ cat >"$W/edit.py" <<-'END'
 END
 make_tree "$W/source" && chown -hR 1001:1001 "$W/source"
 rfs 1 mkdir /top && wait_until 60 rfs 1 quota set /top files=100000 bytes=1GiB &&
-	mount_tree "$(sockets_from 1)" "$W/node" $OPTIONS &&
+	mount_logged 1 "$(sockets_from 1)" "$W/node" &&
 	mount_tree "$(sockets_from 2)" "$W/reader" $OPTIONS &&
-	in_node 4 "$MOUNT" -o $OPTIONS "$W/n4/raftfs.conf" "$W/remote" && renew
+	mount_logged 4 "$W/n4/raftfs.conf" "$W/remote" && renew
 ok "a mount has made a tree under a quota" $?
 
 is_cheap "$W/node" 'chmod -R g+w .'
