@@ -51,12 +51,15 @@ ok "and gives its space back" $?
 
 fill_blocks() { head -c 200M /dev/zero >>"$data/other/blocks"; }
 fill_inodes() { touch "$data"/other/"$RANDOM".{1..400}; }
+lacks_blocks() { all_say 'n1: disk full' && ! grep 'too few inodes' "$W/status.1"; }
+lacks_inodes() { all_say 'n1: disk full: too few inodes'; }
 for kind in blocks inodes; do
-	wait_until 40 put /large 24M && mkdir "$data/other"
+	wait_until 40 put /large 24M && wait_until 20 has_room 1 && mkdir "$data/other"
+	ok "the node has room before the $kind run out" $?
 	fill_$kind 2>/dev/null
 	expect_fault DISK_FULL n1
-	[ $kind = blocks ] || wait_until 10 all_say 'too few inodes'
-	ok "another program takes all $kind" $?
+	wait_until 10 lacks_$kind && ! put /refused 2M
+	ok "another program takes all $kind: status names the cause, and data is refused" $?
 	stop 1
 	fill_$kind 2>/dev/null
 	start 1
