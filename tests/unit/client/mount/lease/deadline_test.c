@@ -128,6 +128,29 @@ static void sleep_until(int64_t boot_ns)
 		usleep(1000);
 }
 
+/* glibc's other name for sigaction(), which no sanitizer intercepts. */
+int libc_sigaction(int number, const struct sigaction *action,
+		   struct sigaction *old) __asm__("__sigaction");
+
+/* ThreadSanitizer queues a signal until the intercepted writev() returns. The
+ * kernel restarts that call first, so the message would leave unchanged. This
+ * gives the handler to the kernel itself, as in a build without a sanitizer. */
+static bool deliver_signals_at_once(void)
+{
+	struct fuse_attr_out attr = lent_attr;
+	struct iovec parts[] = {{NULL, 0}, {&attr, sizeof(attr)}};
+	struct sigaction action;
+
+	/* The first write installs the handler, also if that write fails. */
+	(void)deadline_write(-1, parts, 2, DEADLINE_ATTR,
+			     clock_boot_ns() + FAR_NS);
+	for (int number = SIGRTMIN; number <= SIGRTMAX; number++)
+		if (sigaction(number, NULL, &action) == 0 &&
+		    (action.sa_flags & SA_SIGINFO))
+			return libc_sigaction(number, &action, NULL) == 0;
+	return false;
+}
+
 /* A full pipe keeps the child between its look at the clock and its write. This
  * test runs first, because a child does not inherit its parent's timer. */
 static void a_stopped_process_sends_no_timeout(void **state)
@@ -144,7 +167,8 @@ static void a_stopped_process_sends_no_timeout(void **state)
 
 	assert_true(child >= 0);
 	if (child == 0)
-		_exit(!send_by(deadline_ns, DEADLINE_ATTR, &attr,
+		_exit(!deliver_signals_at_once() ||
+		      !send_by(deadline_ns, DEADLINE_ATTR, &attr,
 			       sizeof(attr)));
 	sleep_until(deadline_ns - SOON_NS / 2);
 	assert_int_equal(kill(child, SIGSTOP), 0);
