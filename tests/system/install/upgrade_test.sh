@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A cluster of a release is upgraded node by node, and then its mounts, while programs
-# write through them. EARLIER names the commit; by default it is the last release.
+# write through them. A node can go back until the last one is upgraded. EARLIER names the
+# commit; by default it is the last release.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/releases.sh
@@ -47,13 +48,42 @@ done
 for_each goes_on "${kinds[@]}"
 ok "programs write" $?
 
-for n in 1 2 3; do
-	stop $n
-	programs[$n]=$B
-	start $n
-	wait_until 30 lists $n && for_each goes_on "${kinds[@]}"
-	ok "n$n is upgraded, and they go on" $?
-done
+use() { # N program-directory
+	stop "$1"
+	programs[$1]=$2
+	start "$1"
+	wait_until 30 lists "$1" && for_each goes_on "${kinds[@]}"
+}
+upgrade() { # N...
+	local n
+	for n; do
+		use "$n" "$B"
+		ok "n$n is upgraded, and they go on" $?
+	done
+}
+says() { rfs 1 status | grep -q "$1"; } # pattern
+in_top() { rfs "$1" top -n 1 -i 100ms | grep "^$2" >/dev/null; } # N row
+earlier_version=$("$earlier/build/raftfs" --version)
+
+upgrade 1 2
+if [ "$earlier_version" = "$("$B/raftfs" --version)" ]; then
+	skip "status tells which node has which version" "both are $earlier_version"
+else
+	wait_until 30 says 'upgrade:.* on n1 n2, .* on n3'
+	ok "status tells which node has which version" $?
+fi
+# The first release has no top, and no way back: see UPGRADES in raftfs(7).
+if [ "$EARLIER" != "$(releases | head -n 1)" ]; then
+	wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
+	ok "top shows a node of the earlier version, and works there" $?
+	make_leader 1 && for_each goes_on "${kinds[@]}" && use 2 "$earlier/build"
+	ok "n2 goes back after an upgraded node has led, and they go on" $?
+	upgrade 2
+fi
+upgrade 3
+has_one_version() { ! says upgrade: && says ', version '; }
+wait_until 30 has_one_version && for_each goes_on "${kinds[@]}"
+ok "all nodes run one version, and the earlier mounts go on" $?
 if knows --upgrade; then
 	"$B/raftfs-mount" --upgrade "${mounts[@]}" && for_each goes_on "${kinds[@]}"
 	ok "the mounts are upgraded in place, and they go on" $?
@@ -70,3 +100,8 @@ for kind in "${kinds[@]}"; do
 	for_each is_whole 1 2 3
 	ok "$kind: each node has each line once" $?
 done
+
+# n2 has not met n3 since its restart, but the log shows which commands n3 knows.
+wait_until 30 rfs 1 quota set user=1000 bytes=1GiB && stop 3 2 && start 2 && make_leader 2 &&
+	wait_until 30 rfs 2 quota set user=1001 bytes=1GiB
+ok "later features work, also after a restart while a node is away" $?
