@@ -136,7 +136,7 @@ packages() {
 }
 
 # ThreadSanitizer has nothing to find in the other programs, and slows their models down.
-starts_threads() { nm "$1" | grep -qw pthread_create; } # program
+is_concurrent() { nm "$1" | grep -qwE 'pthread_create|timer_create'; } # program
 
 other_builds() {
 	if has builds; then
@@ -149,7 +149,7 @@ other_builds() {
 		compute step build-earlier bash tests/runner/earlier.sh
 	fi
 	# Tests of crashes start threads in a forked child.
-	! has deep || ! build build-tsan "${TSAN[@]}" unit || unit unit-tsan "$B/tsan" starts_threads \
+	! has deep || ! build build-tsan "${TSAN[@]}" unit || unit unit-tsan "$B/tsan" is_concurrent \
 		TSAN_OPTIONS="suppressions=$PWD/tests/runner/tsan.txt die_after_fork=0"
 }
 
