@@ -3,16 +3,29 @@
 A backup shows one instant, as a power cut does. So each program must recover from it, with all that was durable
 before the backup began.
 """
+import json
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import old_tree
 from judge import Record
 from lab import HARD, Disk, Host, Lab
+from processes import Command
 from timeline import Failure
 from volume import QUOTA, Run, Volume
 
 GAP_S = 20
+
+
+def finish_backup(lab: Lab, command: Command) -> bool:
+    """Returns whether it succeeded. A fault may foil a backup, but the backup must say so."""
+    if lab.timeline.finish(command):
+        return True
+    if command.returncode < 0 or not command.output():
+        raise Failure(f"a backup crashes or fails silently, with status {command.returncode}: "
+                      f"{command.output()[-500:]}")
+    lab.timeline.say(f"  a backup fails: {command.output().splitlines()[:1]}")
+    return False
 
 
 class Backups:
@@ -23,14 +36,12 @@ class Backups:
         self.count = 0
         self.durable: dict[Run, set[int]] = {}  # before the last good backup
         lab.insist("backup", "schedule", self.disk.path)
+        maker = json.loads(lab.insist("--json", "backup", "schedule", "show"))["node"]
+        lab.backup_node = next(node for node in lab.nodes if node.name == maker)
 
     def attempt(self) -> bool:
         durable = {run: run.record.numbers("durable") for volume in self.volumes for run in volume.runs}
-        with self.lab.base_use:
-            command = self.lab.raftfs("backup", "schedule", "run")
-            is_good = self.lab.timeline.finish(command)
-        if not is_good:
-            self.lab.timeline.say(f"  a backup fails: {command.output().splitlines()[:1]}")
+        if not finish_backup(self.lab, self.lab.raftfs("backup", "schedule", "run")):
             return False
         self.durable = durable
         self.count += 1

@@ -189,6 +189,8 @@ class Driver:
         rows = [(f"{v.name}: {v.acknowledged_count()} acknowledged; restarts: {listed(v.restarts)}", v.failure)
                 for v in self.volumes]
         made = f"{self.snapshot_count} snapshots, {self.backups.count} backups"
+        if deaths := self.lab.sick_node.excused_bus_errors():
+            made += f", {len(deaths)} restarts of storaged by a bad base"
         rows.append((f"cluster: {made}; faults: {listed(faults)}", "; ".join(self.failures)))
         for report in self.timeline.hang_reports[:1]:
             print("the first hang was", report)

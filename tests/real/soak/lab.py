@@ -7,6 +7,7 @@ import contextlib
 import errno
 import itertools
 import json
+import math
 import os
 import re
 import shutil
@@ -36,6 +37,7 @@ SESSION_END_S = 18  # both sessions have ended after this silence
 KILL_INTERVAL_S = 8  # the watcher gives up at the tenth crash in a minute
 # A mount logs each loss, also one that no program notices.
 LOSS_LINE = r".*(?:could not be written back|are lost|Lost: the last|this mount has stopped).*"
+BUS_ERROR = f"storaged died: signal {signal.SIGBUS.value} "
 STATUS_S = 10
 MIB = 1 << 20
 DISK_SIZE = "8G"  # sparse
@@ -144,6 +146,7 @@ class Node:
         self.gid = next(lab.gids)
         self.disk = disk
         self.excused_aborts: list[str] = []  # names of daemons
+        self.bad_bases: list[BadBase] = []
         self.paused = Condition(lambda on: switch_stopped(self.processes, on))
         self.dead = Condition(lambda on: self.kill() if on else self.start())
 
@@ -198,11 +201,65 @@ class Node:
         yield
         self.excused_aborts += re.findall(r"(\w+): no heartbeat; aborting", text_of(self.dir / "log")[start:])
 
+    def excused_bus_errors(self) -> list[int]:
+        """Where the log says that storaged died by SIGBUS while a base had a bad sector."""
+        return [death.start() for death in re.finditer(BUS_ERROR, text_of(self.dir / "log"))
+                if any(base.log_start <= death.start() < base.log_end for base in self.bad_bases)]
+
     def crashes(self) -> list[str]:
         log = text_of(self.dir / "log")
+        for start in reversed(self.excused_bus_errors()):
+            log = log[:start] + log[start + len(BUS_ERROR):]
         for daemon in self.excused_aborts:
             log = log.replace(f"{daemon} died: signal 6 ", "", 1)
         return re.findall(r".* died: signal (?!9 |15 ).*", log)
+
+
+class BadBase(threading.Thread):
+    """The part of a node's log that was written while a base had a bad sector.
+
+    A bad sector under a mapping ends storaged by SIGBUS (FORMATS.md). A backup keeps its base mapped after the base has
+    lost its name. Create the object before the sector goes bad, and start it afterwards.
+    """
+    LOOK_S = 0.4
+    LAST_LOOKS = 3  # a look can miss a rename, and the supervisor logs a death a moment later
+
+    def __init__(self, node: Node, disk: SickDisk, path: Path) -> None:
+        super().__init__(daemon=True)
+        self.node = node
+        self.disk = disk
+        self.dir = path.parent
+        self.inode = path.stat().st_ino
+        self.log_start: int = len(text_of(node.dir / "log"))
+        self.log_end: float = math.inf
+
+    def is_it(self, path: Path) -> bool:
+        """A new base may have the same inode number."""
+        with contextlib.suppress(OSError):
+            if path.is_symlink() and path.readlink().parent != self.dir:
+                return False
+            return path.stat().st_ino == self.inode and self.disk.order("is-bad", path).wait() == 0
+        return False
+
+    def may_last(self) -> bool:
+        paths = [*self.dir.glob("*")]
+        for process in self.node.processes():
+            if process.name == "raftfs-storaged":
+                descriptors = [*Path(f"/proc/{process.pid}/fd").glob("*")]
+                if not descriptors:  # it is dying, and a paused supervisor logs that late
+                    return True
+                paths += descriptors
+        return any(map(self.is_it, paths))
+
+    def run(self) -> None:
+        looks_left = self.LAST_LOOKS
+        try:
+            while looks_left:
+                time.sleep(self.LOOK_S)
+                with self.disk.busy, contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                    looks_left = self.LAST_LOOKS if self.may_last() else looks_left - 1
+        finally:
+            self.log_end = len(text_of(self.node.dir / "log"))
 
 
 class Lab:
@@ -222,7 +279,7 @@ class Lab:
         self.sick_node = self.nodes[NODES.index(sick)]
         self.newest_node = self.nodes[-1]
         self.disk_work = threading.Lock()  # the operator fills or replaces disks, one job at a time
-        self.base_use = threading.Lock()  # a backup maps a base, or a fault spoils one
+        self.backup_node: Node | None = None
         usage = Command(programs / "raftfs-mount", "-h").must_succeed()
         self.has_exclusive = bool(re.search(r"\bexclusive\b", usage))
         Command("ip", "link", "set", "lo", "up").must_succeed()

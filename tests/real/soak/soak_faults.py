@@ -8,19 +8,21 @@ import itertools
 import json
 import os
 import random
+import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+from backups import finish_backup
 from judge_main import JUDGES
-from lab import MIB, RESERVE_BYTES, SESSION_END_S, Host, Lab, Node
+from lab import MIB, RESERVE_BYTES, SESSION_END_S, BadBase, Host, Lab, Node
 from old_tree import METADATA_BYTES
-from processes import Command
+from processes import Command, text_of
 from timeline import Effect, Failure, Hang
 from volume import QUOTA, Run, Volume
 
-SPOILED_FILES = ("chunks/**/*.chunk", "packs/*.pack", "packs/*.index")
+SPOILED_FILES = ("snapshots/*.snap", "snapshots/*", "chunks/**/*.chunk", "packs/*.pack", "packs/*.index")
 SECTORS_PER_KIND = 3
 THAW_S = 3  # of the duration of a freeze: the disk works off its queue
 FILLER_BYTES = 8 * MIB
@@ -300,26 +302,43 @@ def data_near(path: Path, offset: int) -> int:
     return offset
 
 
+def begin_full_backup(node: Node) -> Command:
+    """Returns when storaged has mapped the base for it. Other faults may foil the backup before that."""
+    start, command = len(text_of(node.dir / "log")), node.raftfs("backup", "/dev/null")
+    node.lab.timeline.wait("a backup to open its view", lambda: command.ended() or
+                           re.search(r"view at \d+ opened", text_of(node.dir / "log")[start:]))
+    return command
+
+
+def spoil_sector(lab: Lab, path: Path, offset: int) -> bool:
+    is_base = path.parent.name == "snapshots" and path.suffix != ".changes"  # also one that is being made
+    base = BadBase(lab.sick_node, lab.sick_disk, path) if is_base else None
+    is_spoiled = lab.sick_disk.order("spoil", path, offset).wait() == 0
+    if base and is_spoiled:
+        lab.sick_node.bad_bases.append(base)
+        base.start()
+    return is_spoiled
+
+
 def spoil_sectors(strike: Strike) -> None:
     """The sectors stay bad until they are written. Files may vanish meanwhile, or have holes.
 
-    The base is spared during a backup, because a bad sector in a mapping ends storaged (FORMATS.md).
+    An increment reads little of its base. So the node that makes the backups gets its bad sectors during a full one.
     """
     lab, disk, count = strike.lab, strike.lab.sick_disk, 0
-    with disk.busy, contextlib.ExitStack() as locks:
-        patterns = [*SPOILED_FILES]
-        if lab.base_use.acquire(blocking=False):
-            locks.callback(lab.base_use.release)
-            patterns.append("snapshots/*")
-        for pattern in patterns * SECTORS_PER_KIND:
+    backup = begin_full_backup(lab.sick_node) if lab.sick_node is lab.backup_node else None
+    with disk.busy:
+        for pattern in SPOILED_FILES * SECTORS_PER_KIND:
             with contextlib.suppress(FileNotFoundError):
                 if paths := sorted(disk.path.glob(f"storaged/{pattern}")):
                     path = strike.random.choice(paths)
                     offset = data_near(path, int(strike.random.random() * path.stat().st_size))
-                    count += disk.order("spoil", path, offset).wait() == 0
+                    count += spoil_sector(lab, path, offset)
     if count:
         strike.announce(f"{lab.sick_node.name}: {count}")
         lab.timeline.finish(lab.raftfs("scrub", "--no-wait"))
+    if backup:
+        finish_backup(lab, backup)
 
 
 def freeze_disk(strike: Strike) -> None:
