@@ -11,10 +11,11 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import sanitizers
 from driver import Driver
 from judge_main import JUDGES
 from lab import KINDS
@@ -99,18 +100,28 @@ def run_inside(settings: argparse.Namespace, directory: Path) -> None:
                 detach(path, abort=True)
 
 
-def run_seed(seed: int, prefix: str) -> list[bool]:
+def run_seed(programs: Path, seed: int, prefix: str) -> list[bool]:
     directory = Path(tempfile.mkdtemp(prefix="raftfs-soak.")).resolve()
     directory.chmod(0o755)
     print(f"seed {seed} in {directory}", flush=True)
     command = ["setpriv", "--pdeathsig", "KILL", *UNSHARE, sys.executable, "-B", *sys.argv,
                "--seeds", str(seed), "--inside", str(directory)]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as child:
-        with open(directory / "timeline", "w", buffering=1) as copy:
-            for line in child.stdout or ():
+    with open(directory / "timeline", "w", buffering=1) as copy:
+        def say(lines: Iterable[str]) -> None:
+            for line in lines:
                 copy.write(line)
                 print(prefix + line, end="", flush=True)
-    results = json.loads(text_of(directory / "results") or "[false]")
+
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                              env=os.environ | sanitizers.prepare(directory)) as child:
+            say(child.stdout or ())
+        results = json.loads(text_of(directory / "results") or "[false]")
+        if reports := sanitizers.reports(directory):
+            say("\n".join([*reports, f"FAIL seed {seed} sanitizers: see the reports above\n"]).splitlines(True))
+            results.append(False)
+        elif sanitizers.is_sanitized(programs / "raftfs-mount"):
+            say([f"ok   seed {seed} sanitizers: no report\n"])
+            results.append(True)
     if all(results):
         shutil.rmtree(directory)
     else:
@@ -129,7 +140,8 @@ def main() -> int:
         return 0
     signal.signal(signal.SIGINT, signal.SIG_DFL)
     with ThreadPoolExecutor(settings.jobs) as pool:
-        seeds = [pool.submit(run_seed, seed, f"[{seed}] " if settings.jobs > 1 else "") for seed in settings.seeds]
+        seeds = [pool.submit(run_seed, settings.programs, seed, f"[{seed}] " if settings.jobs > 1 else "")
+                 for seed in settings.seeds]
         results = [result for seed in seeds for result in seed.result()]
     print(f"{results.count(True)} passed, {results.count(False)} failed")
     return 0 if all(results) else 1
