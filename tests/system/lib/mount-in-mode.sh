@@ -48,8 +48,9 @@ for mode in ${MOUNT_MODE//-/ }; do
 	esac
 done
 
-# GCC's UBSan ignores log_path beside ASan. It aborts, and ASan reports that.
-export ASAN_OPTIONS=log_path=$W/sanitizer:handle_abort=1 UBSAN_OPTIONS=abort_on_error=1
+# GCC's UBSan writes to stderr beside ASan. It aborts, and ASan reports that, under UBSan's log_path.
+export ASAN_OPTIONS=log_path=$W/sanitizer:handle_abort=1
+export UBSAN_OPTIONS=log_path=$W/sanitizer:abort_on_error=1
 export LSAN_OPTIONS=suppressions=${0%/*}/../../runner/lsan.txt:print_suppressions=0
 # Without a cluster, the mount exits without joining its threads.
 export TSAN_OPTIONS=log_path=$W/sanitizer:suppressions=${0%/*}/../../runner/tsan.txt:report_thread_leaks=0
