@@ -36,6 +36,7 @@ done
 for seed in $seeds; do
 	target "soak-$seed" soak SEED="$seed" MINUTES=10
 done
+target soak-asan soak-asan SEED="${seeds%% *}" MINUTES=10
 wait
 mapfile -t names < <(system_tests release)
 start_system_tests "${names[@]}"

@@ -73,6 +73,13 @@ soak:
 		--seeds $(if $(filter file,$(origin SEED)),1,$(SEED)) --minutes $(MINUTES) \
 		--jobs $(or $(AT_ONCE),1) --judges '$(JUDGES)' --kinds '$(KINDS)' --faults '$(FAULTS)'
 
+.PHONY: soak-asan
+soak-asan:
+	@RUNLEVEL=1 sh tests/runner/deps.sh $(RUN_DEPS)
+	@$(MAKE) --no-print-directory -j2 B=$B/asan SAN=address,undefined CFLAGS='-O1 -g1' \
+		$B/asan/raftfs $(addprefix $B/asan/raftfs-,mount monitor $(DAEMONS))
+	@$(MAKE) --no-print-directory soak FROM=$B/asan
+
 # A real S3 server: docs/OBJECTS.md.
 .PHONY: check-objects objects-server
 check-objects: objects-server
