@@ -6,22 +6,25 @@
 Run it at the top of the tree; B names the build directory. No job declares its inputs.
 They are what its command names, what the named scripts name, and so on:
 
-* a file or a built program, by any end of its path, or a folder;
-* for a built test, its source, which names its data;
+* a file or a built program, by any end of its path, or a folder. The scripts of a whole
+  top-level folder are only data;
+* for a built test, its source, whose strings name its data;
 * for one program of the product, all of them, because they start each other;
 * for a Python file, the other Python files in its folder;
-* for the word "make", the whole tree and the product;
+* for the command make, the whole tree and the product;
 * a variable of the environment.
 
 A word that only looks like such a name costs a needless run, never a missed one.
 """
 import collections
+import functools
 import glob
 import hashlib
 import os
 import pathlib
 import re
 import sys
+import zlib
 from collections.abc import Iterator
 
 B = os.path.relpath(os.environ.get("B", "build"))
@@ -30,7 +33,11 @@ PRODUCT = re.compile(r"(lib)?raftfs(?!-(clock)?sim)")
 NO_SOURCES = (".git", ".mypy_cache", "__pycache__")
 # These differ between two runs in one place, and change no result.
 VOLATILE = {"JOBS", "MAKEFLAGS", "MAKELEVEL", "OLDPWD", "PATH", "PWD", "RESUME", "TERM", "_"}
-COMMENT = re.compile(r'^\s*(#.*|(?s:""".*?""")$)', re.M)
+# Comments, and the descriptions of results.
+PROSE = re.compile(r'^[ \t]*(#.*|(?s:""".*?""")$|ok "[^"$]*)', re.M)
+C_STRING = re.compile(r'".*"')
+# Python and C also have functions of that name.
+MAKE_IN_STRING = re.compile(r"""["']make\b""")
 WORD = re.compile(r"[\w.@+-]+(?:/[\w.@+-]+)*")
 
 
@@ -64,8 +71,7 @@ class Tree:
                 self.by_folder["/".join(parts[:at])].add(path)
 
     def named_by(self, word: str, folder: str) -> set[str]:
-        if word == "make":
-            return self.sources | self.product
+        """Files, or a top-level folder with a slash at its end."""
         parts = word.rstrip(".").split("/")
         ends = ["/".join(parts[at:]) for at in range(len(parts))]
         for end in ends:
@@ -75,9 +81,9 @@ class Tree:
                 return self.by_end[end]
         for end in ends:
             while end and end not in self.by_folder:
-                end = os.path.dirname(end)
+                end = end.rpartition("/")[0]
             if end and word != "tests":
-                return self.by_folder[end]
+                return self.by_folder[end] if "/" in end else {end + "/"}
         return set()
 
     def companions(self, path: str) -> set[str]:
@@ -94,24 +100,44 @@ def words_in(path: str) -> set[str]:
         is_script = file.read(2) == b"#!" or path.endswith((".sh", ".py", "_test.c"))
     if not is_script:
         return set()
-    return set(WORD.findall(COMMENT.sub("", pathlib.Path(path).read_text("utf-8", "replace"))))
+    text = PROSE.sub("", pathlib.Path(path).read_text("utf-8", "replace"))
+    if path.endswith(".c"):
+        text = " ".join(C_STRING.findall(text))
+    words = set(WORD.findall(text))
+    if path.endswith((".c", ".py")) and not MAKE_IN_STRING.search(text):
+        words.discard("make")
+    return words
 
 
 def inputs_of(command: list[str]) -> tuple[set[str], set[str]]:
     """The files, and the names of the variables."""
     tree = Tree()
+    named_by = functools.cache(tree.named_by)
     words = set(WORD.findall(" ".join(word for word in command if not os.path.isfile(word))))
     waiting = {os.path.relpath(word) for word in command if os.path.isfile(word)}
-    waiting.update(*(tree.named_by(word, ".") for word in words))
+    waiting.update(*(named_by(word, ".") for word in words))
     files: set[str] = set()
+    folders: set[str] = set()
     while waiting:
         path = waiting.pop()
+        if path.endswith("/"):
+            folders.add(path[:-1])
+            continue
         files.add(path)
-        found = words_in(path)
+        found, folder = words_in(path), os.path.dirname(path) or "."
         words |= found
-        named = [tree.named_by(word, os.path.dirname(path) or ".") for word in found]
-        waiting |= tree.companions(path).union(*named) - files
+        waiting |= tree.companions(path).union(*(named_by(word, folder) for word in found)) - files
+    files.update(*(tree.by_folder[folder] for folder in folders))
+    if "make" in words:
+        files |= tree.sources | tree.product
+        words.update(*map(words_in, tree.sources))
     return files, (words & os.environ.keys()) - VOLATILE
+
+
+def checksum(path: str) -> int:
+    """It notices edits, not forgeries. Each job reads all programs, so SHA-256 is too slow."""
+    with open(path, "rb") as file:
+        return zlib.crc32(file.read())
 
 
 def main() -> None:
@@ -120,8 +146,7 @@ def main() -> None:
     files, variables = inputs_of(command)
     lines = [repr(command), os.uname().release, f"user {os.getuid()}"]
     lines += [f"{name}={os.environ[name]}" for name in sorted(variables)]
-    lines += [f"{path} {os.stat(path).st_mode:o} "
-              f"{hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()}" for path in sorted(files)]
+    lines += [f"{path} {os.stat(path).st_mode:o} {checksum(path):08x}" for path in sorted(files)]
     text = "\n".join(lines)
     print(text if wants_list else hashlib.sha256(os.fsencode(text)).hexdigest())
 

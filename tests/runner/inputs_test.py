@@ -14,13 +14,16 @@ TREE = {
     'Makefile': '',
     'docs/A.md': '',
     'man/a.1': '',
+    'man/build.sh': 'make\n',
     'tests/lib/lib.sh': '# See docs/A.md.\n"$B/raftfs-supervisor" "$MODE"\n',
     'tests/one/one_test.sh': '. "$(dirname "$0")/../lib/lib.sh"\npython3 "${0%/*}/load.py"\n'
-                             '"$B/tests/system/programs/writer" "$TOP/man/$page"\n',
+                             '"$B/tests/system/programs/writer" "$TOP/man/$page"\n'
+                             'ok "writers make docs" $?\n',
     'tests/one/other_test.sh': 'make install\n',
     'tests/one/load.py': 'import shared\n',
-    'tests/one/shared.py': '',
-    'tests/unit/a_test.c': 'fopen("man/a.1", "r");\n',
+    'tests/one/shared.py': 'def make(): pass\n',
+    'tests/two/build.py': 'run(["make", "all"])\n',
+    'tests/unit/a_test.c': 'make(docs);\nfopen("man/a.1", "r");\n',
     'build/tests/unit/a_test': '',
     'build/tests/system/programs/writer': '',
     'build/tests/system/programs/unused': '',
@@ -57,16 +60,24 @@ class Inputs(unittest.TestCase):
     def test_a_script_reads_what_it_names_and_what_that_names(self) -> None:
         self.assertEqual(self.noticed('bash tests/one/one_test.sh'), {
             'tests/one/one_test.sh', 'tests/lib/lib.sh', 'tests/one/load.py', 'tests/one/shared.py',
-            'man/a.1', 'build/tests/system/programs/writer', 'build/raftfs-supervisor',
-            'build/raftfs-raftd'})
+            'man/a.1', 'man/build.sh', 'build/tests/system/programs/writer',
+            'build/raftfs-supervisor', 'build/raftfs-raftd'})
 
     def test_a_built_test_reads_what_its_source_names(self) -> None:
         self.assertEqual(self.noticed('build/tests/unit/a_test'),
                          {'build/tests/unit/a_test', 'tests/unit/a_test.c', 'man/a.1'})
 
     def test_make_reads_all_sources(self) -> None:
-        self.assertLess({name for name in TREE if not name.startswith('build/')},
-                        self.noticed('bash tests/one/other_test.sh'))
+        for command in 'bash tests/one/other_test.sh', 'python3 tests/two/build.py':
+            self.assertLess({name for name in TREE if not name.startswith('build/')},
+                            self.noticed(command))
+
+    def test_the_helpers_of_real_tests_do_not_name_the_whole_tree(self) -> None:
+        listed = subprocess.check_output(
+            [sys.executable, INPUTS, '--list', 'bash', 'tests/system/mount/commit_test.sh'],
+            cwd=INPUTS.parents[2], text=True).split()
+        self.assertIn('tests/system/lib/lib.sh', listed)
+        self.assertNotIn('NEWS', listed)
 
     def test_arguments_and_named_variables_count(self) -> None:
         command = 'bash tests/one/one_test.sh'
