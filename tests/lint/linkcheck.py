@@ -31,7 +31,8 @@ Graph = dict[str, dict[str, list[str]]]
 
 
 def output_of(command: list[str]) -> str:
-    run = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
+    # make finds its jobserver by inherited descriptors.
+    run = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False, close_fds=False)
     if run.returncode != 0:
         sys.exit(f"linkcheck: {command[0]} failed with status {run.returncode}")
     return run.stdout

@@ -101,6 +101,6 @@ lint-objects: lint-links
 lint-symbols: $B/libraftfs.so $B/libraftfs-clock.so
 	@sh tests/lint/symbols.sh $^
 lint-links: lint-symbols | $(filter all unit pure,$(MAKECMDGOALS))
-	@B=$B python3 tests/lint/linkcheck.py
+	+@B=$B python3 tests/lint/linkcheck.py
 tidy: lint-links
 	@python3 tests/lint/tidy.py

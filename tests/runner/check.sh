@@ -95,7 +95,7 @@ lint() {
 		LIMIT_S=$IDLE_LIMIT_S step "$linter" "${MAKE[@]}" "$linter"
 	done
 	wait
-	LIMIT_S=$IDLE_LIMIT_S step lint-objects "${MAKE[@]}" -j"$CORES" lint-objects
+	build lint-objects "$B" lint-objects
 }
 
 # --- 2. deterministic tests, and builds
