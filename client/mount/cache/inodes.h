@@ -55,6 +55,8 @@ struct inodes_pages {
 	uint32_t appends;	  /* that have ended */
 	uint32_t tail_reads;	  /* READs that reached the size */
 	uint32_t dropped_tail_reads; /* those whose pages are gone */
+	uint32_t failed_writes;	     /* buffered ones */
+	uint32_t dropped_failed_writes;
 	bool unnoticed;	  /* the kernel cannot tell that told_version is new */
 	bool was_ignored; /* a drop overtakes the latest reply */
 	bool has_new_access; /* the kernel may lack told_access */

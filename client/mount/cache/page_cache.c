@@ -48,6 +48,11 @@ static void raise_version(struct inodes_pages *known, uint64_t version)
 		known->version = version;
 }
 
+static bool has_failed_write(const struct inodes_pages *known)
+{
+	return known->failed_writes != known->dropped_failed_writes;
+}
+
 /* --- readers and buffered appends take turns --- */
 
 static bool is_same_thread(pid_t thread, pid_t other)
@@ -182,7 +187,8 @@ static enum page_cache_state tell_known(const struct page_cache *pages,
 	}
 	if (request == PAGE_CACHE_BY_DESCRIPTOR && holds_readers(known))
 		return PAGE_CACHE_OLD;
-	if (!known->unnoticed || attr->version <= known->version)
+	if (!has_failed_write(known) &&
+	    (!known->unnoticed || attr->version <= known->version))
 		return PAGE_CACHE_RIGHT;
 	if (attr->version == known->cut_version && is_being_cut(known))
 		return PAGE_CACHE_RESIZED;
@@ -264,7 +270,8 @@ bool page_cache_open(struct page_cache *pages, uint64_t ino, uint64_t version,
 
 	if (entry == NULL)
 		return false;
-	const bool keeps = version <= entry->pages.version;
+	const bool keeps = version <= entry->pages.version &&
+			   !has_failed_write(&entry->pages);
 
 	if (!keeps) {
 		entry->pages.opener = description;
@@ -390,7 +397,8 @@ static bool is_reached(struct page_cache *pages,
 	struct inodes_pages known;
 
 	return !get_known(pages, goal->ino, &known) ||
-	       (known.version >= goal->version && !lacks_size(&known, goal));
+	       (known.version >= goal->version && !lacks_size(&known, goal) &&
+		!has_failed_write(&known));
 }
 
 /* The file had the version before the drop began, so every page that the kernel
@@ -407,6 +415,7 @@ static void drop_all(struct page_cache *pages, uint64_t ino, uint64_t version)
 		return;
 	raise_version(&entry->pages, version);
 	entry->pages.dropped_tail_reads = before.tail_reads;
+	entry->pages.dropped_failed_writes = before.failed_writes;
 	inodes_unlock(pages->inodes, entry);
 }
 
@@ -810,6 +819,19 @@ void page_cache_wrote(struct page_cache *pages,
 		return;
 	note_write(pages, &entry->pages, write);
 	inodes_unlock(pages->inodes, entry);
+}
+
+/* The write may have a page locked until its reply, so only readers wait. */
+void page_cache_write_failed(struct page_cache *pages, uint64_t ino)
+{
+	struct inodes_entry *entry = inodes_lock_file(pages->inodes, ino);
+
+	if (entry == NULL)
+		return;
+	entry->pages.failed_writes++;
+	inodes_unlock(pages->inodes, entry);
+	(void)page_cache_refresh(pages, (struct page_cache_goal){.ino = ino},
+				 NULL, NULL);
 }
 
 /* A READ that comes after this check finds the data. The write has locked no

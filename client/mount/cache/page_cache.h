@@ -221,4 +221,8 @@ bool page_cache_wrote_direct(struct page_cache *pages,
 			     const struct page_cache_write *write,
 			     page_cache_done *done, void *ctx);
 
+/* For a buffered WRITE, before its error is sent. The kernel may keep the
+ * refused bytes in its pages, so those are old. Does not wait. */
+void page_cache_write_failed(struct page_cache *pages, uint64_t ino);
+
 #endif

@@ -956,6 +956,9 @@ static enum rfs_err finish_write(struct change *change, enum rfs_err err)
 		files_lose_mapped(handle_of(change->fi), change->process, err);
 	if (err == RFS_ERR_OK)
 		note_written(change);
+	else if (!is_direct(change->fi) && !change->fi->writepage)
+		page_cache_write_failed(&change->mount->pages,
+					change->command.ino);
 	if (err == RFS_ERR_OK && must_be_durable(change->mount, change->fi))
 		err = sync_written(change);
 	if (change->command.flags & COMMAND_KILLPRIV)

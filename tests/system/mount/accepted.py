@@ -1,4 +1,4 @@
-"""Programs for accepted_test.sh: `write DIR NAME PID`, `check DIR NAME`, `fill FILE` and `map FILE`."""
+"""Programs for accepted_test.sh: `write DIR NAME PID`, `check DIR NAME`, and `fill`, `map` or `refuse FILE`."""
 import contextlib
 import errno
 import mmap
@@ -75,10 +75,23 @@ def map_pages(path: str) -> None:
         pages.flush()
 
 
+def refuse(path: str) -> None:
+    """The kernel copies data into its cached pages before it asks the mount."""
+    fd = os.open(path, os.O_RDWR | os.O_CREAT)
+    os.ftruncate(fd, MIB)
+    assert os.pread(fd, MIB, 0) == bytes(MIB)
+    for offset, count in [(5000, 7), (0, 65536), (100, 70000)] * 10:
+        with refused():
+            os.pwrite(fd, LARGE[:count], offset)
+        assert os.pread(fd, MIB, 0) == bytes(MIB)
+
+
 if sys.argv[1] == 'write':
     write(*sys.argv[2:])
 elif sys.argv[1] == 'check':
     check(*sys.argv[2:])
+elif sys.argv[1] == 'refuse':
+    refuse(sys.argv[2])
 elif sys.argv[1] == 'fill':
     fill(sys.argv[2])
 else:

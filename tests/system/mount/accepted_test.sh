@@ -53,6 +53,8 @@ for name in "${NAMES[@]}"; do
 	ok "$name: fsync succeeds, and the next write fails" $?
 	program check "$W/other" "$name"
 	ok "$name: the cluster has all the data" $?
+	program refuse "$W/$name/lowered/$name/sparse"
+	ok "$name: nobody reads the bytes of a refused write" $?
 done
 program map "$W/local/lowered/mapped"
 ok "a mapping does not get around the quota" $?
