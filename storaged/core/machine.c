@@ -21,6 +21,7 @@
 #include "storaged/core/snapshot/history.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/orphan_acks.h"
+#include "storaged/core/session/hold_paths.h"
 #include "storaged/core/session/lapsed.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/locks.h"
@@ -174,6 +175,7 @@ static enum rfs_err run_as_is(struct apply *a)
 	if (err)
 		return err;
 	lapsed_note_change(a, &subjects);
+	hold_paths_follow(a);
 	journal_write_command(a);
 	return RFS_ERR_OK;
 }

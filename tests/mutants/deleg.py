@@ -4,6 +4,7 @@ CORE = 'client/mount/core/'
 FLUSH = CORE + 'deleg_core_flush.c'
 BATCH = 'storaged/core/batch.c'
 LAPSED = 'storaged/core/session/lapsed.c'
+PATHS = 'storaged/core/session/hold_paths.c'
 
 MUTANTS = {
     # H1: another client's access recalls the hold, and no second one is granted.
@@ -90,6 +91,12 @@ MUTANTS = {
     'deleg-late-files': (LAPSED, 'subjects.inos[0] = command->ino;', ''),
     'deleg-late-removed': (LAPSED, ': op_class(a->command->op) != OP_CLASS_NAME)', ': true)'),
     'deleg-late-unsent': (BATCH, 'delegations_recall_within(a, late.number)', 'false'),
+    # H13 for the directories above.
+    'deleg-above-moved': (PATHS, 'lapsed_spoil(a, hold);', ''),
+    'deleg-above-exchanged': (PATHS, 'command->flags & COMMAND_EXCHANGE', 'false'),
+    'deleg-above-stale': (PATHS, 'hold_paths_add(a, hold, moved);', ''),
+    'deleg-above-unsent': ('storaged/core/session/hold_records.c',
+                           'meet_from(kv, hold, HOLD_PATH_BASE, other)', 'false'),
     # H13 for the cached data of open files.
     'deleg-cached-unasked': (FLUSH, 'return !core->may_end &&', 'return false &&'),
     'deleg-cached-passes': (FLUSH, 'core->state == DELEG_CORE_ENDING && must_ask(core, now);', 'false;'),
@@ -117,6 +124,8 @@ ASKED['deleg-log-full'] = 'client/mount/core/deleg_core_test'
 # Simulated mounts have no old delegations, pins or open files that are removed, and change no names in subdirectories.
 for rule in 'old-overwrites', 'old-passes', 'old-fenced', 'late-pins', 'late-freed', 'late-removed':
     ASKED[f'deleg-{rule}'] = 'storaged/core/session/delegations_test'
+for rule in 'moved', 'exchanged', 'stale', 'unsent':
+    ASKED[f'deleg-above-{rule}'] = 'storaged/core/session/delegations_test'
 # Few seeds have these moments.
 for rule in 'late-unsent', 'late-files', 'late-moved-in', 'cached-admitted':
     ASKED[f'deleg-{rule}'] = 'storaged/core/session/delegations_test'

@@ -113,7 +113,7 @@ RFS_MUST_USE enum rfs_err delegations_need_none(struct apply *a);
 /* Recall a hold that has not ended, whoever has it. */
 void delegations_recall_one(struct apply *a, uint64_t hold);
 
-/* Recall what other sessions hold of a lapsed hold. False: nothing. */
+/* Recall what other sessions hold in or above a lapsed hold. False: nothing. */
 bool delegations_recall_within(struct apply *a, uint64_t lapsed);
 
 /* Recall what the command's own session holds of the inode. False: nothing. */

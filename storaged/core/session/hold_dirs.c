@@ -11,6 +11,7 @@
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/record/keys.h"
 #include "storaged/core/session/delegations.h"
+#include "storaged/core/session/hold_paths.h"
 #include "storaged/core/session/leases.h"
 #include "storaged/core/session/reservations.h"
 #include "storaged/core/tree/namespace.h"
@@ -116,9 +117,11 @@ static bool is_taken(struct apply *a, const struct takings *takings)
 	return false;
 }
 
-static void add_to_hold(struct apply *a, uint64_t hold,
+static void add_to_hold(struct apply *a, uint64_t hold, const struct inode *dir,
 			const struct takings *takings)
 {
+	if (a->command->op == COMMAND_HOLD_WHOLE)
+		hold_paths_add(a, hold, dir);
 	for (size_t i = 0; i < takings->count; i++)
 		(void)hold_records_add(a, hold, takings->runs[i]);
 }
@@ -230,7 +233,7 @@ static void take_ahead(struct walk *walk, const struct inode *dir)
 		leases_let_pass(a, takings.runs, takings.count);
 	if (!is_taken(a, &takings) &&
 	    !leases_claim(a, takings.runs, takings.count, NULL))
-		add_to_hold(a, walk->hold, &takings);
+		add_to_hold(a, walk->hold, dir, &takings);
 }
 
 static bool may_enter(struct walk *walk, uint64_t ino, struct inode *dir)
@@ -408,7 +411,7 @@ enum rfs_err hold_dirs_take(struct apply *a)
 		return err;
 	const uint64_t hold = command->target ? command->target : begin_hold(a);
 
-	add_to_hold(a, hold, &takings);
+	add_to_hold(a, hold, &dir, &takings);
 	if (command_holds_tree(command->op) && takings.cookie == 0)
 		take_around(a, hold, &dir, false);
 	a->effects->changed_all = true;

@@ -113,15 +113,24 @@ bool hold_records_overlap(struct kv *kv, uint64_t hold,
 	       run.first <= wanted->last;
 }
 
-bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other)
+/* Compares the inodes of `other` with the rows of `hold`, less `base`. */
+static bool meet_from(struct kv *kv, uint64_t hold, uint64_t base,
+		      uint64_t other)
 {
 	struct hold_run run = {0, 0}, others = {0, 0};
 
-	while (hold_records_run(kv, hold, others.first, &run) &&
-	       hold_records_run(kv, other, run.first, &others))
-		if (others.first <= run.last)
+	while (hold_records_run(kv, hold, base + others.first, &run) &&
+	       hold_records_run(kv, other, run.first - base, &others) &&
+	       others.first < HOLD_PATH_BASE)
+		if (others.first <= run.last - base)
 			return true;
 	return false;
+}
+
+bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other)
+{
+	return meet_from(kv, hold, 0, other) ||
+	       meet_from(kv, hold, HOLD_PATH_BASE, other);
 }
 
 static void put_row(struct apply *a, uint64_t hold, struct hold_run run)

@@ -58,7 +58,11 @@ bool hold_records_run(struct kv *kv, uint64_t hold, uint64_t ino,
 bool hold_records_overlap(struct kv *kv, uint64_t hold,
 			  const struct hold_run *wanted);
 
-/* Have the two holds an inode in common? */
+/* Rows have the directories above a delegation with this added: hold_paths.h.
+ * Inode numbers are smaller. */
+#define HOLD_PATH_BASE (UINT64_C(1) << 61)
+
+/* Has `other` an inode of `hold`, or a directory above it? */
 bool hold_records_meet(struct kv *kv, uint64_t hold, uint64_t other);
 
 /* Both return by how much the number of rows has grown. */

@@ -32,8 +32,7 @@ void lapsed_save(struct apply *a, const struct lapsed *lapsed)
 	       (struct bytes){image, writer_bytes(&w)});
 }
 
-/* The one after *lapsed, by number; start with number 0. */
-static bool load_next(struct kv *kv, struct lapsed *lapsed)
+bool lapsed_next(struct kv *kv, struct lapsed *lapsed)
 {
 	struct bytes found, value;
 	struct reader r;
@@ -92,7 +91,7 @@ bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
 	const bool exists =
 		hold_records_find(kv, number, &hold)
 			? hold.lapses && convert_hold(kv, &hold, lapsed)
-			: load_next(kv, lapsed) && lapsed->number == number;
+			: lapsed_next(kv, lapsed) && lapsed->number == number;
 
 	return exists && load_label(kv, session, label) &&
 	       memcmp(label, lapsed->label, sizeof(label)) == 0;
@@ -123,7 +122,7 @@ static void make_room(struct apply *a, const uint8_t *label)
 	uint64_t oldest = 0, oldest_own = 0;
 	uint32_t count = 0;
 
-	while (load_next(a->kv, &other)) {
+	while (lapsed_next(a->kv, &other)) {
 		if (count++ == 0)
 			oldest = other.number;
 		if (oldest_own == 0 &&
@@ -154,7 +153,7 @@ void lapsed_reap(struct apply *a)
 {
 	struct lapsed first = {.number = 0};
 
-	if (a->meta.hold_count > 0 && load_next(a->kv, &first) &&
+	if (a->meta.hold_count > 0 && lapsed_next(a->kv, &first) &&
 	    a->ts_ns - first.since_ts_ns > LAPSED_KEPT_NS)
 		expire(a, first.number);
 }
@@ -163,7 +162,7 @@ void lapsed_drop_session(struct apply *a, uint64_t session)
 {
 	struct lapsed lapsed = {.number = 0};
 
-	while (load_next(a->kv, &lapsed))
+	while (lapsed_next(a->kv, &lapsed))
 		if (lapsed.session == session)
 			expire(a, lapsed.number);
 }
@@ -187,7 +186,7 @@ struct lapsed_subjects lapsed_subjects_of(const struct apply *a)
 	if (a->meta.hold_count == 0 ||
 	    (class != OP_CLASS_NAME && class != OP_CLASS_INODE &&
 	     class != OP_CLASS_XATTR) ||
-	    !load_next(a->kv, &first))
+	    !lapsed_next(a->kv, &first))
 		return subjects;
 	subjects.inos[0] = command->ino;
 	if (op_has(command->op, OP_FILE_NAME)) {
@@ -247,7 +246,7 @@ static void note_inode(struct apply *a, uint64_t ino, bool is_file_subject)
 	if (exists ? inode.version != a->index
 		   : op_class(a->command->op) != OP_CLASS_NAME)
 		return;
-	while (load_next(a->kv, &lapsed))
+	while (lapsed_next(a->kv, &lapsed))
 		if ((lapsed.is_whole || (exists && is_file_subject)) &&
 		    lapsed.number != a->hold &&
 		    lapsed.session != a->command->session &&
@@ -262,6 +261,11 @@ void lapsed_note_change(struct apply *a, const struct lapsed_subjects *subjects)
 		if (subjects->inos[i] != 0)
 			note_inode(a, subjects->inos[i],
 				   i < LAPSED_FILE_SUBJECTS);
+}
+
+void lapsed_spoil(struct apply *a, uint64_t number)
+{
+	add_changer(a, number, ANY_INODE);
 }
 
 static bool is_changed(const struct apply *a, uint64_t number, uint64_t ino)
@@ -285,7 +289,7 @@ enum rfs_err lapsed_admit_write(const struct apply *a)
 
 	if (a->meta.hold_count == 0 || !op_has(a->command->op, OP_WRITES))
 		return RFS_ERR_OK;
-	while (load_next(a->kv, &lapsed))
+	while (lapsed_next(a->kv, &lapsed))
 		if (lapsed.is_whole && lapsed.done > 0 &&
 		    lapsed.session == a->command->session &&
 		    hold_records_overlap(a->kv, lapsed.number, &run))

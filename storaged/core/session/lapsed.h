@@ -42,6 +42,9 @@ void lapsed_forget(struct apply *a, uint64_t number);
 /* Ends the first one if it is too old. */
 void lapsed_reap(struct apply *a);
 
+/* The one after *lapsed, by number; start with number 0. */
+RFS_MUST_USE bool lapsed_next(struct kv *kv, struct lapsed *lapsed);
+
 /* Finds a delegation that this session may continue: one that has lapsed, or
  * one that can lapse. */
 RFS_MUST_USE bool lapsed_find(struct kv *kv, uint64_t number, uint64_t session,
@@ -59,6 +62,10 @@ struct lapsed_subjects {
 struct lapsed_subjects lapsed_subjects_of(const struct apply *a);
 void lapsed_note_change(struct apply *a,
 			const struct lapsed_subjects *subjects);
+
+/* With is_whole: a->command counts as a change of the delegation, which need
+ * not have lapsed yet. */
+void lapsed_spoil(struct apply *a, uint64_t number);
 
 /* With is_whole: has another session changed any inode since the lapse? */
 RFS_MUST_USE bool lapsed_is_spoiled(const struct apply *a, uint64_t number);

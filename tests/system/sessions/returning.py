@@ -205,6 +205,11 @@ def move_directory(scene: Scene) -> None:
     scene.there = scene.there.rename(scene.there.with_name('moved'))
 
 
+def move_ancestor(scene: Scene) -> None:
+    above = scene.there.parent
+    scene.there = above.rename(above.with_suffix('.moved')) / 'd'
+
+
 def take_lock(scene: Scene) -> None:
     scene.take('lock')
 
@@ -294,6 +299,7 @@ SCENES: dict[str, tuple[str, str, Play]] = {
     **{f'{name}{"-cached" if cached else ""}': ('far', FAST, partial(stops, interfere=how, only_cached=cached))
        for name, how in (('changed', add_name), ('moved', move_directory), ('locked', take_lock))
        for cached in (False, True)},
+    'moved-above': ('far', FAST, partial(stops, interfere=move_ancestor)),
     'locked-removed': ('far', FAST, partial(stops, interfere=take_removed_lock)),
     'linked': ('far', FAST, loses_linked_file),
     'changed-cached-in-session': ('far', 'fast,session=60s', partial(stops, interfere=add_name, only_cached=True)),

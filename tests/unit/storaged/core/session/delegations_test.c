@@ -1303,6 +1303,109 @@ static void a_lapse_without_parts_or_of_an_old_op_stops_no_write(void **state)
 	assert_int_equal(ask(&l.other, write_of(l.outside_file)), RFS_ERR_OK);
 }
 
+/* The holder has /top/middle/d, and has not sent its removal of f there. The
+ * directory `outside` is /top/e. Returns /top. */
+static uint64_t hold_deep(struct testfs *fs, struct lapse *l)
+{
+	const uint64_t top = make(fs, COMMAND_MKDIR, INODE_ROOT, "top");
+
+	l->holder = join(fs);
+	l->other = join(fs);
+	l->dir = make(fs, COMMAND_MKDIR, make(fs, COMMAND_MKDIR, top, "middle"),
+		      "d");
+	l->file = make(fs, COMMAND_CREATE, l->dir, "f");
+	l->outside = make(fs, COMMAND_MKDIR, top, "e");
+	hold_with(&l->holder, COMMAND_HOLD_WHOLE, l->dir);
+	add(&l->holder, named(COMMAND_UNLINK, l->dir, "f"), 0);
+	return top;
+}
+
+static void rename_in(struct client *client, uint64_t dir, const char *name)
+{
+	assert_int_equal(ask(client, rename_of(dir, name, dir, "safe")),
+			 RFS_ERR_OK);
+}
+
+static void assert_removal_is_refused(struct lapse *l)
+{
+	assert_int_equal(send(&l->holder, COMMAND_HOLD_LATE),
+			 RFS_ERR_HOLD_LOST);
+	assert_true(has_name(l->holder.fs, l->dir, "f"));
+}
+
+static void a_moved_ancestor_refuses_late_parts(void **state)
+{
+	struct lapse l;
+
+	(void)hold_deep(*state, &l);
+	next_session(&l.holder);
+	rename_in(&l.other, INODE_ROOT, "top");
+	assert_removal_is_refused(&l);
+}
+
+static void an_ancestor_exchanged_before_the_lapse_counts(void **state)
+{
+	struct lapse l;
+	const uint64_t top = hold_deep(*state, &l);
+	struct command exchange = rename_of(top, "e", top, "middle");
+
+	exchange.flags = COMMAND_EXCHANGE;
+	assert_int_equal(ask(&l.other, exchange), RFS_ERR_OK);
+	next_session(&l.holder);
+	assert_removal_is_refused(&l);
+}
+
+static void a_moved_ancestor_only_recalls_a_holder_that_answers(void **state)
+{
+	struct lapse l;
+
+	rename_in(&l.other, hold_deep(*state, &l), "middle");
+	assert_true(l.other.fs->effects.holds_recalled);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_END), RFS_ERR_OK);
+	assert_false(has_name(*state, l.dir, "f"));
+}
+
+static void ancestors_follow_a_move_by_the_holder(void **state)
+{
+	struct lapse l;
+	const uint64_t top = hold_deep(*state, &l);
+
+	assert_int_equal(
+		ask(&l.holder, rename_of(top, "middle", l.outside, "middle")),
+		RFS_ERR_OK);
+	next_session(&l.holder);
+	rename_in(&l.other, top, "e");
+	assert_removal_is_refused(&l);
+}
+
+static void an_unsent_move_of_an_ancestor_comes_first(void **state)
+{
+	struct lapse l;
+
+	hold_with(&l.other, COMMAND_HOLD_WHOLE, hold_deep(*state, &l));
+	assert_int_equal(hold(&l.other, INODE_ROOT), RFS_ERR_OK);
+	next_session(&l.holder);
+	add(&l.other, rename_of(INODE_ROOT, "top", INODE_ROOT, "safe"), 0);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_HELD);
+	assert_int_equal(send(&l.other, COMMAND_HOLD_END), RFS_ERR_OK);
+	assert_removal_is_refused(&l);
+}
+
+static void other_work_in_ancestors_refuses_no_late_part(void **state)
+{
+	struct lapse l;
+	const uint64_t top = hold_deep(*state, &l);
+
+	rename_in(&l.holder, INODE_ROOT, "top");
+	next_session(&l.holder);
+	rename_in(&l.other, top, "e");
+	rename_in(&l.other, INODE_ROOT, "safe"); /* onto itself */
+	assert_int_equal(ask(&l.other, chown_of(top)), RFS_ERR_OK);
+	hold_with(&l.other, COMMAND_HOLD_WHOLE, l.outside);
+	assert_int_equal(send(&l.holder, COMMAND_HOLD_LATE), RFS_ERR_OK);
+	assert_false(has_name(*state, l.dir, "f"));
+}
+
 /* --- trees (H15) --- */
 
 static uint64_t make_in(struct testfs *fs, enum command_op op, uint64_t dir,
@@ -1595,6 +1698,12 @@ int main(void)
 		TEST(late_parts_for_a_freed_file_are_passed_over),
 		TEST(a_holder_writes_only_after_it_returns_its_lapse),
 		TEST(a_lapse_without_parts_or_of_an_old_op_stops_no_write),
+		TEST(a_moved_ancestor_refuses_late_parts),
+		TEST(an_ancestor_exchanged_before_the_lapse_counts),
+		TEST(a_moved_ancestor_only_recalls_a_holder_that_answers),
+		TEST(ancestors_follow_a_move_by_the_holder),
+		TEST(an_unsent_move_of_an_ancestor_comes_first),
+		TEST(other_work_in_ancestors_refuses_no_late_part),
 		TEST(only_root_may_hold),
 		TEST(a_batch_happens_once_and_in_order),
 		TEST(nothing_happens_after_a_part_that_fails),
