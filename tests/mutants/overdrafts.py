@@ -21,8 +21,9 @@ BY_TEST = {
     'storaged/core/session/reservations_test': {
         'overdraft-late-chown': (QUOTA, 'return a->hold != 0 ?', 'return false ?'),
         'overdraft-in-part': ('storaged/core/batch.c', '!(command->flags & COMMAND_OVERDRAFT) &&', ''),
-        'overdraft-old-border': (QUOTA, 'from + to > a->hold', 'true'),
-        'overdraft-inner-border': (QUOTA, '(from == 0 || to == 0) &&', ''),
+        'overdraft-old-border': (QUOTA, 'from <= a->hold && to <= a->hold', 'false'),
+        'overdraft-inner-border': (QUOTA, 'is_far_beyond(a->kv, from) ||', ''),
+        'overdraft-left-counted': (QUOTA, '(quota || a->overdraft.is_allowed)', 'quota'),
     },
     'storaged/request/convert_test': {
         'overdraft-trusts-all': (CONVERT, 'is_trusted ? COMMAND_ACCEPTED', 'true ? COMMAND_ACCEPTED'),

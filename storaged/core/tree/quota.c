@@ -483,19 +483,38 @@ enum rfs_err quota_may_own(struct apply *a, const struct inode *inode)
 			    : ask_strictly(a, 0, command->uid, 1, bytes);
 }
 
+static bool exceeds_by(uint64_t used, uint64_t limit, uint64_t excess)
+{
+	return limit != 0 && used > limit && used - limit > excess;
+}
+
+static bool is_far_beyond(struct kv *kv, uint64_t quota)
+{
+	struct quota_usage ledger;
+
+	if (quota_usage_load(kv, QUOTA_USAGE_DIR, quota, &ledger) != RFS_ERR_OK)
+		return true;
+	return exceeds_by(ledger.bytes, ledger.bytes_max,
+			  OVERDRAFT_BYTES_MAX) ||
+	       exceeds_by(ledger.files, ledger.files_max, OVERDRAFT_FILES_MAX);
+}
+
 /* A holder crosses no border, so a late part meets only one that is newer than
  * its delegation. The size of a subtree is not known. So a metered sender is
- * believed only if the numbers prove that, and if the other side has no limit.
- */
+ * believed only if the numbers prove that. Between two quotas it could pile up
+ * subtrees without end, so neither may be far beyond its limit. */
 static bool may_cross(struct apply *a, const struct inode *inode,
 		      const struct inode *parent)
 {
 	const uint64_t from = quota_usage_number(a->kv, inode);
 	const uint64_t to = quota_usage_number(a->kv, parent);
 
-	return a->overdraft.is_allowed &&
-	       (!a->overdraft.is_metered ||
-		((from == 0 || to == 0) && from + to > a->hold));
+	if (!a->overdraft.is_allowed || !a->overdraft.is_metered)
+		return a->overdraft.is_allowed;
+	if (from <= a->hold && to <= a->hold)
+		return false;
+	return from == 0 || to == 0 ||
+	       !(is_far_beyond(a->kv, from) || is_far_beyond(a->kv, to));
 }
 
 /* Is it the same quota on both sides? If not, an inode that the quota of parent
@@ -562,7 +581,8 @@ void quota_move(struct apply *a, struct inode *inode,
 	if (quota == quota_usage_number(a->kv, inode))
 		return;
 	inode->quota = quota;
-	if (quota && has_names(inode))
+	/* Only a late part takes a subtree out of all quotas. */
+	if ((quota || a->overdraft.is_allowed) && has_names(inode))
 		count_later(a, inode);
 }
 

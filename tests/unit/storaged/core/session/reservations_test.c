@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "storaged/core/batch.h"
+#include "storaged/core/record/overdraft.h"
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_terms.h"
 #include "storaged/core/session/reservations.h"
@@ -395,16 +396,20 @@ static void a_held_directory_moves_to_another_quota_after_its_hold(void **state)
 
 #define LATE (COMMAND_HOLD_LATE | COMMAND_ACCEPTED)
 
-/* The holder has these two, and then an empty late batch breaks its hold. */
-static void lapse(struct scene *s, uint32_t flags, uint64_t dir, uint64_t also)
+/* The holder has dir and the list `more`, which ends with 0. Then an empty late
+ * batch breaks its hold. */
+static void lapse(struct scene *s, uint32_t flags, uint64_t dir,
+		  const uint64_t *more)
 {
 	give_back(s);
 	s->batch_flags = flags;
 	assert_int_equal(take(s, dir), RFS_ERR_OK);
-	assert_int_equal(holder(s, (struct command){.op = COMMAND_HOLD_LAPSING,
-						    .ino = also,
-						    .target = s->hold}),
-			 RFS_ERR_OK);
+	for (; *more != 0; more++)
+		assert_int_equal(
+			holder(s, (struct command){.op = COMMAND_HOLD_LAPSING,
+						   .ino = *more,
+						   .target = s->hold}),
+			RFS_ERR_OK);
 	assert_int_equal(holder(s, (struct command){.op = COMMAND_BATCH,
 						    .target = s->hold,
 						    .flags = flags}),
@@ -418,7 +423,7 @@ static void late_parts_overdraw_full_and_lowered_quotas(void **state)
 				.set_mask = COMMAND_SET_UID,
 				.uid = USER};
 
-	lapse(s, LATE | COMMAND_METERED, s->mine, s->mine);
+	lapse(s, LATE | COMMAND_METERED, s->mine, (uint64_t[]){0});
 	assert_int_equal(fill(s, 0, RFS_ERR_DQUOT), 10);
 	for (int i = 0; i < 3; i++)
 		assert_int_equal(held(s, new_file(s, s->mine, USER)),
@@ -434,7 +439,7 @@ static void a_late_batch_of_an_earlier_format_is_refused(void **state)
 {
 	struct scene *s = *state;
 
-	lapse(s, COMMAND_HOLD_LATE, s->mine, s->mine);
+	lapse(s, COMMAND_HOLD_LATE, s->mine, (uint64_t[]){0});
 	assert_int_equal(fill(s, 0, RFS_ERR_DQUOT), 10);
 	assert_int_equal(held(s, new_file(s, s->mine, 0)), RFS_ERR_DQUOT);
 }
@@ -471,7 +476,7 @@ static enum rfs_err cross(struct scene *s, uint32_t flags, enum border border)
 	give_back(s);
 	if (border == BORDER_OLD)
 		assert_int_equal(limit(s, 0, to, 5), RFS_ERR_OK);
-	lapse(s, flags, from, to);
+	lapse(s, flags, from, (uint64_t[]){to, 0});
 	assert_int_equal(limit(s, 0, to, 5), RFS_ERR_OK);
 	return held(s, link);
 }
@@ -484,8 +489,80 @@ static void a_late_part_crosses_a_border_that_is_newer(void **state)
 	assert_int_equal(cross(s, LATE, BORDER_NEW_INNER), RFS_ERR_OK);
 	assert_int_equal(cross(s, metered, BORDER_NEW), RFS_ERR_OK);
 	assert_int_equal(cross(s, metered, BORDER_OLD), RFS_ERR_XDEV);
-	assert_int_equal(cross(s, metered, BORDER_NEW_INNER), RFS_ERR_XDEV);
+	assert_int_equal(cross(s, metered, BORDER_NEW_INNER), RFS_ERR_OK);
 	assert_int_equal(cross(s, COMMAND_HOLD_LATE, BORDER_NEW), RFS_ERR_XDEV);
+}
+
+/* Copies share their data, so the file needs little memory. */
+static void grow_beyond(struct scene *s, uint64_t file, uint64_t bytes)
+{
+	static const uint8_t data[1 << 20];
+	struct command command = {.op = COMMAND_WRITE, .ino = file};
+
+	testfs_pieces(s->fs, &command, data, sizeof(data), sizeof(data));
+	assert_int_equal(other(s, command), RFS_ERR_OK);
+	for (uint64_t size = sizeof(data); size <= bytes;
+	     size += s->fs->result.value)
+		assert_int_equal(other(s, (struct command){.op = COMMAND_COPY,
+							   .ino = file,
+							   .target = file,
+							   .offset = size,
+							   .length = size}),
+				 RFS_ERR_OK);
+}
+
+/* A late part moves /from/sub, with a file of more than so many bytes, to /to.
+ * /from has got a quota meanwhile. *file: that file at the end. */
+static enum rfs_err move_subtree(struct scene *s, uint64_t bytes,
+				 bool has_two_quotas, struct inode *file)
+{
+	const uint64_t from = make(s, COMMAND_MKDIR, INODE_ROOT, "from");
+	const uint64_t to = make(s, COMMAND_MKDIR, INODE_ROOT, "to");
+	const uint64_t sub = make(s, COMMAND_MKDIR, from, "sub");
+
+	grow_beyond(s, make(s, COMMAND_CREATE, sub, "file"), bytes);
+	lapse(s, LATE | COMMAND_METERED, from, (uint64_t[]){to, sub, 0});
+	assert_int_equal(limit(s, 0, from, 5), RFS_ERR_OK);
+	if (has_two_quotas)
+		assert_int_equal(limit(s, 0, to, 5), RFS_ERR_OK);
+	count(s);
+	const enum rfs_err err =
+		held(s, (struct command){.op = COMMAND_RENAME,
+					 .ino = from,
+					 .name = testfs_text("sub"),
+					 .target = to,
+					 .target_name = testfs_text("sub")});
+
+	count(s);
+	assert_int_equal(testfs_lookup(s->fs, sub, "file", file), RFS_ERR_OK);
+	return err;
+}
+
+static void a_subtree_that_leaves_late_counts_for_no_quota(void **state)
+{
+	struct inode file;
+
+	assert_int_equal(move_subtree(*state, 0, false, &file), RFS_ERR_OK);
+	assert_int_equal(file.quota, 0);
+}
+
+static void a_subtree_moves_late_between_two_new_quotas(void **state)
+{
+	struct scene *s = *state;
+	struct inode file, to;
+
+	assert_int_equal(move_subtree(s, 0, true, &file), RFS_ERR_OK);
+	assert_int_equal(testfs_lookup(s->fs, INODE_ROOT, "to", &to),
+			 RFS_ERR_OK);
+	assert_int_equal(file.quota, to.quota);
+}
+
+static void a_metered_sender_piles_up_no_subtrees(void **state)
+{
+	struct inode file;
+
+	assert_int_equal(move_subtree(*state, OVERDRAFT_BYTES_MAX, true, &file),
+			 RFS_ERR_XDEV);
 }
 
 /* --- terms --- */
@@ -540,6 +617,9 @@ int main(void)
 		TEST(a_late_batch_of_an_earlier_format_is_refused),
 		TEST(a_part_has_no_flag_of_an_overdraft),
 		TEST(a_late_part_crosses_a_border_that_is_newer),
+		TEST(a_subtree_that_leaves_late_counts_for_no_quota),
+		TEST(a_subtree_moves_late_between_two_new_quotas),
+		TEST(a_metered_sender_piles_up_no_subtrees),
 		TEST(trusted_attributes_go_to_root_alone),
 	};
 
