@@ -17,6 +17,8 @@ from timeline import HANG_S, Effect, Failure, Hang
 
 QUOTA = "bytes=1GiB"
 SUSPECT_S = 15
+# The end of a session frees the files that are open and have no name. PostgreSQL keeps such files.
+REMOVED_FILES_FREED = "open files are lost"
 # Full disks explain each errno.
 EFFECT_OF_ERRNO = {errno.EDQUOT: Effect.QUOTA, errno.ETIMEDOUT: Effect.OUTAGE, errno.EHOSTUNREACH: Effect.OUTAGE,
                    errno.ECONNRESET: Effect.OUTAGE}
@@ -129,7 +131,8 @@ class Volume(threading.Thread):
 
     def check_log(self) -> None:
         for line in self.host.new_losses():
-            if not self.unexplained_loss and not self.cause_of_loss():
+            more = Effect.OUTAGE if line.endswith(REMOVED_FILES_FREED) else Effect(0)
+            if not self.unexplained_loss and not self.cause_of_loss(more):
                 self.unexplained_loss = f"{self.host.name} logs a loss that no fault allows: {line}"
                 self.timeline.say(f"  {self.unexplained_loss}")
 
