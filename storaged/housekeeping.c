@@ -36,7 +36,6 @@
 #define SECOND		   1.0
 #define GRANTS_EVERY	   60u /* seconds */
 #define TRIM_EVERY	   10u
-#define SETTLED_AFTER	   30u
 #define GRANT_LIFE_NS	   (24 * 3600 * NS_PER_SEC)
 #define RECLAIM_MANY	   256u
 #define RECLAIM_MUCH_BYTES (256 * KIB)
@@ -431,10 +430,11 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	struct housekeeping *housekeeping = timer->data;
 	const struct housekeeping_deps *deps = &housekeeping->deps;
 	bool leads = runtime_leader(deps->rt, NULL) == runtime_self(deps->rt);
+	const uint64_t reserve_bytes = deps->rt->config->storage.reserve_bytes;
 
 	(void)events;
 	tell_status(housekeeping);
-	state_keep_room(deps->state, deps->rt->config->storage.reserve_bytes);
+	state_keep_room(deps->state, reserve_bytes);
 	watch_disk(deps);
 	catch_up(housekeeping);
 	housekeeping->events->tick(housekeeping->ctx, leads);
@@ -451,8 +451,11 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	 */
 	if (housekeeping->ticks % TRIM_EVERY == 0)
 		malloc_trim(0);
-	if (housekeeping->ticks == SETTLED_AFTER)
-		state_settled(deps->state);
+	if (packs_tick(deps->packs, reserve_bytes) != RFS_ERR_OK) {
+		log_error("packs: data that was not synced is damaged; "
+			  "restarting to take it from the log");
+		runtime_fail(deps->rt, RFS_ERR_CORRUPT);
+	}
 	if (!ev_is_active(&housekeeping->compacting))
 		ev_timer_again(loop, &housekeeping->compacting);
 	want_checkpoint(housekeeping);

@@ -116,7 +116,7 @@ enum rfs_err loop_open(struct storaged *s)
 void loop_close(struct storaged *s, bool clean)
 {
 	parts_free(s);
-	close_disk(s, clean);
+	close_disk(s, clean && !s->failed);
 }
 
 /* --- running --- */

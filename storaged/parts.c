@@ -196,12 +196,15 @@ static bool make_bucket(struct storaged *s)
 
 static bool make_sweep(struct storaged *s)
 {
-	s->freed_poll = (struct freed_poll){
+	s->chunk_poll = (struct chunk_poll){
 		.rt = &s->rt,
 		.state = s->state,
 		.cluster = s->cluster,
 		.members = &s->members,
 		.chunk_gc = s->chunk_gc,
+		.packs = s->packs,
+		.checkpoint = s->checkpoint,
+		.bad_chunks = &s->bad_chunks,
 	};
 	s->sweep = sweep_new(&(struct sweep_deps){
 		.rt = &s->rt,
@@ -212,7 +215,7 @@ static bool make_sweep(struct storaged *s)
 		.chunk_gc = s->chunk_gc,
 		.read_barrier = s->read_barrier,
 		.disk_full = &s->disk_full,
-		.poll = &s->freed_poll,
+		.poll = &s->chunk_poll,
 	});
 	return s->sweep != NULL;
 }
@@ -773,6 +776,7 @@ static void make_control(struct storaged *s)
 				.chunk_gc = s->chunk_gc,
 				.backfill = s->backfill,
 				.compactor = s->compactor,
+				.poll = &s->chunk_poll,
 				.missing = s->missing,
 				.disk_usage = s->disk_usage,
 				.tree_usage = s->tree_usage,

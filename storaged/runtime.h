@@ -37,7 +37,7 @@ struct runtime {
 };
 
 /* The state cannot go on. The loop stops, and the supervisor restarts storaged.
- * After CORRUPT or INVALID, the next start rebuilds the state. */
+ * The next start rebuilds the state. */
 static inline void runtime_fail(const struct runtime *rt, enum rfs_err why)
 {
 	rt->on_fail(rt->ctx, why);

@@ -20,7 +20,7 @@
 #include "storaged/auth/roll.h"
 #include "storaged/core/objects/backlog_wait.h"
 #include "storaged/counters.h"
-#include "storaged/data/freed_poll.h"
+#include "storaged/data/chunk_poll.h"
 #include "storaged/data/bad_chunks.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/data/salvage.h"
@@ -97,7 +97,7 @@ struct storaged {
 
 	struct chunk_gc *chunk_gc;
 	struct sweep *sweep;
-	struct freed_poll freed_poll;
+	struct chunk_poll chunk_poll;
 	struct agreement *agreement;
 	struct putqueue *putqueue;
 	struct staging *staging;

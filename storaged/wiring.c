@@ -50,9 +50,6 @@ void wiring_fail(void *ctx, enum rfs_err why)
 	if (s->failed)
 		return;
 	log_error("cannot continue with this state: %s", rfs_err_text(why));
-	/* The next start would find the same damage. */
-	if (why == RFS_ERR_CORRUPT || why == RFS_ERR_INVALID)
-		state_condemn(s->state);
 	s->failed = true;
 	ev_break(s->loop, EVBREAK_ALL);
 }

@@ -657,7 +657,6 @@ bool chunk_scrub_is_complete(const struct chunk_scrub *scrub)
 {
 	return scrub->is_caught_up && !scrub->is_cut_off &&
 	       bad_chunks_is_complete(scrub->deps.bad_chunks) &&
-	       state_unkept_count(scrub->deps.state) == 0 &&
 	       backfill_is_whole(scrub->deps.backfill);
 }
 

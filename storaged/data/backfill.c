@@ -80,14 +80,12 @@ struct backfill {
 	int64_t sync_raw_ns; /* the note should be stored by then; 0: no need */
 	int64_t turn_raw_ns, away_until_raw_ns;
 	bool has_sampled;
-	bool is_full;  /* the disk, at the last turn */
-	bool was_full; /* the disk, while data was not kept */
+	bool is_full; /* the disk, at the last turn */
 	uint64_t walked_count;
 
 	bool walking;
 	bool is_stuck;	  /* the walk lacks room or a peer for a chunk */
 	uint64_t end;	  /* chunks from here on came after the walk began */
-	uint64_t unkept;  /* when the walk began */
 	uint64_t missing; /* in this walk, or the last; and of those: */
 	uint64_t fetched;
 	uint64_t failed;
@@ -111,7 +109,6 @@ struct backfill {
 		bool has_queued_all; /* each chunk waits or has a place */
 	} store;
 	uint64_t failed_stored; /* of `failed`: they have a place there */
-	uint64_t failed_logged; /* or else a replay of the log brings them */
 	uint32_t doublings;
 	uint64_t walks;	    /* begun */
 	bool may_find_all;  /* RETURNING: this walk can prove it, */
@@ -305,14 +302,6 @@ static void walk_again(struct backfill *b)
 			     : clock_raw_ns() + (RETRY_WAIT_NS << b->doublings);
 }
 
-/* Its data came in an entry after the newest checkpoint. */
-static bool is_in_log(const struct backfill *b, uint64_t chunk)
-{
-	return chunk & MACHINE_CHUNK_INLINE &&
-	       (chunk & ~MACHINE_CHUNK_INLINE) >> 8 >
-		       checkpoint_newest(b->deps.checkpoint)->index;
-}
-
 static void count_outcome(struct backfill *b, const struct wanted *wanted,
 			  bool is_kept)
 {
@@ -327,8 +316,6 @@ static void count_outcome(struct backfill *b, const struct wanted *wanted,
 	b->fetched += is_kept;
 	b->failed += !is_kept;
 	b->failed_stored += !is_kept && wanted->has_place;
-	b->failed_logged +=
-		!is_kept && !wanted->has_place && is_in_log(b, wanted->chunk);
 }
 
 /* A chunk may have arrived, and found no room. */
@@ -356,16 +343,13 @@ static bool may_fetch(const struct backfill *b)
 	return fetch_has_room(b->deps.fetch) && b->wanted_count < WANTED_MAX;
 }
 
-/* The reserve of a full disk takes only data that blocks checkpoints (D4). A
- * later walk finds the rest. */
+/* A later walk finds the chunks for which there is no room. */
 static void fetch_wanted(struct backfill *b, struct wanted wanted,
 			 const struct query_chunk *known)
 {
 	struct wanted *slot = b->wanted;
 
-	if ((*b->deps.disk_full &&
-	     !(is_in_log(b, wanted.chunk) && packs_has_room(b->deps.packs))) ||
-	    !cache_has_room(b->deps.cache)) {
+	if (*b->deps.disk_full || !cache_has_room(b->deps.cache)) {
 		b->again = true;
 		bad_chunks_failed(b->deps.bad_chunks, wanted.chunk, false);
 		count_outcome(b, &wanted, false);
@@ -655,22 +639,11 @@ static void end_walk(struct backfill *b)
 	b->walking = false;
 	b->incomplete = b->again;
 	b->lost_count =
-		b->caught_up && !*b->deps.disk_full && enough_were_asked(b)
-			? b->failed
-			: 0;
+		!*b->deps.disk_full && enough_were_asked(b) ? b->failed : 0;
 	if (b->missing > 0)
 		log_notice("backfill: %" PRIu64 " chunks were missing, %" PRIu64
 			   " still are",
 			   b->missing, b->failed);
-	/* Data lost during the walk may lie where it had already looked, or
-	 * beyond its end. */
-	if (state_unkept_count(b->deps.state) > b->unkept) {
-		walk_again(b);
-		return;
-	}
-	/* A lost chunk or a damaged object must not stop checkpoints. */
-	const bool log_may_help = b->failed_logged > 0;
-
 	if (b->failed > b->failed_stored || b->failed == 0 ||
 	    b->store.damaged_count == 0)
 		b->doublings = 0;
@@ -680,20 +653,9 @@ static void end_walk(struct backfill *b)
 	b->again &= b->failed == 0 || (b->covers_all && !*b->deps.disk_full);
 	if (b->failed > 0)
 		walk_again(b);
-	if (!log_may_help)
-		state_unkept_reset(b->deps.state);
 	b->has_found_all = b->may_find_all && b->missing == 0;
 	/* A fetched chunk may not have been kept: another walk tells. */
 	b->again |= b->store.mode == CATALOG_RETURNING && !b->has_found_all;
-	/* The log may still have what no peer has. A second replay helps only
-	 * if the disk has got room since the first. */
-	if (log_may_help && b->caught_up &&
-	    (!*b->deps.disk_full || packs_has_room(b->deps.packs)) &&
-	    enough_were_asked(b) &&
-	    (state_must_replay(b->deps.state) ||
-	     (b->was_full && !*b->deps.disk_full &&
-	      state_unkept_count(b->deps.state) > 0)))
-		runtime_fail(b->deps.rt, RFS_ERR_CORRUPT);
 	if (b->covers_all && (b->failed == 0 || enough_were_asked(b)))
 		set_whole(b, true);
 }
@@ -736,18 +698,17 @@ static bool should_walk(const struct backfill *b)
 {
 	if (b->walking || clock_raw_ns() < b->walk_not_before_ns)
 		return false;
-	return state_unkept_count(b->deps.state) > 0 ||
-	       (b->again && b->caught_up && !(b->whole && *b->deps.disk_full));
+	return b->again && b->caught_up && !(b->whole && *b->deps.disk_full);
 }
 
 static void begin_walk(struct backfill *b, struct kv *kv)
 {
-	if (b->caught_up && !b->has_sampled && !sample_is_here(b, kv)) {
+	if (!b->has_sampled && !sample_is_here(b, kv)) {
 		log_warn("backfill: chunk files have vanished from this disk; "
 			 "looking for all chunks");
 		id_spans_add_all(&b->todo);
 	}
-	b->has_sampled |= b->caught_up;
+	b->has_sampled = true;
 	/* Evicted chunks are needed again. */
 	if (b->store.mode == CATALOG_RETURNING || b->store.damaged_count > 0)
 		id_spans_add_all(&b->todo);
@@ -756,18 +717,16 @@ static void begin_walk(struct backfill *b, struct kv *kv)
 	b->todo.count = 0;
 	b->again = false;
 	b->walking = true;
-	b->covers_all = b->caught_up;
+	b->covers_all = true;
 	b->peer_came = false;
 	b->end = end_now(b);
-	b->unkept = state_unkept_count(b->deps.state);
 	b->missing = 0;
 	b->fetched = 0;
 	b->failed = 0;
 	b->failed_stored = 0;
-	b->failed_logged = 0;
 	b->walks++;
 	b->has_found_all = false;
-	b->may_find_all = b->store.mode == CATALOG_RETURNING && b->caught_up &&
+	b->may_find_all = b->store.mode == CATALOG_RETURNING &&
 			  b->wanted_count == 0 &&
 			  !cache_is_evicting(b->deps.cache);
 }
@@ -798,13 +757,9 @@ static void follow_host(struct backfill *b)
 	if (clock_raw_ns() - b->turn_raw_ns > AWAY_NS)
 		b->away_until_raw_ns = clock_raw_ns() + AWAY_NS;
 	b->turn_raw_ns = clock_raw_ns();
-	b->was_full = state_unkept_count(b->deps.state) > 0 &&
-		      (b->was_full || *b->deps.disk_full);
 	if (b->is_full && !*b->deps.disk_full)
 		b->walk_not_before_ns = 0;
 	b->is_full = *b->deps.disk_full;
-	for (uint64_t chunk; packs_take_damaged(b->deps.packs, &chunk);)
-		bad_chunks_note(b->deps.bad_chunks, chunk);
 	if (packs_take_doubts(b->deps.packs, &b->todo))
 		need_walk(b);
 }
@@ -882,13 +837,15 @@ bool backfill_lacks_only_lost(const struct backfill *b)
 
 bool backfill_is_whole(const struct backfill *b)
 {
-	return b->whole;
+	return b->whole && !packs_have_doubts(b->deps.packs);
 }
 
 uint64_t backfill_found_all(const struct backfill *b, uint64_t mode_index)
 {
 	return b->has_found_all && b->store.mode_index == mode_index &&
-			       state_unkept_count(b->deps.state) == 0 &&
+			       packs_least_unwritten(b->deps.packs) ==
+				       UINT64_MAX &&
+			       backfill_is_whole(b) &&
 			       bad_chunks_count(b->deps.bad_chunks) == 0 &&
 			       !state_went_back(b->deps.state)
 		       ? b->walks
@@ -970,7 +927,6 @@ bool backfill_has_work(const struct backfill *b)
 {
 	return b->incomplete || b->again || *b->deps.disk_full ||
 	       bad_chunks_count(b->deps.bad_chunks) > 0 ||
-	       state_unkept_count(b->deps.state) > 0 ||
 	       fetch_active(b->deps.fetch) > 0;
 }
 

@@ -92,7 +92,8 @@ static enum copy_check_result result_of(const struct copy_check *check,
 enum copy_check_result copy_check_find(struct copy_check *check, uint64_t chunk,
 				       const uint8_t sha256[HASH_BYTES])
 {
-	if (chunks_was_put(check->deps.chunks, chunk, sha256))
+	if (chunks_was_put(check->deps.chunks, chunk, sha256) ||
+	    packs_is_unwritten(check->deps.packs, chunk))
 		return COPY_CHECK_MATCHES;
 	if (check->is_under_way)
 		return COPY_CHECK_UNKNOWN;

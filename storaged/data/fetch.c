@@ -366,7 +366,7 @@ static bool is_worth_writing(const struct job *job)
 	if (job->is_cold && (fetch->behind_bytes >= BEHIND_MAX_BYTES ||
 			     fetch->deps.rt->config->objects.cache_bytes == 0))
 		return false;
-	return cache_has_room(fetch->deps.cache);
+	return cache_admits_logged(fetch->deps.cache);
 }
 
 static void take_proven(struct job *job)

@@ -12,7 +12,7 @@
 #include "common/units.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/data/chunk_gc.h"
-#include "storaged/data/freed_poll.h"
+#include "storaged/data/chunk_poll.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/state.h"
@@ -150,9 +150,9 @@ static bool judge_slice(struct sweep *sweep, struct kv *kv)
 /* They may not answer, so the own state has to judge these chunks later. */
 static void ask_peers(struct sweep *sweep)
 {
-	const size_t count = MIN(sweep->count, FREED_POLL_CHUNKS_MAX);
+	const size_t count = MIN(sweep->count, CHUNK_POLL_CHUNKS_MAX);
 
-	if (freed_poll_ask(sweep->deps.poll,
+	if (chunk_poll_ask(sweep->deps.poll,
 			   sweep->batch + sweep->count - count, count))
 		sweep->count -= count;
 	sweep->is_owed = true;
@@ -261,7 +261,7 @@ void sweep_tick(struct sweep *sweep)
 	    packs.bad_indexes > sweep->bad_indexes)
 		owe(sweep);
 	sweep->bad_indexes = packs.bad_indexes;
-	freed_poll_tick(deps->poll, *deps->disk_full);
+	chunk_poll_tick(deps->poll, *deps->disk_full);
 	if (ev_is_active(&sweep->turn) || !is_due(sweep, &packs))
 		return;
 	sweep->is_owed = false;

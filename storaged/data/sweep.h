@@ -7,7 +7,7 @@
  * one pack or of a few directories in memory.
  *
  * A node that is stuck on a full disk sweeps again and again, and lets its
- * peers judge (freed_poll.h).
+ * peers judge (chunk_poll.h).
  */
 #ifndef RAFTFS_STORAGED_DATA_SWEEP_H
 #define RAFTFS_STORAGED_DATA_SWEEP_H
@@ -24,7 +24,7 @@ struct sweep_deps {
 	struct chunks *chunks;
 	struct chunk_gc *chunk_gc;
 	struct read_barrier *read_barrier;
-	struct freed_poll *poll;
+	struct chunk_poll *poll;
 	const bool *disk_full;
 };
 

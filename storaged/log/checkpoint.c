@@ -49,6 +49,9 @@ struct checkpoint {
 	struct sync_job sync;
 	struct copy_job copy;
 
+	struct deltas_sync plan; /* see follow_plan() */
+	bool has_plan;
+
 	bool wanted;
 	bool base_wanted;
 	bool is_damaged;
@@ -254,33 +257,69 @@ static void begin_sync(struct checkpoint *cp, bool has_changes,
 		.has_changes = has_changes,
 		.begins_base = begins_base,
 		.packs = packs_sync_begin(cp->deps.packs),
+		.deltas = cp->plan,
 	};
 	CHECK(cp->sync.packs != NULL);
-	if (has_changes)
-		deltas_sync_begin(cp->deltas, state_env(cp->deps.state),
-				  &cp->sync.deltas);
+	cp->has_plan &= !has_changes && !begins_base;
 	work_submit(cp->deps.pool, &cp->sync.work);
 }
 
-/* Data that could not be kept, or that a failed sync left in doubt, is durable
- * in the log alone (D4). */
-static bool lacks_data(const struct checkpoint *cp)
+static void make_plan(struct checkpoint *cp)
 {
-	return state_unkept_count(cp->deps.state) > 0 ||
-	       packs_must_copy(cp->deps.packs);
+	deltas_sync_begin(cp->deltas, state_env(cp->deps.state), &cp->plan);
+	cp->has_plan = cp->plan.note.mark.index > checkpoint_newest(cp)->index;
+}
+
+/* Unwritten data is durable in the log alone (D4). */
+static bool needs_log(const struct checkpoint *cp, uint64_t index)
+{
+	return packs_least_unwritten(cp->deps.packs) <
+	       (MACHINE_CHUNK_INLINE | (index + 1) << 8);
+}
+
+/* On a full disk, the newest entries may always have unwritten data. So the
+ * checkpoint's index is fixed first, and later entries do not delay it. */
+static void follow_plan(struct checkpoint *cp)
+{
+	if (!cp->wanted || deltas_have_gap(cp->deltas))
+		return;
+	if (!cp->has_plan)
+		make_plan(cp);
+	else if (!needs_log(cp, cp->plan.note.mark.index))
+		begin_sync(cp, true, false);
 }
 
 /* A state that waits for a peer's base is too old. */
 static bool may_begin(const struct checkpoint *cp)
 {
-	return !lacks_data(cp) && deltas_tail(cp->deltas)->index >=
-					  MAX(checkpoint_newest(cp)->index, 1);
+	return !packs_block_checkpoints(cp->deps.packs) &&
+	       deltas_tail(cp->deltas)->index >=
+		       MAX(checkpoint_newest(cp)->index, 1);
 }
 
 static bool lacks_base(const struct checkpoint *cp)
 {
 	return deltas_have_gap(cp->deltas) && !cp->copy.is_running &&
 	       !base_fits(cp);
+}
+
+static void begin_at_tail(struct checkpoint *cp, bool tries_base)
+{
+	const bool has_gap = deltas_have_gap(cp->deltas);
+	const bool begins_base = tries_base && begin_base(cp);
+	const bool has_news =
+		cp->wanted && !has_gap &&
+		deltas_tail(cp->deltas)->index > checkpoint_newest(cp)->index;
+
+	cp->wanted = false;
+	cp->last_raw_ns = clock_raw_ns();
+	if (!begins_base && (!has_news || cp->has_stopped)) {
+		release_chunks(cp);
+		return;
+	}
+	if (!has_gap)
+		make_plan(cp);
+	begin_sync(cp, !has_gap, begins_base);
 }
 
 static void begin_wanted(struct checkpoint *cp)
@@ -299,19 +338,14 @@ static void begin_wanted(struct checkpoint *cp)
 		return;
 	}
 	cp->events->commit(cp->ctx);
+	if (tries_base && base_fits(cp))
+		packs_write_all(cp->deps.packs);
 	if (!may_begin(cp))
 		return;
-	const bool begins_base = tries_base && begin_base(cp);
-	const bool has_news =
-		cp->wanted && !has_gap &&
-		deltas_tail(cp->deltas)->index > checkpoint_newest(cp)->index;
-
-	cp->wanted = false;
-	cp->last_raw_ns = clock_raw_ns();
-	if (begins_base || (has_news && !cp->has_stopped))
-		begin_sync(cp, !has_gap, begins_base);
+	if (needs_log(cp, deltas_tail(cp->deltas)->index))
+		follow_plan(cp);
 	else
-		release_chunks(cp);
+		begin_at_tail(cp, tries_base);
 }
 
 static void go_on(struct checkpoint *cp)
@@ -343,8 +377,7 @@ struct checkpoint *checkpoint_new(const struct checkpoint_deps *deps,
 	cp->ctx = ctx;
 	cp->deltas = state_deltas(deps->state);
 	cp->copy.cp = cp;
-	cp->is_damaged =
-		state_how_started(deps->state) == STATE_START_BAD_CHECKPOINT;
+	cp->is_damaged = state_has_bad_checkpoint(deps->state);
 	cp->released_index = checkpoint_newest(cp)->index;
 	return cp;
 }
@@ -367,6 +400,7 @@ void checkpoint_when_idle(struct checkpoint *cp, void (*call)(void *ctx),
 {
 	CHECK(*cp->deps.restoring && !cp->idle);
 	atomic_store(&cp->copy.stop, true);
+	cp->has_plan = false;
 	cp->idle = call;
 	cp->idle_ctx = ctx;
 	go_on(cp);
@@ -394,7 +428,9 @@ static bool base_is_due(const struct checkpoint *cp, bool disk_full)
 
 static bool awaits_room(const struct checkpoint *cp)
 {
-	return (lacks_data(cp) && !cp->copy.is_running) || lacks_base(cp);
+	return (packs_block_checkpoints(cp->deps.packs) &&
+		!cp->copy.is_running) ||
+	       lacks_base(cp);
 }
 
 void checkpoint_tick(struct checkpoint *cp, bool disk_full)

@@ -92,13 +92,6 @@ static void replace_state(const struct restore_deps *deps,
 	deps->restored(deps->ctx, changed);
 }
 
-/* The next start removes the old state first, and so needs less room. */
-static void start_anew(const struct restore_deps *deps, enum rfs_err err)
-{
-	state_condemn(deps->state);
-	runtime_fail(deps->rt, err);
-}
-
 static void on_received(struct work *work)
 {
 	struct restore *restore = (struct restore *)work;
@@ -108,10 +101,11 @@ static void on_received(struct work *work)
 	close(restore->fd);
 	packs_sync_end(deps->packs, restore->sync, restore->sync_err);
 	*deps->restoring = false;
+	/* A start removes the old state first, and so needs less room. */
 	if (err == RFS_ERR_OK)
 		replace_state(deps, &restore->changed);
 	else if (restore->has_replaced)
-		start_anew(deps, err);
+		runtime_fail(deps->rt, err);
 	if (!*deps->rt->failed)
 		raftd_link_restored(deps->raftd_link, restore->meta.index, err);
 	free(restore);
@@ -134,7 +128,7 @@ static void begin(void *ctx)
 	work_submit(deps->pool, &restore->work);
 }
 
-/* raftd repeats its request after start_anew(). */
+/* raftd repeats its request after such a start. */
 static bool is_restored(const struct restore_deps *deps,
 			const struct snapshot_meta *meta)
 {

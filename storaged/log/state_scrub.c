@@ -219,9 +219,7 @@ struct state_scrub *state_scrub_new(const struct state_scrub_deps *deps)
 	scrub->count = state_was_scanned(deps->state);
 	scrub->last_raw_ns = clock_raw_ns();
 	scrub->due_raw_ns = scrub->last_raw_ns + REST_LEAST_NS;
-	if (state_how_started(deps->state) != STATE_START_AFTER_DEATH)
-		scrub->checkpoint_due_raw_ns =
-			scrub->last_raw_ns + CHECKPOINT_FIRST_NS;
+	scrub->checkpoint_due_raw_ns = scrub->last_raw_ns + CHECKPOINT_FIRST_NS;
 	return scrub;
 }
 

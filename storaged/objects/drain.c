@@ -24,7 +24,7 @@ static bool sync_after(struct drain *drain, uint64_t walk)
 	const uint64_t syncs = checkpoint_pack_syncs(drain->checkpoint);
 
 	if (drain->walk == walk && syncs > drain->syncs_before)
-		return !packs_must_copy(drain->packs);
+		return !packs_block_checkpoints(drain->packs);
 	if (checkpoint_is_running(drain->checkpoint))
 		return false;
 	drain->walk = walk;

@@ -201,8 +201,7 @@ static void refuse(struct opening *opening, enum rfs_err err,
 static bool is_whole(const struct views_deps *deps)
 {
 	return !*deps->restoring && backfill_is_whole(deps->backfill) &&
-	       backfill_lacks_only_lost(deps->backfill) &&
-	       state_unkept_count(deps->state) == 0;
+	       backfill_lacks_only_lost(deps->backfill);
 }
 
 static enum rfs_err describe(struct backup_view *view,

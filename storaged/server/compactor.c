@@ -175,7 +175,7 @@ static enum waste_need least_need(struct compactor *c)
 	uint32_t open = 0;
 
 	/* Reports are seconds old, and the other disks may have filled too. A
-	 * copy in the log that no disk takes is unreadable until one has room
+	 * copy in the log that no disk takes blocks all checkpoints
 	 * (D4). */
 	if (disk_unused_bytes(chunks_dir_fd(deps->chunks)) < reserve_bytes / 4)
 		return WASTE_NEEDS;

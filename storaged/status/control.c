@@ -13,7 +13,7 @@
 #include "storaged/copies/agreement.h"
 #include "storaged/counters.h"
 #include "storaged/data/backfill.h"
-#include "storaged/data/freed_poll.h"
+#include "storaged/data/chunk_poll.h"
 #include "storaged/enroll/inviting.h"
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
@@ -290,14 +290,15 @@ enum rfs_err control_reply(void *ctx,
 	return err;
 }
 
-static void fill_freed(const struct control_deps *deps,
-		       const DistributedFs__ControlRequest *asked)
+static void fill_polled(const struct control_deps *deps,
+			const DistributedFs__ControlRequest *asked)
 {
-	static uint8_t is_freed[FREED_POLL_CHUNKS_MAX];
+	static struct chunk_poll_facts facts;
+	const size_t count = asked->n_chunks;
 
-	freed_poll_answer(deps->state, asked->chunks, asked->n_chunks,
-			  is_freed);
-	status.freed_chunks = (ProtobufCBinaryData){asked->n_chunks, is_freed};
+	chunk_poll_answer(deps->data.poll, asked->chunks, count, &facts);
+	status.freed_chunks = (ProtobufCBinaryData){count, facts.is_freed};
+	status.durable_chunks = (ProtobufCBinaryData){count, facts.is_durable};
 }
 
 void control_report(struct control_deps *deps,
@@ -311,8 +312,8 @@ void control_report(struct control_deps *deps,
 	request.load = asked == NULL ? NULL : asked->load;
 	request.copies = asked == NULL ? NULL : asked->copies;
 	control_reply_settle(reply, answer(deps, &request, reply));
-	if (asked != NULL && asked->n_chunks <= FREED_POLL_CHUNKS_MAX)
-		fill_freed(deps, asked);
+	if (asked != NULL && asked->n_chunks <= CHUNK_POLL_CHUNKS_MAX)
+		fill_polled(deps, asked);
 	reply->supervisor = reports_supervisor(deps->peers.reports);
 	reply->raft = pagestatus_raft(deps->rt, deps->peers.members);
 	reply->timesync = pagestatus_clock(deps->rt);

@@ -23,6 +23,7 @@ struct control_data {
 	const struct chunk_gc *chunk_gc;
 	const struct backfill *backfill;
 	const struct compactor *compactor;
+	const struct chunk_poll *poll;
 	struct missing *missing;
 	struct disk_usage *disk_usage;
 	struct tree_usage *tree_usage;

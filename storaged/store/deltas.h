@@ -63,8 +63,9 @@ struct deltas_sync {
  * follow at once. IO, NOSPC: nothing has changed. */
 RFS_MUST_USE enum rfs_err deltas_split(struct deltas *deltas);
 
-/* There must be no gap. env has no write transaction. run blocks, on any
- * thread; skip it if the packs could not be synced (D1). end returns the
+/* There must be no gap. env has no write transaction. begin changes nothing,
+ * and its result holds until the next split, checkpoint or restore. run blocks,
+ * on any thread; skip it if the packs could not be synced (D1). end returns the
  * outcome. */
 void deltas_sync_begin(struct deltas *deltas, struct lmdbkv *env,
 		       struct deltas_sync *sync);

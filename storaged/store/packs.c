@@ -20,6 +20,7 @@
 #include "storaged/store/packrecord.h"
 #include "storaged/store/packset.h"
 #include "storaged/store/packsync.h"
+#include "storaged/store/unwritten.h"
 
 #define RECORD_HEAD_BYTES PACKRECORD_HEAD_BYTES
 #define PACK_RECORDS 65536u /* so many live ones fill a pack too */
@@ -33,7 +34,7 @@
 #define TRIM_SHARE 256u /* a pack is trimmed for this part of it, */
 #define TRIM_MIN_BYTES 4096u /* and at least so much */
 #define TASKS_MAX 4u /* indexes and trims in one sync */
-#define DAMAGED_MAX 256u /* ids wait for their repair; the scrub finds others */
+#define UNWRITTEN_TICKS 5u /* so long the peers have to take a record over */
 /* Indexes leave this much of the disk to the log and the state. */
 #define INDEX_SPARE_BYTES (16 * MIB)
 
@@ -63,16 +64,17 @@ struct packs {
 	bool index_failed; /* the last one that was written */
 	uint64_t good_sync; /* the last that succeeded, as syncs_begun counts */
 	uint64_t failed_syncs;
-	uint64_t lost; /* live records found damaged, until packs_lost_reset() */
-	uint64_t damaged[DAMAGED_MAX];
-	uint32_t damaged_count;
+	bool has_lost; /* a record that only the log can bring back */
 	struct packsync_mark mark; /* as found at open, but for its note */
 	bool has_mark; /* false: an older version left these packs */
 	uint32_t last_number; /* the highest ever used */
 	/* Records at the end of the last pack that are not written yet. */
 	uint8_t *tail;
 	uint64_t tail_bytes;
-	uint64_t unwritten; /* of such, dropped since packs_flush() */
+	struct table unwritten;
+	bool has_warned; /* of those, since the disk last had room */
+	uint64_t ticks;
+	uint64_t reserve_bytes;
 	struct recent *recent;
 };
 
@@ -110,9 +112,11 @@ static enum rfs_err add_record(struct packs *packs, uint64_t id, uint32_t bytes)
 
 	if (recent_of(packs, id)->id == id)
 		recent_of(packs, id)->bytes = 0;
-	if (err == RFS_ERR_OK)
-		pack->file_bytes += packrecord_bytes(bytes);
-	return err;
+	if (err != RFS_ERR_OK)
+		return err;
+	pack->file_bytes += packrecord_bytes(bytes);
+	unwritten_remove(&packs->unwritten, id);
+	return RFS_ERR_OK;
 }
 
 static void doubt(struct packs *packs, uint64_t id)
@@ -169,7 +173,6 @@ static void index_found(struct packs *packs, struct pack *pack)
 static enum rfs_err load_pack(struct packs *packs, uint32_t number)
 {
 	struct pack *pack = packset_append(packs->set, number);
-	bool is_torn;
 
 	if (!pack)
 		return RFS_ERR_NOMEM;
@@ -180,10 +183,9 @@ static enum rfs_err load_pack(struct packs *packs, uint32_t number)
 	pack->durable_bytes = proven_bytes(packs, pack);
 	pack->found = true;
 	packs->last_number = MAX(packs->last_number, number);
-	err = packset_load(packs->set, pack, &is_torn);
+	err = packset_load(packs->set, pack);
 	if (err != RFS_ERR_OK)
 		return err;
-	packs->lost += is_torn && packs->has_mark;
 	if (!pack->index && pack_is_durable(pack) && has_room_for_index(packs))
 		index_found(packs, pack);
 	return RFS_ERR_OK;
@@ -312,6 +314,7 @@ void packs_close(struct packs *packs)
 {
 	if (!packs)
 		return;
+	unwritten_fini(&packs->unwritten);
 	free(packs->tail);
 	free(packs->recent);
 	free(packs->compaction.places);
@@ -335,17 +338,25 @@ bool packs_take_doubts(struct packs *packs, struct id_spans *ids)
 	return has_some;
 }
 
-bool packs_take_damaged(struct packs *packs, uint64_t *id)
+bool packs_have_doubts(const struct packs *packs)
 {
-	if (packs->damaged_count == 0)
-		return false;
-	*id = packs->damaged[--packs->damaged_count];
-	return true;
+	return packs->set->doubts.count > 0;
 }
 
 /* --- records --- */
 
-/* Records that could not be written are not here. */
+static void keep_unwritten(struct packs *packs, uint64_t id, const void *data,
+			   uint32_t bytes)
+{
+	if (!packs->has_warned)
+		log_warn("packs: the disk takes no more small data; it stays in "
+			 "the log until there is room, or other nodes have it");
+	packs->has_warned = true;
+	packs_delete(packs, id);
+	unwritten_add(&packs->unwritten, id, (struct bytes){data, bytes},
+		      packs->ticks);
+}
+
 static void drop_tail(struct packs *packs, struct pack *pack, uint64_t bytes)
 {
 	struct packrecord_head head;
@@ -356,11 +367,10 @@ static void drop_tail(struct packs *packs, struct pack *pack, uint64_t bytes)
 		const struct pack_place *found =
 			packindex_find(&pack->table, head.id);
 
-		if (!found || found->offset != pack->file_bytes + at)
-			continue;
-		packs_delete(packs, head.id);
-		doubt(packs, head.id);
-		packs->unwritten++;
+		if (found && found->offset == pack->file_bytes + at)
+			keep_unwritten(packs, head.id,
+				       packs->tail + at + RECORD_HEAD_BYTES,
+				       head.bytes);
 	}
 }
 
@@ -379,7 +389,7 @@ static enum rfs_err write_end(struct packs *packs, struct pack *pack,
 	return err;
 }
 
-static void write_tail(struct packs *packs)
+void packs_flush(struct packs *packs)
 {
 	const struct bytes tail = {packs->tail, packs->tail_bytes};
 
@@ -392,19 +402,10 @@ static void write_tail(struct packs *packs)
 		drop_tail(packs, pack, tail.bytes);
 }
 
-uint64_t packs_flush(struct packs *packs)
-{
-	write_tail(packs);
-	uint64_t unwritten = packs->unwritten;
-
-	packs->unwritten = 0;
-	return unwritten;
-}
-
 /* A fresh pack at the end of the list. */
 static enum rfs_err start_pack(struct packs *packs)
 {
-	write_tail(packs);
+	packs_flush(packs);
 	struct pack *pack = packset_append(packs->set, packs->last_number + 1);
 
 	if (!pack)
@@ -431,12 +432,6 @@ static enum rfs_err have_room(struct packs *packs)
 	return start_pack(packs);
 }
 
-bool packs_has_room(const struct packs *packs)
-{
-	return disk_free_bytes(packs->set->dir_fd) >
-	       packrecord_bytes(PACKS_RECORD_MAX);
-}
-
 bool packs_has(const struct packs *packs, uint64_t id)
 {
 	return packs_record_bytes(packs, id) > 0;
@@ -444,7 +439,17 @@ bool packs_has(const struct packs *packs, uint64_t id)
 
 uint32_t packs_record_bytes(const struct packs *packs, uint64_t id)
 {
-	return packset_find(packs->set, id).bytes;
+	const struct unwritten *record = table_find(&packs->unwritten, id);
+
+	return record ? record->bytes : packset_find(packs->set, id).bytes;
+}
+
+bool packs_is_durable(const struct packs *packs, uint64_t id)
+{
+	const struct pack_place place = packset_find(packs->set, id);
+
+	return place.bytes > 0 &&
+	       place.offset < find_pack(packs, place.pack)->durable_bytes;
 }
 
 /* Only what is in memory; a file system that cannot tell has it all there, or
@@ -482,7 +487,13 @@ enum rfs_err packs_get(struct packs *packs, uint64_t id, void *data,
 		       uint32_t size, uint32_t *bytes)
 {
 	const struct pack_place found = packs_locate(packs, id);
+	const struct unwritten *record = table_find(&packs->unwritten, id);
 
+	if (record && record->bytes <= size) {
+		memcpy(data, record->image + RECORD_HEAD_BYTES, record->bytes);
+		*bytes = record->bytes;
+		return RFS_ERR_OK;
+	}
 	if (found.bytes == 0)
 		return RFS_ERR_NOENT;
 	if (found.bytes > size)
@@ -549,7 +560,7 @@ enum rfs_err packs_read(struct packs_record *record, void *data)
 
 struct pack_place packs_locate(struct packs *packs, uint64_t id)
 {
-	write_tail(packs);
+	packs_flush(packs);
 	return packset_find(packs->set, id);
 }
 
@@ -592,16 +603,6 @@ static enum rfs_err append_image(struct packs *packs, uint64_t id,
 	return err == RFS_ERR_OK ? add_record(packs, id, bytes) : err;
 }
 
-static enum rfs_err count_put(struct packs *packs, uint64_t id, uint32_t bytes,
-			      enum rfs_err err)
-{
-	if (err == RFS_ERR_OK)
-		packs->put_bytes += MOVE_BYTES + bytes;
-	else
-		doubt(packs, id);
-	return err;
-}
-
 enum rfs_err packs_put(struct packs *packs, uint64_t id, const void *data,
 		       uint32_t bytes)
 {
@@ -618,26 +619,35 @@ enum rfs_err packs_replace(struct packs *packs, uint64_t id, const void *data,
 	uint8_t *image = calloc(1, packrecord_bytes(bytes));
 	enum rfs_err err = RFS_ERR_NOMEM;
 
-	write_tail(packs);
+	packs_flush(packs);
 	if (image) {
 		packrecord_make(image, id, data, bytes);
 		err = append_image(packs, id, image, bytes);
 	}
 	free(image);
-	return count_put(packs, id, bytes, err);
+	packs->put_bytes += MOVE_BYTES + bytes;
+	return err;
 }
 
-enum rfs_err packs_put_later(struct packs *packs, uint64_t id, const void *data,
-			     uint32_t bytes)
+/* The second half of the reserve is for the log and the state. */
+static bool is_short(const struct packs *packs)
+{
+	return disk_free_bytes(packs->set->dir_fd) < packs->reserve_bytes / 2;
+}
+
+static enum rfs_err put_in_tail(struct packs *packs, uint64_t id,
+				const void *data, uint32_t bytes)
 {
 	uint64_t all = packrecord_bytes(bytes);
 
 	if (!packs->tail)
 		packs->tail = malloc(TAIL_BYTES);
-	if (!packs->tail || all > TAIL_BYTES / 4 || packs_has(packs, id))
-		return packs_put(packs, id, data, bytes);
 	if (packs->tail_bytes + all > TAIL_BYTES)
-		write_tail(packs);
+		packs_flush(packs);
+	if (packs->tail_bytes == 0 && is_short(packs))
+		return RFS_ERR_NOSPC;
+	if (!packs->tail || all > TAIL_BYTES / 4 || packs_has(packs, id))
+		return packs_replace(packs, id, data, bytes);
 	enum rfs_err err = have_room(packs);
 
 	if (err == RFS_ERR_OK)
@@ -648,12 +658,22 @@ enum rfs_err packs_put_later(struct packs *packs, uint64_t id, const void *data,
 		memset(image, 0, all);
 		packrecord_make(image, id, data, bytes);
 		packs->tail_bytes += all;
+		packs->put_bytes += MOVE_BYTES + bytes;
 	}
-	return count_put(packs, id, bytes, err);
+	return err;
+}
+
+void packs_put_later(struct packs *packs, uint64_t id, const void *data,
+		     uint32_t bytes)
+{
+	if (!packs_is_unwritten(packs, id) && !is_here(packs, id, data, bytes) &&
+	    put_in_tail(packs, id, data, bytes) != RFS_ERR_OK)
+		keep_unwritten(packs, id, data, bytes);
 }
 
 void packs_delete(struct packs *packs, uint64_t id)
 {
+	unwritten_remove(&packs->unwritten, id);
 	packset_delete(packs->set, id);
 }
 
@@ -662,6 +682,9 @@ uint32_t packs_walk(const struct packs *packs, uint32_t from,
 {
 	struct pack *pack = packset_from(packs->set, from);
 
+	for (const struct unwritten *record = table_first(&packs->unwritten);
+	     record && from == 0; record = table_next(&packs->unwritten, record))
+		call(ctx, record->id);
 	if (!pack)
 		return 0;
 	struct pack_place *places = packset_places(packs->set, pack);
@@ -671,6 +694,75 @@ uint32_t packs_walk(const struct packs *packs, uint32_t from,
 		call(ctx, places[i].id);
 	free(places);
 	return pack == packset_last(packs->set) ? 0 : pack->number + 1;
+}
+
+/* --- unwritten records --- */
+
+bool packs_is_unwritten(const struct packs *packs, uint64_t id)
+{
+	return table_find(&packs->unwritten, id) != NULL;
+}
+
+uint64_t packs_least_unwritten(const struct packs *packs)
+{
+	return unwritten_span(&packs->unwritten).first;
+}
+
+size_t packs_list_unwritten(const struct packs *packs, uint64_t *ids,
+			    size_t count_max)
+{
+	size_t count = 0;
+
+	for (const struct unwritten *record = table_first(&packs->unwritten);
+	     record && count < count_max;
+	     record = table_next(&packs->unwritten, record))
+		ids[count++] = record->id;
+	return count;
+}
+
+bool packs_give_up(struct packs *packs, uint64_t id)
+{
+	if (!unwritten_remove(&packs->unwritten, id))
+		return false;
+	doubt(packs, id);
+	return true;
+}
+
+/* NULL: none has waited for so many ticks. */
+static const struct unwritten *oldest_unwritten(const struct packs *packs,
+						uint64_t ticks)
+{
+	const struct unwritten *record = table_first(&packs->unwritten);
+
+	return record && record->since_tick + ticks <= packs->ticks ? record
+								    : NULL;
+}
+
+static bool write_unwritten(struct packs *packs, uint64_t ticks)
+{
+	const struct unwritten *record;
+
+	packs_flush(packs);
+	while ((record = oldest_unwritten(packs, ticks)))
+		if (append_image(packs, record->id, record->image, record->bytes))
+			return false;
+	return true;
+}
+
+bool packs_write_all(struct packs *packs)
+{
+	return write_unwritten(packs, 0);
+}
+
+enum rfs_err packs_tick(struct packs *packs, uint64_t reserve_bytes)
+{
+	packs->ticks++;
+	packs->reserve_bytes = reserve_bytes;
+	if (!is_short(packs))
+		packs->has_warned &= !packs_write_all(packs);
+	else if (!packs->compaction.pack) /* it needs its room */
+		write_unwritten(packs, UNWRITTEN_TICKS);
+	return packs->has_lost ? RFS_ERR_CORRUPT : RFS_ERR_OK;
 }
 
 /* --- indexes and trims, as tasks of a sync --- */
@@ -881,7 +973,7 @@ struct packs_sync *packs_sync_begin(struct packs *packs)
 	CHECK(!packs->syncing);
 	if (!sync)
 		return NULL;
-	write_tail(packs);
+	packs_flush(packs);
 	packs->syncing = true;
 	set->syncs_begun++;
 	sync->mark.number = packs->last_number;
@@ -903,6 +995,11 @@ struct packs_sync *packs_sync_begin(struct packs *packs)
 	plan_tasks(packs, sync);
 	sync->mark.note = packs->mark.note;
 	id_spans_join(&sync->mark.note.unproven, &set->doubts);
+	const struct id_span unwritten = unwritten_span(&packs->unwritten);
+
+	if (unwritten.first <= unwritten.last)
+		id_spans_add(&sync->mark.note.unproven, unwritten.first,
+			     unwritten.last);
 	return sync;
 }
 
@@ -999,23 +1096,13 @@ void packs_finish(struct packs *packs)
 		packs_sync_end(packs, sync, packs_sync_run(sync));
 }
 
-bool packs_must_copy(const struct packs *packs)
+bool packs_block_checkpoints(const struct packs *packs)
 {
 	for (size_t i = 0; i < packs->set->count; i++)
 		if (packs->set->list[i]->failed &&
 		    packs->set->list[i]->fate == PACK_KEPT)
 			return true;
-	return false;
-}
-
-uint64_t packs_lost(const struct packs *packs)
-{
-	return packs->lost;
-}
-
-void packs_lost_reset(struct packs *packs)
-{
-	packs->lost = 0;
+	return packs->has_lost || oldest_unwritten(packs, UNWRITTEN_TICKS);
 }
 
 /* --- compaction --- */
@@ -1064,7 +1151,7 @@ static bool begin_compaction(struct packs *packs)
 			    disk_free_bytes(packs->set->dir_fd) / 2 < pack->live.bytes;
 	if (!pack || packs->lacks_room)
 		return false;
-	write_tail(packs);
+	packs_flush(packs);
 	seal(packs, pack);
 	struct pack_place *places = packset_places(packs->set, pack);
 
@@ -1084,8 +1171,7 @@ static enum rfs_err keep_damaged(struct packs *packs,
 	const struct pack *pack = packs->compaction.pack;
 	uint32_t bad_count = 0;
 
-	if (packs->damaged_count < DAMAGED_MAX)
-		packs->damaged[packs->damaged_count++] = place->id;
+	doubt(packs, place->id);
 	if (!pack->failed)
 		return RFS_ERR_OK;
 	(void)sectors_read_remains(pack->fd, image, RECORD_HEAD_BYTES + place->bytes,
@@ -1121,7 +1207,7 @@ static enum rfs_err move_record(struct packs *packs, uint64_t id)
 		 * until a stored note has the doubt. */
 		packset_delete_older(packs->set, id, pack->number + 1);
 		doubt(packs, id);
-		packs->lost++;
+		packs->has_lost = true;
 	}
 	free(image);
 	return err;
@@ -1137,7 +1223,7 @@ bool packs_compact(struct packs *packs, uint64_t bytes_max)
 		return false;
 	struct pack *pack = job->pack;
 
-	write_tail(packs);
+	packs_flush(packs);
 	while (!err && copied < bytes_max && job->next < job->count) {
 		const struct pack_place *place = &job->places[job->next++];
 

@@ -62,13 +62,11 @@ void packs_finish(struct packs *packs);
 /* The note, for its owners to read and change. */
 struct packnote *packs_note(struct packs *packs);
 
-/* Adds the ids of which records may have been lost or refused since the last
- * call. Until then they count as unproven in each stored note. False: none. */
+/* Adds the ids of which records may have been lost, damaged or given up since
+ * the last call. Until then they count as unproven in each stored note. False:
+ * none. */
 bool packs_take_doubts(struct packs *packs, struct id_spans *ids);
-
-/* The id of a record that compaction has found damaged. Its pack stays until
- * the record is replaced or deleted. False: there is none. */
-bool packs_take_damaged(struct packs *packs, uint64_t *id);
+bool packs_have_doubts(const struct packs *packs);
 
 /* Append. When id is here with the same sound content nothing is written;
  * damaged or different content is superseded. IO, NOSPC, NOMEM: not stored.
@@ -80,19 +78,37 @@ RFS_MUST_USE enum rfs_err packs_put(struct packs *packs, uint64_t id,
 RFS_MUST_USE enum rfs_err packs_replace(struct packs *packs, uint64_t id,
 					const void *data, uint32_t bytes);
 
-/* As packs_put(), but a small record is written by the next packs_flush(), or by any
- * other call that needs it in its file. */
-RFS_MUST_USE enum rfs_err packs_put_later(struct packs *packs, uint64_t id,
-					  const void *data, uint32_t bytes);
+/* As packs_put(), for the data of a log entry. A small record is written by the
+ * next packs_flush(), or by any other call that needs it in its file;
+ * packs_close() does not write it.
+ *
+ * If the write fails, or less than half of the reserve is free, the record is
+ * unwritten: it waits in memory (D4). packs_has(), packs_get() and packs_walk()
+ * see such a record, but it has no place, and no sync covers it. */
+void packs_put_later(struct packs *packs, uint64_t id, const void *data,
+		     uint32_t bytes);
+void packs_flush(struct packs *packs);
 
-/* Write what waits; packs_close() does not. Returns how many records since the
- * last call could not be written: they are gone. */
-RFS_MUST_USE uint64_t packs_flush(struct packs *packs);
+/* Once a second. Writes unwritten records if the disk has room. Those that have
+ * waited for some seconds may use the whole reserve. CORRUPT: a record that was
+ * not synced is damaged, and the log must be applied again. */
+RFS_MUST_USE enum rfs_err packs_tick(struct packs *packs,
+				     uint64_t reserve_bytes);
 
-/* The disk has room for a record of any size. */
-bool packs_has_room(const struct packs *packs);
+/* Writes all of them now. False: the disk refuses. */
+bool packs_write_all(struct packs *packs);
+
+/* Forgets an unwritten record; its id becomes a doubt. False: it is none. */
+bool packs_give_up(struct packs *packs, uint64_t id);
+
+/* The least id is UINT64_MAX if there is none. The list has the oldest ones. */
+bool packs_is_unwritten(const struct packs *packs, uint64_t id);
+uint64_t packs_least_unwritten(const struct packs *packs);
+size_t packs_list_unwritten(const struct packs *packs, uint64_t *ids,
+			    size_t count_max);
 
 bool packs_has(const struct packs *packs, uint64_t id);
+bool packs_is_durable(const struct packs *packs, uint64_t id);
 
 /* Of its data; 0: it is not here. */
 uint32_t packs_record_bytes(const struct packs *packs, uint64_t id);
@@ -137,23 +153,17 @@ uint32_t packs_walk(const struct packs *packs, uint32_t from,
  * it, and removes compacted packs when err is OK. One at a time. It needs no
  * free space or inode.
  *
- * run: IO, NOSPC, CORRUPT, NOMEM: some of it is not durable; packs_must_copy()
- * says so from end on. */
+ * run: IO, NOSPC, CORRUPT, NOMEM: some of it is not durable;
+ * packs_block_checkpoints() says so from end on. */
 struct packs_sync;
 struct packs_sync *packs_sync_begin(struct packs *packs);
 RFS_MUST_USE enum rfs_err packs_sync_run(struct packs_sync *sync);
 void packs_sync_end(struct packs *packs, struct packs_sync *sync,
 		    enum rfs_err err);
 
-/* The last sync failed for records that packs_compact() has not copied yet: no
- * snapshot may rely on a sync before it has. */
-bool packs_must_copy(const struct packs *packs);
-
-/* Records that were found damaged where they should have been sound. What the
- * state names of them must come from a peer or the log before a snapshot may
- * replace the log. */
-uint64_t packs_lost(const struct packs *packs);
-void packs_lost_reset(struct packs *packs);
+/* No sync makes all records durable now: packs_compact() has not yet copied
+ * those of a failed sync, or the disk has refused one for some seconds. */
+bool packs_block_checkpoints(const struct packs *packs);
 
 /* Copy about bytes_max of live records out of a pack whose sync failed, or one
  * of which more than a fifth is dead, and have the kernel read what the next call

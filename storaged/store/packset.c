@@ -349,7 +349,7 @@ static bool is_torn_copy(struct packset *set, const struct pack *pack,
 
 struct skipped {
 	uint64_t bytes;
-	bool were_durable, were_unproven;
+	bool were_durable;
 };
 
 static void skip(struct skipped *skipped, const struct pack *pack,
@@ -359,11 +359,10 @@ static void skip(struct skipped *skipped, const struct pack *pack,
 		return;
 	skipped->bytes += to - from;
 	skipped->were_durable |= from < pack->durable_bytes;
-	skipped->were_unproven |= to > pack->durable_bytes;
 }
 
 /* Makes the table of a pack from its heads. */
-static enum rfs_err scan(struct packset *set, struct pack *pack, bool *is_torn)
+static enum rfs_err scan(struct packset *set, struct pack *pack)
 {
 	enum rfs_err err = packset_open(set, pack, false);
 	struct packrecord_reader reader = {.fd = pack->fd};
@@ -398,7 +397,6 @@ static enum rfs_err scan(struct packset *set, struct pack *pack, bool *is_torn)
 			 pack->number, skipped.bytes);
 	if (skipped.were_durable)
 		id_spans_add_all(&set->doubts);
-	*is_torn = skipped.were_unproven;
 	return RFS_ERR_OK;
 }
 
@@ -406,15 +404,13 @@ static enum rfs_err scan(struct packset *set, struct pack *pack, bool *is_torn)
  * and the peers supply the other records. */
 static bool replace_index(struct packset *set, struct pack *pack)
 {
-	bool is_torn;
-
 	if (pack->is_unreadable)
 		return false;
 	log_warn("packs: the index of %08" PRIx32 ".pack is damaged; making it "
 		 "again from the pack",
 		 pack->number);
 	set->rescans++;
-	pack->is_unreadable = scan(set, pack, &is_torn) != RFS_ERR_OK;
+	pack->is_unreadable = scan(set, pack) != RFS_ERR_OK;
 	if (pack->is_unreadable)
 		id_spans_add_all(&set->doubts);
 	return !pack->is_unreadable;
@@ -431,16 +427,15 @@ static struct id_span ids_of(const struct indexfile *index)
 	return ids;
 }
 
-enum rfs_err packset_load(struct packset *set, struct pack *pack, bool *is_torn)
+enum rfs_err packset_load(struct packset *set, struct pack *pack)
 {
-	*is_torn = false;
 	if (pack_is_durable(pack) &&
 	    indexfile_open(set->cache, pack->number, pack->file_bytes,
 			   &pack->live, &pack->index) == RFS_ERR_OK) {
 		pack->ids = ids_of(pack->index);
 		return RFS_ERR_OK;
 	}
-	const enum rfs_err err = scan(set, pack, is_torn);
+	const enum rfs_err err = scan(set, pack);
 
 	if (err != RFS_ERR_OK)
 		return err;

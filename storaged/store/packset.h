@@ -84,10 +84,8 @@ RFS_MUST_USE enum rfs_err packset_open(struct packset *set, struct pack *pack,
 RFS_MUST_USE enum rfs_err packset_measure(const struct packset *set,
 					  struct pack *pack);
 
-/* Opens the index of the last pack, or else scans the pack. *is_torn: records
- * may have been lost behind durable_bytes. IO, NOMEM. */
-RFS_MUST_USE enum rfs_err packset_load(struct packset *set, struct pack *pack,
-				       bool *is_torn);
+/* Opens the index of the last pack, or else scans the pack. IO, NOMEM. */
+RFS_MUST_USE enum rfs_err packset_load(struct packset *set, struct pack *pack);
 
 /* The place of the live record; all zero if there is none. */
 struct pack_place packset_find(struct packset *set, uint64_t id);

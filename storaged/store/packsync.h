@@ -82,7 +82,7 @@ struct packs_sync {
 	size_t count;
 	struct packsync_task *tasks;
 	size_t task_count;
-	bool partial; /* some records are not covered: see packs_must_copy() */
+	bool partial; /* the records of a failed sync are not covered */
 	struct packsync_mark mark; /* to be left when all goes well */
 	enum rfs_err dir_err;	   /* of the directory; BUSY: not tried */
 };

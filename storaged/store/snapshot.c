@@ -273,31 +273,18 @@ enum rfs_err snapshots_publish(struct snapshots *snapshots,
 	return err;
 }
 
-/* All of from into a new file. Blocks cross inside the kernel where the file
- * systems allow it. */
+/* No copy_file_range(2): on XFS and btrfs, state and base would share their
+ * blocks, and one bad sector would damage both. */
 static enum rfs_err copy_file(int from_fd, int to_fd)
 {
-	off_t at = 0;
+	char piece[64 * 1024];
+	ssize_t n;
 
-	for (;;) {
-		char piece[64 * 1024];
-		off_t from_at = at;
-		ssize_t n = copy_file_range(from_fd, &from_at, to_fd, NULL,
-					    16 * 1024 * 1024, 0);
-
-		if (n == 0)
-			return RFS_ERR_OK;
-		if (n < 0) {
-			n = pread(from_fd, piece, sizeof(piece), at);
-			if (n == 0)
-				return RFS_ERR_OK;
-			if (n < 0 || disk_write(to_fd, piece, (size_t)n,
-						(uint64_t)at) != RFS_ERR_OK ||
-			    lseek(to_fd, at + n, SEEK_SET) < 0)
-				return rfs_err_from_errno(errno);
-		}
-		at += n;
-	}
+	for (off_t at = 0; (n = pread(from_fd, piece, sizeof(piece), at)) != 0;
+	     at += n)
+		if (n < 0 || disk_write(to_fd, piece, (size_t)n, (uint64_t)at))
+			return rfs_err_from_errno(errno);
+	return RFS_ERR_OK;
 }
 
 /* Copy fd to a new durable file; what it hashes to is in *meta. A base is

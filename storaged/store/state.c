@@ -60,7 +60,6 @@ struct state {
 	char staged_path[616];
 	int dir_fd;
 	uint64_t map_bytes;
-	char boot_id[64];
 	struct packs *packs;
 	struct snapshots *snapshots;
 	const struct state_events *events;
@@ -70,7 +69,7 @@ struct state {
 	struct deltas *deltas;
 	struct changeset changed; /* by the open transaction */
 	bool was_scanned;
-	enum state_start start;
+	bool has_bad_checkpoint;
 	struct machine *store;
 	struct journal *journal; /* both NULL: none is kept */
 	struct journalfile *journalfile;
@@ -78,9 +77,6 @@ struct state {
 	uint64_t applied_before; /* the highest from which it went back */
 	uint32_t format; /* of commands: format.h */
 	unsigned int rebuilds;
-	bool replayed; /* this process began from a snapshot or from nothing */
-	unsigned int deaths; /* in a row, without a clean stop or settling */
-	uint64_t unkept;
 	bool copying;
 
 	/* The open transaction: batches that are published, then one that is
@@ -96,37 +92,16 @@ struct state {
 	size_t report_capacity;
 };
 
-static void read_boot_id(char boot_id[64])
-{
-	FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
-
-	/* Without one, every start counts as another boot. */
-	boot_id[0] = '\0';
-	if (file && fscanf(file, "%63s", boot_id) != 1)
-		boot_id[0] = '\0';
-	if (file)
-		fclose(file);
-}
-
-/* The words of the mark, and what the next start makes of the environment:
- *
- *	clean		uses it
- *	running		uses it if the machine has not been rebooted
- *	stopping	discards it: its last sync may have failed
- *	lacking		discards it: data that it names is in the log alone
- *	restoring, condemned	discards it
- *
- * Of one length and written in place, so that it needs no room; a torn one
- * says nothing, and so allows nothing. */
-static enum rfs_err write_mark(struct state *state, const char *word,
-			       unsigned int deaths)
+/* The mark has one length and is written in place, so that it needs no room. A
+ * torn one does not say "clean". The dash and the zero are fields of earlier
+ * releases. The name of a restored environment must be durable first. */
+static enum rfs_err write_mark(struct state *state, bool is_clean)
 {
 	char mark[MARK_BYTES + 1];
-	enum rfs_err err;
+	enum rfs_err err = RFS_ERR_OK;
 
-	snprintf(mark, sizeof(mark), "%s %s %u %u",
-		 state->boot_id[0] ? state->boot_id : "-", word, deaths,
-		 state->rebuilds);
+	snprintf(mark, sizeof(mark), "- %s 0 %u",
+		 is_clean ? "clean" : "running", state->rebuilds);
 	size_t length = strlen(mark);
 	memset(mark + length, ' ', MARK_BYTES - length);
 	mark[MARK_BYTES - 1] = '\n';
@@ -136,45 +111,25 @@ static enum rfs_err write_mark(struct state *state, const char *word,
 		log_errno("state: open mark");
 		return rfs_err_from_errno(errno);
 	}
-	err = disk_write(fd, mark, MARK_BYTES, 0);
-	if (err == RFS_ERR_OK &&
-	    (fsync(fd) != 0 || fsync(state->dir_fd) != 0))
+	if (fsync(state->dir_fd) != 0 || disk_write(fd, mark, MARK_BYTES, 0) ||
+	    fsync(fd) != 0) {
 		err = rfs_err_from_errno(errno);
-	if (err != RFS_ERR_OK)
 		log_errno("state: write mark");
+	}
 	close(fd);
 	return err;
 }
 
-static enum rfs_err mark_running(struct state *state)
-{
-	return write_mark(state, state->unkept > 0 ? "lacking" : "running",
-			  state->deaths);
-}
-
-/* May the environment that lies there be used? */
-static bool mark_allows(struct state *state)
+/* Also loads the count of rebuilds, if the mark has one. */
+static bool mark_is_clean(struct state *state)
 {
 	char mark[MARK_BYTES + 1] = "";
-	char boot_id[64] = "";
 	char word[16] = "";
-	unsigned int deaths = 0;
 	size_t bytes = 0;
 
-	if (disk_load(state->dir_fd, "mark", mark, MARK_BYTES, &bytes) !=
-	    RFS_ERR_OK)
-		return false;
-	mark[bytes] = '\0';
-	/* Older versions did not count rebuilds. */
-	if (sscanf(mark, "%63s %15s %u %u", boot_id, word, &deaths,
-		   &state->rebuilds) < 3)
-		return false;
-	if (strcmp(word, "clean") == 0)
-		return true;
-	state->deaths = deaths + 1;
-	return strcmp(word, "running") == 0 && state->boot_id[0] &&
-	       strcmp(boot_id, state->boot_id) == 0 &&
-	       state->deaths < STATE_DEATHS_MAX;
+	return !disk_load(state->dir_fd, "mark", mark, MARK_BYTES, &bytes) &&
+	       sscanf(mark, "%*s %15s %*u %u", word, &state->rebuilds) >= 1 &&
+	       strcmp(word, "clean") == 0;
 }
 
 void state_discard_old(struct state *state)
@@ -280,15 +235,13 @@ static void set_env_aside(const struct state *state)
 }
 
 /* Begin from the checkpoint, or from nothing. The environment is deleted only
- * if the checkpoint is sound (E13). The mark says "restoring" meanwhile, which
- * allows nothing. */
+ * if the checkpoint is sound (E13). */
 static enum rfs_err start_over(struct state *state)
 {
 	uint64_t index = replay_newest_index(state->snapshots);
-	enum rfs_err err = write_mark(state, "restoring", 0);
+	enum rfs_err err = write_mark(state, false);
 
-	state->deaths = 0;
-	state->replayed = state->was_scanned = true;
+	state->was_scanned = true;
 	if (err != RFS_ERR_OK)
 		return err;
 	if (checkpoint_is_sound(state, index)) {
@@ -296,7 +249,7 @@ static enum rfs_err start_over(struct state *state)
 	} else if (env_can_stand_in(state, index)) {
 		log_warn("state: the checkpoint is damaged, but %s is sound; "
 			 "writing a new base from it", state->path);
-		state->start = STATE_START_BAD_CHECKPOINT;
+		state->has_bad_checkpoint = true;
 		return open_env(state);
 	} else if (has_file(state, "state.mdb")) {
 		set_env_aside(state);
@@ -324,20 +277,30 @@ static enum rfs_err reach_newest_snapshot(struct state *state)
 }
 
 /* LMDB trusts what it maps. If a state that was not scanned kills the process,
- * the mark makes the next start scan it. */
-static enum rfs_err scan_unless_clean(struct state *state)
+ * the mark makes the next start discard it. */
+static enum rfs_err open_clean(struct state *state)
 {
 	struct stat st;
 
-	state->was_scanned = state->deaths > 0 || stat(state->path, &st) != 0 ||
+	state->was_scanned = stat(state->path, &st) != 0 ||
 			     (uint64_t)st.st_size <= QUICK_SCAN_BYTES;
-	return state->was_scanned ? lmdbscan_file(state->path)
-				  : mark_running(state);
+	enum rfs_err err = state->was_scanned ? lmdbscan_file(state->path)
+					      : write_mark(state, false);
+
+	if (err == RFS_ERR_OK)
+		err = open_env(state);
+	/* LMDB could not read a meta page. */
+	if (err == RFS_ERR_IO && !state->was_scanned &&
+	    lmdbscan_file(state->path) == RFS_ERR_CORRUPT)
+		err = RFS_ERR_CORRUPT;
+	if (err == RFS_ERR_OK)
+		err = write_mark(state, false);
+	return err == RFS_ERR_OK ? reach_newest_snapshot(state) : err;
 }
 
 static enum rfs_err open_or_start_over(struct state *state)
 {
-	bool exists = faccessat(state->dir_fd, "state.mdb", F_OK, 0) == 0;
+	const bool exists = has_file(state, "state.mdb");
 	enum rfs_err err = lmdbscan_knows_library();
 
 	if (err != RFS_ERR_OK)
@@ -346,18 +309,8 @@ static enum rfs_err open_or_start_over(struct state *state)
 	if (faccessat(state->dir_fd, "state.mdb-lock", F_OK, 0) != 0 &&
 	    disk_free_bytes(state->dir_fd) < MIB)
 		journalfile_remove(state->dir_fd);
-	if (exists && mark_allows(state)) {
-		err = scan_unless_clean(state);
-		if (err == RFS_ERR_OK)
-			err = open_env(state);
-		/* LMDB could not read a meta page. */
-		if (err == RFS_ERR_IO && !state->was_scanned &&
-		    lmdbscan_file(state->path) == RFS_ERR_CORRUPT)
-			err = RFS_ERR_CORRUPT;
-		if (err == RFS_ERR_OK && state->deaths > 0)
-			state->start = STATE_START_AFTER_DEATH;
-		if (err == RFS_ERR_OK)
-			err = reach_newest_snapshot(state);
+	if (mark_is_clean(state) && exists) {
+		err = open_clean(state);
 		if (err == RFS_ERR_VERSION)
 			log_notice("state: %s is of an older version",
 				   state->path);
@@ -365,19 +318,11 @@ static enum rfs_err open_or_start_over(struct state *state)
 			return err;
 		log_notice("state: rebuilding it from the newest snapshot and "
 			   "the log");
-		state->rebuilds++;
 	} else if (exists) {
-		state->rebuilds++;
-		log_notice("state: not stopped cleanly (%s); starting from the "
-			   "last snapshot",
-			   state->deaths < STATE_DEATHS_MAX
-				   ? "before this boot"
-				   : "many times in a row");
-	} else if (faccessat(state->dir_fd, "mark", F_OK, 0) == 0) {
-		/* The environment was set aside. The mark has the count. */
-		(void)mark_allows(state);
-		state->rebuilds++;
+		log_notice("state: not stopped cleanly; starting from the "
+			   "checkpoint");
 	}
+	state->rebuilds += exists || has_file(state, "mark");
 	return start_over(state);
 }
 
@@ -400,7 +345,6 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 	snprintf(state->staged_path, sizeof(state->staged_path), "%s.staged",
 		 state->path);
 	unlink(state->staged_path);
-	read_boot_id(state->boot_id);
 	enum rfs_err err = disk_open_dir(AT_FDCWD, dir, &state->dir_fd);
 	state->deltas = deltas_new(snapshots);
 	if (err == RFS_ERR_OK && !state->deltas)
@@ -409,8 +353,6 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 		err = machine_new(&state->store);
 	if (err == RFS_ERR_OK)
 		err = open_or_start_over(state);
-	if (err == RFS_ERR_OK)
-		err = mark_running(state);
 	if (err != RFS_ERR_OK) {
 		state_close(state, false);
 		return err;
@@ -469,7 +411,7 @@ static enum rfs_err sync_changes(struct state *state)
 {
 	struct deltas_sync sync;
 
-	if (deltas_have_gap(state->deltas) || packs_must_copy(state->packs) ||
+	if (deltas_have_gap(state->deltas) ||
 	    deltas_checkpoint(state->deltas)->index == state->committed)
 		return RFS_ERR_OK;
 	deltas_sync_begin(state->deltas, state->env, &sync);
@@ -478,22 +420,19 @@ static enum rfs_err sync_changes(struct state *state)
 }
 
 /* The clean mark lets the next start trust the environment even after a power
- * cut, so all that it names must be durable as well. A failed sync is never
- * tried again: Linux takes the bytes for written, and it would succeed. The
- * word "stopping" sees to that, whenever this process may die. It also makes
- * the name of a restored environment durable. */
+ * cut, so all that it names must be durable as well (D3). */
 static enum rfs_err close_cleanly(struct state *state)
 {
-	if (state_unkept_count(state) > 0)
-		return RFS_ERR_BUSY;
+	if (!packs_write_all(state->packs))
+		return RFS_ERR_NOSPC;
+	if (packs_block_checkpoints(state->packs))
+		return RFS_ERR_IO;
 	enum rfs_err err = sync_packs(state);
 	if (err == RFS_ERR_OK)
 		err = sync_changes(state);
 	if (err == RFS_ERR_OK)
-		err = write_mark(state, "stopping", 0);
-	if (err == RFS_ERR_OK)
 		err = lmdbkv_sync(state->env);
-	return err == RFS_ERR_OK ? write_mark(state, "clean", 0) : err;
+	return err == RFS_ERR_OK ? write_mark(state, true) : err;
 }
 
 void state_close(struct state *state, bool clean)
@@ -504,7 +443,7 @@ void state_close(struct state *state, bool clean)
 	enum rfs_err err = clean ? close_cleanly(state) : RFS_ERR_OK;
 	if (err != RFS_ERR_OK)
 		log_warn("state: not all data could be synced (%s); the next "
-			 "start may replay the log",
+			 "start replays the log",
 			 rfs_err_text(err));
 	lmdbkv_close(state->env);
 	deltas_free(state->deltas);
@@ -556,46 +495,16 @@ static enum rfs_err begin_txn(struct state *state)
 	return RFS_ERR_OK;
 }
 
-static void count_unkept(struct state *state, uint64_t chunks)
-{
-	bool first = state->unkept == 0;
-
-	state->unkept += chunks;
-	if (first && mark_running(state) != RFS_ERR_OK)
-		log_warn("state: cannot record that data is missing; a restart "
-			 "will not replay it");
-}
-
-/* Verify and keep data that rode in the entry. A failure is this replica's
- * alone: the entry is applied all the same, and a peer has the data. */
+/* Keep and verify data that rode in the entry. */
 static void keep_data(struct state *state, const struct machine_chunk *stored)
 {
-	enum rfs_err err =
-		packs_put_later(state->packs, stored->chunk, stored->data.data,
-				(uint32_t)stored->data.bytes);
-
+	packs_put_later(state->packs, stored->chunk, stored->data.data,
+			(uint32_t)stored->data.bytes);
 	/* If the hash is what is wrong, no node has better data than this. */
 	if (!hash_matches(stored->data.data, stored->data.bytes,
 			  stored->sha256) &&
 	    state->events->suspect)
 		state->events->suspect(state->ctx, stored->chunk);
-	if (err == RFS_ERR_OK)
-		return;
-	log_warn("state: data of chunk %016" PRIx64 " not kept: %s",
-		 stored->chunk, rfs_err_text(err));
-	count_unkept(state, 1);
-}
-
-/* Before the transaction that names the data is committed. */
-static void write_data(struct state *state)
-{
-	uint64_t unwritten = packs_flush(state->packs);
-
-	if (unwritten == 0)
-		return;
-	log_warn("state: data of %" PRIu64 " chunks could not be written",
-		 unwritten);
-	count_unkept(state, unwritten);
 }
 
 static void report_pieces(struct state *state, const struct machine_entry *entry,
@@ -746,7 +655,7 @@ void state_publish(struct state *state)
 	state->events->applied(state->ctx, state->applied);
 }
 
-/* The frame comes first, so that a killed process leaves one for each commit. */
+/* The frame comes first, because only the commit cannot be taken back. */
 static enum rfs_err commit_txn(struct state *state)
 {
 	enum rfs_err err = lmdbkv_flush(state->env, &state->txn);
@@ -770,7 +679,7 @@ enum rfs_err state_commit(struct state *state)
 		return RFS_ERR_OK;
 	if (state->journalfile)
 		journalfile_save(state->journalfile, state->batch_applied);
-	write_data(state);
+	packs_flush(state->packs);
 	enum rfs_err err = commit_txn(state);
 	if (err != RFS_ERR_OK) {
 		state_abort(state);
@@ -907,9 +816,9 @@ bool state_was_scanned(const struct state *state)
 	return state->was_scanned;
 }
 
-enum state_start state_how_started(const struct state *state)
+bool state_has_bad_checkpoint(const struct state *state)
 {
-	return state->start;
+	return state->has_bad_checkpoint;
 }
 
 uint64_t state_spare_bytes(uint64_t reserve_bytes)
@@ -936,55 +845,9 @@ void state_keep_room(struct state *state, uint64_t reserve_bytes)
 	lmdbkv_keep_room(state->env, state_spare_bytes(reserve_bytes));
 }
 
-void state_condemn(struct state *state)
-{
-	if (write_mark(state, "condemned", 0) != RFS_ERR_OK)
-		log_error("state: cannot mark it as damaged");
-}
-
-void state_settled(struct state *state)
-{
-	if (state->deaths == 0)
-		return;
-	state->deaths = 0;
-	if (mark_running(state) != RFS_ERR_OK)
-		log_warn("state: mark not written");
-}
-
 uint32_t state_rebuilds(const struct state *state)
 {
 	return state->rebuilds;
-}
-
-uint64_t state_unkept_count(const struct state *state)
-{
-	return state->unkept + packs_lost(state->packs);
-}
-
-void state_unkept_reset(struct state *state)
-{
-	bool lacked = state->unkept > 0;
-
-	packs_lost_reset(state->packs);
-	state->unkept = 0;
-	if (lacked && mark_running(state) != RFS_ERR_OK)
-		log_warn("state: mark not written");
-}
-
-bool state_must_replay(struct state *state)
-{
-	if (state_unkept_count(state) == 0)
-		return false;
-	if (!state->replayed) {
-		log_notice("state: no node has the data of some entries; "
-			   "replaying the log");
-		return true;
-	}
-	if (packs_lost(state->packs) > 0)
-		log_error("state: some data is neither on a node nor in the "
-			  "log");
-	packs_lost_reset(state->packs);
-	return false;
 }
 
 void state_set_copying(struct state *state, bool copying)

@@ -2,14 +2,14 @@
  * the batches in which the committed log is applied.
  *
  *	DIR/state.mdb  the environment
- *	DIR/mark       kernel boot id, and how we stopped
+ *	DIR/mark       whether the last stop was clean
  *
  * Every read is verified (lmdbkv.h). A start scans the whole environment before
  * it is used (lmdbscan.h), unless it is large and was stopped cleanly. A damaged
  * one is rebuilt like one that a power cut left behind.
  *
- * The environment is not synced while running. After a power cut (another boot
- * id, no clean mark) it is discarded and the newest checkpoint takes its place
+ * The environment is not synced while running. After each stop that was not
+ * clean, it is discarded and the newest checkpoint takes its place
  * (deltas.h); the log does the rest. If that checkpoint is damaged, a sound
  * environment stays in use, and any other is kept as DIR/state.mdb.old.
  *
@@ -158,13 +158,8 @@ struct deltas *state_deltas(struct state *state);
 /* False: the start left the scan to the caller. */
 bool state_was_scanned(const struct state *state);
 
-/* The start's evidence about the checkpoint. */
-enum state_start {
-	STATE_START_USUAL,
-	STATE_START_AFTER_DEATH, /* perhaps by SIGBUS, from a mapped base */
-	STATE_START_BAD_CHECKPOINT,
-};
-enum state_start state_how_started(const struct state *state);
+/* The start has kept the environment, because the checkpoint is damaged. */
+bool state_has_bad_checkpoint(const struct state *state);
 
 /* Call it when state and checkpoint are verified: deletes state.mdb.old. */
 void state_discard_old(struct state *state);
@@ -178,31 +173,8 @@ uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes);
 void state_keep_room(struct state *state, uint64_t reserve_bytes);
 uint64_t state_spare_bytes(uint64_t reserve_bytes);
 
-/* All is well for a while: deaths before this are forgotten. LMDB trusts the
- * pages it maps, so damaged ones may kill the process; after STATE_DEATHS_MAX
- * deaths in a row, none of them followed by this, the next start begins from
- * the last snapshot. */
-#define STATE_DEATHS_MAX 5
-void state_settled(struct state *state);
-
-/* The next start shall not trust this environment. */
-void state_condemn(struct state *state);
-
 /* How often it was begun anew from a snapshot, or from nothing, and the log. */
 uint32_t state_rebuilds(const struct state *state);
-
-/* Chunk data that could not be kept when it was applied (disk full) or was
- * found damaged since: it has to be fetched before
- * the next checkpoint. */
-uint64_t state_unkept_count(const struct state *state);
-void state_unkept_reset(struct state *state);
-
-/* No peer has that data. True: the log since the newest snapshot may, so condemn
- * the state and start over. False: nothing is missing, or this process began
- * with such a replay. Then records that were found damaged are given up
- * (logged), or no snapshot would ever be made again; data that the disk refuses
- * to take stays in the log. */
-RFS_MUST_USE bool state_must_replay(struct state *state);
 
 /* Set while lmdbkv_copy() runs elsewhere: the map must not grow meanwhile. */
 void state_set_copying(struct state *state, bool copying);

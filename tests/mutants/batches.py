@@ -2,7 +2,7 @@
 
 MUTANTS = {
     'data-before-commit': ('storaged/store/state.c',
-                           'write_data(state); enum rfs_err err = commit_txn',
+                           'packs_flush(state->packs); enum rfs_err err = commit_txn',
                            'enum rfs_err err = commit_txn'),
     'undone-is-not-applied': ('storaged/store/state.c',
                               '\tstate->applied = state->committed;\n}', '}'),

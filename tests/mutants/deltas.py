@@ -17,7 +17,7 @@ MUTANTS = {
     'deltas-delete-is-not-recorded': ('storaged/store/lmdbkv.c', 'changeset_delete(t->env->changed, key)', '(void)0'),
     'deltas-difference-keeps-records': ('storaged/store/migrate.c', 'changeset_delete(set, base->key)', '(void)0'),
     'deltas-reader-lacks-chunks': (CHECKPOINT, 'MAX(index, cp->released_index)', 'index'),
-    'd18-one-answer-is-enough': ('storaged/data/freed_poll.c', 'members_decide(poll->members, set)', 'set != 0'),
+    'd18-one-answer-is-enough': ('storaged/data/chunk_poll.c', 'members_decide(poll->members, set)', 'set != 0'),
     'd18-later-chunk-is-freed': (
         'storaged/data/chunk_gc.c', '&& was_issued(kv, chunk)', '&& (was_issued(kv, chunk) | 1)'),
 }
@@ -28,6 +28,6 @@ ASKED.update({
     'deltas-delete-is-not-recorded': 'storaged/store/deltas_test',
     'deltas-difference-keeps-records': 'storaged/store/deltas_test',
     'deltas-reader-lacks-chunks': 'storaged/log/checkpoint_test',
-    'd18-one-answer-is-enough': 'storaged/data/freed_poll_test',
-    'd18-later-chunk-is-freed': 'storaged/data/freed_poll_test',
+    'd18-one-answer-is-enough': 'storaged/data/chunk_poll_test',
+    'd18-later-chunk-is-freed': 'storaged/data/chunk_poll_test',
 })

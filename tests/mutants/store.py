@@ -12,9 +12,6 @@ MUTANTS = {
     'state-clean-without-packs': (
         'storaged/store/state.c', 'enum rfs_err err = sync_packs(state);',
         'enum rfs_err err = RFS_ERR_OK;'),
-    'state-failed-sync-is-retried': (
-        'storaged/store/state.c', 'err = write_mark(state, "stopping", 0);',
-        'err = RFS_ERR_OK;'),
     'snapshot-found-is-not-synced': (
         'storaged/store/snapshot.c', 'if (fsync(snapshots->dir_fd) != 0) { err =',
         'if (0) { err ='),
@@ -24,11 +21,6 @@ MUTANTS = {
     'chunk-head-is-believed': (
         'storaged/store/chunkfile.c', 'return chunkfile_check(file, 0, data, bytes);',
         'return RFS_ERR_OK;'),
-    'unkept-data-is-forgotten': (
-        'storaged/store/state.c', 'state->unkept > 0 ? "lacking" : "running"',
-        '"running"'),
-    'checkpoint-covers-unkept-data': (
-        'storaged/log/checkpoint.c', 'state_unkept_count(cp->deps.state) > 0', 'false'),
     'sound-snapshot-is-passed-over': (
         'storaged/store/snapshot.c', '!is_unreadable(snapshots, &names[i])', 'false'),
     'durable-snapshot-is-taken-back': (

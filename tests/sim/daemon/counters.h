@@ -16,7 +16,8 @@
 	X(STORAGED_STOPS, "orderly stops of storaged", true)                   \
 	X(JOBS_STRUCK, "storageds that died right after a job", true)          \
 	X(LEADERS_UNFIT, "leaders that became unfit to lead", true)            \
-	X(PACKS_MENDED, "torn packs whose records are all back", false)        \
+	X(DISKS_DROPPED, "disks that returned without a reboot", true)         \
+	X(RECORDS_GIVEN_UP, "unwritten records left to the peers", true)       \
 	X(STORAGED_EXITS, "storageds that gave up", false)                     \
 	X(STORAGED_WIPED, "directories of storaged lost", false)               \
 	X(IMAGES, "disks put back to an image", false)                         \

@@ -133,14 +133,13 @@ static void hand_out_link(struct node *node)
 /* --- the life of storaged --- */
 
 /* storaged_fail() was called, or the start has failed. On a disk that has
- * always worked, that is a fault of the product. While a pack is torn, storaged
- * may restart to take its records from the log. */
+ * always worked, that is a fault of the product. */
 static void on_exit_of(struct task *task)
 {
 	struct node *node = task->node;
 	const struct volume *volume = &daemon_of(node)->volume;
 
-	if (!volume->had_errors && !volume->is_torn && volume->damaged_ns == 0)
+	if (!volume->had_errors && volume->damaged_ns == 0)
 		world_violate(node->world, node->id, "storaged-exits",
 			      "storaged gave up, and its disk has no fault");
 	world_cover(node->world, COVER_STORAGED_EXITS);
@@ -270,6 +269,7 @@ static void try_to_stop(void *ctx)
 		return;
 	}
 	loop_close(daemon->storaged, true);
+	daemon->volume.was_closed = true;
 	free(daemon->storaged);
 	daemon->storaged = NULL;
 	world_cover(node->world, COVER_STORAGED_STOPS);

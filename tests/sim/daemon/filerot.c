@@ -187,7 +187,7 @@ enum rfs_err open_and_check(struct storaged *s)
 			      "a sound state at %" PRIu64
 			      " is replaced by one at %" PRIu64,
 			      had_index, state_applied(s->state));
-	if (state_how_started(s->state) == STATE_START_BAD_CHECKPOINT)
+	if (state_has_bad_checkpoint(s->state))
 		world_cover(sick->world, COVER_STATES_KEPT);
 	return err;
 }
@@ -218,7 +218,18 @@ static bool is_indexed(struct packs *packs, uint64_t id)
 }
 
 REPLACE(packs_compact, compact_and_check);
-ORIGINAL(packs_compact, compact_only);
+ORIGINAL(packs_compact, real_compact);
+
+static bool compact_only(struct packs *packs, uint64_t bytes_max)
+{
+	const struct task *task = task_current();
+	const bool has_moved = real_compact(packs, bytes_max);
+
+	if (has_moved)
+		daemon_of(task->node)->volume.compacted_ns =
+			task->world->now_ns;
+	return has_moved;
+}
 
 bool compact_and_check(struct packs *packs, uint64_t bytes_max)
 {

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/check.h"
-#include "storaged/data/backfill.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/storaged.h"
@@ -76,7 +75,7 @@ void note_blocked(struct checkpoint *checkpoint, bool disk_full)
 	const struct storaged *s = daemon->storaged;
 
 	if (disk_full &&
-	    (state_unkept_count(s->state) > 0 || packs_must_copy(s->packs) ||
+	    (packs_block_checkpoints(s->packs) ||
 	     deltas_have_gap(state_deltas(s->state))) &&
 	    state_applied(s->state) > daemon->volume.blocked_index)
 		daemon->volume.blocked_index = state_applied(s->state);
@@ -105,28 +104,12 @@ uint64_t port_node_blocked_index(const struct world *world, uint32_t node)
 REPLACE(state_apply, apply_and_tell);
 ORIGINAL(state_apply, apply_only);
 
-/* A walk since the start has found every record, or has fetched it. */
-static void note_mended(struct node *node)
-{
-	struct daemon *daemon = daemon_of(node);
-	const struct storaged *s = daemon->storaged;
-
-	if (!daemon->volume.is_torn || s->backfill == NULL ||
-	    !backfill_is_whole(s->backfill) ||
-	    backfill_missing(s->backfill) > 0 ||
-	    state_unkept_count(s->state) > 0)
-		return;
-	daemon->volume.is_torn = false;
-	world_cover(node->world, COVER_PACKS_MENDED);
-}
-
 enum rfs_err apply_and_tell(struct state *state,
 			    const struct machine_entry *entry)
 {
 	const struct daemons *daemons = task_current()->world->daemons;
 	const enum rfs_err err = apply_only(state, entry);
 
-	note_mended(task_current()->node);
 	if (daemons->applied)
 		daemons->applied(daemons->applied_ctx, entry);
 	return err;

@@ -297,6 +297,27 @@ static void fill_disk(struct mishaps *m)
 	volume->full_until_ns = wholly ? volume->low_until_ns : 0;
 }
 
+/* The daemons die, and the host goes on. */
+static void drop_disks(struct mishaps *m)
+{
+	struct world *world = m->world;
+	const struct node *only =
+		world_chance(world, 0.5) ? victim(world) : NULL;
+
+	for (uint32_t i = 0; i < world->node_count; i++) {
+		struct node *node = &world->nodes[i];
+
+		if ((only && node != only) || !daemon_of(node)->task)
+			continue;
+		world_cover(world, COVER_DISKS_DROPPED);
+		world_trace(world, node->id, "its disk drops and returns");
+		node_crash(world, node, STORAGED | 1u << PROC_RAFTD,
+			   some_time(world) / 4);
+		volume_cut_power(&daemon_of(node)->volume, world);
+	}
+	phases_inspect_soon(world);
+}
+
 static void fail_sync(struct mishaps *m)
 {
 	struct node *node = victim(m->world);
@@ -352,9 +373,9 @@ static const struct {
 	{crash_storaged, 3},	 {restart_storaged, 2}, {pause_processes, 3},
 	{cut_power, 3},		 {isolate, 4},		{isolate_all, 1},
 	{block_storage_port, 2}, {slow_local_link, 2},	{reset_connection, 3},
-	{garble_chunks, 2},	 {slow_disk, 2},	{fill_disk, 2},
+	{garble_chunks, 2},	 {slow_disk, 2},	{fill_disk, 3},
 	{fail_sync, 1},		 {damage_chunk, 2},	{wipe_disk, 1},
-	{want_checkpoint, 3},	 {strike_client, 6},
+	{want_checkpoint, 3},	 {strike_client, 6},	{drop_disks, 1},
 };
 #define KINDS (sizeof(kinds) / sizeof(kinds[0]))
 

@@ -144,7 +144,8 @@ static void lose_tail(void *ctx, const FTSENT *entry)
 	const off_t least = synced ? synced->bytes : 0;
 	const off_t bytes = entry->fts_statp->st_size;
 
-	if (bytes <= least)
+	/* The kernel may have written one file back, and not another. */
+	if (bytes <= least || world_chance(cut->world, 0.3))
 		return;
 	const off_t kept = world_chance(cut->world, 0.5)
 				   ? least
@@ -152,7 +153,6 @@ static void lose_tail(void *ctx, const FTSENT *entry)
 
 	CHECK(truncate(entry->fts_path, kept) == 0);
 	world_cover(cut->world, COVER_TAILS_LOST);
-	cut->volume->is_torn |= has_suffix(entry->fts_name, PACK_SUFFIX);
 }
 
 void volume_cut_power(struct volume *volume, struct world *world)
@@ -319,16 +319,12 @@ REPLACE(mdb_txn_commit, commit_state);
 REPLACE(openat, open_file);
 REPLACE(unlinkat, delete_file);
 REPLACE(pwrite, write_file);
-REPLACE(copy_file_range, copy_range);
 REPLACE(preadv2, read_without_waiting);
 REPLACE(fstatvfs, report_space);
-REPLACE(fopen, open_stream);
 ORIGINAL(mdb_txn_commit, real_commit);
 ORIGINAL(openat, real_openat);
 ORIGINAL(unlinkat, real_unlinkat);
 ORIGINAL(pwrite, real_pwrite);
-ORIGINAL(copy_file_range, real_copy_range);
-ORIGINAL(fopen, real_fopen);
 
 /* NULL: the caller is no storaged. */
 static struct volume *own_volume(void)
@@ -496,14 +492,6 @@ ssize_t write_file(int fd, const void *data, size_t bytes, off_t offset)
 	return real_pwrite(fd, data, bytes, offset);
 }
 
-ssize_t copy_range(int from, off64_t *from_at, int to, off64_t *to_at,
-		   size_t bytes, unsigned int flags)
-{
-	if (is_full(own_volume()))
-		return -1;
-	return real_copy_range(from, from_at, to, to_at, bytes, flags);
-}
-
 /* Some records are not in the page cache. */
 ssize_t read_without_waiting(int fd, const struct iovec *parts, int count,
 			     off_t offset, int flags)
@@ -526,15 +514,4 @@ int report_space(int fd, struct statvfs *space)
 	if (volume->low_until_ns <= task_current()->world->now_ns)
 		space->f_bavail = TOTAL_BLOCKS / 2;
 	return 0;
-}
-
-FILE *open_stream(const char *restrict path, const char *restrict mode)
-{
-	static char boot_id[24];
-
-	if (!own_volume() || !strstr(path, "boot_id"))
-		return real_fopen(path, mode);
-	snprintf(boot_id, sizeof(boot_id), "%" PRIx64,
-		 task_current()->node->timing.boot);
-	return fmemopen(boot_id, strlen(boot_id), "r");
 }

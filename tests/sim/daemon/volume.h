@@ -2,8 +2,8 @@
  * the product's storaged/store and LMDB.
  *
  * A sync only notes the length of its file. A power cut shortens each file to a
- * random length from there on, brings deleted chunks back, and changes the boot
- * id. Other changes of directories are durable at once;
+ * random length from there on, and brings deleted chunks back. So does a disk
+ * that drops and returns. Other changes of directories are durable at once;
  * storaged/store/powercut_test.c judges those.
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_VOLUME_H
@@ -25,8 +25,9 @@ struct volume {
 	bool had_errors;       /* a call failed, or a record decayed */
 	/* Applied when a full disk last blocked checkpoints (D17). */
 	uint64_t blocked_index;
-	bool is_torn; /* a pack, until storaged has all its records again */
-	int64_t damaged_ns; /* see port_node_damaged_ns() */
+	bool was_closed;      /* in order, since the last start */
+	int64_t compacted_ns; /* when a pack last was; 0: never */
+	int64_t damaged_ns;   /* see port_node_damaged_ns() */
 };
 
 /* Make the directory of a node, below one that is made for the seed. */

@@ -28,12 +28,6 @@ ssize_t writev(int fd, const struct iovec *iov, int count)
 	return shadow_writev(fd, iov, count);
 }
 
-ssize_t copy_file_range(int from, off64_t *from_at, int to, off64_t *to_at,
-			size_t bytes, unsigned int flags)
-{
-	return shadow_copy_file_range(from, from_at, to, to_at, bytes, flags);
-}
-
 int ftruncate(int fd, off_t bytes)
 {
 	return shadow_ftruncate(fd, bytes);

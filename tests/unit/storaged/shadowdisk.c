@@ -247,17 +247,6 @@ ssize_t shadow_writev(int fd, const struct iovec *iov, int count)
 	return n;
 }
 
-ssize_t shadow_copy_file_range(int from, off_t *from_at, int to, off_t *to_at,
-			       size_t bytes, unsigned int flags)
-{
-	ssize_t n = syscall(SYS_copy_file_range, from, from_at, to, to_at,
-			    bytes, flags);
-
-	if (disk.on && n > 0)
-		written(to, (to_at ? *to_at : lseek(to, 0, SEEK_CUR)) - n, n);
-	return n;
-}
-
 int shadow_ftruncate(int fd, off_t bytes)
 {
 	note(fd);

@@ -44,8 +44,6 @@ void shadowdisk_cut(const char *to);
 ssize_t shadow_pwrite(int fd, const void *data, size_t bytes, off_t offset);
 ssize_t shadow_write(int fd, const void *data, size_t bytes);
 ssize_t shadow_writev(int fd, const struct iovec *iov, int count);
-ssize_t shadow_copy_file_range(int from, off_t *from_at, int to, off_t *to_at,
-			       size_t bytes, unsigned int flags);
 int shadow_ftruncate(int fd, off_t bytes);
 int shadow_fsync(int fd);
 

@@ -11,6 +11,7 @@
 
 #include "storaged/core/record/inode.h"
 #include "storaged/store/deltas.h"
+#include "storaged/store/disk.h"
 #include "storaged/store/replay.h"
 #include "tests/unit/storaged/statedir.h"
 
@@ -35,16 +36,21 @@ static void name_dirs(struct statedir *d, enum command_op op, int first,
 	}
 }
 
-static void restart(struct statedir *d)
+static void rebuild(struct statedir *d)
 {
 	statedir_close(d, false);
 	statedir_open(d);
 }
 
-static void rebuild(struct statedir *d)
+/* As after a clean stop that has made no checkpoint. */
+static void restart(struct statedir *d)
 {
-	state_condemn(d->state);
-	restart(d);
+	static const char mark[] = "- clean 0\n";
+
+	assert_int_equal(disk_replace(state_dir_fd(d->state), "mark", mark,
+				      sizeof(mark) - 1),
+			 RFS_ERR_OK);
+	rebuild(d);
 }
 
 static void assert_comes_back(struct statedir *d)
@@ -93,7 +99,7 @@ static void a_rebuild_ends_at_the_checkpoint(void **state)
 	assert_false(statedir_has(d, "after"));
 }
 
-static void changes_go_on_after_kills_and_unfinished_bases(void **state)
+static void changes_go_on_after_restarts_and_unfinished_bases(void **state)
 {
 	struct statedir *d = *state;
 	struct snapshot_meta base;
@@ -222,7 +228,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_rebuild_ends_at_the_checkpoint),
-		TEST(changes_go_on_after_kills_and_unfinished_bases),
+		TEST(changes_go_on_after_restarts_and_unfinished_bases),
 		TEST(a_change_costs_the_same_in_a_larger_tree),
 		TEST(a_state_of_an_earlier_release_needs_no_new_base),
 		TEST(one_copy_of_the_note_is_enough),

@@ -100,13 +100,11 @@ static void records_that_are_written_later_are_read_at_once(void **state)
 
 	for (uint64_t id = 1; id <= 300; id++) {
 		fill(data, sizeof(data), (unsigned)id);
-		assert_int_equal(
-			packs_put_later(f->packs, id, data, sizeof(data)),
-			RFS_ERR_OK);
+		packs_put_later(f->packs, id, data, sizeof(data));
 		if (id % 100 == 7)
 			assert_holds(f, id, sizeof(data));
 	}
-	assert_int_equal(packs_flush(f->packs), 0);
+	packs_flush(f->packs);
 	reopen(f);
 	for (uint64_t id = 1; id <= 300; id++)
 		assert_holds(f, id, sizeof(data));
@@ -378,7 +376,7 @@ static void a_record_is_moved_again_after_a_failed_write(void **state)
 	assert_false(moved);
 	assert_true(packs_compact(f->packs, MIB));
 	sync_now(f);
-	assert_int_equal(packs_lost(f->packs), 0);
+	assert_false(packs_block_checkpoints(f->packs));
 	assert_holds(f, 200, 256);
 }
 
@@ -480,13 +478,13 @@ static void a_damaged_mark_costs_no_index(void **state)
 static void a_damaged_record_stays_until_it_is_replaced(void **state)
 {
 	struct fixture *f = *state;
-	uint64_t id;
+	struct id_spans doubts = {0};
 
 	fill_and_finish(f);
 	reopen(f);
 	scratch_flip(path_of(f, "00000001.pack"), 5000);
 	assert_int_equal(unlink(path_of(f, "00000001.index")), 0);
-	for (id = 4; id <= 14; id++)
+	for (uint64_t id = 4; id <= 14; id++)
 		packs_delete(f->packs, id);
 	for (int i = 0; i < 2; i++) {
 		assert_false(packs_compact(f->packs, MIB));
@@ -495,9 +493,8 @@ static void a_damaged_record_stays_until_it_is_replaced(void **state)
 	}
 	packs_set_disk_full(f->packs, false);
 	assert_int_equal(try_get(f, 2), RFS_ERR_CORRUPT);
-	assert_true(packs_take_damaged(f->packs, &id));
-	assert_int_equal(id, 2);
-	assert_false(packs_take_damaged(f->packs, &id));
+	assert_true(packs_take_doubts(f->packs, &doubts));
+	assert_true(id_spans_has(&doubts, 2));
 	put(f, 2, 4000);
 	assert_true(packs_compact(f->packs, MIB));
 	sync_now(f);

@@ -34,7 +34,6 @@
 #define FILES	   24u
 #define DATA_MAX   6000u
 #define PACK_BYTES (96 * KIB)
-#define OTHER_BOOT "11111111-2222-3333-4444-555555555555"
 
 /* A process that "dies" here frees nothing: no leaks, where those are looked
  * for. */
@@ -285,9 +284,9 @@ static void write_some(void)
 
 /* --- the rule --- */
 
-/* The content of the file as entry `index` made it. False: it is not here, but
- * the daemon knows and the log has it. */
-static bool check_file(struct kv *kv, uint64_t index)
+/* The content of the file as entry `index` made it. The log must have what is
+ * unwritten. */
+static void check_file(struct kv *kv, uint64_t index)
 {
 	static uint8_t want[DATA_MAX];
 	static uint8_t got[DATA_MAX];
@@ -305,18 +304,17 @@ static bool check_file(struct kv *kv, uint64_t index)
 			 sizeof(got), &got_bytes);
 	if (err == RFS_ERR_OK && got_bytes == bytes &&
 	    memcmp(got, want, bytes) == 0)
-		return true;
-	if (index < w.first || state_unkept_count(w.s.state) == 0)
+		return;
+	if (index < w.first ||
+	    !packs_is_unwritten(w.s.packs, MACHINE_CHUNK_INLINE | index << 8))
 		fail_msg("the data of entry %" PRIu64 " is lost (%s); the log "
 			 "begins at %" PRIu64,
 			 index, rfs_err_text(err), w.first);
-	return false;
 }
 
 static void check_all(void)
 {
 	uint64_t newest[FILES] = {0};
-	bool whole = true;
 	struct kv kv;
 
 	for (uint64_t i = 1; i <= w.last; i++)
@@ -325,11 +323,8 @@ static void check_all(void)
 	assert_int_equal(state_begin_read(w.s.state, &kv), RFS_ERR_OK);
 	for (uint32_t file = 0; file < FILES; file++)
 		if (newest[file] > 0)
-			whole &= check_file(&kv, newest[file]);
+			check_file(&kv, newest[file]);
 	state_end_read(w.s.state, &kv);
-	/* As after a walk of the backfill that missed nothing. */
-	if (whole)
-		state_unkept_reset(w.s.state);
 }
 
 /* --- the life of the daemon --- */
@@ -403,27 +398,11 @@ static void make_dir(void)
 		scratch_make(w.dir);
 }
 
-/* After a reboot the mark names another boot. */
-static void reboot_mark(void)
-{
-	char path[96];
-	char mark[128] = "";
-
-	snprintf(path, sizeof(path), "%s/mark", w.dir);
-	int fd = open(path, O_RDWR | O_CLOEXEC);
-	if (fd < 0)
-		return;
-	if (pread(fd, mark, sizeof(mark) - 1, 0) > 36)
-		assert_int_equal(pwrite(fd, OTHER_BOOT, 36, 0), 36);
-	close(fd);
-}
-
 /* Go on with what the disk holds after a power cut: in w.dir from now on. */
 static void reboot(const char *old)
 {
 	shadowdisk_end();
 	scratch_remove(old);
-	reboot_mark();
 	shadowdisk_begin(w.dir, draw(UINT32_MAX));
 }
 
@@ -435,6 +414,15 @@ static void cut_power(void)
 	make_dir();
 	shadowdisk_cut(w.dir);
 	reboot(old);
+}
+
+static void compact_and_tick(void)
+{
+	packs_compact(w.s.packs, 64 * KIB);
+	if (packs_tick(w.s.packs, 0) == RFS_ERR_OK)
+		return;
+	stop(false);
+	start();
 }
 
 static void step(void)
@@ -453,7 +441,7 @@ static void step(void)
 	} else if (what < 80) {
 		run_work();
 	} else if (what < 88) {
-		packs_compact(w.s.packs, 64 * KIB);
+		compact_and_tick();
 	} else if (what < 91) {
 		shadowdisk_fail_sync((unsigned int)draw(6),
 				     draw(3) ? EIO : ENOSPC);
@@ -690,6 +678,11 @@ a_kill_before_any_sync_is_made_up_for_by_the_next_start(void **state)
 	}
 }
 
+static bool has_unwritten(void)
+{
+	return packs_least_unwritten(w.s.packs) != UINT64_MAX;
+}
+
 static void data_that_found_no_room_comes_again_from_the_log(void **state)
 {
 	(void)state;
@@ -701,18 +694,34 @@ static void data_that_found_no_room_comes_again_from_the_log(void **state)
 
 	shadowdisk_fail_write(ENOSPC);
 	write_some();
-	assert_true(state_unkept_count(w.s.state) > 0);
+	assert_true(has_unwritten());
+	finish_checkpoint();
 	finish_checkpoint();
 	assert_int_equal(w.first, first);
-	assert_true(state_must_replay(w.s.state));
-	stop(false);
-	start();
-	assert_int_equal(state_unkept_count(w.s.state), 0);
-	/* Data that the disk refuses repeatedly is given up at some time. */
 	shadowdisk_fail_write(ENOSPC);
+	stop(true);
+	start();
+	assert_false(has_unwritten());
+	end_world();
+}
+
+static void later_unwritten_data_delays_no_checkpoint(void **state)
+{
+	(void)state;
+	begin_world(1);
+	assert_int_equal(packs_tick(w.s.packs, UINT64_MAX), RFS_ERR_OK);
 	write_some();
-	assert_false(state_must_replay(w.s.state));
-	assert_true(state_unkept_count(w.s.state) > 0);
+	finish_checkpoint();
+	const uint64_t planned = w.last;
+
+	assert_true(packs_write_all(w.s.packs));
+	write_some();
+	assert_true(has_unwritten());
+	finish_checkpoint();
+	assert_int_equal(w.first, planned + 1);
+	stop(false);
+	cut_power();
+	start();
 	end_world();
 }
 
@@ -728,7 +737,7 @@ static void a_checkpoint_does_not_cover_data_that_found_no_room(void **state)
 	finish_checkpoint();
 	stop(false);
 	start();
-	assert_int_equal(state_unkept_count(w.s.state), 0);
+	assert_false(has_unwritten());
 	end_world();
 }
 
@@ -862,6 +871,7 @@ int main(void)
 			data_that_found_no_room_comes_again_from_the_log),
 		cmocka_unit_test(
 			a_checkpoint_does_not_cover_data_that_found_no_room),
+		cmocka_unit_test(later_unwritten_data_delays_no_checkpoint),
 		cmocka_unit_test(any_sync_may_fail_while_the_state_is_rebuilt),
 		cmocka_unit_test(
 			any_sync_may_fail_while_a_snapshot_arrives_again),

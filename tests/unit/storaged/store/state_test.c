@@ -194,6 +194,7 @@ static void publish_and_lose(struct statedir *d,
 			    .name = {(const uint8_t *)"a", 1},
 			    .mode = 0755};
 
+	statedir_checkpoint(d);
 	assert_int_equal(statedir_apply(d, &a), RFS_ERR_OK);
 	state_publish(d->state);
 	assert_true(statedir_has(d, "a"));
@@ -249,7 +250,7 @@ static void small_data_is_kept_in_the_packs_before_it_is_seen(void **state)
 		packs_load(d->packs, chunk, back, sizeof(back), &bytes),
 		RFS_ERR_OK);
 	assert_memory_equal(back, "hello", 5);
-	assert_int_equal(state_unkept_count(d->state), 0);
+	assert_false(packs_block_checkpoints(d->packs));
 	statedir_put(d, "f", "again", 5);
 	assert_int_equal(d->freed_count, 1);
 	assert_int_equal(d->freed[0], chunk);
@@ -266,22 +267,25 @@ data_that_is_not_what_its_hash_says_blocks_no_checkpoint(void **state)
 			      .data = {(const uint8_t *)"hello", 5}};
 
 	assert_int_equal(statedir_do(d, &put), RFS_ERR_OK);
-	assert_int_equal(state_unkept_count(d->state), 0);
+	assert_false(packs_block_checkpoints(d->packs));
 	assert_true(packs_has(d->packs, MACHINE_CHUNK_INLINE | d->index << 8));
 }
 
-static void a_killed_process_goes_on_where_it_was(void **state)
+/* The disk may have gone away and returned, without a reboot. */
+static void a_killed_process_leaves_only_its_checkpoint(void **state)
 {
 	struct statedir *d = *state;
 
-	statedir_mkdir(d, "a");
+	statedir_mkdir(d, "synced");
+	statedir_checkpoint(d);
+	statedir_mkdir(d, "later");
 	statedir_close(d, false);
 	statedir_open(d);
-	assert_int_equal(state_applied(d->state), d->index);
-	assert_true(statedir_has(d, "a"));
+	assert_true(statedir_has(d, "synced"));
+	assert_false(statedir_has(d, "later"));
 }
 
-/* What a power cut does to the mark: it names another boot. */
+/* Earlier releases begin it with a boot id. */
 static void set_mark(struct statedir *d, const char *mark)
 {
 	char path[128];
@@ -344,38 +348,6 @@ static void a_clean_stop_survives_a_reboot(void **state)
 	assert_int_equal(state_applied(d->state), d->index);
 }
 
-static void a_condemned_state_is_not_used_again(void **state)
-{
-	struct statedir *d = *state;
-
-	statedir_mkdir(d, "a");
-	state_condemn(d->state);
-	statedir_close(d, false);
-	statedir_open(d);
-	assert_int_equal(state_applied(d->state), 0);
-}
-
-static void a_process_that_dies_again_and_again_starts_over(void **state)
-{
-	struct statedir *d = *state;
-
-	statedir_mkdir(d, "a");
-	for (int i = 1; i < STATE_DEATHS_MAX; i++) {
-		statedir_close(d, false);
-		statedir_open(d);
-		assert_int_equal(state_applied(d->state), d->index);
-	}
-	state_settled(d->state);
-	statedir_close(d, false);
-	statedir_open(d);
-	assert_int_equal(state_applied(d->state), d->index);
-	for (int i = 2; i <= STATE_DEATHS_MAX; i++) {
-		statedir_close(d, false);
-		statedir_open(d);
-	}
-	assert_int_equal(state_applied(d->state), 0);
-}
-
 /* Turn a bit over in the first record that holds this text. */
 static void damage(struct statedir *d, const char *holds)
 {
@@ -433,8 +405,7 @@ static void a_sound_state_stands_in_for_a_damaged_checkpoint(void **state)
 	cut_power_with_bad_checkpoint(d);
 	statedir_open(d);
 	assert_true(statedir_has(d, "some-directory"));
-	assert_int_equal(state_how_started(d->state),
-			 STATE_START_BAD_CHECKPOINT);
+	assert_true(state_has_bad_checkpoint(d->state));
 }
 
 static void a_damaged_state_is_kept_while_nothing_replaces_it(void **state)
@@ -448,7 +419,6 @@ static void a_damaged_state_is_kept_while_nothing_replaces_it(void **state)
 	snprintf(path, sizeof(path), "%s/state.mdb", d->dir);
 	assert_int_equal(stat(path, &old), 0);
 	statedir_open(d);
-	state_condemn(d->state);
 	statedir_close(d, false);
 	statedir_open(d);
 	assert_int_equal(state_applied(d->state), 0);
@@ -503,7 +473,7 @@ static void a_replay_over_an_older_state_comes_to_the_same(void **state)
 	statedir_put(d, "f", "hello", 5);
 	assert_int_equal(d->index, index);
 	assert_true(statedir_has(d, "f"));
-	assert_int_equal(state_unkept_count(d->state), 0);
+	assert_false(packs_block_checkpoints(d->packs));
 }
 
 /* The heartbeat to the supervisor depends on it. */
@@ -546,13 +516,11 @@ int main(void)
 		STATE_TEST(small_data_is_kept_in_the_packs_before_it_is_seen),
 		STATE_TEST(
 			data_that_is_not_what_its_hash_says_blocks_no_checkpoint),
-		STATE_TEST(a_killed_process_goes_on_where_it_was),
+		STATE_TEST(a_killed_process_leaves_only_its_checkpoint),
 		STATE_TEST(after_a_power_cut_the_last_snapshot_is_the_state),
 		STATE_TEST(
 			after_a_power_cut_without_a_snapshot_the_state_is_empty),
 		STATE_TEST(a_clean_stop_survives_a_reboot),
-		STATE_TEST(a_condemned_state_is_not_used_again),
-		STATE_TEST(a_process_that_dies_again_and_again_starts_over),
 		STATE_TEST(damage_while_it_was_stopped_is_found_at_the_start),
 		STATE_TEST(a_sound_state_stands_in_for_a_damaged_checkpoint),
 		STATE_TEST(a_damaged_state_is_kept_while_nothing_replaces_it),
