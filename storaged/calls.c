@@ -30,7 +30,7 @@ void calls_confine(void)
 		/* chunks, packs, snapshots; LMDB, which a snapshot opens anew
 		 */
 		"@open", "@close", "@read", "@write", "@seek", "@sync",
-		"@fadvise", "@ftruncate", "@stat", "@statfs",
+		"@fadvise", "@ftruncate", "syncfs", "@stat", "@statfs",
 		"@access", "@readdir", "@mkdir", "@rename", "@unlink", "@fcntl",
 		"@chmod", "memfd_create", "@symlink", "fallocate", "linkat",
 		/* clients, peers, raftd, the supervisor */

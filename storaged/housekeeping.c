@@ -381,7 +381,9 @@ static void want_checkpoint(struct housekeeping *housekeeping)
 }
 
 /* A compacted pack leaves with the next sync of the packs. While writers are
- * ahead, compaction gets a slice in each turn of the loop. */
+ * ahead or the disk is nearly full, compaction gets a slice in each turn of the
+ * loop.
+ */
 static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 {
 	struct housekeeping *housekeeping = timer->data;
@@ -398,8 +400,15 @@ static void on_compact(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 	*debt_bytes = MIN(*debt_bytes, COMPACT_DEBT_BYTES + bytes);
 	*debt_bytes -= MIN(*debt_bytes, bytes);
-	timer->repeat = *debt_bytes > 0 ? COMPACT_SEC / 50 : COMPACT_SEC;
-	if (packs_compact(packs, bytes))
+	const bool has_copied = packs_compact(packs, bytes);
+	const bool is_hurried = packs_is_hurried(packs);
+
+	timer->repeat = has_copied && (*debt_bytes > 0 || is_hurried)
+				? COMPACT_SEC / 50
+				: COMPACT_SEC;
+	if (is_hurried && packs_want_sync(packs))
+		checkpoint_sync_packs(housekeeping->deps.checkpoint);
+	if (has_copied || is_hurried)
 		ev_timer_again(loop, timer);
 	else
 		ev_timer_stop(loop, timer);
@@ -451,7 +460,8 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 	 */
 	if (housekeeping->ticks % TRIM_EVERY == 0)
 		malloc_trim(0);
-	if (packs_tick(deps->packs, reserve_bytes) != RFS_ERR_OK) {
+	if (packs_tick(deps->packs, reserve_bytes, *deps->disk_full) !=
+	    RFS_ERR_OK) {
 		log_error("packs: data that was not synced is damaged; "
 			  "restarting to take it from the log");
 		runtime_fail(deps->rt, RFS_ERR_CORRUPT);
@@ -460,7 +470,6 @@ static void on_second(struct ev_loop *loop, struct ev_timer *timer, int events)
 		ev_timer_again(loop, &housekeeping->compacting);
 	want_checkpoint(housekeeping);
 	checkpoint_tick(deps->checkpoint, *deps->disk_full);
-	packs_set_disk_full(deps->packs, *deps->disk_full);
 	if (packs_want_sync(deps->packs))
 		checkpoint_sync_packs(deps->checkpoint);
 }

@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -166,10 +168,17 @@ bool disk_lacks_inodes(int fd)
 	return fstatvfs(fd, &st) == 0 && inodes_limit(&st);
 }
 
+bool disk_frees_late(int fd)
+{
+	struct statfs st;
+
+	return fstatfs(fd, &st) == 0 && st.f_type == BTRFS_SUPER_MAGIC;
+}
+
 void disk_keep_room(int fd, uint64_t end, uint64_t bytes, uint64_t *room_end)
 {
 	/* In steps: a file system may refuse all if it lacks a part. */
-	const uint64_t step = bytes / 8;
+	const uint64_t step = bytes / DISK_ROOM_STEPS;
 
 	if (*room_end < end)
 		*room_end = end;

@@ -49,8 +49,12 @@ uint64_t disk_total_bytes(int fd);
 uint64_t disk_free_bytes(int fd);
 bool disk_lacks_inodes(int fd);
 
+/* The blocks of a removed file are free only after syncfs(2), or after 30 s. */
+bool disk_frees_late(int fd);
+
 /* Keep about so many bytes allocated behind `end`, so that the file can grow on
  * a full disk. Its size stays. *room_end remembers how far; 0 at first. */
+#define DISK_ROOM_STEPS 8u
 void disk_keep_room(int fd, uint64_t end, uint64_t bytes, uint64_t *room_end);
 
 /* Bring a whole file into the page cache, in order. A tree that is walked

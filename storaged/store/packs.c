@@ -19,6 +19,7 @@
 #include "storaged/store/disk.h"
 #include "storaged/store/packrecord.h"
 #include "storaged/store/packset.h"
+#include "storaged/store/packspare.h"
 #include "storaged/store/packsync.h"
 #include "storaged/store/unwritten.h"
 
@@ -30,10 +31,11 @@
 #define RECENT_SLOTS	  1024u
 #define RECENT_BYTES	  1000u
 #define DEAD_SHARE	  5u /* a pack is compacted if more than this part is dead */
+#define TIGHT_DEAD_SHARE 16u /* with less than twice the reserve free */
+#define FULL_DEAD_SHARE 256u
 #define LAST_DEAD_BYTES	  (256u * 1024) /* the last one: and at least so much */
-#define TRIM_SHARE 256u /* a pack is trimmed for this part of it, */
-#define TRIM_MIN_BYTES 4096u /* and at least so much */
-#define TASKS_MAX 4u /* indexes and trims in one sync */
+#define DISK_PACKS 32u /* fit on any disk; with room for fewer, there is a spare */
+#define INDEXES_MAX 4u /* in one sync */
 #define UNWRITTEN_TICKS 5u /* so long the peers have to take a record over */
 /* Indexes leave this much of the disk to the log and the state. */
 #define INDEX_SPARE_BYTES (16 * MIB)
@@ -56,8 +58,9 @@ struct packs {
 	uint64_t pack_bytes;
 	struct compaction compaction;
 	uint64_t put_bytes; /* since packs_take_debt_bytes() */
-	bool is_disk_full;
-	bool lacks_room; /* for the copies of the last compaction */
+	uint32_t dead_share; /* as DEAD_SHARE, by the free space */
+	bool keeps_spare;
+	bool awaits_blocks; /* of a removed pack: see disk_frees_late() */
 	bool syncing;
 	bool is_finishing;
 	bool sealed; /* never append to the last one: found at open, or failed */
@@ -289,13 +292,17 @@ enum rfs_err packs_open(const char *dir, uint64_t pack_bytes,
 	if (!packs)
 		return RFS_ERR_NOMEM;
 	CHECK(pack_bytes <= UINT32_MAX - 2 * PACKS_RECORD_MAX);
-	packs->pack_bytes = pack_bytes;
+	packs->dead_share = DEAD_SHARE;
 	/* The last pack may end in a torn record. The next one is made when it is
 	 * needed, so that opening works on a full disk. */
 	packs->sealed = true;
 	enum rfs_err err = disk_open_dir(AT_FDCWD, dir, &dir_fd);
 
 	if (err == RFS_ERR_OK) {
+		const uint64_t share_mib = disk_total_bytes(dir_fd) / DISK_PACKS / MIB;
+
+		packs->pack_bytes = MIN(pack_bytes, MAX(share_mib, 1) * MIB);
+		packs->keeps_spare = packspare_bytes(dir_fd) > 0;
 		packs->set = packset_new(dir_fd);
 		packs->recent = calloc(RECENT_SLOTS, sizeof(*packs->recent));
 		err = packs->set && packs->recent ? load_dir(packs)
@@ -403,14 +410,17 @@ void packs_flush(struct packs *packs)
 }
 
 /* A fresh pack at the end of the list. */
-static enum rfs_err start_pack(struct packs *packs)
+static enum rfs_err start_pack(struct packs *packs, bool in_spare)
 {
 	packs_flush(packs);
 	struct pack *pack = packset_append(packs->set, packs->last_number + 1);
 
 	if (!pack)
 		return RFS_ERR_NOMEM;
-	const enum rfs_err err = packset_open(packs->set, pack, true);
+	pack->is_padded =
+		in_spare && packspare_take(packs->set->dir_fd, pack->number);
+	const enum rfs_err err =
+		pack->is_padded ? RFS_ERR_OK : packset_open(packs->set, pack, true);
 
 	if (err != RFS_ERR_OK) {
 		packset_remove(packs->set, pack);
@@ -429,7 +439,7 @@ static enum rfs_err have_room(struct packs *packs)
 	if (last && !packs->sealed && last->file_bytes < packs->pack_bytes &&
 	    last->live.records < PACK_RECORDS)
 		return RFS_ERR_OK;
-	return start_pack(packs);
+	return start_pack(packs, false);
 }
 
 bool packs_has(const struct packs *packs, uint64_t id)
@@ -754,18 +764,67 @@ bool packs_write_all(struct packs *packs)
 	return write_unwritten(packs, 0);
 }
 
-enum rfs_err packs_tick(struct packs *packs, uint64_t reserve_bytes)
+/* --- free space --- */
+
+static bool is_tight(const struct packs *packs)
 {
+	return packs->dead_share > DEAD_SHARE;
+}
+
+/* A compaction is under way, or the space of its pack is not free yet. */
+static bool is_freeing(const struct packs *packs)
+{
+	for (size_t i = 0; i < packs->set->count; i++)
+		if (packs->set->list[i]->fate != PACK_KEPT)
+			return true;
+	return packs->compaction.pack != NULL || packs->awaits_blocks;
+}
+
+bool packs_is_hurried(const struct packs *packs)
+{
+	return is_tight(packs) && is_freeing(packs) &&
+	       packs->good_sync + packs->syncing == packs->set->syncs_begun;
+}
+
+/* The next spare gets the blocks that the last one has not used. */
+static void keep_spare(struct packs *packs)
+{
+	struct packset *set = packs->set;
+
+	if (!packs->keeps_spare || is_freeing(packs) ||
+	    packspare_bytes(set->dir_fd) >= packs->pack_bytes)
+		return;
+	packs_flush(packs);
+	for (size_t i = 0; i < set->count; i++) {
+		struct pack *pack = set->list[i];
+
+		if (pack->is_padded && !packset_open(set, pack, false))
+			pack->is_padded =
+				sectors_ftruncate(pack->fd, (off_t)pack->file_bytes) != 0;
+	}
+	packspare_keep(set->dir_fd, packs->pack_bytes);
+}
+
+enum rfs_err packs_tick(struct packs *packs, uint64_t reserve_bytes, bool is_full)
+{
+	const uint64_t free_bytes = disk_free_bytes(packs->set->dir_fd);
+
 	packs->ticks++;
 	packs->reserve_bytes = reserve_bytes;
+	packs->dead_share = free_bytes / 2 < reserve_bytes ? TIGHT_DEAD_SHARE : DEAD_SHARE;
+	if (is_full)
+		packs->dead_share = FULL_DEAD_SHARE;
+	packs->keeps_spare |= free_bytes < DISK_PACKS * packs->pack_bytes &&
+			      free_bytes > reserve_bytes + packs->pack_bytes;
+	keep_spare(packs);
 	if (!is_short(packs))
 		packs->has_warned &= !packs_write_all(packs);
-	else if (!packs->compaction.pack) /* it needs its room */
+	else if (!is_freeing(packs)) /* they would take the spare's blocks */
 		write_unwritten(packs, UNWRITTEN_TICKS);
 	return packs->has_lost ? RFS_ERR_CORRUPT : RFS_ERR_OK;
 }
 
-/* --- indexes and trims, as tasks of a sync --- */
+/* --- indexes, as tasks of a sync --- */
 
 static uint64_t dead_bytes(const struct pack *pack)
 {
@@ -775,20 +834,7 @@ static uint64_t dead_bytes(const struct pack *pack)
 static bool is_at_rest(const struct packs *packs, const struct pack *pack)
 {
 	return pack->fate == PACK_KEPT && !pack->failed &&
-	       !pack->is_unreadable && pack->trim != TRIM_RUNS &&
-	       pack != packs->compaction.pack;
-}
-
-static bool wants_trim(const struct packs *packs, const struct pack *pack)
-{
-	const uint64_t least_bytes =
-		pack->trimmed_dead_bytes +
-		MAX(pack->file_bytes / TRIM_SHARE, TRIM_MIN_BYTES);
-
-	return !packs->is_finishing &&
-	       (pack->trim == TRIM_COPIED ||
-		((packs->is_disk_full || packs->lacks_room) &&
-		 dead_bytes(pack) >= least_bytes));
+	       !pack->is_unreadable && pack != packs->compaction.pack;
 }
 
 static bool wants_index(const struct packs *packs, const struct pack *pack)
@@ -802,38 +848,17 @@ static bool awaits_sync(const struct packs *packs, const struct pack *pack)
 	return pack->needed_sync > packs->good_sync;
 }
 
-static struct packsync_task *add_task(const struct packs *packs,
-				      struct packs_sync *sync,
-				      const struct pack *pack,
-				      enum packsync_kind kind)
+static struct packsync_task *add_task(struct packs_sync *sync,
+				      const struct pack *pack)
 {
 	struct packsync_task *task = &sync->tasks[sync->task_count++];
 
 	*task = (struct packsync_task){
-		.kind = kind,
 		.number = pack->number,
-		.needs_sync = awaits_sync(packs, pack) || !pack_is_durable(pack),
 		.pack_bytes = pack->file_bytes,
 		.count = pack->live.records,
 		.err = RFS_ERR_BUSY};
 	return task;
-}
-
-static void plan_trim(struct packs *packs, struct packs_sync *sync,
-		      struct pack *pack)
-{
-	const enum packsync_kind kind = pack->trim == TRIM_COPIED
-						? PACKSYNC_SECOND_TRIM
-						: PACKSYNC_FIRST_TRIM;
-	struct pack_place *places = packset_places(packs->set, pack);
-
-	if (!places || !packset_use_table(packs->set, pack, places)) {
-		free(places);
-		return;
-	}
-	seal(packs, pack);
-	pack->trim = TRIM_RUNS;
-	add_task(packs, sync, pack, kind)->places = places;
 }
 
 static void plan_index(struct packs *packs, struct packs_sync *sync,
@@ -842,7 +867,7 @@ static void plan_index(struct packs *packs, struct packs_sync *sync,
 	struct pack_place *places = packset_places(packs->set, pack);
 
 	if (places)
-		add_task(packs, sync, pack, PACKSYNC_INDEX)->places = places;
+		add_task(sync, pack)->places = places;
 }
 
 static void plan_deletions(struct packs *packs, struct packs_sync *sync,
@@ -852,25 +877,19 @@ static void plan_deletions(struct packs *packs, struct packs_sync *sync,
 		pack->index, &pack->live, packs->is_finishing);
 
 	if (deletions)
-		add_task(packs, sync, pack, PACKSYNC_DELETIONS)->deletions =
-			deletions;
+		add_task(sync, pack)->deletions = deletions;
 }
 
 static void plan_tasks(struct packs *packs, struct packs_sync *sync)
 {
-	uint32_t indexes_left = has_room_for_index(packs) ? TASKS_MAX : 0;
-	uint32_t trims_left = TASKS_MAX;
+	uint32_t indexes_left = has_room_for_index(packs) ? INDEXES_MAX : 0;
 
 	for (size_t i = 0; i < packs->set->count; i++) {
 		struct pack *pack = packs->set->list[i];
 
-		if (!is_at_rest(packs, pack) ||
-		    (sync->partial && awaits_sync(packs, pack)))
+		if (!is_at_rest(packs, pack))
 			continue;
-		if (trims_left > 0 && wants_trim(packs, pack)) {
-			trims_left--;
-			plan_trim(packs, sync, pack);
-		} else if (indexes_left > 0 && wants_index(packs, pack)) {
+		if (indexes_left > 0 && wants_index(packs, pack)) {
 			indexes_left--;
 			plan_index(packs, sync, pack);
 		} else if (pack->index) {
@@ -879,53 +898,14 @@ static void plan_tasks(struct packs *packs, struct packs_sync *sync)
 	}
 }
 
-static void end_trim(struct packs *packs, struct pack *pack,
-		     const struct packsync_task *task)
-{
-	uint64_t kept_bytes = 0;
-
-	pack->trim = TRIM_NONE;
-	if (task->err == RFS_ERR_BUSY || packset_measure(packs->set, pack))
-		return;
-	pack->durable_bytes = MIN(pack->durable_bytes, pack->file_bytes);
-	if (task->err != RFS_ERR_OK) {
-		log_warn("packs: free space in %08" PRIx32 ".pack: %s",
-			 pack->number, rfs_err_text(task->err));
-		pack->trimmed_dead_bytes = dead_bytes(pack);
-		return;
-	}
-	for (uint32_t i = 0; i < task->count; i++) {
-		const struct pack_place *place = &task->places[i];
-		const struct pack_place *old =
-			packindex_find(&pack->table, place->id);
-
-		kept_bytes += packrecord_bytes(place->bytes);
-		if (old && old->offset != place->offset &&
-		    packindex_set(&pack->table, place) == RFS_ERR_OK)
-			pack->trim = TRIM_COPIED;
-	}
-	/* Gaps that have opened since the first trim are not filled yet. */
-	if (task->kind == PACKSYNC_SECOND_TRIM)
-		kept_bytes = task->pack_bytes - pack->trimmed_dead_bytes;
-	pack->trimmed_dead_bytes =
-		pack->file_bytes - MIN(kept_bytes, pack->file_bytes);
-}
-
 static void end_task(struct packs *packs, const struct packsync_task *task)
 {
 	struct pack *pack = find_pack(packs, task->number);
 
-	if (task->kind == PACKSYNC_INDEX)
+	if (!task->deletions)
 		packs->index_failed = task->err != RFS_ERR_OK ||
 				      !packset_use_file(packs->set, pack,
 							task->places, task->count);
-	else if (task->kind != PACKSYNC_DELETIONS)
-		end_trim(packs, pack, task);
-}
-
-void packs_set_disk_full(struct packs *packs, bool is_full)
-{
-	packs->is_disk_full = is_full;
 }
 
 bool packs_want_sync(const struct packs *packs)
@@ -934,14 +914,13 @@ bool packs_want_sync(const struct packs *packs)
 
 	for (size_t i = 0; i < packs->set->count; i++) {
 		const struct pack *pack = packs->set->list[i];
-		const bool rests = is_at_rest(packs, pack);
 
-		if (pack->fate == PACK_EMPTIED ||
-		    (rests && wants_trim(packs, pack)))
+		if (pack->fate == PACK_EMPTIED)
 			return true;
-		lacks_index |= rests && wants_index(packs, pack);
+		lacks_index |= is_at_rest(packs, pack) && wants_index(packs, pack);
 	}
-	return lacks_index && !packs->index_failed && has_room_for_index(packs);
+	return packs->awaits_blocks ||
+	       (lacks_index && !packs->index_failed && has_room_for_index(packs));
 }
 
 /* --- syncing --- */
@@ -976,6 +955,7 @@ struct packs_sync *packs_sync_begin(struct packs *packs)
 	packs_flush(packs);
 	packs->syncing = true;
 	set->syncs_begun++;
+	sync->frees_blocks = packs->awaits_blocks;
 	sync->mark.number = packs->last_number;
 	for (size_t i = 0; i < set->count; i++) {
 		struct pack *pack = set->list[i];
@@ -992,7 +972,8 @@ struct packs_sync *packs_sync_begin(struct packs *packs)
 			sync->mark.bytes = pack->file_bytes;
 		sync->mark.total_bytes += pack->file_bytes;
 	}
-	plan_tasks(packs, sync);
+	if (!sync->partial)
+		plan_tasks(packs, sync);
 	sync->mark.note = packs->mark.note;
 	id_spans_join(&sync->mark.note.unproven, &set->doubts);
 	const struct id_span unwritten = unwritten_span(&packs->unwritten);
@@ -1023,6 +1004,7 @@ static void remove_doomed(struct packs *packs)
 			log_errno("packs: remove %s", name);
 		indexfile_remove(set->dir_fd, pack->number);
 		packset_remove(set, pack);
+		packs->awaits_blocks = is_tight(packs) && disk_frees_late(set->dir_fd);
 	}
 }
 
@@ -1069,12 +1051,13 @@ void packs_sync_end(struct packs *packs, struct packs_sync *sync,
 		end_file(packs, &sync->files[i], sync->dir_err);
 	}
 	packs->failed_syncs += failed;
-	packs->syncing = false;
+	packs->syncing = packs->awaits_blocks = false;
 	if (err == RFS_ERR_OK)
 		packs->good_sync = packs->set->syncs_begun;
 	for (size_t i = 0; i < sync->task_count; i++)
 		end_task(packs, &sync->tasks[i]);
 	remove_doomed(packs);
+	keep_spare(packs);
 	packsync_free(sync);
 }
 
@@ -1107,16 +1090,14 @@ bool packs_block_checkpoints(const struct packs *packs)
 
 /* --- compaction --- */
 
-/* On a full disk a trim comes first, because copies would use the reserve. */
 static bool is_wasteful(const struct packs *packs, const struct pack *pack)
 {
 	if (pack->live.records == 0 && !takes_records(packs, pack))
-		return pack->fate == PACK_KEPT && pack->trim != TRIM_RUNS;
+		return pack->fate == PACK_KEPT;
 	return is_at_rest(packs, pack) &&
 	       (pack->damaged_records == 0 ||
 		pack->live.records < pack->damaged_records) &&
-	       !(packs->is_disk_full && wants_trim(packs, pack)) &&
-	       dead_bytes(pack) * DEAD_SHARE > pack->file_bytes &&
+	       dead_bytes(pack) * packs->dead_share > pack->file_bytes &&
 	       (pack != packset_last(packs->set) ||
 		dead_bytes(pack) >= LAST_DEAD_BYTES);
 }
@@ -1143,15 +1124,28 @@ static struct pack *pick_victim(const struct packs *packs)
 	return failed ? failed : victim;
 }
 
+/* On a tight disk, one pack at a time is copied, and into the spare if it fits. */
+static bool find_room(struct packs *packs, const struct pack *pack)
+{
+	const uint64_t free_bytes = disk_free_bytes(packs->set->dir_fd);
+	const uint64_t bytes = pack->live.bytes;
+
+	if (bytes == 0 || free_bytes > 2 * bytes + packs->reserve_bytes)
+		return true;
+	if (is_freeing(packs) && !pack->failed)
+		return false;
+	if (packspare_bytes(packs->set->dir_fd) >= bytes)
+		return start_pack(packs, true) == RFS_ERR_OK;
+	return free_bytes > bytes || pack->failed;
+}
+
 static bool begin_compaction(struct packs *packs)
 {
+	packs_flush(packs);
 	struct pack *pack = pick_victim(packs);
 
-	packs->lacks_room = pack && !pack->failed &&
-			    disk_free_bytes(packs->set->dir_fd) / 2 < pack->live.bytes;
-	if (!pack || packs->lacks_room)
+	if (!pack || !find_room(packs, pack))
 		return false;
-	packs_flush(packs);
 	seal(packs, pack);
 	struct pack_place *places = packset_places(packs->set, pack);
 
@@ -1237,7 +1231,6 @@ bool packs_compact(struct packs *packs, uint64_t bytes_max)
 		return true;
 	}
 	pack->damaged_records = err ? 0 : pack->live.records;
-	packs->lacks_room = err == RFS_ERR_NOSPC;
 	if (pack->live.records == 0)
 		pack->fate = PACK_EMPTIED;
 	end_compaction(packs);

@@ -1,4 +1,4 @@
-/* The pack store: small chunks, appended to files of 64 MiB.
+/* The pack store: small chunks, appended to files of up to 64 MiB.
  *
  * The bytes of a small write rode in the Raft log, which is their durability;
  * here they are appended without a sync. A checkpoint syncs the packs before
@@ -8,6 +8,7 @@
  *	DIR/NNNNNNNN.pack	records, one after another (packrecord.h)
  *	DIR/NNNNNNNN.index	their places, by id (indexfile.h)
  *	DIR/synced		how far they are durable (packsync.h)
+ *	DIR/spare		room for a compaction (packspare.h)
  *
  * Nothing counts as durable before a sync of this process succeeded or the
  * mark of an earlier one says so. Linux reports a failed sync once and then
@@ -49,8 +50,9 @@ struct packs_usage {
 	uint64_t records_in_memory; /* their packs have no index file */
 };
 
-/* dir is made if absent; pack_bytes is when a pack is full. A torn end is left
- * behind and never appended to. IO, NOSPC, NOMEM (logged). Blocks. */
+/* dir is made if absent. A pack is full at pack_bytes, or at a 32nd of the disk.
+ * A torn end is left behind and never appended to. IO, NOSPC, NOMEM (logged).
+ * Blocks. */
 RFS_MUST_USE enum rfs_err packs_open(const char *dir, uint64_t pack_bytes,
 				     struct packs **packs);
 void packs_close(struct packs *packs);
@@ -89,11 +91,12 @@ void packs_put_later(struct packs *packs, uint64_t id, const void *data,
 		     uint32_t bytes);
 void packs_flush(struct packs *packs);
 
-/* Once a second. Writes unwritten records if the disk has room. Those that have
- * waited for some seconds may use the whole reserve. CORRUPT: a record that was
- * not synced is damaged, and the log must be applied again. */
+/* Once a second. Keeps the spare, and writes unwritten records if the disk has
+ * room. Those that have waited for some seconds may use the whole reserve.
+ * CORRUPT: a record that was not synced is damaged, and the log must be applied
+ * again. */
 RFS_MUST_USE enum rfs_err packs_tick(struct packs *packs,
-				     uint64_t reserve_bytes);
+				     uint64_t reserve_bytes, bool is_full);
 
 /* Writes all of them now. False: the disk refuses. */
 bool packs_write_all(struct packs *packs);
@@ -122,7 +125,7 @@ RFS_MUST_USE enum rfs_err packs_get(struct packs *packs, uint64_t id,
 
 /* The same in two steps: find on the loop, read on any one thread (blocks),
  * which ends it. In between the record may be deleted; what is read is it all
- * the same, unless a full disk has needed its place.
+ * the same.
  * find: NOENT, IO. read: CORRUPT, IO, NOMEM; data has room for
  * record.bytes. */
 struct packs_record {
@@ -168,16 +171,16 @@ bool packs_block_checkpoints(const struct packs *packs);
 /* Copy about bytes_max of live records out of a pack whose sync failed, or one
  * of which more than a fifth is dead, and have the kernel read what the next call
  * will want. False when there is no such pack, or no room for the copies. The
- * pack itself goes after the next sync. */
+ * pack itself goes after the next sync. On a disk that is nearly full, less dead
+ * data is enough. */
 bool packs_compact(struct packs *packs, uint64_t bytes_max);
 
 /* Compaction must copy so much more to keep up with the puts since the last
  * call. */
 uint64_t packs_take_debt_bytes(struct packs *packs);
 
-/* While the disk is full, or compaction finds no room, syncs free dead space in
- * place (packtrim.h). */
-void packs_set_disk_full(struct packs *packs, bool is_full);
+/* The disk is nearly full, and compaction is freeing space without errors. */
+bool packs_is_hurried(const struct packs *packs);
 
 /* A sync would free space, or write the index of a pack. */
 bool packs_want_sync(const struct packs *packs);

@@ -177,6 +177,7 @@ enum rfs_err packset_measure(const struct packset *set, struct pack *pack)
 	}
 	pack->file_bytes = (uint64_t)st.st_size;
 	pack->hole_bytes = (uint64_t)MAX(st.st_size - st.st_blocks * 512, 0);
+	pack->is_padded = st.st_blocks * 512 > st.st_size + st.st_blksize;
 	return RFS_ERR_OK;
 }
 
@@ -214,19 +215,6 @@ static bool take_table(struct packset *set, struct pack *pack,
 	pack->ids = from->ids;
 	set->window = no_ids;
 	return true;
-}
-
-bool packset_use_table(struct packset *set, struct pack *pack,
-		       const struct pack_place *places)
-{
-	struct pack made = {.ids = no_ids};
-	enum rfs_err err = RFS_ERR_OK;
-
-	if (!pack->index)
-		return true;
-	for (uint32_t i = 0; !err && i < pack->live.records; i++)
-		err = add_to_table(&made, &places[i]);
-	return take_table(set, pack, &made, err);
 }
 
 bool packset_use_file(struct packset *set, struct pack *pack,
@@ -326,10 +314,10 @@ static bool is_in_any(struct pack *const *packs, size_t count, uint64_t id)
 	return false;
 }
 
-/* A power cut may leave a head without its data: behind the last sync, where a
- * trim has freed a copy, or in a pack whose removal it has undone. Such a
- * record must not replace a sound one. Any other damaged record stays, because
- * a repair may need its sound blocks (E14). */
+/* A power cut may leave a head without its data: behind the last sync, where an
+ * earlier release has freed a copy, or in a pack whose removal it has undone.
+ * Such a record must not replace a sound one. Any other damaged record stays,
+ * because a repair may need its sound blocks (E14). */
 static bool is_torn_copy(struct packset *set, const struct pack *pack,
 			 const struct pack *made,
 			 const struct pack_place *place)

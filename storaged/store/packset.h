@@ -5,7 +5,7 @@
  *	              sealed and durable: packset_use_file()
  *	packindex.h  ---------------------------------------->  indexfile.h
  *	             <----------------------------------------
- *	              the file is damaged, or packset_use_table()
+ *	              the file is damaged
  *
  * After a crash several packs may have a live record of one id. That of the
  * newest pack counts. The loop's thread only; a call may read an index.
@@ -26,7 +26,7 @@ struct pack {
 	int fd; /* -1: closed for now */
 	uint64_t used_ticks;
 	uint64_t file_bytes;
-	uint64_t hole_bytes;	/* of those */
+	uint64_t hole_bytes;	/* of those; earlier releases made holes */
 	uint64_t durable_bytes; /* a sync proved so many */
 	/* Found at open, with records behind durable_bytes: a sync of an
 	 * earlier process may have failed on them. */
@@ -37,9 +37,8 @@ struct pack {
 	bool failed;
 	/* This sync makes the records durable that have replaced some here. */
 	uint64_t needed_sync;
-	uint32_t damaged_records;    /* the last compaction left them here */
-	uint64_t trimmed_dead_bytes; /* no trim would free these */
-	enum { TRIM_NONE, TRIM_RUNS, TRIM_COPIED } trim;
+	uint32_t damaged_records; /* the last compaction left them here */
+	bool is_padded; /* it was the spare, and has blocks behind its end */
 	/* A pack emptied by compaction goes once its copies are durable:
 	 * EMPTIED, DOOMED by the next sync that begins, removed at its end. */
 	enum { PACK_KEPT, PACK_EMPTIED, PACK_DOOMED } fate;
@@ -80,7 +79,7 @@ bool pack_is_durable(const struct pack *pack);
 RFS_MUST_USE enum rfs_err packset_open(struct packset *set, struct pack *pack,
 				       bool create);
 
-/* Sets file_bytes and hole_bytes from the file. IO (logged). */
+/* Sets file_bytes, hole_bytes and is_padded from the file. IO (logged). */
 RFS_MUST_USE enum rfs_err packset_measure(const struct packset *set,
 					  struct pack *pack);
 
@@ -103,12 +102,9 @@ void packset_delete_older(struct packset *set, uint64_t id, uint32_t number);
  * NULL: no memory, or the pack is unreadable. */
 struct pack_place *packset_places(struct packset *set, struct pack *pack);
 
-/* indexfile_write() has written these places. Some may be deleted by now. False
- * from either call: the pack keeps the index that it has. */
+/* indexfile_write() has written these places. Some may be deleted by now.
+ * False: the pack keeps the index that it has. */
 bool packset_use_file(struct packset *set, struct pack *pack,
 		      const struct pack_place *places, uint32_t count);
-/* The places are those of packset_places(). */
-bool packset_use_table(struct packset *set, struct pack *pack,
-		       const struct pack_place *places);
 
 #endif

@@ -15,7 +15,6 @@
 #include "common/os/log.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/packrecord.h"
-#include "storaged/store/packtrim.h"
 
 #define MARK_NAME  "synced"
 #define MARK_BYTES 36u /* with the 0 behind it */
@@ -195,43 +194,21 @@ static enum rfs_err sync_file(int dir_fd, struct packsync_file *file)
 	return err;
 }
 
-/* The index goes first, because it would name places that are no more. */
-static enum rfs_err trim(int dir_fd, struct packsync_task *task)
-{
-	char name[32];
-
-	if (!indexfile_remove(dir_fd, task->number) || fsync(dir_fd) != 0)
-		return RFS_ERR_IO;
-	packsync_name(task->number, name);
-	const int fd = openat(dir_fd, name, O_RDWR | O_CLOEXEC);
-
-	if (fd < 0)
-		return rfs_err_from_errno(errno);
-	packindex_sort_by_offset(task->places, task->count);
-	const enum rfs_err err =
-		packtrim_run(fd, task->places, task->count,
-			     task->kind == PACKSYNC_FIRST_TRIM);
-
-	close(fd);
-	return err;
-}
-
 static enum rfs_err run_task(int dir_fd, struct packsync_task *task)
 {
-	if (task->kind == PACKSYNC_DELETIONS) {
-		indexfile_write_deletions(dir_fd, task->deletions);
-		return RFS_ERR_OK;
-	}
-	if (task->kind == PACKSYNC_INDEX)
+	if (!task->deletions)
 		return indexfile_write(dir_fd, task->number, task->pack_bytes,
 				       task->places, task->count);
-	return trim(dir_fd, task);
+	indexfile_write_deletions(dir_fd, task->deletions);
+	return RFS_ERR_OK;
 }
 
 enum rfs_err packsync_run(struct packs_sync *sync)
 {
 	enum rfs_err result = sync->partial ? RFS_ERR_BUSY : RFS_ERR_OK;
 
+	if (sync->frees_blocks && syncfs(sync->dir_fd) != 0)
+		log_errno("packs: sync the file system");
 	for (size_t i = 0; i < sync->count; i++) {
 		struct packsync_file *file = &sync->files[i];
 
@@ -259,9 +236,7 @@ enum rfs_err packsync_run(struct packs_sync *sync)
 	if (result == RFS_ERR_OK &&
 	    packsync_store(sync->dir_fd, &sync->mark) != RFS_ERR_OK)
 		log_warn("packs: the mark of this sync is not written");
-	for (size_t i = 0; i < sync->task_count; i++)
-		if (result == RFS_ERR_OK || !sync->tasks[i].needs_sync)
-			sync->tasks[i].err =
-				run_task(sync->dir_fd, &sync->tasks[i]);
+	for (size_t i = 0; result == RFS_ERR_OK && i < sync->task_count; i++)
+		sync->tasks[i].err = run_task(sync->dir_fd, &sync->tasks[i]);
 	return result;
 }

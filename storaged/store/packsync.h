@@ -58,18 +58,11 @@ struct packsync_file {
 	enum rfs_err err;
 };
 
-/* Work on one pack. It makes the loss of the dead records final, so it waits
- * until the records that replace them are durable (D14). */
+/* Writes the index of one pack, or its deletions. Both hide dead records, so
+ * they wait until the records that replace those are durable (D14). */
 struct packsync_task {
-	enum packsync_kind {
-		PACKSYNC_DELETIONS,
-		PACKSYNC_INDEX,
-		PACKSYNC_FIRST_TRIM,
-		PACKSYNC_SECOND_TRIM,
-	} kind;
 	uint32_t number;
-	bool needs_sync; /* false: it runs even if the sync fails */
-	struct indexfile_deletions *deletions;
+	struct indexfile_deletions *deletions; /* NULL: the index */
 	uint64_t pack_bytes;
 	struct pack_place *places; /* of the live records */
 	uint32_t count;
@@ -82,7 +75,8 @@ struct packs_sync {
 	size_t count;
 	struct packsync_task *tasks;
 	size_t task_count;
-	bool partial; /* the records of a failed sync are not covered */
+	bool frees_blocks; /* of removed packs, by syncfs(2) */
+	bool partial;	   /* the records of a failed sync are not covered */
 	struct packsync_mark mark; /* to be left when all goes well */
 	enum rfs_err dir_err;	   /* of the directory; BUSY: not tried */
 };

@@ -4,7 +4,7 @@ PACKS = 'storaged/store/packs.c'
 BACKFILL = 'storaged/data/backfill.c'
 
 MUTANTS = {
-    'd14-trim-before-copies': ('storaged/store/packsync.c', '!sync->tasks[i].needs_sync', 'true'),
+    'd14-index-before-copies': ('storaged/store/packsync.c', 'result == RFS_ERR_OK && i < sync', 'i < sync'),
     'd14-removal-before-copies': (PACKS, 'if (awaits_sync(packs, pack)) {', 'if (false) {'),
     'd14-torn-copy-counts': ('storaged/store/packset.c', 'return !is_sound;', 'return false;'),
     'd14-index-is-believed': ('storaged/store/indexfile.c', 'crc32c(0, data, bytes) != sum', 'false'),
@@ -14,8 +14,8 @@ MUTANTS = {
     'd15-stop-forgets': (BACKFILL, 'id_spans_join(ids, &b->todo);', ''),
     'd15-base-proves': (BACKFILL, 'id_spans_join(&b->todo, changed);', ''),
     'd15-grants-are-proven': (BACKFILL, 'id_spans_add(ctx, grant->first, grant->first + grant->count - 1);', ''),
-    'd16-copies-unsynced': ('storaged/store/packtrim.c', '!err && fdatasync(fd) != 0', 'false'),
-    'd16-index-stays': ('storaged/store/packsync.c', '!indexfile_remove(dir_fd, task->number) ||', ''),
+    'd16-spare-is-not-renewed': (PACKS, 'remove_doomed(packs); keep_spare(packs);', 'remove_doomed(packs);'),
+    'd16-full-disk-keeps-waste': (PACKS, 'if (is_full)', 'if (false)'),
     'd17-any-full-disk': ('storaged/log/checkpoint.c', 'disk_full && awaits_room(cp) &&', 'disk_full &&'),
 }
 

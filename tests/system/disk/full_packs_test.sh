@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A node without a free block or inode frees every second small file. Its packs
-# have no index, and data that it could not keep blocks its checkpoints.
+# have no index, and it leaves new data to the other nodes.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/faults.sh
@@ -33,12 +33,12 @@ touch "$data"/other/{1..400} 2>/dev/null
 start 3
 echo late >"$W/src/late"
 wait_until 20 rfs 1 put "$W/src/late" /tree/late &&
-	wait_until 20 grep -q 'not kept\|could not be written' "$W/n3/log"
+	wait_until 20 grep -q 'takes no more small data' "$W/n3/log"
 ok "it starts without room, and cannot keep new data" $?
 
 gone=("$W"/src/*[02468])
 rm "${gone[@]}"
-has_shrunk() { [ "$(du -sk "$packs" | awk '{ print $1 }')" -lt 450 ]; }
+has_shrunk() { [ "$(du -ck "$packs"/*.pack | awk 'END { print $1 }')" -lt 450 ]; }
 rfs 1 rm "${gone[@]/#"$W"\/src//tree}" && wait_until 30 has_shrunk
 ok "removed files give their space back" $?
 

@@ -99,7 +99,8 @@ static void unwritten_data_goes_once_a_majority_has_synced_it(void **state)
 	asker = &trio->nodes[2].s;
 	checkpoint_stop(asker->checkpoint); /* a base would write the data */
 	asker->config.storage.reserve_bytes = UINT64_MAX / 4;
-	assert_int_equal(packs_tick(asker->packs, UINT64_MAX / 4), RFS_ERR_OK);
+	assert_int_equal(packs_tick(asker->packs, UINT64_MAX / 4, true),
+			 RFS_ERR_OK);
 	const uint64_t chunk = put(trio);
 
 	assert_int_equal(trio_read(trio, 3, trio_find(trio, 3, "f"), 0, 4),

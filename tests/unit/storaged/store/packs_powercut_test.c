@@ -1,5 +1,5 @@
-/* Indexes, trims and the note of the packs, over a disk that loses what was not
- * synced. RAFTFS_SEEDS=N runs so many seeds. */
+/* Indexes, the spare and the note of the packs, over a disk that loses what was
+ * not synced. RAFTFS_SEEDS=N runs so many seeds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,27 +30,15 @@ static struct world {
 	char image[64]; /* as a power cut left it; "": none */
 	unsigned int seed;
 	struct packs *packs;
-	bool is_full;
+	fsblkcnt_t free_mib;
 	uint64_t next_id;
 	enum { ABSENT, PUT, DURABLE } ids[IDS];
 } w;
 
-/* The shadow knows no holes, so trims write zeros. */
-int fallocate(int fd, int mode, off_t offset, off_t bytes)
-{
-	(void)fd;
-	(void)mode;
-	(void)offset;
-	(void)bytes;
-	errno = EOPNOTSUPP;
-	return -1;
-}
-
 int fstatvfs(int fd, struct statvfs *space)
 {
 	(void)fd;
-	*space = (struct statvfs){.f_frsize = MIB,
-				  .f_bavail = w.is_full ? 0 : 1000};
+	*space = (struct statvfs){.f_frsize = MIB, .f_bavail = w.free_mib};
 	return 0;
 }
 
@@ -101,11 +89,18 @@ static void make_dir(char dir[64])
 		scratch_make(dir);
 }
 
+/* With 2 MiB, the store keeps a spare and writes no index. */
+static void set_free(fsblkcnt_t mib)
+{
+	w.free_mib = mib;
+	assert_int_equal(packs_tick(w.packs, 0, mib == 0), RFS_ERR_OK);
+}
+
 /* Afterwards the log brings the lost records, and a sweep deletes garbage. */
 static void start(void)
 {
 	assert_int_equal(packs_open(w.dir, PACK_BYTES, &w.packs), RFS_ERR_OK);
-	packs_set_disk_full(w.packs, w.is_full);
+	set_free(w.free_mib);
 	for (uint64_t id = 0; id < w.next_id; id++) {
 		if (w.ids[id] == ABSENT)
 			drop(id);
@@ -156,12 +151,6 @@ static void sync_packs(bool deletes)
 			w.ids[id] = DURABLE;
 }
 
-static void set_full(bool is_full)
-{
-	w.is_full = is_full;
-	packs_set_disk_full(w.packs, is_full);
-}
-
 static void step(void)
 {
 	const uint32_t what = draw(100);
@@ -182,7 +171,7 @@ static void step(void)
 	} else if (what < 80) {
 		sync_packs(true);
 	} else if (what < 86) {
-		set_full(!w.is_full);
+		set_free(w.free_mib == 0 ? 1000 : w.free_mib / 500);
 	} else if (what < 90) {
 		shadowdisk_fail_sync(draw(2) * draw(6), EIO);
 		sync_packs(true);
@@ -201,7 +190,7 @@ static void step(void)
 
 static void begin_world(unsigned int seed, uint64_t count)
 {
-	w = (struct world){.seed = seed};
+	w = (struct world){.seed = seed, .free_mib = 1000};
 	make_dir(w.dir);
 	shadowdisk_begin(w.dir, seed);
 	start();
@@ -239,7 +228,6 @@ static void replaced_records_stay_if_the_sync_fails(void **state)
 	begin_world(1, 60);
 	for (uint64_t id = 0; id < 10; id++)
 		put(id);
-	set_full(true);
 	shadowdisk_fail_sync(0, EIO);
 	sync_packs(false);
 	end_world();
@@ -251,22 +239,18 @@ static void dead_records_are_freed_without_any_room(void **state)
 
 	(void)state;
 	begin_world(1, 120);
-	set_full(true);
-	/* Most records die between the two trims of their pack. */
-	for (uint64_t id = 0; id < w.next_id; id += 10)
-		drop(id);
-	sync_packs(false);
-	for (uint64_t id = 0; id < w.next_id; id += 2)
+	set_free(2);
+	set_free(0);
+	for (uint64_t id = 0; id < 90; id += 10)
 		drop(id);
 	packs_usage(w.packs, &before);
-	do {
-		assert_false(packs_compact(w.packs, MIB));
+	while (packs_compact(w.packs, MIB))
 		sync_packs(false);
-		packs_usage(w.packs, &now);
-		assert_true(now.packs <= before.packs);
-		assert_true(now.file_bytes <= before.file_bytes);
-	} while (packs_want_sync(w.packs));
-	assert_true(now.file_bytes < before.file_bytes / 4 * 3);
+	packs_usage(w.packs, &now);
+	assert_int_equal(now.packs, before.packs);
+	assert_true(now.file_bytes < before.file_bytes);
+	assert_true(now.file_bytes <=
+		    now.live_bytes + now.records * packrecord_bytes(1));
 	end_world();
 }
 

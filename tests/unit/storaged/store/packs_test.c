@@ -488,10 +488,9 @@ static void a_damaged_record_stays_until_it_is_replaced(void **state)
 		packs_delete(f->packs, id);
 	for (int i = 0; i < 2; i++) {
 		assert_false(packs_compact(f->packs, MIB));
-		packs_set_disk_full(f->packs, true);
+		assert_int_equal(packs_tick(f->packs, 0, true), RFS_ERR_OK);
 		sync_now(f);
 	}
-	packs_set_disk_full(f->packs, false);
 	assert_int_equal(try_get(f, 2), RFS_ERR_CORRUPT);
 	assert_true(packs_take_doubts(f->packs, &doubts));
 	assert_true(id_spans_has(&doubts, 2));

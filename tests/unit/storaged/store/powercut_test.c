@@ -419,7 +419,7 @@ static void cut_power(void)
 static void compact_and_tick(void)
 {
 	packs_compact(w.s.packs, 64 * KIB);
-	if (packs_tick(w.s.packs, 0) == RFS_ERR_OK)
+	if (packs_tick(w.s.packs, 0, false) == RFS_ERR_OK)
 		return;
 	stop(false);
 	start();
@@ -709,7 +709,8 @@ static void later_unwritten_data_delays_no_checkpoint(void **state)
 {
 	(void)state;
 	begin_world(1);
-	assert_int_equal(packs_tick(w.s.packs, UINT64_MAX), RFS_ERR_OK);
+	assert_int_equal(packs_tick(w.s.packs, UINT64_MAX / 4, true),
+			 RFS_ERR_OK);
 	write_some();
 	finish_checkpoint();
 	const uint64_t planned = w.last;
