@@ -72,7 +72,12 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 	} else if (collect_disk_is_full(node)) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
 		SAY(fault->fault, "%s: disk full", name);
-		if (storage != NULL && storage->free_bytes < MIB)
+		if (storage != NULL && storage->full_dir[0] != '\0')
+			SAY(fault->next,
+			    "free space on %s, in the file system of "
+			    "data_dir/%s",
+			    name, storage->full_dir);
+		else if (storage != NULL && storage->free_bytes < MIB)
 			SAY(fault->next,
 			    "free space on %s; if removing files from the "
 			    "cluster does not help, enlarge or replace its "

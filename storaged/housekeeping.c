@@ -24,7 +24,6 @@
 #include "storaged/core/query.h"
 #include "storaged/core/session/sessions.h"
 #include "storaged/log/read_barrier.h"
-#include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/state.h"
 #include "storaged/time/grace.h"
@@ -71,13 +70,15 @@ struct housekeeping {
 
 static void watch_disk(const struct housekeeping_deps *deps)
 {
-	uint64_t free_bytes = disk_free_bytes(chunks_dir_fd(deps->chunks));
+	const struct disks_entry *disk =
+		disks_fullest(state_disks(deps->state));
+	uint64_t free_bytes = disk_free_bytes(disk->fd);
 	const uint64_t least = deps->rt->config->storage.reserve_bytes;
 	uint64_t reserve = state_reserve_bytes(deps->state, least);
 	char text[24];
 
 	/* The state grows while a scan pins its pages. */
-	if (*deps->disk_full && disk_unused_bytes(chunks_dir_fd(deps->chunks)) <
+	if (*deps->disk_full && disk_unused_bytes(state_dir_fd(deps->state)) <
 					state_reserve_bytes(deps->state, 0))
 		state_scrub_stop(deps->state_scrub);
 
@@ -89,8 +90,9 @@ static void watch_disk(const struct housekeeping_deps *deps)
 	*deps->disk_full = full;
 	units_format_size(free_bytes, text, sizeof(text));
 	if (full)
-		log_warn("disk full: %s left; no more file data is accepted",
-			 text);
+		log_warn("disk full: %s left in %s/%s; no more file data is "
+			 "accepted",
+			 text, deps->rt->config->data_dir, disk->dir);
 	else
 		log_notice("disk: %s left; file data is accepted again", text);
 }

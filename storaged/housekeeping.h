@@ -14,7 +14,6 @@ struct housekeeping_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct packs *packs;
-	struct chunks *chunks;
 	struct raftd_link *raftd_link;
 	struct checkpoint *checkpoint;
 	struct state_scrub *state_scrub;

@@ -424,7 +424,6 @@ static bool make_compactor(struct storaged *s)
 	s->compactor = compactor_new(&(struct compactor_deps){
 		.rt = &s->rt,
 		.state = s->state,
-		.chunks = s->chunks,
 		.members = &s->members,
 		.cluster = s->cluster,
 		.submit = s->submit,
@@ -617,7 +616,7 @@ static bool make_operations(struct storaged *s)
 		.cluster = s->cluster,
 		.members = &s->members,
 		.rt = &s->rt,
-		.dir_fd = chunks_dir_fd(s->chunks),
+		.state = s->state,
 	};
 	s->space = (struct space_deps){
 		.peers = &s->peer_space,
@@ -826,7 +825,6 @@ static bool make_housekeeping(struct storaged *s)
 			.rt = &s->rt,
 			.state = s->state,
 			.packs = s->packs,
-			.chunks = s->chunks,
 			.raftd_link = s->raftd_link,
 			.checkpoint = s->checkpoint,
 			.state_scrub = s->state_scrub,

@@ -378,7 +378,7 @@ static void measure_free(struct cache *cache)
 	cache->room.reserve_bytes = state_reserve_bytes(
 		objects->state, objects->rt->config->storage.reserve_bytes);
 	cache->room.free_bytes =
-		disk_free_bytes(chunks_dir_fd(cache->deps.chunks));
+		disk_free_bytes(state_fullest_fd(cache->state));
 	cache->room.is_full =
 		*cache->deps.disk_full ||
 		cache->room.free_bytes < cache->room.reserve_bytes;
@@ -402,7 +402,7 @@ static void measure(struct cache *cache, uint64_t waiting_bytes)
 	struct room *room = &cache->room;
 
 	measure_free(cache);
-	room->total_bytes = disk_total_bytes(chunks_dir_fd(cache->deps.chunks));
+	room->total_bytes = disk_total_bytes(state_fullest_fd(cache->state));
 	room->leaving_bytes = leaving_packs_bytes(cache);
 	room->cached_max_bytes = config->objects.cache_bytes;
 	room->waiting_bytes = waiting_bytes;

@@ -20,7 +20,6 @@
 #include "storaged/peer/members.h"
 #include "storaged/server/readfile.h"
 #include "storaged/data/chunk_gc.h"
-#include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/upload.h"
@@ -169,7 +168,7 @@ static enum waste_need least_need(struct compactor *c)
 		.answers = true,
 		.keeps_freed = chunk_gc_is_held(deps->chunk_gc),
 		.disk_full = *deps->disk_full,
-		.free_bytes = disk_free_bytes(chunks_dir_fd(deps->chunks)),
+		.free_bytes = disk_free_bytes(state_fullest_fd(deps->state)),
 	};
 	struct afford_node nodes[CONFIG_NODES_MAX];
 	uint32_t open = 0;
@@ -177,7 +176,8 @@ static enum waste_need least_need(struct compactor *c)
 	/* Reports are seconds old, and the other disks may have filled too. A
 	 * copy in the log that no disk takes blocks all checkpoints
 	 * (D4). */
-	if (disk_unused_bytes(chunks_dir_fd(deps->chunks)) < reserve_bytes / 4)
+	if (disk_unused_bytes(state_fullest_fd(deps->state)) <
+	    reserve_bytes / 4)
 		return WASTE_NEEDS;
 	for (uint32_t i = 0; i < deps->members->count; i++) {
 		const uint32_t node = deps->members->list[i].node.id;
@@ -464,7 +464,7 @@ static void load_agenda(struct compactor *c)
 	uint8_t *image = malloc(AGENDA_IMAGE_MAX_BYTES);
 	size_t bytes;
 
-	c->dir_fd = openat(chunks_dir_fd(c->deps.chunks), "..",
+	c->dir_fd = openat(state_dir_fd(c->deps.state), ".",
 			   O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (c->dir_fd < 0)
 		log_errno("compaction: open the data directory");

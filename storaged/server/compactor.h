@@ -16,7 +16,6 @@ struct compactor;
 struct compactor_deps {
 	const struct runtime *rt;
 	struct state *state;
-	struct chunks *chunks;
 	const struct members *members;
 	struct cluster *cluster;
 	struct submit *submit;

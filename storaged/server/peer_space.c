@@ -4,6 +4,7 @@
 #include "common/os/clock.h"
 #include "common/units.h"
 #include "storaged/store/disk.h"
+#include "storaged/store/state.h"
 
 #define ASK_NS	    NS_PER_SEC
 #define ASK_FULL_NS (100 * NS_PER_MS) /* while a peer uses its reserve */
@@ -15,7 +16,8 @@ static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
 	report->is_asked = false;
 	if (status == NULL)
 		return;
-	const uint64_t own_bytes = disk_free_bytes(report->space->dir_fd);
+	const uint64_t own_bytes =
+		disk_free_bytes(state_fullest_fd(report->space->state));
 
 	report->lack_bytes = own_bytes > status->free_bytes
 				     ? own_bytes - status->free_bytes

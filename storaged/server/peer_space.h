@@ -10,7 +10,7 @@ struct peer_space {
 	struct cluster *cluster;
 	const struct members *members;
 	const struct runtime *rt;
-	int dir_fd; /* on this node's disk */
+	const struct state *state;
 
 	/* The rest is zero at first. */
 	int64_t asked_raw_ns;

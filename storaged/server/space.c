@@ -15,19 +15,26 @@
 #define EXTENTS_MAX	 4096u		     /* looked at for one request */
 #define STORE_FREE_BYTES (UINT64_C(1) << 50) /* S3 does not tell */
 
-static uint64_t local_free_bytes(const struct space_deps *deps)
+static uint64_t free_bytes_at(const struct space_deps *deps, int fd)
 {
 	const uint64_t reserve = state_reserve_bytes(
 		deps->state, deps->rt->config->storage.reserve_bytes);
-	const uint64_t free_bytes =
-		disk_free_bytes(chunks_dir_fd(deps->chunks));
+	const uint64_t free_bytes = disk_free_bytes(fd);
 
 	return free_bytes > reserve ? free_bytes - reserve : 0;
 }
 
+static uint64_t local_free_bytes(const struct space_deps *deps)
+{
+	return free_bytes_at(deps, state_fullest_fd(deps->state));
+}
+
 struct space space_now(const struct space_deps *deps, struct kv *kv)
 {
-	uint64_t free_bytes = local_free_bytes(deps);
+	uint64_t free_bytes =
+		local_free_bytes(deps) > 0
+			? free_bytes_at(deps, chunks_dir_fd(deps->chunks))
+			: 0;
 	struct catalog catalog;
 	struct meta meta;
 
@@ -123,11 +130,10 @@ bool space_refuses_metadata(const struct space_deps *deps,
 		state_reserve_bytes(deps->state, 0) +
 		state_spare_bytes(deps->rt->config->storage.reserve_bytes);
 
-	return peer_space_is_short(
-		deps->peers, least_bytes,
-		!cache_admits_logged(deps->cache) &&
-			disk_unused_bytes(chunks_dir_fd(deps->chunks)) <
-				least_bytes);
+	return peer_space_is_short(deps->peers, least_bytes,
+				   !cache_admits_logged(deps->cache) &&
+					   disk_unused_bytes(state_dir_fd(
+						   deps->state)) < least_bytes);
 }
 
 /* While a quota is being counted, its room is not known. */

@@ -27,8 +27,9 @@ struct space {
 	uint64_t free_bytes;
 };
 
-/* Of this node's disk, until it counts as full. With the object store on, all
- * file data counts as used, and a PiB as free while the store takes data. */
+/* Of this node's disk for chunks, until the node counts as full. With the
+ * object store on, all file data counts as used, and a PiB as free while the
+ * store takes data. */
 struct space space_now(const struct space_deps *deps, struct kv *kv);
 
 /* Is there room now for the data that a FALLOCATE is made for? It reserves

@@ -73,6 +73,16 @@ static void fill_links(const struct control_peers *peers)
 	}
 }
 
+static void fill_disks(const struct disks *disks)
+{
+	const struct disks_entry *fullest = disks_fullest(disks);
+
+	status.free_bytes = disk_free_bytes(fullest->fd);
+	status.lacks_inodes = disk_lacks_inodes(fullest->fd);
+	if (status.disk_full && disks->count > 1)
+		status.full_dir = (char *)fullest->dir;
+}
+
 static void fill_data(const struct control_data *data)
 {
 	struct packs_usage packs;
@@ -81,9 +91,7 @@ static void fill_data(const struct control_data *data)
 	status.chunk_bytes = packs.file_bytes + chunks_bytes(data->chunks);
 	status.read_errors = sectors_read_errors();
 	status.failed_syncs = packs.failed_syncs;
-	status.free_bytes = disk_free_bytes(chunks_dir_fd(data->chunks));
 	status.disk_full = *data->disk_full;
-	status.lacks_inodes = disk_lacks_inodes(chunks_dir_fd(data->chunks));
 	disk_usage_report(data->disk_usage, &status);
 	status.chunks_missing = backfill_missing(data->backfill);
 	status.compacting = compactor_has_work(data->compactor);
@@ -150,6 +158,7 @@ static void fill(const struct control_deps *deps,
 	fill_state(state);
 	wallclocks_report(deps->wallclocks, state, &status);
 	fill_data(&deps->data);
+	fill_disks(state_disks(deps->state));
 	fill_peers(&deps->peers);
 	fill_links(&deps->peers);
 }

@@ -80,6 +80,7 @@ static void save(struct disk_usage *usage)
 
 struct amounts {
 	uint64_t used, available, cached, reserve;
+	uint64_t used_by_all; /* file systems of the node */
 };
 
 static bool store_is_away(const struct store_probe *probe)
@@ -97,7 +98,7 @@ static void take(struct disk_usage *usage, enum growth_kind kind,
 		store_is_away(usage->deps.store_probe) ? 0 : cached;
 	const uint64_t room = disk.available + evictable;
 
-	usage->now.used[kind] = disk.used - cached;
+	usage->now.used[kind] = disk.used_by_all - cached;
 	const struct growth_rate rate =
 		growth_rate(&usage->growth, &usage->now, kind);
 
@@ -109,30 +110,43 @@ static void take(struct disk_usage *usage, enum growth_kind kind,
 	supply->growth_span_ns = rate.span_ns;
 }
 
+/* Of several file systems, the one with the least share left is reported. */
+static void count_disk(struct amounts *worst, uint64_t used, uint64_t available)
+{
+	if (worst->used == 0 ||
+	    (double)available * (double)worst->used <
+		    (double)worst->available * (double)used) {
+		worst->used = used;
+		worst->available = available;
+	}
+	worst->used_by_all += used;
+}
+
 static bool measure(struct disk_usage *usage)
 {
 	const struct disk_usage_deps *deps = &usage->deps;
+	const struct disks *disks = state_disks(deps->state);
 	const uint64_t reserve_bytes = state_reserve_bytes(
 		deps->state, deps->rt->config->storage.reserve_bytes);
 	struct cache_size cached;
 	struct statvfs st;
 
-	if (!cache_evictable(deps->cache, &cached) ||
-	    fstatvfs(deps->dir_fd, &st) != 0)
+	if (!cache_evictable(deps->cache, &cached))
 		return false;
-	const struct amounts bytes = {
-		.used = (st.f_blocks - st.f_bfree) * st.f_frsize,
-		.available = st.f_bavail * st.f_frsize,
-		.cached = cached.bytes,
-		.reserve = reserve_bytes,
-	};
-	const struct amounts inodes = {
-		.used = st.f_files - st.f_ffree,
-		.available = st.f_favail,
+	struct amounts bytes = {.cached = cached.bytes,
+				.reserve = reserve_bytes};
+	struct amounts inodes = {
 		.cached = cached.files,
 		.reserve = reserve_bytes / MIB, /* as in disk_free_bytes() */
 	};
 
+	for (uint32_t i = 0; i < disks->count; i++) {
+		if (fstatvfs(disks->list[i].fd, &st) != 0)
+			return false;
+		count_disk(&bytes, (st.f_blocks - st.f_bfree) * st.f_frsize,
+			   st.f_bavail * st.f_frsize);
+		count_disk(&inodes, st.f_files - st.f_ffree, st.f_favail);
+	}
 	usage->now.wall_ns = clock_wall_ns();
 	take(usage, GROWTH_BYTES, bytes);
 	take(usage, GROWTH_INODES, inodes);

@@ -59,6 +59,7 @@ struct state {
 	char path[600];
 	char staged_path[616];
 	int dir_fd;
+	struct disks disks;
 	uint64_t map_bytes;
 	struct packs *packs;
 	struct snapshots *snapshots;
@@ -357,6 +358,7 @@ enum rfs_err state_open(const char *dir, uint64_t map_bytes,
 		state_close(state, false);
 		return err;
 	}
+	disks_find(&state->disks, dir, state->dir_fd);
 	*out = state;
 	return RFS_ERR_OK;
 }
@@ -450,6 +452,7 @@ void state_close(struct state *state, bool clean)
 	machine_free(state->store);
 	journalfile_close(state->journalfile);
 	journal_free(state->journal);
+	disks_close(&state->disks);
 	if (state->dir_fd >= 0)
 		close(state->dir_fd);
 	free(state->reports);
@@ -829,6 +832,16 @@ uint64_t state_spare_bytes(uint64_t reserve_bytes)
 int state_dir_fd(const struct state *state)
 {
 	return state->dir_fd;
+}
+
+const struct disks *state_disks(const struct state *state)
+{
+	return &state->disks;
+}
+
+int state_fullest_fd(const struct state *state)
+{
+	return disks_fullest(&state->disks)->fd;
 }
 
 uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes)

@@ -25,6 +25,7 @@
 #include "storaged/core/copies/agreement.h"
 #include "storaged/core/query.h"
 #include "storaged/core/machine.h"
+#include "storaged/store/disks.h"
 #include "storaged/store/lmdbkv.h"
 #include "storaged/store/packs.h"
 #include "storaged/store/snapshot.h"
@@ -181,5 +182,9 @@ void state_set_copying(struct state *state, bool copying);
 
 /* storaged's directory; borrowed. */
 int state_dir_fd(const struct state *state);
+
+/* All file systems of the node, and a descriptor on the fullest; borrowed. */
+const struct disks *state_disks(const struct state *state);
+int state_fullest_fd(const struct state *state);
 
 #endif
