@@ -580,7 +580,7 @@ static bool make_notify(struct storaged *s)
 		.rt = &s->rt,
 		.state = s->state,
 		.recalls = s->recalls,
-		.disk_full = &s->disk_full,
+		.is_majority_full = &s->peer_space.is_majority_full,
 		.now_raw_ns = clock_raw_ns,
 	});
 	if (!s->remote_holds)
@@ -617,6 +617,7 @@ static bool make_operations(struct storaged *s)
 		.members = &s->members,
 		.rt = &s->rt,
 		.state = s->state,
+		.raftd_link = s->raftd_link,
 	};
 	s->space = (struct space_deps){
 		.peers = &s->peer_space,

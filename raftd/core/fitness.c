@@ -269,13 +269,13 @@ static uint32_t reasons_to_go(const struct raft *raft, uint32_t best)
 	return reasons;
 }
 
-/* All writes wait for a hung storaged, so its pause does not grow. */
+/* All writes wait for a hung storaged or a full log, so the pause does not grow. */
 static bool is_urgent(const struct raft *raft)
 {
 	const struct fitness *fitness = &raft->fitness;
 
 	return raft->transfer_to == RAFT_NOBODY &&
-	       (fitness->reasons & RAFT_UNFIT_HUNG) != 0 &&
+	       (fitness->reasons & (RAFT_UNFIT_HUNG | RAFT_UNFIT_DISK_FULL)) != 0 &&
 	       raft->now.raw_ns - fitness->since_raw_ns >= FITNESS_URGENT_NS &&
 	       raft->now.raw_ns - fitness->last.raw_ns >= FITNESS_AGAIN_NS;
 }

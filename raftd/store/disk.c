@@ -44,7 +44,8 @@ struct disk {
 
 	ev_async progress;
 	ev_prepare begin; /* active: something was added in this turn */
-	uint64_t refused_bytes; /* disk_has_room() last said no to these */
+	uint64_t refused_bytes; /* disk_has_room() last said no to these,
+				 * since the last spare */
 	int64_t complained_raw_ns;
 	uint64_t generation; /* rises with every truncation */
 
@@ -445,6 +446,8 @@ static void on_spare_made(void *ctx, int fd, enum rfs_err err)
 
 	if (fd < 0)
 		complain(disk, err);
+	else
+		disk->refused_bytes = 0;
 	pthread_mutex_lock(&disk->mutex);
 	CHECK(disk->spare_fd < 0);
 	disk->spare_fd = fd;
@@ -489,8 +492,7 @@ bool disk_needs_checkpoint(struct disk *disk)
 	const bool has_older = disk->extent_count > 1;
 	pthread_mutex_unlock(&disk->mutex);
 	/* The only segment is free once appends have stopped. */
-	return has_older ||
-	       disk_room_bytes(disk) < MAX(disk->refused_bytes, DISK_RESERVE_BYTES);
+	return has_older || disk_is_full(disk);
 }
 
 bool disk_has_room(struct disk *disk, uint64_t bytes)
@@ -506,7 +508,7 @@ bool disk_has_room(struct disk *disk, uint64_t bytes)
 
 bool disk_is_full(struct disk *disk)
 {
-	return !disk_has_room(disk, DISK_RESERVE_BYTES);
+	return !disk_has_room(disk, MAX(disk->refused_bytes, DISK_RESERVE_BYTES));
 }
 
 uint64_t disk_room_bytes(struct disk *disk)

@@ -68,7 +68,7 @@ struct backlog *disk_backlog(struct disk *disk);
 bool disk_needs_checkpoint(struct disk *disk);
 /* So many bytes of records can be appended without waiting for space. */
 bool disk_has_room(struct disk *disk, uint64_t bytes);
-/* It has no room for DISK_RESERVE_BYTES. */
+/* It has no room for DISK_RESERVE_BYTES, or for what it has last refused. */
 bool disk_is_full(struct disk *disk);
 /* Bytes that may still be appended without waiting for space. */
 uint64_t disk_room_bytes(struct disk *disk);

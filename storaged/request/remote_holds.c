@@ -262,15 +262,15 @@ enum rfs_err remote_holds_may_send(struct remote_holds *holds, struct kv *kv,
 		return RFS_ERR_OK;
 	/* A late batch delays nobody, but no recall can stop its sender. */
 	if (batch->flags & COMMAND_HOLD_LATE)
-		return parts->has_left	  ? RFS_ERR_HOLD_LOST
-		       : *deps->disk_full ? RFS_ERR_NOSPC
-					  : RFS_ERR_OK;
+		return parts->has_left		 ? RFS_ERR_HOLD_LOST
+		       : *deps->is_majority_full ? RFS_ERR_NOSPC
+						 : RFS_ERR_OK;
 	struct recalled *recalled = find(holds, batch->target);
 
 	if (recalled == NULL || recalled->session != batch->session) {
 		const struct delegations_ask ask = {.ino = parts->held_ino};
 
-		if (*deps->disk_full || parts->has_left)
+		if (*deps->is_majority_full || parts->has_left)
 			(void)!recalls_in_way(deps->recalls, kv, &ask);
 		return RFS_ERR_OK;
 	}

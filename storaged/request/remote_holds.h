@@ -44,7 +44,7 @@ struct remote_holds_deps {
 	const struct runtime *rt;
 	struct state *state;
 	struct recalls *recalls;
-	const bool *disk_full;
+	const bool *is_majority_full;
 	int64_t (*now_raw_ns)(void);
 };
 

@@ -3,11 +3,13 @@
 
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "storaged/log/raftd_link.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/state.h"
 
-#define ASK_NS	    NS_PER_SEC
-#define ASK_FULL_NS (100 * NS_PER_MS) /* while a peer uses its reserve */
+#define ASK_NS		NS_PER_SEC
+#define ASK_FULL_NS	(100 * NS_PER_MS) /* while a peer uses its reserve */
+#define HAND_OVER_TICKS 3u		  /* equal disks are all full by then */
 
 static void on_report(void *ctx, const DistributedFs__StorageStatus *status)
 {
@@ -77,10 +79,40 @@ static void refresh(struct peer_space *space)
 		peer_space_ask(space);
 }
 
-void peer_space_tick(struct peer_space *space)
+/* A bit for each place among the members. */
+static uint32_t peers_with_room(const struct peer_space *space)
 {
-	if (has_full_peer(space))
-		refresh(space);
+	uint32_t set = 0;
+
+	for (uint32_t i = 0; i < space->members->count; i++)
+		if (cluster_is_connected(space->cluster,
+					 space->members->list[i].node.id) &&
+		    space->reports[i].lack_bytes != UINT64_MAX)
+			set |= 1u << i;
+	return set;
+}
+
+bool peer_space_others_have_room(const struct peer_space *space)
+{
+	return members_decide(space->members, peers_with_room(space));
+}
+
+void peer_space_tick(struct peer_space *space, bool is_full, bool leads)
+{
+	const bool have_room = peer_space_others_have_room(space);
+
+	if (is_full || has_full_peer(space))
+		peer_space_ask(space);
+	space->is_majority_full = is_full && !have_room;
+	space->full_ticks = is_full && have_room ? space->full_ticks + 1 : 0;
+	if (!leads || space->full_ticks < HAND_OVER_TICKS)
+		return;
+	/* In turn, because raftd ignores a node that is not fit to lead. */
+	const uint32_t heir = space->full_ticks % space->members->count;
+
+	if (peers_with_room(space) >> heir & 1)
+		raftd_link_hand_over(space->raftd_link,
+				     space->members->list[heir].node.id);
 }
 
 bool peer_space_is_short(struct peer_space *space, uint64_t bytes,

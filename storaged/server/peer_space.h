@@ -11,8 +11,12 @@ struct peer_space {
 	const struct members *members;
 	const struct runtime *rt;
 	const struct state *state;
+	struct raftd_link *raftd_link;
 
 	/* The rest is zero at first. */
+	bool is_majority_full; /* this disk is, and no majority without it has
+				  room */
+	uint32_t full_ticks;   /* in a row, with such a majority */
 	int64_t asked_raw_ns;
 	struct peer_space_report {
 		const struct peer_space *space;
@@ -35,7 +39,11 @@ uint64_t peer_space_lack_bytes(struct peer_space *space);
 bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 			 bool own_is_short);
 
-/* Once a second: the report of a full disk must not outlast it. */
-void peer_space_tick(struct peer_space *space);
+/* A connected majority without this node is not full. */
+bool peer_space_others_have_room(const struct peer_space *space);
+
+/* Once a second: the report of a full disk must not outlast it. A full leader
+ * hands over if a majority without it has room, before its log stops. */
+void peer_space_tick(struct peer_space *space, bool is_full, bool leads);
 
 #endif

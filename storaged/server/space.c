@@ -89,6 +89,9 @@ static enum rfs_err find_room(const struct space_deps *deps, struct kv *kv,
 	    quota_usage_room_soon(kv, QUOTA_USAGE_USER, inode.uid, 0, bytes,
 				  meta.ts_ns) == RFS_ERR_DQUOT)
 		return RFS_ERR_DQUOT;
+	if (local_free_bytes(deps) == 0 &&
+	    peer_space_others_have_room(deps->peers))
+		return RFS_ERR_OK;
 	return bytes > space_now(deps, kv).free_bytes ? RFS_ERR_NOSPC
 						      : RFS_ERR_OK;
 }

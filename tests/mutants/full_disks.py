@@ -1,4 +1,4 @@
-"""D3 and D4: a start trusts only what was synced, and a full node leaves small data to a majority."""
+"""D3, D4, D13: a start trusts only what was synced, and a full node leaves small data to a majority."""
 
 POLL = 'storaged/data/chunk_poll.c'
 CHECKPOINT = 'storaged/log/checkpoint.c'
@@ -13,11 +13,14 @@ MUTANTS = {
     'd4-one-peer-is-enough': (POLL, 'members_decide(poll->members, set)', 'set != 0'),
     'd4-unsynced-counts': (POLL, 'packs_is_durable(poll->packs, chunks[i])', 'true'),
     'd4-never-fetched': ('storaged/store/packs.c', 'doubt(packs, id); return true;', 'return true;'),
+    'd13-refusing-leader-is-fit': ('raftd/store/disk.c', 'MAX(disk->refused_bytes, DISK_RESERVE_BYTES)',
+                                   'DISK_RESERVE_BYTES'),
 }
 
 UNIT_TESTS = {
     'd4-stop-forgets': 'storaged/store/powercut_test',
     'd4-plan-moves': 'storaged/store/powercut_test',
     'd4-never-fetched': 'storaged/data/chunk_poll_test',
+    'd13-refusing-leader-is-fit': 'raftd/disk_test',
 }
 ASKED = {name: UNIT_TESTS.get(name, ['--scenario', 'files']) for name in MUTANTS}

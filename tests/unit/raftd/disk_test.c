@@ -247,6 +247,9 @@ static void a_full_disk_is_told_and_got_over(void **state)
 	assert_false(disk_is_full(f->disk));
 	assert_true(disk_room_bytes(f->disk) > sizeof(f->body));
 	assert_true(disk_room_bytes(f->disk) < SEGMENT);
+	/* A leader that refuses an entry must count as unfit. */
+	assert_false(disk_has_room(f->disk, disk_room_bytes(f->disk) + 1));
+	assert_true(disk_is_full(f->disk));
 	/* Beyond what fits nothing is reported, and nothing breaks. */
 	for (; index <= 20; index++)
 		append(f, index, 1, sizeof(f->body));

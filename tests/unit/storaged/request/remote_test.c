@@ -828,7 +828,7 @@ static void a_full_disk_recalls_the_hold(void **state)
 	(void)state;
 	take_hold(top);
 	trio->nodes[0].s.config.storage.reserve_bytes = UINT64_MAX / 2;
-	trio->nodes[0].s.disk_full = true;
+	trio->nodes[0].s.peer_space.is_majority_full = true;
 	assert_int_equal(send_part(named(COMMAND_CREATE, ann, "f")),
 			 RFS_ERR_OK);
 	trio_until(trio, is_recalled);
