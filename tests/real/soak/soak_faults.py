@@ -9,6 +9,7 @@ import json
 import os
 import random
 import re
+import tempfile
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -25,6 +26,7 @@ from volume import QUOTA, Run, Volume
 SPOILED_FILES = ("snapshots/*.snap", "snapshots/*", "chunks/**/*.chunk", "packs/*.pack", "packs/*.index")
 SECTORS_PER_KIND = 3
 THAW_S = 3  # of the duration of a freeze: the disk works off its queue
+RESTART_S = 15  # after its outage, a node may not take data yet
 FILLER_BYTES = 8 * MIB
 FILLER_COUNT = 12  # before the disks shrink, so that the judges cannot take their room
 FREED_CHUNKS = FILLER_COUNT * FILLER_BYTES // MIB * 3 // 4  # a node may lack some
@@ -259,6 +261,26 @@ def fill_disks(strike: Strike) -> None:
     lab.timeline.say("  the disks have room again")
 
 
+def fill_disk(strike: Strike, of_leader: bool = False) -> None:
+    """Another program takes all blocks of one node. That explains errors only beside an outage of nodes."""
+    lab, timeline = strike.lab, strike.lab.timeline
+    with lab.disk_work:
+        node = (lab.leader() if of_leader else None) or strike.random.choice(lab.nodes)
+        strike.announce(node.name)
+        until_s = timeline.now_s() + strike.duration_s
+        with tempfile.TemporaryFile(dir=node.disk.path) as ballast:
+            while timeline.now_s() < until_s:
+                node.disk.fill(ballast)
+                time.sleep(0.5)
+                if any(p.effect & Effect.OUTAGE for p in timeline.periods_since(timeline.now_s() - RESTART_S, None)):
+                    strike.mark(None)
+        timeline.wait(f"{node.name} to have all data again", node.is_whole_voter)
+
+
+def fill_leader_disk(strike: Strike) -> None:
+    fill_disk(strike, of_leader=True)
+
+
 def replace_node(strike: Strike) -> None:
     """Follows "Replace a disk" in DEPLOY.md. Other faults may interrupt the join, and the operator repeats it."""
     lab = strike.lab
@@ -403,6 +425,8 @@ FAULTS = {
     "node-replace": Fault(replace_node, cure_s=90),
     "bad-sectors": Fault(spoil_sectors, is_sickness=True),
     "disk-freeze": Fault(freeze_disk, (13, 19), is_sickness=True),
+    "disk-full": Fault(fill_disk, (10, 20), effect=Effect.FULL_DISKS, is_sickness=True),
+    "leader-full": Fault(fill_leader_disk, (10, 20), effect=Effect.FULL_DISKS, is_sickness=True),
     "link-thin": Fault(thin_link, (8, 15), is_sickness=True),
     "link-lossy": Fault(lose_packets, (8, 15), is_sickness=True),
 }
