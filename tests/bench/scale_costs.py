@@ -278,10 +278,9 @@ class Jobs:
         self.cold_start("start after a clean stop", 2)
 
     def power_cut(self) -> None:
-        """A node discards its state if the machine was rebooted while it ran."""
+        """A node discards its state after each stop that was not clean."""
         self.rig.node.stop(in_order=False)
-        (self.rig.store / "state.mdb").unlink()
-        self.cold_start("start after a power cut", None)
+        self.cold_start("start after SIGKILL or a power cut", None)
 
     def catch_up(self) -> None:
         """Half of the data travels in the log, and the node must fetch the other half. Its start counts too."""

@@ -128,6 +128,10 @@ modes = $(or $(MODES),$(MOUNT_MODES))
 check-mount: deps-system all $(addprefix mount-,$(filter asan tsan,$(subst -, ,$(modes))))
 	@B=$B MODES='$(modes)' bash tests/system/run.sh $(TESTS)
 
+.PHONY: check-filesystems
+check-filesystems: deps-system all
+	@B=$B bash tests/real/filesystems.sh
+
 mount-asan: SANITIZERS := address,undefined
 mount-tsan: SANITIZERS := thread
 mount-asan mount-tsan: mount-%:
