@@ -285,8 +285,8 @@ enum rfs_err process_make_dir(const char *path)
 		if (err != RFS_ERR_OK)
 			return err;
 	}
+	errno = ENOTDIR; /* unless stat(2) fails */
 	if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode)) {
-		errno = ENOTDIR;
 		log_errno("create directory %s", path);
 		return RFS_ERR_IO;
 	}
