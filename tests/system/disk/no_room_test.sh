@@ -63,7 +63,11 @@ for kind in blocks inodes; do
 	stop 1
 	fill_$kind 2>/dev/null
 	start 1
+	wait_until 60 serving && crash 1
+	ok "the node starts without free $kind" $?
+	fill_$kind 2>/dev/null
+	start 1
 	wait_until 60 serving && frees /large
-	ok "the node starts without free $kind, and frees space" $?
+	ok "it does so after a crash too, and frees space" $?
 	rm -r "$data/other"
 done
