@@ -10,6 +10,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* No object is larger, before its encryption. */
+#define OBJECT_BYTES_MAX (16u << 20)
+
 #define OBJECT_NAME_BYTES	128
 #define OBJECT_NAME_IDENTITY	"identity"
 #define OBJECT_NAME_DATA	"data/"

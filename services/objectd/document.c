@@ -31,6 +31,42 @@ void document_take_word(char word[DOCUMENT_WORD_BYTES], const char *text)
 	word[length] = '\0';
 }
 
+/* A message that does not fit loses its last word whole, which may be a part of
+ * a secret. */
+static void take_message(struct document *document, struct bytes text)
+{
+	char *message = document->message;
+	size_t length = 0, at = 0;
+
+	for (; at < text.bytes && length < DOCUMENT_TEXT_BYTES - 1; at++)
+		if (text.data[at] > ' ')
+			message[length++] =
+				(char)(text.data[at] <= '~' ? text.data[at]
+							    : '?');
+		else if (length > 0 && message[length - 1] != ' ')
+			message[length++] = ' ';
+	while (at < text.bytes && length > 0 && message[length - 1] != ' ')
+		length--;
+	message[length - (length > 0 && message[length - 1] == ' ')] = '\0';
+}
+
+/* In HTML, that is the title. */
+static void take_first_text(struct document *document, struct bytes page)
+{
+	size_t at = 0;
+
+	while (at < page.bytes && document->message[0] == '\0') {
+		const size_t start = at;
+
+		while (at < page.bytes && page.data[at] != '<')
+			at++;
+		take_message(document,
+			     (struct bytes){page.data + start, at - start});
+		while (at < page.bytes && page.data[at++] != '>')
+			continue;
+	}
+}
+
 static void on_start(void *ctx, const char *name, const char **attributes)
 {
 	struct reading *reading = ctx;
@@ -77,6 +113,9 @@ static void take_field(struct reading *reading, const char *name)
 
 	if (strcmp(name, "Code") == 0) {
 		document_take_word(document->code, text);
+	} else if (strcmp(name, "Message") == 0) {
+		take_message(document, (struct bytes){(const uint8_t *)text,
+						      strlen(text)});
 	} else if (strcmp(name, "Region") == 0) {
 		document_take_word(document->region, text);
 	} else if (strcmp(name, "NextContinuationToken") == 0) {
@@ -135,8 +174,10 @@ void document_parse(struct document *document, struct bytes text)
 	if (XML_Parse(reading.parser, (const char *)text.data, (int)text.bytes,
 		      XML_TRUE) != XML_STATUS_OK ||
 	    document->kind == DOCUMENT_OTHER ||
-	    (document->kind == DOCUMENT_LISTING && !reading.tells_truncation))
+	    (document->kind == DOCUMENT_LISTING && !reading.tells_truncation)) {
 		document_clear(document);
+		take_first_text(document, text);
+	}
 	XML_ParserFree(reading.parser);
 }
 

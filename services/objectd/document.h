@@ -14,11 +14,13 @@ enum document_kind {
 	DOCUMENT_LISTING,
 };
 
-/* The message of an error is left out, because it may quote credentials. */
 struct document {
 	enum document_kind kind;
 	char code[DOCUMENT_WORD_BYTES];	  /* of an error */
 	char region[DOCUMENT_WORD_BYTES]; /* the bucket's, if an error tells */
+	/* One line of ASCII: an error's message, or the first text of an OTHER
+	 * document, such as a proxy's page. It may quote credentials. */
+	char message[DOCUMENT_TEXT_BYTES];
 	char **names;
 	size_t name_count;
 	bool is_truncated;

@@ -19,7 +19,7 @@
 #include "services/objectd/trial.h"
 #include "proto/block.h"
 
-/* The limits of storaged/bucket/bucket.h. */
+/* These cover the limits of storaged/bucket/bucket.h. */
 #define PUT_BYTES_MAX (32u << 20)
 #define GET_BYTES_MAX (3u << 20)
 #define OFFSET_MAX    (UINT64_C(1) << 60)
@@ -148,11 +148,13 @@ static void choose_range(struct job *job)
 	request->data = job->block = take_block(request->bytes);
 }
 
-static void on_tried(void *ctx, const char *fault)
+static void on_tried(void *ctx, DistributedFs__TrialReport *report,
+		     const char *fault)
 {
 	struct job *job = ctx;
 	char reason[S3_REASON_BYTES];
 
+	job->reply.trial = report;
 	if (fault != NULL) {
 		snprintf(reason, sizeof(reason),
 			 "the store fails the check at %s", fault);
@@ -168,7 +170,7 @@ void job_perform(struct job *job, struct s3 *s3, struct work_pool *workers,
 	job->workers = workers;
 	job->done = done;
 	if (job->is_trial) {
-		trial_start(s3, on_tried, job);
+		job->trial = trial_start(s3, on_tried, job);
 		return;
 	}
 	job->has_key = s3->secrets.has_key;
@@ -260,6 +262,7 @@ void job_free(struct job *job)
 	if (job->mapped != NULL)
 		munmap(job->mapped, job->bytes);
 	block_give(job->block);
+	free(job->trial);
 	document_clear(&job->request.document);
 	free((char *)job->request.name);
 	free((char *)job->request.after);

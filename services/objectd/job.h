@@ -20,6 +20,7 @@ struct job {
 	/* Private, but op, name and is_trial may be read. */
 	struct s3_request request;
 	bool is_trial; /* then the request is not sent */
+	struct trial *trial;
 	uint64_t offset;
 	size_t bytes;
 	uint8_t *mapped;

@@ -13,7 +13,7 @@
 #include "common/value.h"
 #include "services/objectd/loop.h"
 #include "services/objectd/secrets.h"
-#include "services/objectd/trial.h"
+#include "services/objectd/store_check.h"
 #include "proto/supervised.h"
 
 #define EXIT_USAGE 2
@@ -112,5 +112,5 @@ int main(int argc, char **argv)
 	log_set_level(LOG_LEVEL_ERROR);
 	if (options.mode == 't')
 		return check_files(&config) ? EXIT_SUCCESS : EXIT_FAILURE;
-	return trial_run(&config.objects) ? EXIT_SUCCESS : EXIT_FAILURE;
+	return store_check_run(&config) ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -103,9 +103,10 @@ static const char *advise(const struct s3_request *request)
 		{"InvalidBucketName", "correct objects.bucket"},
 		{"InvalidAccessKeyId", "the store does not know the access key "
 				       "in objects.credentials"},
-		{"SignatureDoesNotMatch", "check the secret key in "
-					  "objects.credentials, and "
-					  "objects.region"},
+		{"SignatureDoesNotMatch",
+		 "check the secret key in "
+		 "objects.credentials, objects.region, and that no proxy "
+		 "changes the Host header"},
 		{"ExpiredToken", "renew objects.credentials, and reload"},
 		{"InvalidToken", "renew objects.credentials, and reload"},
 		{"AccessDenied", "allow s3:PutObject, s3:GetObject, "
@@ -121,6 +122,9 @@ static const char *advise(const struct s3_request *request)
 	for (size_t i = 0; i < sizeof(table) / sizeof(*table); i++)
 		if (has_code(request, table[i][0]))
 			return table[i][1];
+	if (request->status == 413 || has_code(request, "EntityTooLarge"))
+		return "let the store and its proxy take uploads of 17 MiB "
+		       "(nginx: client_max_body_size)";
 	if (request->status / 100 == 3)
 		return "redirects are not followed; check objects.endpoint and "
 		       "objects.region";
@@ -155,6 +159,17 @@ static bool follow_clock(struct s3_request *request)
 		has_code(request, "RequestTimeTooSkewed"));
 }
 
+static void quote_store(struct s3_request *request)
+{
+	char *message = request->document.message;
+	const size_t used = strlen(request->reason);
+
+	secrets_hide(&request->s3->secrets, message);
+	if (message[0] != '\0')
+		snprintf(request->reason + used, sizeof(request->reason) - used,
+			 "; the store says: %.300s", message);
+}
+
 static enum outcome judge_refusal(struct s3_request *request)
 {
 	struct document *document = &request->document;
@@ -181,6 +196,7 @@ static enum outcome judge_refusal(struct s3_request *request)
 			    "of the bucket's region, "
 			  : advise(request),
 	     is_elsewhere ? document->region : "");
+	quote_store(request);
 	if (status == 500 || (status >= 502 && status <= 504) ||
 	    status == 429 || status == 408 || has_code(request, "SlowDown") ||
 	    has_code(request, "InternalError") ||

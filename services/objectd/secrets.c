@@ -1,6 +1,7 @@
 /* Parsers of the credentials file and the key file. */
 #include "services/objectd/secrets.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -15,6 +16,9 @@
 #define CA_BYTES_MAX   (8u << 20)
 #define FILE_BYTES_MAX 65536
 #define BLANKS	       " \t\r\n"
+
+#define PART_BYTES	8u /* shorter text may equal a secret by chance */
+#define SIGNATURE_BYTES 64u
 
 static char *skip_bom(char *text)
 {
@@ -175,6 +179,46 @@ bool secrets_load(const struct config_objects *config, struct secrets *secrets,
 		*secrets = fresh;
 	sodium_memzero(&fresh, sizeof(fresh));
 	return is_good;
+}
+
+static void hide_whole(char *text, const char *secret)
+{
+	const size_t length = strlen(secret);
+
+	for (char *at = text; length > 0 && (at = strstr(at, secret)); at++)
+		if (length >= PART_BYTES ||
+		    ((at == text || !isalnum((uint8_t)at[-1])) &&
+		     !isalnum((uint8_t)at[length])))
+			memset(at, '*', length);
+}
+
+/* A secret may be quoted in part, or with escapes. */
+static void hide_parts(char *text, const char *secret)
+{
+	while (*text != '\0') {
+		size_t length = 0;
+		bool is_part = false;
+
+		while (isalnum((uint8_t)text[length]))
+			length++;
+		for (size_t i = 0; i + PART_BYTES <= length; i++)
+			is_part |= memmem(secret, strlen(secret), text + i,
+					  PART_BYTES) != NULL;
+		if (is_part || length >= SIGNATURE_BYTES)
+			memset(text, '*', length);
+		text += length > 0 ? length : 1;
+	}
+}
+
+void secrets_hide(const struct secrets *secrets, char *text)
+{
+	const char *const all[] = {secrets->token, secrets->secret_key,
+				   secrets->access_key};
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		hide_whole(text, all[i]);
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		hide_parts(text, all[i]);
 }
 
 static bool begins_with(const char *text, const char *start)

@@ -26,6 +26,10 @@ RFS_MUST_USE bool secrets_load(const struct config_objects *config,
 			       struct secrets *secrets,
 			       char fault[SECRETS_FAULT_BYTES]);
 
+/* Overwrites the credentials in a server's text with asterisks. It also hides
+ * longer words that are a part of them, and words as long as a signature. */
+void secrets_hide(const struct secrets *secrets, char *text);
+
 /* Removes all but certificates and revocation lists from PEM text. */
 void secrets_keep_certificates(char *text);
 

@@ -181,6 +181,8 @@ static void on_done(struct job *job)
 			 "%s %s: %s",
 			 job->is_trial ? "trial" : verbs[job->request.op],
 			 job->request.name, job->reply.reason);
+	if (job->reply.trial != NULL)
+		job->reply.trial->files_fault = service.fault;
 	answer(job);
 	advance_lanes();
 }

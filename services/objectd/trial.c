@@ -1,15 +1,13 @@
-/* The steps of a trial, one after the other. The probe is not encrypted: it
- * holds random bytes. */
+/* The steps of a trial, one after the other. The probe holds random bytes, so
+ * it needs only the size and the header of an encrypted object. */
 #include "services/objectd/trial.h"
 
-#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/check.h"
-#include "common/output/result.h"
-#include "common/units.h"
+#include "proto/object_name.h"
 #include "services/objectd/s3.h"
 
 #define PROBE_BYTES  4096
@@ -21,6 +19,7 @@ enum step {
 	STEP_GET,
 	STEP_LIST,
 	STEP_DAMAGE,
+	STEP_LARGEST,
 	STEP_DELETE,
 	STEP_ABSENCE,
 	STEP_END,
@@ -29,15 +28,22 @@ enum step {
 struct trial {
 	struct s3_request request; /* first: the latest request is its trial */
 	struct s3 *s3;
-	bool prints;
 	trial_done *done;
 	void *ctx;
 	enum step step;
 	bool has_probe;
 	char name[32];
-	uint8_t content[PROBE_BYTES];
 	uint8_t range[RANGE_BYTES];
 	char fault[S3_REASON_BYTES + 32];
+
+	DistributedFs__TrialReport report; /* it points into the next five */
+	struct config_objects config;
+	uint8_t digest[TRIAL_DIGEST_BYTES];
+	DistributedFs__TrialStep results[STEP_END], *taken[STEP_END];
+	char faults[STEP_END][S3_REASON_BYTES];
+
+	size_t content_bytes;
+	uint8_t content[];
 };
 
 /* These return the reason of a failure, or NULL. */
@@ -96,35 +102,30 @@ static const struct {
 	[STEP_GET] = {"get a range", S3_GET, judge_get},
 	[STEP_LIST] = {"list", S3_LIST, judge_listing},
 	[STEP_DAMAGE] = {"detect a damaged upload", S3_PUT, judge_damage},
+	[STEP_LARGEST] = {"put the largest object", S3_PUT, judge_request},
 	[STEP_DELETE] = {"delete", S3_DELETE, judge_request},
 	[STEP_ABSENCE] = {"report a missing object", S3_GET, judge_absence},
 };
 
-static bool tell(const char *step, const char *fault)
+static void report_step(struct trial *trial, const char *fault)
 {
-	result_print("step",
-		     fault != NULL ? "FAILED  {step}: {fault}"
-				   : "ok      {step}",
-		     result_text("step", step), result_text("fault", fault));
-	fflush(stdout);
-	return fault == NULL;
-}
+	DistributedFs__TrialReport *report = &trial->report;
+	DistributedFs__TrialStep *result = &trial->results[trial->step];
 
-static void print_step(const struct trial *trial, const char *fault)
-{
-	tell(steps[trial->step].name, fault);
-	if (trial->step == STEP_PUT && trial->request.is_versioned)
-		result_print(
-			"versioned",
-			"warning the bucket is versioned, so it keeps deleted "
-			"objects and charges for them; suspend versioning, or "
-			"let "
-			"noncurrent versions expire");
-	if (trial->step == STEP_DELETE && fault != NULL && trial->has_probe)
-		result_print("left_over",
-			     "note    remove {prefix}{name} by hand",
-			     result_text("prefix", trial->s3->config.prefix),
-			     result_text("name", trial->name));
+	distributed_fs__trial_step__init(result);
+	result->name = (char *)steps[trial->step].name;
+	report->steps[report->n_steps++] = result;
+	report->is_versioned |= trial->request.is_versioned;
+	report->skew_ns = trial->s3->skew_ns;
+	if (fault == NULL)
+		return;
+	result->fault = trial->faults[trial->step];
+	snprintf(result->fault, S3_REASON_BYTES, "%s", fault);
+	if (trial->fault[0] == '\0')
+		snprintf(trial->fault, sizeof(trial->fault), "%s: %s",
+			 result->name, fault);
+	if (trial->step == STEP_DELETE && trial->has_probe)
+		report->left_over = trial->name;
 }
 
 static enum step next_step(const struct trial *trial, bool has_failed)
@@ -146,19 +147,15 @@ static void on_answered(struct s3_request *request)
 	const char *fault = steps[trial->step].judge(trial);
 
 	trial->has_probe |= trial->step == STEP_PUT && fault == NULL;
-	if (trial->prints)
-		print_step(trial, fault);
-	if (fault != NULL && trial->fault[0] == '\0')
-		snprintf(trial->fault, sizeof(trial->fault), "%s: %s",
-			 steps[trial->step].name, fault);
+	report_step(trial, fault);
 	trial->step = next_step(trial, fault != NULL);
 	document_clear(&request->document);
 	if (trial->step != STEP_END) {
 		ask(trial);
 		return;
 	}
-	trial->done(trial->ctx, trial->fault[0] != '\0' ? trial->fault : NULL);
-	free(trial);
+	trial->done(trial->ctx, &trial->report,
+		    trial->fault[0] != '\0' ? trial->fault : NULL);
 }
 
 static void ask(struct trial *trial)
@@ -171,7 +168,10 @@ static void ask(struct trial *trial)
 				       .done = on_answered};
 	if (request->op == S3_PUT) {
 		request->data = trial->content;
-		request->bytes = PROBE_BYTES;
+		request->bytes = trial->step == STEP_LARGEST
+					 ? trial->content_bytes
+					 : PROBE_BYTES;
+		request->is_encrypted = trial->report.has_key;
 		s3_digest(request);
 		trial->content[0] ^= trial->step == STEP_DAMAGE;
 	} else if (request->op == S3_GET) {
@@ -182,67 +182,56 @@ static void ask(struct trial *trial)
 	s3_start(trial->s3, request);
 }
 
-static void begin(struct s3 *s3, bool prints, trial_done *done, void *ctx)
+void trial_digest_settings(const struct s3 *s3,
+			   uint8_t digest[TRIAL_DIGEST_BYTES])
 {
-	struct trial *trial = malloc(sizeof(*trial));
+	const char *const texts[] = {
+		s3->config.endpoint,	s3->config.bucket,
+		s3->config.prefix,	s3->config.region,
+		s3->config.ca,		s3->secrets.access_key,
+		s3->secrets.secret_key, s3->secrets.token};
+	crypto_hash_sha256_state state;
+
+	crypto_hash_sha256_init(&state);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		crypto_hash_sha256_update(&state, (const uint8_t *)texts[i],
+					  strlen(texts[i]) + 1);
+	crypto_hash_sha256_update(&state, s3->secrets.key, CIPHER_KEY_BYTES);
+	crypto_hash_sha256_final(&state, digest);
+}
+
+static void begin_report(struct trial *trial)
+{
+	DistributedFs__TrialReport *report = &trial->report;
+
+	trial->config = trial->s3->config;
+	trial_digest_settings(trial->s3, trial->digest);
+	distributed_fs__trial_report__init(report);
+	report->endpoint = trial->config.endpoint;
+	report->bucket = trial->config.bucket;
+	report->prefix = trial->config.prefix;
+	report->has_key = trial->s3->secrets.has_key;
+	report->settings =
+		(ProtobufCBinaryData){TRIAL_DIGEST_BYTES, trial->digest};
+	report->steps = trial->taken;
+}
+
+struct trial *trial_start(struct s3 *s3, trial_done *done, void *ctx)
+{
+	const size_t bytes = s3->secrets.has_key
+				     ? cipher_stored_bytes(OBJECT_BYTES_MAX)
+				     : OBJECT_BYTES_MAX;
+	struct trial *trial = malloc(sizeof(*trial) + bytes);
+	uint8_t seed[randombytes_SEEDBYTES];
 
 	CHECK(trial != NULL);
 	*trial = (struct trial){
-		.s3 = s3, .prints = prints, .done = done, .ctx = ctx};
-	randombytes_buf(trial->content, PROBE_BYTES);
+		.s3 = s3, .done = done, .ctx = ctx, .content_bytes = bytes};
+	randombytes_buf(seed, sizeof(seed));
+	randombytes_buf_deterministic(trial->content, bytes, seed);
 	snprintf(trial->name, sizeof(trial->name), "probe-%08x%08x",
 		 randombytes_random(), randombytes_random());
+	begin_report(trial);
 	ask(trial);
-}
-
-void trial_start(struct s3 *s3, trial_done *done, void *ctx)
-{
-	begin(s3, false, done, ctx);
-}
-
-/* --- --check --- */
-
-struct check {
-	struct s3 s3;
-	bool has_passed;
-};
-
-static void on_checked(void *ctx, const char *fault)
-{
-	struct check *check = ctx;
-
-	check->has_passed = fault == NULL;
-	ev_break(check->s3.loop, EVBREAK_ONE);
-}
-
-bool trial_run(const struct config_objects *config)
-{
-	static struct check check;
-	char fault[SECRETS_FAULT_BYTES];
-
-	result_print("store", "store   {endpoint}/{bucket}/{prefix}",
-		     result_text("endpoint", config->endpoint),
-		     result_text("bucket", config->bucket),
-		     result_text("prefix", config->prefix));
-	if (!tell(config->encryption_key[0] != '\0'
-			  ? "read the credentials and the encryption key"
-			  : "read the credentials",
-		  secrets_load(config, &check.s3.secrets, fault) ? NULL
-								 : fault))
-		return false;
-	check.s3.config = *config;
-	check.s3.loop = ev_loop_new(EVFLAG_NOENV);
-	CHECK(check.s3.loop != NULL);
-	check.s3.http = http_client_new(check.s3.loop);
-	begin(&check.s3, true, on_checked, &check);
-	ev_run(check.s3.loop, 0);
-	if (check.s3.skew_ns != 0) {
-		result_print("clock_differs", NULL,
-			     result_int("skew_ns", check.s3.skew_ns));
-		result_advise(
-			"note    the store's clock differs from this host's by "
-			"%+" PRId64 " s; set the one that is wrong\n",
-			(int64_t)(check.s3.skew_ns / NS_PER_SEC));
-	}
-	return check.has_passed;
+	return trial;
 }

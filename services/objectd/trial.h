@@ -1,18 +1,25 @@
-/* Tries each permission that raftfs needs on a probe object: for --check, and
- * for storaged before it turns the store on. */
+/* Tries each request that raftfs needs on a probe object: for --check, and for
+ * storaged before it turns the store on. */
 #ifndef RAFTFS_SERVICES_OBJECTD_TRIAL_H
 #define RAFTFS_SERVICES_OBJECTD_TRIAL_H
 
-#include "common/config/config.h"
+#include "proto/objects.pb-c.h"
 #include "services/objectd/request.h"
 
-/* fault: the first step that failed, and why; NULL: none. Borrowed. */
-typedef void trial_done(void *ctx, const char *fault);
+#define TRIAL_DIGEST_BYTES 32u
 
-/* Prints nothing. done is called once, from the loop. */
-void trial_start(struct s3 *s3, trial_done *done, void *ctx);
+struct trial;
 
-/* Prints one line for each step. True: all have worked. */
-bool trial_run(const struct config_objects *config);
+/* fault: the first step that failed, and why; NULL: none. Both arguments last
+ * as long as the trial. */
+typedef void trial_done(void *ctx, DistributedFs__TrialReport *report,
+			const char *fault);
+
+/* done is called once, from the loop. Afterwards, free() the trial. */
+struct trial *trial_start(struct s3 *s3, trial_done *done, void *ctx);
+
+/* A hash of the options and secrets that requests use. */
+void trial_digest_settings(const struct s3 *s3,
+			   uint8_t digest[TRIAL_DIGEST_BYTES]);
 
 #endif

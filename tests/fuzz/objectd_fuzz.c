@@ -16,6 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 
 	CHECK(text != NULL);
 	document_parse(&document, (struct bytes){data, bytes});
+	CHECK(strpbrk(document.message, "\r\n\033") == NULL);
 	document_clear(&document);
 	if (secrets_parse_credentials(memcpy(text, data, bytes), &secrets) ==
 	    NULL)

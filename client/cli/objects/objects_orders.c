@@ -18,6 +18,8 @@
 #define POLL_NS	    (100 * NS_PER_MS)
 #define PROGRESS_NS (2 * NS_PER_SEC)
 #define REACH_NS    (10 * NS_PER_SEC) /* for the first look of each node */
+/* The check before `on` uploads the largest object, also over a slow link. */
+#define CHECK_NS (1000 * NS_PER_SEC)
 
 struct job {
 	struct cli *cli;
@@ -220,8 +222,15 @@ static int turn_on(struct job *job)
 	    !store_mode_is(job->store, "on") &&
 	    !all_members_pass(job, is_configured))
 		return CLI_FAILED;
+	const int64_t timeout_ns = job->cli->timeout_ns;
+	const int64_t check_ns =
+		job->wish->limit_ns != 0 ? job->wish->limit_ns : CHECK_NS;
+
+	if (store_mode_is(job->store, "off") && timeout_ns < check_ns)
+		job->cli->timeout_ns = check_ns;
 	int status = give_order(job, ORDER(ON));
 
+	job->cli->timeout_ns = timeout_ns;
 	if (status != CLI_OK)
 		return status;
 	result_print("on", "the object store is on");

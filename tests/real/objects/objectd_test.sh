@@ -37,7 +37,8 @@ sed -i "s|^objects {|&\n ca = \"$W/store/tls.crt\"|" "$W/tls.conf"
 check "$W/tls.conf" && ! grep -q FAILED "$W/out"
 ok "with objects.ca the check passes over TLS" $?
 
-off_by() { in_node 1 faketime -f "$1" "$B/raftfs-objectd" --check -c "$conf"; }
+sed "s|$W/n1/run|$W/no-run|" "$conf" >"$W/alone.conf"
+off_by() { in_node 1 faketime -f "$1" "$B/raftfs-objectd" --check -c "$W/alone.conf"; }
 for_each off_by +2h -2h
 ok "a host whose clock is two hours off is served" $?
 
@@ -66,6 +67,14 @@ kill -HUP "${supervisor_pid[1]}"
 wait_until 10 reloaded 3 && calls "$W/n1/run/objects.sock" tls/ &&
 	[ "$(child_pid 1 objectd)" = "$objectd_pid" ] && ! grep 'earlier settings' "$W/n1/log"
 ok "a reload brings TLS, and files at new paths" $?
+
+cp "$W/later/credentials" "$W/right"
+cp "$W/wrong" "$W/later/credentials"
+kill -HUP "${supervisor_pid[1]}"
+is_denied() { objects 1 check | sed '/^note/,$d' | grep 'put: .*check the secret key'; }
+wait_until 10 is_denied && cp "$W/right" "$W/later/credentials" &&
+	! objects 1 check >"$W/out" && grep -q 'until the node is reloaded' "$W/out"
+ok "the check fails while only the daemon has a wrong secret" $?
 
 ! grep -E "$SECRET_KEY|$ACCESS_KEY|sandbox refused" "$W/n1/log"
 ok "the log has no secret, and the sandbox has refused nothing" $?

@@ -38,6 +38,9 @@ use_store 1 2 3 4
 kill -HUP "${supervisor_pid[@]}"
 turn_on 2
 ok "the store is turned on while the cluster runs" $?
+objects 1 check >"$W/check" && grep -q "^ok *ask the node's" "$W/check" &&
+	grep -q '^ok *put the largest' "$W/check" && ! grep '^note' "$W/check"
+ok "the daemon runs the check, with the largest object" $?
 wait_until 20 for_each is_cold 1 2 3 && wait_until 10 for_each has_no_chunks 1 2 3
 ok "the earlier data is uploaded, and leaves the disks" $?
 objects_is 1 stored_bytes $((LARGE + 40 * SMALL)) && [ "$(data_objects | wc -l)" -lt 20 ]

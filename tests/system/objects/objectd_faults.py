@@ -189,13 +189,22 @@ def a_skewed_clock_is_corrected(client: Client) -> None:
     an_upload_needs_its_checksum_confirmed(client)
 
 
+def an_error_has_the_words_of_the_store(client: Client) -> None:
+    for body, words in (
+            (b"<Error><Message>pay\n  &amp; retry, the-secret</Message></Error>", "pay & retry, **********"),
+            (b"<html>\r\n<head><title>No entry</title></head><hr>", "No entry"),
+            (b"plain\x1b\xff\n", "plain ?")):
+        play((403, {}, body))
+        assert expect(client.put("a", CONTENT), IO).reason.endswith(f"the store says: {words}")
+
+
 CASES: list[Callable[[Client], None]] = [
     passing_faults_are_retried, only_no_such_key_means_missing,
     an_upload_needs_its_checksum_confirmed, an_ignored_range_is_cut_out,
     other_bytes_are_not_taken_for_the_range, an_encrypted_object_needs_the_key,
     a_listing_passes_empty_pages, a_broken_listing_is_not_an_empty_one,
     a_redirect_is_reported_with_its_region, bad_calls_do_not_reach_the_store,
-    reads_do_not_wait_for_uploads, a_skewed_clock_is_corrected]
+    an_error_has_the_words_of_the_store, reads_do_not_wait_for_uploads, a_skewed_clock_is_corrected]
 
 
 def main() -> None:

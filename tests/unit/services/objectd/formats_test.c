@@ -123,12 +123,25 @@ static void only_certificates_of_a_ca_file_are_kept(void **state)
 	assert_string_equal(text, PEM("CERTIFICATE") PEM("X509 CRL"));
 }
 
+static void a_message_shows_no_credentials(void **state)
+{
+	char text[] = "invalid id: 0123456789%2Fabcdefghij, 01234567...";
+
+	(void)state;
+	assert_true(takes(secrets_parse_credentials,
+			  ID "aws_secret_access_key = 0123456789/abcdefghij"));
+	secrets_hide(&secrets, text);
+	assert_string_equal(text,
+			    "invalid **: **********%************, ********...");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_certificates_of_a_ca_file_are_kept),
 		cmocka_unit_test(a_block_opens_only_in_its_place),
 		cmocka_unit_test(credentials_come_in_the_forms_of_aws),
+		cmocka_unit_test(a_message_shows_no_credentials),
 		cmocka_unit_test(a_key_has_32_bytes),
 		cmocka_unit_test(only_whole_documents_count),
 	};
