@@ -163,8 +163,12 @@ $B/tests/unit/storaged/data/eviction_test: LIBS += \
 	-Wl,--wrap=store_probe_is_good,--wrap=store_probe_confirm,--wrap=disk_free_bytes \
 	-Wl,--wrap=store_probe_catalog,--wrap=store_probe_is_same_store,--wrap=store_probe_doubt \
 	-Wl,--wrap=store_probe_is_trusted,--wrap=store_probe_is_current,--wrap=cluster_get_object \
-	-Wl,--wrap=bucket_fault,--wrap=bucket_progress_raw_ns \
+	-Wl,--wrap=bucket_fault,--wrap=bucket_progress_raw_ns,--wrap=cluster_get_evidence \
 	-Wl,--wrap=bucket_get,--wrap=clock_raw_ns,--wrap=submit_once
+$B/tests/unit/storaged/objects/upload_job_test: LIBS += \
+	-Wl,--wrap=clock_raw_ns,--wrap=work_submit,--wrap=readchunk_start,--wrap=submit_command \
+	-Wl,--wrap=bucket_put,--wrap=bucket_get,--wrap=store_probe_admit_put \
+	-Wl,--wrap=store_probe_is_same_store,--wrap=store_probe_refused
 # This one runs the work of threads by itself.
 $B/tests/unit/storaged/data/chunk_ids_test: LIBS += -Wl,--wrap=clock_raw_ns,--wrap=submit_command
 $B/tests/unit/storaged/store/powercut_test: LIBS += -Wl,--wrap=work_submit

@@ -246,6 +246,7 @@ static bool make_storing(struct storaged *s)
 	s->objects.suspects = suspects_new(&s->objects);
 	s->downloads = downloads_new(&s->objects);
 	s->cache = cache_new(&(struct cache_deps){
+		.cluster = s->cluster,
 		.objects = &s->objects,
 		.downloads = s->downloads,
 		.packs = s->packs,
@@ -805,6 +806,7 @@ static bool make_peer_server(struct storaged *s)
 		.staging = s->staging,
 		.rt = &s->rt,
 		.store_route = s->objects.route,
+		.evidence = cache_evidence(s->cache),
 		.members = &s->members,
 		.raftd_link = s->raftd_link,
 		.arrivals = s->arrivals,

@@ -11,6 +11,7 @@
 #include "proto/dispatch.h"
 #include "proto/forward.pb-c.h"
 #include "proto/storage.pb-c.h"
+#include "storaged/bucket/evidence.h"
 #include "storaged/bucket/store_route.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/data/arrivals.h"
@@ -216,6 +217,11 @@ static void on_chunk_get(void *ctx, void *message)
 		store_route_serve(call->deps->store_route, asked->object,
 				  asked->object_offset, asked->object_bytes,
 				  image_read, sending);
+	else if (asked->evidence.len > 0)
+		evidence_serve(call->deps->evidence,
+			       (struct bytes){asked->evidence.data,
+					      asked->evidence.len},
+			       image_read, sending);
 	else if (asked->image)
 		salvage_read_image(call->deps->salvage, asked->chunk,
 				   image_read, sending);

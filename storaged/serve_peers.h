@@ -18,6 +18,7 @@ struct serve_peers_deps {
 	const struct salvage_deps *salvage;
 	struct control_deps *control;
 	struct store_route *store_route;
+	struct evidence *evidence;
 };
 
 /* For struct cluster_events: judge the first frame of a connection, and answer

@@ -14,6 +14,7 @@
 #include "proto/address.h"
 #include "proto/arena.h"
 #include "proto/conn.h"
+#include "proto/object_name.h"
 #include "proto/objects.pb-c.h"
 #include "proto/sockets.h"
 
@@ -75,6 +76,15 @@ static bool is_refusal(const char *reason)
 	       strncmp(reason, "HTTP 429", 8) != 0;
 }
 
+/* Stores have no common code for a full bucket. objectd's reason begins with
+ * the status if the store has answered. */
+static enum rfs_err error_of_put(const char *reason)
+{
+	if (is_refusal(reason) || strncmp(reason, "HTTP 507", 8) == 0)
+		return RFS_ERR_NOSPC;
+	return strncmp(reason, "HTTP ", 5) == 0 ? RFS_ERR_UNKNOWN : RFS_ERR_IO;
+}
+
 static void end_call(struct call *call, const DistributedFs__ObjectReply *reply,
 		     void *block)
 {
@@ -82,11 +92,8 @@ static void end_call(struct call *call, const DistributedFs__ObjectReply *reply,
 
 	if (err == RFS_ERR_OK && reply->data.len != call->wanted_bytes)
 		err = RFS_ERR_IO;
-	/* Stores have no common code for a full bucket. objectd's reason begins
-	 * with the status if the store has answered. */
-	if (err == RFS_ERR_IO && call->is_put &&
-	    strncmp(reply->reason, "HTTP ", 5) == 0)
-		err = RFS_ERR_NOSPC;
+	if (err == RFS_ERR_IO && call->is_put)
+		err = error_of_put(reply->reason);
 	if (err == RFS_ERR_IO && call->wanted_bytes > 0 &&
 	    is_refusal(reply->reason))
 		err = RFS_ERR_ACCESS;
@@ -229,6 +236,7 @@ void bucket_put(struct bucket *bucket, const char *name,
 {
 	DistributedFs__ObjectRequest asked = REQUEST(PUT, name);
 
+	CHECK(bytes <= OBJECT_BYTES_MAX); /* the trial has tried this size */
 	asked.bytes = bytes;
 	send_call(bucket, &asked, body->fd,
 		  (struct call){.is_put = true, .done = done, .ctx = ctx});

@@ -8,8 +8,9 @@
  *	NOENT	 the store says that this object does not exist
  *	CORRUPT	 it is shorter than asked for, or cannot be decrypted
  *	ACCESS	 the store refuses a GET: the object is archived or forbidden
- *	NOSPC	 the store has answered a PUT with an error, as a full one does;
- *		 otherwise as below
+ *	NOSPC	 the store has refused a PUT, as a full one does
+ *	UNKNOWN	 the store has answered a PUT with an error of its own; it may
+ *		 be full, or have the object
  *	other	 the store or objectd is away, refuses, or is not configured; a
  *		 PUT or DELETE may still take effect
  */
@@ -19,9 +20,8 @@
 #include "proto/outqueue.h"
 #include "storaged/runtime.h"
 
-#define BUCKET_PUT_MAX	   (32u << 20)
 #define BUCKET_GET_MAX	   (3u << 20)
-#define BUCKET_FAULT_BYTES 256
+#define BUCKET_FAULT_BYTES 320
 
 struct bucket;
 
@@ -44,8 +44,8 @@ void bucket_body_free(struct bucket_body *body); /* may be all zero */
 /* got: of a GET, borrowed for the call. If it has a block, that may be held. */
 typedef void bucket_done(void *ctx, enum rfs_err err, struct loan got);
 
-/* The first `bytes` of the body, which stays until done. OK: the store has
- * confirmed a checksum of them. */
+/* The first `bytes` of the body, which stays until done; at most
+ * OBJECT_BYTES_MAX. OK: the store has confirmed a checksum of them. */
 void bucket_put(struct bucket *bucket, const char *name,
 		const struct bucket_body *body, size_t bytes, bucket_done *done,
 		void *ctx);

@@ -224,6 +224,11 @@ void store_probe_accepted(struct store_probe *store_probe)
 	store_probe->refusal[0] = '\0';
 }
 
+void store_probe_keep_refusal(struct store_probe *store_probe)
+{
+	store_probe->refused_raw_ns = clock_raw_ns();
+}
+
 bool store_probe_was_refused(const struct store_probe *store_probe)
 {
 	return store_probe->refusal[0] != '\0' &&
@@ -280,6 +285,30 @@ bool store_probe_leads(const struct store_probe *store_probe,
 	return catalog->generation == store_probe->proven &&
 	       catalog->lineage == deps->members->lineage && node != NULL &&
 	       node->home == deps->home;
+}
+
+enum rfs_err store_probe_admit_put(const struct store_probe *store_probe,
+				   uint64_t id)
+{
+	const struct objects_deps *deps = &store_probe->deps;
+	struct catalog_object object;
+	struct catalog catalog;
+	struct kv kv;
+
+	if (runtime_leader(deps->rt, NULL) != runtime_self(deps->rt) ||
+	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
+		return RFS_ERR_STALE;
+	const bool is_open = catalog_load(&kv, &catalog) == RFS_ERR_OK &&
+			     catalog.mode == CATALOG_ON &&
+			     catalog_object(&kv, id, &object) == RFS_ERR_OK &&
+			     object.life == CATALOG_OPEN &&
+			     object.generation == catalog.generation;
+
+	state_end_read(deps->state, &kv);
+	if (!is_open)
+		return RFS_ERR_STALE;
+	return store_probe_leads(store_probe, &catalog) ? RFS_ERR_OK
+							: RFS_ERR_BUSY;
 }
 
 struct bytes store_probe_member_ids(const struct objects_deps *deps,

@@ -48,6 +48,8 @@ void store_probe_refused(struct store_probe *store_probe);
 void store_probe_accepted(struct store_probe *store_probe);
 /* The last of these two was a refusal, at most an hour ago. */
 bool store_probe_was_refused(const struct store_probe *store_probe);
+/* An upload pauses after its failure: go on reporting that fault. */
+void store_probe_keep_refusal(struct store_probe *store_probe);
 
 /* The state is not one from before a restart. */
 bool store_probe_is_current(const struct store_probe *store_probe);
@@ -72,6 +74,13 @@ bool store_probe_catalog(const struct store_probe *store_probe,
  * generation is this cluster's by lineage and home (generation.h). */
 bool store_probe_leads(const struct store_probe *store_probe,
 		       struct catalog *catalog);
+
+/* May this node send a PUT for this object now? BUSY: the store is not proven;
+ * a PUT with a wrong key could later replace the right one (O7). STALE: give
+ * the object up, because the log would not record it (O2), another node leads,
+ * or the store is not on. */
+RFS_MUST_USE enum rfs_err
+store_probe_admit_put(const struct store_probe *store_probe, uint64_t id);
 
 /* The ids of all members, as commands.h has them. */
 #define MEMBER_IDS_BYTES (CONFIG_NODES_MAX * sizeof(uint32_t))

@@ -7,11 +7,8 @@
 #include "common/check.h"
 #include "common/list.h"
 #include "common/os/work.h"
-#include "common/units.h"
 #include "proto/block.h"
 #include "storaged/core/record/chunkmap.h"
-
-#define BYTES_MAX (16 * MIB) /* under way */
 
 struct verify_job {
 	struct work work; /* first: a work is its job */
@@ -42,7 +39,6 @@ static void finish(struct verify_job *job, enum rfs_err err)
 	else
 		download_blame(verifier->downloads, &job->download, err);
 	verifier->count--;
-	verifier->bytes -= job->download.bytes;
 	verifier->done(verifier->ctx, &job->download, err == RFS_ERR_OK);
 	free_job(job);
 }
@@ -88,31 +84,31 @@ static void on_downloaded(struct download *download, enum rfs_err err,
 	work_submit(job->verifier->deps->pool, &job->work);
 }
 
-bool verify_is_busy(const struct verifier *verifier)
+void verify_place(struct verifier *verifier, const struct download *what)
 {
-	return verifier->bytes >= BYTES_MAX ||
-	       verifier->count >= CATALOG_CHUNKS_MAX;
+	struct verify_job *job = malloc(sizeof(*job));
+
+	CHECK(job != NULL);
+	*job = (struct verify_job){.verifier = verifier, .download = *what};
+	job->download.is_check = true;
+	job->download.done = on_downloaded;
+	job->download.sha256 = memcpy(job->sha256, what->sha256, HASH_BYTES);
+	DL_APPEND(verifier->jobs, job);
+	verifier->count++;
+	download_start(verifier->downloads, &job->download);
 }
 
 uint32_t verify_start(struct verifier *verifier, struct kv *kv, uint64_t chunk)
 {
-	struct download download = {
-		.chunk = chunk, .is_check = true, .done = on_downloaded};
+	struct download what = {.chunk = chunk};
 	struct query_chunk record;
 
-	if (catalog_find(kv, chunk, &download.place, &download.object) ||
+	if (catalog_find(kv, chunk, &what.place, &what.object) ||
 	    chunkmap_chunk(kv, chunk, &record))
 		return 0;
-	struct verify_job *job = malloc(sizeof(*job));
-
-	CHECK(job != NULL);
-	*job = (struct verify_job){.verifier = verifier, .download = download};
-	job->download.bytes = record.bytes;
-	job->download.sha256 = memcpy(job->sha256, record.sha256, HASH_BYTES);
-	DL_APPEND(verifier->jobs, job);
-	verifier->count++;
-	verifier->bytes += record.bytes;
-	download_start(verifier->downloads, &job->download);
+	what.bytes = record.bytes;
+	what.sha256 = record.sha256;
+	verify_place(verifier, &what);
 	return record.bytes;
 }
 

@@ -10,17 +10,16 @@ struct verifier {
 	/* Set by the caller; the rest is zero at first. */
 	const struct objects_deps *deps;
 	struct downloads *downloads;
-	/* Never called from inside verify_start(). */
+	/* Never called from inside the functions below. */
 	void (*done)(void *ctx, const struct download *download, bool is_sound);
 	void *ctx;
 
 	struct verify_job *jobs;
 	uint32_t count; /* of chunks under way */
-	uint64_t bytes;
 };
 
-/* The caller should let some chunks end before it starts more. */
-bool verify_is_busy(const struct verifier *verifier);
+/* Copies the chunk, bytes, hash, place and object of `what`. */
+void verify_place(struct verifier *verifier, const struct download *what);
 
 /* Returns the bytes of the chunk. 0: it is free, or has no place in the store,
  * and done() is not called. */

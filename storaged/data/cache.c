@@ -9,7 +9,7 @@
 #include "common/os/clock.h"
 #include "common/os/work.h"
 #include "common/table.h"
-#include "storaged/bucket/verify.h"
+#include "storaged/bucket/evidence.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/counters.h"
 #include "storaged/store/chunks.h"
@@ -22,18 +22,15 @@
 #define OPEN_MAX 64u
 /* A replay of the log adds records. */
 #define RELIST_NS (600 * NS_PER_SEC)
-/* For how long a read from the store is evidence. A downloaded copy has longer:
- * the store had the only one before, and a long read of cold data must not
- * fetch everything twice. */
-#define VERIFIED_NS   (30 * NS_PER_SEC)
+/* A download is evidence for longer than a read-back: the store had the only
+ * copy before, and a long read of cold data must not fetch everything twice. */
 #define DOWNLOADED_NS (900 * NS_PER_SEC)
 
 struct copy {
 	struct table_link link;
 	uint64_t chunk;
 	uint32_t bytes;
-	bool is_being_verified;
-	uint64_t sound_object; /* it had this chunk when it was read */
+	uint64_t sound_object; /* the copy was downloaded from it */
 	int64_t sound_until_raw_ns;
 };
 
@@ -60,7 +57,7 @@ struct cache {
 	int64_t measured_raw_ns;
 	struct table copies; /* by chunk; the least recently used is first */
 	uint64_t file_count; /* the copies that are not in packs */
-	struct verifier verifier;
+	struct evidence *evidence;
 	struct ev_timer turn;
 	bool was_asked; /* for room, since the last turn */
 
@@ -289,25 +286,6 @@ static void evict_copy(struct cache *cache, struct copy *copy)
 	drop_copy(cache, copy);
 }
 
-static void note_sound(struct copy *copy, uint64_t object, int64_t valid_ns)
-{
-	copy->sound_object = object;
-	copy->sound_until_raw_ns = clock_raw_ns() + valid_ns;
-}
-
-static void on_verified(void *ctx, const struct download *download,
-			bool is_sound)
-{
-	struct cache *cache = ctx;
-	struct copy *copy = table_find(&cache->copies, download->chunk);
-
-	if (copy == NULL)
-		return;
-	copy->is_being_verified = false;
-	if (is_sound)
-		note_sound(copy, download->object.id, VERIFIED_NS);
-}
-
 /* Evict the copy, or get the evidence for that. False: it must stay. */
 static bool try_to_evict(struct cache *cache, struct kv *kv, struct copy *copy,
 			 bool store_answers)
@@ -319,15 +297,12 @@ static bool try_to_evict(struct cache *cache, struct kv *kv, struct copy *copy,
 	    catalog_find(kv, copy->chunk, &place, &object) != RFS_ERR_OK ||
 	    suspects_has(cache->deps.objects->suspects, object.id))
 		return false;
-	const bool is_proven = copy->sound_object == object.id &&
-			       clock_raw_ns() < copy->sound_until_raw_ns;
+	const bool is_proven = (copy->sound_object == object.id &&
+				clock_raw_ns() < copy->sound_until_raw_ns) ||
+			       evidence_seek(cache->evidence, kv, copy->chunk);
 
 	if (is_proven && store_answers)
 		evict_copy(cache, copy);
-	else if (!is_proven && !copy->is_being_verified &&
-		 !verify_is_busy(&cache->verifier))
-		copy->is_being_verified =
-			verify_start(&cache->verifier, kv, copy->chunk) > 0;
 	return true;
 }
 
@@ -364,7 +339,7 @@ static bool evict(struct cache *cache, struct kv *kv)
 		work_submit(cache->deps.objects->pool, &cache->removal);
 	}
 	/* Writers wait for a slow link, instead of getting ENOSPC. */
-	if (store_answers && cache->verifier.count > 0)
+	if (store_answers && evidence_is_awaited(cache->evidence))
 		cache->room.moved_raw_ns = clock_raw_ns();
 	return leaving > 0;
 }
@@ -464,6 +439,7 @@ void cache_tick(struct cache *cache)
 		is_busy = look(cache, &kv);
 		state_end_read(cache->state, &kv);
 	}
+	evidence_tick(cache->evidence);
 	cache->was_asked = false;
 	if (is_busy)
 		ev_timer_again(loop, &cache->turn);
@@ -516,7 +492,7 @@ bool cache_slows_writers(const struct cache *cache)
 bool cache_awaits_upload(const struct cache *cache)
 {
 	const bool reads_back =
-		cache->verifier.count > 0 &&
+		evidence_is_awaited(cache->evidence) &&
 		store_probe_is_good(cache->deps.objects->store_probe);
 
 	return cache->mode == CATALOG_ON &&
@@ -573,8 +549,10 @@ void cache_downloaded(struct cache *cache, uint64_t chunk, uint64_t object)
 {
 	struct copy *copy = table_find(&cache->copies, chunk);
 
-	if (copy != NULL)
-		note_sound(copy, object, DOWNLOADED_NS);
+	if (copy == NULL)
+		return;
+	copy->sound_object = object;
+	copy->sound_until_raw_ns = clock_raw_ns() + DOWNLOADED_NS;
 }
 
 void cache_freed(struct cache *cache, uint64_t chunk)
@@ -609,6 +587,11 @@ bool cache_is_evicting(const struct cache *cache)
 	return cache->doomed_count > 0;
 }
 
+struct evidence *cache_evidence(const struct cache *cache)
+{
+	return cache->evidence;
+}
+
 struct cache *cache_new(const struct cache_deps *deps)
 {
 	struct cache *cache = calloc(1, sizeof(*cache));
@@ -617,10 +600,12 @@ struct cache *cache_new(const struct cache_deps *deps)
 		return NULL;
 	cache->deps = *deps;
 	cache->state = deps->objects->state;
-	cache->verifier = (struct verifier){.deps = deps->objects,
-					    .downloads = deps->downloads,
-					    .done = on_verified,
-					    .ctx = cache};
+	cache->evidence =
+		evidence_new(deps->objects, deps->downloads, deps->cluster);
+	if (cache->evidence == NULL) {
+		free(cache);
+		return NULL;
+	}
 	ev_timer_init(&cache->turn, on_turn, 0., TURN_SEC);
 	cache->turn.data = cache;
 	return cache;
@@ -631,7 +616,7 @@ void cache_free(struct cache *cache)
 	if (cache == NULL)
 		return;
 	ev_timer_stop(cache->deps.objects->rt->loop, &cache->turn);
-	verify_fini(&cache->verifier);
+	evidence_free(cache->evidence);
 	drop_all(cache);
 	table_fini(&cache->copies);
 	free(cache->listing.files);

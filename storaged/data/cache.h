@@ -2,7 +2,7 @@
  * this disk (core/objects/room.h has its rules).
  *
  * Copies are evicted in the order of their last use, and only if the catalog
- * allows it and this node has just read the chunk back from its object
+ * allows it and some node has just read the chunk back from its object
  * (STORAGE.md E4b). The list of copies is in memory. With the
  * store off, nothing is listed or evicted.
  */
@@ -16,6 +16,7 @@ struct cache;
 
 struct cache_deps {
 	const struct objects_deps *objects;
+	struct cluster *cluster;
 	struct downloads *downloads;
 	struct packs *packs;
 	struct chunks *chunks;
@@ -25,6 +26,9 @@ struct cache_deps {
 /* NULL: no memory. */
 struct cache *cache_new(const struct cache_deps *deps);
 void cache_free(struct cache *cache); /* after the workers; may be NULL */
+
+/* For the questions of peers. It lasts as long as the cache. */
+struct evidence *cache_evidence(const struct cache *cache);
 
 /* Once a second. */
 void cache_tick(struct cache *cache);

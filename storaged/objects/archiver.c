@@ -30,12 +30,16 @@
 #define BODY_BYTES                                                             \
 	(ARCHIVE_PART_BYTES + ARCHIVE_CHUNK_HEAD_BYTES + CHUNKFILE_DATA_MAX)
 #define RETRY_NS (5 * NS_PER_SEC)
+/* A snapshot keeps the chunks of removed files on the disk. So an upload that
+ * fails for this long closes it, and only repeats its last PUT. */
+#define HOLD_NS (10 * NS_PER_SEC)
 
-enum phase { IDLE, COPYING, UPLOADING };
+/* IDLE -> COPYING -> UPLOADING <-> PAUSED, before a PUT */
+enum phase { IDLE, COPYING, UPLOADING, PAUSED };
 
 struct upload {
 	struct archive archive; /* id 0: before BEGIN */
-	struct lmdbkv *env;
+	struct lmdbkv *env;	/* NULL: the snapshot is closed */
 	struct chunk_gc_hold hold;
 	int fd;
 	struct bucket_body body;
@@ -44,6 +48,7 @@ struct upload {
 	uint64_t chunk; /* the last one that was begun */
 	struct query_chunk record;
 	bool has_all;
+	int64_t stalled_raw_ns; /* since when this PUT waits; 0: it does not */
 	enum rfs_err read_err;
 };
 
@@ -55,7 +60,8 @@ struct archiver {
 	bool is_wanted;
 	bool has_stopped;
 	int64_t not_before_raw_ns;
-	uint64_t wanted_index; /* COPYING */
+	struct upload_stall_backoff backoff; /* after a failed PUT */
+	uint64_t wanted_index;		     /* COPYING */
 	/* The stamp of the last entry, and when a tick first saw it. */
 	int64_t seen_ts_ns;
 	int64_t seen_raw_ns;
@@ -65,16 +71,24 @@ struct archiver {
 
 /* --- the end of an upload --- */
 
-static void release(struct archiver *archiver)
+static void close_snapshot(struct archiver *archiver)
 {
 	struct upload *upload = &archiver->upload;
 
-	bucket_body_free(&upload->body);
 	chunk_gc_release(archiver->deps.chunk_gc, &upload->hold);
 	lmdbkv_close(upload->env);
 	if (upload->fd >= 0)
 		close(upload->fd);
-	*upload = (struct upload){.fd = -1};
+	upload->hold = (struct chunk_gc_hold){0};
+	upload->env = NULL;
+	upload->fd = -1;
+}
+
+static void release(struct archiver *archiver)
+{
+	close_snapshot(archiver);
+	bucket_body_free(&archiver->upload.body);
+	archiver->upload = (struct upload){.fd = -1};
 	archiver->phase = IDLE;
 }
 
@@ -138,25 +152,49 @@ static void on_stored(void *ctx, enum rfs_err err,
 		 archive->index, archive->bytes);
 	store_probe_accepted(archiver->deps.objects->store_probe);
 	archiver->refusals = (struct upload_stall_refusals){0};
+	archiver->backoff = (struct upload_stall_backoff){0};
 	release(archiver);
 }
 
 /* --- the bucket --- */
 
-static bool was_put(struct archiver *archiver, enum rfs_err err)
+static void pause_upload(struct archiver *archiver)
+{
+	archiver->phase = PAUSED;
+	if (archiver->upload.stalled_raw_ns == 0)
+		archiver->upload.stalled_raw_ns = clock_raw_ns();
+}
+
+/* A full bucket must not keep an open checkpoint, which holds the horizon. */
+static void fail_put(struct archiver *archiver, enum rfs_err err)
 {
 	const struct objects_deps *objects = archiver->deps.objects;
+	const int64_t interval_ns = MAX(
+		objects->rt->config->objects.checkpoint_interval_ns, RETRY_NS);
+	const bool may_be_full = err == RFS_ERR_NOSPC || err == RFS_ERR_UNKNOWN;
 
-	if (err == RFS_ERR_OK &&
-	    store_probe_is_same_store(objects->store_probe))
-		return !archiver->has_stopped;
-	if (err != RFS_ERR_OK)
-		store_probe_refused(objects->store_probe);
-	if (err == RFS_ERR_NOSPC)
+	store_probe_refused(objects->store_probe);
+	upload_stall_back_off(&archiver->backoff,
+			      MIN(interval_ns, UPLOAD_STALL_BACKOFF_MAX_NS),
+			      clock_raw_ns());
+	if (may_be_full)
 		upload_stall_note_refusal(&archiver->refusals, clock_raw_ns());
-	give_up(archiver, "upload",
-		err ? bucket_fault(objects->bucket)
-		    : "raftfs-objectd may have other settings now");
+	if (err == RFS_ERR_NOSPC ||
+	    (may_be_full && archiver_full_raw_ns(archiver) != 0))
+		give_up(archiver, "upload", bucket_fault(objects->bucket));
+	else
+		pause_upload(archiver);
+}
+
+static bool was_put(struct archiver *archiver, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		fail_put(archiver, err);
+	else if (store_probe_is_same_store(archiver->deps.objects->store_probe))
+		return !archiver->has_stopped;
+	else
+		give_up(archiver, "upload",
+			"raftfs-objectd may have other settings now");
 	return false;
 }
 
@@ -195,6 +233,16 @@ static void on_part_put(void *ctx, enum rfs_err err, struct loan got)
 	(void)got;
 	if (!was_put(archiver, err))
 		return;
+	if (upload->env == NULL) {
+		store_probe_accepted(archiver->deps.objects->store_probe);
+		give_up(archiver, "upload",
+			"the store has failed for too long");
+		return;
+	}
+	/* A large checkpoint must outlast many single failures. */
+	if (upload->stalled_raw_ns != 0)
+		archiver->backoff = (struct upload_stall_backoff){0};
+	upload->stalled_raw_ns = 0;
 	upload->filled -= sent;
 	memmove(upload->body.data, upload->body.data + sent, upload->filled);
 	upload->part++;
@@ -326,21 +374,28 @@ static bool leads(const struct archiver *archiver)
 	return runtime_leader(rt, NULL) == runtime_self(rt);
 }
 
-/* object_gc may have abandoned it; its parts would then never be deleted. */
-static bool is_still_open(const struct archiver *archiver)
+static void put_next(struct archiver *archiver)
 {
 	const struct objects_deps *objects = archiver->deps.objects;
-	struct catalog_object object;
-	struct kv kv;
-
-	if (!leads(archiver) ||
-	    state_begin_read(objects->state, &kv) != RFS_ERR_OK)
-		return false;
+	const struct upload *upload = &archiver->upload;
 	const enum rfs_err err =
-		catalog_object(&kv, archiver->upload.archive.id, &object);
+		store_probe_admit_put(objects->store_probe, upload->archive.id);
 
-	state_end_read(objects->state, &kv);
-	return err == RFS_ERR_OK && object.life == CATALOG_OPEN;
+	archiver->phase = UPLOADING;
+	if (err == RFS_ERR_STALE)
+		give_up(archiver, "upload",
+			"the leader or the store's mode has changed");
+	else if (!upload->has_all &&
+		 backlog_wait_resumes(objects->backlog_wait))
+		give_up(archiver, "upload",
+			"the waiting data is uploaded first");
+	else if (err != RFS_ERR_OK ||
+		 clock_raw_ns() < archiver->backoff.until_raw_ns)
+		pause_upload(archiver);
+	else if (upload->filled > 0)
+		put_part(archiver);
+	else
+		put_manifest(archiver);
 }
 
 static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
@@ -355,16 +410,8 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 		work_submit(archiver->deps.objects->pool, &archiver->work);
 	else if (has_room && !upload->has_all)
 		add_chunk(archiver);
-	else if (!is_still_open(archiver))
-		give_up(archiver, "upload", "the leader has changed");
-	else if (!upload->has_all &&
-		 backlog_wait_resumes(archiver->deps.objects->backlog_wait))
-		give_up(archiver, "upload",
-			"the waiting data is uploaded first");
-	else if (upload->filled > 0)
-		put_part(archiver);
 	else
-		put_manifest(archiver);
+		put_next(archiver);
 }
 
 /* --- the beginning of an upload --- */
@@ -507,6 +554,7 @@ static bool is_due(struct archiver *archiver, const struct catalog *catalog)
 
 	if (catalog->scanned_below != UINT64_MAX ||
 	    clock_raw_ns() < archiver->not_before_raw_ns ||
+	    clock_raw_ns() < archiver->backoff.until_raw_ns ||
 	    !look(archiver, catalog, &standing))
 		return false;
 	return (archiver->is_wanted ||
@@ -514,6 +562,17 @@ static bool is_due(struct archiver *archiver, const struct catalog *catalog)
 		standing.age_ns >= config->objects.checkpoint_interval_ns) &&
 	       !backlog_wait_holds(archiver->deps.objects->backlog_wait,
 				   standing.backlog_bytes);
+}
+
+static void tend_pause(struct archiver *archiver)
+{
+	if (leads(archiver) && clock_raw_ns() < archiver->backoff.until_raw_ns)
+		store_probe_keep_refusal(archiver->deps.objects->store_probe);
+	if (archiver->phase != PAUSED)
+		return;
+	if (clock_raw_ns() - archiver->upload.stalled_raw_ns >= HOLD_NS)
+		close_snapshot(archiver);
+	put_next(archiver);
 }
 
 void archiver_tick(struct archiver *archiver)
@@ -524,6 +583,7 @@ void archiver_tick(struct archiver *archiver)
 	if (archiver->has_stopped)
 		return;
 	note_last_stamp(archiver);
+	tend_pause(archiver);
 	if (archiver->phase == UPLOADING)
 		return;
 	if (!store_probe_leads(deps->objects->store_probe, &catalog) ||
@@ -537,10 +597,12 @@ void archiver_tick(struct archiver *archiver)
 		    !store_probe_is_trusted(deps->objects->store_probe))
 			*deps->objects->backlog_wait = (struct backlog_wait){0};
 		archiver->refusals = (struct upload_stall_refusals){0};
-		release(archiver);
+		if (archiver->phase != PAUSED)
+			release(archiver);
 		return;
 	}
-	if (archiver->phase == IDLE && !is_due(archiver, &catalog))
+	if (archiver->phase == PAUSED ||
+	    (archiver->phase == IDLE && !is_due(archiver, &catalog)))
 		return;
 	/* A checkpoint that begins after a wish has the state of that time. */
 	if (archiver->phase == IDLE || archiver->is_wanted) {

@@ -3,8 +3,9 @@
  *
  *	idle -> local checkpoint -> BEGIN -> parts -> manifest -> STORE -> idle
  *
- * After a failure it orders ABANDON, and begins again a few seconds later. It
- * needs memory for one part.
+ * A PUT that is not confirmed is repeated under its name, with growing pauses.
+ * After another failure it orders ABANDON, and begins again later. It needs
+ * memory for one part.
  */
 #ifndef RAFTFS_STORAGED_OBJECTS_ARCHIVER_H
 #define RAFTFS_STORAGED_OBJECTS_ARCHIVER_H

@@ -1,11 +1,13 @@
-/* Each step ends in the next one, or in finish(). */
+/* Each step ends in the next one, in a pause, or in finish(). */
 #include "storaged/objects/upload_job.h"
 
 #include <sodium.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/os/clock.h"
 #include "proto/object_name.h"
+#include "storaged/core/objects/backlog_wait.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/counters.h"
 #include "storaged/data/fetch.h"
@@ -17,9 +19,23 @@ static void finish(struct upload_job *job, bool is_stored)
 	/* objectd may still read the body of a request that has failed. */
 	if (!is_stored)
 		bucket_body_free(&job->body);
-	job->is_under_way = job->awaits_id = false;
+	job->is_under_way = job->awaits_id = job->is_paused = false;
 	job->id = 0;
 	job->done(job, is_stored && job->loaded_count == job->batch.count);
+}
+
+/* The store may have the object unless it has refused it, and a new name would
+ * leave that copy behind (O10). A refused object ends, so that writers do not
+ * wait for it, and removed files leave its batch. */
+static void fail_attempt(struct upload_job *job, enum rfs_err err)
+{
+	upload_stall_back_off(job->backoff, UPLOAD_STALL_BACKOFF_MAX_NS,
+			      clock_raw_ns());
+	job->is_paused = err != RFS_ERR_NOSPC && !*job->has_stopped;
+	if (!job->is_paused)
+		finish(job, false);
+	else if (!job->batch.is_rewrite)
+		backlog_wait_note_failed(job->deps->backlog_wait);
 }
 
 static void on_stored(void *ctx, enum rfs_err err,
@@ -39,6 +55,7 @@ static void record(struct upload_job *job)
 				    upload_batch_entries(&job->batch, entries)},
 		});
 
+	*job->backoff = (struct upload_stall_backoff){0};
 	if (store_probe_is_same_store(job->deps->store_probe))
 		submit_command(job->deps->submit, &store, on_stored, job);
 	else
@@ -55,7 +72,7 @@ static void on_read_back(void *ctx, enum rfs_err err, struct loan got)
 	if (err != RFS_ERR_OK || *job->has_stopped ||
 	    memcmp(got.data.data, job->body.data + job->compared_bytes,
 		   got.data.bytes) != 0) {
-		finish(job, false);
+		fail_attempt(job, err);
 		return;
 	}
 	job->compared_bytes += (uint32_t)got.data.bytes;
@@ -85,7 +102,7 @@ static void on_put(void *ctx, enum rfs_err err, struct loan got)
 	if (err != RFS_ERR_OK)
 		store_probe_refused(deps->store_probe);
 	if (err != RFS_ERR_OK || *job->has_stopped) {
-		finish(job, false);
+		fail_attempt(job, err);
 		return;
 	}
 	store_probe_accepted(deps->store_probe);
@@ -98,11 +115,36 @@ static void on_put(void *ctx, enum rfs_err err, struct loan got)
 		record(job);
 }
 
+static void put(struct upload_job *job)
+{
+	char name[OBJECT_NAME_BYTES];
+
+	object_name_of(name, job->generation, false, job->id, job->salt);
+	bucket_put(job->deps->bucket, name, &job->body, job->batch.bytes,
+		   on_put, job);
+}
+
+void upload_job_resume(struct upload_job *job)
+{
+	if (!job->is_paused)
+		return;
+	const enum rfs_err err =
+		store_probe_admit_put(job->deps->store_probe, job->id);
+
+	if (err == RFS_ERR_STALE) {
+		finish(job, false);
+	} else if (err == RFS_ERR_OK &&
+		   clock_raw_ns() >= job->backoff->until_raw_ns) {
+		job->is_paused = false;
+		job->begun_raw_ns = clock_raw_ns();
+		put(job);
+	}
+}
+
 static void on_begun(void *ctx, enum rfs_err err,
 		     const struct machine_result *result)
 {
 	struct upload_job *job = ctx;
-	char name[OBJECT_NAME_BYTES];
 
 	if (err != RFS_ERR_OK || result->err || *job->has_stopped) {
 		finish(job, false);
@@ -110,9 +152,9 @@ static void on_begun(void *ctx, enum rfs_err err,
 	}
 	job->awaits_id = false;
 	job->id = result->value;
-	object_name_of(name, job->generation, false, job->id, job->salt);
-	bucket_put(job->deps->bucket, name, &job->body, job->batch.bytes,
-		   on_put, job);
+	job->is_paused = !store_probe_is_same_store(job->deps->store_probe);
+	if (!job->is_paused)
+		put(job);
 }
 
 /* The nodes will give up their copies, so compare with the hash of the state. A

@@ -5,6 +5,7 @@
 #define RAFTFS_STORAGED_OBJECTS_UPLOAD_JOB_H
 
 #include "common/os/work.h"
+#include "storaged/core/objects/upload_stall.h"
 #include "storaged/data/readchunk.h"
 #include "storaged/objects/upload_batch.h"
 #include "storaged/bucket/store_probe.h"
@@ -17,6 +18,7 @@ struct upload_job {
 	const struct objects_deps *deps;
 	const struct readchunk_deps *readchunk;
 	const bool *has_stopped;
+	struct upload_stall_backoff *backoff; /* jobs may share it */
 	/* is_whole: all chunks of the batch are stored. Never called from
 	 * inside upload_job_start(). */
 	void (*done)(struct upload_job *job, bool is_whole);
@@ -27,7 +29,8 @@ struct upload_job {
 
 	bool is_under_way;
 	bool awaits_id;
-	uint64_t id; /* 0: none yet */
+	bool is_paused; /* before a PUT */
+	uint64_t id;	/* 0: none yet */
 	uint64_t salt;
 	struct bucket_body
 		body; /* kept for the next object; the owner frees it */
@@ -43,5 +46,8 @@ struct upload_job {
 
 /* The batch is not empty. False: no memory. */
 RFS_MUST_USE bool upload_job_start(struct upload_job *job);
+
+/* Call it regularly: it continues or ends a paused job. */
+void upload_job_resume(struct upload_job *job);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "common/flow_window.h"
 #include "common/os/clock.h"
+#include "proto/object_name.h"
 #include "storaged/core/objects/backlog_wait.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/core/query.h"
@@ -26,7 +27,7 @@
 
 static const struct flow_window_limits limits = {
 	.min_bytes = 4 * MIB * (SHIPMENTS - 1),
-	.max_bytes = (uint64_t)UPLOADER_OBJECT_BYTES * (SHIPMENTS - 1),
+	.max_bytes = (uint64_t)OBJECT_BYTES_MAX * (SHIPMENTS - 1),
 	.delay_ns = 10 * NS_PER_SEC,
 };
 
@@ -44,6 +45,8 @@ struct uploader {
 	int64_t took_ns;	 /* of the last upload */
 	int64_t begun_raw_ns;	 /* of the newest one */
 	int64_t paused_raw_ns;
+	struct upload_stall_backoff backoff, rewrite_backoff;
+	uint64_t object_bytes;	    /* of the catalog, at the last turn */
 	enum catalog_set rewriting; /* DAMAGED, then SPARSE */
 	uint64_t rewrite_cursor;
 	int64_t rewrite_raw_ns;
@@ -147,7 +150,7 @@ static bool is_due(struct uploader *uploader, struct kv *kv,
 					    GATHER_NS;
 	return now_ns >= uploader->paused_raw_ns &&
 	       (uploader->was_full || now_ns >= uploader->gathered_raw_ns ||
-		state.chunk_bytes - taken_bytes >= UPLOADER_OBJECT_BYTES);
+		state.chunk_bytes - taken_bytes >= OBJECT_BYTES_MAX);
 }
 
 static bool is_too_close(const struct uploader *uploader)
@@ -170,9 +173,8 @@ static void choose_new(struct uploader *uploader, struct kv *kv,
 		(uint32_t)(uploader->window.limit_bytes / (SHIPMENTS - 1));
 	choose_waiting(uploader, kv, batch);
 	/* Many small chunks, or a small window, fill an object early. */
-	uploader->was_full =
-		batch->count == CATALOG_CHUNKS_MAX ||
-		(batch->is_full && batch->room < UPLOADER_OBJECT_BYTES);
+	uploader->was_full = batch->count == CATALOG_CHUNKS_MAX ||
+			     (batch->is_full && batch->room < OBJECT_BYTES_MAX);
 	if (batch->is_full || uploader->cursor == 0)
 		uploader->gathered_raw_ns = 0;
 }
@@ -200,13 +202,26 @@ static void choose_old(struct uploader *uploader, struct kv *kv,
 
 /* --- turns --- */
 
+/* The pause after a refusal ends when the bucket takes or loses an object. */
+static bool backs_off(const struct uploader *uploader,
+		      const struct catalog *catalog, struct upload_job *job)
+{
+	if (!job->is_under_way && uploader->window.flight_bytes == 0 &&
+	    catalog->object_bytes != uploader->object_bytes)
+		job->backoff->until_raw_ns = 0;
+	if (clock_raw_ns() >= job->backoff->until_raw_ns)
+		return false;
+	store_probe_keep_refusal(uploader->deps->store_probe);
+	return true;
+}
+
 static void ship(struct uploader *uploader, const struct catalog *catalog,
 		 uint32_t slot)
 {
 	struct upload_job *job = &uploader->shipments[slot];
 	struct kv kv;
 
-	if (job->is_under_way ||
+	if (backs_off(uploader, catalog, job) || job->is_under_way ||
 	    state_begin_read(uploader->deps->state, &kv) != RFS_ERR_OK)
 		return;
 	empty(&job->batch);
@@ -261,10 +276,13 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 	bool is_idle = true;
 
 	(void)events;
+	for (uint32_t i = 0; i < SHIPMENTS; i++)
+		upload_job_resume(&uploader->shipments[i]);
 	if (store_probe_leads(uploader->deps->store_probe, &catalog) &&
 	    catalog.mode == CATALOG_ON) {
 		for (uint32_t i = 0; i < SHIPMENTS; i++)
 			ship(uploader, &catalog, i);
+		uploader->object_bytes = catalog.object_bytes;
 		abandon_stray(uploader);
 		is_idle = uploader->gathered_raw_ns == 0;
 	}
@@ -303,9 +321,11 @@ struct uploader *uploader_new(const struct objects_deps *deps,
 		job->deps = deps;
 		job->readchunk = readchunk;
 		job->has_stopped = &uploader->has_stopped;
+		job->backoff = i < SHIPMENTS - 1 ? &uploader->backoff
+						 : &uploader->rewrite_backoff;
 		job->done = on_shipped;
 		job->ctx = uploader;
-		job->batch.room = UPLOADER_OBJECT_BYTES;
+		job->batch.room = OBJECT_BYTES_MAX;
 	}
 	return uploader;
 }

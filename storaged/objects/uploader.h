@@ -4,7 +4,8 @@
  *
  * It takes the chunks that wait, and those of damaged and mostly dead objects.
  * A chunk that no node can supply is left out, and is tried again later. An
- * object that is open and not under way here is abandoned.
+ * object that is open and not under way here is abandoned. A PUT that is not
+ * confirmed is repeated under its name, with growing pauses.
  *
  * Three new objects share a window (common/flow_window.h). On a slow link they
  * are smaller, so that they free the disks sooner and a failure loses less.
@@ -14,8 +15,6 @@
 
 #include "storaged/data/readchunk.h"
 #include "storaged/bucket/store_probe.h"
-
-#define UPLOADER_OBJECT_BYTES (16u << 20)
 
 struct uploader;
 

@@ -38,6 +38,7 @@ struct question {
 	void *ctx;
 
 	/* Of a get. */
+	bool is_small; /* it does not use the lane */
 	struct question *prev, *next;
 	uint64_t bytes;
 	int64_t sent_raw_ns;
@@ -88,7 +89,7 @@ static struct peer *peer_of(const struct cluster *cluster, uint32_t node)
 /* NULL: it is no get. */
 static struct lane *lane_of(struct peer *peer, const struct question *question)
 {
-	return question->get_done ? &peer->gets : NULL;
+	return question->get_done && !question->is_small ? &peer->gets : NULL;
 }
 
 static void leave_lane(struct peer *peer, struct question *question,
@@ -604,6 +605,20 @@ enum rfs_err cluster_get_object(struct cluster *cluster, uint32_t node,
 	get.object = (char *)name;
 	get.object_offset = offset;
 	get.object_bytes = bytes;
+	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
+		   &question);
+}
+
+enum rfs_err cluster_get_evidence(struct cluster *cluster, uint32_t node,
+				  struct bytes asked, cluster_get_done *done,
+				  void *ctx)
+{
+	DistributedFs__ChunkGet get = DISTRIBUTED_FS__CHUNK_GET__INIT;
+	const struct question question = {
+		.get_done = done, .ctx = ctx, .is_small = true};
+
+	get.evidence.data = (uint8_t *)asked.data;
+	get.evidence.len = asked.bytes;
 	return ask(cluster, node, FRAME_STORE_CHUNK_GET, &get.base, &get.id,
 		   &question);
 }

@@ -125,6 +125,12 @@ RFS_MUST_USE enum rfs_err cluster_get_object(struct cluster *cluster,
 					     uint64_t offset, uint32_t bytes,
 					     cluster_get_done *done, void *ctx);
 
+/* The same for a question of bucket/evidence.h. It takes no room in the window,
+ * and has no time limit. */
+RFS_MUST_USE enum rfs_err
+cluster_get_evidence(struct cluster *cluster, uint32_t node, struct bytes asked,
+		     cluster_get_done *done, void *ctx);
+
 /* Have it send its status, which is borrowed for the call; NULL: none came. */
 typedef void cluster_report_done(void *ctx,
 				 const DistributedFs__StorageStatus *status);

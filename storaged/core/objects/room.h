@@ -54,7 +54,7 @@ bool room_is_ample(const struct room *room);
 bool room_is_crowded(const struct room *room);
 /* Updates awaits_upload from the ids of the objects that are on their way; 0:
  * there is none. An object that begins during a stall does not count, because
- * failed uploads are repeated without end. */
+ * refused uploads are repeated without end. */
 void room_note_uploads(struct room *room, uint64_t oldest, uint64_t newest,
 		       int64_t now_raw_ns);
 /* May so much new data go to this disk now? */

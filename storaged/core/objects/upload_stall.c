@@ -1,9 +1,19 @@
-/* The timing of both decisions. */
+/* The timing of these decisions. */
 #include "storaged/core/objects/upload_stall.h"
 
 #include <sys/param.h>
 
 #include "storaged/core/objects/catalog.h"
+
+void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
+			   int64_t now_raw_ns)
+{
+	/* Attempts that began together count once. */
+	if (now_raw_ns < backoff->until_raw_ns)
+		return;
+	backoff->pause_ns = MIN(MAX(2 * backoff->pause_ns, NS_PER_SEC), max_ns);
+	backoff->until_raw_ns = now_raw_ns + backoff->pause_ns;
+}
 
 void upload_stall_note_refusal(struct upload_stall_refusals *refusals,
 			       int64_t now_raw_ns)

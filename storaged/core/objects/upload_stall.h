@@ -1,6 +1,6 @@
-/* Decides what a leader does when its uploads stall (E9): whether the bucket
- * counts as full, and whether another node should lead. All structures are zero
- * at first. */
+/* Decides what a leader does when its uploads stall (E9): when it tries again,
+ * whether the bucket counts as full, and whether another node should lead. All
+ * structures are zero at first. */
 #ifndef RAFTFS_STORAGED_CORE_OBJECTS_UPLOAD_STALL_H
 #define RAFTFS_STORAGED_CORE_OBJECTS_UPLOAD_STALL_H
 
@@ -8,6 +8,19 @@
 #include <stdint.h>
 
 #include "common/units.h"
+
+/* --- the next attempt --- */
+
+#define UPLOAD_STALL_BACKOFF_MAX_NS (60 * NS_PER_SEC)
+
+struct upload_stall_backoff {
+	int64_t pause_ns;
+	int64_t until_raw_ns;
+};
+
+/* An attempt has failed. The pause doubles, from one second up to max_ns. */
+void upload_stall_back_off(struct upload_stall_backoff *backoff, int64_t max_ns,
+			   int64_t now_raw_ns);
 
 /* --- a full bucket --- */
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A bucket that refuses every upload still frees the objects of removed files,
-# and keeps a checkpoint from which the other files can be recovered.
+# and keeps a checkpoint from which the other files can be recovered. Uploads
+# that are not confirmed do not fill a bucket.
 # shellcheck source=tests/real/objects/files.sh
 . "$(dirname "$0")/files.sh"
 # shellcheck source=tests/system/lib/enroll.sh
@@ -29,7 +30,10 @@ nsenter --net="/run/netns/$NS-hub" python3 tests/real/objects/refusing.py "10.77
 touch "$W/full"
 wait_until 60 serving 1 && wait_until 20 is_refused && ! objects 1 on 2>/dev/null && ! objects_is 1 mode on
 ok "a store that fails the check is not turned on" $?
-rm "$W/full"
+mv "$W/full" "$W/full.small"
+! objects 1 check >"$W/check" && grep -q '^FAILED  put the largest object: HTTP 413' "$W/check"
+ok "the check finds a limit of the size" $?
+rm "$W/full.small"
 turn_on 1 && upload 1 /kept $BYTES >"$W/kept" &&
 	upload 1 /removed $BYTES >"$W/removed" && next_checkpoint && next_checkpoint
 ok "a checkpoint has two files" $?
@@ -53,3 +57,14 @@ rm "$W/full"
 wait_until 30 is_cold 1 && holds 1 /waiting $BYTES &&
 	wait_until 30 has_manifests 3 && ! says_partial
 ok "with room, uploads and checkpoints go on" $?
+
+failed_puts() { grep -o "PUT [^ ]*/$1/.* not confirmed" "$W/n1/log"; } # folder
+was_repeated() { [ "$(failed_puts "$1" | wc -l)" -ge 5 ]; }
+has_one_name() { [ "$(failed_puts "$1" | sort -u | wc -l)" -eq 1 ]; }
+touch "$W/full.unconfirmed"
+put_file 1 /unconfirmed 500000 && wait_until 40 for_each was_repeated data checkpoints &&
+	for_each has_one_name data checkpoints && keeps_for 12 objects_is 1 reachable false
+ok "unconfirmed data and checkpoints keep their names, and the fault stays" $?
+rm "$W/full.unconfirmed"
+wait_until 60 is_cold 1 && holds 1 /unconfirmed 500000 && objects 1 checkpoint >/dev/null
+ok "both go on when the store confirms them" $?

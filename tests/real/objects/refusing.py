@@ -2,6 +2,8 @@
 
 While the file FLAG exists, it answers each PUT as a bucket at its quota does.
 While FLAG.archived exists, it answers each GET of file data as for an archived object.
+While FLAG.small exists, it refuses each PUT of 16 MiB or more.
+While FLAG.unconfirmed exists, its answers to PUTs lack the ETag.
 """
 import http.client
 import os
@@ -34,9 +36,14 @@ class Relay(BaseHTTPRequestHandler):
         if self.command == 'GET' and '/data/' in self.path and os.path.exists(FLAG + '.archived'):
             self.answer(403, [], ARCHIVED)
             return
+        if len(body) >= 16 << 20 and os.path.exists(FLAG + '.small'):
+            self.answer(413, [], b'')
+            return
         store = http.client.HTTPConnection(ADDRESS, int(STORE_PORT))
         store.request(self.command, self.path, body or None, dict(self.headers))
         reply = store.getresponse()
+        if self.command == 'PUT' and os.path.exists(FLAG + '.unconfirmed'):
+            del reply.headers['ETag']
         self.answer(reply.status, reply.getheaders(), reply.read())
         store.close()
 

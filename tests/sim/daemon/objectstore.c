@@ -10,6 +10,8 @@
 #include "proto/control_server.h"
 #include "proto/object_name.h"
 #include "storaged/bucket/bucket.h"
+#include "storaged/storaged.h"
+#include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/sim/daemon/task.h"
 
@@ -31,6 +33,7 @@ enum call_kind { CALL_PUT, CALL_GET, CALL_DELETE, CALL_LIST, CALL_TRY };
 /* Never freed: a posted call may still name it. */
 struct call {
 	struct call *prev, *next;
+	const struct call *earlier_put;
 	struct task *task;
 	struct bucket *bucket; /* NULL: it was answered */
 	enum call_kind kind;
@@ -46,6 +49,7 @@ struct call {
 static struct {
 	struct object *objects;
 	struct call *calls;
+	const struct call *last_put;
 	int64_t away_until_ns, full_until_ns;
 	uint64_t refused_id; /* the highest of a refused checkpoint */
 	void (*deleting)(void *ctx, const char *name);
@@ -258,6 +262,26 @@ bool objectstore_refused_after(uint64_t checkpoint_id)
 	return store.refused_id > checkpoint_id;
 }
 
+static void check_repeat(struct call *call)
+{
+	struct node *node = call->task->node;
+	uint64_t id, salt;
+
+	if (call->kind != CALL_PUT ||
+	    !object_name_parse(call->name, &id, &salt))
+		return;
+	call->earlier_put = store.last_put;
+	store.last_put = call;
+	if (store_probe_is_good(daemon_of(node)->storaged->objects.store_probe))
+		return;
+	for (const struct call *c = call->earlier_put; c; c = c->earlier_put)
+		if (strcmp(c->name, call->name) == 0)
+			world_violate(node->world, node->index + 1,
+				      "object-repeat",
+				      "%s is put again into an unproven store",
+				      call->name);
+}
+
 static void begin(struct bucket *bucket, const char *name, struct call model)
 {
 	struct call *call = malloc(sizeof(*call));
@@ -274,6 +298,7 @@ static void begin(struct bucket *bucket, const char *name, struct call model)
 	call->bucket = bucket;
 	snprintf(call->name, sizeof(call->name), "%s", name);
 	DL_APPEND(store.calls, call);
+	check_repeat(call);
 	if (faults && world_chance(world, 0.003))
 		store.away_until_ns =
 			world->now_ns + world_between(world, 1, 8) * NS_PER_SEC;

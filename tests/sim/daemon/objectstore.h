@@ -6,6 +6,7 @@
  * good while the others work.
  *
  *  object-immutable  no name is put twice with different content
+ *  object-repeat     O10: a PUT is repeated only while the store is proven
  */
 #ifndef RAFTFS_TESTS_SIM_DAEMON_OBJECTSTORE_H
 #define RAFTFS_TESTS_SIM_DAEMON_OBJECTSTORE_H

@@ -11,7 +11,7 @@
 #include "common/os/clock.h"
 #include "common/os/work.h"
 #include "proto/object_name.h"
-#include "storaged/bucket/download.h"
+#include "storaged/bucket/evidence.h"
 #include "storaged/bucket/store_route.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/counters.h"
@@ -61,6 +61,9 @@ static struct fake_store {
 	} peer_answers[32];
 	uint32_t peer_answer_count;
 	uint32_t bad_requests;
+	/* The last question for evidence. */
+	uint8_t question[128];
+	struct peer_answer asker;
 	struct answer {
 		bucket_done *done;
 		void *ctx;
@@ -84,6 +87,18 @@ REPLACE(store_probe_is_current, is_current);
 REPLACE(bucket_fault, fault);
 REPLACE(bucket_progress_raw_ns, progress);
 REPLACE(cluster_get_object, get_through_peer);
+REPLACE(cluster_get_evidence, keep_question);
+
+enum rfs_err keep_question(struct cluster *cluster, uint32_t node,
+			   struct bytes asked, cluster_get_done *done,
+			   void *ctx)
+{
+	(void)cluster;
+	(void)node;
+	memcpy(store.question, asked.data, asked.bytes);
+	store.asker = (struct peer_answer){done, ctx, (uint32_t)asked.bytes};
+	return RFS_ERR_OK;
+}
 
 bool is_trusted(const struct store_probe *store_probe)
 {
@@ -210,7 +225,7 @@ static int setup(void **state)
 	char path[128];
 
 	statedir_setup(state);
-	f = (struct fixture){.d = *state};
+	f = (struct fixture){.d = *state, .config.node_count = 1};
 	f.rt = (struct runtime){.loop = ev_loop_new(0), .config = &f.config};
 	f.objects = (struct objects_deps){.rt = &f.rt,
 					  .pool = work_pool_new(f.rt.loop, 1),
@@ -614,6 +629,85 @@ static void a_wrong_bucket_proves_no_loss(void **state)
 	assert_int_equal(result, RFS_ERR_CLOSED);
 }
 
+/* The new peer's turn comes before this node's. */
+static struct evidence *add_peer(struct fixture *f)
+{
+	f->members.count = 1;
+	f->members.list[0].node.id = 2;
+	cache_caught_up(f->cache);
+	return evidence_new(&f->objects, f->downloads, NULL);
+}
+
+static void deliver_question(struct evidence *peer, cluster_get_done *done,
+			     void *ctx)
+{
+	evidence_serve(peer, (struct bytes){store.question, store.asker.bytes},
+		       done, ctx);
+}
+
+static void expect_evidence(void *ctx, enum rfs_err err, const void *data,
+			    size_t bytes)
+{
+	(void)ctx;
+	(void)data;
+	(void)bytes;
+	assert_int_equal(err, RFS_ERR_OK);
+}
+
+static void one_read_serves_all_nodes_for_a_while(void **state)
+{
+	struct fixture *f = *state;
+	struct evidence *peer = add_peer(f);
+	const uint64_t chunk = stored_file(f, "a");
+
+	assert_true(stays(f, chunk));
+	deliver_question(peer, expect_evidence, NULL);
+	deliver_question(peer, store.asker.done, store.asker.ctx);
+	assert_false(stays(f, chunk));
+	deliver_question(peer, expect_evidence, NULL);
+	take_turn(f);
+	assert_int_equal(f->counters.verified_bytes, BYTES);
+	now_ns += 30 * NS_PER_SEC;
+	deliver_question(peer, expect_evidence, NULL);
+	take_turn(f);
+	assert_int_equal(f->counters.verified_bytes, 2 * BYTES);
+	evidence_free(peer);
+}
+
+static void a_delayed_answer_is_no_evidence(void **state)
+{
+	struct fixture *f = *state;
+	struct evidence *peer = add_peer(f);
+	const uint64_t chunk = stored_file(f, "a");
+
+	assert_true(stays(f, chunk));
+	deliver_question(peer, expect_evidence, NULL);
+	take_turn(f);
+	now_ns += 20 * NS_PER_SEC;
+	store.bad_object = f->object;
+	deliver_question(peer, store.asker.done, store.asker.ctx);
+	assert_true(stays(f, chunk));
+	evidence_free(peer);
+}
+
+static void an_old_or_silent_peer_stops_no_eviction(void **state)
+{
+	struct fixture *f = *state;
+
+	evidence_free(add_peer(f));
+	uint64_t chunk = stored_file(f, "a");
+
+	assert_true(stays(f, chunk));
+	store.asker.done(store.asker.ctx, RFS_ERR_NOENT, NULL, 0);
+	assert_false(stays(f, chunk));
+	chunk = stored_file(f, "b");
+	assert_true(stays(f, chunk));
+	now_ns += 5 * NS_PER_SEC;
+	assert_false(stays(f, chunk));
+	assert_false(stays(f, stored_file(f, "c")));
+	assert_int_equal(f->counters.verified_bytes, 3 * BYTES);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -634,6 +728,9 @@ int main(void)
 		TEST(an_object_that_a_peer_reads_is_sound),
 		TEST(a_peer_is_asked_only_when_the_progress_ends),
 		TEST(a_wrong_bucket_proves_no_loss),
+		TEST(one_read_serves_all_nodes_for_a_while),
+		TEST(a_delayed_answer_is_no_evidence),
+		TEST(an_old_or_silent_peer_stops_no_eviction),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

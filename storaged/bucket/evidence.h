@@ -1,0 +1,43 @@
+/* The evidence for an eviction: some node has just read the chunk back from its
+ * object, with the right hash (STORAGE.md E4b).
+ *
+ * Stores charge for downloads, so the nodes share these reads. An object's salt
+ * selects the member that reads for all, which also spreads the load. A node
+ * reads by itself if that member is late, or answers with an error, as releases
+ * before 0.17.0 do. No question is passed on.
+ */
+#ifndef RAFTFS_STORAGED_BUCKET_EVIDENCE_H
+#define RAFTFS_STORAGED_BUCKET_EVIDENCE_H
+
+#include "storaged/bucket/download.h"
+#include "storaged/peer/cluster.h"
+
+struct evidence;
+
+/* NULL: no memory. All are borrowed. */
+struct evidence *evidence_new(const struct objects_deps *deps,
+			      struct downloads *downloads,
+			      struct cluster *cluster);
+/* After cluster_stop_asking(), bucket_stop() and the workers. */
+void evidence_free(struct evidence *evidence);
+
+/* At least once a second. It does not read the state. */
+void evidence_tick(struct evidence *evidence);
+
+/* True if the chunk was read from its present place in the last 30 s. Otherwise
+ * this begins to get evidence, unless much is under way; ask again soon. */
+bool evidence_seek(struct evidence *evidence, struct kv *kv, uint64_t chunk);
+
+/* True while this node waits for evidence. */
+bool evidence_is_awaited(const struct evidence *evidence);
+
+/* Answers a peer's cluster_get_evidence(). `done` may be called from inside.
+ *
+ *	question  chunk, generation, object, salt; offset, bytes (u32); SHA-256
+ *	answer	  the nanoseconds for which the evidence still holds
+ *
+ * The question is complete, so that this node's state may be behind. */
+void evidence_serve(struct evidence *evidence, struct bytes question,
+		    cluster_get_done *done, void *ctx);
+
+#endif
