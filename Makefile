@@ -158,7 +158,7 @@ $B/tests/unit/raftd/snapfile_test: LIBS += -Wl,--wrap=fdatasync
 # These count what is allocated.
 $B/tests/unit/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/unit/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
-$B/tests/unit/storaged/data/putqueue_test: LIBS += -Wl,--wrap=cache_kept,--wrap=cluster_all_read_wide
+$B/tests/unit/storaged/data/putqueue_test: LIBS += -Wl,--wrap=cache_kept
 $B/tests/unit/storaged/data/eviction_test: LIBS += \
 	-Wl,--wrap=store_probe_is_good,--wrap=store_probe_confirm,--wrap=disk_free_bytes \
 	-Wl,--wrap=store_probe_catalog,--wrap=store_probe_is_same_store,--wrap=store_probe_doubt \

@@ -2,8 +2,20 @@
 #ifndef RAFTFS_COMMON_VERSION_H
 #define RAFTFS_COMMON_VERSION_H
 
+#include <stdbool.h>
+#include <string.h>
+
 #ifndef RAFTFS_VERSION
 #define RAFTFS_VERSION "unknown"
 #endif
+
+/* Nodes of this release and later ones may run together. */
+#define RAFTFS_OLDEST_PEER "0.15.1"
+
+/* The first releases tell no number: "". */
+static inline bool version_is_before(const char *release, const char *other)
+{
+	return strverscmp(release, other) < 0;
+}
 
 #endif

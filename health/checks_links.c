@@ -65,8 +65,7 @@ static void advise_keys(const struct collect_node *node,
 
 	if (is_own == (collect_raft(node)->leader != 0))
 		SAY(fault->next,
-		    "if %s was off while all other nodes got new keys, upgrade "
-		    "it to 0.15.0 or later; if that does not help, on %s: "
+		    "if %s was off while all other nodes got new keys, on %s: "
 		    "raftfs invite; then on %s: raftfs join --replace HOST "
 		    "TOKEN",
 		    unaware, renewed, unaware);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/version.h"
 #include "health/capacity.h"
 #include "health/checks.h"
 #include "health/store.h"
@@ -275,6 +276,22 @@ static void summarize(struct findings *found)
 	    differ ? "" : versions);
 }
 
+static void summarize_version(const struct findings *found)
+{
+	const DistributedFs__StorageStatus *newest =
+		releases_newest(found->nodes);
+	struct verdict *verdict = found->verdict;
+	const size_t used = strlen(verdict->line);
+
+	if (newest == NULL)
+		return;
+	verdict->cluster_version = newest->cluster_version;
+	SAY(verdict->version_awaits, "%s", newest->version_awaits);
+	if (found->leader != NULL)
+		findings_say(verdict->line + used, sizeof(verdict->line) - used,
+			     ", cluster version %u", newest->cluster_version);
+}
+
 /* Each member keeps all data, so the one with the least room counts. */
 static void find_least_room(const struct findings *found)
 {
@@ -460,17 +477,40 @@ static bool judge_outsider(struct findings *found)
 
 /* --- all together --- */
 
+/* Its storaged stops at the entry that has raised the version. */
+static void check_release(struct findings *found,
+			  const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *newest =
+		releases_newest(found->nodes);
+	const DistributedFs__RaftStatus *raft = collect_raft(node);
+	const char *name = collect_name(node);
+
+	if (newest == NULL || raft == NULL || raft->release[0] == '\0' ||
+	    !version_is_before(raft->release, newest->needed_release))
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_PROTOCOL_MISMATCH, name);
+
+	SAY(fault->fault,
+	    "%s: refused: release %s is too old for cluster version %u", name,
+	    raft->release, newest->cluster_version);
+	SAY(fault->next, "upgrade %s to release %s or later", name,
+	    newest->needed_release);
+}
+
 /* Causes come before their consequences, and other notices last. */
 static checks_of_node *const checks[] = {
-	checks_sandboxes,     checks_lost_log,	checks_supervisor,
-	checks_address,	      checks_daemons,	checks_link_flaws,
-	checks_peers,	      checks_links,	checks_disk,
-	checks_going_back,    checks_agreement, checks_progress,
-	checks_storage,	      checks_scrub,	checks_store_access,
-	checks_time_links,    checks_drift,	checks_clock_quality,
-	checks_clock_devices, checks_file_time, checks_services,
-	checks_disk_errors,   checks_restarts,	checks_host_clock,
-	checks_mounts,	      checks_clones,	checks_disk_room,
+	checks_sandboxes,     checks_lost_log,	    check_release,
+	checks_supervisor,    checks_address,	    checks_daemons,
+	checks_link_flaws,    checks_peers,	    checks_links,
+	checks_disk,	      checks_going_back,    checks_agreement,
+	checks_progress,      checks_storage,	    checks_scrub,
+	checks_store_access,  checks_time_links,    checks_drift,
+	checks_clock_quality, checks_clock_devices, checks_file_time,
+	checks_services,      checks_disk_errors,   checks_restarts,
+	checks_host_clock,    checks_mounts,	    checks_clones,
+	checks_disk_room,
 };
 
 void health_check(const struct collect_nodes *nodes, const char *target,
@@ -505,6 +545,7 @@ void health_check(const struct collect_nodes *nodes, const char *target,
 	else if (found.degraded)
 		verdict->exit = CLI_FAILED;
 	summarize(&found);
+	summarize_version(&found);
 	find_least_room(&found);
 	summarize_usage(&found);
 	summarize_store(&found);

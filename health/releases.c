@@ -56,6 +56,27 @@ static size_t collect(const struct collect_nodes *nodes, struct release *list)
 	return count;
 }
 
+const DistributedFs__StorageStatus *
+releases_newest(const struct collect_nodes *nodes)
+{
+	const DistributedFs__StorageStatus *newest = NULL;
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__StorageStatus *each =
+			collect_storage(&nodes->node[i]);
+
+		if (each == NULL || each->cluster_version == 0)
+			continue;
+		/* Only the leader says whom the next version awaits. */
+		if (newest == NULL ||
+		    each->cluster_version > newest->cluster_version ||
+		    (each->cluster_version == newest->cluster_version &&
+		     each->version_awaits[0] != '\0'))
+			newest = each;
+	}
+	return newest;
+}
+
 bool releases_text(const struct collect_nodes *nodes,
 		   char text[RELEASES_TEXT_MAX])
 {

@@ -11,4 +11,9 @@
 bool releases_text(const struct collect_nodes *nodes,
 		   char text[RELEASES_TEXT_MAX]);
 
+/* The status with the highest version of the cluster. NULL: no node tells it.
+ */
+const DistributedFs__StorageStatus *
+releases_newest(const struct collect_nodes *nodes);
+
 #endif

@@ -74,9 +74,10 @@ void verdict_print(const struct verdict *verdict)
 		       faults_severity_name(fault->code));
 	}
 	if (verdict->versions[0] != '\0')
-		printf("  upgrade: version %s; new features wait until all "
-		       "nodes run the newest\n",
-		       verdict->versions);
+		printf("  upgrade: version %s\n", verdict->versions);
+	if (verdict->version_awaits[0] != '\0')
+		printf("  upgrade: the next cluster version waits for %s\n",
+		       verdict->version_awaits);
 	if (verdict->faults_dropped > 0)
 		printf("  and %zu more\n", verdict->faults_dropped);
 }
@@ -138,6 +139,10 @@ void verdict_json_open(struct json *json, const struct verdict *verdict)
 	json_text(json, "state", states[verdict->exit]);
 	json_text(json, "line", verdict->line);
 	json_text(json, "upgrade", verdict->versions);
+	if (verdict->cluster_version != 0) {
+		json_uint(json, "cluster_version", verdict->cluster_version);
+		json_text(json, "version_awaits", verdict->version_awaits);
+	}
 	json_open(json, "faults", '[');
 	for (size_t i = 0; i < verdict->fault_count; i++)
 		fault_json(json, &verdict->faults[i]);

@@ -44,6 +44,8 @@ struct verdict {
 	uint64_t available_bytes;      /* there, or for a remote client */
 	/* An upgrade is under way: which node runs which version. Else "". */
 	char versions[RELEASES_TEXT_MAX];
+	uint32_t cluster_version;		/* 0: no node tells it */
+	char version_awaits[RELEASES_TEXT_MAX]; /* as in StorageStatus */
 	struct verdict_fault faults[VERDICT_FAULTS_MAX]; /* causes first */
 	size_t fault_count;
 	size_t faults_dropped;

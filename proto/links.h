@@ -182,7 +182,7 @@ RFS_MUST_USE bool link_accepted(struct link *link, uint64_t incarnation);
 void link_refused(struct link *link, const char *code, const char *why,
 		  double again_sec);
 
-/* After link_accepted(), if the peer has said that it accepts lanes. */
+/* After link_accepted(). */
 void link_open_lanes(struct link *link, uint32_t count);
 /* Of a ready link; it takes frames at once. Without that lane: link->out. */
 struct conn *link_lane(const struct link *link, uint32_t lane);

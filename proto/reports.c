@@ -169,9 +169,6 @@ static void keep(DistributedFs__NodeReport *report,
 	size_t bytes;
 
 	report->err = reply == NULL ? RFS_ERR_INVALID : reply->err;
-	/* The answers of versions that take it for a question to the leader. */
-	if (report->err == RFS_ERR_NOT_LEADER)
-		report->err = RFS_ERR_NOTSUP;
 	if (report->err != RFS_ERR_OK)
 		return;
 	bytes = distributed_fs__control_reply__get_packed_size(reply);

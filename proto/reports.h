@@ -29,8 +29,7 @@
 
 struct reports;
 
-/* Send the question over link->out, which is ready. NOTSUP: the peer's version
- * does not know it. */
+/* Send the question over link->out, which is ready. */
 typedef enum rfs_err reports_ask(struct link *link,
 				 const DistributedFs__PeerControl *question);
 

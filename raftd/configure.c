@@ -171,35 +171,6 @@ static enum rfs_err check_clashes(const struct loop *loop,
 	return RFS_ERR_OK;
 }
 
-/* The first host name enters the log only if every member can read it. From then
- * on the hello keeps older releases out. A node that is being replaced may be
- * dead, and need not have been met. */
-static enum rfs_err check_name_is_readable(const struct loop *loop,
-					   uint32_t replaces)
-{
-	const struct raft_membership *membership = raft_membership(loop->raft);
-	const struct roster *roster = &loop->changes.roster;
-
-	for (uint32_t i = 0; i < membership->count && !roster->has_names; i++) {
-		const uint32_t id = membership->members[i].id;
-		const enum peers_names names = peers_names(loop->peers, id);
-
-		if (names == PEERS_NAMES_REFUSED)
-			return refuse(RFS_ERR_NOTSUP,
-				      GREETING_NO_NAMES
-				      ", or give a numeric address",
-				      roster_name(roster, id));
-		if (names == PEERS_NAMES_UNKNOWN && id != replaces &&
-		    id != config_self(loop->config)->id)
-			return refuse(RFS_ERR_NOTSUP,
-				      "the leader has not met %s, and releases "
-				      "before 0.6.0 cannot read host names: "
-				      "start it, or give a numeric address",
-				      roster_name(roster, id));
-	}
-	return RFS_ERR_OK;
-}
-
 /* A description that came from a person. */
 static enum rfs_err take_about(const struct loop *loop,
 			       const DistributedFs__MemberChange *change,
@@ -220,9 +191,6 @@ static enum rfs_err take_about(const struct loop *loop,
 	fault = config_node_fault(&node);
 	if (fault != NULL)
 		return refuse(RFS_ERR_INVALID, "%s: %s", node.name, fault);
-	if (!host_is_numeric(node.address) &&
-	    check_name_is_readable(loop, configure->replaces) != RFS_ERR_OK)
-		return RFS_ERR_NOTSUP;
 	roster_about(&node, member);
 	configure->about = member->about;
 	configure->about_bytes = member->about_bytes;

@@ -107,8 +107,9 @@ static void compare(const struct config *config, const struct roster *roster,
 	const char *name = greeting->node->name;
 	char theirs[17], ours[17];
 
-	if (roster->has_names && !hello->reads_names) {
-		refuse(greeting, RFS_ERR_INVALID, GREETING_NO_NAMES, name);
+	if (version_is_before(hello->release, RAFTFS_OLDEST_PEER)) {
+		greeting->code = REFUSALS_CODE_VERSION;
+		refuse(greeting, RFS_ERR_INVALID, GREETING_TOO_OLD, name);
 	} else if (!same_digest(&hello->config_digest, config->digest)) {
 		digest_text(hello->config_digest.data,
 			    hello->config_digest.len, theirs);

@@ -3,6 +3,7 @@
 #ifndef RAFTFS_RAFTD_GREETING_H
 #define RAFTFS_RAFTD_GREETING_H
 
+#include "common/version.h"
 #include "peer.pb-c.h"
 #include "proto/refusals.h"
 #include "raftd/roster.h"
@@ -14,9 +15,8 @@
 	"restart it, or give it a new id (raftfs join --replace)"
 
 /* %s is the node's name. */
-#define GREETING_NO_NAMES                                                      \
-	"%s runs a release before 0.6.0 and cannot read host names in the "    \
-	"list of members: upgrade it"
+#define GREETING_TOO_OLD                                                       \
+	"%s runs a release before " RAFTFS_OLDEST_PEER ": upgrade it"
 
 struct greeting {
 	enum rfs_err err; /* OK: welcome */

@@ -40,7 +40,6 @@ struct peer {
 	uint64_t incarnation; /* of the process that last greeted us or answered
 			       */
 	char release[PEERS_RELEASE_MAX]; /* of the same; "" if it did not say */
-	enum peers_names names;		 /* of the same */
 	struct link_probes_path path;
 };
 
@@ -109,13 +108,11 @@ static void report_tcp_rtt(struct link *link)
 				   least_ns);
 }
 
-static void keep_release(struct link *link, const char *release,
-			 bool reads_names)
+static void keep_release(struct link *link, const char *release)
 {
 	struct peer *peer = (struct peer *)link;
 
 	snprintf(peer->release, sizeof(peer->release), "%s", release);
-	peer->names = reads_names ? PEERS_NAMES_READ : PEERS_NAMES_REFUSED;
 }
 
 static const char *refusal_code(const DistributedFs__PeerHelloReply *reply)
@@ -170,15 +167,14 @@ static void on_hello_reply(void *ctx, void *message)
 	} else if (greeting_has_forgotten(peers->roster, link->node.id,
 					  reply->fresh, why)) {
 		link_refused(link, REFUSALS_CODE_LOST_LOG, why, 0.);
-	} else if (peers->roster->has_names && !reply->reads_names) {
-		snprintf(why, sizeof(why), GREETING_NO_NAMES, link->node.name);
-		link_refused(link, REFUSALS_CODE_OTHER, why, 0.);
+	} else if (version_is_before(reply->release, RAFTFS_OLDEST_PEER)) {
+		snprintf(why, sizeof(why), GREETING_TOO_OLD, link->node.name);
+		link_refused(link, REFUSALS_CODE_VERSION, why, 0.);
 	} else if (link_accepted(link, reply->incarnation)) {
-		if (reply->lanes)
-			link_open_lanes(link, 1);
+		link_open_lanes(link, 1);
 		peer->delivered_mark = 0;
 		peer->incarnation = reply->incarnation;
-		keep_release(link, reply->release, reply->reads_names);
+		keep_release(link, reply->release);
 		peer->ping_count = 0;
 		ev_timer_stop(peers->ev, &peer->ping);
 		ev_timer_set(&peer->ping, PING_FIRST_SEC, PING_FIRST_SEC);
@@ -258,12 +254,12 @@ static struct link *judge_hello(struct inbound *in,
 				     : NULL;
 	if (greeting.err == RFS_ERR_OK && link != NULL) {
 		((struct peer *)link)->incarnation = hello->incarnation;
-		keep_release(link, hello->release, hello->reads_names);
+		keep_release(link, hello->release);
 		return link;
 	}
 	if (link != NULL)
 		link_note_refusal(link, greeting.code, greeting.why);
-	else
+	else if (hello->node != 0)
 		log_info("peers: refused a connection: %s", greeting.why);
 	return NULL;
 }
@@ -715,14 +711,6 @@ const char *peers_release(const struct peers *peers, uint32_t node)
 	const struct link *link = links_find(peers->links, node);
 
 	return link != NULL ? ((const struct peer *)link)->release : "";
-}
-
-enum peers_names peers_names(const struct peers *peers, uint32_t node)
-{
-	const struct link *link = links_find(peers->links, node);
-
-	return link != NULL ? ((const struct peer *)link)->names
-			    : PEERS_NAMES_UNKNOWN;
 }
 
 uint64_t peers_bad_messages(const struct peers *peers)

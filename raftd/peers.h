@@ -120,10 +120,6 @@ const char *peers_refused_code(const struct peers *peers, uint32_t node);
 #define PEERS_RELEASE_MAX 24
 const char *peers_release(const struct peers *peers, uint32_t node);
 
-/* Whether that version reads host names in a membership. */
-enum peers_names { PEERS_NAMES_UNKNOWN, PEERS_NAMES_READ, PEERS_NAMES_REFUSED };
-enum peers_names peers_names(const struct peers *peers, uint32_t node);
-
 uint64_t peers_bad_messages(const struct peers *peers);
 /* Raft messages given to peers_send(), whether or not a link was there. */
 uint64_t peers_messages_sent(const struct peers *peers);

@@ -68,17 +68,6 @@ static void note_voters(struct roster *roster,
 	}
 }
 
-static void note_names(struct roster *roster,
-		       const struct raft_membership *membership)
-{
-	struct config_node node;
-
-	roster->has_names = false;
-	for (uint32_t i = 0; i < membership->count; i++)
-		if (roster_parse(&membership->members[i], &node) == RFS_ERR_OK)
-			roster->has_names |= !host_is_numeric(node.address);
-}
-
 bool roster_is_voter(const struct roster *roster, uint32_t id)
 {
 	for (uint32_t i = 0; i < roster->voter_count; i++) {
@@ -108,7 +97,6 @@ void roster_update(struct roster *roster,
 	roster->settled = membership->index <= view->commit_index;
 	roster->peer_count = view->peer_count;
 	note_voters(roster, membership);
-	note_names(roster, membership);
 	if (roster->shown.index <= membership->index && membership->count > 0)
 		roster->shown.count = 0;
 	add_membership(roster, &roster->shown);

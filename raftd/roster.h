@@ -30,7 +30,6 @@ struct roster {
 	uint32_t peer_count; /* raft_view's when this was made */
 	uint32_t voters[RAFT_NODES_MAX]; /* of our own membership, by id */
 	uint32_t voter_count;
-	bool has_names; /* a member of it has a host name */
 	bool fresh;	/* our disk has no log */
 	bool unfounded; /* this founder may not vote yet (core/founding.h) */
 	uint64_t lineage; /* of our cluster; 0: none known */

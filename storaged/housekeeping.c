@@ -151,19 +151,6 @@ static bool session_overdue(void *ctx, const struct query_session *session)
 	return overdue->count < OVERDUE_MAX;
 }
 
-/* EXPIRE_SESSIONS releases all pins in one entry. A session with many of them
- * waits for END_OVERDUE, which spreads that work (F26). */
-static void spare_large_sessions(struct kv *kv, struct overdue *overdue)
-{
-	uint32_t kept = 0;
-
-	for (uint32_t i = 0; i < overdue->count; i++)
-		if (!orphans_pins_exceed(kv, overdue->sessions[i],
-					 SESSIONS_REAP_IDLE))
-			overdue->sessions[kept++] = overdue->sessions[i];
-	overdue->count = kept;
-}
-
 static void expire_sessions(struct housekeeping *housekeeping);
 
 static void on_sessions_expired(void *ctx, enum rfs_err err,
@@ -172,8 +159,7 @@ static void on_sessions_expired(void *ctx, enum rfs_err err,
 	struct housekeeping *housekeeping = ctx;
 
 	housekeeping->expiring_sessions--;
-	if (err == RFS_ERR_OK && result->op != COMMAND_EXPIRE_SESSIONS &&
-	    result->value == SESSIONS_OVERDUE_MAX)
+	if (err == RFS_ERR_OK && result->value == SESSIONS_OVERDUE_MAX)
 		expire_sessions(housekeeping);
 }
 
@@ -181,16 +167,11 @@ static void on_sessions_expired(void *ctx, enum rfs_err err,
 static void propose_end(struct housekeeping *housekeeping, uint64_t session)
 {
 	const struct housekeeping_deps *deps = &housekeeping->deps;
-	struct command command = {.op = COMMAND_EXPIRE_SESSIONS,
+	struct command command = {.op = COMMAND_EXPIRE_KEEPING,
 				  .target = session};
 
-	if (cluster_all_apply(deps->cluster, COMMAND_VERSION_CLAIMS))
+	if (cluster_version(deps->cluster) >= COMMAND_VERSION_CLAIMS)
 		command.op = COMMAND_EXPIRE_CLAIMING;
-	else if (cluster_all_apply(deps->cluster, COMMAND_VERSION_EXPIRED))
-		command.op = COMMAND_EXPIRE_KEEPING;
-	else if (session == 0 &&
-		 cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
-		command.op = COMMAND_END_OVERDUE;
 	housekeeping->expiring_sessions++;
 	submit_command(deps->submit, &command, on_sessions_expired,
 		       housekeeping);
@@ -217,8 +198,6 @@ static void expire_sessions(struct housekeeping *housekeeping)
 		overdue.now_ns = runtime_log_now_ns(deps->rt, state.ts_ns);
 		err = query_sessions(&kv, session_overdue, &overdue);
 	}
-	if (!ends_all)
-		spare_large_sessions(&kv, &overdue);
 	state_end_read(deps->state, &kv);
 	if (err != RFS_ERR_OK || overdue.count == 0)
 		return;
@@ -332,8 +311,7 @@ static void take_trash_out(struct housekeeping *housekeeping)
 		query_state(&kv, &state) == RFS_ERR_OK &&
 		(has_trash(deps, &state) || locks_need_reaping(&kv));
 
-	if (orphans_can_reap(&kv) &&
-	    cluster_all_apply(deps->cluster, COMMAND_VERSION_TREES))
+	if (orphans_can_reap(&kv))
 		command.op = COMMAND_REAP;
 	state_end_read(deps->state, &kv);
 	if (!has_work)

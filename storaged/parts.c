@@ -173,6 +173,14 @@ static bool make_ordering(struct storaged *s)
 		.raftd_link = s->raftd_link,
 		.counters = &s->counters,
 	});
+	s->version = (struct version){
+		.rt = &s->rt,
+		.state = s->state,
+		.members = &s->members,
+		.cluster = s->cluster,
+		.submit = s->submit,
+		.read_barrier = s->read_barrier,
+	};
 	return s->read_barrier != NULL;
 }
 
@@ -256,7 +264,6 @@ static bool make_storing(struct storaged *s)
 	if (!s->cache || !s->downloads || !s->objects.suspects)
 		return false;
 	s->staging = staging_new(&(struct staging_deps){
-		.cluster = s->cluster,
 		.loop = s->loop,
 		.cache = s->cache,
 		.pool = s->pool,
@@ -459,7 +466,6 @@ static bool make_objects(struct storaged *s)
 		.read_barrier = s->read_barrier,
 		.chunk_gc = s->chunk_gc,
 		.archiver = s->archiver,
-		.cluster = s->cluster,
 	};
 	s->handover = (struct handover){
 		.deps = &s->objects,
@@ -473,12 +479,10 @@ static bool make_objects(struct storaged *s)
 	s->object_scrub = (struct object_scrub){
 		.deps = &s->objects,
 		.downloads = s->downloads,
-		.cluster = s->cluster,
 	};
 	object_scrub_init(&s->object_scrub);
 	s->objects_control = (struct objects_control){
 		.deps = &s->objects,
-		.cluster = s->cluster,
 		.read_barrier = s->read_barrier,
 		.archiver = s->archiver,
 		.cache = s->cache,
@@ -512,7 +516,6 @@ static bool make_time(struct storaged *s)
 		return false;
 	s->dating = dating_new(&(struct dating_deps){
 		.state = s->state,
-		.cluster = s->cluster,
 		.submit = s->submit,
 	});
 	return s->dating != NULL;
@@ -522,7 +525,6 @@ static bool make_auth(struct storaged *s)
 {
 	s->ticketing = ticketing_new(&(struct ticketing_deps){
 		.state = s->state,
-		.cluster = s->cluster,
 		.submit = s->submit,
 	});
 	if (!s->ticketing)
@@ -543,7 +545,6 @@ static bool make_enrolling(struct storaged *s)
 		.rt = &s->rt,
 		.state = s->state,
 		.members = &s->members,
-		.cluster = s->cluster,
 		.submit = s->submit,
 		.read_barrier = s->read_barrier,
 		.ticketing = s->ticketing,
@@ -595,7 +596,6 @@ static bool make_notify(struct storaged *s)
 	s->watches = watches_new(&(struct watches_deps){
 		.rt = &s->rt,
 		.state = s->state,
-		.cluster = s->cluster,
 		.read_barrier = s->read_barrier,
 		.ticketing = s->ticketing,
 	});
@@ -630,7 +630,6 @@ static bool make_operations(struct storaged *s)
 		.disk_full = &s->disk_full,
 	};
 	s->quotas = (struct quotas_deps){
-		.cluster = s->cluster,
 		.submit = s->submit,
 	};
 	s->snapshot_sizes = snapshot_sizes_new(s->rt.loop, s->state);
@@ -693,7 +692,7 @@ static bool make_operations(struct storaged *s)
 static bool make_server(struct storaged *s)
 {
 	s->router = (struct router_deps){
-		.session_orders = {s->cluster, s->submit},
+		.session_orders = {s->submit},
 		.reads = &s->reads,
 		.mutations = s->mutations,
 		.views = s->views,
@@ -795,6 +794,7 @@ static void make_control(struct storaged *s)
 			{
 				.members = &s->members,
 				.cluster = s->cluster,
+				.version = &s->version,
 				.reports = s->reports,
 			},
 	};

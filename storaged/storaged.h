@@ -28,6 +28,7 @@
 #include "storaged/log/rebuild.h"
 #include "storaged/log/restore.h"
 #include "storaged/auth/member_feed.h"
+#include "storaged/log/version.h"
 #include "storaged/objects/object_gc.h"
 #include "storaged/objects/object_scrub.h"
 #include "storaged/objects/generation.h"
@@ -94,6 +95,7 @@ struct storaged {
 	struct relay *relay;
 	struct submit *submit;
 	struct read_barrier *read_barrier;
+	struct version version;
 
 	struct chunk_gc *chunk_gc;
 	struct sweep *sweep;

@@ -238,6 +238,7 @@ static void on_entries(void *ctx, bool new_term)
 	if (new_term)
 		read_barrier_retry(s->read_barrier);
 	read_barrier_look_again(s->read_barrier);
+	version_look(&s->version);
 }
 
 static void on_contradicted(void *ctx)
@@ -393,6 +394,7 @@ static void on_tick(void *ctx, bool leads)
 {
 	struct storaged *s = ctx;
 
+	version_look(&s->version);
 	wallclocks_tick(s->wallclocks);
 	if (leads)
 		dating_tick(s->dating);

@@ -17,6 +17,7 @@
 #include "common/version.h"
 #include "proto/sockets.h"
 #include "supervisor/hangup.h"
+#include "supervisor/old_peers.h"
 #include "supervisor/pidfile.h"
 #include "supervisor/precheck.h"
 #include "supervisor/prepare.h"
@@ -173,7 +174,7 @@ static int run(const struct config *config, bool background)
 	if (keys_load_own(config->key_file, config_self(config)->key,
 			  &key) != RFS_ERR_OK)
 		return EXIT_FAILURE;
-	if (!prepare_files(config))
+	if (!old_peers_allow_start(config, &key) || !prepare_files(config))
 		return EXIT_FAILURE;
 	if (background)
 		go_to_background(&ready_fd);
@@ -181,9 +182,11 @@ static int run(const struct config *config, bool background)
 		 SOCKETS_PID_FILE);
 	if (pidfile_take(pid_path, &pid_fd) == RFS_ERR_OK) {
 		if (dirlock_take(config->data_dir, "supervisor", 0, &lock_fd) ==
-		    RFS_ERR_OK)
+		    RFS_ERR_OK) {
+			old_peers_note_start(lock_fd);
 			status = supervisor_run(config, &key, tell_parent,
 						&ready_fd);
+		}
 		pidfile_drop(pid_path, pid_fd);
 	}
 	keys_wipe(&key);

@@ -14,7 +14,7 @@
 #define APPEND_RECEIPTS_BYTES 4096u
 
 /* Stores the write's data, and writes the receipts that name it. PERM, INVALID:
- * the user is not root, or the node runs an older version. */
+ * the user is not root. */
 RFS_MUST_USE enum rfs_err append_store(struct raftfs *fs,
 				       const struct change_write *write,
 				       struct writer *receipts);

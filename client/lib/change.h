@@ -40,9 +40,8 @@ RFS_MUST_USE enum rfs_err change_setattr(struct raftfs *fs, uint64_t ino,
 					 struct raftfs_attr *attr);
 
 /* So many inodes are told in one step that they were read; each with ino and
- * version, u64 little-endian. Root only; NOTSUP until all nodes can. An odd
- * number of them may each have the time of the read as well; NOTSUP or INVALID
- * until all nodes can. */
+ * version, u64 little-endian. Root only. An odd number of them may each have
+ * the time of the read as well. */
 #define CHANGE_ACCESSED_MAX 60u
 RFS_MUST_USE enum rfs_err change_accessed(struct raftfs *fs, const void *inodes,
 					  size_t bytes);
@@ -72,7 +71,7 @@ struct change_write {
 	struct bytes ranges; /* empty: all data goes to one place */
 	int64_t stamp_ns;    /* 0: none */
 	/* These attributes follow a plain write, in the same entry; they may
-	 * also stand alone. INVALID: a node runs an earlier version. */
+	 * also stand alone. INVALID: the user is not root. */
 	struct change_set set;
 
 	uint64_t session; /* these three: fence, saved and persists of call.h */
@@ -86,7 +85,6 @@ struct change_write {
 	uint32_t width; /* the sender's most writes in flight; 0: not told */
 };
 
-/* Nodes of earlier releases refuse all others: NOTSUP, INVALID or PERM. */
 static inline bool change_write_is_plain(const struct change_write *write)
 {
 	return write->ranges.bytes == 0 && write->stamp_ns == 0;

@@ -586,11 +586,9 @@ static enum rfs_err go_on_sending(struct channel *channel, int64_t now_ns)
 	return err;
 }
 
-/* A node that gives remote clients no holds refuses their requests with it. */
 static bool announces_buffers(const struct channel *channel)
 {
-	return channel->on_node_stops != NULL && !channel->flushed &&
-	       (channel->endpoints.tls == NULL || channel->export.gives_holds);
+	return channel->on_node_stops != NULL && !channel->flushed;
 }
 
 /* Send every call that is due, as far as the socket takes them. */

@@ -493,7 +493,6 @@ static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 	export->allow.writes = welcome->writes;
 	export->trusts_root = welcome->trusts_root;
 	export->squashes_all = welcome->squashes_all;
-	export->gives_holds = welcome->anon_uid != 0;
 	export->anon_uid = welcome->anon_uid;
 	export->anon_gid = welcome->anon_gid;
 	if (welcome->members.len > 0 &&

@@ -19,7 +19,6 @@ struct dial_export {
 	struct config_allow allow;
 	bool squashes_all;
 	bool trusts_root;
-	bool gives_holds; /* else the node is too old to name the next two */
 	uint32_t anon_uid;
 	uint32_t anon_gid;
 };

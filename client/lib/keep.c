@@ -19,7 +19,6 @@
 #define GRACE_NS	NS_PER_SEC
 #define UPKEEP_LIMIT_NS (2 * NS_PER_SEC)
 #define PAGE_ENTRIES	1024u
-#define UPGRADE_NS	(60 * NS_PER_SEC)
 
 /* The keeper thread's own, once that runs. */
 struct keep {
@@ -28,7 +27,6 @@ struct keep {
 	uint64_t settled;
 	uint64_t due_index; /* 0: nothing to look at */
 	int64_t due_raw_ns;
-	int64_t upgrade_raw_ns; /* when to ask for a keeping session again */
 };
 
 static int64_t upkeep_deadline_ns(void)
@@ -146,18 +144,12 @@ static void turn(struct raftfs *fs)
 		keep->program.reopened(keep->program.ctx);
 		fs->shared->channel.is_new = true;
 	}
-	if (raftfs_keeps_files(fs) &&
-	    atomic_exchange(&fs->shared->channel.is_new, false))
+	if (atomic_exchange(&fs->shared->channel.is_new, false))
 		ask_for_notices(fs);
 	uint64_t notice =
 		atomic_exchange(&fs->shared->channel.orphans_index, 0);
 	int64_t now_ns = clock_raw_ns();
 
-	if (!raftfs_keeps_files(fs) && now_ns >= keep->upgrade_raw_ns) {
-		session_upgrade(fs, upkeep_deadline_ns());
-		keep->upgrade_raw_ns = now_ns + UPGRADE_NS;
-		return;
-	}
 	if (keep->due_index == 0 && notice > keep->settled) {
 		keep->due_index = notice;
 		keep->due_raw_ns = now_ns + GRACE_NS;
@@ -183,7 +175,6 @@ enum rfs_err raftfs_keep_files(struct raftfs *fs,
 	fs->shared->flags = DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES;
 	begin_session(fs->shared->keep,
 		      session_ensure(fs, upkeep_deadline_ns()));
-	fs->shared->keep->upgrade_raw_ns = clock_raw_ns() + UPGRADE_NS;
 	fs->shared->turn = turn;
 	return RFS_ERR_OK;
 }

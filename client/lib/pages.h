@@ -14,7 +14,7 @@ struct pages {
 
 /* All descriptors are the caller's, to be freed by pages_close(). Blocks for
  * some seconds at most. CLOSED: nobody listens, or no answer; PERM: for root
- * alone; INVALID: the node runs an earlier version; BUSY: try again soon. */
+ * alone; BUSY: try again soon. */
 RFS_MUST_USE enum rfs_err pages_ask(const char *socket, struct pages *pages);
 void pages_close(struct pages *pages);
 

@@ -11,8 +11,8 @@
 /* A node admits all writes that arrive together, and cannot move them to the
  * object store before their commit. So they take only a part of its room. */
 #define ROOM_SHARES	 8u
-#define NARROW_WIDTH	 4u  /* without room for a stream */
-#define STREAM_WIDTH_MIN 40u /* nodes of release 0.13 expect it */
+#define NARROW_WIDTH	 4u /* without room for a stream */
+#define STREAM_WIDTH_MIN 40u
 
 static struct pipeline_slot *slot_at(struct pipeline *pipeline, uint64_t number)
 {
@@ -40,7 +40,7 @@ static bool must_end_oldest(struct pipeline *pipeline)
 			slot_at(pipeline, pipeline->ended_count)->pending));
 }
 
-/* Only an outage is an error. An earlier release refuses the question. */
+/* Only an outage is an error. */
 static enum rfs_err ask_room(struct pipeline *pipeline)
 {
 	struct call call;

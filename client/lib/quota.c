@@ -1,8 +1,8 @@
 /* Quotas, and the space that one leaves. */
 #include <stdlib.h>
 
-#include "client/lib/confined.h"
 #include "proto/quota_request.h"
+#include "client/lib/session.h"
 
 enum rfs_err raftfs_change_quota(struct raftfs *fs,
 				 const struct raftfs_quota *quota,
@@ -25,9 +25,6 @@ enum rfs_err raftfs_change_quota(struct raftfs *fs,
 	enum rfs_err err = session_run(fs, &call);
 
 	call_fini(&call);
-	/* quota_request.h explains this answer of an earlier release. */
-	if (err == RFS_ERR_INVALID && keep != 0 && (asked.ino || asked.uid))
-		return RFS_ERR_NOTSUP;
 	return err;
 }
 
@@ -65,7 +62,7 @@ enum rfs_err raftfs_quotas(struct raftfs *fs, uint64_t ino,
 		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_QUOTAS);
 		call.request.ino = ino;
 		call.request.cookie = cookie;
-		err = confined_run(fs, &call);
+		err = session_run(fs, &call);
 		if (err == RFS_ERR_OK) {
 			size_t more = call.reply->n_quotas;
 			struct raftfs_quota *larger =

@@ -203,7 +203,7 @@ RFS_MUST_USE enum rfs_err raftfs_write(struct raftfs *fs, struct raftfs_who who,
 
 /* Append at the end that the file has at the commit. The data stays together,
  * up to RAFTFS_APPEND_BYTES_MAX. More than one window: PERM if this user is not
- * root, INVALID if the node runs an older version. */
+ * root. */
 RFS_MUST_USE enum rfs_err raftfs_append(struct raftfs *fs,
 					struct raftfs_who who, uint64_t ino,
 					const void *data, size_t bytes);
@@ -312,13 +312,13 @@ struct raftfs_keeper {
 RFS_MUST_USE enum rfs_err raftfs_keep_files(struct raftfs *fs,
 					    const struct raftfs_keeper *keeper);
 
-/* Whether the cluster asks now. It does not without a session, or while a node
- * runs an earlier version: then only a pin keeps an inode. */
+/* Whether the cluster asks now. It does not without a session: then only a pin
+ * keeps an inode. */
 bool raftfs_keeps_files(const struct raftfs *fs);
 
 /* A regular file without a name, for the directory parent, as O_TMPFILE makes
  * it: pinned once, gone with the pin or the session. raftfs_link() gives it a
- * name, unless as->exclusive. NOTSUP: not in this cluster yet. */
+ * name, unless as->exclusive. */
 RFS_MUST_USE enum rfs_err raftfs_make_unnamed(struct raftfs *fs,
 					      uint64_t parent,
 					      const struct raftfs_new *as,
@@ -332,10 +332,11 @@ struct raftfs_copy {
 	uint64_t bytes;
 };
 
-/* Let ino show at offset what from_ino has, up to its end, without copying data:
- * both files share it until either is written to. *copied may be less than
- * asked for if an error came after a part. INVALID: ranges of one file overlap;
- * NOTSUP: not in this cluster yet. */
+/* Let ino show at offset what from_ino has, up to its end, without copying
+ * data: both files share it until either is written to. *copied may be less
+ * than asked for if an error came after a part. INVALID: ranges of one file
+ * overlap.
+ */
 RFS_MUST_USE enum rfs_err raftfs_copy_range(struct raftfs *fs,
 					    struct raftfs_who who,
 					    const struct raftfs_copy *copy,
@@ -420,10 +421,10 @@ struct raftfs_watch;
 /* Watch the tree below dir; with a name, only that name in dir, which need not
  * exist. The watch gives each change after `since` (NULL: now) once, in the
  * order of the log, also if nodes fail. Users get the changes of the names
- * that they could list at the time. To mirror a tree, watch it before reading it.
+ * that they could list at the time. To mirror a tree, watch it before reading
+ * it.
  *
- * FORGOTTEN: since is too old; RANGE: it is in the future; ACCESS; NOTDIR;
- * NOTSUP: the node runs an earlier version. */
+ * FORGOTTEN: since is too old; RANGE: it is in the future; ACCESS; NOTDIR. */
 RFS_MUST_USE enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,
 					    const char *name,
 					    const struct raftfs_position *since,
@@ -453,8 +454,7 @@ RFS_MUST_USE enum rfs_err raftfs_watch_next(struct raftfs_watch *watch,
 struct raftfs_position raftfs_watch_position(const struct raftfs_watch *watch);
 
 /* A number for the cluster to which the positions of this watch belong. A
- * cluster that is founded anew gets another one, also under the same name. 0:
- * only nodes of an earlier version have answered so far. */
+ * cluster that is founded anew gets another one, also under the same name. */
 uint64_t raftfs_watch_cluster(const struct raftfs_watch *watch);
 
 /* --- quotas --- */
@@ -470,8 +470,7 @@ struct raftfs_quota {
 };
 
 /* Set the limits of a directory or user; both 0: remove the quota. PERM: not
- * root; NODATA: there is no quota to remove; NOTSUP: a node runs an earlier
- * version. */
+ * root; NODATA: there is no quota to remove. */
 RFS_MUST_USE enum rfs_err raftfs_set_quota(struct raftfs *fs,
 					   const struct raftfs_quota *quota);
 
@@ -542,8 +541,7 @@ uint32_t raftfs_page_xattr_bytes(const struct raftfs_page *page, size_t index);
  * An earlier tree has inode numbers of its own. All functions that read take
  * them, and raftfs_copy_range() as its source, with the permissions of that
  * time. Changes fail with ROFS, and reads with STALE once the snapshot is
- * removed or the time has left the window. NOTSUP: a node runs an earlier
- * version. */
+ * removed or the time has left the window. */
 
 struct raftfs_snapshot {
 	uint64_t root;	/* inode of its top directory */

@@ -360,13 +360,10 @@ static void warn_of_other_life(const struct raftfs *fs)
 	const int64_t wanted_ms = fs->shared->wanted_life_ns / NS_PER_MS;
 	const int64_t life_ms = session_life_ns(fs) / NS_PER_MS;
 
-	if (wanted_ms != 0 && life_ms != wanted_ms)
-		log_warn("session=%gs has no effect: %s; the session lasts %gs",
-			 (double)wanted_ms / 1000,
-			 life_ms < wanted_ms
-				 ? "the cluster's session_timeout is shorter"
-				 : "the node runs a release before 0.10",
-			 (double)life_ms / 1000);
+	if (life_ms < wanted_ms)
+		log_warn("session=%gs has no effect: the cluster's "
+			 "session_timeout is shorter; the session lasts %gs",
+			 (double)wanted_ms / 1000, (double)life_ms / 1000);
 }
 
 static void close_session(struct raftfs *fs, uint64_t session)
@@ -445,22 +442,6 @@ static enum rfs_err ensure_session(struct raftfs *fs, struct call *wanting)
 out:
 	pthread_mutex_unlock(&fs->shared->opening);
 	return err;
-}
-
-void session_upgrade(struct raftfs *fs, int64_t deadline_ns)
-{
-	struct call call;
-
-	pthread_mutex_lock(&fs->shared->opening);
-	open_call_init(fs, &call, deadline_ns);
-	enum rfs_err err = session_run_plain(fs, &call);
-
-	if (err == RFS_ERR_OK &&
-	    (!call.reply->keeps_files || owner_is_guarded(&fs->shared->owner) ||
-	     adopt_session(fs, &call) != RFS_ERR_OK))
-		close_session(fs, call.reply->session);
-	pthread_mutex_unlock(&fs->shared->opening);
-	call_fini(&call);
 }
 
 uint64_t session_ensure(struct raftfs *fs, int64_t deadline_ns)

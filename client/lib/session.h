@@ -245,10 +245,6 @@ int64_t session_end_boot_ns(struct raftfs *fs, uint64_t session);
 /* Renews more often from now on, so that the lease outlasts a longer outage. */
 void session_renew_eagerly(struct raftfs *fs);
 
-/* The session in use does not keep files open: go on with one that does, if the
- * cluster gives one. What the old one holds is let go when it expires. */
-void session_upgrade(struct raftfs *fs, int64_t deadline_ns);
-
 /* Run a request that has no seq: of the session's own upkeep, or a read. The
  * deadline is the caller's. */
 RFS_MUST_USE enum rfs_err session_run_plain(struct raftfs *fs,

@@ -6,27 +6,14 @@
 #include <unistd.h>
 
 #include "client/lib/answer.h"
-#include "client/lib/confined.h"
 #include "client/lib/convert.h"
+#include "client/lib/session.h"
 #include "client/lib/when.h"
 #include "common/os/clock.h"
 #include "common/undo_point.h"
 #include "proto/request_fields.h"
 
 #define COUNT_POLL_US 10000u
-
-/* These requests are checked before they leave, so INVALID is from a node that
- * does not know them. */
-static enum rfs_err run(struct raftfs *fs, struct call *call)
-{
-	enum rfs_err err =
-		call->mutation ? session_run(fs, call) : confined_run(fs, call);
-
-	if (err != RFS_ERR_INVALID)
-		return err;
-	session_set_reason("this node runs a release without snapshots");
-	return RFS_ERR_NOTSUP;
-}
 
 static void take(const DistributedFs__Snapshot *from,
 		 struct raftfs_snapshot *to)
@@ -50,7 +37,7 @@ enum rfs_err raftfs_history(struct raftfs *fs, struct raftfs_history *history)
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS);
 	call.request.cookie = INT64_MAX;
-	enum rfs_err err = run(fs, &call);
+	enum rfs_err err = session_run(fs, &call);
 
 	if (err == RFS_ERR_OK && call.reply->history == NULL)
 		err = RFS_ERR_CORRUPT;
@@ -111,7 +98,7 @@ static enum rfs_err await_count(struct raftfs *fs, int64_t wait_ns,
 		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS);
 		call.request.cookie = INT64_MAX;
 		call.request.count_from_index = *index;
-		const enum rfs_err err = run(fs, &call);
+		const enum rfs_err err = session_run(fs, &call);
 		const bool is_counting = err == RFS_ERR_OK &&
 					 call.reply->history != NULL &&
 					 call.reply->history->is_counting;
@@ -142,7 +129,7 @@ enum rfs_err snapshot_list_get(struct raftfs *fs, int64_t wait_ns,
 				(uint64_t)all.snapshots[all.count - 1].ts_ns;
 		call.request.after_stamp_ns = stamp_ns;
 		call.request.count_from_index = index;
-		err = run(fs, &call);
+		err = session_run(fs, &call);
 		if (err == RFS_ERR_OK)
 			err = add_page(call.reply, &all);
 		const DistributedFs__FileReply *reply = call.reply;
@@ -215,7 +202,7 @@ static enum rfs_err find(struct raftfs *fs, const char *text, bool as_time,
 	if (!as_time || !convert_time(text, &call.request))
 		err = convert_name(text, &call.request.name);
 	if (err == RFS_ERR_OK)
-		err = run(fs, &call);
+		err = session_run(fs, &call);
 	if (err == RFS_ERR_OK && call.reply->n_snapshots != 1)
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK) {
@@ -276,7 +263,7 @@ static enum rfs_err change(struct raftfs *fs, DistributedFs__FileOp op,
 	enum rfs_err err = convert_name(name, &call.request.name);
 
 	if (err == RFS_ERR_OK)
-		err = run(fs, &call);
+		err = session_run(fs, &call);
 	if (err == RFS_ERR_NOENT)
 		session_set_reason("there is no such snapshot");
 	call_fini(&call);
@@ -310,7 +297,7 @@ enum rfs_err raftfs_set_window(struct raftfs *fs, int64_t window_ns,
 	request_set_window(&call.request,
 			   (struct request_window){.window_ns = window_ns,
 						   .step_ns = step_ns});
-	enum rfs_err err = run(fs, &call);
+	enum rfs_err err = session_run(fs, &call);
 
 	if (err == RFS_ERR_RANGE)
 		session_set_reason("a window has 1 to 3000000 steps, each of "

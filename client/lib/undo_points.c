@@ -5,16 +5,9 @@
 #include "client/lib/session.h"
 #include "proto/request_fields.h"
 
-/* An earlier release says INVALID, or to a remote client PERM. */
 static enum rfs_err explain(enum rfs_err err)
 {
 	switch (err) {
-	case RFS_ERR_INVALID:
-	case RFS_ERR_PERM:
-	case RFS_ERR_NOTSUP:
-		session_set_reason("not all nodes are known to run release "
-				   "0.15.0 or later");
-		return RFS_ERR_NOTSUP;
 	case RFS_ERR_FULL:
 		session_set_reason("this user or client has too many undo "
 				   "points");

@@ -11,7 +11,7 @@ struct undo_point {
 	int64_t time_ns, end_ns; /* cluster time */
 };
 
-/* Keep the present tree for so long. NOTSUP: a node runs an earlier release.
+/* Keep the present tree for so long.
  * FULL, RANGE, PERM: the limits of users, which raftfs_reason() names. */
 RFS_MUST_USE enum rfs_err undo_points_add(struct raftfs *fs, int64_t life_ns,
 					  char name[UNDO_POINT_NAME_BYTES]);

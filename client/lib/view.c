@@ -46,9 +46,7 @@ enum rfs_err view_open_stamped(struct raftfs *fs, struct raftfs_view *view,
 		err = RFS_ERR_CORRUPT;
 	if (err == RFS_ERR_OK) {
 		take_view(call.reply, view);
-		/* Nodes of earlier releases give the stamp as the time. */
-		*stamp_ns = call.reply->stamp_ns ? call.reply->stamp_ns
-						 : view->ts_ns;
+		*stamp_ns = call.reply->stamp_ns;
 		fs->shared->view = view->index;
 	}
 	call_fini(&call);

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/confined.h"
 #include "common/os/clock.h"
+#include "client/lib/session.h"
 #include "common/units.h"
 #include "proto/request_fields.h"
 
@@ -36,7 +36,7 @@ static enum rfs_err ask_node(struct raftfs_watch *watch, uint32_t flags,
 			  (struct request_watch){.index = watch->position.index,
 						 .part = watch->position.part,
 						 .wait_ms = wait_ms});
-	return confined_run(watch->fs, &watch->call);
+	return session_run(watch->fs, &watch->call);
 }
 
 static void pass_answer(struct raftfs_watch *watch)
@@ -45,14 +45,14 @@ static void pass_answer(struct raftfs_watch *watch)
 	watch->position.part = (uint32_t)watch->call.reply->value;
 }
 
-/* Another node may have a longer journal, or run a version that has one. */
+/* Another node may have a longer journal. */
 static enum rfs_err ask(struct raftfs_watch *watch, uint32_t flags,
 			int64_t wait_ns)
 {
 	enum rfs_err err = ask_node(watch, flags, wait_ns);
 
-	for (size_t i = 0; i < raftfs_endpoint_count(watch->fs) &&
-			   (err == RFS_ERR_FORGOTTEN || err == RFS_ERR_INVALID);
+	for (size_t i = 0;
+	     i < raftfs_endpoint_count(watch->fs) && err == RFS_ERR_FORGOTTEN;
 	     i++) {
 		channel_prefer(&watch->fs->shared->channel, i);
 		err = ask_node(watch, flags, wait_ns);
@@ -63,10 +63,7 @@ static enum rfs_err ask(struct raftfs_watch *watch, uint32_t flags,
 		watch->cluster = watch->call.reply->cluster;
 	if (!err && watch->count == 0)
 		pass_answer(watch);
-	if (err != RFS_ERR_INVALID)
-		return err;
-	session_set_reason("the node runs a version that reports no changes");
-	return RFS_ERR_NOTSUP;
+	return err;
 }
 
 enum rfs_err raftfs_watch_open(struct raftfs *fs, uint64_t dir,

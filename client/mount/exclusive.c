@@ -18,7 +18,6 @@
 
 #define ASK_AGAIN_US 500000u
 #define LOOK_NS	     (500 * NS_PER_MS)
-#define WANTED_NS    (5 * NS_PER_SEC)
 #define UPKEEP_NS    (2 * NS_PER_SEC)  /* for a request of the thread */
 #define DRIVER_NS    (10 * NS_PER_SEC) /* for one that a driver causes */
 
@@ -82,13 +81,6 @@ static enum rfs_err take_once(struct exclusive *exclusive, struct raftfs *fs,
 		*renewed = call.reply->value;
 	if (err == RFS_ERR_NO_SESSION && !is_mounted)
 		exclusive->first_session = 0;
-	/* A node of 0.10 gives these answers to a request that it lacks. */
-	if (err == RFS_ERR_INVALID || err == RFS_ERR_PERM)
-		err = RFS_ERR_NOTSUP;
-	if (err == RFS_ERR_NOTSUP)
-		snprintf(call.reason, sizeof(call.reason),
-			 "a node runs a release before 0.11, or has been down "
-			 "since the upgrade; see `raftfs status`");
 	return end_call(&call, err);
 }
 
@@ -155,24 +147,6 @@ static bool confirm_session(struct raftfs *fs)
 	return is_confirmed;
 }
 
-/* More attempts after a refusal would displace the owner in its next outage. */
-static void take_if_possible(struct exclusive *exclusive, struct raftfs *fs)
-{
-	uint64_t renewed;
-	const enum rfs_err err = take_once(exclusive, fs, true, &renewed);
-
-	if (err == RFS_ERR_NOTSUP || err == RFS_ERR_NO_SESSION ||
-	    lockcall_is_outage(err))
-		return;
-	mountstate->head.ownership.is_wanted = false;
-	if (err == RFS_ERR_OK)
-		log_notice("this mount owns its volume now");
-	else
-		log_error("this mount cannot own its volume, and goes on "
-			  "without that protection: %s",
-			  raftfs_reason());
-}
-
 static int64_t keep_up(void *ctx)
 {
 	const struct ownership *state = &mountstate->head.ownership;
@@ -186,10 +160,6 @@ static int64_t keep_up(void *ctx)
 		exclusive->is_confirmed = confirm_session(&brief);
 	if (exclusive->is_confirmed)
 		end_first_session(exclusive);
-	if (state->is_wanted)
-		take_if_possible(exclusive, &brief);
-	if (state->is_wanted)
-		return WANTED_NS;
 	return exclusive->is_confirmed ? -1 : LOOK_NS;
 }
 
@@ -260,16 +230,13 @@ static enum rfs_err ensure_note(struct raftfs *fs)
 /* A client that may not change the directory needs no owner. */
 static enum rfs_err own_volume(struct exclusive *exclusive, struct raftfs *fs)
 {
-	struct ownership *state = &mountstate->head.ownership;
+	const struct ownership *state = &mountstate->head.ownership;
 	const enum rfs_err err =
 		state->token != 0 ? RFS_ERR_OK : take(exclusive, fs, true);
 
-	state->is_wanted = err == RFS_ERR_NOTSUP;
-	if (err != RFS_ERR_NOTSUP && err != RFS_ERR_ROFS &&
-	    err != RFS_ERR_ACCESS)
+	if (err != RFS_ERR_ROFS && err != RFS_ERR_ACCESS)
 		return err;
-	log_warn("this mount does not own its volume%s: %s",
-		 state->is_wanted ? " yet" : "", raftfs_reason());
+	log_warn("this mount does not own its volume: %s", raftfs_reason());
 	return RFS_ERR_OK;
 }
 

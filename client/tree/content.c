@@ -300,7 +300,6 @@ static enum rfs_err upload(struct content *c, struct output *out, bool yields)
 	return err;
 }
 
-/* NOTSUP: the cluster cannot share data yet, and nothing was done. */
 static enum rfs_err share(struct content *c, struct output *out)
 {
 	struct handle from = *c->from;
@@ -321,7 +320,7 @@ static enum rfs_err share(struct content *c, struct output *out)
 	c->has_failed =
 		err == RFS_ERR_ACCESS; /* `to` is known to be writable */
 	if (err != RFS_ERR_OK)
-		return err == RFS_ERR_INVALID ? RFS_ERR_NOTSUP : err;
+		return err;
 	c->offset = copy.offset;
 	if (out->size < c->offset)
 		out->size = c->offset;
@@ -331,11 +330,11 @@ static enum rfs_err share(struct content *c, struct output *out)
 enum rfs_err content_copy_to(struct content *c, struct handle *to, bool yields)
 {
 	struct output out = {.to = to, .size = to->attr.size};
-	enum rfs_err err = RFS_ERR_NOTSUP;
+	enum rfs_err err;
 
 	if (to->fs != NULL && to->fs == c->from->fs)
 		err = share(c, &out);
-	if (err == RFS_ERR_NOTSUP)
+	else
 		err = to->fs != NULL ? upload(c, &out, yields)
 				     : transmit(c, &out, yields);
 	if (err != RFS_ERR_OK || to->is_stream || out.size == c->offset)

@@ -56,8 +56,7 @@ enum rfs_err draft_begin(struct draft *draft, const struct handle *dir,
 		err = S_ISREG(as->mode) ? dir->ops->make(dir, NULL, as, NULL,
 							 &draft->file)
 					: RFS_ERR_NOTSUP;
-	/* A node that does not know the request says INVALID. */
-	if (err == RFS_ERR_NOTSUP || err == RFS_ERR_INVALID) {
+	if (err == RFS_ERR_NOTSUP) {
 		err = choose_name(draft);
 		if (err == RFS_ERR_OK)
 			err = dir->ops->make(dir, draft->name, as, link_target,

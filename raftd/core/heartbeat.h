@@ -2,8 +2,8 @@
  *
  * Network: each follower reports its patience, the election timeout that its
  * round trips give. The interval is a fifth of the least patience, the leader's
- * included, and at least heartbeat_min. A follower that reports none is of an
- * earlier release, and gets the interval that it expects (rtt_heartbeat_ns()).
+ * included, and at least heartbeat_min. A follower that has reported none yet
+ * gets a short interval (rtt_heartbeat_ns()).
  *
  * Clocks: the interval is halved while a voter has no error bound, or one that
  * is wider than the interval and a fifth of its patience. That voter has no

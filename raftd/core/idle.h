@@ -16,7 +16,7 @@
  * tells all nodes, and their timeouts run from then on. So that client waits no
  * longer for a new leader than if the old one had failed at its request.
  *
- * Only timing depends on this. Nodes of older versions are never idle.
+ * Only timing depends on this.
  */
 #ifndef RAFTFS_RAFTD_CORE_IDLE_H
 #define RAFTFS_RAFTD_CORE_IDLE_H

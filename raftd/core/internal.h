@@ -141,7 +141,6 @@ struct peer {
 	bool lost; /* PEER_LOST since it was last heard */
 	uint64_t led_term;  /* the last in which we heard it lead */
 	uint64_t met_term;  /* the highest it was in when it spoke to us */
-	bool unaware; /* of reader leases: its version is older */
 	uint64_t died_term; /* it died leading that one (I11) */
 	struct present_asker asker;
 	struct raft_went_back went_back;

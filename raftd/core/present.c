@@ -243,8 +243,7 @@ void present_hear_follower(struct raft *raft, const struct raft_message *m)
 		asker->question = m->time.question;
 		asker->heard_raw_ns = raft->now.raw_ns;
 	}
-	/* A node of an earlier release will never know. */
-	if (m->time.knows || m->time.question == 0)
+	if (m->time.knows)
 		asker->knows_term = raft->term;
 	if (raft->role == RAFT_LEADER && !raft->present.shown)
 		look_at_quorum(raft);

@@ -120,7 +120,7 @@ bool readers_is_attentive(const struct raft *raft)
 
 void readers_tell(struct raft *raft, struct raft_message *reply)
 {
-	reply->append_reply.reads = true;
+	reply->append_reply.reads = true; /* releases up to 0.16.0 need it */
 	reply->append_reply.session = raft->reader.session;
 	reply->append_reply.received_index = raft->verified_index;
 	raft->reader.told_index = raft->verified_index;
@@ -147,7 +147,6 @@ static void receipt(struct progress *p, uint64_t session, uint64_t index)
 void readers_hear_answer(struct raft *raft, struct peer *peer,
 			 const struct raft_message *m)
 {
-	peer->unaware = !m->append_reply.reads;
 	receipt(&peer->progress, m->append_reply.session,
 		m->append_reply.received_index);
 	(void)raft;
@@ -188,16 +187,6 @@ void readers_hear_question(struct raft *raft, const struct raft_message *m)
 	reader->asks = true;
 }
 
-/* A voter of an older version would, as the next leader, not wait for readers.
- */
-static bool all_are_aware(const struct raft *raft)
-{
-	for (uint32_t i = 0; i < raft->members.count; i++)
-		if (members_votes(&raft->members, i) && raft->peers[i].unaware)
-			return false;
-	return true;
-}
-
 /* Entries that it lacks were sent a moment ago. */
 static bool is_close(const struct raft *raft, const struct lent *reader)
 {
@@ -230,7 +219,6 @@ void readers_grant(struct raft *raft, struct raft_message *reply)
 	    raft->now.raw_ns < reader->refused_until_raw_ns ||
 	    raft->commit_index < raft->term_first_index ||
 	    !reads_lease_until(raft, &until_ns) || !may_hold(raft, reply->to) ||
-	    !all_are_aware(raft) ||
 	    has_stuck_disk(raft, &peer_meet(raft, reply->to)->progress) ||
 	    !absent_allows(raft, &peer_meet(raft, reply->to)->progress) ||
 	    !is_close(raft, reader))

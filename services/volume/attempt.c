@@ -136,7 +136,7 @@ static enum rfs_err isolate_attempt(struct volume_store *store,
 		err = raftfs_removexattr(store->fs, TREE_ROOT_USER,
 					 attempt->dir,
 					 "system.posix_acl_default");
-	if (err && err != RFS_ERR_NODATA && err != RFS_ERR_NOTSUP)
+	if (err && err != RFS_ERR_NODATA)
 		return volume_fail_cluster(err, "cannot prepare its directory");
 	return RFS_ERR_OK;
 }

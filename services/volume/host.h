@@ -38,8 +38,7 @@ RFS_MUST_USE enum rfs_err volume_host_mount(const struct volume_host *host,
 					    const char *path);
 
 /* Makes the mount at `path` the owner of its volume, unless it is read-only. It
- * waits for the session of a dead owner. Beside nodes of 0.10, the mount
- * becomes the owner after their upgrade. BUSY: another mount is the owner, or
+ * waits for the session of a dead owner. BUSY: another mount is the owner, or
  * there is no answer; NOENT: no volume is mounted there. */
 RFS_MUST_USE enum rfs_err volume_host_own(const struct volume_host *host,
 					  const char *path);

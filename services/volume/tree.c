@@ -125,7 +125,7 @@ static enum rfs_err run_walk(const struct walk_verb *verb, struct handle *from,
 		       : RFS_ERR_OK;
 }
 
-/* --- copying file by file, for remote clients and older nodes --- */
+/* --- copying file by file, for remote clients --- */
 
 /* Nobody sees the new tree yet, so its files need no drafts. */
 static enum rfs_err make_file(struct walk_item *item)

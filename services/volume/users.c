@@ -19,8 +19,7 @@
 #define RECORDED_MAX   1024 /* further mounts cost some reads in each round */
 
 /* The name also has the session's stamp, because a restored cluster uses the
- * numbers again. NO_SESSION: it has ended. NOTSUP: the node is too old to tell.
- */
+ * numbers again. NO_SESSION: it has ended. */
 static enum rfs_err name_session(struct raftfs *fs, uint64_t session,
 				 char name[STORE_NAME_BYTES])
 {
@@ -37,8 +36,7 @@ static enum rfs_err name_session(struct raftfs *fs, uint64_t session,
 			 STORE_MOUNT_PREFIX "%" PRIu64 ".%" PRIu64, session,
 			 call.reply->value);
 	call_fini(&call);
-	return err == RFS_ERR_INVALID || err == RFS_ERR_PERM ? RFS_ERR_NOTSUP
-							     : err;
+	return err;
 }
 
 /* Sets `host` if the mount lives, and removes its record if it has ended. */
@@ -56,8 +54,7 @@ static enum rfs_err check_user(struct raftfs *fs, uint64_t home,
 	else if (!err && !(err = raftfs_getxattr(fs, home, name, host,
 						 HOST_BYTES - 1, &got)))
 		host[got] = '\0';
-	return err == RFS_ERR_NODATA || err == RFS_ERR_NOTSUP ? RFS_ERR_OK
-							      : err;
+	return err == RFS_ERR_NODATA ? RFS_ERR_OK : err;
 }
 
 enum rfs_err users_need_none(struct volume_store *store, uint64_t home)

@@ -8,7 +8,6 @@
 #include "common/check.h"
 #include "common/os/log.h"
 #include "proto/token.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/core/record/inode.h"
 #include "storaged/core/auth/secret.h"
 #include "storaged/log/submit.h"
@@ -66,12 +65,6 @@ static void make_secret(struct ticketing *ticketing)
 	sodium_memzero(secret, sizeof(secret));
 }
 
-static bool all_know_tickets(const struct ticketing *ticketing)
-{
-	return cluster_all_apply(ticketing->deps.cluster,
-				 COMMAND_VERSION_SECRET);
-}
-
 /* NOENT: the state has none yet. */
 static enum rfs_err read_secret(struct ticketing *ticketing)
 {
@@ -90,8 +83,7 @@ static enum rfs_err read_secret(struct ticketing *ticketing)
 
 static void learn_secret(struct ticketing *ticketing)
 {
-	if (read_secret(ticketing) == RFS_ERR_NOENT &&
-	    all_know_tickets(ticketing))
+	if (read_secret(ticketing) == RFS_ERR_NOENT)
 		make_secret(ticketing);
 }
 
@@ -161,9 +153,7 @@ static enum rfs_err check_one(const struct ticketing *ticketing,
 		return ticket == sign(ticketing, who, ino, 0) ? RFS_ERR_OK
 							      : RFS_ERR_STALE;
 	/* Another node knows it: this one lags behind. */
-	if (ticket != 0)
-		return RFS_ERR_BUSY;
-	return all_know_tickets(ticketing) ? RFS_ERR_STALE : RFS_ERR_OK;
+	return ticket != 0 ? RFS_ERR_BUSY : RFS_ERR_STALE;
 }
 
 enum rfs_err ticketing_check(struct ticketing *ticketing,

@@ -32,7 +32,6 @@ struct ticketing;
 
 struct ticketing_deps {
 	struct state *state;
-	struct cluster *cluster;
 	struct submit *submit;
 };
 

@@ -69,7 +69,7 @@ static bool is_majority(const void *members, uint32_t set)
 	return members_decide(members, set);
 }
 
-/* False for the only voter, and beside a node of an earlier release. */
+/* False for the only voter. */
 static bool needs_confirmation(const struct agreement_deps *deps)
 {
 	const struct members *members = deps->members;
@@ -77,10 +77,8 @@ static bool needs_confirmation(const struct agreement_deps *deps)
 	for (uint32_t i = 0; i < members->count; i++) {
 		const uint32_t node = members->list[i].node.id;
 
-		if (node == runtime_self(deps->rt)
-			    ? members_decide(members, 1u << i)
-			    : cluster_is_older(deps->cluster, node,
-					       COMMAND_VERSION_COPIES))
+		if (node == runtime_self(deps->rt) &&
+		    members_decide(members, 1u << i))
 			return false;
 	}
 	return true;
@@ -217,10 +215,8 @@ static void ask(struct agreement *agreement, uint32_t node)
 	if (!peer || peer->is_asked)
 		return;
 	peer->node = node;
-	peer->is_asked =
-		!cluster_is_older(cluster, node, COMMAND_VERSION_COPIES) &&
-		cluster_ask_digests(cluster, node, on_answer, peer) ==
-			RFS_ERR_OK;
+	peer->is_asked = cluster_ask_digests(cluster, node, on_answer, peer) ==
+			 RFS_ERR_OK;
 	if (!peer->is_asked)
 		peer->digests.count = 0;
 }

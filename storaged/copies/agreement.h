@@ -11,9 +11,6 @@
  * that a majority has confirmed. If no majority can compare for 3 s, and no
  * node differs, snapshots are sent without it: the receiver may be that
  * majority.
- *
- * Releases before 0.8 have no digests. While such a node is connected, the
- * others compare if they can, but nothing waits for that.
  */
 #ifndef RAFTFS_STORAGED_COPIES_AGREEMENT_H
 #define RAFTFS_STORAGED_COPIES_AGREEMENT_H

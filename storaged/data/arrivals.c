@@ -180,7 +180,7 @@ static void open_onward(struct arrival *arrival,
 	memcpy(route.nodes, first->onward, route.count * sizeof(*route.nodes));
 	arrivals->from_node = arrival->in->link->node.id;
 	arrivals->to_node = route.nodes[0];
-	if (lane && put_lane_chains(lane))
+	if (lane)
 		arrival->onward = put_lane_open(lane, &arrival->chunk, &route,
 						on_news, arrival);
 	if (arrival->onward)

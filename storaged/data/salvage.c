@@ -198,8 +198,7 @@ static void correct_hash(struct salvage *s)
 					.target = s->chunk,
 					.data = {hashes, sizeof(hashes)}};
 
-	if (s->deps->has_stopped ||
-	    !cluster_all_apply(s->deps->cluster, COMMAND_VERSION_COPIES)) {
+	if (s->deps->has_stopped) {
 		finish(s, RFS_ERR_CLOSED);
 		return;
 	}
@@ -293,8 +292,6 @@ static void request_image(struct salvage *s, uint32_t place)
 	s->waiting_count++;
 	if (node == runtime_self(deps->rt))
 		salvage_read_image(deps, s->chunk, on_image, request);
-	else if (cluster_is_older(deps->cluster, node, COMMAND_VERSION_COPIES))
-		on_image(request, RFS_ERR_NOENT, NULL, 0);
 	else if (cluster_get_image(deps->cluster, node, s->chunk, s->bytes,
 				   on_image, request) != RFS_ERR_OK)
 		on_image(request, RFS_ERR_CLOSED, NULL, 0);

@@ -215,7 +215,6 @@ static bool open_pass(struct parcel *parcel)
 
 	if (!lane)
 		return false;
-	parcel->order.may_chain &= put_lane_chains(lane);
 	parcel->pass = put_lane_open(lane, &parcel->order.chunk, route, on_news,
 				     parcel);
 	return parcel->pass != NULL;
@@ -309,7 +308,7 @@ static bool fits_chain(struct spread *spread, uint32_t node)
 	const struct put_lane *lane = cluster_puts(spread->cluster, node);
 	const struct receiver *receiver = receiver_of(spread, node);
 
-	return lane && put_lane_chains(lane) && !has_slow_disk(receiver) &&
+	return lane && !has_slow_disk(receiver) &&
 	       !chain_is_aside(&receiver->standing, clock_raw_ns());
 }
 

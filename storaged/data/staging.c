@@ -12,7 +12,6 @@
 #include "common/units.h"
 #include "storaged/data/cache.h"
 #include "storaged/data/chunk_gc.h"
-#include "storaged/peer/cluster.h"
 
 #define JOBS_MAX 2u
 #define TURN_SEC 0.1
@@ -266,9 +265,7 @@ static struct stage *open_stage(struct staging *staging,
 	CHECK(stage != NULL);
 	*stage = (struct stage){
 		.staging = staging,
-		.plan = bundle_plan_for(
-			chunk->id, chunk->bytes,
-			cluster_all_read_wide(staging->deps.cluster)),
+		.plan = bundle_plan_for(chunk->id, chunk->bytes, true),
 		.first = chunk->id - chunk->id % BUNDLE_WIDE_SLOTS,
 		.opened_raw_ns = clock_raw_ns(),
 	};

@@ -21,7 +21,6 @@ struct staging_deps {
 	struct chunks *chunks;
 	struct chunk_gc *chunk_gc;
 	struct cache *cache;
-	const struct cluster *cluster;
 };
 
 struct staging *staging_new(const struct staging_deps *deps);

@@ -15,7 +15,6 @@
 #include "storaged/core/query.h"
 #include "storaged/enroll/client_list.h"
 #include "storaged/log/submit.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/store/state.h"
@@ -121,41 +120,14 @@ static void on_applied(void *ctx, enum rfs_err err,
 		       task->client);
 	if (err == RFS_ERR_FULL)
 		refuse(task, err,
-		       "a cluster keeps at most %u clients and %u tokens; %s",
-		       CLIENT_RECORDS_MAX, INVITATIONS_MAX,
-		       cluster_all_apply(task->inviting->cluster,
-					 COMMAND_VERSION_EVICTING)
-			       ? "run: raftfs invite --revoke, or: raftfs "
-				 "client remove NAME"
-			       : "used and expired tokens count for a day, "
-				 "until all nodes are up and run release "
-				 "0.9.0");
+		       "a cluster keeps at most %u clients and %u tokens; "
+		       "run: raftfs invite --revoke, or: raftfs client "
+		       "remove NAME",
+		       CLIENT_RECORDS_MAX, INVITATIONS_MAX);
 	finish(task, err);
 }
 
 /* --- INVITE --- */
-
-static enum rfs_err check_releases(struct task *task)
-{
-	const struct inviting *inviting = task->inviting;
-
-	for (uint32_t i = 0; i < inviting->members->count; i++) {
-		const struct config_node *node =
-			&inviting->members->list[i].node;
-
-		if (cluster_is_older(inviting->cluster, node->id,
-				     COMMAND_VERSION_INVITE))
-			return refuse(task, RFS_ERR_NOTSUP,
-				      "tokens need release 0.6.0 on all nodes; "
-				      "upgrade %s",
-				      node->name);
-	}
-	if (cluster_all_apply(inviting->cluster, COMMAND_VERSION_INVITE))
-		return RFS_ERR_OK;
-	return refuse(task, RFS_ERR_BUSY,
-		      "the first token of a cluster needs a link to each "
-		      "node; see: raftfs status");
-}
 
 static enum rfs_err check_client(struct task *task)
 {
@@ -174,37 +146,12 @@ static enum rfs_err check_client(struct task *task)
 	return RFS_ERR_OK;
 }
 
-/* The newer command shuts earlier releases out, so it is used only when the
- * limit is near. The margin is for invitations that are under way. */
-static enum rfs_err choose_op(const struct inviting *inviting,
-			      struct command *command)
-{
-	struct query_state state;
-	struct kv kv;
-
-	if (!cluster_all_apply(inviting->cluster, COMMAND_VERSION_EVICTING))
-		return RFS_ERR_OK;
-	enum rfs_err err = state_begin_read(inviting->state, &kv);
-
-	if (err != RFS_ERR_OK)
-		return err;
-	err = query_state(&kv, &state);
-	if (err == RFS_ERR_OK &&
-	    invitations_count(&kv) >= INVITATIONS_MAX / 2) {
-		command->op = COMMAND_INVITE_EVICTING;
-		command_set_log_index(command, state.applied_index);
-	}
-	state_end_read(inviting->state, &kv);
-	return err;
-}
-
 static enum rfs_err prepare_invite(struct task *task, struct command *command)
 {
-	enum rfs_err err = check_releases(task);
+	enum rfs_err err =
+		task->client[0] != '\0' ? check_client(task) : RFS_ERR_OK;
 	struct node_key key;
 
-	if (err == RFS_ERR_OK && task->client[0] != '\0')
-		err = check_client(task);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (!ticketing_cluster_key(task->inviting->ticketing, &key))
@@ -214,13 +161,13 @@ static enum rfs_err prepare_invite(struct task *task, struct command *command)
 	keys_wipe(&key);
 	task->answer.pin = (ProtobufCBinaryData){sizeof(task->pin), task->pin};
 	*command = (struct command){
-		.op = COMMAND_INVITE,
+		.op = COMMAND_INVITE_EVICTING,
 		.name = name_of(task),
 		.data = {task->data, task->data_bytes},
 		.lease_ns = task->lifetime_ns,
 	};
-	err = choose_op(task->inviting, command);
-	return err ? err : command_check(command);
+	command_set_log_index(command, state_applied(task->inviting->state));
+	return command_check(command);
 }
 
 /* --- REVOKE --- */
@@ -240,7 +187,7 @@ static enum rfs_err prepare_revoke(struct task *task, struct kv *kv,
 	};
 	command_set_log_index(command, state.applied_index);
 	if (task->client[0] == '\0')
-		return check_releases(task);
+		return RFS_ERR_OK;
 	err = client_record_load(kv, command->name, &client);
 	return err == RFS_ERR_NOENT ? refuse(task, err,
 					     "there is no such client; see: "

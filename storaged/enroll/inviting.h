@@ -13,7 +13,6 @@ struct inviting {
 	const struct runtime *rt;
 	struct state *state;
 	const struct members *members;
-	const struct cluster *cluster;
 	struct submit *submit;
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;

@@ -20,6 +20,7 @@
 #include "storaged/enroll/join_rules.h"
 #include "storaged/log/submit.h"
 #include "storaged/log/read_barrier.h"
+#include "storaged/store/format.h"
 #include "storaged/store/state.h"
 
 #define JOINS_MAX   16u
@@ -434,7 +435,8 @@ static void on_fresh(void *ctx, enum rfs_err err)
 			deps->rt->config->cluster_id) != 0)
 		refuse_foreign(join);
 	else if (facts->is_node &&
-		 join->request->command_version < state_format(deps->state))
+		 (join->request->command_version < FORMAT_OLDEST ||
+		  join->request->command_version < state_format(deps->state)))
 		refuse(join, RFS_ERR_VERSION,
 		       "this host runs an older release than the cluster; "
 		       "upgrade it first");

@@ -36,8 +36,7 @@ struct raftd_link {
 	void *ctx;
 	struct timetell time;
 	struct conn *link;
-	bool takes_checkpoints; /* without a file: LocalAttach.wants_answer */
-	bool attached;		/* we said where we stand; entries may come */
+	bool attached; /* we said where we stand; entries may come */
 	bool filling;
 	uint64_t vouched_index;
 	uint64_t scrub_number; /* its answer is awaited; 0: none is */
@@ -118,7 +117,7 @@ void raftd_link_tell_checkpoint(struct raftd_link *raftd,
 	taken.meta = &image;
 	taken.without_file = true;
 	taken.file_follows = base_follows;
-	if (raftd->attached && raftd->takes_checkpoints)
+	if (raftd->attached)
 		send_frame(raftd, FRAME_LOCAL_SNAPSHOT_TAKEN, &taken.base, -1);
 }
 
@@ -176,8 +175,7 @@ void raftd_link_scrub(struct raftd_link *raftd)
 {
 	DistributedFs__LocalScrub scrub = DISTRIBUTED_FS__LOCAL_SCRUB__INIT;
 
-	/* An earlier release would not answer. */
-	if (!raftd->attached || !raftd->takes_checkpoints)
+	if (!raftd->attached)
 		return;
 	scrub.number = (uint64_t)clock_raw_ns();
 	if (conn_send(raftd->link, FRAME_LOCAL_SCRUB, &scrub.base, -1) ==
@@ -247,7 +245,6 @@ static void attach(struct raftd_link *raftd)
 	describe_applied(raftd->deps.state, &attach);
 	attach.snapshot = &image;
 	attach.early = attach.wants_answer = true;
-	raftd->takes_checkpoints = false;
 	send_frame(raftd, FRAME_LOCAL_ATTACH, &attach.base, -1);
 	raftd->attached = true;
 	raftd->told_applied = attach.applied_index;
@@ -330,12 +327,7 @@ static void on_snapshot_wanted(void *ctx, void *message)
 	struct raftd_link *raftd = ctx;
 	const DistributedFs__LocalSnapshotWanted *wanted = message;
 
-	raftd->events->snapshot_wanted(
-		raftd->ctx,
-		raftd->takes_checkpoints
-			? wanted->file_index
-			: deltas_base(state_deltas(raftd->deps.state))->index +
-				  1);
+	raftd->events->snapshot_wanted(raftd->ctx, wanted->file_index);
 }
 
 static void on_attach_answered(void *ctx, void *message)
@@ -344,7 +336,6 @@ static void on_attach_answered(void *ctx, void *message)
 	const struct deltas *deltas = state_deltas(raftd->deps.state);
 
 	(void)message;
-	raftd->takes_checkpoints = true;
 	if (!*raftd->deps.restoring &&
 	    deltas_checkpoint(deltas)->index > deltas_base(deltas)->index)
 		raftd_link_tell_checkpoint(raftd, deltas_checkpoint(deltas),

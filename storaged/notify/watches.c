@@ -12,7 +12,6 @@
 #include "common/units.h"
 #include "proto/request_fields.h"
 #include "storaged/notify/changelist.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/request/remote.h"
 #include "storaged/auth/ticketing.h"
@@ -330,11 +329,9 @@ static enum rfs_err learn_cluster(struct watches *watches)
 
 	if (watches->cluster != 0)
 		return RFS_ERR_OK;
-	if (ticketing_can_sign(deps->ticketing))
-		watches->cluster =
-			ticketing_sign(deps->ticketing, text, sizeof(text));
-	else if (cluster_all_apply(deps->cluster, COMMAND_VERSION_SECRET))
+	if (!ticketing_can_sign(deps->ticketing))
 		return RFS_ERR_BUSY;
+	watches->cluster = ticketing_sign(deps->ticketing, text, sizeof(text));
 	return RFS_ERR_OK;
 }
 

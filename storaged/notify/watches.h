@@ -22,7 +22,6 @@ struct watches;
 struct watches_deps {
 	const struct runtime *rt;
 	struct state *state;
-	struct cluster *cluster;
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;
 };

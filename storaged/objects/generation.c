@@ -11,7 +11,6 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/objects/archiver.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
 #include "storaged/store/state.h"
 
@@ -256,8 +255,7 @@ static bool must_make_room(struct generation *gen)
 		return false;
 	gen->full_raw_ns = full_raw_ns;
 	gen->deleted_objects = deleted;
-	return (is_idle || gen->stored.count > 1) &&
-	       cluster_all_apply(gen->cluster, COMMAND_VERSION_COPIES);
+	return is_idle || gen->stored.count > 1;
 }
 
 static void look(struct generation *gen, const struct catalog *catalog)

@@ -27,7 +27,6 @@ struct generation {
 	struct read_barrier *read_barrier;
 	const struct chunk_gc *chunk_gc;
 	const struct archiver *archiver;
-	const struct cluster *cluster;
 	bool has_stopped;
 
 	struct submit_once node_command;   /* of this node */

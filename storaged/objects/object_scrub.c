@@ -6,7 +6,6 @@
 #include "storaged/copies/pass_status.h"
 #include "storaged/core/objects/commands.h"
 #include "storaged/log/submit.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/store/state.h"
 
 #define LOOKS_MAX 256u /* records at a time */
@@ -96,7 +95,6 @@ static void save(struct object_scrub *scrub, const struct catalog *catalog)
 	if (!scrub->must_save ||
 	    (scrub->pass.state != PASS_IDLE &&
 	     clock_raw_ns() - scrub->saved_raw_ns < SAVE_NS) ||
-	    !cluster_all_apply(scrub->cluster, COMMAND_VERSION_COPIES) ||
 	    !submit_once(scrub->deps->submit, &scrub->saving,
 			 &(struct command){.op = COMMAND_OBJECT,
 					   .flags = OBJECT_OP_SCRUBBED,

@@ -16,7 +16,6 @@ struct object_scrub {
 	/* Set by the caller; the rest is zero at first. */
 	const struct objects_deps *deps;
 	struct downloads *downloads;
-	struct cluster *cluster;
 
 	bool has_stopped;
 	uint64_t

@@ -15,7 +15,6 @@
 #include "storaged/objects/archiver.h"
 #include "storaged/objects/object_scrub.h"
 #include "storaged/data/cache.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/peer/members.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/store/state.h"
@@ -102,10 +101,6 @@ static void turn_on(struct task *task, enum catalog_mode mode)
 		       "the objects are still being deleted");
 	} else if (mode == CATALOG_RETURNING) {
 		give(task, catalog_on_command(&task->on));
-	} else if (!cluster_all_apply(task->control->cluster,
-				      COMMAND_VERSION_OBJECTS)) {
-		finish(task, RFS_ERR_BUSY,
-		       "all nodes must run, with release 0.7.0 or later");
 	} else {
 		bucket_try(deps->bucket, on_tried, task);
 	}

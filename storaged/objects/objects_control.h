@@ -7,7 +7,6 @@
 
 struct objects_control {
 	const struct objects_deps *deps;
-	const struct cluster *cluster;
 	struct read_barrier *read_barrier;
 	struct archiver *archiver;
 	const struct cache *cache;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -17,6 +18,7 @@
 #include "storaged/peer/members.h"
 #include "storaged/peer/pending.h"
 #include "storaged/peer/put_lane.h"
+#include "storaged/store/format.h"
 #include "storaged/store/state.h"
 
 #define QUEUE_BYTES    (64 * MIB)
@@ -54,11 +56,7 @@ struct lane {
 
 struct peer {
 	struct link link;	  /* first: proto/links.h makes both */
-	bool met;		  /* it has accepted us before */
-	uint32_t command_version; /* when met; as in its hello */
-	bool reports;		  /* the same */
-	bool stages;		  /* the same */
-	bool reads_wide;	  /* the same */
+	uint32_t command_version; /* as in its last hello */
 	struct pending questions;
 	struct put_lane *puts; /* while the link is ready */
 	struct lane gets;
@@ -237,19 +235,20 @@ static void on_hello_reply(void *ctx, void *message)
 			     0.);
 		return;
 	}
+	if (reply->command_version < cluster_version(cluster)) {
+		link_refused(&peer->link, REFUSALS_CODE_VERSION,
+			     "its release is too old for the cluster's "
+			     "version: upgrade it",
+			     0.);
+		return;
+	}
 	if (!link_accepted(&peer->link, reply->incarnation))
 		return;
-	peer->met = true;
 	peer->command_version = reply->command_version;
-	peer->reports = reply->reports;
-	peer->stages = reply->stages;
-	peer->reads_wide = reply->reads_wide;
-	if (reply->lanes)
-		link_open_lanes(&peer->link, LANE_COUNT);
+	link_open_lanes(&peer->link, LANE_COUNT);
 	CHECK(peer->puts == NULL && peer->gets.sent == NULL);
-	peer->puts =
-		put_lane_new(cluster->deps.rt->loop, &peer->link,
-			     link_lane(&peer->link, LANE_PUTS), reply->chains);
+	peer->puts = put_lane_new(cluster->deps.rt->loop, &peer->link,
+				  link_lane(&peer->link, LANE_PUTS));
 	flow_window_init(&peer->gets.window, &window_limits);
 	peer->gets.mark = 0;
 	cluster->events->connected(cluster->ctx);
@@ -450,55 +449,16 @@ void cluster_free(struct cluster *cluster)
 	free(cluster);
 }
 
-bool cluster_applies(const struct cluster *cluster, uint32_t command_version)
+uint32_t cluster_version(const struct cluster *cluster)
 {
-	const struct peer *peer;
-
-	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
-		if (peer->met && peer->command_version < command_version)
-			return false;
-	return true;
+	return MAX(state_format(cluster->deps.state), FORMAT_OLDEST);
 }
 
-bool cluster_all_apply(const struct cluster *cluster, uint32_t command_version)
-{
-	const struct peer *peer;
-
-	if (state_format(cluster->deps.state) >= command_version)
-		return true;
-	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
-		if (!peer->met)
-			return false;
-	return cluster_applies(cluster, command_version);
-}
-
-bool cluster_all_stage(const struct cluster *cluster)
-{
-	const struct peer *peer;
-
-	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
-		if (!peer->stages)
-			return false;
-	return true;
-}
-
-bool cluster_all_read_wide(const struct cluster *cluster)
-{
-	const struct peer *peer;
-
-	for (uint32_t i = 0; (peer = peer_at(cluster, i)); i++)
-		if (!peer->reads_wide)
-			return false;
-	return true;
-}
-
-bool cluster_is_older(const struct cluster *cluster, uint32_t node,
-		      uint32_t command_version)
+uint32_t cluster_peer_format(const struct cluster *cluster, uint32_t node)
 {
 	const struct peer *peer = peer_of(cluster, node);
 
-	return peer && peer->link.ready &&
-	       peer->command_version < command_version;
+	return peer && peer->link.ready ? peer->command_version : 0;
 }
 
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node)
@@ -531,8 +491,6 @@ const struct links *cluster_links(const struct cluster *cluster)
 enum rfs_err cluster_ask_status(struct link *link,
 				const DistributedFs__PeerControl *question)
 {
-	if (!((const struct peer *)link)->reports)
-		return RFS_ERR_NOTSUP;
 	return conn_send(link->out, FRAME_STORE_CONTROL, &question->base, -1);
 }
 

@@ -57,18 +57,12 @@ void cluster_free(struct cluster *cluster);
 void cluster_set_members(struct cluster *cluster,
 			 const struct members *members);
 
-/* Whether all nodes that were met since the start can apply log commands of
- * that version. A node that cannot would stop at the first of them. */
-bool cluster_applies(const struct cluster *cluster, uint32_t command_version);
+/* The cluster's version (log/version.h), as far as this node has applied the
+ * log. Pass a read barrier before a lower version decides anything. */
+uint32_t cluster_version(const struct cluster *cluster);
 
-/* The same, and every other node has been met, or the format is in use already
- * (store/format.h). For commands that can be written in an older format until
- * then. */
-bool cluster_all_apply(const struct cluster *cluster, uint32_t command_version);
-
-/* True if that node is connected, and does not know this format. */
-bool cluster_is_older(const struct cluster *cluster, uint32_t node,
-		      uint32_t command_version);
+/* The newest format that this peer applies. 0: it is not connected. */
+uint32_t cluster_peer_format(const struct cluster *cluster, uint32_t node);
 
 /* May questions be sent to that node now? */
 bool cluster_is_connected(const struct cluster *cluster, uint32_t node);
@@ -110,8 +104,7 @@ RFS_MUST_USE enum rfs_err cluster_get(struct cluster *cluster, uint32_t node,
 				      uint64_t chunk, uint32_t bytes,
 				      cluster_get_done *done, void *ctx);
 
-/* The same for the image of its copy (store/rawcopy.h), also a damaged one. The
- * node must know COMMAND_VERSION_COPIES. */
+/* The same for the image of its copy (store/rawcopy.h), also a damaged one. */
 RFS_MUST_USE enum rfs_err cluster_get_image(struct cluster *cluster,
 					    uint32_t node, uint64_t chunk,
 					    uint32_t bytes,
@@ -147,12 +140,6 @@ RFS_MUST_USE enum rfs_err cluster_ask_digests(struct cluster *cluster,
 					      uint32_t node,
 					      cluster_report_done *done,
 					      void *ctx);
-
-/* All peers have said that they stage chunks. Until then a node may go back to
- * a release that cannot read bundles. */
-bool cluster_all_stage(const struct cluster *cluster);
-/* The same for wide bundles. */
-bool cluster_all_read_wide(const struct cluster *cluster);
 
 /* As staging_sync(), on a peer. A lost connection gives no bits. */
 #define CLUSTER_SYNC_MAX 64u

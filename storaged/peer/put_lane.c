@@ -34,7 +34,6 @@ struct put_lane {
 	struct ev_loop *loop;
 	struct link *link;
 	struct conn *conn;
-	bool chains;
 	bool has_gap; /* a message could not be queued */
 	struct pending ids;
 	struct pass *passes;
@@ -119,7 +118,7 @@ static void on_look(struct ev_loop *loop, struct ev_timer *timer, int events)
 		link_break(lane->link); /* frees the lane */
 	else if (!lane->passes)
 		ev_timer_stop(loop, timer);
-	else if (lane->chains)
+	else
 		judge_peer(lane);
 }
 
@@ -153,7 +152,6 @@ struct pass *put_lane_open(struct put_lane *lane, const struct put_chunk *chunk,
 			   put_news_taker *take, void *ctx)
 {
 	CHECK(route->count > 0 && route->nodes[0] == lane->link->node.id);
-	CHECK(lane->chains || route->count == 1);
 	if (conn_queued_bytes(lane->conn) > PUT_LANE_OWED_BYTES)
 		return NULL;
 	struct pass *pass = malloc(sizeof(*pass));
@@ -183,7 +181,6 @@ void put_lane_send(struct pass *pass, const struct loan *slice)
 	const struct put_chunk *chunk = pass->chunk;
 
 	CHECK(slice->data.bytes <= chunk->bytes - pass->sent_bytes);
-	CHECK(pass->lane->chains || slice->data.bytes == chunk->bytes);
 	message.id = pass->link.id;
 	message.offset = pass->sent_bytes;
 	message.data.data = (uint8_t *)slice->data.data;
@@ -210,11 +207,6 @@ void put_lane_cancel(struct pass *pass)
 	free_pass(pass);
 }
 
-bool put_lane_chains(const struct put_lane *lane)
-{
-	return lane->chains;
-}
-
 void put_lane_set_pace(struct put_lane *lane, uint64_t bytes_per_sec)
 {
 	lane->hop.pace_bytes_per_sec = bytes_per_sec;
@@ -226,13 +218,12 @@ int64_t put_lane_moved_ns(const struct put_lane *lane)
 }
 
 struct put_lane *put_lane_new(struct ev_loop *loop, struct link *link,
-			      struct conn *conn, bool chains)
+			      struct conn *conn)
 {
 	struct put_lane *lane = malloc(sizeof(*lane));
 
 	CHECK(lane != NULL);
-	*lane = (struct put_lane){
-		.loop = loop, .link = link, .conn = conn, .chains = chains};
+	*lane = (struct put_lane){.loop = loop, .link = link, .conn = conn};
 	ev_timer_init(&lane->look, on_look, LOOK_SEC, LOOK_SEC);
 	lane->look.data = lane;
 	return lane;

@@ -50,17 +50,15 @@ struct put_news {
 /* It must not open or cancel a pass. */
 typedef void put_news_taker(void *ctx, const struct put_news *news);
 
-/* For a ready link. chains: as in the peer's StoreHelloReply. */
+/* For a ready link. */
 struct put_lane *put_lane_new(struct ev_loop *loop, struct link *link,
-			      struct conn *conn, bool chains);
+			      struct conn *conn);
 /* Open passes end with CLOSED. The connection may be gone. Takes NULL. */
 void put_lane_free(struct put_lane *lane);
 
 void put_lane_take(struct put_lane *lane,
 		   const DistributedFs__ChunkPutDone *done);
 
-/* False: the peer takes only whole chunks, and passes none on. */
-bool put_lane_chains(const struct put_lane *lane);
 void put_lane_set_pace(struct put_lane *lane, uint64_t bytes_per_sec);
 /* When TCP has last delivered bulk data. */
 int64_t put_lane_moved_ns(const struct put_lane *lane);

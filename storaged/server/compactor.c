@@ -197,9 +197,7 @@ static enum waste_need allow(struct compactor *c)
 {
 	const enum waste_need least = c->leads ? least_need(c) : WASTE_NEEDS;
 
-	agenda_allow(
-		c->agenda, least,
-		cluster_all_apply(c->deps.cluster, COMMAND_VERSION_RELOCATE));
+	agenda_allow(c->agenda, least);
 	return least;
 }
 
@@ -438,8 +436,7 @@ void compactor_tick(struct compactor *c)
 	uint64_t term = 0;
 
 	c->leads = !c->stopped &&
-		   runtime_leader(deps->rt, &term) == runtime_self(deps->rt) &&
-		   cluster_all_apply(deps->cluster, COMMAND_VERSION_COMPACT);
+		   runtime_leader(deps->rt, &term) == runtime_self(deps->rt);
 	const bool is_limited = allow(c) >= WASTE_HOLLOW;
 
 	if (compactor_has_work(c) &&

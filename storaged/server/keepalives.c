@@ -8,7 +8,6 @@
 #include "storaged/core/command_fields.h"
 #include "storaged/core/query.h"
 #include "storaged/core/session/sessions_store.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/store/state.h"
 #include "storaged/time/pacer.h"
 
@@ -94,8 +93,7 @@ void keepalives_flush(struct keepalives *keepalives)
 	ev_timer_stop(keepalives->deps.rt->loop, &keepalives->timer);
 	for (uint32_t i = 0; i < group->count; i++)
 		break_silence(group->requests[i]->client);
-	if (group->count > 1 && cluster_all_apply(keepalives->deps.cluster,
-						  COMMAND_VERSION_KEEP_ALIVE))
+	if (group->count > 1)
 		submit_together(group);
 	else
 		submit_singly(group);
@@ -129,8 +127,7 @@ static int64_t wait_ns_of(struct keepalives *keepalives, uint64_t number,
 	struct session session;
 	struct kv kv;
 
-	if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_KEEP_ALIVE) ||
-	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return 0;
 	const bool is_known =
 		query_state(&kv, &state) == RFS_ERR_OK &&

@@ -18,7 +18,6 @@ struct keepalives;
 struct keepalives_deps {
 	const struct runtime *rt;
 	struct state *state;
-	struct cluster *cluster;
 	struct submit *submit;
 	submit_done *done; /* gets each request as its ctx */
 };

@@ -289,7 +289,7 @@ static void on_adopted(void *ctx, enum rfs_err err,
 	mutations->adopts_bounds = err == RFS_ERR_OK;
 }
 
-/* The bounded rules begin with the first change that finds all nodes ready. */
+/* The bounded rules begin with the first change. */
 static void adopt_bounds(struct mutations *mutations)
 {
 	static const struct command command = {.op = COMMAND_ADOPT_BOUNDS};
@@ -298,7 +298,6 @@ static void adopt_bounds(struct mutations *mutations)
 	struct kv kv;
 
 	if (mutations->adopts_bounds ||
-	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_BOUNDS) ||
 	    state_begin_read(deps->state, &kv) != RFS_ERR_OK)
 		return;
 	mutations->adopts_bounds = meta_load(&kv, &meta) == RFS_ERR_OK;
@@ -335,15 +334,11 @@ static void submit(struct request *request)
 		return;
 	if (command->seq > 0)
 		adopt_bounds(mutations);
-	command->prunes =
-		command->seq > 0 &&
-		cluster_all_apply(deps->cluster, COMMAND_VERSION_PRUNES);
-	if (cluster_all_apply(deps->cluster, COMMAND_VERSION_OVERDRAFT))
+	command->prunes = command->seq > 0;
+	if (cluster_version(deps->cluster) >= COMMAND_VERSION_OVERDRAFT)
 		command->flags |= convert_overdraft_flags(
 			request->message, command, is_local_root(request));
-	command->yields =
-		command->op == COMMAND_LEASE &&
-		cluster_all_apply(deps->cluster, COMMAND_VERSION_YIELDS);
+	command->yields = command->op == COMMAND_LEASE;
 	if (!dating_before(deps->dating, command, on_dated, request))
 		submit_command(deps->submit, command, on_submitted, request);
 }
@@ -511,12 +506,28 @@ static void write_content(struct request *request)
 	place_content(request);
 }
 
+/* False: the cluster's version has no such command. */
+static bool fit_version(const struct request *request)
+{
+	const uint32_t version = cluster_version(deps_of(request)->cluster);
+	struct command *command = request->command;
+
+	if (command->op == COMMAND_HOLD_WHOLE &&
+	    version < COMMAND_VERSION_CLAIMS)
+		command->op = COMMAND_HOLD_WALK;
+	return command_version(command) <= version;
+}
+
 static void perform(struct request *request)
 {
 	enum rfs_err err = space_for(deps_of(request)->space, request->command);
 
 	if (err != RFS_ERR_OK)
 		fail(request, err, NULL);
+	else if (!fit_version(request))
+		fail(request, RFS_ERR_NOTSUP,
+		     "the cluster's version is too old for this; see: raftfs "
+		     "status");
 	else if (has_flag(request, STORED))
 		name_stored(request);
 	else if (convert_has_content(request->message))
@@ -591,10 +602,6 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	if (err == RFS_ERR_NOT_OWNER &&
 	    command_closes_session(request->command->op))
 		err = RFS_ERR_NO_SESSION;
-	/* A node of an earlier version would stop at a command with a user.
-	 * Until all can apply one, the look above decides alone. */
-	if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_USER))
-		request->command->user = (struct command_user){.uid = 0};
 	if (err != RFS_ERR_OK)
 		fail(request, err, NULL);
 	else
@@ -635,11 +642,10 @@ static bool drops_privileges(const struct request *request)
 	       (request->who.uid != 0 || request->message->uid != 0);
 }
 
-/* The newest form of HOLD_LEASED that the client and all nodes know. */
+/* The newest form of HOLD_LEASED that the client knows. */
 static void choose_hold(const struct request *request)
 {
 	const DistributedFs__FileRequest *asked = request->message;
-	const struct mutation_deps *deps = deps_of(request);
 	struct command *command = request->command;
 	const struct command_reach reach = {
 		.levels = asked->hold_levels,
@@ -647,23 +653,15 @@ static void choose_hold(const struct request *request)
 		.root = request->client->remote ? request->root : INODE_ROOT,
 	};
 
-	if (!asked->reserves ||
-	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_RESERVE))
+	if (!asked->reserves)
 		return;
 	command->op = COMMAND_HOLD_RESERVING;
-	if (!asked->lapses ||
-	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_LAPSES))
+	if (!asked->lapses)
 		return;
 	command->op = COMMAND_HOLD_LAPSING;
-	if (reach.names_max == 0 ||
-	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_TREES))
+	if (reach.names_max == 0)
 		return;
-	command->op = cluster_all_apply(deps->cluster, COMMAND_VERSION_WALKS)
-			      ? COMMAND_HOLD_WALK
-			      : COMMAND_HOLD_TREE;
-	if (asked->stops &&
-	    cluster_all_apply(deps->cluster, COMMAND_VERSION_CLAIMS))
-		command->op = COMMAND_HOLD_WHOLE;
+	command->op = asked->stops ? COMMAND_HOLD_WHOLE : COMMAND_HOLD_WALK;
 	command->user = request->who;
 	command_set_reach(command, reach);
 }
@@ -678,10 +676,7 @@ static enum rfs_err may_hold(const struct request *request)
 		command->op = COMMAND_HOLD_UNUSED;
 	if (is_remote && command->op == COMMAND_BATCH)
 		command->flags |= COMMAND_HOLD_REMOTE;
-	if ((request->who.uid != 0 && !is_remote) ||
-	    !cluster_all_apply(deps_of(request)->cluster,
-			       MAX(is_remote ? COMMAND_VERSION_REMOTE : 0,
-				   command_version(command))))
+	if (request->who.uid != 0 && !is_remote)
 		return RFS_ERR_NOTSUP;
 	return lacks_room(deps_of(request)) &&
 			       request->command->op != COMMAND_BATCH
@@ -693,10 +688,7 @@ static enum rfs_err may_hold(const struct request *request)
  * writer. */
 static enum rfs_err may_lease(const struct request *request)
 {
-	return (request->who.uid == 0 || request->client->remote) &&
-			       cluster_all_apply(
-				       deps_of(request)->cluster,
-				       command_version(request->command))
+	return request->who.uid == 0 || request->client->remote
 		       ? RFS_ERR_OK
 		       : RFS_ERR_NOTSUP;
 }
@@ -726,15 +718,7 @@ static enum rfs_err make_command(struct request *request)
 
 		if (drops_privileges(request))
 			command->flags |= COMMAND_KILLPRIV;
-		if (err == RFS_ERR_OK &&
-		    op_since(command->op) >= COMMAND_VERSION_LOCKS &&
-		    !cluster_all_apply(deps->cluster, COMMAND_VERSION_LOCKS))
-			return RFS_ERR_NOTSUP;
-		if (cluster_all_apply(deps->cluster,
-				      COMMAND_VERSION_LINUX_LOCKS))
-			command->linux_locks = command->op == COMMAND_LOCK;
-		else if (err == RFS_ERR_OK && command->op == COMMAND_LOCK_RESET)
-			return RFS_ERR_NOTSUP;
+		command->linux_locks = command->op == COMMAND_LOCK;
 		/* A remote client is one owner, whichever user it names. */
 		if (command->op == COMMAND_UNDO_POINT)
 			command->target = request->client->who.uid;
@@ -745,48 +729,22 @@ static enum rfs_err make_command(struct request *request)
 		if (err == RFS_ERR_OK &&
 		    op_class(command->op) == OP_CLASS_LEASE)
 			return may_lease(request);
-		if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_ACL)) {
-			command->masked = 0;
-			if (err == RFS_ERR_OK &&
-			    command_version(command) >= COMMAND_VERSION_ACL)
-				return RFS_ERR_NOTSUP;
-		}
-		if (err == RFS_ERR_OK &&
-		    op_class(command->op) == OP_CLASS_HISTORY &&
-		    !cluster_all_apply(deps->cluster, COMMAND_VERSION_HISTORY))
-			return RFS_ERR_NOTSUP;
-		if (command->op == COMMAND_ACCESSED &&
-		    command_has_read_times(command->data) &&
-		    !cluster_all_apply(deps->cluster,
-				       COMMAND_VERSION_READ_TIMES))
-			return RFS_ERR_NOTSUP;
-		if (op_since(command->op) >= COMMAND_VERSION_RANGES &&
-		    !cluster_all_apply(deps->cluster, op_since(command->op)))
-			return RFS_ERR_NOTSUP;
-		if (command->op == COMMAND_CLOSE_SESSION &&
-		    cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
+		if (command->op == COMMAND_CLOSE_SESSION)
 			command->op = COMMAND_END_SESSION;
-		command->depth_limited =
-			command->op == COMMAND_RENAME &&
-			cluster_all_apply(deps->cluster, COMMAND_VERSION_DEPTH);
+		command->depth_limited = command->op == COMMAND_RENAME;
 		if (command_has_seq(command->op) && !acts_as_root(request)) {
 			command->user = request->who;
 			command->user.writes = ticketing_is_writer(
 				deps->ticketing, &command->user, asked);
 		}
 		/* For other users both changes are checked one by one. */
-		if (command->op == COMMAND_WRITE_SET &&
-		    (request->who.uid != 0 ||
-		     !cluster_all_apply(deps->cluster,
-					COMMAND_VERSION_WRITE_SET)))
+		if (command->op == COMMAND_WRITE_SET && request->who.uid != 0)
 			return RFS_ERR_INVALID;
 		return err;
 	}
 	memset(command, 0, sizeof(*command));
 	command->op = COMMAND_OPEN_SESSION;
-	if ((asked->flags &
-	     DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES) &&
-	    cluster_applies(deps->cluster, COMMAND_VERSION_KEEPERS))
+	if (asked->flags & DISTRIBUTED_FS__SESSION_FLAG__SESSION_KEEPS_FILES)
 		command->op = COMMAND_OPEN_KEEPER;
 	command->node = runtime_self(deps->rt);
 	command->lease_ns =
@@ -804,8 +762,7 @@ static enum rfs_err attach_note(struct request *request)
 	const enum command_op op = request->command->op;
 	struct kv kv;
 
-	if (!op_has(op, OP_NOTED) || note->len > COMMAND_NOTE_MAX_BYTES ||
-	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_NOTES))
+	if (!op_has(op, OP_NOTED) || note->len > COMMAND_NOTE_MAX_BYTES)
 		return RFS_ERR_OK;
 	if (op_class(op) != OP_CLASS_SESSION) {
 		request->command->note = (struct bytes){note->data, note->len};
@@ -826,19 +783,31 @@ static bool would_change_past(const DistributedFs__FileRequest *asked)
 		asked->op != DISTRIBUTED_FS__FILE_OP__OP_COPY);
 }
 
-static read_barrier_done on_caught_up;
-
-/* A state that lags may not show a format that the cluster uses already. A
- * mount that believed such a refusal would grant locks by itself (F16). */
-static void start_command(struct request *request, bool is_fresh)
+/* A state that lags may show an older version than the cluster has. */
+static bool wants_newer_version(const struct request *request)
 {
+	const struct command *command = request->command;
+	const uint32_t wanted =
+		convert_overdraft_flags(request->message, command, true)
+			? COMMAND_VERSION_OVERDRAFT
+			: command_version(command);
+
+	return wanted > cluster_version(deps_of(request)->cluster);
+}
+
+static void on_version_known(void *ctx, enum rfs_err err)
+{
+	if (err != RFS_ERR_OK)
+		fail(ctx, err, NULL);
+	else
+		perform_as_root(ctx);
+}
+
+static void start_command(struct request *request)
+{
+	struct read_barrier *barrier = deps_of(request)->read_barrier;
 	enum rfs_err err = make_command(request);
 
-	if (err == RFS_ERR_NOTSUP && !is_fresh) {
-		read_barrier_pass(deps_of(request)->read_barrier, NULL, 0,
-				  on_caught_up, request);
-		return;
-	}
 	if (err == RFS_ERR_OK)
 		err = attach_note(request);
 	if (err == RFS_ERR_OK && convert_has_content(request->message) &&
@@ -848,12 +817,7 @@ static void start_command(struct request *request, bool is_fresh)
 	    space_refuses_metadata(deps_of(request)->space, request->command))
 		err = RFS_ERR_NOSPC;
 	if (err != RFS_ERR_OK) {
-		fail(request, err,
-		     err == RFS_ERR_NOTSUP
-			     ? "a node is down or runs an earlier release: "
-			       "this "
-			       "works once this node has met all others"
-			     : NULL);
+		fail(request, err, NULL);
 		return;
 	}
 	/* It names inodes without a ticket. */
@@ -861,23 +825,17 @@ static void start_command(struct request *request, bool is_fresh)
 		fail(request, RFS_ERR_PERM, NULL);
 		return;
 	}
-	/* Opening a session needs no state. */
+	/* Opening a session needs no state. The entry will renew the lease. */
 	if (command_opens_session(request->command->op))
 		perform(request);
-	else if (is_local_root(request) &&
-		 request->command->op != COMMAND_FALLOCATE)
-		perform_as_root(request);
-	else /* its own entry will renew the lease */
-		read_barrier_pass_patiently(deps_of(request)->read_barrier,
-					    NULL, on_fresh, request);
-}
-
-static void on_caught_up(void *ctx, enum rfs_err err)
-{
-	if (err != RFS_ERR_OK)
-		fail(ctx, err, NULL);
+	else if (!is_local_root(request) ||
+		 request->command->op == COMMAND_FALLOCATE)
+		read_barrier_pass_patiently(barrier, NULL, on_fresh, request);
+	else if (wants_newer_version(request))
+		read_barrier_pass_patiently(barrier, NULL, on_version_known,
+					    request);
 	else
-		start_command(ctx, true);
+		perform_as_root(request);
 }
 
 void mutation_start(struct mutations *mutations, struct request *request)
@@ -893,7 +851,7 @@ void mutation_start(struct mutations *mutations, struct request *request)
 	}
 	request->command = malloc(sizeof(*request->command));
 	CHECK(request->command != NULL);
-	start_command(request, false);
+	start_command(request);
 }
 
 static void await_streams(void *ctx, enum rfs_err err)
@@ -914,7 +872,8 @@ void mutations_await_streams(struct mutations *mutations,
 			     struct request *request)
 {
 	request->owner = mutations;
-	if (is_local_root(request))
+	if (is_local_root(request) &&
+	    cluster_version(mutations->deps.cluster) == COMMAND_VERSION)
 		await_streams(request, RFS_ERR_OK);
 	else
 		read_barrier_pass_patiently(mutations->deps.read_barrier, NULL,
@@ -931,7 +890,6 @@ struct mutations *mutations_new(const struct mutation_deps *deps)
 	mutations->keepalives = keepalives_new(&(struct keepalives_deps){
 		.rt = deps->rt,
 		.state = deps->state,
-		.cluster = deps->cluster,
 		.submit = deps->submit,
 		.done = on_submitted,
 	});

@@ -4,7 +4,6 @@
 #include "proto/quota_request.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/request/remote.h"
-#include "storaged/peer/cluster.h"
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/deferred.h"
 #include "storaged/log/submit.h"
@@ -59,16 +58,6 @@ void quotas_set(const struct quotas_deps *deps, struct request *request)
 	else if (command.target == 0)
 		request_fail(request, RFS_ERR_INVALID,
 			     "root cannot have a quota");
-	else if (!cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA))
-		request_fail(request, RFS_ERR_NOTSUP,
-			     "a node is down or runs an earlier release: "
-			     "quotas can be set once this node has met all "
-			     "others");
-	else if ((command.flags & COMMAND_QUOTA_KEEP) &&
-		 !cluster_all_apply(deps->cluster, COMMAND_VERSION_QUOTA_KEEP))
-		request_fail(request, RFS_ERR_NOTSUP,
-			     "a node is down or runs a release before 0.9.0, "
-			     "so no limit can be kept: give both");
 	else
 		submit_command(deps->submit, &command, on_set, request);
 }

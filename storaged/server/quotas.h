@@ -9,7 +9,6 @@
 #include "storaged/request/request.h"
 
 struct quotas_deps {
-	struct cluster *cluster;
 	struct submit *submit;
 };
 

@@ -6,7 +6,6 @@
 #include "common/os/log.h"
 #include "storaged/core/command_fields.h"
 #include "storaged/log/submit.h"
-#include "storaged/peer/cluster.h"
 
 static void on_applied(void *ctx, enum rfs_err err,
 		       const struct machine_result *result)
@@ -46,11 +45,6 @@ void session_orders_start(const struct session_orders_deps *deps,
 		request_fail(request, RFS_ERR_PERM, "only root ends sessions");
 	else if (command_check(&command) != RFS_ERR_OK)
 		request_fail(request, RFS_ERR_INVALID, NULL);
-	else if (command.op != COMMAND_NOOP &&
-		 !cluster_all_apply(deps->cluster, COMMAND_VERSION_NOTES))
-		request_fail(request, RFS_ERR_NOTSUP,
-			     "a node runs a release before 0.15, or has been "
-			     "down since the upgrade; see `raftfs status`");
 	else
 		submit_command(deps->submit, &command, on_applied, request);
 }

@@ -6,7 +6,6 @@
 #include "storaged/request/request.h"
 
 struct session_orders_deps {
-	struct cluster *cluster;
 	struct submit *submit;
 };
 

@@ -86,7 +86,7 @@ struct party {
 	uint32_t label_uid; /* of a user on a node who is not root; else 0 */
 };
 
-/* A session has no profile while a node runs an earlier release. */
+/* A session that an earlier release has opened may have no profile. */
 static void read_label(const struct page *page, struct party *party,
 		       uint32_t node)
 {

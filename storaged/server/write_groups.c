@@ -138,11 +138,9 @@ void write_groups_offer(struct write_groups *groups, struct request *request)
 {
 	const uint32_t width = request->message->stream_width;
 
-	if (groups->has_stopped ||
-	    !(request->message->may_wait ||
-	      has_file(groups->waiting, request) ||
-	      has_file(groups->syncing, request)) ||
-	    !cluster_all_stage(groups->deps.cluster))
+	if (groups->has_stopped || !(request->message->may_wait ||
+				     has_file(groups->waiting, request) ||
+				     has_file(groups->syncing, request)))
 		return;
 	request->streamed = malloc(sizeof(*request->streamed));
 	CHECK(request->streamed != NULL);

@@ -18,6 +18,7 @@
 #include "storaged/log/applier.h"
 #include "storaged/log/checkpoint.h"
 #include "storaged/copies/damaged.h"
+#include "storaged/log/version.h"
 #include "storaged/objects/objects_control.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/server/compactor.h"
@@ -52,6 +53,7 @@ static uint8_t digest[HASH_BYTES];
 
 static void fill_peers(const struct control_peers *peers)
 {
+	version_report(peers->version, &status);
 	status.peers_connected = connected;
 	for (uint32_t i = 0; i < peers->members->count; i++) {
 		uint32_t id = peers->members->list[i].node.id;

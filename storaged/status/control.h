@@ -41,6 +41,7 @@ struct control_clients {
 struct control_peers {
 	const struct members *members;
 	const struct cluster *cluster;
+	const struct version *version;
 	struct reports *reports;
 };
 

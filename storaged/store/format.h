@@ -1,8 +1,7 @@
 /* The newest format of log commands that was ever applied here.
  *
- * A command of a new format is proposed only when every node can apply it. Once
- * one was committed, that stays true: a node that cannot apply it stops there.
- * So this number allows a format also while some nodes are away.
+ * It gives the cluster's version (log/version.h). A node that cannot apply a
+ * command stops there.
  *
  * A record of the host (KV_HOST_PREFIX), in the transaction of the entry.
  */
@@ -14,6 +13,9 @@
 #include "storaged/core/record/kv.h"
 
 #define FORMAT_KEY 0xfe
+
+/* All nodes apply this format: it is that of RAFTFS_OLDEST_PEER. */
+#define FORMAT_OLDEST 26u
 
 /* 0: none is recorded. */
 uint32_t format_load(struct kv *kv);

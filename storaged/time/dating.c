@@ -4,7 +4,6 @@
 
 #include <stdlib.h>
 
-#include "storaged/peer/cluster.h"
 #include "storaged/core/record/meta.h"
 #include "storaged/store/state.h"
 
@@ -20,12 +19,10 @@ static const struct command keep_quotas = {.op = COMMAND_KEEP_QUOTAS};
 static const struct command *due_command(struct dating *dating,
 					 bool makes_moment)
 {
-	struct cluster *cluster = dating->deps.cluster;
 	struct meta meta;
 	struct kv kv;
 
-	if (!cluster_all_apply(cluster, COMMAND_VERSION_DATED) ||
-	    state_begin_read(dating->deps.state, &kv) != RFS_ERR_OK)
+	if (state_begin_read(dating->deps.state, &kv) != RFS_ERR_OK)
 		return NULL;
 	enum rfs_err err = meta_load(&kv, &meta);
 
@@ -33,8 +30,7 @@ static const struct command *due_command(struct dating *dating,
 	if (err != RFS_ERR_OK)
 		return NULL;
 	if (!meta.keeps_quotas && meta.quota_count > 0 &&
-	    (makes_moment || meta.history.moment_count > 0) &&
-	    cluster_all_apply(cluster, COMMAND_VERSION_PAST_QUOTAS))
+	    (makes_moment || meta.history.moment_count > 0))
 		return &keep_quotas;
 	return !meta.history.era_ns && (makes_moment || meta.history.window_ns)
 		       ? &date_moments

@@ -1,5 +1,5 @@
-/* Proposes COMMAND_DATE_MOMENTS or COMMAND_KEEP_QUOTAS once all nodes can apply
- * it, and a moment needs it. */
+/* Proposes COMMAND_DATE_MOMENTS or COMMAND_KEEP_QUOTAS when a moment needs it.
+ */
 #ifndef RAFTFS_STORAGED_TIME_DATING_H
 #define RAFTFS_STORAGED_TIME_DATING_H
 
@@ -11,7 +11,6 @@ struct dating;
 
 struct dating_deps {
 	struct state *state;
-	struct cluster *cluster;
 	struct submit *submit;
 };
 

@@ -29,9 +29,7 @@
 #define UNDO_NS (60 * NS_PER_SEC)
 /* The references get this long to answer before a wall clock stands in. */
 #define REFERENCE_PATIENCE_NS (20 * NS_PER_SEC)
-/* Other nodes may lack UTC for this long after this node got it. */
-#define UTC_SPREADS_NS	 (60 * NS_PER_SEC)
-#define READABLE_EVERY_S 0.002
+#define READABLE_EVERY_S      0.002
 
 /* A voter that hangs keeps its place, and gets no further question. */
 struct question {
@@ -46,8 +44,6 @@ struct wallclocks {
 	bool set_back;
 	int64_t started_raw_ns;
 	bool had_utc;
-	int64_t lacked_utc_raw_ns; /* the last reading without UTC, or the start
-				    */
 	bool proposing;
 	bool unsure; /* the last order may still be on its way into the log */
 	struct wallsteer steer;
@@ -163,7 +159,6 @@ static int64_t vote_by_reference_ns(struct wallclocks *clocks,
 		clocks->had_utc = true;
 		return utc.low_ns + (utc.high_ns - utc.low_ns) / 2;
 	}
-	clocks->lacked_utc_raw_ns = raw_ns;
 	if (clocks->had_utc ||
 	    raw_ns - clocks->started_raw_ns < REFERENCE_PATIENCE_NS ||
 	    is_near_file_time(&clocks->deps, known, wall_ns, FILETIME_WRONG_NS))
@@ -254,18 +249,7 @@ static int64_t known_until_ns(struct wallclocks *clocks,
 	return now.ts_ns;
 }
 
-/* A leader of an earlier release promises nothing, but makes no line either. */
-static bool is_led_by_older(const struct wallclocks_deps *deps, uint64_t epoch)
-{
-	uint64_t term = 0;
-	const uint32_t leader = runtime_leader(deps->rt, &term);
-
-	return leader != 0 && term == epoch &&
-	       cluster_is_older(deps->cluster, leader, COMMAND_VERSION_STEER);
-}
-
-/* Without a line, clock pages show the stamps, as those of earlier releases do.
- */
+/* Without a line, clock pages show the stamps. */
 static void promise(struct wallclocks *clocks, const struct query_state *state)
 {
 	struct shiftline_promise promise = {
@@ -275,9 +259,6 @@ static void promise(struct wallclocks *clocks, const struct query_state *state)
 		.line = state->filetime.line,
 	};
 
-	if (promise.line.serial == 0 &&
-	    is_led_by_older(&clocks->deps, state->epoch))
-		promise.until_ts_ns = INT64_MAX;
 	if (*clocks->deps.shift)
 		shiftpage_write(*clocks->deps.shift, &promise);
 }
@@ -317,30 +298,6 @@ static void tell_step(int64_t by_ns)
 		   (double)by_ns / 1e9);
 }
 
-/* Some node may be of an earlier release. */
-static void decide_target(struct wallclocks *clocks, const struct present *now)
-{
-	const struct round *round = &clocks->round;
-	int64_t target_ns;
-	const enum wallvote_verdict verdict =
-		wallvote_decide(round->votes, round->vote_count,
-				round->voter_count, now->time, &target_ns);
-
-	if (verdict == WALLVOTE_STAY || !filetime_is_shift(target_ns))
-		return;
-	const int64_t by_ns = target_ns - now->time.shift_ns;
-	struct command command = {
-		.op = COMMAND_SHIFT_TIME,
-		.flags = verdict == WALLVOTE_STEP_BACK ? COMMAND_STEP_BACK : 0,
-	};
-
-	command_set_time_epoch(&command, now->epoch);
-	command_set_time_shift_ns(&command, target_ns);
-	if (verdict == WALLVOTE_STEP_BACK || by_ns > FILETIME_STEP_NS)
-		tell_step(by_ns);
-	propose(clocks, &command);
-}
-
 static void propose_order(struct wallclocks *clocks, const struct present *now,
 			  const struct filetime_order *order)
 {
@@ -355,32 +312,14 @@ static void propose_order(struct wallclocks *clocks, const struct present *now,
 	propose(clocks, &command);
 }
 
-/* A node without UTC shows the shift, and relies on a promise. Without
- * turns, orders are announced until the last such promise has ended. */
-static bool all_show_utc(const struct wallclocks *clocks,
-			 const struct present *now)
-{
-	return has_reference(clocks->deps.rt) &&
-	       now->raw_ns - clocks->lacked_utc_raw_ns >
-		       UTC_SPREADS_NS + SHIFTLINE_LEAD_NS;
-}
-
-static bool may_turn(const struct wallclocks *clocks)
-{
-	return cluster_all_apply(clocks->deps.cluster, COMMAND_VERSION_TURN);
-}
-
 static void decide_order(struct wallclocks *clocks, const struct present *now)
 {
-	const bool turns = may_turn(clocks);
 	const struct wallsteer_round round = {
 		.votes = clocks->round.votes,
 		.count = clocks->round.vote_count,
 		.voter_count = clocks->round.voter_count,
 		.ts_ns = clocks->round.began_ts_ns,
-		.of_reference = turns ? clocks->round.own_bound_ns > 0
-				      : all_show_utc(clocks, now),
-		.may_turn = turns,
+		.of_reference = clocks->round.own_bound_ns > 0,
 		.own = clocks->round.votes[0].shift,
 		.own_bound_ns = clocks->round.own_bound_ns,
 		.floor_ns = now->raw_ns - clocks->later_raw_ns < UNDO_NS
@@ -400,8 +339,7 @@ static void adopt_shift(struct wallclocks *clocks, const struct present *now)
 	const struct filetime *time = &now->time;
 
 	if (!clocks->proposing && time->line.serial == 0 &&
-	    (time->shift_ns != 0 || time->target_ns != 0) &&
-	    cluster_all_apply(clocks->deps.cluster, COMMAND_VERSION_STEER))
+	    (time->shift_ns != 0 || time->target_ns != 0))
 		propose_order(clocks, now,
 			      &(struct filetime_order){.move = FILETIME_BEND});
 }
@@ -421,12 +359,8 @@ static void decide(struct wallclocks *clocks)
 		clocks->measured_ts_ns = round->began_ts_ns;
 		clocks->measured = most;
 	}
-	if (round->spent)
-		return;
-	if (cluster_all_apply(clocks->deps.cluster, COMMAND_VERSION_STEER))
+	if (!round->spent)
 		decide_order(clocks, &now);
-	else
-		decide_target(clocks, &now);
 }
 
 /* The clock was read between the beginning of the round and now. */
@@ -520,8 +454,7 @@ static void take_over(struct wallclocks *clocks, const struct present *now)
 	clocks->lacked_pace = clocks->pace.error_ppb == 0 && ppb == 0;
 	clocks->steer = (struct wallsteer){0};
 	set_gap(clocks, ROUND_SOONEST_NS);
-	if (may_turn(clocks) &&
-	    wallsteer_take_over(&clocks->pace, &now->time.line, &order))
+	if (wallsteer_take_over(&clocks->pace, &now->time.line, &order))
 		propose_order(clocks, now, &order);
 }
 
@@ -604,8 +537,7 @@ void wallclocks_tick(struct wallclocks *clocks)
 	note_pace(clocks, &state);
 	const int64_t wall_ns = read_wall_ns(clocks, &state);
 
-	if (!present_of(deps->rt, &state, &now) ||
-	    !cluster_all_apply(deps->cluster, COMMAND_VERSION_FILETIME))
+	if (!present_of(deps->rt, &state, &now))
 		return;
 	/* An entry that comes after the order settles its fate. */
 	if (clocks->unsure && !clocks->proposing)
@@ -717,7 +649,6 @@ struct wallclocks *wallclocks_new(const struct wallclocks_deps *deps)
 		return NULL;
 	clocks->deps = *deps;
 	clocks->started_raw_ns = clock_raw_ns();
-	clocks->lacked_utc_raw_ns = clocks->started_raw_ns;
 	clocks->found_ns = INT64_MAX;
 	if (read_state(deps, &state)) {
 		clocks->found_epoch = state.epoch;

@@ -25,7 +25,7 @@ MUTANTS = {
     'copies-removal-unjudged': (COPY_COUNT, '&& j.removal.short_count == 0;', ';'),
     'copies-promoted-empty': (BACKFILL, 'b->whole && bad_chunks_is_complete', 'true || bad_chunks_is_complete'),
     # E5: copies that agree correct nothing.
-    'copies-no-rehash': (SALVAGE, 'if (s->deps->has_stopped ||', 'if (s->deps ||'),
+    'copies-no-rehash': (SALVAGE, '}}; if (s->deps->has_stopped)', '}}; if (s->deps)'),
     # E8: the status does not show bad copies.
     'copies-status-silent': (BAD_CHUNKS_COLLECT, 'status->bad = own->bad.count;', ''),
     # E9: one lost chunk keeps every learner from voting.

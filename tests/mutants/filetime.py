@@ -44,7 +44,7 @@ for test, table in {
     },
     'storaged/core/time/wallsteer_test': {
         'filetime-floor': (STEER, '> round->floor_ns', '> 0'),
-        'filetime-turn': (STEER, 'round->may_turn && needs_turn', 'false && needs_turn'),
+        'filetime-turn': (STEER, 'if (needs_turn', 'if (false && needs_turn'),
         'filetime-own': (STEER, 'return interval_is_empty(both) ?', 'return interval_is_empty(both) && false ?'),
         'filetime-rate': (STEER, 'steer->count < 3', 'steer->count < 3000000'),
     },

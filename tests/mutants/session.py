@@ -33,7 +33,6 @@ MUTANTS = {
     'session-fence': (EXCHANGE, 'call->fence = fences_get(fences, call->request.ino);', ';'),
     'session-fence-name': (EXCHANGE, 'is_shut(fences, call, event->ino))', 'false)'),
     # Refusals and waiting.
-    'session-lagging-node': ('storaged/server/mutation.c', 'err == RFS_ERR_NOTSUP && !is_fresh', 'false'),
     'lockcall-ticket': (LOCKCALL,
                         'request_set_lock_ticket(&call->request, lockcall->lock.ticket);', ';'),
     'lockcall-session': (LOCKCALL, 'if (in_use != lockcall->session)', 'if (false)'),
@@ -85,7 +84,6 @@ ASKED |= {
     'keepalive-refused': 'storaged/server/keepalives_test',
     'keepalive-renews': 'storaged/server/keepalives_test',
     'session-busy-copy': 'storaged/loop_test',
-    'session-lagging-node': 'storaged/server/mutation_test',
 }
 ASKED |= dict.fromkeys(['session-life-longer', 'session-life-least', 'session-life-grace'], 'storaged/time/grace_test')
 # The simulator does not end without this rule.

@@ -8,7 +8,7 @@ SIMULATED = {
     'e15-fetch-deadline': ('storaged/data/fetch.c', 'if (follow_progress(job)) return;', ''),
     'e15-whole-chunks-only': (CLUSTER, 'flow_window_moved(&lane->window, now_ns);', '(void)now_ns;'),
     'e15-stays-with-slow': ('storaged/data/fetch.c', 'wait_ns / FAR_QUICKER', '0'),
-    'e16-one-connection': (CLUSTER, 'if (reply->lanes)', 'if (false)'),
+    'e16-one-connection': (CLUSTER, 'link_open_lanes(&peer->link, LANE_COUNT);', ''),
 }
 TESTED = {
     'e15-never-shrinks': (WINDOW, 'if (took_ns <= delay_ns)', 'if (true)'),

@@ -23,8 +23,8 @@ CLUSTER = {
                             'cluster != 0 && cluster != cluster_of(watches, request))',
                             'false)'),
     'watch-unnamed-cluster': ('storaged/notify/watches.c',
-                              'COMMAND_VERSION_SECRET)) return RFS_ERR_BUSY;',
-                              'COMMAND_VERSION_SECRET)) return RFS_ERR_OK;'),
+                              'can_sign(deps->ticketing)) return RFS_ERR_BUSY;',
+                              'can_sign(deps->ticketing)) return RFS_ERR_OK;'),
 }
 
 MUTANTS = JOURNAL | SIGHT | CLUSTER

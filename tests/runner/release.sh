@@ -41,11 +41,12 @@ target soak-asan soak-asan SEED="${seeds%% *}" MINUTES=10
 wait
 mapfile -t names < <(system_tests release)
 start_system_tests "${names[@]}"
+kind=old_nodes
 for commit in $(releases); do
-	tally "upgrade-$commit" env EARLIER="$commit" bash tests/system/install/upgrade_test.sh
+	[ "$commit" != "$OLDEST_PEER" ] || kind=upgrade
+	tally "upgrade-$commit" env EARLIER="$commit" bash "tests/system/install/${kind}_test.sh"
 done
-# The first release has no packages.
-for commit in $(releases | sed '1d; $d'); do
+for commit in $(releases | sed "1,/$OLDEST_PEER/d"); do
 	target "hosts-$commit" check-hosts EARLIER="$commit" PARTS='build upgrade'
 done
 verdict && rm "$RESUME/soak-seeds"

@@ -104,7 +104,7 @@ void packet_request(uint8_t packet[TIMEPACKET_BYTES],
 	request.last_nonce = last_nonce;
 	request.last_elapsed_ns = last_elapsed_ns;
 	request.follow_up = follow_up;
-	request.layered = true;
+	request.layered = true; /* releases up to 0.16.0 read it */
 	request.warns = warns;
 	fill(packet, head, &request.base);
 }
@@ -168,7 +168,6 @@ enum rfs_err packet_parse_request(const uint8_t *packet,
 	if (request == NULL)
 		return RFS_ERR_INVALID;
 	flags->follow_up = request->follow_up;
-	flags->layered = request->layered;
 	flags->warns = request->warns;
 	flags->unsynced = request->client_time == 0;
 	distributed_fs__time_request__free_unpacked(request, NULL);

@@ -14,7 +14,7 @@
 
 /* See TimeRequest. */
 struct packet_flags {
-	bool follow_up, layered, warns, unsynced;
+	bool follow_up, warns, unsynced;
 };
 
 /* Write header and request into packet; padded, not sealed. */

@@ -303,23 +303,8 @@ static void remember_served(struct peer_link *link, uint64_t nonce,
 	};
 }
 
-/* A node before 0.9.0 with a reference knows no other clock than UTC. */
-static void tell_utc(const struct peers_host *host, bool layered,
-		     struct packet_answer *answer)
-{
-	if (host->utc == NULL)
-		return;
-	answer->has_utc = layered;
-	answer->utc = *host->utc(host->ctx);
-	if (layered)
-		return;
-	answer->clock = answer->utc;
-	answer->hears = 0;
-}
-
 static void send_reply(struct peer_link *link,
-		       const struct timepacket_head *request, int64_t t2_ns,
-		       bool layered)
+		       const struct timepacket_head *request, int64_t t2_ns)
 {
 	uint8_t packet[TIMEPACKET_BYTES];
 	struct timepacket_head head =
@@ -339,7 +324,9 @@ static void send_reply(struct peer_link *link,
 	link->answered_nonce = request->nonce;
 	link->answered_departed_ns = 0;
 	tell_asked(link, &answer);
-	tell_utc(host, layered, &answer);
+	answer.has_utc = host->utc != NULL;
+	if (answer.has_utc)
+		answer.utc = *host->utc(host->ctx);
 
 	answer.t3_ns = clock_raw_ns();
 	link->answered_t3_ns = answer.t3_ns;
@@ -418,7 +405,7 @@ static void on_request(struct peer_link *link,
 	if (peers->host.asked_by != NULL)
 		peers->host.asked_by(peers->host.ctx, link->id, flags.unsynced);
 	link->owes_follow_up = flags.follow_up;
-	send_reply(link, head, t2_ns, flags.layered);
+	send_reply(link, head, t2_ns);
 	if (flags.warns && peers->host.warned_by != NULL)
 		peers->host.warned_by(peers->host.ctx, link->id);
 }

@@ -377,8 +377,8 @@ static const char *why_not(const struct tiers *tiers,
 	if (source->refusal != NULL)
 		return source->refusal;
 	if (c->missed > 0 && c->offer.tier == 0 && c->rtt_ns == 0)
-		return "has never answered: it is down, has another name, "
-		       "address or cluster id, or is older than release 0.4.0";
+		return "has never answered: it is down, or has another name, "
+		       "address or cluster id";
 	return follower_why_not(&tiers->follower, c, clock_raw_ns());
 }
 

@@ -68,20 +68,6 @@ static enum rfs_err ask_any(const struct collect_nodes *nodes,
 	return err;
 }
 
-/* An older storaged takes any request for one of its status. Returns the
- * release that the request needs then, else NULL. */
-static const char *needed_release(const DistributedFs__ControlRequest *request,
-				  const DistributedFs__ControlReply *reply)
-{
-	if (reply->storage == NULL)
-		return NULL;
-	if (request->enroll != NULL)
-		return "0.6.0";
-	if (request->copies != NULL)
-		return "0.8.0";
-	return reply->storage->objects == NULL ? "0.7.0" : NULL;
-}
-
 static bool lacks_answer(const DistributedFs__ControlRequest *request,
 			 const DistributedFs__ControlReply *reply)
 {
@@ -89,6 +75,8 @@ static bool lacks_answer(const DistributedFs__ControlRequest *request,
 		return reply->damaged == NULL;
 	if (request->copies != NULL)
 		return reply->copies == NULL;
+	if (reply->storage != NULL && reply->storage->objects == NULL)
+		return true;
 	return request->enroll != NULL && reply->enroll == NULL;
 }
 
@@ -116,17 +104,8 @@ int ask_storaged(struct cli *cli, const char *what,
 				  "status");
 		return CLI_UNREACHABLE;
 	}
-	const char *release = needed_release(request, *reply);
-
-	if (release != NULL) {
-		fprintf(stderr,
-			"raftfs: %s: this node runs a release before %s; "
-			"upgrade or restart it\n",
-			what, release);
-		status = CLI_FAILED;
-	} else if (err != RFS_ERR_OK || lacks_answer(request, *reply)) {
+	if (err != RFS_ERR_OK || lacks_answer(request, *reply))
 		status = members_fail(what, err, *reply);
-	}
 	if (status != CLI_OK)
 		collect_free(*reply);
 	return status;

@@ -125,15 +125,13 @@ static bool time_settled(const struct collect_node *node)
 	       llabs(storage->file_time_ns - storage->wall_ns) < NS_PER_SEC;
 }
 
-/* A new node refuses snapshots, quotas and locks until it has met its peers. */
 static bool node_settled(const struct collect_node *node)
 {
 	if (!time_settled(node))
 		return false;
 	const DistributedFs__StorageStatus *storage = node->storage->storage;
 
-	return storage->n_peers_connected >= storage->n_links &&
-	       (storage->copies == NULL || storage->copies->complete);
+	return storage->copies == NULL || storage->copies->complete;
 }
 
 /* The first node that is not; -1: all are. only: this one alone, or -1. */

@@ -67,7 +67,7 @@ static const char *remark_on(const DistributedFs__NodeCopies *node)
 	if (!node->answers)
 		return "no answer";
 	if (node->scrub == NULL)
-		return "an earlier release";
+		return "not known yet";
 	if (node->working)
 		return "repairing";
 	if (node->behind)

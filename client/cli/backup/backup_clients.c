@@ -65,8 +65,7 @@ bool backup_clients_read(const struct cli *cli, struct raftfs *view,
 				 &settings->clients[settings->client_count++]);
 	}
 	collect_free(reply);
-	/* NOTSUP: this release has no such clients. */
-	if (err == RFS_ERR_OK || err == RFS_ERR_NOTSUP)
+	if (err == RFS_ERR_OK)
 		return true;
 	cli_fail("the list of clients", err);
 	return false;
@@ -126,7 +125,7 @@ static bool is_listed(const DistributedFs__EnrollReply *list,
 	return false;
 }
 
-/* The second list decides: a node of an earlier release ignores the key. */
+/* The second list shows which clients are restored. */
 bool backup_clients_restore(struct cli *cli,
 			    const struct manifest_settings *settings)
 {

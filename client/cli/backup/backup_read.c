@@ -34,8 +34,6 @@ struct backup_read {
 	struct scratch *map;
 	struct ordered_pool *queue;
 	pthread_t walker;
-	bool has_probed;
-	bool has_extents; /* nodes of earlier releases tell none */
 	_Atomic uint64_t unreadable_ino; /* its other pieces are not tried */
 	atomic_bool failed;
 };
@@ -225,8 +223,8 @@ static enum rfs_err read_data(const struct backup_read *read,
 	const struct raftfs_stretch all = {piece->offset,
 					   piece->offset + piece->bytes};
 	const bool is_compact = read->head->is_compact;
-	const bool asks = read->has_extents && (is_compact || !piece->first ||
-						piece->bytes > WHOLE_MAX_BYTES);
+	const bool asks =
+		is_compact || !piece->first || piece->bytes > WHOLE_MAX_BYTES;
 	enum rfs_err err = RFS_ERR_OK;
 
 	if (asks)
@@ -234,10 +232,10 @@ static enum rfs_err read_data(const struct backup_read *read,
 				   &piece->extent_count);
 	if (err != RFS_ERR_OK || piece->is_kept)
 		return err;
-	if (is_compact && read->has_extents)
+	if (is_compact)
 		return read_missing(read, piece);
 	err = read_range(read, piece, all);
-	if (err == RFS_ERR_OK && !is_compact && piece->first)
+	if (err == RFS_ERR_OK && piece->first)
 		hash_small(piece);
 	if (err == RFS_ERR_OK && !asks)
 		name_by_content(piece);
@@ -392,8 +390,6 @@ static bool give_large(struct backup_read *read, struct backup_piece *piece)
 	    is_as_before(read, piece, stretches, count)) {
 		keep_content(&piece->entry, &piece->before);
 		piece->is_kept = true;
-		if (!read->has_extents)
-			inventory_keep_extents(read->map, piece->ino);
 	}
 	piece->last = false;
 	if (count != 1 || stretches[0].start != 0 ||
@@ -410,27 +406,11 @@ static bool give_large(struct backup_read *read, struct backup_piece *piece)
 	return ok;
 }
 
-/* This precedes the first piece with data, so the readers need no lock. */
-static void probe_extents(struct backup_read *read, uint64_t ino)
-{
-	struct view_extent *extents = NULL;
-	size_t count;
-
-	read->has_probed = true;
-	read->has_extents =
-		view_extents(read->fs, ino, (struct raftfs_stretch){0, 1},
-			     &extents, &count) != RFS_ERR_NOTSUP;
-	free(extents);
-}
-
 static bool give_content(struct backup_read *read, struct backup_piece *piece)
 {
 	const struct raftfs_attr *attr = &piece->entry.attr;
 
-	if (!read->has_probed)
-		probe_extents(read, attr->ino);
-	if (piece->is_unchanged &&
-	    (attr->size <= SETTLED_MAX_BYTES || !read->has_extents) &&
+	if (piece->is_unchanged && attr->size <= SETTLED_MAX_BYTES &&
 	    inventory_keep_extents(read->map, attr->ino))
 		return give(read, piece);
 	piece->is_kept = piece->entry.from != 0;

@@ -14,11 +14,9 @@
 
 /* --- backup --- */
 
-/* A node of a release without the feature has nothing of it to save. */
 static bool is_read(const char *what, enum rfs_err err)
 {
-	if (err == RFS_ERR_OK || err == RFS_ERR_NOTSUP ||
-	    err == RFS_ERR_INVALID)
+	if (err == RFS_ERR_OK)
 		return true;
 	cli_fail(what, err);
 	return false;

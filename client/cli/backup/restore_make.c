@@ -359,27 +359,13 @@ static void run_piece(struct maker *maker, struct task *task)
 	release(task->file);
 }
 
-/* A cluster of an early release cannot share, and gets a copy. */
-static enum rfs_err share_some(struct maker_file *file,
+static enum rfs_err share_some(const struct maker_file *file,
 			       const struct raftfs_copy *share, uint64_t *done)
 {
 	const struct cli *cli = file->maker->transfer->cli;
-	enum rfs_err err = raftfs_copy_range(cli->fs, cli->who, share, done);
 
-	if (err != RFS_ERR_NOTSUP)
-		return handle_error_of_cluster(err);
-	size_t bytes = MIN(share->bytes, RAFTFS_WINDOW_BYTES);
-	uint8_t *data = malloc(bytes);
-
-	CHECK(data != NULL);
-	err = handle_error_of_cluster(raftfs_read(cli->fs, share->from_ino,
-						  share->from_offset, data,
-						  bytes, &bytes));
-	if (err == RFS_ERR_OK && bytes > 0)
-		err = write_piece(file, share->offset, data, bytes);
-	*done = bytes;
-	free(data);
-	return err;
+	return handle_error_of_cluster(
+		raftfs_copy_range(cli->fs, cli->who, share, done));
 }
 
 /* A draft gets its size last. Until then it may end before some zeros. */

@@ -52,9 +52,7 @@ static enum rfs_err remove_xattr(const struct handle *dir, const char *name)
 {
 	const enum rfs_err err = dir->ops->setxattr(dir, name, NULL, 0);
 
-	/* NOTSUP: the cluster has no ACLs yet. */
-	return err == RFS_ERR_NODATA || err == RFS_ERR_NOTSUP ? RFS_ERR_OK
-							      : err;
+	return err == RFS_ERR_NODATA ? RFS_ERR_OK : err;
 }
 
 static enum rfs_err refuse_filled(void)

@@ -166,7 +166,6 @@ int clock_tree(const struct cli *cli, const struct collect_nodes *nodes)
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
-	bool too_old = false;
 
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_TREE;
 	for (size_t i = 0; i < nodes->count; i++) {
@@ -179,12 +178,6 @@ int clock_tree(const struct cli *cli, const struct collect_nodes *nodes)
 		collect_free(reply);
 		if (err == RFS_ERR_OK)
 			return status;
-		too_old |= err == RFS_ERR_NOTSUP;
-	}
-	if (too_old) {
-		fprintf(stderr, "raftfs: clock tree: timesyncd is older than "
-				"release 0.4.0; upgrade or restart it\n");
-		return CLI_FAILED;
 	}
 	fprintf(stderr, "raftfs: clock tree: timesyncd does not answer in %s\n",
 		nodes->node[0].run_dir);

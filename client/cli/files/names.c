@@ -416,8 +416,8 @@ int command_df(struct cli *cli, int argc, char **argv)
 	if (err != RFS_ERR_OK)
 		return cli_fail(argc == 1 ? argv[0] : "df", err);
 	err = raftfs_history(cli->fs, &history);
-	/* Older nodes do not know it, and remote clients are not told. */
-	if (err != RFS_ERR_OK && err != RFS_ERR_NOTSUP && err != RFS_ERR_PERM)
+	/* Remote clients are not told. */
+	if (err != RFS_ERR_OK && err != RFS_ERR_PERM)
 		return cli_fail("df", err);
 	uint64_t used_bytes = space.total_bytes > space.free_bytes
 				      ? space.total_bytes - space.free_bytes

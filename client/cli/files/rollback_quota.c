@@ -29,7 +29,7 @@ static enum rfs_err read_quota(const struct handle *dir,
 static bool is_forbidden(enum rfs_err err)
 {
 	return err == RFS_ERR_PERM || err == RFS_ERR_DENIED ||
-	       err == RFS_ERR_ACCESS || err == RFS_ERR_NOTSUP;
+	       err == RFS_ERR_ACCESS;
 }
 
 enum rfs_err rollback_quota_begin(const struct handle *then,

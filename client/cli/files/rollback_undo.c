@@ -50,7 +50,7 @@ static char *make_command(const struct cli *cli, const char *point,
 /* Scripts of earlier releases go on. Other errors would end the restore too. */
 static int do_without(const struct rollback_undo *undo, enum rfs_err err)
 {
-	if (err != RFS_ERR_NOTSUP && err != RFS_ERR_FULL && err != RFS_ERR_PERM)
+	if (err != RFS_ERR_FULL && err != RFS_ERR_PERM)
 		return cli_fail("snapshot restore", err);
 	if (undo->is_required) {
 		fprintf(stderr,

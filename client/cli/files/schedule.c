@@ -23,9 +23,7 @@ int schedule_survey(struct cli *cli, const char *what,
 	survey->sum = usage_summary_of(&survey->nodes);
 	if (survey->sum.schedules != NULL)
 		return CLI_OK;
-	fprintf(stderr,
-		"raftfs: %s: no storaged of release 0.9.0 or later answers; "
-		"see: raftfs status\n",
+	fprintf(stderr, "raftfs: %s: no storaged answers; see: raftfs status\n",
 		what);
 	collect_nodes_free(&survey->nodes);
 	return CLI_FAILED;

@@ -136,8 +136,7 @@ enum rfs_err join_call_ask(struct join_call *call,
 				      &body);
 	if (err == RFS_ERR_OK)
 		return take_reply(call, body);
-	call->why = "no answer: this may not be the storage port of a node "
-		    "with release 0.6.0 or later";
+	call->why = "no answer: this may not be the storage port of a node";
 	return RFS_ERR_CLOSED;
 }
 

@@ -97,21 +97,6 @@ static const char *state_of(const struct collect_node *node)
 	return collect_has_answered(node) ? "no-raftd" : "no-answer";
 }
 
-/* A storaged of an earlier version only counts its reads and writes. */
-static void fill_older_node(struct top_row *row, const struct spans *spans)
-{
-	const DistributedFs__StorageStatus *before =
-		collect_storage(spans->before);
-	const DistributedFs__StorageStatus *now = collect_storage(spans->now);
-
-	if (before == NULL || now == NULL)
-		return;
-	row->number[TOP_READS] =
-		rate(before->reads_by_lease + before->reads_by_raftd,
-		     now->reads_by_lease + now->reads_by_raftd, spans->sec);
-	row->number[TOP_WRITES] = rate(before->writes, now->writes, spans->sec);
-}
-
 static void fill_requests(struct top_row *row, const struct span *span)
 {
 	const struct summary reads = SUMMARY(span, read);
@@ -139,8 +124,6 @@ static void add_node(struct top_table *table, const struct spans *spans)
 	top_row_set(row, TOP_STATE, state_of(spans->now));
 	if (spans->storaged.now != &no_activity)
 		fill_requests(row, &spans->storaged);
-	else
-		fill_older_node(row, spans);
 	row->number[TOP_COMMIT_P99] = SUMMARY(&spans->raftd, commit).p99_ns;
 	if (clock != NULL && clock->bound_ns > 0)
 		row->number[TOP_CLOCK_BOUND] = (double)clock->bound_ns;

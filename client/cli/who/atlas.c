@@ -72,7 +72,7 @@ static DistributedFs__NameList *ask(struct atlas *atlas,
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_FIND_NAMES);
 	call.request.data = (ProtobufCBinaryData){
 		distributed_fs__name_search__pack(search, image), image};
-	*err = roster_run(atlas->fs, &call);
+	*err = session_run(atlas->fs, &call);
 	if (!*err)
 		list = distributed_fs__name_list__unpack(
 			NULL, call.reply->data.len, call.reply->data.data);

@@ -32,7 +32,7 @@ static enum rfs_err read_page(const struct inquiry *inquiry,
 	call.request.flags = inquiry->flags;
 	if (*page != NULL)
 		call.request.data = (*page)->cursor;
-	const enum rfs_err err = roster_run(inquiry->roster.fs, &call);
+	const enum rfs_err err = session_run(inquiry->roster.fs, &call);
 
 	distributed_fs__holding_list__free_unpacked(*page, NULL);
 	*page = NULL;

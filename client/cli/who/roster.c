@@ -5,18 +5,6 @@
 
 #include "storaged/core/command.h"
 
-enum rfs_err roster_run(struct raftfs *fs, struct call *call)
-{
-	const enum rfs_err err = session_run(fs, call);
-
-	if (err != RFS_ERR_INVALID &&
-	    (err != RFS_ERR_PERM ||
-	     call->request.op == DISTRIBUTED_FS__FILE_OP__OP_FENCE))
-		return err;
-	session_set_reason("the node runs a release before 0.15");
-	return RFS_ERR_NOTSUP;
-}
-
 /* *after becomes the last session of the page, or 0 at the end. */
 static enum rfs_err read_page(struct raftfs *fs, ProtobufCBuffer *pages,
 			      uint64_t *after)
@@ -25,7 +13,7 @@ static enum rfs_err read_page(struct raftfs *fs, ProtobufCBuffer *pages,
 
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_SESSIONS);
 	call.request.cookie = *after;
-	const enum rfs_err err = roster_run(fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 
 	*after = err || call.reply->end ? 0 : call.reply->value;
 	if (!err && call.reply->data.len > 0)
@@ -96,7 +84,7 @@ enum rfs_err roster_call(struct roster *roster, const uint64_t *sessions,
 		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_CALL_SESSIONS);
 		call.request.data =
 			(ProtobufCBinaryData){writer_bytes(&w), image};
-		err = roster_run(roster->fs, &call);
+		err = session_run(roster->fs, &call);
 		if (!err && done <= COMMAND_NOTES_MAX)
 			roster->call_index = call.reply->raft_index;
 		call_fini(&call);

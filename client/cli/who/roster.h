@@ -12,10 +12,6 @@ struct roster {
 	uint64_t call_index;		  /* of the last roll call */
 };
 
-/* session_run() for the requests of holders.proto. NOTSUP: the node is too old.
- */
-RFS_MUST_USE enum rfs_err roster_run(struct raftfs *fs, struct call *call);
-
 /* Reads the list anew. Its ages count up to the last entry of the log. */
 RFS_MUST_USE enum rfs_err roster_read(struct roster *roster);
 void roster_fini(struct roster *roster);

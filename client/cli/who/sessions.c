@@ -158,7 +158,7 @@ static int fence(struct raftfs *fs, uint64_t session, int64_t stamp_ns)
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_FENCE);
 	call.request.cookie = session;
 	call.request.offset = (uint64_t)stamp_ns;
-	const enum rfs_err err = roster_run(fs, &call);
+	const enum rfs_err err = session_run(fs, &call);
 	const bool had_dirs = !err && call.reply->value != 0;
 
 	call_fini(&call);

@@ -46,11 +46,6 @@ bool lockcall_is_outage(enum rfs_err err)
 	       err == RFS_ERR_NOT_LEADER || err == RFS_ERR_FULL;
 }
 
-bool lockcall_is_old_cluster(enum rfs_err err)
-{
-	return err == RFS_ERR_INVALID || err == RFS_ERR_NOTSUP;
-}
-
 /* --- requests --- */
 
 static enum rfs_err encode(struct lockcall *lockcall, enum payload payload,
@@ -165,8 +160,5 @@ bool lockcall_step(struct lockcall *lockcall, enum rfs_err err,
 	/* BUSY is not recorded, so an earlier attempt may still take effect. */
 	else if (err == RFS_ERR_BUSY && call->mutation && call->maybe_done)
 		lockcall->err = RFS_ERR_UNKNOWN;
-	if (lockcall->next == LOCKCALL_CLEAR &&
-	    lockcall_is_old_cluster(lockcall->err))
-		return go_on(lockcall, LOCKCALL_RELEASE);
 	return lockcall->err != RFS_ERR_OK || take_reply(lockcall, call->reply);
 }

@@ -12,7 +12,6 @@
  *  - LOCKED, DEADLOCK, NO_LOCKS
  *  - BUSY: another client has the delegation and is asked for it
  *  - NO_SESSION: the session has ended, and its locks with it
- *  - NOTSUP, INVALID: the cluster has a node of an earlier version
  *  - UNKNOWN: the caller does not know what it has; see RESET
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_LOCKCALL_H
@@ -48,7 +47,7 @@ enum lockcall_op {
 	LOCKCALL_RESET,
 	/* RESET, and BORROW if nobody else has or wants a lock: value 1. */
 	LOCKCALL_RESET_BORROW,
-	/* RESET to nothing. A cluster of an earlier version releases `lock`. */
+	/* RESET to nothing. */
 	LOCKCALL_CLEAR,
 	/* Before `session` is in use: it gets the locks in `table`, which the
 	 * session `expired` had. LOCKED: another client has taken one (F49). */
@@ -90,6 +89,5 @@ bool lockcall_step(struct lockcall *lockcall, enum rfs_err err,
 
 /* Did the cluster not answer in time? Only after UNKNOWN may it have acted. */
 bool lockcall_is_outage(enum rfs_err err);
-bool lockcall_is_old_cluster(enum rfs_err err);
 
 #endif

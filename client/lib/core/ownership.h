@@ -20,8 +20,7 @@ struct ownership {
 	_Atomic uint8_t is_stopped;
 	/* Since the stop, no change of this mount can take effect. */
 	_Atomic uint8_t is_quiet;
-	/* It takes the directory as soon as all nodes can record that. */
-	_Atomic uint8_t is_wanted;
+	uint8_t unused; /* releases up to 0.16.0 set it */
 	uint8_t spare[5];
 	char reason[CALL_REASON_MAX]; /* of the stop */
 };

@@ -270,8 +270,7 @@ static enum rfs_err fetch(struct nodepages *pages, int *link)
 	return err;
 }
 
-static void report(const struct nodepages *pages, enum rfs_err err,
-		   enum rfs_err *reported)
+static void report(enum rfs_err err, enum rfs_err *reported)
 {
 	if (err == *reported)
 		return;
@@ -279,10 +278,6 @@ static void report(const struct nodepages *pages, enum rfs_err err,
 	if (err == RFS_ERR_PERM)
 		log_info("only root gets the node's shared pages: every look "
 			 "asks the cluster");
-	else if (err == RFS_ERR_INVALID)
-		log_info("%s runs an earlier version: every look asks the "
-			 "cluster",
-			 raftfs_endpoint(pages->fs));
 }
 
 /* Sleep until a reader wants other pages, or storaged has ended (true). */
@@ -319,7 +314,7 @@ static void *run(void *arg)
 		struct pollfd stop = {.fd = pages->wake_fd, .events = POLLIN};
 		enum rfs_err err = fetch(pages, &link);
 
-		report(pages, err, &reported);
+		report(err, &reported);
 		if (err == RFS_ERR_OK) {
 			retry_ms = RETRY_MIN_MS;
 		} else {

@@ -386,7 +386,7 @@ unsupported(const DistributedFs__FileReply *reply)
 	case RESERVATIONS_FOREIGN_FILE:
 		return DELEG_CORE_FOREIGN_FILE;
 	default:
-		return DELEG_CORE_OLD_CLUSTER;
+		return DELEG_CORE_NOT_OFFERED;
 	}
 }
 
@@ -396,9 +396,6 @@ obstacle_of(const struct deleg_core_answer *answer)
 	switch (answer->err) {
 	case RFS_ERR_NOTSUP:
 		return unsupported(answer->reply);
-	case RFS_ERR_PERM: /* nodes of earlier releases */
-	case RFS_ERR_INVALID:
-		return DELEG_CORE_NOT_OFFERED;
 	case RFS_ERR_LOCKED:
 		return answer->reply != NULL && answer->reply->value ==
 							DELEGATIONS_LEASED

@@ -56,7 +56,6 @@ bool deleg_core_acquire_pays(struct deleg_core *core, struct deleg_core_now now,
 enum deleg_core_obstacle {
 	DELEG_CORE_NO_OBSTACLE = 0, /* none that lasts, such as an outage */
 	DELEG_CORE_NOT_OFFERED,	    /* to this client, or by this node */
-	DELEG_CORE_OLD_CLUSTER,	    /* it has no HOLD_RESERVING */
 	DELEG_CORE_TOO_MANY_NAMES,
 	DELEG_CORE_COUNTING,
 	DELEG_CORE_FOREIGN_FILE,

@@ -281,7 +281,6 @@ static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data)
 	end(core);
 }
 
-/* A node of release 0.10 refuses any late batch. */
 static void batch_refused(struct deleg_core *core, struct deleg_core_now now,
 			  enum rfs_err err,
 			  const DistributedFs__FileReply *reply)
@@ -300,10 +299,7 @@ static void batch_refused(struct deleg_core *core, struct deleg_core_now now,
 		if (reply->value >= parts)
 			return;
 	}
-	const bool is_unknown = err == RFS_ERR_INVALID || err == RFS_ERR_NOTSUP;
-
-	give_up(core, flight->is_late && is_unknown ? RFS_ERR_HOLD_LOST : err,
-		flight->is_late && must_ask(core, now));
+	give_up(core, err, flight->is_late && must_ask(core, now));
 }
 
 static void return_ended(struct deleg_core *core, uint64_t number,

@@ -79,13 +79,6 @@ enum file_deleg_step file_deleg_look(struct file_deleg *deleg, uint64_t ino,
 	return FILE_DELEG_TAKE;
 }
 
-/* An older node gives PERM to a remote client. */
-static bool is_unsupported(enum rfs_err err)
-{
-	return err == RFS_ERR_NOTSUP || err == RFS_ERR_INVALID ||
-	       err == RFS_ERR_PERM;
-}
-
 void file_deleg_taken(struct file_deleg *deleg, uint64_t ino, int64_t began_ns,
 		      enum rfs_err err, const DistributedFs__FileReply *reply)
 {
@@ -100,7 +93,7 @@ void file_deleg_taken(struct file_deleg *deleg, uint64_t ino, int64_t began_ns,
 		return;
 	}
 	file->is_contended = true;
-	if (is_unsupported(err))
+	if (err == RFS_ERR_NOTSUP)
 		deleg->not_before_ns = began_ns + FILE_DELEG_REST_NS;
 	if (err == RFS_ERR_OK || err == RFS_ERR_UNKNOWN)
 		file->state = FILE_DELEG_RETURNING;

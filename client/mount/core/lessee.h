@@ -267,12 +267,10 @@ struct lessee_answer {
 	const uint64_t *versions;
 };
 
-/* The cluster grants this session no lease, or has nodes of an earlier release.
- */
+/* The cluster grants this session no lease. */
 static inline bool lessee_is_refusal(enum rfs_err err)
 {
-	return err == RFS_ERR_NOTSUP || err == RFS_ERR_INVALID ||
-	       err == RFS_ERR_PERM;
+	return err == RFS_ERR_NOTSUP;
 }
 
 void lessee_done(struct lessee *lessee, const struct lessee_step *step,

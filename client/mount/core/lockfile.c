@@ -116,11 +116,7 @@ static void before_yielding(struct lockfile *file, const struct lock *range)
 static void publish(struct lockfile *file)
 {
 	const bool has_locks = file->table.count > 0;
-
-	if (file->mode == LOCKFILE_ALONE && !has_locks)
-		file->mode = LOCKFILE_CLUSTER;
-	const uint64_t session =
-		file->mode == LOCKFILE_ALONE ? 0 : file->session;
+	const uint64_t session = file->session;
 	const uint64_t fence = has_locks || file->unwritten ? session : 0;
 
 	file->held_in = has_locks ? session : 0;
@@ -216,31 +212,6 @@ static enum rfs_err doubt_ended(struct lockfile *file, enum rfs_err err)
 	return RFS_ERR_OK;
 }
 
-/* One after the other. */
-static enum rfs_err cancel_tickets(struct lockfile *file, enum rfs_err err)
-{
-	if (lockcall_is_outage(err) || err == RFS_ERR_NO_SESSION)
-		return err;
-	if (file->call.op == LOCKCALL_CANCEL)
-		first_queued(file)->ticket = 0;
-	const struct lockfile_request *request = first_queued(file);
-
-	if (request != NULL)
-		return ask_about(file, LOCKCALL_CANCEL, request->ticket,
-				 cancel_tickets);
-	file->notes |= LOCKFILE_NOTE_MAY_STAY;
-	return RFS_ERR_OK;
-}
-
-/* A cluster of an earlier version can only end a delegation and known requests.
- */
-static enum rfs_err restated(struct lockfile *file, enum rfs_err err)
-{
-	return lockcall_is_old_cluster(err)
-		       ? ask(file, LOCKCALL_RETURN, NULL, cancel_tickets)
-		       : err;
-}
-
 static void doubt_tickets(struct lockfile *file)
 {
 	const struct lockfile_request *request;
@@ -255,8 +226,7 @@ static enum rfs_err end_doubt(struct lockfile *file, enum rfs_err err)
 	if (err != RFS_ERR_OK || !file->in_doubt)
 		return err;
 	doubt_tickets(file);
-	then(file, doubt_ended);
-	return ask(file, LOCKCALL_RESET, NULL, restated);
+	return ask(file, LOCKCALL_RESET, NULL, doubt_ended);
 }
 
 static enum rfs_err opened(struct lockfile *file, enum rfs_err err)
@@ -297,8 +267,6 @@ static enum rfs_err get_ready(struct lockfile *file, stage *ready)
 	then(file, ready);
 	if (file->lost)
 		return RFS_ERR_IO;
-	if (file->mode == LOCKFILE_ALONE)
-		return RFS_ERR_OK;
 	if (file->outage != RFS_ERR_OK)
 		return file->outage;
 	if (file->session == 0)
@@ -329,8 +297,6 @@ static enum rfs_err borrowed(struct lockfile *file, enum rfs_err err)
 		return err;
 	if (err == RFS_ERR_OK && (is_first || file->call.value != 0))
 		file->mode = LOCKFILE_BORROWED;
-	else if (is_first && lockcall_is_old_cluster(err))
-		file->mode = LOCKFILE_ALONE;
 	else
 		file->borrow_raw_ns = file->now_ns + CONTENDED_NS;
 	return RFS_ERR_OK;
@@ -691,7 +657,7 @@ static enum rfs_err tested(struct lockfile *file, enum rfs_err err)
 	if (file->request->found && may_be_foreign_index(file))
 		return ask(file, LOCKCALL_READ_MAGIC, NULL,
 			   show_index_as_taken);
-	return lockcall_is_old_cluster(err) ? RFS_ERR_OK : err;
+	return err;
 }
 
 /* The mount's own table first: it has the processes of this host. */
@@ -921,6 +887,10 @@ void lockfile_resume(struct lockfile *file)
 {
 	file->in_doubt = file->mode == LOCKFILE_CLUSTER && file->session != 0;
 	file->has_released = true;
+	if (file->mode == LOCKFILE_UNGRANTED) {
+		file->mode = LOCKFILE_CLUSTER;
+		file->lost = file->table.count > 0;
+	}
 	publish(file);
 	file->need = LOCKFILE_NEEDS_NOTHING;
 }

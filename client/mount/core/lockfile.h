@@ -6,8 +6,7 @@
  *	          recalled, idle, or a wait may deadlock
  *
  * CLUSTER: each lock is an entry of the log. BORROWED: the mount has the file's
- * lock delegation, and decides without a message. ALONE: the cluster has a node
- * that knows no locks, so they hold within the mount.
+ * lock delegation, and decides without a message.
  *
  * The cluster cannot know what a dead or stopped mount has released under its
  * delegation, and waits for the end of its session. So the delegation is
@@ -74,7 +73,6 @@ enum lockfile_need {
 
 /* Events for the log; the host clears them. */
 enum {
-	LOCKFILE_NOTE_MAY_STAY = 1,	/* an old cluster cannot end a doubt */
 	LOCKFILE_NOTE_NOT_RETURNED = 2, /* see return_err */
 	LOCKFILE_NOTE_FOREIGN_INDEX = 4,
 };
@@ -83,7 +81,8 @@ enum {
 enum lockfile_mode {
 	LOCKFILE_CLUSTER = 0,
 	LOCKFILE_BORROWED = 1,
-	LOCKFILE_ALONE = 2,
+	/* A mount up to 0.16.0 has granted the locks without the cluster. */
+	LOCKFILE_UNGRANTED = 2,
 };
 
 #define LOCKFILE_PLAN_MAX 12u

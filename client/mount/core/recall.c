@@ -61,7 +61,7 @@ SAME_BIT(FILES);
 
 void recall_polls_init(struct recall_polls *all)
 {
-	*all = (struct recall_polls){.is_node_old = false};
+	*all = (struct recall_polls){0};
 	for (unsigned int kind = 0; kind < RECALL_KINDS; kind++)
 		all->kinds[kind].kind = (enum recall_kind)kind;
 }
@@ -81,28 +81,13 @@ int recall_polls_next(struct recall_polls *all, unsigned int wanted,
 	}
 	if ((wanted & ~asked) == 0 || poll == NULL)
 		return -1;
-	if (all->is_node_old) {
-		const int kind = __builtin_ctz(wanted & ~asked);
-
-		poll->kinds = 1u << kind;
-		recall_request(&all->kinds[kind], request);
-	} else {
-		for (size_t i = 0; i < RECALL_POLLS_MAX; i++)
-			all->polls[i].kinds = 0;
-		request->op = DISTRIBUTED_FS__FILE_OP__OP_RECALLS;
-		request->flags = poll->kinds = wanted | asked;
-		request->cookie = all->kinds[RECALL_LOCKS].index;
-	}
+	for (size_t i = 0; i < RECALL_POLLS_MAX; i++)
+		all->polls[i].kinds = 0;
+	request->op = DISTRIBUTED_FS__FILE_OP__OP_RECALLS;
+	request->flags = poll->kinds = wanted | asked;
+	request->cookie = all->kinds[RECALL_LOCKS].index;
 	poll->is_open = true;
 	return (int)(poll - all->polls);
-}
-
-/* An old node refuses the request at once; the error depends on its release
- * and on the kind of client. */
-static bool is_unknown_to_node(const struct call *call)
-{
-	return call->request.op == DISTRIBUTED_FS__FILE_OP__OP_RECALLS &&
-	       call->err != RFS_ERR_OK && call->reply != NULL;
 }
 
 /* The answer to a replaced poll does not count: the later poll gets the same.
@@ -116,14 +101,8 @@ enum recall_kind recall_polls_ended(struct recall_polls *all, int index,
 
 	all->polls[index] = (struct recall_poll){.is_open = false};
 	*notice = (struct recall_notice){.object = 0};
-	if (is_unknown_to_node(call)) {
-		all->is_node_old = true;
-		return kind;
-	}
-	if (call->err == RFS_ERR_OK && call->reply->recall_kinds != 0) {
-		all->is_node_old = false;
+	if (call->err == RFS_ERR_OK && call->reply->recall_kinds != 0)
 		kinds &= call->reply->recall_kinds;
-	}
 	for (; kinds != 0; kinds &= kinds - 1) {
 		kind = (enum recall_kind)__builtin_ctz(kinds);
 		all->paused_until_ns[kind] =

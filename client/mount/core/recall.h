@@ -54,14 +54,12 @@ int64_t recall_heard(struct recall *recall, enum rfs_err err,
 
 /* --- all kinds together; a set of kinds has a bit for each --- */
 
-/* A node before 0.13 needs a poll for each kind. The rest is for polls that
- * were replaced, and have no answer yet. */
+/* Polls that were replaced stay open until their answer. */
 #define RECALL_POLLS_MAX (2 * RECALL_KINDS)
 
 struct recall_polls {
 	struct recall kinds[RECALL_KINDS];
 	int64_t paused_until_ns[RECALL_KINDS];
-	bool is_node_old;
 	struct recall_poll {
 		bool is_open;
 		unsigned int kinds; /* 0: it was replaced */

@@ -18,12 +18,7 @@
 
 static const char *const reasons[DELEG_CORE_OBSTACLES] = {
 	[DELEG_CORE_NOT_OFFERED] =
-		"a node is down or runs an earlier release, or this mount on a "
-		"node lacks root's rights",
-	[DELEG_CORE_OLD_CLUSTER] =
-		"a node is down or runs an earlier release, which allows no "
-		"delegation with quotas, extended attributes or more than "
-		"16384 names; upgrade all nodes",
+		"the node refuses it; a mount on a node needs root's rights",
 	[DELEG_CORE_TOO_MANY_NAMES] =
 		"the directory has more than 16384 names; one with up to "
 		"131072 is held after more changes",
@@ -162,12 +157,7 @@ bool deleg_acquire_choose(struct deleg_state *deleg, pid_t thread,
 						   deleg_state_now(deleg), dir);
 		return !change->was_refused;
 	}
-	if (!does_pay || deleg->fs->shared->channel.node_stops)
-		return false;
-	if (raftfs_keeps_files(deleg->fs))
-		return true;
-	deleg_acquire_log_obstacle(deleg, DELEG_CORE_NOT_OFFERED, dir);
-	return false;
+	return does_pay && !deleg->fs->shared->channel.node_stops;
 }
 
 static void cool(struct deleg_state *deleg, uint64_t dir,

@@ -32,31 +32,18 @@ static void withdraw(struct atime *atime, const struct atime_inode *read)
 
 /* With times the number must be odd, so the first inode may come twice. */
 static enum rfs_err send_reads(struct atime *atime,
-			       const struct atime_inode *reads, size_t count,
-			       bool timed)
+			       const struct atime_inode *reads, size_t count)
 {
 	uint8_t inodes[AT_ONCE * BYTES];
 	struct writer w;
 
 	writer_init(&w, inodes, sizeof(inodes));
-	for (size_t i = 0; i < (timed ? count | 1 : count); i++) {
+	for (size_t i = 0; i < (count | 1); i++) {
 		writer_u64le(&w, reads[i % count].ino);
 		writer_u64le(&w, reads[i % count].version);
-		if (timed)
-			writer_u64le(&w, (uint64_t)reads[i % count].read_ns);
+		writer_u64le(&w, (uint64_t)reads[i % count].read_ns);
 	}
 	return change_accessed(atime->fs, inodes, writer_bytes(&w));
-}
-
-/* Nodes of an earlier release take no times, and set that of the entry. */
-static enum rfs_err tell_some(struct atime *atime,
-			      const struct atime_inode *reads, size_t count)
-{
-	enum rfs_err err = send_reads(atime, reads, count, true);
-
-	if (err == RFS_ERR_NOTSUP || err == RFS_ERR_INVALID)
-		err = send_reads(atime, reads, count, false);
-	return err;
 }
 
 /* Returns how many are left. */
@@ -87,7 +74,7 @@ static void tell(struct atime *atime)
 	while (told < count) {
 		const size_t some = MIN(count - told, AT_ONCE);
 
-		if (tell_some(atime, reads + told, some) != RFS_ERR_OK) {
+		if (send_reads(atime, reads + told, some) != RFS_ERR_OK) {
 			atime->refused_raw_ns = clock_raw_ns();
 			break;
 		}

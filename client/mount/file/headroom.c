@@ -10,8 +10,7 @@
 #define SHARES	   8u /* one mount takes this part of the room */
 #define ROOM_AMPLE (UINT64_C(1) << 40)
 
-/* A node of an earlier version does not know the question. False: no node has
- * answered. */
+/* False: no node has answered. */
 static bool ask_room(const struct write_cache *cache, struct raftfs *fs,
 		     uint64_t *room_bytes)
 {

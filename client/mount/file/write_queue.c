@@ -82,8 +82,7 @@ static void divide(struct write_queue *queue, struct write_batch *batch)
 	}
 }
 
-/* True: this cluster or user needs the data in plain writes. An older node
- * gives PERM to a remote client. */
+/* True: the node takes this user's data only in plain writes. */
 static bool falls_back(const struct change_write *write, enum rfs_err err)
 {
 	if (err != RFS_ERR_NOTSUP && err != RFS_ERR_INVALID &&

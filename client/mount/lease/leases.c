@@ -379,8 +379,7 @@ static void warn_if_refused(struct leases *leases, enum rfs_err err)
 	if (!lessee_is_refusal(err) || leases->has_warned)
 		return;
 	leases->has_warned = true;
-	log_warn("lease has no effect for now: it needs release 0.5.0 on all "
-		 "nodes, and on a node a mount by root");
+	log_warn("lease has no effect: on a node it needs a mount by root");
 }
 
 /* Under the lock, which is given up meanwhile. */

@@ -256,8 +256,7 @@ static void update_holders(struct locks_entry *entry)
 {
 	const struct locks_holders *holders = &entry->locks->holders;
 	const struct lockfile *file = &entry->file;
-	const uint64_t session =
-		file->mode == LOCKFILE_ALONE ? 0 : lockfile_session(file);
+	const uint64_t session = lockfile_session(file);
 	struct locker *locker;
 
 	DL_FOREACH (entry->lockers, locker) {
@@ -533,10 +532,6 @@ bool locks_note_is_new(struct locks *locks, uint64_t ino, uint32_t sum)
 
 static void log_notes(struct lockfile *file)
 {
-	if (file->notes & LOCKFILE_NOTE_MAY_STAY)
-		log_warn("inode %" PRIu64 ": a lock may stay until the session "
-			 "ends, because a node runs an earlier release",
-			 file->ino);
 	if (file->notes & LOCKFILE_NOTE_NOT_RETURNED)
 		log_warn("inode %" PRIu64 ": cannot return its locks: %s",
 			 file->ino, rfs_err_text(file->return_err));
@@ -892,8 +887,8 @@ static bool prepare_reclaim(struct locks *locks,
 	const struct mountstate_lockfile *saved =
 		entry != NULL ? entry->saved.file : NULL;
 
-	if (saved == NULL || saved->mode == LOCKFILE_ALONE ||
-	    saved->session == 0 || saved->session < change->previous ||
+	if (saved == NULL || saved->session == 0 ||
+	    saved->session < change->previous ||
 	    (entry->saved.locks == NULL && !saved->is_unwritten))
 		return false;
 	call->op = call->next = saved->is_unwritten ? LOCKCALL_RECLAIM_UNTOUCHED

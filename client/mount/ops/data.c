@@ -175,9 +175,6 @@ static enum rfs_err tmpfile_at_node(struct change *change, struct raftfs *fs)
 
 static enum rfs_err finish_tmpfile(struct change *change, enum rfs_err err)
 {
-	/* A node of an earlier version does not know the request. */
-	if (err == RFS_ERR_INVALID)
-		return RFS_ERR_NOTSUP;
 	return err == RFS_ERR_OK ? open_made(change) : err;
 }
 
@@ -716,9 +713,7 @@ static bool serve_read(const struct read_request *request, unsigned int flags)
 		if (err == RFS_ERR_OK)
 			err = read_part(mount, &fs, &part, flags);
 	}
-	/* Nodes before 0.13.0 refuse that flag of a remote client. */
-	if ((err == RFS_ERR_BUSY || err == RFS_ERR_PERM) &&
-	    (flags & WINDOW_NO_WAIT))
+	if (err == RFS_ERR_BUSY && (flags & WINDOW_NO_WAIT))
 		return false;
 	if (err == RFS_ERR_OK)
 		err = mount_check(req, &request->fi, LOSS_USE);

@@ -200,19 +200,6 @@ void names_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t parent,
 
 /* --- unlink and rmdir --- */
 
-/* A cluster with nodes of an earlier version does not ask this mount before it
- * takes a removed file apart: what is open here is pinned beforehand. */
-static void pin_if_not_asked(struct mount *mount, struct raftfs *fs,
-			     uint64_t parent, const char *name)
-{
-	struct raftfs_attr attr;
-
-	if (raftfs_keeps_files(fs) || mount->files.count == 0 ||
-	    raftfs_lookup(fs, parent, name, &attr) != RFS_ERR_OK)
-		return;
-	(void)!files_pin(&mount->files, fs, attr.ino);
-}
-
 /* The change takes this name from a file. The end of the session frees an open
  * file that has no name, and that must not stop the mount (F50). */
 static void before_unnaming(struct change *change, uint64_t dir,
@@ -223,7 +210,6 @@ static void before_unnaming(struct change *change, uint64_t dir,
 	struct raftfs_attr attr;
 	enum rfs_err err;
 
-	pin_if_not_asked(mount, change->fs, dir, text);
 	if (!mount->files.stops_mount || mount->files.count == 0)
 		return;
 	if (!deleg_lookup(&mount->deleg, change->fs, dir, text, &attr, &err))

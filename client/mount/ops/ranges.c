@@ -164,12 +164,9 @@ static enum rfs_err finish_copy(struct change *change, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK)
 		cache_changed(&change->mount->cache, &change->answer);
-	/* The kernel has checked the ranges and the descriptors. So the node is
-	 * of an earlier version, or the caller could not open the source now.
-	 * Then the kernel reads and writes instead. */
-	return err == RFS_ERR_INVALID || err == RFS_ERR_ACCESS
-		       ? RFS_ERR_NOTSUP
-		       : orphans_look_again(err);
+	/* The caller has the source open, but could not open it now. Then the
+	 * kernel reads and writes instead. */
+	return err == RFS_ERR_ACCESS ? RFS_ERR_NOTSUP : orphans_look_again(err);
 }
 
 static const struct change_kind copy_kind = {

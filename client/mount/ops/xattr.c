@@ -103,22 +103,13 @@ static enum rfs_err finish_change(struct change *change, enum rfs_err err)
 	return orphans_look_again(err);
 }
 
-static enum rfs_err finish_set(struct change *change, enum rfs_err err)
-{
-	/* The kernel has found it sound: the node is of an earlier version. */
-	if (err == RFS_ERR_INVALID &&
-	    is_privilege(changes_string(change->command.name)))
-		err = RFS_ERR_NOTSUP;
-	return finish_change(change, err);
-}
-
 static const struct change_kind set_kind = {
 	.name = "setxattr",
 	.route = CHANGE_ATTRIBUTES,
 	.reply = CHANGE_REPLY_EMPTY,
 	.prepare = prepare_set,
 	.at_node = set_at_node,
-	.finish = finish_set,
+	.finish = finish_change,
 };
 
 void xattr_set(fuse_req_t req, fuse_ino_t ino, const char *name,

@@ -44,7 +44,7 @@ struct area {
 enum {
 	BACKLOG_SHARED = WASTE_NONE,
 	BACKLOG_UNKNOWN = WASTE_HOLLOW, /* it may be as urgent as any */
-	BACKLOG_RELOCATE = WASTE_NEEDS, /* until all nodes know that command */
+	BACKLOG_RELOCATE = WASTE_NEEDS, /* only a stored agenda fills it */
 	BACKLOGS,
 };
 
@@ -63,7 +63,6 @@ struct busy_file {
 struct agenda {
 	uint32_t window_bytes;
 	enum waste_need least;
-	bool may_relocate;
 	struct waste_query rest; /* of the window at hand; may be empty */
 	bool rest_is_shared;	 /* it came from that backlog */
 	uint32_t turn;		 /* of a backlog; BACKLOGS: of the passes */
@@ -311,8 +310,7 @@ static bool is_open(const struct agenda *agenda, uint32_t kind)
 	if (kind == BACKLOG_SHARED)
 		return agenda->shared_rounds > 0 &&
 		       agenda->shared_credit_bytes > 0;
-	return kind == BACKLOG_RELOCATE ? agenda->may_relocate
-					: kind >= agenda->least;
+	return kind >= agenda->least;
 }
 
 static void end_round(struct agenda *agenda, uint32_t kind, int64_t now_ns)
@@ -448,10 +446,6 @@ bool agenda_admit(struct agenda *agenda, const struct waste_plan *plan,
 		put_off(agenda, plan->need, window);
 		return false;
 	}
-	if (plan->op == COMMAND_RELOCATE && !agenda->may_relocate) {
-		put_off(agenda, BACKLOG_RELOCATE, window);
-		return false;
-	}
 	if (plan->need == WASTE_SEAMS)
 		agenda->repaid_ns =
 			MAX(agenda->repaid_ns, now_ns) + plan->bytes * byte_ns;
@@ -465,11 +459,9 @@ void agenda_failed(struct agenda *agenda, const struct waste_plan *plan,
 		   false, now_ns);
 }
 
-void agenda_allow(struct agenda *agenda, enum waste_need least,
-		  bool may_relocate)
+void agenda_allow(struct agenda *agenda, enum waste_need least)
 {
 	agenda->least = least;
-	agenda->may_relocate = may_relocate;
 }
 
 bool agenda_has_postponed(const struct agenda *agenda)

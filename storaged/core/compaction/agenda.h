@@ -45,10 +45,8 @@ void agenda_note(struct agenda *agenda, const struct machine_effects *effects,
 /* The state has changes that were not noted: any window may have waste. */
 void agenda_miss_all(struct agenda *agenda, int64_t now_ns);
 
-/* This node can rewrite for needs from `least` on; WASTE_NEEDS: for none.
- * may_relocate: all nodes apply COMMAND_RELOCATE. */
-void agenda_allow(struct agenda *agenda, enum waste_need least,
-		  bool may_relocate);
+/* This node can rewrite for needs from `least` on; WASTE_NEEDS: for none. */
+void agenda_allow(struct agenda *agenda, enum waste_need least);
 
 /* Take one step of bounded work. OK: if plan->need is set, agenda_admit()
  * follows. NOENT: nothing is due now. Else the error of waste_look(). */

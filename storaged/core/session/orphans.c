@@ -197,21 +197,6 @@ void orphans_end_session(struct apply *a, uint64_t session)
 		pin_erase(a, session, ino);
 }
 
-bool orphans_pins_exceed(struct kv *kv, uint64_t session, uint32_t most)
-{
-	struct key key;
-	struct bytes found, value;
-
-	for (uint64_t ino = 0;
-	     kv_seek(kv, key_pair(&key, KEY_PIN, session, ino), &found,
-		     &value) == RFS_ERR_OK &&
-	     key_is_pair(found, KEY_PIN, session, &ino);
-	     ino++)
-		if (most-- == 0)
-			return true;
-	return false;
-}
-
 bool orphans_let_go(struct apply *a, uint64_t session, uint32_t *budget)
 {
 	struct key key;

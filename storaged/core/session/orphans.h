@@ -42,9 +42,6 @@ enum rfs_err orphans_release(struct apply *a);
 /* The session ends: let go of everything it holds. */
 void orphans_end_session(struct apply *a, uint64_t session);
 
-/* Does the session hold more inodes open than this? */
-bool orphans_pins_exceed(struct kv *kv, uint64_t session, uint32_t most);
-
 /* Let go of some of it: a file that stays costs 1 of the budget, one that
  * goes with it ORPHANS_COST. True: the session holds nothing any more. */
 #define ORPHANS_COST 16u

@@ -133,9 +133,8 @@ static int32_t cruise_ppb(const struct wallsteer *steer,
 {
 	if (steer->count < 3)
 		return was_ppb;
-	const int64_t most_ppb =
-		round->may_turn ? CRUISE_MAX_PPB : CRUISE_ORDINARY_PPB;
-	const int64_t ppb = clip(trend_ppb(steer), -most_ppb, most_ppb);
+	const int64_t ppb =
+		clip(trend_ppb(steer), -CRUISE_MAX_PPB, CRUISE_MAX_PPB);
 	int64_t error_ppb = trend_error_ppb(steer, tolerance_ns(round) / 10);
 
 	/* An announced rate stays for minutes, so a rough one must be urgent.
@@ -316,7 +315,7 @@ static bool order_slew(const struct wallsteer_round *round, struct course c,
 						 : SHIFTLINE_LEAD_NS))
 		return false;
 	order->move = round->of_reference ? FILETIME_BEND : FILETIME_ANNOUNCE;
-	if (round->may_turn && needs_turn(round, &c))
+	if (needs_turn(round, &c))
 		order->move = FILETIME_TURN;
 	error_ns = error_after_ns(
 		&c, order->move == FILETIME_ANNOUNCE ? SHIFTLINE_LEAD_NS : 0);

@@ -20,7 +20,6 @@ struct wallsteer_round {
 	int64_t ts_ns; /* the stamp at which it began */
 	/* Clock pages show the reference, so nobody needs an announcement. */
 	bool of_reference;
-	bool may_turn; /* all nodes know FILETIME_TURN */
 	/* The leader's own vote, and its page's bound to UTC; 0: it has none.
 	 */
 	struct interval own;

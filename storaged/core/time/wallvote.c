@@ -46,24 +46,3 @@ bool wallvote_all_earlier(const struct wallvote *votes, uint32_t count,
 	return all.high_ns < shift_ns - FILETIME_WRONG_NS &&
 	       !wallvote_any_set_back(votes, count);
 }
-
-enum wallvote_verdict wallvote_decide(const struct wallvote *votes,
-				      uint32_t count, uint32_t voter_count,
-				      struct filetime time, int64_t *target_ns)
-{
-	const struct interval most =
-		wallvote_majority(votes, count, voter_count);
-
-	if (wallvote_all_earlier(votes, count, voter_count, time.shift_ns)) {
-		/* The low end: being late is the error that a step repairs. */
-		*target_ns = most.low_ns;
-		return WALLVOTE_STEP_BACK;
-	}
-	if (most.low_ns > time.target_ns + WALLVOTE_TOLERANCE_NS)
-		*target_ns = most.low_ns;
-	else if (most.high_ns < time.target_ns - WALLVOTE_TOLERANCE_NS)
-		*target_ns = most.high_ns;
-	else
-		return WALLVOTE_STAY;
-	return WALLVOTE_AIM;
-}

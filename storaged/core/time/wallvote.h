@@ -19,12 +19,6 @@ struct wallvote {
 	bool set_back;	       /* while its storaged was running */
 };
 
-enum wallvote_verdict {
-	WALLVOTE_STAY,
-	WALLVOTE_AIM,
-	WALLVOTE_STEP_BACK,
-};
-
 /* Contains the median of all voters' shifts; unlimited without a majority. */
 struct interval wallvote_majority(const struct wallvote *votes, uint32_t count,
 				  uint32_t voter_count);
@@ -34,12 +28,5 @@ bool wallvote_any_set_back(const struct wallvote *votes, uint32_t count);
 /* Whether all voters ask for a step back from shift_ns. */
 bool wallvote_all_earlier(const struct wallvote *votes, uint32_t count,
 			  uint32_t voter_count, int64_t shift_ns);
-
-/* The target for a cluster with nodes of earlier releases, which has no line.
- * `count` of the voter_count voters have told their time. *target_ns is written
- * unless the verdict is STAY. */
-enum wallvote_verdict wallvote_decide(const struct wallvote *votes,
-				      uint32_t count, uint32_t voter_count,
-				      struct filetime time, int64_t *target_ns);
 
 #endif

@@ -22,7 +22,6 @@ struct cache_session {
 	uint64_t command_index; /* of its last command */
 	uint64_t written_index; /* of the last one that succeeded */
 	bool has_ended;
-	/* A node uses older commands until it has met all others. */
 	bool keeps_answers;
 	struct cache_attempt *attempts;
 };
@@ -107,7 +106,7 @@ static void note_ended_sessions(struct cache_history *history,
 			    RFS_ERR_OK)
 			continue;
 		session->has_ended = true;
-		session->keeps_answers &= op == COMMAND_EXPIRE_KEEPING;
+		session->keeps_answers &= op == COMMAND_EXPIRE_CLAIMING;
 	}
 }
 

@@ -110,11 +110,6 @@ static void on_written(void *ctx, struct call *call)
 	struct cache_mount *mount = file->mount;
 	struct cache_group *group = mount->group;
 
-	/* The node has not met all others yet. */
-	if (call->err == RFS_ERR_NOTSUP) {
-		port_after(port_of(mount), FLUSH_NS, send_batch, file);
-		return;
-	}
 	if (call->err != RFS_ERR_OK) {
 		cache_mount_kill(mount);
 		return;

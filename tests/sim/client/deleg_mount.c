@@ -15,7 +15,7 @@
 #include "storaged/core/session/delegations.h"
 #include "storaged/core/session/hold_records.h"
 #include "storaged/core/session/lapsed.h"
-#include "storaged/store/format.h"
+#include "tests/sim/daemon/versions.h"
 
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
@@ -749,19 +749,10 @@ static void on_page(void *ctx, struct call *call)
 	step_acquire(op);
 }
 
-/* Until the log has the format of HOLD_WHOLE, a node that has not met all
- * others grants holds with the rule of earlier releases. */
-static bool may_get_old_rule(const struct deleg_mount *mount)
+/* At version 26 a hold lapses by inode. */
+static bool is_whole(const struct deleg_mount *mount)
 {
-	uint32_t node;
-	struct kv kv;
-
-	if (!deleg_begin_read(world_of(mount), &node, &kv))
-		return true;
-	const bool is_old = format_load(&kv) < COMMAND_VERSION_CLAIMS;
-
-	port_node_end_read(world_of(mount), node, &kv);
-	return is_old;
+	return !versions_began_old(world_of(mount));
 }
 
 static void end_acquire(struct deleg_op *op)
@@ -779,10 +770,8 @@ static void end_acquire(struct deleg_op *op)
 	if (acquired == DELEG_CORE_HELD)
 		world_cover(world_of(mount),
 			    acquire->is_new ? COVER_HOLDS : COVER_HOLDS_JOINED);
-	if (acquired == DELEG_CORE_HELD && acquire->is_new)
-		mount->has_old_rule = may_get_old_rule(mount);
 	if (acquired == DELEG_CORE_HELD && !acquire->goal.is_file &&
-	    !mount->has_old_rule)
+	    is_whole(mount))
 		deleg_history_took(mount->group->history, mount->core.number,
 				   acquire->goal.ino);
 	if (acquired == DELEG_CORE_REFUSED)

@@ -81,8 +81,7 @@ struct deleg_mount {
 	struct library *library;
 	struct deleg_core core;
 	struct deleg_copy *copies; /* of the outbox, oldest first */
-	/* A node that has not met all others grants holds that cannot lapse. */
-	uint64_t lapsing_hold; /* the last one that can */
+	uint64_t lapsing_hold;	   /* the last one that a node has shown */
 	struct recall recall;
 	struct table heats;
 	struct deleg_op *waiters; /* for DELEG_CORE_WAKE */
@@ -96,7 +95,6 @@ struct deleg_mount {
 	} cached;
 	uint64_t released_hold; /* its end, or a late batch, came in time */
 	uint64_t answered;	/* from the tree, in the history's time */
-	bool has_old_rule;	/* its hold may lapse by inode */
 	bool has_filled;
 	bool is_stopped;
 	uint64_t suspend_count;

@@ -194,7 +194,6 @@ static void check_waits(struct lease_truth *truth,
 	}
 }
 
-/* A node that has not met all others asks for leases in the older format. */
 static void note_wait(struct lease_truth *truth,
 		      const struct machine_entry *entry,
 		      const struct machine_result *result)

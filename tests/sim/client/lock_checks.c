@@ -172,7 +172,7 @@ void lock_checks_survived(const struct lock_checks *checks,
 			      library->options.name, ino);
 }
 
-/* A node that has not met all others opens and ends sessions in an old way. */
+/* The cluster keeps the claims of only so many expired sessions. */
 static bool has_left_claims(struct world *world, uint64_t session)
 {
 	struct expired expired;

@@ -537,8 +537,7 @@ static bool has_claim(const struct entry *entry)
 {
 	const struct lockfile *saved = &entry->saved;
 
-	return entry->exists && saved->mode != LOCKFILE_ALONE &&
-	       saved->session != 0 &&
+	return entry->exists && saved->session != 0 &&
 	       saved->session >=
 		       entry->mount->library->inflight.session.latest_id &&
 	       (saved->table.count > 0 || saved->unwritten);

@@ -106,7 +106,7 @@ static void taken(struct lock_program *program, enum rfs_err err,
 		    lock->exclusive ? "exclusive" : "shared", ino_of(program),
 		    lock->first, rfs_err_name(err));
 	/* A mount refuses with IO while locks of the file are lost. */
-	if (lockcall_is_old_cluster(err) ||
+	if (err == RFS_ERR_INVALID || err == RFS_ERR_NOTSUP ||
 	    (err == RFS_ERR_IO && program->mount == NULL))
 		world_violate(world_of(program), 0, "outcome",
 			      "a lock is refused with %s", rfs_err_name(err));

@@ -29,7 +29,6 @@ struct lock_run {
 	struct world *world;
 	struct lock_checks checks;
 	struct library *auditor; /* makes the files, and reads them at last */
-	struct lockcall first_lock;
 	uint32_t made_count;
 	uint32_t read_count;
 	struct client_process processes[PROCESSES_MAX];
@@ -206,14 +205,8 @@ static bool is_at_rest(const struct client_process *process)
 
 static void make_file(void *ctx);
 
-static void on_locks_used(void *ctx)
+static void start_all(struct lock_run *run)
 {
-	struct lock_run *run = ctx;
-
-	if (run->first_lock.err != RFS_ERR_LOCKED) {
-		port_after(run->auditor->port, RETRY_NS, make_file, run);
-		return;
-	}
 	run->ready = true;
 	if (run->calm)
 		return;
@@ -225,31 +218,21 @@ static void on_locks_used(void *ctx)
 
 static void on_made(void *ctx, struct call *call)
 {
-	static const struct locktable none;
 	struct lock_run *run = ctx;
 
-	if (call->err == RFS_ERR_OK && run->made_count < LOCK_FILES)
+	if (call->err == RFS_ERR_OK)
 		run->checks.inos[run->made_count++] = call->reply->attr->ino;
 	if (call->err != RFS_ERR_OK || run->made_count < LOCK_FILES) {
 		port_after(run->auditor->port, RETRY_NS, make_file, run);
 		return;
 	}
-	/* Until the cluster has applied the latest command about locks, a node
-	 * that has not met all others acts as one of an earlier release. */
-	run->first_lock = (struct lockcall){.op = LOCKCALL_RECLAIM,
-					    .next = LOCKCALL_RECLAIM,
-					    .ino = run->checks.inos[0],
-					    .session = call->request.session,
-					    .expired = call->request.session,
-					    .table = &none};
-	library_reclaim(run->auditor, &run->first_lock, on_locks_used, run);
+	start_all(run);
 }
 
 static void make_file(void *ctx)
 {
 	struct lock_run *run = ctx;
-	const char *name =
-		lock_program_file_names[run->made_count % LOCK_FILES];
+	const char *name = lock_program_file_names[run->made_count];
 	struct call *call =
 		library_call(run->auditor, DISTRIBUTED_FS__FILE_OP__OP_CREATE);
 

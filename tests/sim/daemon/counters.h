@@ -3,6 +3,8 @@
 #define RAFTFS_TESTS_SIM_DAEMON_COUNTERS_H
 
 #define DAEMON_COVERAGE_MAP(X)                                                 \
+	X(FOUNDED_APART, "clusters founded with an absent node", false)        \
+	X(FOUNDED_OLD, "clusters founded by an earlier release", false)        \
 	X(CHUNKS_PUT, "chunks sent to peers", true)                            \
 	X(CHUNKS_CHAINED, "chunks that a peer had to pass on", true)           \
 	X(PEERS_ASIDE, "reports of a bad hop in a chain", true)                \

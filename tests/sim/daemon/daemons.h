@@ -52,6 +52,9 @@ struct daemons {
 	int64_t garbling_until_ns; /* chunks between nodes may be damaged */
 	void (*applied)(void *ctx, const struct machine_entry *entry);
 	void *applied_ctx;
+	/* For versions.c. */
+	bool has_command; /* a node has applied one */
+	int64_t found_again_ns;
 };
 
 static inline struct daemon *daemon_of(const struct node *node)

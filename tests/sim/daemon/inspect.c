@@ -12,6 +12,7 @@
 #include "tests/sim/daemon/daemons.h"
 #include "tests/sim/daemon/port.h"
 #include "tests/sim/daemon/replace.h"
+#include "tests/sim/daemon/versions.h"
 
 struct ids {
 	uint64_t *list;
@@ -110,6 +111,7 @@ enum rfs_err apply_and_tell(struct state *state,
 	const struct daemons *daemons = task_current()->world->daemons;
 	const enum rfs_err err = apply_only(state, entry);
 
+	versions_applied(task_current()->node, entry);
 	if (daemons->applied)
 		daemons->applied(daemons->applied_ctx, entry);
 	return err;

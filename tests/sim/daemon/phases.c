@@ -9,6 +9,7 @@
 #include "tests/sim/daemon/mishaps.h"
 #include "tests/sim/daemon/probe.h"
 #include "tests/sim/daemon/raftd_side.h"
+#include "tests/sim/daemon/versions.h"
 #include "tests/sim/daemon/workloads.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/founders.h"
@@ -157,6 +158,7 @@ void phases_run(struct world *world)
 	phases->workloads = workloads_of(world->options.scenario);
 	daemons_init(world);
 	world->daemons->phases = phases;
+	versions_init(world);
 	founders_start(world);
 	faults_init(world);
 	changes_init(world);
@@ -169,6 +171,7 @@ void phases_run(struct world *world)
 	world_run_until(world, world->options.duration_ns / 2);
 	calm_down(world, phases);
 	rest(world);
+	versions_finish(world);
 	for (uint32_t i = 0; phases->workloads[i]; i++)
 		if (phases->workloads[i]->finish)
 			phases->workloads[i]->finish(world,

@@ -144,7 +144,6 @@ static bool is_refusal(enum rfs_err err)
 	case RFS_ERR_NO_QUORUM:
 	case RFS_ERR_TIMEDOUT:
 	case RFS_ERR_NOSPC:
-	case RFS_ERR_NOTSUP:
 	case RFS_ERR_LIMIT:
 	case RFS_ERR_NO_SESSION:
 		return true;

@@ -40,8 +40,8 @@ ok "a leader is elected" $?
 mkdir "$W/local" "$W/m1" "$W/m2" && chmod 755 "$W" "$W"/m?
 mount_tree "$(sockets_from 1)" "$W/m1" suid && mount_tree "$(sockets_from 2)" "$W/m2" suid
 ok "the tree is mounted on two nodes" $?
-wait_until 60 setfacl -m u:$A:rx "$W/m1" && setfacl -b "$W/m1"
-ok "ACLs can be set once all nodes have met" $?
+setfacl -m u:$A:rx "$W/m1" && setfacl -b "$W/m1"
+ok "ACLs can be set" $?
 
 mkdir "$W/m1/t"
 (use_acls "$W/local")

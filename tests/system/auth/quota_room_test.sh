@@ -23,8 +23,8 @@ ok "the tree is mounted twice; the second mount stays idle" $?
 
 head -c 300000 /dev/urandom >"$W/x"
 mkdir "$W/m/q" && mkdir -m 777 "$W/m/open" &&
-	wait_until 60 rfs 1 quota set /q bytes=400000 &&
-	wait_until 60 rfs 1 quota set "user=$USER_ID" bytes=400000
+	rfs 1 quota set /q bytes=400000 &&
+	rfs 1 quota set "user=$USER_ID" bytes=400000
 ok "a directory and a user get quotas" $?
 cp "$W/x" "$W/m/q/f" && rm "$W/m/q/f" && cp "$W/x" "$W/m/q/f"
 ok "rm f; cp x f works on the mount" $?

@@ -28,7 +28,7 @@ ok "the tree is mounted" $?
 
 mkdir -p "$W/m/project/deep" "$W/m/tree/sub"
 head -c 3000000 /dev/urandom >"$W/m/project/deep/old"
-wait_until 60 rfs 1 quota set /project bytes=5MiB files=10
+rfs 1 quota set /project bytes=5MiB files=10
 ok "a directory with files in it gets a quota" $?
 wait_until 60 counted 2 /project
 [ "$(quota 2 /project bytes)" = 3000000 ] && [ "$(quota 3 /project files)" = 3 ]
@@ -89,7 +89,7 @@ mkdir "$W/stopped" && mounts+=("$W/stopped")
 "$B/raftfs-mount" -f "$(sockets_from 1)" "$W/stopped" &
 stopped=$!
 wait_until 60 mountpoint -q "$W/stopped" && mkdir "$W/stopped$TOP/gone" &&
-	wait_until 60 rfs 1 quota set /gone files=5 && kill -STOP $stopped &&
+	rfs 1 quota set /gone files=5 && kill -STOP $stopped &&
 	rfs 1 rm -r /gone && [ "$(rfs 1 --json quota list | tr -d ' \n')" = "[]" ]
 ok "the quota of a removed directory is not listed" $?
 kill -CONT $stopped

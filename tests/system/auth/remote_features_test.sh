@@ -40,7 +40,7 @@ snapshots() { client "$1" snapshot list | awk '{ print $NF }'; }
 quotas() { client "$@" | awk 'NR > 1 { print $NF }'; }
 
 mount_tree "$W/n1/run/files.sock" "$W/all"
-mkdir "$W/all/a" && wait_until 20 rfs 1 snapshot create early && mkdir -m 777 "$W/all/b" &&
+mkdir "$W/all/a" && rfs 1 snapshot create early && mkdir -m 777 "$W/all/b" &&
 	wait_until 20 client b ls /
 ok "the clients are served" $?
 

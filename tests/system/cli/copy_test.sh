@@ -149,7 +149,7 @@ done
 are_secrets_kept() {
 	{ describe "$M/secret" %T@ && describe "$L/secret" %T@; } | diff "$W/secrets" -
 }
-wait_until 30 r snapshot create links >/dev/null
+r snapshot create links >/dev/null
 fails r put "$W/large" /home/file && fails r put "$W/large" /home/dir/f &&
 	fails r put "$L/home/dir/f" /stolen && fails r put "$L/home/file" /stolen &&
 	fails r get /self/a/f "$L/home/file" && fails r get /self/a/f "$L/home/dir" &&

@@ -38,7 +38,7 @@ undo() { in_node 2 env PATH="$B:$PATH" bash -c "$(undo_command)" &>"$W/undone"; 
 cp "$B/raftfs" "$W" && chmod 755 "$W" "$W/n1" "$W/n1/run" && mkdir "$W/sub dir" "$W/bound" "$W/far" "$W/backups" &&
 	r mkdir -p "/web/old site/css" /mail /home && put /web/page old && put /mail/1 letter &&
 	r chown 65534 /home && echo mine | user put - /home/note &&
-	wait_until 20 r snapshot create monday >/dev/null && r backup "$W/full.tar" 2>/dev/null &&
+	r snapshot create monday >/dev/null && r backup "$W/full.tar" 2>/dev/null &&
 	wait_until 20 far ls / >/dev/null && mount_tree "$SOCKET" "$M" && mounts+=("$W/bound" "$W/far" "$W/sub dir") &&
 	"$MOUNT" -o subdir=/web "$SOCKET" "$W/sub dir" && mount --bind "$W/sub dir/old site" "$W/bound" &&
 	in_node 2 "$MOUNT" -o "subdir=/old site" "$W/far.conf" "$W/far"

@@ -54,7 +54,7 @@ agree() { # name
 
 world 3
 start_with $((-12 * S))
-wait_until 30 rfs 1 snapshot window 2d --step 100ms && put /early before
+rfs 1 snapshot window 2d --step 100ms && put /early before
 ok "a cluster starts with a window, 12 s behind" $?
 early=$(ctime_of /early)
 touch "$W/corrected"

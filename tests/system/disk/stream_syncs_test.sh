@@ -15,7 +15,7 @@ for n in 1 2 3; do
 	prefix[$n]="env LD_PRELOAD=$B/calls.so CALLS_DIR=$W/calls$n OPENSSL_ia32cap=:~0x20000000"
 done
 start 1 2 3
-wait_until 60 serving && await_first_meeting && mount_tree "$W/n2/run/files.sock" "$W/mnt"
+wait_until 60 serving && mount_tree "$W/n2/run/files.sock" "$W/mnt"
 ok "three nodes serve a mount" $?
 head -c $((MIB * 1048576 + 100000)) /dev/urandom >"$W/data"
 

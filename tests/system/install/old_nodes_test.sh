@@ -1,20 +1,22 @@
 #!/usr/bin/env bash
-# A cluster of an earlier version is upgraded node by node while clients write: the
-# nodes of both versions work together, a node can go back until the last one is
-# upgraded, and new features begin after it. A mount of the earlier version stays.
+# A cluster that is too old for a rolling upgrade is upgraded with all nodes stopped. Its
+# mount and its command go on. EARLIER names the commit.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 
-EARLIER=4508195 # the last one without quotas
+EARLIER=${EARLIER:-4508195} # the last one without quotas
 # shellcheck source=tests/system/lib/releases.sh
 . tests/system/lib/releases.sh
 build_earlier
+W+=-$EARLIER
 
 extra_conf='supervisor { bpf = false }' # the earlier build has no probes
 world 3
 for n in 1 2 3; do programs[$n]=$earlier/build; done
 start 1 2 3
-wait_until 60 serving
+old_rfs() { "$earlier/build/raftfs" -s "$W/n$1/run/files.sock" "${@:2}"; } # N argument...
+lists() { old_rfs "$1" ls /; } # N
+wait_until 60 for_each lists 1 2 3
 ok "a cluster of the earlier version serves" $?
 if [ -c /dev/fuse ]; then
 	mkdir "$W/m"
@@ -24,53 +26,33 @@ if [ -c /dev/fuse ]; then
 else
 	skip "the mount of the earlier version" "no /dev/fuse"
 fi
-head -c 1M /dev/urandom | rfs 1 put - /cut 2>/dev/null
+head -c 1M /dev/urandom | old_rfs 1 put - /cut 2>/dev/null
 [ ! -c /dev/fuse ] || truncate -s 100 "$W/m/cut"
-load 1
 
-use() { # N program-directory
-	stop "$1"
-	programs[$1]=$2
-	start "$1"
-	wait_until 30 rfs "$1" -t 5 ls /
-}
-says() { rfs "$1" status | grep -qF "$2"; } # N text
-for n in 1 2; do
-	use "$n" "$B"
-	ok "n$n is upgraded" $?
-done
-wait_until 30 says 1 "earlier on n3"
-ok "status tells which node has which version" $?
-in_top() { rfs "$1" top -n 1 -i 100ms | grep "^$2" >/dev/null; } # N row
-wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
-ok "top shows a node of the earlier version, and works there" $?
-rfs 1 quota set user=1000 bytes=1GiB >"$W/quota" 2>&1
-grep -q "earlier release" "$W/quota" || { cat "$W/quota"; false; }
-ok "a new feature waits for the last node" $?
-rfs 1 snapshot create one 2>&1 | grep -q "earlier release" &&
-	rfs 3 snapshot list 2>&1 | grep -q "release without" && rfs 3 df
-ok "so do snapshots, and df works without them" $?
-refuses_name() { rfs 1 members update n1 --address n1.test 2>&1 | grep -q "n3 runs a release before 0.6.0"; }
-make_leader 1 && wait_until 30 refuses_name
-ok "a host name waits for it too" $?
-use 2 "$earlier/build"
-ok "a node can go back to the earlier version" $?
-for n in 2 3; do
-	use "$n" "$B"
-	ok "n$n is upgraded" $?
-done
-one_version() { ! says 1 "upgrade:" && says 1 ", version "; }
-wait_until 30 one_version
-ok "all nodes run one version" $?
-wait_until 30 rfs 1 quota set user=1000 bytes=1GiB
-ok "the new feature can be used" $?
+stop 1
+refuses_start 1
+ok "this release does not start beside them" $?
+start 1
+wait_until 30 lists 1
+ok "the earlier release starts again" $?
 
-# Nobody has met n3 since it started, but the log shows that n3 knows the feature.
-stop 3
-use 2 "$B"
-wait_until 30 rfs 2 quota set user=1001 bytes=1GiB
-ok "also after a restart while a node is away" $?
+says() { grep -qF "$1" <<<"$(rfs 1 status)"; } # text
+stop 1 2 3
+programs[1]=$B programs[2]=$B
+start 1 2
+wait_until 60 serving 1 2 && rfs 1 quota set user=1000 bytes=1GiB && rfs 2 lock /turn true
+ok "after a stop of all nodes, a majority has quotas and locks" $?
 start 3
+wait_until 30 says 'n3 runs a release before 0.15.1'
+ok "a forgotten node is refused" $?
+stop 2 && start 2 && wait_until 60 serving 2
+ok "it prevents no restart" $?
+load 1
+stop 3
+programs[3]=$B
+start 3
+wait_until 60 serving && wait_until 30 says 'cluster version 27' && for_each lists 1 2 3
+ok "after its upgrade the cluster has the newest version, and the earlier command works" $?
 
 if [ -c /dev/fuse ]; then
 	echo "through it all" >"$W/m/note" && [ "$(rfs 2 cat /note)" = "through it all" ]

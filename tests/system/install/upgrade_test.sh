@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A cluster of a release is upgraded node by node, and then its mounts, while programs
 # write through them. A node can go back until the last one is upgraded. EARLIER names the
-# commit; by default it is the last release.
+# commit; by default it is the oldest release that may run beside this one.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/releases.sh
@@ -37,6 +37,17 @@ old_rfs() { "$earlier/build/raftfs" -s "$W/n$1/run/files.sock" "${@:2}"; } # N a
 lists() { old_rfs "$1" ls /; }                                             # N
 wait_until 30 for_each lists 1 2 3 && old_rfs 1 put "$B/raftfs" /large 2>/dev/null
 ok "a cluster of $EARLIER stores a file" $?
+earlier_version=$("$earlier/build/raftfs" --version)
+number=${earlier_version##* }
+mkdir "$W/aged" && cp "$earlier"/build/raftfs-* "$W/aged" &&
+	LC_ALL=C sed -i "s/${number//./[.]}/0.15.0/g" "$W/aged/raftfs-raftd" &&
+	stop 1 3 && programs[3]=$W/aged && start 3 && wait_until 30 lists 3 && refuses_start 1
+ok "this release does not start beside a node that calls itself 0.15.0" $?
+stop 3
+programs[3]=$earlier/build
+start 1 3
+wait_until 30 for_each lists 1 2 3
+
 declare -A writer=()
 for kind in "${kinds[@]}"; do
 	mkdir "$W/$kind" && mounts+=("$W/$kind") && touch "$W/$kind.lines" &&
@@ -61,9 +72,8 @@ upgrade() { # N...
 		ok "n$n is upgraded, and they go on" $?
 	done
 }
-says() { rfs 1 status | grep -q "$1"; } # pattern
+says() { grep -q "$1" <<<"$(rfs 1 status)"; } # pattern
 in_top() { rfs "$1" top -n 1 -i 100ms | grep "^$2" >/dev/null; } # N row
-earlier_version=$("$earlier/build/raftfs" --version)
 
 upgrade 1 2
 if [ "$earlier_version" = "$("$B/raftfs" --version)" ]; then
@@ -72,16 +82,20 @@ else
 	wait_until 30 says 'upgrade:.* on n1 n2, .* on n3'
 	ok "status tells which node has which version" $?
 fi
-# The first release has no top, and no way back: see UPGRADES in raftfs(7).
-if [ "$EARLIER" != "$(releases | head -n 1)" ]; then
-	wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
-	ok "top shows a node of the earlier version, and works there" $?
-	make_leader 1 && for_each goes_on "${kinds[@]}" && use 2 "$earlier/build"
-	ok "n2 goes back after an upgraded node has led, and they go on" $?
-	upgrade 2
+wait_until 30 in_top 1 'n3 ' && wait_until 30 in_top 3 'n3  *storaged'
+ok "top shows a node of the earlier version, and works there" $?
+make_leader 1
+if [ "$EARLIER" = "$OLDEST_PEER" ]; then
+	wait_until 30 says 'waits for n3 (needs release' && says 'cluster version 26'
+else
+	wait_until 30 says 'cluster version 27'
 fi
+ok "the cluster has the version of its oldest member" $?
+for_each goes_on "${kinds[@]}" && use 2 "$earlier/build"
+ok "n2 goes back after an upgraded node has led, and they go on" $?
+upgrade 2
 upgrade 3
-has_one_version() { ! says upgrade: && says ', version '; }
+has_one_version() { ! says upgrade: && says ', version .*, cluster version 27'; }
 wait_until 30 has_one_version && for_each goes_on "${kinds[@]}"
 ok "all nodes run one version, and the earlier mounts go on" $?
 if knows --upgrade; then
@@ -101,7 +115,17 @@ for kind in "${kinds[@]}"; do
 	ok "$kind: each node has each line once" $?
 done
 
-# n2 has not met n3 since its restart, but the log shows which commands n3 knows.
-wait_until 30 rfs 1 quota set user=1000 bytes=1GiB && stop 3 2 && start 2 && make_leader 2 &&
-	wait_until 30 rfs 2 quota set user=1001 bytes=1GiB
-ok "later features work, also after a restart while a node is away" $?
+stop 3 2 && start 2 && make_leader 2 && serving 2 && rfs 2 quota set user=1001 bytes=1GiB && says 'cluster version 27'
+ok "the version stays after a restart while a node is away" $?
+if [ "$EARLIER" = "$OLDEST_PEER" ]; then
+	programs[3]=$earlier/build
+	start 3
+	wait_until 30 says "n3: refused: release $number is too old"
+	ok "a node cannot go back then, and status says so" $?
+	stop 3
+fi
+stop 1
+programs[3]=$W/aged
+start 3 1
+wait_until 30 says 'n3 runs a release before 0.15.1' && rfs 1 mkdir /after
+ok "a node that is too old is refused when it returns" $?

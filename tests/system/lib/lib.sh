@@ -49,7 +49,6 @@ W=$B/system/$TEST
 NS=rfs-$$
 NODES=0
 FOUNDERS=0 # the nodes that start the cluster; the others join
-has_served=0
 passed=0
 failed=0
 skipped=0
@@ -443,20 +442,6 @@ make_leader() { # N
 	done
 }
 
-# A node of a new cluster refuses newer commands until it has met all others, which can
-# be a moment after its first answer. Some tests keep nodes apart, so this never fails.
-await_first_meeting() {
-	local n end=$((SECONDS + 5))
-	((!has_served && ${#supervisor_pid[@]} == FOUNDERS)) || return 0
-	has_served=1
-	for n in "${!supervisor_pid[@]}"; do
-		until ((SECONDS >= end)) ||
-			status_of "$n" | grep -qE "\"peers_connected\":\[([0-9]+,?){$((FOUNDERS - 1))}\]"; do
-			sleep 0.1
-		done
-	done
-}
-
 # A leader says nothing of the storaged beside it, nor of those elsewhere.
 serving() { # [N...]
 	local n
@@ -465,7 +450,6 @@ serving() { # [N...]
 	for n in "$@"; do
 		make_top "$n" && rfs "$n" -t 20 ls / || return 1
 	done
-	await_first_meeting
 }
 
 cut() { # A B [oneway]

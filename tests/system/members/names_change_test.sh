@@ -27,13 +27,6 @@ if [ -x "$B/raftfs-grpc" ]; then
 	ok "raftfs-grpc waits until its name has an address" $?
 fi
 
-stop 3
-stop 1 2 && start 1 2
-refuses() { ! by 1 members update n1 --force --address n1.test 2>"$W/out" && grep -q 'has not met n3' "$W/out"; }
-wait_until 20 refuses
-ok "the first name is refused while the release of a member is unknown" $?
-start 3
-
 for n in 1 2 3; do
 	update 1 "n$n" --address "N$n.test" || break
 done

@@ -40,7 +40,7 @@ done
 
 cut 2 1
 kill -CONT "${mounter[remote]}" "${mounter[remote-fast]}"
-program fill "$W/other/filler" && wait_until 60 rfs 1 quota set /lowered bytes=1 &&
+program fill "$W/other/filler" && rfs 1 quota set /lowered bytes=1 &&
 	rfs 1 quota set /new bytes=1 files=1
 ok "meanwhile the quotas lose all room" $?
 kill -KILL "${mounter[local]}"

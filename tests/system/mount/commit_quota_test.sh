@@ -26,7 +26,7 @@ usage() { # subject field
 }
 counted() { [ "$(usage "$1" counting)" = false ]; }
 limit() { # subject limits...
-	wait_until 60 rfs 3 quota set "$@" && wait_until 60 counted "$1"
+	rfs 3 quota set "$@" && wait_until 60 counted "$1"
 }
 
 # Prints how many files of so many bytes were made before EDQUOT, and the call that

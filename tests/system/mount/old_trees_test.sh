@@ -101,7 +101,7 @@ cat >"$W/edit.py" <<-'END'
 	    os.close(file)
 END
 make_tree "$W/source" && chown -hR 1001:1001 "$W/source"
-rfs 1 mkdir /top && wait_until 60 rfs 1 quota set /top files=100000 bytes=1GiB &&
+rfs 1 mkdir /top && rfs 1 quota set /top files=100000 bytes=1GiB &&
 	mount_logged 1 "$(sockets_from 1)" "$W/node" &&
 	mount_tree "$(sockets_from 2)" "$W/reader" $OPTIONS &&
 	mount_logged 4 "$W/n4/raftfs.conf" "$W/remote" && renew

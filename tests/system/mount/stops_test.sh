@@ -13,7 +13,7 @@ mkdir "$W/m1" && mounts+=("$W/m1")
 "$MOUNT" -f -o commit=0,session=6s "$W/n1/run/files.sock" "$W/m1" 2>"$W/mount.log" &
 mounter=$!
 wait_until 30 mountpoint -q "$W/m1" && mount_tree "$W/n2/run/files.sock" "$W/m2" &&
-	wait_until 60 rfs 1 lock /met true && mkdir "$W/m2/d"
+	mkdir "$W/m2/d"
 ok "two mounts" $?
 
 timeout 300 python3 tests/system/mount/stops.py "$W"/m{1,2}/d $mounter \

@@ -16,15 +16,6 @@ for n in 1 2; do
 done
 [ "${#mounts[@]}" = 2 ]
 ok "the tree is mounted twice" $?
-makes_unnamed() { # once all nodes have met
-	rm -f "$W/m1/a" "$W/m1/b"
-	touch "$W/m1/a"
-	mv "$W/m1/a" "$W/m1/b"
-	python3 -c 'import os, sys
-os.close(os.open(sys.argv[1], os.O_TMPFILE | os.O_RDWR))' "$W/m1"
-}
-wait_until 60 makes_unnamed
-ok "all nodes know the new commands" $?
 
 mkdir "$W/m1/whole"
 RAFTFS_SOCKET=$(sockets_from 3) timeout 300 "$B/tests/system/programs/whole" \

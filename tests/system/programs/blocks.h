@@ -27,15 +27,11 @@ static inline uint64_t blocks_commit(struct raftfs *fs, struct call *call)
 static inline bool blocks_skip(struct raftfs *fs, uint64_t empty_dir)
 {
 	struct call call;
-	uint64_t hold = 0;
 
-	/* A new cluster grants none until the node has met all others. */
-	for (int tries = 0; hold == 0 && tries < 300; tries++) {
-		usleep(tries > 0 ? 100000 : 0);
-		call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD);
-		call.request.ino = empty_dir;
-		hold = blocks_commit(fs, &call);
-	}
+	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD);
+	call.request.ino = empty_dir;
+	const uint64_t hold = blocks_commit(fs, &call);
+
 	call_init(&call, DISTRIBUTED_FS__FILE_OP__OP_HOLD_NUMBERS);
 	call.request.target_ino = hold;
 	call.request.length = BLOCK_INODES;

@@ -18,7 +18,7 @@ mounts+=("$W"/m{1,2,3})
 wait_until 20 mountpoint -q "$W/m1" && wait_until 20 mountpoint -q "$W/m3"
 
 holds() { entries 'hold directory'; }
-# A new directory $D that node 1 holds. Its node must have met the others first.
+# A new directory $D that node 1 holds.
 take() { # [mount]
 	local before
 	before=$(holds)

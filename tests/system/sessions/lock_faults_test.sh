@@ -20,7 +20,6 @@ for n in 1 2 3; do
 	"$MOUNT" -f -o timeout=$limit "$W/n$n/run/files.sock" "$W/m$n" 2>"$W/mount$n.log" &
 	mounters[n]=$!
 	wait_until 30 mountpoint -q "$W/m$n"
-	wait_until 60 rfs $n lock /met true
 done
 
 # The job's worker has left its parent and its process group, and writes its pid. If

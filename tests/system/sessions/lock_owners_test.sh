@@ -16,7 +16,6 @@ for n in 1 2 3; do
 	"$MOUNT" -f "$W/n$n/run/files.sock" "$W/m$n" 2>"$W/mount$n.log" &
 	mounters[n]=$!
 	wait_until 30 mountpoint "$W/m$n"
-	wait_until 60 rfs $n lock /met true
 done
 
 flock "$W/m2/removed" rm "$W/m2/removed"

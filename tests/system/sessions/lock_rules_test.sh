@@ -14,7 +14,6 @@ for n in 1 2; do
 	mounts+=("$W/m$n")
 	"$MOUNT" -f "$W/n$n/run/files.sock" "$W/m$n" 2>"$W/mount$n.log" &
 	wait_until 30 mountpoint -q "$W/m$n"
-	wait_until 60 rfs $n lock /met true
 done
 
 timeout 900 python3 tests/system/sessions/lock_rules.py "$W"/{local,m1,m2} >"$W/out"

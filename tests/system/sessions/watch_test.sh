@@ -13,7 +13,7 @@ mkdir "$W"/m{1,2,3} "$W/local" && chmod 755 "$W"
 mounts+=("$W"/m{1,2,3})
 "$MOUNT" "$(sockets_from 1)" "$W/m1"
 "$MOUNT" -o commit=1 "$(sockets_from 3)" "$W/m3"
-wait_until 60 setfacl -m u:1001:rx "$W/m1" # all nodes have met
+setfacl -m u:1001:rx "$W/m1"
 
 now() { rfs 1 watch --no-wait / 2>&1 | awk '{ print $NF }'; }
 since() { # node position path [option]

@@ -20,13 +20,13 @@ start 1
 mount_volumes || exit
 old() { says "$1" "$earlier/build/$DRIVER" "${@:2}"; } # pattern argument...
 
-old ready=1 create a && fill a && old ready=1 create before kind=snapshot from=a &&
-	new ready=1 create slow kind=snapshot from=a && is_copy .snapshots/slow
-ok "a new driver copies through an old node" $?
+old ready=1 create a && fill a && old ready=1 create before kind=snapshot from=a
+ok "an old driver makes a volume and a snapshot" $?
 stop 1
 programs[1]=$B
 start 1
-wait_until 60 serving 1 && new ready=1 create b from=before from_kind=snapshot && is_copy b &&
+wait_until 60 serving 1 && new ready=1 create slow kind=snapshot from=a && is_copy .snapshots/slow &&
+	new ready=1 create b from=before from_kind=snapshot && is_copy b &&
 	old ready=1 create c from=slow from_kind=snapshot && is_copy c && old "$DONE" delete b &&
 	new "$DONE" delete before kind=snapshot && was_one_entry
 ok "both drivers restore and delete each other's work, the new one with one entry for all files" $?

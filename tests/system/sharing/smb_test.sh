@@ -175,7 +175,7 @@ outwait_kernel
 acls 1 f --numeric >"$W/acl" && acls 2 f --numeric | cmp - "$W/acl" && grep -q "${sid##* }" "$W/acl"
 ok "both hosts show it with the same SIDs" $?
 
-smb 1 'mkdir q' && wait_until 10 rfs 3 quota set /share/q bytes=2MiB &&
+smb 1 'mkdir q' && rfs 3 quota set /share/q bytes=2MiB &&
 	says 1 'cd q; ls' '\s2048 blocks of size 1024'
 ok "a directory shows its quota as the size of the disk" $?
 says 1 'put large q/large' DISK_FULL

@@ -217,7 +217,7 @@ static void the_answer_waits_for_all_that_are_connected(void **state)
 	ask(2);
 	peer_says(2, RFS_ERR_OK);
 	assert_int_equal(f.answers, 0);
-	peer_says(3, RFS_ERR_NOT_LEADER); /* an earlier version */
+	peer_says(3, RFS_ERR_NOTSUP);
 	assert_int_equal(f.answers, 1);
 	assert_int_equal(f.err[2], RFS_ERR_OK);
 	assert_string_equal(f.role[2], "leader");

@@ -51,21 +51,22 @@ static void a_member_is_welcome(void **state)
 	assert_string_equal(got.why, "");
 }
 
-static void an_earlier_release_is_refused_once_a_member_has_a_name(void **state)
+static void a_release_that_is_too_old_is_refused(void **state)
 {
 	const struct roster far = { .index = 0 };
 	DistributedFs__PeerHello hello;
 
 	(void)state;
 	greeting_hello(&theirs, &far, 77, &hello);
-	hello.reads_names = false;
+	for (size_t i = 0; i < 3; i++) {
+		hello.release = (char *[]){"", "0.9.0", "0.15.0"}[i];
+		greeting_judge(&ours, &roster, &hello, ours.nodes[1].key, &got);
+		assert_string_equal(got.code, REFUSALS_CODE_VERSION);
+		assert_non_null(
+			strstr(got.why, "n2 runs a release before 0.15.1"));
+	}
+	hello.release = "0.15.1";
 	greeting_judge(&ours, &roster, &hello, ours.nodes[1].key, &got);
-	assert_int_equal(got.err, RFS_ERR_OK);
-	roster.has_names = true;
-	greeting_judge(&ours, &roster, &hello, ours.nodes[1].key, &got);
-	assert_int_equal(got.err, RFS_ERR_INVALID);
-	assert_non_null(strstr(got.why, "n2 runs a release before 0.6.0"));
-	judge(0);
 	assert_int_equal(got.err, RFS_ERR_OK);
 }
 
@@ -227,7 +228,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_member_is_welcome),
-		TEST(an_earlier_release_is_refused_once_a_member_has_a_name),
+		TEST(a_release_that_is_too_old_is_refused),
 		TEST(another_key_is_not),
 		TEST(nobody_else_is_us),
 		TEST(who_was_removed_is_told_as_of_when),

@@ -295,20 +295,6 @@ static void a_reader_that_stops_is_not_waited_for(void **state)
 	assert_int_equal(f->effects.commit_index, 3);
 }
 
-/* It would not wait for readers when it leads next. */
-static void a_voter_of_an_older_version_forbids_leases(void **state)
-{
-	struct fixture *f = *state;
-
-	receive(f, &(struct raft_message){.type = RAFT_MSG_APPEND_REPLY,
-					  .from = 3,
-					  .append_reply = {.accepted = true,
-							   .match_index = 2}});
-	assert_int_equal(ask(f, 7, 2), 0);
-	acknowledge(f, 3, 0);
-	assert_in_range(ask(f, 7, 2), 1, LEASE_NS);
-}
-
 /* Node 2 follows node 1, and asks for a read. */
 static struct raft *follower(struct fixture *f, uint64_t *session)
 {
@@ -397,7 +383,6 @@ int main(void)
 		TEST(a_reader_with_bad_links_delays_writers_once),
 		TEST(a_reader_with_a_frozen_disk_gets_no_lease),
 		TEST(a_reader_that_stops_is_not_waited_for),
-		TEST(a_voter_of_an_older_version_forbids_leases),
 		TEST(a_lease_for_an_earlier_life_is_not_taken),
 		TEST(a_lease_is_not_used_without_the_entries_before_it),
 	};

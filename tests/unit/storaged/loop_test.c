@@ -132,20 +132,14 @@ static bool rename_is_limited(struct trio *trio, const char *from,
 	return command.depth_limited;
 }
 
-/* A node that does not know the format would stop at the entry. */
-static void renames_have_a_depth_limit_once_all_nodes_are_known_to_apply_it(
-	void **state)
+static void renames_have_a_depth_limit_while_a_node_is_away(void **state)
 {
 	struct trio *trio = *state;
 
-	/* A change before this would prove that all know the newest one. */
 	trio_stop(trio, 1);
 	trio_start(trio, 1);
 	assert_int_equal(trio_put(trio, 1, "a", "", 0), RFS_ERR_OK);
-	assert_false(rename_is_limited(trio, "a", "b"));
-	trio_start(trio, 3);
-	trio_until(trio, trio_all_connected);
-	assert_true(rename_is_limited(trio, "b", "c"));
+	assert_true(rename_is_limited(trio, "a", "b"));
 }
 
 static void what_the_log_lost_is_proposed_again(void **state)
@@ -389,7 +383,7 @@ int main(void)
 		THREE(large_data_goes_in_while_one_node_is_away_and_finds_its_way),
 		THREE(the_same_request_twice_is_one_change),
 		cmocka_unit_test_setup_teardown(
-			renames_have_a_depth_limit_once_all_nodes_are_known_to_apply_it,
+			renames_have_a_depth_limit_while_a_node_is_away,
 			trio_setup_unmet, end),
 		THREE(what_the_log_lost_is_proposed_again),
 		THREE(busy_is_no_outcome_of_what_was_proposed_twice),

@@ -57,7 +57,7 @@ void rewriter_restart(struct rewriter *r)
 	r->agenda = agenda_new(r->window_bytes);
 	assert_non_null(r->agenda);
 	agenda_miss_all(r->agenda, r->now_ns);
-	agenda_allow(r->agenda, WASTE_SEAMS, true);
+	agenda_allow(r->agenda, WASTE_SEAMS);
 }
 
 /* --- entries --- */

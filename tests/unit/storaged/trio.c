@@ -182,6 +182,7 @@ static void take_read(struct trio_node *node, const struct frame *frame)
 		return;
 	}
 	settle_limbo(node->trio);
+	send_rest(node);
 	done.id = read->id;
 	done.index = node->trio->last_index;
 	if (node->trio->refuse_reads || node->trio->limbo.data)
@@ -650,14 +651,18 @@ static void open_session(struct trio *trio, uint32_t node)
 	assert_int_equal(trio->reply->session_timeout_ms, 60000);
 }
 
-/* Each node proposes a grant when it has caught up after its start, and then nothing
- * of its own accord. */
+/* Each node proposes a grant when it has caught up after its start, and then
+ * nothing of its own accord. The log's first command comes before. */
 static bool all_have_started(struct trio *trio)
 {
-	return trio->proposals >= trio->count && trio_all_applied(trio);
+	uint32_t up_count = 0;
+
+	for (uint32_t i = 0; i < trio->count; i++)
+		up_count += trio->nodes[i].up;
+	return trio->last_index > up_count && trio_all_applied(trio);
 }
 
-static struct trio *start_all(uint32_t count)
+static struct trio *make_all(uint32_t count)
 {
 	struct trio *trio = calloc(1, sizeof(*trio));
 	struct config config = { 0 };
@@ -675,30 +680,41 @@ static struct trio *start_all(uint32_t count)
 	for (uint32_t i = 1; i <= count; i++)
 		make_node(trio, i, &config);
 	trio_lead(trio, 1, false);
+	return trio;
+}
+
+static struct trio *start_first(struct trio *trio, uint32_t count)
+{
 	for (uint32_t i = 1; i <= count; i++)
 		trio_start(trio, i);
 	trio_until(trio, trio_all_connected);
 	trio_until(trio, all_have_started);
+	open_session(trio, 1);
 	return trio;
 }
 
 struct trio *trio_new(uint32_t count)
 {
-	struct trio *trio = start_all(count);
-
-	open_session(trio, 1);
-	return trio;
+	return start_first(make_all(count), count);
 }
 
 int trio_setup_unmet(void **state)
 {
-	struct trio *trio = start_all(3);
+	*state = start_first(make_all(3), 2);
+	return 0;
+}
 
-	trio_stop(trio, 3);
-	trio_stop(trio, 2);
-	trio_start(trio, 2);
-	open_session(trio, 2);
-	*state = trio;
+int trio_setup_old(void **state)
+{
+	const struct command noop = {.op = COMMAND_NOOP};
+	struct trio *trio = make_all(3);
+	uint8_t image[64];
+	size_t bytes;
+
+	assert_int_equal(command_encode(&noop, image, sizeof(image), &bytes),
+			 RFS_ERR_OK);
+	append(trio, (ProtobufCBinaryData){bytes, image});
+	*state = start_first(trio, 2);
 	return 0;
 }
 

@@ -76,9 +76,10 @@ struct trio {
 
 /* count nodes, all up, node 1 leading, a session open. */
 struct trio *trio_new(uint32_t count);
-/* For cmocka: the same with node 3 down. Node 2 has not met it, and has opened
- * the session, so the log has no recent format. */
+/* For cmocka: the same, but node 3 has never run. */
 int trio_setup_unmet(void **state);
+/* Likewise, in a cluster that an earlier release has founded. */
+int trio_setup_old(void **state);
 void trio_free(struct trio *trio);
 
 void trio_stop(struct trio *trio, uint32_t node);

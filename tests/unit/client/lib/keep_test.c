@@ -27,7 +27,6 @@ struct node {
 	_Atomic uint64_t applied;
 	_Atomic int sessions; /* opened as keeping */
 	_Atomic bool forgets; /* the session that was opened last */
-	_Atomic bool old;     /* it does not know sessions that keep files */
 	_Atomic uint64_t settled;
 	_Atomic int settles;
 	_Atomic int introductions; /* requests that ask for notices */
@@ -71,7 +70,7 @@ static enum fake_verdict answer(void *ctx,
 		node->forgets = false;
 		reply->session = SESSION + (uint64_t)node->sessions - 1;
 		reply->session_timeout_ms = 1000;
-		reply->keeps_files = !node->old;
+		reply->keeps_files = true;
 	} else if (request->op == OP(ORPHANS)) {
 		node->introductions += request->session == SESSION;
 		list_orphans(node, request->cookie, reply);
@@ -207,25 +206,6 @@ static void a_lost_session_is_replaced_and_the_program_told(void **state)
 	assert_int_equal(node->sessions, 2);
 }
 
-static void an_earlier_version_keeps_nothing_until_it_is_replaced(void **state)
-{
-	struct node *node = *state;
-
-	assert_true(raftfs_keeps_files(node->fs));
-	node->old = true;
-	node->forgets = true;
-	while (node->reopened == 0)
-		usleep(1000);
-	assert_false(raftfs_keeps_files(node->fs));
-	session_upgrade(node->fs, clock_raw_ns() + NS_PER_SEC);
-	assert_false(raftfs_keeps_files(node->fs));
-	node->old = false;
-	session_upgrade(node->fs, clock_raw_ns() + NS_PER_SEC);
-	assert_true(raftfs_keeps_files(node->fs));
-	while (node->reopened == 1)
-		usleep(1000);
-}
-
 static void each_connection_names_its_session(void **state)
 {
 	struct node *node = *state;
@@ -249,8 +229,6 @@ int main(void)
 		WITH_NODE(what_cannot_be_pinned_is_not_settled),
 		WITH_NODE(a_node_that_lags_settles_no_more_than_it_knows),
 		WITH_NODE(a_lost_session_is_replaced_and_the_program_told),
-		WITH_NODE(
-			an_earlier_version_keeps_nothing_until_it_is_replaced),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,6 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/putqueue.h"
 #include "storaged/data/staging.h"
-#include "storaged/peer/cluster.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/unit/storaged/statedir.h"
 
@@ -21,20 +20,13 @@ static struct runtime rt;
 static struct putqueue_deps deps;
 static struct putqueue *queue;
 
-/* The node has no object store and no peers. */
+/* The node has no object store. */
 REPLACE(cache_kept, ignore_kept);
-REPLACE(cluster_all_read_wide, all_read_wide);
 
 void ignore_kept(struct cache *cache, uint64_t chunk)
 {
 	(void)cache;
 	(void)chunk;
-}
-
-bool all_read_wide(const struct cluster *cluster)
-{
-	(void)cluster;
-	return true;
 }
 
 static int setup(void **state)

@@ -1,5 +1,5 @@
 /* Appends whose data was stored beforehand, in several requests; commands that
- * not every node may know. */
+ * depend on the cluster's version. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "storaged/auth/receipts.h"
+#include "storaged/peer/cluster.h"
 #include "tests/unit/storaged/trio.h"
 
 #define PIECE_BYTES 300000u
@@ -164,45 +165,63 @@ static enum rfs_err set_acl(struct trio *trio, uint32_t node)
 	return trio_ask(trio, node, &request);
 }
 
-/* The length of the log would not tell: a node that starts proposes a grant. */
-static bool log_has(const struct trio *trio, enum command_op op)
+/* The command that a mount gets for its request of a delegation at node 2. */
+static enum command_op hold_op(struct trio *trio)
 {
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 	struct command command;
 
-	for (uint64_t i = 1; i <= trio->last_index; i++)
-		if (command_decode(trio->log[i].data, trio->log[i].bytes,
-				   &command) == RFS_ERR_OK &&
-		    command.op == op)
-			return true;
-	return false;
+	request.op = DISTRIBUTED_FS__FILE_OP__OP_HOLD_LEASED;
+	request.ino = INODE_ROOT;
+	request.reserves = request.lapses = request.stops = true;
+	request.hold_names_max = 100;
+	assert_int_equal(trio_ask(trio, 2, &request), RFS_ERR_OK);
+	const uint64_t index = trio->reply->raft_index;
+
+	assert_int_equal(command_decode(trio->log[index].data,
+					trio->log[index].bytes, &command),
+			 RFS_ERR_OK);
+	return command.op;
 }
 
-/* An absent node may run an earlier release, which would stop at the entry. */
-static void an_acl_waits_until_all_nodes_are_known_to_apply_it(void **state)
+static bool has_risen(struct trio *trio)
+{
+	return cluster_version(trio->nodes[0].s.cluster) == COMMAND_VERSION;
+}
+
+static void a_new_cluster_has_all_features_while_a_node_is_away(void **state)
 {
 	struct trio *trio = *state;
 
-	assert_int_equal(set_acl(trio, 2), RFS_ERR_NOTSUP);
-	assert_false(log_has(trio, COMMAND_SET_ACL));
-	trio_start(trio, 3);
-	trio_until(trio, trio_all_connected);
 	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
 	assert_int_equal(trio->reply->attr->mode & 0777, 0750);
-	assert_true(log_has(trio, COMMAND_SET_ACL));
+	assert_int_equal(hold_op(trio), COMMAND_HOLD_WHOLE);
 }
 
-/* Only a state that is up to date shows which formats are in use. */
-static void a_format_is_refused_only_after_a_read_barrier(void **state)
+static void an_absent_member_holds_the_version_back(void **state)
+{
+	DistributedFs__StorageStatus status =
+		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
+	struct trio *trio = *state;
+
+	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
+	assert_int_equal(hold_op(trio), COMMAND_HOLD_WALK);
+	version_report(&trio->nodes[0].s.version, &status);
+	assert_int_equal(status.cluster_version, 26);
+	assert_string_equal(status.version_awaits, "n3 (not connected)");
+}
+
+static void a_node_that_lags_uses_the_clusters_version(void **state)
 {
 	struct trio *trio = *state;
 
-	/* The first attempt may share the read index of the node's start. */
-	for (int i = 0; i < 3; i++) {
-		const uint32_t before = trio->reads;
-
-		assert_int_equal(set_acl(trio, 2), RFS_ERR_NOTSUP);
-		assert_true(i == 0 || trio->reads > before);
-	}
+	trio->nodes[1].attached = false;
+	trio_start(trio, 3);
+	trio_until(trio, has_risen);
+	trio_stop(trio, 3);
+	trio->nodes[1].attached =
+		true; /* entries come with its next question */
+	assert_int_equal(hold_op(trio), COMMAND_HOLD_WHOLE);
 }
 
 int main(void)
@@ -214,11 +233,14 @@ int main(void)
 		OF_THREE(what_is_no_receipt_is_refused),
 		OF_THREE(an_empty_piece_asks_whether_the_node_can_store),
 		cmocka_unit_test_setup_teardown(
-			an_acl_waits_until_all_nodes_are_known_to_apply_it,
+			a_new_cluster_has_all_features_while_a_node_is_away,
 			trio_setup_unmet, end),
 		cmocka_unit_test_setup_teardown(
-			a_format_is_refused_only_after_a_read_barrier,
-			trio_setup_unmet, end),
+			an_absent_member_holds_the_version_back, trio_setup_old,
+			end),
+		cmocka_unit_test_setup_teardown(
+			a_node_that_lags_uses_the_clusters_version,
+			trio_setup_old, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

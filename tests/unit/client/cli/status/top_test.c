@@ -106,15 +106,6 @@ static void one_answer_gives_no_rates(void **state)
 	assert_int_equal(tables[TOP_CLIENTS].count, 0);
 }
 
-static void an_older_node_has_rates_but_no_latencies(void **state)
-{
-	(void)state;
-	set_scene();
-	before.reply.activity = now.reply.activity = NULL;
-	assert_int_equal(shown(TOP_NODES, TOP_WRITES), 5);
-	assert_int_equal(shown(TOP_NODES, TOP_WRITE_P50), -1);
-}
-
 static void rows_are_sorted_scaled_and_cut(void **state)
 {
 	const struct top_window window = {.rows = 9, .width = 21};
@@ -146,7 +137,6 @@ int main(void)
 		cmocka_unit_test(only_the_interval_counts_by_the_daemons_clock),
 		cmocka_unit_test(a_restart_counts_from_zero_though_totals_grew),
 		cmocka_unit_test(one_answer_gives_no_rates),
-		cmocka_unit_test(an_older_node_has_rates_but_no_latencies),
 		cmocka_unit_test(rows_are_sorted_scaled_and_cut),
 	};
 

@@ -546,8 +546,7 @@ static void a_refusal_that_lasts_has_a_reason(void **state)
 		enum rfs_err err;
 		enum deleg_core_obstacle obstacle;
 	} refusals[] = {
-		{RFS_ERR_NOTSUP, DELEG_CORE_OLD_CLUSTER},
-		{RFS_ERR_PERM, DELEG_CORE_NOT_OFFERED},
+		{RFS_ERR_NOTSUP, DELEG_CORE_NOT_OFFERED},
 		{RFS_ERR_LOCKED, DELEG_CORE_SHARED},
 		{RFS_ERR_NOSPC, DELEG_CORE_DISK_FULL},
 		{RFS_ERR_TIMEDOUT, DELEG_CORE_NO_OBSTACLE},

@@ -267,7 +267,22 @@ static void the_next_process_fences_and_restates_its_locks(void **state)
 	assert_int_equal(file->table.count, 1);
 }
 
-static void without_locks_in_the_cluster_the_mount_decides(void **state)
+static void a_lock_that_the_cluster_never_granted_is_lost(void **state)
+{
+	struct lockfile *file = *state;
+	struct lockfile_request request;
+
+	file->session = SESSION;
+	file->mode = LOCKFILE_UNGRANTED;
+	assert_int_equal(
+		locktable_take(&file->table, &(struct lock){.owner = 1}),
+		RFS_ERR_OK);
+	lockfile_resume(file);
+	ask(file, &request, LOCKFILE_TAKE, 0);
+	ends_with(file, RFS_ERR_IO);
+}
+
+static void a_lock_that_the_node_refuses_is_an_error(void **state)
 {
 	struct lockfile *file = *state;
 	struct lockfile_request request;
@@ -275,11 +290,9 @@ static void without_locks_in_the_cluster_the_mount_decides(void **state)
 	ask(file, &request, LOCKFILE_TAKE, 0);
 	CALLS(file, OPEN, OK, 0);
 	CALLS(file, BORROW, NOTSUP, 0);
-	ends_with(file, RFS_ERR_OK);
-	assert_int_equal(file->held_in, 0);
-	ask(file, &request, LOCKFILE_RELEASE, 0);
-	ends_with(file, RFS_ERR_OK);
-	assert_true(lockfile_is_unused(file, NS_PER_SEC));
+	CALLS(file, TAKE, NOTSUP, 0);
+	ends_with(file, RFS_ERR_NOTSUP);
+	assert_int_equal(file->table.count, 0);
 }
 
 static void a_refused_session_loses_no_lock(void **state)
@@ -293,32 +306,6 @@ static void a_refused_session_loses_no_lock(void **state)
 	CALLS(file, OPEN, NOSPC, 0);
 	NEEDS(file, NOTHING);
 	assert_false(file->lost);
-}
-
-static void an_old_cluster_ends_a_doubt_ticket_by_ticket(void **state)
-{
-	struct lockfile *file = *state;
-	struct lockfile_request first, second;
-
-	ask(file, &first, LOCKFILE_TAKE, 0);
-	second = first;
-	first.ticket = 11;
-	second.ticket = 12;
-	DL_APPEND(file->requests, &second);
-	file->session = SESSION;
-	file->in_doubt = true;
-	CALLS(file, CONFIRM, OK, 0);
-	CALLS(file, RESET, NOTSUP, 0);
-	CALLS(file, RETURN, INVALID, 0);
-	CALLS(file, CANCEL, OK, 1);
-	assert_int_equal(file->call.lock.ticket, 11);
-	CALLS(file, CANCEL, OK, 1);
-	assert_int_equal(file->call.lock.ticket, 12);
-	CALLS(file, CONFIRM, TIMEDOUT, 0);
-	NEEDS(file, NOTHING);
-	assert_false(file->in_doubt);
-	assert_int_equal(first.ticket | second.ticket, 0);
-	assert_int_equal(file->notes, LOCKFILE_NOTE_MAY_STAY);
 }
 
 static void ask_for_index(struct lockfile *file, uint32_t magic)
@@ -385,9 +372,9 @@ int main(void)
 		TEST(an_heir_of_an_earlier_outage_keeps_no_lock),
 		TEST(unsent_changes_are_written_before_a_release),
 		TEST(the_next_process_fences_and_restates_its_locks),
-		TEST(without_locks_in_the_cluster_the_mount_decides),
+		TEST(a_lock_that_the_cluster_never_granted_is_lost),
+		TEST(a_lock_that_the_node_refuses_is_an_error),
 		TEST(a_refused_session_loses_no_lock),
-		TEST(an_old_cluster_ends_a_doubt_ticket_by_ticket),
 		TEST(the_wal_index_of_another_mount_is_refused),
 		TEST(the_same_bytes_of_another_file_are_granted),
 		TEST(a_grant_that_comes_after_a_signal_is_released),

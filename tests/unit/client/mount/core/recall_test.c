@@ -142,28 +142,6 @@ static void a_new_kind_replaces_the_poll_and_no_event_is_lost(void **state)
 	assert_int_equal(calls[third].request.cookie, 0);
 }
 
-static void an_old_node_gets_single_polls_until_its_upgrade(void **state)
-{
-	static const enum rfs_err refusals[] = {RFS_ERR_INVALID, RFS_ERR_PERM};
-	const uint32_t files = DISTRIBUTED_FS__EVENTS_FLAG__EVENTS_FILES;
-	const unsigned int both = BIT(LOCKS) | BIT(FILES);
-
-	(void)state;
-	recall_polls_init(&all);
-	for (size_t i = 0; i < 2; i++) {
-		END(expect_poll(both, OP(RECALLS), both), .err = refusals[i]);
-		(void)expect_poll(both, OP(LOCK_EVENTS), 0);
-		assert_int_equal(END(expect_poll(both, OP(LOCK_EVENTS), files),
-				     .value = 9),
-				 RECALL_FILES);
-		assert_int_equal(heard.object, 9);
-		END(expect_poll(both, OP(LOCK_EVENTS), files),
-		    .recall_kinds = BIT(FILES));
-	}
-	(void)expect_poll(both, OP(RECALLS), both);
-	assert_int_equal(next(both), -1);
-}
-
 static void the_pause_doubles_until_a_delegation_lasts(void **state)
 {
 	struct recall_pause pause = {.min_ns = 10, .max_ns = 35};
@@ -181,8 +159,6 @@ int main(void)
 		cmocka_unit_test(a_repeated_recall_pauses_only_its_own_kind),
 		cmocka_unit_test(
 			a_new_kind_replaces_the_poll_and_no_event_is_lost),
-		cmocka_unit_test(
-			an_old_node_gets_single_polls_until_its_upgrade),
 		cmocka_unit_test(a_poll_for_locks_goes_on_after_the_last_event),
 		cmocka_unit_test(only_a_repeated_recall_is_followed_by_a_pause),
 		cmocka_unit_test(the_pause_doubles_until_a_delegation_lasts),

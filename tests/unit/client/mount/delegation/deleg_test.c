@@ -388,11 +388,11 @@ static void a_hold_given_back_while_it_is_taken_does_not_begin(void **state)
 	assert_false(deleg_has(&scene->deleg, DIR));
 }
 
-static void an_earlier_release_gives_no_hold(void **state)
+static void without_a_hold_each_change_is_committed(void **state)
 {
 	struct scene *scene = *state;
 
-	scene->hold_err = RFS_ERR_INVALID;
+	scene->hold_err = RFS_ERR_NOTSUP;
 	await_end(scene);
 	assert_int_equal(make_dir(scene, "a"), RFS_ERR_OK);
 	assert_int_equal(make_dir(scene, "b"), RFS_ERR_OK);
@@ -459,7 +459,7 @@ int main(void)
 		TEST(the_lease_is_renewed_without_a_commit),
 		TEST(the_lease_counts_from_the_first_attempt),
 		TEST(a_hold_given_back_while_it_is_taken_does_not_begin),
-		TEST(an_earlier_release_gives_no_hold),
+		TEST(without_a_hold_each_change_is_committed),
 		TEST(a_loss_stops_the_mount_and_is_counted_once),
 		TEST(a_change_that_waited_for_lost_ones_fails),
 		TEST(a_hold_that_is_lost_without_changes_is_no_loss),

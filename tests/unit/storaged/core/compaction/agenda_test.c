@@ -195,11 +195,11 @@ static void postponed_work_returns_when_it_is_allowed(void **state)
 	struct rewriter *r = *state;
 
 	rewriter_truncate(r, make_file(r), MIB / 2);
-	agenda_allow(r->agenda, WASTE_HOLLOW, true);
+	agenda_allow(r->agenda, WASTE_HOLLOW);
 	rewriter_settle(r);
 	assert_int_equal(chunk_bytes(r), MIB);
 	assert_true(agenda_has_postponed(r->agenda));
-	agenda_allow(r->agenda, WASTE_DEAD, true);
+	agenda_allow(r->agenda, WASTE_DEAD);
 	rewriter_run(r, SOON_NS);
 	assert_int_equal(chunk_bytes(r), MIB / 2);
 	assert_false(agenda_has_postponed(r->agenda));
@@ -256,11 +256,11 @@ static void a_follower_that_begins_to_lead_scans_nothing(void **state)
 {
 	struct rewriter *r = *state;
 
-	agenda_allow(r->agenda, WASTE_NEEDS, true);
+	agenda_allow(r->agenda, WASTE_NEEDS);
 	rewriter_punch(r, make_long_file(r), 7 * MIB, 900);
 	rewriter_settle(r);
 	assert_int_equal(r->rewritten_bytes, 0);
-	agenda_allow(r->agenda, WASTE_SEAMS, true);
+	agenda_allow(r->agenda, WASTE_SEAMS);
 	rewriter_settle(r);
 	assert_int_equal(r->rewritten_bytes, 100);
 	assert_in_range(r->steps, 1, 10);
@@ -286,7 +286,7 @@ static void a_restart_with_a_sound_image_scans_nothing(void **state)
 		image[i] ^= 1;
 	}
 	assert_int_equal(agenda_decode(r->agenda, saved, r->now_ns), 77);
-	agenda_allow(r->agenda, WASTE_SEAMS, true);
+	agenda_allow(r->agenda, WASTE_SEAMS);
 	rewriter_settle(r);
 	assert_int_equal(r->rewritten_bytes, 100);
 	assert_in_range(r->steps, 1, 10);

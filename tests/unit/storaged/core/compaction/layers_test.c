@@ -138,8 +138,6 @@ static void play(uint64_t seed)
 	struct command window = {.op = COMMAND_SET_WINDOW,
 				 .length = (KEPT - 1) * STEP_NS,
 				 .offset = STEP_NS};
-	/* Until then, a node of an older release is a member. */
-	const uint32_t upgrade = seed % 5 ? 0 : ROUNDS - 4;
 	uint64_t percent = 0;
 
 	prng_seed(&m.prng, seed);
@@ -153,16 +151,14 @@ static void play(uint64_t seed)
 		remember(&m, &m.images[1]);
 	}
 	for (uint32_t round = 0; round < ROUNDS; round++) {
-		agenda_allow(m.r->agenda, WASTE_CRUMBS, round >= upgrade);
+		agenda_allow(m.r->agenda, WASTE_CRUMBS);
 		overwrite_some(&m);
 		roll(&m, round);
 		rewriter_settle(m.r);
 		const uint64_t needed_bytes = check_images(&m);
 
-		if (round >= upgrade)
-			percent = MAX(percent,
-				      100 * rewriter_meta(m.r).chunk_bytes /
-					      needed_bytes);
+		percent = MAX(percent, 100 * rewriter_meta(m.r).chunk_bytes /
+					       needed_bytes);
 	}
 	const uint64_t copied =
 		100 * m.r->rewritten_bytes / ((m.serial - BLOCKS) * BLOCK);
@@ -393,14 +389,14 @@ static void a_full_disk_gets_hollow_chunks_back_in_parts(void **state)
 	struct rewriter *r = *state;
 	const uint64_t ino = make_file(r);
 
-	agenda_allow(r->agenda, WASTE_NEEDS, true);
+	agenda_allow(r->agenda, WASTE_NEEDS);
 	for (uint64_t at = MIB / 8; at < MIB; at += MIB / 8)
 		rewriter_write(r, ino, at, noise + at, MIB - at);
 	const uint64_t past = snapshot(r, ino);
 
 	rewriter_unlink(r, "a");
 	assert_true(settled_bytes(r) > 4 * MIB);
-	agenda_allow(r->agenda, WASTE_HOLLOW, true);
+	agenda_allow(r->agenda, WASTE_HOLLOW);
 	assert_in_range(settled_bytes(r), MIB, MIB + MIB / 4);
 	assert_shows(r, past, 0, MIB);
 }

@@ -38,7 +38,6 @@ static struct run new_run(int64_t wall_ppb, bool of_reference)
 		.rules = {.count = 3,
 			  .voter_count = 3,
 			  .of_reference = of_reference,
-			  .may_turn = true,
 			  .floor_ns = INT64_MAX},
 		.wall_ppb = wall_ppb,
 		.round_ns = ROUND_NS,
@@ -49,7 +48,7 @@ static struct run new_run(int64_t wall_ppb, bool of_reference)
 	return run;
 }
 
-static void assert_log_takes(const struct filetime_order *order, bool may_turn)
+static void assert_log_takes(const struct filetime_order *order)
 {
 	uint8_t data[FILETIME_ORDER_BYTES], image[128];
 	struct command command = {.op = COMMAND_STEER_TIME,
@@ -61,7 +60,6 @@ static void assert_log_takes(const struct filetime_order *order, bool may_turn)
 	assert_int_equal(command_encode(&command, image, sizeof(image), &bytes),
 			 RFS_ERR_OK);
 	assert_int_equal(command_decode(image, bytes, &command), RFS_ERR_OK);
-	assert_true(may_turn || image[0] == COMMAND_VERSION_STEER);
 }
 
 /* The third voter is a day ahead. */
@@ -87,7 +85,7 @@ static void vote(struct run *run, bool set_back)
 	if (!wallsteer_decide(&run->steer, &round, run->time, ts_ns, &order))
 		return;
 	assert_int_equal(filetime_steer(&run->time, ts_ns, &order), RFS_ERR_OK);
-	assert_log_takes(&order, round.may_turn);
+	assert_log_takes(&order);
 	run->orders++;
 }
 
@@ -241,17 +239,6 @@ static void a_leader_with_a_wrong_utc_moves_nothing(void **state)
 	assert_int_equal(run.orders, 0);
 }
 
-static void earlier_releases_get_no_turn(void **state)
-{
-	struct run run = new_run(-900000, true);
-
-	(void)state;
-	run.rules.may_turn = false;
-	pass(&run, HOUR_NS);
-	assert_int_equal(run.time.line.steps, 0);
-	assert_int_equal(run.time.line.rate_ppb[1], -SHIFTLINE_RATE_MAX_PPB);
-}
-
 static void a_new_leader_keeps_the_rate_without_votes(void **state)
 {
 	const struct shiftline line = {.serial = 1,
@@ -284,7 +271,6 @@ int main(void)
 		cmocka_unit_test(any_oscillator_follows_the_wall_clocks),
 		cmocka_unit_test(a_pause_or_a_step_back_of_utc_is_soon_made_up),
 		cmocka_unit_test(a_leader_with_a_wrong_utc_moves_nothing),
-		cmocka_unit_test(earlier_releases_get_no_turn),
 		cmocka_unit_test(a_new_leader_keeps_the_rate_without_votes),
 		cmocka_unit_test(clocks_that_were_set_tell_no_rate),
 		cmocka_unit_test(

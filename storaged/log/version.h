@@ -1,0 +1,35 @@
+/* The cluster's version: the format of log commands that nodes may propose.
+ *
+ * It is the newest format in the log (store/format.h), so it never falls. The
+ * leader raises it by one entry when all members apply a newer format. In a new
+ * cluster that entry is the first command, and waits for no member.
+ * docs/internals/COMPATIBILITY.md has the reasons.
+ */
+#ifndef RAFTFS_STORAGED_LOG_VERSION_H
+#define RAFTFS_STORAGED_LOG_VERSION_H
+
+#include "proto/control.pb-c.h"
+#include "storaged/log/submit.h"
+
+struct version {
+	const struct runtime *rt;
+	const struct state *state;
+	const struct members *members;
+	const struct cluster *cluster;
+	struct submit *submit;
+	struct read_barrier *read_barrier;
+
+	/* Zero at first. */
+	bool awaits_barrier;
+	struct submit_once raising;
+};
+
+/* Raises the version if that is due. Call it on each tick, and when entries
+ * come. */
+void version_look(struct version *version);
+
+/* The texts in *status are valid until the next call. */
+void version_report(const struct version *version,
+		    DistributedFs__StorageStatus *status);
+
+#endif

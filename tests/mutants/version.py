@@ -1,0 +1,28 @@
+"""Rules of the cluster's version."""
+
+VERSION = 'storaged/log/version.c'
+MUTATION = 'storaged/server/mutation.c'
+
+MUTANTS = {
+    'version-new-is-old': ('storaged/log/submit.c', 'state_format(deps->state) == 0 &&', 'false &&'),
+    'version-new-waits': (VERSION, 'if (state_format(version->state) == 0) return true;', ''),
+    'version-absent-agrees': (VERSION, 'node != runtime_self(version->rt) &&',
+                              'cluster_is_connected(version->cluster, node) &&'),
+    'version-old-agrees': (VERSION, 'node) < COMMAND_VERSION', 'node) == 0'),
+    'version-never-rises': (VERSION, 'node) < COMMAND_VERSION', 'node) <= COMMAND_VERSION'),
+    'version-empty-is-new': (VERSION, 'err == RFS_ERR_OK && is_due(version)', 'err == RFS_ERR_OK'),
+    'version-expiry-early': ('storaged/housekeeping.c',
+                             'cluster_version(deps->cluster) >= COMMAND_VERSION_CLAIMS', 'true'),
+    'version-hold-early': (MUTATION, '!fit_version(request)', 'false'),
+    'version-lags': (MUTATION, 'else if (wants_newer_version(request))', 'else if (false)'),
+    'version-any-release': ('raftd/greeting.c', 'version_is_before(hello->release, RAFTFS_OLDEST_PEER)', 'false'),
+}
+
+OTHERWISE = {
+    'version-new-waits': 'storaged/server/mutation_test',
+    'version-empty-is-new': 'storaged/server/mutation_test',
+    'version-lags': 'storaged/server/mutation_test',
+    'version-any-release': 'raftd/greeting_test',
+    'version-hold-early': ['--scenario', 'delegations'],
+}
+ASKED = {name: OTHERWISE.get(name, ['--scenario', 'files']) for name in MUTANTS}
