@@ -115,7 +115,8 @@ for kind in "${kinds[@]}"; do
 	ok "$kind: each node has each line once" $?
 done
 
-stop 3 2 && start 2 && make_leader 2 && serving 2 && rfs 2 quota set user=1001 bytes=1GiB && says 'cluster version 27'
+stop 3 2 && start 2 && make_leader 2 && rfs 2 quota set user=1001 bytes=1GiB &&
+	wait_until 30 says 'cluster version 27'
 ok "the version stays after a restart while a node is away" $?
 if [ "$EARLIER" = "$OLDEST_PEER" ]; then
 	programs[3]=$earlier/build

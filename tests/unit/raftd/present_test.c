@@ -23,7 +23,7 @@ struct node {
 	struct raft *raft; /* NULL: stopped */
 	bool frozen;	   /* it makes no step, and messages to it are lost */
 	bool mute;	   /* its requests for votes are lost */
-	bool old;	   /* of a release that does not tell the time */
+	bool untimed;	   /* its messages carry no time */
 	struct raft_now ahead; /* its clocks less true time */
 	struct raft_restart disk;
 	struct raft_entry entries[ENTRIES_MAX];
@@ -87,8 +87,8 @@ static void post(struct world *w, struct raft_message message)
 		return;
 	if (w->nodes[message.from].mute && message.type == RAFT_MSG_VOTE)
 		return;
-	if (w->nodes[message.from].old || w->nodes[message.to].old)
-		message.time = (struct raft_time){0};
+	if (w->nodes[message.from].untimed || w->nodes[message.to].untimed)
+		message.time = (struct raft_time){.knows = true};
 	if (message.type == RAFT_MSG_APPEND)
 		message.append.entries =
 			&w->nodes[message.from]
@@ -501,12 +501,12 @@ static void a_lead_of_years_is_not_added_to_a_corrected_clock(void **state)
 
 /* No node has an upper bound then. `cold` has just started, the other has not.
  */
-static void follow_an_earlier_release(struct world *w, bool candidate_is_cold)
+static void follow_without_a_bound(struct world *w, bool candidate_is_cold)
 {
 	uint32_t candidate, voter, cold;
 
 	for (uint32_t id = 1; id <= NODES; id++) {
-		w->nodes[id].old = true;
+		w->nodes[id].untimed = true;
 		w->nodes[id].ahead.raw_ns = id * DAY_NS;
 	}
 	w->count = NODES;
@@ -519,7 +519,7 @@ static void follow_an_earlier_release(struct world *w, bool candidate_is_cold)
 	stop(w, cold, true);
 	w->nodes[leader_of(w)].frozen = true;
 	w->flight_count = 0;
-	w->nodes[candidate].old = w->nodes[voter].old = false;
+	w->nodes[candidate].untimed = w->nodes[voter].untimed = false;
 	w->nodes[candidate].ahead.wall_ns = DAY_NS;
 	w->nodes[voter].ahead.wall_ns = DAY_NS;
 	w->nodes[voter].mute = true;
@@ -528,14 +528,14 @@ static void follow_an_earlier_release(struct world *w, bool candidate_is_cold)
 	assert_int_equal(leader_of(w), candidate);
 }
 
-static void a_warm_voter_counts_from_an_earlier_releases_entry(void **state)
+static void a_warm_voter_counts_from_an_entry_without_a_bound(void **state)
 {
-	follow_an_earlier_release(*state, true);
+	follow_without_a_bound(*state, true);
 }
 
-static void a_warm_candidate_counts_from_an_earlier_releases_entry(void **state)
+static void a_warm_candidate_counts_from_an_entry_without_a_bound(void **state)
 {
-	follow_an_earlier_release(*state, false);
+	follow_without_a_bound(*state, false);
 }
 
 static void a_timeline_is_hidden_until_a_quorum_can_bound_it(void **state)
@@ -611,8 +611,8 @@ int main(void)
 		TEST(one_wrong_wall_clock_does_not_move_a_cold_start),
 		TEST(wall_clocks_that_went_back_do_not_take_time_along),
 		TEST(a_lead_of_years_is_not_added_to_a_corrected_clock),
-		TEST(a_warm_voter_counts_from_an_earlier_releases_entry),
-		TEST(a_warm_candidate_counts_from_an_earlier_releases_entry),
+		TEST(a_warm_voter_counts_from_an_entry_without_a_bound),
+		TEST(a_warm_candidate_counts_from_an_entry_without_a_bound),
 		TEST(a_timeline_is_hidden_until_a_quorum_can_bound_it),
 		TEST(a_fast_voter_moves_time_by_its_gain_only),
 		TEST(slow_oscillators_lose_no_time),
