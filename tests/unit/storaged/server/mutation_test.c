@@ -23,7 +23,8 @@ static int three(void **state)
 
 static int end(void **state)
 {
-	trio_free(*state);
+	if (*state != NULL)
+		trio_free(*state);
 	return 0;
 }
 
@@ -191,6 +192,7 @@ static bool has_risen(struct trio *trio)
 
 static void a_new_cluster_has_all_features_while_a_node_is_away(void **state)
 {
+	trio_setup_unmet(state);
 	struct trio *trio = *state;
 
 	assert_int_equal(set_acl(trio, 2), RFS_ERR_OK);
@@ -232,9 +234,9 @@ int main(void)
 		OF_THREE(receipts_are_void_once_the_members_have_changed),
 		OF_THREE(what_is_no_receipt_is_refused),
 		OF_THREE(an_empty_piece_asks_whether_the_node_can_store),
-		cmocka_unit_test_setup_teardown(
+		cmocka_unit_test_teardown(
 			a_new_cluster_has_all_features_while_a_node_is_away,
-			trio_setup_unmet, end),
+			end),
 		cmocka_unit_test_setup_teardown(
 			an_absent_member_holds_the_version_back, trio_setup_old,
 			end),

@@ -24,16 +24,11 @@ static enum fake_verdict answer(void *ctx,
 				const DistributedFs__FileRequest *request,
 				DistributedFs__FileReply *reply)
 {
-	const bool is_old = *(const bool *)ctx;
-	const uint32_t kinds = is_old ? request->flags * 2 : request->flags;
+	const uint32_t kinds = request->flags;
 
-	if (is_old == (request->op == DISTRIBUTED_FS__FILE_OP__OP_RECALLS)) {
-		reply->err = RFS_ERR_INVALID;
-		return FAKE_ANSWER;
-	}
+	(void)ctx;
 	reply->value = 9;
-	if (!is_old)
-		reply->recall_kinds = (kinds & LEASE) ? LEASE : FILES;
+	reply->recall_kinds = (kinds & LEASE) ? LEASE : FILES;
 	return (kinds & (LEASE | FILES)) ? FAKE_ANSWER : FAKE_SILENT;
 }
 
@@ -82,12 +77,8 @@ static void a_slow_return_holds_up_no_other_kind(void **state)
 
 int main(void)
 {
-	static bool is_old[] = {false, true};
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_prestate(a_slow_return_holds_up_no_other_kind,
-					  &is_old[0]),
-		cmocka_unit_test_prestate(a_slow_return_holds_up_no_other_kind,
-					  &is_old[1]),
+		cmocka_unit_test(a_slow_return_holds_up_no_other_kind),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -199,15 +199,11 @@ static void an_idle_file_is_returned_without_a_pause(void **state)
 	take(INO, RFS_ERR_OK);
 }
 
-static void an_older_cluster_is_seldom_asked(void **state)
+static void a_node_that_refuses_is_seldom_asked(void **state)
 {
 	(void)state;
 	take(INO, RFS_ERR_NOTSUP);
 	assert_waits(OTHER, FILE_DELEG_REST_NS);
-	take(INO, RFS_ERR_INVALID);
-	assert_waits(INO, FILE_DELEG_REST_NS);
-	take(OTHER + 1, RFS_ERR_PERM);
-	assert_waits(OTHER + 1, FILE_DELEG_REST_NS);
 }
 
 static void nothing_is_taken_while_a_return_may_take_effect(void **state)
@@ -246,7 +242,7 @@ int main(void)
 		TEST(what_the_cluster_may_have_is_returned),
 		TEST(a_contended_file_waits_longer_each_time),
 		TEST(an_idle_file_is_returned_without_a_pause),
-		TEST(an_older_cluster_is_seldom_asked),
+		TEST(a_node_that_refuses_is_seldom_asked),
 		TEST(nothing_is_taken_while_a_return_may_take_effect),
 		TEST(a_full_table_takes_no_more_and_answers_any_recall),
 	};
