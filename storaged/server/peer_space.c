@@ -80,26 +80,27 @@ static void refresh(struct peer_space *space)
 }
 
 /* A bit for each place among the members. */
-static uint32_t peers_with_room(const struct peer_space *space)
+static uint32_t peers_with_room(const struct peer_space *space, uint64_t bytes)
 {
 	uint32_t set = 0;
 
 	for (uint32_t i = 0; i < space->members->count; i++)
 		if (cluster_is_connected(space->cluster,
 					 space->members->list[i].node.id) &&
-		    space->reports[i].lack_bytes != UINT64_MAX)
+		    space->reports[i].lack_bytes != UINT64_MAX &&
+		    space->reports[i].unused_bytes >= bytes)
 			set |= 1u << i;
 	return set;
 }
 
-bool peer_space_others_have_room(const struct peer_space *space)
+bool peer_space_others_have_room(const struct peer_space *space, uint64_t bytes)
 {
-	return members_decide(space->members, peers_with_room(space));
+	return members_decide(space->members, peers_with_room(space, bytes));
 }
 
 void peer_space_tick(struct peer_space *space, bool is_full, bool leads)
 {
-	const bool have_room = peer_space_others_have_room(space);
+	const bool have_room = peer_space_others_have_room(space, 0);
 
 	if (is_full || has_full_peer(space))
 		peer_space_ask(space);
@@ -110,7 +111,7 @@ void peer_space_tick(struct peer_space *space, bool is_full, bool leads)
 	/* In turn, because raftd ignores a node that is not fit to lead. */
 	const uint32_t heir = space->full_ticks % space->members->count;
 
-	if (peers_with_room(space) >> heir & 1)
+	if (peers_with_room(space, 0) >> heir & 1)
 		raftd_link_hand_over(space->raftd_link,
 				     space->members->list[heir].node.id);
 }

@@ -39,8 +39,9 @@ uint64_t peer_space_lack_bytes(struct peer_space *space);
 bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 			 bool own_is_short);
 
-/* A connected majority without this node is not full. */
-bool peer_space_others_have_room(const struct peer_space *space);
+/* A connected majority without this node is not full, and has so much free. */
+bool peer_space_others_have_room(const struct peer_space *space,
+				 uint64_t bytes);
 
 /* Once a second: the report of a full disk must not outlast it. A full leader
  * hands over if a majority without it has room, before its log stops. */

@@ -15,10 +15,15 @@
 #define EXTENTS_MAX	 4096u		     /* looked at for one request */
 #define STORE_FREE_BYTES (UINT64_C(1) << 50) /* S3 does not tell */
 
+static uint64_t reserve_bytes(const struct space_deps *deps)
+{
+	return state_reserve_bytes(deps->state,
+				   deps->rt->config->storage.reserve_bytes);
+}
+
 static uint64_t free_bytes_at(const struct space_deps *deps, int fd)
 {
-	const uint64_t reserve = state_reserve_bytes(
-		deps->state, deps->rt->config->storage.reserve_bytes);
+	const uint64_t reserve = reserve_bytes(deps);
 	const uint64_t free_bytes = disk_free_bytes(fd);
 
 	return free_bytes > reserve ? free_bytes - reserve : 0;
@@ -89,11 +94,11 @@ static enum rfs_err find_room(const struct space_deps *deps, struct kv *kv,
 	    quota_usage_room_soon(kv, QUOTA_USAGE_USER, inode.uid, 0, bytes,
 				  meta.ts_ns) == RFS_ERR_DQUOT)
 		return RFS_ERR_DQUOT;
-	if (local_free_bytes(deps) == 0 &&
-	    peer_space_others_have_room(deps->peers))
-		return RFS_ERR_OK;
-	return bytes > space_now(deps, kv).free_bytes ? RFS_ERR_NOSPC
-						      : RFS_ERR_OK;
+	return bytes <= space_now(deps, kv).free_bytes ||
+			       peer_space_others_have_room(
+				       deps->peers, bytes + reserve_bytes(deps))
+		       ? RFS_ERR_OK
+		       : RFS_ERR_NOSPC;
 }
 
 enum rfs_err space_for(const struct space_deps *deps,

@@ -39,6 +39,9 @@ ok "their removal makes room on all nodes" $?
 
 # With room on a majority, the writes go on until n3 cannot apply them.
 mount -o remount,size=512m "$W/n2/data"
+mount_tree "$W/n3/run/files.sock" "$W/m3" && wait_until 10 fallocate -l 200M "$W/m3/sparse" &&
+	! fallocate -l 600M "$W/m3/sparse" 2>/dev/null
+ok "fallocate on the small node goes by the room of the majority" $?
 put_large() { head -c 20M /dev/urandom | rfs 3 put - /d/large; }
 rfs 1 mkdir /d && wait_until 30 put_large && wait_until 30 rfs 3 scrub
 head -c 200M /dev/zero 2>/dev/null >"$W/n3/data/other"
