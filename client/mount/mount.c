@@ -83,13 +83,22 @@ static bool is_remarkable(enum rfs_err err)
 	}
 }
 
+static void log_failure(const char *what, uint64_t ino, enum rfs_err err)
+{
+	const char *reason = raftfs_reason();
+	const char *text = failure_text(err, reason);
+
+	if (err == RFS_ERR_NO_QUORUM && strcmp(text, reason) == 0)
+		reason = "the node may also be behind; see raftfs status";
+	log_warn("%s, inode %llu: %s: %s", what, (unsigned long long)ino, text,
+		 reason);
+}
+
 void mount_reply(fuse_req_t req, const char *what, uint64_t ino,
 		 enum rfs_err err)
 {
 	if (is_remarkable(err))
-		log_warn("%s, inode %llu: %s: %s", what,
-			 (unsigned long long)ino,
-			 failure_text(err, raftfs_reason()), raftfs_reason());
+		log_failure(what, ino, err);
 	fuse_reply_err(req, rfs_err_errno(err));
 }
 
