@@ -2,6 +2,7 @@
 #include "client/mount/mount.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "client/mount/base/fuse_compat.h"
 #include "client/mount/base/opens.h"
