@@ -167,5 +167,5 @@ end_host m2 KILL
 end_host m3 KILL
 await has_stratum 15
 ok "without sources it serves the last stratum" $?
-await says lost 'no time from u: has never answered.*older than release'
+await says lost 'no time from u: has never answered.*cluster id'
 ok "so does a node that is silent" $?

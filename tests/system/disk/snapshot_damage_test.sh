@@ -46,12 +46,7 @@ damage_and_catch_up() {
 
 	spoil_backlog "$one" "$two"
 	for n in $one $two; do crash "$n"; done
-	for n in $one $two; do
-		for file in $(snapshots "$n"); do flip "$file" 20000; done
-		file=${file##*/}
-		bad[n]=$((16#${file%%.*}))
-		flip "$W/n$n/data/raftd/snapshot.meta" 30
-	done
+	for n in $one $two; do flip "$W/n$n/data/raftd/snapshot.meta" 30; done
 	start "$one" "$two"
 	wait_until 20 serving "$one" "$two"
 	ok "started anew they have a leader, with a bad copy of the note each" $?
@@ -59,6 +54,12 @@ damage_and_catch_up() {
 	ok "which was noticed" $?
 	echo more | rfs "$one" put - /more
 	ok "writes go on" $?
+	# Only now, because a start after a crash verifies the snapshot.
+	for n in $one $two; do
+		for file in $(snapshots "$n"); do flip "$file" 20000; done
+		file=${file##*/}
+		bad[n]=$((16#${file%%.*}))
+	done
 	start "$away"
 	wait_until 60 caught_up
 	ok "who was away catches up" $?

@@ -87,10 +87,11 @@ ok "top shows a node of the earlier version, and works there" $?
 make_leader 1
 if [ "$EARLIER" = "$OLDEST_PEER" ]; then
 	wait_until 30 says 'waits for n3 (needs release' && says 'cluster version 26'
+	ok "the cluster has the version of its oldest member" $?
 else
 	wait_until 30 says 'cluster version 27'
+	ok "the cluster has the version of both releases" $?
 fi
-ok "the cluster has the version of its oldest member" $?
 for_each goes_on "${kinds[@]}" && use 2 "$earlier/build"
 ok "n2 goes back after an upgraded node has led, and they go on" $?
 upgrade 2
