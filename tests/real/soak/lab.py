@@ -18,7 +18,6 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import IO
 
 from processes import Command, Process, all_processes, descendants, detach, mount_types, send, text_of
 from timeline import Failure, Timeline
@@ -121,12 +120,16 @@ class Disk:
             os.posix_fallocate(ballast.fileno(), 0, max(1, self.free_bytes() - free_bytes))
             yield
 
-    def fill(self, ballast: IO[bytes]) -> None:
-        """Lets the file take every free block."""
-        for step_bytes in (256 * MIB, MIB, 4096):
-            with contextlib.suppress(OSError):
-                while True:
-                    os.posix_fallocate(ballast.fileno(), ballast.seek(0, os.SEEK_END), step_bytes)
+    def keep_full(self, duration_s: float) -> None:
+        """Takes every free block, again and again."""
+        until_s = time.monotonic() + duration_s
+        with tempfile.TemporaryFile(dir=self.path) as ballast:
+            while time.monotonic() < until_s:
+                for step_bytes in (256 * MIB, MIB, 4096):
+                    with contextlib.suppress(OSError):
+                        while True:
+                            os.posix_fallocate(ballast.fileno(), ballast.seek(0, os.SEEK_END), step_bytes)
+                time.sleep(0.5)
 
 
 class SickDisk(Disk):

@@ -9,9 +9,9 @@ import json
 import os
 import random
 import re
-import tempfile
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -267,13 +267,13 @@ def fill_disk(strike: Strike, of_leader: bool = False) -> None:
     with lab.disk_work:
         node = (lab.leader() if of_leader else None) or strike.random.choice(lab.nodes)
         strike.announce(node.name)
-        until_s = timeline.now_s() + strike.duration_s
-        with tempfile.TemporaryFile(dir=node.disk.path) as ballast:
-            while timeline.now_s() < until_s:
-                node.disk.fill(ballast)
-                time.sleep(0.5)
+        with ThreadPoolExecutor(1) as pool:  # a slow disk must not delay the marks
+            filling = pool.submit(node.disk.keep_full, strike.duration_s)
+            while not filling.done():
                 if any(p.effect & Effect.OUTAGE for p in timeline.periods_since(timeline.now_s() - RESTART_S, None)):
                     strike.mark(None)
+                time.sleep(0.1)
+            filling.result()
         timeline.wait(f"{node.name} to have all data again", node.is_whole_voter)
 
 
