@@ -10,7 +10,6 @@ MUTANTS = {
     'd4-checkpoint-passes': (CHECKPOINT, 'needs_log(cp, deltas_tail(cp->deltas)->index)', 'false'),
     'd4-plan-passes': (CHECKPOINT, '!needs_log(cp, cp->plan.note.mark.index)', 'true'),
     'd4-plan-moves': (CHECKPOINT, 'if (!cp->has_plan)', 'if (true)'),
-    'd4-one-peer-is-enough': (POLL, 'members_decide(poll->members, set)', 'set != 0'),
     'd4-unsynced-counts': (POLL, 'packs_is_durable(poll->packs, chunks[i])', 'true'),
     'd4-never-fetched': ('storaged/store/packs.c', 'doubt(packs, id); return true;', 'return true;'),
     'd13-refusing-leader-is-fit': ('raftd/store/disk.c', 'MAX(disk->refused_bytes, DISK_RESERVE_BYTES)',

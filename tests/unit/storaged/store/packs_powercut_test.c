@@ -225,12 +225,19 @@ static void no_cut_loses_a_record_that_is_synced_or_proven(void **state)
 static void replaced_records_stay_if_the_sync_fails(void **state)
 {
 	(void)state;
-	begin_world(1, 60);
-	for (uint64_t id = 0; id < 10; id++)
-		put(id);
-	shadowdisk_fail_sync(0, EIO);
-	sync_packs(false);
-	end_world();
+	for (unsigned int seed = 0; seed < 4; seed++) {
+		begin_world(seed, 0);
+		set_free(2);
+		while (w.next_id < 60)
+			put(w.next_id++);
+		sync_packs(false);
+		for (uint64_t id = 0; id < 10; id++)
+			put(id);
+		set_free(1000);
+		shadowdisk_fail_sync(0, EIO);
+		sync_packs(false);
+		end_world();
+	}
 }
 
 static void dead_records_are_freed_without_any_room(void **state)
