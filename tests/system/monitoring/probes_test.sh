@@ -113,13 +113,17 @@ ok "the manual's commands show both round trips to each peer" $?
 
 # A stopped timesyncd answers late; that is no time on the wire.
 exceeds() { [ "$(counts "${@:2}")" -gt "$1" ]; } # number node map field
-# Repeated until a request has met the pause.
+# Repeated until requests have met the pauses. timesyncd uses no kernel stamp that is over
+# a second old, so each pause is shorter.
 delay_in_peer() {
 	wire=$(counts 1 rtt_sync rtt_sum_ns)
 	kept=$(counts 2 rtt_sync residence_sum_ns)
-	pause 2 timesyncd
-	sleep 1
-	resume 2
+	for _ in 1 2 3 4; do
+		pause 2 timesyncd
+		sleep 0.5
+		resume 2
+		sleep 0.3
+	done
 	wait_until 5 exceeds $(($(counts 1 rtt_sync replies) + 8)) 1 rtt_sync replies
 	wire=$(($(counts 1 rtt_sync rtt_sum_ns) - wire))
 	kept=$(($(counts 2 rtt_sync residence_sum_ns) - kept))
