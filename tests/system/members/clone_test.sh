@@ -55,7 +55,7 @@ for n in 1 2; do
 	halt $n && mv "$W/n$n/node.key.history" "$W/history$n" && start $n
 done
 start 3
-advice='got new keys, on n3: [^ ]*raftfs join --replace'
+advice='got new keys, .* on n3: [^ ]*raftfs join --replace'
 wait_until 20 status_says 1 "$advice" && wait_until 20 status_says 3 "$advice"
 ok "if the new keys are not signed, both sides tell the absent node how to return" $?
 stop 1 && mv "$W/history1" "$W/n1/node.key.history" && start 1 && wait_until 20 writes 3
