@@ -27,7 +27,12 @@ if [ -x "$B/raftfs-grpc" ]; then
 	ok "raftfs-grpc waits until its name has an address" $?
 fi
 
-for n in 1 2 3; do
+stop 3
+wait_until 20 by 1 members update n1 --force --address n1.test && wait_until 20 serving 1 2
+ok "with --force, a node that the majority needs gets a name while a member is away" $?
+start 3
+
+for n in 2 3; do
 	update 1 "n$n" --address "N$n.test" || break
 done
 has_names() { [ "$(grep -c '"n[1-3].test"' "$W/n$1/data/members.conf")" = 3 ]; } # N
