@@ -1,4 +1,4 @@
-/* What an upload does when the store fails. */
+/* The behaviour of an upload when the store fails. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
