@@ -8,6 +8,7 @@
 #include "storaged/store/state.h"
 
 #define ASK_NS		NS_PER_SEC
+#define ASK_IDLE_NS	(60 * NS_PER_SEC)
 #define ASK_FULL_NS	(100 * NS_PER_MS) /* while a peer uses its reserve */
 #define HAND_OVER_TICKS 3u		  /* equal disks are all full by then */
 
@@ -93,16 +94,19 @@ static uint32_t peers_with_room(const struct peer_space *space, uint64_t bytes)
 	return set;
 }
 
-bool peer_space_others_have_room(const struct peer_space *space, uint64_t bytes)
+bool peer_space_others_have_room(struct peer_space *space, uint64_t bytes)
 {
+	refresh(space);
 	return members_decide(space->members, peers_with_room(space, bytes));
 }
 
 void peer_space_tick(struct peer_space *space, bool is_full, bool leads)
 {
-	const bool have_room = peer_space_others_have_room(space, 0);
+	const bool have_room =
+		members_decide(space->members, peers_with_room(space, 0));
 
-	if (is_full || has_full_peer(space))
+	if (is_full || has_full_peer(space) ||
+	    clock_raw_ns() - space->asked_raw_ns >= ASK_IDLE_NS)
 		peer_space_ask(space);
 	space->is_majority_full = is_full && !have_room;
 	space->full_ticks = is_full && have_room ? space->full_ticks + 1 : 0;

@@ -40,8 +40,7 @@ bool peer_space_is_short(struct peer_space *space, uint64_t bytes,
 			 bool own_is_short);
 
 /* A connected majority without this node is not full, and has so much free. */
-bool peer_space_others_have_room(const struct peer_space *space,
-				 uint64_t bytes);
+bool peer_space_others_have_room(struct peer_space *space, uint64_t bytes);
 
 /* Once a second: the report of a full disk must not outlast it. A full leader
  * hands over if a majority without it has room, before its log stops. */
