@@ -32,7 +32,7 @@ run_block '# on n1
 	raftfs client add build7 /ci
 	# on build7
 	raftfs join 192.0.2.1 TOKEN
-	systemctl enable raftfs-follower'
+	systemctl enable raftfs-follower raftfs-time-wait'
 on 4 '! test -e /usr/sbin/umount.fuse'
 ok "the package has no helper for other FUSE file systems" $?
 
@@ -49,6 +49,8 @@ ip -n "$NS-n1" addr del 192.0.2.1/24 dev eth0
 is_bare() { [ -z "$(ls -A "$W/host4$M")" ]; }
 has_failed() { [ "$(journal 4 "-u '$UNIT'" | grep -c 'Failed to mount')" -ge "$1" ]; } # times
 must "the client's boot finishes without a node" boot 4
+wait_until 3 on 4 'systemctl --quiet is-active time-sync.target'
+ok "timers do not wait for a clock that raftfs does not steer" $?
 on 4 'systemctl --quiet is-failed careless' && ! on 4 "mkdir $M/by-root" 2>/dev/null && is_bare
 ok "nothing can be written below the mount point, from the start" $?
 on 4 "mount $M" 2>/dev/null

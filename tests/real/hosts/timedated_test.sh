@@ -57,9 +57,13 @@ on 1 'systemctl --quiet disable --now raftfs-follower' && wait_until 3 ntp_is no
 ok "without the follower, systemd-timesyncd is back" $?
 set_ntp true && wait_until 5 is_on && on 1 'systemctl --quiet is-enabled raftfs-follower'
 ok "set-ntp true enables the follower" $?
-set_ntp false && wait_until 5 is_off && restart_host 1 && wait_until 5 is_off &&
+on 1 'systemctl --quiet enable raftfs-time-wait'
+set_ntp false && wait_until 5 is_off && restart_host 1 && wait_until 5 is_off && runs time-sync.target &&
 	set_ntp true && wait_until 5 is_on
-ok "set-ntp false ends the steering, also after a boot" $?
+ok "set-ntp false ends the steering, also after a boot, and no timer waits" $?
+on 1 'systemctl --no-block start raftfs-time-wait' &&
+	wait_until 30 on 1 'systemctl show -p Result raftfs-time-wait | grep timeout'
+ok "the wait for a clock that is never set has a limit" $?
 on 1 'systemctl kill -s KILL raftfs-follower' && wait_until 5 is_on
 ok "the steering outlasts a crash" $?
 
