@@ -75,6 +75,7 @@ static void read_fields(const struct clockpage *page, struct clock_sample *s)
 	read_tsc(page, &s->tsc);
 	read_utc(page, &s->utc);
 	s->learnt_ppb = SEQLOCK_GET(page->learnt_ppb);
+	s->host = (enum clock_steering)SEQLOCK_GET(page->host);
 	read_second(page, &s->second);
 }
 
@@ -179,6 +180,7 @@ void clockpage_write(struct clockpage *page, const struct clock_sample *s)
 	write_tsc(page, &s->tsc);
 	write_utc(page, &s->utc);
 	SEQLOCK_PUT(page->learnt_ppb, s->learnt_ppb);
+	SEQLOCK_PUT(page->host, (uint32_t)s->host);
 	write_second(page, &s->second);
 	seqlock_write_end(&page->seq, odd);
 }

@@ -95,6 +95,13 @@ struct clock_second {
 	int64_t void_after_ns;
 };
 
+/* The time to which timesyncd steers the host's clock. */
+enum clock_steering {
+	CLOCK_HOST_FREE = 0,
+	CLOCK_HOST_BY_REFERENCE = 1, /* also in holdover */
+	CLOCK_HOST_BY_CLUSTER = 2,
+};
+
 /* A copy of the published clock, for readers. */
 struct clock_sample {
 	enum clock_quality quality;
@@ -123,6 +130,7 @@ struct clock_sample {
 	struct clock_second second;
 	/* The last known rate of UTC against raw; no proof. 0: unknown. */
 	int32_t learnt_ppb;
+	enum clock_steering host;
 };
 
 /* The mapped page. It never grows: a new field needs a new CLOCKPAGE_VERSION,
@@ -190,6 +198,7 @@ struct clockpage {
 	_Atomic int64_t second_void_after_ns;
 	/* offset 384 */
 	_Atomic int32_t learnt_ppb;
+	_Atomic uint32_t host; /* enum clock_steering */
 } __attribute__((aligned(64)));
 
 _Static_assert(sizeof(struct clockpage) == 448, "seven cache lines");

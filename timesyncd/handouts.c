@@ -40,6 +40,8 @@ void daemon_settings(struct timesync_config *settings,
 	settings->busy_bound_ns = config->time_sync.busy_bound_ns;
 	settings->void_after_ns = config->time_sync.void_after_ns;
 	settings->max_rtt_ns = config->time_sync.max_rtt_ns;
+	settings->utc_never_void = !config->time_sync.void_after_set;
+	settings->utc_at_any_rtt = !config->time_sync.max_rtt_set;
 }
 
 /* Between two steps. Nodes that stay keep their history, new ones are asked,

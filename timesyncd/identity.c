@@ -86,7 +86,7 @@ void identity_fill(const struct daemon *daemon, struct ntp_identity *identity)
 			log2((double)daemon->settings.precision_ns / 1e9)),
 	};
 	if (daemon->config.time_sync.reference == CONFIG_REFERENCE_CLUSTER ||
-	    aim_serves_local(&daemon->shown.aim, &daemon->shown.fallback))
+	    aim_is_orphan(&daemon->shown.aim, &daemon->shown.fallback))
 		identify_by_cluster(daemon, identity);
 	else
 		identify_by_references(daemon, identity);

@@ -108,10 +108,14 @@ static const struct timesync_clock *host_shown_utc(void *ctx)
 static const struct timesync_clock *host_ntp_clock(void *ctx)
 {
 	struct daemon *daemon = ctx;
+	const struct aim_server server = {
+		.wall_offset_ns = clock_wall_ns() - clock_raw_ns(),
+		.refuses = daemon->steer.on && daemon->steer.sysclock.too_far,
+		.local = daemon->config.time_sync.serve_local,
+	};
 
-	daemon->served =
-		aim_served(&daemon->shown.aim, &daemon->shown.fallback,
-			   clock_wall_ns() - clock_raw_ns());
+	daemon->served = aim_served(&daemon->shown.aim, &daemon->shown.fallback,
+				    &server);
 	return awake(daemon, &daemon->served);
 }
 

@@ -35,6 +35,10 @@ static void steer_host_clock(struct daemon *daemon)
 		.max_slew_ppb = daemon->settings.max_slew_ppb,
 		.step_threshold_ns = daemon->config.time_sync.step_threshold_ns,
 		.step_limit = daemon->config.time_sync.step_limit,
+		.hurry_ppb = daemon->config.time_sync.max_slew_set
+				     ? daemon->settings.max_slew_ppb
+				     : SYSCLOCK_SLEW_FAST_PPB,
+		.max_change_ns = daemon->config.time_sync.max_change_ns,
 	};
 	const struct sysclock *sysclock = &daemon->steer.sysclock;
 
@@ -81,6 +85,19 @@ void step_steer(struct daemon *daemon)
 	boundlog_add(&daemon->boundlog, clock);
 }
 
+static enum clock_steering host_state(const struct daemon *daemon)
+{
+	const struct sysclock *sysclock = &daemon->steer.sysclock;
+	const struct aim *aim = &daemon->shown.aim;
+
+	if (!daemon->steer.on)
+		return CLOCK_HOST_FREE;
+	if (aim->kind == AIM_UTC || aim->foreign)
+		return CLOCK_HOST_BY_REFERENCE;
+	return sysclock->steering && !sysclock->too_far ? CLOCK_HOST_BY_CLUSTER
+							: CLOCK_HOST_FREE;
+}
+
 /* raftd's leases get the timeline; every other face shows cluster time. */
 void step_publish(struct daemon *daemon)
 {
@@ -91,9 +108,10 @@ void step_publish(struct daemon *daemon)
 		ordering_confirmed(daemon->timeline);
 
 	daemon->publish.learnt_ppb = (int32_t)daemon->shown.aim.learnt_ppb;
+	daemon->publish.host = host_state(daemon);
 	publish_clocks(
 		&daemon->publish, timesync_clock(layers->timeline),
-		layers_utc(layers), clock,
+		shown_utc_clock(&daemon->shown), clock,
 		ordering_show(&daemon->ordering, &confirmed, clock_raw_ns()),
 		daemon->last.slept_ns);
 	steer_host_clock(daemon);

@@ -130,6 +130,8 @@ struct config {
 		uint32_t max_peers;
 		/* These three apply to servers only if a file sets them. */
 		bool sync_interval_set, min_peers_set, max_peers_set;
+		/* Likewise for bounds to UTC, and for the host's clock. */
+		bool timeout_set, void_after_set, max_rtt_set, max_slew_set;
 		int64_t timeout_ns;
 		double drift_threshold;
 		double adjustment_rate;
@@ -150,9 +152,11 @@ struct config {
 		char nts_ca[CONFIG_PATH_MAX]; /* empty: the system's */
 		bool nts_bootstrap;
 		uint16_t serve_ntp; /* UDP port; 0: off */
+		bool serve_local;
 		bool discipline_system_clock;
 		int64_t step_threshold_ns;
 		int32_t step_limit; /* -1: no limit */
+		int64_t max_change_ns; /* 0: no limit */
 		bool follow_wall_clock;
 		char vmclock[CONFIG_PATH_MAX];	  /* empty: off */
 		char clockbound[CONFIG_PATH_MAX]; /* empty: off */

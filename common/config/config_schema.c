@@ -118,11 +118,15 @@ const struct option config_options[] = {
 	    "false"),
 	OPT(time_sync, "serve_ntp", serve_ntp, OPTION_PORT, OPTION_FIXED, 0,
 	    65535, "0"),
+	OPT(time_sync, "serve_local", serve_local, OPTION_BOOL, 0, 0, 0,
+	    "false"),
 	OPT(time_sync, "discipline_system_clock", discipline_system_clock,
 	    OPTION_BOOL, OPTION_FIXED, 0, 0, "false"),
 	OPT(time_sync, "step_threshold", step_threshold_ns, D, OPTION_SECONDS,
 	    1 * MS, DAY, "1s"),
 	OPT(time_sync, "step_limit", step_limit, OPTION_I32, 0, -1, 1e6, "3"),
+	OPT(time_sync, "max_change", max_change_ns, D, OPTION_SECONDS, 0,
+	    365 * DAY, "1d"),
 	OPT(time_sync, "follow_wall_clock", follow_wall_clock, OPTION_BOOL, 0, 0,
 	    0, "true"),
 	OPT(time_sync, "vmclock", vmclock, OPTION_PATH, OPTION_FIXED, 0, 255,
@@ -265,6 +269,14 @@ size_t option_set_offset(const struct option *option)
 		return offsetof(struct config, time_sync.min_peers_set);
 	case offsetof(struct config, time_sync.max_peers):
 		return offsetof(struct config, time_sync.max_peers_set);
+	case offsetof(struct config, time_sync.timeout_ns):
+		return offsetof(struct config, time_sync.timeout_set);
+	case offsetof(struct config, time_sync.void_after_ns):
+		return offsetof(struct config, time_sync.void_after_set);
+	case offsetof(struct config, time_sync.max_rtt_ns):
+		return offsetof(struct config, time_sync.max_rtt_set);
+	case offsetof(struct config, time_sync.max_slew_ppm):
+		return offsetof(struct config, time_sync.max_slew_set);
 	default:
 		return 0;
 	}

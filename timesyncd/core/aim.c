@@ -8,8 +8,6 @@
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/state.h"
 
-/* 2024. An earlier timeline began on a host that has lost its date. */
-#define TIME_LEAST_NS (INT64_C(1704067200) * NS_PER_SEC)
 /* The likely error of a learnt rate; chrony's maxclockerror assumes as much. */
 #define RATE_SIGMA_PPB 1000
 /* A fall-back this far from the learnt rate has a bad oscillator behind it. */
@@ -17,17 +15,28 @@
 /* A rate is learnt from measurements that span this long. */
 #define LEARN_NS (10 * NS_PER_SEC)
 /* Clients accept this root distance, and prefer any server that has UTC. */
-#define LOCAL_DISTANCE_NS NS_PER_SEC
+#define ORPHAN_DISTANCE_NS NS_PER_SEC
+/* A wide bound that nobody renews ends, because a leap second may follow. */
+#define UTC_LIFE_NS (30 * NS_PER_SEC)
+
+static const struct timesync_clock unsynced = {.quality = TIMESYNC_UNSYNCED};
 
 static bool has_bound(const struct timesync_clock *clock, int64_t raw_ns)
 {
 	return !interval_is_empty(timesync_clock_at(clock, raw_ns));
 }
 
-static bool knows_utc(const struct timesync *t, int64_t raw_ns)
+/* A far step counts from its confirmation on, when the page shows it. */
+static bool has_interval(const struct timesync *t)
 {
 	return t->epoch.number == REFERENCE_EPOCH && t->has_truth &&
-	       t->discipline.started && !t->disrupted && !t->utc.wild &&
+	       t->discipline.started && !t->disrupted &&
+	       (!t->utc.wild || has_bound(&t->clock, t->clock.asof_ns));
+}
+
+static bool knows_time(const struct timesync *t, int64_t raw_ns)
+{
+	return has_interval(t) &&
 	       (t->utc.backed || has_bound(&t->clock, raw_ns));
 }
 
@@ -53,6 +62,19 @@ static struct timesync_clock line_of_utc(const struct timesync *t)
 	}
 	bound_fill(&line, &covered, t->rate);
 	return line;
+}
+
+/* A follower's core leaves UTC with its sources; its last interval then ages.
+ */
+static void bound_utc(struct aim *aim, const struct timesync *t)
+{
+	if (has_interval(t)) {
+		aim->utc = line_of_utc(t);
+		aim->utc_void_ns = state_void_at_ns(t);
+	} else if (t->epoch.number == REFERENCE_EPOCH || !aim->holds ||
+		   aim->utc.leap != TIMESYNC_LEAP_NONE) {
+		aim->utc = unsynced;
+	}
 }
 
 static int64_t rate_sigma_ppb(const struct timesync *t)
@@ -87,7 +109,7 @@ static void follow_utc(struct aim *aim, const struct timesync *t,
 		       int64_t raw_ns)
 {
 	aim->kind = AIM_UTC;
-	aim->line = line_of_utc(t);
+	aim->line = aim->utc;
 	aim->proven = true;
 	aim->rate_ppb = llround(t->discipline.coast_ppb);
 	aim->measured_ns = t->truth.measured_ns;
@@ -120,7 +142,6 @@ static void hold_over(struct aim *aim, int64_t raw_ns)
 					   : NS_PER_SEC;
 		held->leap = TIMESYNC_LEAP_NONE;
 	}
-	aim->kind = AIM_HOLDOVER;
 	aim->line = *held;
 }
 
@@ -137,39 +158,44 @@ static int64_t shown_rate_ppb(const struct timesync *timeline,
 static void follow_shown(struct aim *aim, const struct timesync *timeline,
 			 const struct fallback *fallback)
 {
-	aim->kind = fallback->lost ? AIM_FALLBACK : AIM_CLUSTER;
+	aim->kind = AIM_CLUSTER;
 	aim->line = fallback->shown;
 	aim->proven = !fallback->lost;
+	aim->holds &= fallback->lost;
 	aim->rate_ppb = shown_rate_ppb(timeline, &fallback->shown);
+	aim->measured_ns = fallback->shown.asof_ns;
 	aim->sigma_ns = timeline->epoch.carried
 				? 0
 				: llround(timeline->discipline.sigma_ns);
 }
 
-static bool is_plausible(const struct timesync_clock *clock)
+static void follow_foreign(struct aim *aim, const struct timesync *foreign)
 {
-	return clock->asof_ns + clock->offset_ns >= TIME_LEAST_NS;
+	aim->kind = AIM_CLUSTER;
+	aim->foreign = true;
+	aim->line = line_of_utc(foreign);
+	aim->rate_ppb = llround(foreign->discipline.coast_ppb);
+	aim->measured_ns = foreign->truth.measured_ns;
 }
 
-/* Sources of an earlier release do not announce their fall-back. It differs
- * from a cluster without a reference only in that it is never SYNCED. */
-static bool takes_shown(struct aim *aim, const struct timesync *timeline,
+static bool prefers_held(const struct aim *aim, int64_t raw_ns)
+{
+	return aim->holds && raw_ns - aim->held.asof_ns < AIM_HOLDOVER_NS;
+}
+
+static bool takes_shown(const struct aim *aim, const struct timesync *timeline,
 			const struct fallback *fallback, int64_t raw_ns)
 {
 	const struct timesync_clock *shown = &fallback->shown;
 
 	if (shown->epoch == REFERENCE_EPOCH || !has_bound(shown, raw_ns))
 		return false;
-	if (!fallback->lost) {
-		aim->was_synced |= shown->quality == TIMESYNC_SYNCED;
-		aim->holds &= !aim->was_synced;
-		return aim->was_synced;
-	}
+	if (!fallback->lost)
+		return true;
 	if (aim->has_learnt && llabs(shown_rate_ppb(timeline, shown) -
 				     aim->learnt_ppb) > FALLBACK_WRONG_PPB)
 		return false;
-	return timeline->peer_count > 0 && is_plausible(shown) &&
-	       (!aim->holds || raw_ns - aim->held.asof_ns >= AIM_HOLDOVER_NS);
+	return timeline->peer_count > 0 && !prefers_held(aim, raw_ns);
 }
 
 void aim_update(struct aim *aim, const struct layers *layers,
@@ -179,22 +205,34 @@ void aim_update(struct aim *aim, const struct layers *layers,
 		layers->utc != NULL ? layers->utc : layers->timeline;
 
 	aim->holds &= aim->held.disruptions == t->disruptions;
-	aim->proven = false;
+	aim->proven = aim->foreign = false;
 	if (aim->fell_back_ns == 0 && fallback->lost &&
 	    has_bound(&fallback->shown, raw_ns))
 		aim->fell_back_ns = raw_ns;
 	aim->voted = aim->fell_back_ns != 0 &&
 		     raw_ns - aim->fell_back_ns >= AIM_VOTE_NS;
-	if (knows_utc(t, raw_ns)) {
+	bound_utc(aim, t);
+	if (knows_time(t, raw_ns)) {
 		follow_utc(aim, t, raw_ns);
+	} else if (layers->foreign != NULL && !prefers_held(aim, raw_ns) &&
+		   knows_time(layers->foreign, raw_ns)) {
+		follow_foreign(aim, layers->foreign);
 	} else if (takes_shown(aim, layers->timeline, fallback, raw_ns)) {
 		follow_shown(aim, layers->timeline, fallback);
-	} else if (aim->holds && aim_is_utc(aim)) {
+	} else if (aim->holds && aim->kind == AIM_UTC) {
 		hold_over(aim, raw_ns);
 	} else {
 		aim->kind = AIM_NONE;
-		aim->line = (struct timesync_clock){0};
+		aim->line = unsynced;
 	}
+}
+
+struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns)
+{
+	struct timesync_clock utc = aim->utc;
+
+	utc.void_after_ns = MIN(aim->utc_void_ns, raw_ns + UTC_LIFE_NS);
+	return has_bound(&utc, raw_ns) ? utc : unsynced;
 }
 
 struct interval aim_at(const struct aim *aim, int64_t raw_ns)
@@ -226,27 +264,41 @@ bool aim_shift(const struct aim *aim, const struct layers *layers,
 	return true;
 }
 
+/* Before the vote, nobody gets a time that this host's clock contradicts. */
+static struct timesync_clock stand_in(const struct aim *aim,
+				      const struct timesync_clock *time,
+				      int64_t wall_offset_ns)
+{
+	if (time->asof_ns + time->offset_ns < AIM_TIME_LEAST_NS ||
+	    (!aim->voted && !aim->holds &&
+	     llabs(time->offset_ns - wall_offset_ns) > ORPHAN_DISTANCE_NS))
+		return unsynced;
+	return (struct timesync_clock){
+		.quality = time->quality,
+		.asof_ns = time->asof_ns,
+		.offset_ns = time->offset_ns,
+		.drift_ppb = time->drift_ppb,
+		.leap = time->leap,
+		.bound_ns = ORPHAN_DISTANCE_NS,
+		.void_after_ns = time->void_after_ns,
+	};
+}
+
 struct timesync_clock aim_served(const struct aim *aim,
 				 const struct fallback *fallback,
-				 int64_t wall_offset_ns)
+				 const struct aim_server *server)
 {
-	const struct timesync_clock *served =
-		fallback->lost && aim->kind != AIM_NONE ? &aim->line
-							: &fallback->shown;
+	struct timesync_clock utc = aim->utc;
 
-	if (!aim_serves_local(aim, fallback))
-		return *served;
-	if (!is_plausible(served) ||
-	    (!aim->voted && !aim->holds &&
-	     llabs(served->offset_ns - wall_offset_ns) > LOCAL_DISTANCE_NS))
-		return (struct timesync_clock){.quality = TIMESYNC_UNSYNCED};
-	return (struct timesync_clock){
-		.quality = served->quality,
-		.asof_ns = served->asof_ns,
-		.offset_ns = served->offset_ns,
-		.drift_ppb = served->drift_ppb,
-		.leap = served->leap,
-		.bound_ns = LOCAL_DISTANCE_NS,
-		.void_after_ns = served->void_after_ns,
-	};
+	if (aim->kind == AIM_UTC && server->refuses)
+		return unsynced;
+	if (!aim_is_orphan(aim, fallback))
+		return fallback->lost ? utc : fallback->shown;
+	if (server->local)
+		return stand_in(aim,
+				aim->kind != AIM_NONE ? &aim->line
+						      : &fallback->shown,
+				server->wall_offset_ns);
+	utc.bound_ns = MAX(utc.bound_ns, ORPHAN_DISTANCE_NS);
+	return utc;
 }

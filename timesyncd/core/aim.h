@@ -1,13 +1,9 @@
-/* The time that the host's clock follows. It is an estimate, so it outlives the
- * bound. The first row that applies decides:
+/* The time that the host's clock follows: UTC, or else a cluster's own time. It
+ * is an estimate, so it outlives the bound of the clock page.
  *
- *	CLUSTER		the cluster has no external reference
- *	UTC		UTC has a bound, or the references answer and agree
- *	HOLDOVER	the last line of UTC goes on at the learnt rate
- *	FALLBACK	the cluster's own time stands in for UTC (fallback.h)
- *
- * A disruption ends HOLDOVER. Hosts in HOLDOVER drift apart, so they change to
- * the fall-back after AIM_HOLDOVER_NS. A host without peers never follows it:
+ * Without references, the last line of UTC is held at the learnt rate, until a
+ * disruption. Such hosts drift apart, so they change to the cluster's time
+ * after AIM_HOLDOVER_NS. A host without peers never follows its own timeline:
  * that time follows the host, by aim_shift().
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_AIM_H
@@ -21,21 +17,27 @@
 #define AIM_HOLDOVER_NS (86400 * NS_PER_SEC)
 /* storaged lets the wall clocks correct a fall-back 20 s after its start. */
 #define AIM_VOTE_NS (30 * NS_PER_SEC)
+/* 2024. An earlier timeline began on a host that has lost its date. */
+#define AIM_TIME_LEAST_NS (INT64_C(1704067200) * NS_PER_SEC)
 
-enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC, AIM_HOLDOVER, AIM_FALLBACK };
+enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC };
 
 /* All zero at first. */
 struct aim {
 	enum aim_kind kind;
 	struct timesync_clock line;
-	bool proven;	     /* the kernel may state the bound of the line */
+	bool proven;	     /* the line has a bound, and is no stand-in */
+	bool foreign;	     /* CLUSTER: it is another cluster (layers.h) */
 	int64_t rate_ppb;    /* of the line against raw, without its slew */
 	int64_t sigma_ns;    /* its likely error */
-	int64_t measured_ns; /* raw: the newest measurement of UTC */
+	int64_t measured_ns; /* raw: its newest measurement */
+
+	/* Contains UTC, however wide it has become; or is UNSYNCED. */
+	struct timesync_clock utc;
+	int64_t utc_void_ns; /* raw: void_after ends it then */
 
 	bool holds; /* `held` is a line of UTC, and no disruption followed */
 	struct timesync_clock held;
-	bool was_synced;      /* CLUSTER, at some update */
 	int64_t fell_back_ns; /* raw: the first fall-back began; 0: none yet */
 	bool voted;	      /* that was AIM_VOTE_NS ago */
 
@@ -50,10 +52,8 @@ struct aim {
 void aim_update(struct aim *aim, const struct layers *layers,
 		const struct fallback *fallback, int64_t raw_ns);
 
-static inline bool aim_is_utc(const struct aim *aim)
-{
-	return aim->kind == AIM_UTC || aim->kind == AIM_HOLDOVER;
-}
+/* The bound to UTC that may be published at raw_ns; UNSYNCED: none. */
+struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns);
 
 /* The middle is the estimate at raw_ns. Empty: there is none. */
 struct interval aim_at(const struct aim *aim, int64_t raw_ns);
@@ -63,17 +63,23 @@ struct interval aim_at(const struct aim *aim, int64_t raw_ns);
 bool aim_shift(const struct aim *aim, const struct layers *layers,
 	       int64_t raw_ns, struct shiftline *line);
 
-/* True: NTP clients get a local clock in the place of UTC. */
-static inline bool aim_serves_local(const struct aim *aim,
-				    const struct fallback *fallback)
+/* True: the references are lost, so they give NTP clients no stratum. */
+static inline bool aim_is_orphan(const struct aim *aim,
+				 const struct fallback *fallback)
 {
-	return fallback->lost && aim->kind != AIM_UTC;
+	return fallback->lost && !aim->proven;
 }
 
-/* The clock for NTP clients; wall_offset_ns is the wall clock minus raw. Before
- * the vote, they get no fall-back that this host's clock contradicts. */
+struct aim_server {
+	int64_t wall_offset_ns; /* the wall clock minus raw */
+	bool refuses;		/* the host's clock does not follow the aim */
+	bool local;		/* the option serve_local */
+};
+
+/* The clock for NTP clients. Its bound is true for its epoch. With `local`, an
+ * orphan serves a stand-in for UTC instead, in epoch 0. */
 struct timesync_clock aim_served(const struct aim *aim,
 				 const struct fallback *fallback,
-				 int64_t wall_offset_ns);
+				 const struct aim_server *server);
 
 #endif

@@ -36,6 +36,7 @@ struct exchange_limits {
 	int64_t rho_ppb;      /* two raw clocks' rates differ by at most this */
 	int64_t precision_ns; /* of one stamp */
 	int64_t max_rtt_ns;
+	bool utc_at_any_rtt; /* for peer.c, which knows the epoch */
 };
 
 /* INVALID: stamps that no exchange can leave (order, range, negative delay).

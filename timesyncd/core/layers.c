@@ -54,6 +54,7 @@ void layers_fini(struct layers *layers)
 {
 	timesync_free(layers->timeline);
 	timesync_free(layers->utc);
+	timesync_free(layers->foreign);
 	*layers = (struct layers){0};
 }
 
@@ -161,17 +162,66 @@ void layers_step_second(struct timesync *first, struct timesync *second,
 	effects->deadline_ns = MIN(effects->deadline_ns, own.deadline_ns);
 }
 
+/* -- foreign time ---------------------------------------------------------- */
+
+static struct timesync_event refusal_of(const struct timesync_event *reply)
+{
+	return (struct timesync_event){
+		.type = TIMESYNC_EV_TIMEOUT,
+		.raw_ns = reply->raw_ns,
+		.refusal = "serves a cluster's own time, which is not UTC",
+		.peer = reply->reply.peer,
+	};
+}
+
+/* The instance has the settings of UTC, and hears the answers to its requests.
+ */
+static void step_foreign(struct layers *layers, struct timesync_event event)
+{
+	const bool is_reply = event.type == TIMESYNC_EV_REPLY;
+	const uint32_t peer = is_reply ? event.reply.peer : event.peer;
+	struct timesync_config config = layers->utc->config;
+	struct timesync_effects unused;
+
+	config.story = (struct story){0};
+	if (layers->foreign == NULL) {
+		layers->foreign = timesync_new(&config, event.reply.t1_ns);
+		if (layers->foreign == NULL)
+			return;
+		timesync_step(layers->foreign,
+			      &(struct timesync_event){
+				      .type = TIMESYNC_EV_EPOCH,
+				      .raw_ns = event.reply.t1_ns,
+				      .epoch.epoch = REFERENCE_EPOCH},
+			      &unused);
+	}
+	if ((is_reply || event.type == TIMESYNC_EV_TIMEOUT) &&
+	    reference_is_id(peer)) {
+		timesync_configure(layers->foreign, &config);
+		(void)await_too(layers->foreign, peer, event.raw_ns);
+		if (is_reply && !event.reply.foreign)
+			event = refusal_of(&event);
+	} else if (event.type != TIMESYNC_EV_DISRUPTION) {
+		event.type = TIMESYNC_EV_TICK;
+	}
+	timesync_step(layers->foreign, &event, &unused);
+}
+
 void layers_step(struct layers *layers, const struct timesync_event *event,
 		 const struct timesync_clock *server_utc,
 		 struct timesync_effects *effects)
 {
+	const bool is_foreign =
+		event->type == TIMESYNC_EV_REPLY && event->reply.foreign;
 	struct timesync_event for_timeline, for_utc;
 
 	if (layers->utc == NULL) {
 		timesync_step(layers->timeline, event, effects);
 		return;
 	}
-	for_timeline = for_utc = *event;
+	if (is_foreign || layers->foreign != NULL)
+		step_foreign(layers, *event);
+	for_timeline = for_utc = is_foreign ? refusal_of(event) : *event;
 	route(server_utc, &for_timeline, &for_utc);
 	timesync_step(layers->timeline, &for_timeline, effects);
 	layers_step_second(layers->timeline, layers->utc, &for_utc, effects);

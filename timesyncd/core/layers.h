@@ -6,6 +6,9 @@
  * Each is an instance of the clock core. They share every exchange with a node:
  * either may ask, and the answer carries a clock for each. So the loss of all
  * references does not touch the timeline. See "Two layers" in CLOCK.md.
+ *
+ * A server may be a raftfs cluster that has no reference. Its time is foreign:
+ * UTC refuses it, and a third instance follows it for the host's clock alone.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_LAYERS_H
 #define RAFTFS_TIMESYNCD_CORE_LAYERS_H
@@ -17,7 +20,8 @@
 /* It must not move after layers_init(). */
 struct layers {
 	struct timesync *timeline;
-	struct timesync *utc; /* NULL: there is no external reference */
+	struct timesync *utc;	  /* NULL: there is no external reference */
+	struct timesync *foreign; /* NULL until a server gives such time */
 	struct story story;
 };
 

@@ -14,6 +14,10 @@
 	((uint32_t)(a) << 24 | (uint32_t)(b) << 16 | (uint32_t)(c) << 8 | (d))
 /* log2 seconds; a forged kiss cannot silence a server for longer. */
 #define POLL_MAX 10
+/* Reference ids of time that is not UTC. 127.127.1.N is a local clock by
+ * convention; chronyd and ntpd use the units 0 to 3. */
+#define REFID_CLUSTER  KISS(127, 127, 1, 10)
+#define REFID_STAND_IN KISS(127, 127, 1, 11)
 
 /* -- the wire: big-endian -------------------------------------------------- */
 
@@ -193,6 +197,9 @@ bool ntp_answer(const struct ntp_packet *question,
 	answer->leap = (uint8_t)clock.leap;
 	answer->stratum = identity->stratum;
 	answer->refid = identity->refid;
+	if (clock.epoch != REFERENCE_EPOCH)
+		answer->refid =
+			clock.epoch != 0 ? REFID_CLUSTER : REFID_STAND_IN;
 	answer->root_delay_ns = 2 * clock.part_delay_ns;
 	answer->root_dispersion_ns =
 		bound_ns - clock.part_delay_ns + identity->dispersion_ns;
@@ -239,6 +246,7 @@ const char *ntp_verdict_text(enum ntp_verdict verdict)
 				  "server packets",
 		[NTP_LATE] = "answers later than time_sync.timeout",
 		[NTP_UNSYNCHRONISED] = "says that it is not synchronised",
+		[NTP_STAND_IN] = "has no UTC, and serves its local clock",
 		[NTP_BAD_STRATUM] = "its stratum is above 15",
 		[NTP_BAD_STAMPS] = "its time stamps are zero or out of order",
 		[NTP_TOO_FAR] = "its root distance (delay / 2 + dispersion) is "
@@ -314,6 +322,8 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 		return kiss(answer);
 	if (answer->leap == NTP_LEAP_UNKNOWN)
 		return NTP_UNSYNCHRONISED;
+	if (answer->refid == REFID_STAND_IN)
+		return NTP_STAND_IN;
 	if (answer->stratum > NTP_STRATUM_MAX)
 		return NTP_BAD_STRATUM;
 	if (answer->receive == 0 || answer->transmit == 0 || t2_ns < 0 ||
@@ -327,6 +337,7 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 	exchange->t2_ns = t2_ns - base_ns;
 	exchange->t3_ns = t3_ns - base_ns;
 	widen_stamps(exchange, stamp_error_ns);
+	exchange->foreign = answer->refid == REFID_CLUSTER;
 	exchange->server_boot = 1;
 	exchange->server_hears = 0;
 	exchange->server_clock = (struct timesync_clock){

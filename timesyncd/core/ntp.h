@@ -57,7 +57,8 @@ bool ntp_is_question(const struct ntp_packet *packet);
 
 /* The answer to a question that arrived at receive_raw_ns, about to leave at
  * transmit_raw_ns: cluster time, its bound as root delay and dispersion. Where
- * there is no bound: leap 3, and wall_ns for a time.
+ * there is no bound: leap 3, and wall_ns for a time. The reference id marks an
+ * epoch that is not UTC; epoch 0 is a stand-in for UTC (aim_served()).
  *
  * A leap second is announced, and never smeared. False: send nothing, because
  * UTC is ambiguous within seconds of a leap (core/leap.h). */
@@ -80,6 +81,7 @@ enum ntp_verdict {
 	NTP_LATE,      /* the answer to a question that has timed out */
 	/* The server sent these. */
 	NTP_UNSYNCHRONISED,
+	NTP_STAND_IN, /* a raftfs host with serve_local */
 	NTP_BAD_STRATUM,
 	NTP_BAD_STAMPS,
 	NTP_TOO_FAR, /* its root distance */

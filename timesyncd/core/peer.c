@@ -5,6 +5,7 @@
 
 #include "common/units.h"
 #include "timesyncd/core/refclock.h"
+#include "timesyncd/core/reference.h"
 
 /* Published clocks older than this are history, not testimony. */
 #define CLOCK_AGE_MAX_NS (INT64_C(1) << 50)
@@ -194,6 +195,9 @@ static enum rfs_err measure(const struct peer *peer,
 {
 	struct exchange_limits own = limits_for(peer, limits);
 
+	if (limits->utc_at_any_rtt &&
+	    exchange->server_clock.epoch == REFERENCE_EPOCH)
+		own.max_rtt_ns = REFERENCE_RTT_MAX_NS;
 	own.max_rtt_ns += exchange->coarse_ns;
 	if (!is_new_clock(peer, exchange) &&
 	    measure_within(&own, exchange, sample) == RFS_ERR_OK &&

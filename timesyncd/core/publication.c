@@ -438,8 +438,7 @@ void publication_measured(struct timesync *t, int64_t raw_ns,
 	if (guide != NULL)
 		t->clock.stratum = stratum_of(guide) + 1;
 
-	int64_t void_ns =
-		units_add_sat(t->majority_ns, t->config.void_after_ns);
+	int64_t void_ns = state_void_at_ns(t);
 	int64_t useless_ns = bound_useless_at_ns(&t->clock);
 
 	if (void_ns <= raw_ns) {

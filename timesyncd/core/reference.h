@@ -35,6 +35,9 @@ static inline int reference_is_id(uint32_t id)
 	return id >= REFERENCE_SYSTEM_ID;
 }
 
+/* The longest timeout, so it refuses no answer. */
+#define REFERENCE_RTT_MAX_NS (60 * NS_PER_SEC)
+
 /* After so many requests in a row without a usable answer, a reference has no
  * vote. */
 #define REFERENCE_SILENT_MISSES 3u

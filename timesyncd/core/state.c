@@ -93,6 +93,13 @@ bool state_keeps_utc(const struct timesync *t)
 	return t->epoch.number == REFERENCE_EPOCH && !t->config.follows;
 }
 
+int64_t state_void_at_ns(const struct timesync *t)
+{
+	if (t->epoch.number == REFERENCE_EPOCH && t->config.utc_never_void)
+		return INT64_MAX;
+	return units_add_sat(t->majority_ns, t->config.void_after_ns);
+}
+
 void state_hurry(struct timesync *t, int64_t raw_ns)
 {
 	for (uint32_t i = 0; i < t->peer_count; i++)

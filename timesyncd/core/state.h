@@ -95,6 +95,9 @@ bool state_has_vote(const struct timesync *t, const struct peer *peer);
 /* This is a node in the epoch of the references. A follower is none. */
 bool state_keeps_utc(const struct timesync *t);
 
+/* The raw instant at which void_after ends the bound. */
+int64_t state_void_at_ns(const struct timesync *t);
+
 /* Everybody but public servers is asked at once, in a burst. */
 void state_hurry(struct timesync *t, int64_t raw_ns);
 

@@ -5,8 +5,6 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "common/filetime.h"
-
 #define LOOK_EVERY_NS (900 * NS_PER_MS)
 #define LOOK_FAST_NS  (200 * NS_PER_MS)
 /* The next look comes within this time, even if a publication just misses it. */
@@ -46,27 +44,45 @@ static void learn_base(struct sysclock *s, int64_t raw_ns, int64_t wall_ns)
 	s->base_ppb += LEARN_SHARE * (base_ppb - s->base_ppb);
 }
 
-/* After a long holdover the clock is as likely right as the fall-back is. */
-static bool leaves_holdover(const struct aim *aim)
+static int64_t middle_ns(struct interval time)
 {
-	return aim->kind == AIM_FALLBACK && aim->holds;
+	return time.low_ns + (time.high_ns - time.low_ns) / 2;
 }
 
-/* The clock has a vote on a fall-back only if it is far off, and has never had
- * UTC (storaged/time/wallclocks.c). */
-static bool obeys_fallback(const struct sysclock *s, const struct aim *aim,
-			   int64_t away_ns)
+/* The cluster's time follows the wall clocks (storaged/time/wallclocks.c). So
+ * they vote at the start, and whenever one begins to differ. */
+static void note_vote(struct sysclock *s, const struct aim *aim,
+		      int64_t away_ns)
 {
-	return aim->kind == AIM_FALLBACK &&
-	       (aim->holds || s->start.updates > 0 ||
-		(aim->voted && llabs(away_ns) <= FILETIME_WRONG_NS));
+	const bool was_wrong = s->wrong;
+
+	s->wrong = llabs(away_ns) > SYSCLOCK_WRONG_NS;
+	if (aim->kind == AIM_CLUSTER &&
+	    (s->start.voted_ns == 0 || (s->wrong && !was_wrong)))
+		s->start.voted_ns = s->raw_ns + AIM_VOTE_NS;
+}
+
+/* Static text: why the host's clock may be right, and not the aim; or NULL. */
+static const char *doubt_of(const struct sysclock *s, const struct aim *aim)
+{
+	if (aim->kind == AIM_UTC)
+		return aim->proven ? NULL :
+				     "it is corrected when the references answer";
+	if (aim->line.asof_ns + aim->line.offset_ns < AIM_TIME_LEAST_NS)
+		return "the cluster's time is before 2024; set the clocks of "
+		       "most nodes";
+	if (s->raw_ns < s->start.voted_ns)
+		return "it is corrected within 30 s, unless the clocks of most "
+		       "nodes agree with it";
+	return NULL;
 }
 
 static void note_far(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 {
-	const bool too_far = llabs(away_ns) > SYSCLOCK_WRONG_NS &&
-			     aim->kind != AIM_UTC &&
-			     !obeys_fallback(s, aim, away_ns);
+	const int64_t most_ns = s->config.max_change_ns;
+	const bool too_far =
+		s->wrong && (doubt_of(s, aim) != NULL ||
+			     (most_ns != 0 && llabs(away_ns) > most_ns));
 	const bool is_news = too_far && !s->too_far;
 
 	s->too_far = too_far;
@@ -94,7 +110,7 @@ static void set_rate(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 {
 	double slew_ppb = (double)(aim->line.drift_ppb - aim->rate_ppb);
 
-	s->hurry = is_hurry(s, away_ns) && !leaves_holdover(aim);
+	s->hurry = is_hurry(s, away_ns);
 	if (s->too_far || s->leaping) {
 		take_rate(s, (double)s->free_ppb);
 		return;
@@ -104,7 +120,7 @@ static void set_rate(struct sysclock *s, const struct aim *aim, int64_t away_ns)
 			       clip((double)away_ns * SLEW_SHARE,
 				    (double)s->config.max_slew_ppb);
 	take_rate(s, (double)s->free_ppb +
-			     clip(slew_ppb, SYSCLOCK_SLEW_FAST_PPB));
+			     clip(slew_ppb, (double)s->config.hurry_ppb));
 }
 
 /* Orders that claim nothing about the error. */
@@ -168,14 +184,20 @@ static bool may_step(const struct sysclock *s)
 }
 
 /* True: the clock is to be stepped by away_ns. Counts the updates. */
-static bool steps_to_utc(struct sysclock *s, const struct aim *aim,
-			 int64_t away_ns)
+static bool takes_step(struct sysclock *s, const struct aim *aim,
+		       int64_t away_ns)
 {
+	if (doubt_of(s, aim) != NULL || s->leaping ||
+	    aim->measured_ns < s->start.set_ns)
+		return false;
+	if (aim->kind == AIM_UTC && !s->start.had_utc) {
+		s->start.had_utc = true;
+		s->start.updates = 0;
+	}
+
 	const bool steps =
 		llabs(away_ns) > s->config.step_threshold_ns && may_step(s);
 
-	if (s->leaping || aim->measured_ns < s->start.set_ns)
-		return false;
 	if (steps || s->start.updates == 0 ||
 	    aim->measured_ns - s->start.updated_ns >= SYSCLOCK_UPDATE_NS) {
 		s->start.updates++;
@@ -184,39 +206,27 @@ static bool steps_to_utc(struct sysclock *s, const struct aim *aim,
 	return steps;
 }
 
-static bool may_join(const struct sysclock *s)
-{
-	return !s->start.joined && s->start.updates == 0 && may_step(s);
-}
-
-/* The same for a fall-back. It is no update, so UTC may step the clock later. */
-static bool steps_to_fallback(struct sysclock *s, const struct aim *aim,
-			      int64_t away_ns)
-{
-	if (!may_join(s) || !aim->voted)
-		return false;
-	s->start.joined = true;
-	return llabs(away_ns) > s->config.step_threshold_ns;
-}
-
 const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim)
 {
 	if (llabs(s->free_ppb) >= SYSCLOCK_RATE_MAX_PPB)
 		return "the kernel cannot correct its oscillator; choose "
 		       "another clocksource, or set step_limit = -1";
-	if (aim->kind == AIM_HOLDOVER)
-		return "it is corrected when the references answer";
-	if (aim->kind == AIM_UTC && may_step(s))
-		return "it is slewed, until a measurement finds it beyond "
+	if (doubt_of(s, aim) != NULL)
+		return doubt_of(s, aim);
+	if (may_step(s))
+		return "it is stepped when a measurement finds it beyond "
 		       "step_threshold";
-	if (aim->kind == AIM_UTC)
-		return "it is slewed by 5 %, because step_limit allows no "
-		       "further step before a restart of the service";
-	if (aim->kind == AIM_FALLBACK && !s->too_far)
-		return "it is slewed to the cluster's own time";
-	if (aim->kind == AIM_FALLBACK && may_join(s))
-		return "it will be stepped to the cluster's own time";
-	return "set it once, because only UTC steps it";
+	if (s->too_far)
+		return "that exceeds max_change, so it keeps its rate; if its "
+		       "sources are right, restart the service";
+	return "it is slewed, because step_limit allows no further step before "
+	       "a restart of the service";
+}
+
+/* The clock whose bound the kernel states. */
+static struct timesync_clock proof_of(const struct aim *aim, int64_t raw_ns)
+{
+	return aim->proven ? aim->line : aim_utc(aim, raw_ns);
 }
 
 static int64_t distance_ns(struct interval time, int64_t wall_ns)
@@ -231,12 +241,17 @@ static void state_errors(struct sysclock *s, const struct aim *aim,
 			 int64_t away_ns, int64_t half_ns,
 			 struct sysclock_orders *orders)
 {
-	const int64_t apart_ppb = llabs(s->rate_ppb + llround(s->base_ppb) -
-					aim->line.drift_ppb);
+	const struct timesync_clock proof = proof_of(aim, s->raw_ns);
+	const struct interval time = timesync_clock_at(&proof, s->raw_ns);
+
+	if (interval_is_empty(time))
+		return;
+
+	const int64_t apart_ppb =
+		llabs(s->rate_ppb + llround(s->base_ppb) - proof.drift_ppb);
 	const int64_t error_ns =
-		distance_ns(aim_at(aim, s->raw_ns), s->wall_ns) + half_ns +
-		units_scale_ppb(LOOK_LATEST_NS,
-				apart_ppb + aim->line.growth_ppb);
+		distance_ns(time, s->wall_ns) + half_ns +
+		units_scale_ppb(LOOK_LATEST_NS, apart_ppb + proof.growth_ppb);
 	const int64_t likely_ns =
 		aim->sigma_ns + (s->leaping ? 0 : llabs(away_ns));
 
@@ -250,16 +265,22 @@ static void state_errors(struct sysclock *s, const struct aim *aim,
 }
 
 /* The first aim is used at once, because programs wait for the step. So is the
- * end of an aim, and any news that makes the kernel's maxerror untrue. */
+ * end of an aim, a jump, and news that makes the kernel's maxerror untrue. */
 static bool is_due(const struct sysclock *s, const struct aim *aim,
 		   int64_t raw_ns, int64_t wall_ns)
 {
 	const struct interval now = aim_at(aim, raw_ns);
+	const struct timesync_clock proof = proof_of(aim, raw_ns);
+	const struct interval proven = timesync_clock_at(&proof, raw_ns);
 
 	if (!s->looked || s->steering == interval_is_empty(now))
 		return true;
+	if (s->steering && !s->too_far &&
+	    llabs(middle_ns(now) - wall_ns - s->away_ns) > SYSCLOCK_WRONG_NS)
+		return true;
 	if (s->maxerror_us != SYSCLOCK_UNKNOWN_US &&
-	    (!aim->proven || distance_ns(now, wall_ns) > s->maxerror_us * 1000))
+	    (interval_is_empty(proven) ||
+	     distance_ns(proven, wall_ns) > s->maxerror_us * 1000))
 		return true;
 	return raw_ns - s->raw_ns >= (s->hurry ? LOOK_FAST_NS : LOOK_EVERY_NS);
 }
@@ -287,29 +308,29 @@ void sysclock_follow(struct sysclock *s, const struct aim *aim, int64_t raw_ns,
 		return;
 	}
 
-	away_ns = now.low_ns + (now.high_ns - now.low_ns) / 2 - wall_ns;
-	if ((aim->kind == AIM_UTC && steps_to_utc(s, aim, away_ns)) ||
-	    (aim->kind == AIM_FALLBACK && steps_to_fallback(s, aim, away_ns))) {
+	s->away_ns = away_ns = middle_ns(now) - wall_ns;
+	note_vote(s, aim, away_ns);
+	if (takes_step(s, aim, away_ns)) {
 		step_ns = away_ns;
 		wall_ns += step_ns;
 		away_ns = 0;
-		s->looked = false;
+		s->looked = s->wrong = false;
 	}
-	if (aim_is_utc(aim))
+	if (aim->kind == AIM_UTC)
 		note_leap(s, &aim->line, raw_ns, wall_ns + away_ns, away_ns);
 	note_far(s, aim, away_ns);
 	set_rate(s, aim, away_ns);
 	s->steering = true;
 	*orders = plain_orders(s);
 	orders->step_ns = step_ns;
-	if (aim->proven && step_ns == 0 && llabs(away_ns) <= SYSCLOCK_WRONG_NS)
+	if (step_ns == 0 && !s->wrong)
 		state_errors(s, aim, away_ns, half_ns, orders);
 }
 
 void sysclock_was_set(struct sysclock *s)
 {
 	s->start.set_ns = s->raw_ns;
-	s->looked = false;
+	s->looked = s->wrong = false;
 }
 
 void sysclock_restart(struct sysclock *s)

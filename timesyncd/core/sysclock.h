@@ -3,17 +3,19 @@
  * About once a second the difference is looked at, and the rate set to the
  * aim's own plus a slew that takes away half of the difference in a second, or
  * as much as max_slew allows. More than SYSCLOCK_FAR_NS, at the start or after
- * somebody set the clock, goes in a hurry, by 5 % at most, down to
+ * somebody set the clock, goes in a hurry, by hurry_ppb at most, down to
  * SYSCLOCK_NEAR_NS, with looks five times a second: a kernel that nobody
  * corrects any more goes on at its last rate. What the kernel's clock does at
  * frequency 0 (its tick is rounded) is learnt on the way.
  *
- * Steps follow chrony's makestep: a difference to UTC beyond step_threshold is
- * stepped in the first step_limit updates, and slewed later. Time that is not
- * UTC follows the wall clocks, and may be slewing towards this one. So a clock
- * that is SYSCLOCK_WRONG_NS from it keeps its rate. A fall-back may step it
- * once at the start, after the wall clocks have voted. Later it slews a clock
- * that has no vote.
+ * One rule holds for both kinds of time, like chrony's makestep and maxchange.
+ * A difference beyond step_threshold is stepped in the first step_limit
+ * updates. Later it is slewed, or left alone if it exceeds max_change. The
+ * first UTC begins the count anew.
+ *
+ * The rule applies once the aim is certain: UTC while it is measured, and the
+ * cluster's time when this clock has had AIM_VOTE_NS to vote on it. Until then,
+ * a clock that is SYSCLOCK_WRONG_NS off keeps its rate.
  *
  * The kernel makes an announced leap second at midnight. Cluster time spreads
  * it (leap.h), so the clock keeps its rate until that is over.
@@ -45,6 +47,8 @@ struct sysclock_config {
 	int64_t max_slew_ppb;
 	int64_t step_threshold_ns;
 	int64_t step_limit; /* negative: none */
+	int64_t hurry_ppb;  /* no slew is faster */
+	int64_t max_change_ns; /* 0: no limit */
 };
 
 struct sysclock {
@@ -53,16 +57,18 @@ struct sysclock {
 	double base_ppb;  /* of the kernel's clock at frequency 0, learnt */
 	int64_t free_ppb; /* the last rate without a slew, while it was near */
 	bool looked;
-	int64_t raw_ns, wall_ns; /* at the last look */
+	int64_t raw_ns, wall_ns, away_ns; /* at the last look */
 	bool steering; /* what was ordered last had a slew in it */
-	bool too_far;  /* told */
+	bool wrong;    /* the clock is SYSCLOCK_WRONG_NS off */
+	bool too_far;  /* and keeps its rate */
 	bool hurry;    /* looks are wanted five times a second */
 	int64_t maxerror_us; /* as last ordered */
 	struct sysclock_start {
 		int64_t updates;
 		int64_t updated_ns;  /* raw: measurement of the last update */
 		int64_t set_ns;	     /* raw: no older measurement steps it */
-		bool joined;	     /* a fall-back has had its turn to step */
+		int64_t voted_ns;    /* raw: the vote ends then; 0: not begun */
+		bool had_utc;
 	} start;
 	enum timesync_leap leap; /* that the kernel is to make */
 	int64_t midnight_raw_ns; /* of that leap second */

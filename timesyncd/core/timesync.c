@@ -34,6 +34,7 @@ static void take_settings(struct timesync *t,
 			MAX(config->max_rate_ppb, config->growth_ppb)),
 		.precision_ns = config->precision_ns,
 		.max_rtt_ns = config->max_rtt_ns,
+		.utc_at_any_rtt = config->utc_at_any_rtt,
 	};
 	t->steady_ns = config->sync_interval_ns;
 	t->pace.others_ns = config->sync_interval_ns;

@@ -83,6 +83,7 @@ struct timesync_exchange {
 	int64_t t1_ns, t2_ns, t3_ns, t4_ns;
 	int64_t coarse_ns; /* t1 was moved back by this, for a server's precision */
 	struct timesync_clock server_clock;
+	bool foreign; /* that clock is another cluster's own time (layers.h) */
 	uint64_t server_boot; /* changes when its raw clock may have restarted */
 	uint32_t server_hears; /* core/carrier.h; not looked at by the core */
 	/* The least round trip of TCP to the peer that the kernel saw of late,
@@ -166,6 +167,8 @@ struct timesync_config {
 	int64_t busy_bound_ns;	   /* the same while busy; 0: no other */
 	int64_t void_after_ns;	   /* holdover longer than this: UNSYNCED */
 	int64_t max_rtt_ns;	   /* slower answers are refused */
+	bool utc_never_void;	   /* void_after_ns does not apply to UTC */
+	bool utc_at_any_rtt;	   /* nor does max_rtt_ns */
 	int64_t precision_ns;	   /* of one raw reading, measured at start */
 	/* Remembered drift towards peers[i]; 0 when unknown. A guess for the
 	 * estimate only: no bound ever rests on it. */

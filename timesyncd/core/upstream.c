@@ -56,6 +56,7 @@ bool upstream_note(struct upstream *upstream, enum ntp_verdict verdict,
 	}
 	if (verdict == NTP_TOO_OFTEN)
 		slow_down(upstream, answer);
+	upstream->was_late |= verdict == NTP_LATE;
 	upstream->denied |= verdict == NTP_UNWELCOME;
 	upstream->why = ntp_verdict_text(verdict);
 	upstream->told_mask |= bit;

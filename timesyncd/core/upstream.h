@@ -11,12 +11,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/units.h"
 #include "timesyncd/core/ntp.h"
+
+/* The timeout for a server whose answer has missed the default one. */
+#define UPSTREAM_PATIENCE_NS (4 * NS_PER_SEC)
 
 struct upstream {
 	int64_t gap_ns;	     /* least time between two requests */
 	uint32_t good_count; /* answers since the gap changed */
 	uint32_t good_needed;
+	bool was_late;
 	bool denied;	    /* DENY or RSTR: no further request is sent */
 	const char *why;    /* static text for the exchange under way; NULL: no
 			     * answer was rejected */

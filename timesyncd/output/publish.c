@@ -135,6 +135,7 @@ static struct clock_sample sample_of(const struct publish *publish,
 		.slept_ns = slept_ns,
 		.vm_marker = publish->vm_marker,
 		.learnt_ppb = publish->learnt_ppb,
+		.host = publish->host,
 		.part_delay_ns = clock->part_delay_ns,
 		.part_dispersion_ns = clock->part_dispersion_ns,
 		.part_drift_ns = clock->part_drift_ns,
@@ -165,7 +166,7 @@ static struct clock_second second_of(const struct publish *publish,
 static void add_utc(const struct publish *publish, struct clock_sample *sample,
 		    const struct timesync_clock *utc)
 {
-	if (utc == NULL || utc->epoch != REFERENCE_EPOCH)
+	if (utc->epoch != REFERENCE_EPOCH)
 		return;
 	const struct clock_sample whole = sample_of(publish, utc, 0, 0);
 
@@ -188,7 +189,7 @@ void publish_clocks(struct publish *publish,
 	if (publish->page != NULL)
 		clockpage_write(publish->page, &sample);
 	sample = sample_of(publish, shown, wall_offset_ns, slept_ns);
-	add_utc(publish, &sample, shown);
+	add_utc(publish, &sample, utc);
 	sample.second = second_of(publish, ordering);
 	if (publish->page != NULL)
 		fastline_add(&publish->fast, &sample);
@@ -199,5 +200,5 @@ void publish_clocks(struct publish *publish,
 void publish_clock(struct publish *publish, const struct timesync_clock *clock,
 		   int64_t slept_ns)
 {
-	publish_clocks(publish, clock, NULL, clock, clock, slept_ns);
+	publish_clocks(publish, clock, clock, clock, clock, slept_ns);
 }

@@ -20,6 +20,7 @@ struct publish {
 	uint32_t disruptions_base;
 	uint64_t vm_marker; /* the last one that the clocks account for */
 	int32_t learnt_ppb; /* set by the caller */
+	enum clock_steering host; /* likewise */
 	struct fastline fast;
 };
 
@@ -39,8 +40,8 @@ void publish_fini(struct publish *publish);
 uint32_t publish_disruptions(const struct publish *publish,
 			     const struct timesync_clock *clock);
 
-/* The daemons' page gets the timeline of the stamps and utc, which may be NULL.
- * The file gets cluster time, and the clock of core/ordering.h.
+/* The daemons' page gets the timeline of the stamps. The file gets cluster time,
+ * and the clock of core/ordering.h. Both get utc, if its epoch is that of UTC.
  * slept_ns: clock_slept_ns() up to which they account for suspends. */
 void publish_clocks(struct publish *publish,
 		    const struct timesync_clock *timeline,

@@ -79,15 +79,16 @@ const struct timesync_clock *shown_update(struct shown *shown,
 	aim_update(&shown->aim, layers, &shown->fallback, raw_ns);
 	if (shown_lacks_utc(shown) != lacked_utc)
 		tell_change(!lacked_utc);
-	shown->unsynced = (struct timesync_clock){
-		.quality = TIMESYNC_UNSYNCED,
-		.epoch = REFERENCE_EPOCH,
-		.asof_ns = raw_ns,
-		.offset_ns = clock->offset_ns,
-		.drift_ppb = clock->drift_ppb,
-		.void_after_ns = raw_ns,
-		.disruptions = clock->disruptions,
-	};
+	shown->utc = aim_utc(&shown->aim, raw_ns);
+	if (shown->utc.quality == TIMESYNC_UNSYNCED)
+		shown->utc = (struct timesync_clock){
+			.epoch = REFERENCE_EPOCH,
+			.asof_ns = raw_ns,
+			.offset_ns = clock->offset_ns,
+			.drift_ppb = clock->drift_ppb,
+			.void_after_ns = raw_ns,
+		};
+	shown->utc.disruptions = clock->disruptions;
 	return clock;
 }
 

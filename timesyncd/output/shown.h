@@ -15,10 +15,10 @@ struct shown {
 	struct scale scale;
 	struct fallback fallback;
 	struct aim aim;
-	struct timesync_clock unsynced; /* for shown_utc_clock() */
-	const struct shiftpage *page;	/* NULL: none handed out yet */
-	bool plain;			/* no storaged tells a shift: a mesh */
-	int64_t ask_raw_ns; /* the leader is not asked before this */
+	struct timesync_clock utc;    /* for shown_utc_clock() */
+	const struct shiftpage *page; /* NULL: none handed out yet */
+	bool plain;		      /* no storaged tells a shift: a mesh */
+	int64_t ask_raw_ns;	      /* the leader is not asked before this */
 };
 
 /* Look at another page from now on; fd is borrowed. VERSION, IO. */
@@ -44,12 +44,12 @@ static inline bool shown_lacks_utc(const struct shown *shown)
 	return shown->fallback.lost;
 }
 
-/* As shown_clock(), but UNSYNCED while shown_lacks_utc(). For faces that cannot
- * state an epoch, and so claim UTC: ClockBound and the bound log. */
+/* As shown_clock(), but aim_utc() while shown_lacks_utc(). For faces that
+ * cannot state an epoch, and so claim UTC: ClockBound and the bound log. */
 static inline const struct timesync_clock *
 shown_utc_clock(const struct shown *shown)
 {
-	return shown_lacks_utc(shown) ? &shown->unsynced : shown_clock(shown);
+	return shown_lacks_utc(shown) ? &shown->utc : shown_clock(shown);
 }
 
 /* The reason for the quality of shown_clock(); static text. */

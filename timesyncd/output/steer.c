@@ -64,6 +64,16 @@ static void set_kernel(struct steer *steer,
 		stamps_note_rate(orders->rate_ppb, clock_raw_ns());
 }
 
+/* Another daemon may have left an offset to adjtime(3) or to the kernel's loop.
+ * The loop slews its offset even when it is off, but takes a new one only when
+ * it is on. set_kernel() must follow. */
+static void cancel_offsets(struct steer *steer)
+{
+	call_kernel(steer, (struct timex){ .modes = ADJ_OFFSET_SINGLESHOT });
+	call_kernel(steer, (struct timex){ .modes = ADJ_STATUS | ADJ_OFFSET,
+					   .status = STA_PLL | STA_UNSYNC });
+}
+
 void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 		int (*adjust)(struct timex *kernel))
 {
@@ -83,6 +93,7 @@ void steer_init(struct steer *steer, const struct aim *aim, struct story story,
 		rate_ppb = 0;
 	sysclock_init(&steer->sysclock, rate_ppb, story, &orders);
 	/* This also shows whether the process has the privilege. */
+	cancel_offsets(steer);
 	set_kernel(steer, &orders);
 }
 
@@ -104,6 +115,7 @@ static void look_for_rival(struct steer *steer, int64_t raw_ns)
 	     steer->kernel.tick == left.tick &&
 	     !(steer->kernel.status & ~left.status & (STA_PLL | STA_FLL))))
 		return;
+	cancel_offsets(steer);
 	if (!has_rival(steer, raw_ns))
 		log_warn("another program steers this host's clock: stop "
 			 "chronyd, ntpd or systemd-timesyncd, or turn "
@@ -186,7 +198,8 @@ void steer_follow(struct steer *steer, const struct sysclock_config *config,
 	look_for_rival(steer, now.raw_ns);
 	if (orders.step_ns != 0)
 		step_clock(steer, orders.step_ns,
-			   aim_is_utc(aim) ? "UTC" : "the cluster's own time");
+			   aim->kind == AIM_UTC ? "UTC" :
+						  "the cluster's own time");
 	set_kernel(steer, &orders);
 	/* The kernel counts a leap second that it makes. */
 	if (orders.synchronised && !steer->sysclock.leaping)
@@ -229,7 +242,8 @@ static void describe_fault(struct steer *steer, const struct aim *aim,
 			  sysclock_remedy(&steer->sysclock, aim));
 	else if (!aim->proven && wants_utc)
 		SAY_FAULT("there is no bound to UTC; it %s",
-			  aim->kind == AIM_FALLBACK ?
+			  aim->foreign ? "follows its servers' own time" :
+			  aim->kind == AIM_CLUSTER ?
 				  "follows the cluster's own time" :
 				  "keeps its rate");
 	else if (!aim->proven)

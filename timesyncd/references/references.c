@@ -95,7 +95,10 @@ static void rate(struct server *server, const struct timesync_exchange *exchange
 	const struct exchange_limits limits = {
 		.rho_ppb = RATE_UTC_MAX_PPB,
 		.precision_ns = NS_PER_US,
-		.max_rtt_ns = config->time_sync.max_rtt_ns + exchange->coarse_ns,
+		.max_rtt_ns = exchange->coarse_ns +
+			      (config->time_sync.max_rtt_set
+				       ? config->time_sync.max_rtt_ns
+				       : REFERENCE_RTT_MAX_NS),
 	};
 	struct lineup *lineup = server->references->lineup;
 	struct exchange_sample sample;
@@ -414,6 +417,9 @@ void references_ask(struct references *references, uint32_t id,
 	CHECK(server != NULL);
 	CHECK(!server->asked);
 	server->asked = true;
+	if (server->upstream.was_late &&
+	    !references->config->time_sync.timeout_set)
+		timeout_ns = UPSTREAM_PATIENCE_NS;
 	ev_now_update(references->loop);
 	server->timeout.repeat =
 		server->seat == NULL ? 1e-6 : (double)timeout_ns / 1e9;

@@ -23,7 +23,7 @@ all_show() { # a jq condition
 HAS_UTC='.quality == "SYNCED" and .utc_quality == "SYNCED" and .utc_bound_ns > 0 and .epoch > 4e18'
 FELL_BACK='.quality == "HOLDOVER" and .utc_quality == "UNSYNCED" and .utc_bound_ns == -1 and .epoch < 1000'
 leap_indicator() { python3 tests/system/clock/ntp.py query 127.0.0.1 | cut -d' ' -f1; }
-serves_local_clock() {
+serves_last_utc() {
 	python3 tests/system/clock/ntp.py query 127.0.0.1 |
 		awk '{ good = $1 == 0 && $2 >= 10 && $2 < 15 && $4 >= 1 } END { exit !good }'
 }
@@ -63,8 +63,8 @@ disruptions=$(of n1 .disruptions)
 kernel_says -1
 await all_show "$FELL_BACK"
 ok "without the reference they keep a bound, in another epoch" $?
-await serves_local_clock
-ok "NTP clients get a local clock, a second wide" $?
+await serves_last_utc
+ok "NTP clients get the last UTC, a second wide" $?
 expect_fault UTC_LOST 'n1: no bound to UTC: system: '
 expect_fault UTC_LOST 'n3: no bound to UTC'
 await says_utc_is_unknown

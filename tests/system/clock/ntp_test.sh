@@ -202,7 +202,6 @@ sys.exit(ctypes.CDLL(None).adjtimex(t) == 5 or t[3] >= 1000000)'; then
 	wait_until 10 answers 2 1 'leap == 0 && offset < distance + 0.002'
 	ok "a synchronised host is served, within the kernel's maxerror" $?
 else
-	# After some seconds it falls back to a local clock.
-	wait_until 10 answers 2 1 'leap == 3 || (stratum >= 10 && distance >= 1)'
+	wait_until 10 answers 2 1 'leap == 3'
 	ok "a host that is not synchronised is not served as UTC" $?
 fi

@@ -26,6 +26,9 @@ in_node 1 ip address add fd00::2/128 dev lo nodad
 for n in 1 2 3; do serve_time 127.0.1.$n; done
 echo '{"hold": 0.05}' >"$W/slow.json"
 nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.1.5 123 "$W/slow.json" &
+echo '{"hold": 1.2}' >"$W/far.json"
+nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.1.6 123 "$W/far.json" &
+start_single 9 'servers = "127.0.1.6"'
 start_single 2 'servers = "127.0.1.1" min_peers = 2 serve_ntp = 1123'
 start_single 3 'servers = "127.0.1.1 127.0.1.2 127.0.1.4" min_peers = 3'
 start_single 4 'servers = "127.0.1.9 127.0.1.1 127.0.1.2 127.0.1.3" min_peers = 2 max_peers = 2'
@@ -66,5 +69,7 @@ wait_until 20 is_synced 3
 ok "the third server satisfies min_peers" $?
 wait_until 20 is_synced 4 && wait_until 5 has_two_spares
 ok "max_peers limits the servers, and a spare replaces a silent one" $?
+wait_until 20 is_synced 9
+ok "by default, round trips of over a second give the time" $?
 ! grep -h 'sandbox refused' "$W"/n?/log
 ok "the sandbox refused nothing" $?

@@ -294,6 +294,7 @@ static void the_layout_is_what_the_manual_says(void **state)
 		BODY(second_bound_ns), BODY(second_drift_ppb),
 		BODY(second_growth_ppb), BODY(second_void_after_ns),
 		BODY(learnt_ppb),
+		BODY(host),
 	};
 	const size_t count = sizeof(fields) / sizeof(fields[0]);
 	FILE *manual = fopen("man/raftfs-clockpage.5", "r");

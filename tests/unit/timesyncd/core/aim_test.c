@@ -231,7 +231,8 @@ static void boot(int64_t off_ns, int64_t void_after_ns)
 			     .learnt_ppb = w.aim.learnt_ppb};
 	sysclock_init(&w.sysclock, w.aim.learnt_ppb, (struct story){0},
 		      &w.kernel);
-	w.sysclock.config = (struct sysclock_config){500000, S, 3};
+	w.sysclock.config = (struct sysclock_config){500000, S, 3,
+						     SYSCLOCK_SLEW_FAST_PPB, 0};
 	layers_fini(&w.layers);
 	assert_int_equal(layers_init(&w.layers, &config, true, w.raw_ns),
 			 RFS_ERR_OK);
@@ -248,9 +249,12 @@ static void begin(uint64_t seed)
 	prng_seed(&w.prng, seed);
 }
 
-static struct timesync_clock served(void)
+static struct timesync_clock served(bool local)
 {
-	return aim_served(&w.aim, &w.fallback, w.wall_ns - w.raw_ns);
+	const struct aim_server server = {
+		.wall_offset_ns = w.wall_ns - w.raw_ns, .local = local};
+
+	return aim_served(&w.aim, &w.fallback, &server);
 }
 
 static void settle(void)
@@ -322,7 +326,7 @@ static void a_leap_second_in_holdover_is_not_slewed_back(void **state)
 	boot(0, 20 * S);
 	settle();
 	lose_server(900 * S);
-	EXPECT(w.aim.kind == AIM_HOLDOVER && !w.sysclock.too_far);
+	EXPECT(w.aim.kind == AIM_UTC && !w.aim.proven && !w.sysclock.too_far);
 }
 
 static void a_node_joins_the_fallback_after_a_day_without_a_jump(void **state)
@@ -334,8 +338,7 @@ static void a_node_joins_the_fallback_after_a_day_without_a_jump(void **state)
 	settle();
 	lead(2, w.utc_ns + 2 * S);
 	lose_server(AIM_HOLDOVER_NS);
-	EXPECT(run(1000 * S) < 600 * MS);
-	run(4000 * S);
+	run(400 * S);
 	EXPECT(llabs(error_ns() - 2 * S) < MS && w.steps == 0);
 	EXPECT(!w.kernel.synchronised);
 }
@@ -350,14 +353,15 @@ a_fallback_without_a_date_is_neither_followed_nor_served(void **state)
 	boot(0, 20 * S);
 	lead(2, 100 * S);
 	EXPECT(run(60 * S) == 0);
-	EXPECT(served().quality == TIMESYNC_UNSYNCED);
+	EXPECT(served(true).quality == TIMESYNC_UNSYNCED);
 	boot(0, 20 * S);
 	lead(2, w.utc_ns + 9 * S);
-	EXPECT(run(25 * S) == 0 && served().quality == TIMESYNC_UNSYNCED);
+	EXPECT(run(25 * S) == 0 && served(true).quality == TIMESYNC_UNSYNCED);
 	run(60 * S);
 	EXPECT(llabs(error_ns() - 9 * S) < MS && !w.kernel.synchronised);
-	EXPECT(served().quality == TIMESYNC_HOLDOVER);
-	EXPECT(served().bound_ns == S);
+	EXPECT(served(true).quality == TIMESYNC_HOLDOVER);
+	EXPECT(served(true).bound_ns == S && served(true).epoch == 0);
+	EXPECT(served(false).quality == TIMESYNC_UNSYNCED);
 	settle();
 }
 

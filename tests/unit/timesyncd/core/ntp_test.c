@@ -89,6 +89,7 @@ static void a_packet_is_what_it_was(void **state)
 
 static const struct timesync_clock synced = {
 	.quality = TIMESYNC_SYNCED,
+	.epoch = REFERENCE_EPOCH,
 	.asof_ns = 1000,
 	.offset_ns = INT64_C(1790000000000000000),
 	.bound_ns = 300000,

@@ -17,9 +17,12 @@
 #include "timesyncd/core/sysclock.h"
 #include "timesyncd/output/steer.h"
 
+/* Added to the times of struct host, which are too small for a date. */
+#define DATE_NS	 AIM_TIME_LEAST_NS
 #define BASE_PPB 4800 /* the kernel's rounding */
 
-static const struct sysclock_config usual = { 500000, NS_PER_SEC, 3 };
+static const struct sysclock_config usual = { 500000, NS_PER_SEC, 3,
+					      SYSCLOCK_SLEW_FAST_PPB, 0 };
 
 /* A host: raw is true time; the wall clock runs as the kernel was told. */
 struct host {
@@ -62,22 +65,21 @@ static void pass(struct host *host, enum timesync_quality quality,
 {
 	double truth_ns = host->cluster_ns;
 
-	host->aim.proven =
-		quality == TIMESYNC_SYNCED && host->aim.kind != AIM_FALLBACK;
+	host->aim.proven = quality == TIMESYNC_SYNCED;
 	host->aim.rate_ppb = 20000;
 	host->aim.measured_ns = host->raw_ns;
 	host->aim.line = (struct timesync_clock){
 		.quality = quality,
 		.leap = host->leap,
 		.asof_ns = host->raw_ns,
-		.offset_ns = (int64_t)truth_ns - host->raw_ns + 3000,
+		.offset_ns = DATE_NS + (int64_t)truth_ns - host->raw_ns + 3000,
 		.bound_ns = 50000,
 		.drift_ppb = 20000,
 		.growth_ppb = 220000,
 		.void_after_ns = INT64_MAX,
 	};
 	sysclock_follow(&host->sysclock, &host->aim, host->raw_ns,
-			(int64_t)host->wall_ns, 0, &host->orders);
+			DATE_NS + (int64_t)host->wall_ns, 0, &host->orders);
 	if (host->orders.set) {
 		host->rate_ppb = (double)host->orders.rate_ppb;
 		host->wall_ns += (double)host->orders.step_ns;
@@ -190,7 +192,7 @@ static void a_late_reading_is_in_the_maxerror(void **state)
 	assert_int_equal(orders.esterror_us, 21);
 }
 
-static void a_difference_of_hours_is_left_alone_and_told_once(void **state)
+static void a_clock_that_votes_is_left_alone_and_told_once(void **state)
 {
 	struct host host;
 
@@ -214,7 +216,7 @@ static void a_clock_that_is_too_far_does_not_follow_the_rate(void **state)
 	pass(&host, TIMESYNC_SYNCED, NS_PER_SEC);
 	host.aim.rate_ppb = host.aim.line.drift_ppb = -500000;
 	sysclock_follow(&host.sysclock, &host.aim, host.raw_ns,
-			(int64_t)host.wall_ns, 0, &host.orders);
+			DATE_NS + (int64_t)host.wall_ns, 0, &host.orders);
 	assert_true(host.orders.set);
 	assert_int_equal(host.orders.rate_ppb, 0);
 }
@@ -325,29 +327,51 @@ static void step_limit_counts_from_each_start(void **state)
 	}
 }
 
-static void a_fallback_steps_once_after_the_vote_and_utc_again(void **state)
+static void cluster_time_steps_after_the_vote_and_utc_again(void **state)
 {
 	struct host host;
 
 	(void)state;
 	begin(&host, 20 * NS_PER_SEC);
-	host.aim.kind = AIM_FALLBACK;
 	host.sysclock.config.step_limit = 1;
 	seconds(&host, TIMESYNC_HOLDOVER, 25);
 	assert_true(host.steps == 0 && host.sysclock.rate_ppb == 0);
-	host.aim.voted = true;
 	seconds(&host, TIMESYNC_HOLDOVER, 25);
 	assert_true(host.steps == 1 && away_ns(&host) < SYSCLOCK_NEAR_NS);
 	assert_int_equal(host.sysclock.maxerror_us, SYSCLOCK_UNKNOWN_US);
 	host.wall_ns -= 3e9; /* a pause */
-	seconds(&host, TIMESYNC_HOLDOVER, 90);
+	seconds(&host, TIMESYNC_HOLDOVER, 100);
 	assert_true(host.steps == 1 && away_ns(&host) < SYSCLOCK_FAR_NS);
 	host.wall_ns += 60e9; /* an operator's vote */
-	seconds(&host, TIMESYNC_HOLDOVER, 50);
+	seconds(&host, TIMESYNC_HOLDOVER, 29);
 	assert_true(away_ns(&host) > 59 * NS_PER_SEC);
 	host.aim.kind = AIM_UTC;
 	second(&host, TIMESYNC_SYNCED);
 	assert_int_equal(host.steps, 2);
+}
+
+static void both_kinds_of_time_obey_the_limits(void **state)
+{
+	struct host host;
+
+	(void)state;
+	for (enum aim_kind kind = AIM_CLUSTER; kind <= AIM_UTC; kind++) {
+		begin(&host, 3600 * NS_PER_SEC);
+		host.aim.kind = kind;
+		host.sysclock.config.hurry_ppb = 500000;
+		host.sysclock.config.max_change_ns = 100 * NS_PER_SEC;
+		seconds(&host, TIMESYNC_SYNCED, 60);
+		assert_true(host.steps == 1 && away_ns(&host) < NS_PER_MS);
+		host.cluster_ns += 90e9;
+		seconds(&host, TIMESYNC_SYNCED, 60);
+		assert_in_range(host.sysclock.rate_ppb, 500000, 520000);
+		host.cluster_ns += 90e9;
+		seconds(&host, TIMESYNC_SYNCED, 60);
+		assert_in_range(host.sysclock.rate_ppb, 0, 20000);
+		assert_int_equal(host.steps, 1);
+		assert_non_null(strstr(sysclock_remedy(&host.sysclock, &host.aim),
+				       "max_change"));
+	}
 }
 
 /* Cluster time moves by 1/24 s each second, from 13 s before midnight on. The
@@ -423,6 +447,7 @@ static struct timex last, kept, stepped;
 static unsigned int all_modes;
 static int refusal;
 static int calls;
+static long adjtime_us;
 
 static int pretend(struct timex *kernel)
 {
@@ -439,6 +464,10 @@ static int pretend(struct timex *kernel)
 	}
 	if (kernel->modes & ADJ_STATUS)
 		kept.status = kernel->status;
+	if (kernel->modes == ADJ_OFFSET_SINGLESHOT)
+		adjtime_us = kernel->offset;
+	else if ((kernel->modes & ADJ_OFFSET) && (kept.status & STA_PLL))
+		kept.offset = kernel->offset;
 	if (kernel->modes & ADJ_SETOFFSET)
 		stepped = *kernel;
 	*kernel = kept;
@@ -478,7 +507,7 @@ static const char *fault_of(struct steer *steer, const struct aim *aim)
 	return status.steer_fault;
 }
 
-static void without_utc_the_kernel_is_never_told_a_time(void **state)
+static void before_the_vote_the_kernel_is_told_no_time(void **state)
 {
 	const struct aim aim = aim_ahead(AIM_CLUSTER, 3600 * NS_PER_SEC);
 	struct steer steer;
@@ -489,7 +518,7 @@ static void without_utc_the_kernel_is_never_told_a_time(void **state)
 	steer_follow(&steer, &usual, &aim);
 	assert_false(all_modes & ADJ_SETOFFSET);
 	assert_int_equal(last.maxerror, SYSCLOCK_UNKNOWN_US);
-	assert_non_null(strstr(fault_of(&steer, &aim), "behind; set it once"));
+	assert_non_null(strstr(fault_of(&steer, &aim), "behind; it is corrected"));
 }
 
 static void a_fast_slew_of_a_killed_daemon_ends_at_the_start(void **state)
@@ -503,6 +532,18 @@ static void a_fast_slew_of_a_killed_daemon_ends_at_the_start(void **state)
 		   &(struct aim){ .has_learnt = true, .learnt_ppb = -70000000 },
 		   (struct story){ 0 }, pretend);
 	assert_int_equal(kept.tick, 9300);
+}
+
+static void the_offsets_of_an_earlier_daemon_end_at_the_start(void **state)
+{
+	struct steer steer;
+
+	(void)state;
+	begin_steer(&steer, 10000);
+	kept.offset = adjtime_us = 300000;
+	steer_init(&steer, &(struct aim){ 0 }, (struct story){ 0 }, pretend);
+	assert_true(kept.offset == 0 && adjtime_us == 0);
+	assert_int_equal(kept.status, STA_UNSYNC);
 }
 
 static void a_step_back_has_a_positive_fraction(void **state)
@@ -596,7 +637,7 @@ int main(void)
 		cmocka_unit_test(a_clock_that_was_set_is_looked_at_at_once),
 		cmocka_unit_test(a_late_reading_is_in_the_maxerror),
 		cmocka_unit_test(
-			a_difference_of_hours_is_left_alone_and_told_once),
+			a_clock_that_votes_is_left_alone_and_told_once),
 		cmocka_unit_test(
 			without_a_bound_the_slew_ends_and_the_rate_stays),
 		cmocka_unit_test(
@@ -608,13 +649,16 @@ int main(void)
 		cmocka_unit_test(utc_steps_the_clock_once_and_slews_it_later),
 		cmocka_unit_test(step_limit_counts_from_each_start),
 		cmocka_unit_test(
-			a_fallback_steps_once_after_the_vote_and_utc_again),
+			cluster_time_steps_after_the_vote_and_utc_again),
 		cmocka_unit_test(
 			the_kernel_makes_a_leap_second_and_no_slew_does),
 		cmocka_unit_test(a_leap_second_ends_without_a_bound_too),
-		cmocka_unit_test(without_utc_the_kernel_is_never_told_a_time),
+		cmocka_unit_test(before_the_vote_the_kernel_is_told_no_time),
 		cmocka_unit_test(
 			a_fast_slew_of_a_killed_daemon_ends_at_the_start),
+		cmocka_unit_test(both_kinds_of_time_obey_the_limits),
+		cmocka_unit_test(
+			the_offsets_of_an_earlier_daemon_end_at_the_start),
 		cmocka_unit_test(a_step_back_has_a_positive_fraction),
 		cmocka_unit_test(another_daemon_is_reported_until_it_is_quiet),
 		cmocka_unit_test(
