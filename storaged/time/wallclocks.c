@@ -23,7 +23,7 @@
 #define ROUND_AGAIN_NS (500 * NS_PER_MS)
 /* 2024-01-01. A clock that shows less has not been set since its boot. */
 #define WALL_LEAST_NS (1704067200 * NS_PER_SEC)
-/* timesyncd slews the host's clock only within this distance (sysclock.h). */
+/* A steered clock within this distance has reached its aim (sysclock.h). */
 #define STEERED_NS NS_PER_SEC
 /* A majority may undo the jump of a cold start for this long. */
 #define UNDO_NS (60 * NS_PER_SEC)
@@ -105,37 +105,39 @@ static bool read_state(const struct wallclocks_deps *deps,
 	return err == RFS_ERR_OK;
 }
 
-/* True also if this node cannot tell. A caller that is reading the state passes
- * it as `known`, because reads do not nest; others pass NULL. */
-static bool is_near_file_time(const struct wallclocks_deps *deps,
-			      const struct query_state *known, int64_t wall_ns,
-			      int64_t within_ns)
+/* 0: this node cannot tell. A caller that is reading the state passes it as
+ * `known`, because reads do not nest; others pass NULL. */
+static int64_t read_file_ns(const struct wallclocks_deps *deps,
+			    const struct query_state *known,
+			    const struct clock_sample *sample)
 {
-	struct clock_sample sample;
+	const struct interval now = clock_sample_at(sample, clock_raw_ns());
 	struct query_state state;
-	struct interval now;
 
 	if (known != NULL)
 		state = *known;
 	else if (!read_state(deps, &state))
-		return true;
-	if (!runtime_read_clock(deps->rt, &sample))
-		return true;
-	now = clock_sample_at(&sample, clock_raw_ns());
-	return interval_is_empty(now) ||
-	       llabs(filetime_at(state.filetime, state.ts_ns, now.low_ns) -
-		     wall_ns) <= within_ns;
+		return 0;
+	return interval_is_empty(now)
+		       ? 0
+		       : filetime_at(state.filetime, state.ts_ns, now.low_ns);
+}
+
+static struct interval utc_of(const struct clock_sample *sample)
+{
+	const struct clock_sample shown = clock_sample_second(sample);
+
+	return shown.epoch == CLOCKPAGE_UTC_EPOCH
+		       ? clock_sample_at(&shown, clock_raw_ns())
+		       : (struct interval){1, 0};
 }
 
 struct interval wallclocks_reference(const struct runtime *rt)
 {
 	struct clock_sample sample;
 
-	if (!runtime_read_clock(rt, &sample) ||
-	    sample.second.epoch != CLOCKPAGE_UTC_EPOCH)
-		return (struct interval){1, 0};
-	sample = clock_sample_second(&sample);
-	return clock_sample_at(&sample, clock_raw_ns());
+	return runtime_read_clock(rt, &sample) ? utc_of(&sample)
+					       : (struct interval){1, 0};
 }
 
 /* 0: this node has no UTC. */
@@ -146,30 +148,37 @@ static int64_t utc_bound_ns(const struct runtime *rt)
 	return interval_is_empty(utc) ? 0 : (utc.high_ns - utc.low_ns) / 2;
 }
 
-/* Without UTC the shift keeps its rate, which is better than a wall clock that
- * nothing keeps. That clock votes only where file time is wrong and this
- * process has never seen UTC. 0: no vote. */
+/* File time jumps to UTC only if a steered host has jumped too; until then it
+ * follows that host. A wall clock that nothing keeps is worse than the shift's
+ * rate. It votes only where file time is wrong and this process has never seen
+ * UTC. 0: no vote. */
 static int64_t vote_by_reference_ns(struct wallclocks *clocks,
-				    const struct query_state *known)
+				    const struct clock_sample *sample,
+				    int64_t file_time_ns)
 {
-	const struct interval utc = wallclocks_reference(clocks->deps.rt);
+	const bool is_steered = sample->host == CLOCK_HOST_BY_REFERENCE;
+	const struct interval utc = utc_of(sample);
 	const int64_t raw_ns = clock_raw_ns(), wall_ns = clock_wall_ns();
 
 	if (!interval_is_empty(utc)) {
+		const int64_t utc_ns =
+			utc.low_ns + (utc.high_ns - utc.low_ns) / 2;
+
 		clocks->had_utc = true;
-		return utc.low_ns + (utc.high_ns - utc.low_ns) / 2;
+		if (!is_steered || llabs(utc_ns - wall_ns) <= STEERED_NS ||
+		    llabs(utc_ns - file_time_ns) <= STEERED_NS)
+			return utc_ns;
 	}
-	if (clocks->had_utc ||
-	    raw_ns - clocks->started_raw_ns < REFERENCE_PATIENCE_NS ||
-	    is_near_file_time(&clocks->deps, known, wall_ns, FILETIME_WRONG_NS))
+	if (llabs(wall_ns - file_time_ns) <= FILETIME_WRONG_NS)
+		return is_steered ? wall_ns : 0;
+	if (clocks->had_utc || file_time_ns == 0 ||
+	    raw_ns - clocks->started_raw_ns < REFERENCE_PATIENCE_NS)
 		return 0;
 	return wall_ns;
 }
 
-/* A host's clock that timesyncd steers only repeats file time. Its vote would
- * keep up any error of the rate. 0: no vote. */
-static int64_t vote_by_host_ns(struct wallclocks *clocks,
-			       const struct query_state *known)
+/* 0: no vote. */
+static int64_t vote_by_host_ns(struct wallclocks *clocks, int64_t file_time_ns)
 {
 	const int64_t wall_ns = clock_wall_ns();
 	const int64_t offset_ns = wall_ns - clock_raw_ns();
@@ -180,21 +189,30 @@ static int64_t vote_by_host_ns(struct wallclocks *clocks,
 		clocks->set_back = true;
 	clocks->wall_offset_ns = offset_ns;
 	if (clocks->deps.rt->config->time_sync.discipline_system_clock &&
-	    is_near_file_time(&clocks->deps, known, wall_ns, STEERED_NS))
+	    (file_time_ns == 0 || llabs(wall_ns - file_time_ns) <= STEERED_NS))
 		return 0;
 	return wall_ns;
 }
 
-/* 0: this node abstains. */
+/* 0: this node abstains. A clock that is steered to file time does, because the
+ * two would keep up any error of the rate, and run away from each other. */
 static int64_t read_wall_ns(struct wallclocks *clocks,
 			    const struct query_state *known)
 {
 	const struct runtime *rt = clocks->deps.rt;
-	const int64_t wall_ns = has_reference(rt)
-					? vote_by_reference_ns(clocks, known)
-					: vote_by_host_ns(clocks, known);
+	struct clock_sample sample;
 
-	if (wall_ns < WALL_LEAST_NS || !rt->config->time_sync.follow_wall_clock)
+	if (!runtime_read_clock(rt, &sample))
+		sample = (struct clock_sample){.quality = CLOCK_UNSYNCED};
+	const int64_t file_time_ns =
+		read_file_ns(&clocks->deps, known, &sample);
+	const int64_t wall_ns =
+		has_reference(rt)
+			? vote_by_reference_ns(clocks, &sample, file_time_ns)
+			: vote_by_host_ns(clocks, file_time_ns);
+
+	if (wall_ns < WALL_LEAST_NS || sample.host == CLOCK_HOST_BY_CLUSTER ||
+	    !rt->config->time_sync.follow_wall_clock)
 		return 0;
 	return wall_ns;
 }

@@ -5,18 +5,13 @@
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/faults.sh
 . tests/system/lib/faults.sh
+# shellcheck source=tests/system/clock/simulated.sh
+. tests/system/clock/simulated.sh
 
-# The kernel stamps packets by the real clock. So far from it, no such stamp is believed.
 UTC_S=1000
-declare -A start_s=([1]=$((UTC_S + 10)) [2]=$((UTC_S - 3600)) [3]=$((UTC_S + 86400)))
+start_s=([1]=$((UTC_S + 10)) [2]=$((UTC_S - 3600)) [3]=$((UTC_S + 86400)))
 STEERS='reference = "ntp" servers = "10.77.7.2" discipline_system_clock = true'
 
-simulated() { # N
-	echo "setpriv --bounding-set -sys_time --inh-caps -sys_time env LD_PRELOAD=$B/kerneltime.so" \
-		"ASAN_OPTIONS=verify_asan_link_order=0" \
-		"KERNELTIME_CLOCK=$W/clock$1 KERNELTIME_START_S=${start_s[$1]}"
-}
-kernel() { $(simulated "$1") python3 tests/system/clock/kernelclock.py "${@:2}"; } # N verb...
 start_alone() { # N
 	# shellcheck disable=SC2046 # several words
 	nsenter --net="/run/netns/$NS-n$1" $(simulated "$1") "$B/raftfs-timesyncd" --foreground \
@@ -25,10 +20,6 @@ start_alone() { # N
 }
 clock() { "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}" 2>&1; } # N arguments...
 says() { clock "$1" tracking | grep -q "$2"; }
-is_at() { # N seconds: and the rest of the line of "show" matches a pattern
-	kernel "$1" show | awk -v at="$2" -v rest="$3" \
-		'{ good = ($1 - at) ^ 2 < 0.01 && $2 " " $3 ~ rest } END { exit !good }'
-}
 is_untouched() { is_at "$1" "${start_s[$1]}" '^64 0$'; } # 64 is STA_UNSYNC
 is_right() { is_at "$1" $UTC_S "^0 $tai\$"; }
 steps() { grep -c "stepped this host's clock .* to UTC" "$W/n$1/log"; }
@@ -43,7 +34,7 @@ waits() { clock "$1" wait --host --timeout 120s; }
 tai=$(awk '/^[0-9]/ { last = $2 } END { print last }' /usr/share/zoneinfo/leap-seconds.list)
 tai=${tai:-0}
 world 3 1
-extra_conf="time_sync { $STEERS }
+extra_conf="time_sync { $STEERS step_limit = 1 max_change = 1h }
 	client \"n3\" { allow = \"none\" $(cat "$W/n3/key.line") }"
 node_conf 1 >"$W/n1/raftfs.conf"
 sed '/^self\|_dir\|^key_file/s/n1\([/"]\)/n3\1/' "$W/n1/raftfs.conf" >"$W/n3/raftfs.conf"
@@ -64,7 +55,9 @@ said=$(clock 2 wait --host --timeout 0)
 [ $? = 1 ] && [[ $said == *"no bound to UTC"* ]]
 ok "raftfs clock wait --host waits meanwhile, and says why" $?
 
-nsenter --net="/run/netns/$NS-n2" python3 tests/system/clock/ntp.py serve 10.77.7.2 123 $UTC_S &
+set_server() { echo "{\"offset\": $1}" >"$W/next" && mv "$W/next" "$W/server.json"; } # seconds
+set_server $UTC_S
+nsenter --net="/run/netns/$NS-n2" python3 tests/system/clock/ntp.py script 10.77.7.2 123 "$W/server.json" &
 # A reload ends the pause after unanswered requests.
 kill -HUP "${supervisor_pid[1]}" "${supervisor_pid[2]}"
 for_each waits 1 2 3 && wait_until 5 for_each is_right 1 2 3 && for_each stepped_once 1 2 3
@@ -87,6 +80,23 @@ waits 2 && stepped 2 3
 ok "a restart allows a step too" $?
 timeout 60 "$B/raftfs" -c "$W/n2/raftfs.conf" status 2>&1 | grep -q 'only for raftfs-timesyncd'
 ok "raftfs status explains that a single host is no node" $?
+
+is_slow() { kernel 2 show | awk '{ exit !($4 > 1000 && $4 < 9000) }'; }
+sed -i 's/step_limit = 1/& max_slew_ppm = 5000/' "$W/n2/raftfs.conf"
+kill -HUP "${supervisor_pid[2]}"
+kernel 2 step -50
+wait_until 20 says 2 'behind; it is slewed' && wait_until 10 is_slow
+ok "max_slew_ppm binds the host's clock too" $?
+
+dates_today() {
+	local s
+	echo x | rfs 1 put - /f && s=$(rfs 1 stat --json /f | jq '.mtime_ns / 1e9 | floor') &&
+		((s < EPOCHSECONDS + 2 * UTC_S))
+}
+set_server $((1024 * 7 * 86400))
+wait_until 30 says 1 'exceeds max_change' && wait_until 30 serving && keeps_for 3 dates_today &&
+	stepped_once 1
+ok "a jump beyond max_change reaches neither the host nor its files" $?
 
 ! grep 'another program' "$W"/n?/log
 ok "no daemon takes its own changes for those of another" $?

@@ -78,6 +78,58 @@ static void a_steered_clock_votes_only_when_it_is_out_of_reach(void **state)
 	trio_free(trio);
 }
 
+#define NO_VOTE INT64_MIN
+#define NO_UTC	INT64_MAX
+
+/* All times are in seconds ahead of the wall clock; the vote is rounded to 10.
+ */
+static int64_t vote_s(struct trio_node *node, enum clock_steering host,
+		      int64_t file_s, int64_t utc_s)
+{
+	DistributedFs__StorageStatus status =
+		DISTRIBUTED_FS__STORAGE_STATUS__INIT;
+	const int64_t wall_offset_ns = clock_wall_ns() - clock_raw_ns();
+	struct clock_sample sample = {
+		.quality = CLOCK_SYNCED,
+		.offset_ns = wall_offset_ns + file_s * NS_PER_SEC,
+		.void_after_ns = INT64_MAX,
+		.host = host,
+	};
+
+	if (utc_s != NO_UTC)
+		sample.second = (struct clock_second){
+			.quality = CLOCK_SYNCED,
+			.epoch = CLOCKPAGE_UTC_EPOCH,
+			.offset_ns = wall_offset_ns + utc_s * NS_PER_SEC,
+			.void_after_ns = INT64_MAX};
+	clockpage_write(node->clock_page, &sample);
+	node->s.config.time_sync.follow_wall_clock = true;
+	wallclocks_report(node->s.wallclocks, &(struct query_state){0},
+			  &status);
+	if (status.wall_ns == 0)
+		return NO_VOTE;
+	return ((status.wall_ns - clock_wall_ns()) / NS_PER_SEC + 5) / 10 * 10;
+}
+
+static void file_time_jumps_only_with_a_steered_host(void **state)
+{
+	const enum clock_steering steered = CLOCK_HOST_BY_REFERENCE;
+	struct trio *trio = trio_new(1);
+	struct trio_node *node = &trio->nodes[0];
+
+	(void)state;
+	assert_true(vote_s(node, CLOCK_HOST_BY_CLUSTER, 60, NO_UTC) == NO_VOTE);
+	node->s.config.time_sync.reference = CONFIG_REFERENCE_NTP;
+	assert_int_equal(vote_s(node, CLOCK_HOST_FREE, 0, 900), 900);
+	assert_int_equal(vote_s(node, steered, 0, 900), 0);
+	assert_int_equal(vote_s(node, steered, -900, 0), 0);
+	assert_int_equal(vote_s(node, steered, 0, NO_UTC), 0);
+	/* Somebody has set the host's clock. */
+	assert_int_equal(vote_s(node, steered, 900, 900), 900);
+	assert_true(vote_s(node, steered, 900, NO_UTC) == NO_VOTE);
+	trio_free(trio);
+}
+
 static void the_error_includes_the_bound_of_the_reference(void **state)
 {
 	struct trio *trio = trio_new(1);
@@ -116,6 +168,7 @@ int main(void)
 			only_a_leader_that_has_applied_all_knows_the_present),
 		cmocka_unit_test(
 			a_steered_clock_votes_only_when_it_is_out_of_reach),
+		cmocka_unit_test(file_time_jumps_only_with_a_steered_host),
 		cmocka_unit_test(the_error_includes_the_bound_of_the_reference),
 	};
 

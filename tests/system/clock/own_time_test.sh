@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Time that is not UTC. Two of three nodes have no servers, and start an hour apart.
+# Single hosts take their time by NTP, or have a server that never answers.
+# shellcheck source=tests/system/lib/lib.sh
+. "$(dirname "$0")/../lib/lib.sh"
+# shellcheck source=tests/system/clock/single.sh
+. tests/system/clock/single.sh
+# shellcheck source=tests/system/clock/simulated.sh
+. tests/system/clock/simulated.sh
+
+start_s=([1]=1000 [2]=4600 [4]=9000)
+is_with_n1() { is_at "$1" "$(kernel 1 show | awk '{ print $1 }')" "$2"; } # N, pattern of the status
+has_own_time() { shows "$1" tracking 'quality +HOLDOVER'; }
+
+extra_conf='time_sync { discipline_system_clock = true serve_ntp = 123 }'
+world 3
+for n in 1 2 4; do prefix[$n]=$(simulated $n); done
+start 1 2
+start_single 5 'servers = "127.0.0.1:9" serve_ntp = 1125'
+start_single 6 'servers = "127.0.0.1:9" serve_ntp = 1126 serve_local = true'
+wait_until 20 for_each has_own_time 2 5 6
+start_single 4 'servers = "10.77.7.2" discipline_system_clock = true'
+start_single 7 'servers = "127.0.1.5:1125 127.0.1.6:1126"'
+
+wait_until 10 shows 7 sources '127.0.1.5.*not synchronised'
+ok "a host that has never had UTC serves no time" $?
+wait_until 10 shows 7 sources '127.0.1.6.*serves its local clock' && ! is_synced 7
+ok "with serve_local it serves a local clock, which raftfs refuses" $?
+wait_until 40 is_with_n1 2 '^0 ' && clock_of 2 wait --host --timeout 120s
+ok "a majority without servers brings its hosts' clocks together" $?
+wait_until 40 is_with_n1 4 '^64 ' && wait_until 10 shows 4 sources 'not UTC' && ! is_synced 4
+ok "its NTP client follows that time, and does not call it UTC" $?
