@@ -7,25 +7,36 @@ SIMULATED = {
     'steer-second-step': (SYSCLOCK, 's->start.updates < s->config.step_limit', 's->start.updates < 1'),
     'steer-limit': (SYSCLOCK, 's->start.updates++;', ''),
     'steer-restore': (SYSCLOCK, 's->start = (struct sysclock_start){ 0 };', ''),
-    'steer-unproven': (SYSCLOCK, 'aim->proven && step_ns == 0', 'step_ns == 0'),
-    'steer-gently': (SYSCLOCK, 'is_hurry(s, away_ns) && !leaves_holdover(aim)', 'is_hurry(s, away_ns)'),
+    'steer-unproven': (SYSCLOCK, 'return aim->proven ? aim->line', 'return aim->kind != AIM_NONE ? aim->line'),
     'steer-disrupted': (AIM, 'aim->holds &= aim->held.disruptions == t->disruptions;', ''),
     'steer-learnt': (AIM, 'aim->learnt_ppb = aim->rate_ppb;', ''),
     'steer-alone': (AIM, 'timeline->peer_count > 0 &&', ''),
-    'steer-holdover': (AIM, '>= AIM_HOLDOVER_NS', '>= 0'),
+    'steer-holdover': (AIM, '< AIM_HOLDOVER_NS', '< 0'),
     'steer-leap': (AIM, 'held->leap != TIMESYNC_LEAP_NONE &&', 'false &&'),
-    'steer-no-date': (AIM, '>= TIME_LEAST_NS', '>= 0'),
+    'steer-no-date': (SYSCLOCK, '< AIM_TIME_LEAST_NS', '< 0'),
     'steer-serve-voted': (AIM, '>= AIM_VOTE_NS', '>= 0'),
     'steer-bad-rate': (AIM, '#define FALLBACK_WRONG_PPB 1000000', '#define FALLBACK_WRONG_PPB PPB'),
     'steer-min-peers': ('timesyncd/core/utc.c', '.least = t->config.min_references', '.least = 0'),
     'steer-line-stays': ('timesyncd/core/utc.c', 'return line->started &&', 'return false &&'),
 }
 BY_UNIT_TEST = {
-    'steer-at-once': (SYSCLOCK, 'distance_ns(now, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
-    'steer-vote-first': (SYSCLOCK, '|| !aim->voted', '|| aim == NULL'),
+    'steer-at-once': (SYSCLOCK, 'distance_ns(proven, wall_ns) > s->maxerror_us * 1000', 'wall_ns == 0'),
+    'steer-vote-first': (SYSCLOCK, 's->raw_ns + AIM_VOTE_NS', 's->raw_ns'),
     'steer-next-look': (SYSCLOCK, 'units_scale_ppb(LOOK_LATEST_NS,', 'units_scale_ppb(0,'),
 }
+BY_POLICIES = {
+    'policy-always-local': (AIM, 'if (server->local)', 'if (server != NULL)'),
+    'policy-narrow-orphan': (AIM, 'utc.bound_ns = MAX(utc.bound_ns, ORPHAN_DISTANCE_NS);',
+                             'utc.bound_ns = ORPHAN_DISTANCE_NS;'),
+    'policy-serve-refused': (AIM, '&& server->refuses', '&& false'),
+    'policy-stand-in-taken': ('timesyncd/core/ntp.c', 'answer->refid == REFID_STAND_IN', 'false'),
+    'policy-foreign-taken': ('timesyncd/core/ntp.c', 'answer->refid == REFID_CLUSTER', 'false'),
+    'policy-void': ('timesyncd/core/state.c', '&& t->config.utc_never_void', '&& false'),
+    'policy-rtt': ('timesyncd/core/peer.c', 'limits->utc_at_any_rtt &&', 'false &&'),
+    'policy-slew': (SYSCLOCK, '(double)s->config.hurry_ppb', 'SYSCLOCK_SLEW_FAST_PPB'),
+}
 
-MUTANTS = SIMULATED | BY_UNIT_TEST
-ASKED = {name: 'timesyncd/core/aim_test' if name in SIMULATED else 'timesyncd/core/sysclock_test'
-         for name in MUTANTS}
+MUTANTS = SIMULATED | BY_UNIT_TEST | BY_POLICIES
+ASKED = (dict.fromkeys(SIMULATED, 'timesyncd/core/aim_test') |
+         dict.fromkeys(BY_UNIT_TEST, 'timesyncd/core/sysclock_test') |
+         dict.fromkeys(BY_POLICIES, 'sim/clock/policy_test'))

@@ -560,33 +560,43 @@ static void tell_story(void *ctx, const char *text)
 		       node->index + 1, text);
 }
 
-static struct timesync_config config_of(struct sim *sim, struct node *node)
+struct timesync_config sim_usual_config(void)
 {
-	const struct scenario *s = sim->scenario;
-	struct timesync_config config = {
-		.self = node->index + 1,
-		.peer_count = node->peer_count,
-		.sync_interval_ns = (int64_t)(s->sync_interval_s * 1e9),
+	return (struct timesync_config){
+		.sync_interval_ns = 60 * NS_PER_SEC,
 		.min_peers = 3,
 		.max_peers = SIM_MAX_PEERS,
 		.timeout_ns = TIMEOUT_NS,
 		.drift_threshold = 0.1,
 		.adjustment_rate = 0.1,
 		.history_size = 10,
-		.max_rate_ppb = s->max_rate_ppm * 1000,
-		.growth_ppb = s->growth_ppm * 1000,
+		.max_rate_ppb = 200000,
 		.max_slew_ppb = 500000,
 		.max_correction_ns = 250 * NS_PER_MS,
-		.target_bound_ns = (int64_t)(s->target_bound_us * 1e3),
-		.busy_bound_ns = (int64_t)(s->busy_bound_us * 1e3),
+		.target_bound_ns = NS_PER_MS,
 		.void_after_ns = 600 * NS_PER_SEC,
 		.max_rtt_ns = 500 * NS_PER_MS,
+		.utc_never_void = true,
+		.utc_at_any_rtt = true,
 		.precision_ns = 50,
-		.burst = s->burst,
-		.seed = prng_next(&sim->prng),
-		.story = {.line = tell_story, .ctx = node},
 	};
+}
 
+static struct timesync_config config_of(struct sim *sim, struct node *node)
+{
+	const struct scenario *s = sim->scenario;
+	struct timesync_config config = sim_usual_config();
+
+	config.self = node->index + 1;
+	config.peer_count = node->peer_count;
+	config.sync_interval_ns = (int64_t)(s->sync_interval_s * 1e9);
+	config.max_rate_ppb = s->max_rate_ppm * 1000;
+	config.growth_ppb = s->growth_ppm * 1000;
+	config.target_bound_ns = (int64_t)(s->target_bound_us * 1e3);
+	config.busy_bound_ns = (int64_t)(s->busy_bound_us * 1e3);
+	config.burst = s->burst;
+	config.seed = prng_next(&sim->prng);
+	config.story = (struct story){.line = tell_story, .ctx = node};
 	for (uint32_t i = 0; i < node->peer_count; i++) {
 		config.peers[i] = node->peers[i];
 		config.peer_public[i] =

@@ -124,6 +124,9 @@ struct sim {
 	bool tracing;
 };
 
+/* The defaults of raftfs.conf, without peers. */
+struct timesync_config sim_usual_config(void);
+
 struct sim *sim_new(const struct scenario *scenario, uint64_t seed,
 		    bool tracing);
 void sim_free(struct sim *sim);
