@@ -29,7 +29,8 @@ THAW_S = 3  # of the duration of a freeze: the disk works off its queue
 RESTART_S = 15  # after its outage, a node may not take data yet
 FILLER_BYTES = 8 * MIB
 FILLER_COUNT = 12  # before the disks shrink, so that the judges cannot take their room
-FREED_CHUNKS = FILLER_COUNT * FILLER_BYTES // MIB * 3 // 4  # a node may lack some
+FILLER_CHUNKS = FILLER_COUNT * FILLER_BYTES // MIB
+FREED_CHUNKS = FILLER_CHUNKS * 3 // 4  # a node may lack some
 SMALL_DISK_FREE_BYTES = RESERVE_BYTES + METADATA_BYTES + 4 * FILLER_BYTES  # a node also keeps room for a base
 
 
@@ -237,6 +238,12 @@ def fill_disks(strike: Strike) -> None:
         put = lab.raftfs("put", filler, f"/filler/{next(numbers)}")
         return not lab.timeline.finish(put) and "no space" in put.output().lower()
 
+    def all_have_filler() -> bool:
+        """A node that is behind does not know yet what it lacks, so its status cannot tell."""
+        names = [{path.name for path in node.chunk_files()} for node in lab.nodes]
+        acknowledged = {name for name in written if sum(name in own for own in names) > 1}
+        return all(len(acknowledged - own) <= FILLER_CHUNKS - FREED_CHUNKS for own in names)
+
     def have_room() -> bool:
         """A snapshot just after the rm still keeps the files, because mounts may have them open."""
         lab.remove_snapshots()
@@ -249,6 +256,8 @@ def fill_disks(strike: Strike) -> None:
         lab.insist("mkdir", "-p", "/filler")
         for _ in range(FILLER_COUNT):
             lab.insist("put", filler, f"/filler/{next(numbers)}")
+        written = {path.name for node in lab.nodes for path in node.chunk_files() - old_chunks}
+        lab.timeline.wait("all nodes to have the filler", all_have_filler)
         for node in lab.nodes:
             lab.timeline.wait(f"{node.name} to have all data", node.is_whole_voter)
         for node in lab.nodes:
