@@ -72,8 +72,8 @@ static const char *doubt_of(const struct sysclock *s, const struct aim *aim)
 		return "the cluster's time is before 2024; set the clocks of "
 		       "most nodes";
 	if (s->raw_ns < s->start.voted_ns)
-		return "it is corrected within 30 s, unless the clocks of most "
-		       "nodes agree with it";
+		return "it is corrected within 30 s, unless the cluster's time "
+		       "follows it";
 	return NULL;
 }
 

@@ -90,11 +90,11 @@ ok "max_slew_ppm binds the host's clock too" $?
 
 dates_today() {
 	local s
-	echo x | rfs 1 put - /f && s=$(rfs 1 stat --json /f | jq '.mtime_ns / 1e9 | floor') &&
+	echo x | rfs 1 put - /f && s=$(rfs 1 stat --json /f | jq '.[0].mtime_ns / 1e9 | floor') &&
 		((s < EPOCHSECONDS + 2 * UTC_S))
 }
-set_server $((1024 * 7 * 86400))
-wait_until 30 says 1 'exceeds max_change' && wait_until 30 serving && keeps_for 3 dates_today &&
+set_server $((UTC_S + 7200))
+wait_until 30 says 1 'exceeds max_change' && wait_until 30 serving 1 && keeps_for 3 dates_today &&
 	stepped_once 1
 ok "a jump beyond max_change reaches neither the host nor its files" $?
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Time that is not UTC. Two of three nodes have no servers, and start an hour apart.
+# Time that is not UTC. Of three nodes without servers, one is down, and one an hour off.
 # Single hosts take their time by NTP, or have a server that never answers.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
@@ -8,14 +8,18 @@
 # shellcheck source=tests/system/clock/simulated.sh
 . tests/system/clock/simulated.sh
 
-start_s=([1]=1000 [2]=4600 [4]=9000)
+start_s=([1]=1000 [2]=1000 [3]=1000 [4]=9000)
 is_with_n1() { is_at "$1" "$(kernel 1 show | awk '{ print $1 }')" "$2"; } # N, pattern of the status
 has_own_time() { shows "$1" tracking 'quality +HOLDOVER'; }
 
 extra_conf='time_sync { discipline_system_clock = true serve_ntp = 123 }'
 world 3
-for n in 1 2 4; do prefix[$n]=$(simulated $n); done
-start 1 2
+for n in 1 2 3 4; do prefix[$n]=$(simulated $n); done
+start 1 2 3
+wait_until 60 serving
+stop 2 3
+kernel 2 step 3600
+start 2
 start_single 5 'servers = "127.0.0.1:9" serve_ntp = 1125'
 start_single 6 'servers = "127.0.0.1:9" serve_ntp = 1126 serve_local = true'
 wait_until 20 for_each has_own_time 2 5 6
