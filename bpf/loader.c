@@ -91,6 +91,10 @@ static int add_tcp_peer(struct rtt_tcp_bpf *skel, enum probe_daemon daemon,
 				     sizeof(whose.peer), &zero, sizeof(zero),
 				     BPF_ANY);
 	if (error == 0)
+		error = bpf_map__update_elem(skel->maps.rtt_tcp_smoothed,
+					     &whose.peer, sizeof(whose.peer),
+					     &zero, sizeof(zero), BPF_ANY);
+	if (error == 0)
 		error = bpf_map__update_elem(skel->maps.path_rtt, &row,
 					     sizeof(row), &path, sizeof(path),
 					     BPF_ANY);
@@ -183,7 +187,8 @@ static enum rfs_err rtt_tcp_up(const struct config *config, const char *cgroup,
 		 attach(skel->progs.watch_rtt, cgroup, "storaged", pins,
 			"rtt_tcp_storaged") != 0)
 		err = loader_off("rtt_tcp", "attach it to the cgroups");
-	else if (loader_pin(skel->maps.rtt_tcp, pins) != 0 ||
+	else if (loader_pin(skel->maps.rtt_tcp_smoothed, pins) != 0 ||
+		 loader_pin(skel->maps.rtt_tcp, pins) != 0 ||
 		 loader_pin(skel->maps.path_rtt, pins) != 0)
 		err = loader_off("rtt_tcp", "pin its maps");
 	rtt_tcp_bpf__destroy(skel);

@@ -4,16 +4,17 @@
  * Hook    cgroup_skb ingress on the node's raftd and storaged cgroups. sockops
  *         would miss connections that are older than the probe: its RTT
  *         callback can only be enabled from another callback.
- * Sample  the smoothed RTT, whenever TCP has had more data acknowledged. The
- *         hook runs before TCP, so it sees an acknowledgement one packet later;
- *         on an idle link that is the next keepalive.
- * Maps    rtt_tcp (pinned): `bpftool map dump pinned .../rtt_tcp`
+ * Sample  the least and the smoothed RTT, whenever TCP has had more data
+ *         acknowledged. The hook runs before TCP, so it sees an acknowledgement
+ *         one packet later; on an idle link that is the next keepalive.
+ * Maps    rtt_tcp (pinned): the least RTT, which is the path's.
+ *         rtt_tcp_smoothed (pinned): it includes delayed acknowledgements.
  *         endpoints: where peers listen; the loader fills it.
  *         path_rtt (pinned): the least of each connection, for timesyncd,
  *         which compares it with its own packets' (bpf/path_rtt.h).
  * Scope   connections this node dialled, IPv4 and IPv6.
- * Cost    per packet two lookups; per sample two more, three adds and a bucket
- *         scan.
+ * Cost    per packet two lookups; per sample three more, six adds and two
+ *         bucket scans.
  * Loss    rows are made by the loader: none can be missing. Adds of one row
  *         from several CPUs are atomic; min, max and last may lose a race.
  */
@@ -48,7 +49,7 @@ struct {
 	__uint(max_entries, 2 * PROBE_PEERS_MAX);
 	__type(key, struct peer_key);
 	__type(value, struct rtt_stats);
-} rtt_tcp SEC(".maps");
+} rtt_tcp SEC(".maps"), rtt_tcp_smoothed SEC(".maps");
 
 /* tcp_sock.delivered at the last sample of a connection. */
 struct {
@@ -85,13 +86,11 @@ static __always_inline struct endpoint *peer_of(const struct bpf_sock *sk)
 	return bpf_map_lookup_elem(&endpoints, &key);
 }
 
-/* rtt_min is all ones until the first sample of the window. */
-static __always_inline void note_path(const struct bpf_tcp_sock *tcp, __u32 row)
+static __always_inline void note_path(__u32 least_us, __u32 row)
 {
 	struct path_rtt *path = bpf_map_lookup_elem(&path_rtt, &row);
-	__u32 least_us = tcp->rtt_min;
 
-	if (!path || least_us == ~0u)
+	if (!path)
 		return;
 	*(volatile __u64 *)&path->least_us = least_us;
 	*(volatile __u64 *)&path->at_ns = bpf_ktime_get_boot_ns();
@@ -103,10 +102,11 @@ static __always_inline void sample(struct bpf_sock *sk,
 	struct endpoint *endpoint = peer_of(sk);
 	__u32 delivered = tcp->delivered;
 	__u32 srtt_us = tcp->srtt_us >> 3;
+	__u32 least_us = tcp->rtt_min; /* all ones before the first sample */
 	struct rtt_stats *stats;
 	__u32 *last;
 
-	if (!endpoint || srtt_us == 0)
+	if (!endpoint || srtt_us == 0 || least_us == ~0u)
 		return;
 	last = bpf_sk_storage_get(&sampled, sk, NULL,
 				  BPF_SK_STORAGE_GET_F_CREATE);
@@ -114,9 +114,12 @@ static __always_inline void sample(struct bpf_sock *sk,
 		return;
 	/* The first sample may be old, and timesyncd trusts at_ns. */
 	if (*last != 0)
-		note_path(tcp, endpoint->path_row);
+		note_path(least_us, endpoint->path_row);
 	*last = delivered;
 	stats = bpf_map_lookup_elem(&rtt_tcp, &endpoint->peer);
+	if (stats)
+		stats_add(stats, least_us);
+	stats = bpf_map_lookup_elem(&rtt_tcp_smoothed, &endpoint->peer);
 	if (stats)
 		stats_add(stats, srtt_us);
 }

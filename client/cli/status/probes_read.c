@@ -137,15 +137,17 @@ static void read_rtt_sync(struct reader *reader)
 	}
 }
 
-static void read_rtt_tcp(struct reader *reader)
+/* Returns the number of rows. */
+static size_t read_rtt_tcp(struct reader *reader, const char *map,
+			   const char *suffix)
 {
 	struct peer_key keys[2 * CONFIG_NODES_MAX] = {0};
 	struct rtt_stats stats[2 * CONFIG_NODES_MAX] = {0};
-	size_t count = read_map(reader, "rtt_tcp", ROWS(keys, stats));
+	size_t count = read_map(reader, map, ROWS(keys, stats));
 
 	for (size_t i = 0; i < count; i++) {
 		struct probes_histogram histogram = {
-			.probe = "rtt_tcp",
+			.probe = map,
 			.count = stats[i].count,
 			.sum_ns = stats[i].sum_us * NS_PER_US,
 			.min_ns = stats[i].min_us * NS_PER_US,
@@ -153,12 +155,14 @@ static void read_rtt_tcp(struct reader *reader)
 			.bucket_count = PROBE_BUCKETS,
 		};
 
-		snprintf(histogram.name, sizeof(histogram.name), "%s to %.31s",
+		snprintf(histogram.name, sizeof(histogram.name),
+			 "%s to %.31s%s",
 			 keys[i].daemon == DAEMON_RAFTD ? "raftd" : "storaged",
-			 keys[i].peer);
+			 keys[i].peer, suffix);
 		set_log2_buckets(&histogram, stats[i].log2_us, NS_PER_US);
 		add_histogram(reader->reading, &histogram);
 	}
+	return count;
 }
 
 static void add_phase(struct probes_reading *reading, const char *name,
@@ -202,7 +206,10 @@ bool probes_read(const struct pins *pins, struct probes_reading *reading)
 	*reading = (struct probes_reading){.pins = *pins,
 					   .on = pins_are_traced(pins)};
 	read_rtt_sync(&reader);
-	read_rtt_tcp(&reader);
+	if (read_rtt_tcp(&reader, "rtt_tcp", "") > 0)
+		reading->only_smoothed =
+			read_rtt_tcp(&reader, "rtt_tcp_smoothed",
+				     ", smoothed") == 0;
 	read_phases(&reader);
 	reading->daemon_count =
 		read_map(&reader, "sync_cost",

@@ -10,7 +10,7 @@
 #include "common/config/config.h"
 
 #define PROBES_BUCKETS_MAX    SYNC_BUCKETS
-#define PROBES_HISTOGRAMS_MAX (3 * CONFIG_NODES_MAX + TRACED_ROWS_MAX)
+#define PROBES_HISTOGRAMS_MAX (5 * CONFIG_NODES_MAX + TRACED_ROWS_MAX)
 
 struct probes_histogram {
 	const char *probe;
@@ -28,6 +28,7 @@ struct probes_histogram {
 struct probes_reading {
 	struct pins pins;
 	bool on;
+	bool only_smoothed; /* rtt_tcp is of release 0.17.0 or earlier */
 	size_t histogram_count;
 	struct probes_histogram histograms[PROBES_HISTOGRAMS_MAX];
 	size_t daemon_count;

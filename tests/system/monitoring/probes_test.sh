@@ -66,8 +66,7 @@ print(' '.join(sorted(r['formatted']['key']['peer']
 [ "$rows" = "n2 n3" ]
 ok "rows carry the peers' names" $?
 
-# The kernel's own figure of a link, which raftd asks for, and the probe's, which
-# is of smoothed samples: none of those is below the least one.
+# raftd asks the kernel for the least round trip of a link. The probe has seen the same.
 agree() {
 	status_of 1 >"$W/status" &&
 		"$bpftool" -j map dump pinned "$(pins_of 1)/rtt_tcp" >"$W/rows" &&
@@ -83,11 +82,14 @@ agree() {
 			        if "RAFTD" in str(r["formatted"]["key"]["daemon"])}
 			assert len(least) == 2 and set(least) <= set(rows), (least, rows)
 			for name, ns in least.items():
-			    assert 0 < ns <= 1000 * (rows[name]["min_us"] + 1), (name, ns)
+			    assert 0 < ns == 1000 * rows[name]["last_us"], (name, ns)
 		EOF
 }
-wait_until 20 agree
+wait_until 60 agree
 ok "raftd and the probe agree about its links" $?
+[ "$(counts 1 rtt_tcp_smoothed max_us)" -gt "$(counts 1 rtt_tcp min_us)" ] &&
+	[ "$(rfs 1 probes | grep -c ' to n[23], smoothed: count')" = 4 ]
+ok "the smoothed round trips have their own map and name" $?
 
 dump() { "$bpftool" map dump pinned "$(pins_of "$1")/$2"; } # node map
 [ "$(dump 1 path_rtt | grep -c least_us)" = 4 ]
