@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "common/units.h"
+#include "timesyncd/core/guard.h"
 
 /* Over before it is told over: not a line at each crossing. */
 #define OVER 0.9
@@ -17,6 +18,9 @@
 #define STRETCHES      4
 #define STRETCH_NS     NS_PER_SEC
 #define STRETCH_MOST_S 600.0
+/* A delay is steady if FLOOR_COUNT of SAMPLE_COUNT exchanges share a floor. */
+#define SAMPLE_COUNT 128
+#define FLOOR_COUNT  10
 
 static void note_drift(struct patterns *patterns, double drift_ppb, uint32_t id,
 		       const struct story *to)
@@ -121,26 +125,52 @@ static void watch_steps(struct patterns *patterns, const struct filter *filter,
 	patterns->drift_known = filter->drift_known;
 }
 
+/* Jitter also puts a path in doubt, because TCP's minimum is the best of far
+ * more packets. But jitter thins out towards that minimum, while an added delay
+ * makes a sharp floor above it. */
+static bool has_raised_floor(struct patterns *patterns, bool doubtful,
+			     int64_t delay_ns, int64_t tcp_rtt_ns)
+{
+	const int64_t near_ns =
+		guard_doubt_ns(patterns->floor_ns, tcp_rtt_ns) / 8;
+
+	if (patterns->sample_left == 0 ||
+	    delay_ns < patterns->floor_ns - near_ns) {
+		patterns->floor_ns = delay_ns;
+		patterns->floor_count = 1;
+	} else if (delay_ns < patterns->floor_ns + near_ns) {
+		patterns->floor_count++;
+	}
+	if (patterns->sample_left > 0)
+		patterns->sample_left--;
+	else if (doubtful)
+		patterns->sample_left = SAMPLE_COUNT - 1;
+	return doubtful && patterns->floor_count >= FLOOR_COUNT;
+}
+
 void patterns_watch_path(struct patterns *patterns, bool doubtful,
 			 int64_t delay_ns, int64_t tcp_rtt_ns, int64_t raw_ns,
 			 uint32_t id, const struct story *to)
 {
-	if (doubtful && !patterns->doubting) {
+	if (!patterns->doubting &&
+	    has_raised_floor(patterns, doubtful, delay_ns, tcp_rtt_ns)) {
+		patterns->doubting = true;
+		patterns->sample_left = 0;
 		patterns->doubt_since_ns = raw_ns;
 		patterns->slowest_ns = 0;
 		story(to,
 		      "node %" PRIu32 ": time packets take %.3f ms, TCP takes "
-		      "%.3f ms: somebody delays them, or they queue; in doubt",
+		      "%.3f ms: a steady extra delay; the path is in doubt",
 		      id, (double)delay_ns / NS_PER_MS,
 		      (double)tcp_rtt_ns / NS_PER_MS);
 	} else if (!doubtful && patterns->doubting) {
+		patterns->doubting = false;
 		story(to,
 		      "node %" PRIu32 ": time packets are no longer far slower "
 		      "than TCP; they were for %" PRId64 " s, up to %.3f ms",
 		      id, (raw_ns - patterns->doubt_since_ns) / NS_PER_SEC,
 		      (double)patterns->slowest_ns / NS_PER_MS);
 	}
-	patterns->doubting = doubtful;
 	if (delay_ns > patterns->slowest_ns)
 		patterns->slowest_ns = delay_ns;
 }

@@ -4,7 +4,7 @@
  *	wander	its rate walks faster than any crystal at an even temperature
  *	step	an exchange that no noise explains: its rate changed at once, or
  *		the way to it did
- *	doubt	time packets take far longer than TCP does (core/guard.h)
+ *	doubt	time packets steadily take far longer than TCP (core/guard.h)
  *
  * Only tells, the log and `raftfs status`: nothing is decided by it.
  */
@@ -29,6 +29,10 @@ struct patterns {
 	bool drift_known; /* before the exchange looked at */
 	bool doubting;
 	int64_t doubt_since_ns, slowest_ns;
+	/* A sample of round trips, which begins with a doubt. */
+	uint32_t sample_left; /* exchanges until its end */
+	uint32_t floor_count; /* of those near floor_ns */
+	int64_t floor_ns;
 };
 
 /* After each exchange with the peer of this id. */

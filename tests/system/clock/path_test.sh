@@ -28,6 +28,7 @@ synced() {
 	"$B/raftfs" -c "$W/n$1/raftfs.conf" clock wait --timeout 1s
 }
 
+extra_conf='time_sync { sync_interval = 300ms timeout = 300ms }'
 world 3
 delay 2 1 8
 ok "time packets of n1 reach n2 8 ms late" $?
@@ -43,7 +44,7 @@ for n in 1 2 3; do
 	wait_until 30 synced "$n"
 	ok "n$n is synchronised" $?
 done
-# The leader asks once a minute only; the others every few seconds.
+# The leader follows no other clock.
 if [ "$(leader_by 1)" = 2 ]; then
 	make_leader 3
 	ok "n3 leads instead of n2" $?
@@ -52,7 +53,7 @@ wait_until 30 sees_tcp 2 n1
 ok "n2 sees TCP's round trips to n1" $?
 wait_until 30 in_doubt 2 n1
 ok "and doubts the way of its time packets" $?
-grep -q 'node 1: time packets take .* TCP takes .*in doubt' "$W/n2/log"
+wait_until 90 grep -q 'node 1: time packets take .* TCP takes .*in doubt' "$W/n2/log"
 ok "which its log says" $?
 "$B/raftfs" -c "$W/n2/raftfs.conf" clock sources | tee "$W/sources" |
 	grep -q 'n1 .*way in doubt: TCP takes'

@@ -7,10 +7,12 @@
 
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/units.h"
 #include "tests/unit/timesyncd/mesh.h"
+#include "timesyncd/core/guard.h"
 #include "timesyncd/core/patterns.h"
 
 #define LIMIT_PPB 100000.0
@@ -138,7 +140,10 @@ static void a_doubt_about_the_way_is_told_and_its_end_too(void **state)
 
 	look_at_path(&patterns, false, 210, 1);
 	assert_string_equal(told, "");
-	look_at_path(&patterns, true, 5200, 2);
+	for (int i = 0; i < 10; i++) {
+		look_at_path(&patterns, true, 9000 + 1000 * i, 2);
+		look_at_path(&patterns, true, 5200, 2);
+	}
 	look_at_path(&patterns, true, 6400, 3);
 	look_at_path(&patterns, true, 5100, 4);
 	look_at_path(&patterns, false, 210, 62);
@@ -146,9 +151,45 @@ static void a_doubt_about_the_way_is_told_and_its_end_too(void **state)
 	assert_string_equal(
 		told,
 		"node 7: time packets take 5.200 ms, TCP takes 0.200 ms: "
-		"somebody delays them, or they queue; in doubt\n"
+		"a steady extra delay; the path is in doubt\n"
 		"node 7: time packets are no longer far slower than TCP; they "
 		"were for 60 s, up to 6.400 ms\n");
+}
+
+/* Exchanges with an exponential queue each way. Returns the doubts begun. */
+static int cross_queues(struct patterns *patterns, int count, double queue_us,
+			int64_t added_us)
+{
+	struct guard_doubt doubt = {0};
+	unsigned short seed[3] = {1, 2, 3};
+	int doubts = 0;
+
+	for (int i = 0; i < count; i++) {
+		int64_t delay_us = 200 + added_us;
+
+		for (int way = 0; way < 2; way++)
+			delay_us -= llround(queue_us * log1p(-erand48(seed)));
+		doubts += guard_doubt_watch(&doubt, delay_us * NS_PER_US,
+					    200 * NS_PER_US) &&
+			  doubt.on;
+		look_at_path(patterns, doubt.on, delay_us, i);
+	}
+	return doubts;
+}
+
+static void jitter_is_not_told_but_a_delay_beside_it_is(void **state)
+{
+	(void)state;
+	for (int64_t queue_us = 200; queue_us < 50000; queue_us *= 2) {
+		struct patterns patterns = {0};
+
+		told[0] = '\0';
+		assert_true(cross_queues(&patterns, 100000, (double)queue_us,
+					 0) > 0);
+		assert_string_equal(told, "");
+		cross_queues(&patterns, 256, (double)queue_us, 10 * queue_us);
+		assert_non_null(strstr(told, "a steady extra delay"));
+	}
 }
 
 /* Beyond rho the history is dropped again and again, but the drift is seen. */
@@ -185,6 +226,7 @@ static void a_drift_of_any_size_is_shown(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(jitter_is_not_told_but_a_delay_beside_it_is),
 		cmocka_unit_test(a_drift_of_any_size_is_shown),
 		cmocka_unit_test_setup(a_steady_peer_is_not_talked_about,
 				       silence),
