@@ -179,6 +179,54 @@ static bool blames_references(struct findings *found,
 	return true;
 }
 
+/* An earlier fault says that this node's timesyncd does not run. */
+static bool is_reported_down(const struct verdict *verdict, const char *node)
+{
+	for (size_t i = 0; i < verdict->fault_count; i++) {
+		const struct verdict_fault *fault = &verdict->faults[i];
+
+		if (strcmp(fault->node, node) != 0)
+			continue;
+		if (fault->code == FAULT_NODE_DOWN ||
+		    fault->code == FAULT_NODE_SILENT)
+			return true;
+		if ((fault->code == FAULT_DAEMON_DOWN ||
+		     fault->code == FAULT_DAEMON_HELD) &&
+		    strcmp(fault->part, "timesyncd") == 0)
+			return true;
+	}
+	return false;
+}
+
+/* The node's clock has a majority, and misses min_peers only by nodes that are
+ * down. A reported clock lists no peers, so the asked node's list stands in. */
+static bool lacks_only_dead_nodes(const struct findings *found,
+				  const struct collect_node *node)
+{
+	const DistributedFs__TimesyncStatus *clock =
+		collect_clock(node->reported ? &found->nodes->node[0] : node);
+	size_t agreeing = 1, down = 0;
+
+	if (clock == NULL ||
+	    is_reported_down(found->verdict, collect_name(node)))
+		return false;
+	for (size_t i = 0; i < clock->n_peers; i++) {
+		const DistributedFs__TimesyncPeer *peer = clock->peers[i];
+
+		if (is_reported_down(found->verdict, peer->name))
+			down++;
+		else if (peer->truechimer)
+			agreeing++;
+		else
+			return false;
+	}
+	if (down == 0 || agreeing <= down)
+		return false;
+	/* The leader polls rarely, and may not miss the third node yet. */
+	return strstr(clock->why, "min_peers") != NULL ||
+	       (node->reported && agreeing == 2);
+}
+
 void checks_clock_quality(struct findings *found,
 			  const struct collect_node *node)
 {
@@ -192,7 +240,9 @@ void checks_clock_quality(struct findings *found,
 	    (collect_raft(node) != NULL &&
 	     findings_has_no_log(collect_raft(node))))
 		return;
-	if (blames_references(found, node, clock))
+	if (blames_references(found, node, clock) ||
+	    (strcmp(clock->quality, "HOLDOVER") == 0 &&
+	     lacks_only_dead_nodes(found, node)))
 		return;
 	fault = findings_add(found,
 			     strcmp(clock->quality, "HOLDOVER") == 0

@@ -23,7 +23,7 @@ as_nobody() { # N args...
 }
 
 umask 022
-extra_conf='metrics { interval = 1s }'
+extra_conf='metrics { interval = 1s } time_sync { sync_interval = 1s }'
 world 3
 install -m 755 "$B/raftfs" "$W/raftfs"
 start 1 2 3
@@ -53,6 +53,9 @@ ok "--watch shows a new fault" $?
 finish $watcher
 wait_until 20 json_exits 1 degraded at 1 status --json
 ok "JSON when degraded" $?
+blames_no_clock() { status_says "$1" 'clock HOLDOVER' && ! grep 'code: *CLOCK_' "$W/status.$1"; }
+wait_until 60 for_each blames_no_clock 1 2
+ok "the clocks of the other two nodes hold over without a fault" $?
 
 # -- mutes --
 exits 2 at 1 mute NO_SUCH && exits 2 at 1 mute NO_QUORUM && exits 2 at 1 mute NODE_DOWN n7 &&

@@ -349,6 +349,51 @@ static void a_clock_in_holdover_names_the_likely_cause(void **state)
 		strstr(verdict.faults[1].next, "NODE_DOWN of n3 first"));
 }
 
+static size_t count_holdovers(const struct scene *s)
+{
+	struct verdict verdict;
+	size_t count = 0;
+
+	health_check(&s->nodes, "-d run", &verdict);
+	for (size_t i = 0; i < verdict.fault_count; i++)
+		count += verdict.faults[i].code == FAULT_CLOCK_HOLDOVER;
+	return count;
+}
+
+static void a_dead_node_is_no_fault_of_the_other_clocks(void **state)
+{
+	(void)state;
+	DistributedFs__TimesyncPeer n2 = DISTRIBUTED_FS__TIMESYNC_PEER__INIT;
+	DistributedFs__TimesyncPeer n3 = n2;
+	DistributedFs__TimesyncPeer *rows[] = {&n2, &n3};
+	struct scene s;
+
+	draw(&s);
+	n2.name = (char *)"n2";
+	n2.truechimer = true;
+	n3.name = (char *)"n3";
+	s.clocks[0].peers = rows;
+	s.clocks[0].n_peers = 2;
+	s.clocks[0].why = (char *)"fewer sources than min_peers";
+	s.clocks[0].quality = s.clocks[1].quality = (char *)"HOLDOVER";
+	s.nodes.node[1].reported = true;
+	assert_int_equal(count_holdovers(&s), 2); /* n3 runs, and disagrees */
+	s.child[2][0].state = (char *)"held";
+	assert_int_equal(count_holdovers(&s), 0);
+	remove_node(&s, 2, RFS_ERR_CLOSED);
+	assert_int_equal(count_holdovers(&s), 0);
+
+	n2.truechimer = false;
+	assert_int_equal(count_holdovers(&s), 2);
+	n2.truechimer = true;
+	s.clocks[0].why = (char *)"a source contradicts the bound";
+	assert_int_equal(count_holdovers(&s), 1);
+	s.clocks[0].why = (char *)"fewer sources than min_peers";
+	s.nodes.node[1].reported = false;
+	remove_node(&s, 1, RFS_ERR_CLOSED);
+	assert_int_equal(count_holdovers(&s), 1);
+}
+
 static void a_lost_reference_is_named_with_its_cause(void **state)
 {
 	(void)state;
@@ -1035,6 +1080,7 @@ static void a_public_verdict_names_no_files(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_dead_node_is_no_fault_of_the_other_clocks),
 		cmocka_unit_test(
 			a_node_without_evidence_of_its_data_is_not_healthy),
 		cmocka_unit_test(a_healthy_cluster_takes_one_line),
