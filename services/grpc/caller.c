@@ -11,7 +11,9 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
+#include "common/os/log.h"
 #include "common/units.h"
+#include "proto/address.h"
 #include "proto/tls.h"
 
 #define READ_BYTES  16384u
@@ -19,7 +21,8 @@
 #define OUT_BYTES   16384u
 #define KEEPALIVE_S 30
 /* Between announcing GOAWAY and meaning it: a round trip. */
-#define GOODBYE_NS (100 * NS_PER_MS)
+#define GOODBYE_NS	(100 * NS_PER_MS)
+#define ADVICE_PAUSE_NS (60 * NS_PER_SEC)
 
 struct caller {
 	struct caller_link link;
@@ -29,6 +32,7 @@ struct caller {
 	struct h2 *h2;
 	SSL *ssl; /* NULL: plain */
 	int fd;
+	char address[INET6_ADDRSTRLEN]; /* with TLS; a reset socket has none */
 	ev_io io;
 	ev_timer due;
 	ev_prepare flush; /* an answer was made outside of on_io() */
@@ -288,6 +292,61 @@ static bool speaks_h2(const struct caller *caller)
 	return bytes == 2 && memcmp(name, "h2", 2) == 0;
 }
 
+enum mistake { NO_TLS, OLD_TLS, NO_H2, NO_CERTIFICATE, NO_TRUST, MISTAKES };
+
+/* Anybody can cause these lines, so each has a pause. */
+static void advise(const struct caller *caller, enum mistake mistake,
+		   const char *reason)
+{
+	static const char *const advice[MISTAKES] = {
+		[NO_TLS] = "use TLS, and trust the certificate that "
+			   "\"raftfs-grpc --config FILE --certificate\" prints",
+		[OLD_TLS] = "offer TLS 1.3 with its usual algorithms",
+		[NO_H2] = "offer HTTP/2 (ALPN h2)",
+		[NO_CERTIFICATE] = "show a valid certificate that "
+				   "grpc.client_ca has signed",
+		[NO_TRUST] = "trust the certificate that \"raftfs-grpc "
+			     "--config FILE --certificate\" prints, and "
+			     "connect to a name in it",
+	};
+	static int64_t next_raw_ns[MISTAKES];
+
+	if (clock_raw_ns() < next_raw_ns[mistake])
+		return;
+	next_raw_ns[mistake] = clock_raw_ns() + ADVICE_PAUSE_NS;
+	log_warn("TLS handshake with client %s failed: %s; the client must %s",
+		 caller->address, reason, advice[mistake]);
+}
+
+static void explain_failure(const struct caller *caller, const char *reason)
+{
+	switch (ERR_GET_REASON(ERR_peek_error())) {
+	case SSL_R_WRONG_VERSION_NUMBER:
+	case SSL_R_HTTP_REQUEST:
+	case SSL_R_HTTPS_PROXY_REQUEST:
+		advise(caller, NO_TLS, "it sent plain text");
+		break;
+	case SSL_R_UNSUPPORTED_PROTOCOL:
+	case SSL_R_NO_SHARED_CIPHER:
+	case SSL_R_NO_SHARED_SIGNATURE_ALGORITHMS:
+	case SSL_R_NO_SUITABLE_KEY_SHARE:
+		advise(caller, OLD_TLS, reason);
+		break;
+	case SSL_R_NO_APPLICATION_PROTOCOL:
+		advise(caller, NO_H2, reason);
+		break;
+	case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
+	case SSL_R_CERTIFICATE_VERIFY_FAILED:
+		advise(caller, NO_CERTIFICATE, reason);
+		break;
+	default:
+		/* Some clients reject a certificate without an alert. A check
+		 * of the port leaves before a cipher is chosen. */
+		if (SSL_get_pending_cipher(caller->ssl) != NULL)
+			advise(caller, NO_TRUST, reason);
+	}
+}
+
 static void shake_hands(struct caller *caller)
 {
 	int result;
@@ -298,18 +357,22 @@ static void shake_hands(struct caller *caller)
 	if (result == 1) {
 		caller->known = true;
 		caller->active_ns = clock_raw_ns();
-		if (speaks_h2(caller))
+		if (speaks_h2(caller)) {
 			go_on(caller);
-		else
-			end(caller, "it does not offer ALPN h2");
+			return;
+		}
+		advise(caller, NO_H2, "no application protocol");
+		end(caller, "it does not offer ALPN h2");
 		return;
 	}
 	events = wanted(caller, result);
 	if (events == 0) {
 		const char *reason = ERR_reason_error_string(ERR_peek_error());
 
-		end(caller,
-		    reason != NULL ? reason : "it left during the handshake");
+		if (reason == NULL)
+			reason = "it left during the handshake";
+		explain_failure(caller, reason);
+		end(caller, reason);
 		return;
 	}
 	watch(caller, events);
@@ -400,6 +463,7 @@ static bool start_tls(struct caller *caller, SSL_CTX *context)
 		return false;
 	SSL_set_accept_state(caller->ssl);
 	set_options(caller->fd);
+	address_of_peer(caller->fd, caller->address);
 	return true;
 }
 

@@ -117,6 +117,7 @@ expect "a large message" call refused large RESOURCE_EXHAUSTED 1024
 expect "nonsense" call refused nonsense INTERNAL TimeRequest
 expect "compression" call refused compressed UNIMPLEMENTED gzip
 expect "an unknown service" call refused health NOT_FOUND
+began_s=$SECONDS
 expect "a client without TLS" \
 	client "10.77.7.1:$PORT" refused time UNAVAILABLE
 in_node 2 "$B/raftfs-grpc" --config "$W/n2/raftfs.conf" --certificate \
@@ -131,6 +132,12 @@ tls -tls1_3 -alpn http/1.1 | grep -q 'no application protocol'
 ok "another ALPN is refused" $?
 tls -tls1_3 -ign_eof | grep -q 'No ALPN negotiated'
 ok "no ALPN is shown out" $?
+advised() { grep -c "warn: .* client 10.77.7.4 failed: .* must $1" "$W/n1/log"; }
+wait_until 10 for_each advised 'use TLS' 'trust the' 'offer TLS 1.3' 'offer HTTP/2'
+ok "the log says what each of these clients must do" $?
+in_node 4 curl -s -m 10 --noproxy '*' "http://10.77.7.1:$PORT/[1-20]"
+[ "$(advised 'use TLS')" -le $((1 + (SECONDS + 1 - began_s) / 60)) ]
+ok "at most once a minute" $?
 
 # -- nobody is held up ----------------------------------------------------------
 expect "many clients" call crowd 20 40
@@ -222,6 +229,8 @@ reload 1
 wait_until 10 logged 1 'raftfs-grpc.*reloaded'
 expect "with client_ca a client without a certificate is refused" \
 	by_ca "10.77.7.1:$PORT" refused time UNAVAILABLE
+wait_until 10 advised 'show a valid certificate'
+ok "which the log explains" $?
 expect "one with a certificate is not" by_ca -c "$W/alice.pem" \
 	"$W/alice.key" "10.77.7.1:$PORT" time "$W/n1/run/clock.page"
 
