@@ -35,7 +35,7 @@ finish() {
 	[ -z "$mounted" ] || fusermount3 -u "$DIR/mnt" 2>/dev/null ||
 		umount -l "$DIR/mnt" 2>/dev/null
 	[ -z "$guest" ] || { kill "$guest" && wait "$guest"; }
-	rm -f "$DIR"/n[1-9]/conf.d/guest.conf
+	rm -f "$DIR"/n[1-9]/conf.d/{guest,tour-grpc}.conf
 	say "stopping the cluster"
 	"$raftfs" cluster down --dir "$DIR" || broken=$((broken + 1))
 	exit $((broken > 0))
@@ -167,6 +167,34 @@ show_guest() {
 	held "the tree shows the guest" $?
 }
 
+# A gRPC message has a prefix of five bytes: a flag and its length. The request is empty.
+get_time() { # certificate, URL
+	head -c 5 /dev/zero | curl -q -sS --max-time 10 --noproxy '*' --http2 --cacert "$1" \
+		-H 'content-type: application/grpc' -H 'te: trailers' --data-binary @- "$2" |
+		tail -c +6 | protoc --proto_path=proto --decode=distributed_fs.TimeReply time_sync.proto |
+		grep -E '^(server_time|server_bound_ns|quality|epoch|node):'
+}
+
+show_grpc() {
+	local node=${nodes[0]} port=$((PORT + 4)) url reply
+	url=https://127.0.0.1:$port/distributed_fs.TimeSyncService/GetTime
+	say "GetTime over gRPC, by curl and protoc"
+	if [ ! -x "$B/raftfs-grpc" ]; then
+		echo "no gRPC: $B/raftfs-grpc is not built; it needs libnghttp2-dev"
+		return
+	fi
+	mkdir -p "$node/conf.d" && echo "grpc { port = $port }" >"$node/conf.d/tour-grpc.conf" &&
+		kill -HUP "$(cat "$node/run/supervisor.pid")"
+	echo "POST $url, trusting $node/run/grpc.pem"
+	for _ in $(seq 150); do # until the server has started
+		reply=$(get_time "$node/run/grpc.pem" "$url" 2>&1) && break
+		sleep 0.2
+	done
+	echo "$reply"
+	grep -q '^server_time: [1-9]' <<<"$reply"
+	held "GetTime" $?
+}
+
 mkdir -p "$DIR"
 trap finish INT TERM
 
@@ -265,6 +293,7 @@ held "healthy again" $?
 say "raftfs clock"
 "$raftfs" -d "$DIR" clock
 held "clock table" $?
+show_grpc
 show_guest
 show_probes
 

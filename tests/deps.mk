@@ -7,7 +7,7 @@ BUILD_DEPS := gcc make pkgconf protobuf-compiler protobuf-c-compiler libprotobuf
 	libarchive-dev libmicrohttpd-dev libc-ares-dev nettle-dev uthash-dev \
 	libcurl4-openssl-dev libexpat1-dev libjansson-dev libmount-dev
 BPF_DEPS   := clang llvm libbpf-dev linux-libc-dev bpftool
-RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) fuse3 procps
+RUN_DEPS   := $(filter-out libcmocka-dev llvm,$(BUILD_DEPS) $(BPF_DEPS)) curl fuse3 procps
 CHECK_DEPS := acl attr e2fsprogs git iproute2 jq libc6-dev libcap2-bin nftables openssl python3 \
 	rsync strace tar util-linux xz-utils
 # besides, for `make lint`

@@ -27,6 +27,8 @@ tour env PATH=/usr/bin:/bin
 ok "the tour" $?
 grep -q '^ok: a program on the guest reads an interval' "$W/err" && grep -q '^latest [1-9]' "$W/err"
 ok "it shows a host that is not a member reading the bounded clock" $?
+grep -q '^ok: GetTime' "$W/err" && grep -q '^server_time: [1-9]' "$W/err"
+ok "it calls GetTime" $?
 if [ "$(id -u)" = 0 ] && [ -w /sys/fs/cgroup ] && [ -e /sys/kernel/btf/vmlinux ] &&
 	! grep -q '^no probes: .*\(not permitted\|denied\|cannot be mounted\)' "$W/err"; then
 	grep -q '^  timesyncd to n2: count' "$W/err" && grep -q '^  raftd to n2: count' "$W/err" &&
