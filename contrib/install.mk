@@ -121,7 +121,8 @@ install-systemd:
 	$(INSTALL) -d $(D_SYSTEMD) $(D_SYSTEMD)-generators $(D_LIBEXEC) $(D_SLEEP)
 	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
 		raftfs-follower.service raftfs-time.service raftfs-time-wait.service \
-		raftfs-docker.service raftfs-docker.socket raftfs-podman.service; do \
+		raftfs-docker.service raftfs-docker.socket raftfs-podman.service \
+		raftfs-metrics.service; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
 	$(INSTALL) -D -m 644 -t $(D_UDEV) contrib/systemd/*.rules

@@ -347,6 +347,30 @@ static void print_utc_quality(FILE *out, const struct collect_node *nodes,
 	}
 }
 
+static void print_host_offset(FILE *out, const struct collect_node *nodes,
+			      size_t count)
+{
+	metrics_text_head(
+		out, "clock_host_offset_seconds",
+		"The host's clock minus cluster time; absent without a bound.");
+	for (size_t i = 0; i < count; i++) {
+		const DistributedFs__TimesyncStatus *clock =
+			collect_clock(&nodes[i]);
+
+		/* Up to 0.17.0, only a daemon that steers tells the offset. */
+		if (clock == NULL || clock->cluster_ns == 0 ||
+		    (!clock->steers && clock->host_offset_ns == 0))
+			continue;
+		/* A fall-back may just repeat the host's clock. */
+		if (strcmp(clock->utc_quality, "UNSYNCED") == 0)
+			continue;
+		metrics_text_begin(out, "clock_host_offset_seconds",
+				   collect_name(&nodes[i]));
+		fprintf(out, "} %.9f\n",
+			(double)clock->host_offset_ns / NS_PER_SEC);
+	}
+}
+
 static void print_quality(FILE *out, const struct collect_node *node)
 {
 	if (node->timesync != NULL && node->timesync->timesync)
@@ -476,6 +500,7 @@ static void print_states_of_all(const struct collect_nodes *nodes, size_t asked,
 	for (size_t i = 0; i < asked; i++)
 		print_quality(out, &nodes->node[i]);
 	print_utc_quality(out, nodes->node, asked);
+	print_host_offset(out, nodes->node, asked);
 	metrics_text_head(out, "raft_role", "1 for the present role of raftd.");
 	for (size_t i = 0; i < asked; i++)
 		print_role(out, &nodes->node[i]);
@@ -578,6 +603,10 @@ void metrics_print_clock(const struct collect_node *node, FILE *out)
 			  "1 for the present quality of the clock.");
 	print_quality(out, node);
 	print_utc_quality(out, node, 1);
+	print_host_offset(out, node, 1);
+	metrics_text_head(out, "up", "1: the daemon answered.");
+	print_flag(out, "up", collect_name(node), "daemon", "timesyncd",
+		   collect_clock(node) != NULL);
 	for (size_t r = 0; r < metrics_row_count; r++) {
 		const struct sheet sheet = {out, &metrics_rows[r], node, NULL};
 

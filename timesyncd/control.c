@@ -10,6 +10,7 @@
 #include "proto/activity.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/daemon.h"
+#include "timesyncd/net/stamps.h"
 
 static const char *const quality_names[] = {
 	[TIMESYNC_UNSYNCED] = "UNSYNCED",
@@ -179,6 +180,20 @@ static void fill_utc(DistributedFs__TimesyncStatus *status,
 			status->peers[i]->truechimer;
 }
 
+/* After steer_status(), which knows the offset only of a steered clock. */
+static void fill_host_offset(DistributedFs__TimesyncStatus *status,
+			     const struct timesync_clock *clock)
+{
+	struct stamps now;
+
+	stamps_read(&now);
+	const struct interval time = timesync_clock_at(clock, now.raw_ns);
+
+	if (status->host_offset_ns == 0 && !interval_is_empty(time))
+		status->host_offset_ns = now.wall_ns - time.low_ns -
+					 (time.high_ns - time.low_ns) / 2;
+}
+
 static void fill_corrections(DistributedFs__TimesyncStatus *status,
 			     const struct daemon *daemon, int64_t raw_ns)
 {
@@ -314,6 +329,7 @@ enum rfs_err control_answer_status(void *ctx,
 		     shown_utc_clock(&daemon->shown)->epoch == REFERENCE_EPOCH,
 		     &answer.status);
 	tiers_status(daemon->tiers, &answer.status);
+	fill_host_offset(&answer.status, shown_clock(&daemon->shown));
 	reply->timesync = &answer.status;
 	reply->activity = activity_begin();
 	reply->activity->exchange_rtt =

@@ -99,7 +99,7 @@ int target_find(const struct cli *cli, struct collect_nodes *nodes)
 	return from_config(where, nodes);
 }
 
-int target_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
+bool target_find_lone_clock(const struct cli *cli, struct collect_nodes *nodes)
 {
 	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
 	struct config *config = malloc(sizeof(*config));
@@ -113,7 +113,13 @@ int target_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
 		collect_add_config(nodes, config);
 	}
 	free(config);
-	return follows ? CLI_OK : target_find(cli, nodes);
+	return follows;
+}
+
+int target_find_clocks(const struct cli *cli, struct collect_nodes *nodes)
+{
+	return target_find_lone_clock(cli, nodes) ? CLI_OK
+						  : target_find(cli, nodes);
 }
 
 int target_no_clock(const struct cli *cli)

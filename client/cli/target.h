@@ -13,6 +13,8 @@ RFS_MUST_USE int target_find(const struct cli *cli,
 /* The same; the configuration may also be that of a follower of the clock. */
 RFS_MUST_USE int target_find_clocks(const struct cli *cli,
 				    struct collect_nodes *nodes);
+/* False: the target is neither a follower nor a single host. */
+bool target_find_lone_clock(const struct cli *cli, struct collect_nodes *nodes);
 
 /* None of these answers: tell a remote client what it lacks. Returns the exit
  * code. */

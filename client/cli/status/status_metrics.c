@@ -5,24 +5,19 @@
 
 #include "health/metrics.h"
 #include "client/cli/target.h"
-#include "client/lib/endpoints.h"
 #include "common/check.h"
 
-/* A follower of the clock runs only timesyncd. */
-static int print_follower(const struct cli *cli, FILE *out)
+/* A follower or a single host runs only timesyncd. */
+static int print_clock(const struct cli *cli, struct collect_nodes *nodes,
+		       FILE *out)
 {
-	struct collect_nodes nodes;
-	int status = target_find_clocks(cli, &nodes);
-
-	if (status != CLI_OK)
-		return status;
-	if (!collect_all(&nodes)) {
+	if (!collect_all(nodes)) {
 		fprintf(stderr, "raftfs: timesyncd does not answer in %s\n",
-			nodes.node[0].run_dir);
+			nodes->node[0].run_dir);
 		return target_no_clock(cli);
 	}
-	metrics_print_clock(&nodes.node[0], out);
-	collect_nodes_free(&nodes);
+	metrics_print_clock(&nodes->node[0], out);
+	collect_nodes_free(nodes);
 	return CLI_OK;
 }
 
@@ -30,8 +25,8 @@ static int print_text(struct cli *cli, FILE *out)
 {
 	struct collect_nodes nodes;
 
-	if (endpoints_are_remote(cli->where))
-		return print_follower(cli, out);
+	if (target_find_lone_clock(cli, &nodes))
+		return print_clock(cli, &nodes, out);
 	const int status = target_collect_cluster(cli, &nodes);
 
 	if (status != CLI_OK)
