@@ -56,7 +56,9 @@ enum rfs_err timepacket_head_decode(const uint8_t *packet, size_t bytes,
 
 	if (err != RFS_ERR_OK)
 		return err;
-	if (head->kind < TIMEPACKET_HELLO || head->kind > TIMEPACKET_SHIFT ||
+	if (head->kind < TIMEPACKET_HELLO || head->kind > TIMEPACKET_PLEDGE ||
+	    (head->kind > TIMEPACKET_SHIFT &&
+	     head->kind < TIMEPACKET_PLEDGE_ASK) ||
 	    head->body_bytes > TIMEPACKET_BODY_MAX)
 		return RFS_ERR_INVALID;
 	return RFS_ERR_OK;

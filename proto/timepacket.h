@@ -7,6 +7,7 @@
  *	                         or WELCOME    I do not know your boot id (yet)
  *	         after a REPLY:     FOLLOW_UP  the kernel's T3 of that REPLY
  *	SHIFT_ASK                -> SHIFT      common/shiftline.h
+ *	PLEDGE_ASK               -> PLEDGE     timesyncd/core/pledge.h
  *
  * A FOLLOW_UP is sent once, and only for a fresh, authentic REQUEST that asks for
  * it. A sender without the key cannot cause one.
@@ -41,6 +42,8 @@ enum timepacket_kind {
 	TIMEPACKET_FOLLOW_UP = 5,
 	TIMEPACKET_SHIFT_ASK = 7,
 	TIMEPACKET_SHIFT = 8, /* body: shiftline_promise_encode() */
+	TIMEPACKET_PLEDGE_ASK = 16,
+	TIMEPACKET_PLEDGE = 17, /* body: pledge_tell() */
 };
 
 /* Offsets in the datagram, little-endian; bpf/ reads the nonce by offset. */

@@ -22,6 +22,7 @@
 #include "timesyncd/output/ntpserve.h"
 #include "timesyncd/peers/paths.h"
 #include "timesyncd/peers/peers.h"
+#include "timesyncd/peers/pledging.h"
 #include "timesyncd/output/publish.h"
 #include "timesyncd/references/references.h"
 #include "timesyncd/output/shown.h"
@@ -49,6 +50,7 @@ struct daemon {
 	struct ntpserve *ntpserve; /* NULL: off */
 	struct publish publish;
 	struct clockbound clockbound;
+	struct pledging pledging;
 	struct shown shown;
 	struct watch watch;
 	struct demand demand;

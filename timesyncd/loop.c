@@ -538,13 +538,43 @@ static int64_t host_pace_ppb(void *ctx)
 	return daemon->steer.on ? sysclock_pace_ppb(&daemon->steer.sysclock) : 0;
 }
 
-static enum rfs_err open_outside(struct daemon *daemon)
+static struct timesync_clock host_pledged(void *ctx, int64_t raw_ns)
 {
+	struct daemon *daemon = ctx;
+	struct timesync_clock clock = pledging_clock(&daemon->pledging, raw_ns);
+
+	clock.leap = daemon->steer.on ? daemon->steer.sysclock.leap
+				      : shown_clock(&daemon->shown)->leap;
+	return clock;
+}
+
+static void open_clockbound(struct daemon *daemon)
+{
+	const bool of_cluster = daemon->config.time_sync.clockbound_cluster;
+	const struct pledging_host pledging = {
+		.ctx = daemon,
+		.clock = host_timeline,
+		.timeline = daemon->layers.timeline,
+		.aim = &daemon->shown.aim,
+		.peers = daemon->peers,
+	};
 	const struct clockbound_host clockbound = {
 		.ctx = daemon,
 		.clock = host_shown_utc,
 		.pace_ppb = host_pace_ppb,
+		.pledged = of_cluster ? host_pledged : NULL,
 	};
+
+	if (of_cluster && daemon->followed == NULL)
+		pledging_start(&daemon->pledging, daemon->loop, &pledging);
+	clockbound_open(&daemon->clockbound, daemon->loop,
+			daemon->config.time_sync.clockbound,
+			(uint16_t)daemon->config.time_sync.clockbound_version,
+			&clockbound);
+}
+
+static enum rfs_err open_outside(struct daemon *daemon)
+{
 	const struct ntpserve_host ntpserve = {
 		.ctx = daemon,
 		.clock = host_ntp_clock,
@@ -552,8 +582,7 @@ static enum rfs_err open_outside(struct daemon *daemon)
 	};
 	uint16_t port = daemon->config.time_sync.serve_ntp;
 
-	clockbound_open(&daemon->clockbound, daemon->loop,
-			daemon->config.time_sync.clockbound, &clockbound);
+	open_clockbound(daemon);
 	if (port == 0)
 		return RFS_ERR_OK;
 	daemon->ntpserve =

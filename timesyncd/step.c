@@ -50,6 +50,11 @@ static void steer_host_clock(struct daemon *daemon)
 		sysclock->rate_ppb + (int64_t)sysclock->base_ppb;
 }
 
+static void foresee_steering(void *ctx, int64_t step_ns)
+{
+	clockbound_foresee(ctx, step_ns);
+}
+
 void step_switch_steering(struct daemon *daemon)
 {
 	static const char paused[] =
@@ -67,6 +72,8 @@ void step_switch_steering(struct daemon *daemon)
 			return;
 		steer_init(steer, &daemon->shown.aim, daemon->settings.story,
 			   NULL);
+		steer->foresee = foresee_steering;
+		steer->foresee_ctx = &daemon->clockbound;
 	} else if (steer->refusal != paused) {
 		steer_leave(steer);
 		*steer = (struct steer){.refusal = paused};

@@ -160,6 +160,8 @@ struct config {
 		bool follow_wall_clock;
 		char vmclock[CONFIG_PATH_MAX];	  /* empty: off */
 		char clockbound[CONFIG_PATH_MAX]; /* empty: off */
+		uint32_t clockbound_version;
+		bool clockbound_cluster;
 		char site[CONFIG_NAME_MAX]; /* of this host; "": none */
 	} time_sync;
 

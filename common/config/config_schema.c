@@ -133,6 +133,10 @@ const struct option config_options[] = {
 	    "/dev/vmclock0"),
 	OPT(time_sync, "clockbound", clockbound, OPTION_PATH, OPTION_FIXED, 0,
 	    255, ""),
+	OPT(time_sync, "clockbound_version", clockbound_version, OPTION_U32,
+	    OPTION_FIXED, 1, 2, "2"),
+	OPT(time_sync, "clockbound_cluster", clockbound_cluster, OPTION_BOOL,
+	    OPTION_FIXED, 0, 0, "false"),
 	OPT(time_sync, "site", site, OPTION_NAME, 0, 0, 0, ""),
 
 	OPT(raft, "election_timeout_min", election_timeout_min_ns, D, 0,

@@ -13,10 +13,11 @@
 static bool is_about_this_host(const struct option *option)
 {
 	static const char *const names[] = {
-		"site",	       "nts_ca",	 "serve_ntp",
-		"serve_local", "max_change",	 "discipline_system_clock",
-		"vmclock",     "clockbound",	 "ca",
-		"credentials", "step_threshold", "step_limit"};
+		"site",	       "nts_ca",      "serve_ntp",
+		"serve_local", "max_change",  "discipline_system_clock",
+		"vmclock",     "clockbound",  "clockbound_version",
+		"ca",	       "credentials", "step_threshold",
+		"step_limit"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(option->name, names[i]) == 0)

@@ -24,6 +24,7 @@ struct wallbound_host {
 	int64_t raw_ns, raw_after_ns, wall_ns;
 	int64_t pace_ppb; /* how fast it runs against raw, either way */
 	int64_t tick_ns;  /* resolution of the coarse clock */
+	int64_t step_ns;  /* this daemon is about to step it so far */
 };
 
 struct wallbound {
@@ -34,5 +35,12 @@ struct wallbound {
 /* False: `utc` has no bound, or its epoch is not that of UTC. */
 bool wallbound_make(const struct timesync_clock *utc,
 		    const struct wallbound_host *host, struct wallbound *bound);
+
+/* The same around a result of pledge_clock(), with the leap second that the
+ * kernel may make. That clock follows no correction at once, so the caller
+ * makes a new bound before each of its own. */
+bool wallbound_of_cluster(const struct timesync_clock *pledged,
+			  const struct wallbound_host *host,
+			  struct wallbound *bound);
 
 #endif

@@ -21,12 +21,12 @@
 #include "common/os/vmclock.h"
 #include "common/units.h"
 #include "shm/seqlock.h"
+#include "timesyncd/core/pledge.h"
 #include "timesyncd/core/reference.h"
 #include "timesyncd/core/wallbound.h"
 
 #define MAGIC_FIRST  0x414d5a4eu
 #define MAGIC_SECOND 0x43420200u
-#define VERSION	     2
 
 #define REFRESH_S    0.1
 #define PACE_SPAN_NS (50 * NS_PER_MS)
@@ -47,24 +47,38 @@ struct clockbound_segment {
 	_Atomic int64_t as_of[2];    /* s and ns of CLOCK_MONOTONIC_COARSE */
 	_Atomic int64_t void_after[2];
 	_Atomic int64_t bound_ns;
-	_Atomic uint64_t marker;
-	_Atomic uint32_t drift_ppb;
-	_Atomic int32_t status;
-	_Atomic uint8_t has_marker; /* clients compare it with the device's */
-	uint8_t padding[7];
+	union {
+		struct {
+			_Atomic uint32_t drift_ppb;
+			uint32_t reserved;
+			_Atomic int32_t status; /* never STATUS_DISRUPTED */
+		} v1;
+		struct {
+			_Atomic uint64_t marker;
+			_Atomic uint32_t drift_ppb;
+			_Atomic int32_t status;
+			_Atomic uint8_t has_marker; /* clients check VMClock */
+		} v2;
+	};
 };
+
+#define V1_BYTES 72
 
 _Static_assert(sizeof(struct clockbound_segment) == 80, "version 2");
 _Static_assert(offsetof(struct clockbound_segment, bound_ns) == 48,
 	       "version 2");
-_Static_assert(offsetof(struct clockbound_segment, status) == 68, "version 2");
+_Static_assert(offsetof(struct clockbound_segment, v2.status) == 68,
+	       "version 2");
+_Static_assert(offsetof(struct clockbound_segment, v1.status) == 64,
+	       "version 1");
 
 /* -- writing --------------------------------------------------------------- */
 
-static void write_segment(struct clockbound_segment *segment,
-			  enum status status, struct timespec as_of,
-			  struct wallbound bound, uint64_t marker)
+static void write_segment(struct clockbound *clockbound, enum status status,
+			  struct timespec as_of, struct wallbound bound,
+			  uint64_t marker)
 {
+	struct clockbound_segment *segment = clockbound->segment;
 	const uint16_t odd = SEQLOCK_GET(segment->generation) | 1;
 
 	SEQLOCK_PUT(segment->generation, odd);
@@ -76,10 +90,17 @@ static void write_segment(struct clockbound_segment *segment,
 		    as_of.tv_sec + WALLBOUND_LIFE_NS / NS_PER_SEC);
 	SEQLOCK_PUT(segment->void_after[1], as_of.tv_nsec);
 	SEQLOCK_PUT(segment->bound_ns, bound.bound_ns);
-	SEQLOCK_PUT(segment->marker, marker != 0 ? marker - 1 : 0);
-	SEQLOCK_PUT(segment->drift_ppb, bound.drift_ppb);
-	SEQLOCK_PUT(segment->status, (int32_t)status);
-	SEQLOCK_PUT(segment->has_marker, marker != 0);
+	if (clockbound->version == 1) {
+		SEQLOCK_PUT(segment->v1.drift_ppb, bound.drift_ppb);
+		SEQLOCK_PUT(segment->v1.status, status == STATUS_DISRUPTED
+							? STATUS_UNKNOWN
+							: (int32_t)status);
+	} else {
+		SEQLOCK_PUT(segment->v2.marker, marker != 0 ? marker - 1 : 0);
+		SEQLOCK_PUT(segment->v2.drift_ppb, bound.drift_ppb);
+		SEQLOCK_PUT(segment->v2.status, (int32_t)status);
+		SEQLOCK_PUT(segment->v2.has_marker, marker != 0);
+	}
 	atomic_store_explicit(&segment->generation,
 			      odd == UINT16_MAX ? 2 : odd + 1,
 			      memory_order_release);
@@ -90,7 +111,7 @@ static const struct wallbound unbounded = {.bound_ns = INT64_C(1) << 60};
 
 static void write_unknown(struct clockbound *clockbound)
 {
-	write_segment(clockbound->segment, STATUS_UNKNOWN, (struct timespec){0},
+	write_segment(clockbound, STATUS_UNKNOWN, (struct timespec){0},
 		      unbounded, vmclock_marker());
 }
 
@@ -116,8 +137,11 @@ static void measure_pace(struct clockbound *clockbound,
 
 static bool make_bound(struct clockbound *clockbound,
 		       const struct timesync_clock *clock,
-		       const struct stamps *now, struct wallbound *bound)
+		       const struct stamps *now, int64_t step_ns,
+		       struct wallbound *bound)
 {
+	const int64_t ordered_ppb =
+		clockbound->host.pace_ppb(clockbound->host.ctx);
 	struct timespec tick = {.tv_nsec = 10 * NS_PER_MS};
 
 	(void)clock_getres(CLOCK_MONOTONIC_COARSE, &tick);
@@ -125,16 +149,21 @@ static bool make_bound(struct clockbound *clockbound,
 		.raw_ns = now->raw_ns,
 		.raw_after_ns = now->raw_after_ns,
 		.wall_ns = now->wall_ns,
-		.pace_ppb =
-			MAX(clockbound->pace_ppb,
-			    clockbound->host.pace_ppb(clockbound->host.ctx)),
+		.pace_ppb = MAX(clockbound->pace_ppb,
+				MAX(ordered_ppb, clockbound->ordered_ppb)),
 		.tick_ns = units_from_timespec(tick),
+		.step_ns = step_ns,
 	};
 
-	return clockbound->pace_ppb >= 0 && wallbound_make(clock, &host, bound);
+	clockbound->ordered_ppb = ordered_ppb;
+	if (clockbound->pace_ppb < 0)
+		return false;
+	if (clockbound->host.pledged != NULL)
+		return wallbound_of_cluster(clock, &host, bound);
+	return wallbound_make(clock, &host, bound);
 }
 
-void clockbound_update(struct clockbound *clockbound)
+static void write_bound(struct clockbound *clockbound, int64_t step_ns)
 {
 	struct wallbound bound = unbounded;
 	enum status status = STATUS_UNKNOWN;
@@ -147,19 +176,35 @@ void clockbound_update(struct clockbound *clockbound)
 	 * is DISRUPTED if it does not account for this marker. */
 	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &as_of);
 	stamps_read(&now);
-	const struct timesync_clock *clock =
-		clockbound->host.clock(clockbound->host.ctx);
+	const struct clockbound_host *host = &clockbound->host;
+	const struct timesync_clock clock =
+		host->pledged != NULL ? host->pledged(host->ctx, now.raw_ns)
+				      : *host->clock(host->ctx);
 
 	measure_pace(clockbound, &now);
-	if (clock->quality == TIMESYNC_DISRUPTED)
+	if (clock.quality == TIMESYNC_DISRUPTED) {
 		status = STATUS_DISRUPTED;
-	else if (make_bound(clockbound, clock, &now, &bound))
-		status = clock->quality == TIMESYNC_SYNCED
-				 ? STATUS_SYNCHRONIZED
-				 : STATUS_FREE_RUNNING;
-	clockbound->other_epoch = clock->quality == TIMESYNC_SYNCED &&
-				  clock->epoch != REFERENCE_EPOCH;
-	write_segment(clockbound->segment, status, as_of, bound, now.vm_marker);
+	} else if (make_bound(clockbound, &clock, &now, step_ns, &bound)) {
+		status = clock.quality == TIMESYNC_SYNCED ? STATUS_SYNCHRONIZED
+							  : STATUS_FREE_RUNNING;
+	}
+	if (bound.bound_ns < NS_PER_SEC)
+		clockbound->narrow_raw_ns = now.raw_ns;
+	clockbound->other_epoch = clock.quality == TIMESYNC_SYNCED &&
+				  clock.epoch != REFERENCE_EPOCH;
+	write_segment(clockbound, status, as_of, bound, now.vm_marker);
+}
+
+void clockbound_update(struct clockbound *clockbound)
+{
+	write_bound(clockbound, 0);
+}
+
+/* A bound to UTC holds through every correction towards UTC. */
+void clockbound_foresee(struct clockbound *clockbound, int64_t step_ns)
+{
+	if (clockbound->host.pledged != NULL)
+		write_bound(clockbound, step_ns);
 }
 
 static void on_refresh(struct ev_loop *loop, ev_timer *timer, int events)
@@ -228,18 +273,24 @@ static const char *map_segment(struct clockbound *clockbound)
 		       MAP_SHARED, clockbound->fd, 0);
 	if (segment == MAP_FAILED)
 		return strerror(errno);
+	/* Clients of version 1 would misread the other layout. */
+	if (segment->version != 0 && segment->version != clockbound->version) {
+		munmap(segment, sizeof(*segment));
+		return "the file is a segment of another clockbound_version";
+	}
 	clockbound->segment = segment;
 	write_unknown(clockbound);
 	segment->magic[0] = MAGIC_FIRST;
 	segment->magic[1] = MAGIC_SECOND;
-	segment->bytes = sizeof(*segment);
-	segment->version = VERSION;
+	segment->bytes = clockbound->version == 1 ? V1_BYTES : sizeof(*segment);
+	segment->version = clockbound->version;
 	return NULL;
 }
 
 static void start_watchers(struct clockbound *clockbound)
 {
 	stamps_read(&clockbound->last);
+	clockbound->narrow_raw_ns = clockbound->last.raw_ns;
 	ev_timer_init(&clockbound->refresh, on_refresh, REFRESH_S, REFRESH_S);
 	ev_io_init(&clockbound->breaks, on_break, stamps_open_breaks(),
 		   EV_READ);
@@ -250,12 +301,16 @@ static void start_watchers(struct clockbound *clockbound)
 }
 
 void clockbound_open(struct clockbound *clockbound, struct ev_loop *loop,
-		     const char *path, const struct clockbound_host *host)
+		     const char *path, uint16_t version,
+		     const struct clockbound_host *host)
 {
 	const char *why;
 
-	*clockbound = (struct clockbound){
-		.host = *host, .loop = loop, .path = path, .pace_ppb = -1};
+	*clockbound = (struct clockbound){.host = *host,
+					  .loop = loop,
+					  .path = path,
+					  .version = version,
+					  .pace_ppb = -1};
 	if (path[0] == '\0')
 		return;
 	clockbound->fd = open_file(path);
@@ -285,6 +340,19 @@ void clockbound_close(struct clockbound *clockbound)
 	clockbound->segment = NULL;
 }
 
+/* A start or a step costs one life of a pledge, and is no fault. */
+static const char *cluster_fault(const struct clockbound *clockbound)
+{
+	if (clockbound->last.raw_ns - clockbound->narrow_raw_ns <
+	    2 * PLEDGE_LIFE_NS)
+		return "";
+	if (SEQLOCK_GET(clockbound->segment->bound_ns) == unbounded.bound_ns)
+		return "no bound among the nodes; this host must be a node, "
+		       "and reach a majority that has clockbound_cluster set";
+	return "the bound among the nodes is over 1 s, because their clocks "
+	       "differ or were set back; see raftfs-timesyncd(8)";
+}
+
 const char *clockbound_fault(struct clockbound *clockbound)
 {
 	struct stat status;
@@ -296,8 +364,10 @@ const char *clockbound_fault(struct clockbound *clockbound)
 			 "%s was removed; restart timesyncd", clockbound->path);
 		return clockbound->fault;
 	}
+	if (clockbound->host.pledged != NULL)
+		return cluster_fault(clockbound);
 	return clockbound->other_epoch
 		       ? "cluster time is not UTC; set time_sync.reference to "
-			 "ntp or system on the nodes"
+			 "ntp or system on the nodes, or clockbound_cluster"
 		       : "";
 }

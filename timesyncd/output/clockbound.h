@@ -1,5 +1,5 @@
-/* The segment of AWS ClockBound, version 2, for programs that use its client:
- * a bound on the error of CLOCK_REALTIME (core/wallbound.h).
+/* The segment of AWS ClockBound, version 1 or 2, for programs that use its
+ * client: a bound on the error of CLOCK_REALTIME (core/wallbound.h).
  *
  * The segment is written ten times a second, after a step of the wall clock,
  * and at each clockbound_update(). The file stays from one run to the next,
@@ -21,6 +21,8 @@ struct clockbound_host {
 	const struct timesync_clock *(*clock)(void *ctx);
 	/* The rate at which this daemon slews the wall clock, either way. */
 	int64_t (*pace_ppb)(void *ctx);
+	/* Not NULL: the bound is about this clock, not UTC (core/pledge.h). */
+	struct timesync_clock (*pledged)(void *ctx, int64_t raw_ns);
 };
 
 /* All zero: off. */
@@ -29,25 +31,33 @@ struct clockbound {
 	struct clockbound_host host;
 	struct ev_loop *loop;
 	const char *path;
+	uint16_t version;
 	int fd; /* holds the lock */
 	ev_timer refresh;
 	ev_io breaks;
-	struct stamps last; /* the wall clock's rate is measured from here */
-	int64_t pace_ppb;   /* as measured; -1: not yet */
-	bool other_epoch;   /* cluster time has a bound, but is not UTC */
+	struct stamps last;    /* the wall clock's rate is measured from here */
+	int64_t pace_ppb;      /* as measured; -1: not yet */
+	int64_t ordered_ppb;   /* host.pace_ppb() at the last write */
+	int64_t narrow_raw_ns; /* the last bound under 1 s, or the start */
+	bool other_epoch;      /* cluster time has a bound, but is not UTC */
 	char fault[400];
 };
 
 /* Call it before the sandbox is set up. `path` is borrowed; "": off. A failure
  * is logged and kept for clockbound_fault(). */
 void clockbound_open(struct clockbound *clockbound, struct ev_loop *loop,
-		     const char *path, const struct clockbound_host *host);
+		     const char *path, uint16_t version,
+		     const struct clockbound_host *host);
 
 /* Leaves the status "unknown" behind. */
 void clockbound_close(struct clockbound *clockbound);
 
 /* Call it when the clock or the slew has changed. */
 void clockbound_update(struct clockbound *clockbound);
+
+/* Call it before this daemon steps the wall clock, or sets the rate that
+ * host.pace_ppb() already tells. */
+void clockbound_foresee(struct clockbound *clockbound, int64_t step_ns);
 
 /* The reason that clients get no bound from a good clock. "": there is none. */
 const char *clockbound_fault(struct clockbound *clockbound);

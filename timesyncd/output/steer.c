@@ -195,6 +195,8 @@ void steer_follow(struct steer *steer, const struct sysclock_config *config,
 			now.wall_ns, half_ns, &orders);
 	if (!orders.set)
 		return;
+	if (steer->foresee != NULL)
+		steer->foresee(steer->foresee_ctx, orders.step_ns);
 	look_for_rival(steer, now.raw_ns);
 	if (orders.step_ns != 0)
 		step_clock(steer, orders.step_ns,

@@ -28,6 +28,9 @@ struct steer {
 	char fault[192];	 /* for steer_status() */
 	/* As clock_adjtime(CLOCK_REALTIME, timex); tests put another here. */
 	int (*adjust)(struct timex *kernel);
+	/* Called before steer_follow() changes the clock. May be NULL. */
+	void (*foresee)(void *ctx, int64_t step_ns);
+	void *foresee_ctx;
 };
 
 /* Find out whether this process may: if not, one line says so, and nothing is

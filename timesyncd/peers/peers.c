@@ -92,6 +92,8 @@ struct peer_link {
 	bool asks_follow_up;	  /* in the request under way */
 	uint64_t follow_up_nonce; /* 0: none awaited; else last_nonce */
 	uint64_t shift_nonce;	  /* 0: none awaited */
+	uint64_t pledge_nonce;	  /* 0: none awaited */
+	int64_t pledge_t1_ns;
 	struct link_served served[LINK_SERVED];
 	uint32_t served_next;
 	struct link_asked told;
@@ -102,6 +104,7 @@ struct peers {
 	struct ev_loop *loop;
 	struct peers_host host;
 	struct peers_guest guest; /* all zero: none */
+	struct peers_pledger pledger;
 	int fd;
 	ev_io readable;
 	bool kernel_stamps;
@@ -183,7 +186,8 @@ static struct timepacket_head head_for(struct peer_link *link,
 static bool is_answer(uint8_t kind)
 {
 	return kind == TIMEPACKET_REPLY || kind == TIMEPACKET_FOLLOW_UP ||
-	       kind == TIMEPACKET_SHIFT || kind == TIMEPACKET_WELCOME;
+	       kind == TIMEPACKET_SHIFT || kind == TIMEPACKET_WELCOME ||
+	       kind == TIMEPACKET_PLEDGE;
 }
 
 static void transmit_to(struct peers *peers, const uint8_t *packet,
@@ -659,6 +663,44 @@ static void on_shift(struct peer_link *link, const struct timepacket_head *head,
 		peers->counters.refused_other++;
 }
 
+static void on_pledge_ask(struct peer_link *link,
+			  const struct timepacket_head *ask, int64_t t2_ns)
+{
+	const struct peers_pledger *pledger = &link->peers->pledger;
+	uint8_t packet[TIMEPACKET_BYTES] = {0};
+	struct timepacket_head head;
+
+	if (pledger->tell == NULL)
+		return;
+	/* With max_peers, no other packet may tell the two of a restart. */
+	if (!knows(link, ask) || !is_for_this_boot(link->peers, ask)) {
+		follow_hint(link);
+		return;
+	}
+	if (!replay_accept(&link->replay, ask->counter))
+		return;
+	head = head_for(link, TIMEPACKET_PLEDGE, link->boot, ask->nonce);
+	head.body_bytes =
+		pledger->tell(pledger->ctx, t2_ns, packet + TIMEPACKET_BODY_AT);
+	if (head.body_bytes == 0)
+		return;
+	timepacket_head_encode(&head, packet);
+	auth_seal(&link->auth, &head, packet);
+	transmit(link, &head, packet, false);
+}
+
+static void on_pledge(struct peer_link *link,
+		      const struct timepacket_head *head, const uint8_t *packet,
+		      int64_t t4_ns)
+{
+	const struct peers_pledger *pledger = &link->peers->pledger;
+	const struct bytes body = {packet + TIMEPACKET_BODY_AT,
+				   head->body_bytes};
+
+	link->pledge_nonce = 0;
+	pledger->hear(pledger->ctx, link->id, link->pledge_t1_ns, t4_ns, body);
+}
+
 static bool is_awaited(const struct peer_link *link,
 		       const struct timepacket_head *head)
 {
@@ -668,6 +710,8 @@ static bool is_awaited(const struct peer_link *link,
 		return head->nonce == link->follow_up_nonce;
 	if (head->kind == TIMEPACKET_SHIFT)
 		return head->nonce == link->shift_nonce;
+	if (head->kind == TIMEPACKET_PLEDGE)
+		return head->nonce == link->pledge_nonce;
 	return head->nonce == link->request_nonce ||
 	       (head->nonce == link->hello_nonce &&
 		head->kind == TIMEPACKET_WELCOME);
@@ -744,6 +788,12 @@ static void dispatch(struct peers *peers, const struct udp_datagram *datagram,
 		break;
 	case TIMEPACKET_SHIFT:
 		on_shift(link, &head, datagram->data);
+		break;
+	case TIMEPACKET_PLEDGE_ASK:
+		on_pledge_ask(link, &head, arrival_ns);
+		break;
+	case TIMEPACKET_PLEDGE:
+		on_pledge(link, &head, datagram->data, arrival_ns);
 		break;
 	case TIMEPACKET_FOLLOW_UP:
 		on_follow_up(link, &head, datagram->data);
@@ -932,6 +982,28 @@ void peers_ask_shift(struct peers *peers, uint32_t peer)
 	packet_bare(packet, &head);
 	auth_seal(&link->auth, &head, packet);
 	transmit(link, &head, packet, false);
+}
+
+void peers_set_pledger(struct peers *peers, const struct peers_pledger *pledger)
+{
+	peers->pledger = *pledger;
+}
+
+void peers_ask_pledges(struct peers *peers)
+{
+	for (uint32_t i = 0; i < peers->count; i++) {
+		struct peer_link *link = peers->links[i];
+		uint8_t packet[TIMEPACKET_BYTES];
+		struct timepacket_head head;
+
+		link->pledge_nonce = new_nonce();
+		head = head_for(link, TIMEPACKET_PLEDGE_ASK, link->boot,
+				link->pledge_nonce);
+		packet_bare(packet, &head);
+		auth_seal(&link->auth, &head, packet);
+		link->pledge_t1_ns = clock_raw_ns();
+		transmit(link, &head, packet, false);
+	}
 }
 
 /* -- life ---------------------------------------------------------------- */

@@ -92,6 +92,20 @@ const struct timesync_clock *peers_utc_of(struct peers *peers, uint32_t peer);
 /* Nothing is sent to a peer that has not answered yet. There is no timeout. */
 void peers_ask_shift(struct peers *peers, uint32_t peer);
 
+/* Without a pledger, questions for a pledge get no answer (pledging.h). */
+struct peers_pledger {
+	void *ctx;
+	/* Returns the size of the body; 0: there is no answer. */
+	uint16_t (*tell)(void *ctx, int64_t t2_ns, uint8_t *body);
+	void (*hear)(void *ctx, uint32_t peer, int64_t t1_ns, int64_t t4_ns,
+		     struct bytes body);
+};
+void peers_set_pledger(struct peers *peers,
+		       const struct peers_pledger *pledger);
+
+/* Asks all nodes. Answers to earlier questions no longer count. */
+void peers_ask_pledges(struct peers *peers);
+
 /* A second protocol on the same socket, with the same stamps (tiers.h). */
 struct peers_guest {
 	void *ctx;

@@ -4,6 +4,10 @@
     devices.py migrate FILE                 make a VMClock page, or change its marker
     devices.py bound FILE SECONDS STATUS    the ClockBound segment has this status,
                                             and holds the wall clock plus SECONDS
+    devices.py order STOP [FILE SECONDS]... readings of these segments are in order until the
+                                            file STOP exists; their hosts are so far ahead
+
+A segment named shm has version 1, and any other version 2.
 """
 import mmap
 import os
@@ -50,9 +54,10 @@ def read_segment(path: str) -> tuple[str, int]:
             data = segment[:]
             if before == segment[14:16] and struct.unpack('=H', before)[0] % 2 == 0:
                 break
-    assert struct.unpack_from('=IIIH', data) == (0x414d5a4e, 0x43420200, 80, 2)
+    size, version, layout = (72, 1, '=qqqqqI4xi') if path.endswith('/shm') else (80, 2, '=qqqqq8xIi')
+    assert struct.unpack_from('=IIIH', data) == (0x414d5a4e, 0x43420200, size, version)
     assert before != b'\0\0'
-    as_s, as_ns, void_s, void_ns, bound_ns, _, drift_ppb, status = struct.unpack_from('=qqqqqQIi', data, 16)
+    as_s, as_ns, void_s, void_ns, bound_ns, drift_ppb, status = struct.unpack_from(layout, data, 16)
     now_ns = time.clock_gettime_ns(CLOCK_MONOTONIC_COARSE)
     age_ns = now_ns - (as_s * NS + as_ns)
     assert age_ns >= 0 and drift_ppb < NS
@@ -68,11 +73,28 @@ def bound(path: str, ahead_s: float, wanted: str) -> bool:
     return status == wanted and (status != 'synchronized' or 0 <= slack_ns < NS // 10)
 
 
+def order(stop: str, hosts: dict[str, str]) -> None:
+    earliest_ns = readings = 0
+    while not os.path.exists(stop):
+        for path, ahead_s in hosts.items():
+            before_ns = time.time_ns() + int(ahead_s) * NS
+            status, bound_ns = read_segment(path)
+            if status == 'synchronized':
+                assert time.time_ns() + int(ahead_s) * NS + bound_ns >= earliest_ns, path
+                earliest_ns = max(earliest_ns, before_ns - bound_ns)
+                readings += 1
+                print(readings, 'readings', flush=True)
+        time.sleep(0.01)
+    assert readings > 0
+
+
 def main(verb: str, path: str, *more: str) -> int:
     if verb == 'send':
         send(path, float(more[0]), 'pulse' in more)
     elif verb == 'migrate':
         migrate(path)
+    elif verb == 'order':
+        order(path, dict(zip(more[::2], more[1::2], strict=True)))
     else:
         return 0 if bound(path, float(more[0]), more[1]) else 1
     return 0

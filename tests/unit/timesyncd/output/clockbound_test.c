@@ -72,7 +72,7 @@ static int64_t host_pace_ppb(void *ctx)
 
 static void open_segment(struct clockbound *clockbound)
 {
-	clockbound_open(clockbound, host.loop, host.path,
+	clockbound_open(clockbound, host.loop, host.path, 2,
 			&(struct clockbound_host){.clock = host_clock,
 						  .pace_ppb = host_pace_ppb});
 }
@@ -228,6 +228,70 @@ static void another_file_is_left_alone(void **state)
 	assert_int_equal(field(0, 4), 0x61616161);
 }
 
+static struct timesync_clock host_pledged(void *ctx, int64_t raw_ns)
+{
+	(void)ctx;
+	(void)raw_ns;
+	return host.clock;
+}
+
+static void reopen(uint16_t version, bool of_cluster)
+{
+	const struct clockbound_host callbacks = {
+		.clock = host_clock,
+		.pace_ppb = host_pace_ppb,
+		.pledged = of_cluster ? host_pledged : NULL,
+	};
+
+	clockbound_close(&host.clockbound);
+	clockbound_open(&host.clockbound, host.loop, host.path, version,
+			&callbacks);
+	pass(100 * NS_PER_MS, 0);
+	clockbound_update(&host.clockbound);
+}
+
+static void version_1_has_its_own_layout(void **state)
+{
+	const int64_t drift_ppb = field(64, 4);
+
+	(void)state;
+	reopen(1, false);
+	assert_non_null(strstr(clockbound_fault(&host.clockbound), "version"));
+	assert_int_equal(read_as_client(), UNKNOWN);
+	unlink(host.path);
+	reopen(1, false);
+	assert_int_equal(field(8, 4), 72);
+	assert_int_equal(field(12, 2), 1);
+	assert_in_range(field(48, 8), 1, NS_PER_MS);
+	assert_int_equal(field(56, 4), drift_ppb);
+	assert_int_equal(field(64, 4), SYNCHRONIZED);
+	host.clock.quality = TIMESYNC_DISRUPTED;
+	clockbound_update(&host.clockbound);
+	assert_int_equal(field(64, 4), UNKNOWN);
+}
+
+static void the_bound_among_nodes_foresees_steps(void **state)
+{
+	(void)state;
+	host.clock.epoch = 0;
+	reopen(2, true);
+	assert_string_equal(clockbound_fault(&host.clockbound), "");
+	/* The step ends 3 s before a midnight with a leap second. */
+	clockbound_foresee(&host.clockbound, -28803 * NS_PER_SEC);
+	host.wall_ns -= 28803 * NS_PER_SEC;
+	assert_int_equal(read_as_client(), SYNCHRONIZED);
+	host.clock.leap = TIMESYNC_LEAP_INSERT;
+	clockbound_update(&host.clockbound);
+	pass(3 * NS_PER_SEC, 0);
+	host.wall_ns -= NS_PER_SEC;
+	assert_int_equal(read_as_client(), SYNCHRONIZED);
+	pass(30 * NS_PER_SEC, 0);
+	clockbound_update(&host.clockbound);
+	assert_non_null(strstr(clockbound_fault(&host.clockbound), "over 1 s"));
+	assert_int_equal(status_with(TIMESYNC_UNSYNCED, 0), UNKNOWN);
+	assert_non_null(strstr(clockbound_fault(&host.clockbound), "majority"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -236,6 +300,8 @@ int main(void)
 		TEST(only_utc_is_synchronized),
 		TEST(the_bound_covers_a_leap_second_ahead),
 		TEST(the_generation_goes_on_and_skips_zero),
+		TEST(version_1_has_its_own_layout),
+		TEST(the_bound_among_nodes_foresees_steps),
 		TEST(another_file_is_left_alone),
 	};
 

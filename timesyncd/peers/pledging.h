@@ -1,0 +1,37 @@
+/* time_sync.clockbound_cluster: renews this node's pledge, and exchanges
+ * pledges with the other nodes (core/pledge.h). */
+#ifndef RAFTFS_TIMESYNCD_PEERS_PLEDGING_H
+#define RAFTFS_TIMESYNCD_PEERS_PLEDGING_H
+
+#include <ev.h>
+
+#include "timesyncd/core/aim.h"
+#include "timesyncd/core/pledge.h"
+#include "timesyncd/peers/peers.h"
+
+/* The pointers are borrowed while the loop runs. */
+struct pledging_host {
+	void *ctx;
+	/* The timeline's clock; it counts a suspend that has just ended. */
+	const struct timesync_clock *(*clock)(void *ctx);
+	const struct timesync *timeline;
+	const struct aim *aim;
+	struct peers *peers;
+};
+
+/* All zero: off. */
+struct pledging {
+	struct pledging_host host;
+	struct pledges pledges;
+	uint32_t disruptions;
+	ev_timer round;
+};
+
+void pledging_start(struct pledging *pledging, struct ev_loop *loop,
+		    const struct pledging_host *host);
+
+/* As pledge_clock(); DISRUPTED while the timeline is, and UNSYNCED while off.
+ */
+struct timesync_clock pledging_clock(struct pledging *pledging, int64_t raw_ns);
+
+#endif
