@@ -11,6 +11,8 @@ SIMULATED = {
     'pledge-floor': (PLEDGE, 'MAX(wall_ns, pledges->floor_ns)', 'wall_ns'),
     'pledge-floor-told': (PLEDGE, 'MAX(pledges->floor_ns, told[TOLD_FLOOR])', 'MAX(pledges->floor_ns, 0)'),
     'pledge-restart': (PLEDGE, 'started_raw_ns + PLEDGE_LIFE_NS', 'started_raw_ns'),
+    'pledge-dropped': (PLEDGE, 'raw_ns - PLEDGE_LIFE_NS >= pledges->started_raw_ns', 'false'),
+    'pledge-dropped-early': (PLEDGE, 'raw_ns - PLEDGE_LIFE_NS >= pledges->started_raw_ns', 'true'),
     'pledge-one-clock': (PLEDGE, 'MIN(wall_ns, most_ns)', 'wall_ns'),
     'pledge-way-there': (PLEDGE, 'told[TOLD_HIGH] - t1_ns', 'told[TOLD_HIGH] - t4_ns'),
     'pledge-way-back': (PLEDGE, 'low_at(heard, t4_ns)', 'low_at(heard, t1_ns)'),

@@ -132,6 +132,9 @@ static int64_t floor_at(const struct pledges *pledges, int64_t raw_ns)
 {
 	int64_t floor_ns = pledges->floor_ns;
 
+	/* An earlier use would widen the intervals of all nodes by seconds. */
+	if (raw_ns - PLEDGE_LIFE_NS >= pledges->started_raw_ns)
+		floor_ns = MAX(floor_ns, pledges->dropped_ns);
 	for (uint32_t i = 0; i < PLEDGE_KEPT; i++) {
 		const struct pledge *own = &pledges->own[i];
 		const int64_t low_ns = low_at(own, MIN(raw_ns, own->until_ns));
@@ -144,7 +147,8 @@ static int64_t floor_at(const struct pledges *pledges, int64_t raw_ns)
 void pledge_restart(struct pledges *pledges, int64_t raw_ns)
 {
 	*pledges = (struct pledges){.started_raw_ns = raw_ns,
-				    .floor_ns = floor_at(pledges, INT64_MAX)};
+				    .floor_ns = pledges->floor_ns,
+				    .dropped_ns = floor_at(pledges, INT64_MAX)};
 }
 
 /* Widens `next` until it meets `old` at raw_ns. */

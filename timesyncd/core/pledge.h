@@ -32,7 +32,8 @@ struct pledge {
 /* All zero, and then pledge_restart(). */
 struct pledges {
 	int64_t started_raw_ns;
-	int64_t floor_ns; /* some node's lower line has reached this time */
+	int64_t floor_ns;   /* some node's lower line has reached this time */
+	int64_t dropped_ns; /* lower lines from before a disruption end here */
 	struct pledge own[PLEDGE_KEPT];
 	uint32_t newest;
 	struct pledge heard[TIMESYNC_PEERS_MAX];

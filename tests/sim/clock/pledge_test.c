@@ -294,6 +294,9 @@ static void elections_and_one_bad_node_cost_nothing(void **state)
 		sim_elect(world.sim, i % 3);
 		expect_narrow_for(5);
 	}
+	pledge_restart(&world.hosts[0].pledges, host_now(0)->raw_ns);
+	run_for(1);
+	expect_narrow_for(15);
 	world.steered = false;
 	set_wall(0, 86400 * NS_PER_SEC);
 	run_for(30);
@@ -320,6 +323,17 @@ static void restarts_in_turn_keep_the_order(void **state)
 		run_for(12);
 		assert_true(world.hosts[i].bounded);
 	}
+	/* A disruption keeps the floor, even if it strikes all nodes. */
+	for (uint32_t i = 0; i < 3; i++)
+		set_wall(i, 3600 * NS_PER_SEC);
+	run_for(15);
+	sim_stop(world.sim, 0);
+	for (uint32_t i = 1; i < 3; i++) {
+		pledge_restart(&world.hosts[i].pledges, host_now(i)->raw_ns);
+		set_wall(i, -3600 * NS_PER_SEC);
+	}
+	run_for(12);
+	assert_true(world.hosts[1].bounded);
 	sim_free(world.sim);
 }
 
@@ -400,7 +414,7 @@ static void disturb(uint32_t i)
 	struct sim *sim = world.sim;
 	const int64_t step_ns = draw_step_ns();
 
-	switch (draw(12)) {
+	switch (draw(14)) {
 	case 0:
 		sim->nodes[i].cut = true;
 		break;
@@ -427,6 +441,9 @@ static void disturb(uint32_t i)
 		break;
 	case 6:
 		world.hosts[i].misjudged_ppb = step_ns / 100;
+		break;
+	case 7:
+		pledge_restart(&world.hosts[i].pledges, host_now(i)->raw_ns);
 		break;
 	default:
 		sim->nodes[i].cut = false;
