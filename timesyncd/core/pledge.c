@@ -221,7 +221,17 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
  * ----------------------------------------------------------------- */
 
 /* The image has these as i64, and then the two rates as i32; little-endian. */
-enum { TOLD_LOW, TOLD_HIGH, TOLD_WALL, TOLD_FLOOR, TOLD_LIFE, TOLD_COUNT };
+enum {
+	TOLD_LOW,
+	TOLD_HIGH,
+	TOLD_WALL,
+	TOLD_FLOOR,
+	TOLD_LIFE,
+	TOLD_T2,
+	TOLD_T3,
+	TOLD_STARTED,
+	TOLD_COUNT
+};
 
 bool pledge_tell(const struct pledges *pledges, int64_t t2_ns, int64_t t3_ns,
 		 uint8_t image[PLEDGE_BYTES])
@@ -233,6 +243,9 @@ bool pledge_tell(const struct pledges *pledges, int64_t t2_ns, int64_t t3_ns,
 		[TOLD_WALL] = wall_at(own, t2_ns),
 		[TOLD_FLOOR] = floor_at(pledges, t3_ns),
 		[TOLD_LIFE] = own->until_ns - t3_ns,
+		[TOLD_T2] = t2_ns,
+		[TOLD_T3] = t3_ns,
+		[TOLD_STARTED] = pledges->started_raw_ns,
 	};
 	struct writer w;
 
@@ -262,10 +275,32 @@ static bool decode(struct bytes image, int64_t told[TOLD_COUNT],
 	       rate_reach_ppb(*rate, 0) <= RATE_PAIR_MAX_PPB;
 }
 
+/* A sample that contradicts the last one begins a new measurement. */
+static struct rate_range measure_rate(struct pledge_gauge *gauge,
+				      const struct exchange_sample *sample,
+				      int64_t rho_ppb)
+{
+	const struct interval expected = exchange_proven_at(
+		&gauge->last, sample->at_ns,
+		rate_allow(rate_gauge_mean(&gauge->rate), rho_ppb, rho_ppb));
+
+	if (interval_is_empty(interval_intersect(expected, sample->proven)))
+		gauge->rate = (struct rate_gauge){0};
+	gauge->last = *sample;
+	rate_gauge_add(&gauge->rate, sample->at_ns, sample->proven, rho_ppb);
+	return rate_allow(rate_gauge_mean(&gauge->rate), rho_ppb, rho_ppb);
+}
+
 void pledge_hear(struct pledges *pledges, const struct timesync *timeline,
 		 uint32_t node, int64_t t1_ns, int64_t t4_ns,
 		 struct bytes image)
 {
+	const struct exchange_limits limits = {
+		.rho_ppb = RATE_PAIR_MAX_PPB,
+		.precision_ns = timeline->limits.precision_ns,
+		.max_rtt_ns = PLEDGE_LIFE_NS,
+	};
+	struct exchange_sample sample;
 	int64_t told[TOLD_COUNT];
 	struct rate_range rate;
 	uint32_t i = 0;
@@ -273,10 +308,18 @@ void pledge_hear(struct pledges *pledges, const struct timesync *timeline,
 	while (i < timeline->peer_count && timeline->peers[i].id != node)
 		i++;
 	if (i == timeline->peer_count || t1_ns < pledges->started_raw_ns ||
-	    t4_ns < t1_ns || !decode(image, told, &rate))
+	    !decode(image, told, &rate) ||
+	    exchange_measure(&limits, t1_ns, told[TOLD_T2], told[TOLD_T3],
+			     t4_ns, &sample) != RFS_ERR_OK)
 		return;
-	const struct rate_range raw_rate = filter_rate(
-		&timeline->peers[i].filter, timeline->limits.rho_ppb);
+	struct pledge_gauge *gauge = &pledges->gauges[i];
+
+	if (pledges->heard[i].node != node ||
+	    gauge->started_raw_ns != told[TOLD_STARTED])
+		*gauge = (struct pledge_gauge){.started_raw_ns =
+						       told[TOLD_STARTED]};
+	const struct rate_range raw_rate =
+		measure_rate(gauge, &sample, timeline->limits.rho_ppb);
 	const int64_t life_ns = MIN(told[TOLD_LIFE], PLEDGE_LIFE_NS);
 	struct pledge *heard = &pledges->heard[i];
 
@@ -291,7 +334,6 @@ void pledge_hear(struct pledges *pledges, const struct timesync *timeline,
 	};
 	/* The upper line counts from T1, and the lower one from T4. */
 	heard->offset.low_ns = told[TOLD_LOW] - low_at(heard, t4_ns);
-	heard->offset = interval_widen(heard->offset,
-				       2 * timeline->limits.precision_ns);
+	heard->offset = interval_widen(heard->offset, 2 * limits.precision_ns);
 	pledges->floor_ns = MAX(pledges->floor_ns, told[TOLD_FLOOR]);
 }

@@ -5,7 +5,7 @@
  * earlier pledge. A host's interval covers the pledges of a majority. Two
  * majorities share a node, so any two readings are in order.
  *
- * `timeline` gives the list of nodes and the rates of their raw clocks. See
+ * `timeline` gives the list of nodes and the limits of their clocks. See
  * "The bound among nodes" in CLOCK.md.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_PLEDGE_H
@@ -13,12 +13,13 @@
 
 #include "common/bytes.h"
 #include "common/units.h"
+#include "timesyncd/core/exchange.h"
 #include "timesyncd/core/timesync.h"
 
 #define PLEDGE_EVERY_NS (200 * NS_PER_MS)
 #define PLEDGE_LIFE_NS	(10 * NS_PER_SEC)
 #define PLEDGE_KEPT	64
-#define PLEDGE_BYTES	48u
+#define PLEDGE_BYTES	72u
 
 /* Instants, offsets and rates refer to this host's raw clock. */
 struct pledge {
@@ -29,6 +30,14 @@ struct pledge {
 	int64_t wall_offset_ns; /* of the node's wall clock; not pledged */
 };
 
+/* The rate of another node's raw clock. The timeline may not know it for a
+ * minute after that node's start, because a carrier asks rarely. */
+struct pledge_gauge {
+	int64_t started_raw_ns; /* of that node */
+	struct exchange_sample last;
+	struct rate_gauge rate;
+};
+
 /* All zero, and then pledge_restart(). */
 struct pledges {
 	int64_t started_raw_ns;
@@ -37,6 +46,7 @@ struct pledges {
 	struct pledge own[PLEDGE_KEPT];
 	uint32_t newest;
 	struct pledge heard[TIMESYNC_PEERS_MAX];
+	struct pledge_gauge gauges[TIMESYNC_PEERS_MAX];
 };
 
 /* Call it at the start, and after each disruption of the raw clock. */

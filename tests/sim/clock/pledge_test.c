@@ -310,6 +310,20 @@ static void elections_and_one_bad_node_cost_nothing(void **state)
 	sim_free(world.sim);
 }
 
+static void restarts_in_turn_stay_narrow(void **state)
+{
+	(void)state;
+	begin("idle", 3, 0);
+	run_for(25);
+	for (uint32_t i = 1; i < 3; i++) {
+		sim_stop(world.sim, i);
+		start_daemon(i);
+		run_for(3);
+		expect_narrow_for(12);
+	}
+	sim_free(world.sim);
+}
+
 static void restarts_in_turn_keep_the_order(void **state)
 {
 	(void)state;
@@ -478,6 +492,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_lan_with_public_servers_is_within_1_ms),
 		cmocka_unit_test(elections_and_one_bad_node_cost_nothing),
+		cmocka_unit_test(restarts_in_turn_stay_narrow),
 		cmocka_unit_test(restarts_in_turn_keep_the_order),
 		cmocka_unit_test(a_stale_segment_stays_in_order),
 		cmocka_unit_test(a_heard_pledge_covers_the_told_one),
