@@ -13,6 +13,8 @@ void daemon_settings(struct timesync_config *settings,
 	settings->self = self->id;
 	settings->peer_count = 0;
 	memset(settings->peer_gap_ns, 0, sizeof(settings->peer_gap_ns));
+	memset(settings->peer_poll_ns, 0, sizeof(settings->peer_poll_ns));
+	memset(settings->peer_public, 0, sizeof(settings->peer_public));
 	for (uint32_t i = 0; i < config->node_count; i++)
 		if (config->nodes[i].id != self->id)
 			settings->peers[settings->peer_count++] =

@@ -88,6 +88,7 @@ struct config_server {
 	char address[HOST_BYTES]; /* see host_canonical() */
 	uint16_t port;		       /* 123, or 4460 for NTS, if not given */
 	bool numeric, pool, nts;
+	int64_t poll_ns; /* between two requests; 0: automatic */
 };
 
 /* servers = "192.0.2.1 [2001:db8::1]:123 pool://pool.example nts://a.example" */

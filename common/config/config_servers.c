@@ -1,9 +1,13 @@
-/* Words of time_sync.servers: a scheme, a host and a port. */
+/* Words of time_sync.servers: a scheme, a host, a port and options. */
 #include "common/config/config_servers.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "common/value.h"
+
+#define SEPARATORS " ,\t\r"
+#define POLL	   "poll="
 #define NTP_PORT   123
 #define NTSKE_PORT 4460
 
@@ -30,14 +34,50 @@ static char *take_scheme(char *word, struct config_server *server)
 	return word;
 }
 
-/* Returns the fault; NULL: none. */
+static bool is_option(const char *text)
+{
+	return text[strcspn(text, SEPARATORS "=")] == '=';
+}
+
+const char *config_servers_next_word(char **rest)
+{
+	char *word = *rest + strspn(*rest, SEPARATORS);
+	char *end = word + strcspn(word, SEPARATORS);
+
+	while (*end == ',' && is_option(end + 1))
+		end += 1 + strcspn(end + 1, SEPARATORS);
+	*rest = end + (*end != '\0');
+	*end = '\0';
+	return end > word ? word : NULL;
+}
+
+/* The next two functions return the fault; NULL: none. */
+static const char *parse_option(const char *text, struct config_server *server)
+{
+	if (strncmp(text, POLL, strlen(POLL)) != 0)
+		return "the only option is poll=";
+	if (server->poll_ns != 0)
+		return "poll is given twice";
+	if (!value_duration(text + strlen(POLL), CONFIG_POLL_LEAST_NS,
+			    CONFIG_POLL_MOST_NS, &server->poll_ns))
+		return "poll must be a duration from 2s to 1024s";
+	if (server->pool && server->poll_ns < CONFIG_POLL_POOL_LEAST_NS)
+		return "poll must be 64s or more for a pool; list your own "
+		       "servers one by one";
+	return NULL;
+}
+
 static const char *parse_server(const char *word, struct config_server *server)
 {
 	char copy[CONFIG_PATH_MAX];
+	char *rest = copy;
 	const char *host, *fault;
 
+	if (is_option(word))
+		return "an option follows its server after a comma, without a "
+		       "space: HOST,poll=16s";
 	snprintf(copy, sizeof(copy), "%s", word);
-	host = take_scheme(copy, server);
+	host = take_scheme(strsep(&rest, ","), server);
 	if (strstr(host, "://") != NULL)
 		return "may begin with nts://, pool:// or nts-pool://";
 	server->port = default_port(server);
@@ -47,7 +87,9 @@ static const char *parse_server(const char *word, struct config_server *server)
 	server->numeric = host_is_numeric(server->address);
 	if (server->pool && server->numeric)
 		return "a pool needs a name, not an address";
-	return NULL;
+	while (rest != NULL && fault == NULL)
+		fault = parse_option(strsep(&rest, ","), server);
+	return fault;
 }
 
 /* Returns the length that all of it needs. The port of a plain address is
@@ -61,7 +103,7 @@ static size_t print_servers(const struct config_servers *servers, char *text,
 	for (uint32_t i = 0; i < servers->count && used < size; i++) {
 		const struct config_server *server = &servers->list[i];
 		bool six = strchr(server->address, ':') != NULL;
-		char port[8] = "";
+		char port[8] = "", poll[VALUE_TEXT_BYTES];
 
 		if (server->port != default_port(server) ||
 		    (server->numeric && !server->nts))
@@ -70,6 +112,10 @@ static size_t print_servers(const struct config_servers *servers, char *text,
 			text + used, size - used, "%s%s%s%s%s%s",
 			i > 0 ? " " : "", schemes[server->nts][server->pool],
 			six ? "[" : "", server->address, six ? "]" : "", port);
+		if (server->poll_ns != 0 && used < size)
+			used += (size_t)snprintf(
+				text + used, size - used, "," POLL "%s",
+				value_format_duration(server->poll_ns, poll));
 	}
 	return used;
 }
@@ -104,7 +150,7 @@ bool config_servers_parse(const char *text, struct config_servers *place,
 
 	if (snprintf(copy, sizeof(copy), "%s", text) >= (int)sizeof(copy))
 		return refuse(reason, "", "too long");
-	while ((word = strtok_r(rest, " ,\t", &rest)) != NULL) {
+	while ((word = config_servers_next_word(&rest)) != NULL) {
 		struct config_server *server;
 		const char *fault;
 

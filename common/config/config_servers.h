@@ -4,6 +4,8 @@
  *	pool://NAME[:PORT]	up to four servers of that name
  *	nts://HOST[:PORT]	an NTS server; PORT is that of key establishment
  *	nts-pool://NAME[:PORT]
+ *
+ * Each may end with ,poll=DURATION.
  */
 #ifndef RAFTFS_COMMON_CONFIG_CONFIG_SERVERS_H
 #define RAFTFS_COMMON_CONFIG_CONFIG_SERVERS_H
@@ -11,9 +13,18 @@
 #include <stdbool.h>
 
 #include "common/config/config.h"
+#include "common/units.h"
 
 #define CONFIG_SERVERS_REASON_BYTES 160
 #define CONFIG_SERVERS_TEXT_BYTES   (CONFIG_PATH_MAX + 2)
+
+#define CONFIG_POLL_LEAST_NS	  (2 * NS_PER_SEC)
+#define CONFIG_POLL_POOL_LEAST_NS (64 * NS_PER_SEC)
+#define CONFIG_POLL_MOST_NS	  (1024 * NS_PER_SEC)
+
+/* Cuts the next server with its options from *rest, as strtok_r() does. Blanks
+ * and commas separate servers. NULL: no server is left. */
+const char *config_servers_next_word(char **rest);
 
 /* As option_parse() and option_format(). */
 bool config_servers_parse(const char *text, struct config_servers *place,

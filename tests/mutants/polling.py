@@ -21,6 +21,7 @@ MUTANTS = {
     'polling-incumbent': (POLLING, '!awaits_nodes(t, raw_ns)', '(!awaits_nodes(t, raw_ns) || true)'),
     'polling-back-off': (POLLING, 'server->silent_count++;', 'server->silent_count = 0;'),
     'polling-kiss': (POLLING, 'if (new_ns > old_ns)', 'if (new_ns > 99 * old_ns)'),
+    'polling-configured': (POLLING, 'if (poll_ns > 0)', 'if (poll_ns < 0)'),
     'polling-restart': ('timesyncd/core/state.c', '< POLLING_RESTART_GAP_NS',
                         '< POLLING_RESTART_GAP_NS / 3600'),
 }

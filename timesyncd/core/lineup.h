@@ -53,6 +53,7 @@ struct lineup_name {
 	char host[LINEUP_HOST_BYTES];
 	uint16_t port; /* of NTP, or of key establishment */
 	bool numeric, pool, nts;
+	int64_t poll_ns; /* 0: automatic; a change keeps the seats */
 };
 
 struct lineup_endpoint {

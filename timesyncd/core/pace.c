@@ -95,6 +95,8 @@ int64_t pace_interval_ns(const struct timesync *t, const struct peer *peer)
 
 	if (refclock_is_id(peer->id))
 		return MIN(PACE_REFCLOCK_NS, t->config.sync_interval_ns);
+	if (t->config.peer_poll_ns[peer - t->peers] > 0)
+		return t->config.peer_poll_ns[peer - t->peers];
 	/* A far master does not slow down the requests to a near reference. */
 	if (t->config.peer_gap_ns[peer - t->peers] > 0 && peer->claim.valid)
 		return schedule_steady_ns(

@@ -225,12 +225,20 @@ static int64_t start_wait_ns(const struct peer *peer, int64_t gap_ns)
 		       POLLING_LEAST_NS);
 }
 
+int64_t polling_interval_ns(const struct timesync *t, const struct peer *peer)
+{
+	int64_t poll_ns = t->config.peer_poll_ns[peer - t->peers];
+
+	return poll_ns > 0 ? poll_ns : t->polling.interval_ns;
+}
+
 int64_t polling_due_ns(const struct timesync *t, uint32_t index)
 {
 	const struct polling *polling = &t->polling;
 	const struct peer *peer = &t->peers[index];
 	const struct polling_server *server = &peer->polling;
 	int64_t gap_ns = t->config.peer_gap_ns[index];
+	int64_t poll_ns = t->config.peer_poll_ns[index];
 	int64_t sent_ns = peer->schedule.sent_ns;
 	int64_t least_ns =
 		MAX(MAX(gap_ns, server->kissed_ns), POLLING_LEAST_NS);
@@ -249,7 +257,11 @@ int64_t polling_due_ns(const struct timesync *t, uint32_t index)
 						       POLLING_MOST_NS));
 	if (peer->misses > 0 || server->urgent)
 		return sent_ns + least_ns;
-	if (sent_ns >= round_ns)
+	/* Servers with one interval are asked together, also after a retry. */
+	if (poll_ns > 0)
+		round_ns = sent_ns + poll_ns -
+			   MAX(sent_ns - polling->since_ns, 0) % poll_ns;
+	else if (sent_ns >= round_ns)
 		round_ns += polling->interval_ns;
 	return MAX(round_ns, sent_ns + least_ns);
 }
@@ -272,8 +284,9 @@ void polling_gap_changed(const struct timesync *t, struct peer *peer,
 			 int64_t old_ns, int64_t new_ns)
 {
 	struct polling_server *server = &peer->polling;
-	int64_t was_ns = MAX(MAX(server->kissed_ns, t->polling.interval_ns),
-			     POLLING_LEAST_NS);
+	int64_t was_ns =
+		MAX(MAX(server->kissed_ns, polling_interval_ns(t, peer)),
+		    POLLING_LEAST_NS);
 
 	if (new_ns > old_ns) {
 		server->kissed_ns = MIN(2 * was_ns, 2 * POLLING_MOST_NS);

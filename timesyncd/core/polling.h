@@ -13,6 +13,7 @@
  *    A server gets a new start at most once an hour.
  *  - Then rounds are 64 to 1024 s apart: as far as the wander of our clock and
  *    the noise of the path allow, and no further than a configured interval.
+ *  - A server with peer_poll_ns has rounds of its own, exactly so far apart.
  *  - A silent server gets two retries after 64 s, then ever fewer.
  *  - A kiss of death RATE doubles the interval, and ends the start.
  *
@@ -77,6 +78,9 @@ bool polling_warned_by(struct timesync *t, uint32_t id, int64_t raw_ns);
 /* The raw instant of the next request to the public server at that index;
  * INT64_MAX while this node does not ask. */
 int64_t polling_due_ns(const struct timesync *t, uint32_t index);
+
+/* The interval between the rounds of that server. */
+int64_t polling_interval_ns(const struct timesync *t, const struct peer *peer);
 
 void polling_sent(struct peer *peer);
 

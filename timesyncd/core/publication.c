@@ -322,7 +322,7 @@ static void calm_line(struct timesync *t, const struct peer *guide)
 {
 	const struct ensemble_member *member = &guide->filter.member;
 	int64_t interval_ns =
-		MIN(t->polling.interval_ns,
+		MIN(polling_interval_ns(t, guide),
 		    (member->at_ns - member->points[0].at_ns) / 8);
 	double sigma_ns =
 		ensemble_sigma_at_ns(member, member->at_ns + interval_ns);

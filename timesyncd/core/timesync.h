@@ -176,8 +176,10 @@ struct timesync_config {
 	/* Shortest time between two requests to peers[i]: not 0 for a reference
 	 * outside the cluster, which is asked whatever max_peers says. */
 	int64_t peer_gap_ns[TIMESYNC_PEERS_MAX];
-	/* The reference is somebody else's server: one node asks it for all,
-	 * every 64 s or less often (core/polling.h). */
+	/* The configured interval of a server; 0: automatic. */
+	int64_t peer_poll_ns[TIMESYNC_PEERS_MAX];
+	/* The reference counts as somebody else's server: one node asks it for
+	 * all, every 64 s or less often (core/polling.h). */
 	bool peer_public[TIMESYNC_PEERS_MAX];
 	int64_t public_interval_ns; /* their slow end; 0: the usual one */
 	uint64_t seed;

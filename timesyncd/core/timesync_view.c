@@ -29,8 +29,11 @@ int64_t timesync_poll_ns(const struct timesync *timesync)
 {
 	for (uint32_t i = 0; i < timesync->peer_count; i++)
 		if (timesync->peers[i].id == timesync->pace.master &&
-		    timesync->config.peer_public[i] && timesync->polling.asking)
-			return timesync->polling.interval_ns;
+		    (timesync->config.peer_public[i]
+			     ? timesync->polling.asking
+			     : timesync->config.peer_poll_ns[i] > 0))
+			return polling_interval_ns(timesync,
+						   &timesync->peers[i]);
 	return timesync->steady_ns;
 }
 

@@ -2,6 +2,7 @@
 #include "timesyncd/core/upstream.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "timesyncd/core/exchange.h"
 #include "timesyncd/core/reference.h"
@@ -33,11 +34,14 @@ static void speed_up(struct upstream *upstream)
 		return;
 	upstream->good_count = 0;
 	upstream->gap_ns /= 2;
+	if (upstream->gap_ns <= MAX(upstream->poll_ns, REFERENCE_SERVER_GAP_NS))
+		upstream->gap_ns = REFERENCE_SERVER_GAP_NS;
 }
 
 static void slow_down(struct upstream *upstream, const struct ntp_packet *kiss)
 {
-	upstream->gap_ns = ntp_slower_gap_ns(kiss, upstream->gap_ns);
+	upstream->gap_ns = ntp_slower_gap_ns(
+		kiss, MAX(upstream->gap_ns, upstream->poll_ns));
 	upstream->good_count = 0;
 	if (upstream->good_needed < GOOD_NEEDED_MOST)
 		upstream->good_needed *= 2;

@@ -18,6 +18,7 @@
 #define UPSTREAM_PATIENCE_NS (4 * NS_PER_SEC)
 
 struct upstream {
+	int64_t poll_ns;     /* configured, or 0; a RATE slows down from it */
 	int64_t gap_ns;	     /* least time between two requests */
 	uint32_t good_count; /* answers since the gap changed */
 	uint32_t good_needed;

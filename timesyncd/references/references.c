@@ -16,6 +16,7 @@
 #include "common/check.h"
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/config/config_servers.h"
 #include "common/config/ports.h"
 #include "common/units.h"
 #include "proto/address.h"
@@ -71,6 +72,9 @@ struct references {
 
 _Static_assert(sizeof(((struct udp_datagram *)NULL)->data) >= NTS_PACKET_BYTES,
 	       "an answer is as long as its request");
+_Static_assert(CONFIG_POLL_LEAST_NS == REFERENCE_SERVER_GAP_NS, "no shorter gap");
+_Static_assert(CONFIG_POLL_POOL_LEAST_NS == POLLING_LEAST_NS, "pools are public");
+_Static_assert(CONFIG_POLL_MOST_NS == POLLING_MOST_NS, "answers count so long");
 
 static const struct lineup_name *name_of(const struct server *server)
 {
@@ -464,8 +468,10 @@ void references_settings(const struct references *references,
 {
 	/* References come last. */
 	while (settings->peer_count > 0 &&
-	       reference_is_id(settings->peers[settings->peer_count - 1]))
+	       reference_is_id(settings->peers[settings->peer_count - 1])) {
 		settings->peer_public[--settings->peer_count] = false;
+		settings->peer_poll_ns[settings->peer_count] = 0;
+	}
 	for (uint32_t i = 0; i < LINEUP_SEATS; i++) {
 		const struct server *server = &references->servers[i];
 		uint32_t at = settings->peer_count;
@@ -477,6 +483,7 @@ void references_settings(const struct references *references,
 		settings->peers[at] = server->id;
 		settings->peer_drift_ppb[at] = references->rate_ppb;
 		settings->peer_public[at] = server->is_public;
+		settings->peer_poll_ns[at] = server->upstream.poll_ns;
 		settings->peer_gap_ns[at] = server->seat != NULL ?
 						    server->upstream.gap_ns :
 						    REFERENCE_SYSTEM_GAP_NS;
@@ -574,7 +581,9 @@ static bool is_public(const struct server *server)
 	uint8_t address[16];
 
 	if (lineup_obstacle(server->references->lineup, server->seat) != NULL)
-		return false;
+		return server->is_public;
+	if (name_of(server)->poll_ns != 0)
+		return name_of(server)->poll_ns >= POLLING_LEAST_NS;
 	if (name_of(server)->pool)
 		return true;
 	if (inet_pton(AF_INET, text, address) == 1)
@@ -603,8 +612,12 @@ static bool follow_seats(struct references *references)
 			ev_timer_again(references->loop, &server->timeout);
 			ask_server(server);
 		}
-		if (id != 0 && !server->is_public && is_public(server))
-			changed = server->is_public = true;
+		if (id == 0)
+			continue;
+		changed |= server->is_public != is_public(server) ||
+			   server->upstream.poll_ns != name_of(server)->poll_ns;
+		server->is_public = is_public(server);
+		server->upstream.poll_ns = name_of(server)->poll_ns;
 	}
 	return changed;
 }

@@ -94,7 +94,7 @@ void server_files_append(const char *words, struct config_servers *servers)
 	const char *word;
 
 	snprintf(copy, sizeof(copy), "%s", words);
-	while ((word = strtok_r(rest, " ,\t\r", &rest)) != NULL) {
+	while ((word = config_servers_next_word(&rest)) != NULL) {
 		if (!config_servers_parse(word, &one, reason)) {
 			log_warn("time_sync.servers_dir: %s; ignored", reason);
 		} else if (one.list[0].nts) {

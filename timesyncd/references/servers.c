@@ -177,7 +177,8 @@ void servers_configure(struct servers *servers)
 		names[i] = (struct lineup_name){.port = server->port,
 						.numeric = server->numeric,
 						.pool = server->pool,
-						.nts = server->nts};
+						.nts = server->nts,
+						.poll_ns = server->poll_ns};
 		memcpy(names[i].host, server->address, sizeof(names[i].host));
 	}
 	servers->lineup.min_seats = config->time_sync.min_peers_set

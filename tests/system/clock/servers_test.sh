@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A single host's servers: min_peers, max_peers and max_rtt, servers from DHCP, and the
+# A single host's servers: min_peers, max_peers, max_rtt and poll=, servers from DHCP, and the
 # addresses from which it answers. tests/real/hosts has the real DHCP clients.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
@@ -23,6 +23,8 @@ answers() { # at, from
 world 1
 in_node 1 ip address add fd00::1/128 dev lo nodad
 in_node 1 ip address add fd00::2/128 dev lo nodad
+in_node 1 ip address add 192.0.2.1/32 dev lo
+serve_time 192.0.2.1
 for n in 1 2 3; do serve_time 127.0.1.$n; done
 echo '{"hold": 0.05}' >"$W/slow.json"
 nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.1.5 123 "$W/slow.json" &
@@ -64,6 +66,14 @@ ok "servers come and go with their leases, and wrong words are ignored" $?
 rm -r "$W/dhcp"
 wait_until 10 shows 5 sources 'names no server' && wait_until 10 is_unsynced 5
 ok "without the last lease the host is not SYNCED" $?
+
+polls() { # seconds
+	echo "NTP=192.0.2.1,poll=$1" >"$W/dhcp/own.servers"
+	wait_until 20 shows 5 tracking "poll +every $1\\b"
+}
+mkdir "$W/dhcp"
+polls 7 && polls 100 && polls 9
+ok "poll= sets the interval of a server at a public address, and may change" $?
 
 wait_until 20 is_synced 3
 ok "the third server satisfies min_peers" $?

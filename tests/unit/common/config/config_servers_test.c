@@ -20,6 +20,8 @@ static void each_kind_reads_back(void **state)
 		 "\"192.0.2.1:123 [2001:db8::1]:123\""},
 		{"Ntp.Example.:123 nts:4460", "\"ntp.example. nts:4460\""},
 		{"pool://0.pool.example:99", "\"pool://0.pool.example:99\""},
+		{"a,poll=16,b, [::1]:5,poll=2min,,pool://c,poll=64s",
+		 "\"a,poll=16s b [::1]:5,poll=120s pool://c,poll=64s\""},
 		{"nts://a.example:4460 nts://[::1]:123 nts-pool://b",
 		 "\"nts://a.example nts://[::1]:123 nts-pool://b\""},
 	};
@@ -52,6 +54,13 @@ static void a_wrong_word_is_named(void **state)
 		{"ntp://a", "may begin with nts://"},
 		{"a:65536", "the port must be"},
 		{"pool://192.0.2.1", "a pool needs a name"},
+		{"a b,poll=1s", "b,poll=1s: poll must be a duration from 2s"},
+		{"a,poll=1025", "to 1024s"},
+		{"a,poll=", "poll must be a duration"},
+		{"a,poll=4,poll=8", "given twice"},
+		{"a,minpoll=4", "the only option is poll="},
+		{"a, poll=4", "without a space"},
+		{"pool://a,poll=63s", "64s or more for a pool"},
 		{"a b c d e f g h i", "more than eight"},
 		{"nts://a nts://A:4460", "listed twice"},
 	};

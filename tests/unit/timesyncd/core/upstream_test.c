@@ -36,6 +36,19 @@ static void the_gap_comes_down_again_after_one_kiss(void **state)
 	assert_int_equal(upstream.gap_ns, REFERENCE_SERVER_GAP_NS);
 }
 
+static void a_kiss_doubles_a_configured_interval(void **state)
+{
+	struct upstream upstream;
+
+	(void)state;
+	upstream_init(&upstream);
+	upstream.poll_ns = 32 * NS_PER_SEC;
+	upstream_note(&upstream, NTP_TOO_OFTEN, &sixteen_s);
+	assert_int_equal(upstream.gap_ns, 64 * NS_PER_SEC);
+	assert_int_equal(answers_until_faster(&upstream), 4);
+	assert_int_equal(upstream.gap_ns, REFERENCE_SERVER_GAP_NS);
+}
+
 static void a_fixed_limit_is_tried_ever_more_rarely(void **state)
 {
 	struct upstream upstream;
@@ -110,6 +123,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_server_that_leaves_1970_gets_a_new_base),
 		cmocka_unit_test(the_gap_comes_down_again_after_one_kiss),
+		cmocka_unit_test(a_kiss_doubles_a_configured_interval),
 		cmocka_unit_test(a_fixed_limit_is_tried_ever_more_rarely),
 		cmocka_unit_test(each_reason_is_news_once_and_shown_each_time),
 		cmocka_unit_test(a_denial_lasts),

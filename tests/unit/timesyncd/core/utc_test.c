@@ -784,6 +784,30 @@ static void a_round_of_public_servers_barely_changes_the_rate(void **state)
 	}
 }
 
+static void poll_sets_the_interval_until_a_kiss(void **state)
+{
+	static const int64_t polls_ns[] = {2 * S, 30 * S, 200 * S};
+	struct node *node = &w.nodes[0];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(polls_ns) / sizeof(*polls_ns); i++) {
+		const int64_t poll_ns = polls_ns[i];
+
+		plan(1, 1);
+		w.public = poll_ns >= POLLING_LEAST_NS;
+		begin();
+		node->config.peer_poll_ns[0] = poll_ns;
+		timesync_configure(node->core, &node->config);
+		run(100 * S);
+		assert_in_range(requests_in(10 * poll_ns), 9, 11);
+		assert_int_equal(timesync_poll_ns(node->core), poll_ns);
+		node->config.peer_gap_ns[0] *= w.public ? 2 : poll_ns / S;
+		timesync_configure(node->core, &node->config);
+		assert_in_range(requests_in(10 * poll_ns), 4, 5);
+		assert_int_equal(w.wrong + w.unsynced, 0);
+	}
+}
+
 static void a_surprise_brings_the_next_round_forward(void **state)
 {
 	(void)state;
@@ -1049,6 +1073,7 @@ int main(void)
 		cmocka_unit_test(sync_interval_applies_within_the_rate_limit),
 		cmocka_unit_test(
 			a_round_of_public_servers_barely_changes_the_rate),
+		cmocka_unit_test(poll_sets_the_interval_until_a_kiss),
 		cmocka_unit_test(a_surprise_brings_the_next_round_forward),
 		cmocka_unit_test(a_kiss_slows_requests_down_and_ends_the_start),
 		cmocka_unit_test(
