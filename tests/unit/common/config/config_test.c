@@ -957,7 +957,7 @@ static void the_sample_shows_the_defaults(void **state)
 	plain.time_sync.sync_interval_set = true;
 	plain.time_sync.min_peers_set = plain.time_sync.max_peers_set = true;
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 96);
+	assert_int_equal(count, 98);
 }
 
 static void a_missing_file_is_an_io_error(void **state)
