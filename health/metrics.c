@@ -357,7 +357,7 @@ static void print_host_offset(FILE *out, const struct collect_node *nodes,
 		const DistributedFs__TimesyncStatus *clock =
 			collect_clock(&nodes[i]);
 
-		/* Up to 0.17.0, only a daemon that steers tells the offset. */
+		/* Before 0.17.0, only a daemon that steers tells the offset. */
 		if (clock == NULL || clock->cluster_ns == 0 ||
 		    (!clock->steers && clock->host_offset_ns == 0))
 			continue;

@@ -40,8 +40,7 @@ static int64_t wall_at(const struct pledge *p, int64_t raw_ns)
 	return line_ns(p->wall_offset_ns, p->rate.high_ppb, p->asof_ns, raw_ns);
 }
 
-/* -- majorities --------------------------------------------------------------
- */
+/* -- majorities ------------------------------------------------------------ */
 
 static uint32_t majority(const struct timesync *timeline)
 {
@@ -125,8 +124,7 @@ struct timesync_clock pledge_clock(const struct pledges *pledges,
 	};
 }
 
-/* -- this node's pledges
- * ------------------------------------------------------- */
+/* -- this node's pledges --------------------------------------------------- */
 
 static int64_t floor_at(const struct pledges *pledges, int64_t raw_ns)
 {
@@ -217,8 +215,7 @@ void pledge_renew(struct pledges *pledges, const struct timesync *timeline,
 	pledges->newest = slot;
 }
 
-/* -- exchanges
- * ----------------------------------------------------------------- */
+/* -- exchanges ------------------------------------------------------------- */
 
 /* The image has these as i64, and then the two rates as i32; little-endian. */
 enum {

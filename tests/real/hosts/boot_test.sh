@@ -32,7 +32,7 @@ run_block '# on n1
 	raftfs client add build7 /ci
 	# on build7
 	raftfs join 192.0.2.1 TOKEN
-	systemctl enable raftfs-follower raftfs-time-wait'
+	systemctl enable raftfs-follower raftfs-time-wait raftfs-metrics'
 on 4 '! test -e /usr/sbin/umount.fuse'
 ok "the package has no helper for other FUSE file systems" $?
 
@@ -76,6 +76,9 @@ wait_until 5 on 1 'test -e /mnt/ci/careful'
 ok "with the address, the client mounts, and starts the service that needs the mount" $?
 wait_until 5 on 4 'raftfs clock wait --timeout 2s' >/dev/null 2>&1
 ok "the client follows the clock" $?
+has_metrics() { in_node 4 curl -fsS -m 20 --noproxy '*' http://127.0.0.1:7103/metrics | grep ^raftfs_clock_host_offset; }
+wait_until 5 has_metrics
+ok "and serves the metrics of its clock" $?
 wait_until 3 is_healthy 1 >/dev/null && wait_until 3 eval '! says_absent'
 ok "the node is healthy" $?
 wait_until 3 guard_has_ended && is_bare && on 4 "umount $M; rmdir $M"
