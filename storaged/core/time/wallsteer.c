@@ -57,11 +57,12 @@ static bool has_own(const struct wallsteer_round *round)
 }
 
 /* The leader's own reading of UTC has no round trip in it. It stands for the
- * majority, unless that contradicts it. */
+ * majority, unless that contradicts it, or is itself divided. */
 static struct interval narrow(const struct wallsteer_round *round,
 			      struct interval most)
 {
-	if (!has_own(round))
+	if (!has_own(round) ||
+	    most.high_ns > most.low_ns + 2 * round->own_bound_ns + NS_PER_SEC)
 		return most;
 	const struct interval both = interval_intersect(
 		most,

@@ -239,6 +239,23 @@ static void a_leader_with_a_wrong_utc_moves_nothing(void **state)
 	assert_int_equal(run.orders, 0);
 }
 
+static void nor_does_it_when_only_one_other_node_votes(void **state)
+{
+	const struct wallvote votes[] = {{.shift = {DAY_NS, DAY_NS}},
+					 {.shift = {0, 0}}};
+	struct run run = new_run(0, true);
+	struct filetime_order order;
+
+	(void)state;
+	run.rules.votes = votes;
+	run.rules.count = 2;
+	run.rules.ts_ns = START_NS;
+	run.rules.own = votes[0].shift;
+	run.rules.own_bound_ns = NS_PER_MS;
+	assert_false(wallsteer_decide(&run.steer, &run.rules, run.time,
+				      START_NS, &order));
+}
+
 static void a_new_leader_keeps_the_rate_without_votes(void **state)
 {
 	const struct shiftline line = {.serial = 1,
@@ -271,6 +288,7 @@ int main(void)
 		cmocka_unit_test(any_oscillator_follows_the_wall_clocks),
 		cmocka_unit_test(a_pause_or_a_step_back_of_utc_is_soon_made_up),
 		cmocka_unit_test(a_leader_with_a_wrong_utc_moves_nothing),
+		cmocka_unit_test(nor_does_it_when_only_one_other_node_votes),
 		cmocka_unit_test(a_new_leader_keeps_the_rate_without_votes),
 		cmocka_unit_test(clocks_that_were_set_tell_no_rate),
 		cmocka_unit_test(
