@@ -161,19 +161,20 @@ static void fill_clock(DistributedFs__TimesyncStatus *status,
 	status->cluster_ns = now.low_ns + (now.high_ns - now.low_ns) / 2;
 }
 
-/* After fill_clock(), and with the rows of the references. */
+/* After fill_clock(), and with the rows of the references. The fields describe
+ * cluster time, so a fall-back is UNSYNCED even beside a wide bound to UTC. */
 static void fill_utc(DistributedFs__TimesyncStatus *status,
 		     const struct daemon *daemon, int64_t raw_ns)
 {
 	const struct timesync_clock *utc = shown_utc_clock(&daemon->shown);
+	const bool is_shown = !shown_lacks_utc(&daemon->shown);
 
 	if (daemon->layers.utc == NULL && utc->epoch != REFERENCE_EPOCH)
 		return;
-	status->utc_quality = quality_at(utc, raw_ns);
+	status->utc_quality = is_shown ? quality_at(utc, raw_ns) : "UNSYNCED";
 	status->utc_why = (char *)timesync_why(daemon->timesync);
-	status->utc_bound_ns = interval_is_empty(timesync_clock_at(utc, raw_ns))
-				       ? -1
-				       : status->bound_ns;
+	status->utc_bound_ns =
+		is_shown && status->cluster_ns != 0 ? status->bound_ns : -1;
 	for (size_t i = 0; i < status->n_peers; i++)
 		status->utc_sources +=
 			reference_is_id(status->peers[i]->node) &&
