@@ -10,7 +10,6 @@
 /* Strata of a timeline that nobody outside stands for: a cluster's carrier is
  * what chronyd calls a local reference, which only orphans follow. */
 #define STRATUM_LOCAL 9
-#define REFID_LOCAL   0x7f7f0101u /* 127.127.1.1 */
 
 static uint8_t stratum_below(uint32_t stratum)
 {
@@ -81,7 +80,7 @@ void identity_fill(const struct daemon *daemon, struct ntp_identity *identity)
 {
 	*identity = (struct ntp_identity){
 		.stratum = NTP_STRATUM_MAX,
-		.refid = REFID_LOCAL,
+		.refid = NTP_REFID_LOCAL,
 		.precision = (int8_t)ceil(
 			log2((double)daemon->settings.precision_ns / 1e9)),
 	};

@@ -29,7 +29,7 @@ BY_POLICIES = {
     'policy-narrow-orphan': (AIM, 'utc.bound_ns = MAX(utc.bound_ns, ORPHAN_DISTANCE_NS);',
                              'utc.bound_ns = ORPHAN_DISTANCE_NS;'),
     'policy-serve-refused': (AIM, '&& server->refuses', '&& false'),
-    'policy-stand-in-taken': ('timesyncd/core/ntp.c', 'answer->refid == REFID_STAND_IN', 'false'),
+    'policy-stand-in-taken': ('timesyncd/core/ntp.c', 'answer->refid == NTP_REFID_LOCAL', 'false'),
     'policy-foreign-taken': ('timesyncd/core/ntp.c', 'answer->refid == REFID_CLUSTER', 'false'),
     'policy-void': ('timesyncd/core/state.c', '&& t->config.utc_never_void', '&& false'),
     'policy-rtt': ('timesyncd/core/peer.c', 'limits->utc_at_any_rtt &&', 'false &&'),

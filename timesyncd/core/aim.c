@@ -288,10 +288,17 @@ struct timesync_clock aim_served(const struct aim *aim,
 				 const struct fallback *fallback,
 				 const struct aim_server *server)
 {
+	const struct timesync_clock wall = {
+		.quality = TIMESYNC_HOLDOVER,
+		.asof_ns = fallback->shown.asof_ns,
+		.offset_ns = server->wall_offset_ns,
+		.void_after_ns = INT64_MAX,
+	};
 	struct timesync_clock utc = aim->utc;
 
 	if (aim->kind == AIM_UTC && server->refuses)
-		return unsynced;
+		return server->local ? stand_in(aim, &wall, wall.offset_ns)
+				     : unsynced;
 	if (!aim_is_orphan(aim, fallback))
 		return fallback->lost ? utc : fallback->shown;
 	if (server->local)
@@ -300,5 +307,7 @@ struct timesync_clock aim_served(const struct aim *aim,
 						      : &fallback->shown,
 				server->wall_offset_ns);
 	utc.bound_ns = MAX(utc.bound_ns, ORPHAN_DISTANCE_NS);
+	/* A root delay tells it from a stand-in. */
+	utc.part_delay_ns = MAX(utc.part_delay_ns, 1);
 	return utc;
 }

@@ -14,10 +14,8 @@
 	((uint32_t)(a) << 24 | (uint32_t)(b) << 16 | (uint32_t)(c) << 8 | (d))
 /* log2 seconds; a forged kiss cannot silence a server for longer. */
 #define POLL_MAX 10
-/* Reference ids of time that is not UTC. 127.127.1.N is a local clock by
- * convention; chronyd and ntpd use the units 0 to 3. */
-#define REFID_CLUSTER  KISS(127, 127, 1, 10)
-#define REFID_STAND_IN KISS(127, 127, 1, 11)
+/* A cluster without a reference. chronyd and ntpd use the units 0 to 3. */
+#define REFID_CLUSTER KISS(127, 127, 1, 10)
 
 /* -- the wire: big-endian -------------------------------------------------- */
 
@@ -199,7 +197,7 @@ bool ntp_answer(const struct ntp_packet *question,
 	answer->refid = identity->refid;
 	if (clock.epoch != REFERENCE_EPOCH)
 		answer->refid =
-			clock.epoch != 0 ? REFID_CLUSTER : REFID_STAND_IN;
+			clock.epoch != 0 ? REFID_CLUSTER : NTP_REFID_LOCAL;
 	answer->root_delay_ns = 2 * clock.part_delay_ns;
 	answer->root_dispersion_ns =
 		bound_ns - clock.part_delay_ns + identity->dispersion_ns;
@@ -278,6 +276,14 @@ static enum ntp_verdict kiss(const struct ntp_packet *answer)
 	return NTP_KISSED;
 }
 
+/* A local clock that has measured nothing, and admits an error of a second.
+ * Earlier releases serve their fall-back so too. */
+static bool is_stand_in(const struct ntp_packet *answer)
+{
+	return answer->refid == NTP_REFID_LOCAL && answer->root_delay_ns == 0 &&
+	       answer->root_dispersion_ns >= NS_PER_SEC;
+}
+
 /* Rounded up; 4 s stand for more too. */
 static int64_t precision_ns(const struct ntp_packet *answer)
 {
@@ -322,7 +328,7 @@ enum ntp_verdict ntp_take(const struct ntp_packet *answer, uint64_t nonce,
 		return kiss(answer);
 	if (answer->leap == NTP_LEAP_UNKNOWN)
 		return NTP_UNSYNCHRONISED;
-	if (answer->refid == REFID_STAND_IN)
+	if (is_stand_in(answer))
 		return NTP_STAND_IN;
 	if (answer->stratum > NTP_STRATUM_MAX)
 		return NTP_BAD_STRATUM;

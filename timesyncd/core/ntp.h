@@ -17,6 +17,7 @@
 
 #define NTP_BYTES      48u
 #define NTP_STRATUM_MAX 15
+#define NTP_REFID_LOCAL 0x7f7f0101u /* 127.127.1.1 */
 /* The date of this release, 2026-12-27. It decides the era, because the host's
  * clock may show anything. Stamps are right until 68 years after it. */
 #define NTP_RELEASE_S INT64_C(1798329600)

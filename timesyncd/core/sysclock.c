@@ -218,7 +218,7 @@ const char *sysclock_remedy(const struct sysclock *s, const struct aim *aim)
 		       "step_threshold";
 	if (s->too_far)
 		return "that exceeds max_change, so it keeps its rate; if its "
-		       "sources are right, restart the service";
+		       "sources are right, set the clock";
 	return "it is slewed, because step_limit allows no further step before "
 	       "a restart of the service";
 }

@@ -69,7 +69,7 @@ static void check_port(uint32_t i)
 
 	/* The client must refuse a stand-in, or its own bounds miss. */
 	if (answer.leap == NTP_LEAP_UNKNOWN ||
-	    (host->policy.serve_local && host->fallback.lost))
+	    (host->policy.serve_local && answer.refid == NTP_REFID_LOCAL))
 		return;
 	EXPECT(i, llabs(ntp_unix_ns(answer.transmit) - truth_ns(i)) <=
 			  answer.root_delay_ns / 2 + answer.root_dispersion_ns);
