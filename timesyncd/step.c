@@ -195,6 +195,21 @@ static void remember_epoch(struct daemon *daemon)
 		log_warn("continuing without an epoch file");
 }
 
+/* The time near which a mesh keeps its timeline. Readers see each move to
+ * foreign time, so that is for errors of over a second. */
+static struct timesync_clock mesh_goal(const struct daemon *daemon)
+{
+	struct timesync_clock goal = {.quality = TIMESYNC_UNSYNCED};
+
+	if (daemon->shown.aim.foreign) {
+		goal = *timesync_clock(daemon->layers.foreign);
+		goal.bound_ns += SYSCLOCK_WRONG_NS;
+	} else if (daemon->layers.utc != NULL) {
+		goal = *layers_utc(&daemon->layers);
+	}
+	return goal;
+}
+
 /* Every event of the carrier's makes a step, after which it is asked again;
  * each brings it nearer to having nothing to say. */
 void step_poll_mesh(struct daemon *daemon)
@@ -202,13 +217,14 @@ void step_poll_mesh(struct daemon *daemon)
 	struct timesync_peer_view views[TIMESYNC_PEERS_MAX];
 	const struct timesync *timeline = daemon->layers.timeline;
 	uint32_t count = timesync_peers(timeline, views);
+	const struct timesync_clock goal = mesh_goal(daemon);
 	const int64_t raw_ns = clock_raw_ns();
 	struct timesync_event event;
 
 	if (!carrier_step(&daemon->carrier, raw_ns, clock_wall_ns(),
 			  timesync_clock(timeline), views, count, &event) &&
 	    !carrier_follow_utc(&daemon->carrier, raw_ns, clock_wall_ns(),
-				layers_utc(&daemon->layers), &event))
+				&goal, &event))
 		return;
 	remember_epoch(daemon);
 	step_core(daemon, &event);

@@ -324,7 +324,8 @@ bool carrier_follow_utc(struct carrier *c, int64_t raw_ns, int64_t wall_ns,
 	begin_round(c, wall_ns);
 	c->anchor_raw_ns = raw_ns;
 	c->anchor_ts_ns = now.low_ns + (now.high_ns - now.low_ns) / 2;
-	story(&c->story, "begins the timeline anew at UTC, epoch %" PRIu64,
+	story(&c->story,
+	      "begins the timeline anew at its reference, epoch %" PRIu64,
 	      c->epoch);
 	return tell(c, raw_ns, event);
 }

@@ -8,7 +8,7 @@
  * references does not touch the timeline. See "Two layers" in CLOCK.md.
  *
  * A server may be a raftfs cluster that has no reference. Its time is foreign:
- * UTC refuses it, and a third instance follows it for the host's clock alone.
+ * UTC refuses it, and a third instance follows it without giving a bound.
  */
 #ifndef RAFTFS_TIMESYNCD_CORE_LAYERS_H
 #define RAFTFS_TIMESYNCD_CORE_LAYERS_H

@@ -231,6 +231,8 @@ void steer_leave(struct steer *steer)
 static void describe_fault(struct steer *steer, const struct aim *aim,
 			   bool wants_utc, int64_t ahead_ns, int64_t raw_ns)
 {
+	const bool has_aim = aim->proven || aim->foreign;
+
 	steer->fault[0] = '\0';
 	if (!steer->on)
 		SAY_FAULT("%s", steer->refusal);
@@ -242,13 +244,12 @@ static void describe_fault(struct steer *steer, const struct aim *aim,
 		SAY_FAULT("it is %.3f s %s; %s", (double)llabs(ahead_ns) / 1e9,
 			  ahead_ns > 0 ? "ahead" : "behind",
 			  sysclock_remedy(&steer->sysclock, aim));
-	else if (!aim->proven && wants_utc)
+	else if (!has_aim && wants_utc)
 		SAY_FAULT("there is no bound to UTC; it %s",
-			  aim->foreign ? "follows its servers' own time" :
 			  aim->kind == AIM_CLUSTER ?
 				  "follows the cluster's own time" :
 				  "keeps its rate");
-	else if (!aim->proven)
+	else if (!has_aim)
 		SAY_FAULT("cluster time is not synchronised");
 }
 

@@ -34,3 +34,6 @@ wait_until 40 is_with_n1 2 '^0 ' && clock_of 2 wait --host --timeout 120s
 ok "a majority without servers brings its hosts' clocks together" $?
 wait_until 40 is_with_n1 4 '^64 ' && wait_until 10 shows 4 sources 'not UTC' && ! is_synced 4
 ok "its NTP client follows that time, and does not call it UTC" $?
+page_has_date() { clock_of 4 --json | jq -e '.nodes[0].clock.cluster_ns / 1e9 - now < 5000'; }
+wait_until 10 page_has_date && clock_of 4 wait --host --timeout 120s
+ok "the client's page has that date too, and the wait for its clock ends" $?
