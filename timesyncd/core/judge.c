@@ -165,7 +165,7 @@ static const char *why_not_synced(const struct timesync *t, const char *few)
 		       : few;
 }
 
-/* The error that far sources state of themselves, as much as is in the bound. */
+/* The error of far sources and their paths, as much as is in the bound. */
 static int64_t far_ns(const struct timesync *t)
 {
 	bool by_references = state_keeps_utc(t) && t->utc.relay == 0;
@@ -173,11 +173,11 @@ static int64_t far_ns(const struct timesync *t)
 
 	for (uint32_t i = 0; i < t->peer_count; i++) {
 		const struct peer *peer = &t->peers[i];
+		const int64_t path_ns = MAX(peer->coarse_ns, peer->delay_ns);
 
 		if (peer->truechimer &&
 		    (t->config.peer_gap_ns[i] > 0) == by_references)
-			most_ns = MAX(most_ns,
-				      peer->clock.bound_ns + peer->coarse_ns);
+			most_ns = MAX(most_ns, peer->clock.bound_ns + path_ns);
 	}
 	most_ns = MIN(most_ns,
 		      (t->truth.truth.high_ns - t->truth.truth.low_ns) / 2);

@@ -28,7 +28,7 @@ serve_time 192.0.2.1
 for n in 1 2 3; do serve_time 127.0.1.$n; done
 echo '{"hold": 0.05}' >"$W/slow.json"
 nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.1.5 123 "$W/slow.json" &
-echo '{"hold": 1.2}' >"$W/far.json"
+echo '{"hold": 1.7}' >"$W/far.json"
 nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.1.6 123 "$W/far.json" &
 start_single 9 'servers = "127.0.1.6"'
 start_single 2 'servers = "127.0.1.1" min_peers = 2 serve_ntp = 1123'
