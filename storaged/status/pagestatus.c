@@ -2,6 +2,7 @@
 #include "storaged/status/pagestatus.h"
 
 #include "common/os/clock.h"
+#include "common/units.h"
 
 static DistributedFs__RaftStatus raft;
 static DistributedFs__RaftPeer peer[CONFIG_NODES_MAX];
@@ -61,6 +62,16 @@ DistributedFs__RaftStatus *pagestatus_raft(const struct runtime *rt,
 	return &raft;
 }
 
+static void fill_time(const struct runtime *rt, struct interval now)
+{
+	timesync.bound_ns = (now.high_ns - now.low_ns) / 2;
+	timesync.cluster_ns = now.low_ns + timesync.bound_ns;
+	if (rt->config->time_sync.discipline_system_clock &&
+	    !interval_contains(interval_widen(now, NS_PER_SEC),
+			       clock_wall_ns()))
+		timesync.steer_fault = "it is over a second off";
+}
+
 DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 {
 	static const char *const qualities[] = {
@@ -86,7 +97,7 @@ DistributedFs__TimesyncStatus *pagestatus_clock(const struct runtime *rt)
 	timesync.node = (char *)rt->config->self;
 	timesync.quality = (char *)qualities[sample.quality];
 	if (now.low_ns <= now.high_ns)
-		timesync.bound_ns = (now.high_ns - now.low_ns) / 2;
+		fill_time(rt, now);
 	if (wants_utc) {
 		timesync.utc_quality = has_utc ? timesync.quality : "UNSYNCED";
 		timesync.utc_bound_ns = has_utc && !interval_is_empty(now)

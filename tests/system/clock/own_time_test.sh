@@ -7,12 +7,14 @@
 . tests/system/clock/single.sh
 # shellcheck source=tests/system/clock/simulated.sh
 . tests/system/clock/simulated.sh
+# shellcheck source=tests/system/lib/faults.sh
+. tests/system/lib/faults.sh
 
 start_s=([1]=1000 [2]=1000 [3]=1000 [4]=9000)
 is_with_n1() { is_at "$1" "$(kernel 1 show | awk '{ print $1 }')" "$2"; } # N, pattern of the status
 has_own_time() { shows "$1" tracking 'quality +HOLDOVER'; }
 
-extra_conf='time_sync { discipline_system_clock = true serve_ntp = 123 }'
+extra_conf='time_sync { discipline_system_clock = true step_limit = 1 serve_ntp = 123 }'
 world 3
 for n in 1 2 3 4; do prefix[$n]=$(simulated $n); done
 start 1 2 3
@@ -37,3 +39,9 @@ ok "its NTP client follows that time, and does not call it UTC" $?
 page_has_date() { clock_of 4 --json | jq -e '.nodes[0].clock.cluster_ns / 1e9 - now < 5000'; }
 wait_until 10 page_has_date && clock_of 4 wait --host --timeout 120s
 ok "the client's page has that date too, and the wait for its clock ends" $?
+blames_no_clock() { status_says 1 'code: *NODE_' && ! grep 'code: .*CLOCK' "$W/status.1"; }
+wait_until 30 blames_no_clock
+ok "the dead node causes no fault of a clock" $?
+
+kernel 2 step -200000
+expect_fault HOST_CLOCK n2 1
