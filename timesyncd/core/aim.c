@@ -295,6 +295,7 @@ struct timesync_clock aim_served(const struct aim *aim,
 		.void_after_ns = INT64_MAX,
 	};
 	struct timesync_clock utc = aim->utc;
+	const int64_t raw_ns = MAX(utc.asof_ns, aim->line.asof_ns);
 
 	if (aim->kind == AIM_UTC && server->refuses)
 		return server->local ? stand_in(aim, &wall, wall.offset_ns)
@@ -307,6 +308,10 @@ struct timesync_clock aim_served(const struct aim *aim,
 						      : &fallback->shown,
 				server->wall_offset_ns);
 	utc.bound_ns = MAX(utc.bound_ns, ORPHAN_DISTANCE_NS);
+	/* The cluster's time may show that its hosts have refused this UTC. */
+	if (interval_is_empty(interval_intersect(
+		    timesync_clock_at(&utc, raw_ns), aim_at(aim, raw_ns))))
+		return unsynced;
 	/* A root delay tells it from a stand-in. */
 	utc.part_delay_ns = MAX(utc.part_delay_ns, 1);
 	return utc;

@@ -341,6 +341,9 @@ static void a_node_joins_the_fallback_after_a_day_without_a_jump(void **state)
 	run(400 * S);
 	EXPECT(llabs(error_ns() - 2 * S) < MS && w.steps == 0);
 	EXPECT(!w.kernel.synchronised);
+	EXPECT(served(false).bound_ns > 17 * S);
+	lead(3, w.utc_ns - 3600 * S);
+	EXPECT(served(false).quality == TIMESYNC_UNSYNCED);
 }
 
 static void
