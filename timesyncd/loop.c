@@ -145,8 +145,11 @@ static void host_promised(void *ctx, const struct shiftline_promise *promise)
 static uint32_t host_hears(void *ctx)
 {
 	struct daemon *daemon = ctx;
+	const bool is_later = aim_is_behind(&daemon->shown.aim, clock_raw_ns(),
+					    clock_wall_ns());
 
-	return daemon->meshed ? carrier_hears(&daemon->carrier) : 0;
+	return (daemon->meshed ? carrier_hears(&daemon->carrier) : 0) |
+	       (is_later ? TIMESYNC_WALL_LATER : 0);
 }
 
 static void host_asked_by(void *ctx, uint32_t peer, bool unsynced)

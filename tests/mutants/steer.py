@@ -33,6 +33,8 @@ BY_POLICIES = {
     'policy-foreign-taken': ('timesyncd/core/ntp.c', 'answer->refid == REFID_CLUSTER', 'false'),
     'policy-void': ('timesyncd/core/state.c', '&& t->config.utc_never_void', '&& false'),
     'policy-rtt': ('timesyncd/core/peer.c', 'limits->utc_at_any_rtt &&', 'false &&'),
+    'policy-impatient': (SYSCLOCK, 's->raw_ns + SYSCLOCK_PATIENCE_NS', 's->raw_ns'),
+    'policy-no-vote': (AIM, '? AIM_VOTE_WON :', '? AIM_VOTE_OPEN :'),
     'policy-slew': (SYSCLOCK, '(double)s->config.hurry_ppb', 'SYSCLOCK_SLEW_FAST_PPB'),
 }
 

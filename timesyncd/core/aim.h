@@ -22,12 +22,20 @@
 
 enum aim_kind { AIM_NONE, AIM_CLUSTER, AIM_UTC };
 
+/* The vote of the nodes' wall clocks, if that of this host is far later. */
+enum aim_vote {
+	AIM_VOTE_LOST, /* most are not */
+	AIM_VOTE_OPEN, /* neither side has a majority */
+	AIM_VOTE_WON,
+};
+
 /* All zero at first. */
 struct aim {
 	enum aim_kind kind;
 	struct timesync_clock line;
 	bool proven;	     /* the line has a bound, and is no stand-in */
 	bool foreign;	     /* CLUSTER: it is another cluster (layers.h) */
+	enum aim_vote vote;  /* CLUSTER */
 	int64_t rate_ppb;    /* of the line against raw, without its slew */
 	int64_t sigma_ns;    /* its likely error */
 	int64_t measured_ns; /* raw: its newest measurement */
@@ -57,6 +65,10 @@ struct timesync_clock aim_utc(const struct aim *aim, int64_t raw_ns);
 
 /* The middle is the estimate at raw_ns. Empty: there is none. */
 struct interval aim_at(const struct aim *aim, int64_t raw_ns);
+
+/* True: the wall clock is far later than the cluster's time. That time may stem
+ * from a host without a battery, which boots with the date of its shutdown. */
+bool aim_is_behind(const struct aim *aim, int64_t raw_ns, int64_t wall_ns);
 
 /* The shift for the timeline of a single host, so that its fall-back continues
  * the last line of UTC at the learnt rate. False: `line` is unchanged. */

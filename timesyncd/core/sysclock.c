@@ -49,6 +49,18 @@ static int64_t middle_ns(struct interval time)
 	return time.low_ns + (time.high_ns - time.low_ns) / 2;
 }
 
+static bool awaits_voters(const struct sysclock *s, const struct aim *aim)
+{
+	return aim->vote != AIM_VOTE_LOST && s->raw_ns < s->start.patient_ns;
+}
+
+static bool dissents(const struct sysclock *s, const struct aim *aim)
+{
+	return (aim->vote == AIM_VOTE_WON || awaits_voters(s, aim)) &&
+	       aim_is_behind(aim, aim->line.asof_ns,
+			     aim->line.asof_ns + (s->wall_ns - s->raw_ns));
+}
+
 /* The cluster's time follows the wall clocks (storaged/time/wallclocks.c). So
  * they vote at the start, and whenever one begins to differ. */
 static void note_vote(struct sysclock *s, const struct aim *aim,
@@ -57,8 +69,14 @@ static void note_vote(struct sysclock *s, const struct aim *aim,
 	const bool was_wrong = s->wrong;
 
 	s->wrong = llabs(away_ns) > SYSCLOCK_WRONG_NS;
-	if (aim->kind == AIM_CLUSTER &&
-	    (s->start.voted_ns == 0 || (s->wrong && !was_wrong)))
+	if (aim->kind != AIM_CLUSTER)
+		return;
+
+	const bool begins = s->start.voted_ns == 0 || (s->wrong && !was_wrong);
+
+	if (begins)
+		s->start.patient_ns = s->raw_ns + SYSCLOCK_PATIENCE_NS;
+	if (begins || dissents(s, aim))
 		s->start.voted_ns = s->raw_ns + AIM_VOTE_NS;
 }
 
@@ -69,8 +87,14 @@ static const char *doubt_of(const struct sysclock *s, const struct aim *aim)
 		return aim->proven ? NULL :
 				     "it is corrected when the references answer";
 	if (aim->line.asof_ns + aim->line.offset_ns < AIM_TIME_LEAST_NS)
-		return "the cluster's time is before 2024; set the clocks of "
-		       "most nodes";
+		return "the cluster's time is before 2024; set the wrong "
+		       "clocks, and restart all nodes";
+	if (dissents(s, aim) && aim->vote == AIM_VOTE_WON)
+		return "the clocks of most nodes are ahead too; set the wrong "
+		       "clocks, and restart all nodes";
+	if (dissents(s, aim))
+		return "it may be right, so it waits up to 10 min for the "
+		       "clocks of the absent nodes";
 	if (s->raw_ns < s->start.voted_ns)
 		return "it is corrected within 30 s, unless the cluster's time "
 		       "follows it";
@@ -198,6 +222,9 @@ static bool takes_step(struct sysclock *s, const struct aim *aim,
 	const bool steps =
 		llabs(away_ns) > s->config.step_threshold_ns && may_step(s);
 
+	/* The vote may still move the cluster's time. */
+	if (!steps && awaits_voters(s, aim))
+		return false;
 	if (steps || s->start.updates == 0 ||
 	    aim->measured_ns - s->start.updated_ns >= SYSCLOCK_UPDATE_NS) {
 		s->start.updates++;

@@ -15,7 +15,8 @@
  *
  * The rule applies once the aim is certain: UTC while it is measured, and the
  * cluster's time when this clock has had AIM_VOTE_NS to vote on it. Until then,
- * a clock that is SYSCLOCK_WRONG_NS off keeps its rate.
+ * a clock that is SYSCLOCK_WRONG_NS off keeps its rate. A clock that is far
+ * later waits until it has lost the vote, or SYSCLOCK_PATIENCE_NS for voters.
  *
  * The kernel makes an announced leap second at midnight. Cluster time spreads
  * it (leap.h), so the clock keeps its rate until that is over.
@@ -42,6 +43,8 @@
 #define SYSCLOCK_UNKNOWN_US 16000000
 /* Answers come in bursts. Those within this time count as one update. */
 #define SYSCLOCK_UPDATE_NS (8 * NS_PER_SEC)
+/* After a power cut, the last host may take this long to boot. */
+#define SYSCLOCK_PATIENCE_NS (600 * NS_PER_SEC)
 
 struct sysclock_config {
 	int64_t max_slew_ppb;
@@ -68,6 +71,7 @@ struct sysclock {
 		int64_t updated_ns;  /* raw: measurement of the last update */
 		int64_t set_ns;	     /* raw: no older measurement steps it */
 		int64_t voted_ns;    /* raw: the vote ends then; 0: not begun */
+		int64_t patient_ns;  /* raw: or then, if voters are absent */
 		bool had_utc;
 	} start;
 	enum timesync_leap leap; /* that the kernel is to make */

@@ -26,6 +26,9 @@
 /* Other nodes, and references outside the cluster. */
 #define TIMESYNC_PEERS_MAX 20
 
+/* A flag beside the bits of server_hears: see aim_is_behind(). */
+#define TIMESYNC_WALL_LATER (1u << 15)
+
 struct timesync;
 
 /* Same values as enum clock_quality of shm/clockpage.h (asserted there). */
@@ -85,7 +88,7 @@ struct timesync_exchange {
 	struct timesync_clock server_clock;
 	bool foreign; /* that clock is another cluster's own time (layers.h) */
 	uint64_t server_boot; /* changes when its raw clock may have restarted */
-	uint32_t server_hears; /* core/carrier.h; not looked at by the core */
+	uint32_t server_hears; /* core/carrier.h, and TIMESYNC_WALL_LATER */
 	/* The least round trip of TCP to the peer that the kernel saw of late,
 	 * and how long ago it last looked; 0: not known (core/guard.h). */
 	int64_t tcp_rtt_ns;

@@ -179,7 +179,8 @@ static void expect_time(uint32_t i)
 	if (!runs(i) || (i == SITE_CLIENT && site.hosts[0].sysclock.too_far))
 		return;
 	EXPECT(i, host->aim.kind == (site.has_server ? AIM_UTC : AIM_CLUSTER));
-	if (host->policy.steering.step_limit != 0)
+	if (host->policy.steering.step_limit != 0 &&
+	    host->aim.vote != AIM_VOTE_WON)
 		EXPECT(i, llabs(host->wall_ns - truth_ns(0)) < 2 * S);
 }
 
@@ -212,7 +213,7 @@ static void no_policy_gives_a_bound_that_misses(void **state)
 					     : SITE_CLIENT);
 		}
 		site.silent = false;
-		run(250 * S);
+		run(site.has_server ? 250 * S : SYSCLOCK_PATIENCE_NS + 100 * S);
 		for (uint32_t i = 0; i < SITE_HOSTS; i++)
 			expect_time(i);
 		if (site.has_server)
@@ -242,10 +243,29 @@ static void a_jump_beyond_max_change_reaches_no_clock(void **state)
 	}
 }
 
+static void one_old_date_sets_no_majority_back(void **state)
+{
+	(void)state;
+	for (seed = 1; seed <= seeds / 10; seed++) {
+		draw_site();
+		site.node_count = SITE_NODES;
+		site.has_server = false;
+		site_boot(&site, 0, -100 * S - draw(DAY / 2));
+		site_boot(&site, 1, 0);
+		run(draw(SYSCLOCK_PATIENCE_NS - 60 * S));
+		site_boot(&site, 2, 0);
+		run(SYSCLOCK_PATIENCE_NS + 100 * S);
+		for (uint32_t i = 1; i < SITE_NODES; i++)
+			EXPECT(i,
+			       llabs(site.hosts[i].wall_ns - site.utc_ns) < S);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_policy_gives_a_bound_that_misses),
+		cmocka_unit_test(one_old_date_sets_no_majority_back),
 		cmocka_unit_test(a_jump_beyond_max_change_reaches_no_clock),
 	};
 

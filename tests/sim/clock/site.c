@@ -64,6 +64,8 @@ static bool ask_node(const struct site_host *node, struct site_answer *answer)
 		return false;
 	reply->t2_ns = reply->t3_ns = node->raw_ns;
 	reply->server_boot = node->boot;
+	if (aim_is_behind(&node->aim, node->raw_ns, node->wall_ns))
+		reply->server_hears = TIMESYNC_WALL_LATER;
 	reply->server_clock = *timesync_clock(node->layers.timeline);
 	if (node->layers.utc != NULL)
 		answer->utc = *timesync_clock(node->layers.utc);

@@ -14,17 +14,17 @@ grows_within() { # N, least and most ppm
 }
 
 world 1
-serve_time 127.0.0.11
+serve_time 127.0.0.11 0 1123
 echo '{"dispersion": 0.7}' >"$W/wide.json"
 nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py script 127.0.0.12 1123 "$W/wide.json" &
 server=$!
-start_single 4 'servers = "127.0.0.12:1123" bound_growth_ppm = 10000 serve_ntp = 1124'
+start_single 4 'servers = "127.0.0.12:1123" bound_growth_ppm = 10000 serve_ntp = 123'
 wait_until 60 is_synced 4
 kill $server
 prefix[2]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=90000"
 prefix[3]="env LD_PRELOAD=$B/skew.so SKEW_RAW_PPM=-50000"
-start_single 2 'servers = "127.0.0.11"'
-start_single 3 'servers = "127.0.0.11" bound_growth_ppm = 5000'
+start_single 2 'servers = "127.0.0.11:1123"'
+start_single 3 'servers = "127.0.0.11:1123" bound_growth_ppm = 5000'
 wait_until 60 is_synced 2 && faces wall "$W/n2/run/clock.page:90000"
 ok "a host that runs 9 % fast has a true bound" $?
 wait_until 60 is_synced 3 && faces wall "$W/n3/run/clock.page:-50000"
@@ -32,7 +32,7 @@ ok "so has one that runs 5 % slow" $?
 wait_until 90 grows_within 2 200 4000 && wait_until 90 grows_within 3 5000 9000
 ok "the bound grows by bound_growth_ppm" $?
 serves_wide_utc() {
-	in_node 1 python3 tests/system/clock/ntp.py query 127.0.0.1 1124 |
+	in_node 1 python3 tests/system/clock/ntp.py query 127.0.0.1 |
 		awk '{ good = $1 == 0 && $4 > 1.05 } END { exit !good }'
 }
 wait_until 60 serves_wide_utc && wait_until 30 shows 4 tracking 'UTC +UNSYNCED[,:]'

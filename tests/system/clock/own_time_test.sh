@@ -20,7 +20,7 @@ for n in 1 2 3 4; do prefix[$n]=$(simulated $n); done
 start 1 2 3
 wait_until 60 serving
 stop 2 3
-kernel 2 step 3600
+kernel 2 step -3600
 start 2
 start_single 5 'servers = "127.0.0.1:9" serve_ntp = 1125'
 start_single 6 'servers = "127.0.0.1:9" serve_ntp = 1126 serve_local = true'

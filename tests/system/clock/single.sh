@@ -15,8 +15,8 @@ start_single() { # N options of time_sync
 	# shellcheck disable=SC2034 # for lib.sh
 	supervisor_pid[$1]=$!
 }
-serve_time() { # address [seconds ahead]
-	nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py serve "$1" 123 "${2:-0}" &
+serve_time() { # address [seconds ahead [port]]
+	nsenter --net="/run/netns/$NS-n1" python3 tests/system/clock/ntp.py serve "$1" "${3:-123}" "${2:-0}" &
 }
 clock_of() { "$B/raftfs" -c "$W/n$1/raftfs.conf" clock "${@:2}" 2>&1; } # N arguments...
 shows() { clock_of "$1" "$2" | grep -Eq -- "$3"; }                      # N view pattern
