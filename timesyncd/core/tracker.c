@@ -7,7 +7,7 @@
 #include "common/units.h"
 
 /* With shorter queues the noise of the stamps matters, which is two-sided. */
-#define QUEUE_LEAST_NS 100000.0
+#define QUEUE_LEAST_NS 5000.0
 #define TRIPS_LEAST    48u
 /* The tracker beats the corridor if one direction alone queues this long. */
 #define ONE_WAY_LEAST_NS 50000.0
@@ -28,9 +28,10 @@
 /* The corridor itself is this far off at times, where one queue is the longer.
  */
 #define LOPSIDED_QUEUES 4.0
-/* A round trip this close to the least has met no queue. */
-#define CLEAR_NS   (QUEUE_LEAST_NS / 4)
-#define CLEAR_MOST 8u
+/* A round trip within both of these of the least has met no queue. */
+#define CLEAR_NS     25000.0
+#define CLEAR_QUEUES 0.1
+#define CLEAR_MOST   8u
 
 /* Per square root of a second. */
 static const double wanders_ppb[TRACKER_MODELS] = {1, 3, 10, 30, 100};
@@ -40,16 +41,28 @@ static double square(double x)
 	return x * x;
 }
 
-/* The corridor's fit, with wide errors. */
+static uint32_t trips_known(const struct corridor *corridor)
+{
+	return corridor->trip_count < CORRIDOR_TRIPS ? corridor->trip_count
+						     : CORRIDOR_TRIPS;
+}
+
+/* The corridor's fit, with wide errors. Still wider ones would let the first
+ * points move the estimate by a good part of a queue. */
 static struct tracker_model model_from(const struct corridor *corridor,
 				       int64_t base_ns)
 {
+	const double offset_sigma_ns =
+		fmin(corridor->queue_ns / 2, 3 * corridor->offset_sigma_ns);
+	const double delay_sigma_ns =
+		corridor->queue_ns / 2 / sqrt(trips_known(corridor));
+
 	return (struct tracker_model){
 		.mean = {(double)(corridor->offset_ns - base_ns),
 			 corridor->drift_ppb, corridor->least_trip_ns / 2},
-		.covariance = {{square(corridor->queue_ns / 2), 0, 0},
+		.covariance = {{square(offset_sigma_ns), 0, 0},
 			       {0, square(3 * corridor->drift_sigma_ppb), 0},
-			       {0, 0, square(corridor->queue_ns / 4)}},
+			       {0, 0, square(delay_sigma_ns)}},
 	};
 }
 
@@ -173,12 +186,6 @@ static bool is_astray(const struct tracker *tracker,
 		       queues * corridor->queue_ns;
 }
 
-static uint32_t trips_known(const struct corridor *corridor)
-{
-	return corridor->trip_count < CORRIDOR_TRIPS ? corridor->trip_count
-						     : CORRIDOR_TRIPS;
-}
-
 /* Of the newest round trips, those that are less than clear_ns above the least.
  */
 static uint32_t clear_trips(const struct corridor *corridor, uint32_t newest,
@@ -204,7 +211,9 @@ static bool is_always_queued(const struct corridor *corridor)
 {
 	return trips_known(corridor) >= TRIPS_LEAST &&
 	       corridor->queue_ns >= QUEUE_LEAST_NS &&
-	       clear_trips(corridor, CORRIDOR_TRIPS, CLEAR_NS) <= CLEAR_MOST;
+	       clear_trips(corridor, CORRIDOR_TRIPS,
+			   fmin(CLEAR_NS, CLEAR_QUEUES * corridor->queue_ns)) <=
+		       CLEAR_MOST;
 }
 
 /* The same for one direction. Where its queue lasts, few round trips are about

@@ -1,4 +1,4 @@
-/* Follows a wandering clock through long queues, where the corridor's straight
+/* Follows a wandering clock through queues, where the corridor's straight
  * line (corridor.h) lags behind.
  *
  * A Kalman filter has the states offset, drift and least one-way delay. Each
@@ -51,7 +51,7 @@ struct tracker {
 };
 
 /* Call after each corridor_add(). The tracker is on while the corridor has
- * enough points and long or lopsided queues. */
+ * enough points and lasting or lopsided queues. */
 void tracker_follow(struct tracker *tracker, const struct corridor *corridor);
 
 /* Other minus ours; only while it is on. */

@@ -13,8 +13,6 @@
 #include "common/units.h"
 #include "timesyncd/core/tracker.h"
 
-#define GAP_S 30
-
 struct path {
 	double there_ns, back_ns; /* mean queues */
 	double detour_ns; /* each way, in every other stretch of 500 exchanges
@@ -36,7 +34,7 @@ static double queued_ns(struct prng *prng, const struct path *path,
 }
 
 /* RMS error of the tracker over that of the corridor; the wander is 10 ppb. */
-static double error_ratio(struct path path)
+static double error_ratio_at(struct path path, int gap_s, double way_ns)
 {
 	double offset_ns = 0, drift_ppb = 5000, tracked = 0, fitted = 0;
 	struct tracker tracker = {0};
@@ -46,16 +44,16 @@ static double error_ratio(struct path path)
 	prng_seed(&prng, 1);
 	corridor_init(&corridor, 0, 50000);
 	for (int64_t i = 1; i < 4000; i++) {
-		const int64_t at_ns = i * GAP_S * NS_PER_SEC;
+		const int64_t at_ns = i * gap_s * NS_PER_SEC;
 		const double delay_ns =
-			30e6 + (i / 500 % 2 ? path.detour_ns : 0);
+			way_ns + (i / 500 % 2 ? path.detour_ns : 0);
 		const double there_ns =
 			delay_ns + queued_ns(&prng, &path, path.there_ns);
 		const double back_ns =
 			delay_ns + queued_ns(&prng, &path, path.back_ns);
 
-		drift_ppb += (uniform(&prng) - 0.5) * 10 * sqrt(12 * GAP_S);
-		offset_ns += drift_ppb * GAP_S;
+		drift_ppb += (uniform(&prng) - 0.5) * 10 * sqrt(12 * gap_s);
+		offset_ns += drift_ppb * gap_s;
 		corridor_add(&corridor, at_ns, llround(offset_ns + there_ns),
 			     llround(offset_ns - back_ns), NS_PER_MS);
 		tracker_follow(&tracker, &corridor);
@@ -69,6 +67,11 @@ static double error_ratio(struct path path)
 	return sqrt(tracked / fitted);
 }
 
+static double error_ratio(struct path path)
+{
+	return error_ratio_at(path, 30, 30e6);
+}
+
 static void it_halves_the_error(void **state)
 {
 	(void)state;
@@ -80,6 +83,15 @@ static void of_unequal_queues_the_shorter_decides(void **state)
 	(void)state;
 	assert_true(error_ratio((struct path){2e6, 1e5, 0, false}) < 0.3);
 	assert_true(error_ratio((struct path){1e4, 1e6, 0, false}) < 0.3);
+}
+
+static void it_follows_wander_on_a_lan(void **state)
+{
+	(void)state;
+	assert_true(error_ratio_at((struct path){1e4, 1e4, 0, false}, 4, 1e5) <
+		    0.6);
+	assert_true(error_ratio_at((struct path){1e4, 1e4, 3e4, true}, 4, 1e5) <
+		    1);
 }
 
 static void a_heavy_tail_does_no_harm(void **state)
@@ -100,6 +112,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_halves_the_error),
 		cmocka_unit_test(of_unequal_queues_the_shorter_decides),
+		cmocka_unit_test(it_follows_wander_on_a_lan),
 		cmocka_unit_test(a_heavy_tail_does_no_harm),
 		cmocka_unit_test(changes_of_the_route_do_no_harm),
 	};
