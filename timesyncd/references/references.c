@@ -72,9 +72,10 @@ struct references {
 
 _Static_assert(sizeof(((struct udp_datagram *)NULL)->data) >= NTS_PACKET_BYTES,
 	       "an answer is as long as its request");
-_Static_assert(CONFIG_POLL_LEAST_NS == REFERENCE_SERVER_GAP_NS, "no shorter gap");
-_Static_assert(CONFIG_POLL_POOL_LEAST_NS == POLLING_LEAST_NS, "pools are public");
-_Static_assert(CONFIG_POLL_MOST_NS == POLLING_MOST_NS, "answers count so long");
+_Static_assert((uint64_t)CONFIG_POLL_LEAST_NS == REFERENCE_SERVER_GAP_NS &&
+		       (uint64_t)CONFIG_POLL_POOL_LEAST_NS == POLLING_LEAST_NS &&
+		       (uint64_t)CONFIG_POLL_MOST_NS == POLLING_MOST_NS,
+	       "the limits of poll= are those of the core");
 
 static const struct lineup_name *name_of(const struct server *server)
 {
