@@ -206,10 +206,12 @@ static uint32_t clear_trips(const struct corridor *corridor, uint32_t newest,
 	return clear;
 }
 
-/* The corridor is more accurate as long as some round trips meet no queue. */
+/* The corridor is more accurate as long as some round trips meet no queue. It
+ * first collects all the points that history_size asks for. */
 static bool is_always_queued(const struct corridor *corridor)
 {
 	return trips_known(corridor) >= TRIPS_LEAST &&
+	       corridor->upper.count == corridor->capacity &&
 	       corridor->queue_ns >= QUEUE_LEAST_NS &&
 	       clear_trips(corridor, CORRIDOR_TRIPS,
 			   fmin(CLEAR_NS, CLEAR_QUEUES * corridor->queue_ns)) <=
