@@ -44,6 +44,7 @@ PAUSE_S = 20
 @dataclasses.dataclass
 class Scenario:
     wander: float = 1e-9  # of an oscillator's rate, each second
+    swing: float = 0  # of that rate, as by a temperature with a period of an hour
     seconds: int = 16000
     warm_s: int = 4000
     path: str = WAN  # one way to a server
@@ -52,6 +53,9 @@ class Scenario:
     outage: bool = False  # no server answers after warm_s
     pause: bool = False  # at warm_s all clocks lose 3 s within PAUSE_S
     restless: bool = False  # the servers' clocks swing by 0.2 to 0.8 ms
+    detour: tuple[float, float] = (0, 0)  # added to the ways there and back, from half time on
+    detoured: int = 4  # servers that it applies to
+    poll: int = 0  # both daemons ask every 2 ** poll seconds; 0: as they choose
     option: str = ''  # of time_sync
 
 
@@ -73,6 +77,16 @@ SCENARIOS = {
     'growth_far': Scenario(path='(+ 20e-3 (* 1e-3 (exponential)))',
                            option='bound_growth_ppm = 15'),
     'pause': Scenario(seconds=7000, pause=True),
+    'route': Scenario(detour=(10e-3, 0)),
+    'route_small': Scenario(detour=(0, 5e-3)),
+    'route_one': Scenario(detour=(10e-3, 0), detoured=1),
+    'route_single': Scenario(servers=1, detour=(10e-3, 0)),
+    'route_wander': Scenario(wander=1e-8, detour=(10e-3, 0)),
+    'route_both': Scenario(detour=(10e-3, 10e-3)),
+    'route_shorter': Scenario(detour=(-5e-3, 0)),
+    'swing': Scenario(swing=1e-6),
+    'lan_wander': Scenario(wander=1e-8, seconds=5000, warm_s=1000, path=LAN, servers=1, poll=2),
+    'rare': Scenario(poll=9),
 }
 
 
@@ -112,6 +126,7 @@ def write_world(work: Path, scenario: Scenario, clients: range, seed: int) -> No
     path = scenario.path
     if scenario.outage:  # a negative delay drops the packet
         path = f'(min {path} (+ {scenario.warm_s} (* -1 time)))'
+    second_half = f'(equal 0.1 (max time {scenario.seconds // 2}) time)'
     for host in clients:
         dice = random.Random(1000 * seed + host)
         rate = scenario.rate + dice.uniform(-20e-6, 20e-6)
@@ -119,12 +134,16 @@ def write_world(work: Path, scenario: Scenario, clients: range, seed: int) -> No
             for second in range(scenario.seconds + 10):
                 rate += dice.gauss(0, scenario.wander)
                 paused = scenario.pause and 0 <= second - scenario.warm_s < PAUSE_S
-                print(f'{rate - paused * 3 / PAUSE_S:.15f}', file=rates)
+                swing = scenario.swing * math.sin(math.tau * second / 3600 + seed)
+                print(f'{rate + swing - paused * 3 / PAUSE_S:.15f}', file=rates)
         lines.append(f'node{host}_freq = (file "{work}/rate.{host}")')
         lines += [f'node{host}_delay{other} = {LAN}' for other in clients if other != host]
         for server in range(1, scenario.servers + 1):
-            lines.append(f'node{host}_delay{server} = {path}')
-            lines.append(f'node{server}_delay{host} = {path}')
+            there, back = (f'(+ {path} (* {more} {second_half}))'
+                           if more and server <= scenario.detoured else path
+                           for more in scenario.detour)
+            lines.append(f'node{host}_delay{server} = {there}')
+            lines.append(f'node{server}_delay{host} = {back}')
         if not scenario.servers:
             lines.append(f'node{host}_refclock = (* 50e-9 (normal))')
     (work / 'world').write_text('\n'.join(lines) + '\n')
@@ -138,7 +157,8 @@ def chronyd(work: Path, host: int, lines: list[str]) -> list[str]:
 
 
 def chrony_client(work: Path, scenario: Scenario, host: int) -> list[str]:
-    servers = [f'server {address(s)} iburst' for s in range(1, scenario.servers + 1)]
+    poll = f' minpoll {scenario.poll} maxpoll {scenario.poll}' if scenario.poll else ''
+    servers = [f'server {address(s)} iburst{poll}' for s in range(1, scenario.servers + 1)]
     return chronyd(work, host, [*(servers or ['refclock PHC /dev/ptp0 poll 2 dpoll -2']),
                                 'makestep 1 3', f'logdir {work}', 'log tracking', 'logbanner 0'])
 
@@ -152,7 +172,10 @@ def raftfs_nodes(work: Path, scenario: Scenario, hosts: range) -> list[list[str]
                                        text=True)
         key = next(line for line in made.splitlines() if line.split()[:2] == ['key', '='])
         shared += f'node "n{host}" {{\nid = {host}\naddress = "{address(host)}"\n{key}\n}}\n'
-    source = (f'servers = "pool://{POOL}"' if scenario.servers
+    servers = (' '.join(f'{address(s + 1)},poll={2 ** scenario.poll}s'
+                        for s in range(scenario.servers))
+               if scenario.poll else f'pool://{POOL}')
+    source = (f'servers = "{servers}"' if scenario.servers
               else 'refclocks = "phc:/dev/ptp0,error=1us"')
     shared += (f'time_sync {{\nreference = "ntp"\n{source}\n{scenario.option}\n'
                'discipline_system_clock = true\n}\n')

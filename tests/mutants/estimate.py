@@ -12,7 +12,11 @@ OF_CLUSTER = {
 }
 OF_FILTER = {
     'estimate-detour': (ENSEMBLE, '>= DETOUR_POINTS', '>= 99'),
+    'estimate-routes': ('timesyncd/core/routes.c', 'cost = CUT_COST', 'cost = 99 * CUT_COST'),
+    'estimate-bias': (ENSEMBLE, '= square(model->bias_prior_ns[m])', '= 1'),
+    'estimate-side': (ENSEMBLE, 'side <= 1', 'side <= 0'),
     'estimate-suspect': (ENSEMBLE, '!point->suspect', 'true'),
+    'estimate-suspect-route': (ENSEMBLE, '!member->points[i].suspect', 'true'),
     'estimate-new-rate': (ENSEMBLE, '+= square(by_ppb)', '+= 0 * by_ppb'),
     'estimate-step': (ENSEMBLE, '#define FITTING_SIGMAS 5.0', '#define FITTING_SIGMAS 5e9'),
 }

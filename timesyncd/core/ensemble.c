@@ -8,22 +8,30 @@
 
 #include "common/check.h"
 #include "timesyncd/core/queues.h"
+#include "timesyncd/core/routes.h"
 
 #define JITTER_LEAST_NS 1000.0
 /* A packet may come so many sigmas, and one jitter, before its wall. */
 #define FITTING_SIGMAS 5.0
 /* A round trip that is so much longer than the walls are apart is late. */
 #define LATE_JITTERS 8.0
-/* So many late exchanges in a row are a longer route. */
+/* So many late exchanges in a row are a longer route, however they scatter. */
 #define DETOUR_POINTS 3u
+/* The medians of two routes give half of their difference this well. */
+#define SIDE_JITTERS 0.3
 /* Logarithms of the likelihood of a late exchange, and of a change. */
 #define LATE_SCORE   (-8.0)
 #define CHANGE_SCORE (-16.0)
+/* The start of a detour may be misdated, so its bias is given up sooner, and
+ * for less. */
+#define DETOUR_SIGMAS 2.0
+#define DETOUR_SCORE  (-4.0)
 /* The guess of the drift loses its weight as the points span more time. */
 #define GUESS_FADES_PPB_PER_S 30.0
 
-/* Member m has the upper wall at 1 + 2 m, and the lower wall after it. */
-enum { DRIFT, STATES = 1 + 2 * ENSEMBLE_MEMBERS };
+/* Member m has the upper wall at 1 + 2 m, and the lower wall after it. The
+ * biases follow the walls, and exist only for members with a detour. */
+enum { DRIFT, STATES = 1 + 3 * ENSEMBLE_MEMBERS };
 
 /* From pure queues to almost normal noise, and servers whose own clocks move.
  */
@@ -43,12 +51,15 @@ enum {
 };
 
 _Static_assert(ENSEMBLE_POINTS <= QUEUES_POINTS, "the median takes them all");
+_Static_assert(ENSEMBLE_POINTS <= ROUTES_TRIPS, "so do the routes");
 
 struct model {
 	struct shape shape;
 	double wander_ppb;
 	double score; /* logarithm of the likelihood */
-	uint32_t states;
+	uint32_t walls, states;
+	uint32_t bias[ENSEMBLE_MEMBERS]; /* index of the state; 0: none */
+	double bias_prior_ns[ENSEMBLE_MEMBERS]; /* its first sigma */
 	double mean[STATES]; /* ppb; ns from the member's first offset */
 	double covariance[STATES][STATES];
 	uint32_t late_count[ENSEMBLE_MEMBERS]; /* in a row */
@@ -100,6 +111,27 @@ static double measure_jitter_ns(const struct ensemble_member *member)
 	return fmax((double)sum_ns / count / 1.5, JITTER_LEAST_NS);
 }
 
+/* A suspect point stays on the route before it. */
+static void find_routes(struct ensemble_member *member)
+{
+	int64_t trips_ns[ENSEMBLE_POINTS] = {0},
+		usual_ns[ENSEMBLE_POINTS] = {0};
+	uint32_t trip_of[ENSEMBLE_POINTS] = {0}, count = 0;
+
+	for (uint32_t i = 0; i < member->count; i++) {
+		if (i == 0 || !member->points[i].suspect)
+			trips_ns[count++] = member->points[i].delay_ns;
+		trip_of[i] = count - 1;
+	}
+	routes_find(trips_ns, count, member->jitter_ns, usual_ns);
+	member->shortest_ns = INT64_MAX;
+	for (uint32_t i = 0; i < member->count; i++) {
+		member->points[i].route_ns = usual_ns[trip_of[i]];
+		member->shortest_ns =
+			MIN(member->shortest_ns, usual_ns[trip_of[i]]);
+	}
+}
+
 /* -- one model ------------------------------------------------------------- */
 
 /* All walls move together, by the drift and by its random walk. The two of
@@ -111,10 +143,12 @@ static void predict(struct model *model, double age_s)
 	const double own = square(model->shape.walk_ns) * age_s;
 	const double shared = square(age_s) * (p[DRIFT][DRIFT] + walk / 3);
 
-	for (uint32_t i = 1; i < model->states; i++)
-		for (uint32_t k = 1; k < model->states; k++)
+	for (uint32_t i = 1; i <= model->walls; i++)
+		for (uint32_t k = 1; k <= model->walls; k++)
 			p[i][k] += age_s * (p[DRIFT][i] + p[DRIFT][k]) + shared;
-	for (uint32_t i = 1; i < model->states; i++) {
+	for (uint32_t i = 1; i <= model->walls; i++) {
+		for (uint32_t k = model->walls + 1; k < model->states; k++)
+			p[k][i] = p[i][k] += age_s * p[DRIFT][k];
 		model->mean[i] += model->mean[DRIFT] * age_s;
 		p[DRIFT][i] += age_s * (p[DRIFT][DRIFT] + walk / 2);
 		p[i][DRIFT] = p[DRIFT][i];
@@ -124,39 +158,112 @@ static void predict(struct model *model, double age_s)
 	p[DRIFT][DRIFT] += walk;
 }
 
-/* One direction of an exchange. */
+/* One direction of an exchange. It measures the sum of a wall and a bias. */
 struct packet {
-	uint32_t wall;
+	uint32_t wall, member;
 	double turn; /* 1: upper, -1: lower */
 	double y_ns, jitter_ns;
 };
 
+/* row: the means, or the covariances with one state. */
+static double bias_in(const struct model *model, const struct packet *packet,
+		      const double *row)
+{
+	const uint32_t bias = model->bias[packet->member];
+
+	return bias != 0 ? row[bias] : 0;
+}
+
+static double sum_in(const struct model *model, const struct packet *packet,
+		     const double *row)
+{
+	return row[packet->wall] + bias_in(model, packet, row);
+}
+
 static double excess_of(const struct model *model, const struct packet *packet)
 {
-	return packet->turn * (packet->y_ns - model->mean[packet->wall]);
+	return packet->turn *
+	       (packet->y_ns - sum_in(model, packet, model->mean));
 }
 
 static double sigma_of(const struct model *model, const struct packet *packet)
 {
-	return sqrt(fmax(model->covariance[packet->wall][packet->wall], 0) +
+	const uint32_t bias = model->bias[packet->member];
+	double variance =
+		sum_in(model, packet, model->covariance[packet->wall]);
+
+	if (bias != 0)
+		variance += sum_in(model, packet, model->covariance[bias]);
+	return sqrt(fmax(variance, 0) +
 		    square(model->shape.noise * packet->jitter_ns));
 }
 
-static bool is_early(const struct model *model, const struct packet *packet)
+static bool is_early(const struct model *model, const struct packet both[2],
+		     double sigmas)
 {
-	return -excess_of(model, packet) >
-	       FITTING_SIGMAS * sigma_of(model, packet) + packet->jitter_ns;
+	for (int i = 0; i < 2; i++)
+		if (-excess_of(model, &both[i]) >
+		    sigmas * sigma_of(model, &both[i]) + both[i].jitter_ns)
+			return true;
+	return false;
 }
 
 static void begin_wall(struct model *model, const struct packet *packet)
 {
+	double(*p)[STATES] = model->covariance;
 	const uint32_t wall = packet->wall;
 
 	for (uint32_t i = 0; i < model->states; i++)
-		model->covariance[wall][i] = model->covariance[i][wall] = 0;
-	model->covariance[wall][wall] = square(packet->jitter_ns);
-	model->mean[wall] = packet->y_ns - packet->turn * model->shape.queue *
-						   packet->jitter_ns;
+		p[wall][i] = p[i][wall] = -bias_in(model, packet, p[i]);
+	p[wall][wall] =
+		square(packet->jitter_ns) - bias_in(model, packet, p[wall]);
+	model->mean[wall] =
+		packet->y_ns - bias_in(model, packet, model->mean) -
+		packet->turn * model->shape.queue * packet->jitter_ns;
+}
+
+/* The walls of the m-th member keep their middle, and take the distance of a
+ * route with that usual round trip. The route has a bias of its own. */
+static void begin_route(struct model *model,
+			const struct ensemble_member *member, uint32_t m,
+			int64_t trip_ns)
+{
+	double(*p)[STATES] = model->covariance;
+	const uint32_t upper = 1 + 2 * m, lower = upper + 1;
+	const double middle_ns = (model->mean[upper] + model->mean[lower]) / 2;
+	const double half_ns =
+		(double)trip_ns / 2 - model->shape.queue * member->jitter_ns;
+
+	if (model->bias[m] == 0)
+		model->bias[m] = model->states++;
+
+	const uint32_t bias = model->bias[m];
+
+	model->late_count[m] = 0;
+	model->mean[upper] = middle_ns + half_ns;
+	model->mean[lower] = middle_ns - half_ns;
+	p[upper][upper] += square(member->jitter_ns);
+	p[lower][lower] += square(member->jitter_ns);
+	p[lower][upper] = p[upper][lower] -= square(member->jitter_ns);
+	model->mean[bias] = 0;
+	model->bias_prior_ns[m] =
+		fmax((double)(trip_ns - member->shortest_ns) / 2, 1);
+	for (uint32_t i = 0; i < model->states; i++)
+		p[bias][i] = p[i][bias] = 0;
+	p[bias][bias] = square(model->bias_prior_ns[m]);
+}
+
+/* A measured quantity moves by so many of its sigmas, and keeps that part of
+ * its variance. gain: its covariance with each state, over its sigma. */
+static void update(struct model *model, const double *gain, double sigmas,
+		   double kept)
+{
+	for (uint32_t i = 0; i < model->states; i++) {
+		model->mean[i] += gain[i] * sigmas;
+		for (uint32_t k = 0; k < model->states; k++)
+			model->covariance[i][k] -=
+				gain[i] * gain[k] * (1 - kept);
+	}
 }
 
 static void observe(struct model *model, const struct packet *packet)
@@ -165,17 +272,46 @@ static void observe(struct model *model, const struct packet *packet)
 	const double sigmas = excess_of(model, packet) / sigma_ns;
 	const struct queues_posterior got = queues_posterior(
 		sigmas, model->shape.queue * packet->jitter_ns / sigma_ns);
-	double gain[STATES];
+	double gain[STATES] = {0};
 
 	for (uint32_t i = 0; i < model->states; i++)
-		gain[i] = model->covariance[packet->wall][i] / sigma_ns;
-	for (uint32_t i = 0; i < model->states; i++) {
-		model->mean[i] += packet->turn * gain[i] * got.mean;
-		for (uint32_t k = 0; k < model->states; k++)
-			model->covariance[i][k] -=
-				gain[i] * gain[k] * (1 - got.variance);
-	}
+		gain[i] =
+			sum_in(model, packet, model->covariance[i]) / sigma_ns;
+	update(model, gain, packet->turn * got.mean, got.variance);
 	model->score += fmax(got.score - log(model->shape.queue), CHANGE_SCORE);
+}
+
+/* Narrows the model to detours that all lie on the way there (side 1), on the
+ * way back (-1), or equally on both (0), as after a change of our uplink.
+ * Otherwise the clock's error during such a change would stay in the biases.
+ * The likelihood changes by the posterior over the prior density. */
+static void assume_side(struct model *model,
+			struct ensemble_member *const *members, int side)
+{
+	for (uint32_t m = 0; m < model->walls / 2; m++) {
+		const uint32_t bias = model->bias[m];
+
+		if (bias == 0)
+			continue;
+
+		const double most_ns = model->bias_prior_ns[m];
+		const double blur_ns = SIDE_JITTERS * members[m]->jitter_ns;
+		const double prior_ns = hypot(most_ns, blur_ns);
+		const double sigma_ns =
+			sqrt(fmax(model->covariance[bias][bias], 0) +
+			     square(blur_ns));
+		const double sigmas =
+			(side * most_ns - model->mean[bias]) / sigma_ns;
+		double gain[STATES] = {0};
+
+		for (uint32_t i = 0; i < model->states; i++)
+			gain[i] = model->covariance[bias][i] / sigma_ns;
+		update(model, gain, sigmas, 0);
+		model->score +=
+			log(prior_ns / sigma_ns) +
+			(square(side * most_ns / prior_ns) - square(sigmas)) /
+				2;
+	}
 }
 
 /* If most servers change at once, our own rate may have changed by that much.
@@ -185,12 +321,64 @@ static void note_change(struct model *model, uint32_t m, double by_ppb)
 	model->late_count[m] = 0;
 	model->score += CHANGE_SCORE;
 	model->changed |= UINT32_C(1) << m;
-	if (2 * (uint32_t)__builtin_popcount(model->changed) >
-	    model->states / 2)
+	if (2 * (uint32_t)__builtin_popcount(model->changed) > model->walls / 2)
 		model->covariance[DRIFT][DRIFT] += square(by_ppb);
 }
 
-/* The member is the m-th of the fit. */
+/* Returns by how many jitters the round trip of the m-th member exceeds the
+ * distance of its walls. That needs no prediction of the clock. */
+static double follow_route(struct model *model,
+			   const struct ensemble_member *member, uint32_t m,
+			   uint32_t index)
+{
+	const struct ensemble_point *point = &member->points[index];
+
+	if (point->route_ns !=
+	    (index > 0 ? point[-1].route_ns : member->shortest_ns))
+		begin_route(model, member, m, point->route_ns);
+
+	const double longer =
+		((double)point->delay_ns - model->mean[1 + 2 * m] +
+		 model->mean[2 + 2 * m]) /
+		member->jitter_ns;
+
+	if (longer <= LATE_JITTERS || index == 0)
+		model->late_count[m] = 0;
+	else if (!point->suspect && ++model->late_count[m] >= DETOUR_POINTS) {
+		begin_route(model, member, m, point->delay_ns);
+		model->score += CHANGE_SCORE;
+		return 0;
+	}
+	return longer;
+}
+
+/* True: the member is on a detour, and another bias explains the point. */
+static bool fits_detour(const struct model *model,
+			const struct ensemble_member *member, uint32_t m,
+			const struct ensemble_point *point)
+{
+	const double apart_ns =
+		(double)(point->offset_ns - member->points[0].offset_ns) -
+		(model->mean[1 + 2 * m] + model->mean[2 + 2 * m]) / 2;
+
+	return model->bias_prior_ns[m] > member->jitter_ns &&
+	       2 * fabs(apart_ns) <
+		       (double)(point->delay_ns - member->shortest_ns) +
+			       FITTING_SIGMAS * member->jitter_ns;
+}
+
+/* The first or last point of a detour may be one of the shorter route that met
+ * a queue. It would put a wall in the wrong place. */
+static bool is_edge_of_detour(const struct ensemble_member *member,
+			      uint32_t index)
+{
+	const struct ensemble_point *point = &member->points[index];
+
+	return index > 0 && (point[-1].route_ns < point->route_ns ||
+			     (index + 1 < member->count &&
+			      point[1].route_ns < point->route_ns));
+}
+
 static void take_point(struct model *model,
 		       const struct ensemble_member *member, uint32_t m,
 		       uint32_t index)
@@ -200,22 +388,21 @@ static void take_point(struct model *model,
 		(double)(point->offset_ns - member->points[0].offset_ns);
 	const double half_ns = (double)point->delay_ns / 2;
 	const struct packet both[] = {
-		{1 + 2 * m, 1, y_ns + half_ns, member->jitter_ns},
-		{2 + 2 * m, -1, y_ns - half_ns, member->jitter_ns},
+		{1 + 2 * m, m, 1, y_ns + half_ns, member->jitter_ns},
+		{2 + 2 * m, m, -1, y_ns - half_ns, member->jitter_ns},
 	};
-	/* The round trip needs no prediction of the clock. */
-	const double longer_ns =
-		excess_of(model, &both[0]) + excess_of(model, &both[1]);
-	const double far_ns = LATE_JITTERS * member->jitter_ns;
+	const double longer = follow_route(model, member, m, index);
+	const bool jumps = index == 0 || longer < -LATE_JITTERS ||
+			   is_early(model, both, FITTING_SIGMAS);
 
 	model->changed &= ~(UINT32_C(1) << m);
-	if (longer_ns <= far_ns)
-		model->late_count[m] = 0;
-	else if (!point->suspect)
-		model->late_count[m]++;
-	if (index == 0 || model->late_count[m] >= DETOUR_POINTS ||
-	    longer_ns < -far_ns || is_early(model, &both[0]) ||
-	    is_early(model, &both[1])) {
+	if (is_edge_of_detour(member, index))
+		return;
+	if (index > 0 && fits_detour(model, member, m, point) &&
+	    (jumps || is_early(model, both, DETOUR_SIGMAS))) {
+		model->score += DETOUR_SCORE;
+		begin_route(model, member, m, point->route_ns);
+	} else if (jumps) {
 		const double moved_ns = (excess_of(model, &both[0]) -
 					 excess_of(model, &both[1])) /
 					2;
@@ -227,7 +414,7 @@ static void take_point(struct model *model,
 						     point[-1].at_ns));
 		begin_wall(model, &both[0]);
 		begin_wall(model, &both[1]);
-	} else if (longer_ns <= far_ns) {
+	} else if (longer <= LATE_JITTERS) {
 		observe(model, &both[0]);
 		observe(model, &both[1]);
 	} else {
@@ -290,7 +477,7 @@ static void weigh(struct average *average, const struct model *model)
 	gather(&average->drift, kept, weight, model->mean[DRIFT],
 	       p[DRIFT][DRIFT]);
 	gather(&average->log_wander, kept, weight, log(model->wander_ppb), 0);
-	for (uint32_t i = 1; i < model->states; i += 2)
+	for (uint32_t i = 1; i < model->walls; i += 2)
 		gather(&average->offsets[i / 2], kept, weight,
 		       (model->mean[i] + model->mean[i + 1]) / 2,
 		       (p[i][i] + 2 * p[i][i + 1] + p[i + 1][i + 1]) / 4);
@@ -324,6 +511,7 @@ void ensemble_fit(struct ensemble_member *const *members, uint32_t count,
 
 		CHECK(member->count >= ENSEMBLE_POINTS_LEAST);
 		member->jitter_ns = measure_jitter_ns(member);
+		find_routes(member);
 		first_ns = MIN(first_ns, member->points[0].at_ns);
 		last_ns = MAX(last_ns, member->points[member->count - 1].at_ns);
 	}
@@ -336,6 +524,7 @@ void ensemble_fit(struct ensemble_member *const *members, uint32_t count,
 			/* Most oscillators are crystals, which wander little.
 			 */
 			.score = -log(fmax(wander_ppb, 1)),
+			.walls = 2 * count,
 			.states = 1 + 2 * count,
 			.mean = {drift_ppb},
 			.covariance = {{square(sigma_ppb)}},
@@ -343,6 +532,12 @@ void ensemble_fit(struct ensemble_member *const *members, uint32_t count,
 
 		replay(&model, members, count, first_ns);
 		weigh(&average, &model);
+		for (int side = -1; side <= 1; side++) {
+			struct model narrowed = model;
+
+			assume_side(&narrowed, members, side);
+			weigh(&average, &narrowed);
+		}
 	}
 	for (uint32_t m = 0; m < count; m++)
 		store_fit(members[m], &average, m, last_ns);

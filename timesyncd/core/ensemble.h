@@ -10,8 +10,13 @@
  * are weighted by their likelihood. Each fit starts again from the stored
  * points, so a server that is left out leaves no trace.
  *
- * The walls of a server begin anew when a packet comes impossibly early, or
- * when several in a row are late. Its route or its clock has changed then.
+ * A change of route (routes.h) moves no clock. The shortest stored route is
+ * taken to be symmetric. One that is longer by d shifts all offsets by up to
+ * d / 2. That bias is one more state of the server, so a detour still shows how
+ * our clock wanders.
+ *
+ * The walls of a server begin anew when a packet comes impossibly early on the
+ * same route. Its clock or our rate has changed then.
  *
  * Statistics only. No bound rests on anything here.
  */
@@ -33,7 +38,8 @@ struct ensemble_member {
 	struct ensemble_point {
 		int64_t at_ns; /* our raw */
 		int64_t offset_ns, delay_ns;
-		bool suspect;	   /* too slow to be a new route (guard.h) */
+		int64_t route_ns; /* its route's usual delay, by the last fit */
+		bool suspect;	  /* too slow to be a new route (guard.h) */
 	} points[ENSEMBLE_POINTS]; /* oldest first */
 	uint32_t count;
 	bool has_news; /* a point is newer than the fit */
@@ -42,8 +48,9 @@ struct ensemble_member {
 	int64_t offset_ns; /* the server's clock minus ours */
 	double drift_ppb;
 	double offset_sigma_ns, drift_sigma_ppb;
-	double wander_ppb; /* per square root of a second */
-	double jitter_ns;  /* of one direction */
+	double wander_ppb;   /* per square root of a second */
+	double jitter_ns;    /* of one direction */
+	int64_t shortest_ns; /* the least route_ns */
 };
 
 /* A sample that is not later than the last one is ignored. */

@@ -156,6 +156,58 @@ static void a_new_route_is_followed(void **state)
 	}
 }
 
+static void a_detour_one_way_moves_nothing(void **state)
+{
+	static const double detours_ns[][2] = {
+		{10 * MS, 0}, {0, 600 * US}, {MS, 4 * MS}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(detours_ns) / sizeof(*detours_ns); i++) {
+		begin(100 * US, 0, 3);
+		w.there_ns += detours_ns[i][0];
+		w.back_ns += detours_ns[i][1];
+		run(4);
+		expect_within(150 * US, 300);
+		run(40);
+		expect_within(150 * US, 300);
+		w.there_ns = w.back_ns = 10 * MS;
+		run(4);
+		expect_within(100 * US, 300);
+	}
+}
+
+static void wander_during_a_change_of_route_leaves_no_bias(void **state)
+{
+	(void)state;
+	begin(100 * US, 0, 300);
+	w.there_ns += 20 * MS;
+	run(20);
+	expect_within(200 * US, 10000);
+}
+
+static void a_step_on_a_detour_is_followed(void **state)
+{
+	(void)state;
+	begin(100 * US, 0, 1);
+	w.there_ns += 4 * MS;
+	run(10);
+	w.ahead_ns[0] = 20 * MS;
+	run(5);
+	expect_within(150 * US, 100);
+}
+
+/* This clock wanders by 4 ms in three rounds, and by 80 ms in all. */
+static void a_clock_is_followed_through_sudden_long_queues(void **state)
+{
+	(void)state;
+	begin(US, 0, 300);
+	w.queue_ns = MS;
+	for (int i = 0; i < 4; i++) {
+		run(6);
+		expect_within(8 * MS, 20000);
+	}
+}
+
 static void delayed_packets_move_nothing(void **state)
 {
 	(void)state;
@@ -164,6 +216,13 @@ static void delayed_packets_move_nothing(void **state)
 	w.suspect = true;
 	run(10);
 	expect_within(500 * US, 200);
+	/* With a constant round trip, this looks like a new rate. */
+	for (int i = 1; i <= 10; i++) {
+		w.there_ns -= i * 50 * US;
+		w.back_ns += i * 50 * US;
+		run(1);
+	}
+	expect_within(MS, 200);
 }
 
 int main(void)
@@ -175,6 +234,12 @@ int main(void)
 		cmocka_unit_test(a_server_that_steps_or_wanders_moves_no_other),
 		cmocka_unit_test(a_new_rate_is_followed),
 		cmocka_unit_test(a_new_route_is_followed),
+		cmocka_unit_test(a_detour_one_way_moves_nothing),
+		cmocka_unit_test(
+			wander_during_a_change_of_route_leaves_no_bias),
+		cmocka_unit_test(a_step_on_a_detour_is_followed),
+		cmocka_unit_test(
+			a_clock_is_followed_through_sudden_long_queues),
 		cmocka_unit_test(delayed_packets_move_nothing),
 	};
 
