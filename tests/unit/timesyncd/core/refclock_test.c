@@ -48,7 +48,8 @@ static void the_mean_leaves_out_interrupted_readings(void **state)
 
 static void an_exchange_proves_the_stated_error(void **state)
 {
-	const struct exchange_limits limits = {200000, 0, NS_PER_SEC};
+	const struct exchange_limits limits = {.rho_ppb = 200000,
+					       .max_rtt_ns = NS_PER_SEC};
 	struct refclock_base base = {0};
 
 	(void)state;
