@@ -216,6 +216,7 @@ static void start_daemon(uint32_t i)
 	host->sysclock.config =
 		(struct sysclock_config){.max_slew_ppb = 500000,
 					 .step_threshold_ns = NS_PER_SEC,
+					 .hurry_ppb = SYSCLOCK_SLEW_FAST_PPB,
 					 .step_limit = world.step_limit};
 	host->rate_ppb = orders.rate_ppb;
 	host->bounded = false;

@@ -22,7 +22,7 @@
 /* A lone daemon's look at the mesh. */
 #define LOOK_NS (250 * NS_PER_MS)
 /* The wall clock at true time 0. */
-#define WALL_NS (INT64_C(1700000000) * NS_PER_SEC)
+#define WALL_NS (INT64_C(1800000000) * NS_PER_SEC)
 
 /* -- the queue ----------------------------------------------------------- */
 

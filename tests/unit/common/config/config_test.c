@@ -956,6 +956,8 @@ static void the_sample_shows_the_defaults(void **state)
 	/* A default that is written out applies to servers too. */
 	plain.time_sync.sync_interval_set = true;
 	plain.time_sync.min_peers_set = plain.time_sync.max_peers_set = true;
+	plain.time_sync.timeout_set = plain.time_sync.void_after_set = true;
+	plain.time_sync.max_rtt_set = plain.time_sync.max_slew_set = true;
 	assert_memory_equal(&plain, &shown, sizeof(plain));
 	assert_int_equal(count, 98);
 }
