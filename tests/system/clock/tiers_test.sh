@@ -125,14 +125,15 @@ timeout 60 "$B/raftfs-timesyncd" --foreground --config "$W/l1/raftfs.conf" 2>"$W
 ok "a second follower in one run_dir is refused" $?
 end_hosts
 
-# A mesh, whose first node also serves NTP to a cluster of one with that reference.
+# A mesh, and a cluster of one with an NTP server.
+python3 tests/system/clock/ntp.py serve 127.0.0.1 7123 0 &
+host_pid[server]=$!
 rm "$W/pages"
 mesh=$(for n in 1 2 3; do node_section "m$n" $n 127.0.0.1 "73${n}0"; done
 	client_section leaves; client_section serving)
 utc="$(node_section u 1 127.0.0.1 7340) $(client_section leaves)"
 ntp='reference = "ntp" servers = "127.0.0.1:7123"'
-time_sync='min_peers = 2 serve_ntp = 7123' host m1 m1 a "$mesh"
-for n in 2 3; do time_sync='min_peers = 2' host "m$n" "m$n" a "$mesh"; done
+for n in 1 2 3; do time_sync='min_peers = 2' host "m$n" "m$n" a "$mesh"; done
 time_sync=$ntp host u u a "$utc"
 time_sync=$ntp host of-utc leaves a "$utc"
 host of-mesh leaves a "$mesh"
