@@ -28,7 +28,7 @@ struct probes_histogram {
 struct probes_reading {
 	struct pins pins;
 	bool on;
-	bool only_smoothed; /* rtt_tcp is of release 0.17.0 or earlier */
+	bool only_smoothed; /* rtt_tcp is of a release before 0.17.0 */
 	size_t histogram_count;
 	struct probes_histogram histograms[PROBES_HISTOGRAMS_MAX];
 	size_t daemon_count;
