@@ -16,6 +16,7 @@
 #include "common/value.h"
 
 #define LONG_OPTIONS_MAX 32
+#define OPTION_YES	 0x1000 /* above the values of all commands */
 
 void cli_use_json(struct cli *cli)
 {
@@ -165,10 +166,11 @@ int cli_long_options(struct cli *cli, const char *command, int *argc,
 		     const struct option *own, cli_take *take, void *ctx)
 {
 	struct option longs[LONG_OPTIONS_MAX + 1] = {
-		{"json", no_argument, NULL, 'j'}};
+		{"json", no_argument, NULL, 'j'},
+		{"yes", no_argument, NULL, OPTION_YES}};
 	int letter, index;
 
-	for (size_t count = 1; own->name != NULL; count++) {
+	for (size_t count = 2; own->name != NULL; count++) {
 		CHECK(count < LONG_OPTIONS_MAX);
 		longs[count] = *own++;
 	}
@@ -183,6 +185,8 @@ int cli_long_options(struct cli *cli, const char *command, int *argc,
 		value_refuse("%s", ""); /* forgets an earlier refusal */
 		if (letter == 'j')
 			cli_use_json(cli);
+		else if (letter == OPTION_YES)
+			cli->assumes_yes = true;
 		else if (letter == '%')
 			cli->is_dry = true;
 		else if (letter == '@')

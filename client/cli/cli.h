@@ -19,6 +19,7 @@ struct cli {
 	bool json;
 	bool is_dry; /* --dry-run, for commands with the letter '%' */
 	bool watch;  /* the output is repeated */
+	bool assumes_yes; /* --yes */
 	int64_t timeout_ns;
 	struct raftfs *fs; /* after cli_open() */
 	struct raftfs_who who;
@@ -74,8 +75,8 @@ static inline int cli_worst(int a, int b)
 /* Takes one option of a command; false: its value is wrong. */
 typedef bool cli_take(void *ctx, int letter, const char *value);
 
-/* A command's own options: letters as for getopt(3), plus --json and -h, and
- * -R beside -r.
+/* A command's own options: letters as for getopt(3), plus --json, --yes and
+ * -h, and -R beside -r.
  * Calls `take` for each letter; false from it, or a wrong option, is a usage
  * error (said). Leaves the operands in *argc, *argv. */
 RFS_MUST_USE int cli_options(struct cli *cli, int *argc, char ***argv,

@@ -22,6 +22,7 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"json", no_argument, NULL, 'j'},
+		{"yes", no_argument, NULL, 'y'},
 		{"help", no_argument, NULL, 'h'},
 		{"version", no_argument, NULL, 'V'},
 		{NULL, 0, NULL, 0},
@@ -49,6 +50,9 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 		case 'j':
 			cli_use_json(cli);
 			break;
+		case 'y':
+			cli->assumes_yes = true;
+			break;
 		case 'h':
 			usage_print(NULL, stdout);
 			return CLI_OK;
@@ -62,6 +66,17 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 		}
 	}
 	return -1;
+}
+
+static bool take_early_option(struct cli *cli, const char *word)
+{
+	if (strcmp(word, "--json") == 0)
+		cli_use_json(cli);
+	else if (strcmp(word, "--yes") == 0)
+		cli->assumes_yes = true;
+	else
+		return false;
+	return true;
 }
 
 /* mount(8) calls the type "fuse.raftfs", which /proc/mounts shows for our
@@ -120,12 +135,8 @@ int main(int argc, char **argv)
 	if (command == NULL)
 		return cli_usage(NULL, "there is no command \"%s\"", argv[0]);
 	/* Some commands look for their verb before they read any option. */
-	if (argc > 1 && strcmp(argv[1], "--json") == 0) {
-		cli_use_json(&cli);
+	for (; argc > 1 && take_early_option(&cli, argv[1]); argc--, argv++)
 		argv[1] = argv[0];
-		argc--;
-		argv++;
-	}
 	status = command(&cli, argc, argv);
 	raftfs_close(cli.fs);
 	if (cli_has_timed_out())

@@ -549,7 +549,8 @@ void usage_print(const char *name, FILE *out)
 		"  -s SOCKET   a node's files.sock (or several, with commas)\n"
 		"  -d DIR      a cluster made by \"raftfs cluster up\"\n"
 		"  -c CONF     a configuration; " RAFTFS_CONF " by default\n"
-		"  -t SECONDS  time limit of each request (30)\n");
+		"  -t SECONDS  time limit of each request (30)\n"
+		"  --yes       ask nothing on a terminal\n");
 	print_json_commands(out);
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 		fprintf(out, "  %-8s %s\n", commands[i].name,
