@@ -158,7 +158,7 @@ _raftfs_offer() {
 		;;
 	'')
 		mapfile -t COMPREPLY < <(compgen -W \
-			"-s -d -c -t --json --help $commands" -- "$cur")
+			"-s -d -c -t --json --yes --help $commands" -- "$cur")
 		;;
 	put | get)
 		_raftfs_files

@@ -15,6 +15,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "client/cli/question.h"
 #include "client/lib/session.h"
 #include "common/check.h"
 #include "common/list.h"
@@ -24,6 +25,7 @@
 
 #define ANSWER_NS (10 * NS_PER_SEC)
 #define DELETED	  " (deleted)"
+#define SHOWN_MAX 10 /* paths before a question */
 
 struct host_mount {
 	struct host_mount *next;
@@ -36,7 +38,8 @@ struct check {
 	struct cli *cli;
 	struct host_mount *mounts; /* the latest first */
 	char *working_dir;	   /* NULL: it has no path */
-	bool has_warned;
+	int warnings_max;
+	int doubt_count; /* paths with two meanings */
 };
 
 /* --- text --- */
@@ -268,7 +271,7 @@ static int check_path(struct check *check, const char *path)
 			       begins_with_dots(path) &&
 			       mount_of_path(check, check->working_dir) != NULL;
 
-	if (!is_strict && (check->has_warned || strncmp(path, "/./", 3) == 0))
+	if (!is_strict && strncmp(path, "/./", 3) == 0)
 		return CLI_OK;
 	char *on_host = join(path[0] == '/' ? "" : check->working_dir, path);
 	char *taken = join("", path);
@@ -277,19 +280,31 @@ static int check_path(struct check *check, const char *path)
 	const bool differs = meant != NULL ? strcmp(meant, taken) != 0
 					   : mount != NULL || is_strict;
 
-	if (differs) {
+	check->doubt_count += differs;
+	if (differs &&
+	    (is_strict || check->doubt_count <= check->warnings_max)) {
 		print_path(is_strict ? "raftfs: " : "raftfs: warning: ", path);
 		print_path(is_strict ? ": refused, because it would mean the "
 				       "cluster's "
 				     : ": this means the cluster's ",
 			   taken);
 		print_meant(mount, meant);
-		check->has_warned = true;
 	}
 	free(meant);
 	free(taken);
 	free(on_host);
 	return differs && is_strict ? CLI_USAGE : CLI_OK;
+}
+
+static int ask_user(const struct check *check)
+{
+	if (check->doubt_count == 1)
+		return question_ask(
+			check->cli,
+			"use the cluster's path, and not this host's?");
+	return question_ask(check->cli,
+			    "use the cluster's %d paths, and not this host's?",
+			    check->doubt_count);
 }
 
 int host_paths_open(struct cli *cli, char *const *paths, int count)
@@ -301,7 +316,11 @@ int host_paths_open(struct cli *cli, char *const *paths, int count)
 
 	if (status != CLI_OK || !mounts_open(&table, MOUNTS_OWN))
 		return status;
-	struct check check = {.cli = cli, .working_dir = find_working_dir()};
+	struct check check = {
+		.cli = cli,
+		.working_dir = find_working_dir(),
+		.warnings_max = question_is_possible(cli) ? SHOWN_MAX : 1,
+	};
 
 	while (mounts_next(&table, &entry)) {
 		mount = calloc(1, sizeof(*mount));
@@ -320,5 +339,6 @@ int host_paths_open(struct cli *cli, char *const *paths, int count)
 	}
 	free(check.working_dir);
 	mounts_close(&table);
-	return status;
+	return status == CLI_OK && check.doubt_count > 0 ? ask_user(&check)
+							 : status;
 }

@@ -3,7 +3,8 @@
  * A path of the cluster begins at its root, whatever the working directory is.
  * If the same text names another file through a mount, the user may mean that
  * one. Inside a mount, such a path is refused if it begins with "." or "..".
- * Any other gets a warning, unless it begins with "/./".
+ * Any other gets a warning, and on a terminal a question, unless it begins with
+ * "/./".
  */
 #ifndef RAFTFS_CLIENT_CLI_FILES_HOST_PATHS_H
 #define RAFTFS_CLIENT_CLI_FILES_HOST_PATHS_H

@@ -321,6 +321,7 @@ int command_locks(struct cli *cli, int argc, char **argv)
 
 	if (status == CLI_OK && argc > 1)
 		status = cli_usage("locks", "locks: expected one path at most");
+	cli->assumes_yes = true; /* it changes nothing */
 	if (status == CLI_OK)
 		status = host_paths_open(cli, argv, argc);
 	if (status != CLI_OK)

@@ -80,6 +80,16 @@ ok "paths with only one meaning work in silence" $?
 ends 0 "warning: mail" inside "$M/web" r chmod 755 mail && ends 1 "write /web/page" r rm "$W/sub dir/page" &&
 	ends 1 "write /mail" inside "$W" r rm ./m/mail && ends 0 "" r rm -f "/.$M/mail"
 ok "other paths of a mount get a warning" $?
+answers() { inside "$M/web" script -qec "$B/raftfs -s $SOCKET $2" /dev/null <<<"$1"; } # line arguments
+r mkdir /logs{,2,3,4} /web/logs && ends 1 "write /web/logs" answers n "rm -r logs" &&
+	ends 1 "write /web/logs2" answers "" "rm -r logs logs2 /logs3" && ends 1 "[y/N]" answers yesterday "mv logs /x" &&
+	r stat /logs{,2,3} >/dev/null
+ok "on a terminal they show both meanings, and change nothing without a yes" $?
+ends 0 "would remove" answers n "rm -r --dry-run logs" && ends 0 warning answers n "locks logs" &&
+	ends 0 "[y/N]" answers Y "rm -r logs" && ends 0 warning answers n "rm -r logs2 --yes" &&
+	ends 0 warning answers n "--yes rm -r logs3" && ends 0 warning answers n "rm -r logs4 </dev/null" &&
+	! r ls / | grep logs && r rm -r /web/logs 2>/dev/null
+ok "they go on after a yes, with --yes, and without a person" $?
 
 # --- dry runs
 

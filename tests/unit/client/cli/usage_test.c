@@ -60,7 +60,7 @@ int __wrap_getopt_long(int argc, char **argv, const char *letters,
 		       const struct option *longs, int *index);
 
 /* The process ends after the last option, so no command does its work. -h,
- * --help and --json are accepted everywhere, also where they change nothing. */
+ * --help, --json and --yes are accepted everywhere, also without an effect. */
 int __wrap_getopt_long(int argc, char **argv, const char *letters,
 		       const struct option *longs, int *index)
 {
@@ -72,7 +72,8 @@ int __wrap_getopt_long(int argc, char **argv, const char *letters,
 			must_be_explained("-", at, 1);
 	for (; longs->name != NULL; longs++)
 		if (strcmp(longs->name, "help") != 0 &&
-		    strcmp(longs->name, "json") != 0)
+		    strcmp(longs->name, "json") != 0 &&
+		    strcmp(longs->name, "yes") != 0)
 			must_be_explained("--", longs->name, -1);
 	if (letter == -1)
 		_exit(PARSED);
