@@ -318,7 +318,7 @@ static const struct usage_command commands[] = {
 	{"top",
 	 "[--batch] [--count N] [--interval TIME] [--sort COLUMN]\n"
 	 "	       [--by LIST] [--json]",
-	 "show the live load by node, daemon, user, program and path",
+	 "show the live load by node, user, program, path and daemon",
 	 "-b, --batch\tprint one report after the other; the default in a "
 	 "pipe\n"
 	 "-n, --count N\tend after so many reports\n"

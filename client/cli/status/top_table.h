@@ -10,7 +10,7 @@
 
 #define TOP_TEXT_BYTES 256
 
-enum top_kind { TOP_NODES, TOP_DAEMONS, TOP_CLIENTS, TOP_LOAD, TOP_KINDS };
+enum top_kind { TOP_NODES, TOP_LOAD, TOP_CLIENTS, TOP_DAEMONS, TOP_KINDS };
 
 /* Each table shows some of these. */
 enum top_field {

@@ -62,6 +62,8 @@ ok "a remote client is shown by name, also after it has left" $?
 
 [ "$(rfs 1 top -n 2 -i 100ms | grep -cE '^(NODE|USER) ')" = 8 ]
 ok "two reports as text have eight tables" $?
+[ "$(rfs 1 top -n 1 -i 100ms | grep -owE 'PROGRAM|CONNS|RESTARTS' | xargs)" = 'PROGRAM CONNS RESTARTS' ]
+ok "users and programs come before the daemons" $?
 rfs 1 top -i 100ms | head -n 1 >/dev/null
 ok "top ends with its reader" $((PIPESTATUS[0] == 124))
 timeout 200 python3 tests/system/cli/top_terminal.py "$B/raftfs" -c "$W/n1/raftfs.conf" \
