@@ -9,6 +9,7 @@
 
 #include "client/cli/cli.h"
 #include "client/cli/commands.h"
+#include "client/cli/overview.h"
 #include "common/output/hint.h"
 #include "client/cli/status/status.h"
 #include "client/cli/usage.h"
@@ -54,7 +55,7 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 			cli->assumes_yes = true;
 			break;
 		case 'h':
-			usage_print(NULL, stdout);
+			overview_print(stdout);
 			return CLI_OK;
 		case 'V':
 			result_print("version", "raftfs {version}",
@@ -99,6 +100,34 @@ static int mount_for_fstab(int argc, char **argv)
 	return cli_fail_errno("raftfs-mount");
 }
 
+static int refuse_command(const char *word)
+{
+	const char *meant = overview_suggest(word);
+
+	if (strstr(word, "mount") != NULL)
+		return cli_usage(NULL,
+				 "there is no command \"%s\"; use \"mount -t "
+				 "raftfs\" and \"umount\": see raftfs-mount(8)",
+				 word);
+	if (meant == NULL)
+		return cli_usage(NULL, "there is no command \"%s\"", word);
+	return cli_usage(NULL,
+			 "there is no command \"%s\"; is it \"raftfs %s\"?",
+			 word, meant);
+}
+
+static void print_help(const struct cli *cli, const char *name)
+{
+	if (cli->json)
+		usage_print_json(name);
+	else if (name == NULL || name[0] == '-' || strcmp(name, "help") == 0)
+		overview_print(stdout);
+	else if (usage_find(name) != NULL)
+		usage_help(name);
+	else
+		refuse_command(name);
+}
+
 int main(int argc, char **argv)
 {
 	struct cli cli = {
@@ -118,11 +147,11 @@ int main(int argc, char **argv)
 	argc -= optind;
 	argv += optind;
 	if (argc == 0) {
-		usage_print(NULL, stderr);
+		overview_print(stderr);
 		return CLI_USAGE;
 	}
 	if (strcmp(argv[0], "help") == 0) {
-		(cli.json ? usage_print_json : usage_help)(argv[1]);
+		print_help(&cli, argv[1]);
 		return CLI_OK;
 	}
 	cli_command *command = commands_find(argv[0]);
@@ -133,7 +162,7 @@ int main(int argc, char **argv)
 	     (argc == 4 && strcmp(argv[2], "-o") == 0)))
 		return mount_for_fstab(argc, argv);
 	if (command == NULL)
-		return cli_usage(NULL, "there is no command \"%s\"", argv[0]);
+		return refuse_command(argv[0]);
 	/* Some commands look for their verb before they read any option. */
 	for (; argc > 1 && take_early_option(&cli, argv[1]); argc--, argv++)
 		argv[1] = argv[0];

@@ -4,11 +4,9 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "client/lib/raftfs.h"
 #include "common/output/result.h"
 
 #define TERM_COLUMNS 24
-#define LINE_COLUMNS 79
 
 #define OPTION_JSON "--json\tprint JSON\n"
 #define OPTION_DRY \
@@ -473,7 +471,7 @@ const struct usage_command *usage_at(size_t index)
 							      : NULL;
 }
 
-static const struct usage_command *usage_find(const char *name)
+const struct usage_command *usage_find(const char *name)
 {
 	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
 		if (strcmp(commands[i].name, name) == 0)
@@ -522,43 +520,15 @@ void usage_explain(const char *name, const char *option, char *text,
 		 (int)strcspn(meaning, "\n"), meaning);
 }
 
-static void print_json_commands(FILE *out)
-{
-	int column = fprintf(out, "  --json      for");
-
-	for (size_t i = 0; usage_at(i) != NULL; i++) {
-		if (!usage_has_json(&commands[i]))
-			continue;
-		if (column + 1 + (int)strlen(commands[i].name) > LINE_COLUMNS)
-			column = fprintf(out, "\n%13s", "") - 1;
-		column += fprintf(out, " %s", commands[i].name);
-	}
-	fprintf(out, "\n\n");
-}
-
 void usage_print(const char *name, FILE *out)
 {
-	if (name != NULL && usage_find(name) != NULL) {
+	if (name != NULL && usage_find(name) != NULL)
 		fprintf(out, "usage: raftfs [options] %s %s\n", name,
 			usage_find(name)->operands);
-		return;
-	}
-	fprintf(out,
-		"usage: raftfs [-s SOCKET | -d DIR | -c CONF] [-t SECONDS] "
-		"[--json] COMMAND ...\n\n"
-		"  -s SOCKET   a node's files.sock (or several, with commas)\n"
-		"  -d DIR      a cluster made by \"raftfs cluster up\"\n"
-		"  -c CONF     a configuration; " RAFTFS_CONF " by default\n"
-		"  -t SECONDS  time limit of each request (30)\n"
-		"  --yes       ask nothing on a terminal\n");
-	print_json_commands(out);
-	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++)
-		fprintf(out, "  %-8s %s\n", commands[i].name,
-			commands[i].purpose);
-	fprintf(out, "\n\"raftfs help COMMAND\" explains its options, with "
-		     "examples.\n");
-	fprintf(out, "\nexit: 0 done, healthy; 1 failed, degraded; 2 usage; "
-		     "3 no quorum; 4 cannot connect\n");
+	else
+		fputs("usage: raftfs [options] COMMAND ...; \"raftfs --help\" "
+		      "lists them\n",
+		      out);
 }
 
 /* Prints one line of usage_command.options, and returns the next. */
@@ -570,7 +540,7 @@ static const char *print_option(const char *line)
 	for (line += term; *line != '\n';) {
 		const int word = (int)strcspn(++line, " \n");
 
-		if (column + 1 + word > LINE_COLUMNS)
+		if (column + 1 + word > USAGE_COLUMNS)
 			column = printf("\n%*s", TERM_COLUMNS - 1, "") - 1;
 		column += printf(" %.*s", word, line);
 		line += word;

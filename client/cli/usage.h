@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#define USAGE_COLUMNS 79
+
 struct usage_command {
 	const char *name;
 	const char *operands;
@@ -14,8 +16,9 @@ struct usage_command {
 	const char *examples; /* lines for a shell, each ended by \n */
 };
 
-/* In the order of the help text. NULL: past the last one. */
+/* NULL: there is no such command. */
 const struct usage_command *usage_at(size_t index);
+const struct usage_command *usage_find(const char *name);
 
 /* Whether the command prints JSON with --json: its options explain that. */
 bool usage_has_json(const struct usage_command *command);
@@ -24,7 +27,7 @@ bool usage_has_json(const struct usage_command *command);
 void usage_explain(const char *name, const char *option, char *text,
 		   size_t bytes);
 
-/* One command's synopsis, or with NULL the list of all commands. */
+/* One command's synopsis, or with NULL that of the program. */
 void usage_print(const char *name, FILE *out);
 
 /* The same on stdout, and then the command's options and examples. */

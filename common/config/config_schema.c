@@ -11,6 +11,7 @@
 #include "common/check.h"
 #include "common/config/config_servers.h"
 #include "common/os/keys.h"
+#include "common/nearest.h"
 #include "common/units.h"
 #include "common/value.h"
 
@@ -678,56 +679,17 @@ void option_show(const struct option *option, const void *base,
 	}
 }
 
-static size_t smallest(size_t a, size_t b, size_t c)
-{
-	size_t least = a < b ? a : b;
-
-	return least < c ? least : c;
-}
-
-/* Levenshtein's distance, one row at a time; long names are far from all. */
-static size_t distance(const char *a, const char *b)
-{
-	size_t row[64];
-	size_t b_length = strlen(b);
-
-	if (b_length >= sizeof(row) / sizeof(*row))
-		return SIZE_MAX;
-	for (size_t j = 0; j <= b_length; j++)
-		row[j] = j;
-	for (size_t i = 0; a[i] != '\0'; i++) {
-		size_t diagonal = row[0];
-
-		row[0] = i + 1;
-		for (size_t j = 0; j < b_length; j++) {
-			size_t old = row[j + 1];
-
-			row[j + 1] = smallest(old + 1, row[j] + 1,
-					      diagonal + (a[i] != b[j]));
-			diagonal = old;
-		}
-	}
-	return row[b_length];
-}
-
 const char *option_nearest(const char *section, const char *name, bool sections)
 {
-	const char *nearest = NULL;
-	size_t least = strlen(name) / 3 + 2; /* farther is no hint */
+	struct nearest nearest = nearest_to(name, strlen(name) / 3 + 1);
 
 	for (size_t i = 0; i < config_option_count; i++) {
 		const struct option *option = &config_options[i];
 		const char *known = sections ? option->section : option->name;
-		size_t far;
 
-		if (known[0] == '\0' ||
-		    (!sections && strcmp(option->section, section) != 0))
-			continue;
-		far = distance(name, known);
-		if (far < least) {
-			least = far;
-			nearest = known;
-		}
+		if (known[0] != '\0' &&
+		    (sections || strcmp(option->section, section) == 0))
+			nearest_offer(&nearest, known);
 	}
-	return nearest;
+	return nearest.word;
 }

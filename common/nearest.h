@@ -1,0 +1,17 @@
+/* Finds the known word that a mistyped one is nearest to. */
+#ifndef RAFTFS_COMMON_NEAREST_H
+#define RAFTFS_COMMON_NEAREST_H
+
+#include <stddef.h>
+
+struct nearest {
+	const char *typed;
+	const char *word; /* the first of the best; NULL: all were too far */
+	size_t edits;
+};
+
+/* All words are borrowed. */
+struct nearest nearest_to(const char *typed, size_t edits_max);
+void nearest_offer(struct nearest *nearest, const char *known);
+
+#endif
