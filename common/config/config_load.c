@@ -114,6 +114,18 @@ static void refuse_value(struct config_source *source,
 	}
 }
 
+/* "storage.reserve", by the index in the schema. */
+static char full_names[CONFIG_OPTIONS_MAX][2 * CONFIG_NAME_MAX];
+
+static const struct option *option_of(const cfg_t *cfg, const cfg_opt_t *opt)
+{
+	for (size_t i = 0; i < config_option_count; i++)
+		if (strcmp(full_names[i], opt->name) == 0)
+			return &config_options[i];
+	return option_find(strcmp(cfg->name, "root") == 0 ? "" : cfg->name,
+			   opt->name);
+}
+
 /* One option of the file, as text: a callback of libconfuse. Its error would
  * end the reading, so a fault is only told. */
 static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
@@ -126,8 +138,7 @@ static int take_value(cfg_t *cfg, cfg_opt_t *opt, const char *text,
 							    source, cfg->name),
 						    cfg->title)
 			       : -1;
-	const struct option *option = option_find(
-		strcmp(cfg->name, "root") == 0 ? "" : cfg->name, opt->name);
+	const struct option *option = option_of(cfg, opt);
 	struct config_place *set =
 		config_source_option(source, option, instance);
 	char reason[OPTION_REASON_MAX];
@@ -179,12 +190,18 @@ static void fill_schema(cfg_opt_t *root, cfg_opt_t *options)
 				titled ? CFGF_MULTI | CFGF_TITLE : CFGF_NONE);
 		section = option->section;
 		*options++ = value;
+		if (titled)
+			continue;
+		snprintf(full_names[i], sizeof(full_names[i]), "%s.%s", section,
+			 option->name);
+		*root = value;
+		(root++)->name = full_names[i];
 	}
 }
 
 static void read_values(struct load *load)
 {
-	static cfg_opt_t root[CONFIG_OPTIONS_MAX];
+	static cfg_opt_t root[2 * CONFIG_OPTIONS_MAX];
 	static cfg_opt_t options[2 * CONFIG_OPTIONS_MAX];
 	struct config_source *source = &load->source;
 

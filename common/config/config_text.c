@@ -399,28 +399,50 @@ static const char *hint(const char *near, char text[CONFIG_NAME_MAX + 16])
 	return text;
 }
 
-static void check_option(struct reader *r, const struct token *name)
+static void check_option(struct reader *r, struct config_place place,
+			 const char *within, const char *name)
 {
-	const struct config_place place = {r->place.file, name->line};
-	const char *near = option_nearest(r->section, name->text, false);
+	const char *near = option_nearest(within, name, false);
 	char text[CONFIG_NAME_MAX + 16];
 
-	if (r->skip || option_find(r->section, name->text) != NULL)
+	if (option_find(within, name) != NULL)
 		return;
 	for (size_t i = 0; near == NULL && i < config_option_count; i++) {
 		const char *section = config_options[i].section;
 
-		if (strcmp(config_options[i].name, name->text) != 0)
+		if (strcmp(config_options[i].name, name) != 0)
 			continue;
-		config_fault(r->source, place, name->text,
+		config_fault(r->source, place, name,
 			     "belongs in %s%s, not here",
 			     section[0] != '\0' ? "section " : "no section",
 			     section);
 		return;
 	}
-	config_fault(r->source, place,
-		     r->section[0] != '\0' ? r->section : name->text,
-		     "unknown option \"%s\"%s", name->text, hint(near, text));
+	config_fault(r->source, place, within[0] != '\0' ? within : name,
+		     "unknown option \"%s\"%s", name, hint(near, text));
+}
+
+/* "reserve" in its section, or "storage.reserve" outside of all. */
+static void check_name(struct reader *r, const struct token *name)
+{
+	const struct config_place place = {r->place.file, name->line};
+	const size_t dot = strcspn(name->text, ".");
+	char section[sizeof(name->text)] = "", text[CONFIG_NAME_MAX + 16];
+
+	memcpy(section, name->text, dot);
+	if (dot == 0 || name->text[dot] == '\0')
+		check_option(r, place, r->section, name->text);
+	else if (r->section[0] != '\0')
+		config_fault(r->source, place, name->text,
+			     "a name with a dot belongs outside of sections");
+	else if (!option_section_exists(section))
+		config_fault(r->source, place, section, "unknown section%s",
+			     hint(option_nearest("", section, true), text));
+	else if (option_section_is_titled(section))
+		config_fault(r->source, place, name->text,
+			     "needs its section: %s \"NAME\" { ... }", section);
+	else
+		check_option(r, place, section, name->text + dot + 1);
 }
 
 /* The fault in a section's title; NULL: none. */
@@ -522,7 +544,8 @@ static bool read_value(struct reader *r, const struct token *name)
 	struct token value, after;
 	char *end;
 
-	check_option(r, name);
+	if (!r->skip)
+		check_name(r, name);
 	if (next(r, &value) == TOKEN_BAD)
 		return false;
 	after = peek(*r, &end);

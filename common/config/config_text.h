@@ -6,7 +6,7 @@
  * one that libconfuse understands: it may have a byte-order mark, no-break
  * spaces, typographic quotes, and a space between a number and its unit.
  *
- *	file    = { option | section }
+ *	file    = { [ name "." ] option | section }
  *	section = name [ title ] "{" { option } "}"
  *	option  = name "=" value
  *	value   = word | number unit | "..." | '...'	(on one line)

@@ -262,6 +262,35 @@ static void a_repeated_section_is_refused(void **state)
 		"a.conf:27: node: \"n1\" already described at a.conf:3");
 }
 
+static void an_option_may_have_its_section_before_a_dot(void **state)
+{
+	static struct config dotted, braced;
+
+	(void)state;
+	assert_int_equal(load("self = n2 cluster.id = test\n" NODES
+			      "storage.reserve = 1 GiB storage { map = 2GiB }\n"
+			      "storage.chunk=2MiB time_sync.min_peers = 2",
+			      &dotted),
+			 RFS_ERR_OK);
+	assert_int_equal(load(HEAD NODES
+			      "time_sync { min_peers = 2 } storage {\n"
+			      "reserve = 1GiB map = 2GiB chunk = 2MiB }",
+			      &braced),
+			 RFS_ERR_OK);
+	assert_memory_equal(&dotted, &braced, sizeof(dotted));
+	refuses(HEAD NODES "raft { lease = 1s }\nraft.lease = 1s",
+		"a.conf:28: raft.lease: already set at a.conf:27");
+	refuses(HEAD NODES "raft.leese = 1s",
+		"a.conf:27: raft: unknown option \"leese\"; is it \"lease\"?");
+	refuses(HEAD NODES "rft.lease = 1s",
+		"a.conf:27: rft: unknown section; is it \"raft\"?");
+	refuses(HEAD NODES "node.id = 4",
+		"a.conf:27: node.id: needs its section: node \"NAME\" { ... }");
+	refuses(HEAD NODES "raft { raft.lease = 1s }",
+		"a.conf:27: raft.lease: a name with a dot belongs outside of "
+		"sections");
+}
+
 static void unknown_names_are_refused_with_a_hint(void **state)
 {
 	(void)state;
@@ -1019,6 +1048,7 @@ int main(void)
 		cmocka_unit_test(the_grpc_face_is_off_until_it_has_a_port),
 		cmocka_unit_test(a_repeated_option_is_refused),
 		cmocka_unit_test(a_repeated_section_is_refused),
+		cmocka_unit_test(an_option_may_have_its_section_before_a_dot),
 		cmocka_unit_test(unknown_names_are_refused_with_a_hint),
 		cmocka_unit_test(what_is_required_is_named),
 		cmocka_unit_test(values_out_of_range_name_the_range),
