@@ -75,6 +75,12 @@ static const struct config_node *fallback_of(const struct links *links,
 	return NULL;
 }
 
+static const struct config_node *second_place(const struct link *link)
+{
+	return link->told.id != 0 ? &link->told
+				  : fallback_of(link->links, &link->node);
+}
+
 void link_note_refusal(struct link *link, const char *code, const char *why)
 {
 	const char *kind = link->links->kind->name;
@@ -179,8 +185,7 @@ static void set_ready(struct link *link, bool ready)
 
 static const struct config_node *place_of(const struct link *link)
 {
-	return link->on_fallback ? fallback_of(link->links, &link->node)
-				 : &link->node;
+	return link->on_fallback ? second_place(link) : &link->node;
 }
 
 static const char *text_of_failure(enum rfs_err failed)
@@ -237,9 +242,8 @@ static void dial_later(struct link *link)
 		names_ask(place_of(link)->address);
 	} else {
 		try_next_address(link);
-		link->on_fallback =
-			!link->on_fallback && !link->proven &&
-			fallback_of(link->links, &link->node) != NULL;
+		link->on_fallback = !link->on_fallback && !link->proven &&
+				    second_place(link) != NULL;
 	}
 	set_ready(link, false);
 	redial_after(link, link->redial_sec);
@@ -886,6 +890,27 @@ void links_set_fallbacks(struct links *links,
 	links->fallback_listener =
 		listener_tcp(links->ev, names_listen(own->address),
 			     port_of(links, own), on_accepted, links);
+}
+
+const struct config_node *links_own_place(const struct links *links)
+{
+	return links->fallback_listener != NULL
+		       ? fallback_of(links, &links->self)
+		       : &links->self;
+}
+
+void link_learn_place(struct link *link, const struct config_node *place,
+		      bool both_moved)
+{
+	if (link->ready || same_place(link->links, place, &link->node) ||
+	    config_node_fault(place) != NULL)
+		return;
+	if (both_moved)
+		link->told = *place;
+	else
+		snprintf(link->why_down, sizeof(link->why_down),
+			 "it has moved to %.46s; see MOVING NODES in raftfs(7)",
+			 place->address);
 }
 
 void links_greet_again(struct links *links)

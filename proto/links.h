@@ -61,6 +61,7 @@ struct link {
 	int64_t ready_raw_ns;		/* when `ready` last changed */
 	bool on_fallback;		/* `out` goes to the fallback address */
 	bool proven;			/* it was ready at node.address once */
+	struct config_node told;	/* link_learn_place(); id 0: none */
 	/* The address in use for node.address, and for the fallback. */
 	char picked[2][NAMES_ADDRESS_BYTES];
 	char why_down[128]; /* for the status of a name, or "" */
@@ -138,6 +139,16 @@ void links_set(struct links *links, const struct config_node *nodes,
  * process may still bind. */
 void links_set_fallbacks(struct links *links,
 			 const struct config_members *nodes);
+
+/* This node as its hellos describe it: at its second address, if it listens
+ * there. */
+const struct config_node *links_own_place(const struct links *links);
+
+/* The peer's hello says where it listens. If it has reached this node at a
+ * second address, both have moved, and `place` becomes its second address.
+ * Otherwise it could be a clone, so only the status tells of it. */
+void link_learn_place(struct link *link, const struct config_node *place,
+		      bool both_moved);
 
 /* Close all connections and dial anew: the next hellos say something else. No
  * link counts as lost. */

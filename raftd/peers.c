@@ -72,11 +72,15 @@ static void send_hello(struct link *link)
 {
 	struct peers *peers = link->ctx;
 	const struct bytes history = key_history_image(&peers->key_history);
+	const struct config_node *own = links_own_place(link->links);
 	DistributedFs__PeerHello hello;
 
 	conn_set_priority(link->out, LINK_PRIORITY);
 	greeting_hello(peers->config, peers->roster,
 		       links_incarnation(link->links), &hello);
+	hello.address = (char *)own->address;
+	hello.port = own->raft_port;
+	hello.both_moved = link->on_fallback;
 	hello.key_history =
 		(ProtobufCBinaryData){history.bytes, (uint8_t *)history.data};
 	if (conn_send(link->out, FRAME_PEER_HELLO, &hello.base, -1) !=
@@ -242,6 +246,16 @@ static void answer_hello(struct inbound *in,
 		log_debug("peers: hello not answered");
 }
 
+static void learn_place(struct link *link,
+			const DistributedFs__PeerHello *hello)
+{
+	struct config_node place = link->node;
+
+	snprintf(place.address, sizeof(place.address), "%s", hello->address);
+	place.raft_port = (uint16_t)hello->port;
+	link_learn_place(link, &place, hello->both_moved);
+}
+
 static struct link *judge_hello(struct inbound *in,
 				const DistributedFs__PeerHello *hello)
 {
@@ -255,6 +269,7 @@ static struct link *judge_hello(struct inbound *in,
 	if (greeting.err == RFS_ERR_OK && link != NULL) {
 		((struct peer *)link)->incarnation = hello->incarnation;
 		keep_release(link, hello->release);
+		learn_place(link, hello);
 		return link;
 	}
 	if (link != NULL)

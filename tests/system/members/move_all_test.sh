@@ -49,7 +49,8 @@ ok "n4 joins and n1 leaves" $?
 stop 1
 unset 'address[1]'
 for n in 2 3 4; do wait_until 20 has_members $n 3; done
-for n in 2 3; do sed -n '/^node "n4"/,/^}/p' "$W/n4/raftfs.conf" >>"$W/n$n/raftfs.conf"; done
+# As after init and join, no file has the section of a later node.
+sed -i '/^node "n3"/,/^}/d; s/readers = "n1 n2 n3"/readers = "1 2 3"/' "$W/n2/raftfs.conf"
 address=([2]=10.77.9.2 [3]=10.77.9.3 [4]=10.77.9.4)
 move_hosts && update_all 3 && all_is_well 2 3 4
 ok "all move again, after these changes" $?
@@ -66,6 +67,7 @@ all_is_well 2 3 4
 ok "a further restart needs nothing" $?
 
 # One of the two needs a spare port first: members never share one.
+sed -n '/^node "n3"/,/^}/p' "$W/n3/raftfs.conf" >>"$W/n2/raftfs.conf"
 address=([2]=10.77.9.3 [3]=10.77.9.2 [4]=10.77.9.4)
 move_hosts && update 4 n2 --raft-port 7201 --storage-port 7202 --time-port 7203 &&
 	update 4 n3 --config "$W/n3/raftfs.conf" && update 4 n2 --config "$W/n2/raftfs.conf" &&
