@@ -127,6 +127,8 @@ install-systemd:
 	done
 	$(INSTALL) -D -m 644 -t $(D_UDEV) contrib/systemd/*.rules
 	$(INSTALL) -D -m 644 -t $(D_SYSLIB)/systemd/ntp-units.d contrib/systemd/40-raftfs.list
+	$(INSTALL) -D -m 644 contrib/systemd/updatedb.conf \
+		$(D_SYSTEMD)/plocate-updatedb.service.d/10-raftfs.conf
 	$(INSTALL) -d $(D_SYSTEMD)/raftfs.service.wants $(D_SYSTEMD)/podman-restart.service.wants
 	ln -sf ../raftfs-podman.service $(D_SYSTEMD)/podman-restart.service.wants
 	for job in raftfs-backup raftfs-snapshot; do \

@@ -97,3 +97,13 @@ must "its restart succeeds, and the journal tells of the loss" works_after "syst
 	journalctl --sync; journalctl | grep 'had stopped.*are lost'"
 must "the mount stops again" halt_mount
 must "umount and mount succeed too" works_after "umount $M; mount $M"
+
+# --- locate
+indexes() { # count
+	on 4 "systemctl start plocate-updatedb; plocate /etc/fstab; [ \$(plocate -c $M/used) = $1 ]"
+}
+must "plocate is installed later" on 4 'apt install plocate'
+must "its daily run leaves the mount out" indexes 0
+on 4 'install -D -m 644 /dev/null /etc/systemd/system/plocate-updatedb.service.d/10-raftfs.conf
+	systemctl daemon-reload'
+must "unless the administrator wants it" indexes 1
