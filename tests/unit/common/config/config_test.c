@@ -269,12 +269,12 @@ static void an_option_may_have_its_section_before_a_dot(void **state)
 	(void)state;
 	assert_int_equal(load("self = n2 cluster.id = test\n" NODES
 			      "storage.reserve = 1 GiB storage { map = 2GiB }\n"
-			      "storage.chunk=2MiB time_sync.min_peers = 2",
+			      "storage.chunk=512KiB time_sync.min_peers = 2",
 			      &dotted),
 			 RFS_ERR_OK);
 	assert_int_equal(load(HEAD NODES
 			      "time_sync { min_peers = 2 } storage {\n"
-			      "reserve = 1GiB map = 2GiB chunk = 2MiB }",
+			      "reserve = 1GiB map = 2GiB chunk = 512KiB }",
 			      &braced),
 			 RFS_ERR_OK);
 	assert_memory_equal(&dotted, &braced, sizeof(dotted));
