@@ -6,6 +6,15 @@
 #include "client/tree/handle.h"
 
 #include "client/lib/pipeline.h"
+#include "client/lib/session.h"
+
+/* Large listings push their own first tickets out of the library's table. */
+static bool lacks_ticket(struct raftfs *fs, uint64_t ino)
+{
+	struct tickets *tickets = &fs->shared->tickets;
+
+	return tickets->known != 0 && tickets_get(tickets, ino) == 0;
+}
 
 static enum rfs_err cluster_open(const struct handle *dir, const char *name,
 				 const struct raftfs_attr *seen,
@@ -15,7 +24,8 @@ static enum rfs_err cluster_open(const struct handle *dir, const char *name,
 	enum rfs_err err = RFS_ERR_OK;
 
 	(void)use;
-	if (seen != NULL && seen->version != 0) /* listing.h */
+	if (seen != NULL && seen->version != 0 && /* listing.h */
+	    !lacks_ticket(dir->fs, seen->ino))
 		attr = *seen;
 	else
 		err = raftfs_lookup(dir->fs, dir->attr.ino, name, &attr);

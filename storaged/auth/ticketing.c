@@ -149,11 +149,14 @@ static enum rfs_err check_one(const struct ticketing *ticketing,
 {
 	if (ino == 0 || ino == INODE_ROOT || was_reached(reached, ino))
 		return RFS_ERR_OK;
-	if (ticketing->known)
-		return ticket == sign(ticketing, who, ino, 0) ? RFS_ERR_OK
-							      : RFS_ERR_STALE;
-	/* Another node knows it: this one lags behind. */
-	return ticket != 0 ? RFS_ERR_BUSY : RFS_ERR_STALE;
+	return ticket == sign(ticketing, who, ino, 0) ? RFS_ERR_OK
+						      : RFS_ERR_STALE;
+}
+
+static bool leads_to_inodes(const DistributedFs__FileRequest *asked)
+{
+	return asked->ino != 0 || asked->target_ino != 0 ||
+	       asked->op == DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT;
 }
 
 enum rfs_err ticketing_check(struct ticketing *ticketing,
@@ -163,7 +166,9 @@ enum rfs_err ticketing_check(struct ticketing *ticketing,
 {
 	if (who->uid == 0)
 		return RFS_ERR_OK;
-	learn_secret(ticketing);
+	/* The answer would show inodes without their tickets. */
+	if (!ticketing_can_sign(ticketing))
+		return leads_to_inodes(asked) ? RFS_ERR_BUSY : RFS_ERR_OK;
 	enum rfs_err err =
 		check_one(ticketing, who, reached, asked->ino, asked->ticket);
 

@@ -77,6 +77,8 @@ REACH = {
                      'return err ? err : check_one(ticketing, who, reached, '
                      'asked->target_ino, asked->target_ticket);',
                      'return err;'),
+    'reach-unsigned': ('storaged/auth/ticketing.c', 'leads_to_inodes(asked) ?',
+                       'leads_to_inodes(asked) && asked->ino > 1 ?'),
     'reach-any-user': ('storaged/auth/ticketing.c', 'writer_u32le(&w, who->uid);',
                        'writer_u32le(&w, 0);'),
     'reach-any-session': ('storaged/auth/ticketing.c', 'writer_u64le(&w, session);',

@@ -145,10 +145,32 @@ only_the_session_that_made_a_file_writes_whatever_its_mode(void **state)
 		ticketing_is_writer(ticketing_of(trio, 2), &ann, &request));
 }
 
+static void no_inode_is_shown_before_it_can_have_a_ticket(void **state)
+{
+	DistributedFs__FileRequest find = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	DistributedFs__FileRequest lookup = find;
+	struct trio *trio = trio_new(3);
+	struct ticketing *ticketing = ticketing_of(trio, 1);
+
+	*state = trio;
+	find.op = DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT;
+	lookup.op = DISTRIBUTED_FS__FILE_OP__OP_LOOKUP;
+	lookup.ino = 1;
+	assert_int_equal(ticketing_check(ticketing, &ann, NULL, &find),
+			 RFS_ERR_BUSY);
+	assert_int_equal(ticketing_check(ticketing, &ann, NULL, &lookup),
+			 RFS_ERR_BUSY);
+	trio_until(trio, all_sign);
+	assert_int_equal(ticketing_check(ticketing, &ann, NULL, &find),
+			 RFS_ERR_OK);
+}
+
 int main(void)
 {
 #define OF_THREE(test) cmocka_unit_test_setup_teardown(test, three, end)
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_teardown(
+			no_inode_is_shown_before_it_can_have_a_ticket, end),
 		OF_THREE(a_ticket_serves_its_user_on_every_node),
 		OF_THREE(both_inodes_of_a_request_need_one),
 		OF_THREE(
