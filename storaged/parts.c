@@ -611,7 +611,7 @@ static bool make_notify(struct storaged *s)
 	return s->mountpages != NULL;
 }
 
-static bool make_operations(struct storaged *s)
+static void make_space(struct storaged *s)
 {
 	s->peer_space = (struct peer_space){
 		.cluster = s->cluster,
@@ -629,6 +629,16 @@ static bool make_operations(struct storaged *s)
 		.store_probe = s->objects.store_probe,
 		.disk_full = &s->disk_full,
 	};
+	s->undo_room = (struct undo_room){
+		.space = &s->space,
+		.submit = s->submit,
+		.chunk_gc = s->chunk_gc,
+	};
+}
+
+static bool make_operations(struct storaged *s)
+{
+	make_space(s);
 	s->quotas = (struct quotas_deps){
 		.submit = s->submit,
 	};
@@ -670,6 +680,7 @@ static bool make_operations(struct storaged *s)
 		.ticketing = s->ticketing,
 		.recalls = s->recalls,
 		.space = &s->space,
+		.undo_room = &s->undo_room,
 		.counters = &s->counters,
 	});
 	if (!s->mutations)

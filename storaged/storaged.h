@@ -45,6 +45,7 @@
 #include "storaged/server/sickness.h"
 #include "storaged/server/snapshot_dirs.h"
 #include "storaged/server/space.h"
+#include "storaged/server/undo_room.h"
 #include "storaged/status/control.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/packs.h"
@@ -157,6 +158,7 @@ struct storaged {
 
 	struct space_deps space;
 	struct peer_space peer_space;
+	struct undo_room undo_room;
 	struct quotas_deps quotas;
 	struct snapshot_dirs_deps snapshot_dirs;
 	struct read_deps reads;

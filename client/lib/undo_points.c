@@ -63,6 +63,20 @@ enum rfs_err undo_points_prolong(struct raftfs *fs, const char *name,
 	return err;
 }
 
+/* Nodes before release 0.18 send no history, and count no undo points. */
+static struct snapshot_size size_of(const DistributedFs__Snapshot *point,
+				    const DistributedFs__History *history)
+{
+	const bool is_known =
+		history != NULL && point->index < history->counted_index;
+
+	return (struct snapshot_size){
+		.is_known = is_known,
+		.is_exact = is_known && !history->is_estimate,
+		.frees_bytes = point->frees_bytes,
+	};
+}
+
 enum rfs_err undo_points_list(struct raftfs *fs,
 			      bool (*take)(void *ctx,
 					   const struct undo_point *point),
@@ -84,6 +98,8 @@ enum rfs_err undo_points_list(struct raftfs *fs,
 				call.reply->snapshots[i];
 			const struct undo_point point = {
 				.name = one->name,
+				.index = one->index,
+				.size = size_of(one, call.reply->history),
 				.time_ns = one->ts_ns,
 				.end_ns = units_add_sat(one->ts_ns,
 							one->end_stamp_ns -

@@ -3,12 +3,14 @@
 #ifndef RAFTFS_CLIENT_LIB_UNDO_POINTS_H
 #define RAFTFS_CLIENT_LIB_UNDO_POINTS_H
 
-#include "client/lib/raftfs.h"
+#include "client/lib/snapshot.h"
 #include "common/undo_point.h"
 
 struct undo_point {
 	const char *name;
 	int64_t time_ns, end_ns; /* cluster time */
+	uint64_t index;
+	struct snapshot_size size; /* by the node's last count */
 };
 
 /* Keep the present tree for so long.

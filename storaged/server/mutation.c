@@ -34,6 +34,7 @@
 #include "storaged/request/remote.h"
 #include "storaged/request/request.h"
 #include "storaged/server/space.h"
+#include "storaged/server/undo_room.h"
 #include "storaged/server/write_groups.h"
 #include "storaged/log/submit.h"
 #include "storaged/data/upload.h"
@@ -96,8 +97,32 @@ static void waste_pieces(const struct request *request)
 				command->pieces[i].chunk);
 }
 
+static bool is_of_hold(const struct command *command)
+{
+	return op_class(command->op) == OP_CLASS_DELEGATION;
+}
+
+static void defer_for_room(struct request *request)
+{
+	request_tell_slowed(request);
+	end_change(request);
+	request_fail(request, RFS_ERR_BUSY,
+		     "the disks are full until undo points have freed their "
+		     "space");
+}
+
+/* A mount that gets no hold writes without one, so it needs no room yet. */
 static void fail(struct request *request, enum rfs_err err, const char *reason)
 {
+	const struct command *command = request->command;
+
+	if (err == RFS_ERR_NOSPC &&
+	    (!command || !is_of_hold(command) ||
+	     command->op == COMMAND_BATCH) &&
+	    undo_room_make(deps_of(request)->undo_room, command)) {
+		defer_for_room(request);
+		return;
+	}
 	end_change(request);
 	request_fail(request, err, reason);
 }
@@ -536,11 +561,6 @@ static void perform(struct request *request)
 		submit(request);
 }
 
-static bool is_of_hold(const struct command *command)
-{
-	return op_class(command->op) == OP_CLASS_DELEGATION;
-}
-
 /* A hold recalls no other. Nor does a release, which is also the probe of a
  * restarted mount (P7), or the pin of a removed file: a restarted mount of
  * release 0.10 pins it while its dead process still has the hold. Without a
@@ -843,6 +863,13 @@ void mutation_start(struct mutations *mutations, struct request *request)
 	request->owner = mutations;
 	if (would_change_past(request->message)) {
 		fail(request, RFS_ERR_ROFS, NULL);
+		return;
+	}
+	if (request->message->data.len > 0 &&
+	    convert_has_content(request->message) &&
+	    !has_flag(request, STORED) &&
+	    undo_room_delays_data(mutations->deps.undo_room)) {
+		defer_for_room(request);
 		return;
 	}
 	if (has_flag(request, STORE)) {

@@ -23,6 +23,7 @@ struct mutation_deps {
 	struct ticketing *ticketing;
 	struct recalls *recalls;
 	const struct space_deps *space;
+	struct undo_room *undo_room;
 	struct counters *counters;
 };
 

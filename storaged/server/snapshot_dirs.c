@@ -400,7 +400,8 @@ static int64_t listed_up_to(struct answer *a)
 			     a->meta.ts_ns - history_time_ns(&a->meta));
 }
 
-static enum rfs_err give_history(struct answer *a)
+static enum rfs_err give_history(struct answer *a, enum key_kind set,
+				 int64_t after_ns)
 {
 	const struct meta_history *history = &a->meta.history;
 
@@ -412,9 +413,9 @@ static enum rfs_err give_history(struct answer *a)
 	a->history.kept_bytes = history->kept_bytes;
 	a->reply.history = &a->history;
 	a->reply.raft_index = a->meta.applied_index;
-	const enum rfs_err err = give_snapshots(a, KEY_NAMED, listed_up_to(a));
+	const enum rfs_err err = give_snapshots(a, set, after_ns);
 
-	if (a->asked->count_from_index != 0)
+	if (history->snapshot_count || moment_after(&a->kv, KEY_EXPIRING, 0))
 		snapshot_sizes_fill(a->deps->sizes, a->asked->count_from_index,
 				    &a->reply);
 	return err;
@@ -503,10 +504,9 @@ static enum rfs_err fill(struct answer *a)
 
 	switch (a->asked->op) {
 	case DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOTS:
-		return give_history(a);
+		return give_history(a, KEY_NAMED, listed_up_to(a));
 	case DISTRIBUTED_FS__FILE_OP__OP_UNDO_POINTS:
-		return give_snapshots(a, KEY_EXPIRING,
-				      a->asked->after_stamp_ns);
+		return give_history(a, KEY_EXPIRING, a->asked->after_stamp_ns);
 	case DISTRIBUTED_FS__FILE_OP__OP_FIND_MOMENT:
 		return give_found(a);
 	case DISTRIBUTED_FS__FILE_OP__OP_GETATTR:

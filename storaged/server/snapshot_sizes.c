@@ -87,8 +87,7 @@ void snapshot_sizes_fill(struct snapshot_sizes *sizes, uint64_t from_index,
 	const struct count *last = &sizes->last;
 	DistributedFs__History *history = reply->history;
 
-	history->is_counting = history->snapshots > 0 &&
-			       last->index < MIN(from_index, reply->raft_index);
+	history->is_counting = last->index < MIN(from_index, reply->raft_index);
 	if (history->is_counting && !ev_is_active(&sizes->next_slice))
 		ev_timer_again(sizes->loop, &sizes->next_slice);
 	if (last->sums == NULL)

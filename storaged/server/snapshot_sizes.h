@@ -18,8 +18,8 @@ struct snapshot_sizes *snapshot_sizes_new(struct ev_loop *loop,
 					  struct state *state);
 void snapshot_sizes_free(struct snapshot_sizes *sizes); /* may be NULL */
 
-/* Adds the last result to an answer of OP_SNAPSHOTS. If it is from before this
- * log index, another count follows. */
+/* Adds the last result to an answer of OP_SNAPSHOTS or OP_UNDO_POINTS. If it is
+ * from before this log index, another count follows. */
 void snapshot_sizes_fill(struct snapshot_sizes *sizes, uint64_t from_index,
 			 DistributedFs__FileReply *reply);
 

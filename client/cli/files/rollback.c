@@ -13,7 +13,9 @@
 #include "client/tree/draft.h"
 #include "client/tree/put_file.h"
 #include "client/cli/copy/transfer.h"
+#include "client/cli/files/rollback_guard.h"
 #include "client/cli/files/rollback_quota.h"
+#include "client/cli/question.h"
 #include "client/tree/walk.h"
 #include "common/check.h"
 #include "common/output/quote.h"
@@ -33,22 +35,27 @@ struct rollback {
 	const struct rollback_order *order;
 	struct transfer transfer;
 	struct rollback_undo undo;
-	_Atomic bool lacks_room, lacks_rights;
+	struct rollback_guard guard;
+	bool only_counts; /* a dry run that names no files */
+	bool has_stopped;
+	_Atomic bool lacks_rights;
 	unsigned int pass;	/* from 1 */
 	pthread_mutex_t links;	/* one file with several names at a time */
 	pthread_mutex_t lock;	/* the three below */
 	void *notes;		/* struct note, a tree of tsearch(3) */
 	void *reported;		/* paths, likewise */
 	struct listing blocked; /* paths that found no room in this pass */
-	_Atomic uint64_t restored, removed, unchanged, dirs_made;
+	_Atomic uint64_t restored, removed, unchanged, skipped;
+	_Atomic uint64_t replaced, dirs_made, dirs_changed;
 };
 
 /* Facts about an inode, earlier or present: their numbers differ. */
 struct note {
 	uint64_t ino;
-	uint64_t twin;	/* earlier: the present inode that stands for it */
-	bool is_twin;	/* the rest is for present inodes */
-	bool is_inside; /* all its names are to be replaced */
+	uint64_t twin;	     /* earlier: the present inode that stands for it */
+	bool is_twin;	     /* the rest is for present inodes */
+	bool is_inside;	     /* all its names are to be replaced */
+	bool is_overwritten; /* by this restore */
 	unsigned int pass;
 	uint32_t blocked_names; /* in that pass */
 	bool lacks_quota;	/* a directory, which is to get these limits */
@@ -98,6 +105,18 @@ static void note_twin(struct rollback *r, uint64_t then, uint64_t now)
 	pthread_mutex_unlock(&r->lock);
 }
 
+static bool is_dry(const struct rollback *r)
+{
+	return r->only_counts || r->transfer.cli->is_dry;
+}
+
+static bool only_tells(const struct rollback *r, const char *action,
+		       const struct walk_item *item)
+{
+	return r->only_counts ||
+	       cli_skips(r->transfer.cli, action, item->to_path);
+}
+
 /* --- failures --- */
 
 static void note_blocked(struct rollback *r, const struct walk_item *item)
@@ -142,8 +161,6 @@ static bool is_failure(struct walk *walk, const struct walk_item *item,
 	    err == RFS_ERR_TIMEDOUT || err == RFS_ERR_UNKNOWN ||
 	    err == RFS_ERR_STALE)
 		walk->is_stopped = true;
-	if (err == RFS_ERR_NOSPC)
-		r->lacks_room = true;
 	if (err == RFS_ERR_ACCESS || err == RFS_ERR_PERM)
 		r->lacks_rights = true;
 	pthread_mutex_lock(&r->lock);
@@ -153,7 +170,8 @@ static bool is_failure(struct walk *walk, const struct walk_item *item,
 		err != RFS_ERR_DQUOT && is_first_report(r, item->to_path);
 
 	pthread_mutex_unlock(&r->lock);
-	return is_reported;
+	r->skipped += is_reported && err == ROLLBACK_SKIPPED;
+	return is_reported && (!r->only_counts || walk->is_stopped);
 }
 
 /* --- attributes --- */
@@ -202,14 +220,24 @@ static enum rfs_err restore_attributes(struct rollback *r,
 
 /* --- files --- */
 
+static enum rfs_err check_kept(struct rollback *r, const struct walk_item *item)
+{
+	return handle_is_open(&item->to) &&
+			       read_note(r, item->to.attr.ino).is_overwritten
+		       ? RFS_ERR_OK
+		       : rollback_guard_kept(&r->guard, item);
+}
+
 static enum rfs_err remove_present(struct rollback *r, struct walk_item *item)
 {
-	enum rfs_err err =
-		cli_skips(r->transfer.cli, "remove", item->to_path)
-			? RFS_ERR_OK
-			: item->dir->ops->remove(item->dir, item->name,
-						 S_ISDIR(item->to.attr.mode));
+	const bool is_tree = S_ISDIR(item->to.attr.mode);
+	enum rfs_err err = is_tree ? rollback_guard_leave(&r->guard, item)
+				   : rollback_guard_rights(&r->guard, item);
 
+	if (err == RFS_ERR_OK)
+		err = check_kept(r, item);
+	if (err == RFS_ERR_OK && !only_tells(r, "remove", item))
+		err = item->dir->ops->remove(item->dir, item->name, is_tree);
 	if (err == RFS_ERR_OK) {
 		handle_close(&item->to);
 		r->removed++;
@@ -250,8 +278,11 @@ static enum rfs_err replace(struct rollback *r, struct walk_item *item,
 	enum rfs_err err = twin != 0 ? draft_begin_link(&draft, dir, &linked)
 				     : make_copy(r, item, &draft);
 
+	if (err == RFS_ERR_OK && handle_is_open(&item->to))
+		err = check_kept(r, item);
 	if (err == RFS_ERR_OK)
-		err = draft_publish(&draft, item->name, true);
+		err = draft_publish(&draft, item->name,
+				    handle_is_open(&item->to));
 	if (err == RFS_ERR_OK)
 		note_twin(r, item->from.attr.ino, draft.file.attr.ino);
 	draft_end(&draft);
@@ -275,6 +306,9 @@ static enum rfs_err overwrite(struct rollback *r, struct walk_item *item)
 	struct handle *now = &item->to;
 	enum rfs_err err = RFS_ERR_OK;
 
+	pthread_mutex_lock(&r->lock);
+	edit_note(r, now->attr.ino)->is_overwritten = true;
+	pthread_mutex_unlock(&r->lock);
 	if (!(now->attr.mode & S_IWUSR) ||
 	    now->attr.mode != item->from.attr.mode)
 		err = now->ops->set(now, &writable, RAFTFS_SET_MODE);
@@ -302,12 +336,15 @@ static enum rfs_err replace_without_room(struct rollback *r,
 	if (!note.is_inside || note.is_twin ||
 	    now->ops->reserve(now, &item->from) != RFS_ERR_OK)
 		return RFS_ERR_DQUOT;
+	enum rfs_err err = check_kept(r, item);
+
+	if (err != RFS_ERR_OK)
+		return err;
 	if (S_ISREG(then->mode) && S_ISREG(now->attr.mode) &&
 	    then->uid == now->attr.uid &&
 	    (now->who.uid == 0 || now->who.uid == then->uid))
 		return overwrite(r, item);
-	enum rfs_err err = item->dir->ops->remove(item->dir, item->name, false);
-
+	err = item->dir->ops->remove(item->dir, item->name, false);
 	if (err != RFS_ERR_OK)
 		return err;
 	handle_close(&item->to);
@@ -326,15 +363,15 @@ static enum rfs_err restore_name(struct rollback *r, struct walk_item *item)
 			note_twin(r, item->from.attr.ino, item->to.attr.ino);
 		return RFS_ERR_OK;
 	}
-	enum rfs_err err =
-		cli_skips(r->transfer.cli, exists ? "replace" : "create",
-			  item->to_path)
-			? RFS_ERR_OK
-			: replace(r, item, twin);
+	enum rfs_err err = rollback_guard_rights(&r->guard, item);
 
+	if (err == RFS_ERR_OK &&
+	    !only_tells(r, exists ? "replace" : "create", item))
+		err = replace(r, item, twin);
 	if (err == RFS_ERR_DQUOT && r->pass > 1 && exists && twin == 0)
 		err = replace_without_room(r, item);
 	r->restored += err == RFS_ERR_OK;
+	r->replaced += err == RFS_ERR_OK && exists;
 	return err;
 }
 
@@ -438,8 +475,11 @@ static enum rfs_err finish_dir(struct rollback *r, struct walk_item *item)
 
 	if (err == RFS_ERR_OK)
 		err = item->to.ops->refresh(&item->to);
-	if (err != RFS_ERR_OK || is_unchanged(item) ||
-	    cli_skips(r->transfer.cli, "change", item->to_path))
+	if (err != RFS_ERR_OK || is_unchanged(item))
+		return err;
+	err = rollback_guard_leave(&r->guard, item);
+	r->dirs_changed += err == RFS_ERR_OK;
+	if (err != RFS_ERR_OK || only_tells(r, "change", item))
 		return err;
 	return restore_attributes(r, &item->from, &item->to);
 }
@@ -448,14 +488,17 @@ static enum rfs_err enter_dir(struct walk *walk, struct walk_item *item)
 {
 	const struct raftfs_new as = {.who = item->from.who, .mode = S_IRWXU};
 	struct rollback *r = walk->ctx;
-	enum rfs_err err = RFS_ERR_OK;
+	enum rfs_err err = rollback_guard_enter(&r->guard, item);
 
-	if (handle_is_open(&item->to) && !is_dir(&item->to))
+	if (err == RFS_ERR_OK && handle_is_open(&item->to) &&
+	    !is_dir(&item->to))
 		err = remove_present(r, item);
-	if (err == RFS_ERR_OK && !handle_is_open(&item->to))
+	if (r->only_counts)
+		item->is_new = !handle_is_open(&item->to);
+	else if (err == RFS_ERR_OK && !handle_is_open(&item->to))
 		err = transfer_make_dir(&r->transfer, item, &as);
 	r->dirs_made += item->is_new;
-	if (err == RFS_ERR_OK && !r->transfer.cli->is_dry)
+	if (err == RFS_ERR_OK && !is_dry(r))
 		err = prepare_dir(r, item);
 	if (err != RFS_ERR_OK)
 		return err;
@@ -510,11 +553,20 @@ static enum rfs_err locate(const struct rollback *r, struct place *place)
 
 static bool prepare_undo(struct rollback *r, const struct place *place)
 {
-	if (r->pass > 1 || r->transfer.cli->is_dry)
+	struct cli *cli = r->transfer.cli;
+	const char *path = r->order->path;
+	enum rfs_err err = RFS_ERR_OK;
+
+	if (r->pass > 1)
 		return true;
-	r->transfer.status =
-		rollback_undo_begin(r->transfer.cli, r->order->path,
-				    handle_is_open(&place->file), &r->undo);
+	if (!is_dry(r))
+		r->transfer.status = rollback_undo_begin(
+			cli, path, handle_is_open(&place->file), &r->undo);
+	if (r->transfer.status == CLI_OK && r->undo.life_ns != 0)
+		err = rollback_guard_begin(&r->guard, cli->fs, r->undo.point,
+					   path);
+	if (err != RFS_ERR_OK)
+		transfer_fail_handle(&r->transfer, path, err);
 	r->transfer.quiet = r->transfer.status != CLI_OK;
 	return !r->transfer.quiet;
 }
@@ -549,7 +601,8 @@ static bool run_pass(struct rollback *r)
 		return false;
 	walk_add(&walk, &source, path, &place, path);
 	walk_end(&walk);
-	return !walk.is_stopped;
+	r->has_stopped = walk.is_stopped;
+	return !r->has_stopped;
 }
 
 static uint64_t count_changes(const struct rollback *r)
@@ -604,43 +657,72 @@ static void refer_to_root(struct raftfs *fs)
 
 static void print_summary(const struct rollback *r)
 {
-	const bool is_dry = r->transfer.cli->is_dry;
 	const char *point = r->undo.point[0] != '\0' ? r->undo.point : NULL;
 
-	result_print(is_dry ? "dry-run" : "restored",
-		     is_dry ? "{restored} to restore, {removed} to remove, "
-			      "{unchanged} unchanged"
-			    : "{restored} restored, {removed} removed, "
-			      "{unchanged} unchanged",
+	result_print(is_dry(r) ? "dry-run" : "restored",
+		     is_dry(r) ? "{restored} to restore, {removed} to remove, "
+				 "{unchanged} unchanged"
+			       : "{restored} restored, {removed} removed, "
+				 "{unchanged} unchanged",
 		     result_uint("restored", r->restored),
 		     result_uint("removed", r->removed),
 		     result_uint("unchanged", r->unchanged),
+		     result_uint("skipped", r->skipped),
 		     result_text("undo_point", point),
 		     result_text("undo", r->undo.command));
 	if (r->lacks_rights)
 		refer_to_root(r->transfer.cli->fs);
-	if (r->lacks_room && point != NULL)
+	if (r->skipped > 0)
 		fprintf(stderr,
-			"raftfs: removed files keep their space while they can "
-			"be brought back; to free it, run as root on a node: "
-			"raftfs snapshot remove %s\n",
-			point);
+			"raftfs: %" PRIu64 " skipped, which an undo could not "
+			"bring back; to restore without an undo, add "
+			"--undo-for 0\n",
+			(uint64_t)r->skipped);
+}
+
+static void run(struct rollback *r, struct cli *cli)
+{
+	pthread_mutex_init(&r->links, NULL);
+	pthread_mutex_init(&r->lock, NULL);
+	transfer_begin(&r->transfer, cli, "snapshot restore");
+	r->transfer.progress = false;
+	run_passes(r);
+	tdestroy(r->notes, free);
+	tdestroy(r->reported, free);
+}
+
+int rollback_ask(struct cli *cli, const struct rollback_order *order)
+{
+	struct rollback r = {
+		.order = order, .undo = order->undo, .only_counts = true};
+
+	if (!question_is_possible(cli))
+		return CLI_OK;
+	fputs("raftfs: without a path, the whole tree is restored; counting "
+	      "the changes\n",
+	      stderr);
+	run(&r, cli);
+	if (r.transfer.status != CLI_OK)
+		return r.transfer.status;
+	return question_ask(cli,
+			    "%" PRIu64 " to remove, %" PRIu64
+			    " to replace, %" PRIu64 " to create, %" PRIu64
+			    " to skip; directories to change: %" PRIu64
+			    ". Restore the whole tree?",
+			    (uint64_t)r.removed, (uint64_t)r.replaced,
+			    r.restored - r.replaced + r.dirs_made,
+			    (uint64_t)r.skipped, (uint64_t)r.dirs_changed);
 }
 
 int rollback_run(struct cli *cli, const struct rollback_order *order)
 {
-	struct rollback r = {.order = order,
-			     .undo = order->undo,
-			     .links = PTHREAD_MUTEX_INITIALIZER,
-			     .lock = PTHREAD_MUTEX_INITIALIZER};
+	struct rollback r = {.order = order, .undo = order->undo};
 
-	transfer_begin(&r.transfer, cli, "snapshot restore");
-	r.transfer.progress = false;
-	run_passes(&r);
-	tdestroy(r.notes, free);
-	tdestroy(r.reported, free);
-	if (!r.transfer.quiet)
+	run(&r, cli);
+	if (!r.transfer.quiet) {
+		rollback_undo_end(cli, &r.undo, !r.has_stopped);
 		print_summary(&r);
+	}
 	free(r.undo.command);
 	return r.transfer.status;
 }

@@ -23,6 +23,11 @@ struct rollback_order {
 	struct rollback_undo undo;
 };
 
+/* On a terminal: counts what a restore of the whole tree would change, and
+ * asks. Returns the exit code. */
+RFS_MUST_USE int rollback_ask(struct cli *cli,
+			      const struct rollback_order *order);
+
 /* Prints each failure, and a summary. Returns the exit code. */
 RFS_MUST_USE int rollback_run(struct cli *cli,
 			      const struct rollback_order *order);

@@ -120,6 +120,38 @@ int rollback_undo_begin(struct cli *cli, const char *path, bool exists,
 	return CLI_OK;
 }
 
+static bool report_if_ended(struct cli *cli, const char *point,
+			    const char *effect)
+{
+	struct raftfs_snapshot found;
+
+	if (point == NULL || point[0] == '\0' || cli_has_timed_out() ||
+	    raftfs_snapshot_find(cli->fs, point, &found) != RFS_ERR_NOENT)
+		return false;
+	fprintf(stderr,
+		"raftfs: the undo point %s has ended meanwhile (by age, for a "
+		"full disk, or by root), so %s\n",
+		point, effect);
+	return true;
+}
+
+void rollback_undo_end(struct cli *cli, struct rollback_undo *undo,
+		       bool is_complete)
+{
+	if (!is_complete)
+		report_if_ended(cli, undo->source,
+				"its remaining files cannot be restored");
+	if (!report_if_ended(cli, undo->point,
+			     is_complete
+				     ? "this restore cannot be undone"
+				     : "this restore has stopped and cannot be "
+				       "undone; to finish it, run it again"))
+		return;
+	undo->point[0] = '\0';
+	free(undo->command);
+	undo->command = NULL;
+}
+
 static bool print_point(void *json, const struct undo_point *point)
 {
 	char time[SHOW_TIME_BYTES], end[SHOW_TIME_BYTES];

@@ -20,9 +20,14 @@ struct rollback_undo {
 RFS_MUST_USE int rollback_undo_begin(struct cli *cli, const char *path,
 				     bool exists, struct rollback_undo *undo);
 
-/* Call for each file, from any thread: neither undo point ends under the
+/* Call for each file, from any thread: neither undo point expires under the
  * restore. */
 void rollback_undo_keep(struct cli *cli, struct rollback_undo *undo);
+
+/* Call after the last change. Reports the undo points that have ended under the
+ * restore, and forgets the command if it cannot work. */
+void rollback_undo_end(struct cli *cli, struct rollback_undo *undo,
+		       bool is_complete);
 
 /* snapshot list --undo */
 int rollback_undo_list(struct cli *cli);

@@ -9,6 +9,7 @@
 #include "client/cli/files/at.h"
 #include "common/output/json.h"
 #include "client/lib/snapshot.h"
+#include "client/lib/undo_points.h"
 #include "client/tree/place.h"
 #include "common/output/quote.h"
 #include "client/cli/files/rollback.h"
@@ -44,10 +45,10 @@ static void print_size(struct cli *cli, struct json *json,
 	json_bool(json, "frees_exact", size->is_exact);
 }
 
-/* size may be NULL. */
+/* size may be NULL. Only an undo point has an end_ns. */
 static void print_snapshot(struct cli *cli, struct json *json,
 			   const struct raftfs_snapshot *snapshot,
-			   const struct snapshot_size *size)
+			   const struct snapshot_size *size, int64_t end_ns)
 {
 	char time[SHOW_TIME_BYTES];
 
@@ -56,6 +57,8 @@ static void print_snapshot(struct cli *cli, struct json *json,
 		json_text(json, "name", snapshot->name);
 		json_int(json, "time_ns", snapshot->ts_ns);
 		json_uint(json, "index", snapshot->index);
+		if (end_ns != 0)
+			json_int(json, "end_ns", end_ns);
 		if (size != NULL)
 			print_size(cli, json, size);
 		json_close(json, '}');
@@ -65,6 +68,9 @@ static void print_snapshot(struct cli *cli, struct json *json,
 	       snapshot->index);
 	if (size != NULL)
 		print_size(cli, json, size);
+	if (end_ns != 0)
+		printf("until %.*s  ", SHOW_SECONDS_LENGTH,
+		       show_time(end_ns, time));
 	quote_print(stdout, snapshot->name);
 	printf("\n");
 }
@@ -88,7 +94,7 @@ static int create(struct cli *cli, char **operands,
 	if (err != RFS_ERR_OK)
 		return cli_fail(operands[0], err);
 	json_init(&json, stdout);
-	print_snapshot(cli, &json, &snapshot, NULL);
+	print_snapshot(cli, &json, &snapshot, NULL, 0);
 	return CLI_OK;
 }
 
@@ -105,8 +111,28 @@ static void explain_old_sizes(int64_t counted_ns)
 			SHOW_SECONDS_LENGTH, show_time(counted_ns, time));
 }
 
+struct point_printer {
+	struct cli *cli;
+	struct json *json;
+	bool is_counting;
+};
+
+static bool print_point(void *ctx, const struct undo_point *point)
+{
+	const struct point_printer *printer = ctx;
+	struct raftfs_snapshot moment = {.ts_ns = point->time_ns,
+					 .index = point->index};
+	struct snapshot_size size = point->size;
+
+	size.is_exact &= !printer->is_counting;
+	snprintf(moment.name, sizeof(moment.name), "%s", point->name);
+	print_snapshot(printer->cli, printer->json, &moment, &size,
+		       point->end_ns);
+	return true;
+}
+
 /* Scripts take the name as the sixth word or as the last one, so a pipe gets no
- * further column by default. */
+ * further column and no undo points by default. */
 static int list(struct cli *cli, char **operands, const struct options *options)
 {
 	const bool is_long =
@@ -124,13 +150,17 @@ static int list(struct cli *cli, char **operands, const struct options *options)
 		json_open(&json, NULL, '[');
 	for (size_t i = 0; i < all.count; i++)
 		print_snapshot(cli, &json, &all.snapshots[i],
-			       is_long ? &all.sizes[i] : NULL);
+			       is_long ? &all.sizes[i] : NULL, 0);
+	if (cli->json ? options->is_long : is_long)
+		err = undo_points_list(
+			cli->fs, print_point,
+			&(struct point_printer){cli, &json, all.is_counting});
 	if (cli->json)
 		json_close(&json, ']');
 	else if (all.is_counting)
 		explain_old_sizes(all.counted_ns);
 	snapshot_list_free(&all);
-	return CLI_OK;
+	return err == RFS_ERR_OK ? CLI_OK : cli_fail("snapshot", err);
 }
 
 static enum rfs_err remove_one(struct cli *cli, const char *name)
@@ -205,7 +235,9 @@ static int restore(struct cli *cli, char **operands,
 			path);
 	order.source = source.file;
 	raftfs_set_root(cli->fs, RAFTFS_ROOT_INO);
-	return rollback_run(cli, &order);
+	if (operands[1] == NULL && options->to == NULL)
+		status = rollback_ask(cli, &order);
+	return status == CLI_OK ? rollback_run(cli, &order) : status;
 }
 
 /* As it would be typed: "36h". */

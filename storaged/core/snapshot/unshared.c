@@ -11,7 +11,7 @@
 #include "common/treehash.h"
 #include "storaged/core/snapshot/undo.h"
 
-/* An owner is the stamp of a snapshot, or one of these. */
+/* An owner is the stamp of a snapshot or undo point, or one of these. */
 #define SHARED INT64_C(-1) /* the present, the window, or several moments */
 #define NOBODY INT64_C(0)  /* only moments that have ended */
 
@@ -216,7 +216,7 @@ static void find_viewers(struct viewers *v, struct kv *kv, int64_t until_ns)
 	*v = (struct viewers){.until_ns = until_ns};
 	if (moment_up_to(kv, until_ns, &v->newer) != RFS_ERR_OK)
 		return;
-	v->ends_at_removal = moment_is_in(kv, KEY_NAMED, v->newer.ts_ns) &&
+	v->ends_at_removal = v->newer.name[0] != '\0' &&
 			     !moment_is_in(kv, KEY_WINDOW, v->newer.ts_ns);
 	(void)!moment_up_to(kv, v->newer.ts_ns - 1, &v->older);
 }

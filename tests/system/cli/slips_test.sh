@@ -118,6 +118,9 @@ prints "would create /x,would create /x/1" r restore --dry-run --only /mail --in
 	ends 1 "not empty" r restore --dry-run "$W/full.tar" &&
 	ends 0 "would remove $W/backups/000001-" r backup schedule run --dry-run && [[ $(ls "$W/backups") == 000001-* ]]
 ok "restore and backup --dry-run" $?
+answer() { script -qec "$B/raftfs -s $SOCKET snapshot restore ${*:2}" /dev/null <<<"$1"; } # word arguments...
+ends 1 "1 to remove, 1 to replace, 1 to create" answer n monday
+ok "on a terminal, a restore without a path counts its changes and asks" $?
 versions | diff "$W/versions" - && prints monday ls "$M/.raftfs/snapshots"
 ok "the dry runs have changed nothing" $?
 
@@ -128,8 +131,9 @@ r ln /mail/2 /web/twin && describe >"$W/before" &&
 	r snapshot restore monday 2>&1 | grep "earlier restores" >/dev/null && undo && describe | diff "$W/before" -
 ok "the printed command undoes a restore, also after a second one" $?
 prints monday grep -o '[^ ]*$' <(r snapshot list) && prints monday ls -A "$M/.raftfs/snapshots" &&
-	prints 3 grep -c ' \.undo-0-' <(r snapshot list --undo)
-ok "undo points are listed apart from snapshots" $?
+	prints 3 grep -c ' \.undo-0-' <(r snapshot list --undo) &&
+	prints 3 grep -c ' frees .* until .* \.undo-0-' <(r snapshot list -l)
+ok "only a long list has undo points beside the snapshots" $?
 r rm /web/twin && describe >"$W/before" && ends 0 "1 restored" far snapshot restore monday && undo &&
 	describe | diff "$W/before" -
 ok "a remote client undoes its restore" $?
@@ -140,10 +144,45 @@ echo newer | user put - /home/note && ends 0 "1 restored" user snapshot restore 
 	ends 0 "1 restored" user snapshot restore "$(grep -o '\.undo-[0-9-]*' "$W/said")" /home &&
 	ends 1 "only root" user snapshot restore --undo-for 2h monday /home && prints newer r cat /home/note
 ok "so does a user, for an hour at most" $?
-put /home/gift text && r chmod 644 /home/gift && ends 0 "1 removed" user snapshot restore monday /home &&
+put /home/gift text && r chmod 644 /home/gift && ends 0 "1 removed" r snapshot restore monday /home &&
 	point=$(grep -o '\.undo-[0-9-]*' "$W/said") && ends 0 "owners are not restored" user snapshot restore "$point" /home &&
 	ends 0 restored r snapshot restore "$point" /home && outwait_kernel && prints 0 stat -c %u "$M/home/gift"
 ok "a user is told of owners that only root can bring back" $?
+make_odd_files() {
+	mkdir dir locked && touch dir/theirs group unreadable trusted security plain && mknod device c 1 3 &&
+		ln plain twin && chown 65534:65534 ./* && chown 7 gift && chgrp 7 group && chmod 200 unreadable locked &&
+		setfattr -n trusted.a trusted && setfattr -n security.a security && setfattr -n user.a -v b plain &&
+		setfacl -m u:7:r plain && chmod u+s plain && chmod 555 dir
+}
+skipped() { sed -n 's|^raftfs: /home/\(.*\): skipped: .*|\1|p' "$W/said" | sort; }
+odd=device,dir,dir/theirs,gift,group,locked,security,trusted,unreadable
+inside "$M/home" make_odd_files && describe >"$W/before" &&
+	ends 1 "2 to remove" user snapshot restore --dry-run monday /home && prints $odd skipped &&
+	ends 1 "2 removed" user snapshot restore monday /home && prints $odd skipped &&
+	ends 1 "1 skipped" user snapshot restore "$(grep -o '\.undo-[0-9-]*' "$W/said")" /home && describe | diff "$W/before" -
+ok "a user's restore skips and names what the undo could not bring back" $?
+count_points() { r snapshot list --undo | wc -l; }
+has_more_points() { (($(count_points) > $1)); }
+# The restore blocks on a full pipe when it prints its undo command.
+restore_around() { # command...
+	local count
+	count=$(count_points)
+	{
+		dd if=/dev/zero of=/dev/stdout bs=4096 oflag=nonblock 2>/dev/null
+		r snapshot restore monday /home 2>&1
+	} | {
+		wait_until 20 has_more_points "$count" && "$@"
+		tr -d '\0' >"$W/said"
+	}
+}
+write_late() { put /home/dir/late text && echo late >>"$M/home/note" && sync "$M/home/note"; }
+restore_around write_late
+prints dir,dir/late,note skipped && prints newer,late r cat /home/note
+ok "root's restore skips what was written after its undo point" $?
+end_newest_point() { r snapshot remove "$(r snapshot list --undo | awk 'END { print $NF }')"; }
+restore_around end_newest_point
+grep -q "has ended" "$W/said" && prints newer,late r cat /home/note
+ok "a restore stops when its undo point is gone" $?
 far_user() { in_node 2 setpriv --reuid 65534 --inh-caps +dac_read_search --ambient-caps +dac_read_search \
 	"$B/raftfs" -c "$W/far.conf" "$@"; }
 put /web/page newer && ends 1 "this client's / is /web" far_user snapshot restore --undo-for 0 monday /page
@@ -163,6 +202,8 @@ ok "an undo prolongs the point that it reads" $?
 r mute NODE_DOWN >/dev/null && r snapshot schedule yearly=7 >/dev/null && ends 0 restored r snapshot restore monday &&
 	ends 0 NODE_DOWN r mute && ends 0 7 r snapshot schedule && r snapshot schedule off >/dev/null
 ok "a restore of the whole tree leaves mutes and schedules alone" $?
+ends 0 "unchanged" answer y monday && ends 0 "unchanged" answer n --yes monday && ends 0 "unchanged" answer n monday /
+ok "yes, --yes or a path lets the restore run on a terminal" $?
 
 mapfile -t points < <(r snapshot list --undo | awk '{ print $NF }')
 r snapshot remove "${points[@]}" && ends 1 "has ended" r snapshot restore "${points[0]}" &&

@@ -27,3 +27,7 @@ wait_until 20 stores 3245738 && rfs 1 snapshot remove a && wait_until 20 stores 
 ok "the removal frees as much" $?
 wait_until 20 lists '[2097162]' && rfs 1 snapshot remove b && wait_until 20 stores 100000
 ok "the neighbour inherits what both showed" $?
+point_frees() { [ "$(rfs 1 snapshot list -l --json | jq '.[] | select(.end_ns and .frees_exact).frees_bytes')" = "$1" ]; }
+rfs 1 snapshot create c && put /new 5000 && rfs 1 snapshot restore c / && rfs 1 snapshot remove c &&
+	wait_until 20 point_frees 5000 && lists '[]'
+ok "an undo point has its size too" $?

@@ -1,0 +1,217 @@
+/* Removes one undo point at a time, until enough chunks wait for deletion. */
+#include "storaged/server/undo_room.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/os/clock.h"
+#include "common/os/log.h"
+#include "common/units.h"
+#include "storaged/data/chunk_gc.h"
+#include "storaged/log/submit.h"
+#include "storaged/store/state.h"
+
+#define REFUSING_NS (2 * NS_PER_SEC)
+#define PAUSING_NS  NS_PER_SEC
+#define FREEING_NS  (3 * NS_PER_SEC) /* all nodes measure their disks again */
+#define SPARING_NS  (10 * NS_PER_SEC)
+/* Longer than compaction waits, and shorter than a client's time limit. */
+#define HOPING_NS    (20 * NS_PER_SEC)
+#define EXTENDING_NS (300 * NS_PER_SEC)
+
+static void advance(struct undo_room *room);
+
+static bool lasts(int64_t until_raw_ns)
+{
+	return clock_raw_ns() < until_raw_ns;
+}
+
+/* --- the commands; after a failure, the session expires --- */
+
+static void on_done(void *ctx, enum rfs_err err,
+		    const struct machine_result *result)
+{
+	struct undo_room *room = ctx;
+
+	room->is_submitting = false;
+	if (err == RFS_ERR_OK && result->op == COMMAND_END_SESSION)
+		advance(room);
+}
+
+static void on_removed(void *ctx, enum rfs_err err,
+		       const struct machine_result *result)
+{
+	struct undo_room *room = ctx;
+	const struct command command = {.op = COMMAND_END_SESSION,
+					.session = room->session};
+
+	room->is_submitting = err == RFS_ERR_OK;
+	if (!room->is_submitting)
+		return;
+	if (result->err == RFS_ERR_OK)
+		log_notice("undo point %s: ended early, because a disk is full",
+			   room->oldest.name);
+	room->sparing_raw_ns = clock_raw_ns() + SPARING_NS;
+	submit_command(room->submit, &command, on_done, room);
+}
+
+static void on_opened(void *ctx, enum rfs_err err,
+		      const struct machine_result *result)
+{
+	struct undo_room *room = ctx;
+	const char *name = room->oldest.name;
+	struct command command = {
+		.op = COMMAND_REMOVE_SNAPSHOT,
+		.seq = 1,
+		.name = {(const uint8_t *)name, strlen(name)},
+	};
+
+	room->is_submitting = err == RFS_ERR_OK && result->err == RFS_ERR_OK;
+	if (!room->is_submitting)
+		return;
+	command.session = room->session = result->value;
+	submit_command(room->submit, &command, on_removed, room);
+}
+
+static void remove_oldest(struct undo_room *room)
+{
+	const struct runtime *rt = room->space->rt;
+	char label[ACCESS_LABEL_BYTES];
+
+	access_label(&(struct command_user){.uid = 0}, label);
+	const struct command command = {
+		.op = COMMAND_OPEN_SESSION,
+		.node = runtime_self(rt),
+		.lease_ns = rt->config->storage.session_timeout_ns,
+		.name = {(const uint8_t *)label, strlen(label)},
+	};
+
+	submit_command(room->submit, &command, on_opened, room);
+}
+
+/* --- the decision --- */
+
+/* The set is in the order of the ends, and lives differ. */
+static bool find_oldest(struct kv *kv, struct moment *oldest)
+{
+	struct moment point;
+	int64_t end_ns = 0;
+
+	oldest->ts_ns = INT64_MAX;
+	while ((end_ns = moment_after(kv, KEY_EXPIRING, end_ns)) != 0 &&
+	       moment_of_member(kv, KEY_EXPIRING, end_ns, &point) == RFS_ERR_OK)
+		if (point.ts_ns < oldest->ts_ns)
+			*oldest = point;
+	return oldest->ts_ns != INT64_MAX;
+}
+
+/* All nodes see a point end, whichever node has removed it. */
+static void observe(struct undo_room *room, bool has_points, bool is_reaping)
+{
+	const struct config *config = room->space->rt->config;
+	const int64_t now_ns = clock_raw_ns();
+
+	if (chunk_gc_waiting_bytes(room->chunk_gc) >
+	    MAX(room->lack_bytes, config->storage.reserve_bytes / 4))
+		room->freeing_raw_ns = now_ns + FREEING_NS;
+	if (has_points) {
+		room->hoping_raw_ns = now_ns + HOPING_NS;
+		room->extending_raw_ns = now_ns + EXTENDING_NS;
+	} else if (lasts(room->hoping_raw_ns) &&
+		   lasts(room->extending_raw_ns) &&
+		   (is_reaping || lasts(room->freeing_raw_ns))) {
+		room->hoping_raw_ns =
+			MAX(room->hoping_raw_ns, now_ns + FREEING_NS);
+	}
+}
+
+/* A point that is newer than a full disk has not filled it. Only a writer ends
+ * such a point, so restores can be undone while a minority stays full. */
+static bool must_end_one(struct undo_room *room, struct kv *kv)
+{
+	const bool has_writer = lasts(room->refusing_raw_ns);
+
+	if (!has_writer && !*room->space->disk_full) {
+		room->sparing_raw_ns = clock_raw_ns() + SPARING_NS;
+		room->lack_bytes = 0;
+		return false;
+	}
+	if (lasts(room->freeing_raw_ns) && lasts(room->sparing_raw_ns))
+		return false;
+	return find_oldest(kv, &room->oldest) &&
+	       (has_writer || room->oldest.index < room->roomy_index);
+}
+
+/* Only further entries free the chunks of a point that has ended. */
+static void advance(struct undo_room *room)
+{
+	static const struct command noop = {.op = COMMAND_NOOP};
+	struct kv kv;
+
+	if (state_begin_read(room->space->state, &kv) != RFS_ERR_OK)
+		return;
+	const bool is_reaping = moment_after(&kv, KEY_ENDED, 0) != 0;
+
+	observe(room, moment_after(&kv, KEY_EXPIRING, 0) != 0, is_reaping);
+	const bool acts = !room->is_submitting && must_end_one(room, &kv);
+
+	state_end_read(room->space->state, &kv);
+	if (!acts)
+		return;
+	room->is_submitting = true;
+	if (is_reaping)
+		submit_command(room->submit, &noop, on_done, room);
+	else
+		remove_oldest(room);
+}
+
+static bool keep_waiting(struct undo_room *room)
+{
+	room->refusing_raw_ns = clock_raw_ns() + REFUSING_NS;
+	advance(room);
+	if (!lasts(room->hoping_raw_ns))
+		room->refusing_raw_ns = 0;
+	return room->refusing_raw_ns != 0;
+}
+
+/* False: not even an empty disk has so many bytes. */
+static bool note_lack(struct undo_room *room, uint64_t bytes)
+{
+	struct kv kv;
+
+	if (state_begin_read(room->space->state, &kv) != RFS_ERR_OK)
+		return false;
+	const struct space space = space_now(room->space, &kv);
+
+	state_end_read(room->space->state, &kv);
+	if (bytes > space.total_bytes)
+		return false;
+	room->lack_bytes = bytes - MIN(bytes, space.free_bytes);
+	return true;
+}
+
+bool undo_room_make(struct undo_room *room, const struct command *command)
+{
+	if (command != NULL && command->op == COMMAND_FALLOCATE)
+		return note_lack(room, command->length) && keep_waiting(room);
+	room->pausing_raw_ns = clock_raw_ns() + PAUSING_NS;
+	return keep_waiting(room);
+}
+
+bool undo_room_delays_data(struct undo_room *room)
+{
+	const struct space_deps *space = room->space;
+
+	if (!lasts(room->refusing_raw_ns))
+		return false;
+	return peer_space_is_short(space->peers, UINT64_MAX, *space->disk_full)
+		       ? keep_waiting(room)
+		       : lasts(room->pausing_raw_ns);
+}
+
+void undo_room_tick(struct undo_room *room)
+{
+	if (!*room->space->disk_full)
+		room->roomy_index = state_applied(room->space->state);
+	advance(room);
+}

@@ -1,0 +1,44 @@
+/* Ends undo points, oldest first, when disks are full (STORAGE.md, V11).
+ *
+ * Free space is no part of the replicated state. So the node that lacks room
+ * removes a point as root would, in a short session of its own. Writers get
+ * BUSY meanwhile, and their library repeats the request.
+ */
+#ifndef RAFTFS_STORAGED_SERVER_UNDO_ROOM_H
+#define RAFTFS_STORAGED_SERVER_UNDO_ROOM_H
+
+#include "storaged/core/snapshot/moment.h"
+#include "storaged/server/space.h"
+
+struct undo_room {
+	const struct space_deps *space;
+	struct submit *submit;
+	struct chunk_gc *chunk_gc;
+
+	/* The rest is zero at first. */
+	bool is_submitting;
+	uint64_t session;
+	struct moment oldest;
+	uint64_t lack_bytes;  /* of the last refused fallocate */
+	uint64_t roomy_index; /* applied when this disk last had room */
+	/* Each of these states lasts until the given time. */
+	int64_t refusing_raw_ns;  /* a writer has found no room */
+	int64_t pausing_raw_ns;	  /* no upload is tried */
+	int64_t freeing_raw_ns;	  /* enough space is on its way */
+	int64_t sparing_raw_ns;	  /* that space can spare the next point */
+	int64_t hoping_raw_ns;	  /* writers wait */
+	int64_t extending_raw_ns; /* space on its way prolongs their wait */
+};
+
+/* A change has found no room. True: undo points may free some, so the writer
+ * must try again. command may be NULL. */
+bool undo_room_make(struct undo_room *room, const struct command *command);
+
+/* True: the writer must try again, without an upload. Each failed upload would
+ * leave garbage on the disks that have room. */
+bool undo_room_delays_data(struct undo_room *room);
+
+/* Once a second. */
+void undo_room_tick(struct undo_room *room);
+
+#endif
