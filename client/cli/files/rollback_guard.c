@@ -170,7 +170,7 @@ static bool is_same(const struct raftfs_attr *kept,
 enum rfs_err rollback_guard_kept(const struct rollback_guard *guard,
 				 const struct walk_item *item)
 {
-	struct raftfs_attr kept, now;
+	struct raftfs_attr kept, now = {.ino = 0};
 
 	if (guard->top.ino == 0)
 		return RFS_ERR_OK;

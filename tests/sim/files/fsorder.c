@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "common/clone_list.h"
 #include "common/pastino.h"
+#include "common/undo_point.h"
 #include "storaged/core/snapshot/moment.h"
 #include "tests/sim/facts.h"
 #include "tests/sim/files/fswire.h"
@@ -111,6 +112,35 @@ static void place_change(struct fsorder *order,
 		    rfs_err_name(call->expected.err));
 }
 
+/* A node may remove an undo point without a client, but only the oldest (V11).
+ * False: the command is no such removal. */
+static bool check_yielding(struct fsorder *order, const struct command *command)
+{
+	char name[UNDO_POINT_NAME_BYTES] = "";
+	struct moment other;
+	int64_t end_ns = 0;
+	struct kv kv;
+
+	if (command->op != COMMAND_REMOVE_SNAPSHOT ||
+	    command->name.bytes >= sizeof(name))
+		return false;
+	memcpy(name, command->name.data, command->name.bytes);
+	if (!undo_point_is_name(name))
+		return false;
+	const uint64_t index = strtoull(strrchr(name, '-') + 1, NULL, 10);
+
+	replica_begin_read(&order->replica, &kv);
+	while ((end_ns = moment_after(&kv, KEY_EXPIRING, end_ns)) != 0 &&
+	       moment_of_member(&kv, KEY_EXPIRING, end_ns, &other) ==
+		       RFS_ERR_OK)
+		if (other.index < index)
+			world_violate(order->world, 0, "undo-oldest-first",
+				      "%s is removed before %s", name,
+				      other.name);
+	replica_end_read(&order->replica);
+	return true;
+}
+
 static void follow(struct fsorder *order, const struct fact *fact)
 {
 	struct machine_result result;
@@ -120,8 +150,6 @@ static void follow(struct fsorder *order, const struct fact *fact)
 
 	CHECK(replica_apply(&order->replica, fact, &result, &effects) ==
 	      RFS_ERR_OK);
-	if (took_effect(&result))
-		place_change(order, &result);
 	if (result.duplicate)
 		world_cover(order->world, COVER_FILE_DUPLICATES);
 	if (effects.command.bytes == 0)
@@ -129,6 +157,8 @@ static void follow(struct fsorder *order, const struct fact *fact)
 	else
 		CHECK(command_decode(fact->data, fact->bytes, &command) ==
 		      RFS_ERR_OK);
+	if (took_effect(&result) && !check_yielding(order, &command))
+		place_change(order, &result);
 	if (command.op == COMMAND_COMPACT && result.value > 0 &&
 	    order->world->faults_on)
 		world_cover(order->world, COVER_FILE_COMPACTIONS);

@@ -14,6 +14,7 @@
  *  snapshot-unchanged    the same, for a read of a snapshot
  *  file-exactly-once     a change takes effect at one entry
  *  false-refusal         a change that was answered "did not happen" never does
+ *  undo-oldest-first     a node that lacks room removes the oldest undo point
  *  own-session           a new session was made for this request, and is given
  *                        to no other
  */

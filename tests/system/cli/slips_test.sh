@@ -118,8 +118,8 @@ prints "would create /x,would create /x/1" r restore --dry-run --only /mail --in
 	ends 1 "not empty" r restore --dry-run "$W/full.tar" &&
 	ends 0 "would remove $W/backups/000001-" r backup schedule run --dry-run && [[ $(ls "$W/backups") == 000001-* ]]
 ok "restore and backup --dry-run" $?
-answer() { script -qec "$B/raftfs -s $SOCKET snapshot restore ${*:2}" /dev/null <<<"$1"; } # word arguments...
-ends 1 "1 to remove, 1 to replace, 1 to create" answer n monday
+answer() { script -qec "$B/raftfs -s $SOCKET ${*:2}" /dev/null <<<"$1"; } # word arguments...
+ends 1 "1 to remove, 1 to replace, 1 to create" answer n snapshot restore monday
 ok "on a terminal, a restore without a path counts its changes and asks" $?
 versions | diff "$W/versions" - && prints monday ls "$M/.raftfs/snapshots"
 ok "the dry runs have changed nothing" $?
@@ -202,7 +202,7 @@ ok "an undo prolongs the point that it reads" $?
 r mute NODE_DOWN >/dev/null && r snapshot schedule yearly=7 >/dev/null && ends 0 restored r snapshot restore monday &&
 	ends 0 NODE_DOWN r mute && ends 0 7 r snapshot schedule && r snapshot schedule off >/dev/null
 ok "a restore of the whole tree leaves mutes and schedules alone" $?
-ends 0 "unchanged" answer y monday && ends 0 "unchanged" answer n --yes monday && ends 0 "unchanged" answer n monday /
+ends 0 "unchanged" answer y snapshot restore monday && ends 0 "unchanged" answer n snapshot restore --yes monday && ends 0 "unchanged" answer n snapshot restore monday /
 ok "yes, --yes or a path lets the restore run on a terminal" $?
 
 mapfile -t points < <(r snapshot list --undo | awk '{ print $NF }')

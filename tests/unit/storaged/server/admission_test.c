@@ -191,11 +191,17 @@ static enum rfs_err ask(struct trio *trio, int fd,
 	return err;
 }
 
+static bool signs_tickets(struct trio *trio)
+{
+	return ticketing_can_sign(trio->nodes[0].s.ticketing);
+}
+
 /* A user can use an inode after looking it up. */
 static void look_up(struct trio *trio, int fd, const char *name)
 {
 	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
 
+	trio_until(trio, signs_tickets);
 	request.id = 1000;
 	request.op = DISTRIBUTED_FS__FILE_OP__OP_LOOKUP;
 	request.ino = INODE_ROOT;
