@@ -202,8 +202,9 @@ ok "an undo prolongs the point that it reads" $?
 r mute NODE_DOWN >/dev/null && r snapshot schedule yearly=7 >/dev/null && ends 0 restored r snapshot restore monday &&
 	ends 0 NODE_DOWN r mute && ends 0 7 r snapshot schedule && r snapshot schedule off >/dev/null
 ok "a restore of the whole tree leaves mutes and schedules alone" $?
-ends 0 "unchanged" answer y snapshot restore monday && ends 0 "unchanged" answer n snapshot restore --yes monday && ends 0 "unchanged" answer n snapshot restore monday /
-ok "yes, --yes or a path lets the restore run on a terminal" $?
+ends 0 "unchanged" answer y snapshot restore monday && ends 0 "unchanged" answer n snapshot restore --yes monday &&
+	ends 0 "unchanged" answer n snapshot restore monday / && ends 0 "unchanged" r snapshot restore --yes monday
+ok "yes, --yes or a path lets the restore run" $?
 
 mapfile -t points < <(r snapshot list --undo | awk '{ print $NF }')
 r snapshot remove "${points[@]}" && ends 1 "has ended" r snapshot restore "${points[0]}" &&
