@@ -189,6 +189,7 @@ static const struct usage_command commands[] = {
 	 "[--compact] [--since EARLIER] FILE\n"
 	 "	       export BACKUP... FILE\n"
 	 "	       list [DIR] | status\n"
+	 "	       list --files | --find PATTERN  DIR | FILE...\n"
 	 "	       verify DIR | FILE...\n"
 	 "	       schedule [--every LENGTH] [--keep N] [--root-disk] [DIR]\n"
 	 "	       schedule off | show | run [--if-due]",
@@ -198,6 +199,8 @@ static const struct usage_command commands[] = {
 	 "--compact\tstore shared data once, and later only changed ranges; not for tar\n"
 	 "export\tturn a backup and its chain into a plain tar; needs no cluster\n"
 	 "list\tshow the backups in DIR, or those of the schedule\n"
+	 "--files\tlist: show the files in the backups, also deleted ones\n"
+	 "--find PATTERN\tlist: show which backups have such files\n"
 	 "status\tshow the schedule, the last backup and any fault\n"
 	 "verify\tcheck every byte of backups; needs no cluster\n"
 	 "schedule\tlet this node make backups in DIR by itself\n"

@@ -175,6 +175,8 @@ _raftfs_offer() {
 		_raftfs_files
 		[[ -n $verb ]] || mapfile -t -O ${#COMPREPLY[@]} \
 			COMPREPLY < <(compgen -W 'list status verify export schedule --compact --since' -- "$cur")
+		[[ $verb != list ]] || mapfile -t -O ${#COMPREPLY[@]} \
+			COMPREPLY < <(compgen -W '--files --find' -- "$cur")
 		[[ $verb != schedule ]] || mapfile -t -O ${#COMPREPLY[@]} \
 			COMPREPLY < <(compgen -W 'off run show' -- "$cur")
 		;;

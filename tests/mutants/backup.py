@@ -26,9 +26,12 @@ ASKED = {name: 'storaged/server/backup_view_test' for name in MUTANTS}
 
 FILES = {
     'backup-member-alone': ('client/cli/backup/tar_in.c',
-                            'if (!read_head(archive, &cursor, entry->attr.size))',
-                            'if (!read_head(archive, &cursor, entry->attr.size) '
-                            '|| !backup_in_is_sound(in))'),
+                            '? read_data(archive, entry, take, ctx)',
+                            '? read_data(archive, entry, take, ctx) && backup_in_is_sound(in)'),
+    'backup-own-index': ('client/cli/backup/backup_in.c',
+                         'first_crc64 == seal->first_crc64', 'true'),
+    'backup-end-checksum': ('client/cli/backup/backup_in.c',
+                            'checksum == backup_end_checksum(tail + 512)', 'true'),
     'backup-content-hash': ('client/cli/backup/tar_in.c',
                             'memcmp(sha256, entry->sha256, sizeof(sha256)) == 0',
                             'true'),

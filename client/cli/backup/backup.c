@@ -166,6 +166,16 @@ static bool is_of_this_cluster(const struct backup_set *set,
 	return false;
 }
 
+static bool is_undamaged(const struct backup_set *base)
+{
+	if (!backup_set_say_damage(base))
+		return true;
+	backup_say("backup", backup_in_path(base->files[base->count - 1]),
+		   "not continued: its chain must be whole, and in the same "
+		   "directory; a full backup is needed");
+	return false;
+}
+
 static bool load_base(struct backup_set *base, const struct backup_set *before,
 		      enum backup_form form)
 {
@@ -173,14 +183,14 @@ static bool load_base(struct backup_set *base, const struct backup_set *before,
 
 	if (backup_set_head(before)->is_compact)
 		return backup_set_open_chain(base, path) &&
-		       backup_set_load_inventory(base);
+		       backup_set_load_inventory(base) && is_undamaged(base);
 	if (form != BACKUP_AS_BEFORE) {
 		backup_say("backup", path,
 			   "it is plain, so compact backups must begin with a "
 			   "full one");
 		return false;
 	}
-	return backup_set_open(base, &path, 1) &&
+	return backup_set_open(base, &path, 1) && is_undamaged(base) &&
 	       backup_set_load_inventory(base) &&
 	       backup_set_walk(base, inventory_load_inode, base->map);
 }
@@ -251,7 +261,7 @@ int backup_make(struct cli *cli, const char *path,
 	ok = ok && backup.head.unsaved_count == 0;
 	if (backup.out != NULL)
 		*outcome = (struct backup_outcome){
-			backup_out_bytes(backup.out),
+			backup_out_disk_bytes(backup.out),
 			backup_out_lacks_room(backup.out)};
 	free_backup(&backup);
 	raftfs_close(fs);

@@ -29,6 +29,25 @@ void backup_set_free(struct backup_set *set);
  * directory by their checksums, whatever their names. */
 bool backup_set_open_chain(struct backup_set *set, const char *path);
 
+/* The same for the files of a chain that is to give all that is left. Index
+ * files fill its gaps. */
+bool backup_set_open_damaged(struct backup_set *set, char **paths,
+			     size_t count);
+
+/* Open the other scheduled backups in the directory of a chain, and load only
+ * their spans. others->map stays NULL if there are none. */
+void backup_set_open_others(struct backup_set *others,
+			    const struct backup_set *chain);
+
+/* Report the damage that opening and loading have shown. False: there is none.
+ */
+bool backup_set_say_damage(const struct backup_set *set);
+
+/* The backup in the same directory that this one continues, or NULL. The caller
+ * frees the path. Of a lost one, only the index file is left. */
+char *backup_find_base(const char *path, const struct manifest_head *head);
+char *backup_find_lost_base(const char *path, const struct manifest_head *head);
+
 /* Load the inventory of the last backup, which needs its chain if it is
  * compact. No file data is read. False: said. */
 bool backup_set_load_inventory(struct backup_set *set);
@@ -74,6 +93,9 @@ bool backup_file_is_whole(char *path);
 /* The same, but damage that costs a restore nothing does not count. */
 bool backup_file_has_contents(char *path);
 
+/* Can its names and places be read? False: the damage is reported. */
+bool backup_file_has_index(char *path);
+
 /* The head without its settings. False: the error is reported, and *head is
  * unchanged. */
 bool backup_head_of(char *path, struct manifest_head *head);
@@ -85,8 +107,19 @@ struct restore_part;
 int restore_into(struct cli *cli, const struct backup_set *set,
 		 struct restore_part part, const char *path);
 
-/* raftfs backup verify FILE...; returns the exit code. */
-int backup_verify(char **paths, size_t count);
+/* The place where the files before the first named one of a chain must be. */
+enum backup_bases {
+	BACKUP_BASES_ANYWHERE,
+	BACKUP_BASES_BESIDE,
+	BACKUP_BASES_NAMED,
+};
+
+/* Gets the verdict on each file itself, whatever the state of its chain. */
+typedef void backup_verified(void *ctx, const char *path, bool is_whole);
+
+/* raftfs backup verify FILE...; returns the exit code. note may be NULL. */
+int backup_verify(char **paths, size_t count, enum backup_bases bases,
+		  backup_verified *note, void *ctx);
 
 /* raftfs backup export FROM... TO; returns the exit code. */
 int backup_export(char **from, size_t count, const char *to);

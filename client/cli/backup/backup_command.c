@@ -9,8 +9,10 @@
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_schedule.h"
+#include "client/cli/backup/backup_search.h"
 #include "client/cli/files/schedule.h"
 #include "client/lib/endpoints.h"
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "common/units.h"
 
@@ -18,6 +20,8 @@ struct options {
 	char *since;
 	enum backup_form form;
 	bool if_due;
+	bool lists_files;
+	const char *pattern;
 	bool has_schedule;
 	struct backup_schedule_options schedule;
 };
@@ -30,6 +34,11 @@ static bool take_option(void *ctx, int letter, const char *value)
 	options->has_schedule |= strchr("ekr", letter) != NULL;
 	options->if_due |= letter == 'i';
 	schedule->allows_root_disk |= letter == 'r';
+	options->lists_files |= letter == 'F' || letter == 'f';
+	if (letter == 'f' && options->pattern != NULL)
+		return false;
+	if (letter == 'f')
+		options->pattern = value;
 	if (letter == 'C')
 		options->form = BACKUP_COMPACT;
 	if (letter == 'S')
@@ -109,45 +118,47 @@ static int backup_to(struct cli *cli, const char *path, char *since,
 	return status;
 }
 
-static int verify_operand(char *path)
+static int verify_directory(char *dir)
 {
 	struct backup_list list;
-	struct stat file;
-	int status = CLI_OK;
+	int status = CLI_FAILED;
 
-	if (stat(path, &file) != 0 || !S_ISDIR(file.st_mode))
-		return backup_verify(&path, 1);
-	if (!backup_list_read(&list, &path, 1, BACKUP_LIST_ALL) ||
-	    list.count == 0) {
-		backup_say("backup verify", path, "found no backups");
-		status = CLI_FAILED;
-	}
-	for (size_t i = 0; i < list.count; i++) {
-		struct backup_list_item *item = &list.items[i];
+	if (backup_list_read(&list, &dir, 1, BACKUP_LIST_ALL) &&
+	    list.count > 0) {
+		char **paths = calloc(list.count, sizeof(*paths));
 
-		if (item->state == BACKUP_LIST_DAMAGED ||
-		    backup_verify(&item->path, 1) != CLI_OK)
-			item->state = BACKUP_LIST_DAMAGED;
-		else if (backup_list_chain_length(item) > 0)
-			continue;
-		else
-			backup_say("backup verify", item->path,
-				   "its base is damaged or missing");
-		status = CLI_FAILED;
+		CHECK(paths != NULL);
+		for (size_t i = 0; i < list.count; i++)
+			paths[i] = list.items[i].path;
+		status = backup_verify(paths, list.count, BACKUP_BASES_NAMED,
+				       NULL, NULL);
+		free(paths);
+	} else {
+		backup_say("backup verify", dir, "found no backups");
 	}
 	backup_list_free(&list);
 	return status;
 }
 
+/* A schedule keeps each chain in one directory. */
 static int verify(char **paths, size_t count)
 {
+	enum backup_bases bases = BACKUP_BASES_ANYWHERE;
+	size_t file_count = 0;
 	int status = CLI_OK;
+	struct stat file;
 
 	if (count == 0)
 		return cli_usage("backup", "backup verify: FILE is missing");
 	for (size_t i = 0; i < count; i++)
-		status = cli_worst(status, verify_operand(paths[i]));
-	return status;
+		if (stat(paths[i], &file) == 0 && S_ISDIR(file.st_mode))
+			status = cli_worst(status, verify_directory(paths[i]));
+		else
+			paths[file_count++] = paths[i];
+	if (file_count > 1 && backup_list_is_scheduled(paths[0]))
+		bases = BACKUP_BASES_BESIDE;
+	return cli_worst(status,
+			 backup_verify(paths, file_count, bases, NULL, NULL));
 }
 
 /* A directory stands for its newest backup. */
@@ -175,6 +186,20 @@ static int export_backup(char **from, size_t count, const char *to)
 	}
 	backup_list_free(&list);
 	return status;
+}
+
+static int list_backups(struct cli *cli, const struct options *options,
+			char **paths, size_t count)
+{
+	if (options->lists_files)
+		return count > 0
+			       ? backup_search(cli, paths, count,
+					       options->pattern)
+			       : cli_usage(
+					 "backup",
+					 "backup list: DIR or FILE is missing");
+	return count > 0 ? backup_list_show(cli, paths, count)
+			 : backup_schedule_ask(cli, BACKUP_SCHEDULE_LIST);
 }
 
 static int refuse_option(const char *verb)
@@ -210,6 +235,8 @@ int command_backup(struct cli *cli, int argc, char **argv)
 	static const struct option longs[] = {
 		{"since", required_argument, NULL, 'S'},
 		{"compact", no_argument, NULL, 'C'},
+		{"files", no_argument, NULL, 'F'},
+		{"find", required_argument, NULL, 'f'},
 		{"every", required_argument, NULL, 'e'},
 		{"keep", required_argument, NULL, 'k'},
 		{"root-disk", no_argument, NULL, 'r'},
@@ -234,6 +261,8 @@ int command_backup(struct cli *cli, int argc, char **argv)
 	const bool exports = strcmp(verb, "export") == 0;
 	const bool asks = strcmp(verb, "status") == 0;
 
+	if (options.lists_files && !lists)
+		return refuse_option(verb);
 	if (strcmp(verb, "schedule") == 0)
 		return schedule(cli, &options, argv + 1, count);
 	if (options.has_schedule || options.if_due || cli->is_dry ||
@@ -248,9 +277,7 @@ int command_backup(struct cli *cli, int argc, char **argv)
 			       : cli_usage("backup", "backup export: needs "
 						     "BACKUP and FILE");
 	if (lists)
-		return count > 0
-			       ? backup_list_show(cli, argv + 1, count)
-			       : backup_schedule_ask(cli, BACKUP_SCHEDULE_LIST);
+		return list_backups(cli, &options, argv + 1, count);
 	if (count > 0)
 		return cli_usage("backup", "backup %s: too many operands",
 				 verb);

@@ -11,7 +11,7 @@
 #define CACHED_SPANS 8u
 
 #define MISSING "content missing"
-#define DAMAGED "content damaged"
+#define DAMAGED TAR_IN_DAMAGED
 
 struct cached_span {
 	struct inventory_span span; /* bytes 0: none */
@@ -22,6 +22,9 @@ struct cached_span {
 struct backup_content {
 	const struct backup_set *set;
 	struct backup_in *in;
+	struct backup_set others; /* other chains, once a span was damaged */
+	bool has_sought_others;
+	bool has_used_others;
 	uint64_t use_count;
 	struct cached_span cache[CACHED_SPANS];
 };
@@ -38,6 +41,7 @@ struct backup_content *backup_content_new(const struct backup_set *set)
 
 void backup_content_free(struct backup_content *content)
 {
+	backup_set_free(&content->others);
 	free(content);
 }
 
@@ -70,6 +74,7 @@ bool backup_content_read_span(struct backup_in *in,
 }
 
 static const uint8_t *data_of(struct backup_content *content,
+			      struct backup_in *in,
 			      const struct inventory_span *span)
 {
 	struct cached_span *oldest = content->cache;
@@ -84,32 +89,71 @@ static const uint8_t *data_of(struct backup_content *content,
 		if (each->last_use < oldest->last_use)
 			oldest = each;
 	}
-	content->in = content->set->files[span->file];
 	oldest->span.bytes = 0;
-	if (!backup_content_read_span(content->in, span, oldest->data))
+	if (!backup_content_read_span(in, span, oldest->data))
 		return NULL;
 	oldest->span = *span;
 	oldest->last_use = ++content->use_count;
 	return oldest->data;
 }
 
+/* Gives the first part of `rest` from this set. NULL: it is missing or damaged.
+ */
+static const uint8_t *cut_data(struct backup_content *content,
+			       const struct backup_set *set,
+			       struct view_extent *rest,
+			       struct view_extent *part)
+{
+	struct inventory_span span;
+
+	if (!inventory_cut(set->map, INVENTORY_STORED, rest, part, &span))
+		return NULL;
+	if (set == content->set)
+		content->in = set->files[span.file];
+	const uint8_t *data = data_of(content, set->files[span.file], &span);
+
+	return data != NULL ? data + (part->chunk_offset - span.chunk_offset)
+			    : NULL;
+}
+
+/* The name of a chunk means the same bytes in every chain. */
+static bool read_from_others(struct backup_content *content,
+			     struct view_extent rest, tar_in_take *take,
+			     void *ctx)
+{
+	struct view_extent part;
+
+	if (!content->has_sought_others)
+		backup_set_open_others(&content->others, content->set);
+	content->has_sought_others = true;
+	if (content->others.map == NULL)
+		return false;
+	while (rest.bytes > 0) {
+		const uint8_t *data =
+			cut_data(content, &content->others, &rest, &part);
+
+		if (data == NULL || !take(ctx, part.offset, data, part.bytes))
+			return false;
+	}
+	if (!content->has_used_others)
+		backup_say(backup_in_path(content->in), "damaged",
+			   "taking the same data from another chain");
+	content->has_used_others = true;
+	return true;
+}
+
 static const char *read_extent(struct backup_content *content,
 			       struct view_extent rest, tar_in_take *take,
 			       void *ctx)
 {
-	struct inventory_span span;
 	struct view_extent part;
 
 	while (rest.bytes > 0) {
-		if (!inventory_cut(content->set->map, INVENTORY_STORED, &rest,
-				   &part, &span))
-			return MISSING;
-		const uint8_t *data = data_of(content, &span);
+		const uint8_t *data =
+			cut_data(content, content->set, &rest, &part);
 
-		if (data == NULL ||
-		    !take(ctx, part.offset,
-			  data + (part.chunk_offset - span.chunk_offset),
-			  part.bytes))
+		if (data != NULL ? !take(ctx, part.offset, data, part.bytes)
+				 : !read_from_others(content, part, take, ctx))
 			return DAMAGED;
 	}
 	return NULL;

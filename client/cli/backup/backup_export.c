@@ -8,6 +8,9 @@
 #include "client/cli/backup/tar_out.h"
 #include "common/check.h"
 
+/* A table of the inodes that were left out, for their other names. */
+#define LOST_INODES 'l'
+
 struct conversion {
 	struct transfer transfer;
 	struct scratch *map;
@@ -94,6 +97,8 @@ static bool put_content(struct conversion *job,
 			const struct manifest_entry *entry)
 {
 	struct backup_piece first = {.first = true, .entry = *entry};
+	const struct scratch_key lost =
+		scratch_key_of(LOST_INODES, entry->attr.ino);
 
 	job->count = job->next = 0;
 	const char *fault =
@@ -116,9 +121,23 @@ static bool put_content(struct conversion *job,
 	else if (!job->has_failed)
 		backup_say(backup_content_path(job->content), entry->path,
 			   fault);
+	if (fault != NULL)
+		scratch_put(job->map, &lost, "l", 1);
 	inventory_keep_extents(job->map, entry->attr.ino);
 	return put(job, (struct backup_piece){.last = true,
 					      .is_unreadable = fault != NULL});
+}
+
+static void say_if_lost(const struct conversion *job,
+			const struct manifest_entry *link)
+{
+	struct scratch_record lost = {
+		.key = scratch_key_of(LOST_INODES, link->attr.ino)};
+
+	if (scratch_get(job->map, &lost))
+		backup_say("export", link->path,
+			   "hard link to a file that was left out");
+	free(lost.value);
 }
 
 static bool put_entry(void *ctx, struct manifest_entry *entry)
@@ -126,6 +145,8 @@ static bool put_entry(void *ctx, struct manifest_entry *entry)
 	const struct backup_piece whole = {
 		.first = true, .entry = *entry, .last = true};
 
+	if (entry->again)
+		say_if_lost(ctx, entry);
 	memset(entry, 0, sizeof(*entry));
 	if (whole.entry.from == 0 || whole.entry.from == MANIFEST_NOT_SAVED)
 		return put(ctx, whole);
@@ -168,12 +189,14 @@ int backup_export(char **from, size_t count, const char *to)
 {
 	struct backup_out *out = NULL;
 	struct backup_set set;
-	const bool is_open = count == 1 ? backup_set_open_chain(&set, from[0])
-					: backup_set_open(&set, from, count);
+	const bool is_open =
+		count == 1 ? backup_set_open_chain(&set, from[0])
+			   : backup_set_open_damaged(&set, from, count);
 
 	if (is_open && backup_set_is_chain(&set) &&
 	    backup_set_load_inventory(&set))
 		out = backup_out_new(to);
+	backup_set_say_damage(&set);
 	const bool ok = out != NULL && convert(&set, out);
 
 	backup_out_free(out);

@@ -1,11 +1,10 @@
-/* Buffered I/O of a backup file with a running CRC-64. A new file gets its name
+/* Writes a backup file with a running CRC-64. A new file gets its name
  * only when it is complete. */
 #include "client/cli/backup/backup_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <isa-l/crc64.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -16,8 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/backup/backup_index.h"
 #include "client/cli/cli.h"
-#include "client/cli/copy/transfer.h"
 #include "client/tree/place.h"
 #include "common/check.h"
 #include "common/output/quote.h"
@@ -45,11 +44,6 @@ void backup_end_format(const struct backup_end *end,
 		 end->bytes, end->crc64, end->manifest_crc64);
 }
 
-uint64_t backup_crc64(uint64_t crc64, const void *data, size_t bytes)
-{
-	return crc64_ecma_refl(crc64, data, bytes);
-}
-
 bool backup_end_parse(const char text[BACKUP_END_BYTES], struct backup_end *end)
 {
 	char again[BACKUP_END_BYTES];
@@ -68,6 +62,12 @@ bool backup_end_parse(const char text[BACKUP_END_BYTES], struct backup_end *end)
 	return memcmp(again, text, BACKUP_END_BYTES) == 0;
 }
 
+/* Never 0, as earlier releases wrote, and never in the future, as tar warns. */
+uint32_t backup_end_checksum(const char text[BACKUP_END_BYTES])
+{
+	return (uint32_t)(backup_crc64(0, text, BACKUP_END_BYTES) >> 34) + 1;
+}
+
 /* --- writing --- */
 
 struct backup_out {
@@ -82,6 +82,11 @@ struct backup_out {
 	uint64_t crc64;
 	bool failed;
 	bool lacks_room;
+	char start[2 * TAR_BLOCK_BYTES];
+	bool is_in_spare;
+	struct backup_seal seal;
+	struct backup_out *index; /* the file beside this archive, or NULL */
+	const struct backup_out *archive; /* of an index file */
 };
 
 /* The backup whose file a signal has to remove, or NULL. */
@@ -89,9 +94,7 @@ static const struct backup_out *_Atomic to_remove;
 
 static void on_signal(int number)
 {
-	const struct backup_out *out = to_remove;
-
-	if (out != NULL)
+	for (const struct backup_out *out = to_remove; out; out = out->archive)
 		unlinkat(out->place.dir.fd, out->unfinished, 0);
 	_exit(128 + number);
 }
@@ -253,10 +256,13 @@ static void flush(struct backup_out *out)
 	out->used = out->summed = 0;
 }
 
-bool backup_out_write(struct backup_out *out, const void *data, size_t bytes)
+static bool append(struct backup_out *out, const void *data, size_t bytes)
 {
 	const uint8_t *from = data;
 
+	if (out->bytes < sizeof(out->start))
+		memcpy(out->start + out->bytes, data,
+		       MIN(bytes, sizeof(out->start) - out->bytes));
 	out->bytes += bytes;
 	while (bytes > 0 && !out->failed) {
 		size_t part = BUFFER_BYTES - out->used;
@@ -273,9 +279,99 @@ bool backup_out_write(struct backup_out *out, const void *data, size_t bytes)
 	return !out->failed;
 }
 
+bool backup_out_write(struct backup_out *out, const void *data, size_t bytes)
+{
+	if (out->is_in_spare) {
+		out->seal.index_bytes += bytes;
+		out->seal.index_crc64 =
+			backup_crc64(out->seal.index_crc64, data, bytes);
+		if (out->index != NULL && !append(out->index, data, bytes))
+			out->failed = true;
+	}
+	return append(out, data, bytes);
+}
+
+/* The archive's name is free, so an index file there is of an earlier one. */
+static enum rfs_err open_index_file(const struct backup_out *out,
+				    struct backup_out *index)
+{
+	const struct handle *dir = &out->place.dir;
+	char *name = backup_index_path(out->place.name);
+	const int bytes = snprintf(index->place.name, sizeof(index->place.name),
+				   "%s", name);
+
+	free(name);
+	if (bytes >= (int)sizeof(index->place.name))
+		return RFS_ERR_NAMETOOLONG;
+	enum rfs_err err = dir->ops->remove(dir, index->place.name, false);
+
+	if (err == RFS_ERR_OK || err == RFS_ERR_NOENT)
+		err = handle_copy(dir, &index->place.dir);
+	return err == RFS_ERR_OK ? open_new(index) : err;
+}
+
+void backup_out_begin_spare(struct backup_out *out)
+{
+	out->is_in_spare = true;
+	out->seal.first_crc64 =
+		backup_crc64(0, out->start + TAR_BLOCK_BYTES, TAR_BLOCK_BYTES);
+	if (out->unfinished[0] == '\0')
+		return;
+	struct backup_out *index = calloc(1, sizeof(*index));
+	char *path = backup_index_path(out->path);
+
+	CHECK(index != NULL);
+	snprintf(index->path, sizeof(index->path), "%s", path);
+	free(path);
+	index->archive = out;
+	index->buffer = malloc(BUFFER_BYTES);
+	CHECK(index->buffer != NULL);
+	const enum rfs_err err = open_index_file(out, index);
+
+	if (err == RFS_ERR_OK) {
+		out->index = index;
+		return;
+	}
+	cli_fail_handle(index->path, err);
+	backup_say("backup", out->path, "it gets no index file beside it");
+	backup_out_free(index);
+}
+
+static bool append_seal(struct backup_out *out, struct backup_seal seal,
+			struct backup_end end)
+{
+	char text[BACKUP_SEAL_BYTES];
+
+	seal.at = out->bytes;
+	seal.end = end;
+	backup_seal_format(&seal, text);
+	return append(out, text, sizeof(text));
+}
+
+bool backup_out_seal_spare(struct backup_out *out, struct backup_end end)
+{
+	out->is_in_spare = false;
+	return append_seal(out, out->seal, end);
+}
+
+bool backup_out_seal_index_file(struct backup_out *out, struct backup_end end)
+{
+	if (out->index == NULL)
+		return true;
+	append_seal(out->index, out->seal, end);
+	flush(out->index);
+	return !out->index->failed;
+}
+
+uint64_t backup_out_disk_bytes(const struct backup_out *out)
+{
+	return out->bytes + out->seal.index_bytes + BACKUP_SEAL_BYTES;
+}
+
 bool backup_out_lacks_room(const struct backup_out *out)
 {
-	return out->lacks_room;
+	return out->lacks_room ||
+	       (out->index != NULL && out->index->lacks_room);
 }
 
 uint64_t backup_out_bytes(const struct backup_out *out)
@@ -308,7 +404,7 @@ bool backup_out_rewind(struct backup_out *out, uint64_t bytes, uint64_t crc64)
 
 static void forget_unfinished(struct backup_out *out)
 {
-	to_remove = NULL;
+	to_remove = out->index;
 	out->unfinished[0] = '\0';
 }
 
@@ -328,6 +424,23 @@ static enum rfs_err give_name(struct backup_out *out)
 	return dir->ops->sync(dir);
 }
 
+/* An index file without its archive would count as a lost backup. */
+static enum rfs_err give_names(struct backup_out *out)
+{
+	struct backup_out *index = out->index;
+	enum rfs_err err = index != NULL ? index->file.ops->sync(&index->file)
+					 : RFS_ERR_OK;
+
+	if (err == RFS_ERR_OK)
+		err = give_name(out);
+	if (err != RFS_ERR_OK || index == NULL)
+		return err;
+	err = give_name(index);
+	if (err != RFS_ERR_OK)
+		cli_fail_handle(index->path, err);
+	return RFS_ERR_OK;
+}
+
 bool backup_out_finish(struct backup_out *out)
 {
 	enum rfs_err err = RFS_ERR_OK;
@@ -336,7 +449,7 @@ bool backup_out_finish(struct backup_out *out)
 	if (out->failed)
 		return false;
 	if (out->unfinished[0] != '\0') {
-		err = give_name(out);
+		err = give_names(out);
 	} else {
 		/* A tape reports errors at the last close. */
 		out->file.ops = NULL;
@@ -350,10 +463,8 @@ bool backup_out_finish(struct backup_out *out)
 	return !out->failed;
 }
 
-void backup_out_free(struct backup_out *out)
+static void discard(struct backup_out *out)
 {
-	if (out == NULL)
-		return;
 	if (out->unfinished[0] != '\0') {
 		(void)out->place.dir.ops->remove(&out->place.dir,
 						 out->unfinished, false);
@@ -362,254 +473,15 @@ void backup_out_free(struct backup_out *out)
 	handle_close(&out->file);
 	place_close(&out->place);
 	free(out->buffer);
-	free(out);
 }
 
-/* --- reading --- */
-
-struct backup_in {
-	struct handle file;
-	char *path;
-	struct transfer *transfer;
-	bool sums_all;
-	struct backup_end end;
-	bool end_is_sound; /* the header of the last member, and the zeros */
-	uint64_t summed_bytes; /* from the start */
-	uint64_t crc64;	       /* of those */
-	bool has_gap;	       /* the bytes after them cannot be read */
-	uint8_t *buffer;
-	uint64_t buffer_at;
-	size_t buffer_bytes;
-};
-
-static bool read_at(int fd, void *data, size_t bytes, uint64_t offset)
+void backup_out_free(struct backup_out *out)
 {
-	return pread(fd, data, bytes, (off_t)offset) == (ssize_t)bytes;
-}
-
-/* The tail says what a backup is; without it the file was cut off, or never
- * was one. */
-static bool take_tail(struct backup_in *in)
-{
-	static const char zeros[BACKUP_TAIL_BYTES - 1024];
-	char tail[BACKUP_TAIL_BYTES];
-	const uint64_t size = in->file.attr.size;
-
-	errno = 0;
-	if (size < sizeof(tail) ||
-	    !read_at(in->file.fd, tail, sizeof(tail), size - sizeof(tail)))
-		return false;
-	in->end_is_sound = strncmp(tail, BACKUP_END_NAME, 100) == 0 &&
-			   tar_head_is_sound(tail) &&
-			   memcmp(tail + 1024, zeros, sizeof(zeros)) == 0;
-	return backup_end_parse(tail + 512, &in->end) &&
-	       in->end.bytes == size - sizeof(tail) &&
-	       in->end.manifest_at < in->end.bytes;
-}
-
-static enum rfs_err open_in(const char *path, struct handle *file)
-{
-	struct place place;
-	enum rfs_err err = place_open(NULL, path, PLACE_FOLLOW, &place);
-
-	if (err != RFS_ERR_OK)
-		return err;
-	if (!handle_is_open(&place.file))
-		err = RFS_ERR_NOENT;
-	else if (!S_ISREG(place.file.attr.mode))
-		err = handle_refuse(RFS_ERR_INVALID,
-				    "not a regular file; a backup is not read "
-				    "in order, so copy it to one");
-	else if (handle_is_open(&place.dir))
-		err = place.dir.ops->open(&place.dir, place.name,
-					  &place.file.attr, HANDLE_READ, file);
-	else
-		err = handle_reopen(&place.file, HANDLE_READ, file);
-	place_close(&place);
-	return err;
-}
-
-struct backup_in *backup_in_open(const char *path)
-{
-	struct backup_in *in = calloc(1, sizeof(*in));
-
-	if (in == NULL) {
-		cli_fail(path, RFS_ERR_NOMEM);
-		return NULL;
-	}
-	in->path = strdup(path);
-	enum rfs_err err =
-		in->path != NULL ? open_in(path, &in->file) : RFS_ERR_NOMEM;
-
-	if (err == RFS_ERR_OK && take_tail(in))
-		return in;
-	if (err != RFS_ERR_OK)
-		cli_fail_handle(path, err);
-	else if (errno != 0)
-		cli_fail_errno(path);
-	else
-		fprintf(stderr,
-			"raftfs: %s: not a complete backup: its end is missing "
-			"or damaged\n",
-			path);
-	backup_in_close(in);
-	return NULL;
-}
-
-bool backup_in_has_crc64(const char *path, uint64_t crc64)
-{
-	struct backup_in in = {.path = NULL};
-	const bool has = open_in(path, &in.file) == RFS_ERR_OK &&
-			 take_tail(&in) && in.end.crc64 == crc64;
-
-	handle_close(&in.file);
-	return has;
-}
-
-void backup_in_close(struct backup_in *in)
-{
-	if (in == NULL)
+	if (out == NULL)
 		return;
-	handle_close(&in->file);
-	free(in->buffer);
-	free(in->path);
-	free(in);
-}
-
-const struct backup_end *backup_in_end(const struct backup_in *in)
-{
-	return &in->end;
-}
-
-const char *backup_in_path(const struct backup_in *in)
-{
-	return in->path;
-}
-
-static ssize_t fill(struct backup_in *in, uint64_t offset)
-{
-	ssize_t got;
-
-	if (in->buffer == NULL)
-		in->buffer = malloc(BUFFER_BYTES);
-	CHECK(in->buffer != NULL);
-	do
-		got = pread(in->file.fd, in->buffer, BUFFER_BYTES,
-			    (off_t)offset);
-	while (got < 0 && errno == EINTR);
-	if (got < 0)
-		cli_fail_errno(in->path);
-	in->buffer_at = offset;
-	in->buffer_bytes = got > 0 ? (size_t)got : 0;
-	return got;
-}
-
-/* Extend the CRC at least to this offset. */
-static void sum_up_to(struct backup_in *in, uint64_t offset)
-{
-	while (in->summed_bytes < offset && !in->has_gap) {
-		const uint64_t left = in->end.bytes - in->summed_bytes;
-
-		in->has_gap = fill(in, in->summed_bytes) <= 0;
-		const size_t part =
-			in->buffer_bytes < left ? in->buffer_bytes : left;
-
-		in->crc64 = backup_crc64(in->crc64, in->buffer, part);
-		in->summed_bytes += part;
-		if (in->transfer != NULL)
-			transfer_add_done(in->transfer, part);
-	}
-}
-
-/* A reader of some parts must not wait for the whole file. */
-static void sum_before_read(struct backup_in *in, uint64_t offset)
-{
-	if (in->sums_all && offset < in->end.manifest_at)
-		sum_up_to(in, offset + 1);
-}
-
-static bool is_buffered(const struct backup_in *in, uint64_t offset)
-{
-	return offset >= in->buffer_at &&
-	       offset - in->buffer_at < in->buffer_bytes;
-}
-
-ssize_t backup_in_read(struct backup_in *in, uint64_t offset, const void **data)
-{
-	sum_before_read(in, offset);
-	if (!is_buffered(in, offset)) {
-		ssize_t got = fill(in, offset);
-
-		if (got <= 0)
-			return got;
-	}
-	*data = in->buffer + (offset - in->buffer_at);
-	return (ssize_t)(in->buffer_bytes - (offset - in->buffer_at));
-}
-
-bool backup_in_copy(struct backup_in *in, uint64_t offset, void *data,
-		    size_t bytes)
-{
-	while (bytes > 0) {
-		sum_before_read(in, offset);
-		if (!is_buffered(in, offset))
-			return read_at(in->file.fd, data, bytes, offset);
-		const size_t at = offset - in->buffer_at;
-		const size_t part = MIN(bytes, in->buffer_bytes - at);
-
-		data = mempcpy(data, in->buffer + at, part);
-		offset += part;
-		bytes -= part;
-	}
-	return true;
-}
-
-struct stream {
-	int fd;
-	uint64_t offset;
-	uint64_t left_bytes;
-};
-
-static ssize_t read_stream(void *cookie, char *data, size_t bytes)
-{
-	struct stream *stream = cookie;
-
-	bytes = MIN(bytes, stream->left_bytes);
-	if (bytes > 0 && !read_at(stream->fd, data, bytes, stream->offset))
-		return -1;
-	stream->offset += bytes;
-	stream->left_bytes -= bytes;
-	return (ssize_t)bytes;
-}
-
-static int close_stream(void *cookie)
-{
-	free(cookie);
-	return 0;
-}
-
-FILE *backup_in_stream(struct backup_in *in, uint64_t offset, uint64_t bytes)
-{
-	const cookie_io_functions_t calls = {.read = read_stream,
-					     .close = close_stream};
-	struct stream *stream = malloc(sizeof(*stream));
-
-	CHECK(stream != NULL);
-	*stream = (struct stream){in->file.fd, offset, bytes};
-	FILE *file = fopencookie(stream, "r", calls);
-
-	CHECK(file != NULL);
-	return file;
-}
-
-void backup_in_sum_all(struct backup_in *in, struct transfer *transfer)
-{
-	in->sums_all = true;
-	in->transfer = transfer;
-}
-
-bool backup_in_is_sound(struct backup_in *in)
-{
-	sum_up_to(in, in->end.bytes);
-	return !in->has_gap && in->crc64 == in->end.crc64 && in->end_is_sound;
+	discard(out);
+	if (out->index != NULL)
+		discard(out->index);
+	free(out->index);
+	free(out);
 }

@@ -5,6 +5,7 @@
  * one block that says where the manifest begins and what CRC-64 all bytes
  * before this member have, and the two blocks of zeros that end a tar archive.
  * So the manifest of a large archive is found without reading the rest.
+ * Readers turn to the copies of backup_index.h where this end is damaged.
  *
  * The functions say on stderr what failed.
  */
@@ -36,6 +37,15 @@ void backup_end_format(const struct backup_end *end,
 bool backup_end_parse(const char text[BACKUP_END_BYTES],
 		      struct backup_end *end);
 
+/* The checksum of that text, which its header has as the mtime in seconds. The
+ * text cannot get another line, because earlier releases would refuse it. */
+uint32_t backup_end_checksum(const char text[BACKUP_END_BYTES]);
+
+/* renameat(2) and unlink(2) for a backup together with its index file. They say
+ * nothing. */
+int backup_file_rename(int dir_fd, const char *name, const char *new_name);
+int backup_file_remove(const char *path);
+
 /* CRC-64 (ECMA-182, reflected) of what crc64 covers and data; begin with 0. */
 uint64_t backup_crc64(uint64_t crc64, const void *data, size_t bytes);
 
@@ -63,6 +73,15 @@ uint64_t backup_out_crc64(struct backup_out *out);
  * tape cannot do that, or it failed (said). */
 bool backup_out_rewind(struct backup_out *out, uint64_t bytes, uint64_t crc64);
 
+/* The bytes from here to the next seal are the spare. The index file gets them
+ * too, unless the backup is a stream. */
+void backup_out_begin_spare(struct backup_out *out);
+bool backup_out_seal_spare(struct backup_out *out, struct backup_end end);
+bool backup_out_seal_index_file(struct backup_out *out, struct backup_end end);
+
+/* The bytes that the archive and its index file need on a disk. */
+uint64_t backup_out_disk_bytes(const struct backup_out *out);
+
 /* Make it durable and give it its name. False: said, and nothing is left. */
 bool backup_out_finish(struct backup_out *out);
 
@@ -73,8 +92,12 @@ void backup_out_free(struct backup_out *out);
 
 struct backup_in;
 
-/* NULL: it cannot be read, or is no complete backup; said. */
+/* An index file stands for an archive that is missing. NULL: it cannot be read,
+ * or no copy of its end is left; said. */
 struct backup_in *backup_in_open(const char *path);
+/* The same without an index, for the contents that a later manifest lists. The
+ * file must begin as a backup, or be empty. Says nothing. */
+struct backup_in *backup_in_open_bare(const char *path);
 void backup_in_close(struct backup_in *in);
 
 /* Is this a backup whose end has that CRC? Says nothing. */
@@ -92,8 +115,28 @@ ssize_t backup_in_read(struct backup_in *in, uint64_t offset,
 bool backup_in_copy(struct backup_in *in, uint64_t offset, void *data,
 		    size_t bytes);
 
-/* A stream of these bytes, which does not disturb other reads. */
-FILE *backup_in_stream(struct backup_in *in, uint64_t offset, uint64_t bytes);
+enum backup_copy {
+	BACKUP_COPY_MAIN,
+	BACKUP_COPY_BESIDE,
+	BACKUP_COPY_SPARE,
+	BACKUP_COPIES,
+};
+
+/* A stream of these bytes of the index, which does not disturb other reads. The
+ * offset is that of the main copy. Ask for another copy only if the main one
+ * has failed. NULL: there is no such copy. */
+FILE *backup_in_stream(struct backup_in *in, enum backup_copy copy,
+		       uint64_t offset, uint64_t bytes);
+
+/* The damage to the archive's end or index that has shown so far, or NULL. */
+const char *backup_in_damage(const struct backup_in *in);
+
+/* Readers note that damage has cost a file. */
+void backup_in_note_loss(struct backup_in *in);
+bool backup_in_has_loss(const struct backup_in *in);
+
+/* Reads the index file. One that is absent is not damaged. */
+bool backup_in_has_bad_index_file(const struct backup_in *in);
 
 /* backup_in_is_sound() will follow, so reads also sum what they skip. Those
  * bytes count as the progress of transfer, which may be NULL. */

@@ -9,8 +9,11 @@
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_index.h"
+#include "client/cli/backup/backup_packed.h"
 #include "common/check.h"
 #include "common/output/quote.h"
 #include "common/output/show.h"
@@ -58,6 +61,8 @@ static void read_head(struct backup_list_item *item)
 			   file.st_mtim.tv_nsec != 0;
 	if (backup_head_of(item->path, &item->head)) {
 		item->is_full = item->head.since == 0;
+		if (item->head.is_damaged)
+			item->state = BACKUP_LIST_DAMAGED;
 		return;
 	}
 	const int64_t sec = item->number ? item->named_sec : file.st_mtime;
@@ -101,13 +106,101 @@ static int is_archive(const struct dirent *file)
 	return fnmatch("*.tar", file->d_name, FNM_PERIOD) == 0;
 }
 
+static int is_trace(const struct dirent *file)
+{
+	return fnmatch("*.tar.*", file->d_name, 0) == 0;
+}
+
+/* Users remove their own backups, and the oldest ones of a schedule. */
+static bool is_missed(const struct backup_list *list, size_t start,
+		      const char *path, enum backup_list_scope scope)
+{
+	struct backup_list_item absent = {.name = name_of(path)};
+	bool has_older = false;
+
+	parse_name(&absent);
+	for (size_t i = start; i < list->count; i++) {
+		if (list->items[i].number == absent.number)
+			return false;
+		has_older |= list->items[i].number != 0 &&
+			     list->items[i].number < absent.number;
+	}
+	return has_older || list->count == start ||
+	       scope == BACKUP_LIST_SCHEDULED;
+}
+
+/* An index file or a compressed file shows that an archive is absent. The items
+ * of this directory begin at `start`. */
+static void add_absent(struct backup_list *list, size_t start, const char *dir,
+		       enum backup_list_scope scope)
+{
+	struct dirent **files = NULL;
+	const int count = scandir(dir, &files, is_trace, alphasort);
+
+	for (int i = 0; i < count; i++) {
+		char *indexed = backup_index_archive(files[i]->d_name), *path;
+
+		*strrchr(files[i]->d_name, '.') = '\0';
+		CHECK(asprintf(&path, "%s%s%s", dir,
+			       *name_of(dir) != '\0' ? "/" : "",
+			       indexed != NULL ? indexed : files[i]->d_name) >
+		      0);
+		const bool is_packed = backup_packed_state(path) != NULL;
+
+		if (access(path, F_OK) != 0 && is_packed == (indexed == NULL)) {
+			if (backup_list_is_scheduled(path) &&
+			    is_missed(list, start, path, scope))
+				add_file(list, path, scope);
+			else if (scope == BACKUP_LIST_ALL)
+				backup_packed_say(path);
+		}
+		free(path);
+		free(indexed);
+		free(files[i]);
+	}
+	free(files);
+}
+
+static void add_lost_bases(struct backup_list *list,
+			   enum backup_list_scope scope)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct backup_list_item *item = &list->items[i];
+		bool has_base = false;
+
+		for (size_t k = 0; k < list->count && !has_base; k++)
+			has_base = list->items[k].head.file_crc64 ==
+				   item->head.follows_crc64;
+		char *lost = has_base ? NULL
+				      : backup_find_lost_base(item->path,
+							      &item->head);
+
+		if (lost != NULL)
+			add_file(list, lost, scope);
+		free(lost);
+	}
+}
+
+/* Follows a failure to open the path, and keeps its errno if false. */
+static bool is_lost(const char *path)
+{
+	const int error = errno;
+	char *index = backup_index_path(path);
+	const bool has_index = error == ENOENT && access(index, F_OK) == 0;
+
+	free(index);
+	errno = error;
+	return has_index;
+}
+
 static bool add_operand(struct backup_list *list, const char *operand,
 			enum backup_list_scope scope)
 {
+	const size_t start = list->count;
 	struct dirent **files;
 	const int count = scandir(operand, &files, is_archive, alphasort);
 
-	if (count < 0 && errno != ENOTDIR)
+	if (count < 0 && errno != ENOTDIR && !is_lost(operand))
 		return cli_fail_errno(operand) == CLI_OK;
 	if (count < 0) {
 		add_file(list, operand, scope);
@@ -124,6 +217,7 @@ static bool add_operand(struct backup_list *list, const char *operand,
 		free(files[i]);
 	}
 	free(files);
+	add_absent(list, start, operand, scope);
 	return true;
 }
 
@@ -190,6 +284,7 @@ bool backup_list_read(struct backup_list *list, char *const *paths,
 	for (size_t i = 0; i < count; i++)
 		if (!add_operand(list, paths[i], scope))
 			return false;
+	add_lost_bases(list, scope);
 	if (list->count > 1)
 		sort(list);
 	for (size_t i = 0; i < list->count; i++)
@@ -221,6 +316,13 @@ char **backup_list_chain(const struct backup_list_item *item, size_t *count)
 	for (size_t i = *count; item != NULL; item = item->base)
 		paths[--i] = item->path;
 	return paths;
+}
+
+bool backup_list_has_heads(const struct backup_list_item *item)
+{
+	while (item->base != NULL)
+		item = item->base;
+	return item->is_full && item->head.index != 0;
 }
 
 size_t backup_list_chain_length(const struct backup_list_item *item)
@@ -271,6 +373,10 @@ bool backup_list_verify_contents(struct backup_list_item *item)
 
 static const char *state_of(const struct backup_list_item *item)
 {
+	const char *packed = backup_packed_state(item->path);
+
+	if (item->head.index == 0 && packed != NULL)
+		return packed;
 	if (item->state == BACKUP_LIST_DAMAGED)
 		return "damaged";
 	return backup_list_chain_length(item) > 0 ? "restorable" : "no-base";

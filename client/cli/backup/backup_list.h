@@ -59,6 +59,9 @@ static inline bool backup_list_is_foreign(const struct backup_list_item *item)
  * array. */
 char **backup_list_chain(const struct backup_list_item *item, size_t *count);
 
+/* The heads of its whole chain were read, from the archives or their copies. */
+bool backup_list_has_heads(const struct backup_list_item *item);
+
 /* The number of files that a restore of this backup needs. 0: one of them is
  * missing, or is known to be damaged. */
 size_t backup_list_chain_length(const struct backup_list_item *item);

@@ -78,7 +78,7 @@ static bool remove_file(const struct series *series, const char *name)
 
 	if (cli_skips(series->cli, "remove", path_of(series, name, path)))
 		return true;
-	if (unlink(path) == 0)
+	if (backup_file_remove(path) == 0)
 		result_print("removed", "removed {path}",
 			     result_path("path", path));
 	else if (errno != ENOENT)
@@ -215,7 +215,7 @@ static bool rename_next(const struct series *series, const char *name)
 	const char *dir = series->order->dir;
 	const int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const bool ok = fd >= 0 &&
-			renameat(fd, BACKUP_LIST_NEXT, fd, name) == 0 &&
+			backup_file_rename(fd, BACKUP_LIST_NEXT, name) == 0 &&
 			(fsync(fd) == 0 || errno == EINVAL);
 
 	if (!ok)

@@ -1,169 +1,326 @@
-/* backup verify: checks an archive against its checksums and its manifest. */
+/* backup verify: checks archives against their checksums, and chains for gaps.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cli/backup/backup_content.h"
+#include "client/cli/backup/backup_index.h"
+#include "client/cli/backup/backup_losses.h"
 #include "client/cli/copy/transfer.h"
 #include "common/check.h"
 
 struct check {
-	struct backup_in *in;
-	const struct manifest_head *head;
+	char *path;
+	struct backup_losses *losses;
+	struct backup_in *in;	   /* while it is read */
+	struct manifest_head head; /* index 0: it cannot be read */
+	const struct check *base;
 	uint64_t name_count;
 	uint64_t content_count;
-	bool is_damaged;
+	uint64_t damaged_count;
+	bool has_index;
 	bool lacks_files;
-	bool has_contents; /* of all files */
+	bool is_whole;
 };
+
+/* --- one file --- */
+
+static void count_content(struct check *check, uint64_t at, bool is_sound)
+{
+	check->content_count++;
+	check->damaged_count += !is_sound;
+	if (!is_sound && check->losses != NULL)
+		backup_losses_add(check->losses, &check->head, at);
+}
 
 static bool check_name(void *ctx, struct manifest_entry *entry)
 {
 	struct check *check = ctx;
-	const char *fault = NULL;
 
 	check->name_count++;
-	if (entry->from == MANIFEST_NOT_SAVED) {
-		check->lacks_files = true;
-		fault = "not saved: the backup could not read it";
-	} else if (entry->from == check->head->index &&
-		   !manifest_is_unchanged(check->head)) {
-		check->content_count++;
-		fault = tar_in_content(check->in, entry, NULL, NULL);
-		check->is_damaged |= fault != NULL;
-	}
-	if (fault != NULL)
-		backup_say(backup_in_path(check->in), entry->path, fault);
+	check->lacks_files |= entry->from == MANIFEST_NOT_SAVED;
+	if (entry->from == check->head.index &&
+	    !manifest_is_unchanged(&check->head))
+		count_content(check, entry->at,
+			      !tar_in_content(check->in, entry, NULL, NULL));
 	return true;
 }
 
-static void say_count(const struct check *check, uint64_t count,
-		      const char *what)
-{
-	if (count > 0)
-		fprintf(stderr,
-			"raftfs: %s: %s: %" PRIu64
-			"; this names the files: raftfs backup export %s "
-			"/dev/null\n",
-			backup_in_path(check->in), what, count,
-			backup_in_path(check->in));
-}
-
-/* The names of the files may be in other backups of the chain. */
 static bool check_spans(struct check *check)
 {
-	FILE *records = tar_in_open(check->in, &check->head->inventory);
+	FILE *records = tar_in_open(check->in, &check->head.inventory);
 	struct inventory_span span;
-	uint64_t damaged_count = 0;
 
 	if (records == NULL) {
-		backup_say(backup_in_path(check->in), "its inventory",
-			   "damaged");
+		backup_say(check->path, "its inventory",
+			   "damaged, and no copy is found; tar(1) may still "
+			   "unpack small files");
 		return false;
 	}
 	uint8_t *data = malloc(RAFTFS_WINDOW_BYTES);
 
 	CHECK(data != NULL);
-	for (; inventory_read_span(records, &span); check->content_count++)
-		damaged_count +=
-			!backup_content_read_span(check->in, &span, data);
+	while (inventory_read_span(records, &span))
+		count_content(check, span.at,
+			      backup_content_read_span(check->in, &span, data));
 	free(data);
 	fclose(records);
-	say_count(check, damaged_count, "ranges with damaged content");
-	say_count(check, check->head->unsaved_count,
-		  "unreadable files that were not saved");
-	check->name_count = check->head->name_count;
-	check->lacks_files = check->head->unsaved_count > 0;
-	return damaged_count == 0;
+	check->name_count = check->head.name_count;
+	check->lacks_files = check->head.unsaved_count > 0;
+	return true;
 }
 
-static bool is_whole(const struct backup_set *one, struct check *check)
+static bool has_contents(const struct check *check)
 {
-	struct backup_in *in = one->files[0];
-	struct transfer transfer;
+	return check->has_index && check->damaged_count == 0 &&
+	       !check->lacks_files;
+}
 
-	*check = (struct check){.in = in, .head = backup_set_head(one)};
-	transfer_begin(&transfer, NULL, "verify");
-	transfer.total_bytes = backup_in_end(in)->bytes;
-	backup_in_sum_all(in, &transfer);
-	bool ok = check->head->is_compact
-			  ? check_spans(check)
-			  : tar_in_names(in, check_name, check) &&
-				    !check->is_damaged;
+static bool check_index_file(const struct check *check)
+{
+	const bool is_bad = backup_in_has_bad_index_file(check->in);
+	char *path = backup_index_path(check->path);
 
-	check->has_contents = ok && !check->lacks_files;
-	if (ok && !backup_in_is_sound(in)) {
-		backup_say(backup_in_path(in), "between the contents",
+	if (is_bad)
+		backup_say(check->path, path,
+			   "this copy of its index is damaged");
+	else if (access(check->path, F_OK) != 0)
+		backup_say(check->path,
+			   "if you have removed it on purpose, remove this too",
+			   path);
+	free(path);
+	return !is_bad;
+}
+
+static bool judge(const struct check *check, const struct backup_set *one)
+{
+	bool ok = !backup_set_say_damage(one) && has_contents(check);
+	char count[48];
+
+	snprintf(count, sizeof(count), "%" PRIu64 " of %" PRIu64,
+		 check->damaged_count, check->content_count);
+	if (check->damaged_count > 0)
+		backup_say(check->path,
+			   check->head.is_compact
+				   ? "ranges with damaged content"
+				   : "files with damaged content",
+			   count);
+	if (check->lacks_files)
+		backup_say(check->path, "not complete",
+			   "unreadable files were not saved");
+	if (ok && !backup_in_is_sound(check->in)) {
+		backup_say(check->path, "between the contents",
 			   "damaged; the content of every file is whole");
 		ok = false;
 	}
-	backup_in_sum_all(in, NULL);
-	transfer_fini(&transfer);
-	return ok && !check->lacks_files;
+	return check_index_file(check) && ok;
 }
 
-static void say_whole(const struct check *check)
+static struct check check_file(char *path, struct backup_losses *losses)
 {
-	const char *path = backup_in_path(check->in);
-	char when[BACKUP_WHEN_BYTES];
-
-	result_print("whole", NULL, result_path("path", path),
-		     result_uint("index", check->head->index),
-		     result_int("time_ns", check->head->ts_ns),
-		     result_uint("since_index", check->head->since),
-		     result_bool("compact", check->head->is_compact),
-		     result_uint("names", check->name_count),
-		     result_uint("contents", check->content_count));
-	result_advise("%s: whole: %s, %" PRIu64 " names, %" PRIu64 " %s\n",
-		      path, backup_when(check->head, when), check->name_count,
-		      check->content_count,
-		      check->head->is_compact ? "ranges of data" : "contents");
-	if (check->head->since != 0)
-		result_advise(
-			"%s: incremental: a restore needs the backup at index "
-			"%" PRIu64 " too\n",
-			path, check->head->since);
-}
-
-int backup_verify(char **paths, size_t count)
-{
-	int status = CLI_OK;
-
-	for (size_t i = 0; i < count; i++) {
-		struct backup_set one;
-		struct check check;
-
-		if (backup_set_open(&one, &paths[i], 1) &&
-		    is_whole(&one, &check))
-			say_whole(&check);
-		else
-			status = CLI_FAILED;
-		backup_set_free(&one);
-	}
-	return status;
-}
-
-static bool check_file(char *path, struct check *check)
-{
+	struct check check = {.path = path, .losses = losses};
+	struct transfer transfer;
 	struct backup_set one;
-	const bool ok =
-		backup_set_open(&one, &path, 1) && is_whole(&one, check);
 
+	if (backup_set_open(&one, &path, 1)) {
+		check.in = one.files[0];
+		check.head = *backup_set_head(&one);
+		check.head.settings =
+			(struct manifest_settings){.are_known = false};
+		transfer_begin(&transfer, NULL, "verify");
+		transfer.total_bytes = backup_in_end(check.in)->bytes;
+		backup_in_sum_all(check.in, &transfer);
+		check.has_index =
+			check.head.is_compact
+				? check_spans(&check)
+				: tar_in_names(check.in, check_name, &check);
+		check.is_whole = check.has_index && judge(&check, &one);
+		transfer_fini(&transfer);
+	}
 	backup_set_free(&one);
-	return ok;
+	check.in = NULL;
+	return check;
 }
 
 bool backup_file_is_whole(char *path)
 {
-	struct check check;
-
-	return check_file(path, &check);
+	return check_file(path, NULL).is_whole;
 }
 
 bool backup_file_has_contents(char *path)
 {
-	struct check check = {.has_contents = false};
+	const struct check check = check_file(path, NULL);
 
-	return check_file(path, &check) || check.has_contents;
+	return has_contents(&check);
+}
+
+static void say_whole(const struct check *check)
+{
+	const char *path = check->path;
+	char when[BACKUP_WHEN_BYTES];
+
+	result_print("whole", NULL, result_path("path", path),
+		     result_uint("index", check->head.index),
+		     result_int("time_ns", check->head.ts_ns),
+		     result_uint("since_index", check->head.since),
+		     result_bool("compact", check->head.is_compact),
+		     result_uint("names", check->name_count),
+		     result_uint("contents", check->content_count));
+	result_advise("%s: whole: %s, %" PRIu64 " names, %" PRIu64 " %s\n",
+		      path, backup_when(&check->head, when), check->name_count,
+		      check->content_count,
+		      check->head.is_compact ? "ranges of data" : "contents");
+	if (check->head.since != 0)
+		result_advise(
+			"%s: incremental: a restore needs the backup at index "
+			"%" PRIu64 " too\n",
+			path, check->head.since);
+}
+
+/* --- chains --- */
+
+struct checks {
+	struct check *all; /* the named files, then their lost bases */
+	size_t count;
+	struct backup_losses losses;
+};
+
+static void add_check(struct checks *checks, char *path)
+{
+	checks->all = reallocarray(checks->all, checks->count + 1,
+				   sizeof(*checks->all));
+	CHECK(checks->all != NULL);
+	struct check *check = &checks->all[checks->count++];
+
+	*check = check_file(path, &checks->losses);
+	if (check->is_whole)
+		say_whole(check);
+}
+
+/* Unchanged backups of earlier releases would continue each other in a ring. */
+static const struct check *base_of(const struct checks *checks,
+				   const struct check *check)
+{
+	for (size_t i = 0; i < checks->count; i++) {
+		const struct check *other = &checks->all[i];
+
+		if (manifest_follows(&check->head, &other->head) &&
+		    other != check &&
+		    (check->head.follows_crc64 != 0 ||
+		     !manifest_is_unchanged(&other->head)))
+			return other;
+	}
+	return NULL;
+}
+
+static void add_lost_bases(struct checks *checks)
+{
+	for (size_t i = 0; i < checks->count; i++) {
+		const struct check *check = &checks->all[i];
+		char *lost = base_of(checks, check) == NULL
+				     ? backup_find_lost_base(check->path,
+							     &check->head)
+				     : NULL;
+
+		if (lost != NULL)
+			add_check(checks, lost);
+	}
+}
+
+/* The later part of a chain may be verified by itself, as after each backup. */
+static bool follows_gap(const struct checks *checks, const struct check *first)
+{
+	for (size_t i = 0; i < checks->count; i++) {
+		const struct manifest_head *other = &checks->all[i].head;
+
+		if (other->index <= first->head.since &&
+		    other->since < first->head.since &&
+		    other->is_compact == first->head.is_compact &&
+		    strcmp(other->cluster, first->head.cluster) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool lacks_base(const struct checks *checks, const struct check *first,
+		       enum backup_bases bases)
+{
+	if (first->head.since == 0)
+		return false;
+	if (bases == BACKUP_BASES_NAMED || follows_gap(checks, first))
+		return true;
+	if (bases == BACKUP_BASES_ANYWHERE || first->head.follows_crc64 == 0)
+		return false;
+	char *base = backup_find_base(first->path, &first->head);
+	const bool is_absent = base == NULL;
+
+	free(base);
+	return is_absent;
+}
+
+/* The names of a compact backup are spread over its chain. */
+static void name_losses(const struct check *last, size_t length, bool has_full)
+{
+	char **paths = calloc(length, sizeof(*paths));
+	struct backup_set set;
+	size_t i = length;
+
+	CHECK(paths != NULL);
+	for (const struct check *at = last; at != NULL && i > 0; at = at->base)
+		paths[--i] = at->path;
+	if (has_full || !last->head.is_compact
+		    ? backup_set_open(&set, paths, length)
+		    : backup_set_open_chain(&set, last->path))
+		backup_losses_name(last->losses, &set);
+	backup_set_free(&set);
+	free(paths);
+}
+
+static bool check_chain(const struct checks *checks, const struct check *last,
+			enum backup_bases bases)
+{
+	const struct check *first = last;
+	bool may_lose = !has_contents(last), has_bases = true;
+	size_t length = 1;
+
+	for (; first->base != NULL && length < checks->count; length++) {
+		first = first->base;
+		may_lose |= first->damaged_count > 0;
+		has_bases &= first->has_index;
+	}
+	has_bases = has_bases && !lacks_base(checks, first, bases);
+	if (!has_bases)
+		backup_say("backup verify", last->path,
+			   "its base is damaged or missing, so its chain has a "
+			   "gap");
+	if (may_lose && last->has_index)
+		name_losses(last, length, first->head.since == 0);
+	return has_bases && last->is_whole;
+}
+
+int backup_verify(char **paths, size_t count, enum backup_bases bases,
+		  backup_verified *note, void *ctx)
+{
+	struct checks checks = {.count = 0};
+	bool ok = true;
+
+	for (size_t i = 0; i < count; i++)
+		add_check(&checks, paths[i]);
+	if (count > 1)
+		add_lost_bases(&checks);
+	for (size_t i = 0; i < checks.count; i++) {
+		checks.all[i].base = base_of(&checks, &checks.all[i]);
+		if (note != NULL)
+			note(ctx, checks.all[i].path, checks.all[i].is_whole);
+	}
+	for (size_t i = 0; i < checks.count; i++)
+		ok &= check_chain(&checks, &checks.all[i], bases);
+	for (size_t i = count; i < checks.count; i++)
+		free(checks.all[i].path);
+	free(checks.all);
+	backup_losses_free(&checks.losses);
+	return ok ? CLI_OK : CLI_FAILED;
 }

@@ -276,18 +276,6 @@ bool backup_write_piece(struct backup_write *write, struct backup_piece *piece)
 	return has_kept_all(write);
 }
 
-static char *head_text(const struct manifest_head *head)
-{
-	char *text = NULL;
-	size_t bytes = 0;
-	FILE *out = open_memstream(&text, &bytes);
-
-	CHECK(out != NULL);
-	manifest_write_head(out, head);
-	CHECK(fclose(out) == 0);
-	return text;
-}
-
 bool backup_write_finish(struct backup_write *write)
 {
 	struct manifest_head *head = write->head;
@@ -296,15 +284,9 @@ bool backup_write_finish(struct backup_write *write)
 		inventory_write(write->map, head->is_compact, write->records);
 	fflush(write->records);
 	fflush(write->manifest);
-	if (!has_kept_all(write) || !flush_batch(write) ||
-	    !tar_out_file(write->tar, TAR_INVENTORY_NAME, "", write->records,
-			  &head->inventory))
-		return false;
-	char *text = head_text(head);
-	const bool ok = tar_out_end(write->tar, text, write->manifest);
-
-	free(text);
-	return ok && backup_out_finish(write->out);
+	return has_kept_all(write) && flush_batch(write) &&
+	       tar_out_end(write->tar, head, write->records, write->manifest) &&
+	       backup_out_finish(write->out);
 }
 
 struct backup_write *backup_write_new(struct backup_out *out,
@@ -324,7 +306,7 @@ struct backup_write *backup_write_new(struct backup_out *out,
 	write->tar = tar_out_new(out);
 	write->manifest = scratch_open_file();
 	write->records = write->manifest != NULL ? scratch_open_file() : NULL;
-	char *text = head_text(head);
+	char *text = manifest_head_text(head);
 	const bool ok =
 		write->tar != NULL && write->records != NULL &&
 		tar_out_text(write->tar, TAR_FIRST_NAME, text, strlen(text));

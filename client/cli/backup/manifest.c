@@ -8,7 +8,6 @@
 
 #include "common/check.h"
 
-#define FIRST_LINE	"#raftfs-manifest "
 #define PLAIN_VERSION	1
 #define COMPACT_VERSION 2
 
@@ -69,7 +68,7 @@ static void put_settings(FILE *out, const struct manifest_settings *settings)
 
 void manifest_write_head(FILE *out, const struct manifest_head *head)
 {
-	fprintf(out, FIRST_LINE "%d\n#cluster=",
+	fprintf(out, MANIFEST_START "%d\n#cluster=",
 		head->is_compact ? COMPACT_VERSION : PLAIN_VERSION);
 	put_escaped(out, head->cluster, strlen(head->cluster));
 	fprintf(out, " index=%" PRIu64 " time=%" PRId64 " since=%" PRIu64,
@@ -88,6 +87,18 @@ void manifest_write_head(FILE *out, const struct manifest_head *head)
 	if (head->settings.are_known)
 		put_settings(out, &head->settings);
 	putc('\n', out);
+}
+
+char *manifest_head_text(const struct manifest_head *head)
+{
+	char *text = NULL;
+	size_t bytes = 0;
+	FILE *out = open_memstream(&text, &bytes);
+
+	CHECK(out != NULL);
+	manifest_write_head(out, head);
+	CHECK(fclose(out) == 0);
+	return text;
 }
 
 static const struct {
@@ -466,7 +477,7 @@ static enum rfs_err take_head(const char *first, char *second,
 
 	memset(head, 0, sizeof(*head));
 	if (first == NULL || second == NULL ||
-	    sscanf(first, FIRST_LINE "%d", &version) != 1)
+	    sscanf(first, MANIFEST_START "%d", &version) != 1)
 		return RFS_ERR_CORRUPT;
 	if (version > COMPACT_VERSION)
 		return RFS_ERR_VERSION;

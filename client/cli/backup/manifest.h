@@ -34,6 +34,7 @@
 #include "client/lib/raftfs.h"
 #include "proto/schedules.h"
 
+#define MANIFEST_START	    "#raftfs-manifest "
 #define MANIFEST_HASH_BYTES 32
 #define MANIFEST_NOT_SAVED  UINT64_MAX
 
@@ -82,6 +83,7 @@ struct manifest_head {
 	struct manifest_settings settings;
 	bool is_compact;
 	uint64_t file_crc64; /* from the end of its file; not in the text */
+	bool is_damaged; /* its file, as far as reading the head has shown */
 	/* The rest is 0 in backups of earlier releases. */
 	uint64_t follows_crc64; /* file_crc64 of the backup that it continues */
 	struct manifest_place inventory;
@@ -126,6 +128,8 @@ struct manifest_entry {
 /* Errors show in ferror(out). */
 void manifest_write_head(FILE *out, const struct manifest_head *head);
 void manifest_write(FILE *out, const struct manifest_entry *entry);
+/* The head as a string, which the caller frees. */
+char *manifest_head_text(const struct manifest_head *head);
 
 struct manifest {
 	struct manifest_head head;

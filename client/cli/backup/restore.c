@@ -304,6 +304,7 @@ int restore_into(struct cli *cli, const struct backup_set *set,
 	enum rfs_err err = restore_tree_new(last, &restore.tree);
 	int status = CLI_FAILED;
 
+	backup_set_say_damage(set);
 	if (err == RFS_ERR_OK)
 		err = take_files(&restore, set);
 	if (err != RFS_ERR_OK)

@@ -61,27 +61,52 @@ static int restore_set(struct cli *cli, struct backup_set *set,
 	return status;
 }
 
+/* `last` is an item of the list. */
+static void say_whole_one(const struct backup_list *list,
+			  const struct backup_list_item *last)
+{
+	if (last > list->items)
+		fprintf(stderr,
+			"restore: looking for an older backup that is whole\n");
+	for (size_t i = (size_t)(last - list->items); i-- > 0;) {
+		if (!backup_list_verify_contents(&list->items[i]))
+			continue;
+		backup_say("restore", list->items[i].path,
+			   "older, but whole; --at with this name, and --only "
+			   "PATH or --into DIR, gives its files");
+		return;
+	}
+	backup_say("restore", last->path, "no older backup is whole");
+}
+
 static int restore_files(struct cli *cli, char **paths, size_t count,
-			 const struct options *options)
+			 const struct options *options, bool *has_loss)
 {
 	struct backup_set set = {.count = 0};
 	int status = CLI_FAILED;
 
-	if (backup_set_open(&set, paths, count) && backup_set_is_chain(&set))
+	if (backup_set_open_damaged(&set, paths, count) &&
+	    backup_set_is_chain(&set))
 		status = restore_set(cli, &set, options);
+	if (has_loss != NULL)
+		*has_loss = set.count > 0 && backup_in_has_loss(set.files[0]);
 	backup_set_free(&set);
 	return status;
 }
 
-static int restore_item(struct cli *cli, const struct backup_list_item *last,
+static int restore_item(struct cli *cli, const struct backup_list *list,
+			const struct backup_list_item *last,
 			const struct options *options)
 {
 	size_t count;
 	char **paths = backup_list_chain(last, &count);
+	bool has_loss;
 
 	fprintf(stderr, "restore: from %s\n", last->path);
-	const int status = restore_files(cli, paths, count, options);
+	const int status = restore_files(cli, paths, count, options, &has_loss);
 
+	if (has_loss)
+		say_whole_one(list, last);
 	free(paths);
 	return status;
 }
@@ -124,34 +149,25 @@ static bool is_of_one_cluster(const struct backup_list *list)
 	return true;
 }
 
-/* Damage to the contents shows only when they are read. That has to be before
- * the restore if an earlier backup could stand in. If none is whole, the newest
- * still gives its undamaged files. */
-static struct backup_list_item *choose(const struct backup_list *list,
-				       int64_t until_ns, bool verifies)
+static bool has_indexes(const struct backup_list_item *item)
 {
-	struct backup_list_item *newest = NULL;
-	size_t count = 0;
+	bool has_all = backup_list_has_heads(item);
 
-	for (size_t i = 0; i < list->count; i++) {
-		if (list->items[i].head.ts_ns > until_ns ||
-		    backup_list_chain_length(&list->items[i]) == 0)
-			continue;
-		newest = &list->items[i];
-		count++;
-	}
-	for (size_t i = list->count; verifies && count > 1 && i-- > 0;)
-		if (list->items[i].head.ts_ns <= until_ns &&
-		    backup_list_verify_contents(&list->items[i]))
-			return &list->items[i];
-	return newest;
+	for (; has_all && item != NULL; item = item->base)
+		has_all = backup_file_has_index(item->path);
+	return has_all;
 }
 
-static bool has_all_files(const struct backup_list_item *item)
+/* Damaged data is no reason to take an older backup. That would cost the newest
+ * state of all other files. */
+static struct backup_list_item *choose(const struct backup_list *list,
+				       int64_t until_ns)
 {
-	while (item->base != NULL)
-		item = item->base;
-	return item->is_full && item->head.index != 0;
+	for (size_t i = list->count; i-- > 0;)
+		if (list->items[i].head.ts_ns <= until_ns &&
+		    has_indexes(&list->items[i]))
+			return &list->items[i];
+	return NULL;
 }
 
 static int say_skipped(const struct backup_list *list,
@@ -164,13 +180,8 @@ static int say_skipped(const struct backup_list *list,
 		if (item->head.ts_ns > until_ns || backup_list_is_foreign(item))
 			continue;
 		backup_say("restore", item->path,
-			   has_all_files(item) ? "newer, but NOT RESTORED: its "
-						 "chain is damaged; "
-						 "--at with this name gives "
-						 "its undamaged files"
-					       : "newer, but NOT RESTORED: a "
-						 "file of its chain is "
-						 "damaged or missing");
+			   "newer, but NOT RESTORED: a file of its chain is "
+			   "missing, or its index cannot be read");
 		status = CLI_FAILED;
 	}
 	return status;
@@ -184,7 +195,8 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 	for (size_t i = 0; cli->at != NULL && i < list->count; i++)
 		if (strcmp(cli->at, list->items[i].name) == 0 ||
 		    strcmp(cli->at, list->items[i].path) == 0)
-			return restore_item(cli, &list->items[i], options);
+			return restore_item(cli, list, &list->items[i],
+					    options);
 	if (cli->at != NULL && !parse_time(cli->at, &until_ns))
 		return cli_usage("restore",
 				 "restore: --at %s: expected the name of a "
@@ -192,7 +204,7 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 				 cli->at, WHEN_FORMS);
 	if (!is_of_one_cluster(list))
 		return CLI_FAILED;
-	/* The choice may take hours, so a wrong target is reported first. */
+	/* The choice reads indexes, so a wrong target is reported first. */
 	const int status =
 		options->only != NULL
 			? CLI_OK
@@ -201,8 +213,7 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 
 	if (status != CLI_OK)
 		return status;
-	const struct backup_list_item *chosen =
-		choose(list, until_ns, options->only == NULL);
+	const struct backup_list_item *chosen = choose(list, until_ns);
 
 	if (chosen == NULL) {
 		fprintf(stderr,
@@ -212,7 +223,7 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 			cli->at != NULL ? " up to that time" : "");
 		return CLI_FAILED;
 	}
-	const int result = restore_item(cli, chosen, options);
+	const int result = restore_item(cli, list, chosen, options);
 
 	return cli_worst(result, say_skipped(list, chosen, until_ns));
 }
@@ -279,7 +290,7 @@ int command_restore(struct cli *cli, int argc, char **argv)
 	if (status != CLI_OK)
 		return status;
 	if (cli->at == NULL && !needs_choice(argv, (size_t)argc))
-		return restore_files(cli, argv, (size_t)argc, &options);
+		return restore_files(cli, argv, (size_t)argc, &options, NULL);
 	status = backup_list_read(&list, argv, (size_t)argc, BACKUP_LIST_ALL)
 			 ? restore_chosen(cli, &list, &options)
 			 : CLI_FAILED;

@@ -397,6 +397,7 @@ static void make_or_report(struct restore_content *filling, size_t position)
 
 	if (fault == NULL || maker_has_stopped(filling->maker))
 		return;
+	backup_in_note_loss(filling->set->files[0]);
 	snprintf(text, sizeof(text), "%s; not restored", fault);
 	backup_say(is_saved ? backup_content_path(filling->reader) : "restore",
 		   entry->path, text);

@@ -70,6 +70,15 @@ bool tar_head_is_sound(const char block[TAR_BLOCK_BYTES])
 		      sizeof(field)) == 0;
 }
 
+uint64_t tar_head_mtime(const char block[TAR_BLOCK_BYTES])
+{
+	struct ustar ustar;
+
+	memcpy(&ustar, block, sizeof(ustar));
+	ustar.mtime[sizeof(ustar.mtime) - 1] = '\0';
+	return strtoull(ustar.mtime, NULL, 8);
+}
+
 static void put_ustar(FILE *out, struct ustar *ustar)
 {
 	char field[8];

@@ -28,6 +28,9 @@ char *tar_head_format(const struct tar_member *member, size_t *bytes);
 /* Is the checksum of this header right, and written as we write it? */
 bool tar_head_is_sound(const char block[TAR_BLOCK_BYTES]);
 
+/* The mtime field of a header, in seconds. */
+uint64_t tar_head_mtime(const char block[TAR_BLOCK_BYTES]);
+
 /* The zeros that fill the last block of so many bytes. */
 static inline size_t tar_padding(uint64_t bytes)
 {

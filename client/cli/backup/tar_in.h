@@ -9,14 +9,15 @@
 #include "client/cli/backup/backup_file.h"
 #include "client/cli/backup/manifest.h"
 
-/* Read the head of the manifest. The CRC of a large one is left to
- * tar_in_names(). False: said. */
+#define TAR_IN_DAMAGED "content damaged"
+
+/* Read the head of the manifest. False: said. */
 bool tar_in_head(struct backup_in *in, struct manifest *manifest);
 
 /* Give the names of a plain backup to take. False: said, or take refused. */
 bool tar_in_names(struct backup_in *in, manifest_take *take, void *ctx);
 
-/* A stream of a member's data. NULL: it does not have its CRC. */
+/* A stream of the inventory. NULL: no copy has its CRC. */
 FILE *tar_in_open(struct backup_in *in, const struct manifest_place *place);
 
 /* Takes the next bytes of a content, which lie within the file's size; what was

@@ -9,6 +9,11 @@
 #include "client/cli/cli.h"
 #include "client/cli/backup/tar_head.h"
 #include "common/check.h"
+#include "common/units.h"
+
+/* The spare has this room beside its texts. Headers, padding and the seal take
+ * less than 5 KiB. The rest keeps one bad block from hitting both copies. */
+#define SPARE_EXTRA_BYTES (9u * 1024)
 
 struct tar_out {
 	struct backup_out *out;
@@ -179,8 +184,9 @@ bool tar_out_text(struct tar_out *tar, const char *name, const void *text,
 	       tar_out_data(tar, 0, text, bytes);
 }
 
-bool tar_out_file(struct tar_out *tar, const char *name, const char *text,
-		  FILE *rest, struct manifest_place *place)
+/* A member with this text, and then all that was written to `rest`. */
+static bool put_file(struct tar_out *tar, const char *name, const char *text,
+		     FILE *rest, struct manifest_place *place)
 {
 	size_t bytes = strlen(text);
 	char block[16384];
@@ -208,18 +214,78 @@ uint64_t tar_out_at(struct tar_out *tar)
 	return backup_out_bytes(tar->out);
 }
 
-bool tar_out_end(struct tar_out *tar, const char *head, FILE *names)
+/* --- the index --- */
+
+struct index {
+	struct manifest_head *head;
+	FILE *records;
+	FILE *names;
+	struct backup_end end;
+};
+
+/* Every copy has the offsets of the main one, which lies so many bytes on. */
+static bool put_index(struct tar_out *tar, struct index *index,
+		      uint64_t ahead_bytes)
 {
 	struct manifest_place manifest;
-	char text[BACKUP_END_BYTES];
-	struct backup_end end = {.manifest_at = tar_out_at(tar)};
 
-	if (!tar_out_file(tar, TAR_MANIFEST_NAME, head, names, &manifest))
+	if (!put_file(tar, TAR_INVENTORY_NAME, "", index->records,
+		      &index->head->inventory))
 		return false;
-	end.bytes = backup_out_bytes(tar->out);
-	end.crc64 = backup_out_crc64(tar->out);
-	end.manifest_crc64 = manifest.crc64;
-	backup_end_format(&end, text);
-	return tar_out_text(tar, BACKUP_END_NAME, text, sizeof(text)) &&
-	       backup_out_write(tar->out, zeros, sizeof(zeros));
+	index->head->inventory.at += ahead_bytes;
+	index->end.manifest_at = tar_out_at(tar) + ahead_bytes;
+	char *text = manifest_head_text(index->head);
+	const bool ok =
+		put_file(tar, TAR_MANIFEST_NAME, text, index->names, &manifest);
+
+	free(text);
+	index->end.bytes = tar_out_at(tar) + ahead_bytes;
+	index->end.crc64 = backup_out_crc64(tar->out);
+	index->end.manifest_crc64 = manifest.crc64;
+	return ok;
+}
+
+static bool put_spare(struct tar_out *tar, struct index *index)
+{
+	char *text = manifest_head_text(index->head);
+	uint64_t bytes = strlen(text) + (uint64_t)ftello(index->records) +
+			 (uint64_t)ftello(index->names) + SPARE_EXTRA_BYTES;
+
+	free(text);
+	bytes += tar_padding(bytes);
+	if (!put_own_head(tar, TAR_SPARE_NAME, bytes))
+		return false;
+	const uint64_t end = tar_out_at(tar) + bytes;
+
+	tar->left_bytes = 0; /* its data is made of members */
+	backup_out_begin_spare(tar->out);
+	bool ok = put_index(tar, index, bytes) &&
+		  backup_out_seal_spare(tar->out, index->end);
+
+	CHECK(tar_out_at(tar) < end);
+	while (ok && tar_out_at(tar) < end)
+		ok = backup_out_write(tar->out, zeros, TAR_BLOCK_BYTES);
+	return ok;
+}
+
+bool tar_out_end(struct tar_out *tar, struct manifest_head *head, FILE *records,
+		 FILE *names)
+{
+	struct index index = {.head = head, .records = records, .names = names};
+	char text[BACKUP_END_BYTES];
+
+	if (!put_spare(tar, &index) || !put_index(tar, &index, 0))
+		return false;
+	backup_end_format(&index.end, text);
+	const struct manifest_entry entry = {
+		.attr = {.mode = S_IFREG | 0600,
+			 .size = sizeof(text),
+			 .mtime_ns = backup_end_checksum(text) * NS_PER_SEC}};
+	const struct tar_member last = {.name = BACKUP_END_NAME,
+					.entry = &entry};
+
+	return put_head(tar, &last) &&
+	       tar_out_data(tar, 0, text, sizeof(text)) &&
+	       backup_out_write(tar->out, zeros, sizeof(zeros)) &&
+	       backup_out_seal_index_file(tar->out, index.end);
 }

@@ -3,6 +3,7 @@
  *	raftfs-backup	first: what this is, as the manifest's head
  *	tree/...	files, directories, links and devices
  *	raftfs-data/...	in a compact backup: ranges of chunks
+ *	raftfs-spare	a copy of the next two members (backup_index.h)
  *	raftfs-inventory	the records of inventory.h
  *	raftfs-manifest	every name, its attributes, hashes of contents
  *	raftfs-end	where that begins, and the CRC of all before
@@ -18,6 +19,7 @@
 #define TAR_FIRST_NAME	   "raftfs-backup"
 #define TAR_TREE_NAME	   "tree"
 #define TAR_DATA_NAME	   "raftfs-data"
+#define TAR_SPARE_NAME	   "raftfs-spare"
 #define TAR_INVENTORY_NAME "raftfs-inventory"
 #define TAR_MANIFEST_NAME  "raftfs-manifest"
 
@@ -30,10 +32,6 @@ void tar_out_free(struct tar_out *tar);
 /* A member with some text. */
 bool tar_out_text(struct tar_out *tar, const char *name, const void *text,
 		  size_t bytes);
-
-/* A member with this text, and then all that was written to `rest`. */
-bool tar_out_file(struct tar_out *tar, const char *name, const char *text,
-		  FILE *rest, struct manifest_place *place);
 
 /* The offset of the next member. */
 uint64_t tar_out_at(struct tar_out *tar);
@@ -62,7 +60,9 @@ bool tar_out_data(struct tar_out *tar, uint64_t offset, const void *data,
  * dangling symbolic link of the same name, which replaces it on extraction. */
 bool tar_out_withdraw(struct tar_out *tar, const struct manifest_entry *entry);
 
-/* The manifest, the last member, the end. The file is still to be finished. */
-bool tar_out_end(struct tar_out *tar, const char *head, FILE *names);
+/* All copies of the index, from all that was written to the two files, and the
+ * end. Sets head->inventory. The file is still to be finished. */
+bool tar_out_end(struct tar_out *tar, struct manifest_head *head, FILE *records,
+		 FILE *names);
 
 #endif

@@ -58,14 +58,18 @@ ok "so does its export" $?
 quiet 1 restore --at "$(on 1 backup list | awk '/000002-/ { print $1 }')" --into /r3 "$disk" && is "$(cat "$m/r3/day")" day-2 &&
 	refuses 'no backup up to' on 1 restore --at 2001-01-01 --into /r4 "$disk" && refuses 'not empty' on 1 restore "$disk"
 ok "a time of the list gives that backup" $?
-cp -a "$disk" "$W/copy" && rot "$W"/copy/000004-* linked && refuses 'NOT RESTORED' on 1 restore --into /r4 "$W/copy" &&
-	truncate -s -1 "$W"/copy/000004-* && is "$(states "$W/copy")" 'r r r d n' && refuses 'its base' on 1 backup verify "$W/copy" &&
-	refuses 'NOT RESTORED' on 1 restore --into /r5 "$W"/copy/*.tar && is "$(cat "$m"/r[45]/day | xargs)" 'day-3 day-3'
-ok "the chain before a damaged one stands in, and that is an error" $?
+cp -a "$disk" "$W/copy" && rot "$W"/copy/000004-* linked && quiet 1 restore --into /r4 "$W/copy" &&
+	grep -q 'from another chain' "$W/out" && is "$(cat "$m"/r4/{day,first} | xargs)" 'day-5 linked'
+ok "the chain before a damaged one gives the data that both have" $?
+truncate -s 2000 "$W"/copy/000004-* && is "$(states "$W/copy")" 'r r r d n' && rm "$W"/copy/.000004-*.index &&
+	refuses 'its base' on 1 backup verify "$W/copy" &&
+	refuses 'NOT RESTORED' on 1 restore --into /r5 "$W"/copy/*.tar && is "$(cat "$m/r5/day")" day-3
+ok "it stands in if no index is left, and that is an error" $?
 cp -a "$disk" "$W/padded" && printf X | dd of="$(echo "$W"/padded/000005-*)" bs=1 seek=1023 conv=notrunc status=none &&
 	refuses damaged on 1 backup verify "$W/padded" && quiet 1 restore --into /r6 "$W/padded" && is "$(cat "$m/r6/day")" day-5
 ok "damage between the contents costs no backup" $?
-mv "$W"/padded/000005-* "$W/padded/incomplete.tar" && refuses 'incomplete.tar: newer' on 1 restore --into /r8 "$W/padded" &&
+mv "$W"/padded/000005-* "$W/padded/incomplete.tar" && rm "$W"/padded/.000005-* &&
+	refuses 'incomplete.tar: newer' on 1 restore --into /r8 "$W/padded" &&
 	is "$(cat "$m/r8/day")" day-4
 ok "a newer backup that lacks files is named" $?
 

@@ -134,16 +134,18 @@ ok "a restore that ran out of space is continued, and replaces no changed file" 
 
 # --- damage ---
 
-header_of() { grep -abo "$1" "$W/b.tar" | awk -F: '$1 % 512 == 0 { print $1; exit }'; }
-damage() { # name of a member
+header_of() { grep -abo "$1" "$W/b.tar" | awk -F: '$1 % 512 == 0 { at = $1 } END { print at }'; }
+damage() { # the text at the start of a block
 	cp "$W/b.tar" "$W/damaged.tar" &&
 		printf X | dd of="$W/damaged.tar" bs=1 seek="$(header_of "$1")" conv=notrunc status=none
 }
 
-damage tree/many/f100 && fails 'many/f100: header damaged' b restore --into /d1 "$W/damaged.tar" &&
+damage tree/many/f100 && b restore --into /d0 "$W/damaged.tar" 2>"$W/err" && is_whole "$W/n/d0"
+ok "a damaged header loses no file" $?
+damage 'text 100' && fails 'many/f100: content damaged' b restore --into /d1 "$W/damaged.tar" &&
 	describe "$W/n/d1" >"$W/got" && diff <(grep -v many/f100 "$W/want") "$W/got" >"$W/err"
-ok "a damaged header loses only its own file, which is named" $?
-fails 'many/f100: header damaged' raftfs backup verify "$W/damaged.tar" && [ "$(wc -l <"$W/err")" = 1 ]
+ok "damaged data loses only its own file, which is named" $?
+fails 'many/f100: content damaged' raftfs backup verify "$W/damaged.tar" && [ "$(grep -vc 'damaged content: 1 of' "$W/err")" = 1 ]
 ok "verify names only that file" $?
 damage raftfs-manifest && b restore --into /d2 "$W/damaged.tar" 2>"$W/err" &&
 	grep -q 'damaged, but only' "$W/err" && is_whole "$W/n/d2"

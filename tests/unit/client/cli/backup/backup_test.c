@@ -21,9 +21,9 @@
 #include "client/cli/backup/tar_out.h"
 
 static char dir[] = "/tmp/backup_test.XXXXXX";
-static char path[64];
+static char path[64], index_path[64];
 
-static const struct manifest_head head = {.cluster = "c", .index = 10};
+static struct manifest_head head = {.cluster = "c", .index = 10};
 
 static void hash(struct manifest_entry *entry, uint64_t offset,
 		 const char *data)
@@ -72,13 +72,16 @@ static bool write_backup(bool finish)
 
 	if (tar == NULL)
 		return false;
-	FILE *manifest = tmpfile();
+	FILE *manifest = tmpfile(), *records = tmpfile();
+	char *text = manifest_head_text(&head);
 
-	manifest_write_head(manifest, &head);
+	assert_true(tar_out_text(tar, TAR_FIRST_NAME, text, strlen(text)));
+	free(text);
 	assert_true(tar_out_entry(tar, &root, NULL, 0, NULL));
 	manifest_write(manifest, &root);
 	put_files(tar, manifest);
-	assert_true(tar_out_end(tar, "", manifest));
+	assert_true(tar_out_end(tar, &head, records, manifest));
+	fclose(records);
 	fclose(manifest);
 	bool ok = finish && backup_out_finish(out);
 
@@ -95,7 +98,7 @@ static int verify(void)
 	int null = open("/dev/null", O_WRONLY);
 
 	dup2(null, STDERR_FILENO);
-	int status = backup_verify(paths, 1);
+	int status = backup_verify(paths, 1, BACKUP_BASES_NAMED, NULL, NULL);
 
 	dup2(err, STDERR_FILENO);
 	close(err);
@@ -106,7 +109,7 @@ static int verify(void)
 static int begin(void **state)
 {
 	(void)state;
-	unlink(path);
+	backup_file_remove(path);
 	return 0;
 }
 
@@ -118,7 +121,7 @@ static void a_backup_is_whole_and_holes_take_no_room(void **state)
 	assert_true(write_backup(true));
 	assert_int_equal(verify(), CLI_OK);
 	assert_int_equal(stat(path, &st), 0);
-	assert_in_range(st.st_size, 1, 20000);
+	assert_in_range(st.st_size, 1, 30000);
 }
 
 static void an_unfinished_backup_never_has_its_name(void **state)
@@ -239,16 +242,10 @@ static void a_lost_block_costs_one_file_at_most(void **state)
 	(void)state;
 	assert_true(write_backup(true));
 	assert_int_equal(count_whole(), 2);
-	struct backup_in *in = backup_in_open(path);
-	const off_t manifest_at = (off_t)backup_in_end(in)->manifest_at;
-	const off_t end_at = (off_t)backup_in_end(in)->bytes;
 	int fd = open(path, O_RDWR);
 
-	backup_in_close(in);
+	assert_int_equal(unlink(index_path), 0);
 	for (off_t at = 0; pread(fd, block, sizeof(block), at) > 0; at += 512) {
-		/* The texts of these two members have no second copy. */
-		if ((at > manifest_at && at < end_at) || at == end_at + 512)
-			continue;
 		for (size_t i = 0; i < sizeof(fillings); i++) {
 			memset(lost, fillings[i], sizeof(lost));
 			assert_int_equal(pwrite(fd, lost, 512, at), 512);
@@ -260,8 +257,46 @@ static void a_lost_block_costs_one_file_at_most(void **state)
 		assert_int_equal(pwrite(fd, block, 512, at), 512);
 	}
 	close(fd);
-	/* Header and data of one file; of the other, records and map too. */
-	assert_int_equal(costly, (2 + 5) * sizeof(fillings));
+	/* The data of one file; of the other, all that describes its holes too.
+	 */
+	assert_int_equal(costly, (1 + 5) * sizeof(fillings));
+}
+
+/* Increments find their base by this CRC. */
+static void a_changed_end_does_not_change_the_checksum(void **state)
+{
+	(void)state;
+	assert_true(write_backup(true));
+	assert_int_equal(unlink(index_path), 0);
+	struct backup_in *in = backup_in_open(path);
+	const struct backup_end end = *backup_in_end(in);
+	struct backup_end changed = end;
+	char text[BACKUP_END_BYTES];
+	int fd = open(path, O_RDWR);
+
+	backup_in_close(in);
+	changed.crc64++;
+	backup_end_format(&changed, text);
+	assert_int_equal(pwrite(fd, text, 512, (off_t)end.bytes + 512), 512);
+	close(fd);
+	assert_true(backup_in_has_crc64(path, end.crc64));
+}
+
+static void the_index_file_of_another_backup_is_not_used(void **state)
+{
+	char aside[80];
+
+	(void)state;
+	snprintf(aside, sizeof(aside), "%s/aside", dir);
+	assert_true(write_backup(true));
+	assert_int_equal(rename(index_path, aside), 0);
+	assert_int_equal(unlink(path), 0);
+	head.ts_ns++;
+	assert_true(write_backup(true));
+	assert_int_equal(rename(aside, index_path), 0);
+	assert_int_equal(verify(), CLI_OK);
+	assert_int_equal(truncate(path, 3000), 0);
+	assert_int_equal(count_whole(), -1);
 }
 
 static void stretches_become_whole_blocks_within_the_file(void **state)
@@ -276,7 +311,7 @@ static void stretches_become_whole_blocks_within_the_file(void **state)
 	assert_memory_equal(stretches, aligned, sizeof(aligned));
 }
 
-static void a_truncated_backup_is_refused(void **state)
+static void a_cut_costs_only_the_files_behind_it(void **state)
 {
 	struct stat st;
 
@@ -286,6 +321,9 @@ static void a_truncated_backup_is_refused(void **state)
 	for (off_t size = st.st_size - 1; size > 0; size -= 500) {
 		assert_int_equal(truncate(path, size), 0);
 		assert_int_not_equal(verify(), CLI_OK);
+		/* The data of the files begins in the blocks 4 and 9. */
+		assert_int_equal(count_whole(),
+				 (size >= 4 * 512 + 5) + (size >= 9 * 512 + 5));
 	}
 }
 
@@ -295,13 +333,14 @@ static int make_dir(void **state)
 	if (mkdtemp(dir) == NULL)
 		return -1;
 	snprintf(path, sizeof(path), "%s/x.tar", dir);
+	snprintf(index_path, sizeof(index_path), "%s/.x.tar.index", dir);
 	return 0;
 }
 
 static int remove_dir(void **state)
 {
 	(void)state;
-	unlink(path);
+	backup_file_remove(path);
 	return rmdir(dir);
 }
 
@@ -324,8 +363,13 @@ int main(void)
 				       begin),
 		cmocka_unit_test_setup(a_lost_block_costs_one_file_at_most,
 				       begin),
+		cmocka_unit_test_setup(
+			a_changed_end_does_not_change_the_checksum, begin),
+		cmocka_unit_test_setup(
+			the_index_file_of_another_backup_is_not_used, begin),
 		cmocka_unit_test(stretches_become_whole_blocks_within_the_file),
-		cmocka_unit_test_setup(a_truncated_backup_is_refused, begin),
+		cmocka_unit_test_setup(a_cut_costs_only_the_files_behind_it,
+				       begin),
 	};
 
 	return cmocka_run_group_tests(tests, make_dir, remove_dir);

@@ -198,7 +198,7 @@ static int end(void **state)
 {
 	(void)state;
 	for (unsigned int round = 0; round < ROUNDS; round++)
-		remove(path_of(round));
+		backup_file_remove(path_of(round));
 	return remove(dir);
 }
 

@@ -1,0 +1,14 @@
+/* backup list --files and --find: the files in backups. It needs no cluster. */
+#ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SEARCH_H
+#define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_SEARCH_H
+
+#include <stddef.h>
+
+#include "client/cli/cli.h"
+
+/* With a pattern, each backup that has a matching file gets a row. With NULL,
+ * each version of each file gets one. Returns the exit code. */
+int backup_search(const struct cli *cli, char *const *paths, size_t count,
+		  const char *pattern);
+
+#endif
