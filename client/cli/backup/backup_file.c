@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -15,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cli/backup/backup_index.h"
 #include "client/cli/cli.h"
 #include "client/tree/place.h"
 #include "common/check.h"
@@ -23,9 +21,6 @@
 #include "client/cli/backup/tar_head.h"
 
 #define BUFFER_BYTES (1024u * 1024)
-#define END_FORMAT                                                             \
-	"raftfs-end 1\nmanifest %020" PRIu64 "\nbytes %020" PRIu64             \
-	"\ncrc64 %016" PRIx64 "\nmanifest-crc64 %016" PRIx64 "\n"
 
 void backup_say(const char *file, const char *name, const char *what)
 {
@@ -34,38 +29,6 @@ void backup_say(const char *file, const char *name, const char *what)
 	fprintf(stderr, ": ");
 	quote_print(stderr, name);
 	fprintf(stderr, ": %s\n", what);
-}
-
-void backup_end_format(const struct backup_end *end,
-		       char text[BACKUP_END_BYTES])
-{
-	memset(text, 0, BACKUP_END_BYTES);
-	snprintf(text, BACKUP_END_BYTES, END_FORMAT, end->manifest_at,
-		 end->bytes, end->crc64, end->manifest_crc64);
-}
-
-bool backup_end_parse(const char text[BACKUP_END_BYTES], struct backup_end *end)
-{
-	char again[BACKUP_END_BYTES];
-	char copy[BACKUP_END_BYTES + 1];
-
-	memcpy(copy, text, BACKUP_END_BYTES);
-	copy[BACKUP_END_BYTES] = '\0';
-	if (sscanf(copy,
-		   "raftfs-end 1\nmanifest %" SCNu64 "\nbytes %" SCNu64
-		   "\ncrc64 %" SCNx64 "\nmanifest-crc64 %" SCNx64,
-		   &end->manifest_at, &end->bytes, &end->crc64,
-		   &end->manifest_crc64) != 4)
-		return false;
-	/* Each byte counts, also those that sscanf() passes over. */
-	backup_end_format(end, again);
-	return memcmp(again, text, BACKUP_END_BYTES) == 0;
-}
-
-/* Never 0, as earlier releases wrote, and never in the future, as tar warns. */
-uint32_t backup_end_checksum(const char text[BACKUP_END_BYTES])
-{
-	return (uint32_t)(backup_crc64(0, text, BACKUP_END_BYTES) >> 34) + 1;
 }
 
 /* --- writing --- */

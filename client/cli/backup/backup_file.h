@@ -18,36 +18,10 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#define BACKUP_END_NAME	  "raftfs-end"
-#define BACKUP_END_BYTES  512u /* the member's content */
-#define BACKUP_TAIL_BYTES 2048u
+#include "client/cli/backup/backup_index.h"
 
 /* "raftfs: FILE: NAME: WHAT" on stderr. */
 void backup_say(const char *file, const char *name, const char *what);
-
-/* The content of the last member. */
-struct backup_end {
-	uint64_t manifest_at;	 /* offset of that member's head */
-	uint64_t bytes;		 /* of the archive before the last member */
-	uint64_t crc64;		 /* of those */
-	uint64_t manifest_crc64; /* of the manifest's text alone */
-};
-void backup_end_format(const struct backup_end *end,
-		       char text[BACKUP_END_BYTES]);
-bool backup_end_parse(const char text[BACKUP_END_BYTES],
-		      struct backup_end *end);
-
-/* The checksum of that text, which its header has as the mtime in seconds. The
- * text cannot get another line, because earlier releases would refuse it. */
-uint32_t backup_end_checksum(const char text[BACKUP_END_BYTES]);
-
-/* renameat(2) and unlink(2) for a backup together with its index file. They say
- * nothing. */
-int backup_file_rename(int dir_fd, const char *name, const char *new_name);
-int backup_file_remove(const char *path);
-
-/* CRC-64 (ECMA-182, reflected) of what crc64 covers and data; begin with 0. */
-uint64_t backup_crc64(uint64_t crc64, const void *data, size_t bytes);
 
 /* --- writing --- */
 
@@ -119,6 +93,7 @@ enum backup_copy {
 	BACKUP_COPY_MAIN,
 	BACKUP_COPY_BESIDE,
 	BACKUP_COPY_SPARE,
+	BACKUP_COPY_MENDED, /* the main one, after backup_in_mend() */
 	BACKUP_COPIES,
 };
 
@@ -127,6 +102,12 @@ enum backup_copy {
  * has failed. NULL: there is no such copy. */
 FILE *backup_in_stream(struct backup_in *in, enum backup_copy copy,
 		       uint64_t offset, uint64_t bytes);
+
+/* The CRC of these bytes of the main copy differs from the right one in the
+ * bits of `difference`. True: one wrong bit explains that, and is corrected in
+ * the next stream of the mended copy. Earlier releases wrote no other copy. */
+bool backup_in_mend(struct backup_in *in, uint64_t offset, uint64_t bytes,
+		    uint64_t difference);
 
 /* The damage to the archive's end or index that has shown so far, or NULL. */
 const char *backup_in_damage(const struct backup_in *in);

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "client/cli/backup/backup_index.h"
+#include "client/cli/backup/backup_file.h"
 #include "client/cli/backup/backup_packed.h"
 #include "client/cli/backup/tar_head.h"
 #include "client/cli/cli.h"
@@ -14,7 +14,8 @@
 #include "client/tree/place.h"
 #include "common/check.h"
 
-#define BUFFER_BYTES (1024u * 1024)
+#define BUFFER_BYTES	 (1024u * 1024)
+#define CRC64_POLYNOMIAL UINT64_C(0xc96c5795d7870f42) /* reflected */
 
 struct backup_in {
 	struct handle file; /* its fd is -1 if the archive is missing */
@@ -22,6 +23,7 @@ struct backup_in {
 	struct backup_seal seals[BACKUP_COPIES]; /* at 0: no such copy */
 	bool has_sought_spare;
 	bool has_bad_index; /* the main copy */
+	uint64_t wrong_bit; /* its number in the archive; 0: none */
 	bool has_loss;
 	uint64_t failed_end; /* of the last read of a buffer that failed */
 	bool has_said_error;
@@ -387,6 +389,7 @@ struct stream {
 	int fd;
 	uint64_t offset;
 	uint64_t left_bytes;
+	uint64_t wrong_bit;
 };
 
 static ssize_t read_stream(void *cookie, char *data, size_t bytes)
@@ -396,6 +399,11 @@ static ssize_t read_stream(void *cookie, char *data, size_t bytes)
 	bytes = MIN(bytes, stream->left_bytes);
 	if (bytes > 0 && !read_at(stream->fd, data, bytes, stream->offset))
 		return -1;
+	const uint64_t wrong_at = stream->wrong_bit / 8 - stream->offset;
+
+	if (stream->wrong_bit != 0 && wrong_at < bytes)
+		((uint8_t *)data)[wrong_at] ^=
+			(uint8_t)(1u << stream->wrong_bit % 8);
 	stream->offset += bytes;
 	stream->left_bytes -= bytes;
 	return (ssize_t)bytes;
@@ -412,7 +420,7 @@ FILE *backup_in_stream(struct backup_in *in, enum backup_copy copy,
 {
 	if (copy == BACKUP_COPY_SPARE)
 		take_spare(in);
-	if (copy != BACKUP_COPY_MAIN) {
+	if (copy == BACKUP_COPY_BESIDE || copy == BACKUP_COPY_SPARE) {
 		in->has_bad_index = true;
 		if (in->seals[copy].at == 0)
 			return NULL;
@@ -425,11 +433,29 @@ FILE *backup_in_stream(struct backup_in *in, enum backup_copy copy,
 	struct stream *stream = malloc(sizeof(*stream));
 
 	CHECK(stream != NULL);
-	*stream = (struct stream){fd, offset, bytes};
+	*stream = (struct stream){fd, offset, bytes, in->wrong_bit};
+	in->wrong_bit = 0;
 	FILE *file = fopencookie(stream, "r", calls);
 
 	CHECK(file != NULL);
 	return file;
+}
+
+/* A CRC is linear, so the effect of a bit depends only on its distance from the
+ * end. Other damage to 1 GiB passes for one bit with a chance of 1 in 2^31. */
+bool backup_in_mend(struct backup_in *in, uint64_t offset, uint64_t bytes,
+		    uint64_t difference)
+{
+	uint64_t effect = 1;
+
+	for (uint64_t bit = 8 * bytes; bit-- > 0;) {
+		effect = (effect >> 1) ^ (CRC64_POLYNOMIAL * (effect & 1));
+		if (effect == difference) {
+			in->wrong_bit = 8 * offset + bit;
+			return true;
+		}
+	}
+	return false;
 }
 
 void backup_in_sum_all(struct backup_in *in, struct transfer *transfer)

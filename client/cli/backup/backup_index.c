@@ -6,6 +6,7 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <isa-l/crc64.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -13,6 +14,9 @@
 
 #include "common/check.h"
 
+#define END_FORMAT                                                             \
+	"raftfs-end 1\nmanifest %020" PRIu64 "\nbytes %020" PRIu64             \
+	"\ncrc64 %016" PRIx64 "\nmanifest-crc64 %016" PRIx64 "\n"
 #define SUFFIX	   ".index"
 #define SEAL_START "raftfs-seal 1\n"
 #define SEAL_FORMAT(u, x)                                                      \
@@ -24,6 +28,40 @@
 uint64_t backup_crc64(uint64_t crc64, const void *data, size_t bytes)
 {
 	return crc64_ecma_refl(crc64, data, bytes);
+}
+
+/* --- the end of an archive --- */
+
+void backup_end_format(const struct backup_end *end,
+		       char text[BACKUP_END_BYTES])
+{
+	memset(text, 0, BACKUP_END_BYTES);
+	snprintf(text, BACKUP_END_BYTES, END_FORMAT, end->manifest_at,
+		 end->bytes, end->crc64, end->manifest_crc64);
+}
+
+bool backup_end_parse(const char text[BACKUP_END_BYTES], struct backup_end *end)
+{
+	char again[BACKUP_END_BYTES];
+	char copy[BACKUP_END_BYTES + 1];
+
+	memcpy(copy, text, BACKUP_END_BYTES);
+	copy[BACKUP_END_BYTES] = '\0';
+	if (sscanf(copy,
+		   "raftfs-end 1\nmanifest %" SCNu64 "\nbytes %" SCNu64
+		   "\ncrc64 %" SCNx64 "\nmanifest-crc64 %" SCNx64,
+		   &end->manifest_at, &end->bytes, &end->crc64,
+		   &end->manifest_crc64) != 4)
+		return false;
+	/* Each byte counts, also those that sscanf() passes over. */
+	backup_end_format(end, again);
+	return memcmp(again, text, BACKUP_END_BYTES) == 0;
+}
+
+/* Never 0, as earlier releases wrote, and never in the future, as tar warns. */
+uint32_t backup_end_checksum(const char text[BACKUP_END_BYTES])
+{
+	return (uint32_t)(backup_crc64(0, text, BACKUP_END_BYTES) >> 34) + 1;
 }
 
 /* --- seals --- */

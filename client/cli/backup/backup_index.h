@@ -6,9 +6,38 @@
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_INDEX_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_INDEX_H
 
-#include "client/cli/backup/backup_file.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
+#define BACKUP_END_NAME	  "raftfs-end"
+#define BACKUP_END_BYTES  512u /* the member's content */
+#define BACKUP_TAIL_BYTES 2048u
 #define BACKUP_SEAL_BYTES 512u
+
+/* The content of the last member. */
+struct backup_end {
+	uint64_t manifest_at;	 /* offset of that member's head */
+	uint64_t bytes;		 /* of the archive before the last member */
+	uint64_t crc64;		 /* of those */
+	uint64_t manifest_crc64; /* of the manifest's text alone */
+};
+void backup_end_format(const struct backup_end *end,
+		       char text[BACKUP_END_BYTES]);
+bool backup_end_parse(const char text[BACKUP_END_BYTES],
+		      struct backup_end *end);
+
+/* The checksum of that text, which its header has as the mtime in seconds. The
+ * text cannot get another line, because earlier releases would refuse it. */
+uint32_t backup_end_checksum(const char text[BACKUP_END_BYTES]);
+
+/* renameat(2) and unlink(2) for a backup together with its index file. They say
+ * nothing. */
+int backup_file_rename(int dir_fd, const char *name, const char *new_name);
+int backup_file_remove(const char *path);
+
+/* CRC-64 (ECMA-182, reflected) of what crc64 covers and data; begin with 0. */
+uint64_t backup_crc64(uint64_t crc64, const void *data, size_t bytes);
 
 struct backup_seal {
 	uint64_t at; /* of the seal itself, in its file */

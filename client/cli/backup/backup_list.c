@@ -129,6 +129,22 @@ static bool is_missed(const struct backup_list *list, size_t start,
 	       scope == BACKUP_LIST_SCHEDULED;
 }
 
+/* A restore must not give an older state without a word. */
+static void say_absent(const struct backup_list *list, char *path)
+{
+	struct manifest_head head;
+
+	if (backup_packed_say(path) || fnmatch("*.tar", path, 0) != 0 ||
+	    !backup_head_of(path, &head))
+		return;
+	for (size_t i = 0; i < list->count; i++)
+		if (list->items[i].head.stamp_ns >= head.stamp_ns)
+			return;
+	backup_say("warning", path,
+		   "this newer backup is missing, and is left out; \"backup "
+		   "verify\" with its name shows what is lost");
+}
+
 /* An index file or a compressed file shows that an archive is absent. The items
  * of this directory begin at `start`. */
 static void add_absent(struct backup_list *list, size_t start, const char *dir,
@@ -152,7 +168,7 @@ static void add_absent(struct backup_list *list, size_t start, const char *dir,
 			    is_missed(list, start, path, scope))
 				add_file(list, path, scope);
 			else if (scope == BACKUP_LIST_ALL)
-				backup_packed_say(path);
+				say_absent(list, path);
 		}
 		free(path);
 		free(indexed);

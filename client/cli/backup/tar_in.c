@@ -193,7 +193,11 @@ static FILE *open_copy(struct backup_in *in, enum backup_copy copy,
 	while (!feof(file) && !ferror(file))
 		crc64 = backup_crc64(crc64, block,
 				     fread(block, 1, sizeof(block), file));
-	const bool is_sound = !ferror(file) && crc64 == place->crc64;
+	const bool is_sound =
+		!ferror(file) && (crc64 == place->crc64 ||
+				  (copy == BACKUP_COPY_MENDED &&
+				   backup_in_mend(in, place->at, place->bytes,
+						  crc64 ^ place->crc64)));
 
 	fclose(file);
 	return is_sound ? backup_in_stream(in, copy, place->at, place->bytes)

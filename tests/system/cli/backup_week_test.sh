@@ -34,6 +34,8 @@ ok "a plain chain needs only its last index" $?
 fresh plain/. && rm copy/3.tar && fails '2.tar: older, but whole' restore --only /dir/day3-0 --into /gap/dir/new copy &&
 	a restore --only /large --into /one copy && truncate -s 2000 copy/6.tar && fails 'not continued' backup --since copy/6.tar more.tar
 ok "a loss names an older backup that is whole, and a cut backup is not continued" $?
+fresh plain/. && rm copy/6.tar && a restore --only /diary --into /older copy && grep -q '6.tar: this newer backup is missing' err
+ok "the absence of the newest manual backup is named" $?
 
 # --- searching
 for dir in scheduled plain; do

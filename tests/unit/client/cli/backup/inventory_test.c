@@ -5,9 +5,12 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <fcntl.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "client/cli/backup/backup_content.h"
+#include "client/cli/backup/backup_index.h"
 #include "client/cli/backup/backup_write.h"
 
 #define CHUNKS	    3u
@@ -152,7 +155,7 @@ static void a_chain_stores_each_byte_once_and_gives_each_tree(void **state)
 	backup_set_free(&set);
 }
 
-/* This test and the next one use the chain of the first. */
+/* This test and the next ones use the chain of the first. */
 static void a_wrong_base_is_refused(void **state)
 {
 	char *path = path_of(1);
@@ -186,6 +189,44 @@ static void other_bytes_do_not_pass_for_a_span(void **state)
 	backup_set_free(&set);
 }
 
+static void flip(int fd, uint64_t bit)
+{
+	uint8_t byte;
+
+	assert_int_equal(pread(fd, &byte, 1, (off_t)(bit / 8)), 1);
+	byte ^= (uint8_t)(1u << bit % 8);
+	assert_int_equal(pwrite(fd, &byte, 1, (off_t)(bit / 8)), 1);
+}
+
+static void one_wrong_bit_in_the_only_index_is_corrected(void **state)
+{
+	char *index = backup_index_path(path_of(0));
+	const int fd = open(path_of(0), O_RDWR);
+	struct manifest_head head;
+	struct backup_seal spare;
+	struct backup_set set;
+
+	(void)state;
+	assert_int_equal(unlink(index), 0);
+	free(index);
+	assert_true(backup_head_of(path_of(0), &head));
+	assert_true(backup_index_find_spare(fd, head.inventory.at, &spare));
+	flip(fd, 8 * spare.at);
+	for (uint64_t bit = 0; bit < 8 * head.inventory.bytes; bit += 2001) {
+		flip(fd, 8 * head.inventory.at + bit);
+		assert_true(backup_set_open_chain(&set, path_of(ROUNDS - 1)));
+		assert_true(backup_set_load_inventory(&set));
+		assert_non_null(backup_in_damage(set.files[0]));
+		check_tree(&set);
+		backup_set_free(&set);
+		flip(fd, 8 * head.inventory.at + bit);
+	}
+	flip(fd, 8 * head.inventory.at);
+	flip(fd, 8 * head.inventory.at + 1);
+	assert_false(backup_file_has_index(path_of(0)));
+	close(fd);
+}
+
 static int begin(void **state)
 {
 	(void)state;
@@ -209,6 +250,7 @@ int main(void)
 			a_chain_stores_each_byte_once_and_gives_each_tree),
 		cmocka_unit_test(a_wrong_base_is_refused),
 		cmocka_unit_test(other_bytes_do_not_pass_for_a_span),
+		cmocka_unit_test(one_wrong_bit_in_the_only_index_is_corrected),
 	};
 
 	return cmocka_run_group_tests(tests, begin, end);
