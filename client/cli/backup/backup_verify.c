@@ -269,7 +269,7 @@ static void name_losses(const struct check *last, size_t length, bool has_full)
 	size_t i = length;
 
 	CHECK(paths != NULL);
-	for (const struct check *at = last; at != NULL && i > 0; at = at->base)
+	for (const struct check *at = last; i > 0; at = at->base)
 		paths[--i] = at->path;
 	if (has_full || !last->head.is_compact
 		    ? backup_set_open(&set, paths, length)
