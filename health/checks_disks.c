@@ -13,7 +13,8 @@
 void checks_advise_lost_log(struct verdict_fault *fault, const char *name)
 {
 	SAY(fault->next,
-	    "mount the data_dir of %s and restart it; if its disk is gone, on "
+	    "mount the data_dir of %s and restart it; if all disks are gone, "
+	    "see RECOVERY in raftfs(7); if its disk is gone, on "
 	    "another node: raftfs invite; then on %s: raftfs join --replace "
 	    "HOST TOKEN",
 	    name, name);

@@ -10,6 +10,8 @@
 /* The timers fire at least once in this time. */
 #define GRACE_NS (3600 * NS_PER_SEC)
 
+#define STALLED_NS (15 * NS_PER_SEC)
+
 static int64_t age_of(const struct usage_summary *sum, int64_t then_ns)
 {
 	return then_ns > 0 ? sum->now_ns - then_ns : sum->now_ns;
@@ -43,7 +45,8 @@ static bool check_backup_place(struct findings *found,
 
 	if (strcmp(plan->backup_failure, SCHEDULES_OTHER_CLUSTER) == 0) {
 		cause = SCHEDULES_OTHER_CLUSTER ", as after a restore";
-		step = "choose a new directory";
+		step = "continue them if that cluster is lost, or choose a new "
+		       "directory";
 	} else if (!findings_is_member(found, node)) {
 		cause = "this node is no longer a member";
 	} else if (is_down(found, node)) {
@@ -89,6 +92,43 @@ static void check_backups(struct findings *found,
 	    found->raftfs);
 }
 
+static void check_chains(struct findings *found,
+			 const DistributedFs__Schedules *plan)
+{
+	if (plan->backup_node[0] == '\0' || plan->backup_warning[0] == '\0')
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_BACKUP_AT_RISK, plan->backup_node);
+
+	SAY(fault->fault, "%s: in %s, %s", plan->backup_node, dir_of(plan),
+	    plan->backup_warning);
+	SAY(fault->next, "check that disk; on %s: %s backup list",
+	    plan->backup_node, found->raftfs);
+}
+
+static void check_running_backup(struct findings *found,
+				 const struct collect_node *node)
+{
+	const DistributedFs__StorageStatus *storage = collect_storage(node);
+	char age[SHOW_SPAN_BYTES], idle[SHOW_SPAN_BYTES];
+
+	if (storage == NULL || storage->backup == NULL ||
+	    storage->backup->idle_ns < STALLED_NS)
+		return;
+	const char *name = collect_name(node);
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_BACKUP_STALLED, name);
+
+	SAY(fault->fault,
+	    "%s: a backup began %s ago, and has read nothing for %s", name,
+	    show_span(storage->backup->age_ns, age),
+	    show_span(storage->backup->idle_ns, idle));
+	SAY(fault->next,
+	    "check its disk or pipe, or end it; %s backup status "
+	    "names the process",
+	    found->raftfs);
+}
+
 static void check_snapshots(struct findings *found,
 			    const struct usage_summary *sum)
 {
@@ -115,5 +155,8 @@ void checks_schedules(struct findings *found)
 	if (sum.schedules == NULL)
 		return;
 	check_backups(found, &sum);
+	check_chains(found, sum.schedules);
+	for (size_t i = 0; i < found->nodes->count; i++)
+		check_running_backup(found, &found->nodes->node[i]);
 	check_snapshots(found, &sum);
 }

@@ -98,6 +98,11 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	     "data keeps its space there"),
 	KIND(BACKUP_FAILING, WARNING,
 	     "a restore would lose all changes since the last good backup"),
+	KIND(BACKUP_AT_RISK, NOTICE,
+	     "if the newest chain of backups decays, no other may stand in"),
+	KIND(BACKUP_STALLED, NOTICE,
+	     "this node keeps the data that was deleted since the backup "
+	     "began, until the backup ends or the disk is full"),
 	KIND(SNAPSHOTS_OVERDUE, WARNING,
 	     "recent versions of files are in no scheduled snapshot"),
 	KIND(CLOCK_HOLDOVER, WARNING,

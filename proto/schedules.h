@@ -16,9 +16,14 @@
 #define SCHEDULES_LAST_BACKUP	SCHEDULES_PREFIX "last-backup"
 #define SCHEDULES_SNAPSHOT_PLAN SCHEDULES_PREFIX "snapshot-plan"
 #define SCHEDULES_SNAPSHOT_RUN	SCHEDULES_PREFIX "snapshot-run"
+/* The backup from which the cluster was restored. storaged does not report it.
+ */
+#define SCHEDULES_ORIGIN SCHEDULES_PREFIX "origin"
 
 /* The backup_failure that no further run can cure, as after a restore. */
 #define SCHEDULES_OTHER_CLUSTER "it has the backups of another cluster"
+/* The backup_failure that a reader of the backups has found. */
+#define SCHEDULES_DAMAGED "a file of the newest chain is damaged or missing"
 
 #define SCHEDULES_PART_BYTES 512
 #define SCHEDULES_DIR_MAX    256 /* with a NUL */

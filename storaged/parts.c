@@ -785,6 +785,7 @@ static void make_control(struct storaged *s)
 				.packs = s->packs,
 				.chunks = s->chunks,
 				.chunk_gc = s->chunk_gc,
+				.views = s->views,
 				.backfill = s->backfill,
 				.compactor = s->compactor,
 				.poll = &s->chunk_poll,

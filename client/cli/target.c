@@ -67,18 +67,21 @@ static int from_config(const char *path, struct collect_nodes *nodes)
 	return err == RFS_ERR_OK ? CLI_OK : CLI_FAILED;
 }
 
+static const char *where_of(const struct cli *cli)
+{
+	const char *where = cli->where ? cli->where : getenv("RAFTFS_SOCKET");
+
+	return where != NULL ? where : RAFTFS_CONF;
+}
+
 int target_find(const struct cli *cli, struct collect_nodes *nodes)
 {
-	const char *where = cli->where;
+	const char *where = where_of(cli);
 	struct stat st;
 
 	nodes->count = 0;
 	nodes->cluster_size = 0;
 	nodes->detailed = false;
-	if (where == NULL)
-		where = getenv("RAFTFS_SOCKET");
-	if (where == NULL)
-		where = RAFTFS_CONF;
 	if (strchr(where, ',') != NULL)
 		return from_sockets(where, nodes);
 	if (stat(where, &st) != 0) {
@@ -156,4 +159,31 @@ int target_collect(struct cli *cli, struct collect_nodes *nodes)
 int target_collect_cluster(struct cli *cli, struct collect_nodes *nodes)
 {
 	return gather(cli, nodes, collect_cluster);
+}
+
+static bool may_be_node(const char *where)
+{
+	struct stat st;
+
+	if (stat(where, &st) != 0)
+		return strchr(where, ',') != NULL;
+	if (!S_ISREG(st.st_mode))
+		return true;
+	struct config *config = calloc(1, sizeof(*config));
+	const bool is_node =
+		config != NULL &&
+		endpoints_node_config(where, NULL, config) == RFS_ERR_OK;
+
+	free(config);
+	return is_node;
+}
+
+bool target_try_cluster(const struct cli *cli, struct collect_nodes *nodes)
+{
+	if (!may_be_node(where_of(cli)) || target_find(cli, nodes) != CLI_OK)
+		return false;
+	if (collect_cluster(nodes))
+		return true;
+	collect_nodes_free(nodes);
+	return false;
 }

@@ -26,5 +26,7 @@ RFS_MUST_USE int target_collect(struct cli *cli, struct collect_nodes *nodes);
 /* The same by collect_cluster(). */
 RFS_MUST_USE int target_collect_cluster(struct cli *cli,
 					struct collect_nodes *nodes);
+/* The same for a command that needs no cluster: a failure is not reported. */
+bool target_try_cluster(const struct cli *cli, struct collect_nodes *nodes);
 
 #endif

@@ -206,7 +206,7 @@ static const struct usage_command commands[] = {
 	 "schedule\tlet this node make backups in DIR by itself\n"
 	 "--every LENGTH\tschedule: whole hours, or hourly, daily, weekly; "
 	 "1d by default\n"
-	 "--keep N\tschedule: keep the newest N; 7 by default\n"
+	 "--keep N\tschedule: keep at least the newest N; 7 by default\n"
 	 "--root-disk\tschedule: allow a DIR on the root file system\n"
 	 "schedule run\tmake a scheduled backup now\n"
 	 "--dry-run\trun: only print which backups it would remove\n"
@@ -215,10 +215,13 @@ static const struct usage_command commands[] = {
 	 "raftfs backup full.tar\n"
 	 "raftfs backup --since full.tar more.tar\n"
 	 "raftfs backup verify full.tar more.tar\n"},
-	{"restore", "[--at TIME] [--only PATH] [--into DIR] BACKUP-DIR | FILE...",
+	{"restore",
+	 "[--at TIME] [--only PATH] [--into DIR] [--no-clients]\n"
+	 "	       BACKUP-DIR | FILE...",
 	 "restore a backup into a new cluster, or one path of it",
 	 "--at TIME\tthe last backup up to this time, or the one of this name\n"
 	 "--only PATH\trestore only this file or directory; it must not exist\n"
+	 "--no-clients\tdo not admit the remote clients of the backup\n"
 	 "--into DIR\trestore into this new or empty directory; without it "
 	 "or --only, the whole tree must be empty\n" OPTION_DRY,
 	 "raftfs restore --into /restored full.tar more.tar\n"},
@@ -334,9 +337,11 @@ static const struct usage_command commands[] = {
 	 OPTION_JSON, "raftfs metrics\n"},
 	{"init",
 	 "[--cluster ID] [--name NAME] [--address A]\n"
-	 "	       [--port P] [--data-dir DIR]",
+	 "	       [--port P] [--data-dir DIR] [--replace [--force]]",
 	 "make this host the first node of a new cluster, and start it",
-	 "--cluster ID\tthe cluster's name; a random one by default\n" OPTIONS_OF_HOST,
+	 "--cluster ID\tthe cluster's name; a random one by default\n"
+	 "--replace\tfirst leave this host's earlier cluster\n"
+	 "--force\tleave even if that cluster does not answer, or loses data\n" OPTIONS_OF_HOST,
 	 "raftfs init\n"
 	 "raftfs init --address 192.0.2.1 --data-dir /srv/raftfs\n"},
 	{"join",

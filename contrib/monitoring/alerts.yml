@@ -176,6 +176,20 @@ groups:
           summary: "The scheduled backup on {{ $labels.node }} has failed or is overdue."
           description: *next
 
+      - alert: RaftfsBackupAtRisk
+        expr: job_code_node_severity:raftfs_fault:max{code="BACKUP_AT_RISK"}
+        for: 5m
+        annotations:
+          summary: "The backups on {{ $labels.node }} have damage, or only one chain."
+          description: *next
+
+      - alert: RaftfsBackupStalled
+        expr: job_code_node_severity:raftfs_fault:max{code="BACKUP_STALLED"}
+        for: 30m
+        annotations:
+          summary: "A stalled backup keeps deleted data on {{ $labels.node }}."
+          description: *next
+
       - alert: RaftfsSnapshotsOverdue
         expr: job_code_node_severity:raftfs_fault:max{code="SNAPSHOTS_OVERDUE"}
         for: 5m

@@ -9,6 +9,7 @@
 
 #include "common/check.h"
 #include "common/list.h"
+#include "common/os/clock.h"
 #include "common/os/log.h"
 #include "storaged/data/backfill.h"
 #include "storaged/log/checkpoint.h"
@@ -32,6 +33,9 @@ struct backup_view {
 	struct lmdbkv *env;
 	struct chunk_gc_hold chunks;
 	uint64_t index;
+	int64_t opened_raw_ns;
+	int64_t used_raw_ns;
+	uint32_t pid;  /* of the client */
 	uint32_t refs; /* the client, and the reads under way */
 	bool ended;    /* the disk was full */
 };
@@ -114,6 +118,25 @@ void views_free(struct views *views)
 	free(views);
 }
 
+void views_report(const struct views *views,
+		  DistributedFs__StorageStatus *status)
+{
+	static DistributedFs__RunningBackup backup =
+		DISTRIBUTED_FS__RUNNING_BACKUP__INIT;
+	const struct backup_view *view, *idlest = NULL;
+
+	DL_FOREACH (views->first, view)
+		if (!view->ended &&
+		    (!idlest || view->used_raw_ns < idlest->used_raw_ns))
+			idlest = view;
+	if (!idlest)
+		return;
+	backup.pid = idlest->pid;
+	backup.idle_ns = clock_raw_ns() - idlest->used_raw_ns;
+	backup.age_ns = clock_raw_ns() - idlest->opened_raw_ns;
+	status->backup = &backup;
+}
+
 struct backup_view *backup_view_hold(struct backup_view *view)
 {
 	if (view)
@@ -154,6 +177,7 @@ enum rfs_err backup_view_find(const struct request *request,
 			  "space";
 		return RFS_ERR_NOSPC;
 	}
+	client->view->used_raw_ns = clock_raw_ns();
 	*view = client->view;
 	return RFS_ERR_OK;
 }
@@ -270,6 +294,8 @@ static void give_view(struct opening *opening, const struct snapshot_meta *base)
 	}
 	backup_view_drop(client);
 	client->view = view;
+	view->pid = client->pid;
+	view->opened_raw_ns = view->used_raw_ns = clock_raw_ns();
 	log_info("view at %" PRIu64 " opened", view->index);
 	reply.raft_index = view->index;
 	reply.ts_ns = filetime_at(state.filetime, state.ts_ns, state.ts_ns);

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "common/err.h"
+#include "proto/control.pb-c.h"
 #include "storaged/core/record/kv.h"
 #include "storaged/runtime.h"
 
@@ -47,6 +48,10 @@ struct views *views_new(const struct views_deps *deps);
 void views_stop(struct views *views);
 /* No request may be under way. NULL is fine. */
 void views_free(struct views *views);
+
+/* Set status->backup to static memory, if a view is open. */
+void views_report(const struct views *views,
+		  DistributedFs__StorageStatus *status);
 
 /* Answer OP_OPEN_VIEW. Refused: PERM to all but root and the user that storaged
  * runs as; NOT_WHOLE while this node lacks data. Replaces the client's view. */

@@ -21,6 +21,7 @@
 #include "storaged/log/version.h"
 #include "storaged/objects/objects_control.h"
 #include "storaged/peer/cluster.h"
+#include "storaged/server/backup_view.h"
 #include "storaged/server/compactor.h"
 #include "storaged/log/raftd_link.h"
 #include "storaged/core/query.h"
@@ -98,6 +99,7 @@ static void fill_data(const struct control_data *data)
 	status.chunks_missing = backfill_missing(data->backfill);
 	status.compacting = compactor_has_work(data->compactor);
 	status.keeps_freed = chunk_gc_is_held(data->chunk_gc);
+	views_report(data->views, &status);
 }
 
 static void fill_state(const struct query_state *state)

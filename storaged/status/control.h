@@ -21,6 +21,7 @@ struct control_data {
 	struct packs *packs;
 	struct chunks *chunks;
 	const struct chunk_gc *chunk_gc;
+	const struct views *views;
 	const struct backfill *backfill;
 	const struct compactor *compactor;
 	const struct chunk_poll *poll;

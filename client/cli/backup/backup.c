@@ -145,10 +145,22 @@ static struct raftfs *open_view(const struct cli *cli,
 	return err == RFS_ERR_OK ? fs : NULL;
 }
 
+bool backup_find_cluster(const struct cli *cli, char name[RAFTFS_CLUSTER_MAX])
+{
+	struct stamped_view view;
+	struct raftfs *fs = open_view(cli, &view);
+
+	if (fs == NULL)
+		return false;
+	memcpy(name, view.shown.cluster, RAFTFS_CLUSTER_MAX);
+	raftfs_close(fs);
+	return true;
+}
+
 /* --- a whole backup --- */
 
 static bool is_of_this_cluster(const struct backup_set *set,
-			       const struct stamped_view *view)
+			       const struct stamped_view *view, bool says)
 {
 	const struct manifest_head *head = &set->manifests[0].head;
 	char when[BACKUP_WHEN_BYTES];
@@ -157,6 +169,8 @@ static bool is_of_this_cluster(const struct backup_set *set,
 	    head->index <= view->shown.index &&
 	    head->stamp_ns <= view->stamp_ns)
 		return true;
+	if (!says)
+		return false;
 	fprintf(stderr,
 		"raftfs: %s: %s of cluster \"%s\" cannot be continued here: "
 		"this "
@@ -205,7 +219,8 @@ static bool choose_base(struct backup *backup, const struct backup_set *before,
 				       .stamp_ns = view->stamp_ns,
 				       .is_compact = form != BACKUP_AS_BEFORE};
 	memcpy(head->cluster, view->shown.cluster, sizeof(head->cluster));
-	if (before->count > 0 && is_of_this_cluster(before, view) &&
+	if (before->count > 0 &&
+	    is_of_this_cluster(before, view, form != BACKUP_COMPACT_OR_FULL) &&
 	    load_base(&backup->base, before, form)) {
 		const struct manifest_head *base =
 			backup_set_head(&backup->base);

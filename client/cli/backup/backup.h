@@ -83,6 +83,10 @@ int backup_make(struct cli *cli, const char *path,
 		const struct backup_set *before, enum backup_form form,
 		struct backup_outcome *outcome);
 
+/* The name that a backup of this cluster would have. It costs a checkpoint.
+ * False: the error is reported. */
+bool backup_find_cluster(const struct cli *cli, char name[RAFTFS_CLUSTER_MAX]);
+
 /* Tell the cluster that a complete backup began at this time. A failure is only
  * reported: the backup is good all the same. */
 void backup_note(struct cli *cli, int64_t began_ns);

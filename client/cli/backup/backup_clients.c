@@ -12,6 +12,7 @@
 #include "client/lib/control.h"
 #include "common/check.h"
 #include "common/os/keys.h"
+#include "common/output/quote.h"
 #include "common/units.h"
 #include "proto/sockets.h"
 
@@ -125,6 +126,22 @@ static bool is_listed(const DistributedFs__EnrollReply *list,
 	return false;
 }
 
+static void say_client(const char *what, const struct manifest_client *client)
+{
+	fprintf(stderr, "restore: %s: client ", what);
+	quote_print(stderr, client->name);
+	fputs(", for ", stderr);
+	quote_print(stderr, client->allow);
+	fputc('\n', stderr);
+}
+
+void backup_clients_name(const char *what,
+			 const struct manifest_settings *settings)
+{
+	for (size_t i = 0; i < settings->client_count; i++)
+		say_client(what, &settings->clients[i]);
+}
+
 /* The second list shows which clients are restored. */
 bool backup_clients_restore(struct cli *cli,
 			    const struct manifest_settings *settings)
@@ -143,13 +160,17 @@ bool backup_clients_restore(struct cli *cli,
 	if (invite_ask(cli, what, CONTROL(CLIENTS), &all, &reply) != CLI_OK)
 		return false;
 	for (size_t i = 0; i < settings->client_count; i++) {
-		if (is_listed(reply->enroll, &settings->clients[i]))
+		if (is_listed(reply->enroll, &settings->clients[i])) {
+			say_client("admitted", &settings->clients[i]);
 			continue;
+		}
 		backup_say(
 			"restore", settings->clients[i].name,
 			"this client is not restored; see: raftfs client list");
 		is_whole = false;
 	}
 	collect_free(reply);
+	fprintf(stderr, "restore: if a client was removed after this backup, "
+			"repeat that: raftfs client remove NAME\n");
 	return is_whole;
 }

@@ -11,8 +11,13 @@
 bool backup_clients_read(const struct cli *cli, struct raftfs *view,
 			 struct manifest_settings *settings);
 
-/* Add the clients to the cluster. A client that exists with another key or
- * other rights stays as it is. False: some are missing, and were named. */
+/* Print "restore: WHAT: client NAME" and its rights, for each client. */
+void backup_clients_name(const char *what,
+			 const struct manifest_settings *settings);
+
+/* Add the clients to the cluster, and name them. A client that exists with
+ * another key or other rights stays as it is. False: some are missing, and were
+ * named. */
 bool backup_clients_restore(struct cli *cli,
 			    const struct manifest_settings *settings);
 

@@ -7,10 +7,13 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_below.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/backup_schedule.h"
 #include "client/cli/backup/backup_search.h"
 #include "client/cli/files/schedule.h"
+#include "client/cli/question.h"
 #include "client/lib/endpoints.h"
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -96,6 +99,23 @@ static bool counts(const struct cli *cli, const char *path)
 	return reason == NULL;
 }
 
+/* A bare word may be a subcommand that was guessed or mistyped. */
+static int confirm_name(const struct cli *cli, const char *path)
+{
+	if (path[0] == '-' ||
+	    path[strspn(path, "abcdefghijklmnopqrstuvwxyz-")] != '\0')
+		return CLI_OK;
+	const bool is_of_schedule = strcmp(path, "run") == 0 ||
+				    strcmp(path, "show") == 0 ||
+				    strcmp(path, "off") == 0;
+
+	return question_ask(cli,
+			    "\"%s\" is no subcommand; see \"raftfs backup "
+			    "%s%s\". Write a backup into the file ./%s?",
+			    path, is_of_schedule ? "schedule " : "--help",
+			    is_of_schedule ? path : "", path);
+}
+
 static int backup_to(struct cli *cli, const char *path, char *since,
 		     enum backup_form form)
 {
@@ -106,12 +126,20 @@ static int backup_to(struct cli *cli, const char *path, char *since,
 
 	if (endpoints_are_remote(cli->where))
 		return cli_usage("backup", "backup: this works only on a node");
+	if (confirm_name(cli, path) != CLI_OK)
+		return CLI_FAILED;
+	if (since != NULL && backup_damage_of(since) != BACKUP_DAMAGE_UNKNOWN)
+		backup_say("warning", since,
+			   "it is marked as damaged; verify it, or make a full "
+			   "backup");
 	if (since != NULL && !backup_set_open(&before, &since, 1))
 		status = CLI_FAILED;
 	if (status == CLI_OK)
 		status = cli_open(cli);
 	if (status == CLI_OK)
 		status = backup_make(cli, path, &before, form, &outcome);
+	if (status == CLI_OK)
+		backup_damage_forget(path);
 	if (status == CLI_OK && counts(cli, path))
 		backup_note(cli, began_ns);
 	backup_set_free(&before);

@@ -97,6 +97,25 @@ static enum rfs_err lock_named(const struct handle *dir, const char *name,
 	return handle_refuse(RFS_ERR_BUSY, "another backup is writing it");
 }
 
+/* A share may map owners, so only a new file shows which owner ours have. */
+static bool is_own(const struct handle *dir, const struct handle *file)
+{
+	const struct raftfs_new as = {.mode = S_IFREG | 0600};
+	struct handle probe;
+	char name[40];
+
+	if (file->attr.uid == dir->who.uid)
+		return true;
+	snprintf(name, sizeof(name), ".raftfs-owner-%d", getpid());
+	if (dir->ops->make(dir, name, &as, NULL, &probe) != RFS_ERR_OK)
+		return false;
+	const bool is_same = probe.attr.uid == file->attr.uid;
+
+	handle_close(&probe);
+	(void)dir->ops->remove(dir, name, false);
+	return is_same;
+}
+
 /* The file of a killed backup is never used again: somebody may have it open.
  * NFS locks only a file that is open for writing. */
 static enum rfs_err remove_leftover(const struct handle *dir, const char *name)
@@ -106,7 +125,7 @@ static enum rfs_err remove_leftover(const struct handle *dir, const char *name)
 
 	if (err != RFS_ERR_OK)
 		return err == RFS_ERR_NOENT ? RFS_ERR_OK : err;
-	if (!S_ISREG(seen.attr.mode) || seen.attr.uid != dir->who.uid)
+	if (!S_ISREG(seen.attr.mode) || !is_own(dir, &seen))
 		err = handle_refuse(RFS_ERR_EXIST,
 				    "%s is not from a backup of this user; "
 				    "remove it, or choose another name",

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_index.h"
 #include "client/cli/backup/backup_packed.h"
 #include "common/check.h"
@@ -296,7 +297,7 @@ static bool continues(const struct backup_list_item *item,
 bool backup_list_read(struct backup_list *list, char *const *paths,
 		      size_t count, enum backup_list_scope scope)
 {
-	*list = (struct backup_list){.count = 0};
+	*list = (struct backup_list){.operands = paths, .operand_count = count};
 	for (size_t i = 0; i < count; i++)
 		if (!add_operand(list, paths[i], scope))
 			return false;
@@ -317,6 +318,34 @@ void backup_list_free(struct backup_list *list)
 	free(list->incomplete);
 	free(list->items);
 	*list = (struct backup_list){.count = 0};
+}
+
+static bool is_scheduled_by(const struct backup_list_item *item,
+			    const char *cluster)
+{
+	return item->number != 0 && strcmp(item->head.cluster, cluster) == 0;
+}
+
+/* Two schedules whose files were copied together repeat numbers. */
+bool backup_list_relates(const struct backup_list *list, const char *cluster,
+			 const char *other)
+{
+	const struct backup_list_item *items = list->items;
+	bool shares_directory = false;
+
+	if (strcmp(cluster, other) == 0)
+		return true;
+	for (size_t i = 0; i < list->count; i++)
+		for (size_t k = 0; k < list->count; k++) {
+			if (!is_scheduled_by(&items[i], cluster) ||
+			    !is_scheduled_by(&items[k], other) ||
+			    compare_directories(&items[i], &items[k]) != 0)
+				continue;
+			if (items[i].number == items[k].number)
+				return false;
+			shares_directory = true;
+		}
+	return shares_directory;
 }
 
 /* --- chains --- */
@@ -351,6 +380,14 @@ size_t backup_list_chain_length(const struct backup_list_item *item)
 	return 0;
 }
 
+static bool reads_whole(char *path)
+{
+	const bool is_whole = backup_file_is_whole(path);
+
+	backup_damage_note(path, is_whole);
+	return is_whole;
+}
+
 static bool verify_file(struct backup_list_item *item,
 			bool (*passes)(char *path))
 {
@@ -372,17 +409,31 @@ static bool verify_chain(struct backup_list_item *item,
 
 bool backup_list_verify_file(struct backup_list_item *item)
 {
-	return verify_file(item, backup_file_is_whole);
+	return verify_file(item, reads_whole);
 }
 
 bool backup_list_verify_chain(struct backup_list_item *item)
 {
-	return verify_chain(item, backup_file_is_whole);
+	return verify_chain(item, reads_whole);
 }
 
 bool backup_list_verify_contents(struct backup_list_item *item)
 {
 	return verify_chain(item, backup_file_has_contents);
+}
+
+void backup_list_apply_marks(struct backup_list *list, bool rereads)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		struct backup_list_item *item = &list->items[i];
+		const enum backup_damage damage = backup_damage_of(item->path);
+
+		if (damage == BACKUP_DAMAGE_CHANGED && rereads)
+			backup_list_verify_file(item);
+		else if (damage == BACKUP_DAMAGE_CHANGED ||
+			 damage == BACKUP_DAMAGE_FOUND)
+			item->state = BACKUP_LIST_DAMAGED;
+	}
 }
 
 /* --- output --- */
@@ -453,6 +504,7 @@ int backup_list_show(const struct cli *cli, char *const *paths, size_t count)
 	struct backup_list list;
 	const bool ok = backup_list_read(&list, paths, count, BACKUP_LIST_ALL);
 
+	backup_list_apply_marks(&list, false);
 	if (ok && cli->json)
 		print_json(&list);
 	else if (ok && list.count > 0)

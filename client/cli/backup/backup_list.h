@@ -35,7 +35,9 @@ struct backup_list_item {
 struct backup_list {
 	struct backup_list_item *items; /* oldest first */
 	size_t count;
-	char *incomplete; /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
+	char *incomplete;      /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
+	char *const *operands; /* borrowed */
+	size_t operand_count;
 };
 
 enum backup_list_scope { BACKUP_LIST_ALL, BACKUP_LIST_SCHEDULED };
@@ -45,6 +47,14 @@ enum backup_list_scope { BACKUP_LIST_ALL, BACKUP_LIST_SCHEDULED };
 bool backup_list_read(struct backup_list *list, char *const *paths,
 		      size_t count, enum backup_list_scope scope);
 void backup_list_free(struct backup_list *list);
+
+/* Count the files with recorded damage as damaged. With `rereads`, those that
+ * have changed since are read instead. A restore judges for itself. */
+void backup_list_apply_marks(struct backup_list *list, bool rereads);
+
+/* The clusters are the same, or one has continued the other's directory. */
+bool backup_list_relates(const struct backup_list *list, const char *cluster,
+			 const char *other);
 
 /* Has a schedule given the file its name? */
 bool backup_list_is_scheduled(const char *path);

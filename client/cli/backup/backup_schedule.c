@@ -12,9 +12,12 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_list.h"
+#include "client/cli/backup/backup_owner.h"
 #include "client/cli/backup/backup_series.h"
 #include "client/cli/files/schedule.h"
+#include "client/cli/target.h"
 #include "common/check.h"
 #include "common/os/mounts.h"
 #include "common/output/quote.h"
@@ -40,7 +43,7 @@ static int open_label(const char *dir, int flags)
 	char path[PATH_MAX + sizeof("/" LABEL_NAME)];
 
 	snprintf(path, sizeof(path), "%s/" LABEL_NAME, dir);
-	return open(path, flags | O_RDWR | O_NOFOLLOW | O_CLOEXEC, 0600);
+	return open(path, flags | O_NOFOLLOW | O_CLOEXEC, 0600);
 }
 
 static const char *explain_open_label(void)
@@ -59,6 +62,17 @@ static bool read_label(int fd, struct label *label)
 		      &label->lineage, &label->keep,
 		      &label->allows_root_disk) == 3 &&
 	       label->keep > 0;
+}
+
+/* False: the directory has no sound label. */
+static bool find_label(const char *dir, struct label *label)
+{
+	const int fd = open_label(dir, O_RDONLY | O_NONBLOCK);
+	const bool is_found = fd >= 0 && read_label(fd, label);
+
+	if (fd >= 0)
+		close(fd);
+	return is_found;
 }
 
 /* All labels have one length, so a new one overwrites the old one whole. */
@@ -133,22 +147,89 @@ static bool find_lineage(const struct collect_nodes *nodes, uint64_t *lineage)
 	return false;
 }
 
-static int note_run(struct cli *cli, int64_t good_ns, const char *failure)
+static int note_run(struct cli *cli, int64_t good_ns, const char *failure,
+		    const char *warning)
 {
 	DistributedFs__Schedules run = DISTRIBUTED_FS__SCHEDULES__INIT;
 
 	run.backup_run_ns = good_ns;
-	if (failure != NULL)
-		run.backup_failure = (char *)failure;
+	run.backup_failure = (char *)failure;
+	run.backup_warning = (char *)warning;
 	return schedule_write(cli, SCHEDULES_BACKUP_RUN, &run);
+}
+
+/* --- damage --- */
+
+/* The result of the last run, and what this host sees in the directory now. */
+static DistributedFs__Schedules reviewed(const struct schedule_survey *survey,
+					 const DistributedFs__Schedules *last)
+{
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
+	DistributedFs__Schedules now = *last;
+	struct label label;
+
+	if (!is_here(&survey->nodes, plan->backup_node) ||
+	    !find_label(plan->backup_dir, &label))
+		return now;
+	const struct backup_series_health health =
+		backup_series_judge(plan->backup_dir, label.keep);
+
+	if (health.is_broken && now.backup_failure[0] == '\0')
+		now.backup_failure = (char *)SCHEDULES_DAMAGED;
+	if (health.is_proved &&
+	    strcmp(now.backup_failure, SCHEDULES_DAMAGED) == 0)
+		now.backup_failure = (char *)"";
+	if (health.is_proved || health.warning[0] != '\0')
+		now.backup_warning = (char *)health.warning;
+	return now;
+}
+
+static bool has_news(const struct schedule_survey *survey)
+{
+	const DistributedFs__Schedules *plan = survey->sum.schedules;
+
+	if (plan == NULL || plan->backup_node[0] == '\0' ||
+	    !backup_damage_has_notes(plan->backup_dir))
+		return false;
+	const DistributedFs__Schedules now = reviewed(survey, plan);
+
+	return strcmp(now.backup_failure, plan->backup_failure) != 0 ||
+	       strcmp(now.backup_warning, plan->backup_warning) != 0;
+}
+
+void backup_schedule_review(struct cli *cli)
+{
+	DistributedFs__Schedules *last = NULL;
+	struct schedule_survey survey;
+
+	if (!backup_damage_has_notes("") ||
+	    !target_try_cluster(cli, &survey.nodes))
+		return;
+	survey.sum = usage_summary_of(&survey.nodes);
+	if (has_news(&survey) && cli_open(cli) == CLI_OK)
+		last = schedule_read(cli, SCHEDULES_BACKUP_RUN);
+	if (last != NULL) {
+		const DistributedFs__Schedules now = reviewed(&survey, last);
+
+		note_run(cli, now.backup_run_ns, now.backup_failure,
+			 now.backup_warning);
+	}
+	schedule_free(last);
+	collect_nodes_free(&survey.nodes);
 }
 
 /* --- run --- */
 
+static bool has_run_well(const DistributedFs__Schedules *plan)
+{
+	return plan->backup_failure[0] == '\0' &&
+	       plan->last_backup_ns >= plan->backup_run_ns;
+}
+
 /* Returns the failure, or NULL. */
 static const char *fill_directory(struct cli *cli,
 				  const struct schedule_survey *survey,
-				  int label_fd)
+				  int label_fd, const char **warning)
 {
 	char *dir = survey->sum.schedules->backup_dir;
 	struct label label;
@@ -170,17 +251,22 @@ static const char *fill_directory(struct cli *cli,
 		.keep = label.keep,
 		.spare_bytes = spare_bytes_of(dir, survey->sum.used_bytes),
 		.now_ns = survey->sum.now_ns,
+		/* A read-only disk has taken no marks of damage. */
+		.rereads = !has_run_well(survey->sum.schedules),
 	};
+	const char *failure = backup_series_add(cli, &order);
 
-	return backup_series_add(cli, &order);
+	if (failure == NULL && !cli->is_dry)
+		*warning = backup_series_judge(dir, label.keep).warning;
+	return failure;
 }
 
 /* The open label also keeps the disk from being unmounted. */
 static int run(struct cli *cli, const struct schedule_survey *survey)
 {
 	const DistributedFs__Schedules *plan = survey->sum.schedules;
-	const int fd = open_label(plan->backup_dir, 0);
-	const char *failure = NULL;
+	const int fd = open_label(plan->backup_dir, O_RDWR);
+	const char *failure = NULL, *warning = "";
 	int status;
 
 	if (fd < 0)
@@ -193,14 +279,17 @@ static int run(struct cli *cli, const struct schedule_survey *survey)
 		return CLI_FAILED;
 	}
 	if (fd >= 0)
-		failure = fill_directory(cli, survey, fd);
+		failure = fill_directory(cli, survey, fd, &warning);
 	if (failure != NULL) {
 		backup_say("backup", plan->backup_dir, failure);
-		note_run(cli, plan->backup_run_ns, failure);
+		note_run(cli, plan->backup_run_ns, failure,
+			 plan->backup_warning);
 		status = CLI_FAILED;
 	} else {
+		if (warning[0] != '\0')
+			backup_say("warning", plan->backup_dir, warning);
 		backup_note(cli, survey->sum.now_ns);
-		status = note_run(cli, survey->sum.now_ns, NULL);
+		status = note_run(cli, survey->sum.now_ns, "", warning);
 	}
 	if (fd >= 0)
 		close(fd);
@@ -213,8 +302,7 @@ static bool is_due(const DistributedFs__Schedules *plan, int64_t now_ns)
 {
 	const int64_t every_ns = plan->backup_every_ns;
 
-	return every_ns <= 0 || plan->backup_failure[0] != '\0' ||
-	       plan->last_backup_ns < plan->backup_run_ns ||
+	return every_ns <= 0 || !has_run_well(plan) ||
 	       now_ns / every_ns != plan->backup_run_ns / every_ns;
 }
 
@@ -229,7 +317,8 @@ int backup_schedule_run(struct cli *cli, bool if_due)
 	const bool is_mine = plan->backup_node[0] != '\0' &&
 			     is_here(&survey.nodes, plan->backup_node);
 
-	if (is_mine && (!if_due || is_due(plan, survey.sum.now_ns))) {
+	if (is_mine && (!if_due || is_due(plan, survey.sum.now_ns) ||
+			reviewed(&survey, plan).backup_failure[0] != '\0')) {
 		status = cli_open(cli);
 		if (status == CLI_OK)
 			status = run(cli, &survey);
@@ -291,10 +380,45 @@ static void show_plan(const struct cli *cli,
 	}
 }
 
-static void show_status(const struct cli *cli, const struct usage_summary *sum,
+/* json NULL: as text. */
+static void show_running(struct json *json, const struct collect_nodes *nodes)
+{
+	char age[SHOW_SPAN_BYTES], idle[SHOW_SPAN_BYTES];
+
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&nodes->node[i]);
+
+		if (storage == NULL || storage->backup == NULL)
+			continue;
+		const DistributedFs__RunningBackup *backup = storage->backup;
+
+		if (json == NULL) {
+			printf("running:     process %" PRIu32
+			       " on %s for %s, idle for %s; it keeps deleted "
+			       "data\n",
+			       backup->pid, storage->node,
+			       show_span(backup->age_ns, age),
+			       show_span(backup->idle_ns, idle));
+			continue;
+		}
+		json_open(json, NULL, '{');
+		json_text(json, "node", storage->node);
+		json_uint(json, "pid", backup->pid);
+		json_int(json, "age_ns", backup->age_ns);
+		json_int(json, "idle_ns", backup->idle_ns);
+		json_close(json, '}');
+	}
+}
+
+static void show_status(const struct cli *cli,
+			const struct schedule_survey *survey,
 			const struct verdict_fault *fault)
 {
+	const struct usage_summary *sum = &survey->sum;
 	const DistributedFs__Schedules *plan = sum->schedules;
+	const bool warns =
+		plan->backup_node[0] != '\0' && plan->backup_warning[0] != '\0';
 	char age[SHOW_SPAN_BYTES];
 	struct json json;
 
@@ -303,6 +427,11 @@ static void show_status(const struct cli *cli, const struct usage_summary *sum,
 		put_positive(&json, "last_backup_ns", plan->last_backup_ns);
 		json_text(&json, "fault", fault != NULL ? fault->fault : NULL);
 		json_text(&json, "next", fault != NULL ? fault->next : NULL);
+		json_text(&json, "warning",
+			  warns ? plan->backup_warning : NULL);
+		json_open(&json, "running", '[');
+		show_running(&json, &survey->nodes);
+		json_close(&json, ']');
 		json_close(&json, '}');
 		return;
 	}
@@ -315,6 +444,9 @@ static void show_status(const struct cli *cli, const struct usage_summary *sum,
 		       show_span(sum->backup_age_ns, age));
 	else
 		puts("last backup: none");
+	show_running(NULL, &survey->nodes);
+	if (warns)
+		printf("warning:     %s\n", plan->backup_warning);
 	if (fault != NULL)
 		printf("fault:       %s\nnext:        %s\n", fault->fault,
 		       fault->next);
@@ -325,13 +457,19 @@ static int answer_status(const struct cli *cli,
 {
 	struct verdict *verdict = malloc(sizeof(*verdict));
 	const struct verdict_fault *fault = NULL;
+	DistributedFs__Schedules *plan =
+		(DistributedFs__Schedules *)survey->sum.schedules;
+	const DistributedFs__Schedules reported = *plan;
 
 	CHECK(verdict != NULL);
+	/* Another host may have marked a file, or removed one. */
+	*plan = reviewed(survey, &reported);
 	health_check(&survey->nodes, "", verdict);
 	for (size_t i = 0; i < verdict->fault_count; i++)
 		if (verdict->faults[i].code == FAULT_BACKUP_FAILING)
 			fault = &verdict->faults[i];
-	show_status(cli, &survey->sum, fault);
+	show_status(cli, survey, fault);
+	*plan = reported;
 	const int status = fault != NULL ? CLI_FAILED : CLI_OK;
 
 	free(verdict);
@@ -410,35 +548,54 @@ static const char *judge_directory(const char *dir, bool allows_root_disk)
 	return NULL;
 }
 
-/* False: the directory has no sound label. */
-static bool find_label(const char *dir, struct label *label)
-{
-	const int fd = open_label(dir, 0);
-	const bool is_found = fd >= 0 && read_label(fd, label);
-
-	if (fd >= 0)
-		close(fd);
-	return is_found;
-}
-
 /* Returns the failure, or NULL. */
-static const char *label_directory(const char *dir, int flags,
-				   const struct label *label)
+static const char *label_directory(const char *dir, bool creates,
+				   const struct label *label, bool takes_over)
 {
-	const char *failure = judge_directory(dir, label->allows_root_disk);
-	struct label old;
+	const char *failure = NULL;
+	/* A sticky directory may refuse O_CREAT for a mapped owner's file. */
+	int fd = open_label(dir, O_RDWR);
 
-	if (failure != NULL)
-		return failure;
-	const int fd = open_label(dir, flags);
-
+	if (fd < 0 && errno == ENOENT && creates)
+		fd = open_label(dir, O_RDWR | O_CREAT | O_EXCL);
 	if (fd < 0)
 		return explain_open_label();
-	if (read_label(fd, &old) && old.lineage != label->lineage)
-		failure = SCHEDULES_OTHER_CLUSTER "; choose another directory";
+	if (takes_over && flock(fd, LOCK_EX | LOCK_NB) != 0 &&
+	    errno == EWOULDBLOCK)
+		failure = "another backup is running";
 	else if (!write_label(fd, label))
 		failure = strerror(errno);
 	close(fd);
+	return failure;
+}
+
+/* Only a command that names the directory takes it from another cluster.
+ * Returns the failure, or NULL. */
+static const char *claim_directory(struct cli *cli,
+				   const DistributedFs__Schedules *old,
+				   char *dir, bool is_named,
+				   const struct label *label)
+{
+	const char *failure = judge_directory(dir, label->allows_root_disk);
+	struct label found = {.lineage = 0};
+	const struct backup_owner_claim claim = {
+		.dir = dir,
+		.has_label = find_label(dir, &found),
+		.is_planned = strcmp(dir, old->backup_dir) == 0,
+	};
+	const bool is_own = claim.has_label && found.lineage == label->lineage;
+
+	if (failure == NULL && !is_own)
+		failure = is_named || !claim.has_label
+				  ? backup_owner_judge(cli, &claim)
+				  : SCHEDULES_OTHER_CLUSTER
+				  "; name a directory";
+	if (failure == NULL)
+		failure = label_directory(dir, is_named, label, !is_own);
+	if (failure == NULL && claim.has_label && !is_own)
+		backup_say("backup schedule", dir,
+			   "this cluster continues the directory; the old "
+			   "cluster can make no more backups there");
 	return failure;
 }
 
@@ -446,7 +603,7 @@ static const char *label_directory(const char *dir, int flags,
 static int store_plan(struct cli *cli, const DistributedFs__Schedules *plan,
 		      bool begins, int64_t now_ns)
 {
-	int status = begins ? note_run(cli, now_ns, NULL) : CLI_OK;
+	int status = begins ? note_run(cli, now_ns, "", "") : CLI_OK;
 
 	if (status == CLI_OK)
 		status = schedule_write(cli, SCHEDULES_BACKUP_PLAN, plan);
@@ -481,8 +638,8 @@ static int change_plan(struct cli *cli, const struct schedule_survey *survey,
 	label.allows_root_disk |= options->allows_root_disk;
 	const char *failure =
 		find_lineage(&survey->nodes, &label.lineage)
-			? label_directory(plan.backup_dir,
-					  operand != NULL ? O_CREAT : 0, &label)
+			? claim_directory(cli, old, plan.backup_dir,
+					  operand != NULL, &label)
 			: "raftd does not answer";
 
 	if (failure != NULL) {

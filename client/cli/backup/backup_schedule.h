@@ -31,4 +31,8 @@ int backup_schedule_set(struct cli *cli, const char *dir,
 /* if_due: do nothing unless this node has to make a backup now. */
 int backup_schedule_run(struct cli *cli, bool if_due);
 
+/* Call it after backups were read. If they are those of this node's schedule,
+ * the cluster learns their state. Without a cluster it does nothing. */
+void backup_schedule_review(struct cli *cli);
+
 #endif

@@ -12,11 +12,14 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_list.h"
 #include "common/check.h"
 #include "common/units.h"
 
 #define CHAIN_MAX 7
+/* So many backups of a new directory may depend on one full backup. */
+#define FIRST_CHAIN_MAX 3u
 /* A disk with less room may refuse even an empty file. */
 #define FULL_BELOW_BYTES (64u * 1024)
 
@@ -43,8 +46,11 @@ static char *path_of(const struct series *series, const char *name,
 static bool read_list(struct series *series)
 {
 	backup_list_free(&series->list);
-	return backup_list_read(&series->list, &series->order->dir, 1,
-				BACKUP_LIST_SCHEDULED);
+	if (!backup_list_read(&series->list, &series->order->dir, 1,
+			      BACKUP_LIST_SCHEDULED))
+		return false;
+	backup_list_apply_marks(&series->list, true);
+	return true;
 }
 
 static struct backup_list_item *newest_of(const struct series *series)
@@ -52,6 +58,20 @@ static struct backup_list_item *newest_of(const struct series *series)
 	const struct backup_list *list = &series->list;
 
 	return list->count > 0 ? &list->items[list->count - 1] : NULL;
+}
+
+static uint32_t chains_wanted(uint32_t keep)
+{
+	return MIN(keep, 2);
+}
+
+static bool lacks_chain(const struct backup_list *list, uint32_t keep)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		count += backup_list_chain_length(&list->items[i]) == 1;
+	return count < chains_wanted(keep);
 }
 
 /* --- removing --- */
@@ -83,6 +103,7 @@ static bool remove_file(const struct series *series, const char *name)
 			     result_path("path", path));
 	else if (errno != ENOENT)
 		return cli_fail_errno(path) == CLI_OK;
+	backup_damage_forget(path);
 	return true;
 }
 
@@ -100,29 +121,39 @@ static bool remove_range(struct series *series, size_t start, size_t end)
 	return true;
 }
 
-/* The first file that the newest `keep` backups need. Those that are known to
- * be damaged do not count; with `verifies`, each one that counts is read. */
-static size_t first_needed(struct series *series, uint32_t keep, bool verifies)
+/* The first file that the newest `keep` backups and the newest `chains` chains
+ * need. Backups that are known to be damaged do not count; with `verifies`,
+ * each one that counts is read. */
+static size_t first_needed(struct series *series, uint32_t keep,
+			   uint32_t chains, bool verifies)
 {
-	for (size_t at = series->list.count; at-- > 0;) {
+	size_t start = series->list.count;
+	uint32_t backup_count = 0, chain_count = 0;
+
+	for (size_t at = start; at-- > 0;) {
 		struct backup_list_item *item = &series->list.items[at];
 		const bool counts =
 			verifies ? backup_list_verify_chain(item)
 				 : backup_list_chain_length(item) > 0;
 
-		if (counts && --keep == 0)
-			return chain_start(series, at + 1);
+		if (!counts)
+			continue;
+		chain_count += at < start;
+		start = chain_start(series, at + 1);
+		if (++backup_count >= keep && chain_count >= chains)
+			return start;
 	}
 	return 0;
 }
 
 /* Earlier backups are read only if that may allow a removal. */
-static bool prune(struct series *series, uint32_t keep)
+static bool prune(struct series *series, uint32_t keep, uint32_t chains)
 {
 	if (keep == 0)
 		return remove_range(series, 0, series->list.count);
-	return first_needed(series, keep, false) == 0 ||
-	       remove_range(series, 0, first_needed(series, keep, true));
+	return first_needed(series, keep, chains, false) == 0 ||
+	       remove_range(series, 0,
+			    first_needed(series, keep, chains, true));
 }
 
 /* --- room --- */
@@ -171,7 +202,7 @@ static bool make_room(struct series *series, uint64_t needed_bytes)
 
 	if (bytes_of(series, 0, count) < missing_bytes)
 		return false;
-	const size_t kept = first_needed(series, 1, true);
+	const size_t kept = first_needed(series, 1, 1, true);
 
 	if (bytes_of(series, 0, kept) +
 		    bytes_of(series, chain_end(series, kept), count) <
@@ -308,8 +339,12 @@ static struct backup_list_item *choose_base(const struct series *series)
 
 	if (length == 0 || length >= series->order->keep || length >= CHAIN_MAX)
 		return NULL;
+	if (newest->number >= FIRST_CHAIN_MAX &&
+	    lacks_chain(&series->list, series->order->keep))
+		return NULL;
 	for (struct backup_list_item *item = newest; item; item = item->base)
-		if (item->is_touched && !backup_list_verify_file(item))
+		if ((item->is_touched || series->order->rereads) &&
+		    !backup_list_verify_file(item))
 			return NULL;
 	return newest;
 }
@@ -346,7 +381,8 @@ static const char *add_and_prune(struct series *series)
 		return no_access;
 	if (newest_of(series)->state == BACKUP_LIST_UNREAD)
 		newest_of(series)->state = BACKUP_LIST_WHOLE;
-	return prune(series, series->order->keep) &&
+	return prune(series, series->order->keep,
+		     chains_wanted(series->order->keep)) &&
 			       remove_file(series, BACKUP_LIST_INCOMPLETE)
 		       ? NULL
 		       : "old backups cannot be removed";
@@ -356,7 +392,9 @@ static const char *add(struct series *series)
 {
 	const uint64_t spare_bytes = series->order->spare_bytes;
 
-	if (!read_list(series) || !remove_file(series, BACKUP_LIST_NEXT))
+	/* The file of a killed run must not count as used room. */
+	if (!read_list(series) || !remove_file(series, BACKUP_LIST_NEXT) ||
+	    !remove_file(series, BACKUP_LIST_NEXT ".unfinished"))
 		return no_access;
 	if (free_bytes(series) < spare_bytes && !make_room(series, spare_bytes))
 		return "a full backup would leave less than a tenth of the "
@@ -372,13 +410,18 @@ static const char *add(struct series *series)
 /* The new backup would be one of those that are kept. */
 static const char *add_dry(struct series *series)
 {
+	const uint32_t keep = series->order->keep;
 	char next[PATH_MAX];
 
+	backup_damage_leave_marks();
 	if (!read_list(series))
 		return no_access;
 	cli_skips(series->cli, "create",
 		  path_of(series, BACKUP_LIST_NEXT, next));
-	return prune(series, series->order->keep - 1) ? NULL : no_access;
+	const uint32_t chains =
+		chains_wanted(keep) - (choose_base(series) == NULL);
+
+	return prune(series, keep - 1, chains) ? NULL : no_access;
 }
 
 const char *backup_series_add(struct cli *cli,
@@ -389,4 +432,54 @@ const char *backup_series_add(struct cli *cli,
 
 	backup_list_free(&series.list);
 	return failure;
+}
+
+/* --- health --- */
+
+static const char *warning_of(const struct backup_list *list, uint32_t keep)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (backup_list_chain_length(&list->items[i]) == 0)
+			return "some backups are damaged, or lack their base";
+	const bool is_new = list->items[0].number == 1 &&
+			    list->count <= MIN(keep, FIRST_CHAIN_MAX);
+
+	return is_new || !lacks_chain(list, keep)
+		       ? ""
+		       : "there is only one chain of backups; a second one "
+			 "needs room for "
+			 "a full backup";
+}
+
+static bool is_proved(const struct backup_list_item *item)
+{
+	bool is_all_read = true;
+
+	for (; item != NULL; item = item->base) {
+		const enum backup_damage damage = backup_damage_of(item->path);
+
+		if (damage == BACKUP_DAMAGE_MENDED)
+			return true;
+		is_all_read &= damage == BACKUP_DAMAGE_NONE;
+	}
+	return is_all_read;
+}
+
+struct backup_series_health backup_series_judge(char *dir, uint32_t keep)
+{
+	struct backup_series_health health = {.warning = ""};
+	struct backup_list list;
+
+	if (backup_list_read(&list, &dir, 1, BACKUP_LIST_SCHEDULED) &&
+	    list.count > 0) {
+		const struct backup_list_item *newest =
+			&list.items[list.count - 1];
+
+		backup_list_apply_marks(&list, false);
+		health.is_broken = backup_list_chain_length(newest) == 0;
+		health.is_proved = !health.is_broken && is_proved(newest);
+		health.warning = warning_of(&list, keep);
+	}
+	backup_list_free(&list);
+	return health;
 }

@@ -20,13 +20,25 @@ struct backup_series_order {
 	uint32_t keep;
 	uint64_t spare_bytes; /* must be free before it begins: the root disk */
 	int64_t now_ns;
+	bool rereads; /* the chain, before it is continued */
 };
 
 /* Add a backup. Then remove the chains that the newest `keep` sound backups do
- * not need. A full disk costs further chains, but never the last whole one. The
- * caller has locked the directory, and called cli_open(). Returns NULL, or a
- * short static reason; the details are on stderr. */
+ * not need, but leave two unless `keep` is 1. A full disk costs further chains,
+ * but never the last whole one. The caller has locked the directory, and called
+ * cli_open(). Returns NULL, or a short static reason; the details are on
+ * stderr. */
 const char *backup_series_add(struct cli *cli,
 			      const struct backup_series_order *order);
+
+struct backup_series_health {
+	bool is_broken; /* the newest chain lacks a file, or has a damaged one
+			 */
+	bool is_proved; /* this process has read it whole, or mended it */
+	const char *warning; /* static; "": none */
+};
+
+/* Judge by the heads of the files, and by the recorded damage. */
+struct backup_series_health backup_series_judge(char *dir, uint32_t keep);
 
 #endif

@@ -10,6 +10,7 @@
 #include "client/cli/backup/backup_clients.h"
 #include "client/cli/files/schedule.h"
 #include "common/os/clock.h"
+#include "common/output/quote.h"
 #include "common/units.h"
 
 /* --- backup --- */
@@ -252,9 +253,11 @@ static void set_backup_plan(struct setting *setting,
 	run.backup_failure = (char *)SCHEDULES_OTHER_CLUSTER;
 	store_part(setting, SCHEDULES_BACKUP_RUN, &run);
 	store_part(setting, SCHEDULES_BACKUP_PLAN, &plan);
-	fprintf(stderr,
-		"restore: the backup schedule has stopped until you give it "
-		"a new directory: raftfs backup schedule DIR\n");
+	fputs("restore: the backup schedule has stopped; if the old cluster is "
+	      "lost, continue with: raftfs backup schedule ",
+	      stderr);
+	quote_print(stderr, saved->backup_dir);
+	fputc('\n', stderr);
 }
 
 static void set_plans(struct setting *setting,
@@ -278,10 +281,27 @@ static void set_plans(struct setting *setting,
 	schedule_free(saved);
 }
 
-enum rfs_err backup_settings_restore(const struct manifest_settings *settings,
+/* The restore of one path has no plans, and gives no origin. Without an origin
+ * the cluster only has to choose a new directory, so a failure is only
+ * reported. */
+static void set_origin(const struct setting *setting,
+		       const struct manifest_head *head)
+{
+	DistributedFs__Schedules origin = DISTRIBUTED_FS__SCHEDULES__INIT;
+
+	if (!setting->is_whole_cluster || head->settings.plans_bytes == 0)
+		return;
+	origin.origin_cluster = (char *)head->cluster;
+	origin.origin_ns = head->ts_ns;
+	origin.restored_ns = clock_wall_ns();
+	schedule_write(setting->transfer->cli, SCHEDULES_ORIGIN, &origin);
+}
+
+enum rfs_err backup_settings_restore(const struct manifest_head *head,
 				     const struct restore_tree *tree,
 				     struct transfer *transfer)
 {
+	const struct manifest_settings *settings = &head->settings;
 	struct setting setting = {
 		.transfer = transfer,
 		.is_whole_cluster = tree->nodes[0].ino == RAFTFS_ROOT_INO,
@@ -298,5 +318,6 @@ enum rfs_err backup_settings_restore(const struct manifest_settings *settings,
 	if (settings->client_count > 0)
 		set_clients(&setting, settings);
 	set_plans(&setting, settings);
+	set_origin(&setting, head);
 	return setting.err;
 }

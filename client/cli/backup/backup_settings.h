@@ -18,7 +18,7 @@ void backup_settings_say_omitted(const struct manifest_settings *settings,
 /* Set them, when all files of the tree are there: a quota may be below what
  * they use. Those of the whole cluster are only named unless the tree is its
  * root. Failures are said and counted; returns the last one. */
-enum rfs_err backup_settings_restore(const struct manifest_settings *settings,
+enum rfs_err backup_settings_restore(const struct manifest_head *head,
 				     const struct restore_tree *tree,
 				     struct transfer *transfer);
 

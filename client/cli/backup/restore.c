@@ -217,8 +217,7 @@ static void fill(struct restore *restore, const struct backup_set *set)
 	finish_dirs(restore);
 	if (!maker_has_stopped(restore->maker))
 		maker_note_error(restore->maker,
-				 backup_settings_restore(&last->settings,
-							 &restore->tree,
+				 backup_settings_restore(last, &restore->tree,
 							 &restore->transfer));
 }
 

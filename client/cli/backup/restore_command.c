@@ -4,7 +4,11 @@
 #include <string.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_below.h"
+#include "client/cli/backup/backup_clients.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_list.h"
+#include "client/cli/backup/backup_schedule.h"
 #include "client/cli/backup/restore_target.h"
 #include "client/cli/files/host_paths.h"
 #include "client/lib/when.h"
@@ -15,12 +19,17 @@
 struct options {
 	const char *into; /* NULL: the place that it had */
 	const char *only; /* NULL: all */
+	bool omits_clients;
 };
 
 static bool take_option(void *ctx, int letter, const char *value)
 {
 	struct options *options = ctx;
 
+	if (letter == 'N') {
+		options->omits_clients = true;
+		return true;
+	}
 	if (letter == 'I') {
 		options->into = value;
 		return true;
@@ -32,6 +41,17 @@ static bool take_option(void *ctx, int letter, const char *value)
 }
 
 /* --- one chain --- */
+
+static void choose_clients(const struct cli *cli, const struct options *options,
+			   struct manifest_settings *settings)
+{
+	if (options->omits_clients) {
+		backup_clients_name("left out by --no-clients", settings);
+		settings->client_count = 0;
+	} else if (cli->is_dry && options->into == NULL) {
+		backup_clients_name("would admit", settings);
+	}
+}
 
 static int restore_set(struct cli *cli, struct backup_set *set,
 		       const struct options *options)
@@ -52,6 +72,7 @@ static int restore_set(struct cli *cli, struct backup_set *set,
 	int status = cli_open(cli);
 
 	CHECK(place != NULL);
+	choose_clients(cli, options, &set->manifests[last].head.settings);
 	if (into == NULL)
 		into = part.is_file ? dirname(place) : place;
 	if (status == CLI_OK)
@@ -135,7 +156,8 @@ static bool is_of_one_cluster(const struct backup_list *list)
 
 		if (head->index == 0)
 			continue;
-		if (cluster != NULL && strcmp(cluster, head->cluster) != 0) {
+		if (cluster != NULL &&
+		    !backup_list_relates(list, cluster, head->cluster)) {
 			fprintf(stderr,
 				"raftfs: restore: there are backups of the "
 				"clusters "
@@ -202,7 +224,7 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 				 "restore: --at %s: expected the name of a "
 				 "backup, or %s",
 				 cli->at, WHEN_FORMS);
-	if (!is_of_one_cluster(list))
+	if (!is_of_one_cluster(list) || backup_below_is_newer(list, until_ns))
 		return CLI_FAILED;
 	/* The choice reads indexes, so a wrong target is reported first. */
 	const int status =
@@ -264,12 +286,13 @@ static bool needs_choice(char **paths, size_t count)
 	return has_scheduled && count > 1 && !is_one_chain(paths, count);
 }
 
-int command_restore(struct cli *cli, int argc, char **argv)
+static int parse_and_restore(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"into", required_argument, NULL, 'I'},
 		{"dry-run", no_argument, NULL, '%'},
 		{"only", required_argument, NULL, 'o'},
+		{"no-clients", no_argument, NULL, 'N'},
 		{"at", required_argument, NULL, '@'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
@@ -283,6 +306,8 @@ int command_restore(struct cli *cli, int argc, char **argv)
 		return status;
 	if (argc == 0)
 		return cli_usage("restore", "restore: FILE is missing");
+	if (cli->is_dry)
+		backup_damage_leave_marks();
 	char *const given[] = {(char *)options.into, (char *)options.only};
 
 	if (options.into != NULL || options.only != NULL)
@@ -297,5 +322,13 @@ int command_restore(struct cli *cli, int argc, char **argv)
 	if (list.incomplete != NULL && cli->at == NULL)
 		status = cli_worst(status, say_incomplete(list.incomplete));
 	backup_list_free(&list);
+	return status;
+}
+
+int command_restore(struct cli *cli, int argc, char **argv)
+{
+	const int status = parse_and_restore(cli, argc, argv);
+
+	backup_schedule_review(cli);
 	return status;
 }

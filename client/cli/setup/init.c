@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "client/cli/setup/invite.h"
+#include "client/cli/setup/leave.h"
 #include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
 #include "common/config/config_share.h"
@@ -23,12 +24,19 @@
 struct wish {
 	struct newhost *host;
 	char cluster[CONFIG_NAME_MAX];
+	bool replaces;
+	bool is_forced;
+	char data_dir[CONFIG_PATH_MAX]; /* of the node that is replaced */
 };
 
 static bool take_option(void *ctx, int letter, const char *value)
 {
 	struct wish *wish = ctx;
 
+	wish->replaces |= letter == 'R';
+	wish->is_forced |= letter == 'F';
+	if (letter == 'R' || letter == 'F')
+		return true;
 	if (letter != 'C')
 		return newhost_option(wish->host, letter, value);
 	snprintf(wish->cluster, sizeof(wish->cluster), "%s", value);
@@ -204,12 +212,36 @@ static int check_repeat(const struct wish *wish)
 			    config->path, config->cluster_id);
 }
 
+/* The new node stays on the old node's disk, unless --data-dir names one. */
+static int leave_first(struct cli *cli, struct wish *wish)
+{
+	struct newhost *old = newhost_new("init");
+
+	if (old == NULL)
+		return cli_fail("init", RFS_ERR_NOMEM);
+	old->data_dir = wish->host->data_dir;
+	const int status = leave_host(cli, old, wish->is_forced);
+
+	if (status == CLI_OK && old->is_configured && !old->config.is_client) {
+		strcpy(wish->data_dir, newdisk_data_dir(old));
+		wish->host->data_dir = wish->data_dir;
+		wish->host->has_left = true;
+	}
+	newhost_free(old);
+	return status;
+}
+
 static int run(struct cli *cli, struct wish *wish)
 {
 	struct newhost *host = wish->host;
 	const struct config *config = &host->config;
-	int status = newhost_open(host, cli);
 
+	if (wish->is_forced && !wish->replaces)
+		return cli_usage("init", "init: --force needs --replace");
+	int status = wish->replaces ? leave_first(cli, wish) : CLI_OK;
+
+	if (status == CLI_OK)
+		status = newhost_open(host, cli);
 	if (status == CLI_OK)
 		status = service_check(host);
 	if (status == CLI_OK)
@@ -227,6 +259,8 @@ int command_init(struct cli *cli, int argc, char **argv)
 	static const struct option longs[] = {
 		NEWHOST_OPTIONS,
 		{"cluster", required_argument, NULL, 'C'},
+		{"replace", no_argument, NULL, 'R'},
+		{"force", no_argument, NULL, 'F'},
 		{NULL, 0, NULL, 0},
 	};
 	struct wish wish = {.host = newhost_new("init")};

@@ -338,13 +338,13 @@ int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
 	if (is_listed)
 		result_advise(
 			"If the cluster still lists it, and this host was no "
-			"clone of it, run this on a node:\n"
+			"clone of it, run this on one of its nodes:\n"
 			"  raftfs %s remove %s\n",
 			config->is_client ? "client" : "members", config->self);
 	return CLI_OK;
 }
 
-static int run(struct cli *cli, struct newhost *host, bool is_forced)
+int leave_host(struct cli *cli, struct newhost *host, bool is_forced)
 {
 	host->gives_up_key = true;
 	const int status = newhost_open(host, cli);
@@ -380,7 +380,7 @@ int command_leave(struct cli *cli, int argc, char **argv)
 		return cli_fail("leave", RFS_ERR_NOMEM);
 	if (cli->where == NULL)
 		cli->where = RAFTFS_CONF;
-	status = run(cli, host, is_forced);
+	status = leave_host(cli, host, is_forced);
 	newhost_free(host);
 	return status;
 }

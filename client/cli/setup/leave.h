@@ -1,4 +1,4 @@
-/* The steps of leave that join shares. All return an exit code. */
+/* The steps of leave that init and join share. All return an exit code. */
 #ifndef RAFTFS_CLIENT_CLI_SETUP_LEAVE_H
 #define RAFTFS_CLIENT_CLI_SETUP_LEAVE_H
 
@@ -9,6 +9,10 @@
  * or cannot be told. */
 RFS_MUST_USE int leave_cluster(struct cli *cli, struct newhost *host,
 			       bool is_forced);
+
+/* The whole command, for a host that is not yet open and may be unused. */
+RFS_MUST_USE int leave_host(struct cli *cli, struct newhost *host,
+			    bool is_forced);
 
 /* Move the node's files in data_dir into a new directory "old-TIME" there. It
  * stays on its disk, so this is quick and needs no space. Refused while a node

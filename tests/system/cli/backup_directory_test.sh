@@ -104,8 +104,8 @@ quiet 1 backup schedule --keep 30 && head -c 1000000 /dev/urandom >"$m/large" &&
 	refuses 'disk is full' on 1 backup schedule run && has '1f 2i 3i 4f 5i' && refuses 'disk is full' on 1 backup status
 ok "no backup is removed if that would not make enough room" $?
 rm "$m/large"
-day 6 && has '4f 5i 6i' && quiet 1 backup status
-ok "else the oldest chain makes room" $?
+day 6 && has '4f 5i 6i' && grep -q 'only one chain' "$W/out" && quiet 1 backup status && grep -q 'only one chain' "$W/out"
+ok "else the oldest chain makes room, with a warning" $?
 fill && refuses 'last whole chain' on 1 backup schedule run && has '4f 5i 6i'
 ok "the last chain stays" $?
 mv "$disk/ballast" "$disk/incomplete.tar" && quiet 1 backup schedule --keep 3 && day 7 && has '4f 5i 6i 7f'
@@ -113,8 +113,8 @@ ok "an incomplete backup gives way to a complete one" $?
 day 8 && rot "$disk"/000007-* linked && fill && day 9 && has '4f 5i 6i 9f'
 ok "a damaged chain goes before the last whole one" $?
 rm "$disk/ballast"
-day 10 && rot "$disk"/000009-* linked && day 11 && has '4f 5i 6i 9f 10i 11i 12f'
-ok "damage that shows before a removal stops it, and starts a new chain" $?
+day 10 && rot "$disk"/000009-* linked && day 11 && day 11 && has '4f 5i 6i 9f 10i 11i 12f'
+ok "damage that shows before a removal stops it" $?
 quiet 1 backup schedule --keep 30 && day 12 && day 12 && truncate -s -1 "$disk"/000012-* &&
 	sed -i s/Xinked/linked/ "$disk"/000009-* && fill && day 12 && has '4f 5i 6i 9f 10i 11i 15f' &&
 	rm "$disk/ballast"

@@ -36,18 +36,24 @@ quiet 1 backup schedule --keep 2 --every 100000h "$disk" && quiet 2 backup sched
 ok "only the named node makes a backup, once in an interval" $?
 wait_until 10 shows 3 'last backup [0-9]* s ago' status && shows 3 '^raftfs_backup_age_seconds.* [0-9]' metrics
 ok "another node knows its age" $?
+mkfifo "$W/pipe"
+timeout 600 "$B/raftfs" -s "$W/n2/run/files.sock" backup "$W/pipe" 2>"$W/stalled" &
+stalled=$!
+wait_until 20 shows 3 '^running: *process [1-9][0-9]* on n2' backup status
+ok "and shows a backup that runs" $?
 echo mine >"$disk/mine.tar"
-backs_up 2 && has '1f 2i 3f' && backs_up 1 && has '3f 4i' && [ -e "$disk/mine.tar" ]
-ok "a full backup stays while a kept one needs it" $?
+backs_up 2 && has '1f 2i 3f' && backs_up 1 && has '1f 2i 3f 4i' && [ -e "$disk/mine.tar" ]
+ok "a full backup stays while a kept one needs it, and so does a second chain" $?
 backs_up 1 && truncate -s -1 "$disk"/000005-* && backs_up 1 && has '3f 4i 5f 6f'
 ok "a damaged backup is not continued, and displaces no good one" $?
+expect_fault BACKUP_AT_RISK n1 1 2 3
 head -c 5000000 /dev/urandom >"$W/m/large"
 refuses 'No space' on 1 backup schedule run && has '3f 4i 5f 6f' && [ ! -e "$disk/next.tar.unfinished" ]
 ok "a full disk fails the backup, and all earlier ones stay" $?
 expect_fault BACKUP_FAILING n1 1 2 3
 rm "$W/m/large"
 mv "$disk/raftfs-backups" "$W/label" && refuses 'is the disk mounted' on 1 backup schedule run --if-due &&
-	mv "$W/label" "$disk/raftfs-backups" && quiet 1 backup schedule run --if-due && has '6f 7i' &&
+	mv "$W/label" "$disk/raftfs-backups" && quiet 1 backup schedule run --if-due && has '3f 4i 5f 6f 7i' &&
 	wait_until 10 shows 2 ^healthy status
 ok "a directory without its label is left alone; the next good backup ends the fault" $?
 
@@ -88,6 +94,11 @@ on_root=$(mktemp -d /raftfs-test.XXXXXX) && refuses 'root disk' on 5 backup sche
 	saves_or_spares_room
 ok "--root-disk allows a directory there, while it has room" $?
 rm -rf "$on_root"
+
+expect_fault BACKUP_STALLED n2 1 2 3
+has_none_running() { [ "$(on 3 backup status --json | jq -c .running)" = '[]' ]; }
+kill "$stalled" && ! wait "$stalled" && wait_until 20 has_none_running
+ok "the stalled backup ends with its process" $?
 
 # --- snapshots
 name_of() { python3 -c 'import sys, zlib; print("%s-%08x" % (sys.argv[1], zlib.crc32(sys.argv[1].encode())))' "$1"; }
@@ -130,3 +141,6 @@ sed -i /^founded/d "$W/n1/raftfs.conf"
 start 1
 wait_until 10 shows 1 ^healthy status && refuses . on 4 -t 1s ls / && quiet 1 restore "$disk"/00000[67]-* && quiet 4 ls /
 ok "a restored client is served without a new token" $?
+echo later | on 1 put - /file && quiet 1 backup schedule "$disk" && backs_up 1 &&
+	quiet 5 restore --into /again "$disk" && [ "$(on 5 cat /again/file)" = later ]
+ok "and this cluster of the same name continues the backups" $?

@@ -37,6 +37,9 @@ old_rfs() { "$earlier/build/raftfs" -s "$W/n$1/run/files.sock" "${@:2}"; } # N a
 lists() { old_rfs "$1" ls /; }                                             # N
 wait_until 30 for_each lists 1 2 3 && old_rfs 1 put "$B/raftfs" /large 2>/dev/null
 ok "a cluster of $EARLIER stores a file" $?
+mkdir "$W/backups" && mount -t tmpfs disk "$W/backups" && mounts+=("$W/backups") &&
+	old_rfs 1 backup schedule "$W/backups" >/dev/null && old_rfs 1 backup schedule run &>/dev/null
+ok "and makes a scheduled backup" $?
 earlier_version=$("$earlier/build/raftfs" --version)
 number=${earlier_version##* }
 mkdir "$W/aged" && cp "$earlier"/build/raftfs-* "$W/aged" &&
@@ -100,7 +103,7 @@ has_one_version() { ! says upgrade: && says ', version .*, cluster version 27'; 
 wait_until 30 has_one_version && for_each goes_on "${kinds[@]}"
 ok "all nodes run one version, and the earlier mounts go on" $?
 if knows --upgrade; then
-	"$B/raftfs-mount" --upgrade "${mounts[@]}" && for_each goes_on "${kinds[@]}"
+	"$B/raftfs-mount" --upgrade "${kinds[@]/#/$W/}" && for_each goes_on "${kinds[@]}"
 	ok "the mounts are upgraded in place, and they go on" $?
 fi
 
@@ -115,6 +118,11 @@ for kind in "${kinds[@]}"; do
 	for_each is_whole 1 2 3
 	ok "$kind: each node has each line once" $?
 done
+
+rfs 1 backup schedule run &>"$W/said" && rfs 1 backup verify "$W"/backups/000002-*-incr.tar >/dev/null &&
+	rfs 1 restore --into /back "$W/backups" 2>"$W/said" && rfs 1 cat /back/large | cmp - "$B/raftfs" &&
+	rfs 1 cat /back/rw/lines | cmp - "$W/rw.lines"
+ok "the schedule continues the earlier release's chain, which restores" $?
 
 stop 3 2 && start 2 && make_leader 2 && rfs 2 quota set user=1001 bytes=1GiB &&
 	wait_until 30 says 'cluster version 27'
