@@ -118,12 +118,8 @@ enum backup_bases {
 	BACKUP_BASES_NAMED,
 };
 
-/* Gets the verdict on each file itself, whatever the state of its chain. */
-typedef void backup_verified(void *ctx, const char *path, bool is_whole);
-
-/* raftfs backup verify FILE...; returns the exit code. note may be NULL. */
-int backup_verify(char **paths, size_t count, enum backup_bases bases,
-		  backup_verified *note, void *ctx);
+/* raftfs backup verify FILE...; returns the exit code. */
+int backup_verify(char **paths, size_t count, enum backup_bases bases);
 
 /* raftfs backup export FROM... TO; returns the exit code. */
 int backup_export(char **from, size_t count, const char *to);

@@ -158,8 +158,7 @@ static int verify_directory(char *dir)
 		CHECK(paths != NULL);
 		for (size_t i = 0; i < list.count; i++)
 			paths[i] = list.items[i].path;
-		status = backup_verify(paths, list.count, BACKUP_BASES_NAMED,
-				       NULL, NULL);
+		status = backup_verify(paths, list.count, BACKUP_BASES_NAMED);
 		free(paths);
 	} else {
 		backup_say("backup verify", dir, "found no backups");
@@ -185,8 +184,7 @@ static int verify(char **paths, size_t count)
 			paths[file_count++] = paths[i];
 	if (file_count > 1 && backup_list_is_scheduled(paths[0]))
 		bases = BACKUP_BASES_BESIDE;
-	return cli_worst(status,
-			 backup_verify(paths, file_count, bases, NULL, NULL));
+	return cli_worst(status, backup_verify(paths, file_count, bases));
 }
 
 /* A directory stands for its newest backup. */
@@ -203,6 +201,10 @@ static int export_backup(char **from, size_t count, const char *to)
 		for (size_t i = 0; i < list.count; i++)
 			if (!backup_list_is_foreign(&list.items[i]))
 				newest = &list.items[i];
+	if (backup_below_is_newer(&list, INT64_MAX)) {
+		backup_list_free(&list);
+		return CLI_FAILED;
+	}
 	if (newest != NULL) {
 		char **chain = backup_list_chain(newest, &count);
 
@@ -228,6 +230,12 @@ static int list_backups(struct cli *cli, const struct options *options,
 					 "backup list: DIR or FILE is missing");
 	return count > 0 ? backup_list_show(cli, paths, count)
 			 : backup_schedule_ask(cli, BACKUP_SCHEDULE_LIST);
+}
+
+static int after_reading(struct cli *cli, int status)
+{
+	backup_schedule_review(cli);
+	return status;
 }
 
 static int refuse_option(const char *verb)
@@ -298,10 +306,12 @@ int command_backup(struct cli *cli, int argc, char **argv)
 	     (verifies || lists || asks || exports)))
 		return refuse_option(verb);
 	if (verifies)
-		return verify(argv + 1, count);
+		return after_reading(cli, verify(argv + 1, count));
 	if (exports)
 		return count >= 2
-			       ? export_backup(argv + 1, count - 1, argv[count])
+			       ? after_reading(cli, export_backup(argv + 1,
+								  count - 1,
+								  argv[count]))
 			       : cli_usage("backup", "backup export: needs "
 						     "BACKUP and FILE");
 	if (lists)

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/content_hash.h"
 #include "common/check.h"
 
@@ -90,8 +91,10 @@ static const uint8_t *data_of(struct backup_content *content,
 			oldest = each;
 	}
 	oldest->span.bytes = 0;
-	if (!backup_content_read_span(in, span, oldest->data))
+	if (!backup_content_read_span(in, span, oldest->data)) {
+		backup_damage_note(backup_in_path(in), false);
 		return NULL;
+	}
 	oldest->span = *span;
 	oldest->last_use = ++content->use_count;
 	return oldest->data;

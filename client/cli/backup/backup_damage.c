@@ -36,17 +36,25 @@ static bool name_mark(const char *path, char mark[PATH_MAX])
 			path, name) < PATH_MAX;
 }
 
+static enum backup_damage recall(const char *real)
+{
+	const struct note *note;
+
+	DL_FOREACH (notes, note)
+		if (strcmp(note->path, real) == 0)
+			return note->damage;
+	return BACKUP_DAMAGE_UNKNOWN;
+}
+
 enum backup_damage backup_damage_of(const char *path)
 {
 	char real[PATH_MAX], mark[PATH_MAX];
 	struct stat file, marked;
-	const struct note *note;
 
 	if (realpath(path, real) == NULL)
 		return BACKUP_DAMAGE_UNKNOWN;
-	DL_FOREACH (notes, note)
-		if (strcmp(note->path, real) == 0)
-			return note->damage;
+	if (recall(real) != BACKUP_DAMAGE_UNKNOWN)
+		return recall(real);
 	if (!name_mark(path, mark) || lstat(mark, &marked) != 0 ||
 	    stat(path, &file) != 0)
 		return BACKUP_DAMAGE_UNKNOWN;
@@ -85,9 +93,8 @@ void backup_damage_note(const char *path, bool is_whole)
 {
 	char real[PATH_MAX], mark[PATH_MAX];
 
-	/* A user who may not read the file has learnt nothing about it. */
 	if (!name_mark(path, mark) || realpath(path, real) == NULL ||
-	    access(real, R_OK) != 0)
+	    (!is_whole && recall(real) == BACKUP_DAMAGE_FOUND))
 		return;
 	const size_t bytes = strlen(real) + 1;
 	struct note *note = calloc(1, sizeof(*note) + bytes);

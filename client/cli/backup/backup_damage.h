@@ -1,4 +1,4 @@
-/* The record of damage that a reader has found in a backup (STORAGE.md, B10).
+/* The record of damage that a reader has found in a backup (STORAGE.md, B9).
  *
  * The mark of NAME.tar is the empty file .NAME.tar.damaged beside it, so any
  * host can write it. The process also remembers its findings, because the disk

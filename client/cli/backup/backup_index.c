@@ -12,6 +12,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "client/cli/backup/backup_damage.h"
 #include "common/check.h"
 
 #define END_FORMAT                                                             \
@@ -196,6 +197,7 @@ int backup_file_rename(int dir_fd, const char *name, const char *new_name)
 
 int backup_file_remove(const char *path)
 {
+	backup_damage_forget(path);
 	char *index = backup_index_path(path);
 	const bool is_gone = unlink(index) == 0 || errno == ENOENT;
 

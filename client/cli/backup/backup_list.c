@@ -380,14 +380,6 @@ size_t backup_list_chain_length(const struct backup_list_item *item)
 	return 0;
 }
 
-static bool reads_whole(char *path)
-{
-	const bool is_whole = backup_file_is_whole(path);
-
-	backup_damage_note(path, is_whole);
-	return is_whole;
-}
-
 static bool verify_file(struct backup_list_item *item,
 			bool (*passes)(char *path))
 {
@@ -409,12 +401,12 @@ static bool verify_chain(struct backup_list_item *item,
 
 bool backup_list_verify_file(struct backup_list_item *item)
 {
-	return verify_file(item, reads_whole);
+	return verify_file(item, backup_file_is_whole);
 }
 
 bool backup_list_verify_chain(struct backup_list_item *item)
 {
-	return verify_chain(item, reads_whole);
+	return verify_chain(item, backup_file_is_whole);
 }
 
 bool backup_list_verify_contents(struct backup_list_item *item)

@@ -1,5 +1,5 @@
 /* Decides whether a cluster may continue a directory of scheduled backups whose
- * label does not name it (STORAGE.md, B11). */
+ * label does not name it (STORAGE.md, B10). */
 #ifndef RAFTFS_CLIENT_CLI_BACKUP_BACKUP_OWNER_H
 #define RAFTFS_CLIENT_CLI_BACKUP_BACKUP_OWNER_H
 

@@ -14,6 +14,7 @@
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_list.h"
+#include "client/cli/backup/backup_packed.h"
 #include "common/check.h"
 #include "common/units.h"
 
@@ -103,7 +104,6 @@ static bool remove_file(const struct series *series, const char *name)
 			     result_path("path", path));
 	else if (errno != ENOENT)
 		return cli_fail_errno(path) == CLI_OK;
-	backup_damage_forget(path);
 	return true;
 }
 
@@ -440,7 +440,7 @@ static const char *warning_of(const struct backup_list *list, uint32_t keep)
 {
 	for (size_t i = 0; i < list->count; i++)
 		if (backup_list_chain_length(&list->items[i]) == 0)
-			return "some backups are damaged, or lack their base";
+			return "some backups are damaged or missing";
 	const bool is_new = list->items[0].number == 1 &&
 			    list->count <= MIN(keep, FIRST_CHAIN_MAX);
 
@@ -465,6 +465,18 @@ static bool is_proved(const struct backup_list_item *item)
 	return is_all_read;
 }
 
+/* Some users move or compress each new archive. That must not look like damage,
+ * which would cost a full backup each hour. */
+static bool is_taken_away(const struct backup_list *list)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		bytes += list->items[i].bytes;
+	return bytes == 0 ||
+	       backup_packed_state(list->items[list->count - 1].path) != NULL;
+}
+
 struct backup_series_health backup_series_judge(char *dir, uint32_t keep)
 {
 	struct backup_series_health health = {.warning = ""};
@@ -476,8 +488,10 @@ struct backup_series_health backup_series_judge(char *dir, uint32_t keep)
 			&list.items[list.count - 1];
 
 		backup_list_apply_marks(&list, false);
-		health.is_broken = backup_list_chain_length(newest) == 0;
-		health.is_proved = !health.is_broken && is_proved(newest);
+		const bool is_sound = backup_list_chain_length(newest) > 0;
+
+		health.is_broken = !is_sound && !is_taken_away(&list);
+		health.is_proved = is_sound && is_proved(newest);
 		health.warning = warning_of(&list, keep);
 	}
 	backup_list_free(&list);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_index.h"
 #include "client/cli/backup/inventory.h"
 #include "client/cli/cli.h"
@@ -238,10 +239,11 @@ bool backup_set_say_damage(const struct backup_set *set)
 	for (size_t i = 0; i < set->count; i++) {
 		const char *damage = backup_in_damage(set->files[i]);
 
-		if (damage != NULL)
-			backup_say(backup_in_path(set->files[i]), "damaged",
-				   damage);
-		has_damage |= damage != NULL;
+		if (damage == NULL)
+			continue;
+		backup_say(backup_in_path(set->files[i]), "damaged", damage);
+		backup_damage_note(backup_in_path(set->files[i]), false);
+		has_damage = true;
 	}
 	return has_damage;
 }

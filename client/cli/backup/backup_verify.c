@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "client/cli/backup/backup_content.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_index.h"
 #include "client/cli/backup/backup_losses.h"
 #include "client/cli/copy/transfer.h"
@@ -141,6 +142,10 @@ static struct check check_file(char *path, struct backup_losses *losses)
 		transfer_fini(&transfer);
 	}
 	backup_set_free(&one);
+	/* A file without a head needs no mark, and may be of another program.
+	 */
+	if (check.head.index != 0 && !check.lacks_files)
+		backup_damage_note(path, check.is_whole);
 	check.in = NULL;
 	return check;
 }
@@ -301,8 +306,7 @@ static bool check_chain(const struct checks *checks, const struct check *last,
 	return has_bases && last->is_whole;
 }
 
-int backup_verify(char **paths, size_t count, enum backup_bases bases,
-		  backup_verified *note, void *ctx)
+int backup_verify(char **paths, size_t count, enum backup_bases bases)
 {
 	struct checks checks = {.count = 0};
 	bool ok = true;
@@ -311,11 +315,8 @@ int backup_verify(char **paths, size_t count, enum backup_bases bases,
 		add_check(&checks, paths[i]);
 	if (count > 1)
 		add_lost_bases(&checks);
-	for (size_t i = 0; i < checks.count; i++) {
+	for (size_t i = 0; i < checks.count; i++)
 		checks.all[i].base = base_of(&checks, &checks.all[i]);
-		if (note != NULL)
-			note(ctx, checks.all[i].path, checks.all[i].is_whole);
-	}
 	for (size_t i = 0; i < checks.count; i++)
 		ok &= check_chain(&checks, &checks.all[i], bases);
 	for (size_t i = count; i < checks.count; i++)

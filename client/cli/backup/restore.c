@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_settings.h"
 #include "client/cli/cli.h"
 #include "client/cli/backup/restore_content.h"
@@ -181,10 +182,13 @@ static void make_files(struct restore *restore, const struct backup_set *set)
 	for (size_t i = 0; checks_all && i < set->count; i++)
 		if (!maker_has_stopped(restore->maker) &&
 		    restore->transfer.status == CLI_OK &&
-		    !backup_in_is_sound(set->files[i]))
+		    !backup_in_is_sound(set->files[i])) {
 			backup_say("restore", backup_in_path(set->files[i]),
 				   "damaged, but only in parts that are not "
 				   "needed");
+			backup_damage_note(backup_in_path(set->files[i]),
+					   false);
+		}
 }
 
 /* A directory with names is refused later, or holds an interrupted restore,

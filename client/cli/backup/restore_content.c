@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "client/cli/backup/backup_content.h"
+#include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/tar_head.h"
 #include "common/check.h"
 #include "common/units.h"
@@ -397,6 +398,9 @@ static void make_or_report(struct restore_content *filling, size_t position)
 
 	if (fault == NULL || maker_has_stopped(filling->maker))
 		return;
+	if (!backup_set_head(filling->set)->is_compact &&
+	    strcmp(fault, TAR_IN_DAMAGED) == 0)
+		backup_damage_note(backup_content_path(filling->reader), false);
 	backup_in_note_loss(filling->set->files[0]);
 	snprintf(text, sizeof(text), "%s; not restored", fault);
 	backup_say(is_saved ? backup_content_path(filling->reader) : "restore",

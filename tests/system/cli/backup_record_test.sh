@@ -51,8 +51,10 @@ rot 5 && mount -i -o remount,bind,ro "$share" && refuses 'cannot mark' on 1 back
 	refuses Read-only on 1 backup schedule run && mount -i -o remount,bind,rw "$share" && runs 1 && lists 'fr ir ir fd fd fr'
 ok "damage on a read-only disk is not forgotten" $?
 runs 2 && rm "$share"/000007-*.tar && refuses missing on 1 backup status && r backup schedule --keep 2 && runs 1 &&
-	lists 'fr in fr' && [ -z "$(find "$disk" -name '*.damaged')" ]
+	lists 'fr id in fr' && [ -z "$(find "$disk" -name '*.damaged')" ]
 ok "a missing file ends its chain too, and marks go with their files" $?
+rm "$share"/*.tar && r backup status && r backup schedule run --if-due && [ ! -s "$W/out" ]
+ok "moving all archives away does not make a backup due" $?
 
 typed() { (cd "$W" && echo "$1" | script -qec "$B/raftfs -c $W/n1/raftfs.conf ${*:2}" /dev/null); } # answer args...
 refuses 'backup schedule run' typed n backup run && refuses 'no subcommand' typed n backup check && [ ! -e "$W/run" ] &&

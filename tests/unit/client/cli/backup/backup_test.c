@@ -98,7 +98,7 @@ static int verify(void)
 	int null = open("/dev/null", O_WRONLY);
 
 	dup2(null, STDERR_FILENO);
-	int status = backup_verify(paths, 1, BACKUP_BASES_NAMED, NULL, NULL);
+	int status = backup_verify(paths, 1, BACKUP_BASES_NAMED);
 
 	dup2(err, STDERR_FILENO);
 	close(err);
