@@ -137,5 +137,5 @@ fi
 stop 1
 programs[3]=$W/aged
 start 3 1
-wait_until 30 says 'n3 runs a release before 0.15.1' && rfs 1 mkdir /after
+wait_until 30 says 'n3 runs a release before 0.15.1' && wait_until 30 lists 1 && rfs 1 mkdir /after
 ok "a node that is too old is refused when it returns" $?
