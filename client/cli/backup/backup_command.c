@@ -167,11 +167,22 @@ static int verify_directory(char *dir)
 	return status;
 }
 
+/* find(1) lists it too. It is checked with its archive. */
+static bool is_index_file(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	char *archive = backup_index_archive(slash != NULL ? slash + 1 : path);
+	const bool is_index = archive != NULL;
+
+	free(archive);
+	return is_index;
+}
+
 /* A schedule keeps each chain in one directory. */
 static int verify(char **paths, size_t count)
 {
 	enum backup_bases bases = BACKUP_BASES_ANYWHERE;
-	size_t file_count = 0;
+	size_t file_count = 0, index_count = 0;
 	int status = CLI_OK;
 	struct stat file;
 
@@ -180,7 +191,7 @@ static int verify(char **paths, size_t count)
 	for (size_t i = 0; i < count; i++)
 		if (stat(paths[i], &file) == 0 && S_ISDIR(file.st_mode))
 			status = cli_worst(status, verify_directory(paths[i]));
-		else
+		else if (!is_index_file(paths[i]) || ++index_count == count)
 			paths[file_count++] = paths[i];
 	if (file_count > 1 && backup_list_is_scheduled(paths[0]))
 		bases = BACKUP_BASES_BESIDE;
@@ -201,7 +212,9 @@ static int export_backup(char **from, size_t count, const char *to)
 		for (size_t i = 0; i < list.count; i++)
 			if (!backup_list_is_foreign(&list.items[i]))
 				newest = &list.items[i];
-	if (backup_below_is_newer(&list, INT64_MAX)) {
+	if (backup_below_is_newer(&list, INT64_MAX) ||
+	    (newest != NULL &&
+	     backup_list_has_packed(&list, newest, INT64_MAX))) {
 		backup_list_free(&list);
 		return CLI_FAILED;
 	}

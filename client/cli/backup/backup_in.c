@@ -45,6 +45,18 @@ static bool read_at(int fd, void *data, size_t bytes, uint64_t offset)
 	return pread(fd, data, bytes, (off_t)offset) == (ssize_t)bytes;
 }
 
+/* Earlier releases wrote no copy of this block. */
+static bool parse_mended(char text[BACKUP_END_BYTES], struct backup_end *end)
+{
+	for (size_t bit = 0; bit < 8 * BACKUP_END_BYTES; bit++) {
+		text[bit / 8] ^= (char)(1 << bit % 8);
+		if (backup_end_parse(text, end))
+			return true;
+		text[bit / 8] ^= (char)(1 << bit % 8);
+	}
+	return false;
+}
+
 /* The tail says what a backup is; without it the file was cut off, or never
  * was one. */
 static bool take_tail(struct backup_in *in)
@@ -55,14 +67,18 @@ static bool take_tail(struct backup_in *in)
 	struct backup_end end;
 
 	if (size < sizeof(tail) ||
-	    !read_at(in->file.fd, tail, sizeof(tail), size - sizeof(tail)) ||
-	    !backup_end_parse(tail + 512, &end) ||
+	    !read_at(in->file.fd, tail, sizeof(tail), size - sizeof(tail)))
+		return false;
+	const bool is_parsed = backup_end_parse(tail + 512, &end);
+
+	if ((!is_parsed && !parse_mended(tail + 512, &end)) ||
 	    end.bytes != size - sizeof(tail) || end.manifest_at >= end.bytes)
 		return false;
 	const uint64_t checksum = tar_head_mtime(tail);
 
 	in->end = end;
-	in->end_is_sound = strncmp(tail, BACKUP_END_NAME, 100) == 0 &&
+	in->end_is_sound = is_parsed &&
+			   strncmp(tail, BACKUP_END_NAME, 100) == 0 &&
 			   tar_head_is_sound(tail) &&
 			   (checksum == 0 ||
 			    checksum == backup_end_checksum(tail + 512)) &&

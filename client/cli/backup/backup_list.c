@@ -130,13 +130,28 @@ static bool is_missed(const struct backup_list *list, size_t start,
 	       scope == BACKUP_LIST_SCHEDULED;
 }
 
+/* Only its index file tells a backup from another program's archive. */
+static void note_packed(struct backup_list *list, const char *path)
+{
+	char *index = backup_index_path(path);
+	struct stat file;
+
+	if (stat(index, &file) == 0)
+		list->packed_ns =
+			MAX(list->packed_ns, units_from_timespec(file.st_mtim));
+	free(index);
+}
+
 /* A restore must not give an older state without a word. */
-static void say_absent(const struct backup_list *list, char *path)
+static void say_absent(struct backup_list *list, char *path)
 {
 	struct manifest_head head;
 
-	if (backup_packed_say(path) || fnmatch("*.tar", path, 0) != 0 ||
-	    !backup_head_of(path, &head))
+	if (backup_packed_say(path)) {
+		note_packed(list, path);
+		return;
+	}
+	if (fnmatch("*.tar", path, 0) != 0 || !backup_head_of(path, &head))
 		return;
 	for (size_t i = 0; i < list->count; i++)
 		if (list->items[i].head.stamp_ns >= head.stamp_ns)
@@ -318,6 +333,24 @@ void backup_list_free(struct backup_list *list)
 	free(list->incomplete);
 	free(list->items);
 	*list = (struct backup_list){.count = 0};
+}
+
+bool backup_list_has_packed(const struct backup_list *list,
+			    const struct backup_list_item *chosen,
+			    int64_t until_ns)
+{
+	const struct backup_list_item *item = chosen;
+	bool has_one = list->packed_ns > chosen->head.ts_ns &&
+		       list->packed_ns <= until_ns;
+
+	while (++item < list->items + list->count)
+		has_one |= item->number != 0 && item->head.ts_ns <= until_ns &&
+			   backup_packed_state(item->path) != NULL;
+	if (has_one)
+		backup_say(chosen->path, "not used",
+			   "a newer backup is packed; unpack it, or name the "
+			   "backup that you mean");
+	return has_one;
 }
 
 static bool is_scheduled_by(const struct backup_list_item *item,

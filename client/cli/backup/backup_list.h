@@ -35,7 +35,8 @@ struct backup_list_item {
 struct backup_list {
 	struct backup_list_item *items; /* oldest first */
 	size_t count;
-	char *incomplete;      /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
+	int64_t packed_ns; /* of the newest compressed backup that is no item */
+	char *incomplete;  /* the path of BACKUP_LIST_INCOMPLETE, or NULL */
 	char *const *operands; /* borrowed */
 	size_t operand_count;
 };
@@ -55,6 +56,11 @@ void backup_list_apply_marks(struct backup_list *list, bool rereads);
 /* The clusters are the same, or one has continued the other's directory. */
 bool backup_list_relates(const struct backup_list *list, const char *cluster,
 			 const char *other);
+
+/* True, and reported: a backup after `chosen` is compressed or encrypted. */
+bool backup_list_has_packed(const struct backup_list *list,
+			    const struct backup_list_item *chosen,
+			    int64_t until_ns);
 
 /* Has a schedule given the file its name? */
 bool backup_list_is_scheduled(const char *path);

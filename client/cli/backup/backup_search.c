@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "client/cli/backup/backup.h"
+#include "client/cli/backup/backup_below.h"
 #include "client/cli/backup/backup_list.h"
 #include "client/cli/backup/content_hash.h"
 #include "client/cli/backup/scratch.h"
@@ -39,14 +40,22 @@ struct search {
 };
 
 /* A directory that matches includes all below it. */
-static bool matches(const char *pattern, const char *path)
+static bool begins_with(const char *pattern, const char *path)
 {
 	const int flags = FNM_PATHNAME | FNM_LEADING_DIR | FNM_CASEFOLD;
+	const size_t bytes = strlen(pattern);
 
+	return fnmatch(pattern, path, flags) == 0 ||
+	       (strncmp(pattern, path, bytes) == 0 &&
+		(path[bytes] == '/' || path[bytes] == '\0'));
+}
+
+static bool matches(const char *pattern, const char *path)
+{
 	if (pattern == NULL || pattern[0] == '/' || pattern[0] == '\0')
-		return pattern == NULL || fnmatch(pattern, path, flags) == 0;
+		return pattern == NULL || begins_with(pattern, path);
 	for (; path != NULL; path = strchr(path + 1, '/'))
-		if (fnmatch(pattern, path + 1, flags) == 0)
+		if (begins_with(pattern, path + 1))
 			return true;
 	return false;
 }
@@ -207,7 +216,10 @@ int backup_search(const struct cli *cli, char *const *paths, size_t count,
 	bool ok = backup_list_read(&list, paths, count, BACKUP_LIST_ALL) &&
 		  search.map != NULL;
 
+	if (ok)
+		(void)backup_below_is_newer(&list, INT64_MAX); /* a hint */
 	if (pattern != NULL) {
+		pattern += strncmp(pattern, "./", 2) == 0 ? 2 : 0;
 		const size_t bytes = strlen(pattern);
 
 		search.pattern =

@@ -24,6 +24,8 @@
 /* A disk with less room may refuse even an empty file. */
 #define FULL_BELOW_BYTES (64u * 1024)
 
+#define NO_NEW_CHAIN "the disk is full, so the damaged chain cannot be replaced"
+
 static const char no_access[] = "the directory cannot be read or changed";
 static const char no_file[] =
 	"no file was made: the disk fails, or the cluster does not answer";
@@ -190,9 +192,24 @@ static bool remove_chains(struct series *series, size_t start, size_t stop,
 	return true;
 }
 
+/* The start of the newest chain that gives all files of some day; or the list's
+ * end. Damage between the contents does not count. */
+static size_t find_last_complete(struct series *series)
+{
+	for (size_t at = series->list.count; at-- > 0;) {
+		struct backup_list_item *item = &series->list.items[at];
+
+		if (backup_list_verify_chain(item) ||
+		    (item->is_full && item->bytes > 0 &&
+		     backup_file_has_contents(item->path)))
+			return chain_start(series, at + 1);
+	}
+	return series->list.count;
+}
+
 /* Remove at least one chain, and go on until so much is free. Damaged ones go
  * first, then the oldest, and the last whole one stays. False: that would not
- * be enough, so all stay. */
+ * be enough, or none is whole, so all stay. */
 static bool make_room(struct series *series, uint64_t needed_bytes)
 {
 	const size_t count = series->list.count;
@@ -202,11 +219,12 @@ static bool make_room(struct series *series, uint64_t needed_bytes)
 
 	if (bytes_of(series, 0, count) < missing_bytes)
 		return false;
-	const size_t kept = first_needed(series, 1, 1, true);
+	const size_t kept = find_last_complete(series);
 
-	if (bytes_of(series, 0, kept) +
-		    bytes_of(series, chain_end(series, kept), count) <
-	    missing_bytes)
+	if (kept == count ||
+	    bytes_of(series, 0, kept) +
+			    bytes_of(series, chain_end(series, kept), count) <
+		    missing_bytes)
 		return false;
 	backup_say(
 		"backup", series->order->dir,
@@ -349,6 +367,26 @@ static struct backup_list_item *choose_base(const struct series *series)
 	return newest;
 }
 
+/* New files must not go unsaved because an old one is damaged. */
+static const char *extend_damaged(struct series *series)
+{
+	struct backup_list_item *base = newest_of(series);
+	struct backup_set before = {.count = 0};
+	struct backup_outcome outcome;
+	char next[PATH_MAX];
+
+	path_of(series, BACKUP_LIST_NEXT, next);
+	const bool is_saved = backup_list_has_heads(base) &&
+			      backup_set_open(&before, &base->path, 1) &&
+			      backup_make(series->cli, next, &before,
+					  BACKUP_COMPACT, &outcome) == CLI_OK &&
+			      publish(series, next) == NULL;
+
+	backup_set_free(&before);
+	return is_saved ? NO_NEW_CHAIN "; only the changes were saved"
+			: NO_NEW_CHAIN;
+}
+
 /* Each kind of backup stands in for the other. */
 static const char *write_any(struct series *series)
 {
@@ -362,13 +400,12 @@ static const char *write_any(struct series *series)
 		fprintf(stderr, "backup: trying a full backup instead\n");
 		return write_next(series, NULL);
 	}
-	if (failure == no_room && base == NULL &&
-	    backup_list_verify_chain(newest_of(series))) {
-		fprintf(stderr,
-			"backup: trying an incremental backup instead\n");
-		return write_next(series, newest_of(series));
-	}
-	return failure;
+	if (failure != no_room || base != NULL || series->list.count == 0)
+		return failure;
+	fprintf(stderr, "backup: trying an incremental backup instead\n");
+	return backup_list_verify_chain(newest_of(series))
+		       ? write_next(series, newest_of(series))
+		       : extend_damaged(series);
 }
 
 static const char *add_and_prune(struct series *series)
@@ -447,8 +484,7 @@ static const char *warning_of(const struct backup_list *list, uint32_t keep)
 	return is_new || !lacks_chain(list, keep)
 		       ? ""
 		       : "there is only one chain of backups; a second one "
-			 "needs room for "
-			 "a full backup";
+			 "needs room for a full backup";
 }
 
 static bool is_proved(const struct backup_list_item *item)

@@ -245,6 +245,8 @@ static int restore_chosen(struct cli *cli, const struct backup_list *list,
 			cli->at != NULL ? " up to that time" : "");
 		return CLI_FAILED;
 	}
+	if (backup_list_has_packed(list, chosen, until_ns))
+		return CLI_FAILED;
 	const int result = restore_item(cli, list, chosen, options);
 
 	return cli_worst(result, say_skipped(list, chosen, until_ns));

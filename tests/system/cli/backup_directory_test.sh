@@ -115,7 +115,7 @@ ok "a damaged chain goes before the last whole one" $?
 rm "$disk/ballast"
 day 10 && rot "$disk"/000009-* linked && day 11 && day 11 && has '4f 5i 6i 9f 10i 11i 12f'
 ok "damage that shows before a removal stops it" $?
-quiet 1 backup schedule --keep 30 && day 12 && day 12 && truncate -s -1 "$disk"/000012-* &&
+quiet 1 backup schedule --keep 30 && day 12 && day 12 && sed -i s/linked/Xinked/ "$disk"/000012-* &&
 	sed -i s/Xinked/linked/ "$disk"/000009-* && fill && day 12 && has '4f 5i 6i 9f 10i 11i 15f' &&
 	rm "$disk/ballast"
 ok "a damaged chain also goes before an older whole one" $?

@@ -221,6 +221,8 @@ static void one_wrong_bit_in_the_only_index_is_corrected(void **state)
 		backup_set_free(&set);
 		flip(fd, 8 * head.inventory.at + bit);
 	}
+	flip(fd, 8 * (uint64_t)lseek(fd, -1100, SEEK_END)); /* in raftfs-end */
+	assert_true(backup_file_has_index(path_of(0)));
 	flip(fd, 8 * head.inventory.at);
 	flip(fd, 8 * head.inventory.at + 1);
 	assert_false(backup_file_has_index(path_of(0)));
