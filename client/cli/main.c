@@ -128,6 +128,17 @@ static void print_help(const struct cli *cli, const char *name)
 		refuse_command(name);
 }
 
+static int run_command(struct cli *cli, cli_command *command, int argc,
+		       char **argv)
+{
+	const char *name = argv[0], *verb = argv[1]; /* getopt moves them */
+	const int status = command(cli, argc, argv);
+
+	if (status == CLI_USAGE && verb != NULL)
+		overview_suggest_verb(name, verb, stderr);
+	return status;
+}
+
 int main(int argc, char **argv)
 {
 	struct cli cli = {
@@ -166,7 +177,7 @@ int main(int argc, char **argv)
 	/* Some commands look for their verb before they read any option. */
 	for (; argc > 1 && take_early_option(&cli, argv[1]); argc--, argv++)
 		argv[1] = argv[0];
-	status = command(&cli, argc, argv);
+	status = run_command(&cli, command, argc, argv);
 	raftfs_close(cli.fs);
 	if (cli_has_timed_out())
 		status = status_if_no_quorum(&cli, status);

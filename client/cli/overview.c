@@ -1,6 +1,7 @@
 /* The commands in groups, with those of daily operation first. */
 #include "client/cli/overview.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -106,4 +107,22 @@ const char *overview_suggest(const char *word)
 			meant = synonyms[i][1];
 	}
 	return meant;
+}
+
+/* The words of a synopsis that begin in lower case are subcommands. */
+void overview_suggest_verb(const char *command, const char *word, FILE *out)
+{
+	struct nearest nearest = nearest_to(word, (strlen(word) + 2) / 4);
+	char *words = strdup(usage_find(command)->operands);
+
+	for (char *rest = words; rest != NULL;) {
+		const char *each = strsep(&rest, " []|\t\n");
+
+		if (each[0] >= 'a' && each[0] <= 'z')
+			nearest_offer(&nearest, each);
+	}
+	if (nearest.word != NULL && nearest.edits > 0)
+		fprintf(out, "raftfs: is it \"raftfs %s %s\"?\n", command,
+			nearest.word);
+	free(words);
 }

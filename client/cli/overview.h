@@ -10,4 +10,7 @@ void overview_print(FILE *out);
 /* The command line that the word may stand for, after "raftfs"; or NULL. */
 const char *overview_suggest(const char *word);
 
+/* Prints the subcommand that a mistyped word is nearest to, if there is one. */
+void overview_suggest_verb(const char *command, const char *word, FILE *out);
+
 #endif

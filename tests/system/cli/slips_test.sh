@@ -90,6 +90,9 @@ ends 0 "would remove" answers n "rm -r --dry-run logs" && ends 0 warning answers
 	ends 0 warning answers n "--yes rm -r logs3" && ends 0 warning answers n "rm -r logs4 </dev/null" &&
 	! r ls / | grep logs && r rm -r /web/logs 2>/dev/null
 ok "they go on after a yes, with --yes, and without a person" $?
+ends 2 'is it "raftfs status"' r stauts && [ "$(wc -l <"$W/said")" = 2 ] &&
+	ends 2 'is it "raftfs snapshot restore"' r snapshot restor monday
+ok "a mistyped command or subcommand gets a suggestion" $?
 
 # --- dry runs
 
