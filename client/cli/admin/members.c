@@ -46,10 +46,13 @@ enum rfs_err members_ask(const struct collect_nodes *nodes,
 			 int64_t limit_ns, DistributedFs__ControlReply **reply)
 {
 	const struct timespec nap = {.tv_nsec = RETRY_NS};
+	const bool only_reads =
+		request->kind == DISTRIBUTED_FS__CONTROL_KIND__CONTROL_MEMBERS;
 	int64_t until_ns = clock_raw_ns() + limit_ns;
 	enum rfs_err err = ask_each(nodes, request, reply);
 
-	while ((err == RFS_ERR_NO_QUORUM || err == RFS_ERR_NOT_LEADER) &&
+	while ((err == RFS_ERR_NO_QUORUM || err == RFS_ERR_NOT_LEADER ||
+		(err == RFS_ERR_UNKNOWN && only_reads)) &&
 	       clock_raw_ns() < until_ns) {
 		collect_free(*reply);
 		nanosleep(&nap, NULL);

@@ -660,6 +660,32 @@ static int resolve(struct change *change,
 		       : status;
 }
 
+/* An update breaks the links to its member, and may restart its daemons. So the
+ * answer can get lost. A second copy of an update does no harm. */
+static enum rfs_err ask_leader(const struct change *change,
+			       const DistributedFs__ControlRequest *request,
+			       DistributedFs__ControlReply **reply)
+{
+	const struct timespec nap = {.tv_nsec = LOOK_NS};
+	const int64_t until_ns = clock_raw_ns() + change->cli->timeout_ns;
+
+	for (bool is_repeat = false;; is_repeat = true) {
+		const enum rfs_err err =
+			members_ask(&change->nodes, request,
+				    until_ns - clock_raw_ns(), reply);
+		const bool is_open = err == RFS_ERR_UNKNOWN ||
+				     err == RFS_ERR_CLOSED ||
+				     err == RFS_ERR_TIMEDOUT ||
+				     (is_repeat && err == RFS_ERR_BUSY);
+
+		if (!is_open || change->kind != KIND(ABOUT) ||
+		    change->is_own_key || clock_raw_ns() >= until_ns)
+			return err;
+		collect_free(*reply);
+		nanosleep(&nap, NULL);
+	}
+}
+
 static int request(struct change *change)
 {
 	DistributedFs__ControlRequest request =
@@ -680,8 +706,7 @@ static int request(struct change *change)
 		wanted.about = &about;
 	request.kind = CONTROL(CONFIGURE);
 	request.change = &wanted;
-	err = members_ask(&change->nodes, &request, change->cli->timeout_ns,
-			  &reply);
+	err = ask_leader(change, &request, &reply);
 	snprintf(what, sizeof(what), "members %s %.31s", change->verb,
 		 change->name);
 	if (err == RFS_ERR_OK && reply->members != NULL) {

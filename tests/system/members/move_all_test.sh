@@ -37,7 +37,9 @@ write_data 1 2 3
 ok "data is written, and every node has a snapshot" $?
 
 address=([1]=10.77.8.1 [2]=10.77.8.2 [3]=10.77.8.3)
-move_hosts && update_all 1 && all_is_well 1 2 3
+move_hosts && make_leader 2 && by 1 members update n2 --address 10.77.8.2
+ok "an update of the leader succeeds, although it breaks the link for its answer" $?
+update_all 1 && all_is_well 1 2 3
 ok "all move to another network, before any change of members" $?
 
 host_gets 4 10.77.8.4
