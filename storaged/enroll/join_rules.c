@@ -202,7 +202,9 @@ static enum rfs_err find_leaving(struct join_case *join,
 		return refuse(join, RFS_ERR_EXIST,
 			      "this host is the member %s; add --replace",
 			      join->leaving->name);
-	if (is_other_host && !join->is_forced)
+	if (is_other_host &&
+	    !(join->is_forced &&
+	      config_same_endpoint(join->leaving, &join->node)))
 		return refuse(
 			join, RFS_ERR_EXIST,
 			"the member %s runs on another host; run \"raftfs "

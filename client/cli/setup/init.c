@@ -212,7 +212,7 @@ static int check_repeat(const struct wish *wish)
 			    config->path, config->cluster_id);
 }
 
-/* The new node stays on the old node's disk, unless --data-dir names one. */
+/* The new node is like the old one, except for the given options. */
 static int leave_first(struct cli *cli, struct wish *wish)
 {
 	struct newhost *old = newhost_new("init");
@@ -226,6 +226,7 @@ static int leave_first(struct cli *cli, struct wish *wish)
 		strcpy(wish->data_dir, newdisk_data_dir(old));
 		wish->host->data_dir = wish->data_dir;
 		wish->host->has_left = true;
+		newhost_inherit(&wish->host->node, config_self(&old->config));
 	}
 	newhost_free(old);
 	return status;

@@ -299,6 +299,18 @@ static int take_next_key(struct joiner *joiner)
 	return newhost_next_key(joiner->host, KEY_ENDING_JOIN);
 }
 
+/* init may have guessed an address that the other nodes do not reach. */
+static void keep_description(struct config_node *wanted,
+			     const struct config *old)
+{
+	const bool may_be_guess =
+		wanted->address[0] == '\0' && old->node_count == 1;
+
+	newhost_inherit(wanted, config_self(old));
+	if (may_be_guess)
+		wanted->address[0] = '\0';
+}
+
 /* Go on as a host without a configuration, but on the same disk. */
 static int leave_first(struct joiner *joiner)
 {
@@ -308,6 +320,8 @@ static int leave_first(struct joiner *joiner)
 	if (host == NULL)
 		return cli_fail("join", RFS_ERR_NOMEM);
 	newhost_drop_key(old);
+	if (!old->config.is_client)
+		keep_description(&joiner->wanted, &old->config);
 	int status = leave_cluster(joiner->cli, old, joiner->is_forced);
 
 	strcpy(joiner->data_dir, newdisk_data_dir(old));

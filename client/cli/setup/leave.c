@@ -271,6 +271,18 @@ static int check_empty(struct cli *cli, const struct newhost *host)
 		host->config.self, host->config.cluster_id);
 }
 
+static bool reaches_leader(struct cli *cli, const struct newhost *host)
+{
+	DistributedFs__ControlReply *reply;
+
+	if (ask_members(cli, host->command, &reply) != CLI_OK)
+		return false;
+	const bool is_from_leader = reply->members->leads;
+
+	collect_free(reply);
+	return is_from_leader;
+}
+
 /* *is_listed: the cluster may still count this node as a member. */
 static int end_membership(struct cli *cli, const struct newhost *host,
 			  bool is_forced, bool *is_listed)
@@ -301,7 +313,11 @@ static int end_membership(struct cli *cli, const struct newhost *host,
 		return CLI_OK;
 	if (is_alone)
 		return is_forced ? CLI_OK : check_empty(cli, host);
-	return members_remove_checked(cli, config->self, is_forced);
+	const int status = members_remove_checked(cli, config->self, is_forced);
+
+	*is_listed =
+		status != CLI_OK && is_forced && !reaches_leader(cli, host);
+	return *is_listed ? CLI_OK : status;
 }
 
 /* The configuration goes last, so the command can be repeated. */

@@ -262,7 +262,7 @@ static void print_line(const char *text)
 	fprintf(stderr, "raftfs: %s\n", text);
 }
 
-static void inherit(struct config_node *node, const struct config_node *old)
+void newhost_inherit(struct config_node *node, const struct config_node *old)
 {
 	if (node->name[0] == '\0')
 		strcpy(node->name, old->name);
@@ -282,7 +282,7 @@ int newhost_describe(struct newhost *host, const char *address)
 	const char *fault;
 
 	if (host->is_configured)
-		inherit(node, config_self(&host->config));
+		newhost_inherit(node, config_self(&host->config));
 	else if (!host->gives_up_key && newhost_has_data(host->config.data_dir))
 		return newhost_fail(host,
 				    "%s holds the data of a node; restore its "

@@ -58,6 +58,10 @@ RFS_MUST_USE int newhost_open(struct newhost *host, const struct cli *cli);
 /* Has a node run in this directory? */
 bool newhost_has_data(const char *data_dir);
 
+/* Fill what the options have left out from the host's earlier node: the name,
+ * the ports, and the address if the host still has it. */
+void newhost_inherit(struct config_node *node, const struct config_node *old);
+
 /* Complete host->node for a new node. `address` is its default; "": none.
  * Refuses data of an earlier node, and ports that are in use, unless that node
  * is being replaced: then it also gives the defaults. */

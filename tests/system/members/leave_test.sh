@@ -26,11 +26,13 @@ paste_on 2 "$W/said1" join --replace --name n2 &&
 ok "join --replace undoes a mistaken init, and takes over a section without files" $?
 says 2 rekey && adopt 2 && says 1 rekey && adopt 1
 ok "both nodes of two renew their keys" $?
-as_node 3 init && on 3 mkdir /given-up &&
-	as_node 3 join --replace --force --name n3 $n1 "$(on 1 invite -q)" && kept 3 storaged &&
+as_node 3 init --port 7301 && on 3 mkdir /given-up &&
+	says 3 join --replace --force $n1 "$(on 1 invite -q)" && adopt 3 && kept 3 storaged &&
 	[ "$(voters)" = 3 ] || exit 1
 ! on 3 stat /given-up 2>/dev/null
 ok "with --force, such a node joins too, and its files are set aside" $?
+grep -q '^n3 (id 3)' "$W/said3" && grep -q 'raft_port *= 7301' "$W/n3/raftfs.conf"
+ok "it keeps its name and ports" $?
 head -c 2M /dev/urandom >"$W/large" && on 1 put "$W/large" /large 2>/dev/null
 
 # --- a dead disk
@@ -46,7 +48,8 @@ wait_until 5 hints 1 'on n3: raftfs join --replace HOST TOKEN' &&
 ok "the hint of status replaces the node, with the token of the refused join" $?
 as_node 3 join --replace $n1 "$token" && grep -q 'id 4' "$W/said3"
 ok "a repeat changes nothing" $?
-refuses 'runs on another host' on 4 join --replace --name n3 $n1 "$(on 1 invite -q)" && is_empty 4
+refuses 'runs on another host' on 4 join --replace --name n3 $n1 "$(on 1 invite -q)" &&
+	refuses 'runs on another host' on 4 join --replace --force --name n3 $n1 "$(on 1 invite -q)" && is_empty 4
 ok "a node that runs is not replaced by its name" $?
 
 # --- keys
@@ -85,3 +88,8 @@ offers_rescue() { # it exits with 1, because it changes nothing
 wait_until 5 hints 1 'members rescue' && sed -i 's/raftfs -c [^ ]*/raftfs/' "$W/hint" &&
 	wait_until 5 offers_rescue
 ok "without a majority, status leads to the rescue" $?
+# The short time limit is for the old cluster. The second command waits for the new one.
+says 1 -t 1s init --replace --force
+adopt 1
+kept 1 raftd && says 1 init && grep -q "^n1 runs at $n1 " "$W/said1"
+ok "a node that runs without a majority is replaced by force, and keeps its name" $?
