@@ -8,6 +8,7 @@
 #include "client/cli/backup/backup_content.h"
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/tar_head.h"
+#include "client/lib/undo_points.h"
 #include "common/check.h"
 #include "common/units.h"
 
@@ -361,28 +362,55 @@ static bool has_room(uint64_t bytes, uint64_t free_bytes, const char *where,
 	return false;
 }
 
+static bool note_point(void *has_points, const struct undo_point *point)
+{
+	(void)point;
+	*(bool *)has_points = true;
+	return false;
+}
+
+/* Undo points give way to writers. This is the most that they can free: no
+ * count tells their common data from that of snapshots. */
+static uint64_t undo_bytes(struct raftfs *fs)
+{
+	struct raftfs_history history;
+	bool has_points = false;
+
+	if (undo_points_list(fs, note_point, &has_points) != RFS_ERR_OK ||
+	    !has_points || raftfs_history(fs, &history) != RFS_ERR_OK)
+		return 0;
+	return history.kept_bytes;
+}
+
+static uint64_t quota_free_bytes(struct raftfs *fs, uint64_t dir_ino)
+{
+	struct raftfs_quota *quota = NULL;
+	uint64_t bytes = UINT64_MAX;
+	size_t count = 0;
+
+	if (dir_ino != 0 &&
+	    raftfs_quotas(fs, dir_ino, &quota, &count) == RFS_ERR_OK &&
+	    count > 0 && quota->bytes_max > 0)
+		bytes = quota->bytes_max - MIN(quota->bytes, quota->bytes_max);
+	free(quota);
+	return bytes;
+}
+
 bool restore_content_fits(struct cli *cli, uint64_t dir_ino,
 			  struct restore_content_size size)
 {
-	struct raftfs_space disks, quota;
-	uint64_t free_files;
+	struct raftfs_space disks;
 
 	/* The restore itself reports a cluster that does not answer. */
-	if (raftfs_statfs(cli->fs, &disks) != RFS_ERR_OK ||
-	    raftfs_statfs_at(cli->fs, dir_ino, &quota, &free_files) !=
-		    RFS_ERR_OK)
+	if (raftfs_statfs(cli->fs, &disks) != RFS_ERR_OK)
 		return true;
-	const bool quota_is_tighter = quota.total_bytes != disks.total_bytes &&
-				      quota.free_bytes < disks.free_bytes;
-
 	return has_room(size.unique_bytes + size.name_count * NAME_BYTES,
-			disks.free_bytes, "the cluster",
+			disks.free_bytes + undo_bytes(cli->fs), "the cluster",
 			"remove files, or use larger disks; after an "
 			"interrupted restore, wait a few minutes") &&
-	       (!quota_is_tighter ||
-		has_room(size.data_bytes, quota.free_bytes,
-			 "the quota of the target",
-			 "raise it with: raftfs quota set"));
+	       has_room(size.data_bytes, quota_free_bytes(cli->fs, dir_ino),
+			"the quota of the target",
+			"raise it with: raftfs quota set");
 }
 
 /* --- all files --- */

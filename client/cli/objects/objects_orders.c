@@ -265,7 +265,7 @@ static bool has_room(struct job *job, const char *name,
 		return true;
 	COMPLAIN(job,
 		 "%s must fetch %s, but its disk has %s free; remove files, "
-		 "or give it a larger disk",
+		 "snapshots or undo points, or give it a larger disk",
 		 name, units_format_size(bytes, needed, sizeof(needed)),
 		 units_format_size(storage->free_bytes, room, sizeof(room)));
 	return false;

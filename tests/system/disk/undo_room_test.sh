@@ -19,7 +19,7 @@ put() { head -c "$2" /dev/urandom | rfs 1 put - "$1"; } # path bytes
 points() { rfs 1 snapshot list --undo | grep -o '\.undo-.*'; }
 has_ended() { ! points | grep -qxF "$1"; }
 job() { put /work/out "$1" && rfs 1 --json snapshot restore --undo-for "$2" clean /work | jq -r .undo_point; }
-leave_free() { fallocate -l $(($(df --output=avail -B1M "$W/n2/data" | tail -n 1) - $1))M "$W/n2/data/ballast$1"; }
+leave_free() { fallocate -l $(($(df --output=avail -B1M "$W/n2/data" | tail -n 1) - $1))M "$(mktemp "$W/n2/data/ballastXXXX")"; }
 wait_until 60 serving && rfs 1 mkdir /work && rfs 1 snapshot create clean >/dev/null &&
 	oldest=$(job 32M 2h) && newest=$(job 8M 1h) && wait_until 20 test -e "$W/n2/data/raftd/wal/spare" || exit 1
 
@@ -31,3 +31,13 @@ ok "the oldest point has ended, although it would expire last, and its undo says
 echo "# left: $(points)"
 leave_free 14 && wait_until 60 has_ended "$newest" && put /note 100
 ok "a disk that fills ends points without a writer, too" $?
+
+space() { rfs 2 --json df | jq ".$1_bytes"; }
+# The space of the points that have ended may still arrive.
+only_a_point_has_room() {
+	leave_free 24
+	(($(space free) < 16 << 20 && $(space snapshot) >= 32 << 20))
+}
+rm "$W/n2/data/ballast"* && rfs 1 backup "$W/full.tar" 2>/dev/null && job 32M 1h >/dev/null &&
+	wait_until 30 only_a_point_has_room && rfs 2 restore --into /back "$W/full.tar"
+ok "the restore of a backup counts on the space of undo points" $?
