@@ -235,8 +235,8 @@ enum rfs_err raftfs_snapshot_find_accuracy(struct raftfs *fs,
 	if (err == RFS_ERR_NOENT && undo_point_is_name(name_or_time))
 		session_set_reason(
 			"there is no such undo point, or it has "
-			"ended: by age, for a full disk, or by root; "
-			"see: raftfs snapshot list -l");
+			"ended: by age, for a full disk, for newer ones, or "
+			"by root; see: raftfs snapshot list -l");
 	if (err == RFS_ERR_NOENT && strchr("-0123456789", name_or_time[0]))
 		session_set_reason("there is no such snapshot; expected its "
 				   "name, or " WHEN_FORMS);

@@ -25,7 +25,7 @@ static enum rfs_err explain(enum rfs_err err)
 	}
 }
 
-enum rfs_err undo_points_add(struct raftfs *fs, int64_t life_ns,
+static enum rfs_err add_once(struct raftfs *fs, int64_t life_ns,
 			     char name[UNDO_POINT_NAME_BYTES])
 {
 	struct answer answer;
@@ -44,6 +44,18 @@ enum rfs_err undo_points_add(struct raftfs *fs, int64_t life_ns,
 		undo_point_name(call.reply->value, call.reply->raft_index,
 				name);
 	call_fini(&call);
+	return err;
+}
+
+/* Another restore of this owner may take the place that the node has freed. */
+enum rfs_err undo_points_add(struct raftfs *fs, int64_t life_ns,
+			     char name[UNDO_POINT_NAME_BYTES])
+{
+	enum rfs_err err = RFS_ERR_FULL;
+
+	for (uint32_t i = 0; err == RFS_ERR_FULL && i < UNDO_POINT_USER_MAX;
+	     i++)
+		err = add_once(fs, life_ns, name);
 	return err;
 }
 

@@ -840,6 +840,11 @@ static void start_command(struct request *request)
 		fail(request, err, NULL);
 		return;
 	}
+	if (undo_room_delays_point(deps_of(request)->undo_room,
+				   request->command)) {
+		fail(request, RFS_ERR_BUSY, "an earlier undo point is ending");
+		return;
+	}
 	/* It names inodes without a ticket. */
 	if (request->command->op == COMMAND_ACCESSED && request->who.uid != 0) {
 		fail(request, RFS_ERR_PERM, NULL);

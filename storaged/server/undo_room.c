@@ -6,6 +6,7 @@
 
 #include "common/os/clock.h"
 #include "common/os/log.h"
+#include "common/undo_point.h"
 #include "common/units.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/log/submit.h"
@@ -49,8 +50,8 @@ static void on_removed(void *ctx, enum rfs_err err,
 	if (!room->is_submitting)
 		return;
 	if (result->err == RFS_ERR_OK)
-		log_notice("undo point %s: ended early, because a disk is full",
-			   room->oldest.name);
+		log_notice("undo point %s: ended early, because %s",
+			   room->oldest.name, room->cause);
 	room->sparing_raw_ns = clock_raw_ns() + SPARING_NS;
 	submit_command(room->submit, &command, on_done, room);
 }
@@ -73,7 +74,7 @@ static void on_opened(void *ctx, enum rfs_err err,
 	submit_command(room->submit, &command, on_removed, room);
 }
 
-static void remove_oldest(struct undo_room *room)
+static void remove_oldest(struct undo_room *room, const char *cause)
 {
 	const struct runtime *rt = room->space->rt;
 	char label[ACCESS_LABEL_BYTES];
@@ -86,6 +87,7 @@ static void remove_oldest(struct undo_room *room)
 		.name = {(const uint8_t *)label, strlen(label)},
 	};
 
+	room->cause = cause;
 	submit_command(room->submit, &command, on_opened, room);
 }
 
@@ -162,7 +164,7 @@ static void advance(struct undo_room *room)
 	if (is_reaping)
 		submit_command(room->submit, &noop, on_done, room);
 	else
-		remove_oldest(room);
+		remove_oldest(room, "a disk is full");
 }
 
 static bool keep_waiting(struct undo_room *room)
@@ -207,6 +209,46 @@ bool undo_room_delays_data(struct undo_room *room)
 	return peer_space_is_short(space->peers, UINT64_MAX, *space->disk_full)
 		       ? keep_waiting(room)
 		       : lasts(room->pausing_raw_ns);
+}
+
+/* The owner's point that ends first, if there is no place for another. Restores
+ * prolong the points that they use. */
+static bool find_surplus(struct kv *kv, uint64_t owner, struct moment *point)
+{
+	char name[UNDO_POINT_NAME_BYTES];
+	const struct bytes own = {(const uint8_t *)name,
+				  undo_point_name(owner, 0, name)};
+	int64_t end_ns = 0;
+
+	if (moment_count_names(kv, own, UNDO_POINT_USER_MAX) <
+	    UNDO_POINT_USER_MAX)
+		return false;
+	while ((end_ns = moment_after(kv, KEY_EXPIRING, end_ns)) != 0 &&
+	       moment_of_member(kv, KEY_EXPIRING, end_ns, point) == RFS_ERR_OK)
+		if (strncmp(point->name, name, own.bytes) == 0)
+			return true;
+	return false;
+}
+
+bool undo_room_delays_point(struct undo_room *room,
+			    const struct command *command)
+{
+	struct moment point;
+	struct kv kv;
+
+	if (command->op != COMMAND_UNDO_POINT || command->target == 0 ||
+	    command->name.bytes > 0 || command->lease_ns > UNDO_POINT_LIFE_NS ||
+	    state_begin_read(room->space->state, &kv) != RFS_ERR_OK)
+		return false;
+	const bool is_at_limit = find_surplus(&kv, command->target, &point);
+
+	state_end_read(room->space->state, &kv);
+	if (is_at_limit && !room->is_submitting) {
+		room->is_submitting = true;
+		room->oldest = point;
+		remove_oldest(room, "its owner has too many");
+	}
+	return is_at_limit;
 }
 
 void undo_room_tick(struct undo_room *room)

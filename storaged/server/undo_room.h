@@ -1,4 +1,5 @@
-/* Ends undo points, oldest first, when disks are full (STORAGE.md, V11).
+/* Ends undo points early: when disks are full, or when their owner has too many
+ * (STORAGE.md, V10 and V11).
  *
  * Free space is no part of the replicated state. So the node that lacks room
  * removes a point as root would, in a short session of its own. Writers get
@@ -19,6 +20,7 @@ struct undo_room {
 	bool is_submitting;
 	uint64_t session;
 	struct moment oldest;
+	const char *cause;    /* of its removal */
 	uint64_t lack_bytes;  /* of the last refused fallocate */
 	uint64_t roomy_index; /* applied when this disk last had room */
 	/* Each of these states lasts until the given time. */
@@ -37,6 +39,11 @@ bool undo_room_make(struct undo_room *room, const struct command *command);
 /* True: the writer must try again, without an upload. Each failed upload would
  * leave garbage on the disks that have room. */
 bool undo_room_delays_data(struct undo_room *room);
+
+/* True: the command asks for an undo point beyond its owner's limit. Another
+ * one gives way, and the client must try again. */
+bool undo_room_delays_point(struct undo_room *room,
+			    const struct command *command);
 
 /* Once a second. */
 void undo_room_tick(struct undo_room *room);

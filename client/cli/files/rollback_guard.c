@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/files/rollback_quota.h"
 #include "client/lib/session.h"
 #include "common/pastino.h"
 
@@ -16,6 +17,7 @@
 struct entered {
 	uint64_t kept_ino; /* in the undo point; 0: it has no such directory */
 	uint32_t mode;	   /* before walk_make_writable() */
+	struct raftfs_quota quota; /* before the restore has changed its use */
 	_Atomic bool has_skipped;
 };
 
@@ -29,6 +31,59 @@ static enum rfs_err skip(const struct walk_item *item, const char *why)
 static bool is_dir(const struct handle *file)
 {
 	return handle_is_open(file) && S_ISDIR(file->attr.mode);
+}
+
+/* --- quotas --- */
+
+static bool is_overdrawn(const struct raftfs_quota *quota)
+{
+	return (quota->bytes_max > 0 && quota->bytes > quota->bytes_max) ||
+	       (quota->files_max > 0 && quota->files > quota->files_max);
+}
+
+/* The quota that item->to counts for. */
+static enum rfs_err find_quota(const struct walk_item *item,
+			       struct raftfs_quota *quota)
+{
+	const struct entered *outer = item->parent ? item->parent->own : NULL;
+	enum rfs_err err = RFS_ERR_OK;
+
+	*quota = (struct raftfs_quota){.ino = 0};
+	if (outer == NULL || is_dir(&item->to))
+		err = rollback_quota_read(&item->to, quota);
+	if (outer != NULL && quota->ino != item->to.attr.ino)
+		*quota = outer->quota;
+	return err;
+}
+
+static enum rfs_err check_quotas(const struct rollback_guard *guard,
+				 const struct walk_item *item)
+{
+	struct raftfs_quota quota;
+	const enum rfs_err err = find_quota(item, &quota);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	if (quota.ino == item->to.attr.ino)
+		return skip(item, "only root on a node can set its quota");
+	if (is_overdrawn(&quota))
+		return skip(item, "the quota of its directory is overdrawn");
+	return guard->is_overdrawn ? skip(item, "your quota is overdrawn")
+				   : RFS_ERR_OK;
+}
+
+static enum rfs_err read_user_quota(struct rollback_guard *guard,
+				    struct raftfs *fs)
+{
+	struct raftfs_quota *list = NULL;
+	size_t count = 0;
+	const enum rfs_err err = raftfs_quotas(fs, 0, &list, &count);
+
+	for (size_t i = 0; i < count; i++)
+		if (list[i].ino == 0 && list[i].uid == guard->uid)
+			guard->is_overdrawn = is_overdrawn(&list[i]);
+	free(list);
+	return handle_error_of_cluster(err);
 }
 
 /* --- the caller's rights --- */
@@ -115,8 +170,12 @@ enum rfs_err rollback_guard_rights(const struct rollback_guard *guard,
 {
 	const struct raftfs_attr *now = &item->to.attr;
 
-	if (!guard->is_user || !handle_is_open(&item->to))
+	if (!guard->obeys_quotas || !handle_is_open(&item->to))
 		return RFS_ERR_OK;
+	const enum rfs_err err = check_quotas(guard, item);
+
+	if (err != RFS_ERR_OK || !guard->is_user)
+		return err;
 	if (now->uid != guard->uid)
 		return skip(item, "it belongs to another user");
 	if (!is_member(guard, now->gid) && !inherits_group(item))
@@ -200,8 +259,10 @@ enum rfs_err rollback_guard_enter(const struct rollback_guard *guard,
 	if (guard->is_user && now->uid == guard->uid &&
 	    (now->mode & LISTABLE) != LISTABLE)
 		return skip(item, "you cannot read it");
-	const enum rfs_err err = find_kept(guard, item, &kept);
+	enum rfs_err err = find_kept(guard, item, &kept);
 
+	if (err == RFS_ERR_OK && guard->obeys_quotas)
+		err = find_quota(item, &dir->quota);
 	dir->kept_ino = S_ISDIR(kept.mode) ? kept.ino : 0;
 	dir->mode = now->mode;
 	return err != RFS_ERR_OK || is_dir(&item->from)
@@ -250,7 +311,8 @@ static enum rfs_err find_user(struct rollback_guard *guard, struct raftfs *fs)
 						   : geteuid();
 	guard->is_user =
 		is_remote ? guard->uid != 0 : fs->shared->tickets.known != 0;
-	return RFS_ERR_OK;
+	guard->obeys_quotas = guard->is_user || is_remote;
+	return guard->is_user ? read_user_quota(guard, fs) : RFS_ERR_OK;
 }
 
 enum rfs_err rollback_guard_begin(struct rollback_guard *guard,

@@ -16,7 +16,9 @@
 
 /* A guard of zeros allows everything. */
 struct rollback_guard {
-	bool is_user; /* the node does not take the caller for root */
+	bool is_user;	   /* the node does not take the caller for root */
+	bool obeys_quotas; /* the caller cannot change them */
+	bool is_overdrawn; /* the quota of the user */
 	uint32_t uid;
 	struct dial_export export;
 	struct raftfs_attr

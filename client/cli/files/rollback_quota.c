@@ -11,14 +11,13 @@
  * After an interruption, the next restore recognizes it. */
 #define INTERIM_FILES ((uint64_t)INT64_MAX)
 
-/* quota->ino 0: the directory counts for none. */
-static enum rfs_err read_quota(const struct handle *dir,
-			       struct raftfs_quota *quota)
+enum rfs_err rollback_quota_read(const struct handle *file,
+				 struct raftfs_quota *quota)
 {
 	struct raftfs_quota *list = NULL;
 	size_t count = 0;
 	const enum rfs_err err =
-		raftfs_quotas(dir->fs, dir->attr.ino, &list, &count);
+		raftfs_quotas(file->fs, file->attr.ino, &list, &count);
 
 	*quota = count > 0 ? list[0] : (struct raftfs_quota){.ino = 0};
 	free(list);
@@ -39,11 +38,11 @@ enum rfs_err rollback_quota_begin(const struct handle *then,
 	const struct raftfs_quota interim = {.ino = now->attr.ino,
 					     .files_max = INTERIM_FILES};
 	struct raftfs_quota present;
-	enum rfs_err err = read_quota(then, due);
+	enum rfs_err err = rollback_quota_read(then, due);
 
 	if (err != RFS_ERR_OK || due->ino == 0)
 		return err;
-	err = read_quota(now, &present);
+	err = rollback_quota_read(now, &present);
 	const bool has_own = present.ino == interim.ino &&
 			     present.files_max != INTERIM_FILES;
 
@@ -59,11 +58,11 @@ enum rfs_err rollback_quota_undo(const struct handle *then,
 {
 	const struct raftfs_quota none = {.ino = now->attr.ino};
 	struct raftfs_quota quota;
-	enum rfs_err err = read_quota(now, &quota);
+	enum rfs_err err = rollback_quota_read(now, &quota);
 
 	if (err != RFS_ERR_OK || quota.ino != none.ino)
 		return err;
-	err = read_quota(then, &quota);
+	err = rollback_quota_read(then, &quota);
 	if (err != RFS_ERR_OK || quota.ino != 0)
 		return err;
 	err = raftfs_set_quota(now->fs, &none);

@@ -8,6 +8,10 @@
 
 #include "client/tree/handle.h"
 
+/* quota->ino 0: the file counts for none. */
+RFS_MUST_USE enum rfs_err rollback_quota_read(const struct handle *file,
+					      struct raftfs_quota *quota);
+
 /* Call before the files. due->ino is 0 if there is nothing to restore. */
 RFS_MUST_USE enum rfs_err rollback_quota_begin(const struct handle *then,
 					       const struct handle *now,

@@ -12,8 +12,7 @@
 #include "common/output/quote.h"
 #include "common/output/show.h"
 
-#define PROLONG_NS     (5 * NS_PER_SEC)
-#define SOURCE_LIFE_NS (600 * NS_PER_SEC) /* enough for one large file */
+#define PROLONG_NS (5 * NS_PER_SEC)
 
 static void put_word(FILE *out, const char *before, const char *text)
 {
@@ -90,7 +89,7 @@ void rollback_undo_keep(struct cli *cli, struct rollback_undo *undo)
 		return;
 	if (undo->source != NULL)
 		(void)!undo_points_prolong(cli->fs, undo->source,
-					   SOURCE_LIFE_NS);
+					   UNDO_POINT_LIFE_NS);
 	if (undo->point[0] != '\0')
 		(void)!undo_points_prolong(cli->fs, undo->point, undo->life_ns);
 }
@@ -130,7 +129,7 @@ static bool report_if_ended(struct cli *cli, const char *point,
 		return false;
 	fprintf(stderr,
 		"raftfs: the undo point %s has ended meanwhile (by age, for a "
-		"full disk, or by root), so %s\n",
+		"full disk, for newer ones, or by root), so %s\n",
 		point, effect);
 	return true;
 }

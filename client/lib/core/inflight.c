@@ -370,12 +370,23 @@ struct call *inflight_find(const struct inflight *inflight, uint64_t id)
 	return NULL;
 }
 
+/* FULL from a log entry means too many moments, and not a full queue. */
+static bool has_met_limit(const struct call *call)
+{
+	const DistributedFs__FileOp op = call->request.op;
+
+	return (op == DISTRIBUTED_FS__FILE_OP__OP_UNDO_POINT ||
+		op == DISTRIBUTED_FS__FILE_OP__OP_SNAPSHOT) &&
+	       call->reply->raft_index != 0;
+}
+
 static bool is_try_again(const struct call *call, enum rfs_err err)
 {
 	switch (err) {
 	case RFS_ERR_BUSY:
 		return !call->takes_busy;
 	case RFS_ERR_FULL:
+		return !has_met_limit(call);
 	case RFS_ERR_NOT_LEADER:
 	case RFS_ERR_NO_QUORUM:
 	case RFS_ERR_TIMEDOUT:

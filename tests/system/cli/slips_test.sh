@@ -208,6 +208,21 @@ ok "a restore of the whole tree leaves mutes and schedules alone" $?
 ends 0 "unchanged" answer y snapshot restore monday && ends 0 "unchanged" answer n snapshot restore --yes monday &&
 	ends 0 "unchanged" answer n snapshot restore monday / && ends 0 "unchanged" r snapshot restore --yes monday
 ok "yes, --yes or a path lets the restore run" $?
+skips() { ends 1 "$1" user snapshot restore monday "${2:-/home}"; } # cause [path]
+is_counted() { ! r quota list | grep counting; }
+limit() { r quota set "$@" && wait_until 20 is_counted; }
+user mkdir /home/new && echo text | user put - /home/new/file && limit /home/new files=9 && skips "set its quota" &&
+	r quota clear /home/new && echo newer | user put - /home/note && limit /home bytes=1 &&
+	skips "directory is overdrawn" && skips "directory is overdrawn" /home/note && r quota clear /home &&
+	limit user=65534 files=1 && skips "your quota" && r quota clear user=65534 &&
+	prints text,newer r cat /home/new/file /home/note
+ok "a user's restore skips what a quota would keep from coming back" $?
+own_points() { r snapshot list --undo | grep -o '\.undo-65534-.*'; }
+for _ in $(seq "$(own_points | wc -l)" 63); do user snapshot restore monday /home/note &>/dev/null; done
+mapfile -t points < <(own_points)
+ends 0 "to undo this" user snapshot restore "${points[0]}" /home/note &&
+	prints "${points[0]}" grep -xF -e "${points[0]}" -e "${points[1]}" <(own_points)
+ok "a user's 65th undo point ends her oldest, but not the one that she restores" $?
 
 mapfile -t points < <(r snapshot list --undo | awk '{ print $NF }')
 r snapshot remove "${points[@]}" && ends 1 "has ended" r snapshot restore "${points[0]}" &&
