@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# make bench-fs: the mount of a three-node cluster on this machine, beside its peers and
-# floors. Each work is done on one system after the other, ROUNDS times.
+# make bench-fs: the mount of a three-node cluster on this machine, beside its peers.
+# Each work is done on one system after the other, ROUNDS times.
 #
 #	gluster, moosefs	Debian's, with three copies; MooseFS does not sync to disk
 #	cephfs			likewise, by ceph-fuse; it syncs as raftfs does
 #	bindfs			one FUSE layer on the local disk
-#	floor			the least that a durable change costs: commitfloor.c
 #	dd			three dd conv=fsync at the same time
 #	default, nolease	raftfs without options, or with nolease in place of lease
 #	earlier			a second cluster, of the programs in the directory FROM; not remote
@@ -42,7 +41,7 @@ declare -A table=( # further options | works | peers
 	[warm]="|$LOOKS|$OTHERS"
 	[remote]="|$LOOKS|moosefs bindfs"
 	[commit]="commit=5|$CHANGES $TREES|moosefs cephfs bindfs"
-	[durable]="|$CHANGES|floor $OTHERS"
+	[durable]="|$CHANGES|$OTHERS"
 	[write]="|write|dd $OTHERS"
 	[shared]="|shared|nolease"
 	[programs]="nolease|$PROGRAMS|moosefs cephfs"
@@ -164,7 +163,7 @@ unmount_raftfs() {
 # shellcheck disable=SC2086 # works is a list
 prepare() { # system
 	case $1 in
-	floor | dd) ;;
+	dd) ;;
 	raftfs | default | nolease | earlier)
 		row=plain mount_raftfs mnt "$1" commit=5 # to save time
 		"$load" "$D/mnt/$1/bench" prepare $works

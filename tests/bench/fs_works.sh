@@ -93,7 +93,6 @@ three_dd() {
 once() { # work system
 	local directory=$D/mnt/$2/bench
 	case $2:$1 in
-	floor:*) "$B/tests/bench/commitfloor" "$D" "$EACH" ;;
 	dd:*) three_dd ;;
 	*:untar | *:rm_r | *:git_* | *:sqlite | *:shared) "work_$1" "$directory" ;;
 	*:bulk | *:mke2fs | *:link | *:qcow2 | *:random | *:sync8 | *:pg_*)

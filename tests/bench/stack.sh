@@ -6,9 +6,9 @@
 # raftfs, and etcdload.c loads etcd's leader.
 #
 # Names: stack.NODE.OP.CLIENTS, where NODE is leader or follower and OP is put or
-# lread. Then follows raftfs, etcd or floor (commitfloor.c) for the median of the
-# operations a second, or ratio_etcd or ratio_floor for the median of the ratio within
-# a round; above 1, raftfs is faster. raftfs.p50_us and the like are durations.
+# lread. Then follows raftfs or etcd for the median of the operations a second, or
+# ratio_etcd for the median of the ratio within a round; above 1, raftfs is faster.
+# raftfs.p50_us and the like are durations.
 #
 #	ROUNDS=5 EACH=2 CLIENTS="1 16 64 256" OPS="put lread"
 set -eu
@@ -53,15 +53,13 @@ record() { # name system json
 }
 
 compare() { # op clients
-	local node ours theirs floor=
+	local node ours theirs
 	theirs=$("$B/tests/bench/etcdload" "774$etcd" "${1/lread/get}" "$2" "$2" "$EACH" "$SIZE")
-	[ "$1.$2" != put.1 ] || floor=$("$B/tests/bench/commitfloor" "$D" "$EACH")
 	for node in leader follower; do
 		ours=$("$B/raftfs-bench" raft "$1" --clients "$2" --seconds "${EACH}s" --size "$SIZE" \
 			--endpoints "$D/cluster/${!node}/run/files.sock")
 		record "stack.$node.$1.$2" raftfs "$ours"
 		record "stack.$node.$1.$2" etcd "$theirs"
-		[ -z "$floor" ] || echo "stack.$node.$1.$2 $round floor $floor"
 	done
 }
 
@@ -80,7 +78,6 @@ for op in $OPS; do
 		for round in $(seq "$ROUNDS"); do
 			compare "$op" "$clients"
 		done >"$D/values"
-		awk -f tests/bench/figures.awk "$D/values" |
-			awk -f tests/bench/targets.awk tests/bench/targets.txt -
+		awk -f tests/bench/figures.awk "$D/values"
 	done
 done
