@@ -91,6 +91,7 @@ ASKING: Table = {
 }
 
 GATE: Table = {
+    'overtaken-lookup-is-recorded': (NAMES, 'name->dir->tick > lookup->tick;', 'false;'),
     'lease-name-changing': (NAMES, '!lessee_is_unchanged(lent->lessee, hash, lookup->tick)', 'false'),
     'lease-name-beside': (NAMES, '(!is_first && !is_guarded(lent, dir, lookup->now))', 'false'),
     'lease-name-version': (NAMES, 'version != dir->version ||', ''),

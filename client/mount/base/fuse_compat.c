@@ -11,6 +11,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -138,31 +139,39 @@ static ssize_t notify(int fd, struct iovec *parts, int count,
 	return bytes;
 }
 
-static bool init_offers_maps_direct(uint64_t unique)
-{
-	struct {
-		struct fuse_in_header head;
-		struct fuse_init_in in;
-	} init;
+/* The kernel's INIT. Older kernels send less, and the rest is 0. */
+struct init_request {
+	struct fuse_in_header head;
+	struct fuse_init_in in;
+};
 
-	if (mountstate->head.init_bytes < sizeof(init))
-		return false;
-	memcpy(&init, mountstate->head.init, sizeof(init));
-	return init.head.unique == unique && (init.in.flags & FUSE_INIT_EXT) &&
-	       (init.in.flags2 & INIT_MAPS_DIRECT);
+static struct init_request saved_init(void)
+{
+	struct init_request init = {.head.unique = 0};
+
+	memcpy(&init, mountstate->head.init,
+	       MIN(mountstate->head.init_bytes, sizeof(init)));
+	return init;
 }
 
-/* libfuse 3.14 cannot ask for this. A later process answers the saved INIT
- * again, but the kernel takes only the first reply. */
+/* libfuse 3.14 cannot ask for these features; it ignores its own
+ * FUSE_CAP_PARALLEL_DIROPS. A later process answers the saved INIT again, but
+ * the kernel takes only the first reply. */
 static ssize_t reply_to_init(int fd, struct iovec *parts, int count)
 {
+	const struct fuse_init_in offer = saved_init().in;
+	const bool maps_direct = (offer.flags & FUSE_INIT_EXT) &&
+				 (offer.flags2 & INIT_MAPS_DIRECT);
 	struct fuse_init_out *out = parts[1].iov_base;
 
-	out->flags |= FUSE_INIT_EXT;
-	out->flags2 |= INIT_MAPS_DIRECT;
+	out->flags |= offer.flags & FUSE_PARALLEL_DIROPS; /* M9 */
+	if (maps_direct) {
+		out->flags |= FUSE_INIT_EXT;
+		out->flags2 |= INIT_MAPS_DIRECT;
+	}
 	const ssize_t bytes = requests_reply(fd, parts, count);
 
-	if (bytes > 0)
+	if (bytes > 0 && maps_direct)
 		mountstate->head.maps_direct = true;
 	return bytes;
 }
@@ -179,7 +188,7 @@ static ssize_t write_answer(int fd, struct iovec *parts, int count,
 	if (mountstate->head.ownership.is_stopped)
 		return reply_eio(fd, head->unique);
 	if (count == 2 && parts[1].iov_len == sizeof(struct fuse_init_out) &&
-	    init_offers_maps_direct(head->unique))
+	    head->unique == saved_init().head.unique)
 		return reply_to_init(fd, parts, count);
 	return requests_reply(fd, parts, count);
 }

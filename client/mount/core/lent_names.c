@@ -14,6 +14,9 @@
  * expired. */
 #define GRACE_NS LEASES_TIMEOUT_NS
 
+/* No name of the cluster has this inode. */
+#define NO_INO UINT64_MAX
+
 /* --- records --- */
 
 struct name_key {
@@ -236,7 +239,12 @@ bool lent_names_note(struct lent_names *lent, const struct lent_lookup *lookup,
 	if (name != NULL && name->ino == lookup->ino &&
 	    name->until_raw_ns >= until_raw_ns)
 		return true;
-	struct lent_dir *dir = record(lent, place, lookup->ino, until_raw_ns);
+	/* A later look has overtaken this one (M9). The kernel may end up with
+	 * either answer, so a round must drop the name in any case. */
+	const bool is_overtaken = name != NULL && name->ino != lookup->ino &&
+				  name->dir->tick > lookup->tick;
+	struct lent_dir *dir = record(
+		lent, place, is_overtaken ? NO_INO : lookup->ino, until_raw_ns);
 
 	if (dir != NULL)
 		cast_doubt(lent, dir);

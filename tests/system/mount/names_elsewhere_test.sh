@@ -37,6 +37,14 @@ check "O_CREAT never fails while another mount removes the name" created
 check "it does not open a file of another user that way" not_permitted
 check "a descriptor keeps its rights when its program changes user, and gains none" dropped far
 
+mkdir "$W/kept" "$W/fusectl" "$W/there/wide" && touch "$W"/there/wide/{0..3} && sync "$W/there/wide"
+mounts+=("$W/kept")
+"$B/raftfs-mount" -f -o attr_timeout=600 "$socket" "$W/kept" &
+wait_until 60 mountpoint -q "$W/kept" && mount -t fusectl none "$W/fusectl" &&
+	python3 tests/system/mount/parallel_lookups.py $! "$W/kept/wide" "$W/fusectl"
+ok "lookups and listings of one directory do not wait for each other" $?
+umount "$W/fusectl" "$W/kept"
+
 home=$W/old/alice
 alice() { setpriv --reuid 4001 --regid 4001 --clear-groups "$@"; }
 fails_with() { ! "${@:2}" >"$W/out" 2>&1 && grep -q "$1" "$W/out"; } # text command...

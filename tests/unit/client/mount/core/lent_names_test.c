@@ -107,6 +107,24 @@ static void a_name_is_lent_only_while_its_directory_is_leased(void **state)
 	assert_false(lends(b));
 }
 
+static void an_overtaken_lookup_matches_neither_inode(void **state)
+{
+	struct lent_lookup old = lookup_of(a);
+
+	(void)state;
+	old.ino++;
+	lose_lease();
+	regain_lease();
+	assert_true(lends(a));
+	old.now = now();
+	assert_true(lent_names_note(&lent, &old, now().raw_ns + NS_PER_SEC));
+	const struct lent_dir *dir = changed_gate();
+
+	assert_non_null(dir);
+	assert_int_not_equal(dir->names->ino, old.ino);
+	assert_int_not_equal(dir->names->ino, lookup_of(a).ino);
+}
+
 static void a_name_that_changes_here_is_not_lent(void **state)
 {
 	(void)state;
@@ -446,6 +464,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
 	const struct CMUnitTest tests[] = {
 		TEST(a_name_is_lent_only_while_its_directory_is_leased),
+		TEST(an_overtaken_lookup_matches_neither_inode),
 		TEST(a_name_that_changes_here_is_not_lent),
 		TEST(no_name_is_lent_beside_doubtful_ones),
 		TEST(the_gate_is_open_while_the_lease_lasts),
