@@ -935,6 +935,8 @@ void conn_defer_loans(struct conn *conn)
 	conn->defers_loans = conn->ssl != NULL;
 	(void)setsockopt(conn->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes,
 			 sizeof(bytes));
+	/* Replies come in bursts, which BBR stalls as it does relayed data. */
+	conn_set_relaying(conn, true);
 }
 
 void conn_set_relaying(struct conn *conn, bool relays)

@@ -35,6 +35,8 @@ each_attempt 3 walk was_cheap
 ok "480 files in 41 directories cost less than a miss for a file, and an entry for two directories" $?
 list "$near" | cmp - "$W/listed"
 ok "the listing is right" $?
+in_node 1 ss -Hti state established 'sport = :7102' >"$W/sockets" && [ -s "$W/sockets" ] && ! grep -w bbr "$W/sockets"
+ok "the node does not use BBR for a near client" $?
 
 mount_anew && ls "$far/tree" "$far/tree/1" >/dev/null &&
 	rm "$near/tree/8/4/1" && echo more >"$near/tree/7/3/2" && mkdir "$near/tree/6/new" && sync "$near/tree" &&
