@@ -56,6 +56,7 @@ static void convert_append(const struct raft_message *m,
 	to->commit_index = m->append.commit_index;
 	to->round = m->append.round;
 	to->rank = m->append.rank;
+	to->renewal_ns = m->append.renewal_ns;
 	to->rest_ns = m->append.rest_ns;
 	to->needed_index = m->append.needed_index;
 	to->interval_ns = m->append.interval_ns;
@@ -107,6 +108,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 	case RAFT_MSG_VOTE:
 		to->pre = m->vote.pre;
 		to->transfer = m->vote.transfer;
+		to->promises = m->vote.promises;
 		to->last_index = m->vote.last_index;
 		to->last_term = m->vote.last_term;
 		break;
@@ -115,6 +117,7 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		to->granted = m->vote_reply.granted;
 		to->supported_term = m->vote_reply.supported_term;
 		to->cold = m->vote_reply.cold;
+		to->promise_age_ns = m->vote_reply.promise_age_ns;
 		break;
 	case RAFT_MSG_APPEND:
 		convert_append(m, out);
@@ -134,6 +137,8 @@ void convert_message(const struct raft_message *m, struct convert_out *out)
 		to->full = m->append_reply.full;
 		to->filling = m->append_reply.filling;
 		to->reads = m->append_reply.reads;
+		to->promises = m->append_reply.promises;
+		to->renewal_ns = m->append_reply.renewal_ns;
 		to->session = m->append_reply.session;
 		to->received_index = m->append_reply.received_index;
 		break;
@@ -180,6 +185,7 @@ static enum rfs_err parse_append(const DistributedFs__RaftMessage *in,
 	m->append.commit_index = in->commit_index;
 	m->append.round = in->round;
 	m->append.rank = in->rank;
+	m->append.renewal_ns = in->renewal_ns;
 	m->append.rest_ns = in->rest_ns;
 	m->append.needed_index = in->needed_index;
 	m->append.interval_ns = in->interval_ns;
@@ -223,6 +229,7 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 	case RAFT_MSG_VOTE:
 		m->vote.pre = in->pre;
 		m->vote.transfer = in->transfer;
+		m->vote.promises = in->promises;
 		m->vote.last_index = in->last_index;
 		m->vote.last_term = in->last_term;
 		return RFS_ERR_OK;
@@ -231,6 +238,7 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		m->vote_reply.granted = in->granted;
 		m->vote_reply.supported_term = in->supported_term;
 		m->vote_reply.cold = in->cold;
+		m->vote_reply.promise_age_ns = in->promise_age_ns;
 		return RFS_ERR_OK;
 	case RAFT_MSG_APPEND:
 		return parse_append(in, entries, m);
@@ -249,6 +257,8 @@ enum rfs_err convert_parse(const DistributedFs__RaftMessage *in, uint32_t from,
 		m->append_reply.full = in->full;
 		m->append_reply.filling = in->filling;
 		m->append_reply.reads = in->reads;
+		m->append_reply.promises = in->promises;
+		m->append_reply.renewal_ns = in->renewal_ns;
 		m->append_reply.session = in->session;
 		m->append_reply.received_index = in->received_index;
 		return RFS_ERR_OK;

@@ -20,8 +20,11 @@ struct raft_message *append_answer(struct raft *raft, bool accepted)
 	reply->append_reply.filling = raft->filling;
 	reply->append_reply.full = raft_is_full(raft);
 	/* A joining node without a membership does not confirm the leader. */
-	if (raft->membership.count > 0)
+	if (raft->membership.count > 0) {
 		reply->append_reply.round = raft->leader_round;
+		reply->append_reply.renewal_ns = raft->renewal.echo_ns;
+	}
+	reply->append_reply.promises = true;
 	reply->append_reply.condition = fitness_condition(raft);
 	reply->append_reply.idle = raft->idle.told = idle_is(raft);
 	heartbeat_tell(raft, reply);

@@ -222,6 +222,7 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 	present_hear_leader(raft, m);
 
 	bool new_round = m->append.round > raft->leader_round;
+	bool promised = renewal_hear_leader(raft, m);
 
 	if (new_round)
 		raft->leader_round = m->append.round;
@@ -243,7 +244,7 @@ void append_receive(struct raft *raft, const struct raft_message *m)
 		raft->verified_index = last;
 	raft_set_commit(raft, min_u64(m->append.commit_index, last));
 	if (new_round || append_match(raft) > raft->answered_match ||
-	    nothing_new || readers_owes_receipt(raft))
+	    promised || nothing_new || readers_owes_receipt(raft))
 		append_accept(raft);
 }
 
@@ -370,4 +371,5 @@ void append_reply_receive(struct raft *raft, const struct raft_message *m)
 		append_reply_refused(raft, p, m);
 	}
 	lagging_hear(raft, p, p->match_index > match_before);
+	renewal_hear_follower(raft, p, m);
 }

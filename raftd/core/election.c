@@ -80,6 +80,7 @@ static void become_leader(struct raft *raft)
 	raft->c1_settled = false;
 	raft->relinquished_index = 0;
 	raft->absent_own_index = 0;
+	renewal_start_leading(raft);
 	raft->c1_deadline_raw_ns = RAFT_NEVER;
 	for (uint32_t i = 0; i < raft->peer_count; i++)
 		raft->peers[i].heard_raw_ns = raft->now.raw_ns;
@@ -100,6 +101,7 @@ void election_request_vote(struct raft *raft, uint32_t to)
 
 	m->term = pre ? raft->term + 1 : raft->term;
 	m->vote.pre = pre;
+	m->vote.promises = true;
 	m->vote.transfer = !pre && raft->transferred;
 	m->vote.last_index = log_last_index(&raft->log);
 	m->vote.last_term = log_last_term(&raft->log);

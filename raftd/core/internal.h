@@ -23,8 +23,8 @@
  *   answers	idle_wake append_answer idle replicate_round heartbeat fitness
  *   log	founding raft_append configure_log going_back lagging
  *   role	role reads_queue readers reads_lease
- *   state	raft_effects setting absent slots rtt present repair peer, and
- *		the files that do not include this header
+ *   state	raft_effects setting absent slots rtt present repair peer
+ *		renewal, and the files that do not include this header
  */
 #ifndef RAFTFS_RAFTD_CORE_INTERNAL_H
 #define RAFTFS_RAFTD_CORE_INTERNAL_H
@@ -40,6 +40,7 @@
 #include "raftd/core/members.h"
 #include "raftd/core/present.h"
 #include "raftd/core/raft.h"
+#include "raftd/core/renewal.h"
 #include "raftd/core/repair.h"
 #include "raftd/core/rescue.h"
 #include "raftd/core/timestamp.h"
@@ -102,6 +103,8 @@ struct progress {
 	bool round_due;	      /* owes it a message: a heartbeat, a round */
 	uint64_t sent_commit; /* what it was last told */
 	uint64_t acked_round;
+	int64_t renewal_raw_ns; /* the latest end that it repeated (renewal.h) */
+	bool cannot_promise;	/* it runs a release before 0.18.0 */
 	uint32_t rank; /* its place in line, as of the last heartbeat */
 	bool absent;   /* as our newest record says (absent.c) */
 	bool idle;     /* as its last message says (idle.h) */
@@ -239,6 +242,7 @@ struct raft {
 	int64_t transfer_deadline_raw_ns;
 
 	struct lease_clock clock;
+	struct renewal renewal;
 	struct present present;
 
 	struct read *reads; /* RAFT_READS_MAX, oldest first */
@@ -348,9 +352,9 @@ bool setting_makes_sense(const struct raft_entry *entry);
 /* What rules the entry at an index, from the snapshot's on. */
 struct raft_lease setting_at(const struct raft *raft, uint64_t index);
 /* The first raw instant, not before now, at which every entry of the log up to
- * that one is surely older than its own D. */
+ * that one is surely older than its own D, and so is every known promise. */
 int64_t setting_over_from(const struct raft *raft, uint64_t last);
-/* The longest D that an entry of our log may still be younger than. */
+/* The longest D that an entry or a promise may still be younger than. */
 int64_t setting_outlasting_ns(const struct raft *raft);
 void setting_want(struct raft *raft, int64_t lease_ns);
 

@@ -150,6 +150,7 @@ struct raft *raft_new(const struct raft_config *config,
 	prng_seed(&raft->reader_prng, ~config->seed);
 	readers_begin_session(raft);
 	repair_start(raft, &restart->floor);
+	renewal_assume_promise(raft);
 	raft->idle.needed_raw_ns = now->raw_ns;
 	founding_start(raft);
 	election_timer_start(raft);
@@ -401,6 +402,7 @@ static void raft_take_now(struct raft *raft, const struct raft_now *now)
 	if (disrupted) {
 		raft_story(raft, "own clock disrupted");
 		raft->log.received_floor_raw_ns = now->raw_ns;
+		renewal_assume_promise(raft);
 		if (raft->role == RAFT_LEADER) {
 			transfer_at_once(raft);
 			become_follower(raft, raft->term, RAFT_NOBODY);
@@ -640,6 +642,8 @@ void raft_view(const struct raft *raft, struct raft_view *view)
 		.durable_index = raft->durable_index,
 		.lease_disruptions = raft->now.disruptions,
 		.lease_slept_ns = raft->now.slept_ns,
+		.renewal_asked_raw_ns = raft->renewal.asked_raw_ns,
+		.renewal_until_raw_ns = raft->renewal.until_raw_ns,
 		.lease = setting_at(raft, raft->commit_index),
 		.lease_wanted_ns = raft->lease_wanted_ns,
 		.epoch = log_last_stamp(&raft->log).epoch,

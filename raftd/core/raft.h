@@ -325,6 +325,7 @@ struct raft_message {
 		struct {
 			bool pre; /* pre-vote: term is the one it would use */
 			bool transfer; /* may override "I hear a leader" */
+			bool promises; /* it would wait for them (G8) */
 			uint64_t last_index;
 			uint64_t last_term;
 		} vote;
@@ -335,6 +336,7 @@ struct raft_message {
 						  * as it was before */
 			bool cold; /* granted, and has met no leader, nor led,
 				    * since raft_new() */
+			int64_t promise_age_ns; /* renewal.h; 0: not told */
 		} vote_reply;
 		struct {
 			uint64_t previous_index;
@@ -349,6 +351,7 @@ struct raft_message {
 			int64_t rest_ns; /* the next one may be so much late */
 			int64_t interval_ns; /* of heartbeats; 0: not told */
 			uint64_t needed_index; /* as in raft_view; 0: not told */
+			int64_t renewal_ns; /* renewal.h; 0: none is asked for */
 		} append;
 		struct {
 			bool accepted;
@@ -367,6 +370,8 @@ struct raft_message {
 			int64_t patience_ns; /* heartbeat.h; 0: not told */
 			int64_t bound_ns;    /* of its clock; 0: none */
 			bool reads; /* the sender knows reader leases */
+			bool promises; /* the sender knows renewal.h */
+			int64_t renewal_ns; /* the last that it heard; 0: none */
 			uint64_t session; /* of its reader lease (readers.c) */
 			uint64_t received_index; /* its log agrees up to here,
 						  * durable or not; UINT64_MAX:
@@ -700,6 +705,10 @@ void raft_step(struct raft *raft, const struct raft_event *event,
 
 int64_t raft_deadline_ns(const struct raft *raft);
 
+/* Until this raw instant, a lease may rest on a promise of this node. A release
+ * before 0.18.0 must not run in its place earlier (G11). */
+int64_t raft_promised_until_ns(const struct raft *raft);
+
 void raft_memo(const struct raft *raft, struct raft_memo *memo);
 
 /* One entry of the in-memory log; NULL when compacted away or not there yet.
@@ -816,6 +825,7 @@ struct raft_view {
 	const char *lease_why; /* it is not valid because; "" when it is */
 	bool lease_valid;
 	int64_t lease_until_raw_ns;
+	int64_t renewal_asked_raw_ns, renewal_until_raw_ns; /* renewal.h */
 	uint32_t lease_disruptions; /* clock page counter it was computed under */
 	int64_t lease_slept_ns;	    /* raft_now's, likewise */
 	struct raft_lease lease; /* the setting in force at commit_index */

@@ -6,11 +6,11 @@
  *	 who knows which (storaged) sees the lease and how far limbo reaches;
  *	 a read asked here, whose keys we cannot know, waits
  *   G5  otherwise a quorum must answer a round begun after the read arrived,
- *	 and an entry of our own term must be committed (thesis 6.4)
+ *	 and an entry of our own term must be committed (thesis 6.4), or wait
+ *	 only for G2 while no command is in limbo
  *   I10 once the lease is given up only entries after that give a new one
- *   G6  a read that finds the lease past its half, and nothing in flight,
- *	 renews it by an entry, unless it is patient; an idle cluster appends
- *	 nothing
+ *   G6  a read that finds the lease past its half renews it, unless it is
+ *	 patient: by promises (renewal.h), or else by an entry
  *
  * Reads wait in the order they came. Their rounds never fall along the queue,
  * and the parked ones (no own-term entry yet) become due together.
@@ -29,6 +29,15 @@ static void reads_assign(struct raft *raft, struct read *read)
 	read->round = raft->round + 1;
 }
 
+/* G5: no command after the commit index can have been committed. G2 has a
+ * deadline only while a quorum holds an entry of this term. */
+static bool reads_know_commit(const struct raft *raft)
+{
+	return reads_own_term_committed(raft) ||
+	       (raft->c1_deadline_raw_ns != RAFT_NEVER &&
+		reads_limbo(raft) == 0 && raft->commit_index > 0);
+}
+
 /* G6 */
 static void reads_extend(struct raft *raft)
 {
@@ -37,15 +46,19 @@ static void reads_extend(struct raft *raft)
 
 	if (duration_ns == 0 || !raft->now.usable ||
 	    raft->transfer_to != RAFT_NOBODY ||
-	    !reads_own_term_committed(raft) ||
-	    commit != log_last_index(&raft->log) ||
-	    !log_has_room(&raft->log, 0))
+	    !reads_own_term_committed(raft))
 		return;
 	if (commit > raft->relinquished_index &&
 	    raft->now.raw_ns - log_received_raw_ns(&raft->log, commit) <=
 		    oscillator_least_ns(duration_ns) / 2)
 		return;
-	if (raft_append_own(raft, RAFT_ENTRY_EXTEND, NULL, 0) == RFS_ERR_OK)
+	if (renewal_is_possible(raft)) {
+		renewal_ask(raft);
+		return;
+	}
+	if (commit == log_last_index(&raft->log) &&
+	    log_has_room(&raft->log, 0) &&
+	    raft_append_own(raft, RAFT_ENTRY_EXTEND, NULL, 0) == RFS_ERR_OK)
 		raft_story(raft, "renews the lease  entry %llu",
 			   (unsigned long long)log_last_index(&raft->log));
 }
@@ -75,7 +88,7 @@ static void reads_ask_leader(struct raft *raft, uint32_t from, uint64_t id,
 		reads_answer(raft, from, id, RFS_ERR_FULL, 0, false);
 		return;
 	}
-	if (reads_own_term_committed(raft)) {
+	if (reads_know_commit(raft)) {
 		raft_story(raft, "%s -> ask quorum", reads_why_no_lease(raft));
 		reads_assign(raft, read);
 		if (!is_patient)
@@ -162,10 +175,11 @@ static void reads_advance_leader(struct raft *raft)
 	uint64_t confirmed = replicate_round_confirmed(raft);
 	uint32_t count = 0;
 
-	if (!reads_own_term_committed(raft))
+	if (!reads_know_commit(raft))
 		return;
-	for (uint32_t i = 0; i < raft->read_count && !raft->reads[i].index; i++)
-		reads_assign(raft, &raft->reads[i]);
+	for (uint32_t i = 0; i < raft->read_count; i++)
+		if (raft->reads[i].index == 0)
+			reads_assign(raft, &raft->reads[i]);
 	while (count < raft->read_count && raft->reads[count].round <= confirmed)
 		count++;
 	for (uint32_t i = 0; i < raft->members.count; i++)

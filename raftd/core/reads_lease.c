@@ -44,6 +44,8 @@ bool reads_lease_until(const struct raft *raft, int64_t *until_raw_ns)
 	else if (!lease_inherited_until(&raft->clock, &entry, duration_ns,
 					raft->now.raw_ns, &until))
 		return false;
+	if (until < raft->renewal.until_raw_ns)
+		until = raft->renewal.until_raw_ns;
 	until -= RAFT_SLEEP_UNSEEN_NS;
 	if (until < raft->now.raw_ns)
 		return false;

@@ -130,7 +130,8 @@ static void commit_need_not_wait(struct raft *raft, uint64_t last)
 	raft->c1_settled = true;
 }
 
-/* G2: nothing commits before every inherited entry is older than its own D. */
+/* G2, G8: nothing commits before every inherited entry and every promise of our
+ * voters is older than its own D. */
 static bool commit_lease_settled(struct raft *raft)
 {
 	uint64_t last = raft->term_first_index - 1;
@@ -247,6 +248,7 @@ static void send_entries(struct raft *raft, uint32_t to, struct progress *p,
 	m->append.rank = p->rank;
 	m->append.rest_ns = idle_rest_ns(raft);
 	present_answer_follower(raft, m);
+	renewal_tell_follower(raft, m);
 	m->append.interval_ns = raft->heartbeat.interval_ns;
 	m->lazy = count == 0 && commit_may_wait(raft, p);
 	m->append.entries = count > 0 ? entries : NULL;

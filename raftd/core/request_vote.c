@@ -32,6 +32,8 @@ static bool vote_would_grant(const struct raft *raft,
 	if (m->term == raft->term && raft->voted_for != RAFT_NOBODY &&
 	    raft->voted_for != m->from)
 		return false;
+	if (!renewal_allows_vote(raft, m))
+		return false;
 	return vote_is_up_to_date(raft, m) &&
 	       repair_allows_vote(raft, m->vote.last_index, m->vote.last_term);
 }
@@ -49,6 +51,8 @@ static const char *vote_refusal(const struct raft *raft,
 		return "behind what was promised";
 	if (m->vote.pre && configure_is_removed(raft, m->from))
 		return "no member any more";
+	if (!renewal_allows_vote(raft, m))
+		return "it would not wait for the lease";
 	if (!vote_would_grant(raft, m))
 		return "voted already";
 	return "hears a leader";
@@ -84,6 +88,7 @@ static void vote_answer(struct raft *raft, const struct raft_message *m,
 	if (granted && !m->vote.pre)
 		reply->vote_reply.supported_term = raft->support_before;
 	reply->vote_reply.cold = granted && !raft->met_leader;
+	renewal_tell_candidate(raft, reply);
 	if (granted)
 		present_answer_candidate(raft, m, reply);
 	if (granted && !m->vote.pre)
@@ -139,6 +144,8 @@ void vote_reply_receive(struct raft *raft, const struct raft_message *m)
 		raft->votes_support = m->vote_reply.supported_term;
 	if (!m->vote_reply.cold)
 		raft->votes_cold = false;
+	if (!pre)
+		renewal_hear_voter(raft, m);
 	if (!(raft->votes & 1u << at))
 		present_hear_voter(raft, m);
 	raft->votes |= 1u << at;

@@ -124,6 +124,7 @@ void become_follower(struct raft *raft, uint64_t term, uint32_t leader)
 	 * them (E7). */
 	raft->verified_index = 0;
 	raft->leader_round = 0;
+	raft->renewal.echo_ns = 0;
 	raft->answered_match = 0;
 	readers_begin_session(raft);
 	reads_fail(raft);

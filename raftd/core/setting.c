@@ -165,8 +165,11 @@ static int64_t past_over_from(const struct raft *raft,
 static int64_t present_over_from(const struct raft *raft,
 				 const struct raft_lease *lease, uint64_t last)
 {
-	return over_from(raft, last, log_stamp_at(&raft->log, last),
-			 lease->duration_ns);
+	int64_t entry_ns = over_from(raft, last, log_stamp_at(&raft->log, last),
+				     lease->duration_ns);
+	int64_t promise_ns = renewal_over_from(raft, lease->duration_ns);
+
+	return entry_ns > promise_ns ? entry_ns : promise_ns;
 }
 
 int64_t setting_over_from(const struct raft *raft, uint64_t last)

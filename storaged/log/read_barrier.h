@@ -44,7 +44,7 @@ void read_barrier_pass(struct read_barrier *barrier,
 		       read_barrier_done *done, void *ctx);
 
 /* For a request that no program waits for, or that leads to an entry. It does
- * not renew the lease, which would cost each disk a sync (G6). */
+ * not renew the lease, which may cost each disk a sync (G6). */
 void read_barrier_pass_patiently(struct read_barrier *barrier,
 				 const struct conflicts_query *query,
 				 read_barrier_done *done, void *ctx);

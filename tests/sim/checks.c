@@ -427,12 +427,27 @@ static uint64_t page_read_index(const struct consensus_page *page)
 						      : page->commit_index;
 }
 
+/* G2, G8, L5: also while nobody writes, so that no read could be stale. */
+static void check_outlived(struct world *world, const struct node *node)
+{
+	const struct fact *last =
+		facts_committed(world, world->facts->committed_last);
+
+	if (!world->clock_rule_broken && last && node->page.term < last->term &&
+	    page_lets_read(world, node))
+		world_violate(world, node->id, "lease-exclusive",
+			      "lease of term %" PRIu64
+			      " lasts beyond a commit of term %" PRIu64,
+			      node->page.term, last->term);
+}
+
 static void check_exclusive(struct world *world, const struct node *node)
 {
 	/* Unapplied entries are left to the conflict set (G4, L4), and so to
 	 * the histories. */
 	uint64_t seen = page_read_index(&node->page);
 
+	check_outlived(world, node);
 	/* An entry that changes no state makes no read stale. */
 	if (world->clock_rule_broken || !page_lets_read(world, node) ||
 	    seen >= world->checks->command_last)

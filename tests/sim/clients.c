@@ -146,6 +146,13 @@ static void begin(struct world *world, uint32_t slot, bool read)
 	attempt(world, slot);
 }
 
+/* At times all clients only read, so that faults meet leases without entries. */
+static bool is_reading_time(const struct world *world)
+{
+	return world->faults_on && world->now_ns / NS_PER_SEC % 15 >= 9 &&
+	       world->now_ns / NS_PER_SEC % 15 < 12;
+}
+
 void clients_next(struct world *world, struct event *event)
 {
 	struct client *client = &world->clients->slots[event->node];
@@ -153,7 +160,8 @@ void clients_next(struct world *world, struct event *event)
 	if (client->busy)
 		attempt(world, event->node);
 	else if (!world->clients->stopped && !client->probe)
-		begin(world, event->node, world_chance(world, 0.6));
+		begin(world, event->node,
+		      world_chance(world, 0.6) || is_reading_time(world));
 }
 
 static void finish(struct world *world, struct client *client, uint64_t state)

@@ -165,6 +165,9 @@ void coverage_step(struct world *world, struct node *node,
 				 RAFT_ENTRY_RELINQUISH)
 				world_cover(world, COVER_RELINQUISHED);
 	}
+	if (node->host.view.renewal_until_raw_ns >
+	    node->host.renewal_until_raw_ns)
+		world_cover(world, COVER_RENEWALS);
 	cover_readers(world, &node->host.view.counters, &before->counters);
 	cover_roles(world, node, before);
 	cover_round_trips(world, node);

@@ -68,7 +68,7 @@ MUTANTS = {
                  'read->round = raft->round + 1;',
                  'read->round = raft->round;'),
     'g5-own-term': ('raftd/core/reads.c',
-                    'if (!reads_own_term_committed(raft)) return; for',
+                    'if (!reads_know_commit(raft)) return; for',
                     'for'),
     'i6': ('raftd/core/lease.c',
            'units_add_sat(entry->received_raw_ns, needed_ns)',
@@ -129,8 +129,8 @@ MUTANTS = {
     'g6': ('raftd/core/reads.c',
            'if (duration_ns == 0 || !raft->now.usable || '
            'raft->transfer_to != RAFT_NOBODY || '
-           '!reads_own_term_committed(raft) || commit !=',
-           'if (commit == commit || commit !='),
+           '!reads_own_term_committed(raft))',
+           'if (true)'),
     # The lease setting, and what a snapshot says of leases.
     'i8-own-d': ('raftd/core/reads_lease.c',
                  'setting_at(raft, commit).duration_ns',

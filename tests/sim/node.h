@@ -88,6 +88,7 @@ struct raft_host {
 	uint32_t read_next;
 	uint64_t c1_waits_seen, given_up_seen, c1_waited_term;
 	uint64_t won_term; /* the last it led */
+	int64_t renewal_asked_raw_ns, renewal_until_raw_ns; /* before this step */
 	uint64_t met_term; /* first in which it knew a leader; 0: none yet */
 	uint64_t backlog_first; /* its disk has the entries from here on */
 	struct raft_entry recalled[NODE_RECALLED_MAX];
@@ -178,6 +179,8 @@ struct node {
 	bool lost;		    /* the machine, for good */
 	int64_t suspended_until_ns; /* machine stopped; nothing can start */
 	int64_t lease_file_ns;	    /* raft.lease, as its file says now */
+	bool is_earlier;	    /* its raftd acts as in earlier.h */
+	int64_t promised_until_ns;  /* by its last raftd, in true time */
 	bool clockless;		    /* its timesyncd never starts */
 	struct disk disk;
 	struct raft_founding founding; /* on that disk */

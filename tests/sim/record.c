@@ -184,6 +184,20 @@ static void record_commit(struct world *world, const struct node *node)
 		record(world, node->id, "commit %" PRIu64, commit);
 }
 
+static void record_renewal(struct world *world, const struct node *node)
+{
+	const struct raft_host *host = &node->host;
+	const struct raft_view *view = &host->view;
+
+	if (view->renewal_asked_raw_ns > host->renewal_asked_raw_ns)
+		record(world, node->id, "renew %" PRIu64 " %" PRId64 " %" PRId64,
+		       view->term, view->renewal_asked_raw_ns,
+		       host->decided_at_ns);
+	if (view->renewal_until_raw_ns > host->renewal_until_raw_ns)
+		record(world, node->id, "renewed %" PRIu64 " %" PRId64,
+		       view->term, view->renewal_until_raw_ns);
+}
+
 /* A leader counts before it appends: by the configuration that it had. */
 void record_step(struct world *world, const struct node *node)
 {
@@ -192,6 +206,7 @@ void record_step(struct world *world, const struct node *node)
 	if (!world->record)
 		return;
 	record_roles(world, node);
+	record_renewal(world, node);
 	if (leads)
 		record_commit(world, node);
 	record_log(world, node);
@@ -202,6 +217,10 @@ void record_step(struct world *world, const struct node *node)
 void record_message(struct world *world, const struct node *node,
 		    const struct raft_message *message)
 {
+	if (message->type == RAFT_MSG_APPEND_REPLY &&
+	    message->append_reply.renewal_ns != 0)
+		record(world, node->id, "promise %" PRIu64 " %" PRId64,
+		       message->term, message->append_reply.renewal_ns);
 	if (message->type == RAFT_MSG_VOTE_REPLY &&
 	    message->vote_reply.granted && !message->vote_reply.pre)
 		record(world, node->id, "vote %" PRIu64 " %u", message->term,

@@ -62,6 +62,43 @@ static const struct entry *youngest(const struct model *model,
 	return found;
 }
 
+static bool renewal_lasts(const struct model *model, const struct term *term)
+{
+	return term->renewed.lease_ns > 0 &&
+	       model->now_ns - term->renewed.made_ns <=
+		       longest_ns(model, term->renewed.lease_ns);
+}
+
+/* G8. Earlier terms were judged when the last term with a commit began. */
+static void need_renewal_over(struct model *model, const struct node *node,
+			      const struct entry *last)
+{
+	uint64_t number = node->leads - 1;
+
+	while (number > 0 && !term_of(model, number)->settled)
+		number--;
+	const struct renewal renewal = term_of(model, number)->renewed;
+	const int64_t age_ns = model->now_ns - renewal.made_ns;
+	const int64_t gain_ns =
+		(int64_t)((__int128)age_ns * model->odd_ppb / 1000000000);
+
+	if (longest_ns(model, age_ns + gain_ns) < renewal.lease_ns &&
+	    !(last && given_up(model, node, last)))
+		broken(model, "G8",
+		       "leader of term %llu commits; a renewal of term %llu is "
+		       "%lld ns old, its D %lld ns",
+		       U(node->leads), U(number), (long long)age_ns,
+		       (long long)renewal.lease_ns);
+}
+
+static bool has_renewed(const struct model *model, uint32_t id)
+{
+	for (uint64_t i = model->term_count; i-- > 0;)
+		if (model->terms[i].leader == id)
+			return renewal_lasts(model, &model->terms[i]);
+	return false;
+}
+
 /* G2, when a leader commits for the first time in its term. */
 void lease_commit(struct model *model, const struct node *node)
 {
@@ -73,6 +110,7 @@ void lease_commit(struct model *model, const struct node *node)
 	if (term->settled || !model->clocks_trusted)
 		return;
 	term->settled = true;
+	need_renewal_over(model, node, last);
 	young = youngest(model, node, term->inherited);
 	if (!young)
 		return;
@@ -187,8 +225,9 @@ void on_lease_read(struct model *model, struct line *line)
 		       "reads key %llu by lease at %llu; committed is %llu",
 		       U(key), U(applied), U(model->key_last[key]));
 	if (entry->lease_ns == 0 ||
-	    model->now_ns - entry->made_ns >
-		    longest_ns(model, entry->lease_ns))
+	    (model->now_ns - entry->made_ns >
+		     longest_ns(model, entry->lease_ns) &&
+	     !has_renewed(model, line->node)))
 		broken(model, "G3",
 		       "reads by entry %llu of term %llu, %lld ns old; its D "
 		       "is %lld ns",
@@ -259,7 +298,8 @@ void on_reader_read(struct model *model, struct line *line)
 		broken(model, "L2",
 		       "reads with entries up to %llu; committed is %llu",
 		       U(received), U(model->command_last));
-	if (!some_lease_lasts(model))
+	if (!some_lease_lasts(model) &&
+	    !renewal_lasts(model, term_of(model, number)))
 		broken(model, "L1", "reads in term %llu; no leader has a lease",
 		       U(number));
 	for (uint64_t i = number + 1; i < model->term_count; i++)

@@ -24,12 +24,14 @@
  *			D, but for a lease given up or dead with P and K
  *  setting		which says of the entries before it no less than that
  *  late-leader		nobody leads in a term that P said nobody can have led
- *  G3			no lease read from an entry older than its own D
+ *  G7			a renewal needs a commit in its term, and a majority
+ *  G8			G2 holds for renewals too
+ *  G3			no lease read without an entry or renewal younger than D
  *  G4			nor with an unsettled command of another term after it
  *  I10			nor once the lease was given up
  *  lease-stale		nor beside a newer commit
- *  L1			no read by a reader lease without a committed entry that
- *			is younger than its own D
+ *  L1			no read by a reader lease without a committed entry or
+ *			renewal that is younger than its own D
  *  L2			nor beside a committed command that was not received
  *  L5			nor once a later term's leader has committed
  *  read-stale		a read point covers what was committed when asked

@@ -13,6 +13,7 @@
 #define KEYS_MAX       64
 #define OPERATIONS_MAX 256 /* under way at once */
 #define POINTS_MAX     1024
+#define RENEWALS_MAX   256
 
 enum kind {
 	KIND_FIRST,
@@ -38,7 +39,17 @@ struct entry {
 	int64_t lease_ns; /* D: what the log up to here says, itself included */
 };
 
+/* A leader's request for promises. */
+struct renewal {
+	uint64_t term;
+	int64_t name;
+	int64_t made_ns; /* true time */
+	int64_t lease_ns;
+	uint32_t nodes; /* that have promised; bits by id */
+};
+
 struct term {
+	struct renewal renewed; /* the last that a quorum has answered */
 	uint32_t leader;
 	bool dead;	       /* that leader's raftd died since */
 	bool settled;	       /* G2 is behind it */
@@ -126,6 +137,9 @@ struct model {
 	} points[POINTS_MAX];
 	uint64_t point_next;
 
+	struct renewal renewals[RENEWALS_MAX];
+	uint64_t renewal_next;
+
 	struct operation operations[OPERATIONS_MAX];
 	uint64_t ended[KEYS_MAX]; /* greatest place of an ended operation */
 	uint32_t sequences[IDENTITIES_MAX];
@@ -189,6 +203,11 @@ void on_asked(struct model *model, struct line *line);
 void on_point(struct model *model, struct line *line);
 void on_lease_read(struct model *model, struct line *line);
 void on_reader_read(struct model *model, struct line *line);
+
+/* renewals.c */
+void on_renew(struct model *model, struct line *line);
+void on_promise(struct model *model, struct line *line);
+void on_renewed(struct model *model, struct line *line);
 
 /* stamps.c */
 void stamp_entry(struct model *model, const struct entry *entry,

@@ -26,6 +26,17 @@ for follower in 1 2 3; do
 	ok "n$follower, a follower, answers reads by its lease" $?
 done
 
+# Each of these reads finds the lease past its half. On a busy host, elections and
+# records of absent nodes may add a few entries.
+entries=$(number 1 last_index) reads=0
+while [ "$reads" -lt 40 ] && rfs $((reads % 3 + 1)) stat /d >/dev/null; do
+	reads=$((reads + 1))
+	sleep 0.03
+done
+entries=$(($(number 1 last_index) - entries))
+[ "$reads" = 40 ] && [ "$entries" -lt 30 ]
+ok "$reads reads add $entries entries to the log" $?
+
 "$history" run "$W/history" 900 12 "$W"/n{1,2,3}/run/files.sock \
 	2>"$W/history.log" &
 clients=$!

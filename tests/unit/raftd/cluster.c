@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/prng.h"
 #include "common/units.h"
+#include "tests/sim/earlier.h"
 
 #define MESSAGE_DELAY_NS  NS_PER_MS
 #define DISK_DELAY_NS     (100 * NS_PER_US)
@@ -343,6 +344,10 @@ static void node_send(struct node *node, const struct raft_message *message)
 	one = coming_add(cluster, MESSAGE_DELAY_NS + cluster->slow_ns,
 			 COMING_MESSAGE, message->to);
 	one->message = *message;
+	if (node->earlier)
+		earlier_send(&one->message);
+	if (cluster->nodes[message->to - 1].earlier)
+		earlier_receive(&one->message);
 	if (message->type == RAFT_MSG_APPEND &&
 	    (node->earlier || cluster->nodes[message->to - 1].earlier))
 		one->message.append.interval_ns = 0;

@@ -39,6 +39,7 @@ static void a_vote_survives(void **state)
 		.term = 1ull << 60,
 		.vote = { .pre = true,
 			  .transfer = true,
+			  .promises = true,
 			  .last_index = 77,
 			  .last_term = 9 },
 	};
@@ -72,6 +73,7 @@ static void entries_survive(void **state)
 			    .previous_term = 4,
 			    .commit_index = 9,
 			    .round = 1000,
+			    .renewal_ns = 17,
 			    .entries = sent,
 			    .count = 2 },
 	};
@@ -82,6 +84,7 @@ static void entries_survive(void **state)
 	assert_int_equal(round_trip(&m, &parsed, &got), RFS_ERR_OK);
 	assert_int_equal(got.append.previous_index, 10);
 	assert_int_equal(got.append.round, 1000);
+	assert_int_equal(got.append.renewal_ns, 17);
 	assert_int_equal(got.append.count, 2);
 	assert_int_equal(got.append.entries[0].stamp.ts_ns, -5);
 	assert_memory_equal(got.append.entries[0].data, "hello", 5);
@@ -96,6 +99,7 @@ static void the_other_kinds_survive(void **state)
 	const struct raft_message all[] = {
 		{ .type = RAFT_MSG_VOTE_REPLY, .from = 1, .to = 2, .term = 3,
 		  .vote_reply = { .pre = true, .granted = true,
+				  .promise_age_ns = 18,
 				  .supported_term = 2, .cold = true },
 		  .time = { 11, true, 12, RAFT_TRUST_DOUBTED, 3, 14, 15, 16 } },
 		{ .type = RAFT_MSG_APPEND_REPLY, .from = 1, .to = 2, .term = 3,

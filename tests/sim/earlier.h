@@ -1,0 +1,31 @@
+/* Makes a core act like a release before 0.18.0, which knows no promises
+ * (raftd/core/renewal.h), by changing the messages that it sends and receives.
+ */
+#ifndef RAFTFS_TESTS_SIM_EARLIER_H
+#define RAFTFS_TESTS_SIM_EARLIER_H
+
+#include "raftd/core/raft.h"
+
+static inline void earlier_send(struct raft_message *m)
+{
+	if (m->type == RAFT_MSG_VOTE) {
+		m->vote.promises = false;
+	} else if (m->type == RAFT_MSG_VOTE_REPLY) {
+		m->vote_reply.promise_age_ns = 0;
+	} else if (m->type == RAFT_MSG_APPEND) {
+		m->append.renewal_ns = 0;
+	} else if (m->type == RAFT_MSG_APPEND_REPLY) {
+		m->append_reply.promises = false;
+		m->append_reply.renewal_ns = 0;
+	}
+}
+
+static inline void earlier_receive(struct raft_message *m)
+{
+	if (m->type == RAFT_MSG_VOTE)
+		m->vote.promises = true; /* that release lacks G10 */
+	else
+		earlier_send(m);
+}
+
+#endif
