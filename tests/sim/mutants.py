@@ -312,9 +312,9 @@ MUTANTS = {
                      'm->term < raft->term || configure_is_nobody(raft)',
                      'm->term < raft->term'),
     'joiner-vouches': ('raftd/core/append_answer.c',
-                       'if (raft->membership.count > 0) '
+                       'if (raft->membership.count > 0) { '
                        'reply->append_reply.round',
-                       'reply->append_reply.round'),
+                       '{ reply->append_reply.round'),
     'forgotten-votes': ('raftd/core/configure_log.c',
                         'return configure_is_nobody(raft) &&',
                         'return false &&'),
