@@ -28,4 +28,3 @@ MUTANTS = {
 
 ASKED: dict[str, object] = dict.fromkeys(MUTANTS, 'raftd/story_test')
 ASKED |= dict.fromkeys(['g7-no-quorum', 'g8-no-wait', 'g8-follower'], ['--scenario', 'partitions'])
-ASKED['g7-rate'] = ['--scenario', 'rates']

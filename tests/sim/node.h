@@ -88,7 +88,8 @@ struct raft_host {
 	uint32_t read_next;
 	uint64_t c1_waits_seen, given_up_seen, c1_waited_term;
 	uint64_t won_term; /* the last it led */
-	int64_t renewal_asked_raw_ns, renewal_until_raw_ns; /* before this step */
+	int64_t renewal_asked_raw_ns,
+		renewal_until_raw_ns; /* before this step */
 	uint64_t met_term; /* first in which it knew a leader; 0: none yet */
 	uint64_t backlog_first; /* its disk has the entries from here on */
 	struct raft_entry recalled[NODE_RECALLED_MAX];

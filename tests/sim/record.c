@@ -190,9 +190,9 @@ static void record_renewal(struct world *world, const struct node *node)
 	const struct raft_view *view = &host->view;
 
 	if (view->renewal_asked_raw_ns > host->renewal_asked_raw_ns)
-		record(world, node->id, "renew %" PRIu64 " %" PRId64 " %" PRId64,
-		       view->term, view->renewal_asked_raw_ns,
-		       host->decided_at_ns);
+		record(world, node->id,
+		       "renew %" PRIu64 " %" PRId64 " %" PRId64, view->term,
+		       view->renewal_asked_raw_ns, host->decided_at_ns);
 	if (view->renewal_until_raw_ns > host->renewal_until_raw_ns)
 		record(world, node->id, "renewed %" PRIu64 " %" PRId64,
 		       view->term, view->renewal_until_raw_ns);
