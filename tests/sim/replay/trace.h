@@ -46,9 +46,9 @@
  *  ack INDEX			   tells a leader that its disk does
  *  commit INDEX		   its commit index
  *
- *  renew TERM NAME MADE	   a leader asks for promises; names rise in a
- *term promise TERM NAME		   a follower's answer leaves renewed
- *TERM NAME		   the leader has counted a quorum of them
+ *  renew TERM NAME MADE	   a leader asks for promises; names rise
+ *  promise TERM NAME		   a follower's answer leaves
+ *  renewed TERM NAME		   the leader has counted a quorum of them
  *
  *  asked TOKEN			   a read point is asked of raftd
  *  point TOKEN INDEX WAY	   and given; WAY lease or quorum
