@@ -4,9 +4,8 @@
  *	follower -> leader	APPEND_REPLY {the same}: its promise
  *	voter -> candidate	VOTE_REPLY {age of its last promise}
  *
- * The end is on the leader's raw clock; a follower only repeats it. A new
- *leader waits for the promises of its voters as for the entries that it
- *inherits.
+ * The end is on the leader's raw clock; a follower only repeats it.
+ * A new leader waits for its voters' promises as for inherited entries.
  */
 #ifndef RAFTFS_RAFTD_CORE_RENEWAL_H
 #define RAFTFS_RAFTD_CORE_RENEWAL_H
@@ -25,8 +24,7 @@ struct renewal {
 
 /* The leader. */
 void renewal_start_leading(struct raft *raft);
-bool renewal_is_possible(
-	const struct raft *raft); /* false: it takes an entry */
+bool renewal_is_possible(const struct raft *raft); /* without an entry */
 void renewal_ask(struct raft *raft);
 void renewal_tell_follower(const struct raft *raft,
 			   struct raft_message *append);

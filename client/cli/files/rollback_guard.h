@@ -10,9 +10,8 @@
 #include "client/lib/dial.h"
 #include "client/tree/walk.h"
 
-#define ROLLBACK_SKIPPED                                                       \
-	RFS_ERR_NOT_WHOLE /* no request of a restore gets it                   \
-			   */
+/* No request of a restore gets this error. */
+#define ROLLBACK_SKIPPED RFS_ERR_NOT_WHOLE
 
 /* A guard of zeros allows everything. */
 struct rollback_guard {
@@ -21,8 +20,7 @@ struct rollback_guard {
 	bool is_overdrawn; /* the quota of the user */
 	uint32_t uid;
 	struct dial_export export;
-	struct raftfs_attr
-		top; /* the path in the undo point; ino 0: no point */
+	struct raftfs_attr top; /* in the undo point; ino 0: there is none */
 };
 
 /* point: "" if there is none; then only the caller's rights are checked. */
