@@ -17,8 +17,8 @@ struct cli {
 	const char *where; /* -s, -d or -c; NULL: the default */
 	const char *at;	   /* --at, for commands with the letter '@'; or NULL */
 	bool json;
-	bool is_dry; /* --dry-run, for commands with the letter '%' */
-	bool watch;  /* the output is repeated */
+	bool is_dry;	  /* --dry-run, for commands with the letter '%' */
+	bool watch;	  /* the output is repeated */
 	bool assumes_yes; /* --yes */
 	int64_t timeout_ns;
 	struct raftfs *fs; /* after cli_open() */
