@@ -39,3 +39,13 @@ ok "n3 has left, does not start at boot, and keeps its data" $?
 must "a client leaves" on 4 'umount /mnt; raftfs leave >said'
 must "the printed command removes it" on 1 "$(on 4 'grep -o "raftfs client remove.*" said')"
 must "n3 joins again" on 3 "$(on 1 'raftfs invite' | grep -o 'raftfs join.*')"
+
+must "n1 makes a scheduled backup" on 1 'mkdir /backup; mount -t tmpfs disk /backup
+	raftfs backup schedule /backup; raftfs backup schedule run'
+for n in 1 2 3; do
+	must "the disk of n$n dies" on $n 'systemctl stop raftfs; find /var/lib/raftfs -mindepth 1 -delete'
+done
+follow 'All nodes are lost'
+[ "$(voters)" = 3 ] && wait_until 15 is_healthy 1 && on 1 'raftfs backup status; ls /backup/000002-*' >/dev/null &&
+	on 3 'systemctl --quiet is-enabled raftfs; raftfs cat /ci/greeting' | grep -q hello
+ok "three new nodes have the files, and continue the backups" $?
