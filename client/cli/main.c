@@ -55,7 +55,7 @@ static int parse_options(struct cli *cli, int argc, char **argv)
 			cli->assumes_yes = true;
 			break;
 		case 'h':
-			overview_print(stdout);
+			overview_list(stdout);
 			return CLI_OK;
 		case 'V':
 			result_print("version", "raftfs {version}",
@@ -121,7 +121,7 @@ static void print_help(const struct cli *cli, const char *name)
 	if (cli->json)
 		usage_print_json(name);
 	else if (name == NULL || name[0] == '-' || strcmp(name, "help") == 0)
-		overview_print(stdout);
+		overview_list(stdout);
 	else if (usage_find(name) != NULL)
 		usage_help(name);
 	else
@@ -158,7 +158,7 @@ int main(int argc, char **argv)
 	argc -= optind;
 	argv += optind;
 	if (argc == 0) {
-		overview_print(stderr);
+		overview_list(stderr);
 		return CLI_USAGE;
 	}
 	if (strcmp(argv[0], "help") == 0) {

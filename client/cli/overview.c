@@ -64,7 +64,7 @@ static void print_json_commands(FILE *out)
 	fputc('\n', out);
 }
 
-void overview_print(FILE *out)
+void overview_list(FILE *out)
 {
 	fputs("usage: raftfs [options] COMMAND ...\n", out);
 	for (const struct group *group = groups; group->title; group++) {

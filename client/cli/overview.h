@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 /* The text of raftfs --help. */
-void overview_print(FILE *out);
+void overview_list(FILE *out);
 
 /* The command line that the word may stand for, after "raftfs"; or NULL. */
 const char *overview_suggest(const char *word);

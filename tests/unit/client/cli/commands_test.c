@@ -41,7 +41,7 @@ static void the_overview_has_each_command_once(void **state)
 	FILE *out = open_memstream(&text, &bytes);
 
 	(void)state;
-	overview_print(out);
+	overview_list(out);
 	fclose(out);
 	for (size_t i = 0; usage_at(i) != NULL; i++) {
 		snprintf(line, sizeof(line), "\n  %s ", usage_at(i)->name);
