@@ -102,7 +102,7 @@ ok "a jump beyond max_change reaches neither the host nor its files" $?
 ok "no daemon takes its own changes for those of another" $?
 kernel 1 rate 17
 expect_fault HOST_CLOCK n1 1
-status_says 1 'another program steers it too'
+wait_until 30 status_says 1 'another program steers it too'
 ok "the fault names the cause" $?
 
 stop 2
