@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/check.h"
+#include "common/units.h"
 #include "tests/sim/daemon/replace.h"
 #include "tests/sim/daemon/task.h"
 #include "tests/sim/daemon/wire.h"
@@ -149,7 +150,8 @@ ev_tstamp loop_time(struct ev_loop *loop)
 void start_timer(struct ev_loop *loop, ev_timer *timer)
 {
 	start(loop, &loop->timers, timer,
-	      task_raw_ns(loop->task) + timer_raw_ns(loop, timer->at));
+	      units_add_sat(task_raw_ns(loop->task),
+			    timer_raw_ns(loop, timer->at)));
 }
 
 void stop_timer(struct ev_loop *loop, ev_timer *timer)
