@@ -18,15 +18,15 @@ start 1 2
 put() { head -c "$2" /dev/urandom | rfs 1 put - "$1"; } # path bytes
 points() { rfs 1 snapshot list --undo | grep -o '\.undo-.*'; }
 has_ended() { ! points | grep -qxF "$1"; }
-job() { put /work/out "$1" && rfs 1 --json snapshot restore --undo-for "$2" clean /work | jq -r .undo_point; }
+job() { put /job/out "$1" && rfs 1 --json snapshot restore --undo-for "$2" clean /job | jq -r .undo_point; }
 leave_free() { fallocate -l $(($(df --output=avail -B1M "$W/n2/data" | tail -n 1) - $1))M "$(mktemp "$W/n2/data/ballastXXXX")"; }
-wait_until 60 serving && rfs 1 mkdir /work && rfs 1 snapshot create clean >/dev/null &&
+wait_until 60 serving && rfs 1 mkdir /job && rfs 1 snapshot create clean >/dev/null &&
 	oldest=$(job 32M 2h) && newest=$(job 8M 1h) && wait_until 20 test -e "$W/n2/data/raftd/wal/spare" || exit 1
 
 leave_free 24 && put /letter 16M
 ok "a writer waits for the space of undo points" $?
 grep -h 'ended early' "$W"/n[12]/log | grep -qF "$oldest:" &&
-	rfs 1 snapshot restore "$oldest" /work 2>&1 | grep -q "for a full disk"
+	rfs 1 snapshot restore "$oldest" /job 2>&1 | grep -q "for a full disk"
 ok "the oldest point has ended, although it would expire last, and its undo says why" $?
 echo "# left: $(points)"
 leave_free 14 && wait_until 60 has_ended "$newest" && put /note 100
