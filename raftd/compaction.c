@@ -35,6 +35,9 @@ void compaction_set_limits(const struct config *config,
 	raft->log_entries_max = entries + MAX(entries, SLACK_ENTRIES);
 	raft->log_bytes_max = MIN(config_log_bytes(config),
 				  3 * MAX(due_bytes(config), EARLY_BYTES));
+	/* The longest command must fit while no checkpoint is due. */
+	raft->log_bytes_max =
+		MAX(raft->log_bytes_max, due_bytes(config) + 2 * MIB);
 	raft->log_entries_capacity = CAPACITY_ENTRIES;
 	raft->log_bytes_capacity = CAPACITY_BYTES;
 	raft->margin_entries = entries / 2;

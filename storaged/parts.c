@@ -61,7 +61,7 @@
 #include "storaged/time/wallclocks.h"
 #include "storaged/wiring.h"
 
-#define WORKERS 6u /* puts take up to four */
+#define WORKERS 8u /* puts take up to six */
 
 /* From raftd's log to the state, and from the state to checkpoints. */
 static bool make_log(struct storaged *s)
@@ -264,6 +264,7 @@ static bool make_storing(struct storaged *s)
 	if (!s->cache || !s->downloads || !s->objects.suspects)
 		return false;
 	s->staging = staging_new(&(struct staging_deps){
+		.state = s->state,
 		.loop = s->loop,
 		.cache = s->cache,
 		.pool = s->pool,

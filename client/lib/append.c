@@ -9,10 +9,13 @@
 
 /* After an error the call has ended. */
 static enum rfs_err store_begin(struct raftfs *fs, struct call *call,
-				uint64_t ino, struct bytes data)
+				const struct change_write *write,
+				struct bytes data, bool is_followed)
 {
 	call_init(call, DISTRIBUTED_FS__FILE_OP__OP_WRITE);
-	call->request.ino = ino;
+	call->request.ino = write->ino;
+	call->request.is_synced = write->is_synced;
+	call->request.may_wait = write->is_synced && is_followed;
 	call->request.flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE;
 	call->request.data =
 		(ProtobufCBinaryData){data.bytes, (uint8_t *)data.data};
@@ -49,7 +52,7 @@ enum rfs_err append_store(struct raftfs *fs, const struct change_write *write,
 	size_t begun = 0, ended = 0;
 	struct call ring[WIDTH];
 	enum rfs_err err =
-		store_begin(fs, &ring[0], write->ino, (struct bytes){0});
+		store_begin(fs, &ring[0], write, (struct bytes){0}, false);
 
 	if (err == RFS_ERR_OK)
 		err = store_end(fs, &ring[0], receipts);
@@ -60,8 +63,10 @@ enum rfs_err append_store(struct raftfs *fs, const struct change_write *write,
 				left.data,
 				MIN(left.bytes, RAFTFS_WINDOW_BYTES)};
 
-			err = store_begin(fs, &ring[begun % WIDTH], write->ino,
-					  piece);
+			err = store_begin(fs, &ring[begun % WIDTH], write,
+					  piece,
+					  piece.bytes < left.bytes &&
+						  (begun + 1) % width != 0);
 			begun += err == RFS_ERR_OK;
 			left = (struct bytes){left.data + piece.bytes,
 					      left.bytes - piece.bytes};

@@ -82,7 +82,9 @@ struct change_write {
 	/* No program waits for it yet. If it fills a window, the node may hold
 	 * it for a group, until change_await_stream(). */
 	bool streams;
-	uint32_t width; /* the sender's most writes in flight; 0: not told */
+	bool is_followed; /* at once by the next write: any size may be held */
+	bool is_synced;	  /* as FileRequest.is_synced */
+	uint32_t width;	  /* the sender's most writes in flight; 0: not told */
 };
 
 static inline bool change_write_is_plain(const struct change_write *write)

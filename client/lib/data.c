@@ -135,7 +135,9 @@ static void describe_write(struct raftfs_pending *pending,
 	request->ranges.data = (uint8_t *)write->ranges.data;
 	request->ranges.len = write->ranges.bytes;
 	request->may_wait = write->streams && !write->append &&
-			    write->data.bytes == RAFTFS_WINDOW_BYTES;
+			    (write->data.bytes == RAFTFS_WINDOW_BYTES ||
+			     write->is_followed);
+	request->is_synced = write->is_synced;
 	request->stream_width = write->width;
 	request->accepted = write->is_accepted;
 	if (write->append)
@@ -293,7 +295,12 @@ enum rfs_err raftfs_append(struct raftfs *fs, struct raftfs_who who,
 			   uint64_t ino, const void *data, size_t bytes)
 {
 	const struct change_write write = {
-		.who = who, .ino = ino, .append = true, .data = {data, bytes}};
+		.who = who,
+		.ino = ino,
+		.append = true,
+		.data = {data, bytes},
+		.is_synced = true,
+	};
 
 	return change_write_run(fs, &write);
 }

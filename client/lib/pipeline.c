@@ -115,7 +115,7 @@ enum rfs_err pipeline_write(struct pipeline *pipeline, uint64_t offset,
 	struct change_write write = {
 		.who = pipeline->who,
 		.ino = pipeline->ino,
-		.streams = bytes >= 2 * (size_t)RAFTFS_WINDOW_BYTES,
+		.streams = bytes > RAFTFS_WINDOW_BYTES,
 	};
 	enum rfs_err err = RFS_ERR_OK;
 
@@ -128,6 +128,7 @@ enum rfs_err pipeline_write(struct pipeline *pipeline, uint64_t offset,
 			MIN(bytes - done,
 			    RAFTFS_WINDOW_BYTES -
 				    write.offset % RAFTFS_WINDOW_BYTES);
+		write.is_followed = done + write.data.bytes < bytes;
 		err = begin(pipeline, write);
 	}
 	pipeline->left_raw_ns = clock_raw_ns();
@@ -158,6 +159,14 @@ enum rfs_err raftfs_write(struct raftfs *fs, struct raftfs_who who,
 			  uint64_t ino, uint64_t offset, const void *data,
 			  size_t bytes)
 {
+	if (bytes > 0 && bytes <= RAFTFS_WINDOW_BYTES)
+		return change_write_run(fs, &(struct change_write){
+						    .who = who,
+						    .ino = ino,
+						    .offset = offset,
+						    .data = {data, bytes},
+						    .is_synced = true,
+					    });
 	struct pipeline pipeline = {.fs = fs, .who = who, .ino = ino};
 	enum rfs_err err = pipeline_write(&pipeline, offset, data, bytes);
 

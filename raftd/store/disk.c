@@ -21,6 +21,7 @@
 #include "raftd/store/wal_state.h"
 
 #define IDLE_BEFORE_MARK_NS (50 * NS_PER_MS)
+#define IDLE_SYNCS	    4
 #define ROOM_RETRY_NS	    (200 * NS_PER_MS)
 #define COMPLAIN_AGAIN_NS   (600 * NS_PER_SEC)
 #define EXIT_DISK_FAILED    74 /* EX_IOERR */
@@ -268,13 +269,15 @@ static bool has_work(const struct disk *disk)
 	       disk->stop;
 }
 
-/* Under the mutex. False when IDLE_BEFORE_MARK_NS passed without work. */
+/* Under the mutex. False: the log is idle. On a slow disk that takes longer,
+ * or each entry whose chunks were synced first would wait behind a mark. */
 static bool wait_for_work(struct disk *disk, bool marked)
 {
+	const int64_t syncs_ns = IDLE_SYNCS * disk->synctime.last_ns;
 	struct timespec until;
 
 	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_nsec += IDLE_BEFORE_MARK_NS;
+	until.tv_nsec += MIN(MAX(IDLE_BEFORE_MARK_NS, syncs_ns), NS_PER_SEC);
 	if (until.tv_nsec >= NS_PER_SEC) {
 		until.tv_nsec -= NS_PER_SEC;
 		until.tv_sec++;

@@ -37,9 +37,11 @@ void batch_put(struct writer *w, const struct batch_part *part)
 	writer_put(w, part->image.data, part->image.bytes);
 }
 
+/* Slices would take the chunk ids of the following parts. */
 bool batch_takes(const struct command *command)
 {
 	return op_has(command->op, OP_BATCHED) &&
+	       command->slice_hashes.bytes == 0 &&
 	       !(command->flags & COMMAND_OVERDRAFT) &&
 	       !(command->flags & COMMAND_PIN &&
 		 command->op == COMMAND_CREATE) &&

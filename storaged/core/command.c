@@ -31,6 +31,7 @@ enum content_kind {
 	CONTENT_EMPTY = 0,
 	CONTENT_INLINE = 1,
 	CONTENT_PIECES = 2,
+	CONTENT_SLICES = 3,
 };
 
 const char *command_name(enum command_op op)
@@ -56,6 +57,10 @@ uint8_t command_version(const struct command *command)
 {
 	const uint32_t moves = COMMAND_COLLAPSE | COMMAND_INSERT;
 
+	if (command->rise != 0)
+		return command->rise;
+	if (command->slice_hashes.bytes > 0)
+		return COMMAND_VERSION_SLICES;
 	if (command->flags & COMMAND_OVERDRAFT)
 		return COMMAND_VERSION_OVERDRAFT;
 	if ((command->op == COMMAND_RENAME &&
@@ -324,9 +329,20 @@ static bool piece_is_sound(const struct command *command, uint32_t index)
 	return true;
 }
 
+static bool inline_is_sound(const struct command *command)
+{
+	const size_t count = command_slice_count(command->data.bytes);
+
+	if (command->slice_hashes.bytes == 0)
+		return command->data.bytes <= COMMAND_INLINE_MAX_BYTES;
+	return op_has_version(command->op, COMMAND_VERSION_SLICES) &&
+	       count <= COMMAND_SLICES_MAX &&
+	       command->slice_hashes.bytes == count * COMMAND_HASH_BYTES;
+}
+
 static enum rfs_err check_content(const struct command *command)
 {
-	if (command->data.bytes > COMMAND_INLINE_MAX_BYTES ||
+	if (!inline_is_sound(command) ||
 	    command->piece_count > COMMAND_PIECES_MAX ||
 	    (command->data.bytes && command->piece_count))
 		return RFS_ERR_INVALID;
@@ -713,6 +729,12 @@ static void write_long(struct writer *w, struct bytes view)
 
 static void write_content(struct writer *w, const struct command *command)
 {
+	if (command->slice_hashes.bytes) {
+		writer_u8(w, CONTENT_SLICES);
+		write_short(w, command->slice_hashes);
+		write_long(w, command->data);
+		return;
+	}
 	if (command->data.bytes) {
 		writer_u8(w, CONTENT_INLINE);
 		writer_put(w, command->sha256, COMMAND_HASH_BYTES);
@@ -868,6 +890,12 @@ static void read_content(struct reader *r, struct command *command)
 		if (command->data.bytes == 0)
 			r->bad = true;
 		return;
+	case CONTENT_SLICES:
+		command->slice_hashes = read_view(r, reader_u16le(r));
+		command->data = read_view(r, reader_u32le(r));
+		if (command->slice_hashes.bytes == 0)
+			r->bad = true;
+		return;
 	case CONTENT_PIECES:
 		read_pieces(r, command);
 		return;
@@ -980,6 +1008,8 @@ enum rfs_err command_decode(const void *image, size_t bytes,
 			  version >= COMMAND_VERSION_YIELDS;
 	command->linux_locks = command->op == COMMAND_LOCK &&
 			       version >= COMMAND_VERSION_LINUX_LOCKS;
+	if (command->op == COMMAND_NOOP && version >= COMMAND_VERSION_SLICES)
+		command->rise = version;
 	command->session = reader_u64le(&r);
 	command->seq = reader_u64le(&r);
 	command->acked_below = reader_u64le(&r);

@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 27u
+#define COMMAND_VERSION 28u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -90,6 +90,12 @@
 #define COMMAND_VERSION_UNDO	26u /* UNDO_POINT */
 #define COMMAND_VERSION_CLAIMS	27u /* EXPIRE_CLAIMING, LOCK_RECLAIM, HOLD_WHOLE */
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
+#define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
+
+/* Each slice of inline data becomes a chunk, because a read of a pack verifies
+ * a whole record. */
+#define COMMAND_SLICE_BYTES ((size_t)64 * 1024)
+#define COMMAND_SLICES_MAX  16u
 
 #define COMMAND_NOTE_MAX_BYTES 2048u
 #define COMMAND_NOTES_MAX      256u /* files of a NOTES, sessions of a call */
@@ -131,7 +137,7 @@ static inline size_t command_accessed_bytes(struct bytes inodes)
 
 /* No image is larger than this. */
 #define COMMAND_IMAGE_MAX_BYTES                                                \
-	(COMMAND_BATCH_MAX_BYTES + 4096u + 4u * COMMAND_GROUPS_MAX)
+	(COMMAND_CHUNK_MAX_BYTES + 8192u + 4u * COMMAND_GROUPS_MAX)
 
 /* Numbers are for ever. In brackets: the fields each op uses. */
 enum command_op {
@@ -505,6 +511,8 @@ struct command {
 	bool depth_limited;
 	bool linux_locks; /* LOCK: not by the old rules of common/locktable.h */
 	bool yields; /* LEASE: writers that wait for it come first (leases.h) */
+	uint8_t rise; /* NOOP: 0, or the format to which it raises the cluster
+		       */
 	uint32_t mode;
 	/* CREATE, MKDIR, MKNOD, MAKE_UNNAMED: permissions that the program's umask took from
 	 * the mode. In a directory with a default ACL they count all the same. */
@@ -525,6 +533,8 @@ struct command {
 	uint64_t base_version;
 	struct bytes data;
 	uint8_t sha256[COMMAND_HASH_BYTES];
+	/* WRITE, WRITE_RANGES: in place of sha256, one hash for each slice. */
+	struct bytes slice_hashes;
 	/* Ascending, within COMMAND_CHUNK_MAX_BYTES. Together with inline data at
 	 * most COMMAND_INLINE_MAX_BYTES. */
 	struct bytes sources;
@@ -587,6 +597,12 @@ bool command_user_is_in(const struct command_user *user, uint32_t gid);
 
 /* Bytes of its content: inline or the sum of its pieces. */
 uint64_t command_content_bytes(const struct command *command);
+
+/* So many slices hold inline data of this length. */
+static inline size_t command_slice_count(size_t bytes)
+{
+	return (bytes + COMMAND_SLICE_BYTES - 1) / COMMAND_SLICE_BYTES;
+}
 
 /* The image of one source, COMMAND_SOURCE_BYTES of it. */
 void command_source_write(struct writer *w, const struct command_source *source);

@@ -91,6 +91,8 @@ struct machine_chunk {
 	uint64_t chunk;
 	struct bytes data; /* a view into the entry */
 	uint8_t sha256[COMMAND_HASH_BYTES];
+	/* As in the command. The slices are the chunks from this id on. */
+	struct bytes slice_hashes;
 };
 
 /* A range of the extents of one content: chunkmap.h. */

@@ -15,6 +15,7 @@ static const struct op_row rows[] = {
 		.name = "noop",
 		.op_class = OP_CLASS_CLUSTER,
 		.since = COMMAND_VERSION_FIRST,
+		.later = {COMMAND_VERSION_SLICES},
 	},
 	[COMMAND_REAP] = {
 		.name = "reap",
@@ -149,7 +150,7 @@ static const struct op_row rows[] = {
 		.name = "write",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_FIRST,
-		.later = {COMMAND_VERSION_OVERDRAFT},
+		.later = {COMMAND_VERSION_OVERDRAFT, COMMAND_VERSION_SLICES},
 		.traits = OP_WRITES | OP_NAMES_CHUNKS | OP_BATCHED |
 			OP_REMOTE_BATCHED,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_OFFSET | F_BASE |
@@ -291,7 +292,7 @@ static const struct op_row rows[] = {
 		.name = "write-ranges",
 		.op_class = OP_CLASS_INODE,
 		.since = COMMAND_VERSION_RANGES,
-		.later = {COMMAND_VERSION_OVERDRAFT},
+		.later = {COMMAND_VERSION_OVERDRAFT, COMMAND_VERSION_SLICES},
 		.traits = OP_WRITES | OP_NAMES_CHUNKS,
 		.fields = F_ONCE | F_INO | F_FLAGS | F_TIMES | F_OFFSET |
 			F_CONTENT | F_RANGES,

@@ -12,8 +12,9 @@
 #include "common/units.h"
 #include "storaged/data/cache.h"
 #include "storaged/data/chunk_gc.h"
+#include "storaged/store/state.h"
 
-#define JOBS_MAX 2u
+#define JOBS_MAX 3u /* the head, the body and the tail of one write */
 #define TURN_SEC 0.1
 #define WAIT_NS	 NS_PER_SEC	  /* less than NAMED_WAIT_NS in backfill.c */
 #define IDLE_NS	 (6 * NS_PER_SEC) /* more than GROUPING_WAIT_MAX_NS */
@@ -45,6 +46,9 @@ struct sync {
 };
 
 struct staging {
+	struct work renewal; /* first: that work is its staging */
+	bool is_renewing;
+	int64_t sealed_raw_ns; /* 0: not since the last renewal began */
 	struct staging_deps deps;
 	struct ev_timer turn;
 	struct stage *stages;
@@ -86,6 +90,9 @@ static void end_stage(struct staging *staging, struct stage *stage)
 			chunk_gc_stored(deps->chunk_gc, id);
 			cache_kept(deps->cache, id);
 		}
+	/* A release before that format would delete the blanks unread. */
+	if (state_format(deps->state) >= COMMAND_VERSION_SLICES)
+		staging->sealed_raw_ns = clock_raw_ns();
 	free(stage);
 }
 
@@ -162,6 +169,33 @@ static bool start_job(struct staging *staging)
 	return true;
 }
 
+/* --- blanks --- */
+
+static void run_renewal(struct work *work)
+{
+	chunks_renew_blanks(((struct staging *)work)->deps.chunks);
+}
+
+static void end_renewal(struct work *work)
+{
+	((struct staging *)work)->is_renewing = false;
+}
+
+static void renew_if_due(struct staging *staging)
+{
+	if (staging->has_stopped)
+		staging->sealed_raw_ns = 0;
+	if (staging->sealed_raw_ns == 0 || staging->is_renewing ||
+	    (clock_raw_ns() - staging->sealed_raw_ns < WAIT_NS &&
+	     !chunks_lack_blanks(staging->deps.chunks)))
+		return;
+	staging->sealed_raw_ns = 0;
+	staging->is_renewing = true;
+	staging->renewal =
+		(struct work){.run = run_renewal, .done = end_renewal};
+	work_submit(staging->deps.pool, &staging->renewal);
+}
+
 /* --- syncs --- */
 
 static struct stage *stage_of(const struct staging *staging, uint64_t id)
@@ -229,7 +263,8 @@ static void advance(struct staging *staging)
 						   : sync->next;
 	while (start_job(staging))
 		continue;
-	if (staging->stages || staging->syncs)
+	renew_if_due(staging);
+	if (staging->stages || staging->syncs || staging->sealed_raw_ns != 0)
 		ev_timer_again(staging->deps.loop, &staging->turn);
 	else
 		ev_timer_stop(staging->deps.loop, &staging->turn);

@@ -18,6 +18,7 @@ struct staging;
 struct staging_deps {
 	struct ev_loop *loop;
 	struct work_pool *pool;
+	struct state *state;
 	struct chunks *chunks;
 	struct chunk_gc *chunk_gc;
 	struct cache *cache;

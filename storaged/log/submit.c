@@ -25,6 +25,7 @@
 #include "storaged/log/raftd_link.h"
 #include "storaged/log/relay.h"
 #include "storaged/store/state.h"
+#include "storaged/store/format.h"
 
 #define TURN_SEC	0.02
 #define ASKED_MAX_NS	(3 * NS_PER_SEC)
@@ -218,7 +219,7 @@ static enum rfs_err send_to_leader(struct submit *submit,
 		return RFS_ERR_NOT_LEADER;
 	/* The first command gives a new cluster its version (version.h). */
 	if (state_format(deps->state) == 0 &&
-	    command_format(image) < COMMAND_VERSION)
+	    command_format(image) < FORMAT_FOUNDING)
 		return RFS_ERR_BUSY;
 	if (leader == runtime_self(deps->rt))
 		return raftd_link_propose(deps->raftd_link, image, on_proposed,

@@ -2,19 +2,34 @@
 #include "storaged/log/version.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "common/version.h"
 #include "storaged/log/read_barrier.h"
 #include "storaged/peer/cluster.h"
 #include "storaged/store/state.h"
+#include "storaged/store/format.h"
 
-#define NEWEST_SINCE "0.16.0" /* the first release with COMMAND_VERSION */
+#define NEWEST_SINCE "0.18.0" /* the first release with COMMAND_VERSION */
 
-/* No session has this number, so the command changes only the version. */
-static const struct command rise = {.op = COMMAND_EXPIRE_CLAIMING,
-				    .target = UINT64_MAX};
-_Static_assert(COMMAND_VERSION == COMMAND_VERSION_CLAIMS,
-	       "a new format needs its own rise and NEWEST_SINCE");
+_Static_assert(COMMAND_VERSION == COMMAND_VERSION_SLICES,
+	       "a new format needs its release here, and a NOOP in op_table.c");
+
+static char *first_release_of(uint32_t format)
+{
+	if (format == COMMAND_VERSION)
+		return NEWEST_SINCE;
+	return format == COMMAND_VERSION_CLAIMS ? "0.16.0" : RAFTFS_OLDEST_PEER;
+}
+
+/* Format 27 has no NOOP of its own; no session has this number. */
+static struct command rise_to(uint32_t format)
+{
+	if (format == COMMAND_VERSION_CLAIMS)
+		return (struct command){.op = COMMAND_EXPIRE_CLAIMING,
+					.target = UINT64_MAX};
+	return (struct command){.op = COMMAND_NOOP, .rise = (uint8_t)format};
+}
 
 static bool wants_rise(const struct version *version)
 {
@@ -22,27 +37,38 @@ static bool wants_rise(const struct version *version)
 	       runtime_leader(version->rt, NULL) == runtime_self(version->rt);
 }
 
-static bool holds_back(const struct version *version, uint32_t node)
+static uint32_t format_of(const struct version *version, uint32_t node)
 {
-	return node != runtime_self(version->rt) &&
-	       cluster_peer_format(version->cluster, node) < COMMAND_VERSION;
+	return node == runtime_self(version->rt)
+		       ? COMMAND_VERSION
+		       : cluster_peer_format(version->cluster, node);
+}
+
+static uint32_t possible_format(const struct version *version)
+{
+	uint32_t format = COMMAND_VERSION;
+
+	for (uint32_t i = 0; i < version->members->count; i++) {
+		const uint32_t known =
+			format_of(version, version->members->list[i].node.id);
+
+		format = MIN(format, known);
+	}
+	if (state_format(version->state) == 0)
+		return MAX(format, FORMAT_FOUNDING);
+	return format;
 }
 
 static bool is_due(const struct version *version)
 {
-	if (!wants_rise(version) || version->raising.is_under_way)
-		return false;
-	if (state_format(version->state) == 0)
-		return true;
-	for (uint32_t i = 0; i < version->members->count; i++)
-		if (holds_back(version, version->members->list[i].node.id))
-			return false;
-	return true;
+	return wants_rise(version) && !version->raising.is_under_way &&
+	       possible_format(version) > cluster_version(version->cluster);
 }
 
 static void on_fresh(void *ctx, enum rfs_err err)
 {
 	struct version *version = ctx;
+	const struct command rise = rise_to(possible_format(version));
 
 	version->awaits_barrier = false;
 	if (err == RFS_ERR_OK && is_due(version))
@@ -67,14 +93,13 @@ void version_report(const struct version *version,
 	if (state_format(version->state) == 0)
 		return;
 	status->cluster_version = cluster_version(version->cluster);
-	status->needed_release = status->cluster_version == COMMAND_VERSION
-					 ? NEWEST_SINCE
-					 : RAFTFS_OLDEST_PEER;
+	status->needed_release = first_release_of(status->cluster_version);
 	for (uint32_t i = 0; i < version->members->count; i++) {
 		const struct config_node *node =
 			&version->members->list[i].node;
 
-		if (!wants_rise(version) || !holds_back(version, node->id))
+		if (!wants_rise(version) ||
+		    format_of(version, node->id) >= COMMAND_VERSION)
 			continue;
 		used += (size_t)snprintf(
 			awaits + used, sizeof(awaits) - used, "%s%s (%s)",

@@ -100,6 +100,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.by_number = asked->by_number;
 	allowed.by_descriptor = asked->by_descriptor;
 	allowed.may_wait = asked->may_wait;
+	allowed.is_synced = asked->is_synced;
 	allowed.stream_width = asked->stream_width;
 	allowed.awaits_streams = asked->awaits_streams;
 	allowed.buffers = asked->buffers;

@@ -83,6 +83,9 @@ struct request {
 	uint32_t tries;
 	struct streamed *streamed;  /* server/write_groups.h; or NULL */
 	int64_t waits_since_raw_ns; /* 0: its command never had to wait */
+	/* For core/copies/log_limit.h; 0: not measured. */
+	int64_t upload_since_raw_ns, commit_since_raw_ns;
+	uint8_t (*slice_hashes)[COMMAND_HASH_BYTES]; /* owned, as the command */
 	struct metered metered;
 	/* A read of the past: the bits that name its moment (common/pastino.h).
 	 * They are taken from message->ino, and added to inodes in the answer.

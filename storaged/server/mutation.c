@@ -40,6 +40,8 @@
 #include "storaged/data/upload.h"
 #include "proto/request_fields.h"
 #include "storaged/time/grace.h"
+#include "storaged/core/copies/log_limit.h"
+#include "storaged/store/hash_lanes.h"
 
 #define TRIES_MAX 5
 #define STORE	  ((uint32_t)DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE)
@@ -57,11 +59,13 @@ struct mutations {
 	struct mutation_deps deps;
 	struct keepalives *keepalives;
 	struct write_groups *groups;
+	struct log_limit log_limit;
 	bool adopts_bounds; /* done, or under way */
 };
 
 static void place_content(struct request *request);
 static submit_done on_submitted;
+static upload_done on_uploaded;
 
 static const struct mutation_deps *deps_of(const struct request *request)
 {
@@ -86,6 +90,8 @@ static void end_change(struct request *request)
 {
 	free(request->command);
 	request->command = NULL;
+	free(request->slice_hashes);
+	request->slice_hashes = NULL;
 }
 
 static void waste_pieces(const struct request *request)
@@ -267,12 +273,33 @@ static void submit_again(struct request *request, enum machine_wait wait)
 				     request);
 }
 
+/* Only the first outcome of a command is a measurement. */
+static void measure_commit(struct request *request, enum rfs_err err)
+{
+	struct mutations *mutations = request->owner;
+	struct log_limit *limit = &mutations->log_limit;
+	const int64_t since_ns = request->commit_since_raw_ns;
+	const size_t logged_bytes = request->command->data.bytes;
+
+	if (since_ns == 0)
+		return;
+	request->commit_since_raw_ns = 0;
+	if (request->slice_hashes)
+		log_limit_end(limit, logged_bytes, clock_raw_ns() - since_ns);
+	else if (err == RFS_ERR_OK && logged_bytes <= COMMAND_SLICE_BYTES)
+		log_limit_note_commit(limit, clock_raw_ns() - since_ns);
+	if (err == RFS_ERR_OK && request->upload_since_raw_ns != 0)
+		log_limit_note_upload(limit, request->message->data.len,
+				      since_ns - request->upload_since_raw_ns);
+}
+
 /* BUSY of a command with chunks: their grant had ended when the entry came. */
 static void on_submitted(void *ctx, enum rfs_err err,
 			 const struct machine_result *result)
 {
 	struct request *request = ctx;
 
+	measure_commit(request, err);
 	if (err != RFS_ERR_OK || result->err != RFS_ERR_OK)
 		waste_pieces(request);
 	if (err != RFS_ERR_OK) {
@@ -357,6 +384,7 @@ static void submit(struct request *request)
 
 	if (keepalives_take(mutations->keepalives, request))
 		return;
+	request->commit_since_raw_ns = clock_raw_ns();
 	if (command->seq > 0)
 		adopt_bounds(mutations);
 	command->prunes = command->seq > 0;
@@ -395,22 +423,36 @@ static bool on_slowed(void *ctx)
 	return true;
 }
 
-static void upload_data(struct request *request, uint64_t offset,
-			upload_done *done)
+static void upload_data(struct request *request, uint64_t offset)
 {
 	const ProtobufCBinaryData *data = &request->message->data;
 	struct upload *upload =
 		upload_start(deps_of(request)->uploads, offset, data->data,
 			     data->len, arena_held_block(request->message),
-			     request->streamed != NULL, done, request);
+			     request->streamed != NULL, on_uploaded, request);
 
 	upload_on_slowed(upload, on_slowed);
+}
+
+static void reply_receipt(struct request *request)
+{
+	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
+	uint8_t receipt[RECEIPT_BYTES];
+
+	CHECK(request->command->piece_count == 1);
+	receipt_encode(request->command->pieces, receipt);
+	reply.data.data = receipt;
+	reply.data.len = sizeof(receipt);
+	end_change(request);
+	request_reply(request, &reply);
 }
 
 static void submit_content(struct request *request)
 {
 	if (request->streamed)
 		write_groups_staged(groups_of(request), request);
+	else if (has_flag(request, STORE))
+		reply_receipt(request);
 	else
 		submit(request);
 }
@@ -418,7 +460,7 @@ static void submit_content(struct request *request)
 static void on_streamed(struct request *request, enum rfs_err err)
 {
 	if (err == RFS_ERR_OK) {
-		submit(request);
+		submit_content(request);
 		return;
 	}
 	waste_pieces(request);
@@ -455,6 +497,10 @@ static void place_content(struct request *request)
 		submit_content(request);
 		return;
 	}
+	if (has_flag(request, STORE)) {
+		upload_data(request, UPLOAD_WHOLE);
+		return;
+	}
 	if (data->len <= deps->rt->config->storage.inline_max_bytes &&
 	    data->len <= COMMAND_INLINE_MAX_BYTES && !lacks_room(deps)) {
 		command->data.data = data->data;
@@ -464,28 +510,21 @@ static void place_content(struct request *request)
 		return;
 	}
 	upload_data(request,
-		    command->ranges.bytes > 0 ? UPLOAD_WHOLE : command->offset,
-		    on_uploaded);
+		    command->ranges.bytes > 0 ? UPLOAD_WHOLE : command->offset);
 }
 
 /* --- data stored before the command that names it --- */
 
-static void on_stored(void *ctx, enum rfs_err err,
-		      const struct command_piece *pieces, uint32_t count)
+/* The command only holds the piece; it is never proposed. */
+static void store_piece(struct request *request)
 {
-	DistributedFs__FileReply reply = DISTRIBUTED_FS__FILE_REPLY__INIT;
-	struct request *request = ctx;
-	uint8_t receipt[RECEIPT_BYTES];
-
-	if (err != RFS_ERR_OK) {
-		fail_upload(request, err);
-		return;
-	}
-	CHECK(count == 1);
-	receipt_encode(pieces, receipt);
-	reply.data.data = receipt;
-	reply.data.len = sizeof(receipt);
-	request_reply(request, &reply);
+	request->command = malloc(sizeof(*request->command));
+	CHECK(request->command != NULL);
+	*request->command = (struct command){.op = COMMAND_WRITE,
+					     .ino = request->message->ino};
+	if (request->message->is_synced)
+		write_groups_add(groups_of(request), request);
+	place_content(request);
 }
 
 /* Root is believed that they are stored; remote clients have signed receipts.
@@ -508,7 +547,7 @@ static void store(struct request *request)
 	else if (data->len == 0)
 		request_reply(request, &reply);
 	else
-		upload_data(request, UPLOAD_WHOLE, on_stored);
+		store_piece(request);
 }
 
 static void name_stored(struct request *request)
@@ -525,9 +564,51 @@ static void name_stored(struct request *request)
 		submit(request);
 }
 
+/* False: the data must be stored as chunks. With inline_max = 0 the
+ * administrator keeps file data out of the log. */
+static bool put_into_log(struct request *request)
+{
+	struct mutations *mutations = request->owner;
+	const struct mutation_deps *deps = &mutations->deps;
+	const ProtobufCBinaryData *data = &request->message->data;
+	const size_t hash_count = command_slice_count(data->len);
+	struct command *command = request->command;
+
+	if (cluster_version(deps->cluster) < COMMAND_VERSION_SLICES ||
+	    !op_has_version(command->op, COMMAND_VERSION_SLICES) ||
+	    deps->rt->config->storage.inline_max_bytes == 0 ||
+	    lacks_room(deps) ||
+	    !log_limit_take(&mutations->log_limit, data->len))
+		return false;
+	request->slice_hashes = calloc(hash_count, HASH_BYTES);
+	CHECK(request->slice_hashes != NULL);
+	hash_lanes_slices(data->data, data->len, COMMAND_SLICE_BYTES,
+			  request->slice_hashes);
+	command->piece_count = 0;
+	command->data = (struct bytes){data->data, data->len};
+	command->slice_hashes =
+		(struct bytes){(const uint8_t *)request->slice_hashes,
+			       hash_count * HASH_BYTES};
+	return true;
+}
+
+/* A synced write takes one sync in the log, or else two in a group. */
 static void write_content(struct request *request)
 {
-	write_groups_offer(groups_of(request), request);
+	const DistributedFs__FileRequest *asked = request->message;
+	const struct config *config = deps_of(request)->rt->config;
+
+	if (write_groups_is_stream(groups_of(request), request)) {
+		write_groups_add(groups_of(request), request);
+	} else if (asked->is_synced &&
+		   asked->data.len > config->storage.inline_max_bytes) {
+		if (put_into_log(request)) {
+			submit(request);
+			return;
+		}
+		request->upload_since_raw_ns = clock_raw_ns();
+		write_groups_add(groups_of(request), request);
+	}
 	place_content(request);
 }
 
@@ -905,7 +986,8 @@ void mutations_await_streams(struct mutations *mutations,
 {
 	request->owner = mutations;
 	if (is_local_root(request) &&
-	    cluster_version(mutations->deps.cluster) == COMMAND_VERSION)
+	    cluster_version(mutations->deps.cluster) >=
+		    COMMAND_VERSION_OVERDRAFT)
 		await_streams(request, RFS_ERR_OK);
 	else
 		read_barrier_pass_patiently(mutations->deps.read_barrier, NULL,
@@ -919,6 +1001,7 @@ struct mutations *mutations_new(const struct mutation_deps *deps)
 	if (!mutations)
 		return NULL;
 	mutations->deps = *deps;
+	mutations->log_limit = log_limit_initial();
 	mutations->keepalives = keepalives_new(&(struct keepalives_deps){
 		.rt = deps->rt,
 		.state = deps->state,

@@ -134,13 +134,19 @@ static bool has_file(const struct grouped_write *writes,
 	return false;
 }
 
-void write_groups_offer(struct write_groups *groups, struct request *request)
+bool write_groups_is_stream(const struct write_groups *groups,
+			    const struct request *request)
+{
+	return request->message->may_wait ||
+	       has_file(groups->waiting, request) ||
+	       has_file(groups->syncing, request);
+}
+
+void write_groups_add(struct write_groups *groups, struct request *request)
 {
 	const uint32_t width = request->message->stream_width;
 
-	if (groups->has_stopped || !(request->message->may_wait ||
-				     has_file(groups->waiting, request) ||
-				     has_file(groups->syncing, request)))
+	if (groups->has_stopped)
 		return;
 	request->streamed = malloc(sizeof(*request->streamed));
 	CHECK(request->streamed != NULL);

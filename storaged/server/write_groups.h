@@ -24,9 +24,13 @@ struct write_groups *write_groups_new(const struct group_sync_deps *deps,
 void write_groups_stop(struct write_groups *groups);
 void write_groups_free(struct write_groups *groups); /* may be NULL */
 
-/* Sets request->streamed if the write belongs to a stream. Its upload is then
+/* The write begins a stream, or must join one. */
+bool write_groups_is_stream(const struct write_groups *groups,
+			    const struct request *request);
+
+/* Sets request->streamed, unless the node stops. The write's upload is then
  * staged (data/upload.h), and one of the next two calls follows. */
-void write_groups_offer(struct write_groups *groups, struct request *request);
+void write_groups_add(struct write_groups *groups, struct request *request);
 /* request->command has its content. done follows, never from inside. */
 void write_groups_staged(struct write_groups *groups, struct request *request);
 /* Its upload has failed. */

@@ -82,6 +82,14 @@ size_t chunkfile_encode(const struct chunkfile *file,
 	return FIXED_BYTES + (size_t)blocks * 4;
 }
 
+uint64_t chunkfile_id(const uint8_t head[CHUNKFILE_HEAD_BYTES])
+{
+	struct reader r;
+
+	reader_init(&r, head + 2 * sizeof(uint32_t), sizeof(uint64_t));
+	return reader_u64le(&r);
+}
+
 enum rfs_err chunkfile_decode(const uint8_t head[CHUNKFILE_HEAD_BYTES],
 			      uint64_t id, struct chunkfile *file)
 {

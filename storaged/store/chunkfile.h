@@ -44,6 +44,9 @@ void chunkfile_sum(struct chunkfile *file, uint64_t id, const void *data,
 size_t chunkfile_encode(const struct chunkfile *file,
 			uint8_t head[CHUNKFILE_HEAD_BYTES]);
 
+/* The id that a head claims, unchecked. */
+uint64_t chunkfile_id(const uint8_t head[CHUNKFILE_HEAD_BYTES]);
+
 /* CORRUPT: not a sound head, or that of another chunk. */
 RFS_MUST_USE enum rfs_err
 chunkfile_decode(const uint8_t head[CHUNKFILE_HEAD_BYTES], uint64_t id,

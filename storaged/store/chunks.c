@@ -21,8 +21,27 @@
 #define DIRS	   (256u * INNER_DIRS)
 #define WALK_FILES 4096u
 #define RECENT_MAX 16384u
+#define BLANKS	   16u
+#define BLANK_NAME "blank."
+
+enum blank_state {
+	BLANK_ABSENT = 0,
+	BLANK_READY,
+	BLANK_TAKEN,  /* by an open bundle; after an error, until a restart */
+	BLANK_SEALED, /* the names of its chunks are not durable yet */
+};
+
+struct blank {
+	_Atomic enum blank_state state;
+	uint64_t named;	       /* sealed: one of its chunks */
+	uint64_t failed_syncs; /* of the store, before its chunks got names */
+	char name[16];
+};
 
 struct chunks {
+	struct blank blanks[BLANKS];
+	_Atomic uint64_t failed_syncs; /* of directories */
+	bool is_tmp_durable;
 	int dir_fd;
 	int tmp_fd;
 	_Atomic uint64_t tmp_next;
@@ -38,6 +57,9 @@ struct chunks {
 };
 
 #define PATH_BYTES 64
+
+static void recover_blanks(struct chunks *chunks);
+static void release_blanks(struct chunks *chunks);
 
 /* Consecutive ids, which one writer makes, land in one directory: a batch
  * mostly needs one directory sync. */
@@ -59,7 +81,8 @@ static void empty_dir(int dir_fd)
 	struct dirent *entry;
 
 	while (dir && (entry = readdir(dir)))
-		if (entry->d_name[0] != '.')
+		if (entry->d_name[0] != '.' &&
+		    strncmp(entry->d_name, BLANK_NAME, strlen(BLANK_NAME)) != 0)
 			unlinkat(dir_fd, entry->d_name, 0);
 	if (dir)
 		closedir(dir);
@@ -84,6 +107,7 @@ enum rfs_err chunks_open(const char *dir, struct chunks **out)
 		return err;
 	}
 	empty_dir(chunks->tmp_fd);
+	recover_blanks(chunks);
 	*out = chunks;
 	return RFS_ERR_OK;
 }
@@ -92,6 +116,7 @@ void chunks_close(struct chunks *chunks)
 {
 	if (!chunks)
 		return;
+	release_blanks(chunks);
 	if (chunks->tmp_fd >= 0)
 		close(chunks->tmp_fd);
 	close(chunks->dir_fd);
@@ -521,6 +546,7 @@ static enum rfs_err sync_dir(struct chunks *chunks, const char *path)
 			O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (fd < 0 || fsync(fd) != 0) {
+		chunks->failed_syncs++;
 		log_errno("chunks: sync %s", path);
 		if (fd >= 0)
 			close(fd);
@@ -621,9 +647,209 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 	free(asides);
 }
 
+/* --- blanks (D20) --- */
+
+static void remove_blank(const struct chunks *chunks, struct blank *blank)
+{
+	unlinkat(chunks->tmp_fd, blank->name, 0);
+	blank->state = BLANK_ABSENT;
+}
+
+/* NULL: there is none. */
+static struct blank *take_blank(struct chunks *chunks, struct aside *aside)
+{
+	for (uint32_t i = 0; i < BLANKS; i++) {
+		struct blank *blank = &chunks->blanks[i];
+		enum blank_state ready = BLANK_READY;
+
+		if (!atomic_compare_exchange_strong(&blank->state, &ready,
+						    BLANK_TAKEN))
+			continue;
+		blank->named = 0;
+		blank->failed_syncs = chunks->failed_syncs;
+		memcpy(aside->name, blank->name, sizeof(blank->name));
+		aside->fd =
+			openat(chunks->tmp_fd, blank->name, O_RDWR | O_CLOEXEC);
+		if (aside->fd >= 0)
+			return blank;
+		remove_blank(chunks, blank);
+	}
+	return NULL;
+}
+
+static uint32_t blanks_in(const struct chunks *chunks, enum blank_state state)
+{
+	uint32_t bits = 0;
+
+	for (uint32_t i = 0; i < BLANKS; i++)
+		bits |= (uint32_t)(chunks->blanks[i].state == state) << i;
+	return bits;
+}
+
+/* A sync counts only for bundles that were sealed before it. After a failed
+ * one, the next could succeed without having written their names. */
+static void release_blanks(struct chunks *chunks)
+{
+	const uint32_t sealed = blanks_in(chunks, BLANK_SEALED);
+	uint32_t synced = UINT32_MAX;
+
+	for (uint32_t i = 0; i < BLANKS; i++) {
+		struct blank *blank = &chunks->blanks[i];
+
+		if (!(sealed >> i & 1))
+			continue;
+		if (dir_number(blank->named) != synced)
+			(void)sync_dir_of(chunks, blank->named);
+		synced = dir_number(blank->named);
+		if (blank->failed_syncs == chunks->failed_syncs)
+			remove_blank(chunks, blank);
+		else
+			blank->state = BLANK_TAKEN;
+	}
+}
+
+bool chunks_lack_blanks(const struct chunks *chunks)
+{
+	return __builtin_popcount(blanks_in(chunks, BLANK_READY)) <
+	       (int)BLANKS / 2;
+}
+
+static bool make_blank(const struct chunks *chunks, const struct blank *blank)
+{
+	const int fd = openat(chunks->tmp_fd, blank->name,
+			      O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
+void chunks_renew_blanks(struct chunks *chunks)
+{
+	uint32_t made = 0;
+
+	release_blanks(chunks);
+	if (!chunks_lack_blanks(chunks))
+		return;
+	for (uint32_t i = 0; i < BLANKS; i++)
+		if (chunks->blanks[i].state == BLANK_ABSENT &&
+		    make_blank(chunks, &chunks->blanks[i]))
+			made |= 1u << i;
+	if (!chunks->is_tmp_durable)
+		chunks->is_tmp_durable = sync_dir(chunks, ".") == RFS_ERR_OK;
+	const bool are_durable = made != 0 && chunks->is_tmp_durable &&
+				 fsync(chunks->tmp_fd) == 0;
+
+	for (uint32_t i = 0; i < BLANKS; i++)
+		if (made >> i & 1 && are_durable)
+			chunks->blanks[i].state = BLANK_READY;
+		else if (made >> i & 1)
+			remove_blank(chunks, &chunks->blanks[i]);
+}
+
+/* Returns the id of the whole chunk in this slot, or 0. */
+static uint64_t read_slot(int fd, struct bundle_slot slot, uint8_t *image)
+{
+	uint8_t *data = image + CHUNKFILE_HEAD_BYTES;
+	struct chunkfile file;
+
+	if (disk_read(fd, image, CHUNKFILE_HEAD_BYTES, slot.offset) ||
+	    chunkfile_decode(image, chunkfile_id(image), &file) ||
+	    slot.bytes != (uint64_t)CHUNKFILE_HEAD_BYTES + file.bytes ||
+	    slot_in(fd, file.id).offset != slot.offset ||
+	    disk_read(fd, data, file.bytes,
+		      slot.offset + CHUNKFILE_HEAD_BYTES) ||
+	    chunkfile_check(&file, 0, data, file.bytes))
+		return 0;
+	return file.id;
+}
+
+static bool is_name_of(const struct chunks *chunks, uint64_t id, int fd)
+{
+	struct stat named, opened;
+	char path[PATH_BYTES];
+
+	path_file(id, path);
+	return fstatat(chunks->dir_fd, path, &named, 0) == 0 &&
+	       fstat(fd, &opened) == 0 && named.st_ino == opened.st_ino;
+}
+
+/* Lists the chunks that this bundle must name. One without a name is written
+ * again, because its sync may have failed (D2). */
+static bool find_slots(struct chunks *chunks, int fd,
+		       uint64_t ids[BUNDLE_WIDE_SLOTS])
+{
+	uint8_t *image = malloc(CHUNKFILE_HEAD_BYTES + CHUNKFILE_DATA_MAX);
+	bool is_done = image != NULL;
+
+	for (uint32_t i = 0; is_done && i < BUNDLE_WIDE_SLOTS; i++) {
+		const struct bundle_slot slot = slot_in(fd, i);
+
+		if (slot.bytes == 0 || (i > 0 && slot.offset == 0))
+			break;
+		const uint64_t id = read_slot(fd, slot, image);
+
+		if (id != 0 && !chunks_has(chunks, id))
+			is_done =
+				!disk_write(fd, image, slot.bytes, slot.offset);
+		else if (id == 0 || !is_name_of(chunks, id, fd))
+			continue;
+		ids[i] = id;
+	}
+	free(image);
+	return is_done;
+}
+
+/* Existing names are made again, in case their sync has failed. */
+static bool recover_bundle(struct chunks *chunks, struct blank *blank, int fd)
+{
+	uint64_t ids[BUNDLE_WIDE_SLOTS] = {0};
+
+	if (!find_slots(chunks, fd, ids))
+		return false;
+	for (uint32_t i = 0; i < BUNDLE_WIDE_SLOTS; i++) {
+		if (ids[i] == 0)
+			continue;
+		if (blank->named == 0 && fdatasync(fd) != 0)
+			return false;
+		blank->named = ids[i];
+		(void)remove_name(chunks, ids[i]);
+		if (give_name(chunks, blank->name, ids[i], link_at))
+			return false;
+		count_bytes(chunks, ids[i], (int64_t)slot_in(fd, ids[i]).bytes);
+	}
+	return true;
+}
+
+static void recover_blanks(struct chunks *chunks)
+{
+	for (uint32_t i = 0; i < BLANKS; i++) {
+		struct blank *blank = &chunks->blanks[i];
+
+		snprintf(blank->name, sizeof(blank->name), BLANK_NAME "%u", i);
+		const int fd =
+			openat(chunks->tmp_fd, blank->name, O_RDWR | O_CLOEXEC);
+
+		if (fd < 0 && errno == ENOENT)
+			continue;
+		blank->state = BLANK_TAKEN;
+		if (fd < 0 || !recover_bundle(chunks, blank, fd))
+			log_errno("chunks: tmp/%s stays until the next start",
+				  blank->name);
+		else if (blank->named == 0)
+			remove_blank(chunks, blank);
+		else
+			blank->state = BLANK_SEALED;
+		if (fd >= 0)
+			close(fd);
+	}
+	release_blanks(chunks);
+}
+
 /* --- bundles --- */
 
 struct chunk_bundle {
+	struct blank *blank; /* or NULL */
 	struct aside aside;
 	struct bundle_plan plan;
 	uint32_t unsynced_count;
@@ -636,10 +862,14 @@ struct chunk_bundle {
 
 static void close_bundle(const struct chunks *chunks, struct chunk_bundle *bundle)
 {
-	if (bundle->aside.fd >= 0) {
+	if (bundle->blank && bundle->blank->named != 0)
+		bundle->blank->state = BLANK_SEALED;
+	else if (bundle->blank)
+		remove_blank(chunks, bundle->blank);
+	else if (bundle->aside.fd >= 0)
 		unlinkat(chunks->tmp_fd, bundle->aside.name, 0);
+	if (bundle->aside.fd >= 0)
 		close(bundle->aside.fd);
-	}
 	free(bundle);
 }
 
@@ -665,8 +895,11 @@ static struct chunk_bundle *open_bundle(struct chunks *chunks,
 	bundle->plan = bundle_plan_for(put->id, put->bytes, put->may_be_wide);
 	const uint64_t bytes = bundle_file_bytes_max(&bundle->plan);
 
-	if (open_aside(chunks, put->id, &bundle->aside) == RFS_ERR_OK &&
-	    bundle_free_slot(bundle->aside.fd, bundle_slot_of(put->id, bytes)) &&
+	bundle->blank = take_blank(chunks, &bundle->aside);
+	if ((bundle->blank ||
+	     open_aside(chunks, put->id, &bundle->aside) == RFS_ERR_OK) &&
+	    bundle_free_slot(bundle->aside.fd,
+			     bundle_slot_of(put->id, bytes)) &&
 	    can_link(chunks, bundle->aside.name) &&
 	    ftruncate(bundle->aside.fd, (off_t)bytes) == 0)
 		return bundle;
@@ -753,8 +986,11 @@ void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle)
 	} else {
 		log_errno("chunks: truncate tmp/%s", bundle->aside.name);
 	}
+	if (bundle->blank)
+		bundle->blank->named = named;
 	const bool is_durable =
-		named != 0 && sync_dir_of(chunks, named) == RFS_ERR_OK;
+		bundle->blank ||
+		(named != 0 && sync_dir_of(chunks, named) == RFS_ERR_OK);
 
 	for (uint32_t i = 0; named != 0 && i < BUNDLE_WIDE_SLOTS; i++) {
 		const struct staged *staged = &bundle->slots[i];

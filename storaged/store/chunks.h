@@ -6,6 +6,7 @@
  * The chunks of a stream share their file and those syncs (bundle.h).
  *
  *	DIR/tmp/              being written; emptied at open
+ *	DIR/tmp/blank.N       a bundle's first name; read at open (D20)
  *	DIR/HH/LLL/ID.chunk   256 consecutive ids share a directory
  *
  * Every call blocks and may be made from any thread, several at once; the
@@ -67,6 +68,14 @@ void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 /* Makes the staged chunks durable and names them; chunks_was_put() has the
  * results. Frees the bundle, which may be NULL. */
 void chunks_seal(struct chunks *chunks, struct chunk_bundle *bundle);
+
+/* A blank is an empty file with a durable name. A bundle in a blank needs no
+ * sync of a directory, because chunks_open() would name its chunks again.
+ *
+ * This call makes the names of such bundles durable, and then new blanks if few
+ * are left. One call at a time. */
+void chunks_renew_blanks(struct chunks *chunks);
+bool chunks_lack_blanks(const struct chunks *chunks); /* does not block */
 
 /* bytes from offset (both inside the chunk) into data, verified block by
  * block; sha256, when given, is what the chunk must be. NOENT: not here.

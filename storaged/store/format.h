@@ -16,6 +16,8 @@
 
 /* All nodes apply this format: it is that of RAFTFS_OLDEST_PEER. */
 #define FORMAT_OLDEST 26u
+/* A new cluster has at least this version. Later formats only add speed. */
+#define FORMAT_FOUNDING 27u
 
 /* 0: none is recorded. */
 uint32_t format_load(struct kv *kv);

@@ -161,3 +161,25 @@ uint32_t hash_lanes_count_min(void)
 	pthread_once(&once, measure);
 	return count_min;
 }
+
+void hash_lanes_slices(const uint8_t *data, size_t bytes, size_t slice_bytes,
+		       uint8_t (*hashes)[HASH_BYTES])
+{
+	for (size_t at = 0; at < bytes;) {
+		const uint8_t *messages[HASH_LANES] = {NULL};
+		uint32_t count =
+			(uint32_t)MIN((bytes - at) / slice_bytes, HASH_LANES);
+
+		for (uint32_t i = 0; i < count; i++)
+			messages[i] = data + at + i * slice_bytes;
+		if (count > 1 && count >= hash_lanes_count_min()) {
+			hash_lanes(messages, count, slice_bytes, hashes);
+		} else {
+			hash_bytes(data + at, MIN(slice_bytes, bytes - at),
+				   *hashes);
+			count = 1;
+		}
+		hashes += count;
+		at += count * slice_bytes;
+	}
+}

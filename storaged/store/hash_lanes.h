@@ -18,4 +18,9 @@ void hash_lanes(const uint8_t *const *messages, uint32_t count, size_t bytes,
  * call measures both for about a millisecond. */
 uint32_t hash_lanes_count_min(void);
 
+/* One hash for each slice_bytes of the data, by the faster method. The last
+ * slice may be short. slice_bytes is a multiple of HASH_BLOCK_BYTES. */
+void hash_lanes_slices(const uint8_t *data, size_t bytes, size_t slice_bytes,
+		       uint8_t (*hashes)[HASH_BYTES]);
+
 #endif

@@ -24,6 +24,7 @@
 #include "storaged/store/journalfile.h"
 #include "storaged/store/lmdbscan.h"
 #include "storaged/store/replay.h"
+#include "storaged/store/hash_lanes.h"
 
 #define OLD_NAME "state.mdb.old"
 #define MARK_BYTES	 96
@@ -510,6 +511,26 @@ static void keep_data(struct state *state, const struct machine_chunk *stored)
 		state->events->suspect(state->ctx, stored->chunk);
 }
 
+static void keep_slices(struct state *state, const struct machine_chunk *stored)
+{
+	uint8_t hashes[COMMAND_SLICES_MAX][HASH_BYTES];
+	const struct bytes data = stored->data;
+
+	hash_lanes_slices(data.data, data.bytes, COMMAND_SLICE_BYTES, hashes);
+	for (size_t i = 0; i < command_slice_count(data.bytes); i++) {
+		const size_t at = i * COMMAND_SLICE_BYTES;
+
+		packs_put_later(
+			state->packs, stored->chunk + i, data.data + at,
+			(uint32_t)MIN(COMMAND_SLICE_BYTES, data.bytes - at));
+		if (state->events->suspect &&
+		    memcmp(hashes[i],
+			   stored->slice_hashes.data + i * HASH_BYTES,
+			   HASH_BYTES) != 0)
+			state->events->suspect(state->ctx, stored->chunk + i);
+	}
+}
+
 static void report_pieces(struct state *state, const struct machine_entry *entry,
 			  const struct machine_effects *effects)
 {
@@ -565,7 +586,9 @@ static enum rfs_err apply_part(struct state *state,
 
 	if (err != RFS_ERR_OK || effects->replayed)
 		return err;
-	if (effects->has_stored)
+	if (effects->has_stored && effects->stored.slice_hashes.bytes > 0)
+		keep_slices(state, &effects->stored);
+	else if (effects->has_stored)
 		keep_data(state, &effects->stored);
 	report_entry(state, entry, &result, effects);
 	if (state->events->changes != NULL)

@@ -1,4 +1,4 @@
-"""D19: staged chunks count only after their sync."""
+"""D19, D20: staged chunks count only after their sync, and then survive a power cut."""
 
 CHUNKS = 'storaged/store/chunks.c'
 
@@ -9,6 +9,11 @@ BY_TEST = {
     'd19-failed-sync-is-forgotten': (CHUNKS, 'bundle->unsynced_count = 0;',
                                      'bundle->unsynced_count = bundle->has_failed = 0;'),
     'd19-deletion-is-damage': (CHUNKS, '&& !chunks_has(chunks, id)', '&& false'),
+    'd20-blanks-are-not-synced': (CHUNKS, 'fsync(chunks->tmp_fd) == 0', 'true'),
+    'd20-blank-goes-early': (CHUNKS, '(void)sync_dir_of(chunks, blank->named);', '(void)0;'),
+    'd20-failed-sync-counts': (CHUNKS, 'blank->failed_syncs == chunks->failed_syncs', 'true'),
+    'd20-nothing-is-recovered': (CHUNKS, 'ids[i] = id;', 'ids[i] = 0;'),
+    'd20-torn-chunk-is-named': (CHUNKS, '|| chunkfile_check(&file, 0, data, file.bytes))', ')'),
 }
 BY_SIMULATOR = {
     'd19-staged-is-durable': ('storaged/data/staging.c', 'awaits_seal = stage->is_closed = true;',

@@ -5,11 +5,11 @@ MUTATION = 'storaged/server/mutation.c'
 
 MUTANTS = {
     'version-new-is-old': ('storaged/log/submit.c', 'state_format(deps->state) == 0 &&', 'false &&'),
-    'version-new-waits': (VERSION, 'if (state_format(version->state) == 0) return true;', ''),
-    'version-absent-agrees': (VERSION, 'node != runtime_self(version->rt) &&',
-                              'cluster_is_connected(version->cluster, node) &&'),
-    'version-old-agrees': (VERSION, 'node) < COMMAND_VERSION', 'node) == 0'),
-    'version-never-rises': (VERSION, 'node) < COMMAND_VERSION', 'node) <= COMMAND_VERSION'),
+    'version-new-waits': (VERSION, 'return MAX(format, FORMAT_FOUNDING);', 'return format;'),
+    'version-absent-agrees': (VERSION, 'MIN(format, known)', 'known ? MIN(format, known) : format'),
+    'version-old-agrees': (VERSION, 'MIN(format, known)', 'known ? format : 0'),
+    'version-never-rises': (VERSION, 'MIN(format, known)', 'MIN(FORMAT_OLDEST, known)'),
+    'version-slices-early': (MUTATION, 'cluster_version(deps->cluster) < COMMAND_VERSION_SLICES', 'false'),
     'version-empty-is-new': (VERSION, 'err == RFS_ERR_OK && is_due(version)', 'err == RFS_ERR_OK'),
     'version-expiry-early': ('storaged/housekeeping.c',
                              'cluster_version(deps->cluster) >= COMMAND_VERSION_CLAIMS', 'true'),
@@ -21,6 +21,7 @@ MUTANTS = {
 OTHERWISE = {
     'version-new-waits': 'storaged/server/mutation_test',
     'version-empty-is-new': 'storaged/server/mutation_test',
+    'version-slices-early': 'storaged/server/mutation_test',
     'version-lags': 'storaged/server/mutation_test',
     'version-any-release': 'raftd/greeting_test',
     'version-hold-early': ['--scenario', 'delegations'],

@@ -69,7 +69,7 @@ BY_TEST = {
         'ranges-without-content': (CONTENT, 'command_content_bytes(a->command) != span.bytes', 'false'),
         'ranges-pass-quota': (CONTENT, 'span.bytes - covered_bytes', '0'),
         'ranges-quota-twice': (CONTENT, 'span.bytes - covered_bytes', 'span.bytes'),
-        'ranges-one-reference': (CHUNKMAP, 'if (extent.chunk_offset > 0)', 'if (false)'),
+        'ranges-one-reference': (CHUNKMAP, 'if (next->chunk_offset > 0)', 'if (false)'),
         'ranges-pass-remap': (CHUNKMAP, 'range.offset < inode->remap.to && inode->remap.from < to', 'false'),
         'ranges-unbounded': (CHUNKMAP, '++count > CHUNKMAP_SCATTER_MAX', 'false'),
     },

@@ -226,10 +226,19 @@ void write_cache_serve_append(struct write_cache *cache, bool begins)
 	unlock(cache);
 }
 
-void write_cache_end_record(struct write_cache *cache)
+/* An append behind others is the end of a stream, which the node cannot see. */
+void write_cache_begin_sync(struct write_cache *cache)
 {
 	lock(cache);
+	const bool has_data = cache->unsealed != NULL;
+
 	end_record(cache);
+	seal_all(cache);
+	struct write_batch *first = cache->queue.batches;
+
+	if (has_data && first != NULL)
+		first->prev->write.is_synced =
+			first->next == NULL || !first->prev->write.append;
 	unlock(cache);
 }
 
@@ -313,6 +322,13 @@ static bool joins(const struct write_cache *cache,
 	       head->offset == cache->dirty.next_offset;
 }
 
+/* A first full window waits for the program's next call, which tells a synced
+ * write from a stream. */
+static bool is_one_window(const struct rangeset *dirty)
+{
+	return dirty->count == 1 && dirty->bytes == RANGESET_WINDOW_BYTES;
+}
+
 /* A record that is larger than a window has a command of its own. */
 static void seal_for(struct write_cache *cache, const struct saved_write *head,
 		     size_t bytes)
@@ -320,7 +336,8 @@ static void seal_for(struct write_cache *cache, const struct saved_write *head,
 	if (head->goes_on && cache->record_start != NULL &&
 	    cache->appended_bytes + bytes > RAFTFS_WINDOW_BYTES)
 		seal_before(cache, cache->record_start);
-	if (cache->unsealed != NULL && !joins(cache, head, bytes))
+	if (is_one_window(&cache->dirty) ||
+	    (cache->unsealed != NULL && !joins(cache, head, bytes)))
 		seal_all(cache);
 }
 
@@ -332,7 +349,7 @@ static void seal_early(struct write_cache *cache)
 	const struct rangeset *dirty = &cache->dirty;
 
 	if (dirty->count < COMMAND_RANGES_MAX ||
-	    dirty->bytes < COMMAND_CHUNK_MAX_BYTES ||
+	    dirty->bytes <= COMMAND_CHUNK_MAX_BYTES ||
 	    cache->early_count == EARLY_COMMANDS_MAX)
 		return;
 	cache->early_count++;
@@ -347,7 +364,8 @@ static void merge_range(struct write_cache *cache, uint64_t offset,
 	CHECK(rangeset_put(dirty, offset, data.data, data.bytes) == RFS_ERR_OK);
 	const size_t index = rangeset_find(dirty, offset);
 
-	if (dirty->list[index].bytes == RANGESET_WINDOW_BYTES)
+	if (dirty->list[index].bytes == RANGESET_WINDOW_BYTES &&
+	    (cache->queue.batches != NULL || !is_one_window(dirty)))
 		seal_ranges(cache, rangeset_run_start(dirty, index),
 			    offset + 1);
 	seal_early(cache);
@@ -515,6 +533,7 @@ static enum rfs_err write_now(struct write_cache *cache, struct raftfs *fs,
 		.data = {write->data, write->bytes},
 		.session = write->session,
 		.saved = write->request,
+		.is_synced = write->is_synced,
 	};
 	struct answer answer;
 	struct raftfs noting = session_noting(fs, &answer);

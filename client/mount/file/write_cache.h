@@ -75,6 +75,7 @@ struct write_cache_write {
 	/* Answer with the cluster's result. Only the beginning of a record
 	 * waits for its rest, and only while it fits into room_bytes. */
 	bool through;
+	bool is_synced; /* through, because the program asks for durability */
 	uint64_t room_bytes;
 	int64_t stamp_ns; /* now, in file time */
 	const void *data;
@@ -120,8 +121,9 @@ void write_cache_announce(struct write_cache *cache, pid_t thread);
  * for the node, and the record stays open meanwhile. */
 void write_cache_serve_append(struct write_cache *cache, bool begins);
 
-/* For a request during which the kernel holds the inode's lock. */
-void write_cache_end_record(struct write_cache *cache);
+/* Ends an open record, and seals the data that waits as a synced write. The
+ * kernel must hold the inode's lock. */
+void write_cache_begin_sync(struct write_cache *cache);
 
 /* May the kernel have more of an append that waits? */
 bool write_cache_has_open_record(struct write_cache *cache);

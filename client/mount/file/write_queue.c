@@ -175,14 +175,6 @@ static enum rfs_err hand_over(struct raftfs *fs, struct write_batch *batch)
 	return err == RFS_ERR_UNKNOWN ? RFS_ERR_TIMEDOUT : err;
 }
 
-/* A program that syncs each window pays nothing for groups. */
-static bool streams(const struct write_queue *queue,
-		    const struct write_batch *batch)
-{
-	return batch->number != queue->awaited &&
-	       !(queue->awaits_each && batch->number == queue->awaited + 1);
-}
-
 static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 		       struct write_batch *batch)
 {
@@ -191,7 +183,10 @@ static bool send_batch(struct write_queue *queue, struct raftfs *fs,
 			       !write_queue_must_be_plain();
 
 	set_state(queue, batch, WRITE_BATCH_SENDING);
-	batch->write.streams = streams(queue, batch);
+	batch->write.streams =
+		batch->number != queue->awaited && !batch->write.is_synced;
+	batch->write.is_followed = batch->next != NULL &&
+				   !write_batch_conflict(batch, batch->next);
 	batch->write.width = WRITE_QUEUE_WIDTH;
 	batch->write.stamp_ns = has_stamp ? batch->stamp_ns : 0;
 	pthread_mutex_unlock(&queue->lock);
@@ -333,10 +328,8 @@ enum rfs_err write_queue_await(struct write_queue *queue, struct raftfs *fs,
 	uint64_t ended_count = UINT64_MAX;
 	int64_t since_ns = 0;
 
-	if (goal == WRITE_QUEUE_ENDED && last != queue->awaited) {
-		queue->awaits_each = last == queue->awaited + 1;
+	if (goal == WRITE_QUEUE_ENDED)
 		queue->awaited = last;
-	}
 	while (!has_reached(queue, goal, last)) {
 		if (ended_count != queue->ended_count) {
 			ended_count = queue->ended_count;

@@ -44,7 +44,6 @@ struct write_queue {
 	struct write_batch *batches; /* oldest first */
 	uint64_t number;	     /* of the latest; they count from 1 */
 	uint64_t awaited; /* the latest for whose end a program has waited */
-	bool awaits_each; /* it has also waited for the one before */
 	uint64_t ended_count;
 };
 

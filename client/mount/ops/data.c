@@ -870,6 +870,7 @@ static enum rfs_err prepare_write(struct change *change)
 	write->through = must_be_durable(mount, change->fi) &&
 			 write->kind != RECORD_DIRECT_MORE &&
 			 write->kind != RECORD_DIRECT_LAST;
+	write->is_synced = write->through;
 	/* The delegation could end between two parts of the record. */
 	if (mount->deleg.is_enabled && write_cache_may_go_on(write))
 		deleg_send_away(&mount->deleg, command->ino);
@@ -939,9 +940,11 @@ static enum rfs_err sync_written(const struct change *change)
 
 	if (write->kind == RECORD_DIRECT_MORE)
 		return RFS_ERR_OK;
-	if (write->kind == RECORD_DIRECT_LAST)
+	if (write->kind == RECORD_DIRECT_LAST) {
+		write_cache_begin_sync(&handle_of(change->fi)->file->cache);
 		err = commit_written(change->mount, change->fs,
 				     handle_of(change->fi));
+	}
 	return end_sync(change->req, change->fi, err);
 }
 
@@ -1049,7 +1052,7 @@ void data_fsync(fuse_req_t req, fuse_ino_t ino, int datasync,
 
 	/* Committed is durable on a majority: there is nothing beyond. */
 	(void)datasync;
-	write_cache_end_record(&handle->file->cache);
+	write_cache_begin_sync(&handle->file->cache);
 	const enum rfs_err err =
 		end_sync(req, fi, commit_written(mount, &fs, handle));
 

@@ -635,17 +635,31 @@ static uint64_t inline_chunk(const struct apply *a)
 	return MACHINE_CHUNK_INLINE | a->index << 8 | a->part;
 }
 
+/* The most bytes in one chunk of inline data, or of a single piece. */
+static size_t slice_bytes(const struct command *command)
+{
+	return command->slice_hashes.bytes ? COMMAND_SLICE_BYTES
+					   : (size_t)COMMAND_CHUNK_MAX_BYTES;
+}
+
 static void inline_take(struct apply *a)
 {
 	const struct command *command = a->command;
 	struct machine_chunk *stored = &a->effects->stored;
+	const size_t bytes = command->data.bytes, step = slice_bytes(command);
+	const uint8_t *hashes = command->slice_hashes.bytes
+					? command->slice_hashes.data
+					: command->sha256;
 
 	stored->chunk = inline_chunk(a);
 	stored->data = command->data;
 	memcpy(stored->sha256, command->sha256, COMMAND_HASH_BYTES);
 	a->effects->has_stored = true;
-	chunk_make(a, stored->chunk, (uint32_t)stored->data.bytes,
-		   stored->sha256);
+	stored->slice_hashes = command->slice_hashes;
+	for (size_t i = 0; i * step < bytes; i++)
+		chunk_make(a, stored->chunk + i,
+			   (uint32_t)MIN(step, bytes - i * step),
+			   hashes + i * COMMAND_HASH_BYTES);
 }
 
 /* Count every chunk of the command's content once. */
@@ -671,11 +685,13 @@ static uint64_t extent_place(struct apply *a, uint64_t map, uint64_t offset,
 static void content_place(struct apply *a, struct inode *inode, uint64_t offset)
 {
 	const struct command *command = a->command;
+	const size_t bytes = command->data.bytes, step = slice_bytes(command);
 
 	inode->allocated_bytes += command_content_bytes(command);
-	if (command->data.bytes)
-		extent_place(a, inode->map, offset, inline_chunk(a),
-			     command->data.bytes);
+	for (size_t i = 0; i * step < bytes; i++)
+		offset =
+			extent_place(a, inode->map, offset, inline_chunk(a) + i,
+				     MIN(step, bytes - i * step));
 	for (uint32_t i = 0; i < command->piece_count; i++)
 		offset = extent_place(a, inode->map, offset,
 				      command->pieces[i].chunk,
@@ -774,6 +790,29 @@ enum rfs_err chunkmap_may_scatter(struct apply *a, const struct inode *inode,
 	return a->kv->failed;
 }
 
+/* Fills a hole from the chunk and chunk_offset of *next, and advances them. */
+static void range_place(struct apply *a, uint64_t map,
+			struct command_range range,
+			struct chunkmap_extent *next)
+{
+	const uint64_t end = range.offset + range.bytes;
+	const size_t step = slice_bytes(a->command);
+
+	for (next->start = range.offset; next->start < end;
+	     next->start = next->end) {
+		if (next->chunk_offset == step) {
+			next->chunk++;
+			next->chunk_offset = 0;
+		}
+		next->end = MIN(end, next->start + step - next->chunk_offset);
+		if (next->chunk_offset > 0) /* the first is counted */
+			chunk_ref(a, next->chunk);
+		extent_put(a->kv, map, next);
+		extent_note(a, map, next, 0);
+		next->chunk_offset += (uint32_t)(next->end - next->start);
+	}
+}
+
 void chunkmap_scatter(struct apply *a, struct inode *inode)
 {
 	struct chunkmap_extent extent = {.chunk = chunkmap_take(a)};
@@ -784,17 +823,11 @@ void chunkmap_scatter(struct apply *a, struct inode *inode)
 	while (reader_left(&r) > 0) {
 		const struct command_range range = command_range_read(&r);
 
-		extent.start = range.offset;
-		extent.end = range.offset + range.bytes;
 		inode->allocated_bytes -=
-			map_cut(a, inode->map, extent.start, extent.end,
-				UINT32_MAX, &done);
-		if (extent.chunk_offset > 0) /* the first is counted */
-			chunk_ref(a, extent.chunk);
-		extent_put(a->kv, inode->map, &extent);
-		extent_note(a, inode->map, &extent, 0);
+			map_cut(a, inode->map, range.offset,
+				range.offset + range.bytes, UINT32_MAX, &done);
+		range_place(a, inode->map, range, &extent);
 		inode->allocated_bytes += range.bytes;
-		extent.chunk_offset += range.bytes;
 	}
 }
 

@@ -209,6 +209,10 @@ void fschunks_applied(struct fschunks *chunks, struct kv *kv, uint64_t index,
 		note_named(chunks, kv, index, command->pieces[i].chunk);
 	if (effects->has_stored)
 		note_named(chunks, kv, index, effects->stored.chunk);
+	for (size_t i = 1; effects->has_stored &&
+			   i < command->slice_hashes.bytes / COMMAND_HASH_BYTES;
+	     i++)
+		note_named(chunks, kv, index, effects->stored.chunk + i);
 	if (command->op == COMMAND_COMPACT || command->op == COMMAND_RELOCATE)
 		inherit_users(chunks, command->sources,
 			      find(chunks, command->piece_count > 0

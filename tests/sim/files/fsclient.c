@@ -294,6 +294,7 @@ static void make_request(struct fsclient *client,
 	request->message.acked_below = client->call->seq;
 	request->message.may_wait =
 		client->op.data.bytes > 0 && client->op.data.bytes % 8 == 0;
+	request->message.is_synced = client->op.data.bytes % 4 == 1;
 }
 
 static void attempt(struct fsclient *client, uint32_t node)

@@ -31,7 +31,7 @@ make_file() { # name, bytes: its content begins with "content-of-NAME"
 	{ printf 'content-of-%s' "$1" && head -c "$2" /dev/urandom; } >"$W/$1"
 	rfs 1 put "$W/$1" "/$1"
 }
-file_of() { grep . <(grep -rlsF "content-of-$2" "$W/n$1/data/storaged/chunks"); }
+file_of() { grep . <(grep -rlsF --exclude-dir=tmp "content-of-$2" "$W/n$1/data/storaged/chunks"); }
 reads() { rfs "$1" cat "/$2" | cmp -s - "$W/$2"; }
 found() { # by the last pass of all nodes
 	rfs 1 scrub status --json | python3 -c \

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# A stream costs a node few syncs (D19), through a mount and by `raftfs put`.
+# A stream costs a node few syncs (D19), through a mount and by `raftfs put`. A synced
+# write costs only the sync of the log.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/far.sh
@@ -18,6 +19,20 @@ start 1 2 3
 wait_until 60 serving && mount_tree "$W/n2/run/files.sock" "$W/mnt"
 ok "three nodes serve a mount" $?
 head -c $((MIB * 1048576 + 100000)) /dev/urandom >"$W/data"
+
+chunk_files() { find "$W/n2/data/storaged/chunks" -name '*.chunk' -printf '%p %i\n' | sort; }
+
+# A node's first synced write depends on no measurement (log_limit.h).
+chunks_of_write() { # name conversion
+	chunk_files >"$W/before"
+	dd if="$W/data" of="$W/mnt/$1" bs=200k count=1 conv="$2" status=none &&
+		rfs 3 cat "/$1" | cmp -n 200k - "$W/data" && chunk_files | comm -13 "$W/before" - | wc -l
+}
+has_risen() { [[ $(rfs 2 status) == *'cluster version 28'* ]]; }
+wait_until 30 has_risen && [ "$(chunks_of_write synced fdatasync)" = 0 ]
+ok "a synced write needs no chunk file" $?
+[ "$(chunks_of_write closed notrunc)" -gt 0 ]
+ok "a file that is only closed does not pass through the log" $?
 
 syncs() { # N: of all its daemons
 	local file
@@ -43,7 +58,6 @@ ok "so does a remote put" $?
 
 # Each new file in chunks/ costs two syncs. The end of a directory of chunks divides
 # a bundle, and so does each pause of half a second on a slow host.
-chunk_files() { find "$W/n2/data/storaged/chunks" -name '*.chunk' -printf '%p %i\n' | sort; }
 fills_one_bundle() {
 	local count began_us=${EPOCHREALTIME/./}
 	chunk_files >"$W/before"

@@ -683,12 +683,23 @@ static struct trio *make_all(uint32_t count)
 	return trio;
 }
 
+static bool all_have_risen(struct trio *trio)
+{
+	version_look(&trio->nodes[0].s.version);
+	for (uint32_t i = 0; i < trio->count; i++)
+		if (cluster_version(trio->nodes[i].s.cluster) < COMMAND_VERSION)
+			return false;
+	return true;
+}
+
 static struct trio *start_first(struct trio *trio, uint32_t count)
 {
 	for (uint32_t i = 1; i <= count; i++)
 		trio_start(trio, i);
 	trio_until(trio, trio_all_connected);
 	trio_until(trio, all_have_started);
+	if (count == trio->count)
+		trio_until(trio, all_have_risen);
 	open_session(trio, 1);
 	return trio;
 }

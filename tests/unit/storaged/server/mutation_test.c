@@ -1,5 +1,5 @@
-/* Appends whose data was stored beforehand, in several requests; commands that
- * depend on the cluster's version. */
+/* Appends whose data was stored beforehand, in several requests; synced
+ * writes; commands that depend on the cluster's version. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "storaged/auth/receipts.h"
+#include "storaged/core/batch.h"
 #include "storaged/peer/cluster.h"
 #include "tests/unit/storaged/trio.h"
 
@@ -226,12 +227,71 @@ static void a_node_that_lags_uses_the_clusters_version(void **state)
 	assert_int_equal(hold_op(trio), COMMAND_HOLD_WHOLE);
 }
 
+/* Writes two ranges or one, and returns the slices of the entry. A node's first
+ * synced write does not depend on any measurement. */
+static size_t synced_slices(struct trio *trio, uint32_t node,
+			    uint32_t gap_bytes)
+{
+	enum { START = 3, HEAD = 70001, BYTES = 200003 };
+	static uint8_t data[BYTES];
+	uint8_t ranges[2 * COMMAND_RANGE_BYTES];
+	struct command command;
+	struct writer w;
+
+	for (size_t i = 0; i < BYTES; i++)
+		data[i] = (uint8_t)(i % 251);
+	assert_int_equal(trio_put(trio, 1, "f", "12345", 5), RFS_ERR_OK);
+	const uint64_t ino = trio->reply->attr->ino;
+	DistributedFs__FileRequest request = write_of(ino, 0, data, BYTES);
+
+	writer_init(&w, ranges, sizeof(ranges));
+	command_range_write(&w, (struct command_range){START, HEAD});
+	command_range_write(&w, (struct command_range){START + HEAD + gap_bytes,
+						       BYTES - HEAD});
+	if (gap_bytes > 0) {
+		request.op = DISTRIBUTED_FS__FILE_OP__OP_WRITE_RANGES;
+		request.ranges = (ProtobufCBinaryData){sizeof(ranges), ranges};
+	} else {
+		request.offset = START;
+	}
+	request.is_synced = true;
+	assert_int_equal(trio_ask(trio, node, &request), RFS_ERR_OK);
+	const uint64_t index = trio->reply->raft_index;
+
+	assert_int_equal(trio_read(trio, 3 - node, ino, START, PIECE_BYTES),
+			 RFS_ERR_OK);
+	assert_int_equal(trio->reply->data.len, BYTES + gap_bytes);
+	assert_memory_equal(trio->reply->data.data, data, HEAD);
+	assert_memory_equal(trio->reply->data.data + HEAD + gap_bytes,
+			    data + HEAD, BYTES - HEAD);
+	assert_int_equal(command_decode(trio->log[index].data,
+					trio->log[index].bytes, &command),
+			 RFS_ERR_OK);
+	assert_true(command.slice_hashes.bytes == 0 || !batch_takes(&command));
+	return command.slice_hashes.bytes / COMMAND_HASH_BYTES;
+}
+
+static void a_synced_write_is_one_entry_with_its_data(void **state)
+{
+	assert_int_equal(synced_slices(*state, 1, 5000), 4);
+	assert_int_equal(synced_slices(*state, 2, 0), 4);
+}
+
+static void an_older_cluster_stores_a_synced_write_as_chunks(void **state)
+{
+	assert_int_equal(synced_slices(*state, 1, 5000), 0);
+}
+
 int main(void)
 {
 #define OF_THREE(test) cmocka_unit_test_setup_teardown(test, three, end)
 	const struct CMUnitTest tests[] = {
 		OF_THREE(stored_pieces_are_appended_in_one_step),
 		OF_THREE(receipts_are_void_once_the_members_have_changed),
+		OF_THREE(a_synced_write_is_one_entry_with_its_data),
+		cmocka_unit_test_setup_teardown(
+			an_older_cluster_stores_a_synced_write_as_chunks,
+			trio_setup_old, end),
 		OF_THREE(what_is_no_receipt_is_refused),
 		OF_THREE(an_empty_piece_asks_whether_the_node_can_store),
 		cmocka_unit_test_teardown(

@@ -1,4 +1,5 @@
-/* Chunks that share a file: their syncs, power cuts, and deletion (D19). */
+/* Chunks that share a file: their syncs, power cuts, and deletion (D19, D20).
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -114,6 +115,39 @@ static void any_sync_may_fail_or_lose_its_power(void **state)
 		check_power_cut();
 		close_store();
 	}
+}
+
+static void a_bundle_in_a_blank_needs_one_sync(void **state)
+{
+	(void)state;
+	for (unsigned int seed = 0; seed < 12; seed++) {
+		open_store(seed);
+		chunks_renew_blanks(chunks);
+		shadowdisk_at_sync(0, check_power_cut);
+		shadowdisk_fail_sync(1 + seed % 4, EIO);
+		chunks_seal(chunks, stage(FIRST, 2));
+		assert_true(counts(0) && counts(1) && !shadowdisk_has_failed());
+		check_power_cut();
+		chunks_renew_blanks(chunks); /* syncs three directories */
+		check_power_cut();
+		close_store();
+	}
+}
+
+static void a_start_names_no_deleted_chunk_of_a_blank(void **state)
+{
+	struct chunks *next;
+
+	(void)state;
+	open_store(0);
+	chunks_renew_blanks(chunks);
+	chunks_seal(chunks, stage(FIRST, 2));
+	chunks_delete(chunks, FIRST);
+	assert_int_equal(chunks_open(dir, &next), RFS_ERR_OK);
+	assert_int_equal(read_from(next, 0), RFS_ERR_NOENT);
+	assert_int_equal(read_from(next, 1), RFS_ERR_OK);
+	chunks_close(next);
+	close_store();
 }
 
 static void a_chunk_leaves_its_bundle_alone(void **state)
@@ -251,6 +285,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_full_bundle_needs_two_syncs),
 		cmocka_unit_test(any_sync_may_fail_or_lose_its_power),
+		cmocka_unit_test(a_bundle_in_a_blank_needs_one_sync),
+		cmocka_unit_test(a_start_names_no_deleted_chunk_of_a_blank),
 		cmocka_unit_test(a_chunk_leaves_its_bundle_alone),
 		cmocka_unit_test(the_scrub_gets_the_image_of_one_slot),
 		cmocka_unit_test(

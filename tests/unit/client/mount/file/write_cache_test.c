@@ -495,7 +495,7 @@ static void the_write_back_leaves_an_open_record(void **state)
 	const int64_t due_ns = write_cache_due_raw_ns(&scene->cache, 1);
 
 	assert_in_range(due_ns - RECORD_WAIT_NS / 2, before_ns, clock_raw_ns());
-	write_cache_end_record(&scene->cache);
+	write_cache_begin_sync(&scene->cache);
 	assert_int_equal(drain(scene), RFS_ERR_OK);
 	assert_int_equal(scene->tree.inode[scene->ino].size, 4096);
 }
@@ -767,7 +767,7 @@ static void a_view_has_only_the_size_of_appends_that_wait(void **state)
 	assert_int_equal(view.appended_bytes, 3);
 	assert_false(write_cache_view(&scene->cache, scene->fs,
 				      &(struct write_cache_view){.bytes = 1}));
-	write_cache_end_record(&scene->cache);
+	write_cache_begin_sync(&scene->cache);
 	write_cache_push(&scene->cache, scene->fs, 0);
 	assert_int_not_equal(view.progress,
 			     write_cache_progress(&scene->cache));
@@ -819,7 +819,7 @@ static void an_older_node_gets_plain_writes(void **state)
 	must_put(scene, 2, "c");
 	WRITE_TO(&appender, .append = true, .data = "e", .bytes = 1);
 	scene->tree.refuse_ranges = RFS_ERR_PERM; /* for a remote client */
-	write_cache_end_record(&appender);
+	write_cache_begin_sync(&appender);
 	write_cache_push(&appender, scene->fs, 0);
 	assert_committed(scene, "a\0c", 3);
 	scene->tree.refuse_ranges = RFS_ERR_INVALID;

@@ -1,0 +1,80 @@
+/* A write's time beyond one commit counts as its transfer. */
+#include "storaged/core/copies/log_limit.h"
+
+#include <sys/param.h>
+
+#include "common/units.h"
+
+#define FIRST_BYTES (256 * KIB) /* as the first batch of a delegation */
+/* Chunks cost a file and two more messages, however fast the disk syncs. */
+#define TRANSFER_MIN_NS (2 * NS_PER_MS)
+#define TRANSFER_MAX_NS (100 * NS_PER_MS)
+/* A longer commit was probably an outage, and must not hide a thin link. */
+#define COMMIT_MAX_NS (250 * NS_PER_MS)
+/* The log's data crosses a link to the leader, and then the leader's twice. */
+#define CROSSINGS     3u
+#define GROWTH_MAX    4u /* a short transfer may be the burst of a shaper */
+#define FLYING_LIMITS 2u
+#define PROBE_SHARE   64u
+
+struct log_limit log_limit_initial(void)
+{
+	return (struct log_limit){.bytes = FIRST_BYTES};
+}
+
+/* At this size, the log takes as long as chunks with their second sync. */
+static uint64_t even_bytes(const struct log_limit *limit, uint64_t bytes,
+			   int64_t took_ns)
+{
+	const int64_t even_ns = limit->commit_ns * CROSSINGS / (CROSSINGS - 1);
+	const int64_t allowed_ns =
+		MIN(MAX(even_ns, TRANSFER_MIN_NS), TRANSFER_MAX_NS);
+
+	return bytes * (uint64_t)allowed_ns /
+	       (uint64_t)MAX(took_ns - limit->commit_ns, 1);
+}
+
+static void raise_to(struct log_limit *limit, uint64_t bytes,
+		     uint64_t measured_bytes)
+{
+	limit->bytes =
+		MAX(limit->bytes, MIN(bytes, GROWTH_MAX * measured_bytes));
+}
+
+bool log_limit_take(struct log_limit *limit, uint64_t bytes)
+{
+	if (bytes > limit->bytes ||
+	    limit->flying_bytes + bytes > FLYING_LIMITS * limit->bytes)
+		return false;
+	limit->flying_bytes += bytes;
+	return true;
+}
+
+/* One late commit may have met a checkpoint, so it only halves the limit. */
+void log_limit_end(struct log_limit *limit, uint64_t bytes, int64_t took_ns)
+{
+	const uint64_t even = even_bytes(limit, bytes, took_ns);
+
+	limit->flying_bytes -= bytes;
+	limit->commit_ns = MIN(limit->commit_ns, took_ns);
+	if (even >= bytes)
+		raise_to(limit, even, bytes);
+	else
+		limit->bytes = MIN(limit->bytes / 2, GROWTH_MAX * even);
+}
+
+void log_limit_note_commit(struct log_limit *limit, int64_t took_ns)
+{
+	limit->commit_ns = MIN(took_ns, COMMIT_MAX_NS);
+}
+
+/* The disk may be the reason for a slow upload. So the limit creeps up until
+ * the log is tried again, unless the link may be thin. */
+void log_limit_note_upload(struct log_limit *limit, uint64_t bytes,
+			   int64_t took_ns)
+{
+	raise_to(limit, even_bytes(limit, bytes, took_ns) / CROSSINGS, bytes);
+	if (limit->bytes < bytes &&
+	    took_ns - 2 * limit->commit_ns < TRANSFER_MAX_NS / CROSSINGS)
+		limit->bytes += bytes / PROBE_SHARE;
+}
