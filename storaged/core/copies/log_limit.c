@@ -16,6 +16,7 @@
 #define GROWTH_MAX    4u /* a short transfer may be the burst of a shaper */
 #define FLYING_LIMITS 2u
 #define PROBE_SHARE   64u
+#define LATE_WEIGHT   4u /* so many entries in time excuse a late one */
 
 struct log_limit log_limit_initial(void)
 {
@@ -50,17 +51,26 @@ bool log_limit_take(struct log_limit *limit, uint64_t bytes)
 	return true;
 }
 
-/* One late commit may have met a checkpoint, so it only halves the limit. */
+/* One late entry may have met a checkpoint. */
+static bool is_often_late(const struct log_limit *limit)
+{
+	return limit->lateness > LATE_WEIGHT;
+}
+
 void log_limit_end(struct log_limit *limit, uint64_t bytes, int64_t took_ns)
 {
 	const uint64_t even = even_bytes(limit, bytes, took_ns);
 
 	limit->flying_bytes -= bytes;
 	limit->commit_ns = MIN(limit->commit_ns, took_ns);
-	if (even >= bytes)
+	if (even >= bytes) {
+		limit->lateness -= limit->lateness > 0;
 		raise_to(limit, even, bytes);
-	else
-		limit->bytes = MIN(limit->bytes / 2, GROWTH_MAX * even);
+		return;
+	}
+	limit->lateness = MIN(limit->lateness, LATE_WEIGHT) + LATE_WEIGHT;
+	limit->bytes = MIN(limit->bytes,
+			   is_often_late(limit) ? even : GROWTH_MAX * even);
 }
 
 void log_limit_note_commit(struct log_limit *limit, int64_t took_ns)
@@ -68,12 +78,14 @@ void log_limit_note_commit(struct log_limit *limit, int64_t took_ns)
 	limit->commit_ns = MIN(took_ns, COMMIT_MAX_NS);
 }
 
-/* The disk may be the reason for a slow upload. So the limit creeps up until
- * the log is tried again, unless the link may be thin. */
+/* The disk may be the reason for a slow upload. So the log gets the benefit of
+ * the doubt, and the limit creeps up unless the link may be thin. */
 void log_limit_note_upload(struct log_limit *limit, uint64_t bytes,
 			   int64_t took_ns)
 {
-	raise_to(limit, even_bytes(limit, bytes, took_ns) / CROSSINGS, bytes);
+	const uint64_t even = even_bytes(limit, bytes, took_ns);
+
+	raise_to(limit, is_often_late(limit) ? even / CROSSINGS : even, bytes);
 	if (limit->bytes < bytes &&
 	    took_ns - 2 * limit->commit_ns < TRANSFER_MAX_NS / CROSSINGS)
 		limit->bytes += bytes / PROBE_SHARE;

@@ -14,6 +14,7 @@ struct log_limit {
 	uint64_t bytes;
 	uint64_t flying_bytes;
 	int64_t commit_ns; /* of the latest short entry */
+	uint32_t lateness; /* rises with late entries, and falls with others */
 };
 
 struct log_limit log_limit_initial(void);
