@@ -334,6 +334,7 @@ static void on_peer_connected(void *ctx)
 
 	backfill_peer_came(s->backfill);
 	peer_space_ask(&s->peer_space);
+	version_look(&s->version);
 }
 
 static bool on_remote_client(void *ctx, struct conn *conn,

@@ -163,12 +163,12 @@ static void a_sync_or_an_overwrite_ends_the_wait_of_a_stream(void **state)
 {
 	struct scene *scene = *state;
 
-	/* Only the first is held if the program syncs each window. */
+	/* None is held if the program syncs each window. */
 	for (int i = 0; i < 3; i++) {
 		scene->tree.holds_streams = true;
 		write_window(scene, 0);
 		assert_int_equal(drain(scene), RFS_ERR_OK);
-		assert_int_equal(scene->tree.held_count, 1);
+		assert_int_equal(scene->tree.held_count, 0);
 	}
 
 	for (int overwrites = 0; overwrites <= 1; overwrites++) {
