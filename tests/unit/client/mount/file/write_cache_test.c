@@ -670,7 +670,7 @@ static void only_the_first_scattered_commands_leave_early(void **state)
 
 	scene->tree.refuse_writes = RFS_ERR_NOSPC; /* its files are smaller */
 	for (uint64_t i = 1; i <= 4 * (uint64_t)COMMAND_RANGES_MAX; i++) {
-		const uint64_t full = i / COMMAND_RANGES_MAX;
+		const uint64_t full = (i - 1) / COMMAND_RANGES_MAX;
 
 		WRITE_TO(&scene->cache, .offset = 2 * i * bytes, .data = zeros,
 			 .bytes = bytes);
