@@ -8,13 +8,17 @@
 #	five		100	0		streams, with five nodes and without peers
 #	fast		1000	4		programs that walk a tree, with -o fast
 #	cpu		any	0		a large file
+#	sizes		any	4		folders with files of about one size, with -o fast
+#	sizes_cpu	any	0		the same
+#	sizes_link	100	4		the same, only written, and without peers
 #
 # Names are lan.ROW.PLACE.WORK.SYSTEM; above 1, a ratio means that raftfs is faster. The
-# peer "default" is raftfs without options, in the row fast.
+# peer "default" is raftfs without options, in the rows with -o fast.
 #
 #	ROWS="wire fast" ROUNDS=3 PEERS="default moosefs cephfs"
 #	MBIT=40 SYNC_MS=10	in place of the row's; choose links that the processors can fill
-#	PLACES="node client"	where the programs walk their trees
+#	PLACES="node client"	where the programs walk their trees and copy their folders
+#	SIZES="400 3000"	KiB of the folders' files; each is drawn within 30 %
 #	FROM=DIRECTORY		the programs of another build
 #	AGAINST=DIRECTORY	another build as the only peer, "other"; each turn has a new cluster
 #	TREE=/usr/include/linux	the files of the row fast
@@ -24,7 +28,7 @@ cd "$(dirname "$0")/../.."
 B=$(realpath "${B:-build}")
 D=$B/bench-lan
 FROM=${FROM:-$B}
-ROWS=${ROWS:-wire five fast cpu}
+ROWS=${ROWS:-wire five fast cpu sizes sizes_cpu sizes_link}
 PEERS=${PEERS-default moosefs cephfs}
 AGAINST=${AGAINST:-}
 [ -z "$AGAINST" ] || PEERS=
@@ -33,6 +37,9 @@ declare -A table=( # nodes, Mbit/s, ms for a sync, mount options
 	[five]="5 100 0 defaults"
 	[fast]="3 1000 4 fast"
 	[cpu]="3 0 0 defaults"
+	[sizes]="3 0 4 fast"
+	[sizes_cpu]="3 0 0 fast"
+	[sizes_link]="3 100 4 fast"
 )
 # Host 1 leads. The hosts from 6 on are only clients.
 HOSTS=(1 2 3 4 5 6 7 8)
@@ -157,7 +164,8 @@ measure() { # rounds, row, options of lan_works.py...
 	[[ $peers != *default* ]] || mount_everywhere default
 	# shellcheck disable=SC2086 # lists
 	python3 tests/bench/lan_works.py "$2" "$D" "${@:3}" --mbit "$mbit" --rounds "$1" --raftfs "$FROM/raftfs" \
-		--tree "${TREE:-/usr/include/linux}" --places ${PLACES:-node client} --systems raftfs $peers
+		--tree "${TREE:-/usr/include/linux}" --places ${PLACES:-node client} --systems raftfs $peers \
+		--sizes ${SIZES:-16 100 400 3000 20000}
 	stop_raftfs
 }
 
@@ -179,7 +187,7 @@ run_row() { # row, options of lan_works.py...
 	read -r nodes mbit sync_ms options <<<"${table[$1]}"
 	[ "$mbit" = 0 ] || mbit=${MBIT:-$mbit}
 	[ "$options" != defaults ] || peers=${peers/default/}
-	[ "$nodes" = 3 ] || peers=
+	[[ $nodes = 3 && $1 != sizes_link ]] || peers=
 	echo "row $1: $nodes nodes, $mbit Mbit/s, ${SYNC_MS:-$sync_ms} ms more for a sync, -o $options"
 	echo "${SYNC_MS:-$sync_ms}" >"$D/disk/ms"
 	limit_links "$mbit"

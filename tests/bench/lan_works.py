@@ -7,8 +7,10 @@ import json
 import os
 import random
 import re
+import shutil
 import statistics
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -24,6 +26,8 @@ PLACES = {"node": (NODE, OTHER_NODE), "client": CLIENTS[:2]}
 STREAM_S = 4
 FLUSHED_FILES = 3
 LARGE_BYTES = 256 * MIB
+FOLDER_BYTES = 80 * MIB
+FOLDER_FILES_MAX = 500
 
 Figures = Iterator[tuple[str, float]]
 
@@ -160,6 +164,45 @@ def large_file(system: System) -> Figures:
     time.sleep(2)
 
 
+# --- folders
+
+def copy_folder(system: System, place: str, sizes: list[int]) -> dict[str, float]:
+    """MB a second of cp -a, and of the first read on another host."""
+    name = f"folder-{time.monotonic_ns()}"
+    here, there = (system.mount(host) / name for host in PLACES[place])
+
+    def rate(script: str, *paths: str | Path) -> float:
+        return sum(sizes) / 1e6 / seconds_of(subprocess.check_call, ["sh", "-ec", script, "sh", *paths])
+
+    # The source is in memory, so that its write-back does not compete for the disk.
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as source:
+        for number, size in enumerate(sizes):
+            Path(source, str(number)).write_bytes(os.urandom(size))
+        rates = {"write": rate('cp -a "$1" "$2"; sync "$2"', source, here)}
+        if not system.settings.mbit:
+            rates["read"] = rate('cat "$1"/* >/dev/null', there)
+            subprocess.check_call(["diff", "-r", source, there], stdout=2)
+    shutil.rmtree(here)
+    subprocess.check_call(["sync", here.parent])
+    return rates
+
+
+def folders(system: System) -> Figures:
+    """A folder's write is also given as its share of the link, or else of the rate of one file with all the data."""
+    link_rate = system.link_bytes(1) / 1e6
+    total = system.link_bytes(STREAM_S) or FOLDER_BYTES
+    for place in system.settings.places:
+        whole_rate = link_rate or copy_folder(system, place, [total])["write"]
+        if not link_rate:
+            yield f"{place}.one_file.write", whole_rate
+        for kib in system.settings.sizes:
+            count = max(1, min(total // (kib * 1024), FOLDER_FILES_MAX))
+            rates = copy_folder(system, place, [int(kib * 1024 * random.uniform(0.7, 1.3)) for _ in range(count)])
+            yield from ((f"{place}.{kib}k.{work}", value) for work, value in rates.items())
+            if system.name == "raftfs":
+                yield f"{place}.{kib}k.share", rates["write"] / whole_rate
+
+
 # --- trees
 
 NEW_TREES = {
@@ -213,7 +256,8 @@ def trees(system: System) -> Figures:
             yield from change(f"{place}.{work}", script, here)
 
 
-ROWS = {"wire": wire, "five": streams, "fast": trees, "cpu": large_file}
+ROWS = {"wire": wire, "five": streams, "fast": trees, "cpu": large_file,
+        "sizes": folders, "sizes_cpu": folders, "sizes_link": folders}
 
 
 def main() -> None:
@@ -226,6 +270,7 @@ def main() -> None:
     parser.add_argument("--tree", type=Path, required=True)
     parser.add_argument("--places", nargs="+", choices=PLACES, required=True)
     parser.add_argument("--systems", nargs="+", required=True)
+    parser.add_argument("--sizes", nargs="+", type=int, required=True, help="KiB")
     parser.add_argument("--flushes", choices=PLACES, help="only count the flushes of streams from there")
     settings = parser.parse_args()
     works = flushes if settings.flushes else ROWS[settings.row]
