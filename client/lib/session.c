@@ -671,6 +671,8 @@ enum rfs_err session_begin(struct raftfs *fs, struct call *call)
 	const enum rfs_err passed = pass_guard(fs, call);
 
 	call->request.may_wait |= fs->may_wait && !call->mutation;
+	call->request.shares_syncs |=
+		fs->shared->shares_syncs && call->request.data.len > 0;
 	exchange_allow_old(call, fs->shared->stale_ms, fs->shared->view);
 	identify(fs, call);
 	call->need = CALL_NEEDS_START;

@@ -108,6 +108,7 @@ struct conversation {
 	bool mounted;
 	bool kernel_checked;
 	bool is_auxiliary;
+	_Atomic bool shares_syncs; /* of its large writes; set at any time */
 	/* Of a mount, for raftfs sessions; borrowed. NULL: it is none. */
 	const char *mount_point;
 	const char *_Atomic mount_options;

@@ -1,5 +1,5 @@
 /* Receipts for data that a client stored before it names it in a WRITE
- * (WRITE_STORE in files.proto). To the client a receipt is only bytes. It says
+ * (WRITE_STORE in files.proto). A mount also puts it into a batch. It says
  * what a command says of a piece; the state checks it like any other command.
  */
 #ifndef RAFTFS_STORAGED_AUTH_RECEIPTS_H

@@ -277,6 +277,10 @@ static enum rfs_err run_next(struct apply *a, struct lapsed *late,
 		count_parts(a, late, a->part);
 		return err;
 	}
+	if (err == RFS_ERR_BUSY && (command->flags & COMMAND_HOLD_STORED)) {
+		count_parts(a, late, a->part);
+		return RFS_ERR_NOT_STORED;
+	}
 	if (err != RFS_ERR_OK)
 		return give_up(a, late, err);
 	if (at == data.bytes)

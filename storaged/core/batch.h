@@ -19,6 +19,10 @@
  * The batch fails with HOLD_LOST once another session has changed an inode of
  * the hold.
  *
+ * With COMMAND_HOLD_STORED, a part whose chunk can no longer be named gives
+ * NOT_STORED. The earlier parts count, and the hold goes on: the client stores
+ * the data again.
+ *
  * A batch without parts renews the holder's lease (delegations.h).
  */
 #ifndef RAFTFS_STORAGED_CORE_BATCH_H
@@ -35,7 +39,11 @@
 #define BATCH_SEQ_FENCED 2u
 
 struct batch_part {
-	uint64_t new_ino;
+	union {
+		uint64_t new_ino;
+		/* Of a chunk's receipt, from a remote client to its node. */
+		uint64_t signature;
+	};
 	int64_t ts_ns;
 	struct bytes image; /* a view */
 };

@@ -61,6 +61,9 @@ uint8_t command_version(const struct command *command)
 		return command->rise;
 	if (command->slice_hashes.bytes > 0)
 		return COMMAND_VERSION_SLICES;
+	if (command->op == COMMAND_BATCH &&
+	    (command->flags & COMMAND_HOLD_STORED))
+		return COMMAND_VERSION_STORED;
 	if (command->flags & COMMAND_OVERDRAFT)
 		return COMMAND_VERSION_OVERDRAFT;
 	if ((command->op == COMMAND_RENAME &&

@@ -96,6 +96,7 @@
  * a whole record. */
 #define COMMAND_SLICE_BYTES ((size_t)64 * 1024)
 #define COMMAND_SLICES_MAX  16u
+#define COMMAND_VERSION_STORED	  28u /* BATCH with HOLD_STORED */
 
 #define COMMAND_NOTE_MAX_BYTES 2048u
 #define COMMAND_NOTES_MAX      256u /* files of a NOTES, sessions of a call */
@@ -434,6 +435,7 @@ enum command_op {
 #define COMMAND_HOLD_REMOTE	 (1u << 4) /* BATCH: of a remote client */
 #define COMMAND_HOLD_LATE   (1u << 5) /* BATCH: of a lapsed hold */
 #define COMMAND_HOLD_XATTRS (1u << 6) /* BATCH: parts may be of OP_CLASS_XATTR */
+#define COMMAND_HOLD_STORED (1u << 7) /* BATCH: a void chunk only delays a part */
 /* WRITE, WRITE_SET, WRITE_RANGES, BATCH: overdraft.h. Only a node sets them. */
 #define COMMAND_ACCEPTED	 (1u << 12)
 #define COMMAND_METERED		 (1u << 13)

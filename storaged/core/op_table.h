@@ -71,7 +71,7 @@ enum op_trait {
 #define F_SESSION (1u << 30)
 #define F_SEQ	  (1u << 31)
 
-#define OP_LATER_MAX 5u
+#define OP_LATER_MAX 6u
 
 struct op_row {
 	const char *name;

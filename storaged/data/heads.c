@@ -6,7 +6,6 @@
 
 #include "common/check.h"
 #include "common/list.h"
-#include "storaged/core/command.h"
 #include "storaged/store/hash_lanes.h"
 
 struct job {
@@ -21,21 +20,21 @@ static void start_waiting(struct heads *heads);
 static void run_job(struct work *work)
 {
 	const struct job *job = (struct job *)work;
-	const size_t bytes = job->list[0]->data.bytes;
-	const uint8_t *messages[HASH_LANES] = {NULL};
+	struct bytes messages[HASH_LANES] = {{NULL, 0}};
 	uint8_t hashes[HASH_LANES][HASH_BYTES];
 	struct chunkfile file;
 
 	for (uint32_t i = 0; i < job->count; i++)
-		messages[i] = job->list[i]->data.data;
+		messages[i] = job->list[i]->data;
 	if (job->count > 1)
-		hash_lanes(messages, job->count, bytes, hashes);
+		hash_lanes(messages, job->count, hashes);
 	else
-		hash_bytes(messages[0], bytes, hashes[0]);
+		hash_bytes(messages[0].data, messages[0].bytes, hashes[0]);
 	for (uint32_t i = 0; i < job->count; i++) {
 		struct head *head = job->list[i];
 
-		chunkfile_sum(&file, head->chunk, messages[i], (uint32_t)bytes);
+		chunkfile_sum(&file, head->chunk, head->data.data,
+			      (uint32_t)head->data.bytes);
 		memcpy(file.sha256, hashes[i], HASH_BYTES);
 		memcpy(head->sha256, hashes[i], HASH_BYTES);
 		head->image_bytes = chunkfile_encode(&file, head->image);
@@ -82,8 +81,7 @@ void heads_make(struct heads *heads, struct head *head)
 {
 	struct head *alone = NULL;
 
-	if (head->may_wait && head->data.bytes == COMMAND_CHUNK_MAX_BYTES &&
-	    hash_lanes_count_min() < HASH_LANES) {
+	if (head->may_wait && hash_lanes_count_min() < HASH_LANES) {
 		DL_APPEND(heads->waiting, head);
 		heads->waiting_count++;
 		start_waiting(heads);

@@ -102,6 +102,7 @@ static bool has_only_allowed_fields(const DistributedFs__FileRequest *asked)
 	allowed.may_wait = asked->may_wait;
 	allowed.is_synced = asked->is_synced;
 	allowed.stream_width = asked->stream_width;
+	allowed.shares_syncs = asked->shares_syncs;
 	allowed.awaits_streams = asked->awaits_streams;
 	allowed.buffers = asked->buffers;
 	allowed.hears_sickness = asked->hears_sickness;
@@ -556,6 +557,15 @@ static enum rfs_err check_growth(const struct request *request, struct kv *kv)
 					   request->client->label, command);
 }
 
+static uint64_t sign_piece(const void *request,
+			   const struct command_piece *piece)
+{
+	uint8_t receipt[RECEIPT_BYTES];
+
+	receipt_encode(piece, receipt);
+	return sign(request, 0, receipt);
+}
+
 static enum rfs_err check_batch(const struct request *request, struct kv *kv)
 {
 	const struct remote *remote = request->client->remote;
@@ -566,6 +576,9 @@ static enum rfs_err check_batch(const struct request *request, struct kv *kv)
 		.session = command->session,
 		.hold = command->target,
 		.has_xattrs = command->flags & COMMAND_HOLD_XATTRS,
+		.sign = command->flags & COMMAND_HOLD_STORED ? sign_piece
+							     : NULL,
+		.sign_ctx = request,
 	};
 	enum rfs_err err = RFS_ERR_OK;
 	struct lapsed late;

@@ -29,10 +29,13 @@ static bool has_own_data(const struct command *command)
 	return memcmp(hash, command->sha256, HASH_BYTES) == 0;
 }
 
-static bool is_allowed(const struct command *command)
+static bool is_allowed(const struct remote_batch *batch,
+		       const struct command *command)
 {
 	if (!op_has(command->op, OP_REMOTE_BATCHED))
 		return false;
+	if (command->op == COMMAND_WRITE && command->piece_count == 1)
+		return batch->sign != NULL;
 	if (command->op == COMMAND_WRITE || command->op == COMMAND_WRITE_SET)
 		return has_own_data(command);
 	return batch_takes(command);
@@ -78,7 +81,7 @@ static enum rfs_err take_part(struct taking *taking, struct batch_part *part,
 
 	if (command_decode(part->image.data, part->image.bytes, command) !=
 		    RFS_ERR_OK ||
-	    !is_allowed(command) ||
+	    !is_allowed(batch, command) ||
 	    (op_class(command->op) == OP_CLASS_XATTR && !batch->has_xattrs))
 		return RFS_ERR_INVALID;
 	if (!take_inode(taking, &command->ino) ||
@@ -87,6 +90,12 @@ static enum rfs_err take_part(struct taking *taking, struct batch_part *part,
 	if (!export_admits(batch->users, &command->user) ||
 	    (command->user.writes && !could_be_open(taking, command->ino)))
 		return RFS_ERR_PERM;
+	if (command->piece_count > 0) {
+		if (part->signature !=
+		    batch->sign(batch->sign_ctx, command->pieces))
+			return RFS_ERR_NOT_STORED;
+		part->new_ino = 0;
+	}
 	/* The client gets a ticket for this number. */
 	if (part->new_ino != 0 &&
 	    !delegations_have(taking->kv, batch->hold, part->new_ino))

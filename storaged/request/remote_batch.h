@@ -26,6 +26,9 @@ struct remote_batch {
 	uint64_t session;
 	uint64_t hold;
 	bool has_xattrs; /* COMMAND_HOLD_XATTRS */
+	/* Gives the signature of a receipt. NULL: no COMMAND_HOLD_STORED. */
+	uint64_t (*sign)(const void *ctx, const struct command_piece *piece);
+	const void *sign_ctx;
 
 	/* Results; zero before. */
 	uint64_t held_ino; /* an inode of the hold that a part names */
@@ -34,7 +37,8 @@ struct remote_batch {
 
 /* Rewrites data in place; kv must be fresh. INVALID: a part is malformed, or of
  * a kind that is not allowed. PERM: the client may not act as its user.
- * HOLD_LOST: it names an inode that the hold lacks. */
+ * HOLD_LOST: it names an inode that the hold lacks. NOT_STORED: it names a
+ * chunk without the signature of its receipt. */
 RFS_MUST_USE enum rfs_err remote_batch_take(struct remote_batch *batch,
 					    struct kv *kv,
 					    ProtobufCBinaryData data);

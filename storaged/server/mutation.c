@@ -317,6 +317,8 @@ static void on_submitted(void *ctx, enum rfs_err err,
 		fail(request, RFS_ERR_BUSY, rfs_err_text(RFS_ERR_HELD));
 		return;
 	}
+	if (result->err == RFS_ERR_NOT_STORED)
+		chunk_ids_forget(deps_of(request)->chunk_ids);
 	if (result->err == RFS_ERR_BUSY && has_flag(request, STORED)) {
 		chunk_ids_forget(deps_of(request)->chunk_ids);
 		fail(request, RFS_ERR_NOT_STORED, NULL);
@@ -522,7 +524,7 @@ static void store_piece(struct request *request)
 	CHECK(request->command != NULL);
 	*request->command = (struct command){.op = COMMAND_WRITE,
 					     .ino = request->message->ino};
-	if (request->message->is_synced)
+	if (request->message->is_synced || request->message->shares_syncs)
 		write_groups_add(groups_of(request), request);
 	place_content(request);
 }
@@ -891,9 +893,10 @@ static bool wants_newer_version(const struct request *request)
 	const uint32_t wanted =
 		convert_overdraft_flags(request->message, command, true)
 			? COMMAND_VERSION_OVERDRAFT
-			: command_version(command);
+			: 0;
 
-	return wanted > cluster_version(deps_of(request)->cluster);
+	return MAX(wanted, command_version(command)) >
+	       cluster_version(deps_of(request)->cluster);
 }
 
 static void on_version_known(void *ctx, enum rfs_err err)

@@ -8,6 +8,7 @@
 #include "storaged/core/record/quota_usage.h"
 #include "storaged/core/record/shown.h"
 #include "storaged/data/cache.h"
+#include "storaged/data/upload.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/store/state.h"
@@ -172,6 +173,8 @@ void space_answer(const struct space_deps *deps, struct request *request)
 		request_fail(request, err, NULL);
 		return;
 	}
+	if (state_format(deps->state) >= COMMAND_VERSION_STORED)
+		reply.stored_part_bytes = upload_window_bytes(deps->rt->config);
 	/* Data that a mount holds back must fit without the store. */
 	reply.free_bytes = *deps->disk_full ? 0 : local_free_bytes(deps);
 	const uint64_t lack_bytes = peer_space_lack_bytes(deps->peers);

@@ -124,12 +124,22 @@ static void on_turn(struct ev_loop *loop, struct ev_timer *timer, int events)
 
 /* --- writes --- */
 
+/* A PUT or a store may have no inode. Their numbers count down, to meet none.
+ */
+static uint64_t file_of(const struct request *request)
+{
+	if (request->command->op == COMMAND_PUT)
+		return ~request->message->id;
+	return request->command->ino != 0 ? request->command->ino
+					  : ~request->message->cookie;
+}
+
 static bool has_file(const struct grouped_write *writes,
 		     const struct request *request)
 {
 	for (; writes; writes = writes->next)
 		if (writes->client == request->client &&
-		    writes->ino == request->command->ino)
+		    writes->ino == file_of(request))
 			return true;
 	return false;
 }
@@ -138,6 +148,9 @@ bool write_groups_is_stream(const struct write_groups *groups,
 			    const struct request *request)
 {
 	return request->message->may_wait ||
+	       (request->message->shares_syncs &&
+		request->message->data.len >
+			groups->deps.rt->config->storage.inline_max_bytes) ||
 	       has_file(groups->waiting, request) ||
 	       has_file(groups->syncing, request);
 }
@@ -152,7 +165,7 @@ void write_groups_add(struct write_groups *groups, struct request *request)
 	CHECK(request->streamed != NULL);
 	*request->streamed = (struct streamed){
 		.write = {.client = request->client,
-			  .ino = request->command->ino,
+			  .ino = file_of(request),
 			  .width = width > 0 ? width : DEFAULT_WIDTH},
 		.request = request,
 	};

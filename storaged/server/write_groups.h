@@ -1,6 +1,7 @@
 /* Holds the writes of streams, to sync and commit them in groups.
  *
  * A write for which no program waits (FileRequest.may_wait) begins a stream.
+ * So does one of many files (FileRequest.shares_syncs).
  * Further writes of that client and file join it, so that none overtakes
  * another. core/copies/grouping.h decides when a group closes. One group is
  * synced at a time.

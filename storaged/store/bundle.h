@@ -10,6 +10,8 @@
  *	wide	The chunks have the greatest length. Only the last may be
  *		shorter, and the file ends with it. A hole before the slots
  *		makes the file longer than any narrow bundle.
+ *	mixed	As wide, but the chunks have any lengths, which their heads
+ *tell. A hole after the slots makes the file longer than any wide one.
  */
 #ifndef RAFTFS_STORAGED_STORE_BUNDLE_H
 #define RAFTFS_STORAGED_STORE_BUNDLE_H
@@ -29,11 +31,16 @@ struct bundle_slot {
 			 */
 };
 
+/* In a mixed bundle, the chunk may end before its slot. */
 struct bundle_slot bundle_slot_of(uint64_t id, uint64_t file_bytes);
+bool bundle_is_mixed(uint64_t file_bytes);
+
+/* The slot without such an end, unless the head is damaged. Blocks. */
+struct bundle_slot bundle_used_slot(int fd, uint64_t id, uint64_t file_bytes);
 
 /* Describes the chunks of a bundle that is being filled. */
 struct bundle_plan {
-	bool is_wide;
+	bool is_wide, is_mixed;
 	uint64_t first_id, last_id; /* the lowest and the highest */
 	uint32_t last_bytes;
 };

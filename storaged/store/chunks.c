@@ -129,12 +129,16 @@ int chunks_dir_fd(const struct chunks *chunks)
 	return chunks->dir_fd;
 }
 
-static struct bundle_slot slot_in(int fd, uint64_t id)
+static uint64_t size_of(int fd)
 {
 	struct stat st;
 
-	return bundle_slot_of(
-		id, fd >= 0 && fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0);
+	return fd >= 0 && fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0;
+}
+
+static struct bundle_slot slot_in(int fd, uint64_t id)
+{
+	return bundle_slot_of(id, size_of(fd));
 }
 
 /* A deletion empties a slot under its readers. That is no damage. */
@@ -272,7 +276,7 @@ int chunks_open_raw(const struct chunks *chunks, uint64_t id,
 	path_file(id, path);
 	const int fd = disk_open_uncached(chunks->dir_fd, path);
 
-	*slot = slot_in(fd, id);
+	*slot = bundle_used_slot(fd, id, size_of(fd));
 	return fd;
 }
 
@@ -298,15 +302,30 @@ bool chunks_has(struct chunks *chunks, uint64_t id)
 	return faccessat(chunks->dir_fd, path, F_OK, 0) == 0;
 }
 
+/* False: there is no such file. */
+static bool measure(int dir_fd, const char *path, uint64_t id, uint64_t *bytes)
+{
+	struct stat st;
+
+	if (fstatat(dir_fd, path, &st, 0) != 0)
+		return false;
+	const int fd = bundle_is_mixed((uint64_t)st.st_size)
+			       ? openat(dir_fd, path, O_RDONLY | O_CLOEXEC)
+			       : -1;
+
+	*bytes = bundle_used_slot(fd, id, (uint64_t)st.st_size).bytes;
+	if (fd >= 0)
+		close(fd);
+	return true;
+}
+
 uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id)
 {
 	char path[PATH_BYTES];
-	struct stat st;
+	uint64_t bytes;
 
 	path_file(id, path);
-	return fstatat(chunks->dir_fd, path, &st, 0) == 0
-		       ? bundle_slot_of(id, (uint64_t)st.st_size).bytes
-		       : 0;
+	return measure(chunks->dir_fd, path, id, &bytes) ? bytes : 0;
 }
 
 /* The number of the directory that holds id. */
@@ -747,18 +766,20 @@ void chunks_renew_blanks(struct chunks *chunks)
 			remove_blank(chunks, &chunks->blanks[i]);
 }
 
-/* Returns the id of the whole chunk in this slot, or 0. */
-static uint64_t read_slot(int fd, struct bundle_slot slot, uint8_t *image)
+/* Returns the id of the whole chunk in this slot, or 0. *slot gets its length. */
+static uint64_t read_slot(int fd, struct bundle_slot *slot, uint8_t *image)
 {
+	const uint64_t offset = slot->offset;
 	uint8_t *data = image + CHUNKFILE_HEAD_BYTES;
 	struct chunkfile file;
 
-	if (disk_read(fd, image, CHUNKFILE_HEAD_BYTES, slot.offset) ||
-	    chunkfile_decode(image, chunkfile_id(image), &file) ||
-	    slot.bytes != (uint64_t)CHUNKFILE_HEAD_BYTES + file.bytes ||
-	    slot_in(fd, file.id).offset != slot.offset ||
-	    disk_read(fd, data, file.bytes,
-		      slot.offset + CHUNKFILE_HEAD_BYTES) ||
+	if (disk_read(fd, image, CHUNKFILE_HEAD_BYTES, offset) ||
+	    chunkfile_decode(image, chunkfile_id(image), &file))
+		return 0;
+	*slot = bundle_used_slot(fd, file.id, size_of(fd));
+	if (slot->bytes != (uint64_t)CHUNKFILE_HEAD_BYTES + file.bytes ||
+	    slot->offset != offset ||
+	    disk_read(fd, data, file.bytes, offset + CHUNKFILE_HEAD_BYTES) ||
 	    chunkfile_check(&file, 0, data, file.bytes))
 		return 0;
 	return file.id;
@@ -783,11 +804,11 @@ static bool find_slots(struct chunks *chunks, int fd,
 	bool is_done = image != NULL;
 
 	for (uint32_t i = 0; is_done && i < BUNDLE_WIDE_SLOTS; i++) {
-		const struct bundle_slot slot = slot_in(fd, i);
+		struct bundle_slot slot = slot_in(fd, i);
 
 		if (slot.bytes == 0 || (i > 0 && slot.offset == 0))
 			break;
-		const uint64_t id = read_slot(fd, slot, image);
+		const uint64_t id = read_slot(fd, &slot, image);
 
 		if (id != 0 && !chunks_has(chunks, id))
 			is_done =
@@ -816,7 +837,8 @@ static bool recover_bundle(struct chunks *chunks, struct blank *blank, int fd)
 		(void)remove_name(chunks, ids[i]);
 		if (give_name(chunks, blank->name, ids[i], link_at))
 			return false;
-		count_bytes(chunks, ids[i], (int64_t)slot_in(fd, ids[i]).bytes);
+		count_bytes(chunks, ids[i],
+			    (int64_t)chunks_file_bytes(chunks, ids[i]));
 	}
 	return true;
 }
@@ -857,6 +879,7 @@ struct chunk_bundle {
 	struct staged {
 		uint64_t id; /* 0: the slot is empty */
 		uint64_t tag;
+		uint32_t bytes;
 	} slots[BUNDLE_WIDE_SLOTS];
 };
 
@@ -938,7 +961,8 @@ void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 	(*bundle)->unsynced_count++;
 	(void)describe(put, &file);
 	put->err = write_image(chunks, put, &file, fd, slot.offset);
-	*staged = (struct staged){put->id, put_tag(put->id, put->sha256)};
+	*staged = (struct staged){put->id, put_tag(put->id, put->sha256),
+				  put->bytes};
 	if (put->err == RFS_ERR_OK)
 		return;
 	log_warn("chunks: store %016" PRIx64 ": %s", put->id,
@@ -961,7 +985,7 @@ static uint64_t name_slots(struct chunks *chunks, struct chunk_bundle *bundle)
 			continue;
 		if (give_name(chunks, aside->name, id, link_at) == RFS_ERR_OK) {
 			count_bytes(chunks, id,
-				    (int64_t)slot_in(aside->fd, id).bytes);
+				    CHUNKFILE_HEAD_BYTES + bundle->slots[i].bytes);
 			named = id;
 		} else {
 			free_slot(aside->fd, id);
@@ -1013,15 +1037,13 @@ struct walk {
 
 static void walk_file(int dir_fd, const char *name, struct walk *walk)
 {
-	uint64_t id;
+	uint64_t id, bytes;
 	char end;
-	struct stat st;
 
 	if (sscanf(name, "%16" SCNx64 ".chun%c", &id, &end) != 2 ||
-	    fstatat(dir_fd, name, &st, 0) != 0)
+	    !measure(dir_fd, name, id, &bytes))
 		return;
-	walk->stopped = !walk->call(
-		walk->ctx, id, bundle_slot_of(id, (uint64_t)st.st_size).bytes);
+	walk->stopped = !walk->call(walk->ctx, id, bytes);
 }
 
 static void walk_dir(int parent_fd, const char *name, int depth,

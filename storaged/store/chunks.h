@@ -115,7 +115,8 @@ bool chunks_was_put(const struct chunks *chunks, uint64_t id,
 /* There is a file of that name; says nothing about its content. */
 bool chunks_has(struct chunks *chunks, uint64_t id);
 
-/* The length of that file or slot, without reading it; 0: there is none. */
+/* The length of that file or slot, without reading its data; 0: there is none.
+ */
 uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id);
 
 /* Forget a chunk; nothing happens when it is not here. Not synced: an undone

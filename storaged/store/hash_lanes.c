@@ -101,33 +101,75 @@ static compressor *choose_compressor(void)
 	return compress_any;
 }
 
-void hash_lanes(const uint8_t *const *messages, uint32_t count, size_t bytes,
+/* The end of a message, with its padding. */
+struct tail {
+	size_t from, to;
+	uint8_t data[2 * HASH_BLOCK_BYTES];
+};
+
+static struct tail tail_of(struct bytes message)
+{
+	const uint64_t bits = htobe64((uint64_t)message.bytes * 8);
+	const size_t rest = message.bytes % HASH_BLOCK_BYTES;
+	const size_t bytes = roundup(rest + 1 + sizeof(bits), HASH_BLOCK_BYTES);
+	struct tail tail = {.from = message.bytes - rest};
+
+	tail.to = tail.from + bytes;
+	memcpy(tail.data, message.data + tail.from, rest);
+	tail.data[rest] = 0x80;
+	memcpy(tail.data + bytes - sizeof(bits), &bits, sizeof(bits));
+	return tail;
+}
+
+/* Points each lane at its data from `at` on. Returns up to where all of that is
+ * contiguous; SIZE_MAX: all have ended. An idle lane repeats a busy one. */
+static size_t aim(const struct bytes *messages, const struct tail *tails,
+		  size_t at, const uint8_t *blocks[HASH_LANES])
+{
+	const uint8_t *busy = NULL;
+	size_t end = SIZE_MAX;
+
+	for (size_t lane = 0; lane < HASH_LANES; lane++) {
+		const struct tail *tail = &tails[lane];
+
+		if (at >= tail->to)
+			continue;
+		busy = blocks[lane] = at < tail->from
+					      ? messages[lane].data + at
+					      : tail->data + (at - tail->from);
+		end = MIN(end, at < tail->from ? tail->from : tail->to);
+	}
+	for (size_t lane = 0; lane < HASH_LANES; lane++)
+		if (at >= tails[lane].to)
+			blocks[lane] = busy;
+	return end;
+}
+
+void hash_lanes(const struct bytes *messages, uint32_t count,
 		uint8_t (*hashes)[HASH_BYTES])
 {
 	compressor *const run = choose_compressor();
-	const uint64_t bits = htobe64((uint64_t)bytes * 8);
-	uint8_t padding[HASH_BLOCK_BYTES] = {0x80};
-	const uint8_t *data[HASH_LANES], *ends[HASH_LANES];
+	struct tail tails[HASH_LANES] = {{.to = 0}};
+	const uint8_t *blocks[HASH_LANES];
 	_Alignas(sizeof(lanes)) lanes state[8];
 
-	CHECK(count > 0 && count <= HASH_LANES &&
-	      bytes % HASH_BLOCK_BYTES == 0);
-	memcpy(padding + sizeof(padding) - sizeof(bits), &bits, sizeof(bits));
-	for (uint32_t lane = 0; lane < HASH_LANES; lane++) {
-		data[lane] = messages[lane % count];
-		ends[lane] = padding;
-	}
+	CHECK(count > 0 && count <= HASH_LANES);
+	for (uint32_t lane = 0; lane < count; lane++)
+		tails[lane] = tail_of(messages[lane]);
 	for (size_t i = 0; i < 8; i++)
 		state[i] = (lanes){0} + initial[i];
-	for (size_t at = 0; at < bytes; at += HASH_BLOCK_BYTES)
-		run(state, data, at);
-	run(state, ends, 0);
-	for (uint32_t lane = 0; lane < count; lane++)
-		for (size_t i = 0; i < 8; i++) {
-			const uint32_t word = htobe32(state[i][lane]);
+	for (size_t from = 0, to;
+	     (to = aim(messages, tails, from, blocks)) != SIZE_MAX; from = to) {
+		for (size_t at = 0; at < to - from; at += HASH_BLOCK_BYTES)
+			run(state, blocks, at);
+		for (uint32_t lane = 0; lane < count; lane++)
+			for (size_t i = 0; tails[lane].to == to && i < 8; i++) {
+				const uint32_t word = htobe32(state[i][lane]);
 
-			memcpy(&hashes[lane][4 * i], &word, sizeof(word));
-		}
+				memcpy(&hashes[lane][4 * i], &word,
+				       sizeof(word));
+			}
+	}
 }
 
 static uint32_t count_min;
@@ -135,7 +177,7 @@ static uint32_t count_min;
 static void measure(void)
 {
 	const uint8_t message[TRIAL_BYTES] = {0};
-	const uint8_t *const messages[] = {message};
+	const struct bytes messages[] = {{message, TRIAL_BYTES}};
 	int64_t one_ns = INT64_MAX, all_ns = INT64_MAX;
 	uint8_t hash[HASH_BYTES];
 
@@ -145,7 +187,7 @@ static void measure(void)
 		hash_bytes(message, TRIAL_BYTES, hash);
 		const int64_t middle_ns = clock_raw_ns();
 
-		hash_lanes(messages, 1, TRIAL_BYTES, &hash);
+		hash_lanes(messages, 1, &hash);
 		const int64_t end_ns = clock_raw_ns();
 
 		one_ns = MIN(one_ns, middle_ns - start_ns);
@@ -166,14 +208,15 @@ void hash_lanes_slices(const uint8_t *data, size_t bytes, size_t slice_bytes,
 		       uint8_t (*hashes)[HASH_BYTES])
 {
 	for (size_t at = 0; at < bytes;) {
-		const uint8_t *messages[HASH_LANES] = {NULL};
+		struct bytes messages[HASH_LANES] = {{NULL, 0}};
 		uint32_t count =
 			(uint32_t)MIN((bytes - at) / slice_bytes, HASH_LANES);
 
 		for (uint32_t i = 0; i < count; i++)
-			messages[i] = data + at + i * slice_bytes;
+			messages[i] = (struct bytes){
+				data + at + i * slice_bytes, slice_bytes};
 		if (count > 1 && count >= hash_lanes_count_min()) {
-			hash_lanes(messages, count, slice_bytes, hashes);
+			hash_lanes(messages, count, hashes);
 		} else {
 			hash_bytes(data + at, MIN(slice_bytes, bytes - at),
 				   *hashes);

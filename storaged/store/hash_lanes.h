@@ -4,14 +4,14 @@
 #ifndef RAFTFS_STORAGED_STORE_HASH_LANES_H
 #define RAFTFS_STORAGED_STORE_HASH_LANES_H
 
+#include "common/bytes.h"
 #include "storaged/store/hash.h"
 
 #define HASH_LANES	 8u
 #define HASH_BLOCK_BYTES 64u
 
-/* 1 to HASH_LANES messages of one length, a multiple of HASH_BLOCK_BYTES. The
- * time does not depend on their count. */
-void hash_lanes(const uint8_t *const *messages, uint32_t count, size_t bytes,
+/* 1 to HASH_LANES messages. The time depends only on the longest. */
+void hash_lanes(const struct bytes *messages, uint32_t count,
 		uint8_t (*hashes)[HASH_BYTES]);
 
 /* From this count on it beats hash_bytes(); above HASH_LANES: never. The first

@@ -1,4 +1,4 @@
-"""Rules H1 to H16 and F50 in the simulator's scenario delegations."""
+"""Rules H1 to H18 and F50 in the simulator's scenario delegations."""
 
 CORE = 'client/mount/core/'
 FLUSH = CORE + 'deleg_core_flush.c'
@@ -109,6 +109,16 @@ MUTANTS = {
     'deleg-copy-missing': (CORE + 'outbox.c',
                            '!save(outbox->next_part, change, encode(outbox, change))', 'false'),
     'deleg-copy-count': (CORE + 'deleg_core.c', 'core->done = progress.done;', ''),
+    # H17: a part waits for its data, and outlasts a void chunk.
+    'deleg-store-overtaken': (CORE + 'outbox.c', '? store->at', '? store->batch->bytes'),
+    'deleg-store-void-fails': (BATCH, '&& (command->flags & COMMAND_HOLD_STORED)', '&& false'),
+    'deleg-store-void-lost': (FLUSH, 'err == RFS_ERR_NOT_STORED &&', 'false &&'),
+    'deleg-store-unsigned': ('storaged/request/remote_batch.c', 'return RFS_ERR_NOT_STORED;', '(void)0;'),
+    'deleg-store-read': (CORE + 'deleg_core_ops.c', 'deleg_tree_is_streamed(core->tree, read->ino)', 'false'),
+    # H18: stores are bounded, and wait for room.
+    'deleg-store-unbounded': (CORE + 'deleg_core_ops.c', 'deleg_core_store_is_full(core) ||', ''),
+    'deleg-store-full-lost': (FLUSH, 'is_worth_repeating(store->err) &&', 'false &&'),
+    'deleg-store-loss-silent': (FLUSH, 'give_up(core, store->err, false);', ''),
     # No hold is left behind.
     'deleg-deaf': (CORE + 'deleg_core_acquire.c',
                    'DELEG_CORE_FLUSH | DELEG_CORE_LISTEN;', 'DELEG_CORE_FLUSH;'),
@@ -140,3 +150,7 @@ ASKED['deleg-walk-awaits'] = 'storaged/core/session/delegations_test'
 ASKED['deleg-merge-sent'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-numbers-fall'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-quick-late'] = 'client/mount/core/deleg_core_test'
+# Simulated files are small, and simulated clients are honest.
+for rule in 'read', 'unbounded', 'full-lost', 'loss-silent':
+    ASKED[f'deleg-store-{rule}'] = 'client/mount/core/deleg_core_test'
+ASKED['deleg-store-unsigned'] = 'storaged/request/remote_test'

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "client/cli/backup/backup_file.h"
+#include "client/lib/session.h"
 #include "client/tree/draft.h"
 #include "client/tree/interrupt.h"
 #include "client/tree/place.h"
@@ -524,6 +525,7 @@ struct maker *maker_new(struct transfer *transfer, bool continues)
 	CHECK(maker != NULL);
 	maker->transfer = transfer;
 	maker->fs = transfer->cli->fs;
+	maker->fs->shared->shares_syncs = true;
 	maker->continues = continues;
 	sem_init(&maker->room, 0, ROOM);
 	maker->pool = pool_new(THREADS, run, maker);

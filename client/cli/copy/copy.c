@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "client/cli/files/at.h"
+#include "client/lib/session.h"
 #include "client/tree/content.h"
 #include "client/tree/put_file.h"
 #include "client/cli/copy/transfer.h"
@@ -337,6 +338,9 @@ static int copy_all(struct copy *copy, int argc, char **argv)
 	copy->umask = umask(0);
 	umask(copy->umask);
 	copy->to_path = argv[argc - 1];
+	if (copy->to_fs != NULL)
+		copy->to_fs->shared->shares_syncs =
+			copy->is_recursive || argc > 2;
 	if (is_dash(copy->from_fs, argv[0]) ||
 	    is_dash(copy->to_fs, copy->to_path)) {
 		/* Totals would get into the data on a terminal or in a pager.

@@ -19,7 +19,7 @@
 #define AVOID_NS	(10 * NS_PER_SEC)
 #define AFTER_HOLD_NS	(3 * NS_PER_SEC) /* is left of a time limit */
 
-/* Calls that persist leave this room, as for renewals and locks. */
+/* Writes in the background leave this room, as for renewals and locks. */
 #define SPARE_CALLS 32u
 #define SPARE_BYTES (1024u * 1024)
 
@@ -52,7 +52,8 @@ static bool is_unanswered(const struct call *call)
 
 static bool is_waiting_write(const struct call *call)
 {
-	return call->mutation && call->request.may_wait;
+	return (call->mutation || call->request.shares_syncs) &&
+	       call->request.may_wait;
 }
 
 static size_t *bytes_of(struct inflight *inflight, const struct call *call)
@@ -69,10 +70,11 @@ bool inflight_bars(const struct inflight *inflight, const struct call *call)
 
 bool inflight_has_room(const struct inflight *inflight, const struct call *call)
 {
+	const bool is_bulk = call->persists || call->request.shares_syncs;
 	const size_t calls_max =
-		INFLIGHT_CALLS_MAX - (call->persists ? SPARE_CALLS : 0);
+		INFLIGHT_CALLS_MAX - (is_bulk ? SPARE_CALLS : 0);
 	const size_t bytes_max =
-		INFLIGHT_BYTES_MAX - (call->persists ? SPARE_BYTES : 0);
+		INFLIGHT_BYTES_MAX - (is_bulk ? SPARE_BYTES : 0);
 
 	if (inflight_bars(inflight, call))
 		return false;

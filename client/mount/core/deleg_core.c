@@ -9,6 +9,9 @@
 #define PAUSE_MIN_NS (100 * NS_PER_MS)
 #define PAUSE_MAX_NS (10 * NS_PER_SEC)
 
+#define GATHER_NS	 (200 * NS_PER_MS) /* a batch leaves within 250 ms */
+#define INLINE_BYTES_MAX (64 * KIB)
+
 #define PATIENT_READS 8u
 #define READ_PAUSE_NS (100 * NS_PER_MS)
 
@@ -20,6 +23,7 @@ void deleg_core_init(struct deleg_core *core, int64_t commit_ns)
 		.commit_ns = commit_ns,
 		.batch_bytes = COMMAND_INLINE_MAX_BYTES,
 		.slice_bytes = COMMAND_INLINE_MAX_BYTES,
+		.stream.inline_bytes_max = INLINE_BYTES_MAX,
 		.pause = {.min_ns = PAUSE_MIN_NS, .max_ns = PAUSE_MAX_NS},
 	};
 	deleg_walk_init(&core->walk);
@@ -108,6 +112,18 @@ bool deleg_core_is_bypassed(const struct deleg_core *core, uint64_t ino,
 	       core->bypassed_raw_ns(core->bypassed_ctx, ino) >= since_raw_ns;
 }
 
+bool deleg_core_is_urgent(const struct deleg_core *core)
+{
+	return core->state == DELEG_CORE_ENDING ||
+	       core->wanted > core->committed;
+}
+
+/* At most half of the time that is promised; the rest is for the cluster. */
+int64_t deleg_core_gather_ns(const struct deleg_core *core)
+{
+	return MIN(core->commit_ns / 2, GATHER_NS);
+}
+
 bool deleg_core_is_idle(const struct deleg_core *core)
 {
 	return core->state == DELEG_CORE_NONE && core->to_return.number == 0 &&
@@ -182,6 +198,7 @@ static uint64_t want(struct deleg_core *core, uint64_t change)
 
 uint64_t deleg_core_sync(struct deleg_core *core)
 {
+	core->stream.unsynced_bytes = 0;
 	return want(core, core->change);
 }
 

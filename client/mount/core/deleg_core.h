@@ -1,5 +1,5 @@
 /* The mount's side of a directory delegation: its states, its lease, and the
- * changes that the cluster does not have yet. The rules are H1 to H16 of
+ * changes that the cluster does not have yet. The rules are H1 to H18 of
  * MOUNT.md; storaged/core/session/delegations.h is the cluster's side.
  *
  *	       second change in a directory, or a walk
@@ -17,8 +17,8 @@
  * Pure; one thread at a time. client/mount/delegation and the simulator drive
  * it. After each step the driver carries out deleg_core_take_effects(), before
  * it answers a program or sends a request. The other steps are in
- * deleg_core_ops.h (programs), deleg_core_acquire.h and deleg_core_flush.h (the
- * cluster).
+ * deleg_core_ops.h (programs), deleg_core_acquire.h, deleg_core_flush.h and
+ * deleg_core_store.h (the cluster).
  */
 #ifndef RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_H
 #define RAFTFS_CLIENT_MOUNT_CORE_DELEG_CORE_H
@@ -56,6 +56,7 @@ enum deleg_core_effect {
 	DELEG_CORE_WAKE = 1 << 0,   /* programs that wait must try again */
 	DELEG_CORE_FLUSH = 1 << 1,  /* call deleg_core_flush_next() soon */
 	DELEG_CORE_LISTEN = 1 << 2, /* deleg_core_listens() has become true */
+	DELEG_CORE_STORE = 1 << 3,  /* call deleg_core_store_next() soon */
 	DELEG_CORE_SAVE = 1 << 4,   /* deleg_core_progress() has changed */
 	DELEG_CORE_LEASE_OVER = 1 << 5, /* the rest is for the log */
 	DELEG_CORE_LOST = 1 << 6, /* stop the mount, because of loss_err */
@@ -133,6 +134,23 @@ struct deleg_core {
 	bool is_late;	    /* the cluster has broken the delegation */
 	bool may_end;	    /* cached data needs no late batch (H13) */
 
+	/* For deleg_core_store.h. It outlasts delegations. */
+	struct deleg_core_stream {
+		uint64_t unsynced_bytes; /* written since a program's last sync
+					  */
+		size_t inline_bytes_max; /* less data stays in its batch */
+		size_t window_bytes; /* of a store; 0: the node takes none */
+		int64_t room_until_raw_ns;
+		uint64_t room_bytes, link_bytes; /* limits of the backlog */
+		uint32_t sent_count;
+		int64_t retry_raw_ns;
+		struct deleg_core_group {
+			uint64_t number, bytes;
+			uint32_t count;
+			int64_t since_raw_ns;
+		} group;
+	} stream;
+
 	/* Acquiring excludes changes, as a writer-preferring rwlock does. */
 	unsigned int outside_count;  /* changes that the cluster is making */
 	unsigned int acquirer_count; /* waiting or at work */
@@ -193,6 +211,10 @@ bool deleg_core_is_bypassed(const struct deleg_core *core, uint64_t ino,
 /* The unsent changes are lost, or at least so many. */
 void deleg_core_lose(struct deleg_core *core, enum rfs_err err,
 		     uint64_t change_count);
+
+/* Does somebody wait for the changes? If not, they are gathered for so long. */
+bool deleg_core_is_urgent(const struct deleg_core *core);
+int64_t deleg_core_gather_ns(const struct deleg_core *core);
 
 /* Is nothing left to send, and nothing in flight? */
 bool deleg_core_is_idle(const struct deleg_core *core);

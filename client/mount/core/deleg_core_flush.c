@@ -10,7 +10,6 @@
 
 #define IDLE_NS	       (30 * NS_PER_SEC)
 #define TREE_BYTES_MAX ((size_t)256 * 1024 * 1024)
-#define GATHER_NS      (200 * NS_PER_MS) /* a batch leaves within 250 ms */
 #define AGAIN_NS       (10 * NS_PER_MS)
 
 #define SLICE_NS	NS_PER_SEC
@@ -25,20 +24,18 @@ static int64_t renewal_raw_ns(const struct deleg_core *core)
 	return core->lease.start.raw_ns + core->lease.whole_ns / 3;
 }
 
-/* At most half of the time that is promised; the rest is for the cluster. An
- * empty outbox is checked as often, so that a change need not wake anybody. */
+/* An empty outbox is checked as often, so that a change need not wake anybody.
+ */
 static int64_t changes_due_raw_ns(const struct deleg_core *core, int64_t now_ns)
 {
 	const int64_t since_ns = outbox_since(&core->outbox);
 
-	return (since_ns != 0 ? since_ns : now_ns) +
-	       MIN(core->commit_ns / 2, GATHER_NS);
+	return (since_ns != 0 ? since_ns : now_ns) + deleg_core_gather_ns(core);
 }
 
 static bool must_send_all(const struct deleg_core *core, int64_t now_ns)
 {
-	return core->state == DELEG_CORE_ENDING ||
-	       core->wanted > core->committed ||
+	return deleg_core_is_urgent(core) ||
 	       now_ns >= changes_due_raw_ns(core, now_ns);
 }
 
@@ -113,8 +110,11 @@ static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 		return true;
 	if (batch->has_xattrs)
 		request->flags |= COMMAND_HOLD_XATTRS;
+	if (core->outbox.stores != NULL)
+		request->flags |= COMMAND_HOLD_STORED;
 	flight->slice = outbox_slice(
-		batch, (struct outslice){COMMAND_PARTS_MAX, core->slice_bytes});
+		&core->outbox,
+		(struct outslice){COMMAND_PARTS_MAX, core->slice_bytes});
 	core->sent = MAX(core->sent, core->done + flight->slice.parts);
 	request->data = (ProtobufCBinaryData){.len = flight->slice.bytes,
 					      .data = batch->data};
@@ -127,6 +127,50 @@ static bool sleep_until(int64_t raw_ns, int64_t *due_raw_ns)
 	return false;
 }
 
+static bool is_worth_repeating(enum rfs_err err);
+static void give_up(struct deleg_core *core, enum rfs_err err, bool loses_data);
+
+/* Accepted data waits for an outage or a full disk to pass. */
+static void judge_first_store(struct deleg_core *core)
+{
+	struct outstore *store = core->outbox.stores;
+
+	if (store->err == RFS_ERR_OK || store->batch != core->outbox.batches ||
+	    store->at > 0)
+		return;
+	if (is_worth_repeating(store->err) && !core->stopping) {
+		store->err = RFS_ERR_OK;
+		return;
+	}
+	core->effects |= DELEG_CORE_WAKE;
+	give_up(core, store->err, false);
+}
+
+/* A batch behind parts with an unknown outcome may renew nothing. An ending
+ * delegation lasts only while its data arrives. */
+static bool await_store(struct deleg_core *core, struct deleg_core_now now,
+			DistributedFs__FileRequest *request,
+			int64_t *due_raw_ns)
+{
+	if (core->state == DELEG_CORE_ACTIVE && core->sent <= core->done &&
+	    now.raw_ns >= renewal_raw_ns(core))
+		return send_batch(core, now, NULL, request);
+	return sleep_until(now.raw_ns + deleg_core_gather_ns(core) + AGAIN_NS,
+			   due_raw_ns);
+}
+
+static const struct outbatch *next_batch(struct deleg_core *core,
+					 int64_t now_ns)
+{
+	struct outbox *outbox = &core->outbox;
+	const bool has_stored = outbox->stores != NULL &&
+				outbox->stores->state == OUTSTORE_DURABLE;
+
+	if (deleg_core_is_urgent(core) && !outbox_end_write(outbox))
+		return NULL;
+	return outbox_next(outbox, has_stored || must_send_all(core, now_ns));
+}
+
 bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 			   DistributedFs__FileRequest *request,
 			   int64_t *due_raw_ns)
@@ -136,6 +180,8 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 	CHECK(core->flight.kind == DELEG_CORE_SENT_NOTHING);
 	if (now.raw_ns < core->retry_raw_ns)
 		return sleep_until(core->retry_raw_ns, due_raw_ns);
+	if (outbox->stores != NULL)
+		judge_first_store(core);
 	if (core->to_return.number != 0)
 		return send_return(core, request);
 	if (core->state == DELEG_CORE_NONE)
@@ -143,11 +189,15 @@ bool deleg_core_flush_next(struct deleg_core *core, struct deleg_core_now now,
 	if (deleg_core_is_active(core, now) && is_spent(core, now.raw_ns))
 		deleg_core_begin_end(core);
 	const bool ending = core->state == DELEG_CORE_ENDING;
-	const bool all = must_send_all(core, now.raw_ns);
-	const struct outbatch *batch = outbox_next(outbox, all);
+	const struct outbatch *batch = next_batch(core, now.raw_ns);
 
+	if (outbox->stores != NULL)
+		core->effects |= DELEG_CORE_STORE;
 	if (batch != NULL || (ending && outbox_is_empty(outbox)))
 		return send_batch(core, now, batch, request);
+	if (outbox->stores != NULL &&
+	    (outbox_has_begun(outbox) || must_send_all(core, now.raw_ns)))
+		return await_store(core, now, request, due_raw_ns);
 	if (ending || outbox_has_begun(outbox)) /* out of memory */
 		return sleep_until(now.raw_ns + AGAIN_NS, due_raw_ns);
 	if (now.raw_ns >= renewal_raw_ns(core))
@@ -328,9 +378,14 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 	if (core->is_remote)
 		fit_slice(core, flight.slice.bytes,
 			  now.raw_ns - flight.since_raw_ns);
+	const bool is_void =
+		err == RFS_ERR_NOT_STORED && core->outbox.stores != NULL;
+
+	if (is_void)
+		outbox_void_stores(&core->outbox);
 	/* A mount that ends gives up only if the cluster does not answer. */
-	if (is_worth_repeating(err) &&
-	    (!core->stopping || says_no_session(reply))) {
+	if (is_void || (is_worth_repeating(err) &&
+			(!core->stopping || says_no_session(reply)))) {
 		core->is_repeating |= flight.kind == DELEG_CORE_SENT_BATCH;
 		core->retry_raw_ns = now.raw_ns + AGAIN_NS;
 		return;

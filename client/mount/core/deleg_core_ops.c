@@ -5,6 +5,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "client/mount/core/deleg_core_store.h"
 #include "common/check.h"
 #include "common/filetime.h"
 #include "proto/request_fields.h"
@@ -90,6 +91,8 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		.new_ino = makes ? core->next_ino : 0,
 		.ts_ns = next_ts_ns(core, change),
 		.raw_ns = now.raw_ns,
+		.window_bytes = change->window_bytes,
+		.inline_bytes_max = core->stream.inline_bytes_max,
 		.save = save_copy,
 	};
 	struct performance performance = {core, &out, change};
@@ -101,6 +104,7 @@ static enum deleg_core_step perform(struct deleg_core *core,
 		.ctx = &performance,
 	};
 	const bool was_full = outbox_has_full(&core->outbox);
+	const size_t store_bytes = core->outbox.store_bytes;
 
 	out.save_ctx = &performance;
 	core->used_raw_ns = now.raw_ns;
@@ -115,6 +119,8 @@ static enum deleg_core_step perform(struct deleg_core *core,
 	} else if (deleg_tree_is_broken(core->tree)) {
 		deleg_core_begin_end(core);
 	}
+	if (core->outbox.store_bytes > store_bytes)
+		core->effects |= DELEG_CORE_STORE;
 	if (!was_full && outbox_has_full(&core->outbox))
 		core->effects |= DELEG_CORE_FLUSH;
 	if (core->change - MAX(core->committed, core->wanted) >
@@ -130,6 +136,7 @@ static bool lacks_room(struct deleg_core *core, struct deleg_core_now now)
 
 	return deleg_core_is_active(core, now) &&
 	       (core->outbox.bytes > bytes_max ||
+		deleg_core_store_is_full(core) ||
 		core->change - core->committed > WAITING_CHANGES_MAX);
 }
 
@@ -307,6 +314,71 @@ static struct command at_size(const struct command *asked, uint64_t size)
 	return command;
 }
 
+/* A store takes more syncs in turn than a batch. So it pays only for programs
+ * that write much and do not wait for it. An append must stay one change. */
+static bool wants_store(const struct deleg_core *core,
+			const struct deleg_core_change *change,
+			const struct command *write, uint64_t size)
+{
+	return write->op == COMMAND_WRITE && write->offset >= size &&
+	       write->offset + write->data.bytes >
+		       core->stream.inline_bytes_max &&
+	       core->stream.unsynced_bytes >
+		       (uint64_t)COMMAND_CHUNK_MAX_BYTES &&
+	       core->long_batches && !change->origin.is_background &&
+	       (!(change->command->flags & COMMAND_APPEND) ||
+		is_small(core, write));
+}
+
+/* Each piece fits a command and a window. Only the last one completes the
+ * request, so the whole write is repeated after a crash (P1). */
+static enum deleg_core_step perform_in_pieces(struct deleg_core *core,
+					      struct deleg_core_now now,
+					      struct command piece,
+					      struct deleg_core_change *change)
+{
+	const size_t window = change->window_bytes;
+	struct deleg_core_change early = *change;
+	size_t left = piece.data.bytes;
+
+	early.origin.request = NULL;
+	while (window != 0 && !(change->command->flags & COMMAND_APPEND)) {
+		piece.data.bytes = MIN(window - piece.offset % window,
+				       write_bytes_max(core));
+		if (piece.data.bytes >= left)
+			break;
+		(void)perform(core, now, &piece, &early);
+		change->err = early.err;
+		if (early.err != RFS_ERR_OK)
+			return DELEG_CORE_DONE;
+		piece.offset += piece.data.bytes;
+		piece.data.data += piece.data.bytes;
+		left -= piece.data.bytes;
+	}
+	piece.data.bytes = left;
+	return perform(core, now, &piece, change);
+}
+
+/* False: the write goes outside. */
+static bool admit_write(struct deleg_core *core, const struct command *command,
+			struct deleg_core_change *change)
+{
+	const size_t window = change->window_bytes;
+
+	if (!may_wait(core, change) ||
+	    (window == 0 && !is_small(core, change->command)) ||
+	    MAX(command->offset, command->size_bytes) >
+		    INODE_SIZE_MAX - command->data.bytes)
+		return false;
+	if (window != 0)
+		deleg_tree_stream(
+			core->tree, command,
+			command->offset % window != 0 &&
+				!outbox_continues(&core->outbox, command));
+	return deleg_tree_judge(core->tree, command, &change->wanted) ==
+	       DELEG_TREE_DO;
+}
+
 /* The tree knows the file. */
 static enum deleg_core_step write_known(struct deleg_core *core,
 					struct deleg_core_now now,
@@ -321,17 +393,20 @@ static enum deleg_core_step write_known(struct deleg_core *core,
 	const struct command filling = {.op = COMMAND_WRITE,
 					.ino = asked->ino,
 					.data.bytes = asked->length};
+	const bool stores = wants_store(core, change, &command, attr.size);
 
-	if (may_wait(core, change) && is_small(core, asked) &&
-	    MAX(command.offset, command.size_bytes) <=
-		    INODE_SIZE_MAX - command.data.bytes &&
-	    deleg_tree_judge(core->tree, &command, &change->wanted) ==
-		    DELEG_TREE_DO) {
+	if (stores && !change->has_asked_room &&
+	    now.raw_ns >= core->stream.room_until_raw_ns) {
+		change->has_asked_room = true;
+		return DELEG_CORE_ROOM;
+	}
+	change->window_bytes = stores ? core->stream.window_bytes : 0;
+	if (admit_write(core, &command, change)) {
 		if (!lacks_reservation(core,
 				       asked->op == COMMAND_WRITE ? &command
 								  : &filling,
 				       change))
-			return perform(core, now, &command, change);
+			return perform_in_pieces(core, now, command, change);
 		if (!change->is_unreserved)
 			return DELEG_CORE_RESERVE;
 	}
@@ -339,7 +414,7 @@ static enum deleg_core_step write_known(struct deleg_core *core,
 	return DELEG_CORE_OUTSIDE;
 }
 
-enum deleg_core_step deleg_core_write(struct deleg_core *core,
+static enum deleg_core_step try_write(struct deleg_core *core,
 				      struct deleg_core_now now,
 				      struct deleg_core_change *change)
 {
@@ -358,6 +433,17 @@ enum deleg_core_step deleg_core_write(struct deleg_core *core,
 	if (adopts(core, change))
 		return DELEG_CORE_ADOPT;
 	return offers(change) ? DELEG_CORE_CHOOSE : DELEG_CORE_OUTSIDE;
+}
+
+enum deleg_core_step deleg_core_write(struct deleg_core *core,
+				      struct deleg_core_now now,
+				      struct deleg_core_change *change)
+{
+	const enum deleg_core_step step = try_write(core, now, change);
+
+	if (step == DELEG_CORE_DONE || step == DELEG_CORE_OUTSIDE)
+		core->stream.unsynced_bytes += change->command->data.bytes;
+	return step;
 }
 
 /* --- changes outside --- */
@@ -401,6 +487,9 @@ bool deleg_core_read_begin(struct deleg_core *core, struct deleg_core_now now,
 	if (!deleg_core_is_active(core, now) ||
 	    !deleg_core_is_behind(core, read->ino))
 		return false;
+	/* The write cache serves a program that reads its large file back. */
+	if (deleg_tree_is_streamed(core->tree, read->ino))
+		deleg_tree_send_away(core->tree, read->ino);
 	read->number = core->number;
 	read->adoption = deleg_tree_adoption(core->tree, read->ino);
 	return read->adoption != 0;

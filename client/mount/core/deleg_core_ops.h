@@ -20,6 +20,7 @@ enum deleg_core_step {
 	DELEG_CORE_CHOOSE,  /* the same if deleg_core_acquire_pays() */
 	DELEG_CORE_NUMBERS, /* deleg_core_acquire_numbers(), then try again */
 	DELEG_CORE_RESERVE, /* deleg_core_reserve(), then try again */
+	DELEG_CORE_ROOM,    /* deleg_core_store_room(), then try again */
 };
 
 /* The sender of a change. */
@@ -45,6 +46,8 @@ struct deleg_core_change {
 	struct reservation lack; /* RESERVE: for delegation `number` */
 	uint64_t number;
 	bool is_unreserved; /* that has failed: the cluster decides */
+	bool has_asked_room;
+	size_t window_bytes; /* as in struct outchange */
 };
 
 /* A change of names or attributes. After OUTSIDE, nothing is acquired until

@@ -22,8 +22,9 @@
 #define KEY_ADOPTED ((enum key_kind)0xf3) /* inode -> struct adopted */
 #define KEY_CUT	    ((enum key_kind)0xf4) /* inode: it has lost data */
 
-#define GONE_MAX 4096u
-#define ANY	 ((struct bytes){(const uint8_t *)"?", 1})
+#define SEAMS_MAX 4u
+#define GONE_MAX  4096u
+#define ANY	  ((struct bytes){(const uint8_t *)"?", 1})
 
 struct deleg_tree {
 	struct memtable *store;
@@ -51,6 +52,8 @@ struct adopted {
 	uint64_t new_allocated_bytes;
 	uint64_t peak_bytes; /* with dead extents, the cluster has no more */
 	uint64_t writable_bytes; /* more is left to the write cache */
+	uint32_t seam_count;
+	bool is_streamed; /* its extents are here, but not their data */
 };
 
 struct deleg_tree *deleg_tree_new(uint64_t changes)
@@ -719,6 +722,45 @@ static void inherit_quota(struct deleg_tree *tree, uint64_t dir,
 	inode_save(&tree->kv, inode);
 }
 
+/* --- large files --- */
+
+bool deleg_tree_is_streamed(struct deleg_tree *tree, uint64_t ino)
+{
+	struct adopted adopted;
+
+	return find_adopted(tree, ino, &adopted) && adopted.is_streamed;
+}
+
+void deleg_tree_stream(struct deleg_tree *tree, const struct command *write,
+		       bool is_seam)
+{
+	struct adopted adopted;
+	struct inode inode;
+	uint64_t change;
+
+	if (away_since(tree, write->ino, &change)) {
+		if (!find_adopted(tree, write->ino, &adopted) ||
+		    !adopted.is_streamed)
+			return;
+	} else {
+		if (can_change_inode(tree, write) ||
+		    inode_load(&tree->kv, write->ino, &inode) != RFS_ERR_OK)
+			return;
+		adopted = (struct adopted){
+			.number = ++tree->adoption_count,
+			.new_allocated_bytes = inode.allocated_bytes,
+			.peak_bytes = inode.allocated_bytes +
+				      unseen_bytes(tree, write->ino),
+			.is_streamed = true,
+		};
+		put_away(tree, write->ino, tree->changes);
+	}
+	adopted.seam_count += is_seam;
+	adopted.writable_bytes =
+		adopted.seam_count <= SEAMS_MAX ? write->data.bytes : 0;
+	save_adopted(tree, write->ino, &adopted);
+}
+
 /* --- changing --- */
 
 static void attr_of(struct deleg_tree *tree, const struct inode *inode,
@@ -781,7 +823,8 @@ enum rfs_err deleg_tree_do(struct deleg_tree *tree,
 	for (size_t i = 0; i < effects.freed_count; i++)
 		drop_data(tree, effects.freed[i]);
 	follow_adopted(tree, what->command, &result.attr, replaced_bytes);
-	if (effects.has_stored)
+	if (effects.has_stored &&
+	    !deleg_tree_is_streamed(tree, what->command->ino))
 		keep_data(tree, what->command->ino, &effects.stored);
 	if (attr != NULL)
 		attr_of(tree, &result.attr, attr);

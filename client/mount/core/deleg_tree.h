@@ -63,6 +63,14 @@ bool deleg_tree_is_adopted(struct deleg_tree *tree, uint64_t ino);
 /* Each adoption has a number of its own; 0: the file is not adopted. */
 uint64_t deleg_tree_adoption(struct deleg_tree *tree, uint64_t ino);
 
+/* Before deleg_tree_judge() of a write at the end of a file: lets a file that
+ * was HERE grow beyond its limit. It then counts as adopted, but cannot be read
+ * here. is_seam: the write begins a chunk within a window. A file with several
+ * seams is left to the write cache, which joins its writes. */
+void deleg_tree_stream(struct deleg_tree *tree, const struct command *write,
+		       bool is_seam);
+bool deleg_tree_is_streamed(struct deleg_tree *tree, uint64_t ino);
+
 /* Was this file last changed or removed here? */
 bool deleg_tree_has_changed(struct deleg_tree *tree, uint64_t ino);
 

@@ -19,7 +19,7 @@ bool outbox_init(struct outbox *outbox, uint64_t session)
 		.batch_bytes = COMMAND_INLINE_MAX_BYTES,
 		.session = session,
 		.image = malloc(COMMAND_IMAGE_MAX_BYTES),
-		.write.data = malloc(COMMAND_INLINE_MAX_BYTES),
+		.write.data = malloc(COMMAND_CHUNK_MAX_BYTES),
 	};
 	if (outbox->image != NULL && outbox->write.data != NULL)
 		return true;
@@ -33,10 +33,28 @@ static void discard(struct outbatch *batch)
 	free(batch);
 }
 
+static void free_store(struct outstore *store)
+{
+	free(store->data);
+	free(store);
+}
+
+static void drop_first_store(struct outbox *outbox)
+{
+	struct outstore *store = DL_SHIFT(outbox->stores);
+
+	outbox->store_bytes -= store->bytes;
+	store->batch = NULL;
+	if (store->state != OUTSTORE_SENT)
+		free_store(store);
+}
+
 void outbox_fini(struct outbox *outbox)
 {
 	struct outbatch *batch;
 
+	while (outbox->stores != NULL)
+		drop_first_store(outbox);
 	while ((batch = DL_SHIFT(outbox->batches)) != NULL)
 		discard(batch);
 	free(outbox->image);
@@ -136,6 +154,105 @@ static enum rfs_err put(struct outbox *outbox, const struct outchange *change)
 	return RFS_ERR_OK;
 }
 
+/* --- stores --- */
+
+/* The store takes the buffer of the latest write. Its part has its final length
+ * already, and gets the chunk's id and hash from the receipt. */
+static enum rfs_err put_store(struct outbox *outbox, struct outchange change)
+{
+	struct outwrite *write = &outbox->write;
+	struct outstore *store = malloc(sizeof(*store));
+	uint8_t *next = malloc(COMMAND_CHUNK_MAX_BYTES);
+	struct command command = *change.command;
+
+	command.data = (struct bytes){NULL, 0};
+	command.pieces[command.piece_count++] = (struct command_piece){
+		.chunk = 1, .bytes = (uint32_t)write->bytes};
+	change.command = &command;
+	if (store == NULL || next == NULL ||
+	    put(outbox, &change) != RFS_ERR_OK) {
+		free(store);
+		free(next);
+		return RFS_ERR_NOMEM;
+	}
+	uint8_t *shrunk = realloc(write->data, write->bytes);
+
+	outbox->store_bytes += write->bytes;
+	*store = (struct outstore){
+		.batch = DL_LAST(outbox->batches),
+		.data = shrunk != NULL ? shrunk : write->data,
+		.bytes = write->bytes,
+		.backlog_bytes = outbox->store_bytes,
+		.since_raw_ns = write->since_raw_ns,
+	};
+	store->at = store->batch->last_at;
+	DL_APPEND(outbox->stores, store);
+	write->data = next;
+	write->bytes = 0;
+	return RFS_ERR_OK;
+}
+
+bool outbox_take_back(struct outstore *store)
+{
+	if (store->batch == NULL) {
+		free_store(store);
+		return false;
+	}
+	store->state = OUTSTORE_UNSENT;
+	return true;
+}
+
+enum rfs_err outbox_stored(struct outbox *outbox, struct outstore *store,
+			   struct bytes receipt)
+{
+	const struct bytes parts = {store->batch->data, store->batch->bytes};
+	size_t end = store->at;
+	struct batch_part part;
+	struct command command;
+	struct reader r;
+	struct writer w;
+
+	CHECK(batch_next(parts, &end, &part) &&
+	      command_decode(part.image.data, part.image.bytes, &command) ==
+		      RFS_ERR_OK);
+	reader_init(&r, receipt.data, receipt.bytes);
+	command.pieces[0].chunk = reader_u64le(&r);
+	if (reader_u32le(&r) != store->bytes ||
+	    reader_left(&r) < COMMAND_HASH_BYTES ||
+	    command_check(&command) != RFS_ERR_OK)
+		return RFS_ERR_CORRUPT;
+	memcpy(command.pieces[0].sha256, reader_take(&r, COMMAND_HASH_BYTES),
+	       COMMAND_HASH_BYTES);
+	part.signature = reader_left(&r) > 0 ? reader_u64le(&r) : 0;
+	part.image = encode(outbox, &(struct outchange){.command = &command});
+	writer_init(&w, store->batch->data + store->at, end - store->at);
+	batch_put(&w, &part);
+	CHECK(!w.bad && writer_bytes(&w) == end - store->at);
+	store->state = OUTSTORE_DURABLE;
+	return RFS_ERR_OK;
+}
+
+void outbox_void_stores(struct outbox *outbox)
+{
+	struct outstore *store;
+
+	DL_FOREACH (outbox->stores, store)
+		if (store->state == OUTSTORE_DURABLE)
+			store->state = OUTSTORE_UNSENT;
+}
+
+/* So much of the first batch may be sent. */
+static size_t ready_bytes(const struct outbox *outbox)
+{
+	const struct outstore *store = outbox->stores;
+
+	while (store != NULL && store->state == OUTSTORE_DURABLE)
+		store = store->next;
+	return store != NULL && store->batch == outbox->batches
+		       ? store->at
+		       : outbox->batches->bytes;
+}
+
 /* --- the latest write --- */
 
 static enum rfs_err put_write(struct outbox *outbox)
@@ -158,6 +275,8 @@ static enum rfs_err put_write(struct outbox *outbox)
 
 	if (write->bytes == 0)
 		return RFS_ERR_OK;
+	if (write->bytes > write->inline_bytes_max)
+		return put_store(outbox, change);
 	SHA256(write->data, write->bytes, command.sha256);
 	enum rfs_err err = put(outbox, &change);
 
@@ -166,25 +285,36 @@ static enum rfs_err put_write(struct outbox *outbox)
 	return err;
 }
 
-static bool goes_on(const struct outwrite *write, const struct command *command)
+bool outbox_end_write(struct outbox *outbox)
 {
+	return put_write(outbox) == RFS_ERR_OK;
+}
+
+bool outbox_continues(const struct outbox *outbox,
+		      const struct command *command)
+{
+	const struct outwrite *write = &outbox->write;
+
 	return write->bytes > 0 && write->ino == command->ino &&
 	       write->flags == command->flags &&
 	       write->user.uid == command->user.uid &&
 	       write->user.gid == command->user.gid &&
-	       write->offset + write->bytes == command->offset &&
-	       write->bytes + command->data.bytes <= OUTBOX_WRITE_BYTES_MAX;
+	       write->offset + write->bytes == command->offset;
 }
 
 static enum rfs_err add_write(struct outbox *outbox,
 			      const struct outchange *change)
 {
 	const struct command *command = change->command;
+	const size_t bytes_max = change->window_bytes != 0
+					 ? change->window_bytes
+					 : (size_t)OUTBOX_WRITE_BYTES_MAX;
 	struct outwrite *write = &outbox->write;
 
 	CHECK(command->user.groups.bytes == 0 &&
 	      command->data.bytes <= COMMAND_INLINE_MAX_BYTES);
-	if (!goes_on(write, command)) {
+	if (!outbox_continues(outbox, command) ||
+	    write->bytes + command->data.bytes > bytes_max) {
 		enum rfs_err err = put_write(outbox);
 
 		if (err != RFS_ERR_OK)
@@ -203,6 +333,9 @@ static enum rfs_err add_write(struct outbox *outbox,
 	write->bytes += command->data.bytes;
 	write->ts_ns = change->ts_ns;
 	write->change = change->change;
+	write->inline_bytes_max = change->window_bytes != 0
+					  ? change->inline_bytes_max
+					  : (size_t)COMMAND_INLINE_MAX_BYTES;
 	return RFS_ERR_OK;
 }
 
@@ -291,10 +424,25 @@ static bool fills_batch(const struct outbox *outbox, size_t more_bytes)
 	return has_room(batch, bytes) && !has_room(batch, bytes + more_bytes);
 }
 
+static enum rfs_err add_to_window(struct outbox *outbox,
+				  const struct outchange *change)
+{
+	const struct outwrite *write = &outbox->write;
+	const enum rfs_err err = add_write(outbox, change);
+
+	/* Without memory the write stays open, and the change is still in. */
+	if (err == RFS_ERR_OK &&
+	    (write->offset + write->bytes) % change->window_bytes == 0)
+		(void)put_write(outbox);
+	return err;
+}
+
 enum rfs_err outbox_add(struct outbox *outbox, const struct outchange *change)
 {
 	struct command both;
 
+	if (change->window_bytes != 0)
+		return add_to_window(outbox, change);
 	if (follows_times(outbox, change, &both))
 		return replace_last(outbox, *change, &both);
 	const enum rfs_err err =
@@ -319,6 +467,9 @@ bool outbox_restore(struct outbox *outbox, const struct outcopy *copy)
 		.command = &command,
 		.new_ino = copy->head.new_ino,
 		.ts_ns = copy->head.ts_ns,
+		/* A longer part shows that the cluster takes stores. */
+		.window_bytes = COMMAND_CHUNK_MAX_BYTES,
+		.inline_bytes_max = COMMAND_INLINE_MAX_BYTES,
 	};
 
 	outbox->session = command.session;
@@ -364,24 +515,23 @@ int64_t outbox_since(const struct outbox *outbox)
 
 const struct outbatch *outbox_next(struct outbox *outbox, bool all)
 {
-	if (all && put_write(outbox) != RFS_ERR_OK)
+	if (all && outbox->stores == NULL && !outbox_end_write(outbox))
 		return NULL;
-	if (outbox->batches == NULL ||
+	if (outbox->batches == NULL || ready_bytes(outbox) == 0 ||
 	    (!all && !outbox_has_full(outbox) && !outbox_has_begun(outbox)))
 		return NULL;
 	outbox->batches->closed = true;
 	return outbox->batches;
 }
 
-struct outslice outbox_slice(const struct outbatch *batch,
-			     struct outslice limit)
+struct outslice outbox_slice(const struct outbox *outbox, struct outslice limit)
 {
+	const struct bytes ready = {outbox->batches->data, ready_bytes(outbox)};
 	struct outslice slice = {.parts = 0};
 	struct batch_part part;
 	size_t at = 0;
 
-	while (batch_next((struct bytes){batch->data, batch->bytes}, &at,
-			  &part) &&
+	while (batch_next(ready, &at, &part) &&
 	       (slice.parts == 0 ||
 		(slice.parts < limit.parts && at <= limit.bytes)))
 		slice = (struct outslice){slice.parts + 1, at};
@@ -395,8 +545,14 @@ uint64_t outbox_sent(struct outbox *outbox, uint32_t parts)
 	CHECK(parts > 0 && parts <= batch->parts);
 	const uint64_t change = batch->changes[parts - 1];
 	const size_t bytes =
-		outbox_slice(batch, (struct outslice){parts, SIZE_MAX}).bytes;
+		outbox_slice(outbox, (struct outslice){parts, SIZE_MAX}).bytes;
 
+	while (outbox->stores != NULL && outbox->stores->batch == batch &&
+	       outbox->stores->at < bytes)
+		drop_first_store(outbox);
+	for (struct outstore *store = outbox->stores;
+	     store != NULL && store->batch == batch; store = store->next)
+		store->at -= bytes;
 	outbox->bytes -= bytes;
 	batch->bytes -= bytes;
 	batch->parts -= parts;

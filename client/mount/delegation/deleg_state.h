@@ -28,12 +28,14 @@ struct deleg_state {
 	struct atime *atime; /* may be NULL */
 	bool is_enabled;     /* else commits are synchronous */
 	struct flush_item flush;
+	struct worker_thread storer, collector; /* deleg_store.h */
 	struct recall_listener *listener;
 
 	pthread_mutex_t lock; /* the rest */
 	pthread_cond_t changed;
 	struct deleg_core core;
 	struct saved_outbox saved;
+	struct deleg_store *stores; /* in flight, oldest first */
 	int64_t slept_ns;   /* clock_slept_ns() after the last suspend */
 	uint64_t vm_marker; /* vmclock_marker(), likewise */
 	uint64_t suspend_count;

@@ -8,8 +8,10 @@
 
 #include "client/lib/convert.h"
 #include "client/mount/core/deleg_core_flush.h"
+#include "client/mount/core/deleg_core_store.h"
 #include "common/check.h"
 #include "common/os/clock.h"
+#include "storaged/core/batch.h"
 #include "storaged/core/query.h"
 #include "storaged/core/record/dirent.h"
 #include "storaged/core/session/delegations.h"
@@ -360,6 +362,7 @@ static bool maybe_restart(struct deleg_mount *mount)
 /* --- effects, as deleg.c --- */
 
 static void flush(void *ctx);
+static void send_stores(void *ctx);
 static void poll_for_recalls(void *ctx);
 
 static void wake_waiters(struct deleg_mount *mount)
@@ -392,6 +395,10 @@ static void carry_out(struct deleg_mount *mount)
 	if ((effects & DELEG_CORE_FLUSH) && !mount->is_flushing) {
 		port_cancel(mount->library->port, mount->flush_timer);
 		mount->flush_timer = soon(mount, flush, mount);
+	}
+	if (effects & DELEG_CORE_STORE) {
+		port_cancel(mount->library->port, mount->store_timer);
+		mount->store_timer = soon(mount, send_stores, mount);
 	}
 	if ((effects & DELEG_CORE_LISTEN) && !mount->is_polling) {
 		mount->is_polling = true;
@@ -464,6 +471,71 @@ static struct call *deleg_core_call(struct deleg_mount *mount)
 	return call;
 }
 
+/* --- stores, as deleg_store.c --- */
+
+struct sent_store {
+	struct deleg_mount *mount;
+	struct outstore *store;
+};
+
+/* Few ranges of ids end while a receipt waits. So some receipts get an id that
+ * no range has. */
+static void on_stored(void *ctx, struct call *call)
+{
+	struct sent_store *sent = ctx;
+	struct deleg_mount *mount = sent->mount;
+
+	if (call->err == RFS_ERR_OK) {
+		world_cover(world_of(mount), COVER_PARTS_STORED);
+		if (mount->group->stalls && world_chance(world_of(mount), 0.2))
+			call->reply->data.data[6] ^= 1;
+	}
+	deleg_core_store_heard(&mount->core, now_of(mount), sent->store,
+			       call->err, call->reply);
+	free(sent);
+	carry_out(mount);
+}
+
+static void send_stores(void *ctx)
+{
+	DistributedFs__FileRequest request = DISTRIBUTED_FS__FILE_REQUEST__INIT;
+	struct deleg_mount *mount = ctx;
+	struct outstore *store;
+	int64_t due_ns;
+
+	if (mount->is_stopped)
+		return;
+	while ((store = deleg_core_store_next(&mount->core, now_of(mount),
+					      &request, &due_ns)) != NULL) {
+		struct call *call = library_call(mount->library, OP(NONE));
+		struct sent_store *sent = malloc(sizeof(*sent));
+
+		CHECK(sent != NULL);
+		*sent = (struct sent_store){mount, store};
+		call->request = request;
+		library_run(call, on_stored, sent);
+		maybe_stall(mount, 0.015);
+	}
+	mount->store_timer = at_time(mount, due_ns, send_stores, mount);
+}
+
+static void check_receipts(struct deleg_mount *mount, ProtobufCBinaryData data)
+{
+	static const uint8_t none[COMMAND_HASH_BYTES];
+	struct batch_part part;
+	struct command command;
+	size_t at = 0;
+
+	while (batch_next((struct bytes){data.data, data.len}, &at, &part))
+		if (command_decode(part.image.data, part.image.bytes,
+				   &command) == RFS_ERR_OK &&
+		    command.piece_count > 0 &&
+		    memcmp(command.pieces[0].sha256, none, sizeof(none)) == 0)
+			world_violate(world_of(mount), 0, "stored-part",
+				      "%s sends a write before its data",
+				      name_of(mount));
+}
+
 /* --- flushes and recalls, as deleg.c --- */
 
 static void hear_batch(struct deleg_mount *mount, const struct call *call)
@@ -496,6 +568,8 @@ static void on_flushed(void *ctx, struct call *call)
 	struct deleg_mount *mount = ctx;
 
 	check_loss(mount, call->err);
+	if (call->err == RFS_ERR_NOT_STORED)
+		world_cover(world_of(mount), COVER_RECEIPTS_VOID);
 	if (!maybe_restart(mount))
 		hear_batch(mount, call);
 	carry_out(mount);
@@ -556,6 +630,7 @@ static void flush(void *ctx)
 		mount->flush_timer = at_time(mount, due_ns, flush, mount);
 		return;
 	}
+	check_receipts(mount, request.data);
 	if (core->is_late)
 		deleg_history_late(
 			mount->group->history,
@@ -856,6 +931,15 @@ static void on_reserved(void *ctx, struct call *call)
 	try_change(op);
 }
 
+static void on_room(void *ctx, struct call *call)
+{
+	struct deleg_op *op = ctx;
+
+	deleg_core_store_room(&op->mount->core, now_of(op->mount),
+			      call->err == RFS_ERR_OK ? call->reply : NULL);
+	try_change(op);
+}
+
 static void reserve(struct deleg_op *op)
 {
 	struct call *call = deleg_core_call(op->mount);
@@ -1113,6 +1197,10 @@ static void try_change(void *ctx)
 		deleg_core_acquire_numbers(core, &call->request);
 		library_run(call, on_numbers, op);
 		break;
+	case DELEG_CORE_ROOM:
+		library_run(library_call(mount->library, OP(ROOM)), on_room,
+			    op);
+		break;
 	case DELEG_CORE_RESERVE:
 		reserve(op);
 		break;
@@ -1186,6 +1274,10 @@ void deleg_mount_append(struct deleg_op *op)
 		deleg_core_send_away(&mount->core, now_of(mount),
 				     op->command.ino);
 	begin_change(op);
+	/* Others count as a part of a large copy. */
+	mount->core.stream.inline_bytes_max = 0;
+	mount->core.stream.unsynced_bytes =
+		world_chance(world_of(mount), 0.5) ? UINT32_MAX : 0;
 	op->command.flags |= COMMAND_APPEND;
 	try_change(op);
 }

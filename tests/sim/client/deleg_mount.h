@@ -13,6 +13,8 @@
  *	same-result	the cluster refuses no held change, and the tree
  *			misses none that the cluster makes (H2)
  *	early-loss	no hold is lost during its lease (H8)
+ * and each batch:
+ *	stored-part	it names only chunks that have a receipt (H17)
  * and each restart:
  *	saved-outbox	the copies give the same parts again (H14)
  * and each recall that is pending:
@@ -98,7 +100,7 @@ struct deleg_mount {
 	bool has_filled;
 	bool is_stopped;
 	uint64_t suspend_count;
-	uint64_t flush_timer;
+	uint64_t flush_timer, store_timer;
 	bool is_flushing;
 	bool is_polling;
 };

@@ -192,7 +192,7 @@ static void change_byte(int fd, off_t at)
 
 struct bundle_slot volume_slot(int fd, uint64_t id)
 {
-	return bundle_slot_of(id, (uint64_t)lseek(fd, 0, SEEK_END));
+	return bundle_used_slot(fd, id, (uint64_t)lseek(fd, 0, SEEK_END));
 }
 
 /* A bundle is not cut, because the callers count one damaged chunk. */

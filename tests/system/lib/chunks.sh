@@ -6,6 +6,9 @@ chunk_slots() { # directory; prints "path offset bytes" for each, in the order o
 	find "$1" -name '*.chunk' -printf '%p %s\n' | sort | while read -r path bytes; do
 		if ((bytes > lead)); then
 			offset=$((lead + 16#${path: -8:2} * slot))
+			if ((bytes > lead + 256 * slot)); then # mixed: the head has the length
+				bytes=$((offset + 4096 + $(od -An -tu4 --endian=little -j $((offset + 16)) -N 4 "$path")))
+			fi
 			echo "$path $offset $((bytes - offset < slot ? bytes - offset : slot))"
 		elif ((bytes > tail)); then
 			bytes=$(((bytes - tail) / 32))

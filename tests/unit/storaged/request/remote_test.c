@@ -449,7 +449,7 @@ static void squash(enum config_squash how)
 static void put_part(struct command command, uint64_t new_ino, int64_t ts_ns)
 {
 	static uint8_t image[COMMAND_IMAGE_MAX_BYTES];
-	struct batch_part part = {new_ino, ts_ns, {image, 0}};
+	struct batch_part part = {{new_ino}, ts_ns, {image, 0}};
 	struct writer w;
 
 	command.session = session;
@@ -726,6 +726,31 @@ static void a_part_brings_its_own_sound_data(void **state)
 	write.piece_count = 1;
 	write.pieces[0] = (struct command_piece){.chunk = 1, .bytes = 1};
 	assert_int_equal(send_part(write), RFS_ERR_INVALID);
+}
+
+static void a_part_names_a_chunk_only_with_its_receipt(void **state)
+{
+	struct command write = writing(file_of("f", 0, 0, 0666).ino, ann, 0);
+	struct command_piece *piece = &write.pieces[write.piece_count++];
+	uint8_t data[64] = {1};
+	struct reader r;
+
+	(void)state;
+	take_hold(top);
+	prepare(OP(WRITE), (struct handle){0}, "");
+	request.flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE;
+	request.data = (ProtobufCBinaryData){sizeof(data), data};
+	assert_int_equal(send_remote(), RFS_ERR_OK);
+	reader_init(&r, reply->data.data, reply->data.len);
+	piece->chunk = reader_u64le(&r);
+	piece->bytes = reader_u32le(&r);
+	memcpy(piece->sha256, reader_take(&r, HASH_BYTES), HASH_BYTES);
+	const uint64_t signature = reader_u64le(&r);
+
+	put_part(write, signature ^ 1, 0);
+	assert_int_equal(send_batch(COMMAND_HOLD_STORED), RFS_ERR_NOT_STORED);
+	put_part(write, signature, 0);
+	assert_int_equal(send_batch(COMMAND_HOLD_STORED), RFS_ERR_OK);
 }
 
 static void a_malformed_batch_stays_out_of_the_log(void **state)
@@ -1597,6 +1622,7 @@ int main(void)
 		REMOTE(a_part_has_only_the_rights_of_its_user),
 		REMOTE(a_part_writes_only_what_could_be_open),
 		REMOTE(a_part_brings_its_own_sound_data),
+		REMOTE(a_part_names_a_chunk_only_with_its_receipt),
 		REMOTE(a_malformed_batch_stays_out_of_the_log),
 		REMOTE(the_time_of_a_part_is_near_that_of_the_cluster),
 		REMOTE(a_part_gets_its_session_and_the_depth_limit),

@@ -207,15 +207,14 @@ static void only_the_last_chunk_of_a_wide_bundle_is_short(void **state)
 	assert_false(bundle_plan_add(&plan, 11, BYTES));
 	assert_false(bundle_plan_add(&plan, BUNDLE_NARROW_SLOTS, FULL));
 	plan = bundle_plan_for(10, FULL, true);
-	assert_false(bundle_plan_add(&plan, 9, BYTES));
-	assert_false(bundle_plan_add(&plan, 10, BYTES));
 	assert_false(bundle_plan_add(&plan, 11, FULL + 1));
 	assert_false(bundle_plan_add(&plan, BUNDLE_WIDE_SLOTS, FULL));
 	assert_true(bundle_plan_add(&plan, 200, BYTES));
 	assert_true(bundle_plan_add(&plan, 199, FULL));
-	assert_false(bundle_plan_add(&plan, 201, FULL));
 	assert_int_equal(bundle_slot_of(200, bundle_file_bytes(&plan)).bytes,
 			 CHUNKFILE_HEAD_BYTES + BYTES);
+	assert_true(bundle_plan_add(&plan, 201, FULL));
+	assert_true(bundle_is_mixed(bundle_file_bytes(&plan)));
 }
 
 static void assert_intact(struct chunks *store, const struct chunk_put *put)
@@ -265,6 +264,39 @@ static void a_stream_and_its_end_are_durable_after_two_syncs(void **state)
 	close_store();
 }
 
+static void chunks_of_any_lengths_share_one_sync(void **state)
+{
+	static uint8_t full[FULL] = {7};
+	struct chunk_put puts[] = {
+		{.id = 1, .data = full, .bytes = BYTES, .may_be_wide = true},
+		{.id = 2, .data = full, .bytes = 2 * BYTES},
+	};
+	struct chunk_bundle *bundle = NULL;
+	struct chunks *store;
+
+	(void)state;
+	open_store(0);
+	chunks_renew_blanks(chunks);
+	shadowdisk_fail_sync(1, EIO);
+	chunks_stage(chunks, &bundle, &puts[0]);
+	chunks_stage(chunks, &bundle, &puts[1]);
+	chunks_seal(chunks, bundle);
+	assert_false(shadowdisk_has_failed());
+
+	scratch_make(after_cut);
+	shadowdisk_cut(after_cut);
+	assert_int_equal(chunks_open(after_cut, &store), RFS_ERR_OK);
+	assert_intact(store, &puts[0]);
+	assert_intact(store, &puts[1]);
+	chunks_close(store);
+	scratch_remove(after_cut);
+
+	chunks_delete(chunks, puts[1].id);
+	assert_intact(chunks, &puts[0]);
+	assert_int_equal(chunks_bytes(chunks), CHUNKFILE_HEAD_BYTES + BYTES);
+	close_store();
+}
+
 static void no_chunk_counts_after_an_early_sync_has_failed(void **state)
 {
 	(void)state;
@@ -288,6 +320,7 @@ int main(void)
 		cmocka_unit_test(a_bundle_in_a_blank_needs_one_sync),
 		cmocka_unit_test(a_start_names_no_deleted_chunk_of_a_blank),
 		cmocka_unit_test(a_chunk_leaves_its_bundle_alone),
+		cmocka_unit_test(chunks_of_any_lengths_share_one_sync),
 		cmocka_unit_test(the_scrub_gets_the_image_of_one_slot),
 		cmocka_unit_test(
 			no_chunk_counts_after_an_early_sync_has_failed),

@@ -13,13 +13,13 @@
 static void compare(const uint8_t *data, uint32_t count, size_t bytes)
 {
 	uint8_t hashes[HASH_LANES][HASH_BYTES], expected[HASH_BYTES];
-	const uint8_t *messages[HASH_LANES] = {NULL};
+	struct bytes messages[HASH_LANES] = {{NULL, 0}};
 
 	for (size_t i = 0; i < count; i++)
-		messages[i] = data + i * APART;
-	hash_lanes(messages, count, bytes, hashes);
+		messages[i] = (struct bytes){data + i * APART, bytes >> i % 3};
+	hash_lanes(messages, count, hashes);
 	for (size_t i = 0; i < count; i++) {
-		hash_bytes(messages[i], bytes, expected);
+		hash_bytes(messages[i].data, messages[i].bytes, expected);
 		assert_memory_equal(hashes[i], expected, HASH_BYTES);
 	}
 }
@@ -32,8 +32,8 @@ static void each_lane_has_the_hash_of_its_message(void **state)
 	for (uint64_t i = 0; i < sizeof(data); i++)
 		data[i] = (uint8_t)(i * i * 251 >> 7);
 	for (uint32_t count = 1; count <= HASH_LANES; count++)
-		for (size_t blocks = 0; blocks < 5; blocks++)
-			compare(data, count, blocks * HASH_BLOCK_BYTES);
+		for (size_t bytes = 0; bytes < 300; bytes++)
+			compare(data, count, bytes);
 	compare(data, HASH_LANES, BYTES_MAX);
 }
 

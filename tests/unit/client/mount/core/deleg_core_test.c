@@ -11,6 +11,7 @@
 #include "client/mount/core/deleg_core_acquire.h"
 #include "client/mount/core/deleg_core_flush.h"
 #include "client/mount/core/deleg_core_ops.h"
+#include "client/mount/core/deleg_core_store.h"
 #include "storaged/core/batch.h"
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -721,6 +722,96 @@ static void an_unmount_outlasts_the_end_of_the_session(void **state)
 	hear(scene, RFS_ERR_OK);
 }
 
+/* --- stores --- */
+
+static void begin_copy(struct scene *scene, uint64_t free_bytes)
+{
+	const struct command create = {.op = COMMAND_CREATE,
+				       .ino = DIR,
+				       .name = {(const uint8_t *)"f", 1}};
+	struct deleg_core_change change = {.command = &create, .file_ns = 1};
+
+	assert_int_equal(acquire(scene, RFS_ERR_OK, SESSION), DELEG_CORE_HELD);
+	assert_int_equal(deleg_core_change(&scene->core, scene->now, &change),
+			 DELEG_CORE_DONE);
+	(void)deleg_core_sync(&scene->core);
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_OK);
+	scene->core.long_batches = true;
+	scene->core.stream.unsynced_bytes = 2 * MIB;
+	scene->reply.free_bytes = free_bytes;
+	scene->reply.stored_part_bytes = MIB;
+	deleg_core_store_room(&scene->core, scene->now, &scene->reply);
+}
+
+static enum deleg_core_step write_window(struct scene *scene, uint64_t number)
+{
+	static uint8_t data[MIB];
+	const struct command write = {.op = COMMAND_WRITE,
+				      .ino = FIRST_INO,
+				      .offset = number * MIB,
+				      .data = {data, MIB}};
+	struct deleg_core_change change = {.command = &write, .file_ns = 1};
+
+	return deleg_core_write(&scene->core, scene->now, &change);
+}
+
+static void answer_store(struct scene *scene, enum rfs_err err)
+{
+	static uint8_t receipt[44] = {[0] = 9, [10] = MIB >> 16};
+
+	scene->now.raw_ns += 300 * NS_PER_MS;
+	struct outstore *store = deleg_core_store_next(
+		&scene->core, scene->now, &scene->request, &scene->due_raw_ns);
+
+	assert_non_null(store);
+	assert_int_equal(scene->request.data.len, MIB);
+	scene->reply.data = (ProtobufCBinaryData){sizeof(receipt), receipt};
+	deleg_core_store_heard(&scene->core, scene->now, store, err,
+			       &scene->reply);
+}
+
+static void later_changes_wait_for_data_and_for_a_full_disk(void **state)
+{
+	struct scene *scene = *state;
+
+	begin_copy(scene, 1024 * MIB);
+	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
+	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
+	answer_store(scene, RFS_ERR_NOSPC);
+	assert_false(sends(scene));
+	answer_store(scene, RFS_ERR_OK);
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_NOT_STORED);
+	answer_store(scene, RFS_ERR_OK);
+	assert_true(sends(scene));
+	hear(scene, RFS_ERR_OK);
+	assert_int_equal(scene->core.done, 3);
+}
+
+static void refused_data_stops_the_mount(void **state)
+{
+	struct scene *scene = *state;
+
+	begin_copy(scene, 1024 * MIB);
+	for (uint64_t i = 0; i < 4; i++)
+		assert_int_equal(write_window(scene, i), DELEG_CORE_DONE);
+	assert_int_equal(write_window(scene, 4), DELEG_CORE_WAIT);
+	assert_false(deleg_core_read_begin(
+		&scene->core, scene->now,
+		&(struct deleg_core_read){.ino = FIRST_INO}));
+	answer_store(scene, RFS_ERR_ROFS);
+	assert_returns(scene, 1);
+	hear(scene, RFS_ERR_OK);
+	assert_int_equal(scene->core.loss_err, RFS_ERR_ROFS);
+}
+
+static void little_room_leaves_large_data_to_the_write_cache(void **state)
+{
+	begin_copy(*state, 48 * MIB);
+	assert_int_equal(write_window(*state, 0), DELEG_CORE_OUTSIDE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -750,6 +841,9 @@ int main(void)
 		TEST(a_late_batch_also_admits_the_cached_data),
 		TEST(cached_data_asks_by_an_empty_late_batch),
 		TEST(a_refusal_of_cached_data_is_a_loss),
+		TEST(later_changes_wait_for_data_and_for_a_full_disk),
+		TEST(refused_data_stops_the_mount),
+		TEST(little_room_leaves_large_data_to_the_write_cache),
 		TEST(an_unmount_outlasts_the_end_of_the_session),
 		TEST(data_from_after_the_lease_needs_no_question),
 		TEST(an_end_that_was_sent_is_repeated_without_a_question),

@@ -1,0 +1,155 @@
+/* Divides the stores into groups, and fits their amount to the link. */
+#include "client/mount/core/deleg_core_store.h"
+
+#include <sys/param.h>
+
+#include "common/units.h"
+
+/* A recall or an fsync waits about this long for the backlog. */
+#define BACKLOG_NS	  (2 * NS_PER_SEC)
+#define BACKLOG_BYTES_MIN (4 * MIB)
+#define BACKLOG_BYTES_MAX (64 * MIB)
+/* One group travels, one is synced, and one is committed. */
+#define GROUPS	 3u
+#define AGAIN_NS (250 * NS_PER_MS)
+
+/* As for the write cache: client/mount/file/headroom.h. */
+#define ROOM_MARGIN_BYTES (32 * MIB)
+#define ROOM_SHARES	  8u
+#define ROOM_VALID_NS	  (100 * NS_PER_MS)
+#define REFUSAL_VALID_NS  (5 * NS_PER_SEC)
+
+void deleg_core_store_room(struct deleg_core *core, struct deleg_core_now now,
+			   const DistributedFs__FileReply *reply)
+{
+	struct deleg_core_stream *stream = &core->stream;
+
+	stream->window_bytes = 0;
+	stream->room_until_raw_ns = now.raw_ns + REFUSAL_VALID_NS;
+	if (reply == NULL || reply->stored_part_bytes == 0 ||
+	    reply->free_bytes <
+		    ROOM_MARGIN_BYTES + ROOM_SHARES * BACKLOG_BYTES_MIN)
+		return;
+	stream->window_bytes =
+		MIN(reply->stored_part_bytes, COMMAND_CHUNK_MAX_BYTES);
+	stream->room_bytes =
+		(reply->free_bytes - ROOM_MARGIN_BYTES) / ROOM_SHARES;
+	stream->room_until_raw_ns = now.raw_ns + ROOM_VALID_NS;
+}
+
+static uint64_t backlog_bytes_max(const struct deleg_core_stream *stream)
+{
+	const uint64_t bytes = MIN(stream->link_bytes, stream->room_bytes);
+
+	return MAX(bytes, BACKLOG_BYTES_MIN);
+}
+
+bool deleg_core_store_is_full(const struct deleg_core *core)
+{
+	return core->outbox.store_bytes >= backlog_bytes_max(&core->stream);
+}
+
+static struct outstore *first_unsent(struct outstore *store)
+{
+	while (store != NULL && store->state != OUTSTORE_UNSENT)
+		store = store->next;
+	return store;
+}
+
+static bool fills_group(const struct deleg_core_stream *stream,
+			const struct outstore *store)
+{
+	return stream->group.count + 1 >= DELEG_CORE_STORES_MAX / GROUPS ||
+	       stream->group.bytes + store->bytes >=
+		       backlog_bytes_max(stream) / GROUPS;
+}
+
+/* The node syncs a group at its last store. So the latest store stays here
+ * until another one follows, or until its group is due. */
+static int64_t send_raw_ns(const struct deleg_core *core,
+			   const struct outstore *store, bool is_latest)
+{
+	const struct deleg_core_stream *stream = &core->stream;
+
+	if (!is_latest || fills_group(stream, store) ||
+	    deleg_core_is_urgent(core))
+		return stream->retry_raw_ns;
+	return MAX(stream->retry_raw_ns,
+		   stream->group.since_raw_ns + deleg_core_gather_ns(core));
+}
+
+struct outstore *deleg_core_store_next(struct deleg_core *core,
+				       struct deleg_core_now now,
+				       DistributedFs__FileRequest *request,
+				       int64_t *due_raw_ns)
+{
+	struct deleg_core_stream *stream = &core->stream;
+	struct outstore *store = first_unsent(core->outbox.stores);
+
+	*due_raw_ns = INT64_MAX;
+	if (store == NULL || stream->sent_count == DELEG_CORE_STORES_MAX)
+		return NULL;
+	const bool is_latest = first_unsent(store->next) == NULL;
+
+	if (stream->group.count == 0)
+		stream->group.since_raw_ns = store->since_raw_ns;
+	*due_raw_ns = send_raw_ns(core, store, is_latest);
+	if (now.raw_ns < *due_raw_ns)
+		return NULL;
+	store->state = OUTSTORE_SENT;
+	store->err = RFS_ERR_OK;
+	store->ends_group = is_latest || fills_group(stream, store);
+	request->op = DISTRIBUTED_FS__FILE_OP__OP_WRITE;
+	request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE;
+	request->data = (ProtobufCBinaryData){store->bytes, store->data};
+	request->cookie = stream->group.number;
+	request->shares_syncs = true;
+	request->may_wait = !store->ends_group;
+	request->stream_width = DELEG_CORE_STORES_MAX;
+	stream->sent_count++;
+	stream->group.count++;
+	stream->group.bytes += store->bytes;
+	if (store->ends_group)
+		stream->group = (struct deleg_core_group){
+			.number = stream->group.number + 1};
+	return store;
+}
+
+/* A quick answer to little data shows only the latency. */
+static void fit_backlog(struct deleg_core_stream *stream,
+			const struct outstore *store, int64_t now_ns)
+{
+	const int64_t took_ns = MAX(now_ns - store->since_raw_ns, 1);
+	const uint64_t bytes =
+		store->backlog_bytes * (uint64_t)BACKLOG_NS / (uint64_t)took_ns;
+
+	if (took_ns > BACKLOG_NS || bytes > stream->link_bytes)
+		stream->link_bytes = MIN(bytes, BACKLOG_BYTES_MAX);
+}
+
+void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
+			    struct outstore *store, enum rfs_err err,
+			    const DistributedFs__FileReply *reply)
+{
+	struct deleg_core_stream *stream = &core->stream;
+
+	if (stream->sent_count-- == DELEG_CORE_STORES_MAX)
+		core->effects |= DELEG_CORE_STORE;
+	if (!outbox_take_back(store))
+		return;
+	if (err == RFS_ERR_OK)
+		err = outbox_stored(
+			&core->outbox, store,
+			(struct bytes){reply->data.data, reply->data.len});
+	if (err != RFS_ERR_OK || store->ends_group || store->next == NULL ||
+	    store->next->state != OUTSTORE_SENT)
+		core->effects |= DELEG_CORE_FLUSH;
+	if (err == RFS_ERR_OK) {
+		fit_backlog(stream, store, now.raw_ns);
+		return;
+	}
+	/* Without the delegation, programs hear of the cause themselves. */
+	deleg_core_begin_end(core);
+	store->err = err;
+	stream->retry_raw_ns = now.raw_ns + AGAIN_NS;
+}
