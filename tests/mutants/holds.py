@@ -39,7 +39,7 @@ MUTANTS = {
                   'return renames && may_loop(tree, command) ?',
                   'return renames && may_loop(tree, command) && false ?'),
     'hold-merge': ('client/mount/core/outbox.c',
-                   'write->offset + write->bytes == command->offset &&', ''),
+                   '&& write->offset + write->bytes == command->offset', ''),
     # H3: in order, once, and nothing after what failed.
     'hold-once': ('storaged/core/batch.c',
                   'if (before < done && a->part == 0)',

@@ -17,7 +17,9 @@ for ((i = 0; i < FILES; i++)); do
 done
 wait_until 60 serving && wait_until 30 has_risen && mount_tree "$W/n3/run/files.sock" "$W/other"
 mounts+=("$W/near" "$W/far")
-in_node 2 "$MOUNT" -o commit=5,timeout=60 "$W/n2.conf" "$W/near" &&
+nsenter --net="/run/netns/$NS-n2" "$MOUNT" -f -o commit=5,timeout=60 "$W/n2/raftfs.conf" "$W/near" 2>"$W/near.log" &
+serving_pid=$!
+wait_until 20 mountpoint -q "$W/near" &&
 	in_node 1 "$MOUNT" -o commit=5,timeout=60 "$W/far.conf" "$W/far"
 ok "a node and a remote client have a mount with -o commit" $?
 
@@ -26,8 +28,8 @@ is_whole() { diff -r "$W/source" "$W/other/$1"; }
 copy() { cp -a "$W/source" "$W/$1/$2"; } # mount name
 put() { rfs 2 put -r "$W/source" "/$1" 2>/dev/null; }
 
-# No file has more than three chunks.
-bundled_count() { find "$W"/n?/data/storaged/chunks -name '*.chunk' -links +4 | wc -l; }
+# Only a bundle with chunks of mixed lengths is so long.
+bundled_count() { find "$W"/n?/data/storaged/chunks -name '*.chunk' -size +295M | wc -l; }
 round=0
 shares_bundles() { # command, without the folder's name
 	local before
@@ -55,7 +57,6 @@ ok "a quota refuses the program, and no accepted data" $?
 copy near upgraded && in_node 2 "$MOUNT" --upgrade "$W/near" >/dev/null && is_whole upgraded
 ok "an upgrade of the mount keeps the files" $?
 
-serving_pid=$(pgrep -of -- "$W/n2.conf $W/near")
 copy near crashed && kill -KILL "$serving_pid" && sync "$W/near/crashed" && is_whole crashed
 ok "so does a crash of its process" $?
 
