@@ -47,6 +47,7 @@ static int setup(void **state)
 	});
 	deps.staging = staging_new(&(struct staging_deps){
 		.loop = rt.loop,
+		.state = statedir->state,
 		.pool = deps.pool,
 		.chunks = deps.chunks,
 		.chunk_gc = deps.chunk_gc,

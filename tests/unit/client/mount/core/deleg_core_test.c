@@ -75,6 +75,8 @@ static int tear_down(void **state)
 {
 	struct scene *scene = *state;
 
+	if (scene->core.outbox.stores != NULL) /* the test has failed */
+		outbox_fini(&scene->core.outbox);
 	deleg_core_stop(&scene->core);
 	while (sends(scene))
 		hear(scene, RFS_ERR_OK);
