@@ -185,6 +185,7 @@ static enum rfs_err put_store(struct outbox *outbox, struct outchange change)
 		.backlog_bytes = outbox->store_bytes,
 		.since_raw_ns = write->since_raw_ns,
 	};
+	CHECK(store->batch != NULL);
 	store->at = store->batch->last_at;
 	DL_APPEND(outbox->stores, store);
 	write->data = next;
