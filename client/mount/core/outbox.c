@@ -177,10 +177,12 @@ static enum rfs_err put_store(struct outbox *outbox, struct outchange change)
 	}
 	uint8_t *shrunk = realloc(write->data, write->bytes);
 
+	if (shrunk != NULL)
+		write->data = shrunk;
 	outbox->store_bytes += write->bytes;
 	*store = (struct outstore){
 		.batch = DL_LAST(outbox->batches),
-		.data = shrunk != NULL ? shrunk : write->data,
+		.data = write->data,
 		.bytes = write->bytes,
 		.backlog_bytes = outbox->store_bytes,
 		.since_raw_ns = write->since_raw_ns,
