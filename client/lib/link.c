@@ -93,7 +93,7 @@ enum rfs_err link_send(struct link *link, const struct iovec *parts,
 			skip = 0;
 		}
 		if (used == 0)
-			return RFS_ERR_OK;
+			return link->ssl ? tls_flush(link->ssl) : RFS_ERR_OK;
 
 		const struct msghdr message = {.msg_iov = left,
 					       .msg_iovlen = used};

@@ -103,6 +103,8 @@ ssize_t tlslink_send(SSL *ssl, const void *data, size_t bytes,
 {
 	size_t sent;
 
+	if (bytes > (size_t)TLSLINK_RECORD_BYTES)
+		tls_gather_output(ssl);
 	clear_errors();
 	if (!SSL_write_ex(ssl, data, bytes, &sent))
 		return failure(ssl, 0);

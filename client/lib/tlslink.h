@@ -19,7 +19,7 @@ RFS_MUST_USE enum rfs_err tlslink_shake_hands(SSL *ssl,
 					      uint8_t key[KEY_PUBLIC_BYTES]);
 
 /* As send(2) and recv(2). After EAGAIN the same bytes must be sent again.
- * Receiving needs room for a record. */
+ * tls_flush() must follow the last ones. Receiving needs room for a record. */
 ssize_t tlslink_send(SSL *ssl, const void *data, size_t bytes,
 		     uint32_t *key_records);
 ssize_t tlslink_receive(SSL *ssl, uint8_t *room, size_t bytes);
