@@ -13,6 +13,7 @@
 #define TRIALS	    5
 
 typedef uint32_t lanes __attribute__((vector_size(4 * HASH_LANES)));
+typedef lanes loose_lanes __attribute__((aligned(1), may_alias));
 
 #define ROTR(x, n) ((x) >> (n) | (x) << (32 - (n)))
 
@@ -35,21 +36,55 @@ static const uint32_t constants[64] = {
 	0x90befffa, 0xa4506ceb, 0xbef9a3f7, 0xc67178f2,
 };
 
+#define PICK __builtin_shufflevector
+
+/* Reads eight words of each lane, and transposes them: words[t] gets word t of
+ * all lanes. Each PICK is one instruction of AVX2. */
+static inline __attribute__((always_inline)) void
+load_words(const uint8_t *const blocks[HASH_LANES], size_t at, lanes words[8])
+{
+	lanes pairs[8], fours[8];
+
+#pragma GCC unroll 4
+	for (size_t i = 0; i < 8; i += 2) {
+		const lanes x = *(const loose_lanes *)(blocks[i] + at);
+		const lanes y = *(const loose_lanes *)(blocks[i + 1] + at);
+
+		pairs[i] = PICK(x, y, 0, 8, 1, 9, 4, 12, 5, 13);
+		pairs[i + 1] = PICK(x, y, 2, 10, 3, 11, 6, 14, 7, 15);
+	}
+#pragma GCC unroll 4
+	for (size_t i = 0; i < 4; i++) {
+		const lanes x = pairs[i + (i & 2)], y = pairs[i + (i & 2) + 2];
+
+		fours[2 * i] = PICK(x, y, 0, 1, 8, 9, 4, 5, 12, 13);
+		fours[2 * i + 1] = PICK(x, y, 2, 3, 10, 11, 6, 7, 14, 15);
+	}
+#pragma GCC unroll 4
+	for (size_t i = 0; i < 4; i++) {
+		const lanes x = fours[i], y = fours[i + 4];
+
+		words[i] = PICK(x, y, 0, 1, 2, 3, 8, 9, 10, 11);
+		words[i + 4] = PICK(x, y, 4, 5, 6, 7, 12, 13, 14, 15);
+	}
+#pragma GCC unroll 8
+	for (size_t t = 0; t < 8; t++)
+		if (BYTE_ORDER == LITTLE_ENDIAN)
+			words[t] = (ROTR(words[t], 8) & 0xff00ff00u) |
+				   (ROTR(words[t], 24) & 0x00ff00ffu);
+}
+
 /* The working variables a to h move back by one place of v in each round. */
 static inline __attribute__((always_inline)) void
 compress(lanes state[8], const uint8_t *const blocks[HASH_LANES], size_t at)
 {
 	lanes v[8], w[16];
 
-	memcpy(v, state, sizeof(v));
-	for (size_t lane = 0; lane < HASH_LANES; lane++)
-#pragma GCC unroll 16
-		for (size_t t = 0; t < 16; t++)
-			memcpy((uint8_t *)&w[t] + 4 * lane,
-			       blocks[lane] + at + 4 * t, 4);
-	for (size_t t = 0; BYTE_ORDER == LITTLE_ENDIAN && t < 16; t++)
-		w[t] = (ROTR(w[t], 8) & 0xff00ff00u) |
-		       (ROTR(w[t], 24) & 0x00ff00ffu);
+#pragma GCC unroll 8
+	for (size_t i = 0; i < 8; i++)
+		v[i] = state[i];
+	load_words(blocks, at, w);
+	load_words(blocks, at + sizeof(lanes), w + 8);
 #pragma GCC unroll 64
 	for (size_t t = 0; t < 64; t++) {
 		const lanes a = v[(64 - t) % 8], b = v[(65 - t) % 8];
@@ -70,6 +105,7 @@ compress(lanes state[8], const uint8_t *const blocks[HASH_LANES], size_t at)
 				  (ROTR(a, 2) ^ ROTR(a, 13) ^ ROTR(a, 22)) +
 				  (b ^ ((a ^ b) & (b ^ c)));
 	}
+#pragma GCC unroll 8
 	for (size_t i = 0; i < 8; i++)
 		state[i] += v[i];
 }
@@ -90,11 +126,21 @@ compress_avx2(lanes state[8], const uint8_t *const blocks[HASH_LANES],
 {
 	compress(state, blocks, at);
 }
+
+/* The same vectors, with instructions that rotate and combine three inputs. */
+__attribute__((target("avx512vl"))) static void
+compress_avx512(lanes state[8], const uint8_t *const blocks[HASH_LANES],
+		size_t at)
+{
+	compress(state, blocks, at);
+}
 #endif
 
 static compressor *choose_compressor(void)
 {
 #ifdef __x86_64__
+	if (__builtin_cpu_supports("avx512vl"))
+		return compress_avx512;
 	if (__builtin_cpu_supports("avx2"))
 		return compress_avx2;
 #endif
