@@ -10,8 +10,9 @@
  *	wide	The chunks have the greatest length. Only the last may be
  *		shorter, and the file ends with it. A hole before the slots
  *		makes the file longer than any narrow bundle.
- *	mixed	As wide, but the chunks have any lengths, which their heads
- *tell. A hole after the slots makes the file longer than any wide one.
+ *	mixed	As wide, but the chunks have any lengths, as their
+ *		heads say. A hole after the slots makes the file longer than
+ *		any wide one.
  */
 #ifndef RAFTFS_STORAGED_STORE_BUNDLE_H
 #define RAFTFS_STORAGED_STORE_BUNDLE_H

@@ -7,6 +7,8 @@
 . tests/system/lib/faults.sh
 # shellcheck source=tests/system/lib/sickdisk.sh
 . tests/system/lib/sickdisk.sh
+# shellcheck source=tests/system/lib/chunks.sh
+. tests/system/lib/chunks.sh
 
 extra_conf='raft {
 	snapshot_after_entries = 50
@@ -43,13 +45,17 @@ spoil() { disk 1 spoil "$1" "$2"; } # file, offset
 
 # The state and copy.pem stay sound: they repair other files.
 # A segment of the log is mostly empty, so only its first pages count.
+# A bundle has sectors only in its slots.
 damage_all() { # flip or spoil, percent of the length
-	local file bytes
+	local file offset bytes
 	note_files
-	while read -r bytes file; do
+	while read -r file offset bytes; do
 		[[ $file != *.wal ]] || bytes=16384
-		"$1" "$file" $((bytes * $2 / 100 - $2 / 100)) 2>/dev/null
-	done < <(find "$data" -type f -size +0 ! -name state.mdb ! -name copy.pem -printf '%s %p\n')
+		"$1" "$file" $((offset + bytes * $2 / 100 - $2 / 100)) 2>/dev/null
+	done < <(
+		find "$data" -type f -size +0 ! -name state.mdb ! -name copy.pem ! -path '*/chunks/*' -printf '%p 0 %s\n'
+		chunk_slots "$data/storaged/chunks"
+	)
 }
 
 is_well() {
