@@ -118,7 +118,8 @@ static enum rfs_err may_store(struct arrival *arrival)
 
 	if (arrival->chunk.id & MACHINE_CHUNK_INLINE)
 		return RFS_ERR_INVALID;
-	if (room == ROOM_NO)
+	if (room == ROOM_NO &&
+	    !(arrival->chunk.is_accepted && cache_admits_accepted(deps->cache)))
 		return RFS_ERR_NOSPC;
 	/* One connection may bring the chunks of all members. */
 	if (room == ROOM_WAIT ||
@@ -271,6 +272,7 @@ static void identify(struct arrival *arrival,
 
 	chunk->id = last->chunk;
 	chunk->staged = last->staged;
+	chunk->is_accepted = last->accepted;
 	chunk->uploader =
 		last->mark ? last->uploader : arrival->in->link->node.id;
 	if (last->head.len == 0 || last->head.len > sizeof(arrival->head))

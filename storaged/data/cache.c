@@ -484,6 +484,16 @@ enum room_answer cache_admit(struct cache *cache, uint64_t bytes)
 	return room_admit(&cache->room, bytes, clock_raw_ns());
 }
 
+bool cache_admits_accepted(struct cache *cache)
+{
+	const struct config *config = cache->deps.objects->rt->config;
+	const uint64_t lent_bytes =
+		state_accepted_bytes(config->storage.reserve_bytes);
+
+	measure_free(cache);
+	return cache->room.free_bytes + lent_bytes > cache->room.reserve_bytes;
+}
+
 bool cache_slows_writers(const struct cache *cache)
 {
 	return cache->mode == CATALOG_ON && room_is_crowded(&cache->room);

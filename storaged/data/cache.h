@@ -62,6 +62,8 @@ bool cache_is_evicting(const struct cache *cache);
 
 /* May a writer's data go to this disk now? With 0 bytes it only asks. */
 enum room_answer cache_admit(struct cache *cache, uint64_t bytes);
+/* After ROOM_NO: does data fit that a mount has accepted already (D21)? */
+bool cache_admits_accepted(struct cache *cache);
 bool cache_slows_writers(const struct cache *cache);
 /* An object is on its way to the store, or is read back, and will make room. */
 bool cache_awaits_upload(const struct cache *cache);

@@ -8,6 +8,9 @@
 #include "common/list.h"
 #include "storaged/store/hash_lanes.h"
 
+/* A slower stream leaves the processor enough time for single hashes. */
+#define FAST_BYTES_PER_SEC 16e6
+
 struct job {
 	struct work work; /* first: a work is its job */
 	struct heads *heads;
@@ -67,14 +70,37 @@ static void start_job(struct heads *heads, struct head **list, uint32_t count)
 
 static void start_waiting(struct heads *heads)
 {
+	const bool expects_more =
+		heads->job_count > 0 || ev_is_active(&heads->gap);
 	uint32_t count = heads->waiting_count;
 
-	if (count == 0 || (heads->job_count > 0 && count < HASH_LANES))
+	if (count == 0 || (expects_more && count < HASH_LANES))
 		return;
 	if (count < hash_lanes_count_min())
 		count = 1;
 	heads->waiting_count -= count;
 	start_job(heads, &heads->waiting, count);
+}
+
+void heads_hurry(struct heads *heads)
+{
+	ev_timer_stop(heads->loop, &heads->gap);
+	start_waiting(heads);
+}
+
+static void on_gap(struct ev_loop *loop, struct ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	heads_hurry(timer->data);
+}
+
+void heads_init(struct heads *heads, struct ev_loop *loop,
+		struct work_pool *pool)
+{
+	*heads = (struct heads){.loop = loop, .pool = pool};
+	ev_timer_init(&heads->gap, on_gap, 0., 0.);
+	heads->gap.data = heads;
 }
 
 void heads_make(struct heads *heads, struct head *head)
@@ -84,6 +110,12 @@ void heads_make(struct heads *heads, struct head *head)
 	if (head->may_wait && hash_lanes_count_min() < HASH_LANES) {
 		DL_APPEND(heads->waiting, head);
 		heads->waiting_count++;
+		heads->gap.repeat =
+			(double)head->data.bytes / FAST_BYTES_PER_SEC;
+		if (head->is_followed)
+			ev_timer_again(heads->loop, &heads->gap);
+		else
+			ev_timer_stop(heads->loop, &heads->gap);
 		start_waiting(heads);
 	} else {
 		DL_APPEND(alone, head);

@@ -67,6 +67,7 @@ struct upload {
 	struct upload *prev, *next; /* until done is called */
 	struct uploads *uploads;
 	const struct upload_deps *deps;
+	struct upload_mode mode;
 	upload_done *done;     /* NULL: told already */
 	upload_slowed *slowed; /* or NULL */
 	void *ctx;
@@ -247,6 +248,7 @@ static void send_to_peers(struct piece *piece, const struct chain_route *peers)
 		.chunk = {.id = piece->chunk,
 			  .bytes = piece->bytes,
 			  .staged = piece->put.staged,
+			  .is_accepted = upload->mode.is_accepted,
 			  .uploader = runtime_self(upload->deps->rt),
 			  .head = {piece->head.image, piece->head.image_bytes}},
 		.data = {upload->block, {piece->data, piece->bytes}},
@@ -274,7 +276,8 @@ static void store_here(struct piece *piece, struct copy *copy)
 			clock_raw_ns() - upload->since_raw_ns > HOLD_NS;
 		return;
 	}
-	if (room == ROOM_NO) {
+	if (room == ROOM_NO && !(upload->mode.is_accepted &&
+				 cache_admits_accepted(upload->deps->cache))) {
 		piece->tried_here = true;
 		take_answer(copy, RFS_ERR_NOSPC, NULL);
 		return;
@@ -349,6 +352,7 @@ static void push_piece(struct piece *piece)
 	piece->head = (struct head){.chunk = piece->chunk,
 				    .data = {piece->data, piece->bytes},
 				    .may_wait = piece->put.staged,
+				    .is_followed = upload->mode.is_followed,
 				    .done = on_described};
 	upload->outstanding++;
 	heads_make(&upload->uploads->heads, &piece->head);
@@ -485,7 +489,8 @@ static struct upload *upload_new(uint64_t offset, uint64_t window,
 
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, void *block,
-			    bool stages, upload_done *done, void *ctx)
+			    struct upload_mode mode, upload_done *done,
+			    void *ctx)
 {
 	const uint32_t window = upload_window_bytes(uploads->deps.rt->config);
 	struct upload *upload =
@@ -500,6 +505,7 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 		upload->direct_bytes = bytes;
 	uploads->direct_bytes += upload->direct_bytes;
 	DL_APPEND(uploads->under_way, upload);
+	upload->mode = mode;
 	upload->done = done;
 	upload->ctx = ctx;
 	upload->since_raw_ns = clock_raw_ns();
@@ -508,7 +514,7 @@ struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 	upload->turn.data = upload;
 	ev_timer_start(upload->deps->rt->loop, &upload->turn);
 	for (uint32_t i = 0; i < upload->piece_count; i++) {
-		upload->pieces[i].put.staged = stages;
+		upload->pieces[i].put.staged = mode.stages;
 		push_piece(&upload->pieces[i]);
 	}
 	return upload;
@@ -546,7 +552,7 @@ struct uploads *uploads_new(const struct upload_deps *deps)
 	if (!uploads)
 		return NULL;
 	uploads->deps = *deps;
-	uploads->heads.pool = deps->pool;
+	heads_init(&uploads->heads, deps->rt->loop, deps->pool);
 	uploads->spread = spread_new(deps->rt, deps->cluster);
 	if (uploads->spread)
 		return uploads;
@@ -567,6 +573,7 @@ void uploads_stop(struct uploads *uploads)
 		return;
 	DL_FOREACH_SAFE (uploads->under_way, upload, next)
 		upload_abandon(upload);
+	heads_hurry(&uploads->heads);
 }
 
 void uploads_free(struct uploads *uploads)

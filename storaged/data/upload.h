@@ -50,15 +50,23 @@ typedef void upload_done(void *ctx, enum rfs_err err,
 /* In place of the offset: do not cut, this is one piece. */
 #define UPLOAD_WHOLE UINT64_MAX
 
+struct upload_mode {
+	/* The pieces are only written, and need a sync (group_sync.h) before a
+	 * command may name them. */
+	bool stages;
+	bool is_followed; /* by another upload, for which that sync waits */
+	bool is_accepted; /* write(2) has returned, so a refusal is a loss */
+};
+
 /* offset is where in the file the data goes. bytes from 1 to
  * COMMAND_CHUNK_MAX_BYTES. If the data lies in `block` (proto/block.h; may be
  * NULL), the block is held and the data must not change any more; otherwise it
  * is copied. done is never called from inside. The result is valid until done
- * is called. stages: the pieces are only written, and need a sync
- * (group_sync.h) before a command may name them. */
+ * is called. */
 struct upload *upload_start(struct uploads *uploads, uint64_t offset,
 			    const void *data, size_t bytes, void *block,
-			    bool stages, upload_done *done, void *ctx);
+			    struct upload_mode mode, upload_done *done,
+			    void *ctx);
 
 /* The first bytes of this data are here, and upload_start() will probably
  * follow with the same address. Call it again as more arrives. */

@@ -195,6 +195,7 @@ void put_lane_send(struct pass *pass, const struct loan *slice)
 		message.chunk = chunk->id;
 		message.uploader = chunk->uploader;
 		message.staged = chunk->staged;
+		message.accepted = chunk->is_accepted;
 		message.head.data = (uint8_t *)chunk->head.data;
 		message.head.len = chunk->head.bytes;
 	}

@@ -25,6 +25,7 @@ struct put_chunk {
 	uint32_t uploader;
 	bool is_arriving;  /* its slices leave as they reach this node */
 	bool staged;	   /* as in struct put */
+	bool is_accepted;  /* as in struct upload_mode */
 	struct bytes head; /* as in struct chunk_put */
 };
 

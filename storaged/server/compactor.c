@@ -309,7 +309,8 @@ static void on_read(void *ctx, enum rfs_err err,
 	if (!goes_inline(c, r->plan.bytes)) {
 		r->upload = upload_start(c->deps.uploads, UPLOAD_WHOLE,
 					 answer->data, answer->bytes, NULL,
-					 false, on_uploaded, r);
+					 (struct upload_mode){.stages = false},
+					 on_uploaded, r);
 		return;
 	}
 	r->command.data = (struct bytes){answer->data, answer->bytes};

@@ -427,11 +427,16 @@ static bool on_slowed(void *ctx)
 
 static void upload_data(struct request *request, uint64_t offset)
 {
-	const ProtobufCBinaryData *data = &request->message->data;
-	struct upload *upload =
-		upload_start(deps_of(request)->uploads, offset, data->data,
-			     data->len, arena_held_block(request->message),
-			     request->streamed != NULL, on_uploaded, request);
+	const DistributedFs__FileRequest *asked = request->message;
+	const struct upload_mode mode = {
+		.stages = request->streamed != NULL,
+		.is_followed = has_flag(request, STORE) && asked->may_wait,
+		.is_accepted = asked->accepted,
+	};
+	struct upload *upload = upload_start(
+		deps_of(request)->uploads, offset, asked->data.data,
+		asked->data.len, arena_held_block(asked), mode, on_uploaded,
+		request);
 
 	upload_on_slowed(upload, on_slowed);
 }

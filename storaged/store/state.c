@@ -872,7 +872,13 @@ uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes)
 	const uint64_t live_bytes = deltas_tail(state->deltas)->live_bytes;
 
 	return MAX(reserve_bytes, live_bytes + live_bytes / 16 +
-					  2 * state_spare_bytes(reserve_bytes));
+					  2 * state_spare_bytes(reserve_bytes) +
+					  state_accepted_bytes(reserve_bytes));
+}
+
+uint64_t state_accepted_bytes(uint64_t reserve_bytes)
+{
+	return 4 * state_spare_bytes(reserve_bytes);
 }
 
 void state_keep_room(struct state *state, uint64_t reserve_bytes)

@@ -168,6 +168,8 @@ void state_discard_old(struct state *state);
 /* The free space that file data must leave, for this storage.reserve: there is
  * always room for a new base. */
 uint64_t state_reserve_bytes(const struct state *state, uint64_t reserve_bytes);
+/* Data that mounts have accepted may use this part of that space (D21). */
+uint64_t state_accepted_bytes(uint64_t reserve_bytes);
 
 /* Allocate state_spare_bytes() behind the environment and behind its changes.
  * Entries can then be applied and checkpointed without free space (D9). */

@@ -118,6 +118,7 @@ MUTANTS = {
     # H18: stores are bounded, and wait for room.
     'deleg-store-unbounded': (CORE + 'deleg_core_ops.c', 'deleg_core_store_is_full(core) ||', ''),
     'deleg-store-full-lost': (FLUSH, 'is_worth_repeating(store->err) &&', 'false &&'),
+    'deleg-store-no-reserve': (CORE + 'deleg_core_store.c', 'request->accepted = true;', ''),
     'deleg-store-loss-silent': (FLUSH, 'give_up(core, store->err, false);', ''),
     # No hold is left behind.
     'deleg-deaf': (CORE + 'deleg_core_acquire.c',
@@ -151,6 +152,6 @@ ASKED['deleg-merge-sent'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-numbers-fall'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-quick-late'] = 'client/mount/core/deleg_core_test'
 # Simulated files are small, and simulated clients are honest.
-for rule in 'read', 'unbounded', 'full-lost', 'loss-silent':
+for rule in 'read', 'unbounded', 'full-lost', 'no-reserve', 'loss-silent':
     ASKED[f'deleg-store-{rule}'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-store-unsigned'] = 'storaged/request/remote_test'

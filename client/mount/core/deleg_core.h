@@ -60,6 +60,7 @@ enum deleg_core_effect {
 	DELEG_CORE_SAVE = 1 << 4,   /* deleg_core_progress() has changed */
 	DELEG_CORE_LEASE_OVER = 1 << 5, /* the rest is for the log */
 	DELEG_CORE_LOST = 1 << 6, /* stop the mount, because of loss_err */
+	DELEG_CORE_NO_ROOM = 1 << 7, /* accepted data waits for free space */
 };
 
 /* A delegation that the cluster may keep, and that is not in use here. */
@@ -136,12 +137,12 @@ struct deleg_core {
 
 	/* For deleg_core_store.h. It outlasts delegations. */
 	struct deleg_core_stream {
-		uint64_t unsynced_bytes; /* written since a program's last sync
-					  */
+		uint64_t unsynced_bytes; /* written since the last fsync */
 		size_t inline_bytes_max; /* less data stays in its batch */
 		size_t window_bytes; /* of a store; 0: the node takes none */
 		int64_t room_until_raw_ns;
 		uint64_t room_bytes, link_bytes; /* limits of the backlog */
+		uint64_t full_number; /* the last delegation without room */
 		uint32_t sent_count;
 		int64_t retry_raw_ns;
 		struct deleg_core_group {

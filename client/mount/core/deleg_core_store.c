@@ -103,6 +103,7 @@ struct outstore *deleg_core_store_next(struct deleg_core *core,
 	request->flags = DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORE;
 	request->data = (ProtobufCBinaryData){store->bytes, store->data};
 	request->cookie = stream->group.number;
+	request->accepted = true;
 	request->shares_syncs = true;
 	request->may_wait = !store->ends_group;
 	request->stream_width = DELEG_CORE_STORES_MAX;
@@ -147,6 +148,10 @@ void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 	if (err == RFS_ERR_OK) {
 		fit_backlog(stream, store, now.raw_ns);
 		return;
+	}
+	if (err == RFS_ERR_NOSPC && stream->full_number != core->number) {
+		stream->full_number = core->number;
+		core->effects |= DELEG_CORE_NO_ROOM;
 	}
 	/* Without the delegation, programs hear of the cause themselves. */
 	deleg_core_begin_end(core);

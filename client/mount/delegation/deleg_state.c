@@ -74,7 +74,7 @@ static void stop_mount(struct deleg_state *deleg)
 		 lockcall_is_outage(err) ? "it has ended while no node answered"
 		 : err == RFS_ERR_HOLD_LOST
 			 ? "another client has changed their directories "
-			   "during an outage, or 7 days have passed"
+			   "while they could not be sent, or 7 days have passed"
 			 : rfs_err_text(err));
 	owner_stop(&deleg->fs->shared->owner, reason);
 }
@@ -88,6 +88,10 @@ static void carry_out(struct deleg_state *deleg)
 	if (effects & DELEG_CORE_LEASE_OVER)
 		log_warn("the cluster has not confirmed this mount's hold in "
 			 "time: programs now wait for the cluster");
+	if (effects & DELEG_CORE_NO_ROOM)
+		log_warn("the nodes' disks are full, so written files wait in "
+			 "this mount. Free space outside the directories that "
+			 "it has changed: a change there stops the mount");
 	if (effects & DELEG_CORE_LOST)
 		stop_mount(deleg);
 	if ((effects & DELEG_CORE_SAVE) && deleg->core.save != NULL)

@@ -781,6 +781,8 @@ static void later_changes_wait_for_data_and_for_a_full_disk(void **state)
 	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
 	assert_int_equal(make_dir(scene), DELEG_CORE_DONE);
 	answer_store(scene, RFS_ERR_NOSPC);
+	assert_true(scene->request.accepted);
+	assert_true(scene->core.effects & DELEG_CORE_NO_ROOM);
 	assert_false(sends(scene));
 	answer_store(scene, RFS_ERR_OK);
 	assert_true(sends(scene));
