@@ -10,7 +10,7 @@
 #include "storaged/store/state.h"
 #include "storaged/store/format.h"
 
-#define NEWEST_SINCE "0.18.0" /* the first release with COMMAND_VERSION */
+#define NEWEST_SINCE "0.19.0" /* the first release with COMMAND_VERSION */
 
 _Static_assert(COMMAND_VERSION == COMMAND_VERSION_SLICES,
 	       "a new format needs its release here, and a NOOP in op_table.c");
