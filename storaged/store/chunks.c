@@ -14,6 +14,7 @@
 
 #include "common/check.h"
 #include "common/os/log.h"
+#include "storaged/store/blanks.h"
 #include "storaged/store/direct.h"
 #include "storaged/store/disk.h"
 
@@ -21,25 +22,9 @@
 #define DIRS	   (256u * INNER_DIRS)
 #define WALK_FILES 4096u
 #define RECENT_MAX 16384u
-#define BLANKS	   16u
-#define BLANK_NAME "blank."
-
-enum blank_state {
-	BLANK_ABSENT = 0,
-	BLANK_READY,
-	BLANK_TAKEN,  /* by an open bundle; after an error, until a restart */
-	BLANK_SEALED, /* the names of its chunks are not durable yet */
-};
-
-struct blank {
-	_Atomic enum blank_state state;
-	uint64_t named;	       /* sealed: one of its chunks */
-	uint64_t failed_syncs; /* of the store, before its chunks got names */
-	char name[16];
-};
 
 struct chunks {
-	struct blank blanks[BLANKS];
+	struct blanks blanks;
 	_Atomic uint64_t failed_syncs; /* of directories */
 	bool is_tmp_durable;
 	int dir_fd;
@@ -107,6 +92,7 @@ enum rfs_err chunks_open(const char *dir, struct chunks **out)
 		return err;
 	}
 	empty_dir(chunks->tmp_fd);
+	blanks_init(&chunks->blanks, chunks->tmp_fd);
 	recover_blanks(chunks);
 	*out = chunks;
 	return RFS_ERR_OK;
@@ -668,52 +654,27 @@ void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 
 /* --- blanks (D20) --- */
 
-static void remove_blank(const struct chunks *chunks, struct blank *blank)
-{
-	unlinkat(chunks->tmp_fd, blank->name, 0);
-	blank->state = BLANK_ABSENT;
-}
-
 /* NULL: there is none. */
 static struct blank *take_blank(struct chunks *chunks, struct aside *aside)
 {
-	for (uint32_t i = 0; i < BLANKS; i++) {
-		struct blank *blank = &chunks->blanks[i];
-		enum blank_state ready = BLANK_READY;
+	struct blank *blank = blanks_take(&chunks->blanks, &aside->fd);
 
-		if (!atomic_compare_exchange_strong(&blank->state, &ready,
-						    BLANK_TAKEN))
-			continue;
-		blank->named = 0;
+	if (blank) {
 		blank->failed_syncs = chunks->failed_syncs;
 		memcpy(aside->name, blank->name, sizeof(blank->name));
-		aside->fd =
-			openat(chunks->tmp_fd, blank->name, O_RDWR | O_CLOEXEC);
-		if (aside->fd >= 0)
-			return blank;
-		remove_blank(chunks, blank);
 	}
-	return NULL;
-}
-
-static uint32_t blanks_in(const struct chunks *chunks, enum blank_state state)
-{
-	uint32_t bits = 0;
-
-	for (uint32_t i = 0; i < BLANKS; i++)
-		bits |= (uint32_t)(chunks->blanks[i].state == state) << i;
-	return bits;
+	return blank;
 }
 
 /* A sync counts only for bundles that were sealed before it. After a failed
  * one, the next could succeed without having written their names. */
 static void release_blanks(struct chunks *chunks)
 {
-	const uint32_t sealed = blanks_in(chunks, BLANK_SEALED);
+	const uint32_t sealed = blanks_in(&chunks->blanks, BLANK_SEALED);
 	uint32_t synced = UINT32_MAX;
 
 	for (uint32_t i = 0; i < BLANKS; i++) {
-		struct blank *blank = &chunks->blanks[i];
+		struct blank *blank = &chunks->blanks.list[i];
 
 		if (!(sealed >> i & 1))
 			continue;
@@ -721,7 +682,7 @@ static void release_blanks(struct chunks *chunks)
 			(void)sync_dir_of(chunks, blank->named);
 		synced = dir_number(blank->named);
 		if (blank->failed_syncs == chunks->failed_syncs)
-			remove_blank(chunks, blank);
+			blanks_remove(&chunks->blanks, blank);
 		else
 			blank->state = BLANK_TAKEN;
 	}
@@ -729,41 +690,19 @@ static void release_blanks(struct chunks *chunks)
 
 bool chunks_lack_blanks(const struct chunks *chunks)
 {
-	return __builtin_popcount(blanks_in(chunks, BLANK_READY)) <
+	return __builtin_popcount(blanks_in(&chunks->blanks, BLANK_READY)) <
 	       (int)BLANKS / 2;
-}
-
-static bool make_blank(const struct chunks *chunks, const struct blank *blank)
-{
-	const int fd = openat(chunks->tmp_fd, blank->name,
-			      O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0;
 }
 
 void chunks_renew_blanks(struct chunks *chunks)
 {
-	uint32_t made = 0;
-
 	release_blanks(chunks);
 	if (!chunks_lack_blanks(chunks))
 		return;
-	for (uint32_t i = 0; i < BLANKS; i++)
-		if (chunks->blanks[i].state == BLANK_ABSENT &&
-		    make_blank(chunks, &chunks->blanks[i]))
-			made |= 1u << i;
 	if (!chunks->is_tmp_durable)
 		chunks->is_tmp_durable = sync_dir(chunks, ".") == RFS_ERR_OK;
-	const bool are_durable = made != 0 && chunks->is_tmp_durable &&
-				 fsync(chunks->tmp_fd) == 0;
-
-	for (uint32_t i = 0; i < BLANKS; i++)
-		if (made >> i & 1 && are_durable)
-			chunks->blanks[i].state = BLANK_READY;
-		else if (made >> i & 1)
-			remove_blank(chunks, &chunks->blanks[i]);
+	if (chunks->is_tmp_durable)
+		blanks_make(&chunks->blanks);
 }
 
 /* Returns the id of the whole chunk in this slot, or 0. *slot gets its length. */
@@ -846,9 +785,7 @@ static bool recover_bundle(struct chunks *chunks, struct blank *blank, int fd)
 static void recover_blanks(struct chunks *chunks)
 {
 	for (uint32_t i = 0; i < BLANKS; i++) {
-		struct blank *blank = &chunks->blanks[i];
-
-		snprintf(blank->name, sizeof(blank->name), BLANK_NAME "%u", i);
+		struct blank *blank = &chunks->blanks.list[i];
 		const int fd =
 			openat(chunks->tmp_fd, blank->name, O_RDWR | O_CLOEXEC);
 
@@ -859,7 +796,7 @@ static void recover_blanks(struct chunks *chunks)
 			log_errno("chunks: tmp/%s stays until the next start",
 				  blank->name);
 		else if (blank->named == 0)
-			remove_blank(chunks, blank);
+			blanks_remove(&chunks->blanks, blank);
 		else
 			blank->state = BLANK_SEALED;
 		if (fd >= 0)
@@ -888,7 +825,7 @@ static void close_bundle(const struct chunks *chunks, struct chunk_bundle *bundl
 	if (bundle->blank && bundle->blank->named != 0)
 		bundle->blank->state = BLANK_SEALED;
 	else if (bundle->blank)
-		remove_blank(chunks, bundle->blank);
+		blanks_remove(&chunks->blanks, bundle->blank);
 	else if (bundle->aside.fd >= 0)
 		unlinkat(chunks->tmp_fd, bundle->aside.name, 0);
 	if (bundle->aside.fd >= 0)

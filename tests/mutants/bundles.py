@@ -9,7 +9,7 @@ BY_TEST = {
     'd19-failed-sync-is-forgotten': (CHUNKS, 'bundle->unsynced_count = 0;',
                                      'bundle->unsynced_count = bundle->has_failed = 0;'),
     'd19-deletion-is-damage': (CHUNKS, '&& !chunks_has(chunks, id)', '&& false'),
-    'd20-blanks-are-not-synced': (CHUNKS, 'fsync(chunks->tmp_fd) == 0', 'true'),
+    'd20-blanks-are-not-synced': ('storaged/store/blanks.c', 'fsync(blanks->dir_fd) == 0', 'true'),
     'd20-blank-goes-early': (CHUNKS, '(void)sync_dir_of(chunks, blank->named);', '(void)0;'),
     'd20-failed-sync-counts': (CHUNKS, 'blank->failed_syncs == chunks->failed_syncs', 'true'),
     'd20-nothing-is-recovered': (CHUNKS, 'ids[i] = id;', 'ids[i] = 0;'),
