@@ -12,9 +12,6 @@
 #define GATHER_NS	 (200 * NS_PER_MS) /* a batch leaves within 250 ms */
 #define INLINE_BYTES_MAX (64 * KIB)
 
-#define PATIENT_READS 8u
-#define READ_PAUSE_NS (100 * NS_PER_MS)
-
 #define OP(name) DISTRIBUTED_FS__FILE_OP__OP_##name
 
 void deleg_core_init(struct deleg_core *core, int64_t commit_ns)
@@ -244,17 +241,4 @@ void deleg_core_mark_read(const struct deleg_core *core,
 
 	request->under_hold = is_sure ? core->number : 0;
 	request->known_index = is_sure ? known_index : 0;
-}
-
-void deleg_core_pace_renewals(struct deleg_core *core,
-			      struct deleg_core_now now,
-			      DistributedFs__FileRequest *request)
-{
-	if (now.raw_ns - core->read_raw_ns > READ_PAUSE_NS)
-		core->read_count = 0;
-	if (request->may_wait)
-		return;
-	core->read_raw_ns = now.raw_ns;
-	request->may_wait = core->read_count < PATIENT_READS;
-	core->read_count += request->may_wait;
 }

@@ -162,9 +162,6 @@ struct deleg_core {
 				*/
 	struct deleg_walk walk;
 
-	uint32_t read_count; /* since the last pause or batch */
-	int64_t read_raw_ns;
-
 	struct deleg_core_return to_return;
 	uint64_t returned; /* no delegation up to this number may begin here */
 	bool has_stray;	   /* the cluster may keep an unknown delegation */
@@ -267,12 +264,5 @@ RFS_MUST_USE enum rfs_err deleg_core_barrier_end(const struct deleg_core *core,
 void deleg_core_mark_read(const struct deleg_core *core,
 			  struct deleg_core_now now, uint64_t known_index,
 			  DistributedFs__FileRequest *request);
-
-/* A read renews its node's lease by an entry (G6), behind which a change would
- * wait. The first reads after a pause or a batch often lead up to a change, so
- * they are patient. */
-void deleg_core_pace_renewals(struct deleg_core *core,
-			      struct deleg_core_now now,
-			      DistributedFs__FileRequest *request);
 
 #endif

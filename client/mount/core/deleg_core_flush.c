@@ -374,7 +374,6 @@ void deleg_core_flush_heard(struct deleg_core *core, struct deleg_core_now now,
 
 	CHECK(flight.kind != DELEG_CORE_SENT_NOTHING);
 	core->flight.kind = DELEG_CORE_SENT_NOTHING;
-	core->read_count = 0;
 	if (core->is_remote)
 		fit_slice(core, flight.slice.bytes,
 			  now.raw_ns - flight.since_raw_ns);

@@ -114,13 +114,9 @@ enum rfs_err deleg_let_pass(struct deleg_state *deleg, struct raftfs *fs,
 	const enum rfs_err waited = settle(deleg, fs, change, call);
 	const enum rfs_err err = deleg_core_barrier_end(&deleg->core, change);
 
-	if (!call->mutation) {
-		const struct deleg_core_now now = deleg_state_now(deleg);
-
-		deleg_core_pace_renewals(&deleg->core, now, &call->request);
-		deleg_core_mark_read(&deleg->core, now, session_known_index(fs),
-				     &call->request);
-	}
+	if (!call->mutation)
+		deleg_core_mark_read(&deleg->core, deleg_state_now(deleg),
+				     session_known_index(fs), &call->request);
 	deleg_state_unlock(deleg);
 	return err != RFS_ERR_OK ? err : waited;
 }

@@ -521,28 +521,6 @@ static void times_and_the_next_chmod_are_one_part(void **state)
 	outbox_fini(&restored);
 }
 
-static unsigned int count_patient(struct scene *scene, unsigned int reads)
-{
-	unsigned int count = 0;
-
-	while (reads-- > 0) {
-		scene->request.may_wait = false;
-		deleg_core_pace_renewals(&scene->core, scene->now,
-					 &scene->request);
-		count += scene->request.may_wait;
-	}
-	return count;
-}
-
-static void only_a_run_of_reads_renews_the_lease_of_the_node(void **state)
-{
-	struct scene *scene = *state;
-
-	assert_int_equal(count_patient(scene, 100), 8);
-	scene->now.raw_ns += NS_PER_SEC;
-	assert_int_equal(count_patient(scene, 100), 8);
-}
-
 static void a_refusal_that_lasts_has_a_reason(void **state)
 {
 	static const struct {
@@ -837,7 +815,6 @@ int main(void)
 		TEST(a_full_batch_does_not_wait),
 		TEST(batches_are_long_if_the_cluster_is_new_and_quick),
 		TEST(times_and_the_next_chmod_are_one_part),
-		TEST(only_a_run_of_reads_renews_the_lease_of_the_node),
 		TEST(a_refusal_that_lasts_has_a_reason),
 		TEST(slow_streams_take_no_delegation),
 		TEST(a_refused_late_batch_loses_the_core_for_good),
