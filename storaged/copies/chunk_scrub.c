@@ -36,6 +36,7 @@
 #define HURRIED_BATCH_BYTES (8 * MIB)
 #define LEAST_COST_BYTES    4096u  /* of a small or evicted chunk */
 #define FRESH_MAX	    16384u /* later ones are left to the next pass */
+#define FRESH_YIELDING	    1024u  /* up to so many wait for a pause */
 #define SAVE_CURSOR_NS	    (10 * NS_PER_SEC)
 #define LONG_PASS_NS	    (60 * NS_PER_SEC)
 
@@ -89,6 +90,7 @@ struct chunk_scrub {
 	uint64_t fresh[FRESH_MAX];
 	uint32_t fresh_first, fresh_count;
 	uint32_t fresh_young; /* named since the last tick */
+	int64_t named_raw_ns; /* of the latest chunk */
 
 	uint32_t barriers; /* of chunk_scrub_verify(), under way */
 	DistributedFs__VerifyDepth depth;
@@ -251,11 +253,15 @@ static bool add_item(struct batch *batch, uint64_t chunk,
 
 /* --- which chunks come next --- */
 
+/* The check would take disk and processor from the stream that it checks. */
 static void take_fresh(struct chunk_scrub *scrub, struct kv *kv,
 		       struct batch *batch)
 {
 	bool has_room = true;
 
+	if (scrub->fresh_count <= FRESH_YIELDING &&
+	    clock_raw_ns() - scrub->named_raw_ns < NS_PER_SEC)
+		return;
 	while (has_room && scrub->fresh_count > scrub->fresh_young) {
 		const uint64_t chunk = scrub->fresh[scrub->fresh_first];
 		struct query_chunk record;
@@ -596,6 +602,7 @@ void chunk_scrub_named(struct chunk_scrub *scrub, uint64_t chunk)
 {
 	const struct members *members = scrub->deps.members;
 
+	scrub->named_raw_ns = clock_raw_ns();
 	if (scrub->fresh_count == FRESH_MAX || members->count == 0 ||
 	    limits_of(scrub).interval_ns == 0 ||
 	    members->list[chunk % members->count].node.id !=

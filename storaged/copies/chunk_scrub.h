@@ -6,7 +6,8 @@
  * both outlive the process.
  *
  * Each large chunk is also hashed by one node soon after it was written,
- * because until then only the writing node has computed its hash (E5).
+ * because until then only the writing node has computed its hash (E5). That
+ * waits for a pause of the writers, or until about 1,000 chunks are due.
  */
 #ifndef RAFTFS_STORAGED_COPIES_CHUNK_SCRUB_H
 #define RAFTFS_STORAGED_COPIES_CHUNK_SCRUB_H
