@@ -433,10 +433,10 @@ static void upload_data(struct request *request, uint64_t offset)
 		.is_followed = has_flag(request, STORE) && asked->may_wait,
 		.is_accepted = asked->accepted,
 	};
-	struct upload *upload = upload_start(
-		deps_of(request)->uploads, offset, asked->data.data,
-		asked->data.len, arena_held_block(asked), mode, on_uploaded,
-		request);
+	struct upload *upload = upload_start(deps_of(request)->uploads, offset,
+					     asked->data.data, asked->data.len,
+					     arena_held_block(asked), mode,
+					     on_uploaded, request);
 
 	upload_on_slowed(upload, on_slowed);
 }
@@ -482,12 +482,13 @@ static void on_uploaded(void *ctx, enum rfs_err err,
 {
 	struct request *request = ctx;
 
+	request->command->piece_count = count;
+	memcpy(request->command->pieces, pieces, count * sizeof(*pieces));
 	if (err != RFS_ERR_OK) {
+		waste_pieces(request);
 		fail_upload(request, err);
 		return;
 	}
-	request->command->piece_count = count;
-	memcpy(request->command->pieces, pieces, count * sizeof(*pieces));
 	submit_content(request);
 }
 
