@@ -195,6 +195,8 @@ static uint64_t want(struct deleg_core *core, uint64_t change)
 
 uint64_t deleg_core_sync(struct deleg_core *core)
 {
+	if (core->stream.unsynced_bytes > 0)
+		core->stream.synced_bytes = core->stream.unsynced_bytes;
 	core->stream.unsynced_bytes = 0;
 	return want(core, core->change);
 }

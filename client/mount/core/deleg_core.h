@@ -59,7 +59,7 @@ enum deleg_core_effect {
 	DELEG_CORE_STORE = 1 << 3,  /* call deleg_core_store_next() soon */
 	DELEG_CORE_SAVE = 1 << 4,   /* deleg_core_progress() has changed */
 	DELEG_CORE_LEASE_OVER = 1 << 5, /* the rest is for the log */
-	DELEG_CORE_LOST = 1 << 6, /* stop the mount, because of loss_err */
+	DELEG_CORE_LOST = 1 << 6,    /* stop the mount, because of loss_err */
 	DELEG_CORE_NO_ROOM = 1 << 7, /* accepted data waits for free space */
 };
 
@@ -138,11 +138,13 @@ struct deleg_core {
 	/* For deleg_core_store.h. It outlasts delegations. */
 	struct deleg_core_stream {
 		uint64_t unsynced_bytes; /* written since the last fsync */
+		uint64_t synced_bytes;	 /* by the last fsync that had any */
 		size_t inline_bytes_max; /* less data stays in its batch */
 		size_t window_bytes; /* of a store; 0: the node takes none */
 		int64_t room_until_raw_ns;
 		uint64_t room_bytes, link_bytes; /* limits of the backlog */
 		uint64_t full_number; /* the last delegation without room */
+		bool is_refused;      /* the latest store, for lack of room */
 		uint32_t sent_count;
 		int64_t retry_raw_ns;
 		struct deleg_core_group {

@@ -323,7 +323,7 @@ static bool wants_store(const struct deleg_core *core,
 	return write->op == COMMAND_WRITE && write->offset >= size &&
 	       write->offset + write->data.bytes >
 		       core->stream.inline_bytes_max &&
-	       core->stream.unsynced_bytes >
+	       MAX(core->stream.unsynced_bytes, core->stream.synced_bytes) >
 		       (uint64_t)COMMAND_CHUNK_MAX_BYTES &&
 	       core->long_batches && !change->origin.is_background &&
 	       (!(change->command->flags & COMMAND_APPEND) ||

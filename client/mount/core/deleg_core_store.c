@@ -56,10 +56,16 @@ static struct outstore *first_unsent(struct outstore *store)
 	return store;
 }
 
+/* Each refused attempt leaves a copy on the nodes that have room. */
+static uint32_t sent_count_max(const struct deleg_core_stream *stream)
+{
+	return stream->is_refused ? 1 : DELEG_CORE_STORES_MAX;
+}
+
 static bool fills_group(const struct deleg_core_stream *stream,
 			const struct outstore *store)
 {
-	return stream->group.count + 1 >= DELEG_CORE_STORES_MAX / GROUPS ||
+	return stream->group.count + 1 >= sent_count_max(stream) / GROUPS ||
 	       stream->group.bytes + store->bytes >=
 		       backlog_bytes_max(stream) / GROUPS;
 }
@@ -87,7 +93,7 @@ struct outstore *deleg_core_store_next(struct deleg_core *core,
 	struct outstore *store = first_unsent(core->outbox.stores);
 
 	*due_raw_ns = INT64_MAX;
-	if (store == NULL || stream->sent_count == DELEG_CORE_STORES_MAX)
+	if (store == NULL || stream->sent_count >= sent_count_max(stream))
 		return NULL;
 	const bool is_latest = first_unsent(store->next) == NULL;
 
@@ -134,8 +140,9 @@ void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 {
 	struct deleg_core_stream *stream = &core->stream;
 
-	if (stream->sent_count-- == DELEG_CORE_STORES_MAX)
+	if (stream->sent_count-- >= sent_count_max(stream))
 		core->effects |= DELEG_CORE_STORE;
+	stream->is_refused = err == RFS_ERR_NOSPC;
 	if (!outbox_take_back(store))
 		return;
 	if (err == RFS_ERR_OK)
@@ -149,7 +156,7 @@ void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 		fit_backlog(stream, store, now.raw_ns);
 		return;
 	}
-	if (err == RFS_ERR_NOSPC && stream->full_number != core->number) {
+	if (stream->is_refused && stream->full_number != core->number) {
 		stream->full_number = core->number;
 		core->effects |= DELEG_CORE_NO_ROOM;
 	}

@@ -1276,6 +1276,7 @@ void deleg_mount_append(struct deleg_op *op)
 	begin_change(op);
 	/* Others count as a part of a large copy. */
 	mount->core.stream.inline_bytes_max = 0;
+	mount->core.stream.synced_bytes = 0;
 	mount->core.stream.unsynced_bytes =
 		world_chance(world_of(mount), 0.5) ? UINT32_MAX : 0;
 	op->command.flags |= COMMAND_APPEND;

@@ -771,6 +771,38 @@ static void later_changes_wait_for_data_and_for_a_full_disk(void **state)
 	assert_int_equal(scene->core.done, 3);
 }
 
+static void full_disks_get_one_store_at_a_time(void **state)
+{
+	struct scene *scene = *state;
+
+	begin_copy(scene, 1024 * MIB);
+	for (uint64_t i = 0; i < 3; i++)
+		assert_int_equal(write_window(scene, i), DELEG_CORE_DONE);
+	answer_store(scene, RFS_ERR_NOSPC);
+	scene->now.raw_ns += NS_PER_SEC;
+	struct outstore *store = deleg_core_store_next(
+		&scene->core, scene->now, &scene->request, &scene->due_raw_ns);
+
+	assert_non_null(store);
+	assert_false(scene->request.may_wait);
+	assert_null(deleg_core_store_next(&scene->core, scene->now,
+					  &scene->request, &scene->due_raw_ns));
+	deleg_core_store_heard(&scene->core, scene->now, store, RFS_ERR_NOSPC,
+			       NULL);
+}
+
+static void only_a_sync_of_little_data_ends_the_stream(void **state)
+{
+	struct scene *scene = *state;
+
+	begin_copy(scene, 1024 * MIB);
+	(void)deleg_core_sync(&scene->core);
+	(void)deleg_core_sync(&scene->core);
+	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
+	(void)deleg_core_sync(&scene->core);
+	assert_int_equal(write_window(scene, 1), DELEG_CORE_OUTSIDE);
+}
+
 static void refused_data_stops_the_mount(void **state)
 {
 	struct scene *scene = *state;
@@ -823,6 +855,8 @@ int main(void)
 		TEST(cached_data_asks_by_an_empty_late_batch),
 		TEST(a_refusal_of_cached_data_is_a_loss),
 		TEST(later_changes_wait_for_data_and_for_a_full_disk),
+		TEST(full_disks_get_one_store_at_a_time),
+		TEST(only_a_sync_of_little_data_ends_the_stream),
 		TEST(refused_data_stops_the_mount),
 		TEST(little_room_leaves_large_data_to_the_write_cache),
 		TEST(an_unmount_outlasts_the_end_of_the_session),
