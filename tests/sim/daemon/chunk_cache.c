@@ -11,13 +11,18 @@ struct cached {
 	struct table_link link;
 	uint64_t id;
 	bool is_known, is_here;
+	uint64_t open_count; /* when is_here was read */
 };
 
+static uint64_t open_count; /* of any store, also by the checks */
+
+REPLACE(chunks_open, open_chunk_store);
 REPLACE(chunks_put, put_chunks);
 REPLACE(chunks_stage, stage_chunk);
 REPLACE(chunks_seal, seal_chunks);
 REPLACE(chunks_delete, delete_chunk);
 REPLACE(chunks_has, has_chunk);
+ORIGINAL(chunks_open, real_chunks_open);
 ORIGINAL(chunks_put, real_chunks_put);
 ORIGINAL(chunks_stage, real_chunks_stage);
 ORIGINAL(chunks_seal, real_chunks_seal);
@@ -44,10 +49,18 @@ static void note_change(struct table *ids, uint64_t id)
 
 static bool is_here(struct cached *cached, struct chunks *chunks)
 {
-	if (!cached->is_known)
+	if (!cached->is_known || cached->open_count != open_count)
 		cached->is_here = real_chunks_has(chunks, cached->id);
 	cached->is_known = true;
+	cached->open_count = open_count;
 	return cached->is_here;
+}
+
+/* Opening names the chunks that a crash has left in blanks. */
+enum rfs_err open_chunk_store(const char *dir, struct chunks **out)
+{
+	open_count++;
+	return real_chunks_open(dir, out);
 }
 
 void put_chunks(struct chunks *chunks, struct chunk_put *const *puts,
