@@ -39,7 +39,8 @@ void blanks_init(struct blanks *blanks, int dir_fd);
 /* Returns a bit for each blank in this state. */
 uint32_t blanks_in(const struct blanks *blanks, enum blank_state state);
 
-/* Makes the absent ones, and syncs the directory. One call at a time. */
+/* Makes the absent ones unless inodes are scarce, and syncs the directory. One
+ * call at a time. */
 void blanks_make(struct blanks *blanks);
 
 /* The caller closes *fd. NULL: none is ready. */

@@ -41,6 +41,8 @@ for ((i = 0; i < 64; i++)); do put /large/$i 2M || break; done
 expect_fault DISK_FULL n1
 frees /large
 ok "file data has filled the disk, and gives its space back" $?
+blanks=$(find "$data/storaged/chunks/tmp" -name 'blank.*') && [ -z "$blanks" ]
+ok "no blank takes one of the few inodes" $?
 
 add_metadata more 3000 2>&1 | grep -q 'No space left'
 ok "metadata that would fill the disk is refused" $?
