@@ -256,6 +256,7 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 {
 	struct dial dial = {.tls = channel->endpoints.tls,
 			    .known = channel->endpoints.known,
+			    .was_welcome = channel->export.allow.path[0] != '\0',
 			    .until_raw_ns = until_ns,
 			    .index = channel->inflight.node};
 

@@ -29,6 +29,7 @@ enum outcome {
 	OUTCOME_PENDING,
 	OUTCOME_FAILED,
 	OUTCOME_WRONG_KEY,
+	OUTCOME_UNSURE, /* the node cannot tell whether it admits the client */
 	OUTCOME_REFUSED,
 	OUTCOME_AVOIDED,
 	OUTCOME_FOLLOWER,
@@ -323,6 +324,8 @@ static enum outcome advance(struct attempt *attempt)
 		return OUTCOME_FAILED;
 	}
 	attempt->why = attempt->welcome->reason;
+	if (attempt->welcome->err == RFS_ERR_CLOSED)
+		return OUTCOME_UNSURE;
 	if (attempt->welcome->err != RFS_ERR_OK)
 		return OUTCOME_REFUSED;
 	if (attempt->round->dial->avoid[index_of(attempt)])
@@ -472,6 +475,19 @@ static struct attempt *choose(struct round *round)
 
 /* --- the end --- */
 
+static bool is_refusal_final(const struct round *round)
+{
+	uint64_t refusing = 0; /* a bit for each member */
+
+	for (size_t i = 0; i < round->count; i++)
+		if (round->attempts[i].outcome == OUTCOME_REFUSED)
+			refusing |= UINT64_C(1)
+				    << index_of(&round->attempts[i]);
+	return !round->dial->was_welcome ||
+	       (size_t)__builtin_popcountll(refusing) >
+		       round->members->count / 2;
+}
+
 static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 {
 	const DistributedFs__FileWelcome *welcome = best->welcome;
@@ -484,7 +500,8 @@ static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 		known_label(best->target, label);
 		snprintf(dial->reason, sizeof(dial->reason),
 			 "cannot connect to %s: %s", label, best->why);
-		return best->outcome == OUTCOME_REFUSED
+		return best->outcome == OUTCOME_REFUSED &&
+				       is_refusal_final(best->round)
 			       ? (enum rfs_err)welcome->err
 			       : RFS_ERR_CLOSED;
 	}

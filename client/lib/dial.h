@@ -34,6 +34,9 @@ struct dial {
 	/* Not NULL: likewise, and only a node that gives the client a better
 	 * place than this one. */
 	const struct balance_place *here;
+	/* The client was admitted before. So a refusal counts only if most
+	 * nodes give it: one may lack its section, or be at a limit (J7). */
+	bool was_welcome;
 	int64_t until_raw_ns;
 	/* After a node has failed, wait only so long for the silent ones: it
 	 * may be back by then, and a session must be renewed. 0: no such limit.

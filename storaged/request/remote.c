@@ -351,6 +351,27 @@ static void on_fresh_without_root(void *ctx, enum rfs_err err)
 	request_fail(request, RFS_ERR_STALE, reason);
 }
 
+static void on_fresh_without_ticket(void *ctx, enum rfs_err err)
+{
+	struct request *request = ctx;
+	const uint64_t root = request->root;
+
+	if (err != RFS_ERR_OK || find_root(request) != RFS_ERR_OK ||
+	    request->root != root)
+		request_fail(request, err ? err : RFS_ERR_BUSY, NULL);
+	else
+		request_fail(request, RFS_ERR_STALE,
+			     "look it up again by its path");
+}
+
+/* An old state may lack the root of the export, or have a former one (J7). */
+static bool refuse_when_fresh(struct request *request, read_barrier_done *done)
+{
+	read_barrier_pass(request->client->remote->deps.read_barrier, NULL, 0,
+			  done, request);
+	return false;
+}
+
 static void take_user(struct request *request)
 {
 	const struct export_users *users = &request->client->remote->users;
@@ -395,8 +416,7 @@ static bool translate(struct request *request)
 	if (!take_inode(request, &asked->ino, asked->ticket) ||
 	    (!(rule_of(asked) & FILE_OP_ON_DELEGATION) &&
 	     !take_inode(request, &asked->target_ino, asked->target_ticket)))
-		return refuse(request, RFS_ERR_STALE,
-			      "look it up again by its path");
+		return refuse_when_fresh(request, on_fresh_without_ticket);
 	if (asked->op == OP(WRITE) &&
 	    (asked->flags & DISTRIBUTED_FS__WRITE_FLAG__WRITE_STORED) &&
 	    !take_receipts(request))
@@ -448,9 +468,7 @@ bool remote_admit(struct request *request)
 			      "once this node has met all others");
 	if (find_root(request) == RFS_ERR_OK)
 		return translate(request);
-	read_barrier_pass(request->client->remote->deps.read_barrier, NULL, 0,
-			  on_fresh_without_root, request);
-	return false;
+	return refuse_when_fresh(request, on_fresh_without_root);
 }
 
 bool remote_sees_moment(const struct request *request, struct kv *present,

@@ -29,6 +29,7 @@
 #include "storaged/server/preview.h"
 #include "storaged/server/router.h"
 #include "storaged/server/sickness.h"
+#include "storaged/server/strangers.h"
 #include "storaged/store/state.h"
 
 #define REQUESTS_MAX 1024u /* of one client at a time */
@@ -47,6 +48,7 @@ struct serve {
 	struct ev_timer tell;
 	struct streams streams;
 	struct crowding_deps crowding;
+	struct strangers strangers;
 	struct client *first;
 };
 
@@ -442,17 +444,13 @@ static bool take_guest(struct serve *serve, struct conn *conn,
 	return welcome(serve, client, conn, node->name, hello);
 }
 
-bool serve_remote(struct serve *serve, struct conn *conn,
-		  const struct frame *frame)
+static bool take_client(void *ctx, struct conn *conn, const struct frame *frame)
 {
+	struct serve *serve = ctx;
 	const struct serve_deps *deps = &serve->deps;
 	const struct config_client *config =
 		config_client_by_key(deps->rt->config, conn_peer_key(conn));
 
-	if (frame->type == FRAME_FILES_GUEST_HELLO)
-		return take_guest(serve, conn, frame);
-	if (frame->type != FRAME_FILES_HELLO)
-		return false;
 	if (!config) {
 		refuse_stranger(deps->rt, conn);
 		return false;
@@ -469,6 +467,22 @@ bool serve_remote(struct serve *serve, struct conn *conn,
 	if (!welcome(serve, client, conn, config->name, frame))
 		return false;
 	log_info("client %s: connected", config->name);
+	return true;
+}
+
+bool serve_remote(struct serve *serve, struct conn *conn,
+		  const struct frame *frame)
+{
+	const struct config_client *config = config_client_by_key(
+		serve->deps.rt->config, conn_peer_key(conn));
+
+	if (frame->type == FRAME_FILES_GUEST_HELLO)
+		return take_guest(serve, conn, frame);
+	if (frame->type != FRAME_FILES_HELLO)
+		return false;
+	if (config != NULL && config->allow.path[0] != '\0')
+		return take_client(serve, conn, frame);
+	strangers_take(&serve->strangers, conn, frame);
 	return true;
 }
 
@@ -681,6 +695,12 @@ struct serve *serve_new(const struct serve_deps *deps)
 		.nodes = deps->nodes,
 		.applier = deps->applier,
 		.uploads = deps->uploads,
+	};
+	serve->strangers = (struct strangers){
+		.rt = deps->rt,
+		.read_barrier = deps->read_barrier,
+		.decide = take_client,
+		.ctx = serve,
 	};
 	serve->admission = (struct admission_deps){
 		.rt = deps->rt,
