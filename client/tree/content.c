@@ -29,8 +29,9 @@ void content_end(struct content *content)
 	free(content->buffer);
 }
 
-static void count(const struct content *content, uint64_t bytes)
+static void count(struct content *content, uint64_t bytes)
 {
+	content->counted_bytes += bytes;
 	if (content->done_bytes != NULL)
 		*content->done_bytes += bytes;
 }

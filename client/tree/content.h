@@ -11,6 +11,7 @@
 struct content {
 	const struct handle *from;    /* borrowed */
 	_Atomic uint64_t *done_bytes; /* counts holes too; may be NULL */
+	uint64_t counted_bytes;	      /* its part of *done_bytes */
 	bool has_failed;	      /* the error was one of the source */
 
 	struct raftfs_stretch *map; /* of a file with holes */

@@ -335,6 +335,8 @@ static enum rfs_err store_regular(struct put_file_order *order)
 	if (err == RFS_ERR_OK)
 		err = data != NULL ? put_whole(order, data, bytes)
 				   : store_by_draft(order, &content);
+	if (err != RFS_ERR_OK)
+		*order->done_bytes -= content.counted_bytes;
 	order->source_failed = content.has_failed;
 	content_end(&content);
 	return err;

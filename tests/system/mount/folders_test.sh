@@ -54,6 +54,10 @@ mkdir "$W/other/quota" && rfs 1 quota set /quota bytes=8MiB &&
 	grep -q 'quota exceeded' "$W/error" && sync "$W/near"
 ok "a quota refuses the program, and no accepted data" $?
 
+rfs 1 mkdir /small && rfs 1 quota set /small bytes=1MiB && ! rfs 2 put -r "$W/source" /small/put 2>"$W/error" &&
+	grep -Eq 'files?, (0\.[0-9]|1\.0) MiB|put: 0 files in' "$W/error"
+ok "put -r does not count refused data" $?
+
 copy near upgraded && in_node 2 "$MOUNT" --upgrade "$W/near" >/dev/null && is_whole upgraded
 ok "an upgrade of the mount keeps the files" $?
 
