@@ -256,7 +256,7 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 {
 	struct dial dial = {.tls = channel->endpoints.tls,
 			    .known = channel->endpoints.known,
-			    .was_welcome = channel->export.allow.path[0] != '\0',
+			    .export = channel->export,
 			    .until_raw_ns = until_ns,
 			    .index = channel->inflight.node};
 
@@ -465,17 +465,6 @@ static void wake_searcher(struct channel *channel, int64_t now_ns)
 			wake_waiter(call);
 }
 
-/* Each node has its own configuration of this client. */
-static bool is_same_export(const struct dial_export *a,
-			   const struct dial_export *b)
-{
-	return strcmp(a->allow.path, b->allow.path) == 0 &&
-	       a->allow.writes == b->allow.writes &&
-	       a->squashes_all == b->squashes_all &&
-	       a->trusts_root == b->trusts_root && a->anon_uid == b->anon_uid &&
-	       a->anon_gid == b->anon_gid;
-}
-
 /* False: the node is no choice. */
 static bool move_to(struct channel *channel, const struct dial *dial)
 {
@@ -484,7 +473,7 @@ static bool move_to(struct channel *channel, const struct dial *dial)
 	const struct config_node *chosen = membership_find(
 		members, known_members(&dial->known)->nodes[dial->index].key);
 
-	if (chosen == NULL || !is_same_export(&channel->export, &dial->export))
+	if (chosen == NULL)
 		return false;
 	log_debug("going on through %s, whose link is less busy",
 		  chosen->name);
@@ -504,6 +493,7 @@ static void search_better_place(struct channel *channel, bool reads)
 		.older_count = reads ? channel->balance.older_count : 1};
 	struct dial dial = {.tls = channel->endpoints.tls,
 			    .known = channel->endpoints.known,
+			    .export = channel->export,
 			    .here = &here,
 			    .until_raw_ns = now_ns + BALANCE_SEARCH_NS};
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/core/failover.h"
 #include "client/lib/tlslink.h"
@@ -31,6 +32,7 @@ enum outcome {
 	OUTCOME_WRONG_KEY,
 	OUTCOME_UNSURE, /* the node cannot tell whether it admits the client */
 	OUTCOME_REFUSED,
+	OUTCOME_OTHER_RIGHTS,
 	OUTCOME_AVOIDED,
 	OUTCOME_FOLLOWER,
 	OUTCOME_LEADER,
@@ -279,6 +281,22 @@ static enum rfs_err identify(struct attempt *attempt)
 	return RFS_ERR_OK;
 }
 
+static bool was_admitted(const struct dial *dial)
+{
+	return dial->export.allow.path[0] != '\0';
+}
+
+static bool gives_export(const DistributedFs__FileWelcome *welcome,
+			 const struct dial_export *export)
+{
+	return strcmp(welcome->path, export->allow.path) == 0 &&
+	       (bool)welcome->writes == export->allow.writes &&
+	       (bool)welcome->squashes_all == export->squashes_all &&
+	       (bool)welcome->trusts_root == export->trusts_root &&
+	       welcome->anon_uid == export->anon_uid &&
+	       welcome->anon_gid == export->anon_gid;
+}
+
 static enum outcome accepted(const struct attempt *attempt)
 {
 	return attempt->welcome->leads ? OUTCOME_LEADER : OUTCOME_FOLLOWER;
@@ -296,6 +314,28 @@ static enum outcome await_well(struct attempt *attempt)
 	if (err == RFS_ERR_BUSY)
 		return OUTCOME_PENDING;
 	return err == RFS_ERR_OK ? accepted(attempt) : OUTCOME_FAILED;
+}
+
+static enum outcome judge_welcome(struct attempt *attempt)
+{
+	const struct dial *dial = attempt->round->dial;
+
+	attempt->why = attempt->welcome->reason;
+	if (attempt->welcome->err == RFS_ERR_CLOSED)
+		return OUTCOME_UNSURE;
+	if (attempt->welcome->err != RFS_ERR_OK)
+		return OUTCOME_REFUSED;
+	if (was_admitted(dial) &&
+	    !gives_export(attempt->welcome, &dial->export)) {
+		attempt->why = "it gives this client other rights than before";
+		return OUTCOME_OTHER_RIGHTS;
+	}
+	if (dial->avoid[index_of(attempt)])
+		return OUTCOME_AVOIDED;
+	if (!needs_well_node(dial))
+		return accepted(attempt);
+	return dial_ask_well(&attempt->link) == RFS_ERR_OK ? await_well(attempt)
+							   : OUTCOME_FAILED;
 }
 
 static enum outcome advance(struct attempt *attempt)
@@ -323,17 +363,7 @@ static enum outcome advance(struct attempt *attempt)
 				       : strerror(errno);
 		return OUTCOME_FAILED;
 	}
-	attempt->why = attempt->welcome->reason;
-	if (attempt->welcome->err == RFS_ERR_CLOSED)
-		return OUTCOME_UNSURE;
-	if (attempt->welcome->err != RFS_ERR_OK)
-		return OUTCOME_REFUSED;
-	if (attempt->round->dial->avoid[index_of(attempt)])
-		return OUTCOME_AVOIDED;
-	if (!needs_well_node(attempt->round->dial))
-		return accepted(attempt);
-	return dial_ask_well(&attempt->link) == RFS_ERR_OK ? await_well(attempt)
-							   : OUTCOME_FAILED;
+	return judge_welcome(attempt);
 }
 
 /* Returns how many are still pending; the loop watches their sockets. */
@@ -475,33 +505,40 @@ static struct attempt *choose(struct round *round)
 
 /* --- the end --- */
 
-static bool is_refusal_final(const struct round *round)
+/* Do most members deny the client its former rights? One whose address has
+ * another key was replaced, and does not count. */
+static bool is_outvoted(const struct round *round)
 {
-	uint64_t refusing = 0; /* a bit for each member */
+	int margin = 0;
 
-	for (size_t i = 0; i < round->count; i++)
-		if (round->attempts[i].outcome == OUTCOME_REFUSED)
-			refusing |= UINT64_C(1)
-				    << index_of(&round->attempts[i]);
-	return !round->dial->was_welcome ||
-	       (size_t)__builtin_popcountll(refusing) >
-		       round->members->count / 2;
+	for (size_t m = 0; m < round->members->count; m++) {
+		enum outcome best = OUTCOME_UNUSED;
+
+		for (size_t i = 0; i < round->count; i++)
+			if (round->attempts[i].member ==
+			    &round->members->nodes[m])
+				best = MAX(best, round->attempts[i].outcome);
+		if (best != OUTCOME_WRONG_KEY)
+			margin += best >= OUTCOME_REFUSED ? 1 : -1;
+	}
+	return margin > 0;
 }
 
 static enum rfs_err take_result(struct dial *dial, struct attempt *best)
 {
 	const DistributedFs__FileWelcome *welcome = best->welcome;
 	struct dial_export *export = &dial->export;
+	const bool is_final = !was_admitted(dial) || is_outvoted(best->round);
 	char label[KNOWN_LABEL_BYTES];
 
 	if (best->member != NULL)
 		dial->index = index_of(best);
-	if (best->outcome < OUTCOME_AVOIDED) {
+	if (best->outcome <
+	    (is_final ? OUTCOME_OTHER_RIGHTS : OUTCOME_AVOIDED)) {
 		known_label(best->target, label);
 		snprintf(dial->reason, sizeof(dial->reason),
 			 "cannot connect to %s: %s", label, best->why);
-		return best->outcome == OUTCOME_REFUSED &&
-				       is_refusal_final(best->round)
+		return best->outcome == OUTCOME_REFUSED && is_final
 			       ? (enum rfs_err)welcome->err
 			       : RFS_ERR_CLOSED;
 	}

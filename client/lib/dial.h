@@ -34,18 +34,18 @@ struct dial {
 	/* Not NULL: likewise, and only a node that gives the client a better
 	 * place than this one. */
 	const struct balance_place *here;
-	/* The client was admitted before. So a refusal counts only if most
-	 * nodes give it: one may lack its section, or be at a limit (J7). */
-	bool was_welcome;
 	int64_t until_raw_ns;
 	/* After a node has failed, wait only so long for the silent ones: it
 	 * may be back by then, and a session must be renewed. 0: no such limit.
 	 */
 	int64_t again_ns;
 	size_t index; /* the endpoint that wins among equals; then the chosen */
-	/* The answer. */
-	struct link link; /* the caller's after OK */
+	/* The rights so far, or all 0; then those at the chosen node. Each node
+	 * has its own raftfs.conf, so only a majority can change or end them
+	 * (J7). */
 	struct dial_export export;
+	/* The answer. */
+	struct link link;		 /* the caller's after OK */
 	struct membership_image members; /* as the chosen node tells them */
 	char reason[DIAL_REASON_MAX];	 /* of an error */
 };

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A node that is behind, or lacks a section, does not cost a client its changes.
+# A node that is behind, or has another section, does not cost a client its changes.
 # shellcheck source=tests/system/lib/lib.sh
 . "$(dirname "$0")/../lib/lib.sh"
 # shellcheck source=tests/system/lib/enroll.sh
@@ -21,7 +21,8 @@ writes_beside_n3() { # N path
 	in_node "$1" "$MOUNT" -o "config=$W/n$1/raftfs.conf,hard" "n1,n2,n3:$2" "$W/m$1" || exit 1
 	lines "$1" | dd of="$W/m$1/f$1" bs=4 oflag=dsync status=none &
 	writers[$1]=$!
-	wait_until 60 has_lines "$2/f$1" old && cut "$1" 1 && cut "$1" 2 && touch "$W/apart$1" || exit 1
+	wait_until 60 has_lines "$2/f$1" old && in_node "$1" nft 'flush set inet cut in; flush set inet cut out' &&
+		cut "$1" 1 && cut "$1" 2 && touch "$W/apart$1" || exit 1
 }
 lines() { # N
 	echo old && wait_until 60 test -e "$W/apart$1" >&2 && echo new && mktemp -p "$W/m$1" >/dev/null && echo end
@@ -41,15 +42,25 @@ ok "a mount outlasts a node that has missed its addition" $?
 wait "${writers[5]}" && has_lines /five/f5 'old new end'
 ok "a mount outlasts a node that has its former directory" $?
 
-umount "$W/m4" && on 1 client remove four >/dev/null || exit 1
-key=$(on 4 ls / 2>&1 | grep -o 'the key [^,]*')
-for n in 1 2; do
-	echo "client four { key = \"${key##* }\" allow = \"rw:/four\" squash = \"none\" }" >>"$W/n$n/raftfs.conf"
-	"$B/raftfs-supervisor" --reload "${supervisor_pid[$n]}"
-done
-wait_until 10 on 4 rm /f4 || exit 1
+# Replaces an added client by sections, with these rights on n1, n2 and so on.
+by_sections() { # N name rights...
+	local key rights n=0
+	umount "$W/m$1" && on 1 client remove "$2" >/dev/null || exit 1
+	key=$(on "$1" ls / 2>&1 | grep -o 'the key [^,]*')
+	for rights in "${@:3}"; do
+		n=$((n + 1))
+		echo "client $2 { key = \"${key##* }\" allow = \"$rights:/$2\" squash = none }" >>"$W/n$n/raftfs.conf"
+		"$B/raftfs-supervisor" --reload "${supervisor_pid[$n]}"
+	done
+	cut "$1" 3 && wait_until 10 on "$1" rm "/f$1" || exit 1
+}
+by_sections 4 four rw rw
+by_sections 5 five rw rw ro
 writes_beside_n3 4 /four
+writes_beside_n3 5 /five
 sleep 12
 heal
 wait "${writers[4]}" && has_lines /four/f4 'old new end'
 ok "a mount outlasts a node that lacks its section" $?
+wait "${writers[5]}" && has_lines /five/f5 'old new end'
+ok "a mount outlasts a node whose section gives it fewer rights" $?
