@@ -10,6 +10,8 @@
 #include "proto/address.h"
 
 #define RECEIVE_BYTES (128 * 1024)
+/* No renewal can overtake data in the socket, even if the link becomes thin. */
+#define UNSENT_BYTES (512 * 1024)
 
 /* One system call then brings many records. OpenSSL's own read-ahead would move
  * the rest of its buffer after each record. */
@@ -43,7 +45,7 @@ SSL *tlslink_open(struct tls *tls, const char *address, uint16_t port)
 {
 	struct sockaddr_storage where;
 	socklen_t bytes;
-	const int on = 1;
+	const int on = 1, unsent_bytes = UNSENT_BYTES;
 	SSL *ssl = NULL;
 
 	errno = EINVAL;
@@ -55,6 +57,8 @@ SSL *tlslink_open(struct tls *tls, const char *address, uint16_t port)
 	if (fd < 0)
 		return NULL;
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_bytes,
+			 sizeof(unsent_bytes));
 	address_notice_silence(fd);
 	if (connect(fd, (struct sockaddr *)&where, bytes) == 0 ||
 	    errno == EINPROGRESS)

@@ -119,6 +119,8 @@ MUTANTS = {
     'deleg-store-unbounded': (CORE + 'deleg_core_ops.c', 'deleg_core_store_is_full(core) ||', ''),
     'deleg-store-full-lost': (FLUSH, 'is_worth_repeating(store->err) &&', 'false &&'),
     'deleg-store-no-reserve': (CORE + 'deleg_core_store.c', 'request->accepted = true;', ''),
+    'deleg-store-long': (CORE + 'deleg_core_store.c', 'stream->link_bytes >= 2 * stream->window_bytes', 'true'),
+    'deleg-store-lapses': (FLUSH, 'core->stream.err == RFS_ERR_OK &&', 'false &&'),
     'deleg-store-loss-silent': (FLUSH, 'give_up(core, store->err, false);', ''),
     # No hold is left behind.
     'deleg-deaf': (CORE + 'deleg_core_acquire.c',
@@ -152,6 +154,6 @@ ASKED['deleg-merge-sent'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-numbers-fall'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-quick-late'] = 'client/mount/core/deleg_core_test'
 # Simulated files are small, and simulated clients are honest.
-for rule in 'read', 'unbounded', 'full-lost', 'no-reserve', 'loss-silent':
+for rule in 'read', 'unbounded', 'full-lost', 'no-reserve', 'long', 'lapses', 'loss-silent':
     ASKED[f'deleg-store-{rule}'] = 'client/mount/core/deleg_core_test'
 ASKED['deleg-store-unsigned'] = 'storaged/request/remote_test'

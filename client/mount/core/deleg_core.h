@@ -144,7 +144,7 @@ struct deleg_core {
 		int64_t room_until_raw_ns;
 		uint64_t room_bytes, link_bytes; /* limits of the backlog */
 		uint64_t full_number; /* the last delegation without room */
-		bool is_refused;      /* the latest store, for lack of room */
+		enum rfs_err err;     /* of the latest store that has ended */
 		uint32_t sent_count;
 		int64_t retry_raw_ns;
 		struct deleg_core_group {

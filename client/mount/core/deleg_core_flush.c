@@ -87,7 +87,8 @@ static bool send_batch(struct deleg_core *core, struct deleg_core_now now,
 		       DistributedFs__FileRequest *request)
 {
 	struct deleg_core_flight *flight = &core->flight;
-	const bool is_last = core->state == DELEG_CORE_ENDING && batch == NULL;
+	const bool is_last = core->state == DELEG_CORE_ENDING &&
+			     batch == NULL && outbox_is_empty(&core->outbox);
 	const bool asks = is_last && must_ask(core, now);
 
 	core->is_late |= asks;
@@ -146,13 +147,16 @@ static void judge_first_store(struct deleg_core *core)
 	give_up(core, store->err, false);
 }
 
-/* A batch behind parts with an unknown outcome may renew nothing. An ending
- * delegation lasts only while its data arrives. */
+/* A batch behind parts with an unknown outcome may renew nothing. While stores
+ * fail, an ending delegation must lapse, or it would keep all others out. */
 static bool await_store(struct deleg_core *core, struct deleg_core_now now,
 			DistributedFs__FileRequest *request,
 			int64_t *due_raw_ns)
 {
-	if (core->state == DELEG_CORE_ACTIVE && core->sent <= core->done &&
+	const bool lasts = core->state == DELEG_CORE_ACTIVE ||
+			   (core->stream.err == RFS_ERR_OK && !core->is_late);
+
+	if (lasts && core->sent <= core->done &&
 	    now.raw_ns >= renewal_raw_ns(core))
 		return send_batch(core, now, NULL, request);
 	return sleep_until(now.raw_ns + deleg_core_gather_ns(core) + AGAIN_NS,

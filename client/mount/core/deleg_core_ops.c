@@ -400,7 +400,7 @@ static enum deleg_core_step write_known(struct deleg_core *core,
 		change->has_asked_room = true;
 		return DELEG_CORE_ROOM;
 	}
-	change->window_bytes = stores ? core->stream.window_bytes : 0;
+	change->window_bytes = stores ? deleg_core_store_window_bytes(core) : 0;
 	if (admit_write(core, &command, change)) {
 		if (!lacks_reservation(core,
 				       asked->op == COMMAND_WRITE ? &command

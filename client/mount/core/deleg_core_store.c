@@ -5,9 +5,13 @@
 
 #include "common/units.h"
 
+/* Batches wait behind a store, and a delegation lapses without them. So stores
+ * are as short as a batch until the link has shown that it is fast. */
+#define SHORT_WINDOW_BYTES ((uint64_t)COMMAND_INLINE_MAX_BYTES)
+
 /* A recall or an fsync waits about this long for the backlog. */
 #define BACKLOG_NS	  (2 * NS_PER_SEC)
-#define BACKLOG_BYTES_MIN (4 * MIB)
+#define BACKLOG_BYTES_MIN (2 * SHORT_WINDOW_BYTES)
 #define BACKLOG_BYTES_MAX (64 * MIB)
 /* One group travels, one is synced, and one is committed. */
 #define GROUPS	 3u
@@ -27,8 +31,7 @@ void deleg_core_store_room(struct deleg_core *core, struct deleg_core_now now,
 	stream->window_bytes = 0;
 	stream->room_until_raw_ns = now.raw_ns + REFUSAL_VALID_NS;
 	if (reply == NULL || reply->stored_part_bytes == 0 ||
-	    reply->free_bytes <
-		    ROOM_MARGIN_BYTES + ROOM_SHARES * BACKLOG_BYTES_MIN)
+	    reply->free_bytes < 2 * ROOM_MARGIN_BYTES)
 		return;
 	stream->window_bytes =
 		MIN(reply->stored_part_bytes, COMMAND_CHUNK_MAX_BYTES);
@@ -42,6 +45,15 @@ static uint64_t backlog_bytes_max(const struct deleg_core_stream *stream)
 	const uint64_t bytes = MIN(stream->link_bytes, stream->room_bytes);
 
 	return MAX(bytes, BACKLOG_BYTES_MIN);
+}
+
+size_t deleg_core_store_window_bytes(const struct deleg_core *core)
+{
+	const struct deleg_core_stream *stream = &core->stream;
+
+	return stream->link_bytes >= 2 * stream->window_bytes
+		       ? stream->window_bytes
+		       : MIN(stream->window_bytes, SHORT_WINDOW_BYTES);
 }
 
 bool deleg_core_store_is_full(const struct deleg_core *core)
@@ -59,7 +71,7 @@ static struct outstore *first_unsent(struct outstore *store)
 /* Each refused attempt leaves a copy on the nodes that have room. */
 static uint32_t sent_count_max(const struct deleg_core_stream *stream)
 {
-	return stream->is_refused ? 1 : DELEG_CORE_STORES_MAX;
+	return stream->err == RFS_ERR_NOSPC ? 1 : DELEG_CORE_STORES_MAX;
 }
 
 static bool fills_group(const struct deleg_core_stream *stream,
@@ -142,7 +154,7 @@ void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 
 	if (stream->sent_count-- >= sent_count_max(stream))
 		core->effects |= DELEG_CORE_STORE;
-	stream->is_refused = err == RFS_ERR_NOSPC;
+	stream->err = err;
 	if (!outbox_take_back(store))
 		return;
 	if (err == RFS_ERR_OK)
@@ -156,7 +168,7 @@ void deleg_core_store_heard(struct deleg_core *core, struct deleg_core_now now,
 		fit_backlog(stream, store, now.raw_ns);
 		return;
 	}
-	if (stream->is_refused && stream->full_number != core->number) {
+	if (err == RFS_ERR_NOSPC && stream->full_number != core->number) {
 		stream->full_number = core->number;
 		core->effects |= DELEG_CORE_NO_ROOM;
 	}

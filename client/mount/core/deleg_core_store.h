@@ -16,6 +16,9 @@
 void deleg_core_store_room(struct deleg_core *core, struct deleg_core_now now,
 			   const DistributedFs__FileReply *reply);
 
+/* The most data of the next store. 0: the node takes none. */
+size_t deleg_core_store_window_bytes(const struct deleg_core *core);
+
 /* Must programs wait, because enough data is on its way? */
 bool deleg_core_store_is_full(const struct deleg_core *core);
 

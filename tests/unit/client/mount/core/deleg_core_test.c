@@ -719,6 +719,7 @@ static void begin_copy(struct scene *scene, uint64_t free_bytes)
 	hear(scene, RFS_ERR_OK);
 	scene->core.long_batches = true;
 	scene->core.stream.unsynced_bytes = 2 * MIB;
+	scene->core.stream.link_bytes = 4 * MIB;
 	scene->reply.free_bytes = free_bytes;
 	scene->reply.stored_part_bytes = MIB;
 	deleg_core_store_room(&scene->core, scene->now, &scene->reply);
@@ -791,6 +792,33 @@ static void full_disks_get_one_store_at_a_time(void **state)
 			       NULL);
 }
 
+static void an_unknown_link_gets_short_and_few_stores(void **state)
+{
+	struct scene *scene = *state;
+
+	begin_copy(scene, 1024 * MIB);
+	scene->core.stream.link_bytes = 0;
+	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
+	assert_int_equal(scene->core.outbox.stores->bytes, 256 * KIB);
+	assert_int_equal(write_window(scene, 1), DELEG_CORE_WAIT);
+}
+
+static void an_ending_delegation_is_renewed_unless_stores_fail(void **state)
+{
+	struct scene *scene = *state;
+
+	begin_copy(scene, 1024 * MIB);
+	assert_int_equal(write_window(scene, 0), DELEG_CORE_DONE);
+	deleg_core_begin_end(&scene->core);
+	scene->now.raw_ns += 4 * NS_PER_SEC;
+	assert_true(sends(scene));
+	assert_int_equal(scene->request.flags, 0);
+	hear(scene, RFS_ERR_OK);
+	answer_store(scene, RFS_ERR_NO_QUORUM);
+	scene->now.raw_ns += 4 * NS_PER_SEC;
+	assert_false(sends(scene));
+}
+
 static void only_a_sync_of_little_data_ends_the_stream(void **state)
 {
 	struct scene *scene = *state;
@@ -856,6 +884,8 @@ int main(void)
 		TEST(a_refusal_of_cached_data_is_a_loss),
 		TEST(later_changes_wait_for_data_and_for_a_full_disk),
 		TEST(full_disks_get_one_store_at_a_time),
+		TEST(an_unknown_link_gets_short_and_few_stores),
+		TEST(an_ending_delegation_is_renewed_unless_stores_fail),
 		TEST(only_a_sync_of_little_data_ends_the_stream),
 		TEST(refused_data_stops_the_mount),
 		TEST(little_room_leaves_large_data_to_the_write_cache),
