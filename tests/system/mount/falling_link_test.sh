@@ -16,13 +16,13 @@ set_rate() { in_node 2 tc qdisc replace dev eth0 root tbf rate "$1" burst 64kb l
 copy() { cat "$W/source" >"$W/m/dir/$1"; }
 is_whole() { on 1 cat "/dir/$1" | cmp - "$W/source"; }
 
-set_rate 1gbit && for_each copy early{1..12} && sync "$W/m" && set_rate 2mbit || exit 1
-for_each copy late{1..5} &
-writer=$!
-sleep 3
+# The copy ends ahead of the link.
+set_rate 100mbit && for_each copy {1..20} && set_rate 2mbit || exit 1
 on 1 -t 100s mkdir /dir/other &
 neighbour=$!
-sleep 35
+unsent_bytes=$(for _ in {1..16}; do in_node 2 ss -tin && sleep 1; done | grep -oP 'notsent:\K\d+' | sort -n | tail -n 1)
+((unsent_bytes > 0 && unsent_bytes < 700000))
+ok "a renewal waits behind little data in the socket" $?
 set_rate 1gbit
-wait $writer && wait $neighbour && sync "$W/m" && for_each is_whole late{1..5}
+wait $neighbour && sync "$W/m" && for_each is_whole {1..20}
 ok "the other host waits, and all closed files arrive" $?
