@@ -124,7 +124,7 @@ rfs 1 backup schedule run &>"$W/said" && rfs 1 backup verify "$W"/backups/000002
 	rfs 1 cat /back/rw/lines | cmp - "$W/rw.lines"
 ok "the schedule continues the earlier release's chain, which restores" $?
 
-stop 3 2 && start 2 && make_leader 2 && rfs 2 quota set user=1001 bytes=1GiB &&
+stop 3 2 && start 2 && wait_until 60 lists 2 && make_leader 2 && rfs 2 quota set user=1001 bytes=1GiB &&
 	wait_until 30 says 'cluster version 28'
 ok "the version stays after a restart while a node is away" $?
 if [ "$EARLIER" = "$OLDEST_PEER" ]; then
