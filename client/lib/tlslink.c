@@ -10,7 +10,7 @@
 #include "proto/address.h"
 
 #define RECEIVE_BYTES (128 * 1024)
-/* No renewal can overtake data in the socket, even if the link becomes thin. */
+/* Renewals wait behind the data in the socket, so it must hold little. */
 #define UNSENT_BYTES (512 * 1024)
 
 /* One system call then brings many records. OpenSSL's own read-ahead would move
