@@ -54,7 +54,7 @@ spec:
       tolerations: [{operator: Exists}]
       containers:
         - name: driver
-          image: localhost/raftfs:0.19.0
+          image: localhost/raftfs:0.20.0
           command:
             - raftfs-csi
             - --endpoint=/var/lib/kubelet/plugins_registry/raftfs.csi.sock
@@ -95,7 +95,7 @@ spec:
       securityContext: {runAsUser: 0, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: driver
-          image: localhost/raftfs:0.19.0
+          image: localhost/raftfs:0.20.0
           command: [raftfs-csi, --endpoint=/run/csi/socket]
           securityContext:
             allowPrivilegeEscalation: false

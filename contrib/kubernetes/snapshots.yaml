@@ -24,7 +24,7 @@ spec:
       securityContext: {runAsUser: 0, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: driver
-          image: localhost/raftfs:0.19.0
+          image: localhost/raftfs:0.20.0
           command: [raftfs-csi, --endpoint=/run/csi/socket]
           securityContext:
             allowPrivilegeEscalation: false
