@@ -231,7 +231,8 @@ clean:
 
 -include services/volume/volume.mk services/docker/docker.mk services/objectd/objectd.mk
 -include tests/runner/targets.mk tests/lint/lint.mk contrib/install.mk bpf/bpf.mk \
-	services/grpc/grpc.mk services/monitor/monitor.mk services/csi/csi.mk
+	services/grpc/grpc.mk services/monitor/monitor.mk services/csi/csi.mk \
+	contrib/portable/portable.mk
 # Only below the folders that mirror the sources: $B also holds other builds, which
 # may be running.
 -include $(shell find $(addprefix $B/,$(wildcard */)) -name '*.d' -type f 2>/dev/null)

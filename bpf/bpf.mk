@@ -6,13 +6,15 @@ BPFTOOL   := $(firstword $(wildcard /usr/sbin/bpftool /sbin/bpftool /usr/bin/bpf
 HAVE_BPF  := $(and $(BPFTOOL),$(shell command -v $(CLANG)),$(wildcard /usr/include/bpf/bpf_helpers.h))
 BPF_SRC   := $(wildcard bpf/*.bpf.c)
 BPF_SKEL  := $(BPF_SRC:%.bpf.c=$B/%.skel.h)
-BPF_ARCH  := $(shell uname -m | sed 's/x86_64/x86/; s/aarch64/arm64/')
-MULTIARCH := $(shell gcc -print-multiarch 2>/dev/null)
+# A build for another system sets these two.
+MACHINE     := $(shell uname -m)
+BPF_HEADERS := -I/usr/include/$(shell gcc -print-multiarch 2>/dev/null)
+BPF_ARCH    := $(subst x86_64,x86,$(subst aarch64,arm64,$(MACHINE)))
 
 $B/bpf/%.bpf.o: bpf/%.bpf.c $(wildcard bpf/*.h)
 	@mkdir -p $(@D)
 	$(call say,BPF)$(CLANG) -target bpf -D__TARGET_ARCH_$(BPF_ARCH) -O2 -g -Wall $(WERROR) \
-		-Wno-pass-failed -I. -I/usr/include/$(MULTIARCH) -c -o $@.tmp $<
+		-Wno-pass-failed -I. $(BPF_HEADERS) -c -o $@.tmp $<
 	@$(BPFTOOL) gen object $@ $@.tmp && rm $@.tmp
 
 .SECONDARY: $(BPF_SRC:%.c=$B/%.o)

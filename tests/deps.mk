@@ -19,6 +19,8 @@ SYSTEM_DEPS := chromium curl dnsmasq-base libarchive-tools logrotate python3-grp
 	bindfs borgbackup restic
 # besides, for `make package`
 PACKAGE_DEPS := build-essential debhelper dpkg-dev fakeroot lintian
+# besides, for `make portable`
+PORTABLE_DEPS := debian-archive-keyring patchelf
 # besides, for `make fuzz` and `make check-deep`
 FUZZ_DEPS  := clang libclang-rt-dev
 # for `make check-hosts`, and for its part "kernel" and `make check-kernels`

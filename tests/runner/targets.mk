@@ -9,7 +9,8 @@ help:
 	@echo 'make check-release  every check; it takes hours, and resumes'
 	@echo 'make bench-NAME     figures beside the peers: fs, lan, raft, clock and others'
 	@echo 'make install        by the FHS (DESTDIR, PREFIX); `make uninstall` undoes it'
-	@echo 'make package        Debian packages'
+	@echo 'make portable       a tar, a deb and an rpm for any current Linux'
+	@echo 'make package        native Debian packages'
 	@echo 'make clean          remove $B/'
 	@echo 'docs/internals/HACKING.md has the other targets.'
 

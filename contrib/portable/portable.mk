@@ -1,0 +1,18 @@
+# make portable: packages for any current Linux. raftfs-portable(7) describes them.
+ARCHES   ?= x86_64 aarch64
+FORMS    ?= tar deb rpm
+REVISION ?= 1
+
+.PHONY: portable deps-portable
+portable: deps-portable
+	@set -e; for arch in $(ARCHES); do \
+		bash contrib/portable/tree.sh $$arch $B/portable/$$arch \
+			$(filter %-dev,$(BUILD_DEPS) $(BPF_DEPS)); \
+		bash contrib/portable/pack.sh $$arch $B/portable/$$arch $(VERSION) $(REVISION) $(FORMS); \
+	done
+
+deps-portable:
+	$(if $(filter-out x86_64 aarch64,$(ARCHES)),$(error ARCHES may have x86_64 and aarch64))
+	$(if $(filter-out tar deb rpm,$(FORMS)),$(error FORMS may have tar, deb and rpm))
+	@sh tests/runner/deps.sh $(RUN_DEPS) $(PORTABLE_DEPS) $(filter rpm,$(FORMS)) \
+		$(patsubst %,gcc-%-linux-gnu,$(subst _,-,$(filter-out $(shell uname -m),$(ARCHES))))
