@@ -24,6 +24,7 @@ pack_tar() {
 	install uninstall $top/files/usr/sbin/raftfs-uninstall
 	ln -s files/usr/sbin/raftfs-uninstall $top/uninstall
 	(cd $top/files && find . -type f -exec sha256sum {} +) | sort -k 2 >$top/SHA256SUMS
+	find "$top/files" ! -type d -printf '/%P\n' | sort >"$top/FILES"
 	tar --owner=0 --group=0 --sort=name -czf "$package" $top
 }
 
@@ -69,8 +70,9 @@ pack_rpm() {
 		Summary: $SUMMARY
 		License: BSD-2-Clause, and those in /usr/share/doc/raftfs/libraries
 		AutoReqProv: no
-		Requires(pre): systemd
-		Requires: glibc >= 2.36 $(printf 'lib%s()(64bit) ' {ssl,crypto}.so.3 {mount,z,zstd}.so.1)
+		Requires(pre): coreutils systemd
+		Requires: glibc >= 2.36 /usr/bin/awk util-linux
+		Requires: $(printf 'lib%s()(64bit) ' {ssl,crypto}.so.3 {mount,z,zstd}.so.1)
 		Recommends: ca-certificates fuse3 tzdata
 		Provides: libraftfs.so.0()(64bit) libraftfs-clock.so.0()(64bit)
 		%description

@@ -1,4 +1,4 @@
-# make portable: packages for any current Linux. raftfs-portable(7) describes them.
+# make portable: packages for any current Linux. raftfs-packages(7) describes them.
 ARCHES   ?= x86_64 aarch64
 FORMS    ?= tar deb rpm
 REVISION ?= 1

@@ -11,7 +11,7 @@ libs=$root/usr/lib/$triplet notices=$files/usr/share/doc/raftfs/libraries
 PRIVATE=/usr/lib/raftfs
 # These libraries come from the host. Its OpenSSL may need its own zlib and zstd, and
 # libmount shares files with its mount(8). pack.sh names them as dependencies.
-OF_HOST='^(ld-linux-.*|lib(c|m|dl|pthread|resolv|rt|ssl|crypto|z|zstd|mount))\.so'
+OF_HOST='^(ld-linux-.*|lib(c|m|dl|pthread|resolv|rt|gcc_s|ssl|crypto|z|zstd|mount))\.so'
 
 build() {
 	local headers="--sysroot=$root -isystem $root/usr/include/$triplet -isystem $root/usr/include"

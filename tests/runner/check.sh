@@ -132,6 +132,7 @@ simulations() {
 # These builds wait for downloads.
 packages() {
 	compute tally package env RELEASE="$RELEASE" bash tests/real/hosts/package_test.sh
+	compute tally portable-build env RELEASE=trixie bash tests/real/portable/build_test.sh
 	compute step build-image "${MAKE[@]}" image
 }
 
@@ -163,6 +164,7 @@ counterparts() {
 	tally postgres bash tests/real/postgres_test.sh
 	tally containers-csi bash tests/real/containers/csi_test.sh
 	tally boot env RELEASE="$RELEASE" bash tests/real/hosts/boot_test.sh
+	tally portable-tar env RELEASE=trixie PACKAGES="$B/hosts/trixie/portable" bash tests/real/portable/tar_test.sh
 }
 
 # `make check-mount` runs all of the mount's tests in all modes.

@@ -30,8 +30,8 @@ target() { # name, make's arguments...
 	tally "release-$1" make --no-print-directory B="$B" "${@:2}"
 }
 
-for name in lint check check-{long,builds,real,deep,mount,filesystems,objects,containers,hosts,kernels,arm64} \
-	conform mutants; do
+for name in lint check check-{long,builds,real,deep,mount,filesystems,objects,containers,hosts,kernels} \
+	check-{portable,arm64,guests} conform mutants; do
 	target "$name" "$name"
 done
 for seed in $seeds; do

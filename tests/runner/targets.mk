@@ -44,7 +44,7 @@ check-real: deps-real
 deps-real: objects-server
 	@RUNLEVEL=1 sh tests/runner/deps.sh $(SOAK_DEPS)
 	@ONLY_COMPOSE=1 sh tests/real/containers/install.sh $(IMAGE_DEPS) $(DOCKER_DEPS) \
-		$(HOSTS_DEPS) $(PACKAGE_DEPS) busybox-static sqlite3
+		$(HOSTS_DEPS) $(PACKAGE_DEPS) $(PORTABLE_DEPS) busybox-static sqlite3
 
 check-release check-full:
 	@B=$B bash tests/runner/release.sh
@@ -56,6 +56,14 @@ check-hosts: objects-server
 		$(if $(filter kernel clock,$(or $(PARTS),kernel)),$(KERNEL_DEPS))
 	@$(MAKE) --no-print-directory -j2 $B/raftfs
 	@B=$B bash tests/real/hosts/run.sh
+
+# The portable packages of this architecture, on a bare Debian 13.
+.PHONY: check-portable
+check-portable:
+	@sh tests/runner/deps.sh $(HOSTS_DEPS)
+	@$(MAKE) --no-print-directory -j2 $B/raftfs
+	@$(MAKE) --no-print-directory portable ARCHES=$(MACHINE)
+	@B=$B bash tests/real/portable/run.sh
 
 # Debian's kernels in qemu, with this build. tests/real/kernels/run.sh lists the variables.
 .PHONY: check-kernels

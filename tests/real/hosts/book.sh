@@ -15,11 +15,14 @@ offer_packages() { # N new|old
 	cp "$HOSTS/$2"/*.deb "$W/host$1/root"
 }
 
-make_host() { # N new|old
-	cp -a "$HOSTS/fresh" "$W/host$1" && offer_packages "$1" "$2" &&
-		echo "${names[$1]}" >"$W/host$1/etc/hostname" &&
+boot_named() { # N
+	echo "${names[$1]}" >"$W/host$1/etc/hostname" &&
 		ip -n "$NS-n$1" -4 addr flush dev eth0 &&
 		ip -n "$NS-n$1" addr add "192.0.2.$1/24" dev eth0 && boot "$1"
+}
+
+make_host() { # N new|old
+	cp -a "$HOSTS/fresh" "$W/host$1" && offer_packages "$1" "$2" && boot_named "$1"
 }
 
 make_hosts() { # new|old

@@ -47,6 +47,9 @@ ok "lintian finds nothing" $?
 cat "$W/lintian"
 must "the packages are there" keep_packages raftfs new
 must "apt finds what they need" fill_cache "$HOSTS/fresh"
+must "make portable" on 0 "cd raftfs; make portable ARCHES=$(uname -m) FORMS=deb \
+	SECURITY_MIRROR=$(sh tests/runner/mirror.sh security)"
+cp "$W"/host0/root/raftfs/build/portable/*.deb "$HOSTS/portable.deb"
 
 # Early releases turn warnings into errors, and newer compilers warn more.
 if git cat-file -e "$EARLIER^{commit}" 2>/dev/null; then

@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# The portable tar, from the block in README.md to its removal.
+# shellcheck source=tests/real/portable/lib.sh
+. "$(dirname "$0")/lib.sh"
+INSTALL='tar -xf raftfs-*.tar.gz; raftfs-*/install'
+
+must "three bare hosts boot" boot_hosts tar "$PACKAGES/raftfs-$VERSION-$ARCH.tar.gz" "$HOSTS/bare"
+on 1 'tar -xf raftfs-*.tar.gz'
+check_refusals 'raftfs-*/install'
+mv "$W/host1/usr/lib/$ARCH-linux-gnu/libssl.so.3" "$W"
+refuses 1 'raftfs-*/install' 'libssl.so.3 => not found' && is_absent 1
+ok "it names a library that the host lacks" $?
+mv "$W/libssl.so.3" "$W/host1/usr/lib/$ARCH-linux-gnu"
+refuses 1 'truncate -s 1000 raftfs-*/files/usr/bin/raftfs; raftfs-*/install' damaged && is_absent 1
+ok "it refuses damaged files" $?
+
+must "n3 has the layout of Fedora" on 3 'cp -an /usr/sbin/. /usr/bin; rm -r /usr/sbin; ln -s bin /usr/sbin'
+follow_readme
+check_files
+
+on 2 'mount -t tmpfs -o size=64k full /usr/share/man'
+refuses 2 "cd next; $INSTALL" 'no file was replaced' && runs_new_programs 2 &&
+	! on 2 'find /usr /etc -name ".*.new"' | grep .
+ok "an upgrade on a full disk leaves the installed release" $?
+on 2 'umount /usr/share/man'
+check_upgrade "umask 077; $INSTALL"
+check_removal raftfs-uninstall "$INSTALL"
+[ -L "$W/host3/usr/sbin" ]
+ok "the link /usr/sbin has stayed" $?
