@@ -2,7 +2,7 @@
 # CO-RE needs neither root nor BTF to build; without clang or bpftool the
 # loader is left out, and the supervisor says at start that probes are off.
 
-BPFTOOL   := $(firstword $(wildcard /usr/sbin/bpftool /sbin/bpftool /usr/bin/bpftool))
+BPFTOOL   := $(shell sh bpf/find-bpftool.sh)
 HAVE_BPF  := $(and $(BPFTOOL),$(shell command -v $(CLANG)),$(wildcard /usr/include/bpf/bpf_helpers.h))
 BPF_SRC   := $(wildcard bpf/*.bpf.c)
 BPF_SKEL  := $(BPF_SRC:%.bpf.c=$B/%.skel.h)

@@ -13,7 +13,7 @@ DIR=${RAFTFS_RUN:-run}
 TREE=${TREE:-/usr/include}
 PORT=${PORT:-7100}
 raftfs=$B/raftfs
-bpftool=$(PATH=$PATH:/usr/sbin:/sbin command -v bpftool)
+bpftool=$(sh bpf/find-bpftool.sh)
 mounted=
 guest=
 broken=0
@@ -114,7 +114,7 @@ show_probes() {
 	echo
 	[ -z "$no_cost" ] || echo "no sync overhead: $no_cost"
 	if [ -z "$bpftool" ]; then
-		echo "no bpftool: install the package of that name"
+		echo "no bpftool: install the package of that name, or linux-tools-generic on Ubuntu 24.04"
 	else
 		if [ ${#nodes[@]} -gt 1 ]; then
 			dump_map rtt_sync 'peer|replies|rtt_(min|max|last)_ns'
@@ -181,6 +181,9 @@ show_grpc() {
 	say "GetTime over gRPC, by curl and protoc"
 	if [ ! -x "$B/raftfs-grpc" ]; then
 		echo "no gRPC: $B/raftfs-grpc is not built; it needs libnghttp2-dev"
+		return
+	elif ! curl -V 2>/dev/null | grep -qw HTTP2; then
+		echo "no gRPC: this step needs a curl with HTTP/2"
 		return
 	fi
 	mkdir -p "$node/conf.d" && echo "grpc { port = $port }" >"$node/conf.d/tour-grpc.conf" &&

@@ -1,4 +1,5 @@
 # What raftfs needs from Debian, in one place. Each name must exist in Debian 12 and 13.
+# Those for `make run` must also exist in Ubuntu; runner/deps.sh translates bpftool.
 #   build   to compile everything           run   for `make run`, nothing else
 #   check   besides, for `make check`
 BUILD_DEPS := gcc make pkgconf protobuf-compiler protobuf-c-compiler libprotobuf-c-dev \

@@ -3,15 +3,36 @@
 # root, by sudo when that works without a question; else print the one line.
 set -eu
 
+if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+	echo "this host lacks dpkg or apt; going on with the packages that it has" >&2
+	exit 0
+fi
+
 # Two tests may ask at once.
 exec 9>"${TMPDIR:-/tmp}/raftfs-deps-$(id -u).lock"
 flock 9
 
+is_installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+is_real() { apt-cache show "$1" 2>/dev/null | grep -q '^Package:'; }
+
+# On Ubuntu 24.04 the package bpftool is virtual, and brings only a wrapper.
+KERNEL_TOOLS=linux-tools-generic
+has_bpftool() {
+	is_installed $KERNEL_TOOLS || sh "$(dirname "$0")/../../bpf/find-bpftool.sh" >/dev/null
+}
+real_names() {
+	for package in $missing; do
+		if [ "$package" = bpftool ] && ! is_real bpftool && is_real $KERNEL_TOOLS; then
+			package=$KERNEL_TOOLS
+		fi
+		printf ' %s' "$package"
+	done
+}
+
 missing=
 for package in "$@"; do
-	status=$(dpkg-query -W -f='${db:Status-Status}' "$package" 2>/dev/null ||
-		true)
-	[ "$status" = installed ] || missing="$missing $package"
+	is_installed "$package" || { [ "$package" = bpftool ] && has_bpftool; } ||
+		missing="$missing $package"
 done
 [ -n "$missing" ] || exit 0
 
@@ -21,13 +42,14 @@ elif sudo -n true 2>/dev/null; then
 	as_root=sudo
 else
 	echo "raftfs needs Debian packages that are not installed. Run:" >&2
-	echo "  sudo apt-get install --no-install-recommends$missing" >&2
+	echo "  sudo apt-get install --no-install-recommends$(real_names)" >&2
 	exit 1
 fi
 
-echo "installing:$missing"
 export DEBIAN_FRONTEND=noninteractive
 $as_root apt-get update -qq
+missing=$(real_names)
+echo "installing:$missing"
 install_missing() { # more options
 	# shellcheck disable=SC2086 # a list of package names
 	$as_root apt-get install -y "$@" --no-install-recommends $missing

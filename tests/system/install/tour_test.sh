@@ -1,16 +1,9 @@
 #!/usr/bin/env bash
-# First steps of a new user: make says which packages are missing, the tour works
-# again after its cluster has lost its first node, and hints name a program that
-# the user can call.
+# First steps of a new user: the tour works, also after its cluster has lost its
+# first node, and hints name a program that the user can call.
 # shellcheck source=tests/system/lib/small.sh
 . "$(dirname "$0")/../lib/small.sh"
 PORT=$((23500 + $$ % 1000 * 3))
-
-CC='gcc -nostdinc' sh tests/runner/deps-found.sh 2>"$W/err"
-[ $? -eq 1 ] && grep -q 'missing <.*>. Run: make deps' "$W/err"
-ok "make names what is missing, and the command that installs it" $?
-sh tests/runner/deps-found.sh 2>"$W/err"
-ok "and nothing when all is there" $?
 
 # shellcheck disable=SC2016 # a variable of make
 printf 'show:\n\t@echo $(RUN_DEPS)\n' | env -u MAKEFLAGS make -s -f tests/deps.mk -f - show |

@@ -6,7 +6,7 @@
 . tests/system/lib/manual.sh
 
 pins=/sys/fs/bpf/raftfs-v1
-bpftool=$(command -v bpftool || echo /usr/sbin/bpftool)
+bpftool=$(sh bpf/find-bpftool.sh)
 
 extra_conf='time_sync { sync_interval = 250ms timeout = 250ms }'
 world 3
