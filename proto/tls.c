@@ -171,10 +171,14 @@ struct tls *tls_new_in_library(const struct node_key *key)
 	return NULL;
 }
 
+void tls_pool_memory(void)
+{
+	(void)CRYPTO_set_mem_functions(take_memory, grow_memory, give_memory);
+}
+
 struct tls *tls_new(const struct node_key *key)
 {
-	/* Refused, and no matter, once it has allocated anything. */
-	(void)CRYPTO_set_mem_functions(take_memory, grow_memory, give_memory);
+	tls_pool_memory();
 	return tls_new_in_library(key);
 }
 

@@ -12,6 +12,10 @@
 #include "common/err.h"
 #include "common/os/keys.h"
 
+/* Lets OpenSSL allocate from the pool of block.h, as tls_new() does. It has no
+ * effect once OpenSSL has allocated, so call it before confine_files(). */
+void tls_pool_memory(void);
+
 /* TLS for this node: certificate around its key, made in memory. One per
  * process; NULL when OpenSSL refuses (logged). */
 struct tls *tls_new(const struct node_key *key);

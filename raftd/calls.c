@@ -5,6 +5,7 @@
 
 #include "common/os/confine.h"
 #include "proto/key_history.h"
+#include "proto/tls.h"
 
 void calls_confine_raftd_files(const struct config *config)
 {
@@ -20,6 +21,7 @@ void calls_confine_raftd_files(const struct config *config)
 		{.path = NULL},
 	};
 
+	tls_pool_memory();
 	confine_files(paths);
 }
 

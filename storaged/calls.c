@@ -5,6 +5,7 @@
 
 #include "common/os/confine.h"
 #include "common/os/process.h"
+#include "proto/tls.h"
 
 void calls_confine_files(const struct config *config)
 {
@@ -19,6 +20,7 @@ void calls_confine_files(const struct config *config)
 		{.path = NULL},
 	};
 
+	tls_pool_memory();
 	confine_files(paths);
 }
 

@@ -5,6 +5,8 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <linux/landlock.h>
+#include <openssl/crypto.h>
+#include <openssl/x509.h>
 #include <seccomp.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -81,6 +83,14 @@ const char *confine_text(void)
 	return state.text;
 }
 
+/* OpenSSL reads its configuration at its first use. That may list directories,
+ * include any file and load providers, which no sandbox allows. A failure shows
+ * again at the first use. */
+static void configure_openssl(void)
+{
+	(void)OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
+}
+
 /* --- files --- */
 
 #ifndef LANDLOCK_ACCESS_FS_TRUNCATE /* headers before Linux 6.2 */
@@ -100,22 +110,27 @@ static const struct confine_path for_all[] = {
 	{"/dev/random", CONFINE_READ},
 	{"/dev/urandom", CONFINE_READ},
 	{"/etc/localtime", CONFINE_READ},
-	{"/etc/ssl/openssl.cnf", CONFINE_READ},
+	/* Red Hat's libssl reads the policy again for each context. */
 	{"/etc/crypto-policies", CONFINE_READ},
+	{"/usr/share/crypto-policies", CONFINE_READ},
 	{.path = NULL},
 };
 
-/* A directory of hashed names has links into the others. */
+/* OpenSSL's file, and the hashed names in its directory, are links into the
+ * other places. */
 void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES])
 {
-	static const char *const directories[CONFINE_AUTHORITIES] = {
+	const char *const places[CONFINE_AUTHORITIES] = {
+		X509_get_default_cert_file(),
+		X509_get_default_cert_dir(),
+		"/etc/pki/ca-trust/extracted",
 		"/etc/ssl/certs",
 		"/usr/share/ca-certificates",
 		"/usr/local/share/ca-certificates",
 	};
 
 	for (size_t i = 0; i < CONFINE_AUTHORITIES; i++)
-		paths[i] = (struct confine_path){directories[i], CONFINE_READ};
+		paths[i] = (struct confine_path){places[i], CONFINE_READ};
 }
 
 /* Each version of Landlock took rights away that were free before. */
@@ -187,6 +202,7 @@ void confine_files(const struct confine_path *paths)
 				   LANDLOCK_CREATE_RULESET_VERSION);
 	int ruleset = -1;
 
+	configure_openssl();
 	if (INSTRUMENTED) {
 		log_notice("files are not confined: an instrumented build");
 		return;
@@ -407,6 +423,7 @@ void confine_calls(const char *const *calls)
 	struct filter filter = {0};
 	int result = -ENOMEM;
 
+	configure_openssl();
 	if (INSTRUMENTED) {
 		log_notice("system calls are not confined: an instrumented "
 			   "build");

@@ -3,7 +3,8 @@
  *
  * Neither can be taken back. If the kernel lacks Landlock or seccomp, or in a
  * sanitizer's build, one line says so and the daemon continues. RAFTFS_ALLOW
- * adds paths and calls: see raftfs-supervisor(8).
+ * adds paths and calls: see raftfs-supervisor(8). Both first let OpenSSL read
+ * its configuration.
  */
 #ifndef RAFTFS_COMMON_OS_CONFINE_H
 #define RAFTFS_COMMON_OS_CONFINE_H
@@ -30,7 +31,7 @@ struct confine_path {
 void confine_files(const struct confine_path *paths);
 
 /* The paths of the certificates that the host trusts, for confine_files(). */
-#define CONFINE_AUTHORITIES 3
+#define CONFINE_AUTHORITIES 6
 void confine_authorities(struct confine_path paths[CONFINE_AUTHORITIES]);
 
 /* In a list of calls, instead of "socket": no stream sockets. */

@@ -1,7 +1,6 @@
 /* Single calls, and families of common/os/syscalls.c. */
 #include "services/objectd/calls.h"
 
-#include <curl/curl.h>
 #include <stddef.h>
 
 #include "common/os/confine.h"
@@ -9,18 +8,11 @@
 
 void calls_confine_objectd_files(const char *run_dir)
 {
-	const curl_version_info_data *curl = curl_version_info(CURLVERSION_NOW);
-	struct confine_path paths[CONFINE_AUTHORITIES + 4] = {0};
-	struct confine_path *next = paths + CONFINE_AUTHORITIES;
+	struct confine_path paths[CONFINE_AUTHORITIES + 2] = {
+		[CONFINE_AUTHORITIES] = {run_dir, CONFINE_SOCKETS}};
 
 	resolver_start_helper();
 	confine_authorities(paths);
-	/* Other distributions keep the certificates elsewhere. */
-	if (curl->cainfo != NULL)
-		*next++ = (struct confine_path){curl->cainfo, CONFINE_READ};
-	if (curl->capath != NULL)
-		*next++ = (struct confine_path){curl->capath, CONFINE_READ};
-	*next = (struct confine_path){run_dir, CONFINE_SOCKETS};
 	confine_files(paths);
 }
 

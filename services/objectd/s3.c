@@ -4,12 +4,14 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
+#include <openssl/x509.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/check.h"
 #include "common/os/clock.h"
@@ -234,6 +236,17 @@ static size_t take_body(char *from, size_t size, size_t count, void *ctx)
 	return goes_on ? piece.bytes : 0;
 }
 
+/* libcurl's own paths are those of the distribution that built it. A host may
+ * have only the directory, and libcurl fails for a file that is absent. */
+static void trust_as_host(CURL *easy)
+{
+	const char *file = X509_get_default_cert_file();
+
+	curl_easy_setopt(easy, CURLOPT_CAINFO,
+			 access(file, R_OK) == 0 ? file : NULL);
+	curl_easy_setopt(easy, CURLOPT_CAPATH, X509_get_default_cert_dir());
+}
+
 static void set_options(struct s3_request *request, CURL *easy)
 {
 	const struct s3 *s3 = request->s3;
@@ -247,6 +260,8 @@ static void set_options(struct s3_request *request, CURL *easy)
 	if (s3->config.ca[0] != '\0') {
 		curl_easy_setopt(easy, CURLOPT_CAINFO, s3->config.ca);
 		curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+	} else {
+		trust_as_host(easy);
 	}
 	if (request->op == S3_GET)
 		curl_easy_setopt(

@@ -20,7 +20,12 @@ mkdir -m 700 "$N1"/data/{timesyncd,raftd,storaged,grpc}
 files=("$N1/node.key" "$W/credentials" /etc/passwd "$N1/run/file" "$N1"/data/{timesyncd,raftd,storaged,grpc}/file)
 touch "${files[@]:3}"
 prefix[1]="env LD_PRELOAD=$B/reach.so REACH_FILES=$(IFS=: && echo "${files[*]}")"
-prefix[2]="env LD_PRELOAD="
+# As on Fedora, OpenSSL's configuration includes a directory, which names a provider.
+mkdir "$W/openssl.d"
+printf '%s\n' 'openssl_conf = init' '[init]' 'providers = providers' '[on]' 'activate = 1' \
+	'[providers]' 'default = on' ".include $W/openssl.d" >"$W/openssl.cnf"
+echo 'legacy = on' >"$W/openssl.d/legacy.cnf"
+prefix[2]="env LD_PRELOAD= OPENSSL_CONF=$W/openssl.cnf"
 start 1 2
 
 logged_once() { [ "$(grep -c -- "$1" "$N1/log")" = 1 ]; }
@@ -80,6 +85,9 @@ filtered() { # N: each daemon has one filter more than its supervisor
 }
 wait_until 10 filtered 2
 ok "an empty LD_PRELOAD leaves the sandboxes on" $?
+has_provider() { grep -q /legacy.so "/proc/$(child_pid 2 "$1")/maps"; }
+for_each has_provider "${daemons[@]}"
+ok "each daemon follows the host's configuration of OpenSSL" $?
 
 stop 1
 prefix[1]+=" RAFTFS_ALLOW=getppid:getpgid:getsid:nonsense:$N1/run/file"

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """`objectd_faults.py CONF` gives raftfs-objectd the answers that a real store
-seldom gives. The mock listens on 127.0.0.1:9000 and follows a script."""
+seldom gives. The mock listens on 127.0.0.1:9000 and follows a script.
+With a certificate and its key as further arguments, it plays the first case by TLS."""
 import calendar
 import hashlib
 import hmac
 import re
 import socket
+import ssl
 import subprocess
 import sys
 import threading
@@ -209,6 +211,11 @@ CASES: list[Callable[[Client], None]] = [
 
 def main() -> None:
     server = ThreadingHTTPServer(("127.0.0.1", 9000), Mock)
+    uses_tls = len(sys.argv) > 2
+    if uses_tls:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(sys.argv[2], sys.argv[3])
+        server.socket = context.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     may_answer_puts.set()
     ours, theirs = socket.socketpair()
@@ -217,7 +224,7 @@ def main() -> None:
                                pass_fds=[fd])
     theirs.close()
     client = Client(ours)
-    for case in CASES:
+    for case in CASES[:1] if uses_tls else CASES:
         case(client)
         print("passed:", case.__name__, file=sys.stderr)
     ours.shutdown(socket.SHUT_RDWR)

@@ -44,3 +44,22 @@ ok "faults of the store are retried or reported" $?
 
 ! grep -E 'the-secret|sandbox refused' err
 ok "the log has no secret, and the sandbox has refused nothing" $?
+
+# The trust store of Red Hat's relatives, with none of the paths of Debian's libcurl.
+TRUSTED=/etc/pki/ca-trust/extracted/pem/store.pem
+mkdir -p ".${TRUSTED%/*}" ssl/certs
+openssl req -x509 -newkey ed25519 -nodes -subj /CN=store -addext subjectAltName=IP:127.0.0.1 \
+	-keyout store.key -out ".$TRUSTED" 2>err
+sed -i 's|http://localhost|https://127.0.0.1|' conf
+by_tls() {
+	# shellcheck disable=SC2016 # for the inner shell
+	alone unshare --mount sh -c 'mount --bind ssl "$0" && mount --bind etc /etc && exec "$@"' \
+		"$(openssl version -d | cut -d '"' -f 2)" \
+		python3 -B "$TOP/tests/system/objects/objectd_faults.py" conf $TRUSTED store.key
+}
+! by_tls && grep -q 'check objects.ca' err
+ok "a store is refused unless the host's OpenSSL trusts it" $?
+ln -s $TRUSTED ssl/cert.pem && by_tls
+ok "OpenSSL's bundle of authorities counts" $?
+mv ssl/cert.pem "ssl/certs/$(openssl x509 -noout -hash -in ".$TRUSTED").0" && by_tls
+ok "so does its directory, on a host without the bundle" $?
