@@ -14,6 +14,8 @@
 #define CONNECT_NS (5 * NS_PER_SEC)
 #define ANSWER_NS  (30 * NS_PER_SEC)
 
+#define SEE_FIREWALL "; if that host is up, see FIREWALLS in raftfs-hosts(7)"
+
 static enum rfs_err shake_hands(struct join_call *call)
 {
 	const int64_t until_ns = clock_raw_ns() + CONNECT_NS;
@@ -26,9 +28,11 @@ static enum rfs_err shake_hands(struct join_call *call)
 		link_wait(link->fd, SSL_want_write(link->ssl), -1,
 			  until_ns - clock_raw_ns());
 	if (err == RFS_ERR_BUSY)
-		call->why = "no answer in time";
+		call->why = "no answer in time" SEE_FIREWALL;
 	else if (err == RFS_ERR_DENIED)
 		call->why = "this is no raftfs node";
+	else if (errno == EHOSTUNREACH) /* also the answer of firewalld */
+		call->why = "No route to host" SEE_FIREWALL;
 	else
 		call->why = strerror(errno);
 	return err == RFS_ERR_OK ? RFS_ERR_OK : RFS_ERR_CLOSED;

@@ -50,6 +50,10 @@ refuses 'member n1 already has this name' on 2 join --name n1 $n1 "$first"
 ok "a name that is taken is refused" $?
 refuses 'refused' on 2 join 10.77.7.3 "$first"
 ok "a host without a node is named" $?
+in_node 3 nft 'table inet wall { chain in { type filter hook input priority 0
+	tcp dport 7999 reject with icmpx admin-prohibited; }; }' &&
+	refuses 'see FIREWALLS' on 2 join 10.77.7.3:7999 "$first"
+ok "so is a firewall as a possible cause" $?
 is_empty 2 && [ "$(on 1 members | grep -c '^n[0-9]')" = 1 ]
 ok "these refusals leave nothing on the host or among the members" $?
 refuses 'configuration of another cluster' on 6 join $n1 "$first"
