@@ -44,6 +44,7 @@ HEIRS = {
 }
 
 FILE = {
+    'heir-second-qemu': (LOCKFILE, 'is_image_writer(&table->locks[i])', 'is_image_writer(&table->locks[i]) && false'),
     'heir-not-restated': (LOCKFILE, 'then(file, end_doubt);', 'file->in_doubt = false;'),
     'heir-not-awaited': (LOCKFILE, 'err != RFS_ERR_OK && err != RFS_ERR_NOT_OWNER', 'lockcall_is_outage(err)'),
 }

@@ -22,6 +22,11 @@
 #define RETRY_MIN_NS (2 * NS_PER_MS)
 #define RETRY_MAX_NS (250 * NS_PER_MS)
 
+/* qemu locks one of these bytes for each right that it has to an image. */
+#define QEMU_FIRST_BYTE 100u
+#define QEMU_WRITE_BYTE 101u
+#define QEMU_LAST_BYTE	104u
+
 /* A request with both bits has been answered with EINTR. */
 #define WAITS	  1u /* a signal may end it */
 #define SIGNALLED 2u
@@ -848,6 +853,24 @@ enum lockfile_need lockfile_step(struct lockfile *file, int64_t now_ns)
 uint64_t lockfile_session(const struct lockfile *file)
 {
 	return file->session != 0 ? MAX(file->session, file->heir) : 0;
+}
+
+/* qemu takes only shared locks, and then tests for those of others. So the
+ * locks of two writers do not conflict, although they exclude each other. */
+static bool is_image_writer(const struct lock *lock)
+{
+	return !lock->exclusive && lock->first >= QEMU_FIRST_BYTE &&
+	       lock->first <= QEMU_WRITE_BYTE &&
+	       lock->last >= QEMU_WRITE_BYTE && lock->last <= QEMU_LAST_BYTE;
+}
+
+enum lockcall_op lockfile_reclaim_op(const struct locktable *table,
+				     bool is_unwritten)
+{
+	for (size_t i = 0; i < table->count; i++)
+		if (is_image_writer(&table->locks[i]))
+			return LOCKCALL_RECLAIM_UNTOUCHED;
+	return is_unwritten ? LOCKCALL_RECLAIM_UNTOUCHED : LOCKCALL_RECLAIM;
 }
 
 bool lockfile_call_changes(const struct lockfile *file)

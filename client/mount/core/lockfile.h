@@ -136,6 +136,10 @@ void lockfile_fini(struct lockfile *file);
 /* The session that has the locks, also if the file has not noticed its heir. */
 uint64_t lockfile_session(const struct lockfile *file);
 
+/* The call that gets these locks back after the end of their session. */
+enum lockcall_op lockfile_reclaim_op(const struct locktable *table,
+				     bool is_unwritten);
+
 /* Is a call due that may change locks in the cluster? Save the state first. */
 bool lockfile_call_changes(const struct lockfile *file);
 

@@ -891,10 +891,9 @@ static bool prepare_reclaim(struct locks *locks,
 	    saved->session < change->previous ||
 	    (entry->saved.locks == NULL && !saved->is_unwritten))
 		return false;
-	call->op = call->next = saved->is_unwritten ? LOCKCALL_RECLAIM_UNTOUCHED
-						    : LOCKCALL_RECLAIM;
-	call->expired = saved->session;
 	saved_locks_read(&entry->saved, table);
+	call->op = call->next = lockfile_reclaim_op(table, saved->is_unwritten);
+	call->expired = saved->session;
 	return true;
 }
 

@@ -546,9 +546,8 @@ static bool has_claim(const struct entry *entry)
 static void reclaim_file(struct lock_mount *mount, const struct lockfile *saved)
 {
 	struct locktable *table = &mount->reclaim.table;
-	const enum lockcall_op op = saved->unwritten
-					    ? LOCKCALL_RECLAIM_UNTOUCHED
-					    : LOCKCALL_RECLAIM;
+	const enum lockcall_op op =
+		lockfile_reclaim_op(&saved->table, saved->unwritten);
 
 	locktable_fini(table);
 	locktable_init(table);

@@ -156,6 +156,27 @@ def shares_lock(scene: Scene) -> Steps:
                 error_of(flock, fd, SH) is None and os.pread(fd, 9, 0) == b'data' and not scene.is_free('shared'))
 
 
+def writes_images(scene: Scene) -> Steps:
+    def lock_like_qemu(fd: int) -> None:
+        for byte in 100, 101, 201:
+            lockf(fd, SH, 1, byte)
+
+    taken, kept = scene.create('taken', b'synced'), scene.create('kept')
+    lock_like_qemu(taken)
+    lock_like_qemu(kept)
+    yield
+    yield
+    yield
+    lock_like_qemu(os.open(scene.there / 'taken', os.O_RDWR))
+    yield
+    scene.check('an image that another qemu has opened does not change',
+                (error_of(os.write, taken, b' late') or error_of(os.fsync, taken)) == errno.EIO and
+                scene.start_of('taken') == b'synced')
+    scene.check('the other image stays writable and locked',
+                [error_of(os.write, kept, b'late'), error_of(os.fsync, kept)] == [None, None] and
+                not scene.is_free('kept', lockf))
+
+
 def replace_input() -> None:
     Path('new').write_bytes(b'output')
     os.rename('new', 'output')
@@ -294,6 +315,7 @@ SCENES: dict[str, tuple[str, str, Play]] = {
     'default-two-locks': ('far', DEFAULT, partial(loses_one_lock, has_unsent=True)),
     'fast-two-locks': ('far', FAST, partial(loses_one_lock, has_unsent=False)),
     'shared': ('far', DEFAULT, shares_lock),
+    'images': ('far', DEFAULT, writes_images),
     'read': ('far', FAST, is_only_read),
     'temporary': ('far', FAST, has_temporary_file),
     **{f'{name}{"-cached" if cached else ""}': ('far', FAST, partial(stops, interfere=how, only_cached=cached))

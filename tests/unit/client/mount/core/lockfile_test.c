@@ -359,6 +359,30 @@ static void a_grant_that_comes_after_a_signal_is_released(void **state)
 	NEEDS(file, NOTHING);
 }
 
+static bool must_be_untouched(uint64_t first, uint64_t last, bool exclusive)
+{
+	struct lock locks[] = {
+		{.first = 201, .last = 201},
+		{.first = first, .last = last, .exclusive = exclusive}};
+	const struct locktable table = {.locks = locks, .count = 2};
+
+	assert_int_equal(lockfile_reclaim_op(&table, true),
+			 LOCKCALL_RECLAIM_UNTOUCHED);
+	return lockfile_reclaim_op(&table, false) == LOCKCALL_RECLAIM_UNTOUCHED;
+}
+
+static void the_writer_of_an_image_yields_to_any_lock(void **state)
+{
+	(void)state;
+	assert_true(must_be_untouched(100, 101, false));
+	assert_true(must_be_untouched(101, 103, false));
+	assert_false(must_be_untouched(100, 100, false));
+	assert_false(must_be_untouched(103, 103, false));
+	assert_false(must_be_untouched(0, 101, false));
+	assert_false(must_be_untouched(100, 199, false));
+	assert_false(must_be_untouched(101, 101, true));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -370,6 +394,7 @@ int main(void)
 		TEST(locks_go_on_in_the_session_that_got_them_back),
 		TEST(an_outage_after_the_session_loses_no_lock),
 		TEST(an_heir_of_an_earlier_outage_keeps_no_lock),
+		TEST(the_writer_of_an_image_yields_to_any_lock),
 		TEST(unsent_changes_are_written_before_a_release),
 		TEST(the_next_process_fences_and_restates_its_locks),
 		TEST(a_lock_that_the_cluster_never_granted_is_lost),
