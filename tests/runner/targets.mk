@@ -63,6 +63,16 @@ check-kernels: deps-system
 	@$(MAKE) --no-print-directory -j2 all
 	@B=$B bash tests/real/kernels/run.sh
 
+# A guest in qemu whose disk is an image on a mount.
+.PHONY: check-guests
+check-guests:
+	@sh tests/runner/deps.sh $(RUN_DEPS) $(KERNEL_DEPS) qemu-utils iproute2 nftables python3
+	@$(MAKE) --no-print-directory -j2 installable $B/tests/real/guests/rounds
+	@B=$B bash tests/real/guests/run.sh
+
+$B/tests/real/guests/rounds: $B/tests/real/guests/rounds.o
+	$(call say,LINK)$(CC) -static -o $@ $<
+
 # Real programs under faults: docs/internals/HACKING.md.
 .PHONY: soak
 soak:

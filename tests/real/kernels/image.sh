@@ -2,7 +2,7 @@
 # Makes DIR/vmlinuz and DIR/initrd from the kernel of a Debian release. It installs nothing.
 # DIR/packages keeps the unpacked files; remove it to get a newer kernel.
 #
-#	bash tests/real/kernels/image.sh RELEASE DIR
+#	bash tests/real/kernels/image.sh RELEASE DIR [INIT MODULE...]
 set -euo pipefail
 release=$1
 dir=$(realpath -m "$2")
@@ -11,6 +11,7 @@ initramfs=$dir/initramfs
 # The guest has no modprobe. It loads these at its start, unless they are built in.
 MODULES=(virtio_pci virtio_blk virtio_net 9pnet_virtio 9p crc32c_generic ext4 overlay fuse loop
 	veth bridge nf_tables nft_numgen sch_netem sch_tbf sch_ingress cls_bpf)
+[ $# -le 3 ] || MODULES=("${@:4}")
 
 # apt with a state of its own: the host's sources need not name the release.
 apt_release() { # get|cache arguments...
@@ -55,7 +56,7 @@ rm -rf "$initramfs"
 mkdir -p "$initramfs"/{bin,modules}
 for module in "${MODULES[@]}"; do add_module "$module"; done
 cp "$(find "$packages" -path '*/bin/busybox')" "$initramfs/bin"
-install "$(dirname "$0")/init.sh" "$initramfs/init"
+install "${3:-$(dirname "$0")/init.sh}" "$initramfs/init"
 (cd "$initramfs" && find . | bin/busybox cpio -o -H newc -R 0:0 2>/dev/null) >"$dir/initrd"
 ln -sf "$packages"/boot/vmlinuz-* "$dir/vmlinuz"
 rm -rf "$initramfs"
