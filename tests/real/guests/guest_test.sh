@@ -93,7 +93,7 @@ finds_damage() { run_qemu 1 && ! goes_on 1 && grep -a 'failed: wrong data' "$sai
 
 mkdir "$W/root" && cp "$B/tests/real/guests/rounds" "$W/root" && : >"$said" &&
 	mkfs.ext4 -q -b 4096 -d "$W/root" "$W/raw" 256M >/dev/null &&
-	qemu-img create -q -o preallocation=metadata -f qcow2 "$W/m1/disk.qcow2" 256M &&
+	qemu-img create -q -o preallocation=off -f qcow2 "$W/m1/disk.qcow2" 256M &&
 	qemu-img convert -n --target-is-zero -f raw -O qcow2 "$W/raw" "$W/m1/disk.qcow2" &&
 	run_qemu 1 && goes_on 1
 step "a guest boots from its image" $?
@@ -103,7 +103,7 @@ step "it goes on when the leader is killed, which is its host's node" $?
 migrate 1 2
 step "it migrates to another host meanwhile" $?
 start 1
-# After a snapshot the image grows, so the first host remembers a wrong size too.
+# A snapshot makes the image grow, so the first host remembers a wrong size too.
 wait_until 60 serving && monitor 2 'snapshot_blkdev_internal disk early' && goes_on 2 && migrate 2 1
 step "it gets a snapshot, and migrates back" $?
 isolate_host_1 && reconnect && goes_on 1
@@ -125,14 +125,14 @@ isolate_host_1 && cp "$said" "$W/said2" && said=$W/said2 &&
 	run_qemu 2 && goes_on 2 && reconnect && wait_until 30 has_ended 1 &&
 	grep -qE 'failed: errno (5|30)' "$W/said" && goes_on 2
 step "if the guest has started elsewhere meanwhile, the first one gets I/O errors" $?
-cut_power 2 && wait_until 30 is_unlocked 3
+is_refused 3 && cut_power 2 && wait_until 30 is_unlocked 3
 step "a dead host's locks end" $?
 
 # A crash of qemu may leak clusters on any disk.
 qemu-img check -q -r leaks "$W/m3/disk.qcow2" 2>"$W/leaks" &&
 	qemu-img convert -O raw "$W/m3/disk.qcow2" "$W/raw" &&
 	{ e2fsck -p -E journal_only "$W/raw" && e2fsck -fn "$W/raw"; } >"$W/fsck" 2>&1
-step "image and file system are sound after $(last synced) rounds" $?
+step "image and file system are sound" $?
 
 qemu-img snapshot -a early "$W/m3/disk.qcow2" && finds_damage
 step "the guest's check fails on an image that lacks synced writes" $?
