@@ -316,6 +316,17 @@ bool caller_is_flock(pid_t process)
 	       strcmp(name, "flock\n") == 0;
 }
 
+bool caller_is_kubelet(pid_t thread)
+{
+	char name[32];
+
+	if (read_proc(thread, "comm", 0, name, sizeof(name)) <= 0)
+		return false;
+	return !strcmp(name, "kubelet\n") || !strcmp(name, "kubelite\n") ||
+	       !strcmp(name, "k3s\n") || !strcmp(name, "k3s-server\n") ||
+	       !strcmp(name, "k3s-agent\n");
+}
+
 bool caller_has_open(pid_t process, dev_t device, ino_t ino)
 {
 	const struct dirent *entry;

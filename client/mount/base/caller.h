@@ -57,6 +57,9 @@ pid_t caller_parent(pid_t process);
 /* Is it flock(1)? */
 bool caller_is_flock(pid_t process);
 
+/* Has it the name of a kubelet, or of k3s or MicroK8s, which contain one? */
+bool caller_is_kubelet(pid_t thread);
+
 /* Has it a descriptor of this file? No file system is asked. */
 bool caller_has_open(pid_t process, dev_t device, ino_t ino);
 

@@ -180,6 +180,31 @@ static const struct change_kind setattr_kind = {
 	.finish = finish_setattr,
 };
 
+/* For fsGroup, a kubelet sets the group and then the mode of every file at each
+ * start of a pod. Most of these calls would change only the ctime. POSIX wants
+ * that change, so only a kubelet goes without it (SERVICES.md). True: the
+ * request has its answer. */
+static bool skip_for_kubelet(fuse_req_t req, uint64_t ino,
+			     const struct change_set *set)
+{
+	if (set->who.uid != 0 ||
+	    (set->set != RAFTFS_SET_GID && set->set != RAFTFS_SET_MODE))
+		return false;
+	struct mount *mount = mount_of(req);
+	struct raftfs fs = mount_fs(req);
+	struct raftfs_attr attr;
+
+	if (!caller_is_kubelet(fs.asker.thread) ||
+	    files_show(&mount->files, &fs, ino) != RFS_ERR_OK ||
+	    mount_getattr(mount, &fs, ino, &attr) != RFS_ERR_OK ||
+	    (set->set == RAFTFS_SET_GID
+		     ? set->want.gid != attr.gid
+		     : ((set->want.mode ^ attr.mode) & 07777) != 0))
+		return false;
+	reply_setattr(req, &attr, 0);
+	return true;
+}
+
 void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 		  struct fuse_file_info *fi)
 {
@@ -203,7 +228,7 @@ void attr_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *st, int bits,
 	     !units_hold_timespec(st->st_atim)) ||
 	    ((set.set & RAFTFS_SET_MTIME) && !units_hold_timespec(st->st_mtim)))
 		fuse_reply_err(req, EOVERFLOW);
-	else
+	else if (!skip_for_kubelet(req, ino, &set))
 		changes_serve(req, &change);
 }
 
