@@ -122,7 +122,7 @@ install-systemd:
 	for unit in raftfs.service raftfs-mounts.service raftfs-retry@.service \
 		raftfs-follower.service raftfs-time.service raftfs-time-wait.service \
 		raftfs-docker.service raftfs-docker.socket raftfs-podman.service \
-		raftfs-metrics.service; do \
+		raftfs-csi.service raftfs-metrics.service; do \
 		$(in_place) contrib/systemd/$$unit >$(D_SYSTEMD)/$$unit || exit 1; \
 	done
 	$(INSTALL) -D -m 644 -t $(D_UDEV) contrib/systemd/*.rules

@@ -1,5 +1,5 @@
-# The CSI driver of raftfs, and its two storage classes; see docs/KUBERNETES.md.
-# Each host must be a node or a remote client of the raftfs cluster.
+# The storage classes of raftfs, and the helpers of its CSI driver; see docs/KUBERNETES.md.
+# Each host must be a node or a remote client of raftfs, and run raftfs-csi.service.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: raftfs}
@@ -34,50 +34,8 @@ apiVersion: v1
 kind: ServiceAccount
 metadata: {name: controller, namespace: raftfs}
 ---
-# This pod mounts volumes. The mounts outlive it, and its successor upgrades them.
-apiVersion: apps/v1
-kind: DaemonSet
-metadata: {name: node, namespace: raftfs}
-spec:
-  selector:
-    matchLabels: {app: raftfs-node}
-  template:
-    metadata:
-      labels: {app: raftfs-node}
-    spec:
-      # The mounts would end with namespaces of the pod.
-      hostPID: true
-      hostNetwork: true
-      automountServiceAccountToken: false
-      priorityClassName: system-node-critical
-      nodeSelector: {kubernetes.io/os: linux}
-      tolerations: [{operator: Exists}]
-      containers:
-        - name: driver
-          image: localhost/raftfs:0.19.0
-          command:
-            - raftfs-csi
-            - --endpoint=/var/lib/kubelet/plugins_registry/raftfs.csi.sock
-            - --node-id=$(NODE)
-          env:
-            - name: NODE
-              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-          securityContext: {privileged: true}
-          volumeMounts:
-            - {name: kubelet, mountPath: /var/lib/kubelet, mountPropagation: Bidirectional}
-            - {name: config, mountPath: /etc/raftfs, readOnly: true}
-            - {name: sockets, mountPath: /run/raftfs}
-            - {name: state, mountPath: /var/lib/raftfs} # a remote client's list of nodes
-            - {name: journal, mountPath: /dev/log} # for the log of the mounts
-      volumes:
-        - {name: kubelet, hostPath: {path: /var/lib/kubelet, type: Directory}}
-        - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
-        - {name: sockets, hostPath: {path: /run/raftfs, type: DirectoryOrCreate}}
-        - {name: state, hostPath: {path: /var/lib/raftfs, type: DirectoryOrCreate}}
-        - {name: journal, hostPath: {path: /run/systemd/journal/dev-log}}
----
-# This pod makes, grows and deletes volumes. Only a raftfs node may set quotas, so it runs
-# on the hosts with that label, and the helpers of Kubernetes elect one of them.
+# These helpers elect one pod, which asks its host's driver to make, grow and delete volumes.
+# Only a raftfs node may set quotas; its driver gives the host that label.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata: {name: controller, namespace: raftfs}
@@ -92,33 +50,23 @@ spec:
       priorityClassName: system-cluster-critical
       nodeSelector: {raftfs.csi/controller: "true"}
       tolerations: [{operator: Exists}]
-      securityContext: {runAsUser: 0, seccompProfile: {type: RuntimeDefault}}
+      securityContext:
+        runAsUser: 0
+        seccompProfile: {type: RuntimeDefault}
+        seLinuxOptions: {type: spc_t} # for a socket of the host
       containers:
-        - name: driver
-          image: localhost/raftfs:0.19.0
-          command: [raftfs-csi, --endpoint=/run/csi/socket]
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL], add: [DAC_OVERRIDE]} # for the node's key
-          volumeMounts:
-            - {name: csi, mountPath: /run/csi}
-            - {name: config, mountPath: /etc/raftfs, readOnly: true}
-            - {name: sockets, mountPath: /run/raftfs, readOnly: true}
         - name: provisioner
           image: registry.k8s.io/sig-storage/csi-provisioner:v6.3.0
           args: [--leader-election, --timeout=90s]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-          volumeMounts: [{name: csi, mountPath: /run/csi}]
+          volumeMounts: [{name: driver, mountPath: /run/csi, readOnly: true}]
         - name: resizer
           image: registry.k8s.io/sig-storage/csi-resizer:v2.2.1
           args: [--leader-election, --timeout=90s, --handle-volume-inuse-error=false]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-          volumeMounts: [{name: csi, mountPath: /run/csi}]
+          volumeMounts: [{name: driver, mountPath: /run/csi, readOnly: true}]
       volumes:
-        - {name: csi, emptyDir: {}}
-        - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
-        - {name: sockets, hostPath: {path: /run/raftfs, type: DirectoryOrCreate}}
+        - {name: driver, hostPath: {path: /run/raftfs-csi, type: DirectoryOrCreate}}
 ---
 # docs/internals/HACKING.md compares these rules with those that the helpers document.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -29,7 +29,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
         - name: writer
-          image: localhost/raftfs:0.19.0
+          image: docker.io/library/busybox:1.37
           command: [sh, -c, 'while uname -n >>/data/log; do sleep 1; done']
           volumeMounts: [{name: data, mountPath: /data}]
       volumes: [{name: data, persistentVolumeClaim: {claimName: shared}}]

@@ -21,25 +21,15 @@ spec:
       serviceAccountName: controller
       nodeSelector: {raftfs.csi/controller: "true"}
       tolerations: [{operator: Exists}]
-      securityContext: {runAsUser: 0, seccompProfile: {type: RuntimeDefault}}
+      securityContext:
+        runAsUser: 0
+        seccompProfile: {type: RuntimeDefault}
+        seLinuxOptions: {type: spc_t} # for a socket of the host
       containers:
-        - name: driver
-          image: localhost/raftfs:0.19.0
-          command: [raftfs-csi, --endpoint=/run/csi/socket]
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL], add: [DAC_OVERRIDE]} # for the node's key
-          volumeMounts:
-            - {name: csi, mountPath: /run/csi}
-            - {name: config, mountPath: /etc/raftfs, readOnly: true}
-            - {name: sockets, mountPath: /run/raftfs, readOnly: true}
         - name: snapshotter
           image: registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0
           args: [--leader-election, --timeout=90s, --feature-gates=CSIVolumeGroupSnapshot=false]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-          volumeMounts: [{name: csi, mountPath: /run/csi}]
+          volumeMounts: [{name: driver, mountPath: /run/csi, readOnly: true}]
       volumes:
-        - {name: csi, emptyDir: {}}
-        - {name: config, hostPath: {path: /etc/raftfs, type: Directory}}
-        - {name: sockets, hostPath: {path: /run/raftfs, type: DirectoryOrCreate}}
+        - {name: driver, hostPath: {path: /run/raftfs-csi, type: DirectoryOrCreate}}

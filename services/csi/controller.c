@@ -161,6 +161,9 @@ static bool take_spec(struct rpc *rpc, struct volume_spec *spec)
 
 static void create_volume(struct rpc *rpc)
 {
+	const Csi__CreateVolume *request = rpc->request;
+	Csi__Pair modes = CSI__PAIR__INIT;
+	char names[CONTEXT_MODES_BYTES];
 	struct volume_message message;
 	struct volume_spec spec;
 	struct volume volume;
@@ -176,6 +179,12 @@ static void create_volume(struct rpc *rpc)
 		return;
 	}
 	describe_volume(&volume, &message);
+	take_claim_modes(request->volume_capabilities,
+			 request->n_volume_capabilities, names);
+	modes.key = CONTEXT_MODES;
+	modes.value = names;
+	message.volume.context = (Csi__Pair *[]){&modes};
+	message.volume.n_context = names[0] != '\0';
 	rpc_reply(rpc, &message.reply.base);
 }
 

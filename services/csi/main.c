@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "services/csi/jobs.h"
+#include "services/csi/kubelets.h"
 #include "services/grpc/callers.h"
 #include "services/volume/users.h"
 #include "common/os/about.h"
@@ -31,7 +32,7 @@
 
 static const char usage[] =
 	"usage: raftfs-csi [--endpoint SOCKET] [--source SOURCE] [--root DIR]\n"
-	"                  [--node-id ID] [--name NAME]\n"
+	"                  [--node-id ID] [--name NAME] [--kubelet DIR]...\n"
 	"Serves volumes to Kubernetes and Nomad. See raftfs-csi(8).\n";
 
 struct csi_server {
@@ -41,6 +42,7 @@ struct csi_server {
 	struct csi_driver driver;
 	struct jobs jobs;
 	struct callers *callers;
+	struct kubelets kubelets;
 	ev_signal stops[2];
 };
 
@@ -52,11 +54,13 @@ static bool parse(int argc, char **argv, struct csi_server *server)
 		{"root", required_argument, NULL, 0},
 		{"node-id", required_argument, NULL, 0},
 		{"name", required_argument, NULL, 0},
+		{"kubelet", required_argument, NULL, 'k'},
 		{0},
 	};
 	const char **const values[] = {
 		&server->endpoint, &server->config.source, &server->config.root,
 		&server->driver.node_id, &server->driver.host.driver};
+	struct kubelets *kubelets = &server->kubelets;
 	int result, index;
 
 	gethostname(server->host_name, HOST_NAME_MAX);
@@ -64,10 +68,16 @@ static bool parse(int argc, char **argv, struct csi_server *server)
 	server->config.root = DRIVER_ROOT;
 	server->driver.node_id = server->host_name;
 	server->driver.host.driver = DRIVER_NAME;
-	while ((result = getopt_long(argc, argv, "", longs, &index)) == 0)
-		*values[index] = optarg;
+	while ((result = getopt_long(argc, argv, "", longs, &index)) >= 0) {
+		if (result == 0)
+			*values[index] = optarg;
+		else if (result == 'k' && kubelets->count < KUBELETS_MAX)
+			kubelets->all[kubelets->count++].dir = optarg;
+		else
+			return false;
+	}
 	server->driver.host.source = server->config.source;
-	return result < 0 && optind == argc;
+	return optind == argc;
 }
 
 static const char *socket_path(const char *endpoint)
@@ -87,7 +97,7 @@ static bool is_driver_name(const char *name)
 }
 
 /* Returns NULL, or what is wrong with the command line. */
-static const char *find_fault(const struct csi_server *server)
+static const char *find_fault(struct csi_server *server)
 {
 	const size_t id_chars = strlen(server->driver.node_id);
 	struct stat st;
@@ -102,6 +112,10 @@ static const char *find_fault(const struct csi_server *server)
 		return "--name must be a domain name of at most 63 characters";
 	if (id_chars == 0 || id_chars > NODE_ID_CHARS_MAX)
 		return "--node-id must have 1 to 256 characters";
+	if (!kubelets_name_sockets(&server->kubelets,
+				   server->driver.host.driver))
+		return "--kubelet must name an absolute path that is short "
+		       "enough for a socket";
 	return NULL;
 }
 
@@ -116,6 +130,7 @@ static void on_stop(struct ev_loop *loop, ev_signal *stop, int events)
 
 	(void)events;
 	log_notice("stopping; the mounts stay");
+	kubelets_stop(&server->kubelets, loop);
 	callers_leave(server->callers, on_callers_gone, loop);
 }
 
@@ -138,11 +153,34 @@ static void *tend_mounts(void *ctx)
 	return NULL;
 }
 
+static void start_thread(void *(*run)(void *), struct csi_driver *driver)
+{
+	pthread_t thread;
+
+	if (pthread_create(&thread, NULL, run, driver) == 0)
+		pthread_detach(thread);
+	else
+		log_warn("cannot start a thread: mounts keep their program");
+}
+
+static void *adopt_mounts(void *ctx)
+{
+	const struct csi_driver *driver = ctx;
+
+	volume_host_upgrade(&driver->host);
+	return NULL;
+}
+
+/* The other driver may have made mounts since this one started. */
+static void on_took_over(void *driver)
+{
+	start_thread(adopt_mounts, driver);
+}
+
 static bool start(struct csi_server *server, struct ev_loop *loop)
 {
 	struct csi_driver *driver = &server->driver;
 	const char *path = socket_path(server->endpoint);
-	pthread_t thread;
 
 	watch_signal(server, loop, &server->stops[0], SIGTERM);
 	watch_signal(server, loop, &server->stops[1], SIGINT);
@@ -150,18 +188,20 @@ static bool start(struct csi_server *server, struct ev_loop *loop)
 		log_error("%s", volume_reason());
 		return false;
 	}
+	driver->labels_node = server->kubelets.count > 0 &&
+			      volume_store_is_on_node(driver->store);
 	if (jobs_init(&server->jobs, loop, driver) != RFS_ERR_OK)
 		return false;
 	server->callers = callers_new(loop, &server->jobs.service);
 	if (server->callers == NULL ||
 	    callers_listen_unix(server->callers, path) != RFS_ERR_OK)
 		return false;
-	if (pthread_create(&thread, NULL, tend_mounts, driver) == 0)
-		pthread_detach(thread);
-	else
-		log_warn("cannot start a thread: mounts keep their program");
+	start_thread(tend_mounts, driver);
 	log_notice("%s %s serves the volumes in %s at %s", driver->host.driver,
 		   RAFTFS_VERSION, server->config.root, path);
+	server->kubelets.took_over = on_took_over;
+	server->kubelets.ctx = driver;
+	kubelets_start(&server->kubelets, loop, server->callers);
 	return true;
 }
 

@@ -1,5 +1,6 @@
 /* The node service. A volume is mounted once on a host, and bound into each
  * workload. So they share the kernel's pages, as SQLite's WAL mode needs. */
+#include <stdio.h>
 #include <string.h>
 
 #include "services/csi/published.h"
@@ -32,10 +33,22 @@ static void get_capabilities(struct rpc *rpc)
 	rpc_reply_features(rpc, features);
 }
 
+/* A kubelet turns the topology into labels of its node. Volumes have no
+ * topology, so the label restricts no workload. */
 static void get_info(struct rpc *rpc)
 {
-	Csi__Id reply = CSI__ID__INIT;
+	Csi__NodeInfo reply = CSI__NODE_INFO__INIT;
+	Csi__Topology topology = CSI__TOPOLOGY__INIT;
+	Csi__Pair label = CSI__PAIR__INIT;
+	char key[VOLUME_ID_BYTES];
 
+	snprintf(key, sizeof(key), "%s/controller", rpc->driver->host.driver);
+	label.key = key;
+	label.value = "true";
+	topology.segments = (Csi__Pair *[]){&label};
+	topology.n_segments = 1;
+	if (rpc->driver->labels_node)
+		reply.topology = &topology;
 	reply.id = (char *)rpc->driver->node_id;
 	rpc_reply(rpc, &reply.base);
 }
@@ -66,8 +79,8 @@ static void stage(struct rpc *rpc)
 	struct volume_use use;
 	struct volume volume;
 
-	if (take_capability(rpc, request->volume_capability,
-			    CODE_FAILED_PRECONDITION, &use) &&
+	if (take_use(rpc, request->volume_capability, request->context,
+		     request->n_context, &use) &&
 	    take_volume(rpc, request->volume_id, request->context,
 			request->n_context, &volume) &&
 	    mount_volume(rpc, &volume, use.options,
@@ -105,8 +118,8 @@ static void publish(struct rpc *rpc)
 	struct volume_use use;
 	struct volume volume;
 
-	if (take_capability(rpc, request->volume_capability,
-			    CODE_FAILED_PRECONDITION, &use) &&
+	if (take_use(rpc, request->volume_capability, request->context,
+		     request->n_context, &use) &&
 	    may_publish(rpc, &use) &&
 	    take_volume(rpc, request->volume_id, request->context,
 			request->n_context, &volume) &&

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/xattr.h>
 
+#include "services/csi/take.h"
 #include "common/os/log.h"
 #include "proto/arena.h"
 
@@ -29,17 +30,21 @@ static void find_place(const char *target, struct published_place *place)
 
 void published_save(const Csi__Publish *request)
 {
+	static const char *const keys[] = {CONTEXT_PATH, CONTEXT_MODES};
+	Csi__Pair *pairs[sizeof(keys) / sizeof(*keys)];
 	Csi__Publish kept = *request;
 	struct published_place place;
 	uint8_t value[VALUE_BYTES];
 
 	kept.base.n_unknown_fields = 0;
 	kept.n_context = 0;
-	for (size_t i = 0; i < request->n_context; i++) {
-		if (strcmp(request->context[i]->key, "path") == 0) {
-			kept.context = &request->context[i];
-			kept.n_context = 1;
-		}
+	kept.context = pairs;
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
+		Csi__Pair *pair = take_context_pair(
+			request->context, request->n_context, keys[i]);
+
+		if (pair != NULL)
+			pairs[kept.n_context++] = pair;
 	}
 	find_place(request->target_path, &place);
 	errno = E2BIG;

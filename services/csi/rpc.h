@@ -15,6 +15,7 @@
 /* It does not change while the driver runs. */
 struct csi_driver {
 	const char *node_id;
+	bool labels_node; /* as a place for the helpers of the controller */
 	struct volume_host host;
 	struct volume_store *store;
 };

@@ -14,12 +14,22 @@
 /* Numbers of the specification. */
 enum access_mode {
 	ACCESS_UNKNOWN = 0,
+	ACCESS_ONE_NODE_WRITES = 1,
 	ACCESS_ONE_NODE_READS = 2,
 	ACCESS_MANY_NODES_READ = 3,
 	ACCESS_ONE_OF_MANY_WRITES = 4,
 	ACCESS_MANY_NODES_WRITE = 5,
 	ACCESS_ONE_WORKLOAD_WRITES = 6,
+	ACCESS_WORKLOADS_WRITE = 7, /* on one node */
 	ACCESS_LAST = 7,
+};
+
+/* The modes that a claim of Kubernetes can combine. Nomad's modes for a single
+ * writer have other numbers, so its jobs get the mode that they name. */
+static const char *const claim_modes[ACCESS_LAST + 1] = {
+	[ACCESS_MANY_NODES_READ] = "ReadOnlyMany",
+	[ACCESS_MANY_NODES_WRITE] = "ReadWriteMany",
+	[ACCESS_WORKLOADS_WRITE] = "ReadWriteOnce",
 };
 
 static bool take_options(struct rpc *rpc, const Csi__Mount *mount,
@@ -41,20 +51,19 @@ static bool take_options(struct rpc *rpc, const Csi__Mount *mount,
 	       rpc_refuse(rpc, CODE_INVALID_ARGUMENT, "%s", why);
 }
 
-bool take_capability(struct rpc *rpc, const Csi__Capability *capability,
-		     enum code unsupported, struct volume_use *use)
+static uint32_t mode_of(const Csi__Capability *capability)
+{
+	return capability->access_mode != NULL ? capability->access_mode->value
+					       : ACCESS_UNKNOWN;
+}
+
+static bool take_capability(struct rpc *rpc, const Csi__Capability *capability,
+			    enum code unsupported,
+			    char options[VOLUME_OPTIONS_BYTES])
 {
 	const Csi__Mount *mount = capability->mount;
-	const uint32_t mode = capability->access_mode != NULL
-				      ? capability->access_mode->value
-				      : ACCESS_UNKNOWN;
+	const uint32_t mode = mode_of(capability);
 
-	use->is_read_only =
-		mode == ACCESS_ONE_NODE_READS || mode == ACCESS_MANY_NODES_READ;
-	use->is_exclusive = mode == ACCESS_ONE_WORKLOAD_WRITES;
-	use->has_one_writer =
-		!use->is_read_only && mode != ACCESS_MANY_NODES_WRITE;
-	use->has_other_readers = mode == ACCESS_ONE_OF_MANY_WRITES;
 	if (capability->block != NULL)
 		return rpc_refuse(rpc, unsupported,
 				  "raftfs has no block volumes: ask for a file "
@@ -71,17 +80,103 @@ bool take_capability(struct rpc *rpc, const Csi__Capability *capability,
 				  "a volume cannot have the file system "
 				  "\"%.64s\": name raftfs, or none",
 				  mount->fs_type);
-	return take_options(rpc, mount, use->options);
+	return take_options(rpc, mount, options);
 }
 
 bool take_capabilities(struct rpc *rpc, Csi__Capability *const *list,
 		       size_t count, enum code unsupported)
 {
-	struct volume_use use;
+	char options[VOLUME_OPTIONS_BYTES];
 
 	for (size_t i = 0; i < count; i++)
-		if (!take_capability(rpc, list[i], unsupported, &use))
+		if (!take_capability(rpc, list[i], unsupported, options))
 			return false;
+	return true;
+}
+
+void take_claim_modes(Csi__Capability *const *list, size_t count,
+		      char text[CONTEXT_MODES_BYTES])
+{
+	size_t used = 0;
+
+	text[0] = '\0';
+	for (size_t i = 0; i < count; i++) {
+		const char *name = claim_modes[mode_of(list[i])];
+
+		if (name != NULL && strstr(text, name) == NULL)
+			used += (size_t)snprintf(text + used,
+						 CONTEXT_MODES_BYTES - used,
+						 "%s%s", used ? "," : "", name);
+	}
+	if (strchr(text, ',') == NULL)
+		text[0] = '\0';
+}
+
+Csi__Pair *take_context_pair(Csi__Pair *const *context, size_t count,
+			     const char *key)
+{
+	while (count-- > 0)
+		if (strcmp(context[count]->key, key) == 0)
+			return context[count];
+	return NULL;
+}
+
+static enum access_mode find_claim_mode(const char *name, size_t bytes)
+{
+	for (enum access_mode mode = 0; mode <= ACCESS_LAST; mode++)
+		if (claim_modes[mode] != NULL &&
+		    strlen(claim_modes[mode]) == bytes &&
+		    memcmp(claim_modes[mode], name, bytes) == 0)
+			return mode;
+	return ACCESS_UNKNOWN;
+}
+
+static bool widen_mode(struct rpc *rpc, const char *names, uint32_t *mode)
+{
+	bool has[ACCESS_LAST + 1] = {false};
+	const char *at = names;
+
+	do {
+		const size_t bytes = strcspn(at, ",");
+
+		has[find_claim_mode(at, bytes)] = true;
+		at += bytes;
+	} while (*at++ != '\0');
+	if (has[ACCESS_UNKNOWN])
+		return rpc_refuse(rpc, CODE_INVALID_ARGUMENT,
+				  CONTEXT_MODES
+				  "=\"%.64s\": expected some of "
+				  "ReadWriteOnce,ReadOnlyMany,ReadWriteMany",
+				  names);
+	/* Older kubelets have this number for ReadWriteOnce. */
+	has[ACCESS_ONE_NODE_WRITES] = has[ACCESS_WORKLOADS_WRITE];
+	if (!has[*mode])
+		return true;
+	if (has[ACCESS_MANY_NODES_WRITE])
+		*mode = ACCESS_MANY_NODES_WRITE;
+	else if (has[ACCESS_WORKLOADS_WRITE] && has[ACCESS_MANY_NODES_READ])
+		*mode = ACCESS_ONE_OF_MANY_WRITES;
+	return true;
+}
+
+bool take_use(struct rpc *rpc, const Csi__Capability *capability,
+	      Csi__Pair *const *context, size_t count, struct volume_use *use)
+{
+	if (!take_capability(rpc, capability, CODE_FAILED_PRECONDITION,
+			     use->options))
+		return false;
+	const Csi__Pair *modes =
+		take_context_pair(context, count, CONTEXT_MODES);
+	uint32_t mode = mode_of(capability);
+
+	if (modes != NULL && !widen_mode(rpc, modes->value, &mode))
+		return false;
+	use->is_read_only =
+		mode == ACCESS_ONE_NODE_READS || mode == ACCESS_MANY_NODES_READ;
+	use->is_exclusive = mode == ACCESS_ONE_WORKLOAD_WRITES;
+	use->has_one_writer =
+		!use->is_read_only && mode != ACCESS_MANY_NODES_WRITE;
+	use->has_other_readers = mode == ACCESS_ONE_OF_MANY_WRITES;
 	return true;
 }
 
@@ -135,13 +230,10 @@ bool take_volume(struct rpc *rpc, const char *id, Csi__Pair *const *context,
 		 size_t count, struct volume *volume)
 {
 	struct volume_store *store = rpc->driver->store;
-	const char *path = NULL;
+	const Csi__Pair *path = take_context_pair(context, count, CONTEXT_PATH);
 
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(context[i]->key, "path") == 0)
-			path = context[i]->value;
 	if (path != NULL)
-		return rpc_check(rpc,
-				 volume_find_directory(store, path, volume));
+		return rpc_check(
+			rpc, volume_find_directory(store, path->value, volume));
 	return rpc_check(rpc, volume_locate(store, id, volume));
 }

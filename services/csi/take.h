@@ -5,6 +5,12 @@
 
 #include "services/csi/rpc.h"
 
+/* The keys of a volume's context. */
+#define CONTEXT_PATH  "path"
+#define CONTEXT_MODES "accessModes"
+
+#define CONTEXT_MODES_BYTES 48
+
 /* A capability in the terms of a mount. */
 struct volume_use {
 	bool is_read_only;
@@ -16,13 +22,24 @@ struct volume_use {
 
 /* A capability that is well-formed but not offered is refused with the code
  * `unsupported`, which depends on the method. */
-RFS_MUST_USE bool take_capability(struct rpc *rpc,
-				  const Csi__Capability *capability,
-				  enum code unsupported,
-				  struct volume_use *use);
 RFS_MUST_USE bool take_capabilities(struct rpc *rpc,
 				    Csi__Capability *const *list, size_t count,
 				    enum code unsupported);
+
+/* A kubelet passes only the first access mode of a claim. This gives the value
+ * of CONTEXT_MODES for capabilities that were taken; "": none is needed. */
+void take_claim_modes(Csi__Capability *const *list, size_t count,
+		      char text[CONTEXT_MODES_BYTES]);
+
+/* For a mount. A mode that CONTEXT_MODES lists allows all that the list does.
+ */
+RFS_MUST_USE bool take_use(struct rpc *rpc, const Csi__Capability *capability,
+			   Csi__Pair *const *context, size_t count,
+			   struct volume_use *use);
+
+/* NULL: the context lacks this key. */
+Csi__Pair *take_context_pair(Csi__Pair *const *context, size_t count,
+			     const char *key);
 
 /* Sets the sizes of `spec`. `range` may be NULL. */
 RFS_MUST_USE bool take_range(struct rpc *rpc, const Csi__Range *range,

@@ -80,7 +80,7 @@ static void make_room(struct callers *callers)
 	caller_free(caller);
 }
 
-static void on_accepted(void *ctx, int fd)
+void callers_accept(void *ctx, int fd)
 {
 	struct callers *callers = ctx;
 	struct caller *caller;
@@ -150,13 +150,13 @@ enum rfs_err callers_listen(struct callers *callers, const char *address,
 			    uint16_t port)
 {
 	return replace_door(callers, listener_tcp(callers->loop, address, port,
-						  on_accepted, callers));
+						  callers_accept, callers));
 }
 
 enum rfs_err callers_listen_unix(struct callers *callers, const char *path)
 {
 	return replace_door(callers, listener_unix(callers->loop, path, 0600,
-						   on_accepted, callers));
+						   callers_accept, callers));
 }
 
 void callers_leave(struct callers *callers, void (*gone)(void *ctx), void *ctx)

@@ -41,6 +41,9 @@ RFS_MUST_USE enum rfs_err callers_listen(struct callers *callers,
 RFS_MUST_USE enum rfs_err callers_listen_unix(struct callers *callers,
 					      const char *path);
 
+/* The callback for a further listener, whose `ctx` is the struct callers. */
+void callers_accept(void *ctx, int fd);
+
 /* Nobody comes in any more; who is here leaves when his calls have ended. Then
  * gone(ctx): at once when nobody is here, never from inside this call. */
 void callers_leave(struct callers *callers, void (*gone)(void *ctx), void *ctx);

@@ -56,6 +56,11 @@ enum rfs_err volume_store_probe(struct volume_store *store, int64_t limit_ns)
 	return volume_store_space(&timed, &total_bytes, &free_bytes);
 }
 
+bool volume_store_is_on_node(const struct volume_store *store)
+{
+	return !session_is_remote(store->fs);
+}
+
 struct volume_store *volume_store_brief(struct volume_store *store)
 {
 	return &store->work->brief;

@@ -45,6 +45,9 @@ void volume_store_close(struct volume_store *store);
 #define VOLUME_BRIEF_NS (3 * NS_PER_SEC)
 struct volume_store *volume_store_brief(struct volume_store *store);
 
+/* False: this host is a remote client. */
+bool volume_store_is_on_node(const struct volume_store *store);
+
 /* Does the cluster answer within this time? */
 RFS_MUST_USE enum rfs_err volume_store_probe(struct volume_store *store,
 					     int64_t limit_ns);

@@ -4,6 +4,7 @@ import contextlib
 import errno
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -29,7 +30,7 @@ METHODS = {
     "CreateSnapshot": ("Controller", pb.CreateSnapshot, pb.SnapshotReply),
     "DeleteSnapshot": ("Controller", pb.SnapshotId, pb.Empty),
     "ListSnapshots": ("Controller", pb.List, pb.SnapshotList),
-    "NodeGetInfo": ("Node", pb.Empty, pb.Id),
+    "NodeGetInfo": ("Node", pb.Empty, pb.NodeInfo),
     "NodeStageVolume": ("Node", pb.Stage, pb.Empty),
     "NodePublishVolume": ("Node", pb.Publish, pb.Empty),
     "NodeUnpublishVolume": ("Node", pb.VolumeAt, pb.Empty),
@@ -64,7 +65,8 @@ def raftfs(*words):
 def start_driver():
     global driver, channel
     driver = subprocess.Popen(
-        ["raftfs-csi", "--source", CONFIG, "--node-id", "here", "--name", "my.csi"],
+        ["raftfs-csi", "--source", CONFIG, "--node-id", "here", "--name", "my.csi",
+         "--kubelet", "/run/link", "--kubelet", "/run/kubelet"],
         env=os.environ | {"CSI_ENDPOINT": ENDPOINT})
     channel = grpc.insecure_channel(ENDPOINT, [("grpc.initial_reconnect_backoff_ms", 100)])
     assert eventually(lambda: code(call, "GetPluginInfo") == "OK")
@@ -165,6 +167,7 @@ def command_line():
     write("/run/file")
     for status, words in ((2, "--endpoint tcp://localhost:1"), (2, "--endpoint /run/file"),
                           (2, "--name a,b"), (2, "--node-id="), (2, "word"), (1, "--root a"),
+                          (2, "--kubelet relative"), (2, "--kubelet /" + "x" * 90), (2, "--kubelet /a " * 9),
                           (1, "--source /missing"), (1, f"--endpoint {ENDPOINT}")):
         result = run("timeout", "60", "raftfs-csi", "--endpoint", "/run/second.sock",
                      "--source", CONFIG, *words.split())
@@ -393,6 +396,79 @@ def single_writers():
     detach("single", "reader")
 
 
+def registration() -> None:
+    socket = "/run/kubelet/plugins_registry/my.csi.sock"
+
+    def is_served_by(node: str) -> bool:
+        with grpc.insecure_channel(f"unix://{socket}") as kubelet, contextlib.suppress(grpc.RpcError):
+            return bool(pb.NodeInfo.FromString(kubelet.unary_unary("/csi.v1.Node/NodeGetInfo")(b"", 60)).id == node)
+        return False
+
+    os.symlink("kubelet", "/run/link")
+    for what in ("starts later", "has lost its directory"):
+        os.makedirs(os.path.dirname(socket))
+        check(f"a kubelet that {what} finds the driver", eventually(lambda: is_served_by("here")))
+        os.rename("/run/kubelet", "/run/wiped")
+        shutil.rmtree("/run/wiped")
+    driver.terminate()
+    driver.wait()
+    os.makedirs(os.path.dirname(socket))
+    with subprocess.Popen(["raftfs-csi", "--source", CONFIG, "--node-id", "pod", "--endpoint", socket]) as other:
+        eventually(lambda: is_served_by("pod"))
+        start_driver()
+        check("another driver keeps its socket", is_served_by("pod"))
+        other.kill()
+    check("until it dies", eventually(lambda: is_served_by("here")))
+    check("a node gets the label for the helpers",
+          [pair.key for pair in call("NodeGetInfo").topology.segments] == ["my.csi/controller"])
+
+
+def several_modes() -> None:
+    for modes, wanted in (((7, 5), "OK"), ((3, 5), "OK"), ((7, 3), "ABORTED"), ((1, 3, 5), "ABORTED")):
+        context = call("CreateVolume", name="modes",
+                       volume_capabilities=[use(mode=mode) for mode in modes]).volume.context
+        how = use(mode=modes[0])
+        top = attach("modes", how, context=context)
+        other = dict(volume_id="modes", volume_capability=how, context=context,
+                     staging_target_path="/mnt/rival", target_path="/mnt/second")
+        expect(wanted, f"a second writer with the modes {modes}", call, "NodePublishVolume", **other)
+        if modes == (7, 3):
+            expect("OK", "but a reader", stage, "modes", how, "/mnt/rival", context=context)
+        if modes == (3, 5):
+            kill_mount("modes")
+            stats("modes")
+        check("the first one writes", write(top / "f") == 0)
+        detach("modes", "second")
+        call("NodeUnstageVolume", volume_id="modes", path="/mnt/rival")
+    expect("INVALID_ARGUMENT", "an unknown mode", stage, "modes", context=pairs(accessModes="ReadWriteOnce,"))
+
+
+def fs_group(*flags: str) -> None:
+    """Each change in the log gives its file a new ctime."""
+    top = attach("many", use(*flags)) / f"group{len(flags)}"
+    files = [top, top / "plain", top / "private"]
+    name = pathlib.Path("/proc/self/comm")
+
+    def changed_by(program: str) -> list[pathlib.Path]:
+        before = {path: path.stat() for path in files}
+        name.write_text(program)
+        for path, st in before.items():
+            os.lchown(path, -1, 77)
+            path.chmod(st.st_mode | (0o2770 if path == top else 0o660))
+        return [path for path, st in before.items() if path.stat().st_ctime_ns != st.st_ctime_ns]
+
+    top.mkdir()
+    for path in files[1:]:
+        write(path)
+    check(f"fsGroup is applied {flags}", changed_by("kubelet") == files and top.stat().st_gid == 77)
+    files[2].chmod(0o600)
+    detach("many")
+    attach("many", use(*flags))
+    check("a kubelet then changes only the file that differs", changed_by("k3s-server") == files[2:])
+    check("another program sets each ctime", changed_by("python3") == files)
+    detach("many")
+
+
 def outage():
     create("idle")
     attach("idle")
@@ -419,6 +495,8 @@ def remote_client():
     check("and sees the quota", stats("many").usage[0].total == 8 * MIB)
     detach("many")
     expect("PERMISSION_DENIED", "it cannot set one", create, "far")
+    check("and gets no label for the helpers", not call("NodeGetInfo").HasField("topology"))
+    fs_group("noatime")
     deaths()
 
 
@@ -435,6 +513,10 @@ if sys.argv[1] == "node":
     deaths()
     stops()
     single_writers()
+    registration()
+    several_modes()
+    fs_group()
+    fs_group("fast", "nosuspend")
     outage()
 else:
     remote_client()

@@ -2,9 +2,10 @@
 # shellcheck shell=bash
 #
 #	start_kubernetes HOSTS   host 1 has the control plane; host N is the node nN.
-#	                         Each has the images $W/*.tar and that of raftfs
+#	                         Each has the images $W/*.tar, and runs the driver.
+#	                         With DRIVER=pod it has the image of raftfs instead
 #	kube ARGUMENT...         kubectl, as the administrator
-#	follow_manual NUMBER     run that block of the steps in KUBERNETES.md
+#	follow_manual NUMBER [HEADING]  run that block of KUBERNETES.md
 #	static_volume NAME       make the directory /NAME, and a volume for the claim NAME
 #	claim NAME MODE [FIELD]  a claim of the class raftfs
 #	pod NAME N CLAIM SCRIPT  a pod on node N, with the claim at /data
@@ -18,14 +19,16 @@
 needs kube-apiserver kubelet kubectl etcd containerd ctr runc busybox /usr/lib/cni/ptp
 # The first address of the services. Host 1 has it, so pods need no kube-proxy.
 API=10.77.8.1
+DRIVER=${DRIVER:-host} HELPERS=${CSI_HELPERS:-}
+kubelet_dirs=() # by host; the default is /var/lib/kubelet
 export KUBECONFIG=$W/kubeconfig
 
 kube() { on_host 1 timeout 400 kubectl "$@"; }
 is_ready() { kube wait --for condition=Ready --timeout 300s "${@/#/pod/}"; }
 
-follow_manual() { # number
+follow_manual() { # number [heading]
 	on_host 1 env -C contrib/kubernetes timeout 400 bash -ec \
-		"$(manual_block KUBERNETES.md 'From three hosts to a shared claim' "$1" || echo false)"
+		"$(manual_block KUBERNETES.md "${2:-From three hosts to a shared claim}" "$1" || echo false)"
 }
 
 make_credentials() {
@@ -81,7 +84,8 @@ start_containerd() { # N
 	EOF
 	spawn "$1" containerd containerd --config "$W/h$1/containerd.toml"
 	wait_until 20 on_host "$1" ctr version || return
-	for image in "$B/raftfs-image.tar" "$W"/*.tar; do
+	[ "$DRIVER" = host ] || on_host "$1" ctr -n k8s.io images import "$B/raftfs-image.tar" || return
+	for image in "$W"/*.tar; do
 		on_host "$1" ctr -n k8s.io images import "$image" || return
 	done
 }
@@ -106,8 +110,16 @@ start_kubelet() { # N
 		evictionHard: {memory.available: 1Mi}
 	EOF
 	spawn "$1" kubelet kubelet --config "$W/h$1/kubelet.yaml" --kubeconfig "$KUBECONFIG" \
-		--hostname-override "n$1" --node-ip "10.77.7.$1" \
+		--hostname-override "n$1" --node-ip "10.77.7.$1" --root-dir "${kubelet_dirs[$1]:-/var/lib/kubelet}" \
 		--container-runtime-endpoint unix:///run/containerd/containerd.sock
+}
+
+# These hosts have no systemd, so a loop runs the unit's command.
+start_host_driver() { # N
+	local line
+	line=$(sed -n '/^ExecStart=/,/[^\\]$/p' contrib/systemd/raftfs-csi.service)
+	spawn "$1" driver sh -c "OPTIONS=; mkdir -pm 700 /run/raftfs-csi
+		while :; do ${line#*/sbin/}; sleep 2; done"
 }
 
 start_kubernetes() { # hosts
@@ -115,6 +127,7 @@ start_kubernetes() { # hosts
 	for ((n = 1; n <= $1; n++)); do
 		boot $n
 		install_config $n
+		[ "$DRIVER" != host ] || start_host_driver $n
 		start_containerd $n || return
 	done
 	start_control_plane || return
@@ -127,8 +140,8 @@ start_kubernetes() { # hosts
 
 static_volume() { # name
 	rfs 1 mkdir "/$1" &&
-		sed "/^---/,\$d; s/photos/$1/" contrib/kubernetes/static.yaml |
-		kube apply -f -
+		sed "/^---/,\$d; s/photos/$1/; ${MODES:+s/ReadWriteMany/$MODES/; s/path:/accessModes: \"$MODES\", &/}" \
+			contrib/kubernetes/static.yaml | kube apply -f -
 }
 
 claim() { # name mode [field]
@@ -144,15 +157,59 @@ claim() { # name mode [field]
 # Each pod also has the directory $W/out at /out, which outlasts its host.
 pod() { # name N claim script
 	jq -n --arg name "$1" --arg node "n$2" --arg claim "$3" --arg script "$4" \
-		--arg image "$BUSYBOX" --arg out "$W/out" --arg restart "${RESTART:-Never}" '{
+		--arg image "$BUSYBOX" --arg out "$W/out" --arg restart "${RESTART:-Never}" \
+		--argjson security "${SECURITY:-null}" '{
 		apiVersion: "v1", kind: "Pod", metadata: {name: $name},
 		spec: {nodeName: $node, restartPolicy: $restart, terminationGracePeriodSeconds: 1,
+			securityContext: $security,
 			containers: [{name: "main", image: $image, command: ["sh", "-c", $script],
 				volumeMounts: [{name: "data", mountPath: "/data"},
 					{name: "out", mountPath: "/out"}]}],
 			volumes: [{name: "data", persistentVolumeClaim: {claimName: $claim}},
 				{name: "out", hostPath: {path: $out, type: "DirectoryOrCreate"}}]}}' |
 		kube apply -f -
+}
+
+has_helper() { [ -n "$HELPERS" ] && [ -e "$HELPERS/$1" ]; } # program
+
+# The images get the names that the manifests use, so no kubelet looks for a registry.
+# Without the helpers, they only sleep.
+public_images() {
+	local image program root
+	while read -r image; do
+		program=${image##*/} && program=${program%:*} && root=$W/$program/root
+		mkdir -p "$root"
+		if has_helper "$program"; then
+			cp "$HELPERS/$program" "$root" && pack_image "$program" "$image" \
+				"{Entrypoint: [\"/$program\"]}"
+		else
+			cp -a "$W/busybox/root/." "$root" && pack_image "$program" "$image" \
+				'{Entrypoint: ["/bin/sh", "-c", "sleep 1000000"]}'
+		fi || return
+	done < <(grep -oh '[^ ]*/csi-[a-z]*:v.*' contrib/kubernetes/*.yaml)
+	cp -a "$W/busybox" "$W/example" && pack_image example \
+		"$(sed -n 's/ *image: //p' contrib/kubernetes/example.yaml)" '{Env: ["PATH=/bin"]}'
+}
+
+rows() { grep -cs ^row- "$W/out/$1.rows"; } # pod
+has_rows() { [ "$(rows "$1")" -ge "$2" ]; } # pod count
+goes_on() { wait_until 30 has_rows "$1" $(($(rows "$1") + 20)); } # pod
+is_undisturbed() { goes_on "$1" && ! grep . "$W/out/$1.errors"; } # pod
+start_database() { pod "$1" "$2" database "$(cat tests/real/containers/rows.sh)"; } # pod N
+mount_pids() { host_pids "$1" 'raftfs-mount -o'; } # N
+
+# A mount that was upgraded runs in the mount namespace of the new driver.
+follows_driver() { # N, the driver before
+	local driver pid pids
+	driver=$(host_pids "$1" '^raftfs-csi .*--kubelet') && [ "$driver" != "$2" ] &&
+		pids=$(mount_pids "$1") || return
+	for pid in $pids; do
+		[ "/proc/$pid/ns/mnt" -ef "/proc/$driver/ns/mnt" ] || return
+	done
+}
+
+is_registered() { # N, the driver's id of the node
+	[ "$(kube get csinode "n$1" -o 'jsonpath={.spec.drivers[*].nodeID}')" = "$2" ]
 }
 
 before_hosts_end() {

@@ -4,31 +4,7 @@
 # directory (HACKING.md); without it, the claims get static volumes.
 # shellcheck source=tests/real/containers/kubernetes.sh
 . "$(dirname "$0")/kubernetes.sh"
-HELPERS=${CSI_HELPERS:-}
 
-# The images get the names that the manifests use, so no kubelet looks for a registry.
-# Without the helpers, they only sleep.
-helper_images() {
-	local image program root
-	while read -r image; do
-		program=${image##*/} && program=${program%:*} && root=$W/$program/root
-		mkdir -p "$root"
-		if [ -n "$HELPERS" ]; then
-			cp "$HELPERS/$program" "$root" && pack_image "$program" "$image" \
-				"{Entrypoint: [\"/$program\"]}"
-		else
-			cp -a "$W/busybox/root/." "$root" && pack_image "$program" "$image" \
-				'{Entrypoint: ["/bin/sh", "-c", "sleep 1000000"]}'
-		fi || return
-	done < <(grep -oh '[^ ]*/csi-[a-z]*:v.*' contrib/kubernetes/*.yaml)
-}
-
-rows() { grep -cs ^row- "$W/out/$1.rows"; } # pod
-has_rows() { [ "$(rows "$1")" -ge "$2" ]; } # pod count
-goes_on() { wait_until 30 has_rows "$1" $(($(rows "$1") + 20)); } # pod
-is_undisturbed() { goes_on "$1" && ! grep . "$W/out/$1.errors"; } # pod
-start_database() { pod "$1" "$2" database "$(cat tests/real/containers/rows.sh)"; } # pod N
-mount_pids() { host_pids "$1" 'raftfs-mount -o'; } # N
 has_no_mounts() { [ "$(on_host "$1" grep -c fuse.raftfs /proc/mounts)" = 0 ] && ! mount_pids "$1"; } # N
 says() { kube exec "$1" -- sh -c "$2" | grep -E "$3"; } # pod script pattern
 
@@ -36,24 +12,19 @@ both_write() {
 	[ "$(kube exec deployment/writers -- tail -n 4 /data/log | sort -u | wc -l)" = 2 ]
 }
 
-# A mount that was upgraded runs in the mount namespace of the new driver.
-follows_driver() { # N, the driver before
-	local driver pid pids
-	driver=$(host_pids "$1" '^raftfs-csi .*plugins_registry') && [ "$driver" != "$2" ] &&
-		pids=$(mount_pids "$1") || return
-	for pid in $pids; do
-		[ "/proc/$pid/ns/mnt" -ef "/proc/$driver/ns/mnt" ] || return
-	done
-}
-
 replace_driver() { # N kill|update
-	local driver
-	driver=$(host_pids "$1" '^raftfs-csi .*plugins_registry') || return
+	local driver watchers
+	watchers=$(pgrep -P "$(mount_pids "$1" | paste -sd ,)") || return
+	driver=$(host_pids "$1" '^raftfs-csi .*--kubelet') || return
 	if [ "$2" = kill ]; then
 		kill -KILL "$driver"
+	elif [ "$DRIVER" = host ]; then
+		kill -TERM "$driver"
 	else
 		kube -n raftfs rollout restart daemonset/node && kube -n raftfs rollout status daemonset/node
-	fi && wait_until 30 follows_driver "$1" "$driver"
+	fi && wait_until 30 follows_driver "$1" "$driver" || return
+	# shellcheck disable=SC2086 # an upgrade replaces each of these processes
+	wait_until 30 for_each process_ended $watchers
 }
 
 reports_usage() { # N
@@ -69,10 +40,41 @@ lacks_no_row() { # pod that reads, files of acknowledged rows...
 		[ -z "$(comm -23 "$W/acknowledged" "$W/stored")" ]
 }
 
+is_installed() {
+	sleep 1 # kubectl is costly
+	kube get csinodes -o json | jq -en 'input | [.items[].spec.drivers[]?] | length == 4' &&
+		kube -n raftfs get pods -l app=raftfs-controller --field-selector status.phase=Running -o json |
+		jq -en 'input | [.items[].spec.nodeName] | sort == ["n1", "n2", "n3"]'
+}
+
+run_pod() { # pod N script [policy]
+	SECURITY='{"fsGroup": 77, "fsGroupChangePolicy": "'${4:-Always}'"}' pod "$1" "$2" modes "$3" &&
+		kube wait --for jsonpath=.status.phase=Succeeded --timeout 300s "pod/$1"
+}
+
+# shellcheck disable=SC2016 # for the pod's shell
+test_modes_and_groups() {
+	local modes=ReadWriteOnce,ReadWriteMany count
+	has_helper csi-provisioner || MODES=$modes static_volume modes >/dev/null
+	claim modes $modes >/dev/null
+	pod holder 3 modes 'cd /data; touch $(seq 50) /out/made; sleep 1000000' >/dev/null
+	wait_until 30 test -e "$W/out/made"
+	succeeds "a second node writes to a claim with $modes" \
+		run_pod grouped 2 '[ $(stat -c %g:%a /data/1) = 77:664 ] && chmod 600 /data/1'
+	succeeds "OnRootMismatch leaves a private file alone" \
+		run_pod kept 2 '[ $(stat -c %a /data/1) = 600 ] && stat -c %n%z /data/* >/out/before' OnRootMismatch
+	run_pod again 2 '[ $(stat -c %a /data/1) = 660 ] && stat -c %n%z /data/* >/out/after' >/dev/null &&
+		count=$(grep -cvxFf "$W/out/before" "$W/out/after") && [ "$count" = 1 ]
+	ok "the default policy changes only that file: ${count:-?} of 50" $?
+	kube delete pod/{holder,grouped,kept,again} pvc/modes >/dev/null
+}
+
 test_sharing() {
-	succeeds "the manual's steps install the driver" follow_manual 1 || exit 1
-	[ -n "$HELPERS" ] || for_each static_volume shared database >/dev/null
-	succeeds "and start two pods with one claim" follow_manual 2 || exit 1
+	succeeds "the manual's steps install the driver" follow_manual 2 || exit 1
+	[ "$DRIVER" = host ] || kube apply -f contrib/kubernetes/in-pod.yaml >/dev/null
+	succeeds "each kubelet registers it, and the raftfs nodes get the helpers" wait_until 40 is_installed
+	has_helper csi-provisioner || for_each static_volume shared database >/dev/null
+	succeeds "and start two pods with one claim" follow_manual 3 || exit 1
 	succeeds "which write to one file from two nodes" wait_until 10 both_write
 	succeeds "fsGroup is applied" says deployment/writers 'stat -c %u:%g /data/log' '^1000:1000$'
 	rfs 1 mkdir /photos && kube apply -f contrib/kubernetes/static.yaml >/dev/null
@@ -213,14 +215,19 @@ test_helpers() {
 }
 
 cluster 3 4
-busybox_image sqlite3 && helper_images || exit 1
+busybox_image sqlite3 && public_images || exit 1
+if [ "$DRIVER" = host ]; then
+	kubelet_dirs=([2]=/var/lib/k0s/kubelet [3]=/var/snap/microk8s/common/var/lib/kubelet)
+	mkdir -p "$W/h3/var/lib" && ln -s "${kubelet_dirs[3]}" "$W/h3/var/lib/kubelet"
+fi
 succeeds "Kubernetes starts" start_kubernetes 4 || exit 1
 test_sharing
-if [ -n "$HELPERS" ]; then
+if has_helper csi-snapshotter; then
 	test_helpers
 else
-	skip "claims that are made, grown and copied" "CSI_HELPERS names no directory"
+	skip "claims that are grown and copied" "CSI_HELPERS names no directory with all helpers"
 fi
+test_modes_and_groups
 test_disturbances
 test_moves
 test_returns

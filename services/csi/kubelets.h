@@ -1,0 +1,47 @@
+/* Keeps a socket of the driver in the registry of each kubelet of this host.
+ *
+ * A registry may appear, and be wiped, at any time. A socket that another
+ * driver serves is left alone, and is taken when that driver ends. Only the
+ * loop's thread calls these functions. */
+#ifndef RAFTFS_SERVICES_CSI_KUBELETS_H
+#define RAFTFS_SERVICES_CSI_KUBELETS_H
+
+#include <sys/stat.h>
+#include <sys/un.h>
+
+#include "services/grpc/callers.h"
+
+#define KUBELETS_MAX 8
+
+struct kubelet {
+	const char *dir;
+	struct sockaddr_un address;
+	struct listener *listener; /* NULL: this driver has no socket there */
+	struct stat socket;	   /* of the listener */
+	bool has_other_driver;
+	unsigned int pause_looks; /* after a failure */
+};
+
+/* The owner sets each `dir`, and the fields before `callers`. */
+struct kubelets {
+	struct kubelet all[KUBELETS_MAX];
+	size_t count;
+	void (*took_over)(void *ctx); /* from another driver */
+	void *ctx;
+
+	struct callers *callers;
+	ev_timer timer;
+};
+
+/* False: a directory is relative, or too long for the path of a socket. */
+RFS_MUST_USE bool kubelets_name_sockets(struct kubelets *kubelets,
+					const char *driver);
+
+/* Connections go to `callers`. Failures are logged, and repeated later. */
+void kubelets_start(struct kubelets *kubelets, struct ev_loop *loop,
+		    struct callers *callers);
+
+/* Removes the sockets. */
+void kubelets_stop(struct kubelets *kubelets, struct ev_loop *loop);
+
+#endif
