@@ -39,6 +39,7 @@ METHODS = {
 }
 BLOCK = {"block": {}, "access_mode": {"value": 1}}
 threads = concurrent.futures.ThreadPoolExecutor(40)
+drivers: list[subprocess.Popen[bytes]] = []
 
 
 def check(what, holds):
@@ -63,13 +64,19 @@ def raftfs(*words):
 
 
 def start_driver():
-    global driver, channel
+    global channel
     driver = subprocess.Popen(
         ["raftfs-csi", "--source", CONFIG, "--node-id", "here", "--name", "my.csi",
          "--kubelet", "/run/link", "--kubelet", "/run/kubelet"],
         env=os.environ | {"CSI_ENDPOINT": ENDPOINT})
+    drivers.append(driver)
     channel = grpc.insecure_channel(ENDPOINT, [("grpc.initial_reconnect_backoff_ms", 100)])
     assert eventually(lambda: code(call, "GetPluginInfo") == "OK")
+
+
+def stop_driver(number: int) -> int:
+    drivers[-1].send_signal(number)
+    return drivers.pop().wait()
 
 
 def call(method, timeout=120, **fields):
@@ -333,8 +340,7 @@ def deaths():
     with open(top / "log", "wb", 0) as log:
         for number, status in ((signal.SIGKILL, -9), (signal.SIGTERM, 0)):
             before = mount_pids("many")
-            driver.send_signal(number)
-            check(f"the driver ends on {number.name}", driver.wait() == status)
+            check(f"the driver ends on {number.name}", stop_driver(number) == status)
             log.write(b"x")
             start_driver()
             check("the next one upgrades the mount", eventually(
@@ -410,8 +416,7 @@ def registration() -> None:
         check(f"a kubelet that {what} finds the driver", eventually(lambda: is_served_by("here")))
         os.rename("/run/kubelet", "/run/wiped")
         shutil.rmtree("/run/wiped")
-    driver.terminate()
-    driver.wait()
+    stop_driver(signal.SIGTERM)
     os.makedirs(os.path.dirname(socket))
     with subprocess.Popen(["raftfs-csi", "--source", CONFIG, "--node-id", "pod", "--endpoint", socket]) as other:
         eventually(lambda: is_served_by("pod"))
@@ -436,7 +441,7 @@ def several_modes() -> None:
             expect("OK", "but a reader", stage, "modes", how, "/mnt/rival", context=context)
         if modes == (3, 5):
             kill_mount("modes")
-            stats("modes")
+            eventually(lambda: "died" in stats("modes").condition.text)
         check("the first one writes", write(top / "f") == 0)
         detach("modes", "second")
         call("NodeUnstageVolume", volume_id="modes", path="/mnt/rival")

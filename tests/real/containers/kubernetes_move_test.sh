@@ -7,6 +7,7 @@ DRIVER=pod
 # shellcheck source=tests/system/lib/releases.sh
 . tests/system/lib/releases.sh
 
+# shellcheck disable=SC2001 # the pattern ends with its line
 install_earlier() {
 	kube label node n1 raftfs.csi/controller=true &&
 		sed "s|localhost/raftfs:.*|$(grep -o 'localhost/raftfs:.*' contrib/kubernetes/in-pod.yaml)|" \

@@ -218,7 +218,7 @@ cluster 3 4
 busybox_image sqlite3 && public_images || exit 1
 if [ "$DRIVER" = host ]; then
 	kubelet_dirs=([2]=/var/lib/k0s/kubelet [3]=/var/snap/microk8s/common/var/lib/kubelet)
-	mkdir -p "$W/h3/var/lib" && ln -s "${kubelet_dirs[3]}" "$W/h3/var/lib/kubelet"
+	mkdir -p "$W/h3/var/lib" "$W/h3${kubelet_dirs[3]}" && ln -s "${kubelet_dirs[3]}" "$W/h3/var/lib/kubelet"
 fi
 succeeds "Kubernetes starts" start_kubernetes 4 || exit 1
 test_sharing
