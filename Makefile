@@ -155,6 +155,10 @@ $(filter-out $(TEST_MODELS),$(TEST_BIN:=.o)): private ALL_CFLAGS += $(if $(SAN),
 $B/tests/unit/client/cli/usage_test: LIBS += -Wl,--wrap=getopt_long
 # It cuts the power at a sync.
 $B/tests/unit/raftd/snapfile_test: LIBS += -Wl,--wrap=fdatasync
+# These have larger pages than the host.
+$B/tests/unit/common/sectors_test: LIBS += -Wl,--wrap=getpagesize,--wrap=pread,--wrap=posix_fadvise
+$B/tests/unit/client/mount/base/mountstate_test: LIBS += -Wl,--wrap=getpagesize,--wrap=madvise
+$B/tests/unit/client/mount/file/record_test: LIBS += -Wl,--wrap=getpagesize
 # These count what is allocated.
 $B/tests/unit/common/table_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc
 $B/tests/unit/raftd/hotpath_test: LIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc

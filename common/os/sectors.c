@@ -1,4 +1,4 @@
-/* Repeats a failed read page by page, and replaces a sector by writing it
+/* Repeats a failed read sector by sector, and replaces a sector by writing it
  * whole. */
 #include "common/os/sectors.h"
 
@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -33,9 +34,53 @@ void sectors_drop_cache(int fd)
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 }
 
+/* Linux keeps a page that lies in the range only in part. */
+void sectors_drop_range(int fd, off_t offset, off_t bytes)
+{
+	const off_t page_bytes = getpagesize();
+	const off_t in_page = offset % page_bytes;
+
+	(void)posix_fadvise(fd, offset - in_page,
+			    roundup(in_page + bytes, page_bytes),
+			    POSIX_FADV_DONTNEED);
+}
+
+/* Reads the sound sectors of a failed page past the cache, up to the first bad
+ * one. The file is opened again, because other threads share the flags of fd.
+ */
+static ssize_t read_in_bad_page(int fd, uint8_t *data, size_t bytes,
+				off_t offset)
+{
+	_Alignas(SECTORS_BYTES) uint8_t sector[SECTORS_BYTES];
+	char path[32];
+	size_t done = 0;
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	const int direct = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+
+	bytes = MIN(bytes, (size_t)(getpagesize() - offset % getpagesize()));
+	while (direct >= 0 && done < bytes) {
+		const off_t at = offset + (off_t)done;
+		const ssize_t skip = at % SECTORS_BYTES;
+		const ssize_t got =
+			pread(direct, sector, SECTORS_BYTES, sector_of(at));
+
+		if (got <= skip)
+			break;
+		const size_t part = MIN((size_t)(got - skip), bytes - done);
+
+		memcpy(data + done, sector + skip, part);
+		done += part;
+	}
+	if (direct >= 0)
+		close(direct);
+	errno = EIO;
+	return done > 0 ? (ssize_t)done : -1;
+}
+
 ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset)
 {
-	const ssize_t got = pread(fd, data, bytes, offset);
+	ssize_t got = pread(fd, data, bytes, offset);
 
 	if (got >= 0 || errno != EIO)
 		return got;
@@ -44,7 +89,10 @@ ssize_t sectors_pread(int fd, void *data, size_t bytes, off_t offset)
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
 	(void)posix_fadvise(fd, offset - offset % FOLIO_MAX_BYTES,
 			    FOLIO_MAX_BYTES, POSIX_FADV_DONTNEED);
-	return pread(fd, data, bytes, offset);
+	got = pread(fd, data, bytes, offset);
+	if (got < 0 && errno == EIO && getpagesize() > SECTORS_BYTES)
+		return read_in_bad_page(fd, data, bytes, offset);
+	return got;
 }
 
 ssize_t sectors_read_remains(int fd, void *data, size_t bytes, off_t offset,

@@ -2,13 +2,14 @@
  * E12). Linux widens that damage in three ways:
  *
  *  - The page cache reads folios of up to 2 MiB, and fails each as a whole.
+ *    On arm64 even one page can have several sectors.
  *  - A write to a part of a sector reads the rest first. So it fails for good,
  *    although the disk would replace a sector that is written whole.
  *  - A truncation into the sector can make the whole file system read-only.
  *
  * These calls differ from the system calls only at such a sector. They block,
  * and any thread may use them. The descriptor must be open for reading, and the
- * sandbox must allow @fadvise, @stat and @ftruncate.
+ * sandbox must allow @open, @close, @fadvise, @stat and @ftruncate.
  */
 #ifndef RAFTFS_COMMON_OS_SECTORS_H
 #define RAFTFS_COMMON_OS_SECTORS_H
@@ -37,5 +38,6 @@ uint64_t sectors_read_errors(void);
 
 /* The next reads come from the disk, except for dirty and mapped pages. */
 void sectors_drop_cache(int fd);
+void sectors_drop_range(int fd, off_t offset, off_t bytes);
 
 #endif

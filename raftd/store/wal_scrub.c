@@ -57,9 +57,7 @@ static enum rfs_err read_window(int fd, uint64_t offset, uint64_t end,
 		return RFS_ERR_NOMEM;
 	window->data = data;
 	if (window->visitor == NULL)
-		posix_fadvise(fd, (off_t)window->from,
-			      (off_t)(window->bytes + WAL_PAGE_BYTES),
-			      POSIX_FADV_DONTNEED);
+		sectors_drop_range(fd, (off_t)window->from, (off_t)window->bytes);
 	const ssize_t got = sectors_read_remains(fd, data, window->bytes,
 						 (off_t)window->from, &bad_count);
 

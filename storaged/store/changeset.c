@@ -3,14 +3,16 @@
 
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "storaged/store/totals.h"
 
 #define HEAD_BYTES 6u
 #define DELETED	   UINT32_MAX
 
-/* LMDB's layout. A value of about half a page or more gets pages of its own. */
-#define PAGE_BYTES	4096u
+/* LMDB's layout. A new file has the host's page size, up to 32 KiB. A value of
+ * about half a page or more gets pages of its own. */
+#define PAGE_BYTES	MIN((size_t)getpagesize(), 32768u)
 #define PAGE_HEAD_BYTES 16u
 #define NODE_BYTES	11u
 

@@ -705,6 +705,8 @@ enum rfs_err lmdbkv_make_room(struct lmdbkv *env, uint64_t spare_bytes)
 
 	mdb_env_info(env->env, &info);
 	mdb_env_stat(env->env, &stat_info);
+	/* Callers reckon with pages of 4 KiB, and a change dirties whole ones. */
+	spare_bytes = spare_bytes * stat_info.ms_psize / (4 * KIB);
 	uint64_t used = (uint64_t)(info.me_last_pgno + 1) * stat_info.ms_psize;
 	if (used + spare_bytes <= info.me_mapsize)
 		return RFS_ERR_OK;

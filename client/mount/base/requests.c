@@ -165,12 +165,20 @@ static bool has_free_body(void)
 }
 
 /* Linux serves no page fault of a killed process. It would fail the request
- * that it is copying with EIO, so the pages are mapped beforehand. */
+ * that it is copying with EIO, so the pages are mapped beforehand. The
+ * layout aligns a body only to 4 KiB, and pages may be larger. */
+static void map_body(uint8_t *body)
+{
+	const size_t in_page = (uintptr_t)body % (size_t)getpagesize();
+
+	(void)madvise(body - in_page, in_page + MOUNTSTATE_BODY_BYTES,
+		      MADV_POPULATE_WRITE);
+}
+
 static void take_body(struct request_entry *entry, uint64_t index)
 {
 	if (!(requests.mapped_bodies >> index & 1))
-		(void)madvise(mountstate->bodies[index], MOUNTSTATE_BODY_BYTES,
-			      MADV_POPULATE_WRITE);
+		map_body(mountstate->bodies[index]);
 	requests.mapped_bodies |= UINT64_C(1) << index;
 	requests.used_bodies |= UINT64_C(1) << index;
 	entry->body = mountstate->bodies[index];

@@ -12,6 +12,12 @@ static bool is_full(const struct record_part *part)
 	return part->bytes > RAFTFS_WINDOW_BYTES - (size_t)getpagesize();
 }
 
+/* Each segment takes one of the request's pages, even for one byte. */
+size_t record_full_bytes_min(void)
+{
+	return RAFTFS_WINDOW_BYTES / (size_t)getpagesize();
+}
+
 bool record_may_go_on(const struct record_part *part)
 {
 	const size_t page_bytes = (size_t)getpagesize();

@@ -12,9 +12,9 @@
  *     belong to the same record, whatever their shape.
  *
  * With direct_io the kernel announces nothing, and a request is also full at
- * 256 segments of any length. So the mount reads the length of the call in
- * /proc (caller.h), and counts. If it cannot, only a request of a whole window
- * leaves its record open.
+ * as many segments as a window has pages. So the mount reads the length of the
+ * call in /proc (caller.h), and counts. If it cannot, only a request of a whole
+ * window leaves its record open.
  *
  * A record whose last request has a shape of 2 stays open until the kernel
  * shows its end by 1 or 3, or until its own thread looks at the file. If the
@@ -54,7 +54,7 @@ enum record_kind {
 };
 
 /* A shorter request with direct_io is the last of its call. */
-#define RECORD_FULL_BYTES_MIN 256u
+size_t record_full_bytes_min(void);
 
 /* One WRITE request of an append. */
 struct record_part {

@@ -836,7 +836,7 @@ static enum record_kind kind_of(const struct change *change,
 		return RECORD_BUFFERED;
 	if (!write->append || (change->fi->flags & O_DIRECT))
 		return RECORD_DIRECT;
-	const uint64_t call_bytes = write->bytes < RECORD_FULL_BYTES_MIN
+	const uint64_t call_bytes = write->bytes < record_full_bytes_min()
 					    ? write->bytes
 					    : caller_write_bytes(write->thread);
 

@@ -5,8 +5,11 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include <fcntl.h>
+#include <lmdb.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/units.h"
 #include "storaged/store/lmdbkv.h"
@@ -293,6 +296,51 @@ static void the_map_grows_before_it_is_full(void **state)
 	}
 }
 
+/* LMDB takes the page size of an existing file from its two meta pages. */
+static void open_with_page_size(struct fixture *f, uint32_t page_bytes)
+{
+	uint32_t meta[64];
+	MDB_env *empty;
+
+	lmdbkv_close(f->env);
+	assert_int_equal(unlink(f->path), 0);
+	assert_int_equal(mdb_env_create(&empty), 0);
+	assert_int_equal(
+		mdb_env_open(empty, f->path, MDB_NOSUBDIR | MDB_NOLOCK, 0600),
+		0);
+	mdb_env_close(empty);
+	const int fd = open(f->path, O_RDWR);
+
+	assert_int_equal(read(fd, meta, sizeof(meta)), sizeof(meta));
+	meta[10] = page_bytes;
+	for (off_t page = 0; page < 2; page++)
+		assert_int_equal(
+			pwrite(fd, meta, sizeof(meta), page * page_bytes),
+			sizeof(meta));
+	close(fd);
+	assert_int_equal(lmdbkv_open(f->path, MIB, &f->env), RFS_ERR_OK);
+}
+
+/* A host with pages of 64 KiB writes such a file. With pages of 4 KiB these
+ * records take 43 MiB, and here more than the first map of 64 MiB. */
+static void a_state_with_larger_pages_gets_more_room(void **state)
+{
+	struct fixture *f = *state;
+	static uint8_t value[17000];
+	char key[16];
+	struct kv kv;
+
+	open_with_page_size(f, 32768);
+	assert_int_equal(lmdbkv_make_room(f->env, 48 * MIB), RFS_ERR_OK);
+	assert_int_equal(lmdbkv_begin_write(f->env, &kv), RFS_ERR_OK);
+	for (int i = 0; i < 2200; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		kv_put(&kv, text(key), (struct bytes){value, sizeof(value)});
+	}
+	assert_int_equal(lmdbkv_commit(f->env, &kv), RFS_ERR_OK);
+	assert_int_equal(lmdbscan_file(f->path), RFS_ERR_OK);
+}
+
 static void a_file_that_is_no_environment_is_refused(void **state)
 {
 	struct fixture *f = *state;
@@ -324,6 +372,7 @@ int main(void)
 		ENV_TEST(a_copy_is_a_state_of_its_own),
 		ENV_TEST(a_copy_is_hardly_larger_than_its_records),
 		ENV_TEST(the_map_grows_before_it_is_full),
+		ENV_TEST(a_state_with_larger_pages_gets_more_room),
 		ENV_TEST(a_file_that_is_no_environment_is_refused),
 	};
 

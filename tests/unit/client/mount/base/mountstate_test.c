@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fuse.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 
 #include "client/lib/session.h"
@@ -16,6 +17,7 @@
 #include "client/mount/base/requests.h"
 #include "client/mount/file/files.h"
 #include "client/mount/lock/saved_locks.h"
+#include "common/check.h"
 #include "common/os/clock.h"
 #include "tests/unit/client/fake_tree.h"
 
@@ -25,6 +27,28 @@
 #define ROOM_BYTES 8192u
 
 static int kernel, device;
+
+/* All tests run as with pages of 64 KiB, where Linux refuses other addresses.
+ */
+int large_page(void) __asm__("__wrap_getpagesize");
+int check_advice(void *start, size_t bytes,
+		 int advice) __asm__("__wrap_madvise");
+
+int large_page(void)
+{
+	return 65536;
+}
+
+int check_advice(void *start, size_t bytes, int advice)
+{
+	if (advice != MADV_POPULATE_WRITE)
+		return 0;
+	const uint8_t *end = (uint8_t *)start + bytes;
+
+	CHECK((uintptr_t)start % (size_t)large_page() == 0);
+	CHECK((end - mountstate->bodies[0]) % MOUNTSTATE_BODY_BYTES == 0);
+	return 0;
+}
 
 static int set_up(void **state)
 {

@@ -5,17 +5,24 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include <unistd.h>
-
 #include "client/lib/raftfs.h"
 #include "client/mount/file/record.h"
 
 #define NOW_NS 1000
 #define WRITER 7
 
+static int host_page_bytes;
+
+int host_page(void) __asm__("__wrap_getpagesize");
+
+int host_page(void)
+{
+	return host_page_bytes;
+}
+
 static size_t page_bytes(void)
 {
-	return (size_t)getpagesize();
+	return (size_t)host_page_bytes;
 }
 
 /* Returns whether the part went on with the record before it. */
@@ -228,6 +235,13 @@ static void the_next_process_counts_from_the_saved_parts(void **state)
 	assert_false(add_direct(&record, 300, 300, 600));
 }
 
+static void a_byte_for_each_page_can_fill_a_request(void **state)
+{
+	(void)state;
+	assert_int_equal(record_full_bytes_min() * page_bytes(),
+			 RAFTFS_WINDOW_BYTES);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -247,7 +261,12 @@ int main(void)
 		cmocka_unit_test(a_divided_call_is_still_counted),
 		cmocka_unit_test(a_call_that_was_cut_short_is_not_counted_on),
 		cmocka_unit_test(the_next_process_counts_from_the_saved_parts),
+		cmocka_unit_test(a_byte_for_each_page_can_fill_a_request),
 	};
+	int failed = 0;
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	for (host_page_bytes = 4096; host_page_bytes <= 65536;
+	     host_page_bytes *= 4)
+		failed += cmocka_run_group_tests(tests, NULL, NULL);
+	return failed;
 }
