@@ -16,16 +16,16 @@ system_check() { sed "s/@ARCH@/$arch/; s/@FORM@/$1/" "$here/check-system"; } # f
 pack_tar() {
 	local top=raftfs-$version-$arch
 	package=$top.tar.gz
-	mkdir $top
-	cp -a "$dir/files" $top
-	install "$here/install" $top
-	system_check tar >$top/check-system
+	mkdir "$top"
+	cp -a "$dir/files" "$top"
+	install "$here/install" "$top"
+	system_check tar >"$top/check-system"
 	sed "s/@VERSION@/$version/" "$here/uninstall" >uninstall
-	install uninstall $top/files/usr/sbin/raftfs-uninstall
-	ln -s files/usr/sbin/raftfs-uninstall $top/uninstall
-	(cd $top/files && find . -type f -exec sha256sum {} +) | sort -k 2 >$top/SHA256SUMS
+	install uninstall "$top/files/usr/sbin/raftfs-uninstall"
+	ln -s files/usr/sbin/raftfs-uninstall "$top/uninstall"
+	(cd "$top/files" && find . -type f -exec sha256sum {} +) | sort -k 2 >"$top/SHA256SUMS"
 	find "$top/files" ! -type d -printf '/%P\n' | sort >"$top/FILES"
-	tar --owner=0 --group=0 --sort=name -czf "$package" $top
+	tar --owner=0 --group=0 --sort=name -czf "$package" "$top"
 }
 
 # The package has the name of the native one, so that apt upgrades that one to it.

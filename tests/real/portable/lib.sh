@@ -55,10 +55,10 @@ check_refusals() { # install command
 }
 
 # README.md names the hosts behind each command, and run_block wants them before it.
-follow_readme() { # [another install command]
+follow_readme() { # the install command, unless it is that of README.md
 	local lines
 	lines=$(manual_block ../README.md raftfs 2) || must "README.md has the installation" false
-	[ $# = 0 ] || lines="$1 # on each node"$'\n'${lines#*$'\n'}
+	[ -z "$1" ] || lines="$1 # on each node"$'\n'${lines#*$'\n'}
 	run_block "$(sed -E 's/^(.*[^ ]) +(# on .*)/\2\n\1/' <<<"$lines")"
 	must "the cluster is healthy" wait_until 15 is_healthy 1
 }

@@ -15,7 +15,7 @@ refuses 1 'truncate -s 1000 raftfs-*/files/usr/bin/raftfs; raftfs-*/install' dam
 ok "it refuses damaged files" $?
 
 must "n3 has the layout of Fedora" on 3 'cp -an /usr/sbin/. /usr/bin; rm -r /usr/sbin; ln -s bin /usr/sbin'
-follow_readme
+follow_readme ''
 check_files
 
 on 2 'mount -t tmpfs -o size=64k full /usr/share/man'
