@@ -24,7 +24,9 @@ pack_tar() {
 	install uninstall "$top/files/usr/sbin/raftfs-uninstall"
 	ln -s files/usr/sbin/raftfs-uninstall "$top/uninstall"
 	(cd "$top/files" && find . -type f -exec sha256sum {} +) | sort -k 2 >"$top/SHA256SUMS"
-	find "$top/files" ! -type d -printf '/%P\n' | sort >"$top/FILES"
+	# The uninstaller comes first, so that it can undo an interrupted installation.
+	echo /usr/sbin/raftfs-uninstall >"$top/FILES"
+	find "$top/files" ! -type d ! -name raftfs-uninstall -printf '/%P\n' | sort >>"$top/FILES"
 	tar --owner=0 --group=0 --sort=name -czf "$package" "$top"
 }
 

@@ -112,11 +112,13 @@ check_upgrade() { # command, which finds the package in its directory
 }
 
 check_removal() { # remove command, install command
-	must "$1" on 3 "umount /mnt; $1"
+	must "$1" on 3 "umount /mnt; systemctl disable raftfs-docker.socket; $1"
 	is_absent 3 && wait_until 5 eval '! programs_of 3' &&
 		on 3 'test -s /etc/raftfs/node.key -a -s /etc/raftfs/raftfs.conf -a -d /var/lib/raftfs/raftd'
 	ok "no program is left, but key, configuration and data are" $?
 	must "a new installation" on 3 "$2; systemctl start raftfs; systemctl is-enabled raftfs"
+	grep -q 'node is stopped' "$STEP_LOG" && ! on 3 'systemctl --quiet is-enabled raftfs-docker.socket'
+	ok "names the stopped node, and leaves a disabled unit alone" $?
 	must "brings the node back" wait_until 15 is_healthy 3
 }
 

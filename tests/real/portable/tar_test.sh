@@ -11,6 +11,12 @@ mv "$W/host1/usr/lib/$ARCH-linux-gnu/libssl.so.3" "$W"
 refuses 1 'raftfs-*/install' 'libssl.so.3 => not found' && is_absent 1
 ok "it names a library that the host lacks" $?
 mv "$W/libssl.so.3" "$W/host1/usr/lib/$ARCH-linux-gnu"
+# shellcheck disable=SC2016 # for the script
+printf '%s\n' '#!/bin/sh' '[ "$3" != /usr/bin/raftfs-mount ] || exec bash -c "kill -KILL $PPID"' \
+	'exec /usr/bin/mv "$@"' | install /dev/stdin "$W/host1/opt/mv"
+! on 1 'PATH=/opt:/usr/bin raftfs-*/install' 2>/dev/null && on 1 raftfs-uninstall && is_absent 1 &&
+	! on 1 'find /usr /etc -name ".*.new" -o -name "*raftfs*"' | grep .
+ok "the uninstaller undoes an installation that was killed" $?
 refuses 1 'truncate -s 1000 raftfs-*/files/usr/bin/raftfs; raftfs-*/install' damaged && is_absent 1
 ok "it refuses damaged files" $?
 
