@@ -24,6 +24,13 @@ build() {
 		HAVE_GRPC=yes HAVE_BPF=yes install
 }
 
+# Debian 12's libisal for arm64 has text relocations, which the units' sandbox forbids.
+take_newer_isal() {
+	bash contrib/portable/sysroot.sh trixie arm64 "$dir/newer" libisal2
+	(cd "$dir/newer" && cp --parents "usr/lib/$triplet/libisal.so.2" packages/libisal2 \
+		usr/share/doc/libisal2/copyright "$root")
+}
+
 credit() { # the name of a file in the root
 	local list
 	list=$(grep -l "/$1\$" "$root"/packages/*)
@@ -46,8 +53,9 @@ carry_libraries() { # ELF file
 list_libraries() {
 	local file
 	cat <<-EOF
-		These files come from Debian 12. The shared libraries are in $PRIVATE, and only their
-		search path was changed. The last two are compiled into the programs.
+		These files come from Debian 12, except libisal for arm64, which is Debian 13's.
+		The shared libraries are in $PRIVATE, and only their search path was changed.
+		The last two are compiled into the programs.
 		PACKAGE.copyright has the licence, and common-licenses the texts that it refers to.
 		On Debian, "apt-get source SOURCE" fetches the source code.
 
@@ -58,6 +66,7 @@ list_libraries() {
 
 declare -A DEBIAN_ARCH=([x86_64]=amd64 [aarch64]=arm64)
 bash contrib/portable/sysroot.sh bookworm "${DEBIAN_ARCH[$arch]}" "$root" base-files libc6-dev "${@:3}"
+[ "$arch" != aarch64 ] || take_newer_isal
 rm -rf "$files"
 build
 mkdir "$files$PRIVATE" "$notices"
