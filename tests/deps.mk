@@ -40,7 +40,7 @@ DOCKER_DEPS := containerd curl docker.io iproute2 jq nftables runc util-linux \
 CONTAINERS_DEPS := $(DOCKER_DEPS) busybox-static etcd-server openssl podman sqlite3 \
 	containernetworking-plugins libcap2-bin python3-grpcio python3-protobuf
 # besides, for `make check-arm64`
-ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm cpio xz-utils
+ARM64_DEPS := gcc-aarch64-linux-gnu qemu-user qemu-system-arm e2fsprogs xz-utils
 # besides, for `make conform`; Debian's npm would replace a Node.js from elsewhere
 CONFORM_DEPS := fio stress-ng git postgresql perl iproute2 nftables \
 	$(if $(shell command -v npm),,npm)

@@ -121,9 +121,10 @@ container-tools:
 	@sh tests/real/containers/install.sh $(RUN_DEPS) $(CONTAINERS_DEPS)
 
 .PHONY: check-arm64
-check-arm64:
+check-arm64: $B/raftfs $B/raftfs-monitor $(DAEMONS:%=$B/raftfs-%)
 	@sh tests/runner/deps.sh $(BUILD_DEPS) $(ARM64_DEPS)
-	@B=$B bash tests/real/arm64/run.sh $(filter %-dev,$(BUILD_DEPS))
+	@$(MAKE) --no-print-directory portable ARCHES=aarch64
+	@B=$B VERSION=$(VERSION) FORMS='$(FORMS)' bash tests/real/arm64/run.sh
 
 system: deps-system all
 	@B=$B bash tests/system/run.sh

@@ -2,21 +2,24 @@
 # Makes DIR/vmlinuz and DIR/initrd from the kernel of a Debian release. It installs nothing.
 # DIR/packages keeps the unpacked files; remove it to get a newer kernel.
 #
-#	bash tests/real/kernels/image.sh RELEASE DIR
+#	bash tests/real/kernels/image.sh RELEASE DIR [INIT MODULE...]
 set -euo pipefail
 release=$1
 dir=$(realpath -m "$2")
+flavour=${FLAVOUR:-amd64} # of the kernel; also arm64 or arm64-16k
 packages=$dir/packages
 initramfs=$dir/initramfs
 # The guest has no modprobe. It loads these at its start, unless they are built in.
 MODULES=(virtio_pci virtio_blk virtio_net 9pnet_virtio 9p crc32c_generic ext4 overlay fuse loop
 	veth bridge nf_tables nft_numgen sch_netem sch_tbf sch_ingress cls_bpf)
+[ $# -le 3 ] || MODULES=("${@:4}")
 
 # apt with a state of its own: the host's sources need not name the release.
 apt_release() { # get|cache arguments...
 	"apt-$1" -o Dir::Etc::SourceList="$dir/apt/sources.list" -o Dir::Etc::SourceParts=- \
 		-o Dir::State="$dir/apt" -o Dir::State::status=/dev/null -o Dir::Cache="$dir/apt" \
 		-o Acquire::Languages=none -o Acquire::Retries=3 -o Debug::NoLocking=1 \
+		-o APT::Architecture="${flavour%-*}" -o APT::Architectures="${flavour%-*}" \
 		-o APT::Sandbox::User="$(id -un)" "${@:2}"
 }
 
@@ -29,7 +32,7 @@ unpack_packages() {
 	echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]" \
 		"$mirror $release main" >"$dir/apt/sources.list"
 	apt_release get -qq update
-	kernel=$(apt_release cache depends linux-image-amd64 |
+	kernel=$(apt_release cache depends "linux-image-$flavour" |
 		awk '/Depends: linux-image/ { print $2 }')
 	(cd "$dir/apt" && apt_release get -qq download "$kernel" busybox-static)
 	for deb in "$dir"/apt/*.deb; do dpkg-deb -x "$deb" "$dir/apt/files"; done
@@ -55,7 +58,9 @@ rm -rf "$initramfs"
 mkdir -p "$initramfs"/{bin,modules}
 for module in "${MODULES[@]}"; do add_module "$module"; done
 cp "$(find "$packages" -path '*/bin/busybox')" "$initramfs/bin"
-install "$(dirname "$0")/init.sh" "$initramfs/init"
-(cd "$initramfs" && find . | bin/busybox cpio -o -H newc -R 0:0 2>/dev/null) >"$dir/initrd"
+install "${3:-$(dirname "$0")/init.sh}" "$initramfs/init"
+busybox=(bin/busybox)
+[ "$flavour" = amd64 ] || busybox=(qemu-aarch64 bin/busybox)
+(cd "$initramfs" && find . | "${busybox[@]}" cpio -o -H newc -R 0:0 2>/dev/null) >"$dir/initrd"
 ln -sf "$packages"/boot/vmlinuz-* "$dir/vmlinuz"
 rm -rf "$initramfs"

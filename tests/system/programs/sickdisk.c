@@ -176,6 +176,8 @@ static int open_served(char *image)
 	}
 	const int fd = open(image, O_RDWR);
 
+	/* The loop device of Linux 6.12 takes the size that FUSE has cached. */
+	(void)lseek(fd, 0, SEEK_END);
 	must(umount2(image, MNT_DETACH), image);
 	return must(fd, image);
 }

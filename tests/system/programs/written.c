@@ -4,6 +4,7 @@
  *	written HERE THERE		HERE is a folder of a mount, THERE the
  *					same one through another node
  *	written HERE THERE records	only those about appends
+ *	written HERE THERE segments	only the last two of those
  *	written HERE THERE sync_dio	both mounts have that option
  *	written HERE THERE full		while most disks are full
  *	written HERE THERE full-fast	the same for a mount with commit=
@@ -444,6 +445,10 @@ int main(int argc, char **argv)
 		return promises_keep(promises_of_records,
 				     COUNT(promises_of_records), argv[1],
 				     argv[2]);
+	if (argc == 4 && strcmp(argv[3], "segments") == 0)
+		return promises_keep(promises_of_records +
+					     COUNT(promises_of_records) - 2,
+				     2, argv[1], argv[2]);
 	if (argc == 4 && strcmp(argv[3], "sync_dio") == 0)
 		return promises_keep(promises_of_sync_dio,
 				     COUNT(promises_of_sync_dio), argv[1],
