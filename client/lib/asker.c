@@ -15,6 +15,7 @@
 #include "common/bytes.h"
 
 #define GROUPS_LINE "Groups:"
+#define GENERATOR   "/lib/systemd/system-generators/systemd-fstab-generator"
 
 uid_t asker_uid(const struct asker *asker)
 {
@@ -145,13 +146,13 @@ bool asker_is_umount(const struct asker *asker)
 	return executes(asker, ASKER_UMOUNT);
 }
 
-bool asker_is_unmounting(const struct asker *asker,
-			 const DistributedFs__FileRequest *request,
-			 uint64_t root)
+bool asker_cannot_wait(const struct asker *asker,
+		       const DistributedFs__FileRequest *request, uint64_t root)
 {
 	if (!asker->is_other || request->ino != root ||
 	    (request->op != DISTRIBUTED_FS__FILE_OP__OP_GETATTR &&
 	     request->op != DISTRIBUTED_FS__FILE_OP__OP_STATFS))
 		return false;
-	return asker_is_umount(asker) || executes(asker, "/proc/self/exe");
+	return asker_is_umount(asker) || executes(asker, "/proc/self/exe") ||
+	       executes(asker, GENERATOR);
 }

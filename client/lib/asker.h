@@ -34,12 +34,11 @@ void asker_name(const struct asker *asker, DistributedFs__FileRequest *request);
  * also if the process cannot be seen. */
 bool asker_is_umount(const struct asker *asker);
 
-/* Does the request ask about the mount point, for a process that executes the
- * file ASKER_UMOUNT or the mount's own program (the helper)? They unmount also
- * when it fails, so it need not wait long for a node. A process that cannot
- * be seen waits like any other. */
-bool asker_is_unmounting(const struct asker *asker,
-			 const DistributedFs__FileRequest *request,
-			 uint64_t root);
+/* Does the request ask about the mount point, for ASKER_UMOUNT, the mount's own
+ * program (the helper) or systemd's generator for fstab? They go on when it
+ * fails. A generator that waits stalls systemd, which then forgets all of
+ * fstab. A process that cannot be seen waits like any other. */
+bool asker_cannot_wait(const struct asker *asker,
+		       const DistributedFs__FileRequest *request, uint64_t root);
 
 #endif

@@ -636,8 +636,7 @@ static enum rfs_err pass_guard(struct raftfs *fs, struct call *call)
 {
 	const struct session_guard *guard = &fs->shared->guard;
 	const struct raftfs timed =
-		asker_is_unmounting(&fs->asker, &call->request,
-				    session_root(fs))
+		asker_cannot_wait(&fs->asker, &call->request, session_root(fs))
 			? session_within(fs, UMOUNT_LIMIT_NS)
 			: *fs;
 

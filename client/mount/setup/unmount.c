@@ -110,7 +110,7 @@ static bool commit_if_hard(const struct order *order, struct mountctl_link link)
 }
 
 /* For this program, open(2) waits only a second for a node:
- * asker_is_unmounting(). A node that runs but is slow gets more tries. */
+ * asker_cannot_wait(). A node that runs but is slow gets more tries. */
 static int open_root(const char *path)
 {
 	int fd;

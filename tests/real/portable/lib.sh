@@ -98,7 +98,7 @@ runs_new_programs() { # N
 }
 
 check_upgrade() { # command, which finds the package in its directory
-	echo 'n1,n2,n3:/ /mnt raftfs defaults,_netdev,nofail 0 0' >"$W/host2/etc/fstab"
+	echo 'n1,n2,n3:/ /mnt raftfs hard,_netdev,nofail 0 0' >"$W/host2/etc/fstab"
 	must "services write to a mount" start_writers 2 upgrade
 	must "the host is upgraded, and a file stays open" on 2 "echo '# mine' >>$EDITED
 		systemctl disable --now raftfs-docker.socket

@@ -33,3 +33,10 @@ check_upgrade "umask 077; $INSTALL"
 check_removal raftfs-uninstall "$INSTALL"
 [ -L "$W/host3/usr/sbin" ]
 ok "the link /usr/sbin has stayed" $?
+
+for n in 1 3 2; do on $n 'systemctl stop raftfs'; done
+must "the hard mount waits for the cluster" wait_until 5 on 2 '! timeout -s KILL 1 stat /mnt'
+must "a reload of systemd does not, and keeps the units of fstab" on 2 'systemctl daemon-reload
+	test -e /run/systemd/generator/mnt.mount'
+for n in 1 2 3; do on $n 'systemctl --no-block start raftfs'; done
+must "the mount goes on" wait_until 10 is_mounted 2
