@@ -33,6 +33,8 @@ run_block '# on n1
 	# on build7
 	raftfs join 192.0.2.1 TOKEN
 	systemctl enable raftfs-follower raftfs-time-wait raftfs-metrics'
+on 1 'test -L /etc/systemd/system/raftfs.service.wants/raftfs-time.service'
+ok "raftfs-time is enabled, although it is masked" $?
 on 4 '! test -e /usr/sbin/umount.fuse'
 ok "the package has no helper for other FUSE file systems" $?
 
