@@ -39,6 +39,7 @@ bool asker_is_umount(const struct asker *asker);
  * fails. A generator that waits stalls systemd, which then forgets all of
  * fstab. A process that cannot be seen waits like any other. */
 bool asker_cannot_wait(const struct asker *asker,
-		       const DistributedFs__FileRequest *request, uint64_t root);
+		       const DistributedFs__FileRequest *request,
+		       uint64_t root);
 
 #endif

@@ -164,6 +164,9 @@ static bool has_device(void)
 				"raftfs-mount: this user may not open "
 				"/dev/fuse; "
 				"as root, run \"chmod 666 /dev/fuse\"\n");
+		if (geteuid() != 0 && access("/bin/fusermount3", X_OK) != 0)
+			fprintf(stderr, "raftfs-mount: a user's mount needs "
+					"fusermount3, of the package fuse3\n");
 		return true;
 	}
 	fprintf(stderr, "raftfs-mount: there is no /dev/fuse; run \"modprobe "
