@@ -136,14 +136,18 @@ check_restarts() {
 	ok "it releases the volume that an earlier plugin mounted" $?
 }
 
-check_stopped_mount() {
+# Two containers use the volume "halted", whose mount stops.
+stop_mount() {
 	local session
 	create 1 -o mount=commit=5 halted && hold 1 halted first && hold 1 halted second &&
 		engine 1 exec first sh -c 'echo kept >/v/f && sync /v/f' &&
 		session=$(rfs 1 sessions | awk '/mounts\/halted/ { print $1 }') &&
 		rfs 1 sessions end --force "$session" >/dev/null &&
-		wait_until 10 refuses Input/output engine 1 exec first cat /v/f &&
-		engine 1 restart -t 0 first >/dev/null && engine 1 exec first grep -q kept /v/f &&
+		wait_until 10 refuses Input/output engine 1 exec first cat /v/f
+}
+
+check_stopped_mount() {
+	stop_mount && engine 1 restart -t 0 first >/dev/null && engine 1 exec first grep -q kept /v/f &&
 		refuses Input/output engine 1 exec second cat /v/f
 	ok "a container that restarts replaces a stopped mount, which the other one keeps" $?
 	engine 1 restart -t 0 second >/dev/null && engine 1 exec second grep -q kept /v/f &&

@@ -28,7 +28,14 @@ check_manual 'Volumes for Docker and podman' 2
 check_options
 check_sharing
 check_restarts
-check_stopped_mount
+
+# podman calls the plugin only for the first and the last container of a volume.
+stop_mount && refuses input/output engine 1 restart -t 0 first
+ok "a container cannot restart on a stopped mount" $?
+engine 1 stop -t 0 first second >/dev/null && engine 1 start first second >/dev/null &&
+	engine 1 exec first grep -q kept /v/f && engine 1 exec second grep -q kept /v/f &&
+	[ "$(mount_count 1)" = 1 ] && drop 1 first && drop 1 second && wait_until 10 is_unclaimed halted
+ok "after both have stopped they share a new mount, and the last releases the volume" $?
 check_dead_host
 check_outage
 
