@@ -13,6 +13,8 @@ void member_describe(const struct config_node *node, DistributedFs__Member *out)
 	out->time_port = node->time_port;
 	out->key.data = (uint8_t *)node->key;
 	out->key.len = sizeof(node->key);
+	out->role = node->role;
+	out->excused = node->is_excused;
 }
 
 enum rfs_err member_parse(const DistributedFs__Member *in, uint32_t id,
@@ -21,7 +23,8 @@ enum rfs_err member_parse(const DistributedFs__Member *in, uint32_t id,
 	if (strlen(in->name) >= sizeof(node->name) ||
 	    strlen(in->address) >= sizeof(node->address) ||
 	    in->key.len != sizeof(node->key) || in->raft_port > UINT16_MAX ||
-	    in->storage_port > UINT16_MAX || in->time_port > UINT16_MAX)
+	    in->storage_port > UINT16_MAX || in->time_port > UINT16_MAX ||
+	    in->role >= ROLE_COUNT)
 		return RFS_ERR_INVALID;
 	memset(node, 0, sizeof(*node));
 	node->id = id;
@@ -31,5 +34,7 @@ enum rfs_err member_parse(const DistributedFs__Member *in, uint32_t id,
 	node->storage_port = (uint16_t)in->storage_port;
 	node->time_port = (uint16_t)in->time_port;
 	memcpy(node->key, in->key.data, sizeof(node->key));
+	node->role = (enum role)in->role;
+	node->is_excused = in->excused && in->role == ROLE_WITNESS;
 	return RFS_ERR_OK;
 }

@@ -19,6 +19,7 @@
 #include "common/err.h"
 #include "common/os/host.h"
 #include "common/os/log.h"
+#include "common/role.h"
 
 #define CONFIG_NODES_MAX 9
 #define CONFIG_NAME_MAX  32
@@ -43,6 +44,10 @@ struct config_node {
 	uint16_t storage_port; /* TCP */
 	uint16_t time_port;    /* UDP */
 	uint8_t key[CONFIG_KEY_BYTES]; /* Ed25519 public key */
+	enum role role;
+	/* Of a witness: writes need no copy from it (STORAGE.md N6). Only the
+	 * log has this, and no file. */
+	bool is_excused;
 };
 
 /* The users of a remote client that count as its anonymous user. */
@@ -113,6 +118,7 @@ struct config {
 		    * is nobody's member, and nodes[] whom it may ask */
 	bool founded; /* an empty data_dir is a lost disk: CONFIG_FIRST_START */
 	char data_dir[CONFIG_PATH_MAX]; /* /var/lib/raftfs */
+	char chunk_dir[CONFIG_PATH_MAX]; /* empty: inside data_dir */
 	char run_dir[CONFIG_PATH_MAX];	/* /run/raftfs: sockets, pid file */
 	char key_file[CONFIG_PATH_MAX]; /* this node's secret key */
 

@@ -321,6 +321,28 @@ static void check_nodes(struct config_source *source,
 	}
 }
 
+static void check_founders(struct config_source *source,
+			   const struct config *config)
+{
+	uint32_t witness_count = 0;
+	int last = 0;
+
+	for (uint32_t i = 0; i < config->node_count; i++) {
+		if (config->nodes[i].role == ROLE_WITNESS) {
+			witness_count++;
+			last = (int)i;
+		}
+	}
+	if (!role_set_is_sound(config->node_count - witness_count,
+			       witness_count))
+		config_option_fault(source,
+				    option_find(CONFIG_NODE_SECTION, "role"),
+				    last,
+				    "at most half of the nodes may be "
+				    "witnesses, or a majority could have no "
+				    "data node");
+}
+
 /* A key or a name stands for one machine. */
 static void check_client(struct config_source *source,
 			 const struct config *config, int instance)
@@ -593,7 +615,8 @@ static void make_nodes_digest(struct config *config)
 		for (size_t i = 0; i < config_option_count; i++) {
 			const struct option *option = &config_options[i];
 
-			if (strcmp(option->section, CONFIG_NODE_SECTION) == 0)
+			if (strcmp(option->section, CONFIG_NODE_SECTION) == 0 &&
+			    !option_is_left_out(option, &config->nodes[n]))
 				digest_option(&hash, option, &config->nodes[n]);
 		}
 	}
@@ -753,6 +776,9 @@ static bool evaluate(struct load *load, bool nodes_only)
 		return false;
 	if (!nodes_only && !load->handed)
 		check_references(source, config);
+	if (!nodes_only && !load->handed && !config->join &&
+	    config_client_named(config, config->self) == NULL)
+		check_founders(source, config);
 	if (!nodes_only) {
 		check_together(source, config);
 		settle_objects(source, &config->objects);

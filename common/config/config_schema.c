@@ -67,6 +67,7 @@ const struct option config_options[] = {
 	NODE(storage_port, OPTION_PORT, 0, 1, 65535, "7102"),
 	NODE(time_port, OPTION_PORT, 0, 1, 65535, "7103"),
 	NODE(key, OPTION_KEY, OPTION_REQUIRED, 0, 0, NULL),
+	NODE(role, OPTION_ROLE, OPTION_RARE, 0, 0, "data"),
 
 	CLIENT(key, OPTION_KEY, OPTION_REQUIRED, 0, 0, NULL),
 	CLIENT(allow, OPTION_ALLOW, OPTION_REQUIRED, 0, 0, NULL),
@@ -261,6 +262,18 @@ bool option_section_exists(const char *section)
 			return true;
 	}
 	return false;
+}
+
+bool option_is_left_out(const struct option *option, const void *base)
+{
+	const uint8_t *place = (const uint8_t *)base + option->offset;
+
+	if (!(option->flags & OPTION_RARE))
+		return false;
+	for (size_t i = 0; i < option->bytes; i++)
+		if (place[i] != 0)
+			return false;
+	return true;
 }
 
 size_t option_set_offset(const struct option *option)
@@ -581,6 +594,9 @@ bool option_parse(const struct option *option, const char *text, void *base,
 		return parse_allow(text, place, reason);
 	case OPTION_SQUASH:
 		return parse_squash(text, place, reason);
+	case OPTION_ROLE:
+		return role_parse(text, place) ||
+		       fail(reason, "must be " ROLE_NAMES);
 	}
 	return fail(reason, "unknown kind");
 }
@@ -652,6 +668,10 @@ void option_format(const struct option *option, const void *base,
 	case OPTION_SQUASH:
 		snprintf(text, OPTION_VALUE_MAX, "\"%s\"",
 			 squash_names[*(const enum config_squash *)place]);
+		break;
+	case OPTION_ROLE:
+		snprintf(text, OPTION_VALUE_MAX, "\"%s\"",
+			 role_name(*(const enum role *)place));
 		break;
 	}
 }

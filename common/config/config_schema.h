@@ -31,6 +31,7 @@ enum option_kind {
 	OPTION_SERVERS,	  /* struct config_servers */
 	OPTION_ALLOW,	  /* struct config_allow */
 	OPTION_SQUASH,	  /* enum config_squash */
+	OPTION_ROLE,	  /* enum role */
 };
 
 enum option_flags {
@@ -40,6 +41,9 @@ enum option_flags {
 	OPTION_SECONDS = 8, /* a duration that needs no unit */
 	OPTION_ANY = 16,    /* an address that may be 0.0.0.0 or :: */
 	OPTION_EMPTY = 256, /* an address that may be "" */
+	/* With its default, it is left out of node sections and their digest,
+	 * which releases without this option read too. */
+	OPTION_RARE = 512,
 };
 
 struct option {
@@ -70,6 +74,9 @@ bool option_section_exists(const char *section);
 /* Some options mean more when a file sets them, even to the default. Returns
  * the offset of the bool in struct config that records this; 0 for others. */
 size_t option_set_offset(const struct option *option);
+
+/* The option is OPTION_RARE, and its value under base is zero. */
+bool option_is_left_out(const struct option *option, const void *base);
 
 #define OPTION_REASON_MAX 160
 #define OPTION_VALUE_MAX  (CONFIG_PATH_MAX + 8)

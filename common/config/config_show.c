@@ -258,10 +258,18 @@ void config_print_exact(const struct config *config, void *out_file)
 	print_all(config, show_if_set, out_file);
 }
 
+static void show_unless_left_out(const struct option *option, const void *base,
+				 char text[OPTION_VALUE_MAX])
+{
+	text[0] = '\0';
+	if (!option_is_left_out(option, base))
+		option_show(option, base, text);
+}
+
 void config_print_members(const struct config_node *nodes, uint32_t count,
 			  void *out_file)
 {
 	for (uint32_t n = 0; n < count; n++)
 		print_section(CONFIG_NODE_SECTION, nodes[n].name, &nodes[n],
-			      option_show, out_file);
+			      show_unless_left_out, out_file);
 }

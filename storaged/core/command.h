@@ -39,7 +39,7 @@
 #define COMMAND_RIGHTS_MAX	 512u
 
 /* The newest format. A node that is handed a newer one stops. */
-#define COMMAND_VERSION 28u
+#define COMMAND_VERSION 29u
 
 /* The formats that brought OPEN_KEEPER and SETTLE, the depth limit of RENAME,
  * struct command_user, SECRET, WRITE_SET, locks between nodes, the three from
@@ -91,6 +91,7 @@
 #define COMMAND_VERSION_CLAIMS	27u /* EXPIRE_CLAIMING, LOCK_RECLAIM, HOLD_WHOLE */
 #define COMMAND_VERSION_OVERDRAFT 27u /* the flags of COMMAND_OVERDRAFT */
 #define COMMAND_VERSION_SLICES	  28u /* command.slice_hashes, command.rise */
+#define COMMAND_VERSION_ROLES	  29u /* members may have roles; only a NOOP */
 
 /* Each slice of inline data becomes a chunk, because a read of a pack verifies
  * a whole record. */

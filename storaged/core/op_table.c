@@ -15,7 +15,7 @@ static const struct op_row rows[] = {
 		.name = "noop",
 		.op_class = OP_CLASS_CLUSTER,
 		.since = COMMAND_VERSION_FIRST,
-		.later = {COMMAND_VERSION_SLICES},
+		.later = {COMMAND_VERSION_SLICES, COMMAND_VERSION_ROLES},
 	},
 	[COMMAND_REAP] = {
 		.name = "reap",
