@@ -109,6 +109,67 @@ static void a_minimal_file_gets_the_defaults(void **state)
 #define CLIENT(name, key, allow)                                               \
 	"client " name " { key = '" key "' allow = '" allow "' }\n"
 
+#define ROLE_NODE(id, key, role)                                               \
+	"node n" id " { id = " id " address = host" id " key = '" key          \
+	"' " role " }\n"
+#define ROLE_NODES(second, third)                                              \
+	ROLE_NODE("1", K1, "")                                                 \
+	ROLE_NODE("2", K2, second) ROLE_NODE("3", K3, third)
+
+static bool prints_a_role(const struct config *config)
+{
+	char *text;
+	size_t bytes;
+	FILE *out = open_memstream(&text, &bytes);
+
+	config_print_members(config->nodes, config->node_count, out);
+	fclose(out);
+	const bool found = strstr(text, "role") != NULL;
+
+	free(text);
+	return found;
+}
+
+static void only_a_role_other_than_data_leaves_a_trace(void **state)
+{
+	static struct config plain, c;
+
+	(void)state;
+	assert_int_equal(load(HEAD ROLE_NODES("", ""), &plain), RFS_ERR_OK);
+	assert_int_equal(load(HEAD ROLE_NODES("role = data", ""), &c),
+			 RFS_ERR_OK);
+	assert_memory_equal(c.nodes_digest, plain.nodes_digest,
+			    sizeof(c.nodes_digest));
+	assert_false(prints_a_role(&c));
+	assert_int_equal(
+		load(HEAD ROLE_NODES("role = keep-all", "role = witness"), &c),
+		RFS_ERR_OK);
+	assert_int_equal(c.nodes[1].role, ROLE_KEEP_ALL);
+	assert_int_equal(c.nodes[2].role, ROLE_WITNESS);
+	assert_memory_not_equal(c.nodes_digest, plain.nodes_digest,
+				sizeof(c.nodes_digest));
+	assert_true(prints_a_role(&c));
+}
+
+static void founders_need_a_data_node_in_each_majority(void **state)
+{
+	static struct config c;
+
+	(void)state;
+	assert_int_equal(
+		load(HEAD ROLE_NODES("role = witness", "role = witness"), &c),
+		RFS_ERR_INVALID);
+	assert_non_null(strstr(told, "at most half of the nodes"));
+	/* The sections of a joining node are only whom it asks. */
+	assert_int_equal(load("join = true\n" HEAD ROLE_NODES("role = witness",
+							      "role = witness"),
+			      &c),
+			 RFS_ERR_OK);
+	assert_int_equal(load(HEAD ROLE_NODES("role = arbiter", ""), &c),
+			 RFS_ERR_INVALID);
+	assert_non_null(strstr(told, "must be data, witness or keep-all"));
+}
+
 static void ports_may_be_left_out(void **state)
 {
 	static struct config brief, full;
@@ -563,7 +624,8 @@ static void differences_are_told_by_option(void **state)
 			    "node \"n3\".raft_port: 7301 - shared\n"
 			    "node \"n3\".storage_port: 7302 - shared\n"
 			    "node \"n3\".time_port: 7303 - shared\n"
-			    "node \"n3\".key: \"" K3 "\" - shared\n");
+			    "node \"n3\".key: \"" K3 "\" - shared\n"
+			    "node \"n3\".role: \"data\" - shared\n");
 }
 
 static void every_fault_of_a_pass_is_told(void **state)
@@ -988,7 +1050,7 @@ static void the_sample_shows_the_defaults(void **state)
 	plain.time_sync.timeout_set = plain.time_sync.void_after_set = true;
 	plain.time_sync.max_rtt_set = plain.time_sync.max_slew_set = true;
 	assert_memory_equal(&plain, &shown, sizeof(plain));
-	assert_int_equal(count, 98);
+	assert_int_equal(count, 99);
 }
 
 static void a_missing_file_is_an_io_error(void **state)
@@ -1078,6 +1140,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_damaged_members_file_is_told_and_not_used, make_dir,
 			remove_dir),
+		cmocka_unit_test(only_a_role_other_than_data_leaves_a_trace),
+		cmocka_unit_test(founders_need_a_data_node_in_each_majority),
 		cmocka_unit_test(conf_d_adds_and_may_not_contradict),
 		cmocka_unit_test(ntp_servers_are_numeric_addresses_with_ports),
 		cmocka_unit_test(servers_that_cannot_be_are_refused),
