@@ -292,6 +292,8 @@ static enum rfs_err connect_remote(struct channel *channel, int64_t now_ns,
 	if (err == RFS_ERR_OK) {
 		channel->export = dial.export;
 		inflight_connected(&channel->inflight, channel->inflight.node);
+		balance_defer_data_search(&channel->balance, true,
+					  clock_raw_ns());
 		learn_members(channel, (struct bytes){dial.members.data,
 						      dial.members.bytes});
 	} else if (err != RFS_ERR_CLOSED) {
@@ -342,6 +344,16 @@ static void change_link(struct channel *channel, const struct link *link,
 	channel->link = *link;
 	channel->is_new = true;
 	inflight_connected(&channel->inflight, node);
+	balance_defer_data_search(&channel->balance, true, now_ns);
+}
+
+static void become_guest(struct channel *channel, const struct dial *dial,
+			 int64_t now_ns)
+{
+	change_link(channel, &dial->link, 0, now_ns);
+	channel->host_id = known_members(&dial->known)->nodes[dial->index].id;
+	learn_members(channel,
+		      (struct bytes){dial->members.data, dial->members.bytes});
 }
 
 static const char *why_useless(const struct inflight *inflight)
@@ -377,7 +389,7 @@ static void search_other_node(struct channel *channel, int64_t now_ns)
 		   was_away ? "the other node" : "this host's node",
 		   why_useless(&channel->inflight),
 		   known_members(&dial.known)->nodes[dial.index].name);
-	change_link(channel, &dial.link, 0, now_ns);
+	become_guest(channel, &dial, now_ns);
 	failover_connected(&channel->failover, true, now_ns);
 }
 
@@ -475,8 +487,9 @@ static bool move_to(struct channel *channel, const struct dial *dial)
 
 	if (chosen == NULL)
 		return false;
-	log_debug("going on through %s, whose link is less busy",
-		  chosen->name);
+	log_debug("going on through %s, %s", chosen->name,
+		  dial->leaves_witness ? "a data node"
+				       : "whose link is less busy");
 	change_link(channel, &dial->link, (size_t)(chosen - members->nodes),
 		    clock_raw_ns());
 	learn_members(channel,
@@ -524,6 +537,70 @@ static void search_better_place(struct channel *channel, bool reads)
 	wake(channel);
 }
 
+/* A client on a witness's own host stays there. */
+static bool is_at_remote_witness(const struct channel *channel)
+{
+	const struct membership *members =
+		known_members(&channel->endpoints.known);
+
+	if (!channel->inflight.connected)
+		return false;
+	if (channel->endpoints.tls != NULL)
+		return members->nodes[channel->inflight.node].role ==
+		       ROLE_WITNESS;
+	for (size_t i = 0; channel->failover.is_away && i < members->count; i++)
+		if (members->nodes[i].id == channel->host_id)
+			return members->nodes[i].role == ROLE_WITNESS;
+	return false;
+}
+
+static bool should_leave_witness(const struct channel *channel,
+				 const struct call *call)
+{
+	return !channel->is_searching && is_at_remote_witness(channel) &&
+	       balance_is_data_search_due(&channel->balance, call,
+					  clock_raw_ns());
+}
+
+/* The lock is given up meanwhile, and other threads go on with the old link. */
+static void search_data_node(struct channel *channel)
+{
+	struct guest *guest = channel->endpoints.guest;
+	int64_t now_ns = clock_raw_ns();
+	struct dial dial = {.tls = channel->endpoints.tls,
+			    .known = channel->endpoints.known,
+			    .export = channel->export,
+			    .leaves_witness = true,
+			    .until_raw_ns = now_ns + BALANCE_SEARCH_NS};
+
+	for (size_t i = 0; i < channel->endpoints.count; i++)
+		dial.avoid[i] = i == channel->inflight.node ||
+				inflight_avoids(&channel->inflight, i, now_ns);
+	link_init(&dial.link);
+	channel->is_searching = true;
+	pass_on(channel);
+	pthread_mutex_unlock(&channel->lock);
+	const enum rfs_err err = guest != NULL
+					 ? guest_search(guest, false, &dial)
+					 : dial_nodes(&dial);
+
+	pthread_mutex_lock(&channel->lock);
+	const bool is_wanted =
+		err == RFS_ERR_OK && is_at_remote_witness(channel);
+
+	now_ns = clock_raw_ns();
+	if (is_wanted && guest != NULL) {
+		log_notice("leaving the witness; going on through %s",
+			   known_members(&dial.known)->nodes[dial.index].name);
+		become_guest(channel, &dial, now_ns);
+	} else if (!is_wanted || !move_to(channel, &dial)) {
+		link_fini(&dial.link);
+		balance_defer_data_search(&channel->balance, false, now_ns);
+	}
+	channel->is_searching = false;
+	wake(channel);
+}
+
 /* Without this notice the node only answers later. */
 static void await_streams(struct channel *channel)
 {
@@ -546,6 +623,7 @@ static void take_invitation(struct channel *channel, uint32_t node_id)
 
 	for (size_t i = 0; i < members->count; i++)
 		if (members->nodes[i].id == node_id &&
+		    members->nodes[i].role != ROLE_WITNESS &&
 		    balance_invited(&channel->balance, &channel->inflight, i,
 				    clock_raw_ns()))
 			await_streams(channel);
@@ -861,6 +939,10 @@ static void pump_or_sleep(struct channel *channel, struct call *call)
 
 	if (should_balance(channel, call)) {
 		search_better_place(channel, is_read(call));
+		return;
+	}
+	if (should_leave_witness(channel, call)) {
+		search_data_node(channel);
 		return;
 	}
 	call->waiter = channel->pumping ? &changed : NULL;

@@ -32,7 +32,8 @@ struct channel {
 	struct inflight inflight;
 	struct endpoints endpoints;
 	struct failover failover; /* with endpoints.guest */
-	struct balance balance;	  /* of a remote client */
+	uint32_t host_id;	  /* the node that a guest uses while away */
+	struct balance balance;	  /* of a remote client, or a guest */
 	bool is_searching; /* a thread dials for one of these, without the lock
 			    */
 	struct link link;

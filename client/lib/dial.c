@@ -19,6 +19,7 @@
 #define PROGRAM_BYTES_MAX 15u /* as Linux names a process */
 
 #define OTHERS_NS     (100 * NS_PER_MS) /* after the first welcome */
+#define DATA_NODES_NS (500 * NS_PER_MS) /* after that of a witness */
 #define ADDRESSES_MAX 4			/* of one name */
 #define ATTEMPTS_MAX  (KNOWN_TARGETS_MAX * ADDRESSES_MAX)
 
@@ -34,6 +35,7 @@ enum outcome {
 	OUTCOME_REFUSED,
 	OUTCOME_OTHER_RIGHTS,
 	OUTCOME_AVOIDED,
+	OUTCOME_WITNESS,
 	OUTCOME_FOLLOWER,
 	OUTCOME_LEADER,
 };
@@ -77,7 +79,12 @@ static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
 
 static bool needs_well_node(const struct dial *dial)
 {
-	return dial->is_guest || dial->here != NULL;
+	return dial->is_guest || dial->here != NULL || dial->leaves_witness;
+}
+
+static bool needs_data_node(const struct dial *dial)
+{
+	return dial->here != NULL || dial->leaves_witness;
 }
 
 /* --- beginning --- */
@@ -297,8 +304,23 @@ static bool gives_export(const DistributedFs__FileWelcome *welcome,
 	       welcome->anon_gid == export->anon_gid;
 }
 
+/* A node section may lack the role, so the node's own word comes first. */
+static bool is_witness(const struct attempt *attempt)
+{
+	const ProtobufCBinaryData image = attempt->welcome->members;
+	const struct config_node *node = NULL;
+	struct membership told;
+
+	if (membership_decode((struct bytes){image.data, image.len},
+			      attempt->round->dial->known.cluster_id, &told))
+		node = membership_find(&told, attempt->member->key);
+	return (node != NULL ? node : attempt->member)->role == ROLE_WITNESS;
+}
+
 static enum outcome accepted(const struct attempt *attempt)
 {
+	if (is_witness(attempt))
+		return OUTCOME_WITNESS;
 	return attempt->welcome->leads ? OUTCOME_LEADER : OUTCOME_FOLLOWER;
 }
 
@@ -329,6 +351,10 @@ static enum outcome judge_welcome(struct attempt *attempt)
 	    !gives_export(attempt->welcome, &dial->export)) {
 		attempt->why = "it gives this client other rights than before";
 		return OUTCOME_OTHER_RIGHTS;
+	}
+	if (needs_data_node(dial) && is_witness(attempt)) {
+		attempt->why = "it is a witness";
+		return OUTCOME_FAILED;
 	}
 	if (dial->avoid[index_of(attempt)])
 		return OUTCOME_AVOIDED;
@@ -442,9 +468,10 @@ static struct attempt *wait_for_best(struct round *round)
 
 		if (pending == 0 || is_decided(round) || now_ns >= until_ns)
 			return best;
-		if (best->outcome >= OUTCOME_AVOIDED &&
-		    now_ns + OTHERS_NS < until_ns)
-			until_ns = now_ns + OTHERS_NS;
+		if (best->outcome == OUTCOME_WITNESS)
+			until_ns = MIN(until_ns, now_ns + DATA_NODES_NS);
+		else if (best->outcome >= OUTCOME_AVOIDED)
+			until_ns = MIN(until_ns, now_ns + OTHERS_NS);
 		if (best->outcome > OUTCOME_PENDING && again_ns != 0 &&
 		    now_ns + again_ns < until_ns)
 			until_ns = now_ns + again_ns;

@@ -3,6 +3,7 @@
  * All nodes are dialled at once, so a dead one costs no time limit. The leader
  * is taken as soon as it welcomes the client, because it answers without asking
  * another node. After any other welcome the rest have a moment to follow.
+ * A witness has to fetch all data, so it is taken only if no data node serves.
  * Names are resolved at each call, beside the attempts that are under way.
  */
 #ifndef RAFTFS_CLIENT_LIB_DIAL_H
@@ -34,6 +35,7 @@ struct dial {
 	/* Not NULL: likewise, and only a node that gives the client a better
 	 * place than this one. */
 	const struct balance_place *here;
+	bool leaves_witness; /* likewise, and only a data node */
 	int64_t until_raw_ns;
 	/* After a node has failed, wait only so long for the silent ones: it
 	 * may be back by then, and a session must be renewed. 0: no such limit.

@@ -3,6 +3,8 @@
 
 #include <sys/param.h>
 
+#include "proto/file_op.h"
+
 #define TOLD_NS	     (3 * NS_PER_SEC) /* a notice counts for so long */
 #define PAUSE_MIN_NS (100 * NS_PER_MS)
 #define PAUSE_MAX_NS (16 * NS_PER_SEC)
@@ -113,6 +115,24 @@ void balance_link_lost(struct balance *balance)
 {
 	balance->older_count = 0;
 	balance->rate_before.bytes = 0;
+}
+
+void balance_defer_data_search(struct balance *balance, bool is_new_link,
+			       int64_t now_ns)
+{
+	balance->data_pause_ns =
+		MIN(BALANCE_SEARCH_NS +
+			    (is_new_link ? 0 : 2 * balance->data_pause_ns),
+		    PAUSE_MAX_NS);
+	balance->data_search_ns = now_ns + balance->data_pause_ns;
+}
+
+bool balance_is_data_search_due(const struct balance *balance,
+				const struct call *call, int64_t now_ns)
+{
+	return now_ns >= balance->data_search_ns &&
+	       call->deadline_ns - now_ns > 2 * BALANCE_SEARCH_NS &&
+	       !file_op_has(call->request.op, FILE_OP_UNMETERED);
 }
 
 void balance_read(struct balance *balance, size_t bytes, int64_t begun_ns,

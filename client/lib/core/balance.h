@@ -11,6 +11,9 @@
  * further large writes until those that it has sent are answered, and then
  * moves if that node is well, is near, and has no readers.
  *
+ * No client moves to a witness for its load. A client that had to take one,
+ * also as a guest, searches for a data node that is well, with growing pauses.
+ *
  * The host (client/lib/channel.c) searches. Times are of the raw clock.
  */
 #ifndef RAFTFS_CLIENT_LIB_CORE_BALANCE_H
@@ -39,6 +42,8 @@ struct balance {
 	size_t invited_node;
 	int64_t invitation_ns; /* no other is followed before */
 	int64_t shunned_until_ns[INFLIGHT_NODES_MAX];
+	int64_t data_search_ns; /* at a witness: not before */
+	int64_t data_pause_ns;
 };
 
 /* The client's place at its node, or the one that another node offers. */
@@ -69,6 +74,14 @@ size_t balance_choose(const struct balance_place *here,
 /* A search has ended. For a move, call it after balance_link_lost(). */
 void balance_searched(struct balance *balance, bool has_moved, int64_t now_ns);
 void balance_link_lost(struct balance *balance);
+
+/* The client has a new link, or its search for a data node has failed. */
+void balance_defer_data_search(struct balance *balance, bool is_new_link,
+			       int64_t now_ns);
+/* True: at a witness, the thread of this call should now search. Renewals and
+ * recalls never wait for that. */
+bool balance_is_data_search_due(const struct balance *balance,
+				const struct call *call, int64_t now_ns);
 
 /* A read that began at begun_ns has got so many bytes. */
 void balance_read(struct balance *balance, size_t bytes, int64_t begun_ns,

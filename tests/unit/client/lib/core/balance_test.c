@@ -160,6 +160,33 @@ static void a_hold_is_short_and_rare_and_spares_urgent_writes(void **state)
 	assert_ptr_equal(send_next(&inflight, due_ns), &held);
 }
 
+static void a_client_at_a_witness_searches_rarely_and_renews_first(void **state)
+{
+	struct call call = {.deadline_ns = INT64_MAX};
+	struct call renewal = call;
+	struct balance balance = {0};
+	int search_count = 0;
+
+	(void)state;
+	call.request.op = DISTRIBUTED_FS__FILE_OP__OP_GETATTR;
+	renewal.request.op = DISTRIBUTED_FS__FILE_OP__OP_RENEW_SESSION;
+	balance_defer_data_search(&balance, true, START_NS);
+	for (int second = 0; second < 60; second++) {
+		const int64_t now_ns = START_NS + second * NS_PER_SEC;
+
+		assert_false(
+			balance_is_data_search_due(&balance, &renewal, now_ns));
+		if (!balance_is_data_search_due(&balance, &call, now_ns))
+			continue;
+		search_count++;
+		balance_defer_data_search(&balance, false, now_ns);
+	}
+	assert_int_equal(search_count, 6);
+	call.deadline_ns = balance.data_search_ns + NS_PER_SEC;
+	assert_false(balance_is_data_search_due(&balance, &call,
+						balance.data_search_ns));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -171,6 +198,8 @@ int main(void)
 			a_writer_moves_when_its_large_writes_are_answered),
 		cmocka_unit_test(
 			a_hold_is_short_and_rare_and_spares_urgent_writes),
+		cmocka_unit_test(
+			a_client_at_a_witness_searches_rarely_and_renews_first),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
