@@ -52,8 +52,36 @@ static bool is_majority_linked(const struct loop *loop, bool before)
 	return 2 * linked > voters || voters == 0;
 }
 
+/* The roster has made the lone voter a data node already. The log must say so too
+ * before there are other voters. If the core is busy, the next look tries again. */
+static void log_new_role(struct loop *loop)
+{
+	const uint32_t id = config_self(loop->config)->id;
+	const struct raft_member *logged =
+		raft_membership_find(raft_membership(loop->raft), id);
+	static struct raft_member member; /* the event may be queued */
+	struct config_node node;
+
+	if (loop->view.role != RAFT_LEADER ||
+	    loop->changes.roster.voter_count != 1 || logged == NULL ||
+	    !logged->voter || roster_parse(logged, &node) != RFS_ERR_OK ||
+	    node.role != ROLE_WITNESS)
+		return;
+	roster_about(roster_find(&loop->changes.roster, id), &member);
+	const struct raft_event event = {
+		.type = RAFT_EV_CONFIGURE,
+		.configure = { .change = RAFT_CHANGE_ABOUT,
+			       .node = id,
+			       .about = member.about,
+			       .about_bytes = member.about_bytes },
+	};
+
+	step_post(loop, &event);
+}
+
 void rescue_look(struct loop *loop, int64_t now_raw_ns)
 {
+	log_new_role(loop);
 	if (is_majority_linked(loop, false) && is_majority_linked(loop, true))
 		loop->majority_linked_raw_ns = now_raw_ns;
 }
@@ -224,6 +252,18 @@ static bool names_all_others(const DistributedFs__ControlRequest *request)
 	return request->n_given_up == status->n_other_ids;
 }
 
+static bool lacks_consent(const struct loop *loop,
+			  const DistributedFs__ControlRequest *request)
+{
+	const struct config_node *self = roster_find(
+		&loop->changes.roster, config_self(loop->config)->id);
+
+	return self->role == ROLE_WITNESS &&
+	       (request->change == NULL ||
+		request->change->kind !=
+			DISTRIBUTED_FS__MEMBER_CHANGE_KIND__MEMBER_ROLE);
+}
+
 enum rfs_err rescue_request(struct loop *loop,
 			    const DistributedFs__ControlRequest *request,
 			    DistributedFs__ControlReply *reply)
@@ -242,6 +282,11 @@ enum rfs_err rescue_request(struct loop *loop,
 	if (!names_all_others(request))
 		return refuse(RFS_ERR_INVALID,
 			      "name all other members, and no others");
+	if (lacks_consent(loop, request))
+		return refuse(RFS_ERR_PERM,
+			      "%s is a witness, so nearly all files would lose "
+			      "their content: rescue a data node, or add --force",
+			      answer.status.node);
 	if (has_later_checkpoint(loop))
 		err = transfer_adopt_beyond(loop->transfer,
 					    loop->view.last_index);

@@ -16,6 +16,23 @@ static void add(struct roster *roster, const struct config_node *node)
 	roster->nodes[roster->count++] = *node;
 }
 
+/* Only a rescue leaves a witness as the only voter. It is a data node from that
+ * moment on (STORAGE.md N1), also before the log says so. */
+static void fit_role(const struct raft_membership *membership,
+		     struct config_node *node)
+{
+	for (uint32_t i = 0; i < membership->count; i++) {
+		const struct raft_member *member = &membership->members[i];
+
+		if ((member->voter || member->voter_before) !=
+		    (member->id == node->id))
+			return;
+	}
+	if (node->role == ROLE_WITNESS)
+		node->role = ROLE_DATA;
+	node->is_excused = false;
+}
+
 static void add_membership(struct roster *roster,
 			   const struct raft_membership *membership)
 {
@@ -23,12 +40,14 @@ static void add_membership(struct roster *roster,
 		const struct raft_member *member = &membership->members[i];
 		struct config_node node;
 
-		if (roster_parse(member, &node) == RFS_ERR_OK)
+		if (roster_parse(member, &node) == RFS_ERR_OK) {
+			fit_role(membership, &node);
 			add(roster, &node);
-		else
+		} else {
 			log_error("members: node %u of log entry %ju has a "
 				  "malformed description",
 				  member->id, (uintmax_t)membership->index);
+		}
 	}
 }
 

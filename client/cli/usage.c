@@ -269,11 +269,12 @@ static const struct usage_command commands[] = {
 	 "raftfs clock wait --bound 50ms --timeout 30s\n"},
 	{"members",
 	 "[--json]\n"
-	 "	       add NAME [--learner] DESCRIPTION\n"
-	 "	       replace OLD NAME DESCRIPTION\n"
+	 "	       add NAME [--learner] [--role ROLE] DESCRIPTION\n"
+	 "	       replace OLD NAME [--role ROLE] DESCRIPTION\n"
 	 "	       remove NAME | promote NAME | update NAME DESCRIPTION\n"
 	 "	       [--no-wait] [--timeout TIME] [--force]\n"
-	 "	       rescue [--give-up NAME,...]\n"
+	 "	       role NAME data|witness|keep-all | one-copy on|off\n"
+	 "	       rescue [--give-up NAME,... [--force]]\n"
 	 "	       DESCRIPTION: --config FILE, or [--id N] --address A\n"
 	 "	       [--raft-port P] [--storage-port P] [--time-port P] --key KEY\n"
 	 "	       (update: only those that change)",
@@ -282,11 +283,15 @@ static const struct usage_command commands[] = {
 	 "replace\tadd NAME, and remove OLD when NAME votes\n"
 	 "remove, promote\tremove a member; let a learner vote\n"
 	 "update\tchange the address, ports or key of a member\n"
+	 "role\tchange which file data a member keeps\n"
+	 "one-copy\twrite with a single copy while a data node is away\n"
 	 "rescue\tshow what this node holds after a majority is lost for "
 	 "good\n"
 	 "--force\tremove, replace: also if data loses its last copy; "
-	 "update: also if the majority is at risk\n"
+	 "update: also if the majority is at risk; rescue: also a witness\n"
 	 "--learner\tadd: the node gets all data, but no vote\n"
+	 "--role ROLE\tadd, replace: the role; by default data, or that of "
+	 "OLD\n"
 	 "--config FILE\tread the description from the node's own "
 	 "raftfs.conf\n"
 	 "--id N\tthe node's number; the next free one by default\n"
@@ -435,11 +440,11 @@ static const struct usage_command commands[] = {
 	 "FILE\tgets the secret key; it must not exist\n" OPTION_JSON,
 	 "raftfs keygen node.key\n"},
 	{"cluster",
-	 "up [--nodes N] [--dir D] [--base-port P]\n"
+	 "up [--nodes N] [--witnesses N] [--dir D] [--base-port P]\n"
 	 "	       down|status [--dir D]\n"
 	 "	       kill NODE [DAEMON] | pause|resume|restart NODE "
 	 "[--dir D]\n"
-	 "	       add [NODE] | remove NODE [--dir D]",
+	 "	       add [NODE] [--witness] | remove NODE [--dir D]",
 	 "run a cluster on this machine for trials and development",
 	 "up\tmake the cluster if it is missing, and run its nodes\n"
 	 "down, status\tstop all nodes; show their health\n"
@@ -450,6 +455,8 @@ static const struct usage_command commands[] = {
 	 "add, remove\tchange the members of the local cluster\n"
 	 "--dir D\tthe cluster's directory; ./raftfs-cluster by default\n"
 	 "--nodes N\tup: how many nodes; 3 by default\n"
+	 "--witnesses N\tup: how many of them, the last ones, are witnesses\n"
+	 "--witness\tadd: the new node is a witness\n"
 	 "--base-port P\tup: the first port; 7100 by default\n" OPTION_JSON,
 	 "raftfs cluster up --nodes 3 --dir /tmp/c\n"
 	 "raftfs cluster kill n1 --dir /tmp/c\n"

@@ -256,6 +256,7 @@ _raftfs_offer() {
 		mapfile -t COMPREPLY < <(compgen -W 'add remove replace promote
 			update rescue --give-up --config --id --address --raft-port
 			--storage-port --time-port --key --learner --no-wait
+			role one-copy data witness keep-all on off --role
 			--force --timeout --json' -- "$cur")
 		;;
 	clock)
@@ -274,7 +275,7 @@ _raftfs_offer() {
 	cluster)
 		mapfile -t COMPREPLY < <(compgen -W 'up down status kill pause
 			resume restart add remove --dir --nodes --base-port
-			n1 n2 n3' -- "$cur")
+			--witnesses --witness n1 n2 n3' -- "$cur")
 		;;
 	*)
 		mapfile -t COMPREPLY < <(compgen -W '--json' -- "$cur")

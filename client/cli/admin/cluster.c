@@ -40,6 +40,8 @@ struct cluster {
 	char dir[PATH_MAX]; /* absolute */
 	const char *as_given;
 	uint32_t nodes; /* 0: not said */
+	uint32_t witness_count;
+	enum role role; /* of the node to add */
 	uint16_t base_port;
 	struct config *configs;
 	size_t count;
@@ -322,8 +324,9 @@ static int give_top_to_user(const struct cluster *cluster)
 
 static int cluster_up(struct cluster *cluster)
 {
-	int status = cluster_files_make(cluster->dir, cluster->nodes,
-					cluster->base_port);
+	int status =
+		cluster_files_make(cluster->dir, cluster->nodes,
+				   cluster->witness_count, cluster->base_port);
 
 	if (status == CLI_OK)
 		status = load(cluster);
@@ -528,7 +531,7 @@ static bool find_unadded(const struct cluster *cluster, const char *name,
 static int cluster_add(struct cluster *cluster, const char *name)
 {
 	struct config_node members[CONFIG_NODES_MAX];
-	struct config_node node = {0};
+	struct config_node node = {.role = cluster->role};
 	uint32_t count = 0;
 	size_t i = 0;
 	int status = load(cluster);
@@ -593,6 +596,8 @@ static int parse(struct cluster *cluster, int *argc, char ***argv)
 {
 	static const struct option longs[] = {
 		{"nodes", required_argument, NULL, 'n'},
+		{"witnesses", required_argument, NULL, 'W'},
+		{"witness", no_argument, NULL, 'w'},
 		{"dir", required_argument, NULL, 'D'},
 		{"base-port", required_argument, NULL, 'p'},
 		{"json", no_argument, NULL, 'j'},
@@ -612,6 +617,17 @@ static int parse(struct cluster *cluster, int *argc, char ***argv)
 						 "--nodes %s: 1 to %d", optarg,
 						 CONFIG_NODES_MAX);
 			cluster->nodes = (uint32_t)number;
+			break;
+		case 'W':
+			if (!parse_number(optarg, 0, CONFIG_NODES_MAX, &number))
+				return cli_usage("cluster",
+						 "--witnesses %s: 0 to half of "
+						 "the nodes",
+						 optarg);
+			cluster->witness_count = (uint32_t)number;
+			break;
+		case 'w':
+			cluster->role = ROLE_WITNESS;
 			break;
 		case 'D':
 			cluster->as_given = optarg;
@@ -644,6 +660,10 @@ static int run(struct cluster *cluster, int argc, char **argv)
 {
 	const char *verb = argv[0];
 
+	if ((cluster->witness_count > 0 && strcmp(verb, "up") != 0) ||
+	    (cluster->role != ROLE_DATA && strcmp(verb, "add") != 0))
+		return cli_usage("cluster", "cluster: up takes --witnesses N, "
+					    "and add takes --witness");
 	if (argc == 1 && strcmp(verb, "up") == 0)
 		return cluster_up(cluster);
 	if (argc == 1 && strcmp(verb, "down") == 0)

@@ -82,6 +82,7 @@ static int node_key(const char *dir, uint32_t n, char text[KEY_TEXT_BYTES])
 struct plan {
 	const char *dir;
 	uint32_t nodes;
+	uint32_t witness_count;
 	uint16_t base_port;
 	char keys[CONFIG_NODES_MAX][KEY_TEXT_BYTES];
 	char cluster_id[CONFIG_NAME_MAX];
@@ -107,8 +108,11 @@ static void write_config(const struct plan *plan, uint32_t n, FILE *out)
 			"\nnode \"n%u\" {\n\tid = %u\n"
 			"\taddress = \"127.0.0.1\"\n\traft_port = %u\n"
 			"\tstorage_port = %u\n\ttime_port = %u\n"
-			"\tkey = \"%s\"\n}\n",
-			i, i, port + 1, port + 2, port + 3, plan->keys[i - 1]);
+			"\tkey = \"%s\"\n%s}\n",
+			i, i, port + 1, port + 2, port + 3, plan->keys[i - 1],
+			i + plan->witness_count > plan->nodes
+				? "\trole = \"witness\"\n"
+				: "");
 	}
 }
 
@@ -200,9 +204,13 @@ static int make_all(struct plan *plan)
 	return status;
 }
 
-int cluster_files_make(const char *dir, uint32_t nodes, uint16_t base_port)
+int cluster_files_make(const char *dir, uint32_t nodes, uint32_t witness_count,
+		       uint16_t base_port)
 {
-	struct plan plan = {.dir = dir, .nodes = nodes, .base_port = base_port};
+	struct plan plan = {.dir = dir,
+			    .nodes = nodes,
+			    .witness_count = witness_count,
+			    .base_port = base_port};
 	uint32_t found = found_nodes(dir);
 	int status = check_dir(dir);
 
@@ -219,6 +227,12 @@ int cluster_files_make(const char *dir, uint32_t nodes, uint16_t base_port)
 	}
 	if (plan.nodes == 0)
 		plan.nodes = 3;
+	if (witness_count > plan.nodes ||
+	    !role_set_is_sound(plan.nodes - witness_count, witness_count))
+		return cli_usage("cluster",
+				 "--witnesses %u: at most %u of %u nodes, or a "
+				 "majority could have no data node",
+				 witness_count, plan.nodes / 2, plan.nodes);
 	keys_init();
 	return make_all(&plan);
 }

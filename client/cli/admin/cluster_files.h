@@ -12,13 +12,14 @@
 #define CLUSTER_FILES_PORTS_PER_NODE 10u
 
 /* Make what is missing; keep what is there (a cluster found again keeps its
- * number of nodes). dir is absolute. Returns an exit code, faults said. */
+ * number of nodes). The last nodes are the witnesses. dir is absolute. Returns
+ * an exit code, faults said. */
 RFS_MUST_USE int cluster_files_make(const char *dir, uint32_t nodes,
-				    uint16_t base_port);
+				    uint32_t witness_count, uint16_t base_port);
 
 /* Make key and configuration of one more node, nK, that joins: its name, key
- * and ports are filled in, `node` has its id. K: the first that is free, or the
- * one that `name` says. members: whom it may ask. Faults said. */
+ * and ports are filled in, `node` has its id and role. K: the first that is
+ * free, or the one that `name` says. members: whom it may ask. Faults said. */
 RFS_MUST_USE int cluster_files_add(const char *dir, const char *name,
 				   const struct config *any,
 				   const struct config_node *members,

@@ -172,6 +172,18 @@ static bool has_verdict(const DistributedFs__CopiesReport *report)
 	return report->verdict != COPY_COUNT_WAIT;
 }
 
+/* A witness counts as no copy, so even healthy nodes cannot have enough. */
+static bool lacks_data_nodes(const struct copies_removal *removal,
+			     const DistributedFs__CopiesReport *report)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < report->n_nodes; i++)
+		count += report->nodes[i]->id != removal->id &&
+			 !report->nodes[i]->witness;
+	return count < report->needed_copies;
+}
+
 /* The verdict may change when a node that is just starting answers. */
 static bool lacks_voters(const DistributedFs__CopiesReport *report)
 {
@@ -192,7 +204,8 @@ static int await_verdict(struct cli *cli, const struct copies_removal *removal,
 				     removal->timeout_ns, has_verdict, reply);
 
 		if (status != CLI_OK || removal->is_forced ||
-		    !lacks_voters((*reply)->copies))
+		    !lacks_voters((*reply)->copies) ||
+		    lacks_data_nodes(removal, (*reply)->copies))
 			return status;
 		collect_free(*reply);
 		if (clock_raw_ns() > until_raw_ns)
@@ -221,7 +234,11 @@ static void tell_obstacles(const struct copies_removal *removal,
 
 		if (node->id == removal->id)
 			continue;
-		if (!node->answers)
+		if (node->witness)
+			fprintf(stderr,
+				"%s is a witness, which counts as no copy\n",
+				node->name);
+		else if (!node->answers)
 			fprintf(stderr, "%s does not answer\n", node->name);
 		else if (!node->complete)
 			fprintf(stderr, "%s does not have all data yet\n",
@@ -251,6 +268,11 @@ int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
 		return removal->is_forced ? CLI_OK : status;
 	const DistributedFs__CopiesReport *report = reply->copies;
 	const bool must_stay = report->verdict == COPY_COUNT_MUST_STAY;
+	const char *remedy =
+		lacks_data_nodes(removal, report)
+			? "Add a data node, or make a witness one (raftfs "
+			  "members role NAME data)"
+			: "Repair or add nodes";
 
 	if (must_stay)
 		tell_obstacles(removal, report);
@@ -267,8 +289,8 @@ int copies_check_removal(struct cli *cli, const struct copies_removal *removal,
 	if (!must_stay || removal->is_forced)
 		return CLI_OK;
 	fprintf(stderr,
-		"Nothing was changed. Repair or add nodes, and repeat the "
-		"command; --force removes %s all the same.\n",
-		removal->name);
+		"Nothing was changed. %s, and repeat the command; --force "
+		"removes %s all the same.\n",
+		remedy, removal->name);
 	return CLI_FAILED;
 }

@@ -3,13 +3,17 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "common/os/clock.h"
 #include "common/units.h"
+#include "health/releases.h"
 #include "proto/sockets.h"
+#include "storaged/core/command.h"
 
-#define RETRY_NS (100 * NS_PER_MS)
+#define RETRY_NS   (100 * NS_PER_MS)
+#define VERSION_NS (5 * NS_PER_SEC)
 
 /* Another node, or another moment, may know better. */
 static bool may_pass(enum rfs_err err)
@@ -64,6 +68,33 @@ enum rfs_err members_ask(const struct collect_nodes *nodes,
 const char *members_name(const DistributedFs__MemberStatus *member)
 {
 	return member->about != NULL ? member->about->name : "?";
+}
+
+enum role members_role(const DistributedFs__MemberStatus *member)
+{
+	return member->about != NULL ? (enum role)member->about->role
+				     : ROLE_DATA;
+}
+
+const DistributedFs__MemberRole *
+members_find_role(const struct collect_nodes *nodes, const char *name)
+{
+	for (size_t i = 0; i < nodes->count; i++) {
+		const DistributedFs__StorageStatus *storage =
+			collect_storage(&nodes->node[i]);
+
+		for (size_t k = 0; storage != NULL && k < storage->n_roles; k++)
+			if (strcmp(storage->roles[k]->name, name) == 0)
+				return storage->roles[k];
+	}
+	return NULL;
+}
+
+bool members_is_witness(const struct collect_nodes *nodes, const char *name)
+{
+	const DistributedFs__MemberRole *found = members_find_role(nodes, name);
+
+	return found != NULL && found->role == ROLE_WITNESS;
 }
 
 const DistributedFs__MemberStatus *
@@ -124,7 +155,50 @@ bool members_describe(const DistributedFs__MemberStatus *member,
 	node->storage_port = (uint16_t)about->storage_port;
 	node->time_port = (uint16_t)about->time_port;
 	memcpy(node->key, about->key.data, sizeof(node->key));
+	node->role = members_role(member);
+	node->is_excused = about->excused;
 	return config_node_fault(node) == NULL;
+}
+
+/* 0: no storaged tells it. */
+static uint32_t ask_version(const struct collect_nodes *nodes)
+{
+	struct collect_nodes asked = *nodes;
+
+	(void)collect_all(&asked);
+	const DistributedFs__StorageStatus *newest = releases_newest(&asked);
+	const uint32_t version = newest != NULL ? newest->cluster_version : 0;
+
+	collect_nodes_free(&asked);
+	return version;
+}
+
+/* A new or upgraded cluster needs a moment to raise its version. */
+int members_check_roles(const struct cli *cli, const char *what,
+			const struct collect_nodes *nodes)
+{
+	const struct timespec nap = {.tv_nsec = RETRY_NS};
+	const int64_t until_ns =
+		clock_raw_ns() + MIN(cli->timeout_ns, VERSION_NS);
+	uint32_t version;
+
+	while ((version = ask_version(nodes)) < COMMAND_VERSION_ROLES &&
+	       clock_raw_ns() < until_ns)
+		nanosleep(&nap, NULL);
+	if (version >= COMMAND_VERSION_ROLES)
+		return CLI_OK;
+	if (version == 0)
+		fprintf(stderr,
+			"raftfs: %s: no storaged here tells the cluster's "
+			"version; see: raftfs status\n",
+			what);
+	else
+		fprintf(stderr,
+			"raftfs: %s: roles need cluster version %u, and this "
+			"cluster has %u; run 0.21.0 or later on all members, "
+			"then see: raftfs status\n",
+			what, COMMAND_VERSION_ROLES, version);
+	return CLI_FAILED;
 }
 
 int members_fail(const char *what, enum rfs_err err,

@@ -22,6 +22,18 @@ members_by_id(const DistributedFs__MembersStatus *members, uint32_t id);
 /* Its name, or "?". */
 const char *members_name(const DistributedFs__MemberStatus *member);
 
+enum role members_role(const DistributedFs__MemberStatus *member);
+
+/* CLI_OK: the cluster's version allows roles. Otherwise it has said why not. */
+RFS_MUST_USE int members_check_roles(const struct cli *cli, const char *what,
+				     const struct collect_nodes *nodes);
+
+/* By the collected status of any storaged; this needs no leader. NULL: all
+ * members have the default role, or no storaged has answered. */
+const DistributedFs__MemberRole *
+members_find_role(const struct collect_nodes *nodes, const char *name);
+bool members_is_witness(const struct collect_nodes *nodes, const char *name);
+
 /* "voter", "learner (joins)", ... */
 const char *members_kind(const DistributedFs__MembersStatus *members,
 			 const DistributedFs__MemberStatus *member);
@@ -37,7 +49,8 @@ bool members_describe(const DistributedFs__MemberStatus *member,
 /* members rescue, argv[0] being that word. */
 int members_rescue(struct cli *cli, int argc, char **argv);
 
-/* members add|remove|replace|promote|update, argv[0] being that word. */
+/* members add|remove|replace|promote|update|role|one-copy, argv[0] being that
+ * word. */
 int members_change(struct cli *cli, int argc, char **argv);
 
 /* The same for who has the description at hand: take that node in, and wait

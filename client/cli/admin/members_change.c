@@ -1,5 +1,5 @@
-/* members add, remove, replace, promote, update: requests one change of the
- * membership, and waits until it is complete.
+/* members add, remove, replace, promote, update, role, one-copy: requests a
+ * change of the membership, and waits until it is complete.
  *
  * Any node is asked; it asks the leader. What was asked for is there for good
  * once the entry it became is committed and no two sets rule any more; until
@@ -26,6 +26,7 @@
 #include "common/value.h"
 #include "health/usage_summary.h"
 #include "proto/address.h"
+#include "proto/member.h"
 #include "proto/sockets.h"
 
 #define LOOK_NS	       (200 * NS_PER_MS)
@@ -43,6 +44,7 @@ struct change {
 	const char *config_file;
 	struct config_node node; /* id 0: the next free one */
 	bool described;		 /* by options, in part or in full */
+	bool has_role;		 /* false: a replacement inherits it */
 	bool no_wait;
 	bool is_forced;
 	bool is_asked_itself; /* the node that is being added */
@@ -89,7 +91,12 @@ static int read_description(struct change *change)
 			path, config->self);
 		goto out;
 	}
+	const enum role given = change->node.role;
+
 	change->node = *config_self(config);
+	if (change->has_role)
+		change->node.role = given;
+	change->has_role |= change->node.role != ROLE_DATA;
 	status = CLI_OK;
 out:
 	free(config);
@@ -169,6 +176,12 @@ static bool take_field(struct change *change, int letter, const char *value)
 	}
 }
 
+static bool adds_node(const struct change *change)
+{
+	return change->kind == KIND(ADD) || change->kind == KIND(ADD_LEARNER) ||
+	       change->kind == KIND(REPLACE);
+}
+
 static bool take_option(void *ctx, int letter, const char *value)
 {
 	struct change *change = ctx;
@@ -182,6 +195,10 @@ static bool take_option(void *ctx, int letter, const char *value)
 			return false;
 		change->kind = KIND(ADD_LEARNER);
 		return true;
+	case 'R':
+		change->has_role = true;
+		return adds_node(change) &&
+		       role_parse(value, &change->node.role);
 	case 'f':
 		change->is_forced = true;
 		return change->kind == KIND(REMOVE) ||
@@ -208,6 +225,7 @@ static int parse(struct change *change, int *argc, char ***argv)
 		{"time-port", required_argument, NULL, 't'},
 		{"key", required_argument, NULL, 'k'},
 		{"learner", no_argument, NULL, 'l'},
+		{"role", required_argument, NULL, 'R'},
 		{"force", no_argument, NULL, 'f'},
 		{"no-wait", no_argument, NULL, 'n'},
 		{"timeout", required_argument, NULL, 'T'},
@@ -221,7 +239,12 @@ static int parse(struct change *change, int *argc, char ***argv)
 
 static bool wants_description(const struct change *change)
 {
-	return change->kind != KIND(REMOVE) && change->kind != KIND(PROMOTE);
+	return adds_node(change) || change->kind == KIND(ABOUT);
+}
+
+static bool sets_role(const struct change *change)
+{
+	return change->kind == KIND(ROLE) || change->kind == KIND(EXCUSE);
 }
 
 static int find_kind(struct change *change)
@@ -232,7 +255,8 @@ static int find_kind(struct change *change)
 	} verbs[] = {
 		{"add", KIND(ADD)},	    {"remove", KIND(REMOVE)},
 		{"replace", KIND(REPLACE)}, {"promote", KIND(PROMOTE)},
-		{"update", KIND(ABOUT)},
+		{"update", KIND(ABOUT)},    {"role", KIND(ROLE)},
+		{"one-copy", KIND(EXCUSE)},
 	};
 
 	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
@@ -244,10 +268,35 @@ static int find_kind(struct change *change)
 	return cli_usage("members", "members: cannot \"%s\"", change->verb);
 }
 
+static int take_role_operands(struct change *change, int argc, char **argv)
+{
+	const bool is_plain = !change->described && change->config_file == NULL;
+
+	if (change->kind == KIND(ROLE)) {
+		if (!is_plain || argc != 2 ||
+		    !role_parse(argv[1], &change->node.role))
+			return cli_usage(
+				"members",
+				"members role: takes a name, and " ROLE_NAMES);
+		change->name = argv[0];
+		return CLI_OK;
+	}
+	if (!is_plain || change->no_wait || argc != 1 ||
+	    (strcmp(argv[0], "on") != 0 && strcmp(argv[0], "off") != 0))
+		return cli_usage("members",
+				 "members one-copy: takes on or off");
+	change->name = argv[0];
+	change->node.role = ROLE_WITNESS;
+	change->node.is_excused = strcmp(argv[0], "on") == 0;
+	return CLI_OK;
+}
+
 static int take_operands(struct change *change, int argc, char **argv)
 {
 	bool replace = change->kind == KIND(REPLACE);
 
+	if (sets_role(change))
+		return take_role_operands(change, argc, argv);
 	if (argc != (replace ? 2 : 1))
 		return cli_usage("members", "members %s: %s", change->verb,
 				 replace ? "OLD and NAME are needed"
@@ -305,7 +354,7 @@ static bool is_over(const struct change *change,
 		return false;
 	return member != NULL &&
 	       (member->voter || change->kind == KIND(ADD_LEARNER) ||
-		change->kind == KIND(ABOUT));
+		change->kind == KIND(ABOUT) || sets_role(change));
 }
 
 /* A new leader had not heard of it: the entry it became is another's now. */
@@ -483,19 +532,6 @@ static int see_own_key(struct change *change)
 
 /* --- asking for it --- */
 
-static void describe(const struct config_node *node,
-		     DistributedFs__Member *about)
-{
-	distributed_fs__member__init(about);
-	about->name = (char *)node->name;
-	about->address = (char *)node->address;
-	about->raft_port = node->raft_port;
-	about->storage_port = node->storage_port;
-	about->time_port = node->time_port;
-	about->key.data = (uint8_t *)node->key;
-	about->key.len = sizeof(node->key);
-}
-
 static int no_such(const struct change *change, const char *name)
 {
 	fprintf(stderr, "raftfs: members %s: there is no member \"%s\"\n",
@@ -620,6 +656,31 @@ static bool is_under_way(const struct change *change,
 	       memcmp(present.key, node->key, sizeof(node->key)) == 0;
 }
 
+/* raftd refuses a witness in the place of a data node too, but a forced
+ * replacement reaches it as a removal and an addition. */
+static int inherit_role(struct change *change,
+			const DistributedFs__MemberStatus *old)
+{
+	if (!change->has_role)
+		change->node.role = members_role(old);
+	if (change->node.role != ROLE_WITNESS ||
+	    members_role(old) == ROLE_WITNESS)
+		return CLI_OK;
+	return give_up(change, "a witness cannot replace a data node; first "
+			       "change that node with: raftfs members role");
+}
+
+/* The request has the member's whole description, with the new role. */
+static void describe_role(struct change *change,
+			  const DistributedFs__MemberStatus *member)
+{
+	const struct config_node wanted = change->node;
+
+	(void)members_describe(member, &change->node);
+	change->node.role = wanted.role;
+	change->node.is_excused = wanted.is_excused;
+}
+
 /* Names to ids, by the members there are. */
 static int resolve(struct change *change,
 		   const DistributedFs__MembersStatus *members)
@@ -631,6 +692,8 @@ static int resolve(struct change *change,
 		if (member == NULL)
 			return no_such(change, change->replaces);
 		change->replaces_id = member->node;
+		if (inherit_role(change, member) != CLI_OK)
+			return CLI_FAILED;
 	}
 	member = members_named(members, change->name);
 	change->is_resumed = is_under_way(change, member);
@@ -641,8 +704,7 @@ static int resolve(struct change *change,
 		return CLI_OK;
 	}
 	change->id = change->node.id;
-	if (change->kind == KIND(ADD) || change->kind == KIND(ADD_LEARNER) ||
-	    change->kind == KIND(REPLACE)) {
+	if (adds_node(change)) {
 		if (change->id == 0)
 			change->id = members->last_id + 1;
 		return CLI_OK;
@@ -650,6 +712,8 @@ static int resolve(struct change *change,
 	if (member == NULL)
 		return no_such(change, change->name);
 	change->id = member->node;
+	if (sets_role(change))
+		describe_role(change, member);
 	const int status = change->described
 				   ? complete_description(change, member)
 				   : CLI_OK;
@@ -698,11 +762,11 @@ static int request(struct change *change)
 	char what[CONFIG_NAME_MAX + 32];
 	int status = CLI_OK;
 
-	describe(&change->node, &about);
+	member_describe(&change->node, &about);
 	wanted.kind = change->kind;
 	wanted.node = change->id;
 	wanted.replaces = change->replaces_id;
-	if (wants_description(change))
+	if (wants_description(change) || sets_role(change))
 		wanted.about = &about;
 	request.kind = CONTROL(CONFIGURE);
 	request.change = &wanted;
@@ -747,16 +811,26 @@ static void tell(const struct change *change, bool is_done)
 			{"update",
 			 "log entry {index}; {node} (id {id}) will be updated",
 			 "{node} (id {id}) has its new address, ports and key"},
+		[KIND(ROLE)] =
+			{"role",
+			 "log entry {index}; {node} (id {id}) will have the "
+			 "role {role}",
+			 "{node} (id {id}) has the role {role}"},
 	};
+	const bool tells_role =
+		change->kind == KIND(ROLE) ||
+		(adds_node(change) && change->node.role != ROLE_DATA);
 
-	result_print(is_done ? "changed" : "begun",
-		     is_done ? words[change->kind].done
-			     : words[change->kind].begun,
-		     result_text("change", words[change->kind].kind),
-		     result_text("node", change->name),
-		     result_uint("id", change->id),
-		     result_text("replaces", change->replaces),
-		     result_uint("index", change->entry));
+	result_print(
+		is_done ? "changed" : "begun",
+		is_done ? words[change->kind].done : words[change->kind].begun,
+		result_text("change", words[change->kind].kind),
+		result_text("node", change->name),
+		result_uint("id", change->id),
+		result_text("replaces", change->replaces),
+		result_uint("index", change->entry),
+		tells_role ? result_text("role", role_name(change->node.role))
+			   : (struct result_field){0});
 }
 
 /* A learner is not promoted while a member may have data that it lacks. So a
@@ -813,6 +887,18 @@ static int check_copies(struct change *change,
 		       : status;
 }
 
+static bool makes_backups(struct change *change,
+			  const DistributedFs__MemberStatus *member)
+{
+	if (member == NULL || !collect_all(&change->nodes))
+		return false;
+	const DistributedFs__Schedules *plan =
+		usage_summary_of(&change->nodes).schedules;
+
+	return plan != NULL &&
+	       strcmp(plan->backup_node, members_name(member)) == 0;
+}
+
 /* Returns the name of the node that leaves if it makes the scheduled backups,
  * or NULL. Ask before the change: a removed node may not answer. */
 static const char *find_backup_node(struct change *change,
@@ -822,16 +908,33 @@ static const char *find_backup_node(struct change *change,
 	const DistributedFs__MemberStatus *member = members_by_id(
 		members, is_replaced ? change->replaces_id : change->id);
 
-	if ((change->kind != KIND(REMOVE) && !is_replaced) || member == NULL ||
-	    !collect_all(&change->nodes))
-		return NULL;
-	const DistributedFs__Schedules *plan =
-		usage_summary_of(&change->nodes).schedules;
-
-	if (plan == NULL ||
-	    strcmp(plan->backup_node, members_name(member)) != 0)
+	if ((change->kind != KIND(REMOVE) && !is_replaced) ||
+	    !makes_backups(change, member))
 		return NULL;
 	return is_replaced ? change->replaces : change->name;
+}
+
+/* raftd knows neither the cluster's version nor its schedules. */
+static int check_role(struct change *change,
+		      const DistributedFs__MembersStatus *members)
+{
+	char what[CONFIG_NAME_MAX + 32];
+
+	if (change->kind != KIND(ROLE) &&
+	    (!adds_node(change) || change->node.role == ROLE_DATA))
+		return CLI_OK;
+	snprintf(what, sizeof(what), "members %s %.31s", change->verb,
+		 change->name);
+	const int status =
+		members_check_roles(change->cli, what, &change->nodes);
+
+	if (status != CLI_OK || change->node.role != ROLE_WITNESS ||
+	    !makes_backups(change, members_by_id(members, change->id)))
+		return status;
+	return give_up(change,
+		       "it makes the scheduled backups, which a witness "
+		       "cannot; first run this on another data node: raftfs "
+		       "backup schedule DIR");
 }
 
 static int run(struct change *change)
@@ -845,6 +948,8 @@ static int run(struct change *change)
 		status = members_fail("members", err, reply);
 	else
 		status = resolve(change, reply->members);
+	if (status == CLI_OK && !change->is_resumed)
+		status = check_role(change, reply->members);
 	if (status == CLI_OK && !change->is_resumed) {
 		backup_node = find_backup_node(change, reply->members);
 		status = check_copies(change, reply->members);
@@ -873,13 +978,79 @@ static int run(struct change *change)
 	return status;
 }
 
+/* --- one copy (STORAGE.md N6) --- */
+
+static int excuse(const struct change *change,
+		  const DistributedFs__MemberStatus *witness)
+{
+	struct change *each = malloc(sizeof(*each));
+
+	if (each == NULL)
+		return cli_fail("members", RFS_ERR_NOMEM);
+	*each = *change;
+	each->id = witness->node;
+	describe_role(each, witness);
+	int status = request(each);
+
+	if (status == CLI_OK)
+		status = see_through(each);
+	free(each);
+	return status;
+}
+
+static void tell_one_copy(bool is_on)
+{
+	result_print(
+		"changed",
+		is_on ? "Writes no longer need a copy on a witness. While a "
+			"data node is away or full, new data can be on one "
+			"disk only, and is lost if that disk fails.\n"
+			"This ends by itself as soon as all data nodes are "
+			"connected, have room and have all data."
+		      : "Writes need their second copy again. Data that was "
+			"written with one copy gets the second when the data "
+			"nodes are back.",
+		result_text("change", "one_copy"), result_bool("on", is_on));
+}
+
+static int run_one_copy(struct change *change)
+{
+	DistributedFs__ControlReply *reply;
+	const enum rfs_err err = look(change, &reply);
+	bool has_witness = false;
+	int status = err == RFS_ERR_OK ? CLI_OK
+				       : members_fail("members", err, reply);
+
+	for (size_t i = 0; status == CLI_OK && i < reply->members->n_members;
+	     i++) {
+		const DistributedFs__MemberStatus *member =
+			reply->members->members[i];
+
+		if (members_role(member) != ROLE_WITNESS)
+			continue;
+		has_witness = true;
+		if ((bool)member->about->excused != change->node.is_excused)
+			status = excuse(change, member);
+	}
+	collect_free(reply);
+	if (status == CLI_OK && !has_witness)
+		return give_up(change, "this is only for a full witness, and "
+				       "the cluster has no witness");
+	if (status == CLI_OK)
+		tell_one_copy(change->node.is_excused);
+	return status;
+}
+
+/* --- the commands --- */
+
 static int run_with_nodes(struct change *change)
 {
 	int status = target_find(change->cli, &change->nodes);
 
 	if (status != CLI_OK)
 		return status;
-	status = run(change);
+	status = change->kind == KIND(EXCUSE) ? run_one_copy(change)
+					      : run(change);
 	collect_nodes_free(&change->nodes);
 	return status;
 }

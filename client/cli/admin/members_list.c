@@ -17,6 +17,8 @@ struct row {
 	const DistributedFs__MemberStatus *seen; /* NULL: no member */
 	const DistributedFs__RaftStatus *raft;	 /* its own, if it answers */
 	const DistributedFs__StorageStatus *storage;
+	uint32_t data_role; /* common/role.h */
+	bool is_excused;
 };
 
 static void add_own(struct row *row, const struct collect_nodes *nodes)
@@ -30,6 +32,21 @@ static void add_own(struct row *row, const struct collect_nodes *nodes)
 			row->raft = node->raft->raft;
 		if (node->storage != NULL)
 			row->storage = node->storage->storage;
+	}
+}
+
+/* Without a leader, a storaged still knows the roles. */
+static void add_role(struct row *row, const struct collect_nodes *nodes)
+{
+	const DistributedFs__MemberRole *known =
+		members_find_role(nodes, row->name);
+
+	if (row->seen != NULL && row->seen->about != NULL) {
+		row->data_role = row->seen->about->role;
+		row->is_excused = row->seen->about->excused;
+	} else if (known != NULL) {
+		row->data_role = known->role;
+		row->is_excused = known->excused;
 	}
 }
 
@@ -64,6 +81,8 @@ static size_t make_rows(const struct collect_nodes *nodes,
 			rows[count].kind = rows[count].raft->standing;
 		count++;
 	}
+	for (size_t i = 0; i < count; i++)
+		add_role(&rows[i], nodes);
 	return count;
 }
 
@@ -92,7 +111,7 @@ static const char *note_of(const struct row *row)
 	}
 	if (row->seen != NULL && !row->seen->connected)
 		return row->seen->refused;
-	return "";
+	return row->is_excused ? "one-copy is on" : "";
 }
 
 static void index_text(uint64_t index, char text[24])
@@ -103,7 +122,7 @@ static void index_text(uint64_t index, char text[24])
 		snprintf(text, 24, "%" PRIu64, index);
 }
 
-static void print_row(const struct row *row)
+static void print_row(const struct row *row, bool has_roles)
 {
 	char commit[24], match[24], applied[24], rtt[24] = "-";
 	char address[HOST_BYTES + 16] = "-";
@@ -124,8 +143,11 @@ static void print_row(const struct row *row)
 				 : "%s:%u",
 			 row->seen->about->address,
 			 row->seen->about->raft_port);
-	printf("%-8s %-15s %-14s %10s %10s %10s %10s  %s", row->name, row->kind,
-	       role_of(row), match, commit, applied, rtt, address);
+	printf("%-8s %-15s %-14s %10s %10s %10s %10s  ", row->name, row->kind,
+	       role_of(row), match, commit, applied, rtt);
+	if (has_roles)
+		printf("%-9s  ", role_name(row->data_role));
+	printf("%s", address);
 	printf("%s%s\n", note_of(row)[0] != '\0' ? "  " : "", note_of(row));
 }
 
@@ -135,6 +157,8 @@ static void row_json(struct json *json, const struct row *row)
 	json_text(json, "name", row->name);
 	json_text(json, "member", row->kind);
 	json_text(json, "role", role_of(row));
+	json_text(json, "data_role", role_name(row->data_role));
+	json_bool(json, "one_copy", row->is_excused);
 	json_message(json, "seen", (ProtobufCMessage *)row->seen);
 	json_message(json, "raft", (ProtobufCMessage *)row->raft);
 	json_message(json, "storage", (ProtobufCMessage *)row->storage);
@@ -146,11 +170,15 @@ static void show(const struct cli *cli, const struct row *rows, size_t count)
 	struct json json;
 
 	if (!cli->json) {
-		printf("%-8s %-15s %-14s %10s %10s %10s %10s  %s\n", "node",
-		       "member", "role", "log", "commit", "applied", "rtt",
-		       "address");
+		bool has_roles = false;
+
 		for (size_t i = 0; i < count; i++)
-			print_row(&rows[i]);
+			has_roles |= rows[i].data_role != ROLE_DATA;
+		printf("%-8s %-15s %-14s %10s %10s %10s %10s  %saddress\n",
+		       "node", "member", "role", "log", "commit", "applied",
+		       "rtt", has_roles ? "data-role  " : "");
+		for (size_t i = 0; i < count; i++)
+			print_row(&rows[i], has_roles);
 		return;
 	}
 	json_init(&json, stdout);

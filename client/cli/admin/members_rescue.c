@@ -28,12 +28,18 @@ struct rescue {
 	const char *given_up; /* "n2,n3"; NULL: only look */
 	const struct collect_node *node;
 	uint64_t chunks_missing;
+	bool is_witness;
+	bool is_forced;
 };
 
-static bool take_given_up(void *ctx, int letter, const char *value)
+static bool take_option(void *ctx, int letter, const char *value)
 {
-	(void)letter;
-	*(const char **)ctx = value;
+	struct rescue *rescue = ctx;
+
+	if (letter == 'f')
+		rescue->is_forced = true;
+	else
+		rescue->given_up = value;
 	return true;
 }
 
@@ -41,11 +47,12 @@ static int parse(struct rescue *rescue, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		{"give-up", required_argument, NULL, 'g'},
+		{"force", no_argument, NULL, 'f'},
 		{"help", no_argument, NULL, 'h'},
 		{NULL, 0, NULL, 0},
 	};
 	int status = cli_long_options(rescue->cli, "members", &argc, &argv, "h",
-				      longs, take_given_up, &rescue->given_up);
+				      longs, take_option, rescue);
 
 	if (status == CLI_OK && argc > 0)
 		return cli_usage("members",
@@ -66,6 +73,8 @@ static int find_node(struct rescue *rescue, const struct collect_nodes *nodes)
 					 collect_name(rescue->node),
 					 collect_name(&nodes->node[i]));
 		rescue->node = &nodes->node[i];
+		rescue->is_witness =
+			members_is_witness(nodes, collect_name(rescue->node));
 		if (nodes->node[i].storage != NULL &&
 		    nodes->node[i].storage->storage != NULL)
 			rescue->chunks_missing =
@@ -93,6 +102,19 @@ static void print_point(const char *what, uint64_t index, int64_t ts_ns)
 	       ts_ns != 0 ? show_time(ts_ns, time) : "");
 }
 
+/* What a data node has missed during an outage is on a witness. */
+static void print_witnesses(const DistributedFs__RescueStatus *status)
+{
+	for (size_t i = 0; i < status->n_others; i++)
+		if (status->others[i]->role == ROLE_WITNESS)
+			printf("The witness %s may have data that was written "
+			       "while %s was away or full. If its disk is "
+			       "left, start it first, so that %s fetches that "
+			       "data.\n",
+			       status->others[i]->name, status->node,
+			       status->node);
+}
+
 static void print_report(const struct rescue *rescue,
 			 const DistributedFs__RescueStatus *status)
 {
@@ -103,6 +125,10 @@ static void print_report(const struct rescue *rescue,
 	       "  everything that was acknowledged after the last entry, "
 	       "without %s\n",
 	       status->node);
+	if (rescue->is_witness)
+		printf("  the content of nearly all files: %s is a witness, "
+		       "and has only their names and attributes\n",
+		       status->node);
 	if (status->last_index > status->commit_index)
 		printf("  nothing of entries %" PRIu64 " to %" PRIu64
 		       ": they are kept, but their clients may not have been "
@@ -121,6 +147,11 @@ static void print_report(const struct rescue *rescue,
 	printf("Given up: ");
 	print_others(status, ", ");
 	printf(". Their data can never be part of the new cluster.\n");
+	if (rescue->is_witness)
+		printf("Rescue a data node instead, or restore a backup. Only "
+		       "--force rescues a witness.\n");
+	else
+		print_witnesses(status);
 }
 
 static void print_json(const struct rescue *rescue,
@@ -133,6 +164,7 @@ static void print_json(const struct rescue *rescue,
 	json_bool(&json, "done", done);
 	json_message(&json, "rescue", (const ProtobufCMessage *)status);
 	json_int(&json, "chunks_missing", (int64_t)rescue->chunks_missing);
+	json_bool(&json, "witness", rescue->is_witness);
 	json_close(&json, '}');
 }
 
@@ -165,8 +197,12 @@ static enum rfs_err request(const struct rescue *rescue, uint32_t *ids,
 {
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
+	DistributedFs__MemberChange consent =
+		DISTRIBUTED_FS__MEMBER_CHANGE__INIT;
 
+	consent.kind = DISTRIBUTED_FS__MEMBER_CHANGE_KIND__MEMBER_ROLE;
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_RESCUE;
+	request.change = rescue->is_forced ? &consent : NULL;
 	request.given_up = ids;
 	request.n_given_up = count;
 	request.force = ids != NULL;

@@ -97,7 +97,9 @@ ok "clients" $?
 change() { wait_until 10 json members "$@" || ! cat "$W/err"; }
 absent=(--address 10.77.7.3 --key "$key" --no-wait)
 change add x --learner "${absent[@]}" && has '.result == "begun" and .node == "x"' &&
-	change update x --time-port 7200 && has '.result == "changed"' && change promote x --no-wait &&
+	change update x --time-port 7200 && has '.result == "changed"' &&
+	change role x witness && has '.role == "witness"' && change one-copy on && has .on && change one-copy off &&
+	change role x keep-all && change role x data && change promote x --no-wait &&
 	wait_until 10 eval "on 1 members remove x --no-wait >'$W/said'" && grep -q 'x (id 2) will be removed$' "$W/said" &&
 	change replace n1 y "${absent[@]}" && change remove y && json members
 ok "members" $?
