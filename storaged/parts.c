@@ -688,6 +688,7 @@ static bool make_operations(struct storaged *s)
 		return false;
 	s->views = views_new(&(struct views_deps){
 		.rt = &s->rt,
+		.nodes = &s->members,
 		.state = s->state,
 		.snapshots = s->snapshots,
 		.checkpoint = s->checkpoint,

@@ -4,6 +4,7 @@
 #include "storaged/server/backup_view.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +18,7 @@
 #include "storaged/core/query.h"
 #include "storaged/data/cache.h"
 #include "storaged/log/read_barrier.h"
+#include "storaged/peer/members.h"
 #include "storaged/request/recalls.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/request/request.h"
@@ -369,6 +371,29 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	ev_timer_again(opening->views->deps.rt->loop, &opening->look);
 }
 
+/* A view pins chunks only on its own node, and a witness has none to pin. */
+static bool refuse_as_witness(const struct views_deps *deps,
+			      struct request *request)
+{
+	const struct members *nodes = deps->nodes;
+	const struct member *self = members_find(nodes, runtime_self(deps->rt));
+	char reason[CONFIG_NAME_MAX + 96];
+	const char *name = "";
+
+	if (!self || self->node.role != ROLE_WITNESS)
+		return false;
+	for (uint32_t i = nodes->count; i-- > 0;)
+		if (nodes->list[i].voter &&
+		    nodes->list[i].node.role != ROLE_WITNESS)
+			name = nodes->list[i].node.name;
+	snprintf(reason, sizeof(reason),
+		 "a witness has no file data to back up; use a data node, such "
+		 "as %s",
+		 name);
+	request_fail(request, RFS_ERR_NOTSUP, reason);
+	return true;
+}
+
 void backup_view_open(struct views *views, struct request *request)
 {
 	const struct views_deps *deps = &views->deps;
@@ -379,6 +404,8 @@ void backup_view_open(struct views *views, struct request *request)
 			     "may read everything");
 		return;
 	}
+	if (refuse_as_witness(deps, request))
+		return;
 	if (cache_admit(deps->cache, 0) == ROOM_NO) {
 		request_fail(request, RFS_ERR_NOSPC,
 			     "this node's disk is full: a view would keep "

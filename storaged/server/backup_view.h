@@ -23,6 +23,7 @@
 #include "storaged/runtime.h"
 
 struct client;
+struct members;
 struct request;
 struct backup_view;
 struct state;
@@ -30,6 +31,7 @@ struct views;
 
 struct views_deps {
 	const struct runtime *rt;
+	const struct members *nodes;
 	struct state *state;
 	struct snapshots *snapshots;
 	struct checkpoint *checkpoint;
@@ -54,7 +56,8 @@ void views_report(const struct views *views,
 		  DistributedFs__StorageStatus *status);
 
 /* Answer OP_OPEN_VIEW. Refused: PERM to all but root and the user that storaged
- * runs as; NOT_WHOLE while this node lacks data. Replaces the client's view. */
+ * runs as; NOTSUP on a witness; NOT_WHOLE while this node lacks data. Replaces
+ * the client's view. */
 void backup_view_open(struct views *views, struct request *request);
 
 /* The view that a request names, in *view; NULL when it names none. STALE: it

@@ -120,7 +120,9 @@ static enum rfs_err open_at_any(const struct cli *cli, bool say,
 			return err;
 		if (say)
 			cli_fail(socket, err);
-		if (err != RFS_ERR_CLOSED)
+		/* A witness must not end the wait for a data node. */
+		if (err != RFS_ERR_CLOSED &&
+		    (err != RFS_ERR_NOTSUP || worst == RFS_ERR_CLOSED))
 			worst = err;
 	}
 	return worst;

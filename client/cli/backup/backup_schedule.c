@@ -11,6 +11,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "client/cli/admin/members.h"
 #include "client/cli/backup/backup.h"
 #include "client/cli/backup/backup_damage.h"
 #include "client/cli/backup/backup_list.h"
@@ -130,6 +131,23 @@ static bool is_here(const struct collect_nodes *nodes, const char *name)
 		    strcmp(collect_name(&nodes->node[i]), name) == 0)
 			return true;
 	return false;
+}
+
+/* The node for a schedule: the present one if it is here. NULL: only witnesses
+ * are here. */
+static const char *choose_node(const struct collect_nodes *nodes,
+			       const char *present)
+{
+	if (is_here(nodes, present) && !members_is_witness(nodes, present))
+		return present;
+	for (size_t i = 0; i < nodes->count; i++) {
+		const char *name = collect_name(&nodes->node[i]);
+
+		if (!nodes->node[i].reported &&
+		    !members_is_witness(nodes, name))
+			return name;
+	}
+	return NULL;
 }
 
 /* False: no raftd answers. */
@@ -626,6 +644,14 @@ static int change_plan(struct cli *cli, const struct schedule_survey *survey,
 
 	if (operand == NULL && !has_directory_here(survey, old, "schedule"))
 		return CLI_FAILED;
+	plan.backup_node =
+		(char *)choose_node(&survey->nodes, old->backup_node);
+	if (plan.backup_node == NULL) {
+		fprintf(stderr, "raftfs: backup schedule: a witness has no "
+				"file data to back up; run this on a data "
+				"node\n");
+		return CLI_FAILED;
+	}
 	if (operand != NULL &&
 	    (plan.backup_dir = realpath(operand, dir)) == NULL)
 		return cli_fail_errno(operand);
@@ -646,8 +672,6 @@ static int change_plan(struct cli *cli, const struct schedule_survey *survey,
 		backup_say("backup schedule", plan.backup_dir, failure);
 		return CLI_FAILED;
 	}
-	if (!is_here(&survey->nodes, old->backup_node))
-		plan.backup_node = (char *)collect_name(&survey->nodes.node[0]);
 	if (options->every_ns > 0)
 		plan.backup_every_ns = options->every_ns;
 	if (plan.backup_every_ns <= 0)
