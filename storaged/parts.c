@@ -555,6 +555,7 @@ static bool make_enrolling(struct storaged *s)
 		.collect = s->collect,
 		.rt = &s->rt,
 		.state = s->state,
+		.packs = s->packs,
 		.submit = s->submit,
 		.read_barrier = s->read_barrier,
 		.ticketing = s->ticketing,

@@ -22,6 +22,8 @@
 	"--port P\tuse the ports P to P+2; 7101 by default\n"                  \
 	"--data-dir DIR\tfor this node's data; /var/lib/raftfs by "            \
 	"default\n" OPTION_JSON
+#define OPTIONS_OF_DATA \
+	"--keep-all\tkeep all file data, also with an object store\n"
 #define OPTIONS_OF_TOKEN                                                       \
 	"--expires TIME\tthe lifetime of the token; 1h by default\n"           \
 	"-q, --quiet\tprint only the token\n" OPTION_JSON
@@ -342,9 +344,11 @@ static const struct usage_command commands[] = {
 	 OPTION_JSON, "raftfs metrics\n"},
 	{"init",
 	 "[--cluster ID] [--name NAME] [--address A]\n"
-	 "	       [--port P] [--data-dir DIR] [--replace [--force]]",
+	 "	       [--port P] [--data-dir DIR] [--keep-all]\n"
+	 "	       [--replace [--force]]",
 	 "make this host the first node of a new cluster, and start it",
 	 "--cluster ID\tthe cluster's name; a random one by default\n"
+	 OPTIONS_OF_DATA
 	 "--replace\tfirst leave this host's earlier cluster\n"
 	 "--force\tleave even if that cluster does not answer, or loses data\n" OPTIONS_OF_HOST,
 	 "raftfs init\n"
@@ -353,10 +357,13 @@ static const struct usage_command commands[] = {
 	 "[--name NAME] [--address A] [--port P]\n"
 	 "	       [--data-dir DIR] [--no-space-check] [--replace "
 	 "[--force]]\n"
+	 "	       [--witness | --keep-all]\n"
 	 "	       HOST[:PORT] TOKEN|-|--token-file FILE",
 	 "make this host a node or a client, by a token",
 	 "HOST[:PORT]\tany node, and its storage port if that is not 7102\n"
 	 "TOKEN\tfrom init, invite or client add; - reads it from stdin\n"
+	 "--witness\tvote, but keep file data only while a data node lacks it\n"
+	 OPTIONS_OF_DATA
 	 "--replace\ttake the place of the node that this host was\n"
 	 "--force\twith --replace: even if that loses data\n"
 	 "--no-space-check\tjoin although the disk seems too small\n"

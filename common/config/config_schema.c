@@ -52,6 +52,7 @@
 const struct option config_options[] = {
 	TOP(self, OPTION_NAME, OPTION_REQUIRED | OPTION_FIXED, 0, 0, NULL),
 	TOP(data_dir, OPTION_PATH, OPTION_FIXED, 1, 255, "/var/lib/raftfs"),
+	TOP(chunk_dir, OPTION_PATH, OPTION_FIXED, 0, 255, ""),
 	TOP(run_dir, OPTION_PATH, OPTION_FIXED, 1, 80, "/run/raftfs"),
 	TOP(key_file, OPTION_PATH, OPTION_FIXED, 1, 255,
 	    "/etc/raftfs/node.key"),

@@ -4,11 +4,13 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/config/config_share.h"
 #include "common/units.h"
 #include "proto/member.h"
+#include "storaged/core/command.h"
 
 static enum rfs_err refuse(struct join_case *join, enum rfs_err err,
 			   const char *format, ...)
@@ -48,24 +50,48 @@ enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err)
 	return err;
 }
 
-enum rfs_err join_rules_room(struct join_case *join,
-			     const struct join_sizes *sizes)
+static enum rfs_err check_disk(struct join_case *join, uint64_t room_bytes,
+			       uint64_t needed_bytes, const char *where)
 {
-	const uint64_t needed_bytes =
-		(sizes->has_store ? 0 : sizes->chunk_bytes) +
-		sizes->metadata_bytes + sizes->reserve_bytes;
 	char has[24], needs[24];
 
-	/* After its admission, the host must get its configuration. */
-	if (sizes->room_bytes == 0 || sizes->room_bytes >= needed_bytes ||
-	    join->invitation.is_used)
+	if (room_bytes >= needed_bytes)
 		return RFS_ERR_OK;
 	return refuse(
 		join, RFS_ERR_RANGE,
-		"%s are free, and a node of this cluster needs more than %s",
-		units_format_size(sizes->room_bytes / KIB * KIB, has,
-				  sizeof(has)),
+		"%s are free%s, and a %s of this cluster needs more than %s",
+		units_format_size(room_bytes / KIB * KIB, has, sizeof(has)),
+		where, join->node.role == ROLE_WITNESS ? "witness" : "node",
 		units_format_size(needed_bytes, needs, sizeof(needs)));
+}
+
+enum rfs_err join_rules_room(struct join_case *join,
+			     const struct join_sizes *sizes)
+{
+	const bool keeps_data =
+		join->node.role == ROLE_KEEP_ALL ||
+		(join->node.role == ROLE_DATA && !sizes->has_store);
+	const uint64_t data_bytes = keeps_data ? sizes->chunk_bytes : 0;
+	const uint64_t small_bytes = MIN(sizes->packed_bytes, data_bytes);
+	const uint64_t own_bytes = sizes->metadata_bytes + sizes->reserve_bytes;
+	const uint64_t chunk_room_bytes =
+		MIN(sizes->chunk_room_bytes, sizes->room_bytes);
+
+	/* After its admission, the host must get its configuration. */
+	if (sizes->room_bytes == 0 || join->invitation.is_used)
+		return RFS_ERR_OK;
+	if (chunk_room_bytes == 0)
+		return check_disk(join, sizes->room_bytes,
+				  own_bytes + data_bytes, "");
+	const enum rfs_err err =
+		check_disk(join, sizes->room_bytes - chunk_room_bytes,
+			   own_bytes + small_bytes, " in data_dir");
+
+	if (err != RFS_ERR_OK)
+		return err;
+	return check_disk(join, chunk_room_bytes,
+			  data_bytes - small_bytes + sizes->reserve_bytes,
+			  " in chunk_dir");
 }
 
 /* --- the place among the members --- */
@@ -215,6 +241,40 @@ static enum rfs_err find_leaving(struct join_case *join,
 	return RFS_ERR_OK;
 }
 
+/* STORAGE.md N1. raftd checks that too, but only after the token is used and
+ * the old member is removed. */
+static enum rfs_err settle_role(struct join_case *join)
+{
+	uint32_t data_count = 0, witness_count = 1;
+
+	if (join->leaving != NULL && !join->has_role)
+		join->node.role = join->leaving->role;
+	if (join->node.role != ROLE_DATA &&
+	    join->version < COMMAND_VERSION_ROLES)
+		return refuse(join, RFS_ERR_VERSION,
+			      "the role %s needs cluster version %u, and the "
+			      "cluster has %u; \"raftfs status\" on a node "
+			      "names the nodes to upgrade",
+			      role_name(join->node.role), COMMAND_VERSION_ROLES,
+			      join->version);
+	if (join->node.role != ROLE_WITNESS)
+		return RFS_ERR_OK;
+	for (uint32_t i = 0; i < join->members.count; i++) {
+		const struct config_node *other = &join->members.nodes[i];
+
+		if (other == join->leaving)
+			continue;
+		witness_count += other->role == ROLE_WITNESS;
+		data_count += other->role != ROLE_WITNESS;
+	}
+	if (role_set_is_sound(data_count, witness_count))
+		return RFS_ERR_OK;
+	return refuse(join, RFS_ERR_EXIST,
+		      "at most half of the nodes may be witnesses, or a "
+		      "majority could have no data node; add a data node "
+		      "first");
+}
+
 static enum rfs_err place_new(struct join_case *join,
 			      const struct config *config,
 			      const DistributedFs__MembersStatus *status)
@@ -230,8 +290,10 @@ static enum rfs_err place_new(struct join_case *join,
 	/* Ids are never used again, so its node has come and gone. */
 	if (meant != 0 && meant <= last_id && !has_id(&join->members, meant))
 		return join_rules_explain(join, RFS_ERR_DENIED);
-	const enum rfs_err err = find_leaving(join, status);
+	enum rfs_err err = find_leaving(join, status);
 
+	if (err == RFS_ERR_OK)
+		err = settle_role(join);
 	if (err != RFS_ERR_OK)
 		return err;
 	if (join->members.count == CONFIG_NODES_MAX && join->leaving == NULL)

@@ -18,9 +18,11 @@ struct join_case {
 	const uint8_t *previous_key;
 	bool replaces;
 	bool is_forced;
+	bool has_role;	  /* else node.role becomes that of `leaving` */
 	bool is_detached; /* no node on the host is linked to a member */
 	/* From the cluster. */
 	struct invitation invitation;
+	uint32_t version;
 	struct config_members members;
 	bool is_member; /* and that is committed */
 	bool was_removed;
@@ -34,13 +36,15 @@ enum rfs_err join_rules_explain(struct join_case *join, enum rfs_err err);
 
 struct join_sizes {
 	uint64_t room_bytes; /* free on the host's disk; 0: not to be checked */
+	uint64_t chunk_room_bytes; /* the part of it in chunk_dir; 0: none */
 	uint64_t chunk_bytes;
+	uint64_t packed_bytes;	 /* the part of them that stays in data_dir */
 	uint64_t metadata_bytes; /* with the log */
 	uint64_t reserve_bytes;
 	bool has_store; /* chunks go to an object store */
 };
 
-/* RANGE: the disk cannot hold what a node needs at least. */
+/* RANGE: a disk cannot hold what a node of this role needs at least. */
 RFS_MUST_USE enum rfs_err join_rules_room(struct join_case *join,
 					  const struct join_sizes *sizes);
 

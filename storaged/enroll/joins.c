@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/check.h"
 #include "common/list.h"
@@ -44,6 +45,7 @@ struct join {
 	struct conn *conn; /* NULL: closed */
 	bool is_answered;
 	bool is_foreign;
+	bool has_placed;	  /* join_rules_place() has agreed */
 	struct ev_timer patience; /* with raftd, or with the answer */
 	struct conn *raftd;	  /* NULL: it is not being asked */
 	void (*on_reply)(struct join *join,
@@ -94,6 +96,8 @@ static void answer(struct join *join, enum rfs_err err, const char *config)
 	reply.config = (char *)config;
 	reply.is_foreign = join->is_foreign;
 	reply.was_removed = join->facts.was_removed;
+	reply.has_role = join->has_placed && join->facts.leaving != NULL;
+	reply.role = join->facts.node.role;
 	if (join->has_proof) {
 		reply.cluster_key = (ProtobufCBinaryData){KEY_PUBLIC_BYTES,
 							  join->cluster_key};
@@ -297,12 +301,51 @@ static void remove_member(struct join *join)
 		ask_raftd(join, &request);
 }
 
+static enum rfs_err check_room(struct join *join)
+{
+	const struct joins_deps *deps = &join->joins->deps;
+	const struct config *config = deps->rt->config;
+	struct packs_usage packs;
+	struct catalog catalog;
+	struct query_state now;
+	struct kv kv;
+	enum rfs_err err = state_begin_read(deps->state, &kv);
+
+	if (err != RFS_ERR_OK)
+		return err;
+	err = query_state(&kv, &now);
+	if (err == RFS_ERR_OK)
+		err = catalog_load(&kv, &catalog);
+	state_end_read(deps->state, &kv);
+	if (err != RFS_ERR_OK)
+		return err;
+	packs_usage(deps->packs, &packs);
+	const struct join_sizes sizes = {
+		.room_bytes = join->request->room_bytes,
+		.chunk_room_bytes = join->request->chunk_room_bytes,
+		.chunk_bytes = now.chunk_bytes,
+		.packed_bytes = packs.live_bytes,
+		/* One copy of the state, and what is allocated in advance. */
+		.metadata_bytes =
+			state_reserve_bytes(deps->state, 0) +
+			2 * state_spare_bytes(config->storage.reserve_bytes) +
+			2 * config->raft.segment_bytes,
+		.reserve_bytes = state_reserve_bytes(
+			deps->state, config->storage.reserve_bytes),
+		.has_store = catalog.mode == CATALOG_ON,
+	};
+
+	return join_rules_room(&join->facts, &sizes);
+}
+
 static void on_members(struct join *join,
 		       const DistributedFs__ControlReply *reply)
 {
 	const struct joins_deps *deps = &join->joins->deps;
 	struct join_case *facts = &join->facts;
 	uint8_t keys[2 * COMMAND_KEY_BYTES];
+
+	facts->version = MAX(state_format(deps->state), FORMAT_OLDEST);
 	enum rfs_err err =
 		join_rules_place(facts, deps->rt->config, reply->members);
 	const struct command redeem = {
@@ -313,6 +356,9 @@ static void on_members(struct join *join,
 
 	memcpy(keys, facts->invitation.key, COMMAND_KEY_BYTES);
 	memcpy(keys + COMMAND_KEY_BYTES, facts->node.key, COMMAND_KEY_BYTES);
+	join->has_placed = err == RFS_ERR_OK;
+	if (err == RFS_ERR_OK)
+		err = check_room(join);
 	if (err != RFS_ERR_OK)
 		refuse(join, err, NULL);
 	else if (facts->leaving != NULL)
@@ -370,37 +416,30 @@ static enum rfs_err check_invitation(struct join *join)
 	return join_rules_explain(facts, err);
 }
 
-static enum rfs_err check_room(struct join *join)
+static bool is_foreign(const struct join *join)
 {
-	const struct joins_deps *deps = &join->joins->deps;
-	const struct config *config = deps->rt->config;
-	struct catalog catalog;
-	struct query_state now;
-	struct kv kv;
-	enum rfs_err err = state_begin_read(deps->state, &kv);
+	return join->facts.is_configured &&
+	       strcmp(join->request->cluster_id,
+		      join->joins->deps.rt->config->cluster_id) != 0;
+}
 
-	if (err != RFS_ERR_OK)
-		return err;
-	err = query_state(&kv, &now);
-	if (err == RFS_ERR_OK)
-		err = catalog_load(&kv, &catalog);
-	state_end_read(deps->state, &kv);
-	if (err != RFS_ERR_OK)
-		return err;
-	const struct join_sizes sizes = {
-		.room_bytes = join->request->room_bytes,
-		.chunk_bytes = now.chunk_bytes,
-		/* One copy of the state, and what is allocated in advance. */
-		.metadata_bytes =
-			state_reserve_bytes(deps->state, 0) +
-			2 * state_spare_bytes(config->storage.reserve_bytes) +
-			2 * config->raft.segment_bytes,
-		.reserve_bytes = state_reserve_bytes(
-			deps->state, config->storage.reserve_bytes),
-		.has_store = catalog.mode == CATALOG_ON,
-	};
+/* The room depends on the role, and the members decide an inherited one. A host
+ * of another cluster must hear of a small disk before it leaves that one. */
+static enum rfs_err check_room_early(struct join *join)
+{
+	return join->facts.replaces && !join->facts.has_role &&
+			       !is_foreign(join)
+		       ? RFS_ERR_OK
+		       : check_room(join);
+}
 
-	return join_rules_room(&join->facts, &sizes);
+static bool is_too_old(const struct join *join)
+{
+	const uint32_t version = MAX(join->request->command_version,
+				     join->request->role_command_version);
+
+	return version < FORMAT_OLDEST ||
+	       version < state_format(join->joins->deps.state);
 }
 
 static void refuse_foreign(struct join *join)
@@ -416,7 +455,6 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	DistributedFs__ControlRequest request =
 		DISTRIBUTED_FS__CONTROL_REQUEST__INIT;
 	struct join *join = ctx;
-	const struct joins_deps *deps = &join->joins->deps;
 	const struct join_case *facts = &join->facts;
 
 	request.kind = DISTRIBUTED_FS__CONTROL_KIND__CONTROL_MEMBERS;
@@ -426,17 +464,13 @@ static void on_fresh(void *ctx, enum rfs_err err)
 	else if (!exchange_proofs(join))
 		refuse(join, RFS_ERR_DENIED, "the token is of another cluster");
 	else if ((err = check_invitation(join)) != RFS_ERR_OK ||
-		 (err = check_room(join)) != RFS_ERR_OK)
+		 (err = check_room_early(join)) != RFS_ERR_OK)
 		refuse(join, err, NULL);
 	else if (facts->is_node != (facts->invitation.client_bytes == 0))
 		refuse(join, RFS_ERR_DENIED, "the token is of the other kind");
-	else if (facts->is_configured &&
-		 strcmp(join->request->cluster_id,
-			deps->rt->config->cluster_id) != 0)
+	else if (is_foreign(join))
 		refuse_foreign(join);
-	else if (facts->is_node &&
-		 (join->request->command_version < FORMAT_OLDEST ||
-		  join->request->command_version < state_format(deps->state)))
+	else if (facts->is_node && is_too_old(join))
 		refuse(join, RFS_ERR_VERSION,
 		       "this host runs an older release than the cluster; "
 		       "upgrade it first");
@@ -483,11 +517,13 @@ static bool take_request(struct join *join)
 		facts->previous_key = request->previous_key.data;
 	facts->replaces = request->replace;
 	facts->is_forced = request->force;
+	facts->has_role = request->has_role;
 	facts->is_detached = request->is_detached;
 	facts->is_node = request->node != NULL;
 	if (!facts->is_node)
 		return true;
 	about = *request->node;
+	about.excused = false;
 	about.key = (ProtobufCBinaryData){KEY_PUBLIC_BYTES, join->meeting.host};
 	return member_parse(&about, 0, &facts->node) == RFS_ERR_OK;
 }

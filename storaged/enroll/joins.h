@@ -20,6 +20,7 @@ struct joins;
 struct joins_deps {
 	const struct runtime *rt;
 	struct state *state;
+	struct packs *packs;
 	struct submit *submit;
 	struct read_barrier *read_barrier;
 	struct ticketing *ticketing;

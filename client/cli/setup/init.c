@@ -130,7 +130,7 @@ int init_describe(struct newhost *host)
 void init_config_text(const struct config_node *node, const char *cluster,
 		      char text[INIT_TEXT_BYTES])
 {
-	char key[KEY_TEXT_BYTES], ports[96] = "";
+	char key[KEY_TEXT_BYTES], ports[96] = "", role[32] = "";
 
 	keys_public_text(node->key, key);
 	if (node->raft_port != CONFIG_RAFT_PORT)
@@ -138,11 +138,15 @@ void init_config_text(const struct config_node *node, const char *cluster,
 			 "\traft_port = %u\n\tstorage_port = %u\n"
 			 "\ttime_port = %u\n",
 			 node->raft_port, node->storage_port, node->time_port);
+	if (node->role != ROLE_DATA)
+		snprintf(role, sizeof(role), "\trole = \"%s\"\n",
+			 role_name(node->role));
 	snprintf(text, INIT_TEXT_BYTES,
 		 "self = \"%s\"\nfounded = true\ncluster {\n\tid = "
 		 "\"%s\"\n}\nnode \"%s\" {\n"
-		 "\tid = 1\n\taddress = \"%s\"\n%s\tkey = \"%s\"\n}\n",
-		 node->name, cluster, node->name, node->address, ports, key);
+		 "\tid = 1\n\taddress = \"%s\"\n%s%s\tkey = \"%s\"\n}\n",
+		 node->name, cluster, node->name, node->address, ports, role,
+		 key);
 }
 
 int init_start(struct cli *cli, const struct newhost *host)
@@ -259,6 +263,7 @@ int command_init(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		NEWHOST_OPTIONS,
+		NEWHOST_DATA_OPTIONS,
 		{"cluster", required_argument, NULL, 'C'},
 		{"replace", no_argument, NULL, 'R'},
 		{"force", no_argument, NULL, 'F'},

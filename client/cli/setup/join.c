@@ -39,6 +39,7 @@ struct joiner {
 	bool replaces;
 	bool is_forced;
 	bool skips_space_check;
+	bool has_role; /* wanted.role is by an option, or by the cluster */
 	enum clone_sign sign;
 	bool spares_node; /* the cluster has answered so, despite a sign */
 	bool is_renewed;  /* the host asks with a next key */
@@ -112,6 +113,9 @@ static int take_operands(struct joiner *joiner, int argc, char **argv)
 
 	if (joiner->is_forced && !joiner->replaces)
 		return cli_usage("join", "join: --force is for --replace");
+	if (joiner->host->has_two_roles)
+		return cli_usage("join", "join: --witness and --keep-all "
+					 "exclude each other");
 	if (argc != (joiner->token_file ? 1 : 2))
 		return cli_usage("join", "join: HOST and one token are needed");
 	if (!address_split(argv[0], CONFIG_STORAGE_PORT, call->host,
@@ -124,6 +128,10 @@ static int take_operands(struct joiner *joiner, int argc, char **argv)
 	    (given->name[0] || given->address[0] || given->raft_port))
 		return cli_usage("join", "join: a client has its name from the "
 					 "token, and no address or port");
+	if (status == CLI_OK && call->token.for_client &&
+	    given->role != ROLE_DATA)
+		return cli_usage("join", "join: the token is for a client, "
+					 "which keeps no data");
 	return status;
 }
 
@@ -184,6 +192,10 @@ static int prepare(struct joiner *joiner)
 	int status = CLI_OK;
 
 	host->node = joiner->wanted;
+	/* For a member that is removed already, only the host knows it. */
+	if (is_new_node(joiner) && joiner->replaces && !joiner->has_role &&
+	    host->is_configured)
+		host->node.role = config_self(&host->config)->role;
 	if (is_new_node(joiner))
 		status = newhost_describe(host, joiner->call.own_address);
 	else if (!joiner->call.token.for_client)
@@ -203,7 +215,11 @@ static enum rfs_err ask(struct joiner *joiner)
 
 	member_describe(&host->node, &about);
 	request.node = joiner->call.token.for_client ? NULL : &about;
-	request.command_version = COMMAND_VERSION;
+	request.has_role = joiner->has_role;
+	if (request.node != NULL && about.role != ROLE_DATA)
+		request.role_command_version = COMMAND_VERSION;
+	else
+		request.command_version = COMMAND_VERSION;
 	if (host->is_configured)
 		request.cluster_id = host->config.cluster_id;
 	if (joiner->is_renewed)
@@ -215,13 +231,35 @@ static enum rfs_err ask(struct joiner *joiner)
 	request.force = joiner->is_forced;
 	if (is_new_node(joiner) && !joiner->skips_space_check)
 		request.room_bytes = MAX(newdisk_free_bytes(host), 1);
-	return join_call_ask(&joiner->call, request);
+	const enum rfs_err err = join_call_ask(&joiner->call, request);
+	const DistributedFs__JoinReply *reply = joiner->call.reply;
+
+	if (err == RFS_ERR_BUSY && reply != NULL && reply->has_role &&
+	    reply->role < ROLE_COUNT) {
+		joiner->has_role = true;
+		host->node.role = joiner->wanted.role = (enum role)reply->role;
+	}
+	/* Only a node that knows roles names this one in its reply. */
+	if (err == RFS_ERR_VERSION && reply != NULL &&
+	    reply->role != about.role)
+		joiner->call.why = "this node's release knows no roles; "
+				   "upgrade all nodes to 0.21.0 first";
+	return err;
 }
 
 static bool may_pass(enum rfs_err err)
 {
 	return err == RFS_ERR_BUSY || err == RFS_ERR_NO_QUORUM ||
 	       err == RFS_ERR_CLOSED;
+}
+
+/* A new cluster reaches the version of roles within moments. */
+static bool awaits_version(const struct joiner *joiner, enum rfs_err err)
+{
+	const DistributedFs__JoinReply *reply = joiner->call.reply;
+
+	return err == RFS_ERR_VERSION && reply != NULL &&
+	       reply->role != ROLE_DATA;
 }
 
 static enum rfs_err ask_until_answered(struct joiner *joiner)
@@ -232,9 +270,10 @@ static enum rfs_err ask_until_answered(struct joiner *joiner)
 	enum rfs_err err = ask(joiner);
 
 	/* The removal of a node takes as long as a scrub. */
-	while (may_pass(err) && (clock_raw_ns() < until_ns ||
-				 (joiner->replaces && err == RFS_ERR_BUSY))) {
-		joiner->may_be_known = true;
+	while ((may_pass(err) || awaits_version(joiner, err)) &&
+	       (clock_raw_ns() < until_ns ||
+		(joiner->replaces && err == RFS_ERR_BUSY))) {
+		joiner->may_be_known |= may_pass(err);
 		if (strncmp(joiner->said, call->why,
 			    sizeof(joiner->said) - 1) != 0)
 			fprintf(stderr, "%s: %s\n", call->host, call->why);
@@ -567,6 +606,8 @@ static int become_voter(struct joiner *joiner)
 		     result_text("node", self->name),
 		     result_uint("id", self->id),
 		     result_text("address", self->address));
+	if (self->role != ROLE_DATA)
+		result_advise("Its role is %s.\n", role_name(self->role));
 	fflush(stdout);
 	return invite_print_next(joiner->cli, "join");
 }
@@ -574,6 +615,7 @@ static int become_voter(struct joiner *joiner)
 static int run(struct joiner *joiner)
 {
 	joiner->wanted = joiner->host->node;
+	joiner->has_role = joiner->wanted.role != ROLE_DATA;
 	joiner->host->gives_up_key =
 		joiner->replaces || joiner->call.token.for_client;
 	int status = newhost_open(joiner->host, joiner->cli);
@@ -596,6 +638,8 @@ int command_join(struct cli *cli, int argc, char **argv)
 {
 	static const struct option longs[] = {
 		NEWHOST_OPTIONS,
+		NEWHOST_DATA_OPTIONS,
+		{"witness", no_argument, NULL, 'W'},
 		{"replace", no_argument, NULL, 'R'},
 		{"force", no_argument, NULL, 'F'},
 		{"no-space-check", no_argument, NULL, 'S'},

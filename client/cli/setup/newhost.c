@@ -103,6 +103,14 @@ bool newhost_option(struct newhost *host, int letter, const char *value)
 		return set_text(node->name, sizeof(node->name), value);
 	if (letter == 'a')
 		return host_canonical(value, node->address);
+	if (letter == 'K' || letter == 'W') {
+		const enum role before = node->role;
+
+		node->role = letter == 'W' ? ROLE_WITNESS : ROLE_KEEP_ALL;
+		host->has_two_roles |=
+			before != ROLE_DATA && before != node->role;
+		return true;
+	}
 	if (letter == 'D') {
 		host->data_dir = value;
 		return value[0] == '/' && strlen(value) < CONFIG_PATH_MAX &&
@@ -182,6 +190,12 @@ static int check_options(const struct newhost *host)
 		option = "port";
 	if (host->data_dir && strcmp(host->data_dir, config->data_dir) != 0)
 		option = "data-dir";
+	if (given->role != ROLE_DATA && given->role != self->role)
+		return newhost_fail(host,
+				    "by %s this host is a node already; on a "
+				    "node, run: raftfs members role %s %s",
+				    config->path, self->name,
+				    role_name(given->role));
 	return option == NULL
 		       ? CLI_OK
 		       : newhost_fail(host,

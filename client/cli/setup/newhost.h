@@ -19,11 +19,15 @@
 		{"data-dir", required_argument, NULL, 'D'},                    \
 		{"help", no_argument, NULL, 'h'}
 
+/* For init and join only. */
+#define NEWHOST_DATA_OPTIONS {"keep-all", no_argument, NULL, 'K'}
+
 struct newhost {
 	const char *command; /* such as "init" */
 	/* By the options; empty or 0 where none was given. */
 	struct config_node node;
 	const char *data_dir;
+	bool has_two_roles;
 	/* The key may be lost, and the options may differ from the
 	 * configuration. */
 	bool gives_up_key;
@@ -48,7 +52,7 @@ struct newhost {
 struct newhost *newhost_new(const char *command);
 void newhost_free(struct newhost *host);
 
-/* As cli_take, for NEWHOST_OPTIONS. */
+/* As cli_take, for the options above, and 'W' for --witness. */
 bool newhost_option(struct newhost *host, int letter, const char *value);
 
 /* Read what the host has, and load or generate its key. Writes nothing. Refuses

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "proto/member.h"
+#include "storaged/core/command.h"
 #include "storaged/enroll/join_rules.h"
 
 static struct config config;
@@ -225,6 +226,63 @@ static void a_disk_needs_room_for_what_no_store_takes(void **state)
 	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_OK);
 }
 
+static void the_room_follows_role_and_disks(void **state)
+{
+	struct join_sizes sizes = {.room_bytes = 11,
+				   .chunk_bytes = 100,
+				   .packed_bytes = 20,
+				   .metadata_bytes = 10,
+				   .reserve_bytes = 1};
+
+	(void)state;
+	join.node.role = ROLE_WITNESS;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_OK);
+	join.node.role = ROLE_KEEP_ALL;
+	sizes.has_store = true;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_RANGE);
+	sizes.room_bytes = 31 + 81;
+	sizes.chunk_room_bytes = 81;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_OK);
+	sizes.chunk_room_bytes = 80;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_RANGE);
+	assert_non_null(strstr(join.reason, "in chunk_dir"));
+	sizes.chunk_room_bytes = 82;
+	assert_int_equal(join_rules_room(&join, &sizes), RFS_ERR_RANGE);
+	assert_non_null(strstr(join.reason, "in data_dir"));
+}
+
+static void a_role_needs_the_version_and_a_data_node(void **state)
+{
+	(void)state;
+	join.node.role = ROLE_WITNESS;
+	join.version = COMMAND_VERSION_ROLES - 1;
+	assert_int_equal(place(), RFS_ERR_VERSION);
+	join.version = COMMAND_VERSION_ROLES;
+	assert_int_equal(place(), RFS_ERR_OK);
+	add_member(2, true);
+	add_member(3, true);
+	abouts[2].role = ROLE_WITNESS;
+	assert_int_equal(place(), RFS_ERR_OK);
+	abouts[1].role = ROLE_WITNESS;
+	assert_int_equal(place(), RFS_ERR_EXIST);
+}
+
+static void a_replacement_inherits_the_role(void **state)
+{
+	(void)state;
+	add_member(2, true);
+	abouts[1].role = ROLE_WITNESS;
+	strcpy(join.node.name, "n2");
+	join.version = COMMAND_VERSION_ROLES;
+	join.replaces = true;
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_int_equal(join.node.role, ROLE_WITNESS);
+	join.has_role = true;
+	join.node.role = ROLE_KEEP_ALL;
+	assert_int_equal(place(), RFS_ERR_OK);
+	assert_int_equal(join.node.role, ROLE_KEEP_ALL);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -241,6 +299,9 @@ int main(void)
 		TEST(only_a_dead_member_is_replaced_by_its_name),
 		TEST(the_last_copy_leaves_only_by_force),
 		TEST(a_disk_needs_room_for_what_no_store_takes),
+		TEST(the_room_follows_role_and_disks),
+		TEST(a_role_needs_the_version_and_a_data_node),
+		TEST(a_replacement_inherits_the_role),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
