@@ -53,6 +53,19 @@ static void check_checkpoints(struct findings *found, const char *name,
 	    name);
 }
 
+static void check_chunk_disk(struct findings *found, const char *name,
+			     const DistributedFs__StorageStatus *storage)
+{
+	if (storage == NULL || storage->chunk_disk == NULL ||
+	    storage->chunk_disk->fault[0] == '\0')
+		return;
+	struct verdict_fault *fault =
+		findings_add(found, FAULT_CHUNK_DISK_OUT, name);
+
+	SAY(fault->fault, "%s: %s", name, storage->chunk_disk->fault);
+	SAY(fault->next, "on %s, %s", name, storage->chunk_disk->next);
+}
+
 void checks_disk(struct findings *found, const struct collect_node *node)
 {
 	const DistributedFs__RaftStatus *raft = collect_raft(node);
@@ -61,6 +74,7 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 	const DistributedFs__StorageStatus *storage = collect_storage(node);
 	char took[24];
 
+	check_chunk_disk(found, name, storage);
 	check_checkpoints(found, name, storage);
 	if (storage != NULL && storage->disk_full && storage->lacks_inodes) {
 		fault = findings_add(found, FAULT_DISK_FULL, name);
@@ -78,6 +92,12 @@ void checks_disk(struct findings *found, const struct collect_node *node)
 			    "free space on %s, in the file system of "
 			    "data_dir/%s",
 			    name, storage->full_dir);
+		else if (storage != NULL && storage->disk_full &&
+			 storage->chunk_disk != NULL)
+			SAY(fault->next,
+			    "free space on %s, in the file system of chunk_dir "
+			    "%s",
+			    name, storage->chunk_disk->dir);
 		else if (storage != NULL && storage->free_bytes < MIB)
 			SAY(fault->next,
 			    "free space on %s; if removing files from the "

@@ -53,6 +53,8 @@ static const struct fault_kind kinds[FAULT_CODES] = {
 	KIND(DISK_SLOW, WARNING,
 	     "clients of this node may wait; all writes wait if a majority "
 	     "needs this disk"),
+	KIND(CHUNK_DISK_OUT, WARNING,
+	     "this node votes and serves, but has no copy of large data"),
 	KIND(CHECKPOINT_FAILING, WARNING,
 	     "this node may free no space, make no backup and bring no other "
 	     "node up to date"),

@@ -17,6 +17,7 @@ void calls_confine_files(const struct config *config)
 	const struct confine_path paths[] = {
 		{made ? own : config->data_dir, CONFINE_ALL},
 		{config->run_dir, CONFINE_SOCKETS},
+		{config->chunk_dir[0] ? config->chunk_dir : NULL, CONFINE_ALL},
 		{.path = NULL},
 	};
 

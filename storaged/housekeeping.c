@@ -89,7 +89,11 @@ static void watch_disk(const struct housekeeping_deps *deps)
 		return;
 	*deps->disk_full = full;
 	units_format_size(free_bytes, text, sizeof(text));
-	if (full)
+	if (full && disk->dir == NULL)
+		log_warn("disk full: %s left in %s; no more file data is "
+			 "accepted",
+			 text, deps->rt->config->chunk_dir);
+	else if (full)
 		log_warn("disk full: %s left in %s/%s; no more file data is "
 			 "accepted",
 			 text, deps->rt->config->data_dir, disk->dir);

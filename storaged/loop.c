@@ -15,6 +15,7 @@
 #include "proto/control_server.h"
 #include "proto/sockets.h"
 #include "storaged/calls.h"
+#include "storaged/data/chunk_disk.h"
 #include "storaged/handouts.h"
 #include "storaged/parts.h"
 #include "storaged/server/serve.h"
@@ -35,8 +36,7 @@ static enum rfs_err open_disk(struct storaged *s)
 	enum rfs_err err = process_make_dir(base);
 	if (err != RFS_ERR_OK)
 		return err;
-	snprintf(path, sizeof(path), "%s/chunks", base);
-	err = chunks_open(path, &s->chunks);
+	err = chunk_disk_open(&s->config, &s->chunk_disk, &s->chunks);
 	if (err != RFS_ERR_OK)
 		return err;
 	snprintf(path, sizeof(path), "%s/packs", base);
@@ -64,7 +64,9 @@ static void close_disk(struct storaged *s, bool clean)
 	if (clean && s->packs)
 		packs_finish(s->packs);
 	packs_close(s->packs);
+	chunk_disk_close(s->chunk_disk);
 	chunks_close(s->chunks);
+	s->chunk_disk = NULL;
 	s->state = NULL;
 	s->snapshots = NULL;
 	s->packs = NULL;

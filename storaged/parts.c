@@ -61,7 +61,8 @@
 #include "storaged/time/wallclocks.h"
 #include "storaged/wiring.h"
 
-#define WORKERS 8u /* puts take up to six */
+#define WORKERS	      8u /* puts take up to six */
+#define STATE_WORKERS 4u /* a base, a sync, a scan, the probe of chunk_dir */
 
 /* From raftd's log to the state, and from the state to checkpoints. */
 static bool make_log(struct storaged *s)
@@ -93,7 +94,7 @@ static bool make_log(struct storaged *s)
 	s->checkpoint = checkpoint_new(
 		&(struct checkpoint_deps){
 			.rt = &s->rt,
-			.pool = s->pool,
+			.pool = s->state_pool,
 			.state = s->state,
 			.packs = s->packs,
 			.snapshots = s->snapshots,
@@ -104,7 +105,7 @@ static bool make_log(struct storaged *s)
 		return false;
 	s->state_scrub = state_scrub_new(&(struct state_scrub_deps){
 		.rt = &s->rt,
-		.pool = s->pool,
+		.pool = s->state_pool,
 		.state = s->state,
 		.snapshots = s->snapshots,
 		.checkpoint = s->checkpoint,
@@ -116,7 +117,7 @@ static bool make_log(struct storaged *s)
 	rebuild_init(&s->rebuild, &s->rt, s->config.data_dir);
 	s->restore = (struct restore_deps){
 		.rt = &s->rt,
-		.pool = s->pool,
+		.pool = s->state_pool,
 		.state = s->state,
 		.packs = s->packs,
 		.snapshots = s->snapshots,
@@ -787,6 +788,7 @@ static void make_control(struct storaged *s)
 			{
 				.packs = s->packs,
 				.chunks = s->chunks,
+				.chunk_disk = s->chunk_disk,
 				.chunk_gc = s->chunk_gc,
 				.views = s->views,
 				.backfill = s->backfill,
@@ -861,12 +863,15 @@ static bool make_housekeeping(struct storaged *s)
 bool parts_make(struct storaged *s)
 {
 	s->pool = work_pool_new(s->loop, WORKERS);
-	if (!s->pool || !make_log(s) || !make_links(s) || !make_ordering(s) ||
-	    !make_bucket(s) || !make_storing(s) || !make_fetching(s) ||
-	    !make_copies(s) || !make_compactor(s) || !make_archiver(s) ||
-	    !make_objects(s) || !make_time(s) || !make_auth(s) ||
-	    !make_enrolling(s) || !make_notify(s) || !make_operations(s) ||
-	    !make_server(s) || !make_usage(s))
+	s->state_pool = s->config.chunk_dir[0] != '\0'
+				? work_pool_new(s->loop, STATE_WORKERS)
+				: s->pool;
+	if (!s->pool || !s->state_pool || !make_log(s) || !make_links(s) ||
+	    !make_ordering(s) || !make_bucket(s) || !make_storing(s) ||
+	    !make_fetching(s) || !make_copies(s) || !make_compactor(s) ||
+	    !make_archiver(s) || !make_objects(s) || !make_time(s) ||
+	    !make_auth(s) || !make_enrolling(s) || !make_notify(s) ||
+	    !make_operations(s) || !make_server(s) || !make_usage(s))
 		return false;
 	wiring_follow_clients(s);
 	make_control(s);
@@ -909,6 +914,8 @@ static void end_requests(struct storaged *s)
 
 	/* Both may commit entries, which the state reports to many modules. */
 	work_pool_drain(s->pool);
+	if (s->state_pool != s->pool)
+		work_pool_drain(s->state_pool);
 	raftd_link_stop(s->raftd_link);
 	bucket_stop(s->objects.bucket);
 
@@ -981,5 +988,7 @@ void parts_free(struct storaged *s)
 	raftd_link_free(s->raftd_link);
 	applier_free(s->applier);
 	unapplied_free(s->unapplied);
+	if (s->state_pool != s->pool)
+		work_pool_free(s->state_pool);
 	work_pool_free(s->pool);
 }

@@ -76,6 +76,10 @@ struct storaged {
 	bool failed;	/* the state cannot go on: leave, not cleanly */
 
 	struct work_pool *pool;
+	/* For log and state. With chunk_dir it is another pool, so that they
+	 * never wait for that disk. */
+	struct work_pool *state_pool;
+	struct chunk_disk *chunk_disk;
 	struct packs *packs;
 	struct chunks *chunks;
 	struct snapshots *snapshots;

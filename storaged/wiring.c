@@ -9,6 +9,7 @@
 #include "storaged/copies/bad_chunks_collect.h"
 #include "storaged/copies/chunk_scrub.h"
 #include "storaged/data/backfill.h"
+#include "storaged/data/chunk_disk.h"
 #include "storaged/data/chunk_gc.h"
 #include "storaged/data/chunk_ids.h"
 #include "storaged/data/sweep.h"
@@ -407,6 +408,7 @@ static void on_tick(void *ctx, bool leads)
 	uploader_tick(s->uploader);
 	archiver_tick(s->archiver);
 	compactor_tick(s->compactor);
+	chunk_disk_tick(s->chunk_disk, s->state_pool, s->state);
 	cache_tick(s->cache);
 	disk_usage_tick(s->disk_usage);
 	tree_usage_tick(s->tree_usage);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "bpf/pins.h"
+#include "common/config/chunk_label.h"
 #include "common/config/node_dir.h"
 #include "common/os/log.h"
 #include "proto/sockets.h"
@@ -113,9 +114,22 @@ void prepare_secrets(const struct config *config)
 			(void)give_to_user(config, paths[i]);
 }
 
+/* It is never made, and a bare mount point stays as it is. storaged reports a
+ * directory that it cannot use. */
+static void prepare_chunk_dir(const struct config *config)
+{
+	const char *dir = config->chunk_dir;
+	char example[NAME_MAX + 1];
+
+	if (dir[0] != '\0' && chunk_label_dir_has(dir, CHUNK_LABEL_ACCEPT) &&
+	    !node_dir_has_foreign(dir, example))
+		(void)give_to_user(config, dir);
+}
+
 bool prepare_files(const struct config *config)
 {
 	prepare_secrets(config);
+	prepare_chunk_dir(config);
 	/* Others reach the sockets in run_dir, each with its own mode. */
 	return give_to_user(config, config->key_file) == RFS_ERR_OK &&
 	       prepare_dir(config, config->run_dir, 0755) == RFS_ERR_OK &&

@@ -23,6 +23,7 @@
 	"--data-dir DIR\tfor this node's data; /var/lib/raftfs by "            \
 	"default\n" OPTION_JSON
 #define OPTIONS_OF_DATA \
+	"--chunk-dir DIR\tfor large data, on another disk\n" \
 	"--keep-all\tkeep all file data, also with an object store\n"
 #define OPTIONS_OF_TOKEN                                                       \
 	"--expires TIME\tthe lifetime of the token; 1h by default\n"           \
@@ -344,7 +345,7 @@ static const struct usage_command commands[] = {
 	 OPTION_JSON, "raftfs metrics\n"},
 	{"init",
 	 "[--cluster ID] [--name NAME] [--address A]\n"
-	 "	       [--port P] [--data-dir DIR] [--keep-all]\n"
+	 "	       [--port P] [--data-dir DIR] [--chunk-dir DIR] [--keep-all]\n"
 	 "	       [--replace [--force]]",
 	 "make this host the first node of a new cluster, and start it",
 	 "--cluster ID\tthe cluster's name; a random one by default\n"
@@ -357,7 +358,7 @@ static const struct usage_command commands[] = {
 	 "[--name NAME] [--address A] [--port P]\n"
 	 "	       [--data-dir DIR] [--no-space-check] [--replace "
 	 "[--force]]\n"
-	 "	       [--witness | --keep-all]\n"
+	 "	       [--chunk-dir DIR] [--witness | --keep-all]\n"
 	 "	       HOST[:PORT] TOKEN|-|--token-file FILE",
 	 "make this host a node or a client, by a token",
 	 "HOST[:PORT]\tany node, and its storage port if that is not 7102\n"

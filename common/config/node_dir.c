@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/config/chunk_label.h"
 #include "common/os/process.h"
 
 #define DRAFT  "?(.tmp|.new)"
@@ -23,6 +24,8 @@
 #define RUN_NAMES                                                              \
 	"@(" DAEMON ".ctl|@(files|objects|notify).sock|supervisor.pid|"        \
 	"clock.page|vmclock|probes|grpc.pem)" DRAFT
+#define CHUNK_NAMES                                                            \
+	"@(" CHUNK_LABEL_FILE "|" CHUNK_LABEL_CHUNKS "|" CHUNK_LABEL_ACCEPT ")"
 #define OLD_NAMES	  "old-+([0-9])T+([0-9])Z"
 #define FILE_SYSTEM_NAMES "@(.|..|lost+found|.zfs|.snapshot)"
 
@@ -79,6 +82,7 @@ static bool is_configured(const struct config *config, const char *dir,
 		config->key_file,
 		config->data_dir,
 		config->run_dir,
+		config->chunk_dir[0] ? config->chunk_dir : config->data_dir,
 		config->objects.credentials,
 		config->objects.encryption_key,
 	};
@@ -122,6 +126,22 @@ bool node_dir_is_shared(const struct config *config, const char *dir,
 	}
 	closedir(list);
 	return is_shared;
+}
+
+bool node_dir_has_foreign(const char *chunk_dir, char example[NAME_MAX + 1])
+{
+	DIR *list = opendir(chunk_dir);
+	const struct dirent *entry = NULL;
+
+	while (list != NULL && (entry = readdir(list)) != NULL &&
+	       matches("@(" FILE_SYSTEM_NAMES "|" OLD_NAMES "|" CHUNK_NAMES ")",
+		       entry->d_name))
+		continue;
+	if (entry != NULL)
+		snprintf(example, NAME_MAX + 1, "%s", entry->d_name);
+	if (list != NULL)
+		closedir(list);
+	return entry != NULL;
 }
 
 enum rfs_err node_dir_make(const char *dir)

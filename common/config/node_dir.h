@@ -26,6 +26,9 @@ bool node_dir_is_data(int dir_fd, const char *name);
 bool node_dir_is_shared(const struct config *config, const char *dir,
 			char example[NAME_MAX + 1]);
 
+/* The same question for a chunk_dir. */
+bool node_dir_has_foreign(const char *chunk_dir, char example[NAME_MAX + 1]);
+
 /* As process_make_dir(), but every user may pass through the parents that it
  * makes. The daemons' user has to. */
 RFS_MUST_USE enum rfs_err node_dir_make(const char *dir);

@@ -137,7 +137,7 @@ _raftfs_offer() {
 			return
 		fi
 		;;
-	--dir | --svg | --config | --since | --token-file | --data-dir)
+	--dir | --svg | --config | --since | --token-file | --data-dir | --chunk-dir)
 		# Of log, --since is a time.
 		[[ $prev != --since || $command == backup ]] || return
 		_raftfs_files
@@ -226,7 +226,7 @@ _raftfs_offer() {
 		mapfile -t COMPREPLY < <(compgen -W '--for --json
 			FOUNDER_MISSING LOG_MISSING NODE_DOWN NODE_SILENT
 			DAEMON_DOWN DAEMON_HELD DAEMON_SILENT LINK_DOWN LINK_LOSSY LINK_SLOW
-			LINK_REFUSED PROTOCOL_MISMATCH DISK_FULL DISK_FILLING DISK_SLOW CHECKPOINT_FAILING
+			LINK_REFUSED PROTOCOL_MISMATCH DISK_FULL DISK_FILLING DISK_SLOW CHUNK_DISK_OUT CHECKPOINT_FAILING
 			LOG_DAMAGED STORAGE_DETACHED NODE_BEHIND COPIES_MISSING
 			DATA_LOST SCRUB_OVERDUE BACKUP_FAILING SNAPSHOTS_OVERDUE FILES_STOPPED
 			BACKUP_AT_RISK BACKUP_STALLED

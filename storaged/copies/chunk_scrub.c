@@ -161,7 +161,11 @@ static bool note_finding(struct chunk_scrub *scrub, struct kv *kv,
 	if (item->err == RFS_ERR_NOENT && place.bytes == 0 &&
 	    !backfill_lacks(deps->backfill, kv, item->chunk))
 		return false;
-	if (item->err != RFS_ERR_NOMEM &&
+	/* A disk that is out has its own message. */
+	const bool is_out = !(item->chunk & MACHINE_CHUNK_INLINE) &&
+			    chunks_are_out(deps->chunks);
+
+	if (item->err != RFS_ERR_NOMEM && !is_out &&
 	    !bad_chunks_has(deps->bad_chunks, item->chunk)) {
 		log_warn("scrub: chunk %016" PRIx64 " is %s", item->chunk,
 			 item->err == RFS_ERR_NOENT ? "absent" : "damaged");

@@ -81,6 +81,7 @@ struct backfill {
 	int64_t turn_raw_ns, away_until_raw_ns;
 	bool has_sampled;
 	bool is_full; /* the disk, at the last turn */
+	bool is_out;  /* the disk of the chunks, at the last turn */
 	uint64_t walked_count;
 
 	bool walking;
@@ -139,6 +140,13 @@ static enum finding look_for(const struct backfill *b, struct copy_check *check,
 {
 	if (!is_needed(b, kv, chunk))
 		return FOUND_PROOF;
+	/* A worker looks first, so that the loop does not wait for a hard disk.
+	 */
+	if (b->deps.rt->config->chunk_dir[0] != '\0' &&
+	    !(chunk & MACHINE_CHUNK_INLINE) &&
+	    !chunks_are_out(b->deps.chunks) &&
+	    copy_check_find(check, chunk, known->sha256) == COPY_CHECK_UNKNOWN)
+		return FOUND_UNREAD;
 	if (!cache_is_here(b->deps.cache, chunk))
 		return FOUND_NONE;
 	const enum copy_check_result result =
@@ -751,7 +759,8 @@ static void follow_store(struct backfill *b, struct kv *kv)
 	b->store.has_queued_all = catalog.scanned_below == UINT64_MAX;
 }
 
-/* Notices a pause of this process, room on the disk, and lost records. */
+/* Notices a pause of this process, room on the disk, its loss, and lost
+ * records. */
 static void follow_host(struct backfill *b)
 {
 	if (clock_raw_ns() - b->turn_raw_ns > AWAY_NS)
@@ -760,6 +769,11 @@ static void follow_host(struct backfill *b)
 	if (b->is_full && !*b->deps.disk_full)
 		b->walk_not_before_ns = 0;
 	b->is_full = *b->deps.disk_full;
+	if (b->is_out != chunks_are_out(b->deps.chunks)) {
+		b->is_out = !b->is_out;
+		b->walk_not_before_ns = 0;
+		backfill_doubt_all(b);
+	}
 	if (packs_take_doubts(b->deps.packs, &b->todo))
 		need_walk(b);
 }
@@ -837,7 +851,8 @@ bool backfill_lacks_only_lost(const struct backfill *b)
 
 bool backfill_is_whole(const struct backfill *b)
 {
-	return b->whole && !packs_have_doubts(b->deps.packs);
+	return b->whole && !packs_have_doubts(b->deps.packs) &&
+	       !chunks_are_out(b->deps.chunks);
 }
 
 uint64_t backfill_found_all(const struct backfill *b, uint64_t mode_index)

@@ -478,6 +478,8 @@ static bool is_full(struct cache *cache)
 
 enum room_answer cache_admit(struct cache *cache, uint64_t bytes)
 {
+	if (bytes > 0 && chunks_are_out(cache->deps.chunks))
+		return ROOM_NO;
 	if (cache->mode != CATALOG_ON)
 		return is_full(cache) ? ROOM_NO : ROOM_YES;
 	expect_data(cache);
@@ -491,7 +493,8 @@ bool cache_admits_accepted(struct cache *cache)
 		state_accepted_bytes(config->storage.reserve_bytes);
 
 	measure_free(cache);
-	return cache->room.free_bytes + lent_bytes > cache->room.reserve_bytes;
+	return !chunks_are_out(cache->deps.chunks) &&
+	       cache->room.free_bytes + lent_bytes > cache->room.reserve_bytes;
 }
 
 bool cache_slows_writers(const struct cache *cache)
@@ -519,6 +522,8 @@ bool cache_admits_logged(struct cache *cache)
 
 bool cache_has_room(struct cache *cache)
 {
+	if (chunks_are_out(cache->deps.chunks))
+		return false;
 	if (cache->mode == CATALOG_OFF)
 		return true;
 	expect_data(cache);

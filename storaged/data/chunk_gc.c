@@ -135,8 +135,8 @@ void chunk_gc_expired(struct chunk_gc *gc, uint64_t first, uint64_t count,
 	if (state_begin_read(gc->deps.state, &kv) != RFS_ERR_OK)
 		return;
 	for (uint64_t i = 0; i < count; i++)
-		if (chunks_has(gc->deps.chunks, first + i) &&
-		    is_unknown(&kv, first + i))
+		if (is_unknown(&kv, first + i) &&
+		    chunks_has(gc->deps.chunks, first + i))
 			chunk_gc_freed(gc, first + i, index);
 	state_end_read(gc->deps.state, &kv);
 }

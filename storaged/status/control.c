@@ -37,6 +37,7 @@
 #include "storaged/data/chunk_gc.h"
 #include "storaged/server/serve.h"
 #include "storaged/auth/user_limits.h"
+#include "storaged/data/chunk_disk.h"
 #include "storaged/store/chunks.h"
 #include "storaged/store/disk.h"
 #include "storaged/log/state_scrub.h"
@@ -82,7 +83,7 @@ static void fill_disks(const struct disks *disks)
 
 	status.free_bytes = disk_free_bytes(fullest->fd);
 	status.lacks_inodes = disk_lacks_inodes(fullest->fd);
-	if (status.disk_full && disks->count > 1)
+	if (status.disk_full && disks->count > 1 && fullest->dir != NULL)
 		status.full_dir = (char *)fullest->dir;
 }
 
@@ -163,6 +164,8 @@ static void fill(const struct control_deps *deps,
 	wallclocks_report(deps->wallclocks, state, &status);
 	fill_data(&deps->data);
 	fill_disks(state_disks(deps->state));
+	chunk_disk_report(deps->data.chunk_disk, state_dir_fd(deps->state),
+			  &status);
 	fill_peers(&deps->peers);
 	fill_links(&deps->peers);
 }

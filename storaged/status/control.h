@@ -20,6 +20,7 @@ struct control_log {
 struct control_data {
 	struct packs *packs;
 	struct chunks *chunks;
+	struct chunk_disk *chunk_disk;
 	const struct chunk_gc *chunk_gc;
 	const struct views *views;
 	const struct backfill *backfill;

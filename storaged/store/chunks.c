@@ -26,6 +26,8 @@
 struct chunks {
 	struct blanks blanks;
 	_Atomic uint64_t failed_syncs; /* of directories */
+	_Atomic uint64_t uses;
+	_Atomic bool is_out;
 	bool is_tmp_durable;
 	int dir_fd;
 	int tmp_fd;
@@ -80,7 +82,12 @@ enum rfs_err chunks_open(const char *dir, struct chunks **out)
 
 	if (!chunks)
 		return err;
-	chunks->tmp_fd = -1;
+	chunks->dir_fd = chunks->tmp_fd = -1;
+	chunks->is_out = dir == NULL;
+	if (chunks->is_out) {
+		*out = chunks;
+		return RFS_ERR_OK;
+	}
 	err = disk_open_dir(AT_FDCWD, dir, &chunks->dir_fd);
 	if (err != RFS_ERR_OK) {
 		free(chunks);
@@ -102,17 +109,35 @@ void chunks_close(struct chunks *chunks)
 {
 	if (!chunks)
 		return;
-	release_blanks(chunks);
+	if (!chunks->is_out)
+		release_blanks(chunks);
 	if (chunks->tmp_fd >= 0)
 		close(chunks->tmp_fd);
-	close(chunks->dir_fd);
+	if (chunks->dir_fd >= 0)
+		close(chunks->dir_fd);
 	direct_fini(&chunks->direct);
 	free(chunks);
 }
 
 int chunks_dir_fd(const struct chunks *chunks)
 {
-	return chunks->dir_fd;
+	return chunks->is_out ? -1 : chunks->dir_fd;
+}
+
+void chunks_set_out(struct chunks *chunks, bool is_out)
+{
+	CHECK(is_out || chunks->dir_fd >= 0);
+	chunks->is_out = is_out;
+}
+
+bool chunks_are_out(const struct chunks *chunks)
+{
+	return chunks->is_out;
+}
+
+uint64_t chunks_uses(const struct chunks *chunks)
+{
+	return chunks->uses;
 }
 
 static uint64_t size_of(int fd)
@@ -131,6 +156,8 @@ static struct bundle_slot slot_in(int fd, uint64_t id)
 static enum rfs_err unless_deleted(struct chunks *chunks, uint64_t id,
 				   enum rfs_err err)
 {
+	if (err != RFS_ERR_OK)
+		chunks->uses++;
 	return err == RFS_ERR_CORRUPT && !chunks_has(chunks, id) ? RFS_ERR_NOENT
 								 : err;
 }
@@ -142,12 +169,15 @@ static enum rfs_err open_chunk(struct chunks *chunks, uint64_t id, int *out,
 	uint8_t head[CHUNKFILE_HEAD_BYTES];
 	char path[PATH_BYTES];
 
+	if (chunks->is_out)
+		return RFS_ERR_NOENT;
 	path_file(id, path);
 	int fd = openat(chunks->dir_fd, path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 && errno == ENOENT)
 		return RFS_ERR_NOENT;
 	if (fd < 0) {
 		log_errno("chunks: open %s", path);
+		chunks->uses++;
 		return RFS_ERR_IO;
 	}
 	const uint64_t offset = slot_in(fd, id).offset;
@@ -259,6 +289,11 @@ int chunks_open_raw(const struct chunks *chunks, uint64_t id,
 {
 	char path[PATH_BYTES];
 
+	if (chunks->is_out) {
+		*slot = (struct bundle_slot){.bytes = 0};
+		errno = ENOENT;
+		return -1;
+	}
 	path_file(id, path);
 	const int fd = disk_open_uncached(chunks->dir_fd, path);
 
@@ -277,7 +312,7 @@ static uint64_t put_tag(uint64_t id, const uint8_t sha256[HASH_BYTES])
 bool chunks_was_put(const struct chunks *chunks, uint64_t id,
 		    const uint8_t sha256[HASH_BYTES])
 {
-	return chunks->recent_puts[id % RECENT_MAX] == put_tag(id, sha256);
+	return !chunks->is_out && chunks->recent_puts[id % RECENT_MAX] == put_tag(id, sha256);
 }
 
 bool chunks_has(struct chunks *chunks, uint64_t id)
@@ -285,7 +320,7 @@ bool chunks_has(struct chunks *chunks, uint64_t id)
 	char path[PATH_BYTES];
 
 	path_file(id, path);
-	return faccessat(chunks->dir_fd, path, F_OK, 0) == 0;
+	return !chunks->is_out && faccessat(chunks->dir_fd, path, F_OK, 0) == 0;
 }
 
 /* False: there is no such file. */
@@ -311,7 +346,7 @@ uint64_t chunks_file_bytes(struct chunks *chunks, uint64_t id)
 	uint64_t bytes;
 
 	path_file(id, path);
-	return measure(chunks->dir_fd, path, id, &bytes) ? bytes : 0;
+	return !chunks->is_out && measure(chunks->dir_fd, path, id, &bytes) ? bytes : 0;
 }
 
 /* The number of the directory that holds id. */
@@ -377,6 +412,8 @@ static bool remove_name(struct chunks *chunks, uint64_t id)
 
 void chunks_delete(struct chunks *chunks, uint64_t id)
 {
+	if (chunks->is_out)
+		return;
 	const int fd = open_if_shared(chunks, id);
 
 	if (remove_name(chunks, id))
@@ -636,10 +673,13 @@ static void put_end(struct chunks *chunks, const struct chunk_put *put,
 void chunks_put(struct chunks *chunks, struct chunk_put *const *puts,
 		uint32_t count)
 {
-	struct aside *asides = calloc(count ? count : 1, sizeof(*asides));
+	const bool is_out = chunks->is_out;
+	struct aside *asides =
+		is_out ? NULL : calloc(count ? count : 1, sizeof(*asides));
 
+	chunks->uses += count;
 	for (uint32_t i = 0; i < count; i++) {
-		puts[i]->err = RFS_ERR_NOMEM;
+		puts[i]->err = is_out ? RFS_ERR_IO : RFS_ERR_NOMEM;
 		if (asides)
 			put_write(chunks, puts[i], &asides[i]);
 	}
@@ -690,13 +730,14 @@ static void release_blanks(struct chunks *chunks)
 
 bool chunks_lack_blanks(const struct chunks *chunks)
 {
-	return __builtin_popcount(blanks_in(&chunks->blanks, BLANK_READY)) <
+	return !chunks->is_out && __builtin_popcount(blanks_in(&chunks->blanks, BLANK_READY)) <
 	       (int)BLANKS / 2;
 }
 
 void chunks_renew_blanks(struct chunks *chunks)
 {
-	release_blanks(chunks);
+	if (!chunks->is_out)
+		release_blanks(chunks);
 	if (!chunks_lack_blanks(chunks))
 		return;
 	if (!chunks->is_tmp_durable)
@@ -881,9 +922,10 @@ void chunks_stage(struct chunks *chunks, struct chunk_bundle **bundle,
 {
 	struct chunkfile file;
 
-	if (!*bundle)
+	chunks->uses++;
+	if (!*bundle && !chunks->is_out)
 		*bundle = open_bundle(chunks, put);
-	if (!*bundle || chunks_has(chunks, put->id) ||
+	if (!*bundle || chunks->is_out || chunks_has(chunks, put->id) ||
 	    !bundle_plan_add(&(*bundle)->plan, put->id, put->bytes)) {
 		chunks_put(chunks, &put, 1);
 		return;
@@ -1012,7 +1054,8 @@ void chunks_each(struct chunks *chunks,
 {
 	struct walk walk = { .call = call, .ctx = ctx };
 
-	walk_dir(chunks->dir_fd, ".", 2, &walk);
+	if (!chunks->is_out)
+		walk_dir(chunks->dir_fd, ".", 2, &walk);
 }
 
 struct counting {
@@ -1068,6 +1111,8 @@ uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 {
 	struct counting counting = { chunks, call, ctx, 0 };
 
+	if (chunks->is_out)
+		return 0;
 	if (from == 0) {
 		chunks->walked_dirs = 0;
 		chunks->walked_bytes = 0;

@@ -25,9 +25,17 @@
 
 struct chunks;
 
-/* dir is made if absent. IO, NOSPC, NOMEM (logged). */
+/* dir is made if absent; NULL: the store is out for good. IO, NOSPC, NOMEM
+ * (logged). */
 RFS_MUST_USE enum rfs_err chunks_open(const char *dir, struct chunks **chunks);
 void chunks_close(struct chunks *chunks);
+
+/* A store that is out begins no access to its disk: it has no chunk, and a put
+ * fails with IO. These three calls do not block. */
+void chunks_set_out(struct chunks *chunks, bool is_out);
+bool chunks_are_out(const struct chunks *chunks);
+/* Grows with each chunk that is put or staged, and with each failed read. */
+uint64_t chunks_uses(const struct chunks *chunks);
 
 struct chunk_put {
 	uint64_t id;
@@ -138,7 +146,7 @@ uint32_t chunks_walk(struct chunks *chunks, uint32_t from,
 uint64_t chunks_bytes(const struct chunks *chunks);
 void chunks_set_bytes(struct chunks *chunks, uint64_t bytes);
 
-/* The directory, for disk_free_bytes(). Stays the store's. */
+/* The directory, for disk_free_bytes(). Stays the store's. -1: it is out. */
 int chunks_dir_fd(const struct chunks *chunks);
 
 #endif

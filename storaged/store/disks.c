@@ -26,7 +26,7 @@ static bool is_known(const struct disks *disks, int fd)
  * exist yet is no mount point. */
 void disks_find(struct disks *disks, const char *dir, int dir_fd)
 {
-	static const char *const dirs[DISKS_MAX - 1] = {
+	static const char *const dirs[DISKS_MAX - 2] = {
 		"storaged/chunks", "storaged/packs", "storaged/snapshots",
 		"raftd", "raftd/wal"};
 	const char *slash = strrchr(dir, '/');
@@ -34,7 +34,7 @@ void disks_find(struct disks *disks, const char *dir, int dir_fd)
 	char path[PATH_MAX];
 
 	*disks = (struct disks){1, {{dir_fd, "storaged"}}};
-	for (uint32_t i = 0; i < DISKS_MAX - 1; i++) {
+	for (uint32_t i = 0; i < DISKS_MAX - 2; i++) {
 		snprintf(path, sizeof(path), "%.*s%s", parent_bytes, dir,
 			 dirs[i]);
 		const int fd = open(path, O_PATH | O_CLOEXEC);
@@ -47,8 +47,17 @@ void disks_find(struct disks *disks, const char *dir, int dir_fd)
 	}
 }
 
+void disks_set_chunk_dir(struct disks *disks, int fd)
+{
+	if (disks->count > 0 && disks->list[disks->count - 1].dir == NULL)
+		disks->count--;
+	if (fd >= 0)
+		disks->list[disks->count++] = (struct disks_entry){fd, NULL};
+}
+
 void disks_close(struct disks *disks)
 {
+	disks_set_chunk_dir(disks, -1);
 	while (disks->count > 1)
 		close(disks->list[--disks->count].fd);
 }

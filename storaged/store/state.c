@@ -862,6 +862,11 @@ const struct disks *state_disks(const struct state *state)
 	return &state->disks;
 }
 
+void state_set_chunk_dir(struct state *state, int fd)
+{
+	disks_set_chunk_dir(&state->disks, fd);
+}
+
 int state_fullest_fd(const struct state *state)
 {
 	return disks_fullest(&state->disks)->fd;

@@ -27,6 +27,7 @@ struct wish {
 	bool replaces;
 	bool is_forced;
 	char data_dir[CONFIG_PATH_MAX]; /* of the node that is replaced */
+	char chunk_dir[CONFIG_PATH_MAX];
 };
 
 static bool take_option(void *ctx, int letter, const char *value)
@@ -224,11 +225,15 @@ static int leave_first(struct cli *cli, struct wish *wish)
 	if (old == NULL)
 		return cli_fail("init", RFS_ERR_NOMEM);
 	old->data_dir = wish->host->data_dir;
+	old->chunk_dir = wish->host->chunk_dir;
+	old->is_replaced = true;
 	const int status = leave_host(cli, old, wish->is_forced);
 
 	if (status == CLI_OK && old->is_configured && !old->config.is_client) {
 		strcpy(wish->data_dir, newdisk_data_dir(old));
 		wish->host->data_dir = wish->data_dir;
+		strcpy(wish->chunk_dir, newdisk_chunk_dir(old));
+		wish->host->chunk_dir = wish->chunk_dir;
 		wish->host->has_left = true;
 		newhost_inherit(&wish->host->node, config_self(&old->config));
 	}

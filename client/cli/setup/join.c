@@ -46,6 +46,7 @@ struct joiner {
 	bool was_removed; /* the cluster has said so of the present key */
 	struct config_node wanted;	/* by the options */
 	char data_dir[CONFIG_PATH_MAX]; /* after leave_first() */
+	char chunk_dir[CONFIG_PATH_MAX];
 	bool may_be_known; /* the cluster may have taken this host's key */
 	char said[256];	   /* progress as last told */
 	int64_t full_since_raw_ns; /* 0: the disk is not full */
@@ -129,7 +130,7 @@ static int take_operands(struct joiner *joiner, int argc, char **argv)
 		return cli_usage("join", "join: a client has its name from the "
 					 "token, and no address or port");
 	if (status == CLI_OK && call->token.for_client &&
-	    given->role != ROLE_DATA)
+	    (given->role != ROLE_DATA || joiner->host->chunk_dir != NULL))
 		return cli_usage("join", "join: the token is for a client, "
 					 "which keeps no data");
 	return status;
@@ -207,6 +208,18 @@ static int prepare(struct joiner *joiner)
 	return status == CLI_OK ? newhost_save_key(host) : status;
 }
 
+/* An unknown size is UINT64_MAX, and the sum must not wrap. */
+static void tell_room(const struct newhost *host,
+		      DistributedFs__JoinRequest *request)
+{
+	const uint64_t data_bytes = MAX(newdisk_free_bytes(host), 1);
+	const uint64_t chunk_bytes = newdisk_chunk_free_bytes(host);
+
+	request->chunk_room_bytes = MIN(chunk_bytes, UINT64_MAX / 2);
+	request->room_bytes =
+		MIN(data_bytes, UINT64_MAX / 2) + request->chunk_room_bytes;
+}
+
 static enum rfs_err ask(struct joiner *joiner)
 {
 	DistributedFs__JoinRequest request = DISTRIBUTED_FS__JOIN_REQUEST__INIT;
@@ -230,7 +243,7 @@ static enum rfs_err ask(struct joiner *joiner)
 	request.replace &= joiner->sign == SIGN_NONE;
 	request.force = joiner->is_forced;
 	if (is_new_node(joiner) && !joiner->skips_space_check)
-		request.room_bytes = MAX(newdisk_free_bytes(host), 1);
+		tell_room(host, &request);
 	const enum rfs_err err = join_call_ask(&joiner->call, request);
 	const DistributedFs__JoinReply *reply = joiner->call.reply;
 
@@ -291,7 +304,13 @@ static int give_up(struct joiner *joiner, enum rfs_err err)
 {
 	const struct join_call *call = &joiner->call;
 
-	if (err == RFS_ERR_RANGE)
+	if (err == RFS_ERR_RANGE && newdisk_chunk_free_bytes(joiner->host) > 0)
+		newhost_fail(joiner->host,
+			     "a disk is too small: %s; free space, or choose "
+			     "another directory; if the disk compresses, add "
+			     "--no-space-check",
+			     call->why);
+	else if (err == RFS_ERR_RANGE)
 		newhost_fail(joiner->host,
 			     "the disk of %s is too small: %s; free space, or "
 			     "choose another --data-dir; if the disk "
@@ -365,6 +384,9 @@ static int leave_first(struct joiner *joiner)
 
 	strcpy(joiner->data_dir, newdisk_data_dir(old));
 	host->data_dir = joiner->data_dir;
+	strcpy(joiner->chunk_dir, newdisk_chunk_dir(old));
+	host->chunk_dir =
+		joiner->call.token.for_client ? NULL : joiner->chunk_dir;
 	host->has_left = true;
 	host->gives_up_key = true;
 	joiner->host = host;
@@ -406,14 +428,13 @@ static bool adapt(struct joiner *joiner, enum rfs_err err, int *status)
 }
 
 /* The earlier disk may be dead, so it is not touched. */
-static void change_data_dir(struct newhost *host)
+static void change_dir(char *dir, const char *wanted)
 {
-	char *dir = host->config.data_dir;
-
-	if (host->data_dir == NULL || strcmp(dir, host->data_dir) == 0)
+	if (wanted == NULL || strcmp(dir, wanted) == 0)
 		return;
-	result_advise("The node's old data stays in %s.\n", dir);
-	strcpy(dir, host->data_dir);
+	if (dir[0] != '\0')
+		result_advise("The node's old data stays in %s.\n", dir);
+	strcpy(dir, wanted);
 }
 
 /* The cluster has taken the host. Only now its earlier files are touched. */
@@ -427,10 +448,14 @@ static int settle(struct joiner *joiner)
 		return CLI_OK;
 	if (is_node && joiner->is_renewed) {
 		status = service_stop_node(host);
-		change_data_dir(host);
+		change_dir(host->config.data_dir, host->data_dir);
+		change_dir(host->config.chunk_dir, host->chunk_dir);
 		if (status == CLI_OK && newhost_has_data(host->config.data_dir))
 			status = leave_set_data_aside(host,
 						      host->config.data_dir);
+		if (status == CLI_OK)
+			status = leave_set_chunks_aside(host,
+							host->config.chunk_dir);
 	}
 	if (status == CLI_OK && is_node)
 		status = newdisk_make(host);
@@ -560,6 +585,9 @@ static bool watch_disk(void *ctx)
 
 static int fail_full(const struct newhost *host)
 {
+	const uint64_t chunk_bytes = newdisk_chunk_free_bytes(host);
+	const uint64_t data_bytes = newdisk_free_bytes(host);
+	const bool is_of_chunks = chunk_bytes > 0 && chunk_bytes < data_bytes;
 	char size[24];
 
 	return newhost_fail(
@@ -567,10 +595,11 @@ static int fail_full(const struct newhost *host)
 		"the disk of %s is full, with %s left, so %s does "
 		"not vote yet; it goes on by itself when it has "
 		"room. For another disk, run \"raftfs leave\", and "
-		"join with --data-dir%s",
-		host->config.data_dir,
-		units_format_size(newdisk_free_bytes(host), size, sizeof(size)),
-		host->config.self,
+		"join with --%s-dir%s",
+		is_of_chunks ? host->config.chunk_dir : host->config.data_dir,
+		units_format_size(is_of_chunks ? chunk_bytes : data_bytes, size,
+				  sizeof(size)),
+		host->config.self, is_of_chunks ? "chunk" : "data",
 		host->config.objects.endpoint[0] != '\0'
 			? ". A node frees space only if it reaches the object "
 			  "store; see: raftfs objects check"

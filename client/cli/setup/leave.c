@@ -16,7 +16,9 @@
 #include "client/cli/admin/cluster_process.h"
 #include "client/cli/admin/members.h"
 #include "client/cli/setup/clone.h"
+#include "client/cli/setup/newdisk.h"
 #include "client/cli/setup/service.h"
+#include "common/config/chunk_label.h"
 #include "client/lib/mount_mark.h"
 #include "common/config/node_dir.h"
 #include "common/os/directory.h"
@@ -108,6 +110,33 @@ static bool move_entries(int dir_fd, const char *old, struct dirent **entries,
 	if (old_fd >= 0)
 		close(old_fd);
 	return good;
+}
+
+/* The label goes last, so a repeat goes on. */
+int leave_set_chunks_aside(const struct newhost *host, const char *chunk_dir)
+{
+	struct dirent chunks = {.d_name = CHUNK_LABEL_CHUNKS};
+	struct dirent label = {.d_name = CHUNK_LABEL_FILE};
+	struct dirent *entries[] = {&chunks, &label};
+	char old[PATH_BYTES];
+	int status = CLI_OK;
+
+	if (!newdisk_has_own_label(host, chunk_dir))
+		return CLI_OK;
+	const int fd = open(chunk_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	find_old_path(chunk_dir, '/', old);
+	if (fd < 0 || !move_entries(fd, old, entries, 2))
+		status = cli_fail_errno(chunk_dir);
+	else
+		result_print("set_aside",
+			     "The old chunks are in {to}; delete them when you "
+			     "do not need them.",
+			     result_path("path", chunk_dir),
+			     result_path("to", old));
+	if (fd >= 0)
+		close(fd);
+	return status;
 }
 
 int leave_set_data_aside(const struct newhost *host, const char *data_dir)
@@ -336,6 +365,8 @@ int leave_cluster(struct cli *cli, struct newhost *host, bool is_forced)
 	if (status == CLI_OK && !config->is_client)
 		status = leave_set_data_aside(host, config->data_dir);
 	if (status == CLI_OK)
+		status = leave_set_chunks_aside(host, config->chunk_dir);
+	if (status == CLI_OK)
 		status = set_keys_aside(config->key_file);
 	if (status == CLI_OK)
 		status = set_file_aside(config->path);
@@ -367,6 +398,9 @@ int leave_host(struct cli *cli, struct newhost *host, bool is_forced)
 
 	if (status != CLI_OK)
 		return status;
+	if (host->is_configured && host->is_replaced &&
+	    newdisk_check_chunk_dir(host) != CLI_OK)
+		return CLI_FAILED;
 	if (host->is_configured)
 		return leave_cluster(cli, host, is_forced);
 	result_print("no_cluster", "This host belongs to no cluster.");

@@ -20,4 +20,8 @@ RFS_MUST_USE int leave_host(struct cli *cli, struct newhost *host,
 RFS_MUST_USE int leave_set_data_aside(const struct newhost *host,
 				      const char *data_dir);
 
+/* The same for this chunk_dir, if it has the label of the host's node. */
+RFS_MUST_USE int leave_set_chunks_aside(const struct newhost *host,
+					const char *chunk_dir);
+
 #endif

@@ -1,22 +1,32 @@
-/* Examines and makes data_dir. */
+/* Examines and makes data_dir and chunk_dir. */
 #include "client/cli/setup/newdisk.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "common/config/chunk_label.h"
 #include "common/config/node_dir.h"
+#include "common/os/directory.h"
 
 #define PATH_BYTES (CONFIG_PATH_MAX + 2)
 
 const char *newdisk_data_dir(const struct newhost *host)
 {
 	return host->data_dir != NULL ? host->data_dir : host->config.data_dir;
+}
+
+const char *newdisk_chunk_dir(const struct newhost *host)
+{
+	return host->chunk_dir != NULL ? host->chunk_dir
+				       : host->config.chunk_dir;
 }
 
 /* data_dir, or its nearest parent that is not missing. */
@@ -44,6 +54,66 @@ static bool can_follow_dots(const char *dir)
 	return true;
 }
 
+bool newdisk_has_own_label(const struct newhost *host, const char *chunk_dir)
+{
+	struct chunk_label label;
+
+	return host->is_configured && !host->config.is_client &&
+	       chunk_dir[0] != '\0' &&
+	       !chunk_label_load(chunk_dir, CHUNK_LABEL_FILE, &label) &&
+	       chunk_label_names(&label, &host->config);
+}
+
+/* data_dir need not exist yet. */
+static bool holds_data_dir(const struct newhost *host, const char *dir)
+{
+	char path[PATH_BYTES], real[PATH_MAX], data[PATH_MAX];
+
+	return realpath(dir, real) != NULL &&
+	       realpath(nearest(host, path), data) != NULL &&
+	       strcmp(real, data) == 0;
+}
+
+int newdisk_check_chunk_dir(const struct newhost *host)
+{
+	const char *dir = newdisk_chunk_dir(host);
+	char example[NAME_MAX + 1], path[PATH_BYTES];
+
+	if (dir[0] == '\0' || newdisk_has_own_label(host, dir))
+		return CLI_OK;
+	snprintf(path, sizeof(path), "%s/", dir);
+	if (access(path, W_OK) != 0)
+		return newhost_fail(host,
+				    "cannot keep chunks in %s: %s; mount the "
+				    "disk and make that directory, or choose "
+				    "another --chunk-dir",
+				    dir, strerror(errno));
+	if (holds_data_dir(host, dir))
+		return newhost_fail(host,
+				    "%s would also hold data_dir; choose a "
+				    "--chunk-dir on another disk",
+				    dir);
+	if (chunk_label_dir_has(dir, CHUNK_LABEL_FILE) ||
+	    chunk_label_dir_has(dir, CHUNK_LABEL_CHUNKS))
+		return newhost_fail(host,
+				    "%s may hold the chunks of another node; "
+				    "move \"label\" and \"chunks\" away, or "
+				    "choose another --chunk-dir",
+				    dir);
+	if (node_dir_has_foreign(dir, example))
+		return newhost_fail(host,
+				    "%s has other files, such as %s; make a "
+				    "directory there for --chunk-dir",
+				    dir, example);
+	if (host->chunk_dir == NULL &&
+	    !chunk_label_dir_has(dir, CHUNK_LABEL_ACCEPT))
+		return newhost_fail(host,
+				    "chunk_dir %s has no label; mount its "
+				    "disk, or name a new one with --chunk-dir",
+				    dir);
+	return CLI_OK;
+}
+
 int newdisk_check(const struct newhost *host)
 {
 	const struct config *config = &host->config;
@@ -69,19 +139,54 @@ int newdisk_check(const struct newhost *host)
 				    "%s has other files, such as %s; put the "
 				    "configuration into a directory of its own",
 				    config->run_dir, example);
-	return CLI_OK;
+	return newdisk_check_chunk_dir(host);
+}
+
+static uint64_t free_bytes_of(const char *dir)
+{
+	struct statvfs fs;
+
+	if (statvfs(dir, &fs) != 0 || fs.f_blocks == 0)
+		return UINT64_MAX;
+	if (fs.f_files > 0 && fs.f_favail == 0)
+		return 0;
+	return (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
 uint64_t newdisk_free_bytes(const struct newhost *host)
 {
 	char path[PATH_BYTES];
-	struct statvfs fs;
 
-	if (statvfs(nearest(host, path), &fs) != 0 || fs.f_blocks == 0)
-		return UINT64_MAX;
-	if (fs.f_files > 0 && fs.f_favail == 0)
+	return free_bytes_of(nearest(host, path));
+}
+
+uint64_t newdisk_chunk_free_bytes(const struct newhost *host)
+{
+	const char *dir = newdisk_chunk_dir(host);
+	struct stat chunks, data;
+	char path[PATH_BYTES];
+
+	if (stat(dir, &chunks) != 0 || stat(nearest(host, path), &data) != 0 ||
+	    chunks.st_dev == data.st_dev)
 		return 0;
-	return (uint64_t)fs.f_bavail * fs.f_frsize;
+	const uint64_t bytes = free_bytes_of(dir);
+
+	return bytes > 0 ? bytes : 1;
+}
+
+/* The daemons' user may own the directory, so no link in it is followed. */
+static int accept_chunk_dir(const char *dir)
+{
+	char path[PATH_BYTES + sizeof(CHUNK_LABEL_ACCEPT)];
+
+	snprintf(path, sizeof(path), "%s/" CHUNK_LABEL_ACCEPT, dir);
+	const int fd =
+		open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0 && directory_sync_of(path) == 0 ? CLI_OK
+						       : cli_fail_errno(path);
 }
 
 int newdisk_make(const struct newhost *host)
@@ -96,5 +201,6 @@ int newdisk_make(const struct newhost *host)
 	 * supervisor reports a failure. */
 	if (user != NULL && !node_dir_is_shared(&host->config, dir, example))
 		(void)!chown(dir, user->pw_uid, user->pw_gid);
-	return CLI_OK;
+	dir = newdisk_chunk_dir(host);
+	return dir[0] != '\0' ? accept_chunk_dir(dir) : CLI_OK;
 }

@@ -7,6 +7,14 @@
 
 /* By --data-dir, or else by the configuration. */
 const char *newdisk_data_dir(const struct newhost *host);
+const char *newdisk_chunk_dir(const struct newhost *host); /* "": none */
+
+/* The configuration is that of a node, and this disk has that node's label. */
+bool newdisk_has_own_label(const struct newhost *host, const char *chunk_dir);
+
+/* For --replace, before anything changes: refuses a chunk_dir that may be a
+ * bare mount point, unless --chunk-dir names it, and one that others use. */
+RFS_MUST_USE int newdisk_check_chunk_dir(const struct newhost *host);
 
 /* Refuses directories that others use, unless the host's earlier node had them,
  * and a data_dir that cannot be written. Writes nothing. */
@@ -15,7 +23,11 @@ RFS_MUST_USE int newdisk_check(const struct newhost *host);
 /* Free space for data_dir, which need not exist. UINT64_MAX: not known. */
 uint64_t newdisk_free_bytes(const struct newhost *host);
 
-/* Make data_dir, so that the daemons' user owns and reaches it. */
+/* The same for chunk_dir. 0: there is none, or it is on the same disk. */
+uint64_t newdisk_chunk_free_bytes(const struct newhost *host);
+
+/* Make data_dir, so that the daemons' user owns and reaches it, and let the
+ * node take its chunk_dir. */
 RFS_MUST_USE int newdisk_make(const struct newhost *host);
 
 #endif

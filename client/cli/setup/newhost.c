@@ -111,8 +111,8 @@ bool newhost_option(struct newhost *host, int letter, const char *value)
 			before != ROLE_DATA && before != node->role;
 		return true;
 	}
-	if (letter == 'D') {
-		host->data_dir = value;
+	if (letter == 'D' || letter == 'B') {
+		*(letter == 'D' ? &host->data_dir : &host->chunk_dir) = value;
 		return value[0] == '/' && strlen(value) < CONFIG_PATH_MAX &&
 		       strpbrk(value, "\"\\$\n") == NULL;
 	}
@@ -190,6 +190,8 @@ static int check_options(const struct newhost *host)
 		option = "port";
 	if (host->data_dir && strcmp(host->data_dir, config->data_dir) != 0)
 		option = "data-dir";
+	if (host->chunk_dir && strcmp(host->chunk_dir, config->chunk_dir) != 0)
+		option = "chunk-dir";
 	if (given->role != ROLE_DATA && given->role != self->role)
 		return newhost_fail(host,
 				    "by %s this host is a node already; on a "
@@ -228,6 +230,8 @@ static int read_config(struct newhost *host, bool is_usual)
 		return host->gives_up_key ? CLI_OK : check_options(host);
 	if (host->data_dir != NULL)
 		strcpy(config->data_dir, host->data_dir);
+	if (host->chunk_dir != NULL)
+		strcpy(config->chunk_dir, host->chunk_dir);
 	return CLI_OK;
 }
 
@@ -491,6 +495,7 @@ static bool write_draft(const struct newhost *host, const char *draft,
 	fprintf(out, "# Made by \"raftfs %s\"; see raftfs.conf(5).\n",
 		host->command);
 	print_place(out, "data_dir", config->data_dir, NODE_DIR_DATA);
+	print_place(out, "chunk_dir", config->chunk_dir, "");
 	print_place(out, "run_dir", config->run_dir, NODE_DIR_RUN);
 	print_place(out, "key_file", config->key_file, KEY_FILE);
 	fputs(text, out);
@@ -508,6 +513,7 @@ static bool write_draft(const struct newhost *host, const char *draft,
 static bool has_same_places(const struct config *a, const struct config *b)
 {
 	return strcmp(a->data_dir, b->data_dir) == 0 &&
+	       strcmp(a->chunk_dir, b->chunk_dir) == 0 &&
 	       strcmp(a->run_dir, b->run_dir) == 0 &&
 	       strcmp(a->key_file, b->key_file) == 0;
 }

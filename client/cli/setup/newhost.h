@@ -20,18 +20,22 @@
 		{"help", no_argument, NULL, 'h'}
 
 /* For init and join only. */
-#define NEWHOST_DATA_OPTIONS {"keep-all", no_argument, NULL, 'K'}
+#define NEWHOST_DATA_OPTIONS                                                   \
+	{"keep-all", no_argument, NULL, 'K'},                                  \
+		{"chunk-dir", required_argument, NULL, 'B'}
 
 struct newhost {
 	const char *command; /* such as "init" */
 	/* By the options; empty or 0 where none was given. */
 	struct config_node node;
 	const char *data_dir;
+	const char *chunk_dir;
 	bool has_two_roles;
 	/* The key may be lost, and the options may differ from the
 	 * configuration. */
 	bool gives_up_key;
-	bool has_left; /* its earlier node has left during this command */
+	bool is_replaced; /* a new node follows, on the same disks */
+	bool has_left;	  /* its earlier node has left during this command */
 
 	/* After newhost_open(). Unless is_configured, `config` has only the
 	 * path, the places and the user. */

@@ -1,0 +1,45 @@
+/* The label that ties a chunk_dir to a node (STORAGE.md D22).
+ *
+ *	chunk_dir/label			 whose disk this is, and how recent
+ *	chunk_dir/chunks/		 storaged/store/chunks.h
+ *	chunk_dir/accept-disk		 the administrator lets the node take it
+ *	data_dir/storaged/chunk_label	 the label as the node last wrote it
+ *
+ * All calls block, and any thread may make them.
+ */
+#ifndef RAFTFS_COMMON_CONFIG_CHUNK_LABEL_H
+#define RAFTFS_COMMON_CONFIG_CHUNK_LABEL_H
+
+#include "common/config/config.h"
+
+#define CHUNK_LABEL_FILE   "label"
+#define CHUNK_LABEL_CHUNKS "chunks"
+#define CHUNK_LABEL_ACCEPT "accept-disk"
+#define CHUNK_LABEL_COPY   "chunk_label"
+
+struct chunk_label {
+	uint64_t owner;	 /* random; the same on all disks of one data_dir */
+	uint64_t disk;	 /* random; new at each acceptance */
+	uint64_t serial; /* grows while chunks are written */
+	uint32_t node;
+	char cluster[CONFIG_NAME_MAX];
+	char name[CONFIG_NAME_MAX];
+};
+
+/* NOENT; CORRUPT; IO, with errno. Not logged. */
+RFS_MUST_USE enum rfs_err chunk_label_load(const char *dir, const char *file,
+					   struct chunk_label *label);
+
+/* In place and durable, so only the first call needs room. NOSPC, IO, with
+ * errno. Not logged. */
+RFS_MUST_USE enum rfs_err chunk_label_store(const char *dir, const char *file,
+					    const struct chunk_label *label);
+
+/* It has the cluster's name and the node's id of this configuration. */
+bool chunk_label_names(const struct chunk_label *label,
+		       const struct config *config);
+
+/* Does dir have this entry? */
+bool chunk_label_dir_has(const char *dir, const char *name);
+
+#endif
