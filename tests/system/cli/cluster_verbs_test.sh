@@ -25,6 +25,11 @@ ok "status counts both" $?
 ok "remove goes on with a node that is no member any more" $?
 mkdir -p "$W/c/n2/log" && ! cluster add n2 && rmdir "$W/c/n2/log" && cluster add n2 && reads n2 100s
 ok "add goes on with a node that could not start" $?
+cluster add --witness && reads n3 100s && "$B/raftfs" -d "$W/c" members >"$W/list" && grep -q '^n3 .* witness ' "$W/list" &&
+	cluster remove n3
+ok "add makes a witness, and remove takes it away" $?
+! "$B/raftfs" cluster up --witnesses 2 --dir "$W/unsound" 2>"$W/err" && grep -q 'at most 1 of 3' "$W/err"
+ok "up refuses a majority of witnesses" $?
 mkdir -p "$W/c/n3/notes" && ! cluster add && grep -q 'has other files' "$W/err" && [ "$(ls "$W/c/n3")" = notes ]
 ok "a directory with other files does not become a node's" $?
 mkdir -p "$W/full/n2" && ln -s /dev/full "$W/full/n2/raftfs.conf.tmp" &&

@@ -58,7 +58,7 @@ static void nodes_are_made_with_ports_of_their_own(void **state)
 	struct stat st;
 	char path[128];
 
-	assert_int_equal(cluster_files_make(s->dir, 3, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 3, 0, 7200), CLI_OK);
 	assert_int_equal(cluster_files_load(s->dir, s->configs, &s->count),
 			 CLI_OK);
 	assert_int_equal(s->count, 3);
@@ -77,10 +77,22 @@ static void without_a_number_three_nodes_are_made(void **state)
 {
 	struct scene *s = *state;
 
-	assert_int_equal(cluster_files_make(s->dir, 0, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 0, 0, 7200), CLI_OK);
 	assert_int_equal(cluster_files_load(s->dir, s->configs, &s->count),
 			 CLI_OK);
 	assert_int_equal(s->count, 3);
+}
+
+static void the_last_nodes_are_the_witnesses(void **state)
+{
+	struct scene *s = *state;
+
+	assert_int_equal(cluster_files_make(s->dir, 5, 2, 7200), CLI_OK);
+	assert_int_equal(cluster_files_load(s->dir, s->configs, &s->count),
+			 CLI_OK);
+	for (size_t i = 0; i < 5; i++)
+		assert_int_equal(s->configs[0].nodes[i].role,
+				 i < 3 ? ROLE_DATA : ROLE_WITNESS);
 }
 
 static void a_cluster_is_found_again_unchanged(void **state)
@@ -89,14 +101,14 @@ static void a_cluster_is_found_again_unchanged(void **state)
 	struct config *before = calloc(CONFIG_NODES_MAX, sizeof(*before));
 	size_t count;
 
-	assert_int_equal(cluster_files_make(s->dir, 3, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 3, 0, 7200), CLI_OK);
 	assert_int_equal(cluster_files_load(s->dir, before, &count), CLI_OK);
-	assert_int_equal(cluster_files_make(s->dir, 0, 9000), CLI_OK);
-	assert_int_equal(cluster_files_make(s->dir, 3, 9000), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 0, 0, 9000), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 3, 0, 9000), CLI_OK);
 	assert_int_equal(cluster_files_load(s->dir, s->configs, &s->count),
 			 CLI_OK);
 	assert_memory_equal(before[0].digest, s->configs[0].digest, 32);
-	assert_int_equal(cluster_files_make(s->dir, 5, 7200), CLI_FAILED);
+	assert_int_equal(cluster_files_make(s->dir, 5, 0, 7200), CLI_FAILED);
 	free(before);
 }
 
@@ -106,7 +118,7 @@ static void every_node_is_an_endpoint(void **state)
 	struct endpoints endpoints;
 	char reason[128], conf[128], expect[128];
 
-	assert_int_equal(cluster_files_make(s->dir, 3, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 3, 0, 7200), CLI_OK);
 	assert_int_equal(
 		endpoints_find(s->dir, &endpoints, reason, sizeof(reason)),
 		RFS_ERR_OK);
@@ -143,7 +155,7 @@ static void wrong_places_are_refused_with_a_sentence(void **state)
 	assert_int_equal(
 		endpoints_find(longest, &endpoints, reason, sizeof(reason)),
 		RFS_ERR_RANGE);
-	assert_int_equal(cluster_files_make(longest, 3, 7200), CLI_FAILED);
+	assert_int_equal(cluster_files_make(longest, 3, 0, 7200), CLI_FAILED);
 }
 
 static void nodes_that_do_not_run_are_found_and_silent(void **state)
@@ -152,7 +164,7 @@ static void nodes_that_do_not_run_are_found_and_silent(void **state)
 	struct cli cli = {.where = s->dir};
 	struct collect_nodes *nodes = calloc(1, sizeof(*nodes));
 
-	assert_int_equal(cluster_files_make(s->dir, 3, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 3, 0, 7200), CLI_OK);
 	assert_int_equal(target_find(&cli, nodes), CLI_OK);
 	assert_int_equal(nodes->count, 3);
 	assert_string_equal(collect_name(&nodes->node[1]), "n2");
@@ -169,7 +181,7 @@ static void a_node_that_joins_gets_what_is_free(void **state)
 	struct config_node node = {.id = 9};
 	char path[128];
 
-	assert_int_equal(cluster_files_make(s->dir, 2, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 2, 0, 7200), CLI_OK);
 	assert_int_equal(cluster_files_load(s->dir, s->configs, &s->count),
 			 CLI_OK);
 	assert_int_equal(cluster_files_add(s->dir, NULL, &s->configs[1],
@@ -225,7 +237,7 @@ static void a_copied_cluster_uses_its_own_directory(void **state)
 	char copy[80], path[128];
 
 	snprintf(copy, sizeof(copy), "%s-copy", s->dir);
-	assert_int_equal(cluster_files_make(s->dir, 2, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 2, 0, 7200), CLI_OK);
 	run("cp -a %s %s", s->dir, copy);
 	assert_int_equal(cluster_files_load(copy, s->configs, &s->count),
 			 CLI_OK);
@@ -257,7 +269,7 @@ static void a_moved_cluster_keeps_what_people_edited(void **state)
 	char moved[80], path[128];
 
 	snprintf(moved, sizeof(moved), "%s-new", s->dir);
-	assert_int_equal(cluster_files_make(s->dir, 2, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 2, 0, 7200), CLI_OK);
 	run("sed -i -e 's|^data_dir = .*|data_dir = \"/big disk/n1\" # mine|' "
 	    "-e '$a raft { lease = 70ms }' %s/n1/raftfs.conf",
 	    s->dir);
@@ -284,7 +296,7 @@ static void other_configurations_keep_their_paths(void **state)
 	struct scene *s = *state;
 	char path[128];
 
-	assert_int_equal(cluster_files_make(s->dir, 2, 7200), CLI_OK);
+	assert_int_equal(cluster_files_make(s->dir, 2, 0, 7200), CLI_OK);
 	run("sed -i -e 's|^data_dir.*|data_dir = \"/srv/n1/data\"|' "
 	    "-e 's|^run_dir.*|run_dir = \"/run/raftfs\"|' "
 	    "-e 's|^key_file.*|key_file = \"/etc/raftfs/node.key\"|' "
@@ -304,6 +316,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		IN_SCENE(nodes_are_made_with_ports_of_their_own),
 		IN_SCENE(without_a_number_three_nodes_are_made),
+		IN_SCENE(the_last_nodes_are_the_witnesses),
 		IN_SCENE(a_cluster_is_found_again_unchanged),
 		IN_SCENE(every_node_is_an_endpoint),
 		IN_SCENE(wrong_places_are_refused_with_a_sentence),
