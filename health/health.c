@@ -305,7 +305,16 @@ static void find_least_room(const struct findings *found)
 		if (storage == NULL ||
 		    !findings_is_member(found, collect_name(node)))
 			continue;
-		const uint64_t bytes = capacity_available_bytes(storage);
+		const DistributedFs__ChunkDiskStatus *chunks =
+			storage->chunk_disk;
+
+		/* The others take the data of a node whose disk is out. */
+		if (chunks != NULL && chunks->fault[0] != '\0')
+			continue;
+		const uint64_t bytes =
+			chunks != NULL && !storage->disk_full
+				? chunks->free_bytes
+				: capacity_available_bytes(storage);
 
 		if (verdict->fullest[0] != '\0' &&
 		    verdict->available_bytes <= bytes)

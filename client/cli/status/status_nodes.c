@@ -19,6 +19,7 @@ struct node_row {
 	int64_t bound_ns, free_bytes, sync_ns, files_lacking, scrub_age_ns,
 		uptime_ns, restarts, heartbeat_ns;
 	bool disk_full, leads;
+	const DistributedFs__ChunkDiskStatus *chunk_disk;
 };
 
 struct link_row {
@@ -59,6 +60,7 @@ static struct node_row node_row(const struct collect_node *node)
 		.uptime_ns = supervisor ? supervisor->uptime_ns : UNKNOWN,
 		.restarts = supervisor ? 0 : UNKNOWN,
 		.disk_full = collect_disk_is_full(node),
+		.chunk_disk = storage ? storage->chunk_disk : NULL,
 	};
 
 	for (size_t i = 0; supervisor && i < supervisor->n_children; i++)
@@ -173,6 +175,23 @@ static const char *or_dash(const char *text)
 #define NODE_FORMAT "%-*s %-9s %-7s %-8s %9s %9s %9s %7s %7s %8s\n"
 #define LINK_FORMAT "%-*s %-*s %-8s %-*s %5s %s%s%s\n"
 
+static void print_disks(const struct node_row *row)
+{
+	const DistributedFs__ChunkDiskStatus *disk = row->chunk_disk;
+
+	if (disk == NULL)
+		return;
+	printf("disks of %s: data_dir has %s of %s free; ", row->name,
+	       CELL(SIZE, (int64_t)disk->data_dir_free_bytes),
+	       CELL(SIZE, (int64_t)disk->data_dir_total_bytes));
+	if (disk->fault[0] != '\0')
+		puts("chunk_dir is out");
+	else
+		printf("chunk_dir has %s of %s free\n",
+		       CELL(SIZE, (int64_t)disk->free_bytes),
+		       CELL(SIZE, (int64_t)disk->total_bytes));
+}
+
 void status_nodes_print(const struct collect_nodes *nodes)
 {
 	int width = (int)strlen("NODE");
@@ -202,6 +221,8 @@ void status_nodes_print(const struct collect_nodes *nodes)
 		       CELL(SPAN, t.nodes[i].scrub_age_ns),
 		       i + 1 < t.node_count ? "," : "");
 	putchar('\n');
+	for (size_t i = 0; i < t.node_count; i++)
+		print_disks(&t.nodes[i]);
 	for (size_t i = 0; i < t.node_count; i++)
 		if (t.nodes[i].leads)
 			printf("\nheartbeat of %s: %s (%s)\n", t.nodes[i].name,
@@ -233,6 +254,18 @@ static void number_json(struct json *json, const char *key, int64_t value)
 		json_int(json, key, value);
 }
 
+static void disks_json(struct json *json,
+		       const DistributedFs__ChunkDiskStatus *disk)
+{
+	if (disk == NULL)
+		return;
+	json_bool(json, "chunk_dir_out", disk->fault[0] != '\0');
+	json_uint(json, "chunk_dir_total_bytes", disk->total_bytes);
+	json_uint(json, "chunk_dir_free_bytes", disk->free_bytes);
+	json_uint(json, "data_dir_total_bytes", disk->data_dir_total_bytes);
+	json_uint(json, "data_dir_free_bytes", disk->data_dir_free_bytes);
+}
+
 static void node_json(struct json *json, const struct node_row *row)
 {
 	json_open(json, NULL, '{');
@@ -244,6 +277,7 @@ static void node_json(struct json *json, const struct node_row *row)
 	number_json(json, "bound_ns", row->bound_ns);
 	number_json(json, "free_bytes", row->free_bytes);
 	json_bool(json, "disk_full", row->disk_full);
+	disks_json(json, row->chunk_disk);
 	number_json(json, "sync_ns", row->sync_ns);
 	number_json(json, "files_lacking", row->files_lacking);
 	number_json(json, "scrub_age_ns", row->scrub_age_ns);

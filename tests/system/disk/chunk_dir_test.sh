@@ -37,8 +37,12 @@ refuses 'mount the disk' on 1 init --chunk-dir "$W/absent" &&
 	refuses 'chunks of another node' on 2 join --name n2 --chunk-dir "$W/hdd1" $n1 "$(token_in "$W/said1")" &&
 	as_node 2 join --chunk-dir "$hdd" $n1 "$(token_in "$W/said1")" && as_node 3 join $n1 "$(on 1 invite -q)"
 ok "init and join take an empty directory, and no other" $?
-serves 2 first && wait_until 30 has_all "$hdd" && [ -z "$(chunks_in "$W/n2/data")" ] && on 1 df | grep -q '^300.0 MiB total'
-ok "large data is only in chunk_dir, and df shows that disk" $?
+serves 2 first && wait_until 30 has_all "$hdd" && [ -z "$(chunks_in "$W/n2/data")" ] &&
+	on 1 df | grep -q '^300.0 MiB total' && status_says 1 'disks of n1: data_dir has .* of 300.0 MiB free' nodes
+ok "large data is only in chunk_dir; df shows that disk, and status both" $?
+head -c 300M /dev/zero 2>/dev/null >"$W/hdd1/other"
+says "file system of chunk_dir $W/hdd1" && rm "$W/hdd1/other" && wait_until 30 has_room 1
+ok "status names a full chunk_dir" $?
 
 disk 2 freeze 100
 on 1 put "$W/large" /frozen && on 2 put "$SELF" /small && timeout 10 "$B/raftfs" -c "$W/n2/raftfs.conf" put "$SELF" /small
@@ -63,6 +67,10 @@ ok "another node's disk is refused and left alone, even if accepted" $?
 stop 2
 umount "$hdd" && new_disk "$hdd" && touch "$hdd/accept-disk" && start 2 && wait_until 60 has_all "$hdd" && wait_until 30 is_healthy
 ok "an accepted disk is refilled" $?
+cp "$hdd/label" "$W/label" && stop 2 && cp "$W/label" "$hdd/label" &&
+	rm "$(find "$hdd" -name "$(chunks_in "$hdd" | tail -n 1)")" && : >"$W/n2/log" && start 2 &&
+	wait_until 30 grep -q 'may have older content' "$W/n2/log" && wait_until 60 has_all "$hdd"
+ok "a disk with an older image is searched for missing chunks" $?
 
 # The manual's recipe.
 own=$W/n3/data/storaged

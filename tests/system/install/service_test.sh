@@ -40,6 +40,11 @@ key=$(raftfs keygen "$W/node.key" | grep 'key *=')
 configure 'raft {'
 generate "$conf" && [ ! -e "$W/generated" ]
 ok "a bad configuration leaves the unit as it is" $?
+configure 'chunk_dir = "/srv/big-disk/raftfs"'
+generate "$conf" && generated 'ReadWritePaths="-/srv/big-disk/raftfs"' &&
+	generated 'Wants=srv-big\x2ddisk.mount' && generated 'After=srv-big\x2ddisk.mount' &&
+	generated 'RequiresMountsFor="/var/lib/raftfs"'
+ok "the unit waits for the mount of chunk_dir, and does not need it" $?
 configure 'data_dir = "/usr/local/data"'
 generate "$conf" && generated User=root &&
 	generated 'ReadWritePaths="-/usr/local/data" "-/run/raftfs"'
